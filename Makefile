@@ -16,16 +16,21 @@ CC	?= gcc
 HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 	-Wno-missing-field-initializers -g -DRAFT_VERSION='"$(VERSION)"'
 # tools/lib first: its raft_env.h is the user-space twin of kmod/raft_env.h.
-CPPFLAGS := -Itools/lib -Ikmod/core -Ikmod -Iuapi
+CPPFLAGS := -Itools/lib -Ikmod -Iuapi
 SAN	:= -O1 -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer
 
-CORE_SRC := $(sort $(wildcard kmod/core/*.c))
-CORE_HDR := $(wildcard kmod/core/*.h) tools/lib/raft_env.h
+# What is pure also runs in user space.
+FORMAT_SRC := $(sort $(wildcard kmod/format/*.c))
+DISK_SRC := $(filter kmod/format/disk%,$(FORMAT_SRC))
+CORE_SRC := $(sort $(wildcard kmod/core/*.c)) $(FORMAT_SRC)
+CORE_HDR := $(wildcard kmod/core/*.h kmod/format/*.h) tools/lib/raft_env.h tools/lib/raft_cipher.h
+# The cipher of kmod/format/seal.c.
+CORE_LIBS := -lsodium
 
 # TOOLS, FUZZERS, UNIT_TESTS: filled by the build.mk files.
 .PHONY: all module tools sim fuzzers check check-long demo shell figures bench hold style clean \
-	distclean install tools-install modules_install dkms-install deb help
+	distclean install tools-install modules_install dkms-install deb deb-module help
 all: module tools
 
 # Sorted, for one uses what another defined: the simulator links lincheck.
@@ -41,13 +46,15 @@ help:
 	@echo "make figures      latency, throughput, fail-over time"
 	@echo "make bench        raft.ko beside libraft, etcd and the limits; SHORT=1"
 	@echo "make hold         which heartbeat keeps a leader under stress; SHORT=1"
-	@echo "make install      module, tools, man pages, units; dkms-install"
+	@echo "make install      module, tools, man pages, units; dkms-install; etcd-install"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
+	@echo "make deb-module   the module built for one kernel; KVER=..."
 	@echo "make distclean    also empties the cache, $${RAFT_CACHE:-~/.cache/raft}"
+	@echo "demo, shell, check, figures, bench, hold: as root; they install Debian packages"
 
 # The module is built in a copy, so that several kernels do not share objects.
 module:
-	@RAFT_MODULE_VERSION="$(VERSION)" tools/lab/module.sh --kdir "$(KDIR)" --out $(B)/module \
+	+@RAFT_MODULE_VERSION="$(VERSION)" tools/lab/module.sh --kdir "$(KDIR)" --out $(B)/module \
 		$(if $(FAULTS),--faults)
 
 tools: $(TOOLS)
@@ -94,6 +101,9 @@ dkms-install:
 # Debian packages, in build/deb.
 deb:
 	@tools/raftctl/dist/deb.sh "$(VERSION)"
+# For machines without a compiler, in build/deb-module. KVER=...: for another kernel than this one's.
+deb-module:
+	+@tools/raftctl/dist/deb.sh "$(VERSION)" "$(if $(KVER),/lib/modules/$(KVER)/build,$(KDIR))"
 
 clean:
 	rm -rf $(B) tools/sim/raft-sim

@@ -5,49 +5,53 @@
 #include <linux/init.h>
 #include <linux/module.h>
 
-#include "chardev.h"
-#include "debugfs.h"
-#include "group.h"
-#include "sysfs.h"
-#include "wal.h"
+#include "dev/raft_dev.h"
+#include "lib/thread.h"
+#include "wal/raft_wal.h"
 
 static int __init raft_module_init(void)
 {
 	int err;
 
-	err = raft_wal_init();
+	err = raft_thread_init();
 	if (err)
 		return err;
+	err = raft_wal_init();
+	if (err)
+		goto err_thread;
 	err = raft_sysfs_init();
 	if (err)
 		goto err_wal;
 	raft_debugfs_init();
-	err = raft_group_init();
+	err = raft_netns_init();
 	if (err)
 		goto err_debugfs;
 	/* Last: from here on there are users. */
 	err = raft_chardev_init();
 	if (err)
-		goto err_group;
+		goto err_netns;
 	return 0;
 
-err_group:
-	raft_group_exit();
+err_netns:
+	raft_netns_exit();
 err_debugfs:
 	raft_debugfs_exit();
 	raft_sysfs_exit();
 err_wal:
 	raft_wal_exit();
+err_thread:
+	raft_thread_exit();
 	return err;
 }
 
 static void __exit raft_module_exit(void)
 {
 	raft_chardev_exit();
-	raft_group_exit();
+	raft_netns_exit();
 	raft_debugfs_exit();
 	raft_sysfs_exit();
 	raft_wal_exit();
+	raft_thread_exit();
 }
 
 module_init(raft_module_init);

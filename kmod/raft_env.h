@@ -23,12 +23,4 @@
 
 #include "compat.h"
 
-/* The one deliberate mistake of a build with fault hooks, or NULL: fault.c. */
-#ifdef RAFT_FAULTS
-extern char *raft_mutant;
-#define RAFT_MUTANT(name)	(raft_mutant && !strcmp(raft_mutant, name))
-#else
-#define RAFT_MUTANT(name)	false
-#endif
-
 #endif /* _RAFT_ENV_H */

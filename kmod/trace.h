@@ -51,6 +51,19 @@ enum raft_snapshot_act {
 	RAFT_SNAP_DAMAGED = 10,		/* what is here is not what was written */
 };
 
+#define RAFT_TRACE_TYPE	16	/* bytes of the longest name of a message type */
+
+/* Traces have dashes in them. */
+static inline void raft_trace_type(char *to, u8 type)
+{
+	const char *name = raft_msg_name(type);
+	u32 i;
+
+	for (i = 0; name[i] && i < RAFT_TRACE_TYPE - 1; i++)
+		to[i] = name[i] == '_' ? '-' : name[i];
+	to[i] = 0;
+}
+
 static inline void raft_trace_members(const struct raft_membership *c, u32 *ids,
 				      u8 *flags)
 {
@@ -69,24 +82,6 @@ TRACE_DEFINE_ENUM(RAFT_CANDIDATE);
 TRACE_DEFINE_ENUM(RAFT_LEADER);
 TRACE_DEFINE_ENUM(RAFT_LEARNER);
 TRACE_DEFINE_ENUM(RAFT_WITNESS);
-
-TRACE_DEFINE_ENUM(RAFT_MSG_PREVOTE);
-TRACE_DEFINE_ENUM(RAFT_MSG_PREVOTE_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_VOTE);
-TRACE_DEFINE_ENUM(RAFT_MSG_VOTE_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_APPEND);
-TRACE_DEFINE_ENUM(RAFT_MSG_APPEND_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_HEARTBEAT);
-TRACE_DEFINE_ENUM(RAFT_MSG_HEARTBEAT_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_SNAPSHOT);
-TRACE_DEFINE_ENUM(RAFT_MSG_SNAPSHOT_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_TIMEOUT_NOW);
-TRACE_DEFINE_ENUM(RAFT_MSG_FORWARD);
-TRACE_DEFINE_ENUM(RAFT_MSG_READ_INDEX);
-TRACE_DEFINE_ENUM(RAFT_MSG_READ_INDEX_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_FORWARD_RESP);
-TRACE_DEFINE_ENUM(RAFT_MSG_JOIN);
-TRACE_DEFINE_ENUM(RAFT_MSG_JOIN_RESP);
 
 TRACE_DEFINE_ENUM(RAFT_OK);
 TRACE_DEFINE_ENUM(RAFT_FAIL_DISK);
@@ -123,26 +118,6 @@ TRACE_DEFINE_ENUM(RAFT_SNAP_DAMAGED);
 		{ RAFT_LEADER, "leader" },			\
 		{ RAFT_LEARNER, "learner" },			\
 		{ RAFT_WITNESS, "witness" })
-
-#define raft_show_msg(t)					\
-	__print_symbolic(t,					\
-		{ RAFT_MSG_PREVOTE, "prevote" },		\
-		{ RAFT_MSG_PREVOTE_RESP, "prevote-resp" },	\
-		{ RAFT_MSG_VOTE, "vote" },			\
-		{ RAFT_MSG_VOTE_RESP, "vote-resp" },		\
-		{ RAFT_MSG_APPEND, "append" },			\
-		{ RAFT_MSG_APPEND_RESP, "append-resp" },	\
-		{ RAFT_MSG_HEARTBEAT, "heartbeat" },		\
-		{ RAFT_MSG_HEARTBEAT_RESP, "heartbeat-resp" },	\
-		{ RAFT_MSG_SNAPSHOT, "snapshot" },		\
-		{ RAFT_MSG_SNAPSHOT_RESP, "snapshot-resp" },	\
-		{ RAFT_MSG_TIMEOUT_NOW, "timeout-now" },	\
-		{ RAFT_MSG_FORWARD, "forward" },		\
-		{ RAFT_MSG_READ_INDEX, "read-index" },		\
-		{ RAFT_MSG_READ_INDEX_RESP, "read-index-resp" },	\
-		{ RAFT_MSG_FORWARD_RESP, "forward-resp" },	\
-		{ RAFT_MSG_JOIN, "join" },			\
-		{ RAFT_MSG_JOIN_RESP, "join-resp" })
 
 #define raft_show_fail(f)					\
 	__print_symbolic(f,					\
@@ -204,6 +179,7 @@ TRACE_EVENT(raft_msg,
 			     __field(bool, out)
 			     __field(u8, type)
 			     __field(u8, flags)
+			     __array(char, type_name, RAFT_TRACE_TYPE)
 			     __field(u32, from)
 			     __field(u32, to)
 			     __field(u32, n_entries)
@@ -219,6 +195,7 @@ TRACE_EVENT(raft_msg,
 			   __entry->node = node;
 			   __entry->out = out;
 			   __entry->type = m->type;
+			   raft_trace_type(__entry->type_name, m->type);
 			   __entry->flags = m->flags;
 			   __entry->from = m->from;
 			   __entry->to = m->to;
@@ -233,7 +210,7 @@ TRACE_EVENT(raft_msg,
 			   __entry->serial = m->serial;),
 	    TP_printk("group=%s node=%u %s %s from=%u to=%u term=%llu seq=%llu ack_seq=%llu index=%llu log_term=%llu commit=%llu reject_index=%llu n=%u serial=%llu flags=%s",
 		      __entry->group, __entry->node, __entry->out ? "out" : "in",
-		      raft_show_msg(__entry->type), __entry->from, __entry->to,
+		      __entry->type_name, __entry->from, __entry->to,
 		      __entry->term, __entry->seq, __entry->ack_seq,
 		      __entry->index, __entry->log_term, __entry->commit,
 		      __entry->reject_index, __entry->n_entries, __entry->serial,

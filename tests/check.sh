@@ -121,9 +121,11 @@ aside
 step style tests/style.sh
 step purity tools/lab/purity.sh
 step unit tests/steps.sh unit
+step etcd tests/steps.sh etcd"${long:+_long}"
 step scenarios tests/steps.sh scenarios
 step network tests/steps.sh network
 step released tests/steps.sh released
+step upgrade tests/steps.sh upgrade "${long:+long}"
 step mutants tests/steps.sh mutants
 step models tests/steps.sh models "${long:+long}"
 step fuzz tests/steps.sh fuzz "${long:+long}"
@@ -135,9 +137,11 @@ together
 [ -n "$long" ] || beside poweroff tests/steps.sh poweroff
 beside logwrites tests/steps.sh logwrites"${long:+_long}"
 beside histories tests/steps.sh histories"${long:+_long}"
+[ -n "$long" ] || beside module-tools tests/steps.sh module_tools
 aside
 step module-vm tests/steps.sh module_vm"${long:+_long}"
 together
+step newest tests/steps.sh module_newest "${long:+long}"
 step guard tests/steps.sh guard
 if [ -n "$long" ]; then
 	step build-across tests/steps.sh build_across
@@ -146,9 +150,12 @@ if [ -n "$long" ]; then
 	step memory tests/steps.sh memory
 	step module-mutants tests/steps.sh module_mutants
 	step module-windowed tests/steps.sh module_windowed
+	step module-keyed tests/steps.sh module_keyed
 	step module-debug tests/steps.sh module_debug
 	step poweroff tests/steps.sh poweroff_long
+	step races tests/steps.sh races
 	step machines tests/steps.sh machines
+	step nginx tests/steps.sh nginx
 	step demo tests/steps.sh demo 1
 	step demo-vms tests/steps.sh demo 3
 fi

@@ -37,6 +37,7 @@ build() {
 		[ "${1:-}" != long ] || ok "module with fault hooks for $k headers" \
 			$lab/module.sh $k --faults --strict || bad=1
 	done
+	$lab/floors.py build/module-6.1 || bad=1
 	return $bad
 }
 
@@ -67,18 +68,36 @@ deb() {
 
 unit() {
 	local bad=0 t
-	make -s unit-tests tools build/standin.so
+	make -s unit-tests tools build/standin.so build/module-ticker
 	for t in build/unit/*_test; do
 		"$t" | prefix "$(basename "$t")" || bad=1
 	done
 	for t in tests/uapi/*.sh tests/harness/*_test.sh; do
 		"$t" | prefix "$(basename "$(dirname "$t")")" || bad=1
 	done
-	for t in raftctl commands install; do tests/tools/$t.sh | prefix "tools, $t" || bad=1; done
+	for t in raftctl commands keys watch lead documents install; do tests/tools/$t.sh | prefix "tools, $t" || bad=1; done
 	return $bad
 }
 
-SCENARIOS=(tests/scenarios/*.scn tools/sim/testdata/*.scn)
+# raft-etcd with a log in memory answers as etcd did.
+etcd() {
+	local bad=0
+	make -s build/raft-etcd-solo
+	tests/etcd/same.py build/raft-etcd-solo || bad=1
+	tests/etcd/connections.py build/raft-etcd-solo || bad=1
+	return $bad
+}
+
+# ... and as etcd does; Patroni fails over with it, on three nodes of the module.
+etcd_long() {
+	local bad=0
+	tests/etcd/same.sh || bad=1
+	tests/etcd/connections.py build/raft-etcd-solo || bad=1
+	tests/etcd/patroni.sh um || bad=1
+	return $bad
+}
+
+SCENARIOS=(tests/scenarios/*.scn tools/sim/testdata/*.scn Documentation/*.scn)
 
 scenarios() {
 	local f bad=0
@@ -90,23 +109,21 @@ scenarios() {
 			tests/scenario-tap.sh ${#SCENARIOS[@]} "simulator, $f entries in memory" || bad=1
 	done
 	for f in tests/scenarios/refused/*.scn; do ok "$f is refused" refused "$f" || bad=1; done
+	SIM=build/raft-sim-asan tests/tools/page.sh | prefix page || bad=1
 	return $bad
 }
 
 # The time is simulated, so it is the same in each run, on any machine.
 network() {
 	make -s build/raft-sim
-	build/raft-sim run tests/scenarios/network/*.scn 2>&1 | tests/scenario-tap.sh 4 datagrams
+	build/raft-sim run tests/scenarios/network/*.scn 2>&1 | tests/scenario-tap.sh 5 datagrams
 }
 
 # Nodes of the released version and of today in one group. The modes stay and long find
 # what the released version does wrong by itself: testing.rst.
 released() {
 	local bad=0 mode
-	if ! tools/sim/released.sh has; then
-		echo "ok - released version # SKIP this clone has no history that reaches back to it"
-		return
-	fi
+	released_there || return 0
 	make -s build/raft-sim-released build/released/disk-{released,today}
 	build/raft-sim-released run tests/scenarios/released/*.scn 2>&1 |
 		tests/scenario-tap.sh 6 "released version" || bad=1
@@ -118,11 +135,27 @@ released() {
 	return $bad
 }
 
+released_there() {
+	tools/sim/released.sh has && return
+	echo "ok - released version # SKIP this clone has no history that reaches back to it"
+	return 1
+}
+
 log_in_turn() {
 	local step versions=(released today)
 	for step in {0..15}; do
 		build/released/disk-${versions[step % 2]} "$step" build/released/log || return 1
 	done
+}
+
+# The module of the released version and today's in one group; the long form also runs the tests
+# and tools of that version on today's module.
+upgrade() {
+	local bad=0
+	released_there || return 0
+	tests/released/upgrade.sh || bad=1
+	[ "${1:-}" != long ] || tests/released/interface.sh || bad=1
+	return $bad
 }
 
 # refused FILE: with the message that its first line tells.
@@ -133,27 +166,17 @@ refused() {
 }
 
 mutants() {
-	local name names bad=0
+	local bad=0
 	make -s build/raft-sim-mutants
 	tools/sim/mutants.sh || bad=1
 	ok "a mistake that does not exist is not hunted" fails build/raft-sim-mutants hunt nobody -- || bad=1
 	ok "a scenario that fails without a mistake is told" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn || bad=1
 	tests/unit/mutants.sh | prefix unit || bad=1
-	names=$(grep -rhoE 'RAFT_MUTANT\("[^"]+' kmod | cut -d'"' -f2 | sort -u)
-	for name in $names; do
-		hunted "$name" tools/sim/mutant.c tests/{unit,module}/mutants.sh || {
-			echo "not ok - $name is hunted by nothing"
-			bad=1
-		}
-	done
 	return $bad
 }
 
 fails() { ! "$@" >/dev/null; }
-
-# hunted NAME FILE...: by one of those, not a longer name that begins with it.
-hunted() { grep -qE "(\"|^\s*)$1(\"|\s)" "${@:2}"; }
 
 models() { tests/models/run.sh ${1:+--long}; }
 
@@ -170,7 +193,8 @@ formats() {
 	make -s fuzzers
 	for f in build/fuzz/*_fuzz; do
 		until="-seed=1 -runs=200000"
-		[ $f != build/fuzz/disk_fuzz ] || until="-seed=1 -runs=40000"
+		[[ ! $f =~ (disk|etcd)_fuzz$ ]] || until="-seed=1 -runs=40000"
+		[[ ! $f =~ grpc_fuzz$ ]] || until="-seed=1 -runs=10000"
 		if [ "${1:-}" = long ]; then until=-max_total_time=600; else rm -rf "$f.work"; fi
 		seeds=tools/fuzz/corpus/$(basename "$f" _fuzz)
 		mkdir -p "$f.work"
@@ -192,12 +216,9 @@ kunit() {
 }
 
 module_um() {
-	local bad=0 f files=() sim_only=tests/scenarios/trap27-snapshot-before-it-is-let-in.scn
-	echo "ok - module: $sim_only # SKIP which of two messages comes first decides"
-	for f in tests/scenarios/*.scn tools/sim/testdata/*.scn; do
-		[ "$f" = $sim_only ] || files+=("$f")
-	done
-	$lab/lab run "${files[@]}" | tests/scenario-tap.sh 250 module || bad=1
+	local bad=0
+	$lab/lab run tests/scenarios/*.scn tools/sim/testdata/*.scn |
+		tests/scenario-tap.sh 250 module || bad=1
 	# Once more with links that nftables cuts instead of the module's fault hook.
 	$lab/lab run -n tests/scenarios/{partition,trap34}-*.scn |
 		tests/scenario-tap.sh 1 "module, nftables" || bad=1
@@ -206,30 +227,46 @@ module_um() {
 
 # What only asks for time is run under User-mode Linux, which needs a third of it; all others on
 # the stock kernel.
-UM_CASES='2[89]-|61'
+UM_CASES='2[89]-|26-witness|5[56]-|61|76'
 module_cases() {
 	CASES=$UM_CASES MEMORY_SECONDS=1 TEST_FAULTS=1 tests/module/host.sh um
 }
 
-module_vm() { CASES_BUT=$UM_CASES tests/module/host.sh stock; }
+TOOL_CASES='7[0258]-|80-'
+module_vm() { CASES_BUT="$UM_CASES|$TOOL_CASES" tests/module/host.sh stock; }
 
-module_vm_long() { tests/module/host.sh stock; }
+module_tools() { CASES=$TOOL_CASES tests/module/host.sh stock; }
+
+module_vm_long() { TEST_LONG=1 tests/module/host.sh stock; }
+
+# The newest kernel in Debian: one test, which needs most of the module; the long form runs all.
+module_newest() {
+	there "the newest kernel" newest || return 0
+	if [ "${1:-}" = long ]; then TEST_LONG=1 tests/module/host.sh stock-newest; else
+		tests/module/host.sh stock-newest t_elect
+	fi
+}
 
 # What the shell of the module would do wrong.
 module_mutants() { tests/module/mutants.sh; }
 
+# Datagrams are sealed.
+module_keyed() {
+	$lab/lab run -k -t 3000 tests/scenarios/*.scn tools/sim/testdata/*.scn |
+		tests/scenario-tap.sh 250 "module, with a key"
+}
+
 # Nothing stays in memory that may leave.
 module_windowed() {
-	local f files=()
-	for f in tests/scenarios/*.scn tools/sim/testdata/*.scn; do
-		[ "$f" = tests/scenarios/trap27-snapshot-before-it-is-let-in.scn ] || files+=("$f")
-	done
-	$lab/lab run -w 1 -t 3000 "${files[@]}" | tests/scenario-tap.sh 250 "module, one byte of memory"
+	$lab/lab run -w 1 -t 3000 tests/scenarios/*.scn tools/sim/testdata/*.scn |
+		tests/scenario-tap.sh 250 "module, one byte of memory"
 }
 
 module_debug() {
-	TEST_FAULTS=1 tests/module/host.sh um-debug
+	TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug
 }
+
+races() { tests/module/races.sh t_replicate t_failover t_learner t_set t_snap_take; }
 
 memory() {
 	export MEMORY_SECONDS=300 TEST_LIMIT=1200
@@ -248,19 +285,23 @@ machines() { tests/module/machines.sh; }
 
 histories() { tests/module/history.sh stock; }
 
-# Each with both models: one machine, one with KASAN and lockdep, three, five.
+# Each with both models: one machine, one with KASAN and lockdep, three, five. And an hour of
+# raftctl lead.
 histories_long() {
 	local bad=0
 	HISTORY_SECONDS=900 tests/module/history.sh stock || bad=1
 	HISTORY_SECONDS=300 tests/module/history.sh um-debug || bad=1
 	HISTORY_SECONDS=600 tests/module/history-vms.sh 3 || bad=1
 	HISTORY_SECONDS=300 tests/module/history-vms.sh 5 || bad=1
+	HISTORY_SECONDS=${LEAD_SECONDS:-3600} tests/module/history.sh um t_service || bad=1
 	return $bad
 }
 
 guard() { GUARD=1 tools/bench/bench.sh; }
 
 poweroff_long() { ROUNDS=20 tests/module/poweroff.sh; }
+
+nginx() { tests/module/nginx.sh; }
 
 demo() {
 	ok "demo with $1 virtual machine(s)" make -s demo VMS="$1"

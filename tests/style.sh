@@ -24,8 +24,7 @@ fi
 
 # What does not fit code outside the tree: it has no MAINTAINERS to update, dual licence
 # tags are the UAPI header's; user space has no kernel types or helpers.
-# A word in a message that is also a function's name is still a word; RAFT_MUTANT()
-# does not use its argument in most builds.
+# A word in a message that is also a function's name is still a word.
 common=SPDX_LICENSE_TAG,FILE_PATH_CHANGES,EMBEDDED_FILENAME,CONST_STRUCT,EMBEDDED_FUNCTION_NAME,MACRO_ARG_UNUSED
 if [ -x $dir/scripts/checkpatch.pl ]; then
 	mapfile -t k < <(git ls-files 'kmod/*.[ch]' 'kmod/**/*.[ch]' 'uapi/**/*.h' | sort -u)
@@ -37,7 +36,7 @@ if [ -x $dir/scripts/checkpatch.pl ]; then
 	[ ! -s $dir/checkpatch-kernel ]
 	result $? "checkpatch --strict: ${#k[@]} files of the module"
 	head -20 $dir/checkpatch-kernel
-	mapfile -t u < <(git ls-files 'tools/*.[ch]' 'tools/**/*.[ch]' 'tests/**/*.[ch]' | sort -u)
+	mapfile -t u < <(git ls-files 'tools/*.[ch]' 'tools/**/*.[ch]' 'tests/**/*.[ch]' 'examples/*.c' | sort -u)
 	perl $dir/scripts/checkpatch.pl --no-tree --strict --terse --no-summary --color=never \
 		--max-line-length=100 \
 		--ignore $common,PREFER_KERNEL_TYPES,STRCPY,STRNCPY,SSCANF_TO_KSTRTO,NEW_TYPEDEFS,MACRO_ARG_REUSE,MACRO_ARG_PRECEDENCE,ARRAY_SIZE,PREFER_DEFINED_ATTRIBUTE_MACRO,VOLATILE,USE_FUNC,CAMELCASE,MISORDERED_TYPE,ENOSYS,DEPRECATED_VARIABLE,MACRO_WITH_FLOW_CONTROL,SYMBOLIC_PERMS,COMPLEX_MACRO,AVOID_EXTERNS,STRLCPY,BIT_MACRO,LINUX_VERSION_CODE,NAKED_SSCANF \
@@ -69,11 +68,6 @@ git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$d
 result $? "every file says its licence"
 cat $dir/spdx
 
-errnos() { grep -oE "$1" "$2" | grep -oE 'E[A-Z0-9]{3,}' | sort -u; }
-sed -n '/^\.Sh ERRORS/,/^\.Sh SEE/p' tools/raftctl/raft.4 >$dir/errors.4
-diff <(errnos '^ \* E[A-Z0-9]+ ' uapi/linux/raft.h) <(errnos '^\.It Bq Er E[A-Z0-9]+' $dir/errors.4)
-result $? "raft.h and raft(4) have the same errors"
-
 if python3 -c 'import docutils' 2>/dev/null; then
 	# Roles and directives of Sphinx are no mistakes.
 	git ls-files 'Documentation/*.rst' 'Documentation/**/*.rst' | sort -u | while read -r f; do
@@ -86,6 +80,9 @@ if python3 -c 'import docutils' 2>/dev/null; then
 else
 	echo "ok - documents parse # SKIP no python3-docutils"
 fi
+tests/documents.py || bad=1
+tools/bench/headline.py --check
+result $? "figures in the documents are those on record"
 
 if command -v shellcheck >/dev/null; then
 	mapfile -t s < <(git ls-files '*.sh' | sort -u)

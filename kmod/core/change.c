@@ -2,20 +2,22 @@
 /*
  * change.c - a leader changes the configuration (Raft 6, thesis 4).
  *
- * One change at a time, and none before the leader has committed an entry of its
- * own term (dissertation errata, traps 20, 21).  One node is added, removed,
- * promoted or demoted by one entry, for any majority of the configuration before
- * and any of the one after have a node in common (thesis 4.1).  Several go
- * through a joint configuration, which is left by itself, by whoever leads then
- * (thesis 4.3, trap 26).  A node that shall vote is a learner until it has
+ * One change at a time, and none before the leader has committed an entry of its own
+ * term (dissertation errata, traps 20, 21).
+ *
+ * One entry adds, removes, promotes or demotes one node: each majority of the
+ * configuration before has a node in common with each majority of the one after (thesis
+ * 4.1).  Several nodes go through a joint configuration.  Whoever leads then leaves it
+ * by itself (thesis 4.3, trap 26).  A node that is to vote is a learner until it has
  * caught up (thesis 4.2.1, trap 29).
  *
- * Taking back: a leader that appended a configuration in its own term and has
- * not committed it may append the one before again, even without a majority of
- * the new one.  That is safe because nobody can go on from the first: a leader
- * of a later term needs a majority of the old configuration too, and then this
- * one has none.  A later leader must not, for it cannot know whether the entry
- * is committed and others went on from it.
+ * Taking back: a leader may have appended a configuration in its own term that is not
+ * committed.  Then it may append the one before again, even without a majority of the
+ * new one.  That is safe: a leader of a later term needs a majority of the old
+ * configuration, too, and then this leader has none.  A later leader must not do it.
+ * It cannot know whether the entry is committed, and others went on from it.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -26,14 +28,14 @@
 /* Entries of the log's room that a change may need: it, leaving it, a spare. */
 #define CHANGE_ENTRIES		3
 
-/* In one that is being made. */
-static struct raft_member *find(struct raft_membership *c, u32 id)
+/* A member of a configuration that is being made. */
+static struct raft_member *find_member(struct raft_membership *c, u32 id)
 {
 	return (struct raft_member *)raft_member_of(c, id);
 }
 
-static int insert(struct raft_membership *c, const struct raft_member *m,
-		  u32 flags)
+static int insert_member(struct raft_membership *c, const struct raft_member *m,
+			 u32 flags)
 {
 	u32 i;
 
@@ -46,7 +48,7 @@ static int insert(struct raft_membership *c, const struct raft_member *m,
 	return 0;
 }
 
-static void drop(struct raft_membership *c, struct raft_member *m)
+static void drop_member(struct raft_membership *c, struct raft_member *m)
 {
 	u32 i = (u32)(m - c->m);
 
@@ -60,7 +62,7 @@ static bool is_learner(const struct raft_member *m)
 	return m->flags & RAFT_MEMBER_LEARNER;
 }
 
-/* As good as the others: it would not hold up what is being committed. */
+/* Its vote would not hold up the next commit. */
 static bool caught_up(struct raft *r, u32 id)
 {
 	const struct raft_peer *p = raft_peer_member(r, id);
@@ -71,13 +73,13 @@ static bool caught_up(struct raft *r, u32 id)
 static int add_voter(struct raft *r, struct raft_membership *c,
 		     const struct raft_member *m, bool joint)
 {
-	struct raft_member *old = find(c, m->id);
+	struct raft_member *old = find_member(c, m->id);
 
 	if (old && !is_learner(old))
 		return -EEXIST;
 	if (!old)
-		return insert(c, m, joint ? 0 : RAFT_MEMBER_LEARNER |
-						RAFT_MEMBER_PROMOTE);
+		return insert_member(c, m, joint ? 0 : RAFT_MEMBER_LEARNER |
+						       RAFT_MEMBER_PROMOTE);
 	if (joint || caught_up(r, m->id))
 		old->flags = 0;
 	else
@@ -89,14 +91,14 @@ static int add_voter(struct raft *r, struct raft_membership *c,
 static int add_witness(struct raft_membership *c, const struct raft_member *m,
 		       bool joint)
 {
-	if (find(c, m->id))
+	if (find_member(c, m->id))
 		return -EEXIST;
-	return insert(c, m, RAFT_MEMBER_WITNESS |
-			    (joint ? 0 : RAFT_MEMBER_LEARNER |
-					 RAFT_MEMBER_PROMOTE));
+	return insert_member(c, m, RAFT_MEMBER_WITNESS |
+				   (joint ? 0 : RAFT_MEMBER_LEARNER |
+						RAFT_MEMBER_PROMOTE));
 }
 
-static int promote(struct raft *r, struct raft_member *old)
+static int promote_member(struct raft *r, struct raft_member *old)
 {
 	if (!old)
 		return -ENOENT;
@@ -109,7 +111,7 @@ static int promote(struct raft *r, struct raft_member *old)
 }
 
 /* Voters of a joint configuration are in the old half already. */
-static int demote(struct raft_member *old, bool joint)
+static int demote_member(struct raft_member *old, bool joint)
 {
 	if (!old)
 		return -ENOENT;
@@ -119,43 +121,43 @@ static int demote(struct raft_member *old, bool joint)
 	return 0;
 }
 
-static int remove(struct raft_membership *c, struct raft_member *old,
-		  bool joint)
+static int remove_member(struct raft_membership *c, struct raft_member *old,
+			 bool joint)
 {
 	if (!old)
 		return -ENOENT;
 	/* Voters are in the old half already. */
-	if (joint && !(is_learner(old) && RAFT_MUTANT("joint-hides-learner")))
+	if (joint)
 		old->flags |= RAFT_MEMBER_GONE;
 	else
-		drop(c, old);
+		drop_member(c, old);
 	return 0;
 }
 
 static int apply_item(struct raft *r, struct raft_membership *c,
 		      const struct raft_change_item *item, bool joint)
 {
-	struct raft_member *old = find(c, item->m.id);
+	struct raft_member *old = find_member(c, item->m.id);
 
 	switch (item->op) {
 	case RAFT_OP_ADD_LEARNER:
 		return old ? -EEXIST :
-			     insert(c, &item->m, RAFT_MEMBER_LEARNER);
+			     insert_member(c, &item->m, RAFT_MEMBER_LEARNER);
 	case RAFT_OP_ADD_VOTER:
 		return add_voter(r, c, &item->m, joint);
 	case RAFT_OP_JOIN:
 		/* It asks for itself, maybe long ago: a member stays what it is. */
-		if (old && !RAFT_MUTANT("join-changes-member"))
+		if (old)
 			return -EEXIST;
 		return add_voter(r, c, &item->m, joint);
 	case RAFT_OP_ADD_WITNESS:
 		return add_witness(c, &item->m, joint);
 	case RAFT_OP_PROMOTE:
-		return promote(r, old);
+		return promote_member(r, old);
 	case RAFT_OP_DEMOTE:
-		return demote(old, joint);
+		return demote_member(old, joint);
 	case RAFT_OP_REMOVE:
-		return remove(c, old, joint);
+		return remove_member(c, old, joint);
 	case RAFT_OP_ADDRESS:
 		if (!old)
 			return -ENOENT;
@@ -178,22 +180,23 @@ static bool has_voter(const struct raft_membership *c)
 }
 
 /*
- * Who leaves at once.  The entry says so for those who do not know the configuration
- * before, see note_left() in image.c; a joint one has who is going among its members.
+ * The node that leaves with this entry, 0 if none does.  The entry names it for nodes
+ * that lack the configuration before: note_left() in image.c.  A joint one still has it
+ * among its members.
  */
-static u32 leaver(const struct raft_change *change)
+static u32 left_at_once(const struct raft_change *change)
 {
 	const struct raft_change_item *item = &change->item[0];
 
-	if (change->joint || item->op != RAFT_OP_REMOVE ||
-	    RAFT_MUTANT("change-hides-leaver"))
+	if (change->joint || item->op != RAFT_OP_REMOVE)
 		return 0;
 	return item->m.id;
 }
 
 /*
- * Whether a node that comes, or moves, is sent to where another one listens: nobody
- * would reach it.  Who leaves may have been there, and who asks to join is there.
+ * Does another member listen at the address of a node that joins or moves?  Then that node could
+ * not be reached.  A node that leaves may have had the address, and one that asks to join does
+ * listen there.
  */
 static bool place_taken(const struct raft_membership *c,
 			const struct raft_change_item *item)
@@ -213,20 +216,20 @@ static bool place_taken(const struct raft_membership *c,
 	for (i = 0; m && i < c->n; i++)
 		if (&c->m[i] != m && !(c->m[i].flags & RAFT_MEMBER_GONE) &&
 		    !memcmp(c->m[i].addr, m->addr, RAFT_ADDR_BYTES))
-			return !RAFT_MUTANT("place-twice");
+			return true;
 	return false;
 }
 
 /* The configuration that a change makes of the one in force. */
-static int build(struct raft *r, const struct raft_change *change,
-		 struct raft_membership *c)
+static int build_config(struct raft *r, const struct raft_change *change,
+			struct raft_membership *c)
 {
 	u32 i;
 	int err;
 
 	*c = r->conf;
 	c->result = RAFT_CHANGE_DONE;
-	c->subject = leaver(change);
+	c->subject = left_at_once(change);
 	for (i = 0; change->joint && i < c->n; i++)
 		if (!is_learner(&c->m[i]))
 			c->m[i].flags |= RAFT_MEMBER_OLD;
@@ -242,8 +245,8 @@ static int build(struct raft *r, const struct raft_change *change,
 }
 
 /* In force from here on. */
-static int append(struct raft *r, const struct raft_membership *c, u32 origin,
-		  u64 incarnation, u64 serial)
+static int append_config(struct raft *r, const struct raft_membership *c, u32 origin,
+			 u64 incarnation, u64 serial)
 {
 	struct raft_entry e = {
 		.type = RAFT_ENTRY_CONFIG,
@@ -254,12 +257,17 @@ static int append(struct raft *r, const struct raft_membership *c, u32 origin,
 		.payload = r->conf_spare,
 		.len = RAFT_CONFIG_BYTES,
 	};
+	struct raft_membership now;
 
 	if (!e.payload)
 		return -ENOMEM;
 	raft_membership_encode(c, raft_payload_bytes(e.payload));
 	if (!raft_append_local(r, &e))
 		return -ENOSPC;
+	now = *c;
+	now.index = r->log.last;
+	raft_membership_use(r, &now);
+	raft_request_logged(r, &e);
 	/* The log has a reference of its own. */
 	r->conf_spare = NULL;
 	raft_payload_put(e.payload);
@@ -267,13 +275,13 @@ static int append(struct raft *r, const struct raft_membership *c, u32 origin,
 	return 0;
 }
 
-/* Who was to vote stays a learner if it was one, or is no member again. */
+/* The node stays a learner if it was one, else it is no member again. */
 static void end_promotion(struct raft_membership *c, struct raft_member *m)
 {
 	if (m->flags & RAFT_MEMBER_KEEP)
 		m->flags = RAFT_MEMBER_LEARNER;
 	else
-		drop(c, m);
+		drop_member(c, m);
 }
 
 static struct raft_member *find_promoted(struct raft_membership *c)
@@ -286,7 +294,7 @@ static struct raft_member *find_promoted(struct raft_membership *c)
 	return NULL;
 }
 
-/* What takes back: see the top of the file. */
+/* The configuration that takes the change back: see the top of the file. */
 static int abort_change(struct raft *r, struct raft_membership *c)
 {
 	struct raft_member *m;
@@ -317,12 +325,12 @@ static int abort_change(struct raft *r, struct raft_membership *c)
 
 static int may_change(const struct raft *r)
 {
-	if (!raft_leader_confirmed(r) && !RAFT_MUTANT("change-before-commit"))
+	if (!raft_leader_confirmed(r))
 		return -EAGAIN;
 	if (r->transfer.target || r->newcomers.conf.n)
 		return -EBUSY;
-	if ((r->conf.index > r->commit || raft_is_joint(&r->conf) ||
-	     r->promote) && !RAFT_MUTANT("two-changes"))
+	if (r->conf.index > r->commit || raft_is_joint(&r->conf) ||
+	    r->promote)
 		return -EBUSY;
 	return 0;
 }
@@ -346,7 +354,7 @@ static void go_on_waiting(struct raft *r)
 	int err = raft_newcomers_ready(r);
 
 	if (!err)
-		err = append(r, &w->conf, w->origin, w->incarnation, w->serial);
+		err = append_config(r, &w->conf, w->origin, w->incarnation, w->serial);
 	/* Without memory: at the next step. */
 	if (err != -EAGAIN && err != -ENOMEM)
 		end_waiting(r, err);
@@ -360,7 +368,6 @@ static void go_on_waiting(struct raft *r)
  * @incarnation: its boot
  * @serial: the number of its request
  *
- * Context: owner thread, in a step.
  * Return: 0, or why it is refused: see raft_update.change_result.
  */
 int raft_change_execute(struct raft *r, const struct raft_change *change,
@@ -379,7 +386,7 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	} else {
 		err = may_change(r);
 		if (!err)
-			err = build(r, change, &w.conf);
+			err = build_config(r, change, &w.conf);
 	}
 	if (err)
 		return err;
@@ -388,7 +395,7 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 		return -ENOSPC;
 	if (change->joint && raft_newcomers_await(r, &w))
 		return 0;
-	err = append(r, &w.conf, origin, incarnation, serial);
+	err = append_config(r, &w.conf, origin, incarnation, serial);
 	if (aborts && !err)
 		end_waiting(r, -ECANCELED);
 	return err;
@@ -401,12 +408,12 @@ static void follow_up(struct raft *r, const struct raft_membership *c)
 
 	/* Without memory or room: at the next step. */
 	if (e)
-		append(r, c, e->origin, e->incarnation, e->serial);
+		append_config(r, c, e->origin, e->incarnation, e->serial);
 	else if (r->conf.index && r->conf.index == r->image.conf.index)
-		append(r, c, r->image.origin, r->image.incarnation,
-		       r->image.serial);
+		append_config(r, c, r->image.origin, r->image.incarnation,
+			      r->image.serial);
 	else
-		append(r, c, 0, 0, 0);
+		append_config(r, c, 0, 0, 0);
 }
 
 static void leave_joint(struct raft *r)
@@ -417,7 +424,7 @@ static void leave_joint(struct raft *r)
 	c.result = RAFT_CHANGE_DONE;
 	for (i = c.n; i--;) {
 		if (c.m[i].flags & RAFT_MEMBER_GONE)
-			drop(&c, &c.m[i]);
+			drop_member(&c, &c.m[i]);
 		else
 			c.m[i].flags &= ~RAFT_MEMBER_OLD;
 	}
@@ -427,7 +434,7 @@ static void leave_joint(struct raft *r)
 static void end_catch_up(struct raft *r, enum raft_change_result result)
 {
 	struct raft_membership c = r->conf;
-	struct raft_member *m = find(&c, r->promote);
+	struct raft_member *m = find_member(&c, r->promote);
 
 	if (!m)
 		return;
@@ -441,7 +448,7 @@ static void end_catch_up(struct raft *r, enum raft_change_result result)
 	follow_up(r, &c);
 }
 
-static void begin_round(struct raft *r, u32 round)
+static void begin_catch_up(struct raft *r, u32 round)
 {
 	r->catch_up.round = round;
 	r->catch_up.target = r->log.last;
@@ -464,7 +471,7 @@ static void catch_up(struct raft *r)
 		memset(cu, 0, sizeof(*cu));
 		cu->id = p->id;
 		cu->progress = r->now;
-		begin_round(r, 1);
+		begin_catch_up(r, 1);
 	}
 	if (p->match > cu->match) {
 		cu->match = p->match;
@@ -472,9 +479,7 @@ static void catch_up(struct raft *r)
 	}
 	/* A large snapshot takes its time (trap 47). */
 	cu->progress = max(cu->progress, p->snap.progress);
-	if (RAFT_MUTANT("promote-empty")) {
-		end_catch_up(r, RAFT_CHANGE_DONE);
-	} else if (p->match < cu->target) {
+	if (p->match < cu->target) {
 		if (r->now - cu->progress >
 		    CATCH_UP_PATIENCE * r->cfg.election_timeout)
 			end_catch_up(r, RAFT_CHANGE_GIVEN_UP);
@@ -483,7 +488,7 @@ static void catch_up(struct raft *r)
 	} else if (cu->round == CATCH_UP_ROUNDS) {
 		end_catch_up(r, RAFT_CHANGE_TOO_SLOW);
 	} else {
-		begin_round(r, cu->round + 1);
+		begin_catch_up(r, cu->round + 1);
 	}
 }
 
@@ -509,7 +514,7 @@ static void step_down(struct raft *r)
  * raft_change_lead() - a leader goes on with the change that is under way
  * @r: the core, a leader
  *
- * Context: owner thread, towards the end of a step.
+ * Context: towards the end of a step.
  */
 void raft_change_lead(struct raft *r)
 {
@@ -517,14 +522,12 @@ void raft_change_lead(struct raft *r)
 		r->catch_up.id = 0;
 	if (r->conf.index > r->commit || !raft_leader_confirmed(r))
 		return;
-	if (raft_is_joint(&r->conf)) {
-		if (!RAFT_MUTANT("no-auto-leave"))
-			leave_joint(r);
-	} else if (!raft_votes(r->self)) {
+	if (raft_is_joint(&r->conf))
+		leave_joint(r);
+	else if (!raft_votes(r->self))
 		step_down(r);
-	} else if (r->promote) {
+	else if (r->promote)
 		catch_up(r);
-	} else if (r->newcomers.conf.n) {
+	else if (r->newcomers.conf.n)
 		go_on_waiting(r);
-	}
 }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * election.c - roles, terms, votes: Raft 5.2, 5.4.1, thesis 9.6 and 4.2.3.
+ * election.c - elections: when a node asks for votes, and to which node it gives its own.
  *
- * The only file that changes role, term and vote.  Durability of the vote is
- * hold.c's: what is sent here through raft_hold() leaves when it is on disk, and
- * a candidate's own vote is counted only then (trap 3).
+ * Raft 5.2 and 5.4.1, thesis 9.6 and 4.2.3.
+ *
+ * Durability of the vote is outbox.c's: what is sent here through raft_hold() leaves
+ * when it is on disk, and a candidate's own vote is counted only then (trap 3).  Nobody
+ * becomes leader here: raft_step() asks raft_ballot_won() when the event is handled.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -20,97 +24,6 @@
 #define TERM_LEAP	0x10000000000ULL
 #define TERM_REST	60000000000ULL	/* ns from one leap to the next */
 
-/* splitmix64: the event brings the entropy, this only stretches it. */
-static u32 next_random(struct raft *r)
-{
-	u64 z = (r->random += 0x9e3779b97f4a7c15ULL);
-
-	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
-	z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
-	return (u32)(z >> 32);
-}
-
-/**
- * raft_reset_election_timer() - draw a new election deadline
- * @r: the core
- *
- * From [T, 2T), T the election timeout (Raft 5.2, 9.3).
- *
- * Context: owner thread, in a step.
- */
-void raft_reset_election_timer(struct raft *r)
-{
-	u64 us = div_u64(r->cfg.election_timeout, 1000);
-	u64 jitter = ((u64)next_random(r) * (us & U32_MAX) >> 32) * 1000;
-
-	r->election_deadline = r->now + r->cfg.election_timeout + jitter;
-}
-
-static void clear_votes(struct raft *r)
-{
-	struct raft_peer *p;
-
-	raft_for_each_peer(r, p)
-		p->vote = 0;
-	r->sounding = 0;
-}
-
-static void set_term(struct raft *r, u64 term, u32 vote)
-{
-	if (term != r->term) {
-		r->verified = 0;
-		if (!RAFT_MUTANT("early-outlives-term"))
-			raft_early_drop(r);
-	}
-	if (RAFT_MUTANT("promise-ends-with-term") && !vote)
-		r->loyal_until = 0;
-	r->term = term;
-	r->vote = vote;
-	r->state_changed = true;
-}
-
-static void set_leader(struct raft *r, u32 leader)
-{
-	if (r->leader == leader)
-		return;
-	r->leader = leader;
-	r->state_changed = true;
-	raft_read_restart(r);
-	if (!leader)
-		return;
-	raft_forward_restart(r);
-	raft_request_leader(r);
-}
-
-/**
- * raft_become_follower() - step down, or learn of a newer term (Raft 5.1)
- * @r: the core
- * @term: at least the current term; the vote is kept within a term (trap 5)
- * @leader: its leader, 0 if not known
- *
- * A follower that merely learns of a term keeps its timer; one that steps down
- * starts it (trap 35).
- *
- * Context: owner thread, in a step.
- */
-void raft_become_follower(struct raft *r, u64 term, u32 leader)
-{
-	if (r->role != RAFT_FOLLOWER) {
-		r->role = RAFT_FOLLOWER;
-		r->state_changed = true;
-		raft_reset_election_timer(r);
-		memset(&r->transfer, 0, sizeof(r->transfer));
-		raft_newcomers_forget(r);
-		/* A tally must not leak into the next ballot (trap 32). */
-		clear_votes(r);
-	}
-	if (term > r->term)
-		set_term(r, term, 0);
-	else if (RAFT_MUTANT("forget-vote-on-stepdown"))
-		r->vote = 0;
-	set_leader(r, leader);
-}
-
 /* Terms up to there are taken as they come. */
 static u64 next_terms(const struct raft *r)
 {
@@ -122,17 +35,16 @@ static u64 next_terms(const struct raft *r)
  * @r: the core
  * @term: the term of a message, above the own one
  *
- * Terms end at RAFT_MAX_TERM, and with them the group: one message must not bring it there
- * (trap 56).  But a group that was sent ahead stays there, and who was away, or is new,
- * has to follow.  So a node goes towards such a term in leaps, one a minute: 45 days
- * of them are between TERM_DATES and the end.
+ * Terms end at RAFT_MAX_TERM, and with them the group.  One message must not bring it there (trap
+ * 56).  But if a group was once sent far ahead, it stays there, and a node that was away, or is
+ * new, has to follow.  So a node approaches such a term in leaps, one a minute.  From TERM_DATES
+ * to the end takes 45 days of them.
  *
- * Context: owner thread, in a step.
  * Return: true if so: the message is to be ignored.
  */
 bool raft_term_is_absurd(struct raft *r, u64 term)
 {
-	if (term <= next_terms(r) || RAFT_MUTANT("any-term"))
+	if (term <= next_terms(r))
 		return false;
 	if (r->now < r->leap_at)
 		return true;
@@ -142,40 +54,15 @@ bool raft_term_is_absurd(struct raft *r, u64 term)
 }
 
 /**
- * raft_leader_seen() - a message of the leader of the current term came
- * @r: the core
- * @leader: its id
- * @fresh: not a copy or a late one: only that proves that it lives (trap 36)
- *
- * A candidate of the same term falls back (Raft 5.2, trap 37).
- *
- * Context: owner thread, in a step.
- */
-void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
-{
-	if (RAFT_MUTANT("no-timer-fresh"))
-		fresh = true;
-	if (fresh) {
-		if (r->role != RAFT_FOLLOWER)
-			raft_become_follower(r, r->term, leader);
-		raft_promise_give(r);
-		raft_reset_election_timer(r);
-	}
-	if (r->role == RAFT_FOLLOWER)
-		set_leader(r, leader);
-}
-
-/**
  * raft_protects_leader() - must a candidate be refused, whatever its log has?
  * @r: the core
  * @m: its PREVOTE or VOTE
  *
- * Leader stickiness (thesis 4.2.3): who heard a leader has promised to help nobody
- * to depose it, perhaps before a crash (trap 40); the leader itself does not help
- * either, CheckQuorum ends its belief (traps 34, 43).  Unless the leader itself wants
- * that candidate (trap 38).
+ * Leader stickiness (thesis 4.2.3).  A node that hears a leader has promised not to help any other
+ * node to replace it, perhaps before a crash (trap 40).  A leader refuses, too, until CheckQuorum
+ * makes it step down (traps 34, 43).  Only a candidate that the leader itself wants is not refused
+ * (trap 38).
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_protects_leader(const struct raft *r, const struct raft_msg *m)
@@ -193,30 +80,14 @@ bool raft_protects_leader(const struct raft *r, const struct raft_msg *m)
  * @last_term: its last term
  *
  * Raft 5.4.1, and trap 27: a node that may have lost what it once had counts as
- * having it (lost.c).
+ * having it (data_loss.c).
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
 	return raft_lost_suffices(r, last, last_term) &&
 	       raft_log_up_to_date(&r->log, last, last_term);
-}
-
-/**
- * raft_disk_stalled() - has the log stopped making progress?
- * @r: the core
- *
- * Context: owner thread.
- * Return: true if work is outstanding and nothing completed for an election
- * timeout.
- */
-bool raft_disk_stalled(const struct raft *r)
-{
-	return r->persisted_seq < r->persist_seq &&
-	       r->now >= r->persist_since + r->cfg.election_timeout &&
-	       !RAFT_MUTANT("watchdog-sleeps");
 }
 
 static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
@@ -245,13 +116,13 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 }
 
 /*
- * A store in doubt knows of no term, and there may have been some: if it begins a new
- * history, that must not have terms of the old one, or their logs would look the same.
- * Terms pass more slowly than milliseconds do.
+ * A new store knows no term, but the node may have lost a log with some.  If a new
+ * history had the same terms, the logs of both would look the same.  So it begins with
+ * the date in ms: terms pass more slowly.
  */
 static u64 next_term(const struct raft *r)
 {
-	if (!raft_is_unproven(r) || RAFT_MUTANT("new-log-old-terms"))
+	if (!raft_is_unproven(r))
 		return r->term + 1;
 	return max(r->term + 1, div_u64(r->cfg.incarnation, MILLION));
 }
@@ -259,25 +130,20 @@ static u64 next_term(const struct raft *r)
 static void become_candidate(struct raft *r, u8 flags)
 {
 	r->role = RAFT_CANDIDATE;
-	clear_votes(r);
-	set_leader(r, 0);
-	set_term(r, next_term(r), r->cfg.id);
+	raft_clear_votes(r);
+	raft_set_leader(r, 0);
+	raft_set_term(r, next_term(r), r->cfg.id);
 	raft_reset_election_timer(r);
 	ask_for_votes(r, RAFT_MSG_VOTE, r->term, flags);
-	if (RAFT_MUTANT("vote-before-durable")) {
-		r->self->vote = 1;
-		if (raft_quorum_vote(r) > 0)
-			raft_become_leader(r);
-	}
 }
 
 static void become_precandidate(struct raft *r)
 {
 	r->role = RAFT_PRECANDIDATE;
 	r->state_changed = true;
-	clear_votes(r);
+	raft_clear_votes(r);
 	/* Else it would keep refusing others (trap 32). */
-	set_leader(r, 0);
+	raft_set_leader(r, 0);
 	raft_reset_election_timer(r);
 	/* A pre-vote for itself promises nothing: it counts at once. */
 	r->self->vote = 1;
@@ -293,8 +159,6 @@ static void become_precandidate(struct raft *r)
  *
  * Nothing happens at a leader, or at a node that may not (traps 24, 25), nor
  * while the disk does not answer: such a leader could commit nothing.
- *
- * Context: owner thread, in a step.
  */
 void raft_campaign(struct raft *r)
 {
@@ -317,12 +181,10 @@ void raft_campaign(struct raft *r)
  *
  * It may have been promised more, with another time-out, or by a clock that was not
  * corrected meanwhile.
- *
- * Context: owner thread, in a step.
  */
 void raft_election_due(struct raft *r)
 {
-	if (raft_promise_holds(r) && !RAFT_MUTANT("promise-not-to-itself"))
+	if (raft_promise_holds(r))
 		raft_reset_election_timer(r);
 	else
 		raft_campaign(r);
@@ -334,16 +196,13 @@ void raft_election_due(struct raft *r)
  *
  * No pre-vote, and voters need not be loyal to the leader: it asked for it
  * itself (thesis 3.10, trap 38).
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_timeout_now(struct raft *r)
 {
 	if (!raft_may_campaign(r) || raft_disk_stalled(r) ||
 	    r->term >= RAFT_MAX_TERM)
 		return;
-	become_candidate(r, RAFT_MUTANT("transfer-respects-stickiness") ?
-			    0 : RAFT_MSG_TRANSFER);
+	become_candidate(r, RAFT_MSG_TRANSFER);
 }
 
 /**
@@ -352,20 +211,18 @@ void raft_handle_timeout_now(struct raft *r)
  *
  * It could if it reaches a majority both ways.  Any answer to a pre-vote tells that:
  * voters are loyal, and refuse.
- *
- * Context: owner thread, in a step.
  */
 void raft_sound_out(struct raft *r)
 {
 	if (!raft_may_campaign(r) || raft_disk_stalled(r))
 		return;
-	clear_votes(r);
+	raft_clear_votes(r);
 	r->sounding = r->term;
 	r->self->vote = 1;
 	ask_for_votes(r, RAFT_MSG_PREVOTE, r->term + 1, 0);
 }
 
-static void sounded(struct raft *r, struct raft_peer *p)
+static void handle_sounding(struct raft *r, struct raft_peer *p)
 {
 	p->vote = 1;
 	if (raft_quorum_vote(r) <= 0)
@@ -377,8 +234,6 @@ static void sounded(struct raft *r, struct raft_peer *p)
 /**
  * raft_count_own_vote() - the candidate's vote for itself is on disk
  * @r: the core
- *
- * Context: owner thread, in a step.
  */
 void raft_count_own_vote(struct raft *r)
 {
@@ -386,8 +241,31 @@ void raft_count_own_vote(struct raft *r)
 	    !raft_hard_state_durable(r))
 		return;
 	r->self->vote = 1;
-	if (raft_quorum_vote(r) > 0)
-		raft_become_leader(r);
+}
+
+/**
+ * raft_ballot_won() - has a majority voted for this node?
+ * @r: the core
+ *
+ * Return: true if so: it is to lead.
+ */
+bool raft_ballot_won(const struct raft *r)
+{
+	return r->role == RAFT_CANDIDATE && raft_quorum_vote(r) > 0;
+}
+
+/*
+ * A leader without any use stands back: stand_back() in replication.c.  But a candidate with an
+ * older log cannot win without this node.  If that candidate lacks only entries that are here,
+ * this node is needed again.
+ */
+static void stand_again(struct raft *r, const struct raft_msg *m)
+{
+	if (r->now >= r->standstill.until || m->index < r->log.base ||
+	    raft_log_suffices(r, m->index, m->log_term))
+		return;
+	r->standstill.until = 0;
+	raft_reset_election_timer(r);
 }
 
 /**
@@ -395,11 +273,9 @@ void raft_count_own_vote(struct raft *r)
  * @r: the core
  * @m: m->term is the term the sender would campaign in
  *
- * A yes promises nothing and changes nothing here.  It carries the term asked
- * for; a no carries the own term, so that who is behind catches up (trap 30).
- * Every node answers, learners too: they may be voters already (trap 24).
- *
- * Context: owner thread, in a step.
+ * A yes promises nothing and changes nothing here.  It carries the term that was asked for.  A no
+ * carries the own term, so that a sender with an older term catches up (trap 30).  Every node
+ * answers, also a learner, which may be a voter already (trap 24).
  */
 void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 {
@@ -412,6 +288,7 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 		raft_emit(r, &out);
 		return;
 	}
+	stand_again(r, m);
 	out.flags = RAFT_MSG_REJECT;
 	raft_hold(r, &out, 0);
 }
@@ -420,8 +297,6 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
  * raft_handle_vote() - VOTE: RequestVote (Raft 5.2, 5.4.1)
  * @r: the core
  * @m: of the current term, or of an older one, which is told so
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 {
@@ -431,18 +306,19 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	 * 2. Grant if votedFor is null or the candidate (again: trap 7), and
 	 *    the candidate's log is at least as up to date.  A term that has a
 	 *    leader needs no other.
-	 * A new store votes only for who asked this boot: founded() in lost.c.
+	 * A new log votes only for a candidate that asked this boot: founded_group() in
+	 * data_loss.c.
 	 */
 	out.commit = r->commit;
 	if (m->term == r->term &&
-	    (!raft_is_unproven(r) || m->to_inc == r->cfg.incarnation ||
-	     RAFT_MUTANT("new-log-late-vote")) &&
+	    (!raft_is_unproven(r) || m->to_inc == r->cfg.incarnation) &&
 	    (r->vote == m->from ||
 	     (!r->vote && !r->leader && !raft_protects_leader(r, m))) &&
 	    raft_log_suffices(r, m->index, m->log_term)) {
 		r->vote = m->from;
 		raft_reset_election_timer(r);
 	} else {
+		stand_again(r, m);
 		out.flags = RAFT_MSG_REJECT;
 	}
 	raft_hold(r, &out, 0);
@@ -455,8 +331,6 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
  * @m: of the current term, or the grant of a pre-vote for the next one
  *
  * Each kind counts only in its own ballot (trap 8).
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 			   const struct raft_msg *m)
@@ -464,11 +338,8 @@ void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 	bool pre = m->type == RAFT_MSG_PREVOTE_RESP;
 	bool yes = !(m->flags & RAFT_MSG_REJECT);
 
-	if (RAFT_MUTANT("prevote-counts-as-vote") && pre && yes &&
-	    r->role == RAFT_CANDIDATE && m->term == r->term)
-		pre = false;
 	if (pre && r->sounding && r->sounding == r->term) {
-		sounded(r, p);
+		handle_sounding(r, p);
 		return;
 	}
 	if (r->role != (pre ? RAFT_PRECANDIDATE : RAFT_CANDIDATE))
@@ -480,8 +351,6 @@ void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 	case 1:
 		if (pre)
 			become_candidate(r, 0);
-		else
-			raft_become_leader(r);
 		break;
 	case -1:
 		raft_become_follower(r, r->term, 0);

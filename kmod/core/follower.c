@@ -2,32 +2,13 @@
 /*
  * follower.c - the receiving side of AppendEntries (Raft 5.3, figure 2).
  *
- * Input comes from the wire: every claim is checked, nothing is asserted.  The
- * log is cut only at a real conflict and never at or below the commit index
- * (traps 11, 12).
+ * Never trusts a message: it checks each claim, and asserts nothing.  Cuts the log only
+ * at a real conflict, and never at or below the commit index (traps 11, 12).
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
-
-/**
- * raft_commit_to() - entries are known to be committed
- * @r: the core
- * @commit: the last one, in the log
- *
- * Context: owner thread, in a step.
- */
-void raft_commit_to(struct raft *r, u64 commit)
-{
-	u64 i;
-
-	if (commit <= r->commit)
-		return;
-	for (i = r->commit + 1; r->role == RAFT_LEADER && i <= commit; i++)
-		r->uncommitted_bytes -= min_t(u64, r->uncommitted_bytes,
-					      raft_log_entry(&r->log, i)->len);
-	r->commit = commit;
-	r->up->flags |= RAFT_UP_COMMIT;
-}
 
 static void truncate_from(struct raft *r, u64 from)
 {
@@ -48,43 +29,11 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 {
 	struct raft_membership c;
 
-	/* It was legible when it came, or was made here. */
+	/* It was legible when it came. */
 	if (!raft_membership_read(&c, e, r->log.last))
 		return;
 	raft_membership_use(r, &c);
 	raft_request_logged(r, e);
-}
-
-/**
- * raft_append_local() - put an entry at the end of the own log
- * @r: the core
- * @e: the entry; its payload stays the caller's
- *
- * Context: owner thread, in a step.
- * Return: false if the disk or the memory has no room.
- */
-bool raft_append_local(struct raft *r, const struct raft_entry *e)
-{
-	u32 bytes = raft_entry_disk_bytes(e->len);
-
-	/* A no-op has its own reserve on disk: a term must be able to start. */
-	if ((e->type != RAFT_ENTRY_NOOP || RAFT_MUTANT("noop-without-reserve")) &&
-	    bytes > r->log_room) {
-		r->up->flags |= RAFT_UP_FULL;
-		return false;
-	}
-	if (r->log.last >= RAFT_MAX_INDEX || !raft_log_append(&r->log, e))
-		return false;
-	r->log_room -= min_t(u64, bytes, r->log_room);
-	if (!r->append_first)
-		r->append_first = r->log.last;
-	if (!r->bare && raft_entry_is_bare(e))
-		r->bare = r->log.last;
-	if (e->type == RAFT_ENTRY_CONFIG)
-		take_config(r, e);
-	else if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation)
-		r->own_logged = max(r->own_logged, e->serial);
-	return true;
 }
 
 /*
@@ -131,9 +80,7 @@ static bool take_entries(struct raft *r, const struct raft_msg *m,
 		const struct raft_entry *e = &m->entries[i];
 
 		if (index + 1 <= r->log.last) {
-			if (raft_log_term(&r->log, index + 1) == e->term &&
-			    !(RAFT_MUTANT("truncate-always") &&
-			      index + 1 > r->commit))
+			if (raft_log_term(&r->log, index + 1) == e->term)
 				continue;
 			if (index + 1 <= r->commit) {
 				r->conflicts++;
@@ -143,15 +90,14 @@ static bool take_entries(struct raft *r, const struct raft_msg *m,
 		}
 		if (!raft_append_local(r, e))
 			break;
+		if (e->type == RAFT_ENTRY_CONFIG)
+			take_config(r, e);
 	}
-	if (RAFT_MUTANT("truncate-always") && index < r->log.last &&
-	    index >= r->commit)
-		truncate_from(r, index + 1);
 	*verified = index;
 	return true;
 }
 
-static void reject(struct raft *r, const struct raft_msg *m)
+static void reject_append(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
 	u64 hint = raft_log_find_by_term(&r->log, m->index, m->log_term);
@@ -163,9 +109,9 @@ static void reject(struct raft *r, const struct raft_msg *m)
 	raft_hold(r, &out, 0);
 }
 
-/* Nothing is taken, said or promised before a leader has let this node in. */
-static void refuse_lost(struct raft *r, const struct raft_msg *m,
-			enum raft_msg_type type)
+/* Before a leader has let this node in, it takes nothing and promises nothing. */
+static void refuse_append(struct raft *r, const struct raft_msg *m,
+			  enum raft_msg_type type)
 {
 	struct raft_msg out = raft_reply(r, m, type);
 
@@ -173,27 +119,8 @@ static void refuse_lost(struct raft *r, const struct raft_msg *m,
 	raft_hold(r, &out, 0);
 }
 
-/**
- * raft_bare_up_to() - what is acknowledged up to an index may lack commands
- * @r: the core
- * @index: the index
- *
- * Context: owner thread.
- * Return: RAFT_MSG_BARE if an entry up to there has no command, else 0.
- */
-u8 raft_bare_up_to(const struct raft *r, u64 index)
-{
-	return r->bare && r->bare <= index ? RAFT_MSG_BARE : 0;
-}
-
-/**
- * raft_append_matching() - take the entries of an APPEND, and acknowledge them
- * @r: the core, a follower of m->from
- * @m: the message; the entry before its first one is the leader's, too
- *
- * Context: owner thread, in a step.
- */
-void raft_append_matching(struct raft *r, const struct raft_msg *m)
+/* Take the entries of an APPEND; the entry before its first one is the leader's, too. */
+static void append_matching(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
 	u64 verified;
@@ -213,11 +140,27 @@ void raft_append_matching(struct raft *r, const struct raft_msg *m)
 }
 
 /**
+ * raft_follower_go_on() - take what came early and is not early any more
+ * @r: the core, a follower
+ *
+ * Context: before its batch is made.
+ */
+void raft_follower_go_on(struct raft *r)
+{
+	struct raft_msg m;
+
+	if (!raft_early_next(r, &m))
+		return;
+	append_matching(r, &m);
+	/* There is no room for them. */
+	if (r->verified < m.index + m.n_entries)
+		raft_early_drop(r);
+}
+
+/**
  * raft_handle_append() - APPEND: AppendEntries, with entries or without
  * @r: the core, a follower of m->from in m->term
  * @m: the message
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_append(struct raft *r, const struct raft_msg *m)
 {
@@ -226,11 +169,9 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 	if (!entries_plausible(r, m))
 		return;
 	if (!raft_lost_take(r, m)) {
-		refuse_lost(r, m, RAFT_MSG_APPEND_RESP);
+		refuse_append(r, m, RAFT_MSG_APPEND_RESP);
 		return;
 	}
-	if (RAFT_MUTANT("commit-own-last"))
-		raft_commit_to(r, min(m->commit, r->log.last));
 	/*
 	 * What is committed here is the same at every leader: say so instead of
 	 * comparing (trap 13).
@@ -246,10 +187,10 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 	if (m->index > r->log.last ||
 	    raft_log_term(&r->log, m->index) != m->log_term) {
 		if (!raft_early_keep(r, m))
-			reject(r, m);
+			reject_append(r, m);
 		return;
 	}
-	raft_append_matching(r, m);
+	append_matching(r, m);
 }
 
 /**
@@ -261,10 +202,8 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
  * The answer does not wait for entries on their way to the disk.  It tells what
  * is verified, so that the leader notices lost appends (traps 45, 46), and what
  * of that is durable, so that a lost acknowledgment does no harm.  The round and
- * the time for which this node is loyal are what reads rely on (read.c).  Who has
- * nothing new to say need not, if the leader says so (quiet.c).
- *
- * Context: owner thread, in a step.
+ * the time for which this node is loyal are what reads rely on (read_index.c).  Who has
+ * nothing new to say need not, if the leader says so (heartbeat.c).
  */
 void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 {
@@ -273,28 +212,23 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 
 	if (p && fresh)
 		p->election_timeout = m->reject_index;
-	if (raft_is_unproven(r) && !RAFT_MUTANT("lost-log-acks")) {
-		refuse_lost(r, m, RAFT_MSG_HEARTBEAT_RESP);
+	if (raft_is_unproven(r)) {
+		refuse_append(r, m, RAFT_MSG_HEARTBEAT_RESP);
 		return;
 	}
 	/*
 	 * Only what this leader has verified can be committed by its word: a
 	 * wiped or restarted node has not verified anything yet (trap 10).
 	 */
-	if (RAFT_MUTANT("heartbeat-commit-unbounded"))
-		raft_commit_to(r, min(m->commit, r->log.last));
-	else
-		raft_commit_to(r, min(m->commit, r->verified));
+	raft_commit_to(r, min(m->commit, r->verified));
 	/*
 	 * Who can confirm no entry is no support: a leader that has no better one
 	 * can commit nothing, and must not keep those from the lead who could.
 	 */
-	if (raft_disk_stalled(r) && !RAFT_MUTANT("stalled-supports"))
+	if (raft_disk_stalled(r))
 		return;
 	out.index = r->verified;
 	out.commit = min(r->verified, r->durable);
-	if (RAFT_MUTANT("ack-before-durable"))
-		out.commit = r->verified;
 	out.flags = raft_bare_up_to(r, out.commit);
 	out.log_term = raft_snapshot_wants(r);
 	if (out.log_term)

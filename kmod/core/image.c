@@ -25,6 +25,8 @@
  *
  * origin, incarnation and serial are of the request that the configuration came
  * from.  All integers are little-endian, crc is crc32c of all but itself.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -102,16 +104,14 @@ static u8 advance_proposal(struct raft_image *img, const struct raft_entry *e,
 }
 
 /*
- * Who left last is first: the last RAFT_MAX_NODES of those who are not back.  A node
- * that boots with a snapshot must know that it is one.  Who came with nothing but the
- * log does not know the initial configuration, so the entry says who left that.
+ * Nodes that left, the last one first, without those that came back.  A node that boots with a
+ * snapshot must know that it was removed.  A node that joined with an empty log does not know the
+ * initial configuration.  So the entry itself names the nodes that left it.
  */
 static void note_left(struct raft_image *img, const struct raft_membership *new)
 {
 	u32 left[2 * RAFT_MAX_NODES], n = 0, i;
 
-	if (RAFT_MUTANT("image-forgets-left"))
-		return;
 	for (i = 0; i < img->conf.n; i++)
 		if (!raft_member_of(new, img->conf.m[i].id))
 			left[n++] = img->conf.m[i].id;
@@ -146,7 +146,6 @@ static void advance_config(struct raft_image *img, const struct raft_entry *e,
  * @img: the image
  * @id: the node
  *
- * Context: owner thread.
  * Return: true if it did, and is not back, and not too many did since.
  */
 bool raft_image_left(const struct raft_image *img, u32 id)
@@ -160,9 +159,9 @@ bool raft_image_left(const struct raft_image *img, u32 id)
 }
 
 /**
- * raft_image_apply() - let an image go on by one entry
+ * raft_image_apply() - apply one entry to an image
  * @img: the image
- * @e: the entry behind it
+ * @e: the next entry
  *
  * Context: any; one caller at a time.
  * Return: RAFT_ENTRY_APPLIED or _DROPPED, 0 if the entry is no proposal.
@@ -185,8 +184,6 @@ u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e)
  * raft_image_advance() - let the image go on to a later index
  * @r: the core
  * @index: applied, still in memory; nothing happens if the image is there
- *
- * Context: owner thread.
  */
 void raft_image_advance(struct raft *r, u64 index)
 {
@@ -253,7 +250,6 @@ static void put_clients(const struct raft_tables *t, u8 *buf)
  * @img: the image, with a configuration
  * @buf: RAFT_SNAPSHOT_META bytes, filled
  *
- * Context: owner thread.
  * Return: bytes used.
  */
 u32 raft_image_encode(const struct raft_image *img, u8 *buf)
@@ -378,13 +374,12 @@ static bool clients_ok(const u8 *buf, u32 n, u64 index)
 }
 
 /**
- * raft_image_decode() - an image from bytes nobody vouches for
+ * raft_image_decode() - an image from bytes that may be forged or damaged
  * @img: filled if the image is good, else as before; NULL: only look
- * @s: which snapshot it is to be of
+ * @s: the snapshot that it must belong to
  * @buf: the bytes; the image is at their start
  * @len: how many
  *
- * Context: owner thread.
  * Return: 0, -EINVAL.
  */
 int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,

@@ -2,30 +2,32 @@
 /*
  * incarnation.c - a node goes on as if it had booted again.
  *
- * A boot is known by its incarnation, and only the latest boot of a node is heard.  What it
- * proposes is numbered from 1, and whatever does not go on from there is a copy
- * (session.c).  Two things make a boot unheard, and neither would ever end:
- *   - a new log takes its incarnation from the date.  If the clock is behind, the others
- *     know a later boot of the node, from before it lost its log;
- *   - a node that was removed comes back in the same boot, and the group has given its
- *     session to another origin meanwhile.
+ * The incarnation names a boot, and other nodes hear only the latest boot of a node.
+ * Its proposals are numbered from 1, and what does not go on from there is a copy
+ * (dedup.c).  Two things would make a boot unheard for ever:
+ *   - A new log takes its incarnation from the date.  If the clock is behind, the
+ *     others know a later boot of the node, from before it lost its log.
+ *   - A node was removed and comes back in the same boot, and the group has given its
+ *     session to another origin.
  *
- * Such a node takes an incarnation that is later than all that it hears of, makes it
- * durable, and begins to count anew.  As after a crash, nobody here can know what became of
- * the proposals and requests that wait at that moment.
+ * Such a node takes an incarnation above all that it hears of, makes it durable, and
+ * begins to count anew.  As after a crash, it cannot know what became of the proposals
+ * and requests that wait then.
  *
  * Owns raft.cfg.incarnation and raft.renewal.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * Later by up to 18 minutes, at random: boots of this node that nobody told of may have had
- * the next ones.
+ * Later by up to 18 minutes, at random: an earlier boot that this node never heard of
+ * may have had the next number.
  */
-static void renew(struct raft *r, u64 above)
+static void renew_incarnation(struct raft *r, u64 above)
 {
-	u64 more = RAFT_MUTANT("boot-again") ? 0 : r->random >> 24;
+	u64 more = r->random >> 24;
 
 	/* What is absurd no log could be recovered with. */
 	if (!(above >> 61) && r->renewal.incarnation <= above)
@@ -39,14 +41,11 @@ static void renew(struct raft *r, u64 above)
  *
  * With entries in its log it is the latest one.  If others know a later one, another machine
  * has its id, and may have voted: this one must not be heard again.
- *
- * Context: owner thread, in a step.
  */
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
 {
-	if (m->to_inc > r->cfg.incarnation && !r->log.last &&
-	    !RAFT_MUTANT("boot-unheard"))
-		renew(r, m->to_inc);
+	if (m->to_inc > r->cfg.incarnation && !r->log.last)
+		renew_incarnation(r, m->to_inc);
 }
 
 /**
@@ -56,41 +55,34 @@ void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
  * Not if its session is that of a later boot, or has forgotten this one.  Nor would an old
  * copy be known as one then.  A change that is under way is known to the leader by this
  * boot, and comes first.
- *
- * Context: owner thread, in a step.
  */
 void raft_incarnation_check(struct raft *r)
 {
 	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
 	u64 last = s ? s->incarnation : 0;
 
-	if (last == r->cfg.incarnation ||
-	    r->requests[RAFT_REQ_CHANGE].active || RAFT_MUTANT("session-forgotten"))
+	if (last == r->cfg.incarnation || r->requests[RAFT_REQ_CHANGE].active)
 		return;
 	if (last > r->cfg.incarnation || r->pend_first > 1)
-		renew(r, max(last, r->cfg.incarnation));
+		renew_incarnation(r, max(last, r->cfg.incarnation));
 }
 
 /**
  * raft_incarnation_persisted() - a batch is durable: does another boot begin?
  * @r: the core
  *
- * Context: owner thread, in a step.
+ * Return: true if so: what waits here is to be told, and is counted from 1 again.
  */
-void raft_incarnation_persisted(struct raft *r)
+bool raft_incarnation_persisted(struct raft *r)
 {
 	u64 next = r->renewal.incarnation;
 
 	if (next <= r->cfg.incarnation || r->renewal.handed != next ||
 	    r->persisted_seq < r->renewal.seq)
-		return;
-	raft_pending_drop(r);
-	raft_request_forgotten(r);
-	r->pend_first = 1;
-	r->own_logged = 0;
+		return false;
 	r->cfg.incarnation = next;
 	r->self->incarnation = next;
-	raft_forward_restart(r);
 	r->up->flags |= RAFT_UP_INCARNATION;
 	r->up->incarnation = next;
+	return true;
 }

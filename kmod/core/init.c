@@ -127,15 +127,15 @@ int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random
 }
 
 /**
- * raft_log_begin() - the log on disk begins behind an entry
+ * raft_log_begin() - the log on disk begins after an entry
  * @r: the core, after raft_snapshot_load(), before raft_log_load()
  * @base: index of that entry
  * @term: its term
  *
- * Without any snapshot that one is gone, and is fetched: snapshot_lost.c.
+ * If there is no snapshot, it is lost, and the node fetches one: snapshot_lost.c.
  *
  * Context: as raft_init().
- * Return: 0, -EINVAL: the snapshot does not reach so far.
+ * Return: 0, -EINVAL: the snapshot does not reach that far.
  */
 int raft_log_begin(struct raft *r, u64 base, u64 term)
 {
@@ -200,7 +200,7 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	raft_membership_use(r, &c);
 	last_term = raft_log_term(&r->log, r->log.last);
 	r->term = hs->term;
-	r->vote = RAFT_MUTANT("boot-forgets-vote") ? 0 : hs->vote;
+	r->vote = hs->vote;
 	raft_lost_start(r, hs);
 	raft_promise_start(r, hs);
 	/* As handed to the log: a raised term below goes there first. */
@@ -254,7 +254,7 @@ void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c))
  *
  * What was promised by the old ones holds: promise.c.
  *
- * Context: owner thread, between steps; a TICK should follow.
+ * Context: between steps; a TICK should follow.
  * Return: 0, -EINVAL.
  */
 int raft_reconfigure(struct raft *r, const struct raft_config *cfg)

@@ -6,19 +6,20 @@
  *	    ^^^^^       ^^^^^
  *	    on disk     in memory
  *
- * The log begins behind its base, the entry that compaction dropped last: of
- * that one only index and term are left.  Of entries that were evicted the terms
- * are (terms.c).  Owns the chunks that the shell gave and one payload reference
- * per entry in memory.  Knows nothing of commit, votes or disks, and never
- * decides what to drop.
+ * The log begins after its base, the last entry that compaction dropped.  Only the index and term
+ * of the base are known.  Of evicted entries the terms are kept (terms.c).  Owns one payload
+ * reference for each entry in memory.  Its chunks come from chunk.c.  Knows nothing of commit,
+ * votes or disks, and never decides what to drop.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * Chunks count from that of index 1; the table is a ring of those in use.  Where
- * one is depends on its number alone: who reads an entry need not know what is
- * dropped before it meanwhile.
+ * Chunks are counted from index 1 on, and the table is a ring of those in use.  The place of a
+ * chunk depends on its number alone.  So a reader of an entry need not know whether earlier ones
+ * are dropped meanwhile.
  */
 static u64 chunk_of(u64 index)
 {
@@ -71,7 +72,6 @@ bool raft_entry_is_bare(const struct raft_entry *e)
  * @log: the log
  * @index: log->base to log->last; 0 is before the first entry: term 0
  *
- * Context: owner thread.
  * Return: the term, 0 if @index is not in the log.
  */
 u64 raft_log_term(const struct raft_log *log, u64 index)
@@ -83,50 +83,6 @@ u64 raft_log_term(const struct raft_log *log, u64 index)
 	if (index > log->base && index <= log->evicted)
 		return raft_terms_at(&log->terms, index);
 	return e ? e->term : 0;
-}
-
-/**
- * raft_chunks_take() - take memory that no core uses
- * @spare: the chunks
- *
- * Context: owner thread.
- * Return: a chunk, NULL if there is none.
- */
-struct raft_log_chunk *raft_chunks_take(struct raft_chunks *spare)
-{
-	struct raft_log_chunk *c = spare->first;
-
-	if (!c)
-		return NULL;
-	spare->first = c->next;
-	spare->n--;
-	return c;
-}
-
-/**
- * raft_chunk_get() - take memory from the spare chunks
- * @log: the log
- *
- * Context: owner thread.
- * Return: a chunk, NULL if there is none.
- */
-struct raft_log_chunk *raft_chunk_get(struct raft_log *log)
-{
-	return raft_chunks_take(log->spare);
-}
-
-/**
- * raft_chunk_put() - a chunk is not needed any more
- * @log: the log
- * @c: the chunk
- *
- * Context: owner thread.
- */
-void raft_chunk_put(struct raft_log *log, struct raft_log_chunk *c)
-{
-	c->next = log->spare->first;
-	log->spare->first = c;
-	log->spare->n++;
 }
 
 /* The next chunk from the spare ones; NULL if there is none or no slot. */
@@ -157,11 +113,10 @@ static void chunk_drop(struct raft_log *log)
 }
 
 /**
- * raft_log_append() - add an entry behind the last one
+ * raft_log_append() - add an entry after the last one
  * @log: the log
  * @e: copied; the log takes a reference on its payload
  *
- * Context: owner thread.
  * Return: false if there is no memory for it, nothing changed then.
  */
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e)
@@ -200,8 +155,6 @@ static void entry_drop(struct raft_log *log, struct raft_entry *e)
  * @from: first index to drop, above log->evicted
  *
  * Drops from the back, as the disk does (trap 18).
- *
- * Context: owner thread.
  */
 void raft_log_truncate(struct raft_log *log, u64 from)
 {
@@ -258,7 +211,7 @@ void raft_log_compact(struct raft_log *log, u64 index)
 }
 
 /**
- * raft_log_reset() - drop everything and begin behind another entry
+ * raft_log_reset() - drop everything and begin after another entry
  * @log: the log
  * @index: of that entry, which is in a snapshot
  * @term: its term
@@ -287,7 +240,6 @@ void raft_log_reset(struct raft_log *log, u64 index, u64 term)
  * the other side has there: whole terms are skipped at once (Raft 5.3).  What is
  * below the base is not known, so that is no reason to skip.
  *
- * Context: owner thread.
  * Return: the largest index up to @index whose term is at most @term; the base
  * if there is none; @index if that is below the base.
  */
@@ -318,103 +270,13 @@ u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term)
  *
  * Raft 5.4.1, trap 6: the last term decides, then the length.
  *
- * Context: owner thread.
  * Return: true if the candidate's log is at least as up to date.
  */
 bool raft_log_up_to_date(const struct raft_log *log, u64 last, u64 last_term)
 {
 	u64 own_term = raft_log_term(log, log->last);
 
-	if (RAFT_MUTANT("vote-by-term-only"))
-		return true;
 	if (last_term != own_term)
 		return last_term > own_term;
 	return last >= log->last;
-}
-
-/* For each peer that may be sent entries, what is on its way to it. */
-static u32 spare_of(const struct raft *r)
-{
-	u32 rings = r->role == RAFT_LEADER ? r->conf.n : 0;
-
-	return RAFT_CORE_SPARE + (rings > r->n_rings ? rings - r->n_rings : 0);
-}
-
-/**
- * raft_log_chunk_size() - bytes of one chunk of log memory
- *
- * Context: any.
- * Return: bytes.
- */
-size_t raft_log_chunk_size(void)
-{
-	return sizeof(struct raft_log_chunk);
-}
-
-/**
- * raft_log_want() - chunks the shell should give before the next step
- * @r: the core
- *
- * Context: owner thread.
- * Return: number of chunks, 0 if there are enough.
- */
-u32 raft_log_want(const struct raft *r)
-{
-	const struct raft_log *log = &r->log;
-	u32 left = log->table_size - log->n_chunks;
-	u32 goal = min_t(u32, left, RAFT_LOG_SPARE) + spare_of(r);
-
-	return log->spare->n < goal ? goal - log->spare->n : 0;
-}
-
-/**
- * raft_log_give() - give memory for the log
- * @r: the core, which owns the chunk until raft_destroy()
- * @chunk: raft_log_chunk_size() bytes
- *
- * Context: owner thread.
- */
-void raft_log_give(struct raft *r, struct raft_log_chunk *chunk)
-{
-	raft_chunk_put(&r->log, chunk);
-}
-
-/**
- * raft_log_take() - take memory back that compaction or eviction has freed
- * @r: the core
- *
- * Context: owner thread.
- * Return: a chunk, the caller's now; NULL if none is left over.
- */
-struct raft_log_chunk *raft_log_take(struct raft *r)
-{
-	if (r->log.spare->n <= RAFT_LOG_SPARE + spare_of(r) ||
-	    RAFT_MUTANT("chunks-kept"))
-		return NULL;
-	return raft_chunk_get(&r->log);
-}
-
-/**
- * raft_log_share() - use the spare chunks of others
- * @r: the core
- * @with: of cores that the same thread steps, and takes memory of; what @r has
- *	spare of its own is there then.  NULL: use the own ones again, which are
- *	none
- *
- * Context: owner thread, between steps.
- */
-void raft_log_share(struct raft *r, struct raft_chunks *with)
-{
-	struct raft_log *log = &r->log;
-	struct raft_log_chunk *c;
-
-	log->spare = &log->own;
-	if (!with)
-		return;
-	while ((c = raft_chunk_get(log))) {
-		c->next = with->first;
-		with->first = c;
-		with->n++;
-	}
-	log->spare = with;
 }

@@ -2,12 +2,12 @@
 /*
  * log.h - the log of the core: the entries in memory, and the terms of all.
  *
- * Owns what log.c and terms.c offer to the other files of kmod/core/.  Knows nothing
- * of nodes, roles or what is committed.  Belongs to the thread that calls raft_step();
- * readers elsewhere: internal.h.
+ * Owns what log.c, terms.c and chunk.c offer to the other files of kmod/core/.  Knows
+ * nothing of nodes, roles or what is committed.  Belongs to the thread that calls
+ * raft_step(); readers elsewhere: internal.h.
  */
-#ifndef _RAFT_LOG_H
-#define _RAFT_LOG_H
+#ifndef _RAFT_CORE_LOG_H
+#define _RAFT_CORE_LOG_H
 
 #include "raft_env.h"
 #include "raft_core.h"
@@ -22,17 +22,17 @@
 #define RAFT_LOG_TERMS		4096
 
 /**
- * struct raft_run - consecutive entries of one term; the next run ends it
+ * struct raft_term_run - consecutive entries of one term; the next run ends it
  * @first: index of the first one
  * @term: their term
  */
-struct raft_run {
+struct raft_term_run {
 	u64 first;
 	u64 term;
 };
 
 #define RAFT_CHUNK_RUNS \
-	(RAFT_CHUNK_ENTRIES * sizeof(struct raft_entry) / sizeof(struct raft_run))
+	(RAFT_CHUNK_ENTRIES * sizeof(struct raft_entry) / sizeof(struct raft_term_run))
 
 /**
  * struct raft_inflight - an AppendEntries with entries on its way
@@ -51,13 +51,14 @@ struct raft_inflight {
  * @runs: or terms of others
  * @inflight: or what is on its way to a peer
  *
- * All that a core has many of only at times is in such memory.
+ * The same chunks serve everything that needs much memory for a short time: proposals,
+ * messages in flight, entries read back.
  */
 struct raft_log_chunk {
 	union {
 		struct raft_log_chunk *next;
 		struct raft_entry entries[RAFT_CHUNK_ENTRIES];
-		struct raft_run runs[RAFT_CHUNK_RUNS];
+		struct raft_term_run runs[RAFT_CHUNK_RUNS];
 		struct raft_inflight inflight[RAFT_MAX_INFLIGHT];
 	};
 };
@@ -108,8 +109,6 @@ struct raft_log {
 /* log.c */
 u64 raft_log_term(const struct raft_log *log, u64 index);
 struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index);
-struct raft_log_chunk *raft_chunk_get(struct raft_log *log);
-void raft_chunk_put(struct raft_log *log, struct raft_log_chunk *c);
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e);
 void raft_log_truncate(struct raft_log *log, u64 from);
 u64 raft_log_evict(struct raft_log *log, u64 index);
@@ -118,10 +117,14 @@ void raft_log_reset(struct raft_log *log, u64 index, u64 term);
 u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term);
 bool raft_log_up_to_date(const struct raft_log *log, u64 last, u64 last_term);
 
+/* chunk.c */
+struct raft_log_chunk *raft_chunk_get(struct raft_log *log);
+void raft_chunk_put(struct raft_log *log, struct raft_log_chunk *c);
+
 /* terms.c */
 bool raft_terms_add(struct raft_log *log, u64 index, u64 term);
 u64 raft_terms_at(const struct raft_terms *t, u64 index);
 u64 raft_terms_last(const struct raft_terms *t);
 void raft_terms_drop(struct raft_log *log, u64 index, u64 last);
 
-#endif /* _RAFT_LOG_H */
+#endif /* _RAFT_CORE_LOG_H */

@@ -2,33 +2,36 @@
 /*
  * membership.c - the configuration in force (Raft 6, thesis 4).
  *
- * A configuration takes effect when it is appended, not when it is applied, and
- * on every node alike (thesis 4.1; trap 22).  So a leader needs no majority of
- * the old one to get rid of a dead node of two (trap 28), and a node that starts
- * needs no commit index to know who votes.  What this demands: when its entry is
- * cut from the log the one before is in force again.  That one is above the
- * applied index, where the log is looked through, or it is the last one applied,
- * which is kept.
+ * A configuration takes effect when it is appended, not when it is applied, on each
+ * node (thesis 4.1, trap 22).  So a leader can remove a dead node of two without a
+ * majority of the old configuration (trap 28), and a node that starts knows who votes
+ * without a commit index.
  *
- * Owns the members' slots.  The encoding is in config_code.c; what changes are
- * allowed, and who asks for them, is in change.c and request.c.
+ * When its entry is cut from the log, the configuration before is in force again.  That
+ * one is above the applied index, where the log is searched, or it is the last applied
+ * one, which is kept.
+ *
+ * Owns the slots of members.  format/members.c has the bytes, change.c what changes are
+ * allowed, admin_request.c who asked for them.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Those who are members no more are told so for a while by a leader. */
-static void dismiss(struct raft *r, struct raft_peer *p)
+/* A leader goes on telling a node for a while that it left. */
+static void dismiss_member(struct raft *r, struct raft_peer *p)
 {
 	if (!p->member)
 		return;
 	p->member = false;
-	/* What it is still sent it is sent as before. */
+	/* As a witness it still gets no commands. */
 	p->flags &= RAFT_MEMBER_WITNESS;
 	p->leave_until = r->now + 10 * r->cfg.election_timeout;
 	p->leave_index = r->conf.index;
 }
 
-static void admit(struct raft *r, const struct raft_member *m)
+static void admit_member(struct raft *r, const struct raft_member *m)
 {
 	struct raft_peer *p = raft_peer_get(r, m->id);
 	const struct raft_entry *e;
@@ -55,7 +58,7 @@ static void admit(struct raft *r, const struct raft_member *m)
  * @r: the core
  * @c: the configuration, copied
  *
- * Context: owner thread, in a step or before the first.
+ * Context: in a step or before the first.
  */
 void raft_membership_use(struct raft *r, const struct raft_membership *c)
 {
@@ -67,12 +70,12 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 	r->promote = 0;
 	raft_for_each_peer(r, p)
 		if (!raft_member_of(c, p->id))
-			dismiss(r, p);
+			dismiss_member(r, p);
 	for (i = 0; i < c->n; i++)
-		admit(r, &c->m[i]);
+		admit_member(r, &c->m[i]);
 	if (r->self->member)
 		r->was_member = true;
-	/* Only who votes has a timer, and this one begins to. */
+	/* Only voters have an election timer, and this node becomes one. */
 	if (!voted && raft_votes(r->self))
 		raft_reset_election_timer(r);
 	if (r->up)
@@ -86,7 +89,6 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
  * @e: the entry
  * @index: its index
  *
- * Context: owner thread.
  * Return: false if @e is not a legible RAFT_ENTRY_CONFIG.
  */
 bool raft_membership_read(struct raft_membership *c,
@@ -114,14 +116,12 @@ static void config_up_to(const struct raft *r, u64 index,
 /**
  * raft_membership_rollback() - entries were cut: which configuration is left?
  * @r: the core
- *
- * Context: owner thread, in a step.
  */
 void raft_membership_rollback(struct raft *r)
 {
 	struct raft_membership c;
 
-	if (r->conf.index <= r->log.last || RAFT_MUTANT("no-rollback"))
+	if (r->conf.index <= r->log.last)
 		return;
 	config_up_to(r, r->log.last, &c);
 	raft_membership_use(r, &c);
@@ -131,12 +131,11 @@ void raft_membership_rollback(struct raft *r)
  * raft_may_campaign() - may this node become leader?
  * @r: the core
  *
- * Who votes may, unless it lacks what it may have lost (trap 27).  And who does
- * not by a configuration that may not be committed yet, but did before: the
- * others may need it until then (thesis 4.2.2).  It does not count itself.  Who
- * lacks commands could not pass them on, whatever its configuration says it is.
+ * A voter may, unless it lacks entries that it may have lost (trap 27).  So may a node that loses
+ * its vote by a configuration that may not be committed yet, because the others may need it until
+ * then (thesis 4.2.2).  It does not count itself.  A node that lacks commands may not, whatever
+ * its configuration says, because it could not pass them on.
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_may_campaign(const struct raft *r)
@@ -147,10 +146,9 @@ bool raft_may_campaign(const struct raft *r)
 	if (raft_lost_lacks(r))
 		return false;
 	/* It knows neither who is a member nor what is applied. */
-	if (raft_snapshot_lost(r) && !RAFT_MUTANT("snapshot-lost-leads"))
+	if (raft_snapshot_lost(r))
 		return false;
-	if ((r->bare || r->self->flags & RAFT_MEMBER_WITNESS) &&
-	    !RAFT_MUTANT("witness-leads"))
+	if (r->bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return false;
 	if (raft_votes(r->self))
 		return true;
@@ -163,11 +161,9 @@ bool raft_may_campaign(const struct raft *r)
 }
 
 /**
- * raft_given_up_note() - who was given up, by one more configuration?
- * @g: by those before
+ * raft_given_up_note() - did one more configuration give a node up?
+ * @g: the node that earlier ones gave up
  * @c: the next one that is applied
- *
- * Context: owner thread.
  */
 void raft_given_up_note(struct raft_given_up *g, const struct raft_membership *c)
 {
@@ -189,8 +185,6 @@ void raft_given_up_note(struct raft_given_up *g, const struct raft_membership *c
  * @r: the core
  * @e: its entry
  * @index: of the entry
- *
- * Context: owner thread, in a step.
  */
 void raft_membership_applied(struct raft *r, const struct raft_entry *e,
 			     u64 index)
@@ -208,7 +202,6 @@ void raft_membership_applied(struct raft *r, const struct raft_entry *e,
  * raft_membership() - the configuration in force
  * @r: the core
  *
- * Context: owner thread.
  * Return: the configuration, without members if this node has none.
  */
 const struct raft_membership *raft_membership(const struct raft *r)
@@ -220,7 +213,6 @@ const struct raft_membership *raft_membership(const struct raft *r)
  * raft_config_want() - does the core need a payload for a configuration?
  * @r: the core
  *
- * Context: owner thread.
  * Return: true if raft_config_give() should be called before the next step.
  */
 bool raft_config_want(const struct raft *r)
@@ -232,8 +224,6 @@ bool raft_config_want(const struct raft *r)
  * raft_config_give() - give a payload of RAFT_CONFIG_BYTES
  * @r: the core
  * @payload: the reference that the caller had is the core's now
- *
- * Context: owner thread.
  */
 void raft_config_give(struct raft *r, void *payload)
 {

@@ -2,24 +2,25 @@
 /*
  * newcomer.c - a joint configuration waits for the voters that it adds.
  *
- * A node with an empty log votes for nobody and confirms nothing before a leader has
- * let it in (lost.c).  If a joint configuration were in the log before that, its new
- * half might have no majority that votes: the leader could not commit it, and if the
- * leader died nobody could be elected.  So the leader first sends the newcomers
- * heartbeats, lets them in, and only then appends the configuration.  Until then they
- * are no members, get no entries, and the group works on as it is.
+ * A node with an empty log does not vote, and confirms no entry, until a leader has let it in
+ * (data_loss.c).  If the joint configuration were in the log before that, its new half might have
+ * no majority that votes.  Then the leader could not commit it, and after its death no node could
+ * be elected.  So the leader first sends heartbeats to the newcomers, lets them in, and then
+ * appends the configuration.  Until then they are no members and get no entries, and the group
+ * works on as it is.
  *
- * This is a matter of progress, not of safety.  Yet all of them must come, not just a
- * majority: the next change may leave those that are missing with half of the votes, and
- * nobody else could let them in.  A change that waits is known to its leader only, and ends
- * with it.
+ * All of them must answer, not just a majority.  Otherwise the next change could leave half of the
+ * votes to the missing ones, and no other node could let them in.  Only the leader knows of a
+ * change that waits, and the change ends with it.
  *
  * Owns raft.newcomers, and newcomer of raft_peer.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Election timeouts after which those who are missing are given up. */
+/* Election time-outs after which missing newcomers are given up. */
 #define NEWCOMER_PATIENCE	50
 
 static bool will_vote(const struct raft_member *m)
@@ -37,8 +38,8 @@ static bool is_there(const struct raft *r, u32 id)
 	return false;
 }
 
-/* Who does not vote yet, is to, and is not there; 0: nobody. */
-static u32 missing(const struct raft *r, const struct raft_membership *c)
+/* The first node that is to vote, does not yet, and was not let in; 0: none. */
+static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 {
 	u32 i;
 
@@ -50,11 +51,10 @@ static u32 missing(const struct raft *r, const struct raft_membership *c)
 }
 
 /**
- * raft_newcomers_await() - must a joint configuration wait for those it adds?
+ * raft_newcomers_await() - must a joint configuration wait for the voters that it adds?
  * @r: the core, a leader
- * @w: the configuration, and who asked for it
+ * @w: the configuration, and the request that it comes from
  *
- * Context: owner thread, in a step.
  * Return: false if it can be appended at once.
  */
 bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
@@ -62,7 +62,7 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	struct raft_peer *p;
 	u32 i;
 
-	if (!missing(r, &w->conf) || RAFT_MUTANT("joint-at-once"))
+	if (!missing_voter(r, &w->conf))
 		return false;
 	r->newcomers = *w;
 	r->newcomers.since = r->now;
@@ -84,36 +84,32 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
  * raft_newcomers_ready() - can the configuration that waits be appended?
  * @r: the core, a leader with r->newcomers.conf
  *
- * Context: owner thread, in a step.
  * Return: 0 if so, -EAGAIN: not yet, -ETIMEDOUT: somebody did not come.
  */
 int raft_newcomers_ready(const struct raft *r)
 {
 	const struct raft_newcomers *w = &r->newcomers;
 
-	if (!missing(r, &w->conf))
+	if (!missing_voter(r, &w->conf))
 		return 0;
 	return r->now - w->since > NEWCOMER_PATIENCE * r->cfg.election_timeout ?
 	       -ETIMEDOUT : -EAGAIN;
 }
 
 /**
- * raft_newcomers_missing() - for whom does a change wait?
+ * raft_newcomers_missing() - the node that a change waits for
  * @r: the core, a leader
  *
- * Context: owner thread.
- * Return: the first of them, 0 if it waits for nobody.
+ * Return: the first of them, 0 if no change waits.
  */
 u32 raft_newcomers_missing(const struct raft *r)
 {
-	return missing(r, &r->newcomers.conf);
+	return missing_voter(r, &r->newcomers.conf);
 }
 
 /**
  * raft_newcomers_forget() - no configuration waits any more
  * @r: the core
- *
- * Context: owner thread, in a step.
  */
 void raft_newcomers_forget(struct raft *r)
 {
@@ -129,10 +125,9 @@ void raft_newcomers_forget(struct raft *r)
 }
 
 /**
- * raft_contacts() - to whom may messages go?
+ * raft_contacts() - the nodes that messages may go to
  * @r: the core
  *
- * Context: owner thread.
  * Return: the configuration in force, or one that waits and has all members of that.
  */
 const struct raft_membership *raft_contacts(const struct raft *r)

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * peer.c - the slots of those that this node exchanges messages with.
+ * peer.c - the slots of the nodes that this one exchanges messages with.
  *
- * Owns which slot is whose.  Members have one as long as they are members; the
- * rest is for nodes that the configuration in force does not have: a leader or
- * candidate of a newer one, or a member that left.  A slot never moves within a
- * step, so pointers to it stay good.
+ * Owns which slot is whose.  A member has one as long as it is a member.  The others
+ * are for nodes that the configuration in force lacks: a leader or candidate of a newer
+ * one, or a node that left.  A slot never moves within a step, so pointers to it stay
+ * good.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -15,7 +17,6 @@
  * @r: the core
  * @id: node id
  *
- * Context: owner thread.
  * Return: the slot, NULL if there is none.
  */
 struct raft_peer *raft_peer_find(struct raft *r, u32 id)
@@ -33,7 +34,6 @@ struct raft_peer *raft_peer_find(struct raft *r, u32 id)
  * @r: the core
  * @id: node id
  *
- * Context: owner thread.
  * Return: the slot, NULL if @id is not a member.
  */
 struct raft_peer *raft_peer_member(struct raft *r, u32 id)
@@ -67,7 +67,6 @@ static struct raft_peer *slot_for(struct raft *r)
  * Members and this node take at most RAFT_MAX_NODES + 1 slots, so that there is
  * always one for a stranger, who may take that of another.
  *
- * Context: owner thread.
  * Return: the slot.
  */
 struct raft_peer *raft_peer_get(struct raft *r, u32 id)
@@ -91,14 +90,12 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
  *
  * In a joint configuration both halves vote (Raft 6).
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_votes(const struct raft_peer *p)
 {
 	return p->member &&
-	       ((p->flags & RAFT_MEMBER_OLD &&
-		 !RAFT_MUTANT("joint-old-mute")) ||
+	       (p->flags & RAFT_MEMBER_OLD ||
 		!(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
 }
 
@@ -107,10 +104,24 @@ bool raft_votes(const struct raft_peer *p)
  * @r: the core
  * @p: its slot
  *
- * Context: owner thread.
  * Return: true if within an election timeout.
  */
 bool raft_heard(const struct raft *r, const struct raft_peer *p)
 {
 	return p->last_heard && r->now - p->last_heard < r->cfg.election_timeout;
+}
+
+/**
+ * raft_is_served() - does a leader send a node heartbeats and entries?
+ * @r: the core, a leader
+ * @p: its slot
+ *
+ * Members; and nodes that left, for a while: else they never learn that they did.
+ *
+ * Return: true if so.
+ */
+bool raft_is_served(const struct raft *r, const struct raft_peer *p)
+{
+	return p != r->self && !p->newcomer &&
+	       (p->member || r->now < p->leave_until);
 }

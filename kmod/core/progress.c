@@ -2,14 +2,15 @@
 /*
  * progress.c - what a leader knows of one peer's log.
  *
- *   PROBE      one append at a time until one is acknowledged; a heartbeat
- *              answer allows the next one (traps 45, 46), also to a peer
- *              that matches but has no room
- *   REPLICATE  pipelined; the ring of messages on the way bounds it
- *   SNAPSHOT   what it lacks was dropped: no entries until it has a snapshot
+ *   PROBE      one append at a time, until the peer acknowledges one.  An answer to a
+ *              heartbeat allows the next one (traps 45, 46), also to a peer without room
+ *   REPLICATE  many at a time; the ring of appends on their way limits them
+ *   SNAPSHOT   the peer lacks entries that were dropped: it gets a snapshot first
  *
- * match only grows within a term, next is always above it (trap 14).  Knows
- * nothing of messages: replication.c decides what to send.
+ * match only grows within a term, and next is always above it (trap 14).  Knows nothing
+ * of messages: replication.c decides what to send.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -31,8 +32,6 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
  * @r: the core
  * @p: the peer
  * @next: last index of the leader plus one
- *
- * Context: owner thread.
  */
 void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 {
@@ -58,8 +57,6 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
  * @r: the core
  * @p: the peer
  * @next: where to try; raised above match
- *
- * Context: owner thread.
  */
 void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 {
@@ -72,10 +69,8 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 }
 
 /**
- * raft_progress_drop() - who does not lead need not know what is on its way
+ * raft_progress_drop() - forget messages in flight, because this node no longer leads
  * @r: the core
- *
- * Context: owner thread.
  */
 void raft_progress_drop(struct raft *r)
 {
@@ -93,14 +88,13 @@ void raft_progress_drop(struct raft *r)
  * @p: the peer
  * @match: the index, not above the leader's last index
  *
- * Context: owner thread.
  * Return: true if match grew.
  */
 bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 {
 	bool grew = match > p->match;
 
-	if (grew || RAFT_MUTANT("match-not-monotonic"))
+	if (grew)
 		p->match = match;
 	if (grew)
 		p->no_room = 0;
@@ -124,7 +118,6 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
  * Without memory to note what is on its way nothing is sent either; the next
  * heartbeat is the time to look again.
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_progress_full(const struct raft *r, const struct raft_peer *p)

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * promise.c - what a follower promises its leader: to help nobody else to lead.
+ * promise.c - a follower promises its leader to help nobody else to lead.
  *
  * With CheckQuorum a node that hears a leader refuses votes for an election timeout
- * (thesis 4.2.3), and says so when it answers a heartbeat.  Leases are made of such
- * answers (read.c).  So a promise outlasts whatever happens to the node after it gave
- * it: a newer term, another role, other settings, a restart.  It is counted on the
- * clock of leases, and the hard state says how long one can be.
+ * (thesis 4.2.3).  Its answers to heartbeats say so, and leases are made of them
+ * (lease.c).  So a promise must outlast all that may happen to the node: a newer term,
+ * another role, other settings, a restart.  It is counted on the clock of leases, and
+ * the hard state says how long one can be.
  *
- * Only the leader itself can end it: when it tells somebody to campaign, and has no
- * lease from then on in its term (transfer.c).
+ * Only the leader can end it: it tells a node to campaign, and has no lease in its term
+ * from then on (transfer.c).
  *
  * Owns raft.loyal_until.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -28,12 +30,7 @@ void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
 	u64 ns = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
 	r->hs_promise = hs->promise;
-	if (RAFT_MUTANT("promise-by-old-clock")) {
-		r->loyal_until = hs->promise;
-		return;
-	}
-	if (!RAFT_MUTANT("boot-forgets-promise"))
-		ns = max(ns, hs->promise);
+	ns = max(ns, hs->promise);
 	if (r->cfg.withhold)
 		r->loyal_until = r->cfg.withhold + ns;
 }
@@ -41,8 +38,6 @@ void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
 /**
  * raft_promise_give() - the leader was heard: nobody else gets a vote for a while
  * @r: the core
- *
- * Context: owner thread, in a step.
  */
 void raft_promise_give(struct raft *r)
 {
@@ -55,7 +50,6 @@ void raft_promise_give(struct raft *r)
  * raft_promise_holds() - has this node promised a leader to help nobody else?
  * @r: the core
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_promise_holds(const struct raft *r)
@@ -70,15 +64,12 @@ bool raft_promise_holds(const struct raft *r)
  * What the hard state says before a promise of that length is told to anybody.  One
  * that was given with a longer time-out is there already, and stays until it is over.
  *
- * Context: owner thread.
  * Return: ns.
  */
 u64 raft_promise_longest(const struct raft *r)
 {
 	u64 next = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
-	if (RAFT_MUTANT("promise-by-old-clock"))
-		return r->loyal_until;
 	return r->loyal_until > r->boot_now + next ? max(next, r->hs_promise) :
 						     next;
 }

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * proposal.c - from a caller's command to exactly one application of it.
+ * proposal.c - the way of a command from its proposer into the log of the leader.
  *
- * A proposal is (origin, incarnation, serial); serials have no gaps.  Its
- * origin keeps it until it sees it applied in its own log, so no reply can be
- * lost, and forwards it to whoever leads, again after a loss or a change of
- * leader (go-back-N).  Copies are harmless by one rule, raft_session_next(),
- * which the leader asks before it appends and every replica before it applies.
- * One slot per origin suffices, and one proposer's commands keep their order
- * (trap 60, design.md "Forwarding and exactly-once").
+ * A proposal is (origin, incarnation, serial), and serials have no gaps.  The origin
+ * keeps it until it is applied in its own log, so no reply can get lost.  It forwards
+ * it to the leader, and again after a loss, or to another leader (go-back-N).
+ *
+ * Copies do no harm, by one rule: raft_session_next().  The leader asks it before it
+ * appends, and each replica before it applies.  So one slot for each origin is enough,
+ * and the commands of a proposer keep their order (trap 60).
+ *
+ * Owns raft.pending.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
-#include "wire.h"
+#include "format/wire.h"
 
 static u32 pending_slot(const struct raft *r, u64 serial)
 {
@@ -25,7 +29,6 @@ static u32 pending_slot(const struct raft *r, u64 serial)
  * @r: the core
  * @serial: its number, of one that is pending
  *
- * Context: owner thread.
  * Return: the proposal.
  */
 struct raft_entry *raft_pending_entry(const struct raft *r, u64 serial)
@@ -68,7 +71,7 @@ static u64 pending_end(const struct raft *r)
 	return r->pend_first + r->pend_count;
 }
 
-static int refusal(const struct raft *r, const struct raft_entry *e)
+static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 {
 	u64 waiting = r->pend_bytes;
 
@@ -100,8 +103,6 @@ static int refusal(const struct raft *r, const struct raft_entry *e)
  *
  * Takes them in order up to the first that is refused; a refused one gets no
  * serial, so it can never be applied.
- *
- * Context: owner thread, in a step.
  */
 void raft_propose(struct raft *r, const struct raft_event *ev)
 {
@@ -112,7 +113,7 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 	for (i = 0; i < ev->propose.n; i++) {
 		const struct raft_entry *in = &ev->propose.entries[i];
 
-		r->up->refused = refusal(r, in);
+		r->up->refused = proposal_refusal(r, in);
 		if (!r->up->refused && !pending_room(r))
 			r->up->refused = -ENOMEM;
 		if (r->up->refused)
@@ -155,8 +156,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 
 	if (!leader_has_room(r, in))
 		return false;
-	if (!RAFT_MUTANT("dup-apply") &&
-	    !raft_session_next(origin->appended_inc, origin->appended_serial, in))
+	if (!raft_session_next(origin->appended_inc, origin->appended_serial, in))
 		return false;
 	e.term = r->term;
 	if (!raft_append_local(r, &e))
@@ -170,8 +170,6 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 /**
  * raft_take_pending() - a leader appends its own proposals
  * @r: the core, a leader
- *
- * Context: owner thread, in a step.
  */
 void raft_take_pending(struct raft *r)
 {
@@ -193,8 +191,6 @@ void raft_take_pending(struct raft *r)
 /**
  * raft_proposal_lead() - a new leader learns what its log holds
  * @r: the core, becoming leader
- *
- * Context: owner thread, in a step.
  */
 void raft_proposal_lead(struct raft *r)
 {
@@ -219,8 +215,6 @@ void raft_proposal_lead(struct raft *r)
  * raft_proposal_truncated() - own proposals are about to leave the log
  * @r: the core
  * @from: first index that is dropped
- *
- * Context: owner thread, in a step.
  */
 void raft_proposal_truncated(struct raft *r, u64 from)
 {
@@ -240,8 +234,6 @@ void raft_proposal_truncated(struct raft *r, u64 from)
  * @r: the core
  *
  * It may have none of what is pending: its log decides what is a copy.
- *
- * Context: owner thread, in a step.
  */
 void raft_forward_restart(struct raft *r)
 {
@@ -290,8 +282,6 @@ static void forward_retry(struct raft *r)
  *
  * Each is asked for once: if it is lost again, or the leader has no memory for it, the
  * deadline has it sent.
- *
- * Context: owner thread, in a step.
  */
 void raft_forward_again(struct raft *r, u64 serial)
 {
@@ -305,7 +295,7 @@ void raft_forward_again(struct raft *r, u64 serial)
  * raft_forward() - pass own proposals on to the leader
  * @r: the core, not a leader
  *
- * Context: owner thread, at the end of a step.
+ * Context: at the end of a step.
  */
 void raft_forward(struct raft *r)
 {
@@ -343,7 +333,7 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 	out.serial = e->incarnation == origin->appended_inc ?
 		     origin->appended_serial + 1 : 1;
 	if (e->incarnation >= origin->appended_inc && e->serial > out.serial &&
-	    leader_has_room(r, e) && !RAFT_MUTANT("forward-gap-untold"))
+	    leader_has_room(r, e))
 		raft_emit(r, &out);
 }
 
@@ -355,8 +345,6 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
  *
  * Whoever is not the leader drops them, and so does a leader without room: the
  * origin tries again.
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_forward(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m)
@@ -373,8 +361,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 		    e->serial != m->serial + i)
 			return;
 		if (e->incarnation == p->appended_inc &&
-		    e->serial <= p->appended_serial &&
-		    !RAFT_MUTANT("dup-apply"))
+		    e->serial <= p->appended_serial)
 			continue;
 		if (!leader_append(r, p, e)) {
 			ask_for_missing(r, p, m, e);
@@ -395,10 +382,10 @@ static void complete_first(struct raft *r)
 }
 
 /**
- * raft_pending_drop() - nobody waits for the own proposals any more
+ * raft_pending_drop() - forget the proposals of this node
  * @r: the core
  *
- * Context: owner thread, or nobody else uses @r.
+ * Context: owner thread, or a thread that has @r alone.
  */
 void raft_pending_drop(struct raft *r)
 {
@@ -406,7 +393,26 @@ void raft_pending_drop(struct raft *r)
 		complete_first(r);
 }
 
-static void complete_own(struct raft *r, const struct raft_entry *e)
+/**
+ * raft_proposal_renewed() - this node goes on as a later boot, and numbers its proposals from 1
+ * @r: the core
+ */
+void raft_proposal_renewed(struct raft *r)
+{
+	raft_pending_drop(r);
+	r->pend_first = 1;
+	r->own_logged = 0;
+	raft_forward_restart(r);
+}
+
+/**
+ * raft_pending_applied() - a proposal is applied: is it the first of those that wait here?
+ * @r: the core
+ * @e: its entry
+ *
+ * Context: in the order of the log.
+ */
+void raft_pending_applied(struct raft *r, const struct raft_entry *e)
 {
 	if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation &&
 	    r->pend_count && e->serial == r->pend_first)
@@ -418,8 +424,6 @@ static void complete_own(struct raft *r, const struct raft_entry *e)
  * @r: the core; its tables are those of the snapshot
  *
  * What the session of this boot has is applied; the rest is not in the log.
- *
- * Context: owner thread, in a step.
  */
 void raft_proposal_installed(struct raft *r)
 {
@@ -432,65 +436,4 @@ void raft_proposal_installed(struct raft *r)
 	while (r->pend_count && r->pend_first <= s->serial)
 		complete_first(r);
 	r->own_logged = s->serial;
-}
-
-static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
-{
-	e->flags = RAFT_ENTRY_DROPPED;
-	/* Without a proposer it cannot be a copy. */
-	if (e->origin && !raft_session_apply(&r->tables, &r->conf_applied, e,
-					     index))
-		return;
-	complete_own(r, e);
-	if (e->origin == r->cfg.id && e->incarnation > r->cfg.incarnation)
-		raft_incarnation_check(r);
-	if (e->client && !raft_client_apply(&r->tables, e, index,
-					    &r->up->repeated[r->up->n_repeated])) {
-		r->up->n_repeated++;
-		return;
-	}
-	if (e->type == RAFT_ENTRY_OPEN)
-		raft_client_open(&r->tables, index);
-	e->flags = RAFT_ENTRY_APPLIED;
-}
-
-static void apply_one(struct raft *r, struct raft_entry *e, u64 index)
-{
-	if (raft_is_proposal(e))
-		apply_proposal(r, e, index);
-	else if (e->type == RAFT_ENTRY_CONFIG)
-		raft_membership_applied(r, e, index);
-	raft_request_applied(r, e);
-}
-
-/**
- * raft_apply() - decide entries up to the commit index, a bounded number
- * @r: the core
- *
- * Context: owner thread, at the end of a step.
- */
-void raft_apply(struct raft *r)
-{
-	u64 last = min(r->commit, r->applied + RAFT_STEP_APPLY);
-	u64 i;
-
-	if (last == r->applied ||
-	    (raft_snapshot_lost(r) && !RAFT_MUTANT("snapshot-lost-applies")))
-		return;
-	/* raft_applied_serial() is to tell what the snapshot has, and no more. */
-	if (r->up->flags & RAFT_UP_SNAPSHOT) {
-		r->up->flags |= RAFT_UP_AGAIN;
-		return;
-	}
-	for (i = r->applied + 1; i <= last; i++) {
-		if (r->up->n_repeated == RAFT_STEP_REPEATED)
-			break;
-		apply_one(r, raft_log_entry(&r->log, i), i);
-	}
-	r->up->flags |= RAFT_UP_APPLIED;
-	r->up->applied_first = r->applied + 1;
-	r->up->applied_last = i - 1;
-	r->applied = i - 1;
-	if (r->applied < r->commit)
-		r->up->flags |= RAFT_UP_AGAIN;
 }

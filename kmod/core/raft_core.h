@@ -36,250 +36,26 @@
  *	behind all that has arrived: a TICK looks at the deadline.
  *
  * "Raft n.m" cites the paper (extended version), "thesis n.m" the dissertation,
- * "trap n" the project's list of mistakes that others made.
+ * "trap n" number n in Documentation/pitfalls.rst.
  */
 #ifndef _RAFT_CORE_H
 #define _RAFT_CORE_H
 
 #include "raft_env.h"
-#include "config_code.h"
+#include "format/raft_types.h"
+#include "raft_status.h"
 
 #define RAFT_MAX_PEERS		20	/* and those who left or come from elsewhere */
-#define RAFT_MAX_INFLIGHT	256	/* AppendEntries on the way to a peer */
 #define RAFT_MAX_PENDING	1024	/* own proposals not yet applied */
-#define RAFT_MAX_BATCH		256	/* entries in one message */
-#define RAFT_MAX_COMMAND	1048576	/* 1 MiB, bytes in one command */
-#define RAFT_MAX_CHUNK		61440	/* bytes in one part of a snapshot */
-#define RAFT_MAX_MSG_BYTES	1048768	/* encoded message: 1 MiB and headers */
-#define RAFT_MSG_SHORT		65536	/* what is longer has one entry */
 #define RAFT_STEP_MSGS		128	/* messages out of one step */
 #define RAFT_STEP_APPLY		1024	/* entries applied by one step */
 #define RAFT_MAX_HELD		64	/* promises that wait for the disk */
 #define RAFT_CHUNK_ENTRIES	256	/* log entries in one chunk of memory */
-#define RAFT_MAX_INDEX		0xffffffffffffffULL	/* above: absurd (trap 56) */
-#define RAFT_MAX_TERM		0xffffffffffffffULL
-#define RAFT_MAX_BOOT		0x3fffffffffffffffULL	/* what a log can hold */
 
 #define RAFT_MAX_CLIENTS	1024	/* open client sessions of a group */
 #define RAFT_STEP_REPEATED	32	/* copies of clients' commands in one step */
-/* What the core wants to have at the start of a snapshot, at most. */
-#define RAFT_SNAPSHOT_META	43008
 
 static_assert(RAFT_MAX_PEERS * 4 <= RAFT_STEP_MSGS);
-
-enum raft_role {
-	RAFT_FOLLOWER = 0,	/* also blank and removed nodes */
-	RAFT_PRECANDIDATE = 1,
-	RAFT_CANDIDATE = 2,
-	RAFT_LEADER = 3,
-	RAFT_LEARNER = 4,	/* a follower without a vote in its configuration */
-	RAFT_WITNESS = 5,	/* a follower that votes and gets no commands */
-};
-
-enum raft_entry_type {
-	RAFT_ENTRY_NOOP = 1,	/* the barrier of a new leader (trap 2) */
-	RAFT_ENTRY_COMMAND = 2,
-	RAFT_ENTRY_CONFIG = 3,	/* a configuration, RAFT_CONFIG_BYTES of it */
-	RAFT_ENTRY_CHANGE = 4,	/* a request for one; in FORWARD and JOIN, not in a log */
-	RAFT_ENTRY_OPEN = 5,	/* opens a client session; no command */
-	RAFT_ENTRY_CHUNK = 6,	/* part of a snapshot; in SNAPSHOT, never in a log */
-};
-
-/* Decided when the entry is applied, never stored. */
-#define RAFT_ENTRY_APPLIED	0x01	/* the state machine has it */
-#define RAFT_ENTRY_DROPPED	0x02	/* committed, but a duplicate */
-
-/**
- * struct raft_entry - one log entry as the core sees it
- * @term: term of the leader that appended it
- * @incarnation: boot of @origin that proposed it, 0 if it has no proposer
- *	RAFT_ENTRY_CHUNK: bytes of the whole snapshot
- * @serial: number of the proposal at (@origin, @incarnation), from 1, no gaps;
- *	RAFT_ENTRY_CONFIG: number of the request for it, counted separately;
- *	RAFT_ENTRY_CHUNK: offset in the snapshot
- * @client: session of the client that proposed it, 0 if none: client.c
- * @client_serial: number that the client gave it, not 0 with @client
- * @payload: the shell's handle, NULL if @len is 0; the log holds a reference
- * @len: bytes of command; a RAFT_ENTRY_COMMAND without any is bare: it was left
- *	out for a witness, no command is empty
- * @origin: node that proposed it, 0 if none
- * @type: enum raft_entry_type
- * @flags: RAFT_ENTRY_*
- */
-struct raft_entry {
-	u64 term;
-	u64 incarnation;
-	u64 serial;
-	u64 client;
-	u64 client_serial;
-	void *payload;
-	u32 len;
-	u32 origin;
-	u8 type;
-	u8 flags;
-};
-
-/**
- * raft_command_crc - what vouches for a command, on the wire and on the disk
- * @command: its bytes
- * @len: how many, may be 0
- *
- * Summed where the command is proposed, and carried from there.
- *
- * Context: any.
- * Return: CRC-32C; 0 of nothing.
- */
-static inline u32 raft_command_crc(const void *command, u32 len)
-{
-	return ~crc32c(~(u32)0, command, len);
-}
-
-enum raft_msg_type {
-	RAFT_MSG_PREVOTE = 1,
-	RAFT_MSG_PREVOTE_RESP = 2,
-	RAFT_MSG_VOTE = 3,
-	RAFT_MSG_VOTE_RESP = 4,
-	RAFT_MSG_APPEND = 5,
-	RAFT_MSG_APPEND_RESP = 6,
-	RAFT_MSG_HEARTBEAT = 7,
-	RAFT_MSG_HEARTBEAT_RESP = 8,
-	RAFT_MSG_SNAPSHOT = 9,		/* part of a snapshot (Raft 7) */
-	RAFT_MSG_SNAPSHOT_RESP = 10,
-	RAFT_MSG_TIMEOUT_NOW = 11,	/* campaign at once (thesis 3.10) */
-	RAFT_MSG_FORWARD = 12,
-	RAFT_MSG_READ_INDEX = 13,
-	RAFT_MSG_READ_INDEX_RESP = 14,
-	RAFT_MSG_FORWARD_RESP = 15,	/* a request is refused, or proposals are missing */
-	RAFT_MSG_JOIN = 16,		/* of the shell, without a term: */
-	RAFT_MSG_JOIN_RESP = 17,	/* the core knows neither */
-	RAFT_MSG_TYPES
-};
-
-/* A response that says no; SNAPSHOT_RESP: a part came before an earlier one */
-#define RAFT_MSG_REJECT		0x01
-/* VOTE: the leader asked for it, do not protect him; FORWARD: of a transfer;
- * FORWARD_RESP: to one.
- */
-#define RAFT_MSG_TRANSFER	0x02
-#define RAFT_MSG_LEASE		0x04	/* READ_INDEX: by lease if there is one */
-/* FORWARD: of a membership change; FORWARD_RESP: to one */
-#define RAFT_MSG_CHANGE		0x08
-/* APPEND_RESP, HEARTBEAT_RESP: commands were left out of the sender's log */
-#define RAFT_MSG_BARE		0x10
-/* Answers of a follower: refused, for it may have lost its log; APPEND, SNAPSHOT: to
- * such a node: it counts as having what is committed (lost.c)
- */
-#define RAFT_MSG_LOST		0x20
-/* HEARTBEAT_RESP: the sender's snapshot is damaged or gone, it wants another one */
-#define RAFT_MSG_WANTS		0x40
-/* HEARTBEAT: who has nothing new to say need not answer (quiet.c) */
-#define RAFT_MSG_QUIET		0x80
-
-/**
- * struct raft_chunk - bytes of a snapshot
- * @offset: of the first one
- * @total: bytes of the whole snapshot
- * @len: how many, at most RAFT_MAX_CHUNK
- */
-struct raft_chunk {
-	u64 offset;
-	u64 total;
-	u32 len;
-};
-
-/**
- * struct raft_snapshot - names a snapshot
- * @index: last index in it, 0: none
- * @term: its term
- * @id: names its bytes: equal ids, equal bytes, on whatever node; 0: it is bare,
- *	a witness's: what raft_snapshot_encode() gives and nothing else, which is
- *	the same on every node.  The shell gives no other one this id
- * @total: how many bytes, what raft_snapshot_encode() gave included
- */
-struct raft_snapshot {
-	u64 index;
-	u64 term;
-	u64 id;
-	u64 total;
-};
-
-static inline bool raft_snapshot_is_bare(const struct raft_snapshot *s)
-{
-	return !s->id;
-}
-
-/**
- * struct raft_msg - one message between two nodes of a group
- * @type: enum raft_msg_type
- * @flags: RAFT_MSG_*
- * @from: node id of the sender
- * @to: node id of the receiver
- * @term: sender's term; PREVOTE and its grant: the term asked for (trap 30)
- * @seq: number of the message at (@from, @from_inc), increasing: a copy or a
- *	late one does not count as a sign of life (trap 36)
- * @ack_seq: responses: @seq of the request that is answered
- * @from_inc: incarnation (boot) of the sender
- * @to_inc: incarnation of the receiver as far as the sender knows it, 0 if it
- *	does not; a response to an earlier boot is dropped (trap 16, 27)
- * @index: APPEND: previous index.  VOTE, PREVOTE: candidate's last index.
- *	APPEND_RESP: match index, or the largest index that may match (reject).
- *	HEARTBEAT_RESP: last index verified in this term.  READ_INDEX_RESP: read
- *	index.  FORWARD of a transfer: target, 0 for the best.  FORWARD_RESP,
- *	JOIN_RESP: errno, positive; FORWARD_RESP to proposals: 0.  SNAPSHOT and its
- *	answer: last index in it
- * @log_term: APPEND: term at @index.  VOTE, PREVOTE: last term.
- *	APPEND_RESP reject: term at @index in the follower's log.  SNAPSHOT and
- *	its answer: term at @index.  HEARTBEAT_RESP with RAFT_MSG_WANTS: lowest
- *	last index of a snapshot that is of use
- * @commit: APPEND, SNAPSHOT, HEARTBEAT: commit index; HEARTBEAT: not above the
- *	receiver's match index (trap 10).  HEARTBEAT_RESP: what of @index is
- *	durable.  PREVOTE, VOTE and their answers: what the sender knows to be
- *	committed.  SNAPSHOT_RESP: bytes of the snapshot that are durable, from 0
- * @reject_index: APPEND_RESP reject: the @index of the refused APPEND (trap 15).
- *	APPEND, SNAPSHOT: term of the entry at @commit, 0 if @commit is 0.
- *	HEARTBEAT: election timeout of the sender, ns.
- *	HEARTBEAT_RESP: ns for which the sender refuses votes from now on: its
- *	election timeout, or 0.
- *	SNAPSHOT_RESP: bytes of the snapshot that were received, from 0
- * @n_entries: APPEND, FORWARD: number of entries.  SNAPSHOT: 1, of
- *	RAFT_ENTRY_CHUNK; one without bytes asks how much is there
- * @entries: incoming messages only: the decoded entries, valid during the step;
- *	of an outgoing one ask raft_msg_entry()
- * @serial: FORWARD: serial of the first entry (the others follow without gap),
- *	or of the request, and so in FORWARD_RESP; 0 of a transfer: transfer.c.
- *	FORWARD_RESP to proposals: the first one that the leader lacks.
- *	PREVOTE: not 0 if the sender follows, and sounds out others.  HEARTBEAT:
- *	round, echoed in HEARTBEAT_RESP.  READ_INDEX: batch of reads, echoed in
- *	READ_INDEX_RESP.  SNAPSHOT and its answer: id of the snapshot
- * @priority: HEARTBEAT_RESP: election priority of the sender
- * @lazy: of an outgoing APPEND: it only tells of a commit, for which nobody at the
- *	receiver is known to wait; a shell may send it a moment later, or not at all
- *	if a later message tells the receiver the same.  Not on the wire
- * @chunk: of an outgoing SNAPSHOT, else not used: raft_msg_chunk().  With @serial
- *	0 the receiver is a witness: @chunk.total are the first bytes of the
- *	snapshot, which has another id and more bytes unless it is bare, too
- */
-struct raft_msg {
-	u8 type;
-	u8 flags;
-	u32 from;
-	u32 to;
-	u64 term;
-	u64 seq;
-	u64 ack_seq;
-	u64 from_inc;
-	u64 to_inc;
-	u64 index;
-	u64 log_term;
-	u64 commit;
-	u64 reject_index;
-	u64 serial;
-	u32 n_entries;
-	u32 priority;
-	bool lazy;
-	const struct raft_entry *entries;
-	struct raft_chunk chunk;
-};
 
 /**
  * struct raft_config - what raft_init() needs to know
@@ -308,7 +84,7 @@ struct raft_msg {
  * @priority: a leader hands over to a voter with a higher one
  * @lease_drift: millionths by which clocks may differ: a lease is shorter by
  *	them than @election_timeout; below 1000000
- * @unproven: a node whose store is new may have lost another (lost.c); without
+ * @unproven: a node whose store is new may have lost another (data_loss.c); without
  *	it the operator vouches that nothing was lost
  */
 struct raft_config {
@@ -330,35 +106,6 @@ struct raft_config {
 	u32 priority;
 	u32 lease_drift;
 	bool unproven;
-};
-
-/* raft_hard_state.reach of a node that may have lost its log: lost.c. */
-#define RAFT_REACH_NEW		(U64_MAX - 1)	/* its store was new */
-/* ... and the group is not; or its term and vote are illegible. */
-#define RAFT_REACH_LOST		U64_MAX
-
-/**
- * struct raft_hard_state - what must survive a crash besides the log
- * @term: current term
- * @vote: candidate voted for in @term, 0 if none
- * @commit: a lower bound of the commit index; a hint, never speaks of entries
- *	that are not durable yet, and forces no write but for raft_evict()
- * @reach: what was committed when a leader let this empty log in, or the last
- *	entry of a log that is damaged before it: until that is here, this node
- *	neither leads nor votes for who lacks it; or RAFT_REACH_*
- * @reach_term: term of entry @reach
- * @promise: ns for which votes may be refused to others than a leader: a boot may
- *	follow with other settings.  0 also if that is not known
- * @incarnation: of this boot, or with which it will go on; out only
- */
-struct raft_hard_state {
-	u64 term;
-	u32 vote;
-	u64 commit;
-	u64 reach;
-	u64 reach_term;
-	u64 promise;
-	u64 incarnation;
 };
 
 enum raft_event_type {
@@ -611,141 +358,6 @@ struct raft_update {
 	struct raft_msg msgs[RAFT_STEP_MSGS];
 };
 
-enum raft_fail {
-	RAFT_OK = 0,
-	RAFT_FAIL_DISK = 1,		/* a write or sync failed */
-	RAFT_FAIL_INVARIANT = 2,	/* own state is inconsistent */
-};
-
-enum raft_progress_state {
-	RAFT_PROBE = 0,		/* one append at a time, to find the match */
-	RAFT_REPLICATE = 1,	/* pipelined */
-	RAFT_SNAPSHOT = 2,	/* gets a snapshot, no entries */
-};
-
-/**
- * struct raft_peer_status - how the leader sees one peer
- * @id: node id
- * @flags: RAFT_MEMBER_*
- * @state: enum raft_progress_state
- * @match: highest index known to be durable there
- * @next: next index to send
- * @inflight: AppendEntries on the way
- * @active: heard within an election timeout, and not @lost
- * @lost: it may have lost its log, and does not count yet
- * @full: it is heard and takes no more entries, for want of room on its disk, or of memory
- * @last_heard: ns of the last response, 0 if none
- * @priority: its election priority, as it said last
- * @election_timeout: ns, as it said last; 0 if it did not, as without
- *	CheckQuorum.  Of all peers at a leader, else of the leader only
- */
-struct raft_peer_status {
-	u32 id;
-	u32 flags;
-	u8 state;
-	u64 match;
-	u64 next;
-	u32 inflight;
-	bool active;
-	bool lost;
-	bool full;
-	u64 last_heard;
-	u32 priority;
-	u64 election_timeout;
-};
-
-/**
- * struct raft_status - the state of a group at this node
- * @role: enum raft_role; RAFT_LEARNER or RAFT_WITNESS for a follower that is one
- * @leader: node id, 0 if unknown
- * @term: current term
- * @vote: voted for in @term, 0 if none
- * @first: first index in the log, 1 unless compacted
- * @window: first index in memory: the entries before are on disk only
- * @window_bytes: of the commands in memory
- * @last: last index in memory
- * @last_term: its term
- * @durable: last index known to be on this node's disk
- * @commit: commit index
- * @applied: applied index, 0 as long as the snapshot is gone
- * @snapshot: last index in the snapshot, 0 if there is none
- * @wants: the snapshot is damaged, or gone if that is above @snapshot: from this
- *	index on one of another node is of use; 0: it is not
- * @asked: leader: a member wants a snapshot from this index on, 0: none does
- * @pending: own proposals that are undecided
- * @clients: client sessions that are open
- * @uncommitted_bytes: leader: payload bytes that wait for commit
- * @conflicts: messages refused because they contradict a committed entry: an
- *	alarm, somebody lost data or forges (trap 12)
- * @failed: enum raft_fail
- * @error: errno with RAFT_FAIL_DISK
- * @flags: RAFT_MEMBER_* of this node
- * @member: this node is in the configuration in force
- * @removed: it is not, and was before
- * @reach: index without which this node neither leads nor votes as it likes, 0 if
- *	it has that or may not take anything yet: see @unproven
- * @unproven: its log is new, or was lost, and no leader has let it in; not said of a
- *	node that waits to be added
- * @lost: ... and the group is older than its log
- * @bare: first entry whose command was left out, 0 if none was, 1 if the
- *	snapshot has no state machine
- * @config_index: entry of the configuration in force, 0 for the initial one
- * @joint: that is joint
- * @catching_up: leader: node that is to vote when it has caught up, 0 if none
- * @round: leader: of its catching up, from 1; 0: a joint configuration waits for it
- * @given_up: the last node that did not catch up and is none of the voters
- *	since, 0 if none
- * @given_up_why: RAFT_CHANGE_GIVEN_UP or _TOO_SLOW
- * @given_up_index: entry of the configuration by which it was given up
- * @transferring: leader: node that is to lead, 0 if none
- * @lease_until: leader: ns on the clock of leases, 0 if it has none
- * @read_rounds: leader: heartbeat rounds that were sent for reads
- * @n_peers: entries of @peers; members other than this node, ascending ids
- * @peers: progress, meaningful at a leader
- */
-struct raft_status {
-	enum raft_role role;
-	u32 leader;
-	u64 term;
-	u32 vote;
-	u64 first;
-	u64 window;
-	u64 window_bytes;
-	u64 last;
-	u64 last_term;
-	u64 durable;
-	u64 commit;
-	u64 applied;
-	u64 snapshot;
-	u64 wants;
-	u64 asked;
-	u32 pending;
-	u32 clients;
-	u64 uncommitted_bytes;
-	u64 conflicts;
-	enum raft_fail failed;
-	int error;
-	u32 flags;
-	bool member;
-	bool removed;
-	u64 reach;
-	bool unproven;
-	bool lost;
-	u64 bare;
-	u64 config_index;
-	bool joint;
-	u32 catching_up;
-	u32 round;
-	u32 given_up;
-	u8 given_up_why;
-	u64 given_up_index;
-	u32 transferring;
-	u64 lease_until;
-	u64 read_rounds;
-	u32 n_peers;
-	struct raft_peer_status peers[RAFT_MAX_NODES];
-};
-
 struct raft;
 struct raft_log_chunk;
 struct raft_image;
@@ -813,7 +425,6 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 		    struct raft_entry *e);
 bool raft_entry_is_bare(const struct raft_entry *e);
 struct raft_entry raft_msg_chunk(const struct raft_msg *m);
-u32 raft_entry_disk_bytes(u32 len);
 const struct raft_membership *raft_membership(const struct raft *r);
 const struct raft_membership *raft_contacts(const struct raft *r);
 bool raft_awaits_commit(const struct raft *r);
@@ -822,7 +433,6 @@ u64 raft_applied_serial(const struct raft *r);
 const char *raft_check(const struct raft *r);
 
 const char *raft_role_name(enum raft_role role);
-const char *raft_msg_name(enum raft_msg_type type);
 const char *raft_fail_name(enum raft_fail fail);
 const char *raft_given_up_name(u8 result);
 const char *raft_progress_name(enum raft_progress_state state);

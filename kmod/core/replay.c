@@ -2,11 +2,14 @@
 /*
  * replay.c - the image at an index whose entries have left the memory.
  *
- * The core's own image goes on with what leaves (window.c), and cannot go back to
- * an index before that.  But what it is there follows from the last snapshot and
- * the entries behind it, which are on disk: so whoever takes a snapshot can make
- * the image himself, in his own thread and memory.  Owns an image that is no
- * part of a core, and knows no core.
+ * The image of the core goes on with the entries that leave (entry_cache.c), and cannot
+ * go back.  But any image follows from the last snapshot and the entries after it,
+ * which are on disk.  So the thread that takes a snapshot makes the image itself, in
+ * its own memory.
+ *
+ * Owns an image that is no part of a core, and knows no core.
+ *
+ * Runs in the thread that takes the snapshot.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -36,7 +39,7 @@ size_t raft_replay_size(void)
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len)
 {
-	if (s->index && !RAFT_MUTANT("replay-from-start"))
+	if (s->index)
 		return raft_image_decode(img, s, meta, len);
 	memset(img, 0, sizeof(*img));
 	raft_membership_initial(cfg, &img->conf);

@@ -1,94 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * replication.c - the leader's side: heartbeats, AppendEntries, commit.
+ * replication.c - the leader's side: AppendEntries, and what is committed.
  *
  * Decides what each peer is sent and when an entry is committed (Raft 5.3,
- * 5.4.2, thesis 10.2.1: the own disk write runs beside replication).  Never
- * changes role or term by itself: election.c does.
+ * 5.4.2, thesis 10.2.1: the own disk write runs beside replication).
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
-#include "wire.h"
+#include "format/wire.h"
 
 /* Leave room for the messages that are not appends. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
 
-#define HEARTBEAT_PART	618	/* of 1000: no common interval makes it a tick */
-
-/* Members; and who left, for a while, so that they learn that they did. */
-static bool is_served(const struct raft *r, const struct raft_peer *p)
-{
-	return p != r->self && !p->newcomer &&
-	       (p->member || r->now < p->leave_until);
-}
-
-/**
- * raft_heartbeat_next() - when is the next round of heartbeats?
- * @r: the core
- *
- * At multiples of the interval and a part of it: groups of a node that have the same
- * one are due at the same time, so one wake-up does for all, and one packet for many.
- * The part keeps them off the tick, at which much else on a machine is due.  Never
- * later than an interval from now, for followers count on that.
- *
- * Context: owner thread, in a step.
- * Return: ns, after now.
- */
-u64 raft_heartbeat_next(const struct raft *r)
-{
-	u64 interval = r->cfg.heartbeat;
-	u64 part = div_u64(interval * HEARTBEAT_PART, 1000);
-
-	return div64_u64(r->now + interval - part, interval) * interval + part;
-}
-
-/*
- * Is it of use to readers to ask a peer?  Not a learner, nor a voter whose answers are
- * many rounds later than those of a majority: each read may cost a round, and a slow line
- * would get thousands a second.
- */
-static bool helps_readers(const struct raft_peer *p, u64 heard)
-{
-	return (raft_votes(p) && p->round + RAFT_ROUNDS > heard) ||
-	       RAFT_MUTANT("readers-ask-all");
-}
-
-/**
- * raft_leader_heartbeat() - a round of heartbeats
- * @r: the core, a leader
- *
- * One before the next is due is for readers, or newcomers.
- *
- * Context: owner thread, in a step.
- */
-void raft_leader_heartbeat(struct raft *r)
-{
-	struct raft_msg m = {
-		.type = RAFT_MSG_HEARTBEAT,
-		.term = r->term,
-		.reject_index = r->cfg.election_timeout,
-	};
-	bool due = r->now >= r->heartbeat_deadline;
-	u64 heard = raft_quorum_round(r);
-	struct raft_peer *p;
-
-	m.serial = ++r->round;
-	r->round_sent[r->round % RAFT_ROUNDS] = r->boot_now;
-	raft_for_each_peer(r, p) {
-		if (!p->newcomer &&
-		    (!is_served(r, p) || (!due && !helps_readers(p, heard))))
-			continue;
-		m.to = p->id;
-		/* A follower must not commit what it may not have (trap 10). */
-		m.commit = min(p->match, r->commit);
-		if (RAFT_MUTANT("heartbeat-commit-unbounded"))
-			m.commit = r->commit;
-		m.flags = raft_quiet_towards(r, p) ? RAFT_MSG_QUIET : 0;
-		raft_emit(r, &m);
-	}
-	if (due)
-		r->heartbeat_deadline = raft_heartbeat_next(r);
-}
+/* Election timeouts in which nothing is committed, before a leader looks for the reason. */
+#define STANDSTILL	8
+/* Election timeouts until it stands for election again: at first, and at most. */
+#define STAND_BACK	4
+#define STAND_BACK_MAX	4096
 
 /**
  * raft_become_leader() - the ballot is won (Raft 5.2)
@@ -96,8 +26,6 @@ void raft_leader_heartbeat(struct raft *r)
  *
  * Begins the term with a no-op: until it is committed, entries of earlier terms
  * cannot be (Raft 5.4.2, 8; traps 1, 2).
- *
- * Context: owner thread, in a step.
  */
 void raft_become_leader(struct raft *r)
 {
@@ -106,33 +34,60 @@ void raft_become_leader(struct raft *r)
 	struct raft_peer *p;
 
 	r->role = RAFT_LEADER;
-	r->leader = r->cfg.id;
-	r->state_changed = true;
+	raft_set_leader(r, r->cfg.id);
 	r->lease_off = false;
 	raft_lost_proven(r);
-	r->aged = 0;
-	r->young = 0;
-	r->young_at = r->now;
+	r->durable_before = 0;
+	r->durable_sample = 0;
+	r->sampled_at = r->now;
 	raft_for_each_peer(r, p)
 		raft_progress_reset(r, p, next);
 	r->self->match = r->durable;
 	memset(&r->catch_up, 0, sizeof(r->catch_up));
 	memset(&r->transfer, 0, sizeof(r->transfer));
-	raft_read_restart(r);
-	raft_request_leader(r);
 	raft_proposal_lead(r);
 	/*
 	 * Without memory for one more entry it cannot lead: the term stays
 	 * without a leader, CheckQuorum of the others is not concerned.
 	 */
-	if (!RAFT_MUTANT("no-noop") && !raft_append_local(r, &noop)) {
+	if (!raft_append_local(r, &noop)) {
 		raft_become_follower(r, r->term, 0);
 		return;
 	}
 	/* The append with the no-op is the first sign of life. */
 	r->heartbeat_deadline = raft_heartbeat_next(r);
 	r->quorum_deadline = r->now + r->cfg.election_timeout;
+	r->standstill.looks = 0;
+	r->standstill.commit = r->commit;
 	raft_take_pending(r);
+}
+
+/*
+ * Nothing was committed for long, and this leader cannot send a member what that needs: so the
+ * member is needed for a majority.  Other nodes could send it, but this leader may not hear
+ * them.  Then it can hand over to nobody, and its heartbeats keep them from leading.
+ */
+static bool is_useless(struct raft *r)
+{
+	struct raft_standstill *s = &r->standstill;
+
+	s->looks = r->commit == s->commit && r->commit < r->log.last ? s->looks + 1 : 0;
+	s->commit = r->commit;
+	return s->looks >= STANDSTILL &&
+	       (raft_snapshot_unfit(r) || r->readback.failing_since);
+}
+
+/*
+ * The others come first.  If none of them can win, this one is elected again, and can do no more
+ * than before.  Each time costs an entry, so the pause doubles until something has changed.
+ */
+static void stand_back(struct raft *r)
+{
+	struct raft_standstill *s = &r->standstill;
+
+	s->pause = min_t(u64, max_t(u64, 2 * s->pause, STAND_BACK), STAND_BACK_MAX);
+	s->until = r->now + s->pause * r->cfg.election_timeout;
+	raft_become_follower(r, r->term, 0);
 }
 
 /**
@@ -143,8 +98,6 @@ void raft_become_leader(struct raft *r)
  * for an election timeout steps down, as one does that a majority has not
  * answered (thesis 6.2, traps 34, 35).  Then is also the time to look whether
  * somebody with a higher priority could lead.
- *
- * Context: owner thread, in a step.
  */
 void raft_leader_tick(struct raft *r)
 {
@@ -152,9 +105,12 @@ void raft_leader_tick(struct raft *r)
 
 	if (r->now >= r->quorum_deadline) {
 		if (raft_disk_stalled(r) ||
-		    (r->cfg.check_quorum && !raft_quorum_active(r) &&
-		     !RAFT_MUTANT("sticky-forever"))) {
+		    (r->cfg.check_quorum && !raft_quorum_active(r))) {
 			raft_become_follower(r, r->term, 0);
+			return;
+		}
+		if (is_useless(r)) {
+			stand_back(r);
 			return;
 		}
 		raft_for_each_peer(r, p)
@@ -168,21 +124,19 @@ void raft_leader_tick(struct raft *r)
 }
 
 /*
- * A witness with an entry that no full voter has would refuse its vote to those
- * who could lead, so the full ones come first: it gets what is on the disk here
- * and on that of another, or, if the others are slow, was a heartbeat ago here.
- * Where nobody else is heard it is needed at once.  But a leader that is about to
- * go, being no voter any more, is not one of those who could lead then.
+ * A witness must not get ahead of the full voters: it would refuse its vote to every
+ * node that can lead.  So it gets only entries that are durable here and on another
+ * full voter.  If the others are slow, it gets what was durable here a heartbeat ago.
+ * If none of them is heard, the witness is needed at once.  A leader that is no voter
+ * any more will be gone soon, and does not count as a full voter.
  */
 static u64 last_for_witness(const struct raft *r)
 {
-	bool stays = raft_votes(r->self) || RAFT_MUTANT("witness-outlives");
+	bool stays = raft_votes(r->self);
 	const struct raft_peer *p;
-	u64 best = stays ? r->aged : 0;
+	u64 best = stays ? r->durable_before : 0;
 	bool alone = stays;
 
-	if (RAFT_MUTANT("witness-first"))
-		return r->log.last;
 	raft_for_each_peer(r, p) {
 		if (p == r->self || !raft_votes(p) ||
 		    p->flags & RAFT_MEMBER_WITNESS)
@@ -195,8 +149,9 @@ static u64 last_for_witness(const struct raft *r)
 }
 
 /*
- * Who left gets nothing of what came after, and not sooner than a witness, for
- * it may have been one: a later boot of it has no flags here.
+ * A node that left gets no entry after the one by which it left.  It may have been a
+ * witness, and a later boot of it has no flags here: so it gets entries no sooner than
+ * a witness.
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -207,7 +162,7 @@ static u64 last_for(const struct raft *r, const struct raft_peer *p)
 	return last;
 }
 
-/* What of an entry a peer gets; a witness no commands. */
+/* Bytes of an entry that a peer gets: a witness gets no commands. */
 static u32 len_for(const struct raft_peer *p, const struct raft_entry *e)
 {
 	return p->flags & RAFT_MEMBER_WITNESS &&
@@ -231,8 +186,7 @@ static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 			break;
 		len = len_for(p, e);
 		more = (u32)raft_wire_entry_bytes(len);
-		if (n && wire + more > r->cfg.max_batch_bytes &&
-		    !RAFT_MUTANT("pack-any-size"))
+		if (n && wire + more > r->cfg.max_batch_bytes)
 			break;
 		wire += more;
 		*bytes += len;
@@ -265,8 +219,8 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 }
 
 /*
- * Does somebody at a peer wait for what it is to be told of?  It proposed one of
- * these entries, or is to learn that it left; of so many not each is looked at.
+ * Does a caller at a peer wait for this commit?  The peer proposed one of the entries,
+ * or is to learn that it left.  If they are many, do not look at each.
  */
 static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -289,7 +243,10 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	u64 last = last_for(r, p);
 	u32 n, bytes;
 
-	/* What it lacks is not in the log any more (Raft 7). */
+	/*
+	 * The peer lacks entries that were dropped from the log: it needs a snapshot
+	 * (Raft 7).
+	 */
 	if (p->next <= r->log.base && !p->member && p->next > p->leave_index)
 		return true;
 	if (p->next <= r->log.base)
@@ -305,7 +262,7 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 			return false;
 		send_append(r, p, n, bytes, false);
 	}
-	/* Nothing to piggyback on. */
+	/* No entries are left that could tell of the commit. */
 	if (p->state == RAFT_REPLICATE && p->next > last &&
 	    p->commit_sent < r->commit) {
 		if (r->up->n_msgs >= APPEND_MSGS)
@@ -315,8 +272,8 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	return true;
 }
 
-/* Who is no member yet gets no entries. */
-static void let_in(struct raft *r, struct raft_peer *p)
+/* A newcomer gets no entries: an empty append lets it in. */
+static void send_let_in(struct raft *r, struct raft_peer *p)
 {
 	if (raft_lost_let_in(r, p) && !raft_progress_full(r, p) &&
 	    r->up->n_msgs < APPEND_MSGS)
@@ -327,7 +284,7 @@ static void let_in(struct raft *r, struct raft_peer *p)
 static bool lacks_memory(const struct raft *r, const struct raft_peer *p,
 			 u64 *last)
 {
-	if (!is_served(r, p) || p->next <= r->log.base ||
+	if (!raft_is_served(r, p) || p->next <= r->log.base ||
 	    p->next > r->log.evicted || raft_progress_full(r, p) ||
 	    raft_window_entry(r, p->next))
 		return false;
@@ -335,8 +292,8 @@ static bool lacks_memory(const struct raft *r, const struct raft_peer *p,
 	return p->next <= *last;
 }
 
-/* For one peer at a time, the next one after whom it was for last. */
-static void read_back(struct raft *r)
+/* One peer at a time, in turn. */
+static void read_back_next(struct raft *r)
 {
 	u32 i, slot = r->readback.turn;
 	u64 last;
@@ -357,38 +314,24 @@ static void read_back(struct raft *r)
  * raft_leader_replicate() - send every peer what it lacks and may get
  * @r: the core, a leader
  *
- * Context: owner thread, at the end of a step.
+ * Context: at the end of a step.
  */
 void raft_leader_replicate(struct raft *r)
 {
 	struct raft_peer *p;
 
-	if (r->now >= r->young_at + r->cfg.heartbeat) {
-		r->aged = r->young;
-		r->young = r->durable;
-		r->young_at = r->now;
+	if (r->now >= r->sampled_at + r->cfg.heartbeat) {
+		r->durable_before = r->durable_sample;
+		r->durable_sample = r->durable;
+		r->sampled_at = r->now;
 	}
 	raft_for_each_peer(r, p) {
 		if (p->newcomer)
-			let_in(r, p);
-		else if (is_served(r, p) && !replicate_to(r, p))
+			send_let_in(r, p);
+		else if (raft_is_served(r, p) && !replicate_to(r, p))
 			r->up->flags |= RAFT_UP_AGAIN;
 	}
-	read_back(r);
-}
-
-/**
- * raft_leader_confirmed() - has this leader committed an entry of its own term?
- * @r: the core, a leader
- *
- * Before that it does not know what is committed (Raft 8).
- *
- * Context: owner thread.
- * Return: true if so.
- */
-bool raft_leader_confirmed(const struct raft *r)
-{
-	return raft_log_term(&r->log, r->commit) == r->term;
+	read_back_next(r);
 }
 
 /**
@@ -397,34 +340,28 @@ bool raft_leader_confirmed(const struct raft *r)
  *
  * Only an entry of the own term is committed by counting; older ones ride along
  * (trap 1).  The own slot counts what is durable (trap 17).
- *
- * Context: owner thread, in a step.
  */
 void raft_leader_commit(struct raft *r)
 {
 	u64 match, before = r->commit;
 
 	r->self->match = r->durable;
-	if (RAFT_MUTANT("self-ack-early"))
-		r->self->match = r->log.last;
 	match = raft_quorum_match(r);
 	if (match <= r->commit)
 		return;
-	if (raft_log_term(&r->log, match) != r->term &&
-	    !RAFT_MUTANT("commit-old-term"))
+	if (raft_log_term(&r->log, match) != r->term)
 		return;
 	raft_commit_to(r, match);
 	raft_lost_committed(r, before);
 }
 
 /*
- * It was a witness, and is not one by this configuration: what it acknowledges
- * is not what a full voter has.
+ * The peer was a witness, and is none by this configuration.  It acknowledges entries
+ * without their commands, so it must not count as a full voter.
  */
 static bool lacks_commands(const struct raft_peer *p, const struct raft_msg *m)
 {
-	return m->flags & RAFT_MSG_BARE &&
-	       !(p->flags & RAFT_MEMBER_WITNESS) && !RAFT_MUTANT("bare-acks");
+	return m->flags & RAFT_MSG_BARE && !(p->flags & RAFT_MEMBER_WITNESS);
 }
 
 static void handle_reject(struct raft *r, struct raft_peer *p,
@@ -453,8 +390,6 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
  * @r: the core, a leader
  * @p: the peer
  * @m: the message
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 			     const struct raft_msg *m)
@@ -493,8 +428,6 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
  * @m: index: verified there in this term, commit: of that durable, serial: the
  *	round that is answered, reject_index: for how long it refuses votes
  * @fresh: newer than all that came before from this peer
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh)
@@ -515,7 +448,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	if (!lacks_commands(p, m))
 		raft_progress_ack(r, p, m->commit);
 	raft_snapshot_reconnect(r, p);
-	if (p->state == RAFT_SNAPSHOT || !fresh || RAFT_MUTANT("no-probe-after-loss"))
+	if (p->state == RAFT_SNAPSHOT || !fresh)
 		return;
 	if (p->state == RAFT_PROBE) {
 		p->probe_sent = false;

@@ -1,31 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - snapshots: what is current, compaction, and InstallSnapshot (Raft 7).
+ * snapshot.c - snapshots: the current one, compaction, and InstallSnapshot (Raft 7).
  * snapshot_take.c begins those that are taken here.
  *
- * The bytes are the shell's.  The core knows a snapshot by (index, term, id) and
- * its length, says which bytes go to whom and which came, and takes over what is
- * in the image at its start (image.c) when the shell has made it current.
+ * The shell has the bytes.  The core knows a snapshot by (index, term, id) and its length.  It
+ * decides which bytes to send, and counts those that arrive.  When the shell has made a snapshot
+ * current, the core takes over the image at its start (image.c).
  *
- * A leader sends one when a peer lacks what was dropped from the log: first a
- * question how much of it is there, for the peer may have parts from before a
- * crash or from another leader; then parts in order, no more than WINDOW ahead of
- * what is durable there.  Nothing that is lost stops it: when no answer comes it
- * asks again, for ever (trap 47).  It ends when the peer's log reaches the own
- * one, however that came about.  Heartbeats go on meanwhile (trap 52).
+ * A leader sends a snapshot when a peer lacks entries that were compacted.  It first asks how much
+ * of it is there, for the peer may have parts from before a crash or from another leader.  Then it
+ * sends parts in order, up to WINDOW bytes ahead of those that are durable there.  No lost message
+ * stops it: without an answer it asks again, for ever (trap 47).  It ends when the peer's log
+ * reaches the own one, in whatever way.  Heartbeats go on meanwhile (trap 52).
  *
- * A follower takes parts in order, one snapshot at a time (trap 50).  It never
- * goes back: a snapshot of what is committed here is answered with success (trap
- * 13), and one whose last entry is in the log only tells that this is committed
- * (trap 48).  All else replaces the log, once it is durable and current.
+ * A follower takes parts in order, one snapshot at a time (trap 50).  It never goes back.  If the
+ * snapshot is committed here already, the answer is success (trap 13).  If its last entry is in
+ * the log, it only tells that this entry is committed (trap 48).  Any other snapshot replaces the
+ * log, once it is durable and current.
  *
- * A witness has no state machine: its snapshot is bare, the image and nothing
- * else, whether it is taken here or comes from a leader, who cuts it off his own.
+ * A witness has no state machine, so its snapshot is bare: it has only the image.  A leader sends
+ * it just that part of its own snapshot.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-#define CHUNK_MIN	512	/* bytes of a part, but for the last */
+#define CHUNK_MIN	512	/* bytes of each part except the last */
 #define WINDOW		4	/* parts on the way to one peer */
 
 static bool is_same(const struct raft_snapshot *a, const struct raft_snapshot *b)
@@ -34,18 +35,16 @@ static bool is_same(const struct raft_snapshot *a, const struct raft_snapshot *b
 	       a->total == b->total;
 }
 
-/* Does the log have its last entry? */
-static bool matches(const struct raft *r, const struct raft_snapshot *s)
+/* Does the log have the last entry of the snapshot? */
+static bool log_matches(const struct raft *r, const struct raft_snapshot *s)
 {
-	return raft_log_term(&r->log, s->index) == s->term &&
-	       !RAFT_MUTANT("snapshot-cuts-suffix");
+	return raft_log_term(&r->log, s->index) == s->term;
 }
 
-/* What of the log is in the snapshot is bare if that is: a boot begins with it. */
+/* A boot begins with the snapshot: if that has no commands, nor has the log up to there. */
 static u64 bare_by_snapshot(const struct raft *r)
 {
-	return r->snap.index && raft_snapshot_is_bare(&r->snap) &&
-	       !RAFT_MUTANT("bare-snapshot-counts");
+	return r->snap.index && raft_snapshot_is_bare(&r->snap);
 }
 
 /* Another snapshot is current, of which the first @image bytes are the image. */
@@ -54,6 +53,10 @@ static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image
 	r->snap = *s;
 	r->snap_image = image;
 	r->snap_bad = false;
+	if (r->standstill.until && r->role != RAFT_LEADER) {
+		memset(&r->standstill, 0, sizeof(r->standstill));
+		raft_reset_election_timer(r);
+	}
 	if (bare_by_snapshot(r))
 		r->bare = 1;
 }
@@ -95,8 +98,7 @@ int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
 			  u64 stored)
 {
-	if (s->index <= r->snap.index || !stored || stored > s->total ||
-	    RAFT_MUTANT("snapshot-begins-anew"))
+	if (s->index <= r->snap.index || !stored || stored > s->total)
 		return;
 	r->incoming.of = *s;
 	r->incoming.received = stored;
@@ -128,8 +130,6 @@ void raft_snapshot_start(struct raft *r)
  * raft_snapshot_taken() - a RAFT_EV_SNAPSHOT
  * @r: the core
  * @s: what is current on disk
- *
- * Context: owner thread, in a step.
  */
 void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s)
 {
@@ -144,8 +144,6 @@ void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s)
  * @index: drop up to here; nothing happens if that is gone
  *
  * Who has not got all of it yet gets the snapshot instead.
- *
- * Context: owner thread, in a step.
  */
 void raft_compact(struct raft *r, u64 index)
 {
@@ -162,23 +160,22 @@ void raft_compact(struct raft *r, u64 index)
 	raft_log_compact(&r->log, index);
 }
 
-/* What a peer gets: a witness the image at the start. */
+/* A witness gets the image at the start, and nothing else. */
 static struct raft_snapshot snapshot_for(const struct raft *r,
 					 const struct raft_peer *p)
 {
 	struct raft_snapshot s = r->snap;
 
-	if (p->flags & RAFT_MEMBER_WITNESS &&
-	    !RAFT_MUTANT("witness-gets-all")) {
+	if (p->flags & RAFT_MEMBER_WITNESS) {
 		s.id = 0;
 		s.total = r->snap_image;
 	}
 	return s;
 }
 
-/* Who has the log that goes with it gets the entries beside it. */
-static void begin(struct raft *r, struct raft_peer *p,
-		  const struct raft_snapshot *s)
+/* A peer whose log goes on from there gets its entries beside the snapshot. */
+static void begin_sending(struct raft *r, struct raft_peer *p,
+			  const struct raft_snapshot *s)
 {
 	if (p->next <= r->log.base) {
 		raft_progress_probe(r, p, p->next);
@@ -222,7 +219,7 @@ static void send_part(struct raft *r, struct raft_peer *p, u32 len)
  *
  * Of one that is damaged nothing is sent.
  *
- * Context: owner thread, at the end of a step.
+ * Context: at the end of a step.
  * Return: false if the step has no room for more messages.
  */
 bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
@@ -235,11 +232,10 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 		return true;
 	if ((p->state != RAFT_SNAPSHOT && p->next <= r->log.base) ||
 	    !is_same(&s->of, &of))
-		begin(r, p, &of);
+		begin_sending(r, p, &of);
 	if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
 		return false;
-	if (r->now >= s->retry_at &&
-	    !(RAFT_MUTANT("snapshot-asks-once") && s->probe)) {
+	if (r->now >= s->retry_at) {
 		send_part(r, p, 0);
 		/* An answer to the first may be slower than the next question. */
 		if (!s->probe)
@@ -247,8 +243,7 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 		s->retry_at = r->now + 2 * r->cfg.heartbeat;
 	}
 	while (!s->probe && s->sent < of.total &&
-	       (s->sent < s->acked + (u64)WINDOW * part ||
-		RAFT_MUTANT("snapshot-all-at-once"))) {
+	       s->sent < s->acked + (u64)WINDOW * part) {
 		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
 			return false;
 		send_part(r, p, (u32)min_t(u64, part, of.total - s->sent));
@@ -260,13 +255,10 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
  * raft_snapshot_reconnect() - an answer came: does the peer's log reach the own?
  * @r: the core, a leader
  * @p: the peer; its match index is up to date
- *
- * Context: owner thread, in a step.
  */
 void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p)
 {
-	if (p->state == RAFT_SNAPSHOT && p->match >= r->log.base &&
-	    !RAFT_MUTANT("snapshot-for-ever"))
+	if (p->state == RAFT_SNAPSHOT && p->match >= r->log.base)
 		raft_progress_probe(r, p, p->match + 1);
 }
 
@@ -279,8 +271,6 @@ void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p)
  *
  * An answer to a question tells how it is; all else only what was so.  What was lost is sent
  * again at once, but once: whether that is lost, too, the next question shows.
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m)
@@ -304,8 +294,6 @@ void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 	s->again = answer ? 0 : gap ? m->reject_index + 1 : s->again;
 	s->acked = answer ? m->commit : max(s->acked, m->commit);
 	s->sent = answer || gap ? m->reject_index : max(s->sent, s->acked);
-	if (answer && RAFT_MUTANT("snapshot-sent-anew"))
-		s->sent = 0;
 	s->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
@@ -313,7 +301,7 @@ void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
  * To the leader of this term; @asked: the question that is answered, 0: none; @flags:
  * RAFT_MSG_REJECT if a part came before an earlier one.
  */
-static void tell(struct raft *r, const struct raft_snapshot *s, u64 asked, u8 flags)
+static void tell_received(struct raft *r, const struct raft_snapshot *s, u64 asked, u8 flags)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_SNAPSHOT_RESP,
@@ -351,27 +339,25 @@ static void tell_committed(struct raft *r)
 		raft_hold(r, &m, m.index);
 }
 
-/* Has it what the log has not? */
-static bool replaces(const struct raft *r, const struct raft_snapshot *s)
+/* Does the snapshot have committed entries that the log lacks? */
+static bool replaces_log(const struct raft *r, const struct raft_snapshot *s)
 {
-	if (RAFT_MUTANT("snapshot-goes-back"))
-		return true;
-	return s->index > r->commit && !matches(r, s);
+	return s->index > r->commit && !log_matches(r, s);
 }
 
 static bool is_needed(const struct raft *r, const struct raft_snapshot *s)
 {
 	u64 from = raft_snapshot_wants(r);
 
-	return replaces(r, s) || (from && s->index >= from);
+	return replaces_log(r, s) || (from && s->index >= from);
 }
 
-/* Nothing of it is needed any more, but perhaps to know what is committed. */
-static void forget(struct raft *r)
+/* The snapshot is not needed any more.  It may still tell what is committed. */
+static void forget_received(struct raft *r)
 {
 	const struct raft_snapshot *s = &r->incoming.of;
 
-	if (s->index > r->commit && matches(r, s))
+	if (s->index > r->commit && log_matches(r, s))
 		raft_commit_to(r, s->index);
 	memset(&r->incoming, 0, sizeof(r->incoming));
 }
@@ -388,7 +374,7 @@ static void install_if_complete(struct raft *r)
 	if (in->received < in->of.total || in->installing || !raft_snapshot_allowed(r))
 		return;
 	if (!is_needed(r, &in->of)) {
-		forget(r);
+		forget_received(r);
 		tell_committed(r);
 		return;
 	}
@@ -398,15 +384,14 @@ static void install_if_complete(struct raft *r)
 }
 
 /* A part came, and one before it did not: the leader need not wait to find that out. */
-static void tell_gap(struct raft *r, const struct raft_snapshot *s)
+static void tell_part_gap(struct raft *r, const struct raft_snapshot *s)
 {
-	if (!RAFT_MUTANT("snapshot-gap-untold"))
-		tell(r, s, 0, RAFT_MSG_REJECT);
+	tell_received(r, s, 0, RAFT_MSG_REJECT);
 }
 
 /* A part of a snapshot that is needed. */
-static void receive(struct raft *r, const struct raft_msg *m,
-		    const struct raft_snapshot *s)
+static void receive_part(struct raft *r, const struct raft_msg *m,
+			 const struct raft_snapshot *s)
 {
 	struct raft_receiving *in = &r->incoming;
 	u64 offset = m->entries[0].serial;
@@ -419,12 +404,10 @@ static void receive(struct raft *r, const struct raft_msg *m,
 		 * and the other is not, for this node is a witness now or was.
 		 */
 		if (!len || in->installing ||
-		    (m->term == in->from_term && s->index < in->of.index) ||
-		    (s->index == in->of.index &&
-		     RAFT_MUTANT("snapshot-stays-bare")))
+		    (m->term == in->from_term && s->index < in->of.index))
 			return;
 		if (offset) {
-			tell_gap(r, s);
+			tell_part_gap(r, s);
 			return;
 		}
 		memset(in, 0, sizeof(*in));
@@ -433,9 +416,9 @@ static void receive(struct raft *r, const struct raft_msg *m,
 	in->from_term = m->term;
 	if (!len || in->installing || in->received == s->total)
 		return;
-	if (offset != in->received && !RAFT_MUTANT("snapshot-any-order")) {
+	if (offset != in->received) {
 		if (offset > in->received)
-			tell_gap(r, s);
+			tell_part_gap(r, s);
 		return;
 	}
 	in->received = offset + len;
@@ -446,10 +429,6 @@ static void receive(struct raft *r, const struct raft_msg *m,
 		.total = s->total,
 		.len = len,
 	};
-	if (RAFT_MUTANT("snapshot-ack-early")) {
-		in->stored = in->received;
-		tell(r, s, 0, 0);
-	}
 }
 
 /*
@@ -460,8 +439,7 @@ static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 {
 	const struct raft_entry *e = m->entries;
 
-	if (!m->serial && m->to_inc != r->cfg.incarnation &&
-	    !RAFT_MUTANT("bare-snapshot-for-any"))
+	if (!m->serial && m->to_inc != r->cfg.incarnation)
 		return false;
 	return m->n_entries == 1 && e->type == RAFT_ENTRY_CHUNK && m->index &&
 	       m->index <= RAFT_MAX_INDEX && m->log_term &&
@@ -472,7 +450,7 @@ static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 }
 
 /* As of an APPEND: nothing is taken before a leader has let this node in. */
-static void refuse_lost(struct raft *r, const struct raft_msg *m)
+static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_SNAPSHOT_RESP);
 
@@ -486,8 +464,6 @@ static void refuse_lost(struct raft *r, const struct raft_msg *m)
  * @m: the message
  *
  * Parts that come in order are not answered; when they are durable the leader is told.
- *
- * Context: owner thread, in a step.
  */
 void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 {
@@ -501,7 +477,7 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 		return;
 	s.total = m->entries[0].incarnation;
 	if (!raft_lost_take(r, m)) {
-		refuse_lost(r, m);
+		refuse_snapshot(r, m);
 		return;
 	}
 	if (!is_needed(r, &s)) {
@@ -510,9 +486,9 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 		tell_committed(r);
 		return;
 	}
-	receive(r, m, &s);
+	receive_part(r, m, &s);
 	if (!m->entries[0].len)
-		tell(r, &s, m->seq, 0);
+		tell_received(r, &s, m->seq, 0);
 	/* All may be here since an earlier boot. */
 	if (is_same(&s, &r->incoming.of))
 		install_if_complete(r);
@@ -523,8 +499,6 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
  * @r: the core
  * @s: which snapshot
  * @bytes: of it that are durable, 0: it was of no use
- *
- * Context: owner thread, in a step.
  */
 void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 			  u64 bytes)
@@ -539,37 +513,32 @@ void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 	}
 	in->stored = max(in->stored, bytes);
 	if (in->from_term == r->term)
-		tell(r, s, 0, 0);
+		tell_received(r, s, 0, 0);
 	install_if_complete(r);
 }
 
-/* What followed from the old log is that of the image now. */
+/* Take over the state of the image. */
 static void adopt_state(struct raft *r)
 {
 	const struct raft_image *img = &r->image;
 	u64 conf_before = r->conf_applied.index;
 
 	r->applied = img->index;
-	if (RAFT_MUTANT("snapshot-goes-back"))
-		r->commit = img->index;
 	raft_commit_to(r, img->index);
-	if (!RAFT_MUTANT("snapshot-without-sessions"))
-		r->tables = img->tables;
-	if (!RAFT_MUTANT("snapshot-without-config")) {
-		r->conf_applied = img->conf;
-		r->given_up = img->given_up;
-		/* One behind it is in the log that is kept. */
-		if (r->conf.index <= img->index)
-			raft_membership_use(r, &img->conf);
-	}
+	r->tables = img->tables;
+	r->conf_applied = img->conf;
+	r->given_up = img->given_up;
+	/* A later one is in the log that is kept. */
+	if (r->conf.index <= img->index)
+		raft_membership_use(r, &img->conf);
 	raft_proposal_installed(r);
 	raft_request_installed(r, conf_before);
 	r->up->flags |= RAFT_UP_SNAPSHOT;
 	r->up->snapshot = r->snap;
 }
 
-/* Nothing of the old log is left, nor of what followed from it. */
-static void adopt(struct raft *r)
+/* The snapshot replaces the log, and all that followed from it. */
+static void adopt_snapshot(struct raft *r)
 {
 	const struct raft_image *img = &r->image;
 
@@ -597,11 +566,9 @@ static void adopt(struct raft *r)
  * @r: the core
  * @ev: the event
  *
- * By now the log may have come so far by itself; then this is a snapshot like
- * one that was taken here.  So is one that mends the own one, but for what could not
- * be applied without it.
- *
- * Context: owner thread, in a step.
+ * The log may have reached that index by itself meanwhile.  Then the snapshot is treated like one
+ * that was taken here.  So is one that replaces a damaged snapshot, unless entries could not be
+ * applied without it.
  */
 void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 {
@@ -617,10 +584,10 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 		return;
 	}
 	set_current(r, s, raft_image_length(ev->installed.meta));
-	if (replaces(r, s))
-		adopt(r);
+	if (replaces_log(r, s))
+		adopt_snapshot(r);
 	else if (lost)
 		adopt_state(r);
-	forget(r);
+	forget_received(r);
 	tell_committed(r);
 }

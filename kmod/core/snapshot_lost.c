@@ -1,35 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_lost.c - a snapshot of this node that is damaged, or gone.
+ * snapshot_lost.c - the snapshot of this node is damaged, or gone.
  *
- * A disk may damage a snapshot behind which the log was cut.  What the log still has
- * is good, and so is what the node promised: it votes and confirms entries as ever.
- * But there are things that only the snapshot had, and another node must give them:
+ * A disk may damage the snapshot that the log begins with.  The rest of the log is
+ * good, and so are the promises of the node: it votes and confirms entries as before.
+ * But another node must give it what only the snapshot had:
  *
- *   its content	the bytes of the state machine.  The core has the image, and goes
- *			on; a state machine that starts anew has nothing to start from
- *   all of it		a boot found no image that reaches to the log: LOST.  What is
- *			behind is not applied, for sessions and configuration are not
- *			known; so this node does not lead, and readers wait
+ *   its content  the bytes of the state machine.  The core has the image, and goes on.
+ *                A state machine that starts anew has nothing to start from
+ *   all of it    a boot found no image that reaches to the log: LOST.  Sessions and
+ *                configuration are not known, so nothing is applied, the node does not
+ *                lead, and readers wait
  *
- * So it tells the leader, with each answer to a heartbeat, from which index on a
- * snapshot is of use (WANTS), and the leader sends the one that it has, beside the
- * entries, as to a node that lags (snapshot.c).  Behind it the log goes on: nothing
- * of that is cut.  If the leader's own one is older, its state machine is asked for
- * another one (raft_status.asked).  A leader whose own one is damaged hands over to
- * who has none that is.  Where nobody can give one, all wait for a state machine that
- * can: nobody makes anything up.
+ * Each answer to a heartbeat says from which index on a snapshot is of use (WANTS).
+ * The leader sends its own one beside the entries, as to a node that lags (snapshot.c),
+ * and the log of the node is not cut.  If the snapshot of the leader is older, its
+ * state machine is asked for another one (raft_status.asked).  A leader whose own one
+ * is damaged hands over to a node with a whole one.  If no node has one, all wait for a
+ * state machine that can give one: nothing is made up.
  *
  * Owns raft.snap_bad and raft_peer.wants.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /**
- * raft_snapshot_lost() - does the log begin behind a snapshot that is gone?
+ * raft_snapshot_lost() - does the log begin after a snapshot that is lost?
  * @r: the core
  *
- * Context: owner thread.
  * Return: true if so: nothing can be applied.
  */
 bool raft_snapshot_lost(const struct raft *r)
@@ -41,7 +41,6 @@ bool raft_snapshot_lost(const struct raft *r)
  * raft_snapshot_wants() - does this node want a snapshot from another one?
  * @r: the core
  *
- * Context: owner thread.
  * Return: lowest last index of one that is of use, 0: it wants none.
  */
 u64 raft_snapshot_wants(const struct raft *r)
@@ -55,8 +54,6 @@ u64 raft_snapshot_wants(const struct raft *r)
  * raft_snapshot_damaged() - a RAFT_EV_SNAPSHOT_DAMAGED
  * @r: the core
  * @s: which; nothing happens if another one is current by now
- *
- * Context: owner thread, in a step.
  */
 void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
 {
@@ -71,8 +68,6 @@ void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
  * raft_snapshot_note_wants() - a peer says whether it wants a snapshot
  * @p: the peer
  * @m: a HEARTBEAT_RESP of it
- *
- * Context: owner thread, in a step.
  */
 void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
 {
@@ -84,21 +79,18 @@ void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
  * @r: the core, a leader
  * @p: the peer
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_snapshot_serves(const struct raft *r, const struct raft_peer *p)
 {
 	return p->wants && p->wants <= r->snap.index &&
-	       p->state != RAFT_SNAPSHOT &&
-	       !RAFT_MUTANT("snapshot-unmended");
+	       p->state != RAFT_SNAPSHOT;
 }
 
 /**
  * raft_snapshot_asked() - from where on do peers want a snapshot?
  * @r: the core, a leader
  *
- * Context: owner thread.
  * Return: the highest index that one of them wants it from, 0: none wants one.
  */
 u64 raft_snapshot_asked(const struct raft *r)
@@ -107,21 +99,20 @@ u64 raft_snapshot_asked(const struct raft *r)
 	u64 asked = 0;
 
 	raft_for_each_peer(r, p)
-		if (p->member && !RAFT_MUTANT("snapshot-unasked"))
+		if (p->member)
 			asked = max(asked, p->wants);
 	return asked;
 }
 
 /**
- * raft_snapshot_unfit() - should somebody else lead, who has a snapshot that is whole?
+ * raft_snapshot_unfit() - should a node with a whole snapshot lead instead?
  * @r: the core, a leader
  *
- * Not to be asked at once: all that are heard must have said how theirs are.
+ * Only after all members that are heard have told about their snapshots.
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_snapshot_unfit(const struct raft *r)
 {
-	return raft_snapshot_wants(r) && !RAFT_MUTANT("snapshot-bad-leads");
+	return raft_snapshot_wants(r);
 }

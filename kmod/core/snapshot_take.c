@@ -2,9 +2,11 @@
 /*
  * snapshot_take.c - a snapshot that is taken at this node begins: its image.
  *
- * Owns which index one may be taken of, and how the image at its start is made; the
- * bytes behind that are the state machine's and the shell's.  That it is durable, and
- * what comes from a leader, is snapshot.c's.
+ * Owns which index a snapshot may be taken of, and the image at its start.  The bytes
+ * after that are the state machine's, and the shell writes them.  snapshot.c hears when
+ * the snapshot is durable.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -13,17 +15,14 @@
  * raft_snapshot_allowed() - may a snapshot become durable here?
  * @r: the core
  *
- * What this node counts as having (lost.c), or that it is let in, must be on disk
+ * What this node counts as having (data_loss.c), or that it is let in, must be on disk
  * before a snapshot is: after a crash a log that begins there must not look like one
  * that is lost.
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_snapshot_allowed(const struct raft *r)
 {
-	if (!r->reach && RAFT_MUTANT("snapshot-before-let-in"))
-		return true;
 	return r->reach == r->hs_reach && r->persisted_seq >= r->reach_seq;
 }
 
@@ -51,7 +50,7 @@ static int may_begin(const struct raft *r, u64 index)
 	       !raft_snapshot_allowed(r) ? -EBUSY : 0;
 }
 
-static void begun(struct raft *r, u64 index, u64 term, u32 image)
+static void note_begun(struct raft *r, u64 index, u64 term, u32 image)
 {
 	r->snap_begun.index = index;
 	r->snap_begun.term = term;
@@ -59,7 +58,7 @@ static void begun(struct raft *r, u64 index, u64 term, u32 image)
 }
 
 /* The image as of an index; see raft_snapshot_encode(). */
-static int encode(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
+static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 {
 	int err = may_begin(r, index);
 
@@ -74,7 +73,7 @@ static int encode(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 		return -ENODATA;
 	*len = raft_image_encode(&r->image, buf);
 	*term = r->image.term;
-	begun(r, index, *term, *len);
+	note_begun(r, index, *term, *len);
 	return 0;
 }
 
@@ -90,7 +89,7 @@ static int encode(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
  * lost, but of one below @index, or what raft_evict() was asked for meanwhile, the
  * image must be replayed: replay.c.
  *
- * Context: owner thread, between steps.
+ * Context: between steps.
  * Return: 0; -EAGAIN: it is a long way from the last one, of which this call has
  * gone a part: ask again, after what else there is to do; -EEXIST: there is one
  * that reaches as far; -EINVAL: @index is not
@@ -105,7 +104,7 @@ int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 {
 	if (r->bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return -EOPNOTSUPP;
-	return encode(r, index, buf, len, term);
+	return encode_image(r, index, buf, len, term);
 }
 
 /**
@@ -115,7 +114,7 @@ int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
  * @term: of @index, as raft_replay_end() says
  * @len: bytes of the image
  *
- * Context: owner thread, between steps.
+ * Context: between steps.
  * Return: as raft_snapshot_encode(), but -EAGAIN and -ESTALE: @term is not that of
  * @index here.
  */
@@ -130,7 +129,7 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
 		return err;
 	if (raft_log_term(&r->log, index) != term)
 		return -ESTALE;
-	begun(r, index, term, len);
+	note_begun(r, index, term, len);
 	return 0;
 }
 
@@ -145,7 +144,7 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
  * shell to see that the log is long and to cut it.  The rest is as with
  * raft_snapshot_encode().
  *
- * Context: owner thread, between steps.
+ * Context: between steps.
  * Return: 0; -EOPNOTSUPP: this node is no witness, by what is applied here; else
  * as raft_snapshot_encode().
  */
@@ -165,7 +164,7 @@ int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 		return -EOPNOTSUPP;
 	s->index = r->applied;
 	s->id = 0;
-	err = encode(r, s->index, buf, &len, &s->term);
+	err = encode_image(r, s->index, buf, &len, &s->term);
 	s->total = len;
 	return err;
 }

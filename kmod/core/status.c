@@ -1,27 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * status.c - looking at the core without changing it: status, names, sizes.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
-
-/* Bytes of a record header on disk, rounded up generously; disk.h has the
- * format.  Room is counted in this measure everywhere.
- */
-#define DISK_HEADER	128
-#define DISK_BLOCK	512
-
-/**
- * raft_entry_disk_bytes() - what an entry takes of the log at most
- * @len: bytes of command
- *
- * Context: any.
- * Return: bytes.
- */
-u32 raft_entry_disk_bytes(u32 len)
-{
-	return (DISK_HEADER + len + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
-}
 
 /**
  * raft_entry_at() - look at an entry
@@ -41,7 +25,6 @@ const struct raft_entry *raft_entry_at(const struct raft *r, u64 index)
  * @r: the core
  * @index: of the entry
  *
- * Context: owner thread.
  * Return: its term, 0 if it is not in the log.
  */
 u64 raft_term_at(const struct raft *r, u64 index)
@@ -56,8 +39,7 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 
 	/* What another leader put there since was never said by that one. */
 	if (m->type == RAFT_MSG_APPEND)
-		return (r->role == RAFT_LEADER && r->term == m->term) ||
-		       RAFT_MUTANT("append-anew") ?
+		return r->role == RAFT_LEADER && r->term == m->term ?
 		       raft_window_entry(r, m->index + 1 + i) : NULL;
 	if (m->type == RAFT_MSG_FORWARD && m->flags & RAFT_MSG_CHANGE)
 		return raft_request_entry(r, m->serial);
@@ -74,7 +56,6 @@ static const struct raft_entry *msg_entry(const struct raft *r,
  * @e: filled with the entry as the receiver gets it: a witness without command.
  *	Its payload belongs to the core
  *
- * Context: owner thread.
  * Return: false if it is not there; after the next step that may be so.
  */
 bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
@@ -86,8 +67,7 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 	if (!found)
 		return false;
 	*e = *found;
-	if (m->type != RAFT_MSG_APPEND || e->type != RAFT_ENTRY_COMMAND ||
-	    RAFT_MUTANT("witness-gets-commands"))
+	if (m->type != RAFT_MSG_APPEND || e->type != RAFT_ENTRY_COMMAND)
 		return true;
 	raft_for_each_peer(r, p) {
 		if (p->id == m->to && p->flags & RAFT_MEMBER_WITNESS) {
@@ -122,7 +102,6 @@ struct raft_entry raft_msg_chunk(const struct raft_msg *m)
  * raft_applied_serial() - highest own proposal that is applied
  * @r: the core
  *
- * Context: owner thread.
  * Return: its serial at this boot, 0 if none.
  */
 u64 raft_applied_serial(const struct raft *r)
@@ -194,7 +173,6 @@ static void status_membership(const struct raft *r, struct raft_status *st)
  * passed on to the leader: what is proposed meanwhile may as well go after it, all
  * at once.
  *
- * Context: owner thread.
  * Return: true if so.
  */
 bool raft_awaits_commit(const struct raft *r)
@@ -208,8 +186,6 @@ bool raft_awaits_commit(const struct raft *r)
  * raft_status() - the state of the group at this node
  * @r: the core
  * @st: filled
- *
- * Context: owner thread.
  */
 void raft_status(const struct raft *r, struct raft_status *st)
 {
@@ -269,40 +245,6 @@ const char *raft_role_name(enum raft_role role)
 		return "witness";
 	}
 	return "unknown";
-}
-
-static const char * const msg_names[RAFT_MSG_TYPES] = {
-	[RAFT_MSG_PREVOTE] = "prevote",
-	[RAFT_MSG_PREVOTE_RESP] = "prevote_resp",
-	[RAFT_MSG_VOTE] = "vote",
-	[RAFT_MSG_VOTE_RESP] = "vote_resp",
-	[RAFT_MSG_APPEND] = "append",
-	[RAFT_MSG_APPEND_RESP] = "append_resp",
-	[RAFT_MSG_HEARTBEAT] = "heartbeat",
-	[RAFT_MSG_HEARTBEAT_RESP] = "heartbeat_resp",
-	[RAFT_MSG_SNAPSHOT] = "snapshot",
-	[RAFT_MSG_SNAPSHOT_RESP] = "snapshot_resp",
-	[RAFT_MSG_TIMEOUT_NOW] = "timeout_now",
-	[RAFT_MSG_FORWARD] = "forward",
-	[RAFT_MSG_READ_INDEX] = "read_index",
-	[RAFT_MSG_READ_INDEX_RESP] = "read_index_resp",
-	[RAFT_MSG_FORWARD_RESP] = "forward_resp",
-	[RAFT_MSG_JOIN] = "join",
-	[RAFT_MSG_JOIN_RESP] = "join_resp",
-};
-
-/**
- * raft_msg_name() - the word for a message type, as scenarios use it
- * @type: the type, any value
- *
- * Context: any.
- * Return: a constant string.
- */
-const char *raft_msg_name(enum raft_msg_type type)
-{
-	if ((unsigned int)type >= RAFT_MSG_TYPES || !msg_names[type])
-		return "unknown";
-	return msg_names[type];
 }
 
 /**

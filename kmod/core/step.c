@@ -2,67 +2,18 @@
 /*
  * step.c - the one way into the core: an event in, an update out.
  *
- * Owns the dispatch of events and messages by term and role, and the end
- * of a step, where what changed becomes a batch for the log.  The rules
- * themselves are in the file named after them.
+ * Owns the order of a step: the event is handled, by its type and role; whoever won its
+ * ballot becomes leader; then follows what each event may have caused.  What changed
+ * becomes a batch for the log.  The rules are in the file that is named after them.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_fail() - fail-stop: answer nobody any more, keep the data
- * @r: the core
- * @why: the reason
- * @error: errno with RAFT_FAIL_DISK, else 0
- *
- * Context: owner thread, in a step.
- */
-void raft_fail(struct raft *r, enum raft_fail why, int error)
+static bool msg_is(const struct raft_msg *m, u8 is)
 {
-	r->failed = why;
-	r->error = error;
-	r->role = RAFT_FOLLOWER;
-	r->leader = 0;
-	r->state_changed = true;
-	r->n_held = 0;
-	r->up->n_msgs = 0;
-}
+	const struct raft_msg_kind *kind = raft_msg_kind(m->type);
 
-/**
- * raft_reply() - begin the answer to a message
- * @r: the core
- * @m: what is answered
- * @type: type of the answer
- *
- * Context: owner thread, in a step.
- * Return: the answer with the current term.
- */
-struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
-			   enum raft_msg_type type)
-{
-	return (struct raft_msg) {
-		.type = type,
-		.to = m->from,
-		.term = r->term,
-		.ack_seq = m->seq,
-	};
-}
-
-static bool is_response(const struct raft_msg *m)
-{
-	return m->type == RAFT_MSG_PREVOTE_RESP ||
-	       m->type == RAFT_MSG_VOTE_RESP ||
-	       m->type == RAFT_MSG_APPEND_RESP ||
-	       m->type == RAFT_MSG_HEARTBEAT_RESP ||
-	       m->type == RAFT_MSG_READ_INDEX_RESP ||
-	       m->type == RAFT_MSG_FORWARD_RESP ||
-	       m->type == RAFT_MSG_SNAPSHOT_RESP;
-}
-
-static bool from_leader(const struct raft_msg *m)
-{
-	return m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_HEARTBEAT ||
-	       m->type == RAFT_MSG_TIMEOUT_NOW || m->type == RAFT_MSG_SNAPSHOT;
+	return kind && kind->is & is;
 }
 
 /* A change or transfer that is passed on. */
@@ -70,19 +21,6 @@ static bool is_request(const struct raft_msg *m)
 {
 	return m->type == RAFT_MSG_FORWARD &&
 	       m->flags & (RAFT_MSG_CHANGE | RAFT_MSG_TRANSFER);
-}
-
-/* Its commit index is what the sender knows to be committed, or less. */
-static bool speaks_of_commit(const struct raft_msg *m)
-{
-	return (m->type >= RAFT_MSG_PREVOTE && m->type <= RAFT_MSG_HEARTBEAT &&
-		m->type != RAFT_MSG_APPEND_RESP) ||
-	       m->type == RAFT_MSG_SNAPSHOT;
-}
-
-static bool asks_for_vote(const struct raft_msg *m)
-{
-	return m->type == RAFT_MSG_PREVOTE || m->type == RAFT_MSG_VOTE;
 }
 
 /*
@@ -107,7 +45,7 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->lost = false;
 		p->trusted = false;
 		p->proof = 0;
-		/* Who left may have been emptied, to be something else. */
+		/* A node that left may have been emptied, and may be no witness now. */
 		if (!p->member)
 			p->flags = 0;
 		p->steady = 0;
@@ -118,9 +56,13 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->read_flying = 0;
 		raft_progress_probe(r, p, p->next);
 	}
-	if (is_response(m) && !to_me)
+	if (msg_is(m, RAFT_KIND_ANSWER) && !to_me)
 		return false;
-	*fresh = m->seq > p->recv_seq && (to_me || !m->to_inc);
+	/*
+	 * What names no boot may have been said at any time before this one.  Somebody can
+	 * have recorded what a leader said to a node that was off.
+	 */
+	*fresh = m->seq > p->recv_seq && to_me;
 	if (m->seq > p->recv_seq)
 		p->recv_seq = m->seq;
 	if (*fresh)
@@ -128,10 +70,10 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 	return true;
 }
 
-/* A leader shall know of this node's term, and of its boot. */
+/* The refusal tells a leader the term of this node, and its boot. */
 static void refuse_leader(struct raft *r, const struct raft_msg *m)
 {
-	/* Each answer is the type behind that of the request. */
+	/* The type of an answer follows that of its request. */
 	struct raft_msg out = raft_reply(r, m, m->type + 1);
 
 	if (m->type == RAFT_MSG_TIMEOUT_NOW)
@@ -140,7 +82,7 @@ static void refuse_leader(struct raft *r, const struct raft_msg *m)
 	raft_hold(r, &out, 0);
 }
 
-/* The sender is behind: tell it so, or it may never learn (traps 30, 31). */
+/* The sender has an old term.  Without an answer it may never learn that (traps 30, 31). */
 static void handle_old_term(struct raft *r, const struct raft_msg *m)
 {
 	switch (m->type) {
@@ -159,9 +101,9 @@ static void handle_old_term(struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * A newer term makes a follower (Raft 5.1).  A pre-vote and its grant speak of
- * a term that nobody has yet; a vote is not even looked at while there is a
- * leader to believe in.  Returns false if the message is to be ignored.
+ * A newer term makes a follower (Raft 5.1).  A pre-vote and its grant carry a term that no node
+ * has yet.  A request for a vote is ignored while there is a leader to believe in.  Returns false
+ * if the message is to be ignored.
  */
 static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 {
@@ -172,21 +114,20 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 		return false;
 	if (raft_term_is_absurd(r, m->term))
 		return false;
-	raft_become_follower(r, m->term, from_leader(m) ? m->from : 0);
+	raft_become_follower(r, m->term, msg_is(m, RAFT_KIND_LEADER) ? m->from : 0);
 	return true;
 }
 
 /*
- * Whoever leads may be a stranger to a candidate, who then does not ask it for a
- * vote, and may know only an earlier boot of it: what it says is no sign of life.
- * It learns of this boot from a refusal.
+ * The leader may know no boot of this candidate, or an earlier one.  Then its heartbeats are
+ * no sign of life here.  If it is in no configuration of the candidate, it does not
+ * hear of an election, either.  So a refusal tells it of this boot.
  */
 static void tell_boot(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_HEARTBEAT_RESP);
 
-	if (m->type != RAFT_MSG_HEARTBEAT || !m->to_inc ||
-	    m->to_inc == r->cfg.incarnation || RAFT_MUTANT("boot-untold"))
+	if (m->type != RAFT_MSG_HEARTBEAT || m->to_inc == r->cfg.incarnation)
 		return;
 	out.flags = RAFT_MSG_REJECT;
 	raft_hold(r, &out, 0);
@@ -195,11 +136,10 @@ static void tell_boot(struct raft *r, const struct raft_msg *m)
 static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 			      bool fresh)
 {
-	/* Two leaders in a term cannot be: one of them is forged. */
+	/* A term has one leader.  A message of a second one is forged. */
 	if (r->role == RAFT_LEADER || (r->leader && r->leader != m->from))
 		return;
-	if (!RAFT_MUTANT("candidate-ignores-append"))
-		raft_leader_seen(r, m->from, fresh);
+	raft_leader_seen(r, m->from, fresh);
 	if (r->role != RAFT_FOLLOWER) {
 		tell_boot(r, m);
 		return;
@@ -210,7 +150,8 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		raft_handle_heartbeat(r, m, fresh);
 	else if (m->type == RAFT_MSG_SNAPSHOT)
 		raft_handle_snapshot(r, m);
-	else
+	/* A transfer of which an earlier boot was told may have been given up long ago. */
+	else if (m->to_inc == r->cfg.incarnation)
 		raft_handle_timeout_now(r);
 }
 
@@ -276,31 +217,35 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 		raft_handle_read_index_resp(r, m);
 		break;
 	case RAFT_MSG_FORWARD_RESP:
-		raft_handle_forward_resp(r, m);
+		if (m->index)
+			raft_handle_refusal(r, m);
+		else
+			raft_forward_again(r, m->serial);
 		break;
 	}
 }
 
 /*
- * The configuration may be newer elsewhere: a leader or candidate that is not in
- * ours may be right (thesis 4.2.2, traps 24, 25).  A candidate whose log is
- * behind ours is not: had it been added, it would know more than we do.  It is
- * one that was removed and does not know, and shall disturb nobody.
+ * Another node may have a newer configuration.  So a leader or candidate that is not a member by
+ * the own one may be right (thesis 4.2.2, traps 24, 25).  But a candidate with an older log is
+ * not: if it had been added, it would know more than this node.  It was removed and does not know
+ * it, and must not disturb the group.
  */
-static struct raft_peer *stranger(struct raft *r, const struct raft_msg *m)
+static struct raft_peer *find_stranger(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
-	/* Who left is served until it knows, who is to come from then on. */
+	/*
+	 * A node that left is served until it knows that; a newcomer from the start of
+	 * its change.
+	 */
 	if (p && r->role == RAFT_LEADER &&
 	    (p->newcomer || r->now < p->leave_until) &&
-	    (is_response(m) || is_request(m)))
+	    (msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
 		return p;
-	if (RAFT_MUTANT("stranger-ignored"))
+	if (!msg_is(m, RAFT_KIND_LEADER) && !msg_is(m, RAFT_KIND_BALLOT))
 		return NULL;
-	if (!from_leader(m) && !asks_for_vote(m))
-		return NULL;
-	if (asks_for_vote(m) &&
+	if (msg_is(m, RAFT_KIND_BALLOT) &&
 	    !raft_log_suffices(r, m->index, m->log_term))
 		return NULL;
 	return raft_peer_get(r, m->from);
@@ -311,18 +256,21 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	struct raft_peer *p = raft_peer_member(r, m->from);
 	bool fresh = false;
 
-	/* Trap 56: what cannot be is not believed. */
+	/*
+	 * Drop impossible values.  A forged term near the maximum would leave no term
+	 * for later elections (trap 56).
+	 */
 	if (!m->from || m->from == r->cfg.id || m->term > RAFT_MAX_TERM ||
 	    !m->term || m->n_entries > RAFT_MAX_BATCH)
 		return;
 	if (!p)
-		p = stranger(r, m);
+		p = find_stranger(r, m);
 	if (!p || !note_sender(r, p, m, &fresh))
 		return;
 	raft_incarnation_heard(r, m);
-	if (speaks_of_commit(m))
+	if (msg_is(m, RAFT_KIND_COMMIT))
 		raft_lost_hear(r, m);
-	/* Proposals outlive terms: the origin's rule is the session. */
+	/* Proposals outlive terms: the session of their origin tells copies. */
 	if (m->type == RAFT_MSG_FORWARD) {
 		if (m->flags & RAFT_MSG_TRANSFER && !m->serial)
 			raft_handle_offer(r, p, m);
@@ -333,10 +281,7 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 		return;
 	}
 	if (m->term < r->term) {
-		if (RAFT_MUTANT("stale-resp-counts") && is_response(m))
-			handle_by_type(r, p, m, fresh);
-		else
-			handle_old_term(r, m);
+		handle_old_term(r, m);
 		return;
 	}
 	if (m->term > r->term && !handle_new_term(r, m))
@@ -365,11 +310,13 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 	 * come back too: cut, and written again by a later leader.
 	 */
 	if (index > r->durable && index <= r->log.last &&
-	    ((raft_log_term(&r->log, index) == ev->persisted.term &&
-	      (seq >= r->cut_seq || index < r->cut_from)) ||
-	     RAFT_MUTANT("ack-aba")))
+	    (raft_log_term(&r->log, index) == ev->persisted.term &&
+	     (seq >= r->cut_seq || index < r->cut_from)))
 		r->durable = index;
-	raft_incarnation_persisted(r);
+	if (raft_incarnation_persisted(r)) {
+		raft_proposal_renewed(r);
+		raft_request_forgotten(r);
+	}
 	raft_count_own_vote(r);
 }
 
@@ -432,16 +379,14 @@ static bool hard_state_changed(const struct raft *r)
 	       r->hs_promise != raft_promise_longest(r);
 }
 
-/* What must become durable because of this step is one batch for the log. */
+/* All that must become durable because of this step is one batch for the log. */
 static void make_batch(struct raft *r)
 {
 	struct raft_persist *b = &r->up->persist;
 	bool news = hard_state_changed(r);
 
 	b->what = 0;
-	if (news ||
-	    (r->log.evicted > max(r->hs_commit, r->snap.index) &&
-	     !RAFT_MUTANT("evict-untold")))
+	if (news || r->log.evicted > max(r->hs_commit, r->snap.index))
 		b->what |= RAFT_PERSIST_HARD_STATE;
 	if (r->truncate_from)
 		b->what |= RAFT_PERSIST_TRUNCATE;
@@ -468,8 +413,6 @@ static void make_batch(struct raft *r)
 	 * same batch: it must be true of the log as it is there now.
 	 */
 	b->hs.commit = min(r->commit, r->durable);
-	if (RAFT_MUTANT("hint-before-entries"))
-		b->hs.commit = r->commit;
 	b->truncate_from = r->truncate_from;
 	if (b->what & RAFT_PERSIST_TRUNCATE) {
 		if (r->cut_seq <= r->persisted_seq ||
@@ -489,7 +432,7 @@ static void make_batch(struct raft *r)
 	/* No promise waits for the hint. */
 	if (r->reach != r->hs_reach)
 		r->reach_seq = b->seq;
-	if (r->base_promised && !RAFT_MUTANT("snapshot-alone"))
+	if (r->base_promised)
 		r->hs_seq = b->seq;
 	r->base_promised = false;
 	if (news) {
@@ -543,7 +486,25 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	r->append_first = 0;
 }
 
-/* Whatever the event was: what follows from the state that it left. */
+/*
+ * There is another leader, or none is known.  Requests to the one before are made again.  That one
+ * may be unknown by now: TIMEOUT_NOW can be the first message that a node gets from its leader.
+ */
+static void follow_leader(struct raft *r)
+{
+	const struct raft_new_leader new = r->new_leader;
+
+	if (!new.changed)
+		return;
+	memset(&r->new_leader, 0, sizeof(r->new_leader));
+	raft_read_restart(r);
+	if (!new.id)
+		return;
+	raft_forward_restart(r);
+	raft_request_leader(r, new.id, new.term);
+}
+
+/* What follows from the state, whatever the event was. */
 static void finish_step(struct raft *r)
 {
 	raft_transfer_check(r);
@@ -552,8 +513,9 @@ static void finish_step(struct raft *r)
 		raft_leader_commit(r);
 		raft_change_lead(r);
 	} else if (r->early.last) {
-		raft_early_go_on(r);
+		raft_follower_go_on(r);
 	}
+	follow_leader(r);
 	raft_apply(r);
 	raft_read_go_on(r);
 	raft_request_go_on(r);
@@ -590,6 +552,8 @@ void raft_step(struct raft *r, const struct raft_event *ev,
 		return;
 	}
 	handle_event(r, ev);
+	if (raft_ballot_won(r))
+		raft_become_leader(r);
 	if (!r->failed)
 		finish_step(r);
 	if (r->state_changed)

@@ -2,14 +2,18 @@
 /*
  * terms.c - the terms of entries that are only on disk, as runs of equal terms.
  *
- * Comparing logs needs the term of any index, for ever; a term is an election,
- * so there are few of them.  So what left the memory is found on disk, and its
- * terms still here (log.c).  Owns the runs.  Knows nothing of entries.
+ * To compare logs needs the term of any index, for ever.  A term is an election, so
+ * there are few of them.  So evicted entries are read from disk, and their terms are
+ * still here (log.c).
+ *
+ * Owns the runs.  Knows nothing of entries.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-static struct raft_run *run_at(const struct raft_terms *t, u32 i)
+static struct raft_term_run *run_at(const struct raft_terms *t, u32 i)
 {
 	return &t->part[i / RAFT_CHUNK_RUNS]->runs[i % RAFT_CHUNK_RUNS];
 }
@@ -18,7 +22,6 @@ static struct raft_run *run_at(const struct raft_terms *t, u32 i)
  * raft_terms_last() - where the last run begins
  * @t: the runs
  *
- * Context: owner thread.
  * Return: index of its first entry, 0 if there is none.
  */
 u64 raft_terms_last(const struct raft_terms *t)
@@ -27,12 +30,11 @@ u64 raft_terms_last(const struct raft_terms *t)
 }
 
 /**
- * raft_terms_add() - the term of the next entry
- * @log: the log, whose terms they are
- * @index: of the entry, behind all that were added
+ * raft_terms_add() - add the term of the next entry
+ * @log: the log that has the terms
+ * @index: of the entry, after all that were added
  * @term: its term
  *
- * Context: owner thread.
  * Return: false if that is one run too many, or there is no memory for it; nothing
  * changed then.
  */
@@ -41,8 +43,7 @@ bool raft_terms_add(struct raft_log *log, u64 index, u64 term)
 	struct raft_terms *t = &log->terms;
 	struct raft_log_chunk **part;
 
-	if (t->n && (run_at(t, t->n - 1)->term == term ||
-		     RAFT_MUTANT("evict-one-term")))
+	if (t->n && run_at(t, t->n - 1)->term == term)
 		return true;
 	if (t->n == RAFT_LOG_TERMS)
 		return false;
@@ -51,7 +52,7 @@ bool raft_terms_add(struct raft_log *log, u64 index, u64 term)
 		*part = raft_chunk_get(log);
 	if (!*part)
 		return false;
-	*run_at(t, t->n++) = (struct raft_run) { index, term };
+	*run_at(t, t->n++) = (struct raft_term_run) { index, term };
 	return true;
 }
 
@@ -75,7 +76,6 @@ static u32 run_of(const struct raft_terms *t, u64 index)
  * @t: the runs
  * @index: of an entry that was added and not dropped
  *
- * Context: owner thread.
  * Return: its term.
  */
 u64 raft_terms_at(const struct raft_terms *t, u64 index)
@@ -88,8 +88,6 @@ u64 raft_terms_at(const struct raft_terms *t, u64 index)
  * @log: the log, whose terms they are
  * @index: last entry of the prefix
  * @last: last entry that was added
- *
- * Context: owner thread.
  */
 void raft_terms_drop(struct raft_log *log, u64 index, u64 last)
 {

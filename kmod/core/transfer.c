@@ -2,14 +2,16 @@
 /*
  * transfer.c - a leader hands over (thesis 3.10, traps 38, 39, 43).
  *
- * It brings the target up to date, takes no new entries meanwhile (proposals
- * wait, they are not refused), tells it to campaign at once, and tells it again
- * until it does.  After one election timeout it goes on leading.  From the first
- * word on it has no lease in this term: the target's campaign does not respect
- * one, however late it comes.
+ * The leader brings the target up to date, takes no new entries meanwhile (proposals
+ * wait), and tells the target to campaign at once, again and again until it does.
+ * After one election timeout it goes on leading.  From the first such message on it has
+ * no lease in this term: the campaign of the target does not respect one, however late
+ * it comes.
  *
- * Owns the choice of a target, too, and hands over by itself: to a voter with a higher
- * priority, and when this node lacks what members need of it.
+ * A leader hands over by itself, too: to a voter with a higher priority, and when it
+ * lacks something that members need of it.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -18,11 +20,11 @@
 #define OFFER_PAUSE	16
 #define OFFER_PAUSE_MAX	4096
 
-/* Questions without any answer after which a voter is taken for an older one. */
+/* Unanswered questions after which a voter is taken for an older version. */
 #define OFFERS_IN_VAIN	2
 
 /* Entries that a target may lack; more would take longer than it may. */
-static u64 reach(const struct raft *r)
+static u64 max_lag(const struct raft *r)
 {
 	return (u64)r->cfg.max_inflight * r->cfg.max_batch;
 }
@@ -39,7 +41,7 @@ static bool is_ready(const struct raft *r, const struct raft_peer *p)
 {
 	return p != r->self && may_lead(p) && raft_heard(r, p) && !p->wants &&
 	       p->state == RAFT_REPLICATE &&
-	       r->log.last - p->match <= reach(r);
+	       r->log.last - p->match <= max_lag(r);
 }
 
 /* The highest priority, then the longest log. */
@@ -50,12 +52,9 @@ static bool is_better(const struct raft_peer *p, const struct raft_peer *than)
 }
 
 /**
- * raft_transfer_best() - who should lead after this node?
+ * raft_transfer_best() - the best next leader, of the nodes that could lead soon
  * @r: the core, a leader
  *
- * Of those who could soon.
- *
- * Context: owner thread.
  * Return: node id, 0 if there is none.
  */
 u32 raft_transfer_best(struct raft *r)
@@ -87,7 +86,6 @@ static int target_error(struct raft *r, u32 target)
  *
  * A second request for the same target joins the first and does not extend it.
  *
- * Context: owner thread, in a step.
  * Return: 0, or -ENOENT, -EINVAL, -EAGAIN, -EBUSY: see
  *	raft_update.transfer_result.
  */
@@ -113,7 +111,7 @@ int raft_transfer_begin(struct raft *r, u32 target)
 	return 0;
 }
 
-static void give_up(struct raft *r)
+static void give_up_transfer(struct raft *r)
 {
 	memset(&r->transfer, 0, sizeof(r->transfer));
 	r->state_changed = true;
@@ -124,8 +122,6 @@ static void give_up(struct raft *r)
  * @r: the core
  *
  * It ends with its deadline, and when its target must not lead any more.
- *
- * Context: owner thread, in a step.
  */
 void raft_transfer_check(struct raft *r)
 {
@@ -136,12 +132,12 @@ void raft_transfer_check(struct raft *r)
 		return;
 	p = raft_peer_member(r, t->target);
 	if (r->role != RAFT_LEADER || !p || !raft_votes(p) ||
-	    (r->now >= t->deadline && !RAFT_MUTANT("transfer-forever")))
-		give_up(r);
+	    r->now >= t->deadline)
+		give_up_transfer(r);
 }
 
 /* Has the target all, so that it can be told to campaign? */
-static bool is_level(const struct raft *r)
+static bool target_is_level(const struct raft *r)
 {
 	const struct raft_peer *p;
 
@@ -157,7 +153,7 @@ static bool is_level(const struct raft *r)
  *
  * The message may be lost and nothing answers it (trap 39).
  *
- * Context: owner thread, at the end of a step.
+ * Context: at the end of a step.
  */
 void raft_transfer_go_on(struct raft *r)
 {
@@ -170,25 +166,20 @@ void raft_transfer_go_on(struct raft *r)
 
 	if (!t->target || (t->sent && r->now < t->again_at))
 		return;
-	if (t->sent && RAFT_MUTANT("timeout-now-once"))
-		return;
-	if (!is_level(r))
+	if (!target_is_level(r))
 		return;
 	raft_emit(r, &m);
 	t->sent = true;
 	t->again_at = r->now + r->cfg.heartbeat;
-	if (!RAFT_MUTANT("lease-after-transfer"))
-		r->lease_off = true;
+	r->lease_off = true;
 }
 
 /**
- * raft_transfer_deadline() - when is something to be done about it?
+ * raft_transfer_deadline() - when the leader must next act on the transfer
  * @r: the core, a leader
  *
- * Not for a target that fell behind since it was told: it is told again when it
- * answers.
+ * A target that fell behind after it was told needs no deadline: it is told again when it answers.
  *
- * Context: owner thread.
  * Return: ns, U64_MAX if never.
  */
 u64 raft_transfer_deadline(const struct raft *r)
@@ -197,16 +188,16 @@ u64 raft_transfer_deadline(const struct raft *r)
 
 	if (!t->target)
 		return U64_MAX;
-	if (!t->sent || !is_level(r) || RAFT_MUTANT("timeout-now-once"))
+	if (!t->sent || !target_is_level(r))
 		return t->deadline;
 	return min(t->deadline, t->again_at);
 }
 
 /*
- * Hand over, and not again for a while that doubles, whatever terms there are meanwhile,
- * unless all was well for as long as it lasted last.
+ * Hand over to a voter, and then leave it alone for a pause.  The pause doubles each
+ * time, unless all went well for as long as the last one.
  */
-static void tell(struct raft *r, struct raft_peer *p)
+static void begin_offered(struct raft *r, struct raft_peer *p)
 {
 	u64 first = OFFER_PAUSE * r->cfg.election_timeout;
 
@@ -220,7 +211,7 @@ static void tell(struct raft *r, struct raft_peer *p)
 	p->offers = 0;
 }
 
-/* A request for a transfer to @id that nobody waits for: it has no number. */
+/* A request for a transfer to @id without a caller, so it has no number. */
 static void send_offer(struct raft *r, u32 to, u32 id)
 {
 	struct raft_msg m = {
@@ -234,15 +225,15 @@ static void send_offer(struct raft *r, u32 to, u32 id)
 	raft_emit(r, &m);
 }
 
-/* In turn; at first the one that would lead after this node. */
+/* Ask them in turn; the best one first. */
 static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 {
 	return p->offers != than->offers ? p->offers < than->offers :
 					   is_better(p, than);
 }
 
-/* @useless: a leader that can commit nothing: it asks at once, whoever was asked before. */
-static void offer(struct raft *r, bool unfit, bool useless)
+/* @useless: this leader can commit nothing, so it asks without any pause. */
+static void offer_lead(struct raft *r, bool unfit, bool useless)
 {
 	struct raft_peer *p, *next = NULL;
 
@@ -251,16 +242,15 @@ static void offer(struct raft *r, bool unfit, bool useless)
 		return;
 	raft_for_each_peer(r, p) {
 		if (!is_ready(r, p) || (!unfit && p->priority <= r->cfg.priority) ||
-		    (r->now < p->offer_at && !useless && !RAFT_MUTANT("offer-for-ever")))
+		    (r->now < p->offer_at && !useless))
 			continue;
 		if (!next || is_next(p, next))
 			next = p;
 	}
 	if (!next)
 		return;
-	if ((!next->sounds && next->offers == OFFERS_IN_VAIN) ||
-	    RAFT_MUTANT("offer-unasked")) {
-		tell(r, next);
+	if (!next->sounds && next->offers == OFFERS_IN_VAIN) {
+		begin_offered(r, next);
 		return;
 	}
 	next->offers++;
@@ -268,20 +258,19 @@ static void offer(struct raft *r, bool unfit, bool useless)
 }
 
 /**
- * raft_transfer_offer() - hand over to a better voter, though nobody asked for it
+ * raft_transfer_offer() - hand over to a better voter, without a request
  * @r: the core, a leader
- * @unfit: whoever could lead is better; else who has a higher priority is
+ * @unfit: any voter that could lead is better; else only one with a higher priority
  *
- * Such a voter may reach the leader and no majority.  If it were told to campaign nobody
- * would lead until it has lost, and all would begin anew.  So it is asked first, and
- * answers if it could lead.  Older nodes do not understand that, and are told at once.
- *
- * Context: owner thread, in a step.
+ * Such a voter may reach the leader but no majority.  If it were told to campaign, there would be
+ * no leader until it has lost, and then the same would happen again.  So the leader asks it first,
+ * and it answers if it could lead.  Older nodes do not understand the question, and are told at
+ * once.
  */
 void raft_transfer_offer(struct raft *r, bool unfit)
 {
 	if (raft_leader_confirmed(r))
-		offer(r, unfit, false);
+		offer_lead(r, unfit, false);
 }
 
 /**
@@ -290,15 +279,10 @@ void raft_transfer_offer(struct raft *r, bool unfit)
  *
  * If that member is needed for a majority, this leader has not committed anything, and
  * never will.
- *
- * Context: owner thread, in a step.
  */
 void raft_transfer_unread(struct raft *r)
 {
-	bool useless = !raft_leader_confirmed(r);
-
-	if (!useless || !RAFT_MUTANT("useless-leads-on"))
-		offer(r, true, useless);
+	offer_lead(r, true, !raft_leader_confirmed(r));
 }
 
 /**
@@ -306,8 +290,6 @@ void raft_transfer_unread(struct raft *r)
  * @r: the core, a follower
  *
  * It is said once: the leader asks again.
- *
- * Context: owner thread, in a step.
  */
 void raft_transfer_accept(struct raft *r)
 {
@@ -315,12 +297,10 @@ void raft_transfer_accept(struct raft *r)
 }
 
 /**
- * raft_handle_offer() - FORWARD of a transfer that has no number: nobody waits for it
+ * raft_handle_offer() - FORWARD of a transfer without a number: no caller waits for it
  * @r: the core
  * @p: the sender
- * @m: the message; by the leader a question, by who was asked the answer
- *
- * Context: owner thread, in a step.
+ * @m: the message: from the leader a question, and from another node the answer
  */
 void raft_handle_offer(struct raft *r, struct raft_peer *p,
 		       const struct raft_msg *m)
@@ -331,5 +311,5 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 	    m->index == r->cfg.id)
 		raft_sound_out(r);
 	if (r->role == RAFT_LEADER && m->index == p->id && p->offers)
-		tell(r, p);
+		begin_offered(r, p);
 }

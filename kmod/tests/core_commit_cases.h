@@ -5,7 +5,7 @@
 #ifndef _RAFT_CORE_COMMIT_CASES_H
 #define _RAFT_CORE_COMMIT_CASES_H
 
-#include "wire.h"
+#include "format/wire.h"
 
 /* A shell may gather proposals while something is on its way, and only then. */
 static inline void case_awaits_commit(struct raft_case_env *env)

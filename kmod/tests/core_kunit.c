@@ -6,7 +6,7 @@
 #include <linux/string.h>
 
 #include "core_cases.h"
-#include "payload.h"
+#include "lib/payload.h"
 
 static void *case_alloc(struct raft_case_env *env, size_t bytes)
 {
@@ -47,7 +47,7 @@ static void case_expect(struct raft_case_env *env, bool ok, const char *what,
 {
 	struct kunit *test = env->ctx;
 
-	KUNIT_ASSERT_TRUE_MSG(test, ok, "core_cases.h:%d: %s", line, what);
+	KUNIT_ASSERT_TRUE_MSG(test, ok, "line %d of %s", line, what);
 }
 
 static void case_name(const struct raft_case *c, char *desc)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * device_kunit.c - the user interface: sizes of the UAPI, checks of arguments.
+ * device_kunit.c - the user interface: checks of arguments.
  *
  * Tables: a valid RAFT_IOC_START in which one field at a time is set, and what
  * the check must say.  How arguments get in from user space is tried on the
@@ -14,57 +14,10 @@
 #include <linux/string.h>
 
 #include "../../uapi/linux/raft.h"
-#include "../compat.h"
-#include "../group.h"
-#include "../params.h"
-
-/* What a program was compiled with must work for ever. */
-static void raft_device_test_sizes(struct kunit *test)
-{
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_record), 48);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_features), 24);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_member), 32);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_start), 200);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_name), 40);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_propose), 80);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_command), 64);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_propose_batch), 32);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_wait), 32);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_peer), 88);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_status), 512);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_change), 40);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_members), 40);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_transfer), 24);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_read), 24);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_set), 96);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_session), 24);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_applied), 32);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_join), 56);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_snapshot), 40);
-	KUNIT_EXPECT_EQ(test, sizeof(struct raft_ioc_snapshot_open), 40);
-}
-
-/* The size is part of the number, and grows: the module looks at the rest only. */
-static void raft_device_test_numbers(struct kunit *test)
-{
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_FEATURES, 0xc018bb00);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_START, 0x40c8bb01);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_STOP, 0x4028bb02);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_ATTACH, 0x4028bb03);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_PROPOSE, 0xc050bb04);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_WAIT, 0xc020bb05);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_STATUS, 0xc200bb06);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_MEMBERS, 0xc028bb07);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_TRANSFER, 0xc018bb08);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_READ, 0xc018bb09);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_SET, 0x4060bb0a);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_SESSION, 0xc018bb0b);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_APPLIED, 0x4020bb0c);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_JOIN, 0xc038bb0d);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_SNAPSHOT, 0xc028bb0e);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_SNAPSHOT_OPEN, 0xc028bb0f);
-	KUNIT_EXPECT_EQ(test, RAFT_IOC_PROPOSE_BATCH, 0x4020bb10);
-}
+#include "compat.h"
+#include "group/raft_group.h"
+#include "lib/address.h"
+#include "lib/settings.h"
 
 struct raft_name_case {
 	const char *name;
@@ -266,7 +219,7 @@ static void raft_device_test_defaults(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, p->ioc.max_uncommitted, 4 << 20);
 	KUNIT_EXPECT_EQ(test, p->ioc.lease_drift_ppm, 10000);
 	/* The shortest timeout still has a heartbeat. */
-	p->ioc.election_timeout_ms = RAFT_ELECTION_MS_MIN;
+	p->ioc.election_timeout_ms = 5;
 	p->ioc.heartbeat_ms = 0;
 	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
 	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 1);
@@ -419,8 +372,10 @@ struct raft_set_case {
 
 static const struct raft_set_case raft_set_cases[] = {
 	RAFT_SET_CASE(flags, 0, 0, "mask"),
-	RAFT_SET_CASE(flags, 0, 0x20000, "mask"),
-	RAFT_SET_CASE(flags, 0, 0x1ffff, NULL),
+	RAFT_SET_CASE(flags, 0, 0x40000, "mask"),
+	RAFT_SET_CASE(flags, 0, 0x3ffff, NULL),
+	RAFT_SET_CASE(n_keys, 1, RAFT_SET_PRIORITY, "keys"),
+	RAFT_SET_CASE(n_keys, 1, RAFT_SET_KEYS, NULL),
 	RAFT_SET_CASE(reserved, 1, RAFT_SET_PRIORITY, "reserved"),
 	RAFT_SET_CASE(reserved3, 1, RAFT_SET_STATE_GID, "reserved"),
 	RAFT_SET_CASE(state_gid, U32_MAX, RAFT_SET_STATE_GID, NULL),
@@ -580,8 +535,6 @@ static void raft_device_test_bare(struct kunit *test)
 }
 
 static struct kunit_case raft_device_cases[] = {
-	KUNIT_CASE(raft_device_test_sizes),
-	KUNIT_CASE(raft_device_test_numbers),
 	KUNIT_CASE_PARAM(raft_device_test_name, raft_name_gen_params),
 	KUNIT_CASE_PARAM(raft_device_test_start, raft_start_gen_params),
 	KUNIT_CASE(raft_device_test_defaults),

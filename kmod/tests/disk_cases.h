@@ -4,12 +4,12 @@
  *
  * Owns an image of a log in memory and writes to it in the order in which the
  * write-ahead log does.  The includer supplies memory and a judge.  One case at
- * least for each leaf of the decision tree in disk.c.
+ * least for each leaf of the decision tree in format/disk.c.
  */
 #ifndef _RAFT_DISK_CASES_H
 #define _RAFT_DISK_CASES_H
 
-#include "disk.h"
+#include "format/disk.h"
 
 #define IMG_SIZE	0x100000
 #define IMG_ENTRIES	64

@@ -8,9 +8,9 @@
 #include <linux/sizes.h>
 #include <linux/slab.h>
 
-#include "evict.h"
-#include "owner.h"
-#include "payload.h"
+#include "group/evict.h"
+#include "group/owner.h"
+#include "lib/payload.h"
 
 #define HELD		40	/* entries of the group of evict_held() */
 

@@ -7,24 +7,25 @@
  */
 #include <linux/export.h>
 
-#include "addr.h"
-#include "core/disk.h"
-#include "core/frag.h"
+#include "lib/address.h"
+#include "format/disk.h"
+#include "format/frag.h"
 #include "core/raft_core.h"
-#include "core/slot.h"
-#include "core/wire.h"
-#include "evict.h"
-#include "gather.h"
-#include "group.h"
-#include "inbox.h"
-#include "notice.h"
-#include "payload.h"
-#include "remote.h"
-#include "result.h"
-#include "say.h"
-#include "snapshot.h"
-#include "timer.h"
-#include "wal_internal.h"
+#include "format/snapshot_head.h"
+#include "format/wire.h"
+#include "group/evict.h"
+#include "group/full.h"
+#include "group/raft_group.h"
+#include "group/reports.h"
+#include "lib/payload.h"
+#include "net/internal.h"
+#include "request/internal.h"
+#include "lib/say.h"
+#include "lib/thread.h"
+#include "group/snapshot.h"
+#include "snapshot/internal.h"
+#include "group/timer.h"
+#include "wal/internal.h"
 
 EXPORT_SYMBOL_GPL(raft_size);
 EXPORT_SYMBOL_GPL(raft_log_chunk_size);
@@ -79,6 +80,7 @@ EXPORT_SYMBOL_GPL(raft_wire_header_bytes);
 EXPORT_SYMBOL_GPL(raft_wire_entry_bytes);
 EXPORT_SYMBOL_GPL(raft_wire_error_name);
 
+EXPORT_SYMBOL_GPL(raft_frag_crc);
 EXPORT_SYMBOL_GPL(raft_frag_count);
 EXPORT_SYMBOL_GPL(raft_frag_cut);
 EXPORT_SYMBOL_GPL(raft_frag_pack);
@@ -88,6 +90,11 @@ EXPORT_SYMBOL_GPL(raft_frag_add);
 EXPORT_SYMBOL_GPL(raft_frag_ask);
 EXPORT_SYMBOL_GPL(raft_frag_lend);
 EXPORT_SYMBOL_GPL(raft_frag_take);
+
+EXPORT_SYMBOL_GPL(raft_key_id);
+EXPORT_SYMBOL_GPL(raft_seal);
+EXPORT_SYMBOL_GPL(raft_seal_key);
+EXPORT_SYMBOL_GPL(raft_seal_open);
 EXPORT_SYMBOL_GPL(raft_frag_keep);
 EXPORT_SYMBOL_GPL(raft_frag_asked);
 EXPORT_SYMBOL_GPL(raft_frag_push);
@@ -108,6 +115,8 @@ EXPORT_SYMBOL_GPL(raft_gather_begin);
 EXPORT_SYMBOL_GPL(raft_gather_add);
 EXPORT_SYMBOL_GPL(raft_gather_end);
 
+EXPORT_SYMBOL_GPL(raft_served_init);
+
 EXPORT_SYMBOL_GPL(raft_timer_init);
 EXPORT_SYMBOL_GPL(raft_timer_arm);
 EXPORT_SYMBOL_GPL(raft_timer_stop);
@@ -119,6 +128,9 @@ EXPORT_SYMBOL_GPL(raft_evict_is_copy);
 EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
 EXPORT_SYMBOL_GPL(raft_group_entry);
+
+EXPORT_SYMBOL_GPL(raft_full_refused);
+EXPORT_SYMBOL_GPL(raft_full_turned);
 
 EXPORT_SYMBOL_GPL(raft_snapshots_current);
 EXPORT_SYMBOL_GPL(raft_snapshots_floor);

@@ -7,7 +7,7 @@
 #ifndef _RAFT_FRAG_GOLDEN_H
 #define _RAFT_FRAG_GOLDEN_H
 
-#include "frag.h"
+#include "format/frag.h"
 
 #define FRAG_GOLDEN_SHORT	(2 * RAFT_FRAG_DATA + 17)
 #define FRAG_GOLDEN_LONG	(RAFT_MSG_SHORT + 17)
@@ -43,6 +43,7 @@ static inline void frag_golden_part(struct frag_golden *g, const char *name,
 				    u32 total, u32 i, struct raft_frag *f)
 {
 	const struct raft_frag_msg m = {
+		.part = RAFT_FRAG_DATA,
 		.group = 0x1122334455667788ULL,
 		.from = 1,
 		.to = 2,
@@ -53,7 +54,7 @@ static inline void frag_golden_part(struct frag_golden *g, const char *name,
 		.head = g->msg,
 		.tail = g->msg + RAFT_FRAG_HEAD,
 	};
-	bool last = i == raft_frag_count(total) - 1;
+	bool last = i == raft_frag_count(total, RAFT_FRAG_DATA) - 1;
 	struct raft_frag_part part;
 	const u8 *whole;
 
@@ -91,6 +92,7 @@ static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 {
 	struct raft_frag_msg m = {
+		.part = RAFT_FRAG_DATA,
 		.from = 1,
 		.to = 2,
 		.from_inc = 1000,
@@ -128,14 +130,14 @@ static inline void frag_golden_all(struct frag_golden *g)
 
 	for (i = 0; i < FRAG_GOLDEN_LONG; i++)
 		g->msg[i] = (u8)(i * 7 + i / 1000);
-	raft_frag_init(g->peer, g->mem);
+	raft_frag_init(g->peer, g->mem, RAFT_FRAG_DATA);
 	frag_golden_part(g, "short_first", FRAG_GOLDEN_SHORT, 0, &f);
 	frag_golden_part(g, "short_last", FRAG_GOLDEN_SHORT, 2, &f);
 	frag_golden_ask(g, "short_ask", &f);
 	frag_golden_part(g, "long_first", FRAG_GOLDEN_LONG, 0, &f);
 	frag_golden_part(g, "long_middle", FRAG_GOLDEN_LONG, 30, &f);
 	frag_golden_part(g, "long_last", FRAG_GOLDEN_LONG,
-			 raft_frag_count(FRAG_GOLDEN_LONG) - 1, &f);
+			 raft_frag_count(FRAG_GOLDEN_LONG, RAFT_FRAG_DATA) - 1, &f);
 	frag_golden_ask(g, "long_ask", &f);
 	frag_golden_packed(g, "packed");
 	raft_frag_take(g->peer);

@@ -8,8 +8,7 @@
 #include <linux/module.h>
 #include <linux/string.h>
 
-#include "../gather.h"
-#include "../waiter.h"
+#include "request/internal.h"
 
 #define T0	1000000ULL
 

@@ -10,7 +10,8 @@
 #include <linux/module.h>
 #include <linux/slab.h>
 
-#include "../inbox.h"
+#include "group/reports.h"
+#include "request/internal.h"
 
 #define POSTS	1000
 

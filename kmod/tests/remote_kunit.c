@@ -13,9 +13,8 @@
 #include <linux/string.h>
 
 #include "../../uapi/linux/raft.h"
-#include "../addr.h"
-#include "../remote.h"
-#include "../transport.h"
+#include "lib/address.h"
+#include "net/internal.h"
 
 static struct raft_ioc_member ip4(u32 id, u8 last)
 {
@@ -272,7 +271,7 @@ static void raft_parts_test_lent(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(parts); i++) {
 		if (pool->spare[0])
 			pool->spare[0]->peer.clock = 9;
-		parts[i] = raft_parts_get(pool);
+		parts[i] = raft_parts_get(pool, RAFT_FRAG_DATA);
 		KUNIT_EXPECT_TRUE(test, parts[i] && !parts[i]->peer.clock);
 		/* The next one has what a worker fetches. */
 		flush_work(&pool->work);

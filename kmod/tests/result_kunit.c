@@ -10,9 +10,9 @@
 #include <linux/string.h>
 
 #include "../../uapi/linux/raft.h"
-#include "../core/raft_core.h"
-#include "../payload.h"
-#include "../result.h"
+#include "core/raft_core.h"
+#include "lib/payload.h"
+#include "request/internal.h"
 
 static struct raft_results *new_results(struct kunit *test)
 {

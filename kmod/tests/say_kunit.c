@@ -6,7 +6,7 @@
 #include <linux/module.h>
 #include <linux/string.h>
 
-#include "../say.h"
+#include "lib/say.h"
 
 static struct raft_say *say(struct kunit *test)
 {
@@ -35,6 +35,19 @@ static void raft_say_test_limits(struct kunit *test)
 	raft_say_end(other);
 }
 
+/* A group with many kinds of trouble is told each. */
+static void raft_say_test_topics(struct kunit *test)
+{
+	/* The address stands for the sentence, so each letter begins another one. */
+	static const char many[] = "kunit: one of more sentences than places: %d\n";
+	struct raft_say *s = say(test);
+	int i;
+
+	for (i = 0; i < RAFT_SAY_TOPICS + 4; i++)
+		KUNIT_EXPECT_TRUE(test, raft_say_seldom(s, LOGLEVEL_INFO, many + i, i));
+	raft_say_end(s);
+}
+
 /* The worker waits: what is too much is left out, and nothing else. */
 static void raft_say_test_full(struct kunit *test)
 {
@@ -57,6 +70,7 @@ static void raft_say_test_full(struct kunit *test)
 
 static struct kunit_case raft_say_cases[] = {
 	KUNIT_CASE(raft_say_test_limits),
+	KUNIT_CASE(raft_say_test_topics),
 	KUNIT_CASE(raft_say_test_full),
 	{}
 };

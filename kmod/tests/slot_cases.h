@@ -6,7 +6,7 @@
 #ifndef _RAFT_SLOT_CASES_H
 #define _RAFT_SLOT_CASES_H
 
-#include "slot.h"
+#include "format/snapshot_head.h"
 
 /**
  * struct slot_env - one run of one case

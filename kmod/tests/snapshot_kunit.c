@@ -17,16 +17,15 @@
 #include <linux/spinlock.h>
 #include <linux/workqueue.h>
 
-#include "owner.h"
-#include "snapshot.h"
-#include "transport.h"
+#include "group/owner.h"
+#include "snapshot/internal.h"
 
 static void no_work(struct work_struct *work)
 {
 }
 
 /* The test is the owner, and the worker when it says so. */
-static struct raft_snapshots *new_snapshots(struct kunit *test)
+static struct raft_group *new_group(struct kunit *test)
 {
 	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
 	struct raft_snapshots *s = kunit_kzalloc(test, sizeof(*s), GFP_KERNEL);
@@ -35,15 +34,18 @@ static struct raft_snapshots *new_snapshots(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, p);
 	KUNIT_ASSERT_NOT_NULL(test, s);
 	KUNIT_ASSERT_NOT_NULL(test, g);
-	p->ep = kunit_kzalloc(test, sizeof(*p->ep), GFP_KERNEL);
-	KUNIT_ASSERT_NOT_NULL(test, p->ep);
-	p->ep->owner.task = current;
+	p->owner = kunit_kzalloc(test, sizeof(*p->owner), GFP_KERNEL);
+	KUNIT_ASSERT_NOT_NULL(test, p->owner);
+	p->owner->thread.task = current;
+	raft_served_init(&p->served, &p->owner->thread, 1);
 	p->g = g;
 	g->priv = p;
 	g->floor = 1;
 	g->snapshots = s;
 	spin_lock_init(&g->pub_lock);
-	s->g = g;
+	s->name = "test";
+	s->served = &p->served;
+	s->floor = &g->floor;
 	s->wq = system_unbound_wq;
 	INIT_WORK(&s->work, no_work);
 	INIT_LIST_HEAD(&s->parts);
@@ -52,33 +54,37 @@ static struct raft_snapshots *new_snapshots(struct kunit *test)
 	mutex_init(&s->fill);
 	init_rwsem(&s->sem);
 	spin_lock_init(&s->lock);
-	return s;
+	return g;
 }
 
 /* Each thread that cuts the log waits for readers, also one that raises nothing. */
 static void snapshot_floor(struct kunit *test)
 {
 	static const u64 floors[] = { 600, 550, 600, 601 };
-	struct raft_snapshots *s = new_snapshots(test);
+	struct raft_group *g = new_group(test);
 	unsigned long reader;
 	u64 highest = 0;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(floors); i++) {
 		reader = get_state_synchronize_rcu();
-		raft_snapshots_floor(s, floors[i]);
+		raft_snapshots_floor(g->snapshots, floors[i]);
 		KUNIT_EXPECT_TRUE(test, poll_state_synchronize_rcu(reader));
 		highest = max(highest, floors[i]);
-		KUNIT_EXPECT_EQ(test, s->g->floor, highest);
+		KUNIT_EXPECT_EQ(test, g->floor, highest);
 	}
 }
 
 /* The core hands over the part at @offset, for which there is no memory. */
-static void lose_part(struct raft_snapshots *s, const struct raft_snapshot *of,
+static void lose_part(struct raft_group *g, const struct raft_snapshot *of,
 		      u64 offset)
 {
-	struct raft_update *up = &s->g->priv->ep->owner.up;
+	static struct raft_entry chunk;
+	static const struct raft_msg m = { .entries = &chunk };
+	struct raft_update *up = &g->priv->owner->up;
+	struct raft_snapshots *s = g->snapshots;
 
+	g->priv->owner->msg = &m;
 	up->flags = RAFT_UP_CHUNK;
 	up->snapshot = *of;
 	up->chunk = (struct raft_chunk) {
@@ -88,7 +94,7 @@ static void lose_part(struct raft_snapshots *s, const struct raft_snapshot *of,
 	};
 	/* As many as may wait: there is no room for this one, until they are stored. */
 	s->n_parts = RAFT_SNAPSHOT_PARTS;
-	raft_snapshot_update(s->g->priv, up);
+	raft_snapshot_update(g->priv, up);
 	s->n_parts = 0;
 }
 
@@ -104,11 +110,12 @@ static void snapshot_lost_part(struct kunit *test)
 	}, earlier = {
 		.index = 5, .term = 2, .id = 6, .total = 400,
 	}, *before[] = { &of, &earlier };
-	struct raft_snapshots *s = new_snapshots(test);
+	struct raft_group *g = new_group(test);
+	struct raft_snapshots *s = g->snapshots;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(before); i++) {
-		lose_part(s, &of, before[i] == &of ? 300 : 0);
+		lose_part(g, &of, before[i] == &of ? 300 : 0);
 		s->done.stored = true;
 		s->done.of = *before[i];
 		s->done.bytes = 300;
@@ -129,7 +136,8 @@ static void snapshot_asked_too_early(struct kunit *test)
 	static const struct raft_snapshot of = {
 		.index = 9, .term = 2, .id = 7, .total = 400,
 	};
-	struct raft_snapshots *s = new_snapshots(test);
+	struct raft_group *g = new_group(test);
+	struct raft_snapshots *s = g->snapshots;
 	u64 bytes;
 
 	s->incoming = of;
@@ -138,9 +146,9 @@ static void snapshot_asked_too_early(struct kunit *test)
 	s->slot[1].head.of = of;
 	/* What was there is still open, and the log has room. */
 	s->slot[1].opens = 1;
-	s->g->priv->wal_last.size = SZ_64M;
-	s->g->priv->wal_last.room = SZ_64M;
-	KUNIT_EXPECT_EQ(test, raft_snapshot_take(s->g, NULL, 5, 0, &bytes), -EBUSY);
+	g->priv->wal_last.size = SZ_64M;
+	g->priv->wal_last.room = SZ_64M;
+	KUNIT_EXPECT_EQ(test, raft_snapshot_take(g, NULL, 5, 0, &bytes), -EBUSY);
 	KUNIT_EXPECT_FALSE(test, s->taking);
 
 	/* As such a process does, until it is refused. */
@@ -163,7 +171,7 @@ static void snapshot_asked_too_early(struct kunit *test)
 struct asking {
 	struct work_struct work;
 	struct completion answered;
-	struct raft_group *g;
+	struct raft_snapshots *s;
 	struct raft_snapshot of;
 };
 
@@ -171,7 +179,7 @@ static void ask(struct work_struct *work)
 {
 	struct asking *a = container_of(work, struct asking, work);
 
-	if (raft_snapshots_current(a->g, &a->of))
+	if (raft_snapshots_current(a->s, &a->of))
 		complete(&a->answered);
 }
 
@@ -179,11 +187,11 @@ static void ask(struct work_struct *work)
 static void snapshot_disk_hangs(struct kunit *test)
 {
 	struct asking *a = kunit_kzalloc(test, sizeof(*a), GFP_KERNEL);
-	struct raft_snapshots *s = new_snapshots(test);
+	struct raft_snapshots *s = new_group(test)->snapshots;
 
 	KUNIT_ASSERT_NOT_NULL(test, a);
 	s->current_of.index = 9;
-	a->g = s->g;
+	a->s = s;
 	init_completion(&a->answered);
 	INIT_WORK(&a->work, ask);
 	down_write(&s->sem);

@@ -10,8 +10,7 @@
 #include <linux/module.h>
 #include <linux/sched.h>
 
-#include "../owner.h"
-#include "../transport.h"
+#include "group/owner.h"
 
 #define MS	((u64)NSEC_PER_MSEC)
 #define FAR	(1000 * (u64)NSEC_PER_SEC)
@@ -23,17 +22,18 @@ static struct raft_group_priv *make_group(struct kunit *test)
 
 	KUNIT_ASSERT_NOT_NULL(test, p);
 	p->g = kunit_kzalloc(test, sizeof(*p->g), GFP_KERNEL);
-	p->ep = kunit_kzalloc(test, sizeof(*p->ep), GFP_KERNEL);
+	p->owner = kunit_kzalloc(test, sizeof(*p->owner), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, p->g);
-	KUNIT_ASSERT_NOT_NULL(test, p->ep);
-	p->ep->owner.task = current;
-	raft_timer_init(&p->timer);
+	KUNIT_ASSERT_NOT_NULL(test, p->owner);
+	p->owner->thread.task = current;
+	raft_served_init(&p->served, &p->owner->thread, 1);
+	raft_timer_init(&p->timer, &p->served);
 	return p;
 }
 
 static bool woken(struct raft_group_priv *p)
 {
-	return test_bit(0, &p->ready);
+	return test_bit(0, &p->served.ready);
 }
 
 /* Before it can fire for the first one, however slow the machine is. */
@@ -112,7 +112,7 @@ static void raft_timer_test_once(struct kunit *test)
 
 	raft_timer_arm(&p->timer, at);
 	await(test, p);
-	clear_bit(0, &p->ready);
+	clear_bit(0, &p->served.ready);
 	raft_timer_arm(&p->timer, at);
 	KUNIT_EXPECT_FALSE(test, hrtimer_active(&p->timer.hrtimer));
 	msleep(20);

@@ -15,9 +15,9 @@
 #include <linux/slab.h>
 #include <linux/string.h>
 
-#include "core/disk.h"
-#include "payload.h"
-#include "wal_internal.h"
+#include "format/disk.h"
+#include "lib/payload.h"
+#include "wal/internal.h"
 
 #define WAL_CASE_SIZE	(4 << 20)	/* bytes of the file */
 #define WAL_CASE_MAX	4096		/* entries */
@@ -152,6 +152,7 @@ static const struct raft_wal_ops wal_case_ops = {
 static int wal_case_open(struct wal_env *env, bool create)
 {
 	struct raft_wal_params params = {
+		.name = "kunit",
 		.group_id = WAL_GROUP,
 		.node_id = WAL_NODE,
 		.create = create,
@@ -300,7 +301,7 @@ static void wal_env_exit(struct wal_env *env)
 static void wal_open_twice(struct wal_env *env)
 {
 	struct raft_wal_params params = {
-		.group_id = WAL_GROUP, .node_id = WAL_NODE, .create = true,
+		.name = "kunit", .group_id = WAL_GROUP, .node_id = WAL_NODE, .create = true,
 	};
 	struct raft_wal_boot boot;
 	struct raft_wal *other;

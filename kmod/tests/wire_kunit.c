@@ -9,10 +9,11 @@
 #include <linux/module.h>
 #include <linux/slab.h>
 
-#include "../core/frag.h"
-#include "../core/slot.h"
-#include "../core/wire.h"
+#include "format/frag.h"
+#include "format/snapshot_head.h"
+#include "format/wire.h"
 #include "frag_golden.h"
+#include "seal_golden.h"
 
 #define GROUP	0x1122334455667788ULL
 #define SELF	2
@@ -118,6 +119,7 @@ static void raft_wire_test_frag(struct kunit *test)
 	struct wire_env *env = test->priv;
 	struct raft_frag_mem *mem = kvmalloc(sizeof(*mem), GFP_KERNEL);
 	const struct raft_frag_msg whole = {
+		.part = RAFT_FRAG_DATA,
 		.group = GROUP, .from = vote.from, .to = vote.to,
 		.from_inc = vote.from_inc, .id = vote.seq, .total = total,
 		.head = env->buf, .head_len = 1000, .tail = env->buf + 1000,
@@ -132,7 +134,7 @@ static void raft_wire_test_frag(struct kunit *test)
 		return;
 	}
 	memset(env->buf, 0xa5, total);
-	raft_frag_init(peer, mem);
+	raft_frag_init(peer, mem, RAFT_FRAG_DATA);
 	for (i = 3; i >= 0; i--) {
 		struct raft_frag_part part;
 		struct raft_frag f;
@@ -186,12 +188,37 @@ static void raft_wire_test_frag_golden(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, g.bad);
 }
 
+/* The cipher of this kernel and that of user space make the same. */
+static void raft_wire_test_seal(struct kunit *test)
+{
+	u8 *buf = kunit_kzalloc(test, RAFT_DATAGRAM_MAX, GFP_KERNEL);
+	u8 *data = kunit_kzalloc(test, SEAL_GOLDEN_LEN, GFP_KERNEL);
+	struct raft_frag f = {};
+	struct raft_key key;
+	u64 tag = 0;
+	u32 i, len;
+
+	if (!buf || !data) {
+		KUNIT_FAIL(test, "no memory");
+		return;
+	}
+	len = seal_golden(buf, data, &key);
+	for (i = 0; i < sizeof(tag); i++)
+		tag = tag << 8 | buf[len - RAFT_SEAL_TAG + i];
+	KUNIT_EXPECT_EQ(test, tag, SEAL_GOLDEN_TAG);
+	KUNIT_EXPECT_EQ(test, raft_frag_parse(buf, len, &f), RAFT_WIRE_OK);
+	KUNIT_EXPECT_EQ(test, raft_seal_key(&f), key.id);
+	KUNIT_EXPECT_TRUE(test, raft_seal_open(buf, &f, &key));
+	KUNIT_EXPECT_EQ(test, memcmp(f.data, data, SEAL_GOLDEN_LEN), 0);
+}
+
 static struct kunit_case raft_wire_cases[] = {
 	KUNIT_CASE(raft_wire_test_golden),
 	KUNIT_CASE(raft_wire_test_round_trip),
 	KUNIT_CASE(raft_wire_test_damage),
 	KUNIT_CASE(raft_wire_test_frag),
 	KUNIT_CASE(raft_wire_test_frag_golden),
+	KUNIT_CASE(raft_wire_test_seal),
 	{}
 };
 

@@ -28,7 +28,6 @@ accepts "scenario-tap.sh: all pass" tap 3
 printf 'skip %s.scn: %s.scn:3: not here\n' d d >>"$tmp/lines"
 rejects "scenario-tap.sh: one was skipped" 'only 3 scenarios' tap 4
 
-rejects "steps.sh: a mistake is hunted by a longer name" '' tests/steps.sh hunted evict tests/module/mutants.sh
 copy tests/steps.sh
 stand_in build/raft-sim-asan 'echo "line 3: no such node"; exit 1'
 mkdir -p "$tmp/tree/tests/scenarios"

@@ -18,6 +18,10 @@ for file in tests/module/lib.sh tests/module/cases/*.sh; do
 done
 set +e
 
+# run.sh reads all files into one shell, so the later function would take the place of the other.
+twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,service}.sh tests/module/cases/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
+accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
+
 # --- What is there ------------------------------------------------------------
 
 printf '%s\t1\t1.0\tw1-%s\n' 7 1 8 2 10 3 >"$TMP/log.1"
@@ -87,7 +91,7 @@ accepts "acked_more: each does" acked_more
 
 # --- Histories -------------------------------------------------------------------
 
-copy tests/module/judge.sh tests/module/mutants.sh
+copy tests/module/judge.sh tests/module/mutants.sh tests/mutants/*
 stand_in build/lincheck 'echo ok; exit 0'
 judge() { "$tmp/tree/tests/module/judge.sh" "$tmp/history" 2; }
 printf '%s\n' 'model register' '1 1 2 0/write 3 ok' '1 3 4 0/write 4 ok' '2 5 6 0/read 4' '2 7 8 0/read 4' >"$tmp/history"
@@ -96,6 +100,13 @@ sed -i 's/^1 3 4 \(.*\) ok/1 3 - \1 fail/' "$tmp/history"
 rejects "judge.sh: writes that fail" 'only 1 answers to write' judge
 printf '%s\n' 'model list' '1 1 - 0/append 3 fail' '2 5 - 0/read fail' >"$tmp/history"
 rejects "judge.sh: nothing works" 'only 0 answers' judge
+
+# --- The service of raftctl lead -------------------------------------------------
+
+printf '%s\n' '1 7 1' '6 7 1' '20 9 2' '25 9 2' >"$TICKS"
+accepts "alone: one after the other" alone
+echo '22 7 1' >>"$TICKS"
+rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 
 # --- Deliberate mistakes of the module -------------------------------------------
 

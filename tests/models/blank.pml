@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * blank.pml - a node that comes with an empty disk and knows no configuration
- * (kmod/core/lost.c).
+ * (kmod/core/data_loss.c).
  *
  * Any node may be emptied at any time, whether it votes, was removed, or is to be added
  * again, and others may still count on it.  It votes for nobody and takes nothing until

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * letin.inc - a leader lets in a node without a log (kmod/core/lost.c); after raft.inc.
+ * letin.inc - a leader lets in a node without a log (kmod/core/data_loss.c); after raft.inc.
  *
  * Such a node is lost: it votes for nobody and takes nothing until the leader has committed
  * an entry for it, without it.  From then on it counts as having the log up to that entry:

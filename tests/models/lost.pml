@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * lost.pml - a new group, or a log that was lost or damaged (kmod/core/lost.c).
+ * lost.pml - a new group, or a log that was lost or damaged (kmod/core/data_loss.c).
  *
  * A member with a new log cannot know whether the group is new, too.  So it votes for a
  * candidate whose log is empty, and for no other.  If its vote made a leader whose log

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * wake.pml - how the owner thread learns that a group has something to do (kmod/owner.c).
+ * wake.pml - how the owner thread learns that a group has something to do (kmod/lib/thread.c).
  *
  * A worker leaves data for a group, then sets the bit of the group, that of its bucket and
  * that of the owner, then wakes the owner if it sleeps.  The owner clears its bit, then takes

@@ -9,7 +9,7 @@
  * This file: TAP, helpers, and what all ioctls have in common.  The parts:
  * badinput_start.c (START, STOP, ATTACH), badinput_admin.c (MEMBERS, TRANSFER,
  * READ, SET), badinput_session.c (SESSION, APPLIED, what PROPOSE has for them),
- * badinput_batch.c (PROPOSE_BATCH), badinput_io.c (the rest).
+ * badinput_batch.c (PROPOSE_BATCH), badinput_keys.c (keys), badinput_io.c (the rest).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -346,6 +346,7 @@ int main(int argc, char **argv)
 	test_barrier();
 	test_join();
 	test_set();
+	test_keys();
 	test_session();
 	test_applied();
 	test_batch();

@@ -73,6 +73,7 @@ void test_transfer(void);
 void test_barrier(void);
 void test_join(void);
 void test_set(void);
+void test_keys(void);
 void test_session(void);
 void test_applied(void);
 void test_batch(void);

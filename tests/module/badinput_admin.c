@@ -327,7 +327,7 @@ static const struct set_case {
 	uint32_t mask;
 } set_cases[] = {
 	SET(mask, 0, 0),
-	SET(mask, 0x20000, 0),
+	SET(mask, 0x40000, 0),
 	SET(mask, 0x80000001, 0),
 	SET(flags, 1, 0x7ff),			/* CREATE is not to be set */
 	SET(flags, RAFT_START_NO_PREVOTE, RAFT_SET_CHECK_QUORUM),
@@ -348,6 +348,7 @@ static const struct set_case {
 	SET(reserved, 1, RAFT_SET_PRIORITY),
 	SET(reserved3, 1, RAFT_SET_STATE_GID),
 	SET(state_gid, 1, RAFT_SET_PRIORITY),
+	SET(n_keys, 1, RAFT_SET_PRIORITY),
 };
 
 void test_set(void)

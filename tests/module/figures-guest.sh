@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # figures-guest.sh [PART...] - runs in the guest of figures.sh and prints its figures: udp
-# disk commits reads readers transfers failovers catchup snapshots heartbeats memory, all of
+# disk commits reads readers transfers restarts failovers catchup snapshots heartbeats memory, all of
 # them if none is named.
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
@@ -11,7 +11,7 @@ export TOP TMP
 . "$TOP/tests/module/lib.sh"
 ROUNDS=${ROUNDS:-20} SECONDS_EACH=${SECONDS_EACH:-10}
 COUNT_1=${COUNT_1:-2000} COUNT_8=${COUNT_8:-4000} COUNT_64=${COUNT_64:-16000}
-TRANSFERS=${TRANSFERS:-50} ENTRIES=${ENTRIES:-100000} SNAPSHOT_MIB=${SNAPSHOT_MIB:-16 256}
+TRANSFERS=${TRANSFERS:-50} RESTARTS=${RESTARTS:-20} ENTRIES=${ENTRIES:-100000} SNAPSHOT_MIB=${SNAPSHOT_MIB:-16 256}
 MEMORY_ENTRIES=${MEMORY_ENTRIES:-10000 1000000}
 TRACING=/sys/kernel/tracing
 
@@ -116,12 +116,12 @@ spread() {
 	sort -n "$1" | awk -v n="$n" 'NR == 1 { least = $1 } NR == int(n / 2) + 1 { median = $1 } END { printf "median %s ms, least %s ms, most %s ms\n", median, least, $1 }'
 }
 
-# longest_wait NODE CMD...: of a client there, who proposes for a second, in ms; in its
-# middle CMD is run, and has to work.
+# longest_wait NODE CMD...: of a client there, who proposes for a second (or $WAIT), in ms; in
+# its middle CMD is run, and has to work.
 longest_wait() {
 	local node=$1 ns
 	shift
-	ns "$node" "$RAFT_TOOLS/raft-bench" propose -g g -T 1 --json >"$TMP/wait" &
+	ns "$node" "$RAFT_TOOLS/raft-bench" propose -g g -T "${WAIT:-1}" --json >"$TMP/wait" &
 	sleep 0.4
 	"$@" >/dev/null
 	wait $!
@@ -149,6 +149,31 @@ transfers() {
 	[ $((k % 5)) = 0 ] || end
 	echo "longest wait of a client in a second with a transfer, $TRANSFERS rounds: $(spread "$TMP/with")"
 	echo "longest wait of a client in a second without, $TRANSFERS rounds: $(spread "$TMP/without")"
+}
+
+# What a client at another node sees while a node stops, and while it starts again.
+restarts() {
+	local what k node stop
+	RAFT_DIR=/srv/mem
+	for what in "a follower" "the leader" "the leader, --no-transfer,"; do
+		cluster g 3 -s 192M RetainEntries=20000
+		: >"$TMP/stop"
+		: >"$TMP/start"
+		for ((k = 0; k < RESTARTS; k++)); do
+			leader=$(raft_wait_leader g 1 2 3)
+			# shellcheck disable=SC2046
+			set -- $(others 3 "$leader")
+			node=$leader stop=(down g)
+			[ "$what" != "a follower" ] || node=$1
+			[[ $what != *--no-transfer* ]] || stop+=(--no-transfer)
+			WAIT=4 longest_wait "$2" ctl "$node" "${stop[@]}" >>"$TMP/stop"
+			WAIT=4 longest_wait "$2" raft_up g "$node" >>"$TMP/start"
+			raft_level g 1 2 3
+		done
+		end
+		echo "longest wait of a client in four seconds in which $what stops, $RESTARTS rounds: $(spread "$TMP/stop")"
+		echo "  in which it starts again: $(spread "$TMP/start")"
+	done
 }
 
 # From "add" at the leader until the new node votes, by when it has all of the log.
@@ -350,6 +375,6 @@ lab_net_up 4
 echo mono >$TRACING/trace_clock
 raft_load
 echo "kernel $(uname -r), $(nproc) processor(s), three nodes in namespaces"
-[ $# != 0 ] || set -- udp disk commits reads readers transfers failovers catchup snapshots heartbeats memory
+[ $# != 0 ] || set -- udp disk commits reads readers transfers restarts failovers catchup snapshots heartbeats memory
 for part; do "$part"; done
 raft_unload

@@ -5,10 +5,10 @@
 # what its parts are.
 #
 # Figures of an emulated machine are good for comparing with each other, not with those of
-# hardware. ROUNDS=20 fail-overs, TRANSFERS=50, SECONDS_EACH=10 for the disk, COUNT_1=2000
-# commands of one client, COUNT_8=4000 of eight, COUNT_64=16000 of 64, ENTRIES=100000 for a
-# node that is added to catch up with, SNAPSHOT_MIB='16 256' for those that a node gets,
-# MEMORY_ENTRIES='10000 1000000' in logs whose memory is bounded.
+# hardware. ROUNDS=20 fail-overs, TRANSFERS=50, RESTARTS=20, SECONDS_EACH=10 for the disk,
+# COUNT_1=2000 commands of one client, COUNT_8=4000 of eight, COUNT_64=16000 of 64,
+# ENTRIES=100000 for a node that is added to catch up with, SNAPSHOT_MIB='16 256' for those that
+# a node gets, MEMORY_ENTRIES='10000 1000000' in logs whose memory is bounded.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
@@ -29,7 +29,7 @@ trap 'rm -f "$disk"' EXIT
 truncate -s 8G "$disk"
 mkfs.ext4 -q -F "$disk"
 env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "LIMITS_KO=$top/build/limits-$kernel/limits.ko"
-	-e ROUNDS -e TRANSFERS -e SECONDS_EACH -e COUNT_1 -e COUNT_8 -e COUNT_64 -e ENTRIES -e SNAPSHOT_MIB
+	-e ROUNDS -e TRANSFERS -e RESTARTS -e SECONDS_EACH -e COUNT_1 -e COUNT_8 -e COUNT_64 -e ENTRIES -e SNAPSHOT_MIB
 	-e MEMORY_ENTRIES -e RAFT_ET)
 echo "host: $(uptime)"
 case $kernel in

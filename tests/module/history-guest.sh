@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # history-guest.sh [FUNC...] - runs in the guest of history.sh: clients of all nodes of a
 # group (history.c) while a nemesis works on the nodes, all in namespaces of this machine;
-# build/lincheck judges what the clients saw. TAP on stdout.
+# build/lincheck judges what the clients saw. Instead of clients, t_service has a service of
+# raftctl lead, whose judge is in service.sh. TAP on stdout.
 #
 #   HISTORY_SECONDS of trouble in each history      SEED of the nemesis and the clients
 #   TROUBLES of these kinds only, as "cut pause"
@@ -20,6 +21,8 @@ export TOP TMP
 TEST_LIMIT=$((HISTORY_SECONDS + 900))
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/service.sh
+. "$TOP/tests/module/service.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
@@ -174,7 +177,11 @@ torn_off() { up "$1"; }
 black_on() { local i; for i in $nodes_all; do inject "$i" crash; done; for i in $nodes_all; do down "$i"; done; }
 black_off() { local i; for i in $nodes_all; do up "$i"; done; }
 
-netns_on() { ip netns del "n$1"; }
+# As with a machine, its processes are gone, too.
+netns_on() {
+	ip netns pids "n$1" | xargs -r kill -KILL || :
+	ip netns del "n$1"
+}
 netns_off() {
 	link_again() {
 		printf 'link add v%s type veth peer name eth0 netns n%s\nlink set v%s addrgenmode none master br0 up\n' "$1" "$1" "$1" |
@@ -251,13 +258,18 @@ joint_off() {
 
 ALL='down down crash torn black netns cut cut cut cut mute deaf slow slow pause pause swoon
 	swoon disk settings lax transfer transfer demote replace replace joint joint'
-read -ra TROUBLES -d '' <<<"${TROUBLES:-$ALL}" || :
+WANTED=${TROUBLES:-}
+kinds=()
+HOLD_MS=2500		# a trouble lasts so long at most, and 200 ms
+
+# kinds_are KIND...: if no others are wanted.
+kinds_are() { read -ra kinds -d '' <<<"${WANTED:-$*}" || :; }
 
 # draw_trouble: $drawn; none comes again before all others have come.
 DECK=()
 draw_trouble() {
 	local i
-	[ ${#DECK[@]} != 0 ] || DECK=("${TROUBLES[@]}")
+	[ ${#DECK[@]} != 0 ] || DECK=("${kinds[@]}")
 	draw ${#DECK[@]}
 	i=$drawn drawn=${DECK[drawn]}
 	unset "DECK[i]"
@@ -277,7 +289,7 @@ trouble() {
 	draw 2; role=$drawn
 	draw 3; single=$drawn
 	[ "$single" != 0 ] || { draw_trouble; two=$drawn; }
-	draw 2500; hold_ms=$((drawn + 200))
+	draw "$HOLD_MS"; hold_ms=$((drawn + 200))
 	draw 800; gap_ms=$((drawn + 50))
 	leading
 	victim=$((role && leader ? leader : node))
@@ -328,19 +340,25 @@ start() {
 	leader=$(raft_wait_leader g $(seq $((n - blank))))
 }
 
-# history_of N MODEL [OPTION...]: trouble for a while at N nodes, one of which is blank at
-# first.
-history_of() {
-	local end steps=0
-	start "$1" 1
-	clients_start "$@"
+# storm CMD...: one trouble after the other, for a while and as long as CMD works.
+storm() {
+	local end=$((SECONDS + HISTORY_SECONDS))
+	steps=0
 	RANDOM=$SEED
-	end=$((SECONDS + HISTORY_SECONDS))
-	while [ $SECONDS -lt $end ] && kill -0 "$CLIENTS"; do
+	while [ $SECONDS -lt $end ] && "$@"; do
 		trouble
 		steps=$((steps + 1))
 	done
 	heal
+}
+
+# history_of N MODEL [OPTION...]: trouble for a while at N nodes, one of which is blank at
+# first.
+history_of() {
+	kinds_are "$ALL"
+	start "$1" 1
+	clients_start "$@"
+	storm kill -0 "$CLIENTS"
 	clients_end
 	worked
 	echo "$steps troubles, $(raft_get g 1 applied) entries, $(raft_get g 1 log_room) bytes of the log are free" >"$TMP/told"
@@ -388,6 +406,88 @@ t_barrier() {
 	judge 0
 }
 t "a leader that is cut off: its readers wait, linearizable" t_barrier
+tell
+
+# --- A service of raftctl lead -----------------------------------------------
+
+TICKS=$TMP/ticks
+# The keeper or the guard of a node stands still, and its link is cut; or it is killed. Or both
+# stand still, and nobody is left to stop the service: there two may run.
+OF_KEEPERS='frozen unguarded killed helpless helpless'
+
+# service_stays I PID: the keeper of node I starts again whenever it ends, as systemd would have
+# it, while PID lives.
+service_stays() {
+	while kill -0 "$2" 2>/dev/null; do
+		( service_at "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
+		echo $! >"$TMP/keeper_pid.$1"
+		wait $! || :
+		sleep 0.3
+	done
+}
+
+# halt I keeper|guard...: these processes of node I stand still until go.
+halt() {
+	local what pid
+	for what in "${@:2}"; do
+		pid=$(cat "$TMP/keeper_pid.$1")
+		[ "$what" = keeper ] || pid=$(guard_of "$pid") || continue
+		kill -STOP "$pid" 2>/dev/null || continue
+		echo "$pid" >>"$TMP/halted.$1"
+	done
+}
+go() {
+	[ ! -e "$TMP/halted.$1" ] || xargs kill -CONT <"$TMP/halted.$1" 2>/dev/null || :
+	rm -f "$TMP/halted.$1"
+}
+
+frozen_on() { halt "$1" keeper; cut_on "$1"; }
+frozen_off() { cut_off "$1"; go "$1"; }
+
+unguarded_on() { halt "$1" guard; cut_on "$1"; }
+unguarded_off() { frozen_off "$1"; }
+
+killed_on() { kill -KILL "$(cat "$TMP/keeper_pid.$1")" 2>/dev/null || :; }
+killed_off() { :; }
+
+helpless_on() {
+	stat -c %s "$TICKS" >"$TMP/since.$1"
+	halt "$1" keeper guard
+	cut_on "$1"
+}
+# What ran there since then is excused.
+helpless_off() {
+	tail -c "+$(($(cat "$TMP/since.$1") + 1))" "$TICKS" | awk -v node="$1" '$3 == node { print $2 }' | sort -u >>"$TMP/excused"
+	frozen_off "$1"
+}
+
+seen_two() { two | grep -q "^token $token "; }
+serves() { until_true started "$token" || fail "the service does not start: $(tail -n 3 "$TMP"/keeper.*)"; }
+
+t_service() {
+	local i me=$BASHPID
+	HOLD_MS=6000
+	kinds_are "$ALL $OF_KEEPERS"
+	: >"$TMP/excused"
+	start 3 1
+	for i in $nodes_all; do service_stays "$i" "$me" & done
+	serves
+	storm true
+	# Where it runs then, two must be seen.
+	serves
+	helpless_on "$at"
+	until_true seen_two || fail "the judge sees one service where two run"
+	helpless_off "$at"
+	worked
+	cp "$TICKS" "$TMP/nemesis" "$TMP/excused" "$TMP"/keeper.? "$LAB_OUT/"
+	two >"$TMP/two"
+	is "$(grep -vf <(sed 's/^/^token /' "$TMP/excused") "$TMP/two" | head -n 5)" "" "two at once"
+	awk -v steps="$steps" '$2 > last { starts++; last = $2 } NR > 1 && $1 - before > 100 { without += $1 - before } { before = $1 }
+		END { printf "%d troubles, %d starts; in %d s the service ran nowhere for %d s\n", steps, starts, ($1 - first) / 1000, without / 1000 }
+		NR == 1 { first = $1 }' <(sort -n "$TICKS") >"$TMP/told"
+	echo "two ran $(wc -l <"$TMP/two") times, each time where nobody was left to stop the first" >>"$TMP/told"
+}
+long "raftctl lead: 3 nodes in trouble, never two but where nobody is left to stop one" t_service
 tell
 
 echo "1..$count"

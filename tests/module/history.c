@@ -50,8 +50,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../../tools/lib/ioc.h"
 #include "history.h"
+#include "ioc.h"
 
 #define TIMEOUT_MS	3000
 #define REST_US		100000		/* after an error */
@@ -199,7 +199,8 @@ static void do_write(struct client *c, unsigned int key)
 	}
 	line_begin(c, "", call, key, NULL);
 	fprintf(history, "%" PRIu64 " %u/%s %" PRIu64 " ", ret, key, what, value);
-	if (opt.list)
+	/* Nobody says where it is if it came here only as a part of a snapshot. */
+	if (opt.list && index)
 		fprintf(history, "%" PRIu64, index);
 	else
 		fputs("ok", history);

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # history.sh stock|um|um-debug [FUNC...] - clients that propose and read at nodes in
-# trouble; is what they saw linearizable? history-guest.sh tells the rest. TAP on stdout.
+# trouble; is what they saw linearizable? And a service of raftctl lead there; does it never run
+# twice? history-guest.sh tells the rest. TAP on stdout.
 #
 #   [HISTORY_SECONDS=60] [SEED=N] [TROUBLES="cut pause"] history.sh stock
 #
@@ -13,7 +14,7 @@ kernel=${1:?usage: history.sh stock|um|um-debug [FUNC...]}
 shift
 export HISTORY_SECONDS=${HISTORY_SECONDS:-60} SEED=${SEED:-$((RANDOM % 32768))}
 echo "# SEED=$SEED HISTORY_SECONDS=$HISTORY_SECONDS"
-make -s tools build/history
+make -s tools build/history build/module-ticker
 ko=$(tools/lab/module.sh "$kernel" --faults)
 out=build/histories-$kernel
 mkdir -p "$out"

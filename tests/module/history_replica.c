@@ -11,6 +11,9 @@
  * When the group stops, all is forgotten, and read again from the first record
  * once it runs again.  A barrier of one run says nothing about the next: each run
  * is an instance, whose file descriptor serves proposals and barriers too.
+ *
+ * When the log fills up, the thread gives the kernel a snapshot.  It has all versions of
+ * all keys, so that a reader of an older index still finds its own.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,9 +25,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../tools/lib/ioc.h"
 #include "../../tools/lincheck/lincheck.h"
 #include "history.h"
+#include "ioc.h"
 
 #define COMMAND_MAGIC	0x68697374u
 #define RETRY_US	50000
@@ -51,6 +54,18 @@ struct version {
 	uint64_t index;
 	uint64_t value;
 	uint64_t hash;
+};
+
+/**
+ * struct saved - a version of a key in a snapshot; those of a key are in order
+ * @key: below HISTORY_KEYS
+ * @index: of the command in the log
+ * @value: what it wrote or appended
+ */
+struct saved {
+	uint64_t key;
+	uint64_t index;
+	uint64_t value;
 };
 
 /**
@@ -127,16 +142,22 @@ static int instance_open(const struct replica *r)
 	return ret;
 }
 
-static void instance_end(struct replica *r)
+/* The state becomes an empty one, as of before the first record. */
+static void forget(struct replica *r)
 {
 	int i;
 
-	close(r->fd);
-	r->fd = -1;
-	r->instance++;
 	r->applied = 0;
 	for (i = 0; i < HISTORY_KEYS; i++)
 		r->keys[i].n = 0;
+}
+
+static void instance_end(struct replica *r)
+{
+	close(r->fd);
+	r->fd = -1;
+	r->instance++;
+	forget(r);
 }
 
 static void version_add(struct key *k, uint64_t index, uint64_t value)
@@ -171,19 +192,87 @@ static void apply(struct replica *r, const struct raft_record *rec,
 		version_add(&r->keys[c.key], rec->index, c.value);
 }
 
+static void state_read(struct replica *r, const struct raft_ioc_snapshot_open *o)
+{
+	FILE *f = fdopen(o->fd, "r");
+	struct saved s;
+
+	if (!f)
+		die("a snapshot", errno);
+	forget(r);
+	while (fread(&s, sizeof(s), 1, f))
+		if (s.key < HISTORY_KEYS)
+			version_add(&r->keys[s.key], s.index, s.value);
+	if (ferror(f))
+		forget(r);
+	else
+		r->applied = o->index;
+	fclose(f);
+}
+
+/*
+ * The state becomes that of the current snapshot, and the next record is the one after it.
+ * If that fails, as when another snapshot comes meanwhile, the next record is that of a
+ * snapshot again.
+ */
+static int snapshot_load(struct replica *r)
+{
+	struct raft_ioc_snapshot_open o;
+	int ret = raft_ioc_snapshot_open(r->fd, &o);
+
+	if (!ret)
+		state_read(r, &o);
+	if (lseek(r->fd, r->applied + 1, SEEK_SET) < 0)
+		return -errno;
+	return ret;
+}
+
+/* What fails is asked for again, as long as it is needed. */
+static void snapshot_save(struct replica *r)
+{
+	uint64_t index, bytes, i;
+	FILE *f = tmpfile();
+	struct saved s;
+
+	if (!f)
+		die("a snapshot", errno);
+	pthread_mutex_lock(&r->lock);
+	index = r->applied;
+	for (s.key = 0; s.key < HISTORY_KEYS; s.key++) {
+		for (i = 0; i < r->keys[s.key].n; i++) {
+			s.index = r->keys[s.key].versions[i].index;
+			s.value = r->keys[s.key].versions[i].value;
+			fwrite(&s, sizeof(s), 1, f);
+		}
+	}
+	pthread_mutex_unlock(&r->lock);
+	if (fflush(f))
+		die("a snapshot", errno);
+	if (raft_ioc_snapshot(r->fd, fileno(f), index, 0, &bytes))
+		usleep(RETRY_US);
+	fclose(f);
+}
+
 /* Up to record @index, or to the last one there is.  0, -EAGAIN or an error. */
 static int catch_up(struct replica *r, uint64_t index)
 {
 	static __thread char buf[65536];
 	struct raft_record rec;
 	ssize_t len, pos;
+	int ret;
 
 	while (r->applied < index) {
 		len = read(r->fd, buf, sizeof(buf));
-		if (len < 0)
+		if (len < 0 && errno != EPIPE)
 			return -errno;
 		for (pos = 0; pos < len;) {
 			memcpy(&rec, buf + pos, sizeof(rec));
+			if (rec.flags & RAFT_RECORD_SNAPSHOT) {
+				ret = snapshot_load(r);
+				if (ret)
+					return ret;
+				break;
+			}
 			apply(r, &rec, buf + pos + rec.size);
 			pos += ((ssize_t)rec.size + rec.len + 7) & ~7;
 		}
@@ -193,7 +282,7 @@ static int catch_up(struct replica *r, uint64_t index)
 
 static void *replica_main(void *arg)
 {
-	struct pollfd p = { .events = POLLIN };
+	struct pollfd p = { .events = POLLIN | POLLPRI };
 	struct replica *r = arg;
 	int fd, ret;
 
@@ -214,6 +303,8 @@ static void *replica_main(void *arg)
 			if (ret != -EAGAIN)
 				instance_end(r);
 			pthread_mutex_unlock(&r->lock);
+			if (ret == -EAGAIN && p.revents & POLLPRI)
+				snapshot_save(r);
 		} while (ret == -EAGAIN);
 		usleep(RETRY_US);
 	}

@@ -1,20 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# host.sh stock|stock-6.12|um|um-debug [FUNC...] - builds what the tests of the real module
-# need and runs them (run.sh) in one boot of that kernel. TAP on stdout.
+# host.sh KERNEL [FUNC...] - builds what the tests of the real module need and runs them (run.sh)
+# in one boot of KERNEL: stock, stock-6.12, stock-newest, um or um-debug. TAP on stdout.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
-kernel=${1:?usage: host.sh stock|stock-6.12|um|um-debug [FUNC...]}
+kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|um|um-debug [FUNC...]}
 shift
-make -s tools build/module-probe build/module-large build/module-sniff build/module-stamp build/module-stranger build/badinput
+make -s tools build/module-probe build/module-large build/module-sniff build/module-stamp build/module-stranger build/module-outsider build/module-ticker build/badinput build/example-total
 # With TEST_FAULTS the module has the fault hooks that some tests need.
 ko=$(tools/lab/module.sh "$kernel" ${TEST_FAULTS:+--faults})
 disk=$(mktemp)
 nvme=$(mktemp)
 trap 'rm -f "$disk" "$nvme"' EXIT
 truncate -s 512M "$disk" "$nvme"
-env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_ET -e RAFT_PATIENCE -e RAFT_MUTANT -e TEST_LIMIT -e MEMORY_SECONDS -e CASES -e CASES_BUT
+env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_ET -e RAFT_PATIENCE -e RAFT_MUTANT -e TEST_LIMIT -e MEMORY_SECONDS -e CASES -e CASES_BUT -e TEST_LONG
 	-e TEST_FAULTS -e WINDOW_N)
 case $kernel in
 stock*) tools/lab/vm.sh --kernel "$kernel" -smp 2 -m 1024 -t 3000 "${env[@]}" --disk "$disk" --nvme "$nvme" tests/module/run.sh "$@" ;;

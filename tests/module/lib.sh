@@ -268,3 +268,6 @@ t() {
 		;;
 	esac
 }
+
+# long NAME FUNC [NODES]: a test that needs a minute: only check-long runs it, and who names it.
+long() { [ -z "${TEST_LONG:-}" ] && [ ${#only[@]} = 0 ] || t "$@"; }

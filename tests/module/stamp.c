@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "disk.h"
-#include "slot.h"
+#include "format/disk.h"
+#include "format/snapshot_head.h"
 
 static_assert(sizeof(struct raft_slot_le) == sizeof(struct raft_disk_super_le));
 static_assert(offsetof(struct raft_slot_le, crc) ==

@@ -18,7 +18,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "frag.h"
+#include "format/frag.h"
 
 #define STRANGER	99
 #define BOOT		1000
@@ -41,13 +41,14 @@ static void parts(struct raft_frag_packet *packet, u64 group, u32 to)
 	/* The last part has one byte. */
 	static u8 bytes[800 * RAFT_FRAG_DATA + 1];
 	struct raft_frag_msg m = {
+		.part = RAFT_FRAG_DATA,
 		.group = group, .from = STRANGER, .to = to, .from_inc = BOOT,
 		.total = sizeof(bytes), .tail = bytes,
 	};
 
 	while (packet->n < RAFT_FRAG_PACKED) {
 		m.id++;
-		put(packet, &m, raft_frag_count(m.total) - 1, true);
+		put(packet, &m, raft_frag_count(m.total, RAFT_FRAG_DATA) - 1, true);
 	}
 }
 
@@ -60,6 +61,7 @@ static void heartbeat(struct raft_frag_packet *packet, u64 group, u32 to)
 	};
 	struct raft_wire_out w;
 	struct raft_frag_msg f = {
+		.part = RAFT_FRAG_DATA,
 		.group = group, .from = m.from, .to = to, .from_inc = BOOT,
 		.id = m.seq, .head = buf,
 	};

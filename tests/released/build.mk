@@ -4,8 +4,28 @@
 RELEASED_DISK := $(addprefix $(B)/released/disk-,released today)
 
 $(B)/released/disk-released: FROM := $(B)/released/tree/
+$(B)/released/disk-released: FORMAT := core
+$(B)/released/disk-today: FORMAT := format
 $(RELEASED_DISK): tests/released/disk.c $(B)/released/core.o $(CORE_HDR) \
-		$(wildcard kmod/core/disk*.c kmod/tests/disk_*.h)
+		$(DISK_SRC) $(wildcard kmod/tests/disk_*.h)
 	$(CC) $(HOSTFLAGS) -Wno-unused-function -DRELEASED=$(if $(FROM),1,0) \
-		$(addprefix -I$(FROM),tools/lib kmod/core kmod) -o $@ $< \
-		$(FROM)kmod/core/disk*.c $(FROM)tools/lib/crc32c.c
+		$(addprefix -I$(FROM),tools/lib kmod/$(FORMAT) kmod) -o $@ $< \
+		$(FROM)kmod/$(FORMAT)/disk*.c $(FROM)tools/lib/crc32c.c
+
+# Programs of the released version: its raftctl, and history.c as if written for it.
+RELEASED_TREE := $(B)/released/tree
+
+.PHONY: released-tools released-tests
+released-tools: $(addprefix $(RELEASED_TREE)/build/,raftctl history)
+$(RELEASED_TREE)/build/raftctl: $(B)/released/core.o
+	$(MAKE) -s -C $(RELEASED_TREE) VERSION=released build/raftctl
+$(RELEASED_TREE)/build/history: $(wildcard tests/module/history*.[ch]) $(LINCHECK_SRC) $(LINCHECK_HDR) \
+		$(B)/released/core.o
+	@mkdir -p $(@D)
+	$(CC) $(HOSTFLAGS) -Werror $(addprefix -I$(RELEASED_TREE)/,tools/lib uapi) -O2 -pthread -o $@ \
+		$(filter %.c,$^) $(addprefix $(RELEASED_TREE)/tools/lib/,ioc.c util.c)
+
+# What its tests of the module need.
+released-tests: $(B)/released/core.o
+	$(MAKE) -s -C $(RELEASED_TREE) VERSION=released $(addprefix build/,raftctl raftdump raftmklog raft-bench \
+		badinput $(addprefix module-,probe large sniff stamp))

@@ -44,6 +44,11 @@ asked 'applied other 7' '4 '
 asked 'wait-applied demo 7' '0 '
 asked 'wait-applied other 7' '4 '
 asked 'tail demo --no-follow' '0 '
+asked 'lead demo' '2 '
+asked 'lead demo --stop 10ms -- true' '2 '
+asked 'lead demo --signal NONE -- true' '2 '
+asked 'lead demo --address 192.0.2.10%lo -- true' '2 '
+asked 'lead other -- true' '4 '
 asked 'propose demo hello' '0 propose [demo hello]'
 has '"demo" is taken for a part of the command; the group is named by -g demo' "$tmp/err" "... and it is told"
 for args in '-g demo demo hello' '-- demo hello' 'other hello' 'demo'; do
@@ -71,6 +76,11 @@ printf 'peer 1 1 0\npeer 2 0 5\n' >"$STANDIN/status"
 run ctl dump --header
 is "$rc $(column group role) $(column peer addr | xargs)" "0 leader 192.0.2.1:7000 192.0.2.2:7000" \
 	"dump --header names the columns"
+missing=
+for field in $(sed -nE 's/^RAFT_SETTING\("[A-Za-z]+", [A-Z_]+, ([a-z_]+),.*/\1/p' "$top/kmod/lib/settings_table.h"); do
+	grep '^#group' "$tmp/out" | tr '\t' '\n' | grep -qx "$field" || missing+=" $field"
+done
+is "${field:+some}$missing" some "each setting has a column"
 grep -v '^#' "$tmp/out" >"$tmp/rest"
 run ctl dump
 is "$(cat "$tmp/out")" "$(cat "$tmp/rest")" "dump alone has no header"
@@ -103,6 +113,7 @@ done
 run ctl set nothing=1
 is "$(completed set '')" "$(sed 's/.*one of //; s/,/=/g; s/$/=/' "$tmp/err" | xargs -n 1 | sort | xargs)" \
 	"completion of the keys of set"
+is "$(completed lead demo -- raftctl-no-suc) $(completed lead demo -- cat "$top/READ")" " $top/README.md" "completion of the command of lead"
 is "$(completed show demo applied) $(completed member a)" "applied abort add add-learner add-witness address" \
 	"completion of fields and of verbs"
 
@@ -111,6 +122,14 @@ fresh
 rm "$STANDIN/device" "$STANDIN/group"
 PATH=/usr/bin:/bin run ctl up "$tmp/demo.conf"
 is "$rc $(calls)" "0 run modprobe raft start demo node 1 log $tmp/demo.log new" "up finds modprobe without sbin in PATH"
+
+# insmod does not load what a module needs.
+fresh
+rm "$STANDIN/device" "$STANDIN/group"
+printf 'ELF\0license=GPL\0depends=libone,libtwo\0name=raft\0' >"$tmp/raft.ko"
+run ctl up "$tmp/demo.conf" --module "$tmp/raft.ko"
+is "$rc $(calls)" "0 run modprobe libone run modprobe libtwo run insmod $tmp/raft.ko start demo node 1 log $tmp/demo.log new" \
+	"up --module loads what the module needs first"
 
 # An address that is of use only where eth0 is eth0.
 fresh
@@ -192,6 +211,20 @@ run ctl showconf
 is "$(grep '^Log =' "$tmp/out")" "Log = $tmp/100%%.log" "showconf has the path of the log"
 exec 7<&-
 unset STATE_DIRECTORY
+
+# A node that is not let in says now and then what it waits for.
+fresh
+rm "$STANDIN/group"
+printf '[Group]\nNode = 4\nListen = 127.0.0.1:7000\nLogSize = 1M\nLog = %s\n' "$tmp/new.log" >"$tmp/new.conf"
+STANDIN_ANSWER='join ETIMEDOUT 5 2' run ctl join "$tmp/new.conf" 127.0.0.1:7001
+is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "0 2" "join tells what it waits for, and goes on"
+STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/new.conf" 127.0.0.1:7001 --timeout 8s
+is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "5 2" "... until its time is over"
+
+run ctl up nobody
+has 'raft.conf\(5\) has an example' "$tmp/err" "up of a group without a file says where to look"
+run ctl restart
+is "$rc $(wc -l <"$tmp/err")" "2 1" "a command that does not exist gets one line"
 
 run ctl checkconf "$tmp/demo.conf"
 has ', 1 voter, 0 learners, node 1$' "$tmp/out" "checkconf counts in words"

@@ -12,8 +12,10 @@
  *			the place of all
  *	snapshot	the state machine's bytes of the last snapshot
  *	status		lines "FIELD NUMBER" for the status, as struct raft_ioc_status calls
- *			them, or "peer ID FLAGS HEARD_MS", -1: never; may be missing
+ *			them, or "peer ID FLAGS HEARD_MS [MATCH NEXT INFLIGHT KEY]", -1: never;
+ *			"keys ID..." has those of the group, in hex; may be missing
  *	etc		the folder that /etc/raft is
+ *	ssh		what runs in the place of ssh(1); may be missing
  *	calls		a line for each call that changes something, with what was asked
  *	device		what open(2) of /dev/raft opens: whoever write(2)s there fills it; without
  *			it the module is not loaded
@@ -41,6 +43,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "../../uapi/linux/raft.h"
@@ -138,7 +141,12 @@ int posix_spawnp(pid_t *pid, const char *file,
 		 char *const env[])
 {
 	bool found = strstr(getenv("PATH"), "/sbin");
+	char ssh[512];
 
+	/* Another machine is a script of the test. */
+	snprintf(ssh, sizeof(ssh), "%s/ssh", getenv("STANDIN"));
+	if (!strcmp(file, "ssh"))
+		return REAL(posix_spawnp)(pid, ssh, actions, attr, argv, env);
 	if (found) {
 		called("run %s %s\n", file, argv[1]);
 		close(file_open("device", O_WRONLY | O_CREAT));
@@ -155,15 +163,103 @@ int fstat(int fd, struct stat *st)
 	return ret;
 }
 
+/* --- the status --- */
+
+static const struct {
+	const char *name;
+	size_t offset, size;
+} fields[] = {
+#define FIELD(_name) { #_name, offsetof(struct raft_ioc_status, _name), \
+		       sizeof(((struct raft_ioc_status *)0)->_name) }
+	FIELD(role), FIELD(leader), FIELD(first), FIELD(last), FIELD(state),
+	FIELD(node_id), FIELD(snapshot), FIELD(retain_entries), FIELD(term), FIELD(commit),
+	FIELD(foreign_key), FIELD(keys_refused),
+	FIELD(events), FIELD(lease_left_ns), FIELD(election_timeout_ms),
+	FIELD(failed), FIELD(log_size), FIELD(log_room), FIELD(disk_last_ns), FIELD(disk_busy_ns),
+#undef FIELD
+};
+
+static void peer_add(struct raft_ioc_status *st, const char *line)
+{
+	struct raft_ioc_peer *p = (void *)(uintptr_t)st->peers;
+	unsigned long long match = 0, next = 0;
+	long long ms;
+
+	if (!p)
+		return;
+	p += st->n_peers;
+	if (sscanf(line, "peer %u %i %lli %llu %llu %u %x", &p->id, (int *)&p->flags, &ms, &match,
+		   &next, &p->inflight, &p->key) < 3)
+		abort();
+	p->match = match;
+	p->next = next;
+	p->family = AF_INET;
+	p->port = 7000;
+	memcpy(p->addr, (uint8_t[]){ 192, 0, 2, (uint8_t)p->id }, 4);
+	p->heard_ns = ms < 0 ? UINT64_MAX : (uint64_t)ms * 1000000;
+	st->n_peers++;
+}
+
+/* What the test wants to be seen. */
+static void status_file(struct raft_ioc_status *st)
+{
+	char path[512], line[128], name[32];
+	unsigned long long value;
+	size_t i;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "%s/status", getenv("STANDIN"));
+	f = fopen(path, "re");
+	while (f && fgets(line, sizeof(line), f)) {
+		if (!strncmp(line, "peer ", 5)) {
+			peer_add(st, line);
+			continue;
+		}
+		if (!strncmp(line, "keys ", 5)) {
+			st->n_keys = sscanf(line, "keys %x %x %x %x", &st->keys[0], &st->keys[1],
+					    &st->keys[2], &st->keys[3]);
+			continue;
+		}
+		if (sscanf(line, "%31s %lli", name, (long long *)&value) != 2)
+			abort();
+		for (i = 0; strcmp(name, fields[i].name);)
+			if (++i == sizeof(fields) / sizeof(*fields))
+				abort();
+		/* Little-endian, as the machines that run these tests. */
+		memcpy((char *)st + fields[i].offset, &value, fields[i].size);
+	}
+	if (f)
+		fclose(f);
+}
+
+/* What is so unless the test says something else. */
+static void status_basic(struct raft_ioc_status *st)
+{
+	strcpy(st->name, "demo");
+	st->group_id = 1;
+	st->node_id = 1;
+	st->role = RAFT_ROLE_LEADER;
+	st->leader = 1;
+	st->term = 1;
+	st->election_timeout_ms = 1000;
+	st->heartbeat_ms = 100;
+	st->n_peers = 0;
+	status_file(st);
+}
+
 /* --- the log --- */
 
-/* All calls that change something, one at a time. */
+/*
+ * All calls that change something, one at a time.  The status must not take it: tests stop
+ * processes that ask for it again and again.
+ */
 static int lock(void)
 {
 	int fd = file_open("applied", O_RDWR | O_CREAT);
 
-	if (fd < 0 || flock(fd, LOCK_EX))
-		abort();
+	while (fd < 0 || flock(fd, LOCK_EX))
+		if (errno != EINTR)
+			abort();
 	return fd;
 }
 
@@ -175,25 +271,31 @@ static uint64_t applied_get(int fd)
 	       strtoull(text, NULL, 10) : 0;
 }
 
+/* At once: tests kill processes at any time. */
 static void applied_set(int fd, uint64_t index)
 {
-	if (ftruncate(fd, 0) || pwrite(fd, "", 0, 0) ||
-	    dprintf(fd, "%llu\n", (unsigned long long)index) < 0)
+	char text[24];
+	int len = snprintf(text, sizeof(text), "%-20llu\n", (unsigned long long)index);
+
+	if (pwrite(fd, text, (size_t)len, 0) != len)
 		abort();
 }
 
 /* An entry more; returns its index. */
 static uint64_t append(const char *what, uint64_t data, uint32_t len)
 {
-	struct raft_record r = { .size = sizeof(r), .len = len, .term = 1,
-				 .origin = 1 };
+	struct raft_ioc_status st = { };
+	struct raft_record r = { .size = sizeof(r), .len = len };
 	int fd = lock(), log = file_open("log", O_WRONLY | O_CREAT | O_APPEND);
-	static const char zeros[8];
+	static char zeros[8];
+	struct iovec whole[] = { { &r, sizeof(r) }, { (void *)(uintptr_t)data, len },
+				 { zeros, -len & 7 } };
 
+	status_basic(&st);
+	r.term = st.term;
+	r.origin = st.node_id;
 	r.index = applied_get(fd) + 1;
-	if (write(log, &r, sizeof(r)) != sizeof(r) ||
-	    write(log, (void *)(uintptr_t)data, len) != (ssize_t)len ||
-	    write(log, zeros, -len & 7) != (ssize_t)(-len & 7))
+	if (writev(log, whole, 3) != (ssize_t)(sizeof(r) + len + (-len & 7)))
 		abort();
 	applied_set(fd, r.index);
 	called("%s [%.*s]\n", what, (int)len, (char *)(uintptr_t)data);
@@ -206,15 +308,17 @@ ssize_t read(int fd, void *buf, size_t len)
 {
 	bool wait;
 	ssize_t n;
-	int log;
+	int log, whole;
 
 	if (!is_device(fd))
 		return REAL(read)(fd, buf, len);
 	wait = !(fcntl(fd, F_GETFL) & O_NONBLOCK);
 	for (;;) {
+		whole = lock();
 		log = file_open("log", O_RDONLY);
 		n = log < 0 ? 0 : pread(log, buf, len, cursor);
 		close(log);
+		close(whole);
 		if (n || !wait)
 			break;
 		usleep(20000);
@@ -271,9 +375,27 @@ static int features(void *arg)
 	struct raft_ioc_features *f = arg;
 
 	f->api_version = RAFT_API_VERSION;
+	f->features = RAFT_FEATURE_KEYS;
 	f->command_max = RAFT_COMMAND_MAX;
 	f->nodes_max = RAFT_NODES_MAX;
 	return 0;
+}
+
+/* All of them, for a test to compare: " none", or 64 hex digits. */
+static const char *keys_text(uint64_t from, uint32_t n)
+{
+	const struct raft_ioc_key *key = (void *)(uintptr_t)from;
+	static char text[RAFT_KEYS_MAX * (2 * RAFT_KEY_BYTES + 1) + 6];
+	char *s = text;
+	uint32_t i, k;
+
+	s += sprintf(s, "%s", n ? " keys" : "");
+	for (i = 0; i < n; i++) {
+		s += sprintf(s, "%s", key[i].flags & RAFT_KEY_NONE ? " none" : " ");
+		for (k = 0; k < RAFT_KEY_BYTES && !key[i].flags; k++)
+			s += sprintf(s, "%02x", key[i].key[k]);
+	}
+	return text;
 }
 
 static int start(void *arg)
@@ -290,8 +412,8 @@ static int start(void *arg)
 		return -EEXIST;
 	dprintf(group, "%s\n", s->name);
 	close(group);
-	called("start %s node %u log %s%s\n", s->name, s->node_id, path,
-	       s->flags & RAFT_START_CREATE ? " new" : "");
+	called("start %s node %u log %s%s%s\n", s->name, s->node_id, path,
+	       s->flags & RAFT_START_CREATE ? " new" : "", keys_text(s->keys, s->n_keys));
 	return 0;
 }
 
@@ -324,6 +446,7 @@ static int stop(void *arg)
 static int propose(void *arg)
 {
 	struct raft_ioc_propose *p = arg;
+	struct raft_ioc_status st = { };
 	const char *ms = getenv("STANDIN_COMMIT_MS");
 
 	if (ms)
@@ -333,7 +456,8 @@ static int propose(void *arg)
 	if (p->len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
 	p->index = append("propose", p->data, p->len);
-	p->term = 1;
+	status_basic(&st);
+	p->term = st.term;
 	if (p->flags & RAFT_PROPOSE_RESULT)
 		p->result_state = RAFT_RESULT_NONE;
 	return 0;
@@ -367,79 +491,31 @@ static int applied(void *arg)
 	return 0;
 }
 
-static const struct {
-	const char *name;
-	size_t offset, size;
-} fields[] = {
-#define FIELD(_name) { #_name, offsetof(struct raft_ioc_status, _name), \
-		       sizeof(((struct raft_ioc_status *)0)->_name) }
-	FIELD(role), FIELD(leader), FIELD(first), FIELD(last), FIELD(state),
-	FIELD(node_id), FIELD(snapshot), FIELD(retain_entries),
-#undef FIELD
-};
-
-static void peer_add(struct raft_ioc_status *st, const char *line)
-{
-	struct raft_ioc_peer *p = (void *)(uintptr_t)st->peers;
-	long long ms;
-
-	if (!p)
-		return;
-	p += st->n_peers;
-	if (sscanf(line, "peer %u %i %lli", &p->id, (int *)&p->flags, &ms) != 3)
-		abort();
-	p->family = AF_INET;
-	p->port = 7000;
-	memcpy(p->addr, (uint8_t[]){ 192, 0, 2, (uint8_t)p->id }, 4);
-	p->heard_ns = ms < 0 ? UINT64_MAX : (uint64_t)ms * 1000000;
-	st->n_peers++;
-}
-
-/* What the test wants to be seen. */
-static void status_file(struct raft_ioc_status *st)
-{
-	char path[512], line[128], name[32];
-	unsigned long long value;
-	size_t i;
-	FILE *f;
-
-	snprintf(path, sizeof(path), "%s/status", getenv("STANDIN"));
-	f = fopen(path, "re");
-	while (f && fgets(line, sizeof(line), f)) {
-		if (!strncmp(line, "peer ", 5)) {
-			peer_add(st, line);
-			continue;
-		}
-		if (sscanf(line, "%31s %lli", name, (long long *)&value) != 2)
-			abort();
-		for (i = 0; strcmp(name, fields[i].name);)
-			if (++i == sizeof(fields) / sizeof(*fields))
-				abort();
-		/* Little-endian, as the machines that run these tests. */
-		memcpy((char *)st + fields[i].offset, &value, fields[i].size);
-	}
-	if (f)
-		fclose(f);
-}
-
 static int status(void *arg)
 {
 	struct raft_ioc_status *st = arg;
-	int fd = lock();
+	int fd = file_open("applied", O_RDONLY);
 
-	strcpy(st->name, "demo");
-	st->group_id = 1;
-	st->node_id = 1;
-	st->role = RAFT_ROLE_LEADER;
-	st->leader = 1;
-	st->term = 1;
 	st->applied = applied_get(fd);
-	st->election_timeout_ms = 1000;
-	st->heartbeat_ms = 100;
-	st->n_peers = 0;
 	close(fd);
-	status_file(st);
+	status_basic(st);
 	return 0;
+}
+
+/* Until the test changes the number of events, or the time is up. */
+static int wait_change(struct raft_ioc_wait *w)
+{
+	struct raft_ioc_status st = { };
+	uint32_t ms;
+
+	for (ms = 0; ms < w->timeout_ms; ms += 10) {
+		status_basic(&st);
+		if (st.events != w->value)
+			return 0;
+		if (usleep(10000))
+			return -EINTR;
+	}
+	return -ETIMEDOUT;
 }
 
 /* For a leader: it is there, or never comes. */
@@ -448,6 +524,8 @@ static int wait_for(void *arg)
 	struct raft_ioc_wait *w = arg;
 	struct raft_ioc_status st = { };
 
+	if (w->what == RAFT_WAIT_CHANGE)
+		return wait_change(w);
 	status(&st);
 	w->leader = st.leader;
 	if (st.leader)
@@ -486,7 +564,9 @@ static int barrier(void *arg)
 
 static int set(void *arg)
 {
-	called("set 0x%x\n", ((struct raft_ioc_set *)arg)->mask);
+	const struct raft_ioc_set *s = arg;
+
+	called("set 0x%x%s\n", s->mask, keys_text(s->keys, s->n_keys));
 	return 0;
 }
 

@@ -32,7 +32,10 @@ AT(raft_ioc_member, port, 10);
 AT(raft_ioc_member, scope_id, 12);
 AT(raft_ioc_member, addr, 16);
 
-SIZE(raft_ioc_start, 200);
+SIZE(raft_ioc_key, 40);
+AT(raft_ioc_key, key, 8);
+
+SIZE(raft_ioc_start, 216);
 AT(raft_ioc_start, group_id, 40);
 AT(raft_ioc_start, log_fd, 52);
 AT(raft_ioc_start, members, 64);
@@ -48,6 +51,8 @@ AT(raft_ioc_start, retain_entries, 168);
 AT(raft_ioc_start, retain_bytes, 176);
 AT(raft_ioc_start, memory, 184);
 AT(raft_ioc_start, state_gid, 192);
+AT(raft_ioc_start, keys, 200);	/* from here on version 5 */
+AT(raft_ioc_start, key_size, 212);
 
 SIZE(raft_ioc_name, 40);
 
@@ -99,9 +104,10 @@ AT(raft_ioc_peer, priority, 52);
 AT(raft_ioc_peer, heard_ns, 56);
 AT(raft_ioc_peer, incarnation, 64);
 AT(raft_ioc_peer, election_timeout_ms, 72);
+AT(raft_ioc_peer, key, 76);
 AT(raft_ioc_peer, other_group, 80);
 
-SIZE(raft_ioc_status, 512);
+SIZE(raft_ioc_status, 544);
 AT(raft_ioc_status, group_id, 40);
 AT(raft_ioc_status, term, 56);
 AT(raft_ioc_status, first, 72);
@@ -138,6 +144,10 @@ AT(raft_ioc_status, retain_bytes, 448);
 AT(raft_ioc_status, memory, 456);
 AT(raft_ioc_status, window, 472);
 AT(raft_ioc_status, state_gid, 480);
+AT(raft_ioc_status, disk_busy_ns, 504);
+AT(raft_ioc_status, n_keys, 512);	/* from here on version 5 */
+AT(raft_ioc_status, keys, 520);
+AT(raft_ioc_status, keys_refused, 536);
 
 SIZE(raft_ioc_snapshot, 40);
 AT(raft_ioc_snapshot, fd, 8);
@@ -174,7 +184,7 @@ SIZE(raft_ioc_read, 24);
 AT(raft_ioc_read, timeout_ms, 8);
 AT(raft_ioc_read, index, 16);
 
-SIZE(raft_ioc_set, 96);
+SIZE(raft_ioc_set, 112);
 AT(raft_ioc_set, flags, 8);
 AT(raft_ioc_set, max_batch, 28);
 AT(raft_ioc_set, max_uncommitted, 32);
@@ -184,18 +194,20 @@ AT(raft_ioc_set, retain_entries, 64);
 AT(raft_ioc_set, retain_bytes, 72);
 AT(raft_ioc_set, memory, 80);
 AT(raft_ioc_set, state_gid, 88);
+AT(raft_ioc_set, keys, 96);	/* from here on version 5 */
+AT(raft_ioc_set, key_size, 108);
 
 NUMBER(RAFT_IOC_FEATURES, 0xc018bb00);
-NUMBER(RAFT_IOC_START, 0x40c8bb01);
+NUMBER(RAFT_IOC_START, 0x40d8bb01);
 NUMBER(RAFT_IOC_STOP, 0x4028bb02);
 NUMBER(RAFT_IOC_ATTACH, 0x4028bb03);
 NUMBER(RAFT_IOC_PROPOSE, 0xc050bb04);
 NUMBER(RAFT_IOC_WAIT, 0xc020bb05);
-NUMBER(RAFT_IOC_STATUS, 0xc200bb06);
+NUMBER(RAFT_IOC_STATUS, 0xc220bb06);
 NUMBER(RAFT_IOC_MEMBERS, 0xc028bb07);
 NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);
-NUMBER(RAFT_IOC_SET, 0x4060bb0a);
+NUMBER(RAFT_IOC_SET, 0x4070bb0a);
 NUMBER(RAFT_IOC_SESSION, 0xc018bb0b);
 NUMBER(RAFT_IOC_APPLIED, 0x4020bb0c);
 NUMBER(RAFT_IOC_JOIN, 0xc038bb0d);

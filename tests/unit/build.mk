@@ -4,13 +4,14 @@
 
 UNIT_TESTS := $(patsubst tests/unit/%.c,$(B)/unit/%,$(wildcard tests/unit/*_test.c))
 UNIT_SRC_conf_test := $(wildcard tools/lib/conf*.c tools/lib/util.c)
+UNIT_SRC_settings_test := $(UNIT_SRC_conf_test)
 # Those in which a payload is its bytes.
-$(foreach t,core disk disk_sweep frag frag_golden slot wire,$(eval UNIT_SRC_$(t)_test := tools/lib/payload_plain.c))
+$(foreach t,core disk disk_sweep frag frag_golden seal slot wire,$(eval UNIT_SRC_$(t)_test := tools/lib/payload_plain.c))
 # The log as it is in the kernel, with stand-ins for that.  Its includes lead to one of them.
-UNIT_WAL := $(filter-out %_fault.c,$(wildcard kmod/wal*.c)) kmod/payload.c
+UNIT_WAL := $(filter-out %/fault.c,$(wildcard kmod/wal/*.c)) kmod/lib/payload.c
 UNIT_WAL_HDR := $(addprefix $(B)/unit/kernel/,$(filter-out linux/types.h,$(sort $(shell \
 	sed -nE 's/^\#include <((linux|net)\/.*)>.*/\1/p' $(UNIT_WAL) \
-	kmod/wal_internal.h kmod/payload.h kmod/compat.h))))
+	kmod/wal/internal.h kmod/lib/payload.h kmod/lib/thread.h kmod/compat.h))))
 $(foreach t,wal wal_crash,$(eval UNIT_SRC_$(t)_test := $(UNIT_WAL) $(wildcard tests/unit/kernel/*.c)))
 $(UNIT_WAL_HDR):
 	@mkdir -p $(@D)
@@ -19,11 +20,11 @@ $(B)/unit/wal_test $(B)/unit-mutants/wal_test $(B)/unit/wal_crash_test $(B)/unit
 	CPPFLAGS := -I$(B)/unit/kernel -Itests/unit/kernel $(CPPFLAGS) -Draft_entry_at=wal_test_entry \
 		-Wno-unused-parameter -Wno-sign-compare
 $(B)/unit/wal_test $(B)/unit-mutants/wal_test $(B)/unit/wal_crash_test $(B)/unit-mutants/wal_crash_test: \
-	$(UNIT_WAL_HDR) $(wildcard tests/unit/kernel/*.h kmod/*.h)
+	$(UNIT_WAL_HDR) $(wildcard tests/unit/kernel/*.h kmod/*.h kmod/*/*.h)
 UNIT_SRC_sim_history_test = $(filter-out %/main.o,$(SIM_ASAN_OBJ))
 
 # Once more with the deliberate mistakes, for mutants.sh.
-UNIT_MUTANTS := $(patsubst %,$(B)/unit-mutants/%_test,core disk disk_sweep frag slot wire wal wal_crash)
+UNIT_MUTANTS := $(patsubst %,$(B)/unit-mutants/%_test,core disk disk_sweep frag seal slot wire wal wal_crash)
 
 .PHONY: unit-tests unit-mutants
 unit-tests: $(UNIT_TESTS)
@@ -31,17 +32,18 @@ unit-mutants: $(UNIT_MUTANTS)
 
 # Both with the simulator's objects of the core, and its flags.
 .SECONDEXPANSION:
-UNIT_CORE := $(filter build/sim-asan/kmod/core/% %/crc32c.o,$(SIM_ASAN_OBJ))
+UNIT_CORE := $(filter build/sim-asan/kmod/% %/crc32c.o,$(SIM_ASAN_OBJ))
 $(UNIT_TESTS): SIM_FLAGS := $(SIM_ASAN_FLAGS)
 $(B)/unit/%_test: tests/unit/%_test.c $$(UNIT_SRC_$$*_test) $(UNIT_CORE) \
 		$$(wildcard tests/unit/*.h kmod/tests/*.h)
 	@mkdir -p $(@D)
 	$(CC) $(HOSTFLAGS) -Werror $(CPPFLAGS) -Itests/unit -Ikmod/tests $(SAN) -o $@ \
-		$(filter %.c %.o,$^) -lpthread
-UNIT_MUTANTS_CORE := $(filter build/sim-mutants/kmod/core/% %/crc32c.o,$(SIM_MUTANTS_OBJ))
-$(UNIT_MUTANTS): SIM_FLAGS := -O1 -g -DRAFT_MUTANTS
-$(B)/unit-mutants/%_test: tests/unit/%_test.c tests/unit/mutant.c $$(UNIT_SRC_$$*_test) \
+		$(filter %.c %.o,$^) -lpthread $(CORE_LIBS)
+UNIT_MUTANTS_CORE := $(filter build/sim-mutants/build/% %/crc32c.o,$(SIM_MUTANTS_OBJ))
+$(UNIT_MUTANTS): SIM_FLAGS := -O1 -g
+$(B)/unit-mutants/%_test: tests/unit/%_test.c tests/unit/mutant.c \
+		$$(subst kmod/,$(B)/mutants/kmod/,$$(UNIT_SRC_$$*_test)) \
 		$(UNIT_MUTANTS_CORE) $$(wildcard tests/unit/*.h kmod/tests/*.h)
 	@mkdir -p $(@D)
-	$(CC) $(HOSTFLAGS) -Werror $(CPPFLAGS) -DRAFT_MUTANTS -Itests/unit -Ikmod/tests -O1 -o $@ \
-		$(filter %.c %.o,$^) -lpthread
+	$(CC) $(HOSTFLAGS) -Werror $(CPPFLAGS:-Ikmod=-I$(B)/mutants/kmod) -Itests/unit -Ikmod/tests -O1 -o $@ \
+		$(filter %.c %.o,$^) -lpthread $(CORE_LIBS)

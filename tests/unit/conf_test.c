@@ -32,7 +32,7 @@ struct bad {
 #define ADDR	"ADDRESS:PORT, such as 10.0.0.1:7000, [fd00::1]:7000 or [fe80::1%eth0]:7000"
 #define MS(r)	"a duration in whole milliseconds from " r ", such as 500ms or 2s"
 #define USERS	"any, root, or a group of users of this machine"
-#define KEYS	"Id, Node, Log, LogSize, Snapshots, ElectionTimeout, Heartbeat, PreVote, CheckQuorum, Join, MaxInflight, MaxInflightBytes, MaxBatch, MaxUncommitted, ProposeTimeout, Priority, LeaseDrift, SnapshotAt, RetainEntries, RetainBytes, Memory, StateGroup or Listen"
+#define LAST_KEY	" or Listen\n"
 #define SIZE	"a multiple of 4K from 1M up, such as 64M or 1GiB"
 #define NOPEER	"has no [Peer], expected one, or Listen = ADDRESS:PORT for a node that joins later\n"
 #define A10	"aaaaaaaaaa"
@@ -42,6 +42,7 @@ struct bad {
 #define ONE	", which is not the address of one node, expected "
 #define ID64	"a number from 1 to 0xffffffffffffffff"
 #define LOG	"an absolute path, in which %n is the node id and %g the group"
+#define KEYS_PATH "the absolute path of a file with keys, in which %n is the node id and %g the group"
 #define PART	"a part from 1ppm to 50%, such as 500ppm or 0.5%"
 #define CR	"a carriage return inside the line, expected line ends of Unix or Windows: save the file so\n"
 #define U32	"a number from 1 to 4294967295"
@@ -61,7 +62,11 @@ static const struct bad bad[] = {
 	{ "key before any section", 0, "Id = 1\n" G P1,
 	  "t:1: \"Id\" before any section, expected [Group] first\n" },
 	{ "unknown key in [Group]", 0, G "Heartbeet = 1s\n" P1,
-	  "t:2: unknown key \"Heartbeet\" in [Group], expected " KEYS "\n" },
+	  "t:2: unknown key \"Heartbeet\" in [Group], expected Id, Node, Log, LogSize, Snapshots, Keys"
+#define RAFT_SETTING(key, ...)		", " key
+#define RAFT_SETTING_FLAG(key, ...)	", " key
+#include "lib/settings_table.h"
+	  LAST_KEY },
 	{ "unknown key in [Peer]", 0, G P1 "Port = 1\n",
 	  "t:5: unknown key \"Port\" in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "key twice", 0, G "Node = 1\nnode = 1\n" P1,
@@ -103,6 +108,8 @@ static const struct bad bad[] = {
 	  "t:2: Log is \"/a/%n/%x\", expected " LOG "\n" },
 	{ "log ends in a percent", 0, G "Log = /a%\n" P1,
 	  "t:2: Log is \"/a%\", expected " LOG "\n" },
+	{ "a key instead of its file is not shown", 0, G "Keys = c2VjcmV0=\n" P1,
+	  "t:2: Keys is something else, expected " KEYS_PATH "\n" },
 	{ "not a truth", 0, G "PreVote = maybe\n" P1,
 	  "t:2: PreVote is \"maybe\", expected on or off\n" },
 	{ "address without port", 0, G "[Peer]\nId = 1\nAddress = 10.0.0.1\n",
@@ -182,10 +189,10 @@ static const struct bad bad[] = {
 	{ "IPv4 in IPv6", 0, G "[Peer]\nId = 1\nAddress = [::ffff:10.0.0.1]:7000\n",
 	  "t:4: Address is \"[::ffff:10.0.0.1]:7000\", expected " ADDR "\n" },
 	{ "all complaints at once", 0,
-	  "[Group]\nId = x\nMaxBatch = 0\nFoo = 1\n[Peer]\nId = 0\nAddress = here\n",
+	  "[Group]\nId = x\nMaxBatch = 0\n[Peer]\nFoo = 1\nId = 0\nAddress = here\n",
 	  "t:2: Id is \"x\", expected " ID64 "\n"
 	  "t:3: MaxBatch is \"0\"" OUT "a number of entries from 1 to 256\n"
-	  "t:4: unknown key \"Foo\" in [Group], expected " KEYS "\n"
+	  "t:5: unknown key \"Foo\" in [Peer], expected Id, Address, Learner or Witness\n"
 	  "t:6: Id is \"0\"" OUT U32 "\n"
 	  "t:7: Address is \"here\", expected " ADDR "\n" },
 	{ "line ends of old Macs", 0, "# nodes\r[Group]\rNode = 1\r",
@@ -237,6 +244,7 @@ static const char golden[] =
 	"Node=2   # comments go here as well\n"
 	"  Log = /var/lib/raft/%g-%n#1.log\n"
 	"LogSize = 1GiB\n"
+	"Keys = /etc/raft/%g.key\n"
 	"ElectionTimeout = 2s\r\n"
 	"Heartbeat = 50ms\n"
 	"PreVote = off\n"
@@ -279,6 +287,8 @@ static void golden_test(void)
 	   conf.node == 2 && conf.log_size == 1ull << 30, "golden: identity");
 	ok(!raft_conf_log(&conf, 2, path, sizeof(path)) &&
 	   !strcmp(path, "/var/lib/raft/demo-2#1.log"), "golden: log");
+	ok(!raft_conf_keys(&conf, 2, path, sizeof(path)) && conf.keys_line == 7 &&
+	   !strcmp(path, "/etc/raft/demo.key"), "golden: keys");
 	ok(!raft_conf_to_start(&conf, &start, m, stdout), "golden: start");
 	ok(start.flags == (RAFT_START_NO_PREVOTE | RAFT_START_NO_CHECK_QUORUM) &&
 	   start.group_id == 0x1234abcd && start.node_id == 2 &&
@@ -388,7 +398,7 @@ static void gid_test(void)
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		ok(!parse(&conf, cases[i].text, strlen(cases[i].text), 0,
-			  &complaints) && conf.state_gid == cases[i].gid &&
+			  &complaints) && conf.settings.state_gid == cases[i].gid &&
 		   writes(&conf, RAFT_SET_STATE_GID, cases[i].written),
 		   cases[i].name);
 		free(complaints);

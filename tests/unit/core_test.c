@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core_cases.h"
+#include "tests/core_cases.h"
 
 #define MAX_ALLOCS	4096
 
@@ -33,7 +33,7 @@ static void expect(struct raft_case_env *env, bool ok, const char *what,
 {
 	if (ok)
 		return;
-	printf("not ok - %s: core_cases.h:%d: %s\n", (char *)env->ctx, line, what);
+	printf("not ok - %s: line %d of %s\n", (char *)env->ctx, line, what);
 	exit(1);
 }
 

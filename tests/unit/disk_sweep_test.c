@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "disk_cases.h"
+#include "tests/disk_cases.h"
 
 enum outcome {
 	NOTHING,	/* whole, as if nothing were damaged */

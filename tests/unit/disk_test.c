@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "disk_cases.h"
+#include "tests/disk_cases.h"
 
 #define GOLDEN	"tests/golden/disk.hex"
 

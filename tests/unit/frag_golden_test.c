@@ -8,8 +8,8 @@
  */
 #include <string.h>
 
-#include "frag_golden.h"
-#include "slot.h"
+#include "tests/frag_golden.h"
+#include "format/snapshot_head.h"
 #include "tap.h"
 
 #define GOLDEN	"tests/golden/frag.hex"

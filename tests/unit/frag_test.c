@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_test.c - messages of many datagrams: kmod/core/frag.c, frag_sent.c.  TAP.
+ * frag_test.c - messages of many datagrams: kmod/format/frag.c, frag_sent.c.  TAP.
  *
  * Two ends, each with its struct raft_frag_peer, and a network between them that
  * loses, copies, reorders and forges.
@@ -8,9 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "frag.h"
+#include "format/frag.h"
 #include "tap.h"
 
+/* Of the longest message. */
+#define FRAG_PARTS \
+	((RAFT_MAX_MSG_BYTES + RAFT_FRAG_DATA - 1) / RAFT_FRAG_DATA)
 #define GROUP	0x1122334455667788ULL
 #define SENDER	1
 #define SELF	2
@@ -93,8 +96,8 @@ static void begin(u32 seed)
 	n_back = 0;
 	n_short = 0;
 	most = 0;
-	raft_frag_init(&near_end, &near_mem);
-	raft_frag_init(&far_end, &far_mem);
+	raft_frag_init(&near_end, &near_mem, RAFT_FRAG_DATA);
+	raft_frag_init(&far_end, &far_mem, RAFT_FRAG_DATA);
 }
 
 static void end(void)
@@ -124,6 +127,7 @@ static struct raft_frag_long long_of(u64 seq, u32 total)
 static u32 cut(u8 *gram, const struct raft_frag_burst *b, u32 i, bool poll)
 {
 	struct raft_frag_msg m = {
+		.part = RAFT_FRAG_DATA,
 		.group = GROUP, .from = SENDER, .to = SELF, .from_inc = 1000,
 		.id = b->id, .total = b->total, .head = b->head,
 		.head_len = b->head_len, .tail = b->tail,
@@ -151,7 +155,7 @@ static void keep(u64 seq, u32 total)
 /* As the module does it. */
 static void send_burst(const struct weather *at, const struct raft_frag_burst *b)
 {
-	u32 i, n = raft_frag_count(b->total), last = n, k;
+	u32 i, n = raft_frag_count(b->total, RAFT_FRAG_DATA), last = n, k;
 	u8 gram[RAFT_DATAGRAM_MAX];
 
 	for (i = 0; i < n; i++)
@@ -328,7 +332,7 @@ static void test_long(void)
 	};
 	static const struct weather hurricane = { .loss = 300, .reorder = 30 };
 	bool good = true;
-	u32 i, count = RAFT_FRAG_MAX, bursts;
+	u32 i, count = FRAG_PARTS, bursts;
 	u64 sum = 0;
 
 	bursts = (count + RAFT_FRAG_BURST - 1) / RAFT_FRAG_BURST;
@@ -460,21 +464,21 @@ static void test_long_given_up(void)
 
 		raft_frag_asked(&far_end, &f, now, &b);
 	}
-	ok(total * RAFT_FRAG_BURST <= RAFT_FRAG_RESENDS * RAFT_FRAG_MAX +
+	ok(total * RAFT_FRAG_BURST <= RAFT_FRAG_RESENDS * FRAG_PARTS +
 				      RAFT_FRAG_BURST,
 	   "a long message is sent a bounded number of times");
 	end();
 }
 
-static u8 grams[RAFT_FRAG_MAX][RAFT_DATAGRAM_MAX];
-static u32 gram_len[RAFT_FRAG_MAX];
+static u8 grams[FRAG_PARTS][RAFT_DATAGRAM_MAX];
+static u32 gram_len[FRAG_PARTS];
 
 static u32 cut_all(u64 id, u32 total)
 {
 	struct raft_frag_burst b = {
 		.id = id, .total = total, .head = buf, .head_len = total,
 	};
-	u32 i, n = raft_frag_count(total);
+	u32 i, n = raft_frag_count(total, RAFT_FRAG_DATA);
 
 	for (i = 0; i < n; i++)
 		gram_len[i] = cut(grams[i], &b, i, n > 1 && i == n - 1);
@@ -558,8 +562,8 @@ static void test_short_round_trip(void)
 			good &= add(n / 2, &msg) == RAFT_FRAG_COPY;
 	}
 	ok(good && !early, "parts in any order, copied, give the message once");
-	good = cut_all(4, sizeof(buf)) == RAFT_FRAG_MAX;
-	for (i = 0; i < RAFT_FRAG_MAX; i++)
+	good = cut_all(4, sizeof(buf)) == FRAG_PARTS;
+	for (i = 0; i < FRAG_PARTS; i++)
 		good &= gram_len[i] <= RAFT_DATAGRAM_MAX;
 	ok(good, "no datagram is above 1232 bytes");
 }
@@ -622,7 +626,7 @@ static void test_damage(void)
 		}
 	}
 	ok(good, "every flipped bit of a datagram's header is refused");
-	grams[1][4] = 2;
+	grams[1][4] = 3;
 	ok(raft_frag_parse(grams[1], gram_len[1], &f) == RAFT_WIRE_VERSION,
 	   "a datagram of another version is refused as such");
 }
@@ -631,6 +635,7 @@ static void test_damage(void)
 static bool pack(struct raft_frag_packet *to, u32 len)
 {
 	struct raft_frag_msg m = {
+		.part = RAFT_FRAG_DATA,
 		.group = GROUP + to->n, .from = SENDER, .to = SELF,
 		.from_inc = 1000, .id = 1 + to->n, .total = len, .head = buf,
 		.head_len = len,
@@ -821,7 +826,7 @@ static bool window(const struct weather *at, u32 seed, u32 n)
 	begin(seed);
 	b.head = buf;
 	b.head_len = b.total;
-	b.want[0] = U64_MAX >> (64 - raft_frag_count(b.total));
+	b.want[0] = U64_MAX >> (64 - raft_frag_count(b.total, RAFT_FRAG_DATA));
 	for (i = 0; i < n; i++) {
 		b.id = 10 + i;
 		keep(b.id, b.total);
@@ -858,7 +863,7 @@ static void test_window(void)
 	/* A datagram takes 10 us: 3 ms. */
 	static const struct weather late = { .reorder = 300 };
 	static const struct weather rain = { .loss = 10 };
-	u32 i, all = 64 * raft_frag_count(16000);
+	u32 i, all = 64 * raft_frag_count(16000, RAFT_FRAG_DATA);
 	bool good = true;
 
 	for (i = 0; i < 20; i++)

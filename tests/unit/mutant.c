@@ -6,7 +6,7 @@
 
 #include "raft_env.h"
 
-const char *raft_mutant;
+char *raft_mutant;
 
 __attribute__((constructor)) static void mutant_set(void)
 {

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "slot_cases.h"
+#include "tests/slot_cases.h"
 
 #define GOLDEN	"tests/golden/slot.hex"
 

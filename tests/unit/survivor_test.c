@@ -17,7 +17,7 @@
 
 #include "../../tools/lib/survivor.h"
 #include "../../tools/lib/util.h"
-#include "disk.h"
+#include "format/disk.h"
 
 #define OLD_GROUP	0xabc
 #define NEW_GROUP	0xdef

@@ -82,7 +82,7 @@ static bool packs(const char *text, const uint8_t *expected, size_t len)
 
 static void pack_test(void)
 {
-	/* The bytes that kmod/addr.c makes of it. */
+	/* The bytes that kmod/lib/address.c makes of it. */
 	static const uint8_t ip4[RAFT_ADDR_PACKED] = {
 		4, 0, 0x58, 0x1b, 0, 0, 0, 0, 10, 0, 0, 9,
 	};

@@ -16,9 +16,9 @@
 #include <stdarg.h>
 
 #include "mem_disk.h"
-#include "payload.h"
+#include "lib/payload.h"
 #include "tap.h"
-#include "wal_internal.h"
+#include "wal/internal.h"
 
 #define SEEDS		60
 #define STEPS		1500
@@ -483,7 +483,9 @@ static int found_one(void *ctx, u64 index, const struct raft_entry *e, const u8 
 static void log_open(struct raft_wal_boot *boot)
 {
 	static const struct raft_wal_ops ops = { .done = done };
-	const struct raft_wal_params params = { .group_id = 1, .node_id = 1, .create = true };
+	const struct raft_wal_params params = {
+		.name = "t", .group_id = 1, .node_id = 1, .create = true,
+	};
 	int err, n;
 
 	disk.during = NULL;

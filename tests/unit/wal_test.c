@@ -3,9 +3,9 @@
  * wal_test.c - the log's own code on disks and file systems that have their ways.
  */
 #include "mem_disk.h"
-#include "payload.h"
+#include "lib/payload.h"
 #include "tap.h"
-#include "wal.h"
+#include "wal/raft_wal.h"
 
 #define DISK_BYTES	(1 << 20)
 #define COMMAND		5000	/* bytes: each is in blocks of its own */
@@ -27,7 +27,9 @@ static void done(void *ctx, u64 last, u64 index, u64 term, int error)
 static int log_open(void)
 {
 	static const struct raft_wal_ops ops = { .done = done };
-	const struct raft_wal_params params = { .group_id = 1, .node_id = 1, .create = true };
+	const struct raft_wal_params params = {
+		.name = "t", .group_id = 1, .node_id = 1, .create = true,
+	};
 
 	seq = 0;
 	done_seq = 0;

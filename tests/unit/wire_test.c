@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * wire_test.c - messages, and what datagrams look like: kmod/core/wire.c.  TAP.
+ * wire_test.c - messages, and what datagrams look like: kmod/format/wire.c.  TAP.
  *
  * "wire_test --golden" prints tests/golden/wire.hex anew; a difference in it is
  * a change of the wire format and needs a new version.
@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "frag.h"
+#include "format/frag.h"
 #include "tap.h"
-#include "wire.h"
+#include "format/wire.h"
 
 #define GOLDEN	"tests/golden/wire.hex"
 #define GROUP	0x1122334455667788ULL
@@ -491,8 +491,8 @@ static bool assemble(size_t len, void (*cut)(struct raft_frag_part *part, u32 i)
 	struct raft_frag f;
 	u32 i;
 
-	raft_frag_init(&peer, &mem);
-	for (i = 0; i < raft_frag_count((u32)len); i++) {
+	raft_frag_init(&peer, &mem, RAFT_FRAG_DATA);
+	for (i = 0; i < raft_frag_count((u32)len, RAFT_FRAG_DATA); i++) {
 		cut(&part, i);
 		memcpy(gram, &part.h, sizeof(part.h));
 		memcpy(gram + sizeof(part.h), part.data[0], part.len[0]);
@@ -522,9 +522,10 @@ static void test_parts(void)
 	struct raft_msg m = sample_of(RAFT_MSG_APPEND, 9), later = m;
 	bool good, mixed = false, damaged = false;
 	size_t len = encode(buf, sizeof(buf), &m, 1000), i;
-	u32 n = raft_frag_count((u32)len);
+	u32 n = raft_frag_count((u32)len, RAFT_FRAG_DATA);
 
 	mine = (struct raft_frag_msg) {
+		.part = RAFT_FRAG_DATA,
 		.group = GROUP, .from = m.from, .to = m.to,
 		.from_inc = m.from_inc, .id = m.seq, .total = (u32)len,
 		.head = buf, .head_len = (u32)len,
@@ -558,6 +559,7 @@ static size_t golden_line(char *line, size_t size, u32 i)
 	size_t len = encode(buf, sizeof(buf), &m, 10), k;
 	size_t at = (size_t)snprintf(line, size, "%s ", shapes[i].name);
 	struct raft_frag_msg whole = {
+		.part = RAFT_FRAG_DATA,
 		.group = GROUP, .from = m.from, .to = m.to,
 		.from_inc = m.from_inc, .id = m.seq, .total = (u32)len,
 		.head = buf, .head_len = (u32)len,
@@ -565,7 +567,7 @@ static size_t golden_line(char *line, size_t size, u32 i)
 	u8 gram[RAFT_DATAGRAM_MAX];
 	struct raft_frag_part part;
 
-	if (raft_frag_count((u32)len) != 1)
+	if (raft_frag_count((u32)len, RAFT_FRAG_DATA) != 1)
 		abort();
 	raft_frag_cut(&part, &whole, 0, 0, false);
 	memcpy(gram, &part.h, sizeof(part.h));

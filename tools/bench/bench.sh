@@ -11,7 +11,7 @@
 #   KERNELS="stock um"  um: raft.ko alone under User-mode Linux, whose kernel code runs at
 #                     native speed; that kernel is built first, ten minutes, once. SHORT: stock
 #   REPORT=1          measure nothing, report what an earlier run left in OUT/runs*.jsonl
-#   SYSTEMS="ko libraft etcd"  STORAGES="mem disk nvme"  PARTS="loads own idle growth"  SECONDS_EACH=2
+#   SYSTEMS="ko key libraft etcd"  STORAGES="mem disk nvme"  PARTS="loads own idle growth"  SECONDS_EACH=2
 #   ENTRIES="10000 100000 1000000 10000000"  how long a log grows under User-mode Linux
 #
 # Needs root (packages are installed, none of them a kernel). Figures are good for ratios
@@ -66,6 +66,12 @@ limits_module() { # limits_module KERNEL: its path
 	echo "$top/$dir/limits.ko"
 }
 
+# machine RUNS: what it ran on; without that nobody can repeat it.
+machine() {
+	printf '{"machine":"%s, %s processors, %s, raft.ko %s"}\n' "$(sed -n '/^model name/{s/.*: //;p;q}' /proc/cpuinfo)" \
+		"$(nproc)" "$(qemu-system-x86_64 --version | head -n 1)" "$(tools/raftctl/dist/version.sh)" >>"$1"
+}
+
 # host_load RUNS: processes that want one of the host's processors, a minute's mean.
 host_load() {
 	printf '{"round":%s,"host_load":%s}\n' "$round" "$(cut -d' ' -f1 /proc/loadavg)" >>"$1"
@@ -107,7 +113,7 @@ one_round() {
 }
 
 round_stock() {
-	one_round stock "$OUT/runs.jsonl" "${SYSTEMS:-ko libraft etcd}" "${STORAGES:-mem disk nvme}" \
+	one_round stock "$OUT/runs.jsonl" "${SYSTEMS:-ko key libraft etcd}" "${STORAGES:-mem disk nvme}" \
 		"${PARTS:-loads own idle growth}" \
 		tools/lab/vm.sh -smp 2 -m 4096
 }
@@ -115,7 +121,7 @@ round_stock() {
 # On one processor of the host: on two each switch between the kernel and its processes may be to
 # the other one, or not, for minutes, and is three times as slow then.
 round_um() {
-	groups=$groups_um entries=$entries_um one_round um "$OUT/runs-um.jsonl" ko "${STORAGES:-mem disk}" "${PARTS:-loads growth}" \
+	groups=$groups_um entries=$entries_um one_round um "$OUT/runs-um.jsonl" "${SYSTEMS_UM:-ko key}" "${STORAGES:-mem disk}" "${PARTS:-loads growth}" \
 		taskset -c 0 tools/lab/um.sh -m "$um_mem"
 }
 
@@ -125,6 +131,7 @@ measure() {
 	make -s tools bench-peers
 	settings
 	[ -n "${GUARD:-}" ] || env+=(-e "BENCH_ETCD=$(unpack_etcd)")
+	machine "$OUT/runs.jsonl"
 	for ((round = 1; round <= ROUNDS; round++)); do
 		for kernel in $KERNELS; do
 			say "round $round of $ROUNDS, $kernel; host: $(uptime)"

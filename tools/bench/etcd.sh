@@ -1,18 +1,30 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# etcd.sh - owns where etcd is on this host; source it after tools/lab/lib.sh.
+# etcd.sh - owns where etcd and keepalived are on this host; source it after tools/lab/lib.sh.
+# Their packages are not installed, for then they would be started on this machine.
 
-# unpack_etcd: the directory of its programs. Its packages are not installed, for then it
-# would be started on this machine.
-unpack_etcd() {
-	local dir=$CACHE/etcd deb
-	if [ ! -x "$dir/usr/bin/etcdctl" ]; then
-		say "fetching etcd"
+# unpack NAME PROGRAM PACKAGE...: the directory of these packages.
+unpack() {
+	local dir=$CACHE/$1 deb
+	if [ ! -x "$dir/$2" ]; then
+		say "fetching $1"
 		rm -rf "$dir"
 		mkdir -p "$dir"
-		(cd "$dir" && apt-get -q -o APT::Sandbox::User=root download etcd-server etcd-client >&2) ||
-			{ say "CANNOT: etcd is not there"; return 0; }
+		(cd "$dir" && apt-get -q -o APT::Sandbox::User=root download "${@:3}" >&2) ||
+			{ say "CANNOT: $1 is not there"; return 0; }
 		for deb in "$dir"/*.deb; do dpkg-deb -x "$deb" "$dir"; done
 	fi
-	echo "$dir/usr/bin"
+	echo "$dir"
+}
+
+# unpack_etcd: the directory of its programs.
+unpack_etcd() {
+	local dir
+	dir=$(unpack etcd usr/bin/etcdctl etcd-server etcd-client)
+	echo "${dir:+$dir/usr/bin}"
+}
+
+# unpack_keepalived: the directory of it and its libraries.
+unpack_keepalived() {
+	unpack keepalived usr/sbin/keepalived keepalived libnl-genl-3-200 libsnmp40 libsensors5 libpci3
 }

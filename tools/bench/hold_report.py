@@ -90,7 +90,7 @@ def write_rst(path, runs):
     found = cells(runs)
     with open(path, "w", encoding="utf-8") as f:
         f.write(".. SPDX-License-Identifier: GPL-2.0\n\n===============\nLeadership hold\n===============\n\n"
-                "Made by ``make hold``; performance.rst says what was done, and on what. All times in ms.\n")
+                "Made by ``make hold``, see `Performance <../performance.rst>`_. All times are in ms.\n")
         f.write(title("Shortest heartbeat with which the leader stayed"))
         f.write(table(["log", "stress"] + SYSTEMS,
                       [[a, b] + [smallest_text(found.get((a, b, s))) for s in SYSTEMS] for a, b in keys(found)]))

@@ -12,7 +12,7 @@ sys.dont_write_bytecode = True
 import plots  # noqa: E402
 
 # Of 64 clients one system has another row: a call for all of them.
-SYSTEMS = ["raft.ko", "raft.ko, batches", "libraft", "etcd"]
+SYSTEMS = ["raft.ko", "raft.ko, batches", "raft.ko, key", "libraft", "etcd"]
 STORAGES = {"mem": "in memory", "disk": "on the disk, durable", "nvme": "on NVMe, durable",
             "own-1ms": "a disk of its own, 1 ms a write", "own-4ms": "the same, 4 ms"}
 SHARED = {"disk": "disk", "nvme": "NVMe"}  # where all systems are durable
@@ -32,9 +32,13 @@ class Runs:
 
     def __init__(self, path):
         self.runs, self.cannot, self.host_load, self.broken = [], [], [], []
+        self.machine = None
         with open(path, encoding="utf-8") as f:
             for line in f:
                 run = json.loads(line)
+                if "machine" in run:
+                    self.machine = run["machine"]
+                    continue
                 if "host_load" in run:
                     self.host_load.append((run["round"], run["host_load"]))
                     continue
@@ -94,7 +98,7 @@ def plus(x, y):
 
 
 def targets(runs):
-    """What part 2 of the issue asks for: (text, wanted, ratio, whether most or least)."""
+    """What is compared with a target: (text, whether least or most, wanted, ratio)."""
     def commit(metric, system, storage, clients):
         return runs.get(metric, what="commit", system=system, storage=storage,
                         size=256, threads=clients)
@@ -144,6 +148,11 @@ def targets(runs):
         *durable("nvme", "NVMe"),
         *durable("own-1ms", "a disk of its own, 1 ms a write"),
         *durable("own-4ms", "a disk of its own, 4 ms a write"),
+        ("commit p50, 1 client, memory, with a key / without", "<=", 1.05,
+         ratio(commit("p50_ns", "raft.ko, key", "mem", 1), commit("p50_ns", "raft.ko", "mem", 1))),
+        ("commits/s, 64 clients, memory, with a key / without", ">=", 0.9,
+         ratio(commit("per_second", "raft.ko, key", "mem", 64),
+               commit("per_second", "raft.ko", "mem", 64))),
         *many("raft.ko", "64 clients"),
         *many("raft.ko, batches", "64 clients in batches"),
         ("idle CPU, heartbeats of 10 ms / etcd's", "<=", 0.1,
@@ -266,9 +275,8 @@ def write_limits(f, runs):
                   list(limits_rows(runs))))
 
 
-def write_targets(f, runs):
-    f.write(table(["ratio", "target", "measured"],
-                  [[t, f"{op} {want:g}", cell(r)] for t, op, want, r in targets(runs) if r]))
+def write_ratios(f, runs):
+    f.write(table(["ratio", "measured"], [[t, cell(r)] for t, _, _, r in targets(runs) if r]))
 
 
 def write_loads(f, runs):
@@ -285,11 +293,12 @@ def write_rst(path, runs, um):
         f.write(".. SPDX-License-Identifier: GPL-2.0\n\n"
                 "================\nMeasured figures\n================\n\n"
                 f"Made by ``make bench``: {rounds} round(s). A cell is the median of the rounds, "
-                "(least .. most).\nWhat the figures mean and what not is in performance.rst; "
-                "only ratios mean anything. Load of the host at each round:\n"
-                f"{cell(spread(runs.host_load + um.host_load))}.\n")
-        f.write(title("Targets"))
-        write_targets(f, runs)
+                "(least .. most).\nOnly ratios mean anything: see `Performance <../performance.rst>`_. "
+                f"Load of the host: {cell(spread(runs.host_load + um.host_load))}.\n")
+        if runs.machine:
+            f.write(f"The host: {runs.machine}.\n")
+        f.write(title("Ratios"))
+        write_ratios(f, runs)
         f.write(title("What a commit rests on"))
         write_limits(f, runs)
         write_loads(f, runs)
@@ -302,7 +311,7 @@ def write_rst(path, runs, um):
                        if (kib := runs.get("kib", what="memory", system=sy, storage=st))]))
         if um.runs:
             f.write(title("User-mode Linux: kernel code at native speed, one processor"))
-            write_targets(f, um)
+            write_ratios(f, um)
             f.write("\n")
             write_limits(f, um)
             write_growth(f, um, "\n")
@@ -329,7 +338,7 @@ def groups(runs):
 def summary(runs):
     return {"targets": [{"ratio": t, "target": f"{op} {want:g}", "median": r[0], "min": r[1], "max": r[2]}
                         for t, op, want, r in targets(runs) if r],
-            "host_load": [load for _, load in runs.host_load],
+            "host_load": [load for _, load in runs.host_load], "machine": runs.machine,
             "runs": list(groups(runs)), "cannot": runs.cannot}
 
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # systems.sh - owns how each system that is measured is started, loaded and ended; source it
-# in a guest after cluster.sh. For each SYSTEM of ko, libraft, etcd:
+# in a guest after cluster.sh. For each SYSTEM of ko, key (ko with a key), libraft, etcd:
 #
 #   SYSTEM_up DIR HEARTBEAT_MS [ELECTION_MS]   three nodes, their files in DIR/1, DIR/2 and
 #                                 DIR/3, until they have a leader: $leader; elections come
@@ -21,7 +21,13 @@ LOAD_LIMIT=60		# seconds until a load has failed
 LEADER_LIMIT=60		# until a start has
 leader='' pids=()
 
-system_name() { if [ "$1" = ko ]; then echo raft.ko; else echo "$1"; fi; }
+system_name() {
+	case $1 in
+	ko) echo raft.ko ;;
+	key) echo "raft.ko, key" ;;
+	*) echo "$1" ;;
+	esac
+}
 
 # node_group NODE: the control group of what runs of it, if NODE_GROUPS is set; its memory is
 # not limited.
@@ -61,7 +67,7 @@ processes_apart() {
 ko_up() {
 	# shellcheck disable=SC2034 # cluster.sh reads them
 	RAFT_DIR=/run/ko RAFT_LOG=$1/%n/ko.log RAFT_ET=${3:-1000}ms
-	raft_conf g 3 -s "$KO_LOG" "Heartbeat=${2}ms" RetainEntries=1024
+	raft_conf g 3 -s "$KO_LOG" "Heartbeat=${2}ms" RetainEntries=1024 "${@:4}"
 	raft_up g 1 2 3 && ko_find_leader
 }
 
@@ -84,6 +90,17 @@ ko_down() {
 	local i
 	for i in 1 2 3; do ctl "$i" down g --no-transfer; done
 }
+
+# The same, with datagrams that are sealed.
+key_up() {
+	(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/bench.key)
+	ko_up "$1" "$2" "${3:-}" Keys=/run/bench.key
+}
+key_find_leader() { ko_find_leader; }
+key_load() { ko_load "$@"; }
+key_term() { ko_term; }
+key_apart() { ko_apart; }
+key_down() { ko_down; }
 
 # --- libraft ---------------------------------------------------------------
 

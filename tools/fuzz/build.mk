@@ -4,13 +4,12 @@
 
 FUZZERS += $(B)/fuzz/wire_fuzz
 
-$(B)/fuzz/wire_fuzz: tools/fuzz/wire_fuzz.c kmod/core/wire.c kmod/core/frag.c \
-		kmod/core/frag_sent.c \
-		tools/lib/crc32c.c tools/lib/payload_plain.c kmod/core/frag.h kmod/core/wire.h
+$(B)/fuzz/wire_fuzz: tools/fuzz/wire_fuzz.c $(FORMAT_SRC) tools/lib/crc32c.c tools/lib/payload_plain.c \
+		$(CORE_HDR)
 	@mkdir -p $(@D)
 	clang $(HOSTFLAGS) -Werror -Wno-c2x-extensions $(CPPFLAGS) -O1 \
 		-fsanitize=fuzzer,address,undefined \
-		-fno-sanitize-recover=all -o $@ $(filter %.c,$^)
+		-fno-sanitize-recover=all -o $@ $(filter %.c,$^) $(CORE_LIBS)
 
 FUZZERS += $(B)/fuzz/slot_fuzz
 
@@ -19,4 +18,4 @@ $(B)/fuzz/slot_fuzz: tools/fuzz/slot_fuzz.c $(CORE_SRC) tools/lib/crc32c.c \
 	@mkdir -p $(@D)
 	clang $(HOSTFLAGS) -Werror -Wno-c2x-extensions $(CPPFLAGS) -O1 \
 		-fsanitize=fuzzer,address,undefined \
-		-fno-sanitize-recover=all -o $@ $(filter %.c,$^)
+		-fno-sanitize-recover=all -o $@ $(filter %.c,$^) $(CORE_LIBS)

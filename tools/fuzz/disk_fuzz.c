@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "../../kmod/tests/disk_cases.h"
+#include "tests/disk_cases.h"
 
 #define AREA	32768	/* bytes of records, of a small ring a quarter */
 

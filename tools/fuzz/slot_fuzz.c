@@ -8,8 +8,8 @@
  */
 #include <stdlib.h>
 
-#include "raft_core.h"
-#include "slot.h"
+#include "core/raft_core.h"
+#include "format/snapshot_head.h"
 
 #define COPY_BYTES	sizeof(struct raft_slot_le)
 #define IMAGE_AT	(RAFT_SLOT_COPIES * COPY_BYTES)

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "frag.h"
-#include "wire.h"
+#include "format/frag.h"
+#include "format/wire.h"
 
 #define GROUP	1
 #define SELF	2
@@ -112,7 +112,7 @@ static void fix_message(u8 *buf, size_t len)
 /* What was asked for lies within its message. */
 static void check_burst(const struct raft_frag_burst *b)
 {
-	u32 i, n = raft_frag_count(b->total);
+	u32 i, n = raft_frag_count(b->total, RAFT_FRAG_DATA);
 
 	for (i = n; i < 64 * RAFT_FRAG_WORDS; i++)
 		if (b->want[i / 64] >> i % 64 & 1)
@@ -133,7 +133,9 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 
 	if (raft_frag_parse(gram, len, &f))
 		return f.size;
-	if (f.len + sizeof(struct raft_wire_frag) != f.size || !f.len)
+	/* The data of a sealed one is taken as it is: as if whoever sent it had the key. */
+	if (f.len + sizeof(struct raft_wire_frag) +
+	    (f.part == RAFT_FRAG_SEALED ? RAFT_SEAL_BYTES : 0) != f.size || !f.len)
 		abort();
 	if (f.ask) {
 		if (raft_frag_asked(peer, &f, now, &b))
@@ -191,7 +193,7 @@ static void check_datagrams(const uint8_t *data, size_t size)
 	u64 now = 1;
 	size_t len;
 
-	raft_frag_init(&peer, &mem);
+	raft_frag_init(&peer, &mem, RAFT_FRAG_DATA);
 	raft_frag_keep(&peer, &m, 3000, NULL, now);
 	raft_frag_push(&peer, &l);
 	while (size > 2) {

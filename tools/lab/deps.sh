@@ -14,18 +14,19 @@ set -eu
 group() {
 	case $1 in
 	# pahole: what 6.12's headers depend on, which are unpacked and not installed.
-	build) echo gcc make libc6-dev kmod pkg-config bash pahole ;;
+	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev kmod pkg-config bash pahole ;;
 	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
-		dmsetup e2fsprogs util-linux ;;
+		dmsetup e2fsprogs util-linux python3 curl ;;
 	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
-		iputils-ping socat vde2 dmsetup e2fsprogs util-linux ;;
+		iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
 	check) echo python3-docutils shellcheck sparse cppcheck coccinelle codespell clang clang-tidy \
-		gcc make lcov mandoc man-db python3 spin udev ;;
+		gcc make lcov mandoc man-db nodejs python3 spin udev \
+		etcd-client python3-grpcio python3-protobuf ;;
 	fuzz) echo clang llvm afl++ ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
-	deb) echo gcc make libc6-dev dpkg-dev debhelper dh-dkms lintian mmdebstrap ;;
+	deb) echo gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;	# of Debian 12: 6.1, the newest
 	doc) echo python3-sphinx scdoc mandoc ;;
 	all) for g in build um vm check headers; do group "$g"; done ;;

@@ -9,7 +9,7 @@ set -eu
 # Needed to get at the host's files; then what nearly every test uses. Whatever else
 # (dm_flakey, loop, ...) modprobe finds in the guest, through the host's files.
 WANT=(virtio_pci virtio_blk virtio_net virtio_console virtio_rng 9pnet_virtio 9p overlay
-	crc32c_generic crc32c_intel libcrc32c ext4
+	crc32c_generic crc32c_intel libcrc32c libchacha20poly1305 ext4
 	veth bridge ipv6 sch_netem nf_tables nft_numgen nft_limit)
 
 kver=${1:?} root=${2:?}
@@ -30,6 +30,7 @@ build() {
 	mkdir -p "$dir"/{bin,dev,proc,host,mem,new,modules}
 	cp /bin/busybox "$dir/bin/"
 	install -m 755 "$LAB/vm-init" "$dir/init"
+	: >"$dir/modules/list"
 	for path in $(paths); do
 		name=$(basename "$path")
 		case $name in

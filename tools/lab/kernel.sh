@@ -4,68 +4,73 @@
 # (${RAFT_CACHE:-~/.cache/raft}) unless it is there, and says where it is.
 #
 #   kernel.sh um | um-debug             User-mode Linux, built from linux-source-6.12
+#   kernel.sh kcsan                     for QEMU, from the same source: finds data races
 #   kernel.sh stock | stock-6.12        Debian's own image, unpacked, never installed
+#   kernel.sh stock-newest              that of the newest kernel that Debian has
 #   kernel.sh headers 6.1 | 6.12        Debian's headers, the same ABI as stock
 #   kernel.sh headers newest            those of the newest kernel that Debian has
 #   kernel.sh headers arm64 | ppc64el   6.1 for another machine, to compile across
 #
 # Exit status 4: the archive does not have it, or cannot be reached; stderr says which.
 # stdout: shell assignments for eval. KVER always; KDIR and ARCH to build modules with
-# (make -C $KDIR ARCH=$ARCH M=...); um: LINUX (the program); stock: VMLINUZ and MODULES
+# (make -C $KDIR ARCH=$ARCH M=...); um: LINUX (the program); others: VMLINUZ; MODULES
 # (a root directory that has lib/modules/$KVER).
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-# --- User-mode Linux -------------------------------------------------------
+# --- Built from source: User-mode Linux, and one for QEMU ---------------------
 
 SRCPKG=linux-source-6.12
 
+arch_of() { case $1 in um*) echo um ;; *) echo x86 ;; esac; }
+
 src_version() { dpkg-query -W -f '${Version}' "$SRCPKG" 2>/dev/null || :; }
 
-um_configs() {
-	echo "$LAB/kernels/um.config"
-	[ "$1" = um ] || echo "$LAB/kernels/$1.config"
+built_configs() {
+	[ "$1" != um-debug ] || echo "$LAB/kernels/um.config"
+	echo "$LAB/kernels/$1.config"
 }
 
-um_hash() {
+built_hash() {
 	# shellcheck disable=SC2046
 	{
-		grep -hE '^(# )?CONFIG_' $(um_configs "$1")
+		grep -hE '^(# )?CONFIG_' $(built_configs "$1")
 		cat "$LAB/kernels/um-amx.patch"
 	} | sha256sum | cut -c1-12
 }
 
 # The finished kernel's directory; with no source package any version will do.
-um_dir() {
+built_dir() {
 	local v d
 	v=$(src_version)
 	if [ -z "$v" ]; then
-		for d in "$CACHE/kernel/$1-$(um_hash "$1")-"*; do
-			[ ! -x "$d/linux" ] || { echo "$d"; return; }
+		for d in "$CACHE/kernel/$1-$(built_hash "$1")-"*; do
+			[ ! -e "$d/linux" ] || { echo "$d"; return; }
 		done
 	fi
-	echo "$CACHE/kernel/$1-$(um_hash "$1")-$v"
+	echo "$CACHE/kernel/$1-$(built_hash "$1")-$v"
 }
 
-um() {
+built() {
 	local name=$1 dir
-	dir=$(um_dir "$name")
-	if [ ! -x "$dir/linux" ]; then
+	dir=$(built_dir "$name")
+	if [ ! -e "$dir/linux" ]; then
 		"$LAB/deps.sh" um
 		lab_lock um
-		dir=$(um_dir "$name")
-		[ -x "$dir/linux" ] || um_build "$name" "$dir"
+		dir=$(built_dir "$name")
+		[ -e "$dir/linux" ] || build "$name" "$dir"
 		lab_unlock
 	fi
 	assign KVER "$(cat "$dir/release")"
-	assign ARCH um
+	assign ARCH "$(arch_of "$name")"
 	assign KDIR "$dir/dev"
 	assign LINUX "$dir/linux"
+	assign VMLINUZ "$dir/linux"
 	assign MODULES "$dir"
 }
 
 # The patched source tree; unpacked under another name first.
-um_source() {
+source_tree() {
 	local src patch=$LAB/kernels/um-amx.patch
 	src=$CACHE/src/linux-$(src_version)-$(sha256sum <"$patch" | cut -c1-12)
 	if [ ! -d "$src" ]; then
@@ -79,30 +84,28 @@ um_source() {
 	echo "$src"
 }
 
-um_make() { # um_make SRC OBJ TARGET...
-	local src=$1 obj=$2
-	shift 2
-	make -C "$src" ARCH=um O="$obj" CC="ccache gcc" HOSTCC="ccache gcc" "$@"
+kbuild() { # kbuild NAME SRC OBJ TARGET...
+	make -C "$2" ARCH="$(arch_of "$1")" O="$3" CC="ccache gcc" HOSTCC="ccache gcc" "${@:4}"
 }
 
 # An interrupted build goes on where it was; only a whole one gets its final name.
-um_build() {
+build() {
 	local name=$1 dir=$2 obj=$CACHE/build/$1 src tmp=$2.tmp
 	export CCACHE_DIR=$CACHE/ccache CCACHE_MAXSIZE=2G
 	export KBUILD_BUILD_TIMESTAMP=1970-01-01 KBUILD_BUILD_USER=raft KBUILD_BUILD_HOST=raft
-	src=$(um_source)
+	src=$(source_tree)
 	say "building $name in $obj: about 10 minutes on two cores, 1 with a warm ccache"
 	mkdir -p "$obj"
-	um_configure "$name" "$src" "$obj"
-	setsid nice make -C "$src" ARCH=um O="$obj" CC="ccache gcc" HOSTCC="ccache gcc" \
-		-j"$(nproc)" all >"$obj.log" 2>&1 &
+	configure "$name" "$src" "$obj"
+	setsid nice make -C "$src" ARCH="$(arch_of "$name")" O="$obj" CC="ccache gcc" \
+		HOSTCC="ccache gcc" -j"$(nproc)" all >"$obj.log" 2>&1 &
 	# shellcheck disable=SC2064
 	trap "kill -- -$! 2>/dev/null" EXIT
 	trap 'exit 130' INT TERM HUP
 	busy $! "$name" "$obj.log" || { tail -n 40 "$obj.log" >&2; die "building $name failed: $obj.log"; }
 	rm -rf "$tmp"
 	mkdir -p "$tmp/dev"
-	um_collect "$src" "$obj" "$tmp" >"$obj.collect.log" 2>&1 ||
+	collect "$name" "$src" "$obj" "$tmp" >"$obj.collect.log" 2>&1 ||
 		{ tail -n 40 "$obj.collect.log" >&2; die "collecting $name failed"; }
 	mv "$tmp" "$dir"
 	trap - EXIT
@@ -110,19 +113,19 @@ um_build() {
 	say "$name is ready: $dir"
 }
 
-um_configure() {
+configure() {
 	local name=$1 src=$2 obj=$3
 	# shellcheck disable=SC2046
-	grep -hE '^(# )?CONFIG_' $(um_configs "$name") >"$obj/.config.new"
+	grep -hE '^(# )?CONFIG_' $(built_configs "$name") >"$obj/.config.new"
 	cmp -s "$obj/.config.new" "$obj/.config.wanted" && [ -s "$obj/.config" ] && return
 	cp "$obj/.config.new" "$obj/.config"
-	um_make "$src" "$obj" olddefconfig >"$obj.log" 2>&1 || { tail "$obj.log" >&2; die "bad config"; }
-	um_check_config "$obj"
+	kbuild "$name" "$src" "$obj" olddefconfig >"$obj.log" 2>&1 || { tail "$obj.log" >&2; die "bad config"; }
+	check_config "$obj"
 	mv "$obj/.config.new" "$obj/.config.wanted"
 }
 
 # A wanted option that kconfig silently dropped is an error in our config.
-um_check_config() {
+check_config() {
 	local lost
 	lost=$(awk -F= '/^CONFIG_/ && /=y/ { print $1 "=y" }' "$1/.config.new" | sort -u |
 		grep -vxF -f "$1/.config" || :)
@@ -130,13 +133,15 @@ um_check_config() {
 }
 
 # What is kept: the program, a tree to build modules against, modules.builtin.
-um_collect() {
-	local src=$1 obj=$2 out=$3 d
-	strip -o "$out/linux" "$obj/linux"
+collect() {
+	local name=$1 src=$2 obj=$3 out=$4 d
+	if [ "$(arch_of "$name")" = um ]; then strip -o "$out/linux" "$obj/linux"; else
+		cp "$obj/arch/x86/boot/bzImage" "$out/linux"
+	fi
 	cp "$obj/include/config/kernel.release" "$out/release"
 	cp "$obj/.config" "$out/config"
 	# shellcheck disable=SC2016
-	um_make "$src" "$obj" run-command \
+	kbuild "$name" "$src" "$obj" run-command \
 		KBUILD_RUN_COMMAND='$(srctree)/scripts/package/install-extmod-build '"$out/dev"
 	(cd "$src" && tar -c arch/x86/Makefile* arch/x86/include arch/x86/um/asm arch/x86/um/shared \
 		arch/x86/um/Makefile arch/x86/um/Kconfig arch/um/Makefile* arch/um/scripts arch/um/include) |
@@ -144,7 +149,7 @@ um_collect() {
 	for d in arch/x86/include/generated arch/um/include/generated; do
 		[ ! -d "$obj/$d" ] || (cd "$obj" && tar -c "$d") | tar -x -C "$out/dev"
 	done
-	um_make "$src" "$obj" modules_install INSTALL_MOD_PATH="$out" INSTALL_MOD_STRIP=1
+	kbuild "$name" "$src" "$obj" modules_install INSTALL_MOD_PATH="$out" INSTALL_MOD_STRIP=1
 	rm -f "$out/lib/modules/"*/build "$out/lib/modules/"*/source
 	cp "$src/scripts/checkpatch.pl" "$src/scripts/spelling.txt" "$src/scripts/const_structs.checkpatch" "$out/"
 }
@@ -153,18 +158,19 @@ um_collect() {
 
 none() { say "$*"; exit 4; }
 
-# lists SUITE LIKE ARCHITECTURE: from here on apt uses lists of its own, which leave the
-# machine's alone: of SUITE, from where the machine gets the suite LIKE.
+# lists SUITES LIKE ARCHITECTURE: from here on apt uses lists of its own, which leave the
+# machine's alone: of SUITES, from where the machine gets the suite LIKE.
 LISTS=()
 lists() {
-	local dir=$CACHE/apt/$1-$3 uri
+	local dir=$CACHE/apt/${1// /+}-$3 uri suite
 	# shellcheck disable=SC2016
 	uri=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Created-By: Packages' |
 		sed -n "s/^$2 //p" | sort -u | head -n 1)
 	[ -n "$uri" ] || none "apt's sources have no $2"
 	mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
-	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $1 main" \
-		>"$dir/sources.list"
+	for suite in $1; do
+		echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $suite main"
+	done >"$dir/sources.list"
 	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
 		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
 		-o "APT::Architectures::=$3" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
@@ -226,7 +232,7 @@ fetched() {
 			rm -rf "$dir.tmp"
 			case $1 in
 			stock) fetch_stock "$2" "$dir.tmp" ;;
-			headers) fetch_headers "$2" "$dir.tmp" "$dir" ;;
+			headers | newer) fetch_headers "$2" "$dir.tmp" "$dir" ;;
 			esac
 			mv "$dir.tmp" "$dir"
 		fi
@@ -236,7 +242,11 @@ fetched() {
 }
 
 fetch_stock() {
-	unpack "$2" "linux-image-$1"
+	local packages
+	# The image itself, or those that it consists of.
+	packages=$(apt-cache "${LISTS[@]}" show "linux-image-$1" | grep -oE "linux-(base|binary|modules)-[^ ,]+" | sort -u)
+	# shellcheck disable=SC2086
+	unpack "$2" ${packages:-"linux-image-$1"}
 	[ -e "$2/lib" ] || ln -s usr/lib "$2/lib"
 	depmod -b "$2" "$1"
 }
@@ -250,28 +260,35 @@ fetch_headers() {
 	*+deb12-amd64 | 6.1.*-amd64) ;;
 	*-arm64) echo 'override CROSS_COMPILE = aarch64-linux-gnu-' >>"$dir/.kernelvariables" ;;
 	*-powerpc64le) echo 'override CROSS_COMPILE = powerpc64le-linux-gnu-' >>"$dir/.kernelvariables" ;;
-	*)	# Made for a newer compiler and C library than this machine's. 6.12's modpost finds
-		# what is not exported, but knows only its own versions of symbols. The module is
-		# for looking at warnings and errors, not for loading.
-		sed -i 's/^CC = .*/CC = gcc/' "$dir/.kernelvariables"
-		sed -i '/CC_HAS_MIN_FUNCTION_ALIGNMENT/d; /CONFIG_[A-Z_]*MODVERSIONS/d' \
-			"$dir/include/config/auto.conf" "$dir/include/generated/autoconf.h"
-		ln -sf /bin/true "$dir/tools/objtool/objtool"
-		cp "$OLDER"/usr/lib/linux-kbuild-*/scripts/mod/modpost* "$dir/scripts/mod/"
-		# sparse 0.6.4 does not know two words of the headers. The packages lack the script
-		# that would say so and have it not run at all.
-		echo "CHECKFLAGS += -D__typeof_unqual__=__typeof__ '-D__builtin_strlen(x)=(sizeof(x)-1)'" \
-			>>"$dir/.kernelvariables"
-		printf '#!/bin/sh\necho 1\n' >"$dir/scripts/checker-valid.sh"
-		chmod +x "$dir/scripts/checker-valid.sh"
-		rm -f "$dir/vmlinux"
-		;;
+	*) newer "$2" "$3" "$dir" ;;
 	esac
 }
 
+# newer TREE FINAL HEADERS: these are made for a newer compiler and C library than this
+# machine's. The programs among them run with their own library.
+newer() {
+	local program libs=usr/lib/x86_64-linux-gnu
+	(unpack "$1/newer" libc6 libelf1t64 zlib1g libzstd1)
+	for program in tools/objtool/objtool.real-x86 scripts/mod/modpost.real-lsb-64; do
+		printf '#!/bin/sh\nexec %s/ld-linux-x86-64.so.2 --library-path %s %s "$@"\n' \
+			"$2/newer/$libs" "$2/newer/$libs" "$(cd "$1"/usr/lib/linux-kbuild-* && echo "${PWD/#"$1"/$2}")/$program" \
+			>"$3/${program%.real*}"
+	done
+	sed -i 's/^CC = .*/CC = gcc/' "$3/.kernelvariables"
+	sed -i '/CC_HAS_MIN_FUNCTION_ALIGNMENT/d' "$3/include/config/auto.conf" "$3/include/generated/autoconf.h"
+	# sparse 0.6.4 does not know two words of the headers. The packages lack the script that
+	# would say so and have it not run at all.
+	echo "CHECKFLAGS += -D__typeof_unqual__=__typeof__ '-D__builtin_strlen(x)=(sizeof(x)-1)'" \
+		>>"$3/.kernelvariables"
+	printf '#!/bin/sh\necho 1\n' >"$3/scripts/checker-valid.sh"
+	chmod +x "$3/scripts/checker-valid.sh"
+	rm -f "$3/vmlinux"
+}
+
 headers() { # headers KVER [ARCH]
-	local dir
-	dir=$(fetched headers "$1")
+	local dir kind=headers
+	[[ $1 != *+deb1[3-9]-amd64 ]] || kind=newer
+	dir=$(fetched $kind "$1")
 	assign KVER "$1"
 	assign ARCH "${2:-x86}"
 	assign KDIR "$dir/usr/src/linux-headers-$1"
@@ -279,10 +296,7 @@ headers() { # headers KVER [ARCH]
 
 headers_of() {
 	case $1 in
-	newest)
-		OLDER=$(fetched headers "$(abi 6.12)")
-		lists trixie-backports bookworm amd64
-		;;
+	newest) lists "trixie trixie-backports" bookworm amd64 ;;
 	arm64 | ppc64el) lists bookworm-security bookworm-security "$1" ;;
 	esac
 	case $1 in
@@ -293,21 +307,27 @@ headers_of() {
 }
 
 stock() {
-	local dir
+	local dir vmlinuz
 	headers "$1"
 	dir=$(fetched stock "$1")
-	assign VMLINUZ "$dir/boot/vmlinuz-$1"
+	vmlinuz=$dir/boot/vmlinuz-$1
+	[ -e "$vmlinuz" ] || vmlinuz=$dir/lib/modules/$1/vmlinuz
+	assign VMLINUZ "$vmlinuz"
 	assign MODULES "$dir"
 }
 
 main() {
 	mkdir -p "$CACHE"/{src,build,kernel}
 	case ${1:-} in
-	um | um-debug) um "$1" ;;
+	um | um-debug | kcsan) built "$1" ;;
 	stock) stock "$(abi 6.1)" ;;
 	stock-6.12) stock "$(abi 6.12)" ;;
+	stock-newest)
+		lists "trixie trixie-backports" bookworm amd64
+		stock "$(abi newest)"
+		;;
 	headers) headers_of "${2:?which: 6.1, 6.12, newest, arm64 or ppc64el}" ;;
-	*) die "usage: kernel.sh um|um-debug|stock|stock-6.12|headers VERSION" ;;
+	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-6.12|stock-newest|headers VERSION" ;;
 	esac
 }
 

@@ -3,12 +3,13 @@
 # module.sh - owns how raft.ko is built for one of several kernels.
 #
 #   module.sh --kdir DIR [--arch A] --out DIR [--faults] [--sparse] [--strict]
-#   module.sh NAME [--faults] ...      NAME as in kernel.sh: stock, um, um-debug,
-#                                      stock-6.12, 6.1, 6.12, newest, arm64,
-#                                      ppc64el; out: build/module-NAME
+#   module.sh NAME [--faults] ...      NAME as in kernel.sh: um, um-debug, 6.1, 6.12,
+#                                      newest, arm64, ppc64el; out: build/module-NAME;
+#                                      stock is 6.1, stock-6.12 and -newest the others
 #
 # Copies what changed into the out directory and builds there with W=1, so that
-# kernels do not share objects. --sparse runs sparse, --strict makes any warning
+# kernels do not share objects. --faults adds the fault hooks and the deliberate
+# mistakes of tests/mutants. --sparse runs sparse, --strict makes any warning
 # an error. Prints the path of raft.ko as its last line.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -27,6 +28,8 @@ while [ $# -gt 0 ]; do
 	shift
 done
 if [ -n "$name" ]; then
+	# What is built for the headers of Debian's kernels runs on these.
+	case $name in stock) name=6.1 ;; stock-*) name=${name#stock-} ;; esac
 	case $name in
 	6.1 | 6.12 | newest | arm64 | ppc64el) vars=$("$top/tools/lab/kernel.sh" headers "$name") ;;
 	*) vars=$("$top/tools/lab/kernel.sh" "$name") ;;
@@ -51,7 +54,12 @@ esac
 exec 9>"$out/.lock"
 flock 9
 # What differs is copied, whatever the times of the files say, and make rebuilds only that.
-(cd "$top" && find Kbuild kmod uapi -type f) | while read -r f; do
+sources=(Kbuild uapi kmod)
+if [ -n "$faults" ]; then
+	"$top/tests/mutants/mutants.py" put "$out"
+	sources=(Kbuild uapi)
+fi
+(cd "$top" && find "${sources[@]}" -type f) | while read -r f; do
 	cmp -s "$top/$f" "$out/$f" || install -D -m 644 "$top/$f" "$out/$f"
 done
 (cd "$out" && find Kbuild kmod uapi -name '*.[ch]') | while read -r f; do

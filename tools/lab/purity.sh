@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # purity.sh - proves with nm that the core stays pure: its objects may refer to
-# each other, to raft_payload_get/put/bytes, crc32c and the memory and string functions
+# each other, to raft_payload_get/put/bytes, crc32c, a cipher and the memory and string functions
 # that a compiler emits, and to nothing else. No clock, lock, allocator, printk.
 #
-#   purity.sh        compiles kmod/core/*.c and checks; TAP on stdout
+#   purity.sh        compiles kmod/core and kmod/format, and checks; TAP on stdout
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-allowed='^(raft_payload_(get|put|bytes)|crc32c|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
+allowed='^(raft_payload_(get|put|bytes)|crc32c|crypto_aead_xchacha20poly1305_ietf_(en|de)crypt|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
 bad=0 n=0
-for f in "$top"/kmod/core/*.c; do
-	gcc -std=gnu11 -O2 -c -I"$top/tools/lib" -I"$top/kmod/core" -I"$top/kmod" \
+for f in "$top"/kmod/{core,format}/*.c; do
+	gcc -std=gnu11 -O2 -c -I"$top/tools/lib" -I"$top/kmod" \
 		-o "$dir/$(basename "$f" .c).o" "$f"
 	if grep -nE '#include *<|\b(LINUX_VERSION_CODE|BUG|BUG_ON)\b' "$f" >&2; then
 		echo "not ok - purity: ${f#"$top"/} includes or asks what it must not"

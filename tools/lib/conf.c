@@ -22,26 +22,29 @@
 #define RAFT_CONF_QUOTE		64
 #define RAFT_CONF_ERRORS_MAX	100	/* more are of a file that is something else */
 
+/* Those before VALUE_BOOL are the units of settings_table.h. */
 enum value_type {
-	VALUE_U32,
-	VALUE_U64,
+	VALUE_NUMBER,
 	VALUE_MS,		/* a duration, kept in whole ms */
-	VALUE_SIZE32,
-	VALUE_SIZE64,
+	VALUE_BYTES,
 	VALUE_PPM,
+	VALUE_USERS,		/* a group of users; see raft_ioc_start.state_gid */
 	VALUE_BOOL,
+	VALUE_FLAG,		/* on: not in the flags */
 	VALUE_PATH,
+	VALUE_SECRET,		/* the path of one; somebody may write the secret itself */
 	VALUE_ADDR,
-	VALUE_GID,		/* of users; see raft_ioc_start.state_gid */
 };
 
 struct key {
 	const char *name;
 	enum value_type type;
 	size_t offset;		/* in the structure of the section */
+	size_t size;
 	uint64_t min;
 	uint64_t max;
 	const char *expected;
+	uint32_t flag;		/* of VALUE_FLAG */
 };
 
 struct section {
@@ -54,61 +57,42 @@ struct section {
 	"ADDRESS:PORT, such as 10.0.0.1:7000, [fd00::1]:7000 or " \
 	"[fe80::1%eth0]:7000"
 #define EXPECTED_ID	"a number from 1 to 4294967295"
-#define EXPECTED_MS(range) \
-	"a duration in whole milliseconds " range ", such as 500ms or 2s"
 
-#define GROUP(key, field, type, min, max, expected) \
-	{ key, type, offsetof(struct raft_conf, field), min, max, expected }
-#define PEER(key, field, type, min, max, expected) \
-	{ key, type, offsetof(struct raft_conf_peer, field), min, max, expected }
+#define KEY(key, where, field, type, min, max, expected)			\
+	{ key, type, offsetof(struct where, field),				\
+	  sizeof(((struct where *)0)->field), min, max, expected, 0 }
+#define GROUP(key, field, ...)	KEY(key, raft_conf, field, __VA_ARGS__)
+#define PEER(key, field, ...)	KEY(key, raft_conf_peer, field, __VA_ARGS__)
 
-/* The ranges are those of kmod/params.c. */
+#define FILE_ONLY(most)		(most)
+#define NO_LIMIT(field)								\
+	(sizeof(((struct raft_ioc_start *)0)->field) == sizeof(uint64_t) ?	\
+	 UINT64_MAX : UINT32_MAX)
+#define RAFT_SETTING(key, bit, field, sysfs, unit, initial, least, most, expected) \
+	GROUP(key, settings.field, VALUE_##unit, least,				\
+	      (most) ? (most) : NO_LIMIT(field), expected),
+#define RAFT_SETTING_FLAG(key, bit, flag)					\
+	{ key, VALUE_FLAG, offsetof(struct raft_conf, settings.flags),		\
+	  sizeof(uint32_t), 0, 1, "on or off", flag },
+
 static const struct key group_keys[] = {
-	GROUP("Id", group_id, VALUE_U64, 1, UINT64_MAX,
+	GROUP("Id", group_id, VALUE_NUMBER, 1, UINT64_MAX,
 	      "a number from 1 to 0xffffffffffffffff"),
-	GROUP("Node", node, VALUE_U32, 1, UINT32_MAX, EXPECTED_ID),
+	GROUP("Node", node, VALUE_NUMBER, 1, UINT32_MAX, EXPECTED_ID),
 	GROUP("Log", log, VALUE_PATH, 0, 0,
 	      "an absolute path, in which %n is the node id and %g the group"),
-	GROUP("LogSize", log_size, VALUE_SIZE64, RAFT_LOG_MIN, 1ull << 50,
+	GROUP("LogSize", log_size, VALUE_BYTES, RAFT_LOG_MIN, 1ull << 50,
 	      "a multiple of 4K from 1M up, such as 64M or 1GiB"),
 	GROUP("Snapshots", snapshots, VALUE_PATH, 0, 0,
 	      "an absolute path, in which %n is the node id and %g the group"),
-	GROUP("ElectionTimeout", election_timeout_ms, VALUE_MS, 5, 3600000,
-	      EXPECTED_MS("from 5ms to 60m")),
-	GROUP("Heartbeat", heartbeat_ms, VALUE_MS, 1, 1800000,
-	      EXPECTED_MS("from 1ms to 30m")),
-	GROUP("PreVote", prevote, VALUE_BOOL, 0, 1, "on or off"),
-	GROUP("CheckQuorum", check_quorum, VALUE_BOOL, 0, 1, "on or off"),
-	GROUP("Join", join, VALUE_BOOL, 0, 1, "on or off"),
-	GROUP("MaxInflight", max_inflight, VALUE_U32, 1, 256,
-	      "a number of messages from 1 to 256"),
-	GROUP("MaxInflightBytes", max_inflight_bytes, VALUE_SIZE32, 1,
-	      256u << 20, "a size from 1 byte to 256M, such as 1M"),
-	GROUP("MaxBatch", max_batch, VALUE_U32, 1, 256,
-	      "a number of entries from 1 to 256"),
-	GROUP("MaxUncommitted", max_uncommitted, VALUE_SIZE64, 1, 1u << 30,
-	      "a size from 1 byte to 1G, such as 4M"),
-	GROUP("ProposeTimeout", propose_timeout_ms, VALUE_MS, 1, 86400000,
-	      EXPECTED_MS("from 1ms to 1440m")),
-	GROUP("Priority", priority, VALUE_U32, 0, UINT32_MAX,
-	      "a number from 0 to 4294967295"),
-	GROUP("LeaseDrift", lease_drift_ppm, VALUE_PPM, 1, 500000,
-	      "a part from 1ppm to 50%, such as 500ppm or 0.5%"),
-	GROUP("SnapshotAt", snapshot_at, VALUE_U32, 1, 100,
-	      "a percentage of the log from 1 to 100, which is never"),
-	GROUP("RetainEntries", retain_entries, VALUE_U64, 0, UINT64_MAX,
-	      "a number of entries, or 0"),
-	GROUP("RetainBytes", retain_bytes, VALUE_SIZE64, 0, UINT64_MAX,
-	      "a size such as 64M, or 0"),
-	GROUP("Memory", memory, VALUE_SIZE64, 1, 1ull << 50,
-	      "a size from 1 byte up, such as 64M"),
-	GROUP("StateGroup", state_gid, VALUE_GID, 0, 0,
-	      "any, root, or a group of users of this machine"),
+	GROUP("Keys", keys, VALUE_SECRET, 0, 0,
+	      "the absolute path of a file with keys, in which %n is the node id and %g the group"),
+#include "lib/settings_table.h"
 	GROUP("Listen", listen, VALUE_ADDR, 0, 0, EXPECTED_ADDR),
 };
 
 static const struct key peer_keys[] = {
-	PEER("Id", id, VALUE_U32, 1, UINT32_MAX, EXPECTED_ID),
+	PEER("Id", id, VALUE_NUMBER, 1, UINT32_MAX, EXPECTED_ID),
 	PEER("Address", addr, VALUE_ADDR, 0, 0, EXPECTED_ADDR),
 	PEER("Learner", learner, VALUE_BOOL, 0, 1, "yes or no"),
 	PEER("Witness", witness, VALUE_BOOL, 0, 1, "yes or no"),
@@ -185,8 +169,7 @@ static int number_parse(const struct key *key, const char *value, uint64_t *v)
 			ret = -EINVAL;
 		*v /= RAFT_NS_PER_MS;
 		break;
-	case VALUE_SIZE32:
-	case VALUE_SIZE64:
+	case VALUE_BYTES:
 		ret = raft_size_parse(value, v);
 		break;
 	case VALUE_PPM:
@@ -237,6 +220,17 @@ static int gid_store(const char *value, uint32_t *gid)
 	return 0;
 }
 
+static int flag_store(const char *value, uint32_t flag, uint32_t *flags)
+{
+	bool on;
+	int ret;
+
+	ret = raft_bool_parse(value, &on);
+	if (!ret)
+		*flags = on ? *flags & ~flag : *flags | flag;
+	return ret;
+}
+
 static int value_store(const struct key *key, const char *value, void *field)
 {
 	uint64_t v = 0;
@@ -245,28 +239,23 @@ static int value_store(const struct key *key, const char *value, void *field)
 	switch (key->type) {
 	case VALUE_BOOL:
 		return raft_bool_parse(value, field);
+	case VALUE_FLAG:
+		return flag_store(value, key->flag, field);
 	case VALUE_ADDR:
 		return raft_addr_parse(value, field);
 	case VALUE_PATH:
+	case VALUE_SECRET:
 		return path_store(value, field);
-	case VALUE_GID:
+	case VALUE_USERS:
 		return gid_store(value, field);
-	case VALUE_U32:
-	case VALUE_MS:
-	case VALUE_SIZE32:
-	case VALUE_PPM:
+	default:
 		ret = number_parse(key, value, &v);
-		if (!ret)
+		if (!ret && key->size == sizeof(uint64_t))
+			*(uint64_t *)field = v;
+		else if (!ret)
 			*(uint32_t *)field = v;
 		return ret;
-	case VALUE_U64:
-	case VALUE_SIZE64:
-		ret = number_parse(key, value, &v);
-		if (!ret)
-			*(uint64_t *)field = v;
-		return ret;
 	}
-	return -EINVAL;
 }
 
 /* Why a value was refused, for those whose form alone does not tell. */
@@ -332,7 +321,10 @@ static void key_parse(struct parser *p, const char *name, const char *value)
 	if (!ret && p->target == p->conf && key->offset ==
 	    offsetof(struct raft_conf, log_size) && p->conf->log_size % 4096)
 		ret = -EINVAL;
-	if (ret)
+	if (ret && key->type == VALUE_SECRET)
+		complain(p, p->line, "%s is something else, expected %s", key->name,
+			 key->expected);
+	else if (ret)
 		complain(p, p->line, "%s is \"%s\"%s, expected %s", key->name,
 			 quote(value, q), refusal(key, ret), key->expected);
 }
@@ -355,6 +347,7 @@ static void section_end(struct parser *p)
 	if (p->section == &sections[0] && p->target == conf) {
 		conf->node_line = p->seen[1] ? p->seen[1] : p->group_line;
 		conf->listen_line = p->seen[ARRAY_LEN(group_keys) - 1];
+		conf->keys_line = group_key_line(p, "Keys");
 		p->times_line = group_key_line(p, "Heartbeat");
 		if (!p->times_line)
 			p->times_line = group_key_line(p, "ElectionTimeout");
@@ -560,16 +553,17 @@ static void node_check(struct parser *p)
 
 static void times_check(struct parser *p)
 {
-	const struct raft_conf *conf = p->conf;
-	uint32_t election = conf->election_timeout_ms;
+	uint32_t heartbeat = p->conf->settings.heartbeat_ms;
+	struct raft_conf whole = *p->conf;
+	uint32_t election;
 
-	if (!election)
-		election = 1000;
+	raft_conf_defaults(&whole);
+	election = whole.settings.election_timeout_ms;
 	/* One lost heartbeat must not start an election. */
-	if (conf->heartbeat_ms > election / 2)
+	if (heartbeat > election / 2)
 		complain(p, p->times_line ? p->times_line : p->group_line,
 			 "Heartbeat is %ums, expected at most half of ElectionTimeout, which is %ums",
-			 conf->heartbeat_ms, election);
+			 heartbeat, election);
 }
 
 /* What only all lines together tell. */
@@ -597,9 +591,6 @@ void raft_conf_init(struct raft_conf *conf, const char *name)
 		 conf->name);
 	conf->group_id = raft_name_hash(conf->name);
 	conf->log_size = RAFT_CONF_LOG_SIZE;
-	conf->prevote = true;
-	conf->check_quorum = true;
-	conf->join = true;
 }
 
 /*

@@ -52,23 +52,9 @@ struct raft_conf_peer {
  * @log_size: bytes of the log if it must be made
  * @snapshots: path of the files for snapshots, without ".0" and ".1"; likewise;
  *	"": beside the log
- * @election_timeout_ms: ms
- * @heartbeat_ms: ms
- * @prevote: PreVote
- * @check_quorum: CheckQuorum and stickiness
- * @join: nodes may ask this one to be let in
- * @max_inflight: messages
- * @max_inflight_bytes: bytes
- * @max_batch: entries
- * @propose_timeout_ms: ms
- * @max_uncommitted: bytes
- * @priority: of this node in elections
- * @lease_drift_ppm: millionths
- * @snapshot_at: percent of the log
- * @retain_entries: of a group without a state machine
- * @retain_bytes: likewise
- * @memory: bytes of entries
- * @state_gid: who may speak for the state machine, as in struct raft_ioc_start
+ * @keys: path of the file with the keys, see key.h; likewise; "": there are none
+ * @keys_line: of Keys
+ * @settings: those of settings_table.h, as RAFT_IOC_START takes them; 0 is the default
  * @set: RAFT_SET_*: which of these settings the file has
  * @listen: where a node without [Peer] listens, family 0 if not given
  * @listen_line: of Listen
@@ -84,23 +70,9 @@ struct raft_conf {
 	char log[PATH_MAX];
 	uint64_t log_size;
 	char snapshots[PATH_MAX];
-	uint32_t election_timeout_ms;
-	uint32_t heartbeat_ms;
-	bool prevote;
-	bool check_quorum;
-	bool join;
-	uint32_t max_inflight;
-	uint32_t max_inflight_bytes;
-	uint32_t max_batch;
-	uint32_t propose_timeout_ms;
-	uint64_t max_uncommitted;
-	uint32_t priority;
-	uint32_t lease_drift_ppm;
-	uint32_t snapshot_at;
-	uint64_t retain_entries;
-	uint64_t retain_bytes;
-	uint64_t memory;
-	uint32_t state_gid;
+	char keys[PATH_MAX];
+	unsigned int keys_line;
+	struct raft_ioc_start settings;
 	uint32_t set;
 	struct raft_addr listen;
 	unsigned int listen_line;
@@ -120,6 +92,8 @@ int raft_conf_log(const struct raft_conf *conf, uint32_t node, char *path,
 		  size_t size);
 int raft_conf_snapshots(const struct raft_conf *conf, uint32_t node,
 			const char *log, int i, char *path, size_t size);
+int raft_conf_keys(const struct raft_conf *conf, uint32_t node, char *path,
+		   size_t size);
 unsigned int raft_conf_here(const struct raft_conf *conf, unsigned int i);
 int raft_conf_node(struct raft_conf *conf, FILE *err);
 int raft_conf_to_start(const struct raft_conf *conf,
@@ -130,6 +104,7 @@ int raft_conf_to_start(const struct raft_conf *conf,
 /* conf_set.c: settings of a group that runs */
 uint32_t raft_conf_key_set(const char *key);
 const char *raft_conf_set_key(uint32_t set);
+void raft_conf_help(FILE *out);
 void raft_conf_defaults(struct raft_conf *conf);
 void raft_conf_from_status(struct raft_conf *conf,
 			   const struct raft_ioc_status *st);

@@ -203,6 +203,21 @@ int raft_conf_snapshots(const struct raft_conf *conf, uint32_t node,
 	return n < 0 || (size_t)n >= size ? -ENAMETOOLONG : 0;
 }
 
+/**
+ * raft_conf_keys() - the path of the file with the keys
+ * @conf: the group, which has @conf->keys
+ * @node: id of the node, for %n
+ * @path: the path (out)
+ * @size: bytes in @path
+ *
+ * Return: as raft_conf_log().
+ */
+int raft_conf_keys(const struct raft_conf *conf, uint32_t node, char *path,
+		   size_t size)
+{
+	return path_expand(conf, node, conf->keys, path, size);
+}
+
 static int resolve(const struct raft_conf *conf, const struct raft_addr *addr,
 		   unsigned int line, struct raft_ioc_member *member, FILE *err)
 {
@@ -315,15 +330,9 @@ int raft_conf_to_start(const struct raft_conf *conf,
 	unsigned int i;
 	int ret = 0;
 
-	memset(start, 0, sizeof(*start));
+	*start = conf->settings;
 	memset(members, 0, RAFT_NODES_MAX * sizeof(*members));
 	start->size = sizeof(*start);
-	if (!conf->prevote)
-		start->flags |= RAFT_START_NO_PREVOTE;
-	if (!conf->check_quorum)
-		start->flags |= RAFT_START_NO_CHECK_QUORUM;
-	if (!conf->join)
-		start->flags |= RAFT_START_NO_JOIN;
 	memcpy(start->name, conf->name, sizeof(start->name));
 	start->group_id = conf->group_id;
 	start->node_id = conf->node;
@@ -331,20 +340,6 @@ int raft_conf_to_start(const struct raft_conf *conf,
 	start->n_members = conf->n_peers;
 	start->member_size = sizeof(*members);
 	start->members = (uintptr_t)members;
-	start->election_timeout_ms = conf->election_timeout_ms;
-	start->heartbeat_ms = conf->heartbeat_ms;
-	start->max_inflight = conf->max_inflight;
-	start->max_inflight_bytes = conf->max_inflight_bytes;
-	start->max_batch = conf->max_batch;
-	start->propose_timeout_ms = conf->propose_timeout_ms;
-	start->max_uncommitted = conf->max_uncommitted;
-	start->priority = conf->priority;
-	start->lease_drift_ppm = conf->lease_drift_ppm;
-	start->snapshot_at = conf->snapshot_at;
-	start->retain_entries = conf->retain_entries;
-	start->retain_bytes = conf->retain_bytes;
-	start->memory = conf->memory;
-	start->state_gid = conf->state_gid;
 	for (i = 0; i < conf->n_peers; i++) {
 		peer = &conf->peers[i];
 		members[i].id = peer->id;

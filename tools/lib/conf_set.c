@@ -2,9 +2,8 @@
 /*
  * conf_set.c - the settings of raft.conf(5) that a running group takes.
  *
- * One table joins the key of a setting, its bit in RAFT_IOC_SET and its field.
- * Knows the kernel's defaults, so that "not in the file" can be compared with
- * what is in force.
+ * Which there are, and their defaults, is in the table that the kernel has, too.
+ * So "not in the file" can be compared with what is in force.
  */
 #include "conf.h"
 
@@ -14,55 +13,60 @@
 
 #define ARRAY_LEN(a)	(sizeof(a) / sizeof((a)[0]))
 
+/* The unit after a number, and how help calls the value: see settings_table.h. */
+#define UNIT_MS		"ms", "T"
+#define UNIT_NUMBER	"", "N"
+#define UNIT_BYTES	"", "SIZE"
+#define UNIT_PPM	"ppm", "PART"
+#define UNIT_USERS	NULL, "any|root|USERS"
+
 struct setting {
-	uint32_t bit;
 	const char *key;
-	const char *unit;	/* behind the number; NULL: on or off, or a group of users */
-	size_t size;
-	size_t conf;
+	uint32_t bit;
+	uint32_t flag;		/* that switches it off, 0 if it is a number */
+	size_t start;
 	size_t set;
+	size_t status;
+	size_t size;		/* of the field in all three */
+	const char *unit;	/* after the number; NULL: a group of users */
+	const char *word;	/* for the value, in help */
+	uint64_t initial;
 };
 
-#define CONF_SIZE(field)	sizeof(((struct raft_conf *)0)->field)
-#define SETTING(bit, key, unit, field)					\
-	{ bit, key, unit, CONF_SIZE(field),				\
-	  offsetof(struct raft_conf, field), offsetof(struct raft_ioc_set, field) }
-#define FLAG(bit, key, field)						\
-	{ bit, key, NULL, sizeof(bool), offsetof(struct raft_conf, field), 0 }
+#define RAFT_SETTING(key, bit, field, sysfs, unit, initial, ...)		\
+	{ key, RAFT_SET_##bit, 0, offsetof(struct raft_ioc_start, field),	\
+	  offsetof(struct raft_ioc_set, field),					\
+	  offsetof(struct raft_ioc_status, field),				\
+	  sizeof(((struct raft_ioc_start *)0)->field), UNIT_##unit, initial },
+#define RAFT_SETTING_FLAG(key, bit, flag)	{ key, RAFT_SET_##bit, flag },
 
 static const struct setting settings[] = {
-	SETTING(RAFT_SET_ELECTION_TIMEOUT, "ElectionTimeout", "ms",
-		election_timeout_ms),
-	SETTING(RAFT_SET_HEARTBEAT, "Heartbeat", "ms", heartbeat_ms),
-	FLAG(RAFT_SET_PREVOTE, "PreVote", prevote),
-	FLAG(RAFT_SET_CHECK_QUORUM, "CheckQuorum", check_quorum),
-	FLAG(RAFT_SET_JOIN, "Join", join),
-	SETTING(RAFT_SET_MAX_INFLIGHT, "MaxInflight", "", max_inflight),
-	SETTING(RAFT_SET_MAX_INFLIGHT_BYTES, "MaxInflightBytes", "",
-		max_inflight_bytes),
-	SETTING(RAFT_SET_MAX_BATCH, "MaxBatch", "", max_batch),
-	SETTING(RAFT_SET_MAX_UNCOMMITTED, "MaxUncommitted", "",
-		max_uncommitted),
-	SETTING(RAFT_SET_PROPOSE_TIMEOUT, "ProposeTimeout", "ms",
-		propose_timeout_ms),
-	SETTING(RAFT_SET_PRIORITY, "Priority", "", priority),
-	SETTING(RAFT_SET_LEASE_DRIFT, "LeaseDrift", "ppm", lease_drift_ppm),
-	SETTING(RAFT_SET_SNAPSHOT_AT, "SnapshotAt", "", snapshot_at),
-	SETTING(RAFT_SET_RETAIN_ENTRIES, "RetainEntries", "", retain_entries),
-	SETTING(RAFT_SET_RETAIN_BYTES, "RetainBytes", "", retain_bytes),
-	SETTING(RAFT_SET_MEMORY, "Memory", "", memory),
-	SETTING(RAFT_SET_STATE_GID, "StateGroup", NULL, state_gid),
+#include "lib/settings_table.h"
 };
 
-static uint64_t value_get(const struct raft_conf *conf,
+#define for_each_setting(s) \
+	for ((s) = settings; (s) < settings + ARRAY_LEN(settings); (s)++)
+
+static uint64_t value_get(const struct raft_ioc_start *start,
 			  const struct setting *s)
 {
-	const void *field = (const char *)conf + s->conf;
+	const void *field = (const char *)start + s->start;
 
-	if (s->size == sizeof(bool))
-		return *(const bool *)field;
+	if (s->flag)
+		return !(start->flags & s->flag);
 	return s->size == sizeof(uint64_t) ? *(const uint64_t *)field :
 					     *(const uint32_t *)field;
+}
+
+static void value_put(struct raft_ioc_start *start, const struct setting *s,
+		      uint64_t value)
+{
+	void *field = (char *)start + s->start;
+
+	if (s->size == sizeof(uint64_t))
+		*(uint64_t *)field = value;
+	else
+		*(uint32_t *)field = value;
 }
 
 /**
@@ -73,11 +77,11 @@ static uint64_t value_get(const struct raft_conf *conf,
  */
 uint32_t raft_conf_key_set(const char *key)
 {
-	size_t i;
+	const struct setting *s;
 
-	for (i = 0; i < ARRAY_LEN(settings); i++)
-		if (!strcasecmp(key, settings[i].key))
-			return settings[i].bit;
+	for_each_setting(s)
+		if (!strcasecmp(key, s->key))
+			return s->bit;
 	return 0;
 }
 
@@ -89,41 +93,41 @@ uint32_t raft_conf_key_set(const char *key)
  */
 const char *raft_conf_set_key(uint32_t set)
 {
-	size_t i;
+	const struct setting *s;
 
-	for (i = 0; i < ARRAY_LEN(settings); i++)
-		if (settings[i].bit == set)
-			return settings[i].key;
+	for_each_setting(s)
+		if (s->bit == set)
+			return s->key;
 	return NULL;
 }
 
 /**
- * raft_conf_defaults() - fill in what the kernel would, see kmod/params.c
+ * raft_conf_help() - print the settings as KEY=VALUE, one a line
+ * @out: where to
+ */
+void raft_conf_help(FILE *out)
+{
+	const struct setting *s;
+
+	for_each_setting(s)
+		fprintf(out, "  %s=%s\n", s->key, s->flag ? "on|off" : s->word);
+}
+
+/**
+ * raft_conf_defaults() - fill in what the kernel would
  * @conf: a good configuration; what is 0 there is not any more
  */
 void raft_conf_defaults(struct raft_conf *conf)
 {
-	if (!conf->election_timeout_ms)
-		conf->election_timeout_ms = 1000;
-	if (!conf->heartbeat_ms)
-		conf->heartbeat_ms = conf->election_timeout_ms < 20 ? 1 :
-				     conf->election_timeout_ms / 10;
-	if (!conf->max_inflight)
-		conf->max_inflight = 64;
-	if (!conf->max_inflight_bytes)
-		conf->max_inflight_bytes = 1 << 20;
-	if (!conf->max_batch)
-		conf->max_batch = 64;
-	if (!conf->max_uncommitted)
-		conf->max_uncommitted = 4 << 20;
-	if (!conf->propose_timeout_ms)
-		conf->propose_timeout_ms = 30000;
-	if (!conf->lease_drift_ppm)
-		conf->lease_drift_ppm = 10000;
-	if (!conf->snapshot_at)
-		conf->snapshot_at = 50;
-	if (!conf->memory)
-		conf->memory = 64 << 20;
+	struct raft_ioc_start *start = &conf->settings;
+	const struct setting *s;
+
+	for_each_setting(s)
+		if (!s->flag && !value_get(start, s))
+			value_put(start, s, s->initial);
+	if (!start->heartbeat_ms)
+		start->heartbeat_ms = start->election_timeout_ms < 20 ? 1 :
+				      start->election_timeout_ms / 10;
 }
 
 /**
@@ -134,27 +138,19 @@ void raft_conf_defaults(struct raft_conf *conf)
 void raft_conf_from_status(struct raft_conf *conf,
 			   const struct raft_ioc_status *st)
 {
+	const struct setting *s;
+
 	raft_conf_init(conf, st->name);
 	conf->group_id = st->group_id;
 	conf->node = st->node_id;
 	conf->log_size = st->log_size;
-	conf->election_timeout_ms = st->election_timeout_ms;
-	conf->heartbeat_ms = st->heartbeat_ms;
-	conf->prevote = !(st->start_flags & RAFT_START_NO_PREVOTE);
-	conf->check_quorum = !(st->start_flags & RAFT_START_NO_CHECK_QUORUM);
-	conf->join = !(st->start_flags & RAFT_START_NO_JOIN);
-	conf->max_inflight = st->max_inflight;
-	conf->max_inflight_bytes = st->max_inflight_bytes;
-	conf->max_batch = st->max_batch;
-	conf->max_uncommitted = st->max_uncommitted;
-	conf->propose_timeout_ms = st->propose_timeout_ms;
-	conf->priority = st->priority;
-	conf->lease_drift_ppm = st->lease_drift_ppm;
-	conf->snapshot_at = st->snapshot_at;
-	conf->retain_entries = st->retain_entries;
-	conf->retain_bytes = st->retain_bytes;
-	conf->memory = st->memory;
-	conf->state_gid = st->state_gid;
+	for_each_setting(s) {
+		if (s->flag)
+			conf->settings.flags |= st->start_flags & s->flag;
+		else
+			memcpy((char *)&conf->settings + s->start,
+			       (const char *)st + s->status, s->size);
+	}
 }
 
 /**
@@ -166,12 +162,12 @@ void raft_conf_from_status(struct raft_conf *conf,
  */
 uint32_t raft_conf_differ(const struct raft_conf *a, const struct raft_conf *b)
 {
+	const struct setting *s;
 	uint32_t mask = 0;
-	size_t i;
 
-	for (i = 0; i < ARRAY_LEN(settings); i++)
-		if (value_get(a, &settings[i]) != value_get(b, &settings[i]))
-			mask |= settings[i].bit;
+	for_each_setting(s)
+		if (value_get(&a->settings, s) != value_get(&b->settings, s))
+			mask |= s->bit;
 	return mask;
 }
 
@@ -189,21 +185,20 @@ void raft_conf_to_set(const struct raft_conf *conf, uint32_t mask,
 	memset(set, 0, sizeof(*set));
 	set->size = sizeof(*set);
 	set->mask = mask;
-	for (s = settings; s < settings + ARRAY_LEN(settings); s++)
-		if (mask & s->bit && s->size != sizeof(bool))
-			memcpy((char *)set + s->set, (const char *)conf + s->conf,
-			       s->size);
-	if (mask & RAFT_SET_PREVOTE && !conf->prevote)
-		set->flags |= RAFT_START_NO_PREVOTE;
-	if (mask & RAFT_SET_CHECK_QUORUM && !conf->check_quorum)
-		set->flags |= RAFT_START_NO_CHECK_QUORUM;
-	if (mask & RAFT_SET_JOIN && !conf->join)
-		set->flags |= RAFT_START_NO_JOIN;
+	for_each_setting(s) {
+		if (!(mask & s->bit))
+			continue;
+		if (s->flag)
+			set->flags |= conf->settings.flags & s->flag;
+		else
+			memcpy((char *)set + s->set,
+			       (const char *)&conf->settings + s->start, s->size);
+	}
 }
 
 static const char *word_of(const struct setting *s, uint64_t value)
 {
-	if (s->size == sizeof(bool))
+	if (s->flag)
 		return value ? "on" : "off";
 	return !value ? "any" : value == RAFT_CONF_GID_ROOT ? "root" : NULL;
 }
@@ -220,10 +215,10 @@ void raft_conf_write(FILE *out, const struct raft_conf *conf, uint32_t mask)
 	const char *word;
 	uint64_t value;
 
-	for (s = settings; s < settings + ARRAY_LEN(settings); s++) {
+	for_each_setting(s) {
 		if (!(mask & s->bit))
 			continue;
-		value = value_get(conf, s);
+		value = value_get(&conf->settings, s);
 		word = s->unit ? NULL : word_of(s, value);
 		if (word)
 			fprintf(out, "%s = %s\n", s->key, word);

@@ -40,6 +40,7 @@ enum raft_ioc_op {
 	RAFT_OP_JOIN_GROUP,
 };
 
+/* ioc.c */
 int raft_ioc_open(int flags);
 int raft_ioc_features(int fd, struct raft_ioc_features *features);
 int raft_ioc_start(int fd, struct raft_ioc_start *start);
@@ -69,6 +70,8 @@ int raft_ioc_read(int fd, uint32_t flags, uint32_t timeout_ms,
 int raft_ioc_set(int fd, struct raft_ioc_set *set);
 int raft_ioc_join(int fd, const struct raft_ioc_member *via, bool learner,
 		  uint32_t timeout_ms, struct raft_ioc_join *result);
+
+/* ioc_text.c */
 bool raft_ioc_unknown(enum raft_ioc_op op, int error);
 void raft_ioc_explain(FILE *out, enum raft_ioc_op op, int error,
 		      const char *group, const char *log);

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * payload_plain.c - payloads for programs in which a payload is its bytes and nobody
- * counts references: what the core calls (raft_core.h).
+ * payload_plain.c - payloads without reference counts, for programs that use the core.
  */
-#include "raft_core.h"
+#include "core/raft_core.h"
 
 /**
  * raft_payload_get() - the core takes a reference

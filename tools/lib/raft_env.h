@@ -115,13 +115,4 @@ static inline u64 div64_u64(u64 a, u64 b)
 /* tools/lib/crc32c.c; no inversion at either end, as the kernel's. */
 u32 crc32c(u32 crc, const void *p, size_t len);
 
-#ifdef RAFT_MUTANTS
-/* The one deliberate mistake that this run makes, or NULL: tools/sim/mutant.c. */
-extern const char *raft_mutant;
-#define RAFT_MUTANT(name) \
-	(raft_mutant && !strcmp(raft_mutant, name))
-#else
-#define RAFT_MUTANT(name)	false
-#endif
-
 #endif /* _RAFT_ENV_H */

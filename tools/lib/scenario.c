@@ -51,7 +51,7 @@ static bool dir_learners(struct parse *p, struct scn_dir *d)
 	return parse_ids(p, &d->ids);
 }
 
-/* Which of the nodes are witnesses; not in the contract of the language. */
+/* Which of the nodes are witnesses. */
 static bool dir_witnesses(struct parse *p, struct scn_dir *d)
 {
 	if (p->witnesses)

@@ -11,7 +11,7 @@
 #ifndef _SCENARIO_H
 #define _SCENARIO_H
 
-#include "raft_core.h"
+#include "core/raft_core.h"
 #include "raft_env.h"
 
 #define SCN_MAX_IDS	64	/* nodes named in one list, largest node id */
@@ -172,6 +172,7 @@ struct scn_cond {
 #define SCN_NET_REORDER	0x04
 #define SCN_NET_DELAY	0x08
 #define SCN_NET_DATAGRAMS 0x10	/* from now on it is each datagram that is lost or late */
+#define SCN_NET_SEALED	0x20	/* and it is sealed with a key */
 
 /**
  * struct scn_net - the weather on all links

@@ -132,43 +132,26 @@ bool parse_dir_net(struct parse *p, struct scn_dir *d)
 			ok = net_delay(p, value, net);
 		else if (parse_is(p, "datagrams"))
 			net->set |= SCN_NET_DATAGRAMS;
+		else if (parse_is(p, "sealed"))
+			net->set |= SCN_NET_DATAGRAMS | SCN_NET_SEALED;
 		else
 			break;
 	}
 	if (ok && !net->set)
 		return parse_error(p,
-				   "expected datagrams, loss=, dup=, reorder= or delay=");
+				   "expected datagrams, sealed, loss=, dup=, reorder= or delay=");
 	return ok;
 }
-
-static const char *const types[RAFT_MSG_TYPES] = {
-	[0] = "any",
-	[RAFT_MSG_PREVOTE] = "prevote",
-	[RAFT_MSG_PREVOTE_RESP] = "prevote_resp",
-	[RAFT_MSG_VOTE] = "vote",
-	[RAFT_MSG_VOTE_RESP] = "vote_resp",
-	[RAFT_MSG_APPEND] = "append",
-	[RAFT_MSG_APPEND_RESP] = "append_resp",
-	[RAFT_MSG_HEARTBEAT] = "heartbeat",
-	[RAFT_MSG_HEARTBEAT_RESP] = "heartbeat_resp",
-	[RAFT_MSG_SNAPSHOT] = "snapshot",
-	[RAFT_MSG_SNAPSHOT_RESP] = "snapshot_resp",
-	[RAFT_MSG_TIMEOUT_NOW] = "timeout_now",
-	[RAFT_MSG_FORWARD] = "forward",
-	[RAFT_MSG_READ_INDEX] = "read_index",
-	[RAFT_MSG_READ_INDEX_RESP] = "read_index_resp",
-	[RAFT_MSG_FORWARD_RESP] = "forward_resp",
-};
 
 /**
  * scenario_msg_word() - the word of the language for a message type
  * @type: enum raft_msg_type, 0 for any
  *
- * Return: a constant string, NULL if there is no such type.
+ * Return: a constant string.
  */
 const char *scenario_msg_word(u8 type)
 {
-	return type < RAFT_MSG_TYPES ? types[type] : NULL;
+	return type ? raft_msg_name(type) : "any";
 }
 
 static bool msg_type(struct parse *p, struct scn_dir *d)
@@ -179,7 +162,7 @@ static bool msg_type(struct parse *p, struct scn_dir *d)
 	if (!parse_word(p, "a message type", &word))
 		return false;
 	for (i = 0; i < RAFT_MSG_TYPES; i++)
-		if (types[i] && !strcmp(word, types[i]))
+		if (!strcmp(word, scenario_msg_word(i)))
 			break;
 	if (i == RAFT_MSG_TYPES)
 		return parse_error(p, "unknown message type '%s'", word);

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * survivor.c - from the log of one survivor the log of a new group; of its snapshot:
+ * survivor.c - makes the log of a new group from the log of one survivor.  Its snapshot:
  * survivor_snapshot.c.
  *
- * What is good in the old log is decided by kmod/core/disk.c, which the kernel
- * recovers with, and what is damaged is refused.  All good entries are written
- * anew, with their terms, origins and serial numbers, so that repeated proposals
- * are still known; then a configuration of a new term with one voter.  Identity
- * of group and log are others: nothing of the old group can speak to it, and no
- * record of the old log can be taken for one of this.
+ * kmod/format/disk.c decides which entries of the old log are good, as in the kernel.  A damaged
+ * log is refused.  All good entries are written again, with their terms, origins and serial
+ * numbers, so that repeated proposals are still known.  After them comes a configuration of a new
+ * term, with one voter.  Group and log have another identity.  So the old group cannot speak to
+ * the new one, and no record of the old log can be taken for one of the new log.
  *
- * As when a log is formatted, the superblock comes last: what is cut short is no
- * log.  Then the new one is read back and compared.
+ * As when a log is formatted, the superblock is written last.  So a log that is not finished is
+ * none.  In the end the new log is read back and compared.
  */
 #include "survivor.h"
 
@@ -22,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "disk.h"
+#include "format/disk.h"
 #include "util.h"
 
 #define WRITE_BYTES	(2u << 20)	/* records that are written at once */
@@ -67,7 +66,7 @@ static int entry_look(void *ctx, const struct raft_disk_record *rec,
 	struct raft_survivor *s = ((struct look *)ctx)->s;
 	struct raft_membership c;
 
-	/* Of a witness: nobody could make a state of it. */
+	/* The log is a witness's, without commands, so no state can be made of it. */
 	if (rec->type == RAFT_ENTRY_COMMAND && !rec->len)
 		return -EOPNOTSUPP;
 	if (rec->type != RAFT_ENTRY_CONFIG)
@@ -84,8 +83,8 @@ static int entry_look(void *ctx, const struct raft_disk_record *rec,
 }
 
 /*
- * It was damaged, and has not got it all again.  A boot has cut off what was bad, so
- * that only the hard state knows.
+ * The log was damaged, and has not got all entries back.  A boot has truncated the damage, so only
+ * the hard state tells.
  */
 static int whole_check(struct raft_survivor *s,
 		       const struct raft_disk_scan *scan)
@@ -97,7 +96,7 @@ static int whole_check(struct raft_survivor *s,
 			   (st->reach_term == s->last_term &&
 			    st->reach <= s->last)))
 		return 0;
-	s->bad = s->forgot ? "what was behind the last entry is lost, and nobody knows how much" :
+	s->bad = s->forgot ? "what followed the last entry is lost, and nobody knows how much" :
 			     "entries that were damaged are not here again";
 	s->bad_index = s->last + 1;
 	s->bad_pos = scan->tail.pos;
@@ -216,14 +215,14 @@ static int term_find(const struct raft_survivor *s, u64 index, u64 *term)
 }
 
 /**
- * raft_survivor_settle() - what of log and snapshot counts, as the kernel decides
+ * raft_survivor_settle() - decide between log and snapshot, as the kernel does
  * @s: the survivor; raft_survivor_snapshot() has looked at both files
  *
- * A snapshot of which the log has the last entry only stands for what was cut; any
- * other one has replaced the log, and a crash came before that was cut.
+ * If the log has the last entry of the snapshot, the snapshot has the entries that were compacted.
+ * Any other snapshot has replaced the log, and a crash came before that was emptied.
  *
- * Return: 0; -EXDEV the log begins behind a snapshot that is not there; -EOPNOTSUPP
- * the snapshot is a witness's, without a state; -ENOMEM; or an error of reading.
+ * Return: 0; -EXDEV: the snapshot before the log is missing; -EOPNOTSUPP: the snapshot is a
+ * witness's, without a state; -ENOMEM; or an error of reading.
  */
 int raft_survivor_settle(struct raft_survivor *s)
 {
@@ -314,7 +313,7 @@ static int copy_entry(void *ctx, const struct raft_disk_record *from,
 	return 0;
 }
 
-/* This node alone, in a term that nobody of the old group has seen. */
+/* This node alone, in a term that no node of the old group has seen. */
 static int copy_config(struct copy *c, const struct raft_ioc_member *self)
 {
 	struct raft_membership conf = { .n = 1 };
@@ -361,7 +360,7 @@ static int copy_head(struct copy *c)
 	return fsync(c->to) ? -errno : 0;
 }
 
-/* Is what is there now what was meant to be? */
+/* Is the new log on the disk as it was written? */
 static int copy_verify(struct copy *c, struct raft_disk_scan *scan, u64 size)
 {
 	int err;

@@ -14,7 +14,7 @@
 
 #include "../../uapi/linux/raft.h"
 #include "logfile.h"
-#include "slot.h"
+#include "format/snapshot_head.h"
 
 /**
  * struct raft_survivor - a log that was left over, and what is in it

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * survivor_snapshot.c - the snapshot that a survivor's log begins behind.
+ * survivor_snapshot.c - the snapshot before a survivor's log.
  *
- * Of the two files of a node the one counts that the kernel would take (core/slot.h),
- * if every byte of it is as it was written.  In the new group it is the same
- * snapshot, so its index, term and id stay; the head says whose it is, and that is
- * another group and another log.
+ * Of the two files of a node, the one counts that the kernel would take (format/snapshot_head.h),
+ * if every byte of it is as it was written.  In the new group it is the same snapshot, so its
+ * index, term and id stay.  Only the head changes, because it names group and log.
  */
 #include "survivor.h"
 
@@ -162,7 +161,7 @@ int raft_survivor_copy_snapshot(const struct raft_survivor *s, const char *path,
 		    fsync(fd))
 			err = errno ? -errno : -ENOSPC;
 	}
-	/* What was written is what will be read. */
+	/* Read the snapshot back, to see that the disk has it. */
 	if (!err)
 		err = content_check(fd, &slot);
 	close(fd);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * util.c - numbers with units, addresses, names, and text made safe.
+ * util.c - durations, sizes, addresses and names as text, and text made safe for a terminal.
  *
  * Parsers take the whole of a text or refuse it: no trailing garbage, no sign,
  * no overflow.  They never print; who called knows file and line.
@@ -332,7 +332,7 @@ void raft_addr_format(uint16_t family, const uint8_t *addr, uint32_t scope_id,
 }
 
 /*
- * An address in a configuration, as kmod/addr.c packs it: family 4 or 6, port,
+ * An address in a configuration, as kmod/lib/address.c packs it: family 4 or 6, port,
  * interface index, all little-endian, then the address in network byte order.
  */
 #define PACKED_IP4	4
@@ -367,7 +367,7 @@ void raft_addr_pack(const struct raft_ioc_member *member,
 	memcpy(packed + 8, member->addr, 16);
 }
 
-/* What the kernel takes for the address of one node: kmod/params.c. */
+/* What the kernel takes for the address of one node: kmod/lib/settings.c. */
 static bool unicast(const struct raft_ioc_member *m)
 {
 	static const uint8_t zero[16], all[4] = { 255, 255, 255, 255 };

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * util.h - small things that every tool needs: numbers with units, addresses,
- * names of states, JSON out, text made safe for a terminal.
+ * util.h - durations, sizes, addresses, names of states and JSON, as text.
  *
  * Knows no device and no global state; must never print on its own.
  */

@@ -2,9 +2,8 @@
 /*
  * explain.c - says why there is no order.
  *
- * Shows the dead end that went furthest: what was done last, the state, and of
- * each operation that may be next why it cannot be.  Owns nothing; the search
- * stands in that dead end.
+ * Shows the dead end that went furthest: the last operation, the state, and for each possible next
+ * operation why it does not fit.  Owns nothing; the search stands in that dead end.
  */
 #include <inttypes.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - what the files of the checker share, and nobody else sees.
+ * internal.h - shared by the files of the checker, and by no other program.
  *
- * history.c gathers operations and splits them by key; model.c knows what a
- * register and a list are; search.c looks for an order; explain.c says why
- * there is none.  text.c needs lin_grow() only, print.c nothing.
+ * history.c gathers operations and splits them by key.  model.c knows what a register and a list
+ * are. search.c looks for an order, and explain.c says why there is none.  text.c needs only
+ * lin_grow(), and print.c nothing.
  */
 #ifndef _LINCHECK_INTERNAL_H
 #define _LINCHECK_INTERNAL_H

@@ -2,25 +2,23 @@
 /*
  * search.c - looks for an order of the operations of one object.
  *
- * The algorithm of Wing and Gong (1993) with the memory of Lowe (2017), as in
- * Porcupine.  Calls and returns stand in a list by time.  What was called
- * before the first return that is left may be next; it is put into the order
- * and its two entries are lifted out of the list.  Where nothing can be next,
- * the last choice is undone and the following one tried.  A set of operations
- * together with the state that they left is tried only once.
+ * The algorithm of Wing and Gong (1993) with the memory of Lowe (2017), as in Porcupine.  Calls
+ * and returns stand in a list by time.  An operation may be next if it was called before the first
+ * return that is left.  It is put into the order, and its two entries are lifted out of the list.
+ * If no operation can be next, the last choice is undone and the following one tried.  A set of
+ * operations, together with the state that they left, is tried only once.
  *
- * What changes nothing is put into the order as soon as it fits: moved there
- * from any later place it hurts nobody.  So is what lin_key_harmless() lets
- * through.  Neither is a choice.  With values that are written once, which is
- * what clients should do, hardly a choice is left, and time grows with the
- * number of operations; without, the limit may end the search.
+ * An operation that changes nothing is put into the order as soon as it fits, because that never
+ * spoils a later place.  The same is true of those that lin_key_harmless() lets through.  Neither
+ * is a choice.  If each value is written only once, as clients should do, there is hardly a choice
+ * left.  Then time grows with the number of operations.  Otherwise the limit may end the search.
  *
- * Operations of unknown outcome have no return: they may be next for ever, need
- * not be in the order, and are tried last.
+ * An operation of unknown outcome has no return.  So it may always be next, need not be in the
+ * order, and is tried last.
  *
- * A visited set is remembered by 128 bits that are random for all purposes.  If
- * two sets had the same bits, a good history could be called broken, never a
- * broken one good: what is accepted was put into an order.
+ * A visited set is remembered by 128 bits that are as good as random.  If two sets had the same
+ * bits, a good history could be called broken, but never a broken one good: what is accepted was
+ * put into an order.
  */
 #include <stdlib.h>
 
@@ -174,7 +172,7 @@ static void visited_grow(struct lin_search *s)
 	free(old);
 }
 
-/* Whether what is in the order, and the state, were there before. */
+/* Was there the same order, as a set, with the same state before? */
 static bool visited_before(struct lin_search *s)
 {
 	uint64_t print[2], i, state;
@@ -258,7 +256,7 @@ static void take_free(struct lin_search *s)
 	}
 }
 
-/* The next choice here, behind the one tried last, LIN_NONE at first. */
+/* The next choice here, after the one tried last.  LIN_NONE at first. */
 static bool take_choice(struct lin_search *s, uint32_t last)
 {
 	int unknown = last != LIN_NONE && !s->k->nodes[last].known;

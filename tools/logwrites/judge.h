@@ -7,7 +7,7 @@
 #ifndef _LOGWRITES_JUDGE_H
 #define _LOGWRITES_JUDGE_H
 
-#include "disk.h"
+#include "format/disk.h"
 #include "recording.h"
 
 struct command;

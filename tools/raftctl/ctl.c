@@ -171,6 +171,24 @@ int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap)
 }
 
 /**
+ * ctl_look() - status and members of a group by its name
+ * @group: the name, or NULL for the only group
+ * @snap: filled (out)
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_look(const char *group, struct ctl_snapshot *snap)
+{
+	int fd, code = ctl_attach(group, O_RDONLY, &fd);
+
+	if (code)
+		return code;
+	code = ctl_snapshot(fd, group, snap);
+	close(fd);
+	return code;
+}
+
+/**
  * ctl_kind() - what a member is to its group
  * @snap: the group
  * @p: one of @snap->peers

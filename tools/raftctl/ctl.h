@@ -64,6 +64,7 @@ int ctl_outcome(enum raft_ioc_op op, uint32_t outcome, int error,
 		const char *group);
 int ctl_attach(const char *group, int flags, int *fd);
 int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap);
+int ctl_look(const char *group, struct ctl_snapshot *snap);
 const char *ctl_kind(const struct ctl_snapshot *snap,
 		     const struct raft_ioc_peer *p);
 const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
@@ -81,7 +82,15 @@ bool ctl_written(void);
 int ctl_flush(int code);
 
 /* voters.c */
+struct ctl_majority {
+	unsigned int voters;
+	unsigned int heard;
+	unsigned int needed;
+};
+
+void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m);
 #define CTL_VOTERS_LEN	160
+bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 void ctl_why(const char *group);
 
@@ -93,6 +102,9 @@ int ctl_up(int argc, char **argv);		/* up.c */
 int ctl_start(int argc, char **argv);		/* start.c */
 int ctl_stop(int argc, char **argv);		/* up.c */
 int ctl_status(int argc, char **argv);		/* status.c */
+int ctl_top(int argc, char **argv);		/* top.c */
+int ctl_metrics(int argc, char **argv);		/* metrics.c */
+int ctl_record(int argc, char **argv);		/* record.c */
 int ctl_show(int argc, char **argv);		/* show.c */
 int ctl_dump(int argc, char **argv);		/* show.c */
 int ctl_propose(int argc, char **argv);		/* propose.c */
@@ -112,11 +124,26 @@ int ctl_sync(int argc, char **argv);		/* set.c */
 int ctl_join(int argc, char **argv);		/* join.c */
 int ctl_snap(int argc, char **argv);	/* snapshot.c */
 int ctl_recover(int argc, char **argv);		/* recover.c */
+int ctl_genkey(int argc, char **argv);		/* keys.c */
+int ctl_lead(int argc, char **argv);		/* lead.c */
 
 /* place.c: for up and showconf */
 bool ctl_place_read(const char *name, char log[PATH_MAX]);
 void ctl_place_write(const char *name, const char *log);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
+
+/* others.c: for status */
+int ctl_others(const struct ctl_snapshot *snap, bool json);
+
+/* status.c: for top */
+const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
+
+/* tail.c: for lead */
+/* Return: whether to go on. */
+typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
+			      void *arg);
+
+int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg);
 
 /* transfer.c: for down */
 void ctl_hand_over(const char *group);
@@ -125,8 +152,17 @@ void ctl_hand_over(const char *group);
 void ctl_json_status(struct raft_json *j, const struct ctl_snapshot *snap);
 void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
 
-/* up.c: for start.c */
 struct raft_conf;
+struct raft_keyring;
+
+/* keys.c: for up and sync */
+int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyring *ring);
+bool ctl_keys_plain(const struct raft_keyring *ring);
+int ctl_keys_known(int fd, const char *group);
+bool ctl_keys_differ(const struct raft_ioc_status *st, const struct raft_keyring *ring);
+bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring *ring);
+
+/* up.c: for start.c */
 
 /**
  * struct ctl_up_options - how to start what a configuration describes

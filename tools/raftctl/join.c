@@ -13,6 +13,10 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
+#include "../lib/key.h"
+
+#define TELL_MS		5000	/* so long nobody asks why it takes its time */
+#define TELL_MS_MAX	600000
 
 /**
  * struct join_args - the command line
@@ -30,38 +34,58 @@ struct join_args {
 	struct ctl_up_options up;
 };
 
-/* The time is over: what was it that did not happen? */
-static int late(const struct raft_conf *conf, const struct join_args *args,
-		const struct raft_ioc_join *result)
+/* What is it that has not happened yet? */
+static void late(int fd, const struct raft_conf *conf, const struct join_args *args,
+		 const struct raft_ioc_join *result)
 {
+	char words[RAFT_KEYS_WORDS];
+	struct raft_ioc_status st;
 	const char *why = NULL;
 
 	if (!result->node) {
-		ctl_warn("%s: no answer from %s: no member of group 0x%016llx is there, or datagrams do not come through",
+		raft_ioc_status(fd, &st, NULL);
+		/* Who has another key hears nothing, not even that. */
+		ctl_warn("%s: no answer from %s: no member of group 0x%016llx is there, a packet filter is between, or it has another key (here: %s)",
 			 conf->name, args->address,
-			 (unsigned long long)conf->group_id);
-		return CTL_TIMEOUT;
+			 (unsigned long long)conf->group_id,
+			 raft_keys_words(st.keys, st.n_keys, ", ", words));
+		return;
 	}
 	if (result->error)
 		why = raft_ioc_join_error((int)result->error);
 	ctl_warn("%s: not a member yet, it may become one: node %u says: %s",
 		 conf->name, result->node,
 		 why ? why : "under way; see raftctl status there");
-	return CTL_TIMEOUT;
 }
 
+/* Asks until the time is over, and says now and then why it is no member yet. */
 static int member_ask(int fd, const struct raft_conf *conf,
 		      const struct join_args *args)
 {
+	uint32_t left = args->timeout_ms, ms = TELL_MS;
 	struct raft_ioc_join result;
+	bool begun = false;
 	int ret;
 
-	ret = raft_ioc_join(fd, &args->via, args->learner, args->timeout_ms,
-			    &result);
-	if (!ret)
-		return CTL_OK;
-	if (ret == -ETIMEDOUT && result.outcome == RAFT_OUTCOME_UNKNOWN)
-		return late(conf, args, &result);
+	for (;;) {
+		ms = ms < left ? ms : left;
+		ret = raft_ioc_join(fd, &args->via, args->learner, ms, &result);
+		if (!ret)
+			return CTL_OK;
+		if (ret != -ETIMEDOUT || result.outcome != RAFT_OUTCOME_UNKNOWN)
+			break;
+		late(fd, conf, args, &result);
+		begun |= result.node && !result.error;
+		if (left != RAFT_WAIT_FOREVER)
+			left -= ms;
+		if (!left)
+			return CTL_TIMEOUT;
+		if (ms < TELL_MS_MAX)
+			ms *= 2;
+	}
+	/* That member is out of it, but has passed on what was asked before. */
+	if (begun && (ret == -EIO || ret == -ENOTCONN))
+		result.outcome = RAFT_OUTCOME_UNKNOWN;
 	return ctl_outcome(RAFT_OP_JOIN_GROUP, result.outcome, ret, conf->name);
 }
 

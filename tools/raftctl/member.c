@@ -209,15 +209,11 @@ static int list_run(int argc, char **argv, struct member_args *args)
 	struct ctl_snapshot snap;
 	struct raft_json j;
 	unsigned int i;
-	int fd, code;
+	int code;
 
 	if (ctl_group_arg(argc, argv, &args->group))
 		return CTL_USAGE;
-	code = ctl_attach(args->group, O_RDONLY, &fd);
-	if (code)
-		return code;
-	code = ctl_snapshot(fd, args->group, &snap);
-	close(fd);
+	code = ctl_look(args->group, &snap);
 	if (code)
 		return code;
 	if (args->json) {

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "disk.h"
+#include "format/disk.h"
 
 /* As systemd.exec(5) has it, or where logs are by default. */
 static int place_path(const char *name, const char *end, char *path, size_t size)

@@ -107,7 +107,7 @@ static int answer_print(const struct propose_args *args,
 	if (given)
 		return CTL_OK;
 	ctl_warn(r->result_state == RAFT_RESULT_LATE ?
-		 "committed at index %llu, but the state machine gave no result in time" :
+		 "committed at index %llu, but no result came: is there a state machine?" :
 		 "committed at index %llu, but there is no result of it here",
 		 (unsigned long long)r->index);
 	return CTL_TIMEOUT;

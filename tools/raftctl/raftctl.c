@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../lib/conf.h"
+
 #ifndef RAFT_VERSION
 #define RAFT_VERSION	"0.1"
 #endif
@@ -35,14 +37,14 @@ static const struct ctl_command commands[] = {
 	  "--all               each that has a file in /etc/raft\n"
 	  "-n, --node N        this node, instead of Node in the file\n"
 	  "-l, --log PATH      its log, instead of Log in the file\n"
-	  "--boot              as at each boot: make a log the first time only; it is\n"
-	  "                    no failure if the group runs already\n"
+	  "--boot              for units: make a log only the first time, and do\n"
+	  "                    nothing if the group runs already\n"
 	  UP_OPTIONS },
 	{ "down", ctl_stop, "[NAME|FILE|--all] [--no-transfer]",
 	  "stop a group at this node; a leader hands over first",
 	  DOWN_OPTIONS },
 	{ "join", ctl_join, "NAME|FILE ADDRESS:PORT [OPTION...]",
-	  "start a new node, have a member add it, wait until it is one",
+	  "start a new node, and wait until it is a member",
 	  "ADDRESS:PORT        where any member listens\n"
 	  "--learner           as a learner, without a vote\n"
 	  "-n, --node N        this node, instead of Node in the file\n"
@@ -56,12 +58,12 @@ static const struct ctl_command commands[] = {
 	  "                    a member, this node included; once for each\n"
 	  "-l, --log PATH      its log, default /var/lib/raft/NAME.log\n"
 	  "--id ID             of the group, default a hash of NAME\n"
-	  "--log-size SIZE     if it must be made, default 64M\n"
+	  "--log-size SIZE     of a new log, default 64M\n"
 	  "--listen ADDRESS:PORT  for a node that joins later\n"
 	  "--election-timeout T, --heartbeat T, --propose-timeout T,\n"
 	  "--prevote on|off, --check-quorum on|off, --max-inflight N,\n"
 	  "--max-inflight-bytes SIZE, --max-batch N, --max-uncommitted SIZE,\n"
-	  "--priority N, --lease-drift PART\n"
+	  "--priority N, --lease-drift PART, --keys FILE\n"
 	  "                    as the keys in raft.conf(5)\n"
 	  UP_OPTIONS },
 	{ "stop", ctl_stop, "[NAME|FILE|--all] [--no-transfer]", "the same as down",
@@ -76,26 +78,33 @@ static const struct ctl_command commands[] = {
 	  "demote ID                   a voter to a learner\n"
 	  "remove ID\n"
 	  "address ID=ADDRESS:PORT     it has moved\n"
-	  "change ITEM...              all at once, each of\n"
+	  "change ITEM...              several at once, each of\n"
 	  "       +ID=ADDRESS:PORT[,learner|,witness]  -ID\n"
 	  "       ID=voter  ID=learner\n"
 	  "abort                       take back what is under way\n"
 	  GROUP_OPTION
-	  "-t, --timeout T     default the propose timeout; it goes on without us\n" },
+	  "-t, --timeout T     default the propose timeout; the change goes on\n" },
 	{ "transfer", ctl_transfer, "[NAME] [ID] [--timeout T]",
-	  "let a node lead, or the best one; print who does",
+	  "make another node the leader, and print who leads",
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout of the group\n" },
+	{ "lead", ctl_lead, "[NAME] [OPTION...] -- COMMAND [ARGUMENT...]",
+	  "run a command on the node that leads, and on no other",
+	  GROUP_OPTION
+	  "--address ADDRESS/LENGTH%INTERFACE\n"
+	  "                    an IP address that moves along; once for each\n"
+	  "--stop T            the time to stop it where the lead is lost, default\n"
+	  "                    5s; the same on all nodes\n"
+	  "--signal NAME       what asks the command to end, default TERM\n"
+	  "--status            run nothing, print which node has it\n" },
 	{ "set", ctl_set, "[NAME] KEY=VALUE...",
 	  "change settings of this node while it runs, keys of raft.conf(5)",
-	  "ElectionTimeout=T, Heartbeat=T, PreVote=on|off, CheckQuorum=on|off,\n"
-	  "MaxInflight=N, MaxInflightBytes=SIZE, MaxBatch=N, MaxUncommitted=SIZE,\n"
-	  "ProposeTimeout=T, Priority=N, LeaseDrift=PART, SnapshotAt=PERCENT,\n"
-	  "RetainEntries=N, RetainBytes=SIZE, Memory=SIZE,\n"
-	  "StateGroup=any|root|USERS, Join=on|off\n"
 	  GROUP_OPTION },
-	{ "sync", ctl_sync, "NAME|FILE",
-	  "have a running group take the settings of its file", NULL },
+	{ "sync", ctl_sync, "NAME|FILE [--force]",
+	  "have a running group take the settings and keys of its files",
+	  "--force             drop a key with which a member still speaks\n" },
+	{ "genkey", ctl_genkey, "",
+	  "print a new key, for the file that Keys names in raft.conf(5)", NULL },
 	{ "recover", ctl_recover, "NAME|FILE [OPTION...]",
 	  "a majority is lost for good: make a new group of what is left",
 	  "-n, --node N        this node, instead of Node in the file\n"
@@ -105,10 +114,15 @@ static const struct ctl_command commands[] = {
 	  "--log-size SIZE     of the new log, default as the old one\n"
 	  "--yes-i-lost-the-majority\n"
 	  "                    do not ask on the terminal\n" },
-	{ "status", ctl_status, "[NAME] [--json]",
+	{ "status", ctl_status, "[NAME] [--all] [--json]",
 	  "the state of a group, or of all, for people",
 	  GROUP_OPTION
+	  "--all               ask the other nodes, too, by ssh\n"
 	  "-j, --json          an object per group and line\n" },
+	{ "top", ctl_top, "[NAME] [--interval T]",
+	  "a page that redraws itself: who leads, who lags, whose disk is slow",
+	  GROUP_OPTION
+	  "-i, --interval T    between two pages, default 1s\n" },
 	{ "show", ctl_show, "[NAME] [FIELD]",
 	  "values for scripts, of one group or all",
 	  GROUP_OPTION },
@@ -130,28 +144,28 @@ static const struct ctl_command commands[] = {
 	  "-k, --keep-going    do not stop at the first line that fails\n"
 	  "-q, --quiet         print no indexes\n"
 	  "-j, --json          an object per command and line\n"
-	  "--session ID        of one command: it is applied once, however often\n"
+	  "--session ID        for one command: it is applied once, however often\n"
 	  "--serial N          it is proposed with this session and number\n"
-	  "--result            of one command: wait for what the state machine\n"
-	  "                    makes of it, print that instead of the index\n" },
+	  "--result            for one command: wait for the state machine's\n"
+	  "                    answer, and print that instead of the index\n" },
 	{ "session", ctl_session, "[NAME] [--timeout T]",
 	  "open a session for commands that are repeated, print its id",
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout of the group\n" },
 	{ "applied", ctl_applied, "[NAME] INDEX [--result FILE|-]",
-	  "for a state machine: it has applied all up to an index",
+	  "for a state machine: say how far it has come",
 	  GROUP_OPTION
 	  "--result FILE       what the command there came to; -: stdin\n" },
 	{ "snapshot", ctl_snap, "[NAME] --file FILE|- --index N [OPTION...]",
-	  "take a snapshot and cut the log, or copy the one there is",
+	  "take a snapshot and drop log entries, or copy the current one",
 	  GROUP_OPTION
 	  "--file FILE         the state of the state machine; -: stdin\n"
-	  "--empty             there is none: no commands are kept for who comes\n"
-	  "                    later\n"
+	  "--empty             an empty state: nodes that join later do not get\n"
+	  "                    the earlier commands\n"
 	  "--index N           last index whose command is in it; with --empty the\n"
 	  "                    default is what is applied\n"
-	  "--keep N            entries up to there that stay in the log\n"
-	  "--no-compact        all entries stay\n"
+	  "--keep N            leave the last N of these entries in the log\n"
+	  "--no-compact        leave all of them\n"
 	  "--save FILE         copy the current one to FILE, -: stdout; print its\n"
 	  "                    index\n" },
 	{ "tail", ctl_tail, "[NAME] [OPTION...]",
@@ -165,7 +179,7 @@ static const struct ctl_command commands[] = {
 	  "--raw               bytes as they are, nothing added\n"
 	  "-j, --json          an object per command and line\n" },
 	{ "read", ctl_read, "[NAME] [--lease] [--timeout T]",
-	  "read barrier: print up to which index all that was acknowledged is here",
+	  "read barrier: wait until all that was acknowledged is here",
 	  GROUP_OPTION
 	  "-l, --lease         the leader may answer by its lease\n"
 	  "-t, --timeout T     default the propose timeout of the group\n" },
@@ -183,6 +197,14 @@ static const struct ctl_command commands[] = {
 	  "--now               only what there is\n"
 	  "--timestamps        put the time in front of each line\n"
 	  "-j, --json          an object per line\n" },
+	{ "metrics", ctl_metrics, "[--file FILE]",
+	  "all groups as metrics for Prometheus",
+	  "--file FILE         into a file, which is replaced at once\n" },
+	{ "record", ctl_record, "[NAME] --file PAGE [--time T]",
+	  "record what the nodes here do, as a page for a browser",
+	  GROUP_OPTION
+	  "--file PAGE         where to, such as run.html\n"
+	  "-t, --time T        for so long, default until ^C\n" },
 	{ "showconf", ctl_showconf, "[NAME]",
 	  "a running group as a raft.conf(5)",
 	  GROUP_OPTION },
@@ -211,24 +233,25 @@ static void command_help(const struct ctl_command *c, FILE *out)
 	fprintf(out, "Usage: raftctl %s %s\n%s.\n", c->name, c->args, c->help);
 	if (c->options)
 		putc('\n', out);
+	if (c->run == ctl_set)
+		raft_conf_help(out);
 	for (s = c->options; s && *s; s = end + 1) {
 		end = strchr(s, '\n');
 		fprintf(out, "  %.*s\n", (int)(end - s), s);
 	}
 }
 
-static void overview(FILE *out)
+static void overview(void)
 {
 	size_t i;
 
-	fputs("Usage: raftctl [COMMAND [ARGUMENT...]]\n\n", out);
+	fputs("Usage: raftctl [COMMAND [ARGUMENT...]]\n\n", stdout);
 	for (i = 0; i < N_COMMANDS; i++)
-		fprintf(out, "  %-13s %s\n", commands[i].name,
-			commands[i].help);
+		printf("  %-13s %s\n", commands[i].name, commands[i].help);
 	fputs("\nWithout a command: status on a terminal, else show.  raftctl help COMMAND says\n"
 	      "more, raftctl(8) all.\n"
 	      "Exit codes: 0 done, 1 failed, 2 usage or configuration, 3 outcome unknown,\n"
-	      "4 no such group or no module, 5 timed out while waiting.\n", out);
+	      "4 no such group or no module, 5 timed out while waiting.\n", stdout);
 }
 
 static int help_run(int argc, char **argv)
@@ -236,7 +259,7 @@ static int help_run(int argc, char **argv)
 	const struct ctl_command *c;
 
 	if (argc < 2) {
-		overview(stdout);
+		overview();
 		return CTL_OK;
 	}
 	c = command_find(argv[1]);
@@ -308,11 +331,9 @@ int main(int argc, char **argv)
 	if (!strcmp(argv[1], "--help") || !strcmp(argv[1], "-h"))
 		return ctl_flush(help_run(1, argv));
 	c = command_find(argv[1]);
-	if (!c) {
-		ctl_usage("\"%s\" is no command", argv[1]);
-		overview(stderr);
-		return CTL_USAGE;
-	}
+	if (!c)
+		return ctl_usage("\"%s\" is no command; raftctl help lists them",
+				 argv[1]);
 	argc--;
 	argv++;
 	if (wants_help(argc, argv))

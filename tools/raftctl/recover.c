@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * recover.c - a way out when a majority is lost for good: a new group from the
- * log of one survivor.
+ * recover.c - makes a group from the log of one survivor, after a majority was lost for good.
  *
  * Offline.  The old log is only read and the old configuration only looked at;
  * what is made is a new log, and a new configuration on stdout.  Nothing happens
@@ -116,7 +115,7 @@ static void warning_print(const struct raft_survivor *s,
 	fprintf(stderr,
 		"%s: node %u, %s:\n"
 		"  the last entry is %llu, of term %llu; up to %llu committed for certain%s\n"
-		"  what was cut from the log: %s\n"
+		"  what was dropped from the log: %s\n"
 		"This makes a NEW group of them, 0x%016llx, whose only voter is this node.\n"
 		"Do it only if a majority of the old group is gone for good.\n"
 		"  LOST     commands that were acknowledged and that only nodes have which are\n"
@@ -229,6 +228,8 @@ static void conf_print(const struct raft_conf *conf,
 	printf("LogSize = %llu\n", (unsigned long long)args->size);
 	if (*args->snapshots)
 		path_print("Snapshots", args->snapshots);
+	if (*conf->keys)
+		printf("Keys = %s\n", conf->keys);
 	raft_conf_write(stdout, conf, conf->set);
 	printf("\n[Peer]\nId = %u\nAddress = %s\n", conf->node, addr);
 }
@@ -254,7 +255,7 @@ static int conf_check(const struct raft_survivor *s,
 		unlink(args->to);
 	ctl_warn("the configuration cannot be written: stdout: %s; %s%s",
 		 strerror(err), args->made ? "nothing was made" :
-		 "the new log is of no use, zero it: ", args->made ? "" : args->to);
+		 "the new log cannot be used, zero it: ", args->made ? "" : args->to);
 	return CTL_FAILED;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * session.c - sessions for commands that are repeated, and the other end: what a
- * state machine says of the commands that it has applied.
+ * session.c - opens sessions for repeated commands, and reports what a state machine has applied.
  */
 #include "ctl.h"
 

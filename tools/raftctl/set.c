@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * set.c - settings of a group that runs: from the command line, or from its
- * file, which may have changed since it was started.
+ * set.c - changes settings of a running group, by the command line or from its file.
  *
  * The words of the command line become the text of a raft.conf(5) that is read
  * over what is in force, so that they are checked by the same code.
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
+#include "../lib/key.h"
 
 /* A setting, or what there is instead. */
 static int word_check(const char *word)
@@ -57,21 +57,27 @@ static int words_read(int argc, char **argv, struct raft_conf *conf)
 	/* Which node this is, and who the members are, is not asked here. */
 	conf->node = 0;
 	/* A heartbeat that nobody asked for goes with the election timeout. */
-	if (conf->heartbeat_ms == conf->election_timeout_ms / 10)
-		conf->heartbeat_ms = 0;
+	if (conf->settings.heartbeat_ms == conf->settings.election_timeout_ms / 10)
+		conf->settings.heartbeat_ms = 0;
 	if (!ret && raft_conf_parse(conf, "(arguments)", text, len, 0, stderr))
 		ret = CTL_USAGE;
 	free(text);
 	return ret;
 }
 
+/* @ring counts with RAFT_SET_KEYS only. */
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
-			uint32_t mask)
+			uint32_t mask, const struct raft_keyring *ring)
 {
 	struct raft_ioc_set set;
 	int ret;
 
 	raft_conf_to_set(conf, mask, &set);
+	if (mask & RAFT_SET_KEYS) {
+		set.keys = (uintptr_t)ring->key;
+		set.n_keys = ring->n;
+		set.key_size = sizeof(ring->key[0]);
+	}
 	ret = raft_ioc_set(fd, &set);
 	if (ret)
 		return ctl_fail(RAFT_OP_SET, ret, group, NULL);
@@ -118,7 +124,7 @@ int ctl_set(int argc, char **argv)
 		code = words_read(argc, argv, &conf);
 	}
 	if (!code)
-		code = settings_set(fd, group, &conf, conf.set);
+		code = settings_set(fd, group, &conf, conf.set, NULL);
 	close(fd);
 	return code;
 }
@@ -147,7 +153,7 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	unsigned int i;
 
 	if (conf->group_id != st->group_id) {
-		ctl_warn("%s: is for group 0x%016llx, but 0x%016llx runs; down and up are needed",
+		ctl_warn("%s: is for group 0x%016llx, but 0x%016llx runs: down, move its log away, and up",
 			 path, (unsigned long long)conf->group_id,
 			 (unsigned long long)st->group_id);
 		return CTL_FAILED;
@@ -169,8 +175,61 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	return CTL_OK;
 }
 
+/* Whether the keys may change, if they do: a member that is cut off is hard to see. */
+static int keys_check(int fd, const struct ctl_snapshot *snap, const struct raft_keyring *ring,
+		      bool force)
+{
+	const char *group = snap->st.name;
+
+	if (ctl_keys_known(fd, group))
+		return CTL_FAILED;
+	if (!ctl_keys_needed(snap, ring) || force)
+		return CTL_OK;
+	ctl_warn("%s: a key goes that is still needed; nothing was changed. Change the keys there first, or use --force",
+		 group);
+	return CTL_FAILED;
+}
+
+static void changed_print(const struct raft_conf *conf, uint32_t mask,
+			  const struct raft_keyring *ring)
+{
+	char words[RAFT_KEYS_WORDS];
+
+	raft_conf_write(stdout, conf, mask);
+	if (!(mask & RAFT_SET_KEYS))
+		return;
+	if (*conf->keys)
+		printf("Keys = %s ", conf->keys);
+	printf("# keys: %s\n", raft_keys_words(ring->id, ring->n, ", ", words));
+}
+
+static int file_sync(int fd, struct raft_conf *conf, const struct ctl_snapshot *snap, bool force)
+{
+	struct raft_keyring ring;
+	struct raft_conf now;
+	uint32_t mask;
+	int code;
+
+	code = ctl_keys_read(conf, snap->st.node_id, &ring);
+	if (!code) {
+		raft_conf_defaults(conf);
+		raft_conf_from_status(&now, &snap->st);
+		mask = raft_conf_differ(conf, &now);
+		if (ctl_keys_differ(&snap->st, &ring)) {
+			mask |= RAFT_SET_KEYS;
+			code = keys_check(fd, snap, &ring, force);
+		}
+		if (mask && !code)
+			code = settings_set(fd, conf->name, conf, mask, &ring);
+		if (mask && !code)
+			changed_print(conf, mask, &ring);
+	}
+	raft_keyring_wipe(&ring);
+	return code;
+}
+
 /**
- * ctl_sync() - raftctl sync NAME|FILE
+ * ctl_sync() - raftctl sync NAME|FILE [--force]
  * @argc: as main's
  * @argv: as main's
  *
@@ -178,15 +237,21 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
  */
 int ctl_sync(int argc, char **argv)
 {
-	static const struct option options[] = { { } };
-	struct raft_conf conf, now;
+	static const struct option options[] = {
+		{ "force", no_argument, NULL, 'f' },
+		{ }
+	};
 	struct ctl_snapshot snap;
+	struct raft_conf conf;
 	char path[PATH_MAX];
-	uint32_t mask;
-	int fd, code;
+	bool force = false;
+	int c, fd, code;
 
-	if (getopt_long(argc, argv, "", options, NULL) != -1)
-		return CTL_USAGE;
+	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
+		if (c != 'f')
+			return CTL_USAGE;
+		force = true;
+	}
 	if (optind + 1 != argc)
 		return ctl_usage("sync: expected one NAME or FILE");
 	if (raft_conf_path(argv[optind], path, sizeof(path)))
@@ -200,15 +265,8 @@ int ctl_sync(int argc, char **argv)
 	code = ctl_snapshot(fd, conf.name, &snap);
 	if (!code)
 		code = rest_compare(path, &conf, &snap);
-	if (!code) {
-		raft_conf_defaults(&conf);
-		raft_conf_from_status(&now, &snap.st);
-		mask = raft_conf_differ(&conf, &now);
-		if (mask)
-			code = settings_set(fd, conf.name, &conf, mask);
-		if (mask && !code)
-			raft_conf_write(stdout, &conf, mask);
-	}
+	if (!code)
+		code = file_sync(fd, &conf, &snap, force);
 	close(fd);
 	return code;
 }

@@ -8,11 +8,11 @@
  */
 #include "ctl.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stddef.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "../lib/key.h"
 
 enum field_type {
 	FIELD_STR,
@@ -28,6 +28,8 @@ enum field_type {
 	FIELD_GIVEN_UP,
 	FIELD_FLAG,		/* a bit of a u32 */
 	FIELD_KIND,		/* of a member: RAFT_MEMBER_* */
+	FIELD_KEY,		/* the id of one */
+	FIELD_KEYS,		/* of the group */
 };
 
 struct field {
@@ -120,6 +122,9 @@ static const struct field group_fields[] = {
 	ST(disk_last_ns, FIELD_U64),
 	ST(disk_max_ns, FIELD_U64),
 	ST(disk_busy_ns, FIELD_U64),
+	ST(keys, FIELD_KEYS),
+	ST(foreign_key, FIELD_KEY),
+	ST(keys_refused, FIELD_U64),
 };
 
 static const struct field peer_fields[] = {
@@ -141,6 +146,7 @@ static const struct field peer_fields[] = {
 	PEER_FLAG("snapshot", RAFT_PEER_SNAPSHOT),
 	PEER(other_group, FIELD_HEX64),
 	PEER_FLAG("full", RAFT_PEER_FULL),
+	PEER(key, FIELD_KEY),
 };
 
 #define N_GROUP_FIELDS	(sizeof(group_fields) / sizeof(group_fields[0]))
@@ -170,8 +176,8 @@ static void listen_print(const struct raft_ioc_member *m, char *buf,
 static void field_print(const struct ctl_snapshot *snap, const void *base,
 			const struct field *f)
 {
+	char addr[RAFT_ADDR_STRLEN], keys[RAFT_KEYS_WORDS];
 	const struct raft_ioc_peer *peer = base;
-	char addr[RAFT_ADDR_STRLEN];
 
 	switch (f->type) {
 	case FIELD_STR:
@@ -218,7 +224,24 @@ static void field_print(const struct ctl_snapshot *snap, const void *base,
 	case FIELD_KIND:
 		fputs(ctl_kind(snap, peer), stdout);
 		break;
+	case FIELD_KEY:
+		fputs(raft_key_word(u32_at(base, f), keys), stdout);
+		break;
+	case FIELD_KEYS:
+		fputs(raft_keys_words(snap->st.keys, snap->st.n_keys, " ", keys), stdout);
+		break;
 	}
+}
+
+static void keys_json(struct raft_json *j, const char *name, const struct raft_ioc_status *st)
+{
+	char word[RAFT_KEY_WORD];
+	uint32_t i;
+
+	raft_json_open(j, name, '[');
+	for (i = 0; !i || (i < st->n_keys && i < RAFT_KEYS_MAX); i++)
+		raft_json_str(j, NULL, raft_key_word(st->keys[i], word));
+	raft_json_close(j, ']');
 }
 
 static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
@@ -269,6 +292,12 @@ static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
 		break;
 	case FIELD_KIND:
 		raft_json_str(j, f->name, ctl_kind(snap, peer));
+		break;
+	case FIELD_KEY:
+		raft_json_str(j, f->name, raft_key_word(u32_at(base, f), text));
+		break;
+	case FIELD_KEYS:
+		keys_json(j, f->name, &snap->st);
 		break;
 	}
 }
@@ -339,25 +368,13 @@ static void snapshot_show(const struct ctl_snapshot *snap)
 	}
 }
 
-static int group_snapshot(const char *group, struct ctl_snapshot *snap)
-{
-	int fd, code;
-
-	code = ctl_attach(group, O_RDONLY, &fd);
-	if (code)
-		return code;
-	code = ctl_snapshot(fd, group, snap);
-	close(fd);
-	return code;
-}
-
 static int group_show(const char *group, void *arg)
 {
 	const struct field *field = arg;
 	struct ctl_snapshot snap;
 	int code;
 
-	code = group_snapshot(group, &snap);
+	code = ctl_look(group, &snap);
 	if (code)
 		return code;
 	if (!field) {
@@ -402,7 +419,7 @@ static int group_dump(const char *group, void *arg)
 	int code;
 
 	(void)arg;
-	code = group_snapshot(group, &snap);
+	code = ctl_look(group, &snap);
 	if (code)
 		return code;
 	fputs("group", stdout);

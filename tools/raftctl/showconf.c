@@ -4,10 +4,8 @@
  */
 #include "ctl.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "../lib/conf.h"
+#include "../lib/key.h"
 
 #define ALL_SETTINGS	UINT32_MAX
 
@@ -18,6 +16,29 @@ static void log_print(const char *path)
 	for (; *path; path++)
 		printf(*path == '%' ? "%%%%" : "%c", *path);
 	putchar('\n');
+}
+
+/*
+ * The kernel knows no path.  What the group's own file says is likely, and the usual place is
+ * better than no line: with that the group would start without its keys.
+ */
+static void keys_print(const struct raft_ioc_status *st)
+{
+	char words[RAFT_KEYS_WORDS], path[PATH_MAX];
+	struct raft_conf conf;
+	FILE *nowhere;
+
+	if (!st->n_keys || (st->n_keys == 1 && !st->keys[0]))
+		return;
+	raft_conf_init(&conf, st->name);
+	nowhere = fopen("/dev/null", "we");
+	if (nowhere) {
+		if (!raft_conf_path(st->name, path, sizeof(path)))
+			raft_conf_load(&conf, path, 0, nowhere);
+		fclose(nowhere);
+	}
+	printf("Keys = %s # has %s\n", *conf.keys ? conf.keys : RAFT_CONF_DIR "/%g.key",
+	       raft_keys_words(st->keys, st->n_keys, ", ", words));
 }
 
 static void group_print(const struct raft_ioc_status *st)
@@ -35,6 +56,7 @@ static void group_print(const struct raft_ioc_status *st)
 	/* Of a member its [Peer] says it. */
 	if (!(st->state & RAFT_STATUS_MEMBER))
 		printf("Listen = %s\n", addr);
+	keys_print(st);
 	raft_conf_write(stdout, &conf, ALL_SETTINGS);
 	if (ctl_place_now(st, log))
 		log_print(log);
@@ -76,7 +98,7 @@ int ctl_showconf(int argc, char **argv)
 	};
 	const char *group = NULL;
 	struct ctl_snapshot snap;
-	int c, fd, code;
+	int c, code;
 
 	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
 		if (c != 'g')
@@ -85,11 +107,7 @@ int ctl_showconf(int argc, char **argv)
 	}
 	if (ctl_group_arg(argc, argv, &group))
 		return CTL_USAGE;
-	code = ctl_attach(group, O_RDONLY, &fd);
-	if (code)
-		return code;
-	code = ctl_snapshot(fd, group, &snap);
-	close(fd);
+	code = ctl_look(group, &snap);
 	if (code)
 		return code;
 	group_print(&snap.st);

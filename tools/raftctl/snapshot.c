@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "../lib/logfile.h"
-#include "disk.h"
-#include "slot.h"
+#include "format/disk.h"
+#include "format/snapshot_head.h"
 
 #define BUFFER	(256u << 10)
 
@@ -303,6 +303,10 @@ static int save(const struct snapshot_args *args)
 		return code;
 	ret = raft_ioc_snapshot_open(fd, &from);
 	close(fd);
+	if (ret == -ENODATA) {
+		ctl_warn("there is no snapshot yet: the log has all commands");
+		return CTL_FAILED;
+	}
 	if (ret)
 		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
 	code = to_stdout ? copy(from.fd, STDOUT_FILENO, from.bytes, "stdout") :

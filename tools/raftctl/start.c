@@ -24,7 +24,7 @@ static const char * const keys[] = {
 	"Node", "Id", "LogSize", "Listen", "ElectionTimeout", "Heartbeat",
 	"ProposeTimeout", "PreVote", "CheckQuorum", "MaxInflight",
 	"MaxInflightBytes", "MaxBatch", "MaxUncommitted", "Priority",
-	"LeaseDrift",
+	"LeaseDrift", "Keys",
 };
 
 static const struct option options[] = {
@@ -49,6 +49,7 @@ static const struct option options[] = {
 	{ "max-uncommitted", required_argument, NULL, OPT_KEY + 12 },
 	{ "priority", required_argument, NULL, OPT_KEY + 13 },
 	{ "lease-drift", required_argument, NULL, OPT_KEY + 14 },
+	{ "keys", required_argument, NULL, OPT_KEY + 15 },
 	{ }
 };
 

@@ -4,10 +4,10 @@
  */
 #include "ctl.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "../lib/key.h"
 
 static void head_print(const struct raft_ioc_status *st)
 {
@@ -98,8 +98,8 @@ static void room_print(const struct ctl_snapshot *snap)
 		if (snap->peers[i].flags & RAFT_PEER_FULL)
 			printf("  FULL     the log of node %u: raftctl snapshot there makes room\n",
 			       snap->peers[i].id);
-	if (st->state & RAFT_STATUS_MEMBER && !st->snapshot && !st->coming &&
-	    !st->retain_entries && !st->retain_bytes &&
+	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
+	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->member_flags & RAFT_MEMBER_WITNESS))
 		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries");
 }
@@ -110,16 +110,16 @@ static void members_print(const struct ctl_snapshot *snap)
 	const struct raft_ioc_status *st = &snap->st;
 
 	if (st->state & RAFT_STATUS_REMOVED)
-		printf("  REMOVED  node %u is not a member any more; its log stays as it is\n",
+		printf("  REMOVED  node %u is not a member any more; it keeps its log\n",
 		       st->node_id);
 	else if (!(st->state & RAFT_STATUS_MEMBER))
-		puts("  BLANK    not a member yet: waits for raftctl join, or member add at one");
+		puts("  BLANK    not a member yet: raftctl join here, or member add at a member");
 	if (st->state & RAFT_STATUS_LOST)
 		puts(st->last ?
-		     "  LOST     its term and vote are: a leader must let it in" :
-		     "  LOST     its log is new, the group is not: a leader must let it in");
+		     "  LOST     its term and vote: it waits until a leader lets it in" :
+		     "  LOST     its log: it waits until a leader lets it in");
 	else if (st->state & RAFT_STATUS_UNPROVEN)
-		puts("  NEW      its log is new: waits for the first leader");
+		puts("  NEW      its log is new: it waits for the first leader");
 	if (st->reach)
 		printf("  LACKS    entries %llu to %llu, fetched from a leader: cannot lead yet\n",
 		       (unsigned long long)st->last + 1,
@@ -204,9 +204,47 @@ static void counters_print(const struct raft_ioc_status *st)
 		printf("  pending  %u proposals of this node\n", st->pending);
 }
 
-/* The role of this node and of the leader are known, of others the kind. */
-static const char *peer_role(const struct ctl_snapshot *snap,
-			     const struct raft_ioc_peer *p)
+/* Whoever has no key can do all that a member can, as long as none is accepted. */
+static bool keys_plain(const struct raft_ioc_status *st)
+{
+	uint32_t i;
+
+	for (i = 0; i < st->n_keys && i < RAFT_KEYS_MAX; i++)
+		if (!st->keys[i])
+			return true;
+	return !st->n_keys;
+}
+
+/* What is said of refused datagrams their senders may have made up. */
+static void keys_print(const struct raft_ioc_status *st)
+{
+	char words[RAFT_KEYS_WORDS], word[RAFT_KEY_WORD];
+
+	printf("  keys     %s%s\n", raft_keys_words(st->keys, st->n_keys, ", ", words),
+	       keys_plain(st) ? ": not protected" : "");
+	if (!st->keys_refused)
+		return;
+	printf("  refused  %llu datagrams for their key",
+	       (unsigned long long)st->keys_refused);
+	if (st->foreign_key)
+		printf("; the last one that is not here: %s", raft_key_word(st->foreign_key, word));
+	putchar('\n');
+}
+
+/* A group without any has no column for them. */
+static bool has_keys(const struct raft_ioc_status *st)
+{
+	return st->n_keys > 1 || (st->n_keys && st->keys[0]);
+}
+
+/**
+ * ctl_role() - what a member does
+ * @snap: the group
+ * @p: one of @snap->peers
+ *
+ * Return: the role of this node and of the leader, of others the kind.
+ */
+const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
 	const char *kind = ctl_kind(snap, p);
 
@@ -226,7 +264,7 @@ static void peer_print(const struct ctl_snapshot *snap,
 {
 	const struct raft_ioc_status *st = &snap->st;
 	bool self = p->flags & RAFT_PEER_SELF;
-	char addr[RAFT_ADDR_STRLEN], heard[40];
+	char addr[RAFT_ADDR_STRLEN], heard[40], key[RAFT_KEY_WORD] = "-";
 
 	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr,
 			 sizeof(addr));
@@ -239,8 +277,13 @@ static void peer_print(const struct ctl_snapshot *snap,
 	} else {
 		raft_duration_format(p->heard_ns, heard, sizeof(heard) - 4);
 		strcat(heard, " ago");
+		raft_key_word(p->key, key);
 	}
-	printf("  %-4u %-22s %-12s", p->id, addr, peer_role(snap, p));
+	if (self)
+		raft_key_word(st->keys[0], key);
+	printf("  %-4u %-22s %-12s", p->id, addr, ctl_role(snap, p));
+	if (has_keys(st))
+		printf(" %-8s", key);
 	if (st->role != RAFT_ROLE_LEADER) {
 		printf(" %s\n", heard);
 		return;
@@ -293,6 +336,7 @@ static void groups_warn(const struct ctl_snapshot *snap)
 
 static void page_print(const struct ctl_snapshot *snap)
 {
+	const char *key = has_keys(&snap->st) ? " KEY     " : "";
 	unsigned int i;
 
 	head_print(&snap->st);
@@ -303,17 +347,18 @@ static void page_print(const struct ctl_snapshot *snap)
 	members_print(snap);
 	voters_print(snap);
 	counters_print(&snap->st);
+	keys_print(&snap->st);
 	timeouts_warn(snap);
 	groups_warn(snap);
 	reads_print(&snap->st);
 	if (!snap->st.n_peers)
 		return;
 	if (snap->st.role == RAFT_ROLE_LEADER)
-		printf("  %-4s %-22s %-12s %-14s %-10s %10s %10s %8s %8s\n", "NODE",
-		       "ADDRESS", "ROLE", "HEARD", "STATE", "MATCH", "NEXT",
+		printf("  %-4s %-22s %-12s%s %-14s %-10s %10s %10s %8s %8s\n", "NODE",
+		       "ADDRESS", "ROLE", key, "HEARD", "STATE", "MATCH", "NEXT",
 		       "INFLIGHT", "PRIORITY");
 	else
-		printf("  %-4s %-22s %-12s %s\n", "NODE", "ADDRESS", "ROLE",
+		printf("  %-4s %-22s %-12s%s %s\n", "NODE", "ADDRESS", "ROLE", key,
 		       "HEARD");
 	for (i = 0; i < snap->st.n_peers; i++)
 		peer_print(snap, &snap->peers[i]);
@@ -321,6 +366,7 @@ static void page_print(const struct ctl_snapshot *snap)
 
 struct status_args {
 	bool json;
+	bool all;		/* nodes */
 	unsigned int printed;
 };
 
@@ -329,13 +375,8 @@ static int group_status(const char *group, void *arg)
 	struct status_args *args = arg;
 	struct ctl_snapshot snap;
 	struct raft_json j;
-	int fd, code;
+	int code = ctl_look(group, &snap);
 
-	code = ctl_attach(group, O_RDONLY, &fd);
-	if (code)
-		return code;
-	code = ctl_snapshot(fd, group, &snap);
-	close(fd);
 	if (code)
 		return code;
 	if (args->json) {
@@ -347,11 +388,11 @@ static int group_status(const char *group, void *arg)
 		page_print(&snap);
 	}
 	args->printed++;
-	return CTL_OK;
+	return args->all ? ctl_others(&snap, args->json) : CTL_OK;
 }
 
 /**
- * ctl_status() - raftctl status [NAME] [--json]
+ * ctl_status() - raftctl status [NAME] [--all] [--json]
  * @argc: as main's
  * @argv: as main's
  *
@@ -362,6 +403,7 @@ int ctl_status(int argc, char **argv)
 	static const struct option options[] = {
 		{ "group", required_argument, NULL, 'g' },
 		{ "json", no_argument, NULL, 'j' },
+		{ "all", no_argument, NULL, 'a' },
 		{ }
 	};
 	struct status_args args = { };
@@ -373,6 +415,8 @@ int ctl_status(int argc, char **argv)
 			group = optarg;
 		else if (c == 'j')
 			args.json = true;
+		else if (c == 'a')
+			args.all = true;
 		else
 			return CTL_USAGE;
 	}

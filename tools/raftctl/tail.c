@@ -31,10 +31,6 @@ struct tail_args {
 	bool json;
 };
 
-/* Return: whether to go on. */
-typedef bool (*record_fn)(const struct raft_record *r, const void *data,
-			  void *arg);
-
 static void record_json(const struct raft_record *r, const void *data)
 {
 	struct raft_json j;
@@ -71,7 +67,7 @@ static bool snapshot_print(const struct raft_record *r,
 		       (uint64_t)r->index, (uint64_t)r->term);
 	} else {
 		ctl_warn("a snapshot has the commands up to %" PRIu64
-			 "; going on behind it", (uint64_t)r->index);
+			 "; going on after it", (uint64_t)r->index);
 	}
 	return !ferror(stdout);
 }
@@ -103,12 +99,18 @@ static bool record_print(const struct raft_record *r, const void *data,
 	return !ferror(stdout) && (!args->count || --args->count);
 }
 
-/*
- * Records of one read(2).  Unknown fields behind the header are passed over, as
- * its size says.  Return: 1 to go on, 0 to end, or a negative errno.
+/**
+ * ctl_records() - go through the records of one read(2)
+ * @buf: the bytes
+ * @n: how many
+ * @fn: called for each record until it has enough
+ * @arg: for @fn
+ *
+ * Unknown fields after the header are passed over, as its size says.
+ *
+ * Return: 1 to go on, 0 to end, or a negative errno.
  */
-static int records_walk(const unsigned char *buf, size_t n, record_fn fn,
-			void *arg)
+int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg)
 {
 	struct raft_record r;
 	uint64_t step;
@@ -147,7 +149,7 @@ static bool is_read(int fd)
 }
 
 /* Read records until the end of the log if @fd does not wait, or @fn has enough. */
-static int log_walk(int fd, record_fn fn, void *arg)
+static int log_walk(int fd, ctl_record_fn fn, void *arg)
 {
 	bool waits = !(fcntl(fd, F_GETFL) & O_NONBLOCK);
 	unsigned char *buf = malloc(BUFFER);
@@ -175,7 +177,7 @@ static int log_walk(int fd, record_fn fn, void *arg)
 		else if (!n)
 			ret = 0;
 		else
-			ret = records_walk(buf, n, fn, arg);
+			ret = ctl_records(buf, n, fn, arg);
 		if (fflush(stdout))
 			ret = 0;
 	}

@@ -14,12 +14,14 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "../lib/conf.h"
+#include "../lib/key.h"
 #include "../lib/logfile.h"
 
 static bool spawn_ok(const char *program, const char *arg)
@@ -48,12 +50,49 @@ static void sbin_find(void)
 	free(more);
 }
 
+/* Where a module names those that it needs: "a,b". */
+static void needs_read(int fd, char *names, size_t size)
+{
+	static const char field[] = "\0depends=";
+	const char *at, *file;
+	struct stat st;
+
+	*names = '\0';
+	if (fstat(fd, &st) || !st.st_size)
+		return;
+	file = mmap(NULL, st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (file == MAP_FAILED)
+		return;
+	at = memmem(file, st.st_size, field, sizeof(field) - 1);
+	if (at) {
+		at += sizeof(field) - 1;
+		snprintf(names, size, "%.*s", (int)(file + st.st_size - at), at);
+	}
+	munmap((void *)file, st.st_size);
+}
+
+/* insmod loads the file alone. */
+static void needs_load(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char names[256], *name;
+
+	if (fd < 0)
+		return;
+	needs_read(fd, names, sizeof(names));
+	close(fd);
+	for (name = strtok(names, ","); name; name = strtok(NULL, ","))
+		spawn_ok("modprobe", name);
+}
+
 /* Load the module if its device is missing; a dynamic minor has no alias. */
 static void module_load(const char *path)
 {
 	if (!access(RAFT_DEVICE, F_OK))
 		return;
 	sbin_find();
+	if (path)
+		needs_load(path);
 	if (path ? spawn_ok("insmod", path) : spawn_ok("modprobe", "raft"))
 		return;
 	ctl_warn("%s %s did not work", path ? "insmod" : "modprobe",
@@ -232,6 +271,9 @@ static int start_fail(int error, const struct raft_conf *conf, const char *path,
 	else if (error == -ESTALE && log->blank && !(f->made[0] && f->made[1]))
 		ctl_warn("%s: the log is new, but there are snapshots of another log: move %s and %s away",
 			 conf->name, f->path[0], f->path[1]);
+	else if (error == -ESTALE)
+		ctl_warn("%s: %s belongs to another group or node, or its snapshots to another log: has Id or Node changed?  To begin anew, move the log and its snapshots away",
+			 conf->name, path);
 	else
 		return ctl_fail(RAFT_OP_START, error, conf->name, path);
 	return CTL_FAILED;
@@ -246,15 +288,8 @@ static void made_print(const struct raft_conf *conf, const char *path,
 	ctl_warn("%s: made a new log of %s in %s", conf->name, size, path);
 }
 
-/**
- * ctl_up_conf() - start a group
- * @conf: which
- * @opt: how
- *
- * Return: CTL_OK, or the exit code of a failure that has been explained.
- */
-int ctl_up_conf(const struct raft_conf *conf,
-		const struct ctl_up_options *opt)
+static int group_start(const struct raft_conf *conf, const struct ctl_up_options *opt,
+		       const struct raft_keyring *ring)
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 	struct snapshot_files snapshots;
@@ -281,6 +316,12 @@ int ctl_up_conf(const struct raft_conf *conf,
 		goto close_device;
 	}
 	ret = address_check(conf, &start, members);
+	if (!ret && !ctl_keys_plain(ring)) {
+		ret = ctl_keys_known(fd, conf->name);
+		start.keys = (uintptr_t)ring->key;
+		start.n_keys = ring->n;
+		start.key_size = sizeof(ring->key[0]);
+	}
 	if (ret)
 		goto close_device;
 	ret = log_open(conf, path, opt, &log);
@@ -318,16 +359,39 @@ close_device:
 	return ret;
 }
 
+/**
+ * ctl_up_conf() - start a group
+ * @conf: which
+ * @opt: how
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_up_conf(const struct raft_conf *conf,
+		const struct ctl_up_options *opt)
+{
+	struct raft_keyring ring;
+	int ret;
+
+	ret = ctl_keys_read(conf, conf->node, &ring);
+	if (!ret)
+		ret = group_start(conf, opt, &ring);
+	raft_keyring_wipe(&ring);
+	return ret;
+}
+
 static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 {
 	struct raft_conf conf;
 	char path[PATH_MAX];
+	int ret;
 
 	if (raft_conf_path(file, path, sizeof(path)))
 		return ctl_usage("up: \"%s\" is neither a name of a group nor a path",
 				 file);
-	if (raft_conf_load(&conf, path, node, stderr) ||
-	    raft_conf_node(&conf, stderr))
+	ret = raft_conf_load(&conf, path, node, stderr);
+	if (ret == -ENOENT)
+		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
+	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
 	opt->named = strcmp(file, path);
 	return ctl_up_conf(&conf, opt);

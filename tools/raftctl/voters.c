@@ -23,7 +23,14 @@ static bool votes(const struct raft_ioc_peer *p, bool old)
 	return !(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-static bool heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+/**
+ * ctl_heard() - does this node hear a member?
+ * @snap: the group
+ * @p: one of @snap->peers; this node hears itself unless it has failed
+ *
+ * Return: true if so.
+ */
+bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
 	const struct raft_ioc_status *st = &snap->st;
 
@@ -34,21 +41,46 @@ static bool heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p
 	return p->heard_ns < ASKS_WITHIN * st->election_timeout_ms * RAFT_NS_PER_MS;
 }
 
-static void count(const struct ctl_snapshot *snap, bool old, char *buf, size_t size)
+static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
 {
-	unsigned int i, all = 0, here = 0;
+	struct ctl_majority m = { };
+	unsigned int i;
 
 	for (i = 0; i < snap->st.n_peers; i++) {
 		if (!votes(&snap->peers[i], old))
 			continue;
-		all++;
-		here += heard(snap, &snap->peers[i]);
+		m.voters++;
+		m.heard += ctl_heard(snap, &snap->peers[i]);
 	}
+	m.needed = m.voters / 2 + 1;
+	return m;
+}
+
+/**
+ * ctl_majority() - how many voters there are, are heard and are needed
+ * @snap: the group
+ * @m: while two configurations are in force, of the one that lacks more (out)
+ */
+void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
+{
+	struct ctl_majority old;
+
+	*m = count(snap, false);
+	if (!(snap->st.state & RAFT_STATUS_JOINT))
+		return;
+	old = count(snap, true);
+	if (old.heard + m->needed < m->heard + old.needed)
+		*m = old;
+}
+
+static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, size_t size)
+{
+	struct ctl_majority m = count(snap, old);
+
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
-		snprintf(buf, size, "%u, of which %u are needed", all, all / 2 + 1);
+		snprintf(buf, size, "%u, of which %u are needed", m.voters, m.needed);
 	else
-		snprintf(buf, size, "%u of %u heard, %u needed", here, all,
-			 all / 2 + 1);
+		snprintf(buf, size, "%u of %u heard, %u needed", m.heard, m.voters, m.needed);
 }
 
 /**
@@ -65,12 +97,12 @@ bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 
 	if (!snap->st.n_peers)
 		return false;
-	count(snap, false, now, sizeof(now));
+	count_print(snap, false, now, sizeof(now));
 	if (!(snap->st.state & RAFT_STATUS_JOINT)) {
 		snprintf(buf, size, "%s", now);
 		return true;
 	}
-	count(snap, true, before, sizeof(before));
+	count_print(snap, true, before, sizeof(before));
 	snprintf(buf, size, "%s; and of the old ones %s", now, before);
 	return true;
 }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * raftdump.c - raftdump(8): checks and prints a log while no group uses it; files
- * with a snapshot are snapshot.c's.
+ * raftdump.c - raftdump(8): checks and prints a log while no group uses it.
  *
- * Owns nothing of the format: what is good, torn or damaged is decided by
- * kmod/core/disk.c, the same code that the kernel recovers with, and what a
- * configuration says by config_code.c.  Must never write to the file.
+ * Owns nothing of the format.  kmod/format/disk.c decides what is good, torn or damaged, and the
+ * kernel recovers with the same code.  Must never write to the file.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +16,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "disk.h"
+#include "format/disk.h"
 #include "raftdump.h"
 #include "util.h"
 
@@ -346,13 +344,13 @@ static void super_text(const struct raft_disk_scan *s)
 		       st->base.pos, st->base.lap);
 }
 
-/* What the kernel will do with a log that is damaged. */
+/* Say what the kernel will do with a damaged log. */
 static void damage_text(FILE *out, const struct raft_disk_scan *s)
 {
 	if (!s->mends)
 		fprintf(out, "the kernel refuses this log\n");
 	else if (s->reach == RAFT_REACH_LOST)
-		fprintf(out, "its term and vote, or what was behind entry %" PRIu64
+		fprintf(out, "its term and vote, or what followed entry %" PRIu64
 			", are not known: a leader must let it in\n",
 			s->tail.index);
 	else
@@ -361,13 +359,13 @@ static void damage_text(FILE *out, const struct raft_disk_scan *s)
 			"\n", s->tail.index + 1, s->reach, s->reach_term);
 }
 
-/* A boot has cut off what was damaged: the records are good, and not all. */
+/* A boot has truncated the damage, so all records are good, but some are missing. */
 static void reach_text(FILE *out, const struct raft_disk_scan *s)
 {
 	const struct raft_disk_state *st = &s->state;
 
 	if (st->reach == RAFT_REACH_LOST && s->tail.index)
-		fprintf(out, "not whole: what was behind entry %" PRIu64
+		fprintf(out, "not whole: what followed entry %" PRIu64
 			" is lost, and nobody knows how much\n", s->tail.index);
 	else if (st->reach < RAFT_REACH_NEW &&
 		 (st->reach_term > s->tail.term ||
@@ -547,7 +545,7 @@ int main(int argc, char **argv)
 	if (flock(d.fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
 		fprintf(stderr, "raftdump: %s: in use by a group, its last write may look torn\n",
 			path);
-	/* It may be printed to somebody who reads for hours: a group can start. */
+	/* The output may be read for hours, and a group must be able to start meanwhile. */
 	else
 		flock(d.fd, LOCK_UN);
 	if (!is_snapshot(d.fd, (u64)size))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raftdump.h - what the two kinds of files that raftdump reads share.
+ * raftdump.h - shared by the two parts of raftdump: logs and snapshots.
  */
 #ifndef _RAFTDUMP_H
 #define _RAFTDUMP_H

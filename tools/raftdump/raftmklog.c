@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * raftmklog.c - makes the log of a node as a test wants to find it.
+ * raftmklog.c - makes the log of a node for a test.
  *
- * Writes a file through kmod/core/disk.c: hard state and entries as the `log',
- * `term' and `commit' directives of a scenario ask for; an entry with a `c'
- * behind its term is a configuration of --members.  A test tool: it overwrites
- * what is in the file.
+ * Writes a file through kmod/format/disk.c.  Hard state and entries are given as in the `log',
+ * `term' and `commit' directives of a scenario.  A `c' after the term makes the entry a
+ * configuration of --members.  This is a test tool: it overwrites the file.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "disk.h"
+#include "format/disk.h"
 #include "util.h"
 
 /**

@@ -2,7 +2,7 @@
 /*
  * snapshot.c - raftdump(8) of a file with a snapshot.
  *
- * Owns nothing of the format: kmod/core/slot.c says what a head is, and the id in
+ * Owns nothing of the format: kmod/format/snapshot_head.c says what a head is, and the id in
  * it what the bytes are. Must never write to the file.
  */
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "raftdump.h"
-#include "slot.h"
+#include "format/snapshot_head.h"
 #include "util.h"
 
 static u8 chunk[256 * 1024];

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ask.c - reads, membership changes and transfers, and what their callers are
- * told.
+ * ask.c - reads, membership changes and transfers, and the answers that their callers get.
  *
- * The counterpart of propose.c for what is not a command.  A node has any number
- * of reads but one change and one transfer under way; the core refuses more.
+ * For commands see propose.c.  A node has any number of reads under way, but only one change and
+ * one transfer.  The core refuses more.
  */
 #include <stdlib.h>
 
@@ -41,11 +40,11 @@ static struct sim_prop *ask(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_read() - a caller wants to know all that was acknowledged before
+ * sim_read() - a caller wants to read everything that was acknowledged before
  * @s: simulation
  * @n: node
  * @name: of the read, or NULL
- * @lease: the leader's lease will do
+ * @lease: accept the answer of the leader's lease
  *
  * Return: the read.
  */
@@ -98,7 +97,7 @@ struct sim_prop *sim_transfer(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_ask_text() - what was asked, in words
+ * sim_ask_text() - a request, in words
  * @p: read, change or transfer
  * @buf: for the words
  * @size: bytes of @buf
@@ -130,10 +129,10 @@ const char *sim_ask_text(const struct sim_prop *p, char *buf, size_t size)
 }
 
 /**
- * sim_ask_come() - a read, change or transfer comes to the core
+ * sim_ask_come() - hand a read, change or transfer to the core
  * @s: simulation
  * @n: node that runs
- * @p: what was asked
+ * @p: the request
  */
 void sim_ask_come(struct sim *s, struct sim_node *n, struct sim_prop *p)
 {
@@ -205,7 +204,7 @@ static bool is_abort(const struct sim_prop *p)
 	       p->change->item[0].op == RAFT_OP_ABORT;
 }
 
-/* What a node has under way of this kind; of each one. */
+/* The change, abort or transfer that a node has under way. */
 static struct sim_prop **under_way(struct sim_node *n, const struct sim_prop *p)
 {
 	if (p->kind == SIM_TRANSFER)
@@ -213,7 +212,7 @@ static struct sim_prop **under_way(struct sim_node *n, const struct sim_prop *p)
 	return is_abort(p) ? &n->abort : &n->change;
 }
 
-/* The core took what was asked: the outcome follows, maybe in this step. */
+/* The core accepted the request.  It may be decided in this step already. */
 static void begin(struct sim *s, struct sim_node *n, struct sim_prop *p)
 {
 	struct sim_prop **slot = under_way(n, p);
@@ -279,7 +278,7 @@ static void ended(struct sim *s, struct sim_node *n, struct sim_prop **slot,
 }
 
 /**
- * sim_ask_update() - a step of the core may have decided something
+ * sim_ask_update() - answer the requests that a step of the core has decided
  * @s: simulation, with the update
  * @n: node, with its new status
  */
@@ -302,7 +301,7 @@ void sim_ask_update(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_ask_lost() - a node forgets its callers; their outcome is set already
+ * sim_ask_lost() - a node forgets its callers, whose outcomes are set already
  * @n: node
  */
 void sim_ask_lost(struct sim_node *n)

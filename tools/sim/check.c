@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check.c - what must hold, looked at after every event.
+ * check.c - rules that must always hold, checked after every event.
  *
- * Owns what an outside observer of the whole cluster knows: who led which term,
- * who voted for whom, what is committed, what was applied.  Never reads the
- * core's own account of these where it can look itself: it follows the logs by
- * the batches that go to disk.
+ * Owns the knowledge of an observer who sees the whole cluster: the leader of each term, all votes,
+ * and the committed log.  Where it can look itself it does not trust the core's status.  So it
+ * follows the logs by the batches that go to disk.
  *
- * A log is compared by one number: the chain of an entry is a hash over the
- * log up to it, so equal chains mean equal logs, and every check costs the
- * same for long logs as for short ones.  It leaves the commands out, as a witness
- * does: each is compared for itself.
+ * The chain of an entry is a hash over the log up to that entry.  Equal chains mean equal logs, so
+ * a check costs the same for long and short logs.  The hash leaves out the commands, as a witness
+ * does.  Commands are compared one by one.
  *
- * Election safety, leader append-only, log matching, leader completeness and
- * state machine safety are figure 3 of the paper; the rest are the promises of
- * design.md: monotonic term and commit, one vote a term, what is acknowledged
- * is durable on a majority.  What is applied is
- * in check_apply.c, configurations and reads are in check_config.c.
+ * Election safety, leader append-only, log matching, leader completeness and state machine safety
+ * are figure 3 of the paper.  The project also promises that term and commit index never go back,
+ * that a node votes once a term, and that acknowledged entries are durable on a majority.  Applied
+ * commands are checked in check_apply.c, configurations and reads in check_config.c.
  */
 #include <stdlib.h>
 
@@ -24,7 +21,7 @@
 
 typedef unsigned long long ull;
 
-/* Numbers to numbers, open addressing; key 0 is not used. */
+/* A map from numbers to numbers, with open addressing.  Key 0 is not used. */
 struct map {
 	u64 *key;
 	u64 *value;
@@ -33,8 +30,8 @@ struct map {
 };
 
 /*
- * All logs that have an entry of this term here are equal up to here, and so is
- * what it says, where it was not left out.
+ * Logs that have an entry of this term at this index are equal up to here.  The entry has the same
+ * command in all of them, except where a witness has left it out.
  */
 struct version {
 	u64 term;
@@ -54,7 +51,7 @@ struct check {
 	struct position *at;		/* by index */
 	u64 cap_at;
 	u64 *chain;			/* committed, by index */
-	u64 *term;			/* in which term that was seen first */
+	u64 *term;			/* term in which each was first seen to be committed */
 	struct chk_log log;		/* committed */
 	u64 committed;
 	u64 cap;
@@ -78,7 +75,7 @@ static void map_grow(struct map *m)
 	free(old.value);
 }
 
-/* The value of a key, made 0 if it is new. */
+/* The value of a key.  A new key has the value 0. */
 static u64 *map_slot(struct map *m, u64 key)
 {
 	u32 i;
@@ -96,7 +93,7 @@ static u64 *map_slot(struct map *m, u64 key)
 }
 
 /**
- * check_new() - an observer who has seen nothing
+ * check_new() - an observer that has seen nothing
  *
  * Return: the observer.
  */
@@ -130,7 +127,7 @@ void check_free(struct check *c)
 }
 
 /**
- * check_committed() - how far anybody has committed
+ * check_committed() - last index that any node has committed
  * @s: simulation
  *
  * Return: index.
@@ -141,11 +138,11 @@ u64 check_committed(const struct sim *s)
 }
 
 /**
- * check_has_committed() - does a disk hold something that is committed?
+ * check_has_committed() - does the disk of a node have a committed entry?
  * @s: simulation
- * @n: whose disk
+ * @n: node
  *
- * Return: true if so: no leader empties it.
+ * Return: true if so.  Then no leader may empty it.
  */
 bool check_has_committed(const struct sim *s, const struct sim_node *n)
 {
@@ -154,11 +151,11 @@ bool check_has_committed(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * check_committed_chain() - the committed log up to an index, as one number
+ * check_committed_chain() - the chain of a committed entry
  * @s: simulation
- * @index: the index
+ * @index: of the entry
  *
- * Return: the number, 0 if @index is not committed.
+ * Return: the chain, 0 if @index is not committed.
  */
 u64 check_committed_chain(const struct sim *s, u64 index)
 {
@@ -168,11 +165,11 @@ u64 check_committed_chain(const struct sim *s, u64 index)
 }
 
 /**
- * check_chain() - the number that stands for a log up to an entry
- * @before: that of the entry before, 0 for the first
+ * check_chain() - the chain of an entry
+ * @before: the chain of the entry before, 0 for the first
  * @e: the entry
  *
- * Return: the number.
+ * Return: the chain.
  */
 u64 check_chain(u64 before, const struct raft_entry *e)
 {
@@ -184,7 +181,7 @@ u64 check_chain(u64 before, const struct raft_entry *e)
 	return sim_hash(h, e->serial << 16 ^ e->origin << 8 ^ e->type);
 }
 
-/* What is known of an entry, made if nothing is. */
+/* What the observer knows of an entry.  A new position is empty. */
 static struct version *version(struct check *c, u64 index, u64 term, u64 chain)
 {
 	struct position *p;
@@ -213,7 +210,7 @@ static struct version *version(struct check *c, u64 index, u64 term, u64 chain)
 	return v;
 }
 
-/* Log matching: one history per (index, term). */
+/* Log matching: an entry with this index and term has only one history. */
 static void check_match(struct sim *s, struct sim_node *n, u64 index,
 			const struct raft_entry *e, u64 chain)
 {
@@ -241,7 +238,7 @@ static void log_room(struct chk_log *log)
 	log->conf = sim_grow(log->conf, log->cap * sizeof(u32));
 }
 
-/* Entry @i + 1 of one log becomes the next of another. */
+/* Copy entry @i + 1 from one log to the end of another. */
 static void log_copy(struct chk_log *to, const struct chk_log *from, u32 i)
 {
 	log_room(to);
@@ -274,10 +271,10 @@ static void log_cut(struct chk_log *log, u64 n)
 }
 
 /**
- * check_current() - a node is about to learn that its snapshot is another one
+ * check_current() - a node is about to make another snapshot current
  * @n: node
  *
- * A bare one has no commands, whatever the log had.
+ * A bare snapshot has no commands, even if the log had them.
  */
 void check_current(struct sim_node *n)
 {
@@ -288,8 +285,8 @@ void check_current(struct sim_node *n)
 }
 
 /*
- * The log of a node begins behind an entry that is in a snapshot.  What it had
- * before that must be what is committed, and so is what it had not.
+ * A snapshot has replaced the beginning of a node's log.  All entries before the log must be the
+ * committed ones, whether the node had them or not.
  */
 static void log_base(struct sim *s, struct sim_node *n, u64 base, u64 term)
 {
@@ -314,11 +311,11 @@ static void log_base(struct sim *s, struct sim_node *n, u64 base, u64 term)
 }
 
 /**
- * check_persist() - a node's log changed in memory
+ * check_persist() - a step has changed the log of a node in memory
  * @s: simulation
  * @n: node, with its new status
  * @old: its status before the step
- * @p: what changed
+ * @p: the change
  */
 void check_persist(struct sim *s, struct sim_node *n,
 		   const struct raft_status *old, const struct raft_persist *p)
@@ -363,7 +360,7 @@ static u64 chain_at(const struct sim_node *n, u64 index)
 	return index && index <= n->log.n ? n->log.chain[index - 1] : 0;
 }
 
-/* A leader of a later term that lacks what is committed now. */
+/* Leader completeness: no leader of a later term may lack an entry that is committed now. */
 static void check_leaders_have(struct sim *s, struct sim_node *n, u64 index)
 {
 	u32 i;
@@ -390,7 +387,7 @@ static void committed_room(struct check *c, u64 index)
 	c->term = sim_grow(c->term, c->cap * sizeof(*c->term));
 }
 
-/* State machine safety: all that is committed anywhere is one log. */
+/* State machine safety: there is only one committed log. */
 static void check_commit(struct sim *s, struct sim_node *n, u64 commit,
 			 bool boot)
 {
@@ -441,7 +438,7 @@ static void check_vote(struct sim *s, struct sim_node *n, u64 term,
 			 n->id, candidate, (ull)term);
 }
 
-/* It is so now, or was until this step told it to leave the office. */
+/* Is the node a leader, or was it one until this step made it step down? */
 static bool leads_term(struct sim *s, const struct sim_node *n, u64 term)
 {
 	if (n->st.term != term)
@@ -456,7 +453,7 @@ static bool is_of(const struct raft_msg *m, const struct raft_snapshot *of)
 }
 
 /**
- * check_sent() - a message leaves: is its promise true?
+ * check_sent() - a message leaves: is it true?
  * @s: simulation
  * @n: sender
  * @m: message
@@ -494,7 +491,7 @@ void check_sent(struct sim *s, struct sim_node *n, const struct raft_msg *m)
 					      chain_at(n, m->index)))
 			sim_fail(s, "node %u acknowledges entry %llu, which is not on its disk",
 				 n->id, (ull)m->index);
-		/* Which may be damaged, and the log would not know of it. */
+		/* The entry may be damaged on the disk, and the log would not know it. */
 		if (m->index > n->disk.n)
 			sim_fail(s, "node %u acknowledges entry %llu, which only its snapshot has",
 				 n->id, (ull)m->index);
@@ -560,7 +557,7 @@ static void check_leader(struct sim *s, struct sim_node *n)
 			 n->id, (ull)term, (ull)i, (ull)c->term[i]);
 }
 
-/* Trap 14.  Only a peer that booted anew begins again. */
+/* Trap 14.  A match index goes back only after a restart of the peer. */
 static void check_match_grows(struct sim *s, struct sim_node *n,
 			      const struct raft_peer_status *was,
 			      const struct raft_peer_status *is)
@@ -576,7 +573,7 @@ static void check_match_grows(struct sim *s, struct sim_node *n,
 			 n->id, is->id, (ull)was->match, (ull)is->match);
 }
 
-/* Both lists are in ascending order of ids, but members come and go. */
+/* Both lists are sorted by id, but members come and go. */
 static void check_peers(struct sim *s, struct sim_node *n,
 			const struct raft_status *old)
 {
@@ -593,7 +590,7 @@ static void check_peers(struct sim *s, struct sim_node *n,
 	}
 }
 
-/* Or a boot would need memory for all that was evicted. */
+/* Else a boot would need memory for all evicted entries. */
 static void check_hint(struct sim *s, struct sim_node *n)
 {
 	const struct sim_disk *d = &n->disk;
@@ -670,7 +667,7 @@ void check_boot(struct sim *s, struct sim_node *n)
 		log_base(s, n, d->base, d->base_term);
 	for (i = (u32)d->base; i < d->n && !s->failed[0]; i++) {
 		log_add(&n->log, &d->e[i], d->chain[i]);
-		/* The snapshot has it with its command. */
+		/* The snapshot has the entry with its command. */
 		if (i < snap->index && !raft_snapshot_is_bare(snap))
 			n->log.bare = 0;
 		check_match(s, n, i + 1, &d->e[i], d->chain[i]);

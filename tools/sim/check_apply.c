@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check_apply.c - what is applied, and what proposers are told of it, always.
+ * check_apply.c - rules for applied entries, and for the answers that proposers get.
  *
- * The rules of kmod/core/session.c and client.c, told once more by one who did
- * not write them: every entry has one fate, the same on every node, and every
- * command is applied once, in the order of its origin.
+ * Tells the rules of kmod/core/dedup.c and client_session.c a second time, in other words.  Every
+ * entry has one fate, the same on every node.  Every command is applied once, in the order of its
+ * origin.
  */
 #include <stdlib.h>
 
@@ -44,7 +44,7 @@ struct check_apply {
 };
 
 /**
- * check_apply_new() - an observer who has seen nothing applied
+ * check_apply_new() - an observer that has seen nothing applied
  *
  * Return: the observer.
  */
@@ -94,7 +94,7 @@ static void client_open(struct check_apply *c, u64 index)
 	*slot = (struct client) { .id = index, .used = index };
 }
 
-/* The rule of client.c; a copy has the answer of what was applied. */
+/* The rule of client_session.c.  A copy gets the answer of the first command. */
 static u8 client_fate(struct check_apply *c, const struct raft_entry *e, u64 index)
 {
 	struct client *cl = client(c, e->client);
@@ -183,7 +183,7 @@ static void check_fate(struct sim *s, struct sim_node *n, u64 index,
 			   "applied" : "dropped");
 }
 
-/* Where a client's command was applied before, by what is committed. */
+/* Where the committed log first applied a client's command. */
 static void check_repeated(struct sim *s, struct sim_node *n)
 {
 	const struct raft_update *up = &s->up;
@@ -275,10 +275,10 @@ void check_passed(struct sim *s, struct sim_node *n, u64 first, u64 last)
 }
 
 /**
- * check_replayed() - a state machine catches up with its node
+ * check_replayed() - the state machine of a node catches up with its node
  * @s: simulation
  * @n: node
- * @from: it has the state of this index
+ * @from: the state machine has the state of this index
  */
 void check_replayed(struct sim *s, struct sim_node *n, u64 from)
 {
@@ -345,11 +345,11 @@ u64 check_find(const struct sim *s, u64 id)
 }
 
 /**
- * check_is_fate() - is a proposal applied where its caller was told?
+ * check_is_fate() - is a proposal applied at the index that its caller was told?
  * @s: simulation
  * @p: proposal with an index
  *
- * Return: true if it is there, or what it repeated.
+ * Return: true if it is there, or the command that it repeated.
  */
 bool check_is_fate(const struct sim *s, const struct sim_prop *p)
 {
@@ -366,7 +366,7 @@ bool check_is_fate(const struct sim *s, const struct sim_prop *p)
 	return d->payload == p->payload;
 }
 
-/* The state machine is what all others had at this index. */
+/* The state machine must have the state that all others had at this index. */
 static void check_machine(struct sim *s, struct sim_node *n, u64 index)
 {
 	const struct check_apply *c = s->applied;
@@ -412,7 +412,7 @@ void check_installed(struct sim *s, struct sim_node *n, bool boot)
 		n->stateless = false;
 		n->applied = index;
 	}
-	/* What it lacks may have passed at the boot. */
+	/* Entries that the node lacks may have passed at the boot. */
 	if (!raft_snapshot_is_bare(&n->disk.snap.of) && !n->stateless &&
 	    !(boot && n->st.bare))
 		check_machine(s, n, n->applied);

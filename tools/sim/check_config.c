@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * check_config.c - what must hold of configurations, reads and leases, always.
+ * check_config.c - rules for configurations, reads and leases.
  *
- * Follows the configuration of each node by the entries of its log, as check.c
- * follows the log, and compares with what the core says.  A configuration is in
- * force from the moment it is in the log (Raft 6), so the last one there is it;
- * cutting the log brings the one before back (trap 22).
+ * Follows the configuration of each node by the entries of its log, and compares it with the one
+ * that the core uses.  A configuration is in force as soon as it is in the log (Raft 6).  So the
+ * last one in the log counts, and after a truncation the one before it (trap 22).
  */
 #include "sim.h"
 
@@ -40,8 +39,8 @@ bool check_joint(const struct raft_membership *c)
 }
 
 /**
- * check_votes() - has a member a vote?
- * @m: member, NULL if it is none
+ * check_votes() - does a member vote?
+ * @m: member, or NULL
  *
  * Return: true if it votes in one of the halves.
  */
@@ -67,7 +66,7 @@ const struct raft_member *check_member(const struct raft_membership *c, u32 id)
 	return NULL;
 }
 
-/* How many vote in one half of one configuration and not in one of another. */
+/* How many nodes vote in one half of one configuration and not in a half of another. */
 static u32 voters_beyond(const struct raft_membership *a, enum half half_a,
 			 const struct raft_membership *b, enum half half_b)
 {
@@ -125,7 +124,7 @@ static bool read_config(struct sim *s, struct sim_node *n, u64 index,
 	const struct raft_entry *e = sim_entry(n, index);
 	const struct sim_payload *p = e ? e->payload : NULL;
 
-	/* In force or not, it was committed before it was dropped. */
+	/* It was committed before it was dropped, whether it is in force or not. */
 	if (!e && index <= n->log.base) {
 		check_config_before(s, index, c);
 		if (c->index == index)
@@ -152,9 +151,8 @@ static u64 last_config(const struct sim_node *n)
  * @index: of the entry
  * @old: the node's status before the step
  *
- * A leader changes nothing before it has committed in its term (trap 20), and
- * has one change that is not committed at a time (trap 21), unless it takes that
- * back.
+ * A leader changes the members only after it has committed an entry in its term (trap 20).  It has
+ * one uncommitted change at a time (trap 21), unless it takes that one back.
  */
 void check_config_append(struct sim *s, struct sim_node *n, u64 index,
 			 const struct raft_status *old)
@@ -178,7 +176,7 @@ void check_config_append(struct sim *s, struct sim_node *n, u64 index,
 			 n->id, (ull)term);
 }
 
-/* Is the snapshot gone that the log goes on from? */
+/* Is the snapshot gone that comes before the log? */
 static bool snapshot_gone(const struct sim_node *n)
 {
 	return n->st.wants > n->st.snapshot;
@@ -188,7 +186,7 @@ static void initial(const struct sim *s, const struct sim_node *n,
 		    struct raft_membership *c)
 {
 	memset(c, 0, sizeof(*c));
-	/* Every snapshot has the one of its time. */
+	/* Every snapshot has the configuration of its index. */
 	if ((n->member && !n->blank) || (n->log.base && !snapshot_gone(n)))
 		c->n = sim_initial(s, c->m);
 }
@@ -198,9 +196,9 @@ static void initial(const struct sim *s, const struct sim_node *n,
  * @s: simulation
  * @n: node
  *
- * Only who votes in its own configuration does (trap 25), or in an earlier one
- * that is not known to be over: nobody else may have the entry that takes its
- * vote, and then nobody else can be elected (thesis 4.2.2).
+ * The node must vote in its own configuration (trap 25), or in an earlier one that may still be in
+ * force.  In the second case it may be the only node with the entry that takes its vote away, and
+ * then no other node can be elected (thesis 4.2.2).
  */
 void check_campaign(struct sim *s, struct sim_node *n)
 {
@@ -233,7 +231,7 @@ void check_config_step(struct sim *s, struct sim_node *n)
 	struct raft_membership c;
 	u64 index = last_config(n);
 
-	/* What its snapshot said is gone with that. */
+	/* The configuration of a lost snapshot is gone, too. */
 	if (snapshot_gone(n) && index <= n->log.base)
 		index = 0;
 	if (now->index != index) {
@@ -262,7 +260,7 @@ void check_config_step(struct sim *s, struct sim_node *n)
 	n->conf = *now;
 }
 
-/* Two majorities in a row must have a node in common. */
+/* Two successive majorities must have a node in common. */
 static bool may_follow(const struct raft_membership *a,
 		       const struct raft_membership *b)
 {
@@ -276,7 +274,7 @@ static bool may_follow(const struct raft_membership *a,
 	return distance(a, HALF_NEW, b, HALF_NEW) <= 1;
 }
 
-/* It is committed first, and can still end without a new voter. */
+/* The change is committed first, and can still end without a new voter. */
 static bool may_be_given_up(const struct raft_change *c)
 {
 	enum raft_change_op op = c->item[0].op;
@@ -285,7 +283,7 @@ static bool may_be_given_up(const struct raft_change *c)
 			     op == RAFT_OP_ADD_WITNESS);
 }
 
-/* Which change asked for a committed configuration must not have failed. */
+/* The change that asked for a committed configuration must not have failed. */
 static void remember_change(struct sim *s, struct sim_node *n, u64 index)
 {
 	const struct raft_entry *e = sim_entry(n, index);
@@ -333,7 +331,7 @@ void check_config_committed(struct sim *s, struct sim_node *n, u64 first,
 	}
 }
 
-/* A disk that was wiped or damaged since had it when it said so. */
+/* A disk that was wiped or damaged later had the entry when the node acknowledged it. */
 static bool had(const struct sim *s, u32 id, u64 index, u64 chain)
 {
 	const struct sim_node *m = s->by_id[id];
@@ -344,7 +342,7 @@ static bool had(const struct sim *s, u32 id, u64 index, u64 chain)
 	       (index <= m->n_lost && m->lost[index - 1] == chain);
 }
 
-/* A node that was a witness has the entry, but not what it says. */
+/* A node that was a witness has the entry, but not its command. */
 static bool lacks_command(const struct sim *s, u32 id, u64 index)
 {
 	const struct sim_disk *d = &s->by_id[id]->disk;
@@ -354,7 +352,7 @@ static bool lacks_command(const struct sim *s, u32 id, u64 index)
 	return index <= d->n && raft_entry_is_bare(&d->e[index - 1]);
 }
 
-/* And the command is on the disk of one of them. */
+/* One of them must have the command on its disk. */
 static bool half_has(const struct sim *s, const struct raft_membership *c,
 		     enum half half, u64 index, u64 chain)
 {
@@ -382,16 +380,15 @@ static bool majority_has(const struct sim *s, const struct sim_node *n,
 }
 
 /**
- * check_majority() - what is committed is durable on a majority of the voters
+ * check_majority() - committed entries are durable on a majority of the voters
  * @s: simulation
  * @n: node that commits, with its new status
- * @index: up to here
- * @before: what was committed before
+ * @index: last index that it has committed
+ * @before: the same before the step
  *
- * Those of the configuration in force at that node; of a joint one, both.  A
- * step that appends a configuration may have committed before that or after,
- * but what it replaces was committed by its own majority, unless it was taken
- * back.
+ * The voters are those of the configuration in force at that node, and of a joint one both halves.
+ * A step that appends a configuration may have committed entries before or after that.  The
+ * configuration that it replaces was committed by its own majority, unless it was taken back.
  */
 void check_majority(struct sim *s, struct sim_node *n, u64 index, u64 before)
 {
@@ -417,8 +414,8 @@ void check_majority(struct sim *s, struct sim_node *n, u64 index, u64 before)
  * @n: node that answers
  * @p: the read, with its index
  *
- * Everything acknowledged to anybody before the read began is in what that node
- * has applied (traps 41 to 44).
+ * The node must have applied every command that was acknowledged before the read began (traps 41
+ * to 44).
  */
 void check_read(struct sim *s, struct sim_node *n, const struct sim_prop *p)
 {
@@ -440,8 +437,8 @@ static bool leads(const struct sim_node *n)
  * @s: simulation
  * @n: node, with its new status
  *
- * While a lease lasts nobody else leads in a later term.  That needs neither a write
- * nor a read to be seen.  Who stands still keeps its lease, and may answer by it later.
+ * While a lease lasts, no node leads in a later term.  This can be checked without a write or a
+ * read.  A leader that stands still keeps its lease, and may answer by it later.
  */
 void check_lease(struct sim *s, const struct sim_node *n)
 {
@@ -469,7 +466,7 @@ void check_lease(struct sim *s, const struct sim_node *n)
 	}
 }
 
-/* Is a configuration what one item of a change asked for? */
+/* Is a configuration the result of one item of a change? */
 static bool as_asked(const struct raft_membership *c,
 		     const struct raft_change_item *item)
 {
@@ -496,7 +493,7 @@ static bool as_asked(const struct raft_membership *c,
 	return false;
 }
 
-/* The configuration behind that at an index, if the log of a node has one. */
+/* The configuration after the one at an index, if the log of a node has one. */
 static bool taken_back(struct sim *s, struct sim_node *n, u64 index)
 {
 	struct raft_membership c;
@@ -510,13 +507,13 @@ static bool taken_back(struct sim *s, struct sim_node *n, u64 index)
 }
 
 /**
- * check_change() - the caller of a change is told what became of it
+ * check_change() - the caller of a change gets its outcome
  * @s: simulation
  * @n: node that was asked
  * @p: the change, with its outcome
  *
- * What is in force is as it was asked, and what failed was never in force but
- * for what an abort took back, or a learner that did not come to vote.
+ * A change that succeeded must be in force.  One that failed must never have been, except for a
+ * change that was taken back, or a learner that did not become a voter.
  */
 void check_change(struct sim *s, struct sim_node *n, const struct sim_prop *p)
 {

@@ -6,7 +6,7 @@
 
 #include "sim.h"
 
-/* Chunks of log memory go round: a boot must not cost megabytes. */
+/* Chunks are used again, because each boot would cost megabytes. */
 static struct spare_chunk {
 	struct spare_chunk *next;
 } *spare_chunks;
@@ -27,7 +27,7 @@ struct raft_log_chunk *sim_chunk_get(void)
 }
 
 /**
- * sim_chunk_put() - a log needs it no more
+ * sim_chunk_put() - a log no longer needs a chunk
  * @chunk: of sim_chunk_get()
  */
 void sim_chunk_put(struct raft_log_chunk *chunk)

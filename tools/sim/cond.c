@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cond.c - is a condition of a scenario true, and if not, what is?
+ * cond.c - conditions of scenarios: is one true, and what is the case if not?
  *
- * Looks and never changes anything.  Of a node that does not run nothing is
- * true, not even an inequality.
+ * Looks and never changes anything.  If a node does not run, every condition on it is false, even
+ * an inequality.
  */
 #include <stdlib.h>
 
@@ -251,9 +251,8 @@ static bool same_log(const struct sim_node *a, const struct sim_node *b)
 }
 
 /*
- * The members of the cluster now, as far as anybody can know: those of the
- * configuration in force at the leader of the latest term, or without a leader
- * at the node with the latest log.
+ * The members of the cluster, as far as they can be known: those of the configuration in force at
+ * the leader of the latest term.  Without a leader: at the node with the latest log.
  */
 static const struct raft_membership *members(const struct sim *s)
 {
@@ -316,7 +315,7 @@ static bool cond_failed(struct sim *s, const struct scn_cond *c,
  * sim_cond() - does a condition hold now?
  * @s: simulation
  * @c: condition
- * @got: what is the case, for the message
+ * @got: filled with what is the case
  * @size: bytes of @got
  *
  * Return: true if it holds.

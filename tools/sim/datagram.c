@@ -5,13 +5,15 @@
  * Between two nodes are the real frag.c and frag_sent.c.  Each datagram is lost,
  * doubled or late on its own, and takes the time at its sender that it needs at
  * 1 Gbit/s.  Their bytes are zeroes: what a message says is in struct sim_msg, to
- * which each part of it refers.
+ * which each part of it refers.  In a group with a key they are sealed, and a copy counts
+ * once.
  *
  * The thread of a paused node still puts messages together; they wait in its inbox.
  */
 #include <stdlib.h>
 
-#include "frag.h"
+#include "format/frag.h"
+#include "format/seal.h"
 #include "sim.h"
 
 #define GRAM_NS		10000	/* 1250 bytes at 1 Gbit/s */
@@ -23,13 +25,25 @@ struct sim_gram {
 	u8 b[RAFT_DATAGRAM_MAX];
 };
 
-/* What one node knows of the datagrams from and to another. */
+/*
+ * What one node knows of the datagrams from and to another.  Each counts what it sealed by
+ * itself here, which is as good as one count for all.
+ */
 struct sim_end {
 	struct raft_frag_peer peer;
 	struct raft_frag_mem mem;
+	struct raft_seen seen;
+	u64 sealed[2];
 };
 
 static const u8 zeroes[RAFT_MAX_MSG_BYTES];
+static const struct raft_key key = { .id = 0x6b657921, .secret = "the key of simulated groups" };
+
+/* Bytes of a message in a datagram. */
+static u32 part_of(const struct sim *s)
+{
+	return s->net.sealed ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
+}
 
 static struct sim_end *end_of(struct sim *s, u32 id, u32 other)
 {
@@ -37,7 +51,7 @@ static struct sim_end *end_of(struct sim *s, u32 id, u32 other)
 
 	if (!*end) {
 		*end = sim_alloc(sizeof(**end));
-		raft_frag_init(&(*end)->peer, &(*end)->mem);
+		raft_frag_init(&(*end)->peer, &(*end)->mem, part_of(s));
 	}
 	return *end;
 }
@@ -99,6 +113,39 @@ static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 		fly(s, g, msg);
 }
 
+/* Lays a datagram into @g, sealed if the group has a key. */
+static void lay(struct sim *s, struct sim_gram *g,
+		const struct raft_frag_part *part, bool bulk)
+{
+	struct sim_end *end;
+
+	if (!s->net.sealed) {
+		memcpy(g->b, &part->h, sizeof(part->h));
+		memcpy(g->b + sizeof(part->h), part->data[0], part->len[0]);
+		g->len = (u32)sizeof(part->h) + part->len[0];
+		return;
+	}
+	end = end_of(s, g->from, g->to);
+	g->len = raft_seal(g->b, part, &key,
+			   ++end->sealed[bulk] | (bulk ? RAFT_SEAL_BULK : 0), 0);
+}
+
+/* False if it came before. */
+static bool unseal(struct sim *s, struct sim_gram *g, const struct raft_frag *f)
+{
+	struct raft_seen *seen;
+
+	if (f->part != RAFT_FRAG_SEALED)
+		return true;
+	seen = &end_of(s, g->to, g->from)->seen;
+	if (raft_seen_copy(seen, f))
+		return false;
+	if (!raft_seal_open(g->b, f, &key))
+		sim_fail(s, "node %u cannot open a datagram", g->to);
+	raft_seen_mark(seen, f);
+	return true;
+}
+
 static void put_part(struct sim *s, struct sim_msg *msg,
 		     const struct raft_frag_burst *b, u32 i, bool poll)
 {
@@ -108,6 +155,7 @@ static void put_part(struct sim *s, struct sim_msg *msg,
 		.to = msg->m.to,
 		.from_inc = msg->m.from_inc,
 		.id = b->id,
+		.part = part_of(s),
 		.total = b->total,
 		.head_len = b->total,
 		.head = zeroes,
@@ -116,16 +164,15 @@ static void put_part(struct sim *s, struct sim_msg *msg,
 	struct raft_frag_part part;
 
 	raft_frag_cut(&part, &m, i, b->round, poll);
-	memcpy(g.b, &part.h, sizeof(part.h));
-	g.len = (u32)sizeof(part.h) + part.len[0];
+	lay(s, &g, &part, msg->m.n_entries);
 	put(s, &g, msg);
 }
 
-/* As raft_burst_send() does it. */
+/* As raft_gso_send() does it. */
 static void burst(struct sim *s, struct sim_msg *msg,
 		  const struct raft_frag_burst *b)
 {
-	u32 i, copies, last = raft_frag_count(b->total);
+	u32 i, copies, last = raft_frag_count(b->total, part_of(s));
 
 	while (last-- > 1 && !(b->want[last / 64] >> last % 64 & 1))
 		;
@@ -188,7 +235,7 @@ void sim_datagram_send(struct sim *s, struct sim_msg *msg)
 		send_long(s, p, msg, total);
 		return;
 	}
-	n = raft_frag_count(total);
+	n = raft_frag_count(total, part_of(s));
 	b.total = total;
 	b.want[0] = U64_MAX >> (64 - n);
 	b.polls = n > 1;
@@ -252,13 +299,15 @@ static void add(struct sim *s, struct raft_frag_peer *p,
 	sim_deliver(s, msg);
 }
 
-static void take(struct sim *s, const struct sim_gram *from, struct sim_msg *msg)
+static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 {
 	struct sim_gram g = { .from = from->to, .to = from->from };
 	const struct sim_node *n = s->by_id[from->to];
+	struct raft_frag_part part = { .len[0] = 0 };
 	struct raft_wire_ask ask;
 	struct raft_frag_peer *p;
 	struct raft_frag f;
+	u32 len;
 
 	if (!n || !n->running || n->failed)
 		return;
@@ -266,15 +315,20 @@ static void take(struct sim *s, const struct sim_gram *from, struct sim_msg *msg
 		sim_fail(s, "node %u refuses a datagram", n->id);
 		return;
 	}
+	if (!unseal(s, from, &f))
+		return;
 	p = &end_of(s, from->to, from->from)->peer;
 	if (f.ask)
 		answer(s, p, &f);
 	else
 		add(s, p, &f, msg);
 	/* It may have failed meanwhile; it has not crashed. */
-	g.len = raft_frag_ask(p, &f, s->now, n->incarnation, &ask);
-	if (g.len) {
-		memcpy(g.b, &ask, g.len);
+	len = raft_frag_ask(p, &f, s->now, n->incarnation, &ask);
+	if (len) {
+		part.h = ask.h;
+		part.data[0] = (const u8 *)ask.got;
+		part.len[0] = len - (u32)sizeof(ask.h);
+		lay(s, &g, &part, false);
 		put(s, &g, NULL);
 	}
 	go_on(s, p);

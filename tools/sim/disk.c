@@ -2,10 +2,9 @@
 /*
  * disk.c - the write-ahead log of a simulated node, and its faults.
  *
- * Batches become durable in order.  One group is in flight at a time, what
- * comes meanwhile gathers for the next (group commit), as kmod/wal.c does.  A
- * write is made of units: the hard state, the truncation, each entry; a crash
- * leaves the first so many units of the group in flight.
+ * Batches become durable in order.  One group of them is in flight at a time, and later ones gather
+ * for the next group, as in kmod/wal/writer.c.  A write has units: the hard state, the truncation,
+ * and each entry.  After a crash only the first units of the group in flight are there.
  */
 #include <stdlib.h>
 
@@ -47,7 +46,7 @@ static struct sim_write *new_write(struct sim_node *n,
 }
 
 /**
- * sim_disk_room() - what the log still takes
+ * sim_disk_room() - room in the log
  * @n: node
  *
  * Return: bytes, as in struct raft_event; U64_MAX if the disk is not limited.
@@ -95,11 +94,11 @@ void sim_disk_submit(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_disk_part() - a part of a snapshot is to be stored, or all to be current
+ * sim_disk_part() - store a part of a snapshot, or make the snapshot current
  * @s: simulation
  * @n: node
  * @up: with RAFT_UP_CHUNK or RAFT_UP_INSTALL
- * @part: the bytes, or NULL for the latter
+ * @part: the bytes; NULL with RAFT_UP_INSTALL
  */
 void sim_disk_part(struct sim *s, struct sim_node *n,
 		   const struct raft_update *up, struct sim_payload *part)
@@ -137,7 +136,7 @@ static void start_read(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_start() - put what gathered, or hung, under way
+ * sim_disk_start() - begin the next write, with all batches that wait
  * @s: simulation
  * @n: node
  */
@@ -230,7 +229,7 @@ static void durable_base(struct sim *s, struct sim_node *n, u64 base, u64 term)
 }
 
 /**
- * sim_disk_has() - is an entry durable at a node, or what it did?
+ * sim_disk_has() - is an entry durable at a node, in its log or its snapshot?
  * @s: simulation
  * @n: node
  * @index: of the entry
@@ -249,10 +248,10 @@ bool sim_disk_has(const struct sim *s, const struct sim_node *n, u64 index,
 }
 
 /**
- * sim_disk_lacks() - has a disk less than its node counts as having?
+ * sim_disk_lacks() - does a disk lack entries that were durable?
  * @d: the disk
  *
- * Return: true if so: kmod/core/lost.c.
+ * Return: true if so: kmod/core/data_loss.c.
  */
 bool sim_disk_lacks(const struct sim_disk *d)
 {
@@ -269,13 +268,13 @@ bool sim_disk_lacks(const struct sim_disk *d)
 					  last < d->hs.reach;
 }
 
-/* What was durable, and said to be, before it is gone: check_majority(). */
+/* Remember the entries that were durable, and acknowledged, before they are lost. */
 static void remember(struct sim *s, struct sim_node *n)
 {
 	struct sim_disk *d = &n->disk;
 	u32 i, last = (u32)max_t(u64, d->n, d->snap.of.index);
 
-	/* Gone once more before all was there again: that is not the last. */
+	/* If the node had not recovered from the last loss, keep the older memory. */
 	if (!last || (n->n_lost && d->hs.reach < RAFT_REACH_NEW &&
 		      sim_disk_lacks(d)))
 		return;
@@ -290,7 +289,7 @@ static void remember(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_corrupt() - an entry is illegible from the next boot on
+ * sim_disk_corrupt() - an entry cannot be read from the next boot on
  * @n: node
  * @index: the entry, on its disk
  */
@@ -307,8 +306,8 @@ void sim_disk_corrupt(struct sim_node *n, u64 index)
  * @s: simulation
  * @n: node whose disk is corrupt, booting
  *
- * What is behind is as good as gone; how far it went is in the hard state before
- * anything else is written.
+ * All entries after the damage are lost, too.  The hard state tells how far the log went, until it
+ * is written again.
  */
 void sim_disk_found(struct sim *s, struct sim_node *n)
 {
@@ -331,9 +330,9 @@ void sim_disk_found(struct sim *s, struct sim_node *n)
 /**
  * sim_disk_forget() - a boot finds no hard state
  * @s: simulation
- * @n: node whose hard state is illegible, booting
+ * @n: node whose hard state cannot be read, booting
  *
- * The log tells a term that was reached, and nothing of votes.
+ * The log still tells a term that the node has reached, but not its votes.
  */
 void sim_disk_forget(struct sim *s, struct sim_node *n)
 {
@@ -350,7 +349,7 @@ void sim_disk_forget(struct sim *s, struct sim_node *n)
 	s->count.forgot++;
 }
 
-/* The first @units of a batch become durable; says how many it has. */
+/* Make the first @units of a batch durable.  Returns how many it has. */
 static u64 make_durable(struct sim *s, struct sim_node *n,
 			const struct sim_write *w, u64 units)
 {
@@ -403,7 +402,7 @@ const struct raft_entry *sim_entry(const struct sim_node *n, u64 index)
 }
 
 /**
- * sim_disk_read() - entries are to be read for the core
+ * sim_disk_read() - read entries for the core
  * @s: simulation
  * @n: node
  * @up: with RAFT_UP_FETCH
@@ -431,7 +430,7 @@ void sim_disk_read(struct sim *s, struct sim_node *n,
 	start_read(s, n);
 }
 
-/* Now and then nothing can be read: of no harm but that it takes longer. */
+/* Sometimes nothing can be read.  That only takes longer. */
 static void fill(struct sim *s, const struct sim_disk *d, struct sim_msg *msg)
 {
 	struct raft_msg *m = &msg->m;
@@ -472,7 +471,7 @@ static void read_late(struct sim *s, struct sim_node *n, struct sim_msg *msg)
  * sim_disk_read_done() - entries were read
  * @s: simulation
  * @n: node
- * @ev: what happens; with a message it is a late copy, which is of no use
+ * @ev: the event.  With a message it is a late copy, which the core must ignore
  */
 void sim_disk_read_done(struct sim *s, struct sim_node *n,
 			const struct sim_event *ev)
@@ -516,7 +515,7 @@ static void report(struct sim *s, struct sim_node *n, u64 seq, u64 index,
 	sim_item(s, n, &item);
 }
 
-/* What is durable of a snapshot, or that it is current. */
+/* Report that a part of a snapshot is durable, or that the snapshot is current. */
 static void report_snapshot(struct sim *s, struct sim_node *n,
 			    enum sim_write_kind kind,
 			    const struct raft_snapshot *of)
@@ -546,13 +545,13 @@ static void write_failed(struct sim *s, struct sim_node *n)
 	sim_trace(s, "node %u: write error %d", n->id, item.error);
 	s->count.disk_failures++;
 	n->disk.dead = true;
-	/* Nobody knows how much of it is there. */
+	/* How much of it is on the disk is unknown. */
 	sim_disk_crash(s, n, s->fuzz ?
 		       sim_range(s, 0, sim_disk_units(n)) : 0);
 	sim_item(s, n, &item);
 }
 
-/* A report never reaches over a truncation, which may have cut its entry. */
+/* A report never covers a truncation, which may have removed its entry. */
 static bool is_cut_next(const struct sim_disk *d)
 {
 	return d->head && d->head->kind == SIM_BATCH &&
@@ -560,10 +559,10 @@ static bool is_cut_next(const struct sim_disk *d)
 }
 
 /**
- * sim_disk_done() - the group in flight arrived
+ * sim_disk_done() - the group in flight is durable
  * @s: simulation
  * @n: node
- * @token: names the flight; an older one was overtaken by a crash or a stall
+ * @token: names the flight; an older one ended in a crash or a stall
  */
 void sim_disk_done(struct sim *s, struct sim_node *n, u64 token)
 {
@@ -663,10 +662,10 @@ u64 sim_disk_units(const struct sim_node *n)
 }
 
 /**
- * sim_disk_crash() - the write in flight ends half-way, what waits is gone
+ * sim_disk_crash() - the write in flight ends half-way, and later ones are lost
  * @s: simulation
  * @n: node
- * @units: parts of the write in flight that are there
+ * @units: units of the write in flight that are on the disk
  */
 void sim_disk_crash(struct sim *s, struct sim_node *n, u64 units)
 {
@@ -721,7 +720,7 @@ void sim_disk_wipe(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_disk_preset() - what a stopped node's log shall hold
+ * sim_disk_preset() - fill the log of a stopped node
  * @s: simulation
  * @n: node that does not run
  * @terms: the terms of its entries

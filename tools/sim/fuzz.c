@@ -15,16 +15,16 @@
 #include "fuzz.h"
 
 #define MAX_JOBS	64
-#define MAX_ACTIONS	16384U		/* more than a life has */
+#define MAX_ACTIONS	16384U		/* more than any life has */
 
-/* What the jobs tell the parent; each writes only its own slot. */
+/* Totals of the jobs.  Each job writes only its own slot. */
 struct board {
 	volatile bool stop;
 	struct sim_count count[MAX_JOBS];
 	volatile u32 failures[MAX_JOBS];
 };
 
-/* What seeds are about, and how many of a thousand. */
+/* The modes, and their shares of a thousand seeds. */
 static const struct {
 	const char *name;
 	u32 share;
@@ -55,7 +55,7 @@ static void add_count(struct sim_count *to, const struct sim_count *from)
 		b[i] += a[i];
 }
 
-/* What a seed is about if nobody says. */
+/* The mode of a seed, unless the command line chooses one. */
 static enum sim_mode mode_of_seed(u64 seed)
 {
 	u32 dice = (u32)(seed * 37 % 1000);
@@ -85,14 +85,14 @@ static struct sim *run_seed(u64 seed, const struct sim_life *life)
 }
 
 /**
- * sim_fuzz_seed() - one random life
- * @seed: which
- * @life: how
- * @why: what is wrong, if it fails
+ * sim_fuzz_seed() - run one random life
+ * @seed: its number
+ * @life: how to run it
+ * @why: filled with the reason if it fails
  * @size: bytes of @why
  * @count: totals are added here
  *
- * Return: true if nothing is wrong.
+ * Return: true if it passes.
  */
 bool sim_fuzz_seed(u64 seed, const struct sim_life *life, char *why,
 		   size_t size, struct sim_count *count)
@@ -107,7 +107,7 @@ bool sim_fuzz_seed(u64 seed, const struct sim_life *life, char *why,
 	return ok;
 }
 
-/* The fewest actions with which the seed fails; any failure will do. */
+/* The fewest actions with which the seed fails, for whatever reason. */
 static u32 shrink(u64 seed, struct sim_life life)
 {
 	u32 lo = 0, hi = min(life.max_actions, MAX_ACTIONS), mid;
@@ -208,7 +208,7 @@ static u32 modes_run(const struct sim_life *life)
 	return all;
 }
 
-/* Returns false if a seed failed, or the run as a whole did. */
+/* Returns false if a seed failed, or the run as a whole. */
 static bool summary(const struct board *board, const struct options *o,
 		    double start)
 {
@@ -225,7 +225,7 @@ static bool summary(const struct board *board, const struct options *o,
 	return !failures;
 }
 
-/* Forks the jobs and waits for them; returns what they could not. */
+/* Fork the jobs and wait for them.  Returns the number of seeds that are left. */
 static int run_jobs(struct board *board, const struct options *o, double start)
 {
 	double next = start + 5;
@@ -335,7 +335,7 @@ static bool parse_options(int argc, char **argv, struct options *o)
 
 /**
  * sim_fuzz_command() - raft-sim fuzz --seeds A..B [options]
- * @argc: number of words behind "fuzz"
+ * @argc: number of words after "fuzz"
  * @argv: the words
  *
  * Return: 0 if no seed fails and nothing is missing, else 1; 2 for wrong usage.

@@ -11,29 +11,29 @@
 #define FUZZ_CLIENTS	3
 
 /**
- * struct fuzz - one seed being run
+ * struct fuzz - one seed that is run
  * @s: the world
- * @orders: tests have nodes campaign
+ * @orders: tests order nodes to campaign
  * @uneven: nodes have settings and clocks of their own, which change
  * @full: logs fill up, and memory runs out
  * @lasts: one cluster lives for very long
- * @changes: members come and go in this life
- * @transfers: leadership is handed over
- * @reads: read barriers are asked for
+ * @changes: members come and go
+ * @transfers: the leadership is handed over
+ * @reads: clients ask for read barriers
  * @sessions: clients have sessions
  * @few: only a bare majority is up
- * @stuck: and none of them can lead, for the others had what it lacks
- * @snapshots: snapshots are taken and logs compacted
+ * @stuck: with @few: none of these nodes can lead, because only the others have some entries
+ * @snapshots: snapshots are taken, and logs compacted
  * @damage: entries on disk get damaged
- * @hopeless: on any number of disks: the group may have to wait for ever
- * @evicts: entries leave the memory
- * @opened: what opened the session of each client, NULL if none
- * @last: its last command, NULL if none
- * @rng: of the actions, so that fewer actions do not change the earlier ones
- * @n_actions: how many there will be
- * @max_events: of the first phase
- * @holds: names of the holds in use, replayed at random
- * @next_hold: slot of @holds
+ * @hopeless: ... on any number of disks, so the group may have to wait for ever
+ * @evicts: entries are evicted from memory
+ * @opened: the proposal that opened the session of each client, or NULL
+ * @last: the last command of each client, or NULL
+ * @rng: random numbers of the actions: fewer actions do not change the earlier ones
+ * @n_actions: number of actions
+ * @max_events: limit of the first phase
+ * @holds: holds in use, which are replayed at random
+ * @next_hold: next place in @holds
  */
 struct fuzz {
 	struct sim *s;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_actions.c - all that can befall a cluster.
+ * fuzz_actions.c - everything that can happen to a cluster.
  *
- * Owns the dice.  Everything derives from the seed and is drawn from a generator
- * of its own, so that the first N actions are the same however many follow.
+ * Owns the random numbers of the actions.  They come from the seed, by a generator of their own.
+ * So the first N actions are the same, however many follow.
  */
 #include "fuzz.h"
 
 /**
- * fuzz_random() - throw the dice of the actions
+ * fuzz_random() - a random number for an action
  * @f: fuzzer
- * @n: how many sides
+ * @n: limit
  *
  * Return: 0 to @n - 1.
  */
@@ -24,7 +24,7 @@ u64 fuzz_random(struct fuzz *f, u64 n)
  * @f: fuzzer
  * @chance: in percent
  *
- * Return: true so often.
+ * Return: true with this chance.
  */
 bool fuzz_percent(struct fuzz *f, u32 chance)
 {
@@ -45,7 +45,7 @@ u64 fuzz_between(struct fuzz *f, u64 from, u64 to)
 }
 
 /**
- * fuzz_lacks() - does a node lack what it may have had, now or once it boots?
+ * fuzz_lacks() - does a node lack entries that it had, now or after its next boot?
  * @s: simulation
  * @n: node
  *
@@ -59,10 +59,10 @@ bool fuzz_lacks(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * fuzz_bare() - how many voters lack what they may have had?
+ * fuzz_bare() - how many voters lack entries that they had?
  * @s: simulation whose members do not change
- * @n: one that is about to lose its disk or a part of it, or NULL
- * @voters: filled: how many there are
+ * @n: a node that is about to lose its disk or a part of it, or NULL
+ * @voters: filled with the number of voters
  *
  * Return: their number.
  */
@@ -96,13 +96,13 @@ static void act_propose(struct fuzz *f, struct sim_node *n)
 		   fuzz_percent(f, 2) ? fuzz_between(f, 1000, 60000) :
 		   fuzz_percent(f, 50) ? fuzz_between(f, 1, 300) : 0;
 
-	/* What needs more than the half that is always free would wait for ever. */
+	/* Only half of a full log gets free again, so a larger command would wait for ever. */
 	if (f->full)
 		size = min(size, n->disk.room / 4);
 	sim_propose(f->s, n, NULL, "p", size, count);
 }
 
-/* Which breaks the promises that leases rest on: not in each life. */
+/* A campaign on order breaks the promises of leases, so not each life has it. */
 static void act_campaign(struct fuzz *f, struct sim_node *n)
 {
 	if (f->orders && n->running && !n->failed)
@@ -175,7 +175,7 @@ static void act_crash(struct fuzz *f, struct sim_node *n)
 	sim_crash(f->s, n);
 }
 
-/* A write in flight that does not arrive, or not all of it. */
+/* A write in flight is lost, or a part of it. */
 static void act_propose_crash(struct fuzz *f, struct sim_node *n)
 {
 	act_propose(f, n);
@@ -203,7 +203,7 @@ static void act_restart(struct fuzz *f, struct sim_node *n)
 	f->s->count.restarts++;
 	if (f->uneven && fuzz_percent(f, 30))
 		fuzz_differ(f, n);
-	/* Only who was off longer than any lease may vote at once. */
+	/* Only a node that was off longer than any lease may vote at once. */
 	sim_boot(f->s, n, fuzz_percent(f, 80) ||
 		 f->s->now < n->stopped_at + 2 * f->s->cfg.election_timeout);
 }
@@ -260,7 +260,7 @@ static void act_wipe(struct fuzz *f, struct sim_node *n)
 		sim_boot(s, n, fuzz_percent(f, 50));
 }
 
-/* The snapshot, or what is behind its image. */
+/* Damage the snapshot, or only its bytes after the image. */
 static void damage_snapshot(struct fuzz *f, struct sim_node *n)
 {
 	struct sim_snapshot *snap = &n->disk.snap;
@@ -294,9 +294,9 @@ static void damage(struct fuzz *f, struct sim_node *n)
 }
 
 /*
- * An entry is damaged, term and vote, or the snapshot.  Nothing that is acknowledged is lost, on
- * however many disks it is; but where not all shall wait for ever a majority must
- * be whole, and who has the commands next to witnesses.
+ * An entry is damaged, term and vote, or the snapshot.  No acknowledged entry may be lost by that,
+ * however many disks are damaged.  In most lives the group must also go on.  Then a majority must
+ * be whole, and so must be a node that has the commands where the others are witnesses.
  */
 static void act_damage(struct fuzz *f, struct sim_node *n)
 {
@@ -314,7 +314,7 @@ static void act_damage(struct fuzz *f, struct sim_node *n)
 	if (fuzz_percent(f, 20))
 		return;
 	act_crash(f, n);
-	/* A torn write may have cut it off. */
+	/* A torn write may have removed the entry. */
 	if (fuzz_percent(f, 80))
 		sim_boot(s, n, fuzz_percent(f, 50));
 }
@@ -327,7 +327,7 @@ static void act_transfer(struct fuzz *f, struct sim_node *n)
 		sim_transfer(f->s, n, NULL, target);
 }
 
-/* Somebody who leads, or thinks so. */
+/* A node that leads, or believes so. */
 static struct sim_node *leads(struct fuzz *f, struct sim_node *n)
 {
 	u32 i, k = (u32)fuzz_random(f, f->s->n_nodes);
@@ -349,7 +349,7 @@ static void act_read(struct fuzz *f, struct sim_node *n)
 		sim_read(f->s, n, NULL, fuzz_percent(f, 40));
 }
 
-/* Beyond the snapshot it must refuse, and where that is damaged. */
+/* The node must refuse to compact beyond its snapshot, or at all if that is damaged. */
 static void compact(struct fuzz *f, struct sim_node *n)
 {
 	u64 to = fuzz_between(f, 0, n->st.snapshot + fuzz_random(f, 3));
@@ -365,7 +365,7 @@ static void compact(struct fuzz *f, struct sim_node *n)
 			 (unsigned long long)first);
 }
 
-/* Mostly a leader's, else nobody would get one. */
+/* Mostly the snapshot of a leader, because only a leader sends it. */
 static void act_snapshot(struct fuzz *f, struct sim_node *n)
 {
 	struct sim *s = f->s;
@@ -387,7 +387,7 @@ static void act_snapshot(struct fuzz *f, struct sim_node *n)
 		compact(f, n);
 }
 
-/* Only what is applied and durable may leave. */
+/* Only entries that are applied and durable may be evicted. */
 static void act_evict(struct fuzz *f, struct sim_node *n)
 {
 	u64 may = n->st.wants > n->st.snapshot ? n->log.base :
@@ -409,7 +409,7 @@ static void pass(struct fuzz *f, u64 ns)
 	sim_run(f->s, f->s->now + fuzz_random(f, ns + 1));
 }
 
-/* What it said last is heard and answered, and the answers come late. */
+/* The others hear the node's last messages and answer, but the answers come late. */
 static void late_answers(struct fuzz *f, const struct sim_node *old)
 {
 	struct sim *s = f->s;
@@ -426,9 +426,9 @@ static void late_answers(struct fuzz *f, const struct sim_node *old)
 }
 
 /*
- * Where reads are stale if ever they are: who leads is not heard any more, or stands
- * still, maybe when it has just told another to campaign; others elect one of
- * them and write; it does not know and is asked.
+ * If reads are ever stale, it is here.  A leader is cut off or stands still, maybe just after it
+ * told another node to campaign.  The others elect a leader and write.  The old leader does not
+ * know it, and gets a read.
  */
 static void act_read_old(struct fuzz *f, struct sim_node *n)
 {
@@ -461,9 +461,8 @@ static void act_read_old(struct fuzz *f, struct sim_node *n)
 }
 
 /*
- * Who led is back for a moment, when others are about to elect another one: one
- * voter hears it and promises to be loyal.  Then what was asked of that before
- * arrives, in any order.
+ * An old leader is back for a moment, when the others are about to elect another one.  One voter
+ * hears it and promises to be loyal.  Then earlier requests to that voter arrive, in any order.
  */
 static void act_blink(struct fuzz *f, struct sim_node *n)
 {
@@ -491,7 +490,7 @@ static void act_blink(struct fuzz *f, struct sim_node *n)
 	pass(f, s->cfg.election_timeout);
 }
 
-/* Operators change the settings of one node, or its clocks get another rate. */
+/* An operator changes the settings of one node, or its clocks get another rate. */
 static void act_uneven(struct fuzz *f, struct sim_node *n)
 {
 	struct sim_node *old;
@@ -503,14 +502,14 @@ static void act_uneven(struct fuzz *f, struct sim_node *n)
 	fuzz_differ(f, n);
 	if (!fuzz_percent(f, 30) || f->s->failed[0])
 		return;
-	/* Others than its leader may elect from now on. */
+	/* From now on nodes other than its leader may elect a leader. */
 	old = leads(f, n);
 	if (old->st.role == RAFT_LEADER)
 		act_isolate(f, old);
 	pass(f, 2 * f->s->cfg.election_timeout);
 }
 
-/* It runs out at one node, or comes back everywhere. */
+/* One node runs out of memory, or all nodes have memory again. */
 static void act_memory(struct fuzz *f, struct sim_node *n)
 {
 	u32 i;
@@ -564,7 +563,7 @@ static void act_hold(struct fuzz *f, struct sim_node *n)
 {
 	u32 slot = f->next_hold++ % FUZZ_HOLDS;
 
-	/* Released first, or what it holds would never come. */
+	/* Release the hold first, or its messages would never arrive. */
 	if (f->holds[slot] && !f->holds[slot]->ended)
 		sim_release(f->s, f->holds[slot]);
 	f->holds[slot] = sim_rule_add(f->s, "hold",
@@ -617,7 +616,7 @@ static void act_client(struct fuzz *f, struct sim_node *n)
 	if (last && last->outcome == SCN_COMMITTED)
 		serial += fuzz_between(f, 1, 2);
 	f->last[i] = sim_propose_client(f->s, n, open->index, serial, 1);
-	/* Impatient, or a copy of long ago. */
+	/* The client repeats its last command, or a very old one. */
 	if (fuzz_percent(f, 30))
 		sim_propose_client(f->s, any(f), open->index,
 				   fuzz_between(f, max_t(u64, serial, 3) - 2,
@@ -684,7 +683,7 @@ void fuzz_act(struct fuzz *f, u32 nr)
 /**
  * fuzz_life() - anything may happen to any cluster
  * @f: fuzzer
- * @max: how many things, at most
+ * @max: number of actions, at most
  */
 void fuzz_life(struct fuzz *f, u32 max)
 {
@@ -700,9 +699,9 @@ void fuzz_life(struct fuzz *f, u32 max)
 }
 
 /**
- * fuzz_uneven() - the same, and no two nodes are alike
+ * fuzz_uneven() - as fuzz_life(), with a cluster in which no two nodes are alike
  * @f: fuzzer
- * @max: how many things, at most
+ * @max: number of actions, at most
  */
 void fuzz_uneven(struct fuzz *f, u32 max)
 {
@@ -711,12 +710,12 @@ void fuzz_uneven(struct fuzz *f, u32 max)
 }
 
 /**
- * fuzz_full() - the same, with logs that fill up and memory that runs out
+ * fuzz_full() - as fuzz_life(), with logs that fill up and memory that runs out
  * @f: fuzzer
- * @max: how many things, at most
+ * @max: number of actions, at most
  *
- * In the end there is memory again, and logs that are half full are cut: then all must go
- * on, though no log has got longer.
+ * In the end there is memory again, and half-full logs are compacted.  Then the group must go on,
+ * although no log has become larger.
  */
 void fuzz_full(struct fuzz *f, u32 max)
 {

@@ -54,10 +54,7 @@ static void limits(struct fuzz *f)
 	}
 }
 
-/*
- * Clocks differ by no more than a lease allows for; two of them by twice what
- * one is off.
- */
+/* Clocks differ by no more than a lease allows.  Two clocks can differ by twice their own error. */
 static void clocks(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -72,11 +69,11 @@ static void clocks(struct fuzz *f)
 }
 
 /**
- * fuzz_differ() - a node gets settings of its own, or other clocks
+ * fuzz_differ() - a node gets its own settings, or other clocks
  * @f: fuzzer
  * @n: node, running or not
  *
- * Each of its clocks may be off by half of what two may differ.  Its wall clock
+ * The error of each clock is at most half the difference that two clocks may have.  The wall clock
  * counts at the next boot.
  */
 void fuzz_differ(struct fuzz *f, struct sim_node *n)
@@ -108,7 +105,7 @@ void fuzz_differ(struct fuzz *f, struct sim_node *n)
 	}
 }
 
-/* Before they boot. */
+/* These settings are made before the nodes boot. */
 static void differ(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -143,9 +140,9 @@ static void members(struct fuzz *f)
 		learners = (u32)fuzz_between(f, 1, 2);
 	if (f->changes)
 		blank = (u32)fuzz_between(f, 0, 3);
-	/* Of an even number half can lack what the other has: lost.c. */
+	/* With an even number, each half can lack entries that the other one has: data_loss.c. */
 	s->cfg.unproven = voters % 2 && fuzz_percent(f, f->changes ? 30 : 60);
-	/* Who may be gone then is a matter of chance: fuzz_may_lose(). */
+	/* Which nodes may lose their disks then is a matter of chance: fuzz_may_lose(). */
 	if (s->cfg.unproven && f->changes)
 		f->hopeless = true;
 	for (i = 1; i <= voters + learners + blank; i++) {
@@ -195,7 +192,7 @@ void fuzz_setup(struct fuzz *f)
 	f->sessions = fuzz_percent(f, 40);
 	f->snapshots = fuzz_percent(f, 50) || f->lasts;
 	f->damage = fuzz_percent(f, 30);
-	/* While members change nobody knows who the others are. */
+	/* While members change, the set of voters is not known. */
 	f->hopeless = f->damage && (f->changes || fuzz_percent(f, 30));
 	f->evicts = fuzz_percent(f, 50);
 	if (f->evicts && fuzz_percent(f, 60))
@@ -208,7 +205,7 @@ void fuzz_setup(struct fuzz *f)
 	s->disk_delay = fuzz_percent(f, 50) ? SIM_DELAY :
 			fuzz_between(f, 10000, s->cfg.election_timeout / 10);
 	limits(f);
-	/* Snapshots of many parts. */
+	/* Snapshots with many parts. */
 	if (f->snapshots && fuzz_percent(f, 40)) {
 		s->cfg.max_batch_bytes = (u32)fuzz_between(f, 1, 700);
 		s->cfg.max_chunk = s->cfg.max_batch_bytes;

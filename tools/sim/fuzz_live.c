@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_live.c - the second phase of a seed: faults end, and it must work.
+ * fuzz_live.c - the second phase of a seed: all faults end, and the group must work.
  *
- * Safety alone is easy: do nothing.  When all nodes are up, all links whole and
- * all disks well, the members must elect a leader, decide all that was asked of
- * them and bring all logs to the same end, and everything that was ever
- * acknowledged must be where it was said to be, on every member.  And then the
- * membership can be changed and the leadership handed over, whatever was before.
+ * A group that does nothing breaks no rule of safety.  So here all nodes are up, and all links and
+ * disks work.  The members must elect a leader, decide all requests, and bring their logs to the
+ * same end.  Every acknowledged command must be at its index on every member.  After that a change
+ * of the members and a transfer must work, whatever happened before.
  */
 #include "fuzz.h"
 
-/* Of one wait: elections without end write a no-op each, which looks like progress. */
+/* Limit of one wait: elections without end write a no-op each, which looks like progress. */
 #define MAX_LEADERS	1000ULL
 
 /*
- * Generous: a correct cluster needs a few election timeouts.  Without PreVote a
- * candidate that cannot win, for it lacks entries or votes only in an old
- * configuration, raises the term of voters again and again, and who could win
- * is a term behind until chance helps.
+ * This is generous: a correct cluster needs a few election time-outs.  It may need more without
+ * PreVote.  There a candidate that cannot win raises the term of the voters again and again, and a
+ * node that could win is always a term late, until it is lucky.
  */
 static u64 patience_of(const struct sim *s)
 {
@@ -25,7 +23,7 @@ static u64 patience_of(const struct sim *s)
 }
 
 /**
- * fuzz_end_faults() - all is well again, but for who does not run
+ * fuzz_end_faults() - all faults end, but nodes that are off stay off
  * @f: fuzzer
  */
 void fuzz_end_faults(struct fuzz *f)
@@ -58,7 +56,7 @@ void fuzz_end_faults(struct fuzz *f)
 	}
 }
 
-/* Without PreVote who has a shorter timeout than the others disturbs them for ever. */
+/* Without PreVote, a node with a shorter time-out than the others disturbs them for ever. */
 static void settle_settings(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -78,7 +76,7 @@ static bool votes(const struct sim *s, const struct sim_node *n)
 	return check_votes(check_member(&s->conf, n->id));
 }
 
-/* Boots all nodes but @down voters, which are the next to crash if they run. */
+/* Crash @down voters, and boot all other nodes. */
 static void boot(struct fuzz *f, u32 down)
 {
 	struct sim *s = f->s;
@@ -97,10 +95,10 @@ static void boot(struct fuzz *f, u32 down)
 }
 
 /**
- * fuzz_leader() - who leads?
+ * fuzz_leader() - find the leader
  * @s: simulation
  *
- * Return: the one who leads the latest term, or NULL.
+ * Return: the leader of the latest term, or NULL.
  */
 struct sim_node *fuzz_leader(const struct sim *s)
 {
@@ -117,8 +115,9 @@ struct sim_node *fuzz_leader(const struct sim *s)
 }
 
 /*
- * Does it run, and does the leader count it in, or if there is none what is committed?  Its
- * own configuration does not tell: who was cut off when it was removed may never learn that.
+ * Does the node run, and is it a member?  The leader's configuration tells, or without a leader
+ * the committed one.  The node's own does not: if it was cut off when it was removed, it may never
+ * know.
  */
 static bool belongs(const struct sim *s, const struct sim_node *n)
 {
@@ -127,7 +126,7 @@ static bool belongs(const struct sim *s, const struct sim_node *n)
 	return n->running && check_member(l ? &l->conf : &s->conf, n->id);
 }
 
-/* Nothing is under way that goes on by itself. */
+/* Is everything done that goes on by itself? */
 static bool is_final(const struct raft_membership *c)
 {
 	u32 i;
@@ -182,14 +181,14 @@ static bool all_equal(struct sim *s)
 			return false;
 		if (n->log.bare && n->st.role != RAFT_WITNESS)
 			return false;
-		/* What is known to be damaged is fetched. */
+		/* Entries that are known to be damaged are fetched. */
 		if (n->stateless || n->st.wants)
 			return false;
 	}
 	return a;
 }
 
-/* Grows as long as a backlog is worked off, and then no more. */
+/* A number that grows while the group works off a backlog, and then stops. */
 static u64 work_done(const struct sim *s)
 {
 	u64 done = check_committed(s);
@@ -200,13 +199,13 @@ static u64 work_done(const struct sim *s)
 	return done;
 }
 
-/* Who forgot its vote, or lost its snapshot, is as good as down until there is a leader. */
+/* A node that lost its vote or its snapshot cannot help until there is a leader. */
 static bool needs_leader(const struct sim_node *n)
 {
 	return n->st.unproven || n->stateless;
 }
 
-/* The node among the voters that run, count, and are witnesses, or not, with most. */
+/* Of the running voters, the witness or the full voter with the latest log. */
 static const struct sim_node *longest(const struct sim *s, bool witness)
 {
 	const struct sim_node *n, *best = NULL;
@@ -228,8 +227,9 @@ static const struct sim_node *longest(const struct sim *s, bool witness)
 }
 
 /*
- * The limit of witnesses: one of a bare majority knows of an entry that only
- * those have who are down (Documentation/core.rst).  Safety goes first.
+ * The limit of witnesses: with a bare majority, a witness may know of an entry whose command only
+ * the missing nodes have (Documentation/core.rst).  The group then waits, because safety comes
+ * first.
  */
 static bool only_a_witness_knows(const struct sim *s)
 {
@@ -241,7 +241,7 @@ static bool only_a_witness_knows(const struct sim *s)
 	       (w->st.last_term == n->st.last_term && w->st.last > n->st.last);
 }
 
-/* What is damaged on too many disks, or is only there, nobody gives back. */
+/* Does a node lack entries or its snapshot?  If too many do, they cannot be given back. */
 static bool somebody_lacks(const struct sim *s)
 {
 	u32 i;
@@ -265,7 +265,7 @@ static bool some_need_leader(const struct sim *s)
 	return false;
 }
 
-/* There are two ways in which a group may have to wait. */
+/* The group may have to wait for ever, for one of two reasons. */
 static bool may_be_stuck(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -284,7 +284,7 @@ static bool may_be_stuck(struct fuzz *f)
 	return true;
 }
 
-/* Lets time pass until something holds, or patience ends without progress. */
+/* Let time pass until @done holds, or until there is no progress for too long. */
 static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 		     const char *what)
 {
@@ -311,7 +311,7 @@ static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 	}
 }
 
-/* A command at a node; what waits there may have to go first. */
+/* Propose at a node.  Other proposals there may have to go first. */
 static void propose_at(struct fuzz *f, struct sim_node *n)
 {
 	struct sim *s = f->s;
@@ -324,7 +324,7 @@ static void propose_at(struct fuzz *f, struct sim_node *n)
 		p = sim_propose(s, n, NULL, "live", 0, 0);
 		if (p->outcome != SCN_FAILED || s->failed[0])
 			return;
-		/* It may learn only now that it is no member, or that it is. */
+		/* The node may learn only now that it is a member, or that it is none. */
 		if (p->error == -ENOTCONN && !belongs(s, n))
 			return;
 		if (p->error != -EAGAIN && p->error != -ENOTCONN &&
@@ -359,7 +359,7 @@ static void acknowledged_are_there(struct sim *s)
 		for (i = 0; i < s->n_nodes && !s->failed[0]; i++) {
 			if (!belongs(s, s->nodes[i]))
 				continue;
-			/* What it applied was compared with what all did. */
+			/* The entries that it applied were compared with those of all others. */
 			if (p->index > s->nodes[i]->applied ||
 			    !check_is_fate(s, p))
 				sim_unkept(s, "'%s' of %u, acknowledged at %llu, is not on %u",
@@ -417,7 +417,7 @@ static struct sim_node *any_member(struct fuzz *f)
 	return NULL;
 }
 
-/* Until it is decided, or patience ends without progress. */
+/* Wait until the request is decided, or until there is no progress for too long. */
 static void await_decision(struct sim *s, const struct sim_prop *p)
 {
 	u64 patience = patience_of(s);
@@ -432,7 +432,7 @@ static void await_decision(struct sim *s, const struct sim_prop *p)
 	}
 }
 
-/* Whoever got a change in a snapshot cannot say what became of it. */
+/* A node that got the change in a snapshot cannot tell its outcome. */
 static bool is_in_force(const struct sim *s, const struct raft_change *c)
 {
 	const struct raft_member *m = check_member(&s->conf, c->item[0].m.id);
@@ -440,7 +440,7 @@ static bool is_in_force(const struct sim *s, const struct raft_change *c)
 	return c->item[0].op == RAFT_OP_REMOVE ? !m : check_votes(m);
 }
 
-/* Asks again while the answer is that it is not the time. */
+/* Ask again as long as the answer is "later". */
 static void must_succeed(struct fuzz *f, const struct raft_change *c,
 			 u32 target)
 {
@@ -453,7 +453,7 @@ static void must_succeed(struct fuzz *f, const struct raft_change *c,
 	for (; !s->failed[0] && s->now < until;
 	     sim_run(s, s->now + s->cfg.election_timeout)) {
 		n = any_member(f);
-		/* Who goes and is behind may never see that it went. */
+		/* A removed node that lags may never see that it was removed. */
 		if (n && c && c->item[0].op == RAFT_OP_REMOVE &&
 		    c->item[0].m.id == n->id)
 			n = fuzz_leader(s);
@@ -506,7 +506,8 @@ static bool is_witness(const struct sim *s, const struct sim_node *n)
  * @f: fuzzer
  * @n: node
  *
- * Who may lack commands can only be a witness, and at most half may.
+ * A node that may lack commands can only be a witness, and at most half of the voters may be
+ * witnesses.
  */
 void fuzz_must_add(struct fuzz *f, struct sim_node *n)
 {
@@ -521,9 +522,9 @@ void fuzz_must_add(struct fuzz *f, struct sim_node *n)
 /**
  * fuzz_must_remove() - a voter is removed
  * @f: fuzzer
- * @k: which, if possible
+ * @k: its place in the list of voters, if it can go
  *
- * A full voter can go if the witnesses are not too many then.
+ * A full voter can go if there are not too many witnesses after that.
  *
  * Return: the node, NULL if none can go.
  */
@@ -544,13 +545,13 @@ struct sim_node *fuzz_must_remove(struct fuzz *f, u32 k)
 	return NULL;
 }
 
-/* All that is no member becomes one; one goes; one is told to lead. */
+/* Every node becomes a member, one is removed, and one is told to lead. */
 static void must_change(struct fuzz *f)
 {
 	struct sim *s = f->s;
 	u32 i, n, lean = 0, pass, k = (u32)fuzz_random(f, s->n_nodes);
 
-	/* Who was removed in the middle of asking for something asks on. */
+	/* A node that was removed in the middle of a request goes on asking. */
 	for (pass = 0; pass < 3 && !s->failed[0]; pass++)
 		for (i = 0; i < s->n_nodes && !s->failed[0]; i++)
 			if (!votes(s, s->nodes[i]))
@@ -584,7 +585,7 @@ static u32 minority(const struct sim *s)
 	return n ? (n - 1) / 2 : 0;
 }
 
-/* Clients look at all there is, at every member. */
+/* Clients read all objects, at every member. */
 static void last_reads(struct sim *s)
 {
 	const struct sim_prop *p;
@@ -635,10 +636,9 @@ void fuzz_recover(struct fuzz *f)
  * fuzz_liveness() - faults end: elect, commit, agree, change
  * @f: fuzzer
  *
- * Sometimes first with as few voters as can do, then with all.  While a change
- * of the membership may be on its way nobody knows who they are; and who lost
- * its disk, or a part of it, needs a majority of the others.  If there may be none,
- * it may wait for ever.
+ * Some lives begin with as few voters as possible, before all nodes are up.  Not while a change of
+ * the members may be under way, because the set of voters is not known then.  A node that lost its
+ * disk, or a part of it, needs a majority of others.  Without one it may wait for ever.
  */
 void fuzz_liveness(struct fuzz *f)
 {

@@ -2,16 +2,16 @@
 /*
  * fuzz_long.c - one cluster that lives for very long.
  *
- * Its life has many ages.  In each anything may happen to it, then all faults end and it
- * must work, and then one node goes and another one comes.  So there are more nodes that
- * proposed than the core can remember, logs and the table of their memory go round many
- * times, and a node that was away for long finds nothing as it left it.
+ * Its life has many ages.  In each one anything may happen.  Then all faults end, the group must
+ * work, and one node is replaced by another.  So more nodes propose than the core can remember.
+ * Logs, and the table of their memory, wrap around many times.  A node that was away for long finds
+ * that everything has changed.
  *
- * Owns who is there.
+ * Owns the set of nodes that are there.
  */
 #include "fuzz.h"
 
-#define CHUNKS	4U		/* of the table: a log takes no more than two */
+#define CHUNKS	4U		/* of the table: a log needs no more than two */
 
 static u32 voters(const struct sim *s)
 {
@@ -22,7 +22,7 @@ static u32 voters(const struct sim *s)
 	return n;
 }
 
-/* It is switched off, or stands still and goes on when it is back. */
+/* The node is switched off, or stands still until it is back. */
 static void leave(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -50,7 +50,7 @@ static bool is_away(const struct sim *s, const struct sim_node *n)
 	return true;
 }
 
-/* A node that was away, or a new one as long as there are ids. */
+/* A node that was away, or a new one while there are unused ids. */
 static struct sim_node *newcomer(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -96,7 +96,7 @@ static void come(struct fuzz *f)
 		fuzz_must_add(f, n);
 }
 
-/* Logs go round: in good times much more is written than in bad ones. */
+/* Logs must wrap around, so much more is written in good times than in bad ones. */
 static void work(struct fuzz *f)
 {
 	struct sim *s = f->s;
@@ -112,7 +112,7 @@ static void work(struct fuzz *f)
 /**
  * fuzz_long() - one cluster, for very long
  * @f: fuzzer
- * @max: how many things happen to it, at most
+ * @max: number of actions, at most
  */
 void fuzz_long(struct fuzz *f, u32 max)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_member.c - random changes of the membership.
+ * fuzz_member.c - random changes of the members.
  *
- * Also nonsense: who is no member is removed, who votes is added, the last voter
- * is demoted, nobody who leads is asked.  The core must refuse it.
+ * Some make no sense: to remove a node that is no member, to add a voter, to demote the last voter,
+ * or to ask a node that knows no leader.  The core must refuse them.
  */
 #include "fuzz.h"
 
@@ -12,7 +12,7 @@ static u32 any_id(struct fuzz *f)
 	return f->s->nodes[fuzz_random(f, f->s->n_nodes)]->id;
 }
 
-/* Operators mostly ask for what makes sense of the last committed members. */
+/* Operators mostly ask for changes that make sense with the last committed members. */
 static enum raft_change_op sensible(struct fuzz *f, u32 id)
 {
 	const struct raft_member *m = check_member(&f->s->conf, id);
@@ -34,14 +34,14 @@ static enum raft_change_op sensible(struct fuzz *f, u32 id)
  * fuzz_is_lean() - may a node lack commands?
  * @n: node
  *
- * Return: true if it was to be a witness since its disk was wiped, or is.
+ * Return: true if it is a witness, or was to be one since its disk was last wiped.
  */
 bool fuzz_is_lean(const struct sim_node *n)
 {
 	return n->lean || n->log.bare;
 }
 
-/* Who may lack commands can only be a witness until its disk is wiped. */
+/* A node that may lack commands can only be a witness, until its disk is wiped. */
 static void keep_kind(struct fuzz *f, struct raft_change_item *it)
 {
 	struct sim_node *n = f->s->by_id[it->m.id];
@@ -86,7 +86,7 @@ static bool unwise(const struct raft_change_item *it)
 }
 
 /**
- * fuzz_change() - somebody asks for a change of the membership
+ * fuzz_change() - an operator asks for a change of the members
  * @f: fuzzer
  * @n: node that is asked
  */
@@ -115,7 +115,7 @@ void fuzz_change(struct fuzz *f, struct sim_node *n)
 		if (c.item[0].op == RAFT_OP_ADD_VOTER && fuzz_percent(f, 50))
 			c.item[0].op = RAFT_OP_JOIN;
 	}
-	/* Operators tend to ask those who can do it. */
+	/* Operators mostly ask a node that can do it. */
 	if (fuzz_percent(f, 60))
 		for (i = 0; i < f->s->n_nodes; i++)
 			if (sim_alive(f->s->nodes[i]) &&
@@ -134,7 +134,7 @@ static void decode(const struct raft_entry *e, u64 index,
 }
 
 /**
- * fuzz_log_config() - the configuration that a node follows, or would
+ * fuzz_log_config() - the configuration that a node follows, or would after a boot
  * @s: simulation
  * @n: node, running or not
  * @c: filled; no members if it has none
@@ -169,7 +169,7 @@ static bool in_half(const struct raft_member *m, bool old)
 		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-/* Would a majority still have what it ever had, and the commands? */
+/* Would a majority still have all entries that it ever had, with the commands? */
 static bool half_stays(const struct sim *s, const struct raft_membership *c,
 		       bool old, const struct sim_node *n)
 {
@@ -186,7 +186,7 @@ static bool half_stays(const struct sim *s, const struct raft_membership *c,
 		bare += m == n || fuzz_lacks(s, m);
 		goes |= m == n && !(c->m[i].flags & RAFT_MEMBER_WITNESS);
 	}
-	/* Next to witnesses it may be the only one with the commands. */
+	/* If the others are witnesses, this node may be the only one with the commands. */
 	return !voters || (2 * bare < voters && !(goes && witnesses));
 }
 
@@ -197,9 +197,9 @@ static bool stays(const struct sim *s, const struct raft_membership *c,
 }
 
 /**
- * fuzz_is_whole() - has a majority all that it ever had, by any configuration?
+ * fuzz_is_whole() - in every configuration, does a majority have all entries that it ever had?
  * @s: simulation
- * @n: a node that shall count as one that has not, or NULL
+ * @n: a node that counts as damaged, or NULL
  *
  * Return: true if so.
  */
@@ -208,7 +208,7 @@ bool fuzz_is_whole(const struct sim *s, const struct sim_node *n)
 	struct raft_membership c = { 0 };
 	u32 i;
 
-	/* Without its disk it would begin with this one. */
+	/* Without its disk the node would begin with this configuration. */
 	if (n && n->member && !n->blank)
 		c.n = sim_initial(s, c.m);
 	if (!stays(s, &c, n) || !stays(s, &s->conf, n))
@@ -222,12 +222,12 @@ bool fuzz_is_whole(const struct sim *s, const struct sim_node *n)
 }
 
 /**
- * fuzz_may_lose() - may a node lose its disk and start as it did at first?
+ * fuzz_may_lose() - may a node lose its disk and start with its first configuration?
  * @s: simulation
  * @n: node
  *
- * Not so many that there is no majority of others (Documentation/core.rst, "A log that
- * was lost").
+ * There must be a majority of other nodes with their disks (Documentation/core.rst, "A log that was
+ * lost").
  *
  * Return: true if so.
  */
@@ -237,8 +237,8 @@ bool fuzz_may_lose(const struct sim *s, const struct sim_node *n)
 }
 
 /*
- * Is a node a member, or to be one?  Who does not know yet that it was removed may still
- * ask it for its vote, and must not get it (trap 27).
+ * Is a node a member, or about to be one?  A member that does not know yet that it was removed may
+ * still ask the node for its vote, and must not get it (trap 27).
  */
 static bool wanted(const struct sim *s, u32 id)
 {

@@ -2,13 +2,12 @@
 /*
  * fuzz_stay.c - faults that stay, while writes must go on.
  *
- * Some nodes are dead, hang, or see only a part of the others, and stay so.  A majority
- * is whole: it runs, its disks work, and each of it hears each other.  So there is a
- * leader, writes and reads are answered where that is heard, and it is not replaced again
- * and again.
+ * Some nodes are dead, hang, or hear only some of the others, and stay so.  A majority is whole:
+ * its nodes run, their disks work, and they all hear each other.  So there must be a leader that
+ * is not replaced again and again.  Where it is heard, writes and reads must be answered.
  *
- * Owns what is owed while that lasts.  Never says who has to lead: a node outside the
- * majority that is whole may, if it reaches enough others.
+ * Owns the promises that hold in the meantime.  It does not say which node leads: a node outside
+ * the whole majority may, if it reaches enough others.
  */
 #include "fuzz.h"
 
@@ -18,11 +17,11 @@
 /* All in election time-outs. */
 #define FIRST		40	/* until the first answer after something broke */
 #define CALM		20	/* and then until nothing changes any more */
-#define NEXT		10	/* until each answer after that */
+#define NEXT		10	/* until each later answer */
 
-/* A node outside the majority that is whole. */
+/* Faults of a node outside the whole majority. */
 enum trouble {
-	NONE,			/* but its links */
+	NONE,			/* only its links may fail */
 	DEAD,
 	STOPPED,		/* its thread, or the machine */
 	HANGING,		/* its disk */
@@ -37,8 +36,8 @@ enum trouble {
 struct stay {
 	struct fuzz *f;
 	enum trouble has[SIM_MAX_ID + 1];
-	bool whole[SIM_MAX_ID + 1];	/* of the majority */
-	bool damaged[SIM_MAX_ID + 1];	/* may be, in this life: a minority */
+	bool whole[SIM_MAX_ID + 1];	/* belongs to the whole majority */
+	bool damaged[SIM_MAX_ID + 1];	/* may be damaged in this life; a minority */
 	struct sim_prop *write[SIM_MAX_ID + 1];
 	struct sim_prop *read[SIM_MAX_ID + 1];
 };
@@ -76,7 +75,7 @@ static void setup(struct stay *st)
 		sim_boot(s, s->nodes[i], false);
 }
 
-/* Mostly no more than need be. */
+/* Choose the whole majority, mostly as small as possible. */
 static void choose_whole(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -90,7 +89,7 @@ static void choose_whole(struct stay *st)
 	if (fuzz_percent(f, 20))
 		left = (u32)fuzz_between(f, left, voters);
 	k = (u32)fuzz_random(f, voters);
-	/* Those whose disk may be damaged come last, and are a minority. */
+	/* Nodes whose disks may be damaged are a minority, and never chosen. */
 	for (i = 0; i < 2 * voters && left; i++) {
 		struct sim_node *n = s->nodes[(i + k) % voters];
 
@@ -109,7 +108,7 @@ static void cut(struct sim *s, u32 from, u32 to)
 	sim_link(s, from, to, false);
 }
 
-/* None between two that are whole; some links fail in one direction only. */
+/* Links between whole nodes never fail.  Others may fail in one direction only. */
 static void break_links(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -195,7 +194,7 @@ static void trouble(struct stay *st, struct sim_node *n)
 	}
 }
 
-/* The faults of before end, and others begin. */
+/* The last faults end, and others begin. */
 static void another_trouble(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -218,7 +217,7 @@ static void another_trouble(struct stay *st)
 			trouble(st, s->nodes[i]);
 }
 
-/* Hears a client's node the leader, and is heard there? */
+/* Do the leader and the node of a client hear each other? */
 static bool is_served(const struct stay *st, const struct sim_node *n,
 		      const struct sim_node *l)
 {
@@ -233,7 +232,7 @@ static bool is_answered(const struct sim_prop *p)
 	return p->outcome == SCN_COMMITTED;
 }
 
-/* There is a leader, and all who hear each other with it have their answers. */
+/* Is there a leader, and have all nodes that hear each other with it their answers? */
 static bool all_served(const struct stay *st)
 {
 	const struct sim *s = st->f->s;
@@ -287,7 +286,7 @@ static u64 highest_term(const struct stay *st)
 	return term;
 }
 
-/* Each that is preferred may be tried once. */
+/* Each preferred node may be tried once. */
 static void must_be_calm(struct stay *st, u64 term)
 {
 	struct sim *s = st->f->s;
@@ -318,7 +317,7 @@ static void snapshots(struct stay *st)
 /**
  * fuzz_stay() - faults that stay, one after the other
  * @f: fuzzer
- * @max: how many, at most
+ * @max: number of faults, at most
  */
 void fuzz_stay(struct fuzz *f, u32 max)
 {

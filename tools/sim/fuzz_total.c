@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fuzz_total.c - what a run of the fuzzer had in it, in numbers.
+ * fuzz_total.c - totals of a run of the fuzzer.
  *
- * Owns which of them must not be 0: a run without one crash, read or snapshot has
- * tested none, and no seed fails for it.
+ * Owns the list of totals that must not be 0.  A run without a crash, a read or a snapshot has not
+ * tested them, and no seed fails because of that.
  */
 #include "fuzz.h"
 
-/* In so many seeds there is some of everything that is not rare. */
+/* With so many seeds, everything that is not rare must have happened. */
 #define ENOUGH	1000
 
 struct total {
-	const char *name;	/* what is counted; NULL: the line ends */
-	size_t at;		/* where, in struct sim_count */
-	u32 modes;		/* that have some of it: 1 << enum sim_mode */
+	const char *name;	/* name of the total; NULL: the line ends */
+	size_t at;		/* its offset in struct sim_count */
+	u32 modes;		/* modes that must have it: 1 << enum sim_mode */
 };
 
 #define ALL		U32_MAX
@@ -88,8 +88,8 @@ static u64 value(const struct sim_count *c, const struct total *t)
 }
 
 /**
- * fuzz_print_totals() - print what a run had in it
- * @c: its totals
+ * fuzz_print_totals() - print the totals of a run
+ * @c: the totals
  */
 void fuzz_print_totals(const struct sim_count *c)
 {
@@ -106,13 +106,13 @@ void fuzz_print_totals(const struct sim_count *c)
 }
 
 /**
- * fuzz_lacks_subject() - was something never tested that should have been?
+ * fuzz_lacks_subject() - is a total 0 that must not be?
  * @c: totals of a run
- * @modes: that it had, 1 << enum sim_mode
+ * @modes: modes of the run, 1 << enum sim_mode
  *
- * Each thing that is missing is named.
+ * Prints the name of each one.
  *
- * Return: true if so; never of a short run, which may lack anything by chance.
+ * Return: true if so.  Never for a short run, which may lack anything by chance.
  */
 bool fuzz_lacks_subject(const struct sim_count *c, u32 modes)
 {

@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history.c - what the clients of a simulation saw, judged by tools/lincheck.
+ * history.c - the history of what clients saw in a simulation, judged by tools/lincheck.
  *
- * Whoever proposes is a client with something to write, append or compare and
- * swap; whoever reads looks at all objects (machine.c) as soon as the answer
- * is there.  What they were told is a history, and in the end there must be an
- * order that explains it.  This needs no knowledge of the protocol at all: it is
- * the promise itself.
+ * Each proposal belongs to a client that writes, appends, or compares and swaps.  Each read looks
+ * at all objects (machine.c) as soon as its answer is there.  In the end there must be an order of
+ * these operations that explains all answers.  This check needs no knowledge of the protocol: it
+ * is the promise itself.
  *
- * Owns the operations.  Never looks at a log, a role or a commit index, and never
- * says what is right: that is for lincheck alone.  The dice are of its own, so
- * that a seed does the same with and without clients.
+ * Owns the operations.  Never looks at a log, a role or a commit index, and leaves the verdict to
+ * lincheck.  It has random numbers of its own, so that a seed does the same with and without
+ * clients.
  *
- * A client that repeats its command, with its session, has made one operation:
- * from its first call until the first answer to any of the copies.  No value is
- * written twice.  Where cas is used the search may be long, so such a register is
- * left for a new one after a few operations.
+ * If a client repeats its command in a session, all copies are one operation, from the first call
+ * to the first answer.  No value is written twice.  With cas the search can take long, so such a
+ * register is replaced by another one after a few operations.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -23,7 +21,7 @@
 #include "../lincheck/lincheck.h"
 #include "sim.h"
 
-#define PER_REGISTER	12	/* commands for a register with cas */
+#define PER_REGISTER	12	/* commands for one register with cas */
 #define LIMIT		1000000	/* steps of the search; a seed needs a thousand */
 
 static const enum lin_model models[] = { LIN_REGISTER, LIN_LIST };
@@ -34,14 +32,14 @@ static const char *const kinds[] = {
 	[LIN_APPEND] = "append",
 };
 
-/* A command, and all copies of it. */
+/* A command, with all its copies. */
 struct sim_op {
 	struct sim_op *next;	/* older */
 	struct lin_op lin;
 	u64 client;		/* its session, 0 if none */
 	u64 serial;
 	u32 copies;
-	u32 failed;		/* of these, certainly never applied; set at the end */
+	u32 failed;		/* copies that were certainly never applied; set at the end */
 	bool told;
 };
 
@@ -53,7 +51,7 @@ struct history {
 	u64 n_ops;
 	u64 n_cas;		/* commands for registers with cas */
 	u64 time;
-	bool last;		/* what is read now is read for the last time */
+	bool last;		/* this is the last read of each object */
 	char *why;
 };
 
@@ -73,7 +71,7 @@ static FILE *out_open(const char *path, u32 m)
 }
 
 /**
- * history_new() - nobody has done anything yet
+ * history_new() - a history without operations
  * @path: also written to the files @path.register and @path.list, or NULL
  *
  * Return: the history.
@@ -119,8 +117,8 @@ void history_free(struct history *h)
 }
 
 /*
- * The time of the trace.  What happens at one instant happens one after the other
- * all the same, and the checker shall know: no two calls or returns are at once.
+ * The time of the trace.  Events of one instant happen one after the other, and the checker must
+ * know their order.  So no two calls or returns have the same time.
  */
 static u64 now(struct sim *s)
 {
@@ -144,7 +142,7 @@ static void tell(struct sim *s, u32 m, struct lin_op *op)
 		sim_fail(s, "history: %s", wrong);
 }
 
-/* A client's own number is not expected back: guesses may be right or not. */
+/* A client does not expect a certain value back, so a guess may be right or wrong. */
 static void draw_cas(struct history *h, u64 dice, struct sim_command *c)
 {
 	const struct sim_op *op = h->ops;
@@ -218,10 +216,9 @@ static struct sim_op *op_find(struct sim *s, const struct sim_prop *p)
 }
 
 /**
- * history_propose() - a client proposes something
+ * history_propose() - a client proposes a command
  * @s: simulation; nothing happens if it has no history
- * @p: the proposal, made but not handed to its node yet; its payload gets what
- *	the state machines are to do
+ * @p: the proposal, before its node gets it.  Its payload gets the command for the state machines
  */
 void history_propose(struct sim *s, struct sim_prop *p)
 {
@@ -260,7 +257,7 @@ void history_told(struct sim *s, const struct sim_node *n,
 	if (!op || op->told)
 		return;
 	v = machine_result(&n->machine, p->index);
-	/* A witness knows that it was applied, not what it came to. */
+	/* A witness knows that the command was applied, but not its result. */
 	if (op->lin.kind == LIN_CAS &&
 	    (n->stateless || (n->log.bare && n->log.bare <= p->index)))
 		return;
@@ -277,7 +274,7 @@ void history_told(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * history_read() - a client reads, from now on
+ * history_read() - a client begins to read
  * @s: simulation
  * @p: the read
  */
@@ -317,13 +314,12 @@ static void look(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * history_answered() - a client may read, and does
+ * history_answered() - a client may read, and does so
  * @s: simulation
  * @n: the node that answers
- * @p: the read, with the index as of which to read
+ * @p: the read, with its index
  *
- * What a node has not applied nobody can read there: whoever is told too early
- * reads too little.
+ * A client can read only what the node has applied.  If it is told too early, it reads too little.
  */
 void history_answered(struct sim *s, const struct sim_node *n,
 		      const struct sim_prop *p)
@@ -331,7 +327,7 @@ void history_answered(struct sim *s, const struct sim_node *n,
 	struct history *h = s->history;
 	u64 object = SIM_CAS, newest = SIM_CAS;
 
-	/* Nobody is there who could look. */
+	/* There is no state machine to look at. */
 	if (!h || n->stateless)
 		return;
 	now(s);
@@ -346,10 +342,10 @@ void history_answered(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * history_last() - all is well again, from now on clients read all there is
+ * history_last() - all faults have ended, and from now on clients read all objects
  * @s: simulation
  *
- * All objects that ever were, and the list with its elements.
+ * That includes old registers, and the list with its elements.
  */
 void history_last(struct sim *s)
 {
@@ -357,7 +353,7 @@ void history_last(struct sim *s)
 		s->history->last = true;
 }
 
-/* What nobody answered may have happened, unless no copy ever can. */
+/* An operation without an answer may have happened, unless all its copies failed. */
 static void ops_tell(struct sim *s)
 {
 	const struct sim_prop *p;
@@ -375,11 +371,11 @@ static void ops_tell(struct sim *s)
 }
 
 /**
- * history_judge() - is there an order that explains what all clients were told?
+ * history_judge() - is there an order that explains all answers?
  * @s: simulation, at its end; failed if there is none, see history_why()
  *
- * Nothing happens if it has no history.  If nobody could look at the end what is
- * there, too many orders may be possible to try them all.
+ * Nothing happens if it has no history.  If no client could read at the end, there may be too many
+ * possible orders to try them all.
  */
 void history_judge(struct sim *s)
 {

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * machine.c - the state machine of a simulated node: a list that only grows, and
- * registers, made of nothing but the commands that the node applied.
+ * machine.c - the state machine of a simulated node: a list that only grows, and registers.
  *
- * It believes its node: what the core says is applied is applied, twice if it
- * says so twice.  All that the objects ever were is kept, so that a reader sees
- * what its read index promised and not more: what the node learned a moment later
- * would hide a read index that promises too little.
+ * It trusts its node, and applies a command twice if the core says so twice.  It keeps all
+ * versions of its objects, so that a reader sees them as of its read index.  With newer versions a
+ * read index that promises too little would stay hidden.
  *
- * Nothing survives a crash: a boot applies the log anew.
+ * Nothing survives a crash: a boot applies the log again.
  */
 #include <stdlib.h>
 
@@ -16,7 +14,7 @@
 #include "sim.h"
 
 /**
- * machine_reset() - the node boots: all objects are as at first
+ * machine_reset() - the node boots: all objects are empty again
  * @m: state machine
  */
 void machine_reset(struct sim_machine *m)
@@ -33,7 +31,7 @@ void machine_free(struct sim_machine *m)
 	free(m->v);
 }
 
-/* The first version that is younger than @index. */
+/* The first version after @index. */
 static u32 after(const struct sim_machine *m, u64 index)
 {
 	u32 low = 0, high = m->n, mid;
@@ -51,10 +49,10 @@ static u32 after(const struct sim_machine *m, u64 index)
 /**
  * machine_at() - an object as of an index
  * @m: state machine
- * @object: which
- * @index: of the log; what the node has not applied is not there
+ * @object: its number
+ * @index: of the log
  *
- * Return: its version.
+ * Return: its version.  It lacks commands that the node has not applied.
  */
 struct sim_version machine_at(const struct sim_machine *m, u64 object, u64 index)
 {
@@ -71,11 +69,11 @@ struct sim_version machine_at(const struct sim_machine *m, u64 object, u64 index
 }
 
 /**
- * machine_result() - what a command came to
+ * machine_result() - the result of a command
  * @m: state machine
  * @index: of the command
  *
- * Return: the version that it left, NULL if the node did not apply it.
+ * Return: the version that it made, NULL if the node did not apply it.
  */
 const struct sim_version *machine_result(const struct sim_machine *m, u64 index)
 {
@@ -88,7 +86,7 @@ const struct sim_version *machine_result(const struct sim_machine *m, u64 index)
  * machine_list() - the elements of the list as of an index
  * @m: state machine
  * @index: of the log
- * @elements: of them, as many as machine_at() says there are (out)
+ * @elements: filled with as many as machine_at() counts
  */
 void machine_list(const struct sim_machine *m, u64 index, u64 *elements)
 {
@@ -100,10 +98,10 @@ void machine_list(const struct sim_machine *m, u64 index, u64 *elements)
 }
 
 /**
- * machine_apply() - the node applied a command
+ * machine_apply() - apply a command
  * @m: state machine
  * @index: of the command, larger than all before
- * @c: the command, nothing happens if it is not for the state machine
+ * @c: the command; ignored if it is not for the state machine
  */
 void machine_apply(struct sim_machine *m, u64 index, const struct sim_command *c)
 {

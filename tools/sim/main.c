@@ -12,23 +12,26 @@ static const struct {
 	const char *help;
 } commands[] = {
 	{ "run", sim_run_command,
-	  "run [--trace] [--seed N] [--window N] FILE...\n"
+	  "run [--trace] [--html PAGE] [--seed N] [--window N] FILE...\n"
 	  "        run scenarios; ok FILE, or FILE:LINE: expected ..., got ...\n"
+	  "        --html PAGE: draw the run of one, for a browser\n"
 	  "        --window N: with the newest N entries of each log in memory" },
 	{ "fuzz", sim_fuzz_command,
 	  "fuzz --seeds A..B [--jobs N] [--max-actions N] [--trace]\n"
 	  "     [--history FILE] [--history-alone]\n"
 	  "        random clusters and faults, one for each seed" },
+#ifdef RAFT_MUTANTS
 	{ "hunt", sim_hunt_command,
 	  "hunt [NAME...] [-- FILE...]\n"
-	  "        find the deliberate mistakes (raft-sim-mutants only)" },
+	  "        find the deliberate mistakes" },
+#endif
 };
 
 static int usage(FILE *to)
 {
 	size_t i;
 
-	fprintf(to, "usage: raft-sim [--mutant NAME] COMMAND\n\n");
+	fprintf(to, "usage: raft-sim COMMAND, raft-sim-mutants [--mutant NAME] COMMAND\n\n");
 	for (i = 0; i < ARRAY_SIZE(commands); i++)
 		fprintf(to, "  %s\n", commands[i].help);
 	return to == stdout ? 0 : 2;
@@ -38,15 +41,16 @@ int main(int argc, char **argv)
 {
 	size_t i;
 
+#ifdef RAFT_MUTANTS
 	if (argc > 2 && !strcmp(argv[1], "--mutant")) {
 		if (!sim_mutant_set(argv[2])) {
-			fprintf(stderr, "no mutant '%s' in this build\n",
-				argv[2]);
+			fprintf(stderr, "no mutant '%s'\n", argv[2]);
 			return 2;
 		}
 		argc -= 2;
 		argv += 2;
 	}
+#endif
 	if (argc < 2)
 		return usage(stderr);
 	if (!strcmp(argv[1], "--help") || !strcmp(argv[1], "help"))

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * net.c - datagrams between simulated nodes, and all that happens to them.
+ * net.c - messages between simulated nodes, and faults on their way.
  *
- * The way of a message: a cut link loses it; then the first drop or hold that
- * matches has it; then loss, doubling and delay.  Each link is first-in
- * first-out but for messages that the weather reorders.  Where datagrams are
- * simulated, they have the weather instead: datagram.c.
+ * A cut link loses a message.  Else the first drop or hold that matches takes it.  Else it may be
+ * lost, doubled or delayed.  A link keeps the order of its messages, except when the simulated
+ * weather reorders them.  Where datagrams are simulated, these faults happen to them: datagram.c.
  */
 #include <stdlib.h>
 
@@ -17,8 +16,8 @@ static const u32 class_size[CLASSES] = { 0, 8, 64, RAFT_MAX_BATCH };
 static struct sim_msg *spare[CLASSES];
 
 /**
- * sim_msg_new() - room for a message, or for what a disk is to read
- * @n_entries: of it at most
+ * sim_msg_new() - memory for a message, or for entries that are read from a disk
+ * @n_entries: number of entries, at most
  *
  * Return: a message with one reference; its entries are not filled in.
  */
@@ -100,7 +99,7 @@ static void fly(struct sim *s, struct sim_msg *msg, bool may_reorder)
 		delay = sim_range(s, net->delay_min, net->delay_max);
 	ev.time = s->now + delay;
 	if (may_reorder && sim_chance(s, net->reorder)) {
-		/* Those behind it overtake it. */
+		/* Later messages overtake it. */
 		ev.time += sim_range(s, 1, 4 * net->delay_max + 1000000);
 	} else {
 		ev.time = max(ev.time, *floor);
@@ -159,7 +158,7 @@ void sim_send(struct sim *s, struct sim_node *from, const struct raft_msg *m)
 		return;
 	}
 	msg = msg_copy(s, from, m);
-	/* Of a snapshot that is damaged the last bytes cannot be had. */
+	/* If the snapshot is damaged, its last bytes cannot be read. */
 	if (m->type == RAFT_MSG_SNAPSHOT && m->chunk.len && !msg->e[0].payload) {
 		sim_msg_put(msg);
 		return;
@@ -188,7 +187,7 @@ void sim_send(struct sim *s, struct sim_node *from, const struct raft_msg *m)
 /**
  * sim_deliver() - a message arrives
  * @s: simulation
- * @msg: the caller's reference stays the caller's
+ * @msg: the message; the caller keeps its reference
  */
 void sim_deliver(struct sim *s, struct sim_msg *msg)
 {
@@ -236,15 +235,15 @@ void sim_isolate(struct sim *s, u32 id)
 }
 
 /**
- * sim_rule_add() - a drop or hold
+ * sim_rule_add() - begin a drop or hold
  * @s: simulation
  * @name: of a hold, NULL for a drop
  * @msg: enum raft_msg_type, 0 for any
  * @from: sender, 0 for any
  * @to: receiver, 0 for any
- * @count: how many messages, 0 for no limit
+ * @count: number of messages, 0 for no limit
  *
- * Return: the rule, behind all others.
+ * Return: the rule, which comes after all others.
  */
 struct sim_rule *sim_rule_add(struct sim *s, const char *name, u8 msg, u32 from,
 			      u32 to, u32 count)
@@ -283,11 +282,11 @@ struct sim_rule *sim_rule_find(struct sim *s, const char *name)
 }
 
 /**
- * sim_replay() - deliver what a hold caught, once more
+ * sim_replay() - deliver the messages of a hold once more
  * @s: simulation
  * @rule: the hold
  *
- * At once and in order, whatever was cut since.
+ * They arrive at once and in order, even over links that were cut later.
  */
 void sim_replay(struct sim *s, struct sim_rule *rule)
 {
@@ -298,7 +297,7 @@ void sim_replay(struct sim *s, struct sim_rule *rule)
 }
 
 /**
- * sim_release() - end a hold and deliver what it caught
+ * sim_release() - end a hold and deliver its messages
  * @s: simulation
  * @rule: the hold; keeps the messages for sim_replay()
  */

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * node.c - the shell of one simulated node: boot, crash, pause, and every
- * event into its core with all that follows from it.
+ * node.c - the shell of one simulated node: boot, crash, pause, and the events of its core.
  *
- * The only caller of raft_step() here.  Does with an update what the kernel's
+ * Only this file calls raft_step() in the simulator.  It carries out an update as the kernel's
  * owner thread does, and shows each step to the checker.
  */
 #include <stdlib.h>
 
 #include "sim.h"
 
-#define MAX_UPTIME	20000000000ULL	/* ns since a machine booted, when its node does */
+#define MAX_UPTIME	20000000000ULL	/* ns that a machine runs before its node boots */
 
 /**
  * sim_alive() - does the node's thread run and answer?
@@ -24,7 +23,7 @@ bool sim_alive(const struct sim_node *n)
 }
 
 /**
- * sim_node() - the node of that id, made if there is none
+ * sim_node() - the node with an id, made if there is none
  * @s: simulation
  * @id: 1 to SIM_MAX_ID
  *
@@ -51,9 +50,9 @@ struct sim_node *sim_node(struct sim *s, u32 id)
 }
 
 /**
- * sim_put_away() - nothing happens to a node any more
+ * sim_put_away() - take a node out of the simulation
  * @s: simulation
- * @n: node that does not run, or is paused: then it goes on when it comes back
+ * @n: node that does not run, or is paused: then it continues when it comes back
  */
 void sim_put_away(struct sim *s, struct sim_node *n)
 {
@@ -66,7 +65,7 @@ void sim_put_away(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_bring_back() - a node is there again
+ * sim_bring_back() - put a node into the simulation
  * @s: simulation
  * @n: node that was put away, or is new
  */
@@ -104,7 +103,7 @@ static void stop_itself(struct sim *s, struct sim_node *n, const char *why)
 			 n->id, why);
 }
 
-/* What its clock shows at a time since its rate changed last. */
+/* What the node's clock shows at @t, which is not before the last change of its rate. */
 static u64 clock_at(const struct sim_node *n, u64 t)
 {
 	u64 since = t - n->rate_since;
@@ -114,7 +113,7 @@ static u64 clock_at(const struct sim_node *n, u64 t)
 }
 
 /**
- * sim_clock() - what the clock of a node shows that counts suspends
+ * sim_clock() - read the clock of a node that counts suspends
  * @s: simulation
  * @n: node
  *
@@ -125,7 +124,7 @@ u64 sim_clock(const struct sim *s, const struct sim_node *n)
 	return clock_at(n, s->now);
 }
 
-/* When is it time, by the clock of the world? */
+/* Convert a deadline to the clock of the world. */
 static void arm(struct sim_node *n)
 {
 	u64 clock = n->wake + n->asleep;
@@ -145,10 +144,10 @@ static void arm(struct sim_node *n)
 }
 
 /**
- * sim_skew() - the clocks of a node run at another rate from now on
+ * sim_skew() - give the clocks of a node another rate
  * @s: simulation
  * @n: node whose machine is not suspended
- * @skew: they are fast, millionths
+ * @skew: how much too fast they are, in millionths
  */
 void sim_skew(struct sim *s, struct sim_node *n, s32 skew)
 {
@@ -195,12 +194,13 @@ static void apply_update(struct sim *s, struct sim_node *n)
 	if (up->flags & RAFT_UP_APPLIED)
 		check_applied(s, n, up->applied_first, up->applied_last);
 	sim_ask_update(s, n);
+	sim_page_state(s, n);
 	if (n->st.failed && !n->failed)
 		stop_itself(s, n, raft_fail_name(n->st.failed));
 }
 
 /**
- * sim_evict() - entries leave the memory of a node
+ * sim_evict() - evict entries from the memory of a node
  * @s: simulation
  * @n: node that runs
  * @index: last one
@@ -228,7 +228,7 @@ int sim_evict(struct sim *s, struct sim_node *n, u64 index)
 	return 0;
 }
 
-/* All that may leave the memory but the newest entries. */
+/* Evict everything that may leave, except the newest entries. */
 static u64 too_old(const struct sim *s, u64 last, u64 may)
 {
 	return last > s->window ? min(last - s->window, may) : 0;
@@ -250,7 +250,7 @@ static void evict(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_event() - one event into the core of a node, and what follows
+ * sim_event() - step the core of a node with one event, and carry out the update
  * @s: simulation
  * @n: node that runs
  * @ev: event; time, random bits and room are set here
@@ -260,7 +260,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 	u32 again = 0;
 
 	do {
-		/* A suspended machine's monotonic clock stands still. */
+		/* The monotonic clock of a suspended machine stands still. */
 		ev->boot_now = sim_clock(s, n);
 		ev->now = ev->boot_now - n->asleep;
 		ev->random = sim_random(s);
@@ -272,7 +272,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		evict(s, n);
 		if (s->failed[0])
 			return;
-		/* The proposals' fate is in this update, not in the next. */
+		/* This update may decide the proposals already, not only the next one. */
 		if (ev->type == RAFT_EV_PROPOSE) {
 			s->accepted = s->up.accepted;
 			s->first_serial = s->up.first_serial;
@@ -287,7 +287,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		if (again++ > 10000)
 			sim_fail(s, "node %u asks for one more step for ever",
 				 n->id);
-		/* A TICK looks at deadlines: the inbox first (rule 7). */
+		/* Before a TICK looks at deadlines, the node reads its inbox. */
 	} while ((s->up.flags & RAFT_UP_AGAIN) && !n->inbox);
 }
 
@@ -302,7 +302,7 @@ void sim_tick(struct sim *s, struct sim_node *n)
 
 	sim_trace(s, "node %u: deadline", n->id);
 	sim_event(s, n, &ev);
-	/* A deadline in the past for ever would be a busy loop. */
+	/* A deadline that stays in the past would be a busy loop. */
 	if (n->deadline <= s->now && !s->failed[0] && n->running && !n->failed)
 		sim_fail(s, "node %u: deadline is not in the future", n->id);
 }
@@ -322,7 +322,7 @@ static void item_keep(struct sim_node *n, const struct sim_item *item)
 }
 
 /**
- * sim_item() - something comes to a node: now, or when it is resumed
+ * sim_item() - something arrives at a node, which handles it now or when it is resumed
  * @s: simulation
  * @n: node that runs
  * @item: copied; its message gets a reference
@@ -390,11 +390,11 @@ void sim_item(struct sim *s, struct sim_node *n, const struct sim_item *item)
 }
 
 /**
- * sim_campaign() - the election deadline of a node fires now
+ * sim_campaign() - end the election time-out of a node now
  * @s: simulation
  * @n: node that runs
  *
- * It may have promised a leader not to vote, and no clock says that this is over.
+ * The node may have promised a leader not to vote, and its clock does not say that this is over.
  */
 void sim_campaign(struct sim *s, struct sim_node *n)
 {
@@ -419,7 +419,7 @@ static void drop_inbox(struct sim_node *n)
 }
 
 /**
- * sim_pause() - the node's thread does not run from now on
+ * sim_pause() - stop the thread of a node
  * @s: simulation
  * @n: node that runs
  */
@@ -431,7 +431,7 @@ void sim_pause(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_suspend() - the whole machine stands still, its monotonic clock too
+ * sim_suspend() - stop a whole machine, with its monotonic clock
  * @s: simulation
  * @n: node that runs; sim_resume() ends it
  */
@@ -449,7 +449,7 @@ static void sleep_ends(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_resume() - it runs again: first its inbox, then deadlines
+ * sim_resume() - let a node continue: first it reads its inbox, then it looks at deadlines
  * @s: simulation
  * @n: node
  */
@@ -475,7 +475,7 @@ void sim_resume(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_initial() - the configuration that stands before index 1
+ * sim_initial() - the configuration before index 1
  * @s: simulation
  * @m: RAFT_MAX_NODES of them, filled
  *
@@ -499,10 +499,10 @@ u32 sim_initial(const struct sim *s, struct raft_member *m)
 }
 
 /**
- * sim_option() - a value for one setting
+ * sim_option() - change one setting
  * @cfg: changed
- * @option: which
- * @value: the value
+ * @option: the setting
+ * @value: its value
  */
 void sim_option(struct raft_config *cfg, enum scn_option option, u64 value)
 {
@@ -551,7 +551,7 @@ static void configure(struct sim *s, struct sim_node *n,
 		if (n->has_opt & 1U << i)
 			sim_option(cfg, i, n->opt[i]);
 	cfg->unproven |= n->disk.hs.reach == RAFT_REACH_LOST;
-	/* The option is for members: nobody vouches for a blank node. */
+	/* The option is for members: a blank node may always have lost a log. */
 	if (n->member && !n->blank)
 		cfg->n_members = sim_initial(s, cfg->members);
 	else
@@ -559,11 +559,11 @@ static void configure(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_set() - another setting for one node, now and at its next boots
+ * sim_set() - change one setting of one node, now and at its next boots
  * @s: simulation
  * @n: node that is not paused
- * @option: which
- * @value: the value
+ * @option: the setting
+ * @value: its value
  *
  * Return: false if the node refuses it.
  */
@@ -584,7 +584,7 @@ bool sim_set(struct sim *s, struct sim_node *n, enum scn_option option,
 	return true;
 }
 
-/* What is known to be committed goes through the memory; the newest stay. */
+/* Committed entries only pass through the memory at a boot.  The newest stay. */
 static bool pass(struct sim *s, struct sim_node *n, u64 last)
 {
 	const struct sim_disk *d = &n->disk;
@@ -640,7 +640,7 @@ static const char *load(struct sim *s, struct sim_node *n, bool withhold)
 	return NULL;
 }
 
-/* If the whole machine boots its clocks begin anew, whatever they showed before. */
+/* If the whole machine boots, its clocks begin at 0 again. */
 static void begin_clocks(struct sim *s, struct sim_node *n)
 {
 	if (!s->fuzz || sim_chance(s, SIM_MILLION / 2))
@@ -650,7 +650,7 @@ static void begin_clocks(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_behind() - the wall clock of a node is behind, also at the first boot of a log
+ * sim_behind() - set the wall clock of a node back, also for the first boot of a log
  * @n: node that does not run
  * @time: by this much, ns
  */
@@ -661,14 +661,14 @@ void sim_behind(struct sim_node *n, u64 time)
 }
 
 /**
- * sim_boot() - a node starts from its store
+ * sim_boot() - start a node from its store
  * @s: simulation
  * @n: node that does not run
- * @withhold: it was up not long ago, see struct raft_config
+ * @withhold: it ran a short time ago, see struct raft_config
  */
 void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 {
-	/* Some may never listen to a new log with a clock that is behind. */
+	/* If its clock is behind, some nodes may ignore a new log for ever. */
 	u64 behind = n->disk.incarnation || n->unset ? n->behind : 0;
 	u64 wall = 1000000000000000000ULL + s->now - behind;
 	struct raft_event ev = { .type = RAFT_EV_TICK };
@@ -676,7 +676,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 	begin_clocks(s, n);
 	if (s->fuzz && sim_released)
 		n->released = sim_chance(s, SIM_MILLION / 2);
-	/* The larger of the stored one plus one and the wall clock. */
+	/* The incarnation is the wall clock, or the last one plus 1 if that is larger. */
 	n->boot = ++s->boots;
 	n->incarnation = max(n->disk.incarnation + 1, wall + n->boot);
 	n->disk.incarnation = n->incarnation;
@@ -704,6 +704,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 		  n->released ? " the released version" : "",
 		  (unsigned long long)n->disk.hs.term, n->disk.hs.vote,
 		  n->disk.n, withhold ? ", withholds votes" : "");
+	sim_page_boot(s, n);
 	if (n->why) {
 		n->failed = true;
 		sim_trace(s, "node %u stops itself: %s", n->id, n->why);
@@ -720,11 +721,11 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 }
 
 /**
- * sim_crash() - power off: all that is not durable is gone
+ * sim_crash() - switch a node off: everything that is not durable is lost
  * @s: simulation
  * @n: node; nothing happens if it does not run
  *
- * What is in flight to the disk was dealt with before: sim_disk_crash().
+ * Before this, sim_disk_crash() decides on the write in flight.
  */
 void sim_crash(struct sim *s, struct sim_node *n)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * payload.c - the handles that the core passes around, in the simulator.
+ * payload.c - payloads of the core, in the simulator.
  *
- * Owns the reference counts; a leak or a double put is found by ASan.  The text
- * is what a state machine would get; the size may be larger than the text.
+ * Owns the reference counts.  ASan finds a leak or a double put.  The state machine gets the text,
+ * and the size may be larger than the text.
  */
 #include <stdlib.h>
 
@@ -26,9 +26,9 @@ u64 sim_hash(u64 a, u64 b)
 }
 
 /**
- * sim_payload_new() - a command
- * @text: what it says
- * @size: bytes, at least the text's
+ * sim_payload_new() - make a command
+ * @text: the command
+ * @size: bytes, at least those of @text
  * @id: names its content
  *
  * Return: a payload with one reference, the caller's.
@@ -60,8 +60,8 @@ struct sim_payload *sim_payload_config(void)
 }
 
 /**
- * sim_payload_id() - what names the content
- * @p: payload; if it has no name yet, the core has written it by now
+ * sim_payload_id() - the number that names a content
+ * @p: payload; if it has no number yet, the core has filled it by now
  *
  * Return: the number, the same for equal contents.
  */

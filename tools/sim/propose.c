@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * propose.c - proposals and what their callers are told.
+ * propose.c - proposals, and the answers that their callers get.
  *
- * Owns the outcome: pending until the origin sees its own entry applied in its
- * own log (committed), refuses it (failed, certainly never applied), or crashes
- * or fails (unknown).  And the list of all that was ever asked, see ask.c.
+ * Owns the outcome of a proposal.  It is pending at first.  It is committed when the origin
+ * applies the entry in its own log, failed if the origin refuses it, and unknown if the origin
+ * crashes.  Owns also the list of all requests, with those of ask.c.
  */
 #include <stdlib.h>
 
 #include "sim.h"
 
-/* What comes together in larger numbers is a load, and no operation of clients. */
+/* More proposals at once are only a load, and no operations of clients. */
 #define CLIENTS_AT_ONCE	5
 
 static struct sim_prop *prop_new(struct sim *s, struct sim_node *n,
@@ -19,7 +19,7 @@ static struct sim_prop *prop_new(struct sim *s, struct sim_node *n,
 	struct sim_prop *p = sim_alloc(sizeof(*p));
 
 	p->node = n->id;
-	/* Equal texts are different commands. */
+	/* Two commands with the same text are different commands. */
 	p->payload = sim_payload_new(text, size, sim_hash(~0ULL, s->order++));
 	*s->props_tail = p;
 	s->props_tail = &p->next;
@@ -47,10 +47,10 @@ static struct sim_prop *propose(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_propose() - a caller proposes at a node
+ * sim_propose() - propose commands at a node
  * @s: simulation
  * @n: node
- * @name: of the last one, or NULL
+ * @name: of the last proposal, or NULL
  * @text: command, or with @count the part before the number
  * @size: bytes of each, 0: those of the text
  * @count: how many, 0: one without a number
@@ -81,14 +81,14 @@ struct sim_prop *sim_propose(struct sim *s, struct sim_node *n, const char *name
 }
 
 /**
- * sim_propose_client() - a client with a session proposes, or wants a session
+ * sim_propose_client() - a client with a session proposes, or opens sessions
  * @s: simulation
  * @n: node
  * @client: its session, 0: open one
  * @serial: number of its command
- * @count: how many sessions to open; 1 for a command
+ * @count: number of sessions to open; 1 for a command
  *
- * Return: the proposal, the last one.
+ * Return: the last proposal.
  */
 struct sim_prop *sim_propose_client(struct sim *s, struct sim_node *n,
 				    u64 client, u64 serial, u32 count)
@@ -136,7 +136,7 @@ static void prop_step(struct sim *s, struct sim_node *n,
 			e[i].payload = p->payload;
 			e[i].len = p->payload->len;
 		}
-		/* Known before the step: what it takes it may also apply. */
+		/* Set before the step, which may apply the command at once. */
 		own_add(n, p);
 	}
 	ev.propose.entries = e;
@@ -173,11 +173,11 @@ static void prop_step(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_prop_go_on() - proposals that found too many pending get their turn
+ * sim_prop_go_on() - propose again what found too many proposals pending
  * @s: simulation
  * @n: node
  *
- * As callers who block in write(2) until one of RAFT_MAX_PENDING is free.
+ * Callers of the module block in write(2) in the same way.
  */
 void sim_prop_go_on(struct sim *s, struct sim_node *n)
 {
@@ -191,7 +191,7 @@ void sim_prop_go_on(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_prop_come() - proposals come to the core, behind those that wait
+ * sim_prop_come() - hand proposals to the core, after those that wait
  * @s: simulation
  * @n: node that runs
  * @first: the first of them
@@ -212,7 +212,7 @@ void sim_prop_come(struct sim *s, struct sim_node *n, struct sim_prop *first,
 	n->n_waiting += count;
 }
 
-/* The proposal that an entry comes from, if it is of this boot of the node. */
+/* The proposal of an entry, if this boot of the node made it. */
 static struct sim_prop *own(struct sim *s, struct sim_node *n,
 			    const struct raft_entry *e)
 {
@@ -236,10 +236,10 @@ static struct sim_prop *own(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_prop_repeated() - a node decided a copy of a client's command
+ * sim_prop_repeated() - a node has applied a copy of a client's command
  * @s: simulation
  * @n: the origin
- * @first: where it was applied before; 0: its session is closed or beyond it
+ * @first: index of the first copy; 0: its session is closed, or has a later command
  * @e: the copy
  */
 void sim_prop_repeated(struct sim *s, struct sim_node *n, u64 first,
@@ -287,13 +287,13 @@ void sim_prop_applied(struct sim *s, struct sim_node *n, u64 index,
 }
 
 /**
- * sim_prop_installed() - proposals of a node are decided by a snapshot
+ * sim_prop_installed() - a snapshot decides proposals of a node
  * @s: simulation
  * @n: the origin
  * @before: those up to this serial were decided before
  *
- * They are applied; where, only an observer knows.  Of a client's command not
- * even that is known, for it may be a copy.
+ * They are applied, but only an observer knows where.  A client's command may have been a copy, so
+ * its outcome is unknown.
  */
 void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before)
 {
@@ -320,7 +320,7 @@ void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before)
 }
 
 /**
- * sim_prop_forgotten() - a node goes on as a later boot: what waits is not known
+ * sim_prop_forgotten() - a node continues as a later boot, and forgets its proposals
  * @s: simulation
  * @n: node
  * @incarnation: of that boot
@@ -342,11 +342,11 @@ void sim_prop_forgotten(struct sim *s, struct sim_node *n, u64 incarnation)
 }
 
 /**
- * sim_prop_lost() - a node forgets its callers: crashed or failed
+ * sim_prop_lost() - a node has crashed or failed, and forgets its callers
  * @s: simulation
  * @n: node
  *
- * A read or transfer that nobody answered did not happen (rules 13, 14).
+ * A read or transfer without an answer did not happen.
  */
 void sim_prop_lost(struct sim *s, struct sim_node *n)
 {
@@ -365,7 +365,7 @@ void sim_prop_lost(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_prop_find() - the latest of that name
+ * sim_prop_find() - the latest request with a name
  * @s: simulation
  * @name: NAME
  *
@@ -382,7 +382,7 @@ struct sim_prop *sim_prop_find(struct sim *s, const char *name)
 }
 
 /**
- * sim_prop_forget() - free all that was ever asked
+ * sim_prop_forget() - free all requests
  * @s: simulation
  */
 void sim_prop_forget(struct sim *s)

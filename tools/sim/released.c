@@ -2,16 +2,16 @@
 /*
  * released.c - simulated nodes that run the core of the released version.
  *
- * Only in build/raft-sim-released, which has both cores: released.sh.  The linker
- * leads each call of the simulator into a core here (--wrap), and a mark behind the
- * memory of the core says which one it is for.  Structures that are the same in both
- * are handed on as they are, released.sh looks; the others are copied.
+ * Only build/raft-sim-released has this file, and both cores: released.sh.  The linker leads each
+ * call of the simulator into a core to this file (--wrap).  A mark after the memory of a core
+ * tells its version.  Structures that are equal in both versions are passed on, and released.sh
+ * checks that they are.  The others are copied.
  */
 #include "sim.h"
 #include "released_core.h"
 #include "released_constants.h"
 
-/* Today's, by the name that the linker gives it. */
+/* The function of this version, by the name that the linker gives it. */
 extern __typeof__(raft_size) __real_raft_size;
 extern __typeof__(raft_log_chunk_size) __real_raft_log_chunk_size;
 extern __typeof__(raft_init) __real_raft_init;
@@ -62,9 +62,9 @@ static bool is_released(const struct raft *r)
 }
 
 /**
- * sim_released() - which version is a node to boot?
+ * sim_released() - choose the version that a node boots
  * @r: memory of its core, which does not run
- * @released: the released one, not today's
+ * @released: the released version, not this one
  */
 void sim_released(struct raft *r, bool released)
 {
@@ -96,7 +96,7 @@ static struct released_hard_state old_hard_state(const struct raft_hard_state *f
 	};
 }
 
-/* What the released version does not know is 0, as on its disk. */
+/* Fields that the released version does not know are 0, as on its disk. */
 static struct raft_persist new_persist(const struct released_persist *from)
 {
 	return (struct raft_persist) {
@@ -109,7 +109,7 @@ static struct raft_persist new_persist(const struct released_persist *from)
 
 static void new_update(struct raft_update *to, const struct released_update *from)
 {
-	/* All but the messages, of which there are few. */
+	/* The array of messages is large and mostly unused, so it is not cleared. */
 	memset(to, 0, offsetof(struct raft_update, msgs));
 	to->flags = from->flags;
 	to->n_msgs = from->n_msgs;
@@ -306,7 +306,7 @@ const struct raft_membership *__wrap_raft_membership(const struct raft *r)
 				__real_raft_membership(r);
 }
 
-/* What is new in it has its place where nothing was. */
+/* The released version has a hole where this one has its additional fields. */
 static_assert(sizeof(struct raft_peer_status) == sizeof(struct released_peer_status));
 static_assert(offsetof(struct raft_peer_status, last_heard) ==
 	      offsetof(struct released_peer_status, last_heard));

@@ -3,6 +3,7 @@
 # released.sh - owns build/released: the core of the released version, next to today's.
 #
 #   released.sh has        does this clone have that version?
+#   released.sh sources D  all of it, into the folder D
 #   released.sh core       build/released/core.o, where raft_step() is released_step()
 #   released.sh same       may released.c hand today's structures to it as they are?
 #   released.sh wrap       options for the linker
@@ -14,20 +15,20 @@ tree=build/released/tree core=build/released/core
 copied=' config hard_state persist update peer_status '
 
 has() { git cat-file -e "$commit^{commit}" 2>/dev/null; }
+sources() { mkdir -p "$1" && git archive $commit | tar -x -C "$1"; }
 
 # What the shell gives, and what is no more than a name here, keeps its name.
 core() {
 	rm -rf $tree $core
-	mkdir -p $tree $core
-	git archive $commit kmod tools/lib | tar -x -C $tree
+	mkdir -p $core
+	sources $tree
 	cp $tree/kmod/core/*.[ch] $core
 	mv $core/raft_core.h $core/released_core.h
 	sed -i -E 's/\braft_/released_/g; s/\b(_?)RAFT_/\1RELEASED_/g
-		s/\breleased_(env\.h|payload_|get_le|log_chunk\b)/raft_\1/g
-		s/\bRELEASED_MUTANT/RAFT_MUTANT/g' $core/*.[ch]
+		s/\breleased_(env\.h|payload_|get_le|log_chunk\b)/raft_\1/g' $core/*.[ch]
 	constants >$core/released_constants.h
 	for f in $core/*.c; do
-		${CC:-gcc} -std=gnu11 -O2 -g -Itools/lib -c -o "${f%.c}.o" "$f"
+		${CC:-gcc} -std=gnu11 -O2 -g -Itools/lib '-DRELEASED_MUTANT(name)=0' -c -o "${f%.c}.o" "$f"
 	done
 	ld -r -o $core.all.o $core/*.o
 	objcopy -w --keep-global-symbol='released_*' $core.all.o $core.o
@@ -40,16 +41,17 @@ constants() {
 		sed 's/.*/static_assert((u64)RAFT_& == (u64)RELEASED_&, "RAFT_& has another value than in the released version");/'
 }
 
-# definition NAME DIR: of a structure, without comments.
+# definition NAME FILE...: of a structure, without comments.
 definition() {
-	sed -n "/^struct raft_$1 {/,/^};/{s|[ \t]*/\*.*\*/||;p}" "$2"/{raft_core,config_code}.h
+	sed -n "/^struct raft_$1 {/,/^};/{s|[ \t]*/\*.*\*/||;p}" "${@:2}"
 }
 
 same() {
-	local name bad=0
-	for name in $(sed -nE 's/^struct raft_(\w+) \{/\1/p' $tree/kmod/core/{raft_core,config_code}.h); do
+	local name bad=0 released=$tree/kmod/core
+	for name in $(sed -nE 's/^struct raft_(\w+) \{/\1/p' $released/{raft_core,config_code}.h); do
 		[[ $copied != *" $name "* ]] || continue
-		diff <(definition "$name" $tree/kmod/core) <(definition "$name" kmod/core) >&2 && continue
+		diff <(definition "$name" $released/{raft_core,config_code}.h) \
+			<(definition "$name" kmod/{core,format}/*.h) >&2 && continue
 		echo "struct raft_$name is not that of the released version: let tools/sim/released.c copy it" >&2
 		bad=1
 	done
@@ -62,4 +64,4 @@ wrap() {
 		kmod/core/raft_core.h
 }
 
-"$1"
+"$@"

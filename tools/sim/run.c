@@ -2,9 +2,9 @@
 /*
  * run.c - raft-sim run: a scenario drives a simulated cluster.
  *
- * Owns the meaning of the directives on the simulator: scenario.md, "Exact
- * meaning", is the contract, its numbers are cited as "rule n".
+ * Owns the meaning of the directives on the simulator: Documentation/simulator.rst.
  */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "sim.h"
@@ -14,7 +14,7 @@ struct run {
 	const struct scenario *scn;
 	const struct scn_dir *d;
 	char error[768];
-	bool seeded;		/* the command line's seed wins */
+	bool seeded;		/* the command line gave a seed */
 	bool heartbeat;		/* the scenario gave one */
 };
 
@@ -31,7 +31,7 @@ static bool error(struct run *r, const char *fmt, ...)
 	return false;
 }
 
-/* A node that was named before, or is by a directive that may (rule 9). */
+/* A node that the scenario has named before. */
 static struct sim_node *known(struct run *r, u32 id)
 {
 	struct sim_node *n = r->s->by_id[id];
@@ -45,7 +45,7 @@ static struct sim_node *stopped(struct run *r, u32 id)
 {
 	struct sim_node *n = known(r, id);
 
-	/* One that stopped itself needs no crash before it boots again. */
+	/* A node that has failed needs no crash before it boots again. */
 	if (n && n->failed)
 		sim_crash(r->s, n);
 	if (n && n->running) {
@@ -91,7 +91,7 @@ static bool do_option(struct run *r)
 		sim_node(r->s, r->d->id)->priority = (u32)value;
 		return true;
 	}
-	/* A scenario that gives only one keeps the proportion. */
+	/* If a scenario gives only one of the two, their proportion stays. */
 	if (r->d->option == SCN_OPT_HEARTBEAT)
 		r->heartbeat = true;
 	if (r->d->option == SCN_OPT_ELECTION_TIMEOUT && !r->heartbeat &&
@@ -101,7 +101,7 @@ static bool do_option(struct run *r)
 	return true;
 }
 
-/* Of one node: at once if it runs, and from its next start on. */
+/* Change a setting of one node: now if it runs, and at its next boots. */
 static bool do_set(struct run *r)
 {
 	struct sim_node *n = known(r, r->d->id);
@@ -115,7 +115,7 @@ static bool do_set(struct run *r)
 	       error(r, "expected settings that go together");
 }
 
-/* A term below the last entry's is raised to it (rule 11). */
+/* If the term is below that of the last entry, it is raised. */
 static void raise_term(struct sim_disk *d)
 {
 	u64 last = d->n ? d->e[d->n - 1].term : 0;
@@ -178,7 +178,7 @@ static bool do_start(struct run *r)
 	return true;
 }
 
-/* These, and no others, boot the released version from now on. */
+/* From now on exactly these nodes boot the released version. */
 static bool do_released(struct run *r)
 {
 	u32 i;
@@ -251,7 +251,7 @@ static bool do_member(struct run *r)
 		if (change.item[i].op == RAFT_OP_ABORT)
 			continue;
 		sim_node(r->s, m->id);
-		/* The line, so that a second address is another. */
+		/* The line number makes each address a different one. */
 		m->addr[0] = (u8)m->id;
 		m->addr[1] = (u8)d->line;
 	}
@@ -300,6 +300,8 @@ static bool do_net(struct run *r)
 	}
 	if (net->set & SCN_NET_DATAGRAMS)
 		to->datagrams = true;
+	if (net->set & SCN_NET_SEALED)
+		to->sealed = true;
 	return true;
 }
 
@@ -377,7 +379,7 @@ static bool do_node(struct run *r)
 	return true;
 }
 
-/* One whose core can be asked something at once. */
+/* A running node, whose core can be asked at once. */
 static struct sim_node *awake(struct run *r, u32 id)
 {
 	struct sim_node *n = running(r, id);
@@ -389,10 +391,7 @@ static struct sim_node *awake(struct run *r, u32 id)
 	return NULL;
 }
 
-/*
- * One that reaches as far is there already, or none may be taken yet: nothing is
- * done.
- */
+/* If there is such a snapshot already, or none may be taken yet, nothing happens. */
 static bool do_snapshot(struct run *r)
 {
 	struct sim_node *n = awake(r, r->d->id);
@@ -507,7 +506,7 @@ static bool do_link(struct run *r)
 	return true;
 }
 
-/* What is not there is not yet done. */
+/* A request that does not exist yet is not decided. */
 static bool (*const todo[])(struct run *r) = {
 	[SCN_SEED] = do_seed,
 	[SCN_NODES] = do_members,
@@ -574,12 +573,41 @@ static bool run_all(struct run *r)
 	return true;
 }
 
+static bool run_loaded(struct run *r, const char *file, const struct sim_how *how)
+{
+	struct sim_page *page = how->html ? sim_page_open(how->html, file) : NULL;
+	bool ok;
+
+	if (how->html && !page) {
+		printf("%s: %s\n", how->html, strerror(errno));
+		return false;
+	}
+	r->s = sim_new(how->seed ? how->seed : 1);
+	r->s->window = how->window;
+	r->s->trace = how->trace;
+	r->s->page = page;
+	r->s->remember = !how->quiet;
+	ok = run_all(r);
+	if (!ok && !how->quiet) {
+		printf("%s:%u: %s\n", file, r->d->line, r->error);
+		if (!how->trace)
+			sim_trace_last(r->s, stdout);
+	}
+	r->s->page = NULL;
+	sim_free(r->s);
+	if (page && sim_page_close(page)) {
+		printf("%s: %s\n", how->html, strerror(errno));
+		return false;
+	}
+	return ok;
+}
+
 /**
  * sim_run_file() - run one scenario
  * @file: its name
- * @how: how
+ * @how: how to run it
  *
- * Return: 0 if all that it expects holds, else 1.
+ * Return: 0 if everything holds that it expects, else 1.
  */
 int sim_run_file(const char *file, const struct sim_how *how)
 {
@@ -587,22 +615,10 @@ int sim_run_file(const char *file, const struct sim_how *how)
 	struct run r = { .scn = &scn, .seeded = how->seed };
 	bool ok = false;
 
-	if (scenario_load(&scn, file)) {
-		if (!how->quiet)
-			printf("%s\n", scn.error);
-	} else {
-		r.s = sim_new(how->seed ? how->seed : 1);
-		r.s->window = how->window;
-		r.s->trace = how->trace;
-		r.s->remember = !how->quiet;
-		ok = run_all(&r);
-		if (!ok && !how->quiet) {
-			printf("%s:%u: %s\n", file, r.d->line, r.error);
-			if (!how->trace)
-				sim_trace_last(r.s, stdout);
-		}
-		sim_free(r.s);
-	}
+	if (!scenario_load(&scn, file))
+		ok = run_loaded(&r, file, how);
+	else if (!how->quiet)
+		printf("%s\n", scn.error);
 	scenario_free(&scn);
 	if (ok && !how->quiet)
 		printf("ok %s\n", file);
@@ -610,8 +626,8 @@ int sim_run_file(const char *file, const struct sim_how *how)
 }
 
 /**
- * sim_run_command() - raft-sim run [--trace] [--seed N] [--window N] FILE...
- * @argc: number of words behind "run"
+ * sim_run_command() - raft-sim run [--trace] [--html PAGE] [--seed N] [--window N] FILE...
+ * @argc: number of words after "run"
  * @argv: the words
  *
  * Return: 0 if all scenarios pass, 1 if one does not, 2 for wrong usage.
@@ -624,6 +640,8 @@ int sim_run_command(int argc, char **argv)
 	for (i = 0; i < argc && !strncmp(argv[i], "--", 2); i++) {
 		if (!strcmp(argv[i], "--trace"))
 			how.trace = true;
+		else if (!strcmp(argv[i], "--html") && i + 1 < argc)
+			how.html = argv[++i];
 		else if (!strcmp(argv[i], "--seed") && i + 1 < argc)
 			how.seed = strtoull(argv[++i], NULL, 0);
 		else if (!strcmp(argv[i], "--window") && i + 1 < argc)
@@ -633,7 +651,11 @@ int sim_run_command(int argc, char **argv)
 	}
 	if (i == argc || !strncmp(argv[i], "--", 2)) {
 		fprintf(stderr,
-			"usage: raft-sim run [--trace] [--seed N] [--window N] FILE...\n");
+			"usage: raft-sim run [--trace] [--html PAGE] [--seed N] [--window N] FILE...\n");
+		return 2;
+	}
+	if (how.html && i + 1 < argc) {
+		fprintf(stderr, "a page shows one run, but %d files are named\n", argc - i);
 		return 2;
 	}
 	for (; i < argc; i++) {

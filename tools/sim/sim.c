@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim.c - virtual time: the queue of what is to happen, and what comes next.
+ * sim.c - virtual time: the queue of events, and the next one.
  *
- * Owns the clock, the heap and the random numbers.  Ties are broken by the
- * order of insertion, so a run depends on its seed alone.
+ * Owns the clock, the heap and the random numbers.  Events of the same instant keep the order in
+ * which they were scheduled, so a run depends on its seed alone.
  */
 #include <stdlib.h>
 
 #include "sim.h"
 
 /**
- * sim_alloc() - zeroed memory or the end of the program
+ * sim_alloc() - allocate zeroed memory, or end the program
  * @size: bytes
  *
  * Return: the memory.
@@ -27,7 +27,7 @@ void *sim_alloc(size_t size)
 }
 
 /**
- * sim_grow() - realloc or the end of the program
+ * sim_grow() - realloc(), or end the program
  * @p: old memory or NULL
  * @size: bytes
  *
@@ -72,11 +72,11 @@ u64 sim_range(struct sim *s, u64 from, u64 to)
 }
 
 /**
- * sim_chance() - throw a die
+ * sim_chance() - a random decision
  * @s: simulation
  * @millionths: chance
  *
- * Return: true so often.  Draws nothing if the chance is 0.
+ * Return: true with this chance.  Draws no number if it is 0.
  */
 bool sim_chance(struct sim *s, u32 millionths)
 {
@@ -105,8 +105,8 @@ void sim_fail(struct sim *s, const char *fmt, ...)
  * @s: simulation
  * @fmt: printf format
  *
- * What the clients themselves must be able to tell: history.c finds it a second
- * time, without knowing the rules.  So that this can be shown it may be left to it.
+ * Clients can see this by themselves, so history.c finds it a second time, without knowing the
+ * rules.  With @s->history_alone only history.c looks, to show that.
  */
 void sim_unkept(struct sim *s, const char *fmt, ...)
 {
@@ -209,7 +209,7 @@ static bool before(const struct sim_event *a, const struct sim_event *b)
 }
 
 /**
- * sim_schedule() - something will happen
+ * sim_schedule() - put an event into the queue
  * @s: simulation
  * @ev: copied; its order is set here
  */
@@ -310,12 +310,12 @@ static struct sim_node *next_deadline(struct sim *s)
 }
 
 /**
- * sim_next() - let the next thing happen, and the clock go there
+ * sim_next() - handle the next event, and set the clock to its time
  * @s: simulation
  * @until: latest time
  *
- * Return: false if nothing happens until then (the clock stands at @until), or
- * an invariant is broken.
+ * Return: false if there is no event until then (the clock stands at @until), or if an invariant is
+ * broken.
  */
 bool sim_next(struct sim *s, u64 until)
 {
@@ -361,7 +361,7 @@ void sim_run(struct sim *s, u64 until)
 }
 
 /**
- * sim_settle() - all that can happen without a timer, while the clock stands
+ * sim_settle() - handle all events that need no timer, while the clock stands
  * @s: simulation
  */
 void sim_settle(struct sim *s)
@@ -375,6 +375,6 @@ void sim_settle(struct sim *s)
 		if (s->count.events > limit)
 			sim_fail(s, "settle does not end: messages go round and round");
 	}
-	/* Nothing is in flight: nothing has to wait its turn. */
+	/* Nothing is in flight, so no order has to be kept. */
 	memset(s->net.floor, 0, sizeof(s->net.floor));
 }

@@ -2,15 +2,13 @@
 /*
  * sim.h - a cluster of pure cores under simulated time, network and disk.
  *
- * One struct sim is one cluster in one world: everything that happens in it
- * follows from its seed.  Time is a number that jumps from event to event.
- * Nothing here is shared between two simulations, so that the fuzzer can run
- * one after the other, and nothing knows of scenarios (run.c) or of the fuzzer
- * (fuzz.c).
+ * One struct sim is one cluster in a world of its own.  Everything that happens in it follows from
+ * its seed.  Time jumps from event to event.  Two simulations share nothing, so the fuzzer can run
+ * one after the other.  No function here knows of scenarios (run.c) or of the fuzzer (fuzz.c).
  *
- * Order at one instant: messages and disk writes in the order in which they
- * were sent, then the ends of stalls, then deadlines in the order of node ids
- * ("late is not dead").
+ * Events of the same instant have an order: first messages and disk writes as they were sent, then
+ * the ends of stalls, then deadlines by node id.  So a node reads its messages before it looks at
+ * a deadline.
  */
 #ifndef _SIM_H
 #define _SIM_H
@@ -18,7 +16,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "raft_core.h"
+#include "core/raft_core.h"
 #include "raft_env.h"
 #include "scenario.h"
 
@@ -307,6 +305,7 @@ struct sim_net {
 	u64 delay_max;
 	struct sim_rule *rules;
 	bool datagrams;		/* these are lost and late, not messages */
+	bool sealed;		/* and the group has a key */
 	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
 	struct sim_end *end[SIM_MAX_ID + 1][SIM_MAX_ID + 1];
 };
@@ -421,6 +420,7 @@ struct sim {
 	char failed[512];	/* first broken invariant, "" if none */
 	bool trace;		/* print */
 	bool remember;		/* keep the last lines */
+	struct sim_page *page;	/* the lines go there, too; NULL: nowhere */
 	char ring[SIM_LAST_EVENTS][240];
 	u64 n_ring;
 };
@@ -649,7 +649,14 @@ void sim_trace(struct sim *s, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void sim_trace_msg(struct sim *s, const char *what, const struct raft_msg *m);
 void sim_trace_last(const struct sim *s, FILE *to);
-#define sim_traced(s)	((s)->trace || (s)->remember)
+#define sim_traced(s)	((s)->trace || (s)->remember || (s)->page)
+
+/* page.c: the same for a browser */
+struct sim_page *sim_page_open(const char *path, const char *title);
+int sim_page_close(struct sim_page *page);
+void sim_page_line(struct sim_page *page, const char *line);
+void sim_page_boot(struct sim *s, const struct sim_node *n);
+void sim_page_state(struct sim *s, const struct sim_node *n);
 
 /* cond.c: conditions of scenarios */
 bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size);
@@ -681,6 +688,7 @@ struct sim_how {
 	u64 window;		/* as in struct sim */
 	bool trace;
 	bool quiet;		/* print nothing at all */
+	const char *html;	/* a page about it, or NULL */
 };
 
 /* run.c, fuzz.c, mutant.c: the commands */

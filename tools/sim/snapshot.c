@@ -2,12 +2,11 @@
 /*
  * snapshot.c - the state machine of a simulated node, and its snapshots.
  *
- * Of the state machine there is the list of what was applied, and what that made
- * of its objects: machine.c.  A snapshot is the core's image and both, as bytes;
- * on disk there is the current one, and what has come of another so far.  Each part
- * that is written, and the switch to the new one, is a write like any other:
- * disk.c; so it can hang, fail, or be lost in a crash, which keeps what was
- * durable.
+ * The state machine has the list of applied commands, and the objects that they made: machine.c.
+ * A snapshot has the core's image, and both of these, as bytes.  The disk has the current
+ * snapshot, and the parts of another one that have arrived.  Each part is written like an entry
+ * (disk.c), and so is the switch to the new snapshot.  So both can hang, fail, or be lost in a
+ * crash.
  */
 #include <stdlib.h>
 
@@ -30,7 +29,7 @@ void sim_list_apply(struct sim_node *n, u64 index, u64 id)
 	n->list[n->n_list++].id = id;
 }
 
-/* Where the list begins in the bytes of a snapshot; a bare one has none. */
+/* Where the list begins in the bytes of a snapshot.  A bare one has none. */
 static u64 image_bytes(const struct sim_snapshot *snap)
 {
 	u64 word;
@@ -51,7 +50,7 @@ static u64 list_entries(const struct sim_snapshot *snap)
 }
 
 /**
- * sim_list_load() - the state machine of a node is that of its snapshot
+ * sim_list_load() - a state machine loads the snapshot of its node
  * @s: simulation
  * @n: node with a snapshot
  */
@@ -91,7 +90,7 @@ static void snapshot_free(struct sim_snapshot *snap)
 }
 
 /**
- * sim_snapshot_wipe() - all snapshots of a node are gone
+ * sim_snapshot_wipe() - delete all snapshots of a node
  * @n: node
  */
 void sim_snapshot_wipe(struct sim_node *n)
@@ -101,12 +100,12 @@ void sim_snapshot_wipe(struct sim_node *n)
 }
 
 /**
- * sim_snapshot_found() - a boot looks at its snapshot
+ * sim_snapshot_found() - a boot looks at the snapshot
  * @s: simulation
  * @n: node, booting
  *
- * Without its image it is as good as gone; without the rest the core has enough, but
- * the state machine has nothing to start from.
+ * A snapshot without its image is lost.  If only the rest is damaged, the core can start, but the
+ * state machine has no state.
  */
 void sim_snapshot_found(struct sim *s, struct sim_node *n)
 {
@@ -143,10 +142,10 @@ void sim_snapshot_rotten(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_snapshot_lacks() - is the snapshot of a node damaged or gone?
+ * sim_snapshot_lacks() - is the snapshot of a node damaged or lost?
  * @n: node
  *
- * Return: true if so, now or once it boots.
+ * Return: true if so, or if the next boot will find it so.
  */
 bool sim_snapshot_lacks(const struct sim_node *n)
 {
@@ -169,13 +168,12 @@ static void cut_half_full(struct sim *s, struct sim_node *n)
 }
 
 /**
- * sim_snapshot_go_on() - what state machines do about their snapshots
+ * sim_snapshot_go_on() - the state machine of a node takes or loads a snapshot
  * @s: simulation
  * @n: node that took a step
  *
- * One without a state gets it with a snapshot that is whole, and goes on; one that is
- * asked for a snapshot, for another node wants one, gives it; and so does one whose log
- * fills up, if that is cut.
+ * A state machine without a state loads the next good snapshot.  One takes a snapshot if another
+ * node needs it, and if the log fills up and is to be compacted.
  */
 void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 {
@@ -227,8 +225,8 @@ static void fill(struct sim_node *n, u64 index, struct sim_snapshot *snap,
 }
 
 /*
- * The image as who takes a snapshot can make it, from the last snapshot and the
- * entries behind that, which may be on disk only.
+ * Make the image as the module does for an older index: from the last snapshot and the entries
+ * after it, which may be on disk only.
  */
 static int replay(struct sim *s, struct sim_node *n, u64 index, u8 *buf,
 		  u32 *len, u64 *term)
@@ -256,7 +254,7 @@ static int replay(struct sim *s, struct sim_node *n, u64 index, u8 *buf,
 	return err;
 }
 
-/* What is replayed must be what the core itself says, byte for byte. */
+/* The replayed image must equal that of the core, byte for byte. */
 static void check_replay(struct sim *s, struct sim_node *n,
 			 const struct sim_snapshot *snap, u32 len)
 {
@@ -271,7 +269,7 @@ static void check_replay(struct sim *s, struct sim_node *n,
 	free(buf);
 }
 
-/* A witness takes one of what is applied, for it has nothing but the image. */
+/* A witness has nothing but the image, so it takes a snapshot of all that is applied. */
 static int encode(struct sim *s, struct sim_node *n, u64 index,
 		  struct sim_snapshot *snap)
 {
@@ -303,7 +301,7 @@ static int encode(struct sim *s, struct sim_node *n, u64 index,
 	return err;
 }
 
-/* All nodes have the same image at an index, byte for byte. */
+/* At one index, the images of all nodes must be equal, byte for byte. */
 static void check_image(struct sim *s, const struct sim_node *n,
 			const struct sim_snapshot *snap)
 {
@@ -330,12 +328,12 @@ static void check_image(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * sim_snapshot() - a node takes a snapshot, at once
+ * sim_snapshot() - take a snapshot of a node, at once
  * @s: simulation
  * @n: node that runs
- * @index: last index in it, 0: what is applied
+ * @index: last index in it, 0: all that is applied
  *
- * Return: 0, -EEXIST if there is one that reaches so far, or why not.
+ * Return: 0; -EEXIST if there is one that reaches as far; or another error.
  */
 int sim_snapshot(struct sim *s, struct sim_node *n, u64 index)
 {
@@ -383,7 +381,7 @@ int sim_snapshot(struct sim *s, struct sim_node *n, u64 index)
 }
 
 /**
- * sim_compact() - drop a prefix of the log of a node, at once
+ * sim_compact() - drop the beginning of the log of a node, at once
  * @s: simulation
  * @n: node that runs
  * @index: last index to drop
@@ -395,7 +393,7 @@ int sim_compact(struct sim *s, struct sim_node *n, u64 index)
 	struct raft_event ev = { .type = RAFT_EV_COMPACT, .index = index };
 	u64 first = n->st.first;
 
-	/* The released version would cut it, and lose what only the log has. */
+	/* The released version would compact it, and lose entries that only the log has. */
 	if (n->released && n->st.wants && index >= first)
 		return -EINVAL;
 	s->refused = 0;
@@ -410,7 +408,7 @@ int sim_compact(struct sim *s, struct sim_node *n, u64 index)
 	return 0;
 }
 
-/* Who reads the last bytes notices, and they do not leave. */
+/* The node notices the damage when it reads the last bytes, and does not send them. */
 static bool is_rotten(struct sim *s, const struct sim_node *n,
 		      const struct raft_msg *m)
 {
@@ -430,12 +428,12 @@ static bool is_rotten(struct sim *s, const struct sim_node *n,
 }
 
 /**
- * sim_snapshot_part() - the bytes of a SNAPSHOT that leaves
+ * sim_snapshot_part() - the bytes of a SNAPSHOT message
  * @s: simulation
  * @n: sender
  * @m: the message
  *
- * Return: a payload with them, NULL if it has none, or they are damaged.
+ * Return: a payload with them; NULL if the node has none, or if they are damaged.
  */
 struct sim_payload *sim_snapshot_part(struct sim *s, struct sim_node *n,
 				      const struct raft_msg *m)
@@ -473,10 +471,10 @@ static bool same(const struct raft_snapshot *a, const struct raft_snapshot *b)
 }
 
 /**
- * sim_snapshot_store() - a part that came becomes durable
+ * sim_snapshot_store() - a part from the leader becomes durable
  * @s: simulation
  * @n: node
- * @of: which snapshot
+ * @of: the snapshot
  * @offset: of the part
  * @part: its bytes
  */
@@ -502,12 +500,12 @@ void sim_snapshot_store(struct sim *s, struct sim_node *n,
 }
 
 /**
- * sim_snapshot_install() - what came becomes the current snapshot, atomically
+ * sim_snapshot_install() - make the snapshot from the leader the current one
  * @s: simulation
  * @n: node
- * @of: which snapshot
+ * @of: the snapshot
  *
- * Return: false if it was of no use.
+ * Return: false if it cannot be used.
  */
 bool sim_snapshot_install(struct sim *s, struct sim_node *n,
 			  const struct raft_snapshot *of)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * trace.c - what happened, in readable lines.
+ * trace.c - the events of a simulation, in readable lines.
  *
- * Printed with --trace; the last lines are kept for the report of a failure.
+ * Printed with --trace.  The last lines are kept for the report of a failure.
  */
 #include "sim.h"
 
@@ -27,15 +27,17 @@ void sim_trace(struct sim *s, const char *fmt, ...)
 	va_end(args);
 	if (s->trace)
 		puts(line);
+	if (s->page)
+		sim_page_line(s->page, line);
 	if (s->remember)
 		memcpy(s->ring[s->n_ring++ % SIM_LAST_EVENTS], line,
 		       sizeof(line));
 }
 
 /**
- * sim_trace_msg() - a message in one line
+ * sim_trace_msg() - print a message in one line
  * @s: simulation
- * @what: what happens to it
+ * @what: its event, in words
  * @m: the message
  */
 void sim_trace_msg(struct sim *s, const char *what, const struct raft_msg *m)

@@ -1,193 +1,107 @@
 /* SPDX-License-Identifier: (GPL-2.0 WITH Linux-syscall-note) OR MIT */
 /*
- * raft.h - the contract between raft.ko and user space, and its manual.
+ * raft.h - the interface between raft.ko and programs: the ioctls of /dev/raft.
  *
- * Version 1: features, start, stop, attach, propose, wait, status.
- * Version 2: members, transfer, read, set, sessions and results, join.
- * Version 3: snapshots.
- * Version 4: batches of commands.
+ * raft(4) describes read(2), write(2), lseek(2) and poll(2).  For a first program see
+ * Documentation/state-machine.rst, for examples of most calls
+ * Documentation/user-interface.rst.
  *
- * A group is one replicated log.  It lives in the network namespace of the
- * process that started it.  /dev/raft speaks to one group per open file: the
- * one attached with RAFT_IOC_ATTACH or, when the namespace of the opener has
- * exactly one group, that one; for good, since poll() depends on it.
+ * A group is one replicated log.  An open file of /dev/raft speaks to one group: the
+ * only one in the network namespace where it was opened, or that of RAFT_IOC_ATTACH.
+ * It keeps that group until it is closed.
  *
- * write(2) proposes its buffer (1 to RAFT_COMMAND_MAX bytes) as one command on
- * any node and returns the length once the command is committed.  It waits
- * killably, at most the propose timeout of the group.  With O_NONBLOCK it
- * fails with EAGAIN instead of waiting for room; it still waits for the commit.
- * Of io_uring that is true of the submission, too: without O_NONBLOCK, or with
- * IOSQE_ASYNC, a worker of the kernel waits.
- *
- * read(2) returns committed commands as whole records, each a struct
- * raft_record and the command, padded with zeros to a multiple of 8 bytes, as
- * many as fit; EINVAL if not even one fits.  At the end of the log it waits
- * (EAGAIN with O_NONBLOCK).  Commands and snapshots are records: the index of a
- * new leader's no-op is skipped.  Where entries have been dropped because a snapshot
- * has them, one record without a command stands for them: @flags is
- * RAFT_RECORD_SNAPSHOT and @index the last one in the snapshot, which
- * RAFT_IOC_SNAPSHOT_OPEN opens; behind it the entries go on.  So a new reader
- * may begin with it, and one whose cursor was overtaken gets it after EPIPE, once.
- *
- * poll(2) has POLLPRI when the state machine is asked for a snapshot.
- *
- * RAFT_IOC_PROPOSE_BATCH proposes several commands in one call, which is less work for
- * who has many on their way.  They are applied in their order; each is one command as
- * if it had come alone, and others' may stand between.
- *
- * lseek(2) moves the cursor: SEEK_SET to a log index (0 and 1: the start),
- * SEEK_CUR with 0 tells it, SEEK_END with 0 goes behind the last committed
- * entry, SEEK_DATA with 0 to the oldest entry.  poll(2): POLLIN when a record
- * can be read, POLLOUT when a proposal would be taken, POLLERR when the group
- * failed or stopped.  Old records are on the disk only: to read them takes as long
- * as that does, also with O_NONBLOCK; poll() does not look at them, and may say
- * POLLIN where only no-ops follow; and when the group has stopped they cannot be
- * read any more, ECANCELED.
- *
- * RAFT_IOC_READ is the read barrier: when it returns 0, read(2) and the state
- * that was made of it have at this node, up to @index, every command that was
- * acknowledged anywhere before the call.
- *
- * A client that repeats a command when it does not know what became of it opens
- * a session, RAFT_IOC_SESSION, numbers its commands from 1 and has one under way
- * at a time.  Whoever proposes, at whatever node, a command with the number that
- * was applied last gets the answer of the first, and nothing is applied again;
- * with a lower number, EKEYEXPIRED.  Sessions are part of the log and outlive
- * every crash.  A group keeps RAFT_SESSIONS_MAX of them: one more closes that
- * which was not used for the longest part of the log, and its client gets
- * EKEYEXPIRED from then on.
- *
- * A node's state machine, a process that reads /dev/raft, may say how far it has
- * come and what a command came to: RAFT_IOC_APPLIED.  A proposer at that node
- * gets it with RAFT_PROPOSE_RESULT.  Results are not in the log: every node's
- * state machine gives its own, and a node keeps the last one of each session.
- *
- * A snapshot lets the log end: RAFT_IOC_SNAPSHOT.  The state machine hands its
- * state at an index that it has applied to the kernel, which keeps it in one of
- * two files with its own state at that index (members and sessions), and drops
- * the entries up to there.  A node that lacks what was dropped at the leader gets
- * the snapshot instead, and its readers see it as a record.  The bytes are the
- * state machine's own affair; at any node they are those that one gave.
- *
- * A group's members, with their roles and addresses, are part of the log: those
- * given to RAFT_IOC_START stand before its first entry, and RAFT_IOC_MEMBERS
- * changes them, at any node that is a member.  A node that was removed keeps
- * what it has: read(2) returns it, and then waits; proposals and barriers fail
- * with ENOTCONN, and its status says RAFT_STATUS_REMOVED.
- *
- * A node that is started without members is blank, and waits to be added:
- * RAFT_IOC_JOIN asks one member, of which only the address needs to be known.  It may
- * have been a member before, and stores nothing and votes for nobody until a leader
- * lets it in.
- *
- * A member that starts with a new log may have lost another, and with it what it
- * promised.  It helps to elect the first leader of a new group, and otherwise
- * stores nothing and votes for nobody until a leader lets it in, which takes a
- * majority without it: RAFT_STATUS_UNPROVEN.  With RAFT_START_LOST_NOTHING the
- * caller vouches that it never had another log, or that all which that had is at
- * another node that it will follow; commands are lost if that is not so.
- *
- * A witness is a voter for a site with a small disk: its log has no commands.  It
- * never leads.  Commands can be proposed there, but without RAFT_PROPOSE_RESULT:
- * that, RAFT_IOC_READ, and read(2) at the first command that was left out fail
- * with EOPNOTSUPP.  At most half of the voters may be witnesses.  Who was one
- * must begin with a new log to be anything else.
- *
- * ioctls take a structure whose first field is its size: a larger one from a
- * newer program is taken if what the kernel does not know is zero (else E2BIG),
- * a smaller one from an older program is filled up with zeros.  Reserved fields
- * and unknown flags must be zero (EINVAL).
+ * The first field of each structure is its size.  If a newer program's structure is
+ * larger than the module knows, the rest must be zero (else E2BIG).  If an older
+ * program's is smaller, the rest counts as zero.  Reserved fields and unknown flags must
+ * be zero (EINVAL).
  *
  * errno         meaning                                        safe to retry?
  * E2BIG         the kernel does not know a field that is set    no
  * EADDRINUSE    another program has the UDP port                no
- * EADDRNOTAVAIL this node's address is not one of this machine  no
- * EAFNOSUPPORT  no IPv6 here, or (JOIN) no such socket          no
+ * EADDRNOTAVAIL this node's address does not belong to this     no
+ *               machine
+ * EAFNOSUPPORT  there is no IPv6 here; (JOIN) no such socket    no
  * EAGAIN        too much waits for commit, or nothing to read   yes
  * EBADF         log_fd is not an open file, or /dev/raft was    no
  *               not opened for writing
- * EBUSY         log or snapshot file is in use, attached to     later
- *               another group, or a request like this one is
- *               under way here; (SNAPSHOT) the leader sends
- *               one, or that before the last is still open
+ * EBUSY         the log or a snapshot file is in use; this file later
+ *               speaks to another group; a request like this
+ *               one is under way; (SNAPSHOT) the leader sends
+ *               one, or the one before the last is still open
  * ECANCELED     the group stopped: the outcome is UNKNOWN       look first
  * EEXIST        a group of this name or id exists here;         no
- *               (SNAPSHOT) one that reaches as far
+ *               (SNAPSHOT) there is one that reaches as far
  * EFAULT        bad address                                     no
  * EFBIG         the snapshot is too large for its file          no
+ * EILSEQ        the log is damaged beyond repair; (read(2) of a no
+ *               snapshot, SNAPSHOT_OPEN) the snapshot is
+ *               damaged: try again when another one has come
+ * EINTR         a signal ended the wait: the outcome is UNKNOWN look first
  * EINVAL        bad argument, size, flag or id                  no
- * EIO           the group failed (disk): see status; (read(2))  no
+ * EIO           the group has failed, see the status; (read(2)) no
  *               an entry cannot be read from the disk
- * EKEYEXPIRED   the session is closed, or the number is below   look first
- *               its last one: not applied by this call, but
- *               maybe by an earlier one
- * EILSEQ        the log is damaged beyond repair; or a snapshot no
- *               is (SNAPSHOT_OPEN, read(2)): try again when
- *               another one has come
- * EMEDIUMTYPE   the file is not a raft log (format it first),   no
- *               or a snapshot file holds something else
- * EMSGSIZE      command longer than RAFT_COMMAND_MAX, result    no
- *               longer than RAFT_RESULT_MAX, batch longer than
- *               RAFT_BATCH_BYTES
+ * EKEYEXPIRED   the session is closed, or has a later command:  look first
+ *               this call applied nothing, but an earlier one
+ *               may have
+ * EMEDIUMTYPE   the file is not a log, or a snapshot file has   no
+ *               something else in it
+ * EMSGSIZE      the command is longer than RAFT_COMMAND_MAX,    no
+ *               the result than RAFT_RESULT_MAX, or the batch
+ *               than RAFT_BATCH_BYTES
  * ENODATA       (SNAPSHOT_OPEN) there is no snapshot; (START)   no
- *               the log begins behind one, and no files for
- *               snapshots were given; (SNAPSHOT) no members are known at @index
- * ENODEV        no such group, or more than one and none named  no
+ *               the log begins after one, and no files for
+ *               snapshots were given; (SNAPSHOT) the members at
+ *               @index are unknown
+ * ENODEV        no such group, or several and none was named    no
  * ENOLINK       no leader is known: nothing happened            yes
- * ENOMEM        out of memory, nothing happened                 yes
- * ENOSPC        the log is full and a state machine has to make later
- *               room by a snapshot (where the kernel cuts the log
- *               itself: EAGAIN); or (SNAPSHOT) the file system
- *               is; nothing happened
- * ENOTCONN      this node is not a member: not yet, or removed  later
- * EOPNOTSUPP    this node is a witness: it has no commands; or  no
- *               it was started without files for snapshots
- * EPERM         CAP_NET_ADMIN is needed; to start and stop also no
- *               CAP_SYS_ADMIN; (SNAPSHOT, APPLIED) or the group
- *               of users that @state_gid of START names
- * EPIPE         the cursor was overtaken by compaction          read again
- * EPROTO        the log or a snapshot is of another version     no
+ * ENOMEM        out of memory: nothing happened                 yes
+ * ENOSPC        the log is full until somebody takes a          later
+ *               snapshot; (SNAPSHOT) the file system is full
+ * ENOTCONN      this node is not a member, or not yet           later
+ * EOPNOTSUPP    this node is a witness and has no commands, or  no
+ *               was started without files for snapshots;
+ *               (START, SET) this kernel was built without the
+ *               cipher that keys need
+ * EPERM         the caller lacks CAP_NET_ADMIN, to start and    no
+ *               stop also CAP_SYS_ADMIN; (SNAPSHOT, APPLIED) or
+ *               is not in the group of users @state_gid
+ * EPIPE         the next entries were dropped: a snapshot comes read again
+ * EPROTO        the log or a snapshot has another version       no
  * ESTALE        the log belongs to another group or node, or    no
  *               (JOIN) to a member that was removed; a snapshot
- *               file to another log; (read(2) of a snapshot)
- *               another one has replaced it
+ *               file belongs to another log; (read(2) of a
+ *               snapshot) another one has replaced it
  * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     look first
- * EINTR         killed while waiting: the outcome is UNKNOWN    look first
- *               (WAIT: a signal came)
  *
- * MEMBERS, TRANSFER and JOIN say in @outcome what an error means, unless that is EBADF,
- * E2BIG, EFAULT or EPERM, which leave it as it is: set it to 0 before.  With
- * RAFT_OUTCOME_NONE and RAFT_OUTCOME_UNKNOWN it is one of those above, else one
- * of these, and it is certain that what was asked did not happen:
+ * A proposal with any other error than those marked UNKNOWN was not applied, and never
+ * will be by this call.  If it returns 0 or a length, the command is committed, durable
+ * on a majority, and applied once.  READ changes nothing and can always be repeated.  So
+ * can a proposal in a session, with the same number.
+ *
+ * MEMBERS, TRANSFER and JOIN say in @outcome what an error means.  Set it to 0 before:
+ * EBADF, E2BIG, EFAULT and EPERM do not change it.  With RAFT_OUTCOME_NONE and
+ * RAFT_OUTCOME_UNKNOWN the error is one of those above.  With the others it is one of
+ * these, and what was asked for has certainly not happened:
  *
  * outcome   errno      meaning                                  safe to retry?
- * REFUSED   E2BIG      more than RAFT_NODES_MAX members         no
+ * REFUSED   E2BIG      there are RAFT_NODES_MAX members         no
  *           EAGAIN     the leader is too new, or the member is  yes
- *                      too far behind or was not heard of
+ *                      too far behind or was not heard
  *           EADDRINUSE another member listens at that address   no
  *           EBUSY      another change or transfer is under way  later
- *           EDOM       no voter would be left, or more          no
- *                      witnesses than half of the voters
+ *           EDOM       no voter would be left, or more than     no
+ *                      half of the voters would be witnesses
  *           EEXIST     it is a member already                   no
- *           EINVAL     the member is not a voter, or not a      no
- *                      learner, as the request needs it, or a
+ *           EINVAL     it is not a voter, not a learner, or a   no
  *                      witness
  *           ENOENT     it is not a member                       no
  *           ENOMEM     the leader is out of memory              yes
  *           ENOSPC     the leader's log is full                 later
  *           ENOTCONN   this node was removed meanwhile          later
  * GIVEN_UP  ETIMEDOUT  the new node did not catch up            yes
- * ABORTED   ECANCELED  taken back (RAFT_MEMBERS_ABORT), lost    yes
- *                      with its leader, or another node leads
- *
- * READ changes nothing, and it is always safe to do it again.  So is a proposal
- * in a session, with the same number, whatever its error was.
- *
- * Every other outcome of a proposal is certain: a length or 0 means committed,
- * durable on a majority, and applied exactly once, also if its result is not
- * known (@result_state); an error not marked UNKNOWN means never applied by this
- * call.  The error of a batch is that of the first command in it that has one: what
- * became of each is in its own @error.
+ * ABORTED   ECANCELED  somebody took it back                    yes
+ *                      (RAFT_MEMBERS_ABORT), it was lost with
+ *                      its leader, or another node leads
  */
 #ifndef _UAPI_LINUX_RAFT_H
 #define _UAPI_LINUX_RAFT_H
@@ -195,7 +109,7 @@
 #include <linux/ioctl.h>
 #include <linux/types.h>
 
-#define RAFT_API_VERSION	4
+#define RAFT_API_VERSION	5
 #define RAFT_NAME_LEN		32	/* with the terminating NUL */
 #define RAFT_COMMAND_MAX	1048576	/* bytes: 1 MiB */
 #define RAFT_NODES_MAX		16
@@ -203,19 +117,21 @@
 #define RAFT_RESULT_MAX		4096	/* bytes */
 #define RAFT_BATCH_MAX		64	/* commands proposed together */
 #define RAFT_BATCH_BYTES	4194304	/* of them all: 4 MiB */
+#define RAFT_KEYS_MAX		4	/* of a group at a time */
+#define RAFT_KEY_BYTES		32
 
 /**
  * struct raft_record - header of a record that read(2) returns
- * @size: bytes of this header; the command begins there
- * @len: bytes of the command; the next record begins at @size + @len, rounded
- *	up to a multiple of 8
+ * @size: bytes of this header; the command begins after it
+ * @len: bytes of the command; the next record begins at @size + @len, rounded up to a
+ *	multiple of 8
  * @index: log index
  * @term: term of the leader that appended it
- * @origin: node that proposed it
- * @flags: RAFT_RECORD_SNAPSHOT: there is no command, and @origin, @incarnation and
- *	@serial are 0; else 0
- * @incarnation: boot of @origin that proposed it
- * @serial: number of the proposal at (@origin, @incarnation)
+ * @origin: node where it was proposed
+ * @flags: 0, or RAFT_RECORD_SNAPSHOT: there is no command, and @origin, @incarnation and
+ *	@serial are 0.  Stop at a flag that you do not know
+ * @incarnation: boot of @origin at which it was proposed
+ * @serial: number of the proposal at that boot
  */
 struct raft_record {
 	__u32 size;
@@ -228,10 +144,10 @@ struct raft_record {
 	__u64 serial;
 };
 
-#define RAFT_RECORD_SNAPSHOT	0x1	/* stands for all entries up to @index */
+#define RAFT_RECORD_SNAPSHOT	0x1	/* for all entries up to @index: load the snapshot */
 
 /**
- * struct raft_ioc_features - RAFT_IOC_FEATURES: what this module can do
+ * struct raft_ioc_features - RAFT_IOC_FEATURES: ask what this module can do
  * @size: sizeof this structure
  * @api_version: RAFT_API_VERSION of the module (out)
  * @features: RAFT_FEATURE_* (out)
@@ -256,6 +172,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_WITNESS	0x80	/* RAFT_MEMBER_WITNESS */
 #define RAFT_FEATURE_SNAPSHOT	0x100	/* RAFT_IOC_SNAPSHOT */
 #define RAFT_FEATURE_BATCH	0x200	/* RAFT_IOC_PROPOSE_BATCH */
+#define RAFT_FEATURE_KEYS	0x400	/* RAFT_SET_KEYS, struct raft_ioc_key */
 
 /*
  * A member without flags is a voter.  While one has RAFT_MEMBER_OLD two
@@ -275,8 +192,7 @@ struct raft_ioc_features {
  * @family: AF_INET or AF_INET6
  * @port: UDP port in host byte order, not 0
  * @scope_id: interface index for a link-local IPv6 address, else 0
- * @addr: the address in network byte order; IPv4 in the first four bytes, the
- *	rest zero
+ * @addr: the address in network byte order; IPv4 in the first four bytes, the rest zero
  */
 struct raft_ioc_member {
 	__u32 id;
@@ -294,61 +210,72 @@ struct raft_ioc_member {
 #define RAFT_START_FRESH	0x8	/* off longer than any lease: vote at once */
 #define RAFT_START_LOST_NOTHING	0x10	/* a new log replaces no lost one: vote */
 #define RAFT_START_SNAPSHOTS	0x20	/* @snapshot_fd counts */
-#define RAFT_START_NO_JOIN	0x40	/* who asks this node by RAFT_IOC_JOIN is refused */
+#define RAFT_START_NO_JOIN	0x40	/* refuse nodes that ask by RAFT_IOC_JOIN */
 
 /**
- * struct raft_ioc_start - RAFT_IOC_START: start a node of a group, in one step
+ * struct raft_ioc_start - RAFT_IOC_START: start a node of a group
  * @size: sizeof this structure
  * @flags: RAFT_START_*
  * @name: name of the group here: letters, digits, '-', '_', '.', not first '.'
  * @group_id: identity of the group, the same on every member, not 0
  * @node_id: this node, not 0
- * @log_fd: file or block device that holds the log, opened for reading and
- *	writing, not O_APPEND, of at least RAFT_LOG_MIN bytes
- * @n_members: number of members, 0 for a blank node that waits to be joined
+ * @log_fd: file or block device with the log, of at least RAFT_LOG_MIN bytes, opened for
+ *	reading and writing, not O_APPEND
+ * @n_members: number of members; 0 for a blank node, which waits until it is added
  * @member_size: sizeof(struct raft_ioc_member)
- * @members: user pointer to them.  A member with @node_id says where this node
- *	listens; without one, @listen does
- * @listen: used if @n_members has no @node_id, else all zero
+ * @members: user pointer to them.  They count until the log has a configuration.  The
+ *	address of the member @node_id always counts
+ * @listen: where this node listens if it is not in @members, else all zero
  * @election_timeout_ms: 0 for the default of 1000
- * @heartbeat_ms: half of the election timeout at most, 0 for the default of a tenth of
- *	it, also when RAFT_IOC_SET changes that
- * @max_inflight: AppendEntries on the way to a peer, 0 for the default of 64
+ * @heartbeat_ms: at most half of the election timeout; 0 for the default of a tenth of it,
+ *	also after RAFT_IOC_SET has changed that
+ * @max_inflight: AppendEntries in flight to a peer, 0 for the default of 64
  * @max_inflight_bytes: 0 for the default of 1 MiB
  * @max_batch: entries in a message, 0 for the default of 64
  * @propose_timeout_ms: of write(2), 0 for the default of 30000
- * @max_uncommitted: bytes of commands that may wait for commit at this node, 0
- *	for the default of 4 MiB
- * @priority: a leader hands over to a voter with a higher one that is up to
- *	date
- * @lease_drift_ppm: millionths by which the clocks of two members may differ in
- *	rate, without what time services do to them: a lease is shorter than an
- *	election timeout by as much; 0 for the default of 10000, at most 500000
+ * @max_uncommitted: bytes of commands that may wait for commit at this node, 0 for the
+ *	default of 4 MiB
+ * @priority: a leader hands over to a voter with a higher one that is up to date
+ * @lease_drift_ppm: by how many millionths the clocks of two members may differ in rate.  A
+ *	lease is shorter than an election timeout by as much.  0 for the default of
+ *	10000, at most 500000
  * @reserved: 0
- * @snapshot_fd: with RAFT_START_SNAPSHOTS two regular files, opened for reading and
- *	writing, not O_APPEND or O_DIRECT, empty or with a snapshot of this
- *	node and log: one has the snapshot, the other the next one; else 0
- * @snapshot_at: percent of the log in use at which a snapshot is asked for:
- *	POLLPRI, and a uevent with RAFT_EVENT=snapshot; 0 for the default of 50,
- *	100: never
+ * @snapshot_fd: with RAFT_START_SNAPSHOTS two regular files for snapshots, opened for
+ *	reading and writing, not O_APPEND or O_DIRECT.  Each is empty or has a snapshot
+ *	of this node and log.  Else 0
+ * @snapshot_at: percent of the log in use at which the state machine is asked for a
+ *	snapshot, by POLLPRI and a uevent; 0 for the default of 50, 100: never
  * @reserved2: 0
- * @retain_entries: 0; or there is no state machine: the kernel takes an empty
- *	snapshot by itself when the log is as full as @snapshot_at says, or has
- *	more than twice as many applied entries and 64 more, and keeps so many
- *	behind it.
- *	Who joins later, or lags more, never gets those before
- * @retain_bytes: the same with what they take in the log file, not exactly but
- *	to about 256 KiB or a thousandth of the file; with both the smaller counts
- * @memory: bytes of kernel memory for entries, an entry counting for its command
- *	and RAFT_MEMORY_ENTRY: what is above it, and committed, and on the disk,
- *	leaves the memory and is read from the disk when somebody needs it.  0 for
- *	the default of 64 MiB; 1: nothing stays that may leave; less than 1 MiB
- *	makes each node that lags by a little cost reads of the disk
- * @state_gid: who may speak for the state machine, with RAFT_IOC_SNAPSHOT and
- *	RAFT_IOC_APPLIED: 0: whoever has /dev/raft open for writing; else only the
- *	members of the group of users with this number in the first user namespace,
- *	and who has CAP_NET_ADMIN; all ones: only the latter
+ * @retain_entries: for a group without a state machine: the kernel keeps so many applied
+ *	entries, and drops older ones by itself when it has more than twice as many and
+ *	64 more, or when the log is as full as @snapshot_at says.  0: never
+ * @retain_bytes: the same by what the entries take in the log file, to about 256 KiB or a
+ *	thousandth of the file; with both the smaller one counts
+ * @memory: bytes of kernel memory for entries; an entry counts for its command and
+ *	RAFT_MEMORY_ENTRY.  Above that, entries that are committed and on disk leave the
+ *	memory, and are read from the disk when somebody needs them.  0 for the default of
+ *	64 MiB; 1: all leave as soon as they may
+ * @state_gid: who may use RAFT_IOC_SNAPSHOT and RAFT_IOC_APPLIED.  0: whoever has /dev/raft
+ *	open for writing.  Else only members of the group of users with this number in
+ *	the first user namespace, and processes with CAP_NET_ADMIN.  All ones: only the
+ *	latter
  * @reserved3: 0
+ * @keys: user pointer to the keys of the group, see struct raft_ioc_key; the first one is
+ *	the one that this node sends with
+ * @n_keys: how many, at most RAFT_KEYS_MAX.  0 is the same as one RAFT_KEY_NONE
+ * @key_size: sizeof(struct raft_ioc_key), 0 without @keys
+ *
+ * All settings are checked before anything is started.  The kernel log says which one was
+ * wrong.
+ *
+ * A blank node is added by RAFT_IOC_JOIN here or RAFT_IOC_MEMBERS at a member.
+ *
+ * A member with a new log may have lost an old one, and with it what it promised.  So it
+ * stores nothing and votes for nobody until a leader lets it in (RAFT_STATUS_UNPROVEN),
+ * which needs a majority of the others.  Only the first leader of a new group is elected
+ * without that.  With RAFT_START_LOST_NOTHING the caller guarantees that this node never had
+ * another log, or that another node, which it will follow, has everything that was in it.
+ * If that is not true, commands are lost.
  */
 struct raft_ioc_start {
 	__u32 size;
@@ -379,7 +306,28 @@ struct raft_ioc_start {
 	__u64 memory;
 	__u32 state_gid;
 	__u32 reserved3;
+	__aligned_u64 keys;
+	__u32 n_keys;
+	__u32 key_size;
 };
+
+/**
+ * struct raft_ioc_key - a key of a group, for RAFT_IOC_START and RAFT_IOC_SET
+ * @flags: RAFT_KEY_NONE or 0
+ * @reserved: 0
+ * @key: the secret, the same on all nodes, not all zero.  With RAFT_KEY_NONE all zero
+ *
+ * Since version 5.  A datagram is sealed with the first key of its sender, and taken if its
+ * receiver has that key at any place.  RAFT_KEY_NONE stands for datagrams without a key.
+ * The kernel shows a key by its id, and never gives it back.
+ */
+struct raft_ioc_key {
+	__u32 flags;
+	__u32 reserved;
+	__u8 key[RAFT_KEY_BYTES];
+};
+
+#define RAFT_KEY_NONE		0x1
 
 #define RAFT_LOG_MIN		(1024 * 1024)
 #define RAFT_MEMORY_ENTRY	128	/* bytes of an entry besides its command */
@@ -413,22 +361,21 @@ struct raft_ioc_name {
  * @data: user pointer to the command
  * @len: its bytes, 1 to RAFT_COMMAND_MAX
  * @timeout_ms: 0 for that of the group
- * @index: where it was applied (out; 0 with RAFT_PROPOSE_NOWAIT, and if a snapshot
- *	came that has it)
+ * @index: where it was applied (out); 0 with RAFT_PROPOSE_NOWAIT, and if it arrived here
+ *	only as a part of a snapshot
  * @term: of that entry (out)
- * @serial: number of the proposal at this boot of the node (out), for
- *	RAFT_WAIT_SERIAL
+ * @serial: number of the proposal at this boot of the node (out), for RAFT_WAIT_SERIAL
  * @client: session that the command belongs to, 0 if none
- * @client_serial: its number in there, from 1; 0 without @client
+ * @client_serial: its number in the session, from 1; 0 without @client
  * @result: user pointer to room for the result; 0 without RAFT_PROPOSE_RESULT
- * @result_len: room at @result; with RAFT_RESULT_GIVEN bytes of the result
- *	(out), of which as much is at @result as had room
+ * @result_len: room at @result; with RAFT_RESULT_GIVEN the length of the result (out), even
+ *	if there was less room
  * @result_state: RAFT_RESULT_* (out)
  *
- * A command that was applied before, see @client, has @index and @term of then.
- * With RAFT_PROPOSE_RESULT the call waits, within its time, until the state
- * machine of this node has applied @index too.  It returns 0 even if no result
- * came: the command is committed and applied, and it says so in @result_state.
+ * If the command was applied before, see @client, @index and @term are those of that time.
+ * With RAFT_PROPOSE_RESULT the call also waits until the state machine of this node has
+ * applied @index.  It returns 0 even if there is no result, because the command is applied;
+ * see @result_state.
  */
 struct raft_ioc_propose {
 	__u32 size;
@@ -482,18 +429,18 @@ struct raft_ioc_command {
  * @timeout_ms: for all of them, 0 for that of the group
  * @reserved: 0
  *
- * Returns 0 if every command is committed and applied (with RAFT_PROPOSE_NOWAIT:
- * accepted), else the error of the first one that is not.  Each has its own @error,
- * for those behind the first one that failed may be committed all the same: look at
- * them all.  Only after EBADF, E2BIG, EFAULT and EINVAL they may say nothing.
+ * Since version 4.  The commands keep their order, but each is on its own: others may come
+ * between them, and some may be applied and others not.  The call returns the error of the
+ * first one that failed.  Look at @error of all of them, because later ones may be committed
+ * all the same.
  *
- * A wrong argument, one command's too, fails the call before anything is proposed,
- * with EBADF, E2BIG, EFAULT, EINVAL, EMSGSIZE, or ENODEV.  Later, a command that is
- * refused (EAGAIN, ENOSPC, ENOTCONN, ENOMEM, EIO) was not applied, and nor was any
- * behind it, which have the same error.  Without RAFT_PROPOSE_NONBLOCK the call waits
- * for room for those that have none, in their order.
+ * All arguments are checked first.  If one is wrong, nothing is proposed: EBADF, E2BIG,
+ * EFAULT, EINVAL, EMSGSIZE or ENODEV, and after the first four @error may say nothing.  If
+ * a command is refused later (EAGAIN, ENOSPC, ENOTCONN, ENOMEM, EIO), it and all that follow
+ * it have this error and were not applied.  Without RAFT_PROPOSE_NONBLOCK the call waits for
+ * room instead of EAGAIN.
  *
- * Two commands of one session must have numbers that ascend by their order.
+ * Commands of one session must have ascending numbers.
  */
 struct raft_ioc_propose_batch {
 	__u32 size;
@@ -513,8 +460,14 @@ struct raft_ioc_propose_batch {
  * @reserved: 0
  * @client: id of the session (out)
  *
- * Waits as RAFT_IOC_PROPOSE does, and has its errors.  If the outcome is UNKNOWN
- * open another one: a session that nobody uses does no harm.
+ * Since version 2.  A client that repeats commands numbers them from 1, and has one under
+ * way at a time.  The command with the last number can be proposed again on any node, and
+ * gets the answer of the first time.  A lower number gets EKEYEXPIRED.  Sessions survive all
+ * crashes.  A group keeps RAFT_SESSIONS_MAX of them.  One more closes the one whose last use
+ * is the oldest in the log.
+ *
+ * This call has the errors of RAFT_IOC_PROPOSE.  If the outcome is UNKNOWN, open another
+ * session: an unused one does no harm.
  */
 struct raft_ioc_session {
 	__u32 size;
@@ -527,19 +480,18 @@ struct raft_ioc_session {
 #define RAFT_APPLIED_RESULT	0x1	/* @result is that of @index */
 
 /**
- * struct raft_ioc_applied - RAFT_IOC_APPLIED: the state machine has come so far
+ * struct raft_ioc_applied - RAFT_IOC_APPLIED: say how far the state machine has come
  * @size: sizeof this structure
  * @flags: RAFT_APPLIED_RESULT or 0
- * @index: the state machine of this node has applied every record up to here;
- *	not above what read(2) returns (EINVAL); that of a snapshot's record, too
+ * @index: the state machine of this node has applied every record up to here; not above
+ *	what read(2) returns (EINVAL).  The index of a snapshot's record will do, too
  * @result: user pointer to what the command at @index came to
  * @result_len: its bytes, 0 to RAFT_RESULT_MAX
  * @reserved: 0
  *
- * For a process that has read the records, in their order.  A command that is
- * passed over has no result.  One that begins anew may give results again: the
- * first one stays.  Needs /dev/raft opened for writing, and the right that
- * @state_gid of struct raft_ioc_start may ask for.
+ * Since version 2.  Call it in the order of the records.  A command that is passed over has
+ * no result.  A state machine that begins anew may give results again; the first one stays.
+ * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
  */
 struct raft_ioc_applied {
 	__u32 size;
@@ -556,17 +508,17 @@ struct raft_ioc_applied {
 #define RAFT_WAIT_CHANGE	4	/* the event counter differs from @value */
 
 /**
- * struct raft_ioc_wait - RAFT_IOC_WAIT: wait for something to be true
+ * struct raft_ioc_wait - RAFT_IOC_WAIT: wait until something is true
  * @size: sizeof this structure
  * @what: RAFT_WAIT_*
  * @value: what for, see RAFT_WAIT_*; 0 with RAFT_WAIT_LEADER
  * @timeout_ms: 0: only look, -1 (all ones): for ever; else ETIMEDOUT
  * @leader: leader known at the end, 0 if none (out, after an error too)
- * @events: counter of role, term, leader, membership and failure changes (out,
- *	likewise)
+ * @events: counter of role, term, leader, membership and failure changes (out, after an
+ *	error too)
  *
- * With RAFT_WAIT_SERIAL also ECANCELED if the node goes on as a later boot: what became of
- * the proposal is not known, and the next ones are numbered from 1 again.
+ * RAFT_WAIT_SERIAL ends with ECANCELED if the node goes on as a later boot.  The outcome of
+ * the proposal is then unknown, and the next ones are numbered from 1 again.
  */
 struct raft_ioc_wait {
 	__u32 size;
@@ -592,14 +544,14 @@ struct raft_ioc_wait {
 #define RAFT_MEMBERS_REMOVE	5
 #define RAFT_MEMBERS_ADDRESS	6	/* it has moved; @member: id and address */
 #define RAFT_MEMBERS_ABORT	7	/* take back what is under way; no @member */
-#define RAFT_MEMBERS_ADD_WITNESS 8	/* as ADD_VOTER, of who is no member */
+#define RAFT_MEMBERS_ADD_WITNESS 8	/* as ADD_VOTER, not of a member */
 
 /**
- * struct raft_ioc_change - what shall happen to one member
+ * struct raft_ioc_change - what is to happen to one member
  * @op: RAFT_MEMBERS_ADD_LEARNER to RAFT_MEMBERS_ADD_WITNESS
  * @reserved: 0
- * @member: who; where @op needs no address, and for RAFT_MEMBERS_ABORT no id,
- *	those fields are 0; its flags are always 0
+ * @member: which one; its flags are 0.  Its address is 0 where @op needs none, and so is its
+ *	id for RAFT_MEMBERS_ABORT
  */
 struct raft_ioc_change {
 	__u32 op;
@@ -616,14 +568,17 @@ struct raft_ioc_change {
  * @n_changes: number of @changes, from 1; more than 1 needs RAFT_MEMBERS_JOINT
  * @change_size: sizeof(struct raft_ioc_change)
  * @changes: user pointer to them; no id twice; RAFT_MEMBERS_ABORT stands alone
- * @timeout_ms: how long to wait, 0 for the propose timeout of the group, -1
- *	(all ones) for ever.  Without its caller the change goes on
+ * @timeout_ms: how long to wait, 0 for the propose timeout of the group, -1 (all ones) for
+ *	ever.  If the caller leaves, the change goes on
  * @outcome: RAFT_OUTCOME_* (out)
  * @index: log index of the configuration in force when it was decided (out)
  *
- * Waits killably until the change is decided: in force, a joint configuration
- * left again, and with RAFT_MEMBERS_ADD_VOTER and _WITNESS the new member votes.
- * One change at a time.  Needs CAP_NET_ADMIN, and /dev/raft opened for writing.
+ * Since version 2.  Works on any member, one change at a time.  Waits until the change is
+ * decided: it is in force, a joint configuration is left again, and a new voter votes.
+ * Needs CAP_NET_ADMIN, and /dev/raft opened for writing.
+ *
+ * A node that was removed keeps what it has.  read(2) returns that and then waits, and
+ * proposals fail with ENOTCONN.  A witness that is to become anything else needs a new log.
  */
 struct raft_ioc_members {
 	__u32 size;
@@ -637,18 +592,17 @@ struct raft_ioc_members {
 };
 
 /**
- * struct raft_ioc_transfer - RAFT_IOC_TRANSFER: have another node lead
+ * struct raft_ioc_transfer - RAFT_IOC_TRANSFER: make another node the leader
  * @size: sizeof this structure
  * @flags: 0
  * @target: node id of a voter, 0 for the best one
- * @timeout_ms: how long to wait, as in struct raft_ioc_members; the leader
- *	gives up by itself after one election timeout: RAFT_OUTCOME_UNKNOWN, for the
- *	target may lead a moment later
+ * @timeout_ms: how long to wait, as in struct raft_ioc_members.  The leader gives up after
+ *	one election timeout with RAFT_OUTCOME_UNKNOWN: the target may lead a moment later
  * @outcome: RAFT_OUTCOME_* (out)
  * @leader: leader known at the end, 0 if none (out)
  *
- * Waits killably until it is decided.  Proposals wait meanwhile.  Needs
- * CAP_NET_ADMIN, and /dev/raft opened for writing.
+ * Since version 2.  Works on any member.  Proposals wait meanwhile.  Needs CAP_NET_ADMIN,
+ * and /dev/raft opened for writing.
  */
 struct raft_ioc_transfer {
 	__u32 size;
@@ -664,22 +618,26 @@ struct raft_ioc_transfer {
 /**
  * struct raft_ioc_join - RAFT_IOC_JOIN: have this node, which is blank, added
  * @size: sizeof this structure
- * @flags: RAFT_JOIN_LEARNER or 0: it is to vote when it has caught up
+ * @flags: RAFT_JOIN_LEARNER, or 0: it is to vote when it has caught up
  * @via: where any member listens; @via.id and @via.flags are 0
  * @timeout_ms: how long to wait, as in struct raft_ioc_members
  * @outcome: RAFT_OUTCOME_* (out)
  * @node: the member that answered last, 0 if nobody did (out)
- * @error: errno that it gave, 0: it is under way (out)
+ * @error: errno that it gave, 0: the change is under way (out)
  *
- * Asks, and asks again what is lost or refused for now (EAGAIN, EBUSY, ENOLINK,
- * ENOMEM, ENOSPC), until this node is a member, it is refused for good, or the
- * time is over (ETIMEDOUT, RAFT_OUTCOME_UNKNOWN).  With RAFT_OUTCOME_REFUSED
- * EEXIST means that another node has this id, or that this one is a learner
- * already; ENOTCONN that the node at @via is not a member itself; EACCES that it lets
- * nobody in (RAFT_START_NO_JOIN); EIO that it has failed; EINVAL that this node's address
- * is of no use there; ESTALE that this node was a member and was removed: it needs a new
- * log.  Returns 0 at once if it is a member as asked.  Needs CAP_NET_ADMIN, and /dev/raft
- * opened for writing.
+ * Since version 2.  Asks again if something is lost or refused for the moment (EAGAIN,
+ * EBUSY, ENOLINK, ENOMEM, ENOSPC).  It ends when this node is a member, when it is refused
+ * for good, or when the time is up (ETIMEDOUT, RAFT_OUTCOME_UNKNOWN).  With
+ * RAFT_OUTCOME_REFUSED
+ *
+ *  EACCES    that member lets nobody in (RAFT_START_NO_JOIN)
+ *  EEXIST    another node has this id, or this one is a learner already
+ *  EINVAL    the address of this node is of no use there
+ *  EIO       that member has failed
+ *  ENOTCONN  the node at @via is not a member itself
+ *  ESTALE    this node was a member and was removed: it needs a new log
+ *
+ * Needs CAP_NET_ADMIN, and /dev/raft opened for writing.
  */
 struct raft_ioc_join {
 	__u32 size;
@@ -694,30 +652,30 @@ struct raft_ioc_join {
 #define RAFT_SNAPSHOT_NO_COMPACT 0x1	/* keep the log as it is */
 
 /**
- * struct raft_ioc_snapshot - RAFT_IOC_SNAPSHOT: take a snapshot, cut the log
+ * struct raft_ioc_snapshot - RAFT_IOC_SNAPSHOT: take a snapshot, drop log entries
  * @size: sizeof this structure
  * @flags: RAFT_SNAPSHOT_NO_COMPACT or 0
- * @fd: regular file with the state of the state machine after it has applied every
- *	record up to @index, and nothing else: opened for reading, taken from its
- *	start to its end, of any size, empty too; not a file that is a snapshot's
+ * @fd: regular file with the state of the state machine after every record up to @index;
+ *	opened for reading, taken from its start to its end.  It may be empty, but not be
+ *	a snapshot file of the node
  * @reserved: 0
- * @index: last index in it: applied here, and above that of the snapshot before
- *	(EEXIST, EINVAL)
- * @keep: entries up to @index that stay in the log, for members that lag a little; 0
- *	with RAFT_SNAPSHOT_NO_COMPACT.  When the node has started again read(2) begins
- *	with the snapshot, and does not return them
+ * @index: last index in it: applied here, and above that of the snapshot before (EEXIST,
+ *	EINVAL)
+ * @keep: entries up to @index that stay in the log, for members that lag a little; 0 with
+ *	RAFT_SNAPSHOT_NO_COMPACT.  After a restart read(2) begins with the snapshot and
+ *	does not return them
  * @bytes: how many were taken from @fd (out)
  *
- * Copies, makes all durable, and makes it the current snapshot of this node in one
- * atomic write; then drops entries from the log.  If it fails before, the one that
- * was current is so still.  EEXIST, as there is one that reaches as far, leaves that
- * as it is and drops the entries.  One at a time: EBUSY, also while one comes from the
- * leader which this node needs, and while the one before the last is still open and
- * the log has room.
- * A caller that is killed (EINTR) ends it, unless it is current by then.  Every
- * node takes its own.  Needs /dev/raft opened for writing, and the right that
- * @state_gid of struct raft_ioc_start may ask for: the state is what readers and
- * nodes that lag go on from.
+ * Since version 3.  Copies the file, makes the copy durable, and makes it the current
+ * snapshot of this node in one atomic write.  Then it drops the entries.  If it fails
+ * before, the old snapshot stays current.  If there is one that reaches as far (EEXIST), it
+ * stays, and the entries are dropped.
+ *
+ * Each node takes its own snapshots.  New readers, and members that lag, begin with them.
+ *
+ * EBUSY: another one is being taken, the leader sends one that this node needs, or the one
+ * before the last is still open and the log has room.  A killed caller (EINTR) ends it.
+ * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
  */
 struct raft_ioc_snapshot {
 	__u32 size;
@@ -733,24 +691,22 @@ struct raft_ioc_snapshot {
  * struct raft_ioc_snapshot_open - RAFT_IOC_SNAPSHOT_OPEN: open the current snapshot
  * @size: sizeof this structure
  * @flags: 0
- * @fd: of a file to be read: the state machine's bytes (out, as is all below)
+ * @fd: file with the bytes of the state machine (out, as is all below)
  * @reserved: 0
  * @index: last index in it
  * @term: its term
  * @bytes: size of the file
  *
- * read(2), pread(2) and lseek(2) work on it.  It stays as it is while others become
- * current, but RAFT_IOC_SNAPSHOT fails with EBUSY for the next but one.  That does not
- * wait when three quarters of the log are in use or less than 2 MiB are free, nor when
- * the current one is damaged, and what comes from a leader never does: then read(2)
- * fails with ESTALE, and the current one can be opened.  When the group has
- * stopped it fails with ECANCELED.  What is read from the start to the end is what
- * was written: if the disk has changed it the read that would reach the end fails with
- * EILSEQ, and so do this and all later reads.  Another snapshot is asked for, of the
- * state machine and of the leader: when RAFT_SNAPSHOT_DAMAGED is gone from the status
- * it can be opened, and read(2) of /dev/raft goes on behind it.  Who
- * reads in another order gets the bytes of this snapshot or an error, but is not told
- * that the disk has changed some.  Needs /dev/raft opened for reading.
+ * Since version 3.  read(2), pread(2) and lseek(2) work on the file.  It stays readable when
+ * the next snapshot becomes current.  The one after that is refused with EBUSY, until less
+ * than a quarter of the log or less than 2 MiB is free, or the current one is damaged.  The
+ * leader's snapshots never wait.  read(2) then fails with ESTALE: open the current one.
+ * After the group has stopped it fails with ECANCELED.
+ *
+ * If the disk has changed a byte, and the file is read from start to end, the read that
+ * would reach the end fails with EILSEQ, and so do all later ones.  So do not use the state
+ * before that.  The kernel asks for another snapshot.  When RAFT_SNAPSHOT_DAMAGED is gone
+ * from the status, open that one.  Needs /dev/raft opened for reading.
  */
 struct raft_ioc_snapshot_open {
 	__u32 size;
@@ -767,14 +723,13 @@ struct raft_ioc_snapshot_open {
 /**
  * struct raft_ioc_read - RAFT_IOC_READ: read barrier
  * @size: sizeof this structure
- * @flags: RAFT_READ_LEASE: the leader may answer by its lease, without asking a
- *	majority, if it has one
+ * @flags: RAFT_READ_LEASE: the leader may answer by its lease, without asking a majority
  * @timeout_ms: how long to wait, as in struct raft_ioc_members
  * @reserved: 0
- * @index: everything acknowledged before the call is in the log up to here, and
- *	applied (out)
+ * @index: everything that was acknowledged anywhere before the call is in the log up to
+ *	here, and applied at this node (out)
  *
- * Waits killably.  Calls that come together cost one round of heartbeats.
+ * Since version 2.  Calls that come together cost one round of heartbeats.
  */
 struct raft_ioc_read {
 	__u32 size;
@@ -801,16 +756,16 @@ struct raft_ioc_read {
 #define RAFT_SET_MEMORY		0x4000
 #define RAFT_SET_STATE_GID	0x8000
 #define RAFT_SET_JOIN		0x10000
+#define RAFT_SET_KEYS		0x20000
 
 /**
  * struct raft_ioc_set - RAFT_IOC_SET: change the settings of this node
  * @size: sizeof this structure
  * @mask: RAFT_SET_*: which fields count; the others are 0
- * @flags: with RAFT_SET_PREVOTE RAFT_START_NO_PREVOTE or 0, with
- *	RAFT_SET_CHECK_QUORUM RAFT_START_NO_CHECK_QUORUM or 0, with RAFT_SET_JOIN
- *	RAFT_START_NO_JOIN or 0
- * @election_timeout_ms: this and the following as in struct raft_ioc_start, 0
- *	for the default
+ * @flags: with RAFT_SET_PREVOTE RAFT_START_NO_PREVOTE or 0, with RAFT_SET_CHECK_QUORUM
+ *	RAFT_START_NO_CHECK_QUORUM or 0, with RAFT_SET_JOIN RAFT_START_NO_JOIN or 0
+ * @election_timeout_ms: this and the following as in struct raft_ioc_start, 0 for the
+ *	default
  * @heartbeat_ms: see above
  * @max_inflight: see above
  * @max_inflight_bytes: see above
@@ -827,9 +782,12 @@ struct raft_ioc_read {
  * @memory: see above
  * @state_gid: see above
  * @reserved3: 0
+ * @keys: see above
+ * @n_keys: see above
+ * @key_size: see above
  *
- * All or nothing, at once, until the group stops.  Needs CAP_NET_ADMIN, and
- * /dev/raft opened for writing.
+ * Since version 2.  Changes all of them or none, until the group stops.  Needs
+ * CAP_NET_ADMIN, and /dev/raft opened for writing.
  */
 struct raft_ioc_set {
 	__u32 size;
@@ -852,6 +810,9 @@ struct raft_ioc_set {
 	__u64 memory;
 	__u32 state_gid;
 	__u32 reserved3;
+	__aligned_u64 keys;
+	__u32 n_keys;
+	__u32 key_size;
 };
 
 #define RAFT_ROLE_FOLLOWER	0
@@ -875,15 +836,15 @@ struct raft_ioc_set {
  * @addr: as in struct raft_ioc_member
  * @match: leader only: highest index known to be durable there
  * @next: leader only: next index to send
- * @inflight: leader only: AppendEntries on the way
- * @priority: leader only: its election priority, as it said last
+ * @inflight: leader only: AppendEntries in flight
+ * @priority: leader only: its election priority, as it last said
  * @heard_ns: ns since the last message from it, all ones if never
  * @incarnation: its boot, 0 if not known
- * @election_timeout_ms: as it said last, 0 if it did not, as without CheckQuorum;
- *	at a leader of all others, else of the leader only
- * @reserved: 0
- * @other_group: identity of a group that is not here and that it speaks of, for some
- *	time, while it is not heard of this one: its file may have another Id; else 0
+ * @election_timeout_ms: as it last said, 0 if it did not, as without CheckQuorum; a leader
+ *	knows those of all others, other nodes only that of the leader
+ * @key: id of the key that it last spoke with, 0 if none
+ * @other_group: identity of another group of which this member speaks while it is not heard
+ *	of this one: its file may have another Id.  Else 0
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -899,7 +860,7 @@ struct raft_ioc_peer {
 	__u64 heard_ns;
 	__u64 incarnation;
 	__u32 election_timeout_ms;
-	__u32 reserved;
+	__u32 key;
 	__u64 other_group;
 };
 
@@ -907,7 +868,7 @@ struct raft_ioc_peer {
 #define RAFT_PEER_REPLICATE	0x200	/* pipelined, not probing */
 #define RAFT_PEER_SELF		0x400
 #define RAFT_PEER_LOST		0x800	/* has a new log, and is not let in yet */
-#define RAFT_PEER_SNAPSHOT	0x1000	/* gets a snapshot, the log begins behind */
+#define RAFT_PEER_SNAPSHOT	0x1000	/* gets a snapshot: the log lacks what it needs */
 #define RAFT_PEER_FULL		0x2000	/* leader only: takes no more, its log is full */
 
 #define RAFT_GIVEN_UP_SILENT	2	/* it made no progress */
@@ -917,9 +878,9 @@ struct raft_ioc_peer {
 #define RAFT_STATUS_REMOVED	0x2	/* it is not, and was before */
 #define RAFT_STATUS_JOINT	0x4	/* two configurations are in force */
 #define RAFT_STATUS_UNPROVEN	0x8	/* its log is new: not let in by a leader yet */
-/* ... and the group is older than that; with entries: term and vote are illegible */
+/* ... and the group is older than the log; with entries: term and vote are unreadable */
 #define RAFT_STATUS_LOST	0x10
-#define RAFT_STATUS_FULL	0x20	/* its log is full: a snapshot has to make room */
+#define RAFT_STATUS_FULL	0x20	/* its log is full until somebody takes a snapshot */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group
@@ -933,7 +894,7 @@ struct raft_ioc_peer {
  * @vote: voted for in @term, 0 if none
  * @leader: node id, 0 if unknown
  * @first: first index in the log
- * @last: last index in memory
+ * @last: last index in the log; it may not be committed
  * @durable: last index on the disk of this node
  * @commit: commit index
  * @applied: applied index
@@ -952,10 +913,9 @@ struct raft_ioc_peer {
  * @msgs_out: messages sent; the same
  * @msgs_bad: datagrams refused: garbage, another group, wrong node
  * @send_errors: messages that the network layer refused
- * @conflicts: messages that contradicted a committed entry and were refused: an
- *	alarm, a node lost data or somebody forges
- * @dup_id_seen: datagrams of another node that has this node's id: two machines
- *	run with one identity, stop one of them
+ * @conflicts: messages that contradicted a committed entry and were refused: an alarm, a
+ *	node lost data or somebody forges messages
+ * @dup_id_seen: datagrams of another node that has this node's id: stop one of the two
  * @disk_writes: writes done to the log
  * @disk_bytes: bytes in them
  * @n_peers: room in @peers (in), members (out)
@@ -965,14 +925,13 @@ struct raft_ioc_peer {
  * @state: RAFT_STATUS_*
  * @member_flags: RAFT_MEMBER_* of this node
  * @catching_up: leader only: node that is to vote when it has caught up, else 0
- * @round: leader only: of its catching up, from 1; 0: several are to be added at once,
- *	which waits for it
+ * @round: leader only: its round of catching up, from 1; 0: several nodes are to be added
+ *	at once, and the leader waits to hear from this one
  * @transferring: leader only: node that is to lead, else 0
  * @priority: as in force
  * @lease_drift_ppm: as in force
  * @max_inflight: as in force
- * @lease_left_ns: leader only: how long its lease lasts from now, 0 if it has
- *	none
+ * @lease_left_ns: leader only: how long its lease lasts from now, 0 if it has none
  * @read_rounds: leader only: heartbeat rounds that were sent for read barriers
  * @max_inflight_bytes: as in force
  * @max_batch: as in force
@@ -980,17 +939,16 @@ struct raft_ioc_peer {
  * @propose_timeout_ms: as in force
  * @sessions: of clients that are open
  * @listen: where this node listens, member or not
- * @given_up: the last node whose addition was given up, if it has not become a
- *	voter and is not tried again, else 0
+ * @given_up: the last node whose addition was given up, until it votes or is tried again,
+ *	else 0
  * @given_up_why: RAFT_GIVEN_UP_*, 0 without @given_up
  * @given_up_index: log index of the configuration by which it was given up
- * @reach: the entries behind @last up to here were damaged on the disk of this
- *	node, or lost, or committed before it came with an empty log: until it has
- *	them from a leader it does not lead, and votes only for who has them.  0: it
- *	lacks nothing
+ * @reach: the entries after @last up to here were damaged or lost on this node, or were
+ *	committed before it came with an empty log.  Until a leader has sent them, the
+ *	node does not lead, and votes only for nodes that have them.  0: nothing is missing
  * @snapshot: last index in the snapshot, 0 if there is none
  * @snapshot_bytes: of it, those of the kernel included
- * @coming: last index in one that comes or is being taken, 0 if none does
+ * @coming: last index in a snapshot that is being received or taken, 0 if there is none
  * @coming_bytes: of it that are here
  * @coming_total: of it in all, 0 if not known yet
  * @snapshot_flags: RAFT_SNAPSHOT_*
@@ -998,13 +956,18 @@ struct raft_ioc_peer {
  * @retain_entries: as in force
  * @retain_bytes: as in force
  * @memory: as in force
- * @memory_used: bytes of entries that are in memory, by the same measure
- * @window: first index in memory: the entries before are on the disk only
+ * @memory_used: bytes of entries that are in memory, counted as for @memory
+ * @window: first index in memory; earlier entries are only on disk
  * @state_gid: as in force
  * @reserved: 0
  * @disk_last_ns: how long the last write to the log took until it was durable
  * @disk_max_ns: the slowest one since the start
  * @disk_busy_ns: how long the one under way has taken so far, 0 if there is none
+ * @n_keys: keys of the group; 0 is the same as one that is none
+ * @foreign_key: id of the last key that came and is not here, 0 if none did.  Anybody can
+ *	have sent it
+ * @keys: their ids, the one to send with first.  0: none, datagrams without a key
+ * @keys_refused: datagrams refused for their key: another one, none, a wrong tag, or a copy
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1081,12 +1044,16 @@ struct raft_ioc_status {
 	__u64 disk_last_ns;
 	__u64 disk_max_ns;
 	__u64 disk_busy_ns;
+	__u32 n_keys;
+	__u32 foreign_key;
+	__u32 keys[RAFT_KEYS_MAX];
+	__u64 keys_refused;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* there are files for them */
 #define RAFT_SNAPSHOT_TAKING	0x2	/* @coming is being taken here */
 #define RAFT_SNAPSHOT_WANTED	0x4	/* the state machine is asked for one */
-/* The last one is not what was written, or gone: another one is fetched. */
+/* The last one is damaged or gone: another one is fetched. */
 #define RAFT_SNAPSHOT_DAMAGED	0x8
 
 #define RAFT_IOC_TYPE		0xBB

@@ -79,7 +79,7 @@ t_startstop() {
 	raft_wait_leader g 1 2 3 >/dev/null
 	same_logs g 1 2 3
 }
-t "twenty stops and starts under load; the logs are the same" t_startstop
+long "twenty stops and starts under load; the logs are the same" t_startstop
 
 t_startstop_idle() {
 	local k left

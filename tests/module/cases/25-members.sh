@@ -194,7 +194,7 @@ t "a member that has moved is found where it is" t_moved
 
 t_transfer() {
 	local to old
-	cluster g 3
+	cluster g 3 -s 64M
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
 	load g "$leader" "$1"

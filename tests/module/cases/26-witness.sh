@@ -86,4 +86,4 @@ t_witness_added() {
 	shows 4 removed yes
 	refused 1 'did not catch up' member 1 add "$(where 4)" --timeout 300s
 }
-t "a witness is added, and cannot become a voter with its log" t_witness_added 4
+long "a witness is added, and cannot become a voter with its log" t_witness_added 4

@@ -114,7 +114,7 @@ t_closed() {
 	same_logs g 1 2 3
 	is "$(xargs <"$TMP/log")" "x y z n" "the log"
 }
-t "more than 1024 sessions: the one not used for longest is closed" t_closed
+long "more than 1024 sessions: the one not used for longest is closed" t_closed
 
 t_result() {
 	local i s index
@@ -149,7 +149,7 @@ t_no_result() {
 	cluster g 3
 	s=$(session 1)
 	# Nobody answers.
-	refused 5 'committed at index [0-9]+, but .* in time' as 1 "$s" 1 --result --timeout 500ms one
+	refused 5 'committed at index [0-9]+, but no result came' as 1 "$s" 1 --result --timeout 500ms one
 	is "$(as 1 "$s" 1 --result --timeout 500ms --json one 2>/dev/null | grep -o '"result_state": *"late"' | wc -l)" 1 "state as JSON"
 	index=$(as 1 "$s" 1 one)
 	# Passed over: there is none, and it is known at once.
@@ -177,7 +177,7 @@ t_no_result() {
 	is "$(wc -c <"$TMP/empty")" 0 "bytes of an empty result"
 	head -c 4097 /dev/zero >"$TMP/big"
 	refused 1 'longer than 4096' ctl 2 applied -g g "$index" --result "$TMP/big"
-	refused 1 'is applied here' ctl 2 applied -g g 1000000
+	refused 1 'not applied here' ctl 2 applied -g g 1000000
 	refused 1 'not a command' ctl 2 applied -g g 1 --result /dev/null
 	# The node stops meanwhile.
 	raft_level g 1 2 3
@@ -187,7 +187,7 @@ t_no_result() {
 	until_true applied_above 3 "$index" || fail "number 3 is not applied"
 	raft_down g 3
 	if wait $pid; then fail "a result of a node that stopped"; fi
-	grep -q "committed at index .* in time" "$TMP/stop" || fail "said: $(cat "$TMP/stop")"
+	grep -q "committed at index .* no result came" "$TMP/stop" || fail "said: $(cat "$TMP/stop")"
 	raft_up g 3
 	same_logs g 1 2 3
 	is "$(xargs <"$TMP/log")" "one other two three" "the log"

@@ -168,12 +168,12 @@ t "allocations of the module fail: nothing is lost, the group goes on" t_memory_
 t_memory_atomic() {
 	storm failslab ignore-gfp-wait=Y stacktrace-depth=32 probability=20
 }
-t "allocations that cannot wait fail below the module, too" t_memory_atomic 4
+long "allocations that cannot wait fail below the module, too" t_memory_atomic 4
 
 t_memory_pages() {
 	storm fail_page_alloc ignore-gfp-wait=N ignore-gfp-highmem=N min-order=0 stacktrace-depth=32 probability=10
 }
-t "pages cannot be had: nothing is lost, the group goes on" t_memory_pages 4
+long "pages cannot be had: nothing is lost, the group goes on" t_memory_pages 4
 
 t_memory_nowait() {
 	faults_ready

@@ -125,7 +125,7 @@ t_snap_sparse() {
 	is "$(saved 1 | cksum)" "$(cksum <"$TMP/sparse")" "checksum"
 	[ "$(du -k "$RAFT_DIR/g.1.snap.0" | cut -f1)" -lt 10240 ] || fail "the file is not sparse: $(du -k "$RAFT_DIR"/g.1.snap.*)"
 }
-t "a sparse snapshot of 3 GiB stays sparse" t_snap_sparse
+long "a sparse snapshot of 3 GiB stays sparse" t_snap_sparse
 
 # state_of I [FROM]: what the state machine of this test holds at node I: all its commands.
 state_of() {
@@ -160,8 +160,8 @@ left_behind() {
 	lines b 200 | propose g "$leader" -q
 	for i in $(others 3 "$behind"); do "$@" "$i" >/dev/null; done
 }
-# big MIB: $TMP/big; snap_big I: its snapshot.
-big() { dd if=/dev/urandom of="$TMP/big" bs=1M count="$1" status=none; }
+# random_file MIB: $TMP/big; snap_big I: its snapshot.
+random_file() { dd if=/dev/urandom of="$TMP/big" bs=1M count="$1" status=none; }
 snap_big() { snap "$1" --file "$TMP/big" --index "$(raft_get g "$1" applied)"; }
 
 t_snap_catch_up() {
@@ -188,7 +188,7 @@ t "a node that lacks what was cut gets the snapshot; a restart" t_snap_catch_up
 
 t_snap_under_load() {
 	local behind i
-	big 8
+	random_file 8
 	left_behind snap_big
 	load g "$leader"
 	for i in 1 2 3; do ns "$i" tc qdisc add dev eth0 root netem loss 5%; done
@@ -249,7 +249,7 @@ t_snap_traces() {
 	local behind slot term tracing=/sys/kernel/tracing
 	echo 1 >$tracing/events/raft/raft_snapshot/enable
 	echo >$tracing/trace
-	big 16
+	random_file 16
 	left_behind snap_big
 	is "$(acts "$leader" | head -n 2)" $'take 0\ntaken 0' "at the leader, when it was taken"
 	term=$(raft_get g "$leader" term)
@@ -300,7 +300,7 @@ is_mended() { ! is_damaged "$1"; }
 # Found by who reads and after a start; nobody else has one here.
 t_snap_rot() {
 	cluster g 1
-	big 2
+	random_file 2
 	lines a 10 | propose g 1 -q
 	snap_big 1 >/dev/null
 	is "$(raft_get g 1 snapshot_damaged)" no "damaged"
@@ -308,7 +308,7 @@ t_snap_rot() {
 	refused 1 'the snapshot is damaged' snap 1 --save "$TMP/copy"
 	[ ! -e "$TMP/copy" ] || fail "some of it was kept"
 	is_damaged 1 || fail "it is not said to be damaged"
-	klog_has "the snapshot of [0-9]* at node 1, file ., is damaged" || fail "the kernel log does not say it"
+	klog_has "node 1: the snapshot up to entry [0-9]*, file ., is damaged" || fail "the kernel log does not say it"
 	refused 1 'the snapshot is damaged' snap 1 --save -
 	ctl 1 status g | grep -q "^  DAMAGED  the snapshot" || fail "status: $(ctl 1 status g)"
 	ctl 1 propose -g g another >/dev/null
@@ -330,7 +330,7 @@ t_snap_rot() {
 	rot 1 $IMAGE
 	raft_up g 1
 	is_damaged 1 || fail "it is not said to be gone"
-	klog_has "no snapshot reaches there" || fail "the kernel log does not say it"
+	klog_has "no snapshot reaches that far" || fail "the kernel log does not say it"
 	ns 1 sleep 3
 	is "$(raft_get g 1 role) $(raft_get g 1 applied)" "follower 0" "role, and what is applied, without a state"
 	at_least 1 last "$(raft_get g 1 first)" || fail "the log behind it is gone"
@@ -342,13 +342,13 @@ t "a snapshot that decays is not read; what the log has stays" t_snap_rot
 # Found when it is to be sent: who has one that is whole leads, and sends it to both.
 t_snap_rot_leader() {
 	local behind first
-	big 2
+	random_file 2
 	left_behind snap_big
 	first=$leader
 	rot "$first" $STATE
 	raft_up g "$behind"
 	until_true at_least "$behind" snapshot 1 || fail "no snapshot came"
-	klog_has "the snapshot of [0-9]* at node $first, file ., is damaged" || fail "the kernel log does not say it"
+	klog_has "node $first: the snapshot up to entry [0-9]*, file ., is damaged" || fail "the kernel log does not say it"
 	until_true is_mended "$first" || fail "it is not mended"
 	raft_level g 1 2 3
 	for behind in 1 2 3; do is "$(saved "$behind" | cksum)" "$(cksum <"$TMP/big")" "checksum of node $behind's snapshot"; done
@@ -400,7 +400,7 @@ t "a snapshot behind which the log was cut is gone: it comes from the leader" t_
 t_snap_content() {
 	local i
 	cluster g 3
-	big 2
+	random_file 2
 	lines a 20 | propose g 1 -q
 	raft_level g 1 2 3
 	for i in 1 2 3; do snap_big $i >/dev/null; done
@@ -408,7 +408,7 @@ t_snap_content() {
 	raft_down g $i
 	rot $i $STATE
 	raft_up g $i
-	until_true klog_has "the snapshot of [0-9]* at node $i, file ., is damaged" || fail "the kernel log does not say it"
+	until_true klog_has "node $i: the snapshot up to entry [0-9]*, file ., is damaged" || fail "the kernel log does not say it"
 	lines b 5 | propose g $i -q
 	until_true is_mended $i || fail "the snapshot is not mended"
 	is "$(saved $i | cksum)" "$(cksum <"$TMP/big")" "checksum of the snapshot"
@@ -643,7 +643,7 @@ would_block() {
 		grep -q "temporarily unavailable" "$TMP/dd"
 }
 says_full() { grep -q "log is full" "$TMP/err"; }
-t "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
+long "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
 
 not_wanted() { [ "$(raft_get g 1 snapshot_wanted)" = no ]; }
 # last_hundred: they are of the last round, which eight proposed at once, in some order.

@@ -4,7 +4,7 @@
 
 GROUPS_N=12
 
-many() { # groups m1 to m12 of nodes 1 to 3, which have leaders
+many_groups() { # groups m1 to m12 of nodes 1 to 3, which have leaders
 	local i
 	for i in $(seq $GROUPS_N); do
 		raft_conf "m$i" 3 -s 1M
@@ -24,7 +24,7 @@ each() {
 # send their heartbeats at the same time. That of a group alone would be a packet a message.
 t_packets() {
 	local pid before after out
-	many
+	many_groups
 	( exec nsenter "--net=/run/netns/n1" "$RAFT_TOOLS/module-sniff" eth0 7000 ) >"$TMP/sniff" &
 	pid=$!
 	before=$(($(each msgs_in) + $(each msgs_out)))
@@ -46,7 +46,7 @@ t "heartbeats of twelve groups share packets" t_packets
 # Less than what a path must carry: heartbeats go one by one.  Those of one leader fill a packet.
 t_packets_mtu() {
 	local i
-	many
+	many_groups
 	for i in $(seq $GROUPS_N); do
 		[ "$(raft_wait_leader "m$i" 1 2 3)" = 1 ] || ctl 1 transfer -g "m$i" 1 >/dev/null
 	done
@@ -54,7 +54,8 @@ t_packets_mtu() {
 	sleep 3
 	lines small 5 | propose m1 2 -q
 	is "$(each send_errors)" 0 "heartbeats that were not sent"
-	klog_has 'the path to node . does not carry datagrams of 1232 bytes' || fail "nothing in the log"
+	# A worker prints it, and may have to wait for a processor.
+	until_true klog_has 'the path to node . does not carry datagrams of 1232 bytes' || fail "nothing in the log"
 }
 t "heartbeats of twelve groups over a path that carries 1000 bytes" t_packets_mtu
 

@@ -51,12 +51,12 @@ signal.pause()'
 	until_true test -s "$TMP/taken" || fail "the port could not be taken"
 	blank g 4 7000 '[fd77::4]'
 	ctl "$leader" member add-learner -g g '4=[fd77::4]:7000' >/dev/null
-	klog_gets "g: no socket for all members' addresses"
+	klog_gets "g: some members cannot be reached: no socket"
 	is "$(raft_get g 4 member)" no "node 4 is a member, though nobody can speak to it"
 	kill $pid
 	wait $pid || :
 	shows 4 role learner
-	klog_gets "g: there is a socket for all members' addresses"
+	klog_gets "g: there is a socket for the addresses of all members again"
 	lines late 10 | propose g 4 -q
 	same_logs g 1 2 3 4
 	once 10 late

@@ -19,7 +19,7 @@ t_foreign_log() {
 t "a log of another node or group" t_foreign_log
 
 # The byte where a text first stands in a file.
-where() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
+offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
 spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 
 # Without any hard state nobody knows where the log begins: 61-faults.sh has the rest.
@@ -50,7 +50,7 @@ t_torn() {
 	for i in {1..20}; do
 		lines "last$i" 1 | propose g 2 -q
 		cp "$log" "$TMP/crash"
-		at=$(where "last$i-1" "$TMP/crash") || :
+		at=$(offset_in "last$i-1" "$TMP/crash") || :
 		[ -n "$at" ] || continue
 		spoil "$TMP/crash" "$at"
 		"$RAFT_TOOLS/raftdump" "$TMP/crash" >"$TMP/dump" 2>&1 || :

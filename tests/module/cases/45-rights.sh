@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # 45-rights.sh - what users other than root may do.
 
-# as GID PROGRAM ARGS...: at node 1, as a user of that group who has no rights of his own.
-as() {
+# as_group GID PROGRAM ARGS...: at node 1, as a user of that group who has no rights of his own.
+as_group() {
 	local gid=$1 program=$2
 	shift 2
 	[ -e "$TMP/$program" ] || cp "$RAFT_TOOLS/$program" "$TMP/"
@@ -11,13 +11,13 @@ as() {
 }
 # A state machine of that group takes a snapshot, and gives results.
 may_state() {
-	as "$1" raftctl propose -g g next >/dev/null
-	as "$1" raftctl snapshot g --empty >/dev/null && as "$1" module-probe applied g
+	as_group "$1" raftctl propose -g g next >/dev/null
+	as_group "$1" raftctl snapshot g --empty >/dev/null && as_group "$1" module-probe applied g
 }
 may_not_state() {
-	as "$1" raftctl propose -g g next >/dev/null || fail "group $1 may not propose any more"
-	refused 1 'StateGroup' as "$1" raftctl snapshot g --empty
-	refused 1 'EPERM' as "$1" module-probe applied g
+	as_group "$1" raftctl propose -g g next >/dev/null || fail "group $1 may not propose any more"
+	refused 1 'StateGroup' as_group "$1" raftctl snapshot g --empty
+	refused 1 'EPERM' as_group "$1" module-probe applied g
 }
 
 t_state_group() {

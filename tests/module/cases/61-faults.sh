@@ -39,7 +39,7 @@ flaky() {
 	modprobe dm_flakey 2>/dev/null || :
 	becomes "t$i" "0 32768 flakey $(the_disk) $((i * 20 * 2048)) 0 3600 $# $*"
 }
-mend() { becomes "t$1" "$(linear "$1")"; }
+mend_disk() { becomes "t$1" "$(linear "$1")"; }
 hang() { dmsetup suspend --noflush --nolockfs "t$1"; }
 # inject I WORD...: for the fault hooks of the module.
 inject() {
@@ -73,7 +73,7 @@ t_write_error() {
 	lines during 10 | propose g "$leader" -q
 	fails "$follower" 5
 	lines after 10 | propose g "$third" -q
-	mend "$follower"
+	mend_disk "$follower"
 	back "$follower"
 	once 10 before
 	once 10 during
@@ -90,7 +90,7 @@ t_write_error_leader() {
 	followers
 	lines during 10 | propose g "$follower" -q
 	fails "$old" 5
-	mend "$old"
+	mend_disk "$old"
 	back "$old"
 	once 10 before
 	once 10 during
@@ -155,7 +155,9 @@ t_sync_error_alone() {
 	cluster g 1
 	lines before 10 | propose g 1 -q
 	inject 1 sync
-	refused 3 'outcome is UNKNOWN' ctl 1 propose -g g during
+	# A note of the commit index may meet the fault before the command does.
+	! ctl 1 propose -g g during 2>"$TMP/err" || fail "it was acknowledged"
+	grep -qE 'outcome is UNKNOWN|the group has failed here' "$TMP/err" || fail "it said $(cat "$TMP/err")"
 	until_true node_failed 1 || fail "it does not say that its disk failed"
 	raft_down g 1
 	raft_up g 1
@@ -217,7 +219,7 @@ t_snapshot_unread() {
 	ctl 1 snapshot g --file "$TMP/state" --index "$(raft_get g 1 applied)" --no-compact >/dev/null
 	raft_down g 1
 	sync -f /mnt/tslots
-	at=$(where RAFTSNP /dev/mapper/slots)
+	at=$(offset_in RAFTSNP /dev/mapper/slots)
 	at=$((at / 512))
 	printf '%s\n' "0 $at linear $dev" "$at 8 error" \
 		"$((at + 8)) $((24 * 2048 - at - 8)) linear ${dev% *} $((${dev#* } + at + 8))" >"$TMP/table"
@@ -225,7 +227,7 @@ t_snapshot_unread() {
 	dmsetup load slots "$TMP/table"
 	dmsetup resume slots
 	raft_up g 1
-	klog_has 'snapshot file . of node 1 cannot be read' || fail "the kernel does not say what it cannot read"
+	klog_has 'node 1: snapshot file . cannot be read' || fail "the kernel does not say what it cannot read"
 	raft_wait_leader g 1 >/dev/null
 	is "$(raft_get g 1 snapshot)" 0 "the snapshot that it began with"
 	raft_log g 1 >"$TMP/log"
@@ -366,6 +368,7 @@ t_stall_namespace() {
 }
 t "a namespace ends while the disk of its group hangs, and so do others" t_stall_namespace
 
+took_long() { [ "$(raft_get g "$1" disk_max_ns)" -ge 300000000 ]; }
 t_slow_follower() {
 	local term
 	on_parts
@@ -376,8 +379,9 @@ t_slow_follower() {
 	lines during 200 | propose g "$leader" -q
 	is "$(raft_get g "$leader" term)" "$term" "the term"
 	until_true klog_has "the disk of node $follower is slow" || fail "the kernel log does not name the disk"
-	[ "$(raft_get g "$follower" disk_max_ns)" -ge 300000000 ] || fail "the slowest write: $(raft_get g "$follower" disk_max_ns) ns"
-	mend "$follower"
+	# It is told of while it still runs.
+	until_true took_long "$follower" || fail "the slowest write: $(raft_get g "$follower" disk_max_ns) ns"
+	mend_disk "$follower"
 	same_logs g 1 2 3
 	once 200 during
 }
@@ -407,7 +411,7 @@ t "a disk disappears, and is plugged in again" t_gone
 # decayed I TEXT: its stopped log has another byte where TEXT is.
 decayed() {
 	local log=$RAFT_DIR/g.$1.log at
-	at=$(where "$2" "$log")
+	at=$(offset_in "$2" "$log")
 	[ -n "$at" ] || fail "$2 is not in the log file of node $1"
 	spoil "$log" "$at"
 }
@@ -506,9 +510,9 @@ t_decay_end() {
 	raft_down g "$follower"
 	# All of the second half, headers and all.
 	dd if=/dev/zero of="$RAFT_DIR/g.$follower.log" bs=512 conv=notrunc status=none \
-		seek=$(($(where kept-20 "$RAFT_DIR/g.$follower.log") / 512)) count=200
+		seek=$(($(offset_in kept-20 "$RAFT_DIR/g.$follower.log") / 512)) count=200
 	raft_up g "$follower"
-	klog_has 'a leader must let it in' || fail "the kernel does not say that it does not know"
+	klog_has 'term and vote are lost, or entries after' || fail "the kernel does not say that it does not know"
 	same_logs g 1 2 3
 	once 30 kept
 	leads_again "$follower"
@@ -564,7 +568,7 @@ t_unread() {
 	lines kept 60 | propose g 1 -q
 	same_logs g 1 2 3
 	raft_down g "$follower"
-	at=$(where kept-20 "/dev/mapper/t$follower")
+	at=$(offset_in kept-20 "/dev/mapper/t$follower")
 	at=$(((at - at % 4096) / 512))
 	i=$(($(linear "$follower" | awk '{ print $5 }')))
 	printf '%s\n' "0 $at linear $(the_disk) $i" "$at 8 error" \
@@ -576,7 +580,7 @@ t_unread() {
 	klog_has 'unreadable block' || fail "the kernel does not say what it cannot read"
 	# What is fetched cannot be written there, and that is a failure like any other.
 	fails "$follower" 5
-	mend "$follower"
+	mend_disk "$follower"
 	back "$follower"
 	once 60 kept
 	leads_again "$follower"
@@ -593,7 +597,7 @@ t_spoils() {
 	lines during 40 | propose g "$leader" -q
 	same_logs g 1 2 3
 	raft_down g "$follower"
-	mend "$follower"
+	mend_disk "$follower"
 	"$RAFT_TOOLS/raftdump" --check "/dev/mapper/t$follower" >"$TMP/dump" 2>&1 && fail "raftdump finds nothing wrong"
 	up_part "$follower"
 	raft_wait_leader g 1 2 3 >/dev/null

@@ -47,8 +47,8 @@ steady() {
 	leader=$(raft_wait_leader "$1" $(seq "$2"))
 }
 
-# blank NAME I [KEY=VALUE...]: the file of a node that is not a member, in $RAFT_DIR/NAME.I/.
-blank() {
+# blank_node NAME I [KEY=VALUE...]: the file of a node that is not a member, in $RAFT_DIR/NAME.I/.
+blank_node() {
 	local name=$1 i=$2 kv
 	shift 2
 	mkdir -p "$RAFT_DIR/$name.$i"
@@ -59,7 +59,7 @@ blank() {
 	} >"$RAFT_DIR/$name.$i/$name.conf"
 }
 blank_up() {
-	blank "$@"
+	blank_node "$@"
 	ctl "$2" up "$RAFT_DIR/$1.$2/$1.conf" 2>/dev/null
 }
 
@@ -186,7 +186,7 @@ t_ctl_given_up() {
 		is "$(lab_in "$i" cat /sys/class/raft/g/given_up_reason)" silent "why, in sysfs of node $i"
 		ctl "$i" status g | grep -q 'given up node 4: silent' || fail "$(ctl "$i" status g)"
 	done
-	blank g 4
+	blank_node g 4
 	ctl 4 join "$RAFT_DIR/g.4/g.conf" "$(at 1)" --timeout 300s 2>/dev/null
 	is "$(raft_get g 4 given_up)" 0 "given_up, now that it is a voter"
 	raft_down g 1 2 3
@@ -364,7 +364,7 @@ t_ctl_join() {
 	set -- $(others 3 "$leader")
 	follower=$1
 	refused 2 'expected Listen and no \[Peer\]' ctl 4 join "$RAFT_DIR/g.conf" "$(at 1)" --node 1
-	blank g 4
+	blank_node g 4
 	refused 2 'ADDRESS:PORT of a member' ctl 4 join "$RAFT_DIR/g.4/g.conf"
 	refused 2 'expected ADDRESS:PORT' ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.0.1
 	# One follower is all that it knows, and that one passes it on.
@@ -379,7 +379,7 @@ t_ctl_join() {
 	raft_up g "$follower"
 	# Again: nothing to do. By the leader itself, as a learner, through lost datagrams.
 	join 4 "$leader" --timeout 10s
-	blank g 5
+	blank_node g 5
 	ns 5 tc qdisc add dev eth0 root netem loss 40% || echo "no netem here"
 	join 5 "$leader" --learner --timeout 300s 2>/dev/null
 	ns 5 tc qdisc del dev eth0 root || :
@@ -400,18 +400,18 @@ t_ctl_join_refused() {
 	cluster g 3
 	steady g 3
 	# Nobody there.
-	blank g 4
+	blank_node g 4
 	refused 5 'no answer from 10.77.0.3:7001' \
 		ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.0.3:7001 --timeout 2s
 	# Of another group, which says so in the kernel log of the member.
-	blank g 5 Id=0x1234
+	blank_node g 5 Id=0x1234
 	refused 5 'no answer from .* no member of group 0x0000000000001234' join 5 1 --timeout 2s
 	klog_has 'node 5 at 10.77.0.5:7000 asks to be let into group 0x0000000000001234, which is not here' ||
 		fail "the kernel log does not say who asks for a group that is not here"
 	# By one that is no member itself.
 	raft_down g 5
 	rm "$RAFT_DIR/g.5.log"
-	blank g 5
+	blank_node g 5
 	refused 1 'not a member itself' join 5 4 --timeout 10s
 	# By one that lets nobody in.
 	ctl 1 set -g g Join=off
@@ -420,7 +420,7 @@ t_ctl_join_refused() {
 	ctl 1 set -g g Join=on
 	# The id of another, whether that one is asked or not.
 	raft_down g 5
-	blank g 5
+	blank_node g 5
 	sed -i 's/^Node = 5/Node = 3/' "$RAFT_DIR/g.5/g.conf"
 	refused 1 'another node has this id' join 5 1 --timeout 20s --log "$RAFT_DIR/another.log"
 	refused 1 'another node has this id' join 5 3 --timeout 20s

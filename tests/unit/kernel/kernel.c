@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "kernel.h"
-#include "realtime.h"
+#include "lib/thread.h"
 
 bool kernel_talks;
 u32 kernel_page_size = 4096;

@@ -110,6 +110,9 @@ static inline void list_del(struct list_head *node)
 	node->prev->next = node->next;
 }
 
+#define BIT(n)			(1UL << (n))
+#define DECLARE_BITMAP(name, n)	unsigned long name[DIV_ROUND_UP(n, 8 * sizeof(long))]
+
 struct llist_node {
 	struct llist_node *next;
 };
@@ -144,6 +147,7 @@ struct page;
 #define GFP_NOIO		0
 #define GFP_NOWAIT		1
 #define __GFP_NOWARN		0
+#define __GFP_NOMEMALLOC	0
 #define __GFP_ZERO		0
 #define PAGE_ALLOC_COSTLY_ORDER	3
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * applied.c - proposals, what became of them, and what the state machines hold.
- * What else may be asked is in ask.c.
+ * applied.c - proposals and their outcomes, and the state of the state machines.
  *
- * What is applied is read from /dev/raft of each node, from the start.  A
- * proposal is found there by (origin, incarnation, serial), which also gives its
- * index; what is not there is pending, or unknown once its origin is gone.
+ * For other requests see ask.c.  Applied commands are read from /dev/raft of each node, from the
+ * start.  A proposal is found there by (origin, incarnation, serial), which also gives its index.
+ * Otherwise it is pending, or unknown once its origin is gone.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -41,7 +40,7 @@ static void walk(struct run *r, u32 id, const char *buf, size_t n,
  * run_records() - call a function for every record that a node has applied
  * @r: the run
  * @id: node id
- * @fn: called in the order of the records; those that a snapshot has as well
+ * @fn: called in the order of the records, also for those in a snapshot
  * @ctx: for @fn
  */
 void run_records(struct run *r, u32 id, run_record_fn fn, void *ctx)
@@ -54,8 +53,8 @@ void run_records(struct run *r, u32 id, run_record_fn fn, void *ctx)
 	while ((n = read(fd, buffer, sizeof(buffer))) > 0)
 		walk(r, id, buffer, (size_t)n, fn, ctx);
 	/*
-	 * A failed node does not serve reads: what it applied is not known.  And a
-	 * witness ends where it has no command.
+	 * A failed node does not serve reads, so its applied commands are unknown.  The records of
+	 * a witness end where it has no command.
 	 */
 	if (n < 0 && errno != EAGAIN && errno != EIO && errno != EOPNOTSUPP)
 		fail(r, "node %u: read: %s", id, strerror(errno));
@@ -96,7 +95,7 @@ char *run_applied(struct run *r, u32 id)
  * @r: the run
  * @d: its directive; its name is free afterwards
  *
- * Return: the place; the run is skipped when there is none.
+ * Return: the place.  If there is none, the scenario is skipped.
  */
 struct run_prop *run_prop_add(struct run *r, const struct scn_dir *d)
 {
@@ -123,7 +122,7 @@ static void propose_one(struct run *r, const struct scn_dir *d, u32 k)
 	size_t len;
 	int err;
 
-	/* Behind the NUL no zeros: half of it must not look like all of it. */
+	/* No zeros after the NUL: half of the command must not look like all of it. */
 	memset(data, 'x', d->size < sizeof(data) ? d->size : sizeof(data));
 	len = (size_t)(d->count ? snprintf(data, 256, "%s%u", d->word, k) :
 				  snprintf(data, 256, "%s", d->word));
@@ -157,7 +156,7 @@ void run_propose(struct run *r, const struct scn_dir *d)
 		skip(r, "a proposal at a paused node waits for its thread");
 	if (r->node[d->id].witness)
 		skip(r, "a witness does not show what became of a proposal");
-	/* Whether they come too fast for the node is a matter of chance. */
+	/* They may come too fast for the node, and that is a matter of chance. */
 	if (d->count > RAFT_MAX_PENDING)
 		skip(r, "more than %u proposals at once: callers here do not wait",
 		     RAFT_MAX_PENDING);
@@ -187,8 +186,7 @@ static void note_record(void *ctx, const struct raft_record *rec,
 }
 
 /**
- * run_outcomes() - look what became of the proposals: an origin that runs knows
- * by its own log
+ * run_outcomes() - find out which proposals are applied, in the logs of their origins
  * @r: the run
  */
 void run_outcomes(struct run *r)
@@ -212,7 +210,7 @@ void run_outcomes(struct run *r)
 }
 
 /**
- * run_outcomes_lost() - the origin is gone: what is pending stays unknown
+ * run_outcomes_lost() - an origin is gone, so its pending proposals stay unknown
  * @r: the run
  * @id: the origin
  */
@@ -247,11 +245,11 @@ static void count_record(void *ctx, const struct raft_record *rec,
 }
 
 /**
- * run_invariants() - what must hold after every scenario
+ * run_invariants() - rules that must hold after every scenario
  * @r: the run
  *
- * The applied sequences are prefixes of each other (state machine safety), what
- * was acknowledged is in the longest exactly once, what was refused nowhere.
+ * The applied commands of one node are a prefix of those of another (state machine safety).  An
+ * acknowledged command is in the longest list exactly once, and a refused one in none.
  */
 void run_invariants(struct run *r)
 {

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ask.c - reads, membership changes and transfers, and what their callers are
- * told.
+ * ask.c - reads, membership changes and transfers, and the answers that their callers get.
  *
- * The ioctl waits until it is decided, so each has a thread of its own, which
- * does nothing else and leaves its answer behind.  Only the main thread looks at
- * answers and ends a scenario; run_ask_end() waits for all callers, whose nodes
- * are stopped by then.
+ * Each ioctl waits until it is decided.  So each has a thread of its own, which only makes the call
+ * and stores the answer.  Only the main thread looks at answers and ends a scenario.  run_ask_end()
+ * waits for all callers, after their nodes were stopped.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -16,18 +14,18 @@
 
 #include "run.h"
 
-/* Time for a thread to come to the kernel: longer than to read the clock, which
- * has its price under simulated time, and shorter than any message takes.
+/* Time for a thread to enter the kernel.  Longer than it takes to read the clock, which is not
+ * free under simulated time, and shorter than any message takes.
  */
 #define HAND_OVER_NS	(RUN_DELAY_US * NS_PER_US / 10)
 
 /**
  * struct run_ask - a caller that waits
- * @thread: it
- * @d: what is asked
+ * @thread: its thread
+ * @d: directive with the request
  * @fd: /dev/raft, attached to the group that is asked
  * @floor: read: an index that was acknowledged when it began
- * @done: what follows is valid
+ * @done: the following fields are valid
  * @error: 0 or negative errno
  * @outcome: change: RAFT_OUTCOME_*
  * @index: of the read or of the new configuration
@@ -83,7 +81,7 @@ static void *caller(void *arg)
 	return NULL;
 }
 
-/* The highest index that somebody was told. */
+/* The highest index that a caller was told. */
 static u64 acknowledged(struct run *r)
 {
 	u64 index = 0;
@@ -96,7 +94,7 @@ static u64 acknowledged(struct run *r)
 	return index;
 }
 
-/* Where the contract has less than the core. */
+/* Requests that the ioctls cannot express. */
 static void check(struct run *r, const struct scn_dir *d)
 {
 	if (d->op == SCN_MEMBER && d->change->item[0].op == RAFT_OP_ADDRESS)
@@ -137,9 +135,9 @@ void run_ask(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_ask_answer() - has a caller been told something?
+ * run_ask_answer() - look for the answer of a request
  * @r: the run
- * @p: what it asked, undecided
+ * @p: the request, undecided
  */
 void run_ask_answer(struct run *r, struct run_prop *p)
 {
@@ -164,8 +162,8 @@ void run_ask_answer(struct run *r, struct run_prop *p)
 }
 
 /**
- * run_ask_lost() - what a caller can know whose node is gone
- * @p: what it asked, undecided
+ * run_ask_lost() - the node of an undecided request is gone
+ * @p: the request
  */
 void run_ask_lost(struct run_prop *p)
 {

@@ -30,7 +30,7 @@ static bool say(bool holds, char *got, size_t size, const char *fmt, ...)
 	return holds;
 }
 
-/* Running, not paused, and has not stopped itself. */
+/* Does the node run, without being paused or failed? */
 static bool counts(struct run *r, u32 id, struct raft_ioc_status *st)
 {
 	if (!run_alive(r, id) || r->node[id].paused)
@@ -39,7 +39,7 @@ static bool counts(struct run *r, u32 id, struct raft_ioc_status *st)
 	return !st->failed;
 }
 
-/* The status of a node and, one bit each, the members it knows. */
+/* The status of a node, and a bit for each member that it knows. */
 static u64 members(struct run *r, u32 id, struct raft_ioc_status *st,
 		   struct raft_ioc_peer peers[RAFT_NODES_MAX])
 {
@@ -94,7 +94,7 @@ static bool leaders(struct run *r, u32 wanted, char *got, size_t size)
 	return say(n == wanted, got, size, "%u of them", n);
 }
 
-/* Room for @n terms; those that are new are 0. */
+/* Make room for @n terms.  Those that are added are 0. */
 static u64 *terms_room(u64 *terms, u64 n, u32 *cap)
 {
 	u32 more = 1024;
@@ -163,7 +163,7 @@ static void terms_print(const u64 *terms, u32 n, char *got, size_t size)
 	}
 }
 
-/* At every index that both still have. */
+/* Are the terms equal at every index that both logs still have? */
 static bool terms_equal(const u64 *a, const u64 *b, u32 n)
 {
 	u32 i;
@@ -198,7 +198,7 @@ struct latest {
 	u64 last;
 };
 
-/* A leader, of a later term; without one, the later log. */
+/* Prefer a leader, with the latest term.  Without one, prefer the later log. */
 static bool later(const struct latest *a, const struct latest *b)
 {
 	if (a->leads != b->leads)
@@ -207,8 +207,8 @@ static bool later(const struct latest *a, const struct latest *b)
 }
 
 /*
- * The members of the cluster now, as far as anybody can know: those known to the
- * leader of the latest term, or without a leader to the node with the latest log.
+ * The members of the cluster, as far as they can be known: those of the leader of the latest term.
+ * Without a leader: those of the node with the latest log.
  */
 static u64 members_now(struct run *r)
 {
@@ -360,7 +360,7 @@ static bool members_are(struct run *r, const struct scn_cond *c, bool learners,
  * run_cond() - does a condition hold now?
  * @r: the run
  * @c: the condition
- * @got: what is instead
+ * @got: filled with what is the case
  * @size: bytes of @got
  *
  * Return: true if so.

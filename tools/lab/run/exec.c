@@ -2,12 +2,11 @@
 /*
  * exec.c - the directives, one after the other.
  *
- * Time here is the guest's simulated clock: it stands while anything computes
- * and jumps while everything sleeps.  Messages are delayed by netem, so between
- * directives nothing arrives.  "settle" cannot stop the clock: it lets short
- * pieces of time pass until nothing moves, a millisecond or so in all.  Deadlines
- * drawn at random are not known here, so a scenario that depends on a heartbeat
- * not falling into that millisecond is not for this runner.
+ * Time is the guest's simulated clock.  It stands while a thread computes, and jumps while all
+ * sleep. netem delays messages, so nothing arrives between directives.  "settle" cannot stop the
+ * clock.  It lets short pieces of time pass until nothing moves, about a millisecond in all.
+ * Random deadlines are not known here.  So this runner is not for a scenario that fails if a
+ * heartbeat falls into that millisecond.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +15,8 @@
 #include "run.h"
 
 #define QUIET_NS	(5ull * RUN_DELAY_US * NS_PER_US)
-#define NOTICE_NS	(2 * NS_PER_MS)	/* a leader keeps what tells of a commit */
-#define SETTLE_MAX	2000		/* pieces */
+#define NOTICE_NS	(2 * NS_PER_MS)	/* a leader delays the notice of a commit by this much */
+#define SETTLE_MAX	2000		/* pieces of time */
 #define AWAIT_STEP	NS_PER_MS
 #define IN_FLIGHT_NS	(3ull * RUN_DELAY_US * NS_PER_US)
 #define LOG_BYTES	(4ull << 20)
@@ -50,7 +49,7 @@ void run_sleep(u64 ns)
 		;
 }
 
-/* Changes whenever a message was handled or a write done, anywhere. */
+/* A number that changes whenever a node handles a message or ends a write. */
 static u64 activity(struct run *r)
 {
 	struct raft_ioc_status st;
@@ -67,7 +66,7 @@ static u64 activity(struct run *r)
 	return sum;
 }
 
-/* What nodes that were blank did not take. */
+/* Messages that blank nodes have refused. */
 static u64 refused(struct run *r)
 {
 	struct raft_ioc_status st;
@@ -83,7 +82,7 @@ static u64 refused(struct run *r)
 	return sum;
 }
 
-/* Does one know of more that is committed than another, who may be told soon? */
+/* Does one node know of more committed entries than another, which may learn of them soon? */
 static bool is_uneven(struct run *r)
 {
 	struct raft_ioc_status st;
@@ -101,12 +100,12 @@ static bool is_uneven(struct run *r)
 }
 
 /**
- * run_settle() - let pass as little time as it takes until nothing moves
+ * run_settle() - let as little time pass as it takes until nothing moves
  * @r: the run
  *
- * A node has no memory ready for the first long message of another, and does not
- * wait for it: the message is refused and comes again with the next heartbeat.
- * To a node that is joined the first one is long, for configurations are.
+ * A node has no memory ready for the first long message of another node, and does not wait for it.
+ * It refuses the message, which comes again with the next heartbeat.  For a node that joins the
+ * first message is long, because it has the configuration.
  */
 void run_settle(struct run *r)
 {
@@ -119,7 +118,7 @@ void run_settle(struct run *r)
 	for (i = 0; i < SETTLE_MAX; i++) {
 		run_sleep(quiet);
 		next = activity(r);
-		/* In slow weather there is always a heartbeat on its way. */
+		/* With long delays there is always a heartbeat in flight. */
 		if (next == last ||
 		    (i > 3 && r->net.delay_max > NS_PER_MS)) {
 			if (refused(r) == bad && (told || !is_uneven(r)))
@@ -223,9 +222,8 @@ static void pause_node(struct run *r, const struct scn_dir *d)
 }
 
 /*
- * A write is done at once here.  If the node is to crash before time passes, or
- * less of it than a message and a write take, it must not be: the disk hangs from
- * now on.
+ * A write ends at once here.  If the node is to crash before a message and a write could end, the
+ * write must not be on the disk.  So the disk hangs from now on.
  */
 static void keep_in_flight(struct run *r, const struct scn_dir *d)
 {
@@ -247,8 +245,8 @@ static void keep_in_flight(struct run *r, const struct scn_dir *d)
 }
 
 /*
- * With nftables mending a link takes time, in which what was kept back by the cut
- * is sent: a rule that must be there before that cannot be.
+ * With nftables it takes time to mend a link, and messages that the cut held back are sent
+ * meanwhile.  So a rule that must be there before them is not possible.
  */
 static void mends(struct run *r, const struct scn_dir *d)
 {
@@ -332,7 +330,7 @@ static void wipe(struct run *r, const struct scn_dir *d)
 	run_wipe(r, d->id);
 }
 
-/* The kernel draws its own numbers. */
+/* The kernel draws its own random numbers. */
 static void seed(struct run *r, const struct scn_dir *d)
 {
 	(void)r;
@@ -391,7 +389,7 @@ static void one(struct run *r, const struct scn_dir *d)
 	todo[d->op](r, d);
 }
 
-/* Every command may be in the log twice; the rest is for no-ops. */
+/* Every command may be in the log twice.  The rest is for no-ops. */
 static u64 log_bytes(const struct scenario *s)
 {
 	u64 bytes = LOG_BYTES;
@@ -410,8 +408,8 @@ static u64 log_bytes(const struct scenario *s)
 }
 
 /**
- * run_scenario() - all directives of a scenario, then the invariants
- * @r: the run, reset; ends by skip() or fail() if it does not come to the end
+ * run_scenario() - run all directives of a scenario, then check the invariants
+ * @r: the run, reset.  skip() and fail() end it early
  */
 void run_scenario(struct run *r)
 {

@@ -19,7 +19,7 @@
 
 #include "run.h"
 
-static struct run run;		/* large, and one at a time */
+static struct run run;		/* large, and only one at a time */
 static int kmsg = -1;
 static char verdict[1024];
 
@@ -33,7 +33,7 @@ static void conclude(struct run *r, const char *prefix, const char *fmt,
 }
 
 /**
- * skip() - this file cannot be run here
+ * skip() - this scenario cannot be run here
  * @r: the run
  * @fmt: the reason
  *
@@ -52,9 +52,9 @@ void skip(struct run *r, const char *fmt, ...)
 }
 
 /**
- * fail() - what was expected is not so
+ * fail() - an expectation does not hold
  * @r: the run
- * @fmt: what was expected, and what is
+ * @fmt: what was expected, and what is the case
  *
  * Return: never.
  */
@@ -68,7 +68,7 @@ void fail(struct run *r, const char *fmt, ...)
 	longjmp(r->end, RUN_FAILED);
 }
 
-/* What the kernel has said since the last look; the first bad line, or NULL. */
+/* Read the kernel log since the last call.  Returns the first bad line, or NULL. */
 static const char *kernel_complaint(void)
 {
 	static const char *const bad[] = {
@@ -109,6 +109,10 @@ static void reset(struct run *r, const struct scenario *s)
 	r->trace = !!getenv("RUN_TRACE");
 	if (getenv("RUN_MEMORY"))
 		r->memory = strtoull(getenv("RUN_MEMORY"), NULL, 0);
+	if (getenv("RUN_KEY"))
+		memset(r->key.key, 0x5a, sizeof(r->key.key));
+	else
+		r->key.flags = RAFT_KEY_NONE;
 	for (i = 1; i <= n; i++) {
 		r->node[i].netns = keep[i].netns;
 		r->node[i].fd = -1;
@@ -116,7 +120,7 @@ static void reset(struct run *r, const struct scenario *s)
 	}
 }
 
-/* A comment of the file says why it means nothing here. */
+/* A comment in the scenario says why it means nothing here. */
 static void skip_by_comment(struct run *r, const char *file)
 {
 	static const char word[] = "# Not on the module: ";
@@ -136,7 +140,7 @@ static void skip_by_comment(struct run *r, const char *file)
 static enum run_result run_file(const char *file)
 {
 	struct scenario s = { 0 };
-	static enum run_result result;	/* longjmp() spares it */
+	static enum run_result result;	/* static, because longjmp() keeps its value then */
 	const char *complaint;
 	u32 i;
 
@@ -175,11 +179,11 @@ static enum run_result run_file(const char *file)
 	return result;
 }
 
-/* Real time, not simulated: a file that hangs is a failure of the whole run. */
+/* Real time, not simulated: a scenario that hangs makes the whole run fail. */
 static void setup(u32 n)
 {
 	mkdir(RUN_DIR, 0755);
-	/* The usual 50 us are half a message. */
+	/* The default of 50 us is half the delay of a message. */
 	prctl(PR_SET_TIMERSLACK, 1);
 	kmsg = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (kmsg < 0) {

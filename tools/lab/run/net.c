@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * net.c - the weather: links that are cut, loss, delay, order.
+ * net.c - the network: links that are cut, loss, delay, order.
  *
- * netem at each node's eth0 delays every message by a constant time: it stays on
- * its way until time passes (scenario.md, 2).  A link is cut on the sender's
- * side, so that what is on its way arrives: by the module's fault hook, or, with
- * RUN_NFT set, by an nftables set of addresses.  The latter needs no hook, but
- * each change of it waits for RCU, tens of milliseconds of simulated time.
+ * netem delays every message at each node's eth0, so it stays in flight until time passes.  A link
+ * is cut at the sender, so messages in flight still arrive.  The module's fault hook does that,
+ * or, with RUN_NFT set, an nftables set of addresses.  nftables needs no hook.  But each change of
+ * it waits for RCU, which takes tens of milliseconds of simulated time.
+ *
  * Touches nothing outside the namespaces of netns.sh.
  */
 #include <fcntl.h>
@@ -75,7 +75,7 @@ void run_net_open(struct run *r, u32 n)
 
 static void weather_apply_all(struct run *r)
 {
-	static struct scn_net now;	/* what netem does at this moment */
+	static struct scn_net now;	/* the present settings of netem */
 	u32 i;
 
 	r->net.set = 0;
@@ -115,9 +115,9 @@ void run_net_reset(struct run *r)
 }
 
 /**
- * run_net_weather() - what a net directive names changes, the rest stays
+ * run_net_weather() - change what a net directive names, and keep the rest
  * @r: the run
- * @net: the new weather
+ * @net: the new values
  */
 void run_net_weather(struct run *r, const struct scn_net *net)
 {

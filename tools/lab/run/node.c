@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * node.c - a node: its log file, its boots and its ends, its fault hook.
+ * node.c - a node: its log file, its starts and stops, its fault hook.
  *
- * Owns the files in RUN_DIR and the group RUN_GROUP in each namespace.  Must
- * leave no group behind: run_stop() is called for every node after each file.
+ * Owns the files in RUN_DIR and the group RUN_GROUP in each namespace.  No group may be left after
+ * a scenario: run_stop() is called for every node.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,11 +18,11 @@
 #include "run.h"
 
 /**
- * run_node() - the slot of a node
+ * run_node() - the place of a node
  * @r: the run
  * @id: node id
  *
- * Return: the slot; a node that this lab has no namespace for is skipped.
+ * Return: the place.  If this lab has no namespace for the node, the scenario is skipped.
  */
 struct run_node *run_node(struct run *r, u32 id)
 {
@@ -45,11 +45,11 @@ bool run_alive(struct run *r, u32 id)
 }
 
 /**
- * run_node_up() - the slot of a node that must be running
+ * run_node_up() - the place of a node that must be running
  * @r: the run
  * @id: node id
  *
- * Return: the slot.
+ * Return: the place.
  */
 struct run_node *run_node_up(struct run *r, u32 id)
 {
@@ -61,7 +61,7 @@ struct run_node *run_node_up(struct run *r, u32 id)
 }
 
 /**
- * run_enter() - this thread goes into the namespace of a node
+ * run_enter() - move this thread into the namespace of a node
  * @r: the run
  * @id: node id
  */
@@ -114,7 +114,7 @@ static void debug_path(struct run *r, u32 id, const char *file, char *path,
 		 (unsigned long)st.st_ino, file);
 }
 
-/* "1x3,4" out of the terms, as raftmklog takes them. */
+/* Print terms as raftmklog takes them, such as "1x3,4". */
 static char *terms_text(const struct scn_terms *t)
 {
 	char *text = NULL;
@@ -156,7 +156,7 @@ static void log_preset(struct run *r, u32 id, const char *path)
 	n->preset = false;
 }
 
-/* The file is there, blank or preset, or as an earlier boot left it. */
+/* Make the log file, blank or preset, unless an earlier boot has left it. */
 static int log_open(struct run *r, u32 id)
 {
 	char path[64];
@@ -175,7 +175,7 @@ static int log_open(struct run *r, u32 id)
 }
 
 /**
- * run_address() - where a node listens, also one that has no namespace
+ * run_address() - the address of a node, also of one without a namespace
  * @m: filled, without flags
  * @id: node id
  */
@@ -208,7 +208,7 @@ static u32 option_ms(const struct run *r, u32 id, enum scn_option key)
 	return (u32)(option(r, id, key) / NS_PER_MS);
 }
 
-/* PreVote and CheckQuorum, as the module is told that they are off. */
+/* The flags of RAFT_IOC_START that switch PreVote and CheckQuorum off. */
 static u32 option_flags(const struct run *r, u32 id)
 {
 	return (option(r, id, SCN_OPT_PREVOTE) ? 0 : RAFT_START_NO_PREVOTE) |
@@ -217,7 +217,7 @@ static u32 option_flags(const struct run *r, u32 id)
 }
 
 /**
- * run_set() - another setting for one node: at once, and at its next starts
+ * run_set() - change one setting of one node, now and at its next starts
  * @r: the run
  * @d: the directive
  */
@@ -268,7 +268,7 @@ static void start_fill(struct run *r, u32 id, bool fresh,
 	bool proven;
 	u32 i;
 
-	/* Nobody vouches for a node without the initial members. */
+	/* A node without the initial members may always have lost a log. */
 	proven = r->node[id].member && !r->node[id].forgot &&
 		 !r->opt[SCN_OPT_UNPROVEN];
 	s->flags = RAFT_START_CREATE | (fresh ? RAFT_START_FRESH : 0) |
@@ -290,6 +290,9 @@ static void start_fill(struct run *r, u32 id, bool fresh,
 	s->max_uncommitted = option(r, id, SCN_OPT_MAX_UNCOMMITTED);
 	s->priority = (u32)option(r, id, SCN_OPT_PRIORITY);
 	s->memory = r->memory;
+	s->keys = (uintptr_t)&r->key;
+	s->n_keys = 1;
+	s->key_size = sizeof(r->key);
 }
 
 static void node_attach(struct run *r, u32 id)
@@ -315,7 +318,7 @@ static void node_attach(struct run *r, u32 id)
 			  (unsigned long long)(n->stall_until - run_now()));
 }
 
-/* Refused its log at boot, or failed since: no crash is needed to boot it again. */
+/* Did the node refuse its log, or has it failed?  Then it can boot again without a crash. */
 static bool stopped_itself(struct run *r, u32 id)
 {
 	struct run_node *n = run_node(r, id);
@@ -392,10 +395,10 @@ void run_stop(struct run *r, u32 id)
 }
 
 /**
- * run_crash() - a node loses all that is not durable
+ * run_crash() - crash a node: everything that is not durable is lost
  * @r: the run
  * @id: node id
- * @torn: half of the write in flight is there
+ * @torn: half of the write in flight is on the disk
  */
 void run_crash(struct run *r, u32 id, bool torn)
 {
@@ -412,7 +415,7 @@ void run_crash(struct run *r, u32 id, bool torn)
 }
 
 /**
- * run_wipe() - a stopped node loses its log
+ * run_wipe() - delete the log of a stopped node
  * @r: the run
  * @id: node id
  */
@@ -436,7 +439,7 @@ void run_wipe(struct run *r, u32 id)
 }
 
 /**
- * run_status() - what a running node says of itself
+ * run_status() - the status of a running node
  * @r: the run
  * @id: node id
  * @st: filled
@@ -451,7 +454,7 @@ void run_status(struct run *r, u32 id, struct raft_ioc_status *st)
 }
 
 /**
- * run_failed() - has a running node stopped itself?
+ * run_failed() - has a running node failed?
  * @r: the run
  * @id: node id
  *
@@ -486,7 +489,7 @@ void run_fault(struct run *r, u32 id, const char *fmt, ...)
 		     strerror(errno));
 }
 
-/* A byte of the image, or the last one of the content, changes where there is one. */
+/* Change a byte of the image, or the last one of the content, if there is one. */
 static void spoil_snapshots(u32 id, bool content)
 {
 	char path[64], byte;
@@ -511,11 +514,11 @@ static void spoil_snapshots(u32 id, bool content)
 }
 
 /**
- * run_disk() - a storage fault, or its end
+ * run_disk() - begin or end a fault of a disk
  * @r: the run
  * @d: the directive
  *
- * A stall is given to the node again when it boots: it is the disk that hangs.
+ * A disk that hangs does so after a boot, too.
  */
 void run_disk(struct run *r, const struct scn_dir *d)
 {

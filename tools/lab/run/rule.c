@@ -2,9 +2,9 @@
 /*
  * rule.c - drop, hold, release, replay: by the fault hook of each sender.
  *
- * A rule lives in the module of the nodes that it may stop messages of, and dies
- * with them: it is given to a node again when that boots, and a message that was
- * kept back at a node that crashed is gone, so a later release is skipped.
+ * A rule lives in the module, at each node whose messages it may stop, and ends with that node.
+ * So a node gets the rules again when it boots.  Messages that a crashed node held are lost.  If a
+ * scenario releases them later, it is skipped.
  */
 #include <stdio.h>
 
@@ -33,8 +33,6 @@ void run_rule_add(struct run *r, const struct scn_dir *d)
 	struct run_rule *rule;
 	u32 id;
 
-	if (!scenario_msg_word(d->msg))
-		skip(r, "messages of a type that does not exist yet");
 	if (d->count && !d->id)
 		skip(r, "a rule that counts messages of all nodes together");
 	if (r->n_rules == RUN_MAX_RULES)
@@ -67,7 +65,7 @@ void run_rule_boot(struct run *r, u32 id)
 }
 
 /**
- * run_rule_crash() - what a node kept back is lost
+ * run_rule_crash() - a node has lost the messages that it held
  * @r: the run
  * @id: node id
  */
@@ -81,12 +79,12 @@ void run_rule_crash(struct run *r, u32 id)
 }
 
 /**
- * run_rule_release() - deliver what was kept back, or copies of it
+ * run_rule_release() - deliver the held messages, or copies of them
  * @r: the run
  * @d: the directive, release or replay
  *
- * It goes also over links that were cut since: the hook knows that, for nftables
- * they are mended for the moment of sending.
+ * They also pass links that were cut later.  The hook knows that.  With nftables the links are
+ * mended while they are sent.
  */
 void run_rule_release(struct run *r, const struct scn_dir *d)
 {
@@ -121,7 +119,7 @@ void run_rule_release(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_rule_heal() - drops end, holds do not
+ * run_rule_heal() - end all drops, but no holds
  * @r: the run
  */
 void run_rule_heal(struct run *r)

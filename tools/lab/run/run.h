@@ -2,11 +2,10 @@
 /*
  * run.h - raft-lab-run: the scenarios of tests/scenarios on the real module.
  *
- * Runs as root inside a guest with simulated time.  Each node lives in a network
- * namespace of netns.sh (n1, n2, ... on one bridge) and keeps its log in a file
- * on tmpfs.  What the language says of the network is done by netem and
- * nftables, the rest by the module's fault hooks.  What cannot be done is said
- * with skip(), never left out.
+ * Runs as root inside a guest with simulated time.  Each node lives in a network namespace of
+ * netns.sh (n1, n2, ... on one bridge) and keeps its log in a file on tmpfs.  netem and nftables
+ * make the faults of the network, and the module's fault hooks the others.  A scenario that needs
+ * something else is skipped with its reason, and nothing in it is left out.
  */
 #ifndef _LAB_RUN_H
 #define _LAB_RUN_H
@@ -34,10 +33,10 @@
  * @member: it is in nodes or learners
  * @learner: it is in learners
  * @witness: it is in witnesses
- * @running: a group of it exists, or would but for a damaged log
+ * @running: it was started and not stopped, even if it refused its log
  * @booted: it was started at least once
  * @paused: its thread does not run
- * @refused: its log was refused at the start, negative errno, or 0
+ * @refused: why it refused its log at the start, negative errno, or 0
  * @fd: /dev/raft in its namespace, attached; -1
  * @netns: its namespace
  * @fault: its fault hook; -1
@@ -46,12 +45,12 @@
  * @preset_term: preset term
  * @preset_vote: preset vote
  * @preset_commit: preset commit index
- * @preset: something was preset and is not yet on the disk
+ * @preset: a preset is not on the disk yet
  * @opt: its own settings, by enum scn_option
- * @has_opt: bit n: @opt[n] counts, not that of all nodes
+ * @has_opt: bit n: @opt[n] counts, not the setting of all nodes
  * @incarnation: of the present boot
  * @stall_until: the disk hangs until then, ns
- * @forgot: its hard state was spoiled: nobody vouches for it from then on
+ * @forgot: its hard state was damaged, so its log may always be a lost one
  */
 struct run_node {
 	bool member;
@@ -81,11 +80,11 @@ struct run_node {
  * struct run_prop - one proposal, read, change or transfer
  * @name: its NAME, NULL if it has none
  * @op: its directive
- * @ask: who waits for it, NULL for a proposal, and if nobody does
+ * @ask: the caller that waits; NULL for a proposal, and if there is none
  * @node: origin
  * @incarnation: boot of the origin
  * @serial: its number there, 0 if it is no proposal
- * @index: where it was applied, or what the caller was told, 0 if not known
+ * @index: where it was applied, or the index that the caller was told; 0 if unknown
  * @outcome: as last seen
  */
 struct run_prop {
@@ -103,8 +102,8 @@ struct run_prop {
  * struct run_rule - a drop or hold in force, or released
  * @d: its directive
  * @set: bit n: node n's fault hook has it
- * @released: it keeps nothing back any more
- * @lost: a sender crashed: what it kept back is gone
+ * @released: it holds no more messages
+ * @lost: a sender crashed and lost the messages that it held
  */
 struct run_rule {
 	const struct scn_dir *d;
@@ -114,11 +113,11 @@ struct run_rule {
 };
 
 /**
- * struct run - one scenario on its way
+ * struct run - one scenario that runs
  * @scn: the scenario
- * @dir: the directive that is executed
- * @started: a start came: no more presets
- * @opt: of all nodes, by enum scn_option, 0 if not given
+ * @dir: the present directive
+ * @started: a node was started, so no more presets are allowed
+ * @opt: settings of all nodes, by enum scn_option, 0 if not given
  * @log_bytes: size of each log file
  * @n_props: number of @props
  * @props: all proposals, reads, changes and transfers
@@ -126,10 +125,11 @@ struct run_rule {
  * @rules: drops and holds
  * @n_nodes: highest namespace
  * @node: by id, 0 is not used
- * @net: the weather
+ * @net: settings of the network
  * @nft: cut links by nftables, not by the fault hook
  * @trace: print every directive with the time
  * @memory: bytes of each log's memory, 0: the kernel's default
+ * @key: of all groups, or of none: RAFT_KEY_NONE
  * @end: where skip() and fail() return to
  */
 struct run {
@@ -148,6 +148,7 @@ struct run {
 	bool nft;
 	bool trace;
 	u64 memory;
+	struct raft_ioc_key key;
 	jmp_buf end;
 };
 

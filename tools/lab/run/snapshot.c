@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - snapshots of the state machine that the scenarios have: it holds the
- * records that it has read, so its state is these, as read(2) gave them.
+ * snapshot.c - snapshots of the state machine of scenarios.
+ *
+ * That state machine holds the records that it has read.  So its state is these records, as read(2)
+ * returned them.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,7 +14,7 @@
 
 #include "run.h"
 
-/* All of it, or NULL: it is damaged, or another one takes its place. */
+/* Read the whole snapshot.  Returns NULL if it is damaged, or if another one replaces it. */
 static char *read_once(struct run *r, u32 id, size_t *size)
 {
 	struct raft_ioc_snapshot_open open;
@@ -46,12 +48,12 @@ static char *read_once(struct run *r, u32 id, size_t *size)
 }
 
 /**
- * run_snapshot_read() - the records in the snapshot that a node has
+ * run_snapshot_read() - the records in the snapshot of a node
  * @r: the run
  * @id: node id
  * @size: their bytes (out)
  *
- * One that is damaged is fetched by the node from another one.
+ * If the snapshot is damaged, the node gets another one, and this waits for it.
  *
  * Return: the records; the caller frees them.
  */
@@ -87,7 +89,7 @@ static void add_record(void *ctx, const struct raft_record *rec,
 	fwrite(zero, 1, -(rec->size + rec->len) & 7u, s->f);
 }
 
-/* A snapshot of entry @index at node @id. */
+/* Take a snapshot up to entry @index at node @id. */
 static void take(struct run *r, u32 id, u64 index)
 {
 	int from = memfd_create("state", MFD_CLOEXEC), err;
@@ -104,14 +106,14 @@ static void take(struct run *r, u32 id, u64 index)
 	close(from);
 	if (err == -EOPNOTSUPP)
 		skip(r, "a witness takes its snapshots by itself");
-	/* None may be taken yet: the simulator goes on without, too. */
+	/* No snapshot may be taken yet.  The simulator goes on without one, too. */
 	if (err && err != -EBUSY)
 		fail(r, "node %u: no snapshot of %llu: %s", id,
 		     (unsigned long long)index, strerror(-err));
 }
 
 /**
- * run_snapshot() - take a snapshot, or cut the log
+ * run_snapshot() - take a snapshot, or compact the log
  * @r: the run
  * @d: the directive
  */
@@ -133,10 +135,10 @@ void run_snapshot(struct run *r, const struct scn_dir *d)
 }
 
 /**
- * run_snapshot_go_on() - a state machine that is asked for a snapshot gives it
+ * run_snapshot_go_on() - state machines take the snapshots that they are asked for
  * @r: the run
  *
- * But not one whose own snapshot is damaged: that node hands over.
+ * A node whose own snapshot is damaged takes none: it hands the leadership over.
  */
 void run_snapshot_go_on(struct run *r)
 {

@@ -1,21 +1,36 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# deb.sh - Debian packages of this work tree, raft-dkms and raft-tools, into build/deb; from
-# make deb.
+# deb.sh - Debian packages of this work tree, into build/deb; from make deb and make deb-module.
 #
-#   deb.sh VERSION
+#   deb.sh VERSION         raft-dkms and raft-tools
+#   deb.sh VERSION KDIR    raft-module-KVER: the module, built for the kernel of these headers
 #
 # They are built in a copy, whose changelog is made here: a version is a commit, not a release.
 set -eu -o pipefail
-version=${1:?which version}
+version=${1:?which version} kdir=${2:-} source=raft
 cd "$(dirname "$0")/../../.."
-out=build/deb tree=build/deb/raft-$version
+out=build/deb
+if [ -n "$kdir" ]; then
+	source=raft-module out=build/deb-module
+	kver=$(grep -oP 'UTS_RELEASE "\K[^"]+' "$kdir/include/generated/utsrelease.h" 2>/dev/null) || {
+		echo "deb.sh: $kdir has no kernel's headers: make deb-module KVER=... for one whose headers are installed" >&2
+		exit 1
+	}
+	package=raft-module-$(tr 'A-Z_~' 'a-z--' <<<"$kver")
+fi
+tree=$out/$source-$version
 tools/lab/deps.sh deb
 rm -rf "$out"
 mkdir -p "$tree"
 tar -c --exclude=./build --exclude=./.git --exclude='*.o' . | tar -x -C "$tree"
+if [ -n "$kdir" ]; then
+	ko=$(RAFT_MODULE_VERSION=$version tools/lab/module.sh --kdir "$kdir" --out "build/module-$kver" | tail -n 1)
+	cp "$ko" "$tree/"
+	sed -i "s/@PACKAGE@/$package/g; s/@KVER@/$kver/g" "$tree"/debian/module/*
+	mv "$tree"/debian/module/* "$tree/debian/"
+fi
 cat >"$tree/debian/changelog" <<END
-raft ($version) unstable; urgency=medium
+$source ($version) unstable; urgency=medium
 
   * Built from the sources of version $version.
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0
-# install.sh - units, udev rules, modules-load and completion; from make install.
+# install.sh - units, udev rules, modules-load, completion, alerts and the dashboard; from
+# make install.
 #
 #   install.sh DESTDIR PREFIX [SBINDIR]
 set -eu
@@ -16,11 +17,13 @@ put() {
 }
 
 units=$prefix/lib/systemd/system
-for unit in raft@.service raft-wait-leader@.service raft-leader@.target raft.target; do
+for unit in raft@.service raft-wait-leader@.service raft-leader@.target raft.target \
+	raft-metrics.service raft-metrics.timer; do
 	put $unit "$units/$unit"
 done
 mkdir -p "$dest$units/multi-user.target.wants"
 ln -sfn ../raft.target "$dest$units/multi-user.target.wants/raft.target"
 put 60-raft.rules "$prefix/lib/udev/rules.d/60-raft.rules"
 put raft.modules-load.conf "$prefix/lib/modules-load.d/raft.conf"
+for file in alerts.yml dashboard.json; do put $file "$prefix/share/raft/$file"; done
 put ../raftctl.bash-completion "$prefix/share/bash-completion/completions/raftctl"

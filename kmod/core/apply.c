@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * apply.c - what is committed is decided, in the order of the log.
+ *
+ * Each replica decides alike.  A command is applied, or is a copy (dedup.c,
+ * client_session.c).  A configuration is the one of snapshots from here on.  Then the
+ * proposals and requests of this node that waited for the entry are over.
+ *
+ * Runs in the thread that steps the core.  Never looks at what is not committed.
+ */
+#include "raft_env.h"
+#include "internal.h"
+
+static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
+{
+	e->flags = RAFT_ENTRY_DROPPED;
+	/* Without a proposer it cannot be a copy. */
+	if (e->origin && !raft_session_apply(&r->tables, &r->conf_applied, e,
+					     index))
+		return;
+	raft_pending_applied(r, e);
+	if (e->origin == r->cfg.id && e->incarnation > r->cfg.incarnation)
+		raft_incarnation_check(r);
+	if (e->client && !raft_client_apply(&r->tables, e, index,
+					    &r->up->repeated[r->up->n_repeated])) {
+		r->up->n_repeated++;
+		return;
+	}
+	if (e->type == RAFT_ENTRY_OPEN)
+		raft_client_open(&r->tables, index);
+	e->flags = RAFT_ENTRY_APPLIED;
+}
+
+static void apply_one(struct raft *r, struct raft_entry *e, u64 index)
+{
+	if (raft_is_proposal(e))
+		apply_proposal(r, e, index);
+	else if (e->type == RAFT_ENTRY_CONFIG)
+		raft_membership_applied(r, e, index);
+	raft_request_applied(r, e);
+}
+
+/**
+ * raft_apply() - decide entries up to the commit index, a bounded number
+ * @r: the core
+ *
+ * Context: at the end of a step.
+ */
+void raft_apply(struct raft *r)
+{
+	u64 last = min(r->commit, r->applied + RAFT_STEP_APPLY);
+	u64 i;
+
+	if (last == r->applied || raft_snapshot_lost(r))
+		return;
+	/* raft_applied_serial() is to tell what the snapshot has, and no more. */
+	if (r->up->flags & RAFT_UP_SNAPSHOT) {
+		r->up->flags |= RAFT_UP_AGAIN;
+		return;
+	}
+	for (i = r->applied + 1; i <= last; i++) {
+		if (r->up->n_repeated == RAFT_STEP_REPEATED)
+			break;
+		apply_one(r, raft_log_entry(&r->log, i), i);
+	}
+	r->up->flags |= RAFT_UP_APPLIED;
+	r->up->applied_first = r->applied + 1;
+	r->up->applied_last = i - 1;
+	r->applied = i - 1;
+	if (r->applied < r->commit)
+		r->up->flags |= RAFT_UP_AGAIN;
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * lease.c - for how long a leader knows that nobody else leads.
+ *
+ * A majority refuses votes to others for a time that begins, at the latest, when it answers
+ * a heartbeat (promise.c).  The leader counts from when it sent that heartbeat, on a clock
+ * that counts suspend, less what clocks may differ.  Within that time it answers reads
+ * without a round of heartbeats (read_index.c).
+ *
+ * Owns raft_peer.lease_until.
+ *
+ * Runs in the thread that steps the core, unless a function says otherwise.
+ */
+#include "raft_env.h"
+#include "internal.h"
+
+#define MILLION		1000000U
+
+/**
+ * raft_lease_until() - when does the lease of this leader end?
+ * @r: the core
+ *
+ * Return: ns on the clock of leases, 0 if it has none: not a leader, one that has not
+ * committed in its term (trap 41), has told somebody to campaign (trap 43), or
+ * whose group does not refuse votes.
+ */
+u64 raft_lease_until(const struct raft *r)
+{
+	if (r->role != RAFT_LEADER || !r->cfg.check_quorum || r->lease_off ||
+	    !raft_leader_confirmed(r))
+		return 0;
+	return raft_quorum_lease(r);
+}
+
+/**
+ * raft_lease_length() - for how long can a leader rely on a promise?
+ * @r: the core
+ * @promise: ns for which a voter says that it refuses votes
+ *
+ * The shorter of both time-outs counts, for they may differ, less what clocks may.
+ *
+ * Return: ns.
+ */
+u64 raft_lease_length(const struct raft *r, u64 promise)
+{
+	u64 ns = min(promise, r->cfg.election_timeout);
+
+	/* Microseconds keep the product within 64 bits. */
+	ns = div_u64(div_u64(ns, 1000) * (MILLION - r->cfg.lease_drift), MILLION);
+	return ns * 1000;
+}
+
+/**
+ * raft_lease_renew() - a voter has answered a heartbeat
+ * @r: the core, a leader
+ * @p: the voter
+ * @round: the heartbeat
+ * @promise: ns for which it refuses votes since it got that, 0: it does not
+ *
+ * The lease begins when the heartbeat left, not when the answer came (trap 43).
+ */
+void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
+		      u64 promise)
+{
+	u64 from;
+
+	if (!promise || !round || round > r->round ||
+	    r->round - round >= RAFT_ROUNDS)
+		return;
+	from = r->round_sent[round % RAFT_ROUNDS];
+	p->lease_until = max(p->lease_until,
+			     from + raft_lease_length(r, promise));
+}

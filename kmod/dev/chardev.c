@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * chardev.c - /dev/raft: the device, and how its files are read, written and polled.
+ *
+ * Owns the waiting: for records, and for room.  What belongs to one open file is in
+ * file.c.  Any process may enter, many at once on one file, and may sleep.  Never touches
+ * a core: it proposes through raft_propose_wait().
+ *
+ * uapi/linux/raft.h says what each call does.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/err.h>
+#include <linux/fs.h>
+#include <linux/miscdevice.h>
+#include <linux/module.h>
+#include <linux/namei.h>
+#include <linux/poll.h>
+#include <linux/uio.h>
+#include <linux/wait.h>
+
+#include "group/raft_group.h"
+#include "lib/payload.h"
+#include "raft_dev.h"
+#include "snapshot/raft_snapshot.h"
+
+/*
+ * The state is read before the log: what was applied before the group ended is
+ * still seen, only then the reader learns about the end.
+ */
+static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
+{
+	struct file *file = iocb->ki_filp;
+	bool nonblock = (file->f_flags & O_NONBLOCK) ||
+			(iocb->ki_flags & IOCB_NOWAIT);
+	struct raft_group *g;
+	ssize_t ret;
+	u64 until;
+	int state;
+
+	if (!iov_iter_count(to))
+		return 0;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	for (;;) {
+		state = raft_group_ended(g);
+		ret = raft_file_read(file, to, &until);
+		if (ret != -EAGAIN)
+			return ret;
+		if (state || nonblock)
+			return state ?: -EAGAIN;
+		if (wait_event_interruptible(g->wait,
+					     raft_group_applied(g) >= until ||
+					     raft_group_ended(g)))
+			return -ERESTARTSYS;
+	}
+}
+
+static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
+{
+	struct file *file = iocb->ki_filp;
+	size_t len = iov_iter_count(from);
+	struct raft_command c = {};
+	struct raft_proposing in = { .commands = &c, .n = 1 };
+	struct raft_group *g;
+	int err;
+
+	if (!len)
+		return -EINVAL;
+	if (len > RAFT_COMMAND_MAX)
+		return -EMSGSIZE;
+	/*
+	 * io_uring first asks without waiting.  After -EAGAIN a worker of its own writes, and
+	 * io_uring goes on with the next command.  Else it would wait for each commit here.
+	 */
+	if (iocb->ki_flags & IOCB_NOWAIT && !(file->f_flags & O_NONBLOCK))
+		return -EAGAIN;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+
+	c.payload = raft_payload_alloc(len, GFP_KERNEL);
+	if (!c.payload)
+		return -ENOMEM;
+	err = -EFAULT;
+	if (!copy_from_iter_full(c.payload->data, len, from))
+		goto put_payload;
+
+	if (file->f_flags & O_NONBLOCK)
+		in.flags |= RAFT_PROPOSE_NONBLOCK;
+	err = raft_propose_wait(g->requests, &in);
+
+put_payload:
+	raft_payload_put(c.payload);
+	return err ?: len;
+}
+
+/* The index that a seek leads to; 0: stay.  -EINVAL. */
+static int seek_index(struct raft_group *g, loff_t off, int whence, u64 *to)
+{
+	/* An index that is not applied yet is fine: read() waits for it. */
+	if (whence == SEEK_SET && off >= 0 && off <= RAFT_MAX_INDEX) {
+		*to = max_t(u64, off, 1);
+		return 0;
+	}
+	if (whence == SEEK_SET || off)
+		return -EINVAL;
+
+	switch (whence) {
+	case SEEK_CUR:
+		*to = 0;
+		return 0;
+	case SEEK_END:
+		*to = raft_group_applied(g) + 1;
+		return 0;
+	case SEEK_DATA:
+		*to = READ_ONCE(g->floor);
+		return 0;
+	default:
+		return -EINVAL;
+	}
+}
+
+static loff_t chardev_llseek(struct file *file, loff_t off, int whence)
+{
+	struct raft_group *g = raft_file_group(file);
+	int err;
+	u64 to;
+
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	err = seek_index(g, off, whence, &to);
+	return err ?: raft_file_seek(file, to);
+}
+
+static __poll_t chardev_poll(struct file *file, poll_table *wait)
+{
+	struct raft_group *g = raft_file_group(file);
+	__poll_t mask = 0;
+	int state;
+
+	/* Nothing would wake it, and read() and write() fail at once too. */
+	if (IS_ERR(g))
+		return EPOLLERR;
+
+	poll_wait(file, &g->wait, wait);
+	state = raft_group_ended(g);
+	if (state)
+		mask |= EPOLLERR;
+	if (state == -ECANCELED)
+		mask |= EPOLLHUP;
+	if (!state && raft_group_can_propose(g))
+		mask |= EPOLLOUT | EPOLLWRNORM;
+
+	if (!state && g->snapshots && READ_ONCE(g->snapshots->wanted))
+		mask |= EPOLLPRI;
+
+	if (raft_file_has_record(file))
+		mask |= EPOLLIN | EPOLLRDNORM;
+	return mask;
+}
+
+static const struct file_operations chardev_fops = {
+	.owner = THIS_MODULE,
+	.open = raft_file_open,
+	.release = raft_file_release,
+	.read_iter = chardev_read,
+	.write_iter = chardev_write,
+	.llseek = chardev_llseek,
+	.poll = chardev_poll,
+	.unlocked_ioctl = raft_ioctl,
+	.compat_ioctl = compat_ptr_ioctl,
+#ifdef CONFIG_PROC_FS
+	.show_fdinfo = raft_file_show,
+#endif
+};
+
+static struct miscdevice chardev_misc = {
+	.minor = MISC_DYNAMIC_MINOR,
+	.name = "raft",
+	.fops = &chardev_fops,
+	.mode = 0600,
+};
+
+/*
+ * A shell that writes to /dev/raft before the device exists makes a plain file, and the
+ * node of the device is not made over it.  All later writes to that file are lost.
+ */
+static void check_node(void)
+{
+	const struct inode *inode;
+	struct path path;
+
+	/* None is fine: it may be made later, or elsewhere. */
+	if (kern_path("/dev/raft", LOOKUP_FOLLOW, &path))
+		return;
+	inode = d_backing_inode(path.dentry);
+	if (!S_ISCHR(inode->i_mode) ||
+	    inode->i_rdev != chardev_misc.this_device->devt)
+		pr_warn("/dev/raft is not this device, so commands written there are lost: move it away, and load the module again\n");
+	path_put(&path);
+}
+
+/**
+ * raft_chardev_init() - make /dev/raft
+ *
+ * Users may come before it returns: everything else must be ready.
+ *
+ * Context: module init.
+ * Return: 0 or what misc_register() says.
+ */
+int raft_chardev_init(void)
+{
+	int err = misc_register(&chardev_misc);
+
+	if (!err)
+		check_node();
+	return err;
+}
+
+/**
+ * raft_chardev_exit() - remove /dev/raft
+ *
+ * No file is open: each pins the module.
+ *
+ * Context: module exit.
+ */
+void raft_chardev_exit(void)
+{
+	misc_deregister(&chardev_misc);
+}

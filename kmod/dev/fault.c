@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * fault.c - the debugfs file "fault" of debug builds: faults on demand.
+ *
+ * Takes the commands of the scenario language.  The process that writes a line parses it.  A line
+ * about the owner thread or its messages (net/fault.c) runs in that thread, by raft_thread_call().
+ *
+ *   drop TYPE TO COUNT       lose the next messages; COUNT 0: all, TO 0: to all nodes
+ *   undrop                   end all drops
+ *   hold NAME TYPE TO COUNT  hold messages
+ *   release NAME             send the held messages, and hold no more
+ *   replay NAME              send copies of the held messages
+ *   link TO up|down          a link that is down loses messages before any rule sees them.
+ *			      TO need not be a member yet
+ *   pause, resume            the thread stops while its clock goes on
+ *   elect                    the election time-out is over now
+ *   crash [torn]             end without flushing; after that only "stop" works
+ *   compact INDEX            drop the log up to INDEX
+ *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
+ *			      bytes are synced, 2 before its head is written, 3 before that is
+ *			      synced, 4 before the core is told, 5 before the log is compacted
+ *   stall NS | error | full | sync | unread | corrupt N | nosync | unordered | disk-ok
+ *			      faults of the disk: raft_wal_fault()
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/kernel.h>
+#include <linux/module.h>
+#include <linux/seq_file.h>
+#include <linux/string.h>
+
+#include "compat.h"
+#include "raft_dev.h"
+#include "group/owner.h"
+#include "snapshot/raft_snapshot.h"
+#include "net/raft_net.h"
+
+/* Name of the deliberate mistake of tests/mutants that is switched on, or NULL. */
+char *raft_mutant;
+module_param_named(mutant, raft_mutant, charp, 0444);
+MODULE_PARM_DESC(mutant, "a deliberate mistake, to show that tests find it");
+
+/* A parsed line, for the owner thread. */
+struct fault_line {
+	struct raft_group_priv *p;
+	char word[16];
+	char arg[4][RAFT_FAULT_NAME];
+	int n;
+};
+
+/* Returns 0 for any type, and a negative errno for an unknown one. */
+static int parse_type(const char *word)
+{
+	int type;
+
+	if (!strcmp(word, "any"))
+		return 0;
+	for (type = 1; type < RAFT_MSG_TYPES; type++)
+		if (!strcmp(word, raft_msg_name(type)))
+			return type;
+	return -EINVAL;
+}
+
+/* Lose messages, or hold them under @name. */
+static int drop(struct raft_link *link, const char *name, char (*arg)[RAFT_FAULT_NAME])
+{
+	int type = parse_type(arg[0]);
+	u32 to, count;
+
+	if (type < 0 || kstrtou32(arg[1], 10, &to) ||
+	    kstrtou32(arg[2], 10, &count))
+		return -EINVAL;
+	return raft_net_drop(link, name, type, to, count);
+}
+
+static int set_link(struct raft_link *link, const char *to, const char *how)
+{
+	bool down = !strcmp(how, "down");
+	u32 id;
+
+	if (kstrtou32(to, 10, &id) || !id || (!down && strcmp(how, "up")))
+		return -EINVAL;
+	return raft_net_cut(link, id, down);
+}
+
+/* In the owner thread. */
+static int run_line(void *arg)
+{
+	struct fault_line *l = arg;
+	struct raft_group_priv *p = l->p;
+
+	if (!p->attached)
+		return -ESHUTDOWN;
+	raft_served_look(&p->served);
+	if (!strcmp(l->word, "drop") && l->n == 3)
+		return drop(&p->link, "", l->arg);
+	if (!strcmp(l->word, "hold") && l->n == 4)
+		return drop(&p->link, l->arg[0], l->arg + 1);
+	if (!strcmp(l->word, "release") && l->n == 1)
+		return raft_net_release(&p->link, l->arg[0], true);
+	if (!strcmp(l->word, "replay") && l->n == 1)
+		return raft_net_release(&p->link, l->arg[0], false);
+	if (!strcmp(l->word, "link") && l->n == 2)
+		return set_link(&p->link, l->arg[0], l->arg[1]);
+	if (l->n)
+		return -EINVAL;
+	if (!strcmp(l->word, "elect"))
+		return raft_owner_elect(p);
+	if (!strcmp(l->word, "undrop"))
+		raft_net_undrop(&p->link);
+	else if (!strcmp(l->word, "pause"))
+		raft_net_pause(&p->link, true);
+	else if (!strcmp(l->word, "resume"))
+		raft_net_pause(&p->link, false);
+	else
+		return -EINVAL;
+	return 0;
+}
+
+/* As if the machine were switched off: writes that have not begun are lost. */
+static int crash(struct raft_group *g, const struct fault_line *l)
+{
+	struct raft_wal *wal;
+
+	if (l->n > 1 || (l->n && strcmp(l->arg[0], "torn")))
+		return -EINVAL;
+	raft_group_detach(g);
+	wal = raft_group_take_wal(g);
+	if (!wal)
+		return -ESHUTDOWN;
+	raft_wal_crash(wal, l->n);
+	return 0;
+}
+
+/* In the scenario language this is a step of its own, after the snapshot. */
+static int compact(struct raft_group *g, const struct fault_line *l)
+{
+	u64 to;
+
+	if (!g->snapshots || l->n != 1 || kstrtou64(l->arg[0], 10, &to))
+		return -EINVAL;
+	return raft_snapshot_compact(g, to);
+}
+
+static int snapshot_crash(struct raft_group *g, const struct fault_line *l)
+{
+	u32 step;
+
+	if (!g->snapshots || l->n != 1 || kstrtou32(l->arg[0], 10, &step))
+		return -EINVAL;
+	WRITE_ONCE(g->snapshots->crash_at, step);
+	return 0;
+}
+
+/*
+ * The log exists as long as this file: raft_group_close() closes it only after the debugfs file is
+ * removed.  Tests never write "crash" at the same time.
+ */
+static int disk(struct raft_group *g, const struct fault_line *l)
+{
+	const char *what = l->word;
+	u64 arg = 0;
+	int err;
+
+	if (!g->wal)
+		return -ESHUTDOWN;
+	if (!strcmp(what, "disk-ok"))
+		what = "ok";
+	if (l->n > 1 || (l->n && kstrtou64(l->arg[0], 10, &arg)))
+		return -EINVAL;
+	err = raft_wal_fault(g->wal, what, arg);
+	/* Snapshots are on the same disk as the log. */
+	if (!err && g->snapshots && !strcmp(what, "stall"))
+		raft_snapshot_stall(g->snapshots, arg ?: U64_MAX);
+	if (!err && g->snapshots && !strcmp(what, "ok"))
+		raft_snapshot_stall(g->snapshots, 0);
+	return err;
+}
+
+static bool is_disk(const char *word)
+{
+	return !strcmp(word, "stall") || !strcmp(word, "error") ||
+	       !strcmp(word, "full") || !strcmp(word, "corrupt") ||
+	       !strcmp(word, "sync") || !strcmp(word, "unread") ||
+	       !strcmp(word, "nosync") || !strcmp(word, "unordered") ||
+	       !strcmp(word, "disk-ok");
+}
+
+/**
+ * raft_fault_command - carry out one line of the file "fault"
+ * @g: the group
+ * @line: the line; changed
+ *
+ * Context: a process, may sleep.
+ * Return: 0; -EINVAL: unknown command or argument; -ENOENT: no such name, node or record;
+ *	-ESHUTDOWN: the node has crashed or stops; -ENOSPC: too many rules; -ENOMEM; an I/O
+ *	error of "corrupt".
+ */
+int raft_fault_command(struct raft_group *g, char *line)
+{
+	struct fault_line l = { .p = g->priv };
+	char *word;
+
+	word = strsep(&line, " ");
+	if (strscpy(l.word, word, sizeof(l.word)) < 0)
+		return -EINVAL;
+	while ((word = strsep(&line, " "))) {
+		if (!*word)
+			continue;
+		if (l.n == ARRAY_SIZE(l.arg) ||
+		    strscpy(l.arg[l.n++], word, RAFT_FAULT_NAME) < 0)
+			return -EINVAL;
+	}
+	if (!strcmp(l.word, "crash"))
+		return crash(g, &l);
+	if (!strcmp(l.word, "compact"))
+		return compact(g, &l);
+	if (!strcmp(l.word, "snapshot-crash"))
+		return snapshot_crash(g, &l);
+	if (is_disk(l.word))
+		return disk(g, &l);
+	return raft_thread_call(g->priv->served.thread, run_line, &l);
+}
+
+struct fault_show {
+	struct raft_group_priv *p;
+	struct seq_file *m;
+};
+
+static int show_rules(void *arg)
+{
+	struct fault_show *s = arg;
+
+	seq_printf(s->m, "paused %d\nattached %d\n", raft_net_paused(&s->p->link),
+		   s->p->attached);
+	raft_net_show_faults(&s->p->link, s->m);
+	return 0;
+}
+
+/**
+ * raft_fault_show - list the faults in force
+ * @m: where to
+ * @g: the group
+ *
+ * Context: a process, may sleep.
+ * Return: 0.
+ */
+int raft_fault_show(struct seq_file *m, struct raft_group *g)
+{
+	struct fault_show s = { .p = g->priv, .m = m };
+
+	return raft_thread_call(g->priv->served.thread, show_rules, &s);
+}
+
+static int show_log(void *arg)
+{
+	struct fault_show *s = arg;
+	const struct raft_entry *e;
+	u64 i, last;
+
+	raft_status(s->p->core, &s->p->st);
+	last = s->p->st.last;
+	for (i = s->p->st.first; i <= last && !seq_has_overflowed(s->m); i++) {
+		e = raft_entry_at(s->p->core, i);
+		if (!e)
+			seq_printf(s->m, "%llu %llu on disk\n", i,
+				   raft_term_at(s->p->core, i));
+		else
+			seq_printf(s->m, "%llu %llu %u %u %llu %llu %u %u\n", i,
+				   e->term, e->type, e->origin, e->incarnation,
+				   e->serial, e->len, e->flags);
+	}
+	return 0;
+}
+
+/**
+ * raft_fault_log - list the log, with the entries that are not committed
+ * @m: gets a line for each entry: index term type origin incarnation serial length flags.
+ *	An evicted entry has only index, term and "on disk"
+ * @g: the group
+ *
+ * Context: a process, may sleep.
+ * Return: 0.
+ */
+int raft_fault_log(struct seq_file *m, struct raft_group *g)
+{
+	struct fault_show s = { .p = g->priv, .m = m };
+
+	return raft_thread_call(g->priv->served.thread, show_log, &s);
+}

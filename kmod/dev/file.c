@@ -1,0 +1,396 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * file.c - an open /dev/raft: its group and its cursor.
+ *
+ * Owns struct raft_file.  Any process may enter, many at once on one file, and may sleep.
+ * Never touches a core: it reads applied entries, which never change.
+ *
+ * A file finds groups in the network namespace in which it was opened, wherever it is
+ * passed to.  It does not keep that namespace alive, or a file that is open elsewhere
+ * would keep a deleted one running for ever.  It holds the memory of the namespace only,
+ * and each look-up first asks whether the namespace lives.  The group itself is
+ * referenced, so that its end can be reported, and what is left can be read.
+ *
+ * A file attaches once, for good.  poll() and epoll hold on to the group's wait queue as
+ * long as the file is open, so the group must not change under them.
+ */
+#include <linux/err.h>
+#include <linux/fs.h>
+#include <linux/kobject_ns.h>
+#include <linux/mutex.h>
+#include <linux/sched/signal.h>
+#include <linux/seq_file.h>
+#include <linux/slab.h>
+#include <linux/uio.h>
+#include <net/net_namespace.h>
+
+#include "compat.h"
+#include "group/raft_group.h"
+#include "lib/payload.h"
+#include "raft_dev.h"
+#include "snapshot/raft_snapshot.h"
+
+/**
+ * struct raft_file - an open /dev/raft
+ * @lock: held while records are copied or read from the disk, never while waiting for
+ *	new ones.  That may take long, so only read() and lseek() wait for it, killably
+ * @net: constant: namespace of the opener; memory only, it may be dead
+ * @group: set once, by cmpxchg(): attached to, referenced; NULL until the first use
+ * @cursor: [lock] next index to read; poll() and fdinfo look at it without
+ * @until: [lock] at -EAGAIN: index that must be applied before there is more
+ * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
+ *	first that they were overtaken
+ * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
+ */
+struct raft_file {
+	struct mutex lock; /* see above */
+	struct net *net;
+	struct raft_group *group;
+	u64 cursor;
+	u64 until;
+	bool jump;
+	struct raft_lookup *lookup;
+};
+
+/* The group @name of the namespace that @rf was opened in, referenced, or NULL. */
+static struct raft_group *file_find(struct raft_file *rf, const char *name)
+{
+	struct raft_group *g;
+
+	/* A dead namespace has stopped its groups and freed their list. */
+	if (!maybe_get_net(rf->net))
+		return NULL;
+	g = raft_netns_find(rf->net, name);
+	put_net(rf->net);
+	return g;
+}
+
+/* Takes the reference on @g.  Returns the group that @rf is attached to afterwards. */
+static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g)
+{
+	struct raft_group *old = cmpxchg(&rf->group, NULL, g);
+
+	if (!old)
+		return g;
+	raft_group_put(g);
+	return old;
+}
+
+/**
+ * raft_file_group() - the group an open file speaks to
+ * @file: an open /dev/raft; attached to the only group of its namespace if it is not
+ *	attached yet
+ *
+ * Return: the group, valid as long as @file is open; or ERR_PTR(-ENODEV).
+ */
+struct raft_group *raft_file_group(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+	struct raft_group *g = READ_ONCE(rf->group);
+
+	if (g)
+		return g;
+	g = file_find(rf, NULL);
+	return g ? file_set(rf, g) : ERR_PTR(-ENODEV);
+}
+
+/**
+ * raft_file_attach() - attach an open file to a group
+ * @file: an open /dev/raft
+ * @name: of a group, or "": the only one
+ *
+ * Return: 0, also if it is attached to this group already; -ENODEV: no such
+ * group, or more than one and no name; -EBUSY: attached to another group.
+ */
+int raft_file_attach(struct file *file, const char *name)
+{
+	struct raft_file *rf = file->private_data;
+	struct raft_group *g = file_find(rf, name);
+
+	if (!g)
+		return -ENODEV;
+	return file_set(rf, g) == g ? 0 : -EBUSY;
+}
+
+/**
+ * raft_file_entry() - an applied entry, likely one that was read just now
+ * @file: an open /dev/raft that is attached
+ * @index: of the entry
+ * @e: a copy; its payload is a reference that the caller puts
+ *
+ * Return: see raft_lookup(); -EINTR: killed while others read.
+ */
+int raft_file_entry(struct file *file, u64 index, struct raft_entry *e)
+{
+	struct raft_file *rf = file->private_data;
+	int err;
+
+	if (mutex_lock_killable(&rf->lock))
+		return -EINTR;
+	err = raft_lookup(rf->group, &rf->lookup, index, e);
+	mutex_unlock(&rf->lock);
+	return err;
+}
+
+/* The snapshot that has the entries at the cursor. */
+static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
+{
+	struct raft_snapshot of;
+
+	lockdep_assert_held(&rf->lock);
+
+	/* It was current before the entries went. */
+	if (WARN_ON_ONCE(!raft_snapshots_current(rf->group->snapshots, &of) ||
+			 of.index < rf->cursor))
+		return -EIO;
+	/* One that came from a leader is about to be taken over. */
+	rf->until = of.index;
+	if (of.index > raft_group_applied(rf->group))
+		return -EAGAIN;
+	if (!rf->jump)
+		return -EPIPE;
+	*index = of.index;
+	*e = (struct raft_entry) {
+		.type = RAFT_ENTRY_CHUNK,
+		.term = of.term,
+	};
+	return 0;
+}
+
+/*
+ * Moves the cursor to the next command, over no-ops and dropped duplicates, and lends its
+ * entry with a reference on the payload.  *@index is that of the record.  An entry of type
+ * RAFT_ENTRY_CHUNK stands for all entries that only a snapshot has.
+ *
+ * -EAGAIN: the end of what is applied.  -EPIPE: compaction overtook the cursor.
+ * -EOPNOTSUPP: a witness has no commands.  Other errors: see raft_lookup().
+ */
+static int file_next(struct raft_file *rf, struct raft_entry *e, u64 *index)
+{
+	struct raft_group *g = rf->group;
+	u64 applied = raft_group_applied(g);
+	int err;
+
+	lockdep_assert_held(&rf->lock);
+
+	for (; rf->cursor <= applied; rf->cursor++) {
+		if (rf->cursor < READ_ONCE(g->floor))
+			return file_jump(rf, e, index);
+		err = raft_lookup(g, &rf->lookup, rf->cursor, e);
+		if (err == -ENOENT)	/* gone in this moment */
+			return file_jump(rf, e, index);
+		if (err)
+			return err;
+		if (raft_entry_is_bare(e))
+			return -EOPNOTSUPP;
+		if (e->type == RAFT_ENTRY_COMMAND &&
+		    (e->flags & RAFT_ENTRY_APPLIED)) {
+			*index = rf->cursor;
+			return 0;
+		}
+		if (e->payload)
+			raft_payload_put(e->payload);
+		if (fatal_signal_pending(current))
+			return -EINTR;
+		cond_resched();
+	}
+	/* What comes after this is in memory. */
+	raft_lookup_free(rf->lookup);
+	rf->lookup = NULL;
+	rf->until = rf->cursor;
+	return -EAGAIN;
+}
+
+/* Copies one record out: header, command, zeros up to a multiple of 8. */
+static int copy_record(u64 index, const struct raft_entry *e, struct iov_iter *to)
+{
+	const struct raft_payload *payload = e->payload;
+	struct raft_record rec = {
+		.size = sizeof(rec),
+		.len = e->len,
+		.index = index,
+		.term = e->term,
+		.origin = e->origin,
+		.incarnation = e->incarnation,
+		.serial = e->serial,
+		.flags = e->type == RAFT_ENTRY_CHUNK ? RAFT_RECORD_SNAPSHOT : 0,
+	};
+	size_t pad = ALIGN(e->len, 8) - e->len;
+
+	if (iov_iter_count(to) < sizeof(rec) + e->len + pad)
+		return -EINVAL;
+	if (copy_to_iter(&rec, sizeof(rec), to) != sizeof(rec))
+		return -EFAULT;
+	if (e->len && copy_to_iter(payload->data, e->len, to) != e->len)
+		return -EFAULT;
+	if (iov_iter_zero(pad, to) != pad)
+		return -EFAULT;
+	return 0;
+}
+
+/*
+ * As many whole records as fit.  The cursor passes a record only when all of it
+ * was copied, so an error in the middle repeats that one.
+ */
+static ssize_t read_records(struct raft_file *rf, struct iov_iter *to)
+{
+	size_t room = iov_iter_count(to);
+	struct raft_entry e;
+	ssize_t done = 0;
+	u64 index;
+	int err;
+
+	lockdep_assert_held(&rf->lock);
+
+	while (!(err = file_next(rf, &e, &index))) {
+		err = copy_record(index, &e, to);
+		if (e.payload)
+			raft_payload_put(e.payload);
+		if (err)
+			break;
+		rf->cursor = index + 1;
+		rf->jump = false;
+		done = room - iov_iter_count(to);
+		if (fatal_signal_pending(current))
+			break;
+		cond_resched();
+	}
+	/* Told once, as /dev/kmsg does: the next read is of the snapshot. */
+	if (!done && err == -EPIPE)
+		rf->jump = true;
+	return done ?: err;
+}
+
+/**
+ * raft_file_read() - copy records out, from the cursor on
+ * @file: an open /dev/raft that is attached
+ * @to: where to
+ * @until: set: at -EAGAIN there is more once this index is applied
+ *
+ * Return: bytes; -EAGAIN: there is none yet; -EINTR: killed; else see read() in
+ * uapi/linux/raft.h.
+ */
+ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until)
+{
+	struct raft_file *rf = file->private_data;
+	ssize_t ret;
+
+	if (mutex_lock_killable(&rf->lock))
+		return -EINTR;
+	ret = read_records(rf, to);
+	*until = rf->until;
+	mutex_unlock(&rf->lock);
+	return ret;
+}
+
+/**
+ * raft_file_has_record() - would raft_file_read() have something to say?
+ * @file: an open /dev/raft that is attached
+ *
+ * Never waits for the disk, nor for a reader that does.
+ *
+ * Return: true if so, or if only the disk could tell.
+ */
+bool raft_file_has_record(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+	u64 cursor = READ_ONCE(rf->cursor);
+	struct raft_entry e;
+	u64 index;
+	int err;
+
+	if (cursor > raft_group_applied(rf->group))
+		return false;
+	if (!raft_lookup_in_memory(rf->group, cursor) ||
+	    !mutex_trylock(&rf->lock))
+		return true;
+	err = file_next(rf, &e, &index);
+	mutex_unlock(&rf->lock);
+	if (err)
+		return err != -EAGAIN;	/* read() has something to say */
+	if (e.payload)
+		raft_payload_put(e.payload);
+	return true;
+}
+
+/**
+ * raft_file_seek() - move the cursor
+ * @file: an open /dev/raft that is attached
+ * @to: an index; 0: stay
+ *
+ * Return: the cursor; -EINTR: killed while others read.
+ */
+loff_t raft_file_seek(struct file *file, u64 to)
+{
+	struct raft_file *rf = file->private_data;
+	loff_t ret;
+
+	if (mutex_lock_killable(&rf->lock))
+		return -EINTR;
+	if (to) {
+		rf->cursor = to;
+		rf->jump = true;
+	}
+	ret = rf->cursor;
+	mutex_unlock(&rf->lock);
+	return ret;
+}
+
+/**
+ * raft_file_show() - the lines of /proc/PID/fdinfo
+ * @m: where to
+ * @file: an open /dev/raft
+ */
+void raft_file_show(struct seq_file *m, struct file *file)
+{
+	const struct raft_file *rf = file->private_data;
+	const struct raft_group *g = READ_ONCE(rf->group);
+
+	if (g)
+		seq_printf(m, "raft-group:\t%s\nraft-cursor:\t%llu\n",
+			   g->params.ioc.name, READ_ONCE(rf->cursor));
+}
+
+/**
+ * raft_file_open() - open() of /dev/raft
+ * @inode: the device
+ * @file: attached to nothing yet
+ *
+ * Return: 0, -ENOMEM.
+ */
+int raft_file_open(struct inode *inode, struct file *file)
+{
+	struct raft_file *rf;
+
+	rf = kzalloc(sizeof(*rf), GFP_KERNEL_ACCOUNT);
+	if (!rf)
+		return -ENOMEM;
+	mutex_init(&rf->lock);
+	rf->cursor = 1;
+	rf->jump = true;
+	rf->net = raft_tag_to_net(kobj_ns_grab_current(KOBJ_NS_TYPE_NET));
+	file->private_data = rf;
+	/* The cursor counts log entries, not bytes: pread() has no meaning. */
+	file->f_mode &= ~(FMODE_PREAD | FMODE_PWRITE);
+	return 0;
+}
+
+/**
+ * raft_file_release() - the last close() of an open /dev/raft
+ * @inode: the device
+ * @file: nobody uses it any more
+ *
+ * Return: 0.
+ */
+int raft_file_release(struct inode *inode, struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	raft_lookup_free(rf->lookup);
+	if (rf->group)
+		raft_group_put(rf->group);
+	kobj_ns_drop(KOBJ_NS_TYPE_NET, raft_net_to_tag(rf->net));
+	mutex_destroy(&rf->lock);
+	kfree(rf);
+	return 0;
+}

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ioctl.c - the ioctls of /dev/raft.
+ *
+ * Owns the table of commands, and those that are too short for a file of their own.  Any process
+ * may enter, many at once on one file, and may sleep.  Changes no group itself: it checks, and
+ * then calls group/raft_group.h.
+ *
+ * START and STOP act on the network namespace of the caller.  All others act on the group that the
+ * open file is attached to.  The permissions of /dev/raft were checked when it was opened.
+ */
+#include <linux/err.h>
+#include <linux/fs.h>
+#include <linux/limits.h>
+#include <linux/nsproxy.h>
+#include <linux/stddef.h>
+#include <linux/wait.h>
+#include <net/net_namespace.h>
+
+#include "group/raft_group.h"
+#include "lib/settings.h"
+#include "raft_dev.h"
+
+/* Structures of version 1: a smaller size was never valid. */
+#define RAFT_FEATURES_V1	offsetofend(struct raft_ioc_features, nodes_max)
+#define RAFT_NAME_V1		offsetofend(struct raft_ioc_name, name)
+#define RAFT_WAIT_V1		offsetofend(struct raft_ioc_wait, events)
+/* Of version 2, which brought it. */
+#define RAFT_READ_V2		offsetofend(struct raft_ioc_read, index)
+
+#define RAFT_WAIT_FOR_EVER	U32_MAX
+
+static long raft_ioctl_features(void __user *arg)
+{
+	struct raft_ioc_features f;
+	int err;
+
+	err = raft_args_in(&f, sizeof(f), RAFT_FEATURES_V1, arg);
+	if (err)
+		return err;
+	f.api_version = RAFT_API_VERSION;
+	f.features = RAFT_FEATURE_MEMBERS | RAFT_FEATURE_TRANSFER |
+		     RAFT_FEATURE_READ | RAFT_FEATURE_SET |
+		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
+		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
+		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS;
+#ifdef RAFT_FAULTS
+	f.features |= RAFT_FEATURE_FAULTS;
+#endif
+	f.command_max = RAFT_COMMAND_MAX;
+	f.nodes_max = RAFT_NODES_MAX;
+	return raft_args_out(arg, &f, sizeof(f));
+}
+
+static int take_name(struct raft_ioc_name *n, void __user *arg)
+{
+	int err;
+
+	err = raft_args_in(n, sizeof(*n), RAFT_NAME_V1, arg);
+	if (err)
+		return err;
+	if (n->flags)
+		return -EINVAL;
+	if (n->name[0] && !raft_params_name_ok(n->name))
+		return -EINVAL;
+	return 0;
+}
+
+static long raft_ioctl_stop(void __user *arg)
+{
+	struct net *net = current->nsproxy->net_ns;
+	struct raft_ioc_name n;
+	int err;
+
+	if (!raft_may_start(net))
+		return -EPERM;
+	err = take_name(&n, arg);
+	if (err)
+		return err;
+	return raft_netns_stop(net, n.name);
+}
+
+static long raft_ioctl_attach(struct file *file, void __user *arg)
+{
+	struct raft_ioc_name n;
+	int err;
+
+	err = take_name(&n, arg);
+	if (err)
+		return err;
+	return raft_file_attach(file, n.name);
+}
+
+static int wait_check(const struct raft_ioc_wait *w)
+{
+	switch (w->what) {
+	case RAFT_WAIT_LEADER:
+		return w->value ? -EINVAL : 0;
+	case RAFT_WAIT_APPLIED:
+		return w->value > RAFT_MAX_INDEX ? -EINVAL : 0;
+	case RAFT_WAIT_SERIAL:
+		return w->value ? 0 : -EINVAL;
+	case RAFT_WAIT_CHANGE:
+		return 0;
+	default:
+		return -EINVAL;
+	}
+}
+
+/* Without a lock: the publisher writes, then wakes, and each waiter looks again. */
+static bool wait_true(const struct raft_group *g, const struct raft_ioc_wait *w)
+{
+	switch (w->what) {
+	case RAFT_WAIT_LEADER:
+		return READ_ONCE(g->pub.st.leader);
+	case RAFT_WAIT_APPLIED:
+		return raft_group_applied(g) >= w->value;
+	case RAFT_WAIT_SERIAL:
+		return READ_ONCE(g->pub.applied_serial) >= w->value;
+	default:
+		return READ_ONCE(g->pub.events) != w->value;
+	}
+}
+
+/*
+ * A node that goes on as a later boot than @boot numbers its proposals from 1 again.  So the
+ * outcome of the proposal that the caller waits for will never be known.
+ */
+static bool wait_vain(const struct raft_group *g, const struct raft_ioc_wait *w,
+		      u64 boot)
+{
+	/* The number that was applied, then the boot: pairs with take_incarnation(). */
+	smp_rmb();
+	return w->what == RAFT_WAIT_SERIAL && READ_ONCE(g->incarnation) != boot;
+}
+
+/* What to say when the time was not enough. */
+static int wait_late(const struct raft_ioc_wait *w)
+{
+	if (w->what == RAFT_WAIT_LEADER && !w->timeout_ms)
+		return -ENOLINK;
+	return -ETIMEDOUT;
+}
+
+/*
+ * In a stopped or failed group what is true stays true: a proposal that was applied was
+ * applied.  Only what is not true reports the end of the group.  But such a node hears of
+ * no leader any more.
+ */
+static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w)
+{
+	bool for_ever = w->timeout_ms == RAFT_WAIT_FOR_EVER;
+	long left = for_ever ? MAX_SCHEDULE_TIMEOUT :
+			       msecs_to_jiffies(w->timeout_ms);
+	u64 boot = READ_ONCE(g->incarnation);
+	bool is_true;
+	int state;
+
+	if (left)
+		/* Freezable: a suspend is no signal. */
+		left = wait_event_freezable_timeout(g->wait,
+						    wait_true(g, w) ||
+						    wait_vain(g, w, boot) ||
+						    raft_group_ended(g),
+						    left);
+	/* Restarted with the whole time-out it might never end. */
+	if (left == -ERESTARTSYS && !for_ever)
+		return -EINTR;
+	if (left < 0)
+		return left;
+	state = raft_group_ended(g);
+	if (state && w->what == RAFT_WAIT_LEADER)
+		return state;
+	is_true = wait_true(g, w);
+	if (wait_vain(g, w, boot))
+		return -ECANCELED;
+	return is_true ? 0 : state ?: wait_late(w);
+}
+
+static long raft_ioctl_wait(struct file *file, void __user *arg)
+{
+	struct raft_ioc_wait w;
+	struct raft_group *g;
+	int err;
+
+	err = raft_args_in(&w, sizeof(w), RAFT_WAIT_V1, arg);
+	if (err)
+		return err;
+	err = wait_check(&w);
+	if (err)
+		return err;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+
+	err = wait_for(g, &w);
+	if (err == -ERESTARTSYS)
+		return err;
+	/*
+	 * The caller gets the present state also after an error.  The number is read first, so
+	 * that a caller that waits from there on misses no change of the leader.
+	 */
+	w.events = smp_load_acquire(&g->pub.events);
+	w.leader = READ_ONCE(g->pub.st.leader);
+	return raft_args_out(arg, &w, sizeof(w)) ?: err;
+}
+
+static long raft_ioctl_read(struct file *file, void __user *arg)
+{
+	struct raft_ioc_read r;
+	struct raft_group *g;
+	int err;
+
+	err = raft_args_in(&r, sizeof(r), RAFT_READ_V2, arg);
+	if (err)
+		return err;
+	if (r.flags & ~RAFT_READ_LEASE || r.reserved)
+		return -EINVAL;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	err = raft_reader_wait(g->requests, r.flags & RAFT_READ_LEASE, r.timeout_ms,
+			       &r.index);
+	return err ?: raft_args_out(arg, &r, sizeof(r));
+}
+
+/**
+ * raft_ioctl() - an ioctl on /dev/raft
+ * @file: an open /dev/raft
+ * @cmd: RAFT_IOC_*; only type and number count, direction and size do not
+ * @arg: user pointer to the structure of @cmd
+ *
+ * Context: process, may sleep; interruptible where it waits.
+ * Return: 0; -ENOTTY: no such command; else see uapi/linux/raft.h.
+ */
+long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
+{
+	void __user *p = (void __user *)arg;
+
+	if (_IOC_TYPE(cmd) != RAFT_IOC_TYPE)
+		return -ENOTTY;
+	switch (_IOC_NR(cmd)) {
+	case _IOC_NR(RAFT_IOC_FEATURES):
+		return raft_ioctl_features(p);
+	case _IOC_NR(RAFT_IOC_START):
+		return raft_ioctl_start(p);
+	case _IOC_NR(RAFT_IOC_STOP):
+		return raft_ioctl_stop(p);
+	case _IOC_NR(RAFT_IOC_ATTACH):
+		return raft_ioctl_attach(file, p);
+	case _IOC_NR(RAFT_IOC_PROPOSE):
+		return raft_ioctl_propose(file, p);
+	case _IOC_NR(RAFT_IOC_WAIT):
+		return raft_ioctl_wait(file, p);
+	case _IOC_NR(RAFT_IOC_STATUS):
+		return raft_ioctl_status(file, p);
+	case _IOC_NR(RAFT_IOC_MEMBERS):
+		return raft_ioctl_members(file, p);
+	case _IOC_NR(RAFT_IOC_TRANSFER):
+		return raft_ioctl_transfer(file, p);
+	case _IOC_NR(RAFT_IOC_READ):
+		return raft_ioctl_read(file, p);
+	case _IOC_NR(RAFT_IOC_SET):
+		return raft_ioctl_set(file, p);
+	case _IOC_NR(RAFT_IOC_SESSION):
+		return raft_ioctl_session(file, p);
+	case _IOC_NR(RAFT_IOC_APPLIED):
+		return raft_ioctl_applied(file, p);
+	case _IOC_NR(RAFT_IOC_JOIN):
+		return raft_ioctl_join(file, p);
+	case _IOC_NR(RAFT_IOC_SNAPSHOT):
+		return raft_ioctl_snapshot(file, p);
+	case _IOC_NR(RAFT_IOC_SNAPSHOT_OPEN):
+		return raft_ioctl_snapshot_open(file, p);
+	case _IOC_NR(RAFT_IOC_PROPOSE_BATCH):
+		return raft_ioctl_batch(file, p);
+	default:
+		return -ENOTTY;
+	}
+}

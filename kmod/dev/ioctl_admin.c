@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ioctl_admin.c - RAFT_IOC_MEMBERS, RAFT_IOC_TRANSFER, RAFT_IOC_SET: changes of a running group.
+ *
+ * Owns the way of their arguments in and of their outcome out.  Any process may enter,
+ * many at once on one file, and waits killably.  lib/settings.c knows what fields may be,
+ * request/admin.c what becomes of an order.
+ */
+#include <linux/err.h>
+#include <linux/fs.h>
+#include <linux/stddef.h>
+#include <linux/uaccess.h>
+
+#include "group/raft_group.h"
+#include "lib/settings.h"
+#include "raft_dev.h"
+
+/* Structures of version 2, which brought them: a smaller size was never valid. */
+#define RAFT_MEMBERS_V2		offsetofend(struct raft_ioc_members, index)
+#define RAFT_CHANGE_V2		offsetofend(struct raft_ioc_change, member)
+#define RAFT_TRANSFER_V2	offsetofend(struct raft_ioc_transfer, leader)
+#define RAFT_SET_V2		offsetofend(struct raft_ioc_set, reserved)
+
+static int members_check(const struct raft_ioc_members *m)
+{
+	if (m->flags & ~RAFT_MEMBERS_JOINT)
+		return raft_args_refuse("members", "flags: unknown flag");
+	if (!m->n_changes || m->n_changes > RAFT_NODES_MAX)
+		return raft_args_refuse("members", "n_changes: not in 1..16");
+	if (m->n_changes > 1 && !(m->flags & RAFT_MEMBERS_JOINT))
+		return raft_args_refuse("members",
+					"n_changes: above 1 without RAFT_MEMBERS_JOINT");
+	if (m->change_size < RAFT_CHANGE_V2)
+		return raft_args_refuse("members", "change_size: too small");
+	return m->change_size > PAGE_SIZE ? -E2BIG : 0;
+}
+
+static int members_copy(struct raft_change *c, const struct raft_ioc_members *m)
+{
+	u64 from = m->changes;
+	struct raft_ioc_change item;
+	const char *why;
+	int err;
+	u32 i;
+
+	c->joint = m->flags & RAFT_MEMBERS_JOINT;
+	for (i = 0; i < m->n_changes; i++, from += m->change_size) {
+		err = copy_struct_from_user(&item, sizeof(item),
+					    u64_to_user_ptr(from),
+					    m->change_size);
+		if (err)
+			return err;
+		why = raft_params_change(c, &item);
+		if (why)
+			return raft_args_refuse("members", why);
+	}
+	if (raft_change_check(c))
+		return raft_args_refuse("members",
+					"changes: an id twice, or what cannot be joint");
+	return 0;
+}
+
+static int members_prepare(struct raft_order *o, struct raft_ioc_members *m)
+{
+	int err = members_check(m);
+
+	if (!err)
+		err = members_copy(&o->change, m);
+	/* What it takes back may be under way here. */
+	if (!err && o->change.item[0].op == RAFT_OP_ABORT)
+		o->what = RAFT_ORDER_ABORT;
+	return err;
+}
+
+static int members_order(struct file *file, struct raft_order *o,
+			 struct raft_ioc_members *m,
+			 const struct raft_outcome *oc)
+{
+	struct raft_group *g = raft_outcome_begin(oc, file);
+	int err;
+
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	err = raft_order_give(g->requests, o, m->timeout_ms, &m->outcome);
+	if (m->outcome != RAFT_OUTCOME_UNKNOWN)
+		m->index = o->index;
+	raft_args_tell(oc->arg, m, sizeof(*m));
+	return err;
+}
+
+/**
+ * raft_ioctl_members() - RAFT_IOC_MEMBERS
+ * @file: an open /dev/raft
+ * @arg: user pointer to a struct raft_ioc_members
+ *
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_members(struct file *file, void __user *arg)
+{
+	struct raft_ioc_members m;
+	const struct raft_outcome oc = { arg, &m, sizeof(m), &m.outcome };
+	struct raft_order *o;
+	int err;
+
+	err = raft_may_admin(file);
+	if (!err)
+		err = raft_outcome_take(&oc, RAFT_MEMBERS_V2);
+	if (err)
+		return err;
+	o = raft_order_new(RAFT_ORDER_CHANGE);
+	if (!o)
+		return -ENOMEM;
+	err = members_prepare(o, &m);
+	if (!err)
+		err = members_order(file, o, &m, &oc);
+	raft_waiter_put(&o->w);
+	return err;
+}
+
+static int transfer_order(struct file *file, struct raft_order *o,
+			  struct raft_ioc_transfer *t,
+			  const struct raft_outcome *oc)
+{
+	struct raft_group *g = raft_outcome_begin(oc, file);
+	int err;
+
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	o->target = t->target;
+	err = raft_order_give(g->requests, o, t->timeout_ms, &t->outcome);
+	t->leader = READ_ONCE(g->pub.st.leader);
+	raft_args_tell(oc->arg, t, sizeof(*t));
+	return err;
+}
+
+/**
+ * raft_ioctl_transfer() - RAFT_IOC_TRANSFER
+ * @file: an open /dev/raft
+ * @arg: user pointer to a struct raft_ioc_transfer
+ *
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_transfer(struct file *file, void __user *arg)
+{
+	struct raft_ioc_transfer t;
+	const struct raft_outcome oc = { arg, &t, sizeof(t), &t.outcome };
+	struct raft_order *o;
+	int err;
+
+	err = raft_may_admin(file);
+	if (!err)
+		err = raft_outcome_take(&oc, RAFT_TRANSFER_V2);
+	if (err)
+		return err;
+	if (t.flags)
+		return raft_args_refuse("transfer", "flags: not 0");
+	o = raft_order_new(RAFT_ORDER_TRANSFER);
+	if (!o)
+		return -ENOMEM;
+	err = transfer_order(file, o, &t, &oc);
+	raft_waiter_put(&o->w);
+	return err;
+}
+
+/**
+ * raft_ioctl_set() - RAFT_IOC_SET
+ * @file: an open /dev/raft
+ * @arg: user pointer to a struct raft_ioc_set
+ *
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_set(struct file *file, void __user *arg)
+{
+	struct raft_group *g;
+	struct raft_order *o;
+	u32 outcome;
+	int err;
+
+	err = raft_may_admin(file);
+	if (err)
+		return err;
+	o = raft_order_new(RAFT_ORDER_SET);
+	if (!o)
+		return -ENOMEM;
+	err = raft_args_in(&o->set, sizeof(o->set), RAFT_SET_V2, arg);
+	if (!err && o->set.mask & RAFT_SET_KEYS)
+		err = raft_args_keys(&o->keys, "set", o->set.keys, o->set.n_keys,
+				     o->set.key_size);
+	if (err)
+		goto put;
+	g = raft_file_group(file);
+	err = PTR_ERR_OR_ZERO(g);
+	if (err)
+		goto put;
+	err = raft_order_give(g->requests, o, 0, &outcome);
+	if (outcome == RAFT_OUTCOME_REFUSED && o->why)
+		raft_args_refuse("set", o->why);
+put:
+	raft_waiter_put(&o->w);
+	return err;
+}

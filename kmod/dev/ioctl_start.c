@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ioctl_start.c - RAFT_IOC_START: from what the user gave to checked parameters.
+ *
+ * Owns the way of the arguments in: structure, members, address, keys, files.  lib/settings.c
+ * knows what fields may be.  Here is what needs the world: user memory, the caller's files
+ * and privileges, the addresses of the network namespace.
+ *
+ * Any process may enter, and may sleep.  What is refused leaves nothing behind.
+ */
+#include <linux/err.h>
+#include <linux/file.h>
+#include <linux/fs.h>
+#include <linux/in.h>
+#include <linux/in6.h>
+#include <linux/net.h>
+#include <linux/nsproxy.h>
+#include <linux/sched.h>
+#include <linux/slab.h>
+#include <linux/stddef.h>
+#include <linux/string.h>
+#include <linux/uaccess.h>
+#include <net/net_namespace.h>
+
+#include "compat.h"
+#include "group/raft_group.h"
+#include "lib/settings.h"
+#include "net/raft_net.h"
+#include "raft_dev.h"
+#include "snapshot/raft_snapshot.h"
+#include "wal/raft_wal.h"
+
+/* Structures of version 1: a smaller size was never valid. */
+#define RAFT_START_V1	offsetofend(struct raft_ioc_start, reserved)
+#define RAFT_MEMBER_V1	offsetofend(struct raft_ioc_member, addr)
+
+static int start_refuse(const char *why)
+{
+	return raft_args_refuse("start", why);
+}
+
+static int start_copy_members(struct raft_group_params *p)
+{
+	const struct raft_ioc_start *ioc = &p->ioc;
+	u64 from = ioc->members;
+	int err;
+	u32 i;
+
+	if (!ioc->n_members)
+		return 0;
+	if (ioc->member_size < RAFT_MEMBER_V1)
+		return start_refuse("member_size: too small");
+	if (ioc->member_size > PAGE_SIZE)
+		return -E2BIG;
+	for (i = 0; i < ioc->n_members; i++, from += ioc->member_size) {
+		err = copy_struct_from_user(&p->members[i],
+					    sizeof(p->members[i]),
+					    u64_to_user_ptr(from),
+					    ioc->member_size);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+static int start_get_log(struct raft_group_params *p)
+{
+	const char *why;
+
+	p->log = fget(p->ioc.log_fd);
+	if (!p->log)
+		return -EBADF;
+	why = raft_wal_unfit(p->log);
+	return why ? start_refuse(why) : 0;
+}
+
+static void start_put_files(struct raft_group_params *p)
+{
+	int i;
+
+	for (i = 0; i < ARRAY_SIZE(p->snapshot); i++)
+		if (p->snapshot[i])
+			fput(p->snapshot[i]);
+	if (p->log)
+		fput(p->log);
+}
+
+/* After an error start_put_files() gives back what was taken. */
+static int start_get_snapshots(struct raft_group_params *p)
+{
+	const char *why;
+	int i;
+
+	if (!(p->ioc.flags & RAFT_START_SNAPSHOTS))
+		return 0;
+	for (i = 0; i < ARRAY_SIZE(p->snapshot); i++) {
+		p->snapshot[i] = fget(p->ioc.snapshot_fd[i]);
+		if (!p->snapshot[i])
+			return -EBADF;
+		why = raft_slot_unfit(p->snapshot[i]);
+		if (why)
+			return start_refuse(why);
+	}
+	return 0;
+}
+
+/*
+ * Is the address one of this namespace?  The kernel says so by letting a socket
+ * bind to it; the endpoint's own sockets are not bound to an address.
+ * -EADDRNOTAVAIL, -EAFNOSUPPORT, or what else the network says.
+ */
+static int try_address(struct net *net, const struct raft_ioc_member *m)
+{
+	struct sockaddr_in6 in6 = {
+		.sin6_family = AF_INET6,
+		.sin6_scope_id = m->scope_id,
+	};
+	struct sockaddr_in in = { .sin_family = AF_INET };
+	struct socket *sock;
+	int err;
+
+	err = sock_create_kern(net, m->family, SOCK_DGRAM, IPPROTO_UDP, &sock);
+	if (err)
+		return err;
+	if (m->family == AF_INET) {
+		memcpy(&in.sin_addr, m->addr, sizeof(in.sin_addr));
+		err = raft_kernel_bind(sock, &in, sizeof(in));
+	} else {
+		memcpy(&in6.sin6_addr, m->addr, sizeof(in6.sin6_addr));
+		err = raft_kernel_bind(sock, &in6, sizeof(in6));
+	}
+	sock_release(sock);
+	/* No such interface, so not here; -ENODEV is for groups. */
+	return err == -ENODEV ? -EADDRNOTAVAIL : err;
+}
+
+/*
+ * IPv6 may be a module, which the first socket loads.  That must not be one for a new
+ * member: the end of the namespace waits for the worker who opens it, the worker for the
+ * module, and the module for the end of the namespace.  A process may wait.
+ */
+static void start_load_ipv6(struct net *net)
+{
+	const struct raft_ioc_member any = { .family = AF_INET6 };
+
+	/* Without IPv6 its members are out of reach, no more. */
+	try_address(net, &any);
+}
+
+/* Copy in and check everything; files are referenced and keys there, after an error too. */
+static int start_prepare(struct net *net, struct raft_group_params *p,
+			 void __user *arg)
+{
+	const char *why;
+	int err;
+
+	err = raft_args_in(&p->ioc, sizeof(p->ioc), RAFT_START_V1, arg);
+	if (err)
+		return err;
+	why = raft_params_start(&p->ioc);
+	if (why)
+		return start_refuse(why);
+	err = start_copy_members(p);
+	if (err)
+		return err;
+	why = raft_params_members(p);
+	if (why)
+		return start_refuse(why);
+	err = try_address(net, &p->listen);
+	if (err)
+		return err;
+	err = raft_args_keys(&p->keys, "start", p->ioc.keys, p->ioc.n_keys,
+			     p->ioc.key_size);
+	if (err)
+		return err;
+	err = start_get_log(p);
+	return err ?: start_get_snapshots(p);
+}
+
+/**
+ * raft_ioctl_start() - RAFT_IOC_START
+ * @arg: user pointer to a struct raft_ioc_start
+ *
+ * Context: process, may sleep as long as the recovery of the log takes.
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_start(void __user *arg)
+{
+	struct net *net = current->nsproxy->net_ns;
+	struct raft_group_params *p;
+	int err;
+
+	if (!raft_may_start(net))
+		return -EPERM;
+	p = kzalloc(sizeof(*p), GFP_KERNEL);
+	if (!p)
+		return -ENOMEM;
+	err = start_prepare(net, p, arg);
+	if (!err) {
+		start_load_ipv6(net);
+		err = raft_netns_start(net, p);
+	}
+	/* The group has taken its own. */
+	start_put_files(p);
+	raft_keys_free(p->keys);
+	kfree(p);
+	return err;
+}

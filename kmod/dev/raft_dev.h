@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * raft_dev.h - what user space meets: /dev/raft, its ioctls, sysfs, debugfs.
+ *
+ * For the files of dev/ and for main.c, which starts and ends them.
+ */
+#ifndef _RAFT_DEV_H
+#define _RAFT_DEV_H
+
+#include <linux/compiler_types.h>
+#include <linux/types.h>
+
+#include "../uapi/linux/raft.h"
+
+struct file;
+struct inode;
+struct iov_iter;
+struct kobject;
+struct net;
+struct raft_entry;
+struct raft_group;
+struct raft_group_params;
+struct raft_keys;
+struct raft_membership;
+struct raft_published;
+struct raft_sysfs_peer;
+struct seq_file;
+
+/* netns.c: the groups of a network namespace */
+int raft_netns_start(struct net *net, struct raft_group_params *params);
+int raft_netns_stop(struct net *net, const char *name);
+struct raft_group *raft_netns_find(struct net *net, const char *name);
+
+/* file.c: an open /dev/raft */
+int raft_file_open(struct inode *inode, struct file *file);
+int raft_file_release(struct inode *inode, struct file *file);
+int raft_file_attach(struct file *file, const char *name);
+struct raft_group *raft_file_group(struct file *file);
+int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
+ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until);
+bool raft_file_has_record(struct file *file);
+loff_t raft_file_seek(struct file *file, u64 to);
+void raft_file_show(struct seq_file *m, struct file *file);
+
+/**
+ * struct raft_outcome - an ioctl that tells what became of it
+ * @arg: the caller's structure
+ * @ioc: ours
+ * @size: bytes of @ioc
+ * @outcome: in @ioc: RAFT_OUTCOME_*; from there to the end all fields are answers
+ */
+struct raft_outcome {
+	void __user *arg;
+	void *ioc;
+	size_t size;
+	u32 *outcome;
+};
+
+/* args.c: arguments of ioctls, and who may */
+int raft_args_in(void *dst, size_t size, size_t min, void __user *arg);
+int raft_args_out(void __user *arg, const void *src, size_t size);
+void raft_args_tell(void __user *arg, const void *src, size_t size);
+int raft_args_refuse(const char *what, const char *why);
+int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
+		   u32 size);
+int raft_outcome_take(const struct raft_outcome *oc, size_t min);
+struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
+				      struct file *file);
+bool raft_may_start(const struct net *net);
+int raft_may_admin(const struct file *file);
+int raft_may_apply(const struct raft_group *g);
+
+/* ioctl.c, and ioctl_*.c with one or some each */
+long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
+long raft_ioctl_start(void __user *arg);
+long raft_ioctl_status(struct file *file, void __user *arg);
+long raft_ioctl_members(struct file *file, void __user *arg);
+long raft_ioctl_transfer(struct file *file, void __user *arg);
+long raft_ioctl_set(struct file *file, void __user *arg);
+long raft_ioctl_join(struct file *file, void __user *arg);
+long raft_ioctl_propose(struct file *file, void __user *arg);
+long raft_ioctl_batch(struct file *file, void __user *arg);
+long raft_ioctl_session(struct file *file, void __user *arg);
+long raft_ioctl_applied(struct file *file, void __user *arg);
+long raft_ioctl_snapshot(struct file *file, void __user *arg);
+long raft_ioctl_snapshot_open(struct file *file, void __user *arg);
+
+/**
+ * struct raft_sysfs_peers - /sys/class/raft/<group>/peers/
+ * @group: the group, referenced by who has this
+ * @dir: the directory, NULL if it could not be made
+ * @peer: those in it, in no order, NULL for a free place
+ */
+struct raft_sysfs_peers {
+	struct raft_group *group;
+	struct kobject *dir;
+	struct raft_sysfs_peer *peer[RAFT_NODES_MAX];
+};
+
+/* sysfs.c, and sysfs_peer.c for the members */
+int raft_sysfs_add(struct raft_group *g);
+void raft_sysfs_del(struct raft_group *g);
+struct raft_published *raft_sysfs_published(struct raft_group *g);
+int raft_sysfs_key(char *buf, int at, u32 id);
+void raft_sysfs_born(void);
+void raft_sysfs_gone(void);
+void raft_sysfs_peers_add(struct raft_sysfs_peers *ps, struct raft_group *g,
+			  struct kobject *parent);
+void raft_sysfs_peers_follow(struct raft_sysfs_peers *ps,
+			     const struct raft_membership *c);
+void raft_sysfs_peers_del(struct raft_sysfs_peers *ps);
+
+/* debugfs.c */
+void raft_debugfs_add(struct raft_group *g);
+void raft_debugfs_del(struct raft_group *g);
+
+/* fault.c: of builds with FAULTS=1 */
+int raft_fault_command(struct raft_group *g, char *line);
+int raft_fault_show(struct seq_file *m, struct raft_group *g);
+int raft_fault_log(struct seq_file *m, struct raft_group *g);
+
+/* main.c's */
+int raft_netns_init(void);
+void raft_netns_exit(void);
+int raft_chardev_init(void);
+void raft_chardev_exit(void);
+int raft_sysfs_init(void);
+void raft_sysfs_exit(void);
+void raft_debugfs_init(void);
+void raft_debugfs_exit(void);
+
+#endif /* _RAFT_DEV_H */

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * boot.c - from a log on disk to a core that can be stepped.
+ *
+ * The log is read twice.  Recovery finds its end and makes the new incarnation durable.  The
+ * second time its entries go into a new core, which needs the incarnation from the start.
+ * Entries that exceed the group's memory are evicted on the way.
+ *
+ * Context: the process that starts the group, before the owner thread knows the group.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/fs.h>
+#include <linux/ktime.h>
+#include <linux/mm.h>
+#include <linux/random.h>
+#include <linux/slab.h>
+#include <linux/timekeeping.h>
+
+#include "boot.h"
+#include "lib/clock.h"
+#include "compat.h"
+#include "format/disk.h"
+#include "owner.h"
+#include "lib/settings.h"
+#include "lib/payload.h"
+#include "snapshot/raft_snapshot.h"
+#include "net/raft_net.h"
+
+#define BOOT_READ	1000000	/* entries in one read, at most */
+#define BOOT_EVICT	64	/* entries between two checks of the memory */
+
+/* The log reports from a worker or an interrupt: leave a note and wake the owner. */
+static void boot_done(void *ctx, u64 seq, u64 index, u64 term, int error)
+{
+	struct raft_group_priv *p = ctx;
+	struct raft_report report = {
+		.seq = seq,
+		.index = index,
+		.term = term,
+		.error = error,
+	};
+
+	raft_reports_put(&p->reports, &report);
+	raft_served_wake(&p->served);
+}
+
+static const struct raft_wal_ops boot_wal_ops = {
+	.done = boot_done,
+};
+
+static void boot_config(struct raft_group_priv *p, struct raft_config *cfg,
+			bool fresh)
+{
+	const struct raft_ioc_start *ioc = &p->g->params.ioc;
+
+	memset(cfg, 0, sizeof(*cfg));
+	cfg->id = ioc->node_id;
+	cfg->incarnation = p->g->incarnation;
+	raft_settings_members(cfg, &p->g->params);
+	raft_settings_core(cfg, ioc);
+	/* A node with a log made just now has never promised anything. */
+	if (!fresh && !(ioc->flags & RAFT_START_FRESH))
+		cfg->withhold = raft_clock_ns();
+	cfg->unproven = !(ioc->flags & RAFT_START_LOST_NOTHING);
+}
+
+static void free_chunk(struct raft_log_chunk *chunk)
+{
+	kfree(chunk);
+}
+
+static void boot_refill(struct work_struct *work)
+{
+	struct raft_group_priv *p = container_of(work, struct raft_group_priv,
+						 refill);
+
+	/* Only this work fills the spares, and it never runs twice at once. */
+	if (!READ_ONCE(p->spare))
+		xchg(&p->spare, kzalloc(raft_log_chunk_size(), GFP_NOIO));
+	if (!READ_ONCE(p->spare_config))
+		xchg(&p->spare_config,
+		     raft_payload_alloc(RAFT_CONFIG_BYTES, GFP_NOIO));
+	raft_link_refill(&p->link);
+	raft_served_wake(&p->served);
+}
+
+static int boot_give_chunks(struct raft_group_priv *p)
+{
+	struct raft_log_chunk *chunk;
+
+	while (raft_log_want(p->core)) {
+		chunk = kzalloc(raft_log_chunk_size(), GFP_KERNEL);
+		if (!chunk)
+			return -ENOMEM;
+		raft_log_give(p->core, chunk);
+	}
+	return 0;
+}
+
+/*
+ * The table has room for as many chunks as a file of this size can ever fill.  Otherwise the
+ * log would refuse entries although the disk has room.  The entries of a witness are the
+ * shortest, without commands.  The limit of kvcalloc() is no limit here: that many chunks
+ * would fill 4 TiB of memory.
+ */
+static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
+{
+	u64 bytes = i_size_read(log->f_mapping->host);
+	u64 n = div_u64(bytes, raft_disk_record_bytes(0)) / RAFT_CHUNK_ENTRIES;
+
+	/* The first and the last chunk may be partly used. */
+	*size = min_t(u64, n + 2, INT_MAX / sizeof(*p->table));
+	p->table = kvcalloc(*size, sizeof(*p->table), GFP_KERNEL_ACCOUNT);
+	return p->table ? 0 : -ENOMEM;
+}
+
+/* The log that is loaded; @may: entries up to here are committed and may be evicted. */
+struct boot_load {
+	struct raft_group_priv *p;
+	const struct raft_wal_boot *boot;
+	u64 may;
+};
+
+/* Entries that may not leave stay, even above the group's memory. */
+static int boot_evict(const struct boot_load *l)
+{
+	int err = raft_evict_loaded(l->p, &l->boot->hs, l->may);
+
+	return err == -ENOMEM ? err : 0;
+}
+
+static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
+		      const u8 *data)
+{
+	const struct boot_load *l = ctx;
+	struct raft_entry e = *found;
+	int err;
+
+	err = raft_payload_load(&e, data, GFP_KERNEL);
+	if (err)
+		return err;
+	err = boot_give_chunks(l->p);
+	if (!err)
+		err = raft_log_load(l->p->core, &e);
+	raft_payload_put(e.payload);
+	if (!err && index % BOOT_EVICT == 0)
+		err = boot_evict(l);
+	return err;
+}
+
+/*
+ * Recovery has read the log once and found the hard state.  So it is known here which entries
+ * are committed and may be evicted.  Recovery lowers a commit index that cannot be trusted:
+ * format/disk_boot.c.
+ */
+static int boot_load(struct raft_group_priv *p, const struct raft_wal_boot *boot)
+{
+	struct raft_wal_reader *rd = raft_wal_reader_new();
+	struct boot_load l = { .p = p, .boot = boot };
+	u64 next = boot->base + 1;
+	int n = 0;
+
+	if (!rd)
+		return -ENOMEM;
+	raft_status(p->core, &p->st);
+	l.may = max(boot->hs.commit, p->st.snapshot);
+	/* The core waits for a snapshot and applies nothing, so nothing may leave. */
+	if (p->st.wants)
+		l.may = 0;
+	raft_wal_hold(p->g->wal);
+	while (next <= boot->last_index && n >= 0) {
+		n = raft_wal_read(p->g->wal, rd, next, BOOT_READ, U32_MAX,
+				  boot_entry, &l);
+		/* Recovery has just read these entries, so none is missing. */
+		n = n ?: -EIO;
+		next += max(n, 0);
+		cond_resched();
+	}
+	raft_wal_release(p->g->wal);
+	raft_wal_reader_free(rd);
+	return n < 0 ? n : boot_evict(&l);
+}
+
+/* Entries that the log has dropped must be in the snapshot, or come from a leader. */
+static int boot_base(struct raft_group_priv *p, const struct raft_wal_boot *boot)
+{
+	if (!boot->base)
+		return 0;
+	if (p->g->snapshots &&
+	    !raft_log_begin(p->core, boot->base, boot->base_term))
+		return 0;
+	pr_err("%s: node %u: the log begins after entry %llu, and the start named no snapshot files: name those that belong to the log\n",
+	       p->g->params.ioc.name, p->g->params.ioc.node_id, boot->base);
+	return -ENODATA;
+}
+
+/* The members are those of the last configuration in the log. */
+static void boot_members(struct raft_group_priv *p)
+{
+	/* sysfs and its first uevent need them before the owner knows the group. */
+	p->g->pub.st = p->st;
+	p->g->pub.conf = *raft_membership(p->core);
+	raft_remote_configure(&p->link.remotes, &p->g->pub.conf);
+	raft_link_open(&p->link);
+}
+
+static int boot_core(struct raft_group_priv *p, struct file *log,
+		     const struct raft_wal_boot *boot)
+{
+	struct raft_config *cfg;
+	struct raft *core;
+	u32 size;
+	int err;
+
+	cfg = kmalloc(sizeof(*cfg), GFP_KERNEL);
+	core = kvzalloc(raft_size(), GFP_KERNEL_ACCOUNT);
+	err = cfg && core ? boot_table(p, log, &size) : -ENOMEM;
+	if (err)
+		goto err_free;
+	boot_config(p, cfg, boot->fresh);
+	err = raft_init(core, cfg, ktime_get_ns(), get_random_u64(), p->table,
+			size);
+	if (err)
+		goto err_free;
+	kfree(cfg);
+	p->core = core;
+	p->requests.core = core;
+	p->link.core = core;
+	err = raft_snapshots_load(p->g->snapshots, core, boot->base);
+	if (!err)
+		err = boot_base(p, boot);
+	if (!err)
+		err = boot_load(p, boot);
+	if (!err)
+		err = raft_start(core, &boot->hs);
+	if (err)
+		return err;
+	raft_status(core, &p->st);
+	/* Of older entries it is not known which ones were copies, so readers begin after them. */
+	p->g->floor = max(p->st.snapshot + 1, p->st.first);
+	p->g->window = p->st.window;
+	boot_members(p);
+	return 0;
+
+err_free:
+	kvfree(core);
+	kfree(cfg);
+	return err;
+}
+
+static int boot_snapshots(struct raft_group_priv *p,
+			  const struct raft_group_params *files, u64 log_id)
+{
+	struct raft_group *g = p->g;
+	const struct raft_snapshot_params params = {
+		.name = g->params.ioc.name,
+		.group_id = g->params.ioc.group_id,
+		.node_id = g->params.ioc.node_id,
+		.log_id = log_id,
+		.served = &p->served,
+		.floor = &g->floor,
+	};
+
+	return raft_snapshots_open(&g->snapshots, &params, files->snapshot,
+				   files->log);
+}
+
+/**
+ * raft_boot - recover a log and make the core of a group
+ * @p: the group, with its endpoint and queues.  On error call raft_boot_free()
+ * @files: the parameters that the group was started with; only their files are used
+ *
+ * Return: 0; -ENOMEM; -EINVAL: the configuration or the log is not usable; errors of
+ *	raft_wal_open() and raft_snapshots_open().
+ */
+int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
+{
+	struct raft_group *g = p->g;
+	const struct raft_ioc_start *ioc = &g->params.ioc;
+	struct raft_wal_params params = {
+		.name = ioc->name,
+		.group_id = ioc->group_id,
+		.node_id = ioc->node_id,
+		.create = ioc->flags & RAFT_START_CREATE,
+		.wall_clock = ktime_get_real_ns(),
+	};
+	struct raft_wal_boot boot = {};
+	int err;
+
+	INIT_WORK(&p->refill, boot_refill);
+	err = raft_wal_open(&g->wal, files->log, &params, &boot_wal_ops, p, &boot);
+	if (err) {
+		g->wal = NULL;
+		return err;
+	}
+	g->incarnation = boot.incarnation;
+	p->link.incarnation = boot.incarnation;
+	if (ioc->flags & RAFT_START_SNAPSHOTS)
+		err = boot_snapshots(p, files, boot.log_id);
+	if (!err)
+		err = boot_core(p, files->log, &boot);
+	if (err)
+		return err;
+	pr_info("%s: node %u started: boot %llu, last entry %llu, term %llu%s%s\n",
+		ioc->name, ioc->node_id, boot.incarnation, boot.last_index,
+		boot.hs.term, boot.fresh ? ", new log" : "",
+		boot.torn ? ", a torn tail was dropped" : "");
+	return 0;
+}
+
+/* Free the core of a group and its memory, after the last reader of its entries. */
+void raft_boot_free(struct raft_group_priv *p)
+{
+	if (p->core)
+		raft_destroy(p->core, free_chunk);
+	kvfree(p->core);
+	p->core = NULL;
+	kvfree(p->table);
+	p->table = NULL;
+	kfree(p->spare);
+	p->spare = NULL;
+	raft_payload_put(p->spare_config);
+	p->spare_config = NULL;
+}

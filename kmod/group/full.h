@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * full.h - is the log full?
+ *
+ * A log is full for one entry and not for another.  It is called full from the first refusal on,
+ * until it has clearly more room than there was then.
+ */
+#ifndef _RAFT_GROUP_FULL_H
+#define _RAFT_GROUP_FULL_H
+
+#include <linux/types.h>
+
+/**
+ * struct raft_full - whether the log is full; all zeros: it is not
+ * @refused: an entry was refused, and there has not been more room since
+ * @told: the log was called full when it was looked at last
+ * @room: bytes that the refused entry could have had
+ */
+struct raft_full {
+	bool refused;
+	bool told;
+	u64 room;
+};
+
+void raft_full_refused(struct raft_full *f, u64 room);
+bool raft_full_turned(struct raft_full *f, u64 room, u64 size);
+
+#endif /* _RAFT_GROUP_FULL_H */

@@ -1,0 +1,564 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * owner.c - the thread that owns the cores: receive, step, carry out.
+ *
+ * The only caller of raft_step().  Each source, be it the network, a disk or a caller, gives its
+ * next event.  The owner steps the core with it and carries the update out (update.c).  So no
+ * source calls another one.
+ *
+ * Late is not dead: a thread that ran late must not take its own delay for a dead leader.  So it
+ * acts on a deadline only after everything that has come was handled: see owner_pass().
+ *
+ * Never here: waiting for a disk, memory that has to be reclaimed, a mutex,
+ * uevents, printk().
+ */
+#include <linux/delay.h>
+#include <linux/err.h>
+#include <linux/freezer.h>
+#include <linux/kthread.h>
+#include <linux/ktime.h>
+#include <linux/random.h>
+#include <linux/sched/mm.h>
+#include <linux/slab.h>
+
+#include "compat.h"
+#include "lib/clock.h"
+#include "lib/thread.h"
+#include "net/raft_net.h"
+#include "owner.h"
+#include "publish.h"
+#include "snapshot.h"
+#include "snapshot/raft_snapshot.h"
+#include "trace.h"
+#include "update.h"
+
+#define RX_BUDGET	64	/* datagrams of a socket in one pass */
+/*
+ * A flood must not postpone deadlines for ever.  After so many bytes of a socket that is never
+ * empty, everything that was queued when the deadline passed has been handled: no more fit into
+ * its buffer.  Not packets: one may hold many datagrams.
+ */
+#define RX_BYTES	RAFT_RCVBUF
+/*
+ * A rest after that, in us: a flood from outside must not take a processor away
+ * from all that is not real-time.  Below any heartbeat.
+ */
+#define RX_REST		500
+#define TICK_BUDGET	16	/* RAFT_UP_AGAIN in one pass */
+#define REPORT_BUDGET	(2 * RAFT_REPORTS_MAX)
+
+static const char *name_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.name;
+}
+
+static u32 id_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.node_id;
+}
+
+/*
+ * Memory for entries that the next step may append.  If there is none, the core
+ * refuses what has no room, and a worker that may wait fetches some.
+ */
+static void give_chunks(struct raft_group_priv *p)
+{
+	struct raft_log_chunk *chunk;
+
+	while (raft_log_want(p->core)) {
+		chunk = kzalloc(raft_log_chunk_size(),
+				GFP_NOWAIT | __GFP_NOWARN);
+		if (!chunk) {
+			chunk = xchg(&p->spare, NULL);
+			raft_queue_work(&p->refill);
+		}
+		if (!chunk)
+			return;
+		raft_log_give(p->core, chunk);
+	}
+	if (p->owner->chunks.n > RAFT_OWNER_CHUNKS)
+		kfree(raft_log_take(p->core));
+}
+
+/* The same for the next configuration: without, a change is refused. */
+static void give_config(struct raft_group_priv *p)
+{
+	struct raft_payload *payload;
+
+	if (!raft_config_want(p->core))
+		return;
+	payload = raft_payload_alloc(RAFT_CONFIG_BYTES,
+				     GFP_NOWAIT | __GFP_NOWARN);
+	if (!payload) {
+		payload = xchg(&p->spare_config, NULL);
+		raft_queue_work(&p->refill);
+	}
+	if (payload)
+		raft_config_give(p->core, payload);
+}
+
+/* Times, randomness and room are filled in here; the update stays until the next step. */
+static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_event *ev)
+{
+	struct raft_update *up = &p->owner->up;
+	bool memory = raft_wal_prepare(p->g->wal);
+
+	give_chunks(p);
+	give_config(p);
+	ev->now = ktime_get_ns();
+	ev->boot_now = raft_clock_ns();
+	ev->random = get_random_u64();
+	/* Without memory to hand entries to the log there is no room for any. */
+	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
+	p->step_room = ev->log_room;
+	raft_step(p->core, ev, up);
+	if (!memory) {
+		up->flags &= ~RAFT_UP_FULL;
+		if (up->refused == -ENOSPC)
+			up->refused = -ENOMEM;
+	}
+	raft_update_execute(p, up);
+	/* The log begins later than before: it needs less memory. */
+	if (ev->type == RAFT_EV_COMPACT || ev->type == RAFT_EV_INSTALLED)
+		raft_evict_chunks(p);
+	return up;
+}
+
+static void step_tick(struct raft_group_priv *p)
+{
+	struct raft_event ev = { .type = RAFT_EV_TICK };
+
+	owner_step(p, &ev);
+}
+
+/**
+ * raft_owner_elect - have the election deadline fire now
+ * @p: the group
+ *
+ * For fault hooks.
+ *
+ * Context: the owner thread, by raft_thread_call().
+ * Return: 0.
+ */
+int raft_owner_elect(struct raft_group_priv *p)
+{
+	struct raft_event ev = { .type = RAFT_EV_CAMPAIGN };
+
+	owner_step(p, &ev);
+	p->dirty = true;
+	return 0;
+}
+
+/* Nodes that do not know each other yet speak past the core. */
+static void step_message(struct raft_owner *o, const struct raft_net_in *in)
+{
+	struct raft_group_priv *p = container_of(in->link, struct raft_group_priv,
+						 link);
+	struct raft_event ev = { .type = RAFT_EV_MESSAGE, .msg = in->msg };
+
+	o->msg = in->msg;
+	if (in->msg->type == RAFT_MSG_JOIN_RESP)
+		raft_join_answered(&p->requests, in->msg);
+	else if (in->msg->type != RAFT_MSG_JOIN)
+		owner_step(p, &ev);
+	else if (raft_join_asked(&p->requests, in, &ev))
+		raft_join_taken(&p->requests, owner_step(p, &ev));
+}
+
+/* The write-ahead log: what is durable. */
+static void step_reports(struct raft_group_priv *p)
+{
+	struct raft_report report;
+	int budget = REPORT_BUDGET;
+
+	while (budget-- && raft_reports_take(&p->reports, &report)) {
+		struct raft_event ev = {
+			.type = RAFT_EV_PERSISTED,
+			.persisted = {
+				.seq = report.seq,
+				.index = report.index,
+				.term = report.term,
+			},
+		};
+
+		trace_raft_persisted(name_of(p), id_of(p), report.seq,
+				     report.error);
+		if (report.error) {
+			ev.type = RAFT_EV_DISK_FAILED;
+			ev.error = report.error;
+		}
+		owner_step(p, &ev);
+		/* The log may be shorter from now on. */
+		if (p->requests.full)
+			raft_propose_room(&p->requests);
+	}
+}
+
+/* A log that the kernel cuts by itself has room again soon: that is worth waiting for. */
+static const struct raft_update *step_proposals(struct raft_group_priv *p,
+						struct raft_event *ev)
+{
+	struct raft_update *up = owner_step(p, ev);
+
+	if (up->refused == -ENOSPC && raft_update_full(p))
+		up->refused = -EAGAIN;
+	return up;
+}
+
+/* Processes: read barriers, proposals, orders. */
+static void step_requests(struct raft_group_priv *p)
+{
+	struct raft_requests *rq = &p->requests;
+	struct raft_event ev;
+
+	raft_requests_take(rq);
+	while (raft_reader_next(rq, &ev))
+		raft_reader_taken(rq, owner_step(p, &ev));
+	while (raft_propose_next(rq, p->owner->entries, &ev))
+		raft_propose_taken(rq, step_proposals(p, &ev));
+	while (raft_order_next(rq, &ev))
+		raft_order_taken(rq, owner_step(p, &ev));
+	p->again |= rq->tick;
+	rq->tick = false;
+}
+
+/* What was left for a group. */
+static void step_group(struct raft_group_priv *p)
+{
+	struct raft_event ev;
+
+	step_reports(p);
+	/* The worker of snapshots: what is stored, current or damaged. */
+	while (raft_snapshot_next(p, &ev)) {
+		owner_step(p, &ev);
+		raft_snapshot_stepped(&ev);
+	}
+	raft_snapshot_send_part(p);
+	/* Entries that were read back for a member that lags. */
+	if (raft_fetch_next(p, &ev)) {
+		owner_step(p, &ev);
+		raft_fetch_stepped(p);
+	}
+	step_requests(p);
+}
+
+static void step_deadline(struct raft_group_priv *p)
+{
+	int budget = TICK_BUDGET;
+	u64 now = ktime_get_ns();
+
+	raft_link_pass(&p->link, now);
+	if (now >= p->deadline) {
+		trace_raft_timer(name_of(p), id_of(p), now - p->deadline);
+		step_tick(p);
+	}
+	while (p->again && budget--)
+		step_tick(p);
+	if (p->again)
+		raft_served_look(&p->served);
+}
+
+/* Once a pass, however many steps a group had. */
+static void finish_group(struct raft_group_priv *p)
+{
+	raft_publication_pass(p);
+	raft_evict_pass(p);
+	raft_fetch_start(p);
+	raft_timer_arm(&p->timer,
+		       p->again ? U64_MAX :
+		       min3(p->deadline, p->requests.gather.until,
+			    p->link.notice_due));
+}
+
+/* A group that is paused has its endpoint wait: debug builds only. */
+static bool is_paused(const struct raft_owner *o)
+{
+#ifdef RAFT_FAULTS
+	const struct raft_group_priv *p;
+	u32 b;
+
+	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
+		hlist_for_each_entry(p, &o->links.head[b], link.node)
+			if (raft_net_paused(&p->link))
+				return true;
+#endif
+	return false;
+}
+
+/*
+ * What this pass looks at, with what the last one did not finish.  The bit of a group
+ * is taken before its queues are looked at, and after that of its bucket.
+ */
+static void take_ready(struct raft_owner *o)
+{
+	struct raft_group_priv *p;
+	unsigned int b;
+
+	raft_thread_take(&o->thread, o->links.now);
+	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS)
+		hlist_for_each_entry(p, &o->links.head[b], link.node)
+			if (raft_served_take(&p->served))
+				p->link.now = true;
+}
+
+/* Calls @fn for those that this pass looks at. */
+static void each_ready(struct raft_owner *o,
+		       void (*fn)(struct raft_group_priv *p))
+{
+	struct raft_group_priv *p;
+	unsigned int b;
+
+	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS)
+		hlist_for_each_entry(p, &o->links.head[b], link.node)
+			if (p->link.now)
+				fn(p);
+}
+
+static void forget_group(struct raft_group_priv *p)
+{
+	p->link.now = false;
+}
+
+/* Returns whether deadlines count now: all that came before them was handled. */
+static bool receive_messages(struct raft_owner *o, struct raft_net_in *in)
+{
+	while (raft_net_receive(o->ep, in))
+		step_message(o, in);
+	if (in->more)
+		raft_thread_again(&o->thread);
+	o->taken += in->bytes;
+	return !in->more || o->taken >= RX_BYTES;
+}
+
+/* What a phase has to say to other nodes leaves at its end, in few packets. */
+static void owner_pass(struct raft_owner *o)
+{
+	struct raft_net_in in = { .budget = RX_BUDGET };
+	bool deadlines;
+
+	/* Functions that others want to have called here: attach, detach, faults. */
+	raft_thread_answer(&o->thread);
+	raft_net_flush(o->ep);
+	if (is_paused(o))
+		return;
+
+	/* Messages, a budget at a time. */
+	deadlines = receive_messages(o, &in);
+	raft_net_flush(o->ep);
+
+	/* What disks, workers and callers left for the groups that they marked. */
+	take_ready(o);
+	each_ready(o, step_group);
+	raft_net_flush(o->ep);
+
+	/* Deadlines, unless messages wait that came before them. */
+	if (deadlines)
+		each_ready(o, step_deadline);
+	raft_net_flush(o->ep);
+
+	/* Publish changes, answer callers, arm the timers. */
+	each_ready(o, finish_group);
+
+	/* Else the next pass looks at the same groups, for their deadlines. */
+	if (!deadlines)
+		return;
+	each_ready(o, forget_group);
+	bitmap_zero(o->links.now, RAFT_THREAD_BUCKETS);
+	o->taken = 0;
+	if (in.more)
+		usleep_range_state(RX_REST, 2 * RX_REST, TASK_IDLE);
+}
+
+/* A worker that takes a snapshot waits for us, and is frozen only when it is done. */
+static bool is_awaited(const struct raft_owner *o)
+{
+	struct raft_group_priv *p;
+	u32 b;
+
+	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
+		hlist_for_each_entry(p, &o->links.head[b], link.node)
+			if (raft_policy_is_busy(&p->policy))
+				return true;
+	return false;
+}
+
+/*
+ * A machine that hibernates goes on from an image of its memory, and runs on while
+ * that is written.  What we said meanwhile we would not know: we would vote twice in a
+ * term.  So we say nothing, nor do the workers write anything.
+ */
+static void owner_freeze(const struct raft_owner *o)
+{
+	if (freezing(current) && !is_awaited(o))
+		try_to_freeze();
+}
+
+static int owner_thread(void *arg)
+{
+	unsigned int noio = memalloc_noio_save();
+	struct raft_owner *o = arg;
+
+	set_freezable();
+	while (!kthread_should_stop()) {
+		raft_thread_sleep(&o->thread);
+		owner_freeze(o);
+		owner_pass(o);
+		cond_resched();
+	}
+	memalloc_noio_restore(noio);
+	return 0;
+}
+
+static void owner_free(struct raft_owner *o)
+{
+	struct raft_log_chunk *chunk;
+
+	/* Nothing wakes the thread when it is gone, and it has no socket less before. */
+	if (o->ep)
+		raft_endpoint_quiet(o->ep);
+	if (o->thread.task)
+		kthread_stop(o->thread.task);
+	if (o->ep)
+		raft_endpoint_free(o->ep);
+	raft_wal_reserve_free(&o->reserve);
+	while ((chunk = raft_chunks_take(&o->chunks)))
+		kfree(chunk);
+	kvfree(o);
+}
+
+static int owner_start(struct raft_owner *o, struct net *net)
+{
+	struct task_struct *task;
+
+	init_llist_head(&o->thread.calls);
+	o->ep = raft_endpoint_new(net, o->port, &o->thread, &o->links);
+	if (!o->ep || raft_wal_reserve_init(&o->reserve))
+		return -ENOMEM;
+	task = kthread_create(owner_thread, o, "raft/%u", o->port);
+	if (IS_ERR(task))
+		return PTR_ERR(task);
+	raft_realtime(task);
+	o->thread.task = task;
+	wake_up_process(task);
+	return 0;
+}
+
+static struct raft_owner *owner_new(struct net *net, u16 port)
+{
+	struct raft_owner *o = kvzalloc(sizeof(*o), GFP_KERNEL);
+	int err;
+
+	if (!o)
+		return ERR_PTR(-ENOMEM);
+	o->port = port;
+	err = owner_start(o, net);
+	if (!err)
+		return o;
+	owner_free(o);
+	return ERR_PTR(err);
+}
+
+/**
+ * raft_owner_get - find or make the owner of a port
+ * @net: network namespace
+ * @owners: those of the namespace
+ * @port: UDP port in host byte order
+ * @families: bit n: a socket of enum raft_family n is needed
+ *
+ * Context: may sleep; the caller holds the lock of @owners.
+ * Return: the owner, to be given back with raft_owner_put(); -ENOMEM; what
+ *	raft_endpoint_open() says.
+ */
+struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
+				  u16 port, u32 families)
+{
+	struct raft_owner *o, *found = NULL;
+	int err;
+
+	list_for_each_entry(o, owners, node)
+		if (o->port == port)
+			found = o;
+	o = found ? found : owner_new(net, port);
+	if (IS_ERR(o))
+		return o;
+	err = raft_endpoint_open(o->ep, families);
+	if (err) {
+		/* A socket that groups here do not need may stay. */
+		if (!found)
+			owner_free(o);
+		return ERR_PTR(err);
+	}
+	if (!found)
+		list_add_tail(&o->node, owners);
+	o->refs++;
+	return o;
+}
+
+/**
+ * raft_owner_put - give an owner back
+ * @o: the owner; the last group stops its thread and closes its sockets
+ *
+ * Context: may sleep; the caller holds the lock of the list it is in, and no group of it is
+ * attached any more.
+ */
+void raft_owner_put(struct raft_owner *o)
+{
+	if (--o->refs)
+		return;
+	list_del(&o->node);
+	owner_free(o);
+}
+
+/**
+ * raft_owner_attach - begin to serve a group
+ * @priv: struct raft_group_priv, complete
+ *
+ * Context: the owner thread, by raft_thread_call().
+ * Return: 0.
+ */
+int raft_owner_attach(void *priv)
+{
+	struct raft_group_priv *p = priv;
+
+	raft_log_share(p->core, &p->owner->chunks);
+	raft_wal_share(p->g->wal, &p->owner->reserve);
+	raft_link_attach(&p->link);
+	p->attached = true;
+	p->dirty = true;
+	raft_served_look(&p->served);
+	p->changed = true;
+	/* The first deadline. */
+	step_tick(p);
+	/* Who started the group may ask for its status at once. */
+	raft_publication_make(p);
+	return 0;
+}
+
+/**
+ * raft_owner_detach - serve a group no more
+ * @priv: struct raft_group_priv; its inbox is closed
+ *
+ * Callers that wait learn that their outcome is unknown.  The timer may fire once more, because the
+ * caller of this function stops it.
+ *
+ * Context: the owner thread, by raft_thread_call().
+ * Return: 0.
+ */
+int raft_owner_detach(void *priv)
+{
+	struct raft_group_priv *p = priv;
+	struct raft_keys *keys = NULL;
+
+	p->attached = false;
+	raft_link_detach(&p->link);
+	raft_publication_make(p);
+	raft_requests_end(&p->requests);
+	/* Open files may keep the group for long, but not its keys. */
+	raft_link_rekey(&p->link, &keys);
+	raft_keys_free(keys);
+	/* What it has in use is freed by whoever lets go of the group last. */
+	raft_log_share(p->core, NULL);
+	if (p->g->wal)
+		raft_wal_share(p->g->wal, NULL);
+	return 0;
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * owner.h - the thread that owns the cores of an endpoint's groups.
+ *
+ * One real-time kthread for each endpoint (net/raft_net.h).  It alone calls raft_step(), so
+ * the core needs no lock.  It never waits for a disk or for memory.  What others
+ * want of it they post (request/raft_request.h) or have it call (raft_thread_call()).
+ *
+ * How it is woken, and learns which groups have something to do: lib/thread.h.
+ */
+#ifndef _RAFT_GROUP_OWNER_H
+#define _RAFT_GROUP_OWNER_H
+
+#include <linux/bitops.h>
+#include <linux/list.h>
+#include <linux/socket.h>
+#include <linux/types.h>
+#include <linux/workqueue.h>
+
+#include "core/raft_core.h"
+#include "evict.h"
+#include "full.h"
+#include "reload.h"
+#include "raft_group.h"
+#include "reports.h"
+#include "request/raft_request.h"
+#include "net/raft_net.h"
+#include "lib/say.h"
+#include "lib/thread.h"
+#include "snapshot.h"
+#include "timer.h"
+
+#define RAFT_OWNER_CHUNKS	64	/* more that are not in use are given back */
+
+/**
+ * struct raft_group_priv - the owner's side of a group
+ * @g: the group
+ * @core: the protocol; only the owner steps it
+ * @table: memory of @core for its chunks of log
+ * @owners: where @owner is counted
+ * @owner: its thread, referenced until the group is stopped
+ * @served: how the owner is woken for it
+ * @link: its side of the network; @link.now: this pass of the owner looks at the group
+ * @requests: what it is asked for, and who waits
+ * @reports: what the write-ahead log said
+ * @timer: the deadline of @core
+ * @deadline: what @core asked for last, absolute ns
+ * @again: @core asked for a step at once
+ * @dirty: something is to be published
+ * @changed: role, term, leader or members changed since the last publication
+ * @attached: the owner serves this group
+ * @room_told: @requests.room when waiters were last woken for it
+ * @step_room: bytes that the log had for the last step
+ * @full: is the log full?
+ * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
+ * @spare: a chunk of log for times without memory, or NULL; xchg() only
+ * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
+ * @refill: gets new spares, for @link, too
+ * @policy: snapshots that the kernel takes by itself
+ * @evict: what left the memory
+ * @fetch: what the core wants to have back
+ * @wal_last: counters of the log when it was closed; [g->pub_lock]
+ * @st: what the core said of itself when it was published last
+ * @say: what the operator is to know
+ *
+ * Constant after creation or the owner thread's alone, but for what is said
+ * otherwise.
+ */
+struct raft_group_priv {
+	struct raft_group *g;
+	struct raft *core;
+	struct raft_log_chunk **table;
+	struct raft_owners *owners;
+	struct raft_owner *owner;
+	struct raft_served served;
+	struct raft_link link;
+	struct raft_requests requests;
+	struct raft_reports reports;
+	struct raft_timer timer;
+	u64 deadline;
+	bool again;
+	bool dirty;
+	bool changed;
+	bool attached;
+	u64 room_told;
+	u64 step_room;
+	struct raft_full full;
+	u64 slow_told_at;
+	struct raft_log_chunk *spare;
+	struct raft_payload *spare_config;
+	struct work_struct refill;
+	struct raft_policy policy;
+	struct raft_evict evict;
+	struct raft_fetch fetch;
+	struct raft_wal_stat wal_last;
+	struct raft_status st;
+	struct raft_say say;
+};
+
+/**
+ * struct raft_owner - the thread of an endpoint and what only it touches
+ * @node: [raft_owners.lock] in the list of its namespace
+ * @refs: [raft_owners.lock] groups that use it
+ * @port: of the endpoint, in host byte order
+ * @thread: how it is woken
+ * @ep: the endpoint
+ * @links: the groups that it serves, and those that this pass looks at
+ * @chunks: memory that no core has in use
+ * @reserve: the same for what is handed to logs
+ * @taken: bytes of a socket's buffer since they were last found empty, of that with most
+ * @up: what the last step asked for
+ * @msg: the message that is being handled
+ * @entries: proposals that are being handed over
+ */
+struct raft_owner {
+	struct list_head node;
+	u32 refs;
+	u16 port;
+	struct raft_thread thread;
+	struct raft_endpoint *ep;
+	struct raft_links links;
+	struct raft_chunks chunks;
+	struct raft_wal_reserve reserve;
+	u32 taken;
+	struct raft_update up;
+	const struct raft_msg *msg;
+	struct raft_entry entries[RAFT_PROPOSE_BATCH];
+};
+
+struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
+				  u16 port, u32 families);
+void raft_owner_put(struct raft_owner *o);
+int raft_owner_attach(void *priv);
+int raft_owner_elect(struct raft_group_priv *p);
+int raft_owner_detach(void *priv);
+
+#endif /* _RAFT_GROUP_OWNER_H */

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * publish.c - publishes the state of a group to other threads, and wakes readers and callers.
+ *
+ * Owns the order of a publication.  First comes the state, then the numbers that say that it is
+ * there, then waiting threads are woken.  Changes are also traced here, and told to the operator.
+ * Other threads read the state by view.c.
+ *
+ * Context: the owner thread.  It never waits here, and never steps the core.
+ */
+#include <linux/ktime.h>
+#include <linux/math64.h>
+#include <linux/spinlock.h>
+#include <linux/wait.h>
+
+#include "compat.h"
+#include "lib/thread.h"
+#include "raft_group.h"
+#include "owner.h"
+#include "publish.h"
+#include "snapshot.h"
+#include "trace.h"
+#include "net/raft_net.h"
+#include "wal/raft_wal.h"
+
+#define SLOW_PAUSE	(60 * NSEC_PER_SEC)	/* between two warnings of a slow disk */
+
+static const char *name_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.name;
+}
+
+static u32 id_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.node_id;
+}
+
+/* The peers of the status, with what only we know about them. */
+static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
+{
+	struct raft_remote *remote;
+	u32 i;
+
+	for (i = 0; i < pub->st.n_peers; i++) {
+		remote = raft_remote_find(&p->link.remotes, pub->st.peers[i].id);
+		pub->peer_heard[i] = remote ? remote->heard : 0;
+		pub->peer_incarnation[i] = remote ? remote->incarnation : 0;
+		pub->peer_foreign[i] = remote ? raft_mismatch_group(&p->link, remote) : 0;
+		pub->peer_key[i] = remote ? raft_keys_spoken(&p->link, remote) : 0;
+	}
+}
+
+static bool gets_snapshot(const struct raft_status *st, u32 id)
+{
+	u32 i;
+
+	for (i = 0; i < st->n_peers && st->role == RAFT_LEADER; i++)
+		if (st->peers[i].id == id)
+			return st->peers[i].state == RAFT_SNAPSHOT;
+	return false;
+}
+
+/* Which nodes begin to get the snapshot, and which need it no more. */
+static void trace_sends(const struct raft_group_priv *p,
+			const struct raft_status *old)
+{
+	struct raft_snapshot of = { .index = p->st.snapshot };
+	u32 i, id;
+	bool is;
+
+	for (i = 0; i < p->st.n_peers; i++) {
+		id = p->st.peers[i].id;
+		is = gets_snapshot(&p->st, id);
+		if (is != gets_snapshot(old, id))
+			trace_raft_snapshot(name_of(p), id_of(p),
+					    is ? RAFT_SNAP_SEND :
+						 RAFT_SNAP_SENT,
+					    &of, id, 0, 0);
+	}
+}
+
+static void trace_changes(const struct raft_group_priv *p,
+			  const struct raft_status *old)
+{
+	const struct raft_status *st = &p->st;
+
+	if (st->commit != old->commit || st->applied != p->g->applied)
+		trace_raft_commit(name_of(p), id_of(p), st->commit,
+				  st->applied);
+	if (st->transferring != old->transferring)
+		trace_raft_transfer(name_of(p), id_of(p), st->transferring);
+	trace_sends(p, old);
+	if (p->changed)
+		trace_raft_state(name_of(p), id_of(p), st);
+}
+
+/*
+ * A leader tells one that lost its log from one that has none yet only if it is the first
+ * leader of the group, and never stored anything there.
+ */
+static bool is_first_log(const struct raft_group_priv *p,
+			 const struct raft_peer_status *old, u32 id)
+{
+	return p->st.first == 1 && raft_term_at(p->core, 1) == p->st.term &&
+	       (old->id != id || !old->match);
+}
+
+/* A log that may be lost is what an operator should hear of. */
+static void tell_lost(struct raft_group_priv *p,
+		      const struct raft_status *old)
+{
+	const struct raft_status *st = &p->st;
+	u32 i;
+
+	if (st->lost && !old->lost)
+		raft_say(&p->say, LOGLEVEL_NOTICE,
+			 "%s: node %u %s. It does not vote until a leader lets it in\n",
+			 name_of(p), id_of(p), st->last ?
+			 "has lost its term and vote" :
+			 "has a new log, but the group is older");
+	if (old->unproven && !st->unproven)
+		raft_say(&p->say, LOGLEVEL_INFO,
+			 "%s: node %u is let in\n", name_of(p), id_of(p));
+	if (st->reach && !old->reach)
+		raft_say(&p->say, LOGLEVEL_NOTICE,
+			 "%s: node %u lacks entries %llu to %llu, and fetches them. Until then it does not lead, and votes only for nodes that have them\n",
+			 name_of(p), id_of(p), st->last + 1, st->reach);
+	if (old->reach && !st->reach)
+		raft_say(&p->say, LOGLEVEL_INFO,
+			 "%s: node %u has all entries again\n", name_of(p),
+			 id_of(p));
+	for (i = 0; i < st->n_peers; i++) {
+		if (!st->peers[i].lost ||
+		    (old->peers[i].id == st->peers[i].id && old->peers[i].lost))
+			continue;
+		if (is_first_log(p, &old->peers[i], st->peers[i].id))
+			raft_say(&p->say, LOGLEVEL_INFO,
+				 "%s: node %u is new. It counts for majorities once the others have let it in\n",
+				 name_of(p), st->peers[i].id);
+		else
+			raft_say(&p->say, LOGLEVEL_NOTICE,
+				 "%s: node %u is new or has lost its log. It does not count for majorities until it is let in\n",
+				 name_of(p), st->peers[i].id);
+	}
+}
+
+/*
+ * A disk that takes a quarter of an election timeout for a write is near to where a
+ * leader steps down.  One that does not answer at all is told of while it is silent.
+ */
+static void tell_disk(struct raft_group_priv *p)
+{
+	u64 limit = (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 4;
+	u64 now = ktime_get_ns(), slow;
+	struct raft_wal_stat wal;
+
+	if (!p->attached || !p->g->wal)
+		return;
+	raft_wal_stat(p->g->wal, &wal);
+	slow = max(wal.last_ns, wal.busy_ns);
+	if (slow < limit || (p->slow_told_at && now - p->slow_told_at < SLOW_PAUSE))
+		return;
+	p->slow_told_at = now;
+	raft_say(&p->say, LOGLEVEL_WARNING,
+		 "%s: the disk of node %u is slow: a write %s %llu ms\n",
+		 name_of(p), id_of(p),
+		 slow == wal.last_ns ? "took" : "has not ended after",
+		 div_u64(slow, NSEC_PER_MSEC));
+}
+
+/*
+ * A member without room takes no entries, and once a majority has none nothing is
+ * committed.  Of the own log raft_snapshot_policy() tells.
+ */
+static void tell_full(struct raft_group_priv *p,
+		      const struct raft_status *old)
+{
+	const struct raft_status *st = &p->st;
+	u32 i;
+
+	for (i = 0; i < st->n_peers; i++)
+		if (st->peers[i].full &&
+		    !(old->peers[i].id == st->peers[i].id && old->peers[i].full))
+			raft_say(&p->say, LOGLEVEL_WARNING,
+				 "%s: node %u takes no more entries: its log is full, or it is out of memory. See its status\n",
+				 name_of(p), st->peers[i].id);
+}
+
+/* A stopped group hears of no leader, and its node is none. */
+static void end_leadership(struct raft_status *st)
+{
+	if (st->role == RAFT_LEADER)
+		st->role = RAFT_FOLLOWER;
+	st->leader = 0;
+	st->lease_until = 0;
+}
+
+/* Nothing before the first publication, so that what a boot has found is told, too. */
+static const struct raft_status *last_published(const struct raft_group *g)
+{
+	static const struct raft_status nothing;
+
+	return g->pub.events ? &g->pub.st : &nothing;
+}
+
+/**
+ * raft_publication_make - publish what the core says now
+ * @p: the group
+ *
+ * Context: the owner thread.
+ */
+void raft_publication_make(struct raft_group_priv *p)
+{
+	struct raft_group *g = p->g;
+	u64 serial = raft_applied_serial(p->core);
+
+	raft_status(p->core, &p->st);
+	trace_changes(p, last_published(g));
+	tell_lost(p, last_published(g));
+	tell_disk(p);
+	tell_full(p, last_published(g));
+	raft_snapshot_policy(p);
+	spin_lock(&g->pub_lock);
+	g->pub.st = p->st;
+	if (!p->attached)
+		end_leadership(&g->pub.st);
+	g->pub.conf = *raft_membership(p->core);
+	g->pub.full = p->full.told;
+	g->pub.applied_serial = serial;
+	g->pub.timer_late_max = READ_ONCE(p->timer.late_max);
+	g->pub.msgs_in = p->link.msgs_in;
+	g->pub.msgs_out = p->link.msgs_out;
+	g->pub.msgs_bad = raft_link_bad(&p->link);
+	g->pub.send_errors = p->link.send_errors;
+	g->pub.dup_id_seen = p->link.dup_id_seen;
+	raft_keys_status(&p->link, &g->pub.keys);
+	fill_peers(p, &g->pub);
+	if (p->changed) {
+		/*
+		 * The number changes under the lock, together with the state.  Otherwise a caller
+		 * could copy the new number with the old state, and then wait for the next change.
+		 * Readers without the lock use smp_load_acquire(), which pairs with this.
+		 */
+		smp_store_release(&g->pub.events, g->pub.events + 1);
+	}
+	spin_unlock(&g->pub_lock);
+	/* Pairs with smp_load_acquire() in raft_group_entry(). */
+	smp_store_release(&g->applied, p->st.applied);
+	if (p->changed)
+		raft_queue_work(&g->notify);
+	p->dirty = false;
+	p->link.dirty = false;
+	p->requests.dirty = false;
+	p->changed = false;
+}
+
+/**
+ * raft_publication_pass - once a pass, however many steps it had
+ * @p: the group
+ *
+ * Waiters are answered after the publication, so that they can read what they wrote.
+ *
+ * Context: the owner thread.
+ */
+void raft_publication_pass(struct raft_group_priv *p)
+{
+	u64 applied = p->g->applied, events = p->g->pub.events;
+
+	if (!p->dirty && !p->link.dirty && !p->requests.dirty)
+		return;
+	raft_publication_make(p);
+	raft_requests_answer(&p->requests);
+	if (applied == p->g->applied && events == p->g->pub.events &&
+	    p->room_told == p->requests.room)
+		return;
+	p->room_told = p->requests.room;
+	wake_up_all(&p->g->wait);
+}

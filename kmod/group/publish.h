@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * publish.h - publishes the state of a group to other threads, which read it by view.c.
+ */
+#ifndef _RAFT_GROUP_PUBLISH_H
+#define _RAFT_GROUP_PUBLISH_H
+
+struct raft_group_priv;
+
+void raft_publication_make(struct raft_group_priv *p);
+void raft_publication_pass(struct raft_group_priv *p);
+
+#endif /* _RAFT_GROUP_PUBLISH_H */

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * raft_group.h - a group at this node, as the rest of the module sees it.
+ *
+ * Only one thread touches the core of a group: the owner of its port.  All others post to
+ * the inbox, or read what is published.
+ *
+ * Lock order (outermost first):
+ *   raft_file.lock (mutex)       cursor of an open file (dev/file.c)
+ *   raft_netns.lock (mutex)      groups of a network namespace (dev/netns.c)
+ *   raft_owners.lock (mutex)     their threads and sockets
+ *   snapshots.fill, .sem         snapshot/raft_snapshot.h
+ *   group->pub_lock (spinlock)   what is published, the pointer to the log
+ *   requests->results.lock (spinlock) results of commands
+ *   sk->sk_callback_lock         socket callbacks of an endpoint
+ * No lock is held while raft_step() runs or anything is sent.
+ */
+#ifndef _RAFT_GROUP_H
+#define _RAFT_GROUP_H
+
+#include <linux/kref.h>
+#include <linux/list.h>
+#include <linux/mutex.h>
+#include <linux/spinlock.h>
+#include <linux/types.h>
+#include <linux/wait.h>
+#include <linux/workqueue.h>
+
+#include "../uapi/linux/raft.h"
+#include "core/raft_core.h"
+#include "lib/payload.h"
+#include "lib/settings.h"
+#include "net/raft_net.h"
+#include "request/raft_request.h"
+#include "wal/raft_wal.h"
+
+struct net;
+struct raft_lookup;
+struct raft_snapshots;
+
+/**
+ * struct raft_published - what others may know without asking the owner
+ * @st: status of the core
+ * @conf: the configuration in force
+ * @peer_heard: ktime ns of the last message from st.peers[i], 0 if never
+ * @peer_incarnation: boot of st.peers[i], 0 if not known
+ * @peer_foreign: group that st.peers[i] speaks of instead of this one, 0 if none
+ * @peer_key: id of the key that st.peers[i] spoke with last, 0 if none
+ * @keys: those of the group
+ * @full: its log is full, and a snapshot has to make room
+ * @applied_serial: raft_applied_serial(): for RAFT_WAIT_SERIAL
+ * @timer_late_max: ns
+ * @msgs_in: messages taken
+ * @msgs_out: messages sent
+ * @msgs_bad: datagrams refused
+ * @send_errors: messages that the network layer refused
+ * @dup_id_seen: datagrams of another node that has this node's id
+ * @events: counter of role, term, leader, membership and failure changes
+ */
+struct raft_published {
+	struct raft_status st;
+	struct raft_membership conf;
+	u64 peer_heard[RAFT_MAX_NODES];
+	u64 peer_incarnation[RAFT_MAX_NODES];
+	u64 peer_foreign[RAFT_MAX_NODES];
+	u32 peer_key[RAFT_MAX_NODES];
+	struct raft_keys_view keys;
+	bool full;
+	u64 applied_serial;
+	u64 timer_late_max;
+	u64 msgs_in;
+	u64 msgs_out;
+	u64 msgs_bad;
+	u64 send_errors;
+	u64 dup_id_seen;
+	u64 events;
+};
+
+struct raft_group_priv;		/* lifecycle.c, owner.c: the owner's side */
+
+/**
+ * struct raft_owners - the threads that own the groups of a network namespace
+ * @lock: protects @list, and how many groups use each
+ * @list: struct raft_owner.node
+ */
+struct raft_owners {
+	struct mutex lock;	/* see above */
+	struct list_head list;
+};
+
+/* Only a running group can be found. */
+enum raft_group_state {
+	RAFT_GROUP_STARTING,
+	RAFT_GROUP_RUNNING,
+	RAFT_GROUP_STOPPING,
+};
+
+/**
+ * struct raft_group - a group at this node
+ * @ref: references: the namespace's list, open files, sysfs
+ * @node: [raft_netns.lock] in the list of its namespace
+ * @state: [raft_netns.lock] who may find it
+ * @end: of dev/netns.c: closes the files after the end of the namespace
+ * @net: namespace; not referenced: its exit stops the group
+ * @params: constant after creation (without files and keys)
+ * @settings: [pub_lock; owner.c writes] @params.ioc with what RAFT_IOC_SET
+ *	changed since: the settings in force
+ * @incarnation: of this boot, or a later one as which it goes on; [owner.c writes] read
+ *	with READ_ONCE() elsewhere
+ * @applied: last applied index, read with smp_load_acquire(): every entry up to
+ *	it is immutable and may be read with raft_group_entry()
+ * @stopping: set once; waiters leave with -ECANCELED
+ * @wait: woken when @applied or @pub.events move, when room for proposals comes
+ *	back, and when the group stops or fails
+ * @pub_lock: protects @pub, @settings and, against its removal, @wal
+ * @pub: [pub_lock] what is published; publish.c writes
+ * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
+ * @sysfs: private to dev/sysfs.c
+ * @debugfs: private to dev/debugfs.c
+ * @floor: first index that may be read; [snapshots.lock: raft_snapshots_floor()
+ *	raises it] read with READ_ONCE() under RCU
+ * @window: first index that may be looked up in memory: those before it are about
+ *	to leave, or have; [owner writes, with release] read under RCU
+ * @snapshots: NULL without files for them; has locks of its own
+ * @wal: [pub_lock; owner.c while attached] the write-ahead log, NULL once stopped
+ * @requests: where the group is asked for something
+ * @priv: the owner's side
+ */
+struct raft_group {
+	struct kref ref;
+	struct list_head node;
+	enum raft_group_state state;
+	struct work_struct end;
+	struct net *net;
+	struct raft_group_params params;
+	struct raft_ioc_start settings;
+	u64 incarnation;
+	u64 applied;
+	bool stopping;
+	wait_queue_head_t wait;
+	spinlock_t pub_lock;	/* protects @pub, @settings and @wal */
+	struct raft_published pub;
+	struct work_struct notify;
+	void *sysfs;
+	void *debugfs;
+	u64 floor;
+	u64 window;
+	struct raft_snapshots *snapshots;
+	struct raft_wal *wal;
+	struct raft_requests *requests;
+	struct raft_group_priv *priv;
+};
+
+/*
+ * What the user interface relies on (kernel-doc in lifecycle.c, view.c):
+ * raft_group_entry(): *@e is a copy, its payload a reference that the caller
+ *	puts; -ENOENT if the index is not applied or no longer there, -ENODATA if it
+ *	is on the disk only: raft_lookup() has that, too.
+ * raft_payload_alloc(): NULL if out of memory.
+ * pub.events, pub.st.failed and pub.st.leader are also read without @pub_lock,
+ *	racily, by waiters on @wait: publish first, then wake.
+ */
+
+/* lifecycle.c: may sleep, and are called in this order */
+struct raft_group *raft_group_new(struct net *net,
+				  struct raft_group_params *params);
+int raft_group_open(struct raft_group *g, struct raft_owners *owners,
+		    const struct raft_group_params *files);
+void raft_group_attach(struct raft_group *g);
+void raft_group_detach(struct raft_group *g);
+void raft_group_leave(struct raft_group *g);
+void raft_group_close(struct raft_group *g);
+void raft_group_put(struct raft_group *g);
+
+bool raft_group_can_propose(const struct raft_group *g);
+int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e);
+void raft_group_published(struct raft_group *g, struct raft_published *pub);
+void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now);
+int raft_group_ended(const struct raft_group *g);
+
+/* snapshot_take.c */
+int raft_snapshot_compact(struct raft_group *g, u64 to);
+int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
+		       u64 keep, u64 *bytes);
+
+/**
+ * raft_group_applied - how far the log may be read
+ * @g: the group
+ *
+ * Context: any.
+ * Return: the last applied index; raft_group_entry() has all up to it.
+ */
+static inline u64 raft_group_applied(const struct raft_group *g)
+{
+	/* Pairs with smp_store_release() in publish.c: first the entries. */
+	return smp_load_acquire(&g->applied);
+}
+
+u64 raft_group_wal_before(struct raft_group *g, u64 bytes);
+/**
+ * raft_group_memory - memory that entries take
+ * @st: status of the core
+ *
+ * Context: any.
+ * Return: bytes, by the measure of the setting "memory".
+ */
+static inline u64 raft_group_memory(const struct raft_status *st)
+{
+	return st->window_bytes +
+	       (st->last + 1 - st->window) * RAFT_MEMORY_ENTRY;
+}
+
+struct raft_wal *raft_group_hold_wal(struct raft_group *g);
+void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st);
+struct raft_wal *raft_group_take_wal(struct raft_group *g);
+
+/* lookup.c: applied entries for processes, from the memory or the disk */
+int raft_lookup(struct raft_group *g, struct raft_lookup **lp, u64 index,
+		struct raft_entry *e);
+bool raft_lookup_in_memory(const struct raft_group *g, u64 index);
+void raft_lookup_free(struct raft_lookup *l);
+
+#endif /* _RAFT_GROUP_H */

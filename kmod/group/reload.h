@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * reload.h - evicted entries, read from disk for the core.
+ */
+#ifndef _RAFT_GROUP_RELOAD_H
+#define _RAFT_GROUP_RELOAD_H
+
+#include <linux/types.h>
+#include <linux/workqueue.h>
+
+#include "core/raft_core.h"
+
+struct raft_group_priv;
+struct raft_update;
+struct raft_wal_reader;
+
+/**
+ * struct raft_fetch - one request of the core, and its answer
+ * @g: the group
+ * @wanted: [owner] the core has asked, and @work is not queued yet
+ * @done: the answer is complete; @work stores it with release, the owner acquires it
+ * @id: number of the request
+ * @first: index of the first entry
+ * @n: number of entries wanted
+ * @bytes: bytes of commands wanted, at most
+ * @got: number of @entries, each with a reference to its payload
+ * @got_bytes: bytes of their commands
+ * @rd: [work] the reader, made at its first use
+ * @work: reads the entries
+ * @entries: the answer
+ *
+ * The owner has @id to @got_bytes and @entries until it queues @work, and again after @done.
+ * In between they belong to @work.
+ */
+struct raft_fetch {
+	struct raft_group *g;
+	bool wanted;
+	bool done;
+	u64 id;
+	u64 first;
+	u32 n;
+	u32 bytes;
+	u32 got;
+	u32 got_bytes;
+	struct raft_wal_reader *rd;
+	struct work_struct work;
+	struct raft_entry *entries;
+};
+
+void raft_fetch_init(struct raft_fetch *f, struct raft_group *g);
+void raft_fetch_stop(struct raft_fetch *f);
+void raft_fetch_update(struct raft_group_priv *p, const struct raft_update *up);
+bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev);
+void raft_fetch_stepped(struct raft_group_priv *p);
+void raft_fetch_start(struct raft_group_priv *p);
+
+#endif /* _RAFT_GROUP_RELOAD_H */

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * snapshot.h - snapshots, as far as the owner thread handles them.
+ *
+ * snapshot_events.c  between the core and the files (snapshot/)
+ * snapshot_policy.c  asks the state machine for a snapshot, or takes one without it
+ * snapshot_replay.c  the image of an index that has left the memory
+ * snapshot_take.c    takes a snapshot: raft_snapshot_take() in raft_group.h
+ */
+#ifndef _RAFT_GROUP_SNAPSHOT_H
+#define _RAFT_GROUP_SNAPSHOT_H
+
+#include <linux/types.h>
+#include <linux/workqueue.h>
+
+struct raft_group;
+struct raft_group_priv;
+struct raft_event;
+struct raft_update;
+
+/**
+ * struct raft_policy - the snapshots that the kernel takes by itself
+ * @work: takes one
+ * @at: not before this, jiffies; READ_ONCE()
+ * @full: the log had no room for a proposal; the owner sets it, @work takes it
+ */
+struct raft_policy {
+	struct work_struct work;
+	u64 at;
+	bool full;
+};
+
+/* snapshot_events.c: the owner thread */
+void raft_snapshot_update(struct raft_group_priv *p,
+			  const struct raft_update *up);
+void raft_snapshot_send_part(struct raft_group_priv *p);
+bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
+void raft_snapshot_stepped(const struct raft_event *ev);
+
+/* snapshot_policy.c: the owner thread, but for the first and the last */
+void raft_policy_init(struct raft_policy *policy);
+void raft_snapshot_policy(struct raft_group_priv *p);
+bool raft_snapshot_makes_room(struct raft_group_priv *p);
+bool raft_policy_is_busy(struct raft_policy *policy);
+void raft_policy_stop(struct raft_policy *policy);
+
+/* snapshot_replay.c: the thread that takes a snapshot */
+int raft_snapshot_replay(struct raft_group *g, u64 index, u8 *meta, u32 *len,
+			 u64 *term);
+
+#endif /* _RAFT_GROUP_SNAPSHOT_H */

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * snapshot_events.c - between the core and the files of snapshots.
+ *
+ * Hands to the worker (snapshot/queue.c) what an update of the core asks for, and has events
+ * for the core of the worker's news.
+ *
+ * Context: the owner thread.  Nothing here waits.
+ */
+#include <linux/mm.h>
+#include <linux/string.h>
+
+#include "net/raft_net.h"
+#include "owner.h"
+#include "snapshot.h"
+#include "snapshot/raft_snapshot.h"
+
+/* The snapshot of the leader replaces all that was applied here. */
+static void take_replaced(struct raft_group_priv *p, const struct raft_update *up)
+{
+	raft_say(&p->say, LOGLEVEL_INFO,
+		 "%s: node %u got a snapshot up to entry %llu from its leader\n",
+		 p->g->params.ioc.name, p->g->params.ioc.node_id,
+		 up->snapshot.index);
+	raft_propose_installed(&p->requests);
+	p->changed = true;
+}
+
+/**
+ * raft_snapshot_update() - do what an update asks for
+ * @p: the group
+ * @up: the update, with RAFT_UP_SNAPSHOT, RAFT_UP_CHUNK or RAFT_UP_INSTALL
+ */
+void raft_snapshot_update(struct raft_group_priv *p,
+			  const struct raft_update *up)
+{
+	struct raft_snapshots *s = p->g->snapshots;
+
+	if (up->flags & RAFT_UP_SNAPSHOT)
+		take_replaced(p, up);
+	if (up->flags & RAFT_UP_CHUNK)
+		raft_snapshot_store(s, &up->snapshot, up->chunk.offset,
+				    p->owner->msg->entries[0].payload);
+	if (up->flags & RAFT_UP_INSTALL)
+		raft_snapshot_install(s, &up->snapshot);
+}
+
+/**
+ * raft_snapshot_send_part() - send a part that the worker has read
+ * @p: the group
+ *
+ * One part in a pass: messages that come, and deadlines, must not wait for more than its
+ * datagrams (trap 52).
+ */
+void raft_snapshot_send_part(struct raft_group_priv *p)
+{
+	struct raft_snapshot_part *part;
+	bool more;
+
+	if (!p->g->snapshots)
+		return;
+	part = raft_snapshot_ready(p->g->snapshots, &more);
+	if (!part)
+		return;
+	raft_net_send_chunk(&p->link, &part->m, part->payload);
+	raft_snapshot_part_free(part);
+	if (more)
+		raft_served_look(&p->served);
+}
+
+/**
+ * raft_snapshot_next() - the next event that the worker has for the core
+ * @p: the group
+ * @ev: filled in
+ *
+ * Return: false if there is none.
+ */
+bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev)
+{
+	struct raft_snapshot_done done;
+	struct raft_snapshot bad;
+
+	if (!p->g->snapshots ||
+	    !raft_snapshot_news(p->g->snapshots, &done, &bad))
+		return false;
+	memset(ev, 0, sizeof(*ev));
+	if (bad.index) {
+		ev->type = RAFT_EV_SNAPSHOT_DAMAGED;
+		ev->snapshot = bad;
+	} else if (done.stored) {
+		ev->type = RAFT_EV_STORED;
+		ev->stored.of = done.of;
+		ev->stored.bytes = done.bytes;
+	} else {
+		ev->type = RAFT_EV_INSTALLED;
+		ev->installed.of = done.of;
+		ev->installed.meta = done.meta;
+		ev->installed.len = done.len;
+	}
+	return true;
+}
+
+/**
+ * raft_snapshot_stepped() - the core was stepped with an event of raft_snapshot_next()
+ * @ev: the event
+ */
+void raft_snapshot_stepped(const struct raft_event *ev)
+{
+	if (ev->type == RAFT_EV_INSTALLED)
+		kvfree(ev->installed.meta);
+}

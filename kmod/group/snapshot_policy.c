@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * snapshot_policy.c - asks the state machine for a snapshot, or takes one without it.
+ *
+ * The state machine is asked for a snapshot when
+ *
+ *   - a part of the log is in use: the setting "snapshot_at"
+ *   - the last snapshot is damaged, here or at a member that needs it
+ *
+ * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
+ * either.  There the kernel takes the snapshot itself, bare or with an empty state.
+ *
+ * And the operator is told, once, of a log that is full.
+ *
+ * Context: the owner thread, unless said otherwise.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/jiffies.h>
+#include <linux/math64.h>
+
+#include "owner.h"
+#include "snapshot.h"
+#include "snapshot/raft_snapshot.h"
+#include "wal/raft_wal.h"
+
+#define RETRY	(10 * HZ)	/* after a snapshot that failed */
+
+#define SLACK	(256 * 1024)	/* bytes, about those between two marks of the log */
+
+/* Percent of the log in use. */
+static u64 log_percent(const struct raft_wal_stat *st)
+{
+	if (st->size < 100)
+		return 0;
+	return 100 - min_t(u64, 100,
+			   div64_u64(st->room, div64_u64(st->size, 100)));
+}
+
+/* Would a new snapshot have enough that the last one has not? */
+static bool is_worth(const struct raft_status *st)
+{
+	return st->applied - st->snapshot > (st->applied - st->first) / 4;
+}
+
+/* Its own snapshot is lost: another node has to send one before this node can take any. */
+static bool is_lost(const struct raft_status *st)
+{
+	return st->wants > st->snapshot;
+}
+
+/* A node that lacks commands will be a witness, also before it is told so. */
+static bool is_witness(const struct raft_status *st)
+{
+	u64 bare = READ_ONCE(st->bare);
+
+	return READ_ONCE(st->flags) & RAFT_MEMBER_WITNESS ||
+	       (bare && bare <= READ_ONCE(st->applied));
+}
+
+static bool is_retained(const struct raft_ioc_start *now)
+{
+	return now->retain_entries || now->retain_bytes;
+}
+
+/*
+ * Cut when there are twice as many entries as are to stay.  Each cut costs some writes that
+ * those of the log wait for, so it must not come with each entry.
+ */
+static bool too_many(const struct raft_status *st, u64 retain)
+{
+	u64 held = st->applied + 1 - st->first;
+
+	return retain && held > retain && held - retain > retain + 64;
+}
+
+/* Twice as many bytes would need much room, so a quarter more is enough. */
+static bool too_much(const struct raft_wal_stat *st, u64 retain)
+{
+	return retain && st->size > retain &&
+	       st->size - st->room > retain + retain / 4 + 2 * SLACK;
+}
+
+static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
+{
+	const char *name = p->g->params.ioc.name;
+
+	if (!raft_full_turned(&p->full, raft_wal_room(p->g->wal), st->size))
+		return;
+	if (p->full.told)
+		raft_say(&p->say, LOGLEVEL_WARNING,
+			 "%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
+			 name, p->g->params.ioc.node_id);
+	else
+		raft_say(&p->say, LOGLEVEL_INFO,
+			 "%s: the log of node %u has room again\n", name,
+			 p->g->params.ioc.node_id);
+}
+
+/**
+ * raft_snapshot_policy() - is it time for a snapshot?
+ * @p: the group; @p->st is its status
+ *
+ * Call it before the publication, which tells what is wanted.
+ */
+void raft_snapshot_policy(struct raft_group_priv *p)
+{
+	const struct raft_ioc_start *now = &p->g->settings;
+	struct raft_snapshots *s = p->g->snapshots;
+	const struct raft_status *st = &p->st;
+	bool wanted = false, here = false;
+	struct raft_wal_stat wal;
+	u64 percent;
+
+	/* The log is gone with a group that stops. */
+	if (!p->attached || !p->g->wal || st->failed)
+		return;
+	raft_wal_stat(p->g->wal, &wal);
+	percent = log_percent(&wal);
+	tell_full(p, &wal);
+	if (!s)
+		return;
+	if (now->snapshot_at < 100 && percent >= now->snapshot_at)
+		wanted = is_worth(st);
+	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
+		wanted = st->applied > st->snapshot;
+	if (is_lost(st))
+		return;
+	if (is_witness(st))
+		here = wanted || READ_ONCE(p->policy.full);
+	else if (is_retained(now))
+		here = wanted || READ_ONCE(p->policy.full) ||
+		       too_many(st, now->retain_entries) ||
+		       too_much(&wal, now->retain_bytes);
+	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
+		queue_work(s->wq, &p->policy.work);
+	wanted &= !is_witness(st) && !is_retained(now);
+	if (wanted == s->wanted)
+		return;
+	WRITE_ONCE(s->wanted, wanted);
+	p->changed = true;
+}
+
+/**
+ * raft_snapshot_makes_room() - the log is full: does the kernel cut it by itself?
+ * @p: the group; a publication must follow
+ *
+ * If so it happens soon, whatever the settings say of a log that is not full.
+ *
+ * Return: false also if the last try failed a moment ago.
+ */
+bool raft_snapshot_makes_room(struct raft_group_priv *p)
+{
+	if (!p->g->snapshots || is_lost(&p->st) ||
+	    !(is_witness(&p->st) || is_retained(&p->g->settings)) ||
+	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
+		return false;
+	WRITE_ONCE(p->policy.full, true);
+	return true;
+}
+
+/*
+ * How many entries up to @index stay.  Half of them go if the log is @full, or so full that
+ * "snapshot_at" asks for a snapshot.
+ */
+static u64 keep_of(struct raft_group *g, u64 index, bool full)
+{
+	struct raft_wal_stat wal;
+	struct raft_ioc_start now;
+	u64 keep = U64_MAX, before;
+
+	raft_group_settings(g, &now);
+	raft_group_wal_stat(g, &wal);
+	if (now.retain_entries)
+		keep = now.retain_entries;
+	if (now.retain_bytes) {
+		before = raft_group_wal_before(g, now.retain_bytes);
+		keep = min(keep, index - min(index, before));
+	}
+	if (full || (now.snapshot_at < 100 && log_percent(&wal) >= now.snapshot_at))
+		keep = min(keep, (index + 1 - READ_ONCE(g->pub.st.first)) / 2);
+	return keep;
+}
+
+/* A snapshot that replaces a damaged or an old one must reach at least to this index. */
+static u64 useful_from(struct raft_group *g)
+{
+	u64 last = READ_ONCE(g->pub.st.snapshot);
+
+	return max(READ_ONCE(g->pub.st.asked),
+		   READ_ONCE(g->snapshots->damaged) ? last + 1 : 0);
+}
+
+/*
+ * Take a snapshot that ends where the entries that stay begin.  After a restart only entries
+ * after the snapshot can be read, for it is not known which earlier ones were copies.  So a
+ * snapshot of all that is applied would hide the entries that stay.
+ *
+ * An earlier index may be out of reach: its image follows from a snapshot that is damaged, or
+ * the members at that index are not known.  Then take all that is applied.
+ */
+static int take_empty(struct raft_group *g, bool full)
+{
+	u64 applied = raft_group_applied(g), keep = keep_of(g, applied, full);
+	u64 stay = applied - min(applied, keep), bytes;
+	u64 index = min(applied, max(stay, useful_from(g)));
+	int err;
+
+	if (!index)
+		return 0;
+	err = raft_snapshot_take(g, NULL, index, index - stay, &bytes);
+	if (index < applied &&
+	    (err == -EINVAL || err == -EIO || err == -ENODATA))
+		err = raft_snapshot_take(g, NULL, applied, applied - stay, &bytes);
+	return err;
+}
+
+/* Context: a worker, may sleep. */
+static void policy_work(struct work_struct *work)
+{
+	struct raft_policy *policy = container_of(work, struct raft_policy, work);
+	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
+	bool full = xchg(&policy->full, false);
+	u64 bytes;
+	int err;
+
+	if (is_witness(&g->pub.st))
+		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
+	else
+		err = take_empty(g, full);
+	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
+	if (!err || err == -ECANCELED ||
+	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
+		return;
+	WRITE_ONCE(policy->at, get_jiffies_64() + RETRY);
+	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d): trying again in 10 seconds\n",
+			    g->params.ioc.name, g->params.ioc.node_id, err);
+}
+
+/**
+ * raft_policy_init() - nothing is taken yet
+ * @policy: zeroed
+ *
+ * Context: any.
+ */
+void raft_policy_init(struct raft_policy *policy)
+{
+	INIT_WORK(&policy->work, policy_work);
+}
+
+/**
+ * raft_policy_is_busy() - is a snapshot being taken?
+ * @policy: the policy
+ *
+ * Return: true if so: the worker waits for the owner thread.
+ */
+bool raft_policy_is_busy(struct raft_policy *policy)
+{
+	return work_busy(&policy->work) & WORK_BUSY_RUNNING;
+}
+
+/**
+ * raft_policy_stop() - take no snapshot any more
+ * @policy: of a group that its owner does not know any more
+ *
+ * Context: may sleep as long as a write does.
+ */
+void raft_policy_stop(struct raft_policy *policy)
+{
+	cancel_work_sync(&policy->work);
+}

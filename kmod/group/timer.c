@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * timer.c - the deadline of a group: an hrtimer that wakes the owner thread.
+ *
+ * Each heartbeat moves a follower's deadline, and to set an hrtimer each time is expensive.
+ * So the hrtimer is set again only for an earlier deadline.  If it fires too early, it
+ * continues to the deadline by itself and wakes nobody.
+ *
+ * The callback runs in hard interrupt context, so that a busy softirq does not delay it.  It
+ * takes no lock but the timer's own, sends nothing and allocates nothing (trap 55).
+ */
+#include <linux/ktime.h>
+#include <linux/limits.h>
+
+#include "compat.h"
+#include "lib/thread.h"
+#include "timer.h"
+
+/* Before the deadline the hrtimer continues to it, unless the owner has just set it. */
+static bool fired_early(struct raft_timer *t, u64 now)
+{
+	if (now >= t->deadline)
+		return false;
+	if (!hrtimer_is_queued(&t->hrtimer) && t->deadline <= KTIME_MAX)
+		hrtimer_set_expires(&t->hrtimer, ns_to_ktime(t->deadline));
+	return true;
+}
+
+static enum hrtimer_restart timer_fired(struct hrtimer *hrtimer)
+{
+	struct raft_timer *t = container_of(hrtimer, struct raft_timer,
+					    hrtimer);
+	u64 deadline, now = ktime_get_ns();
+	bool early;
+
+	raw_spin_lock(&t->lock);
+	deadline = t->deadline;
+	early = fired_early(t, now);
+	raw_spin_unlock(&t->lock);
+	if (early)
+		return deadline > KTIME_MAX ? HRTIMER_NORESTART :
+					      HRTIMER_RESTART;
+	/* Pairs with READ_ONCE() in publish.c; an old value does no harm. */
+	if (now - deadline > t->late_max)
+		WRITE_ONCE(t->late_max, now - deadline);
+	raft_served_wake(t->served);
+	return HRTIMER_NORESTART;
+}
+
+/* The thread of @served must live until raft_timer_stop(). */
+void raft_timer_init(struct raft_timer *t, struct raft_served *served)
+{
+	t->served = served;
+	raw_spin_lock_init(&t->lock);
+	t->deadline = U64_MAX;
+	t->late_max = 0;
+	hrtimer_setup(&t->hrtimer, timer_fired, CLOCK_MONOTONIC,
+		      HRTIMER_MODE_ABS_HARD);
+}
+
+/* In the owner thread.  @deadline is ns on CLOCK_MONOTONIC, U64_MAX for never. */
+void raft_timer_arm(struct raft_timer *t, u64 deadline)
+{
+	unsigned long flags;
+
+	/* The hrtimer is set for this deadline, or has fired for it. */
+	if (deadline == t->deadline)
+		return;
+	raw_spin_lock_irqsave(&t->lock, flags);
+	t->deadline = deadline;
+	if (deadline <= KTIME_MAX &&
+	    (!hrtimer_is_queued(&t->hrtimer) ||
+	     (u64)ktime_to_ns(hrtimer_get_expires(&t->hrtimer)) > deadline))
+		hrtimer_start(&t->hrtimer, ns_to_ktime(deadline),
+			      HRTIMER_MODE_ABS_HARD);
+	raw_spin_unlock_irqrestore(&t->lock, flags);
+}
+
+/* May sleep.  No callback runs after this (trap 58), if the owner no longer arms the timer. */
+void raft_timer_stop(struct raft_timer *t)
+{
+	hrtimer_cancel(&t->hrtimer);
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * update.c - carries out the update of a core's step: messages, writes, answers.
+ *
+ * All of it runs in the owner thread, right after the step.  Never steps the core, and never
+ * waits: what takes time is handed to the log, to the network or to a worker.
+ */
+#include <linux/ktime.h>
+
+#include "compat.h"
+#include "net/raft_net.h"
+#include "owner.h"
+#include "snapshot.h"
+#include "snapshot/raft_snapshot.h"
+#include "trace.h"
+#include "update.h"
+
+static const char *name_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.name;
+}
+
+static u32 id_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.node_id;
+}
+
+static void take_applied(struct raft_group_priv *p, const struct raft_update *up)
+{
+	const struct raft_repeated *copy;
+	const struct raft_entry *e;
+	u32 n = 0;
+	u64 i;
+
+	for (i = up->applied_first; i <= up->applied_last; i++) {
+		e = raft_entry_at(p->core, i);
+		if (!e)
+			continue;
+		copy = n < up->n_repeated && up->repeated[n].index == i ?
+		       &up->repeated[n++] : NULL;
+		if (copy)
+			trace_raft_repeated(name_of(p), id_of(p), e, copy);
+		raft_propose_applied(&p->requests, i, e, copy);
+	}
+	raft_propose_room(&p->requests);
+}
+
+static void take_failure(struct raft_group_priv *p)
+{
+	p->changed = true;
+	raft_status(p->core, &p->st);
+	raft_say(&p->say, LOGLEVEL_ERR,
+		 "%s: node %u has failed (%s, error %d) and takes no further part. Its data is kept: mend the cause, then stop and start the node\n",
+		 name_of(p), id_of(p), raft_fail_name(p->st.failed),
+		 p->st.error);
+	raft_requests_fail(&p->requests);
+}
+
+static void take_config(struct raft_group_priv *p)
+{
+	trace_raft_config(name_of(p), id_of(p), raft_membership(p->core));
+	raft_link_configure(&p->link, raft_contacts(p->core));
+	p->changed = true;
+	/* Who was no member may propose now. */
+	raft_propose_room(&p->requests);
+}
+
+static void take_incarnation(struct raft_group_priv *p,
+			     const struct raft_update *up)
+{
+	raft_say(&p->say, LOGLEVEL_NOTICE,
+		 "%s: node %u: the other nodes ignore this boot, so it goes on as boot %llu\n",
+		 name_of(p), id_of(p), up->incarnation);
+	p->link.incarnation = up->incarnation;
+	/* Pairs with READ_ONCE() where it is shown. */
+	WRITE_ONCE(p->g->incarnation, up->incarnation);
+	/* The boot, then the numbers of its proposals: pairs with raft_wait_vain(). */
+	smp_wmb();
+	/* Before one of them is told its number: those of the last boot were higher. */
+	spin_lock(&p->g->pub_lock);
+	WRITE_ONCE(p->g->pub.applied_serial, 0);
+	spin_unlock(&p->g->pub_lock);
+	raft_propose_forgotten(&p->requests);
+}
+
+/* Parts of a snapshot: a worker reads their bytes, then they are sent. */
+static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
+{
+	u32 i;
+
+	for (i = 0; i < up->n_msgs; i++)
+		if (raft_net_is_chunk(&up->msgs[i]) &&
+		    !raft_snapshot_post(p->g->snapshots, &up->msgs[i]))
+			raft_net_lost(&p->link, RAFT_DROP_NOMEM, 1);
+}
+
+/**
+ * raft_update_full - an entry found no room in the log
+ * @p: the group
+ *
+ * It need not be a proposal of this node: a node that only follows fills up, too.
+ *
+ * Return: true if the kernel cuts the log by itself, soon.
+ */
+bool raft_update_full(struct raft_group_priv *p)
+{
+	p->dirty = true;
+	if (raft_snapshot_makes_room(p))
+		return true;
+	/* Less than the step had, if it appended others; never what has become free since. */
+	raft_full_refused(&p->full, min(p->step_room, raft_wal_room(p->g->wal)));
+	return false;
+}
+
+/* What goes to disks, to other nodes and to workers. */
+static void send_out(struct raft_group_priv *p, const struct raft_update *up)
+{
+	raft_net_send(&p->link, up);
+	post_chunks(p, up);
+	if (up->flags & RAFT_UP_PERSIST) {
+		raft_net_flush(p->owner->ep);
+		trace_raft_persist(name_of(p), id_of(p), &up->persist);
+		raft_wal_submit(p->g->wal, p->core, &up->persist);
+	}
+	if (up->flags & (RAFT_UP_SNAPSHOT | RAFT_UP_CHUNK | RAFT_UP_INSTALL))
+		raft_snapshot_update(p, up);
+}
+
+/* What callers wait for. */
+static void answer_callers(struct raft_group_priv *p, const struct raft_update *up)
+{
+	struct raft_requests *rq = &p->requests;
+
+	if (up->flags & RAFT_UP_APPLIED)
+		take_applied(p, up);
+	raft_reader_decided(rq, up);
+	raft_order_decided(rq, up);
+	/* A new leader may have room. */
+	if (up->flags & RAFT_UP_STATE)
+		raft_propose_room(rq);
+}
+
+/**
+ * raft_update_execute - carry out what a step asks for
+ * @p: the group
+ * @up: the update
+ *
+ * In the order that core/raft_core.h gives.
+ */
+void raft_update_execute(struct raft_group_priv *p, const struct raft_update *up)
+{
+	if (up->flags & RAFT_UP_INCARNATION)
+		take_incarnation(p, up);
+	if (up->flags & RAFT_UP_CONFIG)
+		take_config(p);
+	send_out(p, up);
+	answer_callers(p, up);
+	if (up->flags & RAFT_UP_FAILED)
+		take_failure(p);
+	if (up->flags & RAFT_UP_FETCH)
+		raft_fetch_update(p, up);
+	if (up->flags & RAFT_UP_FULL)
+		raft_update_full(p);
+	if (up->flags & RAFT_UP_STATE)
+		p->changed = true;
+	if (up->flags)
+		p->dirty = true;
+	p->deadline = up->deadline;
+	p->again = up->flags & RAFT_UP_AGAIN;
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * view.c - reads the entries and the published state of a group, in any thread.
+ *
+ * Any thread with a reference on the group calls these, at any time in the group's life.
+ * None waits for the owner thread.
+ */
+#include <linux/rcupdate.h>
+#include <linux/spinlock.h>
+
+#include "lib/payload.h"
+#include "owner.h"
+#include "raft_group.h"
+#include "wal/raft_wal.h"
+
+/**
+ * raft_group_ended - does a group still serve?
+ * @g: the group
+ *
+ * Without a lock: whoever waits on @g->wait is woken after a change.
+ *
+ * Context: any.
+ * Return: 0, -ECANCELED if it was stopped, -EIO if it failed.
+ */
+int raft_group_ended(const struct raft_group *g)
+{
+	if (READ_ONCE(g->stopping))
+		return -ECANCELED;
+	if (READ_ONCE(g->pub.st.failed))
+		return -EIO;
+	return 0;
+}
+
+/**
+ * raft_group_entry - read an entry that is applied
+ * @g: the group
+ * @index: its index
+ * @e: a copy; its payload is a reference that the caller puts
+ *
+ * Applied entries never change.  They go by compaction, when a snapshot replaces
+ * them, and when they are too many: first @g->floor or @g->window is raised, then
+ * after a grace period the memory is given back.  So no lock is needed.
+ *
+ * Context: any; the caller holds a reference on @g.
+ * Return: 0, -ENOENT if @index is not applied or not in the log, -ENODATA if it is
+ *	on disk only: raft_lookup().
+ */
+int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
+{
+	const struct raft_entry *found = NULL;
+	int err = -ENOENT;
+
+	/* raft_group_applied() pairs with publish.c. */
+	if (!index || index > raft_group_applied(g))
+		return -ENOENT;
+	rcu_read_lock();
+	/* Pair with raft_snapshots_floor(), evict.c: nothing goes before we leave. */
+	if (index >= READ_ONCE(g->floor)) {
+		err = -ENODATA;
+		if (index >= READ_ONCE(g->window))
+			found = raft_entry_at(g->priv->core, index);
+	}
+	if (found) {
+		*e = *found;
+		raft_payload_get(e->payload);
+		err = 0;
+	}
+	rcu_read_unlock();
+	return err;
+}
+
+/**
+ * raft_group_can_propose - would a proposal be taken now?
+ * @g: the group
+ *
+ * Return: true if so, as far as one can tell without asking.
+ */
+bool raft_group_can_propose(const struct raft_group *g)
+{
+	return !READ_ONCE(g->stopping) && !READ_ONCE(g->pub.st.failed) &&
+	       READ_ONCE(g->pub.st.member) && !READ_ONCE(g->requests->full);
+}
+
+/**
+ * raft_group_published - copy what the owner published last
+ * @g: the group
+ * @pub: filled in
+ *
+ * Context: any but interrupts.
+ */
+void raft_group_published(struct raft_group *g, struct raft_published *pub)
+{
+	spin_lock(&g->pub_lock);
+	*pub = g->pub;
+	spin_unlock(&g->pub_lock);
+}
+
+/**
+ * raft_group_settings - copy the settings in force
+ * @g: the group
+ * @now: filled in: as RAFT_IOC_START would have them; no default is left 0
+ *
+ * Context: any but interrupts.
+ */
+void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now)
+{
+	spin_lock(&g->pub_lock);
+	*now = g->settings;
+	spin_unlock(&g->pub_lock);
+	now->heartbeat_ms = raft_params_heartbeat(now);
+}
+
+/**
+ * raft_group_hold_wal - have the log stay open for a read
+ * @g: the group
+ *
+ * Context: any but interrupts.
+ * Return: the log, for raft_wal_release(); NULL if the group has stopped.
+ */
+struct raft_wal *raft_group_hold_wal(struct raft_group *g)
+{
+	struct raft_wal *wal;
+
+	spin_lock(&g->pub_lock);
+	wal = g->wal;
+	if (wal)
+		raft_wal_hold(wal);
+	spin_unlock(&g->pub_lock);
+	return wal;
+}
+
+/**
+ * raft_group_wal_stat - counters of the log, also of a group that has stopped
+ * @g: the group
+ * @st: filled in
+ *
+ * Context: any but interrupts.
+ */
+void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st)
+{
+	spin_lock(&g->pub_lock);
+	if (g->wal)
+		raft_wal_stat(g->wal, st);
+	else
+		*st = g->priv->wal_last;
+	spin_unlock(&g->pub_lock);
+}
+
+/**
+ * raft_group_wal_before - raft_wal_before() of a group that may have stopped
+ * @g: the group
+ * @bytes: that are to stay in the log
+ *
+ * Context: any but interrupts.
+ * Return: an index, 0: nothing is so far back.
+ */
+u64 raft_group_wal_before(struct raft_group *g, u64 bytes)
+{
+	u64 index = 0;
+
+	spin_lock(&g->pub_lock);
+	if (g->wal)
+		index = raft_wal_before(g->wal, bytes);
+	spin_unlock(&g->pub_lock);
+	return index;
+}

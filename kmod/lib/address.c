@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * address.c - the address of a member, for users, for the log and for the network.
+ *
+ * Owns the meaning of the RAFT_ADDR_BYTES that the core carries for each member.  They
+ * come over the network or from a disk, so they are checked like those of a user.
+ * Any thread may call it.  It takes no lock and changes only its arguments.
+ */
+#include <linux/errno.h>
+#include <linux/in.h>
+#include <linux/in6.h>
+#include <linux/inetdevice.h>
+#include <linux/socket.h>
+#include <linux/string.h>
+#include <net/ipv6.h>
+
+#include <kunit/visibility.h>
+
+#include "address.h"
+#include "core/raft_core.h"
+#include "../uapi/linux/raft.h"
+
+/**
+ * struct addr_wire - an address in a configuration
+ * @family: ADDR_IP4 or ADDR_IP6, not AF_*, whose numbers are Linux's own
+ * @port: UDP port
+ * @scope_id: interface index of a link-local IPv6 address, else 0
+ * @addr: in network byte order; IPv4 in the first four bytes
+ */
+struct addr_wire {
+	__le16 family;
+	__le16 port;
+	__le32 scope_id;
+	u8 addr[16];
+};
+
+static_assert(sizeof(struct addr_wire) == RAFT_ADDR_BYTES);
+
+#define ADDR_IP4	4
+#define ADDR_IP6	6
+
+static const char *raft_params_ipv4(const struct raft_ioc_member *m)
+{
+	__be32 addr;
+
+	memcpy(&addr, m->addr, sizeof(addr));
+	if (memchr_inv(m->addr + sizeof(addr), 0,
+		       sizeof(m->addr) - sizeof(addr)))
+		return "addr: bytes behind an IPv4 address are not 0";
+	if (m->scope_id)
+		return "scope_id: not 0 with IPv4";
+	if (!m->addr[0] || ipv4_is_multicast(addr) || ipv4_is_lbcast(addr))
+		return "addr: not a unicast address";
+	return NULL;
+}
+
+static const char *raft_params_ipv6(const struct raft_ioc_member *m)
+{
+	struct in6_addr addr;
+	bool local;
+
+	memcpy(&addr, m->addr, sizeof(addr));
+	if (ipv6_addr_any(&addr) || ipv6_addr_is_multicast(&addr))
+		return "addr: not a unicast address";
+	if (ipv6_addr_v4mapped(&addr))
+		return "addr: an IPv4 address in IPv6 (use AF_INET)";
+	local = addr.s6_addr[0] == 0xfe && (addr.s6_addr[1] & 0xc0) == 0x80;
+	if (local && !m->scope_id)
+		return "scope_id: a link-local address needs its interface";
+	if (!local && m->scope_id)
+		return "scope_id: not 0 without a link-local address";
+	if (m->scope_id > INT_MAX)
+		return "scope_id: no such interface index";
+	return NULL;
+}
+
+/**
+ * raft_params_member() - check one member by itself
+ * @m: what the user gave
+ *
+ * Return: NULL, or what is wrong.
+ */
+const char *raft_params_member(const struct raft_ioc_member *m)
+{
+	if (!m->id)
+		return "id: 0";
+	if (m->flags & ~(RAFT_MEMBER_LEARNER | RAFT_MEMBER_WITNESS))
+		return "flags: unknown flag";
+	if (m->flags == (RAFT_MEMBER_LEARNER | RAFT_MEMBER_WITNESS))
+		return "flags: a learner and a witness";
+	if (!m->port)
+		return "port: 0";
+	if (m->family == AF_INET)
+		return raft_params_ipv4(m);
+	if (m->family == AF_INET6)
+		return raft_params_ipv6(m);
+	return "family: neither AF_INET nor AF_INET6";
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_member);
+
+/**
+ * raft_addr_encode() - from a member as users give it
+ * @addr: filled in, RAFT_ADDR_BYTES
+ * @m: the member, checked
+ */
+void raft_addr_encode(u8 *addr, const struct raft_ioc_member *m)
+{
+	struct addr_wire w = {
+		.family = cpu_to_le16(m->family == AF_INET6 ? ADDR_IP6 :
+							      ADDR_IP4),
+		.port = cpu_to_le16(m->port),
+		.scope_id = cpu_to_le32(m->scope_id),
+	};
+
+	memcpy(w.addr, m->addr, sizeof(w.addr));
+	memcpy(addr, &w, sizeof(w));
+}
+
+/**
+ * raft_addr_decode() - to a member as users see it
+ * @m: @m->id is set; the address is filled in, all zero if it is not usable
+ * @addr: RAFT_ADDR_BYTES of a configuration
+ *
+ * Return: 0, or -EINVAL: nobody can be reached there.
+ */
+int raft_addr_decode(struct raft_ioc_member *m, const u8 *addr)
+{
+	struct addr_wire w;
+	u32 id = m->id;
+
+	memcpy(&w, addr, sizeof(w));
+	memset(m, 0, sizeof(*m));
+	m->id = id;
+	switch (le16_to_cpu(w.family)) {
+	case ADDR_IP4:
+		m->family = AF_INET;
+		break;
+	case ADDR_IP6:
+		m->family = AF_INET6;
+		break;
+	default:
+		return -EINVAL;
+	}
+	m->port = le16_to_cpu(w.port);
+	m->scope_id = le32_to_cpu(w.scope_id);
+	memcpy(m->addr, w.addr, sizeof(m->addr));
+	if (!raft_params_member(m))
+		return 0;
+	memset(m, 0, sizeof(*m));
+	m->id = id;
+	return -EINVAL;
+}
+
+/**
+ * raft_addr_sockaddr() - what the network takes
+ * @ss: filled in
+ * @m: a member with an address
+ *
+ * Return: bytes of @ss in use, 0 if @m has no usable address.
+ */
+int raft_addr_sockaddr(struct sockaddr_storage *ss,
+		       const struct raft_ioc_member *m)
+{
+	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)ss;
+	struct sockaddr_in *in = (struct sockaddr_in *)ss;
+
+	memset(ss, 0, sizeof(*ss));
+	switch (m->family) {
+	case AF_INET:
+		in->sin_family = AF_INET;
+		in->sin_port = htons(m->port);
+		memcpy(&in->sin_addr, m->addr, sizeof(in->sin_addr));
+		return sizeof(*in);
+	case AF_INET6:
+		in6->sin6_family = AF_INET6;
+		in6->sin6_port = htons(m->port);
+		in6->sin6_scope_id = m->scope_id;
+		memcpy(&in6->sin6_addr, m->addr, sizeof(in6->sin6_addr));
+		return sizeof(*in6);
+	default:
+		return 0;
+	}
+}

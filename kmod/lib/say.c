@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * say.c - messages of the owner thread in the kernel log, which a worker prints.
+ *
+ * Owns the lines and how often a sentence is repeated: each group has limits of its own, so
+ * that noise in one hides nothing of another.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/kernel.h>
+#include <linux/printk.h>
+#include <linux/ratelimit.h>
+
+#include "say.h"
+#include "thread.h"
+
+static void print_line(int level, const char *text)
+{
+	switch (level) {
+	case LOGLEVEL_ERR:
+		pr_err("%s", text);
+		break;
+	case LOGLEVEL_WARNING:
+		pr_warn("%s", text);
+		break;
+	case LOGLEVEL_NOTICE:
+		pr_notice("%s", text);
+		break;
+	default:
+		pr_info("%s", text);
+	}
+}
+
+static void print(struct raft_say *s)
+{
+	/* Pairs with smp_store_release() in add(): first the line. */
+	u32 i = s->printed, said = smp_load_acquire(&s->said);
+	int lost = atomic_xchg(&s->lost, 0);
+
+	for (; i != said; i++)
+		print_line(s->line[i % RAFT_SAY_LINES].level,
+			   s->line[i % RAFT_SAY_LINES].text);
+	/* Pairs with smp_load_acquire() in add(): the lines are free. */
+	smp_store_release(&s->printed, i);
+	if (lost)
+		pr_warn("%d messages are missing here: there were too many at once\n",
+			lost);
+}
+
+static void say_work(struct work_struct *work)
+{
+	print(container_of(work, struct raft_say, work));
+}
+
+/**
+ * raft_say_init - nothing is said
+ * @s: zeroed
+ *
+ * Context: any.
+ */
+void raft_say_init(struct raft_say *s)
+{
+	INIT_WORK(&s->work, say_work);
+	ratelimit_default_init(&s->topic[RAFT_SAY_TOPICS - 1].limit);
+}
+
+/**
+ * raft_say_end - print the remaining messages
+ * @s: gets no more messages
+ *
+ * Context: may sleep.
+ */
+void raft_say_end(struct raft_say *s)
+{
+	cancel_work_sync(&s->work);
+	print(s);
+}
+
+static __printf(3, 0) void add(struct raft_say *s, int level, const char *fmt,
+			       va_list args)
+{
+	u32 i = s->said % RAFT_SAY_LINES;
+
+	/* Pairs with smp_store_release() in print(). */
+	if (s->said - smp_load_acquire(&s->printed) == RAFT_SAY_LINES) {
+		atomic_inc(&s->lost);
+		return;
+	}
+	s->line[i].level = level;
+	vscnprintf(s->line[i].text, sizeof(s->line[i].text), fmt, args);
+	/* Pairs with smp_load_acquire() in print(). */
+	smp_store_release(&s->said, s->said + 1);
+	raft_queue_work(&s->work);
+}
+
+/**
+ * raft_say - have a line printed
+ * @s: whose
+ * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
+ * @fmt: as of printk()
+ *
+ * Context: the owner thread.
+ */
+void raft_say(struct raft_say *s, int level, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	add(s, level, fmt, args);
+	va_end(args);
+}
+
+/* Sentences that find no place of their own share the last one. */
+static bool is_due(struct raft_say *s, const char *fmt)
+{
+	int i;
+
+	for (i = 0; i < RAFT_SAY_TOPICS - 1; i++) {
+		if (!s->topic[i].fmt) {
+			s->topic[i].fmt = fmt;
+			ratelimit_default_init(&s->topic[i].limit);
+		}
+		if (s->topic[i].fmt == fmt)
+			break;
+	}
+	return __ratelimit(&s->topic[i].limit);
+}
+
+/**
+ * raft_say_seldom - print a message, unless the same one was printed often in the last seconds
+ * @s: messages of the group
+ * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
+ * @fmt: as of printk(); its address stands for the sentence
+ *
+ * For messages that another node can cause again and again.
+ *
+ * Context: the owner thread.
+ * Return: true if it is printed.
+ */
+bool raft_say_seldom(struct raft_say *s, int level, const char *fmt, ...)
+{
+	va_list args;
+
+	if (!is_due(s, fmt))
+		return false;
+	va_start(args, fmt);
+	add(s, level, fmt, args);
+	va_end(args);
+	return true;
+}

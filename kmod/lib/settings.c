@@ -1,0 +1,479 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * settings.c - the settings of a group, and the checks of what users ask for.
+ *
+ * Owns the limits and defaults of RAFT_IOC_START, _SET and _MEMBERS, and what the core
+ * gets of them.  Any thread may call it.  It takes no lock, prints nothing and changes
+ * only its arguments, so that KUnit can try it all.
+ */
+#include <linux/build_bug.h>
+#include <linux/ctype.h>
+#include <linux/kernel.h>
+#include <linux/string.h>
+#include <linux/time64.h>
+
+#include <kunit/visibility.h>
+
+#include "compat.h"
+#include "address.h"
+#include "core/raft_core.h"
+#include "settings.h"
+
+/*
+ * Bytes of entries in one message.  If one datagram is lost, the whole message is, so a
+ * message should have few of them.  A single command may be larger.
+ */
+#define BATCH_BYTES	(16 * 1024)
+
+/*
+ * Bytes of a snapshot in one message.  Each message costs a wake-up, a read and a sync, so
+ * it is larger than one with entries.  With its header it fits into eight pages in a row.
+ */
+#define CHUNK_BYTES	(31 * 1024)
+
+#define RAFT_START_FLAGS	(RAFT_START_CREATE | RAFT_START_NO_PREVOTE | \
+				 RAFT_START_NO_CHECK_QUORUM | RAFT_START_FRESH | \
+				 RAFT_START_LOST_NOTHING | RAFT_START_SNAPSHOTS | \
+				 RAFT_START_NO_JOIN)
+
+/* Users see only the UAPI header, so its numbers must be those of the core. */
+static_assert(RAFT_NODES_MAX == RAFT_MAX_NODES);
+static_assert(RAFT_COMMAND_MAX == RAFT_MAX_COMMAND);
+/* The limits of MaxInflight and MaxBatch in settings_table.h, which has plain numbers. */
+static_assert(RAFT_MAX_INFLIGHT == 256);
+static_assert(RAFT_MAX_BATCH == 256);
+static_assert(RAFT_ROLE_FOLLOWER == RAFT_FOLLOWER);
+static_assert(RAFT_ROLE_PRECANDIDATE == RAFT_PRECANDIDATE);
+static_assert(RAFT_ROLE_CANDIDATE == RAFT_CANDIDATE);
+static_assert(RAFT_ROLE_LEADER == RAFT_LEADER);
+static_assert(RAFT_ROLE_LEARNER == RAFT_LEARNER);
+static_assert(RAFT_ROLE_WITNESS == RAFT_WITNESS);
+static_assert((int)RAFT_MEMBERS_ADD_LEARNER == RAFT_OP_ADD_LEARNER);
+static_assert((int)RAFT_MEMBERS_ADD_VOTER == RAFT_OP_ADD_VOTER);
+static_assert((int)RAFT_MEMBERS_PROMOTE == RAFT_OP_PROMOTE);
+static_assert((int)RAFT_MEMBERS_DEMOTE == RAFT_OP_DEMOTE);
+static_assert((int)RAFT_MEMBERS_REMOVE == RAFT_OP_REMOVE);
+static_assert((int)RAFT_MEMBERS_ADDRESS == RAFT_OP_ADDRESS);
+static_assert((int)RAFT_MEMBERS_ABORT == RAFT_OP_ABORT);
+static_assert((int)RAFT_MEMBERS_ADD_WITNESS == RAFT_OP_ADD_WITNESS);
+static_assert((int)RAFT_GIVEN_UP_SILENT == RAFT_CHANGE_GIVEN_UP);
+static_assert((int)RAFT_GIVEN_UP_SLOW == RAFT_CHANGE_TOO_SLOW);
+static_assert(RAFT_FAILED_NONE == RAFT_OK);
+static_assert(RAFT_FAILED_DISK == RAFT_FAIL_DISK);
+static_assert(RAFT_FAILED_INVARIANT == RAFT_FAIL_INVARIANT);
+
+/**
+ * raft_params_name_ok() - check the name of a group
+ * @name: RAFT_NAME_LEN bytes
+ *
+ * The name becomes a directory in sysfs and debugfs and a word in uevents.
+ *
+ * Return: true if it is terminated, not empty, of letters, digits, '-', '_' and
+ * '.', and does not begin with '.'.
+ */
+bool raft_params_name_ok(const char *name)
+{
+	size_t len = strnlen(name, RAFT_NAME_LEN), i;
+
+	if (!len || len == RAFT_NAME_LEN || name[0] == '.')
+		return false;
+	for (i = 0; i < len; i++) {
+		if (!isascii(name[i]))
+			return false;
+		if (!isalnum(name[i]) && !strchr("-_.", name[i]))
+			return false;
+	}
+	return true;
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_name_ok);
+
+/**
+ * struct raft_setting - a line of settings_table.h
+ * @bit: RAFT_SET_*
+ * @flag: RAFT_START_* that switches it off, 0 if it is a number
+ * @name: of its field, which is the same in three structures
+ * @start: offset of the field in struct raft_ioc_start
+ * @set: offset in struct raft_ioc_set
+ * @status: offset in struct raft_ioc_status
+ * @size: bytes of the field, 4 or 8
+ * @initial: what 0 means
+ * @least: lowest value but for 0
+ * @most: highest value, 0 for no limit
+ * @range: what is wrong beyond these
+ * @idle: what is wrong if RAFT_IOC_SET has the field without its bit
+ */
+struct raft_setting {
+	u32 bit;
+	u32 flag;
+	const char *name;
+	u16 start;
+	u16 set;
+	u16 status;
+	u16 size;
+	u32 initial;
+	u32 least;
+	u32 most;
+	const char *range;
+	const char *idle;
+};
+
+/* settings_check() limits the heartbeat.  The module takes any amount of memory. */
+#define FILE_ONLY(_most)	0
+
+#define RAFT_SETTING(_key, _bit, _field, _sysfs, _unit, _initial, _least, _most, _expected) {	\
+	.bit = RAFT_SET_##_bit,									\
+	.name = #_field,									\
+	.start = offsetof(struct raft_ioc_start, _field),					\
+	.set = offsetof(struct raft_ioc_set, _field),						\
+	.status = offsetof(struct raft_ioc_status, _field),					\
+	.size = sizeof_field(struct raft_ioc_start, _field),					\
+	.initial = (_initial),									\
+	.least = (_least),									\
+	.most = (_most),									\
+	.range = (_least) > 1 ? #_field ": not in " #_least ".." #_most :			\
+				#_field ": above " #_most,					\
+	.idle = #_field ": not 0, but not in mask",						\
+},
+
+#define RAFT_SETTING_FLAG(_key, _bit, _flag) {	\
+	.bit = RAFT_SET_##_bit,			\
+	.flag = (_flag),			\
+},
+
+static const struct raft_setting raft_settings[] = {
+#include "settings_table.h"
+};
+
+#define for_each_setting(_s) \
+	for ((_s) = raft_settings; (_s) < raft_settings + ARRAY_SIZE(raft_settings); (_s)++)
+
+static u64 setting_get(const struct raft_setting *s, const void *base, size_t offset)
+{
+	const void *field = base + offset;
+
+	return s->size == sizeof(u64) ? *(const u64 *)field : *(const u32 *)field;
+}
+
+static void setting_put(const struct raft_setting *s, void *base, size_t offset, u64 value)
+{
+	void *field = base + offset;
+
+	if (s->size == sizeof(u64))
+		*(u64 *)field = value;
+	else
+		*(u32 *)field = value;
+}
+
+/* Check each setting by itself, and fill in defaults.  A heartbeat of 0 stays 0. */
+static const char *settings_range(struct raft_ioc_start *ioc)
+{
+	const struct raft_setting *s;
+	u64 value;
+
+	for_each_setting(s) {
+		if (s->flag)
+			continue;
+		value = setting_get(s, ioc, s->start);
+		if (!value)
+			setting_put(s, ioc, s->start, s->initial);
+		else if (value < s->least || (s->most && value > s->most))
+			return s->range;
+	}
+	return NULL;
+}
+
+/* Check all that RAFT_IOC_SET can change later. */
+static const char *settings_check(struct raft_ioc_start *ioc)
+{
+	const char *why = settings_range(ioc);
+
+	if (why)
+		return why;
+	/* One lost heartbeat must not start an election. */
+	if (ioc->heartbeat_ms > ioc->election_timeout_ms / 2)
+		return "heartbeat_ms: above half of election_timeout_ms";
+	if (ioc->flags & RAFT_START_SNAPSHOTS)
+		return NULL;
+	if (ioc->retain_entries)
+		return "retain_entries: not 0, but no files for snapshots";
+	if (ioc->retain_bytes)
+		return "retain_bytes: not 0, but no files for snapshots";
+	return NULL;
+}
+
+/**
+ * raft_params_start() - check all of RAFT_IOC_START but members and log
+ * @ioc: what the user gave; defaults are filled in, the name's tail cleared
+ *
+ * Return: NULL, or what is wrong.
+ */
+const char *raft_params_start(struct raft_ioc_start *ioc)
+{
+	const char *why;
+
+	if (ioc->flags & ~RAFT_START_FLAGS)
+		return "flags: unknown flag";
+	if (!raft_params_name_ok(ioc->name))
+		return "name: want 1 to 31 of letters, digits, '-', '_', '.', not first '.'";
+	/* strncpy() pads with zeros */
+	memset(ioc->name + strlen(ioc->name), 0,
+	       RAFT_NAME_LEN - strlen(ioc->name));
+	if (!ioc->group_id)
+		return "group_id: 0";
+	if (!ioc->node_id)
+		return "node_id: 0";
+	if (ioc->n_members > RAFT_NODES_MAX)
+		return "n_members: above 16";
+	why = settings_check(ioc);
+	if (why)
+		return why;
+	if (ioc->reserved || ioc->reserved2 || ioc->reserved3)
+		return "reserved: not 0";
+	if (!(ioc->flags & RAFT_START_SNAPSHOTS) &&
+	    (ioc->snapshot_fd[0] || ioc->snapshot_fd[1]))
+		return "snapshot_fd: not 0 without RAFT_START_SNAPSHOTS";
+	return NULL;
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_start);
+
+static bool raft_same_place(const struct raft_ioc_member *a,
+			    const struct raft_ioc_member *b)
+{
+	return a->family == b->family && a->port == b->port &&
+	       a->scope_id == b->scope_id &&
+	       !memcmp(a->addr, b->addr, sizeof(a->addr));
+}
+
+/* The address of a node that is not among the members. */
+static const char *raft_params_listen(struct raft_group_params *p)
+{
+	struct raft_ioc_member *m = &p->ioc.listen;
+
+	if (m->id && m->id != p->ioc.node_id)
+		return "listen.id: neither 0 nor node_id";
+	if (m->flags)
+		return "listen.flags: not 0";
+	m->id = p->ioc.node_id;
+	return raft_params_member(m);
+}
+
+/* No two members may have the same id or the same address. */
+static const char *raft_params_pair(const struct raft_group_params *p, u32 i)
+{
+	const struct raft_ioc_member *m = &p->members[i];
+	u32 k;
+
+	for (k = 0; k < i; k++) {
+		if (p->members[k].id == m->id)
+			return "id: twice";
+		if (raft_same_place(&p->members[k], m))
+			return "addr: two members at one address and port";
+	}
+	return NULL;
+}
+
+/**
+ * raft_params_members() - check the members together, and find this node
+ * @p: @p->ioc is checked; the first @p->ioc.n_members of @p->members are what
+ *	the user gave; @p->listen is filled in
+ *
+ * Return: NULL, or what is wrong.
+ */
+const char *raft_params_members(struct raft_group_params *p)
+{
+	const struct raft_ioc_member *self = NULL;
+	const char *why;
+	u32 witnesses = 0;
+	u32 voters = 0;
+	u32 i;
+
+	for (i = 0; i < p->ioc.n_members; i++) {
+		const struct raft_ioc_member *m = &p->members[i];
+
+		why = raft_params_member(m);
+		if (!why)
+			why = raft_params_pair(p, i);
+		if (why)
+			return why;
+		if (!(m->flags & RAFT_MEMBER_LEARNER))
+			voters++;
+		if (m->flags & RAFT_MEMBER_WITNESS)
+			witnesses++;
+		if (m->id == p->ioc.node_id)
+			self = m;
+	}
+	if (p->ioc.n_members && !voters)
+		return "members: all are learners";
+	if (2 * witnesses > voters)
+		return "members: more witnesses than half of the voters";
+
+	if (!self) {
+		why = raft_params_listen(p);
+		if (why)
+			return why;
+		self = &p->ioc.listen;
+	} else if (memchr_inv(&p->ioc.listen, 0, sizeof(p->ioc.listen))) {
+		return "listen: not 0, but members has node_id";
+	}
+	p->listen = *self;
+	return NULL;
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_members);
+
+/**
+ * raft_params_set() - check RAFT_IOC_SET against the settings in force
+ * @now: the settings in force; those after it on success, else undefined
+ * @set: what the user gave
+ *
+ * Return: NULL, or what is wrong.
+ */
+const char *raft_params_set(struct raft_ioc_start *now,
+			    const struct raft_ioc_set *set)
+{
+	const struct raft_setting *s;
+	u32 known = RAFT_SET_KEYS, flags = 0;
+	u64 value;
+
+	for_each_setting(s) {
+		known |= s->bit;
+		if (s->flag) {
+			flags |= set->mask & s->bit ? s->flag : 0;
+			continue;
+		}
+		value = setting_get(s, set, s->set);
+		if (set->mask & s->bit)
+			setting_put(s, now, s->start, value);
+		else if (value)
+			return s->idle;
+	}
+	if (!set->mask || set->mask & ~known)
+		return "mask: nothing, or an unknown bit";
+	if (set->reserved || set->reserved2 || set->reserved3)
+		return "reserved: not 0";
+	if (!(set->mask & RAFT_SET_KEYS) && (set->keys || set->n_keys || set->key_size))
+		return "keys: not 0, but not in mask";
+	if (set->flags & ~flags)
+		return "flags: unknown, or not in mask";
+	now->flags = (now->flags & ~flags) | set->flags;
+	return settings_check(now);
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_set);
+
+/**
+ * raft_params_change() - check one item of RAFT_IOC_MEMBERS and add it
+ * @c: the change so far, with room for one more item
+ * @ioc: what the user gave
+ *
+ * Return: NULL, or what is wrong.
+ */
+const char *raft_params_change(struct raft_change *c,
+			       const struct raft_ioc_change *ioc)
+{
+	struct raft_change_item *item = &c->item[c->n++];
+	const struct raft_ioc_member *m = &ioc->member;
+	struct raft_ioc_member bare = { .id = m->id };
+	const char *why;
+
+	memset(item, 0, sizeof(*item));
+	item->op = ioc->op;
+	item->m.id = m->id;
+	if (ioc->reserved)
+		return "reserved: not 0";
+	if (m->flags)
+		return "member.flags: not 0";
+	switch (ioc->op) {
+	case RAFT_MEMBERS_ADD_LEARNER:
+	case RAFT_MEMBERS_ADD_VOTER:
+	case RAFT_MEMBERS_ADD_WITNESS:
+	case RAFT_MEMBERS_ADDRESS:
+		why = raft_params_member(m);
+		if (!why)
+			raft_addr_encode(item->m.addr, m);
+		return why;
+	case RAFT_MEMBERS_ABORT:
+		return memchr_inv(m, 0, sizeof(*m)) ?
+			"member: not 0, but nobody is named" : NULL;
+	case RAFT_MEMBERS_PROMOTE:
+	case RAFT_MEMBERS_DEMOTE:
+	case RAFT_MEMBERS_REMOVE:
+		if (!m->id)
+			return "member.id: 0";
+		return memcmp(m, &bare, sizeof(bare)) ?
+			"member: an address, but none is needed" : NULL;
+	default:
+		return "op: unknown";
+	}
+}
+EXPORT_SYMBOL_IF_KUNIT(raft_params_change);
+
+/**
+ * raft_settings_status() - what RAFT_IOC_STATUS says of the settings
+ * @status: filled in
+ * @now: the settings in force
+ */
+void raft_settings_status(struct raft_ioc_status *status, const struct raft_ioc_start *now)
+{
+	const struct raft_setting *s;
+
+	status->start_flags = now->flags;
+	for_each_setting(s)
+		if (!s->flag)
+			setting_put(s, status, s->status, setting_get(s, now, s->start));
+}
+
+/**
+ * raft_settings_value() - a setting by the name of its field
+ * @now: the settings in force
+ * @name: of a field that settings_table.h has
+ *
+ * Return: its value; 0 if there is no such setting.
+ */
+u64 raft_settings_value(const struct raft_ioc_start *now, const char *name)
+{
+	const struct raft_setting *s;
+
+	for_each_setting(s)
+		if (!s->flag && !strcmp(s->name, name))
+			return setting_get(s, now, s->start);
+	return 0;
+}
+
+/**
+ * raft_settings_core() - the settings of a core
+ * @cfg: filled in, but for identity and members
+ * @ioc: checked, defaults filled in
+ */
+void raft_settings_core(struct raft_config *cfg,
+			const struct raft_ioc_start *ioc)
+{
+	cfg->election_timeout = (u64)ioc->election_timeout_ms * NSEC_PER_MSEC;
+	cfg->heartbeat = (u64)raft_params_heartbeat(ioc) * NSEC_PER_MSEC;
+	cfg->prevote = !(ioc->flags & RAFT_START_NO_PREVOTE);
+	cfg->check_quorum = !(ioc->flags & RAFT_START_NO_CHECK_QUORUM);
+	cfg->max_inflight = ioc->max_inflight;
+	cfg->max_inflight_bytes = ioc->max_inflight_bytes;
+	cfg->max_batch = ioc->max_batch;
+	cfg->max_batch_bytes = BATCH_BYTES;
+	cfg->max_chunk = CHUNK_BYTES;
+	cfg->max_uncommitted = ioc->max_uncommitted;
+	cfg->priority = ioc->priority;
+	cfg->lease_drift = ioc->lease_drift_ppm;
+}
+
+/**
+ * raft_settings_members() - the initial members, for a core
+ * @cfg: filled in, but for all else
+ * @params: checked
+ */
+void raft_settings_members(struct raft_config *cfg,
+			   const struct raft_group_params *params)
+{
+	u32 i;
+
+	cfg->n_members = params->ioc.n_members;
+	for (i = 0; i < cfg->n_members; i++) {
+		cfg->members[i].id = params->members[i].id;
+		cfg->members[i].flags = params->members[i].flags;
+		raft_addr_encode(cfg->members[i].addr, &params->members[i]);
+	}
+}

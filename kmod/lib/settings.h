@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * settings.h - the settings of a group, and the checks of what users ask for.
+ *
+ * raft_params_*() check arguments of ioctls.  They return NULL, or the reason in words
+ * that name the field.  The caller returns -EINVAL and prints the reason.
+ * raft_settings_*() tell others what is in force.
+ */
+#ifndef _RAFT_LIB_SETTINGS_H
+#define _RAFT_LIB_SETTINGS_H
+
+#include <linux/compiler.h>
+#include <linux/minmax.h>
+#include <linux/types.h>
+
+#include "../uapi/linux/raft.h"
+
+struct file;
+struct raft_change;
+struct raft_config;
+struct raft_keys;
+
+/**
+ * struct raft_group_params - a checked RAFT_IOC_START
+ * @ioc: the arguments, defaults filled in, every field validated
+ * @members: copied in and validated, @ioc.n_members of them
+ * @listen: where this node listens
+ * @log: the file, referenced
+ * @snapshot: with RAFT_START_SNAPSHOTS the two files for snapshots, likewise
+ * @keys: of the group, until that takes them; NULL: none
+ */
+struct raft_group_params {
+	struct raft_ioc_start ioc;
+	struct raft_ioc_member members[RAFT_NODES_MAX];
+	struct raft_ioc_member listen;
+	struct file *log;
+	struct file *snapshot[2];
+	struct raft_keys *keys;
+};
+
+/**
+ * raft_params_heartbeat - the interval of heartbeats
+ * @ioc: checked settings.  A default heartbeat is 0 there, so that it follows the election
+ *	timeout when RAFT_IOC_SET changes only that
+ *
+ * Return: ms.
+ */
+static inline u32 raft_params_heartbeat(const struct raft_ioc_start *ioc)
+{
+	u32 ms = READ_ONCE(ioc->heartbeat_ms);
+
+	return ms ? ms : max(READ_ONCE(ioc->election_timeout_ms) / 10, 1U);
+}
+
+bool raft_params_name_ok(const char *name);
+const char *raft_params_start(struct raft_ioc_start *ioc);
+const char *raft_params_members(struct raft_group_params *p);
+const char *raft_params_set(struct raft_ioc_start *now,
+			    const struct raft_ioc_set *set);
+const char *raft_params_change(struct raft_change *c,
+			       const struct raft_ioc_change *ioc);
+void raft_settings_status(struct raft_ioc_status *status,
+			  const struct raft_ioc_start *now);
+u64 raft_settings_value(const struct raft_ioc_start *now, const char *name);
+void raft_settings_core(struct raft_config *cfg,
+			const struct raft_ioc_start *ioc);
+void raft_settings_members(struct raft_config *cfg,
+			   const struct raft_group_params *params);
+
+#endif /* _RAFT_LIB_SETTINGS_H */

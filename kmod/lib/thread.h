@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * thread.h - a real-time thread that serves many groups, and how it is woken.
+ *
+ * Groups are hashed by their ids into buckets.  Whoever has something for a group marks
+ * the group, then its bucket, then wakes the thread.  So a pass of the thread costs what
+ * there is to do, not what there is.
+ *
+ * The thread never waits.  What has to wait is work: raft_queue_work().
+ */
+#ifndef _RAFT_LIB_THREAD_H
+#define _RAFT_LIB_THREAD_H
+
+#include <linux/bitops.h>
+#include <linux/llist.h>
+#include <linux/types.h>
+
+struct task_struct;
+struct work_struct;
+
+#define RAFT_THREAD_BITS	8
+#define RAFT_THREAD_BUCKETS	BIT(RAFT_THREAD_BITS)
+
+/**
+ * struct raft_thread - how a thread is woken
+ * @task: the thread
+ * @flags: bit 0: there is something to do; set by anyone
+ * @calls: functions that others want to have run in the thread
+ * @ready: buckets with a group that has something to do, set by anyone
+ */
+struct raft_thread {
+	struct task_struct *task;
+	unsigned long flags;
+	struct llist_head calls;
+	DECLARE_BITMAP(ready, RAFT_THREAD_BUCKETS);
+};
+
+/**
+ * struct raft_served - a group, as far as its thread is to be woken for it
+ * @thread: the thread; it lives until a grace period after raft_served_close()
+ * @ready: bit 0: the group has something to do; set by anyone before that of its bucket
+ * @bucket: where the group is hashed to
+ * @closed: nobody wakes the thread for it any more; set once
+ */
+struct raft_served {
+	struct raft_thread *thread;
+	unsigned long ready;
+	u32 bucket;
+	bool closed;
+};
+
+/* Any context. */
+void raft_thread_wake(struct raft_thread *t);
+void raft_served_wake(struct raft_served *s);
+void raft_queue_work(struct work_struct *work);
+
+/* May sleep. */
+int raft_thread_call(struct raft_thread *t, int (*fn)(void *arg), void *arg);
+void raft_realtime(struct task_struct *task);
+
+/* The thread itself. */
+void raft_thread_sleep(struct raft_thread *t);
+void raft_thread_again(struct raft_thread *t);
+void raft_thread_answer(struct raft_thread *t);
+void raft_thread_take(struct raft_thread *t, unsigned long *buckets);
+void raft_served_look(struct raft_served *s);
+bool raft_served_take(struct raft_served *s);
+
+u32 raft_thread_bucket(u64 id);
+void raft_served_init(struct raft_served *s, struct raft_thread *t, u64 id);
+void raft_served_close(struct raft_served *s);
+
+int raft_thread_init(void);
+void raft_thread_exit(void);
+
+#endif /* _RAFT_LIB_THREAD_H */

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * group_mismatch.c - a member that speaks of a group which is not here.
+ *
+ * Two files of one group with different identities make two groups that never find a majority,
+ * and each of them refuses what comes from the other.  The operator is told of a member that
+ * does so for some time and is not heard otherwise: as a question, for that member may have
+ * another group as well.
+ *
+ * Owns what is known of that in each struct raft_remote.  Runs in the owner thread.  Looks at
+ * all groups of the endpoint, so not at each datagram.
+ */
+#include <linux/ktime.h>
+#include <linux/string.h>
+
+#include "internal.h"
+
+#define LOOK_NS		(50 * NSEC_PER_MSEC)	/* between two looks */
+#define TIMEOUTS	3	/* election timeouts that it has to last */
+
+/* A follower hears its leader only, and misses nobody. */
+static bool hears_all(const struct raft_link *link)
+{
+	return !link->st->leader || link->st->role == RAFT_LEADER;
+}
+
+static bool is_missed(const struct raft_link *link,
+		      const struct raft_remote *remote, u64 now, u64 patience)
+{
+	return hears_all(link) &&
+	       (!remote->heard || now - remote->heard > patience);
+}
+
+static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
+{
+	u64 patience = TIMEOUTS * (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
+	struct raft_remote *remote = raft_remote_find(&link->remotes, from);
+	const struct raft_receiving *rx = &link->ep->rx;
+
+	if (!remote || !remote->member || remote->other_group ||
+	    remote->addr_len != rx->from_len ||
+	    memcmp(&remote->addr, &rx->from, rx->from_len) ||
+	    !is_missed(link, remote, now, patience))
+		return;
+	if (!remote->other_since)
+		remote->other_since = now;
+	if (now - remote->other_since < patience)
+		return;
+	remote->other_group = group;
+	link->dirty = true;
+	raft_served_look(link->served);
+	raft_say_seldom(link->say, LOGLEVEL_WARNING,
+			"%s: node %u at %pISpc speaks of another group, 0x%016llx, and not of 0x%016llx: is Id the same in both files?\n",
+			link->name, from, &rx->from, group, link->group_id);
+}
+
+/* The datagram in @ep->rx is of node @from and of a group that is not here. */
+void raft_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
+{
+	struct raft_link *link;
+	u64 now = ktime_get_ns();
+	u32 b;
+
+	if (now < ep->mismatch_at)
+		return;
+	ep->mismatch_at = now + LOOK_NS;
+	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
+		hlist_for_each_entry(link, &ep->links->head[b], node)
+			note_group(link, from, group, now);
+}
+
+/* The member speaks of our group. */
+void raft_mismatch_over(struct raft_remote *remote)
+{
+	remote->other_group = 0;
+	remote->other_since = 0;
+}
+
+/**
+ * raft_mismatch_group - the group that a member speaks of instead of ours
+ * @link: the group; @link->st is its status
+ * @remote: the member
+ *
+ * Return: the identity of that group, 0 if there is none.
+ */
+u64 raft_mismatch_group(const struct raft_link *link, struct raft_remote *remote)
+{
+	/* While this node follows nothing would tell that the mismatch has ended. */
+	if (!hears_all(link))
+		raft_mismatch_over(remote);
+	return remote->other_group;
+}

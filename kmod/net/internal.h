@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * internal.h - what the files of the network share, and no other folder sees.
+ *
+ * Context: the owner thread, unless a function says something else.
+ */
+#ifndef _RAFT_NET_INTERNAL_H
+#define _RAFT_NET_INTERNAL_H
+
+#include <linux/interrupt.h>
+#include <linux/llist.h>
+#include <linux/mutex.h>
+#include <linux/socket.h>
+#include <linux/types.h>
+#include <linux/uio.h>
+#include <linux/workqueue.h>
+
+#include "core/raft_core.h"
+#include "format/frag.h"
+#include "format/seal.h"
+#include "format/wire.h"
+#include "lib/say.h"
+#include "raft_net.h"
+
+struct net;
+struct socket;
+
+/* frag_pool.c */
+
+#define RAFT_PARTS_SPARE	2	/* kept by an endpoint: one for each peer of three */
+
+/**
+ * struct raft_parts - messages of several parts, from and to another node
+ * @peer: what came and what was sent
+ * @mem: where its bytes are
+ * @node: in struct raft_parts_pool.unused
+ */
+struct raft_parts {
+	struct raft_frag_peer peer;
+	struct raft_frag_mem mem;
+	struct llist_node node;
+};
+
+/**
+ * struct raft_parts_pool - such memory that no node uses
+ * @spare: to be taken; xchg() and cmpxchg() only
+ * @unused: more than is kept
+ * @work: frees @unused and fills @spare
+ */
+struct raft_parts_pool {
+	struct raft_parts *spare[RAFT_PARTS_SPARE];
+	struct llist_head unused;
+	struct work_struct work;
+};
+
+int raft_parts_init(struct raft_parts_pool *pool);
+void raft_parts_exit(struct raft_parts_pool *pool);
+struct raft_parts *raft_parts_get(struct raft_parts_pool *pool, u32 part);
+void raft_parts_put(struct raft_parts_pool *pool, struct raft_parts *parts);
+void raft_parts_free(struct raft_parts *parts);
+
+/* peer.c */
+struct raft_remote *raft_remote_stranger(struct raft_remotes *rs, u32 id,
+					 u64 now);
+void raft_remote_spoke(struct raft_remote *remote, struct raft_say *say,
+		       const char *group, const struct sockaddr_storage *from);
+bool raft_remote_parts(struct raft_remotes *rs, struct raft_remote *remote);
+void raft_remote_rest(struct raft_remotes *rs, u64 now);
+void raft_remote_recut(struct raft_remotes *rs);
+void raft_remote_free(struct raft_remotes *rs);
+
+/* keys.c */
+
+/**
+ * struct raft_keys - the keys of a group
+ * @n: how many there are
+ * @key: the first seals what is sent, all are accepted
+ * @seen: by the places of struct raft_remotes; NULL if no key has a secret
+ */
+struct raft_keys {
+	u32 n;
+	struct raft_key key[RAFT_KEYS_MAX];
+	struct raft_seen *seen;
+};
+
+u32 raft_keys_part(const struct raft_link *link);
+u32 raft_keys_seal(struct raft_link *link, u8 *buf,
+		   const struct raft_frag_part *part, bool bulk);
+enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
+				    const struct raft_frag *f,
+				    const struct sockaddr_storage *from);
+void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
+		    const struct raft_frag *f);
+
+/* coalesce.c */
+
+#define RAFT_PACKS	RAFT_MAX_NODES	/* addresses: those of the largest group */
+
+/**
+ * struct raft_pack - a packet that is being filled
+ * @to: where it goes
+ * @to_len: bytes of @to in use
+ * @sealed: they are sealed: a module without keys drops all that follows one of them
+ * @packet: the datagrams in it
+ * @of: of each of them, whose it is
+ */
+struct raft_pack {
+	struct sockaddr_storage to;
+	int to_len;
+	bool sealed;
+	struct raft_frag_packet packet;
+	struct raft_pack_of {
+		struct raft_link *link;
+		const struct raft_remote *remote;
+	} of[RAFT_FRAG_PACKED];
+};
+
+/**
+ * struct raft_packs - those of an endpoint
+ * @n: how many of @open are in use
+ * @open: one for each address
+ */
+struct raft_packs {
+	u32 n;
+	struct raft_pack open[RAFT_PACKS];
+};
+
+void raft_pack_add(struct raft_link *link, struct raft_remote *remote,
+		   const struct raft_frag_part *part);
+
+/* gso.c */
+
+/* In one call of the network, which takes 64 KiB with its headers. */
+#define RAFT_GSO_MAX	(65000 / RAFT_DATAGRAM_MAX)
+#define RAFT_GSO_VECS	3	/* of a part: header, two pieces of data */
+
+/**
+ * struct raft_gso - parts of a message that leave in one call
+ * @n: how many
+ * @part: the parts
+ * @vec: RAFT_GSO_VECS of each
+ * @sealed: the parts of a group with a key
+ */
+struct raft_gso {
+	u32 n;
+	struct raft_frag_part part[RAFT_GSO_MAX];
+	struct kvec vec[RAFT_GSO_MAX * RAFT_GSO_VECS];
+	u8 sealed[RAFT_GSO_MAX][RAFT_DATAGRAM_MAX];
+};
+
+void raft_gso_cut(struct raft_frag_part *part, const struct raft_link *link,
+		  const struct raft_remote *remote,
+		  const struct raft_frag_burst *b, u32 i, bool poll);
+void raft_gso_send(struct raft_link *link, struct raft_remote *remote,
+		   const struct raft_frag_burst *b, bool control);
+
+/* socket.c */
+
+/**
+ * struct raft_sock - one UDP socket of an endpoint
+ * @sock: the socket, NULL if no group needs the family.  Published with
+ *	smp_store_release(), read by the owner with smp_load_acquire()
+ * @data_ready: the callback that was there before ours
+ * @control: the socket is set up for small messages; the owner's
+ */
+struct raft_sock {
+	struct socket *sock;
+	void (*data_ready)(struct sock *sk);
+	bool control;
+};
+
+/**
+ * struct raft_receiving - where raft_net_receive() is
+ * @family: the socket that is read
+ * @taken: datagrams of it
+ * @bytes: what they took of its buffer
+ * @at: the next datagram in @packet
+ * @len: bytes of @packet
+ * @packet: the packet, and one byte to see that it is too long
+ * @from: where it came from
+ * @from_len: bytes of @from in use
+ * @now: ktime ns when @frag was looked at
+ * @frag: the datagram that made a message whole
+ * @remote: its sender; NULL of a JOIN, and if no message was handed over
+ * @msg: the message
+ * @entries: its entries
+ * @commands: where those of @entries are in the message
+ * @change: of a JOIN
+ * @whole: memory of a long message
+ */
+struct raft_receiving {
+	int family;
+	u32 taken;
+	u32 bytes;
+	u32 at;
+	u32 len;
+	u8 packet[RAFT_DATAGRAM_MAX + 1];
+	struct sockaddr_storage from;
+	int from_len;
+	u64 now;
+	struct raft_frag frag;
+	struct raft_remote *remote;
+	struct raft_msg msg;
+	struct raft_entry entries[RAFT_MAX_BATCH];
+	struct raft_wire_command commands[RAFT_MAX_BATCH];
+	struct raft_change change;
+	struct raft_payload *whole;
+};
+
+/**
+ * struct raft_endpoint - where the groups of a namespace meet the network
+ * @net: its namespace; not referenced: its exit stops the groups
+ * @port: UDP port in host byte order
+ * @thread: the owner of the groups, woken by what comes
+ * @links: the groups
+ * @lock: taken to open a socket
+ * @socks: by enum raft_family
+ * @bad: datagrams that belong to no group here
+ * @bad_by: the same, by enum raft_wire_error
+ * @mismatch_at: ktime ns before which no datagram of another group is looked at
+ * @nudge: has softirqs done that would wait for ksoftirqd; does nothing else
+ * @parts: memory for messages of several parts
+ * @say: what the operator is to know of groups that are not here
+ * @rx: for raft_net_receive()
+ * @tx: an encoded message that is not long
+ * @packs: datagrams that leave with the next raft_net_flush()
+ * @gso: parts of a message that leave in one call
+ */
+struct raft_endpoint {
+	struct net *net;
+	u16 port;
+	struct raft_thread *thread;
+	struct raft_links *links;
+	struct mutex lock;	/* see above */
+	struct raft_sock socks[RAFT_FAMILIES];
+	u64 bad;
+	u64 bad_by[RAFT_WIRE_ERRORS];
+	u64 mismatch_at;
+	struct tasklet_struct nudge;
+	struct raft_parts_pool parts;
+	struct raft_say say;
+	struct raft_receiving rx;
+	u8 tx[RAFT_MSG_SHORT];
+	struct raft_packs packs;
+	struct raft_gso gso;
+};
+
+int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
+		       int addr_len, struct kvec *vec, size_t n, size_t len,
+		       bool control);
+void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
+int raft_endpoint_recv(struct raft_endpoint *ep, enum raft_family family,
+		       void *buf, size_t size, struct sockaddr_storage *from,
+		       int *from_len);
+
+/* send.c */
+
+/**
+ * struct raft_encoded - an encoded message
+ * @head: all of it, or all but the command of the only entry
+ * @head_len: bytes of @head
+ * @total: bytes of the message
+ * @command: what follows @head, NULL if nothing does
+ * @chunk: the part of a snapshot that is in the message, else NULL
+ */
+struct raft_encoded {
+	const u8 *head;
+	u32 head_len;
+	u32 total;
+	struct raft_payload *command;
+	struct raft_payload *chunk;
+};
+
+void raft_notice_told(struct raft_remote *remote, const struct raft_msg *m);
+void raft_notice_pass(struct raft_link *link, u64 now);
+void raft_notice_flush(struct raft_link *link);
+void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
+		       const struct raft_encoded *enc);
+void raft_send_again(struct raft_link *link, struct raft_remote *remote,
+		     struct raft_frag_burst *b);
+void raft_send_ask(struct raft_link *link, struct raft_remote *remote,
+		   const struct raft_wire_ask *ask, u32 len);
+void raft_send_long(struct raft_link *link, struct raft_remote *remote);
+void raft_send_refused(struct raft_link *link, const struct raft_remote *remote,
+		       int err);
+void raft_send_warn_path(struct raft_link *link,
+			 const struct raft_remote *remote);
+
+/* group_mismatch.c */
+void raft_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group);
+void raft_mismatch_over(struct raft_remote *remote);
+
+/* fault.c */
+#ifdef RAFT_FAULTS
+int raft_fault_init(struct raft_link *link);
+void raft_fault_free(struct raft_link *link);
+bool raft_fault_lost(struct raft_link *link, const struct raft_msg *m,
+		     const struct raft_encoded *enc);
+#else
+static inline int raft_fault_init(struct raft_link *link)
+{
+	return 0;
+}
+
+static inline void raft_fault_free(struct raft_link *link)
+{
+}
+
+static inline bool raft_fault_lost(struct raft_link *link,
+				   const struct raft_msg *m,
+				   const struct raft_encoded *enc)
+{
+	return false;
+}
+#endif
+
+#endif /* _RAFT_NET_INTERNAL_H */

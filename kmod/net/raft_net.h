@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * raft_net.h - messages to and from other nodes, over UDP.
+ *
+ * An endpoint is a UDP port of a network namespace.  Groups share it, and each has a link to
+ * it.  The thread that owns these groups takes one whole message after the other:
+ *
+ *	while (raft_net_receive(ep, &in))
+ *		step the core of in.link with in.msg
+ *
+ * The network calls nobody above it.  Datagrams may be lost, copied, reordered, delayed and
+ * forged: one that the network refuses counts as lost, and one that comes is checked by
+ * format/frag.c and format/wire.c.
+ *
+ * Context: the owner thread, unless a function says something else.
+ */
+#ifndef _RAFT_NET_H
+#define _RAFT_NET_H
+
+#include <linux/list.h>
+#include <linux/socket.h>
+#include <linux/types.h>
+
+#include "../uapi/linux/raft.h"
+#include "core/raft_core.h"
+#include "lib/thread.h"
+
+struct net;
+struct raft_endpoint;
+struct raft_faults;
+struct raft_keys;
+struct raft_parts;
+struct raft_parts_pool;
+struct raft_payload;
+struct raft_say;
+struct seq_file;
+struct work_struct;
+
+/*
+ * Of each socket, in bytes as the kernel counts them, about twice those on the
+ * wire: a burst of each other member, all at once, fits, and so do bursts to all.
+ */
+#define RAFT_RCVBUF	(4 << 20)
+#define RAFT_SNDBUF	(4 << 20)
+
+#define RAFT_STRANGERS	(RAFT_MAX_PEERS - RAFT_MAX_NODES)
+
+enum raft_family {
+	RAFT_FAMILY_IP4 = 0,
+	RAFT_FAMILY_IP6 = 1,
+	RAFT_FAMILIES
+};
+
+/**
+ * struct raft_notice - a message that is kept for a moment, see send.c
+ * @m: the message; its type is 0 if none is kept
+ * @due: ktime ns when it leaves at the latest
+ */
+struct raft_notice {
+	struct raft_msg m;
+	u64 due;
+};
+
+/**
+ * struct raft_remote - another node: how to reach it, and what came from it
+ * @id: node id, 0 if the slot is free
+ * @member: in the configuration in force
+ * @addr: of a member as the configuration says, of a stranger where its last datagram
+ *	came from
+ * @addr_len: bytes of @addr in use, 0: the node is nowhere
+ * @elsewhere: another address that a member spoke from last, of family 0 if it did not
+ * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
+ * @narrow_until: ktime ns until which the operator is not told again of a narrow path
+ * @seen: ktime ns of the last datagram; of a stranger
+ * @heard: ktime ns of the last message, 0: never
+ * @incarnation: its newest boot that was heard of, 0: none
+ * @key: id of the key of its last sealed datagram, 0: none came
+ * @key_at: ktime ns when that came
+ * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
+ * @other_since: ktime ns when it was first heard to do so
+ * @notice: a message to it that is kept
+ * @parts: messages of several parts, from it and to it; NULL if there are none, or no
+ *	memory for them: then such messages are lost
+ *
+ * The protocol's side of the same node is the core's raft_peer.
+ */
+struct raft_remote {
+	u32 id;
+	bool member;
+	struct sockaddr_storage addr;
+	int addr_len;
+	struct sockaddr_storage elsewhere;
+	u64 singly_until;
+	u64 narrow_until;
+	u64 seen;
+	u64 heard;
+	u64 incarnation;
+	u32 key;
+	u64 key_at;
+	u64 other_group;
+	u64 other_since;
+	struct raft_notice notice;
+	struct raft_parts *parts;
+};
+
+/**
+ * struct raft_remotes - the other nodes of a group
+ * @slot: in no order
+ * @self: this node, which is none of them
+ * @families: bit n: a member has an address of enum raft_family n
+ * @part: bytes of a message in a datagram to them: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @pool: where memory for @slot.parts comes from
+ * @rest_at: ktime ns before which no such memory is given back; U64_MAX: there is none
+ */
+struct raft_remotes {
+	struct raft_remote slot[RAFT_MAX_PEERS];
+	u32 self;
+	u32 families;
+	u32 part;
+	struct raft_parts_pool *pool;
+	u64 rest_at;
+};
+
+/**
+ * struct raft_links - the groups that a thread serves, by their ids
+ * @head: struct raft_link.node, in the bucket of struct raft_served
+ * @now: buckets with a group that this pass of the thread looks at
+ */
+struct raft_links {
+	struct hlist_head head[RAFT_THREAD_BUCKETS];
+	DECLARE_BITMAP(now, RAFT_THREAD_BUCKETS);
+};
+
+/**
+ * struct raft_link - a group, as far as the network has to do with it
+ * @node: in struct raft_links
+ * @now: this pass of the owner looks at the group; a datagram for it sets this, too
+ * @served: how the owner is woken for the group
+ * @ep: its endpoint
+ * @name: of the group
+ * @group_id: of the group
+ * @node_id: this node
+ * @incarnation: this boot; only the owner changes it
+ * @snapshots: the group has files for snapshots
+ * @settings: those in force
+ * @st: what the core said of itself last
+ * @core: has the entries of messages that are sent
+ * @say: lines for the operator
+ * @remotes: the other nodes
+ * @notice_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
+ * @dirty: a counter or a node changed since the last publication
+ * @refill: work of the group that calls raft_link_refill()
+ * @spare: a payload for a command of some pages, RAFT_MSG_SHORT bytes, for times without
+ *	memory; xchg() only
+ * @spare_long: the same for a long message
+ * @want_long: bytes that such a message had when there was no memory
+ * @sockets_at: ktime ns before which no missing socket is tried again
+ * @sockets_err: why one could not be opened, as was said last; the worker's
+ * @msgs_in: messages taken
+ * @msgs_out: messages sent
+ * @msgs_bad: datagrams refused
+ * @send_errors: messages that the network layer refused
+ * @dup_id_seen: datagrams of another node with this node's id
+ * @keys: the keys of the group, see keys.c; NULL: datagrams have none
+ * @sealed: datagrams that this boot has sealed: small ones, and bulk data
+ * @foreign_key: id of the last key that came and is not in @keys, 0: none did
+ * @keys_refused: datagrams refused for their key, and copies
+ * @faults: of debug builds, see fault.c
+ *
+ * Whoever makes a group fills in what the network is to know: @served to @say, @refill and @keys.
+ */
+struct raft_link {
+	struct hlist_node node;
+	bool now;
+	struct raft_served *served;
+	struct raft_endpoint *ep;
+	const char *name;
+	u64 group_id;
+	u32 node_id;
+	u64 incarnation;
+	bool snapshots;
+	const struct raft_ioc_start *settings;
+	const struct raft_status *st;
+	const struct raft *core;
+	struct raft_say *say;
+	struct raft_remotes remotes;
+	u64 notice_due;
+	bool dirty;
+	struct work_struct *refill;
+	struct raft_payload *spare;
+	struct raft_payload *spare_long;
+	u32 want_long;
+	u64 sockets_at;
+	int sockets_err;
+	u64 msgs_in;
+	u64 msgs_out;
+	u64 msgs_bad;
+	u64 send_errors;
+	u64 dup_id_seen;
+	struct raft_keys *keys;
+	u64 sealed[2];
+	u32 foreign_key;
+	u64 keys_refused;
+	struct raft_faults *faults;
+};
+
+/**
+ * struct raft_net_in - messages that come, one after the other
+ * @budget: datagrams to take of each socket, and the rest of the last packet; the caller's
+ * @link: the group that @msg is for
+ * @msg: the message; its entries have payloads until the next call
+ * @change: of a JOIN: what its sender asks for
+ * @from: where the message came from
+ * @from_len: bytes of @from in use
+ * @more: there may be more datagrams than @budget
+ * @bytes: what the datagrams took of the buffer of their socket, or less; of the socket
+ *	with most
+ *
+ * @more and @bytes are there when no further message is.
+ */
+struct raft_net_in {
+	u32 budget;
+	struct raft_link *link;
+	const struct raft_msg *msg;
+	const struct raft_change *change;
+	const struct sockaddr_storage *from;
+	int from_len;
+	bool more;
+	u32 bytes;
+};
+
+/**
+ * raft_family - which socket an address needs
+ * @family: AF_INET or AF_INET6
+ *
+ * Context: any.
+ * Return: enum raft_family.
+ */
+static inline enum raft_family raft_family(int family)
+{
+	return family == AF_INET6 ? RAFT_FAMILY_IP6 : RAFT_FAMILY_IP4;
+}
+
+/**
+ * raft_net_is_chunk - does a message have bytes of a snapshot?
+ * @m: the message, out of an update
+ *
+ * They are on a disk: whoever has read them calls raft_net_send_chunk().
+ *
+ * Context: any.
+ * Return: true if so.
+ */
+static inline bool raft_net_is_chunk(const struct raft_msg *m)
+{
+	return m->type == RAFT_MSG_SNAPSHOT && m->chunk.len;
+}
+
+/* socket.c: may sleep */
+struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
+					struct raft_thread *thread,
+					struct raft_links *links);
+int raft_endpoint_open(struct raft_endpoint *ep, u32 families);
+void raft_endpoint_quiet(struct raft_endpoint *ep);
+void raft_endpoint_free(struct raft_endpoint *ep);
+/* any context */
+bool raft_endpoint_has(struct raft_endpoint *ep, u32 families);
+
+/* link.c: may sleep */
+int raft_link_init(struct raft_link *link, struct raft_endpoint *ep);
+void raft_link_free(struct raft_link *link);
+void raft_link_refill(struct raft_link *link);
+void raft_link_open(struct raft_link *link);
+/* the owner */
+void raft_link_attach(struct raft_link *link);
+void raft_link_detach(struct raft_link *link);
+void raft_link_configure(struct raft_link *link, const struct raft_membership *c);
+void raft_link_rekey(struct raft_link *link, struct raft_keys **keys);
+void raft_link_pass(struct raft_link *link, u64 now);
+u64 raft_link_bad(const struct raft_link *link);
+
+/* receive.c */
+bool raft_net_receive(struct raft_endpoint *ep, struct raft_net_in *in);
+
+/* send.c, coalesce.c */
+void raft_net_send(struct raft_link *link, const struct raft_update *up);
+void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
+			 struct raft_payload *payload);
+void raft_net_send_to(struct raft_link *link, struct raft_msg *m,
+		      const struct raft_entry *e, const void *command,
+		      struct sockaddr_storage *addr, int addr_len);
+void raft_net_lost(struct raft_link *link, u32 why, u32 detail);
+void raft_net_flush(struct raft_endpoint *ep);
+
+/**
+ * struct raft_keys_view - what everybody may know of the keys of a group
+ * @n: how many; 0 is the same as one that is none
+ * @id: their ids, the one to send with first; 0: none
+ * @foreign: id of the last key that came and is not here, 0 if none did
+ * @refused: datagrams refused for their key
+ */
+struct raft_keys_view {
+	u32 n;
+	u32 id[RAFT_KEYS_MAX];
+	u32 foreign;
+	u64 refused;
+};
+
+/* keys.c: may sleep */
+int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n);
+/* any context but interrupts */
+void raft_keys_free(struct raft_keys *keys);
+/* the owner */
+void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v);
+u32 raft_keys_spoken(const struct raft_link *link,
+		     const struct raft_remote *remote);
+
+/* peer.c, group_mismatch.c */
+struct raft_remote *raft_remote_find(struct raft_remotes *rs, u32 id);
+void raft_remote_configure(struct raft_remotes *rs,
+			   const struct raft_membership *c);
+u64 raft_mismatch_group(const struct raft_link *link, struct raft_remote *remote);
+
+/* fault.c */
+#ifdef RAFT_FAULTS
+#define RAFT_FAULT_NAME	32
+
+int raft_net_drop(struct raft_link *link, const char *name, u8 type, u32 to,
+		  u32 count);
+void raft_net_undrop(struct raft_link *link);
+int raft_net_release(struct raft_link *link, const char *name, bool release);
+int raft_net_cut(struct raft_link *link, u32 id, bool cut);
+void raft_net_pause(struct raft_link *link, bool pause);
+bool raft_net_paused(const struct raft_link *link);
+void raft_net_show_faults(struct raft_link *link, struct seq_file *m);
+#else
+static inline bool raft_net_paused(const struct raft_link *link)
+{
+	return false;
+}
+#endif
+
+#endif /* _RAFT_NET_H */

@@ -1,0 +1,426 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * socket.c - UDP sockets in the kernel, and the endpoints made of them.
+ *
+ * Owns the sockets of an endpoint.  They are ordinary ones, whose sk_data_ready wakes the owner
+ * thread, which drains them (sunrpc's svcsock.c is the model).  That gives a bounded queue and
+ * checksums for free, and the interface has been the same for years.  A kernel socket does not
+ * hold its namespace: the exit of the namespace stops the groups, and with the last of them
+ * goes the endpoint.
+ *
+ * Only the owner thread sends and receives, and it never waits there.  Sockets are opened by
+ * processes and workers.
+ */
+#include <linux/in.h>
+#include <linux/interrupt.h>
+#include <linux/in6.h>
+#include <linux/ip.h>
+#include <linux/ipv6.h>
+#include <linux/mm.h>
+#include <linux/net.h>
+#include <linux/pkt_sched.h>
+#include <linux/slab.h>
+#include <linux/udp.h>
+#include <linux/uio.h>
+#include <linux/workqueue.h>
+#include <net/inet_sock.h>
+#include <net/ip.h>
+#include <net/ipv6.h>
+#include <net/sock.h>
+
+#include "compat.h"
+#include "internal.h"
+
+#define TOS_CONTROL	0xc0	/* CS6, network control (RFC 2474) */
+#define TOS_BULK	0x00
+
+static void sock_data_ready(struct sock *sk)
+{
+	struct raft_endpoint *ep;
+
+	read_lock_bh(&sk->sk_callback_lock);
+	ep = sk->sk_user_data;
+	if (ep)
+		raft_thread_wake(ep->thread);
+	read_unlock_bh(&sk->sk_callback_lock);
+}
+
+/* The wildcard: the port identifies us, the address may come and go. */
+static int sock_bind(struct socket *sock, enum raft_family family, u16 port)
+{
+	struct sockaddr_in6 in6 = {
+		.sin6_family = AF_INET6,
+		.sin6_port = htons(port),
+		.sin6_addr = IN6ADDR_ANY_INIT,
+	};
+	struct sockaddr_in in = {
+		.sin_family = AF_INET,
+		.sin_port = htons(port),
+		.sin_addr.s_addr = htonl(INADDR_ANY),
+	};
+
+	if (family == RAFT_FAMILY_IP4)
+		return raft_kernel_bind(sock, &in, sizeof(in));
+	ip6_sock_set_v6only(sock->sk);
+	return raft_kernel_bind(sock, &in6, sizeof(in6));
+}
+
+/* There is no setter for the kernel's own sockets (svcsock.c does it so too). */
+static void sock_set_sndbuf(struct sock *sk)
+{
+	lock_sock(sk);
+	sk->sk_userlocks |= SOCK_SNDBUF_LOCK;
+	WRITE_ONCE(sk->sk_sndbuf, RAFT_SNDBUF);
+	release_sock(sk);
+}
+
+/*
+ * What does not fit the path is refused with EMSGSIZE, here or, by what an ICMP
+ * message taught the route, later.  IP never cuts it: with one fragment all would be lost.
+ */
+static void sock_set_no_fragments(struct sock *sk)
+{
+	ip_sock_set_mtu_discover(sk, IP_PMTUDISC_DO);
+#if IS_ENABLED(CONFIG_IPV6)
+	if (sk->sk_family == AF_INET6)
+		inet6_sk(sk)->pmtudisc = IPV6_PMTUDISC_DO;
+#endif
+}
+
+/*
+ * Not a temporary address, which is another one each day: firewalls may know members by
+ * their addresses.
+ */
+static void sock_set_public(struct sock *sk)
+{
+#if IS_ENABLED(CONFIG_IPV6)
+	if (sk->sk_family == AF_INET6)
+		ip6_sock_set_addr_preferences(sk, IPV6_PREFER_SRC_PUBLIC);
+#endif
+}
+
+struct sock_order {
+	struct work_struct work;
+	struct net *net;
+	int family, err;
+	struct socket *sock;
+};
+
+static void sock_create_work(struct work_struct *work)
+{
+	struct sock_order *o = container_of(work, struct sock_order, work);
+
+	o->err = sock_create_kern(o->net, o->family, SOCK_DGRAM, IPPROTO_UDP,
+				  &o->sock);
+}
+
+/*
+ * A socket stays in the control group of the thread that makes it, whose filters
+ * and limits are for raftctl, not for the group.  A kernel thread is in none.
+ * What else is done to a socket needs the rights of the caller: bind() does.
+ */
+static int sock_create_outside(struct net *net, int family,
+			       struct socket **sock)
+{
+	struct sock_order o = { .net = net, .family = family };
+
+	if (current->flags & PF_KTHREAD) {
+		sock_create_work(&o.work);
+	} else {
+		INIT_WORK_ONSTACK(&o.work, sock_create_work);
+		schedule_work(&o.work);
+		flush_work(&o.work);
+		destroy_work_on_stack(&o.work);
+	}
+	*sock = o.sock;
+	return o.err;
+}
+
+static int sock_open(struct raft_endpoint *ep, enum raft_family family)
+{
+	struct raft_sock *s = &ep->socks[family];
+	struct socket *sock;
+	struct sock *sk;
+	int err;
+
+	err = sock_create_outside(ep->net, family == RAFT_FAMILY_IP4 ?
+				  AF_INET : AF_INET6, &sock);
+	if (err)
+		return err;
+	sk = sock->sk;
+	/* The owner must not wait for memory to be reclaimed. */
+	sk->sk_allocation = GFP_ATOMIC;
+	sk->sk_use_task_frag = false;
+	sock_set_rcvbuf(sk, RAFT_RCVBUF / 2);	/* which doubles it */
+	sock_set_sndbuf(sk);
+	sock_set_no_fragments(sk);
+	sock_set_public(sk);
+	err = sock_bind(sock, family, ep->port);
+	if (err) {
+		sock_release(sock);
+		return err;
+	}
+
+	write_lock_bh(&sk->sk_callback_lock);
+	s->data_ready = sk->sk_data_ready;
+	sk->sk_user_data = ep;
+	sk->sk_data_ready = sock_data_ready;
+	write_unlock_bh(&sk->sk_callback_lock);
+	/* Pairs with smp_load_acquire() in endpoint_sock(). */
+	smp_store_release(&s->sock, sock);
+	/* What came before the callback was ours. */
+	raft_thread_wake(ep->thread);
+	return 0;
+}
+
+/* No callback runs, and none comes, after this. */
+static void sock_quiet(struct raft_sock *s)
+{
+	struct sock *sk;
+
+	if (!s->sock)
+		return;
+	sk = s->sock->sk;
+	write_lock_bh(&sk->sk_callback_lock);
+	sk->sk_data_ready = s->data_ready;
+	sk->sk_user_data = NULL;
+	write_unlock_bh(&sk->sk_callback_lock);
+	kernel_sock_shutdown(s->sock, SHUT_RDWR);
+}
+
+static void nudge_nothing(struct tasklet_struct *unused)
+{
+}
+
+/**
+ * raft_endpoint_new - make an endpoint without sockets
+ * @net: network namespace
+ * @port: UDP port in host byte order
+ * @thread: woken when something comes
+ * @links: the groups that it serves
+ *
+ * Context: may sleep.
+ * Return: the endpoint, NULL without memory.
+ */
+struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
+					struct raft_thread *thread,
+					struct raft_links *links)
+{
+	struct raft_endpoint *ep = kvzalloc(sizeof(*ep), GFP_KERNEL);
+
+	if (!ep)
+		return NULL;
+	ep->net = net;
+	ep->port = port;
+	ep->thread = thread;
+	ep->links = links;
+	mutex_init(&ep->lock);
+	raft_say_init(&ep->say);
+	tasklet_setup(&ep->nudge, nudge_nothing);
+	if (raft_parts_init(&ep->parts)) {
+		kvfree(ep);
+		return NULL;
+	}
+	return ep;
+}
+
+/**
+ * raft_endpoint_open - open the sockets that are needed and not there
+ * @ep: the endpoint, whose thread runs
+ * @families: bit n: a socket of enum raft_family n is needed
+ *
+ * Context: may sleep.
+ * Return: 0; -EADDRINUSE if another program has the port; -EAFNOSUPPORT without IPv6; other
+ *	errors of socket and bind.
+ */
+int raft_endpoint_open(struct raft_endpoint *ep, u32 families)
+{
+	int i, err = 0;
+
+	mutex_lock(&ep->lock);
+	for (i = 0; i < RAFT_FAMILIES && !err; i++)
+		if (families & BIT(i) && !ep->socks[i].sock)
+			err = sock_open(ep, i);
+	mutex_unlock(&ep->lock);
+	return err;
+}
+
+/**
+ * raft_endpoint_quiet - wake the thread no more
+ * @ep: the endpoint; nobody opens a socket of it any more
+ *
+ * Context: may sleep; before the thread ends.
+ */
+void raft_endpoint_quiet(struct raft_endpoint *ep)
+{
+	int i;
+
+	for (i = 0; i < RAFT_FAMILIES; i++)
+		sock_quiet(&ep->socks[i]);
+}
+
+/**
+ * raft_endpoint_free - close the sockets and free an endpoint
+ * @ep: the endpoint, quiet; its thread has ended
+ *
+ * Context: may sleep.
+ */
+void raft_endpoint_free(struct raft_endpoint *ep)
+{
+	int i;
+
+	raft_say_end(&ep->say);
+	tasklet_kill(&ep->nudge);
+	for (i = 0; i < RAFT_FAMILIES; i++)
+		if (ep->socks[i].sock)
+			sock_release(ep->socks[i].sock);
+	raft_parts_exit(&ep->parts);
+	kvfree(ep);
+}
+
+static struct socket *endpoint_sock(struct raft_endpoint *ep,
+				    enum raft_family family)
+{
+	/* Pairs with smp_store_release() in sock_open(). */
+	return smp_load_acquire(&ep->socks[family].sock);
+}
+
+/**
+ * raft_endpoint_has - are the sockets there?
+ * @ep: the endpoint
+ * @families: bit n: that of enum raft_family n
+ *
+ * Context: any.
+ * Return: true if so.
+ */
+bool raft_endpoint_has(struct raft_endpoint *ep, u32 families)
+{
+	int i;
+
+	for (i = 0; i < RAFT_FAMILIES; i++)
+		if (families & BIT(i) && !endpoint_sock(ep, i))
+			return false;
+	return true;
+}
+
+/*
+ * Small messages go ahead of bulk data in queues on the way: a heartbeat that waits there costs
+ * an election.  Only the owner sends, so the socket may be set up for the next datagram.
+ */
+static void sock_set_class(struct raft_sock *s, struct sock *sk, bool control)
+{
+	u8 tos = control ? TOS_CONTROL : TOS_BULK;
+
+	if (s->control == control)
+		return;
+	s->control = control;
+	WRITE_ONCE(sk->sk_priority,
+		   control ? TC_PRIO_CONTROL : TC_PRIO_BESTEFFORT);
+	inet_sk(sk)->tos = tos;
+#if IS_ENABLED(CONFIG_IPV6)
+	if (sk->sk_family == AF_INET6)
+		inet6_sk(sk)->tclass = tos;
+#endif
+}
+
+/*
+ * Before 6.4 softirqs are left to ksoftirqd once it is awake, also those of who
+ * sends to a neighbour on this machine: a thread without priority, which a
+ * real-time process keeps off the processor for most of a second.  But not while
+ * a tasklet waits: then all are done at once, here.
+ */
+static void nudge_softirqs(struct raft_endpoint *ep)
+{
+	/* Which are asked for on this processor: we must not leave it. */
+	local_bh_disable();
+	if (unlikely(local_softirq_pending()))
+		tasklet_schedule(&ep->nudge);
+	local_bh_enable();
+}
+
+/* The network cuts what is sent every RAFT_DATAGRAM_MAX bytes. */
+static void msg_set_segments(struct msghdr *msg, void *buf)
+{
+	struct cmsghdr *cmsg = buf;
+	u16 bytes = RAFT_DATAGRAM_MAX;
+
+	memset(buf, 0, CMSG_SPACE(sizeof(bytes)));
+	cmsg->cmsg_level = SOL_UDP;
+	cmsg->cmsg_type = UDP_SEGMENT;
+	cmsg->cmsg_len = CMSG_LEN(sizeof(bytes));
+	memcpy(CMSG_DATA(cmsg), &bytes, sizeof(bytes));
+	msg->msg_control = buf;
+	msg->msg_controllen = CMSG_SPACE(sizeof(bytes));
+}
+
+/*
+ * Sends @len bytes, up to 64 KiB.  More than RAFT_DATAGRAM_MAX leave in datagrams of that
+ * length, of which the last may be shorter.  With @control they are a small message that must
+ * not wait for bulk data.
+ *
+ * Returns 0, -EAFNOSUPPORT without a socket of that family, or what the network said: then
+ * they are lost.  -EINVAL, -EIO and -EMSGSIZE tell that datagrams have to leave one by one.
+ */
+int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
+		       int addr_len, struct kvec *vec, size_t n, size_t len,
+		       bool control)
+{
+	enum raft_family family = raft_family(addr->ss_family);
+	struct socket *sock = endpoint_sock(ep, family);
+	struct msghdr msg = {
+		.msg_name = addr,
+		.msg_namelen = addr_len,
+		.msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL,
+	};
+	u8 control_buf[CMSG_SPACE(sizeof(u16))] __aligned(8);
+	int ret;
+
+	if (!sock)
+		return -EAFNOSUPPORT;
+	if (len > RAFT_DATAGRAM_MAX)
+		msg_set_segments(&msg, control_buf);
+	sock_set_class(&ep->socks[family], sock->sk, control);
+	ret = kernel_sendmsg(sock, &msg, vec, n, len);
+	nudge_softirqs(ep);
+	if (ret < 0)
+		return ret;
+	return ret == len ? 0 : -EMSGSIZE;
+}
+
+/*
+ * With @forget only the device limits the length of datagrams, not what the route remembers.
+ * They are not cut in any case.  Of IPv6 a path always carries what is sent here.
+ */
+void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget)
+{
+	struct socket *sock = endpoint_sock(ep, RAFT_FAMILY_IP4);
+
+	if (sock)
+		ip_sock_set_mtu_discover(sock->sk, forget ? IP_PMTUDISC_PROBE :
+						   IP_PMTUDISC_DO);
+}
+
+/*
+ * Takes one packet into @buf, which a longer one fills; its sender is @from.  Returns its
+ * bytes, or -EAGAIN if there is none or no such socket.  Other errors concern one packet, and
+ * the next may be taken.
+ */
+int raft_endpoint_recv(struct raft_endpoint *ep, enum raft_family family,
+		       void *buf, size_t size, struct sockaddr_storage *from,
+		       int *from_len)
+{
+	struct socket *sock = endpoint_sock(ep, family);
+	struct kvec vec = { .iov_base = buf, .iov_len = size };
+	struct msghdr msg = {
+		.msg_name = from,
+		.msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL,
+	};
+	int ret;
+
+	if (!sock)
+		return -EAGAIN;
+	ret = kernel_recvmsg(sock, &msg, &vec, 1, size,
+			     MSG_DONTWAIT | MSG_NOSIGNAL);
+	*from_len = msg.msg_namelen;
+	return ret;
+}

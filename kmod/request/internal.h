@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * internal.h - shared by the files of this folder, and by no other folder.
+ */
+#ifndef _RAFT_REQUEST_INTERNAL_H
+#define _RAFT_REQUEST_INTERNAL_H
+
+#include "raft_request.h"
+
+#define RAFT_INBOX_MAX		4096	/* requests that the owner has not taken */
+#define RAFT_GATHER_NS		(4000 * 1000)	/* longest time that a proposal is held */
+#define RAFT_GATHER_MAX		RAFT_PROPOSE_BATCH	/* a full batch waits for no more */
+#define RAFT_RESULTS_MAX	1024	/* one for each client session */
+#define RAFT_RESULTS_BYTES	(1024 * 1024)
+
+/**
+ * struct raft_wanted - a caller that waits for the result of its command
+ * @node: [lock] in raft_results.wanted
+ * @index: [lock] of the command
+ * @queued: [lock] @node is in the tree
+ * @left: [lock] the caller no longer waits
+ * @state: [lock, until @done] RAFT_RESULT_*
+ * @result: [lock, until @done] with RAFT_RESULT_GIVEN, a reference
+ * @done: @state and @result are final
+ */
+struct raft_wanted {
+	struct rb_node node;
+	u64 index;
+	bool queued;
+	bool left;
+	u32 state;
+	struct raft_payload *result;
+	struct completion done;
+};
+
+/* waiter.c */
+void raft_inbox_init(struct raft_inbox *inbox, int max);
+int raft_inbox_post(struct raft_inbox *inbox, struct llist_node *node);
+struct llist_node *raft_inbox_take(struct raft_inbox *inbox, bool *was_full);
+void raft_inbox_close(struct raft_inbox *inbox);
+void raft_waiter_init(struct raft_waiter *w, enum raft_waiter_kind kind,
+		      void (*free)(struct raft_waiter *w));
+int raft_waiter_wait(struct raft_waiter *w, long *left);
+void raft_waiter_answer(struct raft_waiter *w, int result);
+void raft_waiter_decide(struct raft_requests *rq, struct raft_waiter *w,
+			int result);
+void raft_waiter_cancel(struct raft_requests *rq);
+
+/* batch.c */
+void raft_gather_init(struct raft_gather *g);
+bool raft_gather_needs_wake(const struct raft_gather *g,
+			    const struct raft_waiter *w, int waiting);
+void raft_gather_begin(struct raft_gather *g);
+void raft_gather_add(struct raft_gather *g, struct raft_waiter *w);
+bool raft_gather_end(struct raft_gather *g, bool in_flight, u64 now);
+
+/* admin.c, join.c */
+struct raft_order *raft_order_of(struct raft_waiter *w);
+bool raft_order_under_way(const struct raft_requests *rq,
+			  enum raft_order_what what);
+void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a);
+void raft_join_decided(struct raft_requests *rq, int result);
+
+/* result.c */
+void raft_result_init(struct raft_results *rs);
+void raft_result_close(struct raft_results *rs);
+void raft_result_free(struct raft_results *rs);
+void raft_result_prepare(struct raft_wanted *w);
+void raft_result_want(struct raft_results *rs, struct raft_wanted *w, u64 index,
+		      u64 client);
+u32 raft_result_wait(struct raft_results *rs, struct raft_wanted *w, long left,
+		     struct raft_payload **result);
+void raft_result_leave(struct raft_results *rs, struct raft_wanted *w);
+
+#endif /* _RAFT_REQUEST_INTERNAL_H */

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * join.c - a node joins a group, and knows only the address of one member.
+ *
+ * Has the messages of both sides: the node that wants to join, and the member that it asks.
+ * JOIN carries no term, and its receiver is whichever node has the address.  The core never sees
+ * it.  The member makes a change of it, as if its own operator had asked for one: RAFT_OP_JOIN or
+ * RAFT_OP_ADD_LEARNER.  The core passes that to the leader.  Neither changes a node that is a
+ * member already.
+ *
+ *	the node                     the member
+ *	JOIN                   ->
+ *	                       <-    refused, with a ticket
+ *	JOIN with the ticket   ->    begins a change, if the node is no member
+ *	                       <-    under way, or why not
+ *	                       <-    why not, if the change fails later
+ *
+ * The ticket is the time at the member, and is valid for JOIN_TICKET_NS and one boot.  So an old
+ * JOIN does nothing, and the node gets answers at the address that it sends from.  If a message is
+ * lost, the node asks again (dev/ioctl_join.c).  It sees in its own log that it has joined.
+ *
+ * Context: the owner thread.  Allocates nothing.
+ */
+#include <linux/err.h>
+#include <linux/ktime.h>
+
+#include "internal.h"
+#include "lib/address.h"
+#include "lib/say.h"
+#include "net/raft_net.h"
+
+#define JOIN_TICKET_NS	(10 * NSEC_PER_SEC)
+
+/* Send JOIN to a member.  @a is part of an undecided order. */
+void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
+{
+	u32 id = rq->link->node_id;
+	struct raft_change c = {
+		.n = 1,
+		.item[0].op = a->learner ? RAFT_OP_ADD_LEARNER : RAFT_OP_JOIN,
+		.item[0].m.id = id,
+	};
+	struct raft_entry e = {
+		.type = RAFT_ENTRY_CHANGE,
+		.origin = id,
+		.incarnation = rq->link->incarnation,
+		.len = RAFT_CONFIG_BYTES,
+	};
+	struct raft_msg m = {
+		.type = RAFT_MSG_JOIN,
+		.to_inc = a->to_inc,
+		.ack_seq = a->ticket,
+		.n_entries = 1,
+	};
+	u8 bytes[RAFT_CONFIG_BYTES];
+
+	raft_addr_encode(c.item[0].m.addr, rq->listen);
+	raft_change_encode(&c, bytes);
+	a->seq = ++rq->join_seq;
+	m.seq = a->seq;
+	raft_net_send_to(rq->link, &m, &e, bytes, &a->to, a->to_len);
+}
+
+/**
+ * raft_join_answered - JOIN_RESP: a member has answered
+ * @rq: the group
+ * @m: the message
+ */
+void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
+{
+	struct raft_waiter *w, *next;
+	int result = m->flags & RAFT_MSG_REJECT ? -(int)m->index : 0;
+
+	if (m->to_inc != rq->link->incarnation || m->index > MAX_ERRNO)
+		return;
+	list_for_each_entry_safe(w, next, &rq->orders, node) {
+		struct raft_order *o = raft_order_of(w);
+
+		if (o->what != RAFT_ORDER_JOIN || o->join.seq != m->ack_seq)
+			continue;
+		if (!o->join.ticket && m->serial) {
+			o->join.ticket = m->serial;
+			o->join.to_inc = m->from_inc;
+			raft_join_ask(rq, &o->join);
+			continue;
+		}
+		/* The caller reads it while the order is under way. */
+		WRITE_ONCE(o->join.by, m->from);
+		if (result)
+			raft_waiter_decide(rq, w, result);
+	}
+}
+
+static void answer_guest(struct raft_requests *rq, struct raft_join_guest *guest,
+			 int error)
+{
+	struct raft_msg m = {
+		.type = RAFT_MSG_JOIN_RESP,
+		.flags = error ? RAFT_MSG_REJECT : 0,
+		.to = guest->id,
+		.to_inc = guest->incarnation,
+		.seq = ++rq->join_seq,
+		.ack_seq = guest->seq,
+		.index = (u64)-error,
+		.serial = ktime_get_ns(),
+	};
+
+	raft_net_send_to(rq->link, &m, NULL, NULL, &guest->from, guest->from_len);
+}
+
+/*
+ * Returns 1 if a change is to begin, 0 if it is under way or not needed, or why not.
+ *
+ * A member with the same address has joined before, and needs nothing.  With another address, two
+ * nodes have one id, or the node has moved (trap 27).  As with changes of an operator, only one is
+ * under way at a time.
+ */
+static int consider_guest(struct raft_requests *rq, const struct raft_change *c,
+			  const struct raft_join_guest *guest)
+{
+	const struct raft_membership *conf = raft_membership(rq->core);
+	const struct raft_member *m = raft_member_of(conf, guest->id);
+	struct raft_ioc_member where = { .id = guest->id };
+	u32 self = rq->link->node_id;
+
+	if (rq->failed)
+		return -EIO;
+	if (guest->id == self)
+		return -EEXIST;
+	if (!raft_member_of(conf, self))
+		return -ENOTCONN;
+	if (m)
+		return memcmp(m->addr, c->item[0].m.addr, RAFT_ADDR_BYTES) ?
+		       -EEXIST : 0;
+	if (rq->settings->flags & RAFT_START_NO_JOIN)
+		return -EACCES;
+	if (raft_addr_decode(&where, c->item[0].m.addr))
+		return -EINVAL;
+	if (rq->guest.id == guest->id &&
+	    rq->guest.incarnation == guest->incarnation) {
+		rq->guest = *guest;
+		return 0;
+	}
+	return rq->guest.id || raft_order_under_way(rq, RAFT_ORDER_CHANGE) ?
+	       -EBUSY : 1;
+}
+
+/**
+ * raft_join_asked - JOIN: a node wants to join
+ * @rq: the group
+ * @in: the message
+ * @ev: filled in
+ *
+ * Return: true if the core is to be stepped with @ev; else the node is answered.
+ */
+bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
+		     struct raft_event *ev)
+{
+	const struct raft_msg *m = in->msg;
+	struct raft_join_guest guest = {
+		.id = m->from,
+		.incarnation = m->from_inc,
+		.seq = m->seq,
+		.from = *in->from,
+		.from_len = in->from_len,
+	};
+	int result = -EAGAIN;
+
+	/* A node without a valid ticket only gets one. */
+	if (m->to_inc == rq->link->incarnation &&
+	    ktime_get_ns() - m->ack_seq < JOIN_TICKET_NS)
+		result = consider_guest(rq, in->change, &guest);
+	if (result <= 0) {
+		answer_guest(rq, &guest, result);
+		return false;
+	}
+	/* Log it once for each boot of the node, however often it asks. */
+	if (rq->guest.incarnation != guest.incarnation)
+		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
+				"%s: node %u at %pISpc asks to be let in\n",
+				rq->link->name, guest.id, &guest.from);
+	rq->guest = guest;
+	*ev = (struct raft_event) { .type = RAFT_EV_CHANGE, .change = in->change };
+	return true;
+}
+
+/**
+ * raft_join_taken - after the step for raft_join_asked(): tell the node whether it is under way
+ * @rq: the group
+ * @up: the update
+ */
+void raft_join_taken(struct raft_requests *rq, const struct raft_update *up)
+{
+	/* If this step has decided the change, the node is answered already. */
+	if (!rq->guest.id)
+		return;
+	answer_guest(rq, &rq->guest, up->refused);
+	if (up->refused)
+		rq->guest.id = 0;
+}
+
+/* A change is decided.  If a node asked for it, answer that node. */
+void raft_join_decided(struct raft_requests *rq, int result)
+{
+	if (!rq->guest.id)
+		return;
+	if (result && result != -EBUSY && result != -EAGAIN)
+		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
+				"%s: node %u was not let in (error %d)\n",
+				rq->link->name, rq->guest.id, result);
+	/*
+	 * The leader knows the node as a member, or a snapshot has the outcome.  When the node asks
+	 * again, this member knows the right answer.
+	 */
+	if (result == -EEXIST || result == -ESTALE)
+		result = -EAGAIN;
+	answer_guest(rq, &rq->guest, result);
+	rq->guest.id = 0;
+}

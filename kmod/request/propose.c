@@ -1,0 +1,430 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * propose.c - proposals: commands on their way into the log.
+ *
+ * The caller posts a proposal of one or several commands and sleeps, killably.  The owner hands
+ * the commands to the core in one step, which gives them consecutive serials.  A command is
+ * decided when the entry with its serial is applied in this node's own log.  So no answer can get
+ * lost.  The caller wakes up after the last one.  If it cannot wait so long, the outcome is
+ * unknown, and it is told so (trap 60).
+ *
+ * If the core has no room for a command, this command and all after it were not applied.  The
+ * caller waits for room and posts them again.  It never has two proposals under way, so its
+ * commands keep their order.
+ */
+#include <linux/err.h>
+#include <linux/jiffies.h>
+#include <linux/ktime.h>
+#include <linux/sched/signal.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+#include "lib/payload.h"
+#include "lib/sleep.h"
+#include "net/raft_net.h"
+
+/*
+ * Callers that wait for room are always woken.  To look once a second is cheap all the same.  Debug
+ * builds do not look, so that tests find a missing wake-up.
+ */
+#ifdef RAFT_FAULTS
+#define ROOM_LOOK	MAX_SCHEDULE_TIMEOUT
+#else
+#define ROOM_LOOK	HZ
+#endif
+
+/**
+ * struct raft_proposal - commands that are proposed together
+ * @w: the caller; the owner's list is sorted by @serial
+ * @flags: RAFT_PROPOSE_*
+ * @n: number of @commands
+ * @taken: the core accepted the first @taken commands
+ * @decided: the first @decided commands are decided
+ * @refused: why the others were not accepted
+ * @serial: of the first command
+ * @wanted: the result, with RAFT_PROPOSE_RESULT
+ * @commands: the commands, with references to their payloads, and their outcomes
+ *
+ * The owner writes @refused and @serial before it releases @taken, and an outcome before it
+ * releases @decided.  The caller acquires both.
+ */
+struct raft_proposal {
+	struct raft_waiter w;
+	u32 flags;
+	u32 n;
+	u32 taken;
+	u32 decided;
+	int refused;
+	u64 serial;
+	struct raft_wanted wanted;
+	struct raft_command commands[];
+};
+
+static struct raft_proposal *proposal_of(struct raft_waiter *w)
+{
+	return container_of(w, struct raft_proposal, w);
+}
+
+static void proposal_free(struct raft_waiter *w)
+{
+	struct raft_proposal *pr = proposal_of(w);
+	u32 i;
+
+	for (i = 0; i < pr->n; i++)
+		raft_payload_put(pr->commands[i].payload);
+	kfree(pr);
+}
+
+/* Make a proposal of the commands from @first on. */
+static struct raft_proposal *proposal_new(const struct raft_proposing *in,
+					  u32 first)
+{
+	u32 n = in->n - first, i;
+	struct raft_proposal *pr;
+
+	pr = kmalloc(struct_size(pr, commands, n), GFP_KERNEL_ACCOUNT);
+	if (!pr)
+		return NULL;
+	memset(pr, 0, sizeof(*pr));
+	raft_waiter_init(&pr->w, RAFT_WAITER_PROPOSAL, proposal_free);
+	/*
+	 * Only a single command is held.  Several are a batch already, and a caller that does not
+	 * wait for its own commit must not wait for others.
+	 */
+	pr->w.patient = n == 1 && !(in->flags & RAFT_PROPOSE_NOWAIT);
+	pr->flags = in->flags;
+	pr->n = n;
+	memcpy(pr->commands, &in->commands[first], n * sizeof(*pr->commands));
+	for (i = 0; i < n; i++) {
+		raft_payload_get(pr->commands[i].payload);
+		/* The checksum is made here, to save the owner's time. */
+		if (pr->commands[i].payload)
+			raft_payload_crc(pr->commands[i].payload);
+	}
+	if (in->flags & RAFT_PROPOSE_RESULT)
+		raft_result_prepare(&pr->wanted);
+	return pr;
+}
+
+/**
+ * raft_propose_room - there may be room for refused proposals
+ * @rq: the group
+ *
+ * The owner wakes their callers in this pass, after the publication.
+ *
+ * Context: the owner thread.
+ */
+void raft_propose_room(struct raft_requests *rq)
+{
+	/* Pairs with READ_ONCE() in wait_room() and raft_group_can_propose(). */
+	WRITE_ONCE(rq->full, false);
+	WRITE_ONCE(rq->room, rq->room + 1);
+	rq->dirty = true;
+}
+
+static struct raft_entry entry_of(const struct raft_command *c)
+{
+	return (struct raft_entry) {
+		.type = c->payload ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_OPEN,
+		.payload = c->payload,
+		.len = c->payload ? c->payload->len : 0,
+		.client = c->client,
+		.client_serial = c->client_serial,
+	};
+}
+
+/**
+ * raft_propose_next - the next step for proposals
+ * @rq: the group
+ * @entries: room for RAFT_PROPOSE_BATCH of them, until raft_propose_taken()
+ * @ev: filled in
+ *
+ * As many proposals as fit go together.  The commands of one proposal are never separated.
+ *
+ * Context: the owner thread, after raft_requests_take().
+ * Return: false if there is none.
+ */
+bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
+		       struct raft_event *ev)
+{
+	struct raft_proposal *pr, *next;
+	u32 i, n = 0;
+
+	static_assert(RAFT_BATCH_MAX <= RAFT_PROPOSE_BATCH);
+	list_for_each_entry_safe(pr, next, &rq->proposals, w.node) {
+		if (n + pr->n > RAFT_PROPOSE_BATCH)
+			break;
+		for (i = 0; i < pr->n; i++)
+			entries[n++] = entry_of(&pr->commands[i]);
+		list_move_tail(&pr->w.node, &rq->asked);
+	}
+	*ev = (struct raft_event) {
+		.type = RAFT_EV_PROPOSE,
+		.propose = { .entries = entries, .n = n },
+	};
+	return n;
+}
+
+/* The core accepted the first @n commands, and refused the others with @refused. */
+static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
+			   u32 n, u64 serial, int refused)
+{
+	pr->serial = serial;
+	pr->refused = refused;
+	/* Pairs with smp_load_acquire() in proposal_told(). */
+	smp_store_release(&pr->taken, n);
+	if (!n)
+		raft_waiter_answer(&pr->w, refused);
+	else if (pr->flags & RAFT_PROPOSE_NOWAIT)
+		raft_waiter_answer(&pr->w, 0);
+	else
+		list_add_tail(&pr->w.node, &rq->pending);
+}
+
+/**
+ * raft_propose_taken - note which of the last proposals the core accepted
+ * @rq: the group
+ * @up: the update; @up->refused is -EAGAIN instead of -ENOSPC if the log is cut soon
+ *
+ * Context: the owner thread, after the step for raft_propose_next().
+ */
+void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
+{
+	int refused = up->refused ? up->refused : -EIO;
+	struct raft_proposal *pr, *next;
+	u64 serial = up->first_serial;
+	u32 left = up->accepted, n;
+
+	if (up->refused == -ENOSPC || up->refused == -EAGAIN)
+		WRITE_ONCE(rq->full, true);
+	list_for_each_entry_safe(pr, next, &rq->asked, w.node) {
+		list_del_init(&pr->w.node);
+		n = min(left, pr->n);
+		left -= n;
+		proposal_taken(rq, pr, n, serial, refused);
+		serial += n;
+	}
+	/* The core failed in this step, so it will never apply these commands. */
+	if (up->flags & RAFT_UP_FAILED)
+		raft_waiter_cancel(rq);
+}
+
+/* Decide the next command of @pr.  The caller is answered after the last one. */
+static void decide_next(struct raft_requests *rq, struct raft_proposal *pr,
+			int error)
+{
+	pr->commands[pr->decided].error = error;
+	/* Pairs with smp_load_acquire() in proposal_told(). */
+	smp_store_release(&pr->decided, pr->decided + 1);
+	if (pr->decided == pr->taken)
+		raft_waiter_decide(rq, &pr->w, 0);
+}
+
+/**
+ * raft_propose_applied - an entry was applied: answer the proposal that it belongs to
+ * @rq: the group
+ * @index: index of the entry
+ * @e: the entry
+ * @copy: the earlier command that a client's command repeats, whose answer it gets; or NULL
+ *
+ * Context: the owner thread, in the order of the log.
+ */
+void raft_propose_applied(struct raft_requests *rq, u64 index,
+			  const struct raft_entry *e,
+			  const struct raft_repeated *copy)
+{
+	struct raft_proposal *pr;
+	struct raft_command *c;
+
+	if ((!copy && !(e->flags & RAFT_ENTRY_APPLIED)) ||
+	    e->origin != rq->link->node_id ||
+	    e->incarnation != rq->link->incarnation)
+		return;
+	/* Proposals without a waiting caller are not in the list. */
+	pr = list_first_entry_or_null(&rq->pending, struct raft_proposal,
+				      w.node);
+	if (!pr || pr->serial + pr->decided != e->serial)
+		return;
+	c = &pr->commands[pr->decided];
+	if (copy && !copy->first) {
+		decide_next(rq, pr, -EKEYEXPIRED);
+		return;
+	}
+	c->index = copy ? copy->first : index;
+	c->term = copy ? copy->term : e->term;
+	if (pr->flags & RAFT_PROPOSE_RESULT)
+		raft_result_want(&rq->results, &pr->wanted, c->index,
+				 e->client);
+	decide_next(rq, pr, 0);
+}
+
+/**
+ * raft_propose_installed - a snapshot has replaced entries with proposals of this node
+ * @rq: the group
+ *
+ * They are committed, at an unknown index.  A client's command may have been a copy, or too old.
+ * So its outcome is unknown, and the client must repeat it.
+ *
+ * Context: the owner thread.
+ */
+void raft_propose_installed(struct raft_requests *rq)
+{
+	u64 serial = raft_applied_serial(rq->core);
+	struct raft_waiter *w, *next;
+	struct raft_proposal *pr;
+	struct raft_command *c;
+
+	list_for_each_entry_safe(w, next, &rq->pending, node) {
+		pr = proposal_of(w);
+		while (pr->decided < pr->taken &&
+		       pr->serial + pr->decided <= serial) {
+			c = &pr->commands[pr->decided];
+			if (pr->flags & RAFT_PROPOSE_RESULT)
+				raft_result_want(&rq->results, &pr->wanted,
+						 0, 0);
+			decide_next(rq, pr, c->client || !c->payload ? -ETIMEDOUT : 0);
+		}
+		if (pr->decided < pr->taken)
+			break;
+	}
+	raft_propose_room(rq);
+}
+
+/**
+ * raft_propose_forgotten - proposals of the last boot will never be decided here
+ * @rq: the group, which goes on as a later boot
+ *
+ * The error is not -ECANCELED, as after a stop, because the callers may go on here.
+ *
+ * Context: the owner thread.
+ */
+void raft_propose_forgotten(struct raft_requests *rq)
+{
+	struct raft_waiter *w, *next;
+
+	list_for_each_entry_safe(w, next, &rq->pending, node)
+		raft_waiter_decide(rq, w, -ETIMEDOUT);
+	raft_propose_room(rq);
+}
+
+/*
+ * Copy the outcome of each command to @to.  @error is 0 if the owner has answered.  Without an
+ * answer, the first commands may be decided, and the last ones refused.  Returns the number of
+ * accepted commands.
+ */
+static u32 proposal_told(struct raft_proposal *pr, struct raft_command *to,
+			 int error)
+{
+	u32 decided, n, i;
+
+	/* Pairs with smp_store_release() in decide_next(). */
+	decided = smp_load_acquire(&pr->decided);
+	/* Pairs with smp_store_release() in proposal_taken(). */
+	n = smp_load_acquire(&pr->taken);
+	if (!error)
+		error = pr->w.result;
+	for (i = 0; i < pr->n; i++) {
+		if (i < decided) {
+			to[i].index = pr->commands[i].index;
+			to[i].term = pr->commands[i].term;
+			to[i].error = pr->commands[i].error;
+		} else {
+			to[i].error = !n || i < n ? error : pr->refused;
+		}
+		to[i].serial = i < n ? pr->serial + i : 0;
+	}
+	return n;
+}
+
+static void refuse_all(struct raft_command *c, u32 n, int error)
+{
+	while (n--)
+		c[n].error = error;
+}
+
+/*
+ * Propose the commands from @first on, and add the accepted ones to @first.  Returns -EAGAIN if the
+ * others can be proposed when there is room.
+ */
+static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
+			u32 *first, long *left)
+{
+	struct raft_command *c = &in->commands[*first];
+	u32 n = in->n - *first;
+	struct raft_proposal *pr = proposal_new(in, *first);
+	int err = pr ? raft_waiter_post(rq, &pr->w) : -ENOMEM;
+
+	if (err) {
+		refuse_all(c, n, err);
+		goto put;
+	}
+	err = raft_waiter_wait(&pr->w, left);
+	if (err)
+		*left = 0;
+	*first += proposal_told(pr, c, err);
+	if (!err && *first < in->n)
+		err = c[n - 1].error;
+	/* The command is committed, so a missing result is no error. */
+	if (in->flags & RAFT_PROPOSE_RESULT && !c->error)
+		in->result_state = raft_result_wait(&rq->results, &pr->wanted,
+						    *left, &in->result);
+put:
+	if (pr && in->flags & RAFT_PROPOSE_RESULT)
+		raft_result_leave(&rq->results, &pr->wanted);
+	if (pr)
+		raft_waiter_put(&pr->w);
+	return err;
+}
+
+/* Wait until there may be room.  Returns false if the time is up. */
+static bool wait_room(struct raft_requests *rq, u64 room, long *left)
+{
+	long look = min_t(long, *left, ROOM_LOOK), ret;
+
+	ret = raft_sleep_event(*rq->wait, READ_ONCE(rq->room) != room ||
+			       READ_ONCE(rq->inbox.closed), look);
+	if (ret < 0)
+		return false;
+	*left -= look - ret;
+	return *left > 0;
+}
+
+/**
+ * raft_propose_wait - propose commands and wait until they are applied
+ * @rq: the group
+ * @in: the commands, and always their outcomes.  The group takes references of its own
+ *
+ * With RAFT_PROPOSE_NONBLOCK it does not wait for room, and with RAFT_PROPOSE_NOWAIT not for the
+ * commit.  With RAFT_PROPOSE_RESULT it also waits for the state machine.  An accepted command has
+ * its serial, even if its outcome is unknown.
+ *
+ * Context: a process; waits killably.
+ * Return: the first error of a command, or 0.
+ *
+ *	0: committed and applied once.  With NOWAIT: accepted.
+ *	-EAGAIN (no room), -ENOSPC (the log is full until the state machine takes a snapshot),
+ *	-EMSGSIZE, -EINVAL, -ENOMEM, -ENOTCONN (not a member), -EIO (the group had failed): this
+ *	command and all after it are never applied.
+ *	-EKEYEXPIRED: not applied by this call.  The session is closed, or has a later command.
+ *	-ETIMEDOUT, -EINTR (killed), -ECANCELED (the group stopped or failed): unknown.
+ */
+int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
+{
+	long left = raft_waiter_time(rq, in->timeout_ms);
+	u32 first = 0, i;
+	u64 room;
+	int err;
+
+	in->result_state = RAFT_RESULT_NOT_ASKED;
+	in->result = NULL;
+	do {
+		/* Read it before the attempt, so that no room that comes after it is missed. */
+		room = READ_ONCE(rq->room);
+		err = propose_once(rq, in, &first, &left);
+	} while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) &&
+		 wait_room(rq, room, &left));
+	for (i = 0; i < in->n; i++)
+		if (in->commands[i].error)
+			return in->commands[i].error;
+	return 0;
+}

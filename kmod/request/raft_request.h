@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * raft_request.h - requests to a group, whose callers wait for the answer.
+ *
+ * A caller posts a proposal, a read barrier or an order, and sleeps.  The owner thread takes
+ * the posts, and asks each kind for its next event:
+ *
+ *	while (raft_propose_next(rq, entries, &ev))
+ *		raft_propose_taken(rq, step(&ev));
+ *
+ * Caller and owner each hold a reference.  So a caller that is killed or runs out of time can
+ * leave before the owner has answered.
+ */
+#ifndef _RAFT_REQUEST_H
+#define _RAFT_REQUEST_H
+
+#include <linux/atomic.h>
+#include <linux/completion.h>
+#include <linux/list.h>
+#include <linux/llist.h>
+#include <linux/rbtree.h>
+#include <linux/refcount.h>
+#include <linux/socket.h>
+#include <linux/spinlock.h>
+#include <linux/types.h>
+#include <linux/wait.h>
+
+#include "../uapi/linux/raft.h"
+#include "core/raft_core.h"
+
+struct raft_keys;
+struct raft_link;
+struct raft_net_in;
+struct raft_payload;
+
+#define RAFT_PROPOSE_BATCH	64	/* commands in one step */
+
+enum raft_waiter_kind {
+	RAFT_WAITER_READER,
+	RAFT_WAITER_PROPOSAL,
+	RAFT_WAITER_ORDER,
+};
+
+/**
+ * struct raft_waiter - first member of each request
+ * @post: in the inbox
+ * @node: in a list of the owner
+ * @ref: the caller's reference and, once posted, the owner's
+ * @kind: the kind of request that this is a part of
+ * @patient: a proposal that may be held, to go with others: batch.c
+ * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
+ *	that the owner answers at once
+ * @free: frees the request, after the last reference
+ * @done: @result is final
+ * @result: 0, or a negative errno
+ */
+struct raft_waiter {
+	struct llist_node post;
+	struct list_head node;
+	refcount_t ref;
+	enum raft_waiter_kind kind;
+	bool patient;
+	bool locked;
+	void (*free)(struct raft_waiter *w);
+	struct completion done;
+	int result;
+};
+
+/**
+ * struct raft_inbox - requests that were posted and that the owner has not taken
+ * @head: raft_waiter.post, newest first
+ * @n: posts in @head
+ * @max: limit of @n
+ * @closed: the owner takes no more; set once, before the last take
+ */
+struct raft_inbox {
+	struct llist_head head;
+	atomic_t n;
+	int max;
+	bool closed;
+};
+
+/**
+ * struct raft_gather - proposals that were taken from the inbox and are held: batch.c
+ * @held: struct raft_waiter, in order
+ * @n: number of proposals in @held
+ * @hurry: one of them must not be held
+ * @last: size of the last batch, whose callers may propose again; 0 if one was in a hurry
+ * @since: when the last batch was handed over, ns; 0 once it is committed
+ * @took: how long the commit of the last batch took, ns
+ * @until: when the held proposals are handed over in any case, ns; U64_MAX if there are none
+ * @on: the owner comes back by @until, so a patient proposal need not wake it.  The owner
+ *	writes, anyone reads
+ * @need: with @on, this many posts in the inbox wake the owner.  The owner writes, anyone reads
+ */
+struct raft_gather {
+	struct list_head held;
+	u32 n;
+	bool hurry;
+	u32 last;
+	u64 since;
+	u64 took;
+	u64 until;
+	bool on;
+	int need;
+};
+
+/**
+ * struct raft_results - results of commands, from the state machine: result.c
+ * @lock: protects all below.  A leaf, which the owner thread takes, too
+ * @kept: struct kept (result.c), by client
+ * @order: the same, oldest result first
+ * @n: number of kept results
+ * @bytes: their bytes
+ * @wanted: struct raft_wanted without an answer, by index
+ * @applied: last index that the state machine has applied
+ * @closed: no more results will come
+ */
+struct raft_results {
+	spinlock_t lock;	/* see above */
+	struct rb_root kept;
+	struct list_head order;
+	u32 n;
+	u32 bytes;
+	struct rb_root_cached wanted;
+	u64 applied;
+	bool closed;
+};
+
+/**
+ * struct raft_join_guest - a node that asked this member to let it join
+ * @id: its node id, 0 if there is no guest
+ * @incarnation: its boot.  Without a guest, the boot of the last one
+ * @seq: number of its last JOIN
+ * @from: source address of that JOIN, where the answer goes
+ * @from_len: bytes of @from in use
+ */
+struct raft_join_guest {
+	u32 id;
+	u64 incarnation;
+	u64 seq;
+	struct sockaddr_storage from;
+	int from_len;
+};
+
+/**
+ * struct raft_requests - all requests to a group
+ * @link: the group's messages, its name and ids
+ * @core: its protocol; no file of this folder steps it
+ * @listen: address of this node
+ * @settings: the settings in force; RAFT_ORDER_SET changes them under @lock
+ * @lock: protects @settings
+ * @wait: woken when there is room for proposals again, and when an order is decided
+ * @inbox: requests that the owner has not taken
+ * @gather: proposals that are held
+ * @proposals: proposals for the next steps
+ * @barriers: read barriers for the next steps
+ * @ordered: orders for the next steps
+ * @asked: the requests of the present step, except an order that is in @orders already
+ * @order: the order of the present step
+ * @pending: proposals that @core accepted, by serial
+ * @readers: read barriers that @core accepted, by number
+ * @n_readers: number of @readers
+ * @orders: orders that @core has not decided
+ * @decided: struct raft_waiter to be answered after the publication
+ * @guest: a node that wants to join through this member; its change is under way
+ * @join_seq: number of the last JOIN, or answer to one
+ * @failed: @core has failed; the owner writes, anyone reads
+ * @room: changes when a refused proposal is worth another try; anyone reads
+ * @full: the last proposal was refused for lack of room; anyone reads
+ * @tick: the settings changed, so @core must look at its deadlines
+ * @dirty: a caller is to be answered or woken after the next publication
+ * @results: results of commands
+ *
+ * The creator of the group fills in @link to @wait.  The rest belongs to the owner thread, unless
+ * said otherwise.
+ */
+struct raft_requests {
+	struct raft_link *link;
+	struct raft *core;
+	const struct raft_ioc_member *listen;
+	struct raft_ioc_start *settings;
+	spinlock_t *lock;	/* of @settings */
+	wait_queue_head_t *wait;
+	struct raft_inbox inbox;
+	struct raft_gather gather;
+	struct list_head proposals;
+	struct list_head barriers;
+	struct list_head ordered;
+	struct list_head asked;
+	struct raft_order *order;
+	struct list_head pending;
+	struct list_head readers;
+	u32 n_readers;
+	struct list_head orders;
+	struct list_head decided;
+	struct raft_join_guest guest;
+	u64 join_seq;
+	bool failed;
+	u64 room;
+	bool full;
+	bool tick;
+	bool dirty;
+	struct raft_results results;
+};
+
+/**
+ * struct raft_command - one command, and its outcome
+ * @payload: its bytes; NULL opens a client session
+ * @client: session of the command, 0 if none
+ * @client_serial: number of the command in its session, 0 without @client
+ * @index: index of the entry that was applied (out)
+ * @term: term of that entry (out)
+ * @serial: number of the proposal at this boot, 0 unless it was accepted (out)
+ * @error: 0, or a negative errno: see raft_propose_wait() (out)
+ */
+struct raft_command {
+	struct raft_payload *payload;
+	u64 client;
+	u64 client_serial;
+	u64 index;
+	u64 term;
+	u64 serial;
+	int error;
+};
+
+/**
+ * struct raft_proposing - commands that are proposed together, and their outcome
+ * @commands: in the order in which they are applied
+ * @n: number of commands, 1 to RAFT_BATCH_MAX
+ * @flags: RAFT_PROPOSE_*; with RAFT_PROPOSE_RESULT there is one command
+ * @timeout_ms: how long to wait in all, see raft_waiter_time()
+ * @result_state: RAFT_RESULT_* (out)
+ * @result: with RAFT_RESULT_GIVEN, a reference that the caller puts (out)
+ */
+struct raft_proposing {
+	struct raft_command *commands;
+	u32 n;
+	u32 flags;
+	u32 timeout_ms;
+	u32 result_state;
+	struct raft_payload *result;
+};
+
+/**
+ * struct raft_join_ask - this node asks a member to let it join
+ * @to: address of the member
+ * @to_len: bytes of @to in use
+ * @learner: join as a learner, and stay one
+ * @seq: number of the last JOIN
+ * @ticket: number from the member, which proves that this node gets its answers.  0: none yet
+ * @to_inc: boot of the member that gave @ticket
+ * @by: the member that answered, 0 if none has
+ *
+ * Part of a struct raft_order.
+ */
+struct raft_join_ask {
+	struct sockaddr_storage to;
+	int to_len;
+	bool learner;
+	u64 seq;
+	u64 ticket;
+	u64 to_inc;
+	u32 by;
+};
+
+enum raft_order_what {
+	RAFT_ORDER_CHANGE,
+	RAFT_ORDER_ABORT,	/* take a change back */
+	RAFT_ORDER_TRANSFER,
+	RAFT_ORDER_SET,
+	RAFT_ORDER_JOIN,	/* ask a member once to let this node join */
+	/* Callers of the following hold the locks of snapshots. */
+	RAFT_ORDER_ENCODE,	/* make the image of a snapshot */
+	RAFT_ORDER_TAKEN,	/* a snapshot is durable and current */
+	RAFT_ORDER_COMPACT,	/* drop the log up to an index */
+};
+
+/**
+ * struct raft_order - an order of an operator, or of a worker that takes a snapshot
+ * @w: the caller
+ * @what: enum raft_order_what
+ * @change: RAFT_ORDER_CHANGE, _ABORT: the change, checked
+ * @target: RAFT_ORDER_TRANSFER: the next leader, 0 for the best node
+ * @set: RAFT_ORDER_SET: the settings
+ * @keys: RAFT_ORDER_SET: brings those of the group, and takes the old ones away
+ * @join: RAFT_ORDER_JOIN: the member to ask, and its answer
+ * @snapshot: RAFT_ORDER_ENCODE: has the index, 0 for a witness's own, and gets the term.
+ *	RAFT_ORDER_TAKEN: the snapshot.  RAFT_ORDER_COMPACT: has the index
+ * @meta: RAFT_ORDER_ENCODE: RAFT_SNAPSHOT_META bytes from kvmalloc(), for the image
+ * @meta_len: bytes of the image.  If not 0 before, the image was replayed and is in @meta
+ * @why: RAFT_ORDER_SET: why it was refused, or NULL
+ * @outcome: RAFT_OUTCOME_*
+ * @index: RAFT_ORDER_CHANGE, _ABORT: index of the configuration that was in force when the
+ *	order was decided
+ */
+struct raft_order {
+	struct raft_waiter w;
+	enum raft_order_what what;
+	struct raft_change change;
+	u32 target;
+	struct raft_ioc_set set;
+	struct raft_keys *keys;
+	struct raft_join_ask join;
+	struct raft_snapshot snapshot;
+	u8 *meta;
+	u32 meta_len;
+	const char *why;
+	u32 outcome;
+	u64 index;
+};
+
+/* For processes: they ask, and wait killably. */
+int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in);
+int raft_reader_wait(struct raft_requests *rq, bool lease, u32 timeout_ms,
+		     u64 *index);
+struct raft_order *raft_order_new(enum raft_order_what what);
+int raft_order_give(struct raft_requests *rq, struct raft_order *o,
+		    u32 timeout_ms, u32 *outcome);
+u32 raft_order_outcome(int result);
+int raft_result_give(struct raft_results *rs, u64 index, u64 client,
+		     struct raft_payload *result);
+int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w);
+void raft_waiter_put(struct raft_waiter *w);
+long raft_waiter_time(const struct raft_requests *rq, u32 timeout_ms);
+
+/* For the creator of a group. */
+void raft_requests_init(struct raft_requests *rq);
+void raft_requests_close(struct raft_requests *rq);
+void raft_requests_free(struct raft_requests *rq);
+
+/* For the owner thread: requests, one event after the other. */
+void raft_requests_take(struct raft_requests *rq);
+bool raft_reader_next(struct raft_requests *rq, struct raft_event *ev);
+void raft_reader_taken(struct raft_requests *rq, const struct raft_update *up);
+bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
+		       struct raft_event *ev);
+void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up);
+bool raft_order_next(struct raft_requests *rq, struct raft_event *ev);
+void raft_order_taken(struct raft_requests *rq, const struct raft_update *up);
+bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
+		     struct raft_event *ev);
+void raft_join_taken(struct raft_requests *rq, const struct raft_update *up);
+void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m);
+
+/* For the owner thread: decisions of the core, after each step. */
+void raft_propose_applied(struct raft_requests *rq, u64 index,
+			  const struct raft_entry *e,
+			  const struct raft_repeated *copy);
+void raft_propose_installed(struct raft_requests *rq);
+void raft_propose_forgotten(struct raft_requests *rq);
+void raft_propose_room(struct raft_requests *rq);
+void raft_reader_decided(struct raft_requests *rq, const struct raft_update *up);
+void raft_order_decided(struct raft_requests *rq, const struct raft_update *up);
+void raft_requests_fail(struct raft_requests *rq);
+void raft_requests_answer(struct raft_requests *rq);
+void raft_requests_end(struct raft_requests *rq);
+
+#endif /* _RAFT_REQUEST_H */

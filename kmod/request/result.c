@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * result.c - results of commands, from the state machine to the callers.
+ *
+ * The state machine applies the log in order, and reports each index with or without a result.  A
+ * caller that wants a result is registered before its command is published, so the state machine
+ * cannot be faster.  If the state machine passes its index without a result, the caller learns
+ * that there is none.
+ *
+ * The newest result of each client session is kept, because a repeated command needs it.  The
+ * oldest ones are dropped if there are too many, or too many bytes.  Results are not replicated:
+ * the state machine of each node gives its own.
+ *
+ * The owner thread never waits here for the state machine.  No memory is allocated or freed under
+ * the lock.
+ */
+#include <linux/errno.h>
+#include <linux/sched.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+#include "lib/payload.h"
+#include "lib/sleep.h"
+
+static_assert(RAFT_RESULTS_MAX == RAFT_MAX_CLIENTS);
+
+/**
+ * struct kept - the newest result of a client session
+ * @node: in raft_results.kept
+ * @order: in raft_results.order
+ * @client: the session
+ * @index: of the command
+ * @result: a reference
+ */
+struct kept {
+	struct rb_node node;
+	struct list_head order;
+	u64 client;
+	u64 index;
+	struct raft_payload *result;
+};
+
+static struct kept *kept_of(struct rb_node *node)
+{
+	return rb_entry(node, struct kept, node);
+}
+
+static struct raft_wanted *wanted_of(struct rb_node *node)
+{
+	return rb_entry(node, struct raft_wanted, node);
+}
+
+static int client_cmp(const void *key, const struct rb_node *node)
+{
+	u64 client = *(const u64 *)key;
+	const struct kept *k = rb_entry(node, struct kept, node);
+
+	if (client == k->client)
+		return 0;
+	return client < k->client ? -1 : 1;
+}
+
+static int kept_cmp(struct rb_node *node, const struct rb_node *with)
+{
+	return client_cmp(&kept_of(node)->client, with);
+}
+
+static bool wanted_less(struct rb_node *a, const struct rb_node *b)
+{
+	return wanted_of(a)->index <
+	       rb_entry(b, struct raft_wanted, node)->index;
+}
+
+void raft_result_init(struct raft_results *rs)
+{
+	spin_lock_init(&rs->lock);
+	rs->kept = RB_ROOT;
+	INIT_LIST_HEAD(&rs->order);
+	rs->n = 0;
+	rs->bytes = 0;
+	rs->wanted = RB_ROOT_CACHED;
+	rs->applied = 0;
+	rs->closed = false;
+}
+
+static void answer_wanted(struct raft_wanted *w, u32 state, struct raft_payload *result)
+{
+	raft_payload_get(result);
+	w->state = state;
+	w->result = result;
+	complete(&w->done);
+}
+
+/* Answer callers that wait for results up to @index.  Only the one at @index gets @result. */
+static void answer_up_to(struct raft_results *rs, u64 index,
+			 struct raft_payload *result)
+{
+	struct raft_wanted *w;
+	struct rb_node *node;
+
+	lockdep_assert_held(&rs->lock);
+	while ((node = rb_first_cached(&rs->wanted))) {
+		w = wanted_of(node);
+		if (w->index > index)
+			break;
+		rb_erase_cached(node, &rs->wanted);
+		w->queued = false;
+		if (result && w->index == index)
+			answer_wanted(w, RAFT_RESULT_GIVEN, result);
+		else
+			answer_wanted(w, RAFT_RESULT_NONE, NULL);
+	}
+}
+
+/* No more results will come: tell all callers that theirs is late.  May be called again. */
+void raft_result_close(struct raft_results *rs)
+{
+	struct raft_wanted *w;
+	struct rb_node *node;
+
+	spin_lock(&rs->lock);
+	rs->closed = true;
+	while ((node = rb_first_cached(&rs->wanted))) {
+		w = wanted_of(node);
+		rb_erase_cached(node, &rs->wanted);
+		w->queued = false;
+		answer_wanted(w, RAFT_RESULT_LATE, NULL);
+	}
+	spin_unlock(&rs->lock);
+}
+
+static void kept_free(struct kept *k)
+{
+	raft_payload_put(k->result);
+	kfree(k);
+}
+
+static void drop_kept(struct raft_results *rs, struct kept *k)
+{
+	rb_erase(&k->node, &rs->kept);
+	list_del(&k->order);
+	rs->n--;
+	rs->bytes -= k->result->len;
+}
+
+static void free_list(struct list_head *list)
+{
+	struct kept *k, *next;
+
+	list_for_each_entry_safe(k, next, list, order)
+		kept_free(k);
+}
+
+/* After raft_result_close(), when the results have no users any more.  May sleep. */
+void raft_result_free(struct raft_results *rs)
+{
+	free_list(&rs->order);
+	raft_result_init(rs);
+}
+
+/* Keep @k as the newest result of its session.  @gone gets those that are to be freed. */
+static void keep_result(struct raft_results *rs, struct kept *k, struct list_head *gone)
+{
+	struct rb_node *node = rb_find_add(&k->node, &rs->kept, kept_cmp);
+	struct kept *old;
+
+	lockdep_assert_held(&rs->lock);
+	if (node) {
+		old = kept_of(node);
+		/* A state machine that starts again repeats its results: the newest one stays. */
+		if (old->index >= k->index) {
+			list_add(&k->order, gone);
+			return;
+		}
+		drop_kept(rs, old);
+		list_add(&old->order, gone);
+		rb_find_add(&k->node, &rs->kept, kept_cmp);
+	}
+	list_add_tail(&k->order, &rs->order);
+	rs->n++;
+	rs->bytes += k->result->len;
+	while (rs->n > RAFT_RESULTS_MAX || rs->bytes > RAFT_RESULTS_BYTES) {
+		old = list_first_entry(&rs->order, struct kept, order);
+		drop_kept(rs, old);
+		list_add(&old->order, gone);
+	}
+}
+
+/**
+ * raft_result_give - the state machine has applied an index
+ * @rs: the results
+ * @index: index of a command
+ * @client: its session, or 0.  Without a session the result is not kept
+ * @result: its result, or NULL.  The caller keeps its reference
+ *
+ * Context: a process, may sleep.
+ * Return: 0; -ENOMEM: nothing has changed.
+ */
+int raft_result_give(struct raft_results *rs, u64 index, u64 client,
+		     struct raft_payload *result)
+{
+	struct kept *k = NULL;
+	LIST_HEAD(gone);
+
+	if (client && result) {
+		k = kzalloc(sizeof(*k), GFP_KERNEL_ACCOUNT);
+		if (!k)
+			return -ENOMEM;
+		k->client = client;
+		k->index = index;
+		k->result = result;
+		raft_payload_get(result);
+	}
+	spin_lock(&rs->lock);
+	rs->applied = max(rs->applied, index);
+	answer_up_to(rs, index, result);
+	if (k)
+		keep_result(rs, k, &gone);
+	spin_unlock(&rs->lock);
+	free_list(&gone);
+	return 0;
+}
+
+/* Before a command is proposed whose result is wanted.  Always call raft_result_leave() later. */
+void raft_result_prepare(struct raft_wanted *w)
+{
+	memset(w, 0, sizeof(*w));
+	init_completion(&w->done);
+}
+
+/*
+ * The command of @w is applied at @index, so its result can be looked up there.  In the owner
+ * thread, before @index is published.  A repeated command has the @index of the first one.  @client
+ * is its session, or 0.  The caller may have left.
+ */
+void raft_result_want(struct raft_results *rs, struct raft_wanted *w, u64 index,
+		      u64 client)
+{
+	struct rb_node *node;
+
+	spin_lock(&rs->lock);
+	if (w->left)
+		goto unlock;
+	w->index = index;
+	node = rb_find(&client, &rs->kept, client_cmp);
+	if (node && kept_of(node)->index == index) {
+		answer_wanted(w, RAFT_RESULT_GIVEN, kept_of(node)->result);
+	} else if (index <= rs->applied) {
+		answer_wanted(w, RAFT_RESULT_NONE, NULL);
+	} else if (rs->closed) {
+		answer_wanted(w, RAFT_RESULT_LATE, NULL);
+	} else {
+		rb_add_cached(&w->node, &rs->wanted, wanted_less);
+		w->queued = true;
+	}
+unlock:
+	spin_unlock(&rs->lock);
+}
+
+/*
+ * Wait killably for a result, up to @left jiffies.  Returns RAFT_RESULT_GIVEN, _NONE or _LATE.  The
+ * caller puts the reference in @result, which may be NULL.
+ */
+u32 raft_result_wait(struct raft_results *rs, struct raft_wanted *w, long left,
+		     struct raft_payload **result)
+{
+	u32 state = RAFT_RESULT_LATE;
+
+	*result = NULL;
+	/* The result may be there even if the time is up, or the caller is killed. */
+	raft_sleep_done(&w->done, left);
+	spin_lock(&rs->lock);
+	if (w->state != RAFT_RESULT_NOT_ASKED) {
+		state = w->state;
+		swap(*result, w->result);
+	}
+	spin_unlock(&rs->lock);
+	return state;
+}
+
+/* The caller no longer waits.  @w can be freed once the owner has no reference to it. */
+void raft_result_leave(struct raft_results *rs, struct raft_wanted *w)
+{
+	spin_lock(&rs->lock);
+	w->left = true;
+	if (w->queued)
+		rb_erase_cached(&w->node, &rs->wanted);
+	w->queued = false;
+	spin_unlock(&rs->lock);
+	raft_payload_put(w->result);
+	w->result = NULL;
+}

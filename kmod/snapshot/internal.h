@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * internal.h - shared by the files of the snapshots, and by no other folder.
+ *
+ * open.c       their life: open, give to a new core, close
+ * slots.c      which slot has which snapshot
+ * slot_file.c  one slot: bytes to and from its file
+ * queue.c      from the owner thread to the worker, and back
+ * worker.c     the worker: stores parts from the leader, reads those for other nodes
+ * verify.c     checks that the bytes are still those that were written
+ * fault.c      faults for tests (RAFT_FAULTS)
+ */
+#ifndef _RAFT_SNAPSHOT_INTERNAL_H
+#define _RAFT_SNAPSHOT_INTERNAL_H
+
+#include "raft_snapshot.h"
+
+enum raft_snapshot_act;
+
+#define RAFT_SNAPSHOT_TRIES	10	/* to read bytes, until they count as damaged */
+#define RAFT_SNAPSHOT_DELAY_MS	1000	/* between two tries */
+
+/* slots.c */
+bool raft_snapshots_same(const struct raft_snapshot *a,
+			 const struct raft_snapshot *b);
+struct raft_slot_file *raft_snapshots_find(struct raft_snapshots *s,
+					   const struct raft_snapshot *of);
+u64 raft_snapshots_generation(const struct raft_snapshots *s);
+void raft_snapshots_note(struct raft_snapshots *s);
+
+/* slot_file.c */
+int raft_slot_open(struct raft_slot_file *slot, struct file *file);
+void raft_slot_close(struct raft_slot_file *slot);
+int raft_slot_load(struct raft_slot_file *slot, u8 *buf);
+int raft_slot_put_head(struct raft_slot_file *slot, const struct raft_slot *head,
+		       u8 *buf, bool sync);
+
+/* queue.c */
+void raft_snapshot_parts_free(struct list_head *parts);
+
+/* worker.c */
+void raft_snapshot_worker(struct work_struct *work);
+void raft_snapshot_drop(struct raft_snapshots *s);
+void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act act,
+			 const struct raft_snapshot *of, u32 peer, u64 bytes,
+			 int error);
+
+/* verify.c */
+bool raft_snapshot_check_sent(struct raft_snapshots *s,
+			      const struct raft_snapshot_part *part);
+void raft_snapshot_verify_work(struct work_struct *work);
+
+/* fault.c */
+#ifdef RAFT_FAULTS
+bool raft_snapshot_stalled(const struct raft_snapshots *s);
+#else
+static inline bool raft_snapshot_stalled(const struct raft_snapshots *s)
+{
+	return false;
+}
+#endif
+
+#endif /* _RAFT_SNAPSHOT_INTERNAL_H */

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * verify.c - checks that the bytes of a snapshot are still those that were written.
+ *
+ * A disk may change bytes by itself.  The heads and the image of a snapshot are checked at each
+ * start, because the group needs them.  A node that gets a snapshot over the network checks all of
+ * it.  The rest is checked here: all bytes after each start, in the background, and bytes that are
+ * read in order, by a process or to be sent.  If a snapshot turns out to be damaged, its reader
+ * does not get the last bytes.
+ *
+ * A damaged snapshot is neither sent nor opened any more.  Another one is requested from the state
+ * machine, as if the log were full.  The leader is asked, too, because the state machine may have
+ * nothing to begin with (core/snapshot_lost.c).  The node goes on, because the image is in memory
+ * and the log after it is intact.
+ *
+ * Context: a worker, unless said otherwise; it sleeps as long as the disk likes.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/delay.h>
+#include <linux/mm.h>
+#include <linux/sched.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+#include "lib/payload.h"
+#include "lib/thread.h"
+#include "trace.h"
+
+/**
+ * raft_snapshots_damaged() - the bytes of a snapshot are not those that were written
+ * @s: the snapshots
+ * @slot: where it is
+ * @content: raft_slot_file.content when it was read: nothing happens if that is gone
+ *
+ * Context: process or worker; not with sem held.
+ */
+void raft_snapshots_damaged(struct raft_snapshots *s,
+			    struct raft_slot_file *slot, u64 content)
+{
+	struct raft_snapshot of;
+	bool found;
+
+	down_write(&s->sem);
+	of = slot->head.of;
+	found = slot->content == content && !slot->damaged;
+	if (found)
+		slot->damaged = true;
+	if (found && slot == raft_snapshots_slot(s)) {
+		WRITE_ONCE(s->damaged, true);
+		spin_lock(&s->lock);
+		s->bad = of;
+		spin_unlock(&s->lock);
+		raft_served_wake(s->served);
+	}
+	up_write(&s->sem);
+	if (!found)
+		return;
+	raft_snapshot_trace(s, RAFT_SNAP_DAMAGED, &of, 0, 0, -EILSEQ);
+	pr_err("%s: node %u: the snapshot up to entry %llu, file %zd, is damaged and not used any more. Another one is requested: check the disk\n",
+	       s->name, s->identity.node_id, of.index, slot - s->slot);
+}
+
+/* The sum of the parts sent to @peer.  Without a free place the first one is replaced. */
+static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
+{
+	struct raft_snapshot_sent *sent = &s->sent[0];
+	int i;
+
+	for (i = 0; i < RAFT_MAX_NODES; i++) {
+		if (s->sent[i].peer == peer)
+			return &s->sent[i];
+		if (!s->sent[i].peer)
+			sent = &s->sent[i];
+	}
+	memset(sent, 0, sizeof(*sent));
+	sent->peer = peer;
+	return sent;
+}
+
+/**
+ * raft_snapshot_check_sent() - is a snapshot good up to the part that is to be sent?
+ * @s: the snapshots
+ * @part: with its bytes
+ *
+ * Does not see the parts that a peer had from another leader; the peer checks all of them.
+ *
+ * Return: false if this is the last part, and the snapshot is damaged.
+ */
+bool raft_snapshot_check_sent(struct raft_snapshots *s,
+			      const struct raft_snapshot_part *part)
+{
+	struct raft_snapshot_sent *sent = sent_of(s, part->m.to);
+
+	if (!part->offset) {
+		sent->of = part->of;
+		sent->sum = (struct raft_slot_sum) {};
+	}
+	return !raft_snapshots_same(&sent->of, &part->of) ||
+	       raft_slot_sum_add(&sent->sum, &part->of, part->offset,
+				 part->payload->data, part->payload->len);
+}
+
+/* Check the next bytes.  The first call sets @of and @content; another may have come since. */
+static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
+			struct raft_snapshot *of, u64 *content,
+			struct raft_slot_sum *sum, u8 *buf)
+{
+	int err = -ESTALE;
+	u64 n;
+
+	down_read(&s->sem);
+	if (!sum->at) {
+		*of = slot->head.of;
+		*content = slot->content;
+	}
+	n = min_t(u64, of->total - sum->at, RAFT_SNAPSHOT_BUF);
+	if (!s->closed && slot->content == *content &&
+	    slot->head.state == RAFT_SLOT_COMPLETE)
+		err = raft_slot_read(slot, sum->at, buf, n);
+	up_read(&s->sem);
+	if (!err && !raft_slot_sum_add(sum, of, sum->at, buf, n))
+		err = -EILSEQ;
+	return err;
+}
+
+/**
+ * raft_snapshot_verify_work() - read all of the snapshot that was current at the start
+ * @work: raft_snapshots.verify
+ */
+void raft_snapshot_verify_work(struct work_struct *work)
+{
+	struct raft_snapshots *s = container_of(work, struct raft_snapshots,
+						verify);
+	struct raft_slot_file *slot = s->verify_slot;
+	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
+	struct raft_slot_sum sum = {};
+	struct raft_snapshot of = {};
+	u64 content = 0;
+	int err = buf ? 0 : -ENOMEM;
+	int tries = 0;
+
+	do {
+		if (!err)
+			err = verify_chunk(s, slot, &of, &content, &sum, buf);
+		cond_resched();
+		/* The disk may be away for a moment, as with the log. */
+		if (err == -EIO && tries++ < RAFT_SNAPSHOT_TRIES) {
+			msleep(RAFT_SNAPSHOT_DELAY_MS);
+			err = 0;
+		}
+	} while (!err && sum.at < of.total);
+	kvfree(buf);
+	if (err == -EILSEQ || err == -EIO)
+		raft_snapshots_damaged(s, slot, content);
+	else if (err && err != -ESTALE)
+		pr_warn("%s: node %u: the snapshot could not be checked (error %d)\n",
+			s->name, s->identity.node_id, err);
+}

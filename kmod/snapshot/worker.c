@@ -1,0 +1,443 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * worker.c - stores the parts of a snapshot from the leader, and reads those for other nodes.
+ *
+ * Parts arrive in order, one snapshot at a time.  When all are there, the snapshot becomes the
+ * current one.  If a part does not fit or cannot be stored, the answer is "nothing is here", and
+ * the leader begins again.  The head on disk says how much of a snapshot is stored, or a little
+ * less, and the next start continues from there.
+ *
+ * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/delay.h>
+#include <linux/mm.h>
+#include <linux/sched.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+#include "lib/payload.h"
+#include "lib/thread.h"
+#include "trace.h"
+
+#define HEAD_EVERY	(1024 * 1024)	/* bytes between heads */
+
+/**
+ * raft_snapshot_trace() - trace what happens to a snapshot
+ * @s: the snapshots
+ * @act: what happens
+ * @of: the snapshot
+ * @peer: node that it is sent to, 0: none
+ * @bytes: how far it is
+ * @error: negative errno, or 0
+ *
+ * Context: process or worker.
+ */
+void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act act,
+			 const struct raft_snapshot *of, u32 peer, u64 bytes,
+			 int error)
+{
+	trace_raft_snapshot(s->name, s->identity.node_id, act, of, peer, bytes, error);
+}
+
+/**
+ * raft_snapshot_drop() - drop all parts on their way
+ * @s: the snapshots, closed; the worker has ended
+ *
+ * Context: process, holds fill.
+ */
+void raft_snapshot_drop(struct raft_snapshots *s)
+{
+	raft_snapshot_parts_free(&s->parts);
+	raft_snapshot_parts_free(&s->sends);
+	raft_snapshot_parts_free(&s->ready);
+}
+
+static void tell_stored(struct raft_snapshots *s, const struct raft_snapshot *of,
+			u64 bytes)
+{
+	spin_lock(&s->lock);
+	s->done.stored = true;
+	s->done.of = *of;
+	s->done.bytes = bytes;
+	spin_unlock(&s->lock);
+	raft_snapshots_progress(s, bytes ? of : NULL, bytes, false);
+	raft_served_wake(s->served);
+}
+
+/**
+ * raft_snapshot_refuse() - drop a snapshot from the leader, and all its parts that wait
+ * @s: the snapshots
+ * @error: negative errno: why
+ *
+ * Parts of a later snapshot may have arrived, and are dropped, too.  The core has forgotten the
+ * earlier one, so it is told about the later one.
+ *
+ * Context: process or worker; holds fill, or another thread takes a snapshot.
+ */
+void raft_snapshot_refuse(struct raft_snapshots *s, int error)
+{
+	struct raft_snapshot of;
+	LIST_HEAD(drop);
+
+	spin_lock(&s->lock);
+	of = s->incoming;
+	list_splice_init(&s->parts, &drop);
+	s->n_parts = 0;
+	s->lost = false;
+	s->install = false;
+	spin_unlock(&s->lock);
+	raft_snapshot_parts_free(&drop);
+	raft_snapshot_trace(s, RAFT_SNAP_REFUSED, &of, 0, 0, error);
+	tell_stored(s, &of, 0);
+}
+
+/* Take all parts that wait; they are in order. */
+static u32 take_parts(struct raft_snapshots *s, struct list_head *parts)
+{
+	u32 n;
+
+	spin_lock(&s->lock);
+	list_splice_tail_init(&s->parts, parts);
+	n = s->n_parts;
+	s->n_parts = 0;
+	spin_unlock(&s->lock);
+	return n;
+}
+
+/* The first part has come: the slot belongs to this snapshot. */
+static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
+		      const struct raft_snapshot *of)
+{
+	struct raft_slot head = s->identity;
+	int err;
+
+	err = raft_snapshots_begin(s, slot);
+	if (err)
+		return err;
+	head.state = RAFT_SLOT_PARTIAL;
+	head.generation = raft_snapshots_generation(s);
+	head.of = *of;
+	down_write(&s->sem);
+	slot->head = head;
+	up_write(&s->sem);
+	raft_snapshot_trace(s, RAFT_SNAP_RECEIVE, of, 0, 0, 0);
+	return 0;
+}
+
+/* Note how far the snapshot has come.  The next sync takes the head to the disk. */
+static int put_head(struct raft_snapshots *s, struct raft_slot_file *slot)
+{
+	if (slot->head.stored < s->headed + HEAD_EVERY &&
+	    slot->head.stored < slot->head.of.total)
+		return 0;
+	slot->head.generation = raft_snapshots_generation(s);
+	s->headed = slot->head.stored;
+	return raft_slot_put_head(slot, &slot->head, s->head_buf, false);
+}
+
+static int store_list(struct raft_snapshots *s, struct raft_slot_file *slot,
+		      struct list_head *parts)
+{
+	struct raft_snapshot_part *part;
+	u64 from, to;
+	int err = 0;
+
+	part = list_first_entry(parts, struct raft_snapshot_part, node);
+	if (!part->offset)
+		err = slot_begin(s, slot, &part->of);
+	if (err)
+		return err;
+	from = part->offset;
+	to = from;
+	if (slot->head.state != RAFT_SLOT_PARTIAL || slot->head.stored != from)
+		return -ESTALE;
+	list_for_each_entry(part, parts, node) {
+		if (!raft_snapshots_same(&part->of, &slot->head.of) ||
+		    part->offset != to)
+			return -ESTALE;
+		err = raft_slot_write(slot, to, part->payload->data,
+				      part->payload->len);
+		if (err)
+			return err;
+		to += part->payload->len;
+	}
+	err = raft_slot_sync(slot, to);
+	if (err)
+		return err;
+	slot->head.stored = to;
+	return put_head(s, slot);
+}
+
+/* A leader may have begun again, or with another snapshot: only the parts since then count. */
+static void keep_last(struct list_head *parts)
+{
+	struct raft_snapshot_part *part, *next, *first = NULL;
+
+	list_for_each_entry(part, parts, node)
+		if (!part->offset)
+			first = part;
+	if (!first)
+		return;
+	list_for_each_entry_safe(part, next, parts, node) {
+		if (part == first)
+			break;
+		list_del(&part->node);
+		raft_snapshot_part_free(part);
+	}
+}
+
+static void store_parts(struct raft_snapshots *s)
+{
+	struct raft_slot_file *slot;
+	struct raft_snapshot of;
+	LIST_HEAD(parts);
+	int err;
+
+	if (!take_parts(s, &parts))
+		return;
+	keep_last(&parts);
+	of = list_last_entry(&parts, struct raft_snapshot_part, node)->of;
+	slot = raft_snapshots_other(s);
+	err = store_list(s, slot, &parts);
+	raft_snapshot_parts_free(&parts);
+	if (err && err != -ESTALE)
+		pr_warn_ratelimited("%s: node %u: a snapshot from the leader cannot be stored (error %d)\n",
+				    s->name, s->identity.node_id, err);
+	if (err)
+		raft_snapshot_refuse(s, err);
+	else
+		tell_stored(s, &of, slot->head.stored);
+}
+
+/* Sum up all bytes. */
+static int slot_sum(struct raft_snapshots *s, struct raft_slot_file *slot,
+		    u32 *crc)
+{
+	const struct raft_snapshot *of = &slot->head.of;
+	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
+	int err = buf ? 0 : -ENOMEM;
+	u64 at, n;
+
+	for (at = 0; at < of->total && !err; at += n) {
+		n = min_t(u64, of->total - at, RAFT_SNAPSHOT_BUF);
+		err = READ_ONCE(s->closed) ? -ECANCELED :
+		      raft_slot_read(slot, at, buf, n);
+		if (!err)
+			*crc = raft_slot_crc(*crc, buf, n);
+		cond_resched();
+	}
+	kvfree(buf);
+	return err;
+}
+
+/* Is every byte as it was sent?  The id of a snapshot has a checksum. */
+static int slot_verify(struct raft_snapshots *s, struct raft_slot_file *slot,
+		       u8 *meta, u64 len, u32 *image)
+{
+	const struct raft_snapshot *of = &slot->head.of;
+	u32 crc = 0;
+	int err;
+
+	err = raft_slot_read(slot, 0, meta, len);
+	if (!err)
+		err = raft_snapshot_check(meta, len, of);
+	if (err)
+		return err;
+	*image = raft_image_length(meta);
+	/* The image has a checksum of its own. */
+	if (raft_snapshot_is_bare(of))
+		return *image == of->total ? 0 : -EILSEQ;
+	err = slot_sum(s, slot, &crc);
+	if (err)
+		return err;
+	if (of->id != raft_slot_id(raft_slot_crc(0, meta, *image), crc))
+		return -EILSEQ;
+	return 0;
+}
+
+static void tell_installed(struct raft_snapshots *s,
+			   const struct raft_snapshot *of, u8 *meta, u64 len)
+{
+	raft_snapshots_progress(s, NULL, 0, false);
+	spin_lock(&s->lock);
+	s->received++;
+	s->done.stored = false;
+	s->done.installed = true;
+	s->done.of = *of;
+	swap(s->done.meta, meta);
+	s->done.len = len;
+	spin_unlock(&s->lock);
+	kvfree(meta);
+	raft_served_wake(s->served);
+}
+
+static void install_snapshot(struct raft_snapshots *s, const struct raft_snapshot *of)
+{
+	struct raft_slot_file *slot = raft_snapshots_other(s);
+	u64 len = min_t(u64, of->total, RAFT_SNAPSHOT_META);
+	u8 *meta = kvmalloc(len, GFP_KERNEL);
+	u32 image = 0;
+	int err = -ENOMEM;
+
+	raft_snapshot_trace(s, RAFT_SNAP_INSTALL, of, 0, slot->head.stored, 0);
+	if (meta)
+		err = -ESTALE;
+	if (meta && slot->head.state == RAFT_SLOT_PARTIAL &&
+	    raft_snapshots_same(&slot->head.of, of) &&
+	    slot->head.stored == of->total)
+		err = slot_verify(s, slot, meta, len, &image);
+	if (!err)
+		err = raft_snapshots_switch(s, slot, of, image);
+	if (err) {
+		kvfree(meta);
+		if (err == -ECANCELED)
+			return;
+		pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu from the leader cannot be used (error %d)\n",
+				    s->name, s->identity.node_id, of->index, err);
+		raft_snapshot_refuse(s, err);
+		return;
+	}
+	raft_snapshot_trace(s, RAFT_SNAP_INSTALLED, of, 0, of->total, 0);
+	/* Before the core hears of it, and drops its log. */
+	raft_snapshots_floor(s, of->index + 1);
+	tell_installed(s, of, meta, len);
+}
+
+static void install_if_asked(struct raft_snapshots *s)
+{
+	struct raft_snapshot of;
+	bool asked;
+
+	spin_lock(&s->lock);
+	/* A part that came after the others were taken has to be stored first. */
+	asked = s->install && !s->lost && list_empty(&s->parts);
+	if (asked)
+		s->install = false;
+	of = s->incoming;
+	spin_unlock(&s->lock);
+	if (asked)
+		install_snapshot(s, &of);
+}
+
+static bool something_came(struct raft_snapshots *s)
+{
+	bool came;
+
+	spin_lock(&s->lock);
+	came = s->lost || s->install || !list_empty(&s->parts);
+	spin_unlock(&s->lock);
+	return came;
+}
+
+/*
+ * A process that holds fill may still be refused: so wait.  If it does take a snapshot,
+ * the leader has to send its parts again.
+ */
+static bool may_fill(struct raft_snapshots *s)
+{
+	while (!mutex_trylock(&s->fill)) {
+		if (READ_ONCE(s->taking))
+			goto refuse;
+		usleep_range(1000, 2000);
+	}
+	if (!s->taking)
+		return true;
+	/* The process releases fill while it reads its file. */
+	mutex_unlock(&s->fill);
+refuse:
+	raft_snapshot_refuse(s, -EBUSY);
+	return false;
+}
+
+/* --- parts that go --------------------------------------------------------- */
+
+static struct raft_snapshot_part *next_send(struct raft_snapshots *s)
+{
+	struct raft_snapshot_part *part;
+
+	spin_lock(&s->lock);
+	part = list_first_entry_or_null(&s->sends, struct raft_snapshot_part,
+					node);
+	if (part)
+		list_del(&part->node);
+	spin_unlock(&s->lock);
+	return part;
+}
+
+/* Nothing is sent of a snapshot that is gone or damaged. */
+static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
+{
+	struct raft_slot_file *slot;
+	u64 content = 0;
+	int err = -ESTALE;
+
+	part->payload = raft_payload_alloc(part->m.chunk.len, GFP_KERNEL);
+	if (!part->payload)
+		return false;
+	down_read(&s->sem);
+	slot = s->closed ? NULL : raft_snapshots_find(s, &part->of);
+	if (slot && slot->damaged)
+		err = -EILSEQ;
+	else if (slot)
+		err = raft_slot_read(slot, part->offset, part->payload->data,
+				     part->m.chunk.len);
+	if (slot)
+		content = slot->content;
+	up_read(&s->sem);
+	if (!err && !raft_snapshot_check_sent(s, part)) {
+		raft_snapshots_damaged(s, slot, content);
+		err = -EILSEQ;
+	}
+	if (err)
+		raft_snapshot_trace(s, RAFT_SNAP_UNREAD, &part->of, part->m.to,
+				    part->offset, err);
+	/* raft_snapshots_damaged() has logged -EILSEQ. */
+	if (err && err != -ESTALE && err != -EILSEQ)
+		pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu cannot be read for node %u (error %d)\n",
+				    s->name, s->identity.node_id, part->of.index,
+				    part->m.to, err);
+	return !err;
+}
+
+static void read_sends(struct raft_snapshots *s)
+{
+	struct raft_snapshot_part *part;
+	bool ok;
+
+	while ((part = next_send(s))) {
+		ok = read_part(s, part);
+		spin_lock(&s->lock);
+		if (ok)
+			list_add_tail(&part->node, &s->ready);
+		else
+			s->n_sends--;
+		spin_unlock(&s->lock);
+		if (ok)
+			raft_served_wake(s->served);
+		else
+			raft_snapshot_part_free(part);
+	}
+}
+
+/**
+ * raft_snapshot_worker() - do all that is queued
+ * @work: raft_snapshots.work
+ */
+void raft_snapshot_worker(struct work_struct *work)
+{
+	struct raft_snapshots *s = container_of(work, struct raft_snapshots,
+						work);
+
+	read_sends(s);
+	if (READ_ONCE(s->closed) || !something_came(s) || !may_fill(s))
+		return;
+	while (raft_snapshot_stalled(s))
+		msleep(20);
+	if (READ_ONCE(s->lost))
+		raft_snapshot_refuse(s, -ENOMEM);
+	store_parts(s);
+	install_if_asked(s);
+	mutex_unlock(&s->fill);
+}

@@ -1,0 +1,478 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * core_basic_cases.h - cases of core_cases.h for elections, appends, and a slow or full disk.
+ */
+#ifndef _RAFT_CORE_BASIC_CASES_H
+#define _RAFT_CORE_BASIC_CASES_H
+
+static inline void case_config_is_checked(struct raft_case_env *env)
+{
+	struct case_cluster *c = env->alloc(env, sizeof(*c));
+	struct raft_config cfg = case_config(1);
+
+	c->env = env;
+	CASE_EXPECT(c, !raft_config_check(&cfg));
+	cfg.id = 0;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.incarnation = 0;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.members[1].id = 1;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.members[2].id = 0;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.n_members = RAFT_MAX_NODES + 1;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.heartbeat = cfg.election_timeout;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.max_inflight = RAFT_MAX_INFLIGHT + 1;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+	cfg = case_config(1);
+	cfg.max_batch = 0;
+	CASE_EXPECT(c, raft_config_check(&cfg) == -EINVAL);
+}
+
+static inline void case_elects_and_commits_noop(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	u32 id;
+
+	for (id = 1; id <= CASE_NODES; id++) {
+		CASE_EXPECT(c, case_status(c, id)->leader == 1);
+		CASE_EXPECT(c, case_status(c, id)->term == 1);
+		CASE_EXPECT(c, case_status(c, id)->commit == 1);
+		CASE_EXPECT(c, case_status(c, id)->durable == 1);
+	}
+}
+
+/* Trap 3: no RequestVote, vote or count before the vote is on disk. */
+static inline void case_vote_waits_for_disk(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_cluster_new(env);
+
+	c->nodes[0].disk_stalls = true;
+	c->nodes[1].disk_stalls = true;
+	c->nodes[2].disk_stalls = true;
+	case_campaign(c, 1);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_CANDIDATE);
+	CASE_EXPECT(c, c->sent[RAFT_MSG_PREVOTE] == 2);
+	CASE_EXPECT(c, !c->sent[RAFT_MSG_VOTE]);
+	CASE_EXPECT(c, c->nodes[0].hs_term == 1 && c->nodes[0].hs_vote == 1);
+	case_persist(c, &c->nodes[0]);
+	case_settle(c);
+	CASE_EXPECT(c, c->sent[RAFT_MSG_VOTE] == 2);
+	CASE_EXPECT(c, !c->sent[RAFT_MSG_VOTE_RESP]);
+	case_persist(c, &c->nodes[1]);
+	case_settle(c);
+	CASE_EXPECT(c, c->sent[RAFT_MSG_VOTE_RESP] == 1);
+	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
+}
+
+/* Traps 17, 18: nobody's entry counts before its own disk has it. */
+static inline void case_ack_waits_for_disk(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+
+	c->nodes[0].disk_stalls = true;
+	c->nodes[1].disk_stalls = true;
+	c->nodes[2].disk_stalls = true;
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 3)->last == 2);
+	CASE_EXPECT(c, case_status(c, 1)->commit == 1);
+	case_persist(c, &c->nodes[1]);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->commit == 1);
+	case_persist(c, &c->nodes[2]);
+	case_settle(c);
+	/* Two of three have it, the leader itself does not. */
+	CASE_EXPECT(c, case_status(c, 1)->commit == 2);
+	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
+}
+
+/* Trap 17: PERSISTED for an index whose entry has been replaced. */
+static inline void case_persisted_aba(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event ev = { .type = RAFT_EV_PERSISTED };
+	struct case_node *n = &c->nodes[0];
+
+	n->disk_stalls = true;
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	ev.persisted.seq = n->seq;
+	ev.persisted.index = 2;
+	ev.persisted.term = 7;
+	case_step(c, n, &ev);
+	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
+	ev.persisted.term = 1;
+	case_step(c, n, &ev);
+	/* The batch was reported already: numbers do not come twice. */
+	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
+}
+
+static inline void case_forwards_and_completes(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	const struct raft_entry *e;
+
+	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
+	CASE_EXPECT(c, c->nodes[1].up.first_serial == 1);
+	case_settle(c);
+	CASE_EXPECT(c, c->sent[RAFT_MSG_FORWARD] == 1);
+	CASE_EXPECT(c, raft_applied_serial(c->nodes[1].r) == 1);
+	e = raft_entry_at(c->nodes[2].r, 2);
+	CASE_EXPECT(c, e && e->origin == 2 && e->incarnation == 102);
+	CASE_EXPECT(c, e && e->flags == RAFT_ENTRY_APPLIED);
+}
+
+/* A forwarded proposal that arrives twice is appended once. */
+static inline void case_forward_twice(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg copy;
+
+	CASE_EXPECT(c, case_propose(c, 3, 10) == 1);
+	copy = c->ring[c->head];
+	CASE_EXPECT(c, copy.m.type == RAFT_MSG_FORWARD);
+	case_settle(c);
+	case_deliver(c, &copy);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->last == 2);
+	/* A gap is not appended either: the origin sends again. */
+	copy.m.serial = 5;
+	copy.entries[0].serial = 5;
+	case_deliver(c, &copy);
+	CASE_EXPECT(c, case_status(c, 1)->last == 2);
+	/* Nor is what claims to be of somebody else. */
+	copy.m.serial = 2;
+	copy.entries[0].serial = 2;
+	copy.entries[0].origin = 2;
+	case_deliver(c, &copy);
+	CASE_EXPECT(c, case_status(c, 1)->last == 2);
+}
+
+static inline void case_refusals(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_entry e = { .len = 10 };
+	struct raft_event ev = { .type = RAFT_EV_PROPOSE, .now = 1 };
+	struct case_msg copy;
+	struct raft_event take = { .type = RAFT_EV_MESSAGE, .msg = &copy.m };
+	u32 i;
+
+	CASE_EXPECT(c, !case_propose(c, 1, RAFT_MAX_COMMAND + 1));
+	CASE_EXPECT(c, c->nodes[0].up.refused == -EMSGSIZE);
+	CASE_EXPECT(c, !case_propose(c, 1, 0));
+	CASE_EXPECT(c, c->nodes[0].up.refused == -EMSGSIZE);
+	/* One always fits, the next one not: max_uncommitted is 4096. */
+	CASE_EXPECT(c, case_propose(c, 1, 10000) == 1);
+	CASE_EXPECT(c, !case_propose(c, 1, 1));
+	CASE_EXPECT(c, c->nodes[0].up.refused == -EAGAIN);
+	case_settle(c);
+	CASE_EXPECT(c, case_propose(c, 1, 1) == 1);
+	case_settle(c);
+	ev.propose.entries = &e;
+	ev.propose.n = 1;
+	ev.log_room = 0;
+	raft_step(c->nodes[0].r, &ev, &c->nodes[0].up);
+	CASE_EXPECT(c, c->nodes[0].up.refused == -ENOSPC);
+	/* A follower refuses nobody: it says that its log is full. */
+	case_drop_all(c);
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	for (i = c->head; c->ring[i].m.to != 2; i++)
+		CASE_EXPECT(c, i < c->count);
+	copy = c->ring[i];
+	copy.m.entries = copy.entries;
+	CASE_EXPECT(c, copy.m.type == RAFT_MSG_APPEND && copy.m.n_entries == 1);
+	take.now = c->now;
+	raft_step(c->nodes[1].r, &take, &c->nodes[1].up);
+	CASE_EXPECT(c, c->nodes[1].up.flags & RAFT_UP_FULL);
+	case_deliver(c, &copy);
+	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_FULL));
+}
+
+/* Trap 36: a copy of a heartbeat does not keep a dead leader alive. */
+static inline void case_replayed_heartbeat(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+	struct case_msg copy;
+	u64 before;
+
+	c->now += 10 * CASE_MS;
+	case_step(c, &c->nodes[0], &tick);
+	copy = c->ring[c->head];
+	CASE_EXPECT(c, copy.m.type == RAFT_MSG_HEARTBEAT && copy.m.to == 2);
+	case_settle(c);
+	before = c->nodes[1].up.deadline;
+	c->now += 50 * CASE_MS;
+	case_deliver(c, &copy);
+	CASE_EXPECT(c, c->nodes[1].up.deadline == before);
+	CASE_EXPECT(c, case_status(c, 2)->leader == 1);
+}
+
+/* Trap 11: a late, shorter append does not cut what came after it. */
+static inline void case_late_short_append(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg late;
+
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	late = c->ring[c->head];
+	CASE_EXPECT(c, late.m.type == RAFT_MSG_APPEND && late.m.n_entries == 1);
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
+	case_deliver(c, &late);
+	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
+}
+
+/* Trap 12: what is committed is not cut, whatever a leader says. */
+static inline void case_contradiction_is_refused(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg bad = { 0 };
+	struct raft_event ev = { .type = RAFT_EV_MESSAGE, .msg = &bad.m };
+	struct case_node *n = &c->nodes[1];
+
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	case_settle(c);
+	bad.m.type = RAFT_MSG_APPEND;
+	bad.m.from = 3;
+	bad.m.to = 2;
+	bad.m.from_inc = 103;
+	bad.m.to_inc = 102;
+	bad.m.seq = 1000;
+	bad.m.term = 9;
+	bad.m.index = 2;
+	bad.m.log_term = 1;
+	bad.m.n_entries = 1;
+	bad.m.entries = bad.entries;
+	bad.entries[0].term = 9;
+	bad.entries[0].type = RAFT_ENTRY_NOOP;
+	case_deliver(c, &bad);
+	CASE_EXPECT(c, case_status(c, 2)->last == 3);
+	/* Now the same term claims another entry 2, which is committed. */
+	bad.m.index = 0;
+	bad.m.log_term = 0;
+	bad.m.seq++;
+	ev.now = c->now;
+	raft_step(n->r, &ev, &n->up);
+	CASE_EXPECT(c, case_status(c, 2)->last == 3);
+	CASE_EXPECT(c, case_status(c, 2)->commit == 2);
+}
+
+/* Trap 9: only what the message has verified is committed by its word. */
+static inline void case_commit_only_verified(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg m = { 0 };
+	u32 i;
+
+	/* Node 2 gets a tail that nobody else has: its leader is cut off. */
+	for (i = 0; i < 3; i++) {
+		CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+		while (c->count && c->ring[c->head].m.to != 2) {
+			c->head = (c->head + 1) % CASE_MSGS;
+			c->count--;
+		}
+		case_deliver(c, &c->ring[c->head]);
+		case_drop_all(c);
+	}
+	CASE_EXPECT(c, case_status(c, 2)->last == 4);
+	/* The next leader knows that entry 1 is the same, and has committed 4. */
+	m.m.type = RAFT_MSG_APPEND;
+	m.m.from = 3;
+	m.m.to = 2;
+	m.m.from_inc = 103;
+	m.m.to_inc = 102;
+	m.m.seq = 1000;
+	m.m.term = 2;
+	m.m.index = 1;
+	m.m.log_term = 1;
+	m.m.commit = 4;
+	case_deliver(c, &m);
+	CASE_EXPECT(c, case_status(c, 2)->leader == 3);
+	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
+	/* Nor by a heartbeat, whatever it says (trap 10). */
+	m.m.type = RAFT_MSG_HEARTBEAT;
+	m.m.seq++;
+	case_deliver(c, &m);
+	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
+}
+
+static inline void case_absurd_messages(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg bad = { 0 };
+
+	bad.m.type = RAFT_MSG_VOTE;
+	bad.m.to = 2;
+	bad.m.from_inc = 1000;
+	bad.m.seq = 1000;
+	bad.m.term = RAFT_MAX_TERM + 1;
+	bad.m.from = 3;
+	case_deliver(c, &bad);
+	CASE_EXPECT(c, case_status(c, 2)->term == 1);
+	/* Strangers and oneself are not believed (trap 27). */
+	bad.m.term = 50;
+	bad.m.from = 9;
+	case_deliver(c, &bad);
+	bad.m.from = 2;
+	case_deliver(c, &bad);
+	CASE_EXPECT(c, case_status(c, 2)->term == 1);
+	CASE_EXPECT(c, !c->nodes[1].up.n_msgs);
+}
+
+/* Fail-stop: nothing leaves, proposals are refused, the data stays. */
+static inline void case_disk_failure(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event ev = { .type = RAFT_EV_DISK_FAILED };
+
+	ev.error = -EIO;
+	case_step(c, &c->nodes[0], &ev);
+	CASE_EXPECT(c, c->nodes[0].up.flags & RAFT_UP_FAILED);
+	CASE_EXPECT(c, c->nodes[0].up.deadline == U64_MAX);
+	CASE_EXPECT(c, case_status(c, 1)->failed == RAFT_FAIL_DISK);
+	CASE_EXPECT(c, case_status(c, 1)->error == -EIO);
+	CASE_EXPECT(c, case_status(c, 1)->last == 1);
+	CASE_EXPECT(c, !case_propose(c, 1, 10));
+	CASE_EXPECT(c, c->nodes[0].up.refused == -EIO);
+	case_drop_all(c);
+	ev.type = RAFT_EV_TICK;
+	c->now += 1000 * CASE_MS;
+	case_step(c, &c->nodes[0], &ev);
+	CASE_EXPECT(c, !c->nodes[0].up.n_msgs);
+}
+
+/* Raft 5.4.2: the window and the batch bound what is on the way. */
+static inline void case_window_is_bounded(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_peer_status peer;
+	u32 i;
+
+	for (i = 0; i < 100; i++)
+		CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	peer = case_status(c, 1)->peers[0];
+	CASE_EXPECT(c, peer.state == RAFT_REPLICATE);
+	CASE_EXPECT(c, peer.inflight == 4);
+	CASE_EXPECT(c, peer.next == 6);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 3)->commit == 101);
+	CASE_EXPECT(c, case_status(c, 1)->peers[0].inflight == 0);
+}
+
+/* Node 3 gets everything, but its log takes nothing. */
+static inline void case_deliver_without_room(struct case_cluster *c)
+{
+	struct case_msg m = c->ring[c->head];
+	struct raft_event ev = { .type = RAFT_EV_MESSAGE, .msg = &m.m };
+	struct case_node *n = &c->nodes[2];
+
+	c->head = (c->head + 1) % CASE_MSGS;
+	c->count--;
+	if (m.m.to != 3) {
+		case_deliver(c, &m);
+		return;
+	}
+	m.m.entries = m.entries;
+	ev.now = c->now;
+	raft_step(n->r, &ev, &n->up);
+	case_take_update(c, n);
+}
+
+/* A peer whose log is full is not sent the same entries round and round. */
+static inline void case_full_peer_is_not_flooded(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event ev = { .type = RAFT_EV_TICK };
+	u32 i, rounds = 0;
+
+	for (i = 0; i < CASE_ENTRIES + 4; i++)
+		CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	while (c->count && rounds++ < 1000) {
+		case_deliver_without_room(c);
+		for (i = 0; i < CASE_NODES; i++)
+			case_persist(c, &c->nodes[i]);
+	}
+	CASE_EXPECT(c, !c->count);
+	CASE_EXPECT(c, case_status(c, 1)->commit == CASE_ENTRIES + 5);
+	CASE_EXPECT(c, case_status(c, 3)->last == 1);
+	/* If it lasts the leader says so. */
+	CASE_EXPECT(c, !case_status(c, 1)->peers[1].full);
+	for (rounds = 0; rounds < 3; rounds++) {
+		c->now += 10 * CASE_MS;
+		case_step(c, &c->nodes[0], &ev);
+		while (c->count)
+			case_deliver_without_room(c);
+	}
+	CASE_EXPECT(c, case_status(c, 1)->peers[1].full);
+	CASE_EXPECT(c, !c->status.peers[0].full);
+	/* With room again, a sign of life is enough. */
+	c->now += 10 * CASE_MS;
+	case_step(c, &c->nodes[0], &ev);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 3)->durable == CASE_ENTRIES + 5);
+	CASE_EXPECT(c, !case_status(c, 1)->peers[1].full);
+}
+
+/* To node 3, which has only heard of boots of which it is told here. */
+static inline void case_leader_says(struct case_cluster *c, u32 from, u64 term,
+				    u64 prev, u32 n, u64 entry_term)
+{
+	struct case_msg m = { .m = {
+		.type = RAFT_MSG_APPEND, .from = from, .to = 3, .term = term,
+		.seq = 1000 + c->sent[0]++, .from_inc = 100 + from, .to_inc = 103,
+		.index = prev, .log_term = prev ? 1 : 0, .n_entries = n,
+	} };
+	u32 i;
+
+	for (i = 0; i < n; i++)
+		m.entries[i] = (struct raft_entry) {
+			.type = RAFT_ENTRY_NOOP, .term = entry_term,
+		};
+	case_deliver(c, &m);
+}
+
+static inline void case_written(struct case_cluster *c, u64 seq, u64 index,
+				u64 term)
+{
+	struct raft_event ev = { .type = RAFT_EV_PERSISTED };
+
+	ev.persisted.seq = seq;
+	ev.persisted.index = index;
+	ev.persisted.term = term;
+	case_step(c, &c->nodes[2], &ev);
+}
+
+/*
+ * Trap 17: index 2 is of term 1, then of term 2, then of term 1 again; the
+ * report of the first write comes last, and the second write cuts it.
+ */
+static inline void case_aba_of_the_same_term(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_cluster_new(env);
+
+	case_leader_says(c, 1, 1, 0, 2, 1);
+	case_leader_says(c, 2, 2, 1, 1, 2);
+	case_leader_says(c, 1, 3, 1, 0, 0);
+	case_leader_says(c, 1, 3, 1, 1, 1);
+	CASE_EXPECT(c, c->nodes[2].up.persist.seq == 4);
+	case_written(c, 1, 2, 1);
+	CASE_EXPECT(c, case_status(c, 3)->durable < 2);
+	case_written(c, 3, 2, 2);
+	CASE_EXPECT(c, case_status(c, 3)->durable < 2);
+	case_written(c, 4, 2, 1);
+	CASE_EXPECT(c, case_status(c, 3)->durable == 2);
+}
+
+#endif /* _RAFT_CORE_BASIC_CASES_H */

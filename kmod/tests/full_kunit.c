@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * full_kunit.c - a log is called full, and has room again, whenever that room comes.
+ */
+#include <kunit/test.h>
+#include <linux/module.h>
+
+#include "group/full.h"
+
+#define SIZE	1000
+
+static void raft_full_test_turns(struct kunit *test)
+{
+	struct raft_full f = { };
+
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, SIZE));
+	raft_full_refused(&f, 100);
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, SIZE));
+	KUNIT_EXPECT_TRUE(test, f.told);
+	/* A larger entry is refused, too; and a little more room is none. */
+	raft_full_refused(&f, 150);
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 150, SIZE));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 151, SIZE));
+	KUNIT_EXPECT_FALSE(test, f.told);
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, SIZE));
+}
+
+/* A snapshot makes room between the refusal and the look: then there is none to wait for. */
+static void raft_full_test_room_before_look(struct kunit *test)
+{
+	struct raft_full f = { };
+
+	raft_full_refused(&f, 100);
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, SIZE, SIZE));
+	KUNIT_EXPECT_FALSE(test, f.told);
+	raft_full_refused(&f, 100);
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, SIZE));
+}
+
+static struct kunit_case raft_full_cases[] = {
+	KUNIT_CASE(raft_full_test_turns),
+	KUNIT_CASE(raft_full_test_room_before_look),
+	{}
+};
+
+static struct kunit_suite raft_full_suite = {
+	.name = "raft_full",
+	.test_cases = raft_full_cases,
+};
+
+kunit_test_suite(raft_full_suite);

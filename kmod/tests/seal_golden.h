@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * seal_golden.h - a golden sealed datagram, for KUnit and for the host: the ciphers of
+ * both make the same bytes.
+ */
+#ifndef _RAFT_SEAL_GOLDEN_H
+#define _RAFT_SEAL_GOLDEN_H
+
+#include "format/seal.h"
+
+#define SEAL_GOLDEN_LEN		1000
+/* The tag of raft_seal(), its first bytes first. */
+#define SEAL_GOLDEN_TAG		0x15789a0e323a7cebULL
+
+/**
+ * seal_golden() - seal the golden datagram
+ * @buf: RAFT_DATAGRAM_MAX bytes
+ * @data: SEAL_GOLDEN_LEN bytes, filled in
+ * @key: filled in
+ *
+ * Return: bytes of @buf.
+ */
+static inline u32 seal_golden(u8 *buf, u8 *data, struct raft_key *key)
+{
+	const struct raft_frag_msg m = {
+		.group = 0x1122334455667788ULL,
+		.from = 1,
+		.to = 2,
+		.from_inc = 1000,
+		.id = 99,
+		.part = RAFT_FRAG_SEALED,
+		.total = SEAL_GOLDEN_LEN,
+		.head_len = 100,
+		.head = data,
+		.tail = data + 100,
+	};
+	struct raft_frag_part part;
+	u32 i;
+
+	for (i = 0; i < SEAL_GOLDEN_LEN; i++)
+		data[i] = (u8)(i * 7);
+	for (i = 0; i < sizeof(key->secret); i++)
+		key->secret[i] = (u8)(0x80 + i);
+	key->id = raft_key_id(key->secret);
+	raft_frag_cut(&part, &m, 0, 0, false);
+	return raft_seal(buf, &part, key, 0x4746454443424140ULL, 0x4f4e4d4c4b4a4948ULL);
+}
+
+#endif /* _RAFT_SEAL_GOLDEN_H */

@@ -1,0 +1,579 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * open.c - the life of a write-ahead log: identity, format, recovery, close.
+ *
+ * Owns the file from raft_wal_open() to raft_wal_close() and the list of inodes
+ * in use.  Must never open a path, format anything that is not zero, or let two
+ * groups write to one file.
+ */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/blkdev.h>
+#include <linux/delay.h>
+#include <linux/falloc.h>
+#include <linux/file.h>
+#include <linux/fs.h>
+#include <linux/jiffies.h>
+#include <linux/ktime.h>
+#include <linux/log2.h>
+#include <linux/mm.h>
+#include <linux/mutex.h>
+#include <linux/random.h>
+#include <linux/sched/mm.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+
+#define UNREAD_MS	10000	/* until a block that cannot be read is lost */
+#define UNREAD_DELAY_MS	1000
+
+static DEFINE_MUTEX(in_use_lock);	/* protects in_use and its links */
+static LIST_HEAD(in_use);
+
+/* --- the file ----------------------------------------------------------- */
+
+/**
+ * raft_wal_unfit() - why can an open file not hold a log?
+ * @file: what log_fd names
+ *
+ * The permission to read and write was checked when the file was opened; the mode that
+ * this left is checked here.
+ *
+ * Context: Any.
+ * Return: NULL: it can; or the reason, in words.
+ */
+const char *raft_wal_unfit(const struct file *file)
+{
+	const struct inode *inode = file_inode(file);
+
+	if (!S_ISREG(inode->i_mode) && !S_ISBLK(inode->i_mode))
+		return "log_fd: neither a regular file nor a block device";
+	if (!(file->f_mode & FMODE_READ) || !(file->f_mode & FMODE_WRITE))
+		return "log_fd: not opened for reading and writing";
+	/* Positions would be ignored. */
+	if (file->f_flags & O_APPEND)
+		return "log_fd: opened with O_APPEND";
+	if (!(file->f_mode & FMODE_CAN_WRITE) || !file->f_op->write_iter ||
+	    !file->f_op->read_iter)
+		return "log_fd: this file system cannot do it";
+	if (i_size_read(raft_file_host(file)) < RAFT_DISK_SIZE_MIN)
+		return "log_fd: smaller than 1 MiB";
+	return NULL;
+}
+
+/*
+ * Bytes that the device may tear or rewrite as a whole: its physical block.  Drives that
+ * emulate blocks of 512 bytes have larger ones, and a write there endangers its neighbours.
+ */
+static u32 file_block(struct file *file)
+{
+	struct block_device *bdev = raft_file_device(file);
+	u32 block = bdev ? bdev_physical_block_size(bdev) : RAFT_DISK_BLOCK_MAX;
+
+	return clamp_t(u32, rounddown_pow_of_two(block), RAFT_DISK_BLOCK_MIN,
+		       RAFT_DISK_BLOCK_MAX);
+}
+
+/*
+ * Direct I/O if the file can do it, and the device can write blocks as small as those of the
+ * log.  Without a device it is not known whether direct I/O is durable.
+ */
+static const struct raft_wal_backend *file_backend(struct file *file, u32 block)
+{
+	struct block_device *bdev = raft_file_device(file);
+
+	if (!(file->f_mode & FMODE_CAN_ODIRECT) || !bdev ||
+	    bdev_logical_block_size(bdev) > block)
+		return &raft_wal_buffered;
+	return &raft_wal_direct;
+}
+
+/* One log per inode, and none that the kernel swaps to. */
+static int claim_file(struct raft_wal *wal)
+{
+	struct inode *inode = file_inode(wal->file);
+	struct raft_wal *other;
+	int err = 0;
+
+	if (IS_SWAPFILE(inode) || IS_IMMUTABLE(inode))
+		return -EBUSY;
+	mutex_lock(&in_use_lock);
+	list_for_each_entry(other, &in_use, node)
+		if (other->host == wal->host)
+			err = -EBUSY;
+	if (!err)
+		list_add(&wal->node, &in_use);
+	mutex_unlock(&in_use_lock);
+	return err;
+}
+
+/* --- synchronous writes, at open and close ------------------------------ */
+
+static int write_slot(struct raft_wal *wal, u64 pos)
+{
+	wal->writes++;
+	wal->bytes += RAFT_DISK_SLOT;
+	return wal->backend->write(wal, pos, &wal->page_bvec, RAFT_DISK_SLOT);
+}
+
+static int write_state(struct raft_wal *wal)
+{
+	raft_disk_state_encode(&wal->state, wal->super.log_id,
+			       page_address(wal->page));
+	return write_slot(wal, raft_disk_state_pos(wal->state.generation));
+}
+
+/*
+ * Nothing has been promised yet, so this is the one place where a refusal of
+ * direct I/O (alignment, a stacked file system) may be answered by the other
+ * backend.
+ */
+static int write_state_first(struct raft_wal *wal)
+{
+	int err = write_state(wal);
+
+	if ((err == -EINVAL || err == -EOPNOTSUPP) &&
+	    wal->backend == &raft_wal_direct) {
+		wal->backend = &raft_wal_buffered;
+		err = write_state(wal);
+	}
+	return err;
+}
+
+/*
+ * The hard state first, the superblock last: if the machine dies in between, the
+ * file is still blank to the next try (no_super() in format/disk.c).
+ */
+static int format(struct raft_wal *wal, const struct raft_wal_params *params)
+{
+	struct raft_disk_super *sb = &wal->super;
+	u64 size = i_size_read(wal->host);
+	int err;
+
+	raft_disk_super_init(sb, size, file_block(wal->file));
+	sb->group_id = params->group_id;
+	sb->node_id = params->node_id;
+	sb->created = params->wall_clock;
+	do {
+		sb->log_id = get_random_u64();
+	} while (!sb->log_id);
+	wal->backend = file_backend(wal->file, sb->block);
+
+	/* A hole would be an -ENOSPC at the worst of times. */
+	if (S_ISREG(file_inode(wal->file)->i_mode)) {
+		err = vfs_fallocate(wal->file, FALLOC_FL_KEEP_SIZE, 0, size);
+		if (err && err != -EOPNOTSUPP)
+			return err;
+	}
+	raft_disk_state_init(&wal->state, sb);
+	err = write_state_first(wal);
+	if (err)
+		return err;
+	wal->state.generation = 1;
+	err = write_state(wal);
+	if (err)
+		return err;
+	raft_disk_super_encode(sb, page_address(wal->page));
+	return write_slot(wal, 0);
+}
+
+/* --- recovery ----------------------------------------------------------- */
+
+/**
+ * struct recovery - a look at all of a log
+ * @scan: see there
+ * @wal: log
+ * @unread: where the first block is that could not be read, U64_MAX: all could
+ */
+struct recovery {
+	struct raft_disk_scan scan;
+	struct raft_wal *wal;
+	u64 unread;
+};
+
+static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
+{
+	struct recovery *r = ctx;
+	int err = r->wal->backend->read(r->wal, pos, buf, len);
+
+	/* A longer read is repeated block by block. */
+	if (err == -EIO && len <= RAFT_DISK_BLOCK_MAX && r->unread == U64_MAX)
+		r->unread = pos;
+	return err;
+}
+
+static int scan_entry(void *ctx, const struct raft_disk_record *rec,
+		      const u8 *data)
+{
+	struct recovery *r = ctx;
+	struct raft_disk_point at = raft_disk_point(rec);
+
+	raft_wal_mark(r->wal, &at);
+	return 0;
+}
+
+/* Ask the device itself: the page cache has one error for all. */
+static int ask_device(struct raft_wal *wal, u64 pos)
+{
+	const struct raft_wal_backend *device = file_backend(wal->file, RAFT_DISK_BLOCK_MAX);
+
+	return device->fetch(wal, pos, wal->area, 0, RAFT_DISK_BLOCK_MAX);
+}
+
+/*
+ * A block could not be read for a while.  0: it is lost; -EAGAIN: it is not.  -EIO: the first
+ * block cannot be read either, so the device is away; or the error is not about the medium.
+ */
+static int judge_unread(struct recovery *r)
+{
+	int err = ask_device(r->wal, 0);
+
+	if (!err) {
+		err = ask_device(r->wal, r->unread);
+		if (!err)
+			return -EAGAIN;
+		if (err == -EIO || err == -ENODATA || err == -EILSEQ)
+			return 0;
+	}
+	pr_err("%s: node %u: the disk of the log does not answer (error %d). Nothing was changed: check the disk, and start the node again\n",
+	       r->wal->name, r->scan.node_id, err);
+	return -EIO;
+}
+
+/*
+ * A block that a boot calls lost is lost for good.  But a path that fails over, or a disk that
+ * was switched on a moment ago, gives the same error as a bad block.  So scan again until all
+ * blocks can be read, or the same one could not for a while.
+ */
+static int scan_log(struct recovery *r)
+{
+	unsigned long until = 0;
+	u64 unread = U64_MAX;
+	int lost = -EAGAIN;
+	int err;
+
+	for (;;) {
+		r->unread = U64_MAX;
+		r->wal->marks.n = 0;
+		err = raft_disk_recover(&r->scan);
+		if (r->unread == U64_MAX)
+			return err;
+		if (r->unread != unread) {
+			unread = r->unread;
+			until = jiffies + msecs_to_jiffies(UNREAD_MS);
+			pr_warn("%s: node %u: the log cannot be read at byte %llu: trying again\n",
+				r->wal->name, r->scan.node_id, unread);
+		} else if (!time_before(jiffies, until)) {
+			lost = judge_unread(r);
+		}
+		if (lost != -EAGAIN)
+			return lost ?: err;
+		if (msleep_interruptible(UNREAD_DELAY_MS))
+			return -EINTR;
+	}
+}
+
+static void scan_report(const struct raft_wal_params *params,
+			const struct raft_disk_scan *s, int err)
+{
+	const char *why = raft_disk_reason_name(s->bad.reason);
+
+	if (err == -EILSEQ)
+		pr_err("%s: node %u: the log is damaged at entry %llu, byte %llu: %s\n",
+		       params->name, params->node_id, s->bad.index, s->bad.pos, why);
+	if (err == -EILSEQ && s->mends && s->reach == RAFT_REACH_LOST)
+		pr_warn("%s: node %u: its term and vote are lost, or entries after %llu. It does not vote until a leader lets it in\n",
+			params->name, params->node_id, s->tail.index);
+	else if (err == -EILSEQ && s->mends)
+		pr_warn("%s: node %u: entries %llu to %llu are fetched from the other nodes\n",
+			params->name, params->node_id, s->tail.index + 1, s->reach);
+	else if (err == -EPROTO)
+		pr_err("%s: node %u: the log has format version %u, features %llx. This module knows version %u, features %llx: use the one that wrote the log\n",
+		       params->name, params->node_id, s->super.version,
+		       s->super.incompat, RAFT_DISK_VERSION,
+		       RAFT_DISK_INCOMPAT);
+	else if (err == -ESTALE)
+		pr_err("%s: node %u: the log belongs to node %u of group 0x%016llx, and this group is 0x%016llx: check its path\n",
+		       params->name, params->node_id, s->super.node_id,
+		       s->super.group_id, params->group_id);
+	else if (!err && s->torn)
+		pr_info("%s: node %u: dropped an unfinished write, as after any crash, at entry %llu, byte %llu: %s\n",
+			params->name, params->node_id, s->bad.index, s->bad.pos, why);
+	if (!err && s->repaired)
+		pr_warn("%s: node %u: the log has damaged copies of its superblock or hard state (mask %x). The good copies are used: check the disk\n",
+			params->name, params->node_id, s->repaired);
+}
+
+static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
+		   struct raft_wal_boot *boot)
+{
+	struct raft_disk_scan *s;
+	struct recovery *r;
+	int err;
+
+	r = kzalloc(sizeof(*r), GFP_KERNEL);
+	if (!r)
+		return -ENOMEM;
+	r->wal = wal;
+	s = &r->scan;
+	raft_wal_enlarge(wal);
+	s->buf = wal->area->buf;
+	s->read = scan_read;
+	s->entry = scan_entry;
+	s->ctx = r;
+	s->size = i_size_read(wal->host);
+	s->group_id = params->group_id;
+	s->node_id = params->node_id;
+	err = scan_log(r);
+	if (err == -EMEDIUMTYPE && s->blank && params->create) {
+		boot->fresh = true;
+		err = format(wal, params);
+		if (!err)
+			err = scan_log(r);
+	}
+	scan_report(params, s, err);
+	if (err == -EILSEQ && s->mends)
+		err = 0;
+	if (err)
+		goto free;
+
+	wal->super = s->super;
+	wal->backend = file_backend(wal->file, wal->super.block);
+	wal->tail = s->tail;
+	raft_disk_boot(s, params->wall_clock, &wal->state);
+	err = write_state_first(wal);
+	wal->durable = wal->state;
+	wal->noted = wal->state.durable;
+	raft_wal_count_room(wal);
+
+	boot->hs.term = wal->state.term;
+	boot->hs.vote = wal->state.vote;
+	boot->hs.commit = wal->state.commit;
+	boot->hs.reach = wal->state.reach;
+	boot->hs.reach_term = wal->state.reach_term;
+	boot->hs.promise = wal->state.promise;
+	boot->incarnation = wal->state.incarnation;
+	boot->log_id = wal->super.log_id;
+	boot->base = wal->state.base.index;
+	boot->base_term = wal->state.base.term;
+	boot->last_index = wal->tail.index;
+	boot->torn = s->torn;
+free:
+	kfree(r);
+	return err;
+}
+
+/* --- life --------------------------------------------------------------- */
+
+static int buffers_init(struct raft_wal *wal)
+{
+	int err;
+
+	err = raft_wal_area_init(&wal->small, RAFT_WAL_SMALL,
+				 GFP_KERNEL_ACCOUNT);
+	if (err)
+		return err;
+	err = raft_wal_marks_init(&wal->marks, i_size_read(wal->host));
+	if (err)
+		return err;
+	wal->page = alloc_page(GFP_KERNEL | __GFP_ZERO);
+	if (!wal->page)
+		return -ENOMEM;
+	wal->page_bvec.bv_page = wal->page;
+	wal->page_bvec.bv_len = RAFT_DISK_SLOT;
+	return 0;
+}
+
+/**
+ * raft_wal_free() - give everything back
+ * @wal: log without a worker, perhaps half made
+ *
+ * Context: Process context.
+ */
+void raft_wal_free(struct raft_wal *wal)
+{
+	raft_wal_queue_destroy(wal);
+	raft_wal_marks_free(&wal->marks);
+	if (wal->page)
+		__free_page(wal->page);
+	raft_wal_shrink(wal);
+	raft_wal_area_free(&wal->small);
+	mutex_lock(&in_use_lock);
+	list_del(&wal->node);
+	mutex_unlock(&in_use_lock);
+	fput(wal->file);
+	kfree(wal);
+}
+
+static struct raft_wal *wal_alloc(struct file *file,
+				  const struct raft_wal_ops *ops, void *ctx)
+{
+	struct raft_wal *wal = kzalloc(sizeof(*wal), GFP_KERNEL);
+
+	if (!wal)
+		return NULL;
+	wal->file = get_file(file);
+	/* Else writes would wait for the file system's journal now and then. */
+	wal->file->f_mode |= FMODE_NOCMTIME;
+	wal->host = raft_file_host(file);
+	wal->ops = ops;
+	wal->ctx = ctx;
+	wal->backend = &raft_wal_buffered;
+	INIT_LIST_HEAD(&wal->node);
+	spin_lock_init(&wal->lock);
+	init_waitqueue_head(&wal->idle);
+	if (raft_wal_queue_init(wal) || buffers_init(wal)) {
+		raft_wal_free(wal);
+		return NULL;
+	}
+	return wal;
+}
+
+/**
+ * raft_wal_open() - take a file as a log: recover it or format it
+ * @walp: out: the log
+ * @file: open for reading and writing; the log takes its own reference
+ * @params: whose log it must be
+ * @ops: owner's functions; not called before the first raft_wal_submit()
+ * @ctx: their first argument
+ * @boot: out: what was found
+ *
+ * Reads the whole file once; what is in it is then there for raft_wal_read().  On
+ * success the new incarnation is durable.
+ *
+ * Context: Process context; sleeps for the disk.
+ * Return: 0, or -EINVAL (not a file or block device open for reading and
+ * writing, O_APPEND, or shorter than RAFT_LOG_MIN), -EBUSY (a log or swap file
+ * in use, or its pages are), -EMEDIUMTYPE (not a log, and not to be formatted), -EPROTO (another
+ * version), -ESTALE (of another group or node), -EILSEQ (damaged so that nothing
+ * can be made of it, see format/disk_boot.c), -ENOSPC
+ * (no room to preallocate), -ENOMEM, or an I/O error.
+ */
+int raft_wal_open(struct raft_wal **walp, struct file *file,
+		  const struct raft_wal_params *params,
+		  const struct raft_wal_ops *ops, void *ctx,
+		  struct raft_wal_boot *boot)
+{
+	unsigned int noio;
+	struct raft_wal *wal;
+	int err;
+
+	memset(boot, 0, sizeof(*boot));
+	if (raft_wal_unfit(file))
+		return -EINVAL;
+	wal = wal_alloc(file, ops, ctx);
+	if (!wal)
+		return -ENOMEM;
+	wal->name = params->name;
+	err = claim_file(wal);
+	if (err)
+		goto free;
+	noio = memalloc_noio_save();
+	err = raft_file_settle(file);
+	if (!err)
+		err = recover(wal, params, boot);
+	memalloc_noio_restore(noio);
+	raft_wal_shrink(wal);
+	if (!err)
+		err = raft_wal_work_init(wal);
+	if (err)
+		goto free;
+	*walp = wal;
+	return 0;
+
+free:
+	raft_wal_free(wal);
+	return err;
+}
+
+/**
+ * raft_wal_close() - finish what is in flight and give the file back
+ * @wal: log to which nothing will be submitted any more
+ * @hs: last hard state, of which only the commit index may be news; or NULL
+ *
+ * Writes a last hard state that notes the log as complete, unless it failed.
+ * ops->done() may still be called during the call, never after it.
+ *
+ * Context: Process context; waits for the disk, however long it takes.
+ */
+void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
+{
+	unsigned int noio;
+	int err;
+
+	raft_wal_wait_readers(wal);
+	WRITE_ONCE(wal->closing, true);
+	raft_wal_kick(wal);
+	wait_event(wal->idle, raft_wal_is_idle(wal));
+	/* The worker may still write the last group. */
+	kthread_cancel_delayed_work_sync(&wal->work);
+	kthread_cancel_delayed_work_sync(&wal->note);
+	kthread_destroy_worker(wal->worker);
+	if (!wal->error) {
+		/*
+		 * Without @hs the start failed, and knows less than the disk.  Entries that wait
+		 * for room may overrule an entry on the disk.  Then its index is committed, but
+		 * not this entry.
+		 */
+		if (hs && wal->queue.taken == wal->queue.submitted)
+			wal->state.commit = max(wal->state.commit, hs->commit);
+		wal->state.flags = RAFT_DISK_CLEAN;
+		wal->state.generation++;
+		noio = memalloc_noio_save();
+		err = write_state(wal);
+		memalloc_noio_restore(noio);
+		if (err)
+			pr_warn("%s: node %u: the end of the log could not be written (error %d). The next start recovers it, as after a crash\n",
+				wal->name, wal->super.node_id, err);
+	}
+	raft_wal_free(wal);
+}
+
+/**
+ * raft_wal_stat() - counters
+ * @wal: log
+ * @st: out
+ *
+ * Context: Any.
+ */
+void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
+{
+	u64 began = READ_ONCE(wal->began);
+
+	st->size = wal->super.data_end;
+	st->room = raft_wal_free_bytes(wal);
+	spin_lock(&wal->lock);
+	st->base = wal->durable.base.index;
+	spin_unlock(&wal->lock);
+	st->full = READ_ONCE(wal->blocked);
+	st->writes = READ_ONCE(wal->writes);
+	st->bytes = READ_ONCE(wal->bytes);
+	st->last_ns = READ_ONCE(wal->last_ns);
+	st->max_ns = READ_ONCE(wal->max_ns);
+	st->busy_ns = began ? ktime_get_ns() - began : 0;
+	st->error = READ_ONCE(wal->error);
+}
+
+/**
+ * raft_wal_init() - at module load
+ *
+ * Context: Process context.
+ * Return: 0, or -ENOMEM.
+ */
+int raft_wal_init(void)
+{
+	return raft_wal_areas_init();
+}
+
+/**
+ * raft_wal_exit() - at module unload, after the last log was closed
+ *
+ * Context: Process context.
+ */
+void raft_wal_exit(void)
+{
+	WARN_ON_ONCE(!list_empty(&in_use));
+	raft_wal_areas_exit();
+	/* What closed logs put from a kernel thread: umount may come next. */
+	flush_delayed_fput();
+}

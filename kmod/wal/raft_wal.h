@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * raft_wal.h - the write-ahead log of a group: makes batches of the core durable.
+ *
+ * Owns the file and everything on it.  A thread of its own writes.  Batches become durable, and
+ * are reported, in the order of their sequence numbers.  An error is reported once and ends the
+ * log.  Nothing is ever retried, because an fsync that failed once may lie the next time.
+ *
+ * The creator or the owner thread calls open, close and submit.  These may sleep, but submit must
+ * not wait for the disk.  done() comes from the log's thread or within submit, and must not sleep.
+ * Any thread that may sleep can read.
+ */
+#ifndef _RAFT_WAL_H
+#define _RAFT_WAL_H
+
+#include <linux/types.h>
+
+#include "core/raft_core.h"
+
+/* Longest time until a hard state notes durable records as durable. */
+#define RAFT_WAL_NOTE_MS	1000
+
+struct block_device;
+struct file;
+struct inode;
+struct raft_wal;
+struct raft_wal_reader;
+
+/**
+ * struct raft_wal_ops - reports of the log to its owner
+ * @done: batches up to @seq are durable, and their last entry is (@index, @term), or 0, 0 if they
+ *	had none.  With a negative @error the log has failed, and no report follows.  Any context
+ */
+struct raft_wal_ops {
+	void (*done)(void *ctx, u64 seq, u64 index, u64 term, int error);
+};
+
+/**
+ * struct raft_wal_params - identity that the file must have
+ * @name: of the group, for messages; stays until the log is closed
+ * @group_id: identity of the group
+ * @node_id: this node
+ * @create: format the file if its superblock and hard state are all zero
+ * @wall_clock: ns since 1970; the new incarnation is the larger of it and the
+ *	last one plus one
+ */
+struct raft_wal_params {
+	const char *name;
+	u64 group_id;
+	u32 node_id;
+	bool create;
+	u64 wall_clock;
+};
+
+/**
+ * struct raft_wal_boot - the result of recovery
+ * @hs: hard state
+ * @incarnation: of this boot, already durable
+ * @log_id: names the log, another one after each format
+ * @base: the log begins after this index, and a snapshot has the entries up to it.  0: none is
+ *	missing
+ * @base_term: its term
+ * @last_index: last entry that is there, @base if none
+ * @torn: a torn tail was dropped
+ * @fresh: the log was formatted just now
+ */
+struct raft_wal_boot {
+	struct raft_hard_state hs;
+	u64 incarnation;
+	u64 log_id;
+	u64 base;
+	u64 base_term;
+	u64 last_index;
+	bool torn;
+	bool fresh;
+};
+
+/**
+ * struct raft_wal_stat - counters, racy reads are fine
+ * @size: bytes of the log
+ * @room: bytes that are free, not counting a reserve for no-ops
+ * @base: the log on the disk begins after this index
+ * @full: an entry waits for room, and so do all later ones
+ * @writes: writes done
+ * @bytes: bytes in them
+ * @last_ns: how long the last one took until it was durable
+ * @max_ns: the slowest one
+ * @busy_ns: how long the one under way has taken so far, 0 if there is none
+ * @error: 0 or the errno that ended the log, negative
+ */
+struct raft_wal_stat {
+	u64 size;
+	u64 room;
+	u64 base;
+	bool full;
+	u64 writes;
+	u64 bytes;
+	u64 last_ns;
+	u64 max_ns;
+	u64 busy_ns;
+	int error;
+};
+
+/**
+ * struct raft_wal_reserve - memory for batches of one thread, for all its logs
+ * @first: chunks of a queue
+ * @n: number of chunks
+ */
+struct raft_wal_reserve {
+	struct llist_node *first;
+	u32 n;
+};
+
+/* What raft_wal_read() found at @index; not 0 ends it. */
+typedef int (*raft_wal_read_fn)(void *ctx, u64 index,
+				const struct raft_entry *e, const u8 *data);
+
+const char *raft_wal_unfit(const struct file *file);
+int raft_wal_open(struct raft_wal **walp, struct file *file,
+		  const struct raft_wal_params *params,
+		  const struct raft_wal_ops *ops, void *ctx,
+		  struct raft_wal_boot *boot);
+void raft_wal_submit(struct raft_wal *wal, const struct raft *core,
+		     const struct raft_persist *batch);
+bool raft_wal_prepare(struct raft_wal *wal);
+int raft_wal_reserve_init(struct raft_wal_reserve *spare);
+void raft_wal_reserve_free(struct raft_wal_reserve *spare);
+void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with);
+u64 raft_wal_room(const struct raft_wal *wal);
+void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
+u64 raft_wal_before(struct raft_wal *wal, u64 bytes);
+void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs);
+
+struct raft_wal_reader *raft_wal_reader_new(void);
+void raft_wal_reader_free(struct raft_wal_reader *rd);
+void raft_wal_hold(struct raft_wal *wal);
+void raft_wal_release(struct raft_wal *wal);
+int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
+		  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx);
+
+struct inode *raft_file_host(const struct file *file);
+struct block_device *raft_file_device(const struct file *file);
+int raft_file_settle(struct file *file);
+
+int raft_wal_init(void);
+void raft_wal_exit(void);
+
+#ifdef RAFT_FAULTS
+/* Debug builds: see Documentation/testing.rst. */
+int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg);
+void raft_wal_crash(struct raft_wal *wal, bool torn);
+bool raft_wal_stalled(const struct raft_wal *wal);
+#endif
+
+#endif /* _RAFT_WAL_H */

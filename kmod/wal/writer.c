@@ -1,0 +1,489 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * writer.c - makes a group of what is queued, writes it, and reports it.
+ *
+ * Owns the group that is written, the order of writes, and the space of the ring that may be
+ * written over.  Must never write to space that the hard state on the disk needs.  Must never
+ * report a batch before it and all earlier ones are durable.
+ *
+ * A group is at most one hard state and one buffer of records.  The hard state is durable
+ * before the records are written, for two reasons.  It may call old records stale, and the
+ * new records have the same indexes.  And space before a new base is free only when the base
+ * is durable: records are placed by the base of the last durable hard state, @durable.
+ *
+ * When the ring is full the oldest item waits, and all items after it, until a base frees
+ * space.  A base that waits among them is put first.  Entries that wait may then extend
+ * another entry than the base: they were overruled, and are not written.
+ *
+ * A hard state notes up to where records were durable.  Without the note recovery would take
+ * damage there for a write that a crash tore.  If nothing else needs a hard state, one is
+ * written for the note alone, a second after records became durable.
+ *
+ * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
+ */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/err.h>
+#include <linux/ktime.h>
+#include <linux/mm.h>
+#include <linux/sched/mm.h>
+
+#include "compat.h"
+#include "lib/payload.h"
+#include "lib/thread.h"
+#include "internal.h"
+
+/**
+ * raft_wal_count_room() - there is more or less room now
+ * @wal: log
+ *
+ * Context: the worker, or the process that opens the log.
+ */
+void raft_wal_count_room(struct raft_wal *wal)
+{
+	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base,
+					     &wal->tail));
+}
+
+/* The group is on the disk: readers may see it, and space before the base is free. */
+static void group_durable(struct raft_wal *wal, bool records)
+{
+	if (records) {
+		wal->state.durable = wal->tail.index;
+		wal->state.durable_crc = wal->tail.crc;
+		raft_wal_mark(wal, &wal->tail);
+	}
+	if ((records || wal->large) && !READ_ONCE(wal->closing))
+		kthread_queue_delayed_work(wal->worker, &wal->note,
+					   msecs_to_jiffies(RAFT_WAL_NOTE_MS));
+	spin_lock(&wal->lock);
+	wal->durable = wal->state;
+	spin_unlock(&wal->lock);
+	raft_wal_count_room(wal);
+}
+
+/* --- what is queued becomes a group -------------------------------------- */
+
+/* Have the next hard state say that records from @index on are stale. */
+static void group_stale(struct raft_wal *wal, u64 index)
+{
+	wal->state.epoch++;
+	wal->state.stale_from = index;
+	wal->state.durable = wal->tail.index;
+	wal->state.durable_crc = wal->tail.crc;
+	wal->group.state = true;
+	raft_wal_marks_trim(wal);
+	raft_wal_count_room(wal);
+}
+
+/* Truncate: drop the records from @index on. */
+static int group_truncate(struct raft_wal *wal, u64 index)
+{
+	int err;
+
+	if (!index)
+		return -EINVAL;
+	/* A snapshot may have gone past it, see group_base(). */
+	index = max(index, wal->state.base.index + 1);
+	if (index > wal->tail.index)
+		return 0;
+	err = raft_wal_seek(wal, index - 1, &wal->tail);
+	if (!err)
+		group_stale(wal, index);
+	return err;
+}
+
+/* The log begins again, after an entry that it does not have. */
+static void group_reset(struct raft_wal *wal, u64 index, u64 term)
+{
+	struct raft_disk_point *tail = &wal->tail;
+
+	tail->index = index;
+	tail->term = term;
+	tail->epoch = wal->state.epoch + 1;
+	tail->pos = raft_disk_round_up(tail->pos, wal->super.block);
+	tail->crc = 0;
+	wal->state.base = *tail;
+	wal->overruled = true;
+	group_stale(wal, index + 1);
+}
+
+/* Drop up to @index, or everything if the log lacks that entry, or has another term there. */
+static int group_base(struct raft_wal *wal, u64 index, u64 term)
+{
+	struct raft_disk_point at;
+	int err = 0;
+
+	if (index <= wal->state.base.index)
+		return 0;
+	if (index <= wal->tail.index)
+		err = raft_wal_seek(wal, index, &at);
+	if (err)
+		return err;
+	if (index > wal->tail.index || at.term != term) {
+		group_reset(wal, index, term);
+		return 0;
+	}
+	wal->state.base = at;
+	wal->group.state = true;
+	raft_wal_marks_trim(wal);
+	return 0;
+}
+
+static void group_note(struct raft_wal *wal, const struct raft_wal_item *it)
+{
+	wal->open_index = it->index;
+	wal->open_term = it->e.term;
+}
+
+static int group_append(struct raft_wal *wal, const struct raft_wal_item *it)
+{
+	struct raft_wal_group *g = &wal->group;
+	struct raft_payload *payload = it->e.payload;
+	struct raft_disk_record rec = {
+		.lap = g->at.lap,
+		.pos = g->at.pos + g->fill,
+		.index = it->index,
+		.term = it->e.term,
+		.epoch = wal->state.epoch,
+		.durable_before = g->fill ? g->first : it->index,
+		.incarnation = it->e.incarnation,
+		.serial = it->e.serial,
+		.client = it->e.client,
+		.client_serial = it->e.client_serial,
+		.origin = it->e.origin,
+		.len = it->e.len,
+		.chain = wal->tail.crc,
+		.type = it->e.type,
+	};
+
+	if (payload)
+		rec.data_crc = raft_payload_crc(payload);
+	rec.crc = raft_disk_record_encode(&wal->super, &rec,
+					  payload ? payload->data : NULL,
+					  wal->area->buf + g->fill);
+	if (!g->fill)
+		g->first = it->index;
+	g->fill += raft_disk_record_bytes(it->e.len);
+	wal->tail = raft_disk_point(&rec);
+	raft_wal_count_room(wal);
+	group_note(wal, it);
+	return 0;
+}
+
+/*
+ * 0; -EAGAIN: the entry waits for the next group; -ENOSPC: it waits for a base; any other
+ * error ends the log.
+ */
+static int group_entry(struct raft_wal *wal, const struct raft_wal_item *it)
+{
+	u32 bytes = raft_disk_record_bytes(it->e.len);
+	const struct raft_disk_point *base = &wal->durable.base;
+	struct raft_wal_group *g = &wal->group;
+
+	/* A snapshot took the entry in while it waited for room. */
+	if (it->index <= wal->state.base.index) {
+		if (it->index == wal->state.base.index)
+			wal->overruled = it->e.term != wal->state.base.term;
+		group_note(wal, it);
+		return 0;
+	}
+	/* A truncation follows.  The entry is not noted, for it never was durable. */
+	if (wal->overruled)
+		return 0;
+	if (it->index != wal->tail.index + 1 || it->e.len > RAFT_MAX_COMMAND)
+		return -EINVAL;
+	if (g->fill) {
+		if (g->fill + bytes > wal->area->size)
+			wal->crowded = true;
+		if (g->fill + bytes > wal->area->size || g->at.pos + g->fill +
+		    bytes > raft_disk_limit(&wal->super, base, g->at.lap))
+			return -EAGAIN;
+		return group_append(wal, it);
+	}
+	g->at = wal->tail;
+	if (!raft_disk_place(&wal->super, base, &g->at, bytes))
+		return g->state ? -EAGAIN : -ENOSPC;
+	if (bytes > wal->area->size)
+		raft_wal_enlarge(wal);
+	return group_append(wal, it);
+}
+
+/* A base in its turn: entries after it extend it, also if group_unblock() put it first. */
+static int group_base_item(struct raft_wal *wal, const struct raft_wal_item *it)
+{
+	int err = group_base(wal, it->index, it->term);
+
+	if (it->index == wal->state.base.index)
+		wal->overruled = false;
+	return err;
+}
+
+/* Returns as group_entry(). */
+static int group_take(struct raft_wal *wal, const struct raft_wal_item *it)
+{
+	struct raft_wal_group *g = &wal->group;
+
+	switch ((enum raft_wal_kind)it->kind) {
+	case RAFT_WAL_STATE:
+		wal->state.term = it->hs.term;
+		wal->state.vote = it->hs.vote;
+		wal->state.commit = it->hs.commit;
+		wal->state.reach = it->hs.reach;
+		wal->state.reach_term = it->hs.reach_term;
+		wal->state.promise = it->hs.promise;
+		if (wal->state.incarnation < it->hs.incarnation)
+			wal->state.incarnation = it->hs.incarnation;
+		g->state = true;
+		return 0;
+	case RAFT_WAL_TRUNCATE:
+		return g->fill ? -EAGAIN : group_truncate(wal, it->index);
+	case RAFT_WAL_BASE:
+		return g->fill ? -EAGAIN : group_base_item(wal, it);
+	case RAFT_WAL_ENTRY:
+		return group_entry(wal, it);
+	}
+	return -EINVAL;
+}
+
+/* The ring is full: look for a base among the items that wait. */
+static int group_unblock(struct raft_wal *wal)
+{
+	/* Read this before the base: one that is submitted later wakes the worker again. */
+	u64 seen = smp_load_acquire(&wal->queue.submitted);
+	u64 index, term;
+	int err;
+
+	spin_lock(&wal->lock);
+	index = wal->base_index;
+	term = wal->base_term;
+	spin_unlock(&wal->lock);
+	err = group_base(wal, index, term);
+	if (err || wal->group.state)
+		return err ? err : -EAGAIN;
+	pr_warn_ratelimited("%s: node %u: the disk has no room for the next entries: they wait for a snapshot\n",
+			    wal->name, wal->super.node_id);
+	WRITE_ONCE(wal->blocked, seen);
+	return -EAGAIN;
+}
+
+/* Were records durable for a while, and no hard state says so? */
+static bool is_note_due(struct raft_wal *wal)
+{
+	if (!xchg(&wal->note_due, false) || READ_ONCE(wal->closing))
+		return false;
+	return wal->durable.durable > wal->noted;
+}
+
+/**
+ * raft_wal_gather() - make a group of the queued items
+ * @wal: log
+ *
+ * Return: false if there is nothing to write.
+ */
+bool raft_wal_gather(struct raft_wal *wal)
+{
+	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_item *it;
+	int err = 0;
+
+	memset(g, 0, sizeof(*g));
+	g->at = wal->tail;
+	WRITE_ONCE(wal->blocked, 0);
+	/* The last group did not hold all queued items. */
+	if (wal->crowded)
+		raft_wal_enlarge(wal);
+	while (!err && (it = raft_wal_queue_peek(&wal->queue))) {
+		err = READ_ONCE(wal->error) ? 0 : group_take(wal, it);
+		if (err == -ENOSPC)
+			err = group_unblock(wal);
+		if (err == -EAGAIN)
+			break;
+		if (err)
+			raft_wal_fail(wal, err);
+		if (it->last) {
+			g->seq = it->seq;
+			if (wal->open_index) {
+				g->index = wal->open_index;
+				g->term = wal->open_term;
+			}
+			wal->open_index = 0;
+		}
+		raft_wal_queue_pop(wal, it);
+	}
+	/* A batch that changed nothing is reported, too, and in order. */
+	if (g->seq && !g->fill)
+		g->state = true;
+	if (READ_ONCE(wal->note_due) && !g->fill)
+		raft_wal_shrink(wal);
+	if (is_note_due(wal))
+		g->state = true;
+	return !READ_ONCE(wal->error) && (g->state || g->fill);
+}
+
+/* --- writes ------------------------------------------------------------- */
+
+#ifdef RAFT_FAULTS
+/* The error of the next write, whatever the disk says. */
+static int fault_error(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->fault_error);
+}
+
+/* The error of the flush after a write that has arrived. */
+static int fault_sync(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->fault_sync) ? -EIO : 0;
+}
+#else
+static int fault_error(const struct raft_wal *wal)
+{
+	return 0;
+}
+
+static int fault_sync(const struct raft_wal *wal)
+{
+	return 0;
+}
+#endif
+
+static int group_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
+		       u32 len)
+{
+	int err = fault_error(wal);
+	u64 began, took;
+
+	if (err)
+		return err;
+	WRITE_ONCE(wal->writes, wal->writes + 1);
+	WRITE_ONCE(wal->bytes, wal->bytes + len);
+	began = ktime_get_ns();
+	WRITE_ONCE(wal->began, began);
+	err = wal->backend->write(wal, pos, bvec, len);
+	took = ktime_get_ns() - began;
+	WRITE_ONCE(wal->began, 0);
+	WRITE_ONCE(wal->last_ns, took);
+	WRITE_ONCE(wal->max_ns, max(wal->max_ns, took));
+	return err ?: fault_sync(wal);
+}
+
+static int write_state(struct raft_wal *wal)
+{
+	int err;
+
+	wal->state.generation++;
+	wal->noted = wal->state.durable;
+	raft_disk_state_encode(&wal->state, wal->super.log_id,
+			       page_address(wal->page));
+	err = group_write(wal, raft_disk_state_pos(wal->state.generation),
+			  &wal->page_bvec, RAFT_DISK_SLOT);
+	if (!err)
+		group_durable(wal, false);
+	return err;
+}
+
+static int write_records(struct raft_wal *wal)
+{
+	struct raft_wal_group *g = &wal->group;
+	u32 len = (u32)raft_disk_round_up(g->fill, wal->super.block);
+	int err;
+
+	memset(wal->area->buf + g->fill, 0, len - g->fill);
+	flush_kernel_vmap_range(wal->area->buf, len);
+	err = group_write(wal, g->at.pos, wal->area->bvec, len);
+	if (!err)
+		group_durable(wal, true);
+	return err;
+}
+
+static void write_group(struct raft_wal *wal)
+{
+	struct raft_wal_group *g = &wal->group;
+	bool late = g->fill && raft_wal_fault_unordered(wal);
+	int err = 0;
+
+	if (g->state && !late)
+		err = write_state(wal);
+	if (!err && g->fill)
+		err = write_records(wal);
+	if (!err && g->state && late)
+		err = write_state(wal);
+	if (err)
+		raft_wal_fail(wal, err);
+	/* The owner may have failed the log meanwhile. */
+	else if (g->seq && !READ_ONCE(wal->error))
+		raft_wal_report(wal, g->seq, g->index, g->term, 0);
+}
+
+/* --- worker ------------------------------------------------------------- */
+
+#ifdef RAFT_FAULTS
+/* Nothing is written while the disk hangs, or after a crash. */
+static bool is_halted(struct raft_wal *wal)
+{
+	u64 until = READ_ONCE(wal->stall_until);
+	u64 now = ktime_get_ns();
+
+	if (READ_ONCE(wal->crashed))
+		return true;
+	if (until == U64_MAX)
+		return true;
+	if (until <= now)
+		return false;
+	kthread_queue_delayed_work(wal->worker, &wal->work,
+				   nsecs_to_jiffies(until - now) + 1);
+	return true;
+}
+#else
+static bool is_halted(struct raft_wal *wal)
+{
+	return false;
+}
+#endif
+
+static void wal_work(struct kthread_work *work)
+{
+	struct raft_wal *wal = container_of(work, struct raft_wal, work.work);
+	unsigned int noio = memalloc_noio_save();
+
+	if (!is_halted(wal) && raft_wal_gather(wal)) {
+		write_group(wal);
+		/* Items are left that did not fit.  A later submit kicks the worker itself. */
+		if (READ_ONCE(wal->queue.taken) != READ_ONCE(wal->queue.submitted))
+			raft_wal_kick(wal);
+	}
+	if (wq_has_sleeper(&wal->idle))
+		wake_up(&wal->idle);
+	memalloc_noio_restore(noio);
+}
+
+static void wal_note(struct kthread_work *work)
+{
+	struct raft_wal *wal = container_of(work, struct raft_wal, note.work);
+
+	WRITE_ONCE(wal->note_due, true);
+	raft_wal_kick(wal);
+}
+
+/**
+ * raft_wal_work_init() - make the worker
+ * @wal: log
+ *
+ * Context: May sleep.
+ * Return: 0, or -ENOMEM.
+ */
+int raft_wal_work_init(struct raft_wal *wal)
+{
+	struct kthread_worker *worker;
+
+	kthread_init_delayed_work(&wal->work, wal_work);
+	kthread_init_delayed_work(&wal->note, wal_note);
+	/* Freezable: the image of a machine that hibernates must have all writes. */
+	worker = kthread_run_worker(KTW_FREEZABLE, "raft_wal/%llx/%u",
+				    wal->super.group_id, wal->super.node_id);
+	if (IS_ERR(worker))
+		return -ENOMEM;
+	wal->worker = worker;
+	raft_realtime(worker->task);
+	return 0;
+}

@@ -1,0 +1,430 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * etcd_test.c - the state machine of raft-etcd without log, clock and clients: what is void,
+ * leases and their renewals, compaction and watches, and that all nodes come to the same state.
+ */
+#include <string.h>
+
+#include "tap.h"
+#include "watch.h"
+
+static struct store s;
+static struct arena memory;
+static struct outcome o;
+static uint64_t at;			/* index of the last record */
+
+static struct bytes command_bytes(const struct command *c)
+{
+	struct buffer b = {};
+	struct bytes data;
+
+	buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
+	proto_write(&b, &command_message, c);
+	data = arena_copy(&memory, b.data, b.end);
+	buffer_free(&b);
+	return data;
+}
+
+/* Applies @c, proposed in term @proposed at @time, in a record of term @term. */
+static void apply_in(uint64_t proposed, uint64_t term, int64_t time, struct command c)
+{
+	struct record r = { .index = ++at, .term = term };
+
+	c.term = proposed;
+	c.time = time;
+	r.data = command_bytes(&c);
+	store_apply(&s, &r, &memory, &o);
+}
+
+static void apply(struct command c)
+{
+	apply_in(1, 1, s.clock, c);
+}
+
+static struct command put(const char *key, const char *value, int64_t lease)
+{
+	struct op *op = arena_get(&memory, sizeof(*op));
+
+	op->put = arena_get(&memory, sizeof(*op->put));
+	op->put->key = bytes_of(key);
+	op->put->value = bytes_of(value);
+	op->put->lease = lease;
+	return (struct command){ .op = op };
+}
+
+static struct command delete(const char *key)
+{
+	struct op *op = arena_get(&memory, sizeof(*op));
+
+	op->delete = arena_get(&memory, sizeof(*op->delete));
+	op->delete->key = bytes_of(key);
+	return (struct command){ .op = op };
+}
+
+static struct command compact(int64_t revision)
+{
+	struct compaction *c = arena_get(&memory, sizeof(*c));
+
+	c->revision = revision;
+	return (struct command){ .compaction = c };
+}
+
+static struct command grant(int64_t id)
+{
+	struct lease_request *r = arena_get(&memory, sizeof(*r));
+
+	r->id = id;
+	r->ttl = 10;
+	return (struct command){ .grant = r };
+}
+
+static struct command renew(int64_t id)
+{
+	struct command c = {};
+
+	list_add(&c.renew, &memory, grant(id).grant);
+	return c;
+}
+
+static struct command expire(int64_t id, uint64_t seen)
+{
+	struct lease_end *end = arena_get(&memory, sizeof(*end));
+	struct command c = {};
+
+	end->id = id;
+	end->seen = seen;
+	list_add(&c.expire, &memory, end);
+	return c;
+}
+
+static const char *value_at(const char *key, int64_t revision)
+{
+	struct key *k = key_from(&s, bytes_of(key));
+	struct version *v;
+
+	if (!k || bytes_compare(k->name, bytes_of(key)))
+		return "";
+	v = version_at(k, revision);
+	return v ? arena_print(&memory, "%.*s", (int)v->kv.value.len, v->kv.value.data) : "";
+}
+
+static bool has(const char *key, const char *value)
+{
+	return !strcmp(value_at(key, INT64_MAX), value);
+}
+
+static void start(void)
+{
+	store_free(&s);
+	arena_free(&memory);
+	store_init(&s);
+	at = 0;
+}
+
+static void void_writes(void)
+{
+	start();
+	apply_in(1, 1, 1000, put("a", "1", 0));
+	apply_in(1, 2, 1000, put("a", "late", 0));
+	ok(o.is_void && has("a", "1") && s.revision == 2, "a write of an earlier term is void");
+	apply_in(2, 2, 20000, put("a", "2", 0));
+	apply_in(2, 2, 1000, put("a", "later", 0));
+	ok(o.is_void && has("a", "2") && s.revision == 3,
+	   "so is one that is seven seconds late in its term");
+	apply_in(2, 2, 13001, put("a", "3", 0));
+	ok(!o.is_void && has("a", "3") && s.clock == 20000,
+	   "one that is less late counts, and moves no clock");
+}
+
+static void foreign_records(void)
+{
+	struct record r = { .index = ++at, .term = 1, .data = bytes_of("echo hello") };
+	struct buffer before = {}, after = {};
+
+	start();
+	apply(put("a", "1", 0));
+	store_save(&s, &before);
+	store_apply(&s, &r, &memory, &o);
+	r.data = (struct bytes){ STORE_MARK "\xff\xff\xff", 6 };
+	store_apply(&s, &r, &memory, &o);
+	store_save(&s, &after);
+	ok(before.end == after.end && !memcmp(before.data, after.data, after.end),
+	   "records of other programs change nothing");
+	buffer_free(&before);
+	buffer_free(&after);
+}
+
+static void leases(void)
+{
+	uint64_t granted, renewed;
+
+	start();
+	apply(grant(7));
+	granted = at;
+	apply(grant(7));
+	ok(o.failure == &lease_exists, "a lease is granted once");
+	apply(put("b", "1", 7));
+	apply(put("a", "1", 7));
+	apply(put("c", "1", 7));
+	apply(put("c", "2", 0));
+	s.now = 9000;
+	apply(renew(7));
+	renewed = at;
+	ok(lease_find(&s, 7)->until == 19000, "a renewal gives it its whole time again");
+	apply(expire(7, granted));
+	ok(lease_find(&s, 7) && has("a", "1"), "who has not seen the last renewal cannot end it");
+	apply(expire(7, renewed));
+	ok(!lease_find(&s, 7) && has("a", "") && has("b", "") && has("c", "2") && s.revision == 6,
+	   "who has can, and its keys go in one revision");
+	apply(expire(7, renewed));
+	apply(renew(7));
+	ok(s.revision == 6 && !lease_find(&s, 7), "it ends once, and no renewal brings it back");
+	apply(put("a", "1", 7));
+	ok(o.failure == &no_lease && s.revision == 6, "no key can go with it any more");
+}
+
+static struct watch_answer *watch_from(int64_t revision, struct watch **w)
+{
+	struct watch_create c = { .key = bytes_of("a"), .range_end = bytes_of("z") };
+
+	c.start_revision = revision;
+	c.prev_kv = true;
+	watch_free(*w);
+	*w = watch_new(&s, &c);
+	return watch_next(&s, *w, &memory);
+}
+
+static void compaction(void)
+{
+	struct watch *w = NULL;
+	struct watch_answer *a;
+	struct event *e;
+
+	start();
+	apply(put("a", "2", 0));
+	apply(put("b", "3", 0));
+	apply(put("a", "4", 0));
+	apply(delete("b"));			/* 5 */
+	apply(delete("a"));			/* 6 */
+	apply(compact(7));
+	ok(o.failure == &future_revision, "what has not happened cannot be compacted");
+	ok(!strcmp(value_at("a", 3), "2") && !strcmp(value_at("b", 4), "3"),
+	   "old revisions can be read");
+	apply(compact(6));
+	ok(!o.failure && s.last - s.first == 1,
+	   "a compaction leaves what was written at its revision");
+	a = watch_from(6, &w);
+	e = a && a->events.n == 1 ? a->events.at[0] : NULL;
+	ok(e && e->type == EVENT_DELETE && e->kv->mod_revision == 6,
+	   "a delete there can still be watched");
+	ok(!watch_next(&s, w, &memory), "it is told once");
+	a = watch_from(5, &w);
+	ok(a->canceled && a->compact_revision == 6, "a watch from before it is told so");
+	apply(put("c", "7", 0));
+	apply(compact(7));
+	ok(!key_from(&s, bytes_of("a"))->newest->deleted, "the next one drops the delete");
+	apply(compact(7));
+	ok(o.failure == &compacted, "the same compaction again is refused");
+	ok(!watch_from(9, &w), "a watch of the future waits");
+	apply(put("d", "8", 0));
+	ok(!watch_next(&s, w, &memory), "and is told nothing older");
+	apply(put("d", "9", 0));
+	a = watch_next(&s, w, &memory);
+	e = a && a->events.n == 1 ? a->events.at[0] : NULL;
+	ok(e && e->prev_kv && e->prev_kv->mod_revision == 8,
+	   "then it gets the value and the one before");
+	watch_free(w);
+}
+
+/* A revision that is too large for a message comes in pieces to who takes them. */
+static void fragments(void)
+{
+	struct watch_create c = { .key = bytes_of("a"), .range_end = bytes_of("z") };
+	static char large[600000];
+	struct watch_answer *a;
+	struct command both;
+	struct watch *w;
+	int i, n = 0;
+
+	start();
+	memset(large, 'x', sizeof(large) - 1);
+	for (i = 0; i < 5; i++)
+		apply(put(arena_print(&memory, "%c", 'a' + i), large, 0));
+	both = delete("a");
+	both.op->delete->range_end = bytes_of("f");
+	apply(both);
+	apply(put("g", "1", 0));
+	c.start_revision = s.revision - 1;
+	c.prev_kv = true;
+	w = watch_new(&s, &c);
+	a = watch_next(&s, w, &memory);
+	ok(a->events.n == 5 && !a->fragment && a->header->revision == s.revision - 1,
+	   "a large revision comes as a whole");
+	watch_free(w);
+	c.fragment = true;
+	w = watch_new(&s, &c);
+	while ((a = watch_next(&s, w, &memory)) && a->fragment)
+		n += a->events.n == 2 && a->header->revision == s.revision - 1;
+	ok(n == 2 && a && a->events.n == 2, "or in pieces, and what follows comes with the last");
+	ok(!watch_next(&s, w, &memory), "and nothing twice");
+	watch_free(w);
+}
+
+static unsigned int random_next(void)
+{
+	static uint64_t state = 4711;
+
+	state = state * 6364136223846793005ull + 1442695040888963407ull;
+	return state >> 33;
+}
+
+static struct command random_command(void)
+{
+	const char *key = arena_print(&memory, "%c", 'a' + random_next() % 8);
+	int64_t lease = random_next() % 4;
+
+	switch (random_next() % 12) {
+	case 0:
+		return grant(1 + random_next() % 3);
+	case 1:
+		return renew(1 + random_next() % 3);
+	case 2:
+		return expire(lease, lease_find(&s, lease) ? lease_find(&s, lease)->seen : 0);
+	case 3:
+		return compact(s.revision - random_next() % 5);
+	case 4:
+	case 5:
+	case 6:
+		return delete(key);
+	default:
+		return put(key, arena_print(&memory, "%llu", (unsigned long long)at), lease);
+	}
+}
+
+/* A node that reads the log, and one that now and then begins with a snapshot. */
+static void same_everywhere(void)
+{
+	struct buffer one = {}, two = {};
+	struct store other;
+	bool same = true;
+	int i;
+
+	start();
+	store_init(&other);
+	for (i = 0; i < 20000 && same; i++) {
+		struct command c = random_command();
+		struct record r = { .index = at + 1, .term = 1 };
+		struct outcome ignored;
+
+		c.term = 1;
+		r.data = command_bytes(&c);
+		store_apply(&other, &r, &memory, &ignored);
+		apply_in(1, 1, 0, c);
+		same = ignored.failure == o.failure;
+		if (i % 100)
+			continue;
+		buffer_take(&one, one.end);
+		buffer_take(&two, two.end);
+		store_save(&s, &one);
+		store_save(&other, &two);
+		same = same && one.end == two.end && !memcmp(one.data, two.data, one.end) &&
+		       s.used == other.used;
+		store_free(&other);
+		store_init(&other);
+		same = same && !store_load(&other, (struct bytes){ two.data, two.end });
+		arena_free(&memory);
+	}
+	ok(same, "all nodes have the same state, with and without snapshots");
+	start();
+	ok(store_load(&s, (struct bytes){ two.data, two.end - 1 }),
+	   "a snapshot without its end is refused");
+	store_free(&other);
+	buffer_free(&one);
+	buffer_free(&two);
+}
+
+/* JSON with ' for ", to be read by people. */
+static char *quoted(const char *text)
+{
+	char *copy = arena_print(&memory, "%s", text), *c;
+
+	for (c = copy; *c; c++)
+		if (*c == '\'')
+			*c = '"';
+	return copy;
+}
+
+static const char *range_read(const char *text, struct range **r)
+{
+	return json_read(&memory, &range_message, bytes_of(quoted(text)), (void **)r);
+}
+
+static void json(void)
+{
+	static const char *const wrong[] = {
+		"{'limit':1e3}", "{'limit':'x'}", "{", "{}}", "[]", "{'key':'", "{'x':'\\u12'}",
+		"{'sort_order':7}", "{'sort_order':'UP'}", "{'x':y}",
+		"{'limit':99999999999999999999}",
+	};
+	struct buffer b = {};
+	const char *error;
+	struct range *r;
+	size_t i, n = 0;
+
+	error = range_read("{'key':'YWI=','limit':'9007199254740993','revision':3}", &r);
+	ok(!error && !bytes_compare(r->key, bytes_of("ab")) && r->limit == 9007199254740993 &&
+	   r->revision == 3, "numbers come with and without quotes");
+	json_write(&b, &range_message, r);
+	buffer_add(&b, "", 1);
+	ok(!strcmp(b.data, quoted("{'key':'YWI=','limit':'9007199254740993','revision':'3'}")),
+	   "they leave as etcd writes them");
+	buffer_free(&b);
+	error = range_read("{'sortOrder':'DESCEND','keys_only':true,'x':[{'y':null}],'key':null}",
+			   &r);
+	ok(!error && r->sort_order == SORT_DESCEND && r->keys_only && !r->key.len,
+	   "names come in both forms, and unknown ones are passed over");
+	error = range_read("{'key':'a'}", &r);
+	ok(error && !strcmp(error, "key: base64 with padding is expected"),
+	   "an error says where and what");
+	for (i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
+		n += !!range_read(wrong[i], &r);
+	ok(n == i, "what is wrong is refused");
+}
+
+/* Lists of numbers come one by one, or in one piece; numbers of the log stay what they are. */
+static void proto(void)
+{
+	static const struct bytes ways[] = { { "\x28\x01\x28\x00", 4 }, { "\x2a\x02\x01\x00", 4 } };
+	static const char lease[] = "\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x10\xac\x02";
+	struct lease_request r = { .id = -1, .ttl = 300 };
+	struct buffer b = {};
+	size_t i, n = 0;
+
+	for (i = 0; i < 2; i++) {
+		struct watch_create *c = proto_read(&memory, &watch_create_message, ways[i]);
+
+		n += c && c->filters.n == 2 && *(int64_t *)c->filters.at[0] == 1 &&
+		     !*(int64_t *)c->filters.at[1];
+	}
+	ok(n == 2, "lists of numbers are read in both forms");
+	proto_write(&b, &lease_message, &r);
+	ok(b.end == 14 && !memcmp(b.data, lease, 14), "a lease in the log");
+	buffer_free(&b);
+}
+
+int main(void)
+{
+	store_init(&s);
+	void_writes();
+	foreign_records();
+	leases();
+	compaction();
+	fragments();
+	same_everywhere();
+	json();
+	proto();
+	start();
+	store_free(&s);
+	arena_free(&memory);
+	return 0;
+}

@@ -1,0 +1,74 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# patroni.sh solo|um|stock - PostgreSQL under Debian's Patroni, which uses raft-etcd: patroni.py
+# tells what happens. With solo raft-etcd has its log in memory; else there are three nodes of the
+# module in a machine with that kernel. TAP on stdout.
+#
+# The packages are only unpacked, for they would start servers on this machine.
+set -eu
+top=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=tools/lab/lib.sh
+. "$top/tools/lab/lib.sh"
+packages=$CACHE/patroni
+IN=()
+
+fetch() {
+	local new=$packages.new deb
+	lab_lock patroni
+	say "fetching Patroni and PostgreSQL"
+	rm -rf "$packages" "$new"
+	mkdir -p "$new/partial"
+	# With what they need and this machine has not.
+	apt-get -q -y -o APT::Sandbox::User=root -o "Dir::Cache::archives=$new" install --download-only \
+		--reinstall --no-install-recommends patroni python3-etcd postgresql-15 >&2 ||
+		die "Patroni cannot be fetched"
+	for deb in "$new"/*.deb; do dpkg-deb -x "$deb" "$new"; done
+	rm "$new"/*.deb
+	mv "$new" "$packages"
+	lab_unlock
+}
+
+# run ARGS: patroni.py with a copy of the packages, for the cache may be root's alone.
+run() {
+	copy=$(mktemp -d)
+	trap 'rm -rf "$copy"' EXIT
+	cp -r "$packages/usr" "$copy"
+	chmod 755 "$copy"
+	"${IN[@]}" /usr/bin/python3 -B "$top/tests/etcd/patroni.py" "$copy" "$@"
+}
+
+# In the guest: three nodes and their group, and a fourth one that looks on.
+guest() {
+	RAFT_DIR=/srv/raft
+	# shellcheck source=tools/lab/netns.sh
+	. "$top/tools/lab/netns.sh"
+	# shellcheck source=tools/lab/cluster.sh
+	. "$top/tools/lab/cluster.sh"
+	raft_load
+	lab_net_up 4
+	raft_conf demo 3 -s 16M
+	raft_up demo 1 2 3
+	raft_wait_leader demo 1 2 3 >/dev/null
+	IN=(nsenter --net=/run/netns/n4)
+	run "$RAFT_TOOLS/raft-etcd" nodes
+}
+
+case ${1:-} in
+guest) packages=$PACKAGES guest && exit ;;
+solo | um | stock) ;;
+*) die "solo, um or stock?" ;;
+esac
+cd "$top"
+[ -e "$packages/usr/bin/patroni" ] || fetch
+if [ "$1" = solo ]; then
+	make -s build/raft-etcd-solo
+	run build/raft-etcd-solo
+	exit
+fi
+make -s tools
+env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$(tools/lab/module.sh "$1")" -e "PACKAGES=$packages")
+if [ "$1" = um ]; then
+	tools/lab/um.sh -m 1500 -t 3000 "${env[@]}" tests/etcd/patroni.sh guest
+else
+	tools/lab/vm.sh -smp 2 -m 2048 -t 3000 "${env[@]}" tests/etcd/patroni.sh guest
+fi

@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# 78-etcd.sh - raft-etcd on the module. tests/etcd/nodes.py is its clients.
+
+t_etcd() {
+	cluster demo 3 -s 1M SnapshotAt=20
+	ns 4 /usr/bin/python3 -B "$TOP/tests/etcd/nodes.py" "$RAFT_TOOLS" "$leader"
+}
+t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
+
+t_etcd_refused() {
+	refused 1 "no group is named" ns 1 "$RAFT_TOOLS/raft-etcd"
+	cluster demo 1 RetainEntries=100
+	refused 1 "RetainEntries or RetainBytes" ns 1 "$RAFT_TOOLS/raft-etcd"
+	refused 1 "no such group" ns 1 "$RAFT_TOOLS/raft-etcd" --group other
+}
+t "raft-etcd: a group that it cannot use is refused" t_etcd_refused 1

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ticker.c - a service that says when and where it runs, for the tests of raftctl lead.
+ *
+ *	RAFT_TOKEN=N module-ticker FILE NODE
+ *
+ * It appends a line "CLOCK TOKEN NODE" every few milliseconds, until it is killed.  Sorted by the
+ * clock, in ms, which all nodes of one machine share, the tokens of two that run at once mix.
+ */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#define PAUSE_US	5000
+
+int main(int argc, char **argv)
+{
+	const char *token = getenv("RAFT_TOKEN");
+	int fd = argc == 3 ? open(argv[1], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
+	struct timespec ts;
+
+	if (fd < 0 || !token) {
+		fprintf(stderr, "module-ticker: see the top of ticker.c\n");
+		return 2;
+	}
+	do {
+		usleep(PAUSE_US);
+		clock_gettime(CLOCK_MONOTONIC, &ts);
+	} while (dprintf(fd, "%lld %s %s\n", ts.tv_sec * 1000LL + ts.tv_nsec / 1000000, token,
+			 argv[2]) > 0);
+	perror(argv[1]);
+	return 1;
+}

@@ -1,0 +1,196 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2034 # RAFT_DIR and count are for the scripts that are sourced
+# upgrade-guest.sh [FUNC...] - runs in the guest of upgrade.sh: nodes change between the
+# released version and today's while clients write and read. Is what they see linearizable?
+# TAP on stdout.
+#
+# Both modules are loaded. Each node has a mount namespace, where /dev/raft is that of its
+# version. The clients of node 1 are compiled against the released header.
+set -u
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
+TMP=/run/t LOG=/run/t.log
+TEST_LIMIT=${TEST_LIMIT:-700}
+RAFT_DIR=/srv/raft
+export TOP TMP
+# shellcheck source=tests/module/lib.sh
+. "$TOP/tests/module/lib.sh"
+set +e
+touch "$LAB_EXPECT"
+mkdir -p "$TMP"
+only=("$@")
+
+# --- Nodes of two versions: instead of the functions of cluster.sh -----------
+
+home=()		# of each node: a process in its namespaces
+tools=()	# of each node: the folder of its programs
+
+raft_load() { insmod "$RAFT_KO" && insmod "$RELEASED_KO"; }
+unloaded() {
+	local m
+	for m in raft raft_released; do [ ! -d /sys/module/$m ] || rmmod $m 2>/dev/null || return; done
+}
+raft_unload() { until_true unloaded; }
+
+ns() { nsenter -t "${home[$1]}" -n -m -r -w "${@:2}"; }
+ctl() { ns "$1" "${tools[$1]}/raftctl" "${@:2}"; }
+
+machine() {
+	nsenter "--net=/run/netns/n$1" unshare -m sh -c \
+		'touch "$0" && exec sleep infinity' "$TMP/home.$1" &
+	home[$1]=$!
+	until_true test -e "$TMP/home.$1" || fail "no namespaces for node $1"
+}
+
+# programs I VERSION: from now on. module I VERSION, too.
+programs() {
+	tools[$1]=$RAFT_TOOLS
+	[ "$2" = today ] || tools[$1]=$RELEASED_TOOLS
+}
+module() {
+	ns "$1" sh -c 'umount -l /dev/raft 2>/dev/null
+		[ "$0" = today ] || mount --bind /dev/raft_released /dev/raft' "$2"
+}
+
+# start VERSION...: a group of nodes 1, 2, ... with logs that are soon full.
+start() {
+	local i all
+	all=$(seq -s ' ' $#)
+	raft_conf g $# -s 1M SnapshotAt=5
+	for i in $all; do
+		machine "$i"
+		programs "$i" "${!i}"
+		module "$i" "${!i}"
+	done
+	# shellcheck disable=SC2086
+	raft_up g $all
+	# shellcheck disable=SC2086
+	leader=$(raft_wait_leader g $all)
+}
+
+# change I VERSION: the steps of the admin guide. The programs come first: so those of each
+# version meet the module of the other one.
+change() {
+	echo "node $1: $2"
+	programs "$1" "$2"
+	ctl "$1" down g 2>"$TMP/down" || fail "node $1 does not stop: $(cat "$TMP/down")"
+	# A leader that hands over says nothing. Then nobody waits for an election.
+	[ ! -s "$TMP/down" ] || fail "node $1 stops, and says: $(cat "$TMP/down")"
+	module "$1" "$2"
+	raft_up g "$1"
+	ctl "$1" wait-applied -g g "$(raft_get g $(($1 % 3 + 1)) applied)" --timeout "${RAFT_PATIENCE}s" >/dev/null
+	go_on
+}
+
+# --- Clients at nodes 1 to 3 --------------------------------------------------
+
+CLIENTS=()
+
+clients() {
+	local i program
+	for i in 1 2 3; do
+		program=$RAFT_TOOLS/history
+		[ $i != 1 ] || program=$RELEASED_TOOLS/history
+		nsenter -t "${home[$i]}" -n -m -r -w "$program" -g g -i $i -s "$SEED" -c 2 -t 50 list "$TMP/history.$i" 2>"$TMP/clients.$i" &
+		CLIENTS+=($!)
+	done
+	go_on
+}
+
+written() { grep -cE '^[0-9]+ [0-9]+ [0-9]+ [0-9]+/append' "$TMP/history.$1" || :; }
+has_written() { [ "$(written "$1")" -ge "$2" ]; }
+# go_on: each node's clients get answers.
+go_on() {
+	local i n
+	for i in 1 2 3; do
+		n=$(written $i)
+		until_true has_written $i $((n + 3)) || fail "clients of node $i get no answers: $(cat "$TMP/clients.$i")"
+	done
+}
+
+# judge NAME: the clients end, and read all once more on each node.
+judge() {
+	local i history=$LAB_OUT/$1.history
+	kill "${CLIENTS[@]}"
+	for i in 1 2 3; do
+		wait "${CLIENTS[i - 1]}" || fail "the clients of node $i: $(cat "$TMP/clients.$i")"
+	done
+	awk 'FNR > 1 || NR == 1' "$TMP"/history.? >"$history"
+	"$TOP/tests/module/judge.sh" "$history" 30 >"$TMP/verdict" || fail "$(cat "$TMP/verdict")"
+	{
+		sed "s|$LAB_OUT/||; 1q" "$TMP/verdict"
+		# Beside the test's own pauses, an election or a disk would take most of it.
+		awk '$4 ~ /append/ && $3 != "-" { print $3 }' "$history" | sort -n |
+			awk 'NR > 1 && $1 - t > most { most = $1 - t } { t = $1 }
+				END { printf "the longest time without an answered write: %d ms\n", most / 1000000 }'
+	} >"$LOG.told"
+}
+tell() { [ ! -s "$LOG.told" ] || sed 's/^/# /' "$LOG.told"; rm -f "$LOG.told"; }
+
+# --- Tests --------------------------------------------------------------------
+
+t_rolling() {
+	local i
+	start released released released
+	clients
+	for i in $(others 3 "$leader") "$leader"; do change "$i" today; done
+	change 2 released
+	change 2 today
+	judge rolling
+}
+t "upgraded node by node, and one back and forth: linearizable" t_rolling
+tell
+
+led_by() {
+	leader=$(raft_wait_leader g 1 2 3) || return
+	[ "$leader" = "$1" ] || { ctl "$leader" transfer -g g "$1" >/dev/null && leader=$1; }
+}
+lead() { until_true led_by "$1" || fail "node $1 does not lead"; }
+
+# lag I: node I is off until the leader's log lacks what it needs, and gets a snapshot.
+snapshot_after() { [ "$(raft_get g "$1" snapshot)" -gt "$2" ]; }
+lag() {
+	local last
+	last=$(raft_get g "$1" last)
+	raft_down g "$1"
+	until_true snapshot_after "$leader" "$last" || fail "node $leader takes no snapshot"
+	raft_up g "$1"
+	until_true snapshot_after "$1" "$last" || fail "node $1 gets no snapshot"
+	go_on
+}
+
+# members I J: node I lets node 4 go, and takes the vote of node J for a while.
+promoted() { ctl "$1" member promote -g g "$2" >/dev/null; }
+members() {
+	ctl "$1" member remove -g g 4 >/dev/null
+	ctl "$1" member demote -g g "$2" >/dev/null
+	until_true promoted "$1" "$2" || fail "node $2 does not get its vote back"
+}
+
+t_stays() {
+	start released today today
+	clients
+	machine 4
+	programs 4 today
+	mkdir "$TMP/4"
+	printf '[Group]\nNode = 4\nListen = 10.77.0.4:7000\nLogSize = 8M\nLog = %s/%%g.%%n.log\nElectionTimeout = %s\n' \
+		"$RAFT_DIR" "$RAFT_ET" >"$TMP/4/g.conf"
+
+	lead 1
+	lag 2
+	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
+	members 1 3
+	go_on
+
+	lead 2
+	lag 1
+	ctl 1 member add -g g --timeout 60s 4=10.77.0.4:7000 >/dev/null
+	members 2 1
+	go_on
+	judge stays
+}
+t "one stays old while members, leaders and snapshots change: linearizable" t_stays 4
+tell
+
+echo "1..$count"
+[ $failed = 0 ] && [ $count -gt 0 ]

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-2.0
+# alerts_test.yml - which alert names which node, for promtool test rules.  Times are those of
+# scrapes every 15 seconds.
+rule_files: [../../tools/raftctl/dist/alerts.yml]
+evaluation_interval: 15s
+tests:
+  - name: a node that is off
+    interval: 15s
+    input_series:
+      - {series: 'raft_peer_active{group="demo",node="1",peer="2"}', values: '1x40'}
+      - {series: 'raft_peer_active{group="demo",node="1",peer="3"}', values: '1x4 0x36'}
+      - {series: 'raft_voters{group="demo",node="1"}', values: '3x40'}
+      - {series: 'raft_voters_heard{group="demo",node="1"}', values: '3x4 2x36'}
+      - {series: 'raft_voters_needed{group="demo",node="1"}', values: '2x40'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RaftMemberSilent
+        exp_alerts:
+          - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
+            exp_annotations: {summary: 'Node 3 of demo is silent: it is off, or cut off, or its disk hangs'}
+      - eval_time: 5m
+        alertname: RaftOneFailureLeft
+        exp_alerts:
+          - exp_labels: {severity: warning, group: demo, node: 1}
+            exp_annotations: {summary: 'If one more voter of demo fails, nothing is committed any more'}
+      - {eval_time: 1m, alertname: RaftMemberSilent, exp_alerts: []}
+  - name: a node that a partition leaves alone
+    interval: 15s
+    input_series:
+      - {series: 'raft_leader_node{group="demo",node="3",instance="c"}', values: '1x4 0x36'}
+      - {series: 'raft_member{group="demo",node="3",instance="c"}', values: '1x40'}
+      - {series: 'raft_leader_node{group="demo",node="1",instance="a"}', values: '1x40'}
+      - {series: 'raft_member{group="demo",node="1",instance="a"}', values: '1x40'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RaftNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, group: demo, node: 3, instance: c}
+            exp_annotations: {summary: 'Node 3 of demo knows no leader: it is cut off, or no majority is up'}
+  - name: a node that lags; the other one is as far as the load lets it be
+    interval: 15s
+    input_series:
+      - {series: 'raft_log_last_index{group="demo",node="1"}', values: '1000+100x40'}
+      - {series: 'raft_peer_match_index{group="demo",node="1",peer="2"}', values: '990+100x40'}
+      - {series: 'raft_peer_match_index{group="demo",node="1",peer="3"}', values: '990+10x40'}
+      - {series: 'raft_peer_active{group="demo",node="1",peer="2"}', values: '1x40'}
+      - {series: 'raft_peer_active{group="demo",node="1",peer="3"}', values: '1x40'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RaftMemberLags
+        exp_alerts:
+          - exp_labels: {severity: warning, group: demo, node: 1, peer: 3}
+            exp_annotations: {summary: 'Node 3 of demo lacks entries that are a minute old: its disk or the network is slow'}
+  - name: a slow disk
+    interval: 15s
+    input_series:
+      - {series: 'raft_election_timeout_seconds{group="demo",node="1"}', values: '1x40'}
+      - {series: 'raft_election_timeout_seconds{group="demo",node="2"}', values: '1x40'}
+      - {series: 'raft_disk_last_write_seconds{group="demo",node="1"}', values: '0.001x40'}
+      - {series: 'raft_disk_last_write_seconds{group="demo",node="2"}', values: '0.001x40'}
+      - {series: 'raft_disk_running_write_seconds{group="demo",node="1"}', values: '0x40'}
+      - {series: 'raft_disk_running_write_seconds{group="demo",node="2"}', values: '0x4 30x36'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RaftDiskSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, group: demo, node: 2}
+            exp_annotations: {summary: 'A write to the log of node 2 of demo took 30s: a leader may step down'}
+  - name: a full log
+    interval: 15s
+    input_series:
+      - {series: 'raft_log_full{group="demo",node="1"}', values: '0x40'}
+      - {series: 'raft_log_full{group="demo",node="2"}', values: '0x4 1x36'}
+      - {series: 'raft_log_free_bytes{group="demo",node="2"}', values: '5x40'}
+      - {series: 'raft_log_size_bytes{group="demo",node="2"}', values: '1000x40'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RaftLogFull
+        exp_alerts:
+          - exp_labels: {severity: critical, group: demo, node: 2}
+            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl snapshot makes room'}
+      - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}

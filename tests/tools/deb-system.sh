@@ -1,0 +1,62 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# deb-system.sh SUITE - the packages of deb.sh in a fresh system of Debian, as a user installs them.
+# DKMS builds the module in a chroot. Then the system boots, with systemd. TAP on stdout.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/lib.sh"
+cd "$top" || exit 2
+suite=${1:?which suite}
+
+# in_chroot NEW: called by mmdebstrap, whose own output is elsewhere.
+in_chroot() {
+	local new=$1 version
+	inside() { run env DEBIAN_FRONTEND=noninteractive chroot "$new" "$@"; }
+	built() { (cd "$new/usr/lib/modules" && echo ./*/updates/dkms/raft.ko*); }
+	for version in old new; do
+		mkdir "$new/root/$version"
+		cp build/packages/$version/raft-{dkms,tools}_*.deb "$new/root/$version/"
+		inside sh -c "apt-get install -y --no-install-recommends /root/$version/*.deb"
+		is "$rc" 0 "$suite: apt installs the $version packages"
+		[ "$rc" = 0 ] || return 1
+		has '^\./[0-9][^ ]*/updates/dkms/raft\.ko[.a-z]*$' <(built) "$suite: DKMS builds the module for the headers that are there"
+		inside sh -c 'modinfo -F version /usr/lib/modules/*/updates/dkms/raft.ko*'
+		is "$(cat "$tmp/out")" "$(dpkg-deb -f build/packages/$version/raft-dkms_*.deb Version)" "$suite: its version is the package's"
+	done
+	inside apt-get purge -y raft-dkms raft-tools
+	is "$rc" 0 "$suite: apt removes them"
+	is "$(built)" './*/updates/dkms/raft.ko*' "$suite: the module goes with them"
+}
+
+if [ -n "${DEB_SYSTEM_TAP:-}" ]; then
+	in_chroot "$2" >>"$DEB_SYSTEM_TAP"
+	exit
+fi
+
+new=$tmp/$suite
+: >"$tmp/tap"
+run env DEB_SYSTEM_TAP="$tmp/tap" mmdebstrap --format=directory --variant=apt \
+	--include=dkms,gcc,make,kmod,linux-headers-amd64,systemd-sysv,udev,dbus \
+	--customize-hook="$top/tests/tools/deb-system.sh $suite \"\$1\"" "$suite" "$new"
+cat "$tmp/tap"
+! grep -q '^not ok' "$tmp/tap" || bad=1
+is "$rc" 0 "$suite: a fresh system"
+[ "$rc" = 0 ] || exit 1
+
+# mmdebstrap may leave this mounted.
+umount "$new/dev/pts" 2>/dev/null
+# It boots as it is, but for a unit that runs what um.sh is given.
+install -m 755 tests/tools/deb-init.sh "$new/lab"
+printf '%s\n' '[Unit]' 'After=multi-user.target' '[Service]' 'ExecStart=/lab' >"$new/etc/systemd/system/lab.service"
+ln -s /etc/systemd/system/lab.service "$new/etc/systemd/system/multi-user.target.wants/"
+run mke2fs -q -t ext4 -d "$new" "$tmp/disk" 4G
+is "$rc" 0 "$suite: its disk"
+rm -rf --one-file-system "$new"
+words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top"
+# The console is the lab's, and nobody has time for housekeeping.
+for unit in getty.target timers.target e2scrub_reap.service; do words+=" systemd.mask=$unit"; done
+for boot in first second; do
+	tools/lab/um.sh -m 768 -t 900 --disk "$tmp/disk" --append "$words" tests/tools/deb-guest.sh "$suite" $boot ||
+		{ bad=1; break; }
+done
+exit $bad

@@ -1,0 +1,33 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# documents.sh - raftctl understands each command that README and documents show, and the
+# configuration in README is one. TAP on stdout.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/lib.sh"
+cd "$tmp" || exit 2
+
+sed -n '/^    cat > .*demo.conf/,/^    END/p' "$top/README.md" | sed '1d;$d;s/^    //' >demo.conf
+run ctl checkconf "$tmp/demo.conf" --node 1
+is "$rc" 0 "the configuration in README.md"
+
+# Of the examples, which are indented, without comments and what is the shell's.
+# Not those with lead, which would run a service and set an address on this machine.
+# shellcheck disable=SC2016 # the documents say $(
+grep -hE '^ {3,}' "$top"/README.md "$top"/Documentation/*.rst | grep -vE '``|raftctl lead' | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
+	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
+( umask 077; ctl genkey >demo.key )
+n=0
+while read -r _ line; do
+	fresh
+	mkdir "$STANDIN/etc"
+	sed "s,^\[Group\],&\nNode = 1\nLogSize = 1M\nLog = $tmp/demo.log," demo.conf >"$STANDIN/etc/demo.conf"
+	cp demo.key "$STANDIN/etc/"
+	# shellcheck disable=SC2086
+	run timeout 1 env LD_PRELOAD="$top/build/standin.so" "$top/build/raftctl" $line </dev/null
+	n=$((n + 1))
+	# A new node's file is another one.
+	[ "$rc" != 2 ] || grep -q 'not for a new node' err || is "$(cat err)" "" "raftctl $line"
+done <commands
+if [ $n -gt 20 ]; then is 0 0 "$n commands in documents"; else is $n "more than 20" "commands in documents"; fi
+exit $bad

@@ -1,0 +1,136 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# lead.sh - raftctl lead on three nodes whose kernels this test plays: which one leads, in which
+# term, with or without a lease. The service writes down when and where it runs, and a judge
+# reads that. TAP on stdout.
+#
+# Run as root, in control groups of version 2, which are mounted where they are missing.
+set -u
+if [ -z "${LEAD_MOUNTED:-}" ]; then
+	[ "$(id -u)" = 0 ] || { echo "ok - raftctl lead # SKIP not root"; exit; }
+	export LEAD_MOUNTED=1
+	# shellcheck disable=SC2016
+	exec unshare --mount sh -c 'mount -t cgroup2 none /sys/fs/cgroup && mount -t tmpfs none /run && exec "$0"
+		echo "not ok - control groups of version 2 can be mounted"; exit 1' "$0"
+fi
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/module/service.sh
+. "$top/tests/module/service.sh"
+TICKS=$tmp/ticks
+term=0
+declare -A keeper
+# The guards end the services.
+ends() {
+	kill -CONT "${keeper[@]}"
+	kill -KILL "${keeper[@]}"
+	wait
+	while pgrep -f "^$top/build/module-ticker $TICKS"; do sleep 0.1; done
+	rm -rf "$tmp"
+}
+trap 'ends >/dev/null 2>&1' EXIT
+
+fresh
+for i in 1 2 3; do
+	mkdir "$tmp/n$i"
+	cp "$STANDIN/device" "$STANDIN/group" "$tmp/n$i"
+	for file in log applied calls; do ln -s "$STANDIN/$file" "$tmp/n$i/$file"; done
+done
+
+# node I LINE...: what its kernel says from now on.
+node() {
+	local i=$1
+	shift
+	printf '%s\n' "node_id $i" "term $term" "events $RANDOM$RANDOM" "election_timeout_ms 100" \
+		'peer 1 0 10' 'peer 2 0 10' 'peer 3 0 10' "$@" >"$tmp/new.$i"
+	mv "$tmp/new.$i" "$tmp/n$i/status"
+}
+# elect I [CUT]: it leads the others, but for one that hears nothing of it.
+elect() {
+	local i
+	term=$((term + 1))
+	for i in 1 2 3; do
+		[ "$i" != "${2:-0}" ] || continue
+		if [ "$i" = "$1" ]; then node "$i" 'role 3' "leader $1" 'lease_left_ns 100000000'
+		else node "$i" 'role 0' "leader $1"; fi
+	done
+}
+# cut_off I: it leads on in its term, without a lease.
+cut_off() { node "$1" 'role 3' "leader $1" 'lease_left_ns 0'; }
+
+keep() {
+	# shellcheck disable=SC2016
+	( export STANDIN=$tmp/n$1 LD_PRELOAD=$top/build/standin.so
+	exec "$top/build/raftctl" lead demo --stop 1s -- \
+		sh -c 'trap "" TERM; setsid "$0" "$@" & wait' "$top/build/module-ticker" "$TICKS" "$1" ) 2>>"$tmp/keeper.$1" &
+	keeper[$1]=$!
+}
+
+# runs_at I: it runs there within a time.
+runs_at() {
+	local end=$((SECONDS + 60)) now
+	while [ $SECONDS -lt $end ]; do
+		now=$(now_runs)
+		[ "${now#* }" != "$1" ] || { echo yes; return; }
+		sleep 0.05
+	done
+	tail -n 3 "$tmp"/keeper.*
+}
+
+token() { tail -n 1 "$TICKS" | cut -d' ' -f2; }
+# runs_anew BEFORE: the service of that token has ended, and the next one runs.
+runs_anew() {
+	local end=$((SECONDS + 60))
+	while [ "$(token)" = "$1" ] && [ $SECONDS -lt $end ]; do sleep 0.1; done
+}
+
+elect 1
+for i in 1 2 3; do keep $i; done
+is "$(runs_at 1)" yes "it starts where the group leads"
+elect 2
+is "$(runs_at 2)" yes "it follows the leader"
+has 'lead release' "$STANDIN/calls" "the old leader says that it has stopped"
+cut_off 2
+elect 3 2
+# The kernel kept it until now. If it counted, node 3 would have nothing to wait for.
+late="lead claim node=3 term=1 boot=$(cat /proc/sys/kernel/random/boot_id) wait=1"
+STANDIN=$tmp/n3 ctl propose -q -g demo "$late"
+is "$(runs_at 3)" yes "a leader is cut off, and a late claim means nothing"
+before=$(token)
+elect 3
+# In its new term it has to claim the service again.
+runs_anew "$before"
+kill -STOP "${keeper[3]}"
+cut_off 3
+elect 1 3
+is "$(runs_at 1)" yes "a leader is cut off, and its keeper stands still"
+kill -CONT "${keeper[3]}"
+while kill -0 "${keeper[3]}" && ! tail -n 1 "$tmp/keeper.3" | grep -q waits; do sleep 0.1; done
+is "$(kill -0 "${keeper[3]}" && echo yes)" yes "a keeper whose guard ended the service goes on"
+elect 1
+guard=$(guard_of "${keeper[1]}")
+kill -STOP "$guard"
+cut_off 1
+elect 2 1
+is "$(runs_at 2)" yes "a leader is cut off, and the guard stands still"
+kill -CONT "$guard"
+elect 2
+before=$(token)
+kill -KILL "${keeper[2]}"
+{ wait "${keeper[2]}"; } 2>/dev/null
+keep 2
+# The service of the first keeper may run a moment longer.
+runs_anew "$before"
+is "$(runs_at 2)" yes "its keeper is killed, and starts again"
+is "$(two)" "" "never two at a time"
+
+# Nobody is left to stop it.
+guard=$(guard_of "${keeper[2]}")
+kill -STOP "${keeper[2]}" "$guard"
+cut_off 2
+elect 3 2
+end=$((SECONDS + 60))
+while [ -z "$(two)" ] && [ $SECONDS -lt $end ]; do sleep 0.2; done
+has . <(two) "two run if keeper and guard stand still, and the judge sees it"
+kill -CONT "${keeper[2]}" "$guard"
+exit $bad

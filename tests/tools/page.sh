@@ -1,0 +1,35 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# page.sh - the page that raft-sim run --html makes of a run: it has all of it, asks for
+# nothing else, and says which node is in trouble. TAP on stdout; $SIM is the simulator.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/lib.sh"
+SIM=${SIM:-$top/build/raft-sim}
+cd "$top" || exit 2
+
+run "$SIM" run --html "$tmp/run.html" Documentation/partition.scn
+is "$rc $(cat "$tmp/out")" "0 ok Documentation/partition.scn" "a run as a page"
+is "$(grep -cE "is leader, term [12]," "$tmp/run.html" | sed 's/^[1-9][0-9]*$/some/')" some "... has who led"
+"$SIM" run --trace Documentation/partition.scn | sed '$d;s/^ *//;s/</\\x3c/g' >"$tmp/trace"
+is "$(sed 's/^ *//' "$tmp/run.html" | grep -cxFf "$tmp/trace")" "$(wc -l <"$tmp/trace")" "... and each line of the trace"
+is "$(grep -cE '(src|href)=|@import|url\(|fetch\(|https?:' "$tmp/run.html")" 0 "... and needs nothing else"
+printf '%s\n' 'nodes 1' 'start all' 'elect 1' 'settle' 'propose 1 </script><b>x' settle >"$tmp/words.scn"
+run "$SIM" run --html "$tmp/words.html" "$tmp/words.scn"
+is "$rc $(grep -c '</script>' "$tmp/words.html")" "0 2" "a command cannot write into the page"
+run "$SIM" run --html "$tmp/none/x.html" Documentation/partition.scn
+is "$rc $(cat "$tmp/out")" "1 $tmp/none/x.html: No such file or directory" "a page that cannot be written"
+run "$SIM" run --html "$tmp/x.html" Documentation/partition.scn Documentation/partition.scn
+is "$rc" 2 "a page of two runs is refused"
+
+troubles() { "$SIM" run --html "$tmp/$1.html" "tests/scenarios/trouble/$1.scn" >"$tmp/err" && node tests/tools/page.js "$tmp/$1.html"; }
+if command -v node >/dev/null; then
+	is "$(troubles disk)" "node 3 waits for its disk" "the page of a slow disk"
+	is "$(troubles off)" "node 3 is off" "the page of a node that is off"
+	is "$(troubles partition)" "node 1 is cut off from the majority" "the page of a partition"
+	is "$(troubles full)" "node 3 has stopped (no room on its disk)" "the page of a full disk"
+	is "$(troubles lag)" "node 3 lags" "the page of a node that lags"
+else
+	echo "ok - the pages say who is in trouble # SKIP no node.js"
+fi
+exit $bad

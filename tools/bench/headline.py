@@ -1,0 +1,108 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""headline.py [--check] - writes the figures in Documentation/performance.rst and README.md anew
+from those on record, results.json and hold.json. With --check it only tells whether they are
+the same, by its exit code."""
+
+import json
+import re
+import sys
+from pathlib import Path
+from typing import Any, Callable, Optional
+
+sys.dont_write_bytecode = True
+from report import table  # noqa: E402
+
+TOP = Path(__file__).parents[2]
+RECORD = TOP / "Documentation/performance"
+SYSTEMS = ["raft.ko", "libraft", "etcd"]
+
+
+def number(x: float) -> str:
+    """With three digits that mean something."""
+    if x >= 1000:
+        digits = len(str(int(x))) - 3
+        return f"{round(x, -digits):,.0f}"
+    return f"{x:.0f}" if x >= 100 else f"{x:.3g}"
+
+
+def figure(runs: list[dict[str, Any]], metric: str, scale: float, **key: Any) -> str:
+    """The median of the one load that fits."""
+    found = [r for r in runs if metric in r and all(r.get(k) == v for k, v in key.items())]
+    return number(found[0][metric]["median"] * scale) if found else "-"
+
+
+def heartbeat(hold: dict[str, Any], stress: str, system: str) -> str:
+    """The shortest one, and how long the longest was if none held."""
+    for cell in hold["smallest_ms"]:
+        if (cell["storage"], cell["stress"], cell["system"]) == ("nvme", stress, system):
+            if cell["ms"]:
+                return str(cell["ms"])
+            tried = [r["heartbeat"] for r in hold["runs"] if r["what"] == "hold" and
+                     (r["storage"], r["stress"], r["system"]) == ("nvme", stress, system)]
+            return f"above {max(tried)}"
+    return "-"
+
+
+def rows(runs: list[dict[str, Any]], hold: dict[str, Any]) -> list[list[str]]:
+    """What is compared, and the figure of each system."""
+    def load(metric: str, scale: float, what: str, threads: int) -> Callable[[str], str]:
+        size = {"size": 256} if what == "commit" else {}
+        return lambda system: figure(runs, metric, scale, system=system, what=what,
+                                     storage="nvme", threads=threads, **size)
+
+    lines: list[tuple[str, Callable[[str], str]]] = [
+        ("commits per second, 64 clients", load("per_second", 1, "commit", 64)),
+        ("commits per second, 1 client", load("per_second", 1, "commit", 1)),
+        ("median latency, 1 client, ms", load("p50_ns", 1e-6, "commit", 1)),
+        ("median latency, 64 clients, ms", load("p50_ns", 1e-6, "commit", 64)),
+        ("99th percentile, 64 clients, ms", load("p99_ns", 1e-6, "commit", 64)),
+        ("processor time for each commit, 64 clients, ms", load("cpu_ns", 1e-6, "commit", 64)),
+        ("linearizable reads per second, 64 clients", load("per_second", 1, "read", 64)),
+        ("slowest read, 64 clients, ms", load("max_ns", 1e-6, "read", 64)),
+        ("processor when idle, heartbeats of 100 ms, %",
+         lambda system: figure(runs, "busy", 100, system=system, what="idle", storage="100")),
+        ("memory of three nodes after the load, MiB",
+         lambda system: figure(runs, "kib", 1 / 1024, system=system, what="memory", storage="nvme")),
+        ("shortest heartbeat that keeps the leader, ms", lambda system: heartbeat(hold, "none", system)),
+        ("the same, the leader beside a busy real-time process",
+         lambda system: heartbeat(hold, "leader50", system)),
+    ]
+    return [[text, *(of(system) for system in SYSTEMS)] for text, of in lines]
+
+
+def ratio(results: dict[str, Any], other: str) -> str:
+    """How many times as many commits as the other system, for people."""
+    name = f"commits/s, 64 clients, NVMe / {other}'s"
+    found: Optional[float] = next((t["median"] for t in results["targets"] if t["ratio"] == name), None)
+    return f"{found:.0f}" if found else "-"
+
+
+def main() -> None:
+    """See above."""
+    results = json.loads((RECORD / "results.json").read_text(encoding="utf-8"))["qemu"]
+    hold = json.loads((RECORD / "hold.json").read_text(encoding="utf-8"))
+    figures = table(["NVMe, commands of 256 bytes", *SYSTEMS], rows(results["runs"], hold))
+    good = True
+    for name, pattern, new in (
+            ("Documentation/performance.rst", r"(?s)(headline.py:\n).*(\.\. The end)",
+             lambda m: f"{m[1]}\n{figures}\n{m[2]}"),
+            ("README.md", r"\d+( times as many commands per second\s+as with libraft,\s+and )\d+",
+             lambda m: ratio(results, "libraft") + m[1] + ratio(results, "etcd"))):
+        path = TOP / name
+        old = path.read_text(encoding="utf-8")
+        text, found = re.subn(pattern, new, old)
+        if found != 1:
+            sys.exit(f"{name}: the place for the figures is gone")
+        if old == text:
+            continue
+        if "--check" in sys.argv:
+            print(f"{name} has other figures than the record: run tools/bench/headline.py")
+            good = False
+        else:
+            path.write_text(text, encoding="utf-8")
+    sys.exit(not good)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,387 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * grpc.c - gRPC: HTTP/2 by libnghttp2, and messages in protobuf on its streams.
+ *
+ * Runs in the thread of the daemon.  Must never speak to nghttp2 about a stream that it has
+ * closed: grpc_closed() is where our stream ends, too.
+ *
+ * An answer is a head, messages that have five bytes before them, and a trailer with the status.
+ * No web page can come here: browsers speak HTTP/2 only with TLS, and ask before they send the
+ * content type of gRPC.
+ */
+#include <ctype.h>
+#include <err.h>
+#include <nghttp2/nghttp2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon.h"
+
+#define PREFIX		5		/* whether it is compressed, and four bytes of length */
+#define FLUSH_ENOUGH	262144
+#define STREAMS_MAX	10000
+#define WINDOW_STREAM	1048576
+#define WINDOW_CLIENT	16777216
+#define PARTS_MAX	(32 * MESSAGE_MAX)	/* of all messages that are not whole yet */
+
+enum {
+	STATUS_EXHAUSTED = 8,
+	STATUS_UNIMPLEMENTED = 12,
+	STATUS_INTERNAL = 13,
+};
+
+#define HEADER(n, v) { \
+	.name = (uint8_t *)(n), .namelen = strlen(n), \
+	.value = (uint8_t *)(v), .valuelen = strlen(v), \
+	}
+
+/* --- Answers -------------------------------------------------------------- */
+
+/* What is not printable, and the sign itself, becomes %XX. */
+static char *text_escape(struct arena *a, const char *text)
+{
+	char *escaped = arena_get(a, 3 * strlen(text) + 1), *to = escaped;
+
+	for (; *text; text++) {
+		if (*text >= ' ' && *text <= '~' && *text != '%')
+			*to++ = *text;
+		else
+			to += sprintf(to, "%%%02X", (unsigned char)*text);
+	}
+	return escaped;
+}
+
+/* How @s ended: in a trailer, or in the head if there is nothing else. */
+static int grpc_tell(nghttp2_session *session, int32_t id, struct stream *s)
+{
+	const char *code = arena_print(&s->memory, "%d", s->refusal.code);
+	const nghttp2_nv all[] = {
+		HEADER(":status", "200"),
+		HEADER("content-type", "application/grpc"),
+		HEADER("grpc-status", code),
+		HEADER("grpc-message", s->refusal.text),
+	};
+
+	if (s->begun)
+		return nghttp2_submit_trailer(session, id, all + 2, 2);
+	return nghttp2_submit_response(session, id, all, 4, NULL);
+}
+
+/* What nghttp2 calls for the next bytes of an answer. */
+static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
+			 uint32_t *flags, nghttp2_data_source *source, void *user)
+{
+	struct stream *s = source->ptr;
+	size_t n = buffer_len(&s->body);
+
+	(void)user;
+	n = n < room ? n : room;
+	if (n) {
+		memcpy(to, s->body.data + s->body.start, n);
+		buffer_take(&s->body, n);
+	}
+	if (buffer_len(&s->body))
+		return n;
+	if (!s->ended)
+		return n ? (ssize_t)n : NGHTTP2_ERR_DEFERRED;
+	*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+	return grpc_tell(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
+}
+
+static void grpc_send(struct stream *s, const struct message *m, const void *from)
+{
+	const nghttp2_nv head[] = {
+		HEADER(":status", "200"),
+		HEADER("content-type", "application/grpc"),
+	};
+	nghttp2_data_provider body = { .source.ptr = s, .read_callback = grpc_body };
+	size_t start = buffer_len(&s->body);
+	char prefix[PREFIX] = "";
+	uint32_t len;
+
+	buffer_add(&s->body, prefix, PREFIX);
+	proto_write(&s->body, m, from);
+	start += s->body.start;
+	len = __builtin_bswap32(s->body.end - start - PREFIX);
+	memcpy(s->body.data + start + 1, &len, sizeof(len));
+	if (s->begun)
+		nghttp2_session_resume_data(s->client->session, s->id);
+	else if (nghttp2_submit_response(s->client->session, s->id, head, 2, &body))
+		s->client->is_gone = true;
+}
+
+static void grpc_end(struct stream *s, const struct failure *f)
+{
+	s->refusal.text = text_escape(&s->memory, f ? f->text : "");
+	s->refusal.code = f ? f->code : 0;
+	if (s->begun)
+		nghttp2_session_resume_data(s->client->session, s->id);
+	else if (grpc_tell(s->client->session, s->id, s))
+		s->client->is_gone = true;
+}
+
+/* --- Requests ------------------------------------------------------------- */
+
+static int grpc_opened(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	struct stream *s;
+
+	if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
+		return 0;
+	s = stream_new(user);
+	s->id = frame->hd.stream_id;
+	s->out = &s->body;
+	return nghttp2_session_set_stream_user_data(session, s->id, s);
+}
+
+/* "250m" is a quarter of a second. */
+static int64_t timeout_read(struct bytes text)
+{
+	static const char units[] = "HMSmun";
+	static const int64_t ns[] = {
+		3600000000000, 60000000000, 1000000000, 1000000, 1000, 1
+	};
+	const char *unit;
+	int64_t value = 0;
+
+	while (text.len > 1 && isdigit((unsigned char)*text.data) && value < 100000000) {
+		value = value * 10 + *text.data++ - '0';
+		text.len--;
+	}
+	unit = text.len == 1 && *text.data ? strchr(units, *text.data) : NULL;
+	return unit ? value * (ns[unit - units] / 1000) / 1000 : REQUEST_MS;
+}
+
+static const char *path_unknown(struct arena *a, struct bytes path)
+{
+	struct bytes service = {}, name = path;
+
+	if (!bytes_start(&name, "/") || !bytes_take(&name, "/", &service) ||
+	    !bytes_start(&path, "/etcdserverpb."))
+		return arena_print(a, "unknown service %.*s", (int)service.len, service.data);
+	return arena_print(a, "unknown method %.*s for service %.*s", (int)name.len, name.data,
+			   (int)service.len, service.data);
+}
+
+static void path_read(struct stream *s, struct bytes path)
+{
+	const char *elsewhere = route_elsewhere(path, true);
+
+	s->route = route_find(path, true);
+	if (!s->route)
+		s->refusal = (struct failure){
+			elsewhere ? elsewhere : path_unknown(&s->memory, path),
+			STATUS_UNIMPLEMENTED
+		};
+}
+
+static int grpc_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
+		       size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
+		       void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	struct bytes n = { (const char *)name, name_len }, v = { (const char *)value, value_len };
+
+	(void)flags;
+	(void)user;
+	if (!s || s->ended)
+		return 0;
+	if (!bytes_compare(n, bytes_of(":path")))
+		path_read(s, v);
+	else if (!bytes_compare(n, bytes_of("content-type")))
+		s->is_grpc = bytes_start(&v, "application/grpc");
+	else if (!bytes_compare(n, bytes_of("grpc-timeout")))
+		s->until = etcd.now + timeout_read(v);
+	else if (!bytes_compare(n, bytes_of("grpc-encoding")))
+		s->encoding = arena_print(&s->memory, "%.*s", (int)v.len, v.data);
+	else if (!bytes_compare(n, bytes_of("hasleader")))
+		s->needs_leader = !bytes_compare(v, bytes_of("true"));
+	return 0;
+}
+
+/* The head of a request is whole. */
+static int request_begin(struct stream *s)
+{
+	const nghttp2_nv wrong_type[] = { HEADER(":status", "415") };
+
+	if (!s->is_grpc) {
+		s->ended = true;
+		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
+	}
+	if (s->needs_leader && !log_leader())
+		stream_end(s, &no_leader);
+	if (s->refusal.text)
+		stream_end(s, &s->refusal);
+	return 0;
+}
+
+/* Serves the next message of @s if all of it is there. */
+static bool message_take(struct stream *s)
+{
+	const char *in = buffer_bytes(&s->in).data;
+	struct failure f = {};
+	uint32_t len;
+
+	if (s->ended || buffer_len(&s->in) < PREFIX)
+		return false;
+	memcpy(&len, in + 1, sizeof(len));
+	len = __builtin_bswap32(len);
+	if (len > MESSAGE_MAX) {
+		f.code = STATUS_EXHAUSTED;
+		f.text = arena_print(&s->memory,
+				     "grpc: received message larger than max (%u vs. %u)", len,
+				     MESSAGE_MAX);
+	} else if (*in) {
+		f.code = STATUS_UNIMPLEMENTED;
+		f.text = arena_print(&s->memory,
+				     "grpc: Decompressor is not installed for grpc-encoding \"%s\"",
+				     s->encoding ? s->encoding : "");
+	}
+	if (f.text) {
+		stream_end(s, &f);
+		return false;
+	}
+	if (buffer_len(&s->in) < PREFIX + len)
+		return false;
+	api_serve(s, (struct bytes){ in + PREFIX, len });
+	buffer_take(&s->in, PREFIX + len);
+	return true;
+}
+
+static int grpc_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
+		     size_t len, void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
+	struct client *c = user;
+
+	(void)flags;
+	if (!s || s->ended)
+		return 0;
+	c->parts -= buffer_len(&s->in);
+	buffer_add(&s->in, data, len);
+	while (message_take(s))
+		;
+	c->parts += buffer_len(&s->in);
+	return c->parts > PARTS_MAX ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+}
+
+static int grpc_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	const struct failure none = { "the request has no message", STATUS_INTERNAL };
+	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	int error = 0;
+
+	(void)user;
+	if (!s || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
+		return 0;
+	if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
+		error = request_begin(s);
+	if (!(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
+		return error;
+	s->is_whole = true;
+	if (!s->ended && !s->route->has_many && LIST_EMPTY(&s->calls) && !s->place)
+		stream_end(s, &none);
+	return error;
+}
+
+/* Who has its answer need not say more. */
+static int grpc_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	int32_t id = frame->hd.stream_id;
+
+	(void)user;
+	if (frame->hd.type == NGHTTP2_HEADERS && frame->hd.flags & NGHTTP2_FLAG_END_STREAM &&
+	    !nghttp2_session_get_stream_remote_close(session, id))
+		return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
+	return 0;
+}
+
+static int grpc_closed(nghttp2_session *session, int32_t id, uint32_t error, void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
+	struct client *c = user;
+
+	(void)error;
+	if (s) {
+		c->parts -= buffer_len(&s->in);
+		stream_free(s);
+	}
+	return 0;
+}
+
+/* --- Connections ---------------------------------------------------------- */
+
+static nghttp2_session *session_new(struct client *c)
+{
+	static const nghttp2_settings_entry settings[] = {
+		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX },
+		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_STREAM },
+	};
+	nghttp2_session_callbacks *cb;
+	nghttp2_session *session;
+	nghttp2_option *option;
+
+	if (nghttp2_session_callbacks_new(&cb) || nghttp2_option_new(&option))
+		errx(1, "no memory for HTTP/2");
+	nghttp2_session_callbacks_set_on_begin_headers_callback(cb, grpc_opened);
+	nghttp2_session_callbacks_set_on_header_callback(cb, grpc_header);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, grpc_data);
+	nghttp2_session_callbacks_set_on_frame_recv_callback(cb, grpc_frame);
+	nghttp2_session_callbacks_set_on_frame_send_callback(cb, grpc_sent);
+	nghttp2_session_callbacks_set_on_stream_close_callback(cb, grpc_closed);
+	nghttp2_option_set_no_closed_streams(option, 1);
+	if (nghttp2_session_server_new2(&session, cb, c, option) ||
+	    nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, 2) ||
+	    nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, WINDOW_CLIENT))
+		errx(1, "no memory for HTTP/2");
+	nghttp2_session_callbacks_del(cb);
+	nghttp2_option_del(option);
+	return session;
+}
+
+static void grpc_receive(struct client *c)
+{
+	struct bytes in = buffer_bytes(&c->in);
+
+	if (!c->session)
+		c->session = session_new(c);
+	if (in.len && nghttp2_session_mem_recv(c->session, (const uint8_t *)in.data, in.len) < 0)
+		c->is_gone = true;
+	buffer_take(&c->in, in.len);
+}
+
+static bool grpc_flush(struct client *c)
+{
+	const uint8_t *data;
+	ssize_t n;
+
+	while (buffer_len(&c->out) < FLUSH_ENOUGH) {
+		n = nghttp2_session_mem_send(c->session, &data);
+		if (n < 0)
+			c->is_gone = true;
+		if (n <= 0) {
+			/* After a mistake of the client nghttp2 has said goodbye. */
+			c->closes = !nghttp2_session_want_read(c->session);
+			return false;
+		}
+		buffer_add(&c->out, data, n);
+	}
+	return true;
+}
+
+static void grpc_free(struct client *c)
+{
+	nghttp2_session_del(c->session);
+}
+
+static const char *grpc_read(struct arena *a, const struct message *m, struct bytes data,
+			     void **out)
+{
+	*out = proto_read(a, m, data);
+	return *out ? NULL : "grpc: error unmarshalling request";
+}
+
+const struct protocol by_grpc = {
+	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_free
+};

@@ -1,0 +1,533 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * json.c - JSON as etcd's gateway speaks it: numbers of 64 bits are strings, and come as
+ * either; bytes are base64; what is zero or empty is left out.
+ *
+ * Pure.  Must never trust what it reads: it comes from clients.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "message.h"
+
+#define DEPTH_MAX	100
+
+struct reader {
+	const char *at, *end;
+	struct arena *arena;
+	const char *error;
+	unsigned int depth;
+};
+
+static bool wrong(struct reader *r, const char *error)
+{
+	if (!r->error)
+		r->error = error;
+	return false;
+}
+
+static char look(struct reader *r)
+{
+	while (r->at < r->end && strchr(" \t\r\n", *r->at) && *r->at)
+		r->at++;
+	return r->at < r->end ? *r->at : 0;
+}
+
+static bool take(struct reader *r, char c)
+{
+	if (look(r) != c || !c)
+		return false;
+	r->at++;
+	return true;
+}
+
+static int hex4(struct reader *r)
+{
+	int i, value = 0;
+
+	for (i = 0; i < 4; i++) {
+		char c = r->at < r->end ? *r->at++ : 0;
+
+		if (c >= '0' && c <= '9')
+			value = value * 16 + c - '0';
+		else if ((c | 32) >= 'a' && (c | 32) <= 'f')
+			value = value * 16 + (c | 32) - 'a' + 10;
+		else
+			return -1;
+	}
+	return value;
+}
+
+static size_t utf8_write(char *to, unsigned int c)
+{
+	if (c < 0x80) {
+		to[0] = c;
+		return 1;
+	}
+	if (c < 0x800) {
+		to[0] = 0xc0 | c >> 6;
+		to[1] = 0x80 | (c & 63);
+		return 2;
+	}
+	if (c < 0x10000) {
+		to[0] = 0xe0 | c >> 12;
+		to[1] = 0x80 | (c >> 6 & 63);
+		to[2] = 0x80 | (c & 63);
+		return 3;
+	}
+	to[0] = 0xf0 | c >> 18;
+	to[1] = 0x80 | (c >> 12 & 63);
+	to[2] = 0x80 | (c >> 6 & 63);
+	to[3] = 0x80 | (c & 63);
+	return 4;
+}
+
+/* What follows \u.  Half of a pair stands for nothing, and becomes U+FFFD. */
+static size_t escape_read(struct reader *r, char *to)
+{
+	int low, c = hex4(r);
+	const char *next = r->at;
+
+	if (c >= 0xd800 && c < 0xdc00 && r->end - next >= 6 && next[0] == '\\' && next[1] == 'u') {
+		r->at += 2;
+		low = hex4(r);
+		if (low >= 0xdc00 && low < 0xe000)
+			return utf8_write(to, 0x10000 + ((c - 0xd800) << 10) + low - 0xdc00);
+		r->at = next;
+	}
+	if (c < 0) {
+		wrong(r, "\\u needs four hexadecimal digits");
+		return 0;
+	}
+	return utf8_write(to, c >= 0xd800 && c < 0xe000 ? 0xfffd : c);
+}
+
+static bool string_read(struct reader *r, struct bytes *s)
+{
+	static const char from[] = "\"\\/bfnrt", becomes[] = "\"\\/\b\f\n\r\t";
+	const char *end, *escape;
+	char *to;
+
+	if (look(r) != '"')
+		return wrong(r, "a string is expected");
+	/* It does not grow: six bytes of \uXXXX become three, twelve become four. */
+	end = r->at + 1;
+	while (end < r->end && *end != '"')
+		end += *end == '\\' ? 2 : 1;
+	if (end >= r->end)
+		return wrong(r, "a string has no end");
+	to = arena_get(r->arena, end - r->at);
+	s->data = to;
+	for (r->at++; *r->at != '"';) {
+		if ((unsigned char)*r->at < ' ')
+			return wrong(r, "a string has a control character");
+		if (*r->at != '\\') {
+			*to++ = *r->at++;
+			continue;
+		}
+		r->at++;
+		if (*r->at == 'u') {
+			r->at++;
+			to += escape_read(r, to);
+			if (r->error)
+				return false;
+			continue;
+		}
+		escape = memchr(from, *r->at, sizeof(from) - 1);
+		if (!escape)
+			return wrong(r, "a string has an unknown escape");
+		*to++ = becomes[escape - from];
+		r->at++;
+	}
+	r->at++;
+	s->len = to - s->data;
+	return true;
+}
+
+/* A number, true, false or null as it is written. */
+static struct bytes word_read(struct reader *r)
+{
+	struct bytes word;
+
+	look(r);
+	word.data = r->at;
+	while (r->at < r->end && *r->at &&
+	       (isalnum((unsigned char)*r->at) || strchr("+-.", *r->at)))
+		r->at++;
+	word.len = r->at - word.data;
+	return word;
+}
+
+static bool word_is(struct bytes word, const char *text)
+{
+	return !bytes_compare(word, bytes_of(text));
+}
+
+static bool value_skip(struct reader *r)
+{
+	struct bytes s;
+	char open = look(r), c;
+
+	if (open == '"')
+		return string_read(r, &s);
+	if (open != '{' && open != '[') {
+		s = word_read(r);
+		return word_is(s, "null") || word_is(s, "true") || word_is(s, "false") ||
+		       (s.len && s.data[0] < 'A') || wrong(r, "a value is expected");
+	}
+	if (++r->depth > DEPTH_MAX)
+		return wrong(r, "nested too deeply");
+	r->at++;
+	c = open == '{' ? '}' : ']';
+	if (!take(r, c)) {
+		do {
+			if (open == '{' && (!string_read(r, &s) || !take(r, ':')))
+				return wrong(r, "a name and a colon are expected");
+			if (!value_skip(r))
+				return false;
+		} while (take(r, ','));
+		if (!take(r, c))
+			return wrong(r, "a comma or a closing bracket is expected");
+	}
+	r->depth--;
+	return true;
+}
+
+static bool number_read(struct reader *r, bool is_signed, void *to)
+{
+	char text[24] = "", *end;
+	struct bytes word;
+
+	if (look(r) == '"') {
+		if (!string_read(r, &word))
+			return false;
+	} else {
+		word = word_read(r);
+	}
+	if (!word.len || word.len >= sizeof(text) || !strchr("-0123456789", word.data[0]))
+		return wrong(r, "an integer is expected");
+	memcpy(text, word.data, word.len);
+	errno = 0;
+	if (is_signed)
+		*(int64_t *)to = strtoll(text, &end, 10);
+	else
+		*(uint64_t *)to = strtoull(text, &end, 10);
+	if (errno || end != text + word.len || (!is_signed && text[0] == '-'))
+		return wrong(r, "an integer of 64 bits is expected");
+	return true;
+}
+
+static bool enum_read(struct reader *r, const char *const *names, int64_t *to)
+{
+	struct bytes word;
+	int64_t i;
+
+	if (look(r) != '"') {
+		if (!number_read(r, true, to))
+			return false;
+		for (i = 0; names[i]; i++)
+			if (i == *to)
+				return true;
+		return wrong(r, "an unknown number");
+	}
+	if (!string_read(r, &word))
+		return false;
+	for (i = 0; names[i]; i++) {
+		if (word_is(word, names[i])) {
+			*to = i;
+			return true;
+		}
+	}
+	return wrong(r, "an unknown name");
+}
+
+static int digit64(char c)
+{
+	if (c >= 'A' && c <= 'Z')
+		return c - 'A';
+	if (c >= 'a' && c <= 'z')
+		return c - 'a' + 26;
+	if (c >= '0' && c <= '9')
+		return c - '0' + 52;
+	return c == '+' ? 62 : c == '/' ? 63 : -1;
+}
+
+static bool base64_read(struct reader *r, struct bytes *to)
+{
+	unsigned int bits = 0;
+	struct bytes text;
+	size_t i, n;
+	char *data;
+
+	if (!string_read(r, &text))
+		return false;
+	if (text.len % 4)
+		return wrong(r, "base64 with padding is expected");
+	n = text.len;
+	while (n && text.len - n < 2 && text.data[n - 1] == '=')
+		n--;
+	data = arena_get(r->arena, text.len / 4 * 3 + 1);
+	to->data = data;
+	to->len = n * 3 / 4;
+	for (i = 0; i < text.len; i++) {
+		int digit = i < n ? digit64(text.data[i]) : 0;
+
+		if (digit < 0)
+			return wrong(r, "base64 is expected");
+		bits = bits << 6 | digit;
+		if (i % 4 == 3) {
+			*data++ = bits >> 16;
+			*data++ = bits >> 8;
+			*data++ = bits;
+		}
+	}
+	return true;
+}
+
+static bool object_read(struct reader *r, const struct message *m, void *to);
+
+static size_t value_size(const struct field *f)
+{
+	if (f->kind == KIND_MESSAGE)
+		return f->message->size;
+	if (f->kind == KIND_BYTES || f->kind == KIND_TEXT)
+		return sizeof(struct bytes);
+	return sizeof(int64_t);
+}
+
+static bool value_read(struct reader *r, const struct field *f, void *to)
+{
+	struct bytes word;
+
+	switch (f->kind) {
+	case KIND_INT:
+	case KIND_UINT:
+	case KIND_UINT32:
+		return number_read(r, f->kind == KIND_INT, to);
+	case KIND_ENUM:
+		return enum_read(r, f->names, to);
+	case KIND_BYTES:
+		return base64_read(r, to);
+	case KIND_TEXT:
+		return string_read(r, to);
+	case KIND_BOOL:
+		word = word_read(r);
+		*(bool *)to = word_is(word, "true");
+		return *(bool *)to || word_is(word, "false") ||
+		       wrong(r, "true or false is expected");
+	default:
+		return object_read(r, f->message, to);
+	}
+}
+
+static bool list_read(struct reader *r, const struct field *f, struct list *l)
+{
+	if (!take(r, '['))
+		return wrong(r, "an array is expected");
+	if (take(r, ']'))
+		return true;
+	do {
+		void *value = arena_get(r->arena, value_size(f));
+
+		if (!value_read(r, f, value))
+			return false;
+		list_add(l, r->arena, value);
+	} while (take(r, ','));
+	return take(r, ']') || wrong(r, "a comma or ] is expected");
+}
+
+/* Both as in rpc.proto and in camel case: clients that were made from it send that. */
+static bool name_matches(const char *name, struct bytes text)
+{
+	size_t i = 0;
+
+	if (word_is(text, name))
+		return true;
+	for (; *name; name++, i++) {
+		char c = *name;
+
+		if (c == '_' && name[1])
+			c = *++name - 32;
+		if (i >= text.len || text.data[i] != c)
+			return false;
+	}
+	return i == text.len;
+}
+
+static bool field_read(struct reader *r, const struct message *m, void *to)
+{
+	const struct field *f = m->fields, *end = f + m->n_fields;
+	struct bytes name;
+	const char *was;
+	void *value;
+
+	if (!string_read(r, &name) || !take(r, ':'))
+		return wrong(r, "a name and a colon are expected");
+	while (f < end && !name_matches(f->name, name))
+		f++;
+	look(r);
+	was = r->at;
+	if (f == end || word_is(word_read(r), "null")) {
+		r->at = was;
+		return value_skip(r);
+	}
+	r->at = was;
+	value = (char *)to + f->offset;
+	if (f->many) {
+		list_read(r, f, value);
+	} else if (f->kind == KIND_MESSAGE) {
+		*(void **)value = arena_get(r->arena, f->message->size);
+		value_read(r, f, *(void **)value);
+	} else {
+		value_read(r, f, value);
+	}
+	if (r->error)
+		r->error = arena_print(r->arena, "%s: %s", f->name, r->error);
+	return !r->error;
+}
+
+static bool object_read(struct reader *r, const struct message *m, void *to)
+{
+	if (++r->depth > DEPTH_MAX)
+		return wrong(r, "nested too deeply");
+	if (!take(r, '{'))
+		return wrong(r, "an object is expected");
+	if (!take(r, '}')) {
+		do {
+			if (!field_read(r, m, to))
+				return false;
+		} while (take(r, ','));
+		if (!take(r, '}'))
+			return wrong(r, "a comma or } is expected");
+	}
+	r->depth--;
+	return true;
+}
+
+/* Fills a new message in @out.  Returns NULL, or where @text is wrong, and how. */
+const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out)
+{
+	struct reader r = { .at = text.data, .end = text.data + text.len, .arena = a };
+
+	*out = arena_get(a, m->size);
+	if (!look(&r))
+		return NULL;		/* no body: everything is zero */
+	if (object_read(&r, m, *out) && r.at < r.end && look(&r))
+		wrong(&r, "there is more after the object");
+	return r.error;
+}
+
+void json_text(struct buffer *b, struct bytes text)
+{
+	size_t i;
+
+	buffer_add(b, "\"", 1);
+	for (i = 0; i < text.len; i++) {
+		unsigned char c = text.data[i];
+
+		if (c == '"' || c == '\\')
+			buffer_print(b, "\\%c", c);
+		else if (c < ' ')
+			buffer_print(b, "\\u%04x", c);
+		else
+			buffer_add(b, &text.data[i], 1);
+	}
+	buffer_add(b, "\"", 1);
+}
+
+static void base64_write(struct buffer *b, struct bytes from)
+{
+	static const char digits[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	const unsigned char *s = (const unsigned char *)from.data;
+	char *to = buffer_room(b, (from.len + 2) / 3 * 4 + 2);
+	size_t i;
+
+	*to++ = '"';
+	for (i = 0; i < from.len; i += 3) {
+		unsigned int v = s[i] << 16 | (i + 1 < from.len ? s[i + 1] << 8 : 0) |
+				 (i + 2 < from.len ? s[i + 2] : 0);
+
+		*to++ = digits[v >> 18];
+		*to++ = digits[v >> 12 & 63];
+		*to++ = i + 1 < from.len ? digits[v >> 6 & 63] : '=';
+		*to++ = i + 2 < from.len ? digits[v & 63] : '=';
+	}
+	*to++ = '"';
+	b->end = to - b->data;
+}
+
+static void value_write(struct buffer *b, const struct field *f, const void *from)
+{
+	switch (f->kind) {
+	case KIND_INT:
+		buffer_print(b, "\"%lld\"", *(const long long *)from);
+		break;
+	case KIND_UINT:
+		buffer_print(b, "\"%llu\"", *(const unsigned long long *)from);
+		break;
+	case KIND_UINT32:
+		buffer_print(b, "%llu", *(const unsigned long long *)from);
+		break;
+	case KIND_BOOL:
+		buffer_print(b, "true");
+		break;
+	case KIND_ENUM:
+		buffer_print(b, "\"%s\"", f->names[*(const int64_t *)from]);
+		break;
+	case KIND_BYTES:
+		base64_write(b, *(const struct bytes *)from);
+		break;
+	case KIND_TEXT:
+		json_text(b, *(const struct bytes *)from);
+		break;
+	case KIND_MESSAGE:
+		json_write(b, f->message, from);
+	}
+}
+
+/* What there is to write of the value at @at, or NULL: zero is left out. */
+static const void *value_there(const struct field *f, const void *at)
+{
+	switch (f->kind) {
+	case KIND_MESSAGE:
+		return *(void *const *)at;
+	case KIND_BYTES:
+	case KIND_TEXT:
+		return ((const struct bytes *)at)->len ? at : NULL;
+	case KIND_BOOL:
+		return *(const bool *)at ? at : NULL;
+	default:
+		return *(const int64_t *)at ? at : NULL;
+	}
+}
+
+void json_write(struct buffer *b, const struct message *m, const void *from)
+{
+	const struct field *f;
+	const char *comma = "";
+
+	buffer_add(b, "{", 1);
+	for (f = m->fields; f < m->fields + m->n_fields; f++) {
+		const void *at = (const char *)from + f->offset;
+		const struct list *l = at;
+		size_t i;
+
+		if (f->many ? !l->n : !value_there(f, at))
+			continue;
+		buffer_print(b, "%s\"%s\":%s", comma, f->name, f->many ? "[" : "");
+		if (!f->many)
+			value_write(b, f, value_there(f, at));
+		for (i = 0; f->many && i < l->n; i++) {
+			buffer_add(b, ",", i ? 1 : 0);
+			value_write(b, f, l->at[i]);
+		}
+		if (f->many)
+			buffer_add(b, "]", 1);
+		comma = ",";
+	}
+	buffer_add(b, "}", 1);
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * memory.h - bytes, the memory of one request, and buffers that grow.
+ *
+ * A daemon that gets no memory ends, and the service manager starts it again: the log has
+ * everything.  So no function here fails.
+ */
+#ifndef _RAFT_ETCD_MEMORY_H
+#define _RAFT_ETCD_MEMORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct bytes {
+	const char *data;
+	size_t len;
+};
+
+/* All that belongs to one request; freed as a whole. */
+struct arena {
+	struct arena_chunk *chunks;
+};
+
+/* Bytes that are added at the end and taken from the start. */
+struct buffer {
+	char *data;
+	size_t start, end, room;
+};
+
+void *memory_need(size_t size);
+void *arena_get(struct arena *a, size_t size);
+struct bytes arena_copy(struct arena *a, const void *data, size_t len);
+char *arena_print(struct arena *a, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void arena_free(struct arena *a);
+
+char *buffer_room(struct buffer *b, size_t len);
+void buffer_add(struct buffer *b, const void *data, size_t len);
+void buffer_print(struct buffer *b, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void buffer_take(struct buffer *b, size_t len);
+void buffer_free(struct buffer *b);
+
+static inline size_t buffer_len(const struct buffer *b)
+{
+	return b->end - b->start;
+}
+
+static inline struct bytes buffer_bytes(const struct buffer *b)
+{
+	return (struct bytes){ b->data ? b->data + b->start : NULL, buffer_len(b) };
+}
+
+struct bytes bytes_of(const char *text);
+int bytes_compare(struct bytes a, struct bytes b);
+bool bytes_start(struct bytes *from, const char *with);
+bool bytes_take(struct bytes *from, const char *end, struct bytes *part);
+
+#endif /* _RAFT_ETCD_MEMORY_H */

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * etcd_fuzz.c - what clients and other programs can send to raft-etcd: no crash, and a state
+ * that goes through a snapshot as it is.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "store.h"
+
+int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
+
+static struct store s;
+static struct arena a;
+static uint64_t at;
+
+static void apply(struct bytes command)
+{
+	struct record r = { .index = ++at, .term = 1 };
+	struct buffer b = {};
+	struct outcome o;
+
+	buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
+	buffer_add(&b, command.data, command.len);
+	r.data = (struct bytes){ b.data, b.end };
+	store_apply(&s, &r, &a, &o);
+	if (o.answer.txn) {
+		struct buffer answer = {};
+
+		json_write(&answer, &txn_answer_message, o.answer.txn);
+		buffer_free(&answer);
+	}
+	buffer_free(&b);
+}
+
+/* A transaction as a client sends it. */
+static void request(struct bytes text)
+{
+	struct op op = {};
+	struct command c = { .term = 1, .op = &op };
+	struct buffer b = {};
+
+	if (json_read(&a, &txn_message, text, (void **)&op.txn) || op_check(&op, &a))
+		return;
+	proto_write(&b, &command_message, &c);
+	apply((struct bytes){ b.data, b.end });
+	buffer_free(&b);
+}
+
+int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
+{
+	struct buffer one = {}, two = {};
+	struct store other;
+
+	if (!size)
+		return 0;
+	store_init(&s);
+	at = 0;
+	if (*data == '{')
+		request((struct bytes){ (const char *)data, size });
+	else
+		apply((struct bytes){ (const char *)data + 1, size - 1 });
+	store_save(&s, &one);
+	store_init(&other);
+	if (store_load(&other, (struct bytes){ one.data, one.end }))
+		abort();
+	store_save(&other, &two);
+	if (one.end != two.end || memcmp(one.data, two.data, one.end))
+		abort();
+	store_free(&s);
+	store_free(&other);
+	arena_free(&a);
+	buffer_free(&one);
+	buffer_free(&two);
+	return 0;
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * grpc_fuzz.c - what clients of raft-etcd can send by HTTP/2 and by HTTP/1.1: no crash, and no
+ * request that is lost in memory.
+ *
+ * The first byte says in which way the others come: as they are, or as messages of a call.
+ */
+#include <string.h>
+#include <sys/epoll.h>
+
+#include "daemon.h"
+
+#define METHODS		(sizeof(methods) / sizeof(*methods))
+
+int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
+
+struct daemon etcd;
+
+static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0";
+static const char *const methods[] = {
+	"etcdserverpb.KV/Range", "etcdserverpb.KV/Put", "etcdserverpb.KV/DeleteRange",
+	"etcdserverpb.KV/Txn", "etcdserverpb.KV/Compact", "etcdserverpb.Watch/Watch",
+	"etcdserverpb.Lease/LeaseGrant", "etcdserverpb.Lease/LeaseRevoke",
+	"etcdserverpb.Lease/LeaseKeepAlive", "etcdserverpb.Lease/LeaseTimeToLive",
+	"etcdserverpb.Lease/LeaseLeases", "etcdserverpb.Cluster/MemberList",
+	"etcdserverpb.Maintenance/Status", "etcdserverpb.Maintenance/HashKV",
+	"etcdserverpb.Auth/Authenticate", "etcdserverpb.KV/None", "v3lockpb.Lock/Lock",
+	"v3lockpb.Lock/Unlock", "v3electionpb.Election/Campaign", "v3electionpb.Election/Proclaim",
+	"v3electionpb.Election/Leader", "v3electionpb.Election/Observe",
+	"v3electionpb.Election/Resign",
+};
+
+/* Nothing waits in here, so the loop of the daemon is this. */
+static void turns(struct client *c)
+{
+	struct stream *s, *next;
+	int i;
+
+	for (i = 0; i < 6 && !c->is_gone; i++) {
+		etcd.now += 300;
+		c->by->receive(c);
+		for (s = TAILQ_FIRST(&c->streams); s; s = next) {
+			next = TAILQ_NEXT(s, next);
+			stream_turn(s);
+		}
+		calls_turn();
+		log_turn();
+		if (!c->is_gone)
+			c->by->flush(c);
+		buffer_take(&c->out, buffer_len(&c->out));
+	}
+}
+
+static void frame_add(struct buffer *b, char type, char flags, const void *data, size_t len)
+{
+	const char head[] = { len >> 16, len >> 8, len, type, flags, 0, 0, 0, 1 };
+
+	buffer_add(b, head, sizeof(head));
+	buffer_add(b, data, len);
+}
+
+/* POST by http to the authority "a": names and values by HPACK's table, or as they are. */
+static void call_add(struct buffer *b, const char *method)
+{
+	struct buffer head = {};
+
+	buffer_print(&head, "\x83\x86\x01\x01%c\x04%c/%s", 'a',
+		     (int)strlen(method) + 1, method);
+	buffer_print(&head, "\x0f\x10\x10%s", "application/grpc");
+	frame_add(b, 1, 4, head.data, head.end);
+	buffer_free(&head);
+}
+
+/* Each message is one byte with its length, and so many bytes. */
+static void messages_add(struct buffer *b, const unsigned char *data, size_t size)
+{
+	struct buffer m = {};
+
+	while (size) {
+		size_t len = *data < size ? *data : size - 1;
+		const char prefix[] = { 0, 0, 0, 0, len };
+
+		buffer_add(&m, prefix, sizeof(prefix));
+		buffer_add(&m, data + 1, len);
+		data += len + 1;
+		size -= len + 1;
+	}
+	frame_add(b, 0, 1, m.data, m.end);
+	buffer_free(&m);
+}
+
+int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
+{
+	struct client c = { .fd = -1 };
+
+	if (!size || size > 10000)
+		return 0;
+	if (!etcd.listening) {
+		log_open(NULL, &calls_log, epoll_create1(0));
+		log_status(&etcd.log);
+		etcd.listening = true;
+	}
+	store_init(&etcd.store);
+	TAILQ_INIT(&c.streams);
+	c.by = *data % 4 == 1 ? &by_http : &by_grpc;
+	if (c.by == &by_grpc)
+		buffer_add(&c.in, preface, sizeof(preface));
+	if (*data % 4 > 1) {
+		call_add(&c.in, methods[*data / 4 % METHODS]);
+		messages_add(&c.in, data + 1, size - 1);
+	} else {
+		buffer_add(&c.in, data + 1, size - 1);
+	}
+	turns(&c);
+	c.by->free(&c);
+	while (!TAILQ_EMPTY(&c.streams))
+		stream_free(TAILQ_FIRST(&c.streams));
+	buffer_free(&c.in);
+	buffer_free(&c.out);
+	/* What its client has left is proposed, and ends. */
+	calls_turn();
+	log_turn();
+	store_free(&etcd.store);
+	return 0;
+}

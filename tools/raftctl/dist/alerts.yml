@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-2.0
+# alerts.yml - alerts of Prometheus for what raftctl metrics writes; for rule_files.
+# "node" is the node that says it, "peer" the member that it speaks of.
+groups:
+  - name: raft
+    rules:
+      - alert: RaftNoLeader
+        expr: raft_leader_node == 0 and on (instance, group) raft_member == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} knows no leader: it is cut off, or no majority is up"
+      - alert: RaftNodeFailed
+        expr: raft_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped after an error, most likely of its disk"
+      - alert: RaftMemberSilent
+        expr: raft_peer_active == 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} is silent: it is off, or cut off, or its disk hangs"
+      - alert: RaftMemberLags
+        expr: >-
+          raft_peer_match_index < on (instance, group, node) group_left ()
+          (raft_log_last_index offset 1m) and on (instance, group, peer) raft_peer_active == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} lacks entries that are a minute old: its disk or the network is slow"
+      - alert: RaftOneFailureLeft
+        expr: raft_voters_heard < raft_voters and raft_voters_heard == raft_voters_needed
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "If one more voter of {{ $labels.group }} fails, nothing is committed any more"
+      - alert: RaftDiskSlow
+        expr: >-
+          (raft_disk_running_write_seconds > raft_disk_last_write_seconds or raft_disk_last_write_seconds)
+          > raft_election_timeout_seconds / 4
+        labels: {severity: warning}
+        annotations:
+          summary: "A write to the log of node {{ $labels.node }} of {{ $labels.group }} took {{ $value | humanizeDuration }}: a leader may step down"
+      - alert: RaftLogFull
+        expr: raft_log_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl snapshot makes room"
+      - alert: RaftLogFills
+        expr: raft_log_free_bytes / raft_log_size_bytes < 0.1 unless raft_log_full == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is nearly full, and no snapshot is taken"
+      - alert: RaftEntriesMissing
+        expr: raft_log_incomplete == 1 or raft_snapshot_damaged == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} lost a part of its data, and no leader sends it"
+      - alert: RaftTwoOfOneId
+        expr: increase(raft_duplicate_id_datagrams_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Another machine runs as node {{ $labels.node }} of {{ $labels.group }}, too: stop one of them"
+      - alert: RaftDataLost
+        expr: raft_conflicts_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} got messages that contradict its log: a node lost data, or they are forged"
+      - alert: RaftTimersLate
+        expr: raft_timer_late_max_seconds > raft_election_timeout_seconds / 10 and delta(raft_timer_late_max_seconds[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for {{ $value | humanizeDuration }}"
+      - alert: RaftMetricsOld
+        expr: time() - node_textfile_mtime_seconds{file=~".*raft.prom"} > 120
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} tells nothing of its Raft groups any more: see raft-metrics.service"

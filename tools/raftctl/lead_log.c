@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * lead_log.c - the lines by which the keepers of all nodes agree on where the service runs.
+ *
+ *	lead here node=2 term=8				a keeper runs at the leader
+ *	lead claim node=2 term=8 boot=3f0c.. wait=7700	it starts the service
+ *	lead release line=4711				all that began by that line has ended
+ *
+ * "here" and "claim" count only if their record has the term that they name.  The kernel keeps a
+ * proposal until some node leads, and late ones must mean nothing.  So in its term only the
+ * leader can claim, and only the last claim matters: its node had waited for the ones before.
+ *
+ * A release is true for ever, so it may come late.  It is believed only for the last claim.  If
+ * that is not known, as after a snapshot, another leader waits as if a service had just lost its
+ * node.
+ *
+ * Runs in the keeper, and at its end in the guard.
+ */
+#include "lead.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LINE_MAX_LEN	160
+#define RECORD_MAX	(sizeof(struct raft_record) + RAFT_COMMAND_MAX + 64)
+
+/* For slow processes and clocks of the old node: added to the time that it has to stop. */
+#define MARGIN_MS	1000
+
+static bool record_take(const struct raft_record *r, const void *data, void *arg)
+{
+	struct lead_log *log = arg;
+	char text[LINE_MAX_LEN + 1], boot[sizeof(log->boot)];
+	unsigned long long term, line;
+	unsigned int node, wait_ms;
+
+	if (r->flags & RAFT_RECORD_SNAPSHOT) {
+		log->claim = 0;
+		log->present = 0;
+		return true;
+	}
+	if (r->len > LINE_MAX_LEN || r->len < 5 || memcmp(data, "lead ", 5))
+		return true;
+	memcpy(text, data, r->len);
+	text[r->len] = '\0';
+	if (sscanf(text, "lead release line=%llu", &line) == 1) {
+		log->released |= line == log->claim;
+		if (line == log->present)
+			log->present = 0;
+		return true;
+	}
+	if (sscanf(text, "lead claim node=%u term=%llu boot=%39s wait=%u", &node, &term,
+		   boot, &wait_ms) == 4 && term == r->term) {
+		log->claim = r->index;
+		log->node = node;
+		strcpy(log->boot, boot);
+		log->wait_ms = wait_ms;
+		log->released = false;
+	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) != 2 ||
+		   term != r->term) {
+		return true;
+	}
+	log->present = r->index;
+	log->present_term = r->term;
+	return true;
+}
+
+/**
+ * lead_log_read() - take the lines that were added to the log
+ * @l: the service
+ *
+ * Return: 0 or a negative errno.
+ */
+int lead_log_read(struct lead *l)
+{
+	ssize_t n;
+	int ret;
+
+	for (;;) {
+		n = read(l->log.fd, l->log.buf, RECORD_MAX);
+		if (n < 0 && (errno == EINTR || errno == EPIPE))
+			continue;
+		if (n <= 0)
+			return n && errno != EAGAIN ? -errno : 0;
+		ret = ctl_records(l->log.buf, n, record_take, &l->log);
+		if (ret < 0)
+			return ret;
+	}
+}
+
+/**
+ * lead_log_open() - read the log from its beginning
+ * @l: the service
+ * @group: name of the group, NULL for the only one
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int lead_log_open(struct lead *l, const char *group)
+{
+	int code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &l->log.fd), ret;
+
+	if (code)
+		return code;
+	l->log.buf = malloc(RECORD_MAX);
+	ret = l->log.buf ? lead_log_read(l) : -ENOMEM;
+	return ret ? ctl_fail(RAFT_OP_READ, ret, group, NULL) : CTL_OK;
+}
+
+/* Long enough for an election, and no longer: the caller has to look around. */
+static uint32_t patience_ms(const struct lead *l)
+{
+	return 2 * l->snap.st.election_timeout_ms + 1000;
+}
+
+/* Propose a line.  Return: its index; 0 if it does not count. */
+__attribute__((format(printf, 3, 4)))
+static uint64_t line_propose(struct lead *l, uint64_t term, const char *fmt, ...)
+{
+	struct raft_ioc_propose result;
+	char text[LINE_MAX_LEN];
+	va_list ap;
+	int n, ret;
+
+	va_start(ap, fmt);
+	n = vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	ret = raft_ioc_propose(l->fd, text, n, 0, patience_ms(l), &result);
+	if (ret) {
+		if (ret != -EINTR)
+			lead_explain(l, RAFT_OP_PROPOSE, ret);
+		return 0;
+	}
+	return term && result.term != term ? 0 : result.index;
+}
+
+/* A line that is to be released one day. */
+static uint64_t line_note(struct lead *l, uint64_t index)
+{
+	if (index)
+		l->right->line = index;
+	return index;
+}
+
+/**
+ * lead_log_here() - say that a keeper runs at the leader, and read all that was said before
+ * @l: the service; this node leads
+ *
+ * The line is committed in the own term.  So all claims that count are before it, but for own ones.
+ *
+ * Return: index of the line, 0 if this node does not lead any more.
+ */
+uint64_t lead_log_here(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu",
+				      st->node_id, (unsigned long long)st->term);
+
+	return line_note(l, lead_log_read(l) ? 0 : index);
+}
+
+/* How long others wait after a claim of this node. */
+static uint32_t own_wait(const struct lead *l)
+{
+	uint64_t ms = (uint64_t)l->snap.st.election_timeout_ms + l->stop_ms + MARGIN_MS;
+
+	/* The kernel lets a clock run up to 10 % too fast while it is corrected. */
+	return ms + ms / 10;
+}
+
+/**
+ * lead_log_claim() - claim the service for this node
+ * @l: the service; this node leads, and has waited
+ *
+ * Return: index of the claim, which is the token; 0 if it does not count.
+ */
+uint64_t lead_log_claim(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+
+	l->right->lease_ms = st->election_timeout_ms;
+	return line_note(l, line_propose(l, st->term,
+					 "lead claim node=%u term=%llu boot=%s wait=%u",
+					 st->node_id, (unsigned long long)st->term, l->boot,
+					 own_wait(l)));
+}
+
+/**
+ * lead_log_release() - say that nothing runs here any more
+ * @l: the service
+ *
+ * If it takes too long the kernel goes on trying, and others wait instead.
+ */
+void lead_log_release(struct lead *l)
+{
+	uint64_t line = l->right->line;
+
+	l->right->line = 0;
+	if (line)
+		line_propose(l, 0, "lead release line=%llu", (unsigned long long)line);
+}
+
+/**
+ * lead_log_wait() - how long must this node wait until it may claim the service?
+ * @l: the service; this node leads and has said so
+ *
+ * The service of a node that is gone runs on for a while.  There is nothing to wait for if that
+ * node has said that it stopped, or if it was this machine: its keeper has ended the service.
+ *
+ * Return: ms since this node had its first lease in this term.
+ */
+uint32_t lead_log_wait(const struct lead *l)
+{
+	const struct lead_log *log = &l->log;
+	uint32_t own = own_wait(l);
+
+	if (!log->claim)
+		return own;
+	if (log->released ||
+	    (log->node == l->snap.st.node_id && !strcmp(log->boot, l->boot)))
+		return 0;
+	return log->wait_ms > own ? log->wait_ms : own;
+}

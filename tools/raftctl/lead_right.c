@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * lead_right.c - for how long the service may run here, and the guard that ends it.
+ *
+ * The right of this node ends with its lease: until then a majority follows no other leader.
+ * The next leader starts the service only after a wait that is longer than this lease and the
+ * time to stop, lead_log_wait().  So all must be gone in @stop_ms after the lease:
+ *
+ *	a quarter	the keeper asks the command to end; at once if another node leads
+ *	half		keeper and guard kill all its processes
+ *	the rest	is for the kernel, to end them
+ *
+ * The guard is a process of its own, which starts with the keeper.  It has its memory locked and
+ * runs before ordinary processes, so that it works where the keeper is stopped, starved or
+ * killed.  It must never wait for the log or for a disk while something runs.
+ */
+#include "lead.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#define NAP_MS	10
+
+/* The guard, or 0. */
+static pid_t guard;
+
+/**
+ * lead_clock() - now
+ *
+ * Return: ns of CLOCK_BOOTTIME.
+ */
+uint64_t lead_clock(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_BOOTTIME, &ts);
+	return ts.tv_sec * RAFT_NS_PER_S + ts.tv_nsec;
+}
+
+/**
+ * lead_tick() - how long to sleep between two looks
+ * @l: the service
+ *
+ * Return: ms, a sixteenth of the time to stop.
+ */
+int lead_tick(const struct lead *l)
+{
+	return l->stop_ms / 16;
+}
+
+/* Is this node the only one that votes?  Then no other can be elected. */
+static bool votes_alone(const struct ctl_snapshot *s)
+{
+	const struct raft_ioc_peer *p;
+
+	for (p = s->peers; p < s->peers + s->st.n_peers; p++)
+		if (!(p->flags & RAFT_PEER_SELF) &&
+		    (!(p->flags & RAFT_MEMBER_LEARNER) || p->flags & RAFT_MEMBER_OLD))
+			return false;
+	return true;
+}
+
+/**
+ * lead_look() - ask the kernel how things stand
+ * @l: the service; its right is extended if there is a lease
+ *
+ * Return: whether this node leads and has a lease.
+ */
+bool lead_look(struct lead *l)
+{
+	uint64_t now = lead_clock(), until, most = l->right->lease_ms * RAFT_NS_PER_MS;
+	struct raft_ioc_status *st = &l->snap.st;
+
+	if (raft_ioc_status(l->fd, st, l->snap.peers)) {
+		/* Out of memory.  Without an answer there is no lead. */
+		st->role = RAFT_ROLE_FOLLOWER;
+		st->leader = 0;
+		poll(NULL, 0, NAP_MS);
+	}
+	if (st->role != RAFT_ROLE_LEADER)
+		return false;
+	if (votes_alone(&l->snap))
+		st->lease_left_ns = st->election_timeout_ms * RAFT_NS_PER_MS;
+	if (!st->lease_left_ns)
+		return false;
+	/* Others were told how long a lease is when this node claimed the service. */
+	until = now + (st->lease_left_ns < most ? st->lease_left_ns : most);
+	if (st->term == l->right->term && until > l->right->until)
+		l->right->until = until;
+	return true;
+}
+
+/**
+ * lead_enforce() - kill the service if its right ended too long ago
+ * @l: the service
+ */
+void lead_enforce(struct lead *l)
+{
+	if (!l->right->term ||
+	    lead_clock() <= l->right->until + l->stop_ms / 2 * RAFT_NS_PER_MS)
+		return;
+	l->right->lost = true;
+	lead_cgroup_kill(l);
+	lead_address_remove(l);
+}
+
+/**
+ * lead_end() - end all that runs, and wait until it is gone
+ * @l: the service
+ */
+void lead_end(struct lead *l)
+{
+	lead_cgroup_end(l);
+	lead_address_remove(l);
+	l->right->term = 0;
+}
+
+/* Failures are no reason to stop: the guard then works as well as any process does. */
+static void guard_harden(void)
+{
+	struct sched_param first = { .sched_priority = 1 };
+	int fd;
+
+	/* No terminal reaches it, nor a signal that ends the keeper. */
+	setsid();
+	signal(SIGTERM, SIG_IGN);
+	signal(SIGINT, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGQUIT, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGUSR1, SIG_IGN);
+	signal(SIGUSR2, SIG_IGN);
+	prctl(PR_SET_NAME, "raftctl-guard");
+	mlockall(MCL_CURRENT | MCL_FUTURE);
+	sched_setscheduler(0, SCHED_FIFO, &first);
+	fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+	if (fd >= 0 && write(fd, "-1000", 5) != 5)
+		errno = 0;
+	close(fd);
+}
+
+static void guard_run(struct lead *l, int keeper)
+{
+	struct pollfd p = { .fd = keeper, .events = POLLIN };
+
+	guard_harden();
+	while (poll(&p, 1, lead_tick(l)) <= 0) {
+		lead_look(l);
+		lead_enforce(l);
+	}
+	/* The keeper is dead.  The next one waits for the lock. */
+	lead_end(l);
+	close(l->lock);
+	lead_log_release(l);
+	_exit(0);
+}
+
+/**
+ * lead_guard() - see that the guard runs
+ * @l: the service
+ *
+ * Return: CTL_OK, or CTL_FAILED, which has been said.
+ */
+int lead_guard(struct lead *l)
+{
+	int keeper;
+
+	if (guard && !waitpid(guard, NULL, WNOHANG))
+		return CTL_OK;
+	keeper = pidfd_open(getpid(), 0);
+	guard = keeper < 0 ? -1 : fork();
+	if (!guard)
+		guard_run(l, keeper);
+	close(keeper);
+	if (guard > 0)
+		return CTL_OK;
+	guard = 0;
+	lead_tell(l, "cannot start a guard: %s", strerror(errno));
+	return CTL_FAILED;
+}
+
+/**
+ * lead_unguard() - end the guard: nothing runs any more
+ */
+void lead_unguard(void)
+{
+	if (!guard)
+		return;
+	kill(guard, SIGKILL);
+	waitpid(guard, NULL, 0);
+	guard = 0;
+}
