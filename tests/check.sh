@@ -132,6 +132,7 @@ step fuzz tests/steps.sh fuzz "${long:+long}"
 step formats tests/steps.sh formats "${long:+long}"
 step kunit tests/steps.sh kunit um
 step module-um tests/steps.sh module_um
+step fence tests/module/fence.sh
 together
 # Clients, elections and the power take their time whatever the processors do.
 [ -n "$long" ] || beside poweroff tests/steps.sh poweroff
@@ -155,6 +156,7 @@ if [ -n "$long" ]; then
 	step poweroff tests/steps.sh poweroff_long
 	step races tests/steps.sh races
 	step machines tests/steps.sh machines
+	step fence-vms tests/module/fence-vms.sh
 	step nginx tests/steps.sh nginx
 	step demo tests/steps.sh demo 1
 	step demo-vms tests/steps.sh demo 3

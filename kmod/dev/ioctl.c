@@ -43,7 +43,7 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
-		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS;
+		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE;
 #ifdef RAFT_FAULTS
 	f.features |= RAFT_FEATURE_FAULTS;
 #endif
@@ -274,6 +274,8 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return raft_ioctl_snapshot_open(file, p);
 	case _IOC_NR(RAFT_IOC_PROPOSE_BATCH):
 		return raft_ioctl_batch(file, p);
+	case _IOC_NR(RAFT_IOC_FENCE):
+		return raft_ioctl_fence(file, p);
 	default:
 		return -ENOTTY;
 	}

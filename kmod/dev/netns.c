@@ -188,19 +188,30 @@ struct raft_group *raft_netns_find(struct net *net, const char *name)
 	return g;
 }
 
-/* Takes a group out of RUNNING; the caller ends it.  @any: the last one of all. */
-static struct raft_group *netns_claim(struct raft_netns *ns, const char *name,
-				      bool any)
+/* Takes a group out of RUNNING; the caller ends it.  Or ERR_PTR(), as raft_netns_stop() says. */
+static struct raft_group *netns_claim(struct raft_netns *ns, const char *name)
 {
-	struct raft_group *g, *it;
+	struct raft_group *g;
+	int err;
 
 	mutex_lock(&ns->lock);
-	g = any ? NULL : netns_lookup(ns, name);
-	if (any) {
-		list_for_each_entry(it, &ns->groups, node)
-			if (it->state == RAFT_GROUP_RUNNING)
-				g = it;
-	}
+	g = netns_lookup(ns, name);
+	err = g ? raft_fence_close(g) : -ENODEV;
+	if (!err)
+		g->state = RAFT_GROUP_STOPPING;
+	mutex_unlock(&ns->lock);
+	return err ? ERR_PTR(err) : g;
+}
+
+/* The same for the last group of a namespace that ends, where no fence is armed.  Or NULL. */
+static struct raft_group *netns_claim_last(struct raft_netns *ns)
+{
+	struct raft_group *g = NULL, *it;
+
+	mutex_lock(&ns->lock);
+	list_for_each_entry(it, &ns->groups, node)
+		if (it->state == RAFT_GROUP_RUNNING)
+			g = it;
 	if (g)
 		g->state = RAFT_GROUP_STOPPING;
 	mutex_unlock(&ns->lock);
@@ -216,15 +227,15 @@ static struct raft_group *netns_claim(struct raft_netns *ns, const char *name,
  * and the name and the port are free.
  *
  * Context: may sleep as long as a write in flight takes.
- * Return: 0, or -ENODEV: no such group, or somebody else is stopping it.
+ * Return: 0; -ENODEV: no such group, or somebody else is stopping it; -EBUSY: its fence is armed.
  */
 int raft_netns_stop(struct net *net, const char *name)
 {
 	struct raft_netns *ns = netns_of(net);
-	struct raft_group *g = netns_claim(ns, name, false);
+	struct raft_group *g = netns_claim(ns, name);
 
-	if (!g)
-		return -ENODEV;
+	if (IS_ERR(g))
+		return PTR_ERR(g);
 	group_leave(g);
 	group_close(g);
 	netns_unlink(ns, g);
@@ -263,7 +274,7 @@ static void __net_exit netns_pre_exit(struct net *net)
 	struct raft_netns *ns = netns_of(net);
 	struct raft_group *g;
 
-	while ((g = netns_claim(ns, NULL, true))) {
+	while ((g = netns_claim_last(ns))) {
 		group_leave(g);
 		netns_unlink(ns, g);
 		INIT_WORK(&g->end, end_work);

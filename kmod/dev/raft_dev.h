@@ -77,6 +77,7 @@ long raft_ioctl_status(struct file *file, void __user *arg);
 long raft_ioctl_members(struct file *file, void __user *arg);
 long raft_ioctl_transfer(struct file *file, void __user *arg);
 long raft_ioctl_set(struct file *file, void __user *arg);
+long raft_ioctl_fence(struct file *file, void __user *arg);
 long raft_ioctl_join(struct file *file, void __user *arg);
 long raft_ioctl_propose(struct file *file, void __user *arg);
 long raft_ioctl_batch(struct file *file, void __user *arg);

@@ -222,6 +222,7 @@ RAFT_ATTR(disk_busy_ns, "%llu", raft_sysfs_wal(g).busy_ns);
 RAFT_ATTR(snapshot, "%llu", raft_sysfs_snapshot(g).index);
 RAFT_ATTR(snapshot_bytes, "%llu", raft_sysfs_snapshot(g).total);
 RAFT_ATTR(snapshot_wanted, "%d", raft_sysfs_wanted(g));
+RAFT_ATTR(fence, "%llu", raft_fence_token(g));
 RAFT_ATTR(events, "%llu", READ_ONCE(g->pub.events));
 
 static ssize_t setting_show(struct device *dev, struct device_attribute *attr, char *buf)
@@ -301,6 +302,7 @@ static struct attribute *raft_attrs[] = {
 	&dev_attr_disk_busy_ns.attr,
 	&dev_attr_keys.attr,
 	&dev_attr_keys_refused.attr,
+	&dev_attr_fence.attr,
 #include "lib/settings_table.h"
 	NULL
 };

@@ -104,6 +104,7 @@ struct raft_group *raft_group_new(struct net *net,
 	INIT_LIST_HEAD(&g->node);
 	init_waitqueue_head(&g->wait);
 	spin_lock_init(&g->pub_lock);
+	raft_fence_init(g);
 	g->net = net;
 	g->state = RAFT_GROUP_STARTING;
 	g->params = *params;

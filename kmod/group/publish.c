@@ -235,6 +235,7 @@ void raft_publication_make(struct raft_group_priv *p)
 	g->pub.dup_id_seen = p->link.dup_id_seen;
 	raft_keys_status(&p->link, &g->pub.keys);
 	fill_peers(p, &g->pub);
+	raft_fence_follow(g);
 	if (p->changed) {
 		/*
 		 * The number changes under the lock, together with the state.  Otherwise a caller

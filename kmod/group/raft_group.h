@@ -10,6 +10,7 @@
  *   raft_netns.lock (mutex)      groups of a network namespace (dev/netns.c)
  *   raft_owners.lock (mutex)     their threads and sockets
  *   snapshots.fill, .sem         snapshot/raft_snapshot.h
+ *   group->fence.mutex           arming and disarming (fence.h)
  *   group->pub_lock (spinlock)   what is published, the pointer to the log
  *   requests->results.lock (spinlock) results of commands
  *   sk->sk_callback_lock         socket callbacks of an endpoint
@@ -28,6 +29,7 @@
 
 #include "../uapi/linux/raft.h"
 #include "core/raft_core.h"
+#include "fence.h"
 #include "lib/payload.h"
 #include "lib/settings.h"
 #include "net/raft_net.h"
@@ -114,6 +116,7 @@ enum raft_group_state {
  *	back, and when the group stops or fails
  * @pub_lock: protects @pub, @settings and, against its removal, @wal
  * @pub: [pub_lock] what is published; publish.c writes
+ * @fence: follows @pub; has locks of its own
  * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
  * @sysfs: private to dev/sysfs.c
  * @debugfs: private to dev/debugfs.c
@@ -140,6 +143,7 @@ struct raft_group {
 	wait_queue_head_t wait;
 	spinlock_t pub_lock;	/* protects @pub, @settings and @wal */
 	struct raft_published pub;
+	struct raft_fence fence;
 	struct work_struct notify;
 	void *sysfs;
 	void *debugfs;

@@ -225,6 +225,7 @@ static const struct {
 	  sizeof(struct raft_ioc_snapshot_open), -ENODEV },
 	{ "PROPOSE_BATCH", RAFT_IOC_PROPOSE_BATCH,
 	  sizeof(struct raft_ioc_propose_batch), -EINVAL },
+	{ "FENCE", RAFT_IOC_FENCE, sizeof(struct raft_ioc_fence), -ENODEV },
 };
 
 #define N_CMDS	(sizeof(cmds) / sizeof(cmds[0]))

@@ -683,6 +683,7 @@ static const struct {
 	{ "applied", 1, do_applied },
 	{ "beside", 1, do_beside },
 	{ "uring", 2, probe_uring },
+	{ "fence", 1, probe_fence },
 };
 
 int main(int argc, char **argv)

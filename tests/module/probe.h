@@ -15,5 +15,6 @@ void check(bool ok, const char *what, int line);
 int attach(const char *group, int flags);
 
 int probe_uring(char **argv);
+int probe_fence(char **argv);
 
 #endif /* _PROBE_H */

@@ -154,6 +154,11 @@ AT(raft_ioc_snapshot, fd, 8);
 AT(raft_ioc_snapshot, index, 16);
 AT(raft_ioc_snapshot, bytes, 32);
 
+SIZE(raft_ioc_fence, 32);
+AT(raft_ioc_fence, token, 8);
+AT(raft_ioc_fence, term, 16);
+AT(raft_ioc_fence, stop_ms, 28);
+
 SIZE(raft_ioc_snapshot_open, 40);
 AT(raft_ioc_snapshot_open, fd, 8);
 AT(raft_ioc_snapshot_open, index, 16);
@@ -214,3 +219,4 @@ NUMBER(RAFT_IOC_JOIN, 0xc038bb0d);
 NUMBER(RAFT_IOC_SNAPSHOT, 0xc028bb0e);
 NUMBER(RAFT_IOC_SNAPSHOT_OPEN, 0xc028bb0f);
 NUMBER(RAFT_IOC_PROPOSE_BATCH, 0x4020bb10);
+NUMBER(RAFT_IOC_FENCE, 0xc020bb11);

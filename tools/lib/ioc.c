@@ -358,6 +358,57 @@ int raft_ioc_transfer(int fd, uint32_t target, uint32_t timeout_ms,
 }
 
 /**
+ * raft_ioc_fence_arm() - have the machine restart if a service outlives the lead
+ * @fd: the device, attached
+ * @token: see struct raft_ioc_fence
+ * @term: likewise
+ * @lease_ms: likewise
+ * @stop_ms: likewise
+ *
+ * Return: 0 or a negative errno.
+ */
+int raft_ioc_fence_arm(int fd, uint64_t token, uint64_t term, uint32_t lease_ms, uint32_t stop_ms)
+{
+	struct raft_ioc_fence f = {
+		.size = sizeof(f),
+		.flags = RAFT_FENCE_ARM,
+		.token = token,
+		.term = term,
+		.lease_ms = lease_ms,
+		.stop_ms = stop_ms,
+	};
+
+	return call(fd, RAFT_IOC_FENCE, &f);
+}
+
+/**
+ * raft_ioc_fence_disarm() - the service is gone
+ * @fd: the device, attached
+ * @token: of the fence, 0 for any
+ *
+ * Return: 0 or a negative errno.
+ */
+int raft_ioc_fence_disarm(int fd, uint64_t token)
+{
+	struct raft_ioc_fence f = { .size = sizeof(f), .flags = RAFT_FENCE_DISARM, .token = token };
+
+	return call(fd, RAFT_IOC_FENCE, &f);
+}
+
+/**
+ * raft_ioc_fence_token() - is the fence armed?
+ * @fd: the device, attached
+ *
+ * Return: its token; 0 if it is not armed, or the module is too old to have one.
+ */
+uint64_t raft_ioc_fence_token(int fd)
+{
+	struct raft_ioc_fence f = { .size = sizeof(f) };
+
+	return call(fd, RAFT_IOC_FENCE, &f) ? 0 : f.token;
+}
+
+/**
  * raft_ioc_read() - read barrier
  * @fd: the device, attached
  * @flags: RAFT_READ_*

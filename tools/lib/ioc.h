@@ -38,6 +38,7 @@ enum raft_ioc_op {
 	RAFT_OP_APPLIED,
 	RAFT_OP_SNAPSHOT,
 	RAFT_OP_JOIN_GROUP,
+	RAFT_OP_FENCE,
 };
 
 /* ioc.c */
@@ -55,6 +56,9 @@ int raft_ioc_session(int fd, uint32_t timeout_ms, uint64_t *client);
 int raft_ioc_snapshot(int fd, int from, uint64_t index, uint64_t keep,
 		      uint64_t *bytes);
 int raft_ioc_snapshot_open(int fd, struct raft_ioc_snapshot_open *open);
+int raft_ioc_fence_arm(int fd, uint64_t token, uint64_t term, uint32_t lease_ms, uint32_t stop_ms);
+int raft_ioc_fence_disarm(int fd, uint64_t token);
+uint64_t raft_ioc_fence_token(int fd);
 int raft_ioc_applied(int fd, uint64_t index, const void *result, uint32_t len);
 int raft_ioc_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 		  struct raft_ioc_wait *result);

@@ -382,6 +382,20 @@ static const char *any_text(enum raft_ioc_op op, int error)
 	return strerror(-error);
 }
 
+static const char *fence_text(int error)
+{
+	switch (error) {
+	case -EBUSY:
+		return "the fence of a service is armed here: stop its raftctl lead first. "
+		       "If that was killed, run raftctl lead --cleanup";
+	case -EPERM:
+		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace";
+	case -ENOTTY:
+		return "the loaded module has no fence: load a newer one";
+	}
+	return NULL;
+}
+
 /**
  * raft_ioc_explain() - say what an error means
  * @out: where to; the text ends without a newline
@@ -407,6 +421,8 @@ void raft_ioc_explain(FILE *out, enum raft_ioc_op op, int error,
 		text = applied_text(error);
 	else if (op == RAFT_OP_SNAPSHOT)
 		text = snapshot_text(error);
+	else if (op == RAFT_OP_FENCE || (op == RAFT_OP_STOP && error == -EBUSY))
+		text = fence_text(error);
 	else if (op >= RAFT_OP_MEMBERS)
 		text = order_text(op, error);
 	if (!text && op == RAFT_OP_LOG)

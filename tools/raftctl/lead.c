@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #define STOP_MS		5000
-#define STOP_MS_MIN	1000
+#define STOP_MS_MIN	RAFT_FENCE_STOP_MS_MIN
 /* So long a leader may be without a keeper, or without a lease, until it is to hand over. */
 #define PATIENCE_MS	3000
 #define PATIENCE_MS_MAX	300000
@@ -158,7 +158,7 @@ static void command_run(struct lead *l, char **command, uint64_t token, pid_t ke
 		_exit(CTL_FAILED);
 	}
 	/* The last moment: this process may have stood still since the claim. */
-	if (!lead_look(l) || l->snap.st.term != l->right->term) {
+	if (!lead_look(l) || l->snap.st.term != l->right->term || l->right->lost) {
 		l->right->lost = true;
 		_exit(CTL_FAILED);
 	}
@@ -248,7 +248,7 @@ static int service_run(struct lead *l, char **command, uint64_t token)
 	if (lead_look(l) && l->snap.st.term == l->right->term) {
 		lead_tell(l, "the service starts on node %u, token %llu", l->snap.st.node_id,
 			  (unsigned long long)token);
-		code = command_live(l, command, token);
+		code = lead_fence_arm(l, token) ?: command_live(l, command, token);
 	}
 	lead_end(l);
 	lead_tell(l, "the service has stopped");
@@ -428,7 +428,8 @@ static int boot_read(struct lead *l)
 	return CTL_FAILED;
 }
 
-static int keeper_begin(struct lead *l, const char *group)
+/* End all that an earlier keeper of this node has left.  Return: an exit code. */
+static int node_clean(struct lead *l, const char *group)
 {
 	int code = ctl_attach(group, O_RDWR, &l->fd);
 
@@ -437,16 +438,23 @@ static int keeper_begin(struct lead *l, const char *group)
 	if (code)
 		return code;
 	strcpy(l->name, l->snap.st.name);
+	if (lead_cgroup_open(l) || !lead_address_remove(l))
+		return CTL_FAILED;
+	return lead_fence_open(l);
+}
+
+static int keeper_begin(struct lead *l, const char *group)
+{
+	int code = node_clean(l, group) ?: group_check(l) ?: boot_read(l);
+
+	if (code)
+		return code;
 	l->right = mmap(NULL, sizeof(*l->right), PROT_READ | PROT_WRITE,
 			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (l->right == MAP_FAILED) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;
 	}
-	code = group_check(l) ?: boot_read(l) ?: lead_cgroup_open(l);
-	if (code)
-		return code;
-	lead_address_remove(l);
 	signals_take();
 	return lead_guard(l) ?: lead_log_open(l, l->name);
 }
@@ -505,7 +513,8 @@ static int state_print(struct lead *l, const char *group)
 		printf("stopped, last on node %u, token %llu\n", log->node,
 		       (unsigned long long)log->claim);
 	else
-		printf("node %u, token %llu\n", log->node, (unsigned long long)log->claim);
+		printf("node %u, token %llu%s\n", log->node, (unsigned long long)log->claim,
+		       raft_ioc_fence_token(log->fd) == log->claim ? ", fence armed" : "");
 	return CTL_OK;
 }
 
@@ -523,12 +532,14 @@ int ctl_lead(int argc, char **argv)
 		{ "stop", required_argument, NULL, 's' },
 		{ "signal", required_argument, NULL, 'k' },
 		{ "address", required_argument, NULL, 'a' },
+		{ "fence", no_argument, NULL, 'f' },
+		{ "cleanup", no_argument, NULL, 'C' },
 		{ "status", no_argument, NULL, 'S' },
 		{ }
 	};
 	static struct lead l = { .stop_ms = STOP_MS, .end_signal = SIGTERM };
 	const char *group = NULL;
-	bool status = false;
+	bool status = false, cleanup = false;
 	char **command;
 	int c, own = 1;
 
@@ -541,6 +552,10 @@ int ctl_lead(int argc, char **argv)
 			group = optarg;
 		else if (c == 'S')
 			status = true;
+		else if (c == 'C')
+			cleanup = true;
+		else if (c == 'f')
+			l.fence = true;
 		else if (c == 'a' && !lead_address_parse(&l, optarg))
 			continue;
 		else if (c == 'k' && !signal_parse(optarg, &l.end_signal))
@@ -550,6 +565,10 @@ int ctl_lead(int argc, char **argv)
 	}
 	if (ctl_group_arg(own, argv, &group))
 		return CTL_USAGE;
+	if (cleanup && (status || *command))
+		return ctl_usage("lead: --cleanup takes neither --status nor a command");
+	if (cleanup)
+		return node_clean(&l, group);
 	if (status)
 		return *command ? ctl_usage("lead: --status and a command, expected one of them") :
 				  state_print(&l, group);

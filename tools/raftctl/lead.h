@@ -14,6 +14,7 @@
 
 #include <limits.h>
 #include <net/if.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -29,13 +30,18 @@
  *	runs here, 0 if there is none
  * @lease_ms: the longest lease that counts: others wait as if each were so long
  * @lost: the right ended before the command, which was killed or not even started
+ * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
+ *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
+ * @fence: token with which the fence was armed last, 0 without --fence
  */
 struct lead_right {
 	uint64_t term;
 	uint64_t until;
 	uint64_t line;
 	uint32_t lease_ms;
-	bool lost;
+	atomic_bool lost;
+	atomic_bool adding;
+	atomic_ullong fence;
 };
 
 /**
@@ -83,6 +89,7 @@ struct lead_log {
  * @snap: the group when it was last looked at
  * @stop_ms: within so long after the end of the right the service is gone
  * @end_signal: the signal that asks the command to end
+ * @fence: the kernel restarts the machine if the service does not stop in time
  * @boot: this boot of the machine
  * @lock: file that only one keeper of this node has locked
  * @cgroup: folder of the control group in which the service runs
@@ -100,6 +107,7 @@ struct lead {
 	struct ctl_snapshot snap;
 	uint32_t stop_ms;
 	int end_signal;
+	bool fence;
 	char boot[40];
 	int lock;
 	char cgroup[PATH_MAX];
@@ -136,7 +144,12 @@ void lead_cgroup_end(struct lead *l);
 int lead_address_parse(struct lead *l, const char *text);
 int lead_address_add(struct lead *l);
 void lead_address_renew(struct lead *l);
-void lead_address_remove(struct lead *l);
+bool lead_address_remove(struct lead *l);
+
+/* lead_fence.c */
+int lead_fence_open(struct lead *l);
+int lead_fence_arm(struct lead *l, uint64_t token);
+void lead_fence_disarm(struct lead *l, uint64_t token);
 
 /* lead_log.c */
 int lead_log_open(struct lead *l, const char *group);

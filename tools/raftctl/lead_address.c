@@ -244,7 +244,12 @@ int lead_address_add(struct lead *l)
 	int ret;
 
 	for (a = l->addresses; a < l->addresses + l->n_addresses; a++) {
-		ret = address_request(a, RTM_NEWADDR);
+		l->right->adding = true;
+		ret = l->right->lost ? -ESTALE : address_request(a, RTM_NEWADDR);
+		l->right->adding = false;
+		/* The command is killed, or does not start. */
+		if (ret == -ESTALE)
+			break;
 		if (ret) {
 			lead_tell(l, "an address cannot be added to %s: %s", a->interface,
 				  strerror(-ret));
@@ -275,16 +280,22 @@ void lead_address_renew(struct lead *l)
 /**
  * lead_address_remove() - have none of the addresses here
  * @l: the service
+ *
+ * Return: false if one may still be there, which has been said.
  */
-void lead_address_remove(struct lead *l)
+bool lead_address_remove(struct lead *l)
 {
 	const struct lead_address *a;
+	bool gone = true;
 	int ret;
 
 	for (a = l->addresses; a < l->addresses + l->n_addresses; a++) {
 		ret = address_request(a, RTM_DELADDR);
-		if (ret && ret != -EADDRNOTAVAIL && ret != -ENODEV)
-			lead_tell(l, "an address cannot be removed from %s: %s", a->interface,
-				  strerror(-ret));
+		if (!ret || ret == -EADDRNOTAVAIL || ret == -ENODEV)
+			continue;
+		lead_tell(l, "an address cannot be removed from %s: %s", a->interface,
+			  strerror(-ret));
+		gone = false;
 	}
+	return gone;
 }

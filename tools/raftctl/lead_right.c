@@ -9,6 +9,7 @@
  *	a quarter	the keeper asks the command to end; at once if another node leads
  *	half		keeper and guard kill all its processes
  *	the rest	is for the kernel, to end them
+ *	the end		with --fence the kernel restarts the machine if something is left
  *
  * The guard is a process of its own, which starts with the keeper.  It has its memory locked and
  * runs before ordinary processes, so that it works where the keeper is stopped, starved or
@@ -107,12 +108,18 @@ bool lead_look(struct lead *l)
  */
 void lead_enforce(struct lead *l)
 {
+	/* Read first: the keeper may make a new claim while the guard is here. */
+	uint64_t fence = l->right->fence;
+	bool adding;
+
 	if (!l->right->term ||
 	    lead_clock() <= l->right->until + l->stop_ms / 2 * RAFT_NS_PER_MS)
 		return;
 	l->right->lost = true;
+	adding = l->right->adding;
 	lead_cgroup_kill(l);
-	lead_address_remove(l);
+	if (lead_address_remove(l) && !adding && lead_cgroup_empty(l))
+		lead_fence_disarm(l, fence);
 }
 
 /**
@@ -122,7 +129,8 @@ void lead_enforce(struct lead *l)
 void lead_end(struct lead *l)
 {
 	lead_cgroup_end(l);
-	lead_address_remove(l);
+	if (lead_address_remove(l))
+		lead_fence_disarm(l, l->right->fence);
 	l->right->term = 0;
 }
 

@@ -96,6 +96,8 @@ static const struct ctl_command commands[] = {
 	  "--stop T            the time to stop it where the lead is lost, default\n"
 	  "                    5s; the same on all nodes\n"
 	  "--signal NAME       what asks the command to end, default TERM\n"
+	  "--fence             restart this machine if the command cannot be stopped\n"
+	  "--cleanup           run nothing, end what a killed raftctl lead has left\n"
 	  "--status            run nothing, print which node has it\n" },
 	{ "set", ctl_set, "[NAME] KEY=VALUE...",
 	  "change settings of this node while it runs, keys of raft.conf(5)",

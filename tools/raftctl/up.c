@@ -491,6 +491,18 @@ int ctl_up(int argc, char **argv)
 	return opt.all ? all_up(node, &opt) : file_up(argv[optind], node, &opt);
 }
 
+static bool is_fenced(const char *group)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+	bool armed;
+
+	if (fd < 0)
+		return false;
+	armed = !raft_ioc_attach(fd, group) && raft_ioc_fence_token(fd);
+	close(fd);
+	return armed;
+}
+
 /* @group may be NULL for the only one; @arg: whether a leader hands over. */
 static int group_stop(const char *group, void *arg)
 {
@@ -500,13 +512,14 @@ static int group_stop(const char *group, void *arg)
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
-	if (*transfer)
+	/* A stop that the kernel refuses must not move the service. */
+	if (*transfer && !is_fenced(group))
 		ctl_hand_over(group);
 	ret = raft_ioc_stop(fd, group);
 	close(fd);
 	if (!ret)
 		return CTL_OK;
-	return ctl_fail(group ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
+	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
 }
 
 enum { OPT_NO_TRANSFER = 256 };

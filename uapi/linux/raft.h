@@ -27,7 +27,8 @@
  * EBUSY         the log or a snapshot file is in use; this file later
  *               speaks to another group; a request like this
  *               one is under way; (SNAPSHOT) the leader sends
- *               one, or the one before the last is still open
+ *               one, or the one before the last is still open;
+ *               (STOP, FENCE) the fence is armed
  * ECANCELED     the group stopped: the outcome is UNKNOWN       look first
  * EEXIST        a group of this name or id exists here;         no
  *               (SNAPSHOT) there is one that reaches as far
@@ -64,13 +65,15 @@
  *               cipher that keys need
  * EPERM         the caller lacks CAP_NET_ADMIN, to start and    no
  *               stop also CAP_SYS_ADMIN; (SNAPSHOT, APPLIED) or
- *               is not in the group of users @state_gid
+ *               is not in the group of users @state_gid;
+ *               (FENCE) see struct raft_ioc_fence
  * EPIPE         the next entries were dropped: a snapshot comes read again
  * EPROTO        the log or a snapshot has another version       no
  * ESTALE        the log belongs to another group or node, or    no
  *               (JOIN) to a member that was removed; a snapshot
  *               file belongs to another log; (read(2) of a
- *               snapshot) another one has replaced it
+ *               snapshot) another one has replaced it; (FENCE)
+ *               this node has no lease in that term
  * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     look first
  *
  * A proposal with any other error than those marked UNKNOWN was not applied, and never
@@ -173,6 +176,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_SNAPSHOT	0x100	/* RAFT_IOC_SNAPSHOT */
 #define RAFT_FEATURE_BATCH	0x200	/* RAFT_IOC_PROPOSE_BATCH */
 #define RAFT_FEATURE_KEYS	0x400	/* RAFT_SET_KEYS, struct raft_ioc_key */
+#define RAFT_FEATURE_FENCE	0x800	/* RAFT_IOC_FENCE */
 
 /*
  * A member without flags is a voter.  While one has RAFT_MEMBER_OLD two
@@ -611,6 +615,37 @@ struct raft_ioc_transfer {
 	__u32 timeout_ms;
 	__u32 outcome;
 	__u32 leader;
+};
+
+#define RAFT_FENCE_ARM		0x1
+#define RAFT_FENCE_DISARM	0x2
+#define RAFT_FENCE_STOP_MS_MIN	1000
+
+/**
+ * struct raft_ioc_fence - RAFT_IOC_FENCE: restart the machine if a service outlives the lead
+ * @size: sizeof this structure
+ * @flags: RAFT_FENCE_ARM, RAFT_FENCE_DISARM, or 0 to ask for @token
+ * @token: ARM: any number but 0.  DISARM: the same number, or 0 for any; a fence with another
+ *	token stays armed.  Without flags: that of the armed fence, or 0 (out)
+ * @term: ARM: the term in which this node leads.  Else 0
+ * @lease_ms: ARM: a lease that this node gives up early counts at most so long after that.
+ *	Usually the election timeout.  Else 0
+ * @stop_ms: ARM: the time to stop the service, at least RAFT_FENCE_STOP_MS_MIN.  Else 0
+ *
+ * Since version 5.  If the fence is still armed @stop_ms after the end of the last lease of
+ * @term, THE KERNEL PANICS and the machine restarts.  Closing the file does not disarm it.
+ * While it is armed the group cannot be stopped, and the machine does not suspend.
+ *
+ * Both flags need CAP_NET_ADMIN, CAP_SYS_BOOT, /dev/raft opened for writing, and a group of
+ * the first network namespace.
+ */
+struct raft_ioc_fence {
+	__u32 size;
+	__u32 flags;
+	__u64 token;
+	__u64 term;
+	__u32 lease_ms;
+	__u32 stop_ms;
 };
 
 #define RAFT_JOIN_LEARNER	0x1	/* and stay one */
@@ -1074,5 +1109,6 @@ struct raft_ioc_status {
 #define RAFT_IOC_SNAPSHOT	_IOWR(RAFT_IOC_TYPE, 0x0e, struct raft_ioc_snapshot)
 #define RAFT_IOC_SNAPSHOT_OPEN	_IOWR(RAFT_IOC_TYPE, 0x0f, struct raft_ioc_snapshot_open)
 #define RAFT_IOC_PROPOSE_BATCH	_IOW(RAFT_IOC_TYPE, 0x10, struct raft_ioc_propose_batch)
+#define RAFT_IOC_FENCE		_IOWR(RAFT_IOC_TYPE, 0x11, struct raft_ioc_fence)
 
 #endif /* _UAPI_LINUX_RAFT_H */

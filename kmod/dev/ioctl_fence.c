@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ioctl_fence.c - RAFT_IOC_FENCE: a process arms or disarms the fence of a group.
+ *
+ * Checks the arguments and the caller's rights.  group/fence.c does the work.
+ */
+#include <linux/capability.h>
+#include <linux/err.h>
+#include <linux/stddef.h>
+#include <net/net_namespace.h>
+
+#include "group/raft_group.h"
+#include "raft_dev.h"
+
+/* Size in version 5, which brought this call: a smaller one was never valid. */
+#define RAFT_FENCE_V5	offsetofend(struct raft_ioc_fence, stop_ms)
+
+static bool is_valid(const struct raft_ioc_fence *f)
+{
+	if (f->flags == RAFT_FENCE_ARM)
+		return f->token && f->term && f->lease_ms && f->stop_ms >= RAFT_FENCE_STOP_MS_MIN;
+	return !(f->flags & ~RAFT_FENCE_DISARM) && !f->term && !f->lease_ms && !f->stop_ms;
+}
+
+/* A container must not restart its host, and a namespace must not end with an armed fence. */
+static int may_fence(const struct file *file, const struct raft_group *g)
+{
+	return raft_may_admin(file) ?:
+	       net_eq(g->net, &init_net) && capable(CAP_SYS_BOOT) ? 0 : -EPERM;
+}
+
+/**
+ * raft_ioctl_fence() - RAFT_IOC_FENCE
+ * @file: an open /dev/raft
+ * @arg: user pointer to a struct raft_ioc_fence
+ *
+ * Context: process, may sleep.
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_fence(struct file *file, void __user *arg)
+{
+	struct raft_ioc_fence ioc;
+	struct raft_group *g;
+	int err;
+
+	err = raft_args_in(&ioc, sizeof(ioc), RAFT_FENCE_V5, arg);
+	if (err)
+		return err;
+	if (!is_valid(&ioc))
+		return -EINVAL;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	if (!ioc.flags) {
+		ioc.token = raft_fence_token(g);
+		return raft_args_out(arg, &ioc, sizeof(ioc));
+	}
+	err = may_fence(file, g);
+	if (err)
+		return err;
+	if (ioc.flags == RAFT_FENCE_ARM)
+		return raft_fence_arm(g, &ioc);
+	raft_fence_disarm(g, ioc.token);
+	return 0;
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * fence.c - restarts the machine if a leader-only service outlives the lead.
+ *
+ * A process arms the fence before it starts the service, and disarms it when the service is gone.
+ * Meanwhile each publication moves the end of its right along with the lease.  A timer in hard
+ * interrupt context looks at that end.  So the fence needs no thread, no memory and no disk.
+ *
+ * An armed fence keeps its group from stopping, and the group pins the module.
+ */
+#define pr_fmt(fmt) "raft: " fmt
+
+#include <linux/panic.h>
+#include <linux/suspend.h>
+
+#include "compat.h"
+#include "lib/clock.h"
+#include "raft_group.h"
+
+/* Less than any time to stop, so the timer need not be told when the right ends early. */
+#define LOOK_NS		(250 * NSEC_PER_MSEC)
+
+static bool votes_alone(const struct raft_group *g)
+{
+	const struct raft_membership *c = &g->pub.conf;
+	u32 i;
+
+	for (i = 0; i < c->n; i++)
+		if (c->m[i].id != g->params.ioc.node_id &&
+		    (!(c->m[i].flags & RAFT_MEMBER_LEARNER) || c->m[i].flags & RAFT_MEMBER_OLD))
+			return false;
+	return true;
+}
+
+/*
+ * The lease of another term does not count: another node may have led in between.  The only voter
+ * needs no lease, and publishes none while it rests.
+ */
+static u64 lease_end(const struct raft_group *g, u64 term)
+{
+	lockdep_assert_held(&g->pub_lock);
+	if (g->pub.st.role != RAFT_LEADER || g->pub.st.term != term)
+		return 0;
+	return votes_alone(g) ? U64_MAX : g->pub.st.lease_until;
+}
+
+/* panic() stops the other processors first.  emergency_restart() would leave them running. */
+static void __noreturn restart_machine(const struct raft_group *g)
+{
+	if (!panic_timeout)
+		panic_timeout = 1;
+	panic("raft: %s: fenced: node %u has lost the lead, and its service has not stopped\n",
+	      g->params.ioc.name, g->params.ioc.node_id);
+}
+
+static enum hrtimer_restart fence_look(struct hrtimer *timer)
+{
+	struct raft_group *g = container_of(timer, struct raft_group, fence.timer);
+	struct raft_fence *f = &g->fence;
+	u64 late, now = raft_clock_ns();
+
+	raw_spin_lock(&f->lock);
+	late = now - min(now, f->until);
+	raw_spin_unlock(&f->lock);
+	if (late >= f->stop_ns)
+		restart_machine(g);
+	hrtimer_forward_now(timer, ns_to_ktime(min_t(u64, f->stop_ns - late, LOOK_NS)));
+	return HRTIMER_RESTART;
+}
+
+/* A machine that sleeps loses the lead, and would be fenced when it wakes up. */
+static int refuse_sleep(struct notifier_block *nb, unsigned long action, void *unused)
+{
+	struct raft_group *g = container_of(nb, struct raft_group, fence.sleep);
+
+	if (action != PM_SUSPEND_PREPARE && action != PM_HIBERNATION_PREPARE)
+		return NOTIFY_DONE;
+	pr_notice("%s: the machine stays awake while the fence is armed: stop the service first\n",
+		  g->params.ioc.name);
+	return notifier_from_errno(-EBUSY);
+}
+
+/* For a new group, zeroed. */
+void raft_fence_init(struct raft_group *g)
+{
+	struct raft_fence *f = &g->fence;
+
+	mutex_init(&f->mutex);
+	raw_spin_lock_init(&f->lock);
+	hrtimer_setup(&f->timer, fence_look, CLOCK_BOOTTIME, HRTIMER_MODE_REL_HARD);
+	f->sleep.notifier_call = refuse_sleep;
+}
+
+/* After each change of @g->pub, under its lock. */
+void raft_fence_follow(struct raft_group *g)
+{
+	struct raft_fence *f = &g->fence;
+	unsigned long flags;
+	u64 lease, most;
+
+	if (!f->token)
+		return;
+	lease = lease_end(g, f->term);
+	most = raft_clock_ns() + f->lease_ns;
+	raw_spin_lock_irqsave(&f->lock, flags);
+	f->until = max(lease, min(f->until, most));
+	raw_spin_unlock_irqrestore(&f->lock, flags);
+}
+
+/* Under pub_lock, so that no publication is missed between the check and the token. */
+static int take_right(struct raft_group *g, const struct raft_ioc_fence *ioc)
+{
+	struct raft_fence *f = &g->fence;
+
+	if (f->closed)
+		return -ECANCELED;
+	if (f->token)
+		return -EBUSY;
+	f->until = lease_end(g, ioc->term);
+	if (f->until <= raft_clock_ns())
+		return -ESTALE;
+	f->term = ioc->term;
+	f->lease_ns = (u64)ioc->lease_ms * NSEC_PER_MSEC;
+	f->stop_ns = (u64)ioc->stop_ms * NSEC_PER_MSEC;
+	f->token = ioc->token;
+	return 0;
+}
+
+/**
+ * raft_fence_arm - restart the machine unless the fence is disarmed soon after the lead is lost
+ * @g: a group of the first network namespace, which never ends
+ * @ioc: term, token and times, checked
+ *
+ * Context: may sleep.
+ * Return: 0; -EBUSY: it is armed; -ESTALE: this node has no lease in that term; -ECANCELED.
+ */
+int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
+{
+	struct raft_fence *f = &g->fence;
+	int err;
+
+	mutex_lock(&f->mutex);
+	spin_lock(&g->pub_lock);
+	err = take_right(g, ioc);
+	spin_unlock(&g->pub_lock);
+	if (!err) {
+		register_pm_notifier(&f->sleep);
+		hrtimer_start(&f->timer, ns_to_ktime(LOOK_NS), HRTIMER_MODE_REL_HARD);
+	}
+	mutex_unlock(&f->mutex);
+	return err;
+}
+
+/**
+ * raft_fence_disarm - the service is gone
+ * @g: the group
+ * @token: a fence with another token stays armed; 0 for any
+ *
+ * Context: may sleep.
+ */
+void raft_fence_disarm(struct raft_group *g, u64 token)
+{
+	struct raft_fence *f = &g->fence;
+
+	mutex_lock(&f->mutex);
+	if (f->token && (!token || token == f->token)) {
+		hrtimer_cancel(&f->timer);
+		unregister_pm_notifier(&f->sleep);
+		spin_lock(&g->pub_lock);
+		f->token = 0;
+		spin_unlock(&g->pub_lock);
+	}
+	mutex_unlock(&f->mutex);
+}
+
+/**
+ * raft_fence_token - is the fence armed?
+ * @g: the group
+ *
+ * Context: any but interrupts.
+ * Return: the token that it was armed with, or 0.
+ */
+u64 raft_fence_token(struct raft_group *g)
+{
+	u64 token;
+
+	spin_lock(&g->pub_lock);
+	token = g->fence.token;
+	spin_unlock(&g->pub_lock);
+	return token;
+}
+
+/**
+ * raft_fence_close - the group is to stop: refuse to arm its fence from now on
+ * @g: the group
+ *
+ * Context: may sleep.
+ * Return: 0; -EBUSY: the fence is armed, and the group must go on.
+ */
+int raft_fence_close(struct raft_group *g)
+{
+	struct raft_fence *f = &g->fence;
+	bool armed;
+
+	mutex_lock(&f->mutex);
+	armed = f->token;
+	f->closed = !armed;
+	mutex_unlock(&f->mutex);
+	return armed ? -EBUSY : 0;
+}
