@@ -84,6 +84,7 @@ etcd() {
 	local bad=0
 	make -s build/raft-etcd-solo
 	tests/etcd/same.py build/raft-etcd-solo || bad=1
+	tests/etcd/password.py build/raft-etcd-solo || bad=1
 	tests/etcd/connections.py build/raft-etcd-solo || bad=1
 	return $bad
 }
@@ -293,6 +294,7 @@ histories_long() {
 	HISTORY_SECONDS=300 tests/module/history.sh um-debug || bad=1
 	HISTORY_SECONDS=600 tests/module/history-vms.sh 3 || bad=1
 	HISTORY_SECONDS=300 tests/module/history-vms.sh 5 || bad=1
+	HISTORY_SECONDS=600 tests/module/history.sh um t_etcd_history t_etcd_serializable || bad=1
 	HISTORY_SECONDS=${LEAD_SECONDS:-3600} tests/module/history.sh um t_service || bad=1
 	return $bad
 }

@@ -3,7 +3,7 @@
 
 $(B)/raft-etcd-solo: $(ETCD_STORE) $(ETCD_DAEMON) tests/etcd/solo_log.c tools/lib/util.c $(ETCD_HDR)
 	@mkdir -p $(@D)
-	$(CC) $(HOSTFLAGS) -Werror $(CPPFLAGS) -Itools/etcd $(SAN) -o $@ $(filter %.c,$^) -lnghttp2
+	$(CC) $(HOSTFLAGS) -Werror $(CPPFLAGS) -Itools/etcd $(SAN) -o $@ $(filter %.c,$^) $(ETCD_LIBS)
 
 unit-tests: $(B)/unit/etcd_test
 $(B)/unit/etcd_test: tests/etcd/etcd_test.c $(ETCD_STORE) $(ETCD_HDR) tests/unit/tap.h
@@ -22,4 +22,4 @@ $(B)/fuzz/grpc_fuzz: tools/fuzz/grpc_fuzz.c $(ETCD_STORE) $(filter-out %/client.
 		tests/etcd/solo_log.c $(ETCD_HDR)
 	@mkdir -p $(@D)
 	clang $(HOSTFLAGS) -Werror $(CPPFLAGS) -Itools/etcd -O1 -fsanitize=fuzzer,address,undefined \
-		-fno-sanitize-recover=all -o $@ $(filter %.c,$^) -lnghttp2
+		-fno-sanitize-recover=all -o $@ $(filter %.c,$^) $(ETCD_LIBS)

@@ -19,12 +19,13 @@ class Client:
 
     def __init__(self, host: str, port: int) -> None:
         self.address = (host, port)
+        self.headers: dict[str, str] = {}
 
     def request(self, path: str, body: Json | str | None = None, method: str = "POST") -> tuple[int, Any]:
         """One request on a connection of its own: the status, and what was answered."""
         http_client = http.client.HTTPConnection(*self.address, timeout=600)
         text = body if isinstance(body, str) else json.dumps(body or {})
-        http_client.request(method, path, text if method == "POST" else None)
+        http_client.request(method, path, text if method == "POST" else None, self.headers)
         answer = http_client.getresponse()
         data = answer.read().decode()
         http_client.close()

@@ -26,6 +26,7 @@ PACKAGES, RAFT_ETCD = sys.argv[1:3]
 APART = sys.argv[3:] == ["nodes"]
 BIN = f"{PACKAGES}/usr/lib/postgresql/15/bin"
 PATIENCE = 1500
+PASSWORD = "only-for-this-test"
 # PostgreSQL refuses to run as root.
 NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 ENVIRONMENT = {**os.environ, "LANG": "C.UTF-8", "PYTHONPATH": f"{PACKAGES}/usr/lib/python3/dist-packages",
@@ -51,7 +52,7 @@ class Node:
         rest, here = f"{self.address}:{self.rest}", f"{self.address}:{self.port}"
         return {
             "scope": "demo", "name": self.name, "restapi": {"listen": rest, "connect_address": rest},
-            "etcd3": {"host": f"127.0.0.1:{self.etcd_port}"},
+            "etcd3": {"host": f"127.0.0.1:{self.etcd_port}", "username": "root", "password": PASSWORD},
             "bootstrap": {
                 "dcs": {"ttl": 20, "loop_wait": 5, "retry_timeout": 5, "postgresql": {"use_pg_rewind": True}},
                 "initdb": [{"encoding": "UTF8"}, {"wal-segsize": "1"}, "data-checksums", "no-sync"], "pg_hba": TRUST},
@@ -63,9 +64,13 @@ class Node:
                                "jit": "off", "min_wal_size": "2MB", "max_wal_size": "16MB"}}}
 
     def etcd_start(self) -> None:
-        """raft-etcd as it is by default, but for its port."""
+        """raft-etcd as it is by default, but for its port and a password."""
+        file = self.dir / "password"
+        file.touch(0o600)
+        file.write_text(f"root:{PASSWORD}\n", encoding="utf-8")
         with open(self.dir / "etcd.log", "ab") as log:
-            self.etcd = subprocess.Popen([*self.inside, RAFT_ETCD, "--listen", f"127.0.0.1:{self.etcd_port}"], stderr=log)
+            self.etcd = subprocess.Popen([*self.inside, RAFT_ETCD, "--listen", f"127.0.0.1:{self.etcd_port}",
+                                          "--password-file", str(file)], stderr=log)
 
     def patroni_start(self) -> None:
         """Patroni, which starts PostgreSQL."""

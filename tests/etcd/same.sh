@@ -13,3 +13,4 @@ etcd=$(unpack_etcd)/etcd
 [ "${1:-}" != --record ] || exec tests/etcd/same.py --record "$etcd"
 make -s build/raft-etcd-solo
 tests/etcd/same.py build/raft-etcd-solo "$etcd"
+tests/etcd/password.py build/raft-etcd-solo "$etcd"

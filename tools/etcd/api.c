@@ -399,12 +399,6 @@ static void serve_nothing(struct call *c)
 	call_free(c);
 }
 
-static void serve_authenticate(struct call *c)
-{
-	refuse(c, &auth_not_enabled);
-	call_free(c);
-}
-
 /* --- Routes --------------------------------------------------------------- */
 
 #define KV		"/etcdserverpb.KV/"
@@ -431,13 +425,15 @@ static const struct route routes[] = {
 	{ "kv/lease/revoke", "", &lease_request_message, serve_revoke },
 	{ "kv/lease/timetolive", "", &lease_request_message, serve_time_to_live },
 	{ "kv/lease/leases", "", &nothing_message, serve_leases },
-	{ "cluster/member/list", CLUSTER "MemberList", &nothing_message, serve_members },
-	{ "maintenance/status", MAINTENANCE "Status", &nothing_message, serve_status },
+	{ "cluster/member/list", CLUSTER "MemberList", &nothing_message, serve_members,
+	  .is_open = true },
+	{ "maintenance/status", MAINTENANCE "Status", &nothing_message, serve_status,
+	  .is_open = true },
 	{ "", MAINTENANCE "HashKV", &hash_request_message, serve_hash },
 	{ "maintenance/alarm", MAINTENANCE "Alarm", &nothing_message, serve_nothing },
 	{ "maintenance/defragment", MAINTENANCE "Defragment", &nothing_message, serve_nothing },
 	{ "auth/authenticate", "/etcdserverpb.Auth/Authenticate", &credentials_message,
-	  serve_authenticate },
+	  serve_authenticate, .is_open = true },
 	{ "lock/lock", LOCK "Lock", &lock_message, serve_lock, false, true },
 	{ "lock/unlock", LOCK "Unlock", &unlock_message, serve_unlock, false, true },
 	{ "election/campaign", ELECTION "Campaign", &campaign_message, serve_lock, false,
@@ -448,7 +444,7 @@ static const struct route routes[] = {
 	{ "election/observe", ELECTION "Observe", &lock_message, serve_observe, true, true },
 	{ "election/resign", ELECTION "Resign", &resign_message, serve_leadership, false,
 	  true },
-	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health },
+	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health, .is_open = true },
 };
 
 /* What etcd has and this program has not, and what does it instead. */
@@ -458,7 +454,7 @@ static const char *const elsewhere[][3] = {
 	  "raftctl transfer does this" },
 	{ "maintenance/", MAINTENANCE,
 	  "the module keeps log and snapshots; copy keys with a client" },
-	{ "auth/", "/etcdserverpb.Auth/", "there are no users" },
+	{ "auth/", "/etcdserverpb.Auth/", "the only user is that of --password-file" },
 };
 
 /* What @name asks for, or NULL.  gRPC has other names than JSON. */
@@ -486,9 +482,14 @@ const char *route_elsewhere(struct bytes name, bool is_grpc)
 /* A message of a client.  It is answered now or later, once. */
 void api_serve(struct stream *s, struct bytes data)
 {
-	struct call *c = call_new(NULL);
 	const char *wrong;
+	struct call *c;
 
+	if (s->denied && !s->route->is_open) {
+		stream_end(s, s->denied);
+		return;
+	}
+	c = call_new(NULL);
 	/* The client may send more before this is answered. */
 	data = arena_copy(&c->memory, data.data, data.len);
 	wrong = s->client->by->read(&c->memory, s->route->request, data, &c->request);

@@ -34,7 +34,6 @@ const struct failure ttl_too_large = { "etcdserver: too large lease TTL", 11 };
 const struct failure no_space = { "etcdserver: mvcc: database space exceeded", 8 };
 const struct failure no_leader = { "etcdserver: no leader", 14 };
 const struct failure timed_out = { "etcdserver: request timed out", 14 };
-const struct failure auth_not_enabled = { "etcdserver: authentication is not enabled", 9 };
 
 static void command_run(struct store *s, const struct command *c, uint64_t index, struct arena *a,
 			struct outcome *o)

@@ -5,7 +5,8 @@
 ETCD_STORE := $(addprefix tools/etcd/,apply.c json.c key.c lease.c member.c memory.c message.c \
 	proto.c range.c snapshot.c txn.c watch.c)
 ETCD_DAEMON := $(addprefix tools/etcd/,api.c calls.c chores.c client.c grpc.c http.c lock.c \
-	main.c stream.c)
+	main.c password.c stream.c)
+ETCD_LIBS := -lnghttp2 -lsodium
 ETCD_HDR := $(wildcard tools/etcd/*.h tools/lib/*.h) uapi/linux/raft.h
 
 TOOLS += $(B)/raft-etcd
@@ -14,7 +15,7 @@ TOOLS += $(B)/raft-etcd
 $(B)/raft-etcd: $(ETCD_STORE) $(ETCD_DAEMON) tools/etcd/log.c $(ETCD_HDR) $$(RAFTLIB_OBJS)
 	@mkdir -p $(@D)
 	$(CC) $(HOSTFLAGS) $(HOSTFLAGS_EXTRA) $(CPPFLAGS) -O2 $(LDFLAGS) -pthread -o $@ $(filter %.c %.o,$^) \
-		-lnghttp2
+		$(ETCD_LIBS)
 
 # Not a part of "make install": not every group has keys.
 .PHONY: etcd-install

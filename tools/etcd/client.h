@@ -74,6 +74,7 @@ struct client {
 /**
  * struct stream - a request of a client, and where its answers go
  * @route: what it asks for; NULL while that is not known
+ * @denied: why its token is refused, or NULL
  * @calls: those that wait for the log
  * @watches: what it follows
  * @place: what it waits for in the row for a lock
@@ -92,6 +93,7 @@ struct stream {
 	TAILQ_ENTRY(stream) next;
 	struct client *client;
 	const struct route *route;
+	const struct failure *denied;
 	struct stream_calls calls;
 	struct watch_list watches;
 	struct place *place;

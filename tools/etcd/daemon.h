@@ -2,12 +2,13 @@
 /*
  * daemon.h - the parts of the daemon around the store, which share one thread.
  *
- *   main.c    options, and the loop that gives each part its turn
- *   client.h  clients, and how they speak
- *   api.c     from a request to its answer
- *   lock.c    locks and elections
- *   calls.c   requests that wait for the log
- *   chores.c  what the daemon proposes by itself
+ *   main.c      options, and the loop that gives each part its turn
+ *   client.h    clients, and how they speak
+ *   api.c       from a request to its answer
+ *   lock.c      locks and elections
+ *   password.c  which clients may use the keys
+ *   calls.c     requests that wait for the log
+ *   chores.c    what the daemon proposes by itself
  */
 #ifndef _RAFT_ETCD_DAEMON_H
 #define _RAFT_ETCD_DAEMON_H
@@ -25,12 +26,13 @@
  * @method: its name by gRPC
  * @has_many: it may have several requests, and several answers to each
  * @has_no_codes: all its failures have the code 2, as in etcd
+ * @is_open: it needs no password: clients ask for it before they have a token
  */
 struct route {
 	const char *path, *method;
 	const struct message *request;
 	void (*serve)(struct call *c);
-	bool has_many, has_no_codes;
+	bool has_many, has_no_codes, is_open;
 };
 
 /**
@@ -97,6 +99,11 @@ const char *route_elsewhere(struct bytes name, bool is_grpc);
 void api_serve(struct stream *s, struct bytes data);
 void api_write(struct call *c);
 int64_t lease_draw(void);
+
+/* password.c */
+void password_read(const char *path);
+const struct failure *password_check(struct bytes shown);
+void serve_authenticate(struct call *c);
 
 /* lock.c */
 void serve_lock(struct call *c);

@@ -195,6 +195,9 @@ static int grpc_header(nghttp2_session *session, const nghttp2_frame *frame, con
 		s->until = etcd.now + timeout_read(v);
 	else if (!bytes_compare(n, bytes_of("grpc-encoding")))
 		s->encoding = arena_print(&s->memory, "%.*s", (int)v.len, v.data);
+	else if (!bytes_compare(n, bytes_of("token")) ||
+		 !bytes_compare(n, bytes_of("authorization")))
+		s->denied = password_check(v);
 	else if (!bytes_compare(n, bytes_of("hasleader")))
 		s->needs_leader = !bytes_compare(v, bytes_of("true"));
 	return 0;

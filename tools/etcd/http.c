@@ -4,8 +4,8 @@
  *
  * Runs in the thread of the daemon.  Must never trust what it reads.
  *
- * Whoever reaches the port may write, as with etcd.  But a web page must not: so a request of
- * a browser is refused, and one for a host name that is not this machine's.
+ * Without a password any client may write, as with etcd.  But a web page must not: so a request
+ * of a browser is refused, and one for a host name that is not this machine's.
  */
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -17,7 +17,7 @@
 #define HEAD_MAX	65536
 
 struct request {
-	struct bytes method, path, host;
+	struct bytes method, path, host, token;
 	size_t body;
 	bool has_length, expects, closes, is_browser;
 };
@@ -29,7 +29,7 @@ static int status_of(int code)
 {
 	static const short status[] = {
 		[2] = 500, [3] = 400, [5] = 404, [8] = 429, [9] = 412, [11] = 400, [12] = 501,
-		[14] = 503,
+		[14] = 503, [16] = 401,
 	};
 
 	return status[code];
@@ -40,6 +40,8 @@ static const char *reason(int status)
 	switch (status) {
 	case 200:
 		return "OK";
+	case 401:
+		return "Unauthorized";
 	case 404:
 		return "Not Found";
 	case 503:
@@ -186,6 +188,8 @@ static const char *head_read(struct bytes head, struct request *r)
 			line.len--;
 		if (text_is(name, "Host"))
 			r->host = line;
+		else if (text_is(name, "Authorization"))
+			r->token = line;
 		else if (text_is(name, "Origin"))
 			r->is_browser = true;
 		else if (text_is(name, "Expect"))
@@ -268,6 +272,7 @@ static void request_serve(struct client *c, const struct request *r, struct byte
 	if (route && is(r->method, "POST")) {
 		s = stream_new(c);
 		s->route = route;
+		s->denied = password_check(r->token);
 		s->is_whole = true;
 		api_serve(s, body);
 	} else if (route) {

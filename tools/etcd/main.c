@@ -35,6 +35,8 @@ static const char usage[] =
 	"  -n, --name NAME        of this member; default the name of the machine\n"
 	"  -m, --memory SIZE      for keys and their history; default 256M, the least of all\n"
 	"                         members counts\n"
+	"  -p, --password-file FILE\n"
+	"                         clients need the NAME:PASSWORD in it; the same on all members\n"
 	"  -u, --user NAME        runs as this user once /dev/raft is open\n"
 	"  -h, --help\n"
 	"  -V, --version\n";
@@ -45,13 +47,14 @@ static const struct option options[] = {
 	{ "advertise", required_argument, NULL, 'a' },
 	{ "name", required_argument, NULL, 'n' },
 	{ "memory", required_argument, NULL, 'm' },
+	{ "password-file", required_argument, NULL, 'p' },
 	{ "user", required_argument, NULL, 'u' },
 	{ "help", no_argument, NULL, 'h' },
 	{ "version", no_argument, NULL, 'V' },
 	{}
 };
 
-static const char *group, *listen_at = "127.0.0.1:2379";
+static const char *group, *password_file, *listen_at = "127.0.0.1:2379";
 static const struct passwd *user;
 static int epoll_fd;
 
@@ -84,7 +87,7 @@ static void options_read(int argc, char **argv)
 	gethostname(machine, sizeof(machine) - 1);
 	etcd.self.name = bytes_of(machine);
 	etcd.self.memory = MEMORY_DEFAULT;
-	while ((c = getopt_long(argc, argv, "g:l:a:n:m:u:hV", options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "g:l:a:n:m:p:u:hV", options, NULL)) != -1) {
 		switch (c) {
 		case 'g':
 			group = optarg;
@@ -103,6 +106,9 @@ static void options_read(int argc, char **argv)
 			break;
 		case 'm':
 			etcd.self.memory = memory_parse(optarg);
+			break;
+		case 'p':
+			password_file = optarg;
 			break;
 		case 'u':
 			user = getpwnam(optarg);
@@ -168,10 +174,12 @@ int main(int argc, char **argv)
 	if (epoll_fd < 0)
 		err(1, "epoll");
 	log_open(group, &calls_log, epoll_fd);
+	log_status(&etcd.log);
+	if (password_file)
+		password_read(password_file);
 	if (user && (initgroups(user->pw_name, user->pw_gid) || setgid(user->pw_gid) ||
 		     setuid(user->pw_uid)))
 		err(1, "become %s", user->pw_name);
-	log_status(&etcd.log);
 	etcd.self.id = etcd.log.node;
 	start();
 	for (;;) {

@@ -309,6 +309,13 @@ FIELDS(credentials) = {
 
 TABLE(credentials, credentials);
 
+FIELDS(token_answer) = {
+	HEADER(token_answer),
+	{ FIELD(token_answer, 2, TEXT, token) },
+};
+
+TABLE(token_answer, token_answer);
+
 FIELDS(empty_answer) = {
 	HEADER(empty_answer),
 };

@@ -211,6 +211,11 @@ struct credentials {
 	struct bytes name, password;
 };
 
+struct token_answer {
+	struct header *header;
+	struct bytes token;
+};
+
 /* Answers that have a header and nothing else. */
 struct empty_answer {
 	struct header *header;
@@ -296,7 +301,8 @@ extern const struct message header_message, key_value_message, range_message,
 	status_answer_message, credentials_message, empty_answer_message, lock_message,
 	unlock_message, lock_answer_message, leader_key_message, campaign_message,
 	campaign_answer_message, proclaim_message, resign_message, leader_answer_message,
-	health_answer_message, nothing_message, lease_end_message, command_message, saved_message;
+	health_answer_message, nothing_message, lease_end_message, command_message, saved_message,
+	token_answer_message;
 
 const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out);
 void json_write(struct buffer *b, const struct message *m, const void *from);

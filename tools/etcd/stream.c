@@ -21,6 +21,7 @@ struct stream *stream_new(struct client *c)
 
 	s->client = c;
 	s->out = &c->out;
+	s->denied = password_check((struct bytes){});
 	LIST_INIT(&s->calls);
 	TAILQ_INIT(&s->watches);
 	TAILQ_INSERT_TAIL(&c->streams, s, next);
