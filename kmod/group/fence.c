@@ -44,7 +44,7 @@ static u64 lease_end(const struct raft_group *g, u64 term)
 	return votes_alone(g) ? U64_MAX : g->pub.st.lease_until;
 }
 
-/* panic() stops the other processors first.  emergency_restart() would leave them running. */
+/* panic() stops the other processors.  emergency_restart() would leave them running. */
 static void __noreturn restart_machine(const struct raft_group *g)
 {
 	if (!panic_timeout)

@@ -580,5 +580,5 @@ int ctl_lead(int argc, char **argv)
 		ctl_warn("%s: there is no such command", *command);
 		return NOT_FOUND;
 	}
-	return keeper_run(&l, group, command);
+	return lead_address_check(&l) ?: keeper_run(&l, group, command);
 }

@@ -142,6 +142,7 @@ void lead_cgroup_end(struct lead *l);
 
 /* lead_address.c */
 int lead_address_parse(struct lead *l, const char *text);
+int lead_address_check(const struct lead *l);
 int lead_address_add(struct lead *l);
 void lead_address_renew(struct lead *l);
 bool lead_address_remove(struct lead *l);

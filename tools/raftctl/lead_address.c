@@ -65,7 +65,7 @@ int lead_address_parse(struct lead *l, const char *text)
 	    raft_u64_parse(len, &prefix) || !prefix || prefix > 8 * addr_size(a))
 		return ctl_usage("--address is \"%s\", expected one such as 192.0.2.10/24%%eth0",
 				 text);
-	if (strlen(percent + 1) >= sizeof(a->interface) || !if_nametoindex(percent + 1))
+	if (strlen(percent + 1) >= sizeof(a->interface))
 		return ctl_usage("--address is \"%s\", but there is no interface \"%s\" here", text,
 				 percent + 1);
 	a->prefix = prefix;
@@ -231,6 +231,23 @@ static void address_announce(const struct lead_address *a)
 }
 
 /* --- for the service --- */
+
+/**
+ * lead_address_check() - are the interfaces there?  Only a keeper needs them, --cleanup does not
+ * @l: the service
+ *
+ * Return: CTL_OK, or CTL_USAGE, which has been said.
+ */
+int lead_address_check(const struct lead *l)
+{
+	const struct lead_address *a;
+
+	for (a = l->addresses; a < l->addresses + l->n_addresses; a++)
+		if (!if_nametoindex(a->interface))
+			return ctl_usage("--address: there is no interface \"%s\" here",
+					 a->interface);
+	return CTL_OK;
+}
 
 /**
  * lead_address_add() - have the addresses here, before the command starts

@@ -131,6 +131,8 @@ void lead_end(struct lead *l)
 	lead_cgroup_end(l);
 	if (lead_address_remove(l))
 		lead_fence_disarm(l, l->right->fence);
+	else
+		l->right->line = 0;	/* no release: the next node must wait */
 	l->right->term = 0;
 }
 
