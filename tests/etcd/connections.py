@@ -127,7 +127,8 @@ def grpc_calls(client: GrpcClient) -> None:
     answer = client.request("kv/put", {"key": b64("large"), "value": b64("x" * 1048576)})
     ok(answer[1]["code"] == 3, "gRPC: a value that is too large for the log")
     answer = client.request("kv/range", {"key": b64("big"), "range_end": b64("bih")}, timeout=0.0001)
-    ok(answer[1]["code"] == 4, "gRPC: a client that has no time")
+    # Client and server both watch the deadline, and either may be the first to say so.
+    ok(answer[1]["code"] == 4 or answer[1]["error"] == "etcdserver: request timed out", "gRPC: a client that has no time")
 
 
 def grpc_watches(client: GrpcClient) -> None:

@@ -134,6 +134,10 @@ static void void_writes(void)
 	apply_in(2, 2, 13001, put("a", "3", 0));
 	ok(!o.is_void && has("a", "3") && s.clock == 20000,
 	   "one that is less late counts, and moves no clock");
+	apply_in(2, 2, 3600000, (struct command){ .op = put("a", "old", 0).op, .idle = 3599000 });
+	ok(o.is_void && has("a", "3"), "a late one is void though its proposer's clock is ahead");
+	apply_in(2, 2, 7200000, (struct command){ .op = put("a", "4", 0).op, .idle = 3600000 });
+	ok(!o.is_void && has("a", "4"), "the first one after an hour of rest counts");
 }
 
 static void foreign_records(void)

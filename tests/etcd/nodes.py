@@ -124,19 +124,22 @@ def late_write() -> None:
     node is back, under the same leader, the old value does not come over the newer one."""
     for node in NODES:
         node.raftctl("set", "-g", "demo", "ElectionTimeout=300s", "Heartbeat=100ms")
-    cut = OTHERS[0]
     FIRST.put("late", "first")
+    leader = NODES[int(FIRST.raftctl("show", "demo", "leader")) - 1]
+    cut = next(node for node in NODES if node is not leader)
     time.sleep(1)  # for the daemon to see the setting
     cut.link("down")
     old = f'{{"key":"{b64("late")}","value":"{b64("old")}"}}'
     answer = subprocess.run([*cut.inside, "curl", "-s", "-d", old, f"http://10.77.0.{cut.number}:2379/v3/kv/put"],
                             capture_output=True, text=True, check=False).stdout
     expect("request timed out" in answer, True, f"the answer of a node that is cut off, {answer}")
-    time.sleep(5)
-    FIRST.put("late", "newer")
+    # A daemon that starts now does not know how much time has passed.
+    leader.stop()
+    leader.start()
+    leader.put("late", "newer")
     cut.link("up")
     cut.put("back", "1")  # comes after what the node had kept
-    expect(FIRST.get("late"), "newer", "the value that was written last")
+    expect(leader.get("late"), "newer", "the value that was written last")
 
 
 def snapshots() -> None:

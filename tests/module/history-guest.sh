@@ -3,7 +3,7 @@
 # history-guest.sh [FUNC...] - runs in the guest of history.sh: clients of all nodes of a
 # group (history.c) while a nemesis works on the nodes, all in namespaces of this machine;
 # build/lincheck judges what the clients saw. Instead of clients, t_service has a service of
-# raftctl lead, whose judge is in service.sh. TAP on stdout.
+# raftctl lead, whose judge is in service.sh. t_etcd_* have clients of raft-etcd. TAP on stdout.
 #
 #   HISTORY_SECONDS of trouble in each history      SEED of the nemesis and the clients
 #   TROUBLES of these kinds only, as "cut pause"
@@ -232,7 +232,7 @@ replace_on() {
 	order member remove "$1" || return 0
 	note "node $1 is removed, and its log"
 	down "$1"
-	rm -f "$RAFT_DIR/g.$1.log"
+	rm -f "$RAFT_DIR/g.$1".{log,snap.?}
 	blank "$1"
 	up "$1"
 }
@@ -406,6 +406,82 @@ t_barrier() {
 	judge 0
 }
 t "a leader that is cut off: its readers wait, linearizable" t_barrier
+tell
+
+# --- Clients of raft-etcd ----------------------------------------------------
+
+# daemon_stays I PID: raft-etcd at node I starts again whenever it ends, while PID lives.
+daemon_stays() {
+	while kill -0 "$2" 2>/dev/null; do
+		ns "$1" "$RAFT_TOOLS/raft-etcd" --name "n$1" 2>>"$LAB_OUT/daemon.$1" || :
+		sleep 0.3
+	done
+}
+signal_daemon() { pkill "-$1" -f "raft-etcd --name n$2" || :; }
+
+daemon_killed_on() { signal_daemon KILL "$1"; }
+daemon_killed_off() { :; }
+
+daemon_stopped_on() { signal_daemon STOP "$1"; }
+daemon_stopped_off() { signal_daemon CONT "$1"; }
+
+# etcd_clients_start [serializable]: with a daemon at each node.
+etcd_clients_start() {
+	local i me=$BASHPID
+	for i in $nodes_all; do daemon_stays "$i" "$me" & done
+	HISTORY=$LAB_OUT/etcd-$count.history
+	/usr/bin/python3 -B "$TOP/tests/etcd/history.py" "$n" "$SEED" "$HISTORY" "$@" 2>"$TMP/clients" &
+	CLIENTS=$!
+	# After a failure they would write into the group of the next test.
+	trap 'kill -KILL "$CLIENTS" 2>/dev/null || :' EXIT
+	until_true test -s "$HISTORY" || fail "no clients: $(cat "$TMP/clients")"
+	more_ops 3 "$leader" '[0-9]+ [0-9]/write'
+}
+
+t_etcd_history() {
+	LOG_SIZE=2M
+	kinds_are "$ALL daemon_killed daemon_killed daemon_stopped daemon_stopped"
+	start 4 1
+	etcd_clients_start
+	storm kill -0 "$CLIENTS"
+	for i in $nodes_all; do more_ops 1 "$i" '[0-9]+ [0-9]/write'; done
+	clients_end
+	worked
+	echo "$steps troubles, $(raft_get g 1 applied) entries, the last snapshot at $(raft_get g 1 snapshot)" >"$TMP/told"
+	judge 0 100
+}
+long "raft-etcd: 4 nodes in trouble, linearizable, and all watches hear the same" t_etcd_history 4
+tell
+
+t_etcd_serializable() {
+	start 3 0
+	etcd_clients_start serializable
+	cut_on "$leader"
+	more_ops 5 $((leader % 3 + 1)) '[0-9]+ 0/write'
+	more_ops 2 "$leader" '[0-9]+ 0/read'
+	cut_off "$leader"
+	clients_end
+	judge 1
+}
+long "raft-etcd: serializable reads at a node that is cut off are rejected" t_etcd_serializable
+tell
+
+# The module takes a write after the daemon's call would have timed out.
+t_etcd_once() {
+	local round
+	start 1 0
+	ctl 1 set g ProposeTimeout=100ms
+	etcd_clients_start
+	for ((round = 0; round < 6; round++)); do
+		pause_on 1
+		nap 600
+		pause_off 1
+		more_ops 2 1 '[0-9]+ [0-9]/write'
+	done
+	clients_end
+	judge 0 1
+}
+t "raft-etcd: a write happens once though the module's thread stands still" t_etcd_once 1
 tell
 
 # --- A service of raftctl lead -----------------------------------------------

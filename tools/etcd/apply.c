@@ -60,6 +60,17 @@ static void command_run(struct store *s, const struct command *c, uint64_t index
 		lease_expire(s, c->expire.at[i]);
 }
 
+/*
+ * The clock that the proposer had seen in the log counts, not its own.  That runs on while the
+ * group rests, and may be far ahead of the clock of a daemon that started meanwhile.
+ */
+static bool is_late(const struct store *s, const struct command *c)
+{
+	int64_t seen;
+
+	return __builtin_sub_overflow(c->time, c->idle, &seen) || seen < s->clock - STORE_LATE;
+}
+
 /* Applies a record.  One that is none of ours changes nothing. */
 void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o)
 {
@@ -74,11 +85,9 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 		       (struct bytes){ r->data.data + mark, r->data.len - mark });
 	if (!c)
 		return;
+	o->is_void = c->term < r->term || is_late(s, c);
 	if (c->time > s->clock)
 		s->clock = c->time;
-	if (c->term < r->term || c->time < s->clock - STORE_LATE) {
-		o->is_void = true;
-		return;
-	}
-	command_run(s, c, r->index, a, o);
+	if (!o->is_void)
+		command_run(s, c, r->index, a, o);
 }

@@ -129,6 +129,16 @@ static void clock_learn(void)
 		ahead = etcd.store.clock - etcd.now;
 }
 
+/*
+ * Before the first client.  This daemon cannot know how long the group has rested.  So it assumes
+ * that it was long, and its first write makes older commands void.
+ */
+void calls_begin(void)
+{
+	clock_learn();
+	ahead += STORE_LATE + 1;
+}
+
 static void record_apply(const struct record *r, uint64_t serial)
 {
 	const struct outcome late = { .failure = &timed_out };
@@ -225,6 +235,7 @@ static bool ready_propose(void)
 			break;
 		c->command.term = etcd.store.term;
 		c->command.time = ahead + etcd.now;
+		c->command.idle = c->command.time - etcd.store.clock;
 		buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
 		proto_write(&b, &command_message, &c->command);
 		ends[n++] = b.end;

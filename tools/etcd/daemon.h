@@ -87,6 +87,7 @@ void call_read(struct call *c);
 void call_renew(struct call *c);
 void call_leave(struct call *c);
 void call_free(struct call *c);
+void calls_begin(void);
 void calls_turn(void);
 int calls_patience(void);
 

@@ -40,6 +40,9 @@ static void status_get(struct raft_ioc_status *st, struct raft_ioc_peer *peers)
 		errx(1, "the group does not answer: %s", strerror(-error));
 	if (st->failed)
 		errx(1, "the group %s has failed, see the kernel log", st->name);
+	/* Its proposals are numbered anew, and those that wait here are never decided. */
+	if (st->incarnation != own_boot)
+		errx(1, "this node of %s goes on as a later boot: start again", st->name);
 }
 
 /* Each byte asks, and each number answers. */
@@ -280,7 +283,8 @@ size_t log_propose(const struct bytes *commands, size_t n, uint64_t *serials)
 		c[i].data = (uintptr_t)commands[i].data;
 		c[i].len = commands[i].len;
 	}
-	raft_ioc_batch(dev, c, n, RAFT_PROPOSE_NOWAIT | RAFT_PROPOSE_NONBLOCK, 0);
+	/* After a time-out the module could still take them, and they would be proposed twice. */
+	raft_ioc_batch(dev, c, n, RAFT_PROPOSE_NOWAIT | RAFT_PROPOSE_NONBLOCK, RAFT_WAIT_FOREVER);
 	for (i = 0; i < n && !c[i].error; i++)
 		serials[i] = c[i].serial;
 	return i;

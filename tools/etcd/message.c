@@ -412,6 +412,7 @@ FIELDS(command) = {
 	{ FIELD(command, 7, MESSAGE, renew), .message = &lease_message, .many = true },
 	{ FIELD(command, 8, MESSAGE, expire), .message = &lease_end_message, .many = true },
 	{ FIELD(command, 9, MESSAGE, member), .message = &member_message },
+	{ FIELD(command, 10, INT, idle) },
 };
 
 TABLE(command, command);

@@ -265,12 +265,13 @@ struct lease_end {
  * struct command - an entry of the log
  * @term: term of the last record that the proposer had applied; in a later one it is void
  * @time: of the store's clock at the proposer, ms
+ * @idle: so much of @time has passed since the last record that the proposer had applied
  *
  * One of the others is set.
  */
 struct command {
 	uint64_t term;
-	int64_t time;
+	int64_t time, idle;
 	struct op *op;
 	struct compaction *compaction;
 	struct lease_request *grant, *revoke;

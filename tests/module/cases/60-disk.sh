@@ -155,8 +155,8 @@ t "a log is deleted: its node neither votes nor confirms before it is let in" t_
 # later SECONDS: by the clock of this machine.
 later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
 
-t_boot_ends() {
-	local pid
+# boot_behind: only node 3 runs, without its log, as a boot that the others will take for an old one.
+boot_behind() {
 	cluster g 3
 	echo first | propose g 3 -q
 	same_logs g 1 2 3
@@ -165,6 +165,11 @@ t_boot_ends() {
 	rm "$RAFT_DIR/g.3.log"
 	later -1000
 	raft_up g 3
+}
+
+t_boot_ends() {
+	local pid
+	boot_behind
 	probe 3 boot-ends g >"$TMP/boot" &
 	pid=$!
 	until_true grep -q asked "$TMP/boot" || fail "node 3 takes no command"

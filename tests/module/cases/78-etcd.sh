@@ -9,6 +9,18 @@ t_etcd() {
 }
 t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
 
+# The daemon would take its own writes for those of another node, and answer none.
+t_etcd_boot() {
+	boot_behind
+	ns 3 "$RAFT_TOOLS/raft-etcd" 2>"$TMP/daemon" &
+	until_true grep -q serves "$TMP/daemon" || fail "it does not start: $(cat "$TMP/daemon")"
+	raft_up g 1 2
+	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
+	later 1000
+	until_true grep -q 'later boot' "$TMP/daemon" || fail "the daemon goes on"
+}
+t "raft-etcd: ends, to be started again, when its node goes on as a later boot" t_etcd_boot
+
 t_etcd_refused() {
 	refused 1 "no group is named" ns 1 "$RAFT_TOOLS/raft-etcd"
 	cluster demo 1 RetainEntries=100
