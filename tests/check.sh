@@ -132,6 +132,7 @@ step fuzz tests/steps.sh fuzz "${long:+long}"
 step formats tests/steps.sh formats "${long:+long}"
 step kunit tests/steps.sh kunit um
 step module-um tests/steps.sh module_um
+step module-net tests/steps.sh module_network
 step fence tests/module/fence.sh
 together
 # Clients, elections and the power take their time whatever the processors do.

@@ -226,6 +226,13 @@ module_um() {
 	return $bad
 }
 
+module_network() {
+	local ko
+	make -s tools
+	ko=$($lab/module.sh um --faults)
+	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" tests/module/network-guest.sh
+}
+
 # What only asks for time is run under User-mode Linux, which needs a third of it; all others on
 # the stock kernel.
 UM_CASES='2[89]-|26-witness|5[56]-|61|76'

@@ -9,7 +9,7 @@ export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-20} TEST_LIMIT=${TEST_LIMIT:
 out=build/module-mutants
 mkdir -p $out
 
-# name; test, fence or kunit:CASE; in words
+# name; the test, as mutants.py says; in words
 mistakes() { tests/mutants/mutants.py list module; }
 
 # try NAME TEST...: the tests run with the mistake NAME, '' for none.
@@ -22,6 +22,7 @@ try() {
 		tools/lab/um.sh -t 900 -e RAFT_MUTANT tests/kunit.sh "$(dirname "$ko")"
 		;;
 	fence) tests/module/fence.sh ;;
+	upgrade:*) tests/released/upgrade.sh "${2#upgrade:}" ;;
 	*) tests/module/host.sh um "${@:2}" ;;
 	esac
 }
@@ -42,7 +43,7 @@ bad=0 n=0
 boots() {
 	mistakes | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
 		$2 ~ /^kunit:/ { kunit = "kunit:\n"; next }
-		$2 == "fence" { if (!seen[$2]++) print $2; next }
+		$2 ~ /^(fence|upgrade:)/ { if (!seen[$2]++) print $2; next }
 		!seen[$2]++ { tests = tests $2 " " }
 		END { if (tests) print tests; printf "%s", kunit }'
 }

@@ -653,6 +653,18 @@ static int do_beside(char **argv)
 	return 0;
 }
 
+/* status GROUP: writes the bytes of RAFT_IOC_STATUS */
+static int do_status(char **argv)
+{
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	struct raft_ioc_status st;
+
+	CHECK(!raft_ioc_status(attach(argv[0], O_RDONLY), &st, peers));
+	fwrite(&st, sizeof(st), 1, stdout);
+	fwrite(peers, sizeof(*peers), st.n_peers, stdout);
+	return 0;
+}
+
 static const struct {
 	const char *name;
 	int args;
@@ -682,6 +694,7 @@ static const struct {
 	{ "asked", 1, do_asked },
 	{ "applied", 1, do_applied },
 	{ "beside", 1, do_beside },
+	{ "status", 1, do_status },
 	{ "uring", 2, probe_uring },
 	{ "fence", 1, probe_fence },
 };

@@ -12,6 +12,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 TMP=/run/t LOG=/run/t.log
 TEST_LIMIT=${TEST_LIMIT:-700}
 RAFT_DIR=/srv/raft
+RAFT_ET=2s		# a leader has so long to hand over
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
@@ -25,7 +26,7 @@ only=("$@")
 home=()		# of each node: a process in its namespaces
 tools=()	# of each node: the folder of its programs
 
-raft_load() { insmod "$RAFT_KO" && insmod "$RELEASED_KO"; }
+raft_load() { insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"} && insmod "$RELEASED_KO"; }
 unloaded() {
 	local m
 	for m in raft raft_released; do [ ! -d /sys/module/$m ] || rmmod $m 2>/dev/null || return; done
@@ -191,6 +192,28 @@ t_stays() {
 }
 t "one stays old while members, leaders and snapshots change: linearizable" t_stays 4
 tell
+
+# The released module drops the rest of a packet after a sealed datagram. So those of group g must
+# not share packets with those of group k, which has the same port and the same heartbeat.
+t_beside_keys() {
+	local i before
+	start today today released
+	lead 1
+	(umask 077; "$RAFT_TOOLS/raftctl" genkey >"$TMP/key")
+	raft_conf k 3 -s 1M
+	raft_up k 3
+	for i in k l m n; do
+		raft_conf $i 3 -s 1M "Keys=$TMP/key"
+		raft_up $i 1 2
+	done
+	for i in k l m n; do until_true ctl 1 transfer $i 1 >/dev/null 2>&1 || fail "node 1 does not lead $i"; done
+	until_true klog_has 'k: .* node 3, and sends without a key' || fail "the old node is not named"
+	is "$(raft_get k 3 leader)" 0 "the leader of an old node in a group with a key"
+	before=$(raft_get g 3 events)
+	sleep 5
+	is "$(raft_get g 3 events)" "$before" "changes at the old node in the group without a key"
+}
+t "an old node is named in a group with a key, and works on in a group without" t_beside_keys
 
 echo "1..$count"
 [ $failed = 0 ] && [ $count -gt 0 ]

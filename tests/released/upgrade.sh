@@ -20,4 +20,4 @@ mkdir -p "$out"
 tools/lab/um.sh -m 768 -t 1500 -o "$out" \
 	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" \
 	-e "RELEASED_TOOLS=$top/build/released/tree/build" -e "RELEASED_KO=$released" \
-	-e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "$@"
+	-e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "$@"

@@ -96,8 +96,14 @@ page() {
 		echo "exit \$?"
 		stty -g
 	END
-	(sleep 1; printf '%b' "$1") | TERM=${4:-xterm} timeout 60 script -qec "sh $tmp/page" /dev/null >"$tmp/out"
+	: >"$tmp/out"
+	(drawn; printf '%b' "$1") | TERM=${4:-xterm} timeout 60 script -qec "sh $tmp/page" /dev/null >"$tmp/out"
 	tr -d '\r' <"$tmp/out" >"$tmp/plain"
+}
+# drawn: until the first page is there. A key that comes earlier goes to the shell.
+drawn() {
+	local end=$((SECONDS + 60))
+	until grep -qa 'group demo' "$tmp/out" || [ $SECONDS -ge $end ]; do sleep 0.1; done
 }
 seen "$well" 'peer 3 0 12000 700 701'
 for key in q '\003'; do

@@ -308,10 +308,11 @@ static void live_show(struct top *t)
 /* Lags and rates show after a while only. */
 static void once_show(struct top *t)
 {
-	uint64_t end = raft_clock_ns() + t->interval;
 	unsigned int i;
+	uint64_t end;
 
 	groups_look(t);
+	end = raft_clock_ns() + t->interval;
 	for (i = 0; i < t->n; i++) {
 		t->groups[i].commit = t->groups[i].watch.snap.st.commit;
 		t->groups[i].drawn = raft_clock_ns();

@@ -6,7 +6,7 @@
 # counter_at I: the program under test runs at node I; its process is ${counters[I]}.
 counters=()
 counter_at() {
-	ns "$1" "${program[@]}" ${file:+"$TMP/total.$1"} 2>"$TMP/counter.$1" &
+	nsenter "--net=/run/netns/n$1" "${program[@]}" ${file:+"$TMP/total.$1"} 2>"$TMP/counter.$1" &
 	counters[$1]=$!
 }
 # total I COMMAND: the result at node I.
@@ -34,6 +34,7 @@ counter() {
 
 	# A restarted program has the same state.
 	kill "${counters[1]}"
+	wait "${counters[1]}" || :
 	total 2 1 >/dev/null
 	counter_at 1
 	is "$(total 1 1)" 403 "the total of a program that was restarted"

@@ -79,13 +79,14 @@ all_new() { [ "$(ctl "$leader" show demo | grep -c "^  peer:.* key=$(ctl "$leade
 t_guide_keys() {
 	local others id i conf=/etc/raft/demo.conf
 	mkdir -p /etc/raft /var/lib/raft
-	cluster demo 3
+	RAFT_ET=2s cluster demo 3
 	others=$(others 3 "$leader")
 	sed 's|^\[Group\]|&\nKeys = /etc/raft/demo.key|' "$RAFT_DIR/demo.conf" >$conf
 	guide_step 1 "1 2 3"
 	guide_step 3 "$others $leader"
 	until_true all_new || fail "not all send with the key: $(ctl "$leader" status demo)"
 	id=$(ctl 1 show demo keys)
+	for i in $others; do ctl "$i" read demo >/dev/null; done
 	guide_step 4 "$leader $others"
 	is "$id" "$(ctl 2 show demo keys) none" "keys before the last step"
 
@@ -95,6 +96,7 @@ t_guide_keys() {
 	for i in 1 2 3; do guide $i "Switch keys on, or change the key" 2; done
 	guide_step 3 "$others $leader"
 	until_true all_new || fail "not all send with the new key: $(ctl "$leader" status demo)"
+	for i in $others; do ctl "$i" read demo >/dev/null; done
 	guide_step 4 "$leader $others"
 	isnt "$(ctl 3 show demo keys)" "${id% none}" "the key after the change"
 	ctl 1 propose -g demo sealed >/dev/null
@@ -106,7 +108,7 @@ t "the admin guide: keys are switched on and changed" t_guide_keys
 # Members pass the filter, and nobody else does.
 t_guide_filter() {
 	local i
-	cluster demo 3
+	RAFT_ET=2s cluster demo 3
 	for i in 1 2 3; do guide $i Security 1; done
 	ctl "$leader" transfer demo >/dev/null
 	ctl 1 propose -g demo filtered >/dev/null

@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $RAFT_ET is for raft_conf
+# shellcheck disable=SC2154 # $leader is set by cluster
 # 55-keys.sh - groups with a key: who has it belongs to them, it changes under load, and
 # nobody gets it back.
 
-# keys_conf [raft_conf's words]: group g, in which each node has a file of keys of its own.
-keys_conf() { raft_conf g 3 "$@" "Keys=$RAFT_DIR/%g.%n.key"; }
+# keys_conf [raft_conf's words]: group g, in which each node has a file of keys of its own. A stall
+# of the host must not cause an election.
+keys_conf() { RAFT_ET=${KEYS_ET:-2s} raft_conf g 3 "$@" "Keys=$RAFT_DIR/%g.%n.key"; }
 # keys I WORD...: that of node I has these: "none", or a name, which stands for one key.
 keys() {
 	local i=$1 word
@@ -34,6 +35,8 @@ keys_up() {
 }
 # sends I J ID: node I has heard node J with this key last.
 sends() { ctl "$1" show g | grep -qE "^  peer: id=$2 .* key=$3\$"; }
+# heard NAME I...: these nodes have heard their leader since now, with the key that it has.
+heard() { local i; for i in "${@:2}"; do ctl "$i" read "$1" >/dev/null; done; }
 first_key() { raft_get g "$1" keys | cut -d ' ' -f 1; }
 
 t_keys() {
@@ -57,8 +60,9 @@ t_keys() {
 		ctl 1 show g && ctl 1 status g --json && ctl 1 showconf g
 		dmesg
 	} >"$TMP/all" 2>&1
+	probe 1 status g | od -An -vtx1 | tr -d ' \n' >>"$TMP/all"
 	grep -q "$id" "$TMP/all" || fail "the id of the key is nowhere"
-	if grep -qiF -e "$text" -e "$(base64 -d <"$TMP/key.a" | od -An -vtx1 | tr -d ' \n')" "$TMP/all"; then
+	if grep -qiF -e "$text" -e "$(base64 -d <"$TMP/key.a" | od -An -N8 -vtx1 | tr -d ' \n')" "$TMP/all"; then
 		fail "the key itself can be read"
 	fi
 }
@@ -74,7 +78,7 @@ t "a group without a key says so" t_keys_none
 # To a key from none, and then to another one. In each round a follower is off while the others
 # change, and begins with the keys of the next step.
 t_keys_change() {
-	local RAFT_ET=2s old new term off on k pid
+	local old new term off on k pid
 	keys_conf -s 64M
 	keys_up none
 	term=$(raft_get g "$leader" term)
@@ -100,6 +104,7 @@ t_keys_change() {
 		for k in $on $off; do
 			until_true sends "$leader" "$k" "$(first_key "$leader")" || fail "$old to $new: $(ctl "$leader" status g)"
 		done
+		heard g "$on" "$off"
 		keys_step "$leader $on $off" $new
 		old=$new
 	done
@@ -113,6 +118,38 @@ t_keys_change() {
 	for k in 1 2 3; do is "$(raft_get g "$k" keys)" "$(first_key "$leader")" "keys of node $k"; done
 }
 t "a key is switched on and changed under load, and no leader is lost" t_keys_change
+
+# The leader ends in the middle of each step, when only one of the others has taken it.
+t_keys_change_leader() {
+	local KEYS_ET=1s step old
+	keys_conf
+	keys_up a
+	for step in 'a b' 'b a' b; do
+		# shellcheck disable=SC2046
+		set -- $(others 3 "$leader")
+		old=$leader
+		# shellcheck disable=SC2086
+		{ keys "$1" $step; keys "$2" $step; keys "$old" $step; }
+		ctl "$1" sync "$RAFT_DIR/g.conf" --force
+		ctl "$old" down g --no-transfer
+		raft_wait_leader g "$@" >/dev/null
+		echo "$step" | propose g "$1" -q
+		ctl "$2" sync "$RAFT_DIR/g.conf" --force
+		raft_up g "$old"
+		leader=$(raft_wait_leader g 1 2 3)
+	done
+	same_logs g 1 2 3
+	is "$(xargs <"$TMP/log")" "a b b a b" "the log"
+}
+t "the leader is lost in each step of a change of the key" t_keys_change_leader
+
+t_keys_large() {
+	keys_conf
+	keys_up a
+	large 1 propose g sealed 2 "$LARGE"
+	all_there "$LARGE" sealed 2
+}
+t "a group with a key: commands in many parts" t_keys_large
 
 foreign() { [ "$(raft_get g "$1" foreign_key)" = "$2" ]; }
 t_keys_wrong() {
@@ -154,6 +191,7 @@ t_keys_early() {
 	id=$(first_key "$leader")
 	until_true sends "$leader" "$1" "$id" || fail "node $1 does not use the key: $(ctl "$leader" status g)"
 	until_true sends "$leader" "$2" none || fail "node $2 does: $(ctl "$leader" status g)"
+	heard g "$1" "$2"
 	keys "$leader" a
 	refused 1 "node $2 sends with the key none, not with $id" ctl "$leader" sync "$RAFT_DIR/g.conf"
 	if grep -q "node $1 sends" "$TMP/err"; then fail "node $1 is named, too"; fi
@@ -215,7 +253,7 @@ t "a node that asks to join with the id of a member is told so, and does that on
 # Its new log begins with an earlier boot than the one that the others have heard.  For ten
 # election timeouts after the removal the leader would tell it so.
 t_keys_join_again() {
-	local RAFT_ET=300ms rc=0
+	local KEYS_ET=300ms rc=0
 	keys_conf
 	keys_up a
 	newcomer

@@ -9,7 +9,7 @@ outsider() { ns "$1" "$RAFT_TOOLS/module-outsider" "${@:2}"; }
 # keyed N: group g of N nodes with a key.
 keyed() {
 	( umask 077; "$RAFT_TOOLS/raftctl" genkey >"$RAFT_DIR/g.key" )
-	cluster g "$1" "Keys=$RAFT_DIR/g.key"
+	RAFT_ET=2s cluster g "$1" "Keys=$RAFT_DIR/g.key"
 }
 
 # What an outsider must not change: leader and term of each node, and its boot.
@@ -41,21 +41,28 @@ t_outsider_forges() {
 t "a group with a key: forged datagrams do nothing" t_outsider_forges 4
 
 t_outsider_repeats() {
-	local i pid before refused
+	local i other before refused secret=only-for-members
 	keyed 3
 	for i in 1 2 3; do
 		( exec nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/module-outsider" record eth0 7000 "$TMP/record.$i" ) >"$TMP/n.$i" &
 	done
-	lines fine 50 | propose g 1 -q
+	for i in 1 2 3; do until_true test -e "$TMP/record.$i"; done
+	lines $secret 50 | propose g 1 -q
 	same_logs g 1 2 3
 	pkill -TERM -f 'module-outsider record'
 	wait
+	[ -s "$TMP/record.2" ] || fail "nothing was recorded"
+	! grep -qa $secret "$TMP"/record.? || fail "commands can be read on the network"
+	# A new list of keys must not make the nodes forget what came.
+	"$RAFT_TOOLS/raftctl" genkey >>"$RAFT_DIR/g.key"
+	for i in 1 2 3; do ctl "$i" sync "$RAFT_DIR/g.conf" >/dev/null; done
 	before=$(state 1 2 3)
 	for i in 1 2 3; do
 		refused=$(raft_get g "$i" keys_refused)
-		# What came to it and what it said itself.
-		for pid in 1 2 3; do outsider 4 play "$TMP/record.$pid" "10.77.0.$i" 7000 >/dev/null; done
-		until_true refused_more "$i" $((refused + $(cat "$TMP/n.$i") / 2)) || fail "node $i took copies"
+		outsider 4 play "$TMP/record.$i" "10.77.0.$i" 7000 >/dev/null
+		until_true refused_more "$i" $((refused + $(cat "$TMP/n.$i"))) || fail "node $i took copies"
+		# What it said itself, and what was for others.
+		for other in $(others 3 $i); do outsider 4 play "$TMP/record.$other" "10.77.0.$i" 7000 >/dev/null; done
 	done
 	is "$(state 1 2 3)" "$before" "the group"
 	# A restart forgets what came: the copies are late, and change nothing.
@@ -69,7 +76,7 @@ t_outsider_repeats() {
 	lines more 5 | propose g "$i" -q
 	is "$(raft_get g "$leader" term)" "$before" "term"
 	same_logs g 1 2 3
-	once 50 fine
+	once 50 $secret
 	once 5 more
 }
 t "a group with a key: datagrams that are sent again count once" t_outsider_repeats 4
