@@ -266,7 +266,7 @@ static void finish_group(struct raft_group_priv *p)
 	raft_fetch_start(p);
 	raft_timer_arm(&p->timer,
 		       p->again ? U64_MAX :
-		       min3(p->deadline, p->requests.gather.until,
+		       min3(p->deadline, raft_requests_deadline(&p->requests),
 			    p->link.notice_due));
 }
 

@@ -12,6 +12,7 @@
 #define _RAFT_LIB_THREAD_H
 
 #include <linux/bitops.h>
+#include <linux/cache.h>
 #include <linux/llist.h>
 #include <linux/types.h>
 
@@ -22,7 +23,7 @@ struct work_struct;
 #define RAFT_THREAD_BUCKETS	BIT(RAFT_THREAD_BITS)
 
 /**
- * struct raft_thread - how a thread is woken
+ * struct raft_thread - how a thread is woken; all processors write its cache line
  * @task: the thread
  * @flags: bit 0: there is something to do; set by anyone
  * @calls: functions that others want to have run in the thread
@@ -33,7 +34,7 @@ struct raft_thread {
 	unsigned long flags;
 	struct llist_head calls;
 	DECLARE_BITMAP(ready, RAFT_THREAD_BUCKETS);
-};
+} ____cacheline_aligned_in_smp;
 
 /**
  * struct raft_served - a group, as far as its thread is to be woken for it
@@ -41,13 +42,15 @@ struct raft_thread {
  * @ready: bit 0: the group has something to do; set by anyone before that of its bucket
  * @bucket: where the group is hashed to
  * @closed: nobody wakes the thread for it any more; set once
+ *
+ * Each wake-up writes it, so it shares no cache line with what the thread works on.
  */
 struct raft_served {
 	struct raft_thread *thread;
 	unsigned long ready;
 	u32 bucket;
 	bool closed;
-};
+} ____cacheline_aligned_in_smp;
 
 /* Any context. */
 void raft_thread_wake(struct raft_thread *t);

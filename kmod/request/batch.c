@@ -13,6 +13,9 @@
  * The first proposal that is held arms the timer.  Those after it need not wake the owner.  A
  * single client has none in flight when it proposes, so it never waits.
  *
+ * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
+ * That is safe because a later round is as true an answer.
+ *
  * Owns the list of held proposals, and the flag that saves wake-ups.  Never looks at the core.
  *
  * Context: the owner thread, unless said otherwise.

@@ -15,6 +15,7 @@
 #define _RAFT_REQUEST_H
 
 #include <linux/atomic.h>
+#include <linux/cache.h>
 #include <linux/completion.h>
 #include <linux/list.h>
 #include <linux/llist.h>
@@ -47,7 +48,7 @@ enum raft_waiter_kind {
  * @node: in a list of the owner
  * @ref: the caller's reference and, once posted, the owner's
  * @kind: the kind of request that this is a part of
- * @patient: a proposal that may be held, to go with others: batch.c
+ * @patient: a request that may be held, to go with others: batch.c
  * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
  *	that the owner answers at once
  * @free: frees the request, after the last reference
@@ -72,24 +73,26 @@ struct raft_waiter {
  * @n: posts in @head
  * @max: limit of @n
  * @closed: the owner takes no more; set once, before the last take
+ *
+ * Each caller writes it, so it shares no cache line with what callers only read.
  */
 struct raft_inbox {
 	struct llist_head head;
 	atomic_t n;
 	int max;
 	bool closed;
-};
+} ____cacheline_aligned_in_smp;
 
 /**
- * struct raft_gather - proposals that were taken from the inbox and are held: batch.c
+ * struct raft_gather - requests that were taken from the inbox and are held: batch.c
  * @held: struct raft_waiter, in order
- * @n: number of proposals in @held
+ * @n: number of requests in @held
  * @hurry: one of them must not be held
- * @last: size of the last batch, whose callers may propose again; 0 if one was in a hurry
- * @since: when the last batch was handed over, ns; 0 once it is committed
- * @took: how long the commit of the last batch took, ns
- * @until: when the held proposals are handed over in any case, ns; U64_MAX if there are none
- * @on: the owner comes back by @until, so a patient proposal need not wake it.  The owner
+ * @last: size of the last batch, whose callers may ask again; 0 if one was in a hurry
+ * @since: when the last batch was handed over, ns; 0 once it is decided
+ * @took: how long the last batch took, ns
+ * @until: when the held requests are handed over in any case, ns; U64_MAX if there are none
+ * @on: the owner comes back by @until, so a patient request need not wake it.  The owner
  *	writes, anyone reads
  * @need: with @on, this many posts in the inbox wake the owner.  The owner writes, anyone reads
  */
@@ -153,6 +156,7 @@ struct raft_join_guest {
  * @wait: woken when there is room for proposals again, and when an order is decided
  * @inbox: requests that the owner has not taken
  * @gather: proposals that are held
+ * @gather_reads: read barriers that are held
  * @proposals: proposals for the next steps
  * @barriers: read barriers for the next steps
  * @ordered: orders for the next steps
@@ -184,6 +188,7 @@ struct raft_requests {
 	wait_queue_head_t *wait;
 	struct raft_inbox inbox;
 	struct raft_gather gather;
+	struct raft_gather gather_reads;
 	struct list_head proposals;
 	struct list_head barriers;
 	struct list_head ordered;
@@ -331,6 +336,7 @@ void raft_requests_free(struct raft_requests *rq);
 
 /* For the owner thread: requests, one event after the other. */
 void raft_requests_take(struct raft_requests *rq);
+u64 raft_requests_deadline(const struct raft_requests *rq);
 bool raft_reader_next(struct raft_requests *rq, struct raft_event *ev);
 void raft_reader_taken(struct raft_requests *rq, const struct raft_update *up);
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,

@@ -2,7 +2,7 @@
 /*
  * read_index.c - read barriers.
  *
- * All barriers since the last pass become one event for the core.  Those that accept the answer of
+ * Barriers that batch.c hands over together become one event for the core.  Those that accept
  * a lease become another.  The core lets them share a round of heartbeats, also with those of
  * other nodes (thesis 6.4).  A reader is answered after the publication, so that it can read the
  * entries that it waited for.
@@ -201,6 +201,8 @@ static int read_once(struct raft_requests *rq, bool lease, long *left, u64 *inde
 		return -ENOMEM;
 	raft_waiter_init(&rd->w, RAFT_WAITER_READER, reader_free);
 	rd->lease = lease;
+	/* A lease answers without a round of heartbeats, so there is nothing to share. */
+	rd->w.patient = !lease;
 	err = raft_waiter_post(rq, &rd->w);
 	if (!err)
 		err = raft_waiter_wait(&rd->w, left);

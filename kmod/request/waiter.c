@@ -119,6 +119,11 @@ static void drain_inbox(struct raft_requests *rq)
 	}
 }
 
+static struct raft_gather *gather_of(struct raft_requests *rq, const struct raft_waiter *w)
+{
+	return w->kind == RAFT_WAITER_READER ? &rq->gather_reads : &rq->gather;
+}
+
 /**
  * raft_waiter_post - hand a request to the owner
  * @rq: the group
@@ -144,7 +149,7 @@ int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w)
 	}
 	if (err)
 		drain_inbox(rq);
-	else if (raft_gather_needs_wake(&rq->gather, w,
+	else if (raft_gather_needs_wake(gather_of(rq, w), w,
 					atomic_read(&rq->inbox.n)))
 		raft_served_wake(rq->link->served);
 	return 0;
@@ -233,6 +238,7 @@ void raft_requests_init(struct raft_requests *rq)
 {
 	raft_inbox_init(&rq->inbox, RAFT_INBOX_MAX);
 	raft_gather_init(&rq->gather);
+	raft_gather_init(&rq->gather_reads);
 	INIT_LIST_HEAD(&rq->proposals);
 	INIT_LIST_HEAD(&rq->barriers);
 	INIT_LIST_HEAD(&rq->ordered);
@@ -269,27 +275,34 @@ void raft_requests_free(struct raft_requests *rq)
 	raft_result_free(&rq->results);
 }
 
-/* Hand over the held proposals if it is time: batch.c. */
-static void take_proposals(struct raft_requests *rq)
+/* Hand over the held requests if it is time: batch.c. */
+static void take_held(struct raft_gather *g, bool in_flight, struct list_head *to)
 {
-	struct raft_gather *g = &rq->gather;
-
-	/*
-	 * No proposal is held, and no batch is in flight whose commit time is still to be
-	 * measured.
-	 */
+	/* No request is held, and no batch is in flight whose time is still to be measured. */
 	if (!g->n && !g->since)
 		return;
-	if (raft_gather_end(g, raft_awaits_commit(rq->core), ktime_get_ns()))
-		list_splice_tail_init(&g->held, &rq->proposals);
+	if (raft_gather_end(g, in_flight, ktime_get_ns()))
+		list_splice_tail_init(&g->held, to);
+}
+
+/**
+ * raft_requests_deadline - when must raft_requests_take() be called again, for held requests?
+ * @rq: the group
+ *
+ * Context: the owner thread.
+ * Return: ktime ns, U64_MAX if none is held.
+ */
+u64 raft_requests_deadline(const struct raft_requests *rq)
+{
+	return min(rq->gather.until, rq->gather_reads.until);
 }
 
 /**
  * raft_requests_take - take the requests since the last pass
  * @rq: the group
  *
- * Afterwards call raft_reader_next(), raft_propose_next() and raft_order_next().  Requests of one
- * kind keep their order.  Those of different kinds need none, because their callers wait at the
+ * Afterwards call raft_reader_next(), raft_propose_next() and raft_order_next().  Proposals keep
+ * their order, and so do orders.  Other requests need none, because their callers wait at the
  * same time.
  *
  * Context: the owner thread.
@@ -301,20 +314,22 @@ void raft_requests_take(struct raft_requests *rq)
 	bool was_full;
 
 	raft_gather_begin(&rq->gather);
+	raft_gather_begin(&rq->gather_reads);
 	post = raft_inbox_take(&rq->inbox, &was_full);
 	if (was_full)
 		raft_propose_room(rq);
 	while (post) {
 		w = llist_entry(post, struct raft_waiter, post);
 		post = post->next;
-		if (w->kind == RAFT_WAITER_PROPOSAL)
-			raft_gather_add(&rq->gather, w);
+		if (w->kind == RAFT_WAITER_PROPOSAL || w->patient)
+			raft_gather_add(gather_of(rq, w), w);
 		else if (w->kind == RAFT_WAITER_READER)
 			list_add_tail(&w->node, &rq->barriers);
 		else
 			list_add_tail(&w->node, &rq->ordered);
 	}
-	take_proposals(rq);
+	take_held(&rq->gather, raft_awaits_commit(rq->core), &rq->proposals);
+	take_held(&rq->gather_reads, rq->n_readers, &rq->barriers);
 }
 
 /**
@@ -365,7 +380,9 @@ void raft_requests_end(struct raft_requests *rq)
 	raft_requests_answer(rq);
 	raft_waiter_cancel(rq);
 	cancel_list(&rq->gather.held);
+	cancel_list(&rq->gather_reads.held);
 	raft_gather_init(&rq->gather);
+	raft_gather_init(&rq->gather_reads);
 	drain_inbox(rq);
 	/* No more commands will be applied. */
 	raft_result_close(&rq->results);

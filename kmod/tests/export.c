@@ -114,6 +114,8 @@ EXPORT_SYMBOL_GPL(raft_gather_needs_wake);
 EXPORT_SYMBOL_GPL(raft_gather_begin);
 EXPORT_SYMBOL_GPL(raft_gather_add);
 EXPORT_SYMBOL_GPL(raft_gather_end);
+EXPORT_SYMBOL_GPL(raft_requests_init);
+EXPORT_SYMBOL_GPL(raft_requests_end);
 
 EXPORT_SYMBOL_GPL(raft_served_init);
 

@@ -193,6 +193,24 @@ static void raft_gather_test_landed(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, g.until, T0 + 101);
 }
 
+/* A caller whose request is held would wait for its whole time-out. */
+static void raft_gather_test_stop(struct kunit *test)
+{
+	struct raft_requests *rq = kunit_kzalloc(test, sizeof(*rq), GFP_KERNEL);
+	int i;
+
+	KUNIT_ASSERT_NOT_NULL(test, rq);
+	raft_requests_init(rq);
+	for (i = 0; i < 2; i++) {
+		init_completion(&waiter(i, true)->done);
+		refcount_set(&waiters[i].ref, 2);
+		raft_gather_add(i ? &rq->gather_reads : &rq->gather, &waiters[i]);
+	}
+	raft_requests_end(rq);
+	for (i = 0; i < 2; i++)
+		KUNIT_EXPECT_EQ(test, waiters[i].result, -ECANCELED);
+}
+
 static struct kunit_case raft_gather_cases[] = {
 	KUNIT_CASE(raft_gather_test_alone),
 	KUNIT_CASE(raft_gather_test_together),
@@ -203,6 +221,7 @@ static struct kunit_case raft_gather_cases[] = {
 	KUNIT_CASE(raft_gather_test_gone),
 	KUNIT_CASE(raft_gather_test_slow),
 	KUNIT_CASE(raft_gather_test_landed),
+	KUNIT_CASE(raft_gather_test_stop),
 	{}
 };
 
