@@ -174,10 +174,12 @@ struct raft_sock {
  * @family: the socket that is read
  * @taken: datagrams of it
  * @bytes: what they took of its buffer
- * @at: the next datagram in @packet
- * @len: bytes of @packet
- * @packet: the packet, and one byte to see that it is too long
- * @from: where it came from
+ * @at: the next datagram in @buf
+ * @end: where the packet of that datagram ends
+ * @len: bytes in @buf
+ * @segment: bytes of each packet in @buf, of which the last may be shorter
+ * @buf: one packet, or several that the network has merged
+ * @from: where they came from
  * @from_len: bytes of @from in use
  * @now: ktime ns when @frag was looked at
  * @frag: the datagram that made a message whole
@@ -193,8 +195,10 @@ struct raft_receiving {
 	u32 taken;
 	u32 bytes;
 	u32 at;
+	u32 end;
 	u32 len;
-	u8 packet[RAFT_DATAGRAM_MAX + 1];
+	u32 segment;
+	u8 buf[U16_MAX];
 	struct sockaddr_storage from;
 	int from_len;
 	u64 now;
@@ -249,9 +253,7 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
 		       bool control);
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
-int raft_endpoint_recv(struct raft_endpoint *ep, enum raft_family family,
-		       void *buf, size_t size, struct sockaddr_storage *from,
-		       int *from_len);
+int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx);
 
 /* send.c */
 

@@ -376,11 +376,11 @@ static bool open_datagram(struct raft_receiving *rx, struct raft_link *link)
 	const struct raft_frag *f = &rx->frag;
 	enum raft_wire_error err;
 
-	err = raft_keys_open(link, rx->packet + rx->at - f->size, f, &rx->from);
+	err = raft_keys_open(link, rx->buf + rx->at - f->size, f, &rx->from);
 	if (!err)
 		return true;
 	if (err == RAFT_WIRE_TAG)
-		rx->at = rx->len;
+		rx->at = rx->end;
 	link->keys_refused++;
 	refuse(link, RAFT_DROP_WIRE, err);
 	return false;
@@ -435,7 +435,7 @@ static void end_sock(struct raft_receiving *rx, struct raft_net_in *in, bool mor
 }
 
 /* False if no socket has one, or each has given its budget. */
-static bool next_packet(struct raft_endpoint *ep, struct raft_net_in *in)
+static bool next_packets(struct raft_endpoint *ep, struct raft_net_in *in)
 {
 	struct raft_receiving *rx = &ep->rx;
 	int len;
@@ -445,9 +445,7 @@ static bool next_packet(struct raft_endpoint *ep, struct raft_net_in *in)
 			end_sock(rx, in, true);
 			continue;
 		}
-		len = raft_endpoint_recv(ep, rx->family, rx->packet,
-					 sizeof(rx->packet), &rx->from,
-					 &rx->from_len);
+		len = raft_endpoint_recv(ep, rx);
 		if (len == -EAGAIN) {
 			end_sock(rx, in, false);
 			continue;
@@ -455,6 +453,7 @@ static bool next_packet(struct raft_endpoint *ep, struct raft_net_in *in)
 		rx->bytes += RX_PACKET + max(len, 0);
 		if (len >= 0) {
 			rx->at = 0;
+			rx->end = 0;
 			rx->len = len;
 			return true;
 		}
@@ -475,9 +474,11 @@ static bool next_datagram(struct raft_endpoint *ep, struct raft_net_in *in)
 	enum raft_wire_error err;
 
 	do {
-		if (rx->at >= rx->len && !next_packet(ep, in))
+		if (rx->at >= rx->len && !next_packets(ep, in))
 			return false;
-		err = raft_frag_parse(rx->packet + rx->at, rx->len - rx->at,
+		if (rx->at >= rx->end)
+			rx->end = min(rx->end + rx->segment, rx->len);
+		err = raft_frag_parse(rx->buf + rx->at, rx->end - rx->at,
 				      &rx->frag);
 		if (err)
 			refuse_unowned(ep, RAFT_DROP_WIRE, err);

@@ -24,7 +24,8 @@
 
 #define NOTICE_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
 
-static bool encode_long(struct raft_link *link, const struct raft_msg *m,
+/* The only command of a message is not copied: its parts are cut from the payload. */
+static bool encode_head(struct raft_link *link, const struct raft_msg *m,
 			const struct raft_entry *e, struct raft_encoded *enc)
 {
 	u8 *buf = link->ep->tx;
@@ -51,8 +52,8 @@ static bool encode(struct raft_link *link, const struct raft_msg *m,
 	for (i = 0; i < m->n_entries; i++) {
 		if (!raft_msg_entry(link->core, m, i, &e))
 			return false;
-		if (m->n_entries == 1 && e.len > RAFT_MSG_SHORT - RAFT_FRAG_HEAD)
-			return encode_long(link, m, &e, enc);
+		if (m->n_entries == 1 && e.len > RAFT_DATAGRAM_MAX)
+			return encode_head(link, m, &e, enc);
 		payload = e.payload;
 		raft_wire_add(&w, &e, payload ? payload->data : NULL,
 			      payload ? raft_payload_crc(payload) : 0);
@@ -218,7 +219,8 @@ static void send_short(struct raft_link *link, struct raft_remote *remote,
 		.id = m->seq,
 		.total = enc->total,
 		.head = enc->head,
-		.head_len = enc->total,
+		.head_len = enc->head_len,
+		.tail = enc->command ? enc->command->data : NULL,
 		.want = { U64_MAX >> (64 - n) },
 		.polls = n > 1,
 	};
@@ -256,6 +258,7 @@ void raft_send_again(struct raft_link *link, struct raft_remote *remote,
 		return;
 	b->head = enc.head;
 	b->head_len = enc.head_len;
+	b->tail = enc.command ? enc.command->data : NULL;
 	raft_gso_send(link, remote, b, false);
 }
 
@@ -267,7 +270,7 @@ void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 
 	if (!remote)
 		raft_net_lost(link, RAFT_DROP_NODE, m->to);
-	else if (enc->command)
+	else if (enc->total > RAFT_MSG_SHORT)
 		queue_long(link, remote, m, enc);
 	else
 		send_short(link, remote, m, enc);

@@ -99,6 +99,14 @@ static void sock_set_public(struct sock *sk)
 #endif
 }
 
+/* Packets of one sender that come in a row are taken in one call.  Without it all works, too. */
+static void sock_set_gro(struct socket *sock)
+{
+	int on = 1;
+
+	sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO, KERNEL_SOCKPTR(&on), sizeof(on));
+}
+
 struct sock_order {
 	struct work_struct work;
 	struct net *net;
@@ -155,6 +163,7 @@ static int sock_open(struct raft_endpoint *ep, enum raft_family family)
 	sock_set_sndbuf(sk);
 	sock_set_no_fragments(sk);
 	sock_set_public(sk);
+	sock_set_gro(sock);
 	err = sock_bind(sock, family, ep->port);
 	if (err) {
 		sock_release(sock);
@@ -401,26 +410,31 @@ void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget)
 }
 
 /*
- * Takes one packet into @buf, which a longer one fills; its sender is @from.  Returns its
- * bytes, or -EAGAIN if there is none or no such socket.  Other errors concern one packet, and
- * the next may be taken.
+ * Takes one packet, or several that the network has merged, from the socket of @rx->family.  Fills
+ * @rx->buf, @rx->segment and the sender.  Returns the bytes, or -EAGAIN if there is no packet or
+ * no such socket.  Other errors concern one packet, and the next may be taken.
  */
-int raft_endpoint_recv(struct raft_endpoint *ep, enum raft_family family,
-		       void *buf, size_t size, struct sockaddr_storage *from,
-		       int *from_len)
+int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx)
 {
-	struct socket *sock = endpoint_sock(ep, family);
-	struct kvec vec = { .iov_base = buf, .iov_len = size };
+	struct socket *sock = endpoint_sock(ep, rx->family);
+	struct kvec vec = { .iov_base = rx->buf, .iov_len = sizeof(rx->buf) };
+	u8 control_buf[CMSG_SPACE(sizeof(int))] __aligned(8) = {};
+	struct cmsghdr *cmsg = (struct cmsghdr *)control_buf;
 	struct msghdr msg = {
-		.msg_name = from,
+		.msg_name = &rx->from,
+		.msg_control = control_buf,
+		.msg_controllen = sizeof(control_buf),
 		.msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL,
 	};
-	int ret;
+	int ret, segment = 0;
 
 	if (!sock)
 		return -EAGAIN;
-	ret = kernel_recvmsg(sock, &msg, &vec, 1, size,
+	ret = kernel_recvmsg(sock, &msg, &vec, 1, sizeof(rx->buf),
 			     MSG_DONTWAIT | MSG_NOSIGNAL);
-	*from_len = msg.msg_namelen;
+	if (cmsg->cmsg_level == SOL_UDP && cmsg->cmsg_type == UDP_GRO)
+		memcpy(&segment, CMSG_DATA(cmsg), sizeof(segment));
+	rx->segment = segment > 0 ? segment : sizeof(rx->buf);
+	rx->from_len = msg.msg_namelen;
 	return ret;
 }

@@ -64,6 +64,13 @@ forged() {
 	# shellcheck disable=SC2059 # the bytes are the format
 	ns 2 bash -c "printf '$(sed 's/../\\x&/g' <<<"$1")' >$TMP/forged; cat $TMP/forged >/dev/udp/10.77.0.1/7000"
 }
+# in_a_row BYTES HEX: the same as packets of that size, which arrive merged. 103 is UDP_SEGMENT.
+in_a_row() {
+	ns 2 /usr/bin/python3 -c 'import socket, sys
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.setsockopt(socket.SOL_UDP, 103, int(sys.argv[1]))
+s.sendto(bytes.fromhex(sys.argv[2]), ("10.77.0.1", 7000))' "$@"
+}
 bad_is() { [ "$(raft_get g 1 msgs_bad)" = "$1" ]; }
 more_bad() {
 	until_true bad_is $((bad + $1)) || fail "$2: $(($(raft_get g 1 msgs_bad) - bad)) refused, not $1"
@@ -91,6 +98,8 @@ t_packets_forged() {
 	more_bad 1 "zeroes"
 	forged "${zeros}00"
 	more_bad 1 "a packet that is too long"
+	in_a_row 576 "ff${good:2}$good$good${good:0:384}"
+	more_bad 8 "four packets in a row, the first one damaged"
 	lines fine 5 | propose g 1 -q
 	same_logs g 1 2 3
 	is "$(raft_get g 1 term)" "$term" "term"
