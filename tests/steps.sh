@@ -306,7 +306,11 @@ histories_long() {
 	return $bad
 }
 
-guard() { GUARD=1 tools/bench/bench.sh; }
+guard() {
+	released_there || return 0
+	BEFORE=$(tests/released/module.sh stock)
+	BEFORE=$BEFORE GUARD=1 tools/bench/bench.sh
+}
 
 poweroff_long() { ROUNDS=20 tests/module/poweroff.sh; }
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# rounds RAFT.KO LIBRAFT [LINE...]: two rounds with those words in each load, and more lines.
+# rounds TODAY RELEASED [LINE...]: two rounds with those words in each load, and more lines.
 rounds() {
 	local n storage
 	: >"$tmp/runs"
@@ -15,7 +15,7 @@ rounds() {
 		echo "{\"round\":$n,\"host_load\":1}" >>"$tmp/runs"
 		for storage in mem disk nvme; do
 			load "$n" raft.ko "$storage" "$1"
-			load "$n" libraft "$storage" "$2"
+			load "$n" "raft.ko, before" "$storage" "$2"
 		done
 	done
 	[ $# = 2 ] || printf '%s\n' "${@:3}" >>"$tmp/runs"
@@ -24,10 +24,10 @@ load() {
 	[ "$4" = none ] || printf '{"round":%s,"system":"%s","storage":"%s","what":"commit","size":256,"threads":64,"elapsed_ns":1000000000,%s}\n' \
 		"$@" >>"$tmp/runs"
 }
-guard() { tools/bench/guard.py "$tmp/runs" Documentation/performance/results.json; }
+guard() { tools/bench/guard.py "$tmp/runs"; }
 
 ours='"done":60000,"failed":0,"unknown":0,"busy_ns":2000000000'
-theirs='"done":10000,"failed":0,"unknown":0,"busy_ns":2000000000'
+theirs='"done":70000,"failed":0,"unknown":0,"busy_ns":2000000000'
 
 rounds "$ours" "$theirs"
 accepts "guard: two good rounds" guard
@@ -43,18 +43,17 @@ rounds "${ours/\"failed\":0/\"failed\":540000}" "$theirs"
 rejects "guard: nine of ten proposals fail" 'not ok - raft.ko refuses.* 540000 of 600000' guard
 rounds "${ours%,*}" "$theirs"
 rejects "guard: no processor time of raft.ko" 'not ok - processor time' guard
-rounds "${ours/60000/10000}" "$theirs"
-rejects "guard: a sixth as fast as on record" 'not ok - commits' guard
-rounds "$ours" none '{"round":1,"cannot":"libraft on mem: no leader"}'
-accepts "guard: libraft does not work, and it is said" guard
-says 'SKIP libraft on mem'
+rounds "${ours/60000/34000}" "$theirs"
+rejects "guard: less than half as fast as the released version" 'not ok - commits' guard
+rounds "${ours/2000000000/4000000000}" "$theirs"
+rejects "guard: more than twice its processor time" 'not ok - processor time' guard
 rounds "$ours" none
-rejects "guard: libraft was not measured, and nobody says why" 'not ok - commits' guard
+rejects "guard: the released version was not measured" 'not ok - commits.* no figure of raft.ko, before' guard
 
 # The whole script, with a machine that leaves good figures and a kernel that complains.
 guard_whole() {
 	rounds "$ours" "$theirs"
-	copy tools/bench tools/lab/lib.sh Documentation/performance/results.json
+	copy tools/bench tools/lab/lib.sh
 	stand_in tools/lab/deps.sh ''
 	stand_in tools/lab/kernel.sh 'echo KDIR=/'
 	stand_in tools/lab/module.sh 'echo /none/raft.ko'

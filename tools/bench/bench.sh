@@ -4,14 +4,16 @@
 # one virtual machine with Debian's stock kernel and two processors, in turn, in rounds.
 #
 #   ROUNDS=5          how often everything is measured; each round boots the machine anew
-#   SHORT=1           few workloads, about three minutes a round
-#   GUARD=1           of the short form only what guard.py looks at, two rounds, which then
-#                     judges by what is on record; no etcd. TAP on stdout
+#   SHORT=1           few workloads, about ten minutes a round
+#   GUARD=1           only what guard.py looks at, two rounds; it judges by BEFORE. TAP on stdout
 #   OUT=build/bench   results.json, results.rst, *.svg; Documentation/performance to record
 #   KERNELS="stock um"  um: raft.ko alone under User-mode Linux, whose kernel code runs at
 #                     native speed; that kernel is built first, ten minutes, once. SHORT: stock
 #   REPORT=1          measure nothing, report what an earlier run left in OUT/runs*.jsonl
-#   SYSTEMS="ko key libraft etcd"  STORAGES="mem disk nvme"  PARTS="loads own idle growth"  SECONDS_EACH=2
+#   SYSTEMS="ko key libraft realtime etcd api"   realtime: libraft with that priority; api: raft-etcd
+#   BEFORE=/path/raft.ko   another build for the stock kernel, measured in turn with this one
+#   SIZES="256 4096"  bytes of commands, instead of the usual ones
+#   STORAGES="mem disk nvme"  PARTS="loads own idle growth"  SECONDS_EACH=2
 #   ENTRIES="10000 100000 1000000 10000000"  how long a log grows under User-mode Linux
 #
 # Needs root (packages are installed, none of them a kernel). Figures are good for ratios
@@ -24,7 +26,7 @@ cd "$top"
 # shellcheck source=tools/bench/etcd.sh
 . tools/bench/etcd.sh
 
-if [ -n "${GUARD:-}" ]; then SHORT=1 OUT=${OUT:-build/guard} ROUNDS=${ROUNDS:-2} SYSTEMS="ko libraft" PARTS=loads; fi
+if [ -n "${GUARD:-}" ]; then SHORT=1 OUT=${OUT:-build/guard} ROUNDS=${ROUNDS:-2} SYSTEMS=ko PARTS=loads; fi
 OUT=${OUT:-build/bench} ROUNDS=${ROUNDS:-5}
 [ -n "${KERNELS:-}" ] || { KERNELS=stock; [ -n "${SHORT:-}" ] || KERNELS+=" um"; }
 mkdir -p "$OUT"
@@ -37,11 +39,11 @@ fi
 
 settings() {
 	if [ -n "${GUARD:-}" ]; then
-		sizes=256 clients="1 64" readers='' rates='' heartbeats='' seconds=1
+		sizes=256 clients=64 readers='' rates='' heartbeats='' seconds=1
 	elif [ -n "${SHORT:-}" ]; then
 		sizes=256 clients="1 64" rates=50 heartbeats=10 seconds=2 nodes="3 9" groups="1 10"
 	else
-		sizes="61440 4096 16 256" clients="1 8 64" rates="50 500" heartbeats="100 10 1" seconds=2
+		sizes="61440 4096 16 256" clients="1 8 64" readers="1 2 8 64" rates="50 500" heartbeats="100 10 1" seconds=2
 		nodes="3 5 7 9" groups="1 10 100"
 	fi
 	# A thousand groups have logs of 3 GiB, ten million entries of 9, in a tmpfs of 70 %.
@@ -51,9 +53,9 @@ settings() {
 		groups_um+=" 1000" entries_um="10000 100000 1000000 10000000"
 	fi
 	entries_um=${ENTRIES-$entries_um}
-	env=(-e "BENCH_SIZES=$sizes" -e "BENCH_CLIENTS=$clients" -e "BENCH_RATES=$rates" -e "BENCH_READERS=${readers-$clients}"
+	env=(-e "BENCH_SIZES=${SIZES:-$sizes}" -e "BENCH_CLIENTS=$clients" -e "BENCH_RATES=$rates" -e "BENCH_READERS=${readers-$clients}"
 		-e "BENCH_NODES=${nodes:-}" -e "BENCH_HEARTBEATS=$heartbeats" -e "BENCH_SECONDS=${SECONDS_EACH:-$seconds}"
-		-e BENCH_IDLE=5 -e "RAFT_TOOLS=$top/build")
+		-e BEFORE -e GUARD -e BENCH_IDLE=5 -e "RAFT_TOOLS=$top/build")
 }
 
 limits_module() { # limits_module KERNEL: its path
@@ -112,10 +114,11 @@ one_round() {
 	cat "$work/out/runs.jsonl" >>"$runs" || broken "$runs" "nothing was measured under $kernel"
 }
 
+# QEMU emulates the instruction for CRC32C bit by bit. Without it all systems use tables.
 round_stock() {
-	one_round stock "$OUT/runs.jsonl" "${SYSTEMS:-ko key libraft etcd}" "${STORAGES:-mem disk nvme}" \
+	one_round stock "$OUT/runs.jsonl" "${SYSTEMS:-ko key libraft realtime etcd api}${BEFORE:+ before}" "${STORAGES:-mem disk nvme}" \
 		"${PARTS:-loads own idle growth}" \
-		tools/lab/vm.sh -smp 2 -m 4096
+		tools/lab/vm.sh -smp 2 -m 4096 --without sse4.2,pclmulqdq
 }
 
 # On one processor of the host: on two each switch between the kernel and its processes may be to
@@ -142,7 +145,7 @@ measure() {
 
 [ -z "${work:-}" ] || measure
 if [ -n "${GUARD:-}" ]; then
-	tools/bench/guard.py "$OUT/runs.jsonl" Documentation/performance/results.json
+	tools/bench/guard.py "$OUT/runs.jsonl"
 else
 	tools/bench/report.py "$OUT"
 fi

@@ -122,7 +122,7 @@ same_term() {
 
 system_end() { # system_end SYSTEM STORAGE: and its files
 	"${1}_down" || cannot "$(system_name "$1") does not end"
-	rm -rf "/srv/$2"/?/"$1"*
+	rm -rf "/srv/$2"/?/{ko,libraft,etcd}*
 }
 
 # in_kernel STORAGE: the leader's first message with an entry to its commit, by tracepoints:
@@ -139,9 +139,30 @@ in_kernel() {
 	echo >$tracing/trace
 }
 
+# other_reads SYSTEM STORAGE: at a follower, and beside 8 writers. libraft's clients are inside its
+# leader, one load at a time.
+other_reads() {
+	local writers
+	[[ $(system_name "$1") != libraft* ]] || return 0
+	leader=$((leader % 3 + 1)) load "$1" "$2" read-follower read -t 64 -T "$BENCH_SECONDS"
+	"${1}_load" propose -s 256 -t 8 -T $((BENCH_SECONDS + 1)) >/dev/null &
+	writers=$!
+	load "$1" "$2" read-writers read -t 64 -T "$BENCH_SECONDS"
+	wait $writers || cannot "$(system_name "$1"), $2: the writers beside the readers failed"
+}
+
+# is_variant SYSTEM: it differs from another one in one respect, which a few loads show.
+is_variant() { [[ $1 =~ ^(key|realtime|api)$ ]]; }
+
 loads_of() { # loads_of SYSTEM STORAGE
 	local system=$1 storage=$2 size clients rate before after term
-	limits "$storage"
+	if is_variant "$system"; then
+		local BENCH_SIZES=256 BENCH_CLIENTS='1 64' BENCH_RATES='' BENCH_READERS=${BENCH_READERS:+64}
+	elif [ -z "${GUARD:-}" ]; then
+		limits "$storage"
+	fi
+	# A log is written in full when it is made, and the host is busy with that for long.
+	[[ $BENCH_SIZES =~ [0-9]{5} ]] || local KO_LOG=32M
 	before=$(memory_kib)
 	if ! "${system}_up" "/srv/$storage" 100; then
 		cannot "$(system_name "$system") on $storage: no leader"
@@ -151,7 +172,7 @@ loads_of() { # loads_of SYSTEM STORAGE
 	term=$("${system}_term")
 	# Connections, caches and lazily made files.
 	"${system}_load" propose -s 256 -t 8 -T 1 >/dev/null || :
-	[ "$system" != ko ] || in_kernel "$storage"
+	[ "$system" != ko ] || [ -n "${GUARD:-}" ] || in_kernel "$storage"
 	for size in $BENCH_SIZES; do
 		for clients in $BENCH_CLIENTS; do
 			load "$system" "$storage" commit propose -s "$size" -t "$clients" -T "$BENCH_SECONDS"
@@ -164,6 +185,7 @@ loads_of() { # loads_of SYSTEM STORAGE
 	for clients in $BENCH_READERS; do
 		load "$system" "$storage" read read -t "$clients" -T "$BENCH_SECONDS"
 	done
+	[ -z "$BENCH_READERS" ] || is_variant "$system" || other_reads "$system" "$storage"
 	after=$(memory_kib)
 	same_term "$system" "$term" "$(system_name "$system") on $storage"
 	record "$(system_name "$system")" "$storage" memory "{\"kib\":$((after - before))}"
@@ -178,13 +200,13 @@ loads() {
 	done
 }
 
-# own: one client and 64 of raft.ko on disks that share nothing, as those of three machines: a write
+# own: one client and 64 on disks that share nothing, as those of three machines: a write
 # takes its time by a timer, not by the work of a processor or of the disk that all are files of.
 own() {
-	local ms i BENCH_SIZES=256 BENCH_CLIENTS='1 64' BENCH_RATES='' BENCH_READERS=''
+	local ms i system BENCH_SIZES=256 BENCH_CLIENTS='1 64' BENCH_RATES='' BENCH_READERS=''
 	for ms in 1 4; do
 		if own_mount $ms; then
-			loads_of ko own-${ms}ms
+			for system in $(in_turn); do is_variant "$system" || loads_of "$system" own-${ms}ms; done
 		else
 			cannot "disks of their own, $ms ms: not made by scsi_debug"
 		fi
@@ -219,7 +241,8 @@ idle() {
 	record none none idle "$("$RAFT_TOOLS/raft-bench" idle -T "$BENCH_IDLE" --json)"
 	for heartbeat in $BENCH_HEARTBEATS; do
 		for system in $(in_turn); do
-			if "${system}_up" /srv/mem "$heartbeat"; then
+			! is_variant "$system" || continue
+			if KO_LOG=32M "${system}_up" /srv/mem "$heartbeat"; then
 				sleep 1
 				record "$(system_name "$system")" "$heartbeat" idle "$("$RAFT_TOOLS/raft-bench" idle -T "$BENCH_IDLE" --json)"
 			else

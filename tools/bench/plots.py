@@ -3,7 +3,8 @@
 
 import subprocess
 
-COLOURS = {"raft.ko": "#c0392b", "raft.ko, batches": "#e59866", "raft.ko, key": "#8e44ad", "libraft": "#2471a3", "etcd": "#7d8c8d"}
+COLOURS = {"raft.ko": "#c0392b", "raft.ko, batches": "#e59866", "raft.ko, key": "#8e44ad", "libraft": "#2471a3", "etcd": "#7d8c8d",
+           "raft.ko, before": "#000000", "libraft, real-time": "#5dade2", "raft-etcd": "#229954"}
 HEAD = """set terminal svg size {width},380 enhanced font "sans,12" background "white"
 set output "{path}"
 set multiplot layout 1,{columns} title "{title}"

@@ -7,12 +7,14 @@ rounds with least and most, ratios within each round."""
 import json
 import statistics
 import sys
+from typing import Iterator
 
 sys.dont_write_bytecode = True
 import plots  # noqa: E402
 
 # Of 64 clients one system has another row: a call for all of them.
-SYSTEMS = ["raft.ko", "raft.ko, batches", "raft.ko, key", "libraft", "etcd"]
+SYSTEMS = ["raft.ko", "raft.ko, batches", "raft.ko, key", "raft.ko, before", "libraft", "libraft, real-time",
+           "etcd", "raft-etcd"]
 STORAGES = {"mem": "in memory", "disk": "on the disk, durable", "nvme": "on NVMe, durable",
             "own-1ms": "a disk of its own, 1 ms a write", "own-4ms": "the same, 4 ms"}
 SHARED = {"disk": "disk", "nvme": "NVMe"}  # where all systems are durable
@@ -99,9 +101,9 @@ def plus(x, y):
 
 def targets(runs):
     """What is compared with a target: (text, whether least or most, wanted, ratio)."""
-    def commit(metric, system, storage, clients):
+    def commit(metric, system, storage, clients, size=256):
         return runs.get(metric, what="commit", system=system, storage=storage,
-                        size=256, threads=clients)
+                        size=size, threads=clients)
 
     def limit(what, storage):
         return runs.get("p50_ns", what=what, system="limit", storage=storage)
@@ -130,7 +132,7 @@ def targets(runs):
     def many(system, text):
         """64 clients beside the others."""
         for storage, name in SHARED.items():
-            for other, wanted in (("libraft", 5), ("etcd", 20)):
+            for other, wanted in (("libraft", 5), ("etcd", 40 if storage == "nvme" else 20)):
                 yield (f"commits/s, {text}, {name} / {other}'s", ">=", wanted,
                        beside("per_second", system, storage, other))
         for storage, name in {**SHARED, "mem": "memory"}.items():
@@ -141,11 +143,13 @@ def targets(runs):
                               for what in ("nodes", "groups", "entries"))
     few = min([int(n) for n in runs.values("storage", what="entries")] or [0])
     return [
-        ("commit p50, 1 client, memory / UDP round trip", "<=", 3,
+        ("commit p50, 1 client, memory / UDP round trip", "<=", 2.4,
          ratio(commit("p50_ns", "raft.ko", "mem", 1), limit("udp", "mem"))),
         ("the same, memory, inside the kernel", "<=", 3, ratio(kernel("mem"), limit("udp", "mem"))),
         *durable("disk", "disk"),
         *durable("nvme", "NVMe"),
+        ("commit p50, 1 client, NVMe / (UDP round trip + three synchronous writes at once)", "<=", 1.6,
+         ratio(commit("p50_ns", "raft.ko", "nvme", 1), plus(limit("udp", "nvme"), limit("write3", "nvme")))),
         *durable("own-1ms", "a disk of its own, 1 ms a write"),
         *durable("own-4ms", "a disk of its own, 4 ms a write"),
         ("commit p50, 1 client, memory, with a key / without", "<=", 1.05,
@@ -155,7 +159,19 @@ def targets(runs):
                commit("per_second", "raft.ko", "mem", 64))),
         *many("raft.ko", "64 clients"),
         *many("raft.ko, batches", "64 clients in batches"),
-        ("idle CPU, heartbeats of 10 ms / etcd's", "<=", 0.1,
+        ("commits/s, 64 clients, NVMe / libraft's with real-time priority", ">=", 8,
+         beside("per_second", "raft.ko", "nvme", "libraft, real-time")),
+        *((f"commits/s, 64 clients, {size // 1024} KiB, memory / libraft's", ">=", wanted,
+           ratio(*(commit("per_second", system, "mem", 64, size) for system in ("raft.ko", "libraft"))))
+          for size, wanted in ((4096, 4.5), (61440, 4))),
+        ("reads/s / commits/s, 64 clients, memory", ">=", 2.5,
+         ratio(runs.get("per_second", what="read", system="raft.ko", storage="mem", threads=64),
+               commit("per_second", "raft.ko", "mem", 64))),
+        ("raft-etcd: puts/s, 64 clients, NVMe / etcd's", ">=", 5, beside("per_second", "raft-etcd", "nvme", "etcd")),
+        ("raft-etcd: CPU per put / etcd's", "<=", 0.25, beside("cpu_ns", "raft-etcd", "nvme", "etcd")),
+        ("raft-etcd: p99 of a put / etcd's p50", "<=", 1,
+         ratio(commit("p99_ns", "raft-etcd", "nvme", 64), commit("p50_ns", "etcd", "nvme", 64))),
+        ("idle CPU, heartbeats of 10 ms / etcd's", "<=", 0.06,
          ratio(idle("raft.ko"), idle("etcd"))),
         (f"CPU per commit, 64 clients, {nodes} nodes / 3 nodes", "<=", nodes / 3,
          ratio(grown("cpu_ns", "nodes", nodes, threads=64), grown("cpu_ns", "nodes", 3, threads=64))),
@@ -205,7 +221,7 @@ def load_rows(runs, what):
                 for clients in runs.values("threads", what=what):
                     for system in SYSTEMS:
                         key = {"what": what, "system": system, "storage": storage, "threads": clients}
-                        if size is not None and what != "read":
+                        if size is not None and not what.startswith("read"):
                             key["size"] = size
                         if rate is not None:
                             key["rate"] = rate
@@ -213,7 +229,7 @@ def load_rows(runs, what):
                         if not m["p50_ns"]:
                             continue
                         load = f"{rate}/s" if rate is not None else clients
-                        yield [storage, size if what != "read" else "-", load, system,
+                        yield [storage, size if not what.startswith("read") else "-", load, system,
                                cell(m["per_second"])] + \
                             [cell(m[n], us) for n in METRICS[1:]]
 
@@ -279,12 +295,25 @@ def write_ratios(f, runs):
     f.write(table(["ratio", "measured"], [[t, cell(r)] for t, _, _, r in targets(runs) if r]))
 
 
+def change_rows(runs: Runs) -> Iterator[list[str]]:
+    """Each load of the module of BEFORE, and today's beside it."""
+    for load in groups(runs):
+        key = {k: load[k] for k in ("storage", "what", "size", "threads", "rate") if k in load}
+        if load["system"] == "raft.ko, before" and "p50_ns" in load:
+            yield [", ".join(str(v) for v in key.values()),
+                   *(cell(ratio(runs.get(m, system="raft.ko", **key), runs.get(m, system=load["system"], **key)))
+                     for m in ("per_second", "p50_ns", "cpu_ns"))]
+
+
 def write_loads(f, runs):
     for what, text in (("commit", "Commits, closed loop"),
                        ("open", "Commits, open loop: latency from when each was due"),
-                       ("read", "Reads with the barrier, closed loop")):
-        f.write(title(text))
-        f.write(table(LOAD_HEAD, list(load_rows(runs, what))))
+                       ("read", "Reads with the barrier, closed loop"),
+                       ("read-follower", "Reads at a follower"),
+                       ("read-writers", "Reads beside 8 clients that write")):
+        if rows := list(load_rows(runs, what)):
+            f.write(title(text))
+            f.write(table(LOAD_HEAD, rows))
 
 
 def write_rst(path, runs, um):
@@ -364,6 +393,8 @@ def main():
                 print(f"{where}: {text}: {cell(r)}, target {op} {want:g}")
         for c in some.cannot:
             print(f"{where}: did not run, or not as it should: round {c['round']}: {c['cannot']}")
+    if rows := list(change_rows(runs)):
+        print(table(["today / before", "per second", "p50", "CPU each"], rows))
     print(f"tables, JSON and plots: {out}/")
 
 

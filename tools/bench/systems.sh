@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # systems.sh - owns how each system that is measured is started, loaded and ended; source it
-# in a guest after cluster.sh. For each SYSTEM of ko, key (ko with a key), libraft, etcd:
+# in a guest after cluster.sh. For each SYSTEM of ko, key, before, libraft, realtime, etcd, api:
 #
 #   SYSTEM_up DIR HEARTBEAT_MS [ELECTION_MS]   three nodes, their files in DIR/1, DIR/2 and
 #                                 DIR/3, until they have a leader: $leader; elections come
@@ -9,7 +9,8 @@
 #   SYSTEM_find_leader            who leads now: $leader
 #   SYSTEM_load OPTIONS...        of raft-bench; prints one line of JSON
 #   SYSTEM_term                   the highest term that a node is in
-#   SYSTEM_apart                  the leader runs on processor 0, the others on processor 1
+#   SYSTEM_apart                  the leader runs on processor 0, the others on processor 1;
+#                                 with SYSTEM_find_leader only of those that hold.sh uses
 #   SYSTEM_down                   ends whatever runs of it; the files stay
 #
 # and system_name SYSTEM, as people know it. What each keeps of its log: raft.ko and
@@ -25,6 +26,9 @@ system_name() {
 	case $1 in
 	ko) echo raft.ko ;;
 	key) echo "raft.ko, key" ;;
+	before) echo "raft.ko, before" ;;
+	realtime) echo "libraft, real-time" ;;
+	api) echo raft-etcd ;;
 	*) echo "$1" ;;
 	esac
 }
@@ -67,7 +71,7 @@ processes_apart() {
 ko_up() {
 	# shellcheck disable=SC2034 # cluster.sh reads them
 	RAFT_DIR=/run/ko RAFT_LOG=$1/%n/ko.log RAFT_ET=${3:-1000}ms
-	raft_conf g 3 -s "$KO_LOG" "Heartbeat=${2}ms" RetainEntries=1024 "${@:4}"
+	raft_conf g 3 -s "$KO_LOG" "Heartbeat=${2}ms" "RetainEntries=${KO_RETAIN:-1024}" "${@:4}"
 	raft_up g 1 2 3 && ko_find_leader
 }
 
@@ -101,6 +105,12 @@ key_load() { ko_load "$@"; }
 key_term() { ko_term; }
 key_apart() { ko_apart; }
 key_down() { ko_down; }
+
+# The same, with the module of another commit.
+before_up() { raft_unload && RAFT_KO=$BEFORE raft_load && ko_up "$@"; }
+before_load() { ko_load "$@"; }
+before_term() { ko_term; }
+before_down() { ko_down && raft_unload && raft_load; }
 
 # --- libraft ---------------------------------------------------------------
 
@@ -149,6 +159,16 @@ libraft_down() {
 	exec 11>&- 12>&- 13>&- 21>&- 22>&- 23>&-
 }
 
+# The same, with real-time priority: that is a part of raft.ko's lead, and any program can have it.
+realtime_up() {
+	local pid
+	libraft_up "$@" || return
+	for pid in "${pids[@]}"; do chrt -a -f -p 50 "$pid" || return; done
+}
+realtime_load() { libraft_load "$@"; }
+realtime_term() { libraft_term; }
+realtime_down() { libraft_down; }
+
 # --- etcd ------------------------------------------------------------------
 
 etcd_up() {
@@ -190,3 +210,17 @@ etcd_load() {
 etcd_apart() { processes_apart; }
 
 etcd_down() { end_processes; }
+
+# --- raft-etcd, with the client of etcd -------------------------------------
+
+api_up() {
+	local i
+	KO_RETAIN=0 ko_up "$@" || return
+	for i in 1 2 3; do
+		in_background "$i" "$RAFT_TOOLS/raft-etcd" --listen "10.77.0.$i:2379" --memory 1G 2>"/run/etcd.$i.log"
+		until_true grep -q serves "/run/etcd.$i.log" || return
+	done
+}
+api_load() { etcd_load "$@"; }
+api_term() { ko_term; }
+api_down() { end_processes; ko_down; }

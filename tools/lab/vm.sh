@@ -16,6 +16,7 @@
 #   --pidfile FILE     QEMU's process id: kill -9 is a hard power-off, too
 #   -i                 interactive; SCRIPT defaults to a shell
 #   -v                 the kernel log to stderr while it runs
+#   --without FEATURES of the emulated processor, as sse4.2,pclmulqdq
 #   --append WORDS     to the kernel's command line
 #
 # The guest sees the host's files (writes stay in its memory) and runs SCRIPT in the
@@ -33,7 +34,7 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-kernel=stock smp=2 mem=1024 timeout=600 out='' tty='' verbose='' append='' ENVS=() dev=()
+kernel=stock smp=2 mem=1024 timeout=600 out='' tty='' verbose='' append='' without='' ENVS=() dev=()
 disks=0 nics=0 pidfile=''
 boot_limit=${RAFT_BOOT_LIMIT:-180} boots=3
 
@@ -77,6 +78,7 @@ while [ $# -gt 0 ]; do
 	--pidfile) pidfile=$2; shift ;;
 	-i) tty=1 ;;
 	-v) verbose=1 ;;
+	--without) without=",-${2//,/,-}"; shift ;;
 	--append) append+=" $2"; shift ;;
 	--) shift; break ;;
 	-*) die "no such option: $1" ;;
@@ -117,7 +119,7 @@ share() { # share TAG DIR RO: a directory of the host, for the guest to mount as
 share host / on
 share ctl "$ctl" off
 share out "${out:-$ctl/out}" off
-accel=(-accel "tcg,thread=multi" -cpu max)
+accel=(-accel "tcg,thread=multi" -cpu "max$without")
 [ "${RAFT_KVM:-}" != 1 ] || accel=(-accel kvm -cpu host)
 # norandmaps: TCG keeps what it translated by physical page and virtual address. With each
 # process at other addresses a page of a library has thousands of translations after a
