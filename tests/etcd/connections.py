@@ -176,13 +176,14 @@ def main() -> int:
     """See above."""
     with tempfile.TemporaryFile("w+") as log, subprocess.Popen(ours(sys.argv[1], PORT, ""), stderr=log) as server:
         client = Client("127.0.0.1", PORT)
-        for _ in range(100):
+        for _ in range(6000):
             try:
                 client.request("/health", method="GET")
                 break
             except OSError:
-                time.sleep(0.1)
+                time.sleep(0.01)
         try:
+            ok("clientURLs" in client.call("cluster/member/list")["members"][0], "the first client learns the daemon's URL")
             requests(client)
             by_grpc = GrpcClient("127.0.0.1", PORT)
             grpc_calls(by_grpc)

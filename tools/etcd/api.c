@@ -312,6 +312,9 @@ static void serve_members(struct call *c)
 		struct member *m = a.members.at[i];
 		const struct member *said = member_find(&etcd.store, m->id);
 
+		/* Clients look for endpoints here, also before the log has this daemon's. */
+		if (m->id == etcd.self.id)
+			said = &etcd.self;
 		if (said) {
 			m->name = said->name;
 			m->client_urls = said->client_urls;

@@ -131,7 +131,8 @@ static bool is_known(void)
 	return same;
 }
 
-static void self_introduce(void)
+/* Puts name, URL and memory limit of this daemon into the log, unless they are there. */
+void chores_introduce(void)
 {
 	if (introduction || is_known())
 		return;
@@ -153,5 +154,5 @@ void chores_turn(void)
 		return;
 	leases_expire();
 	history_clean();
-	self_introduce();
+	chores_introduce();
 }

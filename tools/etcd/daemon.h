@@ -92,6 +92,7 @@ void calls_turn(void);
 int calls_patience(void);
 
 /* chores.c */
+void chores_introduce(void);
 void chores_turn(void);
 
 /* api.c */

@@ -143,6 +143,7 @@ static void clients_welcome(struct call *c, const struct outcome *o)
 	if (etcd.listening)
 		return;
 	calls_begin();
+	chores_introduce();
 	clients_listen(listen_at, epoll_fd);
 	etcd.listening = true;
 	fprintf(stderr, "raft-etcd: serves at %s\n", listen_at);
