@@ -386,7 +386,7 @@ static const char *fence_text(int error)
 {
 	switch (error) {
 	case -EBUSY:
-		return "the fence of a service is armed here: stop its raftctl lead first. If that was killed, run raftctl lead --cleanup";
+		return "the fence of a service is armed: stop raftctl lead, or use its --cleanup";
 	case -EPERM:
 		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace";
 	case -ENOTTY:

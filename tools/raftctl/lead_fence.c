@@ -10,7 +10,7 @@
 #include <errno.h>
 
 /* Without a key a stranger could depose the leader at the worst moment. */
-static bool needs_key(const struct raft_ioc_status *st)
+static bool has_key(const struct raft_ioc_status *st)
 {
 	uint32_t i;
 
@@ -37,7 +37,7 @@ int lead_fence_open(struct lead *l)
 	ret = raft_ioc_fence_disarm(l->fd, 0);
 	if (ret)
 		return ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL);
-	if (!l->fence || needs_key(&l->snap.st))
+	if (!l->fence || has_key(&l->snap.st))
 		return CTL_OK;
 	ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)", l->name);
 	return CTL_FAILED;

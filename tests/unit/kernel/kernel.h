@@ -111,6 +111,7 @@ static inline void list_del(struct list_head *node)
 }
 
 #define BIT(n)			(1UL << (n))
+#define ____cacheline_aligned_in_smp
 #define DECLARE_BITMAP(name, n)	unsigned long name[DIV_ROUND_UP(n, 8 * sizeof(long))]
 
 struct llist_node {
