@@ -30,6 +30,7 @@
  * @timeout_ms: of a proposal, 0 for the group's
  * @read: mode read
  * @lease: --lease
+ * @session: --session
  * @json: --json
  */
 struct bench_args {
@@ -45,6 +46,7 @@ struct bench_args {
 	uint32_t timeout_ms;
 	bool read;
 	bool lease;
+	bool session;
 	bool json;
 };
 

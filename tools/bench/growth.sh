@@ -3,16 +3,16 @@
 # shellcheck disable=SC2034,SC2153 # of cluster.sh and guest.sh
 # growth.sh - part `growth` of guest.sh: owns how the cost of raft.ko is measured as there are
 # more nodes ($BENCH_NODES: of one group), more groups ($BENCH_GROUPS: of three nodes, of
-# which one is used) and more entries in a log ($BENCH_ENTRIES, of 16 bytes, nothing is cut); in
-# memory. Source it in a guest after systems.sh.
+# which one is used), more entries in a log ($BENCH_ENTRIES, of 16 bytes, nothing is cut) and more
+# sessions; in memory. Source it in a guest after systems.sh.
 
-# grown_load WHAT N: of group g, by one client and by 64.
+# grown_load WHAT N [OPTION...]: of group g, by one client and by 64.
 grown_load() {
 	local clients term
 	term=$(ko_term)
 	ko_load propose -s 256 -t 8 -T 1 >/dev/null || :
 	for clients in 1 64; do
-		record raft.ko "$2" "$1" "$(ko_load propose -s 256 -t "$clients" -T "$BENCH_SECONDS" || :)"
+		record raft.ko "$2" "$1" "$(ko_load propose -s 256 -t "$clients" -T "$BENCH_SECONDS" "${@:3}" || :)"
 	done
 	same_term ko "$term" "$2 $1"
 }
@@ -62,6 +62,16 @@ grown_entries() {
 	grown_end 3
 }
 
+# A load opens 65 sessions more. Each thread of raft-bench opens one.
+grown_sessions() {
+	local n open=0
+	for n in 100 1000; do
+		ko_load propose --session -t $((n - open)) -n 1 >/dev/null || { cannot "$n sessions"; break; }
+		grown_load sessions "$n" --session
+		open=$((n + 65))
+	done
+}
+
 growth() {
 	local n i kib from all=() RAFT_DIR=/run/ko RAFT_LOG=/srv/mem/grown/%g.%n RAFT_ET=1000ms
 	for n in $BENCH_NODES; do
@@ -77,6 +87,8 @@ growth() {
 	grown_entries
 	raft_conf g 3 -s 64M Heartbeat=100ms RetainEntries=1024
 	raft_up g 1 2 3
+	leader=$(raft_wait_leader g 1 2 3)
+	grown_sessions
 	i=1
 	for n in $BENCH_GROUPS; do
 		kib=$(grown_memory) from=$i

@@ -17,6 +17,7 @@ static const struct option options[] = {
 	{ "rate", required_argument, NULL, 'r' },
 	{ "timeout", required_argument, NULL, 'w' },
 	{ "lease", no_argument, NULL, 'l' },
+	{ "session", no_argument, NULL, 'c' },
 	{ "json", no_argument, NULL, 'j' },
 	{ "help", no_argument, NULL, 'h' },
 	{ }
@@ -47,6 +48,8 @@ static void option_set(struct bench_args *args, int c, char *text, uint64_t v)
 		args->timeout_ms = (v + RAFT_NS_PER_MS - 1) / RAFT_NS_PER_MS;
 	else if (c == 'l')
 		args->lease = true;
+	else if (c == 'c')
+		args->session = true;
 	else
 		args->json = true;
 }
@@ -86,6 +89,8 @@ int bench_options_read(int argc, char **argv, struct bench_args *args)
 	if (args->batch > 1 && (strcmp(args->mode, "propose") || args->rate ||
 				args->threads % args->batch ||
 				args->count % args->batch))
+		return -1;
+	if (args->session && (strcmp(args->mode, "propose") || args->batch > 1))
 		return -1;
 	args->count /= args->batch;
 	return args->lease && !args->read ? -1 : 0;

@@ -26,6 +26,7 @@
 /* What the threads share; a thread stops at the first error of its own. */
 struct loop {
 	const struct bench_args *args;
+	pid_t pid;
 	pthread_barrier_t start;
 	struct bench_pace pace;
 	pthread_mutex_t lock;		/* result and complaint */
@@ -41,6 +42,7 @@ struct client {
 	char *bytes;			/* a command after the other */
 	struct raft_ioc_command *commands;
 	uint64_t n;
+	uint64_t session;		/* 0 without --session */
 };
 
 /* The time from which the latency of the next request counts; 0: it is over. */
@@ -80,14 +82,13 @@ static void client_error(struct client *c, int error)
 }
 
 /* No two commands are alike, as far as @size lets them differ. */
-static void command_fill(char *buf, uint32_t size, unsigned int client,
+static void command_fill(char *buf, uint32_t size, pid_t pid, unsigned int client,
 			 uint64_t n)
 {
 	char head[64];
 	int len;
 
-	len = snprintf(head, sizeof(head), "%" PRIu64 " %u %d ", n, client,
-		       getpid());
+	len = snprintf(head, sizeof(head), "%" PRIu64 " %u %d ", n, client, pid);
 	memset(buf, '.', size);
 	memcpy(buf, head, (uint32_t)len < size ? (uint32_t)len : size);
 }
@@ -98,7 +99,7 @@ static void commands_fill(struct client *c)
 	unsigned int i;
 
 	for (i = 0; i < c->loop->args->batch; i++) {
-		command_fill(c->bytes + (size_t)i * size, size,
+		command_fill(c->bytes + (size_t)i * size, size, c->loop->pid,
 			     c->number * c->loop->args->batch + i, c->n);
 		c->commands[i].data = (uintptr_t)c->bytes + (size_t)i * size;
 		c->commands[i].len = size;
@@ -109,7 +110,13 @@ static void commands_fill(struct client *c)
 static int client_once(const struct client *c)
 {
 	const struct bench_args *args = c->loop->args;
-	struct raft_ioc_propose r;
+	struct raft_ioc_propose p = {
+		.data = (uintptr_t)c->bytes,
+		.len = args->size,
+		.timeout_ms = args->timeout_ms,
+		.client = c->session,
+		.client_serial = c->session ? c->n : 0,
+	};
 	uint64_t index;
 
 	if (args->read)
@@ -118,8 +125,7 @@ static int client_once(const struct client *c)
 	if (args->batch > 1)
 		return raft_ioc_batch(c->fd, c->commands, args->batch, 0,
 				      args->timeout_ms);
-	return raft_ioc_propose(c->fd, c->bytes, args->size, 0,
-				args->timeout_ms, &r);
+	return raft_ioc_submit(c->fd, &p);
 }
 
 /* Those of a batch that is not whole do not count. */
@@ -130,7 +136,8 @@ static int client_loop(struct client *c, struct raft_hist *hist)
 	int ret;
 
 	for (;;) {
-		commands_fill(c);
+		if (!c->loop->args->read)
+			commands_fill(c);
 		before = client_next(c);
 		if (!before)
 			return 0;
@@ -152,8 +159,12 @@ static void *client_run(void *arg)
 
 	c->bytes = malloc((size_t)args->size * args->batch);
 	c->commands = calloc(args->batch, sizeof(*c->commands));
+	ret = hist && c->bytes && c->commands ? 0 : -ENOMEM;
+	if (!ret && args->session)
+		ret = raft_ioc_session(c->fd, args->timeout_ms, &c->session);
 	pthread_barrier_wait(&c->loop->start);
-	ret = hist && c->bytes && c->commands ? client_loop(c, hist) : -ENOMEM;
+	if (!ret)
+		ret = client_loop(c, hist);
 	if (ret)
 		client_error(c, ret);
 	if (hist) {
@@ -216,7 +227,7 @@ static int clients_run(struct client *clients, struct loop *loop)
 
 static int bench_device(const struct bench_args *args, struct bench_result *r)
 {
-	struct loop loop = { .args = args, .result = r };
+	struct loop loop = { .args = args, .pid = getpid(), .result = r };
 	struct client *clients;
 	unsigned int n;
 	int ret = 0;
@@ -259,6 +270,7 @@ static int overview(FILE *out)
 	      "  -t, --threads N      propose, read: clients, default 1\n"
 	      "  -b, --batch N        propose: so many clients share a thread and a call; of 64\n"
 	      "                       or less, which divides the clients and -n\n"
+	      "  --session            propose: each client opens a session; not with -b\n"
 	      "  -l, --lease          read: the leader may answer by its lease\n"
 	      "  -s, --size BYTES     of a command or datagram, default 64\n"
 	      "  -n, --count N        how many in all; default: as many as go in -T\n"

@@ -179,6 +179,8 @@ def targets(runs):
          ratio(grown("p50_ns", "groups", groups, threads=1), grown("p50_ns", "groups", 1, threads=1))),
         (f"idle CPU, {groups} groups / 1 group", "<=", groups,
          ratio(grown("busy", "groups-idle", groups), grown("busy", "groups-idle", 1))),
+        ("CPU per commit, 64 clients, 1000 sessions / 100 sessions", "<=", 10,
+         ratio(grown("cpu_ns", "sessions", 1000, threads=64), grown("cpu_ns", "sessions", 100, threads=64))),
         (f"commit p50, 1 client, {entries} entries / {few} entries", "<=", 1,
          ratio(grown("p50_ns", "entries", entries, threads=1), grown("p50_ns", "entries", few, threads=1))),
         (f"commits/s, 64 clients, {entries} entries / {few} entries", ">=", 1,
@@ -265,7 +267,7 @@ def idle_rows(runs):
 
 
 def growth_rows(runs):
-    for what in ("nodes", "groups", "entries"):
+    for what in ("nodes", "groups", "entries", "sessions"):
         for n in sorted(runs.values("storage", what=what), key=int):
             for clients in runs.values("threads", what=what):
                 m = {k: spread(runs.get(k, what=what, storage=n, threads=clients)) for k in METRICS}
@@ -333,7 +335,7 @@ def write_rst(path, runs, um):
         write_loads(f, runs)
         f.write(title("Idle: percent of one processor, three nodes and the machine"))
         f.write(table(["heartbeat ms", "system", "busy %"], list(idle_rows(runs))))
-        write_growth(f, runs, title("More nodes of one group, more groups of three nodes, more entries in the log, in memory"))
+        write_growth(f, runs, title("More nodes of one group, groups of three nodes, log entries and sessions, in memory"))
         f.write(title("Memory of three nodes after the loads, MiB, files not counted"))
         f.write(table(["storage", "system", "MiB"],
                       [[st, sy, cell(spread(kib), 1 / 1024)] for st in STORAGES for sy in SYSTEMS
