@@ -117,6 +117,11 @@ step deps tests/steps.sh deps
 step build tests/steps.sh build "${long:+long}"
 # A machine with one processor; it builds its kernel if need be.
 beside module-cases tests/steps.sh module_cases
+# Clients, elections and the power take their time whatever the processors do.
+[ -n "$long" ] || beside poweroff tests/steps.sh poweroff
+beside logwrites tests/steps.sh logwrites"${long:+_long}"
+beside histories tests/steps.sh histories"${long:+_long}"
+[ -n "$long" ] || beside module-tools tests/steps.sh module_tools
 aside
 step style tests/style.sh
 step purity tools/lab/purity.sh
@@ -134,16 +139,9 @@ step kunit tests/steps.sh kunit um
 step module-um tests/steps.sh module_um
 step module-net tests/steps.sh module_network
 step fence tests/module/fence.sh
-together
-# Clients, elections and the power take their time whatever the processors do.
-[ -n "$long" ] || beside poweroff tests/steps.sh poweroff
-beside logwrites tests/steps.sh logwrites"${long:+_long}"
-beside histories tests/steps.sh histories"${long:+_long}"
-[ -n "$long" ] || beside module-tools tests/steps.sh module_tools
-aside
 step module-vm tests/steps.sh module_vm"${long:+_long}"
-together
 step newest tests/steps.sh module_newest "${long:+long}"
+together
 step guard tests/steps.sh guard
 if [ -n "$long" ]; then
 	step build-across tests/steps.sh build_across

@@ -11,9 +11,6 @@
 
 #include "sim.h"
 
-/* Seeds for a mistake that a scenario has found already. */
-#define QUICK	500U
-
 char *raft_mutant;
 
 /**
@@ -110,14 +107,13 @@ static void hunt_seeds(u32 seeds, enum sim_mode mode, bool alone, char *by,
 
 static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
 {
-	char scenario[600], seed[600], alone[600] = "";
+	char scenario[600], seed[600] = "", alone[600] = "";
 	bool good;
 
 	sim_mutant_set(m->name);
 	hunt_scenarios(files, scenario, sizeof(scenario));
-	/* If a scenario has found it, the fuzzer gets only a few seeds. */
-	hunt_seeds(scenario[0] && !m->mode ? min(m->seeds, QUICK) : m->seeds,
-		   m->mode, false, seed, sizeof(seed));
+	if (!scenario[0] || m->mode)
+		hunt_seeds(m->seeds, m->mode, false, seed, sizeof(seed));
 	if (m->visible)
 		hunt_seeds(m->seeds, SIM_ANY, true, alone, sizeof(alone));
 	good = ((scenario[0] && !m->mode) || seed[0]) &&
