@@ -117,6 +117,7 @@ step deps tests/steps.sh deps
 step build tests/steps.sh build "${long:+long}"
 # A machine with one processor; it builds its kernel if need be.
 beside module-cases tests/steps.sh module_cases
+[ -n "$long" ] || beside module-admin tests/steps.sh module_admin
 # Clients, elections and the power take their time whatever the processors do.
 [ -n "$long" ] || beside poweroff tests/steps.sh poweroff
 beside logwrites tests/steps.sh logwrites"${long:+_long}"

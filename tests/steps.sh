@@ -234,14 +234,18 @@ module_network() {
 }
 
 # What only asks for time is run under User-mode Linux, which needs a third of it; all others on
-# the stock kernel.
+# the stock kernel. The long form runs all of them there.
 UM_CASES='2[89]-|26-witness|5[56]-|61|76'
 module_cases() {
 	CASES=$UM_CASES MEMORY_SECONDS=1 TEST_FAULTS=1 tests/module/host.sh um
 }
 
-TOOL_CASES='7[0258]-|80-'
-module_vm() { CASES_BUT="$UM_CASES|$TOOL_CASES" tests/module/host.sh stock; }
+# These count on the election time-out that they have on the stock kernel.
+ADMIN_CASES='25-|40-|72-'
+module_admin() { CASES=$ADMIN_CASES RAFT_ET=1s TEST_FAULTS=1 tests/module/host.sh um; }
+
+TOOL_CASES='7[058]-|80-'
+module_vm() { CASES_BUT="$UM_CASES|$ADMIN_CASES|$TOOL_CASES" tests/module/host.sh stock; }
 
 module_tools() { CASES=$TOOL_CASES tests/module/host.sh stock; }
 
