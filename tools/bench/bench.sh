@@ -4,11 +4,12 @@
 # one virtual machine with Debian's stock kernel and two processors, in turn, in rounds.
 #
 #   ROUNDS=5          how often everything is measured; each round boots the machine anew
-#   SHORT=1           few workloads, about ten minutes a round
+#   SHORT=1           few workloads, about eight minutes a round
 #   GUARD=1           only what guard.py looks at, two rounds; it judges by BEFORE. TAP on stdout
 #   OUT=build/bench   results.json, results.rst, *.svg; Documentation/performance to record
 #   KERNELS="stock um"  um: raft.ko alone under User-mode Linux, whose kernel code runs at
 #                     native speed; that kernel is built first, ten minutes, once. SHORT: stock
+#   ADD=1             keep what was measured before in OUT, and add rounds
 #   REPORT=1          measure nothing, report what an earlier run left in OUT/runs*.jsonl
 #   SYSTEMS="ko key libraft realtime etcd api"   realtime: libraft with that priority; api: raft-etcd
 #   BEFORE=/path/raft.ko   another build for the stock kernel, measured in turn with this one
@@ -33,8 +34,8 @@ mkdir -p "$OUT"
 if [ -z "${REPORT:-}" ]; then
 	work=$(mktemp -d)
 	trap 'rm -rf "$work"' EXIT
-	: >"$OUT/runs.jsonl"
-	: >"$OUT/runs-um.jsonl"
+	[ -n "${ADD:-}" ] || rm -f "$OUT"/runs{,-um}.jsonl
+	touch "$OUT"/runs{,-um}.jsonl
 fi
 
 settings() {
@@ -43,7 +44,7 @@ settings() {
 	elif [ -n "${SHORT:-}" ]; then
 		sizes=256 clients="1 64" rates=50 heartbeats=10 seconds=2 nodes="3 9" groups="1 10"
 	else
-		sizes="61440 4096 16 256" clients="1 8 64" readers="1 2 8 64" rates="50 500" heartbeats="100 10 1" seconds=2
+		sizes="61440 4096 256" clients="1 8 64" readers="1 2 8 64" rates="50 500" heartbeats="100 10 1" seconds=2
 		nodes="3 5 7 9" groups="1 10 100"
 	fi
 	# A thousand groups have logs of 3 GiB, ten million entries of 9, in a tmpfs of 70 %.
@@ -129,15 +130,17 @@ round_um() {
 }
 
 measure() {
-	local round kernel
+	local round kernel last
 	tools/lab/deps.sh build vm bench
 	make -s tools bench-peers
 	settings
 	[ -n "${GUARD:-}" ] || env+=(-e "BENCH_ETCD=$(unpack_etcd)")
 	machine "$OUT/runs.jsonl"
-	for ((round = 1; round <= ROUNDS; round++)); do
+	round=$(sed -nE 's/^\{"round":([0-9]+).*/\1/p' "$OUT"/runs*.jsonl | sort -n | tail -n 1)
+	last=$((round + ROUNDS))
+	for ((round++; round <= last; round++)); do
 		for kernel in $KERNELS; do
-			say "round $round of $ROUNDS, $kernel; host: $(uptime)"
+			say "round $round of $last, $kernel; host: $(uptime)"
 			"round_$kernel"
 		done
 	done

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # guest.sh PART... - runs in the guest of bench.sh: owns one round, which measures each
-# system in turn, and before each what a commit rests on; a line of JSON for each run goes
+# system in turn, and what a commit rests on; a line of JSON for each run goes
 # to $LAB_OUT/runs.jsonl, a line for people to stdout. Parts: loads, own, idle,
 # growth.
 #
@@ -90,8 +90,8 @@ write_limits() {
 	rm "/srv/$1"/?/limits
 }
 
-# limits STORAGE: anew before each system, for a shared machine is not the same for long. A
-# datagram of the size of a message with a small command; a write of a block of a log.
+# limits STORAGE: right before raft.ko's loads, because a shared machine is not the same for long.
+# A datagram of the size of a message with a small command; a write of a block of a log.
 limits() {
 	insmod "$LIMITS_KO" || { cannot "limits: the module does not load"; return 0; }
 	ns 2 sh -c 'echo server 9000 >/dev/limits'
@@ -158,9 +158,8 @@ loads_of() { # loads_of SYSTEM STORAGE
 	local system=$1 storage=$2 size clients rate before after term
 	if is_variant "$system"; then
 		local BENCH_SIZES=256 BENCH_CLIENTS='1 64' BENCH_RATES='' BENCH_READERS=${BENCH_READERS:+64}
-	elif [ -z "${GUARD:-}" ]; then
-		limits "$storage"
 	fi
+	[ "$system" != ko ] || [ -n "${GUARD:-}" ] || limits "$storage"
 	# A log is written in full when it is made, and the host is busy with that for long.
 	[[ $BENCH_SIZES =~ [0-9]{5} ]] || local KO_LOG=32M
 	before=$(memory_kib)

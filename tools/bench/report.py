@@ -323,7 +323,7 @@ def write_rst(path, runs, um):
     with open(path, "w", encoding="utf-8") as f:
         f.write(".. SPDX-License-Identifier: GPL-2.0\n\n"
                 "================\nMeasured figures\n================\n\n"
-                f"Made by ``make bench``: {rounds} round(s). A cell is the median of the rounds, "
+                f"Made by ``make bench``: up to {rounds} round(s). A cell is the median of its rounds, "
                 "(least .. most).\nOnly ratios mean anything: see `Performance <../performance.rst>`_. "
                 f"Load of the host: {cell(spread(runs.host_load + um.host_load))}.\n")
         if runs.machine:
