@@ -14,6 +14,7 @@
 #include "internal.h"
 
 #define MILLION		1000000U
+#define PAUSE_KEPT	16	/* a leader that stands back waits this part of its pause at least */
 
 /*
  * A group begins with a term below the date in ms, see next_term(), and ms pass faster than
@@ -257,12 +258,16 @@ bool raft_ballot_won(const struct raft *r)
 /*
  * A leader without any use stands back: stand_back() in replication.c.  But a candidate with an
  * older log cannot win without this node.  If that candidate lacks only entries that are here,
- * this node is needed again.
+ * this node is needed again.  That may be in vain, too, so a part of the pause is kept.
  */
 static void stand_again(struct raft *r, const struct raft_msg *m)
 {
+	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
+
 	if (r->now >= r->standstill.until || m->index < r->log.base ||
 	    raft_log_suffices(r, m->index, m->log_term))
+		return;
+	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
 		return;
 	r->standstill.until = 0;
 	raft_reset_election_timer(r);

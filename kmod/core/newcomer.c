@@ -38,14 +38,31 @@ static bool is_there(const struct raft *r, u32 id)
 	return false;
 }
 
+static bool gains_vote(const struct raft_member *m)
+{
+	return will_vote(m) && !(m->flags & RAFT_MEMBER_OLD);
+}
+
+/* A node that was removed, or a learner that is silent, may have a new disk by now. */
+static void doubt_voters(struct raft *r, const struct raft_membership *c)
+{
+	struct raft_peer *p;
+	u32 i;
+
+	for (i = 0; i < c->n; i++) {
+		p = raft_peer_find(r, c->m[i].id);
+		if (p && gains_vote(&c->m[i]) && !(p->member && raft_heard(r, p)))
+			p->trusted = false;
+	}
+}
+
 /* The first node that is to vote, does not yet, and was not let in; 0: none. */
 static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 {
 	u32 i;
 
 	for (i = 0; i < c->n; i++)
-		if (will_vote(&c->m[i]) && !(c->m[i].flags & RAFT_MEMBER_OLD) &&
-		    !is_there(r, c->m[i].id))
+		if (gains_vote(&c->m[i]) && !is_there(r, c->m[i].id))
 			return c->m[i].id;
 	return 0;
 }
@@ -62,6 +79,7 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	struct raft_peer *p;
 	u32 i;
 
+	doubt_voters(r, &w->conf);
 	if (!missing_voter(r, &w->conf))
 		return false;
 	r->newcomers = *w;

@@ -80,7 +80,8 @@ static struct sim_node *newcomer(struct fuzz *f)
 static void come(struct fuzz *f)
 {
 	struct sim *s = f->s;
-	struct sim_node *n = newcomer(f);
+	/* In the end all nodes become members. */
+	struct sim_node *n = s->n_nodes < RAFT_MAX_NODES ? newcomer(f) : NULL;
 
 	if (!n)
 		return;
