@@ -14,7 +14,7 @@
 #include "internal.h"
 
 #define MILLION		1000000U
-#define PAUSE_KEPT	16	/* a leader that stands back waits this part of its pause at least */
+#define PAUSE_KEPT	16	/* of the pause of a leader that stands back, 1/16 stays */
 
 /*
  * A group begins with a term below the date in ms, see next_term(), and ms pass faster than
