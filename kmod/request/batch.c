@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * batch.c - group commit: which proposals are held, and for how long.
+ * batch.c - group commit: which proposals and read barriers are held, and for how long.
  *
  * The owner thread is real-time, so it runs as soon as it is woken.  With many clients it would
  * find one proposal at a time, and send messages and write to the disk for each.  So a proposal is
@@ -16,7 +16,7 @@
  * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
  * That is safe because a later round is as true an answer.
  *
- * Owns the list of held proposals, and the flag that saves wake-ups.  Never looks at the core.
+ * Owns the lists of held requests, and the flag that saves wake-ups.  Never looks at the core.
  *
  * Context: the owner thread, unless said otherwise.
  */

@@ -4,7 +4,7 @@
 # one virtual machine with Debian's stock kernel and two processors, in turn, in rounds.
 #
 #   ROUNDS=5          how often everything is measured; each round boots the machine anew
-#   SHORT=1           few workloads, about ten minutes a round
+#   SHORT=1           few workloads
 #   GUARD=1           only what guard.py looks at, two rounds; it judges by BEFORE. TAP on stdout
 #   OUT=build/bench   results.json, results.rst, *.svg; Documentation/performance to record
 #   KERNELS="stock um"  um: raft.ko alone under User-mode Linux, whose kernel code runs at
