@@ -245,6 +245,7 @@ void raft_disk_state_encode(const struct raft_disk_state *st, u64 log_id,
 		.base_lap = cpu_to_le64(st->base.lap),
 		.base_pos = cpu_to_le64(st->base.pos),
 		.base_crc = cpu_to_le32(st->base.crc),
+		.initial = cpu_to_le32(st->initial),
 		.promise = cpu_to_le64(st->promise),
 	};
 

@@ -124,7 +124,7 @@ struct raft_disk_state_le {
 	/* --- 128 bytes --- */
 	__le64 base_pos;
 	__le32 base_crc;
-	u8 reserved[4];
+	__le32 initial;
 	__le64 promise;
 	/* --- 152 bytes --- */
 	u8 reserved2[100];
@@ -153,7 +153,7 @@ static_assert(offsetof(struct raft_disk_state_le, base_epoch) == 112);
 static_assert(offsetof(struct raft_disk_state_le, base_lap) == 120);
 static_assert(offsetof(struct raft_disk_state_le, base_pos) == 128);
 static_assert(offsetof(struct raft_disk_state_le, base_crc) == 136);
-static_assert(offsetof(struct raft_disk_state_le, reserved) == 140);
+static_assert(offsetof(struct raft_disk_state_le, initial) == 140);
 static_assert(offsetof(struct raft_disk_state_le, promise) == 144);
 static_assert(offsetof(struct raft_disk_state_le, reserved2) == 152);
 static_assert(offsetof(struct raft_disk_state_le, crc) == 252);
@@ -292,6 +292,7 @@ struct raft_disk_point {
  * @reach: as in struct raft_hard_state
  * @reach_term: as in struct raft_hard_state
  * @promise: as in struct raft_hard_state
+ * @initial: checksum of ids and roles of the members before entry 1, 0: unknown
  * @base: the log begins behind it; entries up to it are in a snapshot
  */
 struct raft_disk_state {
@@ -308,6 +309,7 @@ struct raft_disk_state {
 	u64 reach;
 	u64 reach_term;
 	u64 promise;
+	u32 initial;
 	struct raft_disk_point base;
 };
 
@@ -389,6 +391,7 @@ struct raft_disk_bad {
  * @ahead: bytes to read at once, 0: RAFT_DISK_AHEAD
  * @win_pos: private: byte position of @buf[0]
  * @win_len: private: valid bytes in @buf
+ * @win_checked: private: position of a record whose command in @buf was checked, or 0
  * @win_bad: private: not 0: that block of them could not be read
  * @forgot: private: there may have been a newer hard state
  * @anchored: private: @reach is not only a lower bound
@@ -423,6 +426,7 @@ struct raft_disk_scan {
 	u32 ahead;
 	u64 win_pos;
 	u32 win_len;
+	u64 win_checked;
 	u8 win_bad[RAFT_DISK_BUF / RAFT_DISK_BLOCK_MAX + 1];
 	bool forgot;
 	bool anchored;

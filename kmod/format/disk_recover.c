@@ -86,6 +86,7 @@ static bool state_decode(const u8 *copy, u64 log_id, u32 slot,
 	st->reach = le64_to_cpu(le.reach);
 	st->reach_term = le64_to_cpu(le.reach_term);
 	st->promise = le64_to_cpu(le.promise);
+	st->initial = le32_to_cpu(le.initial);
 	st->base.index = le64_to_cpu(le.base);
 	st->base.term = le64_to_cpu(le.base_term);
 	st->base.epoch = le64_to_cpu(le.base_epoch);

@@ -75,6 +75,7 @@ int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 		if (n > s->size - start)
 			n = (u32)(s->size - start);
 		s->win_len = 0;
+		s->win_checked = 0;
 		memset(s->win_bad, 0, sizeof(s->win_bad));
 		err = s->read(s->ctx, start, s->buf, n);
 		if (is_unread(err))
@@ -179,6 +180,8 @@ static int data_check(struct raft_disk_scan *s,
 		*reason = RAFT_DISK_UNREAD;
 	else if (rec->data_crc != raft_command_crc(p, rec->len))
 		*reason = RAFT_DISK_DATA;
+	else
+		s->win_checked = rec->pos;
 	return 0;
 }
 
@@ -330,15 +333,14 @@ int raft_disk_next(struct raft_disk_scan *s, struct raft_disk_record *rec,
 	int err;
 
 	err = find_next(s, rec);
+	/* A look at another place may have moved the window.  A second read needs its check. */
+	if (!err && s->bad.reason == RAFT_DISK_OK && s->win_checked != rec->pos)
+		err = data_check(s, rec, &s->bad.reason);
 	if (err)
 		return err;
 	if (s->bad.reason != RAFT_DISK_OK)
 		return -ENOENT;
-	/* What was looked at last may be another place. */
-	err = raft_disk_window(s, rec->pos, raft_disk_record_bytes(rec->len), data);
-	if (err)
-		return err;
-	*data += sizeof(struct raft_disk_record_le);
+	*data = s->buf + (rec->pos - s->win_pos) + sizeof(struct raft_disk_record_le);
 	s->tail = raft_disk_point(rec);
 	return 0;
 }

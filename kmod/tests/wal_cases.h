@@ -113,12 +113,14 @@ static int wal_case_load(void *ctx, u64 index, const struct raft_entry *e,
 static void wal_case_load_all(struct wal_env *env)
 {
 	struct raft_wal_reader *rd = raft_wal_reader_new();
-	u64 n = env->boot.last_index - env->boot.base;
+	u64 n = env->boot.last_index - env->boot.base, done;
+	int got = 1;
 
 	WAL_EXPECT(env, rd);
 	raft_wal_hold(env->wal);
-	WAL_EXPECT(env, raft_wal_read(env->wal, rd, env->boot.base + 1, INT_MAX,
-				      U32_MAX, wal_case_load, env) == n);
+	for (done = 0; done < n && got > 0; done += got)
+		got = raft_wal_read(env->wal, rd, env->boot.base + 1 + done, INT_MAX,
+				    U32_MAX, wal_case_load, env);
 	raft_wal_release(env->wal);
 	raft_wal_reader_free(rd);
 	WAL_EXPECT(env, env->loaded == n);

@@ -5,6 +5,10 @@
  * Owns the marks: places of the log that are kept in memory, at least @every bytes apart.  So
  * the size of the file limits their number.  The end of any other record is found on the
  * disk, by a walk from the last mark before it.  Only durable records have marks.
+ *
+ * There is also a mark wherever a later epoch begins, and it has that epoch.  Records that were
+ * overruled may still lie there, whole and chained.  A walk from an earlier place would take
+ * them if it cannot read their successors.  So no walk passes such a mark.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -61,6 +65,38 @@ static u64 apart(const struct raft_wal_marks *m, const struct raft_disk_point *a
 	return b->pos - a->pos + (b->lap - a->lap) * m->ring;
 }
 
+/* Only the caller changes the marks, so it reads them without the lock. */
+static void marks_grow(struct raft_wal *wal)
+{
+	struct raft_wal_marks *m = &wal->marks;
+	struct raft_disk_point *old = m->at, *at;
+	u32 i;
+
+	at = kvcalloc(2 * m->size, sizeof(*at), GFP_KERNEL | __GFP_NOFAIL);
+	for (i = 0; i < m->n; i++)
+		at[i] = *mark_at(m, i);
+	spin_lock(&wal->lock);
+	m->at = at;
+	m->first = 0;
+	m->size *= 2;
+	spin_unlock(&wal->lock);
+	kvfree(old);
+}
+
+/* It replaces the last one if that is at the same record. */
+static void mark_add(struct raft_wal *wal, const struct raft_disk_point *at)
+{
+	struct raft_wal_marks *m = &wal->marks;
+
+	if (m->n == m->size)
+		marks_grow(wal);
+	spin_lock(&wal->lock);
+	if (!m->n || mark_at(m, m->n - 1)->index != at->index)
+		m->n++;
+	*mark_at(m, m->n - 1) = *at;
+	spin_unlock(&wal->lock);
+}
+
 /**
  * raft_wal_mark() - remember where a record ends, unless a mark is near
  * @wal: log
@@ -71,15 +107,34 @@ static u64 apart(const struct raft_wal_marks *m, const struct raft_disk_point *a
 void raft_wal_mark(struct raft_wal *wal, const struct raft_disk_point *at)
 {
 	struct raft_wal_marks *m = &wal->marks;
-	u64 behind = m->every;
 
-	spin_lock(&wal->lock);
-	if (m->n)
-		behind = apart(m, mark_at(m, m->n - 1), at);
-	/* Without room in the table the walk is longer. */
-	if (behind >= m->every && m->n < m->size)
-		*mark_at(m, m->n++) = *at;
-	spin_unlock(&wal->lock);
+	if (!m->n || apart(m, mark_at(m, m->n - 1), at) >= m->every)
+		mark_add(wal, at);
+}
+
+/**
+ * raft_wal_mark_epoch() - remember where a later epoch begins, if one does
+ * @wal: log
+ * @before: where the last record ends
+ * @epoch: of the next record
+ *
+ * Context: Worker, or recovery.  May sleep.
+ */
+void raft_wal_mark_epoch(struct raft_wal *wal, const struct raft_disk_point *before, u64 epoch)
+{
+	struct raft_disk_point at = *before;
+
+	if (epoch == at.epoch)
+		return;
+	at.epoch = epoch;
+	mark_add(wal, &at);
+}
+
+/* A mark at the base says more than the base if a later epoch begins there. */
+static bool is_dropped(const struct raft_disk_point *mark, const struct raft_disk_point *base)
+{
+	return mark->index < base->index ||
+	       (mark->index == base->index && mark->epoch <= base->epoch);
 }
 
 /**
@@ -95,7 +150,7 @@ void raft_wal_marks_trim(struct raft_wal *wal)
 	spin_lock(&wal->lock);
 	while (m->n && mark_at(m, m->n - 1)->index > wal->tail.index)
 		m->n--;
-	while (m->n && mark_at(m, 0)->index <= wal->state.base.index) {
+	while (m->n && is_dropped(mark_at(m, 0), &wal->state.base)) {
 		m->first = m->first + 1 < m->size ? m->first + 1 : 0;
 		m->n--;
 	}
@@ -129,6 +184,29 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 	if (!low || mark_at(m, low - 1)->index < base->index)
 		return *base;
 	return *mark_at(m, low - 1);
+}
+
+/**
+ * raft_wal_epoch_end() - how far may a walk go?
+ * @wal: log, whose lock is held
+ * @epoch: of the place where the walk begins
+ *
+ * Context: Any, under wal->lock.
+ * Return: the index after which a later epoch begins; U64_MAX if none does.
+ */
+u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch)
+{
+	struct raft_wal_marks *m = &wal->marks;
+	u32 low = 0, high = m->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (mark_at(m, mid)->epoch <= epoch)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low < m->n ? mark_at(m, low)->index : U64_MAX;
 }
 
 /**

@@ -172,7 +172,7 @@ struct raft_wal_group {
  * @size: length of @at
  * @first: the oldest one
  * @n: how many
- * @every: bytes between two, at least
+ * @every: bytes between two, at least, unless an epoch begins at the second
  * @ring: bytes of the file, more than a lap of the log
  */
 struct raft_wal_marks {
@@ -380,6 +380,8 @@ void raft_wal_shrink(struct raft_wal *wal);
 int raft_wal_marks_init(struct raft_wal_marks *m, u64 size);
 void raft_wal_marks_free(struct raft_wal_marks *m);
 void raft_wal_mark(struct raft_wal *wal, const struct raft_disk_point *at);
+void raft_wal_mark_epoch(struct raft_wal *wal, const struct raft_disk_point *before, u64 epoch);
+u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch);
 void raft_wal_marks_trim(struct raft_wal *wal);
 struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 					    const struct raft_disk_point *base,

@@ -184,11 +184,13 @@ static int format(struct raft_wal *wal, const struct raft_wal_params *params)
  * @scan: see there
  * @wal: log
  * @unread: where the first block is that could not be read, U64_MAX: all could
+ * @last: where the last record ends that was found
  */
 struct recovery {
 	struct raft_disk_scan scan;
 	struct raft_wal *wal;
 	u64 unread;
+	struct raft_disk_point last;
 };
 
 static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
@@ -206,9 +208,12 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec,
 		      const u8 *data)
 {
 	struct recovery *r = ctx;
-	struct raft_disk_point at = raft_disk_point(rec);
 
-	raft_wal_mark(r->wal, &at);
+	if (rec->index == r->scan.state.base.index + 1)
+		r->last = r->scan.state.base;
+	raft_wal_mark_epoch(r->wal, &r->last, rec->epoch);
+	r->last = raft_disk_point(rec);
+	raft_wal_mark(r->wal, &r->last);
 	return 0;
 }
 
@@ -341,6 +346,8 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	wal->backend = file_backend(wal->file, wal->super.block);
 	wal->tail = s->tail;
 	raft_disk_boot(s, params->wall_clock, &wal->state);
+	if (!wal->tail.index || !wal->state.initial)
+		wal->state.initial = params->initial;
 	err = write_state_first(wal);
 	wal->durable = wal->state;
 	wal->noted = wal->state.durable;
@@ -357,6 +364,7 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	boot->base = wal->state.base.index;
 	boot->base_term = wal->state.base.term;
 	boot->last_index = wal->tail.index;
+	boot->initial = wal->state.initial;
 	boot->torn = s->torn;
 free:
 	kfree(r);

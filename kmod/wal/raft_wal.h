@@ -43,6 +43,8 @@ struct raft_wal_ops {
  * @create: format the file if its superblock and hard state are all zero
  * @wall_clock: ns since 1970; the new incarnation is the larger of it and the
  *	last one plus one
+ * @initial: names the members before entry 1, 0: none are given.  A log with entries keeps
+ *	those that it has
  */
 struct raft_wal_params {
 	const char *name;
@@ -50,6 +52,7 @@ struct raft_wal_params {
 	u32 node_id;
 	bool create;
 	u64 wall_clock;
+	u32 initial;
 };
 
 /**
@@ -61,6 +64,7 @@ struct raft_wal_params {
  *	missing
  * @base_term: its term
  * @last_index: last entry that is there, @base if none
+ * @initial: names the members that its entries began with, 0: unknown
  * @torn: a torn tail was dropped
  * @fresh: the log was formatted just now
  */
@@ -71,6 +75,7 @@ struct raft_wal_boot {
 	u64 base;
 	u64 base_term;
 	u64 last_index;
+	u32 initial;
 	bool torn;
 	bool fresh;
 };

@@ -21,6 +21,7 @@
  * @area: RAFT_DISK_BUF bytes
  * @at: where it was last, of the log @log_id
  * @epoch: of the log then; a truncation, which may have dropped @at, raises it
+ * @end: last index that this call may read
  * @log_id: 0: nowhere yet
  */
 struct raft_wal_reader {
@@ -28,6 +29,7 @@ struct raft_wal_reader {
 	struct raft_wal_area area;
 	struct raft_disk_point at;
 	u64 epoch;
+	u64 end;
 	u64 log_id;
 };
 
@@ -117,14 +119,18 @@ void raft_wal_wait_readers(struct raft_wal *wal)
 	spin_unlock(&wal->lock);
 }
 
-/* Get the hard state, and a place before the end of record @index. */
-static void reader_look(struct raft_wal *wal, struct raft_disk_state *st,
-			u64 index, struct raft_disk_point *from)
+/* Get the hard state, and a place before the end of record @index.  Returns how far to go. */
+static u64 reader_look(struct raft_wal *wal, struct raft_disk_state *st,
+		       u64 index, struct raft_disk_point *from)
 {
+	u64 end;
+
 	spin_lock(&wal->lock);
 	*st = wal->durable;
 	*from = raft_wal_mark_before(wal, &st->base, index);
+	end = min(st->durable, raft_wal_epoch_end(wal, from->epoch));
 	spin_unlock(&wal->lock);
+	return end;
 }
 
 /* Were records dropped since @st was read? */
@@ -147,7 +153,7 @@ static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 	bool near;
 	int err;
 
-	reader_look(wal, st, index, &from);
+	rd->end = reader_look(wal, st, index, &from);
 	if (index < st->base.index)
 		return -ENODATA;
 	if (index >= st->durable)
@@ -186,7 +192,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 	s->ahead = min_t(u32, RAFT_DISK_AHEAD,
 			 raft_disk_round_up(min_t(u32, max_bytes, RAFT_DISK_AHEAD),
 					    RAFT_DISK_BLOCK_MAX));
-	while (done < n && s->tail.index < st->durable) {
+	while (done < n && s->tail.index < rd->end) {
 		rd->at = s->tail;
 		err = raft_disk_next(s, &rec, &data);
 		if (err == -ENOENT)
@@ -210,7 +216,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
  * @wal: log, held: raft_wal_hold()
  * @rd: reader; one call at a time
  * @first: index of the first entry
- * @n: number of entries, at most
+ * @n: number of entries, at most; a call also ends where a later epoch begins
  * @max_bytes: their bytes, at most, as raft_entry_disk_bytes() counts them.  One entry is always
  *	read, however large
  * @fn: called for each entry in index order, until it does not return 0.  The entry has no payload:

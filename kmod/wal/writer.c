@@ -165,6 +165,7 @@ static int group_append(struct raft_wal *wal, const struct raft_wal_item *it)
 	if (!g->fill)
 		g->first = it->index;
 	g->fill += raft_disk_record_bytes(it->e.len);
+	raft_wal_mark_epoch(wal, &wal->tail, rec.epoch);
 	wal->tail = raft_disk_point(&rec);
 	raft_wal_count_room(wal);
 	group_note(wal, it);

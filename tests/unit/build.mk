@@ -12,19 +12,20 @@ UNIT_WAL := $(filter-out %/fault.c,$(wildcard kmod/wal/*.c)) kmod/lib/payload.c
 UNIT_WAL_HDR := $(addprefix $(B)/unit/kernel/,$(filter-out linux/types.h,$(sort $(shell \
 	sed -nE 's/^\#include <((linux|net)\/.*)>.*/\1/p' $(UNIT_WAL) \
 	kmod/wal/internal.h kmod/lib/payload.h kmod/lib/thread.h kmod/compat.h))))
-$(foreach t,wal wal_crash,$(eval UNIT_SRC_$(t)_test := $(UNIT_WAL) $(wildcard tests/unit/kernel/*.c)))
+UNIT_WAL_TESTS := wal wal_crash wal_read
+$(foreach t,$(UNIT_WAL_TESTS),$(eval UNIT_SRC_$(t)_test := $(UNIT_WAL) $(wildcard tests/unit/kernel/*.c)))
 $(UNIT_WAL_HDR):
 	@mkdir -p $(@D)
 	@echo '#include "kernel.h"' >$@
-$(B)/unit/wal_test $(B)/unit-mutants/wal_test $(B)/unit/wal_crash_test $(B)/unit-mutants/wal_crash_test: \
+$(foreach d,unit unit-mutants,$(UNIT_WAL_TESTS:%=$(B)/$(d)/%_test)): \
 	CPPFLAGS := -I$(B)/unit/kernel -Itests/unit/kernel $(CPPFLAGS) -Draft_entry_at=wal_test_entry \
 		-Wno-unused-parameter -Wno-sign-compare
-$(B)/unit/wal_test $(B)/unit-mutants/wal_test $(B)/unit/wal_crash_test $(B)/unit-mutants/wal_crash_test: \
+$(foreach d,unit unit-mutants,$(UNIT_WAL_TESTS:%=$(B)/$(d)/%_test)): \
 	$(UNIT_WAL_HDR) $(wildcard tests/unit/kernel/*.h kmod/*.h kmod/*/*.h)
 UNIT_SRC_sim_history_test = $(filter-out %/main.o,$(SIM_ASAN_OBJ))
 
 # Once more with the deliberate mistakes, for mutants.sh.
-UNIT_MUTANTS := $(patsubst %,$(B)/unit-mutants/%_test,core disk disk_sweep frag seal slot wire wal wal_crash)
+UNIT_MUTANTS := $(patsubst %,$(B)/unit-mutants/%_test,core disk disk_sweep frag seal slot wire $(UNIT_WAL_TESTS))
 
 .PHONY: unit-tests unit-mutants
 unit-tests: $(UNIT_TESTS)

@@ -504,10 +504,13 @@ static void log_open(struct raft_wal_boot *boot)
 	expect(!boot->hs.reach, "the log is damaged");
 	disk.crash_in = -1;
 	if (boot->last_index > boot->base) {
+		u64 at;
+
 		raft_wal_hold(wal);
-		n = raft_wal_read(wal, reader, boot->base + 1, MOST, U32_MAX, found_one, NULL);
+		for (at = boot->base, n = 1; at < boot->last_index && n > 0; at += n)
+			n = raft_wal_read(wal, reader, at + 1, MOST, U32_MAX, found_one, NULL);
 		raft_wal_release(wal);
-		expect(n == (int)(boot->last_index - boot->base), "only %d entries are read", n);
+		expect(n > 0 && at == boot->last_index, "entries are read up to %lu only", at);
 	}
 	disk.during = meanwhile;
 	torn += boot->torn;

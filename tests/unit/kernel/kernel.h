@@ -148,6 +148,7 @@ struct page;
 #define GFP_NOIO		0
 #define GFP_NOWAIT		1
 #define __GFP_NOWARN		0
+#define __GFP_NOFAIL		0
 #define __GFP_NOMEMALLOC	0
 #define __GFP_ZERO		0
 #define PAGE_ALLOC_COSTLY_ORDER	3

@@ -76,6 +76,8 @@ static ssize_t mem_read_iter(struct kiocb *iocb, struct iov_iter *to)
 	bool direct = iocb->ki_flags & IOCB_DIRECT;
 	u64 pos = (u64)iocb->ki_pos, len, i;
 
+	if (d->before_read)
+		d->before_read();
 	if (pos >= d->size)
 		return 0;
 	len = min(to->count, d->size - pos);

@@ -40,6 +40,7 @@
  * @crash_in: so many writes and syncs are done, then the power fails; -1: never
  * @off: the power has failed
  * @during: called in each write, for what happens meanwhile; or NULL
+ * @before_read: the same before each read
  * @writes: how many were begun
  */
 struct mem_disk {
@@ -68,6 +69,7 @@ struct mem_disk {
 	int crash_in;
 	bool off;
 	void (*during)(void);
+	void (*before_read)(void);
 	u64 writes;
 };
 

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * wal_read_test.c - a log in use whose disk cannot be read, or gives other bytes.
+ *
+ * Each fault is tried at each place.  A read may fail, and the log may stop.  But nobody gets
+ * an entry that is not the log's, and no entry is gone at the next start.
+ */
+#include "mem_disk.h"
+#include "lib/payload.h"
+#include "tap.h"
+#include "wal/raft_wal.h"
+
+#define DISK_BYTES	(1 << 20)
+#define BLOCK		4096
+#define RING		16384	/* where the records begin */
+#define ENTRIES		256
+
+static struct mem_disk disk;
+static struct raft_wal *wal;
+static struct raft_wal_boot boot;
+static u64 terms[ENTRIES];	/* of the entries that the log has now */
+static u64 seq, last;
+static int failed;
+static u32 len;			/* of each command */
+static u32 wrong, refused;	/* entries that were handed out, reads that failed */
+
+static void done(void *ctx, u64 batch, u64 index, u64 term, int error)
+{
+	if (error)
+		failed = error;
+}
+
+static void log_open(void)
+{
+	static const struct raft_wal_ops ops = { .done = done };
+	const struct raft_wal_params params = {
+		.name = "t", .group_id = 1, .node_id = 1, .create = true,
+	};
+
+	seq = 0;
+	failed = raft_wal_open(&wal, &disk.file, &params, &ops, NULL, &boot);
+	if (failed)
+		abort();
+}
+
+static void log_restart(void)
+{
+	raft_wal_close(wal, NULL);
+	log_open();
+}
+
+/* The entry to be written; the core's function is not linked. */
+const struct raft_entry *wal_test_entry(const struct raft *r, u64 index)
+{
+	static struct raft_entry e;
+
+	e = (struct raft_entry) {
+		.term = terms[index], .serial = index, .incarnation = 1, .origin = 1,
+		.type = RAFT_ENTRY_COMMAND, .len = len, .payload = (void *)r,
+	};
+	return &e;
+}
+
+static void submit(struct raft_payload *p, struct raft_persist *b)
+{
+	b->seq = ++seq;
+	raft_wal_submit(wal, (void *)p, b);
+	while (kernel_run())
+		;
+}
+
+/* One write, which overrules what the log has from @first on.  Each byte is the term. */
+static void log_write(u64 first, u64 n, u64 term)
+{
+	struct raft_payload *p = raft_payload_alloc(len, GFP_KERNEL);
+	struct raft_persist b = {
+		.what = RAFT_PERSIST_ENTRIES | (first <= last ? RAFT_PERSIST_TRUNCATE : 0),
+		.truncate_from = first, .first = first, .last = first + n - 1,
+	};
+
+	memset(p->data, (int)term, len);
+	for (last = first - 1; last < b.last; last++)
+		terms[last + 1] = term;
+	submit(p, &b);
+	raft_payload_put(p);
+}
+
+static void log_cut(u64 index)
+{
+	struct raft_persist b = {
+		.what = RAFT_PERSIST_BASE, .base = index, .base_term = terms[index],
+	};
+
+	submit(NULL, &b);
+}
+
+static int judge(void *ctx, u64 index, const struct raft_entry *e, const u8 *data)
+{
+	wrong += e->term != terms[index] || data[0] != e->term || data[len - 1] != e->term;
+	return 0;
+}
+
+/* From @first to the end, or until a read fails. */
+static void log_read(u64 first)
+{
+	struct raft_wal_reader *rd = raft_wal_reader_new();
+	int n = 1;
+
+	for (; first <= last && n > 0; first += n)
+		n = raft_wal_read(wal, rd, first, ENTRIES, 65536, judge, NULL);
+	refused += n <= 0;
+	raft_wal_reader_free(rd);
+}
+
+static void begin(u32 bytes)
+{
+	mem_disk_init(&disk, DISK_BYTES, BLOCK);
+	log_open();
+	len = bytes;
+	last = 0;
+}
+
+static void end(void)
+{
+	raft_wal_close(wal, NULL);
+	mem_disk_free(&disk);
+}
+
+static void unreadable(u64 from, u64 to)
+{
+	disk.bad_from = from;
+	disk.bad_to = to;
+	disk.bad_until = U64_MAX;
+	disk.bad_error = -EIO;
+}
+
+/* --- a record that is read twice ---------------------------------------- */
+
+static int reads_left;
+static void (*mishap)(void);
+
+static void count_read(void)
+{
+	if (!--reads_left)
+		mishap();
+}
+
+static void disk_fails(void)
+{
+	unreadable(0, DISK_BYTES);
+}
+
+/* The ring comes round and overwrites the entries that are being read. */
+static void ring_turns(void)
+{
+	log_cut(100);
+	while (last < 200)
+		log_write(last + 1, 1, 2);
+}
+
+static void test_read_again(void (*what)(void), const char *name)
+{
+	int n;
+
+	wrong = 0;
+	refused = 0;
+	mishap = what;
+	for (n = 1; n <= 8; n++) {
+		begin(5000);
+		while (last < 120)
+			log_write(last + 1, 1, 1);
+		/* From now on a reader also looks at the start of the ring. */
+		log_cut(30);
+		reads_left = n;
+		disk.before_read = count_read;
+		log_read(31);
+		disk.before_read = NULL;
+		end();
+	}
+	ok(!wrong && refused, name);
+}
+
+/* --- overruled records -------------------------------------------------- */
+
+/*
+ * Entries 3 and 4 of term 1 stay on the disk, right after entry 2.  Those that overrule them
+ * are in the next block.  A later truncation makes the hard state forget that.
+ */
+static void overrule(bool restart, bool cut)
+{
+	begin(64);
+	log_write(1, 4, 1);
+	if (cut)
+		log_cut(2);
+	log_write(3, 1, 2);
+	while (last < 9)
+		log_write(last + 1, 1, 2);
+	log_write(9, 1, 3);
+	if (restart)
+		log_restart();
+}
+
+/* Fault @n: a block that cannot be read, or a flipped bit in a header or a command.  On or off. */
+static void toggle_fault(int n)
+{
+	u64 block = RING + n / 3 * BLOCK;
+
+	if (n % 3)
+		disk.medium[block + (n % 3 == 1 ? 40 : 140)] ^= 1;
+	else if (disk.bad_until)
+		disk.bad_until = 0;
+	else
+		unreadable(block, block + BLOCK);
+}
+
+static void read_each(void)
+{
+	u64 i;
+
+	for (i = 1; i <= last; i++)
+		log_read(i);
+}
+
+static void cut_after(void)
+{
+	log_cut(3);
+}
+
+static void truncate_after(void)
+{
+	log_write(5, 1, 4);
+	if (failed) {
+		terms[5] = 2;
+		last = 9;
+	}
+}
+
+/* Returns how many logs were not whole at the next start. */
+static u32 try_faults(void (*use)(void), bool restart, bool cut)
+{
+	u32 lost = 0;
+	int n;
+
+	for (n = 0; n < 3 * 3; n++) {
+		overrule(restart, cut);
+		toggle_fault(n);
+		use();
+		toggle_fault(n);
+		log_restart();
+		refused = 0;
+		log_read(boot.base + 1);
+		lost += refused || boot.last_index != last;
+		end();
+	}
+	return lost;
+}
+
+static void test_overruled(void (*use)(void), const char *name)
+{
+	u32 lost = 0;
+	int i;
+
+	wrong = 0;
+	for (i = 0; i < 4; i++)
+		lost += try_faults(use, i & 1, i & 2);
+	ok(!wrong && !lost, name);
+}
+
+/* Each truncation needs a mark: many more than a log of this size has at first. */
+static void test_many_epochs(void)
+{
+	u64 term;
+
+	wrong = 0;
+	refused = 0;
+	begin(64);
+	for (term = 1; term <= 100; term++) {
+		log_write(term, 2, term);
+		if (term == 5)
+			log_cut(3);
+	}
+	log_read(4);
+	log_restart();
+	log_read(4);
+	ok(!wrong && !refused && !failed, "a log with a hundred truncations is read whole");
+	unreadable(RING + 90 * BLOCK, RING + 91 * BLOCK);
+	log_read(4);
+	ok(!wrong && refused, "... and a late one of them hides what it overruled");
+	end();
+}
+
+int main(void)
+{
+	raft_wal_init();
+	test_read_again(disk_fails, "the disk fails between two reads of a record");
+	test_read_again(ring_turns, "a record is overwritten between two reads");
+	test_overruled(read_each, "a reader gets no overruled entry");
+	test_overruled(cut_after, "a cut takes no overruled entry for the base");
+	test_overruled(truncate_after, "a truncation brings no overruled entry back");
+	test_many_epochs();
+	raft_wal_exit();
+	return 0;
+}
