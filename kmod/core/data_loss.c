@@ -199,6 +199,8 @@ void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again)
 	struct raft_entry noop = { .type = RAFT_ENTRY_NOOP, .term = r->term };
 
 	p->lost = true;
+	/* Its promise not to vote was in that log. */
+	p->lease_until = 0;
 	if (!p->proof && r->log_room >= 2 * raft_entry_disk_bytes(0) &&
 	    raft_append_local(r, &noop))
 		p->proof = r->log.last;

@@ -8,7 +8,8 @@
  *
  * An origin that left keeps its session, for it may come back in the same boot.  When a
  * slot is needed, the origin loses it that is no member by the last applied
- * configuration, and proposed longest ago.
+ * configuration, and proposed longest ago.  Such an origin must catch up before it proposes
+ * again, so that it knows what became of its first proposal: proposal.c.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
  */
@@ -60,6 +61,18 @@ struct raft_session *raft_session_find(struct raft_tables *t, u32 origin)
 		if (t->sessions[i].origin == origin)
 			return &t->sessions[i];
 	return NULL;
+}
+
+/**
+ * raft_session_forgotten() - may the session of an origin have been given away?
+ * @t: the tables
+ * @inc: boot of its last proposal as far as is known, 0 if none
+ *
+ * Return: true if so: a copy of its first proposal would be applied again.
+ */
+bool raft_session_forgotten(struct raft_tables *t, u64 inc)
+{
+	return !inc && !raft_session_find(t, 0);
 }
 
 /* Never NULL: there are twice as many slots as members. */

@@ -125,7 +125,7 @@ static u64 next_term(const struct raft *r)
 {
 	if (!raft_is_unproven(r))
 		return r->term + 1;
-	return max(r->term + 1, div_u64(r->cfg.incarnation, MILLION));
+	return max(r->term + 1, r->ballot_date);
 }
 
 static void become_candidate(struct raft *r, u8 flags)
@@ -170,6 +170,8 @@ void raft_campaign(struct raft *r)
 		raft_reset_election_timer(r);
 		return;
 	}
+	/* Not the date of the boot: others may have led the terms that follow that one. */
+	r->ballot_date = div_u64(r->cfg.incarnation + r->boot_now - r->started, MILLION);
 	if (r->cfg.prevote)
 		become_precandidate(r);
 	else
@@ -257,15 +259,15 @@ bool raft_ballot_won(const struct raft *r)
 
 /*
  * A leader without any use stands back: stand_back() in replication.c.  But a candidate with an
- * older log cannot win without this node.  If that candidate lacks only entries that are here,
+ * older log cannot win without this node.  If that candidate lacks only what is whole here,
  * this node is needed again.  That may be in vain, too, so a part of the pause is kept.
  */
 static void stand_again(struct raft *r, const struct raft_msg *m)
 {
 	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
 
-	if (r->now >= r->standstill.until || m->index < r->log.base ||
-	    raft_log_suffices(r, m->index, m->log_term))
+	if (r->now >= r->standstill.until || raft_log_suffices(r, m->index, m->log_term) ||
+	    (m->index < r->log.base && raft_snapshot_unfit(r)))
 		return;
 	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
 		return;

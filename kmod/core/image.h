@@ -100,6 +100,7 @@ struct raft_image {
 bool raft_is_proposal(const struct raft_entry *e);
 bool raft_session_next(u64 inc, u64 serial, const struct raft_entry *e);
 struct raft_session *raft_session_find(struct raft_tables *t, u32 origin);
+bool raft_session_forgotten(struct raft_tables *t, u64 inc);
 bool raft_session_apply(struct raft_tables *t,
 			const struct raft_membership *conf,
 			const struct raft_entry *e, u64 index);

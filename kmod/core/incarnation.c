@@ -63,7 +63,7 @@ void raft_incarnation_check(struct raft *r)
 
 	if (last == r->cfg.incarnation || r->requests[RAFT_REQ_CHANGE].active)
 		return;
-	if (last > r->cfg.incarnation || r->pend_first > 1)
+	if (last > r->cfg.incarnation || r->pend_first > 1 || r->renewal.in_doubt)
 		renew_incarnation(r, max(last, r->cfg.incarnation));
 }
 

@@ -60,11 +60,13 @@ struct raft_early {
  * @incarnation: the next one, 0 if none is needed
  * @handed: of the last hard state
  * @seq: last batch with another one than the one before
+ * @in_doubt: the first proposal of this boot may be in a snapshot that has forgotten its session
  */
 struct raft_renewal {
 	u64 incarnation;
 	u64 handed;
 	u64 seq;
+	bool in_doubt;
 };
 
 /**
@@ -98,13 +100,17 @@ struct raft_held {
 /**
  * struct raft_standstill - a leader commits nothing, though there is something to commit
  * @commit: commit index at the last look, once an election timeout
- * @looks: how often it was the same in a row
+ * @last: last index when that last moved, or when this node began to lead
+ * @spread: how far the voters had come towards @last at the last look, in sum
+ * @looks: how often @commit and @spread were the same in a row
  * @pause: election timeouts for which this node stood back when it gave up last; 0 if
  *	something was committed under another leader since, or its snapshot is whole again
  * @until: ns; the election timer begins no sooner
  */
 struct raft_standstill {
 	u64 commit;
+	u64 last;
+	u64 spread;
 	u32 looks;
 	u64 pause;
 	u64 until;
@@ -164,6 +170,8 @@ struct raft_new_leader {
  * @standstill: whether this leader gives up, and how long it stands back then
  * @sounding: follower: the term in which it asks whether it could lead, or 0
  * @leap_at: not before this the next leap towards an absurd term, ns
+ * @started: the first step, ns on the clock of leases
+ * @ballot_date: when this node last stood for election, ms since 1970 by its incarnation
  * @loyal_until: a leader was promised that nobody else gets a vote until then, ns
  *	on the clock of leases
  * @hs_promise: promise of that hard state
@@ -263,6 +271,8 @@ struct raft {
 	struct raft_standstill standstill;
 	u64 sounding;
 	u64 leap_at;
+	u64 started;
+	u64 ballot_date;
 	u64 loyal_until;
 	u64 hs_promise;
 	u64 uncommitted_bytes;

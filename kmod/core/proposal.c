@@ -176,6 +176,8 @@ void raft_take_pending(struct raft *r)
 	u64 serial = r->pend_first;
 	u32 taken = 0;
 
+	if (r->renewal.in_doubt)
+		return;
 	if (r->self->appended_inc == r->cfg.incarnation)
 		serial = max(serial, r->self->appended_serial + 1);
 	for (; serial < pending_end(r); serial++) {
@@ -303,11 +305,14 @@ void raft_forward(struct raft *r)
 		.type = RAFT_MSG_FORWARD,
 		.to = r->leader,
 		.term = r->term,
+		.commit = r->applied + 1,
 	};
 
 	if (!r->leader || !r->pend_count)
 		return;
 	forward_retry(r);
+	if (r->renewal.in_doubt)
+		return;
 	r->fwd_next = max(r->fwd_next, r->pend_first);
 	while (r->fwd_next < pending_end(r) &&
 	       r->fwd_next < max(r->pend_first, r->own_logged + 1) +
@@ -337,6 +342,17 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 		raft_emit(r, &out);
 }
 
+/*
+ * A session is given away only while its origin is no member.  So all that was in it is before the
+ * configuration in force.  An origin that had applied that one sends no copy of it.
+ */
+static bool may_be_copy(struct raft *r, const struct raft_peer *origin,
+			const struct raft_msg *m)
+{
+	return raft_session_forgotten(&r->tables, origin->appended_inc) &&
+	       m->commit && m->commit <= r->conf.index;
+}
+
 /**
  * raft_handle_forward() - FORWARD: proposals of another member
  * @r: the core
@@ -351,7 +367,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 {
 	u32 i;
 
-	if (r->role != RAFT_LEADER)
+	if (r->role != RAFT_LEADER || may_be_copy(r, p, m))
 		return;
 	for (i = 0; i < m->n_entries; i++) {
 		const struct raft_entry *e = &m->entries[i];
@@ -375,6 +391,7 @@ static void complete_first(struct raft *r)
 {
 	struct raft_entry *own = raft_pending_entry(r, r->pend_first);
 
+	r->renewal.in_doubt = false;
 	r->pend_bytes -= own->len;
 	if (own->payload)
 		raft_payload_put(own->payload);
@@ -430,6 +447,8 @@ void raft_proposal_installed(struct raft *r)
 	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
 
 	r->own_logged = 0;
+	if (r->pend_count && raft_session_forgotten(&r->tables, s ? s->incarnation : 0))
+		r->renewal.in_doubt = true;
 	raft_incarnation_check(r);
 	if (!s || s->incarnation != r->cfg.incarnation)
 		return;

@@ -59,22 +59,59 @@ void raft_become_leader(struct raft *r)
 	r->quorum_deadline = r->now + r->cfg.election_timeout;
 	r->standstill.looks = 0;
 	r->standstill.commit = r->commit;
+	r->standstill.last = r->log.last;
 	raft_take_pending(r);
 }
 
 /*
- * Nothing was committed for long, and this leader cannot send a member what that needs: so the
- * member is needed for a majority.  Other nodes could send it, but this leader may not hear
+ * Do voters answer, but store nothing of the snapshot that they need?  Their disks may hang.  It
+ * counts only if the others could be a majority without them, and without this leader.
+ */
+static bool snapshot_is_stuck(const struct raft *r)
+{
+	const struct raft_peer *p;
+	u32 voters = 0, stuck = 0;
+
+	raft_for_each_peer(r, p) {
+		if (!raft_votes(p))
+			continue;
+		voters++;
+		stuck += p->active && p->state == RAFT_SNAPSHOT &&
+			 r->now - p->snap.progress >= STANDSTILL * r->cfg.election_timeout;
+	}
+	return stuck && stuck + 1 + voters / 2 < voters;
+}
+
+/* It grows while a voter catches up with what was there when this leader last committed. */
+static u64 spread_of(const struct raft *r)
+{
+	const struct raft_peer *p;
+	u64 sum = 0;
+
+	raft_for_each_peer(r, p)
+		if (raft_votes(p))
+			sum += min(p->match, r->standstill.last);
+	return sum;
+}
+
+/*
+ * Nothing was committed for long, and this leader cannot bring a member up to date: so the
+ * member is needed for a majority.  Other nodes could do better, but this leader may not hear
  * them.  Then it can hand over to nobody, and its heartbeats keep them from leading.
  */
 static bool is_useless(struct raft *r)
 {
 	struct raft_standstill *s = &r->standstill;
+	u64 spread = spread_of(r);
 
-	s->looks = r->commit == s->commit && r->commit < r->log.last ? s->looks + 1 : 0;
+	if (r->commit != s->commit || r->commit == r->log.last)
+		s->last = r->log.last;
+	s->looks = r->commit == s->commit && r->commit < r->log.last && spread == s->spread ?
+		   s->looks + 1 : 0;
 	s->commit = r->commit;
+	s->spread = spread;
 	return s->looks >= STANDSTILL &&
-	       (raft_snapshot_unfit(r) || r->readback.failing_since);
+	       (raft_snapshot_unfit(r) || r->readback.failing_since || snapshot_is_stuck(r));
 }
 
 /*

@@ -39,6 +39,12 @@ static bool is_coming(const struct raft *r)
 	       (in->of.index > r->applied && in->from_term == r->term);
 }
 
+/* A new log meets old configurations on its way, in which an earlier node had this id. */
+static bool is_witness(const struct raft *r)
+{
+	return r->self->member && r->self->flags & RAFT_MEMBER_WITNESS && !raft_lost_lacks(r);
+}
+
 /* May one be taken? */
 static int may_begin(const struct raft *r, u64 index)
 {
@@ -102,7 +108,7 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 			 u64 *term)
 {
-	if (r->bare || r->self->flags & RAFT_MEMBER_WITNESS)
+	if (r->bare || is_witness(r))
 		return -EOPNOTSUPP;
 	return encode_image(r, index, buf, len, term);
 }
@@ -122,7 +128,7 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
 {
 	int err;
 
-	if (r->bare || r->self->flags & RAFT_MEMBER_WITNESS)
+	if (r->bare || is_witness(r))
 		return -EOPNOTSUPP;
 	err = may_begin(r, index);
 	if (err)
@@ -157,9 +163,10 @@ int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 
 	/*
 	 * Not before it is committed: what has the commands shall keep them.  Who
-	 * lacks some for good may: the entry that makes it a witness needs room.
+	 * lacks some for good may: the entry that makes it a witness needs room.  What is
+	 * before the reach may speak of an earlier node with this id.
 	 */
-	if ((!m || !(m->flags & RAFT_MEMBER_WITNESS)) &&
+	if ((!m || !(m->flags & RAFT_MEMBER_WITNESS) || r->applied < r->reach) &&
 	    (!r->bare || r->bare > r->applied))
 		return -EOPNOTSUPP;
 	s->index = r->applied;

@@ -480,6 +480,8 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	r->up = up;
 	r->now = max(r->now, ev->now);
 	r->boot_now = max(r->boot_now, ev->boot_now);
+	if (!r->started)
+		r->started = r->boot_now;
 	r->random ^= ev->random;
 	r->log_room = ev->log_room;
 	r->truncate_from = 0;

@@ -204,7 +204,8 @@ static inline bool raft_snapshot_is_bare(const struct raft_snapshot *s)
  * @commit: APPEND, SNAPSHOT, HEARTBEAT: commit index; HEARTBEAT: not above the
  *	receiver's match index (trap 10).  HEARTBEAT_RESP: what of @index is
  *	durable.  PREVOTE, VOTE and their answers: what the sender knows to be
- *	committed.  SNAPSHOT_RESP: bytes of the snapshot that are durable, from 0
+ *	committed.  SNAPSHOT_RESP: bytes of the snapshot that are durable, from 0.
+ *	FORWARD of proposals: first index that the sender has not applied; 0: not said
  * @reject_index: APPEND_RESP reject: the @index of the refused APPEND (trap 15).
  *	APPEND, SNAPSHOT: term of the entry at @commit, 0 if @commit is 0.
  *	HEARTBEAT: election timeout of the sender, ns.

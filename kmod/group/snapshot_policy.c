@@ -49,12 +49,16 @@ static bool is_lost(const struct raft_status *st)
 	return st->wants > st->snapshot;
 }
 
-/* A node that lacks commands will be a witness, also before it is told so. */
+/*
+ * A node that lacks commands will be a witness, also before it is told so.  One that has not come
+ * to its reach yet may see the role of an earlier node with its id.
+ */
 static bool is_witness(const struct raft_status *st)
 {
 	u64 bare = READ_ONCE(st->bare);
 
-	return READ_ONCE(st->flags) & RAFT_MEMBER_WITNESS ||
+	return (READ_ONCE(st->flags) & RAFT_MEMBER_WITNESS && READ_ONCE(st->member) &&
+		!READ_ONCE(st->reach)) ||
 	       (bare && bare <= READ_ONCE(st->applied));
 }
 

@@ -295,6 +295,11 @@ static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 	u64 done = work_done(s);
 
 	while (!s->failed[0] && !f->stuck && !holds(s)) {
+		/* Without PreVote a node that cannot catch up deposes each leader. */
+		if (s->count.leaders > last && !s->cfg.prevote && may_be_stuck(f)) {
+			f->stuck = true;
+			return;
+		}
 		if (s->count.leaders > last)
 			sim_fail(s, "liveness: %s does not happen, without end", what);
 		if (!sim_next(s, until) && !s->failed[0]) {

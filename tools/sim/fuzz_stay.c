@@ -286,13 +286,13 @@ static u64 highest_term(const struct stay *st)
 	return term;
 }
 
-/* Each preferred node may be tried once. */
+/* Each node may be tried once, and may give the lead back to a preferred one. */
 static void must_be_calm(struct stay *st, u64 term)
 {
 	struct sim *s = st->f->s;
 	u64 now = highest_term(st);
 
-	if (!s->failed[0] && now > term + s->n_nodes)
+	if (!s->failed[0] && now > term + 2 * s->n_nodes)
 		sim_fail(s, "liveness: from term %llu to %llu, though nothing changes",
 			 (unsigned long long)term, (unsigned long long)now);
 }
