@@ -58,7 +58,7 @@ static struct raft_payload *payload_alloc(struct raft_link *link, u32 len)
 	struct raft_payload *payload;
 
 	payload = raft_payload_alloc(len, GFP_NOWAIT | __GFP_NOWARN);
-	if (payload || len <= PAGE_SIZE)
+	if (payload || struct_size(payload, mem, len) <= PAGE_SIZE)
 		return payload;
 	if (len > RAFT_MSG_SHORT)
 		return NULL;
@@ -117,9 +117,10 @@ static bool get_payloads(struct raft_receiving *rx, struct raft_link *link,
 		if (!rx->entries[i].len)
 			continue;
 		payload = payload_alloc(link, rx->entries[i].len);
+		/* With one spare all of them might never fit.  So the rest counts as lost. */
 		if (!payload) {
-			put_payloads(rx->entries, i);
-			return false;
+			rx->msg.n_entries = i;
+			return i;
 		}
 		memcpy(payload->data, buf + rx->commands[i].offset,
 		       payload->len);
@@ -161,7 +162,7 @@ static bool take_message(struct raft_receiving *rx, struct raft_link *link,
 		return false;
 	}
 	if (!get_payloads(rx, link, buf, whole)) {
-		refuse(link, RAFT_DROP_NOMEM, m->n_entries);
+		refuse(link, RAFT_DROP_NOMEM, len);
 		return false;
 	}
 	remote->heard = ktime_get_ns();

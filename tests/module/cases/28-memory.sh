@@ -196,3 +196,21 @@ some_more() {
 	[ "$(raft_get g 1 applied)" -ge 4000 ]
 }
 t "no memory for who cannot wait: a worker fetches it, and the group goes on" t_memory_nowait 1
+
+# Commands that need two pages in a row, alone and several in a message.
+t_memory_fragmented() {
+	local two=/sys/kernel/slab/kmalloc-8k/failslab size
+	faults_ready
+	[ -e $two ] || lacking vm "cache of two pages that fails on demand"
+	cluster g 3 -s 32M
+	echo 1 >$two
+	trap 'faults_end; echo N >$FAULTS_DIR/failslab/cache-filter; echo 0 >/sys/kernel/slab/kmalloc-8k/failslab' EXIT
+	faults failslab cache-filter=Y ignore-gfp-wait=Y stacktrace-depth=9 probability=100
+	for size in 4080 5000; do
+		printf "%0${size}d\n" 1 2 3 | propose g "$leader" -q -b 3 --timeout "${RAFT_PATIENCE}s"
+	done
+	[ "$(injected failslab)" -gt 0 ] || fail "nothing has failed"
+	raft_level g 1 2 3
+	same_logs g 1 2 3
+}
+t "no pages in a row for a receiver: large commands come through all the same" t_memory_fragmented
