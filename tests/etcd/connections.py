@@ -172,6 +172,38 @@ def grpc_refusals() -> None:
         ok(b"415" in data, "HTTP/2: a request without the type of gRPC is refused")
 
 
+def nested(client: Client) -> None:
+    """Transactions in transactions, around the depth at which they are refused."""
+    def field(number: int, data: bytes) -> bytes:
+        size = [len(data)] if len(data) < 128 else [len(data) & 127 | 128, len(data) >> 7]
+        return bytes([number << 3 | 2, *size]) + data
+
+    codes = set()
+    with grpc.insecure_channel(f"127.0.0.1:{PORT}", options=[("grpc.enable_http_proxy", 0)]) as channel:
+        txn = field(2, field(2, field(1, b"deep")))
+        for _ in range(110):
+            txn = field(2, field(4, txn))
+            try:
+                channel.unary_unary("/etcdserverpb.KV/Txn")(txn, timeout=60)
+                codes.add("OK")
+            except grpc.RpcError as error:
+                codes.add(error.code().name)
+    ok("OK" in codes and "UNAVAILABLE" not in codes and client.get("deep") is not None,
+       "a transaction of any depth has an answer")
+
+
+def never_early(client: Client) -> None:
+    """The renewal wakes a daemon that has slept for a while.  A slow machine can only hide the fault."""
+    client.call("lease/grant", ID=77, TTL=2)
+    client.put("leased", "1", lease=77)
+    time.sleep(0.18)
+    sent = time.monotonic()
+    renewed = "TTL" in client.call("lease/keepalive", ID=77)["result"]
+    while client.get("leased"):
+        time.sleep(0.005)
+    ok(not renewed or time.monotonic() - sent >= 2, "a lease has its whole time after a renewal")
+
+
 def main() -> int:
     """See above."""
     with tempfile.TemporaryFile("w+") as log, subprocess.Popen(ours(sys.argv[1], PORT, ""), stderr=log) as server:
@@ -192,6 +224,8 @@ def main() -> int:
             grpc_refusals()
             refusals(client)
             streams(client)
+            nested(client)
+            never_early(client)
             ok(client.put("last", "1")["header"]["revision"] != "", "all others are served")
         finally:
             alive = server.poll() is None

@@ -8,6 +8,7 @@ late, snapshots.
 Exits with 1 and says what is wrong.  It cuts links of the lab's network, never others.  How long
 something takes is no part of it."""
 
+import json
 import signal
 import subprocess
 import sys
@@ -76,6 +77,12 @@ class Node(Client):
         """The cable of the node."""
         subprocess.run(["ip", "-n", "labbr", "link", "set", f"v{self.number}", state], check=True)
 
+    def curl(self, path: str, seconds: int, **fields: str) -> str:
+        """What a client on the node itself hears, before it gives up."""
+        body = json.dumps({name: b64(value) for name, value in fields.items()})
+        return subprocess.run([*self.inside, "curl", "-sm", str(seconds), "-d", body, f"http://10.77.0.{self.number}:2379/v3/{path}"],
+                              capture_output=True, text=True, check=False).stdout
+
     def raftctl(self, *words: str) -> str:
         """What raftctl says at the node."""
         return subprocess.run([*self.inside, f"{TOOLS}/raftctl", *words], check=True, capture_output=True, text=True).stdout
@@ -119,9 +126,8 @@ def leases() -> None:
     expect([two.get("kept"), one.get("lost")], ["1", None], "their keys")
 
 
-def late_write() -> None:
-    """A node is cut off, and its kernel keeps a write whose client gives up.  Others write.  When the
-    node is back, under the same leader, the old value does not come over the newer one."""
+def cut_off() -> tuple[Node, Node]:
+    """The leader, which stays that, and another node without its link."""
     for node in NODES:
         node.raftctl("set", "-g", "demo", "ElectionTimeout=300s", "Heartbeat=100ms")
     FIRST.put("late", "first")
@@ -129,9 +135,14 @@ def late_write() -> None:
     cut = next(node for node in NODES if node is not leader)
     time.sleep(1)  # for the daemon to see the setting
     cut.link("down")
-    old = f'{{"key":"{b64("late")}","value":"{b64("old")}"}}'
-    answer = subprocess.run([*cut.inside, "curl", "-s", "-d", old, f"http://10.77.0.{cut.number}:2379/v3/kv/put"],
-                            capture_output=True, text=True, check=False).stdout
+    return leader, cut
+
+
+def late_write() -> None:
+    """A node is cut off, and its kernel keeps a write whose client gives up.  Others write.  When the
+    node is back, under the same leader, the old value does not come over the newer one."""
+    leader, cut = cut_off()
+    answer = cut.curl("kv/put", 60, key="late", value="old")
     expect("request timed out" in answer, True, f"the answer of a node that is cut off, {answer}")
     # A daemon that starts now does not know how much time has passed.
     leader.stop()
@@ -139,6 +150,21 @@ def late_write() -> None:
     leader.put("late", "newer")
     cut.link("up")
     cut.put("back", "1")  # comes after what the node had kept
+    expect(leader.get("late"), "newer", "the value that was written last")
+
+
+def late_at_rest() -> None:
+    """The same if the client gives up soon, and nobody writes after the newer value.  Meanwhile the
+    node that is cut off names no leader of an election, for that may have resigned."""
+    FIRST.call("election/campaign", name=b64("e"), value=b64("resigned"), lease=LEASE + 1)
+    leader, cut = cut_off()
+    cut.curl("kv/put", 2, key="late", value="old")
+    leader.put("late", "newer")
+    written = int(leader.raftctl("show", "demo", "applied"))
+    expect(b64("resigned") in cut.curl("election/observe", 10, name="e"), False, "an observer hears an old leader")
+    until(lambda: int(leader.raftctl("show", "demo", "applied")) > written, "an empty command follows the last write")
+    cut.link("up")
+    cut.put("back", "2")
     expect(leader.get("late"), "newer", "the value that was written last")
 
 
@@ -162,7 +188,7 @@ def main() -> None:
     """See above."""
     for node in NODES:
         node.start()
-    for part in (one_store, snapshots, leases, late_write):
+    for part in (one_store, snapshots, leases, late_write, late_at_rest):
         print(part.__name__, file=sys.stderr, flush=True)
         part()
     for node in NODES:

@@ -83,8 +83,11 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 		return;
 	c = proto_read(a, &command_message,
 		       (struct bytes){ r->data.data + mark, r->data.len - mark });
-	if (!c)
+	/* A request may be nested so deeply that it is too deep as a part of a command. */
+	if (!c) {
+		o->failure = &too_many_ops;
 		return;
+	}
 	o->is_void = c->term < r->term || is_late(s, c);
 	if (c->time > s->clock)
 		s->clock = c->time;

@@ -69,7 +69,8 @@ static int64_t patience(void)
 
 static void leases_expire(void)
 {
-	int64_t now = etcd.store.now - patience();
+	/* The step of the clock after a renewal may be time that passed before it. */
+	int64_t now = etcd.store.now - STEP_MAX - patience();
 	struct call *c = NULL;
 	struct lease *l;
 
@@ -115,6 +116,23 @@ static void history_clean(void)
 	call_write(cleaning);
 }
 
+/*
+ * Only commands move the clock of the store.  So an empty one follows the last write, when all
+ * that was proposed before that write is late.
+ */
+static void late_void(void)
+{
+	static int64_t revision, due;
+
+	if (revision != etcd.store.revision) {
+		revision = etcd.store.revision;
+		due = etcd.now + STORE_LATE;
+	} else if (due && etcd.now > due) {
+		due = 0;
+		call_write(call_new(NULL));
+	}
+}
+
 static bool is_known(void)
 {
 	const struct member *m = member_find(&etcd.store, etcd.self.id);
@@ -154,5 +172,6 @@ void chores_turn(void)
 		return;
 	leases_expire();
 	history_clean();
+	late_void();
 	chores_introduce();
 }

@@ -302,13 +302,23 @@ void serve_leader(struct call *c)
 	call_read(c);
 }
 
-void serve_observe(struct call *c)
+static void observe_begin(struct call *c, const struct outcome *o)
 {
 	struct stream *s = c->stream;
 
+	if (o->failure) {
+		stream_end(s, o->failure);
+		return;
+	}
 	s->place = arena_get(&s->memory, sizeof(*s->place));
 	s->place->prefix = prefix_of(&s->memory, ((struct lock_request *)c->request)->name);
 	s->place->observes = true;
 	s->client->touched = true;
-	call_free(c);
+}
+
+/* The first leader that it hears of must not be one that has resigned before. */
+void serve_observe(struct call *c)
+{
+	c->done = observe_begin;
+	call_read(c);
 }
