@@ -96,10 +96,14 @@ static int raft_slots_show(struct seq_file *m, void *unused)
 
 	if (!s)
 		return 0;
-	down_read(&s->sem);
-	for (i = 0; i < RAFT_SLOTS; i++)
-		raft_show_slot(m, &s->slot[i], i);
-	up_read(&s->sem);
+	/* The end of a namespace waits for this reader, so it must not wait for a disk. */
+	if (down_read_trylock(&s->sem)) {
+		for (i = 0; i < RAFT_SLOTS; i++)
+			raft_show_slot(m, &s->slot[i], i);
+		up_read(&s->sem);
+	} else {
+		seq_puts(m, "files busy\n");
+	}
 	spin_lock(&s->lock);
 	seq_printf(m, "parts %u\n", s->n_parts);
 	seq_printf(m, "sends %u\n", s->n_sends);

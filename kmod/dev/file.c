@@ -147,6 +147,8 @@ static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
 	rf->until = of.index;
 	if (of.index > raft_group_applied(rf->group))
 		return -EAGAIN;
+	if (raft_snapshot_is_bare(&of))
+		return -EOPNOTSUPP;
 	if (!rf->jump)
 		return -EPIPE;
 	*index = of.index;

@@ -33,8 +33,9 @@
  * @image: bytes to skip
  * @size: bytes of the state machine
  * @of: the snapshot
- * @lock: protects @sum
- * @sum: of what was read in order
+ * @lock: protects @sum and @latest
+ * @sum: of what was read in order, until the end is reached
+ * @latest: the same since the last read at the start
  */
 struct snapshot_file {
 	struct raft_group *g;
@@ -43,8 +44,9 @@ struct snapshot_file {
 	u32 image;
 	u64 size;
 	struct raft_snapshot of;
-	struct mutex lock;	/* protects sum */
+	struct mutex lock;	/* see above */
 	struct raft_slot_sum sum;
+	struct raft_slot_sum latest;
 };
 
 static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
@@ -68,22 +70,33 @@ static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
 }
 
 /* The image was checked when the group started, or when it was made. */
-static void sum_begin(struct snapshot_file *f)
+static void sum_begin(const struct snapshot_file *f, struct raft_slot_sum *sum)
 {
-	f->sum.at = f->image;
-	f->sum.crc = f->of.id >> 32;
+	sum->at = f->image;
+	sum->crc = f->of.id >> 32;
 }
 
-/* A reader that goes from the start to the end is told of other bytes than were written. */
+/*
+ * A reader that goes from the start to the end is told of other bytes than were written.  A read at
+ * the start may begin it all again, or be only a look back.  So there is a sum for each case.
+ */
 static int check_chunk(struct snapshot_file *f, u64 pos, const void *buf,
 		       size_t len)
 {
-	bool good;
+	bool good, same;
 
 	mutex_lock(&f->lock);
-	if (!pos)
-		sum_begin(f);
+	if (!pos) {
+		sum_begin(f, &f->latest);
+		if (f->sum.at == f->of.total)
+			f->sum = f->latest;
+	}
+	same = f->sum.at == f->latest.at && f->sum.crc == f->latest.crc;
 	good = raft_slot_sum_add(&f->sum, &f->of, f->image + pos, buf, len);
+	if (same)
+		f->latest = f->sum;
+	else
+		good &= raft_slot_sum_add(&f->latest, &f->of, f->image + pos, buf, len);
 	mutex_unlock(&f->lock);
 	if (good)
 		return 0;
@@ -162,6 +175,8 @@ static int open_current(struct snapshot_file *f,
 		err = -ECANCELED;
 	else if (!slot)
 		err = -ENODATA;
+	else if (raft_snapshot_is_bare(&slot->head.of))
+		err = -EOPNOTSUPP;
 	else if (slot->damaged)
 		err = -EILSEQ;
 	if (!err) {
@@ -170,7 +185,8 @@ static int open_current(struct snapshot_file *f,
 		f->content = slot->content;
 		f->image = slot->head.image;
 		f->of = slot->head.of;
-		sum_begin(f);
+		sum_begin(f, &f->sum);
+		f->latest = f->sum;
 		f->size = slot->head.of.total - f->image;
 		ioc->index = slot->head.of.index;
 		ioc->term = slot->head.of.term;

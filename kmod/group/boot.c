@@ -195,6 +195,34 @@ static int boot_base(struct raft_group_priv *p, const struct raft_wal_boot *boot
 	return -ENODATA;
 }
 
+/* Names the ids and roles of the initial members, in any order; 0 if there are none. */
+static u32 initial_sum(const struct raft_group_params *params)
+{
+	u32 i, sum = 0;
+	__le32 le[2];
+
+	for (i = 0; i < params->ioc.n_members; i++) {
+		le[0] = cpu_to_le32(params->members[i].id);
+		le[1] = cpu_to_le32(params->members[i].flags);
+		sum += raft_disk_crc(le, sizeof(le));
+	}
+	return sum;
+}
+
+/*
+ * Until the first change or snapshot only the caller says who the members are.  With others than
+ * before, this node could find a majority of its own and make a second history.  So the core is
+ * never given those, for the first change may still be overruled.
+ */
+static int boot_initial(struct raft_group_priv *p, const struct raft_wal_boot *boot)
+{
+	if (!p->g->params.outdated || p->st.config_index || p->st.snapshot || boot->base)
+		return 0;
+	pr_err("%s: node %u: the log began with other members or roles than this start names: name those of the first start\n",
+	       p->g->params.ioc.name, p->g->params.ioc.node_id);
+	return -EXDEV;
+}
+
 /* The members are those of the last configuration in the log. */
 static void boot_members(struct raft_group_priv *p)
 {
@@ -237,6 +265,9 @@ static int boot_core(struct raft_group_priv *p, struct file *log,
 	if (err)
 		return err;
 	raft_status(core, &p->st);
+	err = boot_initial(p, boot);
+	if (err)
+		return err;
 	/* Of older entries it is not known which ones were copies, so readers begin after them. */
 	p->g->floor = max(p->st.snapshot + 1, p->st.first);
 	p->g->window = p->st.window;
@@ -271,8 +302,8 @@ static int boot_snapshots(struct raft_group_priv *p,
  * @p: the group, with its endpoint and queues.  On error call raft_boot_free()
  * @files: the parameters that the group was started with; only their files are used
  *
- * Return: 0; -ENOMEM; -EINVAL: the configuration or the log is not usable; errors of
- *	raft_wal_open() and raft_snapshots_open().
+ * Return: 0; -ENOMEM; -EINVAL: the configuration or the log is not usable; -EXDEV: the log began
+ *	with other members; errors of raft_wal_open() and raft_snapshots_open().
  */
 int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 {
@@ -284,6 +315,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		.node_id = ioc->node_id,
 		.create = ioc->flags & RAFT_START_CREATE,
 		.wall_clock = ktime_get_real_ns(),
+		.initial = initial_sum(&g->params),
 	};
 	struct raft_wal_boot boot = {};
 	int err;
@@ -296,6 +328,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 	}
 	g->incarnation = boot.incarnation;
 	p->link.incarnation = boot.incarnation;
+	g->params.outdated = params.initial && params.initial != boot.initial;
 	if (ioc->flags & RAFT_START_SNAPSHOTS)
 		err = boot_snapshots(p, files, boot.log_id);
 	if (!err)

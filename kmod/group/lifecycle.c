@@ -280,16 +280,18 @@ static void group_close_log(struct raft_group *g)
 	struct raft_group_priv *p = g->priv;
 	struct raft_wal *wal = raft_group_take_wal(g);
 	struct raft_hard_state hs = {};
+	/* Before its first step the core may know of a cut that the log has not heard of. */
+	bool served = g->pub.events;
 
 	if (!wal)
 		return;
-	if (p->core) {
+	if (served) {
 		raft_status(p->core, &p->st);
 		hs.term = p->st.term;
 		hs.vote = p->st.vote;
 		hs.commit = p->st.commit;
 	}
-	raft_wal_close(wal, p->core ? &hs : NULL);
+	raft_wal_close(wal, served ? &hs : NULL);
 }
 
 /**

@@ -470,7 +470,7 @@ void raft_settings_members(struct raft_config *cfg,
 {
 	u32 i;
 
-	cfg->n_members = params->ioc.n_members;
+	cfg->n_members = params->outdated ? 0 : params->ioc.n_members;
 	for (i = 0; i < cfg->n_members; i++) {
 		cfg->members[i].id = params->members[i].id;
 		cfg->members[i].flags = params->members[i].flags;

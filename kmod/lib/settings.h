@@ -28,6 +28,7 @@ struct raft_keys;
  * @log: the file, referenced
  * @snapshot: with RAFT_START_SNAPSHOTS the two files for snapshots, likewise
  * @keys: of the group, until that takes them; NULL: none
+ * @outdated: the log began with other members than @members
  */
 struct raft_group_params {
 	struct raft_ioc_start ioc;
@@ -36,6 +37,7 @@ struct raft_group_params {
 	struct file *log;
 	struct file *snapshot[2];
 	struct raft_keys *keys;
+	bool outdated;
 };
 
 /**

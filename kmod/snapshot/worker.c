@@ -110,9 +110,13 @@ static u32 take_parts(struct raft_snapshots *s, struct list_head *parts)
 static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 		      const struct raft_snapshot *of)
 {
+	const struct raft_slot_file *now = raft_snapshots_slot(s);
 	struct raft_slot head = s->identity;
 	int err;
 
+	/* A later one was taken here meanwhile, and the log may be cut after this one. */
+	if (now && !READ_ONCE(now->damaged) && now->head.of.index > of->index)
+		return -ESTALE;
 	err = raft_snapshots_begin(s, slot);
 	if (err)
 		return err;

@@ -140,6 +140,7 @@ EXPORT_SYMBOL_GPL(raft_snapshots_progress);
 EXPORT_SYMBOL_GPL(raft_snapshot_take);
 EXPORT_SYMBOL_GPL(raft_snapshot_update);
 EXPORT_SYMBOL_GPL(raft_snapshot_worker);
+EXPORT_SYMBOL_GPL(raft_snapshot_store);
 
 EXPORT_SYMBOL_GPL(raft_payload_alloc);
 EXPORT_SYMBOL_GPL(raft_payload_get);

@@ -18,6 +18,7 @@
 #include <linux/workqueue.h>
 
 #include "group/owner.h"
+#include "lib/payload.h"
 #include "snapshot/internal.h"
 
 static void no_work(struct work_struct *work)
@@ -168,6 +169,27 @@ static void snapshot_asked_too_early(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, s->taking);
 }
 
+/* The snapshot of the leader comes after a later one was taken here, and the log was cut. */
+static void snapshot_overtaken(struct kunit *test)
+{
+	static const struct raft_snapshot of = {
+		.index = 12, .term = 2, .id = 7, .total = 400,
+	};
+	struct raft_payload *part = raft_payload_alloc(of.total, GFP_KERNEL);
+	struct raft_snapshots *s = new_group(test)->snapshots;
+
+	KUNIT_ASSERT_NOT_NULL(test, part);
+	s->slot[0].head.state = RAFT_SLOT_COMPLETE;
+	s->slot[0].head.of.index = 20;
+	raft_snapshot_store(s, &of, 0, part);
+	raft_payload_put(part);
+	raft_snapshot_worker(&s->work);
+	flush_work(&s->work);
+	KUNIT_EXPECT_TRUE(test, s->done.stored);
+	KUNIT_EXPECT_EQ(test, s->done.bytes, 0ULL);
+	KUNIT_EXPECT_EQ(test, s->slot[1].content, 0);
+}
+
 struct asking {
 	struct work_struct work;
 	struct completion answered;
@@ -206,6 +228,7 @@ static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_floor),
 	KUNIT_CASE(snapshot_lost_part),
 	KUNIT_CASE(snapshot_asked_too_early),
+	KUNIT_CASE(snapshot_overtaken),
 	KUNIT_CASE(snapshot_disk_hangs),
 	{}
 };

@@ -503,6 +503,21 @@ static int do_overtaken(char **argv)
 	return 0;
 }
 
+/* looks-back GROUP: a snapshot that is damaged is found out, also with reads at 0 in between */
+static int do_looks_back(char **argv)
+{
+	struct raft_ioc_snapshot_open snap;
+	char buf[4096];
+
+	CHECK(!raft_ioc_snapshot_open(attach(argv[0], O_RDONLY), &snap));
+	CHECK(snap.bytes > 2 * sizeof(buf));
+	errno = 0;
+	while (read(snap.fd, buf, sizeof(buf)) > 0)
+		CHECK(pread(snap.fd, buf, 16, 0) == 16);
+	CHECK(errno == EILSEQ);
+	return 0;
+}
+
 /* kept-open GROUP: one that is open is not overwritten */
 static int do_kept_open(char **argv)
 {
@@ -689,6 +704,7 @@ static const struct {
 	{ "write-signals", 2, do_write_signals },
 	{ "poll-out", 2, do_poll_out },
 	{ "overtaken", 1, do_overtaken },
+	{ "looks-back", 1, do_looks_back },
 	{ "kept-open", 1, do_kept_open },
 	{ "kept-full", 1, do_kept_full },
 	{ "asked", 1, do_asked },

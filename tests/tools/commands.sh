@@ -215,11 +215,16 @@ unset STATE_DIRECTORY
 # A node that is not let in says now and then what it waits for.
 fresh
 rm "$STANDIN/group"
-printf '[Group]\nNode = 4\nListen = 127.0.0.1:7000\nLogSize = 1M\nLog = %s\n' "$tmp/new.log" >"$tmp/new.conf"
+printf '[Group]\nId = 1\nNode = 4\nListen = 127.0.0.1:7000\nLogSize = 1M\nLog = %s\n' "$tmp/new.log" >"$tmp/new.conf"
 STANDIN_ANSWER='join ETIMEDOUT 5 2' run ctl join "$tmp/new.conf" 127.0.0.1:7001
 is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "0 2" "join tells what it waits for, and goes on"
+echo 'node_id 4' >"$STANDIN/status"
 STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/new.conf" 127.0.0.1:7001 --timeout 8s
 is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "5 2" "... until its time is over"
+sed -i 's/^Id = 1/Id = 2/' "$tmp/new.conf"
+run ctl join "$tmp/new.conf" 127.0.0.1:7001
+is "$rc" 1 "join while the old group of that name runs"
+has 'another Id or Node .* raftctl down new first' "$tmp/err" "... says what to do"
 
 run ctl up nobody
 has 'raft.conf\(5\) has an example' "$tmp/err" "up of a group without a file says where to look"

@@ -149,7 +149,7 @@ run ctl recover "$tmp/demo.conf" --yes-i-lost-the-majority
 is "$rc $(grep ^Keys "$tmp/out")" "0 Keys = /srv/%g.key" "recover"
 
 # A member with another key says nothing to who asks.
-seen "keys $id"
+seen "keys $id" 'node_id 4'
 printf '[Group]\nId = 1\nNode = 4\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
 STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/demo.conf" 127.0.0.1:7001 --timeout 1s
 is "$rc" 5 "join where nobody answers"

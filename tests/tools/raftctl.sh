@@ -172,7 +172,7 @@ is "$rc $(cat "$tmp/out")" "0 one" "tail ends when nobody reads any more"
 # As the unit starts it at each boot, with its log on a disk that may be missing.
 fresh
 rm "$STANDIN/group"
-mkdir "$tmp/places" "$tmp/disk"
+mkdir "$tmp/disk"
 sed "s|^Log = .*|Id = 1\nLog = $tmp/disk/%g.log|" "$tmp/demo.conf" >"$tmp/boot.conf"
 boot() { STATE_DIRECTORY=$tmp/places run ctl up --boot -- "$tmp/boot.conf"; }
 boot
@@ -189,6 +189,16 @@ is "$rc $(ls "$tmp/disk") $(wc -l <"$STANDIN/calls")" "1  1" "up --boot makes no
 has "its log was in $tmp/disk/boot.log and is not there" "$tmp/err" "... and says why"
 run ctl up "$tmp/boot.conf"
 is "$rc $(tail -n 1 "$STANDIN/calls")" "0 start boot node 1 log $tmp/disk/boot.log new" "up by hand does"
+rm "$STANDIN/group"
+STATE_DIRECTORY=$tmp/no/places run ctl up --boot -- "$tmp/boot.conf"
+has "$tmp/no/places/boot.place: No such" "$tmp/err" "up warns if it cannot note where the log is"
+
+# A device that is missing, or whose name is mistyped.
+fresh
+rm "$STANDIN/group"
+run ctl up "$tmp/demo.conf" --log /dev/raft-no/such/disk
+is "$rc $(calls)" "1 " "up makes no log in /dev"
+has 'no such device' "$tmp/err" "... and says why"
 
 # A file that fits all nodes, at a node that nobody names; and the file of another node.
 fresh

@@ -213,8 +213,8 @@ static void damage(u64 index)
 	damage_at(index, 128);
 }
 
-/* As after a crash: the last record was being written. */
-static void tear(u64 last)
+/* As after a crash: no hard state says that the last record is durable. */
+static void crash(u64 last)
 {
 	struct raft_disk_scan scan;
 	u8 slot[RAFT_DISK_SLOT];
@@ -236,7 +236,6 @@ static void tear(u64 last)
 			exit(1);
 	}
 	close(fd);
-	damage(last);
 }
 
 static void state_write(const struct raft_disk_scan *scan,
@@ -295,7 +294,11 @@ static void refuse_test(void)
 	ok(raft_survivor_open(&s, from, 0, 0) == -EILSEQ && s.bad_index == 3 &&
 	   s.bad && s.log.fd == -1, "damaged in the middle");
 	make("--size 1M --log 1x5");
-	tear(5);
+	crash(5);
+	ok(!raft_survivor_open(&s, from, 0, 0) && s.last == 5, "the last write before a crash");
+	damage(5);
+	ok(copy(&s, s.log.size) == -EIO, "is not left out if it reads otherwise for the copy");
+	raft_survivor_close(&s);
 	ok(!raft_survivor_open(&s, from, 0, 0) && s.torn && s.last == 4,
 	   "a torn tail is not counted");
 	ok(!copy(&s, s.log.size) && !run("%s/raftdump --check %s >/dev/null",

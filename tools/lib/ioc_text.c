@@ -55,6 +55,8 @@ static const char *start_text(int error)
 		return "the log or a snapshot is of another format version; see dmesg";
 	case -ESTALE:
 		return "it belongs to another group or node, or a snapshot to another log";
+	case -EXDEV:
+		return "the log began with other [Peer] ids or roles: put those back.  Members are changed by raftctl member, or without a majority by raftctl recover";
 	case -ENODATA:
 		return "the log begins after the end of the snapshots: are they the right ones?";
 	case -EADDRINUSE:
@@ -335,6 +337,8 @@ static const char *log_text(int error)
 		return "the log is neither a regular file nor a block device";
 	case -ENOLINK:
 		return "the log is a link to a file that is not there: is its file system mounted?";
+	case -ENODEV:
+		return "there is no such device, and no log is made as a file in /dev: name another path";
 	case -ENOSPC:
 		return "no room for the log on its file system";
 	case -EFBIG:

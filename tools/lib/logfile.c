@@ -50,8 +50,13 @@ int raft_logfile_dir_sync(const char *path)
 	return ret;
 }
 
-/* Make the directory of the log; its parent must be there. */
-static int dir_make(const char *path)
+/**
+ * raft_logfile_dir_make() - make the directory of a file, unless it is there
+ * @path: of the file; the parent of its directory must be there
+ *
+ * Return: 0, or a negative errno of mkdir(2) or fsync(2).
+ */
+int raft_logfile_dir_make(const char *path)
 {
 	char copy[PATH_MAX], *dir;
 
@@ -70,13 +75,22 @@ static int there_open(struct raft_logfile *log, const char *path)
 	return log->fd < 0 ? -errno : 0;
 }
 
+/* A file in the place of a device would be in memory, and gone at the next boot. */
+static bool names_device(const char *path)
+{
+	return !strncmp(path, "/dev/", strlen("/dev/")) &&
+	       strncmp(path, "/dev/shm/", strlen("/dev/shm/"));
+}
+
 static int file_open(struct raft_logfile *log, const char *path, bool make)
 {
 	int ret = there_open(log, path);
 
 	if (ret != -ENOENT || !make)
 		return ret;
-	ret = dir_make(path);
+	if (names_device(path))
+		return -ENODEV;
+	ret = raft_logfile_dir_make(path);
 	if (ret)
 		return ret;
 	log->fd = open(path, O_RDWR | O_CLOEXEC | O_CREAT | O_EXCL, 0600);
@@ -215,8 +229,8 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
  *
  * Return: 0; -EBUSY if it is locked; -ENXIO if it is of another kind; -EFBIG if
  * it is below RAFT_LOG_MIN; -ENOENT if it is not there and @size is 0; -ENOLINK if
- * it is a link to a file that is not there; or any negative errno of open(2),
- * mkdir(2), write(2) or fsync(2).
+ * it is a link to a file that is not there; -ENODEV if it is a device that is not there; or
+ * any negative errno of open(2), mkdir(2), write(2) or fsync(2).
  */
 int raft_logfile_open(struct raft_logfile *log, const char *path,
 		      uint64_t size)

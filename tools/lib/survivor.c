@@ -197,6 +197,14 @@ static int term_look(void *ctx, const struct raft_disk_record *rec,
 	return 0;
 }
 
+/* A bad read of the last write looks like a torn one.  Its entries were promised by now. */
+static int scan_again(const struct raft_survivor *s, struct raft_disk_scan *scan)
+{
+	int err = raft_disk_recover(scan);
+
+	return !err && scan->tail.index != s->last ? -EIO : err;
+}
+
 static int term_find(const struct raft_survivor *s, u64 index, u64 *term)
 {
 	struct term_of t = { .fd = s->log.fd, .index = index };
@@ -207,7 +215,7 @@ static int term_find(const struct raft_survivor *s, u64 index, u64 *term)
 		.buf = malloc(RAFT_DISK_BUF),
 		.size = s->log.size,
 	};
-	int err = scan.buf ? raft_disk_recover(&scan) : -ENOMEM;
+	int err = scan.buf ? scan_again(s, &scan) : -ENOMEM;
 
 	*term = index == s->base ? s->base_term : t.term;
 	free(scan.buf);
@@ -453,7 +461,7 @@ int raft_survivor_copy(struct raft_survivor *s, const struct raft_logfile *to,
 	scan.ctx = &c;
 	scan.entry = copy_entry;
 	if (!s->replaced)
-		err = raft_disk_recover(&scan);
+		err = scan_again(s, &scan);
 	if (!err)
 		err = copy_config(&c, self);
 	/* Before the log: that needs it. */

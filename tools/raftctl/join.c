@@ -89,13 +89,28 @@ static int member_ask(int fd, const struct raft_conf *conf,
 	return ctl_outcome(RAFT_OP_JOIN_GROUP, result.outcome, ret, conf->name);
 }
 
+/* A group of this name runs.  It may be the one that this node is to leave for the new one. */
+static int running_check(int fd, const struct raft_conf *conf)
+{
+	struct raft_ioc_status st;
+	int ret = raft_ioc_status(fd, &st, NULL);
+
+	if (ret)
+		return ctl_fail(RAFT_OP_STATUS, ret, conf->name, NULL);
+	if (st.group_id == conf->group_id && st.node_id == conf->node)
+		return CTL_OK;
+	ctl_warn("%s: runs with another Id or Node than its file has: raftctl down %s first",
+		 conf->name, conf->name);
+	return CTL_FAILED;
+}
+
 static int group_join(const struct raft_conf *conf,
 		      const struct join_args *args)
 {
 	int fd, code;
 
 	fd = raft_ioc_open(O_RDWR);
-	code = fd >= 0 && !raft_ioc_attach(fd, conf->name) ? CTL_OK :
+	code = fd >= 0 && !raft_ioc_attach(fd, conf->name) ? running_check(fd, conf) :
 	       ctl_up_conf(conf, &args->up);
 	if (fd >= 0)
 		close(fd);

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
+#include "../lib/logfile.h"
 #include "format/disk.h"
 
 /* As systemd.exec(5) has it, or where logs are by default. */
@@ -54,30 +55,46 @@ bool ctl_place_read(const char *name, char log[PATH_MAX])
 	return found;
 }
 
+/* Returns 0 or a negative errno. */
+static int place_store(const char *path, const char *temp, const char *log)
+{
+	int ret = raft_logfile_dir_make(path);
+	FILE *f;
+
+	if (ret)
+		return ret;
+	f = fopen(temp, "we");
+	if (!f)
+		return -errno;
+	fprintf(f, "%s\n", log);
+	if (fflush(f) || fsync(fileno(f)) || rename(temp, path)) {
+		ret = -errno;
+		unlink(temp);
+	}
+	fclose(f);
+	return ret ? ret : raft_logfile_dir_sync(path);
+}
+
 /**
  * ctl_place_write() - the group runs with this log
  * @name: of the group
  * @log: path of the log
  *
- * What fails is of no importance: the group runs.
+ * A failure is only a warning, because the group runs.
  */
 void ctl_place_write(const char *name, const char *log)
 {
 	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX], old[PATH_MAX];
-	FILE *f;
-	int err;
+	int ret;
 
 	if (!realpath(log, full) || place_path(name, "", path, sizeof(path)) ||
 	    place_path(name, ".new", temp, sizeof(temp)) ||
 	    (ctl_place_read(name, old) && !strcmp(old, full)))
 		return;
-	f = fopen(temp, "we");
-	if (!f)
-		return;
-	fprintf(f, "%s\n", full);
-	err = fflush(f) || fsync(fileno(f));
-	if (fclose(f) || err || rename(temp, path))
-		unlink(temp);
+	ret = place_store(path, temp, full);
+	if (ret)
+		ctl_warn("%s: %s.  Without this file, a start at boot makes a new log if the old one is missing",
+			 path, strerror(-ret));
 }
 
 /* Is it the log of this node, and in use? */

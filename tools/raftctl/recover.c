@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../lib/conf.h"
@@ -338,6 +339,7 @@ static int args_complete(const struct raft_conf *conf, const char *log,
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 	struct raft_ioc_start start;
+	struct stat st;
 	uint32_t i;
 	int n;
 
@@ -354,6 +356,9 @@ static int args_complete(const struct raft_conf *conf, const char *log,
 	else
 		n = raft_conf_log(conf, conf->node, args->from, PATH_MAX) ?
 		    PATH_MAX : 0;
+	if (n < PATH_MAX && !to && !stat(args->from, &st) && S_ISBLK(st.st_mode))
+		return ctl_usage("recover: %s is a device, expected --to PATH for the new log",
+				 args->from);
 	if (n < PATH_MAX)
 		n = to ? snprintf(args->to, PATH_MAX, "%s", to) :
 			 snprintf(args->to, PATH_MAX, "%s.recovered",

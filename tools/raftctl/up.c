@@ -215,16 +215,21 @@ static void snapshots_close(struct snapshot_files *f, bool for_nothing)
 	}
 }
 
+/* The lock lasts as long as the group has the file.  It tells raftctl snapshot --save. */
 static int snapshot_open(struct snapshot_files *f, int i)
 {
+	struct flock used = { .l_type = F_RDLCK };
+
 	f->fd[i] = open(f->path[i], O_RDWR | O_CLOEXEC);
 	if (f->fd[i] < 0 && errno == ENOENT) {
 		f->fd[i] = open(f->path[i], O_RDWR | O_CREAT | O_EXCL |
 				O_CLOEXEC, 0600);
 		f->made[i] = f->fd[i] >= 0;
 	}
-	if (f->fd[i] >= 0)
+	if (f->fd[i] >= 0) {
+		fcntl(f->fd[i], F_OFD_SETLK, &used);
 		return CTL_OK;
+	}
 	ctl_warn("%s: %s", f->path[i], strerror(errno));
 	return CTL_FAILED;
 }

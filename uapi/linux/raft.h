@@ -75,6 +75,8 @@
  *               snapshot) another one has replaced it; (FENCE)
  *               this node has no lease in that term
  * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     look first
+ * EXDEV         (START) the log began with other members or     no
+ *               roles than @members
  *
  * A proposal with any other error than those marked UNKNOWN was not applied, and never
  * will be by this call.  If it returns 0 or a length, the command is committed, durable
@@ -520,6 +522,9 @@ struct raft_ioc_applied {
  * @leader: leader known at the end, 0 if none (out, after an error too)
  * @events: counter of role, term, leader, membership and failure changes (out, after an
  *	error too)
+ *
+ * A decided proposal is applied, unless its session refused it.  To learn which, propose a
+ * command of a session again, with the same number.
  *
  * RAFT_WAIT_SERIAL ends with ECANCELED if the node goes on as a later boot.  The outcome of
  * the proposal is then unknown, and the next ones are numbered from 1 again.

@@ -25,6 +25,7 @@ t_snap_take() {
 	is "$(snap 1 --file "$TMP/state" --index "$at" --no-compact)" "$at" "index of the snapshot"
 	is "$(saved 1)" "state at $at" "the snapshot"
 	is "$(cat "$TMP/saved")" "$at" "its index"
+	refused 1 'a file for snapshots' snap 1 --save "$RAFT_DIR/g.1.snap.1"
 	refused 1 "reaches as far" snap 1 --file "$TMP/state" --index "$at" --no-compact
 	# All entries are there still.
 	is "$(records 1 | head -n 1)" "$(records 1 2 | head -n 1)" "the first record"
@@ -318,6 +319,7 @@ t_snap_rot() {
 	is "$(raft_get g 1 snapshot_damaged)" no "damaged, of another one"
 	is "$(saved 1 | cksum)" "$(cksum <"$TMP/big")" "checksum of the snapshot"
 	rot 1 $STATE
+	probe 1 looks-back g
 	raft_down g 1
 	raft_up g 1
 	until_true is_damaged 1 || fail "not noticed after a start"
@@ -669,6 +671,11 @@ t_snap_witness() {
 	done
 	until_true at_least 3 snapshot 1 || fail "the witness has no snapshot: log_room $(raft_get g 3 log_room) of $(raft_get g 3 log_size)"
 	until_true at_least 3 first 100
+	# Its snapshot has no state, and must not look like an empty one.
+	refused 1 'is a witness' snap 3 --save -
+	ctl 3 tail -g g --no-follow --long >"$TMP/read" 2>&1 || :
+	! grep -q snapshot$'\t' "$TMP/read" || fail "a reader got: $(cat "$TMP/read")"
+	grep -q 'is a witness' "$TMP/read" || fail "a reader got: $(cat "$TMP/read")"
 	lines end 10 | propose g "$leader" -q
 	raft_level g 1 2 3
 }

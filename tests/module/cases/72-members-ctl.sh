@@ -534,6 +534,57 @@ t_ctl_recover() {
 }
 t "raftctl recover: a new group from one survivor" t_ctl_recover
 
+t_ctl_recover_device() {
+	raft_conf g 1
+	mknod "$TMP/disk" b 0 0
+	refused 2 'is a device, expected --to' ctl 1 recover "$RAFT_DIR/g.conf" --node 1 --log "$TMP/disk"
+}
+t "raftctl recover makes no file beside a device" t_ctl_recover_device
+
+# The members are not in the log yet.  Alone in its file, node 1 would lead a second history.
+t_ctl_peers_edited() {
+	cluster g 3
+	lines kept 5 | propose g 1 -q
+	raft_level g 1 2 3
+	raft_down g 1
+	raft_conf g 1
+	refused 1 'began with other \[Peer\]' raft_up g 1
+	raft_conf g 3
+	echo "Witness = yes" >>"$RAFT_DIR/g.conf"
+	refused 1 'began with other \[Peer\]' raft_up g 1
+	raft_conf g 3
+	raft_up g 1
+	# From the first change on the log counts, and the file does no harm.
+	do_it ctl 1 member remove -g g 3 >/dev/null
+	raft_level g 1 2
+	raft_down g 1
+	raft_conf g 1
+	raft_up g 1
+	all_see g "1 voter,2 voter," 1 2
+}
+t "a node refuses a file from which members were deleted" t_ctl_peers_edited
+
+# The same while the first change is in the log of node 1 alone.  The others overrule it.
+t_ctl_peers_overruled() {
+	local others
+	cluster g 3
+	[ "$leader" = 1 ] || do_it ctl 1 transfer -g g 1 >/dev/null
+	ctl 1 set -g g ElectionTimeout=300s Heartbeat=100ms >/dev/null
+	ctl 1 propose -g g kept >/dev/null
+	raft_level g 1 2 3
+	raft_down g 2 3
+	refused 3 . ctl 1 member remove -g g 3 --timeout 500ms
+	ctl 1 down g --no-transfer
+	raft_up g 2 3
+	others=$(raft_wait_leader g 2 3)
+	ctl "$others" propose -g g later >/dev/null
+	raft_conf g 1
+	raft_up g 1
+	raft_level g 1 2 3
+	is "$(ctl 1 member list g | grep -c voter)" 0 "voters that node 1 knows of"
+}
+t "... and does not fall back on them" t_ctl_peers_overruled
+
 # The same with a log that was cut: the snapshot comes along, and a damaged one does not.
 t_ctl_recover_cut() {
 	local n at rot
