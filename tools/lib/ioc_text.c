@@ -56,7 +56,7 @@ static const char *start_text(int error)
 	case -ESTALE:
 		return "it belongs to another group or node, or a snapshot to another log";
 	case -EXDEV:
-		return "the log began with other [Peer] ids or roles: put those back.  Members are changed by raftctl member, or without a majority by raftctl recover";
+		return "it began with other [Peer] ids or roles: restore them, and use raftctl member";
 	case -ENODATA:
 		return "the log begins after the end of the snapshots: are they the right ones?";
 	case -EADDRINUSE:
@@ -338,7 +338,7 @@ static const char *log_text(int error)
 	case -ENOLINK:
 		return "the log is a link to a file that is not there: is its file system mounted?";
 	case -ENODEV:
-		return "there is no such device, and no log is made as a file in /dev: name another path";
+		return "no such device, and no log is made as a file in /dev: name another path";
 	case -ENOSPC:
 		return "no room for the log on its file system";
 	case -EFBIG:
