@@ -319,6 +319,28 @@ static void forget_group(struct raft_group_priv *p)
 	p->link.now = false;
 }
 
+static void postpone_group(struct raft_group_priv *p)
+{
+	p->link.now = false;
+	p->postponed = true;
+}
+
+/* Groups of earlier passes, whose deadlines have waited for the messages. */
+static void take_postponed(struct raft_owner *o)
+{
+	struct raft_group_priv *p;
+	unsigned int b;
+
+	for_each_set_bit(b, o->postponed, RAFT_THREAD_BUCKETS) {
+		__clear_bit(b, o->postponed);
+		__set_bit(b, o->links.now);
+		hlist_for_each_entry(p, &o->links.head[b], link.node) {
+			p->link.now |= p->postponed;
+			p->postponed = false;
+		}
+	}
+}
+
 /* Returns whether deadlines count now: all that came before them was handled. */
 static bool receive_messages(struct raft_owner *o, struct raft_net_in *in)
 {
@@ -352,18 +374,22 @@ static void owner_pass(struct raft_owner *o)
 	raft_net_flush(o->ep);
 
 	/* Deadlines, unless messages wait that came before them. */
-	if (deadlines)
+	if (deadlines) {
+		take_postponed(o);
 		each_ready(o, step_deadline);
+	}
 	raft_net_flush(o->ep);
 
 	/* Publish changes, answer callers, arm the timers. */
 	each_ready(o, finish_group);
 
-	/* Else the next pass looks at the same groups, for their deadlines. */
+	/* The passes in between skip these groups, or many groups would cost their square. */
+	each_ready(o, deadlines ? forget_group : postpone_group);
+	if (!deadlines)
+		bitmap_or(o->postponed, o->postponed, o->links.now, RAFT_THREAD_BUCKETS);
+	bitmap_zero(o->links.now, RAFT_THREAD_BUCKETS);
 	if (!deadlines)
 		return;
-	each_ready(o, forget_group);
-	bitmap_zero(o->links.now, RAFT_THREAD_BUCKETS);
 	o->taken = 0;
 	if (in.more)
 		usleep_range_state(RX_REST, 2 * RX_REST, TASK_IDLE);

@@ -46,6 +46,7 @@
  * @timer: the deadline of @core
  * @deadline: what @core asked for last, absolute ns
  * @again: @core asked for a step at once
+ * @postponed: a pass has looked at it, but not at its deadlines
  * @dirty: something is to be published
  * @changed: role, term, leader or members changed since the last publication
  * @attached: the owner serves this group
@@ -79,6 +80,7 @@ struct raft_group_priv {
 	struct raft_timer timer;
 	u64 deadline;
 	bool again;
+	bool postponed;
 	bool dirty;
 	bool changed;
 	bool attached;
@@ -105,6 +107,7 @@ struct raft_group_priv {
  * @thread: how it is woken
  * @ep: the endpoint
  * @links: the groups that it serves, and those that this pass looks at
+ * @postponed: buckets of @links with a group that is postponed
  * @chunks: memory that no core has in use
  * @reserve: the same for what is handed to logs
  * @taken: bytes of a socket's buffer since they were last found empty, of that with most
@@ -119,6 +122,7 @@ struct raft_owner {
 	struct raft_thread thread;
 	struct raft_endpoint *ep;
 	struct raft_links links;
+	DECLARE_BITMAP(postponed, RAFT_THREAD_BUCKETS);
 	struct raft_chunks chunks;
 	struct raft_wal_reserve reserve;
 	u32 taken;
