@@ -289,8 +289,9 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_PREVOTE_RESP);
 
 	out.commit = r->commit;
+	/* A disk that hangs lets no vote out, so the term would be raised in vain. */
 	if (m->term > r->term && !raft_protects_leader(r, m) &&
-	    raft_log_suffices(r, m->index, m->log_term)) {
+	    raft_log_suffices(r, m->index, m->log_term) && !raft_disk_stalled(r)) {
 		out.term = m->term;
 		raft_emit(r, &out);
 		return;

@@ -17,6 +17,12 @@ struct session {
 	u64 serial;
 };
 
+/* A boot of which a proposal was applied. */
+struct boot {
+	u32 origin;
+	u64 incarnation;
+};
+
 struct client {
 	u64 id;
 	u64 serial;
@@ -39,6 +45,9 @@ struct check_apply {
 	u64 cap;
 	u64 decided;		/* fates are known up to here */
 	struct session sessions[SIM_MAX_ID + 1];
+	u32 n_origins;
+	struct boot *boots;
+	u32 n_boots;
 	struct client clients[RAFT_MAX_CLIENTS];
 	u32 n_clients;
 };
@@ -65,6 +74,7 @@ void check_apply_free(struct check_apply *c)
 		if (c->at[i].payload)
 			raft_payload_put(c->at[i].payload);
 	free(c->at);
+	free(c->boots);
 	free(c);
 }
 
@@ -109,6 +119,22 @@ static u8 client_fate(struct check_apply *c, const struct raft_entry *e, u64 ind
 	return RAFT_ENTRY_APPLIED;
 }
 
+/*
+ * A group with many origins forgets some.  A new log of such a node may have a lower incarnation
+ * than the old one had.  Its first proposal is no copy, so the group may apply it.
+ */
+static bool begins_anew(const struct check_apply *c, const struct raft_entry *e)
+{
+	u32 i;
+
+	if (c->n_origins <= 2 * RAFT_MAX_NODES || e->serial != 1)
+		return false;
+	for (i = 0; i < c->n_boots; i++)
+		if (c->boots[i].origin == e->origin && c->boots[i].incarnation == e->incarnation)
+			return false;
+	return e->flags & RAFT_ENTRY_APPLIED;
+}
+
 static u8 fate(struct check_apply *c, const struct raft_entry *e, u64 index)
 {
 	struct session *ses = &c->sessions[e->origin];
@@ -118,8 +144,13 @@ static u8 fate(struct check_apply *c, const struct raft_entry *e, u64 index)
 
 	if (!e->origin)
 		return RAFT_ENTRY_APPLIED;
-	if (!next)
+	if (!next && !begins_anew(c, e))
 		return RAFT_ENTRY_DROPPED;
+	if (e->serial == 1) {
+		c->n_origins += !ses->incarnation;
+		c->boots = sim_grow(c->boots, (c->n_boots + 1) * sizeof(*c->boots));
+		c->boots[c->n_boots++] = (struct boot) { e->origin, e->incarnation };
+	}
 	ses->incarnation = e->incarnation;
 	ses->serial = e->serial;
 	if (e->type == RAFT_ENTRY_OPEN)
