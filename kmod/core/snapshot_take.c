@@ -70,8 +70,9 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 
 	if (err)
 		return err;
+	/* A replay reads the disk, which may have overruled entries after the durable ones. */
 	if (index < r->image.index)
-		return -ESTALE;
+		return index > r->durable ? -EBUSY : -ESTALE;
 	raft_image_advance(r, min(index, r->image.index + RAFT_STEP_APPLY));
 	if (r->image.index < index)
 		return -EAGAIN;
@@ -101,7 +102,7 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
  * that reaches as far; -EINVAL: @index is not
  * applied; -ESTALE: the way from the last snapshot to @index is not in memory any
  * more: raft_snapshot_replayed(); -EBUSY: one comes from the leader, or is gone and
- * has to, or what a new store must know first is not durable yet;
+ * has to, or what a new store must know first is not durable yet, or what is to be replayed;
  * -ENODATA: no configuration is known at @index; -EOPNOTSUPP: a witness has no
  * commands, so there is no state machine.
  */

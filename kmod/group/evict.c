@@ -180,8 +180,8 @@ static void evict_begin(struct raft_group_priv *p)
 	to = evict_choose(p, may, GFP_NOWAIT | __GFP_NOWARN);
 	if (to < p->st.window)
 		return;
-	/* Pairs with smp_load_acquire() in lookup.c: first the copies. */
-	smp_store_release(&p->g->window, to + 1);
+	/* Pairs with smp_load_acquire() in lookup.c: first the copies.  It never falls. */
+	smp_store_release(&p->g->window, max(p->g->window, to + 1));
 	v->to = to;
 	v->grace = start_poll_synchronize_rcu();
 }

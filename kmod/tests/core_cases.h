@@ -76,6 +76,7 @@ static const struct raft_case raft_cases[] = {
 	{ "image_is_checked", case_image_is_checked },
 	{ "boot_from_snapshot", case_boot_from_snapshot },
 	{ "image_in_parts", case_image_in_parts },
+	{ "replay_waits_for_disk", case_replay_waits_for_disk },
 	{ "image_remembers", case_image_remembers },
 	{ "taken_meanwhile", case_taken_meanwhile },
 	{ "installed_at_leader", case_installed_at_leader },

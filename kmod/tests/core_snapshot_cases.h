@@ -241,6 +241,25 @@ static inline void case_image_in_parts(struct raft_case_env *env)
 		       -ESTALE);
 }
 
+/* What is applied but not durable is not replayed from the disk. */
+static inline void case_replay_waits_for_disk(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	u8 *meta = env->alloc(env, RAFT_SNAPSHOT_META);
+	struct case_node *n = &c->nodes[0];
+	u64 term;
+	u32 len;
+
+	n->disk_stalls = true;
+	case_propose(c, 1, 10);
+	case_propose(c, 1, 10);
+	case_settle(c);
+	CASE_EXPECT(c, !raft_snapshot_encode(n->r, 3, meta, &len, &term));
+	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) == -EBUSY);
+	case_persist(c, n);
+	CASE_EXPECT(c, raft_snapshot_encode(n->r, 2, meta, &len, &term) == -ESTALE);
+}
+
 /* A witness has nothing but the image, and who has more keeps it. */
 static inline void case_bare_snapshot(struct raft_case_env *env)
 {
