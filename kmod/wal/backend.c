@@ -194,6 +194,7 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	struct iov_iter iter;
 	struct kiocb iocb;
 	int tries = 0;
+	size_t left;
 	ssize_t ret;
 
 	iov_iter_bvec(&iter, ITER_SOURCE, bvec, DIV_ROUND_UP(len, PAGE_SIZE), len);
@@ -202,10 +203,15 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	iocb.ki_flags &= ~IOCB_DIRECT;
 	iocb.ki_flags |= IOCB_WRITE;
 	file_start_write(file);
-	/* If memory runs out for a later page, the earlier ones are written already. */
-	do
+	/*
+	 * If memory runs out for a later page, the earlier ones are written already.  An error
+	 * after bytes were taken is that of a sync, on a file system that syncs each write.
+	 */
+	do {
+		left = iov_iter_count(&iter);
 		ret = file->f_op->write_iter(&iocb, &iter);
-	while (write_again(ret, &tries) || (ret > 0 && iov_iter_count(&iter)));
+	} while (iov_iter_count(&iter) == left ? write_again(ret, &tries) :
+						 ret > 0 && iov_iter_count(&iter));
 	file_end_write(file);
 	if (ret < 0)
 		return (int)ret;

@@ -135,7 +135,7 @@ static void check_cache(const char *what)
 	log_write(1, 5);
 	disk.syncs_fail = 1;
 	log_write(6, 6);
-	ok(done_seq == 5 && failed == -EIO, "a sync fails");
+	ok(done_seq == 5 && failed == (disk.syncs_writes ? -ENOMEM : -EIO), "a sync fails");
 	raft_wal_close(wal, NULL);
 	ok(!log_open(), "the log is opened again");
 	last = boot.last_index;
@@ -158,6 +158,10 @@ static void test_cache(void)
 	begin(4096);
 	mem_disk_overlay(&disk);
 	check_cache("a log on overlayfs, whose pages are those of another file");
+	end();
+	begin(4096);
+	disk.syncs_writes = true;
+	check_cache("a log on a file system that syncs each write itself");
 	end();
 }
 

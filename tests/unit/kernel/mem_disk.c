@@ -66,6 +66,8 @@ static ssize_t mem_write_iter(struct kiocb *iocb, struct iov_iter *from)
 	if (direct && iocb->ki_flags & IOCB_DSYNC && !d->ignores_dsync)
 		for (i = pos; i < pos + len; i += MEM_SECTOR)
 			sector_flush(d, i / MEM_SECTOR);
+	if (d->syncs_writes && len && vfs_fsync_range(iocb->ki_filp, pos, pos + len - 1, 1))
+		return -ENOMEM;
 	iocb->ki_pos += (s64)len;
 	return (ssize_t)len;
 }

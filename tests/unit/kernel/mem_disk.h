@@ -31,6 +31,7 @@
  * @random: state of a generator: what is left of a write that was in flight
  *
  * @ignores_dsync: writes become durable by a sync only
+ * @syncs_writes: each write ends with a sync, whose failure is -ENOMEM
  * @syncs_fail: so many syncs fail: the pages stay, and count as clean
  * @bad_from: bytes from here on cannot be read,
  * @bad_to: up to here,
@@ -60,6 +61,7 @@ struct mem_disk {
 	u64 random;
 
 	bool ignores_dsync;
+	bool syncs_writes;
 	u32 syncs_fail;
 	u64 bad_from;
 	u64 bad_to;
