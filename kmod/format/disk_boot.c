@@ -100,6 +100,9 @@ int raft_disk_damage(struct raft_disk_scan *s)
 	    s->bad.reason == RAFT_DISK_STATE_LOST ||
 	    s->seen_epoch > st->epoch)
 		s->forgot = true;
+	/* A log that was closed in order has nothing after the entries that it noted. */
+	if (st->flags & RAFT_DISK_CLEAN && s->tail.index == st->durable)
+		s->anchored = true;
 	s->mends = !s->beyond;
 	if (s->forgot || !s->anchored ||
 	    (s->bad.reason == RAFT_DISK_CHAIN && s->bad.index == st->durable)) {

@@ -177,6 +177,20 @@ static int reader_give(const struct raft_disk_record *rec, const u8 *data,
 	return fn(ctx, rec->index, &e, data);
 }
 
+/*
+ * The next record.  A block that recovery could not read may be readable now.  Then a walk finds
+ * other records than those that the log goes on from, and the last one tells.
+ */
+static int reader_next(struct raft_disk_scan *s, struct raft_disk_record *rec, const u8 **data)
+{
+	int err = raft_disk_next(s, rec, data);
+
+	if (err || rec->index != s->state.durable || rec->crc == s->state.durable_crc)
+		return err;
+	s->bad.reason = RAFT_DISK_CHAIN;
+	return -ENOENT;
+}
+
 /* Returns as raft_wal_read(); -EAGAIN: nothing was read, and the log has moved. */
 static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 		       struct raft_disk_state *st, u32 n, u32 max_bytes,
@@ -194,7 +208,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 					    RAFT_DISK_BLOCK_MAX));
 	while (done < n && s->tail.index < rd->end) {
 		rd->at = s->tail;
-		err = raft_disk_next(s, &rec, &data);
+		err = reader_next(s, &rec, &data);
 		if (err == -ENOENT)
 			err = has_moved(wal, st) ? -EAGAIN : -EILSEQ;
 		if (err)

@@ -289,6 +289,35 @@ static void test_many_epochs(void)
 	end();
 }
 
+/* --- a block that a boot has given up ----------------------------------- */
+
+/* The boot keeps the overruled entries.  The core must not be loaded with the others. */
+static void test_readable_again(void)
+{
+	overrule(true, false);
+	unreadable(RING + BLOCK, RING + 2 * BLOCK);
+	log_restart();
+	disk.bad_until = 0;
+	last = boot.last_index;
+	refused = 0;
+	log_read(1);
+	ok(last == 4 && boot.hs.reach && refused, "a read finds other records than recovery did");
+	end();
+}
+
+static void test_still_unreadable(void)
+{
+	begin(64);
+	while (last < 60)
+		log_write(last + 1, 1, 1);
+	unreadable(RING + 9 * BLOCK, RING + 10 * BLOCK);
+	log_restart();
+	ok(boot.last_index == 9 && boot.hs.reach == 60, "a log knows how far it went");
+	log_restart();
+	ok(boot.last_index == 9 && boot.hs.reach == 60, "... also after another start");
+	end();
+}
+
 int main(void)
 {
 	raft_wal_init();
@@ -298,6 +327,8 @@ int main(void)
 	test_overruled(cut_after, "a cut takes no overruled entry for the base");
 	test_overruled(truncate_after, "a truncation brings no overruled entry back");
 	test_many_epochs();
+	test_readable_again();
+	test_still_unreadable();
 	raft_wal_exit();
 	return 0;
 }

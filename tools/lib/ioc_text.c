@@ -56,7 +56,7 @@ static const char *start_text(int error)
 	case -ESTALE:
 		return "it belongs to another group or node, or a snapshot to another log";
 	case -EXDEV:
-		return "it began with other [Peer] ids or roles: restore them, and use raftctl member";
+		return "it began with other [Peer] ids or roles: restore them, use raftctl member";
 	case -ENODATA:
 		return "the log begins after the end of the snapshots: are they the right ones?";
 	case -EADDRINUSE:
