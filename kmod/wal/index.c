@@ -157,6 +157,21 @@ void raft_wal_marks_trim(struct raft_wal *wal)
 	spin_unlock(&wal->lock);
 }
 
+/* How many marks are neither after @index nor of a later epoch?  Both only grow along the log. */
+static u32 marks_up_to(struct raft_wal_marks *m, u64 index, u64 epoch)
+{
+	u32 low = 0, high = m->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (mark_at(m, mid)->index <= index && mark_at(m, mid)->epoch <= epoch)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
 /**
  * raft_wal_mark_before() - the last place that is known before a record's end
  * @wal: log, whose lock is held
@@ -171,19 +186,11 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 					    u64 index)
 {
 	struct raft_wal_marks *m = &wal->marks;
-	u32 low = 0, high = m->n, mid;
+	u32 n = marks_up_to(m, index, U64_MAX);
 
-	/* Marks below @low are not after @index, those from @high on are. */
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (mark_at(m, mid)->index <= index)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	if (!low || mark_at(m, low - 1)->index < base->index)
+	if (!n || mark_at(m, n - 1)->index < base->index)
 		return *base;
-	return *mark_at(m, low - 1);
+	return *mark_at(m, n - 1);
 }
 
 /**
@@ -197,16 +204,9 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch)
 {
 	struct raft_wal_marks *m = &wal->marks;
-	u32 low = 0, high = m->n, mid;
+	u32 n = marks_up_to(m, U64_MAX, epoch);
 
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (mark_at(m, mid)->epoch <= epoch)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low < m->n ? mark_at(m, low)->index : U64_MAX;
+	return n < m->n ? mark_at(m, n)->index : U64_MAX;
 }
 
 /**
