@@ -193,6 +193,13 @@ static void act_crash_all(struct fuzz *f, struct sim_node *n)
 		act_crash(f, f->s->nodes[i]);
 }
 
+/* Only a node that was off longer than any lease may vote at once. */
+static bool withholds(struct fuzz *f, const struct sim_node *n, u32 percent)
+{
+	return fuzz_percent(f, percent) ||
+	       f->s->now < n->stopped_at + 2 * f->s->cfg.election_timeout;
+}
+
 static void act_restart(struct fuzz *f, struct sim_node *n)
 {
 	if (n->running && !n->failed)
@@ -203,9 +210,7 @@ static void act_restart(struct fuzz *f, struct sim_node *n)
 	f->s->count.restarts++;
 	if (f->uneven && fuzz_percent(f, 30))
 		fuzz_differ(f, n);
-	/* Only a node that was off longer than any lease may vote at once. */
-	sim_boot(f->s, n, fuzz_percent(f, 80) ||
-		 f->s->now < n->stopped_at + 2 * f->s->cfg.election_timeout);
+	sim_boot(f->s, n, withholds(f, n, 80));
 }
 
 static void act_restart_all(struct fuzz *f, struct sim_node *n)
@@ -316,7 +321,7 @@ static void act_damage(struct fuzz *f, struct sim_node *n)
 	act_crash(f, n);
 	/* A torn write may have removed the entry. */
 	if (fuzz_percent(f, 80))
-		sim_boot(s, n, fuzz_percent(f, 50));
+		sim_boot(s, n, withholds(f, n, 50));
 }
 
 static void act_transfer(struct fuzz *f, struct sim_node *n)
