@@ -259,15 +259,15 @@ bool raft_ballot_won(const struct raft *r)
 
 /*
  * A leader without any use stands back: stand_back() in replication.c.  But a candidate with an
- * older log cannot win without this node.  If that candidate lacks only what is whole here,
+ * older log cannot win without this node.  If that candidate lacks only entries that are here,
  * this node is needed again.  That may be in vain, too, so a part of the pause is kept.
  */
 static void stand_again(struct raft *r, const struct raft_msg *m)
 {
 	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
 
-	if (r->now >= r->standstill.until || raft_log_suffices(r, m->index, m->log_term) ||
-	    (m->index < r->log.base && raft_snapshot_unfit(r)))
+	if (r->now >= r->standstill.until || m->index < r->log.base ||
+	    raft_log_suffices(r, m->index, m->log_term))
 		return;
 	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
 		return;
