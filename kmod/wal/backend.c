@@ -215,7 +215,8 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	file_end_write(file);
 	if (ret < 0)
 		return (int)ret;
-	if (iov_iter_count(&iter))
+	/* FUSE takes bytes from the iterator even if their write fails. */
+	if (iocb.ki_pos != pos + len)
 		return -EIO;
 	return vfs_fsync_range(file, pos, pos + len - 1, 1);
 }

@@ -349,6 +349,11 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	if (!wal->tail.index || !wal->state.initial)
 		wal->state.initial = params->initial;
 	err = write_state_first(wal);
+	/* A slot that was lost may be lost again.  The next boot would then get this number. */
+	if (!err && s->mends) {
+		wal->state.generation++;
+		err = write_state(wal);
+	}
 	wal->durable = wal->state;
 	wal->noted = wal->state.durable;
 	raft_wal_count_room(wal);

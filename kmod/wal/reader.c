@@ -145,6 +145,14 @@ static bool has_moved(struct raft_wal *wal, const struct raft_disk_state *st)
 	return moved;
 }
 
+static int reader_astray(struct raft_wal_reader *rd)
+{
+	rd->walk.scan.bad.reason = RAFT_DISK_CHAIN;
+	rd->walk.scan.bad.index = rd->at.index;
+	rd->walk.scan.bad.pos = rd->at.pos;
+	return -EILSEQ;
+}
+
 /* The reader goes to the end of record @index; -EAGAIN: the log has moved. */
 static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 		       struct raft_disk_state *st, u64 index)
@@ -160,7 +168,13 @@ static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 		return -ENOENT;
 	near = rd->log_id == wal->super.log_id &&
 	       rd->epoch == st->epoch &&
-	       rd->at.index <= index && rd->at.index > from.index;
+	       rd->at.index <= index && rd->at.index >= from.index;
+	/* The last call ended at a mark, but in another record: see reader_next(). */
+	if (near && rd->at.index == from.index) {
+		if (rd->at.crc != from.crc)
+			return reader_astray(rd);
+		near = false;
+	}
 	rd->epoch = st->epoch;
 	rd->walk.scan.ahead = 0;
 	err = raft_wal_walk_to(&rd->walk, st, near ? &rd->at : &from, index);

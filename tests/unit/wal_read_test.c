@@ -292,16 +292,18 @@ static void test_many_epochs(void)
 /* --- a block that a boot has given up ----------------------------------- */
 
 /* The boot keeps the overruled entries.  The core must not be loaded with the others. */
-static void test_readable_again(void)
+static void test_readable_again(bool cut)
 {
-	overrule(true, false);
+	overrule(true, cut);
 	unreadable(RING + BLOCK, RING + 2 * BLOCK);
 	log_restart();
 	disk.bad_until = 0;
 	last = boot.last_index;
 	refused = 0;
-	log_read(1);
-	ok(last == 4 && boot.hs.reach && refused, "a read finds other records than recovery did");
+	log_read(boot.base + 1);
+	ok(last == 4 && boot.hs.reach && refused,
+	   cut ? "... also if the first of them has a mark" :
+		 "a read finds other records than recovery did");
 	end();
 }
 
@@ -327,7 +329,8 @@ int main(void)
 	test_overruled(cut_after, "a cut takes no overruled entry for the base");
 	test_overruled(truncate_after, "a truncation brings no overruled entry back");
 	test_many_epochs();
-	test_readable_again();
+	test_readable_again(false);
+	test_readable_again(true);
 	test_still_unreadable();
 	raft_wal_exit();
 	return 0;

@@ -3,6 +3,7 @@
  * wal_test.c - the log's own code on disks and file systems that have their ways.
  */
 #include "mem_disk.h"
+#include "format/disk.h"
 #include "lib/payload.h"
 #include "tap.h"
 #include "wal/raft_wal.h"
@@ -165,6 +166,47 @@ static void test_cache(void)
 	end();
 }
 
+/* As FUSE does when one of the requests of a write fails. */
+static void test_short(bool direct)
+{
+	begin(4096);
+	if (!direct)
+		disk.sb.s_bdev = NULL;
+	ok(!log_open(), direct ? "a short write, direct" : "a short write to the page cache");
+	log_write(1, 2);
+	disk.drops_bytes = 4096;
+	log_write(3, 3);
+	ok(done_seq == 2 && failed == -EIO, "it is not reported as durable");
+	raft_wal_close(wal, NULL);
+	end();
+}
+
+/* A boot that finds one slot of the hard state lost.  Returns its number. */
+static u64 boot_without(u64 slot)
+{
+	memset(disk.medium + raft_disk_state_pos(slot), 0, RAFT_DISK_SLOT);
+	mem_disk_power_on(&disk);
+	if (log_open())
+		abort();
+	disk.crash_in = 0;
+	raft_wal_close(wal, NULL);
+	return boot.incarnation;
+}
+
+/* A leader would take the proposals of the second boot for copies. */
+static void test_weak_slot(u64 slot)
+{
+	u64 first;
+
+	begin(4096);
+	ok(!log_open(), "a slot of the hard state is lost at two boots");
+	log_write(1, 2);
+	raft_wal_close(wal, NULL);
+	first = boot_without(slot);
+	ok(boot_without(slot) > first, "they have different numbers");
+	end();
+}
+
 /* From byte @from on nothing can be read for @ms; the device says @error. */
 static void unreadable(u64 from, u64 ms, int error)
 {
@@ -268,6 +310,10 @@ int main(void)
 	test_pages();
 	test_sync();
 	test_cache();
+	test_short(true);
+	test_short(false);
+	test_weak_slot(0);
+	test_weak_slot(1);
 	test_unread();
 	test_full();
 	test_slow();

@@ -59,6 +59,9 @@ static ssize_t mem_write_iter(struct kiocb *iocb, struct iov_iter *from)
 	if (d->during)
 		d->during();
 	kernel_copy(from, d->cache + pos, len, false);
+	len -= d->drops_bytes;
+	memcpy(d->cache + pos + len, d->medium + pos + len, d->drops_bytes);
+	d->drops_bytes = 0;
 	for (i = pos; i < pos + len; i += MEM_SECTOR)
 		d->dirty[i / MEM_SECTOR] = true;
 	if (crash(d))

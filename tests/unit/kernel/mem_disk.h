@@ -32,6 +32,7 @@
  *
  * @ignores_dsync: writes become durable by a sync only
  * @syncs_writes: each write ends with a sync, whose failure is -ENOMEM
+ * @drops_bytes: the next write takes all its bytes, but writes and counts so many less
  * @syncs_fail: so many syncs fail: the pages stay, and count as clean
  * @bad_from: bytes from here on cannot be read,
  * @bad_to: up to here,
@@ -62,6 +63,7 @@ struct mem_disk {
 
 	bool ignores_dsync;
 	bool syncs_writes;
+	u32 drops_bytes;
 	u32 syncs_fail;
 	u64 bad_from;
 	u64 bad_to;
