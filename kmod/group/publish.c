@@ -256,6 +256,22 @@ void raft_publication_make(struct raft_group_priv *p)
 }
 
 /**
+ * raft_publication_end_lease - publish that the lease is given up, before the pass ends
+ * @p: the group
+ *
+ * Context: the owner thread.
+ */
+void raft_publication_end_lease(struct raft_group_priv *p)
+{
+	struct raft_group *g = p->g;
+
+	spin_lock(&g->pub_lock);
+	g->pub.st.lease_until = 0;
+	raft_fence_follow(g);
+	spin_unlock(&g->pub_lock);
+}
+
+/**
  * raft_publication_pass - once a pass, however many steps it had
  * @p: the group
  *

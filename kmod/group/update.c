@@ -10,6 +10,7 @@
 #include "compat.h"
 #include "net/raft_net.h"
 #include "owner.h"
+#include "publish.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 #include "trace.h"
@@ -112,9 +113,22 @@ bool raft_update_full(struct raft_group_priv *p)
 	return false;
 }
 
+/* Another node may lead as soon as this has left, however late the owner is from then on. */
+static bool hands_over(const struct raft_update *up)
+{
+	u32 i;
+
+	for (i = 0; i < up->n_msgs; i++)
+		if (up->msgs[i].type == RAFT_MSG_TIMEOUT_NOW)
+			return true;
+	return false;
+}
+
 /* What goes to disks, to other nodes and to workers. */
 static void send_out(struct raft_group_priv *p, const struct raft_update *up)
 {
+	if (hands_over(up))
+		raft_publication_end_lease(p);
 	raft_net_send(&p->link, up);
 	post_chunks(p, up);
 	if (up->flags & RAFT_UP_PERSIST) {

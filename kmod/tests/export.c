@@ -25,6 +25,7 @@
 #include "group/snapshot.h"
 #include "snapshot/internal.h"
 #include "group/timer.h"
+#include "group/update.h"
 #include "wal/internal.h"
 
 EXPORT_SYMBOL_GPL(raft_size);
@@ -129,6 +130,7 @@ EXPORT_SYMBOL_GPL(raft_evict_note_copy);
 EXPORT_SYMBOL_GPL(raft_evict_is_copy);
 EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
+EXPORT_SYMBOL_GPL(raft_update_execute);
 EXPORT_SYMBOL_GPL(raft_group_entry);
 
 EXPORT_SYMBOL_GPL(raft_full_refused);

@@ -66,6 +66,11 @@ keep() {
 	keeper[$1]=$!
 }
 
+kill_keeper() {
+	kill -KILL "${keeper[$1]}"
+	{ wait "${keeper[$1]}"; } 2>/dev/null
+}
+
 # runs_at I: it runs there within a time.
 runs_at() {
 	local end=$((SECONDS + 60)) now
@@ -116,13 +121,31 @@ is "$(runs_at 2)" yes "a leader is cut off, and the guard stands still"
 kill -CONT "$guard"
 elect 2
 before=$(token)
-kill -KILL "${keeper[2]}"
-{ wait "${keeper[2]}"; } 2>/dev/null
+kill_keeper 2
 keep 2
 # The service of the first keeper may run a moment longer.
 runs_anew "$before"
 is "$(runs_at 2)" yes "its keeper is killed, and starts again"
 is "$(two)" "" "never two at a time"
+
+# Node 2 gives up a long lease. Node 1 has a short time-out, and its log has lost the claim.
+before=$(token)
+elect 2
+node 2 'role 3' 'leader 2' 'election_timeout_ms 20000' 'lease_left_ns 19000000000'
+runs_anew "$before"
+kill_keeper 1
+rm "$tmp/n1/log"
+touch "$tmp/n1/log"
+keep 1
+before=$(token)
+elect 1
+runs_anew "$before"
+is "$(runs_at 1)" yes "the lead goes to a node that does not know the last claim"
+is "$(two)" "" "... and never two, though their time-outs differ"
+kill_keeper 1
+while [ -n "$(now_runs)" ]; do sleep 0.1; done
+elect 2
+is "$(runs_at 2)" yes "it comes back"
 
 # Nobody is left to stop it.
 guard=$(guard_of "${keeper[2]}")

@@ -23,6 +23,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define LINE_MAX_LEN	160
@@ -30,6 +31,12 @@
 
 /* For slow processes and clocks of the old node: added to the time that it has to stop. */
 #define MARGIN_MS	1000
+
+/*
+ * A lease counts for at most so long after it was last seen, for a leader may give it up early.
+ * The next leader relies on this if it does not know the election time-out of this node.
+ */
+#define LEASE_MS_MAX	1000
 
 static bool record_take(const struct raft_record *r, const void *data, void *arg)
 {
@@ -162,10 +169,11 @@ uint64_t lead_log_here(struct lead *l)
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
 
-/* How long others wait after a claim of this node. */
-static uint32_t own_wait(const struct lead *l)
+/* How long others wait after a claim of this node, or of one with leases of @lease_ms. */
+static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 {
-	uint64_t ms = (uint64_t)l->snap.st.election_timeout_ms + l->stop_ms + MARGIN_MS;
+	uint64_t ms = (uint64_t)MAX(l->snap.st.election_timeout_ms, lease_ms) + l->stop_ms +
+		      MARGIN_MS;
 
 	/* The kernel lets a clock run up to 10 % too fast while it is corrected. */
 	return ms + ms / 10;
@@ -181,11 +189,11 @@ uint64_t lead_log_claim(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
 
-	l->right->lease_ms = st->election_timeout_ms;
+	l->right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
 	return line_note(l, line_propose(l, st->term,
 					 "lead claim node=%u term=%llu boot=%s wait=%u",
 					 st->node_id, (unsigned long long)st->term, l->boot,
-					 own_wait(l)));
+					 own_wait(l, 0)));
 }
 
 /**
@@ -215,12 +223,11 @@ void lead_log_release(struct lead *l)
 uint32_t lead_log_wait(const struct lead *l)
 {
 	const struct lead_log *log = &l->log;
-	uint32_t own = own_wait(l);
 
 	if (!log->claim)
-		return own;
+		return own_wait(l, LEASE_MS_MAX);
 	if (log->released ||
 	    (log->node == l->snap.st.node_id && !strcmp(log->boot, l->boot)))
 		return 0;
-	return log->wait_ms > own ? log->wait_ms : own;
+	return MAX(log->wait_ms, own_wait(l, 0));
 }

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * update_kunit.c - what other threads see while the owner is in the middle of a pass.
+ */
+#include <kunit/test.h>
+
+#include "group/owner.h"
+#include "group/update.h"
+#include "lib/clock.h"
+
+#define TERM		7
+#define LEASE_NS	(3600 * NSEC_PER_SEC)
+
+/* A leader with a long lease and an armed fence, whose timer does not run. */
+static struct raft_group_priv *new_leader(struct kunit *test)
+{
+	struct raft_group_priv *p = kunit_kzalloc(test, sizeof(*p), GFP_KERNEL);
+	struct raft_group *g = kunit_kzalloc(test, sizeof(*g), GFP_KERNEL);
+
+	KUNIT_ASSERT_NOT_NULL(test, p);
+	KUNIT_ASSERT_NOT_NULL(test, g);
+	p->g = g;
+	p->link.settings = &g->settings;
+	raft_requests_init(&p->requests);
+	spin_lock_init(&g->pub_lock);
+	raw_spin_lock_init(&g->fence.lock);
+	g->params.ioc.node_id = 1;
+	g->pub.conf.n = 1;
+	g->pub.conf.m[0].id = 2;
+	g->pub.st.role = RAFT_LEADER;
+	g->pub.st.term = TERM;
+	g->pub.st.lease_until = raft_clock_ns() + LEASE_NS;
+	g->fence.token = 1;
+	g->fence.term = TERM;
+	g->fence.until = g->pub.st.lease_until;
+	return p;
+}
+
+/* The target may be elected before the pass ends. */
+static void raft_update_test_hand_over(struct kunit *test)
+{
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	struct raft_group_priv *p = new_leader(test);
+
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	raft_update_execute(p, up);
+	KUNIT_EXPECT_GT(test, p->g->pub.st.lease_until, raft_clock_ns());
+	up->n_msgs = 1;
+	up->msgs[0].type = RAFT_MSG_TIMEOUT_NOW;
+	up->msgs[0].to = 2;
+	/* So it needs no socket. */
+	up->msgs[0].lazy = true;
+	raft_update_execute(p, up);
+	KUNIT_EXPECT_EQ(test, p->g->pub.st.lease_until, 0ULL);
+	KUNIT_EXPECT_LE(test, p->g->fence.until, raft_clock_ns());
+}
+
+static struct kunit_case raft_update_cases[] = {
+	KUNIT_CASE(raft_update_test_hand_over),
+	{}
+};
+
+static struct kunit_suite raft_update_suite = {
+	.name = "raft_update",
+	.test_cases = raft_update_cases,
+};
+
+kunit_test_suite(raft_update_suite);
