@@ -158,8 +158,8 @@ static bool founded_group(const struct raft *r, const struct raft_msg *m)
  * @m: an APPEND that is plausible
  *
  * A node with an empty log meets old configurations on its way through the log, and may be
- * the majority of one.  Its reach keeps it from leading by that, also if the operator says
- * that it lost nothing.
+ * the majority of one.  Its reach keeps it from leading by that.  If the operator says that it
+ * lost nothing, that holds only as far as the leader knows its own commit index.
  *
  * Return: false if it must be refused.
  */

@@ -14,7 +14,6 @@
 #include "internal.h"
 
 #define MILLION		1000000U
-#define PAUSE_KEPT	16	/* of the pause of a leader that stands back, 1/16 stays */
 
 /*
  * A group begins with a term below the date in ms, see next_term(), and ms pass faster than
@@ -128,8 +127,15 @@ static u64 next_term(const struct raft *r)
 	return max(r->term + 1, r->ballot_date);
 }
 
+/* Neither the date of the boot nor that of a pre-vote: others may have led those terms since. */
+static void date_ballot(struct raft *r)
+{
+	r->ballot_date = div_u64(r->cfg.incarnation + r->boot_now - r->started, MILLION);
+}
+
 static void become_candidate(struct raft *r, u8 flags)
 {
+	date_ballot(r);
 	r->role = RAFT_CANDIDATE;
 	raft_clear_votes(r);
 	raft_set_leader(r, 0);
@@ -140,6 +146,7 @@ static void become_candidate(struct raft *r, u8 flags)
 
 static void become_precandidate(struct raft *r)
 {
+	date_ballot(r);
 	r->role = RAFT_PRECANDIDATE;
 	r->state_changed = true;
 	raft_clear_votes(r);
@@ -170,8 +177,6 @@ void raft_campaign(struct raft *r)
 		raft_reset_election_timer(r);
 		return;
 	}
-	/* Not the date of the boot: others may have led the terms that follow that one. */
-	r->ballot_date = div_u64(r->cfg.incarnation + r->boot_now - r->started, MILLION);
 	if (r->cfg.prevote)
 		become_precandidate(r);
 	else
@@ -257,22 +262,11 @@ bool raft_ballot_won(const struct raft *r)
 	return r->role == RAFT_CANDIDATE && raft_quorum_vote(r) > 0;
 }
 
-/*
- * A leader without any use stands back: stand_back() in replication.c.  But a candidate with an
- * older log cannot win without this node.  If that candidate lacks only entries that are here,
- * this node is needed again.  That may be in vain, too, so a part of the pause is kept.
- */
-static void stand_again(struct raft *r, const struct raft_msg *m)
+static void refuse_candidate(struct raft *r, const struct raft_msg *m, struct raft_msg *out)
 {
-	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
-
-	if (r->now >= r->standstill.until || m->index < r->log.base ||
-	    raft_log_suffices(r, m->index, m->log_term))
-		return;
-	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
-		return;
-	r->standstill.until = 0;
-	raft_reset_election_timer(r);
+	out->flags = RAFT_MSG_REJECT;
+	if (!raft_log_suffices(r, m->index, m->log_term))
+		raft_standstill_needed(r, m->index);
 }
 
 /**
@@ -296,8 +290,7 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 		raft_emit(r, &out);
 		return;
 	}
-	stand_again(r, m);
-	out.flags = RAFT_MSG_REJECT;
+	refuse_candidate(r, m, &out);
 	raft_hold(r, &out, 0);
 }
 
@@ -326,8 +319,7 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 		r->vote = m->from;
 		raft_reset_election_timer(r);
 	} else {
-		stand_again(r, m);
-		out.flags = RAFT_MSG_REJECT;
+		refuse_candidate(r, m, &out);
 	}
 	raft_hold(r, &out, 0);
 }

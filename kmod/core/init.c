@@ -169,8 +169,8 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 	if (!raft_log_append(&r->log, e))
 		return -ENOMEM;
 	r->durable = r->log.last;
-	/* What the snapshot has is there with its commands. */
-	if (!r->bare && raft_entry_is_bare(e) && r->log.last > r->snap.index)
+	/* Also below a full snapshot: a leader sends entries from its log. */
+	if (!r->bare && raft_entry_is_bare(e))
 		r->bare = r->log.last;
 	/* In force is the last one, raft_start() sees to it. */
 	if (config && c.index > r->image.index) {

@@ -374,6 +374,11 @@ bool raft_ballot_won(const struct raft *r);
 bool raft_protects_leader(const struct raft *r, const struct raft_msg *m);
 bool raft_log_suffices(const struct raft *r, u64 last, u64 last_term);
 
+/* standstill.c */
+void raft_standstill_lead(struct raft *r);
+bool raft_standstill_look(struct raft *r);
+void raft_standstill_needed(struct raft *r, u64 last);
+
 /* replication.c: the leader's side */
 void raft_become_leader(struct raft *r);
 void raft_leader_tick(struct raft *r);

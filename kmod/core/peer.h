@@ -173,6 +173,8 @@ void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
 			u32 bytes);
 
 /* quorum.c */
+u64 raft_quorum_reached(const struct raft *r,
+			u64 (*number)(const struct raft *r, const struct raft_peer *p));
 u64 raft_quorum_match(const struct raft *r);
 u64 raft_quorum_round(const struct raft *r);
 u64 raft_quorum_lease(const struct raft *r);

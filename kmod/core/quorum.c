@@ -67,9 +67,15 @@ static u64 half_reached(const struct raft *r, enum half which,
 	return best;
 }
 
-static u64 quorum_reached(const struct raft *r,
-			  u64 (*number)(const struct raft *r,
-					const struct raft_peer *p))
+/**
+ * raft_quorum_reached() - the highest number that a majority has reached
+ * @r: the core
+ * @number: gives that of a voter
+ *
+ * Return: the number, 0 if there are no voters.
+ */
+u64 raft_quorum_reached(const struct raft *r,
+			u64 (*number)(const struct raft *r, const struct raft_peer *p))
 {
 	u64 best = half_reached(r, HALF_NEW, number);
 
@@ -92,7 +98,7 @@ static u64 match_of(const struct raft *r, const struct raft_peer *p)
  */
 u64 raft_quorum_match(const struct raft *r)
 {
-	return quorum_reached(r, match_of);
+	return raft_quorum_reached(r, match_of);
 }
 
 static u64 round_of(const struct raft *r, const struct raft_peer *p)
@@ -108,7 +114,7 @@ static u64 round_of(const struct raft *r, const struct raft_peer *p)
  */
 u64 raft_quorum_round(const struct raft *r)
 {
-	return quorum_reached(r, round_of);
+	return raft_quorum_reached(r, round_of);
 }
 
 static u64 lease_of(const struct raft *r, const struct raft_peer *p)
@@ -125,7 +131,7 @@ static u64 lease_of(const struct raft *r, const struct raft_peer *p)
  */
 u64 raft_quorum_lease(const struct raft *r)
 {
-	return quorum_reached(r, lease_of);
+	return raft_quorum_reached(r, lease_of);
 }
 
 /* 1 won, -1 lost, 0 open. */
@@ -176,5 +182,5 @@ static u64 active_of(const struct raft *r, const struct raft_peer *p)
  */
 bool raft_quorum_active(const struct raft *r)
 {
-	return quorum_reached(r, active_of);
+	return raft_quorum_reached(r, active_of);
 }

@@ -14,12 +14,6 @@
 /* Leave room for the messages that are not appends. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
 
-/* Election timeouts in which nothing is committed, before a leader looks for the reason. */
-#define STANDSTILL	8
-/* Election timeouts until it stands for election again: at first, and at most. */
-#define STAND_BACK	4
-#define STAND_BACK_MAX	4096
-
 /**
  * raft_become_leader() - the ballot is won (Raft 5.2)
  * @r: the core, a candidate whose own vote is durable
@@ -57,74 +51,8 @@ void raft_become_leader(struct raft *r)
 	/* The append with the no-op is the first sign of life. */
 	r->heartbeat_deadline = raft_heartbeat_next(r);
 	r->quorum_deadline = r->now + r->cfg.election_timeout;
-	r->standstill.looks = 0;
-	r->standstill.commit = r->commit;
-	r->standstill.last = r->log.last;
+	raft_standstill_lead(r);
 	raft_take_pending(r);
-}
-
-/*
- * Do voters answer, but store nothing of the snapshot that they need?  Their disks may hang.  It
- * counts only if the others could be a majority without them, and without this leader.
- */
-static bool snapshot_is_stuck(const struct raft *r)
-{
-	const struct raft_peer *p;
-	u32 voters = 0, stuck = 0;
-
-	raft_for_each_peer(r, p) {
-		if (!raft_votes(p))
-			continue;
-		voters++;
-		stuck += p->active && p->state == RAFT_SNAPSHOT &&
-			 r->now - p->snap.progress >= STANDSTILL * r->cfg.election_timeout;
-	}
-	return stuck && stuck + 1 + voters / 2 < voters;
-}
-
-/* It grows while a voter catches up with what was there when this leader last committed. */
-static u64 spread_of(const struct raft *r)
-{
-	const struct raft_peer *p;
-	u64 sum = 0;
-
-	raft_for_each_peer(r, p)
-		if (raft_votes(p))
-			sum += min(p->match, r->standstill.last);
-	return sum;
-}
-
-/*
- * Nothing was committed for long, and this leader cannot bring a member up to date: so the
- * member is needed for a majority.  Other nodes could do better, but this leader may not hear
- * them.  Then it can hand over to nobody, and its heartbeats keep them from leading.
- */
-static bool is_useless(struct raft *r)
-{
-	struct raft_standstill *s = &r->standstill;
-	u64 spread = spread_of(r);
-
-	if (r->commit != s->commit || r->commit == r->log.last)
-		s->last = r->log.last;
-	s->looks = r->commit == s->commit && r->commit < r->log.last && spread == s->spread ?
-		   s->looks + 1 : 0;
-	s->commit = r->commit;
-	s->spread = spread;
-	return s->looks >= STANDSTILL &&
-	       (raft_snapshot_unfit(r) || r->readback.failing_since || snapshot_is_stuck(r));
-}
-
-/*
- * The others come first.  If none of them can win, this one is elected again, and can do no more
- * than before.  Each time costs an entry, so the pause doubles until something has changed.
- */
-static void stand_back(struct raft *r)
-{
-	struct raft_standstill *s = &r->standstill;
-
-	s->pause = min_t(u64, max_t(u64, 2 * s->pause, STAND_BACK), STAND_BACK_MAX);
-	s->until = r->now + s->pause * r->cfg.election_timeout;
-	raft_become_follower(r, r->term, 0);
 }
 
 /**
@@ -146,8 +74,8 @@ void raft_leader_tick(struct raft *r)
 			raft_become_follower(r, r->term, 0);
 			return;
 		}
-		if (is_useless(r)) {
-			stand_back(r);
+		if (raft_standstill_look(r)) {
+			raft_become_follower(r, r->term, 0);
 			return;
 		}
 		raft_for_each_peer(r, p)

@@ -61,10 +61,8 @@ static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
 		err = -ECANCELED;
 	else if (f->slot->content != f->content)
 		err = -ESTALE;
-	else if (f->slot->damaged)
-		err = -EILSEQ;
 	else
-		err = raft_slot_read(f->slot, f->image + pos, buf, len);
+		err = raft_snapshots_read(s, f->slot, f->image + pos, buf, len);
 	up_read(&s->sem);
 	return err;
 }

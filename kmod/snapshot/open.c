@@ -196,7 +196,6 @@ int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 						 len);
 		if (err)
 			return err;
-		s->verify_slot = slot;
 		queue_work(s->wq, &s->verify);
 	}
 	kvfree(s->meta);

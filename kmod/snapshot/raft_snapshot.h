@@ -140,8 +140,7 @@ struct raft_snapshot_params {
  * @headed: [fill] bytes that the head on disk says are stored
  * @wq: its own, so that a disk that hangs blocks no other group
  * @work: the worker
- * @verify: reads all of @verify_slot after the start
- * @verify_slot: the slot that was current then
+ * @verify: reads all of the current snapshot, after the start and after a read error
  * @sent: [worker] what was read for each peer
  * @damaged: the current snapshot is damaged, or it is gone and the log begins after it;
  *	READ_ONCE()
@@ -184,7 +183,6 @@ struct raft_snapshots {
 	struct workqueue_struct *wq;
 	struct work_struct work;
 	struct work_struct verify;
-	struct raft_slot_file *verify_slot;
 	struct raft_snapshot_sent sent[RAFT_MAX_NODES];
 	bool damaged;
 	bool wanted;
@@ -254,6 +252,8 @@ void raft_snapshot_part_free(struct raft_snapshot_part *part);
 void raft_snapshot_refuse(struct raft_snapshots *s, int error);
 
 /* verify.c */
+int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u64 offset,
+			void *buf, size_t len);
 void raft_snapshots_damaged(struct raft_snapshots *s,
 			    struct raft_slot_file *slot, u64 content);
 

@@ -6,7 +6,7 @@
  * start, because the group needs them.  A node that gets a snapshot over the network checks all of
  * it.  The rest is checked here: all bytes after each start, in the background, and bytes that are
  * read in order, by a process or to be sent.  If a snapshot turns out to be damaged, its reader
- * does not get the last bytes.
+ * does not get the last bytes.  A read error has all bytes checked again, as after a start.
  *
  * A damaged snapshot is neither sent nor opened any more.  Another one is requested from the state
  * machine, as if the log were full.  The leader is asked, too, because the state machine may have
@@ -82,13 +82,14 @@ static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
  * raft_snapshot_check_sent() - is a snapshot good up to the part that is to be sent?
  * @s: the snapshots
  * @part: with its bytes
+ * @id: of the snapshot in the slot; a witness gets only its image
  *
  * Does not see the parts that a peer had from another leader; the peer checks all of them.
  *
  * Return: false if this is the last part, and the snapshot is damaged.
  */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
-			      const struct raft_snapshot_part *part)
+			      const struct raft_snapshot_part *part, u64 id)
 {
 	struct raft_snapshot_sent *sent = sent_of(s, part->m.to);
 
@@ -96,9 +97,36 @@ bool raft_snapshot_check_sent(struct raft_snapshots *s,
 		sent->of = part->of;
 		sent->sum = (struct raft_slot_sum) {};
 	}
-	return !raft_snapshots_same(&sent->of, &part->of) ||
-	       raft_slot_sum_add(&sent->sum, &part->of, part->offset,
-				 part->payload->data, part->payload->len);
+	if (!raft_snapshots_same(&sent->of, &part->of))
+		return true;
+	if (!raft_slot_sum_add(&sent->sum, &part->of, part->offset,
+			       part->payload->data, part->payload->len))
+		return false;
+	return !raft_snapshot_is_bare(&part->of) || !id || sent->sum.at != part->of.total ||
+	       sent->sum.crc == id >> 32;
+}
+
+/**
+ * raft_snapshots_read() - read bytes of a complete snapshot, for a process or a peer
+ * @s: the snapshots, not closed
+ * @slot: where it is
+ * @offset: of the bytes in it
+ * @buf: filled
+ * @len: how many
+ *
+ * A read error may pass.  The worker finds out whether it does, so the caller need not wait.
+ *
+ * Context: holds sem.
+ * Return: 0; -EILSEQ: the snapshot is damaged; or an error of the file system.
+ */
+int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u64 offset,
+			void *buf, size_t len)
+{
+	int err = slot->damaged ? -EILSEQ : raft_slot_read(slot, offset, buf, len);
+
+	if (err == -EIO)
+		queue_work(s->wq, &s->verify);
+	return err;
 }
 
 /* Check the next bytes.  The first call sets @of and @content; another may have come since. */
@@ -115,7 +143,7 @@ static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 		*content = slot->content;
 	}
 	n = min_t(u64, of->total - sum->at, RAFT_SNAPSHOT_BUF);
-	if (!s->closed && slot->content == *content &&
+	if (!s->closed && slot->content == *content && !slot->damaged &&
 	    slot->head.state == RAFT_SLOT_COMPLETE)
 		err = raft_slot_read(slot, sum->at, buf, n);
 	up_read(&s->sem);
@@ -125,21 +153,26 @@ static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 }
 
 /**
- * raft_snapshot_verify_work() - read all of the snapshot that was current at the start
+ * raft_snapshot_verify_work() - read all of the current snapshot
  * @work: raft_snapshots.verify
  */
 void raft_snapshot_verify_work(struct work_struct *work)
 {
 	struct raft_snapshots *s = container_of(work, struct raft_snapshots,
 						verify);
-	struct raft_slot_file *slot = s->verify_slot;
 	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
 	struct raft_slot_sum sum = {};
 	struct raft_snapshot of = {};
+	struct raft_slot_file *slot;
 	u64 content = 0;
 	int err = buf ? 0 : -ENOMEM;
 	int tries = 0;
 
+	down_read(&s->sem);
+	slot = raft_snapshots_slot(s);
+	up_read(&s->sem);
+	if (!slot)
+		err = -ESTALE;
 	do {
 		if (!err)
 			err = verify_chunk(s, slot, &of, &content, &sum, buf);

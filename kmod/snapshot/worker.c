@@ -374,7 +374,7 @@ static struct raft_snapshot_part *next_send(struct raft_snapshots *s)
 static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
 {
 	struct raft_slot_file *slot;
-	u64 content = 0;
+	u64 content = 0, id = 0;
 	int err = -ESTALE;
 
 	part->payload = raft_payload_alloc(part->m.chunk.len, GFP_KERNEL);
@@ -382,15 +382,14 @@ static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
 		return false;
 	down_read(&s->sem);
 	slot = s->closed ? NULL : raft_snapshots_find(s, &part->of);
-	if (slot && slot->damaged)
-		err = -EILSEQ;
-	else if (slot)
-		err = raft_slot_read(slot, part->offset, part->payload->data,
-				     part->m.chunk.len);
-	if (slot)
+	if (slot) {
+		err = raft_snapshots_read(s, slot, part->offset, part->payload->data,
+					  part->m.chunk.len);
 		content = slot->content;
+		id = slot->head.of.id;
+	}
 	up_read(&s->sem);
-	if (!err && !raft_snapshot_check_sent(s, part)) {
+	if (!err && !raft_snapshot_check_sent(s, part, id)) {
 		raft_snapshots_damaged(s, slot, content);
 		err = -EILSEQ;
 	}

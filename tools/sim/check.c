@@ -667,9 +667,6 @@ void check_boot(struct sim *s, struct sim_node *n)
 		log_base(s, n, d->base, d->base_term);
 	for (i = (u32)d->base; i < d->n && !s->failed[0]; i++) {
 		log_add(&n->log, &d->e[i], d->chain[i]);
-		/* The snapshot has the entry with its command. */
-		if (i < snap->index && !raft_snapshot_is_bare(snap))
-			n->log.bare = 0;
 		check_match(s, n, i + 1, &d->e[i], d->chain[i]);
 	}
 	if (snap->index && (snap->index > n->log.n ||

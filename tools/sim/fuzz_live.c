@@ -147,7 +147,8 @@ static bool has_leader(struct sim *s)
 		if (belongs(s, n) && n->st.leader != l->id)
 			return false;
 	}
-	return l && l->conf.index <= l->st.commit && is_final(&l->conf);
+	/* A change that waits for a newcomer goes on even if the node that asked has crashed. */
+	return l && l->conf.index <= l->st.commit && is_final(&l->conf) && !l->st.catching_up;
 }
 
 static bool all_decided(struct sim *s)

@@ -280,8 +280,8 @@ struct raft_ioc_member {
  * stores nothing and votes for nobody until a leader lets it in (RAFT_STATUS_UNPROVEN),
  * which needs a majority of the others.  Only the first leader of a new group is elected
  * without that.  With RAFT_START_LOST_NOTHING the caller guarantees that this node never had
- * another log, or that another node, which it will follow, has everything that was in it.
- * If that is not true, commands are lost.
+ * another log, or that another node, which it will follow, has everything that was in it and
+ * the members have never changed.  If that is not true, commands are lost.
  */
 struct raft_ioc_start {
 	__u32 size;

@@ -681,6 +681,26 @@ t_snap_witness() {
 }
 t "a witness cuts its log by itself" t_snap_witness
 
+# A witness gets only the image.  It would refuse that again and again.
+t_snap_rot_image() {
+	local first i
+	raft_conf g 3 -s 16M
+	echo "Witness = yes" >>"$RAFT_DIR/g.conf"
+	raft_up g 1 2 3
+	first=$(raft_wait_leader g 1 2 3)
+	lines a 10 | propose g "$first" -q
+	raft_level g 1 2 3
+	raft_down g 3
+	lines b 200 | propose g "$first" -q
+	raft_level g 1 2
+	for i in 1 2; do take_all $i >/dev/null; done
+	rot "$first" $IMAGE
+	raft_up g 3
+	until_true at_least 3 snapshot 1 || fail "no image came"
+	klog_has "node $first: the snapshot up to entry [0-9]*, file ., is damaged" || fail "the kernel log does not say it"
+}
+t "the image decays that a witness needs: its sender finds that" t_snap_rot_image
+
 t_snap_real() {
 	cluster g 1
 	lines a 5 | propose g 1 -q

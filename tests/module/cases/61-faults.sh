@@ -212,20 +212,41 @@ t_snapshot_sync_error() {
 }
 t "a sync fails behind a snapshot: it is not taken from the page cache" t_snapshot_sync_error 1
 
-# The head of a snapshot is in a block that the device cannot read any more.
-t_snapshot_unread() {
-	local at dev
-	slots_on_part
-	ctl 1 snapshot g --file "$TMP/state" --index "$(raft_get g 1 applied)" --no-compact >/dev/null
-	raft_down g 1
-	sync -f /mnt/tslots
-	at=$(offset_in RAFTSNP /dev/mapper/slots)
-	at=$((at / 512))
+# unreadable TEXT: the device cannot read the block of the slots that has this text any more.
+unreadable() {
+	local at
+	at=$(offset_in "$1" /dev/mapper/slots)
+	at=$((at / 4096 * 8))
 	printf '%s\n' "0 $at linear $dev" "$at 8 error" \
 		"$((at + 8)) $((24 * 2048 - at - 8)) linear ${dev% *} $((${dev#* } + at + 8))" >"$TMP/table"
 	dmsetup suspend slots
 	dmsetup load slots "$TMP/table"
 	dmsetup resume slots
+}
+
+# The check after the start has long passed.
+t_snapshot_unread_later() {
+	local dev
+	slots_on_part
+	{ head -c 1M /dev/urandom; echo THE-END-OF-THE-STATE; } >"$TMP/state"
+	ctl 1 snapshot g --file "$TMP/state" --index "$(raft_get g 1 applied)" >/dev/null
+	sync -f /mnt/tslots
+	unreadable THE-END-OF-THE-STATE
+	echo 3 >/proc/sys/vm/drop_caches
+	refused 1 . ctl 1 snapshot g --save "$TMP/copy"
+	until_true is_damaged 1 || fail "it is not said to be damaged"
+	becomes slots "0 $((24 * 2048)) linear $dev"
+}
+t "a snapshot cannot be read any more while the node runs: it is damaged" t_snapshot_unread_later 1
+
+# The head of a snapshot is in a block that the device cannot read any more.
+t_snapshot_unread() {
+	local dev
+	slots_on_part
+	ctl 1 snapshot g --file "$TMP/state" --index "$(raft_get g 1 applied)" --no-compact >/dev/null
+	raft_down g 1
+	sync -f /mnt/tslots
+	unreadable RAFTSNP
 	raft_up g 1
 	klog_has 'node 1: snapshot file . cannot be read' || fail "the kernel does not say what it cannot read"
 	raft_wait_leader g 1 >/dev/null

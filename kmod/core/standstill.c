@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * standstill.c - a leader that commits nothing, and keeps others from doing better.
+ *
+ * Decides when such a leader steps down, and how long it stands back from elections.
+ *
+ * Owns raft.standstill.
+ *
+ * Runs in the thread that steps the core.
+ */
+#include "raft_env.h"
+#include "internal.h"
+
+/* Election timeouts in which nothing is committed, before a leader looks for the reason. */
+#define STANDSTILL	8
+/* Election timeouts until it stands for election again: at first, and at most. */
+#define STAND_BACK	4
+#define STAND_BACK_MAX	4096
+#define PAUSE_KEPT	16	/* 1/16 of that pause stays, whatever candidates need */
+
+/**
+ * raft_standstill_lead() - this node begins to lead
+ * @r: the core
+ */
+void raft_standstill_lead(struct raft *r)
+{
+	r->standstill.looks = 0;
+	r->standstill.commit = r->commit;
+	r->standstill.last = r->log.last;
+}
+
+/* Does a voter answer, but store nothing of the snapshot that it needs?  Its disk may hang. */
+static bool is_stuck(const struct raft *r, const struct raft_peer *p)
+{
+	return raft_votes(p) && p->active && p->state == RAFT_SNAPSHOT &&
+	       r->now - p->snap.progress >= STANDSTILL * r->cfg.election_timeout;
+}
+
+static u64 may_do_better(const struct raft *r, const struct raft_peer *p)
+{
+	return p != r->self && !is_stuck(r, p);
+}
+
+/* It counts only if the others could be a majority without such voters and this leader. */
+static bool snapshot_is_stuck(const struct raft *r)
+{
+	const struct raft_peer *p;
+
+	raft_for_each_peer(r, p)
+		if (is_stuck(r, p))
+			return raft_quorum_reached(r, may_do_better);
+	return false;
+}
+
+/* It grows while a voter catches up with what was there when this leader last committed. */
+static u64 spread_of(const struct raft *r)
+{
+	const struct raft_peer *p;
+	u64 sum = 0;
+
+	raft_for_each_peer(r, p)
+		if (raft_votes(p))
+			sum += min(p->match, r->standstill.last);
+	return sum;
+}
+
+/*
+ * Nothing was committed for long, and this leader cannot bring a member up to date: so the
+ * member is needed for a majority.  Other nodes could do better, but this leader may not hear
+ * them.  Then it can hand over to nobody, and its heartbeats keep them from leading.
+ */
+static bool is_useless(struct raft *r)
+{
+	struct raft_standstill *s = &r->standstill;
+	u64 spread = spread_of(r);
+
+	if (r->commit != s->commit || r->commit == r->log.last)
+		s->last = r->log.last;
+	s->looks = r->commit == s->commit && r->commit < r->log.last && spread == s->spread ?
+		   s->looks + 1 : 0;
+	s->commit = r->commit;
+	s->spread = spread;
+	return s->looks >= STANDSTILL &&
+	       (raft_snapshot_unfit(r) || r->readback.failing_since || snapshot_is_stuck(r));
+}
+
+/**
+ * raft_standstill_look() - must this leader step down?  Once an election timeout
+ * @r: the core, a leader
+ *
+ * The others come first then.  If none of them can win, this one is elected again, and can do no
+ * more than before.  Each time costs an entry, so the pause doubles until something has changed.
+ *
+ * Return: true if so; the pause has begun.
+ */
+bool raft_standstill_look(struct raft *r)
+{
+	struct raft_standstill *s = &r->standstill;
+
+	if (!is_useless(r))
+		return false;
+	s->pause = min_t(u64, max_t(u64, 2 * s->pause, STAND_BACK), STAND_BACK_MAX);
+	s->until = r->now + s->pause * r->cfg.election_timeout;
+	return true;
+}
+
+/**
+ * raft_standstill_needed() - a candidate has an older log, and cannot win with this node
+ * @r: the core
+ * @last: the last index of the candidate
+ *
+ * If the candidate lacks only what is whole here, this node is needed again.  That may be in
+ * vain, too, so a part of the pause is kept.
+ */
+void raft_standstill_needed(struct raft *r, u64 last)
+{
+	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
+
+	if (r->now >= r->standstill.until || (last < r->log.base && raft_snapshot_unfit(r)))
+		return;
+	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
+		return;
+	r->standstill.until = 0;
+	raft_reset_election_timer(r);
+}
