@@ -399,10 +399,14 @@ static void act_evict(struct fuzz *f, struct sim_node *n)
 		  min(n->st.applied, n->st.durable);
 	u64 to = fuzz_percent(f, 50) ? n->st.last + fuzz_random(f, 3) :
 		 fuzz_random(f, may + 1);
+	int err;
 
 	if (!f->evicts || !sim_alive(n))
 		return;
-	if (sim_evict(f->s, n, to) ? to <= may : to > may)
+	err = sim_evict(f->s, n, to);
+	if (err == -ENOMEM && n->poor)
+		return;
+	if (err ? to <= may : to > may)
 		sim_fail(f->s, "node %u: evict to %llu, applied %llu, durable %llu",
 			 n->id, (unsigned long long)to,
 			 (unsigned long long)n->st.applied,

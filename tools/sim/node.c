@@ -205,7 +205,7 @@ static void apply_update(struct sim *s, struct sim_node *n)
  * @n: node that runs
  * @index: last one
  *
- * Return: 0 or -EINVAL.
+ * Return: as raft_evict(), but never -EAGAIN.
  */
 int sim_evict(struct sim *s, struct sim_node *n, u64 index)
 {

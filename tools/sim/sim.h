@@ -42,14 +42,14 @@ struct sim_command {
 	u64 expect;
 };
 
-/* An object after a command. */
+/* An object after a command.  No padding: the id of a snapshot is made of these bytes. */
 struct sim_version {
 	u64 index;		/* of the command */
 	u64 object;
 	u64 value;		/* of a register; what was appended to the list */
 	u64 count;		/* list: elements */
 	u64 hash;		/* list: lin_list_hash() of them */
-	bool done;		/* cas: what it expected was there */
+	u64 done;		/* cas: what it expected was there */
 };
 
 /* Ascending by index. */
