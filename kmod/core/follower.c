@@ -229,7 +229,8 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 		return;
 	out.index = r->verified;
 	out.commit = min(r->verified, r->durable);
-	out.flags = raft_bare_up_to(r, out.commit);
+	/* Also of entries that this leader has not seen yet: it may be about to give a vote. */
+	out.flags = raft_bare_up_to(r, r->log.last);
 	out.log_term = raft_snapshot_wants(r);
 	if (out.log_term)
 		out.flags |= RAFT_MSG_WANTS;

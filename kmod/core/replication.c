@@ -88,29 +88,34 @@ void raft_leader_tick(struct raft *r)
 		raft_leader_heartbeat(r);
 }
 
+/* How far a full voter could lead.  One that lacks the configuration may not know that it votes. */
+static u64 leads_up_to(const struct raft *r, const struct raft_peer *p)
+{
+	return p->match >= r->conf.index ? p->match : min(p->match, r->durable_before);
+}
+
 /*
  * A witness must not get ahead of the full voters: it would refuse its vote to every
- * node that can lead.  So it gets only entries that are durable here and on another
- * full voter.  If the others are slow, it gets what was durable here a heartbeat ago.
- * If none of them is heard, the witness is needed at once.  A leader that is no voter
- * any more will be gone soon, and does not count as a full voter.
+ * node that can lead.  So it gets only entries that two full voters have.  If the second is
+ * slow, it gets what one has and was durable here a heartbeat ago.  If no second one is heard,
+ * the witness is needed at once.  A leader that is no voter any more will be gone soon, and
+ * does not count as a full voter.
  */
 static u64 last_for_witness(const struct raft *r)
 {
-	bool stays = raft_votes(r->self);
+	u64 best = 0, second = 0, has;
 	const struct raft_peer *p;
-	u64 best = stays ? r->durable_before : 0;
-	bool alone = stays;
+	u32 heard = 0;
 
 	raft_for_each_peer(r, p) {
-		if (p == r->self || !raft_votes(p) ||
-		    p->flags & RAFT_MEMBER_WITNESS)
+		if (!raft_votes(p) || p->flags & RAFT_MEMBER_WITNESS)
 			continue;
-		if (raft_heard(r, p))
-			alone = false;
-		best = max(best, p->match);
+		heard += p == r->self || raft_heard(r, p);
+		has = p == r->self ? r->durable : min(leads_up_to(r, p), r->durable);
+		second = max(second, min(best, has));
+		best = max(best, has);
 	}
-	return alone ? r->durable : min(best, r->durable);
+	return heard < 2 ? best : max(second, min(best, r->durable_before));
 }
 
 /*

@@ -155,6 +155,14 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		raft_handle_timeout_now(r);
 }
 
+/* Is the node a witness, or about to become one?  Else its bare entries count for nothing. */
+static bool may_lack_commands(const struct raft *r, const struct raft_peer *p)
+{
+	const struct raft_member *m = raft_member_of(raft_contacts(r), p->id);
+
+	return m && m->flags & RAFT_MEMBER_WITNESS;
+}
+
 static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m, bool fresh)
 {
@@ -171,7 +179,7 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	/* It was let in. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
 		p->lost = false;
-		p->trusted = true;
+		p->trusted = !(m->flags & RAFT_MSG_BARE) || may_lack_commands(r, p);
 		p->proof = 0;
 	}
 	if (m->type == RAFT_MSG_APPEND_RESP)
@@ -379,6 +387,20 @@ static bool hard_state_changed(const struct raft *r)
 	       r->hs_promise != raft_promise_longest(r);
 }
 
+/*
+ * A boot knows only the commit index of the hard state.  It needs that to evict entries.  With a
+ * full log it needs it to make room, because no leader can commit anything there before.  A want
+ * of memory looks the same, so one such write at a time is enough.
+ */
+static bool hint_is_needed(const struct raft *r)
+{
+	bool full = r->up->flags & RAFT_UP_FULL || r->log_room < raft_entry_disk_bytes(0);
+
+	return r->log.evicted > max(r->hs_commit, r->snap.index) ||
+	       (full && r->persisted_seq == r->persist_seq &&
+		min(r->commit, r->durable) > r->hs_commit);
+}
+
 /* All that must become durable because of this step is one batch for the log. */
 static void make_batch(struct raft *r)
 {
@@ -386,7 +408,7 @@ static void make_batch(struct raft *r)
 	bool news = hard_state_changed(r);
 
 	b->what = 0;
-	if (news || r->log.evicted > max(r->hs_commit, r->snap.index))
+	if (news || hint_is_needed(r))
 		b->what |= RAFT_PERSIST_HARD_STATE;
 	if (r->truncate_from)
 		b->what |= RAFT_PERSIST_TRUNCATE;

@@ -126,7 +126,9 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		return;
 	if (now->snapshot_at < 100 && percent >= now->snapshot_at)
 		wanted = is_worth(st);
-	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
+	/* A large command finds no room long before the log is full, and the log grows no more. */
+	if (READ_ONCE(s->damaged) || st->asked > st->snapshot ||
+	    (now->snapshot_at < 100 && p->full.refused))
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;

@@ -193,6 +193,9 @@ static inline void case_refusals(struct raft_case_env *env)
 	take.now = c->now;
 	raft_step(c->nodes[1].r, &take, &c->nodes[1].up);
 	CASE_EXPECT(c, c->nodes[1].up.flags & RAFT_UP_FULL);
+	/* After a loss of power it could apply nothing, and so make no room. */
+	CASE_EXPECT(c, c->nodes[1].up.persist.what == RAFT_PERSIST_HARD_STATE &&
+		    c->nodes[1].up.persist.hs.commit == copy.m.commit);
 	case_deliver(c, &copy);
 	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_FULL));
 }

@@ -496,6 +496,19 @@ t_snap_cut_later() {
 }
 t "a full log whose snapshot has all of it can be cut" t_snap_cut_later 1
 
+# The log would never come to SnapshotAt.
+t_snap_refused_wants() {
+	cluster g 1 -s 1M SnapshotAt=99
+	head -c 100000 /dev/zero | tr '\0' x >"$TMP/x"
+	while ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null 2>"$TMP/err"; do :; done
+	grep -q "log is full" "$TMP/err" || fail "it says: $(cat "$TMP/err")"
+	until_true wanted 1 || fail "no snapshot is wanted"
+	snap 1 --empty >/dev/null
+	until_true not_wanted || fail "still wanted"
+	ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null
+}
+t "a command finds no room: a snapshot is asked for" t_snap_refused_wants 1
+
 t_snap_policy() {
 	local i
 	raft_conf g 1 -s 16M SnapshotAt=20
