@@ -6,6 +6,7 @@
  * raft_payload_put() for the references that it keeps.  A configuration it writes itself,
  * through raft_payload_bytes().  Nobody changes a byte after the payload was shared.
  */
+#include <linux/log2.h>
 #include <linux/mm.h>
 #include <linux/overflow.h>
 #include <linux/slab.h>
@@ -16,6 +17,31 @@
 
 /* Above this, a power of two of pages in a row is much to ask for. */
 #define PAYLOAD_LARGE	((size_t)PAGE_SIZE << PAGE_ALLOC_COSTLY_ORDER)
+
+/* Below this, a second allocation gains nothing. */
+#define PAYLOAD_APART	1024
+
+/*
+ * Commands often have a power of two of bytes.  With the header kmalloc() would take twice as
+ * many, and Debian's kernel would clear them all.
+ */
+static bool is_apart(u32 len, size_t size)
+{
+	return len >= PAYLOAD_APART && size <= PAYLOAD_LARGE && roundup_pow_of_two(len) < size;
+}
+
+static struct raft_payload *alloc_apart(u32 len, gfp_t gfp)
+{
+	struct raft_payload *p = kmalloc(sizeof(*p), gfp);
+
+	if (!p)
+		return NULL;
+	p->data = kvmalloc(len, gfp);
+	if (p->data)
+		return p;
+	kfree(p);
+	return NULL;
+}
 
 /**
  * raft_payload_alloc - make a payload
@@ -32,8 +58,11 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
 	struct raft_payload *p;
 	size_t size = struct_size(p, mem, len);
 	bool exact = size > PAYLOAD_LARGE && !gfpflags_allow_blocking(gfp);
+	bool apart = is_apart(len, size);
 
-	if (exact)
+	if (apart)
+		p = alloc_apart(len, gfp);
+	else if (exact)
 		p = alloc_pages_exact(size, gfp);
 	else if (size > PAYLOAD_LARGE)
 		p = __vmalloc(size, gfp);
@@ -45,7 +74,9 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
 	p->len = len;
 	p->summed = false;
 	p->exact = exact ? size : 0;
-	p->data = p->mem;
+	p->apart = apart;
+	if (!apart)
+		p->data = p->mem;
 	return p;
 }
 
@@ -133,6 +164,8 @@ void raft_payload_put(void *payload)
 
 	if (!p || !refcount_dec_and_test(&p->ref))
 		return;
+	if (p->apart)
+		kvfree(p->data);
 	if (p->exact)
 		free_pages_exact(p, p->exact);
 	else

@@ -21,8 +21,9 @@ struct raft_entry;
  * @crc: raft_command_crc() of them, once @summed
  * @summed: @crc is known: read and written in raft_payload_crc() and by who
  *	makes the payload
+ * @apart: @data is an allocation of its own, and @mem is empty; never with a long message
  * @exact: bytes that alloc_pages_exact() gave for all of it, 0: kvmalloc()
- * @data: the command, in @mem
+ * @data: the command, mostly in @mem
  * @mem: what was asked for: the command, or a whole message that it came in
  */
 struct raft_payload {
@@ -30,6 +31,7 @@ struct raft_payload {
 	u32 len;
 	u32 crc;
 	bool summed;
+	bool apart;
 	u32 exact;
 	u8 *data;
 	u8 mem[];

@@ -158,6 +158,7 @@ extern u32 kernel_page_size;
 
 #define kmalloc(bytes, gfp)	malloc(bytes)
 #define kvmalloc(bytes, gfp)	malloc(bytes)
+#define roundup_pow_of_two(n)	(1ULL << (64 - __builtin_clzll((n) - 1)))
 #define kzalloc(bytes, gfp)	calloc(1, bytes)
 #define kcalloc(n, bytes, gfp)	calloc(n, bytes)
 #define kvcalloc(n, bytes, gfp)	calloc(n, bytes)
