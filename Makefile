@@ -29,7 +29,7 @@ CORE_HDR := $(wildcard kmod/core/*.h kmod/format/*.h) tools/lib/raft_env.h tools
 CORE_LIBS := -lsodium
 
 # TOOLS, FUZZERS, UNIT_TESTS: filled by the build.mk files.
-.PHONY: all module tools sim fuzzers check check-long demo shell figures bench hold style clean \
+.PHONY: all module tools sim fuzzers check check-long demo shell figures bench hold profile style clean \
 	distclean install tools-install modules_install dkms-install deb deb-module help
 all: module tools
 
@@ -46,11 +46,12 @@ help:
 	@echo "make figures      latency, throughput, fail-over time"
 	@echo "make bench        raft.ko beside libraft, etcd and the limits; SHORT=1"
 	@echo "make hold         which heartbeat keeps a leader under stress; SHORT=1"
+	@echo "make profile      where the processor time goes"
 	@echo "make install      module, tools, man pages, units; dkms-install; etcd-install"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
 	@echo "make deb-module   the module built for one kernel; KVER=..."
 	@echo "make distclean    also empties the cache, $${RAFT_CACHE:-~/.cache/raft}"
-	@echo "demo, shell, check, figures, bench, hold: as root; they install Debian packages"
+	@echo "demo, shell, check, figures, bench, hold, profile: as root; they install Debian packages"
 
 # The module is built in a copy, so that several kernels do not share objects.
 module:
@@ -79,6 +80,8 @@ bench:
 	@tools/bench/bench.sh
 hold:
 	@tools/bench/hold.sh
+profile:
+	@tools/bench/profile.sh
 
 install: modules_install tools-install
 modules_install: module

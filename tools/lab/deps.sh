@@ -24,7 +24,7 @@ group() {
 		gcc make lcov mandoc man-db nodejs python3 spin udev \
 		etcd-client python3-grpcio python3-protobuf ;;
 	fuzz) echo clang llvm afl++ ;;
-	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc ;;
+	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc linux-perf ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
 	deb) echo gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;	# of Debian 12: 6.1, the newest
