@@ -129,6 +129,9 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	if (!take_entries(r, m, &verified))
 		return;
 	r->verified = max(r->verified, verified);
+	/* The leader has gone back to entries.  A snapshot that it began must not block own ones. */
+	if (m->n_entries && !raft_snapshot_wants(r))
+		r->incoming.from_term = 0;
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
 	raft_commit_to(r, min(m->commit, verified));
 	/* The next step tells of more, or the leader would send that again. */

@@ -11,7 +11,7 @@
 /**
  * struct raft_receiving - a snapshot on its way from a leader
  * @of: which, @of.index 0: none
- * @from_term: term of the leader that sent the last part
+ * @from_term: term of the leader that sent the last part; 0 once it sends entries
  * @received: bytes that came, from 0
  * @stored: those of them that are durable
  * @installing: all parts came, and the shell says whether it is current

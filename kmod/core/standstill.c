@@ -36,20 +36,30 @@ static bool is_stuck(const struct raft *r, const struct raft_peer *p)
 	       r->now - p->snap.progress >= STANDSTILL * r->cfg.election_timeout;
 }
 
-static u64 may_do_better(const struct raft *r, const struct raft_peer *p)
+static u64 is_sound(const struct raft *r, const struct raft_peer *p)
+{
+	return !is_stuck(r, p);
+}
+
+static u64 is_other_sound(const struct raft *r, const struct raft_peer *p)
 {
 	return p != r->self && !is_stuck(r, p);
 }
 
-/* It counts only if the others could be a majority without such voters and this leader. */
+/*
+ * It counts only if another leader could do without such voters.  One that this node hears would
+ * have this node, too, for its majority.
+ */
 static bool snapshot_is_stuck(const struct raft *r)
 {
+	bool stuck = false, heard = false;
 	const struct raft_peer *p;
 
-	raft_for_each_peer(r, p)
-		if (is_stuck(r, p))
-			return raft_quorum_reached(r, may_do_better);
-	return false;
+	raft_for_each_peer(r, p) {
+		stuck |= is_stuck(r, p);
+		heard |= raft_votes(p) && p->active && is_other_sound(r, p);
+	}
+	return stuck && raft_quorum_reached(r, heard ? is_sound : is_other_sound);
 }
 
 /* It grows while a voter catches up with what was there when this leader last committed. */

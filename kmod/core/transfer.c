@@ -232,8 +232,8 @@ static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 					   is_better(p, than);
 }
 
-/* @useless: this leader can commit nothing, so it asks without any pause. */
-static void offer_lead(struct raft *r, bool unfit, bool useless)
+/* The pause holds in any case, or two unfit leaders would hand over to each other for ever. */
+static void offer_lead(struct raft *r, bool unfit)
 {
 	struct raft_peer *p, *next = NULL;
 
@@ -242,7 +242,7 @@ static void offer_lead(struct raft *r, bool unfit, bool useless)
 		return;
 	raft_for_each_peer(r, p) {
 		if (!is_ready(r, p) || (!unfit && p->priority <= r->cfg.priority) ||
-		    (r->now < p->offer_at && !useless))
+		    r->now < p->offer_at)
 			continue;
 		if (!next || is_next(p, next))
 			next = p;
@@ -270,7 +270,7 @@ static void offer_lead(struct raft *r, bool unfit, bool useless)
 void raft_transfer_offer(struct raft *r, bool unfit)
 {
 	if (raft_leader_confirmed(r))
-		offer_lead(r, unfit, false);
+		offer_lead(r, unfit);
 }
 
 /**
@@ -282,7 +282,7 @@ void raft_transfer_offer(struct raft *r, bool unfit)
  */
 void raft_transfer_unread(struct raft *r)
 {
-	offer_lead(r, true, !raft_leader_confirmed(r));
+	offer_lead(r, true);
 }
 
 /**

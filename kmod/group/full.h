@@ -15,11 +15,13 @@
  * @refused: an entry was refused, and there has not been more room since
  * @told: the log was called full when it was looked at last
  * @room: bytes that the refused entry could have had
+ * @applied: the applied index at the last refusal
  */
 struct raft_full {
 	bool refused;
 	bool told;
 	u64 room;
+	u64 applied;
 };
 
 void raft_full_refused(struct raft_full *f, u64 room);

@@ -43,6 +43,18 @@ static bool is_worth(const struct raft_status *st)
 	return st->applied - st->snapshot > (st->applied - st->first) / 4;
 }
 
+/*
+ * An entry was refused when @applied was applied.  One call of the state machine may make room for
+ * it.  That is so even if the snapshot is there: a crash came before the cut, or a leader sent it.
+ */
+static bool would_make_room(const struct raft_snapshots *s, const struct raft_status *st,
+			    u64 applied)
+{
+	if (st->snapshot != applied)
+		return st->snapshot < applied;
+	return st->first <= applied && READ_ONCE(s->cut_at) != applied;
+}
+
 /* Its own snapshot is lost: another node has to send one before this node can take any. */
 static bool is_lost(const struct raft_status *st)
 {
@@ -127,8 +139,9 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 	if (now->snapshot_at < 100 && percent >= now->snapshot_at)
 		wanted = is_worth(st);
 	/* A large command finds no room long before the log is full, and the log grows no more. */
-	if (READ_ONCE(s->damaged) || st->asked > st->snapshot ||
-	    (now->snapshot_at < 100 && p->full.refused))
+	if (now->snapshot_at < 100 && p->full.refused)
+		wanted |= would_make_room(s, st, p->full.applied);
+	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;

@@ -323,6 +323,16 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	return err;
 }
 
+/* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */
+static int note_cut(struct raft_group *g, u64 index)
+{
+	static const struct raft_snapshot nothing;
+
+	WRITE_ONCE(g->snapshots->cut_at, index);
+	/* The order cuts nothing, but the owner looks again at what is wanted. */
+	return READ_ONCE(g->snapshots->wanted) ? order_index(g, RAFT_ORDER_COMPACT, &nothing) : 0;
+}
+
 /**
  * raft_snapshot_take - take a snapshot and cut the log
  * @g: the group
@@ -369,5 +379,7 @@ int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
 	 */
 	if (keep < t.of.index)
 		cut = raft_snapshot_compact(g, t.of.index - keep);
+	if (!cut)
+		cut = note_cut(g, t.of.index);
 	return err ?: cut;
 }

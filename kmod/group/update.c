@@ -108,6 +108,7 @@ bool raft_update_full(struct raft_group_priv *p)
 	p->dirty = true;
 	if (raft_snapshot_makes_room(p))
 		return true;
+	p->full.applied = p->st.applied;
 	/* Less than the step had, if it appended others; never what has become free since. */
 	raft_full_refused(&p->full, min(p->step_room, raft_wal_room(p->g->wal)));
 	return false;

@@ -47,7 +47,8 @@ void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act 
 
 /* verify.c */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
-			      const struct raft_snapshot_part *part, u64 id);
+			      const struct raft_snapshot_part *part,
+			      const struct raft_slot_file *slot);
 void raft_snapshot_verify_work(struct work_struct *work);
 
 /* fault.c */

@@ -80,11 +80,15 @@ struct raft_snapshot_part {
  * struct raft_snapshot_sent - what was read for a peer
  * @peer: node id, 0: unused
  * @of: the snapshot
+ * @slot: where that was read
+ * @content: raft_slot_file.content then; a repaired snapshot may have the same name
  * @sum: of its parts so far
  */
 struct raft_snapshot_sent {
 	u32 peer;
 	struct raft_snapshot of;
+	const struct raft_slot_file *slot;
+	u64 content;
 	struct raft_slot_sum sum;
 };
 
@@ -145,6 +149,8 @@ struct raft_snapshot_params {
  * @damaged: the current snapshot is damaged, or it is gone and the log begins after it;
  *	READ_ONCE()
  * @wanted: the state machine is asked for a snapshot; group/snapshot_policy.c writes
+ * @cut_at: the log was cut as the state machine wished for the snapshot of this index;
+ *	READ_ONCE()
  * @lock: protects all below, and *@floor
  * @parts: struct raft_snapshot_part to be stored, in order
  * @n_parts: how many
@@ -186,6 +192,7 @@ struct raft_snapshots {
 	struct raft_snapshot_sent sent[RAFT_MAX_NODES];
 	bool damaged;
 	bool wanted;
+	u64 cut_at;
 	spinlock_t lock;	/* protects all below, and *floor */
 	struct list_head parts;
 	u32 n_parts;

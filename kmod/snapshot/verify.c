@@ -82,26 +82,33 @@ static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
  * raft_snapshot_check_sent() - is a snapshot good up to the part that is to be sent?
  * @s: the snapshots
  * @part: with its bytes
- * @id: of the snapshot in the slot; a witness gets only its image
+ * @slot: where they were read
  *
  * Does not see the parts that a peer had from another leader; the peer checks all of them.
  *
+ * Context: the worker; holds sem.
  * Return: false if this is the last part, and the snapshot is damaged.
  */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
-			      const struct raft_snapshot_part *part, u64 id)
+			      const struct raft_snapshot_part *part,
+			      const struct raft_slot_file *slot)
 {
 	struct raft_snapshot_sent *sent = sent_of(s, part->m.to);
+	u64 id = slot->head.of.id;
 
 	if (!part->offset) {
 		sent->of = part->of;
+		sent->slot = slot;
+		sent->content = slot->content;
 		sent->sum = (struct raft_slot_sum) {};
 	}
-	if (!raft_snapshots_same(&sent->of, &part->of))
+	if (!raft_snapshots_same(&sent->of, &part->of) || sent->slot != slot ||
+	    sent->content != slot->content)
 		return true;
 	if (!raft_slot_sum_add(&sent->sum, &part->of, part->offset,
 			       part->payload->data, part->payload->len))
 		return false;
+	/* A witness gets only the image, whose sum is a part of the id. */
 	return !raft_snapshot_is_bare(&part->of) || !id || sent->sum.at != part->of.total ||
 	       sent->sum.crc == id >> 32;
 }

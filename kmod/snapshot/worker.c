@@ -374,7 +374,8 @@ static struct raft_snapshot_part *next_send(struct raft_snapshots *s)
 static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
 {
 	struct raft_slot_file *slot;
-	u64 content = 0, id = 0;
+	bool rotten = false;
+	u64 content = 0;
 	int err = -ESTALE;
 
 	part->payload = raft_payload_alloc(part->m.chunk.len, GFP_KERNEL);
@@ -386,10 +387,10 @@ static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
 		err = raft_snapshots_read(s, slot, part->offset, part->payload->data,
 					  part->m.chunk.len);
 		content = slot->content;
-		id = slot->head.of.id;
+		rotten = !err && !raft_snapshot_check_sent(s, part, slot);
 	}
 	up_read(&s->sem);
-	if (!err && !raft_snapshot_check_sent(s, part, id)) {
+	if (rotten) {
 		raft_snapshots_damaged(s, slot, content);
 		err = -EILSEQ;
 	}

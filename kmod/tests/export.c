@@ -130,6 +130,7 @@ EXPORT_SYMBOL_GPL(raft_evict_note_copy);
 EXPORT_SYMBOL_GPL(raft_evict_is_copy);
 EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
+EXPORT_SYMBOL_GPL(raft_snapshot_check_sent);
 EXPORT_SYMBOL_GPL(raft_update_execute);
 EXPORT_SYMBOL_GPL(raft_group_entry);
 

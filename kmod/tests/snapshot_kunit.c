@@ -190,6 +190,28 @@ static void snapshot_overtaken(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, s->slot[1].content, 0);
 }
 
+/* The image for a witness is damaged, and repaired.  The transfer goes on where it was. */
+static void snapshot_image_repaired(struct kunit *test)
+{
+	struct raft_snapshots *s = new_group(test)->snapshots;
+	struct raft_snapshot_part part = {
+		.of = { .index = 9, .term = 2, .total = 200 },
+		.payload = raft_payload_alloc(100, GFP_KERNEL),
+		.m.to = 3,
+	};
+	struct raft_slot_file *slot = &s->slot[0];
+
+	KUNIT_ASSERT_NOT_NULL(test, part.payload);
+	memset(part.payload->data, 0, 100);
+	slot->head.of.id = 7ULL << 32;
+	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &part, slot));
+	part.offset = 100;
+	KUNIT_EXPECT_FALSE(test, raft_snapshot_check_sent(s, &part, slot));
+	slot->content++;
+	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &part, slot));
+	raft_payload_put(part.payload);
+}
+
 struct asking {
 	struct work_struct work;
 	struct completion answered;
@@ -229,6 +251,7 @@ static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_lost_part),
 	KUNIT_CASE(snapshot_asked_too_early),
 	KUNIT_CASE(snapshot_overtaken),
+	KUNIT_CASE(snapshot_image_repaired),
 	KUNIT_CASE(snapshot_disk_hangs),
 	{}
 };

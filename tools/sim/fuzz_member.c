@@ -251,6 +251,10 @@ static bool wanted(const struct sim *s, u32 id)
 		fuzz_log_config(s, s->nodes[i], &c);
 		if (c.index > s->conf.index && check_member(&c, id))
 			return true;
+		/* An abort that is not committed hides a configuration that may still count. */
+		if (c.index > 1 && c.index <= s->nodes[i]->log.n &&
+		    s->nodes[i]->log.conf[c.index - 2] > s->conf.index)
+			return true;
 		/* A joint change that waits is in no log yet, and may count on the node. */
 		if (s->nodes[i]->running && s->nodes[i]->st.catching_up)
 			return true;

@@ -339,6 +339,7 @@ t_snap_rot() {
 	refused 1 . snap 1 --empty
 }
 wanted() { [ "$(raft_get g "$1" snapshot_wanted)" = yes ]; }
+not_wanted() { [ "$(raft_get g 1 snapshot_wanted)" = no ]; }
 t "a snapshot that decays is not read; what the log has stays" t_snap_rot
 
 # Found when it is to be sent: who has one that is whole leads, and sends it to both.
@@ -498,16 +499,37 @@ t "a full log whose snapshot has all of it can be cut" t_snap_cut_later 1
 
 # The log would never come to SnapshotAt.
 t_snap_refused_wants() {
+	local at
 	cluster g 1 -s 1M SnapshotAt=99
-	head -c 100000 /dev/zero | tr '\0' x >"$TMP/x"
+	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	while ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null 2>"$TMP/err"; do :; done
 	grep -q "log is full" "$TMP/err" || fail "it says: $(cat "$TMP/err")"
 	until_true wanted 1 || fail "no snapshot is wanted"
+	at=$(ctl 1 snapshot g --empty --no-compact)
+	until_true not_wanted || fail "wanted again of a state machine that keeps the log"
+	# As after a crash before the cut.
+	raft_down g 1
+	raft_up g 1
+	raft_wait_leader g 1 >/dev/null
+	refused 1 "log is full" ctl 1 propose -g g --stdin <"$TMP/x"
+	until_true wanted 1 || fail "no snapshot is wanted after $at"
 	snap 1 --empty >/dev/null
 	until_true not_wanted || fail "still wanted"
 	ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null
 }
 t "a command finds no room: a snapshot is asked for" t_snap_refused_wants 1
+
+# No snapshot makes room for this command.
+t_snap_refused_once() {
+	cluster g 1 -s 1M
+	head -c 1M /dev/zero | tr '\0' x >"$TMP/x"
+	refused 1 "log is full" ctl 1 propose -g g --stdin <"$TMP/x"
+	until_true wanted 1 || fail "no snapshot is wanted"
+	snap 1 --empty >/dev/null
+	ctl 1 propose -g g small >/dev/null
+	not_wanted || fail "a snapshot is wanted for each command"
+}
+t "a command that never fits asks for one snapshot" t_snap_refused_once 1
 
 t_snap_policy() {
 	local i
@@ -660,7 +682,6 @@ would_block() {
 says_full() { grep -q "log is full" "$TMP/err"; }
 long "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
 
-not_wanted() { [ "$(raft_get g 1 snapshot_wanted)" = no ]; }
 # last_hundred: they are of the last round, which eight proposed at once, in some order.
 last_hundred() {
 	records 1 "$(raft_get g 1 first)" >"$TMP/kept"
