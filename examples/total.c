@@ -10,6 +10,7 @@
  *	./total &
  *	raftctl propose --result 5
  */
+#define _FILE_OFFSET_BITS 64	/* an offset is an index of the log */
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>

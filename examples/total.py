@@ -4,7 +4,8 @@
 
 The file STATE has the total and the index of the last log entry in it, in one line. Both are
 replaced together, so after a restart each later command is applied once. Without the file the
-program begins with the snapshot and the log, as total.c does.
+program begins with the snapshot and the log, as total.c does. Remove the file when a restore or a
+recovery makes a new group.
 
     ./total.py STATE &
     raftctl propose --result 5

@@ -68,6 +68,8 @@ void raft_leader_tick(struct raft *r)
 {
 	struct raft_peer *p;
 
+	/* The time-out may have been lowered since. */
+	r->quorum_deadline = min(r->quorum_deadline, r->now + r->cfg.election_timeout);
 	if (r->now >= r->quorum_deadline) {
 		if (raft_disk_stalled(r) ||
 		    (r->cfg.check_quorum && !raft_quorum_active(r))) {

@@ -432,9 +432,10 @@ static void make_batch(struct raft *r)
 	r->renewal.handed = b->hs.incarnation;
 	/*
 	 * The hint is on disk before the truncation and the entries of the
-	 * same batch: it must be true of the log as it is there now.
+	 * same batch: it must be true of the log as it is there now.  That may
+	 * still be the log that a snapshot has just replaced.
 	 */
-	b->hs.commit = min(r->commit, r->durable);
+	b->hs.commit = r->base_promised ? r->hs_commit : min(r->commit, r->durable);
 	b->truncate_from = r->truncate_from;
 	if (b->what & RAFT_PERSIST_TRUNCATE) {
 		if (r->cut_seq <= r->persisted_seq ||

@@ -23,11 +23,13 @@ struct raft_update;
  * @work: takes one
  * @at: not before this, jiffies; READ_ONCE()
  * @full: the log had no room for a proposal; the owner sets it, @work takes it
+ * @failed: @work has failed, and waits until @at
  */
 struct raft_policy {
-	struct work_struct work;
+	struct delayed_work work;
 	u64 at;
 	bool full;
+	bool failed;
 };
 
 /* snapshot_events.c: the owner thread */
@@ -36,6 +38,9 @@ void raft_snapshot_update(struct raft_group_priv *p,
 void raft_snapshot_send_part(struct raft_group_priv *p);
 bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_snapshot_stepped(const struct raft_event *ev);
+
+/* snapshot_take.c: a process or a worker */
+int raft_snapshot_look(struct raft_group *g);
 
 /* snapshot_policy.c: the owner thread, but for the first and the last */
 void raft_policy_init(struct raft_policy *policy);

@@ -152,7 +152,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		       too_many(st, now->retain_entries) ||
 		       too_much(&wal, now->retain_bytes);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
-		queue_work(s->wq, &p->policy.work);
+		queue_delayed_work(s->wq, &p->policy.work, 0);
 	wanted &= !is_witness(st) && !is_retained(now);
 	if (wanted == s->wanted)
 		return;
@@ -237,21 +237,34 @@ static int take_empty(struct raft_group *g, bool full)
 /* Context: a worker, may sleep. */
 static void policy_work(struct work_struct *work)
 {
-	struct raft_policy *policy = container_of(work, struct raft_policy, work);
+	struct raft_policy *policy = container_of(work, struct raft_policy, work.work);
 	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
-	bool full = xchg(&policy->full, false);
+	struct raft_ioc_start now;
 	u64 bytes;
-	int err;
+	bool full;
+	int err = 0;
 
+	/* The owner decides anew.  It may be at rest, and would not look by itself. */
+	if (policy->failed) {
+		policy->failed = false;
+		raft_snapshot_look(g);
+		return;
+	}
+	full = xchg(&policy->full, false);
+	raft_group_settings(g, &now);
 	if (is_witness(&g->pub.st))
 		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
-	else
+	else if (is_retained(&now))
 		err = take_empty(g, full);
 	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
 		return;
 	WRITE_ONCE(policy->at, get_jiffies_64() + RETRY);
+	if (full)
+		WRITE_ONCE(policy->full, true);
+	policy->failed = true;
+	mod_delayed_work(g->snapshots->wq, &policy->work, RETRY);
 	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d): trying again in 10 seconds\n",
 			    g->params.ioc.name, g->params.ioc.node_id, err);
 }
@@ -264,7 +277,7 @@ static void policy_work(struct work_struct *work)
  */
 void raft_policy_init(struct raft_policy *policy)
 {
-	INIT_WORK(&policy->work, policy_work);
+	INIT_DELAYED_WORK(&policy->work, policy_work);
 }
 
 /**
@@ -275,7 +288,7 @@ void raft_policy_init(struct raft_policy *policy)
  */
 bool raft_policy_is_busy(struct raft_policy *policy)
 {
-	return work_busy(&policy->work) & WORK_BUSY_RUNNING;
+	return work_busy(&policy->work.work) & WORK_BUSY_RUNNING;
 }
 
 /**
@@ -286,5 +299,5 @@ bool raft_policy_is_busy(struct raft_policy *policy)
  */
 void raft_policy_stop(struct raft_policy *policy)
 {
-	cancel_work_sync(&policy->work);
+	cancel_delayed_work_sync(&policy->work);
 }

@@ -323,14 +323,20 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	return err;
 }
 
-/* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */
-static int note_cut(struct raft_group *g, u64 index)
+/* Have the owner look again whether a snapshot is wanted, by an order that cuts nothing. */
+int raft_snapshot_look(struct raft_group *g)
 {
 	static const struct raft_snapshot nothing;
 
+	return order_index(g, RAFT_ORDER_COMPACT, &nothing);
+}
+
+/* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */
+static void note_cut(struct raft_group *g, u64 index)
+{
 	WRITE_ONCE(g->snapshots->cut_at, index);
-	/* The order cuts nothing, but the owner looks again at what is wanted. */
-	return READ_ONCE(g->snapshots->wanted) ? order_index(g, RAFT_ORDER_COMPACT, &nothing) : 0;
+	if (READ_ONCE(g->snapshots->wanted))
+		raft_snapshot_look(g);
 }
 
 /**
@@ -380,6 +386,6 @@ int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
 	if (keep < t.of.index)
 		cut = raft_snapshot_compact(g, t.of.index - keep);
 	if (!cut)
-		cut = note_cut(g, t.of.index);
+		note_cut(g, t.of.index);
 	return err ?: cut;
 }

@@ -19,7 +19,7 @@
 #define PAYLOAD_LARGE	((size_t)PAGE_SIZE << PAGE_ALLOC_COSTLY_ORDER)
 
 /* Below this, a second allocation gains nothing. */
-#define PAYLOAD_APART	1024
+#define PAYLOAD_APART_MIN	1024
 
 /*
  * Commands often have a power of two of bytes.  With the header kmalloc() would take twice as
@@ -27,7 +27,8 @@
  */
 static bool is_apart(u32 len, size_t size)
 {
-	return len >= PAYLOAD_APART && size <= PAYLOAD_LARGE && roundup_pow_of_two(len) < size;
+	return len >= PAYLOAD_APART_MIN && len <= RAFT_PAYLOAD_APART_MAX &&
+	       roundup_pow_of_two(len) < size;
 }
 
 static struct raft_payload *alloc_apart(u32 len, gfp_t gfp)

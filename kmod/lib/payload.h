@@ -14,6 +14,9 @@
 
 struct raft_entry;
 
+/* More bytes than these are always in raft_payload.mem, whatever the size of a page. */
+#define RAFT_PAYLOAD_APART_MAX	16384
+
 /**
  * struct raft_payload - the bytes of one command
  * @ref: references: log slot, pending proposal, WAL batch, reader, long message
@@ -21,7 +24,7 @@ struct raft_entry;
  * @crc: raft_command_crc() of them, once @summed
  * @summed: @crc is known: read and written in raft_payload_crc() and by who
  *	makes the payload
- * @apart: @data is an allocation of its own, and @mem is empty; never with a long message
+ * @apart: @data is an allocation of its own, and @mem is empty
  * @exact: bytes that alloc_pages_exact() gave for all of it, 0: kvmalloc()
  * @data: the command, mostly in @mem
  * @mem: what was asked for: the command, or a whole message that it came in

@@ -62,8 +62,6 @@ void raft_parts_free(struct raft_parts *parts);
 /* peer.c */
 struct raft_remote *raft_remote_stranger(struct raft_remotes *rs, u32 id,
 					 u64 now);
-void raft_remote_spoke(struct raft_remote *remote, struct raft_say *say,
-		       const char *group, const struct sockaddr_storage *from);
 bool raft_remote_parts(struct raft_remotes *rs, struct raft_remote *remote);
 void raft_remote_rest(struct raft_remotes *rs, u64 now);
 void raft_remote_recut(struct raft_remotes *rs);
@@ -89,6 +87,7 @@ u32 raft_keys_seal(struct raft_link *link, u8 *buf,
 enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 				    const struct raft_frag *f,
 				    const struct sockaddr_storage *from);
+void raft_keys_forget(struct raft_link *link, const struct raft_remote *remote);
 void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
 		    const struct raft_frag *f);
 
@@ -255,6 +254,13 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
 int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx);
 
+/* moved.c */
+void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
+		      const struct raft_receiving *rx);
+void raft_moved_copy(struct raft_link *link, struct raft_remote *remote, const struct raft_msg *m);
+void raft_moved_ask(struct raft_link *link, const struct raft_remote *remote,
+		    struct raft_receiving *rx, const struct raft_wire_ask *ask, u32 len);
+
 /* send.c */
 
 /**
@@ -280,7 +286,7 @@ void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc);
 void raft_send_again(struct raft_link *link, struct raft_remote *remote,
 		     struct raft_frag_burst *b);
-void raft_send_ask(struct raft_link *link, struct raft_remote *remote,
+void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len);
 void raft_send_long(struct raft_link *link, struct raft_remote *remote);
 void raft_send_refused(struct raft_link *link, const struct raft_remote *remote,

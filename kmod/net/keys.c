@@ -225,6 +225,16 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 	return raft_seal_open(buf, f, key) ? RAFT_WIRE_OK : RAFT_WIRE_TAG;
 }
 
+/*
+ * A stranger becomes a member.  It may have a new log, and a boot below the one that was heard.
+ * The core tells it of later boots, but has not seen all that a stranger sent.
+ */
+void raft_keys_forget(struct raft_link *link, const struct raft_remote *remote)
+{
+	if (link->keys && link->keys->seen)
+		memset(seen_of(link, remote), 0, sizeof(struct raft_seen));
+}
+
 /* A datagram of a node was opened: it counts once, and tells which key the node has. */
 void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
 		    const struct raft_frag *f)

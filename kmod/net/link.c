@@ -133,6 +133,14 @@ static void look_for_sockets(struct raft_link *link, u64 now)
  */
 void raft_link_configure(struct raft_link *link, const struct raft_membership *c)
 {
+	const struct raft_remote *remote;
+	u32 i;
+
+	for (i = 0; i < c->n; i++) {
+		remote = raft_remote_find(&link->remotes, c->m[i].id);
+		if (remote && !remote->member)
+			raft_keys_forget(link, remote);
+	}
 	raft_remote_configure(&link->remotes, c);
 	link->sockets_at = 0;
 	look_for_sockets(link, ktime_get_ns());

@@ -12,8 +12,6 @@
  * when no such message was seen for a while.
  */
 #include <linux/bitops.h>
-#include <linux/in.h>
-#include <linux/in6.h>
 #include <linux/ktime.h>
 #include <linux/minmax.h>
 #include <linux/string.h>
@@ -165,36 +163,6 @@ void raft_remote_configure(struct raft_remotes *rs,
 	}
 	/* Pairs with READ_ONCE() in raft_link_open(). */
 	WRITE_ONCE(rs->families, families);
-}
-
-/* Whatever the port: a translator may have chosen it. */
-static bool same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
-{
-	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
-	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
-
-	if (a->ss_family != b->ss_family)
-		return false;
-	if (a->ss_family == AF_INET)
-		return a4->sin_addr.s_addr == b4->sin_addr.s_addr;
-	return !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
-}
-
-/*
- * A datagram of a member has come, from @from.  A member is heard wherever it is, but answers
- * go where the configuration says.  So a member that moved is heard and hears nothing, and the
- * operator is told why.
- */
-void raft_remote_spoke(struct raft_remote *remote, struct raft_say *say,
-		       const char *group, const struct sockaddr_storage *from)
-{
-	if (!remote->addr_len || same_host(from, &remote->addr) ||
-	    same_host(from, &remote->elsewhere))
-		return;
-	remote->elsewhere = *from;
-	raft_say_seldom(say, LOGLEVEL_NOTICE,
-			"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
-			group, remote->id, from, &remote->addr);
 }
 
 /* Is there memory for messages of several parts?  If not there may be some soon. */

@@ -62,13 +62,29 @@ struct raft_notice {
 };
 
 /**
+ * struct raft_moved - where a member speaks from, if not from its address; see moved.c
+ * @addr: the last such place, of family 0 if there was none
+ * @addr_len: bytes of @addr in use
+ * @owed: copies of answers that may go there
+ * @ahead: the highest index that the node has called committed, or probed in vain
+ * @has_more: it asked for a vote from there, with a last entry that this node lacks
+ */
+struct raft_moved {
+	struct sockaddr_storage addr;
+	int addr_len;
+	u32 owed;
+	u64 ahead;
+	bool has_more;
+};
+
+/**
  * struct raft_remote - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
  * @member: in the configuration in force
  * @addr: of a member as the configuration says, of a stranger where its last datagram
  *	came from
  * @addr_len: bytes of @addr in use, 0: the node is nowhere
- * @elsewhere: another address that a member spoke from last, of family 0 if it did not
+ * @moved: of a member that speaks from another address
  * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
  * @narrow_until: ktime ns until which the operator is not told again of a narrow path
  * @seen: ktime ns of the last datagram; of a stranger
@@ -89,7 +105,7 @@ struct raft_remote {
 	bool member;
 	struct sockaddr_storage addr;
 	int addr_len;
-	struct sockaddr_storage elsewhere;
+	struct raft_moved moved;
 	u64 singly_until;
 	u64 narrow_until;
 	u64 seen;

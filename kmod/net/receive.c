@@ -167,6 +167,7 @@ static bool take_message(struct raft_receiving *rx, struct raft_link *link,
 	}
 	remote->heard = ktime_get_ns();
 	raft_mismatch_over(remote);
+	raft_moved_heard(link, remote, rx);
 	if (m->from_inc > remote->incarnation)
 		remote->incarnation = m->from_inc;
 	taken(link, m);
@@ -181,6 +182,8 @@ static bool lend(struct raft_link *link, struct raft_remote *remote,
 {
 	struct raft_payload *payload = long_alloc(link, f->total);
 
+	/* The parts go to @payload->mem. */
+	static_assert(RAFT_MSG_SHORT >= RAFT_PAYLOAD_APART_MAX);
 	if (!payload) {
 		refuse(link, RAFT_DROP_NOMEM, f->total);
 		return false;
@@ -248,8 +251,10 @@ static void go_on(struct raft_receiving *rx, struct raft_link *link,
 		return;
 	len = raft_frag_ask(&remote->parts->peer, &rx->frag, rx->now,
 			    link->incarnation, &ask);
-	if (len && may_answer(remote, &rx->frag, len))
-		raft_send_ask(link, remote, &ask, len);
+	if (len && may_answer(remote, &rx->frag, len)) {
+		raft_send_ask(link, &remote->addr, remote->addr_len, &ask, len);
+		raft_moved_ask(link, remote, rx, &ask, len);
+	}
 	raft_send_long(link, remote);
 }
 
@@ -295,10 +300,8 @@ static struct raft_remote *find_remote(const struct raft_receiving *rx,
 	struct raft_remote *remote = raft_remote_find(&link->remotes, id);
 	u64 now = ktime_get_ns();
 
-	if (remote && remote->member) {
-		raft_remote_spoke(remote, link->say, link->name, &rx->from);
+	if (remote && remote->member)
 		return remote;
-	}
 	if (!id || id == link->remotes.self)
 		return NULL;
 	if (!remote)

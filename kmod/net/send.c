@@ -130,7 +130,7 @@ static int send_part(struct raft_link *link, const struct raft_frag_part *part,
 }
 
 /* Asks a node for the missing parts of its message; @ask has @len bytes. */
-void raft_send_ask(struct raft_link *link, struct raft_remote *remote,
+void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len)
 {
 	const struct raft_frag_part part = {
@@ -140,8 +140,8 @@ void raft_send_ask(struct raft_link *link, struct raft_remote *remote,
 	};
 	int err = -EDESTADDRREQ;
 
-	if (remote->addr_len)
-		err = send_part(link, &part, &remote->addr, remote->addr_len);
+	if (addr_len)
+		err = send_part(link, &part, addr, addr_len);
 	if (err)
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
@@ -387,6 +387,8 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 	if (!encode(link, m, &enc))
 		enc.total = 0;
 	send_or_lose(link, m, &enc);
+	if (remote)
+		raft_moved_copy(link, remote, m);
 }
 
 /*

@@ -195,7 +195,8 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 	u64 serial = up->first_serial;
 	u32 left = up->accepted, n;
 
-	if (up->refused == -ENOSPC || up->refused == -EAGAIN)
+	/* Entries that this step applied have made room since, and may have been the last ones. */
+	if ((up->refused == -ENOSPC || up->refused == -EAGAIN) && !(up->flags & RAFT_UP_APPLIED))
 		WRITE_ONCE(rq->full, true);
 	list_for_each_entry_safe(pr, next, &rq->asked, w.node) {
 		list_del_init(&pr->w.node);

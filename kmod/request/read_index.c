@@ -186,8 +186,7 @@ void raft_reader_taken(struct raft_requests *rq, const struct raft_update *up)
 		}
 	}
 	/* This step may have decided them before they were in the list. */
-	if (up->flags & RAFT_UP_READ)
-		decide_readers(rq, up);
+	raft_reader_decided(rq, up);
 	if (up->flags & RAFT_UP_FAILED)
 		raft_waiter_cancel(rq);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * update_kunit.c - what other threads see while the owner is in the middle of a pass.
+ * update_kunit.c - what callers and other threads learn from the update of one step.
  */
 #include <kunit/test.h>
 
@@ -55,8 +55,42 @@ static void raft_update_test_hand_over(struct kunit *test)
 	KUNIT_EXPECT_LE(test, p->g->fence.until, raft_clock_ns());
 }
 
+/* The step that takes a read may also append the entry that removes this node. */
+static void raft_update_test_read_lost(struct kunit *test)
+{
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	/* A reader begins with its waiter, and only read_index.c knows the rest. */
+	struct raft_waiter *w = kunit_kzalloc(test, 2 * sizeof(*w), GFP_KERNEL);
+	struct raft_requests *rq = &new_leader(test)->requests;
+
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	KUNIT_ASSERT_NOT_NULL(test, w);
+	list_add(&w->node, &rq->asked);
+	up->flags = RAFT_UP_READ_LOST;
+	raft_reader_taken(rq, up);
+	KUNIT_EXPECT_EQ(test, w->result, -ENOTCONN);
+}
+
+/* The step that refuses a proposal may apply all others.  Then poll() must tell of room. */
+static void raft_update_test_room(struct kunit *test)
+{
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	struct raft_requests *rq = &new_leader(test)->requests;
+
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	up->refused = -EAGAIN;
+	up->flags = RAFT_UP_APPLIED;
+	raft_propose_taken(rq, up);
+	KUNIT_EXPECT_FALSE(test, rq->full);
+	up->flags = 0;
+	raft_propose_taken(rq, up);
+	KUNIT_EXPECT_TRUE(test, rq->full);
+}
+
 static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_hand_over),
+	KUNIT_CASE(raft_update_test_read_lost),
+	KUNIT_CASE(raft_update_test_room),
 	{}
 };
 

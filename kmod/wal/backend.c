@@ -26,7 +26,7 @@
 
 #include "internal.h"
 
-#define NOMEM_TRIES	500	/* of a write for which there is no memory */
+#define NOMEM_TRIES	500	/* of a write or read for which there is no memory */
 #define NOMEM_DELAY_MS	20
 #define SETTLE_TRIES	50	/* to drop pages that are in use */
 #define SETTLE_DELAY_MS	20
@@ -90,10 +90,10 @@ int raft_file_settle(struct file *file)
 }
 
 /*
- * The file system had no memory: it has promised nothing, and the write is tried
+ * The file system had no memory: it has promised nothing, and a write or a read is tried
  * again, for ten seconds.  A sync is not, in any case.
  */
-static bool write_again(ssize_t ret, int *tries)
+bool raft_wal_again(ssize_t ret, int *tries)
 {
 	if (ret != -ENOMEM || ++*tries == NOMEM_TRIES)
 		return false;
@@ -124,7 +124,7 @@ static int direct_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 		if (!raft_wal_fault_nosync(wal))
 			iocb.ki_flags |= IOCB_DSYNC;
 		ret = file->f_op->write_iter(&iocb, &iter);
-	} while (write_again(ret, &tries));
+	} while (raft_wal_again(ret, &tries));
 	file_end_write(file);
 	if (ret < 0)
 		return (int)ret;
@@ -210,7 +210,7 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	do {
 		left = iov_iter_count(&iter);
 		ret = file->f_op->write_iter(&iocb, &iter);
-	} while (iov_iter_count(&iter) == left ? write_again(ret, &tries) :
+	} while (iov_iter_count(&iter) == left ? raft_wal_again(ret, &tries) :
 						 ret > 0 && iov_iter_count(&iter));
 	file_end_write(file);
 	if (ret < 0)

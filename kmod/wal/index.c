@@ -304,6 +304,7 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at)
 {
 	struct raft_wal_walk *w = &wal->walk;
 	struct raft_disk_point from;
+	int tries = 0;
 	int err;
 
 	if (index == wal->tail.index) {
@@ -311,11 +312,13 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at)
 		return 0;
 	}
 	raft_wal_enlarge(wal);
-	raft_wal_walk_init(w, wal, wal->area);
 	spin_lock(&wal->lock);
 	from = raft_wal_mark_before(wal, &wal->state.base, index);
 	spin_unlock(&wal->lock);
-	err = raft_wal_walk_to(w, &wal->state, &from, index);
+	do {
+		raft_wal_walk_init(w, wal, wal->area);
+		err = raft_wal_walk_to(w, &wal->state, &from, index);
+	} while (raft_wal_again(err, &tries));
 	if (err == -EILSEQ)
 		pr_err("%s: node %u: the log is damaged at entry %llu, byte %llu: %s\n",
 		       wal->name, wal->super.node_id,

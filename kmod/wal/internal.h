@@ -76,6 +76,7 @@ struct raft_wal_backend {
 
 extern const struct raft_wal_backend raft_wal_direct;
 extern const struct raft_wal_backend raft_wal_buffered;
+bool raft_wal_again(ssize_t ret, int *tries);
 
 enum raft_wal_kind {
 	RAFT_WAL_STATE,

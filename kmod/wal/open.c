@@ -193,11 +193,25 @@ struct recovery {
 	struct raft_disk_point last;
 };
 
+/*
+ * Ask the device itself for a block, into the log's buffer at @at.  The page cache has one error
+ * for all, and gives it for all blocks of a large page.
+ */
+static int ask_device(struct raft_wal *wal, u64 pos, u32 at)
+{
+	const struct raft_wal_backend *device = file_backend(wal->file, RAFT_DISK_BLOCK_MAX);
+
+	return device->fetch(wal, pos, wal->area, at, RAFT_DISK_BLOCK_MAX);
+}
+
 static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
 {
 	struct recovery *r = ctx;
 	int err = r->wal->backend->read(r->wal, pos, buf, len);
 
+	if (err == -EIO && len == RAFT_DISK_BLOCK_MAX &&
+	    !ask_device(r->wal, pos, (u8 *)buf - r->wal->area->buf))
+		return 0;
 	/* A longer read is repeated block by block. */
 	if (err == -EIO && len <= RAFT_DISK_BLOCK_MAX && r->unread == U64_MAX)
 		r->unread = pos;
@@ -217,24 +231,16 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec,
 	return 0;
 }
 
-/* Ask the device itself: the page cache has one error for all. */
-static int ask_device(struct raft_wal *wal, u64 pos)
-{
-	const struct raft_wal_backend *device = file_backend(wal->file, RAFT_DISK_BLOCK_MAX);
-
-	return device->fetch(wal, pos, wal->area, 0, RAFT_DISK_BLOCK_MAX);
-}
-
 /*
  * A block could not be read for a while.  0: it is lost; -EAGAIN: it is not.  -EIO: the first
  * block cannot be read either, so the device is away; or the error is not about the medium.
  */
 static int judge_unread(struct recovery *r)
 {
-	int err = ask_device(r->wal, 0);
+	int err = ask_device(r->wal, 0, 0);
 
 	if (!err) {
-		err = ask_device(r->wal, r->unread);
+		err = ask_device(r->wal, r->unread, 0);
 		if (!err)
 			return -EAGAIN;
 		if (err == -EIO || err == -ENODATA || err == -EILSEQ)

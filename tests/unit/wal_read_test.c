@@ -180,6 +180,24 @@ static void test_read_again(void (*what)(void), const char *name)
 	ok(!wrong && refused, name);
 }
 
+static void memory_returns(void)
+{
+	disk.bad_until = reads_left-- > 0 ? U64_MAX : 0;
+}
+
+static void test_no_memory(void)
+{
+	begin(5000);
+	log_write(1, 9, 1);
+	unreadable(0, DISK_BYTES);
+	disk.bad_error = -ENOMEM;
+	reads_left = 3;
+	disk.before_read = memory_returns;
+	log_cut(4);
+	ok(!failed && reads_left < 0, "a cut waits for the memory to read the log");
+	end();
+}
+
 /* --- overruled records -------------------------------------------------- */
 
 /*
@@ -325,6 +343,7 @@ int main(void)
 	raft_wal_init();
 	test_read_again(disk_fails, "the disk fails between two reads of a record");
 	test_read_again(ring_turns, "a record is overwritten between two reads");
+	test_no_memory();
 	test_overruled(read_each, "a reader gets no overruled entry");
 	test_overruled(cut_after, "a cut takes no overruled entry for the base");
 	test_overruled(truncate_after, "a truncation brings no overruled entry back");

@@ -85,7 +85,12 @@ static void end(void)
 
 static void test_pages(void)
 {
+	struct raft_payload *p;
+
 	begin(65536);
+	p = raft_payload_alloc(128 * 1024, GFP_KERNEL);
+	ok(p->data == p->mem, "a long message is in one piece where pages have 64 KiB");
+	raft_payload_put(p);
 	ok(!log_open(), "a log where pages have 64 KiB");
 	log_write(1, 20);
 	ok(done_seq == 20, "it takes entries");
@@ -250,6 +255,22 @@ static void test_unread(void)
 	end();
 }
 
+/* The page cache fails for all blocks of the page, which has the superblock, too. */
+static void test_unread_in_page(void)
+{
+	const u64 third = 16384 + 2 * 8192;	/* record */
+
+	begin(65536);
+	ok(!log_open(), "a log with a bad block where pages have 64 KiB");
+	log_write(1, 6);
+	raft_wal_close(wal, NULL);
+	unreadable(third, 60000, -EIO);
+	disk.bad_to = third + 4096;
+	ok(!log_open() && boot.last_index == 2 && boot.hs.reach == 6, "only that block is lost");
+	raft_wal_close(wal, NULL);
+	end();
+}
+
 /* A snapshot makes room, and the log is closed before its thread has seen that. */
 static void test_full(void)
 {
@@ -315,6 +336,7 @@ int main(void)
 	test_weak_slot(0);
 	test_weak_slot(1);
 	test_unread();
+	test_unread_in_page();
 	test_full();
 	test_slow();
 	return 0;

@@ -336,6 +336,11 @@ void check_persist(struct sim *s, struct sim_node *n,
 				 (ull)old->commit);
 		log_cut(log, p->truncate_from - 1);
 	}
+	/* The hard state may be durable before the base, beside entries that were overruled. */
+	if (p->what & RAFT_PERSIST_BASE && p->what & RAFT_PERSIST_HARD_STATE &&
+	    p->base > old->commit && p->hs.commit > old->commit)
+		sim_fail(s, "node %u calls %llu committed in a log that a snapshot replaces",
+			 n->id, (ull)p->hs.commit);
 	if (p->what & RAFT_PERSIST_BASE)
 		log_base(s, n, p->base, p->base_term);
 	if (!(p->what & RAFT_PERSIST_ENTRIES))

@@ -192,6 +192,49 @@ t_moved() {
 }
 t "a member that has moved is found where it is" t_moved
 
+# Node 5 is off while node 1 moves, and later hears only of a leader at an address that it lacks.
+t_leader_moved() {
+	cluster g 5
+	ctl "$leader" transfer -g g 2 >/dev/null 2>&1 || :
+	lines before 5 | propose g 2 -q
+	same_logs g 1 2 3 4 5
+	raft_down g 1 5
+	# Its parts come only when they are asked for.
+	head -c 200K /dev/zero | tr '\0' x | ctl 2 propose -g g --stdin >/dev/null
+	member 2 address 1=10.77.0.1:7777 >/dev/null
+	sed -i "s/^Address = 10.77.0.1:7000/Address = 10.77.0.1:7777/" "$RAFT_DIR/g.conf"
+	raft_up g 1
+	lines moved 20 | propose g 2 -q
+	same_logs g 1 2 3 4
+	ctl 2 transfer -g g 1 >/dev/null
+	raft_up g 5
+	same_logs g 1 2 3 4 5
+	is "$(raft_get g 5 leader)" 1 "the leader"
+	lines from 5 | propose g 5 -q
+}
+t "a node that was off finds a leader that has moved meanwhile" t_leader_moved 5
+
+# The snapshot that a new node gets has the leader's old address.
+t_snapshot_moved() {
+	local i
+	cluster g 3
+	ctl "$leader" transfer -g g 2 >/dev/null 2>&1 || :
+	lines before 5 | propose g 2 -q
+	same_logs g 1 2 3
+	for i in 1 2 3; do ctl $i snapshot g --empty >/dev/null; done
+	raft_down g 1
+	member 2 address 1=10.77.0.1:7777 >/dev/null
+	sed -i "s/^Address = 10.77.0.1:7000/Address = 10.77.0.1:7777/" "$RAFT_DIR/g.conf"
+	raft_up g 1
+	lines moved 5 | propose g 1 -q
+	ctl 2 transfer -g g 1 >/dev/null
+	blank g 4
+	member 1 add-learner "$(where 4)" >/dev/null
+	shows 4 role learner
+	lines from 5 | propose g 4 -q
+}
+t "a new node finds a leader that has moved since its snapshot" t_snapshot_moved 4
+
 t_transfer() {
 	local to old
 	cluster g 3 -s 64M

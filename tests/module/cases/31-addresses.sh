@@ -37,6 +37,34 @@ t_speaks_elsewhere() {
 }
 t "a member that has another address now: it is said, and can be set" t_speaks_elsewhere
 
+# Answers to its new address would keep a leader in office that no proposal reaches.
+t_leader_elsewhere() {
+	local other
+	cluster g 3
+	other=$((leader % 3 + 1))
+	lines before 5 | propose g "$leader" -q
+	same_logs g 1 2 3
+	ns "$leader" ip addr del "10.77.0.$leader/24" dev eth0
+	ns "$leader" ip addr add 10.77.0.33/24 dev eth0
+	lines after 5 | propose g "$other" -q
+	[ "$(raft_get g "$other" leader)" != "$leader" ] || fail "node $leader still leads"
+}
+t "a leader that has another address now is replaced" t_leader_elsewhere
+
+# Each election would cost an entry, until the logs are full.
+t_candidate_elsewhere() {
+	local term
+	cluster g 2
+	lines before 5 | propose g "$leader" -q
+	same_logs g 1 2
+	term=$(raft_get g 1 term)
+	ns 1 ip addr del 10.77.0.1/24 dev eth0
+	ns 1 ip addr add 10.77.0.33/24 dev eth0
+	sleep 10
+	is "$(raft_get g 1 term)" "$term" "the term"
+}
+t "a node that has another address now wins no elections" t_candidate_elsewhere
+
 # The group has IPv4 addresses only until a member with another one comes.
 t_taken() {
 	local pid take='import signal, socket

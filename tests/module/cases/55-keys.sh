@@ -275,6 +275,32 @@ t_keys_join_again() {
 }
 t "a node that was removed joins again with a new log, though its clock is behind" t_keys_join_again 4
 
+# It is removed while it is off, and a day later asks for votes once more: a boot that only the
+# filter of copies remembers.
+t_keys_stranger_joins() {
+	local KEYS_ET=300ms rc=0
+	keys_conf
+	keys_up a
+	newcomer
+	keys 4 a
+	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
+	raft_down g 4
+	ctl 1 member remove -g g 4
+	lines gone 5 | propose g 1 -q
+	sleep 4
+	date -s "@$(($(date +%s) + 86400))" >/dev/null
+	ctl 4 up "$TMP/4/g.conf" || rc=$?
+	date -s "@$(($(date +%s) - 86400))" >/dev/null
+	is $rc 0 "the start with the old log"
+	sleep 3
+	raft_down g 4
+	rm "$RAFT_DIR"/g.4.log "$RAFT_DIR"/g.4.snap.*
+	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000 --timeout 20s
+	lines again 5 | propose g 4 -q
+	same_logs g 1 2 3 4
+}
+t "a node joins again, though it was heard with a later boot after its removal" t_keys_stranger_joins 4
+
 in_memory() { "$TOP/tests/module/key_in_memory.py" "$TMP/key.a"; }
 t_keys_wiped() {
 	[ "$LAB_GUEST" = um ] || lacking vm "way to read all memory"

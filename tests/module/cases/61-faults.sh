@@ -212,6 +212,17 @@ t_snapshot_sync_error() {
 }
 t "a sync fails behind a snapshot: it is not taken from the page cache" t_snapshot_sync_error 1
 
+# Nothing else happens in the group that could make its owner look.
+t_snap_retried() {
+	cluster g 1 RetainEntries=10
+	inject 1 snapshot-crash 1
+	lines a 200 | propose g 1 -q
+	klog_gets "no snapshot could be taken"
+	inject 1 snapshot-crash 0
+	until_true at_least 1 first 100 || fail "the log begins at $(raft_get g 1 first)"
+}
+t "a snapshot of the kernel fails: it is tried again, also at rest" t_snap_retried 1
+
 # unreadable TEXT: the device cannot read the block of the slots that has this text any more.
 unreadable() {
 	local at

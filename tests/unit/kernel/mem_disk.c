@@ -79,7 +79,7 @@ static ssize_t mem_read_iter(struct kiocb *iocb, struct iov_iter *to)
 {
 	struct mem_disk *d = disk_of(iocb->ki_filp);
 	bool direct = iocb->ki_flags & IOCB_DIRECT;
-	u64 pos = (u64)iocb->ki_pos, len, i;
+	u64 pos = (u64)iocb->ki_pos, unit = direct ? 1 : PAGE_SIZE, len, i;
 
 	if (d->before_read)
 		d->before_read();
@@ -88,7 +88,9 @@ static ssize_t mem_read_iter(struct kiocb *iocb, struct iov_iter *to)
 	len = min(to->count, d->size - pos);
 	if (d->off || (direct && d->away))
 		return -EIO;
-	if (kernel_ms < d->bad_until && pos < d->bad_to && pos + len > d->bad_from)
+	/* The page cache reads whole pages. */
+	if (kernel_ms < d->bad_until && pos / unit * unit < d->bad_to &&
+	    DIV_ROUND_UP(pos + len, unit) * unit > d->bad_from)
 		return direct ? d->bad_error : -EIO;
 	for (i = pos; i < pos + len; i += MEM_SECTOR)
 		kernel_copy(to, (direct && !d->dirty[i / MEM_SECTOR] ? d->medium :

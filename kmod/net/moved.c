@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * moved.c - a member that speaks from another address than the configuration names.
+ *
+ * Messages always go to the configured address, so a datagram cannot divert them.  But the
+ * configuration of this node may be old, and the leader may have moved since.  Without answers
+ * that leader would never send the entry with its new address.  So while this node lacks entries
+ * of such a member, a copy of each answer also goes to where that member spoke from.
+ *
+ * A leader that has moved unknown to the group gets no copies from nodes that have its log.  So it
+ * still loses its majority, as it must: proposals would not reach it.
+ *
+ * Owns raft_remote.moved.  Runs in the owner thread.
+ */
+#include <linux/in.h>
+#include <linux/in6.h>
+#include <linux/minmax.h>
+#include <linux/string.h>
+
+#include "internal.h"
+
+/* Answers wait for the disk, so many messages may come before the first one leaves. */
+#define OWED_MAX	256
+
+static bool same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+{
+	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
+	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
+
+	if (a->ss_family != b->ss_family)
+		return false;
+	if (a->ss_family == AF_INET)
+		return a4->sin_addr.s_addr == b4->sin_addr.s_addr;
+	return !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
+}
+
+static bool same_place(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+{
+	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
+
+	static_assert(offsetof(struct sockaddr_in, sin_port) ==
+		      offsetof(struct sockaddr_in6, sin6_port));
+	return same_host(a, b) && a4->sin_port == b4->sin_port;
+}
+
+/* The message of @rx has come.  A stranger may be a member by the time it is answered. */
+void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
+		      const struct raft_receiving *rx)
+{
+	struct raft_moved *v = &remote->moved;
+	const struct raft_msg *m = &rx->msg;
+
+	/* Not the entries themselves: under load more are always on their way. */
+	if (m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT)
+		v->ahead = max(v->ahead, m->commit);
+	if (same_place(&rx->from, &remote->addr)) {
+		v->owed = 0;
+		return;
+	}
+	/* Another port is not worth a word: a translator may have chosen it. */
+	if (remote->addr_len && !same_host(&rx->from, &remote->addr) &&
+	    !same_host(&rx->from, &v->addr))
+		raft_say_seldom(link->say, LOGLEVEL_NOTICE,
+				"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
+				link->name, remote->id, &rx->from, &remote->addr);
+	/* One copy for each message from there, or a forged one could flood somebody else. */
+	v->owed = same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
+	v->addr = rx->from;
+	v->addr_len = rx->from_len;
+	if (m->type == RAFT_MSG_PREVOTE || m->type == RAFT_MSG_VOTE)
+		v->has_more = raft_term_at(link->core, m->index) != m->log_term;
+}
+
+/* Does @m answer a node that has, or may have, entries that this one lacks? */
+static bool is_from_laggard(const struct raft_moved *v, const struct raft_msg *m)
+{
+	switch (m->type) {
+	case RAFT_MSG_APPEND_RESP:
+	case RAFT_MSG_HEARTBEAT_RESP:
+		return m->flags & RAFT_MSG_REJECT || !m->index || m->index < v->ahead;
+	case RAFT_MSG_PREVOTE_RESP:
+	case RAFT_MSG_VOTE_RESP:
+		/* A refusal, too: it may tell of a later term. */
+		return v->has_more;
+	default:
+		return m->type == RAFT_MSG_SNAPSHOT_RESP;
+	}
+}
+
+/* @m has gone to the configured address of @remote. */
+void raft_moved_copy(struct raft_link *link, struct raft_remote *remote, const struct raft_msg *m)
+{
+	struct raft_moved *v = &remote->moved;
+	struct raft_msg copy;
+
+	if (!v->owed || !is_from_laggard(v, m))
+		return;
+	v->owed--;
+	if (m->type == RAFT_MSG_APPEND_RESP && m->flags & RAFT_MSG_REJECT)
+		v->ahead = max(v->ahead, m->reject_index);
+	copy = *m;
+	raft_net_send_to(link, &copy, NULL, NULL, &v->addr, v->addr_len);
+}
+
+/*
+ * A request for parts has gone to the configured address of @remote, after the datagram of @rx.
+ * It is no sign of life to the core, so a copy may always go.  But it must not be longer.
+ */
+void raft_moved_ask(struct raft_link *link, const struct raft_remote *remote,
+		    struct raft_receiving *rx, const struct raft_wire_ask *ask, u32 len)
+{
+	if (!same_place(&rx->from, &remote->addr) && len <= rx->frag.size)
+		raft_send_ask(link, &rx->from, rx->from_len, ask, len);
+}
