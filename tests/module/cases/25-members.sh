@@ -207,6 +207,8 @@ t_leader_moved() {
 	lines moved 20 | propose g 2 -q
 	same_logs g 1 2 3 4
 	ctl 2 transfer -g g 1 >/dev/null
+	# Only the file of the node that moves is changed.
+	sed -i "s/^Address = 10.77.0.1:7777/Address = 10.77.0.1:7000/" "$RAFT_DIR/g.conf"
 	raft_up g 5
 	same_logs g 1 2 3 4 5
 	is "$(raft_get g 5 leader)" 1 "the leader"
