@@ -129,7 +129,7 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	if (!take_entries(r, m, &verified))
 		return;
 	r->verified = max(r->verified, verified);
-	/* The leader has gone back to entries.  A snapshot that it began must not block own ones. */
+	/* The leader has gone back to entries.  Its snapshot must not block one taken here. */
 	if (m->n_entries && !raft_snapshot_wants(r))
 		r->incoming.from_term = 0;
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
@@ -232,7 +232,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 		return;
 	out.index = r->verified;
 	out.commit = min(r->verified, r->durable);
-	/* Also of entries that this leader has not seen yet: it may be about to give a vote. */
+	/* Also of entries that are not verified: a change may be about to make this node vote. */
 	out.flags = raft_bare_up_to(r, r->log.last);
 	out.log_term = raft_snapshot_wants(r);
 	if (out.log_term)

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""headline.py [--check] - writes the figures in Documentation/performance.rst and README.md anew
-from those on record, results.json and hold.json. With --check it only tells whether they are
-the same, by its exit code."""
+"""headline.py [--check] - writes the figures in Documentation/performance.rst, etcd.rst and
+README.md anew from those on record, results.json and hold.json. With --check it only tells whether
+they are the same, by its exit code."""
 
 import json
 import re
@@ -16,6 +16,8 @@ from report import table  # noqa: E402
 TOP = Path(__file__).parents[2]
 RECORD = TOP / "Documentation/performance"
 SYSTEMS = ["raft.ko", "libraft", "etcd"]
+SERVERS = ["raft-etcd", "etcd"]
+TABLE = r"(?s)(headline.py:\n).*(\.\. The end)"
 
 
 def number(x: float) -> str:
@@ -44,22 +46,24 @@ def heartbeat(hold: dict[str, Any], stress: str, system: str) -> str:
     return "-"
 
 
+def load(runs: list[dict[str, Any]], metric: str, scale: float, what: str, threads: int) -> Callable[[str], str]:
+    """The figure of a system under a load on NVMe."""
+    size = {"size": 256} if what == "commit" else {}
+    return lambda system: figure(runs, metric, scale, system=system, what=what,
+                                 storage="nvme", threads=threads, **size)
+
+
 def rows(runs: list[dict[str, Any]], hold: dict[str, Any]) -> list[list[str]]:
     """What is compared, and the figure of each system."""
-    def load(metric: str, scale: float, what: str, threads: int) -> Callable[[str], str]:
-        size = {"size": 256} if what == "commit" else {}
-        return lambda system: figure(runs, metric, scale, system=system, what=what,
-                                     storage="nvme", threads=threads, **size)
-
     lines: list[tuple[str, Callable[[str], str]]] = [
-        ("commits per second, 64 clients", load("per_second", 1, "commit", 64)),
-        ("commits per second, 1 client", load("per_second", 1, "commit", 1)),
-        ("median latency, 1 client, ms", load("p50_ns", 1e-6, "commit", 1)),
-        ("median latency, 64 clients, ms", load("p50_ns", 1e-6, "commit", 64)),
-        ("99th percentile, 64 clients, ms", load("p99_ns", 1e-6, "commit", 64)),
-        ("processor time for each commit, 64 clients, ms", load("cpu_ns", 1e-6, "commit", 64)),
-        ("linearizable reads per second, 64 clients", load("per_second", 1, "read", 64)),
-        ("slowest read, 64 clients, ms", load("max_ns", 1e-6, "read", 64)),
+        ("commits per second, 64 clients", load(runs, "per_second", 1, "commit", 64)),
+        ("commits per second, 1 client", load(runs, "per_second", 1, "commit", 1)),
+        ("median latency, 1 client, ms", load(runs, "p50_ns", 1e-6, "commit", 1)),
+        ("median latency, 64 clients, ms", load(runs, "p50_ns", 1e-6, "commit", 64)),
+        ("99th percentile, 64 clients, ms", load(runs, "p99_ns", 1e-6, "commit", 64)),
+        ("processor time for each commit, 64 clients, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
+        ("linearizable reads per second, 64 clients", load(runs, "per_second", 1, "read", 64)),
+        ("slowest read, 64 clients, ms", load(runs, "max_ns", 1e-6, "read", 64)),
         ("processor when idle, heartbeats of 100 ms, %",
          lambda system: figure(runs, "busy", 100, system=system, what="idle", storage="100")),
         ("memory of three nodes after the load, MiB",
@@ -69,6 +73,18 @@ def rows(runs: list[dict[str, Any]], hold: dict[str, Any]) -> list[list[str]]:
          lambda system: heartbeat(hold, "leader50", system)),
     ]
     return [[text, *(of(system) for system in SYSTEMS)] for text, of in lines]
+
+
+def api_rows(runs: list[dict[str, Any]]) -> list[list[str]]:
+    """The same for the two servers of etcd's API."""
+    lines = [
+        ("puts per second, 64 clients", load(runs, "per_second", 1, "commit", 64)),
+        ("99th percentile of these puts, ms", load(runs, "p99_ns", 1e-6, "commit", 64)),
+        ("processor time for each of them, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
+        ("median latency of a put, 1 client, ms", load(runs, "p50_ns", 1e-6, "commit", 1)),
+        ("linearizable reads per second, 64 clients", load(runs, "per_second", 1, "read", 64)),
+    ]
+    return [[text, *(of(system) for system in SERVERS)] for text, of in lines]
 
 
 def ratio(results: dict[str, Any], other: str) -> str:
@@ -83,10 +99,11 @@ def main() -> None:
     results = json.loads((RECORD / "results.json").read_text(encoding="utf-8"))["qemu"]
     hold = json.loads((RECORD / "hold.json").read_text(encoding="utf-8"))
     figures = table(["NVMe, commands of 256 bytes", *SYSTEMS], rows(results["runs"], hold))
+    api = table(["NVMe, values of 256 bytes", *SERVERS], api_rows(results["runs"]))
     good = True
     for name, pattern, new in (
-            ("Documentation/performance.rst", r"(?s)(headline.py:\n).*(\.\. The end)",
-             lambda m: f"{m[1]}\n{figures}\n{m[2]}"),
+            ("Documentation/performance.rst", TABLE, lambda m: f"{m[1]}\n{figures}\n{m[2]}"),
+            ("Documentation/etcd.rst", TABLE, lambda m: f"{m[1]}\n{api}\n{m[2]}"),
             ("README.md", r"\d+( times as many commands per second\s+as with libraft,\s+and )\d+",
              lambda m: ratio(results, "libraft") + m[1] + ratio(results, "etcd"))):
         path = TOP / name
