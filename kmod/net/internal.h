@@ -257,9 +257,9 @@ int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx);
 /* moved.c */
 void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
 		      const struct raft_receiving *rx);
-void raft_moved_copy(struct raft_link *link, struct raft_remote *remote, const struct raft_msg *m);
-void raft_moved_ask(struct raft_link *link, const struct raft_remote *remote,
-		    struct raft_receiving *rx, const struct raft_wire_ask *ask, u32 len);
+bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m);
+bool raft_moved_asks_there(const struct raft_remote *remote, const struct raft_receiving *rx,
+			   u32 len);
 
 /* send.c */
 

@@ -10,7 +10,7 @@
  * A leader that has moved unknown to the group gets no copies from nodes that have its log.  So it
  * still loses its majority, as it must: proposals would not reach it.
  *
- * Owns raft_remote.moved.  Runs in the owner thread.
+ * Owns raft_remote.moved, and sends nothing itself.  Runs in the owner thread.
  */
 #include <linux/in.h>
 #include <linux/in6.h>
@@ -50,6 +50,11 @@ void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
 	struct raft_moved *v = &remote->moved;
 	const struct raft_msg *m = &rx->msg;
 
+	/* Entries of an earlier term may have been overruled. */
+	if (m->term > v->term) {
+		v->term = m->term;
+		v->ahead = 0;
+	}
 	/* Not the entries themselves: under load more are always on their way. */
 	if (m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT)
 		v->ahead = max(v->ahead, m->commit);
@@ -87,28 +92,23 @@ static bool is_from_laggard(const struct raft_moved *v, const struct raft_msg *m
 	}
 }
 
-/* @m has gone to the configured address of @remote. */
-void raft_moved_copy(struct raft_link *link, struct raft_remote *remote, const struct raft_msg *m)
+/* @m goes to a member.  True if a copy is to go to @v->addr; it is counted then. */
+bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m)
 {
-	struct raft_moved *v = &remote->moved;
-	struct raft_msg copy;
-
 	if (!v->owed || !is_from_laggard(v, m))
-		return;
+		return false;
 	v->owed--;
 	if (m->type == RAFT_MSG_APPEND_RESP && m->flags & RAFT_MSG_REJECT)
 		v->ahead = max(v->ahead, m->reject_index);
-	copy = *m;
-	raft_net_send_to(link, &copy, NULL, NULL, &v->addr, v->addr_len);
+	return true;
 }
 
 /*
- * A request for parts has gone to the configured address of @remote, after the datagram of @rx.
- * It is no sign of life to the core, so a copy may always go.  But it must not be longer.
+ * The datagram of @rx is answered by a request for parts, of @len bytes.  True if a copy is to go
+ * where that came from.  It is no sign of life to the core, so only its length matters.
  */
-void raft_moved_ask(struct raft_link *link, const struct raft_remote *remote,
-		    struct raft_receiving *rx, const struct raft_wire_ask *ask, u32 len)
+bool raft_moved_asks_there(const struct raft_remote *remote, const struct raft_receiving *rx,
+			   u32 len)
 {
-	if (!same_place(&rx->from, &remote->addr) && len <= rx->frag.size)
-		raft_send_ask(link, &rx->from, rx->from_len, ask, len);
+	return !same_place(&rx->from, &remote->addr) && len <= rx->frag.size;
 }

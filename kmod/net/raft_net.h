@@ -66,13 +66,15 @@ struct raft_notice {
  * @addr: the last such place, of family 0 if there was none
  * @addr_len: bytes of @addr in use
  * @owed: copies of answers that may go there
- * @ahead: the highest index that the node has called committed, or probed in vain
+ * @term: the latest one in a message of the node
+ * @ahead: the highest index that the node has called committed since, or probed in vain
  * @has_more: it asked for a vote from there, with a last entry that this node lacks
  */
 struct raft_moved {
 	struct sockaddr_storage addr;
 	int addr_len;
 	u32 owed;
+	u64 term;
 	u64 ahead;
 	bool has_more;
 };

@@ -253,7 +253,8 @@ static void go_on(struct raft_receiving *rx, struct raft_link *link,
 			    link->incarnation, &ask);
 	if (len && may_answer(remote, &rx->frag, len)) {
 		raft_send_ask(link, &remote->addr, remote->addr_len, &ask, len);
-		raft_moved_ask(link, remote, rx, &ask, len);
+		if (raft_moved_asks_there(remote, rx, len))
+			raft_send_ask(link, &rx->from, rx->from_len, &ask, len);
 	}
 	raft_send_long(link, remote);
 }

@@ -387,8 +387,12 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 	if (!encode(link, m, &enc))
 		enc.total = 0;
 	send_or_lose(link, m, &enc);
-	if (remote)
-		raft_moved_copy(link, remote, m);
+	if (remote && raft_moved_take_copy(&remote->moved, m)) {
+		struct raft_msg copy = *m;
+
+		raft_net_send_to(link, &copy, NULL, NULL, &remote->moved.addr,
+				 remote->moved.addr_len);
+	}
 }
 
 /*

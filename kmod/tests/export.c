@@ -158,6 +158,7 @@ EXPORT_SYMBOL_GPL(raft_notice_told);
 EXPORT_SYMBOL_GPL(raft_remote_find);
 EXPORT_SYMBOL_GPL(raft_remote_stranger);
 EXPORT_SYMBOL_GPL(raft_remote_configure);
+EXPORT_SYMBOL_GPL(raft_moved_heard);
 EXPORT_SYMBOL_GPL(raft_say);
 EXPORT_SYMBOL_GPL(raft_say_end);
 EXPORT_SYMBOL_GPL(raft_say_init);

@@ -356,6 +356,24 @@ static void raft_remote_test_notice(struct kunit *test)
 	}
 }
 
+/* Else a node with the whole log would go on answering a leader that has moved unknown. */
+static void raft_remote_test_overruled(struct kunit *test)
+{
+	struct raft_remote *remote = kunit_kzalloc(test, sizeof(*remote), GFP_KERNEL);
+	struct raft_receiving *rx = kunit_kzalloc(test, sizeof(*rx), GFP_KERNEL);
+
+	KUNIT_ASSERT_NOT_NULL(test, remote);
+	KUNIT_ASSERT_NOT_NULL(test, rx);
+	remote->moved.term = 3;
+	remote->moved.ahead = 1000;
+	rx->msg = (struct raft_msg) { .type = RAFT_MSG_APPEND, .term = 3, .commit = 500 };
+	raft_moved_heard(NULL, remote, rx);
+	KUNIT_EXPECT_EQ(test, remote->moved.ahead, 1000ULL);
+	rx->msg.term = 5;
+	raft_moved_heard(NULL, remote, rx);
+	KUNIT_EXPECT_EQ(test, remote->moved.ahead, 500ULL);
+}
+
 static struct kunit_case raft_remote_cases[] = {
 	KUNIT_CASE(raft_addr_test_ip4),
 	KUNIT_CASE(raft_addr_test_ip6),
@@ -367,6 +385,7 @@ static struct kunit_case raft_remote_cases[] = {
 	KUNIT_CASE(raft_parts_test_lent),
 	KUNIT_CASE(raft_remote_test_rest),
 	KUNIT_CASE(raft_remote_test_notice),
+	KUNIT_CASE(raft_remote_test_overruled),
 	{}
 };
 
