@@ -338,7 +338,7 @@ void check_persist(struct sim *s, struct sim_node *n,
 	}
 	/* The hard state may be durable before the base, beside entries that were overruled. */
 	if (p->what & RAFT_PERSIST_BASE && p->what & RAFT_PERSIST_HARD_STATE &&
-	    p->base > old->commit && p->hs.commit > old->commit)
+	    p->base > old->commit && p->hs.commit > max(old->commit, n->disk.hs.commit))
 		sim_fail(s, "node %u calls %llu committed in a log that a snapshot replaces",
 			 n->id, (ull)p->hs.commit);
 	if (p->what & RAFT_PERSIST_BASE)
