@@ -5,6 +5,7 @@
  * The state machine is asked for a snapshot when
  *
  *   - a part of the log is in use: the setting "snapshot_at"
+ *   - an entry finds no room before that, unless "snapshot_at" is 100
  *   - the last snapshot is damaged, here or at a member that needs it
  *
  * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,

@@ -250,7 +250,8 @@ struct raft_ioc_member {
  *	reading and writing, not O_APPEND or O_DIRECT.  Each is empty or has a snapshot
  *	of this node and log.  Else 0
  * @snapshot_at: percent of the log in use at which the state machine is asked for a
- *	snapshot, by POLLPRI and a uevent; 0 for the default of 50, 100: never
+ *	snapshot, by POLLPRI and a uevent; 0 for the default of 50, 100: never.  Below 100 it is
+ *	also asked when a command finds no room
  * @reserved2: 0
  * @retain_entries: for a group without a state machine: the kernel keeps so many applied
  *	entries, and drops older ones by itself when it has more than twice as many and
