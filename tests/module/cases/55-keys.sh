@@ -250,15 +250,19 @@ t_keys_join_taken() {
 }
 t "a node that asks to join with the id of a member is told so, and does that one no harm" t_keys_join_taken 4
 
-# Its new log begins with an earlier boot than the one that the others have heard.  For ten
-# election timeouts after the removal the leader would tell it so.
-t_keys_join_again() {
-	local KEYS_ET=300ms rc=0
+keys_fourth_joins() {
 	keys_conf
 	keys_up a
 	newcomer
 	keys 4 a
 	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
+}
+
+# Its new log begins with an earlier boot than the one that the others have heard.  For ten
+# election timeouts after the removal the leader would tell it so.
+t_keys_join_again() {
+	local KEYS_ET=300ms rc=0
+	keys_fourth_joins
 	lines before 5 | propose g 4 -q
 	ctl 1 member remove -g g 4
 	raft_down g 4
@@ -279,11 +283,7 @@ t "a node that was removed joins again with a new log, though its clock is behin
 # filter of copies remembers.
 t_keys_stranger_joins() {
 	local KEYS_ET=300ms rc=0
-	keys_conf
-	keys_up a
-	newcomer
-	keys 4 a
-	ctl 4 join "$TMP/4/g.conf" 10.77.0.1:7000
+	keys_fourth_joins
 	raft_down g 4
 	ctl 1 member remove -g g 4
 	lines gone 5 | propose g 1 -q
