@@ -36,6 +36,7 @@
  *	new ones.  That may take long, so only read() and lseek() wait for it, killably
  * @net: constant: namespace of the opener; memory only, it may be dead
  * @group: set once, by cmpxchg(): attached to, referenced; NULL until the first use
+ * @boot: without a lock: the boot of the node that gave this file its last serial, 0: none
  * @cursor: [lock] next index to read; poll() and fdinfo look at it without
  * @until: [lock] at -EAGAIN: index that must be applied before there is more
  * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
@@ -46,6 +47,7 @@ struct raft_file {
 	struct mutex lock; /* see above */
 	struct net *net;
 	struct raft_group *group;
+	u64 boot;
 	u64 cursor;
 	u64 until;
 	bool jump;
@@ -110,6 +112,33 @@ int raft_file_attach(struct file *file, const char *name)
 	if (!g)
 		return -ENODEV;
 	return file_set(rf, g) == g ? 0 : -EBUSY;
+}
+
+/**
+ * raft_file_note_boot() - remember which boot numbered the last proposal of a file
+ * @file: an open /dev/raft that is attached
+ * @boot: the boot, 0 if no proposal got a serial
+ */
+void raft_file_note_boot(struct file *file, u64 boot)
+{
+	struct raft_file *rf = file->private_data;
+
+	/* Threads may share the file, so its cache line is written only for a change. */
+	if (boot > READ_ONCE(rf->boot))
+		WRITE_ONCE(rf->boot, boot);
+}
+
+/**
+ * raft_file_boot() - the boot whose serials the user of a file means
+ * @file: an open /dev/raft that is attached
+ *
+ * Return: the boot that gave the file its last serial; without one, the present boot.
+ */
+u64 raft_file_boot(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return READ_ONCE(rf->boot) ?: READ_ONCE(rf->group->incarnation);
 }
 
 /**

@@ -147,12 +147,11 @@ static int wait_late(const struct raft_ioc_wait *w)
  * applied.  Only what is not true reports the end of the group.  But such a node hears of
  * no leader any more.
  */
-static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w)
+static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w, u64 boot)
 {
 	bool for_ever = w->timeout_ms == RAFT_WAIT_FOR_EVER;
 	long left = for_ever ? MAX_SCHEDULE_TIMEOUT :
 			       msecs_to_jiffies(w->timeout_ms);
-	u64 boot = READ_ONCE(g->incarnation);
 	bool is_true;
 	int state;
 
@@ -193,7 +192,7 @@ static long raft_ioctl_wait(struct file *file, void __user *arg)
 	if (IS_ERR(g))
 		return PTR_ERR(g);
 
-	err = wait_for(g, &w);
+	err = wait_for(g, &w, raft_file_boot(file));
 	if (err == -ERESTARTSYS)
 		return err;
 	/*

@@ -164,6 +164,7 @@ long raft_ioctl_propose(struct file *file, void __user *arg)
 	c.client = p.client;
 	c.client_serial = p.client_serial;
 	err = raft_propose_wait(g->requests, &in);
+	raft_file_note_boot(file, in.boot);
 	propose_after(&p, arg, &in);
 	raft_payload_put(in.result);
 
@@ -266,6 +267,7 @@ static int batch_propose(struct file *file, struct raft_proposing *in,
 	in->flags = b->flags | file_flags(file);
 	in->timeout_ms = b->timeout_ms;
 	err = raft_propose_wait(g->requests, in);
+	raft_file_note_boot(file, in->boot);
 	if (batch_tell(b, in->commands, 0))
 		pr_debug("propose: nowhere to put the outcomes\n");
 	return err;

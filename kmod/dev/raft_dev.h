@@ -36,6 +36,8 @@ int raft_file_open(struct inode *inode, struct file *file);
 int raft_file_release(struct inode *inode, struct file *file);
 int raft_file_attach(struct file *file, const char *name);
 struct raft_group *raft_file_group(struct file *file);
+void raft_file_note_boot(struct file *file, u64 boot);
+u64 raft_file_boot(struct file *file);
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until);
 bool raft_file_has_record(struct file *file);

@@ -75,7 +75,7 @@ static void take_incarnation(struct raft_group_priv *p,
 	p->link.incarnation = up->incarnation;
 	/* Pairs with READ_ONCE() where it is shown. */
 	WRITE_ONCE(p->g->incarnation, up->incarnation);
-	/* The boot, then the numbers of its proposals: pairs with raft_wait_vain(). */
+	/* The boot, then the numbers of its proposals: pairs with wait_vain(). */
 	smp_wmb();
 	/* Before one of them is told its number: those of the last boot were higher. */
 	spin_lock(&p->g->pub_lock);

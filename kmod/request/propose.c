@@ -42,10 +42,11 @@
  * @decided: the first @decided commands are decided
  * @refused: why the others were not accepted
  * @serial: of the first command
+ * @boot: the boot of this node that gave @serial
  * @wanted: the result, with RAFT_PROPOSE_RESULT
  * @commands: the commands, with references to their payloads, and their outcomes
  *
- * The owner writes @refused and @serial before it releases @taken, and an outcome before it
+ * The owner writes @refused, @serial and @boot before it releases @taken, and an outcome before it
  * releases @decided.  The caller acquires both.
  */
 struct raft_proposal {
@@ -56,6 +57,7 @@ struct raft_proposal {
 	u32 decided;
 	int refused;
 	u64 serial;
+	u64 boot;
 	struct raft_wanted wanted;
 	struct raft_command commands[];
 };
@@ -170,6 +172,7 @@ static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 			   u32 n, u64 serial, int refused)
 {
 	pr->serial = serial;
+	pr->boot = rq->link->incarnation;
 	pr->refused = refused;
 	/* Pairs with smp_load_acquire() in proposal_told(). */
 	smp_store_release(&pr->taken, n);
@@ -351,7 +354,7 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 			u32 *first, long *left)
 {
 	struct raft_command *c = &in->commands[*first];
-	u32 n = in->n - *first;
+	u32 n = in->n - *first, taken;
 	struct raft_proposal *pr = proposal_new(in, *first);
 	int err = pr ? raft_waiter_post(rq, &pr->w) : -ENOMEM;
 
@@ -362,7 +365,10 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	err = raft_waiter_wait(&pr->w, left);
 	if (err)
 		*left = 0;
-	*first += proposal_told(pr, c, err);
+	taken = proposal_told(pr, c, err);
+	if (taken && !*first)
+		in->boot = pr->boot;
+	*first += taken;
 	if (!err && *first < in->n)
 		err = c[n - 1].error;
 	/* The command is committed, so a missing result is no error. */
@@ -418,6 +424,7 @@ int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 
 	in->result_state = RAFT_RESULT_NOT_ASKED;
 	in->result = NULL;
+	in->boot = 0;
 	do {
 		/* Read it before the attempt, so that no room that comes after it is missed. */
 		room = READ_ONCE(rq->room);

@@ -237,6 +237,7 @@ struct raft_command {
  * @timeout_ms: how long to wait in all, see raft_waiter_time()
  * @result_state: RAFT_RESULT_* (out)
  * @result: with RAFT_RESULT_GIVEN, a reference that the caller puts (out)
+ * @boot: the boot of this node that gave the first serial, 0 if none was given (out)
  */
 struct raft_proposing {
 	struct raft_command *commands;
@@ -245,6 +246,7 @@ struct raft_proposing {
 	u32 timeout_ms;
 	u32 result_state;
 	struct raft_payload *result;
+	u64 boot;
 };
 
 /**

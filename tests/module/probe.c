@@ -328,7 +328,7 @@ static int do_stream(char **argv)
 /* boot-ends GROUP: nobody can say what became of a command when its boot has ended */
 static int do_boot_ends(char **argv)
 {
-	int fd = attach(argv[0], O_WRONLY);
+	int fd = attach(argv[0], O_WRONLY), other = attach(argv[0], O_WRONLY);
 	struct raft_ioc_propose r;
 	struct raft_ioc_wait w;
 
@@ -338,6 +338,12 @@ static int do_boot_ends(char **argv)
 	fflush(stdout);
 	CHECK(raft_ioc_wait(fd, RAFT_WAIT_SERIAL, r.serial, RAFT_WAIT_FOREVER,
 			    &w) == -ECANCELED);
+	/* The new boot has applied its own first proposal, and the wait is repeated. */
+	CHECK(!raft_ioc_wait(other, RAFT_WAIT_SERIAL, 1, RAFT_WAIT_FOREVER, &w));
+	CHECK(raft_ioc_wait(fd, RAFT_WAIT_SERIAL, r.serial, RAFT_WAIT_FOREVER,
+			    &w) == -ECANCELED);
+	CHECK(!raft_ioc_propose(fd, "third", 5, RAFT_PROPOSE_NOWAIT, 0, &r));
+	CHECK(!raft_ioc_wait(fd, RAFT_WAIT_SERIAL, r.serial, RAFT_WAIT_FOREVER, &w));
 	return 0;
 }
 

@@ -528,7 +528,8 @@ struct raft_ioc_applied {
  * command of a session again, with the same number.
  *
  * RAFT_WAIT_SERIAL ends with ECANCELED if the node goes on as a later boot.  The outcome of
- * the proposal is then unknown, and the next ones are numbered from 1 again.
+ * the proposal is then unknown, and the next ones are numbered from 1 again.  @value counts in
+ * the boot that gave this file its last serial.  So wait on the file that has proposed.
  */
 struct raft_ioc_wait {
 	__u32 size;

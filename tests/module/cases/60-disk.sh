@@ -180,6 +180,6 @@ t_boot_ends() {
 	echo second | propose g 3 -q
 	wait "$pid" || fail "a command of the boot before is said to be decided"
 	same_logs g 1 2 3
-	is "$(xargs <"$TMP/log")" "first second" "the log"
+	is "$(xargs <"$TMP/log")" "first second third" "the log"
 }
 t "a log is deleted, and the clock is behind: what waits is not known" t_boot_ends
