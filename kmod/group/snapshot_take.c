@@ -70,22 +70,21 @@ static int order_give(struct raft_group *g, struct raft_order *o)
 }
 
 /*
- * The snapshot is current already, and -ENOMEM would deny that.  So wait until there is
+ * A snapshot is current already, and -ENOMEM would deny that.  So wait until there is
  * memory.
  */
-static int order_index(struct raft_group *g, enum raft_order_what what,
-		       const struct raft_snapshot *of)
+static int order_compact(struct raft_group *g, u64 index)
 {
 	struct raft_order *o;
 	int err;
 
-	while (!(o = raft_order_new(what))) {
+	while (!(o = raft_order_new(RAFT_ORDER_COMPACT))) {
 		err = must_stop(g);
 		if (err)
 			return err;
 		msleep(20);
 	}
-	o->snapshot = *of;
+	o->snapshot.index = index;
 	err = order_give(g, o);
 	raft_waiter_put(&o->w);
 	return err;
@@ -215,6 +214,28 @@ static int take_file(struct taking *t)
 	return err;
 }
 
+/*
+ * The core must learn of each snapshot that is current on the disk.  So the order is made first:
+ * a process that is killed for lack of memory could not make it afterwards.
+ */
+static int make_current(struct taking *t)
+{
+	struct raft_order *o = raft_order_new(RAFT_ORDER_TAKEN);
+	int err;
+
+	if (!o)
+		return -ENOMEM;
+	o->snapshot = t->of;
+	err = raft_snapshots_switch(t->s, t->slot, &t->of, t->image);
+	if (!err) {
+		t->s->taken++;
+		/* Only a killed process does not wait for the core, which is told all the same. */
+		err = order_give(t->g, o);
+	}
+	raft_waiter_put(&o->w);
+	return err;
+}
+
 static int take_all(struct taking *t)
 {
 	int err;
@@ -225,12 +246,7 @@ static int take_all(struct taking *t)
 	if (err)
 		return err;
 	t->of.id = t->bare ? 0 : raft_slot_id(t->image_crc, t->crc);
-	err = raft_snapshots_switch(t->s, t->slot, &t->of, t->image);
-	if (err)
-		return err;
-	t->s->taken++;
-	/* Only a killed process does not wait for the core; the core is told all the same. */
-	return order_index(t->g, RAFT_ORDER_TAKEN, &t->of);
+	return make_current(t);
 }
 
 /*
@@ -305,20 +321,19 @@ static int take_locked(struct taking *t)
  */
 int raft_snapshot_compact(struct raft_group *g, u64 to)
 {
-	struct raft_snapshot last, at = {
-		.index = READ_ONCE(g->pub.st.first) - 1,
-	};
+	u64 at = READ_ONCE(g->pub.st.first) - 1;
+	struct raft_snapshot last;
 	int err = 0;
 
-	if (to <= at.index)
+	if (to <= at)
 		return 0;
 	if (!raft_snapshots_current(g->snapshots, &last) || to > last.index ||
 	    READ_ONCE(g->snapshots->damaged))
 		return -EINVAL;
 	raft_snapshots_floor(g->snapshots, to + 1);
-	while (!err && at.index < to) {
-		at.index = min(at.index + COMPACT_STEP, to);
-		err = order_index(g, RAFT_ORDER_COMPACT, &at);
+	while (!err && at < to) {
+		at = min(at + COMPACT_STEP, to);
+		err = order_compact(g, at);
 	}
 	return err;
 }
@@ -326,9 +341,7 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 /* Have the owner look again whether a snapshot is wanted, by an order that cuts nothing. */
 int raft_snapshot_look(struct raft_group *g)
 {
-	static const struct raft_snapshot nothing;
-
-	return order_index(g, RAFT_ORDER_COMPACT, &nothing);
+	return order_compact(g, 0);
 }
 
 /* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */
