@@ -18,6 +18,11 @@
 #include <linux/module.h>
 #include <net/net_namespace.h>
 
+/* Threads share indexes of 64 bits without a lock, and use them as keys of an xarray. */
+#if __SIZEOF_LONG__ != 8
+#error "raft.ko needs a 64-bit kernel"
+#endif
+
 /* 6.13 has hrtimer_setup(), 6.15 lost hrtimer_init().  Kbuild reads the header. */
 #ifndef RAFT_HAS_HRTIMER_SETUP
 static inline void

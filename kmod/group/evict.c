@@ -59,9 +59,6 @@ bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp)
 	unsigned long key = index / RAFT_COPIES_BITS, bits = 0;
 	void *old;
 
-	/* Never, but where unsigned long has 32 bits. */
-	if (key != index / RAFT_COPIES_BITS)
-		return false;
 	old = xa_load(&v->copies, key);
 	if (old)
 		bits = xa_to_value(old);

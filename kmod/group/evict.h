@@ -32,7 +32,7 @@ struct raft_evict {
 	struct xarray copies;
 };
 
-#define RAFT_COPIES_BITS	16	/* fits a value of an xarray everywhere */
+#define RAFT_COPIES_BITS	16	/* fits a value of an xarray */
 
 void raft_evict_init(struct raft_evict *v);
 void raft_evict_free(struct raft_evict *v);
