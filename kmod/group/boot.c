@@ -293,8 +293,7 @@ static int boot_snapshots(struct raft_group_priv *p,
 		.floor = &g->floor,
 	};
 
-	return raft_snapshots_open(&g->snapshots, &params, files->snapshot,
-				   files->log);
+	return raft_snapshots_open(&g->snapshots, &params, files->snapshot);
 }
 
 /**

@@ -83,14 +83,12 @@ static int slot_look(struct raft_snapshots *s, struct raft_slot_file *slot)
 }
 
 static int slot_take(struct raft_snapshots *s, struct raft_slot_file *slot,
-		     struct file *file, const struct file *log)
+		     struct file *file)
 {
 	int err;
 
 	if (raft_slot_unfit(file))
 		return -EINVAL;
-	if (raft_file_host(file) == raft_file_host(log))
-		return -EBUSY;
 	err = raft_slot_open(slot, file);
 	return err ?: slot_look(s, slot);
 }
@@ -120,7 +118,6 @@ static struct raft_snapshots *snapshots_alloc(void)
  * @sp: set: the snapshots, also after most errors; NULL without memory
  * @params: group, node and log that they must belong to
  * @file: RAFT_SLOTS of them; references are taken
- * @log: file of the log: no slot may be in it
  *
  * On error call raft_snapshots_close() and raft_snapshots_free().
  *
@@ -130,7 +127,7 @@ static struct raft_snapshots *snapshots_alloc(void)
  */
 int raft_snapshots_open(struct raft_snapshots **sp,
 			const struct raft_snapshot_params *params,
-			struct file *const file[], const struct file *log)
+			struct file *const file[])
 {
 	struct raft_snapshots *s = snapshots_alloc();
 	int i, err = 0;
@@ -145,7 +142,7 @@ int raft_snapshots_open(struct raft_snapshots **sp,
 	s->identity.node_id = params->node_id;
 	s->identity.log_id = params->log_id;
 	for (i = 0; i < RAFT_SLOTS && !err; i++)
-		err = slot_take(s, &s->slot[i], file[i], log);
+		err = slot_take(s, &s->slot[i], file[i]);
 	return err;
 }
 

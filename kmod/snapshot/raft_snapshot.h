@@ -27,6 +27,7 @@
 
 #include "core/raft_core.h"
 #include "format/snapshot_head.h"
+#include "wal/raft_wal.h"
 
 struct file;
 struct inode;
@@ -41,8 +42,8 @@ struct raft_served;
 /**
  * struct raft_slot_file - one slot
  * @file: referenced; NULL once closed
- * @host: its inode; one slot per inode
- * @node: [in_use_lock] in the list of all slots
+ * @host: its inode
+ * @claim: keeps other writers away from @host
  * @head: [sem; written with fill too] what is in it.  While it is filled
  *	@head.state is not RAFT_SLOT_COMPLETE
  * @opens: [sem] descriptors of this content, given out by RAFT_IOC_SNAPSHOT_OPEN
@@ -53,7 +54,7 @@ struct raft_served;
 struct raft_slot_file {
 	struct file *file;
 	struct inode *host;
-	struct list_head node;
+	struct raft_claim claim;
 	struct raft_slot head;
 	u32 opens;
 	u64 content;
@@ -219,7 +220,7 @@ struct raft_snapshots {
 /* open.c */
 int raft_snapshots_open(struct raft_snapshots **sp,
 			const struct raft_snapshot_params *params,
-			struct file *const file[], const struct file *log);
+			struct file *const file[]);
 int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base);
 void raft_snapshots_close(struct raft_snapshots *s);
 void raft_snapshots_free(struct raft_snapshots *s);

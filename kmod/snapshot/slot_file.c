@@ -13,16 +13,12 @@
 #include <linux/cred.h>
 #include <linux/file.h>
 #include <linux/fs.h>
-#include <linux/mutex.h>
 #include <linux/string.h>
 
 #include "internal.h"
 #include "wal/raft_wal.h"
 
 #define WRITE_ONCE_BYTES	65536	/* looked at for zeros */
-
-static DEFINE_MUTEX(in_use_lock);	/* protects in_use and its links */
-static LIST_HEAD(in_use);
 
 /**
  * raft_slot_unfit() - why can an open file not be a slot?
@@ -51,27 +47,17 @@ const char *raft_slot_unfit(const struct file *file)
  * @slot: zeroed
  * @file: fit for it; the slot takes a reference of its own
  *
- * Return: 0; -EBUSY: it is a slot already, or a swap file, or immutable.
+ * Return: 0; -EBUSY: see raft_claim_take().
  */
 int raft_slot_open(struct raft_slot_file *slot, struct file *file)
 {
-	const struct inode *inode = file->f_mapping->host;
-	struct raft_slot_file *other;
-	int err = 0;
+	int err = raft_claim_take(&slot->claim, file);
 
-	if (IS_SWAPFILE(inode) || IS_IMMUTABLE(inode))
-		return -EBUSY;
+	if (err)
+		return err;
 	slot->host = raft_file_host(file);
-	mutex_lock(&in_use_lock);
-	list_for_each_entry(other, &in_use, node)
-		if (other->host == slot->host)
-			err = -EBUSY;
-	if (!err) {
-		slot->file = get_file(file);
-		list_add(&slot->node, &in_use);
-	}
-	mutex_unlock(&in_use_lock);
-	return err;
+	slot->file = get_file(file);
+	return 0;
 }
 
 /**
@@ -82,9 +68,7 @@ void raft_slot_close(struct raft_slot_file *slot)
 {
 	if (!slot->file)
 		return;
-	mutex_lock(&in_use_lock);
-	list_del(&slot->node);
-	mutex_unlock(&in_use_lock);
+	raft_claim_drop(&slot->claim);
 	fput(slot->file);
 	slot->file = NULL;
 }

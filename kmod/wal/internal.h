@@ -201,8 +201,8 @@ struct raft_wal_walk {
  * struct raft_wal - a write-ahead log
  * @name: of the group, for messages
  * @file: referenced
- * @host: inode that owns the pages; one log per inode
- * @node: [in_use_lock] in the list of logs
+ * @host: inode that owns the pages
+ * @claim: keeps other writers away from @host
  * @backend: how it is written; constant after open
  * @ops: owner's functions
  * @ctx: their first argument
@@ -262,7 +262,7 @@ struct raft_wal {
 	const char *name;
 	struct file *file;
 	struct inode *host;
-	struct list_head node;
+	struct raft_claim claim;
 	const struct raft_wal_backend *backend;
 	const struct raft_wal_ops *ops;
 	void *ctx;
@@ -376,6 +376,9 @@ int raft_wal_area_init(struct raft_wal_area *a, u32 bytes, gfp_t gfp);
 void raft_wal_area_free(struct raft_wal_area *a);
 void raft_wal_enlarge(struct raft_wal *wal);
 void raft_wal_shrink(struct raft_wal *wal);
+
+/* claim.c */
+void raft_claims_exit(void);
 
 /* index.c */
 int raft_wal_marks_init(struct raft_wal_marks *m, u64 size);

@@ -2,9 +2,8 @@
 /*
  * open.c - the life of a write-ahead log: identity, format, recovery, close.
  *
- * Owns the file from raft_wal_open() to raft_wal_close() and the list of inodes
- * in use.  Must never open a path, format anything that is not zero, or let two
- * groups write to one file.
+ * Owns the file from raft_wal_open() to raft_wal_close().  Must never open a path, or format
+ * anything that is not zero.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -17,7 +16,6 @@
 #include <linux/ktime.h>
 #include <linux/log2.h>
 #include <linux/mm.h>
-#include <linux/mutex.h>
 #include <linux/random.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
@@ -26,9 +24,6 @@
 
 #define UNREAD_MS	10000	/* until a block that cannot be read is lost */
 #define UNREAD_DELAY_MS	1000
-
-static DEFINE_MUTEX(in_use_lock);	/* protects in_use and its links */
-static LIST_HEAD(in_use);
 
 /* --- the file ----------------------------------------------------------- */
 
@@ -86,25 +81,6 @@ static const struct raft_wal_backend *file_backend(struct file *file, u32 block)
 	    bdev_logical_block_size(bdev) > block)
 		return &raft_wal_buffered;
 	return &raft_wal_direct;
-}
-
-/* One log per inode, and none that the kernel swaps to. */
-static int claim_file(struct raft_wal *wal)
-{
-	struct inode *inode = file_inode(wal->file);
-	struct raft_wal *other;
-	int err = 0;
-
-	if (IS_SWAPFILE(inode) || IS_IMMUTABLE(inode))
-		return -EBUSY;
-	mutex_lock(&in_use_lock);
-	list_for_each_entry(other, &in_use, node)
-		if (other->host == wal->host)
-			err = -EBUSY;
-	if (!err)
-		list_add(&wal->node, &in_use);
-	mutex_unlock(&in_use_lock);
-	return err;
 }
 
 /* --- synchronous writes, at open and close ------------------------------ */
@@ -417,9 +393,7 @@ void raft_wal_free(struct raft_wal *wal)
 		__free_page(wal->page);
 	raft_wal_shrink(wal);
 	raft_wal_area_free(&wal->small);
-	mutex_lock(&in_use_lock);
-	list_del(&wal->node);
-	mutex_unlock(&in_use_lock);
+	raft_claim_drop(&wal->claim);
 	fput(wal->file);
 	kfree(wal);
 }
@@ -438,7 +412,6 @@ static struct raft_wal *wal_alloc(struct file *file,
 	wal->ops = ops;
 	wal->ctx = ctx;
 	wal->backend = &raft_wal_buffered;
-	INIT_LIST_HEAD(&wal->node);
 	spin_lock_init(&wal->lock);
 	init_waitqueue_head(&wal->idle);
 	if (raft_wal_queue_init(wal) || buffers_init(wal)) {
@@ -484,7 +457,7 @@ int raft_wal_open(struct raft_wal **walp, struct file *file,
 	if (!wal)
 		return -ENOMEM;
 	wal->name = params->name;
-	err = claim_file(wal);
+	err = raft_claim_take(&wal->claim, file);
 	if (err)
 		goto free;
 	noio = memalloc_noio_save();
@@ -591,7 +564,7 @@ int raft_wal_init(void)
  */
 void raft_wal_exit(void)
 {
-	WARN_ON_ONCE(!list_empty(&in_use));
+	raft_claims_exit();
 	raft_wal_areas_exit();
 	/* What closed logs put from a kernel thread: umount may come next. */
 	flush_delayed_fput();

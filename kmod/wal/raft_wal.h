@@ -147,6 +147,19 @@ struct inode *raft_file_host(const struct file *file);
 struct block_device *raft_file_device(const struct file *file);
 int raft_file_settle(struct file *file);
 
+/**
+ * struct raft_claim - a file that a group writes to
+ * @host: raft_file_host() of it, NULL while the claim is not taken
+ * @node: [claims_lock] in the list of all claims
+ */
+struct raft_claim {
+	const struct inode *host;
+	struct list_head node;
+};
+
+int raft_claim_take(struct raft_claim *claim, const struct file *file);
+void raft_claim_drop(struct raft_claim *claim);
+
 int raft_wal_init(void);
 void raft_wal_exit(void);
 

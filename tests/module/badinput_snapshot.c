@@ -56,6 +56,28 @@ static int start_with_snapshots(int dev)
 	return ret;
 }
 
+/* The second file for snapshots has only zeros yet, as a new log has. */
+static void test_taken(int dev)
+{
+	int slot = open(log_path("snap-1"), O_RDWR), log = log_new("log-self", O_RDWR, LOG_BYTES);
+	struct start st;
+
+	if (ftruncate(slot, LOG_BYTES))
+		die("ftruncate");
+	start_init(&st, "other", 12, slot);
+	expect(do_ioctl(dev, RAFT_IOC_START, &st), -EBUSY,
+	       "START with another group's file for snapshots as the log");
+	close(slot);
+	start_init(&st, "other", 12, log);
+	st.s.flags |= RAFT_START_SNAPSHOTS;
+	st.s.snapshot_fd[0] = log;
+	st.s.snapshot_fd[1] = log_new("snap-self", O_RDWR, 0);
+	expect(do_ioctl(dev, RAFT_IOC_START, &st), -EBUSY,
+	       "START with the log as a file for snapshots");
+	close(st.s.snapshot_fd[1]);
+	close(log);
+}
+
 static void test_files(int dev)
 {
 	static const char * const what[] = { "a pipe", "a device", "/dev/raft",
@@ -127,6 +149,7 @@ void test_snapshot(void)
 
 	state = log_new("state", O_RDWR, 5);
 	expect(start_with_snapshots(dev), 0, "START snap");
+	test_taken(dev);
 	expect(do_ioctl(dev, RAFT_IOC_WAIT, &applied), 0, "WAIT for an entry");
 	ro = dev_open(O_RDONLY);
 	wo = dev_open(O_WRONLY);

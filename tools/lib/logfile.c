@@ -171,6 +171,21 @@ static int size_get(struct raft_logfile *log, const struct stat *st)
 	return 0;
 }
 
+/**
+ * raft_logfile_is_slot() - does a running group keep its snapshots in this file?
+ * @fd: an open file
+ *
+ * Such a file is empty until the first snapshot, but raftctl up has locked it.
+ *
+ * Return: true if so.
+ */
+bool raft_logfile_is_slot(int fd)
+{
+	struct flock lock = { .l_type = F_WRLCK };
+
+	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type == F_RDLCK && lock.l_pid == -1;
+}
+
 /* Is it something that can hold a log, and nobody else's?  And its size. */
 static int claim(struct raft_logfile *log, struct stat *st)
 {
@@ -196,6 +211,8 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 	int ret;
 
 	ret = claim(log, &st);
+	if (!ret && raft_logfile_is_slot(log->fd))
+		ret = -EBUSY;
 	if (!ret)
 		ret = zeros_only(log->fd, log->size, &log->blank);
 	if (ret)

@@ -192,14 +192,6 @@ struct target {
 
 static struct target target = { .fd = -1 };
 
-/* A file for snapshots is empty until the first one, but raftctl up has locked it. */
-static bool is_in_use(int fd)
-{
-	struct flock lock = { .l_type = F_WRLCK };
-
-	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type == F_RDLCK && lock.l_pid == -1;
-}
-
 /* The name of a log, or of a file that the kernel keeps a snapshot in, by mistake? */
 static bool is_rafts(const char *path)
 {
@@ -209,7 +201,7 @@ static bool is_rafts(const char *path)
 
 	if (fd < 0)
 		return false;
-	found = is_in_use(fd) ||
+	found = raft_logfile_is_slot(fd) ||
 		(pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
 		 (!memcmp(magic, RAFT_DISK_MAGIC, sizeof(magic)) ||
 		  !memcmp(magic, RAFT_SLOT_MAGIC, sizeof(magic))));

@@ -215,7 +215,7 @@ static void snapshots_close(struct snapshot_files *f, bool for_nothing)
 	}
 }
 
-/* The lock lasts as long as the group has the file.  It tells raftctl snapshot --save. */
+/* The lock lasts as long as the group has the file.  See raft_logfile_is_slot(). */
 static int snapshot_open(struct snapshot_files *f, int i)
 {
 	struct flock used = { .l_type = F_RDLCK };
@@ -351,7 +351,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	snapshots_close(&snapshots, ret && !others);
 	if (ret) {
 		/* It never ran, so it promised nothing that would be lost. */
-		if (log.made)
+		if (log.made && log.blank)
 			unlink(path);
 	} else if (log.made) {
 		made_print(conf, path, &log);

@@ -94,6 +94,10 @@ t "a reader that keeps a snapshot open does not fill up the log" t_snap_reader_f
 t_snap_refused() {
 	cluster g 1
 	lines a 10 | propose g 1 -q
+	# An empty one does not become the log of another group.
+	RAFT_LOG=$RAFT_DIR/g.1.snap.1 raft_conf h 1 -p 7001
+	refused 1 'another program or group' ctl 1 up "$RAFT_DIR/h.conf" --node 1
+	[ ! -s "$RAFT_DIR/g.1.snap.1" ] || fail "the file for snapshots was filled"
 	raft_down g 1
 	# Something else in a file for snapshots is not overwritten.
 	echo mine >"$RAFT_DIR/g.1.snap.0"
