@@ -34,8 +34,11 @@ void raft_become_leader(struct raft *r)
 	r->durable_before = 0;
 	r->durable_sample = 0;
 	r->sampled_at = r->now;
-	raft_for_each_peer(r, p)
+	raft_for_each_peer(r, p) {
 		raft_progress_reset(r, p, next);
+		/* A vote is an answer.  The next one may take as long, up to two time-outs. */
+		p->active = p->vote > 0;
+	}
 	r->self->match = r->durable;
 	memset(&r->catch_up, 0, sizeof(r->catch_up));
 	memset(&r->transfer, 0, sizeof(r->transfer));
