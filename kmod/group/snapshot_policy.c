@@ -98,6 +98,15 @@ static bool too_much(const struct raft_wal_stat *st, u64 retain)
 	       st->size - st->room > retain + retain / 4 + 2 * SLACK;
 }
 
+/*
+ * No-ops are never refused, so elections alone can fill a log.  A cut helps if applied entries
+ * are left, and the last cut has reached the disk.
+ */
+static bool is_out_of_room(const struct raft_status *st, const struct raft_wal_stat *wal)
+{
+	return !wal->room && st->first <= st->applied && wal->base + 1 >= st->first;
+}
+
 static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
 {
 	const char *name = p->g->params.ioc.name;
@@ -146,6 +155,8 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;
+	if (is_out_of_room(st, &wal))
+		raft_snapshot_makes_room(p);
 	if (is_witness(st))
 		here = wanted || READ_ONCE(p->policy.full);
 	else if (is_retained(now))

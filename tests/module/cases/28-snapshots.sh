@@ -618,6 +618,23 @@ log_used() { echo $(($(raft_get g 1 log_size) - $(raft_get g 1 log_room))); }
 cut_to() { [ "$(log_used)" -lt "$1" ]; }
 t "without a state machine the log is cut by bytes, and never full" t_snap_retain_bytes
 
+# No command is refused here, for there is none: each new leader writes a no-op.
+t_snap_retain_elections() {
+	local i
+	cluster g 2 -s 1M RetainEntries=100000 SnapshotAt=100
+	while [ "$(raft_get g "$leader" log_room)" -gt 49152 ]; do
+		lines a 10 | propose g "$leader" -q
+	done
+	is "$(raft_get g "$leader" first)" 1 "the first index before the elections"
+	for ((i = 0; i < 200; i++)); do
+		until_true ctl "$leader" transfer -g g $((3 - leader)) >/dev/null || fail "election $i fails"
+		leader=$((3 - leader))
+		! at_least "$leader" first 2 || return 0
+	done
+	fail "the log is not cut"
+}
+t "without a state machine a log is cut that elections have filled" t_snap_retain_elections 2
+
 # RetainEntries larger than what the log holds of large commands, while several clients fill
 # it faster than it is cut: they wait, nobody is told that it is full.
 t_snap_retain_full() {
