@@ -22,13 +22,13 @@ struct raft_update;
  * struct raft_policy - the snapshots that the kernel takes by itself
  * @work: takes one
  * @at: not before this, jiffies; READ_ONCE()
- * @full: the log had no room for a proposal; the owner sets it, @work takes it
+ * @full: first index of the log when it had no room, else 0; the owner sets it, @work takes it
  * @failed: @work has failed, and waits until @at
  */
 struct raft_policy {
 	struct delayed_work work;
 	u64 at;
-	bool full;
+	u64 full;
 	bool failed;
 };
 

@@ -186,7 +186,7 @@ bool raft_snapshot_makes_room(struct raft_group_priv *p)
 	    !(is_witness(&p->st) || is_retained(&p->g->settings)) ||
 	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return false;
-	WRITE_ONCE(p->policy.full, true);
+	WRITE_ONCE(p->policy.full, p->st.first);
 	return true;
 }
 
@@ -252,8 +252,7 @@ static void policy_work(struct work_struct *work)
 	struct raft_policy *policy = container_of(work, struct raft_policy, work.work);
 	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
 	struct raft_ioc_start now;
-	u64 bytes;
-	bool full;
+	u64 bytes, full;
 	int err = 0;
 
 	/* The owner decides anew.  It may be at rest, and would not look by itself. */
@@ -262,19 +261,20 @@ static void policy_work(struct work_struct *work)
 		raft_snapshot_look(g);
 		return;
 	}
-	full = xchg(&policy->full, false);
+	full = xchg(&policy->full, 0);
 	raft_group_settings(g, &now);
 	if (is_witness(&g->pub.st))
 		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
 	else if (is_retained(&now))
-		err = take_empty(g, full);
+		/* A cut since then has made the room: another would leave only a quarter. */
+		err = take_empty(g, full >= READ_ONCE(g->pub.st.first));
 	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
 		return;
 	WRITE_ONCE(policy->at, get_jiffies_64() + RETRY);
 	if (full)
-		WRITE_ONCE(policy->full, true);
+		WRITE_ONCE(policy->full, full);
 	policy->failed = true;
 	mod_delayed_work(g->snapshots->wq, &policy->work, RETRY);
 	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d): trying again in 10 seconds\n",

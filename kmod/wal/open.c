@@ -533,10 +533,11 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	u64 began = READ_ONCE(wal->began);
 
 	st->size = wal->super.data_end;
-	st->room = raft_wal_free_bytes(wal);
 	spin_lock(&wal->lock);
 	st->base = wal->durable.base.index;
 	spin_unlock(&wal->lock);
+	/* After the base, so the room has all that was freed up to there. */
+	st->room = raft_wal_free_bytes(wal);
 	st->full = READ_ONCE(wal->blocked);
 	st->writes = READ_ONCE(wal->writes);
 	st->bytes = READ_ONCE(wal->bytes);

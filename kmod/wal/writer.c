@@ -58,8 +58,8 @@ static void group_durable(struct raft_wal *wal, bool records)
 					   msecs_to_jiffies(RAFT_WAL_NOTE_MS));
 	spin_lock(&wal->lock);
 	wal->durable = wal->state;
-	spin_unlock(&wal->lock);
 	raft_wal_count_room(wal);
+	spin_unlock(&wal->lock);
 }
 
 /* --- what is queued becomes a group -------------------------------------- */

@@ -629,9 +629,11 @@ t_snap_retain_elections() {
 	for ((i = 0; i < 200; i++)); do
 		until_true ctl "$leader" transfer -g g $((3 - leader)) >/dev/null || fail "election $i fails"
 		leader=$((3 - leader))
-		! at_least "$leader" first 2 || return 0
+		! at_least "$leader" first 2 || break
 	done
-	fail "the log is not cut"
+	at_least "$leader" first 2 || fail "the log is not cut"
+	lines b 10 | propose g "$leader" -q
+	! at_least "$leader" first $(($(raft_get g "$leader" last) * 3 / 5)) || fail "more than half is cut"
 }
 t "without a state machine a log is cut that elections have filled" t_snap_retain_elections 2
 
