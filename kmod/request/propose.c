@@ -67,13 +67,21 @@ static struct raft_proposal *proposal_of(struct raft_waiter *w)
 	return container_of(w, struct raft_proposal, w);
 }
 
+static void put_payloads(struct raft_proposal *pr, u32 first)
+{
+	u32 i;
+
+	for (i = first; i < pr->n; i++) {
+		raft_payload_put(pr->commands[i].payload);
+		pr->commands[i].payload = NULL;
+	}
+}
+
 static void proposal_free(struct raft_waiter *w)
 {
 	struct raft_proposal *pr = proposal_of(w);
-	u32 i;
 
-	for (i = 0; i < pr->n; i++)
-		raft_payload_put(pr->commands[i].payload);
+	put_payloads(pr, 0);
 	kfree(pr);
 }
 
@@ -171,6 +179,8 @@ bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 			   u32 n, u64 serial, int refused)
 {
+	/* The proposal may outlive its caller, and only the accepted bytes count towards a limit. */
+	put_payloads(pr, n);
 	pr->serial = serial;
 	pr->boot = rq->link->incarnation;
 	pr->refused = refused;

@@ -433,6 +433,21 @@ static int do_late_batch(char **argv)
 	return 0;
 }
 
+/* torn-batches GROUP N: of each batch a byte is accepted and not decided, and 1 MiB is refused */
+static int do_torn_batches(char **argv)
+{
+	static char buf[RAFT_COMMAND_MAX];
+	struct raft_ioc_command c[2] = {
+		{ .data = (uintptr_t)buf, .len = 1 },
+		{ .data = (uintptr_t)buf, .len = sizeof(buf) },
+	};
+	int fd = attach(argv[0], O_WRONLY), n = atoi(argv[1]);
+
+	while (n--)
+		CHECK(raft_ioc_batch(fd, c, 2, 0, 50) == -ETIMEDOUT);
+	return 0;
+}
+
 static volatile sig_atomic_t alarms;
 
 static void alarm_came(int sig)
@@ -707,6 +722,7 @@ static const struct {
 	{ "stream-batch", 5, do_stream_batch },
 	{ "part-batch", 4, do_part_batch },
 	{ "late-batch", 4, do_late_batch },
+	{ "torn-batches", 2, do_torn_batches },
 	{ "write-signals", 2, do_write_signals },
 	{ "poll-out", 2, do_poll_out },
 	{ "overtaken", 1, do_overtaken },

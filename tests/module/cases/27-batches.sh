@@ -97,6 +97,18 @@ t_batch_unknown() {
 }
 t "a batch that is not decided in time is unknown, and goes on" t_batch_unknown
 
+vmalloc_kib() { awk '/^VmallocUsed:/ { print $2 }' /proc/meminfo; }
+vmalloc_below() { [ "$(vmalloc_kib)" -lt "$1" ]; }
+t_batch_torn() {
+	local before
+	raft_conf g 2 MaxUncommitted=4K
+	raft_up g 1
+	before=$(vmalloc_kib)
+	probe 1 torn-batches g 40
+	until_true vmalloc_below $((before + 10240)) || fail "$(($(vmalloc_kib) - before)) KiB are kept"
+}
+t "the refused part of a batch takes no memory when its caller has left" t_batch_torn 1
+
 t_batch_stop() {
 	local pid
 	cluster g 3
