@@ -75,6 +75,20 @@ static u32 result_room(const struct raft_ioc_propose *p)
 	return min_t(u32, p->result_len, RAFT_RESULT_MAX);
 }
 
+/*
+ * The room for the result keeps its bytes: they may be the command, which is proposed again after
+ * an error.  It spans two pages at most.
+ */
+static bool result_is_writable(const struct raft_ioc_propose *p)
+{
+	u8 __user *first = u64_to_user_ptr(p->result), *last = first + result_room(p) - 1;
+	u8 byte;
+
+	static_assert(RAFT_RESULT_MAX <= PAGE_SIZE);
+	return !result_room(p) || !(get_user(byte, first) || put_user(byte, first) ||
+				    get_user(byte, last) || put_user(byte, last));
+}
+
 /* What will be true if nothing can be written later. */
 static int propose_before(struct raft_ioc_propose *p, void __user *arg)
 {
@@ -82,7 +96,7 @@ static int propose_before(struct raft_ioc_propose *p, void __user *arg)
 	p->term = 0;
 	p->serial = 0;
 	p->result_state = RAFT_RESULT_NOT_ASKED;
-	if (clear_user(u64_to_user_ptr(p->result), result_room(p)))
+	if (!result_is_writable(p))
 		return -EFAULT;
 	return raft_args_out(arg, p, sizeof(*p));
 }
@@ -98,6 +112,8 @@ static void propose_after(struct raft_ioc_propose *p, void __user *arg,
 	p->term = c->term;
 	p->serial = c->serial;
 	p->result_state = in->result_state;
+	if (!c->error && clear_user(u64_to_user_ptr(p->result), result_room(p)))
+		pr_debug("propose: no room for the result any more\n");
 	if (result) {
 		len = min(result->len, result_room(p));
 		p->result_len = result->len;

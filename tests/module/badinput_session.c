@@ -51,6 +51,7 @@ static void propose_cases(int dev)
 		       plain_cases[i].want, "PROPOSE with %s",
 		       plain_cases[i].what);
 	}
+	memset(room, 'x', sizeof(room));
 	for (i = 0; i < sizeof(session_cases) / sizeof(*session_cases); i++) {
 		propose_init(&p);
 		p.flags = RAFT_PROPOSE_RESULT;
@@ -64,6 +65,7 @@ static void propose_cases(int dev)
 		       session_cases[i].what);
 	}
 	check(!p.index && !p.term && !p.result_state, "nothing is told");
+	check(!memchr(room, 0, sizeof(room)), "the room for a result stays as it was after errors");
 }
 
 void test_session(void)

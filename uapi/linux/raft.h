@@ -374,7 +374,8 @@ struct raft_ioc_name {
  * @serial: number of the proposal at this boot of the node (out), for RAFT_WAIT_SERIAL
  * @client: session that the command belongs to, 0 if none
  * @client_serial: its number in the session, from 1; 0 without @client
- * @result: user pointer to room for the result; 0 without RAFT_PROPOSE_RESULT
+ * @result: user pointer to room for the result; 0 without RAFT_PROPOSE_RESULT.  A call that
+ *	fails leaves it as it was, so it may be @data
  * @result_len: room at @result; with RAFT_RESULT_GIVEN the length of the result (out), even
  *	if there was less room
  * @result_state: RAFT_RESULT_* (out)
