@@ -214,9 +214,11 @@ static ssize_t line_take(struct feeder *f, char **line, size_t *size,
 	if (!ended(f, CTL_OK, false)) {
 		errno = 0;
 		len = getline(line, size, stdin);
-		if (len < 0 && errno) {
+		/* After an error it returns what it has of the line, which nobody meant. */
+		if (ferror(stdin) || (len < 0 && errno)) {
 			ctl_warn("stdin: %s", strerror(errno));
 			code = CTL_FAILED;
+			len = -1;
 		}
 		/* It may have ended while this one waited. */
 		if (ended(f, code, len < 0))

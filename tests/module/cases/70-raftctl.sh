@@ -33,6 +33,22 @@ t_lists() {
 }
 t "groups are listed by network namespace" t_lists 4
 
+# half_a_line CMD...: its stdin has a line and a half, and then an error.
+half_a_line() {
+	python3 -c 'import os, sys
+r, w = os.pipe2(os.O_NONBLOCK)
+os.write(w, b"whole\nhal")
+os.dup2(r, 0)
+os.execvp(sys.argv[1], sys.argv[1:])' "$@"
+}
+
+t_stdin_fails() {
+	cluster g 1
+	refused 1 'stdin: Resource temporarily' half_a_line nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" propose -g g -
+	is "$(raft_log g 1)" whole "the log"
+}
+t "a line that could not be read to its end is not proposed" t_stdin_fails 1
+
 t_stdin() {
 	cluster g 3
 	printf 'a\n\nb\n' >"$TMP/in"
