@@ -6,7 +6,7 @@
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-export STANDIN=$tmp/standin
+export STANDIN=$tmp/standin CONFIGURATION_DIRECTORY=$tmp/standin/places
 bad=0
 
 # fresh: a group "demo" that has applied 100 entries, of which nothing is known here.

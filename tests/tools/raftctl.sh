@@ -187,9 +187,17 @@ rm "$STANDIN/group"
 boot
 is "$rc $(ls "$tmp/disk") $(wc -l <"$STANDIN/calls")" "1  1" "up --boot makes no other log"
 has "its log was in $tmp/disk/boot.log and is not there" "$tmp/err" "... and says why"
+rm -r "$tmp/places"
+boot
+is "$rc $(ls "$tmp/disk")" "1 " "... nor if /var/lib/raft is lost, too"
 run ctl up "$tmp/boot.conf"
 is "$rc $(tail -n 1 "$STANDIN/calls")" "0 start boot node 1 log $tmp/disk/boot.log new" "up by hand does"
 rm "$STANDIN/group"
+echo "$tmp/unmounted/boot.log" >"$CONFIGURATION_DIRECTORY/boot.place"
+boot
+is "$rc $(wc -l <"$STANDIN/calls")" "1 2" "up --boot starts no other log than the last one"
+has "last ran with the log $tmp/unmounted/boot.log" "$tmp/err" "... and says why"
+rm "$CONFIGURATION_DIRECTORY/boot.place"
 STATE_DIRECTORY=$tmp/no/places run ctl up --boot -- "$tmp/boot.conf"
 has "$tmp/no/places/boot.place: No such" "$tmp/err" "up warns if it cannot note where the log is"
 

@@ -130,6 +130,7 @@ int ctl_lead(int argc, char **argv);		/* lead.c */
 /* place.c: for up and showconf */
 bool ctl_place_read(const char *name, char log[PATH_MAX]);
 void ctl_place_write(const char *name, const char *log);
+bool ctl_place_is(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
 /* others.c: for status */

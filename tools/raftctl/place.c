@@ -4,8 +4,9 @@
  *
  * For the start at boot: a log that was there and is not there now is most likely on a
  * file system that is not mounted yet.  A new one in its place would begin the group anew,
- * if it happens to a majority.  Kept in a small file, apart from logs elsewhere, and
- * never needed: without it a log is made.
+ * if it happens to a majority.  Kept in a small file, and never needed: without it a log is made.
+ * There are two copies.  The one in /var/lib/raft may be lost together with the log, and /etc may
+ * be read-only.
  */
 #include "ctl.h"
 
@@ -21,15 +22,34 @@
 #include "../lib/logfile.h"
 #include "format/disk.h"
 
-/* As systemd.exec(5) has it, or where logs are by default. */
-static int place_path(const char *name, const char *end, char *path, size_t size)
+enum copy { IN_STATE, IN_CONF, COPIES };
+
+/* The folders are as systemd.exec(5) has them, or the default ones. */
+static int place_path(enum copy copy, const char *name, const char *end, char path[PATH_MAX])
 {
-	const char *dir = getenv("STATE_DIRECTORY");
+	const char *dir = getenv(copy == IN_STATE ? "STATE_DIRECTORY" : "CONFIGURATION_DIRECTORY");
 	int n;
 
-	n = snprintf(path, size, "%s/%s.place%s",
-		     dir && *dir ? dir : RAFT_CONF_LOG_DIR, name, end);
-	return n < 0 || (size_t)n >= size ? -ENAMETOOLONG : 0;
+	if (!dir || !*dir)
+		dir = copy == IN_STATE ? RAFT_CONF_LOG_DIR : RAFT_CONF_DIR;
+	n = snprintf(path, PATH_MAX, "%s/%s.place%s", dir, name, end);
+	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
+}
+
+static bool place_load(enum copy copy, const char *name, char log[PATH_MAX])
+{
+	char path[PATH_MAX];
+	FILE *f = NULL;
+	bool found;
+
+	if (!place_path(copy, name, "", path))
+		f = fopen(path, "re");
+	if (!f)
+		return false;
+	found = fgets(log, PATH_MAX, f) && *log == '/';
+	fclose(f);
+	log[found ? strcspn(log, "\n") : 0] = '\0';
+	return found;
 }
 
 /**
@@ -41,18 +61,7 @@ static int place_path(const char *name, const char *end, char *path, size_t size
  */
 bool ctl_place_read(const char *name, char log[PATH_MAX])
 {
-	char path[PATH_MAX];
-	FILE *f = NULL;
-	bool found;
-
-	if (!place_path(name, "", path, sizeof(path)))
-		f = fopen(path, "re");
-	if (!f)
-		return false;
-	found = fgets(log, PATH_MAX, f) && *log == '/';
-	fclose(f);
-	log[found ? strcspn(log, "\n") : 0] = '\0';
-	return found;
+	return place_load(IN_STATE, name, log) || place_load(IN_CONF, name, log);
 }
 
 /* Returns 0 or a negative errno. */
@@ -85,27 +94,43 @@ static int place_store(const char *path, const char *temp, const char *log)
 void ctl_place_write(const char *name, const char *log)
 {
 	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX], old[PATH_MAX];
+	enum copy copy;
 	int ret;
 
-	if (!realpath(log, full) || place_path(name, "", path, sizeof(path)) ||
-	    place_path(name, ".new", temp, sizeof(temp)) ||
-	    (ctl_place_read(name, old) && !strcmp(old, full)))
+	if (!realpath(log, full))
 		return;
-	ret = place_store(path, temp, full);
-	if (ret)
-		ctl_warn("%s: %s.  Without this file, a start at boot makes a new log if the old one is missing",
-			 path, strerror(-ret));
+	for (copy = IN_STATE; copy < COPIES; copy++) {
+		if (place_path(copy, name, "", path) || place_path(copy, name, ".new", temp) ||
+		    (place_load(copy, name, old) && !strcmp(old, full)))
+			continue;
+		ret = place_store(path, temp, full);
+		if (ret && (copy == IN_STATE || ret != -EROFS))
+			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
+				 path, strerror(-ret));
+	}
 }
 
-/* Is it the log of this node, and in use? */
-static bool is_log_of(int fd, const struct raft_ioc_status *st)
+/**
+ * ctl_place_is() - is a file the log of a group that runs?
+ * @st: status of the group
+ * @log: path of the file
+ *
+ * Return: true if it is the log of this node, and in use.
+ */
+bool ctl_place_is(const struct raft_ioc_status *st, const char *log)
 {
+	int fd = open(log, O_RDONLY | O_CLOEXEC);
 	struct raft_disk_super_le super;
+	bool found;
 
-	return pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
-	       le64_to_cpu(super.group_id) == st->group_id &&
-	       le32_to_cpu(super.node_id) == st->node_id &&
-	       flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
+	if (fd < 0)
+		return false;
+	found = pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
+		le64_to_cpu(super.group_id) == st->group_id &&
+		le32_to_cpu(super.node_id) == st->node_id &&
+		flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
+	close(fd);
+	return found;
 }
 
 /**
@@ -118,15 +143,5 @@ static bool is_log_of(int fd, const struct raft_ioc_status *st)
  */
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
 {
-	bool found;
-	int fd;
-
-	if (!ctl_place_read(st->name, log))
-		return false;
-	fd = open(log, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	found = is_log_of(fd, st);
-	close(fd);
-	return found;
+	return ctl_place_read(st->name, log) && ctl_place_is(st, log);
 }

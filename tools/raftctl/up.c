@@ -159,6 +159,14 @@ static int address_check(const struct raft_conf *conf,
 	return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
 }
 
+static bool are_two_files(const char *a, const char *b)
+{
+	struct stat sa, sb;
+
+	return !stat(a, &sa) && !stat(b, &sb) && S_ISREG(sa.st_mode) &&
+	       (sa.st_dev != sb.st_dev || sa.st_ino != sb.st_ino);
+}
+
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
@@ -166,6 +174,12 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	bool had = opt->boot && ctl_place_read(conf->name, place);
 	int ret;
 
+	/* The log at @path may be an older one, which has forgotten votes and entries. */
+	if (had && are_two_files(place, path)) {
+		ctl_warn("%s: it last ran with the log %s, not with %s.  Set Log to the first, or remove that file if the log has moved",
+			 conf->name, place, path);
+		return CTL_FAILED;
+	}
 	ret = raft_logfile_open(log, path, opt->no_create || had ? 0 :
 						conf->log_size);
 	if (had && (ret == -ENOENT || (!ret && log->blank))) {
@@ -183,7 +197,7 @@ static int log_open(const struct raft_conf *conf, const char *path,
 }
 
 /* The group is there: is it this one, and may it be? */
-static int running(int fd, const struct raft_conf *conf,
+static int running(int fd, const struct raft_conf *conf, const char *log,
 		   const struct ctl_up_options *opt)
 {
 	struct raft_ioc_status st;
@@ -192,6 +206,8 @@ static int running(int fd, const struct raft_conf *conf,
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
 	ctl_warn("%s: runs already", conf->name);
+	if (ctl_place_is(&st, log))
+		ctl_place_write(conf->name, log);
 	return CTL_OK;
 }
 
@@ -317,7 +333,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
 	/* The kernel checks it as well, but only with a log at hand. */
 	if (!raft_ioc_attach(fd, conf->name)) {
-		ret = running(fd, conf, opt);
+		ret = running(fd, conf, path, opt);
 		goto close_device;
 	}
 	ret = address_check(conf, &start, members);
