@@ -179,7 +179,7 @@ bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 			   u32 n, u64 serial, int refused)
 {
-	/* The proposal may outlive its caller, and only the accepted bytes count towards a limit. */
+	/* The proposal may outlive its caller, and only accepted bytes count towards a limit. */
 	put_payloads(pr, n);
 	pr->serial = serial;
 	pr->boot = rq->link->incarnation;

@@ -17,7 +17,8 @@ truncate -s 512M "$disk" "$nvme"
 env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_ET -e RAFT_PATIENCE -e RAFT_MUTANT -e TEST_LIMIT -e MEMORY_SECONDS -e CASES -e CASES_BUT -e TEST_LONG
 	-e TEST_FAULTS -e WINDOW_N)
 # Seconds for one boot. The long cases take most of them, and KASAN makes all of them slow.
-limit=$((${TEST_LONG:+3 *} 3000))
+limit=3000
+[ -z "${TEST_LONG:-}" ] || limit=9000
 case $kernel in
 stock*) tools/lab/vm.sh --kernel "$kernel" -smp 2 -m 1024 -t $limit "${env[@]}" --disk "$disk" --nvme "$nvme" tests/module/run.sh "$@" ;;
 um) tools/lab/um.sh -m 768 -t $limit "${env[@]}" --disk "$disk" tests/module/run.sh "$@" ;;

@@ -128,8 +128,11 @@ int ctl_genkey(int argc, char **argv);		/* keys.c */
 int ctl_lead(int argc, char **argv);		/* lead.c */
 
 /* place.c: for up and showconf */
+struct raft_conf;
+
 bool ctl_place_read(const char *name, char log[PATH_MAX]);
 void ctl_place_write(const char *name, const char *log);
+bool ctl_place_has_other(const struct raft_conf *conf, const char *log);
 bool ctl_place_is(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
@@ -153,7 +156,6 @@ void ctl_hand_over(const char *group);
 void ctl_json_status(struct raft_json *j, const struct ctl_snapshot *snap);
 void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
 
-struct raft_conf;
 struct raft_keyring;
 
 /* keys.c: for up and sync */

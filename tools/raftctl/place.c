@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../lib/conf.h"
@@ -110,6 +111,39 @@ void ctl_place_write(const char *name, const char *log)
 	}
 }
 
+static bool is_log_of(int fd, uint64_t group, uint32_t node)
+{
+	struct raft_disk_super_le super;
+
+	return pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
+	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
+}
+
+/**
+ * ctl_place_has_other() - was this node last started with another log file, which still exists?
+ * @conf: the group and the node
+ * @log: path of the log that is meant now
+ *
+ * Return: true if so.
+ */
+bool ctl_place_has_other(const struct raft_conf *conf, const char *log)
+{
+	struct stat last, now;
+	char path[PATH_MAX];
+	bool found;
+	int fd;
+
+	if (!ctl_place_read(conf->name, path) || stat(log, &now) || stat(path, &last) ||
+	    !S_ISREG(last.st_mode) || (last.st_dev == now.st_dev && last.st_ino == now.st_ino))
+		return false;
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	found = is_log_of(fd, conf->group_id, conf->node);
+	close(fd);
+	return found;
+}
+
 /**
  * ctl_place_is() - is a file the log of a group that runs?
  * @st: status of the group
@@ -120,14 +154,11 @@ void ctl_place_write(const char *name, const char *log)
 bool ctl_place_is(const struct raft_ioc_status *st, const char *log)
 {
 	int fd = open(log, O_RDONLY | O_CLOEXEC);
-	struct raft_disk_super_le super;
 	bool found;
 
 	if (fd < 0)
 		return false;
-	found = pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
-		le64_to_cpu(super.group_id) == st->group_id &&
-		le32_to_cpu(super.node_id) == st->node_id &&
+	found = is_log_of(fd, st->group_id, st->node_id) &&
 		flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
 	close(fd);
 	return found;

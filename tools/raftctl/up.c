@@ -159,14 +159,6 @@ static int address_check(const struct raft_conf *conf,
 	return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
 }
 
-static bool are_two_files(const char *a, const char *b)
-{
-	struct stat sa, sb;
-
-	return !stat(a, &sa) && !stat(b, &sb) && S_ISREG(sa.st_mode) &&
-	       (sa.st_dev != sb.st_dev || sa.st_ino != sb.st_ino);
-}
-
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
@@ -175,9 +167,9 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	int ret;
 
 	/* The log at @path may be an older one, which has forgotten votes and entries. */
-	if (had && are_two_files(place, path)) {
-		ctl_warn("%s: it last ran with the log %s, not with %s.  Set Log to the first, or remove that file if the log has moved",
-			 conf->name, place, path);
+	if (had && ctl_place_has_other(conf, path)) {
+		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the second: raftctl up %s",
+			 conf->name, place, path, conf->name);
 		return CTL_FAILED;
 	}
 	ret = raft_logfile_open(log, path, opt->no_create || had ? 0 :
@@ -372,7 +364,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	} else if (log.made) {
 		made_print(conf, path, &log);
 	}
-	if (!ret && (opt->named || opt->boot))
+	if (!ret && (opt->named || opt->boot || ctl_place_has_other(conf, path)))
 		ctl_place_write(conf->name, path);
 	close(log.fd);
 close_device:
