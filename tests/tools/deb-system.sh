@@ -43,8 +43,8 @@ cat "$tmp/tap"
 is "$rc" 0 "$suite: a fresh system"
 [ "$rc" = 0 ] || exit 1
 
-# mmdebstrap may leave this mounted.
-umount "$new/dev/pts" 2>/dev/null
+# mmdebstrap may leave this mounted, even twice.
+while umount "$new/dev/pts" 2>/dev/null; do :; done
 # It boots as it is, but for a unit that runs what um.sh is given.
 install -m 755 tests/tools/deb-init.sh "$new/lab"
 printf '%s\n' '[Unit]' 'After=multi-user.target' '[Service]' 'ExecStart=/lab' >"$new/etc/systemd/system/lab.service"
