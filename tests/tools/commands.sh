@@ -211,7 +211,7 @@ run ctl showconf
 is "$(grep '^Log =' "$tmp/out")" "Log = $tmp/100%%.log" "showconf has the path of the log"
 rm "$tmp/state/demo.place"
 run ctl up --boot "$tmp/state/demo.conf"
-is "$rc $(cat "$tmp/state/demo.place")" "0 $log" "up --boot notes the log of a group that runs already"
+is "$rc $(head -n 1 "$tmp/state/demo.place")" "0 $log" "up --boot notes the log of a group that runs already"
 exec 7<&-
 unset STATE_DIRECTORY
 

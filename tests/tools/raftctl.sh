@@ -199,7 +199,7 @@ boot
 is "$rc $(wc -l <"$STANDIN/calls")" "1 2" "up --boot starts no other log than the last one"
 has "$tmp/last.log was started last" "$tmp/err" "... and says why"
 STATE_DIRECTORY=$tmp/places run ctl up "$tmp/boot.conf"
-is "$rc $(cat "$tmp/places/boot.place")" "0 $tmp/disk/boot.log" "up by hand does, and notes it"
+is "$rc $(head -n 1 "$tmp/places/boot.place")" "0 $tmp/disk/boot.log" "up by hand does, and notes it"
 rm "$STANDIN/group"
 mv "$tmp/last.log" "$tmp/disk/boot.log"
 "$top/build/raftmklog" --group 2 --node 1 --size 1M "$tmp/before-recover.log"

@@ -129,11 +129,31 @@ int ctl_lead(int argc, char **argv);		/* lead.c */
 
 /* place.c: for up and showconf */
 struct raft_conf;
+struct raft_logfile;
 
-bool ctl_place_read(const char *name, char log[PATH_MAX]);
-void ctl_place_write(const char *name, const char *log);
-bool ctl_place_has_other(const struct raft_conf *conf, const char *log);
-bool ctl_place_is(const struct raft_ioc_status *st, const char *log);
+/**
+ * struct ctl_place - how a group was last started
+ * @log: path of its log
+ * @group_id: the group, 0 if not known
+ * @node: this node, 0 if not known
+ * @incarnation: that start, 0 if not known
+ */
+struct ctl_place {
+	char log[PATH_MAX];
+	uint64_t group_id;
+	uint32_t node;
+	uint64_t incarnation;
+};
+
+bool ctl_place_read(const char *name, struct ctl_place *place);
+void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
+bool ctl_place_is_own_conf(const char *name, const char *file);
+bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
+			 const char *log);
+bool ctl_place_is_noted(const struct raft_conf *conf, const char *log);
+bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
+			const struct raft_logfile *log);
+bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
 /* others.c: for status */

@@ -200,6 +200,6 @@ int ctl_join(int argc, char **argv)
 	if (conf_read(&conf, argv[optind], path, sizeof(path), node) ||
 	    address_read(&args, argv[optind + 1]))
 		return CTL_USAGE;
-	args.up.named = strcmp(argv[optind], path);
+	args.up.named = strcmp(argv[optind], path) || ctl_place_is_own_conf(conf.name, path);
 	return group_join(&conf, &args);
 }

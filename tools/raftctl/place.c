@@ -4,7 +4,8 @@
  *
  * For the start at boot: a log that was there and is not there now is most likely on a
  * file system that is not mounted yet.  A new one in its place would begin the group anew,
- * if it happens to a majority.  Kept in a small file, and never needed: without it a log is made.
+ * if it happens to a majority.  An older log has forgotten votes and entries.  So a small file
+ * notes each start.  It is never needed: without it a log is made.
  * There are two copies.  The one in /var/lib/raft may be lost together with the log, and /etc may
  * be read-only.
  */
@@ -12,6 +13,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,52 +23,66 @@
 
 #include "../lib/conf.h"
 #include "../lib/logfile.h"
+#include "../lib/util.h"
 #include "format/disk.h"
 
 enum copy { IN_STATE, IN_CONF, COPIES };
 
 /* The folders are as systemd.exec(5) has them, or the default ones. */
-static int place_path(enum copy copy, const char *name, const char *end, char path[PATH_MAX])
+static int path_in(enum copy copy, const char *name, const char *end, char path[PATH_MAX])
 {
 	const char *dir = getenv(copy == IN_STATE ? "STATE_DIRECTORY" : "CONFIGURATION_DIRECTORY");
 	int n;
 
 	if (!dir || !*dir)
 		dir = copy == IN_STATE ? RAFT_CONF_LOG_DIR : RAFT_CONF_DIR;
-	n = snprintf(path, PATH_MAX, "%s/%s.place%s", dir, name, end);
+	n = snprintf(path, PATH_MAX, "%s/%s%s", dir, name, end);
 	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-static bool place_load(enum copy copy, const char *name, char log[PATH_MAX])
+/* The first line is the path.  The second one may be missing. */
+static bool place_load(enum copy copy, const char *name, struct ctl_place *place)
 {
 	char path[PATH_MAX];
 	FILE *f = NULL;
 	bool found;
 
-	if (!place_path(copy, name, "", path))
+	memset(place, 0, sizeof(*place));
+	if (!path_in(copy, name, ".place", path))
 		f = fopen(path, "re");
 	if (!f)
 		return false;
-	found = fgets(log, PATH_MAX, f) && *log == '/';
+	found = fgets(place->log, sizeof(place->log), f) && *place->log == '/';
+	if (found && fscanf(f, "group %" SCNx64 " node %" SCNu32 " incarnation %" SCNu64,
+			    &place->group_id, &place->node, &place->incarnation) != 3)
+		place->incarnation = 0;
 	fclose(f);
-	log[found ? strcspn(log, "\n") : 0] = '\0';
+	place->log[found ? strcspn(place->log, "\n") : 0] = '\0';
 	return found;
 }
 
 /**
- * ctl_place_read() - where was the log?
+ * ctl_place_read() - how was a group last started?
  * @name: of the group
- * @log: its path (out)
+ * @place: the newer of the two copies (out)
  *
  * Return: false if the group never ran here, as far as is known.
  */
-bool ctl_place_read(const char *name, char log[PATH_MAX])
+bool ctl_place_read(const char *name, struct ctl_place *place)
 {
-	return place_load(IN_STATE, name, log) || place_load(IN_CONF, name, log);
+	bool found = place_load(IN_STATE, name, place);
+	struct ctl_place other;
+
+	if (!place_load(IN_CONF, name, &other))
+		return found;
+	if (!found || (place->incarnation && other.incarnation > place->incarnation))
+		*place = other;
+	return true;
 }
 
 /* Returns 0 or a negative errno. */
-static int place_store(const char *path, const char *temp, const char *log)
+static int place_store(const char *path, const char *temp, const char *log,
+		       const struct raft_ioc_status *st)
 {
 	int ret = raft_logfile_dir_make(path);
 	FILE *f;
@@ -76,7 +92,8 @@ static int place_store(const char *path, const char *temp, const char *log)
 	f = fopen(temp, "we");
 	if (!f)
 		return -errno;
-	fprintf(f, "%s\n", log);
+	fprintf(f, "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
+		(unsigned long long)st->group_id, st->node_id, (unsigned long long)st->incarnation);
 	if (fflush(f) || fsync(fileno(f)) || rename(temp, path)) {
 		ret = -errno;
 		unlink(temp);
@@ -88,27 +105,48 @@ static int place_store(const char *path, const char *temp, const char *log)
 /**
  * ctl_place_write() - the group runs with this log
  * @name: of the group
+ * @st: its status
  * @log: path of the log
  *
  * A failure is only a warning, because the group runs.
  */
-void ctl_place_write(const char *name, const char *log)
+void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
 {
-	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX], old[PATH_MAX];
+	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX];
 	enum copy copy;
 	int ret;
 
 	if (!realpath(log, full))
 		return;
 	for (copy = IN_STATE; copy < COPIES; copy++) {
-		if (place_path(copy, name, "", path) || place_path(copy, name, ".new", temp) ||
-		    (place_load(copy, name, old) && !strcmp(old, full)))
+		if (path_in(copy, name, ".place", path) || path_in(copy, name, ".place.new", temp))
 			continue;
-		ret = place_store(path, temp, full);
+		ret = place_store(path, temp, full, st);
 		if (ret && (copy == IN_STATE || ret != -EROFS))
 			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
 				 path, strerror(-ret));
 	}
+}
+
+static bool is_same_file(const char *a, const char *b)
+{
+	struct stat sa, sb;
+
+	return !stat(a, &sa) && !stat(b, &sb) && sa.st_dev == sb.st_dev && sa.st_ino == sb.st_ino;
+}
+
+/**
+ * ctl_place_is_own_conf() - is a file the configuration that the unit of its group uses?
+ * @name: of the group
+ * @file: path of the configuration
+ *
+ * Return: true if so.
+ */
+bool ctl_place_is_own_conf(const char *name, const char *file)
+{
+	char path[PATH_MAX];
+
+	return !path_in(IN_CONF, name, ".conf", path) && is_same_file(path, file);
 }
 
 static bool is_log_of(int fd, uint64_t group, uint32_t node)
@@ -119,24 +157,32 @@ static bool is_log_of(int fd, uint64_t group, uint32_t node)
 	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
 }
 
+static bool is_of_node(const struct ctl_place *place, const struct raft_conf *conf)
+{
+	return place->group_id == conf->group_id && place->node == conf->node;
+}
+
 /**
  * ctl_place_has_other() - was this node last started with another log file, which still exists?
+ * @place: how it was last started
  * @conf: the group and the node
  * @log: path of the log that is meant now
  *
+ * The log at @log may be a copy that was made while the node ran.  Its incarnation does not tell.
+ *
  * Return: true if so.
  */
-bool ctl_place_has_other(const struct raft_conf *conf, const char *log)
+bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
+			 const char *log)
 {
-	struct stat last, now;
-	char path[PATH_MAX];
+	struct stat last;
 	bool found;
 	int fd;
 
-	if (!ctl_place_read(conf->name, path) || stat(log, &now) || stat(path, &last) ||
-	    !S_ISREG(last.st_mode) || (last.st_dev == now.st_dev && last.st_ino == now.st_ino))
+	if (access(log, F_OK) || stat(place->log, &last) || !S_ISREG(last.st_mode) ||
+	    is_same_file(place->log, log))
 		return false;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
+	fd = open(place->log, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return false;
 	found = is_log_of(fd, conf->group_id, conf->node);
@@ -145,13 +191,78 @@ bool ctl_place_has_other(const struct raft_conf *conf, const char *log)
 }
 
 /**
- * ctl_place_is() - is a file the log of a group that runs?
+ * ctl_place_is_noted() - is there a note of this node, which a start makes out of date?
+ * @conf: the group and the node
+ * @log: path of the log that was started
+ *
+ * Return: true if so.
+ */
+bool ctl_place_is_noted(const struct raft_conf *conf, const char *log)
+{
+	struct ctl_place place;
+
+	return ctl_place_read(conf->name, &place) &&
+	       (is_of_node(&place, conf) || ctl_place_has_other(&place, conf, log));
+}
+
+static int log_read(void *ctx, u64 pos, void *buf, u32 len)
+{
+	return raft_pread(*(int *)ctx, pos, buf, len);
+}
+
+/* The hard state is read before the first entry. */
+static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	(void)ctx;
+	(void)rec;
+	(void)data;
+	return -ECANCELED;
+}
+
+/**
+ * ctl_place_is_newer() - has this node run since a log was last started?
+ * @place: how the node was last started
+ * @conf: the group and the node
+ * @log: the log, which no group uses
+ *
+ * Each start raises the incarnation in a log, at least to the time of day.
+ *
+ * Return: true if so.  False, too, for a log that cannot tell: the kernel judges damage.
+ */
+bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
+			const struct raft_logfile *log)
+{
+	int fd = log->fd, err;
+	struct raft_disk_scan scan = {
+		.read = log_read,
+		.entry = scan_end,
+		.ctx = &fd,
+		.size = log->size,
+		.group_id = conf->group_id,
+		.node_id = conf->node,
+	};
+
+	if (!is_of_node(place, conf))
+		return false;
+	scan.buf = malloc(RAFT_DISK_BUF);
+	if (!scan.buf)
+		return false;
+	/* The module writes past the page cache. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	err = raft_disk_recover(&scan);
+	free(scan.buf);
+	return (!err || err == -ECANCELED) && !scan.forgot &&
+	       scan.state.incarnation < place->incarnation;
+}
+
+/**
+ * ctl_place_is_in_use() - is a file the log of a group that runs?
  * @st: status of the group
  * @log: path of the file
  *
  * Return: true if it is the log of this node, and in use.
  */
-bool ctl_place_is(const struct raft_ioc_status *st, const char *log)
+bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log)
 {
 	int fd = open(log, O_RDONLY | O_CLOEXEC);
 	bool found;
@@ -174,5 +285,10 @@ bool ctl_place_is(const struct raft_ioc_status *st, const char *log)
  */
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
 {
-	return ctl_place_read(st->name, log) && ctl_place_is(st, log);
+	struct ctl_place place;
+
+	if (!ctl_place_read(st->name, &place))
+		return false;
+	memcpy(log, place.log, PATH_MAX);
+	return ctl_place_is_in_use(st, log);
 }

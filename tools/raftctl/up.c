@@ -162,27 +162,33 @@ static int address_check(const struct raft_conf *conf,
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
-	char place[PATH_MAX];
-	bool had = opt->boot && ctl_place_read(conf->name, place);
+	struct ctl_place place;
+	bool had = opt->boot && ctl_place_read(conf->name, &place);
 	int ret;
 
 	/* The log at @path may be an older one, which has forgotten votes and entries. */
-	if (had && ctl_place_has_other(conf, path)) {
-		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the second: raftctl up %s",
-			 conf->name, place, path, conf->name);
+	if (had && ctl_place_has_other(&place, conf, path)) {
+		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the first, change Log.  To use the second: raftctl up %s",
+			 conf->name, place.log, path, conf->name);
 		return CTL_FAILED;
 	}
 	ret = raft_logfile_open(log, path, opt->no_create || had ? 0 :
 						conf->log_size);
 	if (had && (ret == -ENOENT || (!ret && log->blank))) {
 		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?  To begin with a new log: raftctl up %s",
-			 conf->name, place, conf->name);
+			 conf->name, place.log, conf->name);
 		if (!ret)
 			close(log->fd);
 		return CTL_FAILED;
 	}
 	if (ret) {
 		ctl_fail(RAFT_OP_LOG, ret, conf->name, path);
+		return CTL_FAILED;
+	}
+	if (had && ctl_place_is_newer(&place, conf, log)) {
+		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s.  Is the right file system mounted?  Compare the two with raftdump.  If the newer one is lost, move the old one and its snapshots away, then: raftctl up %s",
+			 conf->name, path, place.log, conf->name);
+		close(log->fd);
 		return CTL_FAILED;
 	}
 	return CTL_OK;
@@ -198,8 +204,8 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
 	ctl_warn("%s: runs already", conf->name);
-	if (ctl_place_is(&st, log))
-		ctl_place_write(conf->name, log);
+	if (ctl_place_is_in_use(&st, log))
+		ctl_place_write(conf->name, &st, log);
 	return CTL_OK;
 }
 
@@ -301,6 +307,18 @@ static void made_print(const struct raft_conf *conf, const char *path,
 	ctl_warn("%s: made a new log of %s in %s", conf->name, size, path);
 }
 
+/* A group that is gone again at once has run all the same. */
+static void start_note(int fd, const struct raft_conf *conf, const char *log)
+{
+	struct raft_ioc_status st;
+
+	if (raft_ioc_status(fd, &st, NULL))
+		st.incarnation = 0;
+	st.group_id = conf->group_id;
+	st.node_id = conf->node;
+	ctl_place_write(conf->name, &st, log);
+}
+
 static int group_start(const struct raft_conf *conf, const struct ctl_up_options *opt,
 		       const struct raft_keyring *ring)
 {
@@ -364,8 +382,8 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	} else if (log.made) {
 		made_print(conf, path, &log);
 	}
-	if (!ret && (opt->named || opt->boot || ctl_place_has_other(conf, path)))
-		ctl_place_write(conf->name, path);
+	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf, path)))
+		start_note(fd, conf, path);
 	close(log.fd);
 close_device:
 	close(fd);
@@ -406,7 +424,7 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
 	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
-	opt->named = strcmp(file, path);
+	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
 	return ctl_up_conf(&conf, opt);
 }
 

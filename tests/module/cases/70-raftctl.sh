@@ -33,6 +33,42 @@ t_lists() {
 }
 t "groups are listed by network namespace" t_lists 4
 
+# The unit must start no log that has forgotten what this node acknowledged.
+t_boot_old_log() {
+	local conf=$RAFT_DIR/g.conf log=$RAFT_DIR/disk/g.log
+	export STATE_DIRECTORY=$RAFT_DIR/disk CONFIGURATION_DIRECTORY=$RAFT_DIR
+	RAFT_LOG=$log cluster g 1
+	lines old 3 | propose g 1 -q
+	raft_down g 1
+	# The disk does not mount, and the node begins anew below the mount point.
+	mv "$RAFT_DIR/disk" "$RAFT_DIR/old"
+	refused 1 'is the file system mounted' ctl 1 up --boot --node 1 "$conf"
+	raft_up g 1
+	raft_down g 1
+	mv "$RAFT_DIR/disk" "$RAFT_DIR/new"
+	mv "$RAFT_DIR/old" "$RAFT_DIR/disk"
+	refused 1 'is an old log' ctl 1 up --boot --node 1 "$conf"
+	rm -r "$RAFT_DIR/disk"
+	mv "$RAFT_DIR/new" "$RAFT_DIR/disk"
+	ctl 1 up --boot --node 1 "$conf"
+	raft_down g 1
+	# The node runs with a copy on another disk, which is missing at the next boot.
+	mkdir "$RAFT_DIR/other"
+	cp "$log"* "$RAFT_DIR/other"
+	ctl 1 up --node 1 --log "$RAFT_DIR/other/g.log" "$conf"
+	lines new 3 | propose g 1 -q
+	raft_down g 1
+	mv "$RAFT_DIR/other" "$RAFT_DIR/unmounted"
+	refused 1 "is an old log.* $RAFT_DIR/other/g.log" ctl 1 up --boot --node 1 "$conf"
+	# A log that was moved is the same log.
+	mv "$RAFT_DIR/unmounted/g.log"* "$RAFT_DIR/disk"
+	ctl 1 up --boot --node 1 "$conf"
+	raft_wait_leader g 1 >/dev/null
+	same_logs g 1
+	once 3 new
+}
+t "up --boot starts no log that is older than the last start" t_boot_old_log 1
+
 # half_a_line CMD...: its stdin has a line and a half, and then an error.
 half_a_line() {
 	python3 -c 'import os, sys
