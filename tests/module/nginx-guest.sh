@@ -64,7 +64,7 @@ step() {
 }
 
 # served_by: what a machine beside the three gets at the address of the service.
-served_by() { ns 4 curl -s -m 1 http://10.77.0.10/machine; }
+served_by() { ns 4 curl -sf -m 1 http://10.77.0.10/machine; }
 # moves_from TEXT: it is served, by another machine. $by is the one.
 moves_from() {
 	by=$(served_by) && [ -n "$by" ] && [ "$by" != "$1" ]

@@ -23,6 +23,8 @@ if [ ! -e "$system/usr/sbin/nginx" ]; then
 fi
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
+# The root of each machine gets this mode, and nginx does not run as root.
+chmod 755 "$stage"
 make -s tools-install DESTDIR="$stage" PREFIX=/usr
 tools/lab/um.sh -m 1024 -t 1500 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "SYSTEM=$system" -e "STAGE=$stage" \
 	tests/module/nginx-guest.sh
