@@ -17,6 +17,8 @@
 
 #include "run.h"
 
+static u64 longest_delay;	/* ns, since the scenario began */
+
 /* A command in the namespace of node @id, quiet; it must work. */
 static void shell(struct run *r, u32 id, const char *cmd)
 {
@@ -82,6 +84,7 @@ static void weather_apply_all(struct run *r)
 	if (!memcmp(&now, &r->net, sizeof(now)))
 		return;
 	now = r->net;
+	longest_delay = max(longest_delay, now.delay_max);
 	for (i = 1; i <= r->n_nodes; i++)
 		weather_apply(r, i);
 }
@@ -89,11 +92,16 @@ static void weather_apply_all(struct run *r)
 /**
  * run_net_reset() - whole links and the default delay, as a scenario begins
  * @r: the run
+ *
+ * All scenarios have the same group id and addresses.  So the datagrams of the last one must
+ * arrive before a node starts.  netem may delay a duplicate twice.
  */
 void run_net_reset(struct run *r)
 {
 	u32 i;
 
+	run_sleep(2 * longest_delay);
+	longest_delay = RUN_DELAY_US * NS_PER_US;
 	memset(&r->net, 0, sizeof(r->net));
 	r->net.delay_min = RUN_DELAY_US * NS_PER_US;
 	r->net.delay_max = RUN_DELAY_US * NS_PER_US;
