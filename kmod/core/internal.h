@@ -220,6 +220,7 @@ struct raft_new_leader {
  * @own_logged: highest own serial in this node's log
  * @fwd_next: follower: next serial to forward
  * @fwd_asked: follower: the last serial that the leader asked for again
+ * @fwd_probe: follower: proposals seem lost, and only the first of them are sent again
  * @fwd_mark: follower: progress (applied and logged) at the last look
  * @fwd_deadline: follower: when to forward again what seems lost
  * @held: promises in order
@@ -321,6 +322,7 @@ struct raft {
 	u64 own_logged;
 	u64 fwd_next;
 	u64 fwd_asked;
+	bool fwd_probe;
 	u64 fwd_mark;
 	u64 fwd_deadline;
 	struct raft_held held[RAFT_MAX_HELD];

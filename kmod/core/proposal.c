@@ -241,6 +241,7 @@ void raft_forward_restart(struct raft *r)
 {
 	r->fwd_next = r->pend_first;
 	r->fwd_asked = 0;
+	r->fwd_probe = false;
 	r->fwd_mark = r->pend_first + r->own_logged;
 	r->fwd_deadline = r->now + 2 * r->cfg.heartbeat;
 }
@@ -261,7 +262,15 @@ static u32 forward_batch(struct raft *r, u64 serial)
 	return n;
 }
 
-/* No sign of progress for a while: what was sent may be lost (trap 39's kin). */
+static u64 first_unlogged(const struct raft *r)
+{
+	return max(r->pend_first, r->own_logged + 1);
+}
+
+/*
+ * No sign of progress for a while: what was sent may be lost (trap 39's kin).  It may also wait
+ * in the queue of a slow line.  So only one message leaves until there is progress.
+ */
 static void forward_retry(struct raft *r)
 {
 	u64 mark = r->pend_first + r->own_logged;
@@ -269,9 +278,12 @@ static void forward_retry(struct raft *r)
 	if (r->fwd_mark == mark) {
 		if (r->now < r->fwd_deadline)
 			return;
-		r->fwd_next = max(r->pend_first, r->own_logged + 1);
+		r->fwd_probe |= r->fwd_next > first_unlogged(r);
+		r->fwd_next = first_unlogged(r);
 		r->fwd_asked = 0;
 		raft_incarnation_check(r);
+	} else {
+		r->fwd_probe = false;
 	}
 	r->fwd_mark = mark;
 	r->fwd_deadline = r->now + 2 * r->cfg.heartbeat;
@@ -315,8 +327,7 @@ void raft_forward(struct raft *r)
 		return;
 	r->fwd_next = max(r->fwd_next, r->pend_first);
 	while (r->fwd_next < pending_end(r) &&
-	       r->fwd_next < max(r->pend_first, r->own_logged + 1) +
-			     RAFT_FORWARD_ENTRIES) {
+	       r->fwd_next < first_unlogged(r) + (r->fwd_probe ? 1 : RAFT_FORWARD_ENTRIES)) {
 		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2) {
 			r->up->flags |= RAFT_UP_AGAIN;
 			break;

@@ -33,6 +33,7 @@ static const struct raft_case raft_cases[] = {
 	{ "trap60_forward_twice", case_forward_twice },
 	{ "awaits_commit", case_awaits_commit },
 	{ "lazy_notice", case_lazy_notice },
+	{ "forward_probe", case_forward_probe },
 	{ "trap51_packing", case_packing },
 	{ "refusals", case_refusals },
 	{ "trap36_replayed_heartbeat", case_replayed_heartbeat },

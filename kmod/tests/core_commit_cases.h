@@ -50,6 +50,28 @@ static inline void case_lazy_notice(struct raft_case_env *env)
 	CASE_EXPECT(c, c->lazy == lazy + 3);
 }
 
+/* On a slow line the proposals are only late.  Copies of all of them would delay them more. */
+static inline void case_forward_probe(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+	u64 commit = case_status(c, 2)->commit;
+	u32 i, sent;
+
+	for (i = 0; i < 3 * CASE_ENTRIES; i++)
+		CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
+	for (i = 0; i < 2; i++) {
+		case_drop_all(c);
+		sent = c->sent[RAFT_MSG_FORWARD];
+		c->now += 21 * CASE_MS;
+		case_step(c, &c->nodes[1], &tick);
+		CASE_EXPECT(c, c->sent[RAFT_MSG_FORWARD] == sent + 1);
+	}
+	/* The others follow without another time-out. */
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 2)->commit == commit + 3 * CASE_ENTRIES);
+}
+
 /* What was sent may be encoded again, as long as the sender would still say it. */
 static inline void case_sent_before(struct raft_case_env *env)
 {
