@@ -281,6 +281,12 @@ bool raft_frag_idle(const struct raft_frag_peer *p, u64 now)
 	return !p->queue.n || is_over(&p->queue, p->queue.n - 1, now);
 }
 
+/* It doubles while no answer comes: on a slow line each poll delays the next burst. */
+static u64 poll_pause(const struct raft_frag_queue *q)
+{
+	return min_t(u64, max_t(u64, q->when - q->heard, RAFT_FRAG_STALL), RAFT_FRAG_LIFE / 8);
+}
+
 /**
  * raft_frag_next - what is to be done for the long messages to a peer?
  * @p: the peer
@@ -307,7 +313,7 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, u64 now,
 	if (!q->left || !count_missing(q->got, parts) ||
 	    is_over(q, 0, now))
 		return RAFT_FRAG_OVER;
-	if (q->flying && now - q->when < RAFT_FRAG_STALL)
+	if (q->flying && now - q->when < poll_pause(q))
 		return RAFT_FRAG_IDLE;
 	memset(b, 0, sizeof(*b));
 	b->total = l->total;

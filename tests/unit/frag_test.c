@@ -876,6 +876,22 @@ static void test_window(void)
 	ok(good, "and if one in a hundred is lost, for a fifth more of them at most");
 }
 
+/* A burst waits in the queue of a slow line, while heartbeats of the peer arrive. */
+static void test_polls_back_off(void)
+{
+	struct raft_frag_long l;
+	struct raft_frag_burst b;
+	u32 ms, sends = 0;
+
+	begin(1);
+	l = long_of(6, 1000000);
+	raft_frag_push(&far_end, &l);
+	for (ms = 0; ms < 1900; ms++)
+		sends += raft_frag_next(&far_end, now + ms * 1000000ULL, &b) == RAFT_FRAG_SEND;
+	ok(sends >= 8 && sends <= 14, "without an answer the polls get rarer, but go on");
+	end();
+}
+
 /* When the memory of a peer may go to another one. */
 static void test_rests(void)
 {
@@ -931,6 +947,7 @@ int main(void)
 	test_long_queue();
 	test_long_given_up();
 	test_long_slot();
+	test_polls_back_off();
 	test_rests();
 	printf("1..%d\n", n_tests);
 	return 0;
