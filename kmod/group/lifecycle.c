@@ -126,7 +126,6 @@ struct raft_group *raft_group_new(struct net *net,
 	raft_say_init(&p->say);
 	fill_link(p);
 	fill_requests(p);
-	raft_fetch_init(&p->fetch, g);
 	return g;
 }
 
@@ -199,7 +198,9 @@ int raft_group_open(struct raft_group *g, struct raft_owners *owners,
 	err = group_get_owner(g, owners);
 	if (err)
 		return err;
-	err = raft_boot(g->priv, files);
+	err = raft_fetch_init(&g->priv->fetch, g);
+	if (!err)
+		err = raft_boot(g->priv, files);
 	if (!err) {
 		tell_keys(g);
 		return 0;

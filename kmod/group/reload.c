@@ -4,7 +4,8 @@
  *
  * A leader's core asks for entries that a lagging member needs (RAFT_UP_FETCH), one range at a
  * time.  A worker reads them, so the owner thread never waits for the disk.  If they cannot be
- * read, the core gets none, and asks again after a heartbeat.
+ * read, the core gets none, and asks again after a heartbeat.  Each group has its own workqueue:
+ * the groups of a disk that hangs would take all workers of a shared one.
  *
  * Context: the owner thread, unless said otherwise.
  */
@@ -73,11 +74,13 @@ static void fetch_work(struct work_struct *work)
 	raft_served_wake(&g->priv->served);
 }
 
-/* Any thread. */
-void raft_fetch_init(struct raft_fetch *f, struct raft_group *g)
+/* Any thread; sleeps.  Returns 0 or -ENOMEM, and raft_fetch_stop() follows both. */
+int raft_fetch_init(struct raft_fetch *f, struct raft_group *g)
 {
 	f->g = g;
 	INIT_WORK(&f->work, fetch_work);
+	f->wq = alloc_ordered_workqueue("raft_fetch", WQ_FREEZABLE);
+	return f->wq ? 0 : -ENOMEM;
 }
 
 static void put_entries(struct raft_fetch *f)
@@ -90,6 +93,9 @@ static void put_entries(struct raft_fetch *f)
 void raft_fetch_stop(struct raft_fetch *f)
 {
 	cancel_work_sync(&f->work);
+	if (f->wq)
+		destroy_workqueue(f->wq);
+	f->wq = NULL;
 	put_entries(f);
 	raft_wal_reader_free(f->rd);
 	f->rd = NULL;
@@ -139,5 +145,5 @@ void raft_fetch_start(struct raft_group_priv *p)
 	if (!f->wanted)
 		return;
 	f->wanted = false;
-	raft_queue_work(&f->work);
+	queue_work(f->wq, &f->work);
 }

@@ -26,6 +26,7 @@ struct raft_wal_reader;
  * @got: number of @entries, each with a reference to its payload
  * @got_bytes: bytes of their commands
  * @rd: [work] the reader, made at its first use
+ * @wq: runs @work
  * @work: reads the entries
  * @entries: the answer
  *
@@ -43,11 +44,12 @@ struct raft_fetch {
 	u32 got;
 	u32 got_bytes;
 	struct raft_wal_reader *rd;
+	struct workqueue_struct *wq;
 	struct work_struct work;
 	struct raft_entry *entries;
 };
 
-void raft_fetch_init(struct raft_fetch *f, struct raft_group *g);
+int raft_fetch_init(struct raft_fetch *f, struct raft_group *g);
 void raft_fetch_stop(struct raft_fetch *f);
 void raft_fetch_update(struct raft_group_priv *p, const struct raft_update *up);
 bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev);

@@ -22,6 +22,13 @@
 
 #define THREAD_WORK	0	/* bit of raft_thread.flags */
 
+/* Of the shared workqueue; 0 is the kernel's default.  With a few, a test can make all wait. */
+#ifdef RAFT_FAULTS
+#define WORKERS		4
+#else
+#define WORKERS		0
+#endif
+
 /**
  * struct thread_call - a function that somebody waits for
  * @node: in the thread's list
@@ -262,7 +269,7 @@ void raft_served_close(struct raft_served *s)
 
 /**
  * raft_queue_work - run what may wait
- * @work: may sleep; whoever stops its group cancels it
+ * @work: may sleep, but not for a disk; whoever stops its group cancels it
  *
  * Context: any.
  */
@@ -280,7 +287,7 @@ void raft_queue_work(struct work_struct *work)
 int raft_thread_init(void)
 {
 	raft_wq = alloc_workqueue("raft", WQ_UNBOUND | WQ_MEM_RECLAIM |
-				  WQ_FREEZABLE, 0);
+				  WQ_FREEZABLE, WORKERS);
 	return raft_wq ? 0 : -ENOMEM;
 }
 

@@ -38,10 +38,13 @@ struct work_struct;
 
 /*
  * Of each socket, in bytes as the kernel counts them, about twice those on the
- * wire: a burst of each other member, all at once, fits, and so do bursts to all.
+ * wire.  A burst of each other member, all at once, can be received.
+ *
+ * All peers share the send buffer, and a datagram counts until it leaves its device.  So the buffer
+ * is larger than the queue of a device: one that stalls must not silence the paths over others.
  */
 #define RAFT_RCVBUF	(4 << 20)
-#define RAFT_SNDBUF	(4 << 20)
+#define RAFT_SNDBUF	(256 << 20)
 
 #define RAFT_STRANGERS	(RAFT_MAX_PEERS - RAFT_MAX_NODES)
 

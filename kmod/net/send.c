@@ -211,6 +211,15 @@ static void pack(struct raft_link *link, struct raft_remote *remote,
 	raft_pack_add(link, remote, &part);
 }
 
+/*
+ * An empty APPEND must not overtake the entries that it follows.  The peer would refuse it, and
+ * the leader would send them all again, into a queue that is long already.
+ */
+static bool is_control(const struct raft_msg *m)
+{
+	return !m->n_entries && m->type != RAFT_MSG_APPEND;
+}
+
 static void send_short(struct raft_link *link, struct raft_remote *remote,
 		       const struct raft_msg *m, const struct raft_encoded *enc)
 {
@@ -232,10 +241,10 @@ static void send_short(struct raft_link *link, struct raft_remote *remote,
 						enc->total, enc->chunk,
 						ktime_get_ns()));
 	}
-	if (n == 1 && !m->n_entries)
+	if (n == 1 && is_control(m))
 		pack(link, remote, &b);
 	else
-		raft_gso_send(link, remote, &b, !m->n_entries);
+		raft_gso_send(link, remote, &b, is_control(m));
 	link->msgs_out++;
 }
 

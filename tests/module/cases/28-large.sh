@@ -57,6 +57,20 @@ t_large_lossy() {
 }
 t "commands of $LARGE bytes over a network that loses, doubles, delays and reorders" t_large_lossy
 
+# The queue of the leader loses nothing, and lets control messages go first, as pfifo_fast does.
+t_slow_line() {
+	local sent
+	RAFT_ET=5s cluster g 3 -s 64M Heartbeat=50ms ProposeTimeout=60s
+	modprobe -a sch_tbf sch_prio 2>/dev/null || :
+	ns "$leader" tc qdisc add dev eth0 root handle 1: tbf rate 4mbit burst 4k limit 32mb
+	ns "$leader" tc qdisc add dev eth0 parent 1:1 prio
+	seq -f "%.0f $(printf '%08000d' 0)" 100 | propose g "$leader" -q -J 50
+	raft_level g 1 2 3
+	sent=$(ns "$leader" tc -s qdisc show dev eth0 | awk '$1 == "Sent" { print $2; exit }')
+	[ "$sent" -gt 1600000 ] && [ "$sent" -lt 2400000 ] || fail "$sent bytes were sent for 1600000"
+}
+t "on a slow line entries are sent once" t_slow_line
+
 # The heartbeats go between the parts.
 t_large_heartbeat() {
 	local term

@@ -685,3 +685,56 @@ window_ahead() {
 	[ "$(raft_get g "$follower" applied)" -gt 50 ] && [ "$(raft_get g "$follower" durable)" -lt 50 ]
 }
 t "what is applied and not on the disk stays in memory" t_window_undurable
+
+# --- A fault that other groups and paths must not share ----------------------
+
+# With fault hooks the shared workqueue has four workers, not hundreds.
+t_reads_hang() {
+	local i
+	for i in 1 2 3 4 g; do
+		raft_conf "h$i" 2 Memory=1 MaxUncommitted=64K
+		echo "Learner = yes" >>"$RAFT_DIR/h$i.conf"
+	done
+	for i in 1 2 3 4; do
+		part "t$i" $((i * 20)) 16
+		ctl 1 up "$RAFT_DIR/h$i.conf" --node 1 --log "/dev/mapper/t$i" 2>&1
+	done
+	raft_up hg 1
+	for i in 1 2 3 4 g; do lines a 3 | propose "h$i" 1 -q; done
+	for i in 1 2 3 4; do
+		hang $i
+		raft_up "h$i" 2
+	done
+	until_true readers_hang 4 || fail "not all four groups read from their disks"
+	raft_up hg 2
+	raft_level hg 1 2
+	for i in 1 2 3 4; do
+		dmsetup resume "t$i"
+		raft_level "h$i" 1 2
+	done
+}
+readers_hang() { [ "$(cat /proc/[0-9]*/stat 2>/dev/null | grep -cE '\(kworker/.*\+raft[a-z_]*\) D')" -ge "$1" ]; }
+t "reads of four groups hang: a group on another disk still brings a member up to date" t_reads_hang 2
+
+queued() { [ "$(ns "$1" tc -s qdisc show dev stuck | sed -nE 's/.*backlog [^ ]+ ([0-9]+)p.*/\1/p')" -ge "$2" ]; }
+
+# A second network card has a link, and sends nothing.
+t_queue_stalls() {
+	RAFT_ET=5s cluster g 3 Heartbeat=1ms
+	followers
+	modprobe sch_tbf 2>/dev/null || :
+	ip -n "n$leader" -batch - <<-EOF
+		link add stuck type veth peer name stuck1
+		link set stuck up
+		link set stuck1 up
+		neigh add 10.77.0.$third lladdr 02:00:00:00:00:01 nud permanent dev stuck
+	EOF
+	ns "$leader" tc qdisc add dev stuck root tbf rate 8bit burst 1600 limit 32mb
+	ip -n "n$leader" route add "10.77.0.$third/32" dev stuck
+	# As many as fq_codel keeps.
+	RAFT_PATIENCE=$((RAFT_PATIENCE + 30)) until_true queued "$leader" 10240 || fail "node $leader sends nothing any more"
+	lines a 10 | propose g "$leader" -q
+	same_logs g "$leader" "$follower"
+	once 10 a
+}
+long "the queue to one member stalls: the others still hear the leader" t_queue_stalls
