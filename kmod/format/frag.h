@@ -28,7 +28,7 @@
 #define RAFT_FRAG_UNIT		2048	/* of which each has a multiple of this */
 #define RAFT_FRAG_SENT		128	/* short messages to one peer that are known */
 #define RAFT_FRAG_QUEUE		16	/* long messages that wait for one peer */
-#define RAFT_FRAG_BURST		64	/* parts of a long message sent at once */
+#define RAFT_FRAG_BURST		64	/* parts of a long message sent at once, at most */
 #define RAFT_FRAG_POLLS		2	/* copies of the last one */
 #define RAFT_FRAG_ASKS		16	/* times that we ask before a part comes */
 #define RAFT_FRAG_RESENDS	4	/* times its size that we send a message */
@@ -331,6 +331,7 @@ struct raft_frag_mem {
  * @n: messages in @ring
  * @flying: parts were sent and not answered
  * @round: bursts of the first one that were answered
+ * @burst: parts that the next burst may have
  * @left: parts of it that may be sent yet
  * @when: ns when parts of it were sent last
  * @heard: ns of the last answer, or when it became the first
@@ -342,6 +343,7 @@ struct raft_frag_queue {
 	u32 n;
 	bool flying;
 	u32 round;
+	u32 burst;
 	u32 left;
 	u64 when;
 	u64 heard;

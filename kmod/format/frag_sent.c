@@ -143,6 +143,17 @@ static bool asked_short(struct raft_frag_peer *p, const struct raft_frag *f,
 	return true;
 }
 
+/*
+ * Twice the parts that have just arrived.  A short queue on the way drops the end of each burst,
+ * and full bursts would use up what may be sent.
+ */
+static u32 next_burst(u32 missed, u32 missing)
+{
+	u32 came = missed - min(missed, missing);
+
+	return min_t(u32, max_t(u32, 2 * came, RAFT_FRAG_BURST / 8), RAFT_FRAG_BURST);
+}
+
 /**
  * raft_frag_asked - a peer says which parts of one of our messages it has
  * @p: the peer
@@ -160,6 +171,7 @@ bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 {
 	struct raft_frag_queue *q = &p->queue;
 	struct raft_frag_long *l;
+	u32 parts, missing;
 
 	if (f->total <= RAFT_MSG_SHORT)
 		return asked_short(p, f, now, b);
@@ -168,7 +180,10 @@ bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 	l = &q->ring[q->first];
 	if (l->m.seq != f->id || l->total != f->total)
 		return false;
+	parts = raft_frag_count(l->total, p->part);
+	missing = count_missing(q->got, parts);
 	read_got(q->got, f);
+	q->burst = next_burst(missing, count_missing(q->got, parts));
 	q->flying = false;
 	q->round++;
 	q->heard = now;
@@ -197,6 +212,7 @@ static void queue_begin(struct raft_frag_peer *p, u64 now)
 	memset(q->got, 0, sizeof(q->got));
 	q->flying = false;
 	q->round = 0;
+	q->burst = RAFT_FRAG_BURST;
 	q->when = now;
 	q->heard = now;
 	q->left = RAFT_FRAG_RESENDS *
@@ -319,7 +335,7 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, u64 now,
 	b->total = l->total;
 	/* No answer: one part is enough to get one. */
 	n = choose_missing(b, q->got, parts,
-			   min_t(u32, q->left, q->flying ? 1 : RAFT_FRAG_BURST));
+			   min_t(u32, q->left, q->flying ? 1 : q->burst));
 	q->left -= n;
 	q->flying = true;
 	q->when = now;

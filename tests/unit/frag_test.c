@@ -455,17 +455,18 @@ static void test_long_given_up(void)
 	begin(1);
 	l = long_of(1, sizeof(buf));
 	raft_frag_push(&far_end, &l);
-	for (total = 0; raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND &&
-	     total < 100000; total++) {
+	total = 0;
+	while (raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND && total < 100000) {
 		struct raft_frag f = {
 			.ask = true, .total = sizeof(buf), .id = 1,
 			.round = b.round, .len = 0, .data = buf,
 		};
 
+		/* The first parts are missing each time. */
+		total += (u32)__builtin_popcountll(b.want[0]);
 		raft_frag_asked(&far_end, &f, now, &b);
 	}
-	ok(total * RAFT_FRAG_BURST <= RAFT_FRAG_RESENDS * FRAG_PARTS +
-				      RAFT_FRAG_BURST,
+	ok(total && total <= RAFT_FRAG_RESENDS * FRAG_PARTS,
 	   "a long message is sent a bounded number of times");
 	end();
 }
@@ -892,6 +893,38 @@ static void test_polls_back_off(void)
 	end();
 }
 
+/* A queue on the way takes eight datagrams of each burst, and drops the others. */
+static void test_short_queue(void)
+{
+	u64 got[RAFT_FRAG_WORDS] = { };
+	struct raft_frag ask = {
+		.id = 6,
+		.total = 1000000,
+		.data = (const u8 *)got,
+		.len = sizeof(got),
+	};
+	u32 i, room, came = 0, parts = raft_frag_count(ask.total, RAFT_FRAG_DATA);
+	struct raft_frag_long l;
+	struct raft_frag_burst b;
+
+	begin(1);
+	l = long_of(ask.id, ask.total);
+	raft_frag_push(&far_end, &l);
+	while (raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND) {
+		for (i = 0, room = 8; i < parts && room; i++) {
+			if (!(b.want[i / 64] >> i % 64 & 1))
+				continue;
+			got[i / 64] |= cpu_to_le64(1ULL << i % 64);
+			came++;
+			room--;
+		}
+		ask.round = b.round;
+		raft_frag_asked(&far_end, &ask, now, &b);
+	}
+	ok(came == parts, "a long message passes a queue that is shorter than a burst");
+	end();
+}
+
 /* When the memory of a peer may go to another one. */
 static void test_rests(void)
 {
@@ -948,6 +981,7 @@ int main(void)
 	test_long_given_up();
 	test_long_slot();
 	test_polls_back_off();
+	test_short_queue();
 	test_rests();
 	printf("1..%d\n", n_tests);
 	return 0;
