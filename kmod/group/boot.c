@@ -22,6 +22,7 @@
 #include "compat.h"
 #include "format/disk.h"
 #include "owner.h"
+#include "reload.h"
 #include "lib/settings.h"
 #include "lib/payload.h"
 #include "snapshot/raft_snapshot.h"
@@ -320,6 +321,9 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 	int err;
 
 	INIT_WORK(&p->refill, boot_refill);
+	err = raft_fetch_init(&p->fetch, g);
+	if (err)
+		return err;
 	err = raft_wal_open(&g->wal, files->log, &params, &boot_wal_ops, p, &boot);
 	if (err) {
 		g->wal = NULL;

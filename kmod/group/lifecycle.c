@@ -198,9 +198,7 @@ int raft_group_open(struct raft_group *g, struct raft_owners *owners,
 	err = group_get_owner(g, owners);
 	if (err)
 		return err;
-	err = raft_fetch_init(&g->priv->fetch, g);
-	if (!err)
-		err = raft_boot(g->priv, files);
+	err = raft_boot(g->priv, files);
 	if (!err) {
 		tell_keys(g);
 		return 0;
