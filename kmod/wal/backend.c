@@ -49,6 +49,23 @@ struct inode *raft_file_host(const struct file *file)
 }
 
 /**
+ * raft_file_synced() - did a sync that has just succeeded reach the disk?
+ * @file: regular file or block device
+ *
+ * An emergency remount (SysRq-u) leaves open files writable.  ext4 then overwrites them, but
+ * flushes nothing.
+ *
+ * Context: Any.
+ * Return: 0, or -EROFS.
+ */
+int raft_file_synced(const struct file *file)
+{
+	const struct inode *host = raft_file_host(file);
+
+	return S_ISREG(host->i_mode) && sb_rdonly(host->i_sb) ? -EROFS : 0;
+}
+
+/**
  * raft_file_device() - where the bytes of a file are in the end
  * @file: regular file or block device
  *
@@ -128,7 +145,7 @@ static int direct_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	file_end_write(file);
 	if (ret < 0)
 		return (int)ret;
-	return ret == len ? 0 : -EIO;	/* a short write */
+	return ret == len ? raft_file_synced(file) : -EIO;	/* a short write */
 }
 
 /*
@@ -218,7 +235,7 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	/* FUSE takes bytes from the iterator even if their write fails. */
 	if (iocb.ki_pos != pos + len)
 		return -EIO;
-	return vfs_fsync_range(file, pos, pos + len - 1, 1);
+	return vfs_fsync_range(file, pos, pos + len - 1, 1) ?: raft_file_synced(file);
 }
 
 const struct raft_wal_backend raft_wal_direct = {

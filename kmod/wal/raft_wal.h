@@ -144,6 +144,7 @@ int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx);
 
 struct inode *raft_file_host(const struct file *file);
+int raft_file_synced(const struct file *file);
 struct block_device *raft_file_device(const struct file *file);
 int raft_file_settle(struct file *file);
 

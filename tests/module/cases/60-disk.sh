@@ -183,3 +183,24 @@ t_boot_ends() {
 	is "$(xargs <"$TMP/log")" "first second third" "the log"
 }
 t "a log is deleted, and the clock is behind: what waits is not known" t_boot_ends
+
+# SysRq-u: ext4 still overwrites the open log, and flushes nothing any more.
+t_emergency_remount() {
+	[ -e /proc/sysrq-trigger ] || lacking um SysRq
+	modprobe ext4 2>/dev/null || :
+	part small 100 24
+	mkfs.ext4 -q -F -b 4096 /dev/mapper/small
+	mkdir -p /mnt/tsmall
+	mount /dev/mapper/small /mnt/tsmall
+	raft_conf g 3
+	raft_up g 1 2
+	ctl 3 up "$RAFT_DIR/g.conf" --node 3 --log /mnt/tsmall/log 2>&1
+	lines before 10 | propose g 1 -q
+	same_logs g 1 2 3
+	echo u >/proc/sysrq-trigger
+	until_true klog_has 'Emergency Remount complete' || fail "no remount"
+	ctl 1 propose -g g -q after
+	until_true node_failed 3 || fail "node 3 goes on"
+	is "$(raft_get g 3 error)" 30 "errno of node 3"
+}
+t "a file system is made read-only by force: EROFS" t_emergency_remount

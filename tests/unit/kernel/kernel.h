@@ -258,6 +258,8 @@ struct super_block {
 	struct block_device *s_bdev;
 };
 
+#define sb_rdonly(sb)	false
+
 struct address_space {
 	struct inode *host;
 };
