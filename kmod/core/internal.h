@@ -394,6 +394,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 /* promise.c */
 void raft_promise_start(struct raft *r, const struct raft_hard_state *hs);
 void raft_promise_give(struct raft *r);
+void raft_promise_resume(struct raft *r, u64 boot_now);
 bool raft_promise_holds(const struct raft *r);
 u64 raft_promise_longest(const struct raft *r);
 

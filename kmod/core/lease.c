@@ -68,6 +68,31 @@ void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 	    r->round - round >= RAFT_ROUNDS)
 		return;
 	from = r->round_sent[round % RAFT_ROUNDS];
+	/* It left before a sleep. */
+	if (!from)
+		return;
 	p->lease_until = max(p->lease_until,
 			     from + raft_lease_length(r, promise));
+}
+
+/**
+ * raft_resume() - the machine may have slept since the last step
+ * @r: the core
+ * @boot_now: ns on the clock of leases
+ *
+ * Most machines measure a sleep in whole seconds.  So a lease ends here, and a promise goes on as
+ * if no time had passed.
+ *
+ * Context: between steps.
+ */
+void raft_resume(struct raft *r, u64 boot_now)
+{
+	struct raft_peer *p;
+
+	raft_for_each_peer(r, p) {
+		p->lease_until = 0;
+		p->steady = 0;
+	}
+	memset(r->round_sent, 0, sizeof(r->round_sent));
+	raft_promise_resume(r, boot_now);
 }

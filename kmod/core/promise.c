@@ -47,6 +47,20 @@ void raft_promise_give(struct raft *r)
 }
 
 /**
+ * raft_promise_resume() - the time since the last step does not count for a promise
+ * @r: the core
+ * @boot_now: ns on the clock of leases
+ */
+void raft_promise_resume(struct raft *r, u64 boot_now)
+{
+	if (boot_now <= r->boot_now)
+		return;
+	if (r->boot_now && raft_promise_holds(r))
+		r->loyal_until += boot_now - r->boot_now;
+	r->boot_now = boot_now;
+}
+
+/**
  * raft_promise_holds() - has this node promised a leader to help nobody else?
  * @r: the core
  *

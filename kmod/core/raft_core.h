@@ -405,6 +405,7 @@ void raft_config_give(struct raft *r, void *payload);
 
 void raft_step(struct raft *r, const struct raft_event *ev,
 	       struct raft_update *up);
+void raft_resume(struct raft *r, u64 boot_now);
 int raft_reconfigure(struct raft *r, const struct raft_config *cfg);
 int raft_evict(struct raft *r, u64 index);
 

@@ -415,8 +415,16 @@ static bool is_awaited(const struct raft_owner *o)
  */
 static void owner_freeze(const struct raft_owner *o)
 {
-	if (freezing(current) && !is_awaited(o))
-		try_to_freeze();
+	struct raft_group_priv *p;
+	u32 b;
+
+	if (!freezing(current) || is_awaited(o) || !try_to_freeze())
+		return;
+	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
+		hlist_for_each_entry(p, &o->links.head[b], link.node) {
+			raft_resume(p->core, raft_clock_ns());
+			raft_publication_end_lease(p);
+		}
 }
 
 static int owner_thread(void *arg)

@@ -58,6 +58,7 @@ static const struct raft_case raft_cases[] = {
 	{ "trap38_transfer", case_transfer },
 	{ "trap42_readers_share_rounds", case_readers_share_rounds },
 	{ "trap43_lease_ends", case_lease_ends },
+	{ "short_sleep", case_short_sleep },
 	{ "sent_before", case_sent_before },
 	{ "idle_answers", case_idle_answers },
 	{ "trap42_read_at_rest", case_read_at_rest },

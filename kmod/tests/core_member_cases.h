@@ -318,6 +318,35 @@ static inline void case_lease_ends(struct raft_case_env *env)
 	case_drop_all(c);
 }
 
+/* The clock may count too little of a sleep, or too much. */
+static inline void case_short_sleep(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event ev = { .type = RAFT_EV_TICK };
+
+	c->now += 200 * CASE_MS;
+	case_step(c, &c->nodes[0], &ev);
+	case_settle(c);
+	CASE_EXPECT(c, !case_read(c, 1, true));
+	/* The answers to these heartbeats come after the sleep. */
+	c->now += 10 * CASE_MS;
+	case_step(c, &c->nodes[0], &ev);
+	raft_resume(c->nodes[0].r, c->now);
+	case_settle(c);
+	CASE_EXPECT(c, case_read(c, 1, true));
+	case_drop_all(c);
+
+	c->now += 1000 * CASE_MS;
+	raft_resume(c->nodes[2].r, c->now);
+	case_step(c, &c->nodes[1], &ev);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 3)->term == 1);
+	c->now += 300 * CASE_MS;
+	case_step(c, &c->nodes[1], &ev);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 3)->term == 2);
+}
+
 static inline u64 case_client(struct case_cluster *c, u32 id, u64 client,
 			      u64 serial)
 {

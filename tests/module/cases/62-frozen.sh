@@ -48,6 +48,23 @@ t_frozen() {
 }
 t "a node that is frozen says and writes nothing, and goes on when it is thawed" t_frozen
 
+has_lease() { [ "$(raft_get g "$leader" lease_left_ns)" -gt 200000000000 ]; }
+
+# Nobody knows for how long the machine slept.
+t_frozen_lease() {
+	cluster g 3
+	patient g
+	until_true has_lease || fail "no long lease"
+	# shellcheck disable=SC2046
+	raft_down g $(others 3 "$leader")
+	ctl "$leader" read -g g --lease >/dev/null
+	# shellcheck disable=SC2046
+	freezes $(threads)
+	thaws
+	refused 5 . ctl "$leader" read -g g --lease --timeout 1s
+}
+t "a leader has no lease after a sleep" t_frozen_lease
+
 t_frozen_waits() {
 	local pid
 	cluster g 3 ProposeTimeout=600s
