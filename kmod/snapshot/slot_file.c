@@ -226,5 +226,6 @@ int raft_slot_put_head(struct raft_slot_file *slot, const struct raft_slot *head
 	err = file_write(slot->file, 0, buf, RAFT_SLOT_HEAD);
 	if (err || !sync)
 		return err;
-	return vfs_fsync_range(slot->file, 0, RAFT_SLOT_HEAD - 1, 1) ?: raft_file_synced(slot->file);
+	return vfs_fsync_range(slot->file, 0, RAFT_SLOT_HEAD - 1, 1) ?:
+	       raft_file_synced(slot->file);
 }

@@ -57,6 +57,7 @@ EXPORT_SYMBOL_GPL(raft_snapshot_check);
 EXPORT_SYMBOL_GPL(raft_config_want);
 EXPORT_SYMBOL_GPL(raft_config_give);
 EXPORT_SYMBOL_GPL(raft_step);
+EXPORT_SYMBOL_GPL(raft_resume);
 EXPORT_SYMBOL_GPL(raft_reconfigure);
 EXPORT_SYMBOL_GPL(raft_entry_at);
 EXPORT_SYMBOL_GPL(raft_entry_is_bare);

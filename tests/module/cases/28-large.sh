@@ -62,6 +62,9 @@ t_slow_line() {
 	local sent
 	RAFT_ET=5s cluster g 3 -s 64M Heartbeat=50ms ProposeTimeout=60s
 	modprobe -a sch_tbf sch_prio 2>/dev/null || :
+	# Two processors would reorder the datagrams, which costs copies, too.
+	[ "$(nproc)" = 1 ] ||
+		ip netns exec labbr sh -c "echo 1 >/sys/class/net/v$leader/queues/rx-0/rps_cpus"
 	ns "$leader" tc qdisc add dev eth0 root handle 1: tbf rate 4mbit burst 4k limit 32mb
 	ns "$leader" tc qdisc add dev eth0 parent 1:1 prio
 	seq -f "%.0f $(printf '%08000d' 0)" 100 | propose g "$leader" -q -J 50
