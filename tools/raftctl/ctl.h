@@ -127,9 +127,15 @@ int ctl_recover(int argc, char **argv);		/* recover.c */
 int ctl_genkey(int argc, char **argv);		/* keys.c */
 int ctl_lead(int argc, char **argv);		/* lead.c */
 
+/* identity.c: for place.c */
+struct raft_logfile;
+
+bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
+bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
+			   uint64_t incarnation);
+
 /* place.c: for up and showconf */
 struct raft_conf;
-struct raft_logfile;
 
 /**
  * struct ctl_place - how a group was last started

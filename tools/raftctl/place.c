@@ -23,8 +23,6 @@
 
 #include "../lib/conf.h"
 #include "../lib/logfile.h"
-#include "../lib/util.h"
-#include "format/disk.h"
 
 enum copy { IN_STATE, IN_CONF, COPIES };
 
@@ -149,14 +147,6 @@ bool ctl_place_is_own_conf(const char *name, const char *file)
 	return !path_in(IN_CONF, name, ".conf", path) && is_same_file(path, file);
 }
 
-static bool is_log_of(int fd, uint64_t group, uint32_t node)
-{
-	struct raft_disk_super_le super;
-
-	return pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
-	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
-}
-
 static bool is_of_node(const struct ctl_place *place, const struct raft_conf *conf)
 {
 	return place->group_id == conf->group_id && place->node == conf->node;
@@ -185,7 +175,7 @@ bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *
 	fd = open(place->log, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return false;
-	found = is_log_of(fd, conf->group_id, conf->node);
+	found = ctl_identity_is(fd, conf->group_id, conf->node);
 	close(fd);
 	return found;
 }
@@ -205,54 +195,19 @@ bool ctl_place_is_noted(const struct raft_conf *conf, const char *log)
 	       (is_of_node(&place, conf) || ctl_place_has_other(&place, conf, log));
 }
 
-static int log_read(void *ctx, u64 pos, void *buf, u32 len)
-{
-	return raft_pread(*(int *)ctx, pos, buf, len);
-}
-
-/* The hard state is read before the first entry. */
-static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
-{
-	(void)ctx;
-	(void)rec;
-	(void)data;
-	return -ECANCELED;
-}
-
 /**
  * ctl_place_is_newer() - has this node run since a log was last started?
  * @place: how the node was last started
  * @conf: the group and the node
  * @log: the log, which no group uses
  *
- * Each start raises the incarnation in a log, at least to the time of day.
- *
- * Return: true if so.  False, too, for a log that cannot tell: the kernel judges damage.
+ * Return: true if so, and if @log can tell.
  */
 bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
 			const struct raft_logfile *log)
 {
-	int fd = log->fd, err;
-	struct raft_disk_scan scan = {
-		.read = log_read,
-		.entry = scan_end,
-		.ctx = &fd,
-		.size = log->size,
-		.group_id = conf->group_id,
-		.node_id = conf->node,
-	};
-
-	if (!is_of_node(place, conf))
-		return false;
-	scan.buf = malloc(RAFT_DISK_BUF);
-	if (!scan.buf)
-		return false;
-	/* The module writes past the page cache. */
-	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	err = raft_disk_recover(&scan);
-	free(scan.buf);
-	return (!err || err == -ECANCELED) && !scan.forgot &&
-	       scan.state.incarnation < place->incarnation;
+	return is_of_node(place, conf) &&
+	       ctl_identity_is_older(log, conf->group_id, conf->node, place->incarnation);
 }
 
 /**
@@ -269,7 +224,7 @@ bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log)
 
 	if (fd < 0)
 		return false;
-	found = is_log_of(fd, st->group_id, st->node_id) &&
+	found = ctl_identity_is(fd, st->group_id, st->node_id) &&
 		flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
 	close(fd);
 	return found;
