@@ -408,6 +408,21 @@ static bool is_awaited(const struct raft_owner *o)
 	return false;
 }
 
+static void each_group(const struct raft_owner *o, void (*fn)(struct raft_group_priv *p))
+{
+	struct raft_group_priv *p;
+	u32 b;
+
+	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
+		hlist_for_each_entry(p, &o->links.head[b], link.node)
+			fn(p);
+}
+
+static void resume_group(struct raft_group_priv *p)
+{
+	raft_resume(p->core, raft_clock_ns());
+}
+
 /*
  * A machine that hibernates goes on from an image of its memory, and runs on while
  * that is written.  What we said meanwhile we would not know: we would vote twice in a
@@ -415,16 +430,12 @@ static bool is_awaited(const struct raft_owner *o)
  */
 static void owner_freeze(const struct raft_owner *o)
 {
-	struct raft_group_priv *p;
-	u32 b;
-
-	if (!freezing(current) || is_awaited(o) || !try_to_freeze())
+	if (!freezing(current) || is_awaited(o))
 		return;
-	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
-		hlist_for_each_entry(p, &o->links.head[b], link.node) {
-			raft_resume(p->core, raft_clock_ns());
-			raft_publication_end_lease(p);
-		}
+	/* Before the sleep: after it, a process may run earlier than this thread. */
+	each_group(o, raft_publication_end_lease);
+	try_to_freeze();
+	each_group(o, resume_group);
 }
 
 static int owner_thread(void *arg)

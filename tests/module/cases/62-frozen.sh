@@ -60,6 +60,7 @@ t_frozen_lease() {
 	ctl "$leader" read -g g --lease >/dev/null
 	# shellcheck disable=SC2046
 	freezes $(threads)
+	is "$(raft_get g "$leader" lease_left_ns)" 0 "the lease that a process sees first after a sleep"
 	thaws
 	refused 5 . ctl "$leader" read -g g --lease --timeout 1s
 }
