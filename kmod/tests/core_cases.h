@@ -61,6 +61,7 @@ static const struct raft_case raft_cases[] = {
 	{ "short_sleep", case_short_sleep },
 	{ "sent_before", case_sent_before },
 	{ "idle_answers", case_idle_answers },
+	{ "answers_after_sleep", case_answers_after_sleep },
 	{ "trap42_read_at_rest", case_read_at_rest },
 	{ "readers_spare_the_far", case_readers_spare_the_far },
 	{ "answer_lost", case_answer_lost },

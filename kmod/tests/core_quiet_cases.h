@@ -66,6 +66,22 @@ static inline void case_read_at_rest(struct raft_case_env *env)
 	}
 }
 
+/* A sleep ends the lease, so the next round must bring a new one. */
+static inline void case_answers_after_sleep(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_at_rest(env);
+	u32 i, before;
+
+	/* One round of three asks anyway. */
+	for (i = 0; i < 3; i++) {
+		raft_resume(c->nodes[0].r, c->now);
+		before = case_answers(c);
+		case_heartbeats(c, 1);
+		CASE_EXPECT(c, case_answers(c) == before + 2);
+		CASE_EXPECT(c, case_status(c, 1)->lease_until > c->now);
+	}
+}
+
 /* An answer that is lost is asked for again in each round, and in eight more. */
 static inline void case_answer_lost(struct raft_case_env *env)
 {

@@ -199,6 +199,7 @@ t_emergency_remount() {
 	same_logs g 1 2 3
 	echo u >/proc/sysrq-trigger
 	until_true klog_has 'Emergency Remount complete' || fail "no remount"
+	refused 1 'Read-only file system' snap 3 --index "$(raft_get g 3 applied)" --empty --no-compact
 	ctl 1 propose -g g -q after
 	until_true node_failed 3 || fail "node 3 goes on"
 	is "$(raft_get g 3 error)" 30 "errno of node 3"
