@@ -66,7 +66,7 @@ static bool is_lost(const struct raft_status *st)
  * A node that lacks commands will be a witness, also before it is told so.  One that has not come
  * to its reach yet may see the role of an earlier node with its id.
  */
-static bool is_witness(const struct raft_status *st)
+static bool counts_as_witness(const struct raft_status *st)
 {
 	u64 bare = READ_ONCE(st->bare);
 
@@ -157,7 +157,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		return;
 	if (is_out_of_room(st, &wal))
 		raft_snapshot_makes_room(p);
-	if (is_witness(st))
+	if (counts_as_witness(st))
 		here = wanted || READ_ONCE(p->policy.full);
 	else if (is_retained(now))
 		here = wanted || READ_ONCE(p->policy.full) ||
@@ -165,7 +165,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		       too_much(&wal, now->retain_bytes);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
-	wanted &= !is_witness(st) && !is_retained(now);
+	wanted &= !counts_as_witness(st) && !is_retained(now);
 	if (wanted == s->wanted)
 		return;
 	WRITE_ONCE(s->wanted, wanted);
@@ -183,7 +183,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 bool raft_snapshot_makes_room(struct raft_group_priv *p)
 {
 	if (!p->g->snapshots || is_lost(&p->st) ||
-	    !(is_witness(&p->st) || is_retained(&p->g->settings)) ||
+	    !(counts_as_witness(&p->st) || is_retained(&p->g->settings)) ||
 	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return false;
 	WRITE_ONCE(p->policy.full, p->st.first);
@@ -263,7 +263,7 @@ static void policy_work(struct work_struct *work)
 	}
 	full = xchg(&policy->full, 0);
 	raft_group_settings(g, &now);
-	if (is_witness(&g->pub.st))
+	if (counts_as_witness(&g->pub.st))
 		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
 	else if (is_retained(&now))
 		/* A cut since then has made the room: another would leave only a quarter. */

@@ -482,6 +482,7 @@ static void tell_reader(struct raft_link *link, u32 id)
  *
  * Votes, heartbeats and answers go before messages with entries: what is urgent must not wait
  * for what is long.  Any network may reorder messages, so the core bears it.
+ * An empty APPEND overtakes nothing here: no update has one after entries for the same peer.
  *
  * Parts of a snapshot are left out: their bytes are on a disk, see raft_net_send_chunk().
  */
