@@ -156,10 +156,11 @@ acked_there() {
 # patient NAME: nodes 1 to 3 hold no election though $leader is cut off for long.
 patient() {
 	local i
-	for i in 1 2 3; do
-		ctl $i set -g "$1" ElectionTimeout=300s ProposeTimeout=600s Heartbeat=500ms
+	# The leader comes last: its rare heartbeats would be too late for the others.
+	for i in $(others 3 "$leader") "$leader"; do
+		ctl "$i" set -g "$1" ElectionTimeout=300s ProposeTimeout=600s Heartbeat=500ms
 	done
-	# It has not been deposed meanwhile.
+	leader=$(raft_wait_leader "$1" 1 2 3)
 	ctl "$leader" read -g "$1" >/dev/null
 }
 

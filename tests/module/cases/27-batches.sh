@@ -84,9 +84,9 @@ t "a batch that the log has not enough room for" t_batch_full 1
 
 t_batch_unknown() {
 	cluster g 3
+	patient g
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
-	patient g
 	pull "$1"
 	probe "$1" late-batch g late 20 300
 	mend "$1"

@@ -720,7 +720,7 @@ queued() { [ "$(ns "$1" tc -s qdisc show dev stuck | sed -nE 's/.*backlog [^ ]+ 
 
 # A second network card has a link, and sends nothing.
 t_queue_stalls() {
-	RAFT_ET=5s cluster g 3 Heartbeat=1ms
+	RAFT_ET=5s cluster g 3 Heartbeat=100ms
 	followers
 	modprobe sch_tbf 2>/dev/null || :
 	ip -n "n$leader" -batch - <<-EOF
@@ -731,8 +731,10 @@ t_queue_stalls() {
 	EOF
 	ns "$leader" tc qdisc add dev stuck root tbf rate 8bit burst 1600 limit 32mb
 	ip -n "n$leader" route add "10.77.0.$third/32" dev stuck
-	# As many as fq_codel keeps.
+	# As many as fq_codel keeps. Such heartbeats leave a kernel with KASAN no time to commit.
+	ctl "$leader" set -g g Heartbeat=1ms
 	RAFT_PATIENCE=$((RAFT_PATIENCE + 30)) until_true queued "$leader" 10240 || fail "node $leader sends nothing any more"
+	ctl "$leader" set -g g Heartbeat=100ms
 	lines a 10 | propose g "$leader" -q
 	same_logs g "$leader" "$follower"
 	once 10 a
