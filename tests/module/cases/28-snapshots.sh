@@ -567,6 +567,9 @@ t_snap_retain_restart() {
 	raft_wait_leader g 1 >/dev/null
 	lines a 1000 | propose g 1 -q -J 8
 	until_true cut_down || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
+	# The no-op of the next start must not be the entry that makes a cut due.
+	cut_down 250 || lines a 20 | propose g 1 -q
+	until_true cut_down 250 || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	records 1 >"$TMP/before"
 	[ "$(grep -c ' a-' "$TMP/before")" -ge 100 ] || fail "$(grep -c ' a-' "$TMP/before") commands are kept"
 	raft_restart_all_of 1
@@ -577,8 +580,8 @@ t_snap_retain_restart() {
 	until_true cut_down || fail "the log begins at $(raft_get g 1 first) of $(raft_get g 1 last)"
 	is "$(records 1 | grep -c ' b-1000$')" 1 "the last command"
 }
-# Nothing more is to be cut: that is done at twice as many, and 64.
-cut_down() { [ $(($(raft_get g 1 last) - $(raft_get g 1 first))) -lt 264 ]; }
+# cut_down [N]: the log has N entries at most. It is cut above twice as many as stay, and 64.
+cut_down() { [ $(($(raft_get g 1 last) - $(raft_get g 1 first))) -lt "${1:-264}" ]; }
 # All that was applied is so again.
 raft_restart_all_of() {
 	local last

@@ -57,6 +57,9 @@ soak_order() {
 		END { exit bad > 0 }' >&2 || fail "a proposer's lines are not there once each, in order"
 }
 
+# All that the test is about has happened. A slow kernel needs more than SOAK seconds for it.
+soaked() { grep -qsx log "$TMP/seen" && [ -s "$TMP/killed" ] && grep -qs . "$TMP"/acked.*; }
+
 t_soak() {
 	local p i end jobs=() round=0
 	raft_conf g 3 -s 48M
@@ -71,7 +74,7 @@ t_soak() {
 		jobs+=($!)
 	done
 	end=$((SECONDS + SOAK))
-	while [ $SECONDS -lt $end ]; do
+	while [ $SECONDS -lt $end ] || { ! soaked && [ $SECONDS -lt $((end + RAFT_PATIENCE)) ]; }; do
 		sleep $((RANDOM % 3 + 1))
 		i=$((RANDOM % 3 + 1))
 		raft_down g $i
