@@ -446,49 +446,6 @@ static bool is_in_force(const struct sim *s, const struct raft_change *c)
 	return c->item[0].op == RAFT_OP_REMOVE ? !m : check_votes(m);
 }
 
-/* Ask again as long as the answer is "later". */
-static void must_succeed(struct fuzz *f, const struct raft_change *c,
-			 u32 target)
-{
-	struct sim *s = f->s;
-	u64 until = s->now + patience_of(s);
-	struct sim_prop *p = NULL;
-	struct sim_node *n;
-	char text[200];
-
-	for (; !s->failed[0] && s->now < until;
-	     sim_run(s, s->now + s->cfg.election_timeout)) {
-		n = any_member(f);
-		/* A removed node that lags may never see that it was removed. */
-		if (n && c && c->item[0].op == RAFT_OP_REMOVE &&
-		    c->item[0].m.id == n->id)
-			n = fuzz_leader(s);
-		if (!n)
-			continue;
-		p = c ? sim_change(s, n, NULL, c) :
-			sim_transfer(s, n, NULL, target);
-		await_decision(s, p);
-		if (p->outcome == SCN_COMMITTED || (c && is_in_force(s, c)))
-			return;
-		if (p->outcome == SCN_PENDING)
-			break;
-	}
-	if (!s->failed[0])
-		sim_fail(s, "liveness: %s: %d", p ?
-			 sim_ask_text(p, text, sizeof(text)) : "a request",
-			 p ? p->error : 0);
-}
-
-static void change(struct fuzz *f, enum raft_change_op op, u32 id)
-{
-	struct raft_change c = { .n = 1 };
-
-	c.item[0].op = op;
-	c.item[0].m.id = id;
-	c.item[0].m.addr[0] = (u8)id;
-	must_succeed(f, &c, 0);
-}
-
 /* How many voters there are, and how many of them are witnesses. */
 static u32 count_voters(const struct sim *s, u32 *witnesses)
 {
@@ -507,6 +464,72 @@ static bool is_witness(const struct sim *s, const struct sim_node *n)
 	return check_member(&s->conf, n->id)->flags & RAFT_MEMBER_WITNESS;
 }
 
+/* Do the committed members allow the change @c, or a transfer to @target? */
+static bool is_allowed(const struct sim *s, const struct raft_change *c, u32 target)
+{
+	const struct sim_node *n = s->by_id[c ? c->item[0].m.id : target];
+	u32 witnesses, voters = count_voters(s, &witnesses);
+
+	if (!c)
+		return votes(s, n) && !is_witness(s, n);
+	if (c->item[0].op == RAFT_OP_ADD_WITNESS)
+		return 2 * (witnesses + 1) <= voters + 1;
+	if (c->item[0].op == RAFT_OP_REMOVE)
+		return votes(s, n) && (is_witness(s, n) || 2 * witnesses < voters) && voters > 1;
+	return true;
+}
+
+/*
+ * Ask again as long as the answer is "later".  A node that is added again may still have an old
+ * request for another change.  That one can come first, and forbid this one.
+ */
+static bool must_succeed(struct fuzz *f, const struct raft_change *c,
+			 u32 target)
+{
+	struct sim *s = f->s;
+	u64 until = s->now + patience_of(s);
+	struct sim_prop *p = NULL;
+	struct sim_node *n;
+	char text[200];
+
+	for (; !s->failed[0] && s->now < until;
+	     sim_run(s, s->now + s->cfg.election_timeout)) {
+		if (c && p && is_in_force(s, c))
+			return true;
+		if (!is_allowed(s, c, target))
+			return false;
+		n = any_member(f);
+		/* A removed node that lags may never see that it was removed. */
+		if (n && c && c->item[0].op == RAFT_OP_REMOVE &&
+		    c->item[0].m.id == n->id)
+			n = fuzz_leader(s);
+		if (!n)
+			continue;
+		p = c ? sim_change(s, n, NULL, c) :
+			sim_transfer(s, n, NULL, target);
+		await_decision(s, p);
+		if (p->outcome == SCN_COMMITTED || (c && is_in_force(s, c)))
+			return true;
+		if (p->outcome == SCN_PENDING)
+			break;
+	}
+	if (!s->failed[0])
+		sim_fail(s, "liveness: %s: %d", p ?
+			 sim_ask_text(p, text, sizeof(text)) : "a request",
+			 p ? p->error : 0);
+	return false;
+}
+
+static bool change(struct fuzz *f, enum raft_change_op op, u32 id)
+{
+	struct raft_change c = { .n = 1 };
+
+	c.item[0].op = op;
+	c.item[0].m.id = id;
+	c.item[0].m.addr[0] = (u8)id;
+	return must_succeed(f, &c, 0);
+}
+
 /**
  * fuzz_must_add() - a node becomes a voter
  * @f: fuzzer
@@ -517,11 +540,9 @@ static bool is_witness(const struct sim *s, const struct sim_node *n)
  */
 void fuzz_must_add(struct fuzz *f, struct sim_node *n)
 {
-	u32 witnesses, voters = count_voters(f->s, &witnesses);
-
 	if (!fuzz_is_lean(n) || check_member(&f->s->conf, n->id))
 		change(f, RAFT_OP_ADD_VOTER, n->id);
-	else if (2 * (witnesses + 1) <= voters + 1)
+	else
 		change(f, RAFT_OP_ADD_WITNESS, n->id);
 }
 
@@ -537,16 +558,13 @@ void fuzz_must_add(struct fuzz *f, struct sim_node *n)
 struct sim_node *fuzz_must_remove(struct fuzz *f, u32 k)
 {
 	struct sim *s = f->s;
-	u32 i, witnesses, voters = count_voters(s, &witnesses);
 	struct sim_node *n;
+	u32 i;
 
 	for (i = 0; i < s->n_nodes; i++) {
 		n = s->nodes[(k + i) % s->n_nodes];
-		if (!votes(s, n) ||
-		    (!is_witness(s, n) && 2 * witnesses > voters - 1))
-			continue;
-		change(f, RAFT_OP_REMOVE, n->id);
-		return n;
+		if (change(f, RAFT_OP_REMOVE, n->id))
+			return n;
 	}
 	return NULL;
 }
@@ -572,16 +590,11 @@ static void must_change(struct fuzz *f)
 			 s->n_nodes);
 		return;
 	}
-	if (n < 2 || !fuzz_must_remove(f, k))
+	if (!fuzz_must_remove(f, k))
 		return;
-	for (i = 0; i < s->n_nodes && !s->failed[0]; i++) {
-		struct sim_node *to = s->nodes[(k + 1 + i) % s->n_nodes];
-
-		if (!votes(s, to) || is_witness(s, to))
-			continue;
-		must_succeed(f, NULL, to->id);
-		break;
-	}
+	for (i = 0; i < s->n_nodes; i++)
+		if (must_succeed(f, NULL, s->nodes[(k + 1 + i) % s->n_nodes]->id))
+			break;
 }
 
 static u32 minority(const struct sim *s)
