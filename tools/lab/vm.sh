@@ -112,6 +112,18 @@ pidfile=${pidfile:-$ctl/pid}
 [ -z "$tty" ] || ENVS=("TERM=${TERM:-linux}" ${ENVS[@]+"${ENVS[@]}"})
 command_file "$ctl" "$script" "$@"
 
+# Each open of a file of the host is a dialogue with QEMU, even if its pages are cached. That
+# doubles the cost of starting a program. So guest-init copies the common ones into memory.
+common_programs() {
+	local programs
+	mapfile -t programs < <(type -P awk bash cat cmp cut diff dmesg dmsetup grep head insmod ip \
+		losetup mkdir nsenter pkill rm sed seq sleep sort tac tail timeout tr wc xargs yes \
+		"$LAB"/../../build/{raftctl,module-probe})
+	printf '%s\n' "${programs[@]}" /etc/ld.so.cache
+	ldd "${programs[@]}" 2>/dev/null | sed -nE 's|^\s[^/]*(/.*) \(0x.*|\1|p' | sort -u
+}
+common_programs >"$ctl/common"
+
 share() { # share TAG DIR RO: a directory of the host, for the guest to mount as TAG
 	dev+=(-fsdev "local,id=$1,path=${2//,/,,},security_model=none,readonly=$3,multidevs=remap"
 		-device "virtio-9p-pci,fsdev=$1,mount_tag=$1")
