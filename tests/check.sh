@@ -8,7 +8,7 @@
 # after ok are optional. A step that exits non-zero without a "not ok" line counts as
 # one failure; one that prints no line at all too. Output goes to build/check/STEP.log.
 #
-# Many steps keep one processor busy, or wait. So some run beside others, one after the other.
+# Many steps keep one processor busy, or wait. So a queue of steps runs beside the others.
 set -u
 top=$(cd "$(dirname "$0")/.." && pwd)
 cd "$top" || exit 2
@@ -50,11 +50,11 @@ run() {
 	mv "$out/$1.ending" "$out/$1.end"
 }
 
-# report NAME PID: when it has ended, which PID runs; until then a line now and then, so that
-# nobody wonders.
+# report NAME PID...: the result of a step that one of these processes runs. Until it has ended,
+# a line now and then shows that it lives.
 report() {
 	local name=$1 log=$out/$1.log rc seconds n=0 p f s
-	while kill -0 "$2" 2>/dev/null && [ ! -e "$out/$name.end" ]; do
+	while kill -0 "${@:2}" 2>/dev/null && [ ! -e "$out/$name.end" ]; do
 		sleep 0.2
 		n=$((n + 1))
 		[ $((n % 150)) -ne 0 ] ||
@@ -89,27 +89,32 @@ step() {
 	report "$1" $!
 }
 
-# beside NAME CMD...: after the others that were named so, beside the steps that follow aside.
-queue=()
+# beside NAME CMD...: a step for the queue.
+queue=() lanes=()
 beside() {
 	wanted "$1" || return 0
-	rm -f "$out/$1.end"
+	rm -rf "$out/$1.end" "$out/$1.taken"
 	printf '== %-12s %s, beside the next\n' "$1" "${*:2}"
 	queue+=("$*")
 }
+
+# aside: one more lane takes steps from the queue, one at a time.
 aside() {
 	local words
 	for words in ${queue[@]+"${queue[@]}"}; do
 		kill -0 $$ 2>/dev/null || exit		# nobody waits any more
+		mkdir "$out/${words%% *}.taken" 2>/dev/null || continue
 		# shellcheck disable=SC2086
 		run $words
 	done &
-	lane=$!
+	lanes+=($!)
 }
-# together: until the last of them has ended.
+
+# together: returns when the queue is done. A second lane helps, so that no processor is idle.
 together() {
 	local words
-	for words in ${queue[@]+"${queue[@]}"}; do report "${words%% *}" $lane; done
+	aside
+	for words in ${queue[@]+"${queue[@]}"}; do report "${words%% *}" "${lanes[@]}"; done
 	queue=()
 }
 

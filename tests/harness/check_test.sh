@@ -21,6 +21,12 @@ steps 'echo "ok - $1"; [ "$1" != histories ]'
 rejects "check.sh: one that ends badly, beside others" 'histories exited with 1' check module-vm histories
 steps 'echo "ok - $1"; [ "$1" != unit ] || kill -KILL $PPID'
 rejects "check.sh: one that is killed with its shell" 'unit exited with killed' check unit
+# The first step of the queue waits for the last, which only a second lane can start.
+steps 'mkdir "$1" || exit
+for _ in {1..600}; do [ -e histories ] || [ "$1" != module_cases ] || sleep 0.1; done
+[ "$1" = module_cases ] && [ ! -e histories ] || echo "ok - $1"'
+accepts "check.sh: two lanes share the queue" check module-cases logwrites histories
+says '^3 passed, 0 failed, 0 skipped'
 
 tap() { tests/scenario-tap.sh "$@" <"$tmp/lines"; }
 printf 'ok %s.scn\n' a b c >"$tmp/lines"
