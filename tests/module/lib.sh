@@ -29,6 +29,7 @@ lacking() {
 	[ "$LAB_GUEST" != "$1" ] || skip "no $2 here"
 	fail "no $2"
 }
+has_kasan() { [[ $(uname -r) == *-raftdbg ]]; }
 # hooks I: the file for the fault hooks of node I of group g.
 hooks() {
 	local file

@@ -305,7 +305,7 @@ in_memory() { "$TOP/tests/module/key_in_memory.py" "$TMP/key.a"; }
 t_keys_wiped() {
 	[ "$LAB_GUEST" = um ] || lacking vm "way to read all memory"
 	# Its first report would also switch lockdep off for all later tests.
-	[[ $(uname -r) != *-raftdbg ]] || skip "KASAN forbids reading freed memory"
+	! has_kasan || skip "KASAN forbids reading freed memory"
 	keys_conf
 	keys_up a
 	lines wiped 5 | propose g 1 -q
