@@ -8,20 +8,24 @@
  * Nodes get newer terms, other time-outs and new boots at any moment.  The hard state says
  * how long a promise can be, and a boot keeps one of that length.  Who tells a follower to
  * campaign has no lease any more in its term, for that campaign ends promises, however
- * late it comes.  Claim: while a leader has a lease nobody else is elected.
+ * late it comes.  That campaign is for the next term only: a later one could depose a leader that
+ * knows nothing of it.  Claim: while a leader has a lease nobody else is elected.
  *
  * Left out: logs, changes of members; clocks that differ, of which a lease takes off a
  * part; heartbeats that need no answer.  Messages take no time but where a premise is left
  * out: one that does makes a lease shorter, and a promise end later.
  *
  * holds: -DT=2 -DD=2
- * long: -DT=3 -DD=3
+ * holds: -DT=3 -DD=1
+ * long: -DT=3 -DD=2
+ * long: -DT=2 -DD=3	with three terms too, the states need more than 8 GB
  * fails: -DT=2 -DD=2 -DNOTERM	a newer term ends a promise
  * fails: -DT=2 -DD=2 -DNOSELF	a node promises nothing for itself
  * fails: -DT=2 -DD=2 -DNOSET	a shorter time-out ends a promise
  * fails: -DT=2 -DD=2 -DNODISK	a boot promises what its own time-out is
  * fails: -DT=2 -DD=2 -DNOSTART	a lease begins when the answer comes
  * fails: -DT=2 -DD=2 -DNOEND	who told a follower to campaign has a lease again
+ * fails: -DT=3 -DD=1 -DNONEXT	a campaign that the leader wants skips a term
  */
 #define N 3
 #define BIT(x) (1 << (x))
@@ -71,9 +75,14 @@ inline check() {
 	:: d_step { n[i].term < t && !n[i].leads && NOT_LOYAL(i) -> \
 		printf("%d campaigns in term %d\n", i, t); \
 		raise(i, t); n[i].vote = 1; n[i].asks = 1 } \
-	:: d_step { n[i].term < t && !n[i].leads && campaigns[n[i].term] & BIT(i) -> \
+	:: d_step { FOLLOWS(t) && !n[i].leads && campaigns[n[i].term] & BIT(i) -> \
 		printf("%d campaigns in term %d, as the leader wants\n", i, t); \
 		raise(i, t); n[i].vote = 1; n[i].asks = 1; n[i].wanted = 1 }
+#ifdef NONEXT
+#define FOLLOWS(t) (n[i].term < t)
+#else
+#define FOLLOWS(t) (n[i].term + 1 == t)
+#endif
 #ifdef NOSELF
 #define NOT_LOYAL(i) true
 #else
@@ -127,7 +136,10 @@ end:	do
 #endif
 	WITH(0) WITH(1) WITH(2)
 	ARRIVE(0) ARRIVE(1) ARRIVE(2)
-	SET(1) SET(2)
+	SET(1)
+#if D > 1
+	SET(2)
+#endif
 #if D > 2
 	SET(3)
 #endif

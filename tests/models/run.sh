@@ -45,7 +45,7 @@ one() {
 	{
 		echo "$verdict - ${model%.pml} $kind: ${3//$'\t'/ } # $(awk '/states, stored/ { print $1 }' log) states, $((SECONDS - t)) s"
 		if [ "$verdict" != ok ]; then
-			head -n 40 log
+			awk '!/^Depth=/ && n++ < 40' log
 			[ ! -e "$model.trail" ] || spin -t "${words[@]}" "$model" | head -n 100
 		fi
 	} >out
