@@ -44,7 +44,8 @@ clients_start() { # clients_start NODES MODEL [OPTION...]
 	local n=$1 model=$2
 	shift 2
 	HISTORY=$LAB_OUT/$model-$n.history
-	"$RAFT_TOOLS/history" -n "$n" -s "$SEED" "$@" "$model" "$HISTORY" 2>"$TMP/clients" &
+	# They never rest. On one slow processor they would leave the nemesis no time.
+	nice -n 19 "$RAFT_TOOLS/history" -n "$n" -s "$SEED" "$@" "$model" "$HISTORY" 2>"$TMP/clients" &
 	CLIENTS=$!
 	until_true test -s "$HISTORY" || fail "no clients"
 }
@@ -155,10 +156,11 @@ worked() {
 }
 
 # order WORD...: to the leader, or any node; with a limit, for it may be lost.
+order_limit=4
 order() { tried order order_now "$@"; }
 order_now() {
 	leading
-	timeout -s KILL 4 nsenter "--net=/run/netns/n$((leader ? leader : 1))" \
+	timeout -s KILL "$order_limit" nsenter "--net=/run/netns/n$((leader ? leader : 1))" \
 		"$RAFT_TOOLS/raftctl" "$@" -g g >/dev/null 2>>"$TMP/orders"
 }
 
@@ -316,7 +318,7 @@ be_voter() {
 
 # All nodes run, hear each other, and have a vote.
 heal() {
-	local i
+	local i order_limit=$((RAFT_PATIENCE / 4))
 	note heal
 	for i in $nodes_all; do up "$i"; done
 	for i in $nodes_all; do
