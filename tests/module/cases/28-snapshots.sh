@@ -127,10 +127,11 @@ t_snap_sparse() {
 	printf begin | dd of="$TMP/sparse" conv=notrunc status=none
 	printf middle | dd of="$TMP/sparse" bs=1M seek=1500 conv=notrunc status=none
 	is "$(snap 1 --file "$TMP/sparse" --index "$at")" "$at" "index"
-	is "$(saved 1 | cksum)" "$(cksum <"$TMP/sparse")" "checksum"
+	saved 1 | cmp - "$TMP/sparse" || fail "the snapshot differs"
 	[ "$(du -k "$RAFT_DIR/g.1.snap.0" | cut -f1)" -lt 10240 ] || fail "the file is not sparse: $(du -k "$RAFT_DIR"/g.1.snap.*)"
 }
-long "a sparse snapshot of 3 GiB stays sparse" t_snap_sparse
+# QEMU needs minutes to move so many bytes.
+TEST_LIMIT=$((4 * TEST_LIMIT)) long "a sparse snapshot of 3 GiB stays sparse" t_snap_sparse
 
 # state_of I [FROM]: what the state machine of this test holds at node I: all its commands.
 state_of() {
@@ -726,10 +727,12 @@ t_snap_witness() {
 	leader=$(raft_wait_leader g 1 2 3)
 	refused 1 'is a witness' snap 3 --empty
 	for full in 1 2; do ctl $full set -g g RetainEntries=20; done
-	for full in 1 2 3; do
-		lines "w$full" 1000 | propose g "$leader" -q -J 8
-	done
-	until_true at_least 3 snapshot 1 || fail "the witness has no snapshot: log_room $(raft_get g 3 log_room) of $(raft_get g 3 log_size)"
+	# Each write takes a block, so timing decides how many commands fill the log.
+	fill_witness() {
+		lines w 1000 | propose g "$leader" -q -J 8 || fail "a proposal"
+		at_least 3 snapshot 1
+	}
+	until_true fill_witness || fail "the witness has no snapshot: log_room $(raft_get g 3 log_room) of $(raft_get g 3 log_size)"
 	until_true at_least 3 first 100
 	# Its snapshot has no state, and must not look like an empty one.
 	refused 1 'is a witness' snap 3 --save -
