@@ -204,6 +204,8 @@ cleanup() {
 	done
 	for ns in $(ip netns list | awk '{ print $1 }'); do ip netns del "$ns"; done
 	raft_unload || return
+	# A recording that was killed leaves one.
+	rmdir /sys/kernel/tracing/instances/* 2>/dev/null
 	awk '$2 ~ "^/mnt/t" { print $2 }' /proc/mounts | tac | xargs -r -n 1 umount -l
 	dmsetup remove_all -f >/dev/null 2>&1
 	losetup -D 2>/dev/null

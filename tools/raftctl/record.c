@@ -381,10 +381,20 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 	node_put(r, raft_clock_ns() / 1000, n);
 }
 
+/* The kernel stops tracing and frees the buffer when this file is closed: also after SIGKILL. */
+static int buffer_hold(const char *dir)
+{
+	char path[96];
+
+	file_put(dir, "options/disable_on_free", "1");
+	snprintf(path, sizeof(path), "%s/free_buffer", dir);
+	return open(path, O_WRONLY | O_CLOEXEC);
+}
+
 static int trace(struct recording *r, const struct ctl_snapshot *snap, uint64_t time)
 {
 	char dir[64], path[96];
-	int fd, ret;
+	int fd, held, ret;
 
 	snprintf(dir, sizeof(dir), TRACING "/instances/raftctl-%d", getpid());
 	if (mkdir(dir, 0700)) {
@@ -392,6 +402,7 @@ static int trace(struct recording *r, const struct ctl_snapshot *snap, uint64_t 
 			 "; is tracefs mounted there?" : "");
 		return CTL_FAILED;
 	}
+	held = buffer_hold(dir);
 	snprintf(path, sizeof(path), "%s/trace_pipe", dir);
 	ret = file_put(dir, "trace_clock", "mono") ?: file_put(dir, "buffer_size_kb", "4096") ?:
 	      file_put(dir, "events/raft/enable", "1");
@@ -406,6 +417,8 @@ static int trace(struct recording *r, const struct ctl_snapshot *snap, uint64_t 
 	if (ret)
 		ctl_warn("%s: %s", path, strerror(-ret));
 	file_put(dir, "events/raft/enable", "0");
+	if (held >= 0)
+		close(held);
 	if (rmdir(dir))
 		ctl_warn("%s stays: %s", dir, strerror(errno));
 	return ret ? CTL_FAILED : CTL_OK;

@@ -19,3 +19,17 @@ t_record() {
 	[ -z "$(ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
 }
 t "record has all nodes of this kernel, and leaves tracefs as it was" t_record
+
+t_record_killed() {
+	local pid dir
+	cluster g 1 -s 1M
+	(exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
+	pid=$!
+	dir=/sys/kernel/tracing/instances/raftctl-$pid
+	until_true grep -qs 'node 1 is leader' "$TMP/run.html" || fail "nothing is recorded"
+	kill -KILL $pid
+	wait $pid || :
+	is "$(cat "$dir/tracing_on")" 0 "tracing_on"
+	[ "$(cat "$dir/buffer_size_kb")" -lt 100 ] || fail "$(cat "$dir/buffer_size_kb") KiB stay"
+}
+t "a recording that is killed traces no more, and frees its buffer" t_record_killed 1
