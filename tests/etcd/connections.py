@@ -83,6 +83,9 @@ def refusals(client: Client) -> None:
     status, answer = client.request("/v3/kv/put", {"key": b64("large"), "value": b64("x" * 1048576)})
     ok((status, answer["code"]) == (400, 3), "a value that is too large for the log")
     ok(client.put("large", "x" * 1040000)["header"]["revision"] != "", "one that just fits")
+    key = {"key": b64("both")}
+    status, answer = client.request("/v3/kv/txn", {"success": [{"request_range": key, "request_put": key}]})
+    ok(status == 400 and "more than one request" in answer["error"], "an operation that reads and writes")
     ok(client.request("/v3/cluster/member/add")[0] == 501, "what raftctl does")
 
 

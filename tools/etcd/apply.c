@@ -19,6 +19,7 @@ const struct failure value_provided = { "etcdserver: value is provided", 3 };
 const struct failure lease_provided = { "etcdserver: lease is provided", 3 };
 const struct failure too_many_ops = { "etcdserver: too many operations in txn request", 3 };
 const struct failure duplicate_key = { "etcdserver: duplicate key given in txn request", 3 };
+const struct failure two_requests = { "an operation has more than one request", 3 };
 const struct failure too_large = { "etcdserver: request is too large", 3 };
 const struct failure compacted = {
 	"etcdserver: mvcc: required revision has been compacted", 11

@@ -26,7 +26,7 @@ struct failure {
 
 extern const struct failure no_key, key_not_found, value_provided, lease_provided, too_many_ops,
 	duplicate_key, too_large, compacted, future_revision, no_lease, lease_exists, ttl_too_large,
-	no_space, no_leader, timed_out;
+	no_space, no_leader, timed_out, two_requests;
 
 TAILQ_HEAD(key_list, key);
 LIST_HEAD(lease_keys, key);

@@ -88,6 +88,9 @@ static const struct failure *op_valid(const struct op *op, struct list *writes, 
 {
 	const struct failure *f = &key_not_found;	/* etcd says so of an empty operation */
 
+	/* The later passes rely on that. */
+	if (!!op->range + !!op->put + !!op->delete + !!op->txn > 1)
+		return &two_requests;
 	if (op->range)
 		return range_valid(op->range);
 	if (op->put) {
