@@ -473,7 +473,7 @@ static bool is_allowed(const struct sim *s, const struct raft_change *c, u32 tar
 	if (!c)
 		return votes(s, n) && !is_witness(s, n);
 	if (c->item[0].op == RAFT_OP_ADD_WITNESS)
-		return 2 * (witnesses + 1) <= voters + 1;
+		return check_member(&s->conf, n->id) || 2 * (witnesses + 1) <= voters + 1;
 	if (c->item[0].op == RAFT_OP_REMOVE)
 		return votes(s, n) && (is_witness(s, n) || 2 * witnesses < voters) && voters > 1;
 	return true;
