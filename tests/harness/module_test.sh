@@ -11,15 +11,15 @@ cd "$(dirname "$0")/../.." || exit 2
 TOP=$PWD TMP=$tmp/t LAB_GUEST=um RAFT_TOOLS=/none RAFT_KO=/none RAFT_PATIENCE=1
 export TOP TMP LAB_GUEST RAFT_TOOLS RAFT_KO RAFT_PATIENCE
 mkdir "$TMP"
-chosen=''		# no test of the files runs
-for file in tests/module/lib.sh tests/module/cases/*.sh; do
+for file in tests/module/{lib,shared}.sh tests/module/cases/*.sh; do
 	# shellcheck disable=SC1090
 	. "$file"
+	only=(none)	# no test of the files runs
 done
 set +e
 
-# run.sh reads all files into one shell, so the later function would take the place of the other.
-twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,service}.sh tests/module/cases/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
+# A later function takes the place of the other, and a test is called by its name alone.
+twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/module/cases/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
 accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
 # --- What is there ------------------------------------------------------------
@@ -60,7 +60,8 @@ t_of() {
 	prepare() { :; }
 	cleanup() { :; }
 	klog_mark() { echo "$*" >>"$tmp/klog"; }
-	unset chosen
+	only=()
+	rm -f "$TMP/missing"
 	count=0 LOG=$tmp/log LAB_EXPECT=/dev/null
 	t "a test" "$1" >"$tmp/tap"
 	cat "$tmp/tap"
@@ -70,6 +71,8 @@ t_crash() { echo 'raftctl[12]: segfault at 0 ip 0' >>"$tmp/klog"; }
 t_well() { :; }
 accepts "t: a test that works" t_of t_well
 rejects "t: a program of it crashed" 'a program crashed' t_of t_crash
+t_missing() { no_such_function 2>/dev/null || :; }
+rejects "t: it calls a function that is not there" 'no_such_function: command not found' t_of t_missing
 t_gone() { hooks 1; }
 rejects "t: the node whose fault hooks are wanted is gone" 'debugfs has no node 1' t_of t_gone
 t_lacks() { lacking vm "failing allocation"; }

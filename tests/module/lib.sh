@@ -241,8 +241,6 @@ run_limited() {
 # t NAME FUNC [NODES]: one TAP line; there are so many namespaces, default 3.
 t() {
 	local name=$1 nodes=${3:-3} rc t0=$SECONDS
-	# Set by run.sh: empty in a file that CASES does not name.
-	[ -n "${chosen-all}" ] || return 0
 	[ ${#only[@]} = 0 ] || [[ " ${only[*]} " == *" $2 "* ]] || return 0
 	count=$((count + 1))
 	klog_mark "raft-test $count begins: $name"
@@ -260,6 +258,7 @@ t() {
 		{ echo "a program crashed:"; head -n 5 "$LOG.s"; } >>"$LOG"
 		rc=1
 	fi
+	[ ! -e "$TMP/missing" ] || { cat "$TMP/missing" >>"$LOG"; rc=1; }
 	# raftctl has an exit code 4 of its own, which set -e may hand on.
 	[ $rc != 4 ] || [ -e "$TMP/skip" ] || rc=1
 	case $rc in

@@ -9,10 +9,10 @@ TEST_LIMIT=1200
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
-chosen=''		# no test of these files runs, but example is needed
+only=(none)		# no test of this file runs, but example is needed
 # shellcheck source=tests/module/cases/29-guide.sh
 . "$TOP/tests/module/cases/29-guide.sh"
-unset chosen
+only=()
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"

@@ -12,16 +12,19 @@ export TOP TMP
 [ "$LAB_GUEST" != um ] || RAFT_ET=${RAFT_ET:-300ms}
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/shared.sh
+. "$TOP/tests/module/shared.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 only=("$@")
+# Each file has a shell of its own. All of them in one make it ten times as large, and that
+# doubles the cost of each fork under User-mode Linux.
 for cases in "$TOP"/tests/module/cases/*.sh; do
-	# All are read: they use each other's functions.
-	chosen=''
-	if [[ ${cases##*/} =~ ^(${CASES:-.*}) && ! ${cases##*/} =~ ^(${CASES_BUT:-/}) ]]; then chosen=1; fi
+	[[ ${cases##*/} =~ ^(${CASES:-.*}) && ! ${cases##*/} =~ ^(${CASES_BUT:-/}) ]] || continue
 	# shellcheck disable=SC1090
-	. "$cases"
+	(. "$cases"; echo "$count $failed" >"$LOG.count") || fail "${cases##*/} ended early"
+	read -r count failed <"$LOG.count"
 done
 echo "1..$count"
 [ $failed = 0 ] && [ $count -gt 0 ]

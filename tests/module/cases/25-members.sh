@@ -4,28 +4,6 @@
 # 25-members.sh - a group that changes while it runs: nodes come and go, the leadership is
 # handed over, settings are others; and reads that see all that was acknowledged.
 
-# blank NAME I [PORT [HOST]]: node I, in no configuration, listens and waits to be joined.
-blank() {
-	local name=$1 i=$2 port=${3:-7000} host=${4:-10.77.0.$2}
-	mkdir -p "$RAFT_DIR/n$i"
-	cat >"$RAFT_DIR/n$i/$name.conf" <<-CONF
-		[Group]
-		Node = $i
-		Listen = $host:$port
-		Log = $RAFT_DIR/%g.%n.log
-		LogSize = 8M
-		ElectionTimeout = $RAFT_ET
-	CONF
-	ctl "$i" up "$RAFT_DIR/n$i/$name.conf" 2>"$TMP/up.err" || fail "$(cat "$TMP/up.err")"
-}
-
-member() { local i=$1 verb=$2; shift 2; ctl "$i" member "$verb" -g g "$@"; }
-where() { echo "$1=10.77.0.$1:7000"; }
-
-# shows I FIELD VALUE: until it does.
-shows_now() { [ "$(raft_get g "$1" "$2" 2>/dev/null)" = "$3" ]; }
-shows() { until_true shows_now "$@" || fail "node $1: $2 is $(raft_get g "$1" "$2"), not $3"; }
-
 # peers I LIST: the directories of sysfs at node I, in time.
 peers_now() { [ "$(lab_in "$1" ls /sys/class/raft/g/peers | sort -n | xargs)" = "$2" ]; }
 peers() { until_true peers_now "$@" || fail "peers of node $1: $(lab_in "$1" ls /sys/class/raft/g/peers)"; }

@@ -4,12 +4,6 @@
 # 26-pressure.sh - more is proposed than can be committed: what is taken is bounded, who
 # wants to wait waits, and each proposer's commands keep their order.
 
-pull() { local i; for i; do ip -n labbr link set "v$i" down; done; }
-mend() { local i; for i; do ip -n labbr link set "v$i" up; done; }
-
-# Without the dots that make them long.
-short_log() { same_logs "$@"; sed -i 's/\.*$//' "$TMP/log"; }
-
 # pressure I CUT...: fills node I up while CUT are cut off; what waits goes on afterwards.
 pressure() {
 	local i=$1 k pids=() last

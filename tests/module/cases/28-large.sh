@@ -4,24 +4,6 @@
 # 28-large.sh - commands of a megabyte: whole at every node, whatever the network does, and
 # in datagrams that fit into it.
 
-large() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-large" "$@"; }
-LARGE=1048576
-
-# all_there SIZE [PREFIX COUNT]...: at each node, each once, bytes as they were made.
-all_there() {
-	local size=$1 i
-	shift
-	: >"$TMP/want"
-	while [ $# != 0 ]; do lines "$1" "$2" >>"$TMP/want"; shift 2; done
-	sort -o "$TMP/want" "$TMP/want"
-	raft_level g 1 2 3
-	for i in 1 2 3; do
-		large $i list g >"$TMP/have.$i" || fail "node $i: cannot be read"
-		cmp "$TMP/have.1" "$TMP/have.$i" || fail "nodes 1 and $i differ"
-		sed "s/ $size\$//" "$TMP/have.$i" | sort | diff "$TMP/want" - >&2 || fail "node $i has not what was proposed"
-	done
-}
-
 # wires CONDITION...: what netem does to what each node sends.
 wires() {
 	local i
@@ -84,15 +66,6 @@ t_large_heartbeat() {
 	is "$(raft_get g "$leader" term) $(raft_get g "$leader" role)" "$term leader" "term and role after 50 of $LARGE bytes"
 }
 t "50 commands of $LARGE bytes depose no leader" t_large_heartbeat
-
-set_mtu() {
-	local i
-	for i in 1 2 3; do
-		ip -n labbr link set "v$i" mtu "$1"
-		ns $i ip link set eth0 mtu "$1"
-	done
-	ip -n labbr link set br0 mtu "$1"
-}
 
 # large_mtu MTU [-6]
 large_mtu() {

@@ -4,15 +4,10 @@
 # 28-snapshots.sh - snapshots that a state machine hands to the kernel: taken, opened, read
 # as a record, gone on from after a restart.
 
-# snap I ARGS...: raftctl snapshot at node I.
-snap() { local i=$1; shift; ctl "$i" snapshot g "$@"; }
 # saved I: the current snapshot's bytes at node I.
 saved() { snap "$1" --save - 2>"$TMP/saved"; }
 # records I [FROM]: what a reader from FROM gets, "INDEX snapshot" or "INDEX COMMAND".
 records() { ctl "$1" tail -g g --no-follow --long --from "${2:-1}" | awk -F'\t' '{ print $1, $3 == "snapshot" ? $3 : $4 }'; }
-
-# at_least I FIELD N: the number in a field of node I.
-at_least() { [ "$(raft_get g "$1" "$2")" -ge "$3" ]; }
 
 t_snap_take() {
 	local at
@@ -300,7 +295,6 @@ rot() {
 }
 # Both copies of the head; the image; the state machine's bytes.
 HEAD='100 2148' IMAGE=4200 STATE=200000
-is_damaged() { [ "$(raft_get g "$1" snapshot_damaged)" = yes ]; }
 is_mended() { ! is_damaged "$1"; }
 
 # Found by who reads and after a start; nobody else has one here.

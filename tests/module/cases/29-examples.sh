@@ -1,20 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# shellcheck disable=SC2154 # $leader is set by cluster
+# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
 # 29-examples.sh - the programs in examples/ do what Documentation/state-machine.rst says.
-
-# counter_at I: the program under test runs at node I; its process is ${counters[I]}.
-counters=()
-counter_at() {
-	nsenter "--net=/run/netns/n$1" "${program[@]}" ${file:+"$TMP/total.$1"} 2>"$TMP/counter.$1" &
-	counters[$1]=$!
-}
-# total I COMMAND: the result at node I.
-total() { ctl "$1" propose --result -- "$2"; }
-
-has_snapshot() { [ "$(raft_get demo "$1" snapshot)" -gt "$2" ]; }
-# ones N: so many commands, each of which adds 1.
-ones() { yes 1 | head -n "$1" | propose demo "$leader" -q --batch 8; }
 
 counter() {
 	local i lags

@@ -4,29 +4,10 @@
 # 29-window.sh - logs that are longer than their memory (Memory in raft.conf): what has
 # left it is read from the disk, for members that lag, for readers, at a restart.
 
-WINDOW=64K			# Memory of the nodes
 WINDOW_N=${WINDOW_N:-6000}	# commands; the lines of window_text
 
-# Commands of some length, each one another: 1 KiB and more.
-window_text() { seq -f "%.0f $1 $(printf '%01020d' 0)" "$2"; }
-# window_cluster N: a group g of N nodes with little memory.
-window_cluster() { cluster g "$1" -s 32M "Memory=$WINDOW" "MaxUncommitted=64K" "SnapshotAt=100"; }
-# window_fill I PREFIX N: commands at node I, in order.
-window_fill() { window_text "$2" "$3" | propose g "$1" -q; }
-# window_read I [FROM]: all commands at node I, read by one reader.
-window_read() { ctl "$1" tail -g g --no-follow --from "${2:-1}"; }
-# window_is I PREFIX N: a reader from the first index gets these commands in order.
-window_is() {
-	window_read "$1" >"$TMP/read"
-	window_text "$2" "$3" | cmp -s - "$TMP/read" || {
-		window_text "$2" "$3" | diff - "$TMP/read" | cut -c 1-60 | head -n 6 >&2
-		fail "node $1: a reader from index 1 gets $(wc -l <"$TMP/read") lines, not these $3"
-	}
-}
 # window_small I: node I's figure is what its setting says, but for what is on its way.
 window_small() { [ "$(raft_get g "$1" memory_used)" -le $((64 * 1024 + 128 * 1024)) ]; }
-# window_moved I: most of the log has left.
-window_moved() { [ "$(raft_get g "$1" window)" -gt $(($(raft_get g "$1" last) * 9 / 10)) ]; }
 # window_slab: KiB of unreclaimable slab of this machine, after a rest.
 window_slab() { sleep 1; awk '/^SUnreclaim:/ { print $2 }' /proc/meminfo; }
 

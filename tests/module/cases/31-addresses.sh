@@ -3,8 +3,6 @@
 # shellcheck disable=SC2154 # $leader is set by cluster
 # 31-addresses.sh - where datagrams come from, and sockets that cannot be had at once.
 
-klog_gets() { until_true klog_has "$1" || fail "the kernel log has nothing of /$1/"; }
-
 # Each node has a temporary address beside its own, which the kernel prefers for programs.
 t_temporary() {
 	local i

@@ -18,10 +18,6 @@ t_foreign_log() {
 }
 t "a log of another node or group" t_foreign_log
 
-# The byte where a text first stands in a file.
-offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
-spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
-
 # Without any hard state nobody knows where the log begins: 61-faults.sh has the rest.
 t_damaged() {
 	local log=$RAFT_DIR/g.2.log

@@ -4,19 +4,6 @@
 # 60-disk.sh - real disks, and disks that fail: a node that cannot write says so and stops;
 # the others go on.
 
-# The disk of this boot, in parts by device mapper: disk NAME OFFSET_MIB SIZE_MIB.
-the_disk() {
-	local d
-	for d in /dev/vda /dev/ubda; do [ ! -b $d ] || { echo $d; return; }; done
-	fail "no disk"
-}
-part() {
-	local dev
-	dev=$(the_disk)
-	modprobe dm_mod 2>/dev/null || :
-	echo "0 $(($3 * 2048)) linear $dev $(($2 * 2048))" | dmsetup create "$1"
-	dd if=/dev/zero of="/dev/mapper/$1" bs=1M count="$3" status=none oflag=direct
-}
 # From now on every write, or every access, of a part fails.
 break_part() {
 	dmsetup suspend --noflush --nolockfs "$1"
@@ -40,8 +27,6 @@ t_blockdev() {
 	once 50 blk
 }
 t "logs on block devices" t_blockdev
-
-node_failed() { [ "$(raft_get g "$1" failed)" = disk ]; }
 
 disk_fails() {
 	local victim=$1 rest
@@ -119,8 +104,6 @@ t_dm_back() {
 }
 t "a disk that failed is mended: the node comes back" t_dm_back
 
-# node_lost I: it says that its log is gone. Not before it heard somebody.
-node_lost() { ctl "$1" status g | grep -q '^  LOST'; }
 node_let_in() { ctl "$1" status g >"$TMP/page" && ! grep -qE '^  (LOST|NEW)' "$TMP/page"; }
 
 t_lost_log() {
@@ -151,21 +134,6 @@ t_lost_log() {
 	once 20 third
 }
 t "a log is deleted: its node neither votes nor confirms before it is let in" t_lost_log
-
-# later SECONDS: by the clock of this machine.
-later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
-
-# boot_behind: only node 3 runs, without its log, as a boot that the others will take for an old one.
-boot_behind() {
-	cluster g 3
-	echo first | propose g 3 -q
-	same_logs g 1 2 3
-	raft_down g 3 2
-	ctl 1 down g --no-transfer
-	rm "$RAFT_DIR/g.3.log"
-	later -1000
-	raft_up g 3
-}
 
 t_boot_ends() {
 	local pid

@@ -3,12 +3,6 @@
 # shellcheck disable=SC2154 # $leader is set by cluster
 # 70-raftctl.sh - what only the tool does: lists of groups, lines, exit codes, benchmarks.
 
-# json CMD...: it works, and prints lines of JSON. Without CMD stdin is to have some.
-json() {
-	"${@:-cat}" >"$TMP/json"
-	python3 -c 'import json, sys; lines = [json.loads(l) for l in sys.stdin]; assert lines, "nothing was printed"' <"$TMP/json"
-}
-
 t_lists() {
 	cluster g 3
 	raft_conf h 3 -p 7001

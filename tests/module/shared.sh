@@ -1,0 +1,163 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2034 # the cases set and use these variables
+# shared.sh - functions that several files of cases/ need. No such file sees another one.
+
+# A call of another file's function must fail its test, even after a ! or before a ||.
+command_not_found_handle() {
+	echo "$1: command not found" | tee -a "$TMP/missing" >&2
+	return 127
+}
+
+# --- Nodes of the group g --------------------------------------------------
+
+# shows I FIELD VALUE: until it does.
+shows_now() { [ "$(raft_get g "$1" "$2" 2>/dev/null)" = "$3" ]; }
+shows() { until_true shows_now "$@" || fail "node $1: $2 is $(raft_get g "$1" "$2"), not $3"; }
+# at_least I FIELD N: the number in a field of node I.
+at_least() { [ "$(raft_get g "$1" "$2")" -ge "$3" ]; }
+node_failed() { [ "$(raft_get g "$1" failed)" = disk ]; }
+# node_lost I: it says that its log is gone. Not before it heard somebody.
+node_lost() { ctl "$1" status g | grep -q '^  LOST'; }
+is_damaged() { [ "$(raft_get g "$1" snapshot_damaged)" = yes ]; }
+# snap I ARGS...: raftctl snapshot at node I.
+snap() { local i=$1; shift; ctl "$i" snapshot g "$@"; }
+klog_gets() { until_true klog_has "$1" || fail "the kernel log has nothing of /$1/"; }
+
+# json CMD...: it works, and prints lines of JSON. Without CMD stdin is to have some.
+json() {
+	"${@:-cat}" >"$TMP/json"
+	python3 -c 'import json, sys; lines = [json.loads(l) for l in sys.stdin]; assert lines, "nothing was printed"' <"$TMP/json"
+}
+
+# Without the dots that make them long.
+short_log() { same_logs "$@"; sed -i 's/\.*$//' "$TMP/log"; }
+
+# --- Members ---------------------------------------------------------------
+
+# blank NAME I [PORT [HOST]]: node I, in no configuration, listens and waits to be joined.
+blank() {
+	local name=$1 i=$2 port=${3:-7000} host=${4:-10.77.0.$2}
+	mkdir -p "$RAFT_DIR/n$i"
+	cat >"$RAFT_DIR/n$i/$name.conf" <<-CONF
+		[Group]
+		Node = $i
+		Listen = $host:$port
+		Log = $RAFT_DIR/%g.%n.log
+		LogSize = 8M
+		ElectionTimeout = $RAFT_ET
+	CONF
+	ctl "$i" up "$RAFT_DIR/n$i/$name.conf" 2>"$TMP/up.err" || fail "$(cat "$TMP/up.err")"
+}
+
+member() { local i=$1 verb=$2; shift 2; ctl "$i" member "$verb" -g g "$@"; }
+where() { echo "$1=10.77.0.$1:7000"; }
+
+# --- Links -----------------------------------------------------------------
+
+pull() { local i; for i; do ip -n labbr link set "v$i" down; done; }
+mend() { local i; for i; do ip -n labbr link set "v$i" up; done; }
+
+set_mtu() {
+	local i
+	for i in 1 2 3; do
+		ip -n labbr link set "v$i" mtu "$1"
+		ns $i ip link set eth0 mtu "$1"
+	done
+	ip -n labbr link set br0 mtu "$1"
+}
+
+# --- Large commands --------------------------------------------------------
+
+LARGE=1048576
+large() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-large" "$@"; }
+
+# all_there SIZE [PREFIX COUNT]...: at each node, each once, bytes as they were made.
+all_there() {
+	local size=$1 i
+	shift
+	: >"$TMP/want"
+	while [ $# != 0 ]; do lines "$1" "$2" >>"$TMP/want"; shift 2; done
+	sort -o "$TMP/want" "$TMP/want"
+	raft_level g 1 2 3
+	for i in 1 2 3; do
+		large $i list g >"$TMP/have.$i" || fail "node $i: cannot be read"
+		cmp "$TMP/have.1" "$TMP/have.$i" || fail "nodes 1 and $i differ"
+		sed "s/ $size\$//" "$TMP/have.$i" | sort | diff "$TMP/want" - >&2 || fail "node $i has not what was proposed"
+	done
+}
+
+# --- Logs that are longer than their memory --------------------------------
+
+WINDOW=64K			# Memory of the nodes
+# Commands of some length, each one another: 1 KiB and more.
+window_text() { seq -f "%.0f $1 $(printf '%01020d' 0)" "$2"; }
+# window_cluster N: a group g of N nodes with little memory.
+window_cluster() { cluster g "$1" -s 32M "Memory=$WINDOW" "MaxUncommitted=64K" "SnapshotAt=100"; }
+# window_fill I PREFIX N: commands at node I, in order.
+window_fill() { window_text "$2" "$3" | propose g "$1" -q; }
+# window_read I [FROM]: all commands at node I, read by one reader.
+window_read() { ctl "$1" tail -g g --no-follow --from "${2:-1}"; }
+
+# window_is I PREFIX N: a reader from the first index gets these commands in order.
+window_is() {
+	window_read "$1" >"$TMP/read"
+	window_text "$2" "$3" | cmp -s - "$TMP/read" || {
+		window_text "$2" "$3" | diff - "$TMP/read" | cut -c 1-60 | head -n 6 >&2
+		fail "node $1: a reader from index 1 gets $(wc -l <"$TMP/read") lines, not these $3"
+	}
+}
+
+# window_moved I: most of the log has left.
+window_moved() { [ "$(raft_get g "$1" window)" -gt $(($(raft_get g "$1" last) * 9 / 10)) ]; }
+
+# --- Disks and clocks ------------------------------------------------------
+
+the_disk() {
+	local d
+	for d in /dev/vda /dev/ubda; do [ ! -b $d ] || { echo $d; return; }; done
+	fail "no disk"
+}
+
+# part NAME OFFSET_MIB SIZE_MIB: a part of the disk of this boot, by device mapper.
+part() {
+	local dev
+	dev=$(the_disk)
+	modprobe dm_mod 2>/dev/null || :
+	echo "0 $(($3 * 2048)) linear $dev $(($2 * 2048))" | dmsetup create "$1"
+	dd if=/dev/zero of="/dev/mapper/$1" bs=1M count="$3" status=none oflag=direct
+}
+
+# The byte where a text first stands in a file.
+offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
+spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
+# later SECONDS: by the clock of this machine.
+later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
+
+# boot_behind: only node 3 runs, without its log, as a boot that the others will take for an old one.
+boot_behind() {
+	cluster g 3
+	echo first | propose g 3 -q
+	same_logs g 1 2 3
+	raft_down g 3 2
+	ctl 1 down g --no-transfer
+	rm "$RAFT_DIR/g.3.log"
+	later -1000
+	raft_up g 3
+}
+
+# --- The programs in examples/ ---------------------------------------------
+
+counters=()
+
+# counter_at I: the program under test runs at node I; its process is ${counters[I]}.
+counter_at() {
+	nsenter "--net=/run/netns/n$1" "${program[@]}" ${file:+"$TMP/total.$1"} 2>"$TMP/counter.$1" &
+	counters[$1]=$!
+}
+
+# total I COMMAND: the result at node I.
+total() { ctl "$1" propose --result -- "$2"; }
+has_snapshot() { [ "$(raft_get demo "$1" snapshot)" -gt "$2" ]; }
+# ones N: so many commands, each of which adds 1.
+ones() { yes 1 | head -n "$1" | propose demo "$leader" -q --batch 8; }
