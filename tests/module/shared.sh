@@ -131,6 +131,13 @@ part() {
 # The byte where a text first stands in a file.
 offset_in() { grep -abo -m 1 -- "$1" "$2" | head -n 1 | cut -d: -f1; }
 spoil() { printf '\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
+
+# noted I LOG: a hard state says that all entries of node I are durable. So its log is at rest.
+noted() {
+	"$RAFT_TOOLS/raftdump" "$2" >"$TMP/noted" 2>&1 || :
+	grep -q " durable $(raft_get g "$1" last)\$" "$TMP/noted"
+}
+
 # later SECONDS: by the clock of this machine.
 later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
 

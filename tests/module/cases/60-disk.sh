@@ -165,6 +165,8 @@ t_emergency_remount() {
 	ctl 3 up "$RAFT_DIR/g.conf" --node 3 --log /mnt/tsmall/log 2>&1
 	lines before 10 | propose g 1 -q
 	same_logs g 1 2 3
+	# The note would meet the remount first, and stop the node before its snapshot.
+	until_true noted 3 /mnt/tsmall/log || fail "the end of the log is not noted"
 	echo u >/proc/sysrq-trigger
 	until_true klog_has 'Emergency Remount complete' || fail "no remount"
 	refused 1 'Read-only file system' snap 3 --index "$(raft_get g 3 applied)" --empty --no-compact

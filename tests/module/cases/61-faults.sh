@@ -557,7 +557,7 @@ t_decay_last() {
 	lines kept 30 | propose g 1 -q
 	same_logs g 1 2 3
 	followers
-	sleep 3
+	until_true noted "$follower" "$RAFT_DIR/g.$follower.log" || fail "the end of the log is not noted"
 	inject "$follower" crash
 	raft_down g "$follower"
 	decayed "$follower" kept-30
