@@ -182,7 +182,7 @@ fails() { ! "$@" >/dev/null; }
 models() { tests/models/run.sh ${1:+--long}; }
 
 fuzz() {
-	local seeds=12000
+	local seeds=6000
 	[ "${1:-}" != long ] || seeds=240000
 	make -s build/raft-sim
 	ok "fuzz: an old request forbids the change that must succeed" \
@@ -196,8 +196,9 @@ formats() {
 	make -s fuzzers
 	for f in build/fuzz/*_fuzz; do
 		until="-seed=1 -runs=200000"
-		[[ ! $f =~ (disk|etcd)_fuzz$ ]] || until="-seed=1 -runs=40000"
-		[[ ! $f =~ grpc_fuzz$ ]] || until="-seed=1 -runs=10000"
+		[[ ! $f =~ etcd_fuzz$ ]] || until="-seed=1 -runs=40000"
+		[[ ! $f =~ disk_fuzz$ ]] || until="-seed=1 -runs=15000"
+		[[ ! $f =~ grpc_fuzz$ ]] || until="-seed=1 -runs=3000"
 		if [ "${1:-}" = long ]; then until=-max_total_time=600; else rm -rf "$f.work"; fi
 		seeds=tools/fuzz/corpus/$(basename "$f" _fuzz)
 		mkdir -p "$f.work"

@@ -42,7 +42,7 @@ t_twelve() {
 	done
 	is "$(ctl 2 dump | grep -c ^group)" 12 "groups on node 2"
 }
-t "twelve groups on one endpoint" t_twelve
+long "twelve groups on one endpoint" t_twelve
 
 # The same name, id, addresses and port once more, on another bridge.
 t_twins() {

@@ -39,7 +39,7 @@ t_second_group() {
 	is "$(other_group 1 2)" 0x0000000000000000 "the group that node 2 speaks of instead"
 	if klog_has 'speaks of another group'; then fail "a second group is taken for a mistake"; fi
 }
-t "a member with a second group is no mistake" t_second_group
+long "a member with a second group is no mistake" t_second_group
 
 # Their logs are smaller than the leader's, which has room for all.
 followers_full() { [ "$(ctl 1 status g | grep -c '^  FULL     the log of node [23]:')" = 2 ]; }

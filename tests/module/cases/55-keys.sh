@@ -117,7 +117,7 @@ t_keys_change() {
 	acked_there 's[0-9]*' "$TMP/acked"
 	for k in 1 2 3; do is "$(raft_get g "$k" keys)" "$(first_key "$leader")" "keys of node $k"; done
 }
-t "a key is switched on and changed under load, and no leader is lost" t_keys_change
+long "a key is switched on and changed under load, and no leader is lost" t_keys_change
 
 # The leader ends in the middle of each step, when only one of the others has taken it.
 t_keys_change_leader() {

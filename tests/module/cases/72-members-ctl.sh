@@ -193,7 +193,7 @@ t_ctl_given_up() {
 	"$RAFT_TOOLS/raftdump" "$RAFT_DIR/g.2.log" >"$TMP/dump"
 	grep -q 'config at .*; node 4 did not catch up$' "$TMP/dump" || fail "$(grep config "$TMP/dump")"
 }
-t "a new node that is not there is given up" t_ctl_given_up 4
+long "a new node that is not there is given up" t_ctl_given_up 4
 
 t_ctl_address() {
 	cluster g 3
