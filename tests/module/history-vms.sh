@@ -69,11 +69,13 @@ boot() {
 OPTIONS=()		# of history.c
 MODEL=register
 
+# They never rest. On one slow processor they would leave no time for troubles.
 clients() { # clients NODE...
 	local i
 	for i; do
 		run=$((run + 1))
-		ask "$i" "($top/build/history -g demo -i $i -r $run -s $SEED -j -C /mnt/out/clock ${OPTIONS[*]} $MODEL /mnt/out/history 2>/mnt/out/clients.err; echo \$? >/mnt/out/clients.rc) >/dev/null 2>&1 & sleep 0.2; pgrep -x history >/run/clients"
+		ask "$i" "(nice -n 10 $top/build/history -g demo -i $i -r $run -s $SEED -j -C /mnt/out/clock ${OPTIONS[*]} $MODEL /mnt/out/history 2>/mnt/out/clients.err & echo \$! >/run/clients; rc=0; wait \$! || rc=\$?; echo \$rc >/mnt/out/clients.rc) >/dev/null 2>&1 &"
+		ask "$i" "until_true test -s /mnt/out/history"
 	done
 }
 

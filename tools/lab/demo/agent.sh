@@ -73,10 +73,12 @@ lines_of() { ctl "$1" tail -g demo --no-follow --raw | wc -l; }
 
 prepare "$@" || { echo "$?" >"$q/failed"; exit 1; }
 touch "$q/ready"
+# It waits on a silent pipe: starting sleep so often would keep an emulated processor busy.
+exec {silent}<> <(:)
 while :; do
 	for cmd in "$q"/*.cmd; do
 		[ -e "$cmd" ] || continue
 		mv "$cmd" "${cmd%.cmd}.run" && answer "${cmd%.cmd}" &
 	done
-	sleep 0.05
+	read -r -t 0.05 -u "$silent" || :
 done
