@@ -24,7 +24,7 @@ static struct entry {
 	char *data;
 	size_t len;
 } *entries;
-static uint64_t last, told, term = 1;
+static uint64_t last, told, term = 1, told_term;
 static int wake;
 static bool barrier_asked;
 
@@ -69,6 +69,8 @@ static void snapshot_pass(void)
 
 bool log_turn(void)
 {
+	/* Only a term that the daemon knows ends. Else a batch could be void each time. */
+	bool known = told_term == term;
 	uint64_t count;
 
 	if (read(wake, &count, sizeof(count)) < 0)
@@ -79,8 +81,11 @@ bool log_turn(void)
 
 		user->record(&r, told);
 		free(e->data);
-		if (!(told % TERM_LASTS))
+		told_term = term;
+		if (known && !(told % TERM_LASTS)) {
 			term++;
+			known = false;
+		}
 		if (!(told % SNAPSHOT_EVERY))
 			snapshot_pass();
 	}
