@@ -38,14 +38,14 @@ def head(body: str, *headers: str, path: str = "/v3/kv/put") -> str:
     return "\r\n".join(lines) + "\r\n\r\n" + body
 
 
-def say(*parts: str, count: int = 1) -> str:
-    """What comes back on one connection, up to so many answers or its end."""
+def say(*parts: str, count: int = 1, end: str = "}}") -> str:
+    """What comes back on one connection, until `end` has come `count` times or the connection ends."""
     with socket.create_connection(("127.0.0.1", PORT), timeout=20) as s:
         for part in parts:
             s.sendall(part.encode("latin-1"))
             time.sleep(0.05)
         data = b""
-        while data.count(b"}}") < count:
+        while data.count(end.encode()) < count:
             more = s.recv(65536)
             if not more:
                 break
@@ -112,6 +112,10 @@ def streams(client: Client) -> None:
 
 PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 SETTINGS = "\0\0\0\4\0\0\0\0\0"
+# Stream 1 is cancelled.
+RESET = "\0\0\4\3\0\0\0\0\1\0\0\0\x08"
+# Stream 3 is POST / by http, without a content type: index 3, 6, 4 and 1 of HPACK's table.
+NO_TYPE = "\0\0\6\1\5\0\0\0\3\x83\x86\x84\1\1a"
 
 
 def grpc_calls(client: GrpcClient) -> None:
@@ -166,13 +170,14 @@ def grpc_refusals() -> None:
     ok(say(PREFACE[:10], PREFACE[10:], SETTINGS + "\0\0\4\6\0\0\0\0\0ping", count=9) != "",
        "HTTP/2: a connection ends after a ping of the wrong size")
     ok(say(PREFACE + "hello, this is no frame" * 10, count=9) != "", "HTTP/2: ... and after what is no frame")
-    # POST / by http, without a content type: index 3, 6, 4 and 1 of HPACK's table.
-    with socket.create_connection(("127.0.0.1", PORT), timeout=20) as s:
-        s.sendall((PREFACE + SETTINGS + "\0\0\6\1\5\0\0\0\1\x83\x86\x84\1\1a").encode("latin-1"))
-        data = b""
-        while b"415" not in data and (more := s.recv(1000)):
-            data += more
-        ok(b"415" in data, "HTTP/2: a request without the type of gRPC is refused")
+    ok("415" in say(PREFACE + SETTINGS + NO_TYPE, end="415"), "HTTP/2: a request without the type of gRPC is refused")
+
+
+def grpc_resets() -> None:
+    """A call that ends early takes no other call with it."""
+    for what, parts in (("", [RESET]), (", in pieces", [RESET[:4], RESET[4:10], RESET[10:]])):
+        ok("415" in say(PREFACE + SETTINGS, *parts, NO_TYPE, end="415"),
+           f"HTTP/2: a connection outlives the reset of a stream that never began{what}")
 
 
 def nested(client: Client) -> None:
@@ -225,6 +230,7 @@ def main() -> int:
             grpc_watches(by_grpc)
             by_grpc.close()
             grpc_refusals()
+            grpc_resets()
             refusals(client)
             streams(client)
             nested(client)

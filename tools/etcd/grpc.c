@@ -19,6 +19,9 @@
 #include "daemon.h"
 
 #define PREFIX		5		/* whether it is compressed, and four bytes of length */
+#define FRAME_HEAD	9		/* of HTTP/2: length in three bytes, type, flags, stream */
+#define FRAME_MAX	16384		/* after the head: the default of HTTP/2 */
+#define RESET_SIZE	4
 #define FLUSH_ENOUGH	262144
 #define STREAMS_MAX	10000
 #define WINDOW_STREAM	1048576
@@ -122,6 +125,14 @@ static void grpc_end(struct stream *s, const struct failure *f)
 }
 
 /* --- Requests ------------------------------------------------------------- */
+
+static uint32_t number_at(const char *bytes)
+{
+	uint32_t number;
+
+	memcpy(&number, bytes, sizeof(number));
+	return __builtin_bswap32(number);
+}
 
 static int grpc_opened(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
@@ -228,8 +239,7 @@ static bool message_take(struct stream *s)
 
 	if (s->ended || buffer_len(&s->in) < PREFIX)
 		return false;
-	memcpy(&len, in + 1, sizeof(len));
-	len = __builtin_bswap32(len);
+	len = number_at(in + 1);
 	if (len > MESSAGE_MAX) {
 		f.code = STATUS_EXHAUSTED;
 		f.text = arena_print(&s->memory,
@@ -343,15 +353,54 @@ static nghttp2_session *session_new(struct client *c)
 	return session;
 }
 
+/* The bytes of the first frame, or 0 until it is whole.  nghttp2 refuses one that is too large. */
+static size_t frame_size(struct bytes in)
+{
+	size_t len;
+
+	if (in.len < FRAME_HEAD)
+		return 0;
+	len = number_at(in.data) >> 8;
+	if (len > FRAME_MAX)
+		return in.len;
+	return in.len < FRAME_HEAD + len ? 0 : FRAME_HEAD + len;
+}
+
+/*
+ * gRPC's C library may reset a stream that it has not begun, if the call ends very early.  HTTP/2
+ * forbids that, and nghttp2 would end the connection with all of its watches.  etcd ignores it.
+ */
+static bool resets_idle_stream(nghttp2_session *session, const char *frame)
+{
+	int32_t id = number_at(frame + 5) & INT32_MAX;
+
+	return number_at(frame) == (RESET_SIZE << 8 | NGHTTP2_RST_STREAM) &&
+	       id > nghttp2_session_get_last_proc_stream_id(session);
+}
+
+static void session_give(struct client *c, size_t len)
+{
+	const char *in = buffer_bytes(&c->in).data;
+
+	if (nghttp2_session_mem_recv(c->session, (const uint8_t *)in, len) < 0)
+		c->is_gone = true;
+	buffer_take(&c->in, len);
+}
+
 static void grpc_receive(struct client *c)
 {
-	struct bytes in = buffer_bytes(&c->in);
+	size_t len;
 
-	if (!c->session)
+	if (!c->session) {
 		c->session = session_new(c);
-	if (in.len && nghttp2_session_mem_recv(c->session, (const uint8_t *)in.data, in.len) < 0)
-		c->is_gone = true;
-	buffer_take(&c->in, in.len);
+		session_give(c, NGHTTP2_CLIENT_MAGIC_LEN);
+	}
+	while (!c->is_gone && (len = frame_size(buffer_bytes(&c->in)))) {
+		if (resets_idle_stream(c->session, buffer_bytes(&c->in).data))
+			buffer_take(&c->in, len);
+		else
+			session_give(c, len);
+	}
 }
 
 static bool grpc_flush(struct client *c)
