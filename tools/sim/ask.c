@@ -12,13 +12,9 @@
 static struct sim_prop *ask_new(struct sim *s, struct sim_node *n,
 				const char *name, enum sim_kind kind)
 {
-	struct sim_prop *p = sim_alloc(sizeof(*p));
+	struct sim_prop *p = sim_prop_new(s, n, kind);
 
-	p->node = n->id;
 	p->name = name;
-	p->kind = kind;
-	*s->props_tail = p;
-	s->props_tail = &p->next;
 	return p;
 }
 
@@ -75,6 +71,8 @@ struct sim_prop *sim_change(struct sim *s, struct sim_node *n, const char *name,
 
 	p->change = sim_alloc(sizeof(*change));
 	*p->change = *change;
+	n->changes = sim_grow(n->changes, (n->n_changes + 1) * sizeof(p));
+	n->changes[n->n_changes++] = p;
 	return ask(s, n, p);
 }
 

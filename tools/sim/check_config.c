@@ -283,16 +283,23 @@ static bool may_be_given_up(const struct raft_change *c)
 			     op == RAFT_OP_ADD_WITNESS);
 }
 
+static struct sim_prop *change_of(const struct sim *s, const struct raft_entry *e)
+{
+	const struct sim_node *n = e->origin <= SIM_MAX_ID ? s->by_id[e->origin] : NULL;
+	u32 i;
+
+	for (i = 0; n && i < n->n_changes; i++)
+		if (n->changes[i]->incarnation == e->incarnation &&
+		    n->changes[i]->serial == e->serial)
+			return n->changes[i];
+	return NULL;
+}
+
 /* The change that asked for a committed configuration must not have failed. */
 static void remember_change(struct sim *s, struct sim_node *n, u64 index)
 {
-	const struct raft_entry *e = sim_entry(n, index);
-	struct sim_prop *p;
+	struct sim_prop *p = change_of(s, sim_entry(n, index));
 
-	for (p = s->props; p; p = p->next)
-		if (p->kind == SIM_CHANGE && p->node == e->origin &&
-		    p->incarnation == e->incarnation && p->serial == e->serial)
-			break;
 	if (!p)
 		return;
 	if (p->outcome == SCN_FAILED && !may_be_given_up(p->change))

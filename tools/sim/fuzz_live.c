@@ -43,7 +43,7 @@ void fuzz_end_faults(struct fuzz *f)
 	s->cuts = f->full;
 	for (i = 0; i < FUZZ_HOLDS; i++)
 		if (f->holds[i])
-			f->holds[i]->ended = true;
+			sim_hold_end(s, f->holds[i]);
 	for (i = 0; i < s->n_nodes; i++) {
 		if (!f->full)
 			s->nodes[i]->disk.room = U64_MAX;
@@ -380,14 +380,16 @@ static void nothing_forgotten(struct sim *s)
 {
 	const struct sim_prop *p;
 	char text[200];
+	u32 id;
 
-	for (p = s->props; p && !s->failed[0]; p = p->next) {
-		if (p->outcome != SCN_PENDING ||
-		    !belongs(s, s->by_id[p->node]))
+	for (id = 1; id <= SIM_MAX_ID; id++) {
+		if (!s->by_id[id] || !belongs(s, s->by_id[id]))
 			continue;
-		sim_fail(s, "liveness: '%s' of node %u is forgotten",
-			 p->kind == SIM_COMMAND ? p->payload->text :
-			 sim_ask_text(p, text, sizeof(text)), p->node);
+		for (p = s->by_id[id]->asked; p; p = p->earlier)
+			if (p->outcome == SCN_PENDING)
+				sim_fail(s, "liveness: '%s' of node %u is forgotten",
+					 p->kind == SIM_COMMAND ? p->payload->text :
+					 sim_ask_text(p, text, sizeof(text)), id);
 	}
 }
 

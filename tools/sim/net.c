@@ -111,7 +111,7 @@ static void fly(struct sim *s, struct sim_msg *msg, bool may_reorder)
 
 static bool matches(const struct sim_rule *rule, const struct raft_msg *m)
 {
-	return !rule->ended && (!rule->limited || rule->left) &&
+	return (!rule->limited || rule->left) &&
 	       (!rule->msg || rule->msg == m->type) &&
 	       (!rule->from || rule->from == m->from) &&
 	       (!rule->to || rule->to == m->to);
@@ -264,6 +264,13 @@ struct sim_rule *sim_rule_add(struct sim *s, const char *name, u8 msg, u32 from,
 	return rule;
 }
 
+static struct sim_rule *named(struct sim_rule *rule, const char *name)
+{
+	while (rule && (!rule->name || strcmp(rule->name, name)))
+		rule = rule->next;
+	return rule;
+}
+
 /**
  * sim_rule_find() - the latest hold of that name
  * @s: simulation
@@ -273,12 +280,7 @@ struct sim_rule *sim_rule_add(struct sim *s, const char *name, u8 msg, u32 from,
  */
 struct sim_rule *sim_rule_find(struct sim *s, const char *name)
 {
-	struct sim_rule *rule, *found = NULL;
-
-	for (rule = s->net.rules; rule; rule = rule->next)
-		if (rule->name && !strcmp(rule->name, name))
-			found = rule;
-	return found;
+	return named(s->net.rules, name) ?: named(s->net.ended, name);
 }
 
 /**
@@ -297,13 +299,32 @@ void sim_replay(struct sim *s, struct sim_rule *rule)
 }
 
 /**
+ * sim_hold_end() - a hold takes no more messages
+ * @s: simulation
+ * @rule: the hold, which may have ended before; keeps its messages for sim_replay()
+ */
+void sim_hold_end(struct sim *s, struct sim_rule *rule)
+{
+	struct sim_rule **at = &s->net.rules;
+
+	if (rule->ended)
+		return;
+	while (*at != rule)
+		at = &(*at)->next;
+	*at = rule->next;
+	rule->ended = true;
+	rule->next = s->net.ended;
+	s->net.ended = rule;
+}
+
+/**
  * sim_release() - end a hold and deliver its messages
  * @s: simulation
  * @rule: the hold; keeps the messages for sim_replay()
  */
 void sim_release(struct sim *s, struct sim_rule *rule)
 {
-	rule->ended = true;
+	sim_hold_end(s, rule);
 	sim_replay(s, rule);
 }
 
@@ -339,19 +360,26 @@ void sim_heal(struct sim *s)
 	}
 }
 
+static void rules_free(struct sim_rule *rule)
+{
+	struct sim_rule *next;
+
+	for (; rule; rule = next) {
+		next = rule->next;
+		rule_free(rule);
+	}
+}
+
 /**
  * sim_net_free() - end of the world for messages
  * @s: simulation
  */
 void sim_net_free(struct sim *s)
 {
-	struct sim_rule *rule;
 	u32 i;
 
 	for (i = 1; i <= SIM_MAX_ID; i++)
 		sim_datagram_forget(s, i);
-	while ((rule = s->net.rules)) {
-		s->net.rules = rule->next;
-		rule_free(rule);
-	}
+	rules_free(s->net.rules);
+	rules_free(s->net.ended);
 }

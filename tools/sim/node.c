@@ -96,7 +96,7 @@ static void stop_itself(struct sim *s, struct sim_node *n, const char *why)
 	n->failed = true;
 	n->why = why;
 	n->deadline = U64_MAX;
-	sim_prop_lost(s, n);
+	sim_prop_lost(n);
 	sim_trace(s, "node %u stops itself: %s", n->id, why);
 	if (s->fuzz && n->st.failed != RAFT_FAIL_DISK)
 		sim_fail(s, "node %u failed for no fault of its disk: %s",
@@ -733,7 +733,7 @@ void sim_crash(struct sim *s, struct sim_node *n)
 		return;
 	drop_inbox(n);
 	sim_datagram_forget(s, n->id);
-	sim_prop_lost(s, n);
+	sim_prop_lost(n);
 	raft_destroy(n->r, sim_chunk_put);
 	sim_disk_crash(s, n, 0);
 	n->stopped_at = s->now;

@@ -26,6 +26,28 @@ u64 sim_hash(u64 a, u64 b)
 }
 
 /**
+ * sim_hash_bytes() - name a content
+ * @bytes: the content
+ * @len: its size
+ *
+ * No word waits for the one before it.  That matters, because snapshots of a long life are large.
+ *
+ * Return: a number that differs, for all purposes here, for different contents.
+ */
+u64 sim_hash_bytes(const void *bytes, u64 len)
+{
+	u64 word, sum = 0, i;
+
+	for (i = 0; i + sizeof(word) <= len; i += sizeof(word)) {
+		memcpy(&word, (const u8 *)bytes + i, sizeof(word));
+		sum += sim_hash(i, word);
+	}
+	word = 0;
+	memcpy(&word, (const u8 *)bytes + i, len - i);
+	return sim_hash(sim_hash(len, sum), word);
+}
+
+/**
  * sim_payload_new() - make a command
  * @text: the command
  * @size: bytes, at least those of @text
@@ -67,17 +89,9 @@ struct sim_payload *sim_payload_config(void)
  */
 u64 sim_payload_id(struct sim_payload *p)
 {
-	u64 word, id = 0;
-	u32 i;
-
-	if (p->id)
-		return p->id;
-	for (i = 0; i < RAFT_CONFIG_BYTES; i += sizeof(word)) {
-		memcpy(&word, p->text + i, sizeof(word));
-		id = sim_hash(id, word);
-	}
-	p->id = id;
-	return id;
+	if (!p->id)
+		p->id = sim_hash_bytes(p->text, RAFT_CONFIG_BYTES);
+	return p->id;
 }
 
 /**

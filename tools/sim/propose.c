@@ -13,16 +13,34 @@
 /* More proposals at once are only a load, and no operations of clients. */
 #define CLIENTS_AT_ONCE	5
 
-static struct sim_prop *prop_new(struct sim *s, struct sim_node *n,
-				 const char *text, u64 size)
+/**
+ * sim_prop_new() - begin a request
+ * @s: simulation
+ * @n: node that is asked
+ * @kind: of the request
+ *
+ * Return: the request, pending.  It lives as long as the simulation.
+ */
+struct sim_prop *sim_prop_new(struct sim *s, struct sim_node *n, enum sim_kind kind)
 {
 	struct sim_prop *p = sim_alloc(sizeof(*p));
 
 	p->node = n->id;
-	/* Two commands with the same text are different commands. */
-	p->payload = sim_payload_new(text, size, sim_hash(~0ULL, s->order++));
+	p->kind = kind;
+	p->earlier = n->asked;
+	n->asked = p;
 	*s->props_tail = p;
 	s->props_tail = &p->next;
+	return p;
+}
+
+static struct sim_prop *prop_new(struct sim *s, struct sim_node *n,
+				 const char *text, u64 size)
+{
+	struct sim_prop *p = sim_prop_new(s, n, SIM_COMMAND);
+
+	/* Two commands with the same text are different commands. */
+	p->payload = sim_payload_new(text, size, sim_hash(~0ULL, s->order++));
 	return p;
 }
 
@@ -343,22 +361,20 @@ void sim_prop_forgotten(struct sim *s, struct sim_node *n, u64 incarnation)
 
 /**
  * sim_prop_lost() - a node has crashed or failed, and forgets its callers
- * @s: simulation
  * @n: node
  *
  * A read or transfer without an answer did not happen.
  */
-void sim_prop_lost(struct sim *s, struct sim_node *n)
+void sim_prop_lost(struct sim_node *n)
 {
-	struct sim_prop *p = s->undecided ? s->undecided : s->props;
+	struct sim_prop *p;
 
-	while (p && p->outcome != SCN_PENDING && p->next)
-		p = p->next;
-	for (s->undecided = p; p; p = p->next)
-		if (p->node == n->id && p->outcome == SCN_PENDING)
+	for (p = n->asked; p; p = p->earlier)
+		if (p->outcome == SCN_PENDING)
 			p->outcome = p->kind == SIM_READ ||
 				     p->kind == SIM_TRANSFER ?
 				     SCN_FAILED : SCN_UNKNOWN;
+	n->asked = NULL;
 	n->n_own = 0;
 	n->waiting = NULL;
 	sim_ask_lost(n);
@@ -397,5 +413,4 @@ void sim_prop_forget(struct sim *s)
 		free(p);
 	}
 	s->props_tail = &s->props;
-	s->undecided = NULL;
 }

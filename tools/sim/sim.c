@@ -188,6 +188,7 @@ void sim_free(struct sim *s)
 		free(n->log.conf);
 		free(n->lost);
 		free(n->own);
+		free(n->changes);
 		free(n->list);
 		machine_free(&n->machine);
 		free(n->table);

@@ -168,6 +168,7 @@ enum sim_kind {
 /* Something that was asked of a node, and what became of it. */
 struct sim_prop {
 	struct sim_prop *next;	/* all of the simulation */
+	struct sim_prop *earlier;	/* of the same node, see sim_node.asked */
 	const char *name;	/* as NAME, or NULL */
 	enum sim_kind kind;
 	struct sim_payload *payload;	/* command */
@@ -225,6 +226,7 @@ struct sim_node {
 	struct sim_item *inbox;
 	struct sim_item **inbox_tail;
 	u32 inbox_msgs;
+	struct sim_prop *asked;	/* all since it last stopped, the newest first */
 	struct sim_prop **own;	/* by serial - 1 */
 	u64 n_own;
 	u64 cap_own;
@@ -235,6 +237,8 @@ struct sim_node {
 	struct sim_prop *change;	/* under way */
 	struct sim_prop *abort;		/* of a change, under way */
 	struct sim_prop *transfer;	/* under way */
+	struct sim_prop **changes;	/* of all its boots */
+	u32 n_changes;
 	u64 n_asked;		/* changes and transfers taken in this boot */
 	u64 applied;		/* last index seen applied in this boot */
 	struct sim_applied *list;	/* what was applied */
@@ -303,7 +307,8 @@ struct sim_net {
 	u32 reorder;
 	u64 delay_min;
 	u64 delay_max;
-	struct sim_rule *rules;
+	struct sim_rule *rules;	/* in force, the oldest first */
+	struct sim_rule *ended;	/* holds, the last to end first */
 	bool datagrams;		/* these are lost and late, not messages */
 	bool sealed;		/* and the group has a key */
 	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
@@ -399,7 +404,6 @@ struct sim {
 	u32 stalls;		/* disks that hang, to skip the search */
 	struct sim_prop *props;
 	struct sim_prop **props_tail;
-	struct sim_prop *undecided;	/* none before this one is pending */
 	struct check *check;
 	struct check_apply *applied;
 	struct history *history;	/* NULL: nobody keeps one */
@@ -486,9 +490,10 @@ void sim_prop_applied(struct sim *s, struct sim_node *n, u64 index,
 void sim_prop_repeated(struct sim *s, struct sim_node *n, u64 first,
 		       const struct raft_entry *e);
 void sim_prop_forgotten(struct sim *s, struct sim_node *n, u64 incarnation);
-void sim_prop_lost(struct sim *s, struct sim_node *n);
+void sim_prop_lost(struct sim_node *n);
 void sim_prop_installed(struct sim *s, struct sim_node *n, u64 before);
 void sim_prop_forget(struct sim *s);
+struct sim_prop *sim_prop_new(struct sim *s, struct sim_node *n, enum sim_kind kind);
 struct sim_prop *sim_prop_find(struct sim *s, const char *name);
 
 /* ask.c */
@@ -514,6 +519,7 @@ void sim_heal(struct sim *s);
 struct sim_rule *sim_rule_add(struct sim *s, const char *name, u8 msg, u32 from,
 			      u32 to, u32 count);
 struct sim_rule *sim_rule_find(struct sim *s, const char *name);
+void sim_hold_end(struct sim *s, struct sim_rule *rule);
 void sim_release(struct sim *s, struct sim_rule *rule);
 void sim_replay(struct sim *s, struct sim_rule *rule);
 void sim_net_free(struct sim *s);
@@ -573,6 +579,7 @@ struct sim_payload *sim_payload_new(const char *text, u64 size, u64 id);
 struct sim_payload *sim_payload_config(void);
 u64 sim_payload_id(struct sim_payload *p);
 u64 sim_hash(u64 a, u64 b);
+u64 sim_hash_bytes(const void *bytes, u64 len);
 
 /* check.c: what must hold, always */
 struct check *check_new(void);

@@ -197,13 +197,13 @@ void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 static void fill(struct sim_node *n, u64 index, struct sim_snapshot *snap,
 		 u32 image)
 {
-	u64 word = image, id = 0, count = 0, bytes, i;
-	u32 made = 0;
+	u64 word = image, count = n->n_list, bytes;
+	u32 made = n->machine.n;
 
-	while (count < n->n_list && n->list[count].index <= index)
-		count++;
-	while (made < n->machine.n && n->machine.v[made].index <= index)
-		made++;
+	while (count && n->list[count - 1].index > index)
+		count--;
+	while (made && n->machine.v[made - 1].index > index)
+		made--;
 	bytes = count * sizeof(*n->list);
 	snap->len = image + bytes + made * sizeof(*n->machine.v) +
 		    2 * sizeof(word);
@@ -215,12 +215,7 @@ static void fill(struct sim_node *n, u64 index, struct sim_snapshot *snap,
 		       made * sizeof(*n->machine.v));
 	memcpy(snap->data + snap->len - 2 * sizeof(word), &count, sizeof(count));
 	memcpy(snap->data + snap->len - sizeof(word), &word, sizeof(word));
-	for (i = 0; i + sizeof(word) <= snap->len; i += sizeof(word)) {
-		memcpy(&word, snap->data + i, sizeof(word));
-		id = sim_hash(id, word);
-	}
-	memcpy(&word, snap->data + snap->len - sizeof(word), sizeof(word));
-	snap->of.id = sim_hash(id, word);
+	snap->of.id = sim_hash_bytes(snap->data, snap->len);
 	snap->of.total = snap->len;
 }
 
@@ -305,13 +300,9 @@ static int encode(struct sim *s, struct sim_node *n, u64 index,
 static void check_image(struct sim *s, const struct sim_node *n,
 			const struct sim_snapshot *snap)
 {
-	u32 len = raft_image_length(snap->data), i;
-	u64 hash = len, word;
+	u64 hash = sim_hash_bytes(snap->data, raft_image_length(snap->data));
+	u32 i;
 
-	for (i = 0; i + sizeof(word) <= len; i += sizeof(word)) {
-		memcpy(&word, snap->data + i, sizeof(word));
-		hash = sim_hash(hash, word);
-	}
 	for (i = 0; i < s->n_images; i++) {
 		if (s->images[i].index != snap->of.index)
 			continue;
