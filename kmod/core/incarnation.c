@@ -22,12 +22,13 @@
 #include "internal.h"
 
 /*
- * Later by up to 18 minutes, at random: an earlier boot that this node never heard of
- * may have had the next number.
+ * After a boot of a lost log, the next number may belong to a boot that this node never heard of.
+ * So it skips up to 18 minutes, at random.  After its own boot it skips nothing.  That would put
+ * it ahead of the date, and a new log with a correct clock would look like an earlier boot.
  */
 static void renew_incarnation(struct raft *r, u64 above)
 {
-	u64 more = r->random >> 24;
+	u64 more = above > r->cfg.incarnation ? r->random >> 24 : 0;
 
 	/* What is absurd no log could be recovered with. */
 	if (!(above >> 61) && r->renewal.incarnation <= above)
