@@ -112,6 +112,7 @@ def streams(client: Client) -> None:
 
 PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 SETTINGS = "\0\0\0\4\0\0\0\0\0"
+PING = "\0\0\x08\6\0\0\0\0\0pingpong"
 # Stream 1 is cancelled.
 RESET = "\0\0\4\3\0\0\0\0\1\0\0\0\x08"
 # Stream 3 is POST / by http, without a content type: index 3, 6, 4 and 1 of HPACK's table.
@@ -178,6 +179,8 @@ def grpc_resets() -> None:
     for what, parts in (("", [RESET]), (", in pieces", [RESET[:4], RESET[4:10], RESET[10:]])):
         ok("415" in say(PREFACE + SETTINGS, *parts, NO_TYPE, end="415"),
            f"HTTP/2: a connection outlives the reset of a stream that never began{what}")
+    ok("pingpong" in say(PREFACE + SETTINGS + NO_TYPE + RESET * 3000, PING, end="pingpong"),
+       "HTTP/2: a connection outlives 3000 resets at once")
 
 
 def nested(client: Client) -> None:

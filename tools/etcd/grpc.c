@@ -344,6 +344,8 @@ static nghttp2_session *session_new(struct client *c)
 	nghttp2_session_callbacks_set_on_frame_send_callback(cb, grpc_sent);
 	nghttp2_session_callbacks_set_on_stream_close_callback(cb, grpc_closed);
 	nghttp2_option_set_no_closed_streams(option, 1);
+	/* A client may cancel all of its calls once a second.  nghttp2's default is 33 a second. */
+	nghttp2_option_set_stream_reset_rate_limit(option, STREAMS_MAX, STREAMS_MAX);
 	if (nghttp2_session_server_new2(&session, cb, c, option) ||
 	    nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, 2) ||
 	    nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, WINDOW_CLIENT))
