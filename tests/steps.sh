@@ -219,10 +219,17 @@ kunit() {
 	$lab/um.sh "${um[@]}" -t 900 --disk $disk tests/kunit.sh "$(dirname "$ko")" /dev/ubda
 }
 
+# on_module NAME OPTION...: the scenarios under User-mode Linux. The lab skips some, and says why.
+# One more skip is a failure, or a fault of the lab could hide any number of scenarios.
+LAB_SKIPS=49
+on_module() {
+	local files=(tests/scenarios/*.scn tools/sim/testdata/*.scn)
+	$lab/lab run "${@:2}" "${files[@]}" | tests/scenario-tap.sh $((${#files[@]} - LAB_SKIPS)) "$1"
+}
+
 module_um() {
 	local bad=0
-	$lab/lab run tests/scenarios/*.scn tools/sim/testdata/*.scn |
-		tests/scenario-tap.sh 250 module || bad=1
+	on_module module || bad=1
 	# Once more with links that nftables cuts instead of the module's fault hook.
 	$lab/lab run -n tests/scenarios/{partition,trap34}-*.scn |
 		tests/scenario-tap.sh 1 "module, nftables" || bad=1
@@ -266,16 +273,10 @@ module_newest() {
 module_mutants() { tests/module/mutants.sh; }
 
 # Datagrams are sealed.
-module_keyed() {
-	$lab/lab run -k -t 3000 tests/scenarios/*.scn tools/sim/testdata/*.scn |
-		tests/scenario-tap.sh 250 "module, with a key"
-}
+module_keyed() { on_module "module, with a key" -k -t 3000; }
 
 # Nothing stays in memory that may leave.
-module_windowed() {
-	$lab/lab run -w 1 -t 3000 tests/scenarios/*.scn tools/sim/testdata/*.scn |
-		tests/scenario-tap.sh 250 "module, one byte of memory"
-}
+module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }
 
 module_debug() {
 	TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug

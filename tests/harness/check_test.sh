@@ -42,4 +42,21 @@ accepts "steps.sh: a scenario is refused with its message" refused '# Refused: n
 rejects "steps.sh: with another one" '' refused '# Refused: no such link'
 rejects "steps.sh: a scenario that does not say with which" '' refused 'nodes 1 2 3'
 
+# on_module SKIPS: the step, with 300 more scenarios than the lab may skip.
+may=$(sed -n 's/^LAB_SKIPS=//p' tests/steps.sh)
+copy tests/scenario-tap.sh
+mkdir -p "$tmp/tree/tools/sim/testdata"
+seq -f "$tmp/tree/tests/scenarios/%g.scn" 300 | xargs touch
+seq -f "$tmp/tree/tools/sim/testdata/%g.scn" "$may" | xargs touch
+stand_in tools/lab/lab 'for f in "${@:2}"; do [ $((SKIPS--)) -gt 0 ] && echo "skip $f: not here" || echo "ok $f"; done'
+on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
+accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
+rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
+
+copy tests/mutants/mutants.py
+mistakes() { printf '%s\n' "$@" >"$tmp/tree/tests/mutants/core.txt" && "$tmp/tree/tests/mutants/mutants.py" list sim; }
+accepts "mutants.py: a mistake with its test" mistakes 'one (sim 1): words' '- a' '+ MISTAKE'
+rejects "mutants.py: one that names no test" 'core.txt:1: neither' mistakes 'one: words' '- a' '+ MISTAKE'
+rejects "mutants.py: one that is always made" 'does not say MISTAKE' mistakes 'one (sim 1): words' '- a' '+ b'
+
 finish

@@ -22,6 +22,10 @@ set +e
 twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/module/cases/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
 accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
+# cmp tells of a short file on stderr and by its exit code, so its output alone proves nothing.
+captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/cases/*.sh | cut -d: -f1,2)
+accepts "no case judges cmp by its output${captured:+: ${captured//$'\n'/ }}" test -z "$captured"
+
 # --- What is there ------------------------------------------------------------
 
 printf '%s\t1\t1.0\tw1-%s\n' 7 1 8 2 10 3 >"$TMP/log.1"
@@ -32,6 +36,17 @@ echo 9 >>"$TMP/acked"
 rejects "acked_there: one is lost" 'lost: index 9' acked_there w1 "$TMP/acked"
 : >"$TMP/acked"
 rejects "acked_there: nothing was told" 'nothing of w1' acked_there w1 "$TMP/acked"
+
+# kept N: the log ends with N commands of the last round.
+kept() {
+	last_round=$1
+	raft_get() { echo 1; }
+	records() { seq -f '1 r3-%g' 200; seq -f '1 r4-%g' "$last_round"; }
+	last_hundred
+}
+accepts "last_hundred: a hundred stayed" kept 100
+rejects "last_hundred: one fewer" '' kept 99
+rejects "last_hundred: none" '' kept 0
 
 rejects "isnt: no answer" 'role' isnt "" leader role
 rejects "isnt: the wrong one" 'role' isnt leader leader role

@@ -36,6 +36,9 @@ if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
 	# Such a link leads to a file that only the stage has.
 	ln -sfn "$units/raft@.service" "$stage/etc/systemd/system/multi-user.target.wants/raft@demo.service"
 	is "$(boots raft@demo.service)" yes "... starts the group at boot"
+	unit=$(sed -n '/-> Unit raft@demo.service:/,/-> Unit /p' "$tmp/boot")
+	is "$(grep -cE 'After: (local|remote)-fs.target|RequiresMountsFor: /var/lib/raft( |$)' <<<"$unit")" 3 \
+		"... after the file systems that may hold its log"
 	mv "$stage/etc/systemd/system/"{multi-user,raft}.target.wants
 	is "$(boots raft@demo.service)" yes "a group that raft.target wants starts at boot, too"
 else

@@ -22,6 +22,7 @@ $(foreach d,unit unit-mutants,$(UNIT_WAL_TESTS:%=$(B)/$(d)/%_test)): \
 		-Wno-unused-parameter -Wno-sign-compare
 $(foreach d,unit unit-mutants,$(UNIT_WAL_TESTS:%=$(B)/$(d)/%_test)): \
 	$(UNIT_WAL_HDR) $(wildcard tests/unit/kernel/*.h kmod/*.h kmod/*/*.h)
+UNIT_SRC_sim_total_test := tools/sim/fuzz_total.c tools/lib/payload_plain.c
 UNIT_SRC_sim_history_test = $(filter-out %/main.o,$(SIM_ASAN_OBJ))
 
 # Once more with the deliberate mistakes, for mutants.sh.

@@ -30,12 +30,7 @@ static struct sim *world(void)
 
 static struct sim_prop *prop_new(struct sim *s, u32 node)
 {
-	struct sim_prop *p = sim_alloc(sizeof(*p));
-
-	p->node = node;
-	*s->props_tail = p;
-	s->props_tail = &p->next;
-	return p;
+	return sim_prop_new(s, s->by_id[node], SIM_COMMAND);
 }
 
 static struct sim_prop *client(struct sim *s, u32 node, u64 client, u64 serial)
