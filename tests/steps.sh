@@ -185,8 +185,8 @@ fuzz() {
 	local seeds=6000
 	[ "${1:-}" != long ] || seeds=240000
 	make -s build/raft-sim
-	ok "fuzz: an old request forbids the change that must succeed" \
-		build/raft-sim fuzz --seeds 2501148
+	ok "fuzz: clocks differ by no more than leases allow" \
+		build/raft-sim fuzz --mode uneven --seeds 3409796
 	ok "fuzz, seeds 1..$seeds" build/raft-sim fuzz --seeds 1..$seeds --jobs 2
 }
 

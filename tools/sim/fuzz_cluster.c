@@ -111,7 +111,8 @@ static void differ(struct fuzz *f)
 	struct sim *s = f->s;
 	u32 i;
 
-	s->cfg.lease_drift = (u32)fuzz_between(f, 1000, 100000);
+	/* The clocks may differ already by as much as the setting allows, so it must not fall. */
+	s->cfg.lease_drift = (u32)fuzz_between(f, max(s->cfg.lease_drift, 1000U), 100000);
 	for (i = 0; i < s->n_nodes; i++)
 		while (fuzz_percent(f, 60))
 			fuzz_differ(f, s->nodes[i]);

@@ -285,6 +285,27 @@ static bool may_be_stuck(struct fuzz *f)
 	return true;
 }
 
+/*
+ * A removed node that has lost its log campaigns among the first members.  Without PreVote it
+ * raises the term of one that has no log yet, and that deposes each leader.  An operator ends it.
+ */
+static bool replace_strays(struct fuzz *f)
+{
+	struct sim *s = f->s;
+	struct sim_node *n;
+	bool any = false;
+	u32 i;
+
+	for (i = 0; i < s->n_nodes; i++) {
+		n = s->nodes[i];
+		if (!n->running || !n->st.unproven || n->blank)
+			continue;
+		fuzz_replace(f, n);
+		any |= n->blank;
+	}
+	return any;
+}
+
 /* Let time pass until @done holds, or until there is no progress for too long. */
 static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 		     const char *what)
@@ -296,6 +317,8 @@ static void wait_for(struct fuzz *f, bool (*holds)(struct sim *s),
 	u64 done = work_done(s);
 
 	while (!s->failed[0] && !f->stuck && !holds(s)) {
+		if (s->count.leaders > last && !s->cfg.prevote && replace_strays(f))
+			last += MAX_LEADERS;
 		/* Without PreVote a node that cannot catch up deposes each leader. */
 		if (s->count.leaders > last && !s->cfg.prevote && may_be_stuck(f)) {
 			f->stuck = true;
@@ -481,6 +504,17 @@ static bool is_allowed(const struct sim *s, const struct raft_change *c, u32 tar
 	return true;
 }
 
+/* Proposals that are not decided yet, of all nodes. */
+static u64 backlog(const struct sim *s)
+{
+	u64 n = 0;
+	u32 i;
+
+	for (i = 0; i < s->n_nodes; i++)
+		n += s->nodes[i]->st.pending;
+	return n;
+}
+
 /*
  * Ask again as long as the answer is "later".  A node that is added again may still have an old
  * request for another change.  That one can come first, and forbid this one.
@@ -489,7 +523,7 @@ static bool must_succeed(struct fuzz *f, const struct raft_change *c,
 			 u32 target)
 {
 	struct sim *s = f->s;
-	u64 until = s->now + patience_of(s);
+	u64 until = s->now + patience_of(s), waiting = backlog(s);
 	struct sim_prop *p = NULL;
 	struct sim_node *n;
 	char text[200];
@@ -514,6 +548,10 @@ static bool must_succeed(struct fuzz *f, const struct raft_change *c,
 			return true;
 		if (p->outcome == SCN_PENDING)
 			break;
+		/* While old proposals fill the log, a newcomer may get snapshot after snapshot. */
+		if (backlog(s) < waiting)
+			until = s->now + patience_of(s);
+		waiting = backlog(s);
 	}
 	if (!s->failed[0])
 		sim_fail(s, "liveness: %s: %d", p ?

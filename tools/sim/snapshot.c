@@ -167,13 +167,31 @@ static void cut_half_full(struct sim *s, struct sim_node *n)
 		sim_compact(s, n, n->st.snapshot);
 }
 
+/* Is the snapshot of a leader damaged, and has no other voter one that it could send? */
+static bool nobody_mends(const struct sim *s, const struct sim_node *n)
+{
+	const struct raft_member *m;
+	u32 i;
+
+	if (n->st.role != RAFT_LEADER || !n->st.wants)
+		return false;
+	for (i = 0; i < n->conf.n; i++) {
+		m = &n->conf.m[i];
+		if (check_votes(m) && !(m->flags & RAFT_MEMBER_WITNESS) &&
+		    !sim_snapshot_lacks(s->by_id[m->id]))
+			return false;
+	}
+	return true;
+}
+
 /**
  * sim_snapshot_go_on() - the state machine of a node takes or loads a snapshot
  * @s: simulation
  * @n: node that took a step
  *
  * A state machine without a state loads the next good snapshot.  One takes a snapshot if another
- * node needs it, and if the log fills up and is to be compacted.
+ * node needs it, and if the log fills up and is to be compacted.  The module also asks it to
+ * replace a damaged one.  Random runs do that last, so that other nodes have to send theirs.
  */
 void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 {
@@ -189,6 +207,8 @@ void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 		s->count.mended++;
 	}
 	if (n->st.asked > index && n->st.applied >= n->st.asked)
+		sim_snapshot(s, n, 0);
+	else if (s->fuzz && n->st.applied > index && nobody_mends(s, n))
 		sim_snapshot(s, n, 0);
 	if (s->cuts && !s->failed[0] && sim_alive(n))
 		cut_half_full(s, n);
