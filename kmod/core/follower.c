@@ -130,7 +130,7 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 		return;
 	r->verified = max(r->verified, verified);
 	/* The leader has gone back to entries.  Its snapshot must not block one taken here. */
-	if (m->n_entries && !raft_snapshot_wants(r))
+	if (m->n_entries && !raft_snapshot_needed(r))
 		r->incoming.from_term = 0;
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
 	raft_commit_to(r, min(m->commit, verified));
@@ -234,7 +234,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	out.commit = min(r->verified, r->durable);
 	/* Also of entries that are not verified: a change may be about to make this node vote. */
 	out.flags = raft_bare_up_to(r, r->log.last);
-	out.log_term = raft_snapshot_wants(r);
+	out.log_term = raft_snapshot_needed(r);
 	if (out.log_term)
 		out.flags |= RAFT_MSG_WANTS;
 	out.serial = m->serial;

@@ -199,6 +199,7 @@ struct raft_new_leader {
  * @round: heartbeat rounds sent at this boot
  * @round_sent: ns on the clock of leases when round n left, at n % RAFT_ROUNDS
  * @told: follower: what the leader heard of it last
+ * @was_full: an entry has found no room in the log since this boot began
  * @lease_off: leader: it told a node to campaign, and has no lease in this term
  * @tables: as of @applied
  * @image: replicated state as of the snapshot, or later: of one that was begun
@@ -300,6 +301,7 @@ struct raft {
 	u64 round;
 	u64 round_sent[RAFT_ROUNDS];
 	struct raft_told told;
+	bool was_full;
 	bool lease_off;
 	struct raft_tables tables;
 	struct raft_image image;

@@ -34,6 +34,8 @@ struct raft_catch_up {
  * @incarnation: boot of @origin
  * @serial: number of the request
  * @since: ns when it began to wait
+ * @round: the last round of heartbeats before that
+ * @last: the last index of the log before that
  */
 struct raft_newcomers {
 	struct raft_membership conf;
@@ -41,10 +43,13 @@ struct raft_newcomers {
 	u64 incarnation;
 	u64 serial;
 	u64 since;
+	u64 round;
+	u64 last;
 };
 
 /* newcomer.c */
 bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w);
+void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
 int raft_newcomers_ready(const struct raft *r);
 u32 raft_newcomers_missing(const struct raft *r);
 void raft_newcomers_forget(struct raft *r);

@@ -13,7 +13,7 @@
  * votes to the missing ones, and no other node could let them in.  Only the leader knows of a
  * change that waits, and the change ends with it.
  *
- * Owns raft.newcomers, and newcomer of raft_peer.
+ * Owns raft.newcomers, and newcomer and trusted of raft_peer.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
  */
@@ -43,19 +43,6 @@ static bool gains_vote(const struct raft_member *m)
 	return will_vote(m) && !(m->flags & RAFT_MEMBER_OLD);
 }
 
-/* A node that was removed, or a learner that is silent, may have a new disk by now. */
-static void doubt_voters(struct raft *r, const struct raft_membership *c)
-{
-	struct raft_peer *p;
-	u32 i;
-
-	for (i = 0; i < c->n; i++) {
-		p = raft_peer_find(r, c->m[i].id);
-		if (p && gains_vote(&c->m[i]) && !(p->member && raft_heard(r, p)))
-			p->trusted = false;
-	}
-}
-
 /* The first node that is to vote, does not yet, and was not let in; 0: none. */
 static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 {
@@ -79,11 +66,15 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	struct raft_peer *p;
 	u32 i;
 
-	doubt_voters(r, &w->conf);
+	/* Each node may have got a new disk since its last answer. */
+	raft_for_each_peer(r, p)
+		p->trusted = false;
 	if (!missing_voter(r, &w->conf))
 		return false;
 	r->newcomers = *w;
 	r->newcomers.since = r->now;
+	r->newcomers.round = r->round;
+	r->newcomers.last = r->log.last;
 	for (i = 0; i < w->conf.n; i++) {
 		if (!will_vote(&w->conf.m[i]) ||
 		    raft_peer_member(r, w->conf.m[i].id))
@@ -96,6 +87,29 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	r->state_changed = true;
 	raft_leader_heartbeat(r);
 	return true;
+}
+
+/**
+ * raft_newcomers_heard() - a peer answers as one that is let in
+ * @r: the core, a leader
+ * @p: the peer; it still has the entry by which it was let in, if any
+ * @m: the answer, fresh and no refusal
+ *
+ * Only an answer to something that left after the change began counts.  Another one may be late,
+ * and of a log that is gone.  Bare entries count only for a node that is to be a witness.
+ */
+void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
+{
+	const struct raft_newcomers *w = &r->newcomers;
+	const struct raft_member *to_be = raft_member_of(&w->conf, p->id);
+
+	if (!to_be)
+		return;
+	if (m->flags & RAFT_MSG_BARE && !(to_be->flags & RAFT_MEMBER_WITNESS))
+		p->trusted = false;
+	else if (p->proof > w->last ||
+		 (m->type == RAFT_MSG_HEARTBEAT_RESP && m->serial > w->round))
+		p->trusted = true;
 }
 
 /**

@@ -76,7 +76,7 @@ struct raft_sending {
  * @active: answered this leader since the last CheckQuorum round
  * @lost: leader: it may have lost its log and is not let in
  * @proof: leader: entry that was appended for that, 0 if none
- * @trusted: leader: it answered in this term as one that is let in
+ * @trusted: leader: it answered as one that is let in, since a joint change began to wait
  * @newcomer: leader: no member, but is to be one: newcomer.c
  * @last_heard: ns of the last fresh message
  * @incarnation: highest boot seen

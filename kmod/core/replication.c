@@ -127,6 +127,10 @@ static u64 last_for_witness(const struct raft *r)
  * A node that left gets no entry after the one by which it left.  It may have been a
  * witness, and a later boot of it has no flags here: so it gets entries no sooner than
  * a witness.
+ *
+ * A candidate may count a learner as a voter, by a configuration that this leader lacks.  With a
+ * later term in its log the learner would refuse that candidate, and could not lead itself.  So it
+ * gets only committed entries until a majority has an entry of this term.
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -134,6 +138,8 @@ static u64 last_for(const struct raft *r, const struct raft_peer *p)
 
 	if (!p->member || p->flags & RAFT_MEMBER_WITNESS)
 		last = min(last, last_for_witness(r));
+	if (p->member && !raft_votes(p) && !raft_leader_confirmed(r))
+		last = min(last, r->commit);
 	return last;
 }
 

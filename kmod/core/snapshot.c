@@ -347,7 +347,7 @@ static bool replaces_log(const struct raft *r, const struct raft_snapshot *s)
 
 static bool is_needed(const struct raft *r, const struct raft_snapshot *s)
 {
-	u64 from = raft_snapshot_wants(r);
+	u64 from = raft_snapshot_needed(r);
 
 	return replaces_log(r, s) || (from && s->index >= from);
 }

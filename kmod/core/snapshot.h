@@ -43,6 +43,7 @@ bool raft_snapshot_allowed(const struct raft *r);
 /* snapshot_lost.c */
 bool raft_snapshot_lost(const struct raft *r);
 u64 raft_snapshot_wants(const struct raft *r);
+u64 raft_snapshot_needed(const struct raft *r);
 void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s);
 void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m);
 bool raft_snapshot_serves(const struct raft *r, const struct raft_peer *p);

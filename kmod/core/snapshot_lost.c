@@ -51,6 +51,24 @@ u64 raft_snapshot_wants(const struct raft *r)
 }
 
 /**
+ * raft_snapshot_needed() - which snapshot does this node ask the leader for?
+ * @r: the core
+ *
+ * One in place of a damaged one, or its first one.  A new node knows no configuration before it
+ * has applied one, and can take no snapshot.  If its log is full by then, it cannot make room.
+ *
+ * Return: lowest last index of one that is of use, 0: it asks for none.
+ */
+u64 raft_snapshot_needed(const struct raft *r)
+{
+	u64 from = raft_snapshot_wants(r);
+
+	if (from || !r->was_full || r->conf_applied.n || r->image.conf.n)
+		return from;
+	return r->applied;
+}
+
+/**
  * raft_snapshot_damaged() - a RAFT_EV_SNAPSHOT_DAMAGED
  * @r: the core
  * @s: which; nothing happens if another one is current by now

@@ -155,14 +155,6 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		raft_handle_timeout_now(r);
 }
 
-/* Is the node a witness, or about to become one?  Else its bare entries count for nothing. */
-static bool may_lack_commands(const struct raft *r, const struct raft_peer *p)
-{
-	const struct raft_member *m = raft_member_of(raft_contacts(r), p->id);
-
-	return m && m->flags & RAFT_MEMBER_WITNESS;
-}
-
 static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m, bool fresh)
 {
@@ -179,7 +171,7 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	/* It was let in. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
 		p->lost = false;
-		p->trusted = !(m->flags & RAFT_MSG_BARE) || may_lack_commands(r, p);
+		raft_newcomers_heard(r, p, m);
 		p->proof = 0;
 	}
 	if (m->type == RAFT_MSG_APPEND_RESP)

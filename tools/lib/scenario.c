@@ -285,7 +285,7 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 	const char *word;
 
 	if (!parse_id(p, &d->id) ||
-	    !parse_word(p, "stall, error, full, corrupt or ok", &word))
+	    !parse_word(p, "stall, error, full, room, corrupt or ok", &word))
 		return false;
 	if (!strcmp(word, "ok")) {
 		d->disk = SCN_DISK_OK;
@@ -296,6 +296,9 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 	} else if (!strcmp(word, "stall")) {
 		d->disk = SCN_DISK_STALL;
 		return parse_time(p, &d->time);
+	} else if (!strcmp(word, "room")) {
+		d->disk = SCN_DISK_ROOM;
+		return parse_number(p, "a number of entries", &d->value);
 	} else if (!strcmp(word, "corrupt")) {
 		d->disk = SCN_DISK_CORRUPT;
 		d->damage = SCN_DAMAGE_STATE;
@@ -313,7 +316,7 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 		return d->value || parse_error(p, "the first entry is 1");
 	} else {
 		return parse_error(p,
-				   "expected stall, error, full, corrupt or ok, got '%s'",
+				   "expected stall, error, full, room, corrupt or ok, got '%s'",
 				   word);
 	}
 	return true;

@@ -448,6 +448,9 @@ static bool do_disk(struct run *r)
 	case SCN_DISK_FULL:
 		n->disk.error = -ENOSPC;
 		break;
+	case SCN_DISK_ROOM:
+		n->disk.room = d->value * raft_entry_disk_bytes(1);
+		break;
 	case SCN_DISK_CORRUPT:
 		if (d->damage == SCN_DAMAGE_STATE) {
 			n->disk.forgot = true;

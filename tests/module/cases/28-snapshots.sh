@@ -616,6 +616,22 @@ log_used() { echo $(($(raft_get g 1 log_size) - $(raft_get g 1 log_room))); }
 cut_to() { [ "$(log_used)" -lt "$1" ]; }
 t "without a state machine the log is cut by bytes, and never full" t_snap_retain_bytes
 
+# The log of the new node is full before the entry that adds it, so it can take no snapshot.
+t_snap_small_newcomer() {
+	cluster g 1 -s 8M RetainEntries=100000 SnapshotAt=100
+	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
+	many 60
+	is "$(raft_get g 1 snapshot)" 0 "the snapshot of the leader"
+	mkdir -p "$RAFT_DIR/n2"
+	printf '[Group]\nNode = 2\nListen = 10.77.0.2:7000\nLog = %s\nLogSize = 1M\nRetainEntries = 10\n' \
+		"$RAFT_DIR/%g.%n.log" >"$RAFT_DIR/n2/g.conf"
+	ctl 2 up "$RAFT_DIR/n2/g.conf" 2>/dev/null
+	ctl 1 member add-learner -g g "$(where 2)" >/dev/null
+	until_true at_least 2 applied "$(raft_get g 1 last)" ||
+		fail "node 2 stays at $(raft_get g 2 last) of $(raft_get g 1 last)"
+}
+t "a new node catches up though the log of the group does not fit into its own" t_snap_small_newcomer 2
+
 # No command is refused here, for there is none: each new leader writes a no-op.
 t_snap_retain_elections() {
 	local i

@@ -537,6 +537,9 @@ void run_disk(struct run *r, const struct scn_dir *d)
 			run_fault(r, d->id, "stall %llu",
 				  (unsigned long long)d->time);
 		return;
+	case SCN_DISK_ROOM:
+		skip(r, "all logs here have the same size");
+		return;
 	case SCN_DISK_ERROR:
 	case SCN_DISK_FULL:
 	case SCN_DISK_CORRUPT:
