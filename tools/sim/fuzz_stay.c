@@ -217,14 +217,36 @@ static void another_trouble(struct stay *st)
 			trouble(st, s->nodes[i]);
 }
 
-/* Do the leader and the node of a client hear each other? */
+static bool are_linked(const struct sim *s, u32 a, u32 b)
+{
+	return !s->net.cut[a][b] && !s->net.cut[b][a];
+}
+
+/* Could the leader hand over to a whole node that can talk to this one? */
+static bool has_other_source(const struct stay *st, const struct sim_node *n,
+			     const struct sim_node *l)
+{
+	const struct sim *s = st->f->s;
+	u32 i, id;
+
+	for (i = 0; i < s->n_nodes; i++) {
+		id = s->nodes[i]->id;
+		if (st->whole[id] && are_linked(s, id, l->id) &&
+		    (id == n->id || are_linked(s, id, n->id)))
+			return true;
+	}
+	return false;
+}
+
+/* Do the leader and the node of a client hear each other, and can that node be kept up to date? */
 static bool is_served(const struct stay *st, const struct sim_node *n,
 		      const struct sim_node *l)
 {
-	const struct sim_net *net = &st->f->s->net;
-
-	return n == l || (sim_alive(n) && st->has[n->id] == NONE &&
-			  !net->cut[n->id][l->id] && !net->cut[l->id][n->id]);
+	if (n == l)
+		return true;
+	if (st->damaged[l->id] && !has_other_source(st, n, l))
+		return false;
+	return sim_alive(n) && st->has[n->id] == NONE && are_linked(st->f->s, n->id, l->id);
 }
 
 static bool is_answered(const struct sim_prop *p)
