@@ -24,9 +24,9 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	u32 bytes = raft_entry_disk_bytes(e->len);
 
 	/* A no-op has its own reserve on disk: a term must be able to start. */
-	if (e->type != RAFT_ENTRY_NOOP && bytes > r->log_room) {
+	r->was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->log_room;
+	if (r->was_full) {
 		r->up->flags |= RAFT_UP_FULL;
-		r->was_full = true;
 		return false;
 	}
 	if (r->log.last >= RAFT_MAX_INDEX || !raft_log_append(&r->log, e))

@@ -308,6 +308,9 @@ static int abort_change(struct raft *r, struct raft_membership *c)
 		/* It leaves a joint one, and that cannot be taken back. */
 		if (raft_is_joint(&r->conf_applied))
 			return -EBUSY;
+		/* A second one would hide from a node that it had a vote: raft_may_campaign(). */
+		if (r->conf.result == RAFT_CHANGE_ABORTED)
+			return -EBUSY;
 		*c = r->conf_applied;
 	} else {
 		*c = r->conf;

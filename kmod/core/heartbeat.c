@@ -151,7 +151,7 @@ static bool helps_readers(const struct raft_peer *p, u64 heard)
  * raft_leader_heartbeat() - a round of heartbeats
  * @r: the core, a leader
  *
- * One before the next is due is for readers.  The first one of a change that waits goes to all.
+ * One before the next is due is for readers or newcomers.  The first one of a change goes to all.
  */
 void raft_leader_heartbeat(struct raft *r)
 {

@@ -199,7 +199,7 @@ struct raft_new_leader {
  * @round: heartbeat rounds sent at this boot
  * @round_sent: ns on the clock of leases when round n left, at n % RAFT_ROUNDS
  * @told: follower: what the leader heard of it last
- * @was_full: an entry has found no room in the log since this boot began
+ * @was_full: the last entry that was to be appended found no room on disk
  * @lease_off: leader: it told a node to campaign, and has no lease in this term
  * @tables: as of @applied
  * @image: replicated state as of the snapshot, or later: of one that was begun

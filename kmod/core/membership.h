@@ -35,7 +35,6 @@ struct raft_catch_up {
  * @serial: number of the request
  * @since: ns when it began to wait
  * @round: the last round of heartbeats before that
- * @last: the last index of the log before that
  */
 struct raft_newcomers {
 	struct raft_membership conf;
@@ -44,7 +43,6 @@ struct raft_newcomers {
 	u64 serial;
 	u64 since;
 	u64 round;
-	u64 last;
 };
 
 /* newcomer.c */

@@ -74,7 +74,6 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	r->newcomers = *w;
 	r->newcomers.since = r->now;
 	r->newcomers.round = r->round;
-	r->newcomers.last = r->log.last;
 	for (i = 0; i < w->conf.n; i++) {
 		if (!will_vote(&w->conf.m[i]) ||
 		    raft_peer_member(r, w->conf.m[i].id))
@@ -92,11 +91,12 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 /**
  * raft_newcomers_heard() - a peer answers as one that is let in
  * @r: the core, a leader
- * @p: the peer; it still has the entry by which it was let in, if any
+ * @p: the peer; still marked as lost if this is its first such answer
  * @m: the answer, fresh and no refusal
  *
- * Only an answer to something that left after the change began counts.  Another one may be late,
- * and of a log that is gone.  Bare entries count only for a node that is to be a witness.
+ * Only an answer to a heartbeat that left after the change began counts.  Another one may be late,
+ * and of a log that is gone.  Bare entries count only for a node that is to be a witness.  A node
+ * that was just let in is asked at once, so that the change need not wait for the next heartbeat.
  */
 void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
 {
@@ -107,9 +107,10 @@ void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft
 		return;
 	if (m->flags & RAFT_MSG_BARE && !(to_be->flags & RAFT_MEMBER_WITNESS))
 		p->trusted = false;
-	else if (p->proof > w->last ||
-		 (m->type == RAFT_MSG_HEARTBEAT_RESP && m->serial > w->round))
+	else if (m->type == RAFT_MSG_HEARTBEAT_RESP && m->serial > w->round)
 		p->trusted = true;
+	else if (p->lost)
+		raft_leader_heartbeat(r);
 }
 
 /**

@@ -71,8 +71,7 @@ struct raft_sending {
  * @probe_last: PROBE: last index in it
  * @no_room: leader: answers in a row that took none of the entries that fit
  * @snap: SNAPSHOT: how far that is; also of what it @wants
- * @wants: leader: its snapshot is damaged or gone: one from this index on is of use
- *	to it, 0: it is not
+ * @wants: leader: it needs a snapshot from this index on, 0: it needs none
  * @active: answered this leader since the last CheckQuorum round
  * @lost: leader: it may have lost its log and is not let in
  * @proof: leader: entry that was appended for that, 0 if none

@@ -19,6 +19,8 @@
  * is damaged hands over to a node with a whole one.  If no node has one, all wait for a
  * state machine that can give one: nothing is made up.
  *
+ * A new node with a full log asks for its first snapshot in the same way.
+ *
  * Owns raft.snap_bad and raft_peer.wants.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.

@@ -170,8 +170,8 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 		p->active = true;
 	/* It was let in. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
-		p->lost = false;
 		raft_newcomers_heard(r, p, m);
+		p->lost = false;
 		p->proof = 0;
 	}
 	if (m->type == RAFT_MSG_APPEND_RESP)
@@ -382,14 +382,17 @@ static bool hard_state_changed(const struct raft *r)
 /*
  * A boot knows only the commit index of the hard state.  It needs that to evict entries.  With a
  * full log it needs it to make room, because no leader can commit anything there before.  A want
- * of memory looks the same, so one such write at a time is enough.
+ * of memory looks the same, so one such write at a time is enough.  A joint configuration may need
+ * a new voter with a full log, which needs a snapshot of committed entries from the next leader.
  */
 static bool hint_is_needed(const struct raft *r)
 {
 	bool full = r->up->flags & RAFT_UP_FULL || r->log_room < raft_entry_disk_bytes(0);
+	bool joins = r->append_first && r->append_first <= r->conf.index &&
+		     raft_is_joint(&r->conf);
 
 	return r->log.evicted > max(r->hs_commit, r->snap.index) ||
-	       (full && r->persisted_seq == r->persist_seq &&
+	       ((joins || (full && r->persisted_seq == r->persist_seq)) &&
 		min(r->commit, r->durable) > r->hs_commit);
 }
 

@@ -119,7 +119,7 @@ enum raft_msg_type {
  * such a node: it counts as having what is committed (data_loss.c)
  */
 #define RAFT_MSG_LOST		0x20
-/* HEARTBEAT_RESP: the sender's snapshot is damaged or gone, it wants another one */
+/* HEARTBEAT_RESP: the sender needs a snapshot: raft_snapshot_needed() */
 #define RAFT_MSG_WANTS		0x40
 /* HEARTBEAT: who has nothing new to say need not answer (heartbeat.c) */
 #define RAFT_MSG_QUIET		0x80

@@ -7,6 +7,7 @@
  *   - a part of the log is in use: the setting "snapshot_at"
  *   - an entry finds no room before that, unless "snapshot_at" is 100
  *   - the last snapshot is damaged, here or at a member that needs it
+ *   - the log of a new member is full, and that member can take no snapshot yet
  *
  * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
  * either.  There the kernel takes the snapshot itself, bare or with an empty state.
