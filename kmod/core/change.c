@@ -310,7 +310,7 @@ static int abort_change(struct raft *r, struct raft_membership *c)
 			return -EBUSY;
 		/* A second one would hide from a node that it had a vote: raft_may_campaign(). */
 		if (r->conf.result == RAFT_CHANGE_ABORTED)
-			return -EBUSY;
+			return -EAGAIN;
 		*c = r->conf_applied;
 	} else {
 		*c = r->conf;

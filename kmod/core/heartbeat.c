@@ -151,7 +151,7 @@ static bool helps_readers(const struct raft_peer *p, u64 heard)
  * raft_leader_heartbeat() - a round of heartbeats
  * @r: the core, a leader
  *
- * One before the next is due is for readers or newcomers.  The first one of a change goes to all.
+ * One before the next is due is for readers, or for nodes that a change waits for.
  */
 void raft_leader_heartbeat(struct raft *r)
 {
@@ -161,15 +161,16 @@ void raft_leader_heartbeat(struct raft *r)
 		.reject_index = r->cfg.election_timeout,
 	};
 	bool due = r->now >= r->heartbeat_deadline;
-	bool to_all = due || (r->newcomers.conf.n && r->round == r->newcomers.round);
 	u64 heard = raft_quorum_round(r);
 	struct raft_peer *p;
 
 	m.serial = ++r->round;
 	r->round_sent[r->round % RAFT_ROUNDS] = r->boot_now;
 	raft_for_each_peer(r, p) {
+		bool awaited = r->newcomers.conf.n && !p->trusted;
+
 		if (!p->newcomer &&
-		    (!raft_is_served(r, p) || (!to_all && !helps_readers(p, heard))))
+		    (!raft_is_served(r, p) || (!due && !awaited && !helps_readers(p, heard))))
 			continue;
 		m.to = p->id;
 		/* A follower must not commit what it may not have (trap 10). */

@@ -128,9 +128,9 @@ static u64 last_for_witness(const struct raft *r)
  * witness, and a later boot of it has no flags here: so it gets entries no sooner than
  * a witness.
  *
- * A candidate may count a learner as a voter, by a configuration that this leader lacks.  With a
- * later term in its log the learner would refuse that candidate, and could not lead itself.  So it
- * gets only committed entries until a majority has an entry of this term.
+ * A candidate may count a learner or a node that left as a voter, by a configuration that this
+ * leader lacks.  With a later term in its log that node would refuse the candidate, and could not
+ * lead itself.  So it gets only committed entries until a majority has an entry of this term.
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -138,7 +138,7 @@ static u64 last_for(const struct raft *r, const struct raft_peer *p)
 
 	if (!p->member || p->flags & RAFT_MEMBER_WITNESS)
 		last = min(last, last_for_witness(r));
-	if (p->member && !raft_votes(p) && !raft_leader_confirmed(r))
+	if (!raft_votes(p) && !raft_leader_confirmed(r))
 		last = min(last, r->commit);
 	return last;
 }
@@ -428,6 +428,8 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	raft_lease_renew(r, p, m->serial, m->reject_index);
 	if (!lacks_commands(p, m))
 		raft_progress_ack(r, p, m->commit);
+	/* It asks only for what is committed.  A new leader may need it to commit anything. */
+	raft_commit_to(r, min(p->wants, p->match));
 	raft_snapshot_reconnect(r, p);
 	if (p->state == RAFT_SNAPSHOT || !fresh)
 		return;
