@@ -127,10 +127,6 @@ static u64 last_for_witness(const struct raft *r)
  * A node that left gets no entry after the one by which it left.  It may have been a
  * witness, and a later boot of it has no flags here: so it gets entries no sooner than
  * a witness.
- *
- * A candidate may count a learner or a node that left as a voter, by a configuration that this
- * leader lacks.  With a later term in its log that node would refuse the candidate, and could not
- * lead itself.  So it gets only committed entries until a majority has an entry of this term.
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -138,8 +134,6 @@ static u64 last_for(const struct raft *r, const struct raft_peer *p)
 
 	if (!p->member || p->flags & RAFT_MEMBER_WITNESS)
 		last = min(last, last_for_witness(r));
-	if (!raft_votes(p) && !raft_leader_confirmed(r))
-		last = min(last, r->commit);
 	return last;
 }
 
@@ -218,6 +212,17 @@ static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
 	return false;
 }
 
+/*
+ * A candidate may count a learner or a node that left as a voter, by a configuration that this
+ * leader lacks.  That node must not have the best log while it does not campaign.  Entries could
+ * give it that log, and the commit index could end its campaigns.  So it gets neither until a
+ * majority has an entry of this term.
+ */
+static bool gets_log(const struct raft *r, const struct raft_peer *p)
+{
+	return raft_is_served(r, p) && (raft_votes(p) || raft_leader_confirmed(r));
+}
+
 /* Returns false if the step has no room for more messages. */
 static bool replicate_to(struct raft *r, struct raft_peer *p)
 {
@@ -265,7 +270,7 @@ static void send_let_in(struct raft *r, struct raft_peer *p)
 static bool lacks_memory(const struct raft *r, const struct raft_peer *p,
 			 u64 *last)
 {
-	if (!raft_is_served(r, p) || p->next <= r->log.base ||
+	if (!gets_log(r, p) || p->next <= r->log.base ||
 	    p->next > r->log.evicted || raft_progress_full(r, p) ||
 	    raft_window_entry(r, p->next))
 		return false;
@@ -309,7 +314,7 @@ void raft_leader_replicate(struct raft *r)
 	raft_for_each_peer(r, p) {
 		if (p->newcomer)
 			send_let_in(r, p);
-		else if (raft_is_served(r, p) && !replicate_to(r, p))
+		else if (gets_log(r, p) && !replicate_to(r, p))
 			r->up->flags |= RAFT_UP_AGAIN;
 	}
 	read_back_next(r);
@@ -402,6 +407,20 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 	p->probe_sent = false;
 }
 
+/*
+ * A peer asks only for a snapshot of committed entries.  A new leader may not know of them, and
+ * may need that peer to commit anything.  The own term and the configuration in force are
+ * committed by a majority alone.
+ */
+static void learn_commit(struct raft *r, const struct raft_peer *p)
+{
+	u64 index = min(p->wants, p->match);
+
+	if (index > r->commit && index < r->conf.index &&
+	    raft_log_term(&r->log, index) != r->term)
+		raft_commit_to(r, index);
+}
+
 /**
  * raft_handle_heartbeat_resp() - HEARTBEAT_RESP of the current term
  * @r: the core, a leader
@@ -428,8 +447,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	raft_lease_renew(r, p, m->serial, m->reject_index);
 	if (!lacks_commands(p, m))
 		raft_progress_ack(r, p, m->commit);
-	/* It asks only for what is committed.  A new leader may need it to commit anything. */
-	raft_commit_to(r, min(p->wants, p->match));
+	learn_commit(r, p);
 	raft_snapshot_reconnect(r, p);
 	if (p->state == RAFT_SNAPSHOT || !fresh)
 		return;
