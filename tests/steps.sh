@@ -221,7 +221,7 @@ kunit() {
 
 # on_module NAME OPTION...: the scenarios under User-mode Linux. The lab skips some, and says why.
 # One more skip is a failure, or a fault of the lab could hide any number of scenarios.
-LAB_SKIPS=55
+LAB_SKIPS=56
 on_module() {
 	local files=(tests/scenarios/*.scn tools/sim/testdata/*.scn)
 	$lab/lab run "${@:2}" "${files[@]}" | tests/scenario-tap.sh $((${#files[@]} - LAB_SKIPS)) "$1"

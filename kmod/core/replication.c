@@ -409,14 +409,14 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 
 /*
  * A peer asks only for a snapshot of committed entries.  A new leader may not know of them, and
- * may need that peer to commit anything.  The own term and the configuration in force are
- * committed by a majority alone.
+ * may need that peer to commit anything.  Only a majority commits the own term, or the
+ * configuration that takes the vote of this leader.
  */
 static void learn_commit(struct raft *r, const struct raft_peer *p)
 {
 	u64 index = min(p->wants, p->match);
 
-	if (index > r->commit && index < r->conf.index &&
+	if (index > r->commit && (index < r->conf.index || raft_votes(r->self)) &&
 	    raft_log_term(&r->log, index) != r->term)
 		raft_commit_to(r, index);
 }
