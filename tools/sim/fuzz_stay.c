@@ -244,7 +244,7 @@ static bool is_served(const struct stay *st, const struct sim_node *n,
 {
 	if (n == l)
 		return true;
-	if (st->damaged[l->id] && !has_other_source(st, n, l))
+	if ((l->disk.corrupt || l->disk.snap.rotten) && !has_other_source(st, n, l))
 		return false;
 	return sim_alive(n) && st->has[n->id] == NONE && are_linked(st->f->s, n->id, l->id);
 }
