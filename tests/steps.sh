@@ -187,6 +187,8 @@ fuzz() {
 	make -s build/raft-sim
 	ok "fuzz: clocks differ by no more than leases allow" \
 		build/raft-sim fuzz --mode uneven --seeds 3409796
+	ok "fuzz: a state machine replaces the only snapshot, which is damaged" \
+		build/raft-sim fuzz --mode stay --seeds 9224947
 	ok "fuzz, seeds 1..$seeds" build/raft-sim fuzz --seeds 1..$seeds --jobs 2
 }
 

@@ -167,18 +167,20 @@ static void cut_half_full(struct sim *s, struct sim_node *n)
 		sim_compact(s, n, n->st.snapshot);
 }
 
-/* Is the snapshot of a leader damaged, and has no other voter one that it could send? */
+/* Is the snapshot of a leader damaged, and does no other voter run that could give one? */
 static bool nobody_mends(const struct sim *s, const struct sim_node *n)
 {
 	const struct raft_member *m;
+	const struct sim_node *v;
 	u32 i;
 
 	if (n->st.role != RAFT_LEADER || !n->st.wants)
 		return false;
 	for (i = 0; i < n->conf.n; i++) {
 		m = &n->conf.m[i];
-		if (check_votes(m) && !(m->flags & RAFT_MEMBER_WITNESS) &&
-		    !sim_snapshot_lacks(s->by_id[m->id]))
+		v = s->by_id[m->id];
+		if (check_votes(m) && !(m->flags & RAFT_MEMBER_WITNESS) && v->running &&
+		    v->st.last >= n->log.base && !sim_snapshot_lacks(v))
 			return false;
 	}
 	return true;
