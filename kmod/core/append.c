@@ -6,6 +6,8 @@
  * checks room, and nothing else.  The caller knows what may be appended or committed, and
  * lets a configuration take effect (membership.c).
  *
+ * Owns raft.was_full.
+ *
  * Runs in the thread that steps the core, unless a function says otherwise.
  */
 #include "raft_env.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_lost.c - the snapshot of this node is damaged, or gone.
+ * snapshot_lost.c - this node lacks a snapshot: it is damaged, gone, or cannot be taken.
  *
  * A disk may damage the snapshot that the log begins with.  The rest of the log is
  * good, and so are the promises of the node: it votes and confirms entries as before.
@@ -40,7 +40,7 @@ bool raft_snapshot_lost(const struct raft *r)
 }
 
 /**
- * raft_snapshot_wants() - does this node want a snapshot from another one?
+ * raft_snapshot_wants() - does this node want a snapshot in place of a damaged one?
  * @r: the core
  *
  * Return: lowest last index of one that is of use, 0: it wants none.

@@ -91,7 +91,8 @@
  * outcome   errno      meaning                                  safe to retry?
  * REFUSED   E2BIG      there are RAFT_NODES_MAX members         no
  *           EAGAIN     the leader is too new, or the member is  yes
- *                      too far behind or was not heard
+ *                      too far behind or was not heard; an
+ *                      earlier abort is not committed yet
  *           EADDRINUSE another member listens at that address   no
  *           EBUSY      another change or transfer is under way  later
  *           EDOM       no voter would be left, or more than     no
