@@ -86,6 +86,10 @@ t_crash() { echo 'raftctl[12]: segfault at 0 ip 0' >>"$tmp/klog"; }
 t_well() { :; }
 accepts "t: a test that works" t_of t_well
 rejects "t: a program of it crashed" 'a program crashed' t_of t_crash
+t_midway() { false; :; }
+rejects "t: a command in its middle fails" 'not ok' t_of t_midway
+t_of_in_condition() { t_of "$1" || return; }
+rejects "t: it runs where set -e has no effect" 'set -e has no effect' t_of_in_condition t_well
 t_missing() { no_such_function 2>/dev/null || :; }
 rejects "t: it calls a function that is not there" 'no_such_function: command not found' t_of t_missing
 t_gone() { hooks 1; }

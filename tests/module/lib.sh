@@ -54,6 +54,9 @@ refused() {
 	grep -qE "$regex" "$TMP/err" || fail "$* said '$(cat "$TMP/err")', not /$regex/"
 }
 
+# all_succeed PID...: a wait for several jobs tells only of the last one, and a bare wait of none.
+all_succeed() { local pid; for pid; do wait "$pid" || fail "a job exited with $?"; done; }
+
 # probe I ARGS...: module-probe at node I.
 probe() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-probe" "$@"; }
 
@@ -220,6 +223,9 @@ klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = 
 run_limited() {
 	local pid watch rc=0
 	(
+		set +e
+		(set -e; false; exit 0)
+		[ $? = 1 ] || fail "set -e has no effect: t must not run in a condition, or before a ||"
 		set -eu
 		prepare
 		"$1"

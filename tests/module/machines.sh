@@ -111,7 +111,7 @@ for ((round = 1; round <= ROUNDS; round++)); do
 	more_acks "p$round" "$a"
 	cp "$tmp/vm$a/acks.p$round" "$tmp/acks.p$round"
 	names+=("p$round")
-	for a in "${NODES[@]}"; do ask "$a" "pkill raftctl; ctl $a events demo >>/mnt/out/events 2>&1 &" || :; done
+	for a in "${NODES[@]}"; do ask "$a" "pkill raftctl || :; ctl $a events demo >>/mnt/out/events 2>&1 &"; done
 	ok "round $round: the leader's machine is paused and continued; proposals go on"
 done
 

@@ -22,9 +22,11 @@ only=("$@")
 # doubles the cost of each fork under User-mode Linux.
 for cases in "$TOP"/tests/module/cases/*.sh; do
 	[[ ${cases##*/} =~ ^(${CASES:-.*}) && ! ${cases##*/} =~ ^(${CASES_BUT:-/}) ]] || continue
+	: >"$LOG.count"
+	# Not before a ||, where set -e would mean nothing in the tests.
 	# shellcheck disable=SC1090
-	(. "$cases"; echo "$count $failed" >"$LOG.count") || fail "${cases##*/} ended early"
-	read -r count failed <"$LOG.count"
+	(. "$cases"; echo "$count $failed" >"$LOG.count")
+	read -r count failed <"$LOG.count" || fail "${cases##*/} ended early"
 done
 echo "1..$count"
 [ $failed = 0 ] && [ $count -gt 0 ]

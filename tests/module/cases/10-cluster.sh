@@ -94,7 +94,7 @@ t_order() {
 	cluster g 3
 	lines a 100 | propose g 1 -q &
 	lines b 100 | propose g 2 -q
-	wait
+	wait $!
 	same_logs g 1 2 3
 	once 100 a
 	once 100 b
@@ -102,10 +102,10 @@ t_order() {
 t "two writers: the order of each is kept" t_order
 
 t_jobs() {
-	local i
+	local i pids=()
 	cluster g 3
-	for i in 1 2 3; do lines "j$i" 200 | propose g $i -q -J 16 & done
-	wait
+	for i in 1 2 3; do lines "j$i" 200 | propose g $i -q -J 16 & pids+=($!); done
+	all_succeed "${pids[@]}"
 	same_logs g 1 2 3
 	for i in 1 2 3; do once_any_order 200 "j$i"; done
 }
@@ -210,14 +210,14 @@ t_isolated_leader() {
 t "a leader whose cable is pulled steps down; the others go on" t_isolated_leader
 
 t_lossy() {
-	local i
+	local i pids=()
 	modprobe sch_netem 2>/dev/null || :
 	cluster g 3
 	for i in 1 2 3; do
 		ns $i tc qdisc add dev eth0 root netem loss 10% duplicate 10% delay 2ms 2ms reorder 20%
 	done
-	for i in 1 2 3; do lines "l$i" 60 | propose g $i -q & done
-	wait
+	for i in 1 2 3; do lines "l$i" 60 | propose g $i -q & pids+=($!); done
+	all_succeed "${pids[@]}"
 	for i in 1 2 3; do ns $i tc qdisc del dev eth0 root; done
 	same_logs g 1 2 3
 	for i in 1 2 3; do once 60 "l$i"; done

@@ -8,7 +8,7 @@ t_ports() {
 	cluster h 3
 	lines gg 30 | propose g 1 -q &
 	lines hh 30 | propose h 2 -q
-	wait
+	wait $!
 	same_logs g 1 2 3
 	once 30 gg
 	is "$(wc -l <"$TMP/log")" 30 "commands of g"
@@ -26,7 +26,7 @@ t_ports() {
 t "two groups share addresses and ports" t_ports
 
 t_twelve() {
-	local i
+	local i pids=()
 	for i in $(seq 12); do
 		raft_conf "m$i" 3 -s 1M
 		raft_up "m$i" 1 2 3
@@ -34,8 +34,9 @@ t_twelve() {
 	for i in $(seq 12); do
 		raft_wait_leader "m$i" 1 2 3 >/dev/null
 		lines "x$i" 5 | propose "m$i" $((i % 3 + 1)) -q &
+		pids+=($!)
 	done
-	wait
+	all_succeed "${pids[@]}"
 	for i in $(seq 12); do
 		same_logs "m$i" 1 2 3
 		once 5 "x$i"

@@ -57,10 +57,13 @@ t_keys() {
 	text=$(cat "$TMP/key.a")
 	{
 		lab_in 1 grep -rs . /sys/class/raft/g/ /sys/kernel/debug/raft/ || :
-		ctl 1 show g && ctl 1 status g --json && ctl 1 showconf g
+		ctl 1 show g
+		ctl 1 status g --json
+		ctl 1 showconf g
 		dmesg
 	} >"$TMP/all" 2>&1
-	probe 1 status g | od -An -vtx1 | tr -d ' \n' >>"$TMP/all"
+	probe 1 status g >"$TMP/status"
+	od -An -vtx1 "$TMP/status" | tr -d ' \n' >>"$TMP/all"
 	grep -q "$id" "$TMP/all" || fail "the id of the key is nowhere"
 	if grep -qiF -e "$text" -e "$(base64 -d <"$TMP/key.a" | od -An -N8 -vtx1 | tr -d ' \n')" "$TMP/all"; then
 		fail "the key itself can be read"

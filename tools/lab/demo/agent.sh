@@ -31,10 +31,10 @@ prepare() {
 }
 
 answer() { # answer REQUEST, a path without its ending
-	local rc=0
+	# Not before a ||, where set -e would mean nothing.
 	# shellcheck disable=SC1090
-	( set -e; . "$1.run" ) >"$1.out" 2>"$1.err" || rc=$?
-	echo $rc >"$1.rc.new"
+	( set -e; . "$1.run" ) >"$1.out" 2>"$1.err"
+	echo $? >"$1.rc.new"
 	mv "$1.rc.new" "$1.rc"
 }
 
