@@ -71,6 +71,8 @@ stage streams
 for ((s = 1; s <= STREAMS; s++)); do
 	lines "r$round-s$s" 1000000 | propose g $((s % 3 + 1)) >"$LAB_OUT/acks.$round.$s" &
 done
-until_true test -s "$LAB_OUT/acks.$round.1" || fail "no acknowledgement in $RAFT_PATIENCE s"
+for ((s = 1; s <= STREAMS; s++)); do
+	until_true test -s "$LAB_OUT/acks.$round.$s" || fail "stream $s: no acknowledgement in $RAFT_PATIENCE s"
+done
 touch "$LAB_OUT/running.$round"
 wait

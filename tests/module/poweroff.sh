@@ -58,6 +58,15 @@ show_log() {
 # What vm.sh found out about a boot that hung, although the next one did not.
 show_hangs() { ! grep -aq '^vm.sh: the machine hangs' "$tmp/log" || sed 's/^/# /' "$tmp/log"; }
 
+# ends_with CODE: of vm.sh. A kernel that complains or dies must not pass for a loss of power.
+ends_with() {
+	local rc=0
+	wait "$vm" || rc=$?
+	rm -f "$tmp/pid"
+	vm=''
+	[ $rc = "$1" ] || { echo "not ok - the machine of round $round ended with $rc"; show_log; bad=1; }
+}
+
 # Each round is judged by the boot that follows.
 bad=0
 for ((round = 0; round <= ROUNDS; round++)); do
@@ -75,13 +84,10 @@ for ((round = 0; round <= ROUNDS; round++)); do
 	[ -n "$last" ] && break
 	delay=$((RANDOM % 5000 + 500))
 	sleep "$((delay / 1000)).$(printf %03d $((delay % 1000)))"
-	power_off
+	kill -KILL "$(cat "$tmp/pid")" || bad=1
+	ends_with "$LAB_OFF"
+	[ $bad = 0 ] || break
 done
-if [ $bad = 0 ]; then
-	rc=0
-	wait "$vm" || rc=$?
-	vm=''
-	[ $rc = 0 ] || { echo "not ok - the last machine ended with $rc"; show_log; bad=1; }
-fi
+[ $bad != 0 ] || ends_with 0
 echo "1..$ROUNDS"
 exit $bad
