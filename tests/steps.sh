@@ -127,7 +127,7 @@ released() {
 	released_there || return 0
 	make -s build/raft-sim-released build/released/disk-{released,today}
 	build/raft-sim-released run tests/scenarios/released/*.scn 2>&1 |
-		tests/scenario-tap.sh 6 "released version" || bad=1
+		tests/scenario-tap.sh 9 "released version" || bad=1
 	for mode in life uneven full; do
 		ok "released version, $mode, seeds 1..300" \
 			build/raft-sim-released fuzz --mode $mode --seeds 1..300 --jobs 2 || bad=1
@@ -189,6 +189,8 @@ fuzz() {
 		build/raft-sim fuzz --mode uneven --seeds 3409796
 	ok "fuzz: a state machine replaces the only snapshot, which is damaged" \
 		build/raft-sim fuzz --mode stay --seeds 9224947
+	ok "fuzz: an answer waits while the next snapshot replaces its bytes" \
+		build/raft-sim fuzz --mode long --seeds 9431955
 	ok "fuzz, seeds 1..$seeds" build/raft-sim fuzz --seeds 1..$seeds --jobs 2
 }
 

@@ -457,6 +457,14 @@ static bool is_of(const struct raft_msg *m, const struct raft_snapshot *of)
 	return m->index == of->index && m->serial == of->id;
 }
 
+/* An answer may wait for the hard state while the next snapshot arrives.  It is only late then. */
+static u64 stored_bytes(const struct sim_disk *d, const struct raft_msg *m)
+{
+	if (is_of(m, &d->incoming.of))
+		return d->incoming.len;
+	return is_of(m, &d->abandoned.of) ? d->abandoned.len : 0;
+}
+
 /**
  * check_sent() - a message leaves: is it true?
  * @s: simulation
@@ -508,9 +516,7 @@ void check_sent(struct sim *s, struct sim_node *n, const struct raft_msg *m)
 				 n->id, (ull)m->commit);
 		break;
 	case RAFT_MSG_SNAPSHOT_RESP:
-		if (!no && m->commit && !is_of(m, &n->disk.snap.of) &&
-		    (!is_of(m, &n->disk.incoming.of) ||
-		     m->commit > n->disk.incoming.len))
+		if (!no && !is_of(m, &n->disk.snap.of) && m->commit > stored_bytes(&n->disk, m))
 			sim_fail(s, "node %u has not got %llu bytes of a snapshot on disk",
 				 n->id, (ull)m->commit);
 		break;

@@ -124,6 +124,7 @@ struct sim_disk {
 	u64 base_term;
 	struct sim_snapshot snap;
 	struct sim_snapshot incoming;
+	struct sim_snapshot abandoned;	/* the incoming one before it, without data */
 	/* What does not. */
 	struct sim_write *head;		/* first of the group in flight */
 	struct sim_write **tail;

@@ -498,6 +498,7 @@ void sim_snapshot_store(struct sim *s, struct sim_node *n,
 	struct sim_snapshot *in = &n->disk.incoming;
 
 	if (!offset) {
+		n->disk.abandoned = (struct sim_snapshot) { .of = in->of, .len = in->len };
 		snapshot_free(in);
 		in->of = *of;
 		in->data = sim_alloc(of->total);
