@@ -269,6 +269,9 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 	err = raft_config_check(&new);
 	if (err)
 		return err;
+	/* A leader asks for answers less often from now on, so CheckQuorum must wait longer. */
+	if (new.election_timeout > r->cfg.election_timeout)
+		r->quorum_deadline += new.election_timeout - r->cfg.election_timeout;
 	r->cfg = new;
 	if (r->role == RAFT_LEADER)
 		r->heartbeat_deadline = min(r->heartbeat_deadline,

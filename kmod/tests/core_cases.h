@@ -73,6 +73,7 @@ static const struct raft_case raft_cases[] = {
 	{ "configs_are_checked", case_configs_are_checked },
 	{ "who_leaves_was_one", case_who_leaves_was_one },
 	{ "blank_lost_nothing", case_blank_lost_nothing },
+	{ "blank_has_room_again", case_blank_has_room_again },
 	{ "log_base", case_log_base },
 	{ "log_goes_round", case_log_goes_round },
 	{ "log_all_dropped", case_log_all_dropped },

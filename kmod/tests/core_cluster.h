@@ -40,6 +40,7 @@ struct case_node {
 	struct raft *r;
 	struct raft_log_chunk *table[CASE_CHUNKS];
 	bool disk_stalls;
+	bool disk_full;
 	u64 seq;
 	u64 index;
 	u64 term;
@@ -120,7 +121,7 @@ static inline void case_step(struct case_cluster *c, struct case_node *n,
 	ev->now = c->now + c->ahead;
 	ev->boot_now = c->now;
 	ev->random = c->now * 2654435761ULL + (u64)(n - c->nodes);
-	ev->log_room = 1 << 20;
+	ev->log_room = n->disk_full ? 0 : 1 << 20;
 	raft_step(n->r, ev, &n->up);
 	case_take_update(c, n);
 }

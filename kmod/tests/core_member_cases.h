@@ -491,4 +491,44 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->vote == 2);
 }
 
+/* Node 2 sends node 1 a committed command.  Returns whether node 1 asks for a snapshot then. */
+static inline bool case_asks_after(struct case_cluster *c, u64 index)
+{
+	struct case_node *n = &c->nodes[0];
+	struct case_msg m = { .m = {
+		.type = RAFT_MSG_APPEND, .from = 2, .to = 1, .from_inc = 102, .to_inc = 101,
+		.seq = ++c->sent[0], .term = 1, .index = index - 1, .log_term = index > 1,
+		.commit = index, .n_entries = 1,
+	} };
+
+	m.entries[0] = (struct raft_entry) { .type = RAFT_ENTRY_COMMAND, .term = 1, .len = 1 };
+	case_deliver(c, &m);
+	case_persist(c, n);
+	m.m.type = RAFT_MSG_HEARTBEAT;
+	m.m.seq = ++c->sent[0];
+	m.m.n_entries = 0;
+	case_deliver(c, &m);
+	CASE_EXPECT(c, n->up.n_msgs == 1 && n->up.msgs[0].type == RAFT_MSG_HEARTBEAT_RESP);
+	return n->up.msgs[0].flags & RAFT_MSG_WANTS;
+}
+
+/* A new node asks for its first snapshot only while its log is full. */
+static inline void case_blank_has_room_again(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_cluster_new(env);
+	struct raft_config cfg = case_config(1);
+	struct raft_hard_state hs = { 0 };
+	struct case_node *n = &c->nodes[0];
+
+	cfg.n_members = 0;
+	n->r = env->alloc(env, raft_size());
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
+	CASE_EXPECT(c, !raft_start(n->r, &hs));
+	CASE_EXPECT(c, !case_asks_after(c, 1));
+	n->disk_full = true;
+	CASE_EXPECT(c, case_asks_after(c, 2));
+	n->disk_full = false;
+	CASE_EXPECT(c, !case_asks_after(c, 2));
+}
+
 #endif /* _RAFT_CORE_MEMBER_CASES_H */
