@@ -204,15 +204,15 @@ void raft_join_decided(struct raft_requests *rq, int result)
 {
 	if (!rq->guest.id)
 		return;
+	/* A snapshot has the outcome.  When the node asks again, this member knows it. */
+	if (result == -ESTALE)
+		result = -EAGAIN;
 	if (result && result != -EBUSY && result != -EAGAIN)
 		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
 				"%s: node %u was not let in (error %d)\n",
 				rq->link->name, rq->guest.id, result);
-	/*
-	 * The leader knows the node as a member, or a snapshot has the outcome.  When the node asks
-	 * again, this member knows the right answer.
-	 */
-	if (result == -EEXIST || result == -ESTALE)
+	/* The leader knows the node as a member.  When the node asks again, so does this one. */
+	if (result == -EEXIST)
 		result = -EAGAIN;
 	answer_guest(rq, &rq->guest, result);
 	rq->guest.id = 0;

@@ -444,6 +444,32 @@ t_ctl_join_refused() {
 }
 t "raftctl join is refused with words" t_ctl_join_refused 5
 
+# The member that was asked misses the change, and gets a snapshot with a later one.
+t_ctl_join_in_snapshot() {
+	local via hook pid index
+	cluster g 3
+	steady g 3
+	via=$((leader % 3 + 1))
+	hook=$(hooks "$leader")
+	raft_level g 1 2 3
+	echo "link $via down" >"$hook"
+	echo "link 4 down" >"$hook"
+	blank_node g 4
+	join 4 "$via" --learner --timeout 300s 2>"$TMP/join" &
+	pid=$!
+	all_see g "1 voter,2 voter,3 voter,4 learner," "$leader"
+	until_true member "$leader" add-learner "$(where 5)" >/dev/null
+	index=$(snap "$leader" --empty --keep 0)
+	echo "link $via up" >"$hook"
+	shows "$via" snapshot "$index"
+	raft_level g 1 2 3
+	echo "link 4 up" >"$hook"
+	wait $pid || fail "join: $(cat "$TMP/join")"
+	is "$(raft_get g 4 role)" learner "the role of node 4"
+	! klog_has 'node 4 was not let in' || fail "the kernel log says that a member was not let in"
+}
+t "a node joins though a snapshot hides the outcome from the member that it asked" t_ctl_join_in_snapshot 5
+
 t_ctl_listen() {
 	blank_up g 1
 	ctl 1 status g | grep -q 'BLANK.*raftctl join' || fail "$(ctl 1 status g)"
