@@ -145,6 +145,7 @@ step kunit tests/steps.sh kunit um
 step module-um tests/steps.sh module_um
 step module-net tests/steps.sh module_network
 step fence tests/module/fence.sh
+step no-ipv6 tests/module/no-ipv6.sh
 step module-vm tests/steps.sh module_vm"${long:+_long}"
 step newest tests/steps.sh module_newest "${long:+long}"
 together

@@ -37,6 +37,7 @@
 
 /* Name of the deliberate mistake of tests/mutants that is switched on, or NULL. */
 char *raft_mutant;
+EXPORT_SYMBOL_GPL(raft_mutant);	/* KUnit cases include headers with mistakes */
 module_param_named(mutant, raft_mutant, charp, 0444);
 MODULE_PARM_DESC(mutant, "a deliberate mistake, to show that tests find it");
 

@@ -21,7 +21,7 @@ try() {
 		ko=$(tools/lab/module.sh um --faults)
 		tools/lab/um.sh -t 900 -e RAFT_MUTANT tests/kunit.sh "$(dirname "$ko")"
 		;;
-	fence) tests/module/fence.sh ;;
+	fence | no-ipv6) "tests/module/$2.sh" ;;
 	upgrade:*) tests/released/upgrade.sh "${2#upgrade:}" ;;
 	*) tests/module/host.sh um "${@:2}" ;;
 	esac
@@ -33,7 +33,7 @@ in_order() {
 	if (try '' "$@") >$out/none 2>&1 </dev/null; then
 		echo "ok $n - without a mistake: $*"
 	else
-		echo "not ok $n - without a mistake, too: $(grep -m 3 '^not ok' $out/none | xargs), see $out/none"
+		echo "not ok $n - without a mistake, too: $(grep -m 3 '^not ok' $out/none | paste -sd ' '), see $out/none"
 		exit 1
 	fi
 }
@@ -43,7 +43,7 @@ bad=0 n=0
 boots() {
 	mistakes | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
 		$2 ~ /^kunit:/ { kunit = "kunit:\n"; next }
-		$2 ~ /^(fence|upgrade:)/ { if (!seen[$2]++) print $2; next }
+		$2 ~ /^(fence|no-ipv6|upgrade:)/ { if (!seen[$2]++) print $2; next }
 		!seen[$2]++ { tests = tests $2 " " }
 		END { if (tests) print tests; printf "%s", kunit }'
 }

@@ -735,6 +735,7 @@ static const struct {
 	{ "status", 1, do_status },
 	{ "uring", 2, probe_uring },
 	{ "fence", 1, probe_fence },
+	{ "slow-clock", 1, probe_slow_clock },
 };
 
 int main(int argc, char **argv)

@@ -16,5 +16,6 @@ int attach(const char *group, int flags);
 
 int probe_uring(char **argv);
 int probe_fence(char **argv);
+int probe_slow_clock(char **argv);
 
 #endif /* _PROBE_H */

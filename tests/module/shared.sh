@@ -141,6 +141,16 @@ noted() {
 # later SECONDS: by the clock of this machine.
 later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
 
+# alone_with_lease: of three nodes only $leader runs, and its lease lasts for minutes.
+alone_with_lease() {
+	cluster g 3
+	patient g
+	until_true at_least "$leader" lease_left_ns 200000000000 || fail "no long lease"
+	# shellcheck disable=SC2046
+	raft_down g $(others 3 "$leader")
+	ctl "$leader" read -g g --lease >/dev/null
+}
+
 # boot_behind: only node 3 runs, without its log, as a boot that the others will take for an old one.
 boot_behind() {
 	cluster g 3

@@ -348,6 +348,12 @@ no_lease() {
 }
 t "without a majority no barrier, and no lease for long" t_barrier_minority
 
+t_lease_slow_clock() {
+	alone_with_lease
+	probe "$leader" slow-clock g
+}
+t "a time service that slows the clock down does not lengthen a lease" t_lease_slow_clock
+
 t_set() {
 	local ms
 	cluster g 3

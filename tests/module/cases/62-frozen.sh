@@ -48,16 +48,9 @@ t_frozen() {
 }
 t "a node that is frozen says and writes nothing, and goes on when it is thawed" t_frozen
 
-has_lease() { [ "$(raft_get g "$leader" lease_left_ns)" -gt 200000000000 ]; }
-
 # Nobody knows for how long the machine slept.
 t_frozen_lease() {
-	cluster g 3
-	patient g
-	until_true has_lease || fail "no long lease"
-	# shellcheck disable=SC2046
-	raft_down g $(others 3 "$leader")
-	ctl "$leader" read -g g --lease >/dev/null
+	alone_with_lease
 	# shellcheck disable=SC2046
 	freezes $(threads)
 	is "$(raft_get g "$leader" lease_left_ns)" 0 "the lease that a process sees first after a sleep"
