@@ -419,6 +419,7 @@ size_t raft_replay_size(void);
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len);
 void raft_replay_entry(struct raft_image *img, const struct raft_entry *e);
+void raft_replay_loaded(struct raft_image *img, struct raft *r);
 int raft_replay_end(const struct raft_image *img, u8 *buf, u32 *len, u64 *term);
 const struct raft_entry *raft_entry_at(const struct raft *r, u64 index);
 u64 raft_term_at(const struct raft *r, u64 index);

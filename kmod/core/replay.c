@@ -7,9 +7,11 @@
  * which are on disk.  So the thread that takes a snapshot makes the image itself, in
  * its own memory.
  *
- * Owns an image that is no part of a core, and knows no core.
+ * A boot finds the copies before a snapshot in the same way, if the log was never cut.
  *
- * Runs in the thread that takes the snapshot.
+ * Owns an image that is no part of a core.
+ *
+ * Runs in the thread that takes the snapshot, or loads the log.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -56,6 +58,24 @@ int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 void raft_replay_entry(struct raft_image *img, const struct raft_entry *e)
 {
 	raft_image_apply(img, e);
+}
+
+/**
+ * raft_replay_loaded() - go on by the entry that was loaded last, and mark it
+ * @img: the image before that entry
+ * @r: the core, after raft_log_load()
+ *
+ * The core does not apply entries up to its snapshot.  So only this call sets RAFT_ENTRY_APPLIED
+ * or _DROPPED in them.  It does nothing for later entries.
+ *
+ * Context: as raft_init().
+ */
+void raft_replay_loaded(struct raft_image *img, struct raft *r)
+{
+	struct raft_entry *e = raft_log_entry(&r->log, r->log.last);
+
+	if (r->log.last <= r->snap.index)
+		e->flags = raft_image_apply(img, e);
 }
 
 /**

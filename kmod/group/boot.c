@@ -116,12 +116,33 @@ static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 	return p->table ? 0 : -ENOMEM;
 }
 
-/* The log that is loaded; @may: entries up to here are committed and may be evicted. */
+/*
+ * The log that is loaded.  @may: entries up to here are committed and may be evicted.
+ * @replay: finds the copies among the entries up to the snapshot, or is NULL.
+ */
 struct boot_load {
 	struct raft_group_priv *p;
 	const struct raft_wal_boot *boot;
 	u64 may;
+	struct raft_image *replay;
 };
+
+/*
+ * Readers begin after the snapshot, for the disk does not say which older entries were copies.
+ * But retained commands are in no snapshot.  If the log was never cut, a replay finds the copies.
+ */
+static int boot_floor(struct boot_load *l, const struct raft_config *cfg)
+{
+	const struct raft_snapshot none = {};
+	struct raft_group_priv *p = l->p;
+
+	if (!p->st.snapshot || l->boot->base || !raft_settings_retain(&p->g->settings)) {
+		p->g->floor = p->st.snapshot + 1;
+		return 0;
+	}
+	l->replay = kvzalloc(raft_replay_size(), GFP_KERNEL_ACCOUNT);
+	return l->replay ? raft_replay_begin(l->replay, cfg, &none, NULL, 0) : -ENOMEM;
+}
 
 /* Entries that may not leave stay, even above the group's memory. */
 static int boot_evict(const struct boot_load *l)
@@ -145,6 +166,8 @@ static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
 	if (!err)
 		err = raft_log_load(l->p->core, &e);
 	raft_payload_put(e.payload);
+	if (!err && l->replay)
+		raft_replay_loaded(l->replay, l->p->core);
 	if (!err && index % BOOT_EVICT == 0)
 		err = boot_evict(l);
 	return err;
@@ -155,12 +178,13 @@ static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
  * are committed and may be evicted.  Recovery lowers a commit index that cannot be trusted:
  * format/disk_boot.c.
  */
-static int boot_load(struct raft_group_priv *p, const struct raft_wal_boot *boot)
+static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
+		     const struct raft_wal_boot *boot)
 {
 	struct raft_wal_reader *rd = raft_wal_reader_new();
 	struct boot_load l = { .p = p, .boot = boot };
 	u64 next = boot->base + 1;
-	int n = 0;
+	int n;
 
 	if (!rd)
 		return -ENOMEM;
@@ -169,6 +193,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_wal_boot *boot
 	/* The core waits for a snapshot and applies nothing, so nothing may leave. */
 	if (p->st.wants)
 		l.may = 0;
+	n = boot_floor(&l, cfg);
 	raft_wal_hold(p->g->wal);
 	while (next <= boot->last_index && n >= 0) {
 		n = raft_wal_read(p->g->wal, rd, next, BOOT_READ, U32_MAX,
@@ -180,6 +205,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_wal_boot *boot
 	}
 	raft_wal_release(p->g->wal);
 	raft_wal_reader_free(rd);
+	kvfree(l.replay);
 	return n < 0 ? n : boot_evict(&l);
 }
 
@@ -252,7 +278,6 @@ static int boot_core(struct raft_group_priv *p, struct file *log,
 			size);
 	if (err)
 		goto err_free;
-	kfree(cfg);
 	p->core = core;
 	p->requests.core = core;
 	p->link.core = core;
@@ -260,7 +285,8 @@ static int boot_core(struct raft_group_priv *p, struct file *log,
 	if (!err)
 		err = boot_base(p, boot);
 	if (!err)
-		err = boot_load(p, boot);
+		err = boot_load(p, cfg, boot);
+	kfree(cfg);
 	if (!err)
 		err = raft_start(core, &boot->hs);
 	if (err)
@@ -269,8 +295,8 @@ static int boot_core(struct raft_group_priv *p, struct file *log,
 	err = boot_initial(p, boot);
 	if (err)
 		return err;
-	/* Of older entries it is not known which ones were copies, so readers begin after them. */
-	p->g->floor = max(p->st.snapshot + 1, p->st.first);
+	/* The core has dropped a log that does not match the snapshot. */
+	p->g->floor = max(p->g->floor, p->st.first);
 	p->g->window = p->st.window;
 	boot_members(p);
 	return 0;

@@ -15,7 +15,7 @@
  * @refused: an entry was refused, and there has not been more room since
  * @told: the log was called full when it was looked at last
  * @room: bytes that the refused entry could have had
- * @applied: the applied index at the last refusal
+ * @applied: the applied index at the last refusal; 0 once the kernel cuts the log for it
  */
 struct raft_full {
 	bool refused;

@@ -23,6 +23,7 @@
 
 #include "compat.h"
 #include "lib/clock.h"
+#include "lib/settings.h"
 #include "lib/thread.h"
 #include "net/raft_net.h"
 #include "owner.h"
@@ -194,13 +195,26 @@ static void step_reports(struct raft_group_priv *p)
 	}
 }
 
+/* Would the kernel drop all retained commands for this one, and still have no room for it? */
+static bool cuts_in_vain(struct raft_group_priv *p, const struct raft_entry *e)
+{
+	if (!raft_settings_retain(&p->g->settings) ||
+	    raft_entry_disk_bytes(e->len) <= raft_wal_room_if_cut(p->g->wal))
+		return false;
+	raft_say_seldom(&p->say, LOGLEVEL_WARNING,
+			"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
+			name_of(p), e->len, id_of(p));
+	return true;
+}
+
 /* A log that the kernel cuts by itself has room again soon: that is worth waiting for. */
 static const struct raft_update *step_proposals(struct raft_group_priv *p,
 						struct raft_event *ev)
 {
 	struct raft_update *up = owner_step(p, ev);
 
-	if (up->refused == -ENOSPC && raft_update_full(p))
+	if (up->refused == -ENOSPC && !cuts_in_vain(p, &ev->propose.entries[up->accepted]) &&
+	    raft_update_full(p))
 		up->refused = -EAGAIN;
 	return up;
 }
@@ -231,7 +245,7 @@ static void step_group(struct raft_group_priv *p)
 	/* The worker of snapshots: what is stored, current or damaged. */
 	while (raft_snapshot_next(p, &ev)) {
 		owner_step(p, &ev);
-		raft_snapshot_stepped(&ev);
+		raft_snapshot_stepped(p, &ev);
 	}
 	raft_snapshot_send_part(p);
 	/* Entries that were read back for a member that lags. */

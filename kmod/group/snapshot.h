@@ -37,7 +37,7 @@ void raft_snapshot_update(struct raft_group_priv *p,
 			  const struct raft_update *up);
 void raft_snapshot_send_part(struct raft_group_priv *p);
 bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
-void raft_snapshot_stepped(const struct raft_event *ev);
+void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev);
 
 /* snapshot_take.c: a process or a worker */
 int raft_snapshot_look(struct raft_group *g);
@@ -46,6 +46,7 @@ int raft_snapshot_look(struct raft_group *g);
 void raft_policy_init(struct raft_policy *policy);
 void raft_snapshot_policy(struct raft_group_priv *p);
 bool raft_snapshot_makes_room(struct raft_group_priv *p);
+void raft_policy_retry(struct raft_group_priv *p);
 bool raft_policy_is_busy(struct raft_policy *policy);
 void raft_policy_stop(struct raft_policy *policy);
 

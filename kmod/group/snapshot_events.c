@@ -102,10 +102,13 @@ bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev)
 
 /**
  * raft_snapshot_stepped() - the core was stepped with an event of raft_snapshot_next()
+ * @p: the group
  * @ev: the event
  */
-void raft_snapshot_stepped(const struct raft_event *ev)
+void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev)
 {
-	if (ev->type == RAFT_EV_INSTALLED)
-		kvfree(ev->installed.meta);
+	if (ev->type != RAFT_EV_INSTALLED)
+		return;
+	kvfree(ev->installed.meta);
+	raft_policy_retry(p);
 }

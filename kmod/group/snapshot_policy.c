@@ -21,6 +21,7 @@
 #include <linux/jiffies.h>
 #include <linux/math64.h>
 
+#include "lib/settings.h"
 #include "owner.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
@@ -37,6 +38,12 @@ static u64 log_percent(const struct raft_wal_stat *st)
 		return 0;
 	return 100 - min_t(u64, 100,
 			   div64_u64(st->room, div64_u64(st->size, 100)));
+}
+
+/* Is the log so full that "snapshot_at" asks for a snapshot? */
+static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_stat *wal)
+{
+	return now->snapshot_at < 100 && log_percent(wal) >= now->snapshot_at;
 }
 
 /* Would a new snapshot have enough that the last one has not? */
@@ -76,9 +83,13 @@ static bool counts_as_witness(const struct raft_status *st)
 	       (bare && bare <= READ_ONCE(st->applied));
 }
 
-static bool is_retained(const struct raft_ioc_start *now)
+/*
+ * After a restart, readers get entries before a snapshot only from a log that was never cut
+ * (boot.c).  So the first cut must reach to @snapshot.  Returns the lowest index to cut at.
+ */
+static u64 least_cut(const struct raft_group *g, u64 snapshot)
 {
-	return now->retain_entries || now->retain_bytes;
+	return READ_ONCE(g->floor) == 1 ? snapshot : 0;
 }
 
 /*
@@ -97,6 +108,18 @@ static bool too_much(const struct raft_wal_stat *st, u64 retain)
 {
 	return retain && st->size > retain &&
 	       st->size - st->room > retain + retain / 4 + 2 * SLACK;
+}
+
+/* Has the log grown enough beyond what is to stay? */
+static bool is_cut_due(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
+{
+	const struct raft_ioc_start *now = &p->g->settings;
+	u64 least = least_cut(p->g, p->st.snapshot);
+
+	if (too_many(&p->st, now->retain_entries) && p->st.applied - now->retain_entries >= least)
+		return true;
+	return too_much(wal, now->retain_bytes) &&
+	       (!least || raft_wal_before(p->g->wal, now->retain_bytes) >= least);
 }
 
 /*
@@ -137,21 +160,23 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 	const struct raft_status *st = &p->st;
 	bool wanted = false, here = false;
 	struct raft_wal_stat wal;
-	u64 percent;
 
 	/* The log is gone with a group that stops. */
 	if (!p->attached || !p->g->wal || st->failed)
 		return;
 	raft_wal_stat(p->g->wal, &wal);
-	percent = log_percent(&wal);
 	tell_full(p, &wal);
 	if (!s)
 		return;
-	if (now->snapshot_at < 100 && percent >= now->snapshot_at)
+	if (is_filled(now, &wal))
 		wanted = is_worth(st);
 	/* A large command finds no room long before the log is full, and the log grows no more. */
-	if (now->snapshot_at < 100 && p->full.refused)
-		wanted |= would_make_room(s, st, p->full.applied);
+	if (now->snapshot_at < 100 && p->full.refused && would_make_room(s, st, p->full.applied)) {
+		wanted = true;
+		/* The kernel could not cut at the time of the refusal.  It does so now, once. */
+		if (raft_snapshot_makes_room(p))
+			p->full.applied = 0;
+	}
 	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
@@ -160,13 +185,11 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		raft_snapshot_makes_room(p);
 	if (counts_as_witness(st))
 		here = wanted || READ_ONCE(p->policy.full);
-	else if (is_retained(now))
-		here = wanted || READ_ONCE(p->policy.full) ||
-		       too_many(st, now->retain_entries) ||
-		       too_much(&wal, now->retain_bytes);
+	else if (raft_settings_retain(now))
+		here = wanted || READ_ONCE(p->policy.full) || is_cut_due(p, &wal);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
-	wanted &= !counts_as_witness(st) && !is_retained(now);
+	wanted &= !counts_as_witness(st) && !raft_settings_retain(now);
 	if (wanted == s->wanted)
 		return;
 	WRITE_ONCE(s->wanted, wanted);
@@ -184,32 +207,27 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 bool raft_snapshot_makes_room(struct raft_group_priv *p)
 {
 	if (!p->g->snapshots || is_lost(&p->st) ||
-	    !(counts_as_witness(&p->st) || is_retained(&p->g->settings)) ||
+	    !(counts_as_witness(&p->st) || raft_settings_retain(&p->g->settings)) ||
 	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return false;
 	WRITE_ONCE(p->policy.full, p->st.first);
 	return true;
 }
 
-/*
- * How many entries up to @index stay.  Half of them go if the log is @full, or so full that
- * "snapshot_at" asks for a snapshot.
- */
+/* How many entries up to @index stay.  Half of them go if the log is @full. */
 static u64 keep_of(struct raft_group *g, u64 index, bool full)
 {
-	struct raft_wal_stat wal;
 	struct raft_ioc_start now;
 	u64 keep = U64_MAX, before;
 
 	raft_group_settings(g, &now);
-	raft_group_wal_stat(g, &wal);
 	if (now.retain_entries)
 		keep = now.retain_entries;
 	if (now.retain_bytes) {
 		before = raft_group_wal_before(g, now.retain_bytes);
 		keep = min(keep, index - min(index, before));
 	}
-	if (full || (now.snapshot_at < 100 && log_percent(&wal) >= now.snapshot_at))
+	if (full)
 		keep = min(keep, (index + 1 - READ_ONCE(g->pub.st.first)) / 2);
 	return keep;
 }
@@ -223,6 +241,16 @@ static u64 useful_from(struct raft_group *g)
 		   READ_ONCE(g->snapshots->damaged) ? last + 1 : 0);
 }
 
+/* Take a snapshot of @index, and cut at @stay.  A @full log cannot wait for a later cut. */
+static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
+{
+	u64 snapshot = max(index, READ_ONCE(g->pub.st.snapshot)), bytes;
+
+	if (!full && stay < least_cut(g, snapshot))
+		stay = 0;
+	return raft_snapshot_take(g, NULL, index, index - stay, &bytes);
+}
+
 /*
  * Take a snapshot that ends where the entries that stay begin.  After a restart only entries
  * after the snapshot can be read, for it is not known which earlier ones were copies.  So a
@@ -234,16 +262,16 @@ static u64 useful_from(struct raft_group *g)
 static int take_empty(struct raft_group *g, bool full)
 {
 	u64 applied = raft_group_applied(g), keep = keep_of(g, applied, full);
-	u64 stay = applied - min(applied, keep), bytes;
+	u64 stay = applied - min(applied, keep);
 	u64 index = min(applied, max(stay, useful_from(g)));
 	int err;
 
 	if (!index)
 		return 0;
-	err = raft_snapshot_take(g, NULL, index, index - stay, &bytes);
+	err = take_at(g, index, stay, full);
 	if (index < applied &&
 	    (err == -EINVAL || err == -EIO || err == -ENODATA))
-		err = raft_snapshot_take(g, NULL, applied, applied - stay, &bytes);
+		err = take_at(g, applied, stay, full);
 	return err;
 }
 
@@ -253,22 +281,27 @@ static void policy_work(struct work_struct *work)
 	struct raft_policy *policy = container_of(work, struct raft_policy, work.work);
 	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
 	struct raft_ioc_start now;
+	struct raft_wal_stat wal;
 	u64 bytes, full;
 	int err = 0;
 
 	/* The owner decides anew.  It may be at rest, and would not look by itself. */
 	if (policy->failed) {
+		/* The install that ended the pause may still hold fill, and refuse the next try. */
+		mutex_lock(&g->snapshots->fill);
+		mutex_unlock(&g->snapshots->fill);
 		policy->failed = false;
 		raft_snapshot_look(g);
 		return;
 	}
 	full = xchg(&policy->full, 0);
 	raft_group_settings(g, &now);
+	raft_group_wal_stat(g, &wal);
 	if (counts_as_witness(&g->pub.st))
 		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
-	else if (is_retained(&now))
+	else if (raft_settings_retain(&now))
 		/* A cut since then has made the room: another would leave only a quarter. */
-		err = take_empty(g, full >= READ_ONCE(g->pub.st.first));
+		err = take_empty(g, full >= READ_ONCE(g->pub.st.first) || is_filled(&now, &wal));
 	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
@@ -291,6 +324,20 @@ static void policy_work(struct work_struct *work)
 void raft_policy_init(struct raft_policy *policy)
 {
 	INIT_DELAYED_WORK(&policy->work, policy_work);
+}
+
+/**
+ * raft_policy_retry() - a snapshot of the leader is installed: end the pause after a failure
+ * @p: the group
+ *
+ * A new node can cut its log only now, and the leader may give up on it before the pause is over.
+ */
+void raft_policy_retry(struct raft_group_priv *p)
+{
+	if (time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
+		return;
+	WRITE_ONCE(p->policy.at, get_jiffies_64());
+	mod_delayed_work(p->g->snapshots->wq, &p->policy.work, 0);
 }
 
 /**

@@ -54,6 +54,17 @@ static inline u32 raft_params_heartbeat(const struct raft_ioc_start *ioc)
 	return ms ? ms : max(READ_ONCE(ioc->election_timeout_ms) / 10, 1U);
 }
 
+/**
+ * raft_settings_retain - does the kernel drop old entries by itself?
+ * @now: the settings in force
+ *
+ * Return: true if so.
+ */
+static inline bool raft_settings_retain(const struct raft_ioc_start *now)
+{
+	return now->retain_entries || now->retain_bytes;
+}
+
 bool raft_params_name_ok(const char *name);
 const char *raft_params_start(struct raft_ioc_start *ioc);
 const char *raft_params_members(struct raft_group_params *p);

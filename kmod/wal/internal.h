@@ -212,6 +212,7 @@ struct raft_wal_walk {
  * @pending: bytes that queued entries may take on the disk; owner adds, worker
  *	subtracts with release after it wrote @free, raft_wal_room() acquires
  * @free: [worker writes] bytes of records that there is room for behind @tail
+ * @free_if_cut: as @free, if all entries were dropped
  * @blocked: [worker writes] the oldest item waits until the base moves, and there is
  *	none among so many items ever submitted; 0: it does not wait
  * @error: 0 or what ended the log; set once by cmpxchg()
@@ -271,6 +272,7 @@ struct raft_wal {
 	struct raft_wal_queue queue;
 	atomic64_t pending;
 	u64 free;
+	u64 free_if_cut;
 	u64 blocked;
 	int error;
 

@@ -398,17 +398,8 @@ u64 raft_wal_free_bytes(const struct raft_wal *wal)
 	return used < free ? free - used : 0;
 }
 
-/**
- * raft_wal_room() - how much may be appended
- * @wal: log
- *
- * Context: Any.
- * Return: bytes by the measure of raft_entry_disk_bytes(), not counting what
- * was submitted nor a reserve for the no-ops of new leaders; 0 if it failed.
- */
-u64 raft_wal_room(const struct raft_wal *wal)
+static u64 room_in(const struct raft_wal *wal, u64 free)
 {
-	u64 free = raft_wal_free_bytes(wal);
 	u64 more = wal->super.block - RAFT_DISK_BLOCK_MIN;
 
 	/*
@@ -419,6 +410,33 @@ u64 raft_wal_room(const struct raft_wal *wal)
 	more *= RAFT_WAL_STEP_ITEMS;
 	return max(div_u64(free, wal->super.block / RAFT_DISK_BLOCK_MIN),
 		   free - min(free, more));
+}
+
+/**
+ * raft_wal_room() - how much may be appended
+ * @wal: log
+ *
+ * Context: Any.
+ * Return: bytes by the measure of raft_entry_disk_bytes(), not counting what
+ * was submitted nor a reserve for the no-ops of new leaders; 0 if it failed.
+ */
+u64 raft_wal_room(const struct raft_wal *wal)
+{
+	return room_in(wal, raft_wal_free_bytes(wal));
+}
+
+/**
+ * raft_wal_room_if_cut() - how much could be appended if all entries were dropped
+ * @wal: log
+ *
+ * Context: Any.
+ * Return: bytes, as of raft_wal_room().
+ */
+u64 raft_wal_room_if_cut(const struct raft_wal *wal)
+{
+	u64 free = READ_ONCE(wal->free_if_cut);
+
+	return room_in(wal, free - min_t(u64, free, RAFT_WAL_RESERVE));
 }
 
 /**

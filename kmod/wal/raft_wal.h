@@ -132,6 +132,7 @@ int raft_wal_reserve_init(struct raft_wal_reserve *spare);
 void raft_wal_reserve_free(struct raft_wal_reserve *spare);
 void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with);
 u64 raft_wal_room(const struct raft_wal *wal);
+u64 raft_wal_room_if_cut(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
 u64 raft_wal_before(struct raft_wal *wal, u64 bytes);
 void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs);

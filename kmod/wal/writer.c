@@ -43,6 +43,7 @@ void raft_wal_count_room(struct raft_wal *wal)
 {
 	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base,
 					     &wal->tail));
+	WRITE_ONCE(wal->free_if_cut, raft_disk_room(&wal->super, &wal->tail, &wal->tail));
 }
 
 /* The group is on the disk: readers may see it, and space before the base is free. */

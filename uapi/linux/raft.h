@@ -256,7 +256,8 @@ struct raft_ioc_member {
  * @reserved2: 0
  * @retain_entries: for a group without a state machine: the kernel keeps so many applied
  *	entries, and drops older ones by itself when it has more than twice as many and
- *	64 more, or when the log is as full as @snapshot_at says.  0: never
+ *	64 more, or when the log is as full as @snapshot_at says.  The first cut may come
+ *	later, for it waits until it reaches the snapshot.  0: never
  * @retain_bytes: the same by what the entries take in the log file, to about 256 KiB or a
  *	thousandth of the file; with both the smaller one counts
  * @memory: bytes of kernel memory for entries; an entry counts for its command and
@@ -707,7 +708,7 @@ struct raft_ioc_join {
  *	EINVAL)
  * @keep: entries up to @index that stay in the log, for members that lag a little; 0 with
  *	RAFT_SNAPSHOT_NO_COMPACT.  After a restart read(2) begins with the snapshot and
- *	does not return them
+ *	does not return them, unless the log was never cut and has retain_entries or _bytes
  * @bytes: how many were taken from @fd (out)
  *
  * Since version 3.  Copies the file, makes the copy durable, and makes it the current

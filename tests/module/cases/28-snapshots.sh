@@ -530,6 +530,28 @@ t_snap_refused_once() {
 }
 t "a command that never fits asks for one snapshot" t_snap_refused_once 1
 
+t_snap_never_fits() {
+	cluster g 1 -s 1M RetainEntries=1000 ProposeTimeout=10s
+	lines a 20 | propose g 1 -q
+	head -c 1M /dev/zero | tr '\0' x >"$TMP/x"
+	refused 1 . ctl 1 propose -g g --stdin <"$TMP/x"
+	ctl 1 propose -g g small >/dev/null
+	is "$(raft_get g 1 first)" 1 "the first entry"
+	klog_gets "too large for the log of node 1"
+}
+t "no retained command is dropped for one that never fits" t_snap_never_fits 1
+
+t_snap_refused_retain() {
+	cluster g 1 -s 4M SnapshotAt=99
+	head -c 128K /dev/zero | tr '\0' x >"$TMP/x"
+	while ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null; do :; done
+	refused 1 "log is full" ctl 1 propose -g g --stdin <"$TMP/x"
+	ctl 1 set -g g RetainEntries=1000
+	until_true at_least 1 first 2 || fail "the log is not cut"
+	ctl 1 propose -g g --stdin <"$TMP/x" >/dev/null
+}
+t "the kernel makes room for a command that was refused before it could cut" t_snap_refused_retain 1
+
 t_snap_policy() {
 	local i
 	raft_conf g 1 -s 16M SnapshotAt=20
@@ -616,21 +638,77 @@ log_used() { echo $(($(raft_get g 1 log_size) - $(raft_get g 1 log_room))); }
 cut_to() { [ "$(log_used)" -lt "$1" ]; }
 t "without a state machine the log is cut by bytes, and never full" t_snap_retain_bytes
 
-# The log of the new node is full before the entry that adds it, so it can take no snapshot.
-t_snap_small_newcomer() {
+# second_node LOGSIZE SETTING: node 2 waits to be added.
+second_node() {
+	mkdir -p "$RAFT_DIR/n2"
+	printf '[Group]\nNode = 2\nListen = 10.77.0.2:7000\nLog = %s\nLogSize = %s\n%s\n' \
+		"$RAFT_DIR/%g.%n.log" "$@" >"$RAFT_DIR/n2/g.conf"
+	ctl 2 up "$RAFT_DIR/n2/g.conf" 2>/dev/null
+}
+
+# small_newcomer: the log of node 2 will be full before the entry that adds it, so it can
+# take no snapshot. The log of node 1 has copies, too.
+small_newcomer() {
+	local session i
 	cluster g 1 -s 8M RetainEntries=100000 SnapshotAt=100
+	session=$(ctl 1 session -g g)
+	for i in 1 1 2; do ctl 1 propose -g g --session "$session" --serial $i "once-$i" >/dev/null; done
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	many 60
 	is "$(raft_get g 1 snapshot)" 0 "the snapshot of the leader"
-	mkdir -p "$RAFT_DIR/n2"
-	printf '[Group]\nNode = 2\nListen = 10.77.0.2:7000\nLog = %s\nLogSize = 1M\nRetainEntries = 10\n' \
-		"$RAFT_DIR/%g.%n.log" >"$RAFT_DIR/n2/g.conf"
-	ctl 2 up "$RAFT_DIR/n2/g.conf" 2>/dev/null
-	ctl 1 member add-learner -g g "$(where 2)" >/dev/null
-	until_true at_least 2 applied "$(raft_get g 1 last)" ||
-		fail "node 2 stays at $(raft_get g 2 last) of $(raft_get g 1 last)"
+	second_node 1M RetainEntries=10
 }
-t "a new node catches up though the log of the group does not fit into its own" t_snap_small_newcomer 2
+
+t_snap_small_newcomer() {
+	local memory
+	small_newcomer
+	raft_log g 1 >"$TMP/before"
+	member 1 add-learner "$(where 2)" >/dev/null
+	raft_level g 1 2
+	isnt "$(raft_get g 1 snapshot)" 0 "the snapshot of the leader"
+	for memory in 8M 1; do
+		raft_conf g 1 -s 8M RetainEntries=100000 SnapshotAt=100 "Memory=$memory"
+		raft_restart_all_of 1
+		raft_log g 1 | cmp "$TMP/before" - || fail "other commands after a restart with Memory=$memory"
+	done
+}
+t "a new node with a small log catches up, and the leader keeps its commands" t_snap_small_newcomer 2
+
+# This leader gives up on a new voter before the pause after a failed snapshot is over.
+t_snap_small_voter() {
+	RAFT_ET=150ms small_newcomer
+	member 1 add "$(where 2)" >/dev/null 2>&1 &
+	raft_level g 1 2
+}
+t "a new node cuts its full log as soon as it has the leader's snapshot" t_snap_small_voter 2
+
+# late_joiner SETTING COMMANDS: node 2 keeps commands from before its first configuration. It can
+# take no snapshot there. COMMANDS proposes half as much as it keeps.
+late_joiner() {
+	cluster g 1 -s 32M
+	for _ in 1 2 3 4; do $2; done
+	second_node 32M RetainEntries=100000
+	member 1 add-learner "$(where 2)" >/dev/null
+	$2
+	raft_level g 1 2
+	ctl 2 set -g g "$1"
+	until_true at_least 2 snapshot 1 || fail "node 2 takes no snapshot"
+	echo last | propose g 1 -q
+	raft_level g 1 2
+	raft_down g 2
+	second_node 32M "$1"
+	raft_level g 1 2
+	cmp <(raft_log g 1) <(raft_log g 2) || fail "node 2 lacks commands after a restart"
+	for _ in 1 2 3; do $2; done
+	until_true at_least 2 first 2 || fail "node 2 never cuts its log"
+}
+hundred() { lines a 100 | propose g 1 -q -J 8; }
+t_snap_retain_joined() { late_joiner RetainEntries=200 hundred; }
+t "a node that joined keeps its entries over a restart" t_snap_retain_joined 2
+
+megabyte() { yes "$(printf '%032000d' 0)" | head -n 32 | propose g 1 -q; }
+t_snap_retain_bytes_joined() { late_joiner RetainBytes=2M megabyte; }
+t "a node that joined keeps its bytes over a restart" t_snap_retain_bytes_joined 2
 
 # No command is refused here, for there is none: each new leader writes a no-op.
 t_snap_retain_elections() {
