@@ -213,8 +213,11 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 {
 	struct raft_update *up = owner_step(p, ev);
 
-	if (up->refused == -ENOSPC && !cuts_in_vain(p, &ev->propose.entries[up->accepted]) &&
-	    raft_update_full(p))
+	if (up->refused != -ENOSPC)
+		return up;
+	if (cuts_in_vain(p, &ev->propose.entries[up->accepted]))
+		up->refused = -EFBIG;
+	else if (raft_update_full(p))
 		up->refused = -EAGAIN;
 	return up;
 }

@@ -197,7 +197,8 @@ static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 /**
  * raft_propose_taken - note which of the last proposals the core accepted
  * @rq: the group
- * @up: the update; @up->refused is -EAGAIN instead of -ENOSPC if the log is cut soon
+ * @up: the update; @up->refused is -EAGAIN instead of -ENOSPC if the log is cut soon.  It is
+ *	-EFBIG if one command can never fit: only its proposal gets -ENOSPC
  *
  * Context: the owner thread, after the step for raft_propose_next().
  */
@@ -215,6 +216,11 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 		list_del_init(&pr->w.node);
 		n = min(left, pr->n);
 		left -= n;
+		if (refused == -EFBIG && n < pr->n) {
+			proposal_taken(rq, pr, n, serial, -ENOSPC);
+			list_splice_init(&rq->asked, &rq->proposals);
+			break;
+		}
 		proposal_taken(rq, pr, n, serial, refused);
 		serial += n;
 	}

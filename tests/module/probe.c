@@ -483,6 +483,15 @@ static int do_poll_out(char **argv)
 	return 0;
 }
 
+/* writable GROUP: there is room now */
+static int do_writable(char **argv)
+{
+	struct pollfd p = { .fd = attach(argv[0], O_RDWR), .events = POLLOUT };
+
+	CHECK(poll(&p, 1, 0) == 1 && p.revents == POLLOUT);
+	return 0;
+}
+
 /* overtaken GROUP: a snapshot while others read: EPIPE once, then a record of it */
 static int do_overtaken(char **argv)
 {
@@ -725,6 +734,7 @@ static const struct {
 	{ "torn-batches", 2, do_torn_batches },
 	{ "write-signals", 2, do_write_signals },
 	{ "poll-out", 2, do_poll_out },
+	{ "writable", 1, do_writable },
 	{ "overtaken", 1, do_overtaken },
 	{ "looks-back", 1, do_looks_back },
 	{ "kept-open", 1, do_kept_open },

@@ -535,11 +535,30 @@ t_snap_never_fits() {
 	lines a 20 | propose g 1 -q
 	head -c 1M /dev/zero | tr '\0' x >"$TMP/x"
 	refused 1 . ctl 1 propose -g g --stdin <"$TMP/x"
+	probe 1 writable g
 	ctl 1 propose -g g small >/dev/null
 	is "$(raft_get g 1 first)" 1 "the first entry"
 	klog_gets "too large for the log of node 1"
 }
 t "no retained command is dropped for one that never fits" t_snap_never_fits 1
+
+# The owner stands still until both wait, so one step has both.
+t_snap_never_fits_alone() {
+	local hook size pids=()
+	cluster g 1 -s 1M RetainEntries=1000 ProposeTimeout=300s
+	hook=$(hooks 1)
+	echo pause >"$hook"
+	for size in 1M 10; do
+		nsenter --net=/run/netns/n1 dd if=/dev/zero of=/dev/raft bs=$size count=1 2>"$TMP/dd.$size" &
+		pids+=($!)
+		until_true threads_wait $! 1 || fail "the write of $size does not wait"
+	done
+	echo resume >"$hook"
+	! wait "${pids[0]}" || fail "the large command was taken"
+	grep -q 'No space left' "$TMP/dd.1M" || fail "$(cat "$TMP/dd.1M")"
+	wait "${pids[1]}" || fail "the small command: $(cat "$TMP/dd.10")"
+}
+t "a command that never fits is refused alone" t_snap_never_fits_alone 1
 
 t_snap_refused_retain() {
 	cluster g 1 -s 4M SnapshotAt=99
