@@ -272,6 +272,9 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 	/* A leader asks for answers less often from now on, so CheckQuorum must wait longer. */
 	if (new.election_timeout > r->cfg.election_timeout)
 		r->quorum_deadline += new.election_timeout - r->cfg.election_timeout;
+	/* A leader that stands back counts its pause in time-outs. */
+	r->standstill.until = min(r->standstill.until,
+				  r->now + r->standstill.pause * new.election_timeout);
 	r->cfg = new;
 	if (r->role == RAFT_LEADER)
 		r->heartbeat_deadline = min(r->heartbeat_deadline,
