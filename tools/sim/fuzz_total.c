@@ -54,7 +54,7 @@ static const struct total totals[] = {
 	TOTAL("disks lost", wipes, LIFE),
 	TOTAL("logs damaged", damaged, LIFE),
 	TOTAL("states forgotten", forgot, LIFE),
-	TOTAL("snapshots damaged", rotten, ALL),
+	TOTAL("snapshots damaged", rotten, ALL & ~STAY),	/* 1000 of those may have none */
 	TOTAL("of them mended", mended, LIFE),
 	LINE_ENDS,
 	TOTAL("reads", reads, ALL),
