@@ -191,6 +191,8 @@ fuzz() {
 		build/raft-sim fuzz --mode stay --seeds 9224947
 	ok "fuzz: an answer waits while the next snapshot replaces its bytes" \
 		build/raft-sim fuzz --mode long --seeds 9431955
+	ok "fuzz: only a witness that is being added knows the last entries" \
+		build/raft-sim fuzz --mode uneven --seeds 10134131
 	ok "fuzz, seeds 1..$seeds" build/raft-sim fuzz --seeds 1..$seeds --jobs 2
 }
 

@@ -206,8 +206,9 @@ static bool needs_leader(const struct sim_node *n)
 	return n->st.unproven || n->stateless;
 }
 
-/* Of the running voters, the witness or the full voter with the latest log. */
-static const struct sim_node *longest(const struct sim *s, bool witness)
+/* Of the running voters of @c, the witness or the full voter with the latest log. */
+static const struct sim_node *longest(const struct sim *s, const struct raft_membership *c,
+				      bool witness)
 {
 	const struct sim_node *n, *best = NULL;
 	const struct raft_member *m;
@@ -215,7 +216,7 @@ static const struct sim_node *longest(const struct sim *s, bool witness)
 
 	for (i = 0; i < s->n_nodes; i++) {
 		n = s->nodes[i];
-		m = check_member(&s->conf, n->id);
+		m = check_member(c, n->id);
 		if (!n->running || needs_leader(n) || !check_votes(m) ||
 		    !(m->flags & RAFT_MEMBER_WITNESS) == witness)
 			continue;
@@ -234,8 +235,11 @@ static const struct sim_node *longest(const struct sim *s, bool witness)
  */
 static bool only_a_witness_knows(const struct sim *s)
 {
-	const struct sim_node *w = longest(s, true), *n = longest(s, false);
+	const struct sim_node *w = longest(s, &s->conf, true), *n = longest(s, &s->conf, false);
 
+	/* The best candidate may need a witness by a configuration that is not committed. */
+	if (!w && n)
+		w = longest(s, &n->conf, true);
 	if (!w || fuzz_leader(s))
 		return false;
 	return !n || w->st.last_term > n->st.last_term ||
