@@ -23,7 +23,6 @@
 
 #include "compat.h"
 #include "lib/clock.h"
-#include "lib/settings.h"
 #include "lib/thread.h"
 #include "net/raft_net.h"
 #include "owner.h"
@@ -195,10 +194,10 @@ static void step_reports(struct raft_group_priv *p)
 	}
 }
 
-/* Would the kernel drop all retained commands for this one, and still have no room for it? */
+/* Would the kernel drop all entries for this command, and still have no room for it? */
 static bool cuts_in_vain(struct raft_group_priv *p, const struct raft_entry *e)
 {
-	if (!raft_settings_retain(&p->g->settings) ||
+	if (!raft_policy_cuts(p) ||
 	    raft_entry_disk_bytes(e->len) <= raft_wal_room_if_cut(p->g->wal))
 		return false;
 	raft_say_seldom(&p->say, LOGLEVEL_WARNING,

@@ -44,6 +44,7 @@ int raft_snapshot_look(struct raft_group *g);
 
 /* snapshot_policy.c: the owner thread, but for the first and the last */
 void raft_policy_init(struct raft_policy *policy);
+bool raft_policy_cuts(const struct raft_group_priv *p);
 void raft_snapshot_policy(struct raft_group_priv *p);
 bool raft_snapshot_makes_room(struct raft_group_priv *p);
 void raft_policy_retry(struct raft_group_priv *p);

@@ -148,6 +148,17 @@ static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
 }
 
 /**
+ * raft_policy_cuts() - does the kernel cut this log, and no state machine?
+ * @p: the group
+ *
+ * Return: true at a witness, and where commands are retained.
+ */
+bool raft_policy_cuts(const struct raft_group_priv *p)
+{
+	return counts_as_witness(&p->st) || raft_settings_retain(&p->g->settings);
+}
+
+/**
  * raft_snapshot_policy() - is it time for a snapshot?
  * @p: the group; @p->st is its status
  *
@@ -189,7 +200,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		here = wanted || READ_ONCE(p->policy.full) || is_cut_due(p, &wal);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
-	wanted &= !counts_as_witness(st) && !raft_settings_retain(now);
+	wanted &= !raft_policy_cuts(p);
 	if (wanted == s->wanted)
 		return;
 	WRITE_ONCE(s->wanted, wanted);
@@ -206,8 +217,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
  */
 bool raft_snapshot_makes_room(struct raft_group_priv *p)
 {
-	if (!p->g->snapshots || is_lost(&p->st) ||
-	    !(counts_as_witness(&p->st) || raft_settings_retain(&p->g->settings)) ||
+	if (!p->g->snapshots || is_lost(&p->st) || !raft_policy_cuts(p) ||
 	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return false;
 	WRITE_ONCE(p->policy.full, p->st.first);

@@ -57,7 +57,8 @@
  * ENOLINK       no leader is known: nothing happened            yes
  * ENOMEM        out of memory: nothing happened                 yes
  * ENOSPC        the log is full until somebody takes a          later
- *               snapshot; (SNAPSHOT) the file system is full
+ *               snapshot, or is too small for the command;
+ *               (SNAPSHOT) the file system is full
  * ENOTCONN      this node is not a member, or not yet           later
  * EOPNOTSUPP    this node is a witness and has no commands, or  no
  *               was started without files for snapshots;

@@ -87,3 +87,17 @@ t_witness_added() {
 	refused 1 'did not catch up' member 1 add "$(where 4)" --timeout 300s
 }
 long "a witness is added, and cannot become a voter with its log" t_witness_added 4
+
+t_witness_never_fits() {
+	raft_conf g 3 ProposeTimeout=5s
+	witness_conf g 3
+	raft_up g 1 2
+	ctl 3 up "$RAFT_DIR/small/g.conf" --node 3
+	raft_wait_leader g 1 2 3 >/dev/null
+	raft_level g 1 2 3
+	head -c 1M /dev/zero >"$TMP/x"
+	refused 1 "log is full" ctl 3 propose -g g --stdin <"$TMP/x"
+	probe 3 writable g
+	klog_gets "too large for the log of node 3"
+}
+t "a witness refuses a command that is larger than its log" t_witness_never_fits
