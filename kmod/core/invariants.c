@@ -18,8 +18,9 @@ static const char *check_peer(const struct raft *r, const struct raft_peer *p)
 		return "sends a snapshot to a peer that needs none";
 	if (p != r->self && p->next <= p->match)
 		return "next index not above the match index";
-	if (p->inflight_count > r->cfg.max_inflight)
-		return "more messages in flight than allowed";
+	/* The setting is no bound: it can be lowered while messages are on their way. */
+	if (p->inflight_count > RAFT_MAX_INFLIGHT)
+		return "more messages in flight than the ring holds";
 	return NULL;
 }
 
