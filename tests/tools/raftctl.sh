@@ -287,6 +287,10 @@ has 'the log of node 2 is full' "$tmp/err" "... names the log that is full"
 seen 'role 1' 'leader 0' 'peer 1 0x400 -1' 'peer 2 0 -1'
 run ctl propose x
 has 'no leader is known; voters: 1 of 2 heard, 2 needed' "$tmp/err" "... or says that nobody leads"
+STANDIN_ANSWER='propose ENOSPC'
+run ctl propose - --keep-going < <(printf 'a\nb\n')
+is "$rc $(grep -c 'the log is full' "$tmp/err") $(grep -c 'snapshot.*LogSize' "$tmp/err")" "1 2 1" \
+	"two lines find no room: both remedies are named once"
 unset STANDIN_ANSWER
 seen 'first 10' 'last 9'
 run ctl status

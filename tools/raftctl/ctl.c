@@ -74,6 +74,16 @@ static void groups_tell(void)
 		fputs(": none does", stderr);
 }
 
+/* ENOSPC has two causes.  The advice comes once, however many lines are refused. */
+static void room_tell(void)
+{
+	static bool told;
+
+	if (!told)
+		ctl_warn("raftctl snapshot makes room; a very large command may need a larger LogSize");
+	told = true;
+}
+
 /**
  * ctl_fail() - say why the kernel refused
  * @op: what was attempted
@@ -92,6 +102,8 @@ int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 	if (op == RAFT_OP_STATUS && error == -ENODEV && !group)
 		groups_tell();
 	putc('\n', stderr);
+	if (op == RAFT_OP_PROPOSE && error == -ENOSPC)
+		room_tell();
 	if (raft_ioc_unknown(op, error))
 		return CTL_UNKNOWN;
 	if ((op == RAFT_OP_WAIT || op == RAFT_OP_BARRIER) &&
