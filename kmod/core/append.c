@@ -28,6 +28,8 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	/* A no-op has its own reserve on disk: a term must be able to start. */
 	r->was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->log_room;
 	if (r->was_full) {
+		if (!(r->up->flags & RAFT_UP_FULL) || e->len < r->up->full_len)
+			r->up->full_len = e->len;
 		r->up->flags |= RAFT_UP_FULL;
 		return false;
 	}

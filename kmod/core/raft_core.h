@@ -217,7 +217,7 @@ struct raft_event {
 #define RAFT_UP_INSTALL		0x4000	/* .snapshot: make it current */
 #define RAFT_UP_FETCH		0x8000	/* .fetch: read it */
 #define RAFT_UP_INCARNATION	0x10000	/* .incarnation */
-#define RAFT_UP_FULL		0x20000	/* an entry for the log found no room on disk */
+#define RAFT_UP_FULL		0x20000	/* .full_len: an entry found no room on disk */
 
 /* struct raft_persist.what */
 #define RAFT_PERSIST_HARD_STATE	0x01
@@ -323,6 +323,7 @@ struct raft_repeated {
  *	more than @fetch.bytes, unless one has.  RAFT_EV_FETCHED answers, once,
  *	with @fetch.id; before that nothing more is asked for
  * @incarnation: RAFT_UP_INCARNATION: what @incarnation of struct raft_config was
+ * @full_len: RAFT_UP_FULL: bytes of the shortest command that found no room
  * @deadline: absolute ns at which a TICK is wanted, U64_MAX if never
  * @msgs: messages to send
  */
@@ -354,6 +355,7 @@ struct raft_update {
 		u32 bytes;
 	} fetch;
 	u64 incarnation;
+	u32 full_len;
 	u64 deadline;
 	struct raft_msg msgs[RAFT_STEP_MSGS];
 };

@@ -194,30 +194,14 @@ static void step_reports(struct raft_group_priv *p)
 	}
 }
 
-/* Would the kernel drop all entries for this command, and still have no room for it? */
-static bool cuts_in_vain(struct raft_group_priv *p, const struct raft_entry *e)
-{
-	if (!raft_policy_cuts(p) ||
-	    raft_entry_disk_bytes(e->len) <= raft_wal_room_if_cut(p->g->wal))
-		return false;
-	raft_say_seldom(&p->say, LOGLEVEL_WARNING,
-			"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
-			name_of(p), e->len, id_of(p));
-	return true;
-}
-
 /* A log that the kernel cuts by itself has room again soon: that is worth waiting for. */
 static const struct raft_update *step_proposals(struct raft_group_priv *p,
 						struct raft_event *ev)
 {
 	struct raft_update *up = owner_step(p, ev);
 
-	if (up->refused != -ENOSPC)
-		return up;
-	if (cuts_in_vain(p, &ev->propose.entries[up->accepted]))
-		up->refused = -EFBIG;
-	else if (raft_update_full(p))
-		up->refused = -EAGAIN;
+	if (up->refused == -ENOSPC)
+		up->refused = raft_update_full(p, ev->propose.entries[up->accepted].len);
 	return up;
 }
 

@@ -95,23 +95,38 @@ static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 			raft_net_lost(&p->link, RAFT_DROP_NOMEM, 1);
 }
 
+/* Would the kernel drop all entries for this command, and still have no room for it? */
+static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
+{
+	if (!raft_policy_cuts(p) || raft_entry_disk_bytes(len) <= raft_wal_room_if_cut(p->g->wal))
+		return false;
+	raft_say_seldom(&p->say, LOGLEVEL_WARNING,
+			"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
+			name_of(p), len, id_of(p));
+	return true;
+}
+
 /**
  * raft_update_full - an entry found no room in the log
  * @p: the group
+ * @len: bytes of its command
  *
  * It need not be a proposal of this node: a node that only follows fills up, too.
  *
- * Return: true if the kernel cuts the log by itself, soon.
+ * Return: -EAGAIN if the kernel cuts the log by itself, soon; -EFBIG if such a cut would not help;
+ * else -ENOSPC.
  */
-bool raft_update_full(struct raft_group_priv *p)
+int raft_update_full(struct raft_group_priv *p, u32 len)
 {
+	if (cuts_in_vain(p, len))
+		return -EFBIG;
 	p->dirty = true;
 	if (raft_snapshot_makes_room(p))
-		return true;
+		return -EAGAIN;
 	p->full.applied = p->st.applied;
 	/* Less than the step had, if it appended others; never what has become free since. */
 	raft_full_refused(&p->full, min(p->step_room, raft_wal_room(p->g->wal)));
-	return false;
+	return -ENOSPC;
 }
 
 /* Another node may lead as soon as this has left, however late the owner is from then on. */
@@ -175,7 +190,7 @@ void raft_update_execute(struct raft_group_priv *p, const struct raft_update *up
 	if (up->flags & RAFT_UP_FETCH)
 		raft_fetch_update(p, up);
 	if (up->flags & RAFT_UP_FULL)
-		raft_update_full(p);
+		raft_update_full(p, up->full_len);
 	if (up->flags & RAFT_UP_STATE)
 		p->changed = true;
 	if (up->flags)

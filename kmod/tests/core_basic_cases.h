@@ -200,6 +200,25 @@ static inline void case_refusals(struct raft_case_env *env)
 	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_FULL));
 }
 
+/* A long command that waits must not hide a short one: a cut of the log may help that one. */
+static inline void case_full_tells_shortest(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_cluster_new(env);
+	const struct raft_update *up = &c->nodes[0].up;
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+
+	CASE_EXPECT(c, case_propose(c, 1, 900) == 1);
+	c->nodes[0].disk_full = true;
+	case_campaign(c, 1);
+	case_settle(c);
+	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 900);
+	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
+	case_settle(c);
+	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 10);
+	case_step(c, &c->nodes[0], &tick);
+	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 900);
+}
+
 /* Trap 36: a copy of a heartbeat does not keep a dead leader alive. */
 static inline void case_replayed_heartbeat(struct raft_case_env *env)
 {

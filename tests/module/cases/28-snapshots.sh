@@ -701,6 +701,23 @@ t_snap_small_voter() {
 }
 t "a new node cuts its full log as soon as it has the leader's snapshot" t_snap_small_voter 2
 
+# never_fits_at SMALL LARGE SIZE1 SIZE2: node LARGE takes a command that node SMALL has no room for.
+never_fits_at() {
+	cluster g 1 -s "$3" RetainEntries=1000
+	second_node "$4" RetainEntries=1000
+	member 1 add-learner "$(where 2)" >/dev/null
+	lines a 20 | propose g 1 -q
+	raft_level g 1 2
+	head -c 1M /dev/zero | ctl "$2" propose -g g --stdin >/dev/null 2>&1 &
+	klog_gets "too large for the log of node $1"
+	ctl 1 propose -g g small >/dev/null
+	is "$(raft_get g "$1" first)" 1 "the first entry"
+}
+t_snap_never_fits_forwarded() { never_fits_at 1 2 1M 32M; }
+t "a leader drops no retained command for a forwarded one that never fits" t_snap_never_fits_forwarded 2
+t_snap_never_fits_replicated() { never_fits_at 2 1 32M 1M; }
+t "... nor does a follower for one of its leader" t_snap_never_fits_replicated 2
+
 # late_joiner SETTING COMMANDS: node 2 keeps commands from before its first configuration. It can
 # take no snapshot there. COMMANDS proposes half as much as it keeps.
 late_joiner() {
