@@ -20,9 +20,9 @@
 /* Less than any time to stop, so the timer need not be told when the right ends early. */
 #define LOOK_NS		(250 * NSEC_PER_MSEC)
 
-static bool votes_alone(const struct raft_group *g)
+/* Is this node the only voter of @c? */
+bool raft_votes_alone(const struct raft_group *g, const struct raft_membership *c)
 {
-	const struct raft_membership *c = &g->pub.conf;
 	u32 i;
 
 	for (i = 0; i < c->n; i++)
@@ -41,7 +41,7 @@ static u64 lease_end(const struct raft_group *g, u64 term)
 	lockdep_assert_held(&g->pub_lock);
 	if (g->pub.st.role != RAFT_LEADER || g->pub.st.term != term)
 		return 0;
-	return votes_alone(g) ? U64_MAX : g->pub.st.lease_until;
+	return raft_votes_alone(g, &g->pub.conf) ? U64_MAX : g->pub.st.lease_until;
 }
 
 /* panic() stops the other processors.  emergency_restart() would leave them running. */
@@ -137,8 +137,11 @@ static int take_right(struct raft_group *g, const struct raft_ioc_fence *ioc)
 int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
 {
 	struct raft_fence *f = &g->fence;
+	unsigned int sleep;
 	int err;
 
+	/* A suspend that has begun is past the notifiers, so wait until it is over. */
+	sleep = lock_system_sleep();
 	mutex_lock(&f->mutex);
 	spin_lock(&g->pub_lock);
 	err = take_right(g, ioc);
@@ -148,6 +151,7 @@ int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
 		hrtimer_start(&f->timer, ns_to_ktime(LOOK_NS), HRTIMER_MODE_REL_HARD);
 	}
 	mutex_unlock(&f->mutex);
+	unlock_system_sleep(sleep);
 	return err;
 }
 

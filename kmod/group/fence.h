@@ -12,6 +12,7 @@
 #include <linux/types.h>
 
 struct raft_group;
+struct raft_membership;
 struct raft_ioc_fence;
 
 /**
@@ -42,6 +43,7 @@ struct raft_fence {
 	struct notifier_block sleep;
 };
 
+bool raft_votes_alone(const struct raft_group *g, const struct raft_membership *c);
 void raft_fence_init(struct raft_group *g);
 void raft_fence_follow(struct raft_group *g);
 int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc);

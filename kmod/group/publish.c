@@ -272,6 +272,30 @@ void raft_publication_end_lease(struct raft_group_priv *p)
 }
 
 /**
+ * raft_publication_end_alone - if the only voter gets company, publish that before the pass ends
+ * @p: the group, with a new configuration
+ *
+ * The only voter leads without a lease.  That right must end before others can elect a leader.
+ *
+ * Context: the owner thread.
+ */
+void raft_publication_end_alone(struct raft_group_priv *p)
+{
+	const struct raft_membership *conf = raft_membership(p->core);
+	struct raft_group *g = p->g;
+
+	if (g->pub.st.role != RAFT_LEADER || !raft_votes_alone(g, &g->pub.conf) ||
+	    raft_votes_alone(g, conf))
+		return;
+	spin_lock(&g->pub_lock);
+	g->pub.conf = *conf;
+	g->pub.st.config_index = conf->index;
+	g->pub.st.joint = raft_is_joint(conf);
+	spin_unlock(&g->pub_lock);
+	raft_publication_end_lease(p);
+}
+
+/**
  * raft_publication_pass - once a pass, however many steps it had
  * @p: the group
  *

@@ -61,6 +61,7 @@ static void take_config(struct raft_group_priv *p)
 {
 	trace_raft_config(name_of(p), id_of(p), raft_membership(p->core));
 	raft_link_configure(&p->link, raft_contacts(p->core));
+	raft_publication_end_alone(p);
 	p->changed = true;
 	/* Who was no member may propose now. */
 	raft_propose_room(&p->requests);
@@ -132,10 +133,11 @@ int raft_update_full(struct raft_group_priv *p, u32 len)
 /* Another node may lead as soon as this has left, however late the owner is from then on. */
 static bool hands_over(const struct raft_update *up)
 {
-	u32 i;
+	const struct raft_msg *m;
 
-	for (i = 0; i < up->n_msgs; i++)
-		if (up->msgs[i].type == RAFT_MSG_TIMEOUT_NOW)
+	for (m = up->msgs; m < up->msgs + up->n_msgs; m++)
+		if (m->type == RAFT_MSG_TIMEOUT_NOW ||
+		    (m->type == RAFT_MSG_VOTE_RESP && !(m->flags & RAFT_MSG_REJECT)))
 			return true;
 	return false;
 }

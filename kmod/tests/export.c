@@ -135,6 +135,9 @@ EXPORT_SYMBOL_GPL(raft_evict_forget);
 EXPORT_SYMBOL_GPL(raft_evict_pass);
 EXPORT_SYMBOL_GPL(raft_snapshot_check_sent);
 EXPORT_SYMBOL_GPL(raft_update_execute);
+EXPORT_SYMBOL_GPL(raft_fence_init);
+EXPORT_SYMBOL_GPL(raft_fence_arm);
+EXPORT_SYMBOL_GPL(raft_fence_disarm);
 EXPORT_SYMBOL_GPL(raft_group_entry);
 
 EXPORT_SYMBOL_GPL(raft_full_refused);

@@ -36,22 +36,59 @@ static struct raft_group_priv *new_leader(struct kunit *test)
 	return p;
 }
 
-/* The target may be elected before the pass ends. */
-static void raft_update_test_hand_over(struct kunit *test)
+/* Does the lease outlive a message of this type? */
+static bool keeps_lease(struct kunit *test, u8 type, u8 flags)
 {
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
 	struct raft_group_priv *p = new_leader(test);
+	bool kept;
 
 	KUNIT_ASSERT_NOT_NULL(test, up);
-	raft_update_execute(p, up);
-	KUNIT_EXPECT_GT(test, p->g->pub.st.lease_until, raft_clock_ns());
 	up->n_msgs = 1;
-	up->msgs[0].type = RAFT_MSG_TIMEOUT_NOW;
-	up->msgs[0].to = 2;
-	/* So it needs no socket. */
-	up->msgs[0].lazy = true;
+	/* A lazy message needs no socket. */
+	up->msgs[0] = (struct raft_msg) { .type = type, .flags = flags, .to = 2, .lazy = true };
 	raft_update_execute(p, up);
-	KUNIT_EXPECT_EQ(test, p->g->pub.st.lease_until, 0ULL);
+	kept = p->g->pub.st.lease_until;
+	KUNIT_EXPECT_TRUE(test, kept == (p->g->fence.until > raft_clock_ns()));
+	return kept;
+}
+
+/* The target may be elected before the pass ends. */
+static void raft_update_test_hand_over(struct kunit *test)
+{
+	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_HEARTBEAT, 0));
+	KUNIT_EXPECT_FALSE(test, keeps_lease(test, RAFT_MSG_TIMEOUT_NOW, 0));
+}
+
+/* A leader can step down and vote in one pass. */
+static void raft_update_test_vote(struct kunit *test)
+{
+	KUNIT_EXPECT_TRUE(test, keeps_lease(test, RAFT_MSG_VOTE_RESP, RAFT_MSG_REJECT));
+	KUNIT_EXPECT_FALSE(test, keeps_lease(test, RAFT_MSG_VOTE_RESP, 0));
+}
+
+/* A whole joint change fits into one pass.  After it the new voters can elect one of them. */
+static void raft_update_test_company(struct kunit *test)
+{
+	static const struct raft_config cfg = {
+		.id = 1, .n_members = 2, .members = { { .id = 1 }, { .id = 2 } },
+		.incarnation = 1, .election_timeout = NSEC_PER_SEC, .heartbeat = NSEC_PER_MSEC,
+		.max_inflight = 1, .max_inflight_bytes = 1, .max_batch = 1,
+		.max_batch_bytes = 4096, .max_chunk = 4096, .max_uncommitted = 4096,
+	};
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	struct raft_group_priv *p = new_leader(test);
+	struct raft_log_chunk *table[4] = {};
+
+	p->core = kunit_kzalloc(test, raft_size(), GFP_KERNEL);
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	KUNIT_ASSERT_NOT_NULL(test, p->core);
+	KUNIT_ASSERT_EQ(test, raft_init(p->core, &cfg, 0, 0, table, ARRAY_SIZE(table)), 0);
+	p->g->pub.conf.m[0].id = 1;
+	p->g->fence.until = U64_MAX;
+	up->flags = RAFT_UP_CONFIG;
+	raft_update_execute(p, up);
+	KUNIT_EXPECT_EQ(test, p->g->pub.conf.n, 2);
 	KUNIT_EXPECT_LE(test, p->g->fence.until, raft_clock_ns());
 }
 
@@ -89,6 +126,8 @@ static void raft_update_test_room(struct kunit *test)
 
 static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_hand_over),
+	KUNIT_CASE(raft_update_test_vote),
+	KUNIT_CASE(raft_update_test_company),
 	KUNIT_CASE(raft_update_test_read_lost),
 	KUNIT_CASE(raft_update_test_room),
 	{}
