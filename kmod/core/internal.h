@@ -385,7 +385,7 @@ void raft_standstill_needed(struct raft *r, u64 last);
 
 /* replication.c: the leader's side */
 void raft_become_leader(struct raft *r);
-void raft_leader_tick(struct raft *r);
+void raft_leader_tick(struct raft *r, u64 heard_until);
 void raft_leader_replicate(struct raft *r);
 void raft_leader_commit(struct raft *r);
 void raft_handle_append_resp(struct raft *r, struct raft_peer *p,

@@ -159,6 +159,8 @@ enum raft_event_type {
  * @fetched: the first @fetched.n of the entries that were asked for with number
  *	@fetched.id; the core takes references of its own on their payloads.
  *	0: they cannot be read now, or are not there any more
+ * @unread_since: TICK: messages and reports that came after this time may still wait; 0: none do.
+ *	A later time-out of the leader or of the quorum stays due, for the next TICK
  */
 struct raft_event {
 	enum raft_event_type type;
@@ -198,6 +200,7 @@ struct raft_event {
 			const struct raft_entry *entries;
 		} fetched;
 	};
+	u64 unread_since;
 };
 
 #define RAFT_UP_PERSIST		0x01	/* .persist */

@@ -289,11 +289,14 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	handle_by_type(r, p, m, fresh);
 }
 
-static void handle_tick(struct raft *r)
+/* A late thread must not take its own delay for the silence of others. */
+static void handle_tick(struct raft *r, const struct raft_event *ev)
 {
+	u64 heard_until = ev->unread_since ?: r->now;
+
 	if (r->role == RAFT_LEADER)
-		raft_leader_tick(r);
-	else if (r->now >= r->election_deadline)
+		raft_leader_tick(r, heard_until);
+	else if (heard_until >= r->election_deadline)
 		raft_election_due(r);
 }
 
@@ -324,7 +327,7 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 {
 	switch (ev->type) {
 	case RAFT_EV_TICK:
-		handle_tick(r);
+		handle_tick(r, ev);
 		break;
 	case RAFT_EV_MESSAGE:
 		handle_message(r, ev->msg);

@@ -13,6 +13,7 @@
  *   link TO up|down          a link that is down loses messages before any rule sees them.
  *			      TO need not be a member yet
  *   pause, resume            the thread stops while its clock goes on
+ *   late MS                  the thread stops for so long, after it has read the sockets
  *   elect                    the election time-out is over now
  *   crash [torn]             end without flushing; after that only "stop" works
  *   compact INDEX            drop the log up to INDEX
@@ -103,6 +104,8 @@ static int run_line(void *arg)
 		return raft_net_release(&p->link, l->arg[0], false);
 	if (!strcmp(l->word, "link") && l->n == 2)
 		return set_link(&p->link, l->arg[0], l->arg[1]);
+	if (!strcmp(l->word, "late") && l->n == 1)
+		return kstrtou32(l->arg[0], 10, &p->owner->late_ms);
 	if (l->n)
 		return -EINVAL;
 	if (!strcmp(l->word, "elect"))

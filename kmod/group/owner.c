@@ -124,9 +124,9 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	return up;
 }
 
-static void step_tick(struct raft_group_priv *p)
+static void step_tick(struct raft_group_priv *p, u64 unread_since)
 {
-	struct raft_event ev = { .type = RAFT_EV_TICK };
+	struct raft_event ev = { .type = RAFT_EV_TICK, .unread_since = unread_since };
 
 	owner_step(p, &ev);
 }
@@ -250,11 +250,12 @@ static void step_deadline(struct raft_group_priv *p)
 	raft_link_pass(&p->link, now);
 	if (now >= p->deadline) {
 		trace_raft_timer(name_of(p), id_of(p), now - p->deadline);
-		step_tick(p);
+		step_tick(p, p->owner->began);
 	}
 	while (p->again && budget--)
-		step_tick(p);
-	if (p->again)
+		step_tick(p, p->owner->began);
+	/* A time-out within this pass waits for the next one, and the timer fires only once. */
+	if (p->again || (p->owner->began < p->deadline && p->deadline <= now))
 		raft_served_look(&p->served);
 }
 
@@ -283,6 +284,16 @@ static bool is_paused(const struct raft_owner *o)
 				return true;
 #endif
 	return false;
+}
+
+/* The thread loses its processor in the middle of a pass: debug builds only. */
+static void be_late(struct raft_owner *o)
+{
+#ifdef RAFT_FAULTS
+	if (o->late_ms)
+		msleep(o->late_ms);
+	o->late_ms = 0;
+#endif
 }
 
 /*
@@ -365,8 +376,10 @@ static void owner_pass(struct raft_owner *o)
 		return;
 
 	/* Messages, a budget at a time. */
+	o->began = ktime_get_ns();
 	deadlines = receive_messages(o, &in);
 	raft_net_flush(o->ep);
+	be_late(o);
 
 	/* What disks, workers and callers left for the groups that they marked. */
 	take_ready(o);
@@ -573,7 +586,7 @@ int raft_owner_attach(void *priv)
 	raft_served_look(&p->served);
 	p->changed = true;
 	/* The first deadline. */
-	step_tick(p);
+	step_tick(p, 0);
 	/* Who started the group may ask for its status at once. */
 	raft_publication_make(p);
 	return 0;

@@ -111,6 +111,8 @@ struct raft_group_priv {
  * @chunks: memory that no core has in use
  * @reserve: the same for what is handed to logs
  * @taken: bytes of a socket's buffer since they were last found empty, of that with most
+ * @late_ms: fault hook: this pass stands still for so long
+ * @began: ktime ns before this pass read the sockets
  * @up: what the last step asked for
  * @msg: the message that is being handled
  * @entries: proposals that are being handed over
@@ -126,6 +128,8 @@ struct raft_owner {
 	struct raft_chunks chunks;
 	struct raft_wal_reserve reserve;
 	u32 taken;
+	u32 late_ms;
+	u64 began;
 	struct raft_update up;
 	const struct raft_msg *msg;
 	struct raft_entry entries[RAFT_PROPOSE_BATCH];

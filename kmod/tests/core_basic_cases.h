@@ -200,6 +200,28 @@ static inline void case_refusals(struct raft_case_env *env)
 	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_FULL));
 }
 
+/* Heartbeats and answers may wait in the socket while the thread is late. */
+static inline void case_late_tick(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+	u32 id;
+
+	/* This CheckQuorum uses up the answers so far. */
+	c->now += 100 * CASE_MS;
+	case_step(c, &c->nodes[0], &tick);
+	c->now += 1000 * CASE_MS;
+	for (id = 1; id <= 2; id++) {
+		tick.unread_since = c->now - 1001 * CASE_MS;
+		case_step(c, &c->nodes[id - 1], &tick);
+		CASE_EXPECT(c, case_status(c, id)->leader == 1);
+		CASE_EXPECT(c, c->nodes[id - 1].up.deadline < c->now);
+		tick.unread_since = c->now;
+		case_step(c, &c->nodes[id - 1], &tick);
+		CASE_EXPECT(c, !case_status(c, id)->leader);
+	}
+}
+
 /* A long command that waits must not hide a short one: a cut of the log may help that one. */
 static inline void case_full_tells_shortest(struct raft_case_env *env)
 {

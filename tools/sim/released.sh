@@ -41,9 +41,10 @@ constants() {
 		sed 's/.*/static_assert((u64)RAFT_& == (u64)RELEASED_&, "RAFT_& has another value than in the released version");/'
 }
 
-# definition NAME FILE...: of a structure, without comments.
+# definition NAME FILE...: of a structure, without comments. The released core does not read the
+# last field of an event.
 definition() {
-	sed -n "/^struct raft_$1 {/,/^};/{s|[ \t]*/\*.*\*/||;p}" "${@:2}"
+	sed -n "/^struct raft_$1 {/,/^};/{/unread_since/d;s|[ \t]*/\*.*\*/||;p}" "${@:2}"
 }
 
 same() {

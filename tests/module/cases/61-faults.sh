@@ -383,6 +383,32 @@ t_stall_reader() {
 }
 t "who reads from a disk that hangs is alone with that" t_stall_reader 1
 
+t_late_in_pass() {
+	local hook term
+	RAFT_ET=3s cluster g 3 PreVote=off
+	raft_level g 1 2 3
+	followers
+	term=$(raft_get g "$leader" term)
+	hook=$(hooks "$follower")
+	echo "late 6500" >"$hook"
+	ctl "$follower" propose -g g --timeout 60s x >/dev/null
+	is "$(raft_get g "$follower" term)" "$term" "the term"
+}
+t "a follower that is late in the middle of a pass reads its heartbeats first" t_late_in_pass
+
+# Nothing else wakes this node, and its timer has fired during the delay.
+t_late_alone() {
+	local hook
+	RAFT_ET=2s cluster g 2
+	follower=$(others 2 "$leader")
+	raft_level g 1 2
+	hook=$(hooks "$follower")
+	echo pause >"$(hooks "$leader")"
+	echo "late 4500" >"$hook"
+	shows "$follower" leader 0
+}
+t "... and campaigns if there are none" t_late_alone 2
+
 # All namespaces of a machine end in one thread.
 t_stall_namespace() {
 	part t1 20 16
