@@ -138,6 +138,7 @@ struct raft_new_leader {
  * @leader: known leader of @term, 0 if none
  * @new_leader: raft_step() tells those who ask something of a leader
  * @now: of the current event
+ * @heard_until: @now, or the earlier @unread_since of a TICK
  * @boot_now: of the current event
  * @random: state of the generator, mixed with every event
  * @log_room: of the current event, less what this step appended
@@ -243,6 +244,7 @@ struct raft {
 	u32 leader;
 	struct raft_new_leader new_leader;
 	u64 now;
+	u64 heard_until;
 	u64 boot_now;
 	u64 random;
 	u64 log_room;
@@ -385,7 +387,7 @@ void raft_standstill_needed(struct raft *r, u64 last);
 
 /* replication.c: the leader's side */
 void raft_become_leader(struct raft *r);
-void raft_leader_tick(struct raft *r, u64 heard_until);
+void raft_leader_tick(struct raft *r);
 void raft_leader_replicate(struct raft *r);
 void raft_leader_commit(struct raft *r);
 void raft_handle_append_resp(struct raft *r, struct raft_peer *p,

@@ -147,5 +147,5 @@ struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 bool raft_disk_stalled(const struct raft *r)
 {
 	return r->persisted_seq < r->persist_seq &&
-	       r->now >= r->persist_since + r->cfg.election_timeout;
+	       r->heard_until >= r->persist_since + r->cfg.election_timeout;
 }

@@ -61,20 +61,19 @@ void raft_become_leader(struct raft *r)
 /**
  * raft_leader_tick() - a deadline of the leader may have passed
  * @r: the core, a leader
- * @heard_until: all answers that came before this time are handled
  *
  * Heartbeats never wait for the disk; but a leader whose disk does not answer
  * for an election timeout steps down, as one does that a majority has not
  * answered (thesis 6.2, traps 34, 35).  Then is also the time to look whether
  * somebody with a higher priority could lead.
  */
-void raft_leader_tick(struct raft *r, u64 heard_until)
+void raft_leader_tick(struct raft *r)
 {
 	struct raft_peer *p;
 
 	/* The time-out may have been lowered since. */
 	r->quorum_deadline = min(r->quorum_deadline, r->now + r->cfg.election_timeout);
-	if (heard_until >= r->quorum_deadline) {
+	if (r->heard_until >= r->quorum_deadline) {
 		if (raft_disk_stalled(r) ||
 		    (r->cfg.check_quorum && !raft_quorum_active(r))) {
 			raft_become_follower(r, r->term, 0);

@@ -289,14 +289,14 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	handle_by_type(r, p, m, fresh);
 }
 
-/* A late thread must not take its own delay for the silence of others. */
+/* A late thread must not take its own delay for the silence of other nodes, or of the disk. */
 static void handle_tick(struct raft *r, const struct raft_event *ev)
 {
-	u64 heard_until = ev->unread_since ?: r->now;
-
+	if (ev->unread_since)
+		r->heard_until = ev->unread_since;
 	if (r->role == RAFT_LEADER)
-		raft_leader_tick(r, heard_until);
-	else if (heard_until >= r->election_deadline)
+		raft_leader_tick(r);
+	else if (r->heard_until >= r->election_deadline)
 		raft_election_due(r);
 }
 
@@ -500,6 +500,7 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	up->applied_last = 0;
 	r->up = up;
 	r->now = max(r->now, ev->now);
+	r->heard_until = r->now;
 	r->boot_now = max(r->boot_now, ev->boot_now);
 	if (!r->started)
 		r->started = r->boot_now;

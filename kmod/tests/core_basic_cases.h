@@ -222,6 +222,20 @@ static inline void case_late_tick(struct raft_case_env *env)
 	}
 }
 
+/* So may the report of a write that began in the same pass. */
+static inline void case_late_report(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+
+	c->now += 100 * CASE_MS;
+	tick.unread_since = c->now;
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	c->now += 1000 * CASE_MS;
+	case_step(c, &c->nodes[0], &tick);
+	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
+}
+
 /* A long command that waits must not hide a short one: a cut of the log may help that one. */
 static inline void case_full_tells_shortest(struct raft_case_env *env)
 {

@@ -45,6 +45,7 @@ static const struct raft_case raft_cases[] = {
 	{ "disk_failure", case_disk_failure },
 	{ "window_is_bounded", case_window_is_bounded },
 	{ "late_tick", case_late_tick },
+	{ "late_report", case_late_report },
 	{ "full_tells_shortest", case_full_tells_shortest },
 	{ "full_peer_is_not_flooded", case_full_peer_is_not_flooded },
 	{ "trap17_aba_of_the_same_term", case_aba_of_the_same_term },

@@ -400,7 +400,7 @@ t "a follower that is late in the middle of a pass reads its heartbeats first" t
 t_late_alone() {
 	local hook
 	RAFT_ET=2s cluster g 2
-	follower=$(others 2 "$leader")
+	follower=$((3 - leader))
 	raft_level g 1 2
 	hook=$(hooks "$follower")
 	echo pause >"$(hooks "$leader")"
