@@ -31,8 +31,6 @@
 static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 {
 	struct file *file = iocb->ki_filp;
-	bool nonblock = (file->f_flags & O_NONBLOCK) ||
-			(iocb->ki_flags & IOCB_NOWAIT);
 	struct raft_group *g;
 	ssize_t ret;
 	u64 until;
@@ -45,11 +43,16 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 		return PTR_ERR(g);
 	for (;;) {
 		state = raft_group_ended(g);
+		/* Pairs with smp_wmb() in raft_publication_make(). */
+		smp_rmb();
 		ret = raft_file_read(file, to, &until);
-		if (ret != -EAGAIN)
+		if (ret != -EAGAIN && ret != -EINPROGRESS)
 			return ret;
-		if (state || nonblock)
+		if (state || iocb->ki_flags & IOCB_NOWAIT)
 			return state ?: -EAGAIN;
+		/* Programs take EAGAIN for the end of the log, so the snapshot is waited for. */
+		if (ret == -EAGAIN && file->f_flags & O_NONBLOCK)
+			return ret;
 		if (wait_event_interruptible(g->wait,
 					     raft_group_applied(g) >= until ||
 					     raft_group_ended(g)))

@@ -14,6 +14,7 @@
  *			      TO need not be a member yet
  *   pause, resume            the thread stops while its clock goes on
  *   late MS                  the thread stops for so long, after it has read the sockets
+ *   late-applied MS          the same after the next step that applies entries or a snapshot
  *   elect                    the election time-out is over now
  *   crash [torn]             end without flushing; after that only "stop" works
  *   compact INDEX            drop the log up to INDEX
@@ -106,6 +107,8 @@ static int run_line(void *arg)
 		return set_link(&p->link, l->arg[0], l->arg[1]);
 	if (!strcmp(l->word, "late") && l->n == 1)
 		return kstrtou32(l->arg[0], 10, &p->owner->late_ms);
+	if (!strcmp(l->word, "late-applied") && l->n == 1)
+		return kstrtou32(l->arg[0], 10, &p->owner->late_applied_ms);
 	if (l->n)
 		return -EINVAL;
 	if (!strcmp(l->word, "elect"))

@@ -175,7 +175,7 @@ static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
 	/* One that came from a leader is about to be taken over. */
 	rf->until = of.index;
 	if (of.index > raft_group_applied(rf->group))
-		return -EAGAIN;
+		return -EINPROGRESS;
 	if (raft_snapshot_is_bare(&of))
 		return -EOPNOTSUPP;
 	if (!rf->jump)
@@ -194,6 +194,7 @@ static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
  * RAFT_ENTRY_CHUNK stands for all entries that only a snapshot has.
  *
  * -EAGAIN: the end of what is applied.  -EPIPE: compaction overtook the cursor.
+ * -EINPROGRESS: the next entries are gone, and their snapshot is not published yet.
  * -EOPNOTSUPP: a witness has no commands.  Other errors: see raft_lookup().
  */
 static int file_next(struct raft_file *rf, struct raft_entry *e, u64 *index)
@@ -296,10 +297,10 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to)
  * raft_file_read() - copy records out, from the cursor on
  * @file: an open /dev/raft that is attached
  * @to: where to
- * @until: set: at -EAGAIN there is more once this index is applied
+ * @until: set: at -EAGAIN and -EINPROGRESS there is more once this index is applied
  *
- * Return: bytes; -EAGAIN: there is none yet; -EINTR: killed; else see read() in
- * uapi/linux/raft.h.
+ * Return: bytes; -EAGAIN: there is none yet; -EINPROGRESS: the next one is a snapshot that is about
+ * to be published; -EINTR: killed; else see read() in uapi/linux/raft.h.
  */
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until)
 {
@@ -338,7 +339,7 @@ bool raft_file_has_record(struct file *file)
 	err = file_next(rf, &e, &index);
 	mutex_unlock(&rf->lock);
 	if (err)
-		return err != -EAGAIN;	/* read() has something to say */
+		return err != -EAGAIN && err != -EINPROGRESS;
 	if (e.payload)
 		raft_payload_put(e.payload);
 	return true;

@@ -77,6 +77,7 @@ static void fill_requests(struct raft_group_priv *p)
 	rq->link = &p->link;
 	rq->listen = &g->params.listen;
 	rq->settings = &g->settings;
+	rq->published = &g->pub.applied_serial;
 	rq->lock = &g->pub_lock;
 	rq->wait = &g->wait;
 	g->requests = rq;

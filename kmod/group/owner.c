@@ -97,6 +97,16 @@ static void give_config(struct raft_group_priv *p)
 		raft_config_give(p->core, payload);
 }
 
+/* The thread loses its processor in the middle of a pass, once: debug builds only. */
+static void be_late(u32 *ms)
+{
+#ifdef RAFT_FAULTS
+	if (*ms)
+		msleep(*ms);
+	*ms = 0;
+#endif
+}
+
 /* Times, randomness and room are filled in here; the update stays until the next step. */
 static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_event *ev)
 {
@@ -118,6 +128,8 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 			up->refused = -ENOMEM;
 	}
 	raft_update_execute(p, up);
+	if (up->flags & (RAFT_UP_APPLIED | RAFT_UP_SNAPSHOT))
+		be_late(&p->owner->late_applied_ms);
 	/* The log begins later than before: it needs less memory. */
 	if (ev->type == RAFT_EV_COMPACT || ev->type == RAFT_EV_INSTALLED)
 		raft_evict_chunks(p);
@@ -286,16 +298,6 @@ static bool is_paused(const struct raft_owner *o)
 	return false;
 }
 
-/* The thread loses its processor in the middle of a pass: debug builds only. */
-static void be_late(struct raft_owner *o)
-{
-#ifdef RAFT_FAULTS
-	if (o->late_ms)
-		msleep(o->late_ms);
-	o->late_ms = 0;
-#endif
-}
-
 /*
  * What this pass looks at, with what the last one did not finish.  The bit of a group
  * is taken before its queues are looked at, and after that of its bucket.
@@ -379,7 +381,7 @@ static void owner_pass(struct raft_owner *o)
 	o->began = ktime_get_ns();
 	deadlines = receive_messages(o, &in);
 	raft_net_flush(o->ep);
-	be_late(o);
+	be_late(&o->late_ms);
 
 	/* What disks, workers and callers left for the groups that they marked. */
 	take_ready(o);

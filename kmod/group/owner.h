@@ -112,6 +112,7 @@ struct raft_group_priv {
  * @reserve: the same for what is handed to logs
  * @taken: bytes of a socket's buffer since they were last found empty, of that with most
  * @late_ms: fault hook: this pass stands still for so long
+ * @late_applied_ms: the same after the next step that applies something
  * @began: ktime ns before this pass read the sockets
  * @up: what the last step asked for
  * @msg: the message that is being handled
@@ -129,6 +130,7 @@ struct raft_owner {
 	struct raft_wal_reserve reserve;
 	u32 taken;
 	u32 late_ms;
+	u32 late_applied_ms;
 	u64 began;
 	struct raft_update up;
 	const struct raft_msg *msg;

@@ -2,8 +2,8 @@
 /*
  * publish.c - publishes the state of a group to other threads, and wakes readers and callers.
  *
- * Owns the order of a publication.  First comes the state, then the numbers that say that it is
- * there, then waiting threads are woken.  Changes are also traced here, and told to the operator.
+ * Owns the order of a publication.  First come the entries, then the state, then the number of the
+ * event.  Then waiting threads are woken.  Changes are also traced here, and told to the operator.
  * Other threads read the state by view.c.
  *
  * Context: the owner thread.  It never waits here, and never steps the core.
@@ -221,6 +221,10 @@ void raft_publication_make(struct raft_group_priv *p)
 	tell_full(p, last_published(g));
 	raft_snapshot_policy(p);
 	spin_lock(&g->pub_lock);
+	/* Pairs with smp_load_acquire() in raft_group_entry(). */
+	smp_store_release(&g->applied, p->st.applied);
+	/* Entries before the state that tells of them: pairs with wait_vain(), chardev_read(). */
+	smp_wmb();
 	g->pub.st = p->st;
 	if (!p->attached)
 		end_leadership(&g->pub.st);
@@ -245,8 +249,6 @@ void raft_publication_make(struct raft_group_priv *p)
 		smp_store_release(&g->pub.events, g->pub.events + 1);
 	}
 	spin_unlock(&g->pub_lock);
-	/* Pairs with smp_load_acquire() in raft_group_entry(). */
-	smp_store_release(&g->applied, p->st.applied);
 	if (p->changed)
 		raft_queue_work(&g->notify);
 	p->dirty = false;

@@ -327,13 +327,24 @@ void raft_propose_forgotten(struct raft_requests *rq)
 	raft_propose_room(rq);
 }
 
+/* A caller must be able to read what it wrote.  So only published outcomes count. */
+static u32 count_published(struct raft_requests *rq, const struct raft_proposal *pr, u32 decided)
+{
+	u64 end;
+
+	spin_lock(rq->lock);
+	end = *rq->published + 1;
+	spin_unlock(rq->lock);
+	return min_t(u64, decided, end - min(end, pr->serial));
+}
+
 /*
  * Copy the outcome of each command to @to.  @error is 0 if the owner has answered.  Without an
  * answer, the first commands may be decided, and the last ones refused.  Returns the number of
  * accepted commands.
  */
-static u32 proposal_told(struct raft_proposal *pr, struct raft_command *to,
-			 int error)
+static u32 proposal_told(struct raft_requests *rq, struct raft_proposal *pr,
+			 struct raft_command *to, int error)
 {
 	u32 decided, n, i;
 
@@ -343,6 +354,8 @@ static u32 proposal_told(struct raft_proposal *pr, struct raft_command *to,
 	n = smp_load_acquire(&pr->taken);
 	if (!error)
 		error = pr->w.result;
+	else if (decided)
+		decided = count_published(rq, pr, decided);
 	for (i = 0; i < pr->n; i++) {
 		if (i < decided) {
 			to[i].index = pr->commands[i].index;
@@ -381,7 +394,7 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	err = raft_waiter_wait(&pr->w, left);
 	if (err)
 		*left = 0;
-	taken = proposal_told(pr, c, err);
+	taken = proposal_told(rq, pr, c, err);
 	if (taken && !*first)
 		in->boot = pr->boot;
 	*first += taken;

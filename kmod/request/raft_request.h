@@ -152,7 +152,8 @@ struct raft_join_guest {
  * @core: its protocol; no file of this folder steps it
  * @listen: address of this node
  * @settings: the settings in force; RAFT_ORDER_SET changes them under @lock
- * @lock: protects @settings
+ * @published: serial of the last proposal whose outcome is published
+ * @lock: protects @settings and @published
  * @wait: woken when there is room for proposals again, and when an order is decided
  * @inbox: requests that the owner has not taken
  * @gather: proposals that are held
@@ -184,7 +185,8 @@ struct raft_requests {
 	struct raft *core;
 	const struct raft_ioc_member *listen;
 	struct raft_ioc_start *settings;
-	spinlock_t *lock;	/* of @settings */
+	const u64 *published;
+	spinlock_t *lock;	/* of @settings, @published */
 	wait_queue_head_t *wait;
 	struct raft_inbox inbox;
 	struct raft_gather gather;

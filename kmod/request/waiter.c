@@ -222,7 +222,11 @@ static void cancel_list(struct list_head *list)
 /* The core decides nothing any more: answer all requests that wait for it. */
 void raft_waiter_cancel(struct raft_requests *rq)
 {
-	cancel_list(&rq->pending);
+	struct raft_waiter *w, *next;
+
+	/* The first commands of a batch may be applied, and not yet published. */
+	list_for_each_entry_safe(w, next, &rq->pending, node)
+		raft_waiter_decide(rq, w, -ECANCELED);
 	cancel_list(&rq->readers);
 	cancel_list(&rq->orders);
 	rq->n_readers = 0;
@@ -377,8 +381,8 @@ void raft_requests_fail(struct raft_requests *rq)
  */
 void raft_requests_end(struct raft_requests *rq)
 {
-	raft_requests_answer(rq);
 	raft_waiter_cancel(rq);
+	raft_requests_answer(rq);
 	cancel_list(&rq->gather.held);
 	cancel_list(&rq->gather_reads.held);
 	raft_gather_init(&rq->gather);

@@ -409,6 +409,35 @@ t_late_alone() {
 }
 t "... and campaigns if there are none" t_late_alone 2
 
+t_late_proposal() {
+	local hook rc=0
+	cluster g 1
+	hook=$(hooks 1)
+	ctl 1 read g >/dev/null
+	echo "late-applied 3000" >"$hook"
+	ctl 1 propose -g g --timeout 500ms mine >/dev/null 2>&1 || rc=$?
+	[ $rc = 3 ] || is "$rc $(raft_log g 1 | grep -c mine)" "0 1" "exit code, and readable commands"
+}
+t "a proposal whose time is up is readable, or its outcome is unknown" t_late_proposal 1
+
+t_late_snapshot() {
+	local hook
+	cluster g 3
+	patient g
+	followers
+	hook=$(hooks "$follower")
+	ctl "$follower" propose -g g a >/dev/null
+	echo "link $follower down" >"$(hooks "$leader")"
+	ctl "$leader" propose -g g b >/dev/null
+	snap "$leader" --empty --keep 0 >/dev/null
+	echo "late-applied 3000" >"$hook"
+	echo "link $follower up" >"$(hooks "$leader")"
+	klog_gets "node $follower got a snapshot"
+	ctl "$follower" tail -g g --no-follow >"$TMP/out" 2>&1
+	grep -q snapshot "$TMP/out" || fail "the log seems to end before the snapshot: $(cat "$TMP/out")"
+}
+t "a snapshot that is not published yet is not the end of the log" t_late_snapshot
+
 # All namespaces of a machine end in one thread.
 t_stall_namespace() {
 	part t1 20 16
