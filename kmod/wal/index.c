@@ -141,7 +141,9 @@ static bool is_dropped(const struct raft_disk_point *mark, const struct raft_dis
  * raft_wal_marks_trim() - forget marks outside the log
  * @wal: log
  *
- * Context: Worker, which has moved base or tail.
+ * Readers walk from the durable base, so they need its marks until the next base is written.
+ *
+ * Context: Worker, which has moved the tail or written a base.
  */
 void raft_wal_marks_trim(struct raft_wal *wal)
 {
@@ -150,7 +152,7 @@ void raft_wal_marks_trim(struct raft_wal *wal)
 	spin_lock(&wal->lock);
 	while (m->n && mark_at(m, m->n - 1)->index > wal->tail.index)
 		m->n--;
-	while (m->n && is_dropped(mark_at(m, 0), &wal->state.base)) {
+	while (m->n && is_dropped(mark_at(m, 0), &wal->durable.base)) {
 		m->first = m->first + 1 < m->size ? m->first + 1 : 0;
 		m->n--;
 	}

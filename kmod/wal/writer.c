@@ -127,7 +127,6 @@ static int group_base(struct raft_wal *wal, u64 index, u64 term)
 	}
 	wal->state.base = at;
 	wal->group.state = true;
-	raft_wal_marks_trim(wal);
 	return 0;
 }
 
@@ -379,9 +378,11 @@ static int write_state(struct raft_wal *wal)
 			       page_address(wal->page));
 	err = group_write(wal, raft_disk_state_pos(wal->state.generation),
 			  &wal->page_bvec, RAFT_DISK_SLOT);
-	if (!err)
-		group_durable(wal, false);
-	return err;
+	if (err)
+		return err;
+	group_durable(wal, false);
+	raft_wal_marks_trim(wal);
+	return 0;
 }
 
 static int write_records(struct raft_wal *wal)

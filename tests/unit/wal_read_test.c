@@ -284,6 +284,24 @@ static void test_overruled(void (*use)(void), const char *name)
 	ok(!wrong && !lost, name);
 }
 
+static void read_beside_cut(void)
+{
+	disk.during = NULL;
+	unreadable(RING + BLOCK, RING + 2 * BLOCK);
+	log_read(4);
+}
+
+/* The block that overrules goes bad while the new base is being written. */
+static void test_during_cut(void)
+{
+	wrong = 0;
+	overrule(false, false);
+	disk.during = read_beside_cut;
+	log_cut(3);
+	ok(!disk.during && !wrong, "a reader gets no overruled entry during a cut");
+	end();
+}
+
 /* Each truncation needs a mark: many more than a log of this size has at first. */
 static void test_many_epochs(void)
 {
@@ -345,6 +363,7 @@ int main(void)
 	test_read_again(ring_turns, "a record is overwritten between two reads");
 	test_no_memory();
 	test_overruled(read_each, "a reader gets no overruled entry");
+	test_during_cut();
 	test_overruled(cut_after, "a cut takes no overruled entry for the base");
 	test_overruled(truncate_after, "a truncation brings no overruled entry back");
 	test_many_epochs();
