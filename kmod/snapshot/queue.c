@@ -44,6 +44,17 @@ void raft_snapshot_parts_free(struct list_head *parts)
 	INIT_LIST_HEAD(parts);
 }
 
+/*
+ * The core is about to hear of a refusal, and will forget the snapshot.  So the worker must not go
+ * on with it: the core would ignore that it is installed.
+ */
+static bool is_refused(const struct raft_snapshots *s, const struct raft_snapshot *of)
+{
+	lockdep_assert_held(&s->lock);
+	return s->done.stored && !s->done.bytes && raft_snapshots_same(&s->done.of, of) &&
+	       raft_snapshots_same(&s->incoming, of);
+}
+
 /**
  * raft_snapshot_store() - queue a part to be stored
  * @s: the snapshots
@@ -68,6 +79,12 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 		part->payload = payload;
 	}
 	spin_lock(&s->lock);
+	if (is_refused(s, of)) {
+		spin_unlock(&s->lock);
+		if (part)
+			raft_snapshot_part_free(part);
+		return;
+	}
 	s->incoming = *of;
 	if (part) {
 		list_add_tail(&part->node, &s->parts);
@@ -87,7 +104,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
 	spin_lock(&s->lock);
-	s->install = true;
+	s->install = !is_refused(s, of);
 	s->incoming = *of;
 	spin_unlock(&s->lock);
 	worker_wake(s);

@@ -54,13 +54,19 @@ void raft_snapshot_drop(struct raft_snapshots *s)
 	raft_snapshot_parts_free(&s->ready);
 }
 
+static void note_stored(struct raft_snapshots *s, const struct raft_snapshot *of, u64 bytes)
+{
+	lockdep_assert_held(&s->lock);
+	s->done.stored = true;
+	s->done.of = *of;
+	s->done.bytes = bytes;
+}
+
 static void tell_stored(struct raft_snapshots *s, const struct raft_snapshot *of,
 			u64 bytes)
 {
 	spin_lock(&s->lock);
-	s->done.stored = true;
-	s->done.of = *of;
-	s->done.bytes = bytes;
+	note_stored(s, of, bytes);
 	spin_unlock(&s->lock);
 	raft_snapshots_progress(s, bytes ? of : NULL, bytes, false);
 	raft_served_wake(s->served);
@@ -87,10 +93,13 @@ void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 	s->n_parts = 0;
 	s->lost = false;
 	s->install = false;
+	/* Under the same lock, so that the owner queues no more of it: queue.c. */
+	note_stored(s, &of, 0);
 	spin_unlock(&s->lock);
 	raft_snapshot_parts_free(&drop);
 	raft_snapshot_trace(s, RAFT_SNAP_REFUSED, &of, 0, 0, error);
-	tell_stored(s, &of, 0);
+	raft_snapshots_progress(s, NULL, 0, false);
+	raft_served_wake(s->served);
 }
 
 /* Take all parts that wait; they are in order. */

@@ -148,6 +148,7 @@ EXPORT_SYMBOL_GPL(raft_snapshots_floor);
 EXPORT_SYMBOL_GPL(raft_snapshots_progress);
 EXPORT_SYMBOL_GPL(raft_snapshot_take);
 EXPORT_SYMBOL_GPL(raft_snapshot_update);
+EXPORT_SYMBOL_GPL(raft_snapshot_install);
 EXPORT_SYMBOL_GPL(raft_snapshot_worker);
 EXPORT_SYMBOL_GPL(raft_snapshot_store);
 

@@ -116,6 +116,7 @@ static void snapshot_lost_part(struct kunit *test)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(before); i++) {
+		s->done.stored = false;
 		lose_part(g, &of, before[i] == &of ? 300 : 0);
 		s->done.stored = true;
 		s->done.of = *before[i];
@@ -190,6 +191,28 @@ static void snapshot_overtaken(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, s->slot[1].content, 0);
 }
 
+/* The leader sends a snapshot again before the core has heard that it was refused. */
+static void snapshot_refusal_waits(struct kunit *test)
+{
+	static const struct raft_snapshot of = {
+		.index = 12, .term = 2, .id = 7, .total = 400,
+	};
+	struct raft_group *g = new_group(test);
+	struct raft_snapshots *s = g->snapshots;
+
+	lose_part(g, &of, 0);
+	raft_snapshot_worker(&s->work);
+	raft_snapshot_store(s, &of, 0, NULL);
+	raft_snapshot_install(s, &of);
+	KUNIT_EXPECT_EQ(test, s->n_parts, 0);
+	KUNIT_EXPECT_FALSE(test, s->install);
+	/* The core has heard it. */
+	s->done.stored = false;
+	raft_snapshot_install(s, &of);
+	KUNIT_EXPECT_TRUE(test, s->install);
+	flush_work(&s->work);
+}
+
 /* The image for a witness is damaged, and repaired.  The transfer goes on where it was. */
 static void snapshot_image_repaired(struct kunit *test)
 {
@@ -251,6 +274,7 @@ static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_lost_part),
 	KUNIT_CASE(snapshot_asked_too_early),
 	KUNIT_CASE(snapshot_overtaken),
+	KUNIT_CASE(snapshot_refusal_waits),
 	KUNIT_CASE(snapshot_image_repaired),
 	KUNIT_CASE(snapshot_disk_hangs),
 	{}
