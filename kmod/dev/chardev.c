@@ -43,8 +43,6 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 		return PTR_ERR(g);
 	for (;;) {
 		state = raft_group_ended(g);
-		/* Pairs with smp_wmb() in raft_publication_make(). */
-		smp_rmb();
 		ret = raft_file_read(file, to, &until);
 		if (ret != -EAGAIN && ret != -EINPROGRESS)
 			return ret;

@@ -195,12 +195,11 @@ static long raft_ioctl_wait(struct file *file, void __user *arg)
 	err = wait_for(g, &w, raft_file_boot(file));
 	if (err == -ERESTARTSYS)
 		return err;
-	/*
-	 * The caller gets the present state also after an error.  The number is read first, so
-	 * that a caller that waits from there on misses no change of the leader.
-	 */
-	w.events = smp_load_acquire(&g->pub.events);
-	w.leader = READ_ONCE(g->pub.st.leader);
+	/* The caller gets the present state, of one publication, also after an error. */
+	spin_lock(&g->pub_lock);
+	w.events = g->pub.events;
+	w.leader = g->pub.st.leader;
+	spin_unlock(&g->pub_lock);
 	return raft_args_out(arg, &w, sizeof(w)) ?: err;
 }
 

@@ -229,7 +229,6 @@ void raft_group_detach(struct raft_group *g)
 {
 	struct raft_group_priv *p = g->priv;
 
-	WRITE_ONCE(g->stopping, true);
 	raft_requests_close(&p->requests);
 	raft_served_close(&p->served);
 	wake_up_all(&g->wait);

@@ -612,6 +612,8 @@ int raft_owner_detach(void *priv)
 	p->attached = false;
 	raft_link_detach(&p->link);
 	raft_publication_make(p);
+	/* Readers get all entries before they hear of the end: pairs with raft_group_ended(). */
+	smp_store_release(&p->g->stopping, true);
 	raft_requests_end(&p->requests);
 	/* Open files may keep the group for long, but not its keys. */
 	raft_link_rekey(&p->link, &keys);

@@ -223,7 +223,7 @@ void raft_publication_make(struct raft_group_priv *p)
 	spin_lock(&g->pub_lock);
 	/* Pairs with smp_load_acquire() in raft_group_entry(). */
 	smp_store_release(&g->applied, p->st.applied);
-	/* Entries before the state that tells of them: pairs with wait_vain(), chardev_read(). */
+	/* Entries come before the state: pairs with wait_vain() and raft_group_ended(). */
 	smp_wmb();
 	g->pub.st = p->st;
 	if (!p->attached)
@@ -244,9 +244,8 @@ void raft_publication_make(struct raft_group_priv *p)
 		/*
 		 * The number changes under the lock, together with the state.  Otherwise a caller
 		 * could copy the new number with the old state, and then wait for the next change.
-		 * Readers without the lock use smp_load_acquire(), which pairs with this.
 		 */
-		smp_store_release(&g->pub.events, g->pub.events + 1);
+		WRITE_ONCE(g->pub.events, g->pub.events + 1);
 	}
 	spin_unlock(&g->pub_lock);
 	if (p->changed)

@@ -111,7 +111,7 @@ enum raft_group_state {
  *	with READ_ONCE() elsewhere
  * @applied: last applied index, read with smp_load_acquire(): every entry up to
  *	it is immutable and may be read with raft_group_entry()
- * @stopping: set once; waiters leave with -ECANCELED
+ * @stopping: set after the last publication; waiters leave with -ECANCELED
  * @wait: woken when @applied or @pub.events move, when room for proposals comes
  *	back, and when the group stops or fails
  * @pub_lock: protects @pub, @settings and, against its removal, @wal

@@ -24,9 +24,11 @@
  */
 int raft_group_ended(const struct raft_group *g)
 {
-	if (READ_ONCE(g->stopping))
+	/* The caller then sees all that is applied: pairs with raft_owner_detach(). */
+	if (smp_load_acquire(&g->stopping))
 		return -ECANCELED;
-	if (READ_ONCE(g->pub.st.failed))
+	/* Likewise: pairs with smp_wmb() in raft_publication_make(). */
+	if (smp_load_acquire(&g->pub.st.failed))
 		return -EIO;
 	return 0;
 }

@@ -420,6 +420,25 @@ t_late_proposal() {
 }
 t "a proposal whose time is up is readable, or its outcome is unknown" t_late_proposal 1
 
+# The owner stands still with an applied command, and the group is stopped meanwhile.
+t_late_stop() {
+	local hook reader writer
+	cluster g 1 ProposeTimeout=300s
+	hook=$(hooks 1)
+	ctl 1 propose -g g first >/dev/null
+	ns 1 cat /dev/raft >"$TMP/read" 2>/dev/null &
+	reader=$!
+	until_true grep -aq first "$TMP/read" || fail "the reader gets nothing"
+	echo "late-applied 5000" >"$hook"
+	ctl 1 propose -g g last >/dev/null &
+	writer=$!
+	sleep 2
+	raft_down g 1
+	wait $reader || true
+	! wait $writer || grep -aq last "$TMP/read" || fail "the reader misses an acknowledged command"
+}
+t "a reader gets all that is acknowledged before it hears of the stop" t_late_stop 1
+
 t_late_snapshot() {
 	local hook
 	cluster g 3
