@@ -45,14 +45,19 @@ void raft_snapshot_parts_free(struct list_head *parts)
 }
 
 /*
- * The core is about to hear of a refusal, and will forget the snapshot.  So the worker must not go
- * on with it: the core would ignore that it is installed.
+ * The core receives @of.  Returns false if it is about to hear a refusal of that snapshot: it will
+ * forget it, and would ignore an install.  The refusal of another snapshot is outdated.
  */
-static bool is_refused(const struct raft_snapshots *s, const struct raft_snapshot *of)
+static bool note_incoming(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
 	lockdep_assert_held(&s->lock);
-	return s->done.stored && !s->done.bytes && raft_snapshots_same(&s->done.of, of) &&
-	       raft_snapshots_same(&s->incoming, of);
+	if (s->done.stored && !s->done.bytes) {
+		if (raft_snapshots_same(&s->done.of, of))
+			return false;
+		s->done.stored = false;
+	}
+	s->incoming = *of;
+	return true;
 }
 
 /**
@@ -79,13 +84,12 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 		part->payload = payload;
 	}
 	spin_lock(&s->lock);
-	if (is_refused(s, of)) {
+	if (!note_incoming(s, of)) {
 		spin_unlock(&s->lock);
 		if (part)
 			raft_snapshot_part_free(part);
 		return;
 	}
-	s->incoming = *of;
 	if (part) {
 		list_add_tail(&part->node, &s->parts);
 		s->n_parts++;
@@ -104,8 +108,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
 	spin_lock(&s->lock);
-	s->install = !is_refused(s, of);
-	s->incoming = *of;
+	s->install = note_incoming(s, of);
 	spin_unlock(&s->lock);
 	worker_wake(s);
 }

@@ -206,8 +206,8 @@ static void snapshot_refusal_waits(struct kunit *test)
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_EQ(test, s->n_parts, 0);
 	KUNIT_EXPECT_FALSE(test, s->install);
-	/* The core has heard it. */
-	s->done.stored = false;
+	/* The core has gone on to another one, and begins the first anew. */
+	lose_part(g, &(struct raft_snapshot) { .index = 11, .total = 400 }, 0);
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_TRUE(test, s->install);
 	flush_work(&s->work);
