@@ -193,6 +193,8 @@ fuzz() {
 		build/raft-sim fuzz --mode long --seeds 9431955
 	ok "fuzz: only a witness that is being added knows the last entries" \
 		build/raft-sim fuzz --mode uneven --seeds 10134131
+	ok "fuzz: a run ends although all snapshots are damaged, and leaders come and go" \
+		timeout 600 build/raft-sim fuzz --mode full --seeds 10678850
 	ok "fuzz, seeds 1..$seeds" build/raft-sim fuzz --seeds 1..$seeds --jobs 2
 }
 

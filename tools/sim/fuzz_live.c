@@ -11,6 +11,8 @@
 
 /* Limit of one wait: elections without end write a no-op each, which looks like progress. */
 #define MAX_LEADERS	1000ULL
+/* The same for a proposal that is refused.  It is lower, because the history keeps each try. */
+#define MAX_LEADERS_REFUSED	50ULL
 
 /*
  * This is generous: a correct cluster needs a few election time-outs.  It may need more without
@@ -350,6 +352,7 @@ static void propose_at(struct fuzz *f, struct sim_node *n)
 	struct sim *s = f->s;
 	u64 patience = patience_of(s);
 	u64 until = s->now + patience;
+	u64 last = s->count.leaders + MAX_LEADERS_REFUSED;
 	u64 done = work_done(s);
 	struct sim_prop *p;
 
@@ -366,7 +369,7 @@ static void propose_at(struct fuzz *f, struct sim_node *n)
 				 n->id, p->error);
 			return;
 		}
-		if (work_done(s) > done) {
+		if (work_done(s) > done && s->count.leaders <= last) {
 			done = work_done(s);
 			until = s->now + patience;
 		}
@@ -457,10 +460,11 @@ static void await_decision(struct sim *s, const struct sim_prop *p)
 {
 	u64 patience = patience_of(s);
 	u64 until = s->now + patience;
+	u64 last = s->count.leaders + MAX_LEADERS;
 	u64 done = work_done(s);
 
 	while (p->outcome == SCN_PENDING && sim_next(s, until)) {
-		if (work_done(s) == done)
+		if (work_done(s) == done || s->count.leaders > last)
 			continue;
 		done = work_done(s);
 		until = s->now + patience;
