@@ -3,7 +3,7 @@
  * queue.c - from the owner thread to the worker of snapshots, and back.
  *
  * Owns the parts on their way.  A part for which there is no memory, or no place in the
- * queue, is dropped as if the network had lost it, and is sent again.
+ * queue, is dropped.  The leader then sends the whole snapshot again.
  *
  * Context: the owner thread, unless said otherwise.  Nothing here waits.
  */

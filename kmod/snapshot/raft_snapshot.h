@@ -164,7 +164,7 @@ struct raft_snapshot_params {
  *	waits for
  * @bad: this snapshot is damaged, and the owner does not know yet; index 0: none
  * @done: news that the owner has not picked up.  The last word counts, so only the worker
- *	and the holder of fill write it
+ *	and the holder of fill write news.  The owner withdraws a refusal that is outdated
  * @current_of: the current snapshot; index 0: none
  * @progress: bytes of @progress_of that are durable, for the status
  * @progress_of: the snapshot that comes, or is being taken; index 0: none

@@ -305,7 +305,7 @@ static void install_snapshot(struct raft_snapshots *s, const struct raft_snapsho
 		err = raft_snapshots_switch(s, slot, of, image);
 	if (err) {
 		kvfree(meta);
-		if (err == -ECANCELED)
+		if (READ_ONCE(s->closed))
 			return;
 		pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu from the leader cannot be used (error %d)\n",
 				    s->name, s->identity.node_id, of->index, err);
