@@ -117,6 +117,7 @@ EXPORT_SYMBOL_GPL(raft_gather_begin);
 EXPORT_SYMBOL_GPL(raft_gather_add);
 EXPORT_SYMBOL_GPL(raft_gather_end);
 EXPORT_SYMBOL_GPL(raft_requests_init);
+EXPORT_SYMBOL_GPL(raft_requests_answer);
 EXPORT_SYMBOL_GPL(raft_requests_end);
 EXPORT_SYMBOL_GPL(raft_reader_taken);
 EXPORT_SYMBOL_GPL(raft_propose_taken);

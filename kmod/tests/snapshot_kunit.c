@@ -3,11 +3,14 @@
  * snapshot_kunit.c - the snapshots of a group between the threads that have to do with
  * them: those that cut the log, the owner, the worker, a process that takes one.
  *
- * There are no files: each case ends before one would be touched.
+ * There is no disk: each case ends before one would be touched.
  */
 #include <kunit/test.h>
+#include <linux/anon_inodes.h>
 #include <linux/completion.h>
 #include <linux/delay.h>
+#include <linux/file.h>
+#include <linux/fs.h>
 #include <linux/jiffies.h>
 #include <linux/mutex.h>
 #include <linux/rcupdate.h>
@@ -213,6 +216,35 @@ static void snapshot_refusal_waits(struct kunit *test)
 	flush_work(&s->work);
 }
 
+static ssize_t read_canceled(struct kiocb *iocb, struct iov_iter *to)
+{
+	return -ECANCELED;
+}
+
+/* A file system may fail with the errno of a stop.  The core would wait for ever without news. */
+static void snapshot_install_canceled(struct kunit *test)
+{
+	static const struct file_operations fops = { .read_iter = read_canceled };
+	static const struct raft_snapshot of = {
+		.index = 12, .term = 2, .id = 7, .total = 400,
+	};
+	struct raft_snapshots *s = new_group(test)->snapshots;
+	struct raft_slot_file *slot = &s->slot[1];
+
+	slot->file = anon_inode_getfile("slot", &fops, NULL, O_RDONLY);
+	KUNIT_ASSERT_NOT_ERR_OR_NULL(test, slot->file);
+	slot->head.state = RAFT_SLOT_PARTIAL;
+	slot->head.of = of;
+	slot->head.stored = of.total;
+	raft_snapshot_install(s, &of);
+	raft_snapshot_worker(&s->work);
+	flush_work(&s->work);
+	KUNIT_EXPECT_TRUE(test, s->done.stored);
+	KUNIT_EXPECT_EQ(test, s->done.bytes, 0ULL);
+	/* The file must be gone before this module is. */
+	__fput_sync(slot->file);
+}
+
 /* The image for a witness is damaged, and repaired.  The transfer goes on where it was. */
 static void snapshot_image_repaired(struct kunit *test)
 {
@@ -275,6 +307,7 @@ static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_asked_too_early),
 	KUNIT_CASE(snapshot_overtaken),
 	KUNIT_CASE(snapshot_refusal_waits),
+	KUNIT_CASE(snapshot_install_canceled),
 	KUNIT_CASE(snapshot_image_repaired),
 	KUNIT_CASE(snapshot_disk_hangs),
 	{}

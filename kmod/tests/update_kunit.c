@@ -124,12 +124,35 @@ static void raft_update_test_room(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, rq->full);
 }
 
+/* The first commands of a batch may be applied.  Its caller must be able to read them. */
+static void raft_update_test_failed(struct kunit *test)
+{
+	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
+	struct raft_waiter *w = kunit_kzalloc(test, sizeof(*w), GFP_KERNEL);
+	struct raft_requests *rq = &new_leader(test)->requests;
+
+	KUNIT_ASSERT_NOT_NULL(test, up);
+	KUNIT_ASSERT_NOT_NULL(test, w);
+	init_completion(&w->done);
+	refcount_set(&w->ref, 2);
+	list_add(&w->node, &rq->pending);
+	up->flags = RAFT_UP_FAILED;
+	raft_propose_taken(rq, up);
+	KUNIT_EXPECT_FALSE(test, completion_done(&w->done));
+	/* The owner publishes, and then answers. */
+	KUNIT_EXPECT_TRUE(test, rq->dirty);
+	raft_requests_answer(rq);
+	KUNIT_EXPECT_TRUE(test, completion_done(&w->done));
+	KUNIT_EXPECT_EQ(test, w->result, -ECANCELED);
+}
+
 static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_hand_over),
 	KUNIT_CASE(raft_update_test_vote),
 	KUNIT_CASE(raft_update_test_company),
 	KUNIT_CASE(raft_update_test_read_lost),
 	KUNIT_CASE(raft_update_test_room),
+	KUNIT_CASE(raft_update_test_failed),
 	{}
 };
 
