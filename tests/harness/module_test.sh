@@ -100,6 +100,21 @@ t_lacks_here() { lacking um "NVMe disk"; }
 accepts "t: it lacks what it cannot have" t_of t_lacks_here
 says 'SKIP no NVMe disk here'
 
+# Its job holds a lock for as long as it lives.
+t_leaves_job() {
+	exec 9>"$tmp/job"
+	flock 9
+	sleep 120 &
+	"${ending[@]}"
+}
+job_is_gone() { flock -w 30 "$tmp/job" true; }
+ending=(fail "it fails")
+rejects "t: it fails while a job of it runs" 'it fails' t_of t_leaves_job
+accepts "t: that job does not reach the next test" job_is_gone
+ending=(wait)
+TEST_LIMIT=2 rejects "t: it takes too long" 'takes longer than 2 s' t_of t_leaves_job
+accepts "t: nor does the job of that one" job_is_gone
+
 # --- Want of memory --------------------------------------------------------------
 
 for i in 1 2 3; do echo "m$i-1" >"$TMP/acked.$i"; done

@@ -219,9 +219,11 @@ klog_mark() { echo "$*" >/dev/kmsg; }
 # The kernel's log since the line that names this test.
 klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = NR } { l[NR] = $0 } END { for (i = n; i <= NR; i++) print l[i] }'; }
 
-# run_limited FUNC: in a process of its own, which is ended after TEST_LIMIT seconds.
+# run_limited FUNC: in a process group of its own, which is ended after TEST_LIMIT seconds.
+# The group ends with the test: else the load of a test that failed would hit all later ones.
 run_limited() {
 	local pid watch rc=0
+	set -m
 	(
 		set +e
 		(set -e; false; exit 0)
@@ -230,7 +232,7 @@ run_limited() {
 		prepare
 		"$1"
 		unload
-	) &
+	) </dev/null &
 	pid=$!
 	(
 		sleep "$TEST_LIMIT"
@@ -238,8 +240,9 @@ run_limited() {
 		kill -KILL $pid
 	) >&2 &
 	watch=$!
+	set +m
 	wait $pid || rc=$?
-	kill $watch 2>/dev/null || :
+	kill -KILL -- -$pid -$watch 2>/dev/null || :
 	wait $watch 2>/dev/null || :
 	return $rc
 }
