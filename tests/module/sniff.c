@@ -4,9 +4,9 @@
  *
  *   module-sniff IFACE PORT
  *	counts IP packets of UDP port PORT until SIGTERM, then prints
- *	"packets N fragments N largest BYTES df N": those that are parts of a
- *	packet that IP has cut, the longest one with its IP header, those that
- *	forbid to be cut (all of IPv6)
+ *	"packets N fragments N largest BYTES df N datagrams N": those that are
+ *	parts of a packet that IP has cut, the longest one with its IP header,
+ *	those that forbid to be cut (all of IPv6), the module's datagrams in them
  *
  * Fragments have no port but in the first one: each of UDP counts.
  */
@@ -18,6 +18,7 @@
 #include <netinet/in.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
+#include <netinet/udp.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -26,8 +27,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* Documentation/wire.rst: the header of a datagram, and where it tells how many bytes follow. */
+#define HEADER		56
+#define LENGTH_AT	6
+
 static volatile sig_atomic_t over;
-static unsigned long packets, fragments, largest, df;
+static unsigned long packets, fragments, largest, df, datagrams;
 
 static void end(int sig)
 {
@@ -50,6 +55,16 @@ static void count(size_t len, bool fragment, bool uncut)
 		largest = len;
 }
 
+static void count_datagrams(const unsigned char *udp, size_t len)
+{
+	size_t at = sizeof(struct udphdr);
+
+	while (at + HEADER <= len) {
+		datagrams++;
+		at += HEADER + (size_t)(udp[at + LENGTH_AT] | udp[at + LENGTH_AT + 1] << 8);
+	}
+}
+
 static void see_ip4(const unsigned char *buf, size_t len, unsigned int port)
 {
 	struct iphdr h;
@@ -65,6 +80,8 @@ static void see_ip4(const unsigned char *buf, size_t len, unsigned int port)
 	    (!fragment && !has_port(buf + head, len - head, port)))
 		return;
 	count(ntohs(h.tot_len), fragment, ntohs(h.frag_off) & IP_DF);
+	if (!fragment)
+		count_datagrams(buf + head, len - head);
 }
 
 static void see_ip6(const unsigned char *buf, size_t len, unsigned int port)
@@ -74,11 +91,13 @@ static void see_ip6(const unsigned char *buf, size_t len, unsigned int port)
 	if (len < sizeof(h))
 		return;
 	memcpy(&h, buf, sizeof(h));
-	if (h.ip6_nxt == IPPROTO_FRAGMENT)
+	if (h.ip6_nxt == IPPROTO_FRAGMENT) {
 		count(sizeof(h) + ntohs(h.ip6_plen), true, true);
-	else if (h.ip6_nxt == IPPROTO_UDP &&
-		 has_port(buf + sizeof(h), len - sizeof(h), port))
+	} else if (h.ip6_nxt == IPPROTO_UDP &&
+		   has_port(buf + sizeof(h), len - sizeof(h), port)) {
 		count(sizeof(h) + ntohs(h.ip6_plen), false, true);
+		count_datagrams(buf + sizeof(h), len - sizeof(h));
+	}
 }
 
 int main(int argc, char **argv)
@@ -114,7 +133,7 @@ int main(int argc, char **argv)
 		else if (from.sll_protocol == htons(ETH_P_IPV6))
 			see_ip6(buf, (size_t)n, (unsigned int)atoi(argv[2]));
 	}
-	printf("packets %lu fragments %lu largest %lu df %lu\n", packets,
-	       fragments, largest, df);
+	printf("packets %lu fragments %lu largest %lu df %lu datagrams %lu\n",
+	       packets, fragments, largest, df, datagrams);
 	return 0;
 }

@@ -4,13 +4,15 @@
 
 GROUPS_N=12
 
-many_groups() { # groups m1 to m12 of nodes 1 to 3, which have leaders
+many_groups() { # groups m1 to m12 of nodes 1 to 3; node 1 leads them
 	local i
 	for i in $(seq $GROUPS_N); do
 		raft_conf "m$i" 3 -s 1M
 		raft_up "m$i" 1 2 3
 	done
-	for i in $(seq $GROUPS_N); do raft_wait_leader "m$i" 1 2 3 >/dev/null; done
+	for i in $(seq $GROUPS_N); do
+		[ "$(raft_wait_leader "m$i" 1 2 3)" = 1 ] || ctl 1 transfer -g "m$i" 1 >/dev/null
+	done
 }
 
 # each FIELD: of all groups at node 1, the sum.
@@ -19,25 +21,29 @@ each() {
 	for i in $(seq $GROUPS_N); do sum=$((sum + $(raft_get "m$i" 1 "$1"))); done
 	echo $sum
 }
+each_reaches() { [ "$(each "$1")" -ge "$2" ]; }
 
-# Who leads is chance: three nodes of twelve groups have three leaders at most, and all of one
-# send their heartbeats at the same time. That of a group alone would be a packet a message.
+# sniffs I: node I has a packet socket.
+sniffs() { [ "$(ns "$1" cat /proc/net/packet | wc -l)" -gt 1 ]; }
+
+# A node sends the heartbeats of all its groups at the same time; one group alone takes a packet for
+# each. The sniffer counts packets and datagrams, so both numbers cover the same time.
 t_packets() {
-	local pid before after out
+	local pid before out
 	many_groups
 	( exec nsenter "--net=/run/netns/n1" "$RAFT_TOOLS/module-sniff" eth0 7000 ) >"$TMP/sniff" &
 	pid=$!
-	before=$(($(each msgs_in) + $(each msgs_out)))
-	sleep 3
-	after=$(($(each msgs_in) + $(each msgs_out)))
+	until_true sniffs 1 || fail "the sniffer does not start"
+	before=$(each msgs_out)
+	until_true each_reaches msgs_out $((before + 1000)) || fail "node 1 sends few heartbeats"
 	kill $pid
 	wait $pid
 	out=$(cat "$TMP/sniff")
-	echo "$((after - before)) messages: $out"
+	echo "$out"
 	# shellcheck disable=SC2086
 	set -- $out
-	[ $((after - before)) -gt 100 ] || fail "few messages: $((after - before))"
-	[ $((2 * $2)) -le $((after - before)) ] || fail "$((after - before)) messages took $2 packets"
+	[ "${10}" -gt 100 ] || fail "few datagrams: $out"
+	[ $((2 * $2)) -le "${10}" ] || fail "${10} datagrams took $2 packets"
 	[ "$6" -le 1260 ] || fail "a packet is longer than 1232 bytes of data: $out"
 	is "$(each msgs_bad) $(each send_errors)" "0 0" "what was refused, and not sent"
 }
@@ -45,11 +51,7 @@ t "heartbeats of twelve groups share packets" t_packets
 
 # Less than what a path must carry: heartbeats go one by one.  Those of one leader fill a packet.
 t_packets_mtu() {
-	local i
 	many_groups
-	for i in $(seq $GROUPS_N); do
-		[ "$(raft_wait_leader "m$i" 1 2 3)" = 1 ] || ctl 1 transfer -g "m$i" 1 >/dev/null
-	done
 	set_mtu 1000
 	sleep 3
 	lines small 5 | propose m1 2 -q
