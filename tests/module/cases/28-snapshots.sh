@@ -254,11 +254,17 @@ t_snap_traces() {
 	left_behind snap_big
 	is "$(acts "$leader" | head -n 2)" $'take 0\ntaken 0' "at the leader, when it was taken"
 	term=$(raft_get g "$leader" term)
-	ns "$leader" tc qdisc add dev eth0 root netem rate 50mbit limit 10000
+	# Only 8000 full packets arrive, about half of the snapshot: it cannot be whole before the stop.
+	ns "$leader" ip link set eth0 gso_max_segs 1
+	ns "$behind" nft -f - <<-EOF
+		add table inet half
+		add chain inet half in { type filter hook input priority 0; }
+		add rule inet half in udp length > 1200 numgen inc mod 1000000000 >= 8000 drop
+	EOF
 	raft_up g "$behind"
 	until_true behind_coming 2097152 || fail "no snapshot comes"
 	raft_down g "$behind"
-	ns "$leader" tc qdisc del dev eth0 root
+	ns "$behind" nft delete table inet half
 	slot=$RAFT_DIR/g.$behind.snap.0
 	[ "$(stat -c %s "$slot")" -gt 1048576 ] || fail "nothing has come to $slot"
 	printf XXXX | dd of="$slot" bs=1 seek=100000 conv=notrunc status=none
