@@ -251,7 +251,8 @@ t_snap_traces() {
 	echo 1 >$tracing/events/raft/raft_snapshot/enable
 	echo >$tracing/trace
 	random_file 16
-	left_behind snap_big
+	# With KASAN, a part that leaves packet by packet outlasts the usual election time-out.
+	RAFT_ET=5s left_behind snap_big
 	is "$(acts "$leader" | head -n 2)" $'take 0\ntaken 0' "at the leader, when it was taken"
 	term=$(raft_get g "$leader" term)
 	# Only 8000 full packets arrive, about half of the snapshot: it cannot be whole before the stop.
