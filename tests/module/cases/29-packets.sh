@@ -10,10 +10,9 @@ many_groups() { # groups m1 to m12 of nodes 1 to 3; node 1 leads them
 		raft_conf "m$i" 3 -s 1M
 		raft_up "m$i" 1 2 3
 	done
-	for i in $(seq $GROUPS_N); do
-		[ "$(raft_wait_leader "m$i" 1 2 3)" = 1 ] || ctl 1 transfer -g "m$i" 1 >/dev/null
-	done
+	for i in $(seq $GROUPS_N); do until_true led_by_1 "m$i" || fail "node 1 does not lead m$i"; done
 }
+led_by_1() { [ "$(raft_wait_leader "$1" 1 2 3)" = 1 ] || ctl 1 transfer -g "$1" 1 >/dev/null; }
 
 # each FIELD: of all groups at node 1, the sum.
 each() {
