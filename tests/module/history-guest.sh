@@ -316,13 +316,27 @@ be_voter() {
 	return 1
 }
 
+# Tells why a group may be stuck. It looks twice: terms that grow mean that leaders come and go.
+tell_stuck() {
+	local i
+	tail -n 3 "$TMP/orders"
+	tail -n 6 "$TMP/nemesis"
+	for _ in 1 2; do
+		for i in $nodes_all; do
+			peek "$i" || continue
+			echo "node $i: ${P[role]} in term ${P[term]}, last term ${P[last_term]}, member ${P[member]}, flags ${P[member_flags]}"
+		done
+		sleep 3
+	done
+}
+
 # All nodes run, hear each other, and have a vote.
 heal() {
 	local i order_limit=$((RAFT_PATIENCE / 4))
 	note heal
 	for i in $nodes_all; do up "$i"; done
 	for i in $nodes_all; do
-		until_true be_voter "$i" || fail "node $i does not get a vote: $(tail -n 3 "$TMP/orders")"
+		until_true be_voter "$i" || fail "node $i does not get a vote: $(tell_stuck)"
 	done
 }
 
