@@ -1,14 +1,14 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""headline.py [--check] - writes the figures in Documentation/performance.rst, etcd.rst and
-README.md anew from those on record, results.json and hold.json. With --check it only tells whether
+"""headline.py [--check] - writes the figures in Documentation/performance.rst and etcd.rst
+anew from those on record, results.json and hold.json. With --check it only tells whether
 they are the same, by its exit code."""
 
 import json
 import re
 import sys
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any, Callable
 
 sys.dont_write_bytecode = True
 from report import table  # noqa: E402
@@ -87,13 +87,6 @@ def api_rows(runs: list[dict[str, Any]]) -> list[list[str]]:
     return [[text, *(of(system) for system in SERVERS)] for text, of in lines]
 
 
-def ratio(results: dict[str, Any], other: str) -> str:
-    """How many times as many commits as the other system, for people."""
-    name = f"commits/s, 64 clients, NVMe / {other}'s"
-    found: Optional[float] = next((t["median"] for t in results["targets"] if t["ratio"] == name), None)
-    return f"{found:.0f}" if found else "-"
-
-
 def main() -> None:
     """See above."""
     results = json.loads((RECORD / "results.json").read_text(encoding="utf-8"))["qemu"]
@@ -103,9 +96,7 @@ def main() -> None:
     good = True
     for name, pattern, new in (
             ("Documentation/performance.rst", TABLE, lambda m: f"{m[1]}\n{figures}\n{m[2]}"),
-            ("Documentation/etcd.rst", TABLE, lambda m: f"{m[1]}\n{api}\n{m[2]}"),
-            ("README.md", r"\d+( times as many commands per second\s+as with libraft,\s+and )\d+",
-             lambda m: ratio(results, "libraft") + m[1] + ratio(results, "etcd"))):
+            ("Documentation/etcd.rst", TABLE, lambda m: f"{m[1]}\n{api}\n{m[2]}")):
         path = TOP / name
         old = path.read_text(encoding="utf-8")
         text, found = re.subn(pattern, new, old)
