@@ -2,7 +2,7 @@
 /*
  * raft_cipher.h - XChaCha20-Poly1305, kernel edition.
  *
- * The user-space twin with the same include guard is tools/lib/raft_cipher.h.  A kernel can
+ * The user-space twin with the same include guard is tools/lib/env/raft_cipher.h.  A kernel can
  * be configured without this cipher.  Then groups have no keys, and nobody calls it.
  */
 #ifndef _RAFT_CIPHER_H

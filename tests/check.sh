@@ -130,7 +130,7 @@ beside histories tests/steps.sh histories"${long:+_long}"
 [ -n "$long" ] || beside module-tools tests/steps.sh module_tools
 aside
 step style tests/style.sh
-step purity tools/lab/purity.sh
+step purity tests/purity.sh
 step unit tests/steps.sh unit
 step etcd tests/steps.sh etcd"${long:+_long}"
 step scenarios tests/steps.sh scenarios
@@ -144,8 +144,8 @@ step formats tests/steps.sh formats "${long:+long}"
 step kunit tests/steps.sh kunit um
 step module-um tests/steps.sh module_um
 step module-net tests/steps.sh module_network
-step fence tests/module/fence.sh
-step no-ipv6 tests/module/no-ipv6.sh
+step fence tests/module/suites/fence.sh
+step no-ipv6 tests/module/suites/no-ipv6.sh
 step module-vm tests/steps.sh module_vm"${long:+_long}"
 step newest tests/steps.sh module_newest "${long:+long}"
 together
@@ -162,7 +162,7 @@ if [ -n "$long" ]; then
 	step poweroff tests/steps.sh poweroff_long
 	step races tests/steps.sh races
 	step machines tests/steps.sh machines
-	step fence-vms tests/module/fence-vms.sh
+	step fence-vms tests/module/suites/fence-vms.sh
 	step nginx tests/steps.sh nginx
 	step demo tests/steps.sh demo 1
 	step demo-vms tests/steps.sh demo 3

@@ -65,7 +65,7 @@ def other_pitfalls() -> Iterator[str]:
     for line in git("grep", "-hoiE", r"\btraps? [0-9]+((, | to | and )[0-9]+)*", "--", "kmod", "tests", "tools").split("\n"):
         yield from (line for n in re.findall(r"\d+", line) if int(n) not in there)
     for name in re.findall(r"  ``([\w.-]+)``$", page, re.M):
-        if not (TOP / f"tests/scenarios/{name}.scn").exists() and not git("grep", "-lw", name, "--", "tests", "kmod/tests"):
+        if not any(TOP.glob(f"tests/scenarios/*/{name}.scn")) and not git("grep", "-lw", name, "--", "tests", "kmod/tests"):
             yield name
 
 

@@ -37,7 +37,7 @@ build() {
 		[ "${1:-}" != long ] || ok "module with fault hooks for $k headers" \
 			$lab/module.sh $k --faults --strict || bad=1
 	done
-	$lab/floors.py build/module-6.1 || bad=1
+	tests/floors.py build/module-6.1 || bad=1
 	return $bad
 }
 
@@ -98,7 +98,7 @@ etcd_long() {
 	return $bad
 }
 
-SCENARIOS=(tests/scenarios/*.scn tools/sim/testdata/*.scn Documentation/*.scn)
+mapfile -t SCENARIOS < <(tests/scenarios/list.sh)
 
 scenarios() {
 	local f bad=0
@@ -208,7 +208,7 @@ formats() {
 		[[ ! $f =~ disk_fuzz$ ]] || until="-seed=1 -runs=15000"
 		[[ ! $f =~ grpc_fuzz$ ]] || until="-seed=1 -runs=3000"
 		if [ "${1:-}" = long ]; then until=-max_total_time=600; else rm -rf "$f.work"; fi
-		seeds=tools/fuzz/corpus/$(basename "$f" _fuzz)
+		seeds=tests/fuzz/corpus/$(basename "$f" _fuzz)
 		mkdir -p "$f.work"
 		[ -d "$seeds" ] || seeds=$f.work
 		ok "$(basename "$f") $until" "$f" $until -rss_limit_mb=4096 -print_final_stats=1 \
@@ -231,7 +231,7 @@ kunit() {
 # One more skip is a failure, or a fault of the lab could hide any number of scenarios.
 LAB_SKIPS=56
 on_module() {
-	local files=(tests/scenarios/*.scn tools/sim/testdata/*.scn)
+	local files=("${SCENARIOS[@]}")
 	$lab/lab run "${@:2}" "${files[@]}" | tests/scenario-tap.sh $((${#files[@]} - LAB_SKIPS)) "$1"
 }
 
@@ -239,7 +239,7 @@ module_um() {
 	local bad=0
 	on_module module || bad=1
 	# Once more with links that nftables cuts instead of the module's fault hook.
-	$lab/lab run -n tests/scenarios/{partition,trap34}-*.scn |
+	$lab/lab run -n tests/scenarios/election/{partition,trap34}-*.scn |
 		tests/scenario-tap.sh 1 "module, nftables" || bad=1
 	return $bad
 }
@@ -248,7 +248,7 @@ module_network() {
 	local ko
 	make -s tools
 	ko=$($lab/module.sh um --faults)
-	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" tests/module/network-guest.sh
+	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" tests/module/suites/network-guest.sh
 }
 
 # What only asks for time is run under User-mode Linux, which needs a third of it; all others on
@@ -290,35 +290,35 @@ module_debug() {
 	TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug
 }
 
-races() { tests/module/races.sh t_replicate t_failover t_learner t_set t_snap_take; }
+races() { tests/module/suites/races.sh t_replicate t_failover t_learner t_set t_snap_take; }
 
 memory() {
 	export MEMORY_SECONDS=300 TEST_LIMIT=1200
 	tests/module/host.sh um-debug t_memory_direct t_memory_atomic t_memory_pages
 }
 
-poweroff() { tests/module/poweroff.sh; }
+poweroff() { tests/module/suites/poweroff.sh; }
 
-logwrites() { tests/module/logwrites.sh; }
+logwrites() { tests/module/suites/logwrites.sh; }
 
 logwrites_long() {
-	RECORDINGS=4 ROUNDS=2 SECONDS_OF_LOAD=30 POINTS=16 tests/module/logwrites.sh
+	RECORDINGS=4 ROUNDS=2 SECONDS_OF_LOAD=30 POINTS=16 tests/module/suites/logwrites.sh
 }
 
-machines() { tests/module/machines.sh; }
+machines() { tests/module/suites/machines.sh; }
 
-histories() { tests/module/history.sh stock; }
+histories() { tests/module/suites/history.sh stock; }
 
 # Each with both models: one machine, one with KASAN and lockdep, three, five. And an hour of
 # raftctl lead.
 histories_long() {
 	local bad=0
-	HISTORY_SECONDS=900 tests/module/history.sh stock || bad=1
-	HISTORY_SECONDS=300 tests/module/history.sh um-debug || bad=1
-	HISTORY_SECONDS=600 tests/module/history-vms.sh 3 || bad=1
-	HISTORY_SECONDS=300 tests/module/history-vms.sh 5 || bad=1
-	HISTORY_SECONDS=600 tests/module/history.sh um t_etcd_history t_etcd_serializable || bad=1
-	HISTORY_SECONDS=${LEAD_SECONDS:-3600} tests/module/history.sh um t_service || bad=1
+	HISTORY_SECONDS=900 tests/module/suites/history.sh stock || bad=1
+	HISTORY_SECONDS=300 tests/module/suites/history.sh um-debug || bad=1
+	HISTORY_SECONDS=600 tests/module/suites/history-vms.sh 3 || bad=1
+	HISTORY_SECONDS=300 tests/module/suites/history-vms.sh 5 || bad=1
+	HISTORY_SECONDS=600 tests/module/suites/history.sh um t_etcd_history t_etcd_serializable || bad=1
+	HISTORY_SECONDS=${LEAD_SECONDS:-3600} tests/module/suites/history.sh um t_service || bad=1
 	return $bad
 }
 
@@ -328,9 +328,9 @@ guard() {
 	BEFORE=$BEFORE GUARD=1 tools/bench/bench.sh
 }
 
-poweroff_long() { ROUNDS=20 tests/module/poweroff.sh; }
+poweroff_long() { ROUNDS=20 tests/module/suites/poweroff.sh; }
 
-nginx() { tests/module/nginx.sh; }
+nginx() { tests/module/suites/nginx.sh; }
 
 demo() {
 	ok "demo with $1 virtual machine(s)" make -s demo VMS="$1"

@@ -4,7 +4,7 @@
  *
  * Tables: a valid RAFT_IOC_START in which one field at a time is set, and what
  * the check must say.  How arguments get in from user space is tried on the
- * running module by tests/module/badinput.c.
+ * running module by tests/module/progs/badinput.c.
  */
 #include <kunit/test.h>
 #include <linux/in.h>

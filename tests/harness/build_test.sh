@@ -49,8 +49,8 @@ mkdir "$tmp/my raft"
 rejects "module.sh: a folder that kbuild cannot build in" 'blank or colon in its path: .*/my raft$' \
 	"$tmp/tree/tools/lab/module.sh" --kdir "$tmp/kernel" --out "$tmp/my raft"
 
-copy tools/raftctl/dist/version.sh
-version() { "$tmp/tree/tools/raftctl/dist/version.sh"; }
+copy tools/dist/version.sh
+version() { "$tmp/tree/tools/dist/version.sh"; }
 history() { git -C "$tmp/tree" -c user.name=x -c user.email=x "$@"; }
 commit_at() { GIT_COMMITTER_DATE="$1" history commit -q --allow-empty -m x; }
 history init -q

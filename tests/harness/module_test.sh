@@ -23,7 +23,7 @@ twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/m
 accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
 # cmp tells of a short file on stderr and by its exit code, so its output alone proves nothing.
-captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/cases/*.sh | cut -d: -f1,2)
+captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/{cases,suites}/*.sh | cut -d: -f1,2)
 accepts "no case judges cmp by its output${captured:+: ${captured//$'\n'/ }}" test -z "$captured"
 
 # --- What is there ------------------------------------------------------------
@@ -128,9 +128,9 @@ accepts "acked_more: each does" acked_more
 
 # --- Histories -------------------------------------------------------------------
 
-copy tests/module/judge.sh tests/module/mutants.sh tests/mutants/*
+copy tests/module/suites/judge.sh tests/module/mutants.sh tests/mutants/*
 stand_in build/lincheck 'echo ok; exit 0'
-judge() { "$tmp/tree/tests/module/judge.sh" "$tmp/history" 2; }
+judge() { "$tmp/tree/tests/module/suites/judge.sh" "$tmp/history" 2; }
 printf '%s\n' 'model register' '1 1 2 0/write 3 ok' '1 3 4 0/write 4 ok' '2 5 6 0/read 4' '2 7 8 0/read 4' >"$tmp/history"
 accepts "judge.sh: reads and writes that were answered" judge
 sed -i 's/^1 3 4 \(.*\) ok/1 3 - \1 fail/' "$tmp/history"

@@ -7,7 +7,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
 kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|um|um-debug [FUNC...]}
 shift
-make -s tools build/module-probe build/module-large build/module-sniff build/module-stamp build/module-stranger build/module-outsider build/module-ticker build/badinput build/example-total
+make -s guest-programs
 # With TEST_FAULTS the module has the fault hooks that some tests need.
 ko=$(tools/lab/module.sh "$kernel" ${TEST_FAULTS:+--faults})
 disk=$(mktemp)

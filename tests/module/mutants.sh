@@ -21,7 +21,7 @@ try() {
 		ko=$(tools/lab/module.sh um --faults)
 		tools/lab/um.sh -t 900 -e RAFT_MUTANT tests/kunit.sh "$(dirname "$ko")"
 		;;
-	fence | no-ipv6) "tests/module/$2.sh" ;;
+	fence | no-ipv6) "tests/module/suites/$2.sh" ;;
 	upgrade:*) tests/released/upgrade.sh "${2#upgrade:}" ;;
 	*) tests/module/host.sh um "${@:2}" ;;
 	esac

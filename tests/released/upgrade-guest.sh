@@ -117,7 +117,7 @@ judge() {
 		wait "${CLIENTS[i - 1]}" || fail "the clients of node $i: $(cat "$TMP/clients.$i")"
 	done
 	awk 'FNR > 1 || NR == 1' "$TMP"/history.? >"$history"
-	"$TOP/tests/module/judge.sh" "$history" 30 >"$TMP/verdict" || fail "$(cat "$TMP/verdict")"
+	"$TOP/tests/module/suites/judge.sh" "$history" 30 >"$TMP/verdict" || fail "$(cat "$TMP/verdict")"
 	{
 		sed "s|$LAB_OUT/||; 1q" "$TMP/verdict"
 		# Beside the test's own pauses, an election or a disk would take most of it.

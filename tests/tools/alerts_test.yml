@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # alerts_test.yml - which alert names which node, for promtool test rules.  Times are those of
 # scrapes every 15 seconds.
-rule_files: [../../tools/raftctl/dist/alerts.yml]
+rule_files: [../../tools/dist/monitoring/alerts.yml]
 evaluation_interval: 15s
 tests:
   - name: a node that is off

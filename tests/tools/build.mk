@@ -3,3 +3,6 @@
 $(B)/standin.so: tests/tools/standin.c uapi/linux/raft.h
 	@mkdir -p $(@D)
 	$(CC) $(HOSTFLAGS) -Werror -O2 -fPIC -shared -o $@ $< -ldl
+
+tools: $(B)/raftmklog
+$(call program,raftmklog,plain,tests/tools/raftmklog.c $(STORE_SRC) $(TEXT_SRC))

@@ -130,7 +130,7 @@ is "$(metric raft_voters),$(metric raft_voters_heard),$(metric raft_voters_neede
 is "$(metric raft_peer_active ',peer="2"'),$(metric raft_peer_silent_seconds ',peer="2"')" 1,1.500000000 "... of a member"
 is "$(metric raft_peer_active ',peer="3"'),$(metric raft_peer_silent_seconds ',peer="3"')" 0,+Inf \
 	"... and of one that was never heard"
-dist=$top/tools/raftctl/dist
+dist=$top/tools/dist/monitoring
 missing=
 for name in $(grep -ohE '\braft_[a-z_]+' "$dist/alerts.yml" "$dist/dashboard.json" | sort -u); do
 	grep -qE "^${name}[{ ]" "$tmp/out" || missing+=" $name"

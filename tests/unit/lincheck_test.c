@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../tools/lincheck/lincheck.h"
+#include "../lincheck/lincheck.h"
 
 #define SMALL		8		/* operations that every order is tried of */
 #define CASES		40000

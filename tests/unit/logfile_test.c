@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../../tools/lib/logfile.h"
+#include "../../tools/raftctl/logfile.h"
 
 #define MIB	(1ull << 20)
 

@@ -7,7 +7,7 @@
  */
 #include <stdlib.h>
 
-#include "../../tools/lincheck/lincheck.h"
+#include "../lincheck/lincheck.h"
 #include "../../tools/sim/sim.h"
 
 static unsigned int tests, failures;

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "../lib/util.h"
+#include "../lib/text.h"
 #include "hist.h"
 
 #define BENCH_CLIENTS_MAX	4096u

@@ -72,7 +72,7 @@ limits_module() { # limits_module KERNEL: its path
 # machine RUNS: what it ran on; without that nobody can repeat it.
 machine() {
 	printf '{"machine":"%s, %s processors, %s, raft.ko %s"}\n' "$(sed -n '/^model name/{s/.*: //;p;q}' /proc/cpuinfo)" \
-		"$(nproc)" "$(qemu-system-x86_64 --version | head -n 1)" "$(tools/raftctl/dist/version.sh)" >>"$1"
+		"$(nproc)" "$(qemu-system-x86_64 --version | head -n 1)" "$(tools/dist/version.sh)" >>"$1"
 }
 
 # host_load RUNS: processes that want one of the host's processors, a minute's mean.

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "../lib/ioc.h"
-#include "../lib/util.h"
+#include "../lib/text.h"
 #include "log.h"
 
 #define READ_MAX	(sizeof(struct raft_record) + RAFT_COMMAND_MAX)

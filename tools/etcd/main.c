@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../lib/util.h"
+#include "../lib/text.h"
 #include "daemon.h"
 
 #define EVENTS		64

@@ -85,20 +85,19 @@ source_tree() {
 }
 
 kbuild() { # kbuild NAME SRC OBJ TARGET...
-	make -C "$2" ARCH="$(arch_of "$1")" O="$3" CC="ccache gcc" HOSTCC="ccache gcc" "${@:4}"
+	make -C "$2" ARCH="$(arch_of "$1")" O="$3" "${@:4}"
 }
 
 # An interrupted build goes on where it was; only a whole one gets its final name.
 build() {
 	local name=$1 dir=$2 obj=$CACHE/build/$1 src tmp=$2.tmp
-	export CCACHE_DIR=$CACHE/ccache CCACHE_MAXSIZE=2G
+	use_ccache
 	export KBUILD_BUILD_TIMESTAMP=1970-01-01 KBUILD_BUILD_USER=raft KBUILD_BUILD_HOST=raft
 	src=$(source_tree)
 	say "building $name in $obj: about 10 minutes on two cores, 1 with a warm ccache"
 	mkdir -p "$obj"
 	configure "$name" "$src" "$obj"
-	setsid nice make -C "$src" ARCH="$(arch_of "$name")" O="$obj" CC="ccache gcc" \
-		HOSTCC="ccache gcc" -j"$(nproc)" all >"$obj.log" 2>&1 &
+	setsid nice make -C "$src" ARCH="$(arch_of "$name")" O="$obj" -j"$(nproc)" all >"$obj.log" 2>&1 &
 	# shellcheck disable=SC2064
 	trap "kill -- -$! 2>/dev/null" EXIT
 	trap 'exit 130' INT TERM HUP

@@ -31,6 +31,12 @@ lab_lock() {
 }
 lab_unlock() { exec 9>&-; }
 
+# use_ccache: from here on gcc and clang run through ccache, and all clones share the results.
+use_ccache() {
+	export CCACHE_DIR=$CACHE/ccache CCACHE_MAXSIZE=3G CCACHE_NOHASHDIR=1
+	[[ $PATH == /usr/lib/ccache:* ]] || PATH=/usr/lib/ccache:$PATH
+}
+
 # busy PID WHAT FILE: a line every 10 s on what FILE (its log) says, until PID ends.
 busy() {
 	local pid=$1 what=$2 log=$3 t0=$SECONDS n=0

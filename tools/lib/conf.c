@@ -3,7 +3,7 @@
  * conf.c - the parser of raft.conf(5).
  *
  * One table per section says which keys there are, what their values look like
- * and where they go.  A line is taken apart here, a value by util.c, and what
+ * and where they go.  A line is taken apart here, a value by text.c, and what
  * concerns several lines is checked once all of them are read.
  */
 #include "conf.h"

@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "util.h"
+#include "text.h"
 
 #define RAFT_CONF_DIR		"/etc/raft"
 #define RAFT_CONF_LOG_DIR	"/var/lib/raft"

@@ -5,7 +5,7 @@
  * Writes one line per text (JSON lines), so that a reader of a stream can take
  * it line by line.  Does not check that keys differ.
  */
-#include "util.h"
+#include "text.h"
 
 #include <string.h>
 

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "../lib/ioc.h"
-#include "../lib/util.h"
+#include "../lib/text.h"
 
 /* Exit codes: an interface, see raftctl(8). */
 enum {

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "../lib/logfile.h"
-#include "../lib/util.h"
+#include "logfile.h"
+#include "../lib/text.h"
 #include "format/disk.h"
 
 /**

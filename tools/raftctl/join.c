@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/key.h"
+#include "key.h"
 
 #define TELL_MS		5000	/* so long nobody asks why it takes its time */
 #define TELL_MS_MAX	600000

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/key.h"
+#include "key.h"
 
 /**
  * ctl_genkey() - raftctl genkey

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/logfile.h"
+#include "logfile.h"
 
 enum copy { IN_STATE, IN_CONF, COPIES };
 

@@ -11,10 +11,6 @@
 
 #include "../lib/conf.h"
 
-#ifndef RAFT_VERSION
-#define RAFT_VERSION	"0.1"
-#endif
-
 static int help_run(int argc, char **argv);
 
 #define GROUP_OPTION	"-g, --group NAME    the group; needed if there are several\n"

@@ -19,8 +19,8 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/logfile.h"
-#include "../lib/survivor.h"
+#include "logfile.h"
+#include "force_recover.h"
 
 /**
  * struct recover_args - the command line, and what follows from it
@@ -70,7 +70,7 @@ static const char *open_text(int error)
 }
 
 /* One that is bad is told; whether it is needed turns out later. */
-static int snapshots_look(struct raft_survivor *s, const struct raft_conf *conf,
+static int snapshots_look(struct force_recover *s, const struct raft_conf *conf,
 			  const struct recover_args *args)
 {
 	char path[PATH_MAX];
@@ -80,23 +80,23 @@ static int snapshots_look(struct raft_survivor *s, const struct raft_conf *conf,
 		if (raft_conf_snapshots(conf, conf->node, args->from, i, path,
 					sizeof(path)))
 			return -ENAMETOOLONG;
-		ret = raft_survivor_snapshot(s, path);
+		ret = force_recover_snapshot(s, path);
 		if (ret)
 			ctl_warn("%s: %s, it is not used", path,
 				 ret == -EILSEQ ? "damaged" : open_text(ret));
 	}
-	return raft_survivor_settle(s);
+	return force_recover_settle(s);
 }
 
-static int survivor_open(struct raft_survivor *s, const struct raft_conf *conf,
+static int survivor_open(struct force_recover *s, const struct raft_conf *conf,
 			 const struct recover_args *args)
 {
-	int ret = raft_survivor_open(s, args->from, conf->group_id, conf->node);
+	int ret = force_recover_open(s, args->from, conf->group_id, conf->node);
 
 	if (!ret) {
 		ret = snapshots_look(s, conf, args);
 		if (ret)
-			raft_survivor_close(s);
+			force_recover_close(s);
 	}
 
 	if (ret == -EILSEQ)
@@ -109,7 +109,7 @@ static int survivor_open(struct raft_survivor *s, const struct raft_conf *conf,
 	return ret ? CTL_FAILED : CTL_OK;
 }
 
-static void warning_print(const struct raft_survivor *s,
+static void warning_print(const struct force_recover *s,
 			  const struct raft_conf *conf,
 			  const struct recover_args *args)
 {
@@ -171,7 +171,7 @@ static const char *copy_text(int error)
 	return strerror(-error);
 }
 
-static int log_make(struct raft_survivor *s, struct recover_args *args)
+static int log_make(struct force_recover *s, struct recover_args *args)
 {
 	uint64_t size = args->size ? args->size : s->log.size;
 	char path[PATH_MAX];
@@ -187,7 +187,7 @@ static int log_make(struct raft_survivor *s, struct recover_args *args)
 		close(to.fd);
 		return CTL_FAILED;
 	}
-	ret = raft_survivor_copy(s, &to, args->snapshot, args->id,
+	ret = force_recover_copy(s, &to, args->snapshot, args->id,
 				 &args->self);
 	if (!ret && !realpath(args->to, path))
 		ret = -errno;
@@ -239,7 +239,7 @@ static void conf_print(const struct raft_conf *conf,
  * Without its file nobody can start the new group, and it is written nowhere else: so
  * it has to be durable like the log, if it goes to a file.
  */
-static int conf_check(const struct raft_survivor *s,
+static int conf_check(const struct force_recover *s,
 		      const struct recover_args *args)
 {
 	int err = 0;
@@ -278,7 +278,7 @@ static int running_check(const char *name)
 
 static int recover(const struct raft_conf *conf, struct recover_args *args)
 {
-	struct raft_survivor s;
+	struct force_recover s;
 	int code;
 
 	code = running_check(conf->name);
@@ -311,7 +311,7 @@ static int recover(const struct raft_conf *conf, struct recover_args *args)
 		 s.snap_fd < 0 ? "" : args->snapshot,
 		 (unsigned long long)s.last + 1);
 out:
-	raft_survivor_close(&s);
+	force_recover_close(&s);
 	return code;
 }
 

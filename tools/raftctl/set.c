@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/key.h"
+#include "key.h"
 
 /* A setting, or what there is instead. */
 static int word_check(const char *word)

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "../lib/key.h"
+#include "key.h"
 
 enum field_type {
 	FIELD_STR,

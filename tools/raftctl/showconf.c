@@ -5,7 +5,7 @@
 #include "ctl.h"
 
 #include "../lib/conf.h"
-#include "../lib/key.h"
+#include "key.h"
 
 #define ALL_SETTINGS	UINT32_MAX
 

@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../lib/logfile.h"
+#include "logfile.h"
 #include "format/disk.h"
 #include "format/snapshot_head.h"
 

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "../lib/key.h"
+#include "key.h"
 
 static void head_print(const struct raft_ioc_status *st)
 {

@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 #include "../lib/conf.h"
-#include "../lib/key.h"
-#include "../lib/logfile.h"
+#include "key.h"
+#include "logfile.h"
 
 static bool spawn_ok(const char *program, const char *arg)
 {

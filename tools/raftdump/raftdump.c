@@ -18,7 +18,7 @@
 
 #include "format/disk.h"
 #include "raftdump.h"
-#include "util.h"
+#include "text.h"
 
 /**
  * struct dump - what to do with the entries

@@ -12,7 +12,7 @@
 
 #include "raftdump.h"
 #include "format/snapshot_head.h"
-#include "util.h"
+#include "text.h"
 
 static u8 chunk[256 * 1024];
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history.c - the history of what clients saw in a simulation, judged by tools/lincheck.
+ * history.c - the history of what clients saw in a simulation, judged by tests/lincheck.
  *
  * Each proposal belongs to a client that writes, appends, or compares and swaps.  Each read looks
  * at all objects (machine.c) as soon as its answer is there.  In the end there must be an order of
@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "../lincheck/lincheck.h"
+#include "../../tests/lincheck/lincheck.h"
 #include "sim.h"
 
 #define PER_REGISTER	12	/* commands for one register with cas */

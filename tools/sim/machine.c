@@ -10,7 +10,7 @@
  */
 #include <stdlib.h>
 
-#include "../lincheck/lincheck.h"
+#include "../../tests/lincheck/lincheck.h"
 #include "sim.h"
 
 /**

@@ -4,8 +4,5 @@
 # and fails if one is not.  usage: mutants.sh [NAME...]
 set -e
 cd "$(dirname "$0")/../.."
-set -- "$@" --
-for f in tools/sim/testdata/*.scn tests/scenarios/*.scn; do
-	[ -e "$f" ] && set -- "$@" "$f"
-done
-exec build/raft-sim-mutants hunt "$@"
+# shellcheck disable=SC2046 # the paths have no blanks
+exec build/raft-sim-mutants hunt "$@" -- $(tests/scenarios/list.sh)

@@ -28,7 +28,7 @@ core() {
 		s/\breleased_(env\.h|payload_|get_le|log_chunk\b)/raft_\1/g' $core/*.[ch]
 	constants >$core/released_constants.h
 	for f in $core/*.c; do
-		${CC:-gcc} -std=gnu11 -O2 -g -Itools/lib '-DRELEASED_MUTANT(name)=0' -c -o "${f%.c}.o" "$f"
+		${CC:-gcc} -std=gnu11 -O2 -g -Itools/lib/env '-DRELEASED_MUTANT(name)=0' -c -o "${f%.c}.o" "$f"
 	done
 	ld -r -o $core.all.o $core/*.o
 	objcopy -w --keep-global-symbol='released_*' $core.all.o $core.o

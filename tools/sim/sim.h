@@ -18,7 +18,7 @@
 
 #include "core/raft_core.h"
 #include "raft_env.h"
-#include "scenario.h"
+#include "scenario/scenario.h"
 
 #define SIM_MAX_ID		SCN_MAX_IDS
 #define SIM_DELAY		100000ULL	/* ns, message and disk write */

@@ -304,7 +304,7 @@ t_keys_stranger_joins() {
 }
 t "a node joins again, though it was heard with a later boot after its removal" t_keys_stranger_joins 4
 
-in_memory() { "$TOP/tests/module/key_in_memory.py" "$TMP/key.a"; }
+in_memory() { "$TOP/tests/module/progs/key_in_memory.py" "$TMP/key.a"; }
 t_keys_wiped() {
 	[ "$LAB_GUEST" = um ] || lacking vm "way to read all memory"
 	# Its first report would also switch lockdep off for all later tests.

@@ -12,7 +12,7 @@
 
 #include <setjmp.h>
 
-#include "scenario.h"
+#include "../../sim/scenario/scenario.h"
 
 #include "../../lib/ioc.h"
 

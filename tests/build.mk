@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-2.0
+# The developers' targets.  The product builds without this file and without those it includes.
+
+SANITIZE := -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+$(call flavour,asan,$(CC) $(HOSTFLAGS) $(SANITIZE))
+
+# In this order: a later file uses the lists of sources of an earlier one.
+-include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
+	$(addprefix tests/,unit etcd fuzz logwrites module released tools))
+
+.PHONY: check check-full check-long style demo shell compile_commands.json
+check:
+	@tests/check.sh
+check-full:
+	@tests/check.sh --full
+check-long:
+	@tests/check.sh --long
+style:
+	@tests/style.sh
+demo:
+	@VMS="$(VMS)" tools/lab/demo.sh
+shell:
+	@tools/lab/shell.sh
+compile_commands.json: module
+	@tools/lab/compile_commands.py $(B)/module $@
+
+help::
+	@echo "make tools        the programs, and the developers' tools: tools/README"
+	@echo "make sim          the simulator, tools/sim/raft-sim"
+	@echo "make compile_commands.json    for clangd and other indexers"
+	@echo
+	@echo "As root, because they install Debian packages:"
+	@echo "make demo         a cluster in virtual machines; VMS=3: one for each node"
+	@echo "make shell        a running cluster to play with"
+	@echo "make check        the quick tests; check-full: all tests; check-long: soak runs"
+	@echo "make count        instructions for a commit"
+	@echo "make figures      latency, throughput, failover time"
+	@echo "make bench        raft.ko beside libraft, etcd and the limits; SHORT=1"
+	@echo "make hold         which heartbeat keeps a leader under stress; SHORT=1"
+	@echo "make profile      where the CPU time goes"

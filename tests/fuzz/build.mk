@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-2.0
+# libFuzzer targets for the decoders and parsers: build/fuzz/NAME_fuzz.
+
+$(call flavour,fuzz,clang $(HOSTFLAGS) -Wno-c2x-extensions $(SANITIZE) -fsanitize=fuzzer -Itools/etcd)
+fuzzer = $(call program,fuzz/$1_fuzz,fuzz,tests/fuzz/$1_fuzz.c $2,$3) $(eval fuzzers: $(B)/fuzz/$1_fuzz)
+.PHONY: fuzzers
+
+$(call fuzzer,conf,$(CONF_SRC))
+$(call fuzzer,disk,$(DISK_SRC))
+$(call fuzzer,slot,$(PLAIN_CORE_SRC),-lsodium)
+$(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
+$(call fuzzer,etcd,$(ETCD_STORE))
+# The daemon without its sockets and its event loop.
+$(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/client.c %/main.c,$(ETCD_DAEMON)) \
+	tests/etcd/solo_log.c,$(ETCD_LIBS))

@@ -1,0 +1,137 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# fence-guest.sh STORY - runs in the guest of fence.sh. Node 1 is in the first network namespace,
+# and runs its service with a fence. A story that must end in a panic leaves the file "doomed".
+set -eu
+TOP=$(cd "$(dirname "$0")/../../.." && pwd)
+TMP=/run/t
+# shellcheck source=tests/module/lib.sh
+. "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/service.sh
+. "$TOP/tests/module/service.sh"
+TICKS=$LAB_OUT/ticks
+ADDRESS=10.77.0.100/24%eth0
+
+network() {
+	lab_net_up 3
+	ip -n n1 link set eth0 netns 1
+	ip netns del n1
+	ip netns attach n1 1
+	lab_ns_conf 1 | ip -batch -
+}
+
+fence() { cat /sys/class/raft/g/fence; }
+link() { ip -n labbr link set v1 "$1"; }
+starts() { until_true started "$token" || fail "the service does not start"; }
+keep() {
+	( service_at 1 --stop 2s --address $ADDRESS --fence ) &
+	keeper=$!
+}
+
+# fenced: the service has come to node 1.
+fenced() {
+	until_true ctl 1 transfer g 1 >/dev/null
+	starts
+	until [ "$at" = 1 ]; do starts; done
+	is "$(fence)" "$token" "the fence in sysfs"
+}
+
+# three: nodes, of which 1 and 2 have a keeper.
+three() {
+	cluster g 3 "Keys=$TMP/key"
+	keep
+	( service_at 2 --stop 2s --address $ADDRESS ) &
+	fenced
+}
+
+# moved: the service has gone to node 2, and the fence is disarmed.
+moved() {
+	starts
+	is "$at $(fence)" "2 0" "the node of the service, and the fence"
+}
+
+doom() {
+	kill -STOP "$keeper" "$(guard_of "$keeper")"
+	touch "$LAB_OUT/doomed"
+}
+
+story_refused() {
+	cluster g 3
+	refused 1 'needs a group with a key' ctl 1 lead g --fence -- true
+	refused 1 'first network namespace' ctl 2 lead g --fence -- true
+	refused 1 'CAP_SYS_BOOT' setpriv --bounding-set -sys_boot "$RAFT_TOOLS/raftctl" lead g --fence -- true
+	refused 2 'neither --status nor a command' ctl 1 lead g --cleanup -- true
+	until_true ctl 1 transfer g 1 >/dev/null
+	ctl 1 read g >/dev/null
+	probe 1 fence g
+	raft_down g 1 2 3
+	raft_unload
+}
+
+story_spared() {
+	three
+	is "$(ctl 1 lead g --status)" "node 1, token $token, fence armed" "--status"
+	refused 1 'fence of a service is armed' ctl 1 down g
+	sleep 10
+	is "$(now_runs)" "$token 1" "the service after a refused stop"
+	ctl 1 transfer g 2 >/dev/null
+	moved
+	fenced
+	kill -STOP "$keeper"
+	link down
+	moved
+	kill -CONT "$keeper"
+	link up
+	fenced
+	kill -KILL "$keeper"
+	moved
+	keep
+	fenced
+	kill -STOP "$keeper"
+	kill -KILL "$(guard_of "$keeper")" "$keeper"
+	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence without keeper and guard"
+	ctl 1 lead g --cleanup --address $ADDRESS --address 10.77.0.101/24%gone0
+	is "$(now_runs)$(ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
+	ctl 1 down g
+	starts
+}
+
+story_alone() {
+	cluster g 1 "Keys=$TMP/key"
+	keep
+	starts
+	sleep 20
+	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence"
+}
+
+story_cut() { three; doom; link down; sleep 20; }
+
+story_paused() { three; doom; echo pause >"$(hooks 1)"; sleep 20; }
+
+story_again() {
+	three
+	doom
+	ctl 1 transfer g 3
+	until_true ctl 1 transfer g 1
+	# Else node 2 would ask for the lead.
+	ip netns pids n2 | xargs kill -KILL
+	sleep 20
+}
+
+# Others wait as long as the claim said, however long leases have become since.
+story_longer() {
+	local i
+	three
+	for i in 1 2 3; do ctl $i set g ElectionTimeout=60s Heartbeat=100ms; done
+	sleep 40
+	doom
+	ctl 1 transfer g 2
+	ctl 2 set g ElectionTimeout=1s
+	sleep 20
+}
+
+mkdir -p $TMP
+(umask 077; "$RAFT_TOOLS/raftctl" genkey >$TMP/key)
+raft_load
+network
+"story_$1"

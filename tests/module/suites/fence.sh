@@ -1,0 +1,43 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# fence.sh - raftctl lead --fence: the kernel panics before a second service starts, and only if
+# the first one cannot be stopped. Each story of fence-guest.sh has a machine of its own. Its time
+# is simulated, so a busy host fences nobody. TAP on stdout.
+set -eu
+top=$(cd "$(dirname "$0")/../../.." && pwd)
+cd "$top"
+# shellcheck source=tests/module/service.sh
+. tests/module/service.sh
+make -s tools build/module-probe build/module-ticker
+ko=$(tools/lab/module.sh um --faults)
+bad=0
+
+lives() { [ "$rc" = 0 ]; }
+panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 1' "$out/log"; }
+
+# story NAME lives|panics TEXT
+story() {
+	local out=build/fence/$1 rc=0
+	TICKS=$out/ticks
+	rm -rf "$out"
+	mkdir -p "$out"
+	touch "$TICKS"
+	tools/lab/um.sh --time-travel -t 600 -o "$out" -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_MUTANT \
+		tests/module/suites/fence-guest.sh "$1" >"$out/log" 2>&1 || rc=$?
+	if "$2" && [ -z "$(two)" ]; then
+		echo "ok - fence: $3"
+	else
+		echo "not ok - fence: $3"
+		{ echo "the machine ended with $rc"; two; tail -n 25 "$out/log"; } | sed 's/^/# /'
+		bad=1
+	fi
+}
+
+story refused lives "wrong arguments, missing rights and a group without a key are refused"
+story spared lives "no panic while the keeper or its guard can stop the service"
+story alone lives "no panic at the only voter, which rests"
+story cut panics "keeper and guard stand still, and the node is cut off"
+story paused panics "the module's own thread stands still, too"
+story again panics "the node leads again, in a later term"
+story longer panics "the election time-out has grown since the claim"
+exit $bad

@@ -1,0 +1,44 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# no-ipv6.sh - a group on a kernel without IPv6. Such a kernel calls modprobe for each IPv6 socket,
+# as one does whose module is not loaded yet. The start of a group must cause that call. A worker
+# that loaded IPv6 later could deadlock with the end of its namespace. TAP on stdout.
+set -eu
+top=$(cd "$(dirname "$0")/../../.." && pwd)
+cd "$top"
+if [ -z "${LAB_GUEST:-}" ]; then
+	make -s tools
+	ko=$(tools/lab/module.sh um --faults)
+	exec tools/lab/um.sh --time-travel --append ipv6.disable=1 \
+		-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_MUTANT tests/module/suites/no-ipv6.sh
+fi
+# shellcheck source=tools/lab/cluster.sh
+. tools/lab/cluster.sh
+bad=0
+
+# ok NAME CMD...
+ok() {
+	if "${@:2}" >/dev/null; then echo "ok - without IPv6: $1"; else
+		echo "not ok - without IPv6: $1"
+		bad=1
+	fi
+}
+
+raft_load
+ip netns add n1
+ip -n n1 link set lo up
+ip -n n1 addr add 10.77.0.1/24 dev lo
+raft_conf g 1
+
+printf '#!/bin/sh\necho "$*" >>/run/modprobe.calls\n' >/run/modprobe
+chmod +x /run/modprobe
+echo /run/modprobe >/proc/sys/kernel/modprobe
+
+raft_up g 1
+ok "the start of a group with IPv4 addresses asks for the module" grep -w net-pf-10 /run/modprobe.calls
+raft_wait_leader g 1 >/dev/null
+ok "a learner with an IPv6 address is added" ctl 1 member add-learner -g g '2=[fd77::2]:7000'
+ok "the group commits though it cannot reach that learner" ctl 1 propose -g g x
+ip netns del n1
+ok "the namespace ends, and the module is unloaded" raft_unload
+exit $bad

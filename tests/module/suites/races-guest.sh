@@ -1,0 +1,33 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# races-guest.sh [FUNC...] - runs in the guest: run.sh with KCSAN switched on. A race counts if
+# one of the two accesses is the module's own: the kernel has some of its own.
+set -u
+here=$(cd "$(dirname "$0")" && pwd)
+echo 'KCSAN: data-race' >>"$LAB_EXPECT"
+echo on >/sys/kernel/debug/kcsan
+# Somebody always looks: what is published is read while it is written.
+while sleep 0.02; do
+	cat /sys/kernel/debug/raft/*/* >/dev/null 2>&1
+	for i in 1 2 3; do nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" show >/dev/null 2>&1; done
+done &
+looks=$!
+"$here/../run.sh" "$@"
+rc=$?
+kill $looks
+echo off >/sys/kernel/debug/kcsan
+# Without watchpoints it can find nothing.
+awk '/^(setup_watchpoints|data_races):/ { print "# KCSAN: " $0; if ($2) seen = 1 } END { exit !seen }' \
+	/sys/kernel/debug/kcsan || { echo "not ok - KCSAN looked at nothing"; rc=1; }
+dmesg | sed 's/^\[[^]]*\] //' | awk '
+	/^BUG: KCSAN: data-race/ { text = ""; ours = 0; report = 1 }
+	report { text = text "# " $0 "\n" }
+	top && /\[raft\]/ { ours = 1 }
+	{ top = report && / by (task|interrupt)/ }
+	/^=+$/ && report { if (ours) { printf "%s", text; n++ }; report = 0 }
+	END { exit n > 0 }'
+case $? in
+0) echo "ok - no data race of the module" ;;
+*) echo "not ok - data races of the module"; rc=1 ;;
+esac
+exit $rc

@@ -1,0 +1,45 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# deb.sh - Debian packages of this work tree, into build/deb; from make deb and make deb-module.
+#
+#   deb.sh VERSION         raft-dkms and raft-tools
+#   deb.sh VERSION KDIR    raft-module-KVER: the module, built for the kernel of these headers
+#
+# They are built in a copy, whose changelog is made here: a version is a commit, not a release.
+set -eu -o pipefail
+version=${1:?which version} kdir=${2:-} source=raft
+cd "$(dirname "$0")/../.."
+out=build/deb
+if [ -n "$kdir" ]; then
+	source=raft-module out=build/deb-module
+	kver=$(grep -oP 'UTS_RELEASE "\K[^"]+' "$kdir/include/generated/utsrelease.h" 2>/dev/null) || {
+		echo "deb.sh: $kdir has no kernel's headers: make deb-module KVER=... for one whose headers are installed" >&2
+		exit 1
+	}
+	package=raft-module-$(tr 'A-Z_~' 'a-z--' <<<"$kver")
+fi
+tree=$out/$source-$version
+tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms
+rm -rf "$out"
+mkdir -p "$tree"
+tar -c --exclude=./build --exclude=./.git --exclude='*.o' . | tar -x -C "$tree"
+if [ -n "$kdir" ]; then
+	tools/dist/module.sh . "$kdir" "build/module-$kver" "RAFT_MODULE_VERSION=$version" >&2
+	cp "build/module-$kver/raft.ko" "$tree/"
+	sed -i "s/@PACKAGE@/$package/g; s/@KVER@/$kver/g" "$tree"/debian/module/*
+	mv "$tree"/debian/module/* "$tree/debian/"
+fi
+cat >"$tree/debian/changelog" <<END
+$source ($version) unstable; urgency=medium
+
+  * Built from the sources of version $version.
+
+ -- $(sed -n 's/^Maintainer: //p' debian/control)  $(date -R -r Makefile)
+END
+(cd "$tree" && MAKEFLAGS='' DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage -us -uc -b) >"$out/build.log" 2>&1 || {
+	tail -n 30 "$out/build.log" >&2
+	echo "deb.sh: the packages were not built, see $out/build.log" >&2
+	exit 1
+}
+rm -rf "$tree"
+ls "$out"/*.deb

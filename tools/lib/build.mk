@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-2.0
+# How every program is compiled and linked, and the sources that several programs share.
+
+# A flavour is a compiler command.  All programs of a flavour share its objects.
+#   $(call flavour,NAME,COMMAND)
+#   $(call program,FILE in build/,FLAVOUR,SOURCES or objects,LIBRARIES)
+flavour = $(eval $(flavour_rules))
+program = $(eval $(program_rules))
+objects = $(patsubst %.c,$(B)/obj/$1/%.o,$2)
+
+define flavour_rules
+COMPILER_$1 := $2
+$(B)/obj/$1/%.o: %.c
+	@mkdir -p $$(@D)
+	$$(COMPILER_$1) $$(HOSTFLAGS_EXTRA) $$(CPPFLAGS) $$(FILE_FLAGS) -MMD -MP -c -o $$@ $$<
+$(call objects,$1,tools/lib/page.c): tools/lib/page.html
+$(call objects,$1,$(VERSIONED_SRC)): $(B)/version
+$(call objects,$1,$(VERSIONED_SRC)): FILE_FLAGS := -DRAFT_VERSION='"$(VERSION)"'
+endef
+
+define program_rules
+$(B)/$1: $(call objects,$2,$3)
+	@mkdir -p $$(@D)
+	$$(COMPILER_$2) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $4
+endef
+
+-include $(shell find $(B)/obj -name '*.d' 2>/dev/null)
+
+# Only these files are compiled again after each commit.
+VERSIONED_SRC := tools/raftctl/raftctl.c tools/raftdump/raftdump.c tools/etcd/main.c
+ifneq ($(VERSION),$(file <$(B)/version))
+$(B)/version: FORCE
+endif
+$(B)/version:
+	@mkdir -p $(@D)
+	@echo '$(VERSION)' >$@
+
+$(call flavour,plain,$(CC) $(HOSTFLAGS) -O2)
+
+TEXT_SRC := tools/lib/text.c tools/lib/json.c
+CONF_SRC := $(addprefix tools/lib/,conf.c conf_file.c conf_set.c) $(TEXT_SRC)
+IOC_SRC := tools/lib/ioc.c tools/lib/ioc_text.c $(TEXT_SRC)
+
+# The pure parts of the module also run in user space.  kmod/format/seal.c needs -lsodium.
+DISK_SRC := $(sort $(wildcard kmod/format/disk*.c)) tools/lib/env/crc32c.c
+STORE_SRC := $(DISK_SRC) kmod/format/members.c kmod/format/snapshot_head.c
+CORE_SRC := $(sort $(wildcard kmod/core/*.c kmod/format/*.c)) tools/lib/env/crc32c.c
+# The core with payloads that are plain bytes.
+PLAIN_CORE_SRC := $(CORE_SRC) tools/lib/env/payload_plain.c
