@@ -13,9 +13,12 @@ CFLAGS_kmod/main.o := -DRAFT_MODULE_VERSION=\"$(RAFT_MODULE_VERSION)\"
 ifeq ($(FAULTS),1)
 ccflags-y += -DRAFT_FAULTS
 endif
-# A function cannot be asked for in C: kmod/compat.h.
+# C cannot test whether a function or a member exists.  See kmod/compat.h.
 ifneq ($(shell grep -w hrtimer_setup $(srctree)/include/linux/hrtimer.h),)
 ccflags-y += -DRAFT_HAS_HRTIMER_SETUP
+endif
+ifneq ($(shell grep -w sk_use_task_frag $(srctree)/include/net/sock.h),)
+ccflags-y += -DRAFT_HAS_SK_USE_TASK_FRAG
 endif
 
 obj-m := raft.o

@@ -37,6 +37,16 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define hrtimer_setup raft_hrtimer_setup
 #endif
 
+/*
+ * Keep a socket from using the page fragment of the current task.  Before 6.1.191 the member
+ * does not exist, and GFP_ATOMIC in sk_allocation has that effect.  Kbuild reads the header.
+ */
+#ifdef RAFT_HAS_SK_USE_TASK_FRAG
+#define raft_sk_no_task_frag(sk)	((sk)->sk_use_task_frag = false)
+#else
+#define raft_sk_no_task_frag(sk)	((void)(sk))
+#endif
+
 /* 6.14 has kthread_run_worker(); its kthread_create_worker() does not start it. */
 #ifndef kthread_run_worker
 #define kthread_run_worker kthread_create_worker

@@ -158,7 +158,7 @@ static int sock_open(struct raft_endpoint *ep, enum raft_family family)
 	sk = sock->sk;
 	/* The owner must not wait for memory to be reclaimed. */
 	sk->sk_allocation = GFP_ATOMIC;
-	sk->sk_use_task_frag = false;
+	raft_sk_no_task_frag(sk);
 	sock_set_rcvbuf(sk, RAFT_RCVBUF / 2);	/* which doubles it */
 	sock_set_sndbuf(sk);
 	sock_set_no_fragments(sk);
