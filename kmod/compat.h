@@ -7,15 +7,23 @@
  * back and leave the version as it was.  A fallback is called raft_x() and
  * mapped with a macro, so that a later back-port of x() to a stable kernel does
  * not clash with it.
+ *
+ * The end of the file wraps the private and deprecated interfaces that the module
+ * needs.  A new kernel is most likely to break those.
  */
 #ifndef _RAFT_COMPAT_H
 #define _RAFT_COMPAT_H
 
+#include <linux/completion.h>
 #include <linux/device.h>
 #include <linux/fs.h>
 #include <linux/hrtimer.h>
+#include <linux/interrupt.h>
 #include <linux/kthread.h>
 #include <linux/module.h>
+#include <linux/sched.h>
+#include <linux/swait.h>
+#include <linux/wait.h>
 #include <net/net_namespace.h>
 
 /* Threads share indexes of 64 bits without a lock, and use them as keys of an xarray. */
@@ -92,6 +100,51 @@ static inline void *raft_net_to_tag(const struct net *net)
 static inline struct net *raft_tag_to_net(void *tag)
 {
 	return RAFT_TAG_IS_NET ? tag : container_of(tag, struct net, ns);
+}
+
+/* --- private and deprecated interfaces ---------------------------------- */
+
+/* wait_event_state() with a timeout.  No public macro takes both a state and a timeout. */
+#define raft_wait_event_state_timeout(wq, condition, state, timeout)		\
+	___wait_event(wq, ___wait_cond_timeout(condition), (state), 0, timeout,	\
+		      __ret = schedule_timeout(__ret))
+
+/* wait_for_completion_state() with a timeout.  It sleeps on the completion's internal queue. */
+#define raft_wait_for_completion_state_timeout(x, state, timeout)			\
+	___swait_event((x)->wait, ___wait_cond_timeout(try_wait_for_completion(x)),	\
+		       (state), timeout, __ret = schedule_timeout(__ret))
+
+/*
+ * Before 6.4, softirqs are left to ksoftirqd once it is awake, including those that deliver a
+ * packet to another node on this machine.  A real-time process can keep ksoftirqd off the CPU
+ * for most of a second.  But while a tasklet is pending, the kernel runs all softirqs at once,
+ * so scheduling an empty tasklet gets the packet delivered.  Tasklets are deprecated.
+ */
+struct raft_softirq_nudge {
+	struct tasklet_struct tasklet;
+};
+
+static inline void raft_softirq_nudge_fn(struct tasklet_struct *unused)
+{
+}
+
+static inline void raft_softirq_nudge_init(struct raft_softirq_nudge *nudge)
+{
+	tasklet_setup(&nudge->tasklet, raft_softirq_nudge_fn);
+}
+
+static inline void raft_softirq_nudge_stop(struct raft_softirq_nudge *nudge)
+{
+	tasklet_kill(&nudge->tasklet);
+}
+
+static inline void raft_softirq_nudge(struct raft_softirq_nudge *nudge)
+{
+	/* Softirqs are pending per CPU, so the thread must not migrate. */
+	local_bh_disable();
+	if (unlikely(local_softirq_pending()))
+		tasklet_schedule(&nudge->tasklet);
+	local_bh_enable();
 }
 
 #endif /* _RAFT_COMPAT_H */

@@ -11,14 +11,12 @@
 #include <linux/completion.h>
 #include <linux/freezer.h>
 #include <linux/sched.h>
-#include <linux/swait.h>
-#include <linux/wait.h>
+
+#include "compat.h"
 
 /* wait_event_killable_timeout(), and freezable: the caller holds no lock. */
-#define raft_sleep_event(wq, condition, timeout)			\
-	___wait_event(wq, ___wait_cond_timeout(condition),		\
-		      (TASK_KILLABLE | TASK_FREEZABLE), 0, timeout,	\
-		      __ret = schedule_timeout(__ret))
+#define raft_sleep_event(wq, condition, timeout) \
+	raft_wait_event_state_timeout(wq, condition, TASK_KILLABLE | TASK_FREEZABLE, timeout)
 
 /**
  * raft_sleep_done - wait_for_completion_killable_timeout(), and freezable
@@ -30,10 +28,8 @@
  */
 static inline long raft_sleep_done(struct completion *done, long timeout)
 {
-	return ___swait_event(done->wait,
-			      ___wait_cond_timeout(try_wait_for_completion(done)),
-			      (TASK_KILLABLE | TASK_FREEZABLE), timeout,
-			      __ret = schedule_timeout(__ret));
+	return raft_wait_for_completion_state_timeout(done, TASK_KILLABLE | TASK_FREEZABLE,
+						      timeout);
 }
 
 #endif /* _RAFT_LIB_SLEEP_H */

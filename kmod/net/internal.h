@@ -7,7 +7,6 @@
 #ifndef _RAFT_NET_INTERNAL_H
 #define _RAFT_NET_INTERNAL_H
 
-#include <linux/interrupt.h>
 #include <linux/llist.h>
 #include <linux/mutex.h>
 #include <linux/socket.h>
@@ -15,6 +14,7 @@
 #include <linux/uio.h>
 #include <linux/workqueue.h>
 
+#include "compat.h"
 #include "core/raft_core.h"
 #include "format/frag.h"
 #include "format/seal.h"
@@ -221,7 +221,7 @@ struct raft_receiving {
  * @bad: datagrams that belong to no group here
  * @bad_by: the same, by enum raft_wire_error
  * @mismatch_at: ktime ns before which no datagram of another group is looked at
- * @nudge: has softirqs done that would wait for ksoftirqd; does nothing else
+ * @nudge: runs softirqs that would otherwise wait for ksoftirqd
  * @parts: memory for messages of several parts
  * @say: what the operator is to know of groups that are not here
  * @rx: for raft_net_receive()
@@ -239,7 +239,7 @@ struct raft_endpoint {
 	u64 bad;
 	u64 bad_by[RAFT_WIRE_ERRORS];
 	u64 mismatch_at;
-	struct tasklet_struct nudge;
+	struct raft_softirq_nudge nudge;
 	struct raft_parts_pool parts;
 	struct raft_say say;
 	struct raft_receiving rx;

@@ -12,7 +12,6 @@
  * processes and workers.
  */
 #include <linux/in.h>
-#include <linux/interrupt.h>
 #include <linux/in6.h>
 #include <linux/ip.h>
 #include <linux/ipv6.h>
@@ -197,10 +196,6 @@ static void sock_quiet(struct raft_sock *s)
 	kernel_sock_shutdown(s->sock, SHUT_RDWR);
 }
 
-static void nudge_nothing(struct tasklet_struct *unused)
-{
-}
-
 /**
  * raft_endpoint_new - make an endpoint without sockets
  * @net: network namespace
@@ -225,7 +220,7 @@ struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 	ep->links = links;
 	mutex_init(&ep->lock);
 	raft_say_init(&ep->say);
-	tasklet_setup(&ep->nudge, nudge_nothing);
+	raft_softirq_nudge_init(&ep->nudge);
 	if (raft_parts_init(&ep->parts)) {
 		kvfree(ep);
 		return NULL;
@@ -279,7 +274,7 @@ void raft_endpoint_free(struct raft_endpoint *ep)
 	int i;
 
 	raft_say_end(&ep->say);
-	tasklet_kill(&ep->nudge);
+	raft_softirq_nudge_stop(&ep->nudge);
 	for (i = 0; i < RAFT_FAMILIES; i++)
 		if (ep->socks[i].sock)
 			sock_release(ep->socks[i].sock);
@@ -332,21 +327,6 @@ static void sock_set_class(struct raft_sock *s, struct sock *sk, bool control)
 #endif
 }
 
-/*
- * Before 6.4 softirqs are left to ksoftirqd once it is awake, also those of who
- * sends to a neighbour on this machine: a thread without priority, which a
- * real-time process keeps off the processor for most of a second.  But not while
- * a tasklet waits: then all are done at once, here.
- */
-static void nudge_softirqs(struct raft_endpoint *ep)
-{
-	/* Which are asked for on this processor: we must not leave it. */
-	local_bh_disable();
-	if (unlikely(local_softirq_pending()))
-		tasklet_schedule(&ep->nudge);
-	local_bh_enable();
-}
-
 /* The network cuts what is sent every RAFT_DATAGRAM_MAX bytes. */
 static void msg_set_segments(struct msghdr *msg, void *buf)
 {
@@ -390,7 +370,7 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 		msg_set_segments(&msg, control_buf);
 	sock_set_class(&ep->socks[family], sock->sk, control);
 	ret = kernel_sendmsg(sock, &msg, vec, n, len);
-	nudge_softirqs(ep);
+	raft_softirq_nudge(&ep->nudge);
 	if (ret < 0)
 		return ret;
 	return ret == len ? 0 : -EMSGSIZE;

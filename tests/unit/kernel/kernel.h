@@ -231,11 +231,8 @@ extern u64 kernel_ms;	/* since the test began */
 
 #define kthread_init_delayed_work(w, f)	((w)->work = (struct kthread_work) { .fn = (f) })
 struct kthread_worker *kthread_run_worker(unsigned int flags, const char *name, ...);
-/* What kmod/compat.h asks for: as the newest kernel has it. */
-#define kthread_run_worker		kthread_run_worker
-#define RAFT_HAS_HRTIMER_SETUP
-struct net { char ns; };
-#define kobj_ns_grab_current(x)	((struct net *)NULL)
+/* The stand-ins have the newest kernel's names, so kmod/compat.h is skipped. */
+#define _RAFT_COMPAT_H
 void kthread_queue_delayed_work(struct kthread_worker *worker,
 				struct kthread_delayed_work *w, u64 delay);
 void kthread_cancel_delayed_work_sync(struct kthread_delayed_work *w);
