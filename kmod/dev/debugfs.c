@@ -23,7 +23,6 @@
 #include <linux/module.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
-#include <linux/uaccess.h>
 #include <net/net_namespace.h>
 
 #include "format/disk.h"
@@ -167,50 +166,6 @@ static const struct seq_operations raft_log_sops = {
 
 DEFINE_SEQ_ATTRIBUTE(raft_log);
 
-#ifdef RAFT_FAULTS
-static int raft_core_show(struct seq_file *m, void *unused)
-{
-	return raft_fault_log(m, m->private);
-}
-DEFINE_SHOW_ATTRIBUTE(raft_core);
-
-static int raft_fault_file_show(struct seq_file *m, void *unused)
-{
-	return raft_fault_show(m, m->private);
-}
-
-static int raft_fault_file_open(struct inode *inode, struct file *file)
-{
-	return single_open(file, raft_fault_file_show, inode->i_private);
-}
-
-static ssize_t raft_fault_file_write(struct file *file, const char __user *buf,
-				     size_t len, loff_t *pos)
-{
-	struct raft_group *g = file_inode(file)->i_private;
-	char *line;
-	int err;
-
-	if (len > PAGE_SIZE)
-		return -EINVAL;
-	line = memdup_user_nul(buf, len);
-	if (IS_ERR(line))
-		return PTR_ERR(line);
-	err = raft_fault_command(g, strim(line));
-	kfree(line);
-	return err ?: len;
-}
-
-static const struct file_operations raft_fault_fops = {
-	.owner = THIS_MODULE,
-	.open = raft_fault_file_open,
-	.read = seq_read,
-	.write = raft_fault_file_write,
-	.llseek = seq_lseek,
-	.release = single_release,
-};
-#endif
-
 /**
  * raft_debugfs_add() - make the directory of a group
  * @g: the group, started
@@ -229,10 +184,7 @@ void raft_debugfs_add(struct raft_group *g)
 	debugfs_create_file("progress", 0400, dir, g, &raft_progress_fops);
 	debugfs_create_file("snapshots", 0400, dir, g, &raft_slots_fops);
 	debugfs_create_file("log", 0400, dir, g, &raft_log_fops);
-#ifdef RAFT_FAULTS
-	debugfs_create_file("core", 0400, dir, g, &raft_core_fops);
-	debugfs_create_file("fault", 0600, dir, g, &raft_fault_fops);
-#endif
+	raft_fault_debugfs_add(g, dir);
 }
 
 /**

@@ -26,9 +26,11 @@
  */
 #define pr_fmt(fmt) "raft: " fmt
 
+#include <linux/debugfs.h>
 #include <linux/kernel.h>
 #include <linux/module.h>
 #include <linux/seq_file.h>
+#include <linux/slab.h>
 #include <linux/string.h>
 
 #include "compat.h"
@@ -203,7 +205,7 @@ static bool is_disk(const char *word)
  *	-ESHUTDOWN: the node has crashed or stops; -ENOSPC: too many rules; -ENOMEM; an I/O
  *	error of "corrupt".
  */
-int raft_fault_command(struct raft_group *g, char *line)
+static int raft_fault_command(struct raft_group *g, char *line)
 {
 	struct fault_line l = { .p = g->priv };
 	char *word;
@@ -244,16 +246,10 @@ static int show_rules(void *arg)
 	return 0;
 }
 
-/**
- * raft_fault_show - list the faults in force
- * @m: where to
- * @g: the group
- *
- * Context: a process, may sleep.
- * Return: 0.
- */
-int raft_fault_show(struct seq_file *m, struct raft_group *g)
+/* Reading the file "fault" lists the faults in force. */
+static int raft_fault_show(struct seq_file *m, void *unused)
 {
+	struct raft_group *g = m->private;
 	struct fault_show s = { .p = g->priv, .m = m };
 
 	return raft_thread_call(g->priv->served.thread, show_rules, &s);
@@ -280,18 +276,53 @@ static int show_log(void *arg)
 	return 0;
 }
 
-/**
- * raft_fault_log - list the log, with the entries that are not committed
- * @m: gets a line for each entry: index term type origin incarnation serial length flags.
- *	An evicted entry has only index, term and "on disk"
- * @g: the group
- *
- * Context: a process, may sleep.
- * Return: 0.
+/*
+ * The file "core" lists the log, including uncommitted entries.  Each line has: index term type
+ * origin incarnation serial length flags.  An evicted entry has only index, term and "on disk".
  */
-int raft_fault_log(struct seq_file *m, struct raft_group *g)
+static int raft_core_show(struct seq_file *m, void *unused)
 {
+	struct raft_group *g = m->private;
 	struct fault_show s = { .p = g->priv, .m = m };
 
 	return raft_thread_call(g->priv->served.thread, show_log, &s);
+}
+DEFINE_SHOW_ATTRIBUTE(raft_core);
+
+static int raft_fault_file_open(struct inode *inode, struct file *file)
+{
+	return single_open(file, raft_fault_show, inode->i_private);
+}
+
+static ssize_t raft_fault_file_write(struct file *file, const char __user *buf,
+				     size_t len, loff_t *pos)
+{
+	struct raft_group *g = file_inode(file)->i_private;
+	char *line;
+	int err;
+
+	if (len > PAGE_SIZE)
+		return -EINVAL;
+	line = memdup_user_nul(buf, len);
+	if (IS_ERR(line))
+		return PTR_ERR(line);
+	err = raft_fault_command(g, strim(line));
+	kfree(line);
+	return err ?: len;
+}
+
+static const struct file_operations raft_fault_fops = {
+	.owner = THIS_MODULE,
+	.open = raft_fault_file_open,
+	.read = seq_read,
+	.write = raft_fault_file_write,
+	.llseek = seq_lseek,
+	.release = single_release,
+};
+
+/* Add the files "core" and "fault" to @dir, the debugfs directory of @g. */
+void raft_fault_debugfs_add(struct raft_group *g, struct dentry *dir)
+{
+	debugfs_create_file("core", 0400, dir, g, &raft_core_fops);
+	debugfs_create_file("fault", 0600, dir, g, &raft_fault_fops);
 }

@@ -43,10 +43,8 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
-		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE;
-#ifdef RAFT_FAULTS
-	f.features |= RAFT_FEATURE_FAULTS;
-#endif
+		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
+		     RAFT_FAULT_FEATURES;
 	f.command_max = RAFT_COMMAND_MAX;
 	f.nodes_max = RAFT_NODES_MAX;
 	return raft_args_out(arg, &f, sizeof(f));

@@ -117,10 +117,18 @@ void raft_sysfs_peers_del(struct raft_sysfs_peers *ps);
 void raft_debugfs_add(struct raft_group *g);
 void raft_debugfs_del(struct raft_group *g);
 
-/* fault.c: of builds with FAULTS=1 */
-int raft_fault_command(struct raft_group *g, char *line);
-int raft_fault_show(struct seq_file *m, struct raft_group *g);
-int raft_fault_log(struct seq_file *m, struct raft_group *g);
+/* fault.c */
+#ifdef RAFT_FAULTS
+#define RAFT_FAULT_FEATURES	RAFT_FEATURE_FAULTS
+
+void raft_fault_debugfs_add(struct raft_group *g, struct dentry *dir);
+#else
+#define RAFT_FAULT_FEATURES	0
+
+static inline void raft_fault_debugfs_add(struct raft_group *g, struct dentry *dir)
+{
+}
+#endif
 
 /* main.c's */
 int raft_netns_init(void);

@@ -97,16 +97,6 @@ static void give_config(struct raft_group_priv *p)
 		raft_config_give(p->core, payload);
 }
 
-/* The thread loses its processor in the middle of a pass, once: debug builds only. */
-static void be_late(u32 *ms)
-{
-#ifdef RAFT_FAULTS
-	if (*ms)
-		msleep(*ms);
-	*ms = 0;
-#endif
-}
-
 /* Times, randomness and room are filled in here; the update stays until the next step. */
 static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_event *ev)
 {
@@ -128,8 +118,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 			up->refused = -ENOMEM;
 	}
 	raft_update_execute(p, up);
-	if (up->flags & (RAFT_UP_APPLIED | RAFT_UP_SNAPSHOT))
-		be_late(&p->owner->late_applied_ms);
+	raft_fault_late_applied(p->owner, up);
 	/* The log begins later than before: it needs less memory. */
 	if (ev->type == RAFT_EV_COMPACT || ev->type == RAFT_EV_INSTALLED)
 		raft_evict_chunks(p);
@@ -283,21 +272,6 @@ static void finish_group(struct raft_group_priv *p)
 			    p->link.notice_due));
 }
 
-/* A group that is paused has its endpoint wait: debug builds only. */
-static bool is_paused(const struct raft_owner *o)
-{
-#ifdef RAFT_FAULTS
-	const struct raft_group_priv *p;
-	u32 b;
-
-	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
-		hlist_for_each_entry(p, &o->links.head[b], link.node)
-			if (raft_net_paused(&p->link))
-				return true;
-#endif
-	return false;
-}
-
 /*
  * What this pass looks at, with what the last one did not finish.  The bit of a group
  * is taken before its queues are looked at, and after that of its bucket.
@@ -374,14 +348,14 @@ static void owner_pass(struct raft_owner *o)
 	/* Functions that others want to have called here: attach, detach, faults. */
 	raft_thread_answer(&o->thread);
 	raft_net_flush(o->ep);
-	if (is_paused(o))
+	if (raft_fault_paused(o))
 		return;
 
 	/* Messages, a budget at a time. */
 	o->began = ktime_get_ns();
 	deadlines = receive_messages(o, &in);
 	raft_net_flush(o->ep);
-	be_late(&o->late_ms);
+	raft_fault_late(o);
 
 	/* What disks, workers and callers left for the groups that they marked. */
 	take_ready(o);

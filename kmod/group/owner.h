@@ -144,4 +144,15 @@ int raft_owner_attach(void *priv);
 int raft_owner_elect(struct raft_group_priv *p);
 int raft_owner_detach(void *priv);
 
+/* fault.c */
+#ifdef RAFT_FAULTS
+void raft_fault_late(struct raft_owner *o);
+void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up);
+bool raft_fault_paused(const struct raft_owner *o);
+#else
+static inline void raft_fault_late(struct raft_owner *o) { }
+static inline void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up) { }
+static inline bool raft_fault_paused(const struct raft_owner *o) { return false; }
+#endif
+
 #endif /* _RAFT_GROUP_OWNER_H */

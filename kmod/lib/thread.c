@@ -22,13 +22,6 @@
 
 #define THREAD_WORK	0	/* bit of raft_thread.flags */
 
-/* Of the shared workqueue; 0 is the kernel's default.  With a few, a test can make all wait. */
-#ifdef RAFT_FAULTS
-#define WORKERS		4
-#else
-#define WORKERS		0
-#endif
-
 /**
  * struct thread_call - a function that somebody waits for
  * @node: in the thread's list
@@ -287,7 +280,7 @@ void raft_queue_work(struct work_struct *work)
 int raft_thread_init(void)
 {
 	raft_wq = alloc_workqueue("raft", WQ_UNBOUND | WQ_MEM_RECLAIM |
-				  WQ_FREEZABLE, WORKERS);
+				  WQ_FREEZABLE, RAFT_WORKERS);
 	return raft_wq ? 0 : -ENOMEM;
 }
 

@@ -22,6 +22,13 @@ struct work_struct;
 #define RAFT_THREAD_BITS	8
 #define RAFT_THREAD_BUCKETS	BIT(RAFT_THREAD_BITS)
 
+/* max_active of the shared workqueue; 0 is the default.  With few, a test can block them all. */
+#ifdef RAFT_FAULTS
+#define RAFT_WORKERS		4
+#else
+#define RAFT_WORKERS		0
+#endif
+
 /**
  * struct raft_thread - how a thread is woken; all processors write its cache line
  * @task: the thread

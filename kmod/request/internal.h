@@ -13,6 +13,16 @@
 #define RAFT_RESULTS_MAX	1024	/* one for each client session */
 #define RAFT_RESULTS_BYTES	(1024 * 1024)
 
+/*
+ * Callers that wait for room are always woken, and poll once a second only as a precaution.
+ * Builds with fault hooks do not poll, so that tests find a missing wake-up.
+ */
+#ifdef RAFT_FAULTS
+#define RAFT_ROOM_POLL		MAX_SCHEDULE_TIMEOUT
+#else
+#define RAFT_ROOM_POLL		HZ
+#endif
+
 /**
  * struct raft_wanted - a caller that waits for the result of its command
  * @node: [lock] in raft_results.wanted

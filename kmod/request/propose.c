@@ -23,16 +23,6 @@
 #include "lib/sleep.h"
 #include "net/raft_net.h"
 
-/*
- * Callers that wait for room are always woken.  To look once a second is cheap all the same.  Debug
- * builds do not look, so that tests find a missing wake-up.
- */
-#ifdef RAFT_FAULTS
-#define ROOM_LOOK	MAX_SCHEDULE_TIMEOUT
-#else
-#define ROOM_LOOK	HZ
-#endif
-
 /**
  * struct raft_proposal - commands that are proposed together
  * @w: the caller; the owner's list is sorted by @serial
@@ -415,7 +405,7 @@ put:
 /* Wait until there may be room.  Returns false if the time is up. */
 static bool wait_room(struct raft_requests *rq, u64 room, long *left)
 {
-	long look = min_t(long, *left, ROOM_LOOK), ret;
+	long look = min_t(long, *left, RAFT_ROOM_POLL), ret;
 
 	ret = raft_sleep_event(*rq->wait, READ_ONCE(rq->room) != room ||
 			       READ_ONCE(rq->inbox.closed), look);

@@ -209,10 +209,8 @@ EXPORT_SYMBOL_GPL(raft_wal_reader_free);
 EXPORT_SYMBOL_GPL(raft_wal_hold);
 EXPORT_SYMBOL_GPL(raft_wal_release);
 EXPORT_SYMBOL_GPL(raft_wal_read);
-#ifdef RAFT_FAULTS
 EXPORT_SYMBOL_GPL(raft_wal_fault);
 EXPORT_SYMBOL_GPL(raft_wal_crash);
-#endif
 
 EXPORT_SYMBOL_GPL(raft_slot_encode);
 EXPORT_SYMBOL_GPL(raft_slot_decode);

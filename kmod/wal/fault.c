@@ -51,7 +51,7 @@ static int fault_corrupt(struct raft_wal *wal, u64 index)
 		return -ENOMEM;
 	ret = raft_wal_read(wal, rd, index, 1, 0, fault_found, &len);
 	if (ret == 1) {
-		end = raft_wal_reader_pos(rd);
+		end = rd->at.pos;
 		end += sizeof(struct raft_disk_record_le) + len;
 		ret = fault_flip(wal, end - raft_disk_record_bytes(len) - 1);
 	} else if (!ret || ret == -ENODATA) {
@@ -184,4 +184,57 @@ void raft_wal_crash(struct raft_wal *wal, bool torn)
 bool raft_wal_stalled(const struct raft_wal *wal)
 {
 	return READ_ONCE(wal->stall_until) > ktime_get_ns();
+}
+
+/* The error with which the next write fails, or 0. */
+int raft_wal_fault_error(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->fault_error);
+}
+
+/* The error with which the flush after a successful write fails, or 0. */
+int raft_wal_fault_sync(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->fault_sync) ? -EIO : 0;
+}
+
+/* Are direct writes reported as durable without being so? */
+bool raft_wal_fault_nosync(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->nosync);
+}
+
+/* May records overtake the truncation before them? */
+bool raft_wal_fault_unordered(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->unordered);
+}
+
+/* Does reading entries back fail? */
+bool raft_wal_fault_unread(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->unread);
+}
+
+/* After a simulated crash, no completion is reported. */
+bool raft_wal_fault_crashed(const struct raft_wal *wal)
+{
+	return READ_ONCE(wal->crashed);
+}
+
+/* Nothing is written while the disk hangs, or after a crash. */
+bool raft_wal_fault_halted(struct raft_wal *wal)
+{
+	u64 until = READ_ONCE(wal->stall_until);
+	u64 now = ktime_get_ns();
+
+	if (READ_ONCE(wal->crashed))
+		return true;
+	if (until == U64_MAX)
+		return true;
+	if (until <= now)
+		return false;
+	kthread_queue_delayed_work(wal->worker, &wal->work,
+				   nsecs_to_jiffies(until - now) + 1);
+	return true;
 }

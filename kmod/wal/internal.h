@@ -198,6 +198,24 @@ struct raft_wal_walk {
 };
 
 /**
+ * struct raft_wal_reader - reads a log from time to time, one call at a time
+ * @walk: on the way
+ * @area: RAFT_DISK_BUF bytes
+ * @at: where it was last, of the log @log_id
+ * @epoch: of the log then; a truncation, which may have dropped @at, raises it
+ * @end: last index that this call may read
+ * @log_id: 0: nowhere yet
+ */
+struct raft_wal_reader {
+	struct raft_wal_walk walk;
+	struct raft_wal_area area;
+	struct raft_disk_point at;
+	u64 epoch;
+	u64 end;
+	u64 log_id;
+};
+
+/**
  * struct raft_wal - a write-ahead log
  * @name: of the group, for messages
  * @file: referenced
@@ -336,38 +354,6 @@ static inline struct raft_entry raft_wal_entry(const struct raft_disk_record *re
 	};
 }
 
-#ifdef RAFT_FAULTS
-static inline bool raft_wal_fault_nosync(const struct raft_wal *wal)
-{
-	return READ_ONCE(wal->nosync);
-}
-
-static inline bool raft_wal_fault_unordered(const struct raft_wal *wal)
-{
-	return READ_ONCE(wal->unordered);
-}
-
-static inline bool raft_wal_fault_unread(const struct raft_wal *wal)
-{
-	return READ_ONCE(wal->unread);
-}
-#else
-static inline bool raft_wal_fault_nosync(const struct raft_wal *wal)
-{
-	return false;
-}
-
-static inline bool raft_wal_fault_unordered(const struct raft_wal *wal)
-{
-	return false;
-}
-
-static inline bool raft_wal_fault_unread(const struct raft_wal *wal)
-{
-	return false;
-}
-#endif
-
 /* open.c */
 void raft_wal_free(struct raft_wal *wal);
 
@@ -400,9 +386,6 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at);
 
 /* reader.c */
 void raft_wal_wait_readers(struct raft_wal *wal);
-#ifdef RAFT_FAULTS
-u64 raft_wal_reader_pos(const struct raft_wal_reader *rd);
-#endif
 
 /* queue.c */
 void raft_wal_report(struct raft_wal *wal, u64 seq, u64 index, u64 term,
@@ -420,5 +403,24 @@ bool raft_wal_is_idle(const struct raft_wal *wal);
 int raft_wal_work_init(struct raft_wal *wal);
 void raft_wal_count_room(struct raft_wal *wal);
 bool raft_wal_gather(struct raft_wal *wal);
+
+/* fault.c */
+#ifdef RAFT_FAULTS
+int raft_wal_fault_error(const struct raft_wal *wal);
+int raft_wal_fault_sync(const struct raft_wal *wal);
+bool raft_wal_fault_nosync(const struct raft_wal *wal);
+bool raft_wal_fault_unordered(const struct raft_wal *wal);
+bool raft_wal_fault_unread(const struct raft_wal *wal);
+bool raft_wal_fault_crashed(const struct raft_wal *wal);
+bool raft_wal_fault_halted(struct raft_wal *wal);
+#else
+static inline int raft_wal_fault_error(const struct raft_wal *wal) { return 0; }
+static inline int raft_wal_fault_sync(const struct raft_wal *wal) { return 0; }
+static inline bool raft_wal_fault_nosync(const struct raft_wal *wal) { return false; }
+static inline bool raft_wal_fault_unordered(const struct raft_wal *wal) { return false; }
+static inline bool raft_wal_fault_unread(const struct raft_wal *wal) { return false; }
+static inline bool raft_wal_fault_crashed(const struct raft_wal *wal) { return false; }
+static inline bool raft_wal_fault_halted(struct raft_wal *wal) { return false; }
+#endif
 
 #endif /* _RAFT_WAL_INTERNAL_H */

@@ -29,10 +29,8 @@
 void raft_wal_report(struct raft_wal *wal, u64 seq, u64 index, u64 term,
 		     int error)
 {
-#ifdef RAFT_FAULTS
-	if (READ_ONCE(wal->crashed))
+	if (raft_wal_fault_crashed(wal))
 		return;
-#endif
 	wal->ops->done(wal->ctx, seq, index, term, error);
 }
 

@@ -16,24 +16,6 @@
 #include "internal.h"
 
 /**
- * struct raft_wal_reader - reads a log from time to time, one call at a time
- * @walk: on the way
- * @area: RAFT_DISK_BUF bytes
- * @at: where it was last, of the log @log_id
- * @epoch: of the log then; a truncation, which may have dropped @at, raises it
- * @end: last index that this call may read
- * @log_id: 0: nowhere yet
- */
-struct raft_wal_reader {
-	struct raft_wal_walk walk;
-	struct raft_wal_area area;
-	struct raft_disk_point at;
-	u64 epoch;
-	u64 end;
-	u64 log_id;
-};
-
-/**
  * raft_wal_reader_new() - get the memory that a reader needs
  *
  * Context: May sleep.
@@ -64,20 +46,6 @@ void raft_wal_reader_free(struct raft_wal_reader *rd)
 	raft_wal_area_free(&rd->area);
 	kfree(rd);
 }
-
-#ifdef RAFT_FAULTS
-/**
- * raft_wal_reader_pos() - the end of the last entry that was read
- * @rd: reader
- *
- * Context: Process context.
- * Return: byte position after its record.
- */
-u64 raft_wal_reader_pos(const struct raft_wal_reader *rd)
-{
-	return rd->at.pos;
-}
-#endif
 
 /**
  * raft_wal_hold() - keep a log open for a call of raft_wal_read()

@@ -324,34 +324,10 @@ bool raft_wal_gather(struct raft_wal *wal)
 
 /* --- writes ------------------------------------------------------------- */
 
-#ifdef RAFT_FAULTS
-/* The error of the next write, whatever the disk says. */
-static int fault_error(const struct raft_wal *wal)
-{
-	return READ_ONCE(wal->fault_error);
-}
-
-/* The error of the flush after a write that has arrived. */
-static int fault_sync(const struct raft_wal *wal)
-{
-	return READ_ONCE(wal->fault_sync) ? -EIO : 0;
-}
-#else
-static int fault_error(const struct raft_wal *wal)
-{
-	return 0;
-}
-
-static int fault_sync(const struct raft_wal *wal)
-{
-	return 0;
-}
-#endif
-
 static int group_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 		       u32 len)
 {
-	int err = fault_error(wal);
+	int err = raft_wal_fault_error(wal);
 	u64 began, took;
 
 	if (err)
@@ -365,7 +341,7 @@ static int group_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	WRITE_ONCE(wal->began, 0);
 	WRITE_ONCE(wal->last_ns, took);
 	WRITE_ONCE(wal->max_ns, max(wal->max_ns, took));
-	return err ?: fault_sync(wal);
+	return err ?: raft_wal_fault_sync(wal);
 }
 
 static int write_state(struct raft_wal *wal)
@@ -420,36 +396,12 @@ static void write_group(struct raft_wal *wal)
 
 /* --- worker ------------------------------------------------------------- */
 
-#ifdef RAFT_FAULTS
-/* Nothing is written while the disk hangs, or after a crash. */
-static bool is_halted(struct raft_wal *wal)
-{
-	u64 until = READ_ONCE(wal->stall_until);
-	u64 now = ktime_get_ns();
-
-	if (READ_ONCE(wal->crashed))
-		return true;
-	if (until == U64_MAX)
-		return true;
-	if (until <= now)
-		return false;
-	kthread_queue_delayed_work(wal->worker, &wal->work,
-				   nsecs_to_jiffies(until - now) + 1);
-	return true;
-}
-#else
-static bool is_halted(struct raft_wal *wal)
-{
-	return false;
-}
-#endif
-
 static void wal_work(struct kthread_work *work)
 {
 	struct raft_wal *wal = container_of(work, struct raft_wal, work.work);
 	unsigned int noio = memalloc_noio_save();
 
-	if (!is_halted(wal) && raft_wal_gather(wal)) {
+	if (!raft_wal_fault_halted(wal) && raft_wal_gather(wal)) {
 		write_group(wal);
 		/* Items are left that did not fit.  A later submit kicks the worker itself. */
 		if (READ_ONCE(wal->queue.taken) != READ_ONCE(wal->queue.submitted))
