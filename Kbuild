@@ -2,8 +2,9 @@
 #
 # What the module is made of.  User targets are in Makefile.
 #
-#   FAULTS=1	adds the fault hooks that tests need, and the KUnit tests where the
-#		kernel has KUnit; never for production
+#   FAULTS=1	adds the fault hooks that tests need, a check of the core's invariants
+#		after each step, and the KUnit tests where the kernel has KUnit; never
+#		for production
 
 RAFT_MODULE_VERSION ?= 0.1
 
@@ -27,7 +28,7 @@ obj-m := raft.o
 raft-src := $(wildcard $(src)/kmod/*.c $(foreach d,dev group request net snapshot wal lib core format,\
 	$(src)/kmod/$(d)/*.c))
 ifneq ($(FAULTS),1)
-raft-src := $(filter-out %/fault.c,$(raft-src))
+raft-src := $(filter-out %/fault.c %/core/invariants.c,$(raft-src))
 endif
 raft-y := $(patsubst $(src)/%.c,%.o,$(sort $(raft-src)))
 

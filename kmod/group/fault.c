@@ -6,6 +6,7 @@
  *
  * Context: the owner thread.
  */
+#include <linux/bug.h>
 #include <linux/delay.h>
 
 #include "owner.h"
@@ -41,4 +42,20 @@ bool raft_fault_paused(const struct raft_owner *o)
 			if (raft_net_paused(&p->link))
 				return true;
 	return false;
+}
+
+/*
+ * Check the core's invariants after the step for @ev.  Tests fail on any kernel warning.
+ * raft_check() does not walk the log, so a long log does not slow the steps down.
+ */
+void raft_fault_check_core(struct raft_group_priv *p, const struct raft_event *ev)
+{
+	const char *broken;
+
+	/* A core that fails abandons its step halfway, and never acts again. */
+	if (p->requests.failed || p->owner->up.flags & RAFT_UP_FAILED)
+		return;
+	broken = raft_check(p->core);
+	WARN_ONCE(broken, "raft: %s: node %u: invariant broken after event %u: %s\n",
+		  p->link.name, p->link.node_id, ev->type, broken);
 }

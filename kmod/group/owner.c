@@ -112,6 +112,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
 	p->step_room = ev->log_room;
 	raft_step(p->core, ev, up);
+	raft_fault_check_core(p, ev);
 	if (!memory) {
 		up->flags &= ~RAFT_UP_FULL;
 		if (up->refused == -ENOSPC)

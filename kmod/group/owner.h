@@ -149,10 +149,12 @@ int raft_owner_detach(void *priv);
 void raft_fault_late(struct raft_owner *o);
 void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up);
 bool raft_fault_paused(const struct raft_owner *o);
+void raft_fault_check_core(struct raft_group_priv *p, const struct raft_event *ev);
 #else
 static inline void raft_fault_late(struct raft_owner *o) { }
 static inline void raft_fault_late_applied(struct raft_owner *o, const struct raft_update *up) { }
 static inline bool raft_fault_paused(const struct raft_owner *o) { return false; }
+static inline void raft_fault_check_core(struct raft_group_priv *p, const struct raft_event *ev) { }
 #endif
 
 #endif /* _RAFT_GROUP_OWNER_H */
