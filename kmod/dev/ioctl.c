@@ -215,8 +215,8 @@ static long raft_ioctl_read(struct file *file, void __user *arg)
 	g = raft_file_group(file);
 	if (IS_ERR(g))
 		return PTR_ERR(g);
-	err = raft_reader_wait(g->requests, r.flags & RAFT_READ_LEASE, r.timeout_ms,
-			       &r.index);
+	err = raft_read_index_wait(g->requests, r.flags & RAFT_READ_LEASE, r.timeout_ms,
+				   &r.index);
 	return err ?: raft_args_out(arg, &r, sizeof(r));
 }
 

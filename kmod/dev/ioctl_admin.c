@@ -4,7 +4,7 @@
  *
  * Owns the way of their arguments in and of their outcome out.  Any process may enter,
  * many at once on one file, and waits killably.  lib/settings.c knows what fields may be,
- * request/admin.c what becomes of an order.
+ * request/admin.c what becomes of an admin request.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -60,30 +60,30 @@ static int members_copy(struct raft_change *c, const struct raft_ioc_members *m)
 	return 0;
 }
 
-static int members_prepare(struct raft_order *o, struct raft_ioc_members *m)
+static int members_prepare(struct raft_admin *req, struct raft_ioc_members *m)
 {
 	int err = members_check(m);
 
 	if (!err)
-		err = members_copy(&o->change, m);
+		err = members_copy(&req->change, m);
 	/* What it takes back may be under way here. */
-	if (!err && o->change.item[0].op == RAFT_OP_ABORT)
-		o->what = RAFT_ORDER_ABORT;
+	if (!err && req->change.item[0].op == RAFT_OP_ABORT)
+		req->op = RAFT_ADMIN_ABORT;
 	return err;
 }
 
-static int members_order(struct file *file, struct raft_order *o,
-			 struct raft_ioc_members *m,
-			 const struct raft_outcome *oc)
+static int members_request(struct file *file, struct raft_admin *req,
+			   struct raft_ioc_members *m,
+			   const struct raft_outcome *oc)
 {
 	struct raft_group *g = raft_outcome_begin(oc, file);
 	int err;
 
 	if (IS_ERR(g))
 		return PTR_ERR(g);
-	err = raft_order_give(g->requests, o, m->timeout_ms, &m->outcome);
+	err = raft_admin_wait(g->requests, req, m->timeout_ms, &m->outcome);
 	if (m->outcome != RAFT_OUTCOME_UNKNOWN)
-		m->index = o->index;
+		m->index = req->index;
 	raft_args_tell(oc->arg, m, sizeof(*m));
 	return err;
 }
@@ -99,7 +99,7 @@ long raft_ioctl_members(struct file *file, void __user *arg)
 {
 	struct raft_ioc_members m;
 	const struct raft_outcome oc = { arg, &m, sizeof(m), &m.outcome };
-	struct raft_order *o;
+	struct raft_admin *req;
 	int err;
 
 	err = raft_may_admin(file);
@@ -107,27 +107,27 @@ long raft_ioctl_members(struct file *file, void __user *arg)
 		err = raft_outcome_take(&oc, RAFT_MEMBERS_V2);
 	if (err)
 		return err;
-	o = raft_order_new(RAFT_ORDER_CHANGE);
-	if (!o)
+	req = raft_admin_new(RAFT_ADMIN_CHANGE);
+	if (!req)
 		return -ENOMEM;
-	err = members_prepare(o, &m);
+	err = members_prepare(req, &m);
 	if (!err)
-		err = members_order(file, o, &m, &oc);
-	raft_waiter_put(&o->w);
+		err = members_request(file, req, &m, &oc);
+	raft_waiter_put(&req->w);
 	return err;
 }
 
-static int transfer_order(struct file *file, struct raft_order *o,
-			  struct raft_ioc_transfer *t,
-			  const struct raft_outcome *oc)
+static int transfer_request(struct file *file, struct raft_admin *req,
+			    struct raft_ioc_transfer *t,
+			    const struct raft_outcome *oc)
 {
 	struct raft_group *g = raft_outcome_begin(oc, file);
 	int err;
 
 	if (IS_ERR(g))
 		return PTR_ERR(g);
-	o->target = t->target;
-	err = raft_order_give(g->requests, o, t->timeout_ms, &t->outcome);
+	req->target = t->target;
+	err = raft_admin_wait(g->requests, req, t->timeout_ms, &t->outcome);
 	t->leader = READ_ONCE(g->pub.st.leader);
 	raft_args_tell(oc->arg, t, sizeof(*t));
 	return err;
@@ -144,7 +144,7 @@ long raft_ioctl_transfer(struct file *file, void __user *arg)
 {
 	struct raft_ioc_transfer t;
 	const struct raft_outcome oc = { arg, &t, sizeof(t), &t.outcome };
-	struct raft_order *o;
+	struct raft_admin *req;
 	int err;
 
 	err = raft_may_admin(file);
@@ -154,11 +154,11 @@ long raft_ioctl_transfer(struct file *file, void __user *arg)
 		return err;
 	if (t.flags)
 		return raft_args_refuse("transfer", "flags: not 0");
-	o = raft_order_new(RAFT_ORDER_TRANSFER);
-	if (!o)
+	req = raft_admin_new(RAFT_ADMIN_TRANSFER);
+	if (!req)
 		return -ENOMEM;
-	err = transfer_order(file, o, &t, &oc);
-	raft_waiter_put(&o->w);
+	err = transfer_request(file, req, &t, &oc);
+	raft_waiter_put(&req->w);
 	return err;
 }
 
@@ -172,30 +172,30 @@ long raft_ioctl_transfer(struct file *file, void __user *arg)
 long raft_ioctl_set(struct file *file, void __user *arg)
 {
 	struct raft_group *g;
-	struct raft_order *o;
+	struct raft_admin *req;
 	u32 outcome;
 	int err;
 
 	err = raft_may_admin(file);
 	if (err)
 		return err;
-	o = raft_order_new(RAFT_ORDER_SET);
-	if (!o)
+	req = raft_admin_new(RAFT_ADMIN_SET);
+	if (!req)
 		return -ENOMEM;
-	err = raft_args_in(&o->set, sizeof(o->set), RAFT_SET_V2, arg);
-	if (!err && o->set.mask & RAFT_SET_KEYS)
-		err = raft_args_keys(&o->keys, "set", o->set.keys, o->set.n_keys,
-				     o->set.key_size);
+	err = raft_args_in(&req->set, sizeof(req->set), RAFT_SET_V2, arg);
+	if (!err && req->set.mask & RAFT_SET_KEYS)
+		err = raft_args_keys(&req->keys, "set", req->set.keys, req->set.n_keys,
+				     req->set.key_size);
 	if (err)
 		goto put;
 	g = raft_file_group(file);
 	err = PTR_ERR_OR_ZERO(g);
 	if (err)
 		goto put;
-	err = raft_order_give(g->requests, o, 0, &outcome);
-	if (outcome == RAFT_OUTCOME_REFUSED && o->why)
-		raft_args_refuse("set", o->why);
+	err = raft_admin_wait(g->requests, req, 0, &outcome);
+	if (outcome == RAFT_OUTCOME_REFUSED && req->why)
+		raft_args_refuse("set", req->why);
 put:
-	raft_waiter_put(&o->w);
+	raft_waiter_put(&req->w);
 	return err;
 }

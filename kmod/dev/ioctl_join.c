@@ -2,7 +2,7 @@
 /*
  * ioctl_join.c - RAFT_IOC_JOIN: ask a member until this node is one.
  *
- * Owns the repetition and its end.  Each try is an order of its own for the owner
+ * Owns the repetition and its end.  Each try is an admin request of its own for the owner
  * (request/join.c), good until the next one.  Meanwhile the caller waits until the log here
  * says that this node is a member.  Any process may enter, and waits killably.
  */
@@ -89,15 +89,15 @@ static bool join_final(int error)
 	}
 }
 
-/* Returns what join_state() does, or -EINTR; 0 also if @o, if any, is decided. */
-static int join_wait(struct join_call *c, struct raft_order *o, long *most)
+/* Returns what join_state() does, or -EINTR; 0 also if @req, if any, is decided. */
+static int join_wait(struct join_call *c, struct raft_admin *req, long *most)
 {
 	int state = 0;
 	long left;
 
 	left = raft_sleep_event(c->g->wait,
 				(state = join_state(c)) ||
-				(o && completion_done(&o->w.done)), *most);
+				(req && completion_done(&req->w.done)), *most);
 	if (left < 0)
 		return -EINTR;
 	if (c->left != MAX_SCHEDULE_TIMEOUT)
@@ -107,13 +107,13 @@ static int join_wait(struct join_call *c, struct raft_order *o, long *most)
 }
 
 /* What became of a try.  Returns 0 if it is worth another one. */
-static int join_judge(struct join_call *c, struct raft_order *o)
+static int join_judge(struct join_call *c, struct raft_admin *req)
 {
-	u32 by = READ_ONCE(o->join.by);
+	u32 by = READ_ONCE(req->join.by);
 	int err = 0;
 
-	if (completion_done(&o->w.done))
-		err = o->w.result;
+	if (completion_done(&req->w.done))
+		err = req->w.result;
 	/* It does not know what became of it, as members of older versions say it. */
 	if (err == -ESTALE)
 		err = -EAGAIN;
@@ -133,7 +133,7 @@ static int join_judge(struct join_call *c, struct raft_order *o)
 		return 0;
 	/* That member is out of it, but has passed on what was asked before. */
 	if (!c->begun || (err != -EIO && err != -ENOTCONN))
-		c->ioc->outcome = raft_order_outcome(err);
+		c->ioc->outcome = raft_admin_outcome(err);
 	return err;
 }
 
@@ -141,25 +141,25 @@ static int join_judge(struct join_call *c, struct raft_order *o)
 static int join_try(struct join_call *c)
 {
 	long most = min_t(long, c->left, msecs_to_jiffies(c->again_ms));
-	struct raft_order *o = raft_order_new(RAFT_ORDER_JOIN);
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_JOIN);
 	int err;
 
-	if (!o)
+	if (!req)
 		return -ENOMEM;
-	o->join.to = c->to;
-	o->join.to_len = c->to_len;
-	o->join.learner = c->ioc->flags & RAFT_JOIN_LEARNER;
-	err = raft_waiter_post(c->g->requests, &o->w);
+	req->join.to = c->to;
+	req->join.to_len = c->to_len;
+	req->join.learner = c->ioc->flags & RAFT_JOIN_LEARNER;
+	err = raft_waiter_post(c->g->requests, &req->w);
 	if (!err)
-		err = join_wait(c, o, &most);
+		err = join_wait(c, req, &most);
 	else if (err == -EAGAIN)
 		err = 0;
 	if (!err)
-		err = join_judge(c, o);
+		err = join_judge(c, req);
 	/* Refused for now: not again at once. */
 	if (!err && most)
 		err = join_wait(c, NULL, &most);
-	raft_waiter_put(&o->w);
+	raft_waiter_put(&req->w);
 	c->again_ms = min(2 * c->again_ms, (u32)JOIN_AGAIN_MAX_MS);
 	return err;
 }

@@ -207,19 +207,19 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 	return up;
 }
 
-/* Processes: read barriers, proposals, orders. */
+/* Processes: read barriers, proposals, admin requests. */
 static void step_requests(struct raft_group_priv *p)
 {
 	struct raft_requests *rq = &p->requests;
 	struct raft_event ev;
 
 	raft_requests_take(rq);
-	while (raft_reader_next(rq, &ev))
-		raft_reader_taken(rq, owner_step(p, &ev));
+	while (raft_read_index_next(rq, &ev))
+		raft_read_index_taken(rq, owner_step(p, &ev));
 	while (raft_propose_next(rq, p->owner->entries, &ev))
 		raft_propose_taken(rq, step_proposals(p, &ev));
-	while (raft_order_next(rq, &ev))
-		raft_order_taken(rq, owner_step(p, &ev));
+	while (raft_admin_next(rq, &ev))
+		raft_admin_taken(rq, owner_step(p, &ev));
 	p->again |= rq->tick;
 	rq->tick = false;
 }

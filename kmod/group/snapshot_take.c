@@ -58,12 +58,12 @@ static int must_stop(const struct raft_group *g)
 }
 
 /* The inbox of the owner may be full for a moment. */
-static int order_give(struct raft_group *g, struct raft_order *o)
+static int submit_request(struct raft_group *g, struct raft_admin *req)
 {
 	u32 outcome;
 	int err;
 
-	while ((err = raft_order_give(g->requests, o, U32_MAX, &outcome)) == -EAGAIN &&
+	while ((err = raft_admin_wait(g->requests, req, U32_MAX, &outcome)) == -EAGAIN &&
 	       outcome == RAFT_OUTCOME_NONE)
 		msleep(20);
 	return err;
@@ -73,20 +73,20 @@ static int order_give(struct raft_group *g, struct raft_order *o)
  * A snapshot is current already, and -ENOMEM would deny that.  So wait until there is
  * memory.
  */
-static int order_compact(struct raft_group *g, u64 index)
+static int request_compact(struct raft_group *g, u64 index)
 {
-	struct raft_order *o;
+	struct raft_admin *req;
 	int err;
 
-	while (!(o = raft_order_new(RAFT_ORDER_COMPACT))) {
+	while (!(req = raft_admin_new(RAFT_ADMIN_COMPACT))) {
 		err = must_stop(g);
 		if (err)
 			return err;
 		msleep(20);
 	}
-	o->snapshot.index = index;
-	err = order_give(g, o);
-	raft_waiter_put(&o->w);
+	req->snapshot.index = index;
+	err = submit_request(g, req);
+	raft_waiter_put(&req->w);
 	return err;
 }
 
@@ -112,42 +112,42 @@ static int take_bytes(struct taking *t, const void *buf, size_t len)
 }
 
 /*
- * Ask the core for the image of @index; put the order in *@op afterwards.  With @replay
+ * Ask the core for the image of @index; put the request in *@reqp afterwards.  With @replay
  * the image is made here, and the core only checks it.
  */
 static int encode_once(struct raft_group *g, u64 index, bool replay,
-		       struct raft_order **op)
+		       struct raft_admin **reqp)
 {
-	struct raft_order *o = raft_order_new(RAFT_ORDER_ENCODE);
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_ENCODE);
 	int err = 0;
 
-	if (!o)
+	if (!req)
 		return -ENOMEM;
-	o->snapshot.index = index;
-	o->meta = kvmalloc(RAFT_SNAPSHOT_META, GFP_KERNEL_ACCOUNT);
-	if (!o->meta)
+	req->snapshot.index = index;
+	req->meta = kvmalloc(RAFT_SNAPSHOT_META, GFP_KERNEL_ACCOUNT);
+	if (!req->meta)
 		err = -ENOMEM;
 	if (!err && replay)
-		err = raft_snapshot_replay(g, index, o->meta, &o->meta_len,
-					   &o->snapshot.term);
+		err = raft_snapshot_replay(g, index, req->meta, &req->meta_len,
+					   &req->snapshot.term);
 	if (!err)
-		err = order_give(g, o);
+		err = submit_request(g, req);
 	if (err)
-		raft_waiter_put(&o->w);
-	*op = o;
+		raft_waiter_put(&req->w);
+	*reqp = req;
 	return err;
 }
 
 /* The core goes through a part of its log each time, and says -EAGAIN until it is there. */
-static int encode_image(struct raft_group *g, u64 index, struct raft_order **op)
+static int encode_image(struct raft_group *g, u64 index, struct raft_admin **reqp)
 {
 	int err;
 
 	do
-		err = encode_once(g, index, false, op);
+		err = encode_once(g, index, false, reqp);
 	while (err == -EAGAIN);
 	if (err == -ESTALE)
-		err = encode_once(g, index, true, op);
+		err = encode_once(g, index, true, reqp);
 	return err;
 }
 
@@ -157,23 +157,23 @@ static int encode_image(struct raft_group *g, u64 index, struct raft_order **op)
  */
 static int take_image(struct taking *t)
 {
-	struct raft_order *o;
+	struct raft_admin *req;
 	int err;
 
-	err = encode_image(t->g, t->of.index, &o);
+	err = encode_image(t->g, t->of.index, &req);
 	if (err)
 		return err;
-	t->of.index = o->snapshot.index;
-	t->of.term = o->snapshot.term;
-	t->image = o->meta_len;
-	t->image_crc = raft_slot_crc(0, o->meta, o->meta_len);
+	t->of.index = req->snapshot.index;
+	t->of.term = req->snapshot.term;
+	t->image = req->meta_len;
+	t->image_crc = raft_slot_crc(0, req->meta, req->meta_len);
 	raft_snapshots_progress(t->s, &t->of, 0, true);
 	if (t->slot->head.state == RAFT_SLOT_PARTIAL)
 		raft_snapshot_refuse(t->s, -EBUSY);
 	err = raft_snapshots_begin(t->s, t->slot);
 	if (!err)
-		err = take_bytes(t, o->meta, o->meta_len);
-	raft_waiter_put(&o->w);
+		err = take_bytes(t, req->meta, req->meta_len);
+	raft_waiter_put(&req->w);
 	return err;
 }
 
@@ -215,24 +215,24 @@ static int take_file(struct taking *t)
 }
 
 /*
- * The core must learn of each snapshot that is current on the disk.  So the order is made first:
+ * The core must learn of each snapshot that is current on the disk.  So the request is made first:
  * a process that is killed for lack of memory could not make it afterwards.
  */
 static int make_current(struct taking *t)
 {
-	struct raft_order *o = raft_order_new(RAFT_ORDER_TAKEN);
+	struct raft_admin *req = raft_admin_new(RAFT_ADMIN_TAKEN);
 	int err;
 
-	if (!o)
+	if (!req)
 		return -ENOMEM;
-	o->snapshot = t->of;
+	req->snapshot = t->of;
 	err = raft_snapshots_switch(t->s, t->slot, &t->of, t->image);
 	if (!err) {
 		t->s->taken++;
 		/* Only a killed process does not wait for the core, which is told all the same. */
-		err = order_give(t->g, o);
+		err = submit_request(t->g, req);
 	}
-	raft_waiter_put(&o->w);
+	raft_waiter_put(&req->w);
 	return err;
 }
 
@@ -333,15 +333,15 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	raft_snapshots_floor(g->snapshots, to + 1);
 	while (!err && at < to) {
 		at = min(at + COMPACT_STEP, to);
-		err = order_compact(g, at);
+		err = request_compact(g, at);
 	}
 	return err;
 }
 
-/* Have the owner look again whether a snapshot is wanted, by an order that cuts nothing. */
+/* Have the owner look again whether a snapshot is wanted, by an admin request that cuts nothing. */
 int raft_snapshot_look(struct raft_group *g)
 {
-	return order_compact(g, 0);
+	return request_compact(g, 0);
 }
 
 /* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */

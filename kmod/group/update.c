@@ -165,8 +165,8 @@ static void answer_callers(struct raft_group_priv *p, const struct raft_update *
 
 	if (up->flags & RAFT_UP_APPLIED)
 		take_applied(p, up);
-	raft_reader_decided(rq, up);
-	raft_order_decided(rq, up);
+	raft_read_index_decided(rq, up);
+	raft_admin_decided(rq, up);
 	/* A new leader may have room. */
 	if (up->flags & RAFT_UP_STATE)
 		raft_propose_room(rq);

@@ -106,7 +106,7 @@ static void sock_set_gro(struct socket *sock)
 	sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO, KERNEL_SOCKPTR(&on), sizeof(on));
 }
 
-struct sock_order {
+struct sock_request {
 	struct work_struct work;
 	struct net *net;
 	int family, err;
@@ -115,10 +115,10 @@ struct sock_order {
 
 static void sock_create_work(struct work_struct *work)
 {
-	struct sock_order *o = container_of(work, struct sock_order, work);
+	struct sock_request *req = container_of(work, struct sock_request, work);
 
-	o->err = sock_create_kern(o->net, o->family, SOCK_DGRAM, IPPROTO_UDP,
-				  &o->sock);
+	req->err = sock_create_kern(req->net, req->family, SOCK_DGRAM, IPPROTO_UDP,
+				    &req->sock);
 }
 
 /*
@@ -129,18 +129,18 @@ static void sock_create_work(struct work_struct *work)
 static int sock_create_outside(struct net *net, int family,
 			       struct socket **sock)
 {
-	struct sock_order o = { .net = net, .family = family };
+	struct sock_request req = { .net = net, .family = family };
 
 	if (current->flags & PF_KTHREAD) {
-		sock_create_work(&o.work);
+		sock_create_work(&req.work);
 	} else {
-		INIT_WORK_ONSTACK(&o.work, sock_create_work);
-		schedule_work(&o.work);
-		flush_work(&o.work);
-		destroy_work_on_stack(&o.work);
+		INIT_WORK_ONSTACK(&req.work, sock_create_work);
+		schedule_work(&req.work);
+		flush_work(&req.work);
+		destroy_work_on_stack(&req.work);
 	}
-	*sock = o.sock;
-	return o.err;
+	*sock = req.sock;
+	return req.err;
 }
 
 static int sock_open(struct raft_endpoint *ep, enum raft_family family)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * admin.c - orders: changes of members, transfers of the leadership, settings, requests to
+ * admin.c - admin requests: changes of members, transfers of the leadership, settings, requests to
  * join, and the steps of taking a snapshot.
  *
- * The caller posts the order and sleeps, killably.  The owner hands it to the core, and answers
+ * The caller posts the request and sleeps, killably.  The owner hands it to the core, and answers
  * when the core has decided.  The answer comes after the publication, so that the caller then
- * sees the new members.  A caller that leaves does not take its order back.
+ * sees the new members.  A caller that leaves does not take its request back.
  *
  * The outcome tells what an error means.  Only a decision of the core sets it.  It stays
  * RAFT_OUTCOME_UNKNOWN if the caller leaves earlier, if the group ends, if the core loses track of
@@ -22,45 +22,45 @@
 #include "lib/settings.h"
 #include "net/raft_net.h"
 
-/* The order that @w is a part of. */
-struct raft_order *raft_order_of(struct raft_waiter *w)
+/* The request that @w is a part of. */
+struct raft_admin *raft_admin_of(struct raft_waiter *w)
 {
-	return container_of(w, struct raft_order, w);
+	return container_of(w, struct raft_admin, w);
 }
 
-static void order_free(struct raft_waiter *w)
+static void admin_free(struct raft_waiter *w)
 {
-	struct raft_order *o = raft_order_of(w);
+	struct raft_admin *req = raft_admin_of(w);
 
-	raft_keys_free(o->keys);
-	kvfree(o->meta);
-	kfree(o);
+	raft_keys_free(req->keys);
+	kvfree(req->meta);
+	kfree(req);
 }
 
 /**
- * raft_order_new - make an order
- * @what: its kind; the caller fills in the fields for it
+ * raft_admin_new - make an admin request
+ * @op: its kind; the caller fills in the fields for it
  *
  * Context: process, may sleep.
- * Return: the order, to be given back with raft_waiter_put(); NULL without
+ * Return: the request, to be given back with raft_waiter_put(); NULL without
  *	memory.
  */
-struct raft_order *raft_order_new(enum raft_order_what what)
+struct raft_admin *raft_admin_new(enum raft_admin_op op)
 {
-	struct raft_order *o = kzalloc(sizeof(*o), GFP_KERNEL_ACCOUNT);
+	struct raft_admin *req = kzalloc(sizeof(*req), GFP_KERNEL_ACCOUNT);
 
-	if (!o)
+	if (!req)
 		return NULL;
-	raft_waiter_init(&o->w, RAFT_WAITER_ORDER, order_free);
-	o->what = what;
-	o->w.locked = what >= RAFT_ORDER_ENCODE;
-	return o;
+	raft_waiter_init(&req->w, RAFT_WAITER_ADMIN, admin_free);
+	req->op = op;
+	req->w.locked = op >= RAFT_ADMIN_ENCODE;
+	return req;
 }
 
 /**
- * raft_order_give - post an order and wait until it is decided
+ * raft_admin_wait - post an admin request and wait until it is decided
  * @rq: the group
- * @o: the order; its results are valid unless the outcome is unknown
+ * @req: the request; its results are valid unless the outcome is unknown
  * @timeout_ms: how long to wait, see raft_waiter_time()
  * @outcome: set to RAFT_OUTCOME_*
  *
@@ -68,33 +68,33 @@ struct raft_order *raft_order_new(enum raft_order_what what)
  * Return: 0: done.  With -ETIMEDOUT, -EINTR (killed) and -ECANCELED (the group stopped or
  *	failed) the outcome is unknown.  For others see struct raft_update in core/raft_core.h.
  */
-int raft_order_give(struct raft_requests *rq, struct raft_order *o,
+int raft_admin_wait(struct raft_requests *rq, struct raft_admin *req,
 		    u32 timeout_ms, u32 *outcome)
 {
 	long left = raft_waiter_time(rq, timeout_ms);
 	int err;
 
 	*outcome = RAFT_OUTCOME_NONE;
-	o->outcome = RAFT_OUTCOME_UNKNOWN;
-	err = raft_waiter_post(rq, &o->w);
+	req->outcome = RAFT_OUTCOME_UNKNOWN;
+	err = raft_waiter_post(rq, &req->w);
 	if (err)
 		return err;
 	*outcome = RAFT_OUTCOME_UNKNOWN;
-	err = raft_waiter_wait(&o->w, &left);
+	err = raft_waiter_wait(&req->w, &left);
 	if (err)
 		return err;
-	*outcome = o->outcome;
-	return o->w.result;
+	*outcome = req->outcome;
+	return req->w.result;
 }
 
 /**
- * raft_order_outcome - the outcome that belongs to a decision
+ * raft_admin_outcome - the outcome that belongs to a decision
  * @result: 0, or a negative errno
  *
  * Context: any.
  * Return: RAFT_OUTCOME_*.
  */
-u32 raft_order_outcome(int result)
+u32 raft_admin_outcome(int result)
 {
 	switch (result) {
 	case 0:
@@ -113,220 +113,220 @@ u32 raft_order_outcome(int result)
  * that would tell it.  And a node that was told to campaign may still do so after the leader has
  * given up the transfer.
  */
-static bool is_open(enum raft_order_what what, int result)
+static bool is_open(enum raft_admin_op op, int result)
 {
 	return result == -ESTALE ||
-	       (what == RAFT_ORDER_TRANSFER && result == -ETIMEDOUT);
+	       (op == RAFT_ADMIN_TRANSFER && result == -ETIMEDOUT);
 }
 
-/* Decide all orders of one kind: the core has one of each kind at a time. */
-static void decide_orders(struct raft_requests *rq, enum raft_order_what what,
-			  int result)
+/* Decide all admin requests of one kind: the core has one of each kind at a time. */
+static void decide_admin(struct raft_requests *rq, enum raft_admin_op op,
+			 int result)
 {
-	u32 outcome = raft_order_outcome(result);
+	u32 outcome = raft_admin_outcome(result);
 	struct raft_waiter *w, *next;
 
-	if (is_open(what, result)) {
+	if (is_open(op, result)) {
 		outcome = RAFT_OUTCOME_UNKNOWN;
 		result = -ETIMEDOUT;
 	}
-	list_for_each_entry_safe(w, next, &rq->orders, node) {
-		struct raft_order *o = raft_order_of(w);
+	list_for_each_entry_safe(w, next, &rq->admin_pending, node) {
+		struct raft_admin *req = raft_admin_of(w);
 
-		if (o->what != what)
+		if (req->op != op)
 			continue;
-		o->outcome = outcome;
-		o->index = raft_membership(rq->core)->index;
+		req->outcome = outcome;
+		req->index = raft_membership(rq->core)->index;
 		raft_waiter_decide(rq, w, result);
 	}
 }
 
 /**
- * raft_order_decided - after each step: answer the orders that the core has decided
+ * raft_admin_decided - after each step: answer the admin requests that the core has decided
  * @rq: the group
  * @up: its update
  */
-void raft_order_decided(struct raft_requests *rq, const struct raft_update *up)
+void raft_admin_decided(struct raft_requests *rq, const struct raft_update *up)
 {
 	if (up->flags & RAFT_UP_CHANGE) {
-		decide_orders(rq, RAFT_ORDER_CHANGE, up->change_result);
+		decide_admin(rq, RAFT_ADMIN_CHANGE, up->change_result);
 		raft_join_decided(rq, up->change_result);
 	}
 	if (up->flags & RAFT_UP_ABORT)
-		decide_orders(rq, RAFT_ORDER_ABORT, up->abort_result);
+		decide_admin(rq, RAFT_ADMIN_ABORT, up->abort_result);
 	if (up->flags & RAFT_UP_TRANSFER)
-		decide_orders(rq, RAFT_ORDER_TRANSFER, up->transfer_result);
+		decide_admin(rq, RAFT_ADMIN_TRANSFER, up->transfer_result);
 }
 
-/* Is an order of this kind undecided? */
-bool raft_order_under_way(const struct raft_requests *rq,
-			  enum raft_order_what what)
+/* Is an admin request of this kind undecided? */
+bool raft_admin_is_pending(const struct raft_requests *rq,
+			   enum raft_admin_op op)
 {
 	struct raft_waiter *w;
 
-	list_for_each_entry(w, &rq->orders, node)
-		if (raft_order_of(w)->what == what)
+	list_for_each_entry(w, &rq->admin_pending, node)
+		if (raft_admin_of(w)->op == op)
 			return true;
 	return false;
 }
 
-/* The core has refused the order at once, so nothing can come of it. */
-static void refuse_order(struct raft_order *o, int error)
+/* The core has refused the request at once, so nothing can come of it. */
+static void refuse_admin(struct raft_admin *req, int error)
 {
-	o->outcome = RAFT_OUTCOME_NONE;
-	list_del_init(&o->w.node);
-	raft_waiter_answer(&o->w, error);
+	req->outcome = RAFT_OUTCOME_NONE;
+	list_del_init(&req->w.node);
+	raft_waiter_answer(&req->w, error);
 }
 
-/* The order goes into the list before the step, because the step may decide it. */
-static bool ask_core(struct raft_requests *rq, struct raft_order *o,
+/* The request goes into the list before the step, because the step may decide it. */
+static bool ask_core(struct raft_requests *rq, struct raft_admin *req,
 		     struct raft_event *ev)
 {
-	if (raft_order_under_way(rq, o->what) ||
-	    (o->what == RAFT_ORDER_CHANGE && rq->guest.id)) {
-		refuse_order(o, -EBUSY);
+	if (raft_admin_is_pending(rq, req->op) ||
+	    (req->op == RAFT_ADMIN_CHANGE && rq->joiner.id)) {
+		refuse_admin(req, -EBUSY);
 		return false;
 	}
-	if (o->what == RAFT_ORDER_TRANSFER) {
+	if (req->op == RAFT_ADMIN_TRANSFER) {
 		ev->type = RAFT_EV_TRANSFER;
-		ev->target = o->target;
+		ev->target = req->target;
 	} else {
 		ev->type = RAFT_EV_CHANGE;
-		ev->change = &o->change;
+		ev->change = &req->change;
 	}
-	list_add_tail(&o->w.node, &rq->orders);
+	list_add_tail(&req->w.node, &rq->admin_pending);
 	return true;
 }
 
-static void answer_order(struct raft_requests *rq, struct raft_order *o, int err)
+static void answer_admin(struct raft_requests *rq, struct raft_admin *req, int err)
 {
-	o->outcome = err ? RAFT_OUTCOME_REFUSED : RAFT_OUTCOME_DONE;
-	raft_waiter_decide(rq, &o->w, err);
+	req->outcome = err ? RAFT_OUTCOME_REFUSED : RAFT_OUTCOME_DONE;
+	raft_waiter_decide(rq, &req->w, err);
 }
 
 /* Change all settings, or none. */
-static void change_settings(struct raft_requests *rq, struct raft_order *o)
+static void change_settings(struct raft_requests *rq, struct raft_admin *req)
 {
 	struct raft_ioc_start now = *rq->settings;
 	struct raft_config cfg = {};
 	int err = 0;
 
-	o->why = raft_params_set(&now, &o->set);
+	req->why = raft_params_set(&now, &req->set);
 	raft_settings_core(&cfg, &now);
-	if (o->why || raft_reconfigure(rq->core, &cfg))
+	if (req->why || raft_reconfigure(rq->core, &cfg))
 		err = -EINVAL;
 	if (!err) {
 		spin_lock(rq->lock);
 		*rq->settings = now;
 		spin_unlock(rq->lock);
-		if (o->set.mask & RAFT_SET_KEYS)
-			raft_link_rekey(rq->link, &o->keys);
+		if (req->set.mask & RAFT_SET_KEYS)
+			raft_link_rekey(rq->link, &req->keys);
 		/* The core sets its deadlines again, and tells the others its priority. */
 		rq->tick = true;
 	}
-	answer_order(rq, o, err);
+	answer_admin(rq, req, err);
 }
 
-/* An older order to join ends: its caller has left, or tries again. */
-static void join_group(struct raft_requests *rq, struct raft_order *o)
+/* An older request to join ends: its caller has left, or tries again. */
+static void join_group(struct raft_requests *rq, struct raft_admin *req)
 {
-	int family = raft_family(o->join.to.ss_family);
+	int family = raft_family(req->join.to.ss_family);
 
 	if (!raft_endpoint_has(rq->link->ep, BIT(family))) {
-		raft_waiter_decide(rq, &o->w, -EAFNOSUPPORT);
+		raft_waiter_decide(rq, &req->w, -EAFNOSUPPORT);
 		return;
 	}
-	decide_orders(rq, RAFT_ORDER_JOIN, -EAGAIN);
-	list_add_tail(&o->w.node, &rq->orders);
-	raft_join_ask(rq, &o->join);
+	decide_admin(rq, RAFT_ADMIN_JOIN, -EAGAIN);
+	list_add_tail(&req->w.node, &rq->admin_pending);
+	raft_join_ask(rq, &req->join);
 }
 
 /* A witness has no state machine, so its snapshot has all that is applied. */
-static int encode_bare(struct raft *core, struct raft_order *o)
+static int encode_bare(struct raft *core, struct raft_admin *req)
 {
-	int err = raft_snapshot_encode_bare(core, o->meta, &o->snapshot);
+	int err = raft_snapshot_encode_bare(core, req->meta, &req->snapshot);
 
-	o->meta_len = err ? 0 : o->snapshot.total;
+	req->meta_len = err ? 0 : req->snapshot.total;
 	if (err)
-		o->snapshot.index = 0;
+		req->snapshot.index = 0;
 	return err;
 }
 
-static int encode_image(struct raft *core, struct raft_order *o)
+static int encode_image(struct raft *core, struct raft_admin *req)
 {
-	if (!o->snapshot.index)
-		return encode_bare(core, o);
-	if (o->meta_len)
-		return raft_snapshot_replayed(core, o->snapshot.index,
-					      o->snapshot.term, o->meta_len);
-	return raft_snapshot_encode(core, o->snapshot.index, o->meta,
-				    &o->meta_len, &o->snapshot.term);
+	if (!req->snapshot.index)
+		return encode_bare(core, req);
+	if (req->meta_len)
+		return raft_snapshot_replayed(core, req->snapshot.index,
+					      req->snapshot.term, req->meta_len);
+	return raft_snapshot_encode(core, req->snapshot.index, req->meta,
+				    &req->meta_len, &req->snapshot.term);
 }
 
-/* Returns true if the core is to be stepped.  Else the order is answered, or waits. */
-static bool begin_order(struct raft_requests *rq, struct raft_order *o,
+/* Returns true if the core is to be stepped.  Else the request is answered, or waits. */
+static bool begin_admin(struct raft_requests *rq, struct raft_admin *req,
 			struct raft_event *ev)
 {
-	switch (o->what) {
-	case RAFT_ORDER_SET:
-		change_settings(rq, o);
+	switch (req->op) {
+	case RAFT_ADMIN_SET:
+		change_settings(rq, req);
 		return false;
-	case RAFT_ORDER_JOIN:
-		join_group(rq, o);
+	case RAFT_ADMIN_JOIN:
+		join_group(rq, req);
 		return false;
-	case RAFT_ORDER_ENCODE:
-		answer_order(rq, o, encode_image(rq->core, o));
+	case RAFT_ADMIN_ENCODE:
+		answer_admin(rq, req, encode_image(rq->core, req));
 		return false;
-	case RAFT_ORDER_TAKEN:
+	case RAFT_ADMIN_TAKEN:
 		ev->type = RAFT_EV_SNAPSHOT;
-		ev->snapshot = o->snapshot;
-		list_add(&o->w.node, &rq->asked);
+		ev->snapshot = req->snapshot;
+		list_add(&req->w.node, &rq->asked);
 		return true;
-	case RAFT_ORDER_COMPACT:
+	case RAFT_ADMIN_COMPACT:
 		ev->type = RAFT_EV_COMPACT;
-		ev->index = o->snapshot.index;
-		list_add(&o->w.node, &rq->asked);
+		ev->index = req->snapshot.index;
+		list_add(&req->w.node, &rq->asked);
 		return true;
 	default:
-		return ask_core(rq, o, ev);
+		return ask_core(rq, req, ev);
 	}
 }
 
 /**
- * raft_order_next - after raft_requests_take(): the next step for orders
+ * raft_admin_next - after raft_requests_take(): the next step for admin requests
  * @rq: the group
  * @ev: filled in
  *
  * Return: false if there is none.
  */
-bool raft_order_next(struct raft_requests *rq, struct raft_event *ev)
+bool raft_admin_next(struct raft_requests *rq, struct raft_event *ev)
 {
 	struct raft_waiter *w, *next;
 
-	list_for_each_entry_safe(w, next, &rq->ordered, node) {
+	list_for_each_entry_safe(w, next, &rq->admin_queued, node) {
 		list_del_init(&w->node);
 		memset(ev, 0, sizeof(*ev));
-		rq->order = raft_order_of(w);
-		if (begin_order(rq, rq->order, ev))
+		rq->admin_current = raft_admin_of(w);
+		if (begin_admin(rq, rq->admin_current, ev))
 			return true;
 	}
 	return false;
 }
 
 /**
- * raft_order_taken - after the step for raft_order_next(): answer the order, or refuse it
+ * raft_admin_taken - after the step for raft_admin_next(): answer the request, or refuse it
  * @rq: the group
  * @up: the update
  */
-void raft_order_taken(struct raft_requests *rq, const struct raft_update *up)
+void raft_admin_taken(struct raft_requests *rq, const struct raft_update *up)
 {
 	struct raft_waiter *w = list_first_entry_or_null(&rq->asked,
 							 struct raft_waiter, node);
 	bool failed = up->flags & RAFT_UP_FAILED;
 
 	if (w)
-		answer_order(rq, raft_order_of(w), failed ? -EIO : up->refused);
-	/* If the core failed in this step, the order is answered and may be freed. */
+		answer_admin(rq, raft_admin_of(w), failed ? -EIO : up->refused);
+	/* If the core failed in this step, the request is answered and may be freed. */
 	else if (!failed && up->refused)
-		refuse_order(rq->order, up->refused);
+		refuse_admin(rq->admin_current, up->refused);
 }

@@ -8,8 +8,8 @@
 #include "raft_request.h"
 
 #define RAFT_INBOX_MAX		4096	/* requests that the owner has not taken */
-#define RAFT_GATHER_NS		(4000 * 1000)	/* longest time that a proposal is held */
-#define RAFT_GATHER_MAX		RAFT_PROPOSE_BATCH	/* a full batch waits for no more */
+#define RAFT_BATCH_HOLD_NS	(4000 * 1000)	/* longest time that a proposal is held */
+#define RAFT_BATCH_FULL		RAFT_PROPOSE_BATCH	/* a full batch waits for no more */
 #define RAFT_RESULTS_MAX	1024	/* one for each client session */
 #define RAFT_RESULTS_BYTES	(1024 * 1024)
 
@@ -57,17 +57,17 @@ void raft_waiter_decide(struct raft_requests *rq, struct raft_waiter *w,
 void raft_waiter_cancel(struct raft_requests *rq);
 
 /* batch.c */
-void raft_gather_init(struct raft_gather *g);
-bool raft_gather_needs_wake(const struct raft_gather *g,
-			    const struct raft_waiter *w, int waiting);
-void raft_gather_begin(struct raft_gather *g);
-void raft_gather_add(struct raft_gather *g, struct raft_waiter *w);
-bool raft_gather_end(struct raft_gather *g, bool in_flight, u64 now);
+void raft_batch_init(struct raft_batch *batch);
+bool raft_batch_needs_wake(const struct raft_batch *batch,
+			   const struct raft_waiter *w, int waiting);
+void raft_batch_begin(struct raft_batch *batch);
+void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w);
+bool raft_batch_end(struct raft_batch *batch, bool in_flight, u64 now);
 
 /* admin.c, join.c */
-struct raft_order *raft_order_of(struct raft_waiter *w);
-bool raft_order_under_way(const struct raft_requests *rq,
-			  enum raft_order_what what);
+struct raft_admin *raft_admin_of(struct raft_waiter *w);
+bool raft_admin_is_pending(const struct raft_requests *rq,
+			   enum raft_admin_op op);
 void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a);
 void raft_join_decided(struct raft_requests *rq, int result);
 

@@ -31,7 +31,7 @@
 
 #define JOIN_TICKET_NS	(10 * NSEC_PER_SEC)
 
-/* Send JOIN to a member.  @a is part of an undecided order. */
+/* Send JOIN to a member.  @a is part of an undecided request. */
 void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 {
 	u32 id = rq->link->node_id;
@@ -73,39 +73,39 @@ void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
 
 	if (m->to_inc != rq->link->incarnation || m->index > MAX_ERRNO)
 		return;
-	list_for_each_entry_safe(w, next, &rq->orders, node) {
-		struct raft_order *o = raft_order_of(w);
+	list_for_each_entry_safe(w, next, &rq->admin_pending, node) {
+		struct raft_admin *req = raft_admin_of(w);
 
-		if (o->what != RAFT_ORDER_JOIN || o->join.seq != m->ack_seq)
+		if (req->op != RAFT_ADMIN_JOIN || req->join.seq != m->ack_seq)
 			continue;
-		if (!o->join.ticket && m->serial) {
-			o->join.ticket = m->serial;
-			o->join.to_inc = m->from_inc;
-			raft_join_ask(rq, &o->join);
+		if (!req->join.ticket && m->serial) {
+			req->join.ticket = m->serial;
+			req->join.to_inc = m->from_inc;
+			raft_join_ask(rq, &req->join);
 			continue;
 		}
-		/* The caller reads it while the order is under way. */
-		WRITE_ONCE(o->join.by, m->from);
+		/* The caller reads it while the request is under way. */
+		WRITE_ONCE(req->join.by, m->from);
 		if (result)
 			raft_waiter_decide(rq, w, result);
 	}
 }
 
-static void answer_guest(struct raft_requests *rq, struct raft_join_guest *guest,
-			 int error)
+static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner,
+			  int error)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_JOIN_RESP,
 		.flags = error ? RAFT_MSG_REJECT : 0,
-		.to = guest->id,
-		.to_inc = guest->incarnation,
+		.to = joiner->id,
+		.to_inc = joiner->incarnation,
 		.seq = ++rq->join_seq,
-		.ack_seq = guest->seq,
+		.ack_seq = joiner->seq,
 		.index = (u64)-error,
 		.serial = ktime_get_ns(),
 	};
 
-	raft_net_send_to(rq->link, &m, NULL, NULL, &guest->from, guest->from_len);
+	raft_net_send_to(rq->link, &m, NULL, NULL, &joiner->from, joiner->from_len);
 }
 
 /*
@@ -115,17 +115,17 @@ static void answer_guest(struct raft_requests *rq, struct raft_join_guest *guest
  * nodes have one id, or the node has moved (trap 27).  As with changes of an operator, only one is
  * under way at a time.
  */
-static int consider_guest(struct raft_requests *rq, const struct raft_change *c,
-			  const struct raft_join_guest *guest)
+static int consider_joiner(struct raft_requests *rq, const struct raft_change *c,
+			   const struct raft_joiner *joiner)
 {
 	const struct raft_membership *conf = raft_membership(rq->core);
-	const struct raft_member *m = raft_member_of(conf, guest->id);
-	struct raft_ioc_member where = { .id = guest->id };
+	const struct raft_member *m = raft_member_of(conf, joiner->id);
+	struct raft_ioc_member where = { .id = joiner->id };
 	u32 self = rq->link->node_id;
 
 	if (rq->failed)
 		return -EIO;
-	if (guest->id == self)
+	if (joiner->id == self)
 		return -EEXIST;
 	if (!raft_member_of(conf, self))
 		return -ENOTCONN;
@@ -136,12 +136,12 @@ static int consider_guest(struct raft_requests *rq, const struct raft_change *c,
 		return -EACCES;
 	if (raft_addr_decode(&where, c->item[0].m.addr))
 		return -EINVAL;
-	if (rq->guest.id == guest->id &&
-	    rq->guest.incarnation == guest->incarnation) {
-		rq->guest = *guest;
+	if (rq->joiner.id == joiner->id &&
+	    rq->joiner.incarnation == joiner->incarnation) {
+		rq->joiner = *joiner;
 		return 0;
 	}
-	return rq->guest.id || raft_order_under_way(rq, RAFT_ORDER_CHANGE) ?
+	return rq->joiner.id || raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE) ?
 	       -EBUSY : 1;
 }
 
@@ -157,7 +157,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		     struct raft_event *ev)
 {
 	const struct raft_msg *m = in->msg;
-	struct raft_join_guest guest = {
+	struct raft_joiner joiner = {
 		.id = m->from,
 		.incarnation = m->from_inc,
 		.seq = m->seq,
@@ -169,17 +169,17 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 	/* A node without a valid ticket only gets one. */
 	if (m->to_inc == rq->link->incarnation &&
 	    ktime_get_ns() - m->ack_seq < JOIN_TICKET_NS)
-		result = consider_guest(rq, in->change, &guest);
+		result = consider_joiner(rq, in->change, &joiner);
 	if (result <= 0) {
-		answer_guest(rq, &guest, result);
+		answer_joiner(rq, &joiner, result);
 		return false;
 	}
 	/* Log it once for each boot of the node, however often it asks. */
-	if (rq->guest.incarnation != guest.incarnation)
+	if (rq->joiner.incarnation != joiner.incarnation)
 		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
 				"%s: node %u at %pISpc asks to be let in\n",
-				rq->link->name, guest.id, &guest.from);
-	rq->guest = guest;
+				rq->link->name, joiner.id, &joiner.from);
+	rq->joiner = joiner;
 	*ev = (struct raft_event) { .type = RAFT_EV_CHANGE, .change = in->change };
 	return true;
 }
@@ -192,17 +192,17 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 void raft_join_taken(struct raft_requests *rq, const struct raft_update *up)
 {
 	/* If this step has decided the change, the node is answered already. */
-	if (!rq->guest.id)
+	if (!rq->joiner.id)
 		return;
-	answer_guest(rq, &rq->guest, up->refused);
+	answer_joiner(rq, &rq->joiner, up->refused);
 	if (up->refused)
-		rq->guest.id = 0;
+		rq->joiner.id = 0;
 }
 
 /* A change is decided.  If a node asked for it, answer that node. */
 void raft_join_decided(struct raft_requests *rq, int result)
 {
-	if (!rq->guest.id)
+	if (!rq->joiner.id)
 		return;
 	/* A snapshot has the outcome.  When the node asks again, this member knows it. */
 	if (result == -ESTALE)
@@ -210,10 +210,10 @@ void raft_join_decided(struct raft_requests *rq, int result)
 	if (result && result != -EBUSY && result != -EAGAIN)
 		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
 				"%s: node %u was not let in (error %d)\n",
-				rq->link->name, rq->guest.id, result);
+				rq->link->name, rq->joiner.id, result);
 	/* The leader knows the node as a member.  When the node asks again, so does this one. */
 	if (result == -EEXIST)
 		result = -EAGAIN;
-	answer_guest(rq, &rq->guest, result);
-	rq->guest.id = 0;
+	answer_joiner(rq, &rq->joiner, result);
+	rq->joiner.id = 0;
 }

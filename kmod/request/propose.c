@@ -91,7 +91,7 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 	 * Only a single command is held.  Several are a batch already, and a caller that does not
 	 * wait for its own commit must not wait for others.
 	 */
-	pr->w.patient = n == 1 && !(in->flags & RAFT_PROPOSE_NOWAIT);
+	pr->w.batchable = n == 1 && !(in->flags & RAFT_PROPOSE_NOWAIT);
 	pr->flags = in->flags;
 	pr->n = n;
 	memcpy(pr->commands, &in->commands[first], n * sizeof(*pr->commands));

@@ -2,8 +2,8 @@
 /*
  * raft_request.h - requests to a group, whose callers wait for the answer.
  *
- * A caller posts a proposal, a read barrier or an order, and sleeps.  The owner thread takes
- * the posts, and asks each kind for its next event:
+ * A caller posts a proposal, a read barrier or an admin request, and sleeps.  The owner thread
+ * takes the posts, and asks each kind for its next event:
  *
  *	while (raft_propose_next(rq, entries, &ev))
  *		raft_propose_taken(rq, step(&ev));
@@ -37,9 +37,9 @@ struct raft_payload;
 #define RAFT_PROPOSE_BATCH	64	/* commands in one step */
 
 enum raft_waiter_kind {
-	RAFT_WAITER_READER,
+	RAFT_WAITER_READ,
 	RAFT_WAITER_PROPOSAL,
-	RAFT_WAITER_ORDER,
+	RAFT_WAITER_ADMIN,
 };
 
 /**
@@ -48,7 +48,7 @@ enum raft_waiter_kind {
  * @node: in a list of the owner
  * @ref: the caller's reference and, once posted, the owner's
  * @kind: the kind of request that this is a part of
- * @patient: a request that may be held, to go with others: batch.c
+ * @batchable: a request that may be held, to go with others: batch.c
  * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
  *	that the owner answers at once
  * @free: frees the request, after the last reference
@@ -60,7 +60,7 @@ struct raft_waiter {
 	struct list_head node;
 	refcount_t ref;
 	enum raft_waiter_kind kind;
-	bool patient;
+	bool batchable;
 	bool locked;
 	void (*free)(struct raft_waiter *w);
 	struct completion done;
@@ -84,22 +84,22 @@ struct raft_inbox {
 } ____cacheline_aligned_in_smp;
 
 /**
- * struct raft_gather - requests that were taken from the inbox and are held: batch.c
+ * struct raft_batch - requests that were taken from the inbox and are held: batch.c
  * @held: struct raft_waiter, in order
  * @n: number of requests in @held
- * @hurry: one of them must not be held
- * @last: size of the last batch, whose callers may ask again; 0 if one was in a hurry
+ * @urgent: one of them must not be held
+ * @last: size of the last batch, whose callers may ask again; 0 if one was urgent
  * @since: when the last batch was handed over, ns; 0 once it is decided
  * @took: how long the last batch took, ns
  * @until: when the held requests are handed over in any case, ns; U64_MAX if there are none
- * @on: the owner comes back by @until, so a patient request need not wake it.  The owner
+ * @on: the owner comes back by @until, so a batchable request need not wake it.  The owner
  *	writes, anyone reads
  * @need: with @on, this many posts in the inbox wake the owner.  The owner writes, anyone reads
  */
-struct raft_gather {
+struct raft_batch {
 	struct list_head held;
 	u32 n;
-	bool hurry;
+	bool urgent;
 	u32 last;
 	u64 since;
 	u64 took;
@@ -112,7 +112,7 @@ struct raft_gather {
  * struct raft_results - results of commands, from the state machine: result.c
  * @lock: protects all below.  A leaf, which the owner thread takes, too
  * @kept: struct kept (result.c), by client
- * @order: the same, oldest result first
+ * @by_age: the same, oldest result first
  * @n: number of kept results
  * @bytes: their bytes
  * @wanted: struct raft_wanted without an answer, by index
@@ -122,7 +122,7 @@ struct raft_gather {
 struct raft_results {
 	spinlock_t lock;	/* see above */
 	struct rb_root kept;
-	struct list_head order;
+	struct list_head by_age;
 	u32 n;
 	u32 bytes;
 	struct rb_root_cached wanted;
@@ -131,14 +131,14 @@ struct raft_results {
 };
 
 /**
- * struct raft_join_guest - a node that asked this member to let it join
- * @id: its node id, 0 if there is no guest
- * @incarnation: its boot.  Without a guest, the boot of the last one
+ * struct raft_joiner - a node that asked this member to let it join
+ * @id: its node id, 0 if there is no joiner
+ * @incarnation: its boot.  Without a joiner, the boot of the last one
  * @seq: number of its last JOIN
  * @from: source address of that JOIN, where the answer goes
  * @from_len: bytes of @from in use
  */
-struct raft_join_guest {
+struct raft_joiner {
 	u32 id;
 	u64 incarnation;
 	u64 seq;
@@ -151,24 +151,25 @@ struct raft_join_guest {
  * @link: the group's messages, its name and ids
  * @core: its protocol; no file of this folder steps it
  * @listen: address of this node
- * @settings: the settings in force; RAFT_ORDER_SET changes them under @lock
+ * @settings: the settings in force; RAFT_ADMIN_SET changes them under @lock
  * @published: serial of the last proposal whose outcome is published
  * @lock: protects @settings and @published
- * @wait: woken when there is room for proposals again, and when an order is decided
+ * @wait: woken when there is room for proposals again, and when an admin request is decided
  * @inbox: requests that the owner has not taken
- * @gather: proposals that are held
- * @gather_reads: read barriers that are held
+ * @batch: proposals that are held
+ * @read_batch: read barriers that are held
  * @proposals: proposals for the next steps
  * @barriers: read barriers for the next steps
- * @ordered: orders for the next steps
- * @asked: the requests of the present step, except an order that is in @orders already
- * @order: the order of the present step
+ * @admin_queued: admin requests for the next steps
+ * @asked: the requests of the present step, except an admin request that is in @admin_pending
+ *	already
+ * @admin_current: the request of the present step
  * @pending: proposals that @core accepted, by serial
- * @readers: read barriers that @core accepted, by number
- * @n_readers: number of @readers
- * @orders: orders that @core has not decided
+ * @reads: read barriers that @core accepted, by number
+ * @n_reads: number of @reads
+ * @admin_pending: admin requests that @core has not decided
  * @decided: struct raft_waiter to be answered after the publication
- * @guest: a node that wants to join through this member; its change is under way
+ * @joiner: a node that wants to join through this member; its change is under way
  * @join_seq: number of the last JOIN, or answer to one
  * @failed: @core has failed; the owner writes, anyone reads
  * @room: changes when a refused proposal is worth another try; anyone reads
@@ -189,19 +190,19 @@ struct raft_requests {
 	spinlock_t *lock;	/* of @settings, @published */
 	wait_queue_head_t *wait;
 	struct raft_inbox inbox;
-	struct raft_gather gather;
-	struct raft_gather gather_reads;
+	struct raft_batch batch;
+	struct raft_batch read_batch;
 	struct list_head proposals;
 	struct list_head barriers;
-	struct list_head ordered;
+	struct list_head admin_queued;
 	struct list_head asked;
-	struct raft_order *order;
+	struct raft_admin *admin_current;
 	struct list_head pending;
-	struct list_head readers;
-	u32 n_readers;
-	struct list_head orders;
+	struct list_head reads;
+	u32 n_reads;
+	struct list_head admin_pending;
 	struct list_head decided;
-	struct raft_join_guest guest;
+	struct raft_joiner joiner;
 	u64 join_seq;
 	bool failed;
 	u64 room;
@@ -261,7 +262,7 @@ struct raft_proposing {
  * @to_inc: boot of the member that gave @ticket
  * @by: the member that answered, 0 if none has
  *
- * Part of a struct raft_order.
+ * Part of a struct raft_admin.
  */
 struct raft_join_ask {
 	struct sockaddr_storage to;
@@ -273,39 +274,39 @@ struct raft_join_ask {
 	u32 by;
 };
 
-enum raft_order_what {
-	RAFT_ORDER_CHANGE,
-	RAFT_ORDER_ABORT,	/* take a change back */
-	RAFT_ORDER_TRANSFER,
-	RAFT_ORDER_SET,
-	RAFT_ORDER_JOIN,	/* ask a member once to let this node join */
+enum raft_admin_op {
+	RAFT_ADMIN_CHANGE,
+	RAFT_ADMIN_ABORT,	/* take a change back */
+	RAFT_ADMIN_TRANSFER,
+	RAFT_ADMIN_SET,
+	RAFT_ADMIN_JOIN,	/* ask a member once to let this node join */
 	/* Callers of the following hold the locks of snapshots. */
-	RAFT_ORDER_ENCODE,	/* make the image of a snapshot */
-	RAFT_ORDER_TAKEN,	/* a snapshot is durable and current */
-	RAFT_ORDER_COMPACT,	/* drop the log up to an index */
+	RAFT_ADMIN_ENCODE,	/* make the image of a snapshot */
+	RAFT_ADMIN_TAKEN,	/* a snapshot is durable and current */
+	RAFT_ADMIN_COMPACT,	/* drop the log up to an index */
 };
 
 /**
- * struct raft_order - an order of an operator, or of a worker that takes a snapshot
+ * struct raft_admin - an admin request of an operator, or of a worker that takes a snapshot
  * @w: the caller
- * @what: enum raft_order_what
- * @change: RAFT_ORDER_CHANGE, _ABORT: the change, checked
- * @target: RAFT_ORDER_TRANSFER: the next leader, 0 for the best node
- * @set: RAFT_ORDER_SET: the settings
- * @keys: RAFT_ORDER_SET: brings those of the group, and takes the old ones away
- * @join: RAFT_ORDER_JOIN: the member to ask, and its answer
- * @snapshot: RAFT_ORDER_ENCODE: has the index, 0 for a witness's own, and gets the term.
- *	RAFT_ORDER_TAKEN: the snapshot.  RAFT_ORDER_COMPACT: has the index
- * @meta: RAFT_ORDER_ENCODE: RAFT_SNAPSHOT_META bytes from kvmalloc(), for the image
+ * @op: enum raft_admin_op
+ * @change: RAFT_ADMIN_CHANGE, _ABORT: the change, checked
+ * @target: RAFT_ADMIN_TRANSFER: the next leader, 0 for the best node
+ * @set: RAFT_ADMIN_SET: the settings
+ * @keys: RAFT_ADMIN_SET: brings those of the group, and takes the old ones away
+ * @join: RAFT_ADMIN_JOIN: the member to ask, and its answer
+ * @snapshot: RAFT_ADMIN_ENCODE: has the index, 0 for a witness's own, and gets the term.
+ *	RAFT_ADMIN_TAKEN: the snapshot.  RAFT_ADMIN_COMPACT: has the index
+ * @meta: RAFT_ADMIN_ENCODE: RAFT_SNAPSHOT_META bytes from kvmalloc(), for the image
  * @meta_len: bytes of the image.  If not 0 before, the image was replayed and is in @meta
- * @why: RAFT_ORDER_SET: why it was refused, or NULL
+ * @why: RAFT_ADMIN_SET: why it was refused, or NULL
  * @outcome: RAFT_OUTCOME_*
- * @index: RAFT_ORDER_CHANGE, _ABORT: index of the configuration that was in force when the
- *	order was decided
+ * @index: RAFT_ADMIN_CHANGE, _ABORT: index of the configuration that was in force when the
+ *	request was decided
  */
-struct raft_order {
+struct raft_admin {
 	struct raft_waiter w;
-	enum raft_order_what what;
+	enum raft_admin_op op;
 	struct raft_change change;
 	u32 target;
 	struct raft_ioc_set set;
@@ -321,12 +322,12 @@ struct raft_order {
 
 /* For processes: they ask, and wait killably. */
 int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in);
-int raft_reader_wait(struct raft_requests *rq, bool lease, u32 timeout_ms,
-		     u64 *index);
-struct raft_order *raft_order_new(enum raft_order_what what);
-int raft_order_give(struct raft_requests *rq, struct raft_order *o,
+int raft_read_index_wait(struct raft_requests *rq, bool lease, u32 timeout_ms,
+			 u64 *index);
+struct raft_admin *raft_admin_new(enum raft_admin_op op);
+int raft_admin_wait(struct raft_requests *rq, struct raft_admin *req,
 		    u32 timeout_ms, u32 *outcome);
-u32 raft_order_outcome(int result);
+u32 raft_admin_outcome(int result);
 int raft_result_give(struct raft_results *rs, u64 index, u64 client,
 		     struct raft_payload *result);
 int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w);
@@ -341,13 +342,13 @@ void raft_requests_free(struct raft_requests *rq);
 /* For the owner thread: requests, one event after the other. */
 void raft_requests_take(struct raft_requests *rq);
 u64 raft_requests_deadline(const struct raft_requests *rq);
-bool raft_reader_next(struct raft_requests *rq, struct raft_event *ev);
-void raft_reader_taken(struct raft_requests *rq, const struct raft_update *up);
+bool raft_read_index_next(struct raft_requests *rq, struct raft_event *ev);
+void raft_read_index_taken(struct raft_requests *rq, const struct raft_update *up);
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 		       struct raft_event *ev);
 void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up);
-bool raft_order_next(struct raft_requests *rq, struct raft_event *ev);
-void raft_order_taken(struct raft_requests *rq, const struct raft_update *up);
+bool raft_admin_next(struct raft_requests *rq, struct raft_event *ev);
+void raft_admin_taken(struct raft_requests *rq, const struct raft_update *up);
 bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		     struct raft_event *ev);
 void raft_join_taken(struct raft_requests *rq, const struct raft_update *up);
@@ -360,8 +361,8 @@ void raft_propose_applied(struct raft_requests *rq, u64 index,
 void raft_propose_installed(struct raft_requests *rq);
 void raft_propose_forgotten(struct raft_requests *rq);
 void raft_propose_room(struct raft_requests *rq);
-void raft_reader_decided(struct raft_requests *rq, const struct raft_update *up);
-void raft_order_decided(struct raft_requests *rq, const struct raft_update *up);
+void raft_read_index_decided(struct raft_requests *rq, const struct raft_update *up);
+void raft_admin_decided(struct raft_requests *rq, const struct raft_update *up);
 void raft_requests_fail(struct raft_requests *rq);
 void raft_requests_answer(struct raft_requests *rq);
 void raft_requests_end(struct raft_requests *rq);

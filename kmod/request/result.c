@@ -27,14 +27,14 @@ static_assert(RAFT_RESULTS_MAX == RAFT_MAX_CLIENTS);
 /**
  * struct kept - the newest result of a client session
  * @node: in raft_results.kept
- * @order: in raft_results.order
+ * @by_age: in raft_results.by_age
  * @client: the session
  * @index: of the command
  * @result: a reference
  */
 struct kept {
 	struct rb_node node;
-	struct list_head order;
+	struct list_head by_age;
 	u64 client;
 	u64 index;
 	struct raft_payload *result;
@@ -75,7 +75,7 @@ void raft_result_init(struct raft_results *rs)
 {
 	spin_lock_init(&rs->lock);
 	rs->kept = RB_ROOT;
-	INIT_LIST_HEAD(&rs->order);
+	INIT_LIST_HEAD(&rs->by_age);
 	rs->n = 0;
 	rs->bytes = 0;
 	rs->wanted = RB_ROOT_CACHED;
@@ -138,7 +138,7 @@ static void kept_free(struct kept *k)
 static void drop_kept(struct raft_results *rs, struct kept *k)
 {
 	rb_erase(&k->node, &rs->kept);
-	list_del(&k->order);
+	list_del(&k->by_age);
 	rs->n--;
 	rs->bytes -= k->result->len;
 }
@@ -147,14 +147,14 @@ static void free_list(struct list_head *list)
 {
 	struct kept *k, *next;
 
-	list_for_each_entry_safe(k, next, list, order)
+	list_for_each_entry_safe(k, next, list, by_age)
 		kept_free(k);
 }
 
 /* After raft_result_close(), when the results have no users any more.  May sleep. */
 void raft_result_free(struct raft_results *rs)
 {
-	free_list(&rs->order);
+	free_list(&rs->by_age);
 	raft_result_init(rs);
 }
 
@@ -169,20 +169,20 @@ static void keep_result(struct raft_results *rs, struct kept *k, struct list_hea
 		old = kept_of(node);
 		/* A state machine that starts again repeats its results: the newest one stays. */
 		if (old->index >= k->index) {
-			list_add(&k->order, gone);
+			list_add(&k->by_age, gone);
 			return;
 		}
 		drop_kept(rs, old);
-		list_add(&old->order, gone);
+		list_add(&old->by_age, gone);
 		rb_find_add(&k->node, &rs->kept, kept_cmp);
 	}
-	list_add_tail(&k->order, &rs->order);
+	list_add_tail(&k->by_age, &rs->by_age);
 	rs->n++;
 	rs->bytes += k->result->len;
 	while (rs->n > RAFT_RESULTS_MAX || rs->bytes > RAFT_RESULTS_BYTES) {
-		old = list_first_entry(&rs->order, struct kept, order);
+		old = list_first_entry(&rs->by_age, struct kept, by_age);
 		drop_kept(rs, old);
-		list_add(&old->order, gone);
+		list_add(&old->by_age, gone);
 	}
 }
 

@@ -119,9 +119,9 @@ static void drain_inbox(struct raft_requests *rq)
 	}
 }
 
-static struct raft_gather *gather_of(struct raft_requests *rq, const struct raft_waiter *w)
+static struct raft_batch *batch_of(struct raft_requests *rq, const struct raft_waiter *w)
 {
-	return w->kind == RAFT_WAITER_READER ? &rq->gather_reads : &rq->gather;
+	return w->kind == RAFT_WAITER_READ ? &rq->read_batch : &rq->batch;
 }
 
 /**
@@ -149,8 +149,8 @@ int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w)
 	}
 	if (err)
 		drain_inbox(rq);
-	else if (raft_gather_needs_wake(gather_of(rq, w), w,
-					atomic_read(&rq->inbox.n)))
+	else if (raft_batch_needs_wake(batch_of(rq, w), w,
+				       atomic_read(&rq->inbox.n)))
 		raft_served_wake(rq->link->served);
 	return 0;
 }
@@ -227,9 +227,9 @@ void raft_waiter_cancel(struct raft_requests *rq)
 	/* The first commands of a batch may be applied, and not yet published. */
 	list_for_each_entry_safe(w, next, &rq->pending, node)
 		raft_waiter_decide(rq, w, -ECANCELED);
-	cancel_list(&rq->readers);
-	cancel_list(&rq->orders);
-	rq->n_readers = 0;
+	cancel_list(&rq->reads);
+	cancel_list(&rq->admin_pending);
+	rq->n_reads = 0;
 }
 
 /**
@@ -241,15 +241,15 @@ void raft_waiter_cancel(struct raft_requests *rq)
 void raft_requests_init(struct raft_requests *rq)
 {
 	raft_inbox_init(&rq->inbox, RAFT_INBOX_MAX);
-	raft_gather_init(&rq->gather);
-	raft_gather_init(&rq->gather_reads);
+	raft_batch_init(&rq->batch);
+	raft_batch_init(&rq->read_batch);
 	INIT_LIST_HEAD(&rq->proposals);
 	INIT_LIST_HEAD(&rq->barriers);
-	INIT_LIST_HEAD(&rq->ordered);
+	INIT_LIST_HEAD(&rq->admin_queued);
 	INIT_LIST_HEAD(&rq->asked);
 	INIT_LIST_HEAD(&rq->pending);
-	INIT_LIST_HEAD(&rq->readers);
-	INIT_LIST_HEAD(&rq->orders);
+	INIT_LIST_HEAD(&rq->reads);
+	INIT_LIST_HEAD(&rq->admin_pending);
 	INIT_LIST_HEAD(&rq->decided);
 	raft_result_init(&rq->results);
 }
@@ -280,13 +280,13 @@ void raft_requests_free(struct raft_requests *rq)
 }
 
 /* Hand over the held requests if it is time: batch.c. */
-static void take_held(struct raft_gather *g, bool in_flight, struct list_head *to)
+static void take_held(struct raft_batch *batch, bool in_flight, struct list_head *to)
 {
 	/* No request is held, and no batch is in flight whose time is still to be measured. */
-	if (!g->n && !g->since)
+	if (!batch->n && !batch->since)
 		return;
-	if (raft_gather_end(g, in_flight, ktime_get_ns()))
-		list_splice_tail_init(&g->held, to);
+	if (raft_batch_end(batch, in_flight, ktime_get_ns()))
+		list_splice_tail_init(&batch->held, to);
 }
 
 /**
@@ -298,16 +298,16 @@ static void take_held(struct raft_gather *g, bool in_flight, struct list_head *t
  */
 u64 raft_requests_deadline(const struct raft_requests *rq)
 {
-	return min(rq->gather.until, rq->gather_reads.until);
+	return min(rq->batch.until, rq->read_batch.until);
 }
 
 /**
  * raft_requests_take - take the requests since the last pass
  * @rq: the group
  *
- * Afterwards call raft_reader_next(), raft_propose_next() and raft_order_next().  Proposals keep
- * their order, and so do orders.  Other requests need none, because their callers wait at the
- * same time.
+ * Afterwards call raft_read_index_next(), raft_propose_next() and raft_admin_next().  Proposals
+ * keep their order, and so do admin requests.  Other requests need none, because their callers wait
+ * at the same time.
  *
  * Context: the owner thread.
  */
@@ -317,23 +317,23 @@ void raft_requests_take(struct raft_requests *rq)
 	struct raft_waiter *w;
 	bool was_full;
 
-	raft_gather_begin(&rq->gather);
-	raft_gather_begin(&rq->gather_reads);
+	raft_batch_begin(&rq->batch);
+	raft_batch_begin(&rq->read_batch);
 	post = raft_inbox_take(&rq->inbox, &was_full);
 	if (was_full)
 		raft_propose_room(rq);
 	while (post) {
 		w = llist_entry(post, struct raft_waiter, post);
 		post = post->next;
-		if (w->kind == RAFT_WAITER_PROPOSAL || w->patient)
-			raft_gather_add(gather_of(rq, w), w);
-		else if (w->kind == RAFT_WAITER_READER)
+		if (w->kind == RAFT_WAITER_PROPOSAL || w->batchable)
+			raft_batch_add(batch_of(rq, w), w);
+		else if (w->kind == RAFT_WAITER_READ)
 			list_add_tail(&w->node, &rq->barriers);
 		else
-			list_add_tail(&w->node, &rq->ordered);
+			list_add_tail(&w->node, &rq->admin_queued);
 	}
-	take_held(&rq->gather, raft_awaits_commit(rq->core), &rq->proposals);
-	take_held(&rq->gather_reads, rq->n_readers, &rq->barriers);
+	take_held(&rq->batch, raft_awaits_commit(rq->core), &rq->proposals);
+	take_held(&rq->read_batch, rq->n_reads, &rq->barriers);
 }
 
 /**
@@ -345,15 +345,15 @@ void raft_requests_take(struct raft_requests *rq)
 void raft_requests_answer(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *next;
-	bool orders = false;
+	bool admin = false;
 
 	list_for_each_entry_safe(w, next, &rq->decided, node) {
-		orders |= w->kind == RAFT_WAITER_ORDER;
+		admin |= w->kind == RAFT_WAITER_ADMIN;
 		list_del_init(&w->node);
 		raft_waiter_answer(w, w->result);
 	}
-	/* A caller that joins waits for its order, and for being a member. */
-	if (orders)
+	/* A caller that joins waits for its request, and for being a member. */
+	if (admin)
 		wake_up_all(rq->wait);
 }
 
@@ -383,10 +383,10 @@ void raft_requests_end(struct raft_requests *rq)
 {
 	raft_waiter_cancel(rq);
 	raft_requests_answer(rq);
-	cancel_list(&rq->gather.held);
-	cancel_list(&rq->gather_reads.held);
-	raft_gather_init(&rq->gather);
-	raft_gather_init(&rq->gather_reads);
+	cancel_list(&rq->batch.held);
+	cancel_list(&rq->read_batch.held);
+	raft_batch_init(&rq->batch);
+	raft_batch_init(&rq->read_batch);
 	drain_inbox(rq);
 	/* No more commands will be applied. */
 	raft_result_close(&rq->results);

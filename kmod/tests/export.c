@@ -111,15 +111,15 @@ EXPORT_SYMBOL_GPL(raft_reports_init);
 EXPORT_SYMBOL_GPL(raft_reports_put);
 EXPORT_SYMBOL_GPL(raft_reports_take);
 
-EXPORT_SYMBOL_GPL(raft_gather_init);
-EXPORT_SYMBOL_GPL(raft_gather_needs_wake);
-EXPORT_SYMBOL_GPL(raft_gather_begin);
-EXPORT_SYMBOL_GPL(raft_gather_add);
-EXPORT_SYMBOL_GPL(raft_gather_end);
+EXPORT_SYMBOL_GPL(raft_batch_init);
+EXPORT_SYMBOL_GPL(raft_batch_needs_wake);
+EXPORT_SYMBOL_GPL(raft_batch_begin);
+EXPORT_SYMBOL_GPL(raft_batch_add);
+EXPORT_SYMBOL_GPL(raft_batch_end);
 EXPORT_SYMBOL_GPL(raft_requests_init);
 EXPORT_SYMBOL_GPL(raft_requests_answer);
 EXPORT_SYMBOL_GPL(raft_requests_end);
-EXPORT_SYMBOL_GPL(raft_reader_taken);
+EXPORT_SYMBOL_GPL(raft_read_index_taken);
 EXPORT_SYMBOL_GPL(raft_propose_taken);
 
 EXPORT_SYMBOL_GPL(raft_served_init);

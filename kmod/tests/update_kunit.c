@@ -68,7 +68,7 @@ static void raft_update_test_vote(struct kunit *test)
 }
 
 /* A whole joint change fits into one pass.  After it the new voters can elect one of them. */
-static void raft_update_test_company(struct kunit *test)
+static void raft_update_test_second_voter(struct kunit *test)
 {
 	static const struct raft_config cfg = {
 		.id = 1, .n_members = 2, .members = { { .id = 1 }, { .id = 2 } },
@@ -104,7 +104,7 @@ static void raft_update_test_read_lost(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, w);
 	list_add(&w->node, &rq->asked);
 	up->flags = RAFT_UP_READ_LOST;
-	raft_reader_taken(rq, up);
+	raft_read_index_taken(rq, up);
 	KUNIT_EXPECT_EQ(test, w->result, -ENOTCONN);
 }
 
@@ -149,7 +149,7 @@ static void raft_update_test_failed(struct kunit *test)
 static struct kunit_case raft_update_cases[] = {
 	KUNIT_CASE(raft_update_test_hand_over),
 	KUNIT_CASE(raft_update_test_vote),
-	KUNIT_CASE(raft_update_test_company),
+	KUNIT_CASE(raft_update_test_second_voter),
 	KUNIT_CASE(raft_update_test_read_lost),
 	KUNIT_CASE(raft_update_test_room),
 	KUNIT_CASE(raft_update_test_failed),
