@@ -17,26 +17,26 @@
  *
  * Rules of reassembly, so that datagrams may be lost, copied, reordered and
  * forged:
- *   - parts begin at multiples of one size and are full but for the last,
+ *   - fragments begin at multiples of one size and are full but for the last,
  *     so they cannot overlap;
- *   - the first copy of a part is the one that counts;
- *   - a part whose total or size differs from the first one's is refused, the message
+ *   - the first copy of a fragment is the one that counts;
+ *   - a fragment whose total or size differs from the first one's is refused, the message
  *     goes on waiting for the right ones;
  *   - a message that finds no slot or no memory pushes out a complete one, else the
  *     oldest.  Nobody waits for it: the core sends again;
  *   - of a long message there is one for each peer, in memory that the caller
- *     lends when its first part comes.  Who sends has one under way at a time, so
+ *     lends when its first fragment comes.  Who sends has one under way at a time, so
  *     a newer one pushes it out: that one is not sent any more.
  *
  * A message of many datagrams would never arrive whole over a network that loses
- * one in ten, so the receiver asks for the parts that are missing: when the last
+ * one in ten, so the receiver asks for the fragments that are missing: when the last
  * of those that were sent at once has come, or, for a short message, when something
- * else comes a while after the last part that did.  No timer is needed, for
+ * else comes a while after the last fragment that did.  No timer is needed, for
  * heartbeats always come.  frag_sent.c has the other end.
  *
  * What is put together is then checked by raft_wire_decode() as a whole, each byte
- * of it: the sum of a part is only that of its header, so no byte is summed twice.  A
- * part that was damaged in spite of UDP's own sum costs the whole message, which the
+ * of it: the sum of a fragment is only that of its header, so no byte is summed twice.  A
+ * fragment that was damaged in spite of UDP's own sum costs the whole message, which the
  * core sends again.
  *
  * Runs in any thread, unless a function says otherwise.
@@ -61,58 +61,58 @@ u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len)
 	return ~crc32c(crc, data, len);
 }
 
-/* Words of a request for parts of a message. */
-static u32 words_of(u32 total, u32 part)
+/* Words of a request for fragments of a message. */
+static u32 words_of(u32 total, u32 frag_size)
 {
-	return (raft_frag_count(total, part) + 63) / 64;
+	return (raft_frag_count(total, frag_size) + 63) / 64;
 }
 
 /**
  * raft_frag_count - number of datagrams of a message
  * @total: bytes of the message, not 0, at most RAFT_MAX_MSG_BYTES
- * @part: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if they are sealed
+ * @frag_size: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if they are sealed
  *
  * Return: 1 to RAFT_FRAG_MAX.
  */
-u32 raft_frag_count(u32 total, u32 part)
+u32 raft_frag_count(u32 total, u32 frag_size)
 {
-	return (total + part - 1) / part;
+	return (total + frag_size - 1) / frag_size;
 }
 
 /* Where bytes of a message are. */
-static void part_data(struct raft_frag_part *part, const struct raft_frag_msg *m,
+static void frag_data(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 		      u32 offset, u32 len)
 {
 	u32 first = 0;
 
 	if (offset < m->head_len)
 		first = min_t(u32, len, m->head_len - offset);
-	part->data[0] = m->head + (first ? offset : 0);
-	part->len[0] = first;
-	part->data[1] = NULL;
-	part->len[1] = len - first;
-	if (part->len[1])
-		part->data[1] = m->tail + (offset + first - m->head_len);
+	frag->data[0] = m->head + (first ? offset : 0);
+	frag->len[0] = first;
+	frag->data[1] = NULL;
+	frag->len[1] = len - first;
+	if (frag->len[1])
+		frag->data[1] = m->tail + (offset + first - m->head_len);
 }
 
 /**
  * raft_frag_cut - make one datagram of a message
- * @part: filled in
+ * @frag: filled in
  * @m: the message
- * @i: which part, below raft_frag_count()
- * @round: how often parts were sent before
+ * @i: which fragment, below raft_frag_count()
+ * @round: how often fragments were sent before
  * @poll: nothing follows before an answer has come
  *
  * The datagram is plain: raft_seal() makes a sealed one of it.
  */
-void raft_frag_cut(struct raft_frag_part *part, const struct raft_frag_msg *m,
+void raft_frag_cut(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 		   u32 i, u32 round, bool poll)
 {
-	u32 offset = i * m->part;
-	u32 len = min_t(u32, m->total - offset, m->part);
-	struct raft_wire_frag *h = &part->h;
+	u32 offset = i * m->frag_size;
+	u32 len = min_t(u32, m->total - offset, m->frag_size);
+	struct raft_wire_frag *h = &frag->h;
 
-	part_data(part, m, offset, len);
+	frag_data(frag, m, offset, len);
 	memset(h, 0, sizeof(*h));
 	h->magic = cpu_to_le32(RAFT_FRAG_MAGIC);
 	h->version = RAFT_WIRE_VERSION_1;
@@ -132,30 +132,30 @@ void raft_frag_cut(struct raft_frag_part *part, const struct raft_frag_msg *m,
 /**
  * raft_frag_pack - lay a datagram into a packet, behind those that are there
  * @to: the packet
- * @part: the datagram
+ * @frag: the datagram
  *
  * Return: false if it has no room.
  */
 bool raft_frag_pack(struct raft_frag_packet *to,
-		    const struct raft_frag_part *part)
+		    const struct raft_frag_out *frag)
 {
-	u32 size = sizeof(part->h) + part->len[0] + part->len[1];
+	u32 size = sizeof(frag->h) + frag->len[0] + frag->len[1];
 	u8 *at = to->buf + to->len;
 
 	if (size > sizeof(to->buf) - to->len)
 		return false;
-	memcpy(at, &part->h, sizeof(part->h));
-	at += sizeof(part->h);
-	memcpy(at, part->data[0], part->len[0]);
-	if (part->len[1])
-		memcpy(at + part->len[0], part->data[1], part->len[1]);
+	memcpy(at, &frag->h, sizeof(frag->h));
+	at += sizeof(frag->h);
+	memcpy(at, frag->data[0], frag->len[0]);
+	if (frag->len[1])
+		memcpy(at + frag->len[0], frag->data[1], frag->len[1]);
 	to->len += size;
 	to->n++;
 	return true;
 }
 
 /*
- * The data of a request: the parts that have come.  They may have been cut to the other size
+ * The data of a request: the fragments that have come.  They may have been cut to the other size
  * than the request itself: its sender and its receiver need not use the same key.
  */
 static enum raft_wire_error check_ask(const struct raft_frag *f)
@@ -166,10 +166,10 @@ static enum raft_wire_error check_ask(const struct raft_frag *f)
 	       RAFT_WIRE_LENGTH : RAFT_WIRE_OK;
 }
 
-static enum raft_wire_error check_part(const struct raft_frag *f)
+static enum raft_wire_error check_fragment(const struct raft_frag *f)
 {
-	if (f->offset >= f->total || f->offset % f->part ||
-	    f->len != min_t(u32, f->total - f->offset, f->part))
+	if (f->offset >= f->total || f->offset % f->frag_size ||
+	    f->len != min_t(u32, f->total - f->offset, f->frag_size))
 		return RAFT_WIRE_LENGTH;
 	return RAFT_WIRE_OK;
 }
@@ -214,7 +214,7 @@ enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 	if (le32_to_cpu(h.crc) != raft_frag_crc(&h, f->data, summed))
 		return RAFT_WIRE_CRC;
 	f->size = (u32)sizeof(h) + f->len;
-	f->part = sealed ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
+	f->frag_size = sealed ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
 	if (sealed) {
 		f->data += sizeof(struct raft_wire_seal);
 		f->len -= RAFT_SEAL_BYTES;
@@ -234,27 +234,27 @@ enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 	f->round = le32_to_cpu(h.round);
 	if (f->total > RAFT_MAX_MSG_BYTES)
 		return RAFT_WIRE_LIMIT;
-	return f->ask ? check_ask(f) : check_part(f);
+	return f->ask ? check_ask(f) : check_fragment(f);
 }
 
 /**
  * raft_frag_init - prepare the slots of a peer
  * @p: the peer; it has no handle of the caller's
  * @mem: memory that stays while @p is used
- * @part: bytes of a part of messages to the peer: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @frag_size: bytes of a fragment of messages to the peer: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
  */
 void raft_frag_init(struct raft_frag_peer *p, struct raft_frag_mem *mem,
-		    u32 part)
+		    u32 frag_size)
 {
 	memset(p, 0, sizeof(*p));
-	p->part = part;
+	p->frag_size = frag_size;
 	p->in = mem->in;
 	p->queue.ring = mem->queue;
 }
 
 static bool slot_complete(const struct raft_frag_slot *s)
 {
-	return s->age && s->parts == raft_frag_count(s->total, s->part);
+	return s->age && s->n_frags == raft_frag_count(s->total, s->frag_size);
 }
 
 static bool slot_is(const struct raft_frag_slot *s, const struct raft_frag *f)
@@ -329,8 +329,8 @@ static void slot_begin(struct raft_frag_peer *p, struct raft_frag_slot *s,
 	memset(s->got, 0, sizeof(s->got));
 	s->from_inc = f->from_inc;
 	s->id = f->id;
-	s->part = f->part;
-	s->parts = 0;
+	s->frag_size = f->frag_size;
+	s->n_frags = 0;
 	s->age = ++p->clock;
 	s->touched = now;
 	s->total = f->total;
@@ -460,9 +460,9 @@ bool raft_frag_rests(const struct raft_frag_peer *p, u64 now)
 static enum raft_frag_result slot_add(struct raft_frag_slot *s,
 				      const struct raft_frag *f, u64 now)
 {
-	u32 i = f->offset / f->part;
+	u32 i = f->offset / f->frag_size;
 
-	if (s->total != f->total || s->part != f->part)
+	if (s->total != f->total || s->frag_size != f->frag_size)
 		return RAFT_FRAG_FORGED;
 	if ((s32)(f->round - s->round) > 0)
 		s->round = f->round;
@@ -470,7 +470,7 @@ static enum raft_frag_result slot_add(struct raft_frag_slot *s,
 		return RAFT_FRAG_COPY;
 	memcpy(s->buf + f->offset, f->data, f->len);
 	s->got[i / 64] |= 1ULL << i % 64;
-	s->parts++;
+	s->n_frags++;
 	s->touched = now;
 	s->asks = 0;
 	return slot_complete(s) ? RAFT_FRAG_DONE : RAFT_FRAG_MORE;
@@ -560,7 +560,7 @@ static struct raft_frag_slot *slot_to_ask(struct raft_frag_peer *p,
 }
 
 /**
- * raft_frag_ask - ask a peer for parts that did not come
+ * raft_frag_ask - ask a peer for fragments that did not come
  * @p: the peer
  * @f: the datagram that has come from it, after raft_frag_add()
  * @now: ns, never running backwards
@@ -578,7 +578,7 @@ u32 raft_frag_ask(struct raft_frag_peer *p, const struct raft_frag *f, u64 now,
 
 	if (!s)
 		return 0;
-	len = 8 * words_of(s->total, s->part);
+	len = 8 * words_of(s->total, s->frag_size);
 	memset(ask, 0, sizeof(*ask));
 	ask->h.magic = cpu_to_le32(RAFT_FRAG_MAGIC);
 	ask->h.version = RAFT_WIRE_VERSION_1;

@@ -3,14 +3,14 @@
  * frag.h - messages to and from datagrams.
  *
  * Owns the header of a datagram, packets of several datagrams, the bounded store
- * for messages of which only parts have come (frag.c), and what was sent and may
+ * for messages of which only fragments have come (frag.c), and what was sent and may
  * have to be sent again (frag_sent.c).  Never allocates: the caller gives the
  * memory, and an attacker can at most push out what is incomplete.  A message that
  * fits into one datagram needs no slot, so bulk data cannot displace a vote or a
  * heartbeat (trap 52).  IP fragmentation is never used (trap 53).
  *
  * A message of more than RAFT_MSG_SHORT bytes is long: the two ends handle one of
- * a peer at a time, in bursts of parts that are answered.
+ * a peer at a time, in bursts of fragments that are answered.
  *
  * A datagram is plain (version 1) or sealed with a key (version 2, seal.c).  A sealed one
  * has less room for data.  So a sender cuts all its messages to one size, and a receiver
@@ -28,11 +28,11 @@
 #define RAFT_FRAG_UNIT		2048	/* of which each has a multiple of this */
 #define RAFT_FRAG_SENT		128	/* short messages to one peer that are known */
 #define RAFT_FRAG_QUEUE		16	/* long messages that wait for one peer */
-#define RAFT_FRAG_BURST		64	/* parts of a long message sent at once, at most */
+#define RAFT_FRAG_BURST		64	/* fragments of a long message sent at once, at most */
 #define RAFT_FRAG_POLLS		2	/* copies of the last one */
-#define RAFT_FRAG_ASKS		16	/* times that we ask before a part comes */
+#define RAFT_FRAG_ASKS		16	/* times that we ask before a fragment comes */
 #define RAFT_FRAG_RESENDS	4	/* times its size that we send a message */
-#define RAFT_FRAG_PATIENCE	2000000		/* ns that parts may be late */
+#define RAFT_FRAG_PATIENCE	2000000		/* ns that fragments may be late */
 #define RAFT_FRAG_STALL		20000000	/* ns that an answer may be late */
 #define RAFT_FRAG_LIFE		2000000000ULL	/* ns that nobody cares for a message */
 
@@ -54,8 +54,8 @@
  * @total: bytes of the whole message
  * @offset: of the data in the message, a multiple of RAFT_FRAG_DATA, or of
  *	RAFT_FRAG_SEALED if it is sealed
- * @round: how often parts of the message were sent before; with RAFT_FRAG_ASK
- *	that of the parts that are answered
+ * @round: how often fragments of the message were sent before; with RAFT_FRAG_ASK
+ *	that of the fragments that are answered
  * @crc: crc32c of the header up to here and, with RAFT_FRAG_ASK in a plain datagram, of
  *	the data; that of a message has the sums of the message
  */
@@ -112,7 +112,7 @@ static_assert(sizeof(struct raft_wire_seal) == 20);
 /**
  * struct raft_wire_ask - datagram that asks for the rest of a message
  * @h: header with RAFT_FRAG_ASK, @h.offset 0, @h.len 8 for each word of @got
- * @got: bit n, from the lowest of the first word: part n is there, counted in the size
+ * @got: bit n, from the lowest of the first word: fragment n is there, counted in the size
  *	that came; only words with bits of the message
  */
 struct raft_wire_ask {
@@ -131,16 +131,16 @@ static_assert(sizeof(struct raft_wire_ask) <= RAFT_DATAGRAM_MAX);
 
 static_assert(RAFT_FRAG_UNITS % 64 == 0);
 
-/* The parts of a short message are bits of one word. */
+/* The fragments of a short message are bits of one word. */
 static_assert(RAFT_MSG_SHORT <= 64 * RAFT_FRAG_SEALED);
 
 /**
  * struct raft_frag - one datagram, checked
  * @size: bytes of the packet that it takes: the next one begins behind them.  Also
  *	of one that is refused: if its length cannot be trusted, all that are left
- * @ask: asks for parts of one of our messages, see struct raft_wire_ask
+ * @ask: asks for fragments of one of our messages, see struct raft_wire_ask
  * @poll: the sender waits for an answer
- * @part: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if it is sealed: then @data is to be opened
+ * @frag_size: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if it is sealed: then @data is to be opened
  *	with raft_seal_open()
  * @group: group id
  * @from: node id of the sender
@@ -157,7 +157,7 @@ struct raft_frag {
 	u32 size;
 	bool ask;
 	bool poll;
-	u32 part;
+	u32 frag_size;
 	u64 group;
 	u32 from;
 	u32 to;
@@ -177,7 +177,7 @@ struct raft_frag {
  * @to: node id of the receiver
  * @from_inc: boot of the sender
  * @id: its number
- * @part: how many bytes of it a datagram has: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @frag_size: how many bytes of it a datagram has: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
  * @total: bytes of it
  * @head_len: how many of them are at @head
  * @head: its first bytes
@@ -189,7 +189,7 @@ struct raft_frag_msg {
 	u32 to;
 	u64 from_inc;
 	u64 id;
-	u32 part;
+	u32 frag_size;
 	u32 total;
 	u32 head_len;
 	const u8 *head;
@@ -197,12 +197,12 @@ struct raft_frag_msg {
 };
 
 /**
- * struct raft_frag_part - one datagram of a message
+ * struct raft_frag_out - one datagram of a message
  * @h: its header
  * @data: what follows, in two pieces
  * @len: bytes of each, may be 0
  */
-struct raft_frag_part {
+struct raft_frag_out {
 	struct raft_wire_frag h;
 	const u8 *data[2];
 	u32 len[2];
@@ -221,16 +221,16 @@ struct raft_frag_packet {
 };
 
 /**
- * struct raft_frag_burst - parts of a message that are to be sent at once
+ * struct raft_frag_burst - fragments of a message that are to be sent at once
  * @id: number of the message
  * @total: bytes of it
  * @head_len: as in struct raft_frag_msg
  * @head: as in struct raft_frag_msg
  * @tail: as in struct raft_frag_msg
- * @sent: a short message of which parts are sent again, else NULL: the caller must
+ * @sent: a short message of which fragments are sent again, else NULL: the caller must
  *	encode it again, into @head
- * @want: bit n: part n
- * @round: of the parts
+ * @want: bit n: fragment n
+ * @round: of the fragments
  * @polls: how often the last one is sent, with RAFT_FRAG_POLL
  */
 struct raft_frag_burst {
@@ -246,27 +246,27 @@ struct raft_frag_burst {
 };
 
 /**
- * struct raft_frag_slot - a message of which parts have come
+ * struct raft_frag_slot - a message of which fragments have come
  * @from_inc: boot of the sender
  * @id: number of the message
- * @part: bytes of a part, of the size that came first
- * @got: bit n: part n is there
- * @parts: how many that are; when all are there the slot is kept only to know
+ * @frag_size: bytes of a fragment, of the size that came first
+ * @got: bit n: fragment n is there
+ * @n_frags: how many that are; when all are there the slot is kept only to know
  *	late copies
  * @age: when the slot was taken, in messages of this peer; 0: never used
- * @touched: ns when the last part came, or when we asked last
+ * @touched: ns when the last fragment came, or when we asked last
  * @total: bytes of the whole message
- * @round: the latest that parts came with
- * @asks: how often we asked since a part came
+ * @round: the latest that fragments came with
+ * @asks: how often we asked since a fragment came
  * @units: of a short one that is incomplete: how many it has in the memory of the peer
  * @buf: where the message is put together
  */
 struct raft_frag_slot {
 	u64 from_inc;
 	u64 id;
-	u32 part;
+	u32 frag_size;
 	u64 got[RAFT_FRAG_WORDS];
-	u32 parts;
+	u32 n_frags;
 	u64 age;
 	u64 touched;
 	u32 total;
@@ -277,12 +277,12 @@ struct raft_frag_slot {
 };
 
 /**
- * struct raft_frag_sent - a short message of more than one part that was sent
+ * struct raft_frag_sent - a short message of more than one fragment that was sent
  * @m: the message; its entries are where the caller had them
  * @handle: what else the caller needs to encode it again, or NULL
  * @total: bytes of it, 0: no message
- * @left: parts that may be sent again yet
- * @round: how often parts were sent again
+ * @left: fragments that may be sent again yet
+ * @round: how often fragments were sent again
  * @when: ns when they were last
  */
 struct raft_frag_sent {
@@ -329,11 +329,11 @@ struct raft_frag_mem {
  * struct raft_frag_queue - the long messages to a peer, one sent after the other
  * @first: of @ring, the one that is being sent
  * @n: messages in @ring
- * @flying: parts were sent and not answered
+ * @flying: fragments were sent and not answered
  * @round: bursts of the first one that were answered
- * @burst: parts that the next burst may have
- * @left: parts of it that may be sent yet
- * @when: ns when parts of it were sent last
+ * @burst: fragments that the next burst may have
+ * @left: fragments of it that may be sent yet
+ * @when: ns when fragments of it were sent last
  * @heard: ns of the last answer, or when it became the first
  * @got: what of it is there, as the last answer says
  * @ring: the messages
@@ -358,10 +358,10 @@ struct raft_frag_queue {
  * @slots: short messages
  * @in: memory for those that are incomplete
  * @used: bit n: the unit n of @in is taken
- * @look_at: ns before which no part of them is overdue
+ * @look_at: ns before which no fragment of them is overdue
  * @big: a long one, in memory that the caller lends for it
  * @lent: the caller's handle of that memory, NULL if there is none
- * @part: bytes of a part of messages to the peer
+ * @frag_size: bytes of a fragment of messages to the peer
  * @sent_next: which of @sent is the oldest
  * @sent: the last short messages that we sent
  * @queue: long messages that we send
@@ -375,7 +375,7 @@ struct raft_frag_peer {
 	u64 look_at;
 	struct raft_frag_slot big;
 	void *lent;
-	u32 part;
+	u32 frag_size;
 	u32 sent_next;
 	struct raft_frag_sent sent[RAFT_FRAG_SENT];
 	struct raft_frag_queue queue;
@@ -402,15 +402,15 @@ enum raft_frag_next {
 };
 
 u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len);
-u32 raft_frag_count(u32 total, u32 part);
-void raft_frag_cut(struct raft_frag_part *part, const struct raft_frag_msg *m,
+u32 raft_frag_count(u32 total, u32 frag_size);
+void raft_frag_cut(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 		   u32 i, u32 round, bool poll);
 bool raft_frag_pack(struct raft_frag_packet *to,
-		    const struct raft_frag_part *part);
+		    const struct raft_frag_out *frag);
 enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 				     struct raft_frag *f);
 void raft_frag_init(struct raft_frag_peer *p, struct raft_frag_mem *mem,
-		    u32 part);
+		    u32 frag_size);
 enum raft_frag_result raft_frag_add(struct raft_frag_peer *p,
 				    const struct raft_frag *f, u64 now,
 				    const u8 **msg);

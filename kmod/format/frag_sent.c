@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_sent.c - messages of many parts, as they were sent.  Pure.
+ * frag_sent.c - messages of many fragments, as they were sent.  Pure.
  *
  * A short message is sent whole; which ones were last is remembered, and what the peer
  * asks for is sent again.  It is encoded for that once more, for its entries are still
  * where they were: as many copies as there are messages on the way were too much.
  *
  * A long message is kept by reference and waits until those before it are through,
- * for a peer puts together one at a time.  Its parts leave in bursts:
+ * for a peer puts together one at a time.  Its fragments leave in bursts:
  *
- *   sender   RAFT_FRAG_BURST parts that are missing, the last one with POLL, twice
- *   peer     which parts it has; all of them: the next message begins
- *   sender   RAFT_FRAG_BURST parts that are missing, ...
+ *   sender   RAFT_FRAG_BURST fragments that are missing, the last one with POLL, twice
+ *   peer     which fragments it has; all of them: the next message begins
+ *   sender   RAFT_FRAG_BURST fragments that are missing, ...
  *
  * So what is on the way is bounded, whatever the speed of the network, the queues
  * in it and the socket of the peer hold it, and no burst keeps a heartbeat waiting
  * for long.  An answer counts if it has the round of the burst: copies and late
  * ones do nothing.  If no answer comes, the next sign of life of the peer is the
- * time to ask for one with a single part, and when there is none for RAFT_FRAG_LIFE
+ * time to ask for one with a single fragment, and when there is none for RAFT_FRAG_LIFE
  * the message is given up: the core sends its entry again in a new one.  So is what is
  * of an older term than the newest message.
  *
@@ -27,23 +27,23 @@
  */
 #include "frag.h"
 
-static u32 count_missing(const u64 *got, u32 parts)
+static u32 count_missing(const u64 *got, u32 n_frags)
 {
 	u32 i, n = 0;
 
-	for (i = 0; i < parts; i++)
+	for (i = 0; i < n_frags; i++)
 		n += !(got[i / 64] >> i % 64 & 1);
 	return n;
 }
 
-/* The first parts that are missing, at most @max; returns how many. */
-static u32 choose_missing(struct raft_frag_burst *b, const u64 *got, u32 parts,
+/* The first fragments that are missing, at most @max; returns how many. */
+static u32 choose_missing(struct raft_frag_burst *b, const u64 *got, u32 n_frags,
 			  u32 max)
 {
 	u32 i, n = 0;
 
 	memset(b->want, 0, sizeof(b->want));
-	for (i = 0; i < parts && n < max; i++) {
+	for (i = 0; i < n_frags && n < max; i++) {
 		if (got[i / 64] >> i % 64 & 1)
 			continue;
 		b->want[i / 64] |= 1ULL << i % 64;
@@ -85,7 +85,7 @@ void *raft_frag_keep(struct raft_frag_peer *p, const struct raft_msg *m,
 	s->m = *m;
 	s->handle = handle;
 	s->total = total;
-	s->left = RAFT_FRAG_RESENDS * raft_frag_count(total, p->part);
+	s->left = RAFT_FRAG_RESENDS * raft_frag_count(total, p->frag_size);
 	s->round = 0;
 	s->when = now;
 	return old;
@@ -130,7 +130,7 @@ static bool asked_short(struct raft_frag_peer *p, const struct raft_frag *f,
 	read_got(got, f);
 	memset(b, 0, sizeof(*b));
 	b->total = s->total;
-	n = choose_missing(b, got, raft_frag_count(s->total, p->part), s->left);
+	n = choose_missing(b, got, raft_frag_count(s->total, p->frag_size), s->left);
 	if (!n)
 		return false;
 	s->left -= n;
@@ -144,8 +144,8 @@ static bool asked_short(struct raft_frag_peer *p, const struct raft_frag *f,
 }
 
 /*
- * Twice the parts that have just arrived.  A short queue on the way drops the end of each burst,
- * and full bursts would use up what may be sent.
+ * Twice the fragments that have just arrived.  A short queue on the way drops the end of each
+ * burst, and full bursts would use up what may be sent.
  */
 static u32 next_burst(u32 missed, u32 missing)
 {
@@ -155,7 +155,7 @@ static u32 next_burst(u32 missed, u32 missing)
 }
 
 /**
- * raft_frag_asked - a peer says which parts of one of our messages it has
+ * raft_frag_asked - a peer says which fragments of one of our messages it has
  * @p: the peer
  * @f: the datagram, an ask
  * @now: ns, never running backwards
@@ -171,7 +171,7 @@ bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 {
 	struct raft_frag_queue *q = &p->queue;
 	struct raft_frag_long *l;
-	u32 parts, missing;
+	u32 n_frags, missing;
 
 	if (f->total <= RAFT_MSG_SHORT)
 		return asked_short(p, f, now, b);
@@ -180,10 +180,10 @@ bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 	l = &q->ring[q->first];
 	if (l->m.seq != f->id || l->total != f->total)
 		return false;
-	parts = raft_frag_count(l->total, p->part);
-	missing = count_missing(q->got, parts);
+	n_frags = raft_frag_count(l->total, p->frag_size);
+	missing = count_missing(q->got, n_frags);
 	read_got(q->got, f);
-	q->burst = next_burst(missing, count_missing(q->got, parts));
+	q->burst = next_burst(missing, count_missing(q->got, n_frags));
 	q->flying = false;
 	q->round++;
 	q->heard = now;
@@ -216,7 +216,7 @@ static void queue_begin(struct raft_frag_peer *p, u64 now)
 	q->when = now;
 	q->heard = now;
 	q->left = RAFT_FRAG_RESENDS *
-		  raft_frag_count(q->ring[q->first].total, p->part);
+		  raft_frag_count(q->ring[q->first].total, p->frag_size);
 }
 
 /*
@@ -307,7 +307,7 @@ static u64 poll_pause(const struct raft_frag_queue *q)
  * raft_frag_next - what is to be done for the long messages to a peer?
  * @p: the peer
  * @now: ns, never running backwards
- * @b: filled in with RAFT_FRAG_SEND: parts to be sent
+ * @b: filled in with RAFT_FRAG_SEND: fragments to be sent
  *
  * To be asked after raft_frag_push() and whenever something has come from the
  * peer.
@@ -320,21 +320,21 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, u64 now,
 {
 	struct raft_frag_queue *q = &p->queue;
 	const struct raft_frag_long *l;
-	u32 n, parts;
+	u32 n, n_frags;
 
 	if (!q->n)
 		return RAFT_FRAG_IDLE;
 	l = &q->ring[q->first];
-	parts = raft_frag_count(l->total, p->part);
-	if (!q->left || !count_missing(q->got, parts) ||
+	n_frags = raft_frag_count(l->total, p->frag_size);
+	if (!q->left || !count_missing(q->got, n_frags) ||
 	    is_over(q, 0, now))
 		return RAFT_FRAG_OVER;
 	if (q->flying && now - q->when < poll_pause(q))
 		return RAFT_FRAG_IDLE;
 	memset(b, 0, sizeof(*b));
 	b->total = l->total;
-	/* No answer: one part is enough to get one. */
-	n = choose_missing(b, q->got, parts,
+	/* No answer: one fragment is enough to get one. */
+	n = choose_missing(b, q->got, n_frags,
 			   min_t(u32, q->left, q->flying ? 1 : q->burst));
 	q->left -= n;
 	q->flying = true;

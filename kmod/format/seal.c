@@ -47,8 +47,8 @@ static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
 
 /**
  * raft_seal - seal a datagram
- * @buf: room for it: RAFT_SEAL_BYTES more than @part has
- * @part: the datagram, plain, of a message that was cut for RAFT_FRAG_SEALED
+ * @buf: room for it: RAFT_SEAL_BYTES more than @frag has
+ * @frag: the datagram, plain, of a message that was cut for RAFT_FRAG_SEALED
  * @key: the key
  * @count: not used before by this boot with any key of the group
  * @random: as the name says
@@ -56,11 +56,11 @@ static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
  * Context: any.
  * Return: bytes of @buf.
  */
-u32 raft_seal(u8 *buf, const struct raft_frag_part *part,
+u32 raft_seal(u8 *buf, const struct raft_frag_out *frag,
 	      const struct raft_key *key, u64 count, u64 random)
 {
-	u32 len = part->len[0] + part->len[1];
-	struct raft_wire_frag h = part->h;
+	u32 len = frag->len[0] + frag->len[1];
+	struct raft_wire_frag h = frag->h;
 	struct raft_wire_seal s;
 	__le64 word;
 	u8 nonce[RAFT_CIPHER_NONCE], *data = buf + AUTHENTIC;
@@ -77,9 +77,9 @@ u32 raft_seal(u8 *buf, const struct raft_frag_part *part,
 	memcpy(s.random, &word, sizeof(word));
 	memcpy(buf, &h, sizeof(h));
 	memcpy(buf + sizeof(h), &s, sizeof(s));
-	memcpy(data, part->data[0], part->len[0]);
-	if (part->len[1])
-		memcpy(data + part->len[0], part->data[1], part->len[1]);
+	memcpy(data, frag->data[0], frag->len[0]);
+	if (frag->len[1])
+		memcpy(data + frag->len[0], frag->data[1], frag->len[1]);
 	make_nonce(nonce, buf);
 	raft_cipher_seal(data, data, len, buf, AUTHENTIC, nonce, key->secret);
 	return sizeof(h) + RAFT_SEAL_BYTES + len;

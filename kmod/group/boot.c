@@ -256,7 +256,7 @@ static void boot_members(struct raft_group_priv *p)
 	/* sysfs and its first uevent need them before the owner knows the group. */
 	p->g->pub.st = p->st;
 	p->g->pub.conf = *raft_membership(p->core);
-	raft_remote_configure(&p->link.remotes, &p->g->pub.conf);
+	raft_net_peer_configure(&p->link.peers, &p->g->pub.conf);
 	raft_link_open(&p->link);
 }
 

@@ -270,7 +270,7 @@ static void finish_group(struct raft_group_priv *p)
 	raft_timer_arm(&p->timer,
 		       p->again ? U64_MAX :
 		       min3(p->deadline, raft_requests_deadline(&p->requests),
-			    p->link.notice_due));
+			    p->link.notify_due));
 }
 
 /*

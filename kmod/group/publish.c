@@ -38,15 +38,15 @@ static u32 id_of(const struct raft_group_priv *p)
 /* The peers of the status, with what only we know about them. */
 static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 {
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 	u32 i;
 
 	for (i = 0; i < pub->st.n_peers; i++) {
-		remote = raft_remote_find(&p->link.remotes, pub->st.peers[i].id);
-		pub->peer_heard[i] = remote ? remote->heard : 0;
-		pub->peer_incarnation[i] = remote ? remote->incarnation : 0;
-		pub->peer_foreign[i] = remote ? raft_mismatch_group(&p->link, remote) : 0;
-		pub->peer_key[i] = remote ? raft_keys_spoken(&p->link, remote) : 0;
+		peer = raft_net_peer_find(&p->link.peers, pub->st.peers[i].id);
+		pub->peer_heard[i] = peer ? peer->heard : 0;
+		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
+		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
+		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
 	}
 }
 

@@ -85,7 +85,7 @@ static void take_incarnation(struct raft_group_priv *p,
 	raft_propose_forgotten(&p->requests);
 }
 
-/* Parts of a snapshot: a worker reads their bytes, then they are sent. */
+/* Chunks of a snapshot: a worker reads their bytes, then they are sent. */
 static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 {
 	u32 i;

@@ -16,12 +16,12 @@
 
 #include "internal.h"
 
-static int send_bytes(struct raft_endpoint *ep, struct raft_pack *pack, u8 *at,
+static int send_bytes(struct raft_endpoint *ep, struct raft_coalesce_dest *dest, u8 *at,
 		      u32 len)
 {
 	struct kvec vec = { .iov_base = at, .iov_len = len };
 
-	return raft_endpoint_send(ep, &pack->to, pack->to_len, &vec, 1, len,
+	return raft_endpoint_send(ep, &dest->to, dest->to_len, &vec, 1, len,
 				  true);
 }
 
@@ -29,37 +29,37 @@ static int send_bytes(struct raft_endpoint *ep, struct raft_pack *pack, u8 *at,
  * Over a path that carries less than it must they go one by one, so that groups keep
  * their leaders there.
  */
-static void send_singly(struct raft_endpoint *ep, struct raft_pack *pack)
+static void send_singly(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
 {
-	struct raft_frag_packet *packet = &pack->packet;
+	struct raft_frag_packet *packet = &dest->packet;
 	struct raft_frag f;
 	u32 i, at = 0;
 	int err;
 
-	raft_send_warn_path(pack->of[0].link, pack->of[0].remote);
+	raft_send_warn_path(dest->of[0].link, dest->of[0].peer);
 	for (i = 0; i < packet->n; i++) {
 		raft_frag_parse(packet->buf + at, packet->len - at, &f);
-		err = send_bytes(ep, pack, packet->buf + at, f.size);
+		err = send_bytes(ep, dest, packet->buf + at, f.size);
 		if (err)
-			raft_send_refused(pack->of[i].link, pack->of[i].remote, err);
+			raft_send_refused(dest->of[i].link, dest->of[i].peer, err);
 		at += f.size;
 	}
 }
 
-static void send_pack(struct raft_endpoint *ep, struct raft_pack *pack)
+static void send_packet(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
 {
-	struct raft_frag_packet *packet = &pack->packet;
+	struct raft_frag_packet *packet = &dest->packet;
 	u32 i;
 	int err;
 
 	if (!packet->n)
 		return;
-	err = send_bytes(ep, pack, packet->buf, packet->len);
+	err = send_bytes(ep, dest, packet->buf, packet->len);
 	if (err == -EMSGSIZE && packet->n > 1)
-		send_singly(ep, pack);
+		send_singly(ep, dest);
 	else if (err)
 		for (i = 0; i < packet->n; i++)
-			raft_send_refused(pack->of[i].link, pack->of[i].remote, err);
+			raft_send_refused(dest->of[i].link, dest->of[i].peer, err);
 	packet->n = 0;
 	packet->len = 0;
 }
@@ -70,66 +70,66 @@ static void send_pack(struct raft_endpoint *ep, struct raft_pack *pack)
  */
 void raft_net_flush(struct raft_endpoint *ep)
 {
-	struct raft_packs *packs = &ep->packs;
+	struct raft_coalesce *coalesce = &ep->coalesce;
 	u32 i;
 
-	for (i = 0; i < packs->n; i++)
-		send_pack(ep, &packs->open[i]);
-	packs->n = 0;
+	for (i = 0; i < coalesce->n; i++)
+		send_packet(ep, &coalesce->open[i]);
+	coalesce->n = 0;
 }
 
 /* The packet to an address; with too many of them, all leave. */
-static struct raft_pack *pack_for(struct raft_endpoint *ep,
-				  const struct raft_remote *remote, bool sealed)
+static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
+					   const struct raft_net_peer *peer, bool sealed)
 {
-	struct raft_packs *packs = &ep->packs;
-	struct raft_pack *pack;
+	struct raft_coalesce *coalesce = &ep->coalesce;
+	struct raft_coalesce_dest *dest;
 	u32 i;
 
-	for (i = 0; i < packs->n; i++) {
-		pack = &packs->open[i];
-		if (pack->sealed == sealed && pack->to_len == remote->addr_len &&
-		    !memcmp(&pack->to, &remote->addr, pack->to_len))
-			return pack;
+	for (i = 0; i < coalesce->n; i++) {
+		dest = &coalesce->open[i];
+		if (dest->sealed == sealed && dest->to_len == peer->addr_len &&
+		    !memcmp(&dest->to, &peer->addr, dest->to_len))
+			return dest;
 	}
-	if (packs->n == RAFT_PACKS)
+	if (coalesce->n == RAFT_COALESCE_DESTS)
 		raft_net_flush(ep);
-	pack = &packs->open[packs->n++];
-	memcpy(&pack->to, &remote->addr, sizeof(pack->to));
-	pack->to_len = remote->addr_len;
-	pack->sealed = sealed;
-	return pack;
+	dest = &coalesce->open[coalesce->n++];
+	memcpy(&dest->to, &peer->addr, sizeof(dest->to));
+	dest->to_len = peer->addr_len;
+	dest->sealed = sealed;
+	return dest;
 }
 
 /* Lays a datagram into a packet; false if that has no room. */
-static bool pack_part(struct raft_link *link, struct raft_pack *pack,
-		      const struct raft_frag_part *part)
+static bool append_frag(struct raft_link *link, struct raft_coalesce_dest *dest,
+			const struct raft_frag_out *frag)
 {
-	u32 len = sizeof(part->h) + RAFT_SEAL_BYTES + part->len[0] + part->len[1];
-	struct raft_frag_packet *packet = &pack->packet;
+	u32 len = sizeof(frag->h) + RAFT_SEAL_BYTES + frag->len[0] + frag->len[1];
+	struct raft_frag_packet *packet = &dest->packet;
 
-	if (!pack->sealed)
-		return raft_frag_pack(packet, part);
+	if (!dest->sealed)
+		return raft_frag_pack(packet, frag);
 	if (len > sizeof(packet->buf) - packet->len)
 		return false;
-	packet->len += raft_keys_seal(link, packet->buf + packet->len, part, false);
+	packet->len += raft_keys_seal(link, packet->buf + packet->len, frag, false);
 	packet->n++;
 	return true;
 }
 
-/* Copies a small datagram, to be sent at the end of this phase; @remote has an address. */
-void raft_pack_add(struct raft_link *link, struct raft_remote *remote,
-		   const struct raft_frag_part *part)
+/* Copies a small datagram, to be sent at the end of this phase; @peer has an address. */
+void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
+		       const struct raft_frag_out *frag)
 {
-	bool sealed = link->remotes.part == RAFT_FRAG_SEALED;
-	struct raft_pack *pack = pack_for(link->ep, remote, sealed);
-	struct raft_pack_of *of;
+	bool sealed = link->peers.frag_size == RAFT_FRAG_SEALED;
+	struct raft_coalesce_dest *dest = dest_for(link->ep, peer, sealed);
+	struct raft_coalesce_source *of;
 
-	if (!pack_part(link, pack, part)) {
-		send_pack(link->ep, pack);
-		pack_part(link, pack, part);
+	if (!append_frag(link, dest, frag)) {
+		send_packet(link->ep, dest);
+		append_frag(link, dest, frag);
 	}
-	of = &pack->of[pack->packet.n - 1];
+	of = &dest->of[dest->packet.n - 1];
 	of->link = link;
-	of->remote = remote;
+	of->peer = peer;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_pool.c - memory for messages of several parts, which the groups of an endpoint share.
+ * frag_pool.c - memory for messages of several fragments, which the groups of an endpoint share.
  *
  * Owns memory for the next node that sends or gets such a message, and gives back what is too
  * much.  Half a megabyte for each other node of each group would be most of the memory of a
@@ -12,34 +12,34 @@
 
 #include "internal.h"
 
-static void fill(struct raft_parts_pool *pool, gfp_t gfp)
+static void fill(struct raft_frag_pool *pool, gfp_t gfp)
 {
-	struct raft_parts *parts;
+	struct raft_frag_buf *frags;
 	int i;
 
-	for (i = 0; i < RAFT_PARTS_SPARE; i++) {
+	for (i = 0; i < RAFT_FRAG_POOL_SPARE; i++) {
 		if (READ_ONCE(pool->spare[i]))
 			continue;
 		/* Not from pages in a row, of which it would take twice as much. */
-		parts = __vmalloc(sizeof(*parts), gfp);
-		if (parts)
-			raft_parts_put(pool, parts);
+		frags = __vmalloc(sizeof(*frags), gfp);
+		if (frags)
+			raft_frag_pool_put(pool, frags);
 	}
 }
 
-static void free_unused(struct raft_parts_pool *pool)
+static void free_unused(struct raft_frag_pool *pool)
 {
-	struct raft_parts *parts, *next;
+	struct raft_frag_buf *frags, *next;
 
-	llist_for_each_entry_safe(parts, next, llist_del_all(&pool->unused),
+	llist_for_each_entry_safe(frags, next, llist_del_all(&pool->unused),
 				  node)
-		vfree(parts);
+		vfree(frags);
 }
 
-static void parts_work(struct work_struct *work)
+static void pool_work(struct work_struct *work)
 {
-	struct raft_parts_pool *pool = container_of(work, struct raft_parts_pool,
-						    work);
+	struct raft_frag_pool *pool = container_of(work, struct raft_frag_pool,
+						   work);
 
 	free_unused(pool);
 	fill(pool, GFP_NOIO);
@@ -49,16 +49,16 @@ static void parts_work(struct work_struct *work)
  * Fills a zeroed pool, so that not even the first message is lost.  May sleep.  After -ENOMEM
  * nothing is to be undone.
  */
-int raft_parts_init(struct raft_parts_pool *pool)
+int raft_frag_pool_init(struct raft_frag_pool *pool)
 {
 	int i;
 
 	init_llist_head(&pool->unused);
-	INIT_WORK(&pool->work, parts_work);
+	INIT_WORK(&pool->work, pool_work);
 	fill(pool, GFP_KERNEL);
-	for (i = 0; i < RAFT_PARTS_SPARE; i++) {
+	for (i = 0; i < RAFT_FRAG_POOL_SPARE; i++) {
 		if (!pool->spare[i]) {
-			raft_parts_exit(pool);
+			raft_frag_pool_exit(pool);
 			return -ENOMEM;
 		}
 	}
@@ -66,47 +66,47 @@ int raft_parts_init(struct raft_parts_pool *pool)
 }
 
 /* Nobody takes from the pool or gives to it any more.  May sleep. */
-void raft_parts_exit(struct raft_parts_pool *pool)
+void raft_frag_pool_exit(struct raft_frag_pool *pool)
 {
 	int i;
 
 	cancel_work_sync(&pool->work);
 	free_unused(pool);
-	for (i = 0; i < RAFT_PARTS_SPARE; i++)
+	for (i = 0; i < RAFT_FRAG_POOL_SPARE; i++)
 		vfree(pool->spare[i]);
 }
 
 /*
- * Memory for another node, to which messages are cut to @part bytes; NULL if there is none
+ * Memory for another node, to which messages are cut to @frag_size bytes; NULL if there is none
  * now.  A worker fetches more.
  */
-struct raft_parts *raft_parts_get(struct raft_parts_pool *pool, u32 part)
+struct raft_frag_buf *raft_frag_pool_get(struct raft_frag_pool *pool, u32 frag_size)
 {
-	struct raft_parts *parts = NULL;
+	struct raft_frag_buf *frags = NULL;
 	int i;
 
-	for (i = 0; i < RAFT_PARTS_SPARE && !parts; i++)
-		parts = xchg(&pool->spare[i], NULL);
+	for (i = 0; i < RAFT_FRAG_POOL_SPARE && !frags; i++)
+		frags = xchg(&pool->spare[i], NULL);
 	raft_queue_work(&pool->work);
-	if (parts)
-		raft_frag_init(&parts->peer, &parts->mem, part);
-	return parts;
+	if (frags)
+		raft_frag_init(&frags->state, &frags->mem, frag_size);
+	return frags;
 }
 
 /* Gives memory back, which has no handles.  Any context. */
-void raft_parts_put(struct raft_parts_pool *pool, struct raft_parts *parts)
+void raft_frag_pool_put(struct raft_frag_pool *pool, struct raft_frag_buf *frags)
 {
 	int i;
 
-	for (i = 0; i < RAFT_PARTS_SPARE; i++)
-		if (!cmpxchg(&pool->spare[i], NULL, parts))
+	for (i = 0; i < RAFT_FRAG_POOL_SPARE; i++)
+		if (!cmpxchg(&pool->spare[i], NULL, frags))
 			return;
-	llist_add(&parts->node, &pool->unused);
+	llist_add(&frags->node, &pool->unused);
 	raft_queue_work(&pool->work);
 }
 
-/* Frees memory whose pool may be gone; @parts has no handles, or is NULL.  May sleep. */
-void raft_parts_free(struct raft_parts *parts)
+/* Frees memory whose pool may be gone; @frags has no handles, or is NULL.  May sleep. */
+void raft_frag_pool_free(struct raft_frag_buf *frags)
 {
-	vfree(parts);
+	vfree(frags);
 }

@@ -7,7 +7,7 @@
  * does so for some time and is not heard otherwise: as a question, for that member may have
  * another group as well.
  *
- * Owns what is known of that in each struct raft_remote.  Runs in the owner thread.  Looks at
+ * Owns what is known of that in each struct raft_net_peer.  Runs in the owner thread.  Looks at
  * all groups of the endpoint, so not at each datagram.
  */
 #include <linux/ktime.h>
@@ -25,28 +25,28 @@ static bool hears_all(const struct raft_link *link)
 }
 
 static bool is_missed(const struct raft_link *link,
-		      const struct raft_remote *remote, u64 now, u64 patience)
+		      const struct raft_net_peer *peer, u64 now, u64 patience)
 {
 	return hears_all(link) &&
-	       (!remote->heard || now - remote->heard > patience);
+	       (!peer->heard || now - peer->heard > patience);
 }
 
 static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 {
 	u64 patience = TIMEOUTS * (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
-	struct raft_remote *remote = raft_remote_find(&link->remotes, from);
-	const struct raft_receiving *rx = &link->ep->rx;
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, from);
+	const struct raft_net_rx *rx = &link->ep->rx;
 
-	if (!remote || !remote->member || remote->other_group ||
-	    remote->addr_len != rx->from_len ||
-	    memcmp(&remote->addr, &rx->from, rx->from_len) ||
-	    !is_missed(link, remote, now, patience))
+	if (!peer || !peer->member || peer->other_group ||
+	    peer->addr_len != rx->from_len ||
+	    memcmp(&peer->addr, &rx->from, rx->from_len) ||
+	    !is_missed(link, peer, now, patience))
 		return;
-	if (!remote->other_since)
-		remote->other_since = now;
-	if (now - remote->other_since < patience)
+	if (!peer->other_since)
+		peer->other_since = now;
+	if (now - peer->other_since < patience)
 		return;
-	remote->other_group = group;
+	peer->other_group = group;
 	link->dirty = true;
 	raft_served_look(link->served);
 	raft_say_seldom(link->say, LOGLEVEL_WARNING,
@@ -55,7 +55,7 @@ static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 }
 
 /* The datagram in @ep->rx is of node @from and of a group that is not here. */
-void raft_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
+void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
 {
 	struct raft_link *link;
 	u64 now = ktime_get_ns();
@@ -70,23 +70,23 @@ void raft_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
 }
 
 /* The member speaks of our group. */
-void raft_mismatch_over(struct raft_remote *remote)
+void raft_group_mismatch_over(struct raft_net_peer *peer)
 {
-	remote->other_group = 0;
-	remote->other_since = 0;
+	peer->other_group = 0;
+	peer->other_since = 0;
 }
 
 /**
- * raft_mismatch_group - the group that a member speaks of instead of ours
+ * raft_group_mismatch_id - the group that a member speaks of instead of ours
  * @link: the group; @link->st is its status
- * @remote: the member
+ * @peer: the member
  *
  * Return: the identity of that group, 0 if there is none.
  */
-u64 raft_mismatch_group(const struct raft_link *link, struct raft_remote *remote)
+u64 raft_group_mismatch_id(const struct raft_link *link, struct raft_net_peer *peer)
 {
 	/* While this node follows nothing would tell that the mismatch has ended. */
 	if (!hears_all(link))
-		raft_mismatch_over(remote);
-	return remote->other_group;
+		raft_group_mismatch_over(peer);
+	return peer->other_group;
 }

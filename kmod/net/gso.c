@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gso.c - parts of a message leave in few calls.
+ * gso.c - fragments of a message leave in few calls.
  *
- * Owns the parts that leave next.  Those of one length, of which the last may be shorter, are
+ * Owns the fragments that leave next.  Those of one length, of which the last may be shorter, are
  * one call of the network, which cuts them apart as late as it can (UDP_SEGMENT).  Where it
  * cannot (a device that does not sum, IPsec, a path that carries less) they go one by one, for
  * a while.  Those of a group with a key are sealed into a buffer first.  Runs in the owner
@@ -17,52 +17,52 @@
 #define SINGLY_NS	(10 * NSEC_PER_SEC)	/* until it is tried again */
 #define NARROW_NS	(600 * NSEC_PER_SEC)	/* until it is said again */
 
-/* Makes part @i of the message of @b; with @poll this node waits for an answer. */
-void raft_gso_cut(struct raft_frag_part *part, const struct raft_link *link,
-		  const struct raft_remote *remote,
+/* Makes fragment @i of the message of @b; with @poll this node waits for an answer. */
+void raft_gso_cut(struct raft_frag_out *frag, const struct raft_link *link,
+		  const struct raft_net_peer *peer,
 		  const struct raft_frag_burst *b, u32 i, bool poll)
 {
 	const struct raft_frag_msg m = {
 		.group = link->group_id,
 		.from = link->node_id,
-		.to = remote->id,
+		.to = peer->id,
 		.from_inc = link->incarnation,
 		.id = b->id,
-		.part = link->remotes.part,
+		.frag_size = link->peers.frag_size,
 		.total = b->total,
 		.head_len = b->head_len,
 		.head = b->head,
 		.tail = b->tail,
 	};
 
-	raft_frag_cut(part, &m, i, b->round, poll);
+	raft_frag_cut(frag, &m, i, b->round, poll);
 }
 
-static u32 part_len(const struct raft_frag_part *part)
+static u32 frag_len(const struct raft_frag_out *frag)
 {
-	return sizeof(part->h) + part->len[0] + part->len[1];
+	return sizeof(frag->h) + frag->len[0] + frag->len[1];
 }
 
-static void fill_vec(struct kvec *vec, struct raft_frag_part *part)
+static void fill_vec(struct kvec *vec, struct raft_frag_out *frag)
 {
-	vec[0].iov_base = &part->h;
-	vec[0].iov_len = sizeof(part->h);
-	vec[1].iov_base = (void *)part->data[0];
-	vec[1].iov_len = part->len[0];
-	vec[2].iov_base = (void *)part->data[1];
-	vec[2].iov_len = part->len[1];
+	vec[0].iov_base = &frag->h;
+	vec[0].iov_len = sizeof(frag->h);
+	vec[1].iov_base = (void *)frag->data[0];
+	vec[1].iov_len = frag->len[0];
+	vec[2].iov_base = (void *)frag->data[1];
+	vec[2].iov_len = frag->len[1];
 }
 
-/* Makes part @i ready to leave; returns its bytes. */
-static u32 fill_part(struct raft_link *link, u32 i, bool bulk)
+/* Makes fragment @i ready to leave; returns its bytes. */
+static u32 fill_frag(struct raft_link *link, u32 i, bool bulk)
 {
 	struct raft_gso *gso = &link->ep->gso;
 	struct kvec *vec = &gso->vec[i * RAFT_GSO_VECS];
-	u32 len = raft_keys_seal(link, gso->sealed[i], &gso->part[i], bulk);
+	u32 len = raft_keys_seal(link, gso->sealed[i], &gso->frag[i], bulk);
 
 	if (!len) {
-		fill_vec(vec, &gso->part[i]);
-		return part_len(&gso->part[i]);
+		fill_vec(vec, &gso->frag[i]);
+		return frag_len(&gso->frag[i]);
 	}
 	memset(vec, 0, RAFT_GSO_VECS * sizeof(*vec));
 	vec[0].iov_base = gso->sealed[i];
@@ -70,16 +70,16 @@ static u32 fill_part(struct raft_link *link, u32 i, bool bulk)
 	return len;
 }
 
-/* @n parts from @first on, in one call. */
-static int send_parts(struct raft_link *link, struct raft_remote *remote,
+/* @n fragments from @first on, in one call. */
+static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
 		      u32 first, u32 n, bool control)
 {
 	struct raft_gso *gso = &link->ep->gso;
 	u32 i, len = 0;
 
 	for (i = first; i < first + n; i++)
-		len += fill_part(link, i, !control);
-	return raft_endpoint_send(link->ep, &remote->addr, remote->addr_len,
+		len += fill_frag(link, i, !control);
+	return raft_endpoint_send(link->ep, &peer->addr, peer->addr_len,
 				  &gso->vec[first * RAFT_GSO_VECS],
 				  n * RAFT_GSO_VECS, len, control);
 }
@@ -90,23 +90,23 @@ static bool is_refused(int err)
 	return err == -EINVAL || err == -EIO || err == -EMSGSIZE;
 }
 
-static void say_narrow(struct raft_link *link, struct raft_remote *remote)
+static void warn_narrow(struct raft_link *link, struct raft_net_peer *peer)
 {
 	u64 now = ktime_get_ns();
 
-	if (now < remote->narrow_until)
+	if (now < peer->narrow_until)
 		return;
-	remote->narrow_until = now + NARROW_NS;
+	peer->narrow_until = now + NARROW_NS;
 	raft_say(link->say, LOGLEVEL_WARNING,
 		 "%s: the path to node %u did not carry datagrams of %u bytes; they are sent all the same, in case it does again\n",
-		 link->name, remote->id, RAFT_DATAGRAM_MAX);
+		 link->name, peer->id, RAFT_DATAGRAM_MAX);
 }
 
 /*
  * The kernel remembers for ten minutes that an IPv4 path was narrow, and refuses what is
  * longer.  That the path is right again only a datagram can show.
  */
-static int send_singly(struct raft_link *link, struct raft_remote *remote, u32 n,
+static int send_singly(struct raft_link *link, struct raft_net_peer *peer, u32 n,
 		       bool control)
 {
 	bool narrow = false;
@@ -114,21 +114,21 @@ static int send_singly(struct raft_link *link, struct raft_remote *remote, u32 n
 	u32 i;
 
 	for (i = 0; i < n && !err; i++) {
-		err = send_parts(link, remote, i, 1, control);
+		err = send_frags(link, peer, i, 1, control);
 		if (err != -EMSGSIZE || narrow)
 			continue;
 		narrow = true;
 		raft_endpoint_forget_path(link->ep, true);
-		err = send_parts(link, remote, i, 1, control);
+		err = send_frags(link, peer, i, 1, control);
 	}
 	if (narrow)
 		raft_endpoint_forget_path(link->ep, false);
 	if (narrow && !err)
-		say_narrow(link, remote);
+		warn_narrow(link, peer);
 	return err;
 }
 
-static int send_all(struct raft_link *link, struct raft_remote *remote,
+static int send_all(struct raft_link *link, struct raft_net_peer *peer,
 		    bool control)
 {
 	struct raft_gso *gso = &link->ep->gso;
@@ -137,21 +137,21 @@ static int send_all(struct raft_link *link, struct raft_remote *remote,
 
 	gso->n = 0;
 	/* A member whose address nobody understands. */
-	if (!remote->addr_len)
+	if (!peer->addr_len)
 		return -EDESTADDRREQ;
-	if (n > 1 && ktime_get_ns() >= remote->singly_until) {
-		err = send_parts(link, remote, 0, n, control);
+	if (n > 1 && ktime_get_ns() >= peer->singly_until) {
+		err = send_frags(link, peer, 0, n, control);
 		if (!is_refused(err))
 			return err;
-		remote->singly_until = ktime_get_ns() + SINGLY_NS;
+		peer->singly_until = ktime_get_ns() + SINGLY_NS;
 	}
-	return send_singly(link, remote, n, control);
+	return send_singly(link, peer, n, control);
 }
 
 /* The last one that is wanted; there is one. */
-static u32 last_of(const struct raft_frag_burst *b, u32 part)
+static u32 last_of(const struct raft_frag_burst *b, u32 frag_size)
 {
-	u32 i = raft_frag_count(b->total, part);
+	u32 i = raft_frag_count(b->total, frag_size);
 
 	while (i-- > 1)
 		if (b->want[i / 64] >> i % 64 & 1)
@@ -160,32 +160,32 @@ static u32 last_of(const struct raft_frag_burst *b, u32 part)
 }
 
 /*
- * Sends the parts of a message that @b wants; @b->polls is 0 if it has only one.  With
+ * Sends the fragments of a message that @b wants; @b->polls is 0 if it has only one.  With
  * @control it is small, and must not wait for bulk data.  Packets that wait go before.
  */
-void raft_gso_send(struct raft_link *link, struct raft_remote *remote,
+void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		   const struct raft_frag_burst *b, bool control)
 {
 	struct raft_gso *gso = &link->ep->gso;
-	u32 i, copies = b->polls, last = last_of(b, link->remotes.part);
+	u32 i, copies = b->polls, last = last_of(b, link->peers.frag_size);
 	int err = 0;
 
 	raft_net_flush(link->ep);
 	for (i = 0; i <= last && !err; i++) {
 		if (!(b->want[i / 64] >> i % 64 & 1))
 			continue;
-		raft_gso_cut(&gso->part[gso->n++], link, remote, b, i,
+		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, i,
 			     i == last && b->polls);
 		if (i == last || gso->n == RAFT_GSO_MAX)
-			err = send_all(link, remote, control);
+			err = send_all(link, peer, control);
 	}
 	/* The answer to the last one tells of all, so it goes more than once. */
 	while (!err && copies > 1) {
-		raft_gso_cut(&gso->part[gso->n++], link, remote, b, last, true);
-		err = send_all(link, remote, control);
+		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
+		err = send_all(link, peer, control);
 		copies--;
 	}
 	/* The others are of no use, or will be missed and asked for. */
 	if (err)
-		raft_send_refused(link, remote, err);
+		raft_send_refused(link, peer, err);
 }

@@ -27,45 +27,45 @@ struct socket;
 
 /* frag_pool.c */
 
-#define RAFT_PARTS_SPARE	2	/* kept by an endpoint: one for each peer of three */
+#define RAFT_FRAG_POOL_SPARE	2	/* kept by an endpoint: one for each peer of three */
 
 /**
- * struct raft_parts - messages of several parts, from and to another node
- * @peer: what came and what was sent
+ * struct raft_frag_buf - messages of several fragments, from and to another node
+ * @state: reassembly and retransmission state
  * @mem: where its bytes are
- * @node: in struct raft_parts_pool.unused
+ * @node: in struct raft_frag_pool.unused
  */
-struct raft_parts {
-	struct raft_frag_peer peer;
+struct raft_frag_buf {
+	struct raft_frag_peer state;
 	struct raft_frag_mem mem;
 	struct llist_node node;
 };
 
 /**
- * struct raft_parts_pool - such memory that no node uses
+ * struct raft_frag_pool - such memory that no node uses
  * @spare: to be taken; xchg() and cmpxchg() only
  * @unused: more than is kept
  * @work: frees @unused and fills @spare
  */
-struct raft_parts_pool {
-	struct raft_parts *spare[RAFT_PARTS_SPARE];
+struct raft_frag_pool {
+	struct raft_frag_buf *spare[RAFT_FRAG_POOL_SPARE];
 	struct llist_head unused;
 	struct work_struct work;
 };
 
-int raft_parts_init(struct raft_parts_pool *pool);
-void raft_parts_exit(struct raft_parts_pool *pool);
-struct raft_parts *raft_parts_get(struct raft_parts_pool *pool, u32 part);
-void raft_parts_put(struct raft_parts_pool *pool, struct raft_parts *parts);
-void raft_parts_free(struct raft_parts *parts);
+int raft_frag_pool_init(struct raft_frag_pool *pool);
+void raft_frag_pool_exit(struct raft_frag_pool *pool);
+struct raft_frag_buf *raft_frag_pool_get(struct raft_frag_pool *pool, u32 frag_size);
+void raft_frag_pool_put(struct raft_frag_pool *pool, struct raft_frag_buf *frags);
+void raft_frag_pool_free(struct raft_frag_buf *frags);
 
 /* peer.c */
-struct raft_remote *raft_remote_stranger(struct raft_remotes *rs, u32 id,
-					 u64 now);
-bool raft_remote_parts(struct raft_remotes *rs, struct raft_remote *remote);
-void raft_remote_rest(struct raft_remotes *rs, u64 now);
-void raft_remote_recut(struct raft_remotes *rs);
-void raft_remote_free(struct raft_remotes *rs);
+struct raft_net_peer *raft_net_peer_add_nonmember(struct raft_net_peers *rs, u32 id,
+						  u64 now);
+bool raft_net_peer_get_frags(struct raft_net_peers *rs, struct raft_net_peer *peer);
+void raft_net_peer_rest(struct raft_net_peers *rs, u64 now);
+void raft_net_peer_recut(struct raft_net_peers *rs);
+void raft_net_peer_free(struct raft_net_peers *rs);
 
 /* keys.c */
 
@@ -73,84 +73,84 @@ void raft_remote_free(struct raft_remotes *rs);
  * struct raft_keys - the keys of a group
  * @n: how many there are
  * @key: the first seals what is sent, all are accepted
- * @seen: by the places of struct raft_remotes; NULL if no key has a secret
+ * @windows: by the places of struct raft_net_peers; NULL if no key has a secret
  */
 struct raft_keys {
 	u32 n;
 	struct raft_key key[RAFT_KEYS_MAX];
-	struct raft_seen *seen;
+	struct raft_replay_window *windows;
 };
 
-u32 raft_keys_part(const struct raft_link *link);
+u32 raft_keys_frag_size(const struct raft_link *link);
 u32 raft_keys_seal(struct raft_link *link, u8 *buf,
-		   const struct raft_frag_part *part, bool bulk);
+		   const struct raft_frag_out *frag, bool bulk);
 enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 				    const struct raft_frag *f,
 				    const struct sockaddr_storage *from);
-void raft_keys_forget(struct raft_link *link, const struct raft_remote *remote);
-void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
+void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer);
+void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f);
 
 /* coalesce.c */
 
-#define RAFT_PACKS	RAFT_MAX_NODES	/* addresses: those of the largest group */
+#define RAFT_COALESCE_DESTS	RAFT_MAX_NODES	/* addresses: those of the largest group */
 
 /**
- * struct raft_pack - a packet that is being filled
+ * struct raft_coalesce_dest - a packet that is being filled
  * @to: where it goes
  * @to_len: bytes of @to in use
  * @sealed: they are sealed: a module without keys drops all that follows one of them
  * @packet: the datagrams in it
  * @of: of each of them, whose it is
  */
-struct raft_pack {
+struct raft_coalesce_dest {
 	struct sockaddr_storage to;
 	int to_len;
 	bool sealed;
 	struct raft_frag_packet packet;
-	struct raft_pack_of {
+	struct raft_coalesce_source {
 		struct raft_link *link;
-		const struct raft_remote *remote;
+		const struct raft_net_peer *peer;
 	} of[RAFT_FRAG_PACKED];
 };
 
 /**
- * struct raft_packs - those of an endpoint
+ * struct raft_coalesce - those of an endpoint
  * @n: how many of @open are in use
  * @open: one for each address
  */
-struct raft_packs {
+struct raft_coalesce {
 	u32 n;
-	struct raft_pack open[RAFT_PACKS];
+	struct raft_coalesce_dest open[RAFT_COALESCE_DESTS];
 };
 
-void raft_pack_add(struct raft_link *link, struct raft_remote *remote,
-		   const struct raft_frag_part *part);
+void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
+		       const struct raft_frag_out *frag);
 
 /* gso.c */
 
 /* In one call of the network, which takes 64 KiB with its headers. */
 #define RAFT_GSO_MAX	(65000 / RAFT_DATAGRAM_MAX)
-#define RAFT_GSO_VECS	3	/* of a part: header, two pieces of data */
+#define RAFT_GSO_VECS	3	/* of a fragment: header, two pieces of data */
 
 /**
- * struct raft_gso - parts of a message that leave in one call
+ * struct raft_gso - fragments of a message that leave in one call
  * @n: how many
- * @part: the parts
+ * @frag: the fragments
  * @vec: RAFT_GSO_VECS of each
- * @sealed: the parts of a group with a key
+ * @sealed: the fragments of a group with a key
  */
 struct raft_gso {
 	u32 n;
-	struct raft_frag_part part[RAFT_GSO_MAX];
+	struct raft_frag_out frag[RAFT_GSO_MAX];
 	struct kvec vec[RAFT_GSO_MAX * RAFT_GSO_VECS];
 	u8 sealed[RAFT_GSO_MAX][RAFT_DATAGRAM_MAX];
 };
 
-void raft_gso_cut(struct raft_frag_part *part, const struct raft_link *link,
-		  const struct raft_remote *remote,
+void raft_gso_cut(struct raft_frag_out *frag, const struct raft_link *link,
+		  const struct raft_net_peer *peer,
 		  const struct raft_frag_burst *b, u32 i, bool poll);
-void raft_gso_send(struct raft_link *link, struct raft_remote *remote,
+void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		   const struct raft_frag_burst *b, bool control);
 
 /* socket.c */
@@ -169,7 +169,7 @@ struct raft_sock {
 };
 
 /**
- * struct raft_receiving - where raft_net_receive() is
+ * struct raft_net_rx - where raft_net_receive() is
  * @family: the socket that is read
  * @taken: datagrams of it
  * @bytes: what they took of its buffer
@@ -182,14 +182,14 @@ struct raft_sock {
  * @from_len: bytes of @from in use
  * @now: ktime ns when @frag was looked at
  * @frag: the datagram that made a message whole
- * @remote: its sender; NULL of a JOIN, and if no message was handed over
+ * @peer: its sender; NULL of a JOIN, and if no message was handed over
  * @msg: the message
  * @entries: its entries
  * @commands: where those of @entries are in the message
  * @change: of a JOIN
  * @whole: memory of a long message
  */
-struct raft_receiving {
+struct raft_net_rx {
 	int family;
 	u32 taken;
 	u32 bytes;
@@ -202,7 +202,7 @@ struct raft_receiving {
 	int from_len;
 	u64 now;
 	struct raft_frag frag;
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 	struct raft_msg msg;
 	struct raft_entry entries[RAFT_MAX_BATCH];
 	struct raft_wire_command commands[RAFT_MAX_BATCH];
@@ -222,12 +222,12 @@ struct raft_receiving {
  * @bad_by: the same, by enum raft_wire_error
  * @mismatch_at: ktime ns before which no datagram of another group is looked at
  * @nudge: runs softirqs that would otherwise wait for ksoftirqd
- * @parts: memory for messages of several parts
+ * @frag_pool: memory for messages of several fragments
  * @say: what the operator is to know of groups that are not here
  * @rx: for raft_net_receive()
  * @tx: an encoded message that is not long
- * @packs: datagrams that leave with the next raft_net_flush()
- * @gso: parts of a message that leave in one call
+ * @coalesce: datagrams that leave with the next raft_net_flush()
+ * @gso: fragments of a message that leave in one call
  */
 struct raft_endpoint {
 	struct net *net;
@@ -240,11 +240,11 @@ struct raft_endpoint {
 	u64 bad_by[RAFT_WIRE_ERRORS];
 	u64 mismatch_at;
 	struct raft_softirq_nudge nudge;
-	struct raft_parts_pool parts;
+	struct raft_frag_pool frag_pool;
 	struct raft_say say;
-	struct raft_receiving rx;
+	struct raft_net_rx rx;
 	u8 tx[RAFT_MSG_SHORT];
-	struct raft_packs packs;
+	struct raft_coalesce coalesce;
 	struct raft_gso gso;
 };
 
@@ -252,13 +252,13 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
 		       bool control);
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
-int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx);
+int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx);
 
 /* moved.c */
-void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
-		      const struct raft_receiving *rx);
+void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
+		      const struct raft_net_rx *rx);
 bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m);
-bool raft_moved_asks_there(const struct raft_remote *remote, const struct raft_receiving *rx,
+bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len);
 
 /* send.c */
@@ -269,7 +269,7 @@ bool raft_moved_asks_there(const struct raft_remote *remote, const struct raft_r
  * @head_len: bytes of @head
  * @total: bytes of the message
  * @command: what follows @head, NULL if nothing does
- * @chunk: the part of a snapshot that is in the message, else NULL
+ * @chunk: the chunk of a snapshot that is in the message, else NULL
  */
 struct raft_encoded {
 	const u8 *head;
@@ -279,24 +279,24 @@ struct raft_encoded {
 	struct raft_payload *chunk;
 };
 
-void raft_notice_told(struct raft_remote *remote, const struct raft_msg *m);
-void raft_notice_pass(struct raft_link *link, u64 now);
-void raft_notice_flush(struct raft_link *link);
+void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *m);
+void raft_commit_notify_pass(struct raft_link *link, u64 now);
+void raft_commit_notify_flush(struct raft_link *link);
 void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc);
-void raft_send_again(struct raft_link *link, struct raft_remote *remote,
+void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 		     struct raft_frag_burst *b);
 void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len);
-void raft_send_long(struct raft_link *link, struct raft_remote *remote);
-void raft_send_refused(struct raft_link *link, const struct raft_remote *remote,
+void raft_send_long(struct raft_link *link, struct raft_net_peer *peer);
+void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 		       int err);
 void raft_send_warn_path(struct raft_link *link,
-			 const struct raft_remote *remote);
+			 const struct raft_net_peer *peer);
 
 /* group_mismatch.c */
-void raft_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group);
-void raft_mismatch_over(struct raft_remote *remote);
+void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group);
+void raft_group_mismatch_over(struct raft_net_peer *peer);
 
 /* fault.c */
 #ifdef RAFT_FAULTS

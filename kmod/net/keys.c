@@ -68,8 +68,8 @@ static int fill_keys(struct raft_keys *ks, const struct raft_ioc_key *key, u32 n
 	}
 	if (!secret)
 		return 0;
-	ks->seen = kvcalloc(RAFT_MAX_PEERS, sizeof(*ks->seen), GFP_KERNEL_ACCOUNT);
-	if (!ks->seen)
+	ks->windows = kvcalloc(RAFT_MAX_PEERS, sizeof(*ks->windows), GFP_KERNEL_ACCOUNT);
+	if (!ks->windows)
 		return -ENOMEM;
 	/* Nonces need it; only right after a boot is it not ready. */
 	return wait_for_random_bytes();
@@ -113,7 +113,7 @@ int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n
 void raft_keys_free(struct raft_keys *keys)
 {
 	if (keys)
-		kvfree(keys->seen);
+		kvfree(keys->windows);
 	kfree_sensitive(keys);
 }
 
@@ -124,7 +124,7 @@ static bool is_sealing(const struct raft_link *link)
 }
 
 /* Bytes of a message that a datagram of this node has. */
-u32 raft_keys_part(const struct raft_link *link)
+u32 raft_keys_frag_size(const struct raft_link *link)
 {
 	return is_sealing(link) ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
 }
@@ -134,7 +134,7 @@ u32 raft_keys_part(const struct raft_link *link)
  * group sends plain ones.  @bulk: it may be late by many others.
  */
 u32 raft_keys_seal(struct raft_link *link, u8 *buf,
-		   const struct raft_frag_part *part, bool bulk)
+		   const struct raft_frag_out *frag, bool bulk)
 {
 	u64 count;
 
@@ -145,7 +145,7 @@ u32 raft_keys_seal(struct raft_link *link, u8 *buf,
 	 * A virtual machine that is put back has its generator put back as well.  The clock
 	 * keeps nonces apart until it is seeded anew.
 	 */
-	return raft_seal(buf, part, &link->keys->key[0], count,
+	return raft_seal(buf, frag, &link->keys->key[0], count,
 			 get_random_u64() ^ ktime_get_real_ns());
 }
 
@@ -160,10 +160,10 @@ static const struct raft_key *find_key(const struct raft_link *link, u32 id)
 	return NULL;
 }
 
-static struct raft_seen *seen_of(const struct raft_link *link,
-				 const struct raft_remote *remote)
+static struct raft_replay_window *window_of(const struct raft_link *link,
+					    const struct raft_net_peer *peer)
 {
-	return &link->keys->seen[remote - link->remotes.slot];
+	return &link->keys->windows[peer - link->peers.slot];
 }
 
 static enum raft_wire_error refuse_foreign(struct raft_link *link,
@@ -191,8 +191,8 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 				    const struct raft_frag *f,
 				    const struct sockaddr_storage *from)
 {
-	bool sealed = f->part == RAFT_FRAG_SEALED;
-	const struct raft_remote *remote;
+	bool sealed = f->frag_size == RAFT_FRAG_SEALED;
+	const struct raft_net_peer *peer;
 	const struct raft_key *key;
 	u32 id = 0;
 
@@ -215,41 +215,41 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 	    f->to != link->node_id)
 		return RAFT_WIRE_COPY;
 	/*
-	 * A node that asks to be let in (JOIN, without a receiver) may have a clock that is behind,
+	 * A node that asks to join (JOIN, without a receiver) may have a clock that is behind,
 	 * or by mistake the id of a member.  So nothing is learned from its boot.  An old JOIN has
 	 * no valid ticket, and does nothing.
 	 */
-	remote = f->to ? raft_remote_find(&link->remotes, f->from) : NULL;
-	if (remote && raft_seen_copy(seen_of(link, remote), f))
+	peer = f->to ? raft_net_peer_find(&link->peers, f->from) : NULL;
+	if (peer && raft_replay_window_rejects(window_of(link, peer), f))
 		return RAFT_WIRE_COPY;
 	return raft_seal_open(buf, f, key) ? RAFT_WIRE_OK : RAFT_WIRE_TAG;
 }
 
 /*
- * A stranger becomes a member.  It may have a new log, and a boot below the one that was heard.
- * The core tells it of later boots, but has not seen all that a stranger sent.
+ * A non-member becomes a member.  It may have a new log, and a boot below the one that was heard.
+ * The core tells it of later boots, but has not seen all that a non-member sent.
  */
-void raft_keys_forget(struct raft_link *link, const struct raft_remote *remote)
+void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer)
 {
-	if (link->keys && link->keys->seen)
-		memset(seen_of(link, remote), 0, sizeof(struct raft_seen));
+	if (link->keys && link->keys->windows)
+		memset(window_of(link, peer), 0, sizeof(struct raft_replay_window));
 }
 
 /* A datagram of a node was opened: it counts once, and tells which key the node has. */
-void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
+void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f)
 {
-	if (f->part != RAFT_FRAG_SEALED)
+	if (f->frag_size != RAFT_FRAG_SEALED)
 		return;
-	raft_seen_mark(seen_of(link, remote), f);
-	remote->key = raft_seal_key(f);
-	remote->key_at = ktime_get_ns();
+	raft_replay_window_mark(window_of(link, peer), f);
+	peer->key = raft_seal_key(f);
+	peer->key_at = ktime_get_ns();
 }
 
 /**
  * raft_keys_spoken - with which key does a node speak?
  * @link: the group
- * @remote: the node
+ * @peer: the node
  *
  * Plain datagrams count only if no sealed one came for an election time-out: anybody can
  * send them.
@@ -257,11 +257,11 @@ void raft_keys_took(struct raft_link *link, struct raft_remote *remote,
  * Return: the id of the key, 0: without one.
  */
 u32 raft_keys_spoken(const struct raft_link *link,
-		     const struct raft_remote *remote)
+		     const struct raft_net_peer *peer)
 {
 	u64 time = (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
 
-	return remote->heard > remote->key_at + time ? 0 : remote->key;
+	return peer->heard > peer->key_at + time ? 0 : peer->key;
 }
 
 /**

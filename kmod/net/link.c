@@ -29,10 +29,10 @@
 int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 {
 	link->ep = ep;
-	link->remotes.self = link->node_id;
-	link->remotes.pool = &ep->parts;
-	link->remotes.part = raft_keys_part(link);
-	link->notice_due = U64_MAX;
+	link->peers.self = link->node_id;
+	link->peers.pool = &ep->frag_pool;
+	link->peers.frag_size = raft_keys_frag_size(link);
+	link->notify_due = U64_MAX;
 	return raft_fault_init(link);
 }
 
@@ -45,7 +45,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 void raft_link_free(struct raft_link *link)
 {
 	raft_fault_free(link);
-	raft_remote_free(&link->remotes);
+	raft_net_peer_free(&link->peers);
 	raft_keys_free(link->keys);
 	raft_payload_put(link->spare);
 	raft_payload_put(link->spare_long);
@@ -62,7 +62,7 @@ void raft_link_free(struct raft_link *link)
  */
 void raft_link_open(struct raft_link *link)
 {
-	u32 families = READ_ONCE(link->remotes.families);
+	u32 families = READ_ONCE(link->peers.families);
 	int err;
 
 	if (raft_endpoint_has(link->ep, families) && !link->sockets_err)
@@ -88,9 +88,9 @@ void raft_link_refill(struct raft_link *link)
 	/* The owner only takes, and this work does not run twice at once. */
 	if (!READ_ONCE(link->spare))
 		xchg(&link->spare, raft_payload_alloc(RAFT_MSG_SHORT, GFP_NOIO));
-	if (READ_ONCE(link->want_long) && !READ_ONCE(link->spare_long))
+	if (READ_ONCE(link->long_needed) && !READ_ONCE(link->spare_long))
 		xchg(&link->spare_long,
-		     raft_payload_alloc(READ_ONCE(link->want_long), GFP_NOIO));
+		     raft_payload_alloc(READ_ONCE(link->long_needed), GFP_NOIO));
 	raft_link_open(link);
 }
 
@@ -112,7 +112,7 @@ void raft_link_detach(struct raft_link *link)
 {
 	hlist_del_init(&link->node);
 	/* No later message of the group would take the notices along. */
-	raft_notice_flush(link);
+	raft_commit_notify_flush(link);
 	raft_net_flush(link->ep);
 }
 
@@ -120,7 +120,7 @@ void raft_link_detach(struct raft_link *link)
 static void look_for_sockets(struct raft_link *link, u64 now)
 {
 	if (now < link->sockets_at ||
-	    raft_endpoint_has(link->ep, link->remotes.families))
+	    raft_endpoint_has(link->ep, link->peers.families))
 		return;
 	link->sockets_at = now + SOCKETS_NS;
 	raft_queue_work(link->refill);
@@ -133,15 +133,15 @@ static void look_for_sockets(struct raft_link *link, u64 now)
  */
 void raft_link_configure(struct raft_link *link, const struct raft_membership *c)
 {
-	const struct raft_remote *remote;
+	const struct raft_net_peer *peer;
 	u32 i;
 
 	for (i = 0; i < c->n; i++) {
-		remote = raft_remote_find(&link->remotes, c->m[i].id);
-		if (remote && !remote->member)
-			raft_keys_forget(link, remote);
+		peer = raft_net_peer_find(&link->peers, c->m[i].id);
+		if (peer && !peer->member)
+			raft_keys_forget(link, peer);
 	}
-	raft_remote_configure(&link->remotes, c);
+	raft_net_peer_configure(&link->peers, c);
 	link->sockets_at = 0;
 	look_for_sockets(link, ktime_get_ns());
 }
@@ -151,23 +151,23 @@ void raft_link_configure(struct raft_link *link, const struct raft_membership *c
  * @link: the group
  * @keys: the keys, NULL: none; set to those that were in force, for raft_keys_free()
  *
- * What is known of copies stays.  A message of several parts that is on its way is lost if
- * parts have another size now.
+ * What is known of copies stays.  A message of several fragments that is on its way is lost if
+ * fragments have another size now.
  */
 void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
 {
-	u32 part = raft_keys_part(link);
+	u32 frag_size = raft_keys_frag_size(link);
 	struct raft_keys *old = link->keys;
 
-	raft_notice_flush(link);
+	raft_commit_notify_flush(link);
 	raft_net_flush(link->ep);
 	link->keys = *keys;
 	*keys = old;
-	if (old && old->seen && link->keys)
-		swap(old->seen, link->keys->seen);
-	link->remotes.part = raft_keys_part(link);
-	if (part != link->remotes.part)
-		raft_remote_recut(&link->remotes);
+	if (old && old->windows && link->keys)
+		swap(old->windows, link->keys->windows);
+	link->peers.frag_size = raft_keys_frag_size(link);
+	if (frag_size != link->peers.frag_size)
+		raft_net_peer_recut(&link->peers);
 	link->dirty = true;
 }
 
@@ -180,8 +180,8 @@ void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
  */
 void raft_link_pass(struct raft_link *link, u64 now)
 {
-	raft_notice_pass(link, now);
-	raft_remote_rest(&link->remotes, now);
+	raft_commit_notify_pass(link, now);
+	raft_net_peer_rest(&link->peers, now);
 	look_for_sockets(link, now);
 }
 

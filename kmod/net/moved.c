@@ -10,7 +10,7 @@
  * A leader that has moved unknown to the group gets no copies from nodes that have its log.  So it
  * still loses its majority, as it must: proposals would not reach it.
  *
- * Owns raft_remote.moved, and sends nothing itself.  Runs in the owner thread.
+ * Owns raft_net_peer.moved, and sends nothing itself.  Runs in the owner thread.
  */
 #include <linux/in.h>
 #include <linux/in6.h>
@@ -43,11 +43,11 @@ static bool same_place(const struct sockaddr_storage *a, const struct sockaddr_s
 	return same_host(a, b) && a4->sin_port == b4->sin_port;
 }
 
-/* The message of @rx has come.  A stranger may be a member by the time it is answered. */
-void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
-		      const struct raft_receiving *rx)
+/* The message of @rx has come.  A non-member may be a member by the time it is answered. */
+void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
+		      const struct raft_net_rx *rx)
 {
-	struct raft_moved *v = &remote->moved;
+	struct raft_moved *v = &peer->moved;
 	const struct raft_msg *m = &rx->msg;
 
 	/* Entries of an earlier term may have been overruled. */
@@ -58,16 +58,16 @@ void raft_moved_heard(struct raft_link *link, struct raft_remote *remote,
 	/* Not the entries themselves: under load more are always on their way. */
 	if (m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT)
 		v->ahead = max(v->ahead, m->commit);
-	if (same_place(&rx->from, &remote->addr)) {
+	if (same_place(&rx->from, &peer->addr)) {
 		v->owed = 0;
 		return;
 	}
 	/* Another port is not worth a word: a translator may have chosen it. */
-	if (remote->addr_len && !same_host(&rx->from, &remote->addr) &&
+	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
 	    !same_host(&rx->from, &v->addr))
 		raft_say_seldom(link->say, LOGLEVEL_NOTICE,
 				"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
-				link->name, remote->id, &rx->from, &remote->addr);
+				link->name, peer->id, &rx->from, &peer->addr);
 	/* One copy for each message from there, or a forged one could flood somebody else. */
 	v->owed = same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
 	v->addr = rx->from;
@@ -104,11 +104,11 @@ bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m)
 }
 
 /*
- * The datagram of @rx is answered by a request for parts, of @len bytes.  True if a copy is to go
- * where that came from.  It is no sign of life to the core, so only its length matters.
+ * The datagram of @rx is answered by a request for fragments, of @len bytes.  True if a copy is to
+ * go where that came from.  It is no sign of life to the core, so only its length matters.
  */
-bool raft_moved_asks_there(const struct raft_remote *remote, const struct raft_receiving *rx,
+bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len)
 {
-	return !same_place(&rx->from, &remote->addr) && len <= rx->frag.size;
+	return !same_place(&rx->from, &peer->addr) && len <= rx->frag.size;
 }

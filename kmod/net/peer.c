@@ -2,13 +2,13 @@
 /*
  * peer.c - other nodes, as the network knows them: where they are, what came.
  *
- * Members of the configuration, and strangers: nodes that left and have to be told, and nodes
+ * Members of the configuration, and non-members: nodes that left and have to be told, and nodes
  * that speak of our group and are not in our configuration.  A blank node hears a leader that
  * it does not know; a member that was away hears one that came meanwhile.
  *
- * Owns a table of bounded size.  A datagram can push strangers out of it, never a member, and
- * makes this node spend memory for RAFT_STRANGERS at most.  Runs in the owner thread and
- * allocates nothing: memory for messages of several parts comes from frag_pool.c, and goes back
+ * Owns a table of bounded size.  A datagram can push non-members out of it, never a member, and
+ * makes this node spend memory for RAFT_NONMEMBERS at most.  Runs in the owner thread and
+ * allocates nothing: memory for messages of several fragments comes from frag_pool.c, and goes back
  * when no such message was seen for a while.
  */
 #include <linux/bitops.h>
@@ -22,13 +22,13 @@
 #include "internal.h"
 
 /**
- * raft_remote_find - another node as the network knows it
+ * raft_net_peer_find - another node as the network knows it
  * @rs: the table
  * @id: node id
  *
  * Return: the node, NULL if it is not known.
  */
-struct raft_remote *raft_remote_find(struct raft_remotes *rs, u32 id)
+struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id)
 {
 	u32 i;
 
@@ -39,35 +39,35 @@ struct raft_remote *raft_remote_find(struct raft_remotes *rs, u32 id)
 }
 
 /* The memory of a node, without the payloads of messages to it and from it. */
-static struct raft_parts *take_parts(struct raft_remote *remote)
+static struct raft_frag_buf *take_frags(struct raft_net_peer *peer)
 {
-	struct raft_parts *parts = remote->parts;
+	struct raft_frag_buf *frags = peer->frags;
 	void *payload;
 
-	if (!parts)
+	if (!frags)
 		return NULL;
-	while ((payload = raft_frag_pop(&parts->peer)))
+	while ((payload = raft_frag_pop(&frags->state)))
 		raft_payload_put(payload);
-	while ((payload = raft_frag_unkeep(&parts->peer)))
+	while ((payload = raft_frag_unkeep(&frags->state)))
 		raft_payload_put(payload);
-	raft_payload_put(raft_frag_take(&parts->peer));
-	remote->parts = NULL;
-	return parts;
+	raft_payload_put(raft_frag_take(&frags->state));
+	peer->frags = NULL;
+	return frags;
 }
 
 /* A slot begins anew for another node; its memory stays. */
-static void reset_slot(struct raft_remotes *rs, struct raft_remote *remote, u32 id)
+static void reset_slot(struct raft_net_peers *rs, struct raft_net_peer *peer, u32 id)
 {
-	struct raft_parts *parts = take_parts(remote);
+	struct raft_frag_buf *frags = take_frags(peer);
 
-	memset(remote, 0, sizeof(*remote));
-	remote->id = id;
-	remote->parts = parts;
-	if (parts)
-		raft_frag_init(&parts->peer, &parts->mem, rs->part);
+	memset(peer, 0, sizeof(*peer));
+	peer->id = id;
+	peer->frags = frags;
+	if (frags)
+		raft_frag_init(&frags->state, &frags->mem, rs->frag_size);
 }
 
-static struct raft_remote *free_slot(struct raft_remotes *rs)
+static struct raft_net_peer *free_slot(struct raft_net_peers *rs)
 {
 	u32 i;
 
@@ -77,132 +77,132 @@ static struct raft_remote *free_slot(struct raft_remotes *rs)
 	return NULL;
 }
 
-/* The stranger that was heard least recently; how many there are. */
-static struct raft_remote *oldest_stranger(struct raft_remotes *rs, u32 *n)
+/* The non-member that was heard least recently; how many there are. */
+static struct raft_net_peer *oldest_nonmember(struct raft_net_peers *rs, u32 *n)
 {
-	struct raft_remote *oldest = NULL;
+	struct raft_net_peer *oldest = NULL;
 	u32 i;
 
 	*n = 0;
 	for (i = 0; i < RAFT_MAX_PEERS; i++) {
-		struct raft_remote *remote = &rs->slot[i];
+		struct raft_net_peer *peer = &rs->slot[i];
 
-		if (!remote->id || remote->member)
+		if (!peer->id || peer->member)
 			continue;
 		++*n;
-		if (!oldest || remote->seen < oldest->seen)
-			oldest = remote;
+		if (!oldest || peer->last_seen < oldest->last_seen)
+			oldest = peer;
 	}
 	return oldest;
 }
 
 /*
- * A place for a node that is not in the table, without an address.  Pushes out the stranger
- * that was heard least recently if there are RAFT_STRANGERS already.
+ * A place for a node that is not in the table, without an address.  Pushes out the non-member
+ * that was heard least recently if there are RAFT_NONMEMBERS already.
  */
-struct raft_remote *raft_remote_stranger(struct raft_remotes *rs, u32 id,
-					 u64 now)
+struct raft_net_peer *raft_net_peer_add_nonmember(struct raft_net_peers *rs, u32 id,
+						  u64 now)
 {
-	struct raft_remote *remote, *oldest;
+	struct raft_net_peer *peer, *oldest;
 	u32 n;
 
-	oldest = oldest_stranger(rs, &n);
-	remote = n < RAFT_STRANGERS ? free_slot(rs) : NULL;
-	if (!remote)
-		remote = oldest;
-	reset_slot(rs, remote, id);
-	remote->seen = now;
-	return remote;
+	oldest = oldest_nonmember(rs, &n);
+	peer = n < RAFT_NONMEMBERS ? free_slot(rs) : NULL;
+	if (!peer)
+		peer = oldest;
+	reset_slot(rs, peer, id);
+	peer->last_seen = now;
+	return peer;
 }
 
 /* The bit of the family; none if it is nowhere, and what is sent there is lost. */
-static u32 set_address(struct raft_remote *remote, const struct raft_member *m)
+static u32 set_address(struct raft_net_peer *peer, const struct raft_member *m)
 {
 	struct raft_ioc_member where = { .id = m->id };
 
-	remote->addr_len = 0;
+	peer->addr_len = 0;
 	if (raft_addr_decode(&where, m->addr))
 		return 0;
-	remote->addr_len = raft_addr_sockaddr(&remote->addr, &where);
+	peer->addr_len = raft_addr_sockaddr(&peer->addr, &where);
 	return BIT(raft_family(where.family));
 }
 
 /**
- * raft_remote_configure - another configuration is in force
+ * raft_net_peer_configure - another configuration is in force
  * @rs: the table; @rs->self is set
  * @c: the configuration
  *
- * A node that is not in it any more becomes a stranger and keeps its address, for the core
+ * A node that is not in it any more becomes a non-member and keeps its address, for the core
  * still tells it that it was removed.
  *
  * Context: the owner thread, or before it knows the group.
  */
-void raft_remote_configure(struct raft_remotes *rs,
-			   const struct raft_membership *c)
+void raft_net_peer_configure(struct raft_net_peers *rs,
+			     const struct raft_membership *c)
 {
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 	u32 i, n, families = 0;
 
 	for (i = 0; i < RAFT_MAX_PEERS; i++)
 		rs->slot[i].member = false;
 	for (i = 0; i < c->n; i++) {
-		remote = raft_remote_find(rs, c->m[i].id);
-		if (remote)
-			remote->member = true;
+		peer = raft_net_peer_find(rs, c->m[i].id);
+		if (peer)
+			peer->member = true;
 	}
 	for (i = 0; i < c->n; i++) {
 		if (c->m[i].id == rs->self)
 			continue;
-		remote = raft_remote_find(rs, c->m[i].id);
-		if (!remote) {
-			remote = free_slot(rs) ?: oldest_stranger(rs, &n);
-			reset_slot(rs, remote, c->m[i].id);
-			remote->member = true;
+		peer = raft_net_peer_find(rs, c->m[i].id);
+		if (!peer) {
+			peer = free_slot(rs) ?: oldest_nonmember(rs, &n);
+			reset_slot(rs, peer, c->m[i].id);
+			peer->member = true;
 		}
-		families |= set_address(remote, &c->m[i]);
+		families |= set_address(peer, &c->m[i]);
 	}
 	/* Pairs with READ_ONCE() in raft_link_open(). */
 	WRITE_ONCE(rs->families, families);
 }
 
-/* Is there memory for messages of several parts?  If not there may be some soon. */
-bool raft_remote_parts(struct raft_remotes *rs, struct raft_remote *remote)
+/* Is there memory for messages of several fragments?  If not there may be some soon. */
+bool raft_net_peer_get_frags(struct raft_net_peers *rs, struct raft_net_peer *peer)
 {
-	if (!remote->parts) {
-		remote->parts = raft_parts_get(rs->pool, rs->part);
+	if (!peer->frags) {
+		peer->frags = raft_frag_pool_get(rs->pool, rs->frag_size);
 		rs->rest_at = min(rs->rest_at, ktime_get_ns() + RAFT_FRAG_LIFE);
 	}
-	return remote->parts;
+	return peer->frags;
 }
 
 /* Messages are cut to another size: those that are on their way are lost. */
-void raft_remote_recut(struct raft_remotes *rs)
+void raft_net_peer_recut(struct raft_net_peers *rs)
 {
-	struct raft_parts *parts;
+	struct raft_frag_buf *frags;
 	u32 i;
 
 	for (i = 0; i < RAFT_MAX_PEERS; i++) {
-		parts = take_parts(&rs->slot[i]);
-		if (parts)
-			raft_parts_put(rs->pool, parts);
+		frags = take_frags(&rs->slot[i]);
+		if (frags)
+			raft_frag_pool_put(rs->pool, frags);
 	}
 }
 
 /* Gives memory back that no message needs any more. */
-void raft_remote_rest(struct raft_remotes *rs, u64 now)
+void raft_net_peer_rest(struct raft_net_peers *rs, u64 now)
 {
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 	bool busy = false;
 	u32 i;
 
 	if (now < rs->rest_at)
 		return;
 	for (i = 0; i < RAFT_MAX_PEERS; i++) {
-		remote = &rs->slot[i];
-		if (!remote->parts)
+		peer = &rs->slot[i];
+		if (!peer->frags)
 			continue;
-		if (raft_frag_rests(&remote->parts->peer, now))
-			raft_parts_put(rs->pool, take_parts(remote));
+		if (raft_frag_rests(&peer->frags->state, now))
+			raft_frag_pool_put(rs->pool, take_frags(peer));
 		else
 			busy = true;
 	}
@@ -210,10 +210,10 @@ void raft_remote_rest(struct raft_remotes *rs, u64 now)
 }
 
 /* Frees what the table holds; nobody uses it any more.  May sleep. */
-void raft_remote_free(struct raft_remotes *rs)
+void raft_net_peer_free(struct raft_net_peers *rs)
 {
 	u32 i;
 
 	for (i = 0; i < RAFT_MAX_PEERS; i++)
-		raft_parts_free(take_parts(&rs->slot[i]));
+		raft_frag_pool_free(take_frags(&rs->slot[i]));
 }

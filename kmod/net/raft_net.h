@@ -29,8 +29,8 @@ struct net;
 struct raft_endpoint;
 struct raft_faults;
 struct raft_keys;
-struct raft_parts;
-struct raft_parts_pool;
+struct raft_frag_buf;
+struct raft_frag_pool;
 struct raft_payload;
 struct raft_say;
 struct seq_file;
@@ -46,7 +46,7 @@ struct work_struct;
 #define RAFT_RCVBUF	(4 << 20)
 #define RAFT_SNDBUF	(256 << 20)
 
-#define RAFT_STRANGERS	(RAFT_MAX_PEERS - RAFT_MAX_NODES)
+#define RAFT_NONMEMBERS	(RAFT_MAX_PEERS - RAFT_MAX_NODES)
 
 enum raft_family {
 	RAFT_FAMILY_IP4 = 0,
@@ -55,11 +55,11 @@ enum raft_family {
 };
 
 /**
- * struct raft_notice - a message that is kept for a moment, see send.c
+ * struct raft_commit_notify - a message that is kept for a moment, see send.c
  * @m: the message; its type is 0 if none is kept
  * @due: ktime ns when it leaves at the latest
  */
-struct raft_notice {
+struct raft_commit_notify {
 	struct raft_msg m;
 	u64 due;
 };
@@ -83,29 +83,29 @@ struct raft_moved {
 };
 
 /**
- * struct raft_remote - another node: how to reach it, and what came from it
+ * struct raft_net_peer - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
  * @member: in the configuration in force
- * @addr: of a member as the configuration says, of a stranger where its last datagram
+ * @addr: of a member as the configuration says, of a non-member where its last datagram
  *	came from
  * @addr_len: bytes of @addr in use, 0: the node is nowhere
  * @moved: of a member that speaks from another address
  * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
  * @narrow_until: ktime ns until which the operator is not told again of a narrow path
- * @seen: ktime ns of the last datagram; of a stranger
+ * @last_seen: ktime ns of the last datagram; of a non-member
  * @heard: ktime ns of the last message, 0: never
  * @incarnation: its newest boot that was heard of, 0: none
  * @key: id of the key of its last sealed datagram, 0: none came
  * @key_at: ktime ns when that came
  * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
  * @other_since: ktime ns when it was first heard to do so
- * @notice: a message to it that is kept
- * @parts: messages of several parts, from it and to it; NULL if there are none, or no
+ * @notify: a message to it that is kept
+ * @frags: messages of several fragments, from it and to it; NULL if there are none, or no
  *	memory for them: then such messages are lost
  *
  * The protocol's side of the same node is the core's raft_peer.
  */
-struct raft_remote {
+struct raft_net_peer {
 	u32 id;
 	bool member;
 	struct sockaddr_storage addr;
@@ -113,32 +113,32 @@ struct raft_remote {
 	struct raft_moved moved;
 	u64 singly_until;
 	u64 narrow_until;
-	u64 seen;
+	u64 last_seen;
 	u64 heard;
 	u64 incarnation;
 	u32 key;
 	u64 key_at;
 	u64 other_group;
 	u64 other_since;
-	struct raft_notice notice;
-	struct raft_parts *parts;
+	struct raft_commit_notify notify;
+	struct raft_frag_buf *frags;
 };
 
 /**
- * struct raft_remotes - the other nodes of a group
+ * struct raft_net_peers - the other nodes of a group
  * @slot: in no order
  * @self: this node, which is none of them
  * @families: bit n: a member has an address of enum raft_family n
- * @part: bytes of a message in a datagram to them: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
- * @pool: where memory for @slot.parts comes from
+ * @frag_size: bytes of a message in a datagram to them: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @pool: where memory for @slot.frags comes from
  * @rest_at: ktime ns before which no such memory is given back; U64_MAX: there is none
  */
-struct raft_remotes {
-	struct raft_remote slot[RAFT_MAX_PEERS];
+struct raft_net_peers {
+	struct raft_net_peer slot[RAFT_MAX_PEERS];
 	u32 self;
 	u32 families;
-	u32 part;
-	struct raft_parts_pool *pool;
+	u32 frag_size;
+	struct raft_frag_pool *pool;
 	u64 rest_at;
 };
 
@@ -167,14 +167,14 @@ struct raft_links {
  * @st: what the core said of itself last
  * @core: has the entries of messages that are sent
  * @say: lines for the operator
- * @remotes: the other nodes
- * @notice_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
+ * @peers: the other nodes
+ * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
  * @dirty: a counter or a node changed since the last publication
  * @refill: work of the group that calls raft_link_refill()
  * @spare: a payload for a command of some pages, RAFT_MSG_SHORT bytes, for times without
  *	memory; xchg() only
  * @spare_long: the same for a long message
- * @want_long: bytes that such a message had when there was no memory
+ * @long_needed: bytes that such a message had when there was no memory
  * @sockets_at: ktime ns before which no missing socket is tried again
  * @sockets_err: why one could not be opened, as was said last; the worker's
  * @msgs_in: messages taken
@@ -204,13 +204,13 @@ struct raft_link {
 	const struct raft_status *st;
 	const struct raft *core;
 	struct raft_say *say;
-	struct raft_remotes remotes;
-	u64 notice_due;
+	struct raft_net_peers peers;
+	u64 notify_due;
 	bool dirty;
 	struct work_struct *refill;
 	struct raft_payload *spare;
 	struct raft_payload *spare_long;
-	u32 want_long;
+	u32 long_needed;
 	u64 sockets_at;
 	int sockets_err;
 	u64 msgs_in;
@@ -333,13 +333,13 @@ void raft_keys_free(struct raft_keys *keys);
 /* the owner */
 void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v);
 u32 raft_keys_spoken(const struct raft_link *link,
-		     const struct raft_remote *remote);
+		     const struct raft_net_peer *peer);
 
 /* peer.c, group_mismatch.c */
-struct raft_remote *raft_remote_find(struct raft_remotes *rs, u32 id);
-void raft_remote_configure(struct raft_remotes *rs,
-			   const struct raft_membership *c);
-u64 raft_mismatch_group(const struct raft_link *link, struct raft_remote *remote);
+struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id);
+void raft_net_peer_configure(struct raft_net_peers *rs,
+			     const struct raft_membership *c);
+u64 raft_group_mismatch_id(const struct raft_link *link, struct raft_net_peer *peer);
 
 /* fault.c */
 #ifdef RAFT_FAULTS

@@ -8,7 +8,7 @@
  * Every datagram is refused until proven good.  A refusal is counted and traced, and the
  * operator is told if it shows a mistake of his.  The source address of a member is not
  * looked at: behind a translator it is not the configured one, and an attacker who can forge
- * a node id can forge an address.  A stranger is answered where its datagrams come from.
+ * a node id can forge an address.  A non-member is answered where its datagrams come from.
  */
 #include <linux/gfp.h>
 #include <linux/ktime.h>
@@ -71,7 +71,7 @@ static struct raft_payload *payload_alloc(struct raft_link *link, u32 len)
 
 /*
  * A long message becomes the payload of its command where it was put together.  Without memory
- * for it the sender sends the part again, and the worker knows how much it was.
+ * for it the sender sends the fragment again, and the worker knows how much it was.
  */
 static struct raft_payload *long_alloc(struct raft_link *link, u32 total)
 {
@@ -86,7 +86,7 @@ static struct raft_payload *long_alloc(struct raft_link *link, u32 total)
 		payload = NULL;
 	}
 	/* Pairs with READ_ONCE() in raft_link_refill(). */
-	WRITE_ONCE(link->want_long, total);
+	WRITE_ONCE(link->long_needed, total);
 	raft_queue_work(link->refill);
 	return payload;
 }
@@ -98,7 +98,7 @@ static void put_payloads(struct raft_entry *entries, u32 n)
 }
 
 /* @whole: the memory of @buf if that is a long message, given to its entry. */
-static bool get_payloads(struct raft_receiving *rx, struct raft_link *link,
+static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 			 const u8 *buf, struct raft_payload *whole)
 {
 	u32 i, n = rx->msg.n_entries;
@@ -139,8 +139,8 @@ static void taken(struct raft_link *link, const struct raft_msg *m)
 }
 
 /* True if it is to be handed over; then @whole is kept until the next call. */
-static bool take_message(struct raft_receiving *rx, struct raft_link *link,
-			 struct raft_remote *remote, const u8 *buf, u32 len,
+static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
+			 struct raft_net_peer *peer, const u8 *buf, u32 len,
 			 struct raft_payload *whole)
 {
 	struct raft_msg *m = &rx->msg;
@@ -148,7 +148,7 @@ static bool take_message(struct raft_receiving *rx, struct raft_link *link,
 
 	err = raft_wire_decode(buf, len, link->group_id, link->node_id, m,
 			       rx->entries, rx->commands, RAFT_MAX_BATCH);
-	if (!err && m->from != remote->id)
+	if (!err && m->from != peer->id)
 		err = RAFT_WIRE_NODE;
 	/* It would get nowhere: there are no files for it. */
 	if (!err && m->type == RAFT_MSG_SNAPSHOT && !link->snapshots) {
@@ -165,103 +165,103 @@ static bool take_message(struct raft_receiving *rx, struct raft_link *link,
 		refuse(link, RAFT_DROP_NOMEM, len);
 		return false;
 	}
-	remote->heard = ktime_get_ns();
-	raft_mismatch_over(remote);
-	raft_moved_heard(link, remote, rx);
-	if (m->from_inc > remote->incarnation)
-		remote->incarnation = m->from_inc;
+	peer->heard = ktime_get_ns();
+	raft_group_mismatch_over(peer);
+	raft_moved_heard(link, peer, rx);
+	if (m->from_inc > peer->incarnation)
+		peer->incarnation = m->from_inc;
 	taken(link, m);
-	rx->remote = remote;
+	rx->peer = peer;
 	rx->whole = whole;
 	return true;
 }
 
-/* The first part of a long message that has come; false if there is no memory. */
-static bool lend(struct raft_link *link, struct raft_remote *remote,
+/* The first fragment of a long message that has come; false if there is no memory. */
+static bool lend(struct raft_link *link, struct raft_net_peer *peer,
 		 const struct raft_frag *f, u64 now)
 {
 	struct raft_payload *payload = long_alloc(link, f->total);
 
-	/* The parts go to @payload->mem. */
+	/* The fragments go to @payload->mem. */
 	static_assert(RAFT_MSG_SHORT >= RAFT_PAYLOAD_APART_MAX);
 	if (!payload) {
 		refuse(link, RAFT_DROP_NOMEM, f->total);
 		return false;
 	}
-	raft_payload_put(raft_frag_lend(&remote->parts->peer, f, now,
+	raft_payload_put(raft_frag_lend(&peer->frags->state, f, now,
 					payload->mem, payload));
 	return true;
 }
 
 /* True if the message is whole, and to be handed over. */
-static bool add_part(struct raft_receiving *rx, struct raft_link *link,
-		     struct raft_remote *remote)
+static bool add_frag(struct raft_net_rx *rx, struct raft_link *link,
+		     struct raft_net_peer *peer)
 {
-	struct raft_frag_peer *peer = &remote->parts->peer;
+	struct raft_frag_peer *state = &peer->frags->state;
 	const struct raft_frag *f = &rx->frag;
 	struct raft_payload *whole = NULL;
 	enum raft_frag_result res;
 	const u8 *msg;
 
-	res = raft_frag_add(peer, f, rx->now, &msg);
-	if (res == RAFT_FRAG_WANT && lend(link, remote, f, rx->now))
-		res = raft_frag_add(peer, f, rx->now, &msg);
+	res = raft_frag_add(state, f, rx->now, &msg);
+	if (res == RAFT_FRAG_WANT && lend(link, peer, f, rx->now))
+		res = raft_frag_add(state, f, rx->now, &msg);
 	if (res == RAFT_FRAG_FORGED)
 		refuse(link, RAFT_DROP_FRAG, f->from);
 	if (res != RAFT_FRAG_DONE)
 		return false;
 	if (f->total > RAFT_MSG_SHORT)
-		whole = raft_frag_take(peer);
-	if (take_message(rx, link, remote, msg, f->total, whole))
+		whole = raft_frag_take(state);
+	if (take_message(rx, link, peer, msg, f->total, whole))
 		return true;
 	raft_payload_put(whole);
 	return false;
 }
 
 /*
- * Parts take memory until the message is whole.  The leader of this node may be a stranger,
+ * Fragments take memory until the message is whole.  The leader of this node may be a non-member,
  * for its configuration may be old, and so may any node be to one that hears no leader.
  */
-static bool may_send_parts(const struct raft_link *link,
-			   const struct raft_remote *remote)
+static bool may_send_frags(const struct raft_link *link,
+			   const struct raft_net_peer *peer)
 {
-	return remote->member || !link->st->leader ||
-	       remote->id == link->st->leader;
+	return peer->member || !link->st->leader ||
+	       peer->id == link->st->leader;
 }
 
 /*
- * A stranger is answered where its datagram says that it came from.  That may be another
- * machine, which must not get more than was spent on it.  A node that sends parts tries again
+ * A non-member is answered where its datagram says that it came from.  That may be another
+ * machine, which must not get more than was spent on it.  A node that sends fragments tries again
  * with one that is long enough.
  */
-static bool may_answer(const struct raft_remote *remote,
+static bool may_answer(const struct raft_net_peer *peer,
 		       const struct raft_frag *f, u32 len)
 {
-	return remote->member || len <= f->size;
+	return peer->member || len <= f->size;
 }
 
-/* After each datagram: ask for parts that are missing, send more of a long message. */
-static void go_on(struct raft_receiving *rx, struct raft_link *link,
-		  struct raft_remote *remote)
+/* After each datagram: ask for fragments that are missing, send more of a long message. */
+static void go_on(struct raft_net_rx *rx, struct raft_link *link,
+		  struct raft_net_peer *peer)
 {
 	struct raft_wire_ask ask;
 	u32 len;
 
-	if (!remote->parts)
+	if (!peer->frags)
 		return;
-	len = raft_frag_ask(&remote->parts->peer, &rx->frag, rx->now,
+	len = raft_frag_ask(&peer->frags->state, &rx->frag, rx->now,
 			    link->incarnation, &ask);
-	if (len && may_answer(remote, &rx->frag, len)) {
-		raft_send_ask(link, &remote->addr, remote->addr_len, &ask, len);
-		if (raft_moved_asks_there(remote, rx, len))
+	if (len && may_answer(peer, &rx->frag, len)) {
+		raft_send_ask(link, &peer->addr, peer->addr_len, &ask, len);
+		if (raft_moved_asks_there(peer, rx, len))
 			raft_send_ask(link, &rx->from, rx->from_len, &ask, len);
 	}
-	raft_send_long(link, remote);
+	raft_send_long(link, peer);
 }
 
-/* One part of a message, or a request for parts of ours; true if a message is whole. */
-static bool take_part(struct raft_receiving *rx, struct raft_link *link,
-		      struct raft_remote *remote)
+/* One fragment of a message, or a request for fragments of ours; true if a message is whole. */
+static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
+		      struct raft_net_peer *peer)
 {
 	const struct raft_frag *f = &rx->frag;
 	struct raft_frag_burst burst;
@@ -269,51 +269,51 @@ static bool take_part(struct raft_receiving *rx, struct raft_link *link,
 
 	rx->now = ktime_get_ns();
 	if (!f->ask && f->len == f->total) {
-		whole = take_message(rx, link, remote, f->data, f->total, NULL);
+		whole = take_message(rx, link, peer, f->data, f->total, NULL);
 	} else if (!f->ask) {
-		if (!may_send_parts(link, remote)) {
+		if (!may_send_frags(link, peer)) {
 			refuse(link, RAFT_DROP_NODE, f->from);
 			return false;
 		}
-		if (!raft_remote_parts(&link->remotes, remote)) {
+		if (!raft_net_peer_get_frags(&link->peers, peer)) {
 			refuse(link, RAFT_DROP_NOMEM, f->total);
 			return false;
 		}
-		whole = add_part(rx, link, remote);
-	} else if (remote->parts &&
-		   raft_frag_asked(&remote->parts->peer, f, rx->now, &burst)) {
-		raft_send_again(link, remote, &burst);
+		whole = add_frag(rx, link, peer);
+	} else if (peer->frags &&
+		   raft_frag_asked(&peer->frags->state, f, rx->now, &burst)) {
+		raft_send_again(link, peer, &burst);
 	}
 	if (!whole)
-		go_on(rx, link, remote);
+		go_on(rx, link, peer);
 	return whole;
 }
 
 /*
  * A node that speaks of our group is heard, member or not.  To a blank node the leader is a
- * stranger, and to a node that was away one that came meanwhile.  What it may do is for the
+ * non-member, and to a node that was away one that came meanwhile.  What it may do is for the
  * core to say.
  */
-static struct raft_remote *find_remote(const struct raft_receiving *rx,
+static struct raft_net_peer *find_peer(const struct raft_net_rx *rx,
 				       struct raft_link *link)
 {
 	u32 id = rx->frag.from;
-	struct raft_remote *remote = raft_remote_find(&link->remotes, id);
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, id);
 	u64 now = ktime_get_ns();
 
-	if (remote && remote->member)
-		return remote;
-	if (!id || id == link->remotes.self)
+	if (peer && peer->member)
+		return peer;
+	if (!id || id == link->peers.self)
 		return NULL;
-	if (!remote)
-		remote = raft_remote_stranger(&link->remotes, id, now);
-	remote->seen = now;
-	remote->addr = rx->from;
-	remote->addr_len = rx->from_len;
-	return remote;
+	if (!peer)
+		peer = raft_net_peer_add_nonmember(&link->peers, id, now);
+	peer->last_seen = now;
+	peer->addr = rx->from;
+	peer->addr_len = rx->from_len;
+	return peer;
 }
 
-/* A change that lets the sender in, and nothing else. */
+/* A change that adds the sender, and nothing else. */
 static bool is_join(const struct raft_change *c, u32 id)
 {
 	return c->n == 1 && !c->joint && c->item[0].m.id == id &&
@@ -321,7 +321,7 @@ static bool is_join(const struct raft_change *c, u32 id)
 		c->item[0].op == RAFT_OP_ADD_LEARNER);
 }
 
-static enum raft_wire_error decode_join(struct raft_receiving *rx,
+static enum raft_wire_error decode_join(struct raft_net_rx *rx,
 					const struct raft_link *link)
 {
 	const struct raft_frag *f = &rx->frag;
@@ -342,7 +342,7 @@ static enum raft_wire_error decode_join(struct raft_receiving *rx,
 }
 
 /* It is for the node at this address, whatever its id, and its sender is unknown here. */
-static bool take_join(struct raft_receiving *rx, struct raft_link *link)
+static bool take_join(struct raft_net_rx *rx, struct raft_link *link)
 {
 	enum raft_wire_error err = decode_join(rx, link);
 
@@ -351,7 +351,7 @@ static bool take_join(struct raft_receiving *rx, struct raft_link *link)
 		return false;
 	}
 	taken(link, &rx->msg);
-	rx->remote = NULL;
+	rx->peer = NULL;
 	rx->whole = NULL;
 	return true;
 }
@@ -376,7 +376,7 @@ static struct raft_link *find_link(struct raft_links *links, u64 id)
  * Nothing is done for a datagram that is not authentic.  No honest packet has one with a
  * wrong tag, so the rest of such a packet is dropped: it costs its sender more than us.
  */
-static bool open_datagram(struct raft_receiving *rx, struct raft_link *link)
+static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 {
 	const struct raft_frag *f = &rx->frag;
 	enum raft_wire_error err;
@@ -394,10 +394,10 @@ static bool open_datagram(struct raft_receiving *rx, struct raft_link *link)
 /* The group for which a message is whole, else NULL. */
 static struct raft_link *take_datagram(struct raft_endpoint *ep)
 {
-	struct raft_receiving *rx = &ep->rx;
+	struct raft_net_rx *rx = &ep->rx;
 	const struct raft_frag *f = &rx->frag;
 	struct raft_link *link = find_link(ep->links, f->group);
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 
 	if (!link) {
 		if (!f->to)
@@ -405,7 +405,7 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 					"node %u at %pISpc asks to be let into group 0x%016llx, which is not here\n",
 					f->from, &rx->from, f->group);
 		else
-			raft_mismatch_came(ep, f->from, f->group);
+			raft_group_mismatch_came(ep, f->from, f->group);
 		refuse_unowned(ep, RAFT_DROP_GROUP, RAFT_WIRE_GROUP);
 		return NULL;
 	}
@@ -421,16 +421,16 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		refuse(link, RAFT_DROP_NODE, f->to);
 		return NULL;
 	}
-	remote = find_remote(rx, link);
-	if (!remote) {
+	peer = find_peer(rx, link);
+	if (!peer) {
 		refuse(link, RAFT_DROP_NODE, f->from);
 		return NULL;
 	}
-	raft_keys_took(link, remote, f);
-	return take_part(rx, link, remote) ? link : NULL;
+	raft_keys_took(link, peer, f);
+	return take_frag(rx, link, peer) ? link : NULL;
 }
 
-static void end_sock(struct raft_receiving *rx, struct raft_net_in *in, bool more)
+static void end_sock(struct raft_net_rx *rx, struct raft_net_in *in, bool more)
 {
 	in->more |= more;
 	in->bytes = max(in->bytes, rx->bytes);
@@ -442,7 +442,7 @@ static void end_sock(struct raft_receiving *rx, struct raft_net_in *in, bool mor
 /* False if no socket has one, or each has given its budget. */
 static bool next_packets(struct raft_endpoint *ep, struct raft_net_in *in)
 {
-	struct raft_receiving *rx = &ep->rx;
+	struct raft_net_rx *rx = &ep->rx;
 	int len;
 
 	while (rx->family < RAFT_FAMILIES) {
@@ -475,7 +475,7 @@ static bool next_packets(struct raft_endpoint *ep, struct raft_net_in *in)
  */
 static bool next_datagram(struct raft_endpoint *ep, struct raft_net_in *in)
 {
-	struct raft_receiving *rx = &ep->rx;
+	struct raft_net_rx *rx = &ep->rx;
 	enum raft_wire_error err;
 
 	do {
@@ -494,12 +494,12 @@ static bool next_datagram(struct raft_endpoint *ep, struct raft_net_in *in)
 }
 
 /* The owner has handled the last message. */
-static void end_message(struct raft_receiving *rx, struct raft_link *link)
+static void end_message(struct raft_net_rx *rx, struct raft_link *link)
 {
 	put_payloads(rx->entries, rx->msg.n_entries);
 	raft_payload_put(rx->whole);
-	if (rx->remote)
-		go_on(rx, link, rx->remote);
+	if (rx->peer)
+		go_on(rx, link, rx->peer);
 }
 
 /**
@@ -508,13 +508,13 @@ static void end_message(struct raft_receiving *rx, struct raft_link *link)
  * @in: zeroed but for its budget before the first message, and not changed until there is
  *	no further one
  *
- * Also answers nodes that ask for parts of a message, or wait to be asked.
+ * Also answers nodes that ask for fragments of a message, or wait to be asked.
  *
  * Return: true with a message; false if no socket has a further one, or the budget is spent.
  */
 bool raft_net_receive(struct raft_endpoint *ep, struct raft_net_in *in)
 {
-	struct raft_receiving *rx = &ep->rx;
+	struct raft_net_rx *rx = &ep->rx;
 
 	if (in->link)
 		end_message(rx, in->link);

@@ -8,7 +8,7 @@
  *
  * A leader tells the others of each commit.  Under load the next entries do that as well, a
  * moment later.  So a message that only tells of a commit is a notice: it is kept for up to
- * NOTICE_NS, and left out if another one with that commit index goes to the same node.  The
+ * NOTIFY_DELAY_NS, and left out if another one with that commit index goes to the same node.  The
  * core says which message is one (raft_msg.lazy).  To all others it is as if the network had
  * delayed it, or lost it.  No notice is kept without a time at which it leaves.
  */
@@ -22,9 +22,9 @@
 #include "internal.h"
 #include "trace.h"
 
-#define NOTICE_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
+#define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
 
-/* The only command of a message is not copied: its parts are cut from the payload. */
+/* The only command of a message is not copied: its fragments are cut from the payload. */
 static bool encode_head(struct raft_link *link, const struct raft_msg *m,
 			const struct raft_entry *e, struct raft_encoded *enc)
 {
@@ -94,46 +94,46 @@ void raft_net_lost(struct raft_link *link, u32 why, u32 detail)
 
 /* The path to a node is not as it must be. */
 void raft_send_warn_path(struct raft_link *link,
-			 const struct raft_remote *remote)
+			 const struct raft_net_peer *peer)
 {
 	raft_say_seldom(link->say, LOGLEVEL_WARNING,
 			"%s: the path to node %u does not carry datagrams of %u bytes: check its MTU\n",
-			link->name, remote->id, RAFT_DATAGRAM_MAX);
+			link->name, peer->id, RAFT_DATAGRAM_MAX);
 }
 
 /* A datagram did not leave; @err is a negative errno. */
-void raft_send_refused(struct raft_link *link, const struct raft_remote *remote,
+void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 		       int err)
 {
 	if (err == -EMSGSIZE)
-		raft_send_warn_path(link, remote);
+		raft_send_warn_path(link, peer);
 	raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
 
 /* One small datagram, at once.  Returns 0 or a negative errno. */
-static int send_part(struct raft_link *link, const struct raft_frag_part *part,
+static int send_frag(struct raft_link *link, const struct raft_frag_out *frag,
 		     struct sockaddr_storage *addr, int addr_len)
 {
 	u8 *buf = link->ep->gso.sealed[0];
-	u32 len = raft_keys_seal(link, buf, part, false);
+	u32 len = raft_keys_seal(link, buf, frag, false);
 	struct kvec vec[2] = { { .iov_base = buf, .iov_len = len } };
 
 	if (!len) {
-		vec[0].iov_base = (void *)&part->h;
-		vec[0].iov_len = sizeof(part->h);
-		vec[1].iov_base = (void *)part->data[0];
-		vec[1].iov_len = part->len[0];
-		len = sizeof(part->h) + part->len[0];
+		vec[0].iov_base = (void *)&frag->h;
+		vec[0].iov_len = sizeof(frag->h);
+		vec[1].iov_base = (void *)frag->data[0];
+		vec[1].iov_len = frag->len[0];
+		len = sizeof(frag->h) + frag->len[0];
 	}
 	return raft_endpoint_send(link->ep, addr, addr_len, vec, ARRAY_SIZE(vec),
 				  len, true);
 }
 
-/* Asks a node for the missing parts of its message; @ask has @len bytes. */
+/* Asks a node for the missing fragments of its message; @ask has @len bytes. */
 void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len)
 {
-	const struct raft_frag_part part = {
+	const struct raft_frag_out frag = {
 		.h = ask->h,
 		.data[0] = (const u8 *)ask->got,
 		.len[0] = len - sizeof(ask->h),
@@ -141,33 +141,33 @@ void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int ad
 	int err = -EDESTADDRREQ;
 
 	if (addr_len)
-		err = send_part(link, &part, addr, addr_len);
+		err = send_frag(link, &frag, addr, addr_len);
 	if (err)
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
 
 /* Goes on with the long messages to a node: it spoke, or one was queued for it. */
-void raft_send_long(struct raft_link *link, struct raft_remote *remote)
+void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
 {
-	struct raft_parts *parts = remote->parts;
+	struct raft_frag_buf *frags = peer->frags;
 	struct raft_frag_burst burst;
 	u64 now = ktime_get_ns();
 
-	while (parts) {
-		switch (raft_frag_next(&parts->peer, now, &burst)) {
+	while (frags) {
+		switch (raft_frag_next(&frags->state, now, &burst)) {
 		case RAFT_FRAG_IDLE:
 			return;
 		case RAFT_FRAG_SEND:
-			raft_gso_send(link, remote, &burst, false);
+			raft_gso_send(link, peer, &burst, false);
 			return;
 		case RAFT_FRAG_OVER:
-			raft_payload_put(raft_frag_pop(&parts->peer));
+			raft_payload_put(raft_frag_pop(&frags->state));
 			break;
 		}
 	}
 }
 
-static void queue_long(struct raft_link *link, struct raft_remote *remote,
+static void queue_long(struct raft_link *link, struct raft_net_peer *peer,
 		       const struct raft_msg *m, const struct raft_encoded *enc)
 {
 	struct raft_frag_long l = {
@@ -178,12 +178,12 @@ static void queue_long(struct raft_link *link, struct raft_remote *remote,
 		.since = ktime_get_ns(),
 	};
 
-	if (!raft_remote_parts(&link->remotes, remote)) {
+	if (!raft_net_peer_get_frags(&link->peers, peer)) {
 		raft_net_lost(link, RAFT_DROP_NOMEM, enc->total);
 		return;
 	}
 	memcpy(l.head, enc->head, sizeof(l.head));
-	switch (raft_frag_push(&remote->parts->peer, &l)) {
+	switch (raft_frag_push(&peer->frags->state, &l)) {
 	case RAFT_FRAG_QUEUED:
 		raft_payload_get(enc->command);
 		link->msgs_out++;
@@ -194,21 +194,21 @@ static void queue_long(struct raft_link *link, struct raft_remote *remote,
 		raft_net_lost(link, RAFT_DROP_SEND, ENOBUFS);
 		break;
 	}
-	raft_send_long(link, remote);
+	raft_send_long(link, peer);
 }
 
 /* With what other groups have for the same node: a heartbeat, a vote, an answer. */
-static void pack(struct raft_link *link, struct raft_remote *remote,
+static void dest(struct raft_link *link, struct raft_net_peer *peer,
 		 const struct raft_frag_burst *b)
 {
-	struct raft_frag_part part;
+	struct raft_frag_out frag;
 
-	if (!remote->addr_len) {
-		raft_send_refused(link, remote, -EDESTADDRREQ);
+	if (!peer->addr_len) {
+		raft_send_refused(link, peer, -EDESTADDRREQ);
 		return;
 	}
-	raft_gso_cut(&part, link, remote, b, 0, false);
-	raft_pack_add(link, remote, &part);
+	raft_gso_cut(&frag, link, peer, b, 0, false);
+	raft_coalesce_add(link, peer, &frag);
 }
 
 /*
@@ -220,10 +220,10 @@ static bool is_control(const struct raft_msg *m)
 	return !m->n_entries && m->type != RAFT_MSG_APPEND;
 }
 
-static void send_short(struct raft_link *link, struct raft_remote *remote,
+static void send_short(struct raft_link *link, struct raft_net_peer *peer,
 		       const struct raft_msg *m, const struct raft_encoded *enc)
 {
-	u32 n = raft_frag_count(enc->total, link->remotes.part);
+	u32 n = raft_frag_count(enc->total, link->peers.frag_size);
 	struct raft_frag_burst b = {
 		.id = m->seq,
 		.total = enc->total,
@@ -234,26 +234,26 @@ static void send_short(struct raft_link *link, struct raft_remote *remote,
 		.polls = n > 1,
 	};
 
-	/* Sent all the same, but parts that get lost cannot be sent again. */
-	if (n > 1 && raft_remote_parts(&link->remotes, remote)) {
+	/* Sent all the same, but fragments that get lost cannot be sent again. */
+	if (n > 1 && raft_net_peer_get_frags(&link->peers, peer)) {
 		raft_payload_get(enc->chunk);
-		raft_payload_put(raft_frag_keep(&remote->parts->peer, m,
+		raft_payload_put(raft_frag_keep(&peer->frags->state, m,
 						enc->total, enc->chunk,
 						ktime_get_ns()));
 	}
 	if (n == 1 && is_control(m))
-		pack(link, remote, &b);
+		dest(link, peer, &b);
 	else
-		raft_gso_send(link, remote, &b, is_control(m));
+		raft_gso_send(link, peer, &b, is_control(m));
 	link->msgs_out++;
 }
 
 /*
- * Sends parts of a short message again, for which its receiver asked: @b is from
+ * Sends fragments of a short message again, for which its receiver asked: @b is from
  * raft_frag_asked().  If its entries have left the memory, or are not those that this node
  * sent as a leader, nothing is sent: the core will send what is still true.
  */
-void raft_send_again(struct raft_link *link, struct raft_remote *remote,
+void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 		     struct raft_frag_burst *b)
 {
 	const struct raft_msg *m = &b->sent->m;
@@ -268,21 +268,21 @@ void raft_send_again(struct raft_link *link, struct raft_remote *remote,
 	b->head = enc.head;
 	b->head_len = enc.head_len;
 	b->tail = enc.command ? enc.command->data : NULL;
-	raft_gso_send(link, remote, b, false);
+	raft_gso_send(link, peer, b, false);
 }
 
 /* Of @m only its receiver and its number are read, not its entries. */
 void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc)
 {
-	struct raft_remote *remote = raft_remote_find(&link->remotes, m->to);
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
 
-	if (!remote)
+	if (!peer)
 		raft_net_lost(link, RAFT_DROP_NODE, m->to);
 	else if (enc->total > RAFT_MSG_SHORT)
-		queue_long(link, remote, m, enc);
+		queue_long(link, peer, m, enc);
 	else
-		send_short(link, remote, m, enc);
+		send_short(link, peer, m, enc);
 }
 
 /**
@@ -304,17 +304,17 @@ void raft_net_send_to(struct raft_link *link, struct raft_msg *m,
 		.group = link->group_id,
 		.to = m->to,
 		.id = m->seq,
-		.part = link->remotes.part,
+		.frag_size = link->peers.frag_size,
 		.head = link->ep->tx,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out frag;
 	struct raft_wire_out w;
 	int err;
 
 	m->from = link->node_id;
 	m->from_inc = link->incarnation;
 	trace_raft_msg(link->name, link->node_id, true, m);
-	raft_wire_begin(&w, link->ep->tx, whole.part, link->group_id, m);
+	raft_wire_begin(&w, link->ep->tx, whole.frag_size, link->group_id, m);
 	if (e)
 		raft_wire_add(&w, e, command, raft_command_crc(command, e->len));
 	whole.from = m->from;
@@ -325,8 +325,8 @@ void raft_net_send_to(struct raft_link *link, struct raft_msg *m,
 		raft_net_lost(link, RAFT_DROP_WIRE, RAFT_WIRE_LIMIT);
 		return;
 	}
-	raft_frag_cut(&part, &whole, 0, 0, false);
-	err = send_part(link, &part, addr, addr_len);
+	raft_frag_cut(&frag, &whole, 0, 0, false);
+	err = send_frag(link, &frag, addr, addr_len);
 	if (err)
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 	else
@@ -348,7 +348,7 @@ static void send_or_lose(struct raft_link *link, const struct raft_msg *m,
  * raft_net_send_chunk - send a SNAPSHOT message
  * @link: the group
  * @m: the message, perhaps of an earlier update
- * @payload: its part of the snapshot, NULL if it only asks
+ * @payload: its chunk of the snapshot, NULL if it only asks
  */
 void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
 			 struct raft_payload *payload)
@@ -360,22 +360,22 @@ void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
 }
 
 /*
- * Will the receiver know by @m what @notice says?  Of the commit index of an APPEND it
+ * Will the receiver know by @m what @notify says?  Of the commit index of an APPEND it
  * believes only what the message itself shows to match, see raft_handle_append().  That of a
  * HEARTBEAT it has.
  */
-static bool tells(const struct raft_msg *m, const struct raft_msg *notice)
+static bool tells(const struct raft_msg *m, const struct raft_msg *notify)
 {
 	if (m->type == RAFT_MSG_APPEND)
-		return m->commit >= notice->commit &&
-		       m->index + m->n_entries >= notice->commit;
-	return m->type == RAFT_MSG_HEARTBEAT && m->commit >= notice->commit;
+		return m->commit >= notify->commit &&
+		       m->index + m->n_entries >= notify->commit;
+	return m->type == RAFT_MSG_HEARTBEAT && m->commit >= notify->commit;
 }
 
 /* A message leaves: the notice that is kept for the same node may be of no use any more. */
-void raft_notice_told(struct raft_remote *remote, const struct raft_msg *m)
+void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *m)
 {
-	struct raft_notice *n = &remote->notice;
+	struct raft_commit_notify *n = &peer->notify;
 
 	if (n->m.type && m->term >= n->m.term && tells(m, &n->m))
 		n->m.type = 0;
@@ -384,11 +384,11 @@ void raft_notice_told(struct raft_remote *remote, const struct raft_msg *m)
 /* The core was not stepped since it made the message, unless that has no entries. */
 static void send_msg(struct raft_link *link, const struct raft_msg *m)
 {
-	struct raft_remote *remote = raft_remote_find(&link->remotes, m->to);
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
 	struct raft_encoded enc = { };
 
-	if (remote)
-		raft_notice_told(remote, m);
+	if (peer)
+		raft_commit_notify_told(peer, m);
 	if (m->type == RAFT_MSG_SNAPSHOT) {
 		raft_net_send_chunk(link, m, NULL);
 		return;
@@ -396,11 +396,11 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 	if (!encode(link, m, &enc))
 		enc.total = 0;
 	send_or_lose(link, m, &enc);
-	if (remote && raft_moved_take_copy(&remote->moved, m)) {
+	if (peer && raft_moved_take_copy(&peer->moved, m)) {
 		struct raft_msg copy = *m;
 
-		raft_net_send_to(link, &copy, NULL, NULL, &remote->moved.addr,
-				 remote->moved.addr_len);
+		raft_net_send_to(link, &copy, NULL, NULL, &peer->moved.addr,
+				 peer->moved.addr_len);
 	}
 }
 
@@ -408,71 +408,71 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
  * Instead of the notice that is kept for the same node.  The time of the older one stands, so
  * that none waits for ever.
  */
-static void keep_notice(struct raft_link *link, const struct raft_msg *m)
+static void defer_notify(struct raft_link *link, const struct raft_msg *m)
 {
-	struct raft_remote *remote = raft_remote_find(&link->remotes, m->to);
-	u64 wait = min_t(u64, NOTICE_NS,
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
+	u64 wait = min_t(u64, NOTIFY_DELAY_NS,
 			 (u64)raft_params_heartbeat(link->settings) *
 			 NSEC_PER_MSEC / 4);
-	struct raft_notice *n;
+	struct raft_commit_notify *n;
 
-	if (!remote)
+	if (!peer)
 		return;
-	n = &remote->notice;
+	n = &peer->notify;
 	if (!n->m.type)
 		n->due = ktime_get_ns() + wait;
 	n->m = *m;
-	link->notice_due = min(link->notice_due, n->due);
+	link->notify_due = min(link->notify_due, n->due);
 }
 
-static void send_notice(struct raft_link *link, struct raft_remote *remote)
+static void send_notify(struct raft_link *link, struct raft_net_peer *peer)
 {
-	struct raft_msg m = remote->notice.m;
+	struct raft_msg m = peer->notify.m;
 
 	if (!m.type)
 		return;
-	remote->notice.m.type = 0;
+	peer->notify.m.type = 0;
 	send_msg(link, &m);
 }
 
 /* Sends all notices. */
-void raft_notice_flush(struct raft_link *link)
+void raft_commit_notify_flush(struct raft_link *link)
 {
 	u32 i;
 
 	for (i = 0; i < RAFT_MAX_PEERS; i++)
-		send_notice(link, &link->remotes.slot[i]);
-	link->notice_due = U64_MAX;
+		send_notify(link, &link->peers.slot[i]);
+	link->notify_due = U64_MAX;
 }
 
 /* Sends the notices that have waited long enough. */
-void raft_notice_pass(struct raft_link *link, u64 now)
+void raft_commit_notify_pass(struct raft_link *link, u64 now)
 {
 	u32 i;
 
-	if (now < link->notice_due)
+	if (now < link->notify_due)
 		return;
-	link->notice_due = U64_MAX;
+	link->notify_due = U64_MAX;
 	for (i = 0; i < RAFT_MAX_PEERS; i++) {
-		struct raft_remote *remote = &link->remotes.slot[i];
+		struct raft_net_peer *peer = &link->peers.slot[i];
 
-		if (!remote->notice.m.type)
+		if (!peer->notify.m.type)
 			continue;
-		if (now >= remote->notice.due)
-			send_notice(link, remote);
+		if (now >= peer->notify.due)
+			send_notify(link, peer);
 		else
-			link->notice_due = min(link->notice_due,
-					       remote->notice.due);
+			link->notify_due = min(link->notify_due,
+					       peer->notify.due);
 	}
 }
 
 /* A reader there waits until what he may read is known to be committed. */
 static void tell_reader(struct raft_link *link, u32 id)
 {
-	struct raft_remote *remote = raft_remote_find(&link->remotes, id);
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, id);
 
-	if (remote)
-		send_notice(link, remote);
+	if (peer)
+		send_notify(link, peer);
 }
 
 /**
@@ -484,7 +484,7 @@ static void tell_reader(struct raft_link *link, u32 id)
  * for what is long.  Any network may reorder messages, so the core bears it.
  * An empty APPEND overtakes nothing here: no update has one after entries for the same peer.
  *
- * Parts of a snapshot are left out: their bytes are on a disk, see raft_net_send_chunk().
+ * Chunks of a snapshot are left out: their bytes are on a disk, see raft_net_send_chunk().
  */
 void raft_net_send(struct raft_link *link, const struct raft_update *up)
 {
@@ -492,7 +492,7 @@ void raft_net_send(struct raft_link *link, const struct raft_update *up)
 
 	for (i = 0; i < up->n_msgs; i++)
 		if (up->msgs[i].lazy)
-			keep_notice(link, &up->msgs[i]);
+			defer_notify(link, &up->msgs[i]);
 		else if (!up->msgs[i].n_entries)
 			send_msg(link, &up->msgs[i]);
 	for (i = 0; i < up->n_msgs; i++)

@@ -221,7 +221,7 @@ struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 	mutex_init(&ep->lock);
 	raft_say_init(&ep->say);
 	raft_softirq_nudge_init(&ep->nudge);
-	if (raft_parts_init(&ep->parts)) {
+	if (raft_frag_pool_init(&ep->frag_pool)) {
 		kvfree(ep);
 		return NULL;
 	}
@@ -278,7 +278,7 @@ void raft_endpoint_free(struct raft_endpoint *ep)
 	for (i = 0; i < RAFT_FAMILIES; i++)
 		if (ep->socks[i].sock)
 			sock_release(ep->socks[i].sock);
-	raft_parts_exit(&ep->parts);
+	raft_frag_pool_exit(&ep->frag_pool);
 	kvfree(ep);
 }
 
@@ -394,7 +394,7 @@ void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget)
  * @rx->buf, @rx->segment and the sender.  Returns the bytes, or -EAGAIN if there is no packet or
  * no such socket.  Other errors concern one packet, and the next may be taken.
  */
-int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_receiving *rx)
+int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
 {
 	struct socket *sock = endpoint_sock(ep, rx->family);
 	struct kvec vec = { .iov_base = rx->buf, .iov_len = sizeof(rx->buf) };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * frag_golden.h - golden datagrams of messages that need more than one, what asks
- * for their parts, and a packet of several: for KUnit and for the host.  The
+ * for their fragments, and a packet of several: for KUnit and for the host.  The
  * includer supplies memory.
  */
 #ifndef _RAFT_FRAG_GOLDEN_H
@@ -38,12 +38,12 @@ struct frag_golden {
 	bool bad;
 };
 
-/* Part @i of a message: cut, told, and taken by the other end. */
-static inline void frag_golden_part(struct frag_golden *g, const char *name,
-				    u32 total, u32 i, struct raft_frag *f)
+/* Fragment @i of a message: cut, told, and taken by the other end. */
+static inline void frag_golden_fragment(struct frag_golden *g, const char *name,
+					u32 total, u32 i, struct raft_frag *f)
 {
 	const struct raft_frag_msg m = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = 0x1122334455667788ULL,
 		.from = 1,
 		.to = 2,
@@ -55,13 +55,13 @@ static inline void frag_golden_part(struct frag_golden *g, const char *name,
 		.tail = g->msg + RAFT_FRAG_HEAD,
 	};
 	bool last = i == raft_frag_count(total, RAFT_FRAG_DATA) - 1;
-	struct raft_frag_part part;
+	struct raft_frag_out frag;
 	const u8 *whole;
 
-	raft_frag_cut(&part, &m, i, last, last);
+	raft_frag_cut(&frag, &m, i, last, last);
 	g->packet->n = 0;
 	g->packet->len = 0;
-	raft_frag_pack(g->packet, &part);
+	raft_frag_pack(g->packet, &frag);
 	g->emit(g, name, g->packet->buf, g->packet->len);
 	if (raft_frag_parse(g->packet->buf, g->packet->len, f)) {
 		g->bad = true;
@@ -74,7 +74,7 @@ static inline void frag_golden_part(struct frag_golden *g, const char *name,
 		g->bad = true;
 }
 
-/* The last part asks for an answer: which parts are there. */
+/* The last fragment asks for an answer: which fragments are there. */
 static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 				   const struct raft_frag *f)
 {
@@ -92,7 +92,7 @@ static inline void frag_golden_ask(struct frag_golden *g, const char *name,
 static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 {
 	struct raft_frag_msg m = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.from = 1,
 		.to = 2,
 		.from_inc = 1000,
@@ -100,7 +100,7 @@ static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 		.head_len = sizeof(struct raft_wire_header),
 		.head = g->msg,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out frag;
 	struct raft_frag f;
 	u32 i, at = 0;
 
@@ -109,8 +109,8 @@ static inline void frag_golden_packed(struct frag_golden *g, const char *name)
 	for (i = 0; i < 3; i++) {
 		m.group = 0x1122334455667788ULL + i;
 		m.id = 70 + i;
-		raft_frag_cut(&part, &m, 0, 0, false);
-		g->bad |= !raft_frag_pack(g->packet, &part);
+		raft_frag_cut(&frag, &m, 0, 0, false);
+		g->bad |= !raft_frag_pack(g->packet, &frag);
 	}
 	g->emit(g, name, g->packet->buf, g->packet->len);
 	for (i = 0; i < 3; i++) {
@@ -131,13 +131,13 @@ static inline void frag_golden_all(struct frag_golden *g)
 	for (i = 0; i < FRAG_GOLDEN_LONG; i++)
 		g->msg[i] = (u8)(i * 7 + i / 1000);
 	raft_frag_init(g->peer, g->mem, RAFT_FRAG_DATA);
-	frag_golden_part(g, "short_first", FRAG_GOLDEN_SHORT, 0, &f);
-	frag_golden_part(g, "short_last", FRAG_GOLDEN_SHORT, 2, &f);
+	frag_golden_fragment(g, "short_first", FRAG_GOLDEN_SHORT, 0, &f);
+	frag_golden_fragment(g, "short_last", FRAG_GOLDEN_SHORT, 2, &f);
 	frag_golden_ask(g, "short_ask", &f);
-	frag_golden_part(g, "long_first", FRAG_GOLDEN_LONG, 0, &f);
-	frag_golden_part(g, "long_middle", FRAG_GOLDEN_LONG, 30, &f);
-	frag_golden_part(g, "long_last", FRAG_GOLDEN_LONG,
-			 raft_frag_count(FRAG_GOLDEN_LONG, RAFT_FRAG_DATA) - 1, &f);
+	frag_golden_fragment(g, "long_first", FRAG_GOLDEN_LONG, 0, &f);
+	frag_golden_fragment(g, "long_middle", FRAG_GOLDEN_LONG, 30, &f);
+	frag_golden_fragment(g, "long_last", FRAG_GOLDEN_LONG,
+			     raft_frag_count(FRAG_GOLDEN_LONG, RAFT_FRAG_DATA) - 1, &f);
 	frag_golden_ask(g, "long_ask", &f);
 	frag_golden_packed(g, "packed");
 	raft_frag_take(g->peer);

@@ -28,13 +28,13 @@ static inline u32 seal_golden(u8 *buf, u8 *data, struct raft_key *key)
 		.to = 2,
 		.from_inc = 1000,
 		.id = 99,
-		.part = RAFT_FRAG_SEALED,
+		.frag_size = RAFT_FRAG_SEALED,
 		.total = SEAL_GOLDEN_LEN,
 		.head_len = 100,
 		.head = data,
 		.tail = data + 100,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 	u32 i;
 
 	for (i = 0; i < SEAL_GOLDEN_LEN; i++)

@@ -119,7 +119,7 @@ static void raft_wire_test_frag(struct kunit *test)
 	struct wire_env *env = test->priv;
 	struct raft_frag_mem *mem = kvmalloc(sizeof(*mem), GFP_KERNEL);
 	const struct raft_frag_msg whole = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = GROUP, .from = vote.from, .to = vote.to,
 		.from_inc = vote.from_inc, .id = vote.seq, .total = total,
 		.head = env->buf, .head_len = 1000, .tail = env->buf + 1000,
@@ -136,7 +136,7 @@ static void raft_wire_test_frag(struct kunit *test)
 	memset(env->buf, 0xa5, total);
 	raft_frag_init(peer, mem, RAFT_FRAG_DATA);
 	for (i = 3; i >= 0; i--) {
-		struct raft_frag_part part;
+		struct raft_frag_out part;
 		struct raft_frag f;
 		u8 *to = env->out;
 

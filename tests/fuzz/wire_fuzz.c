@@ -135,7 +135,7 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 		return f.size;
 	/* The data of a sealed one is taken as it is: as if whoever sent it had the key. */
 	if (f.len + sizeof(struct raft_wire_frag) +
-	    (f.part == RAFT_FRAG_SEALED ? RAFT_SEAL_BYTES : 0) != f.size || !f.len)
+	    (f.frag_size == RAFT_FRAG_SEALED ? RAFT_SEAL_BYTES : 0) != f.size || !f.len)
 		abort();
 	if (f.ask) {
 		if (raft_frag_asked(peer, &f, now, &b))

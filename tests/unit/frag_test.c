@@ -127,12 +127,12 @@ static struct raft_frag_long long_of(u64 seq, u32 total)
 static u32 cut(u8 *gram, const struct raft_frag_burst *b, u32 i, bool poll)
 {
 	struct raft_frag_msg m = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = GROUP, .from = SENDER, .to = SELF, .from_inc = 1000,
 		.id = b->id, .total = b->total, .head = b->head,
 		.head_len = b->head_len, .tail = b->tail,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	raft_frag_cut(&part, &m, i, b->round, poll);
 	memcpy(gram, &part.h, sizeof(part.h));
@@ -636,12 +636,12 @@ static void test_damage(void)
 static bool pack(struct raft_frag_packet *to, u32 len)
 {
 	struct raft_frag_msg m = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = GROUP + to->n, .from = SENDER, .to = SELF,
 		.from_inc = 1000, .id = 1 + to->n, .total = len, .head = buf,
 		.head_len = len,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	raft_frag_cut(&part, &m, 0, 0, false);
 	return raft_frag_pack(to, &part);

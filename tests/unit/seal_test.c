@@ -50,7 +50,7 @@ static u32 read_heartbeat(u8 *gram)
 static void test_golden(void)
 {
 	u8 plain[RAFT_DATAGRAM_MAX], buf[RAFT_DATAGRAM_MAX], data[SEAL_GOLDEN_LEN];
-	struct raft_frag_part part = { .len[0] = read_heartbeat(plain) };
+	struct raft_frag_out part = { .len[0] = read_heartbeat(plain) };
 	struct raft_key key;
 	struct raft_frag f;
 	u64 tag = 0;
@@ -85,9 +85,9 @@ static u32 seal(u8 *buf, u32 from, u64 boot, u64 count, const u8 *data, u32 len)
 {
 	const struct raft_frag_msg m = {
 		.group = 5, .from = from, .to = 2, .from_inc = boot, .id = count,
-		.part = RAFT_FRAG_SEALED, .total = len, .head = data, .head_len = len,
+		.frag_size = RAFT_FRAG_SEALED, .total = len, .head = data, .head_len = len,
 	};
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	raft_frag_cut(&part, &m, 0, 0, false);
 	return raft_seal(buf, &part, &mine, count, 3);
@@ -105,7 +105,7 @@ static void test_each_length(void)
 	for (len = 1; len <= sizeof(data); len++) {
 		size = seal(buf, 1, 4, len, data, len);
 		good &= size <= RAFT_DATAGRAM_MAX && !raft_frag_parse(buf, size, &f) &&
-			f.size == size && f.len == len && f.part == RAFT_FRAG_SEALED &&
+			f.size == size && f.len == len && f.frag_size == RAFT_FRAG_SEALED &&
 			raft_seal_count(&f) == len && memcmp(f.data, data, len) &&
 			raft_seal_open(buf, &f, &mine) && !memcmp(f.data, data, len);
 	}
@@ -139,7 +139,7 @@ static void test_changed(void)
 		changed[i / 8] ^= (u8)(1 << i % 8);
 		if (i / 8 < offsetof(struct raft_wire_frag, crc))
 			mend_sum(changed);
-		if (!raft_frag_parse(changed, len, &f) && f.part == RAFT_FRAG_SEALED)
+		if (!raft_frag_parse(changed, len, &f) && f.frag_size == RAFT_FRAG_SEALED)
 			good &= !raft_seal_open(changed, &f, &mine);
 	}
 	ok(good, "a changed bit anywhere is noticed");
@@ -147,7 +147,7 @@ static void test_changed(void)
 	ok(!raft_seal_open(buf, &f, &other), "another key of the same id does not open it");
 }
 
-static struct raft_seen seen;
+static struct raft_replay_window seen;
 
 /* Comes as the module takes it; false: refused as a copy. */
 static bool come(u32 from, u64 boot, u64 count)
@@ -157,9 +157,9 @@ static bool come(u32 from, u64 boot, u64 count)
 	struct raft_frag f;
 
 	raft_frag_parse(buf, seal(buf, from, boot, count, data, 1), &f);
-	if (raft_seen_copy(&seen, &f))
+	if (raft_replay_window_rejects(&seen, &f))
 		return false;
-	raft_seen_mark(&seen, &f);
+	raft_replay_window_mark(&seen, &f);
 	return true;
 }
 
@@ -169,23 +169,25 @@ static void test_order(void)
 	bool good = true;
 	u64 i, n;
 
-	for (i = 0; i < 5 * RAFT_SEEN; i++) {
+	for (i = 0; i < 5 * RAFT_REPLAY_WINDOW; i++) {
 		n = i ^ 1023;
 		good &= come(1, 4, n + 1) && !come(1, 4, n + 1);
 	}
-	for (i = 0; i < 5 * RAFT_SEEN; i++)
+	for (i = 0; i < 5 * RAFT_REPLAY_WINDOW; i++)
 		good &= !come(1, 4, i + 1);
 	ok(good, "datagrams that overtake each other count once each");
-	good = come(1, 4, 20 * RAFT_SEEN) && come(1, 4, 19 * RAFT_SEEN + 1) &&
-	       !come(1, 4, 19 * RAFT_SEEN) && come(1, 4, 20 * RAFT_SEEN - 1) &&
-	       come(1, 4, 20 * RAFT_SEEN + RAFT_SEEN - 1) && !come(1, 4, 20 * RAFT_SEEN) &&
-	       come(1, 4, 20 * RAFT_SEEN + 1);
+	good = come(1, 4, 20 * RAFT_REPLAY_WINDOW) && come(1, 4, 19 * RAFT_REPLAY_WINDOW + 1) &&
+	       !come(1, 4, 19 * RAFT_REPLAY_WINDOW) && come(1, 4, 20 * RAFT_REPLAY_WINDOW - 1) &&
+	       come(1, 4, 20 * RAFT_REPLAY_WINDOW + RAFT_REPLAY_WINDOW - 1) &&
+	       !come(1, 4, 20 * RAFT_REPLAY_WINDOW) &&
+	       come(1, 4, 20 * RAFT_REPLAY_WINDOW + 1);
 	ok(good, "one that is too old to be known is refused");
 }
 
 static void test_boots(void)
 {
-	ok(come(1, 5, 1) && !come(1, 4, 100 * RAFT_SEEN) && !come(1, 5, 1) && come(1, 5, 2),
+	ok(come(1, 5, 1) && !come(1, 4, 100 * RAFT_REPLAY_WINDOW) && !come(1, 5, 1) &&
+	   come(1, 5, 2),
 	   "a later boot counts anew, and an earlier one is over");
 	ok(come(3, 1, 1) && !come(3, 1, 1), "another node at this place counts anew");
 }

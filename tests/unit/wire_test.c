@@ -479,13 +479,13 @@ static void test_head(void)
 }
 
 /* Puts together what @cut gives for each part; true if it is a good message. */
-static bool assemble(size_t len, void (*cut)(struct raft_frag_part *part, u32 i))
+static bool assemble(size_t len, void (*cut)(struct raft_frag_out *part, u32 i))
 {
 	static struct raft_frag_mem mem;
 	static struct raft_frag_peer peer;
 	enum raft_frag_result res = RAFT_FRAG_MORE;
 	u8 gram[RAFT_DATAGRAM_MAX];
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 	const u8 *msg = NULL;
 	struct raft_msg out;
 	struct raft_frag f;
@@ -507,7 +507,7 @@ static u8 other[RAFT_MSG_SHORT];
 static struct raft_frag_msg mine, theirs;
 static u32 odd_part;	/* from another message, or damaged */
 
-static void cut_mixed(struct raft_frag_part *part, u32 i)
+static void cut_mixed(struct raft_frag_out *part, u32 i)
 {
 	raft_frag_cut(part, i == odd_part ? &theirs : &mine, i, 0, false);
 }
@@ -525,7 +525,7 @@ static void test_parts(void)
 	u32 n = raft_frag_count((u32)len, RAFT_FRAG_DATA);
 
 	mine = (struct raft_frag_msg) {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = GROUP, .from = m.from, .to = m.to,
 		.from_inc = m.from_inc, .id = m.seq, .total = (u32)len,
 		.head = buf, .head_len = (u32)len,
@@ -559,13 +559,13 @@ static size_t golden_line(char *line, size_t size, u32 i)
 	size_t len = encode(buf, sizeof(buf), &m, 10), k;
 	size_t at = (size_t)snprintf(line, size, "%s ", shapes[i].name);
 	struct raft_frag_msg whole = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = GROUP, .from = m.from, .to = m.to,
 		.from_inc = m.from_inc, .id = m.seq, .total = (u32)len,
 		.head = buf, .head_len = (u32)len,
 	};
 	u8 gram[RAFT_DATAGRAM_MAX];
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	if (raft_frag_count((u32)len, RAFT_FRAG_DATA) != 1)
 		abort();

@@ -32,7 +32,7 @@ struct sim_gram {
 struct sim_end {
 	struct raft_frag_peer peer;
 	struct raft_frag_mem mem;
-	struct raft_seen seen;
+	struct raft_replay_window seen;
 	u64 sealed[2];
 };
 
@@ -115,7 +115,7 @@ static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 
 /* Lays a datagram into @g, sealed if the group has a key. */
 static void lay(struct sim *s, struct sim_gram *g,
-		const struct raft_frag_part *part, bool bulk)
+		const struct raft_frag_out *part, bool bulk)
 {
 	struct sim_end *end;
 
@@ -133,16 +133,16 @@ static void lay(struct sim *s, struct sim_gram *g,
 /* False if it came before. */
 static bool unseal(struct sim *s, struct sim_gram *g, const struct raft_frag *f)
 {
-	struct raft_seen *seen;
+	struct raft_replay_window *seen;
 
-	if (f->part != RAFT_FRAG_SEALED)
+	if (f->frag_size != RAFT_FRAG_SEALED)
 		return true;
 	seen = &end_of(s, g->to, g->from)->seen;
-	if (raft_seen_copy(seen, f))
+	if (raft_replay_window_rejects(seen, f))
 		return false;
 	if (!raft_seal_open(g->b, f, &key))
 		sim_fail(s, "node %u cannot open a datagram", g->to);
-	raft_seen_mark(seen, f);
+	raft_replay_window_mark(seen, f);
 	return true;
 }
 
@@ -155,13 +155,13 @@ static void put_part(struct sim *s, struct sim_msg *msg,
 		.to = msg->m.to,
 		.from_inc = msg->m.from_inc,
 		.id = b->id,
-		.part = part_of(s),
+		.frag_size = part_of(s),
 		.total = b->total,
 		.head_len = b->total,
 		.head = zeroes,
 	};
 	struct sim_gram g = { .from = m.from, .to = m.to };
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	raft_frag_cut(&part, &m, i, b->round, poll);
 	lay(s, &g, &part, msg->m.n_entries);
@@ -303,7 +303,7 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 {
 	struct sim_gram g = { .from = from->to, .to = from->from };
 	const struct sim_node *n = s->by_id[from->to];
-	struct raft_frag_part part = { .len[0] = 0 };
+	struct raft_frag_out part = { .len[0] = 0 };
 	struct raft_wire_ask ask;
 	struct raft_frag_peer *p;
 	struct raft_frag f;

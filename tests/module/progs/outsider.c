@@ -70,14 +70,14 @@ static u32 put_both(int fd, struct raft_frag_msg *m, u32 i, bool poll, u32 key)
 	/* The id can be seen on the wire, the secret cannot. */
 	const struct raft_key guess = { .id = key, .secret = "a guess" };
 	struct raft_frag_packet packet = { 0 };
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 	u8 sealed[RAFT_DATAGRAM_MAX];
 
-	m->part = RAFT_FRAG_DATA;
+	m->frag_size = RAFT_FRAG_DATA;
 	raft_frag_cut(&part, m, i, 0, poll);
 	raft_frag_pack(&packet, &part);
 	put(fd, packet.buf, packet.len);
-	m->part = RAFT_FRAG_SEALED;
+	m->frag_size = RAFT_FRAG_SEALED;
 	raft_frag_cut(&part, m, i, 0, poll);
 	put(fd, sealed, raft_seal(sealed, &part, &guess, m->id, 0));
 	return 2;

@@ -26,7 +26,7 @@
 static void put(struct raft_frag_packet *packet, const struct raft_frag_msg *m,
 		u32 i, bool poll)
 {
-	struct raft_frag_part part;
+	struct raft_frag_out part;
 
 	raft_frag_cut(&part, m, i, 0, poll);
 	if (!raft_frag_pack(packet, &part)) {
@@ -41,7 +41,7 @@ static void parts(struct raft_frag_packet *packet, u64 group, u32 to)
 	/* The last part has one byte. */
 	static u8 bytes[800 * RAFT_FRAG_DATA + 1];
 	struct raft_frag_msg m = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = group, .from = STRANGER, .to = to, .from_inc = BOOT,
 		.total = sizeof(bytes), .tail = bytes,
 	};
@@ -61,7 +61,7 @@ static void heartbeat(struct raft_frag_packet *packet, u64 group, u32 to)
 	};
 	struct raft_wire_out w;
 	struct raft_frag_msg f = {
-		.part = RAFT_FRAG_DATA,
+		.frag_size = RAFT_FRAG_DATA,
 		.group = group, .from = m.from, .to = to, .from_inc = BOOT,
 		.id = m.seq, .head = buf,
 	};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * remote_kunit.c - addresses in a configuration, and the table of other nodes:
- * what a configuration, a stranger and want of memory make of it.
+ * net_peer_kunit.c - addresses in a configuration, and the table of other nodes:
+ * what a configuration, a non-member and want of memory make of it.
  */
 #include <kunit/test.h>
 #include <linux/bitops.h>
@@ -101,9 +101,9 @@ static void raft_addr_test_bad(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, raft_addr_decode(&back, addr), -EINVAL);
 }
 
-static struct raft_remotes *new_table(struct kunit *test)
+static struct raft_net_peers *new_table(struct kunit *test)
 {
-	struct raft_remotes *rs;
+	struct raft_net_peers *rs;
 
 	rs = kunit_kzalloc(test, sizeof(*rs), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, rs);
@@ -127,7 +127,7 @@ static struct raft_membership *members(struct kunit *test, u32 first, u32 last)
 	return c;
 }
 
-static u32 count(const struct raft_remotes *rs, bool member)
+static u32 count(const struct raft_net_peers *rs, bool member)
 {
 	u32 i, n = 0;
 
@@ -136,187 +136,187 @@ static u32 count(const struct raft_remotes *rs, bool member)
 	return n;
 }
 
-static void raft_remote_test_configure(struct kunit *test)
+static void raft_net_peer_test_configure(struct kunit *test)
 {
 	struct raft_membership *c = members(test, 1, 3);
-	struct raft_remotes *rs = new_table(test);
-	struct raft_remote *three;
+	struct raft_net_peers *rs = new_table(test);
+	struct raft_net_peer *three;
 	struct raft_ioc_member m = ip4(3, 99);
 
-	raft_remote_configure(rs, c);
+	raft_net_peer_configure(rs, c);
 	KUNIT_EXPECT_EQ(test, count(rs, true), 2);
-	KUNIT_EXPECT_NULL(test, raft_remote_find(rs, 1));
-	KUNIT_EXPECT_NULL(test, raft_remote_find(rs, 0));
+	KUNIT_EXPECT_NULL(test, raft_net_peer_find(rs, 1));
+	KUNIT_EXPECT_NULL(test, raft_net_peer_find(rs, 0));
 	KUNIT_EXPECT_EQ(test, rs->families, BIT(RAFT_FAMILY_IP4));
-	three = raft_remote_find(rs, 3);
+	three = raft_net_peer_find(rs, 3);
 	KUNIT_ASSERT_NOT_NULL(test, three);
 	three->heard = 77;
 
 	/* It moved: what is known of it stays. */
 	raft_addr_encode(c->m[2].addr, &m);
-	raft_remote_configure(rs, c);
-	KUNIT_EXPECT_PTR_EQ(test, raft_remote_find(rs, 3), three);
+	raft_net_peer_configure(rs, c);
+	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
 	KUNIT_EXPECT_EQ(test, three->heard, 77);
 	KUNIT_EXPECT_EQ(test,
 			ntohl(((struct sockaddr_in *)&three->addr)->sin_addr.s_addr),
 			0x0a000063);
 
 	/* It left: it is told, so it keeps its address. */
-	raft_remote_configure(rs, members(test, 1, 2));
+	raft_net_peer_configure(rs, members(test, 1, 2));
 	KUNIT_EXPECT_EQ(test, count(rs, true), 1);
-	KUNIT_EXPECT_PTR_EQ(test, raft_remote_find(rs, 3), three);
+	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
 	KUNIT_EXPECT_FALSE(test, three->member);
 	KUNIT_EXPECT_GT(test, three->addr_len, 0);
 
 	/* Nobody understands its address: it is a member, and nowhere. */
 	c->m[2].addr[0] = 9;
-	raft_remote_configure(rs, c);
+	raft_net_peer_configure(rs, c);
 	KUNIT_EXPECT_TRUE(test, three->member);
 	KUNIT_EXPECT_EQ(test, three->addr_len, 0);
 }
 
-static void raft_remote_test_strangers(struct kunit *test)
+static void raft_net_peer_test_nonmembers(struct kunit *test)
 {
-	struct raft_remotes *rs = new_table(test);
+	struct raft_net_peers *rs = new_table(test);
 	u32 id;
 
-	raft_remote_configure(rs, members(test, 1, 3));
-	for (id = 100; id < 100 + RAFT_STRANGERS; id++)
-		raft_remote_stranger(rs, id, id);
-	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_STRANGERS);
+	raft_net_peer_configure(rs, members(test, 1, 3));
+	for (id = 100; id < 100 + RAFT_NONMEMBERS; id++)
+		raft_net_peer_add_nonmember(rs, id, id);
+	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_NONMEMBERS);
 	/* The first was heard again, so the second goes. */
-	raft_remote_find(rs, 100)->seen = 1000;
-	raft_remote_stranger(rs, 200, 2000);
-	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_STRANGERS);
-	KUNIT_EXPECT_NOT_NULL(test, raft_remote_find(rs, 100));
-	KUNIT_EXPECT_NULL(test, raft_remote_find(rs, 101));
+	raft_net_peer_find(rs, 100)->last_seen = 1000;
+	raft_net_peer_add_nonmember(rs, 200, 2000);
+	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_NONMEMBERS);
+	KUNIT_EXPECT_NOT_NULL(test, raft_net_peer_find(rs, 100));
+	KUNIT_EXPECT_NULL(test, raft_net_peer_find(rs, 101));
 	KUNIT_EXPECT_EQ(test, count(rs, true), 2);
 }
 
-/* All places taken: strangers make room for members, never the reverse. */
-static void raft_remote_test_full(struct kunit *test)
+/* All places taken: non-members make room for members, never the reverse. */
+static void raft_net_peer_test_full(struct kunit *test)
 {
-	struct raft_remotes *rs = new_table(test);
+	struct raft_net_peers *rs = new_table(test);
 	u32 id;
 
-	raft_remote_configure(rs, members(test, 2, 17));
+	raft_net_peer_configure(rs, members(test, 2, 17));
 	for (id = 100; id < 150; id++)
-		raft_remote_stranger(rs, id, id);
+		raft_net_peer_add_nonmember(rs, id, id);
 	KUNIT_EXPECT_EQ(test, count(rs, true), RAFT_MAX_NODES);
-	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_STRANGERS);
-	raft_remote_configure(rs, members(test, 52, 67));
+	KUNIT_EXPECT_EQ(test, count(rs, false), RAFT_NONMEMBERS);
+	raft_net_peer_configure(rs, members(test, 52, 67));
 	KUNIT_EXPECT_EQ(test, count(rs, true), RAFT_MAX_NODES);
 	for (id = 52; id <= 67; id++)
-		KUNIT_EXPECT_NOT_NULL(test, raft_remote_find(rs, id));
-	/* Those that left are strangers now: the next one takes a place. */
-	raft_remote_stranger(rs, 300, 300);
-	KUNIT_EXPECT_NOT_NULL(test, raft_remote_find(rs, 300));
+		KUNIT_EXPECT_NOT_NULL(test, raft_net_peer_find(rs, id));
+	/* Those that left are non-members now: the next one takes a place. */
+	raft_net_peer_add_nonmember(rs, 300, 300);
+	KUNIT_EXPECT_NOT_NULL(test, raft_net_peer_find(rs, 300));
 	KUNIT_EXPECT_EQ(test, count(rs, true), RAFT_MAX_NODES);
 }
 
-/* A table whose nodes may get and send messages of several parts. */
-static struct raft_remotes *new_table_with_pool(struct kunit *test)
+/* A table whose nodes may get and send messages of several fragments. */
+static struct raft_net_peers *new_table_with_pool(struct kunit *test)
 {
-	struct raft_parts_pool *pool = kunit_kzalloc(test, sizeof(*pool),
-						     GFP_KERNEL);
-	struct raft_remotes *rs = new_table(test);
+	struct raft_frag_pool *pool = kunit_kzalloc(test, sizeof(*pool),
+						    GFP_KERNEL);
+	struct raft_net_peers *rs = new_table(test);
 
 	KUNIT_ASSERT_NOT_NULL(test, pool);
-	KUNIT_ASSERT_EQ(test, raft_parts_init(pool), 0);
+	KUNIT_ASSERT_EQ(test, raft_frag_pool_init(pool), 0);
 	rs->pool = pool;
 	return rs;
 }
 
-static void raft_remote_test_memory(struct kunit *test)
+static void raft_net_peer_test_memory(struct kunit *test)
 {
-	struct raft_remotes *rs = new_table_with_pool(test);
-	struct raft_parts_pool *pool = rs->pool;
-	struct raft_remote *two, *three;
-	struct raft_parts *parts;
+	struct raft_net_peers *rs = new_table_with_pool(test);
+	struct raft_frag_pool *pool = rs->pool;
+	struct raft_net_peer *two, *three;
+	struct raft_frag_buf *frags;
 
-	raft_remote_configure(rs, members(test, 1, 3));
-	two = raft_remote_find(rs, 2);
-	three = raft_remote_find(rs, 3);
-	KUNIT_EXPECT_TRUE(test, raft_remote_parts(rs, two));
-	KUNIT_EXPECT_TRUE(test, raft_remote_parts(rs, three));
-	parts = two->parts;
-	KUNIT_EXPECT_NOT_NULL(test, parts);
-	KUNIT_EXPECT_PTR_NE(test, parts, three->parts);
+	raft_net_peer_configure(rs, members(test, 1, 3));
+	two = raft_net_peer_find(rs, 2);
+	three = raft_net_peer_find(rs, 3);
+	KUNIT_EXPECT_TRUE(test, raft_net_peer_get_frags(rs, two));
+	KUNIT_EXPECT_TRUE(test, raft_net_peer_get_frags(rs, three));
+	frags = two->frags;
+	KUNIT_EXPECT_NOT_NULL(test, frags);
+	KUNIT_EXPECT_PTR_NE(test, frags, three->frags);
 	/* More than what is kept is there only when a worker has fetched it. */
 	flush_work(&pool->work);
 	KUNIT_EXPECT_NOT_NULL(test, pool->spare[0]);
 
 	/* Another node in its place has it, and nothing of what was in it. */
-	parts->peer.clock = 9;
-	raft_remote_configure(rs, members(test, 1, 1));
-	raft_remote_stranger(rs, 100, 1);
-	raft_remote_stranger(rs, 101, 2);
-	two->seen = 0;
-	raft_remote_stranger(rs, 102, 3);
+	frags->state.clock = 9;
+	raft_net_peer_configure(rs, members(test, 1, 1));
+	raft_net_peer_add_nonmember(rs, 100, 1);
+	raft_net_peer_add_nonmember(rs, 101, 2);
+	two->last_seen = 0;
+	raft_net_peer_add_nonmember(rs, 102, 3);
 	KUNIT_EXPECT_EQ(test, two->id, 102);
-	KUNIT_EXPECT_PTR_EQ(test, two->parts, parts);
-	KUNIT_EXPECT_EQ(test, parts->peer.clock, 0);
-	KUNIT_EXPECT_TRUE(test, raft_remote_parts(rs, two));
-	raft_remote_free(rs);
-	raft_parts_exit(pool);
+	KUNIT_EXPECT_PTR_EQ(test, two->frags, frags);
+	KUNIT_EXPECT_EQ(test, frags->state.clock, 0);
+	KUNIT_EXPECT_TRUE(test, raft_net_peer_get_frags(rs, two));
+	raft_net_peer_free(rs);
+	raft_frag_pool_exit(pool);
 }
 
 /* What other groups had in memory that is lent again is not seen; what is too much goes. */
-static void raft_parts_test_lent(struct kunit *test)
+static void raft_frag_pool_test_lent(struct kunit *test)
 {
-	struct raft_parts_pool *pool = new_table_with_pool(test)->pool;
-	struct raft_parts *parts[RAFT_PARTS_SPARE + 2] = {};
+	struct raft_frag_pool *pool = new_table_with_pool(test)->pool;
+	struct raft_frag_buf *frags[RAFT_FRAG_POOL_SPARE + 2] = {};
 	u32 i;
 
-	for (i = 0; i < ARRAY_SIZE(parts); i++) {
+	for (i = 0; i < ARRAY_SIZE(frags); i++) {
 		if (pool->spare[0])
-			pool->spare[0]->peer.clock = 9;
-		parts[i] = raft_parts_get(pool, RAFT_FRAG_DATA);
-		KUNIT_EXPECT_TRUE(test, parts[i] && !parts[i]->peer.clock);
+			pool->spare[0]->state.clock = 9;
+		frags[i] = raft_frag_pool_get(pool, RAFT_FRAG_DATA);
+		KUNIT_EXPECT_TRUE(test, frags[i] && !frags[i]->state.clock);
 		/* The next one has what a worker fetches. */
 		flush_work(&pool->work);
 	}
-	for (i = 0; i < ARRAY_SIZE(parts); i++)
-		if (parts[i])
-			raft_parts_put(pool, parts[i]);
+	for (i = 0; i < ARRAY_SIZE(frags); i++)
+		if (frags[i])
+			raft_frag_pool_put(pool, frags[i]);
 	flush_work(&pool->work);
 	KUNIT_EXPECT_TRUE(test, llist_empty(&pool->unused));
-	raft_parts_exit(pool);
+	raft_frag_pool_exit(pool);
 }
 
 /* Memory that nobody has needed for a while is there for others. */
-static void raft_remote_test_rest(struct kunit *test)
+static void raft_net_peer_test_rest(struct kunit *test)
 {
-	struct raft_remotes *rs = new_table_with_pool(test);
-	struct raft_parts_pool *pool = rs->pool;
-	struct raft_remote *two, *three;
+	struct raft_net_peers *rs = new_table_with_pool(test);
+	struct raft_frag_pool *pool = rs->pool;
+	struct raft_net_peer *two, *three;
 	u64 now = ktime_get_ns();
 
 	rs->rest_at = U64_MAX;
-	raft_remote_configure(rs, members(test, 1, 3));
-	two = raft_remote_find(rs, 2);
-	three = raft_remote_find(rs, 3);
-	KUNIT_EXPECT_TRUE(test, raft_remote_parts(rs, two));
-	KUNIT_EXPECT_TRUE(test, raft_remote_parts(rs, three));
+	raft_net_peer_configure(rs, members(test, 1, 3));
+	two = raft_net_peer_find(rs, 2);
+	three = raft_net_peer_find(rs, 3);
+	KUNIT_EXPECT_TRUE(test, raft_net_peer_get_frags(rs, two));
+	KUNIT_EXPECT_TRUE(test, raft_net_peer_get_frags(rs, three));
 	KUNIT_EXPECT_GE(test, rs->rest_at, now + RAFT_FRAG_LIFE);
-	three->parts->peer.sent[0].total = 5000;
-	three->parts->peer.sent[0].when = rs->rest_at;
-	raft_remote_rest(rs, rs->rest_at - 1);
-	KUNIT_EXPECT_NOT_NULL(test, two->parts);
-	raft_remote_rest(rs, rs->rest_at);
-	KUNIT_EXPECT_NULL(test, two->parts);
-	KUNIT_EXPECT_NOT_NULL(test, three->parts);
-	raft_remote_rest(rs, rs->rest_at);
-	KUNIT_EXPECT_NULL(test, three->parts);
+	three->frags->state.sent[0].total = 5000;
+	three->frags->state.sent[0].when = rs->rest_at;
+	raft_net_peer_rest(rs, rs->rest_at - 1);
+	KUNIT_EXPECT_NOT_NULL(test, two->frags);
+	raft_net_peer_rest(rs, rs->rest_at);
+	KUNIT_EXPECT_NULL(test, two->frags);
+	KUNIT_EXPECT_NOT_NULL(test, three->frags);
+	raft_net_peer_rest(rs, rs->rest_at);
+	KUNIT_EXPECT_NULL(test, three->frags);
 	KUNIT_EXPECT_EQ(test, rs->rest_at, U64_MAX);
 	flush_work(&pool->work);
 	KUNIT_EXPECT_TRUE(test, llist_empty(&pool->unused));
-	raft_remote_free(rs);
-	raft_parts_exit(pool);
+	raft_net_peer_free(rs);
+	raft_frag_pool_exit(pool);
 }
 
 /* Entry 7 is committed: what tells the node as much? */
-static void raft_remote_test_notice(struct kunit *test)
+static void raft_net_peer_test_commit_notify(struct kunit *test)
 {
 	static const struct {
 		struct raft_msg m;
@@ -338,60 +338,60 @@ static void raft_remote_test_notice(struct kunit *test)
 		  false },
 		{ { .type = RAFT_MSG_HEARTBEAT, .term = 2, .commit = 7 }, false },
 	};
-	struct raft_remote *remote;
+	struct raft_net_peer *peer;
 	u32 i;
 
-	remote = kunit_kzalloc(test, sizeof(*remote), GFP_KERNEL);
-	KUNIT_ASSERT_NOT_NULL(test, remote);
+	peer = kunit_kzalloc(test, sizeof(*peer), GFP_KERNEL);
+	KUNIT_ASSERT_NOT_NULL(test, peer);
 	for (i = 0; i < ARRAY_SIZE(cases); i++) {
-		remote->notice.m = (struct raft_msg) {
+		peer->notify.m = (struct raft_msg) {
 			.type = RAFT_MSG_APPEND,
 			.term = 3,
 			.commit = 7,
 			.index = 7,
 		};
-		raft_notice_told(remote, &cases[i].m);
-		KUNIT_EXPECT_EQ_MSG(test, !remote->notice.m.type, cases[i].told,
+		raft_commit_notify_told(peer, &cases[i].m);
+		KUNIT_EXPECT_EQ_MSG(test, !peer->notify.m.type, cases[i].told,
 				    "case %u", i);
 	}
 }
 
 /* Else a node with the whole log would go on answering a leader that has moved unknown. */
-static void raft_remote_test_overruled(struct kunit *test)
+static void raft_net_peer_test_overruled(struct kunit *test)
 {
-	struct raft_remote *remote = kunit_kzalloc(test, sizeof(*remote), GFP_KERNEL);
-	struct raft_receiving *rx = kunit_kzalloc(test, sizeof(*rx), GFP_KERNEL);
+	struct raft_net_peer *peer = kunit_kzalloc(test, sizeof(*peer), GFP_KERNEL);
+	struct raft_net_rx *rx = kunit_kzalloc(test, sizeof(*rx), GFP_KERNEL);
 
-	KUNIT_ASSERT_NOT_NULL(test, remote);
+	KUNIT_ASSERT_NOT_NULL(test, peer);
 	KUNIT_ASSERT_NOT_NULL(test, rx);
-	remote->moved.term = 3;
-	remote->moved.ahead = 1000;
+	peer->moved.term = 3;
+	peer->moved.ahead = 1000;
 	rx->msg = (struct raft_msg) { .type = RAFT_MSG_APPEND, .term = 3, .commit = 500 };
-	raft_moved_heard(NULL, remote, rx);
-	KUNIT_EXPECT_EQ(test, remote->moved.ahead, 1000ULL);
+	raft_moved_heard(NULL, peer, rx);
+	KUNIT_EXPECT_EQ(test, peer->moved.ahead, 1000ULL);
 	rx->msg.term = 5;
-	raft_moved_heard(NULL, remote, rx);
-	KUNIT_EXPECT_EQ(test, remote->moved.ahead, 500ULL);
+	raft_moved_heard(NULL, peer, rx);
+	KUNIT_EXPECT_EQ(test, peer->moved.ahead, 500ULL);
 }
 
-static struct kunit_case raft_remote_cases[] = {
+static struct kunit_case raft_net_peer_cases[] = {
 	KUNIT_CASE(raft_addr_test_ip4),
 	KUNIT_CASE(raft_addr_test_ip6),
 	KUNIT_CASE(raft_addr_test_bad),
-	KUNIT_CASE(raft_remote_test_configure),
-	KUNIT_CASE(raft_remote_test_strangers),
-	KUNIT_CASE(raft_remote_test_full),
-	KUNIT_CASE(raft_remote_test_memory),
-	KUNIT_CASE(raft_parts_test_lent),
-	KUNIT_CASE(raft_remote_test_rest),
-	KUNIT_CASE(raft_remote_test_notice),
-	KUNIT_CASE(raft_remote_test_overruled),
+	KUNIT_CASE(raft_net_peer_test_configure),
+	KUNIT_CASE(raft_net_peer_test_nonmembers),
+	KUNIT_CASE(raft_net_peer_test_full),
+	KUNIT_CASE(raft_net_peer_test_memory),
+	KUNIT_CASE(raft_frag_pool_test_lent),
+	KUNIT_CASE(raft_net_peer_test_rest),
+	KUNIT_CASE(raft_net_peer_test_commit_notify),
+	KUNIT_CASE(raft_net_peer_test_overruled),
 	{}
 };
 
-static struct kunit_suite raft_remote_suite = {
-	.name = "raft_remote",
-	.test_cases = raft_remote_cases,
+static struct kunit_suite raft_net_peer_suite = {
+	.name = "raft_net_peer",
+	.test_cases = raft_net_peer_cases,
 };
 
-kunit_test_suite(raft_remote_suite);
+kunit_test_suite(raft_net_peer_suite);
