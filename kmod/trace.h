@@ -42,9 +42,9 @@ enum raft_snapshot_act {
 	RAFT_SNAP_TAKEN = 1,	/* it is current, or was given up */
 	RAFT_SNAP_SEND = 2,		/* leader: @peer needs it */
 	RAFT_SNAP_SENT = 3,		/* leader: @peer needs it no more */
-	RAFT_SNAP_UNREAD = 4,	/* a part for @peer could not be read */
-	RAFT_SNAP_RECEIVE = 5,	/* the first part came */
-	RAFT_SNAP_RESUME = 6,	/* a boot found parts */
+	RAFT_SNAP_UNREAD = 4,	/* a chunk for @peer could not be read */
+	RAFT_SNAP_RECEIVE = 5,	/* the first chunk came */
+	RAFT_SNAP_RESUME = 6,	/* a boot found chunks */
 	RAFT_SNAP_REFUSED = 7,	/* what came is dropped */
 	RAFT_SNAP_INSTALL = 8,	/* all is here: it is checked */
 	RAFT_SNAP_INSTALLED = 9,	/* it is current */

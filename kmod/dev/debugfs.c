@@ -79,7 +79,7 @@ static void raft_show_slot(struct seq_file *m, const struct raft_slot_file *slot
 		[RAFT_SLOT_PARTIAL] = "partial",
 		[RAFT_SLOT_COMPLETE] = "complete",
 	};
-	const struct raft_slot *head = &slot->head;
+	const struct raft_snapshot_head *head = &slot->head;
 
 	seq_printf(m, "file %d %s index %llu term %llu id %016llx total %llu stored %llu image %u generation %llu opens %u\n",
 		   i, states[head->state], head->of.index, head->of.term,
@@ -104,7 +104,7 @@ static int raft_slots_show(struct seq_file *m, void *unused)
 		seq_puts(m, "files busy\n");
 	}
 	spin_lock(&s->lock);
-	seq_printf(m, "parts %u\n", s->n_parts);
+	seq_printf(m, "parts %u\n", s->n_chunks);
 	seq_printf(m, "sends %u\n", s->n_sends);
 	seq_printf(m, "taking %d\n", s->taking);
 	seq_printf(m, "coming %llu\n", s->progress_of.index);

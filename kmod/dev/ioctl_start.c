@@ -97,7 +97,7 @@ static int start_get_snapshots(struct raft_group_params *p)
 		p->snapshot[i] = fget(p->ioc.snapshot_fd[i]);
 		if (!p->snapshot[i])
 			return -EBADF;
-		why = raft_slot_unfit(p->snapshot[i]);
+		why = raft_slot_file_unfit(p->snapshot[i]);
 		if (why)
 			return start_refuse(why);
 	}

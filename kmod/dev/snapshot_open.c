@@ -45,8 +45,8 @@ struct snapshot_file {
 	u64 size;
 	struct raft_snapshot of;
 	struct mutex lock;	/* see above */
-	struct raft_slot_sum sum;
-	struct raft_slot_sum latest;
+	struct raft_snapshot_sum sum;
+	struct raft_snapshot_sum latest;
 };
 
 static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
@@ -68,7 +68,7 @@ static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
 }
 
 /* The image was checked when the group started, or when it was made. */
-static void sum_begin(const struct snapshot_file *f, struct raft_slot_sum *sum)
+static void sum_begin(const struct snapshot_file *f, struct raft_snapshot_sum *sum)
 {
 	sum->at = f->image;
 	sum->crc = f->of.id >> 32;
@@ -90,11 +90,11 @@ static int check_chunk(struct snapshot_file *f, u64 pos, const void *buf,
 			f->sum = f->latest;
 	}
 	same = f->sum.at == f->latest.at && f->sum.crc == f->latest.crc;
-	good = raft_slot_sum_add(&f->sum, &f->of, f->image + pos, buf, len);
+	good = raft_snapshot_sum_add(&f->sum, &f->of, f->image + pos, buf, len);
 	if (same)
 		f->latest = f->sum;
 	else
-		good &= raft_slot_sum_add(&f->latest, &f->of, f->image + pos, buf, len);
+		good &= raft_snapshot_sum_add(&f->latest, &f->of, f->image + pos, buf, len);
 	mutex_unlock(&f->lock);
 	if (good)
 		return 0;

@@ -12,32 +12,32 @@
 
 #define CRC_SEED	0xffffffffU
 
-static u32 head_crc(const struct raft_slot_le *le)
+static u32 head_crc(const struct raft_snapshot_head_le *le)
 {
-	return ~crc32c(CRC_SEED, le, offsetof(struct raft_slot_le, crc));
+	return ~crc32c(CRC_SEED, le, offsetof(struct raft_snapshot_head_le, crc));
 }
 
 /**
- * raft_slot_crc() - let the checksum of a content go on
+ * raft_snapshot_crc() - let the checksum of a content go on
  * @crc: of the bytes before, 0 at the start
  * @buf: the next bytes
  * @len: how many
  *
  * Return: the checksum of all up to the end of @buf.
  */
-u32 raft_slot_crc(u32 crc, const void *buf, size_t len)
+u32 raft_snapshot_crc(u32 crc, const void *buf, size_t len)
 {
 	return ~crc32c(~crc, buf, len);
 }
 
 /**
- * raft_slot_id() - the id of a snapshot
- * @image_crc: raft_slot_crc() of its image
+ * raft_snapshot_id() - the id of a snapshot
+ * @image_crc: raft_snapshot_crc() of its image
  * @crc: of all of it
  *
  * Return: the id; not 0, which is that of a witness's.
  */
-u64 raft_slot_id(u32 image_crc, u32 crc)
+u64 raft_snapshot_id(u32 image_crc, u32 crc)
 {
 	u64 id = (u64)image_crc << 32 | crc;
 
@@ -45,7 +45,7 @@ u64 raft_slot_id(u32 image_crc, u32 crc)
 }
 
 /**
- * raft_slot_sum_add() - bytes of a content were read: are they what was written?
+ * raft_snapshot_sum_add() - bytes of a content were read: are they what was written?
  * @sum: of those before; all zero at the start
  * @of: the snapshot
  * @offset: of the bytes in it
@@ -58,54 +58,54 @@ u64 raft_slot_id(u32 image_crc, u32 crc)
  *
  * Return: false if all was read by now, and is something else.
  */
-bool raft_slot_sum_add(struct raft_slot_sum *sum,
-		       const struct raft_snapshot *of, u64 offset,
-		       const void *buf, size_t len)
+bool raft_snapshot_sum_add(struct raft_snapshot_sum *sum,
+			   const struct raft_snapshot *of, u64 offset,
+			   const void *buf, size_t len)
 {
 	u64 skip = sum->at - offset;
 
 	if (offset > sum->at || skip >= len)
 		return true;
-	sum->crc = raft_slot_crc(sum->crc, (const u8 *)buf + skip, len - skip);
+	sum->crc = raft_snapshot_crc(sum->crc, (const u8 *)buf + skip, len - skip);
 	sum->at += len - skip;
 	return sum->at != of->total || raft_snapshot_is_bare(of) ||
-	       raft_slot_id(of->id >> 32, sum->crc) == of->id;
+	       raft_snapshot_id(of->id >> 32, sum->crc) == of->id;
 }
 
 /**
- * raft_slot_encode() - the first bytes of a snapshot's file
- * @slot: what they say
- * @buf: RAFT_SLOT_HEAD bytes, filled
+ * raft_snapshot_head_encode() - the first bytes of a snapshot's file
+ * @head: what they say
+ * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes, filled
  */
-void raft_slot_encode(const struct raft_slot *slot, u8 *buf)
+void raft_snapshot_head_encode(const struct raft_snapshot_head *head, u8 *buf)
 {
-	struct raft_slot_le le = {
-		.magic = RAFT_SLOT_MAGIC,
-		.version = cpu_to_le32(RAFT_SLOT_VERSION),
-		.state = cpu_to_le32(slot->state),
-		.incompat = cpu_to_le64(RAFT_SLOT_INCOMPAT),
-		.group_id = cpu_to_le64(slot->group_id),
-		.log_id = cpu_to_le64(slot->log_id),
-		.generation = cpu_to_le64(slot->generation),
-		.index = cpu_to_le64(slot->of.index),
-		.term = cpu_to_le64(slot->of.term),
-		.id = cpu_to_le64(slot->of.id),
-		.total = cpu_to_le64(slot->of.total),
-		.stored = cpu_to_le64(slot->stored),
-		.node_id = cpu_to_le32(slot->node_id),
-		.image = cpu_to_le32(slot->image),
+	struct raft_snapshot_head_le le = {
+		.magic = RAFT_SNAPSHOT_HEAD_MAGIC,
+		.version = cpu_to_le32(RAFT_SNAPSHOT_HEAD_VERSION),
+		.state = cpu_to_le32(head->state),
+		.incompat = cpu_to_le64(RAFT_SNAPSHOT_HEAD_INCOMPAT),
+		.group_id = cpu_to_le64(head->group_id),
+		.log_id = cpu_to_le64(head->log_id),
+		.generation = cpu_to_le64(head->generation),
+		.index = cpu_to_le64(head->of.index),
+		.term = cpu_to_le64(head->of.term),
+		.id = cpu_to_le64(head->of.id),
+		.total = cpu_to_le64(head->of.total),
+		.stored = cpu_to_le64(head->stored),
+		.node_id = cpu_to_le32(head->node_id),
+		.image = cpu_to_le32(head->image),
 	};
 	u32 i;
 
 	le.crc = cpu_to_le32(head_crc(&le));
-	memset(buf, 0, RAFT_SLOT_HEAD);
-	for (i = 0; i < RAFT_SLOT_COPIES; i++)
-		memcpy(buf + i * RAFT_SLOT_COPY, &le, sizeof(le));
+	memset(buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
+	for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++)
+		memcpy(buf + i * RAFT_SNAPSHOT_HEAD_COPY, &le, sizeof(le));
 }
 
-static void get_slot(struct raft_slot *slot, const struct raft_slot_le *le)
+static void get_head(struct raft_snapshot_head *head, const struct raft_snapshot_head_le *le)
 {
-	*slot = (struct raft_slot) {
+	*head = (struct raft_snapshot_head) {
 		.state = le32_to_cpu(le->state),
 		.group_id = le64_to_cpu(le->group_id),
 		.node_id = le32_to_cpu(le->node_id),
@@ -122,16 +122,16 @@ static void get_slot(struct raft_slot *slot, const struct raft_slot_le *le)
 	};
 }
 
-static bool slot_ok(const struct raft_slot *s, u64 size)
+static bool head_ok(const struct raft_snapshot_head *s, u64 size)
 {
 	if (!s->of.index || s->of.index > RAFT_MAX_INDEX || !s->of.term ||
 	    s->of.term > RAFT_MAX_TERM || !s->of.total ||
-	    s->of.total > RAFT_SLOT_TOTAL_MAX || s->stored > s->of.total ||
+	    s->of.total > RAFT_SNAPSHOT_TOTAL_MAX || s->stored > s->of.total ||
 	    !s->group_id || !s->node_id || s->image > s->of.total ||
 	    s->image > RAFT_SNAPSHOT_META)
 		return false;
 	/* Of what is said to be there the file has at least the places. */
-	if (size < RAFT_SLOT_HEAD || s->stored > size - RAFT_SLOT_HEAD)
+	if (size < RAFT_SNAPSHOT_HEAD_BYTES || s->stored > size - RAFT_SNAPSHOT_HEAD_BYTES)
 		return false;
 	if (s->state == RAFT_SLOT_COMPLETE)
 		return s->stored == s->of.total && s->image;
@@ -139,47 +139,47 @@ static bool slot_ok(const struct raft_slot *s, u64 size)
 }
 
 /* 0, -ENODATA: all zero, -EMEDIUMTYPE, -EPROTO, -EILSEQ. */
-static int decode_copy(struct raft_slot *slot, const u8 *buf, u64 size)
+static int decode_copy(struct raft_snapshot_head *head, const u8 *buf, u64 size)
 {
-	static const u8 zero[sizeof(struct raft_slot_le)];
-	struct raft_slot_le le;
+	static const u8 zero[sizeof(struct raft_snapshot_head_le)];
+	struct raft_snapshot_head_le le;
 
 	memcpy(&le, buf, sizeof(le));
 	if (!memcmp(&le, zero, sizeof(le)))
 		return -ENODATA;
-	if (memcmp(le.magic, RAFT_SLOT_MAGIC, sizeof(le.magic)))
+	if (memcmp(le.magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(le.magic)))
 		return -EMEDIUMTYPE;
 	if (le32_to_cpu(le.crc) != head_crc(&le))
 		return -EILSEQ;
-	if (le32_to_cpu(le.version) != RAFT_SLOT_VERSION ||
-	    le64_to_cpu(le.incompat) & ~RAFT_SLOT_INCOMPAT)
+	if (le32_to_cpu(le.version) != RAFT_SNAPSHOT_HEAD_VERSION ||
+	    le64_to_cpu(le.incompat) & ~RAFT_SNAPSHOT_HEAD_INCOMPAT)
 		return -EPROTO;
-	get_slot(slot, &le);
-	return slot_ok(slot, size) ? 0 : -EILSEQ;
+	get_head(head, &le);
+	return head_ok(head, size) ? 0 : -EILSEQ;
 }
 
 /**
- * raft_slot_decode() - the head of a snapshot's file from bytes nobody vouches for
- * @slot: filled in if it is good
- * @buf: the first RAFT_SLOT_HEAD bytes of the file, what it lacks is zero
+ * raft_snapshot_head_decode() - the head of a snapshot's file from bytes nobody vouches for
+ * @head: filled in if it is good
+ * @buf: the first RAFT_SNAPSHOT_HEAD_BYTES bytes of the file, what it lacks is zero
  * @size: bytes of the file
  *
  * Return: 0; -ENODATA: nothing is in there; -EMEDIUMTYPE: something else is;
  * -EPROTO: of another version; -EILSEQ: damaged.
  */
-int raft_slot_decode(struct raft_slot *slot, const u8 *buf, u64 size)
+int raft_snapshot_head_decode(struct raft_snapshot_head *head, const u8 *buf, u64 size)
 {
-	struct raft_slot copy;
+	struct raft_snapshot_head copy;
 	int err, ret = -ENODATA;
 	u32 i;
 
-	for (i = 0; i < RAFT_SLOT_COPIES; i++) {
-		err = decode_copy(&copy, buf + i * RAFT_SLOT_COPY, size);
+	for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++) {
+		err = decode_copy(&copy, buf + i * RAFT_SNAPSHOT_HEAD_COPY, size);
 		if (err && (ret == -ENODATA || err == -EPROTO) && ret)
 			ret = err;
-		if (err || (!ret && copy.generation <= slot->generation))
+		if (err || (!ret && copy.generation <= head->generation))
 			continue;
-		*slot = copy;
+		*head = copy;
 		ret = 0;
 	}
 	return ret;

@@ -31,13 +31,13 @@
 #include "raft_env.h"
 #include "raft_types.h"
 
-#define RAFT_SLOT_VERSION	1
-#define RAFT_SLOT_INCOMPAT	0ULL	/* known bits; a stranger is refused */
-#define RAFT_SLOT_MAGIC		"RAFTSNP"	/* and its NUL */
-#define RAFT_SLOT_HEAD		4096	/* bytes before the content */
-#define RAFT_SLOT_COPY		2048	/* bytes between copies of the head */
-#define RAFT_SLOT_COPIES	2
-#define RAFT_SLOT_TOTAL_MAX	0x100000000000000ULL	/* bytes of content */
+#define RAFT_SNAPSHOT_HEAD_VERSION	1
+#define RAFT_SNAPSHOT_HEAD_INCOMPAT	0ULL	/* known bits; a stranger is refused */
+#define RAFT_SNAPSHOT_HEAD_MAGIC	"RAFTSNP"	/* and its NUL */
+#define RAFT_SNAPSHOT_HEAD_BYTES	4096	/* bytes before the content */
+#define RAFT_SNAPSHOT_HEAD_COPY	2048	/* bytes between copies of the head */
+#define RAFT_SNAPSHOT_HEAD_COPIES	2
+#define RAFT_SNAPSHOT_TOTAL_MAX	0x100000000000000ULL	/* bytes of content */
 
 enum raft_slot_state {
 	RAFT_SLOT_EMPTY = 0,	/* never on disk */
@@ -45,7 +45,7 @@ enum raft_slot_state {
 	RAFT_SLOT_COMPLETE = 2,
 };
 
-struct raft_slot_le {
+struct raft_snapshot_head_le {
 	u8 magic[8];
 	__le32 version;
 	__le32 state;
@@ -70,26 +70,26 @@ struct raft_slot_le {
 	/* --- 256 bytes --- */
 };
 
-static_assert(sizeof(struct raft_slot_le) == 256);
-static_assert(offsetof(struct raft_slot_le, version) == 8);
-static_assert(offsetof(struct raft_slot_le, state) == 12);
-static_assert(offsetof(struct raft_slot_le, incompat) == 16);
-static_assert(offsetof(struct raft_slot_le, compat) == 24);
-static_assert(offsetof(struct raft_slot_le, group_id) == 32);
-static_assert(offsetof(struct raft_slot_le, log_id) == 40);
-static_assert(offsetof(struct raft_slot_le, generation) == 48);
-static_assert(offsetof(struct raft_slot_le, index) == 56);
-static_assert(offsetof(struct raft_slot_le, term) == 64);
-static_assert(offsetof(struct raft_slot_le, id) == 72);
-static_assert(offsetof(struct raft_slot_le, total) == 80);
-static_assert(offsetof(struct raft_slot_le, stored) == 88);
-static_assert(offsetof(struct raft_slot_le, node_id) == 96);
-static_assert(offsetof(struct raft_slot_le, image) == 100);
-static_assert(offsetof(struct raft_slot_le, reserved) == 104);
-static_assert(offsetof(struct raft_slot_le, crc) == 252);
+static_assert(sizeof(struct raft_snapshot_head_le) == 256);
+static_assert(offsetof(struct raft_snapshot_head_le, version) == 8);
+static_assert(offsetof(struct raft_snapshot_head_le, state) == 12);
+static_assert(offsetof(struct raft_snapshot_head_le, incompat) == 16);
+static_assert(offsetof(struct raft_snapshot_head_le, compat) == 24);
+static_assert(offsetof(struct raft_snapshot_head_le, group_id) == 32);
+static_assert(offsetof(struct raft_snapshot_head_le, log_id) == 40);
+static_assert(offsetof(struct raft_snapshot_head_le, generation) == 48);
+static_assert(offsetof(struct raft_snapshot_head_le, index) == 56);
+static_assert(offsetof(struct raft_snapshot_head_le, term) == 64);
+static_assert(offsetof(struct raft_snapshot_head_le, id) == 72);
+static_assert(offsetof(struct raft_snapshot_head_le, total) == 80);
+static_assert(offsetof(struct raft_snapshot_head_le, stored) == 88);
+static_assert(offsetof(struct raft_snapshot_head_le, node_id) == 96);
+static_assert(offsetof(struct raft_snapshot_head_le, image) == 100);
+static_assert(offsetof(struct raft_snapshot_head_le, reserved) == 104);
+static_assert(offsetof(struct raft_snapshot_head_le, crc) == 252);
 
 /**
- * struct raft_slot - the head of a snapshot's file
+ * struct raft_snapshot_head - the head of a snapshot's file
  * @state: enum raft_slot_state
  * @group_id: identity of the group
  * @node_id: this node
@@ -100,7 +100,7 @@ static_assert(offsetof(struct raft_slot_le, crc) == 252);
  * @stored: bytes of it that are durable, from 0
  * @image: bytes of the image at its start; 0 if not known yet
  */
-struct raft_slot {
+struct raft_snapshot_head {
 	u32 state;
 	u64 group_id;
 	u32 node_id;
@@ -112,21 +112,21 @@ struct raft_slot {
 };
 
 /**
- * struct raft_slot_sum - the checksum of a content that is read in order
+ * struct raft_snapshot_sum - the checksum of a content that is read in order
  * @at: bytes that it is of, from 0
- * @crc: raft_slot_crc() of them
+ * @crc: raft_snapshot_crc() of them
  */
-struct raft_slot_sum {
+struct raft_snapshot_sum {
 	u64 at;
 	u32 crc;
 };
 
-void raft_slot_encode(const struct raft_slot *slot, u8 *buf);
-int raft_slot_decode(struct raft_slot *slot, const u8 *buf, u64 size);
-u32 raft_slot_crc(u32 crc, const void *buf, size_t len);
-u64 raft_slot_id(u32 image_crc, u32 crc);
-bool raft_slot_sum_add(struct raft_slot_sum *sum,
-		       const struct raft_snapshot *of, u64 offset,
-		       const void *buf, size_t len);
+void raft_snapshot_head_encode(const struct raft_snapshot_head *head, u8 *buf);
+int raft_snapshot_head_decode(struct raft_snapshot_head *head, const u8 *buf, u64 size);
+u32 raft_snapshot_crc(u32 crc, const void *buf, size_t len);
+u64 raft_snapshot_id(u32 image_crc, u32 crc);
+bool raft_snapshot_sum_add(struct raft_snapshot_sum *sum,
+			   const struct raft_snapshot *of, u64 offset,
+			   const void *buf, size_t len);
 
 #endif /* _RAFT_FORMAT_SNAPSHOT_HEAD_H */

@@ -235,7 +235,7 @@ static void step_group(struct raft_group_priv *p)
 		owner_step(p, &ev);
 		raft_snapshot_stepped(p, &ev);
 	}
-	raft_snapshot_send_part(p);
+	raft_snapshot_send_chunk(p);
 	/* Entries that were read back for a member that lags. */
 	if (raft_fetch_next(p, &ev)) {
 		owner_step(p, &ev);

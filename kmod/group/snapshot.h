@@ -35,7 +35,7 @@ struct raft_policy {
 /* snapshot_events.c: the owner thread */
 void raft_snapshot_update(struct raft_group_priv *p,
 			  const struct raft_update *up);
-void raft_snapshot_send_part(struct raft_group_priv *p);
+void raft_snapshot_send_chunk(struct raft_group_priv *p);
 bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev);
 

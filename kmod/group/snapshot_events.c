@@ -46,24 +46,24 @@ void raft_snapshot_update(struct raft_group_priv *p,
 }
 
 /**
- * raft_snapshot_send_part() - send a part that the worker has read
+ * raft_snapshot_send_chunk() - send a chunk that the worker has read
  * @p: the group
  *
- * One part in a pass: messages that come, and deadlines, must not wait for more than its
+ * One chunk in a pass: messages that come, and deadlines, must not wait for more than its
  * datagrams (trap 52).
  */
-void raft_snapshot_send_part(struct raft_group_priv *p)
+void raft_snapshot_send_chunk(struct raft_group_priv *p)
 {
-	struct raft_snapshot_part *part;
+	struct raft_snapshot_chunk *chunk;
 	bool more;
 
 	if (!p->g->snapshots)
 		return;
-	part = raft_snapshot_ready(p->g->snapshots, &more);
-	if (!part)
+	chunk = raft_snapshot_ready(p->g->snapshots, &more);
+	if (!chunk)
 		return;
-	raft_net_send_chunk(&p->link, &part->m, part->payload);
-	raft_snapshot_part_free(part);
+	raft_net_send_chunk(&p->link, &chunk->m, chunk->payload);
+	raft_snapshot_chunk_free(chunk);
 	if (more)
 		raft_served_look(&p->served);
 }

@@ -89,7 +89,7 @@ static int replay_begin(struct raft_group *g, struct raft_image *img, u8 *meta,
 	if (slot) {
 		of = slot->head.of;
 		len = min_t(u64, of.total, RAFT_SNAPSHOT_META);
-		err = raft_slot_read(slot, 0, meta, len);
+		err = raft_slot_file_read(slot, 0, meta, len);
 	}
 	if (!err)
 		err = raft_replay_begin(img, cfg, &of, meta, len);

@@ -32,7 +32,7 @@
  * @from: file with the bytes of the state machine, NULL: there are none
  * @of: what is known of the snapshot so far
  * @image: bytes of its image
- * @image_crc: raft_slot_crc() of the image
+ * @image_crc: raft_snapshot_crc() of the image
  * @crc: of all bytes so far
  * @synced: bytes that are durable
  * @bare: the snapshot of a witness: the image is all of it
@@ -95,18 +95,18 @@ static int take_bytes(struct taking *t, const void *buf, size_t len)
 {
 	int err;
 
-	if (len > RAFT_SLOT_TOTAL_MAX - t->of.total)
+	if (len > RAFT_SNAPSHOT_TOTAL_MAX - t->of.total)
 		return -EFBIG;
-	err = raft_slot_write(t->slot, t->of.total, buf, len);
+	err = raft_slot_file_write(t->slot, t->of.total, buf, len);
 	if (err)
 		return err;
-	t->crc = raft_slot_crc(t->crc, buf, len);
+	t->crc = raft_snapshot_crc(t->crc, buf, len);
 	t->of.total += len;
 	raft_snapshots_progress(t->s, &t->of, t->of.total, true);
 	/* One sync at the end would make the log on the same disk wait. */
 	if (t->of.total - t->synced < RAFT_SNAPSHOT_SYNC)
 		return 0;
-	err = raft_slot_sync(t->slot, t->of.total);
+	err = raft_slot_file_sync(t->slot, t->of.total);
 	t->synced = t->of.total;
 	return err;
 }
@@ -166,7 +166,7 @@ static int take_image(struct taking *t)
 	t->of.index = req->snapshot.index;
 	t->of.term = req->snapshot.term;
 	t->image = req->meta_len;
-	t->image_crc = raft_slot_crc(0, req->meta, req->meta_len);
+	t->image_crc = raft_snapshot_crc(0, req->meta, req->meta_len);
 	raft_snapshots_progress(t->s, &t->of, 0, true);
 	if (t->slot->head.state == RAFT_SLOT_PARTIAL)
 		raft_snapshot_refuse(t->s, -EBUSY);
@@ -245,7 +245,7 @@ static int take_all(struct taking *t)
 		err = take_file(t);
 	if (err)
 		return err;
-	t->of.id = t->bare ? 0 : raft_slot_id(t->image_crc, t->crc);
+	t->of.id = t->bare ? 0 : raft_snapshot_id(t->image_crc, t->crc);
 	return make_current(t);
 }
 
@@ -304,7 +304,7 @@ static int take_locked(struct taking *t)
 	/* A failed copy gives its room on the disk back; the current snapshot is untouched. */
 	if (err && t->slot->file && t->slot->head.state == RAFT_SLOT_EMPTY &&
 	    !raft_snapshot_crash(t->s, 0))
-		raft_slot_cut(t->slot, 0);
+		raft_slot_file_cut(t->slot, 0);
 	raft_snapshots_progress(t->s, NULL, 0, true);
 	return err;
 }

@@ -6,7 +6,7 @@
  * slots.c      which slot has which snapshot
  * slot_file.c  one slot: bytes to and from its file
  * queue.c      from the owner thread to the worker, and back
- * worker.c     the worker: stores parts from the leader, reads those for other nodes
+ * worker.c     the worker: stores chunks from the leader, reads those for other nodes
  * verify.c     checks that the bytes are still those that were written
  * fault.c      faults for tests (RAFT_FAULTS)
  */
@@ -29,14 +29,14 @@ u64 raft_snapshots_generation(const struct raft_snapshots *s);
 void raft_snapshots_note(struct raft_snapshots *s);
 
 /* slot_file.c */
-int raft_slot_open(struct raft_slot_file *slot, struct file *file);
-void raft_slot_close(struct raft_slot_file *slot);
-int raft_slot_load(struct raft_slot_file *slot, u8 *buf);
-int raft_slot_put_head(struct raft_slot_file *slot, const struct raft_slot *head,
-		       u8 *buf, bool sync);
+int raft_slot_file_open(struct raft_slot_file *slot, struct file *file);
+void raft_slot_file_close(struct raft_slot_file *slot);
+int raft_slot_file_load(struct raft_slot_file *slot, u8 *buf);
+int raft_slot_file_put_head(struct raft_slot_file *slot, const struct raft_snapshot_head *head,
+			    u8 *buf, bool sync);
 
 /* queue.c */
-void raft_snapshot_parts_free(struct list_head *parts);
+void raft_snapshot_chunks_free(struct list_head *chunks);
 
 /* worker.c */
 void raft_snapshot_worker(struct work_struct *work);
@@ -47,7 +47,7 @@ void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act 
 
 /* verify.c */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
-			      const struct raft_snapshot_part *part,
+			      const struct raft_snapshot_chunk *chunk,
 			      const struct raft_slot_file *slot);
 void raft_snapshot_verify_work(struct work_struct *work);
 

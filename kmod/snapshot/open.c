@@ -23,7 +23,7 @@
 static int slot_check(struct raft_snapshots *s, struct raft_slot_file *slot,
 		      int err)
 {
-	const struct raft_slot *head = &slot->head, *id = &s->identity;
+	const struct raft_snapshot_head *head = &slot->head, *id = &s->identity;
 	u64 len = min_t(u64, head->of.total, RAFT_SNAPSHOT_META);
 
 	if (!err && head->state == RAFT_SLOT_EMPTY)
@@ -44,7 +44,7 @@ static int slot_check(struct raft_snapshots *s, struct raft_slot_file *slot,
 		return -ESTALE;
 	}
 	if (!err && head->state == RAFT_SLOT_COMPLETE) {
-		err = raft_slot_read(slot, 0, s->meta, len);
+		err = raft_slot_file_read(slot, 0, s->meta, len);
 		if (!err && raft_snapshot_check(s->meta, len, &head->of))
 			err = -EILSEQ;
 	}
@@ -68,7 +68,7 @@ static int slot_look(struct raft_snapshots *s, struct raft_slot_file *slot)
 	int err;
 
 	for (;;) {
-		err = slot_check(s, slot, raft_slot_load(slot, s->head_buf));
+		err = slot_check(s, slot, raft_slot_file_load(slot, s->head_buf));
 		if (err != -EIO)
 			return err;
 		if (tries++ == RAFT_SNAPSHOT_TRIES)
@@ -87,9 +87,9 @@ static int slot_take(struct raft_snapshots *s, struct raft_slot_file *slot,
 {
 	int err;
 
-	if (raft_slot_unfit(file))
+	if (raft_slot_file_unfit(file))
 		return -EINVAL;
-	err = raft_slot_open(slot, file);
+	err = raft_slot_file_open(slot, file);
 	return err ?: slot_look(s, slot);
 }
 
@@ -102,13 +102,13 @@ static struct raft_snapshots *snapshots_alloc(void)
 	mutex_init(&s->fill);
 	init_rwsem(&s->sem);
 	spin_lock_init(&s->lock);
-	INIT_LIST_HEAD(&s->parts);
+	INIT_LIST_HEAD(&s->chunks);
 	INIT_LIST_HEAD(&s->sends);
 	INIT_LIST_HEAD(&s->ready);
 	INIT_WORK(&s->work, raft_snapshot_worker);
 	INIT_WORK(&s->verify, raft_snapshot_verify_work);
 	s->meta = kvmalloc(RAFT_SNAPSHOT_META, GFP_KERNEL_ACCOUNT);
-	s->head_buf = kmalloc(RAFT_SLOT_HEAD, GFP_KERNEL_ACCOUNT);
+	s->head_buf = kmalloc(RAFT_SNAPSHOT_HEAD_BYTES, GFP_KERNEL_ACCOUNT);
 	s->wq = alloc_workqueue("raft_snap", WQ_UNBOUND | WQ_FREEZABLE, 3);
 	return s;
 }
@@ -187,7 +187,7 @@ int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 	raft_snapshots_note(s);
 	if (slot) {
 		len = min_t(u64, slot->head.of.total, RAFT_SNAPSHOT_META);
-		err = raft_slot_read(slot, 0, s->meta, len);
+		err = raft_slot_file_read(slot, 0, s->meta, len);
 		if (!err)
 			err = raft_snapshot_load(core, &slot->head.of, s->meta,
 						 len);
@@ -201,7 +201,7 @@ int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 	if (slot->head.state != RAFT_SLOT_PARTIAL)
 		return 0;
 	/* Bytes after those that are known to be stored come again from the leader. */
-	err = raft_slot_cut(slot, slot->head.stored);
+	err = raft_slot_file_cut(slot, slot->head.stored);
 	if (err)
 		return err;
 	s->headed = slot->head.stored;
@@ -235,7 +235,7 @@ void raft_snapshots_close(struct raft_snapshots *s)
 	mutex_lock(&s->fill);
 	raft_snapshot_drop(s);
 	for (i = 0; i < RAFT_SLOTS; i++)
-		raft_slot_close(&s->slot[i]);
+		raft_slot_file_close(&s->slot[i]);
 	mutex_unlock(&s->fill);
 }
 

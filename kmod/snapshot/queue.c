@@ -2,7 +2,7 @@
 /*
  * queue.c - from the owner thread to the worker of snapshots, and back.
  *
- * Owns the parts on their way.  A part for which there is no memory, or no place in the
+ * Owns the chunks on their way.  A chunk for which there is no memory, or no place in the
  * queue, is dropped.  The leader then sends the whole snapshot again.
  *
  * Context: the owner thread, unless said otherwise.  Nothing here waits.
@@ -18,30 +18,30 @@ static void worker_wake(struct raft_snapshots *s)
 }
 
 /**
- * raft_snapshot_part_free() - free a part and its bytes
- * @part: in no list
+ * raft_snapshot_chunk_free() - free a chunk and its bytes
+ * @chunk: in no list
  *
  * Context: any but interrupts.
  */
-void raft_snapshot_part_free(struct raft_snapshot_part *part)
+void raft_snapshot_chunk_free(struct raft_snapshot_chunk *chunk)
 {
-	raft_payload_put(part->payload);
-	kfree(part);
+	raft_payload_put(chunk->payload);
+	kfree(chunk);
 }
 
 /**
- * raft_snapshot_parts_free() - free a list of parts
- * @parts: the list; empty afterwards
+ * raft_snapshot_chunks_free() - free a list of chunks
+ * @chunks: the list; empty afterwards
  *
  * Context: process or worker.
  */
-void raft_snapshot_parts_free(struct list_head *parts)
+void raft_snapshot_chunks_free(struct list_head *chunks)
 {
-	struct raft_snapshot_part *part, *next;
+	struct raft_snapshot_chunk *chunk, *next;
 
-	list_for_each_entry_safe(part, next, parts, node)
-		raft_snapshot_part_free(part);
-	INIT_LIST_HEAD(parts);
+	list_for_each_entry_safe(chunk, next, chunks, node)
+		raft_snapshot_chunk_free(chunk);
+	INIT_LIST_HEAD(chunks);
 }
 
 /*
@@ -61,38 +61,38 @@ static bool note_incoming(struct raft_snapshots *s, const struct raft_snapshot *
 }
 
 /**
- * raft_snapshot_store() - queue a part to be stored
+ * raft_snapshot_store() - queue a chunk to be stored
  * @s: the snapshots
  * @of: the snapshot that it belongs to
- * @offset: of the part in it
+ * @offset: of the chunk in it
  * @payload: its bytes; a reference is taken
  *
- * If there is no memory, the worker tells the core that the part is lost.  Only the worker knows
- * which parts are stored.
+ * If there is no memory, the worker tells the core that the chunk is lost.  Only the worker knows
+ * which chunks are stored.
  */
 void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *of,
 			 u64 offset, struct raft_payload *payload)
 {
-	struct raft_snapshot_part *part = NULL;
+	struct raft_snapshot_chunk *chunk = NULL;
 
-	if (READ_ONCE(s->n_parts) < RAFT_SNAPSHOT_PARTS)
-		part = kmalloc(sizeof(*part), GFP_NOWAIT | __GFP_NOWARN);
-	if (part) {
-		part->of = *of;
-		part->offset = offset;
+	if (READ_ONCE(s->n_chunks) < RAFT_SNAPSHOT_CHUNKS)
+		chunk = kmalloc(sizeof(*chunk), GFP_NOWAIT | __GFP_NOWARN);
+	if (chunk) {
+		chunk->of = *of;
+		chunk->offset = offset;
 		raft_payload_get(payload);
-		part->payload = payload;
+		chunk->payload = payload;
 	}
 	spin_lock(&s->lock);
 	if (!note_incoming(s, of)) {
 		spin_unlock(&s->lock);
-		if (part)
-			raft_snapshot_part_free(part);
+		if (chunk)
+			raft_snapshot_chunk_free(chunk);
 		return;
 	}
-	if (part) {
-		list_add_tail(&part->node, &s->parts);
-		s->n_parts++;
+	if (chunk) {
+		list_add_tail(&chunk->node, &s->chunks);
+		s->n_chunks++;
 	} else {
 		s->lost = true;
 	}
@@ -103,7 +103,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 /**
  * raft_snapshot_install() - have a snapshot made current
  * @s: the snapshots
- * @of: the snapshot, all parts of which are stored
+ * @of: the snapshot, all chunks of which are stored
  */
 void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
@@ -114,7 +114,7 @@ void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot 
 }
 
 /**
- * raft_snapshot_post() - have a part read that is to be sent
+ * raft_snapshot_post() - have a chunk read that is to be sent
  * @s: the snapshots, or NULL
  * @m: a SNAPSHOT message out of an update, with bytes
  *
@@ -122,23 +122,23 @@ void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot 
  */
 bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 {
-	struct raft_snapshot_part *part = NULL;
+	struct raft_snapshot_chunk *chunk = NULL;
 
-	if (s && READ_ONCE(s->n_sends) < RAFT_SNAPSHOT_PARTS)
-		part = kmalloc(sizeof(*part), GFP_NOWAIT | __GFP_NOWARN);
-	if (!part)
+	if (s && READ_ONCE(s->n_sends) < RAFT_SNAPSHOT_CHUNKS)
+		chunk = kmalloc(sizeof(*chunk), GFP_NOWAIT | __GFP_NOWARN);
+	if (!chunk)
 		return false;
-	part->of = (struct raft_snapshot) {
+	chunk->of = (struct raft_snapshot) {
 		.index = m->index,
 		.term = m->log_term,
 		.id = m->serial,
 		.total = m->chunk.total,
 	};
-	part->offset = m->chunk.offset;
-	part->payload = NULL;
-	part->m = *m;
+	chunk->offset = m->chunk.offset;
+	chunk->payload = NULL;
+	chunk->m = *m;
 	spin_lock(&s->lock);
-	list_add_tail(&part->node, &s->sends);
+	list_add_tail(&chunk->node, &s->sends);
 	s->n_sends++;
 	spin_unlock(&s->lock);
 	worker_wake(s);
@@ -146,26 +146,26 @@ bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 }
 
 /**
- * raft_snapshot_ready() - take a part that was read and is to be sent
+ * raft_snapshot_ready() - take a chunk that was read and is to be sent
  * @s: the snapshots
  * @more: set: there are others
  *
- * Return: the part, for raft_snapshot_part_free(); NULL if there is none.
+ * Return: the chunk, for raft_snapshot_chunk_free(); NULL if there is none.
  */
-struct raft_snapshot_part *raft_snapshot_ready(struct raft_snapshots *s, bool *more)
+struct raft_snapshot_chunk *raft_snapshot_ready(struct raft_snapshots *s, bool *more)
 {
-	struct raft_snapshot_part *part;
+	struct raft_snapshot_chunk *chunk;
 
 	spin_lock(&s->lock);
-	part = list_first_entry_or_null(&s->ready, struct raft_snapshot_part,
-					node);
-	if (part) {
-		list_del(&part->node);
+	chunk = list_first_entry_or_null(&s->ready, struct raft_snapshot_chunk,
+					 node);
+	if (chunk) {
+		list_del(&chunk->node);
 		s->n_sends--;
 	}
 	*more = !list_empty(&s->ready);
 	spin_unlock(&s->lock);
-	return part;
+	return chunk;
 }
 
 /**

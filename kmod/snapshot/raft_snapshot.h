@@ -4,7 +4,7 @@
  *
  * There are two files, the slots (format/snapshot_head.h).  One has the current snapshot.
  * The other one is filled with a snapshot that is taken here (group/snapshot_take.c), or
- * with the parts that a leader sends.
+ * with the chunks that a leader sends.
  *
  * The owner thread never waits for a disk: it queues, and picks up what the worker has done.
  *
@@ -37,7 +37,7 @@ struct raft_served;
 #define RAFT_SLOTS		2
 #define RAFT_SNAPSHOT_BUF	(256 * 1024)	/* bytes copied at a time */
 #define RAFT_SNAPSHOT_SYNC	(4 * 1024 * 1024)	/* dirty bytes, at most */
-#define RAFT_SNAPSHOT_PARTS	32	/* that wait for the disk, in and out each */
+#define RAFT_SNAPSHOT_CHUNKS	32	/* that wait for the disk, in and out each */
 
 /**
  * struct raft_slot_file - one slot
@@ -55,21 +55,21 @@ struct raft_slot_file {
 	struct file *file;
 	struct inode *host;
 	struct raft_claim claim;
-	struct raft_slot head;
+	struct raft_snapshot_head head;
 	u32 opens;
 	u64 content;
 	bool damaged;
 };
 
 /**
- * struct raft_snapshot_part - a part on its way
+ * struct raft_snapshot_chunk - a chunk on its way
  * @node: in a list of struct raft_snapshots
  * @of: the snapshot
- * @offset: of the part in it
- * @payload: its bytes; a part to be sent has none before they are read
- * @m: the SNAPSHOT message of a part to be sent
+ * @offset: of the chunk in it
+ * @payload: its bytes; a chunk to be sent has none before they are read
+ * @m: the SNAPSHOT message of a chunk to be sent
  */
-struct raft_snapshot_part {
+struct raft_snapshot_chunk {
 	struct list_head node;
 	struct raft_snapshot of;
 	u64 offset;
@@ -83,14 +83,14 @@ struct raft_snapshot_part {
  * @of: the snapshot
  * @slot: where that was read
  * @content: raft_slot_file.content then; a repaired snapshot may have the same name
- * @sum: of its parts so far
+ * @sum: of its chunks so far
  */
 struct raft_snapshot_sent {
 	u32 peer;
 	struct raft_snapshot of;
 	const struct raft_slot_file *slot;
 	u64 content;
-	struct raft_slot_sum sum;
+	struct raft_snapshot_sum sum;
 };
 
 /**
@@ -141,7 +141,7 @@ struct raft_snapshot_params {
  * @closed: [sem written; READ_ONCE() without it] the group has stopped, and the files are
  *	about to go
  * @meta: RAFT_SNAPSHOT_META bytes until the core is loaded
- * @head_buf: [fill] RAFT_SLOT_HEAD bytes
+ * @head_buf: [fill] RAFT_SNAPSHOT_HEAD_BYTES bytes
  * @headed: [fill] bytes that the head on disk says are stored
  * @wq: its own, so that a disk that hangs blocks no other group
  * @work: the worker
@@ -153,14 +153,14 @@ struct raft_snapshot_params {
  * @cut_at: the log was cut as the state machine wished for the snapshot of this index;
  *	READ_ONCE()
  * @lock: protects all below, and *@floor
- * @parts: struct raft_snapshot_part to be stored, in order
- * @n_parts: how many
+ * @chunks: struct raft_snapshot_chunk to be stored, in order
+ * @n_chunks: how many
  * @lost: there was no memory for one of them
- * @sends: parts to be read and sent
- * @ready: parts that were read, to be sent by the owner
+ * @sends: chunks to be read and sent
+ * @ready: chunks that were read, to be sent by the owner
  * @n_sends: in @sends and @ready
  * @install: @incoming is complete, and to become current
- * @incoming: the snapshot of which the core took a part last, the only one that the core
+ * @incoming: the snapshot of which the core took a chunk last, the only one that the core
  *	waits for
  * @bad: this snapshot is damaged, and the owner does not know yet; index 0: none
  * @done: news that the owner has not picked up.  The last word counts, so only the worker
@@ -177,7 +177,7 @@ struct raft_snapshot_params {
  */
 struct raft_snapshots {
 	const char *name;
-	struct raft_slot identity;
+	struct raft_snapshot_head identity;
 	struct raft_served *served;
 	u64 *floor;
 	struct mutex fill;	/* see the top */
@@ -195,8 +195,8 @@ struct raft_snapshots {
 	bool wanted;
 	u64 cut_at;
 	spinlock_t lock;	/* protects all below, and *floor */
-	struct list_head parts;
-	u32 n_parts;
+	struct list_head chunks;
+	u32 n_chunks;
 	bool lost;
 	struct list_head sends;
 	struct list_head ready;
@@ -238,23 +238,23 @@ void raft_snapshots_progress(struct raft_snapshots *s,
 void raft_snapshots_floor(struct raft_snapshots *s, u64 floor);
 
 /* slot_file.c: the caller holds fill, or sem for reading */
-const char *raft_slot_unfit(const struct file *file);
-int raft_slot_cut(struct raft_slot_file *slot, u64 bytes);
-int raft_slot_write(struct raft_slot_file *slot, u64 offset, const void *buf,
-		    size_t len);
-int raft_slot_read(struct raft_slot_file *slot, u64 offset, void *buf,
-		   size_t len);
-int raft_slot_sync(struct raft_slot_file *slot, u64 to);
+const char *raft_slot_file_unfit(const struct file *file);
+int raft_slot_file_cut(struct raft_slot_file *slot, u64 bytes);
+int raft_slot_file_write(struct raft_slot_file *slot, u64 offset, const void *buf,
+			 size_t len);
+int raft_slot_file_read(struct raft_slot_file *slot, u64 offset, void *buf,
+			size_t len);
+int raft_slot_file_sync(struct raft_slot_file *slot, u64 to);
 
 /* queue.c: the owner thread */
 void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *of,
 			 u64 offset, struct raft_payload *payload);
 void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot *of);
 bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m);
-struct raft_snapshot_part *raft_snapshot_ready(struct raft_snapshots *s, bool *more);
+struct raft_snapshot_chunk *raft_snapshot_ready(struct raft_snapshots *s, bool *more);
 bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *done,
 			struct raft_snapshot *bad);
-void raft_snapshot_part_free(struct raft_snapshot_part *part);
+void raft_snapshot_chunk_free(struct raft_snapshot_chunk *chunk);
 
 /* worker.c */
 void raft_snapshot_refuse(struct raft_snapshots *s, int error);

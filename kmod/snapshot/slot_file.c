@@ -21,13 +21,13 @@
 #define WRITE_ONCE_BYTES	65536	/* looked at for zeros */
 
 /**
- * raft_slot_unfit() - why can an open file not be a slot?
+ * raft_slot_file_unfit() - why can an open file not be a slot?
  * @file: what one of snapshot_fd names
  *
  * Context: any.
  * Return: NULL: it can; or the reason, in words.
  */
-const char *raft_slot_unfit(const struct file *file)
+const char *raft_slot_file_unfit(const struct file *file)
 {
 	if (!S_ISREG(file->f_mapping->host->i_mode))
 		return "snapshot_fd: not a regular file";
@@ -43,13 +43,13 @@ const char *raft_slot_unfit(const struct file *file)
 }
 
 /**
- * raft_slot_open() - take a file for a slot
+ * raft_slot_file_open() - take a file for a slot
  * @slot: zeroed
  * @file: fit for it; the slot takes a reference of its own
  *
  * Return: 0; -EBUSY: see raft_claim_take().
  */
-int raft_slot_open(struct raft_slot_file *slot, struct file *file)
+int raft_slot_file_open(struct raft_slot_file *slot, struct file *file)
 {
 	int err = raft_claim_take(&slot->claim, file);
 
@@ -61,10 +61,10 @@ int raft_slot_open(struct raft_slot_file *slot, struct file *file)
 }
 
 /**
- * raft_slot_close() - give the file back
+ * raft_slot_file_close() - give the file back
  * @slot: open or not; nobody uses its file any more
  */
-void raft_slot_close(struct raft_slot_file *slot)
+void raft_slot_file_close(struct raft_slot_file *slot)
 {
 	if (!slot->file)
 		return;
@@ -105,50 +105,50 @@ static int file_write(struct file *file, u64 at, const void *buf, size_t len)
 }
 
 /**
- * raft_slot_load() - read the head of a slot
+ * raft_slot_file_load() - read the head of a slot
  * @slot: open; its head is filled in, empty if there is none
- * @buf: RAFT_SLOT_HEAD bytes to work in
+ * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes to work in
  *
- * Return: 0, what raft_slot_decode() says but -ENODATA, or an error of the file
+ * Return: 0, what raft_snapshot_head_decode() says but -ENODATA, or an error of the file
  * system.
  */
-int raft_slot_load(struct raft_slot_file *slot, u8 *buf)
+int raft_slot_file_load(struct raft_slot_file *slot, u8 *buf)
 {
 	u64 size = i_size_read(slot->host);
 	int err;
 
-	memset(buf, 0, RAFT_SLOT_HEAD);
+	memset(buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
 	memset(&slot->head, 0, sizeof(slot->head));
 	/* The log was cut because the snapshot has the rest: trust the disk, not a dirty page. */
 	err = raft_file_settle(slot->file);
 	if (!err)
 		err = file_read(slot->file, 0, buf,
-				min_t(u64, size, RAFT_SLOT_HEAD));
+				min_t(u64, size, RAFT_SNAPSHOT_HEAD_BYTES));
 	if (!err)
-		err = raft_slot_decode(&slot->head, buf, size);
+		err = raft_snapshot_head_decode(&slot->head, buf, size);
 	return err == -ENODATA ? 0 : err;
 }
 
 /**
- * raft_slot_cut() - cut a slot
+ * raft_slot_file_cut() - cut a slot
  * @slot: not current
  * @bytes: of content that stay; 0: nothing, not even the head
  *
  * Return: 0 or an error of the file system.
  */
-int raft_slot_cut(struct raft_slot_file *slot, u64 bytes)
+int raft_slot_file_cut(struct raft_slot_file *slot, u64 bytes)
 {
 	const struct cred *old = override_creds(slot->file->f_cred);
 	int err;
 
 	err = vfs_truncate(&slot->file->f_path,
-			   bytes ? RAFT_SLOT_HEAD + bytes : 0);
+			   bytes ? RAFT_SNAPSHOT_HEAD_BYTES + bytes : 0);
 	revert_creds(old);
 	return err;
 }
 
 /**
- * raft_slot_write() - write content, all zeros as a hole
+ * raft_slot_file_write() - write content, all zeros as a hole
  * @slot: cut at @offset, or before
  * @offset: in the content
  * @buf: bytes
@@ -156,8 +156,8 @@ int raft_slot_cut(struct raft_slot_file *slot, u64 bytes)
  *
  * Return: 0 or an error of the file system.
  */
-int raft_slot_write(struct raft_slot_file *slot, u64 offset, const void *buf,
-		    size_t len)
+int raft_slot_file_write(struct raft_slot_file *slot, u64 offset, const void *buf,
+			 size_t len)
 {
 	size_t n;
 	int err;
@@ -166,7 +166,7 @@ int raft_slot_write(struct raft_slot_file *slot, u64 offset, const void *buf,
 		n = min_t(size_t, len, WRITE_ONCE_BYTES);
 		if (!memchr_inv(buf, 0, n))
 			continue;
-		err = file_write(slot->file, RAFT_SLOT_HEAD + offset, buf, n);
+		err = file_write(slot->file, RAFT_SNAPSHOT_HEAD_BYTES + offset, buf, n);
 		if (err)
 			return err;
 	}
@@ -174,7 +174,7 @@ int raft_slot_write(struct raft_slot_file *slot, u64 offset, const void *buf,
 }
 
 /**
- * raft_slot_read() - read content
+ * raft_slot_file_read() - read content
  * @slot: the slot
  * @offset: in the content
  * @buf: filled
@@ -182,50 +182,50 @@ int raft_slot_write(struct raft_slot_file *slot, u64 offset, const void *buf,
  *
  * Return: 0 or an error of the file system.
  */
-int raft_slot_read(struct raft_slot_file *slot, u64 offset, void *buf,
-		   size_t len)
+int raft_slot_file_read(struct raft_slot_file *slot, u64 offset, void *buf,
+			size_t len)
 {
-	return file_read(slot->file, RAFT_SLOT_HEAD + offset, buf, len);
+	return file_read(slot->file, RAFT_SNAPSHOT_HEAD_BYTES + offset, buf, len);
 }
 
 /**
- * raft_slot_sync() - make the head and content durable
+ * raft_slot_file_sync() - make the head and content durable
  * @slot: the slot
  * @to: so many bytes of the content; those that are durable already cost nothing
  *
  * Return: 0 or an error of the file system.
  */
-int raft_slot_sync(struct raft_slot_file *slot, u64 to)
+int raft_slot_file_sync(struct raft_slot_file *slot, u64 to)
 {
 	/* A hole at the end needs the size of the file. */
-	if (i_size_read(slot->host) < RAFT_SLOT_HEAD + to) {
-		int err = raft_slot_cut(slot, to);
+	if (i_size_read(slot->host) < RAFT_SNAPSHOT_HEAD_BYTES + to) {
+		int err = raft_slot_file_cut(slot, to);
 
 		if (err)
 			return err;
 	}
-	return vfs_fsync_range(slot->file, 0, RAFT_SLOT_HEAD + to - 1, 1) ?:
+	return vfs_fsync_range(slot->file, 0, RAFT_SNAPSHOT_HEAD_BYTES + to - 1, 1) ?:
 	       raft_file_synced(slot->file);
 }
 
 /**
- * raft_slot_put_head() - write the head of a slot
+ * raft_slot_file_put_head() - write the head of a slot
  * @slot: the slot; its head in memory stays as it is
  * @head: what to write
- * @buf: RAFT_SLOT_HEAD bytes to work in
+ * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes to work in
  * @sync: make it durable; else the next sync does
  *
  * Return: 0 or an error of the file system.
  */
-int raft_slot_put_head(struct raft_slot_file *slot, const struct raft_slot *head,
-		       u8 *buf, bool sync)
+int raft_slot_file_put_head(struct raft_slot_file *slot, const struct raft_snapshot_head *head,
+			    u8 *buf, bool sync)
 {
 	int err;
 
-	raft_slot_encode(head, buf);
-	err = file_write(slot->file, 0, buf, RAFT_SLOT_HEAD);
+	raft_snapshot_head_encode(head, buf);
+	err = file_write(slot->file, 0, buf, RAFT_SNAPSHOT_HEAD_BYTES);
 	if (err || !sync)
 		return err;
-	return vfs_fsync_range(slot->file, 0, RAFT_SLOT_HEAD - 1, 1) ?:
+	return vfs_fsync_range(slot->file, 0, RAFT_SNAPSHOT_HEAD_BYTES - 1, 1) ?:
 	       raft_file_synced(slot->file);
 }

@@ -31,7 +31,7 @@ bool raft_snapshots_same(const struct raft_snapshot *a,
 }
 
 /* Of two complete slots, is @a current?  With one index the later repairs the earlier. */
-static bool is_later(const struct raft_slot *a, const struct raft_slot *b)
+static bool is_later(const struct raft_snapshot_head *a, const struct raft_snapshot_head *b)
 {
 	return a->of.index != b->of.index ? a->of.index > b->of.index :
 					    a->generation > b->generation;
@@ -63,7 +63,7 @@ struct raft_slot_file *raft_snapshots_slot(struct raft_snapshots *s)
  * @s: the snapshots
  *
  * Context: holds fill, or sem.
- * Return: the slot; one that has parts of a snapshot, if there is.
+ * Return: the slot; one that has chunks of a snapshot, if there is.
  */
 struct raft_slot_file *raft_snapshots_other(struct raft_snapshots *s)
 {
@@ -76,7 +76,7 @@ struct raft_slot_file *raft_snapshots_other(struct raft_snapshots *s)
 }
 
 /* A witness gets the image alone, which is the start of the snapshot. */
-static bool slot_has(const struct raft_slot *head, const struct raft_snapshot *of)
+static bool slot_has(const struct raft_snapshot_head *head, const struct raft_snapshot *of)
 {
 	if (head->state != RAFT_SLOT_COMPLETE)
 		return false;
@@ -182,7 +182,7 @@ void raft_snapshots_floor(struct raft_snapshots *s, u64 floor)
  * @s: the snapshots
  * @of: which, NULL: none is under way
  * @bytes: of it that are here
- * @taking: a process takes it here, or ends that; until then parts from a leader do not
+ * @taking: a process takes it here, or ends that; until then chunks from a leader do not
  *	count
  *
  * Context: process or worker.
@@ -219,7 +219,7 @@ int raft_snapshots_begin(struct raft_snapshots *s, struct raft_slot_file *slot)
 	slot->damaged = false;
 	up_write(&s->sem);
 	s->headed = 0;
-	return raft_slot_cut(slot, 0);
+	return raft_slot_file_cut(slot, 0);
 }
 
 /**
@@ -235,7 +235,7 @@ int raft_snapshots_begin(struct raft_snapshots *s, struct raft_slot_file *slot)
 int raft_snapshots_switch(struct raft_snapshots *s, struct raft_slot_file *slot,
 			  const struct raft_snapshot *of, u32 image)
 {
-	struct raft_slot head = s->identity;
+	struct raft_snapshot_head head = s->identity;
 	int err;
 
 	head.state = RAFT_SLOT_COMPLETE;
@@ -245,11 +245,11 @@ int raft_snapshots_switch(struct raft_snapshots *s, struct raft_slot_file *slot,
 	head.image = image;
 	/* All but the head is durable before the head is written. */
 	err = raft_snapshot_crash(s, 1) ? -EIO :
-	      raft_slot_sync(slot, of->total);
+	      raft_slot_file_sync(slot, of->total);
 	if (!err)
 		err = raft_snapshot_crash(s, 2) ? -EIO :
-		      raft_slot_put_head(slot, &head, s->head_buf,
-					 !raft_snapshot_crash(s, 3));
+		      raft_slot_file_put_head(slot, &head, s->head_buf,
+					      !raft_snapshot_crash(s, 3));
 	if (!err && raft_snapshot_crash(s, 4))
 		err = -EIO;
 	if (err)

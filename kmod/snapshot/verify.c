@@ -61,7 +61,7 @@ void raft_snapshots_damaged(struct raft_snapshots *s,
 	       s->name, s->identity.node_id, of.index, slot - s->slot);
 }
 
-/* The sum of the parts sent to @peer.  Without a free place the first one is replaced. */
+/* The sum of the chunks sent to @peer.  Without a free place the first one is replaced. */
 static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
 {
 	struct raft_snapshot_sent *sent = &s->sent[0];
@@ -79,37 +79,37 @@ static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
 }
 
 /**
- * raft_snapshot_check_sent() - is a snapshot good up to the part that is to be sent?
+ * raft_snapshot_check_sent() - is a snapshot good up to the chunk that is to be sent?
  * @s: the snapshots
- * @part: with its bytes
+ * @chunk: with its bytes
  * @slot: where they were read
  *
- * Does not see the parts that a peer had from another leader; the peer checks all of them.
+ * Does not see the chunks that a peer had from another leader; the peer checks all of them.
  *
  * Context: the worker; holds sem.
- * Return: false if this is the last part, and the snapshot is damaged.
+ * Return: false if this is the last chunk, and the snapshot is damaged.
  */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
-			      const struct raft_snapshot_part *part,
+			      const struct raft_snapshot_chunk *chunk,
 			      const struct raft_slot_file *slot)
 {
-	struct raft_snapshot_sent *sent = sent_of(s, part->m.to);
+	struct raft_snapshot_sent *sent = sent_of(s, chunk->m.to);
 	u64 id = slot->head.of.id;
 
-	if (!part->offset) {
-		sent->of = part->of;
+	if (!chunk->offset) {
+		sent->of = chunk->of;
 		sent->slot = slot;
 		sent->content = slot->content;
-		sent->sum = (struct raft_slot_sum) {};
+		sent->sum = (struct raft_snapshot_sum) {};
 	}
-	if (!raft_snapshots_same(&sent->of, &part->of) || sent->slot != slot ||
+	if (!raft_snapshots_same(&sent->of, &chunk->of) || sent->slot != slot ||
 	    sent->content != slot->content)
 		return true;
-	if (!raft_slot_sum_add(&sent->sum, &part->of, part->offset,
-			       part->payload->data, part->payload->len))
+	if (!raft_snapshot_sum_add(&sent->sum, &chunk->of, chunk->offset,
+				   chunk->payload->data, chunk->payload->len))
 		return false;
-	/* A witness gets only the image, whose sum is a part of the id. */
-	return !raft_snapshot_is_bare(&part->of) || !id || sent->sum.at != part->of.total ||
+	/* A witness gets only the image, whose sum is one half of the id. */
+	return !raft_snapshot_is_bare(&chunk->of) || !id || sent->sum.at != chunk->of.total ||
 	       sent->sum.crc == id >> 32;
 }
 
@@ -129,7 +129,7 @@ bool raft_snapshot_check_sent(struct raft_snapshots *s,
 int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u64 offset,
 			void *buf, size_t len)
 {
-	int err = slot->damaged ? -EILSEQ : raft_slot_read(slot, offset, buf, len);
+	int err = slot->damaged ? -EILSEQ : raft_slot_file_read(slot, offset, buf, len);
 
 	if (err == -EIO)
 		queue_work(s->wq, &s->verify);
@@ -139,7 +139,7 @@ int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u
 /* Check the next bytes.  The first call sets @of and @content; another may have come since. */
 static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 			struct raft_snapshot *of, u64 *content,
-			struct raft_slot_sum *sum, u8 *buf)
+			struct raft_snapshot_sum *sum, u8 *buf)
 {
 	int err = -ESTALE;
 	u64 n;
@@ -152,9 +152,9 @@ static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 	n = min_t(u64, of->total - sum->at, RAFT_SNAPSHOT_BUF);
 	if (!s->closed && slot->content == *content && !slot->damaged &&
 	    slot->head.state == RAFT_SLOT_COMPLETE)
-		err = raft_slot_read(slot, sum->at, buf, n);
+		err = raft_slot_file_read(slot, sum->at, buf, n);
 	up_read(&s->sem);
-	if (!err && !raft_slot_sum_add(sum, of, sum->at, buf, n))
+	if (!err && !raft_snapshot_sum_add(sum, of, sum->at, buf, n))
 		err = -EILSEQ;
 	return err;
 }
@@ -168,7 +168,7 @@ void raft_snapshot_verify_work(struct work_struct *work)
 	struct raft_snapshots *s = container_of(work, struct raft_snapshots,
 						verify);
 	u8 *buf = kvmalloc(RAFT_SNAPSHOT_BUF, GFP_KERNEL);
-	struct raft_slot_sum sum = {};
+	struct raft_snapshot_sum sum = {};
 	struct raft_snapshot of = {};
 	struct raft_slot_file *slot;
 	u64 content = 0;

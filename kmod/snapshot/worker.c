@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * worker.c - stores the parts of a snapshot from the leader, and reads those for other nodes.
+ * worker.c - stores the chunks of a snapshot from the leader, and reads those for other nodes.
  *
- * Parts arrive in order, one snapshot at a time.  When all are there, the snapshot becomes the
- * current one.  If a part does not fit or cannot be stored, the answer is "nothing is here", and
+ * Chunks arrive in order, one snapshot at a time.  When all are there, the snapshot becomes the
+ * current one.  If a chunk does not fit or cannot be stored, the answer is "nothing is here", and
  * the leader begins again.  The head on disk says how much of a snapshot is stored, or a little
  * less, and the next start continues from there.
  *
@@ -42,16 +42,16 @@ void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act 
 }
 
 /**
- * raft_snapshot_drop() - drop all parts on their way
+ * raft_snapshot_drop() - drop all chunks on their way
  * @s: the snapshots, closed; the worker has ended
  *
  * Context: process, holds fill.
  */
 void raft_snapshot_drop(struct raft_snapshots *s)
 {
-	raft_snapshot_parts_free(&s->parts);
-	raft_snapshot_parts_free(&s->sends);
-	raft_snapshot_parts_free(&s->ready);
+	raft_snapshot_chunks_free(&s->chunks);
+	raft_snapshot_chunks_free(&s->sends);
+	raft_snapshot_chunks_free(&s->ready);
 }
 
 static void note_stored(struct raft_snapshots *s, const struct raft_snapshot *of, u64 bytes)
@@ -73,11 +73,11 @@ static void tell_stored(struct raft_snapshots *s, const struct raft_snapshot *of
 }
 
 /**
- * raft_snapshot_refuse() - drop a snapshot from the leader, and all its parts that wait
+ * raft_snapshot_refuse() - drop a snapshot from the leader, and all its chunks that wait
  * @s: the snapshots
  * @error: negative errno: why
  *
- * Parts of a later snapshot may have arrived, and are dropped, too.  The core has forgotten the
+ * Chunks of a later snapshot may have arrived, and are dropped, too.  The core has forgotten the
  * earlier one, so it is told about the later one.
  *
  * Context: process or worker; holds fill, or another thread takes a snapshot.
@@ -89,38 +89,38 @@ void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 
 	spin_lock(&s->lock);
 	of = s->incoming;
-	list_splice_init(&s->parts, &drop);
-	s->n_parts = 0;
+	list_splice_init(&s->chunks, &drop);
+	s->n_chunks = 0;
 	s->lost = false;
 	s->install = false;
 	/* Under the same lock, so that the owner queues no more of it: queue.c. */
 	note_stored(s, &of, 0);
 	spin_unlock(&s->lock);
-	raft_snapshot_parts_free(&drop);
+	raft_snapshot_chunks_free(&drop);
 	raft_snapshot_trace(s, RAFT_SNAP_REFUSED, &of, 0, 0, error);
 	raft_snapshots_progress(s, NULL, 0, false);
 	raft_served_wake(s->served);
 }
 
-/* Take all parts that wait; they are in order. */
-static u32 take_parts(struct raft_snapshots *s, struct list_head *parts)
+/* Take all chunks that wait; they are in order. */
+static u32 take_chunks(struct raft_snapshots *s, struct list_head *chunks)
 {
 	u32 n;
 
 	spin_lock(&s->lock);
-	list_splice_tail_init(&s->parts, parts);
-	n = s->n_parts;
-	s->n_parts = 0;
+	list_splice_tail_init(&s->chunks, chunks);
+	n = s->n_chunks;
+	s->n_chunks = 0;
 	spin_unlock(&s->lock);
 	return n;
 }
 
-/* The first part has come: the slot belongs to this snapshot. */
+/* The first chunk has come: the slot belongs to this snapshot. */
 static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 		      const struct raft_snapshot *of)
 {
 	const struct raft_slot_file *now = raft_snapshots_slot(s);
-	struct raft_slot head = s->identity;
+	struct raft_snapshot_head head = s->identity;
 	int err;
 
 	/* A later one was taken here meanwhile, and the log may be cut after this one. */
@@ -147,74 +147,74 @@ static int put_head(struct raft_snapshots *s, struct raft_slot_file *slot)
 		return 0;
 	slot->head.generation = raft_snapshots_generation(s);
 	s->headed = slot->head.stored;
-	return raft_slot_put_head(slot, &slot->head, s->head_buf, false);
+	return raft_slot_file_put_head(slot, &slot->head, s->head_buf, false);
 }
 
 static int store_list(struct raft_snapshots *s, struct raft_slot_file *slot,
-		      struct list_head *parts)
+		      struct list_head *chunks)
 {
-	struct raft_snapshot_part *part;
+	struct raft_snapshot_chunk *chunk;
 	u64 from, to;
 	int err = 0;
 
-	part = list_first_entry(parts, struct raft_snapshot_part, node);
-	if (!part->offset)
-		err = slot_begin(s, slot, &part->of);
+	chunk = list_first_entry(chunks, struct raft_snapshot_chunk, node);
+	if (!chunk->offset)
+		err = slot_begin(s, slot, &chunk->of);
 	if (err)
 		return err;
-	from = part->offset;
+	from = chunk->offset;
 	to = from;
 	if (slot->head.state != RAFT_SLOT_PARTIAL || slot->head.stored != from)
 		return -ESTALE;
-	list_for_each_entry(part, parts, node) {
-		if (!raft_snapshots_same(&part->of, &slot->head.of) ||
-		    part->offset != to)
+	list_for_each_entry(chunk, chunks, node) {
+		if (!raft_snapshots_same(&chunk->of, &slot->head.of) ||
+		    chunk->offset != to)
 			return -ESTALE;
-		err = raft_slot_write(slot, to, part->payload->data,
-				      part->payload->len);
+		err = raft_slot_file_write(slot, to, chunk->payload->data,
+					   chunk->payload->len);
 		if (err)
 			return err;
-		to += part->payload->len;
+		to += chunk->payload->len;
 	}
-	err = raft_slot_sync(slot, to);
+	err = raft_slot_file_sync(slot, to);
 	if (err)
 		return err;
 	slot->head.stored = to;
 	return put_head(s, slot);
 }
 
-/* A leader may have begun again, or with another snapshot: only the parts since then count. */
-static void keep_last(struct list_head *parts)
+/* A leader may have begun again, or with another snapshot: only the chunks since then count. */
+static void keep_last(struct list_head *chunks)
 {
-	struct raft_snapshot_part *part, *next, *first = NULL;
+	struct raft_snapshot_chunk *chunk, *next, *first = NULL;
 
-	list_for_each_entry(part, parts, node)
-		if (!part->offset)
-			first = part;
+	list_for_each_entry(chunk, chunks, node)
+		if (!chunk->offset)
+			first = chunk;
 	if (!first)
 		return;
-	list_for_each_entry_safe(part, next, parts, node) {
-		if (part == first)
+	list_for_each_entry_safe(chunk, next, chunks, node) {
+		if (chunk == first)
 			break;
-		list_del(&part->node);
-		raft_snapshot_part_free(part);
+		list_del(&chunk->node);
+		raft_snapshot_chunk_free(chunk);
 	}
 }
 
-static void store_parts(struct raft_snapshots *s)
+static void store_chunks(struct raft_snapshots *s)
 {
 	struct raft_slot_file *slot;
 	struct raft_snapshot of;
-	LIST_HEAD(parts);
+	LIST_HEAD(chunks);
 	int err;
 
-	if (!take_parts(s, &parts))
+	if (!take_chunks(s, &chunks))
 		return;
-	keep_last(&parts);
-	of = list_last_entry(&parts, struct raft_snapshot_part, node)->of;
+	keep_last(&chunks);
+	of = list_last_entry(&chunks, struct raft_snapshot_chunk, node)->of;
 	slot = raft_snapshots_other(s);
-	err = store_list(s, slot, &parts);
-	raft_snapshot_parts_free(&parts);
+	err = store_list(s, slot, &chunks);
+	raft_snapshot_chunks_free(&chunks);
 	if (err && err != -ESTALE)
 		pr_warn_ratelimited("%s: node %u: a snapshot from the leader cannot be stored (error %d)\n",
 				    s->name, s->identity.node_id, err);
@@ -236,9 +236,9 @@ static int slot_sum(struct raft_snapshots *s, struct raft_slot_file *slot,
 	for (at = 0; at < of->total && !err; at += n) {
 		n = min_t(u64, of->total - at, RAFT_SNAPSHOT_BUF);
 		err = READ_ONCE(s->closed) ? -ECANCELED :
-		      raft_slot_read(slot, at, buf, n);
+		      raft_slot_file_read(slot, at, buf, n);
 		if (!err)
-			*crc = raft_slot_crc(*crc, buf, n);
+			*crc = raft_snapshot_crc(*crc, buf, n);
 		cond_resched();
 	}
 	kvfree(buf);
@@ -253,7 +253,7 @@ static int slot_verify(struct raft_snapshots *s, struct raft_slot_file *slot,
 	u32 crc = 0;
 	int err;
 
-	err = raft_slot_read(slot, 0, meta, len);
+	err = raft_slot_file_read(slot, 0, meta, len);
 	if (!err)
 		err = raft_snapshot_check(meta, len, of);
 	if (err)
@@ -265,7 +265,7 @@ static int slot_verify(struct raft_snapshots *s, struct raft_slot_file *slot,
 	err = slot_sum(s, slot, &crc);
 	if (err)
 		return err;
-	if (of->id != raft_slot_id(raft_slot_crc(0, meta, *image), crc))
+	if (of->id != raft_snapshot_id(raft_snapshot_crc(0, meta, *image), crc))
 		return -EILSEQ;
 	return 0;
 }
@@ -324,8 +324,8 @@ static void install_if_asked(struct raft_snapshots *s)
 	bool asked;
 
 	spin_lock(&s->lock);
-	/* A part that came after the others were taken has to be stored first. */
-	asked = s->install && !s->lost && list_empty(&s->parts);
+	/* A chunk that came after the others were taken has to be stored first. */
+	asked = s->install && !s->lost && list_empty(&s->chunks);
 	if (asked)
 		s->install = false;
 	of = s->incoming;
@@ -339,14 +339,14 @@ static bool something_came(struct raft_snapshots *s)
 	bool came;
 
 	spin_lock(&s->lock);
-	came = s->lost || s->install || !list_empty(&s->parts);
+	came = s->lost || s->install || !list_empty(&s->chunks);
 	spin_unlock(&s->lock);
 	return came;
 }
 
 /*
  * A process that holds fill may still be refused: so wait.  If it does take a snapshot,
- * the leader has to send its parts again.
+ * the leader has to send its chunks again.
  */
 static bool may_fill(struct raft_snapshots *s)
 {
@@ -364,39 +364,39 @@ refuse:
 	return false;
 }
 
-/* --- parts that go --------------------------------------------------------- */
+/* --- chunks that go --------------------------------------------------------- */
 
-static struct raft_snapshot_part *next_send(struct raft_snapshots *s)
+static struct raft_snapshot_chunk *next_send(struct raft_snapshots *s)
 {
-	struct raft_snapshot_part *part;
+	struct raft_snapshot_chunk *chunk;
 
 	spin_lock(&s->lock);
-	part = list_first_entry_or_null(&s->sends, struct raft_snapshot_part,
-					node);
-	if (part)
-		list_del(&part->node);
+	chunk = list_first_entry_or_null(&s->sends, struct raft_snapshot_chunk,
+					 node);
+	if (chunk)
+		list_del(&chunk->node);
 	spin_unlock(&s->lock);
-	return part;
+	return chunk;
 }
 
 /* Nothing is sent of a snapshot that is gone or damaged. */
-static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
+static bool read_chunk(struct raft_snapshots *s, struct raft_snapshot_chunk *chunk)
 {
 	struct raft_slot_file *slot;
 	bool rotten = false;
 	u64 content = 0;
 	int err = -ESTALE;
 
-	part->payload = raft_payload_alloc(part->m.chunk.len, GFP_KERNEL);
-	if (!part->payload)
+	chunk->payload = raft_payload_alloc(chunk->m.chunk.len, GFP_KERNEL);
+	if (!chunk->payload)
 		return false;
 	down_read(&s->sem);
-	slot = s->closed ? NULL : raft_snapshots_find(s, &part->of);
+	slot = s->closed ? NULL : raft_snapshots_find(s, &chunk->of);
 	if (slot) {
-		err = raft_snapshots_read(s, slot, part->offset, part->payload->data,
-					  part->m.chunk.len);
+		err = raft_snapshots_read(s, slot, chunk->offset, chunk->payload->data,
+					  chunk->m.chunk.len);
 		content = slot->content;
-		rotten = !err && !raft_snapshot_check_sent(s, part, slot);
+		rotten = !err && !raft_snapshot_check_sent(s, chunk, slot);
 	}
 	up_read(&s->sem);
 	if (rotten) {
@@ -404,33 +404,33 @@ static bool read_part(struct raft_snapshots *s, struct raft_snapshot_part *part)
 		err = -EILSEQ;
 	}
 	if (err)
-		raft_snapshot_trace(s, RAFT_SNAP_UNREAD, &part->of, part->m.to,
-				    part->offset, err);
+		raft_snapshot_trace(s, RAFT_SNAP_UNREAD, &chunk->of, chunk->m.to,
+				    chunk->offset, err);
 	/* raft_snapshots_damaged() has logged -EILSEQ. */
 	if (err && err != -ESTALE && err != -EILSEQ)
 		pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu cannot be read for node %u (error %d)\n",
-				    s->name, s->identity.node_id, part->of.index,
-				    part->m.to, err);
+				    s->name, s->identity.node_id, chunk->of.index,
+				    chunk->m.to, err);
 	return !err;
 }
 
 static void read_sends(struct raft_snapshots *s)
 {
-	struct raft_snapshot_part *part;
+	struct raft_snapshot_chunk *chunk;
 	bool ok;
 
-	while ((part = next_send(s))) {
-		ok = read_part(s, part);
+	while ((chunk = next_send(s))) {
+		ok = read_chunk(s, chunk);
 		spin_lock(&s->lock);
 		if (ok)
-			list_add_tail(&part->node, &s->ready);
+			list_add_tail(&chunk->node, &s->ready);
 		else
 			s->n_sends--;
 		spin_unlock(&s->lock);
 		if (ok)
 			raft_served_wake(s->served);
 		else
-			raft_snapshot_part_free(part);
+			raft_snapshot_chunk_free(chunk);
 	}
 }
 
@@ -450,7 +450,7 @@ void raft_snapshot_worker(struct work_struct *work)
 		msleep(20);
 	if (READ_ONCE(s->lost))
 		raft_snapshot_refuse(s, -ENOMEM);
-	store_parts(s);
+	store_chunks(s);
 	install_if_asked(s);
 	mutex_unlock(&s->fill);
 }

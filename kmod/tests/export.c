@@ -212,8 +212,8 @@ EXPORT_SYMBOL_GPL(raft_wal_read);
 EXPORT_SYMBOL_GPL(raft_wal_fault);
 EXPORT_SYMBOL_GPL(raft_wal_crash);
 
-EXPORT_SYMBOL_GPL(raft_slot_encode);
-EXPORT_SYMBOL_GPL(raft_slot_decode);
-EXPORT_SYMBOL_GPL(raft_slot_crc);
-EXPORT_SYMBOL_GPL(raft_slot_id);
-EXPORT_SYMBOL_GPL(raft_slot_sum_add);
+EXPORT_SYMBOL_GPL(raft_snapshot_head_encode);
+EXPORT_SYMBOL_GPL(raft_snapshot_head_decode);
+EXPORT_SYMBOL_GPL(raft_snapshot_crc);
+EXPORT_SYMBOL_GPL(raft_snapshot_id);
+EXPORT_SYMBOL_GPL(raft_snapshot_sum_add);

@@ -12,7 +12,7 @@
 #define FRAG_GOLDEN_SHORT	(2 * RAFT_FRAG_DATA + 17)
 #define FRAG_GOLDEN_LONG	(RAFT_MSG_SHORT + 17)
 
-/* raft_slot_crc() of all datagrams, in order: of tests/golden/frag.hex. */
+/* raft_snapshot_crc() of all datagrams, in order: of tests/golden/frag.hex. */
 #define FRAG_GOLDEN_CRC		0x6270461bu
 
 /**

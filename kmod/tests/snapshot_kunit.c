@@ -52,7 +52,7 @@ static struct raft_group *new_group(struct kunit *test)
 	s->floor = &g->floor;
 	s->wq = system_unbound_wq;
 	INIT_WORK(&s->work, no_work);
-	INIT_LIST_HEAD(&s->parts);
+	INIT_LIST_HEAD(&s->chunks);
 	INIT_LIST_HEAD(&s->sends);
 	INIT_LIST_HEAD(&s->ready);
 	mutex_init(&s->fill);
@@ -79,9 +79,9 @@ static void snapshot_floor(struct kunit *test)
 	}
 }
 
-/* The core hands over the part at @offset, for which there is no memory. */
-static void lose_part(struct raft_group *g, const struct raft_snapshot *of,
-		      u64 offset)
+/* The core hands over the chunk at @offset, for which there is no memory. */
+static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
+		       u64 offset)
 {
 	static struct raft_entry chunk;
 	static const struct raft_msg m = { .entries = &chunk };
@@ -97,17 +97,17 @@ static void lose_part(struct raft_group *g, const struct raft_snapshot *of,
 		.len = of->total - offset,
 	};
 	/* As many as may wait: there is no room for this one, until they are stored. */
-	s->n_parts = RAFT_SNAPSHOT_PARTS;
+	s->n_chunks = RAFT_SNAPSHOT_CHUNKS;
 	raft_snapshot_update(g->priv, up);
-	s->n_parts = 0;
+	s->n_chunks = 0;
 }
 
 /*
- * The last part of a snapshot is lost while the worker stores the one before, of this
+ * The last chunk of a snapshot is lost while the worker stores the one before, of this
  * snapshot or of an earlier one.  That one is told later, but what counts is the loss:
- * nothing else would make the leader send the part again.
+ * nothing else would make the leader send the chunk again.
  */
-static void snapshot_lost_part(struct kunit *test)
+static void snapshot_lost_chunk(struct kunit *test)
 {
 	static const struct raft_snapshot of = {
 		.index = 9, .term = 2, .id = 7, .total = 400,
@@ -120,7 +120,7 @@ static void snapshot_lost_part(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(before); i++) {
 		s->done.stored = false;
-		lose_part(g, &of, before[i] == &of ? 300 : 0);
+		lose_chunk(g, &of, before[i] == &of ? 300 : 0);
 		s->done.stored = true;
 		s->done.of = *before[i];
 		s->done.bytes = 300;
@@ -179,14 +179,14 @@ static void snapshot_overtaken(struct kunit *test)
 	static const struct raft_snapshot of = {
 		.index = 12, .term = 2, .id = 7, .total = 400,
 	};
-	struct raft_payload *part = raft_payload_alloc(of.total, GFP_KERNEL);
+	struct raft_payload *chunk = raft_payload_alloc(of.total, GFP_KERNEL);
 	struct raft_snapshots *s = new_group(test)->snapshots;
 
-	KUNIT_ASSERT_NOT_NULL(test, part);
+	KUNIT_ASSERT_NOT_NULL(test, chunk);
 	s->slot[0].head.state = RAFT_SLOT_COMPLETE;
 	s->slot[0].head.of.index = 20;
-	raft_snapshot_store(s, &of, 0, part);
-	raft_payload_put(part);
+	raft_snapshot_store(s, &of, 0, chunk);
+	raft_payload_put(chunk);
 	raft_snapshot_worker(&s->work);
 	flush_work(&s->work);
 	KUNIT_EXPECT_TRUE(test, s->done.stored);
@@ -203,14 +203,14 @@ static void snapshot_refusal_waits(struct kunit *test)
 	struct raft_group *g = new_group(test);
 	struct raft_snapshots *s = g->snapshots;
 
-	lose_part(g, &of, 0);
+	lose_chunk(g, &of, 0);
 	raft_snapshot_worker(&s->work);
 	raft_snapshot_store(s, &of, 0, NULL);
 	raft_snapshot_install(s, &of);
-	KUNIT_EXPECT_EQ(test, s->n_parts, 0);
+	KUNIT_EXPECT_EQ(test, s->n_chunks, 0);
 	KUNIT_EXPECT_FALSE(test, s->install);
 	/* The core has gone on to another one, and begins the first anew. */
-	lose_part(g, &(struct raft_snapshot) { .index = 11, .total = 400 }, 0);
+	lose_chunk(g, &(struct raft_snapshot) { .index = 11, .total = 400 }, 0);
 	raft_snapshot_install(s, &of);
 	KUNIT_EXPECT_TRUE(test, s->install);
 	flush_work(&s->work);
@@ -249,22 +249,22 @@ static void snapshot_install_canceled(struct kunit *test)
 static void snapshot_image_repaired(struct kunit *test)
 {
 	struct raft_snapshots *s = new_group(test)->snapshots;
-	struct raft_snapshot_part part = {
+	struct raft_snapshot_chunk chunk = {
 		.of = { .index = 9, .term = 2, .total = 200 },
 		.payload = raft_payload_alloc(100, GFP_KERNEL),
 		.m.to = 3,
 	};
 	struct raft_slot_file *slot = &s->slot[0];
 
-	KUNIT_ASSERT_NOT_NULL(test, part.payload);
-	memset(part.payload->data, 0, 100);
+	KUNIT_ASSERT_NOT_NULL(test, chunk.payload);
+	memset(chunk.payload->data, 0, 100);
 	slot->head.of.id = 7ULL << 32;
-	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &part, slot));
-	part.offset = 100;
-	KUNIT_EXPECT_FALSE(test, raft_snapshot_check_sent(s, &part, slot));
+	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &chunk, slot));
+	chunk.offset = 100;
+	KUNIT_EXPECT_FALSE(test, raft_snapshot_check_sent(s, &chunk, slot));
 	slot->content++;
-	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &part, slot));
-	raft_payload_put(part.payload);
+	KUNIT_EXPECT_TRUE(test, raft_snapshot_check_sent(s, &chunk, slot));
+	raft_payload_put(chunk.payload);
 }
 
 struct asking {
@@ -303,7 +303,7 @@ static void snapshot_disk_hangs(struct kunit *test)
 
 static struct kunit_case snapshot_cases[] = {
 	KUNIT_CASE(snapshot_floor),
-	KUNIT_CASE(snapshot_lost_part),
+	KUNIT_CASE(snapshot_lost_chunk),
 	KUNIT_CASE(snapshot_asked_too_early),
 	KUNIT_CASE(snapshot_overtaken),
 	KUNIT_CASE(snapshot_refusal_waits),

@@ -162,7 +162,7 @@ static void golden_sum(struct frag_golden *g, const char *name, const u8 *gram,
 {
 	u32 *crc = g->ctx;
 
-	*crc = raft_slot_crc(*crc, gram, len);
+	*crc = raft_snapshot_crc(*crc, gram, len);
 }
 
 /* As tests/golden/frag.hex has them. */

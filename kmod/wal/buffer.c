@@ -3,7 +3,7 @@
  * buffer.c - memory that a log is written from and read to.
  *
  * Owns the areas.  A log has a small one of its own.  It borrows a large one for a record or
- * a group that does not fit there, for a walk through records, and for recovery.  It gives
+ * a write set that does not fit there, for a walk through records, and for recovery.  It gives
  * the large one back when it has been quiet.  Large areas are allocated as they are wanted.
  * Without memory logs wait for those that the module keeps (mempool), so no write fails.
  */

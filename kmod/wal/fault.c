@@ -129,23 +129,23 @@ int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg)
 /* What would have been written next, without the second half of its last write. */
 static void write_half(struct raft_wal *wal)
 {
-	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_write_set *ws = &wal->wset;
 	int err = 0;
 	u32 len;
 
 	if (!raft_wal_gather(wal))
 		return;
-	if (g->state) {
-		len = g->fill ? RAFT_DISK_SLOT : RAFT_DISK_COPY;
+	if (ws->state) {
+		len = ws->fill ? RAFT_DISK_SLOT : RAFT_DISK_COPY;
 		wal->state.generation++;
 		raft_disk_state_encode(&wal->state, wal->super.log_id,
 				       page_address(wal->page));
 		err = raft_wal_buffered.write(wal, raft_disk_state_pos(wal->state.generation),
 					      &wal->page_bvec, len);
 	}
-	if (!err && g->fill) {
-		len = (u32)raft_disk_round_up(g->fill / 2, RAFT_DISK_BLOCK_MIN);
-		err = raft_wal_buffered.write(wal, g->at.pos, wal->area->bvec, len);
+	if (!err && ws->fill) {
+		len = (u32)raft_disk_round_up(ws->fill / 2, RAFT_DISK_BLOCK_MIN);
+		err = raft_wal_buffered.write(wal, ws->at.pos, wal->area->bvec, len);
 	}
 	if (err)
 		pr_warn("%s: node %u: half of a write could not be written (error %d)\n",

@@ -4,7 +4,7 @@
  *
  * open.c     its life: identity, format, recovery, close
  * queue.c    batches from the owner, and the room for them
- * writer.c   gathers a group of records and writes it
+ * writer.c   gathers a write set and writes it
  * buffer.c   memory for writing and reading
  * index.c    where records end
  * reader.c   reads entries back
@@ -107,57 +107,57 @@ struct raft_wal_item {
 	};
 };
 
-#define RAFT_WAL_CHUNK_ITEMS \
+#define RAFT_WAL_QPAGE_ITEMS \
 	((4096 - 2 * sizeof(void *)) / sizeof(struct raft_wal_item))
 
-/* Chunks for one step, and the rest of the one that is being filled. */
-#define RAFT_WAL_CHUNKS \
-	(DIV_ROUND_UP(RAFT_WAL_STEP_ITEMS, RAFT_WAL_CHUNK_ITEMS) + 1)
+/* Queue pages for one step, and the rest of the one that is being filled. */
+#define RAFT_WAL_QPAGES \
+	(DIV_ROUND_UP(RAFT_WAL_STEP_ITEMS, RAFT_WAL_QPAGE_ITEMS) + 1)
 
-struct raft_wal_chunk {
+struct raft_wal_qpage {
 	struct llist_node free;
-	struct raft_wal_chunk *next;
-	struct raft_wal_item items[RAFT_WAL_CHUNK_ITEMS];
+	struct raft_wal_qpage *next;
+	struct raft_wal_item items[RAFT_WAL_QPAGE_ITEMS];
 };
 
 /**
  * struct raft_wal_queue - items from the owner to the worker, without a lock
- * @tail: [owner] chunk that is being filled
+ * @tail: [owner] queue page that is being filled
  * @tail_n: [owner] items in it
  * @filled: [owner] items ever put in
- * @spare: [owner] chunks to use: @own, or those of all logs of the owner
+ * @spare: [owner] queue pages to use: @own, or those of all logs of the owner
  * @own: see there
  * @submitted: published value of @filled: smp_store_release() by the owner in
  *	raft_wal_submit(), pairs with smp_load_acquire() in queue_peek()
- * @head: [worker] chunk that is being emptied
+ * @head: [worker] queue page that is being emptied
  * @head_n: [worker] items taken from it
  * @taken: [worker] items ever taken out
- * @empties: chunks on their way back, worker to owner
+ * @empties: queue pages on their way back, worker to owner
  */
 struct raft_wal_queue {
-	struct raft_wal_chunk *tail;
+	struct raft_wal_qpage *tail;
 	u32 tail_n;
 	u64 filled;
 	struct raft_wal_reserve *spare;
 	struct raft_wal_reserve own;
 	u64 submitted;
-	struct raft_wal_chunk *head;
+	struct raft_wal_qpage *head;
 	u32 head_n;
 	u64 taken;
 	struct llist_head empties;
 };
 
 /**
- * struct raft_wal_group - what goes to the disk in one turn (group commit)
+ * struct raft_wal_write_set - what goes to the disk in one turn (group commit)
  * @at: where the records begin
  * @fill: bytes of records in the buffer, 0 if none
  * @state: the hard state is to be written
  * @first: index of the first record
- * @seq: last batch that ends in this group, 0 if none does
+ * @seq: last batch that ends in this write set, 0 if none does
  * @index: last entry of the batches that end here, 0 if they have none
  * @term: its term
  */
-struct raft_wal_group {
+struct raft_wal_write_set {
 	struct raft_disk_point at;
 	u32 fill;
 	bool state;
@@ -249,7 +249,7 @@ struct raft_wal_reader {
  *
  * @state: [worker] hard state as last written or about to be
  * @noted: [worker] durable of the last hard state that was written
- * @group: [worker] what is written now
+ * @wset: [worker] what is written now
  * @open_index: [worker] last entry gathered of a batch that has not ended, or 0
  * @open_term: [worker] its term
  * @tail: [worker] where the last record gathered ends
@@ -259,7 +259,7 @@ struct raft_wal_reader {
  * @small: [worker] RAFT_WAL_SMALL bytes
  * @large: [worker] RAFT_WAL_BUF bytes, or NULL
  * @area: [worker] where records are gathered: one of the two
- * @crowded: [worker] the last group would have been larger with more memory
+ * @crowded: [worker] the last write set would have been larger with more memory
  * @page: [worker] a hard-state slot
  * @page_bvec: @page
  *
@@ -309,7 +309,7 @@ struct raft_wal {
 
 	struct raft_disk_state state;
 	u64 noted;
-	struct raft_wal_group group;
+	struct raft_wal_write_set wset;
 	u64 open_index;
 	u64 open_term;
 	struct raft_disk_point tail;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * queue.c - batches from the owner to the worker, and reports back.
+ * queue.qp - batches from the owner to the worker, and reports back.
  *
- * Owns the queue and the room that is promised.  Batches that arrive while a group is
- * written wait here, and make the next group (writer.c): that is the group commit.  The
+ * Owns the queue and the room that is promised.  Batches that arrive while a write set is
+ * written wait here, and make the next write set (writer.qp): that is the group commit.  The
  * owner must never wait for the disk here.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
@@ -46,71 +46,71 @@ void raft_wal_fail(struct raft_wal *wal, int err)
 	if (cmpxchg(&wal->error, 0, err))
 		return;
 	pr_err("%s: node %u: the log failed at byte %llu: error %d\n",
-	       wal->name, wal->super.node_id, wal->group.at.pos, err);
+	       wal->name, wal->super.node_id, wal->wset.at.pos, err);
 	raft_wal_report(wal, 0, 0, 0, err);
 }
 
 /* --- the queue ---------------------------------------------------------- */
 
-static void chunk_keep(struct raft_wal_reserve *r, struct raft_wal_chunk *c)
+static void qpage_keep(struct raft_wal_reserve *r, struct raft_wal_qpage *qp)
 {
-	c->free.next = r->first;
-	r->first = &c->free;
+	qp->free.next = r->first;
+	r->first = &qp->free;
 	r->n++;
 }
 
 /* There is one. */
-static struct raft_wal_chunk *chunk_take(struct raft_wal_reserve *r)
+static struct raft_wal_qpage *qpage_take(struct raft_wal_reserve *r)
 {
-	struct raft_wal_chunk *c;
+	struct raft_wal_qpage *qp;
 
-	c = llist_entry(r->first, struct raft_wal_chunk, free);
+	qp = llist_entry(r->first, struct raft_wal_qpage, free);
 	r->first = r->first->next;
 	r->n--;
-	return c;
+	return qp;
 }
 
-/* Keep the chunks that the worker returned, up to a limit. */
+/* Keep the queue pages that the worker returned, up to a limit. */
 static void queue_harvest(struct raft_wal_queue *q)
 {
-	struct raft_wal_chunk *c, *next;
+	struct raft_wal_qpage *qp, *next;
 
 	if (llist_empty(&q->empties))
 		return;
-	llist_for_each_entry_safe(c, next, llist_del_all(&q->empties), free) {
-		if (q->spare->n < 2 * RAFT_WAL_CHUNKS)
-			chunk_keep(q->spare, c);
+	llist_for_each_entry_safe(qp, next, llist_del_all(&q->empties), free) {
+		if (q->spare->n < 2 * RAFT_WAL_QPAGES)
+			qpage_keep(q->spare, qp);
 		else
-			kfree(c);
+			kfree(qp);
 	}
 }
 
 /*
- * Owner: get memory for @items more items.  Returns false if there is none.  The chunks that the
- * worker has returned are enough, unless the disk is very slow.  The core's own log limits how
+ * Owner: get memory for @items more items.  Returns false if there is none.  The queue pages that
+ * the worker has returned are enough, unless the disk is very slow.  The core's own log limits how
  * many there can be.  Never waits.
  */
 static bool queue_reserve(struct raft_wal_queue *q, u64 items)
 {
-	struct raft_wal_chunk *c;
+	struct raft_wal_qpage *qp;
 
 	queue_harvest(q);
-	while (q->spare->n * RAFT_WAL_CHUNK_ITEMS < items) {
-		c = kmalloc(sizeof(*c), GFP_NOWAIT | __GFP_NOWARN);
-		if (!c)
+	while (q->spare->n * RAFT_WAL_QPAGE_ITEMS < items) {
+		qp = kmalloc(sizeof(*qp), GFP_NOWAIT | __GFP_NOWARN);
+		if (!qp)
 			return false;
-		chunk_keep(q->spare, c);
+		qpage_keep(q->spare, qp);
 	}
 	return true;
 }
 
-/* Owner: an empty chunk, reserved before. */
-static struct raft_wal_chunk *chunk_get(struct raft_wal_queue *q)
+/* Owner: an empty queue page, reserved before. */
+static struct raft_wal_qpage *qpage_get(struct raft_wal_queue *q)
 {
-	struct raft_wal_chunk *c = chunk_take(q->spare);
+	struct raft_wal_qpage *qp = qpage_take(q->spare);
 
-	c->next = NULL;
-	return c;
+	qp->next = NULL;
+	return qp;
 }
 
 /* Owner: a new item, not yet seen by the worker; there is memory for it. */
@@ -119,8 +119,8 @@ static struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
 {
 	struct raft_wal_item *it;
 
-	if (q->tail_n == RAFT_WAL_CHUNK_ITEMS) {
-		q->tail->next = chunk_get(q);
+	if (q->tail_n == RAFT_WAL_QPAGE_ITEMS) {
+		q->tail->next = qpage_get(q);
 		q->tail = q->tail->next;
 		q->tail_n = 0;
 	}
@@ -142,15 +142,15 @@ static struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
  */
 struct raft_wal_item *raft_wal_queue_peek(struct raft_wal_queue *q)
 {
-	struct raft_wal_chunk *c = q->head;
+	struct raft_wal_qpage *qp = q->head;
 
 	/* Pairs with the release in raft_wal_submit(). */
 	if (q->taken == smp_load_acquire(&q->submitted))
 		return NULL;
-	if (q->head_n == RAFT_WAL_CHUNK_ITEMS) {
-		q->head = c->next;
+	if (q->head_n == RAFT_WAL_QPAGE_ITEMS) {
+		q->head = qp->next;
 		q->head_n = 0;
-		llist_add(&c->free, &q->empties);
+		llist_add(&qp->free, &q->empties);
 	}
 	return &q->head->items[q->head_n];
 }
@@ -214,13 +214,13 @@ int raft_wal_queue_init(struct raft_wal *wal)
  */
 int raft_wal_reserve_init(struct raft_wal_reserve *spare)
 {
-	struct raft_wal_chunk *c;
+	struct raft_wal_qpage *qp;
 
-	while (spare->n < RAFT_WAL_CHUNKS) {
-		c = kmalloc(sizeof(*c), GFP_KERNEL);
-		if (!c)
+	while (spare->n < RAFT_WAL_QPAGES) {
+		qp = kmalloc(sizeof(*qp), GFP_KERNEL);
+		if (!qp)
 			return -ENOMEM;
-		chunk_keep(spare, c);
+		qpage_keep(spare, qp);
 	}
 	return 0;
 }
@@ -234,7 +234,7 @@ int raft_wal_reserve_init(struct raft_wal_reserve *spare)
 void raft_wal_reserve_free(struct raft_wal_reserve *spare)
 {
 	while (spare->n)
-		kfree(chunk_take(spare));
+		kfree(qpage_take(spare));
 }
 
 /**
@@ -270,7 +270,7 @@ void raft_wal_queue_destroy(struct raft_wal *wal)
 	while (n) {
 		struct llist_node *next = n->next;
 
-		kfree(llist_entry(n, struct raft_wal_chunk, free));
+		kfree(llist_entry(n, struct raft_wal_qpage, free));
 		n = next;
 	}
 }
@@ -442,7 +442,7 @@ u64 raft_wal_room_if_cut(const struct raft_wal *wal)
  * @wal: log
  *
  * Context: Any; true stays true only if nothing is submitted.
- * Return: true if so.  The worker may still write the last group.
+ * Return: true if so.  The worker may still write the last write set.
  */
 bool raft_wal_is_idle(const struct raft_wal *wal)
 {

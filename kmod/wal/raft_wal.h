@@ -108,8 +108,8 @@ struct raft_wal_stat {
 
 /**
  * struct raft_wal_reserve - memory for batches of one thread, for all its logs
- * @first: chunks of a queue
- * @n: number of chunks
+ * @first: queue pages of a queue
+ * @n: number of queue pages
  */
 struct raft_wal_reserve {
 	struct llist_node *first;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * writer.c - makes a group of what is queued, writes it, and reports it.
+ * writer.c - makes a write set of what is queued, writes it, and reports it.
  *
- * Owns the group that is written, the order of writes, and the space of the ring that may be
+ * Owns the write set that is written, the order of writes, and the space of the ring that may be
  * written over.  Must never write to space that the hard state on the disk needs.  Must never
  * report a batch before it and all earlier ones are durable.
  *
- * A group is at most one hard state and one buffer of records.  The hard state is durable
+ * A write set is at most one hard state and one buffer of records.  The hard state is durable
  * before the records are written, for two reasons.  It may call old records stale, and the
  * new records have the same indexes.  And space before a new base is free only when the base
  * is durable: records are placed by the base of the last durable hard state, @durable.
@@ -46,8 +46,8 @@ void raft_wal_count_room(struct raft_wal *wal)
 	WRITE_ONCE(wal->free_if_cut, raft_disk_room(&wal->super, &wal->tail, &wal->tail));
 }
 
-/* The group is on the disk: readers may see it, and space before the base is free. */
-static void group_durable(struct raft_wal *wal, bool records)
+/* The write set is on the disk: readers may see it, and space before the base is free. */
+static void wset_durable(struct raft_wal *wal, bool records)
 {
 	if (records) {
 		wal->state.durable = wal->tail.index;
@@ -63,39 +63,39 @@ static void group_durable(struct raft_wal *wal, bool records)
 	spin_unlock(&wal->lock);
 }
 
-/* --- what is queued becomes a group -------------------------------------- */
+/* --- what is queued becomes a write set ---------------------------------- */
 
 /* Have the next hard state say that records from @index on are stale. */
-static void group_stale(struct raft_wal *wal, u64 index)
+static void wset_stale(struct raft_wal *wal, u64 index)
 {
 	wal->state.epoch++;
 	wal->state.stale_from = index;
 	wal->state.durable = wal->tail.index;
 	wal->state.durable_crc = wal->tail.crc;
-	wal->group.state = true;
+	wal->wset.state = true;
 	raft_wal_marks_trim(wal);
 	raft_wal_count_room(wal);
 }
 
 /* Truncate: drop the records from @index on. */
-static int group_truncate(struct raft_wal *wal, u64 index)
+static int wset_truncate(struct raft_wal *wal, u64 index)
 {
 	int err;
 
 	if (!index)
 		return -EINVAL;
-	/* A snapshot may have gone past it, see group_base(). */
+	/* A snapshot may have gone past it, see wset_base(). */
 	index = max(index, wal->state.base.index + 1);
 	if (index > wal->tail.index)
 		return 0;
 	err = raft_wal_seek(wal, index - 1, &wal->tail);
 	if (!err)
-		group_stale(wal, index);
+		wset_stale(wal, index);
 	return err;
 }
 
 /* The log begins again, after an entry that it does not have. */
-static void group_reset(struct raft_wal *wal, u64 index, u64 term)
+static void wset_reset(struct raft_wal *wal, u64 index, u64 term)
 {
 	struct raft_disk_point *tail = &wal->tail;
 
@@ -106,11 +106,11 @@ static void group_reset(struct raft_wal *wal, u64 index, u64 term)
 	tail->crc = 0;
 	wal->state.base = *tail;
 	wal->overruled = true;
-	group_stale(wal, index + 1);
+	wset_stale(wal, index + 1);
 }
 
 /* Drop up to @index, or everything if the log lacks that entry, or has another term there. */
-static int group_base(struct raft_wal *wal, u64 index, u64 term)
+static int wset_base(struct raft_wal *wal, u64 index, u64 term)
 {
 	struct raft_disk_point at;
 	int err = 0;
@@ -122,31 +122,31 @@ static int group_base(struct raft_wal *wal, u64 index, u64 term)
 	if (err)
 		return err;
 	if (index > wal->tail.index || at.term != term) {
-		group_reset(wal, index, term);
+		wset_reset(wal, index, term);
 		return 0;
 	}
 	wal->state.base = at;
-	wal->group.state = true;
+	wal->wset.state = true;
 	return 0;
 }
 
-static void group_note(struct raft_wal *wal, const struct raft_wal_item *it)
+static void wset_note(struct raft_wal *wal, const struct raft_wal_item *it)
 {
 	wal->open_index = it->index;
 	wal->open_term = it->e.term;
 }
 
-static int group_append(struct raft_wal *wal, const struct raft_wal_item *it)
+static int wset_append(struct raft_wal *wal, const struct raft_wal_item *it)
 {
-	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_write_set *ws = &wal->wset;
 	struct raft_payload *payload = it->e.payload;
 	struct raft_disk_record rec = {
-		.lap = g->at.lap,
-		.pos = g->at.pos + g->fill,
+		.lap = ws->at.lap,
+		.pos = ws->at.pos + ws->fill,
 		.index = it->index,
 		.term = it->e.term,
 		.epoch = wal->state.epoch,
-		.durable_before = g->fill ? g->first : it->index,
+		.durable_before = ws->fill ? ws->first : it->index,
 		.incarnation = it->e.incarnation,
 		.serial = it->e.serial,
 		.client = it->e.client,
@@ -161,32 +161,32 @@ static int group_append(struct raft_wal *wal, const struct raft_wal_item *it)
 		rec.data_crc = raft_payload_crc(payload);
 	rec.crc = raft_disk_record_encode(&wal->super, &rec,
 					  payload ? payload->data : NULL,
-					  wal->area->buf + g->fill);
-	if (!g->fill)
-		g->first = it->index;
-	g->fill += raft_disk_record_bytes(it->e.len);
+					  wal->area->buf + ws->fill);
+	if (!ws->fill)
+		ws->first = it->index;
+	ws->fill += raft_disk_record_bytes(it->e.len);
 	raft_wal_mark_epoch(wal, &wal->tail, rec.epoch);
 	wal->tail = raft_disk_point(&rec);
 	raft_wal_count_room(wal);
-	group_note(wal, it);
+	wset_note(wal, it);
 	return 0;
 }
 
 /*
- * 0; -EAGAIN: the entry waits for the next group; -ENOSPC: it waits for a base; any other
+ * 0; -EAGAIN: the entry waits for the next write set; -ENOSPC: it waits for a base; any other
  * error ends the log.
  */
-static int group_entry(struct raft_wal *wal, const struct raft_wal_item *it)
+static int wset_entry(struct raft_wal *wal, const struct raft_wal_item *it)
 {
 	u32 bytes = raft_disk_record_bytes(it->e.len);
 	const struct raft_disk_point *base = &wal->durable.base;
-	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_write_set *ws = &wal->wset;
 
 	/* A snapshot took the entry in while it waited for room. */
 	if (it->index <= wal->state.base.index) {
 		if (it->index == wal->state.base.index)
 			wal->overruled = it->e.term != wal->state.base.term;
-		group_note(wal, it);
+		wset_note(wal, it);
 		return 0;
 	}
 	/* A truncation follows.  The entry is not noted, for it never was durable. */
@@ -194,36 +194,36 @@ static int group_entry(struct raft_wal *wal, const struct raft_wal_item *it)
 		return 0;
 	if (it->index != wal->tail.index + 1 || it->e.len > RAFT_MAX_COMMAND)
 		return -EINVAL;
-	if (g->fill) {
-		if (g->fill + bytes > wal->area->size)
+	if (ws->fill) {
+		if (ws->fill + bytes > wal->area->size)
 			wal->crowded = true;
-		if (g->fill + bytes > wal->area->size || g->at.pos + g->fill +
-		    bytes > raft_disk_limit(&wal->super, base, g->at.lap))
+		if (ws->fill + bytes > wal->area->size || ws->at.pos + ws->fill +
+		    bytes > raft_disk_limit(&wal->super, base, ws->at.lap))
 			return -EAGAIN;
-		return group_append(wal, it);
+		return wset_append(wal, it);
 	}
-	g->at = wal->tail;
-	if (!raft_disk_place(&wal->super, base, &g->at, bytes))
-		return g->state ? -EAGAIN : -ENOSPC;
+	ws->at = wal->tail;
+	if (!raft_disk_place(&wal->super, base, &ws->at, bytes))
+		return ws->state ? -EAGAIN : -ENOSPC;
 	if (bytes > wal->area->size)
 		raft_wal_enlarge(wal);
-	return group_append(wal, it);
+	return wset_append(wal, it);
 }
 
-/* A base in its turn: entries after it extend it, also if group_unblock() put it first. */
-static int group_base_item(struct raft_wal *wal, const struct raft_wal_item *it)
+/* A base in its turn: entries after it extend it, also if wset_unblock() put it first. */
+static int wset_base_item(struct raft_wal *wal, const struct raft_wal_item *it)
 {
-	int err = group_base(wal, it->index, it->term);
+	int err = wset_base(wal, it->index, it->term);
 
 	if (it->index == wal->state.base.index)
 		wal->overruled = false;
 	return err;
 }
 
-/* Returns as group_entry(). */
-static int group_take(struct raft_wal *wal, const struct raft_wal_item *it)
+/* Returns as wset_entry(). */
+static int wset_take(struct raft_wal *wal, const struct raft_wal_item *it)
 {
-	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_write_set *ws = &wal->wset;
 
 	switch ((enum raft_wal_kind)it->kind) {
 	case RAFT_WAL_STATE:
@@ -235,20 +235,20 @@ static int group_take(struct raft_wal *wal, const struct raft_wal_item *it)
 		wal->state.promise = it->hs.promise;
 		if (wal->state.incarnation < it->hs.incarnation)
 			wal->state.incarnation = it->hs.incarnation;
-		g->state = true;
+		ws->state = true;
 		return 0;
 	case RAFT_WAL_TRUNCATE:
-		return g->fill ? -EAGAIN : group_truncate(wal, it->index);
+		return ws->fill ? -EAGAIN : wset_truncate(wal, it->index);
 	case RAFT_WAL_BASE:
-		return g->fill ? -EAGAIN : group_base_item(wal, it);
+		return ws->fill ? -EAGAIN : wset_base_item(wal, it);
 	case RAFT_WAL_ENTRY:
-		return group_entry(wal, it);
+		return wset_entry(wal, it);
 	}
 	return -EINVAL;
 }
 
 /* The ring is full: look for a base among the items that wait. */
-static int group_unblock(struct raft_wal *wal)
+static int wset_unblock(struct raft_wal *wal)
 {
 	/* Read this before the base: one that is submitted later wakes the worker again. */
 	u64 seen = smp_load_acquire(&wal->queue.submitted);
@@ -259,8 +259,8 @@ static int group_unblock(struct raft_wal *wal)
 	index = wal->base_index;
 	term = wal->base_term;
 	spin_unlock(&wal->lock);
-	err = group_base(wal, index, term);
-	if (err || wal->group.state)
+	err = wset_base(wal, index, term);
+	if (err || wal->wset.state)
 		return err ? err : -EAGAIN;
 	pr_warn_ratelimited("%s: node %u: the disk has no room for the next entries: they wait for a snapshot\n",
 			    wal->name, wal->super.node_id);
@@ -277,55 +277,55 @@ static bool is_note_due(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_gather() - make a group of the queued items
+ * raft_wal_gather() - make a write set of the queued items
  * @wal: log
  *
  * Return: false if there is nothing to write.
  */
 bool raft_wal_gather(struct raft_wal *wal)
 {
-	struct raft_wal_group *g = &wal->group;
+	struct raft_wal_write_set *ws = &wal->wset;
 	struct raft_wal_item *it;
 	int err = 0;
 
-	memset(g, 0, sizeof(*g));
-	g->at = wal->tail;
+	memset(ws, 0, sizeof(*ws));
+	ws->at = wal->tail;
 	WRITE_ONCE(wal->blocked, 0);
-	/* The last group did not hold all queued items. */
+	/* The last write set did not hold all queued items. */
 	if (wal->crowded)
 		raft_wal_enlarge(wal);
 	while (!err && (it = raft_wal_queue_peek(&wal->queue))) {
-		err = READ_ONCE(wal->error) ? 0 : group_take(wal, it);
+		err = READ_ONCE(wal->error) ? 0 : wset_take(wal, it);
 		if (err == -ENOSPC)
-			err = group_unblock(wal);
+			err = wset_unblock(wal);
 		if (err == -EAGAIN)
 			break;
 		if (err)
 			raft_wal_fail(wal, err);
 		if (it->last) {
-			g->seq = it->seq;
+			ws->seq = it->seq;
 			if (wal->open_index) {
-				g->index = wal->open_index;
-				g->term = wal->open_term;
+				ws->index = wal->open_index;
+				ws->term = wal->open_term;
 			}
 			wal->open_index = 0;
 		}
 		raft_wal_queue_pop(wal, it);
 	}
 	/* A batch that changed nothing is reported, too, and in order. */
-	if (g->seq && !g->fill)
-		g->state = true;
-	if (READ_ONCE(wal->note_due) && !g->fill)
+	if (ws->seq && !ws->fill)
+		ws->state = true;
+	if (READ_ONCE(wal->note_due) && !ws->fill)
 		raft_wal_shrink(wal);
 	if (is_note_due(wal))
-		g->state = true;
-	return !READ_ONCE(wal->error) && (g->state || g->fill);
+		ws->state = true;
+	return !READ_ONCE(wal->error) && (ws->state || ws->fill);
 }
 
 /* --- writes ------------------------------------------------------------- */
 
-static int group_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
-		       u32 len)
+static int wset_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
+		      u32 len)
 {
 	int err = raft_wal_fault_error(wal);
 	u64 began, took;
@@ -352,46 +352,46 @@ static int write_state(struct raft_wal *wal)
 	wal->noted = wal->state.durable;
 	raft_disk_state_encode(&wal->state, wal->super.log_id,
 			       page_address(wal->page));
-	err = group_write(wal, raft_disk_state_pos(wal->state.generation),
-			  &wal->page_bvec, RAFT_DISK_SLOT);
+	err = wset_write(wal, raft_disk_state_pos(wal->state.generation),
+			 &wal->page_bvec, RAFT_DISK_SLOT);
 	if (err)
 		return err;
-	group_durable(wal, false);
+	wset_durable(wal, false);
 	raft_wal_marks_trim(wal);
 	return 0;
 }
 
 static int write_records(struct raft_wal *wal)
 {
-	struct raft_wal_group *g = &wal->group;
-	u32 len = (u32)raft_disk_round_up(g->fill, wal->super.block);
+	struct raft_wal_write_set *ws = &wal->wset;
+	u32 len = (u32)raft_disk_round_up(ws->fill, wal->super.block);
 	int err;
 
-	memset(wal->area->buf + g->fill, 0, len - g->fill);
+	memset(wal->area->buf + ws->fill, 0, len - ws->fill);
 	flush_kernel_vmap_range(wal->area->buf, len);
-	err = group_write(wal, g->at.pos, wal->area->bvec, len);
+	err = wset_write(wal, ws->at.pos, wal->area->bvec, len);
 	if (!err)
-		group_durable(wal, true);
+		wset_durable(wal, true);
 	return err;
 }
 
-static void write_group(struct raft_wal *wal)
+static void write_out(struct raft_wal *wal)
 {
-	struct raft_wal_group *g = &wal->group;
-	bool late = g->fill && raft_wal_fault_unordered(wal);
+	struct raft_wal_write_set *ws = &wal->wset;
+	bool late = ws->fill && raft_wal_fault_unordered(wal);
 	int err = 0;
 
-	if (g->state && !late)
+	if (ws->state && !late)
 		err = write_state(wal);
-	if (!err && g->fill)
+	if (!err && ws->fill)
 		err = write_records(wal);
-	if (!err && g->state && late)
+	if (!err && ws->state && late)
 		err = write_state(wal);
 	if (err)
 		raft_wal_fail(wal, err);
 	/* The owner may have failed the log meanwhile. */
-	else if (g->seq && !READ_ONCE(wal->error))
-		raft_wal_report(wal, g->seq, g->index, g->term, 0);
+	else if (ws->seq && !READ_ONCE(wal->error))
+		raft_wal_report(wal, ws->seq, ws->index, ws->term, 0);
 }
 
 /* --- worker ------------------------------------------------------------- */
@@ -402,7 +402,7 @@ static void wal_work(struct kthread_work *work)
 	unsigned int noio = memalloc_noio_save();
 
 	if (!raft_wal_fault_halted(wal) && raft_wal_gather(wal)) {
-		write_group(wal);
+		write_out(wal);
 		/* Items are left that did not fit.  A later submit kicks the worker itself. */
 		if (READ_ONCE(wal->queue.taken) != READ_ONCE(wal->queue.submitted))
 			raft_wal_kick(wal);

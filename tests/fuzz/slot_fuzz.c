@@ -11,8 +11,8 @@
 #include "core/raft_core.h"
 #include "format/snapshot_head.h"
 
-#define COPY_BYTES	sizeof(struct raft_slot_le)
-#define IMAGE_AT	(RAFT_SLOT_COPIES * COPY_BYTES)
+#define COPY_BYTES	sizeof(struct raft_snapshot_head_le)
+#define IMAGE_AT	(RAFT_SNAPSHOT_HEAD_COPIES * COPY_BYTES)
 
 /* Of core/image.c, which tells nobody. */
 #define IMAGE_HEAD	680
@@ -24,11 +24,11 @@
 /* Else hardly any input would get past the checksum. */
 static void mend(u8 *copy)
 {
-	struct raft_slot_le le;
+	struct raft_snapshot_head_le le;
 
 	memcpy(&le, copy, sizeof(le));
-	memcpy(le.magic, RAFT_SLOT_MAGIC, sizeof(le.magic));
-	le.crc = cpu_to_le32(raft_slot_crc(0, &le, sizeof(le) - 4));
+	memcpy(le.magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(le.magic));
+	le.crc = cpu_to_le32(raft_snapshot_crc(0, &le, sizeof(le) - 4));
 	memcpy(copy, &le, sizeof(le));
 }
 
@@ -40,24 +40,24 @@ static void mend_image(u8 *image, u64 len)
 
 	if (length < IMAGE_HEAD)
 		return;
-	sum = raft_slot_crc(0, image, IMAGE_CRC);
-	crc = cpu_to_le32(raft_slot_crc(sum, image + IMAGE_CRC + 4,
-					length - IMAGE_CRC - 4));
+	sum = raft_snapshot_crc(0, image, IMAGE_CRC);
+	crc = cpu_to_le32(raft_snapshot_crc(sum, image + IMAGE_CRC + 4,
+					    length - IMAGE_CRC - 4));
 	memcpy(image, "RFTS\1", 5);
 	memcpy(image + IMAGE_CRC, &crc, sizeof(crc));
 }
 
-static void check(const struct raft_slot *slot, u64 size)
+static void check(const struct raft_snapshot_head *slot, u64 size)
 {
-	static u8 buf[RAFT_SLOT_HEAD];
-	struct raft_slot again;
+	static u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
+	struct raft_snapshot_head again;
 
-	if (slot->stored > slot->of.total || size < RAFT_SLOT_HEAD ||
-	    slot->stored > size - RAFT_SLOT_HEAD ||
+	if (slot->stored > slot->of.total || size < RAFT_SNAPSHOT_HEAD_BYTES ||
+	    slot->stored > size - RAFT_SNAPSHOT_HEAD_BYTES ||
 	    slot->image > RAFT_SNAPSHOT_META)
 		abort();
-	raft_slot_encode(slot, buf);
-	if (raft_slot_decode(&again, buf, size) ||
+	raft_snapshot_head_encode(slot, buf);
+	if (raft_snapshot_head_decode(&again, buf, size) ||
 	    memcmp(&again.of, &slot->of, sizeof(again.of)) ||
 	    again.state != slot->state || again.stored != slot->stored)
 		abort();
@@ -88,25 +88,25 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	static u8 buf[RAFT_SLOT_HEAD];
-	struct raft_slot slot;
+	static u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
+	struct raft_snapshot_head slot;
 	u32 i;
 
 	memset(buf, 0, sizeof(buf));
 	if (len < IMAGE_AT) {
 		if (len)
 			memcpy(buf, data, len);
-		if (!raft_slot_decode(&slot, buf, len))
+		if (!raft_snapshot_head_decode(&slot, buf, len))
 			check(&slot, len);
 		return 0;
 	}
-	for (i = 0; i < RAFT_SLOT_COPIES; i++) {
-		memcpy(buf + i * RAFT_SLOT_COPY, data + i * COPY_BYTES,
+	for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++) {
+		memcpy(buf + i * RAFT_SNAPSHOT_HEAD_COPY, data + i * COPY_BYTES,
 		       COPY_BYTES);
-		mend(buf + i * RAFT_SLOT_COPY);
+		mend(buf + i * RAFT_SNAPSHOT_HEAD_COPY);
 	}
-	if (!raft_slot_decode(&slot, buf, RAFT_SLOT_HEAD + len))
-		check(&slot, RAFT_SLOT_HEAD + len);
+	if (!raft_snapshot_head_decode(&slot, buf, RAFT_SNAPSHOT_HEAD_BYTES + len))
+		check(&slot, RAFT_SNAPSHOT_HEAD_BYTES + len);
 	check_image(data + IMAGE_AT, len - IMAGE_AT);
 	return 0;
 }

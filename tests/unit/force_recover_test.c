@@ -338,9 +338,9 @@ static void refuse_test(void)
 /* That of a witness, beside the old log: the image is all of it. */
 static void snapshot_make(void)
 {
-	u8 buf[RAFT_SLOT_HEAD + 680] = { 0 };
+	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES + 680] = { 0 };
 	struct raft_disk_scan scan;
-	struct raft_slot slot = {
+	struct raft_snapshot_head slot = {
 		.state = RAFT_SLOT_COMPLETE,
 		.group_id = OLD_GROUP,
 		.node_id = 2,
@@ -355,7 +355,7 @@ static void snapshot_make(void)
 
 	sum(from, 0, &s, &scan);
 	slot.log_id = scan.super.log_id;
-	raft_slot_encode(&slot, buf);
+	raft_snapshot_head_encode(&slot, buf);
 	snprintf(path, sizeof(path), "%s.snap.0", from);
 	fd = open(path, O_RDWR | O_CREAT, 0600);
 	if (write(fd, buf, sizeof(buf)) != sizeof(buf))

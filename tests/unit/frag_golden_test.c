@@ -35,7 +35,7 @@ static void emit(struct frag_golden *g, const char *name, const u8 *gram,
 	static char got[64 + 2 * RAFT_DATAGRAM_MAX], want[sizeof(got)];
 	struct golden *to = g->ctx;
 
-	to->crc = raft_slot_crc(to->crc, gram, len);
+	to->crc = raft_snapshot_crc(to->crc, gram, len);
 	line_of(got, name, gram, len);
 	if (!to->file) {
 		puts(got);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slot_test.c - the head of a snapshot's file on the host: the cases of slot_cases.h
+ * slot_test.c - the head of a snapshot's file on the host: the cases of snapshot_head_cases.h
  * and a golden vector. TAP.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/slot_cases.h"
+#include "tests/snapshot_head_cases.h"
 
 #define GOLDEN	"tests/golden/slot.hex"
 
@@ -24,15 +24,15 @@ static void expect(struct slot_env *env, bool ok, const char *what, int line)
 /* Both copies, a line each, as the file has them; "--golden" writes it. */
 static void golden_text(u8 *buf, char *text)
 {
-	struct raft_slot sample = slot_sample();
+	struct raft_snapshot_head sample = slot_sample();
 	size_t i, k, n = 0;
 
-	raft_slot_encode(&sample, buf);
-	for (i = 0; i < RAFT_SLOT_COPIES; i++) {
+	raft_snapshot_head_encode(&sample, buf);
+	for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++) {
 		n += sprintf(text + n, "head ");
-		for (k = 0; k < sizeof(struct raft_slot_le); k++)
+		for (k = 0; k < sizeof(struct raft_snapshot_head_le); k++)
 			n += sprintf(text + n, "%02x",
-				     buf[i * RAFT_SLOT_COPY + k]);
+				     buf[i * RAFT_SNAPSHOT_HEAD_COPY + k]);
 		n += sprintf(text + n, "\n");
 	}
 }
@@ -49,9 +49,9 @@ static void golden(u8 *buf)
 		exit(1);
 	}
 	fclose(f);
-	if (raft_slot_crc(0, buf, RAFT_SLOT_HEAD) != SLOT_GOLDEN_CRC) {
+	if (raft_snapshot_crc(0, buf, RAFT_SNAPSHOT_HEAD_BYTES) != SLOT_GOLDEN_CRC) {
 		printf("not ok %d - KUnit has another golden vector: 0x%08x\n",
-		       n_tests + 1, raft_slot_crc(0, buf, RAFT_SLOT_HEAD));
+		       n_tests + 1, raft_snapshot_crc(0, buf, RAFT_SNAPSHOT_HEAD_BYTES));
 		exit(1);
 	}
 	printf("ok %d - golden vector\n", ++n_tests);
@@ -59,7 +59,7 @@ static void golden(u8 *buf)
 
 int main(int argc, char **argv)
 {
-	static u8 buf[RAFT_SLOT_HEAD];
+	static u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
 	struct slot_env env = { .expect = expect, .buf = buf };
 	char text[2048];
 	size_t i;

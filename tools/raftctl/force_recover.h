@@ -53,7 +53,7 @@ struct force_recover {
 	uint64_t base;
 	uint64_t base_term;
 	int snap_fd;
-	struct raft_slot snap;
+	struct raft_snapshot_head snap;
 	bool replaced;
 	uint64_t config_index;
 	uint32_t n_members;

@@ -19,7 +19,7 @@
 
 #define CHUNK	(256u << 10)
 
-static int content_check(int fd, const struct raft_slot *slot)
+static int content_check(int fd, const struct raft_snapshot_head *slot)
 {
 	u32 crc = 0, image_crc = 0, n;
 	u8 *buf = malloc(CHUNK);
@@ -31,25 +31,25 @@ static int content_check(int fd, const struct raft_slot *slot)
 		/* The image has a checksum of its own in the id. */
 		if (at < slot->image)
 			n = (u32)min_t(u64, n, slot->image - at);
-		err = raft_pread(fd, RAFT_SLOT_HEAD + at, buf, n);
+		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
 		if (err)
 			break;
-		crc = raft_slot_crc(crc, buf, n);
+		crc = raft_snapshot_crc(crc, buf, n);
 		if (at + n == slot->image)
 			image_crc = crc;
 	}
 	free(buf);
 	if (!err && !raft_snapshot_is_bare(&slot->of) &&
-	    raft_slot_id(image_crc, crc) != slot->of.id)
+	    raft_snapshot_id(image_crc, crc) != slot->of.id)
 		err = -EILSEQ;
 	return err;
 }
 
 /* Complete, and of this node and this log? */
 static int head_read(const struct force_recover *s, int fd,
-		     struct raft_slot *slot)
+		     struct raft_snapshot_head *slot)
 {
-	u8 buf[RAFT_SLOT_HEAD] = { 0 };
+	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES] = { 0 };
 	struct stat st;
 	int err;
 
@@ -60,7 +60,7 @@ static int head_read(const struct force_recover *s, int fd,
 	err = raft_pread(fd, 0, buf,
 			 (u32)min_t(u64, (u64)st.st_size, sizeof(buf)));
 	if (!err)
-		err = raft_slot_decode(slot, buf, (u64)st.st_size);
+		err = raft_snapshot_head_decode(slot, buf, (u64)st.st_size);
 	if (err)
 		return err;
 	if (slot->group_id != s->group_id || slot->node_id != s->node_id ||
@@ -81,7 +81,7 @@ static int head_read(const struct force_recover *s, int fd,
  */
 int force_recover_snapshot(struct force_recover *s, const char *path)
 {
-	struct raft_slot slot;
+	struct raft_snapshot_head slot;
 	int fd, err;
 
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
@@ -109,7 +109,7 @@ static bool is_zero(const u8 *buf, u32 n)
 }
 
 /* Zeros stay a hole, as in the kernel. */
-static int content_copy(int from, int to, const struct raft_slot *slot)
+static int content_copy(int from, int to, const struct raft_snapshot_head *slot)
 {
 	u8 *buf = malloc(CHUNK);
 	int err = buf ? 0 : -ENOMEM;
@@ -118,14 +118,14 @@ static int content_copy(int from, int to, const struct raft_slot *slot)
 
 	for (at = 0; !err && at < slot->of.total; at += n) {
 		n = (u32)min_t(u64, CHUNK, slot->of.total - at);
-		err = raft_pread(from, RAFT_SLOT_HEAD + at, buf, n);
+		err = raft_pread(from, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
 		if (!err && !is_zero(buf, n) &&
-		    pwrite(to, buf, n, (off_t)(RAFT_SLOT_HEAD + at)) !=
+		    pwrite(to, buf, n, (off_t)(RAFT_SNAPSHOT_HEAD_BYTES + at)) !=
 			    (ssize_t)n)
 			err = errno ? -errno : -ENOSPC;
 	}
 	free(buf);
-	if (!err && (ftruncate(to, (off_t)(RAFT_SLOT_HEAD + slot->of.total)) ||
+	if (!err && (ftruncate(to, (off_t)(RAFT_SNAPSHOT_HEAD_BYTES + slot->of.total)) ||
 		     fsync(to)))
 		err = -errno;
 	return err;
@@ -144,8 +144,8 @@ static int content_copy(int from, int to, const struct raft_slot *slot)
 int force_recover_copy_snapshot(const struct force_recover *s, const char *path,
 				uint64_t group_id, uint64_t log_id)
 {
-	struct raft_slot slot = s->snap;
-	u8 buf[RAFT_SLOT_HEAD];
+	struct raft_snapshot_head slot = s->snap;
+	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
 	int fd, err;
 
 	fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -156,7 +156,7 @@ int force_recover_copy_snapshot(const struct force_recover *s, const char *path,
 	slot.generation = 1;
 	err = content_copy(s->snap_fd, fd, &slot);
 	if (!err) {
-		raft_slot_encode(&slot, buf);
+		raft_snapshot_head_encode(&slot, buf);
 		if (pwrite(fd, buf, sizeof(buf), 0) != (ssize_t)sizeof(buf) ||
 		    fsync(fd))
 			err = errno ? -errno : -ENOSPC;

@@ -204,7 +204,7 @@ static bool is_rafts(const char *path)
 	found = raft_logfile_is_slot(fd) ||
 		(pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
 		 (!memcmp(magic, RAFT_DISK_MAGIC, sizeof(magic)) ||
-		  !memcmp(magic, RAFT_SLOT_MAGIC, sizeof(magic))));
+		  !memcmp(magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(magic))));
 	close(fd);
 	return found;
 }

@@ -25,19 +25,19 @@ static u8 chunk[256 * 1024];
  */
 bool is_snapshot(int fd, uint64_t size)
 {
-	u8 magic[sizeof(RAFT_SLOT_MAGIC)];
+	u8 magic[sizeof(RAFT_SNAPSHOT_HEAD_MAGIC)];
 	u32 i;
 
-	for (i = 0; i < RAFT_SLOT_COPIES; i++)
-		if (size >= RAFT_SLOT_HEAD &&
-		    !raft_pread(fd, i * RAFT_SLOT_COPY, magic, sizeof(magic)) &&
-		    !memcmp(magic, RAFT_SLOT_MAGIC, sizeof(magic)))
+	for (i = 0; i < RAFT_SNAPSHOT_HEAD_COPIES; i++)
+		if (size >= RAFT_SNAPSHOT_HEAD_BYTES &&
+		    !raft_pread(fd, i * RAFT_SNAPSHOT_HEAD_COPY, magic, sizeof(magic)) &&
+		    !memcmp(magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(magic)))
 			return true;
 	return false;
 }
 
 /* What comes of the state machine's bytes goes to stdout if @raw. */
-static int content_check(int fd, const struct raft_slot *slot, bool raw)
+static int content_check(int fd, const struct raft_snapshot_head *slot, bool raw)
 {
 	u32 crc = 0, image_crc = 0, n;
 	u64 at;
@@ -47,10 +47,10 @@ static int content_check(int fd, const struct raft_slot *slot, bool raw)
 		n = (u32)min_t(u64, slot->of.total - at, sizeof(chunk));
 		if (at < slot->image)
 			n = (u32)min_t(u64, n, slot->image - at);
-		err = raft_pread(fd, RAFT_SLOT_HEAD + at, chunk, n);
+		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, chunk, n);
 		if (err)
 			return err;
-		crc = raft_slot_crc(crc, chunk, n);
+		crc = raft_snapshot_crc(crc, chunk, n);
 		if (at + n == slot->image)
 			image_crc = crc;
 		if (raw && at >= slot->image &&
@@ -60,10 +60,10 @@ static int content_check(int fd, const struct raft_slot *slot, bool raw)
 	/* That of a witness is the image, which the kernel checks by itself. */
 	if (raft_snapshot_is_bare(&slot->of))
 		return slot->image == slot->of.total ? 0 : -EILSEQ;
-	return raft_slot_id(image_crc, crc) == slot->of.id ? 0 : -EILSEQ;
+	return raft_snapshot_id(image_crc, crc) == slot->of.id ? 0 : -EILSEQ;
 }
 
-static const char *verdict(const struct raft_slot *slot, int err)
+static const char *verdict(const struct raft_snapshot_head *slot, int err)
 {
 	if (err == -EPROTO)
 		return "of another version";
@@ -74,7 +74,7 @@ static const char *verdict(const struct raft_slot *slot, int err)
 	return slot->state == RAFT_SLOT_COMPLETE ? "whole" : "incomplete";
 }
 
-static void print_json(const struct raft_slot *slot, int err)
+static void print_json(const struct raft_snapshot_head *slot, int err)
 {
 	struct raft_json j;
 
@@ -95,7 +95,7 @@ static void print_json(const struct raft_slot *slot, int err)
 	raft_json_end(&j);
 }
 
-static void print_text(FILE *out, const struct raft_slot *slot, int err)
+static void print_text(FILE *out, const struct raft_snapshot_head *slot, int err)
 {
 	if (slot->of.index)
 		fprintf(out, "snapshot of index %" PRIu64 " term %" PRIu64
@@ -122,12 +122,12 @@ static void print_text(FILE *out, const struct raft_slot *slot, int err)
  */
 int snapshot_dump(int fd, uint64_t size, bool raw, bool json)
 {
-	struct raft_slot slot = { 0 };
+	struct raft_snapshot_head slot = { 0 };
 	int err;
 
-	err = raft_pread(fd, 0, chunk, RAFT_SLOT_HEAD);
+	err = raft_pread(fd, 0, chunk, RAFT_SNAPSHOT_HEAD_BYTES);
 	if (!err)
-		err = raft_slot_decode(&slot, chunk, size);
+		err = raft_snapshot_head_decode(&slot, chunk, size);
 	if (!err && slot.state == RAFT_SLOT_COMPLETE)
 		err = content_check(fd, &slot, raw);
 	if (json)

@@ -17,17 +17,17 @@
 #include "format/disk.h"
 #include "format/snapshot_head.h"
 
-static_assert(sizeof(struct raft_slot_le) == sizeof(struct raft_disk_super_le));
-static_assert(offsetof(struct raft_slot_le, crc) ==
+static_assert(sizeof(struct raft_snapshot_head_le) == sizeof(struct raft_disk_super_le));
+static_assert(offsetof(struct raft_snapshot_head_le, crc) ==
 	      offsetof(struct raft_disk_super_le, crc));
-static_assert(offsetof(struct raft_slot_le, version) ==
+static_assert(offsetof(struct raft_snapshot_head_le, version) ==
 	      offsetof(struct raft_disk_super_le, version));
-static_assert(offsetof(struct raft_slot_le, incompat) ==
+static_assert(offsetof(struct raft_snapshot_head_le, incompat) ==
 	      offsetof(struct raft_disk_super_le, incompat));
 
 static int stamp(int fd, off_t at, size_t offset, u32 value)
 {
-	u8 head[sizeof(struct raft_slot_le)];
+	u8 head[sizeof(struct raft_snapshot_head_le)];
 	__le32 le = cpu_to_le32(value), crc;
 
 	if (pread(fd, head, sizeof(head), at) != sizeof(head))
@@ -43,16 +43,16 @@ int main(int argc, char **argv)
 	size_t offset = argc == 4 ? strtoul(argv[2], NULL, 0) : 0;
 	int fd, i;
 
-	if (!offset || offset > sizeof(struct raft_slot_le) - 8) {
+	if (!offset || offset > sizeof(struct raft_snapshot_head_le) - 8) {
 		fprintf(stderr, "module-stamp: see the top of stamp.c\n");
 		return 2;
 	}
 	fd = open(argv[1], O_RDWR | O_CLOEXEC);
-	for (i = 0; fd >= 0 && i < RAFT_SLOT_COPIES; i++)
-		if (stamp(fd, i * RAFT_SLOT_COPY, offset,
+	for (i = 0; fd >= 0 && i < RAFT_SNAPSHOT_HEAD_COPIES; i++)
+		if (stamp(fd, i * RAFT_SNAPSHOT_HEAD_COPY, offset,
 			  (u32)strtoul(argv[3], NULL, 0)))
 			break;
-	if (i == RAFT_SLOT_COPIES && !fsync(fd))
+	if (i == RAFT_SNAPSHOT_HEAD_COPIES && !fsync(fd))
 		return 0;
 	perror(argv[1]);
 	return 1;
