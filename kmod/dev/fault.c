@@ -96,7 +96,7 @@ static int run_line(void *arg)
 
 	if (!p->attached)
 		return -ESHUTDOWN;
-	raft_served_look(&p->served);
+	raft_wakeup_resched(&p->wakeup);
 	if (!strcmp(l->word, "drop") && l->n == 3)
 		return drop(&p->link, "", l->arg);
 	if (!strcmp(l->word, "hold") && l->n == 4)
@@ -228,7 +228,7 @@ static int raft_fault_command(struct raft_group *g, char *line)
 		return snapshot_crash(g, &l);
 	if (is_disk(l.word))
 		return disk(g, &l);
-	return raft_thread_call(g->priv->served.thread, run_line, &l);
+	return raft_thread_call(g->priv->wakeup.thread, run_line, &l);
 }
 
 struct fault_show {
@@ -252,7 +252,7 @@ static int raft_fault_show(struct seq_file *m, void *unused)
 	struct raft_group *g = m->private;
 	struct fault_show s = { .p = g->priv, .m = m };
 
-	return raft_thread_call(g->priv->served.thread, show_rules, &s);
+	return raft_thread_call(g->priv->wakeup.thread, show_rules, &s);
 }
 
 static int show_log(void *arg)
@@ -285,7 +285,7 @@ static int raft_core_show(struct seq_file *m, void *unused)
 	struct raft_group *g = m->private;
 	struct fault_show s = { .p = g->priv, .m = m };
 
-	return raft_thread_call(g->priv->served.thread, show_log, &s);
+	return raft_thread_call(g->priv->wakeup.thread, show_log, &s);
 }
 DEFINE_SHOW_ATTRIBUTE(raft_core);
 

@@ -59,7 +59,7 @@ static int take_name(struct raft_ioc_name *n, void __user *arg)
 		return err;
 	if (n->flags)
 		return -EINVAL;
-	if (n->name[0] && !raft_params_name_ok(n->name))
+	if (n->name[0] && !raft_settings_name_ok(n->name))
 		return -EINVAL;
 	return 0;
 }

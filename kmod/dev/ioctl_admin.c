@@ -50,7 +50,7 @@ static int members_copy(struct raft_change *c, const struct raft_ioc_members *m)
 					    m->change_size);
 		if (err)
 			return err;
-		why = raft_params_change(c, &item);
+		why = raft_settings_check_change(c, &item);
 		if (why)
 			return raft_args_refuse("members", why);
 	}

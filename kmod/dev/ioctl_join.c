@@ -197,8 +197,8 @@ static const char *join_check(struct join_call *c)
 		return "via: its id or its flags are not 0";
 	/* Whoever it is. */
 	m.id = 1;
-	why = raft_params_member(&m);
-	c->to_len = raft_addr_sockaddr(&c->to, &m);
+	why = raft_address_check(&m);
+	c->to_len = raft_address_sockaddr(&c->to, &m);
 	return why;
 }
 

@@ -157,13 +157,13 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 	err = raft_args_in(&p->ioc, sizeof(p->ioc), RAFT_START_V1, arg);
 	if (err)
 		return err;
-	why = raft_params_start(&p->ioc);
+	why = raft_settings_check_start(&p->ioc);
 	if (why)
 		return start_refuse(why);
 	err = start_copy_members(p);
 	if (err)
 		return err;
-	why = raft_params_members(p);
+	why = raft_settings_check_members(p);
 	if (why)
 		return start_refuse(why);
 	err = try_address(net, &p->listen);

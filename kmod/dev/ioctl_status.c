@@ -179,7 +179,7 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 	struct raft_ioc_member where = { .id = m->id };
 
 	/* All zero if nobody can be reached there. */
-	raft_addr_decode(&where, m->addr);
+	raft_address_decode(&where, m->addr);
 	memset(peer, 0, sizeof(*peer));
 	peer->id = m->id;
 	peer->flags = m->flags;

@@ -68,7 +68,7 @@ static ssize_t raft_peer_address(const struct raft_peer_view *v, char *buf)
 {
 	struct raft_ioc_member m = { .id = v->m->id };
 
-	if (raft_addr_decode(&m, v->m->addr))
+	if (raft_address_decode(&m, v->m->addr))
 		return sysfs_emit(buf, "unknown\n");
 	if (m.family == AF_INET)
 		return sysfs_emit(buf, "%pI4:%u\n", m.addr, m.port);

@@ -22,7 +22,7 @@
 #include "compat.h"
 #include "format/disk.h"
 #include "owner.h"
-#include "reload.h"
+#include "fetch.h"
 #include "lib/settings.h"
 #include "lib/payload.h"
 #include "snapshot/raft_snapshot.h"
@@ -43,7 +43,7 @@ static void boot_done(void *ctx, u64 seq, u64 index, u64 term, int error)
 	};
 
 	raft_reports_put(&p->reports, &report);
-	raft_served_wake(&p->served);
+	raft_wakeup_signal(&p->wakeup);
 }
 
 static const struct raft_wal_ops boot_wal_ops = {
@@ -83,7 +83,7 @@ static void boot_refill(struct work_struct *work)
 		xchg(&p->spare_config,
 		     raft_payload_alloc(RAFT_CONFIG_BYTES, GFP_NOIO));
 	raft_link_refill(&p->link);
-	raft_served_wake(&p->served);
+	raft_wakeup_signal(&p->wakeup);
 }
 
 static int boot_give_chunks(struct raft_group_priv *p)
@@ -316,7 +316,7 @@ static int boot_snapshots(struct raft_group_priv *p,
 		.group_id = g->params.ioc.group_id,
 		.node_id = g->params.ioc.node_id,
 		.log_id = log_id,
-		.served = &p->served,
+		.wakeup = &p->wakeup,
 		.floor = &g->floor,
 	};
 

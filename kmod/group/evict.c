@@ -3,7 +3,7 @@
  * evict.c - entries leave the memory of a group when there are too many.
  *
  * Owns the choice: the oldest leave when all take more than the setting "memory".  Only
- * applied and durable entries may leave.  They stay in the log on disk, where reload.c reads
+ * applied and durable entries may leave.  They stay in the log on disk, where fetch.c reads
  * them for the core, and lookup.c for processes.
  *
  * Processes read entries in memory under RCU, so an entry leaves in two steps.  First
@@ -189,9 +189,9 @@ static void evict_end(struct raft_group_priv *p)
 
 	if (evict_leave(p, v->to) == -ENOSPC) {
 		v->full_at = p->st.first;
-		raft_say_seldom(&p->say, LOGLEVEL_WARNING,
-				"%s: node %u: the log has too many terms, so its entries stay in memory: take a snapshot\n",
-				p->g->params.ioc.name, p->g->params.ioc.node_id);
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+					"%s: node %u: the log has too many terms, so its entries stay in memory: take a snapshot\n",
+					p->g->params.ioc.name, p->g->params.ioc.node_id);
 	}
 	v->to = 0;
 	/* The status says what is in memory now. */

@@ -56,14 +56,14 @@ static void fill_link(struct raft_group_priv *p)
 	struct raft_group *g = p->g;
 	struct raft_link *link = &p->link;
 
-	link->served = &p->served;
+	link->wakeup = &p->wakeup;
 	link->name = g->params.ioc.name;
 	link->group_id = g->params.ioc.group_id;
 	link->node_id = g->params.ioc.node_id;
 	link->snapshots = g->params.ioc.flags & RAFT_START_SNAPSHOTS;
 	link->settings = &g->settings;
 	link->st = &p->st;
-	link->say = &p->say;
+	link->printk = &p->printk;
 	link->refill = &p->refill;
 }
 
@@ -122,9 +122,9 @@ struct raft_group *raft_group_new(struct net *net,
 	p->g = g;
 	p->deadline = U64_MAX;
 	raft_reports_init(&p->reports);
-	raft_policy_init(&p->policy);
+	raft_snapshot_policy_init(&p->policy);
 	raft_evict_init(&p->evict);
-	raft_say_init(&p->say);
+	raft_printk_init(&p->printk);
 	fill_link(p);
 	fill_requests(p);
 	return g;
@@ -132,7 +132,7 @@ struct raft_group *raft_group_new(struct net *net,
 
 static void group_put_owner(struct raft_group_priv *p)
 {
-	/* Pairs with rcu_read_lock() in raft_served_wake(). */
+	/* Pairs with rcu_read_lock() in raft_wakeup_signal(). */
 	synchronize_rcu();
 	mutex_lock(&p->owners->lock);
 	raft_owner_put(p->owner);
@@ -158,8 +158,8 @@ static int group_get_owner(struct raft_group *g, struct raft_owners *owners)
 		return PTR_ERR(o);
 	p->owners = owners;
 	p->owner = o;
-	raft_served_init(&p->served, &o->thread, params->ioc.group_id);
-	raft_timer_init(&p->timer, &p->served);
+	raft_wakeup_init(&p->wakeup, &o->thread, params->ioc.group_id);
+	raft_timer_init(&p->timer, &p->wakeup);
 	err = raft_link_init(&p->link, o->ep);
 	if (err)
 		group_put_owner(p);
@@ -218,7 +218,7 @@ void raft_group_attach(struct raft_group *g)
 {
 	struct raft_group_priv *p = g->priv;
 
-	raft_thread_call(p->served.thread, raft_owner_attach, p);
+	raft_thread_call(p->wakeup.thread, raft_owner_attach, p);
 }
 
 /**
@@ -230,9 +230,9 @@ void raft_group_detach(struct raft_group *g)
 	struct raft_group_priv *p = g->priv;
 
 	raft_requests_close(&p->requests);
-	raft_served_close(&p->served);
+	raft_wakeup_close(&p->wakeup);
 	wake_up_all(&g->wait);
-	raft_thread_call(p->served.thread, raft_owner_detach, p);
+	raft_thread_call(p->wakeup.thread, raft_owner_detach, p);
 	wake_up_all(&g->wait);
 }
 
@@ -246,7 +246,7 @@ void raft_group_leave(struct raft_group *g)
 {
 	struct raft_group_priv *p = g->priv;
 
-	raft_say_end(&p->say);
+	raft_printk_flush(&p->printk);
 	raft_timer_stop(&p->timer);
 	cancel_work_sync(&p->refill);
 	group_put_owner(p);
@@ -280,17 +280,17 @@ static void group_close_log(struct raft_group *g)
 	struct raft_wal *wal = raft_group_take_wal(g);
 	struct raft_hard_state hs = {};
 	/* Before its first step the core may know of a cut that the log has not heard of. */
-	bool served = g->pub.events;
+	bool wakeup = g->pub.events;
 
 	if (!wal)
 		return;
-	if (served) {
+	if (wakeup) {
 		raft_status(p->core, &p->st);
 		hs.term = p->st.term;
 		hs.vote = p->st.vote;
 		hs.commit = p->st.commit;
 	}
-	raft_wal_close(wal, served ? &hs : NULL);
+	raft_wal_close(wal, wakeup ? &hs : NULL);
 }
 
 /**
@@ -302,7 +302,7 @@ static void group_close_log(struct raft_group *g)
 void raft_group_close(struct raft_group *g)
 {
 	raft_fetch_stop(&g->priv->fetch);
-	raft_policy_stop(&g->priv->policy);
+	raft_snapshot_policy_stop(&g->priv->policy);
 	raft_snapshots_close(g->snapshots);
 	group_close_log(g);
 }

@@ -258,13 +258,13 @@ static void step_deadline(struct raft_group_priv *p)
 		step_tick(p, p->owner->began);
 	/* A time-out within this pass waits for the next one, and the timer fires only once. */
 	if (p->again || (p->owner->began < p->deadline && p->deadline <= now))
-		raft_served_look(&p->served);
+		raft_wakeup_resched(&p->wakeup);
 }
 
 /* Once a pass, however many steps a group had. */
 static void finish_group(struct raft_group_priv *p)
 {
-	raft_publication_pass(p);
+	raft_publish_pass(p);
 	raft_evict_pass(p);
 	raft_fetch_start(p);
 	raft_timer_arm(&p->timer,
@@ -285,7 +285,7 @@ static void take_ready(struct raft_owner *o)
 	raft_thread_take(&o->thread, o->links.now);
 	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS)
 		hlist_for_each_entry(p, &o->links.head[b], link.node)
-			if (raft_served_take(&p->served))
+			if (raft_wakeup_take(&p->wakeup))
 				p->link.now = true;
 }
 
@@ -393,7 +393,7 @@ static bool is_awaited(const struct raft_owner *o)
 
 	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
 		hlist_for_each_entry(p, &o->links.head[b], link.node)
-			if (raft_policy_is_busy(&p->policy))
+			if (raft_snapshot_policy_is_busy(&p->policy))
 				return true;
 	return false;
 }
@@ -423,7 +423,7 @@ static void owner_freeze(const struct raft_owner *o)
 	if (!freezing(current) || is_awaited(o))
 		return;
 	/* Before the sleep: after it, a process may run earlier than this thread. */
-	each_group(o, raft_publication_end_lease);
+	each_group(o, raft_publish_end_lease);
 	try_to_freeze();
 	each_group(o, resume_group);
 }
@@ -472,7 +472,7 @@ static int owner_start(struct raft_owner *o, struct net *net)
 	task = kthread_create(owner_thread, o, "raft/%u", o->port);
 	if (IS_ERR(task))
 		return PTR_ERR(task);
-	raft_realtime(task);
+	raft_thread_set_realtime(task);
 	o->thread.task = task;
 	wake_up_process(task);
 	return 0;
@@ -560,12 +560,12 @@ int raft_owner_attach(void *priv)
 	raft_link_attach(&p->link);
 	p->attached = true;
 	p->dirty = true;
-	raft_served_look(&p->served);
+	raft_wakeup_resched(&p->wakeup);
 	p->changed = true;
 	/* The first deadline. */
 	step_tick(p, 0);
 	/* Who started the group may ask for its status at once. */
-	raft_publication_make(p);
+	raft_publish_now(p);
 	return 0;
 }
 
@@ -586,7 +586,7 @@ int raft_owner_detach(void *priv)
 
 	p->attached = false;
 	raft_link_detach(&p->link);
-	raft_publication_make(p);
+	raft_publish_now(p);
 	/* Readers get all entries before they hear of the end: pairs with raft_group_ended(). */
 	smp_store_release(&p->g->stopping, true);
 	raft_requests_end(&p->requests);

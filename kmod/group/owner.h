@@ -20,12 +20,12 @@
 #include "core/raft_core.h"
 #include "evict.h"
 #include "full.h"
-#include "reload.h"
+#include "fetch.h"
 #include "raft_group.h"
 #include "reports.h"
 #include "request/raft_request.h"
 #include "net/raft_net.h"
-#include "lib/say.h"
+#include "lib/printk.h"
 #include "lib/thread.h"
 #include "snapshot.h"
 #include "timer.h"
@@ -39,7 +39,7 @@
  * @table: memory of @core for its chunks of log
  * @owners: where @owner is counted
  * @owner: its thread, referenced until the group is stopped
- * @served: how the owner is woken for it
+ * @wakeup: how the owner is woken for it
  * @link: its side of the network; @link.now: this pass of the owner looks at the group
  * @requests: what it is asked for, and who waits
  * @reports: what the write-ahead log said
@@ -62,7 +62,7 @@
  * @fetch: what the core wants to have back
  * @wal_last: counters of the log when it was closed; [g->pub_lock]
  * @st: what the core said of itself when it was published last
- * @say: what the operator is to know
+ * @printk: what the operator is to know
  *
  * Constant after creation or the owner thread's alone, but for what is said
  * otherwise.
@@ -73,7 +73,7 @@ struct raft_group_priv {
 	struct raft_log_chunk **table;
 	struct raft_owners *owners;
 	struct raft_owner *owner;
-	struct raft_served served;
+	struct raft_wakeup wakeup;
 	struct raft_link link;
 	struct raft_requests requests;
 	struct raft_reports reports;
@@ -91,12 +91,12 @@ struct raft_group_priv {
 	struct raft_log_chunk *spare;
 	struct raft_payload *spare_config;
 	struct work_struct refill;
-	struct raft_policy policy;
+	struct raft_snapshot_policy policy;
 	struct raft_evict evict;
 	struct raft_fetch fetch;
 	struct raft_wal_stat wal_last;
 	struct raft_status st;
-	struct raft_say say;
+	struct raft_printk printk;
 };
 
 /**

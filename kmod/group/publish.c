@@ -113,34 +113,34 @@ static void tell_lost(struct raft_group_priv *p,
 	u32 i;
 
 	if (st->lost && !old->lost)
-		raft_say(&p->say, LOGLEVEL_NOTICE,
-			 "%s: node %u %s. It does not vote until a leader lets it in\n",
-			 name_of(p), id_of(p), st->last ?
-			 "has lost its term and vote" :
-			 "has a new log, but the group is older");
+		raft_printk(&p->printk, LOGLEVEL_NOTICE,
+			    "%s: node %u %s. It does not vote until a leader lets it in\n",
+			    name_of(p), id_of(p), st->last ?
+			    "has lost its term and vote" :
+			    "has a new log, but the group is older");
 	if (old->unproven && !st->unproven)
-		raft_say(&p->say, LOGLEVEL_INFO,
-			 "%s: node %u is let in\n", name_of(p), id_of(p));
+		raft_printk(&p->printk, LOGLEVEL_INFO,
+			    "%s: node %u is let in\n", name_of(p), id_of(p));
 	if (st->reach && !old->reach)
-		raft_say(&p->say, LOGLEVEL_NOTICE,
-			 "%s: node %u lacks entries %llu to %llu, and fetches them. Until then it does not lead, and votes only for nodes that have them\n",
-			 name_of(p), id_of(p), st->last + 1, st->reach);
+		raft_printk(&p->printk, LOGLEVEL_NOTICE,
+			    "%s: node %u lacks entries %llu to %llu, and fetches them. Until then it does not lead, and votes only for nodes that have them\n",
+			    name_of(p), id_of(p), st->last + 1, st->reach);
 	if (old->reach && !st->reach)
-		raft_say(&p->say, LOGLEVEL_INFO,
-			 "%s: node %u has all entries again\n", name_of(p),
-			 id_of(p));
+		raft_printk(&p->printk, LOGLEVEL_INFO,
+			    "%s: node %u has all entries again\n", name_of(p),
+			    id_of(p));
 	for (i = 0; i < st->n_peers; i++) {
 		if (!st->peers[i].lost ||
 		    (old->peers[i].id == st->peers[i].id && old->peers[i].lost))
 			continue;
 		if (is_first_log(p, &old->peers[i], st->peers[i].id))
-			raft_say(&p->say, LOGLEVEL_INFO,
-				 "%s: node %u is new. It counts for majorities once the others have let it in\n",
-				 name_of(p), st->peers[i].id);
+			raft_printk(&p->printk, LOGLEVEL_INFO,
+				    "%s: node %u is new. It counts for majorities once the others have let it in\n",
+				    name_of(p), st->peers[i].id);
 		else
-			raft_say(&p->say, LOGLEVEL_NOTICE,
-				 "%s: node %u is new or has lost its log. It does not count for majorities until it is let in\n",
-				 name_of(p), st->peers[i].id);
+			raft_printk(&p->printk, LOGLEVEL_NOTICE,
+				    "%s: node %u is new or has lost its log. It does not count for majorities until it is let in\n",
+				    name_of(p), st->peers[i].id);
 	}
 }
 
@@ -161,16 +161,16 @@ static void tell_disk(struct raft_group_priv *p)
 	if (slow < limit || (p->slow_told_at && now - p->slow_told_at < SLOW_PAUSE))
 		return;
 	p->slow_told_at = now;
-	raft_say(&p->say, LOGLEVEL_WARNING,
-		 "%s: the disk of node %u is slow: a write %s %llu ms\n",
-		 name_of(p), id_of(p),
-		 slow == wal.last_ns ? "took" : "has not ended after",
-		 div_u64(slow, NSEC_PER_MSEC));
+	raft_printk(&p->printk, LOGLEVEL_WARNING,
+		    "%s: the disk of node %u is slow: a write %s %llu ms\n",
+		    name_of(p), id_of(p),
+		    slow == wal.last_ns ? "took" : "has not ended after",
+		    div_u64(slow, NSEC_PER_MSEC));
 }
 
 /*
  * A member without room takes no entries, and once a majority has none nothing is
- * committed.  Of the own log raft_snapshot_policy() tells.
+ * committed.  Of the own log raft_snapshot_policy_pass() tells.
  */
 static void tell_full(struct raft_group_priv *p,
 		      const struct raft_status *old)
@@ -181,9 +181,9 @@ static void tell_full(struct raft_group_priv *p,
 	for (i = 0; i < st->n_peers; i++)
 		if (st->peers[i].full &&
 		    !(old->peers[i].id == st->peers[i].id && old->peers[i].full))
-			raft_say(&p->say, LOGLEVEL_WARNING,
-				 "%s: node %u takes no more entries: its log is full, or it is out of memory. See its status\n",
-				 name_of(p), st->peers[i].id);
+			raft_printk(&p->printk, LOGLEVEL_WARNING,
+				    "%s: node %u takes no more entries: its log is full, or it is out of memory. See its status\n",
+				    name_of(p), st->peers[i].id);
 }
 
 /* A stopped group hears of no leader, and its node is none. */
@@ -204,12 +204,12 @@ static const struct raft_status *last_published(const struct raft_group *g)
 }
 
 /**
- * raft_publication_make - publish what the core says now
+ * raft_publish_now - publish what the core says now
  * @p: the group
  *
  * Context: the owner thread.
  */
-void raft_publication_make(struct raft_group_priv *p)
+void raft_publish_now(struct raft_group_priv *p)
 {
 	struct raft_group *g = p->g;
 	u64 serial = raft_applied_serial(p->core);
@@ -219,7 +219,7 @@ void raft_publication_make(struct raft_group_priv *p)
 	tell_lost(p, last_published(g));
 	tell_disk(p);
 	tell_full(p, last_published(g));
-	raft_snapshot_policy(p);
+	raft_snapshot_policy_pass(p);
 	spin_lock(&g->pub_lock);
 	/* Pairs with smp_load_acquire() in raft_group_entry(). */
 	smp_store_release(&g->applied, p->st.applied);
@@ -257,12 +257,12 @@ void raft_publication_make(struct raft_group_priv *p)
 }
 
 /**
- * raft_publication_end_lease - publish that the lease is given up, before the pass ends
+ * raft_publish_end_lease - publish that the lease is given up, before the pass ends
  * @p: the group
  *
  * Context: the owner thread.
  */
-void raft_publication_end_lease(struct raft_group_priv *p)
+void raft_publish_end_lease(struct raft_group_priv *p)
 {
 	struct raft_group *g = p->g;
 
@@ -273,14 +273,14 @@ void raft_publication_end_lease(struct raft_group_priv *p)
 }
 
 /**
- * raft_publication_end_alone - if the only voter gets company, publish that before the pass ends
+ * raft_publish_end_alone - if the only voter gets company, publish that before the pass ends
  * @p: the group, with a new configuration
  *
  * The only voter leads without a lease.  That right must end before others can elect a leader.
  *
  * Context: the owner thread.
  */
-void raft_publication_end_alone(struct raft_group_priv *p)
+void raft_publish_end_alone(struct raft_group_priv *p)
 {
 	const struct raft_membership *conf = raft_membership(p->core);
 	struct raft_group *g = p->g;
@@ -293,24 +293,24 @@ void raft_publication_end_alone(struct raft_group_priv *p)
 	g->pub.st.config_index = conf->index;
 	g->pub.st.joint = raft_is_joint(conf);
 	spin_unlock(&g->pub_lock);
-	raft_publication_end_lease(p);
+	raft_publish_end_lease(p);
 }
 
 /**
- * raft_publication_pass - once a pass, however many steps it had
+ * raft_publish_pass - once a pass, however many steps it had
  * @p: the group
  *
  * Waiters are answered after the publication, so that they can read what they wrote.
  *
  * Context: the owner thread.
  */
-void raft_publication_pass(struct raft_group_priv *p)
+void raft_publish_pass(struct raft_group_priv *p)
 {
 	u64 applied = p->g->applied, events = p->g->pub.events;
 
 	if (!p->dirty && !p->link.dirty && !p->requests.dirty)
 		return;
-	raft_publication_make(p);
+	raft_publish_now(p);
 	raft_requests_answer(&p->requests);
 	if (applied == p->g->applied && events == p->g->pub.events &&
 	    p->room_told == p->requests.room)

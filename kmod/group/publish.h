@@ -7,9 +7,9 @@
 
 struct raft_group_priv;
 
-void raft_publication_make(struct raft_group_priv *p);
-void raft_publication_end_lease(struct raft_group_priv *p);
-void raft_publication_end_alone(struct raft_group_priv *p);
-void raft_publication_pass(struct raft_group_priv *p);
+void raft_publish_now(struct raft_group_priv *p);
+void raft_publish_end_lease(struct raft_group_priv *p);
+void raft_publish_end_alone(struct raft_group_priv *p);
+void raft_publish_pass(struct raft_group_priv *p);
 
 #endif /* _RAFT_GROUP_PUBLISH_H */

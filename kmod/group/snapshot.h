@@ -19,13 +19,13 @@ struct raft_event;
 struct raft_update;
 
 /**
- * struct raft_policy - the snapshots that the kernel takes by itself
+ * struct raft_snapshot_policy - the snapshots that the kernel takes by itself
  * @work: takes one
  * @at: not before this, jiffies; READ_ONCE()
  * @full: first index of the log when it had no room, else 0; the owner sets it, @work takes it
  * @failed: @work has failed, and waits until @at
  */
-struct raft_policy {
+struct raft_snapshot_policy {
 	struct delayed_work work;
 	u64 at;
 	u64 full;
@@ -40,16 +40,16 @@ bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev);
 
 /* snapshot_take.c: a process or a worker */
-int raft_snapshot_look(struct raft_group *g);
+int raft_snapshot_recheck(struct raft_group *g);
 
 /* snapshot_policy.c: the owner thread, but for the first and the last */
-void raft_policy_init(struct raft_policy *policy);
-bool raft_policy_cuts(const struct raft_group_priv *p);
-void raft_snapshot_policy(struct raft_group_priv *p);
+void raft_snapshot_policy_init(struct raft_snapshot_policy *policy);
+bool raft_snapshot_policy_cuts(const struct raft_group_priv *p);
+void raft_snapshot_policy_pass(struct raft_group_priv *p);
 bool raft_snapshot_makes_room(struct raft_group_priv *p);
-void raft_policy_retry(struct raft_group_priv *p);
-bool raft_policy_is_busy(struct raft_policy *policy);
-void raft_policy_stop(struct raft_policy *policy);
+void raft_snapshot_policy_retry(struct raft_group_priv *p);
+bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy);
+void raft_snapshot_policy_stop(struct raft_snapshot_policy *policy);
 
 /* snapshot_replay.c: the thread that takes a snapshot */
 int raft_snapshot_replay(struct raft_group *g, u64 index, u8 *meta, u32 *len,

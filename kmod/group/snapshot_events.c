@@ -18,10 +18,10 @@
 /* The snapshot of the leader replaces all that was applied here. */
 static void take_replaced(struct raft_group_priv *p, const struct raft_update *up)
 {
-	raft_say(&p->say, LOGLEVEL_INFO,
-		 "%s: node %u got a snapshot up to entry %llu from its leader\n",
-		 p->g->params.ioc.name, p->g->params.ioc.node_id,
-		 up->snapshot.index);
+	raft_printk(&p->printk, LOGLEVEL_INFO,
+		    "%s: node %u got a snapshot up to entry %llu from its leader\n",
+		    p->g->params.ioc.name, p->g->params.ioc.node_id,
+		    up->snapshot.index);
 	raft_propose_installed(&p->requests);
 	p->changed = true;
 }
@@ -65,7 +65,7 @@ void raft_snapshot_send_chunk(struct raft_group_priv *p)
 	raft_net_send_chunk(&p->link, &chunk->m, chunk->payload);
 	raft_snapshot_chunk_free(chunk);
 	if (more)
-		raft_served_look(&p->served);
+		raft_wakeup_resched(&p->wakeup);
 }
 
 /**
@@ -110,5 +110,5 @@ void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *e
 	if (ev->type != RAFT_EV_INSTALLED)
 		return;
 	kvfree(ev->installed.meta);
-	raft_policy_retry(p);
+	raft_snapshot_policy_retry(p);
 }

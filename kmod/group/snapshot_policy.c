@@ -138,33 +138,33 @@ static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
 	if (!raft_full_turned(&p->full, raft_wal_room(p->g->wal), st->size))
 		return;
 	if (p->full.told)
-		raft_say(&p->say, LOGLEVEL_WARNING,
-			 "%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
-			 name, p->g->params.ioc.node_id);
+		raft_printk(&p->printk, LOGLEVEL_WARNING,
+			    "%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
+			    name, p->g->params.ioc.node_id);
 	else
-		raft_say(&p->say, LOGLEVEL_INFO,
-			 "%s: the log of node %u has room again\n", name,
-			 p->g->params.ioc.node_id);
+		raft_printk(&p->printk, LOGLEVEL_INFO,
+			    "%s: the log of node %u has room again\n", name,
+			    p->g->params.ioc.node_id);
 }
 
 /**
- * raft_policy_cuts() - does the kernel cut this log, and no state machine?
+ * raft_snapshot_policy_cuts() - does the kernel cut this log, and no state machine?
  * @p: the group
  *
  * Return: true at a witness, and where commands are retained.
  */
-bool raft_policy_cuts(const struct raft_group_priv *p)
+bool raft_snapshot_policy_cuts(const struct raft_group_priv *p)
 {
 	return counts_as_witness(&p->st) || raft_settings_retain(&p->g->settings);
 }
 
 /**
- * raft_snapshot_policy() - is it time for a snapshot?
+ * raft_snapshot_policy_pass() - is it time for a snapshot?
  * @p: the group; @p->st is its status
  *
  * Call it before the publication, which tells what is wanted.
  */
-void raft_snapshot_policy(struct raft_group_priv *p)
+void raft_snapshot_policy_pass(struct raft_group_priv *p)
 {
 	const struct raft_ioc_start *now = &p->g->settings;
 	struct raft_snapshots *s = p->g->snapshots;
@@ -200,7 +200,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
 		here = wanted || READ_ONCE(p->policy.full) || is_cut_due(p, &wal);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
-	wanted &= !raft_policy_cuts(p);
+	wanted &= !raft_snapshot_policy_cuts(p);
 	if (wanted == s->wanted)
 		return;
 	WRITE_ONCE(s->wanted, wanted);
@@ -217,7 +217,7 @@ void raft_snapshot_policy(struct raft_group_priv *p)
  */
 bool raft_snapshot_makes_room(struct raft_group_priv *p)
 {
-	if (!p->g->snapshots || is_lost(&p->st) || !raft_policy_cuts(p) ||
+	if (!p->g->snapshots || is_lost(&p->st) || !raft_snapshot_policy_cuts(p) ||
 	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return false;
 	WRITE_ONCE(p->policy.full, p->st.first);
@@ -288,7 +288,8 @@ static int take_empty(struct raft_group *g, bool full)
 /* Context: a worker, may sleep. */
 static void policy_work(struct work_struct *work)
 {
-	struct raft_policy *policy = container_of(work, struct raft_policy, work.work);
+	struct raft_snapshot_policy *policy = container_of(work, struct raft_snapshot_policy,
+							   work.work);
 	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
 	struct raft_ioc_start now;
 	struct raft_wal_stat wal;
@@ -301,7 +302,7 @@ static void policy_work(struct work_struct *work)
 		mutex_lock(&g->snapshots->fill);
 		mutex_unlock(&g->snapshots->fill);
 		policy->failed = false;
-		raft_snapshot_look(g);
+		raft_snapshot_recheck(g);
 		return;
 	}
 	full = xchg(&policy->full, 0);
@@ -326,23 +327,24 @@ static void policy_work(struct work_struct *work)
 }
 
 /**
- * raft_policy_init() - nothing is taken yet
+ * raft_snapshot_policy_init() - nothing is taken yet
  * @policy: zeroed
  *
  * Context: any.
  */
-void raft_policy_init(struct raft_policy *policy)
+void raft_snapshot_policy_init(struct raft_snapshot_policy *policy)
 {
 	INIT_DELAYED_WORK(&policy->work, policy_work);
 }
 
 /**
- * raft_policy_retry() - a snapshot of the leader is installed: end the pause after a failure
+ * raft_snapshot_policy_retry() - a snapshot of the leader is installed: end the pause after a
+ *	failure
  * @p: the group
  *
  * A new node can cut its log only now, and the leader may give up on it before the pause is over.
  */
-void raft_policy_retry(struct raft_group_priv *p)
+void raft_snapshot_policy_retry(struct raft_group_priv *p)
 {
 	if (time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		return;
@@ -351,23 +353,23 @@ void raft_policy_retry(struct raft_group_priv *p)
 }
 
 /**
- * raft_policy_is_busy() - is a snapshot being taken?
+ * raft_snapshot_policy_is_busy() - is a snapshot being taken?
  * @policy: the policy
  *
  * Return: true if so: the worker waits for the owner thread.
  */
-bool raft_policy_is_busy(struct raft_policy *policy)
+bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy)
 {
 	return work_busy(&policy->work.work) & WORK_BUSY_RUNNING;
 }
 
 /**
- * raft_policy_stop() - take no snapshot any more
+ * raft_snapshot_policy_stop() - take no snapshot any more
  * @policy: of a group that its owner does not know any more
  *
  * Context: may sleep as long as a write does.
  */
-void raft_policy_stop(struct raft_policy *policy)
+void raft_snapshot_policy_stop(struct raft_snapshot_policy *policy)
 {
 	cancel_delayed_work_sync(&policy->work);
 }

@@ -339,7 +339,7 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 }
 
 /* Have the owner look again whether a snapshot is wanted, by an admin request that cuts nothing. */
-int raft_snapshot_look(struct raft_group *g)
+int raft_snapshot_recheck(struct raft_group *g)
 {
 	return request_compact(g, 0);
 }
@@ -349,7 +349,7 @@ static void note_cut(struct raft_group *g, u64 index)
 {
 	WRITE_ONCE(g->snapshots->cut_at, index);
 	if (READ_ONCE(g->snapshots->wanted))
-		raft_snapshot_look(g);
+		raft_snapshot_recheck(g);
 }
 
 /**

@@ -43,14 +43,14 @@ static enum hrtimer_restart timer_fired(struct hrtimer *hrtimer)
 	/* Pairs with READ_ONCE() in publish.c; an old value does no harm. */
 	if (now - deadline > t->late_max)
 		WRITE_ONCE(t->late_max, now - deadline);
-	raft_served_wake(t->served);
+	raft_wakeup_signal(t->wakeup);
 	return HRTIMER_NORESTART;
 }
 
-/* The thread of @served must live until raft_timer_stop(). */
-void raft_timer_init(struct raft_timer *t, struct raft_served *served)
+/* The thread of @wakeup must live until raft_timer_stop(). */
+void raft_timer_init(struct raft_timer *t, struct raft_wakeup *wakeup)
 {
-	t->served = served;
+	t->wakeup = wakeup;
 	raw_spin_lock_init(&t->lock);
 	t->deadline = U64_MAX;
 	t->late_max = 0;

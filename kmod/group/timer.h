@@ -12,25 +12,25 @@
 #include <linux/spinlock.h>
 #include <linux/types.h>
 
-struct raft_served;
+struct raft_wakeup;
 
 /**
  * struct raft_timer - the deadline of a group
- * @served: the group
+ * @wakeup: the group
  * @hrtimer: on CLOCK_MONOTONIC, never set later than @deadline
  * @lock: protects @deadline and the time that @hrtimer is set to
  * @deadline: [lock] absolute ns, U64_MAX for never; only the owner writes it
  * @late_max: longest delay of the callback after a deadline, ns; the callback writes it
  */
 struct raft_timer {
-	struct raft_served *served;
+	struct raft_wakeup *wakeup;
 	struct hrtimer hrtimer;
 	raw_spinlock_t lock;
 	u64 deadline;
 	u64 late_max;
 };
 
-void raft_timer_init(struct raft_timer *t, struct raft_served *served);
+void raft_timer_init(struct raft_timer *t, struct raft_wakeup *wakeup);
 void raft_timer_arm(struct raft_timer *t, u64 deadline);
 void raft_timer_stop(struct raft_timer *t);
 

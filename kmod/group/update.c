@@ -50,10 +50,10 @@ static void take_failure(struct raft_group_priv *p)
 {
 	p->changed = true;
 	raft_status(p->core, &p->st);
-	raft_say(&p->say, LOGLEVEL_ERR,
-		 "%s: node %u has failed (%s, error %d) and takes no further part. Its data is kept: mend the cause, then stop and start the node\n",
-		 name_of(p), id_of(p), raft_fail_name(p->st.failed),
-		 p->st.error);
+	raft_printk(&p->printk, LOGLEVEL_ERR,
+		    "%s: node %u has failed (%s, error %d) and takes no further part. Its data is kept: mend the cause, then stop and start the node\n",
+		    name_of(p), id_of(p), raft_fail_name(p->st.failed),
+		    p->st.error);
 	raft_requests_fail(&p->requests);
 }
 
@@ -61,7 +61,7 @@ static void take_config(struct raft_group_priv *p)
 {
 	trace_raft_config(name_of(p), id_of(p), raft_membership(p->core));
 	raft_link_configure(&p->link, raft_contacts(p->core));
-	raft_publication_end_alone(p);
+	raft_publish_end_alone(p);
 	p->changed = true;
 	/* Who was no member may propose now. */
 	raft_propose_room(&p->requests);
@@ -70,9 +70,9 @@ static void take_config(struct raft_group_priv *p)
 static void take_incarnation(struct raft_group_priv *p,
 			     const struct raft_update *up)
 {
-	raft_say(&p->say, LOGLEVEL_NOTICE,
-		 "%s: node %u: the other nodes ignore this boot, so it goes on as boot %llu\n",
-		 name_of(p), id_of(p), up->incarnation);
+	raft_printk(&p->printk, LOGLEVEL_NOTICE,
+		    "%s: node %u: the other nodes ignore this boot, so it goes on as boot %llu\n",
+		    name_of(p), id_of(p), up->incarnation);
 	p->link.incarnation = up->incarnation;
 	/* Pairs with READ_ONCE() where it is shown. */
 	WRITE_ONCE(p->g->incarnation, up->incarnation);
@@ -99,11 +99,12 @@ static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 /* Would the kernel drop all entries for this command, and still have no room for it? */
 static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
 {
-	if (!raft_policy_cuts(p) || raft_entry_disk_bytes(len) <= raft_wal_room_if_cut(p->g->wal))
+	if (!raft_snapshot_policy_cuts(p) ||
+	    raft_entry_disk_bytes(len) <= raft_wal_room_if_cut(p->g->wal))
 		return false;
-	raft_say_seldom(&p->say, LOGLEVEL_WARNING,
-			"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
-			name_of(p), len, id_of(p));
+	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+				"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
+				name_of(p), len, id_of(p));
 	return true;
 }
 
@@ -146,7 +147,7 @@ static bool hands_over(const struct raft_update *up)
 static void send_out(struct raft_group_priv *p, const struct raft_update *up)
 {
 	if (hands_over(up))
-		raft_publication_end_lease(p);
+		raft_publish_end_lease(p);
 	raft_net_send(&p->link, up);
 	post_chunks(p, up);
 	if (up->flags & RAFT_UP_PERSIST) {

@@ -27,7 +27,7 @@ int raft_group_ended(const struct raft_group *g)
 	/* The caller then sees all that is applied: pairs with raft_owner_detach(). */
 	if (smp_load_acquire(&g->stopping))
 		return -ECANCELED;
-	/* Likewise: pairs with smp_wmb() in raft_publication_make(). */
+	/* Likewise: pairs with smp_wmb() in raft_publish_now(). */
 	if (smp_load_acquire(&g->pub.st.failed))
 		return -EIO;
 	return 0;
@@ -109,7 +109,7 @@ void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now)
 	spin_lock(&g->pub_lock);
 	*now = g->settings;
 	spin_unlock(&g->pub_lock);
-	now->heartbeat_ms = raft_params_heartbeat(now);
+	now->heartbeat_ms = raft_settings_heartbeat(now);
 }
 
 /**

@@ -39,7 +39,7 @@ static_assert(sizeof(struct addr_wire) == RAFT_ADDR_BYTES);
 #define ADDR_IP4	4
 #define ADDR_IP6	6
 
-static const char *raft_params_ipv4(const struct raft_ioc_member *m)
+static const char *check_ipv4(const struct raft_ioc_member *m)
 {
 	__be32 addr;
 
@@ -54,7 +54,7 @@ static const char *raft_params_ipv4(const struct raft_ioc_member *m)
 	return NULL;
 }
 
-static const char *raft_params_ipv6(const struct raft_ioc_member *m)
+static const char *check_ipv6(const struct raft_ioc_member *m)
 {
 	struct in6_addr addr;
 	bool local;
@@ -75,12 +75,12 @@ static const char *raft_params_ipv6(const struct raft_ioc_member *m)
 }
 
 /**
- * raft_params_member() - check one member by itself
+ * raft_address_check() - check one member by itself
  * @m: what the user gave
  *
  * Return: NULL, or what is wrong.
  */
-const char *raft_params_member(const struct raft_ioc_member *m)
+const char *raft_address_check(const struct raft_ioc_member *m)
 {
 	if (!m->id)
 		return "id: 0";
@@ -91,19 +91,19 @@ const char *raft_params_member(const struct raft_ioc_member *m)
 	if (!m->port)
 		return "port: 0";
 	if (m->family == AF_INET)
-		return raft_params_ipv4(m);
+		return check_ipv4(m);
 	if (m->family == AF_INET6)
-		return raft_params_ipv6(m);
+		return check_ipv6(m);
 	return "family: neither AF_INET nor AF_INET6";
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_member);
+EXPORT_SYMBOL_IF_KUNIT(raft_address_check);
 
 /**
- * raft_addr_encode() - from a member as users give it
+ * raft_address_encode() - from a member as users give it
  * @addr: filled in, RAFT_ADDR_BYTES
  * @m: the member, checked
  */
-void raft_addr_encode(u8 *addr, const struct raft_ioc_member *m)
+void raft_address_encode(u8 *addr, const struct raft_ioc_member *m)
 {
 	struct addr_wire w = {
 		.family = cpu_to_le16(m->family == AF_INET6 ? ADDR_IP6 :
@@ -117,13 +117,13 @@ void raft_addr_encode(u8 *addr, const struct raft_ioc_member *m)
 }
 
 /**
- * raft_addr_decode() - to a member as users see it
+ * raft_address_decode() - to a member as users see it
  * @m: @m->id is set; the address is filled in, all zero if it is not usable
  * @addr: RAFT_ADDR_BYTES of a configuration
  *
  * Return: 0, or -EINVAL: nobody can be reached there.
  */
-int raft_addr_decode(struct raft_ioc_member *m, const u8 *addr)
+int raft_address_decode(struct raft_ioc_member *m, const u8 *addr)
 {
 	struct addr_wire w;
 	u32 id = m->id;
@@ -144,7 +144,7 @@ int raft_addr_decode(struct raft_ioc_member *m, const u8 *addr)
 	m->port = le16_to_cpu(w.port);
 	m->scope_id = le32_to_cpu(w.scope_id);
 	memcpy(m->addr, w.addr, sizeof(m->addr));
-	if (!raft_params_member(m))
+	if (!raft_address_check(m))
 		return 0;
 	memset(m, 0, sizeof(*m));
 	m->id = id;
@@ -152,14 +152,14 @@ int raft_addr_decode(struct raft_ioc_member *m, const u8 *addr)
 }
 
 /**
- * raft_addr_sockaddr() - what the network takes
+ * raft_address_sockaddr() - what the network takes
  * @ss: filled in
  * @m: a member with an address
  *
  * Return: bytes of @ss in use, 0 if @m has no usable address.
  */
-int raft_addr_sockaddr(struct sockaddr_storage *ss,
-		       const struct raft_ioc_member *m)
+int raft_address_sockaddr(struct sockaddr_storage *ss,
+			  const struct raft_ioc_member *m)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)ss;
 	struct sockaddr_in *in = (struct sockaddr_in *)ss;

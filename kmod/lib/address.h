@@ -11,10 +11,10 @@
 
 struct raft_ioc_member;
 
-const char *raft_params_member(const struct raft_ioc_member *m);
-void raft_addr_encode(u8 *addr, const struct raft_ioc_member *m);
-int raft_addr_decode(struct raft_ioc_member *m, const u8 *addr);
-int raft_addr_sockaddr(struct sockaddr_storage *ss,
-		       const struct raft_ioc_member *m);
+const char *raft_address_check(const struct raft_ioc_member *m);
+void raft_address_encode(u8 *addr, const struct raft_ioc_member *m);
+int raft_address_decode(struct raft_ioc_member *m, const u8 *addr);
+int raft_address_sockaddr(struct sockaddr_storage *ss,
+			  const struct raft_ioc_member *m);
 
 #endif /* _RAFT_LIB_ADDRESS_H */

@@ -63,7 +63,7 @@ static_assert(RAFT_FAILED_DISK == RAFT_FAIL_DISK);
 static_assert(RAFT_FAILED_INVARIANT == RAFT_FAIL_INVARIANT);
 
 /**
- * raft_params_name_ok() - check the name of a group
+ * raft_settings_name_ok() - check the name of a group
  * @name: RAFT_NAME_LEN bytes
  *
  * The name becomes a directory in sysfs and debugfs and a word in uevents.
@@ -71,7 +71,7 @@ static_assert(RAFT_FAILED_INVARIANT == RAFT_FAIL_INVARIANT);
  * Return: true if it is terminated, not empty, of letters, digits, '-', '_' and
  * '.', and does not begin with '.'.
  */
-bool raft_params_name_ok(const char *name)
+bool raft_settings_name_ok(const char *name)
 {
 	size_t len = strnlen(name, RAFT_NAME_LEN), i;
 
@@ -85,7 +85,7 @@ bool raft_params_name_ok(const char *name)
 	}
 	return true;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_name_ok);
+EXPORT_SYMBOL_IF_KUNIT(raft_settings_name_ok);
 
 /**
  * struct raft_setting - a line of settings_table.h
@@ -202,18 +202,18 @@ static const char *settings_check(struct raft_ioc_start *ioc)
 }
 
 /**
- * raft_params_start() - check all of RAFT_IOC_START but members and log
+ * raft_settings_check_start() - check all of RAFT_IOC_START but members and log
  * @ioc: what the user gave; defaults are filled in, the name's tail cleared
  *
  * Return: NULL, or what is wrong.
  */
-const char *raft_params_start(struct raft_ioc_start *ioc)
+const char *raft_settings_check_start(struct raft_ioc_start *ioc)
 {
 	const char *why;
 
 	if (ioc->flags & ~RAFT_START_FLAGS)
 		return "flags: unknown flag";
-	if (!raft_params_name_ok(ioc->name))
+	if (!raft_settings_name_ok(ioc->name))
 		return "name: want 1 to 31 of letters, digits, '-', '_', '.', not first '.'";
 	/* strncpy() pads with zeros */
 	memset(ioc->name + strlen(ioc->name), 0,
@@ -234,7 +234,7 @@ const char *raft_params_start(struct raft_ioc_start *ioc)
 		return "snapshot_fd: not 0 without RAFT_START_SNAPSHOTS";
 	return NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_start);
+EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_start);
 
 static bool raft_same_place(const struct raft_ioc_member *a,
 			    const struct raft_ioc_member *b)
@@ -245,7 +245,7 @@ static bool raft_same_place(const struct raft_ioc_member *a,
 }
 
 /* The address of a node that is not among the members. */
-static const char *raft_params_listen(struct raft_group_params *p)
+static const char *check_listen(struct raft_group_params *p)
 {
 	struct raft_ioc_member *m = &p->ioc.listen;
 
@@ -254,11 +254,11 @@ static const char *raft_params_listen(struct raft_group_params *p)
 	if (m->flags)
 		return "listen.flags: not 0";
 	m->id = p->ioc.node_id;
-	return raft_params_member(m);
+	return raft_address_check(m);
 }
 
 /* No two members may have the same id or the same address. */
-static const char *raft_params_pair(const struct raft_group_params *p, u32 i)
+static const char *check_pair(const struct raft_group_params *p, u32 i)
 {
 	const struct raft_ioc_member *m = &p->members[i];
 	u32 k;
@@ -273,13 +273,13 @@ static const char *raft_params_pair(const struct raft_group_params *p, u32 i)
 }
 
 /**
- * raft_params_members() - check the members together, and find this node
+ * raft_settings_check_members() - check the members together, and find this node
  * @p: @p->ioc is checked; the first @p->ioc.n_members of @p->members are what
  *	the user gave; @p->listen is filled in
  *
  * Return: NULL, or what is wrong.
  */
-const char *raft_params_members(struct raft_group_params *p)
+const char *raft_settings_check_members(struct raft_group_params *p)
 {
 	const struct raft_ioc_member *self = NULL;
 	const char *why;
@@ -290,9 +290,9 @@ const char *raft_params_members(struct raft_group_params *p)
 	for (i = 0; i < p->ioc.n_members; i++) {
 		const struct raft_ioc_member *m = &p->members[i];
 
-		why = raft_params_member(m);
+		why = raft_address_check(m);
 		if (!why)
-			why = raft_params_pair(p, i);
+			why = check_pair(p, i);
 		if (why)
 			return why;
 		if (!(m->flags & RAFT_MEMBER_LEARNER))
@@ -308,7 +308,7 @@ const char *raft_params_members(struct raft_group_params *p)
 		return "members: more witnesses than half of the voters";
 
 	if (!self) {
-		why = raft_params_listen(p);
+		why = check_listen(p);
 		if (why)
 			return why;
 		self = &p->ioc.listen;
@@ -318,17 +318,17 @@ const char *raft_params_members(struct raft_group_params *p)
 	p->listen = *self;
 	return NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_members);
+EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_members);
 
 /**
- * raft_params_set() - check RAFT_IOC_SET against the settings in force
+ * raft_settings_set() - check RAFT_IOC_SET against the settings in force
  * @now: the settings in force; those after it on success, else undefined
  * @set: what the user gave
  *
  * Return: NULL, or what is wrong.
  */
-const char *raft_params_set(struct raft_ioc_start *now,
-			    const struct raft_ioc_set *set)
+const char *raft_settings_set(struct raft_ioc_start *now,
+			      const struct raft_ioc_set *set)
 {
 	const struct raft_setting *s;
 	u32 known = RAFT_SET_KEYS, flags = 0;
@@ -357,17 +357,17 @@ const char *raft_params_set(struct raft_ioc_start *now,
 	now->flags = (now->flags & ~flags) | set->flags;
 	return settings_check(now);
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_set);
+EXPORT_SYMBOL_IF_KUNIT(raft_settings_set);
 
 /**
- * raft_params_change() - check one item of RAFT_IOC_MEMBERS and add it
+ * raft_settings_check_change() - check one item of RAFT_IOC_MEMBERS and add it
  * @c: the change so far, with room for one more item
  * @ioc: what the user gave
  *
  * Return: NULL, or what is wrong.
  */
-const char *raft_params_change(struct raft_change *c,
-			       const struct raft_ioc_change *ioc)
+const char *raft_settings_check_change(struct raft_change *c,
+				       const struct raft_ioc_change *ioc)
 {
 	struct raft_change_item *item = &c->item[c->n++];
 	const struct raft_ioc_member *m = &ioc->member;
@@ -386,9 +386,9 @@ const char *raft_params_change(struct raft_change *c,
 	case RAFT_MEMBERS_ADD_VOTER:
 	case RAFT_MEMBERS_ADD_WITNESS:
 	case RAFT_MEMBERS_ADDRESS:
-		why = raft_params_member(m);
+		why = raft_address_check(m);
 		if (!why)
-			raft_addr_encode(item->m.addr, m);
+			raft_address_encode(item->m.addr, m);
 		return why;
 	case RAFT_MEMBERS_ABORT:
 		return memchr_inv(m, 0, sizeof(*m)) ?
@@ -404,7 +404,7 @@ const char *raft_params_change(struct raft_change *c,
 		return "op: unknown";
 	}
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_params_change);
+EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_change);
 
 /**
  * raft_settings_status() - what RAFT_IOC_STATUS says of the settings
@@ -447,7 +447,7 @@ void raft_settings_core(struct raft_config *cfg,
 			const struct raft_ioc_start *ioc)
 {
 	cfg->election_timeout = (u64)ioc->election_timeout_ms * NSEC_PER_MSEC;
-	cfg->heartbeat = (u64)raft_params_heartbeat(ioc) * NSEC_PER_MSEC;
+	cfg->heartbeat = (u64)raft_settings_heartbeat(ioc) * NSEC_PER_MSEC;
 	cfg->prevote = !(ioc->flags & RAFT_START_NO_PREVOTE);
 	cfg->check_quorum = !(ioc->flags & RAFT_START_NO_CHECK_QUORUM);
 	cfg->max_inflight = ioc->max_inflight;
@@ -474,6 +474,6 @@ void raft_settings_members(struct raft_config *cfg,
 	for (i = 0; i < cfg->n_members; i++) {
 		cfg->members[i].id = params->members[i].id;
 		cfg->members[i].flags = params->members[i].flags;
-		raft_addr_encode(cfg->members[i].addr, &params->members[i]);
+		raft_address_encode(cfg->members[i].addr, &params->members[i]);
 	}
 }

@@ -2,7 +2,7 @@
 /*
  * settings.h - the settings of a group, and the checks of what users ask for.
  *
- * raft_params_*() check arguments of ioctls.  They return NULL, or the reason in words
+ * raft_settings_check_*() check arguments of ioctls.  They return NULL, or the reason in words
  * that name the field.  The caller returns -EINVAL and prints the reason.
  * raft_settings_*() tell others what is in force.
  */
@@ -41,13 +41,13 @@ struct raft_group_params {
 };
 
 /**
- * raft_params_heartbeat - the interval of heartbeats
+ * raft_settings_heartbeat - the interval of heartbeats
  * @ioc: checked settings.  A default heartbeat is 0 there, so that it follows the election
  *	timeout when RAFT_IOC_SET changes only that
  *
  * Return: ms.
  */
-static inline u32 raft_params_heartbeat(const struct raft_ioc_start *ioc)
+static inline u32 raft_settings_heartbeat(const struct raft_ioc_start *ioc)
 {
 	u32 ms = READ_ONCE(ioc->heartbeat_ms);
 
@@ -65,13 +65,13 @@ static inline bool raft_settings_retain(const struct raft_ioc_start *now)
 	return now->retain_entries || now->retain_bytes;
 }
 
-bool raft_params_name_ok(const char *name);
-const char *raft_params_start(struct raft_ioc_start *ioc);
-const char *raft_params_members(struct raft_group_params *p);
-const char *raft_params_set(struct raft_ioc_start *now,
-			    const struct raft_ioc_set *set);
-const char *raft_params_change(struct raft_change *c,
-			       const struct raft_ioc_change *ioc);
+bool raft_settings_name_ok(const char *name);
+const char *raft_settings_check_start(struct raft_ioc_start *ioc);
+const char *raft_settings_check_members(struct raft_group_params *p);
+const char *raft_settings_set(struct raft_ioc_start *now,
+			      const struct raft_ioc_set *set);
+const char *raft_settings_check_change(struct raft_change *c,
+				       const struct raft_ioc_change *ioc);
 void raft_settings_status(struct raft_ioc_status *status,
 			  const struct raft_ioc_start *now);
 u64 raft_settings_value(const struct raft_ioc_start *now, const char *name);

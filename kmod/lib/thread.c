@@ -41,7 +41,7 @@ struct thread_call {
 static struct workqueue_struct *raft_wq;
 
 /**
- * raft_realtime - make a thread urgent: SCHED_FIFO, above whoever chose to be
+ * raft_thread_set_realtime - make a thread urgent: SCHED_FIFO, above whoever chose to be
  * @task: the thread
  *
  * A thread of a low priority waits for every real-time process that never sleeps, and a leader
@@ -50,7 +50,7 @@ static struct workqueue_struct *raft_wq;
  *
  * Context: may sleep.
  */
-void raft_realtime(struct task_struct *task)
+void raft_thread_set_realtime(struct task_struct *task)
 {
 	const struct sched_attr attr = {
 		.size = sizeof(attr),
@@ -66,7 +66,7 @@ void raft_realtime(struct task_struct *task)
  * raft_thread_wake - make a thread look at its sockets and calls
  * @t: the thread
  *
- * For what belongs to a group see raft_served_wake().
+ * For what belongs to a group see raft_wakeup_signal().
  *
  * Context: any, hard interrupts included.
  */
@@ -156,7 +156,7 @@ void raft_thread_answer(struct raft_thread *t)
  * @t: the thread
  * @buckets: bitmap of RAFT_THREAD_BUCKETS; they are added
  *
- * Call raft_served_take() for the groups in them afterwards, and look at what a group has to do
+ * Call raft_wakeup_take() for the groups in them afterwards, and look at what a group has to do
  * only after that.
  *
  * Context: the thread itself.
@@ -183,81 +183,81 @@ u32 raft_thread_bucket(u64 id)
 }
 
 /**
- * raft_served_init - a group gets its thread
- * @s: zeroed
+ * raft_wakeup_init - a group gets its thread
+ * @w: zeroed
  * @t: the thread
  * @id: of the group
  *
  * Context: any.
  */
-void raft_served_init(struct raft_served *s, struct raft_thread *t, u64 id)
+void raft_wakeup_init(struct raft_wakeup *w, struct raft_thread *t, u64 id)
 {
-	s->thread = t;
-	s->bucket = raft_thread_bucket(id);
+	w->thread = t;
+	w->bucket = raft_thread_bucket(id);
 }
 
 /* set_bit() orders nothing: each step must be seen before the next (wake.pml). */
-static void mark_served(struct raft_served *s)
+static void mark_ready(struct raft_wakeup *w)
 {
 	smp_mb__before_atomic(); /* what there is for the group, then its bit */
-	set_bit(0, &s->ready);
+	set_bit(0, &w->ready);
 	smp_mb__after_atomic(); /* pairs with xchg() in raft_thread_take() */
-	set_bit(s->bucket, s->thread->ready);
+	set_bit(w->bucket, w->thread->ready);
 }
 
 /**
- * raft_served_wake - make the thread look at a group
- * @s: the group
+ * raft_wakeup_signal - make the thread look at a group
+ * @w: the group
  *
  * The thread may go as soon as the group stopped.  Whoever stops the group calls
- * raft_served_close() and waits for a grace period before that.
+ * raft_wakeup_close() and waits for a grace period before that.
  *
  * Context: any, hard interrupts included.
  */
-void raft_served_wake(struct raft_served *s)
+void raft_wakeup_signal(struct raft_wakeup *w)
 {
 	rcu_read_lock();
-	if (!READ_ONCE(s->closed)) {
-		mark_served(s);
-		raft_thread_wake(s->thread);
+	if (!READ_ONCE(w->closed)) {
+		mark_ready(w);
+		raft_thread_wake(w->thread);
 	}
 	rcu_read_unlock();
 }
 
 /**
- * raft_served_look - have the next pass look at a group, and come at once
- * @s: the group
+ * raft_wakeup_resched - have the next pass look at a group, and come at once
+ * @w: the group
  *
  * Context: the thread itself.
  */
-void raft_served_look(struct raft_served *s)
+void raft_wakeup_resched(struct raft_wakeup *w)
 {
-	mark_served(s);
-	raft_thread_again(s->thread);
+	mark_ready(w);
+	raft_thread_again(w->thread);
 }
 
 /**
- * raft_served_take - was a group marked?
- * @s: the group, in a bucket that raft_thread_take() told of
+ * raft_wakeup_take - was a group marked?
+ * @w: the group, in a bucket that raft_thread_take() told of
  *
  * Context: the thread itself, before it looks at what the group has to do.
  * Return: true if so; the mark is gone.
  */
-bool raft_served_take(struct raft_served *s)
+bool raft_wakeup_take(struct raft_wakeup *w)
 {
-	return test_bit(0, &s->ready) && test_and_clear_bit(0, &s->ready);
+	return test_bit(0, &w->ready) && test_and_clear_bit(0, &w->ready);
 }
 
 /**
- * raft_served_close - wake the thread for this group no more
- * @s: the group
+ * raft_wakeup_close - wake the thread for this group no more
+ * @w: the group
  *
  * Context: any; may be called again.
  */
-void raft_served_close(struct raft_served *s)
+void raft_wakeup_close(struct raft_wakeup *w)
 {
-	/* Pairs with READ_ONCE() in raft_served_wake(); the grace period does the rest. */
-	WRITE_ONCE(s->closed, true);
+	/* Pairs with READ_ONCE() in raft_wakeup_signal(); the grace period does the rest. */
+	WRITE_ONCE(w->closed, true);
 }
 
 /**

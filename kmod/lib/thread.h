@@ -44,15 +44,15 @@ struct raft_thread {
 } ____cacheline_aligned_in_smp;
 
 /**
- * struct raft_served - a group, as far as its thread is to be woken for it
- * @thread: the thread; it lives until a grace period after raft_served_close()
+ * struct raft_wakeup - a group, as far as its thread is to be woken for it
+ * @thread: the thread; it lives until a grace period after raft_wakeup_close()
  * @ready: bit 0: the group has something to do; set by anyone before that of its bucket
  * @bucket: where the group is hashed to
  * @closed: nobody wakes the thread for it any more; set once
  *
  * Each wake-up writes it, so it shares no cache line with what the thread works on.
  */
-struct raft_served {
+struct raft_wakeup {
 	struct raft_thread *thread;
 	unsigned long ready;
 	u32 bucket;
@@ -61,24 +61,24 @@ struct raft_served {
 
 /* Any context. */
 void raft_thread_wake(struct raft_thread *t);
-void raft_served_wake(struct raft_served *s);
+void raft_wakeup_signal(struct raft_wakeup *w);
 void raft_queue_work(struct work_struct *work);
 
 /* May sleep. */
 int raft_thread_call(struct raft_thread *t, int (*fn)(void *arg), void *arg);
-void raft_realtime(struct task_struct *task);
+void raft_thread_set_realtime(struct task_struct *task);
 
 /* The thread itself. */
 void raft_thread_sleep(struct raft_thread *t);
 void raft_thread_again(struct raft_thread *t);
 void raft_thread_answer(struct raft_thread *t);
 void raft_thread_take(struct raft_thread *t, unsigned long *buckets);
-void raft_served_look(struct raft_served *s);
-bool raft_served_take(struct raft_served *s);
+void raft_wakeup_resched(struct raft_wakeup *w);
+bool raft_wakeup_take(struct raft_wakeup *w);
 
 u32 raft_thread_bucket(u64 id);
-void raft_served_init(struct raft_served *s, struct raft_thread *t, u64 id);
-void raft_served_close(struct raft_served *s);
+void raft_wakeup_init(struct raft_wakeup *w, struct raft_thread *t, u64 id);
+void raft_wakeup_close(struct raft_wakeup *w);
 
 int raft_thread_init(void);
 void raft_thread_exit(void);

@@ -48,10 +48,10 @@ static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 		return;
 	peer->other_group = group;
 	link->dirty = true;
-	raft_served_look(link->served);
-	raft_say_seldom(link->say, LOGLEVEL_WARNING,
-			"%s: node %u at %pISpc speaks of another group, 0x%016llx, and not of 0x%016llx: is Id the same in both files?\n",
-			link->name, from, &rx->from, group, link->group_id);
+	raft_wakeup_resched(link->wakeup);
+	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+				"%s: node %u at %pISpc speaks of another group, 0x%016llx, and not of 0x%016llx: is Id the same in both files?\n",
+				link->name, from, &rx->from, group, link->group_id);
 }
 
 /* The datagram in @ep->rx is of node @from and of a group that is not here. */

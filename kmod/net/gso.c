@@ -97,9 +97,9 @@ static void warn_narrow(struct raft_link *link, struct raft_net_peer *peer)
 	if (now < peer->narrow_until)
 		return;
 	peer->narrow_until = now + NARROW_NS;
-	raft_say(link->say, LOGLEVEL_WARNING,
-		 "%s: the path to node %u did not carry datagrams of %u bytes; they are sent all the same, in case it does again\n",
-		 link->name, peer->id, RAFT_DATAGRAM_MAX);
+	raft_printk(link->printk, LOGLEVEL_WARNING,
+		    "%s: the path to node %u did not carry datagrams of %u bytes; they are sent all the same, in case it does again\n",
+		    link->name, peer->id, RAFT_DATAGRAM_MAX);
 }
 
 /*

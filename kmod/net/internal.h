@@ -19,7 +19,7 @@
 #include "format/frag.h"
 #include "format/seal.h"
 #include "format/wire.h"
-#include "lib/say.h"
+#include "lib/printk.h"
 #include "raft_net.h"
 
 struct net;
@@ -223,7 +223,7 @@ struct raft_net_rx {
  * @mismatch_at: ktime ns before which no datagram of another group is looked at
  * @nudge: runs softirqs that would otherwise wait for ksoftirqd
  * @frag_pool: memory for messages of several fragments
- * @say: what the operator is to know of groups that are not here
+ * @printk: what the operator is to know of groups that are not here
  * @rx: for raft_net_receive()
  * @tx: an encoded message that is not long
  * @coalesce: datagrams that leave with the next raft_net_flush()
@@ -241,7 +241,7 @@ struct raft_endpoint {
 	u64 mismatch_at;
 	struct raft_softirq_nudge nudge;
 	struct raft_frag_pool frag_pool;
-	struct raft_say say;
+	struct raft_printk printk;
 	struct raft_net_rx rx;
 	u8 tx[RAFT_MSG_SHORT];
 	struct raft_coalesce coalesce;

@@ -171,15 +171,15 @@ static enum raft_wire_error refuse_foreign(struct raft_link *link,
 					   const struct sockaddr_storage *from)
 {
 	if (!id) {
-		raft_say_seldom(link->say, LOGLEVEL_WARNING,
-				"%s: %pISpc says that it is node %u, and sends without a key, which this node does not accept\n",
-				link->name, from, f->from);
+		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+					"%s: %pISpc says that it is node %u, and sends without a key, which this node does not accept\n",
+					link->name, from, f->from);
 		return RAFT_WIRE_PLAIN;
 	}
 	link->foreign_key = id;
-	raft_say_seldom(link->say, LOGLEVEL_WARNING,
-			"%s: %pISpc says that it is node %u, and uses key %08x, which this node does not have\n",
-			link->name, from, f->from, id);
+	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+				"%s: %pISpc says that it is node %u, and uses key %08x, which this node does not have\n",
+				link->name, from, f->from, id);
 	return RAFT_WIRE_KEY;
 }
 

@@ -101,7 +101,7 @@ void raft_link_refill(struct raft_link *link)
 void raft_link_attach(struct raft_link *link)
 {
 	hlist_add_head(&link->node,
-		       &link->ep->links->head[link->served->bucket]);
+		       &link->ep->links->head[link->wakeup->bucket]);
 }
 
 /**

@@ -65,9 +65,9 @@ void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 	/* Another port is not worth a word: a translator may have chosen it. */
 	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
 	    !same_host(&rx->from, &v->addr))
-		raft_say_seldom(link->say, LOGLEVEL_NOTICE,
-				"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
-				link->name, peer->id, &rx->from, &peer->addr);
+		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
+					"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
+					link->name, peer->id, &rx->from, &peer->addr);
 	/* One copy for each message from there, or a forged one could flood somebody else. */
 	v->owed = same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
 	v->addr = rx->from;

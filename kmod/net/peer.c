@@ -121,9 +121,9 @@ static u32 set_address(struct raft_net_peer *peer, const struct raft_member *m)
 	struct raft_ioc_member where = { .id = m->id };
 
 	peer->addr_len = 0;
-	if (raft_addr_decode(&where, m->addr))
+	if (raft_address_decode(&where, m->addr))
 		return 0;
-	peer->addr_len = raft_addr_sockaddr(&peer->addr, &where);
+	peer->addr_len = raft_address_sockaddr(&peer->addr, &where);
 	return BIT(raft_family(where.family));
 }
 

@@ -32,7 +32,7 @@ struct raft_keys;
 struct raft_frag_buf;
 struct raft_frag_pool;
 struct raft_payload;
-struct raft_say;
+struct raft_printk;
 struct seq_file;
 struct work_struct;
 
@@ -144,7 +144,7 @@ struct raft_net_peers {
 
 /**
  * struct raft_links - the groups that a thread serves, by their ids
- * @head: struct raft_link.node, in the bucket of struct raft_served
+ * @head: struct raft_link.node, in the bucket of struct raft_wakeup
  * @now: buckets with a group that this pass of the thread looks at
  */
 struct raft_links {
@@ -156,7 +156,7 @@ struct raft_links {
  * struct raft_link - a group, as far as the network has to do with it
  * @node: in struct raft_links
  * @now: this pass of the owner looks at the group; a datagram for it sets this, too
- * @served: how the owner is woken for the group
+ * @wakeup: how the owner is woken for the group
  * @ep: its endpoint
  * @name: of the group
  * @group_id: of the group
@@ -166,7 +166,7 @@ struct raft_links {
  * @settings: those in force
  * @st: what the core said of itself last
  * @core: has the entries of messages that are sent
- * @say: lines for the operator
+ * @printk: lines for the operator
  * @peers: the other nodes
  * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
  * @dirty: a counter or a node changed since the last publication
@@ -188,12 +188,13 @@ struct raft_links {
  * @keys_refused: datagrams refused for their key, and copies
  * @faults: of debug builds, see fault.c
  *
- * Whoever makes a group fills in what the network is to know: @served to @say, @refill and @keys.
+ * Whoever makes a group fills in what the network is to know: @wakeup to @printk, @refill and
+ * @keys.
  */
 struct raft_link {
 	struct hlist_node node;
 	bool now;
-	struct raft_served *served;
+	struct raft_wakeup *wakeup;
 	struct raft_endpoint *ep;
 	const char *name;
 	u64 group_id;
@@ -203,7 +204,7 @@ struct raft_link {
 	const struct raft_ioc_start *settings;
 	const struct raft_status *st;
 	const struct raft *core;
-	struct raft_say *say;
+	struct raft_printk *printk;
 	struct raft_net_peers peers;
 	u64 notify_due;
 	bool dirty;

@@ -41,9 +41,9 @@ static void refuse_unowned(struct raft_endpoint *ep, enum raft_drop why,
 static void duplicate_id(struct raft_link *link, const struct raft_frag *f)
 {
 	link->dup_id_seen++;
-	raft_say_seldom(link->say, LOGLEVEL_WARNING,
-			"%s: another node also has id %u (boot %llu): stop one of the two\n",
-			link->name, f->from, f->from_inc);
+	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+				"%s: another node also has id %u (boot %llu): stop one of the two\n",
+				link->name, f->from, f->from_inc);
 	refuse(link, RAFT_DROP_NODE, f->from);
 }
 
@@ -152,9 +152,9 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 		err = RAFT_WIRE_NODE;
 	/* It would get nowhere: there are no files for it. */
 	if (!err && m->type == RAFT_MSG_SNAPSHOT && !link->snapshots) {
-		raft_say_seldom(link->say, LOGLEVEL_WARNING,
-				"%s: node %u needs a snapshot, but was started without snapshot files: start it again with them\n",
-				link->name, link->node_id);
+		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+					"%s: node %u needs a snapshot, but was started without snapshot files: start it again with them\n",
+					link->name, link->node_id);
 		err = RAFT_WIRE_TYPE;
 	}
 	if (err) {
@@ -401,9 +401,9 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 
 	if (!link) {
 		if (!f->to)
-			raft_say_seldom(&ep->say, LOGLEVEL_INFO,
-					"node %u at %pISpc asks to be let into group 0x%016llx, which is not here\n",
-					f->from, &rx->from, f->group);
+			raft_printk_ratelimited(&ep->printk, LOGLEVEL_INFO,
+						"node %u at %pISpc asks to be let into group 0x%016llx, which is not here\n",
+						f->from, &rx->from, f->group);
 		else
 			raft_group_mismatch_came(ep, f->from, f->group);
 		refuse_unowned(ep, RAFT_DROP_GROUP, RAFT_WIRE_GROUP);

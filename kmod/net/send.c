@@ -96,9 +96,9 @@ void raft_net_lost(struct raft_link *link, u32 why, u32 detail)
 void raft_send_warn_path(struct raft_link *link,
 			 const struct raft_net_peer *peer)
 {
-	raft_say_seldom(link->say, LOGLEVEL_WARNING,
-			"%s: the path to node %u does not carry datagrams of %u bytes: check its MTU\n",
-			link->name, peer->id, RAFT_DATAGRAM_MAX);
+	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+				"%s: the path to node %u does not carry datagrams of %u bytes: check its MTU\n",
+				link->name, peer->id, RAFT_DATAGRAM_MAX);
 }
 
 /* A datagram did not leave; @err is a negative errno. */
@@ -412,7 +412,7 @@ static void defer_notify(struct raft_link *link, const struct raft_msg *m)
 {
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
 	u64 wait = min_t(u64, NOTIFY_DELAY_NS,
-			 (u64)raft_params_heartbeat(link->settings) *
+			 (u64)raft_settings_heartbeat(link->settings) *
 			 NSEC_PER_MSEC / 4);
 	struct raft_commit_notify *n;
 

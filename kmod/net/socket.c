@@ -219,7 +219,7 @@ struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 	ep->thread = thread;
 	ep->links = links;
 	mutex_init(&ep->lock);
-	raft_say_init(&ep->say);
+	raft_printk_init(&ep->printk);
 	raft_softirq_nudge_init(&ep->nudge);
 	if (raft_frag_pool_init(&ep->frag_pool)) {
 		kvfree(ep);
@@ -273,7 +273,7 @@ void raft_endpoint_free(struct raft_endpoint *ep)
 {
 	int i;
 
-	raft_say_end(&ep->say);
+	raft_printk_flush(&ep->printk);
 	raft_softirq_nudge_stop(&ep->nudge);
 	for (i = 0; i < RAFT_FAMILIES; i++)
 		if (ep->socks[i].sock)

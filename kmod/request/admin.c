@@ -211,7 +211,7 @@ static void change_settings(struct raft_requests *rq, struct raft_admin *req)
 	struct raft_config cfg = {};
 	int err = 0;
 
-	req->why = raft_params_set(&now, &req->set);
+	req->why = raft_settings_set(&now, &req->set);
 	raft_settings_core(&cfg, &now);
 	if (req->why || raft_reconfigure(rq->core, &cfg))
 		err = -EINVAL;

@@ -26,7 +26,7 @@
 
 #include "internal.h"
 #include "lib/address.h"
-#include "lib/say.h"
+#include "lib/printk.h"
 #include "net/raft_net.h"
 
 #define JOIN_TICKET_NS	(10 * NSEC_PER_SEC)
@@ -54,7 +54,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 	};
 	u8 bytes[RAFT_CONFIG_BYTES];
 
-	raft_addr_encode(c.item[0].m.addr, rq->listen);
+	raft_address_encode(c.item[0].m.addr, rq->listen);
 	raft_change_encode(&c, bytes);
 	a->seq = ++rq->join_seq;
 	m.seq = a->seq;
@@ -134,7 +134,7 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		       -EEXIST : 0;
 	if (rq->settings->flags & RAFT_START_NO_JOIN)
 		return -EACCES;
-	if (raft_addr_decode(&where, c->item[0].m.addr))
+	if (raft_address_decode(&where, c->item[0].m.addr))
 		return -EINVAL;
 	if (rq->joiner.id == joiner->id &&
 	    rq->joiner.incarnation == joiner->incarnation) {
@@ -176,9 +176,9 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 	}
 	/* Log it once for each boot of the node, however often it asks. */
 	if (rq->joiner.incarnation != joiner.incarnation)
-		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
-				"%s: node %u at %pISpc asks to be let in\n",
-				rq->link->name, joiner.id, &joiner.from);
+		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
+					"%s: node %u at %pISpc asks to be let in\n",
+					rq->link->name, joiner.id, &joiner.from);
 	rq->joiner = joiner;
 	*ev = (struct raft_event) { .type = RAFT_EV_CHANGE, .change = in->change };
 	return true;
@@ -208,9 +208,9 @@ void raft_join_decided(struct raft_requests *rq, int result)
 	if (result == -ESTALE)
 		result = -EAGAIN;
 	if (result && result != -EBUSY && result != -EAGAIN)
-		raft_say_seldom(rq->link->say, LOGLEVEL_INFO,
-				"%s: node %u was not let in (error %d)\n",
-				rq->link->name, rq->joiner.id, result);
+		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
+					"%s: node %u was not let in (error %d)\n",
+					rq->link->name, rq->joiner.id, result);
 	/* The leader knows the node as a member.  When the node asks again, so does this one. */
 	if (result == -EEXIST)
 		result = -EAGAIN;

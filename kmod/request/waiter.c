@@ -151,7 +151,7 @@ int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w)
 		drain_inbox(rq);
 	else if (raft_batch_needs_wake(batch_of(rq, w), w,
 				       atomic_read(&rq->inbox.n)))
-		raft_served_wake(rq->link->served);
+		raft_wakeup_signal(rq->link->wakeup);
 	return 0;
 }
 

@@ -136,7 +136,7 @@ int raft_snapshots_open(struct raft_snapshots **sp,
 	if (!s || !s->meta || !s->head_buf || !s->wq)
 		return -ENOMEM;
 	s->name = params->name;
-	s->served = params->served;
+	s->wakeup = params->wakeup;
 	s->floor = params->floor;
 	s->identity.group_id = params->group_id;
 	s->identity.node_id = params->node_id;

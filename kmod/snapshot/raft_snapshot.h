@@ -32,7 +32,7 @@
 struct file;
 struct inode;
 struct raft_payload;
-struct raft_served;
+struct raft_wakeup;
 
 #define RAFT_SLOTS		2
 #define RAFT_SNAPSHOT_BUF	(256 * 1024)	/* bytes copied at a time */
@@ -117,7 +117,7 @@ struct raft_snapshot_done {
  * @group_id: that the heads must have
  * @node_id: that the heads must have
  * @log_id: that the heads must have: of the log, which is recovered
- * @served: the owner is woken by it when the worker has something for it
+ * @wakeup: the owner is woken by it when the worker has something for it
  * @floor: first index of the log that may be read: raft_snapshots_floor() raises it
  */
 struct raft_snapshot_params {
@@ -125,7 +125,7 @@ struct raft_snapshot_params {
 	u64 group_id;
 	u32 node_id;
 	u64 log_id;
-	struct raft_served *served;
+	struct raft_wakeup *wakeup;
 	u64 *floor;
 };
 
@@ -133,7 +133,7 @@ struct raft_snapshot_params {
  * struct raft_snapshots - the snapshots of a group
  * @name: see struct raft_snapshot_params
  * @identity: of the heads: group, node and log
- * @served: see struct raft_snapshot_params
+ * @wakeup: see struct raft_snapshot_params
  * @floor: [lock] see struct raft_snapshot_params
  * @fill: see the top
  * @sem: see the top
@@ -178,7 +178,7 @@ struct raft_snapshot_params {
 struct raft_snapshots {
 	const char *name;
 	struct raft_snapshot_head identity;
-	struct raft_served *served;
+	struct raft_wakeup *wakeup;
 	u64 *floor;
 	struct mutex fill;	/* see the top */
 	struct rw_semaphore sem;

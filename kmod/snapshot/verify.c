@@ -51,7 +51,7 @@ void raft_snapshots_damaged(struct raft_snapshots *s,
 		spin_lock(&s->lock);
 		s->bad = of;
 		spin_unlock(&s->lock);
-		raft_served_wake(s->served);
+		raft_wakeup_signal(s->wakeup);
 	}
 	up_write(&s->sem);
 	if (!found)

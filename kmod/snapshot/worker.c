@@ -69,7 +69,7 @@ static void tell_stored(struct raft_snapshots *s, const struct raft_snapshot *of
 	note_stored(s, of, bytes);
 	spin_unlock(&s->lock);
 	raft_snapshots_progress(s, bytes ? of : NULL, bytes, false);
-	raft_served_wake(s->served);
+	raft_wakeup_signal(s->wakeup);
 }
 
 /**
@@ -99,7 +99,7 @@ void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 	raft_snapshot_chunks_free(&drop);
 	raft_snapshot_trace(s, RAFT_SNAP_REFUSED, &of, 0, 0, error);
 	raft_snapshots_progress(s, NULL, 0, false);
-	raft_served_wake(s->served);
+	raft_wakeup_signal(s->wakeup);
 }
 
 /* Take all chunks that wait; they are in order. */
@@ -283,7 +283,7 @@ static void tell_installed(struct raft_snapshots *s,
 	s->done.len = len;
 	spin_unlock(&s->lock);
 	kvfree(meta);
-	raft_served_wake(s->served);
+	raft_wakeup_signal(s->wakeup);
 }
 
 static void install_snapshot(struct raft_snapshots *s, const struct raft_snapshot *of)
@@ -428,7 +428,7 @@ static void read_sends(struct raft_snapshots *s)
 			s->n_sends--;
 		spin_unlock(&s->lock);
 		if (ok)
-			raft_served_wake(s->served);
+			raft_wakeup_signal(s->wakeup);
 		else
 			raft_snapshot_chunk_free(chunk);
 	}

@@ -57,7 +57,7 @@ static void raft_device_test_name(struct kunit *test)
 	char name[RAFT_NAME_LEN] = {};
 
 	memcpy(name, c->name, strnlen(c->name, sizeof(name)));
-	KUNIT_EXPECT_EQ(test, raft_params_name_ok(name), c->ok);
+	KUNIT_EXPECT_EQ(test, raft_settings_name_ok(name), c->ok);
 }
 
 /* Set @size bytes at @offset to @value: a field of any width. */
@@ -199,7 +199,7 @@ static void raft_device_test_start(struct kunit *test)
 	struct raft_group_params *p = raft_valid_params(test);
 
 	raft_field_set(&p->ioc, c);
-	raft_expect_why(test, raft_params_start(&p->ioc), c->why);
+	raft_expect_why(test, raft_settings_check_start(&p->ioc), c->why);
 }
 
 static void raft_device_test_defaults(struct kunit *test)
@@ -208,10 +208,10 @@ static void raft_device_test_defaults(struct kunit *test)
 
 	/* What lies behind the end of the name is nobody's business. */
 	p->ioc.name[RAFT_NAME_LEN - 1] = 'x';
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
 	KUNIT_EXPECT_EQ(test, p->ioc.name[RAFT_NAME_LEN - 1], 0);
 	KUNIT_EXPECT_EQ(test, p->ioc.election_timeout_ms, 1000);
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 100);
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 100);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight, 64);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight_bytes, 1 << 20);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_batch, 64);
@@ -221,8 +221,8 @@ static void raft_device_test_defaults(struct kunit *test)
 	/* The shortest timeout still has a heartbeat. */
 	p->ioc.election_timeout_ms = 5;
 	p->ioc.heartbeat_ms = 0;
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 1);
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 1);
 }
 
 #define RAFT_MEMBERS_FIELD(_field, _value, _why) \
@@ -265,7 +265,7 @@ static void raft_device_test_members(struct kunit *test)
 	struct raft_group_params *p = raft_valid_params(test);
 
 	raft_field_set(p, c);
-	raft_expect_why(test, raft_params_members(p), c->why);
+	raft_expect_why(test, raft_settings_check_members(p), c->why);
 	if (!c->why)
 		KUNIT_EXPECT_EQ(test, p->listen.id, p->ioc.node_id);
 }
@@ -277,7 +277,7 @@ static void raft_device_test_voters(struct kunit *test)
 
 	for (i = 0; i < 3; i++)
 		p->members[i].flags = RAFT_MEMBER_LEARNER;
-	raft_expect_why(test, raft_params_members(p), "members: all are");
+	raft_expect_why(test, raft_settings_check_members(p), "members: all are");
 }
 
 /* At most half of those who vote, and no learner. */
@@ -286,13 +286,13 @@ static void raft_device_test_witnesses(struct kunit *test)
 	struct raft_group_params *p = raft_valid_params(test);
 
 	p->members[0].flags = RAFT_MEMBER_WITNESS;
-	raft_expect_why(test, raft_params_members(p), NULL);
+	raft_expect_why(test, raft_settings_check_members(p), NULL);
 	p->members[1].flags = RAFT_MEMBER_WITNESS;
-	raft_expect_why(test, raft_params_members(p), "members: more witnesses");
+	raft_expect_why(test, raft_settings_check_members(p), "members: more witnesses");
 	p->members[1].flags |= RAFT_MEMBER_LEARNER;
-	raft_expect_why(test, raft_params_members(p), "flags: a learner and");
+	raft_expect_why(test, raft_settings_check_members(p), "flags: a learner and");
 	p->members[1].flags = RAFT_MEMBER_OLD;
-	raft_expect_why(test, raft_params_members(p), "flags: unknown");
+	raft_expect_why(test, raft_settings_check_members(p), "flags: unknown");
 }
 
 /* A node outside its configuration says where it listens. */
@@ -303,20 +303,20 @@ static void raft_device_test_listen(struct kunit *test)
 	p->ioc.node_id = 9;
 	p->ioc.listen = p->members[0];
 	p->ioc.listen.id = 0;
-	raft_expect_why(test, raft_params_members(p), NULL);
+	raft_expect_why(test, raft_settings_check_members(p), NULL);
 	KUNIT_EXPECT_EQ(test, p->listen.id, 9);
 
 	p->ioc.listen.id = 8;
-	raft_expect_why(test, raft_params_members(p), "listen.id");
+	raft_expect_why(test, raft_settings_check_members(p), "listen.id");
 
 	p->ioc.listen.id = 9;
 	p->ioc.listen.flags = RAFT_MEMBER_LEARNER;
-	raft_expect_why(test, raft_params_members(p), "listen.flags");
+	raft_expect_why(test, raft_settings_check_members(p), "listen.flags");
 
 	/* A blank node: no members at all. */
 	p->ioc.listen.flags = 0;
 	p->ioc.n_members = 0;
-	raft_expect_why(test, raft_params_members(p), NULL);
+	raft_expect_why(test, raft_settings_check_members(p), NULL);
 }
 
 struct raft_ipv6_case {
@@ -356,7 +356,7 @@ static void raft_device_test_ipv6(struct kunit *test)
 	};
 
 	memcpy(m.addr, c->addr, sizeof(m.addr));
-	raft_expect_why(test, raft_params_member(&m), c->why);
+	raft_expect_why(test, raft_address_check(&m), c->why);
 }
 
 /* A RAFT_IOC_SET of nothing but one field and the bits of @mask. */
@@ -416,9 +416,9 @@ static void raft_device_test_set(struct kunit *test)
 	struct raft_group_params *p = raft_valid_params(test);
 	struct raft_ioc_set set = { .size = sizeof(set), .mask = c->mask };
 
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
 	raft_field_set(&set, &c->field);
-	raft_expect_why(test, raft_params_set(&p->ioc, &set), c->field.why);
+	raft_expect_why(test, raft_settings_set(&p->ioc, &set), c->field.why);
 }
 
 /* What has no bit stays; 0 is the default. */
@@ -435,10 +435,10 @@ static void raft_device_test_set_values(struct kunit *test)
 	p->ioc.flags = RAFT_START_FRESH | RAFT_START_NO_CHECK_QUORUM;
 	p->ioc.priority = 3;
 	p->ioc.heartbeat_ms = 200;
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_set(&p->ioc, &set));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_set(&p->ioc, &set));
 	KUNIT_EXPECT_EQ(test, p->ioc.election_timeout_ms, 5000);
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 500);
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 500);
 	KUNIT_EXPECT_EQ(test, p->ioc.priority, 3);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_batch, 64);
 	KUNIT_EXPECT_EQ(test, p->ioc.flags,
@@ -455,24 +455,24 @@ static void raft_device_test_set_heartbeat(struct kunit *test)
 		.election_timeout_ms = 10000,
 	};
 
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_start(&p->ioc));
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_set(&p->ioc, &set));
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 1000);
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_check_start(&p->ioc));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_set(&p->ioc, &set));
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 1000);
 	set.election_timeout_ms = 0;
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_set(&p->ioc, &set));
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 100);
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_set(&p->ioc, &set));
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 100);
 
 	set.mask = RAFT_SET_HEARTBEAT;
 	set.heartbeat_ms = 100;
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_set(&p->ioc, &set));
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_set(&p->ioc, &set));
 	set = (struct raft_ioc_set) {
 		.mask = RAFT_SET_ELECTION_TIMEOUT,
 		.election_timeout_ms = 10000,
 	};
-	KUNIT_ASSERT_NULL(test, (void *)raft_params_set(&p->ioc, &set));
-	KUNIT_EXPECT_EQ(test, raft_params_heartbeat(&p->ioc), 100);
+	KUNIT_ASSERT_NULL(test, (void *)raft_settings_set(&p->ioc, &set));
+	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 100);
 	set.election_timeout_ms = 150;
-	raft_expect_why(test, raft_params_set(&p->ioc, &set),
+	raft_expect_why(test, raft_settings_set(&p->ioc, &set),
 			"heartbeat_ms: above half");
 }
 
@@ -513,7 +513,7 @@ static void raft_device_test_change(struct kunit *test)
 	c = kunit_kzalloc(test, sizeof(*c), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, c);
 	raft_field_set(&ioc, field);
-	raft_expect_why(test, raft_params_change(c, &ioc), field->why);
+	raft_expect_why(test, raft_settings_check_change(c, &ioc), field->why);
 	KUNIT_EXPECT_EQ(test, c->n, 1);
 }
 
@@ -525,11 +525,11 @@ static void raft_device_test_bare(struct kunit *test)
 
 	c = kunit_kzalloc(test, sizeof(*c), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, c);
-	raft_expect_why(test, raft_params_change(c, &ioc), NULL);
+	raft_expect_why(test, raft_settings_check_change(c, &ioc), NULL);
 	ioc.op = RAFT_MEMBERS_REMOVE;
-	raft_expect_why(test, raft_params_change(c, &ioc), "member.id");
+	raft_expect_why(test, raft_settings_check_change(c, &ioc), "member.id");
 	ioc.member.id = 3;
-	raft_expect_why(test, raft_params_change(c, &ioc), NULL);
+	raft_expect_why(test, raft_settings_check_change(c, &ioc), NULL);
 	KUNIT_EXPECT_EQ(test, c->item[2].m.id, 3);
 	KUNIT_EXPECT_EQ(test, (int)c->item[2].op, (int)RAFT_OP_REMOVE);
 }

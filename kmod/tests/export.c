@@ -20,7 +20,7 @@
 #include "lib/payload.h"
 #include "net/internal.h"
 #include "request/internal.h"
-#include "lib/say.h"
+#include "lib/printk.h"
 #include "lib/thread.h"
 #include "group/snapshot.h"
 #include "snapshot/internal.h"
@@ -122,7 +122,7 @@ EXPORT_SYMBOL_GPL(raft_requests_end);
 EXPORT_SYMBOL_GPL(raft_read_index_taken);
 EXPORT_SYMBOL_GPL(raft_propose_taken);
 
-EXPORT_SYMBOL_GPL(raft_served_init);
+EXPORT_SYMBOL_GPL(raft_wakeup_init);
 
 EXPORT_SYMBOL_GPL(raft_timer_init);
 EXPORT_SYMBOL_GPL(raft_timer_arm);
@@ -157,18 +157,18 @@ EXPORT_SYMBOL_GPL(raft_payload_alloc);
 EXPORT_SYMBOL_GPL(raft_payload_get);
 EXPORT_SYMBOL_GPL(raft_payload_put);
 
-EXPORT_SYMBOL_GPL(raft_addr_encode);
-EXPORT_SYMBOL_GPL(raft_addr_decode);
-EXPORT_SYMBOL_GPL(raft_addr_sockaddr);
+EXPORT_SYMBOL_GPL(raft_address_encode);
+EXPORT_SYMBOL_GPL(raft_address_decode);
+EXPORT_SYMBOL_GPL(raft_address_sockaddr);
 EXPORT_SYMBOL_GPL(raft_commit_notify_told);
 EXPORT_SYMBOL_GPL(raft_net_peer_find);
 EXPORT_SYMBOL_GPL(raft_net_peer_add_nonmember);
 EXPORT_SYMBOL_GPL(raft_net_peer_configure);
 EXPORT_SYMBOL_GPL(raft_moved_heard);
-EXPORT_SYMBOL_GPL(raft_say);
-EXPORT_SYMBOL_GPL(raft_say_end);
-EXPORT_SYMBOL_GPL(raft_say_init);
-EXPORT_SYMBOL_GPL(raft_say_seldom);
+EXPORT_SYMBOL_GPL(raft_printk);
+EXPORT_SYMBOL_GPL(raft_printk_flush);
+EXPORT_SYMBOL_GPL(raft_printk_init);
+EXPORT_SYMBOL_GPL(raft_printk_ratelimited);
 EXPORT_SYMBOL_GPL(raft_net_peer_get_frags);
 EXPORT_SYMBOL_GPL(raft_net_peer_rest);
 EXPORT_SYMBOL_GPL(raft_frag_pool_init);

@@ -26,7 +26,7 @@ static struct raft_ioc_member ip4(u32 id, u8 last)
 	};
 }
 
-static void raft_addr_test_ip4(struct kunit *test)
+static void raft_address_test_ip4(struct kunit *test)
 {
 	static const u8 wire[RAFT_ADDR_BYTES] = {
 		4, 0, 0x5b, 0x1b, 0, 0, 0, 0, 10, 0, 0, 9
@@ -36,18 +36,18 @@ static void raft_addr_test_ip4(struct kunit *test)
 	struct sockaddr_in *in = (struct sockaddr_in *)&ss;
 	u8 addr[RAFT_ADDR_BYTES];
 
-	raft_addr_encode(addr, &m);
+	raft_address_encode(addr, &m);
 	KUNIT_EXPECT_EQ(test, memcmp(addr, wire, sizeof(addr)), 0);
-	KUNIT_EXPECT_EQ(test, raft_addr_decode(&back, addr), 0);
+	KUNIT_EXPECT_EQ(test, raft_address_decode(&back, addr), 0);
 	KUNIT_EXPECT_EQ(test, memcmp(&back, &m, sizeof(m)), 0);
-	KUNIT_EXPECT_EQ(test, raft_addr_sockaddr(&ss, &back),
+	KUNIT_EXPECT_EQ(test, raft_address_sockaddr(&ss, &back),
 			(int)sizeof(*in));
 	KUNIT_EXPECT_EQ(test, in->sin_family, AF_INET);
 	KUNIT_EXPECT_EQ(test, ntohs(in->sin_port), 7003);
 	KUNIT_EXPECT_EQ(test, ntohl(in->sin_addr.s_addr), 0x0a000009);
 }
 
-static void raft_addr_test_ip6(struct kunit *test)
+static void raft_address_test_ip6(struct kunit *test)
 {
 	struct raft_ioc_member m = {
 		.id = 3,
@@ -61,17 +61,17 @@ static void raft_addr_test_ip6(struct kunit *test)
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&ss;
 	u8 addr[RAFT_ADDR_BYTES];
 
-	raft_addr_encode(addr, &m);
-	KUNIT_EXPECT_EQ(test, raft_addr_decode(&back, addr), 0);
+	raft_address_encode(addr, &m);
+	KUNIT_EXPECT_EQ(test, raft_address_decode(&back, addr), 0);
 	KUNIT_EXPECT_EQ(test, memcmp(&back, &m, sizeof(m)), 0);
-	KUNIT_EXPECT_EQ(test, raft_addr_sockaddr(&ss, &back),
+	KUNIT_EXPECT_EQ(test, raft_address_sockaddr(&ss, &back),
 			(int)sizeof(*in6));
 	KUNIT_EXPECT_EQ(test, in6->sin6_scope_id, 5);
 	KUNIT_EXPECT_EQ(test, in6->sin6_addr.s6_addr[15], 7);
 }
 
 /* It came over the network: one byte set to what nobody may give. */
-static void raft_addr_test_bad(struct kunit *test)
+static void raft_address_test_bad(struct kunit *test)
 {
 	static const struct {
 		int at;
@@ -87,18 +87,18 @@ static void raft_addr_test_bad(struct kunit *test)
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(bad); i++) {
-		raft_addr_encode(addr, &m);
+		raft_address_encode(addr, &m);
 		addr[bad[i].at] = bad[i].value;
 		memset(&back, 0xff, sizeof(back));
 		back.id = 3;
-		KUNIT_EXPECT_EQ(test, raft_addr_decode(&back, addr), -EINVAL);
+		KUNIT_EXPECT_EQ(test, raft_address_decode(&back, addr), -EINVAL);
 		KUNIT_EXPECT_EQ(test, memcmp(&back, &nowhere, sizeof(back)), 0);
-		KUNIT_EXPECT_EQ(test, raft_addr_sockaddr(&ss, &back), 0);
+		KUNIT_EXPECT_EQ(test, raft_address_sockaddr(&ss, &back), 0);
 	}
-	raft_addr_encode(addr, &m);
+	raft_address_encode(addr, &m);
 	addr[2] = 0;
 	addr[3] = 0;
-	KUNIT_EXPECT_EQ(test, raft_addr_decode(&back, addr), -EINVAL);
+	KUNIT_EXPECT_EQ(test, raft_address_decode(&back, addr), -EINVAL);
 }
 
 static struct raft_net_peers *new_table(struct kunit *test)
@@ -122,7 +122,7 @@ static struct raft_membership *members(struct kunit *test, u32 first, u32 last)
 	for (; first <= last; first++, c->n++) {
 		m = ip4(first, first);
 		c->m[c->n].id = first;
-		raft_addr_encode(c->m[c->n].addr, &m);
+		raft_address_encode(c->m[c->n].addr, &m);
 	}
 	return c;
 }
@@ -153,7 +153,7 @@ static void raft_net_peer_test_configure(struct kunit *test)
 	three->heard = 77;
 
 	/* It moved: what is known of it stays. */
-	raft_addr_encode(c->m[2].addr, &m);
+	raft_address_encode(c->m[2].addr, &m);
 	raft_net_peer_configure(rs, c);
 	KUNIT_EXPECT_PTR_EQ(test, raft_net_peer_find(rs, 3), three);
 	KUNIT_EXPECT_EQ(test, three->heard, 77);
@@ -375,9 +375,9 @@ static void raft_net_peer_test_overruled(struct kunit *test)
 }
 
 static struct kunit_case raft_net_peer_cases[] = {
-	KUNIT_CASE(raft_addr_test_ip4),
-	KUNIT_CASE(raft_addr_test_ip6),
-	KUNIT_CASE(raft_addr_test_bad),
+	KUNIT_CASE(raft_address_test_ip4),
+	KUNIT_CASE(raft_address_test_ip6),
+	KUNIT_CASE(raft_address_test_bad),
 	KUNIT_CASE(raft_net_peer_test_configure),
 	KUNIT_CASE(raft_net_peer_test_nonmembers),
 	KUNIT_CASE(raft_net_peer_test_full),

@@ -41,14 +41,14 @@ static struct raft_group *new_group(struct kunit *test)
 	p->owner = kunit_kzalloc(test, sizeof(*p->owner), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, p->owner);
 	p->owner->thread.task = current;
-	raft_served_init(&p->served, &p->owner->thread, 1);
+	raft_wakeup_init(&p->wakeup, &p->owner->thread, 1);
 	p->g = g;
 	g->priv = p;
 	g->floor = 1;
 	g->snapshots = s;
 	spin_lock_init(&g->pub_lock);
 	s->name = "test";
-	s->served = &p->served;
+	s->wakeup = &p->wakeup;
 	s->floor = &g->floor;
 	s->wq = system_unbound_wq;
 	INIT_WORK(&s->work, no_work);

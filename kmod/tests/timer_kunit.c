@@ -26,14 +26,14 @@ static struct raft_group_priv *make_group(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, p->g);
 	KUNIT_ASSERT_NOT_NULL(test, p->owner);
 	p->owner->thread.task = current;
-	raft_served_init(&p->served, &p->owner->thread, 1);
-	raft_timer_init(&p->timer, &p->served);
+	raft_wakeup_init(&p->wakeup, &p->owner->thread, 1);
+	raft_timer_init(&p->timer, &p->wakeup);
 	return p;
 }
 
 static bool woken(struct raft_group_priv *p)
 {
-	return test_bit(0, &p->served.ready);
+	return test_bit(0, &p->wakeup.ready);
 }
 
 /* Before it can fire for the first one, however slow the machine is. */
@@ -112,7 +112,7 @@ static void raft_timer_test_once(struct kunit *test)
 
 	raft_timer_arm(&p->timer, at);
 	await(test, p);
-	clear_bit(0, &p->served.ready);
+	clear_bit(0, &p->wakeup.ready);
 	raft_timer_arm(&p->timer, at);
 	KUNIT_EXPECT_FALSE(test, hrtimer_active(&p->timer.hrtimer));
 	msleep(20);

@@ -439,6 +439,6 @@ int raft_wal_work_init(struct raft_wal *wal)
 	if (IS_ERR(worker))
 		return -ENOMEM;
 	wal->worker = worker;
-	raft_realtime(worker->task);
+	raft_thread_set_realtime(worker->task);
 	return 0;
 }

@@ -62,7 +62,7 @@ mempool_t *mempool_create(int kept, void *(*alloc)(gfp_t gfp, void *data),
 
 /* --- threads and time --------------------------------------------------------- */
 
-void raft_realtime(struct task_struct *task)
+void raft_thread_set_realtime(struct task_struct *task)
 {
 	(void)task;
 }

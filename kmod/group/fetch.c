@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * reload.c - evicted entries, read from disk for the core.
+ * fetch.c - evicted entries, read from disk for the core.
  *
  * A leader's core asks for entries that a lagging member needs (RAFT_UP_FETCH), one range at a
  * time.  A worker reads them, so the owner thread never waits for the disk.  If they cannot be
@@ -13,7 +13,7 @@
 
 #include <linux/slab.h>
 
-#include "reload.h"
+#include "fetch.h"
 #include "owner.h"
 #include "lib/payload.h"
 #include "net/raft_net.h"
@@ -71,7 +71,7 @@ static void fetch_work(struct work_struct *work)
 				    g->params.ioc.name, g->params.ioc.node_id, f->first, err);
 	/* Pairs with smp_load_acquire() in raft_fetch_next(). */
 	smp_store_release(&f->done, true);
-	raft_served_wake(&g->priv->served);
+	raft_wakeup_signal(&g->priv->wakeup);
 }
 
 /* Any thread; sleeps.  Returns 0 or -ENOMEM, and raft_fetch_stop() follows both. */

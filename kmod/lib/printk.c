@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * say.c - messages of the owner thread in the kernel log, which a worker prints.
+ * printk.c - messages of the owner thread in the kernel log, which a worker prints.
  *
  * Owns the lines and how often a sentence is repeated: each group has limits of its own, so
  * that noise in one hides nothing of another.
@@ -11,7 +11,7 @@
 #include <linux/printk.h>
 #include <linux/ratelimit.h>
 
-#include "say.h"
+#include "printk.h"
 #include "thread.h"
 
 static void print_line(int level, const char *text)
@@ -31,15 +31,15 @@ static void print_line(int level, const char *text)
 	}
 }
 
-static void print(struct raft_say *s)
+static void print(struct raft_printk *s)
 {
 	/* Pairs with smp_store_release() in add(): first the line. */
-	u32 i = s->printed, said = smp_load_acquire(&s->said);
+	u32 i = s->printed, queued = smp_load_acquire(&s->queued);
 	int lost = atomic_xchg(&s->lost, 0);
 
-	for (; i != said; i++)
-		print_line(s->line[i % RAFT_SAY_LINES].level,
-			   s->line[i % RAFT_SAY_LINES].text);
+	for (; i != queued; i++)
+		print_line(s->line[i % RAFT_PRINTK_LINES].level,
+			   s->line[i % RAFT_PRINTK_LINES].text);
 	/* Pairs with smp_load_acquire() in add(): the lines are free. */
 	smp_store_release(&s->printed, i);
 	if (lost)
@@ -47,61 +47,61 @@ static void print(struct raft_say *s)
 			lost);
 }
 
-static void say_work(struct work_struct *work)
+static void printk_work(struct work_struct *work)
 {
-	print(container_of(work, struct raft_say, work));
+	print(container_of(work, struct raft_printk, work));
 }
 
 /**
- * raft_say_init - nothing is said
+ * raft_printk_init - nothing is said
  * @s: zeroed
  *
  * Context: any.
  */
-void raft_say_init(struct raft_say *s)
+void raft_printk_init(struct raft_printk *s)
 {
-	INIT_WORK(&s->work, say_work);
-	ratelimit_default_init(&s->topic[RAFT_SAY_TOPICS - 1].limit);
+	INIT_WORK(&s->work, printk_work);
+	ratelimit_default_init(&s->topic[RAFT_PRINTK_TOPICS - 1].limit);
 }
 
 /**
- * raft_say_end - print the remaining messages
+ * raft_printk_flush - print the remaining messages
  * @s: gets no more messages
  *
  * Context: may sleep.
  */
-void raft_say_end(struct raft_say *s)
+void raft_printk_flush(struct raft_printk *s)
 {
 	cancel_work_sync(&s->work);
 	print(s);
 }
 
-static __printf(3, 0) void add(struct raft_say *s, int level, const char *fmt,
+static __printf(3, 0) void add(struct raft_printk *s, int level, const char *fmt,
 			       va_list args)
 {
-	u32 i = s->said % RAFT_SAY_LINES;
+	u32 i = s->queued % RAFT_PRINTK_LINES;
 
 	/* Pairs with smp_store_release() in print(). */
-	if (s->said - smp_load_acquire(&s->printed) == RAFT_SAY_LINES) {
+	if (s->queued - smp_load_acquire(&s->printed) == RAFT_PRINTK_LINES) {
 		atomic_inc(&s->lost);
 		return;
 	}
 	s->line[i].level = level;
 	vscnprintf(s->line[i].text, sizeof(s->line[i].text), fmt, args);
 	/* Pairs with smp_load_acquire() in print(). */
-	smp_store_release(&s->said, s->said + 1);
+	smp_store_release(&s->queued, s->queued + 1);
 	raft_queue_work(&s->work);
 }
 
 /**
- * raft_say - have a line printed
+ * raft_printk - have a line printed
  * @s: whose
  * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
  * @fmt: as of printk()
  *
  * Context: the owner thread.
  */
-void raft_say(struct raft_say *s, int level, const char *fmt, ...)
+void raft_printk(struct raft_printk *s, int level, const char *fmt, ...)
 {
 	va_list args;
 
@@ -111,11 +111,11 @@ void raft_say(struct raft_say *s, int level, const char *fmt, ...)
 }
 
 /* Sentences that find no place of their own share the last one. */
-static bool is_due(struct raft_say *s, const char *fmt)
+static bool is_due(struct raft_printk *s, const char *fmt)
 {
 	int i;
 
-	for (i = 0; i < RAFT_SAY_TOPICS - 1; i++) {
+	for (i = 0; i < RAFT_PRINTK_TOPICS - 1; i++) {
 		if (!s->topic[i].fmt) {
 			s->topic[i].fmt = fmt;
 			ratelimit_default_init(&s->topic[i].limit);
@@ -127,7 +127,8 @@ static bool is_due(struct raft_say *s, const char *fmt)
 }
 
 /**
- * raft_say_seldom - print a message, unless the same one was printed often in the last seconds
+ * raft_printk_ratelimited - print a message, unless the same one was printed often in the last
+ *	seconds
  * @s: messages of the group
  * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
  * @fmt: as of printk(); its address stands for the sentence
@@ -137,7 +138,7 @@ static bool is_due(struct raft_say *s, const char *fmt)
  * Context: the owner thread.
  * Return: true if it is printed.
  */
-bool raft_say_seldom(struct raft_say *s, int level, const char *fmt, ...)
+bool raft_printk_ratelimited(struct raft_printk *s, int level, const char *fmt, ...)
 {
 	va_list args;
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * reload.h - evicted entries, read from disk for the core.
+ * fetch.h - evicted entries, read from disk for the core.
  */
-#ifndef _RAFT_GROUP_RELOAD_H
-#define _RAFT_GROUP_RELOAD_H
+#ifndef _RAFT_GROUP_FETCH_H
+#define _RAFT_GROUP_FETCH_H
 
 #include <linux/types.h>
 #include <linux/workqueue.h>
@@ -56,4 +56,4 @@ bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_fetch_stepped(struct raft_group_priv *p);
 void raft_fetch_start(struct raft_group_priv *p);
 
-#endif /* _RAFT_GROUP_RELOAD_H */
+#endif /* _RAFT_GROUP_FETCH_H */
