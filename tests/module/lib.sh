@@ -4,6 +4,8 @@
 # run.sh in the guest. A test is a function that leaves by exit status, with set -e; it
 # finds nothing of the tests before it: other namespaces, other logs, the module loaded anew.
 
+# shellcheck source=tests/tap.sh
+. "$TOP/tests/tap.sh"
 # shellcheck source=tools/lab/lib.sh
 . "$TOP/tools/lab/lib.sh"
 # shellcheck source=tools/lab/netns.sh
@@ -62,16 +64,15 @@ probe() { local i=$1; shift; ns "$i" "$RAFT_TOOLS/module-probe" "$@"; }
 
 # cluster NAME N [raft_conf's words]: N nodes that have a leader; its id is in $leader.
 cluster() {
-	local name=$1 n=$2
+	local i ids=()
+	for ((i = 1; i <= $2; i++)); do ids+=("$i"); done
 	raft_conf "$@"
-	# shellcheck disable=SC2046
-	raft_up "$name" $(seq "$n")
-	# shellcheck disable=SC2046
-	leader=$(raft_wait_leader "$name" $(seq "$n"))
+	raft_up "$1" "${ids[@]}"
+	leader=$(raft_wait_leader "$1" "${ids[@]}")
 }
 
 # others N I: 1 to N without I.
-others() { seq "$1" | grep -vx "$2" | tr '\n' ' '; }
+others() { local i; for ((i = 1; i <= $1; i++)); do [ $i = "$2" ] || printf '%s ' $i; done; }
 
 # lines PREFIX N | propose NAME I [OPTION...]: indexes on stdout.
 lines() { seq -f "$1-%g" "$2"; }
@@ -90,8 +91,9 @@ load() {
 	before=$(raft_get "$name" "$1" applied)
 	for i; do
 		(
+			commands=$(yes "load-$i" | head -n 50)
 			while :; do
-				yes "load-$i" | head -n 50 | propose "$name" "$i" -q -J 8 -k || :
+				propose "$name" "$i" -q -J 8 -k <<<"$commands" || :
 				sleep 0.1
 			done
 		) >/dev/null 2>&1 &
@@ -99,7 +101,7 @@ load() {
 	done
 	until_true loaded "$name" "$1" $((before + 10)) || fail "nothing is committed under load"
 }
-loaded() { [ "$(raft_get "$1" "$2" applied)" -ge "$3" ]; }
+loaded() { local field; raft_read "$1" "$2" applied && [ "$field" -ge "$3" ]; }
 unload() {
 	local pid
 	[ ${#LOADS[@]} != 0 ] || return 0
@@ -131,6 +133,7 @@ logs_same() {
 	raft_level "$name" "$@" || exit
 	for i; do
 		ctl "$i" tail -g "$name" --no-follow --long >"$TMP/log.$i" || exit
+		[ "$i" != "$1" ] || continue
 		cmp -s "$TMP/log.$1" "$TMP/log.$i" && continue
 		diff "$TMP/log.$1" "$TMP/log.$i" | head -n 10 >"$TMP/differ"
 		n=$(sort -n <(wc -l <"$TMP/log.$1") <(wc -l <"$TMP/log.$i") | head -n 1)
@@ -191,27 +194,46 @@ threads_wait() { [ "$(cat /proc/"$1"/task/*/status 2>/dev/null | grep -c '^State
 # --- For run.sh ------------------------------------------------------------
 
 prepare() {
+	local i mounts=()
+	for ((i = 1; i <= nodes; i++)); do mounts+=("$RAFT_SYSFS/$i"); done
 	rm -rf "$RAFT_DIR" "$TMP"
-	mkdir -p "$RAFT_DIR" "$TMP"
+	mkdir -p "$RAFT_DIR" "$TMP" "${mounts[@]}"
 	raft_load
 	lab_net_up "$nodes"
+	for ((i = 1; i <= nodes; i++)); do raft_mount_sysfs $i; done
 }
 
-# Whatever is left of a test goes; if the module cannot be unloaded, that is a failure.
+any_exists() { [ -e "$1" ]; }
+
+kill_in_namespaces() {
+	local process
+	for process in /proc/[0-9]*; do
+		[ "$process/ns/net" -ef /proc/1/ns/net ] || [ ! -e "$process/ns/net" ] ||
+			kill -KILL "${process#/proc/}" 2>/dev/null
+	done
+}
+
+unmount_all() {
+	local point points=()
+	while read -r _ point _; do
+		case $point in /mnt/t* | "$RAFT_SYSFS"/*) points=("$point" "${points[@]}") ;; esac
+	done </proc/mounts
+	[ ${#points[@]} = 0 ] || busybox umount -l "${points[@]}"
+}
+
+# Removes everything that a test has left. Fails if the module cannot be unloaded.
 cleanup() {
-	local ns pid file
+	local file
 	# A disk that hangs on purpose would keep the module.
 	for file in /sys/kernel/debug/raft/*/fault; do [ ! -e "$file" ] || echo disk-ok >"$file"; done
-	for ns in $(ip netns list | awk '{ print $1 }'); do
-		for pid in $(ip netns pids "$ns"); do kill -KILL "$pid" 2>/dev/null; done
-	done
-	for ns in $(ip netns list | awk '{ print $1 }'); do ip netns del "$ns"; done
+	kill_in_namespaces
+	ip -all netns del
 	raft_unload || return
-	# A recording that was killed leaves one.
-	rmdir /sys/kernel/tracing/instances/* 2>/dev/null
-	awk '$2 ~ "^/mnt/t" { print $2 }' /proc/mounts | tac | xargs -r -n 1 umount -l
-	dmsetup remove_all -f >/dev/null 2>&1
-	losetup -D 2>/dev/null
+	unmount_all
+	# A recording that was killed leaves its instance.
+	any_exists /sys/kernel/tracing/instances/* && rmdir /sys/kernel/tracing/instances/* 2>/dev/null
+	any_exists /sys/block/dm-* && dmsetup remove_all -f >/dev/null 2>&1
+	any_exists /sys/block/loop*/loop && losetup -D 2>/dev/null
 	:
 }
 
@@ -247,35 +269,36 @@ run_limited() {
 	return $rc
 }
 
+# klog_clean: during this test the kernel has not complained, and no program has crashed.
+klog_clean() {
+	local crashes='segfault at|traps: ' status=0
+	klog_since $count >"$LOG.k"
+	grep -aqE "$LAB_SPLATS|$crashes" "$LOG.k" || return 0
+	splats "$LAB_EXPECT" "$LOG.k" >"$LOG.s" && { echo "the kernel complained:"; head -n 5 "$LOG.s"; status=1; }
+	grep -aE "$crashes" "$LOG.k" >"$LOG.s" && { echo "a program crashed:"; head -n 5 "$LOG.s"; status=1; }
+	return $status
+}
+
 # t NAME FUNC [NODES]: one TAP line; there are so many namespaces, default 3.
 t() {
-	local name=$1 nodes=${3:-3} rc t0=$SECONDS
+	local name="$2: $1" nodes=${3:-3} rc t0=$SECONDS
 	[ ${#only[@]} = 0 ] || [[ " ${only[*]} " == *" $2 "* ]] || return 0
 	count=$((count + 1))
-	klog_mark "raft-test $count begins: $name"
+	klog_mark "raft-test $count begins: $1"
 	# Not before a ||, where set -e would mean nothing in the test.
 	run_limited "$2" >"$LOG" 2>&1
 	rc=$?
 	cleanup >>"$LOG" 2>&1 || { echo "the module cannot be unloaded" >>"$LOG"; rc=1; }
-	klog_since $count >"$LOG.k"
-	if splats "$LAB_EXPECT" "$LOG.k" >"$LOG.s"; then
-		{ echo "the kernel complained:"; head -n 5 "$LOG.s"; } >>"$LOG"
-		rc=1
-	fi
-	# Whatever the test made of its exit code.
-	if grep -aE 'segfault at|traps: ' "$LOG.k" >"$LOG.s"; then
-		{ echo "a program crashed:"; head -n 5 "$LOG.s"; } >>"$LOG"
-		rc=1
-	fi
+	klog_clean >>"$LOG" || rc=1
 	[ ! -e "$TMP/missing" ] || { cat "$TMP/missing" >>"$LOG"; rc=1; }
 	# raftctl has an exit code 4 of its own, which set -e may hand on.
 	[ $rc != 4 ] || [ -e "$TMP/skip" ] || rc=1
 	case $rc in
-	0) echo "ok $count - $name # $((SECONDS - t0)) s" ;;
-	4) echo "ok $count - $name # SKIP $(cat "$TMP/skip")" ;;
+	0) tap_pass "$name # $((SECONDS - t0)) s" ;;
+	4) tap_skip "$name" "$(<"$TMP/skip")" ;;
 	*)
-		echo "not ok $count - $name"
-		{ tail -n 25 "$LOG"; echo "kernel log:"; grep -vE "br0:|(entered|left) (allmulticast|promiscuous)" "$LOG.k" | tail -n 40; } | sed 's/^/# /'
+		{ tail -n 25 "$LOG"; echo "kernel log:"; grep -vE "br0:|(entered|left) (allmulticast|promiscuous)" "$LOG.k" | tail -n 40; } >"$LOG.s"
+		tap_fail "$name" "$LOG.s"
 		failed=$((failed + 1))
 		;;
 	esac

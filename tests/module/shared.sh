@@ -12,11 +12,11 @@ command_not_found_handle() {
 # --- Nodes of the group g --------------------------------------------------
 
 # shows I FIELD VALUE: until it does.
-shows_now() { [ "$(raft_get g "$1" "$2" 2>/dev/null)" = "$3" ]; }
+shows_now() { local field; raft_read g "$1" "$2" 2>/dev/null && [ "$field" = "$3" ]; }
 shows() { until_true shows_now "$@" || fail "node $1: $2 is $(raft_get g "$1" "$2"), not $3"; }
 # at_least I FIELD N: the number in a field of node I.
-at_least() { [ "$(raft_get g "$1" "$2")" -ge "$3" ]; }
-node_failed() { [ "$(raft_get g "$1" failed)" = disk ]; }
+at_least() { local field; raft_read g "$1" "$2" && [ "$field" -ge "$3" ]; }
+node_failed() { shows_now "$1" failed disk; }
 # node_lost I: it says that its log is gone. Not before it heard somebody.
 node_lost() { ctl "$1" status g | grep -q '^  LOST'; }
 is_damaged() { [ "$(raft_get g "$1" snapshot_damaged)" = yes ]; }
@@ -116,7 +116,9 @@ window_moved() { [ "$(raft_get g "$1" window)" -gt $(($(raft_get g "$1" last) * 
 the_disk() {
 	local d
 	for d in /dev/vda /dev/ubda; do [ ! -b $d ] || { echo $d; return; }; done
-	fail "no disk"
+	# Simulated time would jump to the next timer while the host writes, so this disk is in memory.
+	truncate -s 512M "$TMP/disk"
+	losetup --find --show --nooverlap "$TMP/disk"
 }
 
 # part NAME OFFSET_MIB SIZE_MIB: a part of the disk of this boot, by device mapper.

@@ -12,6 +12,7 @@
 #   raft_conf NAME N [-6] [-p PORT] [-s LOGSIZE] [KEY=VALUE...]     for nodes 1 to N
 #   raft_up NAME I...    raft_down NAME I...     ctl I ARGS...      (raftctl in n<I>)
 #   raft_get NAME I FIELD    raft_leader NAME I...    raft_wait_leader NAME I...
+#   raft_read NAME I FIELD   as raft_get, into $field, for loops that poll
 #   raft_log NAME I      the commands, a line each    raft_level NAME I...  all the same
 
 RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/srv/raft} RAFT_ET=${RAFT_ET:-1s}
@@ -21,16 +22,13 @@ raft_load() {
 	[ -c /dev/raft ] || insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"}
 }
 
-# A group's end is asynchronous where its namespace died: the module is busy a while.
+# A group ends asynchronously after its namespace, and keeps the module busy until then.
 raft_unload() {
-	local i
 	[ -c /dev/raft ] || return 0
-	for ((i = 0; i < RAFT_PATIENCE * 5; i++)); do
-		rmmod raft 2>/dev/null && return
-		sleep 0.2
-	done
+	until_true raft_unused || :
 	rmmod raft
 }
+raft_unused() { local users; read -r users </sys/module/raft/refcnt && [ "$users" = 0 ]; }
 
 raft_conf() {
 	local name=$1 n=$2 v6='' port=7000 size=8M i kv
@@ -44,7 +42,7 @@ raft_conf() {
 		esac
 		shift
 	done
-	mkdir -p "$RAFT_DIR"
+	[ -d "$RAFT_DIR" ] || mkdir -p "$RAFT_DIR"
 	{
 		printf '[Group]\nLog = %s\nLogSize = %s\n' "${RAFT_LOG:-$RAFT_DIR/%g.%n.log}" "$size"
 		printf 'ElectionTimeout = %s\n' "$RAFT_ET"
@@ -88,43 +86,58 @@ raft_down() {
 	for i; do ctl "$i" down "$name" || return; done
 }
 
-# The files of sysfs would do, but ctl sees the group also outside its namespace's /sys.
-raft_get() { ctl "$2" show "$1" "$3"; }
+# A process costs 20 ms in a guest. Once the sysfs of node I is mounted, reading a field needs none.
+RAFT_SYSFS=/run/sysfs
+raft_mount_sysfs() { nsenter "--net=/run/netns/n$1" busybox mount -t sysfs sysfs "$RAFT_SYSFS/$1"; }
+
+raft_read_sysfs() {
+	# raftctl prints these fields as yes or no.
+	case $3 in full | joint | member | removed | snapshot_wanted) return 1 ;; esac
+	read -r field 2>/dev/null <"$RAFT_SYSFS/$2/class/raft/$1/$3"
+}
+
+raft_read() { raft_read_sysfs "$@" || field=$(ctl "$2" show "$1" "$3"); }
+raft_get() {
+	local field
+	if raft_read_sysfs "$@"; then echo "$field"; else ctl "$2" show "$1" "$3"; fi
+}
 
 # Of the nodes I..., the one that leads in the highest term and knows it; empty if none.
 raft_leader() {
-	local name=$1 i role term best=0 leader=''
+	local name=$1 i field best=0 leader=''
 	shift
 	for i; do
-		role=$(raft_get "$name" "$i" role 2>/dev/null) || continue
-		[ "$role" = leader ] || continue
-		term=$(raft_get "$name" "$i" term) || continue
-		[ "$term" -le "$best" ] || { best=$term leader=$i; }
+		raft_read "$name" "$i" role 2>/dev/null || continue
+		[ "$field" = leader ] || continue
+		raft_read "$name" "$i" term || continue
+		[ "$field" -le "$best" ] || { best=$field leader=$i; }
 	done
 	echo "$leader"
 }
+
+# nap SECONDS: sleeps without a process, by reading from a pipe that nobody writes to.
+exec {RAFT_SILENT_PIPE}<> <(:)
+nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
 
 # until_true CMD...: until it is, at most RAFT_PATIENCE seconds.
 until_true() {
 	local end=$((SECONDS + RAFT_PATIENCE))
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
-		sleep 0.1
+		nap 0.1
 	done
 }
 
 # All of I... name the same leader, which is one of them and knows it; prints it.
 raft_agree() {
-	local name=$1 i l first=''
+	local name=$1 i field first=''
 	shift
 	for i; do
-		l=$(raft_get "$name" "$i" leader 2>/dev/null) || return
-		[ -n "$first" ] || first=$l
-		[ "$l" = "$first" ] || return
+		raft_read "$name" "$i" leader 2>/dev/null || return
+		[ "$field" = "${first:=$field}" ] || return
 	done
 	[[ " $* " == *" $first "* ]] || return
-	[ "$(raft_get "$name" "$first" role)" = leader ] || return
-	echo "$first"
+	raft_read "$name" "$first" role && [ "$field" = leader ] && echo "$first"
 }
 
 raft_wait_leader() {
@@ -133,13 +146,13 @@ raft_wait_leader() {
 
 # Every one of I... has applied what the furthest of them has in its log.
 raft_even() {
-	local name=$1 i last max=0
+	local name=$1 i field max=0
 	shift
 	for i; do
-		last=$(raft_get "$name" "$i" last) || return
-		[ "$last" -le "$max" ] || max=$last
+		raft_read "$name" "$i" last || return
+		[ "$field" -le "$max" ] || max=$field
 	done
-	for i; do [ "$(raft_get "$name" "$i" applied)" -ge "$max" ] || return; done
+	for i; do raft_read "$name" "$i" applied && [ "$field" -ge "$max" ] || return; done
 }
 
 raft_level() {

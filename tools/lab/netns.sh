@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # netns.sh - a cluster's network inside one machine; source it in a guest, as root.
 #
@@ -10,33 +10,36 @@
 #   lab_net_down      removes it and whatever runs in no other namespace
 #   lab_in I CMD...   runs CMD in n<I>, with the /sys of that namespace
 
-lab_ns_conf() { # one namespace's commands for ip -batch
-	cat <<-EOF
+# A process costs 20 ms in a guest, so these functions start as few as they can.
+
+# lab_node_up I [OPTION of ip...]: gives eth0 the addresses of node I.
+lab_node_up() {
+	local hex
+	printf -v hex %x "$1"
+	ip "${@:2}" -batch - <<-EOF
 		link set lo up
 		link set eth0 addrgenmode none
 		addr add 10.77.0.$1/24 dev eth0
-		addr add fd77::$(printf '%x' "$1")/64 dev eth0 nodad
+		addr add fd77::$hex/64 dev eth0 nodad
 		link set eth0 up
 	EOF
 }
 
 lab_net_up() {
+	local i namespaces='' links=''
 	LAB_NET_N=$1
-	{
-		echo netns add labbr
-		for lab_i in $(seq "$1"); do echo "netns add n$lab_i"; done
-	} | ip -batch - || return
-	{
-		echo link add br0 type bridge mcast_snooping 0 forward_delay 0
-		echo link set br0 addrgenmode none up
-		for lab_i in $(seq "$1"); do
-			echo "link add v$lab_i type veth peer name eth0 netns n$lab_i"
-			echo "link set v$lab_i addrgenmode none master br0 up"
-		done
-	} | ip -n labbr -batch - || return
-	for lab_i in $(seq "$1"); do
-		lab_ns_conf "$lab_i" | ip -n "n$lab_i" -batch - || return
+	for ((i = 1; i <= $1; i++)); do
+		namespaces+="netns add n$i"$'\n'
+		links+="link add v$i type veth peer name eth0 netns n$i"$'\n'
+		links+="link set v$i addrgenmode none master br0 up"$'\n'
 	done
+	ip -batch - <<<"netns add labbr"$'\n'"$namespaces" || return
+	ip -n labbr -batch - <<-EOF || return
+		link add br0 type bridge mcast_snooping 0 forward_delay 0
+		link set br0 addrgenmode none up
+		$links
+	EOF
+	for ((i = 1; i <= $1; i++)); do lab_node_up $i -n "n$i" || return; done
 }
 
 lab_net_down() {

@@ -74,6 +74,23 @@ ram_dir() {
 	if [ "${free:-0}" -gt "$mem" ]; then echo /dev/shm; else echo "$ctl"; fi
 }
 
+# Each system call and page fault of the guest switches between two host processes. That is twice
+# as fast if both stay on one CPU, so take a CPU that no other guest holds.
+pin=()
+pin_to_free_cpu() {
+	local allowed range cpu
+	allowed=$(sed -n 's/^Cpus_allowed_list:\s*//p' /proc/self/status)
+	for range in ${allowed//,/ }; do
+		for ((cpu = ${range%-*}; cpu <= ${range#*-}; cpu++)); do
+			exec 6>"$CACHE/.lock-cpu$cpu"
+			flock -n 6 || continue
+			pin=(taskset -c "$cpu")
+			return
+		done
+	done
+}
+pin_to_free_cpu
+
 TMPDIR=$(ram_dir)
 export TMPDIR GLIBC_TUNABLES=glibc.pthread.rseq=0
 t0=$SECONDS
@@ -89,7 +106,7 @@ else
 fi
 exec 3> >(if [ -n "$verbose" ]; then exec tee "$ctl/klog" >&2; else exec cat >"$ctl/klog"; fi)
 # shellcheck disable=SC2086
-timeout ${tty:+--foreground} -k 5 "$timeout" "$LINUX" "mem=${mem}M" rootfstype=hostfs ro "init=$LAB/um-init" \
+timeout ${tty:+--foreground} -k 5 "$timeout" "${pin[@]}" "$LINUX" "mem=${mem}M" rootfstype=hostfs ro "init=$LAB/um-init" \
 	"uml_dir=$ctl" umid=um con=null con0=$con0 ssl=null ssl0=null,fd:3 console=ttyS0 \
 	loglevel=7 panic=-1 ${ubd[@]+"${ubd[@]}"} \
 	"lab_ctl=$ctl" "lab_out=${out:-$ctl/out}" "lab_modules=$MODULES/lib/modules/$KVER" \

@@ -24,7 +24,7 @@ t_window_bounded() {
 	[ $((after - before)) -lt $((WINDOW_N / 3)) ] || grep -qw kasan_report /proc/kallsyms ||
 		fail "$((after - before)) KiB more after $WINDOW_N commands"
 	is "$(lab_in 1 cat /sys/class/raft/g/memory)" 65536 "memory in sysfs"
-	is "$(raft_get g 1 window)" "$(lab_in 1 cat /sys/class/raft/g/window)" "window in sysfs"
+	is "$(ctl 1 show g window)" "$(lab_in 1 cat /sys/class/raft/g/window)" "window in sysfs"
 	ctl 1 status g | grep -q "^  memory   entries [0-9]* and later, .* of 64.* KiB" || fail "status: $(ctl 1 status g)"
 	{ window_text w 500; window_text x "$WINDOW_N"; } >"$TMP/want"
 	window_read 1 | cmp - "$TMP/want"

@@ -56,7 +56,7 @@ t_twins() {
 	for i in 1 2 3; do
 		ip -n twinbr link add "v$i" type veth peer name eth0 netns "twin$i"
 		ip -n twinbr link set "v$i" addrgenmode none master br0 up
-		lab_ns_conf "$i" | ip -n "twin$i" -batch -
+		lab_node_up "$i" -n "twin$i"
 	done
 	for i in 1 2 3; do
 		twin $i up "$RAFT_DIR/g.conf" --node $i --log "$RAFT_DIR/twin$i.log" 2>/dev/null

@@ -92,15 +92,25 @@ t_events_follow() {
 knows_leader() { [ "$(tail -n 1 "$TMP/follow")" = "$leader" ]; }
 t "a program that waits for each change knows the leader" t_events_follow
 
+# sysfs_agrees I: with `raftctl show`, in each field that the other tests read from sysfs.
+sysfs_agrees() {
+	local name value field compared=0
+	ctl "$1" show g >"$TMP/show"
+	while IFS=': ' read -r name value; do
+		raft_read_sysfs g "$1" "$name" || continue
+		[ "$field" = "$value" ] || { echo "$name: $field in sysfs, $value by ioctl"; return 1; }
+		compared=$((compared + 1))
+	done <"$TMP/show"
+	[ $compared -ge 40 ] || fail "only $compared fields were compared"
+}
+
 t_sysfs() {
-	local f value dir=/sys/class/raft/g
-	cluster g 3
+	local f dir=/sys/class/raft/g
+	cluster g 3 Priority=3 RetainEntries=1000 RetainBytes=1M
 	lines s 5 | propose g 1 -q
 	same_logs g 1 2 3
-	for f in role term leader commit applied; do
-		value=$(raft_get g 2 $f)
-		is "$(lab_in 2 cat "$dir/$f")" "${value:?}" "$f in sysfs and by ioctl"
-	done
+	snap 2 --empty --index "$(raft_get g 2 applied)" --no-compact >/dev/null
+	until_true sysfs_agrees "$leader" && until_true sysfs_agrees 2 || fail "sysfs and the ioctl differ"
 	lab_in 2 ls "$dir/peers" | diff - <(seq 3)
 	lab_in 2 find "$dir/" -type f -perm -u=r -not -name uevent >"$TMP/files"
 	[ "$(wc -l <"$TMP/files")" -gt 30 ] || fail "few files in sysfs: $(xargs <"$TMP/files")"

@@ -17,7 +17,7 @@ network() {
 	ip -n n1 link set eth0 netns 1
 	ip netns del n1
 	ip netns attach n1 1
-	lab_ns_conf 1 | ip -batch -
+	lab_node_up 1
 }
 
 fence() { cat /sys/class/raft/g/fence; }

@@ -191,7 +191,7 @@ netns_off() {
 	}
 	ip netns add "n$1"
 	until_true link_again "$1" || fail "no network for node $1"
-	lab_ns_conf "$1" | ip -n "n$1" -batch -
+	lab_node_up "$1" -n "n$1"
 	up "$1"
 }
 

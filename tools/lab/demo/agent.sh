@@ -21,7 +21,7 @@ prepare() {
 	mount -t ext4 /dev/vda /srv || return
 	mkdir -p "$RAFT_DIR"
 	if [ $# = 1 ]; then
-		lab_ns_conf "$1" | ip -batch - || return
+		lab_node_up "$1" || return
 		ns() { shift; "$@"; }
 	else
 		lab_net_up $# || return

@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # guest.sh RUNNER FILE... - in the guest: namespaces, module, scenarios.
 . "$(dirname "$0")/../netns.sh"
