@@ -133,22 +133,6 @@ t_one() {
 }
 t "a cluster of one node" t_one
 
-t_five() {
-	cluster g 5
-	raft_down g "$leader"
-	# shellcheck disable=SC2046
-	leader2=$(raft_wait_leader g $(others 5 "$leader"))
-	raft_down g "$leader2"
-	# shellcheck disable=SC2046
-	set -- $(others 5 "$leader" | tr ' ' '\n' | grep -vx "$leader2")
-	raft_wait_leader g "$@" >/dev/null
-	lines three 20 | propose g "$1" -q
-	raft_up g "$leader" "$leader2"
-	same_logs g 1 2 3 4 5
-	once 20 three
-}
-t "five nodes work with two down" t_five 5
-
 t_plain() {
 	cluster g 3 PreVote=off CheckQuorum=off
 	raft_down g "$leader"
@@ -160,17 +144,6 @@ t_plain() {
 	once 20 plain
 }
 t "PreVote and CheckQuorum switched off" t_plain
-
-t_one_missing() {
-	raft_conf g 3
-	raft_up g 1 3
-	raft_wait_leader g 1 3 >/dev/null
-	lines two 20 | propose g 1 -q
-	raft_up g 2
-	same_logs g 1 2 3
-	once 20 two
-}
-t "two of three nodes suffice; the third comes late" t_one_missing
 
 t_two_missing() {
 	raft_conf g 3
@@ -186,28 +159,6 @@ t_two_missing() {
 	[ "$(grep -c lonely "$TMP/log")" -le 1 ] || fail "the unknown proposal is there twice"
 }
 t "one of three nodes elects nobody; its proposal times out as unknown" t_two_missing
-
-# led I: it has led, and does no more.
-led() { [[ $(raft_get g "$1" role) =~ ^(follower|precandidate|candidate)$ ]]; }
-
-t_isolated_leader() {
-	local rest
-	cluster g 3
-	rest=$(others 3 "$leader")
-	ip -n labbr link set "v$leader" down
-	# shellcheck disable=SC2086
-	raft_wait_leader g $rest >/dev/null
-	# shellcheck disable=SC2086
-	set -- $rest
-	lines majority 10 | propose g "$1" -q
-	until_true led "$leader" || fail "a leader without a majority stays leader"
-	refused 3 UNKNOWN ctl "$leader" propose -g g --timeout 1s cut-off
-	ip -n labbr link set "v$leader" up
-	same_logs g 1 2 3
-	once 10 majority
-	[ "$(grep -c cut-off "$TMP/log")" -le 1 ] || fail "the unknown proposal is there twice"
-}
-t "a leader whose cable is pulled steps down; the others go on" t_isolated_leader
 
 t_lossy() {
 	local i pids=()

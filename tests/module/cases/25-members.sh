@@ -27,6 +27,8 @@ t_learner() {
 	lines new 20 | propose g 4 -q
 	same_logs g 1 2 3 4
 	once 20 new
+	refused 1 'only a voter|only a learner' member 2 demote 4
+	ctl 4 member list g | grep -qE '^4\s+learner' || fail "node 4 is not listed as a learner"
 	member 3 promote 4 >/dev/null
 	shows 4 role follower
 	member 1 demote 4 >/dev/null
@@ -35,24 +37,6 @@ t_learner() {
 	refused 1 'not a member' member 1 promote 9
 }
 t "a blank node becomes a learner, a voter, a learner again" t_learner 4
-
-t_voter() {
-	cluster g 3
-	lines old 300 | propose g 1 -q
-	blank g 4
-	member 1 add "$(where 4)" >/dev/null
-	shows 4 role follower
-	same_logs g 1 2 3 4
-	# Three of four: it takes the new one.
-	raft_down g 1
-	leader=$(raft_wait_leader g 2 3 4)
-	lines new 20 | propose g 2 -q
-	raft_up g 1
-	same_logs g 1 2 3 4
-	once 300 old
-	once 20 new
-}
-t "a node added as a voter catches up first, and then counts" t_voter 4
 
 t_remove() {
 	local gone
@@ -101,75 +85,6 @@ t_remove_leader() {
 }
 t "a leader that removes itself leaves a working group" t_remove_leader
 
-t_joint() {
-	local gone
-	cluster g 3
-	# shellcheck disable=SC2046
-	set -- $(others 3 "$leader")
-	gone=$1
-	load g "$leader"
-	blank g 4
-	member "$leader" change "+$(where 4)" "-$gone" >/dev/null
-	shows 4 role follower
-	shows "$gone" removed yes
-	unload
-	set -- "$leader" "$2" 4
-	is "$(raft_get g "$leader" joint)" no "still joint"
-	same_logs g "$@"
-	refused 1 'no voter' member "$leader" change 4=learner "$leader"=learner "$2"=learner
-	# All of them are stopped: the log says who they are.
-	raft_down g 1 2 3 4
-	raft_up g "$leader" "$2"
-	ctl 4 up "$RAFT_DIR/n4/g.conf" 2>/dev/null
-	leader=$(raft_wait_leader g "$@")
-	lines after 10 | propose g 4 -q
-	same_logs g "$@"
-	once 10 after
-}
-t "two at once by joint consensus under load, and all is in the log" t_joint 4
-
-t_abort() {
-	local pid
-	cluster g 3
-	# Nobody is at 4: it does not catch up.
-	member "$leader" add "$(where 4)" >"$TMP/add" 2>&1 &
-	pid=$!
-	shows "$leader" catching_up 4
-	refused 1 'under way' member "$leader" remove 1
-	member "$leader" abort >/dev/null
-	if wait $pid; then fail "an addition that was taken back says that it worked"; fi
-	grep -q 'taken back' "$TMP/add" || fail "the addition said: $(cat "$TMP/add")"
-	is "$(raft_get g "$leader" members)" 3 "members"
-	refused 1 'nothing' member "$leader" abort
-	# One whose node goes down does not know.
-	member "$leader" add "$(where 4)" >"$TMP/add" 2>&1 &
-	pid=$!
-	shows "$leader" catching_up 4
-	raft_down g "$leader"
-	wait $pid && fail "an addition says that it worked, and its node is down"
-	grep -q 'UNKNOWN' "$TMP/add" || fail "the addition said: $(cat "$TMP/add")"
-}
-t "a change that does not come to an end: refused, taken back, unknown" t_abort 4
-
-t_moved() {
-	local i
-	cluster g 3
-	# shellcheck disable=SC2046
-	set -- $(others 3 "$leader")
-	i=$1
-	raft_down g "$i"
-	member "$leader" address "$i=10.77.0.$i:7777" >/dev/null
-	lines moved 20 | propose g "$leader" -q
-	sed -i "s/^Address = 10.77.0.$i:7000/Address = 10.77.0.$i:7777/" "$RAFT_DIR/g.conf"
-	raft_up g "$i"
-	same_logs g 1 2 3
-	once 20 moved
-	is "$(lab_in "$leader" cat "/sys/class/raft/g/peers/$i/address")" "10.77.0.$i:7777" "its address"
-	lines from 10 | propose g "$i" -q
-	same_logs g 1 2 3
-}
-t "a member that has moved is found where it is" t_moved
-
 # Node 5 is off while node 1 moves, and later hears only of a leader at an address that it lacks.
 t_leader_moved() {
 	cluster g 5
@@ -216,7 +131,7 @@ t_snapshot_moved() {
 t "a new node finds a leader that has moved since its snapshot" t_snapshot_moved 4
 
 t_transfer() {
-	local to old
+	local to old term
 	cluster g 3 -s 64M
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
@@ -226,33 +141,21 @@ t_transfer() {
 		is "$(ctl "$old" transfer -g g "$to")" "$to" "leader after the transfer"
 		is "$(raft_wait_leader g 1 2 3)" "$to" "leader"
 	done
+	term=$(raft_get g "$to" term)
+	is "$(ctl "$2" transfer -g g "$to")" "$to" "leader after a transfer to the leader"
+	is "$(raft_get g "$to" term)" "$term" "term after a transfer to the leader"
 	# From a node that does not lead, to any.
 	old=$to
 	to=$(ctl "$2" transfer -g g)
 	[ "$to" != "$old" ] || fail "the best is who led already"
 	unload
 	same_logs g 1 2 3
-	refused 1 'not a member' ctl 1 transfer -g g 9
+	refused 1 'is not a member' ctl 1 transfer -g g 9
+	refused 2 'expected a number' ctl 1 transfer -g g nobody
 	member 1 demote "$old" >/dev/null
 	refused 1 'has no vote' ctl 1 transfer -g g "$old"
 }
 t "the leadership goes where it is sent, under load" t_transfer
-
-t_priority() {
-	local to
-	cluster g 3
-	# shellcheck disable=SC2046
-	set -- $(others 3 "$leader")
-	to=$2
-	ctl "$to" set -g g Priority=10
-	shows "$to" role leader
-	is "$(raft_get g "$to" priority)" 10 "priority"
-	# Not back and forth: it stays.
-	leader=$(raft_wait_leader g 1 2 3)
-	is "$leader" "$to" "leader"
-	is "$(lab_in "$to" cat /sys/class/raft/g/priority)" 10 "priority in sysfs"
-}
-t "a node with a higher priority comes to lead" t_priority
 
 t_barrier() {
 	local i k index rounds pids=()

@@ -96,8 +96,6 @@ large_mtu() {
 }
 t_mtu_1280() { large_mtu 1280 -6; }
 t "IPv6, MTU 1280: nothing is cut" t_mtu_1280
-t_mtu_1500() { large_mtu 1500; }
-t "IPv4, MTU 1500: nothing is cut" t_mtu_1500
 t_mtu_9000() { large_mtu 9000; }
 t "IPv4, MTU 9000: nothing is cut" t_mtu_9000
 

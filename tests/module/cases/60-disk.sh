@@ -49,16 +49,6 @@ disk_fails() {
 	raft_down g "$victim"
 }
 
-t_dm_leader() {
-	local i
-	for i in 1 2 3; do part "t$i" $((i * 20)) 16; done
-	raft_conf g 3
-	for i in 1 2 3; do ctl $i up "$RAFT_DIR/g.conf" --node $i --log "/dev/mapper/t$i" 2>&1; done
-	leader=$(raft_wait_leader g 1 2 3)
-	disk_fails "$leader"
-}
-t "the leader's block device fails" t_dm_leader
-
 # ext4 on the part; the log is a file there.
 fs_part() {
 	local i=$1
@@ -102,7 +92,7 @@ t_dm_back() {
 	once 10 during
 	once 10 after
 }
-t "a disk that failed is mended: the node comes back" t_dm_back
+t "the leader's block device fails and is repaired: the node comes back" t_dm_back
 
 node_let_in() { ctl "$1" status g >"$TMP/page" && ! grep -qE '^  (LOST|NEW)' "$TMP/page"; }
 

@@ -70,7 +70,7 @@ field() { [ "$(raft_get "$1" "$2" "$3")" = "$4" ]; }
 peer_field() { [ "$(ctl "$2" dump "$1" | awk -F '\t' -v p="$3" -v n="$4" '$1 == "peer" && $3 == p { print $n }')" = "$5" ]; }
 
 t_ctl_add_remove() {
-	local index
+	local index follower
 	cluster g 3
 	steady g 3
 	lines old 200 | propose g 1 -q -J 8
@@ -84,8 +84,13 @@ t_ctl_add_remove() {
 	all_see g "1 voter,2 voter,3 voter,4 voter," 1 2 3 4
 	[ "$index" -gt 200 ] || fail "index $index of the configuration"
 	is "$(ctl 4 show g config_index)" "$index" "config_index at 4"
+	# The quorum is three of four, so it needs the new voter.
+	follower=$((leader % 3 + 1))
+	raft_down g $follower
 	ctl 4 propose -g g from-4 >/dev/null
+	raft_up g $follower
 	same_logs g 1 2 3 4
+	once_any_order 200 old
 	denied 1 'a member already' ctl 1 member add -g g "4=$(at 4)"
 	denied 1 'is not a member' ctl 1 member remove -g g 9
 	denied 1 'only a learner' ctl 3 member promote -g g 4
@@ -108,25 +113,6 @@ t_ctl_add_remove() {
 }
 t "raftctl member: add and remove a voter" t_ctl_add_remove 4
 
-t_ctl_learner() {
-	cluster g 3
-	steady g 3
-	blank_up g 4
-	do_it ctl 1 member add-learner -g g "4=$(at 4)" >/dev/null
-	all_see g "1 voter,2 voter,3 voter,4 learner," 1 2 3 4
-	until_true field g 4 role learner || fail "role $(raft_get g 4 role)"
-	denied 1 'only a voter|only a learner' ctl 2 member demote -g g 4
-	denied 1 'no vote' ctl 2 transfer -g g 4
-	ctl 1 propose -g g x >/dev/null
-	raft_level g 1 2 3 4
-	do_it ctl 3 member promote -g g 4 >/dev/null
-	all_see g "1 voter,2 voter,3 voter,4 voter," 1 2 3 4
-	do_it ctl 2 member demote -g g 4 >/dev/null
-	all_see g "1 voter,2 voter,3 voter,4 learner," 1 2 3 4
-	same_logs g 1 2 3 4
-}
-t "raftctl member: a learner, promoted and demoted" t_ctl_learner 4
-
 t_ctl_joint() {
 	local list
 	cluster g 3
@@ -134,9 +120,11 @@ t_ctl_joint() {
 	blank_up g 5
 	refused 2 'expected \+ID=ADDRESS' ctl 1 member change -g g +4
 	denied 1 'no voter would be left' ctl 1 member change -1 -2 -3 -g g
+	load g 3
 	do_it ctl 1 member change "+4=$(at 4)" -1 -g g "+5=$(at 5),learner" 2=learner >/dev/null
 	list="2 learner,3 voter,4 voter,5 learner,"
 	all_see g "$list" 2 3 4 5
+	unload
 	is "$(ctl 3 show g joint)" no "joint at 3"
 	until_true field g 1 removed yes || fail "node 1 does not know"
 	ctl 5 propose -g g x >/dev/null
@@ -144,8 +132,16 @@ t_ctl_joint() {
 	json ctl 3 member list g --json
 	do_it ctl 2 member change -g g 2=voter 5=voter >/dev/null
 	all_see g "2 voter,3 voter,4 voter,5 voter," 2 3 4 5
+	# After a restart of all nodes, only the logs know the members.
+	raft_level g 2 3 4 5
+	raft_down g 1 2 3 4 5
+	raft_up g 2 3
+	blank_up g 4
+	lines after 10 | propose g 4 -q
+	same_logs g 2 3 4
+	once 10 after
 }
-t "raftctl member change: several at once" t_ctl_joint 5
+t "raftctl member change: several at once, under load; the log keeps them" t_ctl_joint 5
 
 t_ctl_abort() {
 	local code=0
@@ -166,6 +162,11 @@ t_ctl_abort() {
 	grep -q 'taken back' "$TMP/add" || fail "add said: $(cat "$TMP/add")"
 	ctl 1 propose -g g x >/dev/null
 	same_logs g 1 2 3
+	# The outcome is unknown if the caller's node stops.
+	refused 3 UNKNOWN member "$leader" add "4=$(at 4)" &
+	shows "$leader" catching_up 4
+	raft_down g "$leader"
+	wait $!
 }
 t "raftctl member abort" t_ctl_abort
 
@@ -206,29 +207,9 @@ t_ctl_address() {
 	ctl 3 propose -g g moved >/dev/null
 	same_logs g 1 2 3
 	is "$(ctl 2 member list g | awk '$1 == 3 { print $3 }')" 10.77.0.3:7003 "address of 3"
+	is "$(lab_in 1 cat /sys/class/raft/g/peers/3/address)" 10.77.0.3:7003 "address in sysfs"
 }
 t "raftctl member address: a node moves" t_ctl_address
-
-t_ctl_transfer() {
-	local other term
-	cluster g 3
-	steady g 3
-	for other in 1 2 3; do
-		is "$(do_it ctl 2 transfer -g g $other)" $other "who leads"
-		until_true field g $other role leader || fail "node $other does not lead"
-	done
-	denied 1 'is not a member' ctl 1 transfer -g g 9
-	refused 2 'expected a number' ctl 1 transfer -g g nobody
-	term=$(raft_get g 3 term)
-	is "$(ctl 1 transfer -g g 3)" 3 "to who leads already"
-	is "$(raft_get g 3 term)" "$term" "term, with nothing to do"
-	other=$(ctl 3 transfer -g g)
-	[ "$other" != 3 ] || fail "the best other node is 3 itself"
-	lines a 50 | propose g 1 -q -J 4
-	same_logs g 1 2 3
-	once_any_order 50 a
-}
-t "raftctl transfer" t_ctl_transfer
 
 # The other node hears of it, or not: who gives up cannot know.
 t_ctl_transfer_open() {
@@ -274,6 +255,7 @@ t_ctl_priority() {
 	term=$(raft_get g "$high" term)
 	lines a 20 | propose g 1 -q
 	is "$(raft_get g "$high" term)" "$term" "term afterwards"
+	is "$(raft_get g "$high" priority)" 10 "priority"
 	ctl "$high" status g | grep -q 'priority 10' || fail "no priority on the page"
 	until_true peer_field g "$high" "$high" 15 10 || fail "$(ctl "$high" dump g)"
 }
