@@ -22,7 +22,7 @@ demo:
 shell:
 	@tools/lab/shell.sh
 compile_commands.json: module
-	@tools/lab/compile_commands.py $(B)/module $@
+	@tools/lab/compile_commands.py "$(KDIR)" $(B)/module $@
 
 help::
 	@echo "make tools        the programs, and the developers' tools: tools/README"
