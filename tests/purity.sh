@@ -10,13 +10,14 @@ cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 allowed='^(raft_payload_(get|put|bytes)|crc32c|crypto_aead_xchacha20poly1305_ietf_(en|de)crypt|mem(cpy|set|move|cmp)|str(cmp|len|ncmp)|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_)$'
-bad=0 n=0
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+n=0
 for f in kmod/{core,format}/*.c; do
 	gcc -std=gnu11 -O2 -c -Itools/lib/env -Ikmod \
 		-o "$dir/$(basename "$f" .c).o" "$f"
 	if grep -nE '#include *<|\b(LINUX_VERSION_CODE|BUG|BUG_ON)\b' "$f" >&2; then
-		echo "not ok - purity: $f includes or asks what it must not"
-		bad=1
+		tap_fail "purity: $f includes or asks what it must not"
 	fi
 	n=$((n + 1))
 done
@@ -24,15 +25,13 @@ nm --defined-only -g "$dir"/*.o | awk 'NF == 3 { print $3 }' | sort -u >"$dir/ow
 nm -u "$dir"/*.o | awk 'NF == 2 { print $2 }' | sort -u | grep -vxFf "$dir/own" |
 	grep -vE "$allowed" >"$dir/alien" || true
 if [ -s "$dir/alien" ]; then
-	echo "not ok - purity: the core refers to $(tr '\n' ' ' <"$dir/alien")"
-	bad=1
+	tap_fail "purity: the core refers to $(tr '\n' ' ' <"$dir/alien")"
 fi
 # The check itself must be able to fail.
 echo 'long time(long *); long raft_impure(void); long raft_impure(void) { return time(0); }' >"$dir/x.c"
 gcc -c -o "$dir/x.o" "$dir/x.c"
 nm -u "$dir/x.o" | awk '{ print $2 }' | grep -vE "$allowed" | grep -qx time || {
-	echo "not ok - purity: the check does not see a call of time()"
-	bad=1
+	tap_fail "purity: the check does not see a call of time()"
 }
-[ $bad = 0 ] && echo "ok - purity: $n core files refer to nothing outside"
-exit $bad
+[ $tap_failures = 0 ] && tap_pass "purity: $n core files refer to nothing outside"
+tap_done

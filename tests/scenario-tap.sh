@@ -4,20 +4,21 @@
 # and fails if fewer than MIN scenarios passed. WHERE tells runs of the same files apart.
 min=${1:?usage: scenario-tap.sh MIN [WHERE]}
 what=${2:-simulator}
-n=0 bad=0
+# shellcheck source=tests/tap.sh
+. "$(dirname "$0")/tap.sh"
+n=0
 while IFS= read -r line; do
 	case $line in
-	"ok "*) echo "ok - $what: ${line#ok }"; n=$((n + 1)) ;;
+	"ok "*) tap_pass "$what: ${line#ok }"; n=$((n + 1)) ;;
 	"skip "*)
 		rest=${line#skip }
-		echo "ok - $what: ${rest%%: *} # SKIP ${rest#*: }"
+		tap_skip "$what: ${rest%%: *}" "${rest#*: }"
 		;;
-	*".scn:"*": "*) echo "not ok - $what: $line"; bad=1 ;;
+	*".scn:"*": "*) tap_fail "$what: $line" ;;
 	*) echo "  $line" ;;
 	esac
 done
 if [ $n -lt "$min" ]; then
-	echo "not ok - $what: only $n scenarios passed, $min are wanted"
-	bad=1
+	tap_fail "$what: only $n scenarios passed, $min are wanted"
 fi
-exit $bad
+tap_done

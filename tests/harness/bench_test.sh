@@ -102,4 +102,4 @@ rejects "hold: a leader that nobody hears" 'raft.ko > 20' held
 rm "$tmp/hold/trace-20-1"
 rejects "hold: nothing was traced" 'raft.ko > 20' held
 
-finish
+tap_done

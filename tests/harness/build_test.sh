@@ -8,16 +8,19 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-copy tools/lab/module.sh
+copy tools/lab/{module,lib,sparse}.sh tools/dist/module.sh
+stand_in tools/lab/kernel.sh "echo KDIR=$tmp/kernel"
+export RAFT_CACHE=$tmp/cache
 mkdir -p "$tmp"/{kernel,tree/kmod,tree/uapi}
 touch "$tmp"/tree/{Kbuild,uapi/x.h}
 cat >"$tmp/kernel/Makefile" <<'END'
 modules: $(M)/one.o $(M)/two.o
+	$(if $(CHECK),$(CHECK) -Wno-decl $(M)/kmod/one.c)
 	cat $^ >$(M)/raft.ko
 $(M)/%.o: $(M)/kmod/%.c
 	$(CC) -Wall -c -o $@ $<
 END
-module() { "$tmp/tree/tools/lab/module.sh" --kdir "$tmp/kernel" --out "$tmp/out" "$@"; }
+module() { "$tmp/tree/tools/lab/module.sh" 6.1 "$@"; }
 source_of() { echo "$2" >"$tmp/tree/kmod/$1.c"; }
 
 source_of one 'int one;'
@@ -43,11 +46,16 @@ source_of one 'int mistake;'
 accepts "module.sh: another source" module --strict
 cp -p "$tmp/before" "$tmp/tree/kmod/one.c"
 accepts "module.sh: the source of before" module --strict
-accepts "module.sh: ... is what is built" sh -c "! grep -q mistake $tmp/out/raft.ko"
+accepts "module.sh: ... is what is built" sh -c "cd $tmp/tree/build/module-6.1 && grep -q two raft.ko && ! grep -q mistake raft.ko"
+
+accepts "module.sh: sparse accepts a file" module --strict --sparse
+source_of one 'int *one = 0;'
+accepts "module.sh: the file changes, and is built without sparse" module --strict
+rejects "module.sh: sparse still sees the change" 'plain integer as NULL' module --strict --sparse
 
 mkdir "$tmp/my raft"
 rejects "module.sh: a folder that kbuild cannot build in" 'blank or colon in its path: .*/my raft$' \
-	"$tmp/tree/tools/lab/module.sh" --kdir "$tmp/kernel" --out "$tmp/my raft"
+	"$tmp/tree/tools/dist/module.sh" "$tmp/tree" "$tmp/kernel" "$tmp/my raft"
 
 copy tools/dist/version.sh
 version() { "$tmp/tree/tools/dist/version.sh"; }
@@ -72,4 +80,4 @@ printf '%s\n' "${versions[@]}" >"$tmp/versions"
 accepts "version.sh: later ones sort later" sh -c "sort -V -u -c $tmp/versions && cat $tmp/versions"
 accepts "version.sh: a tag is the version" test "${versions[-1]}" = 0.10
 
-finish
+tap_done

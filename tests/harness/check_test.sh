@@ -6,8 +6,9 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-copy tests/check.sh
-check() { "$tmp/tree/tests/check.sh" "$@"; }
+copy tests/{check,tap}.sh tools/lab/lib.sh
+# nproc obeys this variable.
+check() { OMP_NUM_THREADS=2 "$tmp/tree/tests/check.sh" "$@"; }
 # steps SCRIPT: what each step does; its name is in $1.
 steps() { stand_in tests/steps.sh "$1"; }
 
@@ -15,18 +16,50 @@ steps 'echo "ok - $1"'
 accepts "check.sh: steps that work" check unit kunit histories
 says '^3 passed, 0 failed, 0 skipped'
 rejects "check.sh: a step that does not exist" 'no step is called unti' check unit unti
+steps 'echo "ok - $1"; [ "$1 $TIER" != "models full" ]'
+accepts "check.sh: the quick tier" check
+says 'left to make check-full: .*models'
+says ', [1-9] skipped$'
+rejects "check.sh: a failure in the full tier" 'models exited with 1' check --full
 steps '[ "$1" = kunit ] || echo "ok - $1"'
-rejects "check.sh: one that says nothing" 'kunit said nothing' check unit kunit
-steps 'echo "ok - $1"; [ "$1" != histories ]'
-rejects "check.sh: one that ends badly, beside others" 'histories exited with 1' check module-vm histories
-steps 'echo "ok - $1"; [ "$1" != unit ] || kill -KILL $PPID'
-rejects "check.sh: one that is killed with its shell" 'unit exited with killed' check unit
-# The first step of the queue waits for the last, which only a second lane can start.
+rejects "check.sh: one that says nothing" 'kunit reported no test' check unit kunit
+steps 'echo "not ok - $1"'
+rejects "check.sh: the setup fails, although it exits with 0" 'no test has run' check
+steps 'echo "ok - $1"; kill -KILL $$'
+rejects "check.sh: one that is killed" 'unit exited with 137' check unit
+# The first step waits for the last, which only a second lane can start.
 steps 'mkdir "$1" || exit
-for _ in {1..600}; do [ -e histories ] || [ "$1" != module_cases ] || sleep 0.1; done
-[ "$1" = module_cases ] && [ ! -e histories ] || echo "ok - $1"'
-accepts "check.sh: two lanes share the queue" check module-cases logwrites histories
-says '^3 passed, 0 failed, 0 skipped'
+for _ in {1..600}; do [ -e purity ] || [ "$1" != style ] || sleep 0.1; done
+[ "$1" = style ] && [ ! -e purity ] || echo "ok - $1"'
+accepts "check.sh: two lanes share the queue" check programs style unit purity
+says '^4 passed, 0 failed, 0 skipped'
+
+included() { tap_failures=0; tap_include part sh -c "$1"; tap_done; }
+accepts "tap_include: a test that passes" included 'echo ok 1 - a'
+says '^ok - part: a$'
+rejects "tap_include: one that fails, without a newline" '^not ok - part: b' included 'printf "not ok 2 - b"'
+rejects "tap_include: a crash" 'part exited with 3' included 'echo ok - a; exit 3'
+rejects "tap_include: silence" 'reported no test' included true
+
+# linted VERSION: a checker that rejects the word "bad" in a.sh, and in the file that a.sh sources.
+linted() {
+	# shellcheck source=tests/lint.sh
+	. tests/lint.sh
+	cd "$tmp" || exit
+	tap_failures=0
+	CACHE=$tmp/cache lint words "$1" sh -c '! grep bad "$0" b.sh' <<<a.sh
+	tap_done
+}
+echo '. b.sh' >"$tmp/a.sh"
+echo good >"$tmp/b.sh"
+accepts "lint: a good file" linted 1
+accepts "lint: the same again" linted 1
+says ' 0 checked'
+accepts "lint: another version of the checker" linted 2
+says ' 1 checked'
+echo bad >"$tmp/b.sh"
+rejects "lint: a sourced file turns bad" b.sh:bad linted 1
+rejects "lint: it stays bad" b.sh:bad linted 1
 
 tap() { tests/scenario-tap.sh "$@" <"$tmp/lines"; }
 printf 'ok %s.scn\n' a b c >"$tmp/lines"
@@ -34,10 +67,10 @@ accepts "scenario-tap.sh: all pass" tap 3
 printf 'skip %s.scn: %s.scn:3: not here\n' d d >>"$tmp/lines"
 rejects "scenario-tap.sh: one was skipped" 'only 3 scenarios' tap 4
 
-copy tests/steps.sh
+copy tests/steps.sh tests/scenarios/list.sh
 stand_in build/raft-sim-asan 'echo "line 3: no such node"; exit 1'
-mkdir -p "$tmp/tree/tests/scenarios"
-refused() { echo "$1" >"$tmp/tree/x.scn" && "$tmp/tree/tests/steps.sh" refused x.scn; }
+mkdir -p "$tmp/tree/tests/scenarios/some"
+refused() { echo "$1" >"$tmp/tree/x.scn" && "$tmp/tree/tests/steps.sh" is_refused x.scn; }
 accepts "steps.sh: a scenario is refused with its message" refused '# Refused: no such node'
 rejects "steps.sh: with another one" '' refused '# Refused: no such link'
 rejects "steps.sh: a scenario that does not say with which" '' refused 'nodes 1 2 3'
@@ -45,9 +78,7 @@ rejects "steps.sh: a scenario that does not say with which" '' refused 'nodes 1 
 # on_module SKIPS: the step, with 300 more scenarios than the lab may skip.
 may=$(sed -n 's/^LAB_SKIPS=//p' tests/steps.sh)
 copy tests/scenario-tap.sh
-mkdir -p "$tmp/tree/tools/sim/testdata"
-seq -f "$tmp/tree/tests/scenarios/%g.scn" 300 | xargs touch
-seq -f "$tmp/tree/tools/sim/testdata/%g.scn" "$may" | xargs touch
+seq -f "$tmp/tree/tests/scenarios/some/%g.scn" $((300 + may)) | xargs touch
 stand_in tools/lab/lab 'for f in "${@:2}"; do [ $((SKIPS--)) -gt 0 ] && echo "skip $f: not here" || echo "ok $f"; done'
 on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
 accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
@@ -59,4 +90,4 @@ accepts "mutants.py: a mistake with its test" mistakes 'one (sim 1): words' '- a
 rejects "mutants.py: one that names no test" 'core.txt:1: neither' mistakes 'one: words' '- a' '+ MISTAKE'
 rejects "mutants.py: one that is always made" 'does not say MISTAKE' mistakes 'one (sim 1): words' '- a' '+ b'
 
-finish
+tap_done

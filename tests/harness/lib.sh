@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # lib.sh - for the tests of the tests: what is in order passes, what is broken is noticed.
-# Source it at the top of the work tree; a file ends with `finish`.
+# Source it at the top of the work tree; a file ends with tap_done.
 #
 #   accepts NAME CMD...        CMD exits with 0
 #   rejects NAME REGEX CMD...  it does not, and says this
@@ -13,19 +13,14 @@
 
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-bad=0
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 
 run() {
 	( set -eu; "$@" ) >"$tmp/said" 2>&1 </dev/null
 }
 
-result() { # result CODE NAME
-	if [ "$1" = 0 ]; then echo "ok - $2"; else
-		echo "not ok - $2"
-		head -n 20 "$tmp/said" | sed 's/^/# /'
-		bad=1
-	fi
-}
+result() { tap_result "$1" "$2" "$tmp/said"; }
 
 accepts() {
 	run "${@:2}"
@@ -55,5 +50,3 @@ stand_in() {
 	printf '#!/bin/bash\n%s\n' "$2" >"$tmp/tree/$1"
 	chmod +x "$tmp/tree/$1"
 }
-
-finish() { exit $bad; }

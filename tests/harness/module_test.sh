@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-TOP=$PWD TMP=$tmp/t LAB_GUEST=um RAFT_TOOLS=/none RAFT_KO=/none RAFT_PATIENCE=1
+TOP=$PWD TMP=$tmp/t LAB_GUEST=um STOCK_ET=1s RAFT_TOOLS=/none RAFT_KO=/none RAFT_PATIENCE=1
 export TOP TMP LAB_GUEST RAFT_TOOLS RAFT_KO RAFT_PATIENCE
 mkdir "$TMP"
 for file in tests/module/{lib,shared}.sh tests/module/cases/*.sh; do
@@ -128,7 +128,7 @@ accepts "acked_more: each does" acked_more
 
 # --- Histories -------------------------------------------------------------------
 
-copy tests/module/suites/judge.sh tests/module/mutants.sh tests/mutants/*
+copy tests/tap.sh tests/module/suites/judge.sh tests/module/mutants.sh tests/mutants/*
 stand_in build/lincheck 'echo ok; exit 0'
 judge() { "$tmp/tree/tests/module/suites/judge.sh" "$tmp/history" 2; }
 printf '%s\n' 'model register' '1 1 2 0/write 3 ok' '1 3 4 0/write 4 ok' '2 5 6 0/read 4' '2 7 8 0/read 4' >"$tmp/history"
@@ -145,6 +145,18 @@ accepts "alone: one after the other" alone
 echo '22 7 1' >>"$TICKS"
 rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 
+# --- Which tier runs a case ------------------------------------------------------
+
+planned() { local machine; for machine in sim real vm; do tests/module/plan.py "$1" $machine; done | tr ' ' '\n'; }
+# runs_all TIER PATTERN FILE...: the tier has each case that PATTERN finds in the files.
+runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
+accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*
+accepts "plan.py: the quick tier has the case of each mistake" runs_all quick '\(module \Kt_\w+' tests/mutants/*.txt
+rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
+copy tests/module/plan.py
+stand_in tests/module/cases/new.sh 't_forgotten() { :; }'
+rejects "plan.py: a case that no line declares" t_forgotten "$tmp/tree/tests/module/plan.py" full vm
+
 # --- Deliberate mistakes of the module -------------------------------------------
 
 mutants() { "$tmp/tree/tests/module/mutants.sh" "$@"; }
@@ -157,4 +169,4 @@ stand_in tests/module/host.sh 'echo "ok 1 - nothing"'
 rejects "mutants.sh: a test that does not" 'not found by t_window_bounded' mutants shell-evict-never
 rejects "mutants.sh: a mistake that does not exist" 'no such mistake' mutants shell-evict
 
-finish
+tap_done

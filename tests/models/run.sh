@@ -13,6 +13,8 @@
 # does not hold.
 set -eu -o pipefail
 cd "$(dirname "$0")"
+# shellcheck source=tests/tap.sh
+. ../tap.sh
 
 # search MODEL MIB SECONDS O SLOTS WORDS...: SLOTS of the hash table, as a power of 2. Most
 # searches are over before a compiler has optimized them.
@@ -35,22 +37,22 @@ is_right() {
 
 # one MODEL KIND WORDS: a line of TAP; if it is wrong also what spin says, and how it came.
 one() {
-	local model=$1 kind=$2 words bounds=(2000 300 0 20) t=$SECONDS verdict=ok
+	local model=$1 kind=$2 words bounds=(2000 300 0 20) t=$SECONDS status=0
 	read -ra words <<<"${3%%$'\t'*}"
 	[ "$kind" != long ] || bounds=(8000 3000 2 24)
 	cp -- *.pml *.inc "$dir"
 	cd "$dir"
 	search "$model" "${bounds[@]}" "${words[@]}" >log 2>&1 || :
-	is_right "$kind" || verdict='not ok'
+	is_right "$kind" || status=1
 	{
-		echo "$verdict - ${model%.pml} $kind: ${3//$'\t'/ } # $(awk '/states, stored/ { print $1 }' log) states, $((SECONDS - t)) s"
-		if [ "$verdict" != ok ]; then
+		tap_result $status "${model%.pml} $kind: ${3//$'\t'/ } # $(awk '/states, stored/ { print $1 }' log) states, $((SECONDS - t)) s"
+		if [ $status != 0 ]; then
 			awk '!/^Depth=/ && n++ < 40' log
 			[ ! -e "$model.trail" ] || spin -t "${words[@]}" "$model" | head -n 100
 		fi
 	} >out
 	cat out
-	[ "$verdict" = ok ]
+	return $status
 }
 
 if [ "${1:-}" = --one ]; then
@@ -64,7 +66,7 @@ kinds='holds|fails'
 [ $# -gt 0 ] || set -- *.pml
 for model; do
 	for kind in holds fails; do
-		grep -qE "^ \* $kind: " "$model" || { echo "not ok - $model says nothing that $kind"; exit 1; }
+		grep -qE "^ \* $kind: " "$model" || { tap_fail "$model says nothing that $kind"; exit 1; }
 	done
 done
 sed -snE "/^ \* ($kinds): +(.*)/{F;s//\1\n\2/p}" "$@" |

@@ -14,7 +14,7 @@
 . "$TOP/tools/lab/cluster.sh"
 
 TEST_LIMIT=${TEST_LIMIT:-400}		# seconds for one test
-count=0 failed=0 only=()
+count=0 only=()
 
 # --- For tests -------------------------------------------------------------
 
@@ -299,10 +299,18 @@ t() {
 	*)
 		{ tail -n 25 "$LOG"; echo "kernel log:"; grep -vE "br0:|(entered|left) (allmulticast|promiscuous)" "$LOG.k" | tail -n 40; } >"$LOG.s"
 		tap_fail "$name" "$LOG.s"
-		failed=$((failed + 1))
 		;;
 	esac
 }
 
+# realtime NAME FUNC [NODES]: a test that never runs on simulated time. That clock stands still
+# while anything computes, which defeats a race, a load or a busy loop.
+realtime() { t "$@"; }
+
 # long NAME FUNC [NODES]: a test that needs a minute: only check-long runs it, and who names it.
 long() { [ -z "${TEST_LONG:-}" ] && [ ${#only[@]} = 0 ] || t "$@"; }
+
+tests_done() {
+	[ $count != 0 ] || tap_fail "no such test: ${only[*]}"
+	tap_done
+}

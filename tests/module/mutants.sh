@@ -5,6 +5,8 @@
 # stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 export TEST_FAULTS=1 RAFT_PATIENCE=${RAFT_PATIENCE:-20} TEST_LIMIT=${TEST_LIMIT:-150} WINDOW_N=2000
 out=build/module-mutants
 mkdir -p $out
@@ -31,14 +33,14 @@ try() {
 in_order() {
 	n=$((n + 1))
 	if (try '' "$@") >$out/none 2>&1 </dev/null; then
-		echo "ok $n - without a mistake: $*"
+		tap_pass "without a mistake: $*"
 	else
-		echo "not ok $n - without a mistake, too: $(grep -m 3 '^not ok' $out/none | paste -sd ' '), see $out/none"
+		tap_fail "without a mistake, too: $(grep -m 3 '^not ok' $out/none | paste -sd ' '), see $out/none"
 		exit 1
 	fi
 }
 
-bad=0 n=0
+n=0
 # Tests of what is asked for, a line for each boot.
 boots() {
 	mistakes | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
@@ -48,7 +50,7 @@ boots() {
 		END { if (tests) print tests; printf "%s", kunit }'
 }
 while read -ra boot; do in_order "${boot[@]}"; done < <(boots "$@")
-[ $n != 0 ] || { echo "not ok - no such mistake: $*"; exit 1; }
+[ $n != 0 ] || { tap_fail "no such mistake: $*"; exit 1; }
 while read -r name test what; do
 	[ $# = 0 ] || [[ " $* " == *" $name "* ]] || continue
 	n=$((n + 1))
@@ -56,10 +58,9 @@ while read -r name test what; do
 	found='^not ok'
 	[[ $test != kunit:* ]] || found="^not ok.*${test#kunit:}"
 	if grep -q "$found" $out/"$name"; then
-		echo "ok $n - $name found by $test: $(sed -n '/^not ok/{n;s/^# //p;q}' $out/"$name" | cut -c1-100)"
+		tap_pass "$name found by $test: $(sed -n '/^not ok/{n;s/^# //p;q}' $out/"$name" | cut -c1-100)"
 	else
-		echo "not ok $n - $name: $what: not found by $test, see $out/$name"
-		bad=1
+		tap_fail "$name: $what: not found by $test, see $out/$name"
 	fi
 done < <(mistakes)
-exit $bad
+tap_done

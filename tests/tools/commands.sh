@@ -240,4 +240,4 @@ cp "$tmp/demo.conf" "$tmp/-demo.conf"
 run ctl checkconf "$tmp/-demo.conf"
 is "$rc" 0 "checkconf of a group -demo"
 has 'only behind --' "$tmp/err" "... says how commands take that name"
-exit $bad
+tap_done

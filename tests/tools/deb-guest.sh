@@ -67,4 +67,4 @@ second() {
 }
 
 if [ "$2" = first ]; then first; else second; fi
-exit $bad
+tap_done

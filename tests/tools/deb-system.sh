@@ -38,8 +38,7 @@ new=$tmp/$suite
 run env DEB_SYSTEM_TAP="$tmp/tap" mmdebstrap --format=directory --variant=apt \
 	--include=dkms,gcc,make,kmod,linux-headers-amd64,systemd-sysv,udev,dbus \
 	--customize-hook="$top/tests/tools/deb-system.sh $suite \"\$1\"" "$suite" "$new"
-cat "$tmp/tap"
-! grep -q '^not ok' "$tmp/tap" || bad=1
+tap_include '' cat "$tmp/tap"
 is "$rc" 0 "$suite: a fresh system"
 [ "$rc" = 0 ] || exit 1
 
@@ -57,6 +56,6 @@ words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top"
 for unit in getty.target timers.target e2scrub_reap.service; do words+=" systemd.mask=$unit"; done
 for boot in first second; do
 	tools/lab/um.sh -m 768 -t 900 --disk "$tmp/disk" --append "$words" tests/tools/deb-guest.sh "$suite" $boot ||
-		{ bad=1; break; }
+		exit 1
 done
-exit $bad
+tap_done

@@ -13,7 +13,7 @@ is "$rc" 0 "make deb"
 [ "$rc" = 0 ] || exit 1
 run lintian --allow-root --fail-on error,warning build/deb/*.deb
 is "$rc$(cat "$tmp/out")" 0 "lintian is content"
-[ "${1:-}" = --long ] || exit $bad
+[ "${1:-}" = --long ] || tap_done
 
 # Those of now in build/packages/old, and in new the same with a later version. The module is for
 # the lab's kernel, which becomes a package, too.
@@ -37,6 +37,6 @@ cp build/deb-module/*.deb $packages/old/
 run env ARCH=um make -s deb deb-module "KDIR=$KDIR" "VERSION=$version.1"
 is "$rc" 0 "packages with a later version"
 cp build/deb/*.deb build/deb-module/*.deb $packages/new/
-[ $bad = 0 ] || exit 1
-for suite in bookworm trixie; do tests/tools/deb-system.sh $suite || bad=1; done
-exit $bad
+[ $tap_failures = 0 ] || exit 1
+for suite in bookworm trixie; do tap_include '' tests/tools/deb-system.sh $suite; done
+tap_done

@@ -30,4 +30,4 @@ while read -r _ line; do
 	[ "$rc" != 2 ] || grep -q 'not for a new node' err || is "$(cat err)" "" "raftctl $line"
 done <commands
 if [ $n -gt 20 ]; then is 0 0 "$n commands in documents"; else is $n "more than 20" "commands in documents"; fi
-exit $bad
+tap_done

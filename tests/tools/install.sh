@@ -42,7 +42,7 @@ if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
 	mv "$stage/etc/systemd/system/"{multi-user,raft}.target.wants
 	is "$(boots raft@demo.service)" yes "a group that raft.target wants starts at boot, too"
 else
-	echo "ok - systemctl enable raft@demo starts the group at boot # SKIP no systemd"
+	tap_skip "systemctl enable raft@demo starts the group at boot" "no systemd"
 fi
 
 # runs ACTION ROLE FAILED: the command that udev would run for such an event of a group "demo",
@@ -69,6 +69,6 @@ if command -v udevadm >/dev/null; then
 		is "$(runs $event)" "${start/start/stop}" "udev: it does not lead: $event"
 	done
 else
-	echo "ok - udev starts and stops raft-leader@ # SKIP no udev"
+	tap_skip "udev starts and stops raft-leader@" "no udev"
 fi
-exit $bad
+tap_done

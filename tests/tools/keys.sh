@@ -154,4 +154,4 @@ printf '[Group]\nId = 1\nNode = 4\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
 STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/demo.conf" 127.0.0.1:7001 --timeout 1s
 is "$rc" 5 "join where nobody answers"
 has "no answer from 127.0.0.1:7001: .*another key \\(here: $id\\)" "$tmp/err" "... names the key, too"
-exit $bad
+tap_done

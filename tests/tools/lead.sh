@@ -6,12 +6,13 @@
 #
 # Run as root, in control groups of version 2, which are mounted where they are missing.
 set -u
+# shellcheck source=tests/tap.sh
+. "$(dirname "$0")/../tap.sh"
 if [ -z "${LEAD_MOUNTED:-}" ]; then
-	[ "$(id -u)" = 0 ] || { echo "ok - raftctl lead # SKIP not root"; exit; }
+	[ "$(id -u)" = 0 ] || { tap_skip "raftctl lead" "not root"; exit; }
 	export LEAD_MOUNTED=1
 	# shellcheck disable=SC2016
-	exec unshare --mount sh -c 'mount -t cgroup2 none /sys/fs/cgroup && mount -t tmpfs none /run && exec "$0"
-		echo "not ok - control groups of version 2 can be mounted"; exit 1' "$0"
+	exec unshare --mount sh -c 'mount -t cgroup2 none /sys/fs/cgroup && mount -t tmpfs none /run && exec "$0"' "$0"
 fi
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -156,4 +157,4 @@ end=$((SECONDS + 60))
 while [ -z "$(two)" ] && [ $SECONDS -lt $end ]; do sleep 0.2; done
 has . <(two) "two run if keeper and guard stand still, and the judge sees it"
 kill -CONT "${keeper[2]}" "$guard"
-exit $bad
+tap_done

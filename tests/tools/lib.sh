@@ -1,13 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # lib.sh - raftctl on the host, with the stand-in for /dev/raft (standin.c). Sourced by the
-# tests beside it; they print TAP and end with: exit $bad.
-# shellcheck disable=SC2034 # rc and bad are for those tests
+# tests beside it; they print TAP and end with tap_done.
+# shellcheck disable=SC2034 # rc is for those tests
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 export STANDIN=$tmp/standin CONFIGURATION_DIRECTORY=$tmp/standin/places
-bad=0
+# shellcheck source=tests/tap.sh
+. "$top/tests/tap.sh"
 
 # fresh: a group "demo" that has applied 100 entries, of which nothing is known here.
 fresh() {
@@ -29,10 +30,9 @@ run() {
 
 # is GOT EXPECTED WHAT: one line.
 is() {
-	if [ "$1" = "$2" ]; then echo "ok - $3"; else
-		echo "not ok - $3"
+	if [ "$1" = "$2" ]; then tap_pass "$3"; else
+		tap_fail "$3"
 		printf 'got:\n%s\nexpected:\n%s\nstderr:\n%s\n' "$1" "$2" "$(cat "$tmp/err" 2>/dev/null)" | sed 's/^/# /'
-		bad=1
 	fi
 }
 has() { if grep -qE "$1" "$2"; then is 0 0 "$3"; else is "$(cat "$2")" "$1" "$3"; fi; }

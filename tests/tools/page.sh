@@ -30,6 +30,6 @@ if command -v node >/dev/null; then
 	is "$(troubles full)" "node 3 has stopped (no room on its disk)" "the page of a full disk"
 	is "$(troubles lag)" "node 3 lags" "the page of a node that lags"
 else
-	echo "ok - the pages say who is in trouble # SKIP no node.js"
+	tap_skip "the pages say who is in trouble" "no node.js"
 fi
-exit $bad
+tap_done

@@ -312,4 +312,4 @@ for args in 'propose x' 'status' "up $tmp/demo.conf" 'snapshot --empty'; do
 	has 'is a plain file.*move it away' "$tmp/err" "... and what to do"
 done
 unset STANDIN_PLAIN
-exit $bad
+tap_done

@@ -148,7 +148,7 @@ if command -v promtool >/dev/null; then
 	run promtool test rules "$top/tests/tools/alerts_test.yml"
 	is "$rc" 0 "each kind of trouble raises an alert that names the node"
 else
-	echo "ok - promtool checks metrics and alerts # SKIP no prometheus package"
+	tap_skip "promtool checks metrics and alerts" "no prometheus package"
 fi
 
 mkdir "$tmp/node-exporter"
@@ -165,4 +165,4 @@ is "$rc" 2 "refused: metrics of one group"
 rm "$STANDIN/device" "$STANDIN/group"
 run ctl metrics
 is "$rc $(grep '^raft_groups' "$tmp/out")" "0 raft_groups 0" "metrics without the module: no groups"
-exit $bad
+tap_done

@@ -7,18 +7,8 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 h=$top/uapi/linux/raft.h
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-bad=0
-
-# ok NAME CMD...: one TAP line; what CMD says is shown if it fails.
-ok() {
-	local name=$1
-	shift
-	if "$@" >"$tmp/out" 2>&1; then echo "ok - $name"; else
-		echo "not ok - $name"
-		sed 's/^/# /' "$tmp/out" | head -n 20
-		bad=1
-	fi
-}
+# shellcheck source=tests/tap.sh
+. "$top/tests/tap.sh"
 
 # Twice in one file: the guard works. -isystem for the kernel's own headers, which
 # need long long; ours is included by its path and gets every warning.
@@ -26,23 +16,23 @@ printf '#include "%s"\n#include "%s"\nstruct raft_ioc_status raft_test;\n' "$h" 
 cp "$tmp/t.c" "$tmp/t.cc"
 warn=(-Wall -Wextra -Wpedantic -Wno-long-long -Wpadded -Werror -fsyntax-only)
 for std in c90 c99 c11; do
-	ok "compiles alone as $std" "${CC:-gcc}" -std=$std "${warn[@]}" "$tmp/t.c"
+	tap_check "compiles alone as $std" "${CC:-gcc}" -std=$std "${warn[@]}" "$tmp/t.c"
 done
 for std in c++98 c++17; do
-	ok "compiles alone as $std" "${CXX:-g++}" -std=$std "${warn[@]}" "$tmp/t.cc"
+	tap_check "compiles alone as $std" "${CXX:-g++}" -std=$std "${warn[@]}" "$tmp/t.cc"
 done
 if command -v clang >/dev/null; then
-	ok "compiles alone with clang" clang -std=c90 "${warn[@]}" "$tmp/t.c"
+	tap_check "compiles alone with clang" clang -std=c90 "${warn[@]}" "$tmp/t.c"
 else
-	echo "ok - compiles alone with clang # SKIP not installed"
+	tap_skip "compiles alone with clang" "not installed"
 fi
-ok "layout on 64 bits" "${CC:-gcc}" -fsyntax-only -I"$top/uapi" "$top/tests/uapi/layout.c"
+tap_check "layout on 64 bits" "${CC:-gcc}" -fsyntax-only -I"$top/uapi" "$top/tests/uapi/layout.c"
 # The headers of this machine do for both; Debian keeps asm/ where -m32 does not look.
-ok "layout on 32 bits, where u64 is aligned to 4" \
+tap_check "layout on 32 bits, where u64 is aligned to 4" \
 	"${CC:-gcc}" -m32 -fsyntax-only -I"$top/uapi" \
 	-idirafter "/usr/include/$("${CC:-gcc}" -dumpmachine)" "$top/tests/uapi/layout.c"
-ok "includes only what user space has" \
+tap_check "includes only what user space has" \
 	sh -c '! grep "^#include" "$1" | grep -vE "<linux/(ioctl|types)\.h>"' sh "$h"
-ok "types are fixed in size" sh -c \
+tap_check "types are fixed in size" sh -c \
 	'! grep -nE "^	(unsigned|signed|int|long|short|size_t|bool|enum|u8|u16|u32|u64|void)\b" "$1"' sh "$h"
-exit $bad
+tap_done

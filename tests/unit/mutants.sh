@@ -4,32 +4,29 @@
 # recovery, fragments. Each must make its unit test fail. TAP on stdout.
 set -eu
 cd "$(dirname "$0")/../.."
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 make -s unit-mutants
 
 # name, test, in words
 mistakes() { tests/mutants/mutants.py list unit; }
 
-bad=0 n=0
+n=0
 while read -r name test what; do
 	[ $# = 0 ] || [[ " $* " == *" $name "* ]] || continue
 	n=$((n + 1))
 	# By what it expects: neither a crash nor a machine that is too slow says anything.
 	RAFT_MUTANT=$name timeout 300 "build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1 </dev/null || :
 	if found=$(grep -m 1 '^not ok' build/unit-mutants/out); then
-		echo "ok $n - $name found by ${test}_test: ${found:0:100}"
+		tap_pass "$name found by ${test}_test: ${found:0:100}"
 	else
-		echo "not ok $n - $name: $what: not found by ${test}_test"
-		bad=1
+		tap_fail "$name: $what: not found by ${test}_test"
 	fi
 done < <(mistakes)
-[ $n -gt 0 ] || { echo "not ok - no such mistake: $*"; exit 1; }
+[ $n -gt 0 ] || { tap_fail "no such mistake: $*"; exit 1; }
 for test in $(mistakes | cut -d' ' -f2 | sort -u); do
-	n=$((n + 1))
-	if "build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1; then
-		echo "ok $n - ${test}_test finds nothing without a mistake"
-	else
-		echo "not ok $n - ${test}_test fails without a mistake"
-		bad=1
-	fi
+	status=0
+	"build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1 || status=$?
+	tap_result $status "${test}_test passes without a mistake" build/unit-mutants/out
 done
-exit $bad
+tap_done

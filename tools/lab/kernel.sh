@@ -8,6 +8,7 @@
 #   kernel.sh stock | stock-6.12        Debian's own image, unpacked, never installed
 #   kernel.sh stock-newest              that of the newest kernel that Debian has
 #   kernel.sh headers 6.1 | 6.12        Debian's headers, the same ABI as stock
+#   kernel.sh headers oldest            those of the oldest 6.1 in Debian's archive
 #   kernel.sh headers newest            those of the newest kernel that Debian has
 #   kernel.sh headers arm64 | ppc64el   6.1 for another machine, to compile across
 #
@@ -187,24 +188,25 @@ update() {
 # abi 6.1 -> 6.1.0-56-amd64: the newest that the archive has both an image and headers
 # of, by apt's lists as they are; without lists, the newest in the cache.
 abi() {
-	local re kver
+	local re kver pick='tail'
+	[ "$1" != oldest ] || pick='head'
 	case $1 in
-	6.1) re="6[.]1[.]0-[0-9]+-${2:-amd64}" ;;
+	6.1 | oldest) re="6[.]1[.]0-[0-9]+-${2:-amd64}" ;;
 	newest) re='[0-9.]+[+]deb[0-9]+-amd64' ;;
 	*) re="${1//./[.]}[.][0-9]+[+]deb12-amd64" ;;
 	esac
-	kver=$(newest "$re")
+	kver=$(available "$re" | $pick -n 1)
 	[ -n "$kver" ] || kver=$(find "$CACHE/kernel" -maxdepth 1 -name 'stock-*' -printf '%f\n' |
-		sed -n 's/^stock-//p' | grep -xE "$re" | sort -V | tail -n 1)
-	[ -n "$kver" ] || { update; kver=$(newest "$re"); }
+		sed -n 's/^stock-//p' | grep -xE "$re" | sort -V | $pick -n 1)
+	[ -n "$kver" ] || { update; kver=$(available "$re" | $pick -n 1); }
 	[ -n "$kver" ] || none "the archive has no kernel $*"
 	echo "$kver"
 }
 
-newest() {
+available() {
 	comm -12 <(apt-cache "${LISTS[@]}" pkgnames linux-image- | sed 's/^linux-image-//' | sort) \
 		<(apt-cache "${LISTS[@]}" pkgnames linux-headers- | sed 's/^linux-headers-//' | sort) |
-		grep -xE "$1" | sort -V | tail -n 1
+		grep -xE "$1" | sort -V
 }
 
 # unpack DIR PACKAGE...: into DIR, never installed. Neither is a headers package: 6.12's
@@ -325,7 +327,7 @@ main() {
 		lists "trixie trixie-backports" bookworm amd64
 		stock "$(abi newest)"
 		;;
-	headers) headers_of "${2:?which: 6.1, 6.12, newest, arm64 or ppc64el}" ;;
+	headers) headers_of "${2:?which: oldest, 6.1, 6.12, newest, arm64 or ppc64el}" ;;
 	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-6.12|stock-newest|headers VERSION" ;;
 	esac
 }

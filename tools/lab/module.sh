@@ -4,7 +4,7 @@
 #
 #   module.sh KERNEL [--faults] [--sparse] [--strict]
 #
-#   KERNEL     as in kernel.sh: um, um-debug, kcsan, 6.1, 6.12, newest, arm64, ppc64el;
+#   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, newest, arm64, ppc64el;
 #              stock is 6.1, stock-6.12 and stock-newest are 6.12 and newest
 #   --faults   adds the fault hooks, and the deliberate mistakes of tests/mutants
 #   --sparse   runs sparse on each file whose object changed since sparse last accepted it

@@ -9,20 +9,18 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
-count=0 failed=0
+# shellcheck source=tests/tap.sh
+. "$LAB/../../tests/tap.sh"
 
-# ok NAME EXPECTED CMD...: CMD exits with EXPECTED; its output goes to $tmp/log.
-ok() {
+# exits_with NAME EXPECTED CMD...: CMD exits with EXPECTED; its output goes to $tmp/log.
+exits_with() {
 	local name=$1 want=$2 rc=0 t0=$SECONDS
 	shift 2
 	"$@" >"$tmp/log" 2>&1 || rc=$?
-	count=$((count + 1))
 	if [ "$rc" = "$want" ]; then
-		echo "ok $count - $name # $((SECONDS - t0)) s"
+		tap_pass "$name # $((SECONDS - t0)) s"
 	else
-		echo "not ok $count - $name: exit code $rc, not $want"
-		sed 's/^/# /' "$tmp/log"
-		failed=$((failed + 1))
+		tap_fail "$name: exit code $rc, not $want" "$tmp/log"
 	fi
 }
 
@@ -94,7 +92,7 @@ module() {
 	eval "$paths"
 	ko=$tmp/${*// /-}/labself.ko
 	cp -r "$tmp/module" "${ko%/*}"
-	ok "module for $KVER builds" 0 make -s -C "$KDIR" ARCH="$ARCH" M="${ko%/*}" modules
+	exits_with "module for $KVER builds" 0 make -s -C "$KDIR" ARCH="$ARCH" M="${ko%/*}" modules
 }
 
 write_scripts() {
@@ -181,32 +179,32 @@ common() {
 	shift
 	mkdir "$tmp/out-$tag"
 	# shellcheck disable=SC1003,SC2016
-	ok "$tag: arguments, environment, directory, exit code" 42 \
+	exits_with "$tag: arguments, environment, directory, exit code" 42 \
 		"$@" -o "$tmp/out-$tag" -e 'VAR=v "1"' -e HOST_PWD="$PWD" "$tmp/args" 'a  b' '$x "y" \'
-	ok "$tag: writable directory" 0 test -s "$tmp/out-$tag/file"
-	ok "$tag: a module loads" 0 "$@" "$tmp/load" "$ko" none
-	ok "$tag: a warning is noticed" 125 "$@" "$tmp/load" "$ko" warn
-	ok "$tag: an expected warning is not" 0 "$@" "$tmp/load" "$ko" warn 'WARNING:.*labself_init'
-	ok "$tag: a panic is noticed" 125 "$@" "$tmp/load" "$ko" panic
-	ok "$tag: an oops is noticed" 125 "$@" "$tmp/load" "$ko" oops
-	ok "$tag: namespaces, nft, netem" 0 "$@" "$tmp/net"
+	exits_with "$tag: writable directory" 0 test -s "$tmp/out-$tag/file"
+	exits_with "$tag: a module loads" 0 "$@" "$tmp/load" "$ko" none
+	exits_with "$tag: a warning is noticed" 125 "$@" "$tmp/load" "$ko" warn
+	exits_with "$tag: an expected warning is not" 0 "$@" "$tmp/load" "$ko" warn 'WARNING:.*labself_init'
+	exits_with "$tag: a panic is noticed" 125 "$@" "$tmp/load" "$ko" panic
+	exits_with "$tag: an oops is noticed" 125 "$@" "$tmp/load" "$ko" oops
+	exits_with "$tag: namespaces, nft, netem" 0 "$@" "$tmp/net"
 	truncate -s 64M "$tmp/dm.img"
-	ok "$tag: device mapper" 0 "$@" --disk "$tmp/dm.img" "$tmp/dm"
-	ok "$tag: a time limit" 124 "$@" -t 15 "$tmp/sleep"
+	exits_with "$tag: device mapper" 0 "$@" --disk "$tmp/dm.img" "$tmp/dm"
+	exits_with "$tag: a time limit" 124 "$@" -t 15 "$tmp/sleep"
 }
 
 test_um() {
 	module um
 	common um "$LAB/um.sh"
-	ok "um: simulated time" 0 "$LAB/um.sh" -t 60 --time-travel "$tmp/sleep"
+	exits_with "um: simulated time" 0 "$LAB/um.sh" -t 60 --time-travel "$tmp/sleep"
 }
 
 test_debug() {
 	module um-debug
-	ok "debug: a module loads, nothing leaks" 0 "$LAB/um.sh" -d "$tmp/load" "$ko" none
-	ok "debug: use after free" 125 "$LAB/um.sh" -d --no-leaks "$tmp/load" "$ko" uaf
-	ok "debug: sleeping while atomic" 125 "$LAB/um.sh" -d --no-leaks "$tmp/load" "$ko" atomic
-	ok "debug: leak" 125 "$LAB/um.sh" -d "$tmp/load" "$ko" leak
+	exits_with "debug: a module loads, nothing leaks" 0 "$LAB/um.sh" -d "$tmp/load" "$ko" none
+	exits_with "debug: use after free" 125 "$LAB/um.sh" -d --no-leaks "$tmp/load" "$ko" uaf
+	exits_with "debug: sleeping while atomic" 125 "$LAB/um.sh" -d --no-leaks "$tmp/load" "$ko" atomic
+	exits_with "debug: leak" 125 "$LAB/um.sh" -d "$tmp/load" "$ko" leak
 }
 
 test_vm() {
@@ -218,37 +216,37 @@ test_vm() {
 	"$LAB/vm.sh" --disk "$tmp/disk.img" --monitor "$tmp/mon" --pidfile "$tmp/pid" -o "$tmp" \
 		"$tmp/disk" write >/dev/null 2>&1 &
 	pid=$!
-	ok "vm: a disk is written" 0 until_there "$tmp/written"
+	exits_with "vm: a disk is written" 0 until_there "$tmp/written"
 	echo quit | socat - "unix:$tmp/mon" >/dev/null
-	ok "vm: hard power-off" 123 wait "$pid"
-	ok "vm: the disk kept it" 0 "$LAB/vm.sh" --disk "$tmp/disk.img" "$tmp/disk" read
+	exits_with "vm: hard power-off" 123 wait "$pid"
+	exits_with "vm: the disk kept it" 0 "$LAB/vm.sh" --disk "$tmp/disk.img" "$tmp/disk" read
 }
 
 # What vm.sh does with a machine that does not come to the script. Only those that never
 # would have a short limit.
 test_vm_hangs() {
 	local pid never=(--append "rdinit=/none root=/dev/none rootwait")
-	ok "vm: a boot that hangs is tried three times" 124 \
+	exits_with "vm: a boot that hangs is tried three times" 124 \
 		logged env RAFT_BOOT_LIMIT=5 "$LAB/vm.sh" "${never[@]}" "$tmp/args"
-	ok "vm: and that is said" 0 said 3 2
+	exits_with "vm: and that is said" 0 said 3 2
 
 	# Paused by its monitor: this boot hangs, the next one does not.
 	rm -f "$tmp/mon" "$tmp/pid"
 	logged env RAFT_BOOT_LIMIT=90 "$LAB/vm.sh" --monitor "$tmp/mon" --pidfile "$tmp/pid" "$tmp/exit" 42 &
 	pid=$!
-	ok "vm: it starts" 0 until_there "$tmp/pid"
+	exits_with "vm: it starts" 0 until_there "$tmp/pid"
 	until_there "$tmp/mon"
 	echo stop | socat - "unix:$tmp/mon" >/dev/null
-	ok "vm: a boot that hangs once" 42 wait "$pid"
-	ok "vm: and that is said" 0 said 1 1
+	exits_with "vm: a boot that hangs once" 42 wait "$pid"
+	exits_with "vm: and that is said" 0 said 1 1
 
 	rm -f "$tmp/pid"
 	logged "$LAB/vm.sh" "${never[@]}" --pidfile "$tmp/pid" "$tmp/args" &
 	pid=$!
-	ok "vm: it starts" 0 until_there "$tmp/pid"
+	exits_with "vm: it starts" 0 until_there "$tmp/pid"
 	kill -KILL "$(cat "$tmp/pid")"
-	ok "vm: a power-off while it boots" 123 wait "$pid"
-	ok "vm: and it is not booted again" 0 said 0 0
+	exits_with "vm: a power-off while it boots" 123 wait "$pid"
+	exits_with "vm: and it is not booted again" 0 said 0 0
 }
 
 logged() { "$@" >"$tmp/vm.log" 2>&1; }
@@ -262,24 +260,23 @@ said() {
 
 test_vde() {
 	local pid
-	ok "vde: switch starts" 0 "$LAB/vde.sh" start "$tmp/vde"
+	exits_with "vde: switch starts" 0 "$LAB/vde.sh" start "$tmp/vde"
 	"$LAB/vm.sh" -smp 1 -m 512 --nic "vde:$tmp/vde" --mac 52:54:00:00:00:01 "$tmp/ping" 1 2 >"$tmp/log1" 2>&1 &
 	pid=$!
-	ok "vde: two machines ping, the second" 0 \
+	exits_with "vde: two machines ping, the second" 0 \
 		"$LAB/vm.sh" -smp 1 -m 512 --nic "vde:$tmp/vde" --mac 52:54:00:00:00:02 "$tmp/ping" 2 1
-	ok "vde: two machines ping, the first" 0 wait "$pid"
-	ok "vde: switch stops" 0 "$LAB/vde.sh" stop "$tmp/vde"
+	exits_with "vde: two machines ping, the first" 0 wait "$pid"
+	exits_with "vde: switch stops" 0 "$LAB/vde.sh" stop "$tmp/vde"
 }
 
 test_6.12() {
 	module stock-6.12
-	ok "6.12: a module loads" 0 "$LAB/vm.sh" --kernel stock-6.12 "$tmp/load" "$ko" none
-	ok "6.12: namespaces, nft, netem" 0 "$LAB/vm.sh" --kernel stock-6.12 "$tmp/net"
+	exits_with "6.12: a module loads" 0 "$LAB/vm.sh" --kernel stock-6.12 "$tmp/load" "$ko" none
+	exits_with "6.12: namespaces, nft, netem" 0 "$LAB/vm.sh" --kernel stock-6.12 "$tmp/net"
 }
 
 cd "$tmp"
 write_scripts
 [ $# -gt 0 ] || set -- um debug vm vde 6.12
 for part in "$@"; do "test_$part"; done
-echo "1..$count"
-[ "$failed" = 0 ]
+tap_done

@@ -69,7 +69,7 @@ t_failover_load() {
 		[ -s "$TMP/w$i" ] || once_any_order 150 "w$i"
 	done
 }
-t "leaders restarted one after the other under proposals: none twice, none lost" t_failover_load
+realtime "leaders restarted one after the other under proposals: none twice, none lost" t_failover_load
 
 t_restart() {
 	cluster g 3
@@ -109,7 +109,7 @@ t_jobs() {
 	same_logs g 1 2 3
 	for i in 1 2 3; do once_any_order 200 "j$i"; done
 }
-t "48 writers at three nodes: each command once" t_jobs
+realtime "48 writers at three nodes: each command once" t_jobs
 
 t_v6() {
 	cluster g 3 -6

@@ -28,7 +28,7 @@ kill_ns() {
 		[ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] || kill -KILL "$pid" 2>/dev/null || :
 	done
 }
-t "the leader's namespace is deleted under load" t_netns_gone
+realtime "the leader's namespace is deleted under load" t_netns_gone
 
 t_netns_all() {
 	cluster g 3
@@ -41,7 +41,7 @@ t_netns_all() {
 	lab_net_down
 	raft_unload
 }
-t "all namespaces are deleted with two groups in each; the module unloads" t_netns_all
+realtime "all namespaces are deleted with two groups in each; the module unloads" t_netns_all
 
 t_rmmod_busy() {
 	cluster g 3
@@ -65,7 +65,7 @@ t_rmmod_load() {
 		raft_load
 	done
 }
-t "down and rmmod under proposals, three times" t_rmmod_load
+realtime "down and rmmod under proposals, three times" t_rmmod_load
 
 t_startstop() {
 	local k

@@ -4,6 +4,8 @@
 # 25-members.sh - a group that changes while it runs: nodes come and go, the leadership is
 # handed over, settings are others; and reads that see all that was acknowledged.
 
+export RAFT_ET=$STOCK_ET
+
 # peers I LIST: the directories of sysfs at node I, in time.
 peers_now() { [ "$(lab_in "$1" ls /sys/class/raft/g/peers | sort -n | xargs)" = "$2" ]; }
 peers() { until_true peers_now "$@" || fail "peers of node $1: $(lab_in "$1" ls /sys/class/raft/g/peers)"; }
@@ -155,7 +157,7 @@ t_transfer() {
 	member 1 demote "$old" >/dev/null
 	refused 1 'has no vote' ctl 1 transfer -g g "$old"
 }
-t "the leadership goes where it is sent, under load" t_transfer
+realtime "the leadership goes where it is sent, under load" t_transfer
 
 t_barrier() {
 	local i k index rounds pids=()

@@ -12,4 +12,4 @@ t_readers_share() {
 	rounds=$(raft_get g "$leader" read_rounds)
 	[ "$rounds" -lt 5000 ] || fail "$rounds rounds for 20000 reads"
 }
-t "readers that come back together share a round" t_readers_share
+realtime "readers that come back together share a round" t_readers_share

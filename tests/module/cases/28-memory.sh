@@ -163,7 +163,7 @@ storm() {
 t_memory_direct() {
 	storm failslab ignore-gfp-wait=N stacktrace-depth=9 probability=10
 }
-t "allocations of the module fail: nothing is lost, the group goes on" t_memory_direct 4
+realtime "allocations of the module fail: nothing is lost, the group goes on" t_memory_direct 4
 
 t_memory_atomic() {
 	storm failslab ignore-gfp-wait=Y stacktrace-depth=32 probability=20

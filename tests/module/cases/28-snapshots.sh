@@ -204,7 +204,7 @@ t_snap_under_load() {
 	is "$(wc -l <"$TMP/log.b")" 5 "commands behind the snapshot, of the last five"
 	tail -n 5 "$TMP/log.l" | cmp - "$TMP/log.b" || fail "the logs differ"
 }
-t "a snapshot of 8 MiB comes with 5 % loss while commands go on" t_snap_under_load
+realtime "a snapshot of 8 MiB comes with 5 % loss while commands go on" t_snap_under_load
 
 # stranger FILE OFFSET VALUE OLD: with that in its head it is refused, said so, and kept.
 stranger() {
@@ -820,7 +820,8 @@ t_snap_retain_waits() {
 	echo "stall 600000000000" >"$fault"
 	yes "$(cat "$TMP/x")" | head -n 120 | propose g 1 -q -J 48 2>"$TMP/err" &
 	pid=$!
-	until_true would_block || fail "who must not wait is told: $(cat "$TMP/dd")"
+	# Each attempt takes 3 s while the log has room.
+	RAFT_PATIENCE=$((RAFT_PATIENCE + 100)) until_true would_block || fail "who must not wait is told: $(cat "$TMP/dd")"
 	echo disk-ok >"$fault"
 	wait $pid || fail "a proposal was refused: $(cat "$TMP/err")"
 	if klog_has "log of node 1 is full"; then fail "the kernel log says that it is full"; fi
@@ -838,7 +839,7 @@ would_block() {
 		grep -q "temporarily unavailable" "$TMP/dd"
 }
 says_full() { grep -q "log is full" "$TMP/err"; }
-long "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
+t "a log that the kernel cuts by itself is waited for, another one is full" t_snap_retain_waits
 
 # last_hundred: they are of the last round, which eight proposed at once, in some order.
 last_hundred() {

@@ -46,7 +46,9 @@ t_guide_restore() {
 	local total conf=/etc/raft/demo.conf
 	program=("$RAFT_TOOLS/example-total") file=''
 	cluster demo 3 -s 1M SnapshotAt=5
+	ones 1
 	counter_at 1
+	is "$(total 1 0)" 1 "the total before the load"
 	ones 300
 	until_true has_snapshot 1 0 || fail "node 1 has no snapshot: $(cat "$TMP/counter.1")"
 	guide 1 "Backup and restore" 1

@@ -118,7 +118,7 @@ t_window_live() {
 	ctl 1 set -g g Memory=16M
 	is "$(raft_get g 1 memory)" 16777216 "memory in force"
 }
-t "Memory is set while the group runs, readers follow" t_window_live 1
+realtime "Memory is set while the group runs, readers follow" t_window_live 1
 
 t_window_snapshot() {
 	local at want
@@ -223,4 +223,4 @@ t_window_readers() {
 	for i in 2 3 4; do cmp "$TMP/tail.1" "$TMP/tail.$i"; done
 	lines a "$WINDOW_N" | sort | cmp - <(sort "$TMP/tail.1")
 }
-t "readers at the end of a log that stays nowhere but on the disk" t_window_readers 1
+realtime "readers at the end of a log that stays nowhere but on the disk" t_window_readers 1

@@ -4,6 +4,8 @@
 # 40-refused.sh - what cannot be done is refused, each with a sentence of its own, and
 # changes nothing.
 
+export RAFT_ET=$STOCK_ET
+
 t_foreign_log() {
 	cluster g 3
 	lines a 5 | propose g 1 -q

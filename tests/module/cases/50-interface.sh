@@ -48,6 +48,7 @@ t_tail() {
 	ctl 1 propose -g g three >/dev/null
 	wait $!
 	is "$(tr '\n' ' ' <"$TMP/tail")" "one two three " "what tail saw"
+	raft_level g 1 3
 	is "$(ctl 3 tail -g g --no-follow --last 1)" three "last command"
 }
 t "tail follows" t_tail

@@ -813,4 +813,4 @@ t_queue_stalls() {
 	same_logs g "$leader" "$follower"
 	once 10 a
 }
-long "the queue to one member stalls: the others still hear the leader" t_queue_stalls
+t "the queue to one member stalls: the others still hear the leader" t_queue_stalls

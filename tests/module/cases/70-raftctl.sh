@@ -197,4 +197,4 @@ t_bench() {
 	ns 1 "$RAFT_TOOLS/raft-bench" propose -g nobody 2>/dev/null || rc=$?
 	is $rc 4 "exit code without a group"
 }
-t "raft-bench" t_bench
+realtime "raft-bench" t_bench

@@ -4,6 +4,8 @@
 # 72-members-ctl.sh - members, transfer, barriers, settings and recovery as an operator
 # does them, with raftctl.
 
+export RAFT_ET=$STOCK_ET
+
 # kinds NAME I: "1 voter,2 voter,4 learner," as node I sees it.
 kinds() { ctl "$2" member list "$1" | awk '{ printf "%s %s,", $1, $2 }'; }
 see() { [ "$(kinds "$1" "$2")" = "$3" ]; }
@@ -141,7 +143,7 @@ t_ctl_joint() {
 	same_logs g 2 3 4
 	once 10 after
 }
-t "raftctl member change: several at once, under load; the log keeps them" t_ctl_joint 5
+realtime "raftctl member change: several at once, under load; the log keeps them" t_ctl_joint 5
 
 t_ctl_abort() {
 	local code=0

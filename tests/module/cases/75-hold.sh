@@ -41,7 +41,7 @@ t_hold() {
 	same_logs g 1 2 3
 	once 20 busy
 }
-t "a SCHED_FIFO process on each processor: the leader stays, and is heard" t_hold
+realtime "a SCHED_FIFO process on each processor: the leader stays, and is heard" t_hold
 
 t_hold_replaced() {
 	local old HOGS=()
@@ -59,7 +59,7 @@ t_hold_replaced() {
 	same_logs g 1 2 3
 	once_any_order 1 after
 }
-t "a SCHED_FIFO process on each processor: a leader that is gone is replaced" t_hold_replaced
+realtime "a SCHED_FIFO process on each processor: a leader that is gone is replaced" t_hold_replaced
 
 # A disk that writes through its cache when asked to. Nothing on the way to it may be left to
 # threads of the kernel that are not real-time: they would run 50 ms of each second.
@@ -88,4 +88,4 @@ t_hold_disk() {
 	raft_down g 1 2 3
 	umount /srv/nvme
 }
-t "a SCHED_FIFO process on each processor: logs on a disk that knows FUA" t_hold_disk
+realtime "a SCHED_FIFO process on each processor: logs on a disk that knows FUA" t_hold_disk

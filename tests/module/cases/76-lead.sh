@@ -115,7 +115,7 @@ t_lead_trouble() {
 	raft_wait_leader g 1 2 3 >/dev/null
 	alone
 }
-t "raftctl lead: never two, whatever is cut off, frozen or killed" t_lead_trouble
+realtime "raftctl lead: never two, whatever is cut off, frozen or killed" t_lead_trouble
 
 # Nobody is left to stop the service. The judge must see that two run.
 t_lead_two() {

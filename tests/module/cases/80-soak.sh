@@ -101,4 +101,4 @@ t_soak() {
 	[ ! -s "$TMP/lost" ] || fail "acknowledged but not in the log: $(head -n 5 "$TMP/lost" | tr '\n' ' ')"
 	echo "$(wc -l <"$TMP/acked") acknowledged, $(wc -l <"$TMP/log") in the log, $(wc -l <"$TMP/killed") killed, $round times down"
 }
-t "soak: proposers that are killed, readers, nodes down and up; each acknowledged line once" t_soak
+realtime "soak: proposers that are killed, readers, nodes down and up; each acknowledged line once" t_soak

@@ -10,7 +10,9 @@ cd "$top"
 export VMS=3
 NODES=(1 2 3)
 tmp=$(mktemp -d)
-machine_trouble() { echo "not ok - fence: $*"; tail -n 5 "$tmp"/vm?/keeper | sed 's/^/# /'; exit 1; }
+# shellcheck source=tests/tap.sh
+. "$LAB/../../tests/tap.sh"
+machine_trouble() { tap_fail "fence: $*" "$tmp"/vm?/keeper; exit 1; }
 # shellcheck source=tools/lab/demo/machines.sh
 . "$LAB/demo/machines.sh"
 trap 'machines_off; rm -rf "$tmp"' EXIT
@@ -40,7 +42,7 @@ starts "${NODES[@]}"
 first=$at
 ask "$first" "echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state && exit 1
 	dmesg | grep -q 'stays awake while the fence is armed'"
-echo "ok - fence: the machine of the service refuses to suspend"
+tap_pass "fence: the machine of the service refuses to suspend"
 
 # As leader-services.rst has an operator try it.
 send "$first" "pkill -STOP raftctl; ctl $first transfer demo"
@@ -49,4 +51,4 @@ written=$(stat -c %s "$tmp/vm$first/ticks")
 timeout 120 tail --pid "${pids[first]}" -f /dev/null || machine_trouble "machine $first does not restart"
 grep -aq 'Kernel panic.*raft: demo: fenced' "$tmp/vm$first.log" || machine_trouble "machine $first was not fenced"
 [ "$(stat -c %s "$tmp/vm$first/ticks")" = "$written" ] || machine_trouble "two ran at once"
-echo "ok - fence: the machine restarts, and only then another one starts the service"
+tap_pass "fence: the machine restarts, and only then another one starts the service"

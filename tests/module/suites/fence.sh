@@ -10,7 +10,8 @@ cd "$top"
 . tests/module/service.sh
 make -s tools build/module-probe build/module-ticker
 ko=$(tools/lab/module.sh um --faults)
-bad=0
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 
 lives() { [ "$rc" = 0 ]; }
 panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 1' "$out/log"; }
@@ -25,11 +26,10 @@ story() {
 	tools/lab/um.sh --time-travel -t 600 -o "$out" -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_MUTANT \
 		tests/module/suites/fence-guest.sh "$1" >"$out/log" 2>&1 || rc=$?
 	if "$2" && [ -z "$(two)" ]; then
-		echo "ok - fence: $3"
+		tap_pass "fence: $3"
 	else
-		echo "not ok - fence: $3"
+		tap_fail "fence: $3"
 		{ echo "the machine ended with $rc"; two; tail -n 25 "$out/log"; } | sed 's/^/# /'
-		bad=1
 	fi
 }
 
@@ -40,4 +40,4 @@ story cut panics "keeper and guard stand still, and the node is cut off"
 story paused panics "the module's own thread stands still, too"
 story again panics "the node leads again, in a later term"
 story longer panics "the election time-out has grown since the claim"
-exit $bad
+tap_done

@@ -582,5 +582,4 @@ t_service() {
 long "raftctl lead: 3 nodes in trouble, never two but where nobody is left to stop one" t_service
 tell
 
-echo "1..$count"
-[ $failed = 0 ] && [ $count -gt 0 ]
+tests_done

@@ -33,8 +33,10 @@ RANDOM=${SEED:=$((RANDOM % 32768))}
 echo "# SEED=$SEED HISTORY_SECONDS=$HISTORY_SECONDS"
 tmp=$(mktemp -d)
 out=build/histories-vms
-count=0 ticker='' run=0
-machine_trouble() { echo "not ok $((count + 1)) - $*"; exit 1; }
+ticker='' run=0
+# shellcheck source=tests/tap.sh
+. "$LAB/../../tests/tap.sh"
+machine_trouble() { tap_fail "$*"; exit 1; }
 # shellcheck source=tools/lab/demo/machines.sh
 . "$LAB/demo/machines.sh"
 cleanup() {
@@ -46,7 +48,6 @@ trap cleanup EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-ok() { count=$((count + 1)); echo "ok $count - $*"; }
 monitor() { echo "$2" | socat - "unix:$tmp/vm$1/monitor" >/dev/null; }
 qemu() { kill "-$2" "$(cat "$tmp/vm$1/pid")"; }
 others() { printf '%s\n' "${NODES[@]}" | grep -vx "$1" | tr '\n' ' '; }
@@ -242,28 +243,28 @@ t_stop() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 0)
 	still stop
 	judge stopped 0
-	ok "a leader's machine is stopped and goes on, its clocks stood still: no stale barrier"
+	tap_pass "a leader's machine is stopped and goes on, its clocks stood still: no stale barrier"
 }
 
 t_freeze() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 100)
 	still freeze
 	judge frozen 0
-	ok "a leader's machine is frozen and wakes up, its clocks went on: no stale read, by lease neither"
+	tap_pass "a leader's machine is frozen and wakes up, its clocks went on: no stale read, by lease neither"
 }
 
 t_stop_pulled() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 0)
 	still stop pulled
 	judge stopped-pulled 0
-	ok "a leader's machine is stopped and goes on without its link: no stale barrier"
+	tap_pass "a leader's machine is stopped and goes on without its link: no stale barrier"
 }
 
 t_freeze_pulled() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 100)
 	still freeze pulled
 	judge frozen-pulled 0
-	ok "a leader's machine is frozen and wakes up without its link: no stale read, by lease neither"
+	tap_pass "a leader's machine is frozen and wakes up without its link: no stale read, by lease neither"
 }
 
 # The limit that is documented. No test of the module but of this one and of the clocks.
@@ -271,19 +272,19 @@ t_stop_lease() {
 	MODEL=register OPTIONS=(-k 1 -w 20 -t 5 -l 100)
 	still stop pulled
 	judge stopped-lease 1
-	ok "a leader's machine is stopped and goes on without its link: its lease lies, and that is seen"
+	tap_pass "a leader's machine is stopped and goes on without its link: its lease lies, and that is seen"
 }
 
 t_random_stop() {
 	MODEL=list OPTIONS=(-l 0)
 	history_of machines-list kill stop freeze cut slow down transfer remove demote
-	ok "list: $n machines in trouble, linearizable"
+	tap_pass "list: $n machines in trouble, linearizable"
 }
 
 t_random_lease() {
 	MODEL=register OPTIONS=(-l 50)
 	history_of machines-register kill freeze freeze cut slow down transfer remove demote
-	ok "register: $n machines in trouble, leases too, linearizable"
+	tap_pass "register: $n machines in trouble, leases too, linearizable"
 }
 
 ko=$(tools/lab/module.sh stock)
@@ -294,4 +295,3 @@ ticker=$!
 machines_new
 boot "${NODES[@]}"
 for t in ${ONLY:-t_stop t_freeze t_stop_pulled t_freeze_pulled t_stop_lease t_random_stop t_random_lease}; do "$t"; done
-echo "1..$count"

@@ -14,6 +14,8 @@
 set -eu
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 cd "$top"
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 RECORDINGS=${RECORDINGS:-1} POINTS=${POINTS:-24} LEAST=${LEAST:-2000}
 export ROUNDS=${ROUNDS:-1} SECONDS_OF_LOAD=${SECONDS_OF_LOAD:-10} SEED=${SEED:-$((RANDOM + 1))}
 echo "# SEED=$SEED"
@@ -37,19 +39,11 @@ tools/lab/vm.sh -smp 2 -m 1024 -t $((600 + 180 * RECORDINGS * ROUNDS)) "${disks[
 	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_PATIENCE -e ROUNDS -e SECONDS_OF_LOAD -e SEED \
 	tests/module/suites/logwrites-guest.sh "${what[@]}" >$out/guest 2>&1 || rc=$?
 if [ $rc != 0 ]; then
-	echo "not ok - the recordings: exit code $rc"
-	tail -n 60 $out/guest | sed 's/^/# /'
+	tap_fail "the recordings: exit code $rc" $out/guest
 	exit 1
 fi
 
-bad=0
-# result CODE NAME: one TAP line; CODE is that of the last replay.
-result() {
-	[ "$1" != 0 ] || { echo "ok - $2"; return; }
-	echo "not ok - $2"
-	sed 's/^/# /' $out/verdict
-	bad=1
-}
+result() { tap_result "$1" "$2" $out/verdict; }
 
 # replay CODE I TRACE [OPTION...]: the recording I exits with CODE.
 replay() {
@@ -92,4 +86,4 @@ forged "an acknowledgment that is too early" "0,/: ack /{/: ack /i\\$last
 }" 'the log ends'
 forged "a vote that was not written" "0,/$granted/{/$granted/s/ term=([0-9]+)/ term=90\1/}" 'it spoke in'
 echo "1..$((${#what[@]} + 4))"
-exit $bad
+tap_done

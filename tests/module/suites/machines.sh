@@ -14,8 +14,9 @@ export VMS=3
 NODES=(1 2 3)
 ROUNDS=${ROUNDS:-3}
 tmp=$(mktemp -d)
-count=0
-machine_trouble() { echo "not ok $((count + 1)) - $*"; exit 1; }
+# shellcheck source=tests/tap.sh
+. "$LAB/../../tests/tap.sh"
+machine_trouble() { tap_fail "$*"; exit 1; }
 # shellcheck source=tools/lab/demo/machines.sh
 . "$LAB/demo/machines.sh"
 cleanup() {
@@ -26,7 +27,6 @@ trap cleanup EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-ok() { count=$((count + 1)); echo "ok $count - machines: $*"; }
 monitor() { echo "$2" | socat - "unix:$tmp/vm$1/monitor" >/dev/null; }
 others() { printf '%s\n' "${NODES[@]}" | grep -vx "$1" | tr '\n' ' '; }
 
@@ -97,7 +97,7 @@ for ((round = 1; round <= ROUNDS; round++)); do
 	names+=("k$round")
 	start "$lost"
 	more_acks "k$round" "$a"
-	ok "round $round: the leader's machine is killed; proposals go on; it comes back"
+	tap_pass "round $round: the leader's machine is killed; proposals go on; it comes back"
 
 	find_leader 1 0
 	lost=$leader
@@ -112,7 +112,7 @@ for ((round = 1; round <= ROUNDS; round++)); do
 	cp "$tmp/vm$a/acks.p$round" "$tmp/acks.p$round"
 	names+=("p$round")
 	for a in "${NODES[@]}"; do ask "$a" "pkill raftctl || :; ctl $a events demo >>/mnt/out/events 2>&1 &"; done
-	ok "round $round: the leader's machine is paused and continued; proposals go on"
+	tap_pass "round $round: the leader's machine is paused and continued; proposals go on"
 done
 
 find_leader 1 0
@@ -123,7 +123,7 @@ for i in "${NODES[@]}"; do
 	ask "$i" "ctl $i tail -g demo --no-follow --long" | awk -v max="$index" '$1 <= max' >"$tmp/long.$i"
 done
 cmp "$tmp/long.1" "$tmp/long.2" && cmp "$tmp/long.1" "$tmp/long.3" || machine_trouble "the logs differ"
-ok "the three logs are the same"
+tap_pass "the three logs are the same"
 
 cut -f4 "$tmp/long.1" >"$tmp/log"
 [ -z "$(sort "$tmp/log" | uniq -d)" ] || machine_trouble "a command is there twice"
@@ -131,7 +131,7 @@ for name in "${names[@]}"; do
 	n=$(wc -l <"$tmp/acks.$name")
 	seq -f "$name-%g" "$n" | cmp - <(grep "^$name-" "$tmp/log" | head -n "$n") || machine_trouble "$name: lost or out of order"
 done
-ok "all that was acknowledged is there once, in order"
+tap_pass "all that was acknowledged is there once, in order"
 
 for i in "${NODES[@]}"; do
 	keep_roles "$i"
@@ -139,5 +139,4 @@ for i in "${NODES[@]}"; do
 done
 [ -s "$tmp/leader.1" ] || [ -s "$tmp/leader.2" ] || [ -s "$tmp/leader.3" ] || machine_trouble "nobody saw a leader"
 [ -z "$(sort -m "$tmp"/leader.? | sort | uniq -d)" ] || machine_trouble "two leaders in a term: $(head "$tmp"/leader.?)"
-ok "no term had two leaders"
-echo "1..$count"
+tap_pass "no term had two leaders"

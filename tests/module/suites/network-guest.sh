@@ -27,6 +27,6 @@ clean=$(bulk delay 100us)
 for network in 'delay 100us loss 1%' 'delay 1500us 500us'; do
 	# shellcheck disable=SC2086
 	took=$(bulk $network)
-	[ "$took" -le $((2 * clean)) ] || printf 'not '
-	echo "ok - module, $network: $took ms, clean $clean ms"
+	tap_check "module, $network: $took ms, clean $clean ms" [ "$took" -le $((2 * clean)) ]
 done
+tap_done

@@ -102,5 +102,4 @@ t_nginx() {
 
 if [ "${1:-}" = inside ]; then inside "$2"; fi
 t "nginx moves between three machines, as the guide has it" t_nginx 4
-echo "1..$count"
-[ $failed = 0 ] && [ $count -gt 0 ]
+tests_done

@@ -14,15 +14,8 @@ if [ -z "${LAB_GUEST:-}" ]; then
 fi
 # shellcheck source=tools/lab/cluster.sh
 . tools/lab/cluster.sh
-bad=0
-
-# ok NAME CMD...
-ok() {
-	if "${@:2}" >/dev/null; then echo "ok - without IPv6: $1"; else
-		echo "not ok - without IPv6: $1"
-		bad=1
-	fi
-}
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 
 raft_load
 ip netns add n1
@@ -35,10 +28,10 @@ chmod +x /run/modprobe
 echo /run/modprobe >/proc/sys/kernel/modprobe
 
 raft_up g 1
-ok "the start of a group with IPv4 addresses asks for the module" grep -w net-pf-10 /run/modprobe.calls
+tap_check "the start of a group with IPv4 addresses asks for the module" grep -w net-pf-10 /run/modprobe.calls
 raft_wait_leader g 1 >/dev/null
-ok "a learner with an IPv6 address is added" ctl 1 member add-learner -g g '2=[fd77::2]:7000'
-ok "the group commits though it cannot reach that learner" ctl 1 propose -g g x
+tap_check "a learner with an IPv6 address is added" ctl 1 member add-learner -g g '2=[fd77::2]:7000'
+tap_check "the group commits though it cannot reach that learner" ctl 1 propose -g g x
 ip netns del n1
-ok "the namespace ends, and the module is unloaded" raft_unload
-exit $bad
+tap_check "the namespace ends, and the module is unloaded" raft_unload
+tap_done

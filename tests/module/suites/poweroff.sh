@@ -10,6 +10,8 @@
 set -eu
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 cd "$top"
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 # shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
 ROUNDS=${ROUNDS:-3}
@@ -64,30 +66,28 @@ ends_with() {
 	wait "$vm" || rc=$?
 	rm -f "$tmp/pid"
 	vm=''
-	[ $rc = "$1" ] || { echo "not ok - the machine of round $round ended with $rc"; show_log; bad=1; }
+	[ $rc = "$1" ] || { tap_fail "the machine of round $round ended with $rc"; show_log; }
 }
 
 # Each round is judged by the boot that follows.
-bad=0
 for ((round = 0; round <= ROUNDS; round++)); do
 	last=''
 	[ "$round" -lt "$ROUNDS" ] || last=1
 	boot "$round" "$last"
 	if [ ! -e "$tmp/out/good.$round" ]; then
-		echo "not ok $((round + 1)) - power-off, round $round"
+		tap_fail "power-off, round $round"
 		show_log
-		bad=1
 		break
 	fi
 	show_hangs
-	[ "$round" = 0 ] || echo "ok $round - power-off, round $round: $(cat "$tmp/out/good.$round")"
+	[ "$round" = 0 ] || tap_pass "power-off, round $round: $(cat "$tmp/out/good.$round")"
 	[ -n "$last" ] && break
 	delay=$((RANDOM % 5000 + 500))
 	sleep "$((delay / 1000)).$(printf %03d $((delay % 1000)))"
-	kill -KILL "$(cat "$tmp/pid")" || bad=1
+	kill -KILL "$(cat "$tmp/pid")" || tap_fail "the machine of round $round was already off"
 	ends_with "$LAB_OFF"
-	[ $bad = 0 ] || break
+	[ $tap_failures = 0 ] || break
 done
-[ $bad != 0 ] || ends_with 0
+[ $tap_failures != 0 ] || ends_with 0
 echo "1..$ROUNDS"
-exit $bad
+tap_done

@@ -4,6 +4,8 @@
 # one of the two accesses is the module's own: the kernel has some of its own.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=tests/tap.sh
+. "$here/../../tap.sh"
 echo 'KCSAN: data-race' >>"$LAB_EXPECT"
 echo on >/sys/kernel/debug/kcsan
 # Somebody always looks: what is published is read while it is written.
@@ -12,13 +14,12 @@ while sleep 0.02; do
 	for i in 1 2 3; do nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" show >/dev/null 2>&1; done
 done &
 looks=$!
-"$here/../run.sh" "$@"
-rc=$?
+tap_include '' "$here/../run.sh" "$@"
 kill $looks
 echo off >/sys/kernel/debug/kcsan
 # Without watchpoints it can find nothing.
 awk '/^(setup_watchpoints|data_races):/ { print "# KCSAN: " $0; if ($2) seen = 1 } END { exit !seen }' \
-	/sys/kernel/debug/kcsan || { echo "not ok - KCSAN looked at nothing"; rc=1; }
+	/sys/kernel/debug/kcsan || tap_fail "KCSAN looked at nothing"
 dmesg | sed 's/^\[[^]]*\] //' | awk '
 	/^BUG: KCSAN: data-race/ { text = ""; ours = 0; report = 1 }
 	report { text = text "# " $0 "\n" }
@@ -26,8 +27,5 @@ dmesg | sed 's/^\[[^]]*\] //' | awk '
 	{ top = report && / by (task|interrupt)/ }
 	/^=+$/ && report { if (ours) { printf "%s", text; n++ }; report = 0 }
 	END { exit n > 0 }'
-case $? in
-0) echo "ok - no data race of the module" ;;
-*) echo "not ok - data races of the module"; rc=1 ;;
-esac
-exit $rc
+tap_result $? "no data race of the module"
+tap_done

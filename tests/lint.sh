@@ -1,0 +1,62 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# lint.sh - runs a checker only on the files that it has not accepted before. Needs tap.sh and $CACHE.
+#
+#   lint NAME VERSION COMMAND... <LIST
+#
+# COMMAND gets files of LIST as arguments, and accepts them if it succeeds and prints nothing. The
+# cache has a stamp for each accepted file, keyed by path, contents, COMMAND and VERSION.
+#
+# If LINT_LIMIT is set, at most that many files are checked, the most recently changed first. The
+# others count as a skipped test, and the next run goes on with them.
+
+# lint_inputs FILE: FILE and the scripts that it sources, because `shellcheck -x` reads them too.
+lint_inputs() {
+	local sourced
+	[[ -f $1 && " ${inputs[*]} " != *" $1 "* ]] || return 0
+	inputs+=("$1")
+	[[ $1 == *.sh ]] || return 0
+	for sourced in $(sed -nE 's/^\s*# shellcheck .*source=(\S+).*/\1/p; s/^\s*\. ([a-z]\S+)$/\1/p' "$1"); do
+		lint_inputs "$sourced"
+	done
+}
+
+# lint_newest_first FILE...
+lint_newest_first() {
+	{
+		git diff --name-only HEAD
+		git ls-files -o --exclude-standard
+		git log -n 100 --format= --name-only
+		printf '%s\n' "$@"
+	} 2>/dev/null | grep -xFf <(printf '%s\n' "$@") | awk '!seen[$0]++'
+}
+
+lint() {
+	local name=$1 stamps file key inputs todo=() batch i report status=0
+	local -A stamp=()
+	stamps=$CACHE/lint/$({ echo "${@:2}"; declare -f "$3"; } | sha1sum | cut -c1-12)
+	mkdir -p "$stamps"
+	while read -r file; do
+		inputs=()
+		lint_inputs "$file"
+		key=$(tail -v -n +1 "${inputs[@]}" </dev/null | sha1sum)
+		stamp[$file]=$stamps/${key%% *}
+		[ -e "${stamp[$file]}" ] || todo+=("$file")
+	done
+	[ ${#stamp[@]} != 0 ] || status=1
+	if [ ${#todo[@]} -gt "${LINT_LIMIT:-${#todo[@]}}" ]; then
+		tap_skip "$name: $((${#todo[@]} - LINT_LIMIT)) older files" "not in the cache yet; make style checks all"
+		mapfile -t -n "$LINT_LIMIT" todo < <(lint_newest_first "${todo[@]}")
+	fi
+	# In batches, so that one bad file does not cost the stamps of all others.
+	for ((i = 0; i < ${#todo[@]}; i += 10)); do
+		batch=("${todo[@]:i:10}")
+		if report=$("${@:3}" "${batch[@]}" 2>&1) && [ -z "$report" ]; then
+			for file in "${batch[@]}"; do : >"${stamp[$file]}"; done
+		else
+			echo "$report"
+			status=1
+		fi
+	done
+	tap_result $status "$name: ${#stamp[@]} files, ${#todo[@]} checked in this run"
+}

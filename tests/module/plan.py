@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0
+"""plan.py - prints the cases of the module that run on one kind of machine.
+
+    plan.py quick|full|long MACHINE    the cases of a tier
+    plan.py named MACHINE [NAME...]    these functions or files of cases/; default: all
+
+MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU)."""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+TOP = Path(__file__).resolve().parents[2]
+# In the full tier these files run in User-mode Linux, which is faster and has the fault hooks.
+# All other files run on Debian's kernel, with two CPUs and the production module.
+UM_FILES = re.compile(r"2[589]-|26-witness|40-|5[56]-|61-|7[26]-")
+# The quick tier boots QEMU only for these, which need two CPUs.
+QUICK_VM = {"20-teardown", "t_jobs", "t_readers_share", "t_hold"}
+
+
+class Case(NamedTuple):
+    file: str
+    declared: str  # t, realtime or long
+    name: str
+
+    def clock(self) -> str:
+        return "sim" if self.declared == "t" else "real"
+
+    def among(self, names: set[str]) -> bool:
+        return self.name in names or self.file in names
+
+
+def all_cases() -> list[Case]:
+    cases = []
+    for path in sorted(TOP.glob("tests/module/cases/*.sh")):
+        text = path.read_text()
+        declared = re.findall(r'^(?:\w+=.* )?(t|realtime|long) ".*" (t_\w+)', text, re.M)
+        if odd := set(re.findall(r"^(t_\w+)\(\)", text, re.M)) ^ {name for _, name in declared}:
+            sys.exit(f'{path.name}: {min(odd)} needs a function and a line t "TITLE" {min(odd)}')
+        cases += [Case(path.stem, *found) for found in declared]
+    return cases
+
+
+def mutant_finders() -> set[str]:
+    """The cases that tests/mutants names as finding a deliberate mistake."""
+    listed = subprocess.check_output([TOP / "tests/mutants/mutants.py", "list", "module"])
+    return {line.split()[1] for line in listed.decode().splitlines()}
+
+
+def edited_files() -> set[str]:
+    """The files of cases with uncommitted changes; none outside a git clone."""
+    status = subprocess.run(["git", "status", "--porcelain", "tests/module/cases"], cwd=TOP,
+                            capture_output=True, text=True, check=False)
+    return set(re.findall(r"([^/]+)\.sh$", status.stdout, re.M))
+
+
+def full_machine(case: Case) -> str:
+    return case.clock() if UM_FILES.match(case.file) else "vm"
+
+
+def quick(cases: list[Case], machine: str) -> list[Case]:
+    finders, edited = mutant_finders(), edited_files()
+
+    def machine_of(case: Case) -> str | None:
+        simulated = [c for c in cases if c.file == case.file and c.clock() == "sim"]
+        if case.name in finders:
+            return case.clock()
+        if case.declared == "long":
+            return None
+        if case.among(QUICK_VM):
+            return "vm"
+        if case.file in edited:
+            return full_machine(case)
+        return "sim" if case in simulated[:2] else None
+
+    return [case for case in cases if machine_of(case) == machine]
+
+
+def full(cases: list[Case], machine: str) -> list[Case]:
+    finders = mutant_finders()
+    return [c for c in cases if (c.declared != "long" and full_machine(c) == machine)
+            or (c.name in finders and c.clock() == machine)]
+
+
+def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
+    if unknown := names - {c.name for c in cases} - {c.file for c in cases}:
+        sys.exit(f"tests/module/cases has no function or file called {', '.join(sorted(unknown))}")
+    return [c for c in cases if machine in ("vm", c.clock()) and (not names or c.among(names))
+            and (c.declared != "long" or c.name in names or os.environ.get("TEST_LONG"))]
+
+
+def main() -> None:
+    cases = all_cases()
+    match sys.argv[1:]:
+        case ["quick", "sim" | "real" | "vm" as machine]:
+            cases = quick(cases, machine)
+        case ["long", "vm"]:
+            pass
+        case ["full" | "long", "sim" | "real" | "vm" as machine]:
+            cases = full(cases, machine)
+        case ["named", "sim" | "real" | "vm" as machine, *names]:
+            cases = named(cases, machine, {Path(name).stem for name in names})
+        case _:
+            sys.exit(__doc__)
+    print(*(case.name for case in cases))
+
+
+if __name__ == "__main__":
+    main()
