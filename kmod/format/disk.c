@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk.c - the on-disk format: the ring, encode, decode (layout: disk.h).
+ * disk.c - encodes and decodes the structures of a log, and places writes in its ring.
  *
- * Owns what the bytes of each structure mean.  Which of them are good is decided
- * in disk_recover.c.
+ * disk.h shows the layout.  disk_recover.c decides which structures are valid.
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -31,13 +30,9 @@ static const char * const reason_names[] = {
 
 static_assert(ARRAY_SIZE(reason_names) == RAFT_DISK_REASONS);
 
-/**
- * raft_entry_disk_bytes() - what an entry takes of the log at most
- * @len: bytes of command
- *
- * Room in the log is counted in this measure everywhere.
- *
- * Return: bytes.
+/*
+ * Log space charged for an entry whose command has @len bytes.  All accounting of free space uses
+ * this measure.
  */
 u32 raft_entry_disk_bytes(u32 len)
 {
@@ -45,12 +40,6 @@ u32 raft_entry_disk_bytes(u32 len)
 				       RAFT_DISK_BLOCK_MIN);
 }
 
-/**
- * raft_disk_reason_name() - what is wrong, in words
- * @reason: enum raft_disk_reason
- *
- * Return: a constant string.
- */
 const char *raft_disk_reason_name(enum raft_disk_reason reason)
 {
 	if ((unsigned int)reason >= RAFT_DISK_REASONS)
@@ -58,12 +47,7 @@ const char *raft_disk_reason_name(enum raft_disk_reason reason)
 	return reason_names[reason];
 }
 
-/**
- * raft_disk_type_name() - what kind of entry a record has, in a word
- * @type: enum raft_entry_type, of a record that is good
- *
- * Return: a constant string.
- */
+/* @type is the enum raft_entry_type of a record that has passed validation. */
 const char *raft_disk_type_name(u8 type)
 {
 	switch (type) {
@@ -78,13 +62,7 @@ const char *raft_disk_type_name(u8 type)
 	}
 }
 
-/**
- * raft_disk_crc() - the standard CRC-32C of a buffer
- * @p: bytes
- * @len: how many
- *
- * Return: the checksum.
- */
+/* The standard CRC-32C. */
 u32 raft_disk_crc(const void *p, u32 len)
 {
 	return ~crc32c(~(u32)0, p, len);
@@ -94,9 +72,9 @@ u32 raft_disk_crc(const void *p, u32 len)
 
 /**
  * raft_disk_super_init() - lay out a new log
- * @sb: superblock; the caller sets the identities (group, node, log) and @created
- * @size: bytes of the file, at least RAFT_DISK_SIZE_MIN
- * @block: bytes, a power of two, RAFT_DISK_BLOCK_MIN to RAFT_DISK_BLOCK_MAX
+ * @sb: out: the superblock.  The caller then sets the group, node and log ids, and @sb->created
+ * @size: size of the file, at least RAFT_DISK_SIZE_MIN
+ * @block: block size, a power of two from RAFT_DISK_BLOCK_MIN to RAFT_DISK_BLOCK_MAX
  */
 void raft_disk_super_init(struct raft_disk_super *sb, u64 size, u32 block)
 {
@@ -108,11 +86,7 @@ void raft_disk_super_init(struct raft_disk_super *sb, u64 size, u32 block)
 	sb->data_end = size & ~((u64)RAFT_DISK_BLOCK_MAX - 1);
 }
 
-/**
- * raft_disk_state_init() - the hard state of a new log
- * @st: filled in
- * @sb: superblock
- */
+/* Set up the hard state of a new, empty log. */
 void raft_disk_state_init(struct raft_disk_state *st,
 			  const struct raft_disk_super *sb)
 {
@@ -124,16 +98,16 @@ void raft_disk_state_init(struct raft_disk_state *st,
 /* --- ring --------------------------------------------------------------- */
 
 /**
- * raft_disk_place() - where the next write of records begins
+ * raft_disk_place() - choose where the next write of records starts
  * @sb: superblock
- * @base: of a hard state that is durable
- * @at: where the last record ends; moved to the place if there is one
+ * @base: the base in the latest durable hard state
+ * @at: the end of the last record; on success, moved to the start of the write
  * @bytes: raft_disk_record_bytes() of the first record of the write
  *
- * Recovery knows this rule: the record is at the next block or, if it does not
- * fit before the end, at the start of the ring (find_next() in disk_walk.c).
+ * The write starts at the next block or, if its first record does not fit there, at the start of
+ * the ring.  Recovery relies on this rule: see find_next() in disk_walk.c.
  *
- * Return: false if there is no place: what is there is needed.
+ * Return: false if the ring is full.
  */
 bool raft_disk_place(const struct raft_disk_super *sb,
 		     const struct raft_disk_point *base,
@@ -155,15 +129,16 @@ bool raft_disk_place(const struct raft_disk_super *sb,
 }
 
 /**
- * raft_disk_room() - how much the ring takes for certain
+ * raft_disk_room() - free space that the ring can guarantee
  * @sb: superblock
- * @base: of a hard state that is durable
- * @tail: where the last record ends
+ * @base: the base in the latest durable hard state
+ * @tail: the end of the last record
  *
- * At the end of the ring a record of the largest size may lose all its bytes but
- * for one block; or what comes fits on one side of the end.
+ * The free space may be split in two by the end of the ring.  Records do not wrap, so the largest
+ * record can waste its own size, less one block, at the end.  The guarantee is the sum of both
+ * pieces less that waste, but at least the larger piece.
  *
- * Return: bytes of records, each alone in its blocks.
+ * Return: bytes available, with each record rounded up to whole blocks.
  */
 u64 raft_disk_room(const struct raft_disk_super *sb,
 		   const struct raft_disk_point *base,
@@ -189,11 +164,7 @@ static void write_copies(u8 *slot, const void *copy, u32 len)
 		memcpy(slot + i * RAFT_DISK_COPY, copy, len);
 }
 
-/**
- * raft_disk_super_encode() - superblock to bytes
- * @sb: superblock
- * @slot: RAFT_DISK_SLOT bytes, filled, to be written at position 0
- */
+/* Fill the RAFT_DISK_SLOT bytes of @slot, which the caller writes at position 0. */
 void raft_disk_super_encode(const struct raft_disk_super *sb, u8 *slot)
 {
 	struct raft_disk_super_le le = {
@@ -214,12 +185,9 @@ void raft_disk_super_encode(const struct raft_disk_super *sb, u8 *slot)
 	write_copies(slot, &le, sizeof(le));
 }
 
-/**
- * raft_disk_state_encode() - hard state to bytes
- * @st: hard state
- * @log_id: of the superblock
- * @slot: RAFT_DISK_SLOT bytes, filled, to be written at
- *	raft_disk_state_pos(st->generation)
+/*
+ * Fill the RAFT_DISK_SLOT bytes of @slot, which the caller writes at
+ * raft_disk_state_pos(st->generation).  @log_id comes from the superblock.
  */
 void raft_disk_state_encode(const struct raft_disk_state *st, u64 log_id,
 			    u8 *slot)
@@ -254,14 +222,14 @@ void raft_disk_state_encode(const struct raft_disk_state *st, u64 log_id,
 }
 
 /**
- * raft_disk_record_encode() - entry to bytes
+ * raft_disk_record_encode() - encode an entry as a record
  * @sb: superblock of the log
- * @rec: header; @crc is computed, the rest is the caller's: @data_crc is
- *	raft_command_crc() as it came with the command
- * @data: @rec->len bytes of command
- * @to: raft_disk_record_bytes(@rec->len) bytes, filled
+ * @rec: the header; @rec->crc is ignored.  @rec->data_crc is the raft_command_crc() that came with
+ *	the command, and is not recomputed
+ * @data: the command, @rec->len bytes
+ * @to: out: raft_disk_record_bytes(@rec->len) bytes
  *
- * Return: CRC of the header: the chain field of the next record.
+ * Return: the header's CRC, which becomes the chain field of the next record.
  */
 u32 raft_disk_record_encode(const struct raft_disk_super *sb,
 			    const struct raft_disk_record *rec,
@@ -302,16 +270,16 @@ u32 raft_disk_record_encode(const struct raft_disk_super *sb,
 /* --- decode ------------------------------------------------------------- */
 
 /**
- * raft_disk_record_decode() - look at what may be the header of a record
+ * raft_disk_record_decode() - try to decode a record header
  * @sb: superblock of the log
  * @from: 128 bytes
- * @rec: filled if it begins like a record of this log, even with a bad checksum
- * @reason: RAFT_DISK_OK, or why it is no good header
+ * @rec: filled in if the magic number and the ids match this log, even if the checksum is bad
+ * @reason: out: RAFT_DISK_OK, or why the header is invalid
  *
- * The fields that depend on the place in the log (position, index, epoch, chain)
- * and the command are not judged.
+ * The caller must still check the command, and the fields that depend on the record's place in the
+ * log: position, index, epoch and chain.
  *
- * Return: whether @rec was filled.
+ * Return: true if @rec was filled in.
  */
 bool raft_disk_record_decode(const struct raft_disk_super *sb, const u8 *from,
 			     struct raft_disk_record *rec,

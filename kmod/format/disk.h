@@ -2,9 +2,9 @@
 /*
  * disk.h - the on-disk format of a log: its blocks and records, their checks, and recovery.
  *
- * Owns the layout below, and the only code that reads it.  The kernel's log, raftdump, the fuzzer
- * and the tests all call raft_disk_recover().  It never trusts a byte of the file and never writes
- * to it.  It needs no more memory than the caller's RAFT_DISK_BUF bytes.  Pure.
+ * This is the only code that parses the layout below: the kernel's WAL, raftdump, the fuzzer and
+ * the tests all call raft_disk_recover().  Recovery validates everything that it reads, never
+ * writes to the file, and needs no memory but the caller's RAFT_DISK_BUF bytes.  Pure.
  *
  *   0        4096     8192     12288        16384                    data_end
  *   +--------+--------+--------+------------+-------------------------+
@@ -12,27 +12,30 @@
  *   | block  | slot 0 | slot 1 | (zero)     |                         |
  *   +--------+--------+--------+------------+-------------------------+
  *
- * Superblock and slots hold two copies each, at +0 and +2048.  So neither one bad sector nor a torn
- * write leaves a term or vote in doubt.  A hard state of generation g is written to slot g & 1.
+ * The superblock and each hard-state slot hold two copies, at +0 and +2048, so that neither one bad
+ * sector nor a torn write leaves the term or vote in doubt.  The hard state of generation g is
+ * written to slot g & 1.
  *
  *   record:  | header 128 | command | zeros to a multiple of 64 |
  *   write:   | record | record | ... | zeros to a block |
  *
- * Every write of records begins at a block of its own.  It never touches a block that is durable
- * and valid.  A record has its place, its index and its epoch.  It also has the header CRC of the
- * record before it (the chain), and the first index of its write: all records below that index
- * were durable when this one was written.
+ * Every write of records starts in a new block, so it never touches a block that holds valid,
+ * durable records.  A record's header stores its byte position, index and epoch.  It also stores
+ * the header CRC of the previous record (the chain), and the first index of its write.  All records
+ * below that index were durable when the record was written.
  *
- * Ring: a write never wraps around the end.  If its first record does not fit before the end, the
- * write begins at data_start, in the next lap.  Records tell their lap.  The log begins after its
- * base, and the hard state says where that is.  The space before the base is free once that hard
- * state is durable.  A log lies in the lap of its base, and in the next lap from data_start to the
- * block of its base.
+ * Ring: a write never wraps around.  If its first record does not fit before data_end, the write
+ * starts at data_start, in the next lap.  Each record stores its lap number.  The log starts after
+ * its base, the last compacted entry, whose position is in the hard state.  The space before the
+ * base may be reused once that hard state is durable.  So a log spans at most two laps: from the
+ * base to data_end, and from data_start to the block of the base.
  *
- * Epochs: recovery and each truncation raise the epoch.  A hard state has the epoch, and the first
- * index from which older epochs are stale.  It is durable before stale records are overwritten.
+ * Epochs: each recovery and each truncation increments the epoch.  The hard state stores the
+ * current epoch, and the index from which records of older epochs are stale.  That hard state is
+ * made durable before any stale record is overwritten.
  *
- * Life of a record, decision tree and guarantees: disk_recover.c, Documentation/disk.rst.
+ * See disk_recover.c and Documentation/disk.rst for the life of a record, the decision tree of
+ * recovery, and the guarantees.
  */
 #ifndef _RAFT_FORMAT_DISK_H
 #define _RAFT_FORMAT_DISK_H
@@ -41,10 +44,10 @@
 #include "raft_types.h"
 
 #define RAFT_DISK_VERSION	2
-#define RAFT_DISK_INCOMPAT	0ULL	/* known bits; a stranger is refused */
+#define RAFT_DISK_INCOMPAT	0ULL	/* known feature bits; any other is refused */
 
-#define RAFT_DISK_SLOT		4096	/* bytes of a superblock or slot */
-#define RAFT_DISK_COPY		2048	/* bytes between its copies */
+#define RAFT_DISK_SLOT		4096	/* size of the superblock or a hard-state slot */
+#define RAFT_DISK_COPY		2048	/* distance between the two copies in a slot */
 #define RAFT_DISK_COPIES	2
 #define RAFT_DISK_STATE_POS	4096	/* slot 0; slot 1 follows */
 #define RAFT_DISK_DATA_POS	16384	/* first record */
@@ -52,16 +55,16 @@
 #define RAFT_DISK_SIZE_MAX	0x100000000000000ULL
 #define RAFT_DISK_BLOCK_MIN	512
 #define RAFT_DISK_BLOCK_MAX	4096
-#define RAFT_DISK_ALIGN		64	/* of a record in its write */
+#define RAFT_DISK_ALIGN		64	/* alignment of records within a write */
 #define RAFT_DISK_RECORD_MAX	(128 + RAFT_MAX_COMMAND)
-#define RAFT_DISK_BUF		0x110000 /* memory that recovery needs: a record */
-#define RAFT_DISK_AHEAD		131072	/* bytes that it reads at once if it can */
+#define RAFT_DISK_BUF		0x110000 /* recovery buffer; holds the largest record */
+#define RAFT_DISK_AHEAD		131072	/* bytes that recovery reads ahead */
 
 #define RAFT_DISK_MAGIC		"RAFTLOG"	/* and its NUL */
 #define RAFT_DISK_STATE_MAGIC	0x74537652	/* "RvSt" */
 #define RAFT_DISK_RECORD_MAGIC	0x63527652	/* "RvRc" */
 
-#define RAFT_DISK_CLEAN		0x1	/* closed in order, nothing follows */
+#define RAFT_DISK_CLEAN		0x1	/* closed cleanly: no record follows .durable */
 
 struct raft_disk_super_le {
 	u8 magic[8];
@@ -79,7 +82,7 @@ struct raft_disk_super_le {
 	/* --- 72 bytes --- */
 	__le32 node_id;
 	u8 reserved[176];
-	__le32 crc;		/* over all before it, in every version */
+	__le32 crc;		/* covers all bytes above, in every format version */
 	/* --- 256 bytes --- */
 };
 
@@ -128,7 +131,7 @@ struct raft_disk_state_le {
 	__le64 promise;
 	/* --- 152 bytes --- */
 	u8 reserved2[100];
-	__le32 crc;		/* over all before it */
+	__le32 crc;		/* covers all bytes above */
 	/* --- 256 bytes --- */
 };
 
@@ -160,7 +163,7 @@ static_assert(offsetof(struct raft_disk_state_le, crc) == 252);
 
 struct raft_disk_record_le {
 	__le32 magic;
-	__le32 crc;		/* over all that follow it */
+	__le32 crc;		/* covers the rest of the header */
 	__le64 log_id;
 	__le64 group_id;
 	__le64 pos;
@@ -181,7 +184,7 @@ struct raft_disk_record_le {
 	u8 reserved[7];
 	__le64 client;
 	__le64 client_serial;
-	__le64 lap;		/* of the ring, from 0 */
+	__le64 lap;		/* how many times the ring had wrapped */
 	/* --- 128 bytes --- */
 };
 
@@ -209,40 +212,39 @@ static_assert(offsetof(struct raft_disk_record_le, lap) == 120);
 static_assert(RAFT_DISK_BUF >= RAFT_DISK_RECORD_MAX + RAFT_DISK_ALIGN +
 			       RAFT_DISK_BLOCK_MAX);
 
-/* Why something on the disk is not what it should be. */
+/* Why a structure on the disk failed validation. */
 enum raft_disk_reason {
 	RAFT_DISK_OK = 0,
-	RAFT_DISK_SHORT,	/* the file ends before its log does */
-	RAFT_DISK_SUPER,	/* both copies of the superblock */
-	RAFT_DISK_STATE,	/* both copies of a hard-state slot */
-	RAFT_DISK_STATE_LOST,	/* a record of an epoch that no hard state announced */
-	RAFT_DISK_NO_RECORD,	/* no magic where a record must be */
-	RAFT_DISK_FOREIGN,	/* a record of another log */
-	RAFT_DISK_HEADER,	/* CRC of the header */
-	RAFT_DISK_PLACE,	/* written for another place of this log */
-	RAFT_DISK_LAP,		/* stale: of an earlier lap of the ring */
-	RAFT_DISK_INDEX,	/* a record, but of another index */
-	RAFT_DISK_EPOCH,	/* stale: truncated, or of an earlier boot */
-	RAFT_DISK_CHAIN,	/* its predecessor was another one */
-	RAFT_DISK_FIELD,	/* term, type or length that cannot be */
-	RAFT_DISK_DATA,		/* CRC of the command */
-	RAFT_DISK_UNREAD,	/* the device cannot read it */
-	RAFT_DISK_END,		/* no room for a record before the end */
+	RAFT_DISK_SHORT,	/* the file is shorter than the superblock says */
+	RAFT_DISK_SUPER,	/* both copies of the superblock are bad */
+	RAFT_DISK_STATE,	/* both copies in a hard-state slot are bad */
+	RAFT_DISK_STATE_LOST,	/* the record's epoch or lap is ahead of the hard state */
+	RAFT_DISK_NO_RECORD,	/* no magic number where a record was expected */
+	RAFT_DISK_FOREIGN,	/* the record belongs to another log */
+	RAFT_DISK_HEADER,	/* the header's CRC is wrong */
+	RAFT_DISK_PLACE,	/* the record belongs at another position in this log */
+	RAFT_DISK_LAP,		/* the record is left over from an earlier lap of the ring */
+	RAFT_DISK_INDEX,	/* the record does not have the expected index */
+	RAFT_DISK_EPOCH,	/* the record was dropped by a truncation or a restart */
+	RAFT_DISK_CHAIN,	/* the record was written after a different predecessor */
+	RAFT_DISK_FIELD,	/* the term, index, type or length is invalid */
+	RAFT_DISK_DATA,		/* the command's CRC is wrong */
+	RAFT_DISK_UNREAD,	/* the device reported a read error */
+	RAFT_DISK_END,		/* no record fits in the rest of this lap */
 	RAFT_DISK_REASONS
 };
 
 /**
  * struct raft_disk_super - the superblock, decoded
  * @version: RAFT_DISK_VERSION
- * @block: bytes, 512 to 4096, a power of two; what one write may not share
- *	with another
- * @incompat: feature bits; a reader that does not know one must refuse
+ * @block: block size, a power of two from 512 to 4096.  Two writes never share a block
+ * @incompat: feature bits; a reader must refuse the log if it finds an unknown one
  * @compat: feature bits that may be ignored
- * @group_id: identity of the group
- * @log_id: random, drawn when the log was formatted; in every structure
- * @data_start: byte position of the first record
- * @data_end: byte position behind the last one that fits
- * @created: ns since 1970
+ * @group_id: the group that the log belongs to
+ * @log_id: random id, chosen when the log was formatted.  Every hard state and record repeats it
+ * @data_start: byte position where the ring of records starts
+ * @data_end: byte position where the ring ends, exclusive
+ * @created: time of formatting, in ns since 1970
  * @node_id: the node that the log belongs to
  */
 struct raft_disk_super {
@@ -259,13 +261,13 @@ struct raft_disk_super {
 };
 
 /**
- * struct raft_disk_point - a place in the log: the end of a record
- * @index: of the record, 0: this is before the first one
- * @term: its term
- * @epoch: its epoch; later records have the same one or a later one
- * @lap: its lap of the ring
+ * struct raft_disk_point - a position in the log, just after a record
+ * @index: the record's index, or 0 at the start of a new log
+ * @term: the record's term
+ * @epoch: the record's epoch.  Epochs never decrease along the log
+ * @lap: the lap of the ring in which the record was written
  * @pos: byte position after the record
- * @crc: CRC of its header, which is the chain of the next record; 0 if that has none
+ * @crc: the record's header CRC, which the next record stores as its chain; 0 starts a new chain
  */
 struct raft_disk_point {
 	u64 index;
@@ -279,21 +281,21 @@ struct raft_disk_point {
 /**
  * struct raft_disk_state - a hard-state slot, decoded
  * @flags: RAFT_DISK_CLEAN
- * @generation: number of this hard state, the largest counts
+ * @generation: incremented with each write.  The hard state with the highest generation is current
  * @term: current term
- * @commit: hint: was committed
- * @incarnation: of the boot that wrote it
- * @epoch: that records are written with now
- * @stale_from: records from this index on are stale unless of @epoch
- * @durable: every record up to here was durable when this was written, so
- *	what is missing below is damage and never a torn write
- * @durable_crc: header CRC of record @durable, unless that is not above @base
+ * @commit: a lower bound on the commit index
+ * @incarnation: the node's incarnation when it wrote this hard state
+ * @epoch: the epoch in which new records are written
+ * @stale_from: records from this index on are stale unless they have the current @epoch
+ * @durable: all records up to this index were durable when the hard state was written.  If one of
+ *	them is missing, that is damage and never a torn write
+ * @durable_crc: header CRC of the record at index @durable; unused if that record was compacted
  * @vote: candidate voted for in @term, 0 if none
- * @reach: as in struct raft_hard_state
- * @reach_term: as in struct raft_hard_state
- * @promise: as in struct raft_hard_state
- * @initial: checksum of ids and roles of the members before entry 1, 0: unknown
- * @base: the log begins behind it; entries up to it are in a snapshot
+ * @reach: last index that the log had before it lost data; see struct raft_hard_state
+ * @reach_term: term of the entry at @reach
+ * @promise: length of the vote lease that a restart must honour; see struct raft_hard_state
+ * @initial: checksum of the ids and roles in the initial configuration, or 0 if unknown
+ * @base: the end of the last compacted record.  A snapshot covers all entries up to there
  */
 struct raft_disk_state {
 	u32 flags;
@@ -315,21 +317,21 @@ struct raft_disk_state {
 
 /**
  * struct raft_disk_record - the header of a record, decoded
- * @lap: of the ring
+ * @lap: how many times the ring had wrapped when the record was written
  * @pos: byte position of the header
  * @index: log index
  * @term: term of the entry
- * @epoch: when it was written
- * @durable_before: first index of its write: all below was durable then
- * @incarnation: boot of the proposer
- * @serial: number of the proposal
+ * @epoch: the log's epoch when the record was written
+ * @durable_before: first index in the same write.  All lower indexes were already durable
+ * @incarnation: incarnation of the node that proposed the entry
+ * @serial: serial number of the proposal within @incarnation
  * @client: client session, 0 if none
- * @client_serial: number that the client gave
- * @origin: proposer
- * @len: bytes of command
+ * @client_serial: serial number of the command within the client session
+ * @origin: id of the node that proposed the entry
+ * @len: length of the command in bytes
  * @crc: CRC of the header
  * @data_crc: raft_command_crc() of the command
- * @chain: header CRC of the record before it, 0 for the first of a log
+ * @chain: header CRC of the previous record, 0 for the first record of a log
  * @type: enum raft_entry_type
  */
 struct raft_disk_record {
@@ -352,9 +354,9 @@ struct raft_disk_record {
 };
 
 /**
- * struct raft_disk_bad - something that is not what it should be
- * @reason: what is wrong
- * @index: log index it concerns, 0 if none
+ * struct raft_disk_bad - where and why validation failed
+ * @reason: the check that failed
+ * @index: the affected log index, 0 if none
  * @pos: byte position
  */
 struct raft_disk_bad {
@@ -364,42 +366,41 @@ struct raft_disk_bad {
 };
 
 /**
- * struct raft_disk_scan - a recovery: what it needs and what it found
- * @read: reads @len bytes at @pos; 0 or an errno that ends recovery
- * @entry: called for each good record in index order with its command, which
- *	is valid during the call; 0 or an errno that ends recovery; may be NULL
- * @ctx: for @read and @entry
- * @buf: RAFT_DISK_BUF bytes
- * @size: bytes of the file
+ * struct raft_disk_scan - the inputs, results and working state of a recovery
+ * @read: reads @len bytes at @pos, and returns 0 or an errno.  A media error marks the block as
+ *	unreadable; any other error aborts recovery
+ * @entry: optional; called for each valid record, in index order.  The command is valid only during
+ *	the call.  Returns 0, or an errno that aborts recovery
+ * @ctx: first argument of @read and @entry
+ * @buf: RAFT_DISK_BUF bytes, which hold a window of the file
+ * @size: size of the file in bytes
  * @group_id: group the log must belong to, 0 for any
  * @node_id: node the log must belong to, 0 for any
- *
- * @blank: out: not a log, but zero up to RAFT_DISK_SIZE_MIN: may be formatted
- * @super: out: superblock
- * @state: out: hard state as stored; use raft_disk_boot() before booting
- * @repaired: out: bit n: copy n of superblock (0, 1), slot 0 (2, 3) or slot 1
- *	(4, 5) was bad, its twin was used
- * @records: out: good records
- * @tail: out: where the last good record ends, the base if there is none
- * @torn: out: an unfinished write was found behind it and is to be dropped
- * @bad: out: with -EILSEQ what is damaged; with @torn what is torn
- * @mends: out: with -EILSEQ: a boot can go on with what is good, see disk_boot.c
- * @reach: out: with @mends: last index that the log is known to have had;
- *	RAFT_REACH_LOST if that, or the last hard state, is not known
- * @reach_term: out: its term
- *
- * @ahead: bytes to read at once, 0: RAFT_DISK_AHEAD
+ * @blank: out: the file has no log and is zero up to RAFT_DISK_SIZE_MIN, so it may be formatted
+ * @super: out: the superblock
+ * @state: out: the hard state as stored.  raft_disk_boot() derives the one to start with
+ * @repaired: out: bitmap of bad copies.  Bits 0-1 stand for the superblock, 2-3 for slot 0 and 4-5
+ *	for slot 1.  The other copy was used instead
+ * @records: out: number of valid records
+ * @tail: out: the end of the last valid record, or the base if there is no record
+ * @torn: out: an unfinished write follows @tail, and must be discarded
+ * @bad: out: location of the damage after -EILSEQ, or of the unfinished write if @torn is set
+ * @mends: out: despite -EILSEQ, the node can start with the valid records; see disk_boot.c
+ * @reach: out: if @mends is set, the last index that the log had before the damage.
+ *	RAFT_REACH_LOST if that index or the latest hard state is unknown
+ * @reach_term: out: term of the entry at @reach
+ * @ahead: bytes to read at once, or 0 for RAFT_DISK_AHEAD
  * @win_pos: private: byte position of @buf[0]
  * @win_len: private: valid bytes in @buf
- * @win_checked: private: position of a record whose command in @buf was checked, or 0
- * @win_bad: private: not 0: that block of them could not be read
- * @forgot: private: there may have been a newer hard state
- * @anchored: private: @reach is not only a lower bound
- * @beyond: private: a record is of a later lap than its base allows for
- * @seen_epoch: private: the largest one of any record
- * @first_read: private: @first was read
- * @first: private: header at the start of the ring
- * @first_reason: private: what is wrong with it
+ * @win_checked: private: position of a record whose command in @buf has been verified, or 0
+ * @win_bad: private: one flag for each block in @buf, set if the block was unreadable
+ * @forgot: private: a hard state newer than @state may have been lost
+ * @anchored: private: a record proves that @reach is more than a lower bound
+ * @beyond: private: a record has an impossible epoch, or a later lap than the base allows
+ * @seen_epoch: private: the highest epoch found in any record
+ * @first_read: private: @first and @first_reason are valid
+ * @first: private: cached header of the record at the start of the ring
+ * @first_reason: private: result of decoding @first
  */
 struct raft_disk_scan {
 	int (*read)(void *ctx, u64 pos, void *buf, u32 len);
@@ -442,7 +443,7 @@ static inline u64 raft_disk_round_up(u64 n, u32 to)
 	return (n + to - 1) & ~((u64)to - 1);
 }
 
-/* Bytes of a record with @len bytes of command, without the block's padding. */
+/* Size of a record whose command has @len bytes, without the padding to a whole block. */
 static inline u32 raft_disk_record_bytes(u32 len)
 {
 	return (u32)raft_disk_round_up(sizeof(struct raft_disk_record_le) + len,
@@ -455,7 +456,7 @@ static inline u64 raft_disk_state_pos(u64 generation)
 	return RAFT_DISK_STATE_POS + (generation & 1) * RAFT_DISK_SLOT;
 }
 
-/* Byte position where what is written in @lap must end: the end, or the base. */
+/* Writes in @lap must end by this position: the end of the ring, or the block of the base. */
 static inline u64 raft_disk_limit(const struct raft_disk_super *sb,
 				  const struct raft_disk_point *base, u64 lap)
 {

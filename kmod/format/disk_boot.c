@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk_boot.c - the hard state after a boot, and how far a damaged log once went.
+ * disk_boot.c - the hard state for a restart, and how far a damaged log once reached.
  *
- * A durable entry was promised to the group, and the promise holds even if the entry cannot be
- * read.  So a boot keeps the good records before the damage, and the last entry that the log is
- * known to have had.  That entry is the reach of the log: core/data_loss.c says what follows from
- * it.
+ * The group relies on every entry that this node has acknowledged, even if the entry is now
+ * unreadable.  So a restart keeps the valid records before the damage, and remembers the last entry
+ * that the log is known to have had.  That entry is called the reach. core/data_loss.c explains how
+ * it restricts the node.
  *
- * The records after the damage tell the reach.  They count if they lead up to the entries that the
- * hard state noted as durable, or if they were written later.  A record that was truncated does no
- * harm, because it only makes the reach too high.
+ * The reach is taken from the record headers beyond the damage.  They are trusted if they include
+ * the last record that the hard state lists as durable, or a record written later.  Counting a
+ * truncated record by mistake is safe, because it can only make the reach too high.
  *
- * The reach is unknown, and so are the promises of the node (RAFT_REACH_LOST),
- *   - if there is no such record: the damage goes on to the end;
- *   - if a slot of the hard state cannot be read, or is older than the records: it may have had a
- *     later term, vote and reach.
+ * The node cannot know what it has acknowledged (RAFT_REACH_LOST)
+ * - if there is no such record, because the damage extends to the end of the log;
+ * - if a hard-state slot is unreadable or older than the records.  The lost hard state may have had
+ *   a later term, vote and reach.
  *
- * The log is refused,
- *   - if no copy of the superblock or of the hard state can be read, or if the file ends too early;
- *   - if the lost hard state had moved the base, and the ring has overwritten the space before it.
+ * The log is refused
+ * - if no copy of the superblock or of the hard state is readable, or if the file is too short;
+ * - if a lost hard state had advanced the base, and the ring has since overwritten the old base.
  *
- * disk_recover.c decides which records are good, and this file never does.
+ * Only disk_recover.c decides which records are valid.
  *
  * Runs in any thread, unless a function says otherwise.
  */
 #include "disk.h"
 
-/* Clocks may go back by this, ns, and an incarnation is still the largest. */
+/* The new incarnation exceeds any lost one, even if the clock went back by this many ns. */
 #define CLOCK_SLACK	1000000000000ULL
 
 static u64 lap_at(const struct raft_disk_scan *s, u64 pos)
@@ -37,7 +37,7 @@ static u64 lap_at(const struct raft_disk_scan *s, u64 pos)
 								 base->lap + 1;
 }
 
-/* Does it prove that all records up to it were there after the hard state? */
+/* Is @rec the last record that the hard state lists as durable, or was it written later? */
 static bool is_anchor(const struct raft_disk_state *st,
 		      const struct raft_disk_record *rec)
 {
@@ -50,7 +50,7 @@ static void note_record(struct raft_disk_scan *s, const struct raft_disk_record 
 	const struct raft_disk_state *st = &s->state;
 	u64 lap = lap_at(s, rec->pos);
 
-	/* What cannot be was written by a bug, or by malice. */
+	/* The ring has overrun the known base, or the epoch comes from a bug or tampering. */
 	if (rec->lap > lap || rec->epoch >> 61)
 		s->beyond = true;
 	if (rec->epoch > s->seen_epoch)
@@ -70,13 +70,13 @@ static void note_record(struct raft_disk_scan *s, const struct raft_disk_record 
 }
 
 /**
- * raft_disk_damage() - a log is damaged: how far did it go?
- * @s: a recovery that found that; @s->bad, @s->tail are set
+ * raft_disk_damage() - find out how far a damaged log once reached
+ * @s: the recovery that found the damage, with @s->bad and @s->tail set
  *
- * Sets @s->mends, and then @s->reach and @s->reach_term.
+ * Sets @s->mends.  If that is true, @s->reach and @s->reach_term are valid.
  *
- * Context: As @s->read.  Takes time linear in the size of the log.
- * Return: -EILSEQ, or what @s->read returned.
+ * Context: Calls @s->read.  Takes time linear in the size of the log.
+ * Return: -EILSEQ, or an error from @s->read.
  */
 int raft_disk_damage(struct raft_disk_scan *s)
 {
@@ -95,12 +95,12 @@ int raft_disk_damage(struct raft_disk_scan *s)
 		if (reason == RAFT_DISK_OK && rec.pos == pos)
 			note_record(s, &rec);
 	}
-	/* The first question of the tree, of all records. */
+	/* A record from an epoch ahead of the hard state proves that a hard state was lost. */
 	if (s->bad.reason == RAFT_DISK_STATE ||
 	    s->bad.reason == RAFT_DISK_STATE_LOST ||
 	    s->seen_epoch > st->epoch)
 		s->forgot = true;
-	/* A log that was closed in order has nothing after the entries that it noted. */
+	/* After a clean close, no record follows the hard state's durable index. */
 	if (st->flags & RAFT_DISK_CLEAN && s->tail.index == st->durable)
 		s->anchored = true;
 	s->mends = !s->beyond;
@@ -116,13 +116,13 @@ static void boot_damaged(const struct raft_disk_scan *s,
 			 struct raft_disk_state *st)
 {
 	/*
-	 * The chain proves the records up to what was noted as durable, if it is
-	 * there.  Else one that was truncated may lie in a damaged one's place.
+	 * The CRC chain vouches for the records only if it reaches the durable index.  Otherwise a
+	 * truncated record may have taken the place of a damaged one, and must not be applied.
 	 */
 	if (s->tail.index < s->state.durable && st->commit > st->base.index)
 		st->commit = st->base.index;
 	if (s->reach == RAFT_REACH_LOST) {
-		/* A hard state that is lost may have announced one more. */
+		/* The lost hard state may already have used the next epoch. */
 		st->epoch++;
 		if (st->epoch <= s->seen_epoch)
 			st->epoch = s->seen_epoch + 1;
@@ -135,7 +135,7 @@ static void boot_damaged(const struct raft_disk_scan *s,
 		st->term = s->reach_term;
 		st->vote = 0;
 	}
-	/* Who is not let in yet stays so. */
+	/* A node that awaits readmission keeps waiting, and a stored reach never decreases. */
 	if (st->reach >= RAFT_REACH_NEW || s->reach_term < st->reach_term ||
 	    (s->reach_term == st->reach_term && s->reach <= st->reach))
 		return;
@@ -144,14 +144,14 @@ static void boot_damaged(const struct raft_disk_scan *s,
 }
 
 /**
- * raft_disk_boot() - the hard state that a boot must make durable first
+ * raft_disk_boot() - compute the hard state that must be durable before the node starts
  * @s: a recovery that returned 0, or -EILSEQ with @s->mends
  * @wall_clock: ns since 1970
- * @st: out: the next hard state, with another incarnation and epoch; all bytes after the last
- *	record are stale from here on
+ * @st: out: the next hard state, with a new incarnation and epoch.  It makes everything after the
+ *	last valid record stale
  *
- * If the last record has a later term, the term is raised to it.  The entries were then durable
- * before the hard state of the same batch, so the vote in it was never durable and never sent.
+ * If the last record has a later term than the hard state, the node adopts that term without a
+ * vote.  This is safe: a vote in that term never became durable, so it was never sent.
  */
 void raft_disk_boot(const struct raft_disk_scan *s, u64 wall_clock,
 		    struct raft_disk_state *st)

@@ -1,55 +1,54 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk_recover.c - recovery: finds the good part of a log.  disk_walk.c reads its records.
+ * disk_recover.c - recovery: finds the valid prefix of a log.  disk_walk.c reads the records.
  *
- * Life of a record:
- *   - encoded after the record before it, in the buffer of a write
- *   - durable with that write.  Only one write of records is in flight, so all earlier ones are
- *     durable, too
- *   - acknowledged, and read at each boot
- *   - dropped when a hard state with a later base is durable.  Only after that it is overwritten,
- *     in the next lap of the ring
- * If it is truncated, a hard state that makes it stale is durable before it is overwritten.
+ * In the course of its life, a record is
+ * - encoded into a write buffer, after its predecessor;
+ * - durable once that write completes.  Only one write of records is in flight at a time, so all
+ *   earlier records are durable, too;
+ * - acknowledged, and then read at each restart;
+ * - dropped once a hard state with a later base is durable.  Only then may the next lap of the ring
+ *   overwrite it.
+ * Likewise, a truncated record is overwritten only after a durable hard state has made it stale.
  *
  * Recovery runs in four passes:
- *   PASS_SUPER    superblock: is it a log, ours, of a version we know?
- *   PASS_STATE    hard state: the newest valid slot
- *   PASS_RECORDS  walk the records from the base to the first that is not good
- *   PASS_BEHIND   look at the space after that, up to the base: what ended the log?
  *
- * Let i be the first index without a good record.  A later record counts as found if its header is
- * good, it lies where it says, its lap is the one that the log would have there, it is not stale,
- * and its index is at least i.
+ *   pass_super()    check that the file is this node's log, in a known version
+ *   pass_state()    pick the newest valid hard state
+ *   pass_records()  walk from the base to the first invalid record
+ *   pass_behind()   scan the rest of the ring, to learn why the log ends there
  *
- *   a record of an epoch above the hard state's, or of a lap that its base does
- *   not allow?
- *    |-- yes: DAMAGED, the hard state that announced it is lost (STATE_LOST)
- *    `-- no: i <= durable of the hard state?
- *         |-- yes: DAMAGED, it was on the disk when that was written
- *         `-- no: a good header of this epoch for i that cannot follow?
- *              |-- yes: DAMAGED (CHAIN, FIELD): written so, or misdirected
- *              `-- no: a later one found with durable_before > i?
- *                   |-- yes: DAMAGED, i was durable when that was written
- *                   `-- no: a later one found, or part of i itself?
- *                        |-- yes: TORN, the write in flight at the crash
+ * Let i be the first index without a valid record.  A "later record" is one with a valid header,
+ * the right position and lap, the current epoch, and an index of at least i.
+ *
+ *   Is any record's epoch above the hard state's, or its lap later than the base allows?
+ *    |-- yes: DAMAGED, a newer hard state was lost (STATE_LOST)
+ *    `-- no: is i <= the hard state's durable index?
+ *         |-- yes: DAMAGED, record i was durable when the hard state was written
+ *         `-- no: has i an intact header of this epoch, but a wrong chain or field?
+ *              |-- yes: DAMAGED (CHAIN, FIELD), by a faulty or misdirected write
+ *              `-- no: is there a later record with durable_before > i?
+ *                   |-- yes: DAMAGED, record i was durable before the later record
+ *                   `-- no: is there any later record, or a remnant of record i?
+ *                        |-- yes: TORN, the write was in flight at the crash
  *                        `-- no: CLEAN, the log ends here
  *
- * A torn tail was never acknowledged, so it is dropped.  Damage is never dropped, or a majority
- * could forget its promises: disk_boot.c tells what a boot can do.  A block that the device cannot
- * read is damage wherever it is.
+ * A torn tail was never acknowledged, so it is dropped.  Damage is never silently dropped, or a
+ * majority could forget a committed entry; disk_boot.c explains how the node restarts.  An
+ * unreadable block in place of a record counts as damage, even at the tail.
  *
- * Only one kind of damage looks like a torn write: damage in the last write before a crash, if no
- * hard state followed it.  So the writer lets one follow within RAFT_WAL_NOTE_MS, and a clean
- * close notes everything.
+ * Only one kind of damage looks like a torn write: damage to the last write before a crash, if no
+ * hard state was written afterwards.  To keep that window short, the writer stores the durable
+ * index in a hard state within RAFT_WAL_NOTE_MS, and at a clean close.
  *
- * In a ring that has wrapped around, the records of the lap before lie after the tail.  They are
- * good, but their indexes are below the base, and their lap is lower than the log would have
- * there.  They are stale, like truncated records, which have a lower epoch.
+ * Once the ring has wrapped, records from the previous lap follow the tail.  Their checksums are
+ * valid, but their indexes are below the base and their lap number is too low.  They are ignored as
+ * stale, like truncated records, whose epoch is too low.
  *
- * The hard state: a bad copy is either torn or decayed.  The other copy in the same slot tells
- * what the slot had.  Only if both cannot be read might a vote be forgotten, and that is damage.
- * Else recovery finds the newest hard state that was ever durable, or a newer one.  Its base is
- * then right, although the space before it may have been overwritten.
+ * If one copy of a hard state is torn or corrupt, recovery uses the other copy in the same slot.
+ * If both copies are bad, a vote may have been forgotten, which counts as damage.  In every other
+ * case, recovery finds a hard state at least as new as the last durable one.  So the base is valid,
+ * although the space before it may have been overwritten.
  */
 #include "disk.h"
 
@@ -61,7 +60,7 @@ static bool all_zero(const u8 *p, u32 len)
 	return true;
 }
 
-/* A slot holds a hard state of its own parity in either copy, or is bad. */
+/* Decode one copy of a hard state.  The parity of its generation must match @slot. */
 static bool state_decode(const u8 *copy, u64 log_id, u32 slot,
 			 struct raft_disk_state *st)
 {
@@ -122,7 +121,7 @@ static bool super_decode(const u8 *copy, struct raft_disk_super *sb)
 	return true;
 }
 
-/* The checksum was good, so this is a bug or malice, but never a crash. */
+/* The checksum was valid, so a failure here means a bug or tampering, never a torn write. */
 static bool super_sane(const struct raft_disk_super *sb)
 {
 	return sb->block >= RAFT_DISK_BLOCK_MIN &&
@@ -147,7 +146,7 @@ static int report_damage(struct raft_disk_scan *s, enum raft_disk_reason reason,
 	return -EILSEQ;
 }
 
-/* File systems and volumes may begin with free blocks: btrfs does, with 64 KiB. */
+/* A file system or volume may start with zeros (btrfs has 64 KiB), so check further. */
 static int rest_blank(struct raft_disk_scan *s)
 {
 	u64 pos = RAFT_DISK_STATE_POS + 2 * RAFT_DISK_SLOT;
@@ -163,8 +162,8 @@ static int rest_blank(struct raft_disk_scan *s)
 }
 
 /*
- * No superblock.  Blank if all is zero up to the size of the smallest log; or, if
- * formatting was interrupted, all but the hard state that formatting writes first.
+ * The file has no superblock.  It is blank if its first RAFT_DISK_SIZE_MIN bytes are zero.  An
+ * initial hard state is tolerated, because formatting writes it first and may be interrupted.
  */
 static int no_super(struct raft_disk_scan *s, const u8 *head)
 {
@@ -212,7 +211,7 @@ static int pass_super(struct raft_disk_scan *s)
 	if (!good)
 		return magic ? report_damage(s, RAFT_DISK_SUPER, 0, 0) :
 			       no_super(s, p);
-	/* The version first: another one may mean all the rest differently. */
+	/* Check the version first: in another version, the other fields may differ in meaning. */
 	if (sb->version != RAFT_DISK_VERSION ||
 	    (sb->incompat & ~RAFT_DISK_INCOMPAT))
 		return -EPROTO;
@@ -226,7 +225,7 @@ static int pass_super(struct raft_disk_scan *s)
 	return 0;
 }
 
-/* A good checksum, so a bug or malice: still nothing may overflow. */
+/* A bug or tampering can produce a valid checksum, so reject values that could overflow. */
 static bool state_sane(const struct raft_disk_scan *s)
 {
 	const struct raft_disk_state *st = &s->state;
@@ -280,7 +279,7 @@ static int pass_state(struct raft_disk_scan *s)
 	return 0;
 }
 
-/* Ends with @rec, @s->bad telling what is there instead of the next record. */
+/* Walk the valid records.  Afterwards, @rec and @s->bad describe the first invalid one. */
 static int pass_records(struct raft_disk_scan *s, struct raft_disk_record *rec)
 {
 	struct raft_disk_point before;
@@ -293,7 +292,7 @@ static int pass_records(struct raft_disk_scan *s, struct raft_disk_record *rec)
 		err = raft_disk_next(s, rec, &data);
 		if (err)
 			return err == -ENOENT ? 0 : err;
-		/* What was the last one then must be the same one now. */
+		/* This must be the very record that the hard state lists as durable. */
 		if (rec->index == s->state.durable &&
 		    rec->crc != s->state.durable_crc) {
 			s->tail = before;
@@ -338,7 +337,7 @@ static int look_behind(struct raft_disk_scan *s, u64 lap, u64 pos)
 	return 0;
 }
 
-/* The decision tree at the top of this file, below its first two questions. */
+/* Search the rest of the ring for later records; see the decision tree at the top of the file. */
 static int pass_behind(struct raft_disk_scan *s)
 {
 	int err;
@@ -363,7 +362,7 @@ static int recover_end(struct raft_disk_scan *s,
 	if (current_epoch && (bad->reason == RAFT_DISK_CHAIN ||
 			      bad->reason == RAFT_DISK_FIELD))
 		return report_damage(s, bad->reason, bad->index, bad->pos);
-	/* What is left of the record itself; only a hint if its header is bad. */
+	/* Is there a remnant of the record?  With a bad header CRC, its fields are only a hint. */
 	s->torn = current_epoch && rec->pos == bad->pos &&
 		  rec->lap >= s->tail.lap &&
 		  (bad->reason == RAFT_DISK_DATA ||
@@ -375,13 +374,13 @@ static int recover_end(struct raft_disk_scan *s,
 }
 
 /**
- * raft_disk_recover() - read a log: verify everything, find its end
- * @s: what to read and how; the results; see there
+ * raft_disk_recover() - read and verify a whole log, and find its end
+ * @s: inputs and results; see struct raft_disk_scan
  *
- * Context: As @s->read and @s->entry.  Takes time linear in the size of the log.
- * Return: 0, or -EMEDIUMTYPE (not a log, see @s->blank), -EPROTO (another
- * version or an unknown feature), -ESTALE (of another group or node), -EILSEQ
- * (damaged, see @s->bad and @s->mends), or what @s->read or @s->entry returned.
+ * Context: Calls @s->read and @s->entry.  Takes time linear in the size of the log.
+ * Return: 0; -EMEDIUMTYPE if the file is not a log (see @s->blank); -EPROTO for an unknown version
+ *	or feature; -ESTALE if the log belongs to another group or node; -EILSEQ if it is damaged
+ *	(see @s->bad and @s->mends); or an error from @s->read or @s->entry.
  */
 int raft_disk_recover(struct raft_disk_scan *s)
 {

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * disk_walk.c - the walk from record to record: which one is the next, and is it good?
+ * disk_walk.c - finds and validates the next record of a log.
  *
- * Owns the rules of place, lap, epoch, index, chain and checksums for one record.
- * Recovery (disk_recover.c) and the readers of a log in use go by it.  Never decides
- * what it means that there is none.
+ * Checks a record's position, lap, epoch, index, chain and checksums, both for recovery
+ * (disk_recover.c) and for readers of a live log.  The caller decides whether a missing record
+ * means damage or the end of the log.
  *
  * Runs in any thread, unless a function says otherwise.
  */
 #include "disk.h"
 
-/* The device has them no more, says it; anything else ends recovery. */
+/* These errors mean that the device has lost the data.  Any other error aborts recovery. */
 static bool is_unread(int err)
 {
 	return err == -EIO || err == -ENODATA || err == -EILSEQ;
 }
 
-/* Something of it cannot be read: which blocks?  They are as good as zero. */
+/* Retry a failed read block by block.  Unreadable blocks are zeroed, and marked in win_bad. */
 static int read_pieces(struct raft_disk_scan *s, u64 start, u32 n)
 {
 	u32 at, len;
@@ -27,7 +27,7 @@ static int read_pieces(struct raft_disk_scan *s, u64 start, u32 n)
 		if (len > RAFT_DISK_BLOCK_MAX)
 			len = RAFT_DISK_BLOCK_MAX;
 		err = s->read(s->ctx, start + at, s->buf + at, len);
-		/* Without a superblock nothing is known. */
+		/* Recovery cannot go on without the superblock. */
 		if (err && (!is_unread(err) || !(start + at)))
 			return err;
 		if (!err)
@@ -38,7 +38,7 @@ static int read_pieces(struct raft_disk_scan *s, u64 start, u32 n)
 	return 0;
 }
 
-/* In the window: is any of it in a block that cannot be read? */
+/* Does this range of the window overlap an unreadable block? */
 static bool window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
 {
 	u32 first = (u32)(pos - s->win_pos) / RAFT_DISK_BLOCK_MAX;
@@ -51,17 +51,17 @@ static bool window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
 }
 
 /**
- * raft_disk_window() - make bytes of the log visible, reading ahead
- * @s: a recovery under way, or a walk
- * @pos: byte position
- * @len: bytes, which the buffer has room for
- * @p: out: where they are, valid until the next call
+ * raft_disk_window() - bring a range of the file into the buffer, reading ahead
+ * @s: a recovery or a walk in progress
+ * @pos: byte position of the range
+ * @len: length of the range, which must fit in the buffer
+ * @p: out: pointer to the bytes, valid until the next call
  *
- * Reads begin at a block.  They have whole blocks, except at the end of the file.  Bytes that the
- * device cannot read are zero.
+ * Reads are block-aligned and cover whole blocks, except at the end of the file.  Unreadable blocks
+ * appear as zeros.
  *
- * Context: As @s->read.
- * Return: 0, or what @s->read returned.
+ * Context: Calls @s->read.
+ * Return: 0, or an error from @s->read.
  */
 int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 {
@@ -89,7 +89,7 @@ int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 	return 0;
 }
 
-/* Stale records are left from a truncation or an earlier boot. */
+/* Is @rec left over from a truncation, or from a tail that an earlier recovery dropped? */
 static bool record_stale(const struct raft_disk_scan *s,
 			 const struct raft_disk_record *rec)
 {
@@ -111,7 +111,7 @@ static u64 lap_limit(const struct raft_disk_scan *s, u64 lap)
 	return raft_disk_limit(&s->super, &s->state.base, lap);
 }
 
-/* A good header: is it that of the next record, at @pos in @lap? */
+/* @rec has a valid header CRC, and was read at @pos in @lap.  Is it the successor of the tail? */
 static enum raft_disk_reason record_judge(const struct raft_disk_scan *s,
 					  const struct raft_disk_record *rec,
 					  u64 lap, u64 pos)
@@ -139,15 +139,9 @@ static enum raft_disk_reason record_judge(const struct raft_disk_scan *s,
 	return RAFT_DISK_OK;
 }
 
-/**
- * raft_disk_header() - is there a header at a place?
- * @s: a recovery under way
- * @pos: byte position
- * @rec: out: the record, if there is one
- * @reason: out: RAFT_DISK_OK, or what is wrong: as raft_disk_record_decode()
- *
- * Context: As @s->read.
- * Return: 0, or what @s->read returned.
+/*
+ * Read and decode the record header at @pos.  @rec and @reason are set as by
+ * raft_disk_record_decode(), or @reason is RAFT_DISK_UNREAD.  Returns 0, or an error from @s->read.
  */
 int raft_disk_header(struct raft_disk_scan *s, u64 pos,
 		     struct raft_disk_record *rec,
@@ -185,7 +179,7 @@ static int data_check(struct raft_disk_scan *s,
 	return 0;
 }
 
-/* Is there the next record at @pos?  The reason says what there is instead. */
+/* Look for the next record at @pos.  If it is not there, @reason says why. */
 static int record_try(struct raft_disk_scan *s, u64 pos,
 		      struct raft_disk_record *rec,
 		      enum raft_disk_reason *reason)
@@ -205,9 +199,9 @@ static int record_try(struct raft_disk_scan *s, u64 pos,
 }
 
 /*
- * The same at the start of the ring, in the next lap, where only a record goes
- * that does not fit before the end (raft_disk_place()).  Its header is asked for
- * with each record, and read once.
+ * Look for the next record at the start of the ring, in the next lap.  It belongs there only if it
+ * did not fit before the end (raft_disk_place()).  This runs for every record, so the header is
+ * cached.
  */
 static int first_try(struct raft_disk_scan *s, struct raft_disk_record *rec,
 		     enum raft_disk_reason *reason)
@@ -238,7 +232,7 @@ static int first_try(struct raft_disk_scan *s, struct raft_disk_record *rec,
 	return *reason == RAFT_DISK_OK ? data_check(s, rec, reason) : 0;
 }
 
-/* Says nothing about the record that was looked for. */
+/* These reasons mean only that the record is not at this position.  They suggest no damage. */
 static bool is_silent(enum raft_disk_reason reason)
 {
 	return reason == RAFT_DISK_NO_RECORD || reason == RAFT_DISK_EPOCH ||
@@ -247,9 +241,9 @@ static bool is_silent(enum raft_disk_reason reason)
 }
 
 /*
- * After a truncation two places may hold one: the old one has the lower epoch.
- * If the hard state that truncated is lost, the old one must not count either:
- * the boot after this one would find the new one in its place.
+ * Choose between the candidates @rec and @other.  After a truncation, two positions may hold a
+ * record with the same index, and the higher epoch wins.  The old record loses even if the hard
+ * state of that truncation was lost, because the next recovery would find the new record.
  */
 static void choose_record(struct raft_disk_record *rec, struct raft_disk_bad *bad,
 			  const struct raft_disk_record *other,
@@ -270,8 +264,8 @@ static void choose_record(struct raft_disk_record *rec, struct raft_disk_bad *ba
 }
 
 /*
- * The next record follows the last one directly.  If it was written later, it is at the next block,
- * or at the start of the ring.
+ * Within a write, the next record directly follows its predecessor.  A new write starts at the next
+ * block or at the start of the ring.  Try all three positions.
  */
 static int find_next(struct raft_disk_scan *s, struct raft_disk_record *rec)
 {
@@ -299,11 +293,11 @@ static int find_next(struct raft_disk_scan *s, struct raft_disk_record *rec)
 }
 
 /**
- * raft_disk_walk() - prepare to go from record to record
- * @s: with @s->read, @s->ctx, @s->buf
+ * raft_disk_walk() - prepare to iterate over records with raft_disk_next()
+ * @s: the walk; the caller has set @s->read, @s->ctx and @s->buf
  * @sb: superblock
- * @st: hard state that is durable
- * @from: where a record ends that is good
+ * @st: a durable hard state
+ * @from: where to start: the end of a valid record
  */
 void raft_disk_walk(struct raft_disk_scan *s,
 		    const struct raft_disk_super *sb,
@@ -319,13 +313,13 @@ void raft_disk_walk(struct raft_disk_scan *s,
 }
 
 /**
- * raft_disk_next() - the next record, verified
- * @s: after raft_disk_walk(); @s->tail moves to the end of the record
- * @rec: out: the record; if there is none, what is there instead, at @s->bad
- * @data: out: its command, valid until the next call
+ * raft_disk_next() - read and verify the next record
+ * @s: a walk set up by raft_disk_walk(); @s->tail advances to the end of the record
+ * @rec: out: the record's header.  After -ENOENT, the header found at @s->bad.pos, if any
+ * @data: out: the record's command, valid until the next call
  *
- * Context: As @s->read.
- * Return: 0; -ENOENT: there is none, @s->bad tells why; what @s->read returned.
+ * Context: Calls @s->read.
+ * Return: 0; -ENOENT if no valid record follows (@s->bad says why); or an error from @s->read.
  */
 int raft_disk_next(struct raft_disk_scan *s, struct raft_disk_record *rec,
 		   const u8 **data)
@@ -333,7 +327,7 @@ int raft_disk_next(struct raft_disk_scan *s, struct raft_disk_record *rec,
 	int err;
 
 	err = find_next(s, rec);
-	/* A look at another place may have moved the window.  A second read needs its check. */
+	/* Trying other positions may have moved the window.  If so, reread and verify again. */
 	if (!err && s->bad.reason == RAFT_DISK_OK && s->win_checked != rec->pos)
 		err = data_check(s, rec, &s->bad.reason);
 	if (err)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag.c - cuts messages into datagrams and puts them together again.  Pure.
+ * frag.c - splits messages into datagrams and reassembles them.  Pure.
  *
  *   0       4      5      6      8        16      20    24
  *   +-------+------+------+------+--------+-------+-----+
@@ -12,32 +12,30 @@
  *   | data, up to RAFT_FRAG_DATA bytes; or sealed       |
  *   +---------------------------------------------------+
  *
- * A UDP packet is one datagram or several, one behind the other, RAFT_DATAGRAM_MAX
- * bytes in all.  Each is checked on its own, as if it had come alone.
+ * A UDP packet holds one or more datagrams back to back, up to RAFT_DATAGRAM_MAX bytes in all.
+ * Each datagram is validated on its own.
  *
- * Rules of reassembly, so that datagrams may be lost, copied, reordered and
- * forged:
- *   - fragments begin at multiples of one size and are full but for the last,
- *     so they cannot overlap;
- *   - the first copy of a fragment is the one that counts;
- *   - a fragment whose total or size differs from the first one's is refused, the message
- *     goes on waiting for the right ones;
- *   - a message that finds no slot or no memory pushes out a complete one, else the
- *     oldest.  Nobody waits for it: the core sends again;
- *   - of a long message there is one for each peer, in memory that the caller
- *     lends when its first fragment comes.  Who sends has one under way at a time, so
- *     a newer one pushes it out: that one is not sent any more.
+ * Reassembly tolerates lost, duplicated, reordered and forged datagrams:
+ * - All fragments of a message but the last have the same size, and all start at multiples of that
+ *   size, so they cannot overlap.
+ * - The first copy of a fragment wins.
+ * - A fragment is refused if it disagrees with the first one received about the message length or
+ *   the fragment size.  Reassembly of the message continues.
+ * - A new message that finds no free slot evicts a completed message, or else the oldest one.  If
+ *   memory is short, it evicts the oldest incomplete messages.  The core retransmits them.
+ * - Only one long message per peer is reassembled at a time, in a buffer that the caller lends when
+ *   the first fragment arrives.  The sender has only one long message in flight, so a newer message
+ *   replaces the older one.
  *
- * A message of many datagrams would never arrive whole over a network that loses
- * one in ten, so the receiver asks for the fragments that are missing: when the last
- * of those that were sent at once has come, or, for a short message, when something
- * else comes a while after the last fragment that did.  No timer is needed, for
- * heartbeats always come.  frag_sent.c has the other end.
+ * With 10% packet loss, a message of many fragments would hardly ever arrive whole.  So the
+ * receiver sends a selective acknowledgment, called an ASK, and the sender retransmits the missing
+ * fragments (frag_sent.c).  The last fragment of a burst triggers an ASK.  For a short message that
+ * has stalled, so does any other datagram from the peer.  Heartbeats keep arriving, so no timer is
+ * needed.
  *
- * What is put together is then checked by raft_wire_decode() as a whole, each byte
- * of it: the sum of a fragment is only that of its header, so no byte is summed twice.  A
- * fragment that was damaged in spite of UDP's own sum costs the whole message, which the
- * core sends again.
+ * raft_wire_decode() verifies every byte of the reassembled message.  A fragment's CRC therefore
+ * covers only its header, and no byte is checksummed twice.  If corrupt data gets past the UDP
+ * checksum, the whole message is dropped, and the core retransmits it.
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -45,14 +43,7 @@
 
 #define CRC_SEED	0xffffffffU
 
-/**
- * raft_frag_crc - the sum of a datagram
- * @h: its header
- * @data: what follows
- * @len: bytes of @data that count: 0 but for a request that is not sealed
- *
- * Return: the sum.
- */
+/* The CRC of the header @h and @len bytes of @data.  @len is 0 except for an unsealed ASK. */
 u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len)
 {
 	u32 crc;
@@ -61,25 +52,22 @@ u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len)
 	return ~crc32c(crc, data, len);
 }
 
-/* Words of a request for fragments of a message. */
+/* Number of 64-bit words in the bitmap of an ASK for a message of @total bytes. */
 static u32 words_of(u32 total, u32 frag_size)
 {
 	return (raft_frag_count(total, frag_size) + 63) / 64;
 }
 
-/**
- * raft_frag_count - number of datagrams of a message
- * @total: bytes of the message, not 0, at most RAFT_MAX_MSG_BYTES
- * @frag_size: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if they are sealed
- *
- * Return: 1 to RAFT_FRAG_MAX.
+/*
+ * Number of fragments in a message of @total bytes, from 1 to RAFT_FRAG_MAX.  @total is 1 to
+ * RAFT_MAX_MSG_BYTES, and @frag_size is RAFT_FRAG_DATA or RAFT_FRAG_SEALED.
  */
 u32 raft_frag_count(u32 total, u32 frag_size)
 {
 	return (total + frag_size - 1) / frag_size;
 }
 
-/* Where bytes of a message are. */
+/* Point @frag at a range of the message, which may span its head and its tail. */
 static void frag_data(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 		      u32 offset, u32 len)
 {
@@ -96,14 +84,14 @@ static void frag_data(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 }
 
 /**
- * raft_frag_cut - make one datagram of a message
- * @frag: filled in
+ * raft_frag_cut - build the datagram for one fragment of a message
+ * @frag: out: the datagram
  * @m: the message
- * @i: which fragment, below raft_frag_count()
- * @round: how often fragments were sent before
- * @poll: nothing follows before an answer has come
+ * @i: number of the fragment, below raft_frag_count()
+ * @round: transmission round; see struct raft_wire_frag
+ * @poll: this fragment ends a burst, and the sender waits for an ASK
  *
- * The datagram is plain: raft_seal() makes a sealed one of it.
+ * The datagram is unencrypted.  raft_seal() can seal it.
  */
 void raft_frag_cut(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 		   u32 i, u32 round, bool poll)
@@ -129,13 +117,7 @@ void raft_frag_cut(struct raft_frag_out *frag, const struct raft_frag_msg *m,
 	h->crc = cpu_to_le32(raft_frag_crc(h, NULL, 0));
 }
 
-/**
- * raft_frag_pack - lay a datagram into a packet, behind those that are there
- * @to: the packet
- * @frag: the datagram
- *
- * Return: false if it has no room.
- */
+/* Append the datagram @frag to the packet @to.  Returns false if it does not fit. */
 bool raft_frag_pack(struct raft_frag_packet *to,
 		    const struct raft_frag_out *frag)
 {
@@ -155,8 +137,8 @@ bool raft_frag_pack(struct raft_frag_packet *to,
 }
 
 /*
- * The data of a request: the fragments that have come.  They may have been cut to the other size
- * than the request itself: its sender and its receiver need not use the same key.
+ * The data of an ASK is a bitmap of received fragments.  Accept its length for either fragment
+ * size, because one of the two nodes may seal its datagrams while the other does not.
  */
 static enum raft_wire_error check_ask(const struct raft_frag *f)
 {
@@ -175,16 +157,16 @@ static enum raft_wire_error check_fragment(const struct raft_frag *f)
 }
 
 /**
- * raft_frag_parse - read the header of a datagram that nobody vouches for
- * @buf: a packet, or what is left of it
- * @len: bytes of it
- * @f: filled in, of the first datagram there; @f->data points into @buf.  @f->size
- *	also if it is refused
+ * raft_frag_parse - parse and validate the header of an untrusted datagram
+ * @buf: the unparsed rest of a packet
+ * @len: length of @buf
+ * @f: out: the first datagram in @buf; @f->data points into @buf.  @f->size is set even if the
+ *	datagram is refused
  *
- * The length is believed once the sum of the header is right.
+ * The length field is trusted once the header's CRC matches.  The group and node ids are not
+ * checked here: the caller uses them to route the datagram.
  *
- * Return: RAFT_WIRE_OK, or why it was refused.  The group and the nodes are
- *	not checked: they tell the caller where the datagram belongs.
+ * Return: RAFT_WIRE_OK, or why the datagram was refused.
  */
 enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 				     struct raft_frag *f)
@@ -238,10 +220,10 @@ enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 }
 
 /**
- * raft_frag_init - prepare the slots of a peer
- * @p: the peer; it has no handle of the caller's
- * @mem: memory that stays while @p is used
- * @frag_size: bytes of a fragment of messages to the peer: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * raft_frag_init - reset the fragmentation state of a peer
+ * @p: the state; the caller must have taken back all handles in it
+ * @mem: buffers, which must stay valid while @p is in use
+ * @frag_size: fragment size for messages to the peer: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
  */
 void raft_frag_init(struct raft_frag_peer *p, struct raft_frag_mem *mem,
 		    u32 frag_size)
@@ -275,7 +257,7 @@ static struct raft_frag_slot *slot_find(struct raft_frag_peer *p,
 	return NULL;
 }
 
-/* Unused before complete before incomplete, the oldest of a kind first. */
+/* Is @a better to reuse than @b?  Prefer unused slots, then completed ones, then the oldest. */
 static bool slot_cheaper(const struct raft_frag_slot *a,
 			 const struct raft_frag_slot *b)
 {
@@ -285,7 +267,7 @@ static bool slot_cheaper(const struct raft_frag_slot *a,
 	return a_done != b_done ? a_done : a->age < b->age;
 }
 
-/* Units in a row that are free: the first one, RAFT_FRAG_UNITS if there are none. */
+/* Find @units consecutive free units.  Returns the first, or RAFT_FRAG_UNITS on failure. */
 static u32 room_find(const struct raft_frag_peer *p, u32 units)
 {
 	u32 i, run = 0;
@@ -309,7 +291,7 @@ static void room_take(struct raft_frag_peer *p, struct raft_frag_slot *s,
 	s->buf = p->in + first * RAFT_FRAG_UNIT;
 }
 
-/* Its bytes stay until something else comes. */
+/* Release the slot's buffer.  Its contents stay intact until the next fragment is added. */
 static void room_free(struct raft_frag_peer *p, struct raft_frag_slot *s)
 {
 	u32 i;
@@ -338,7 +320,7 @@ static void slot_begin(struct raft_frag_peer *p, struct raft_frag_slot *s,
 	s->asks = 0;
 }
 
-/* The oldest message that is incomplete makes room; there is one. */
+/* Evict the oldest incomplete message to free its buffer.  There must be such a message. */
 static void slot_evict(struct raft_frag_peer *p)
 {
 	struct raft_frag_slot *s = NULL;
@@ -370,8 +352,8 @@ static struct raft_frag_slot *slot_take(struct raft_frag_peer *p,
 }
 
 /*
- * May a long message that nothing is known of take the place of the last one?
- * That the sender is at a newer one says that it has given this one up.
+ * May the long message of @f replace the one in reassembly?  A sender that has moved on to a newer
+ * message has abandoned the older one.
  */
 static bool long_begins(const struct raft_frag_peer *p,
 			const struct raft_frag *f, u64 now)
@@ -386,15 +368,14 @@ static bool long_begins(const struct raft_frag_peer *p,
 }
 
 /**
- * raft_frag_lend - memory for a long message
+ * raft_frag_lend - provide the reassembly buffer for a long message
  * @p: the peer
- * @f: the datagram for which raft_frag_add() said RAFT_FRAG_WANT
- * @now: ns, never running backwards
- * @buf: @f->total bytes
- * @handle: what the caller knows the memory by, not NULL
+ * @f: the datagram for which raft_frag_add() returned RAFT_FRAG_WANT
+ * @now: monotonic time in ns
+ * @buf: the buffer, @f->total bytes
+ * @handle: the caller's reference to the buffer, not NULL
  *
- * Context: as raft_frag_add().
- * Return: the handle of a message that is pushed out, or NULL.
+ * Return: the handle of the buffer that @buf replaces, or NULL.
  */
 void *raft_frag_lend(struct raft_frag_peer *p, const struct raft_frag *f,
 		     u64 now, u8 *buf, void *handle)
@@ -407,14 +388,9 @@ void *raft_frag_lend(struct raft_frag_peer *p, const struct raft_frag *f,
 	return old;
 }
 
-/**
- * raft_frag_take - take back the memory of a long message
- * @p: the peer
- *
- * If it is not complete, what has come of it is lost.
- *
- * Context: as raft_frag_add().
- * Return: the handle, NULL if nothing is lent.
+/*
+ * Take back the buffer given to raft_frag_lend(), discarding its message if it is incomplete.
+ * Returns the buffer's handle, or NULL if no buffer is lent.
  */
 void *raft_frag_take(struct raft_frag_peer *p)
 {
@@ -432,17 +408,10 @@ static bool slot_rests(const struct raft_frag_slot *s, u64 now)
 	return !s->age || now - s->touched >= RAFT_FRAG_LIFE;
 }
 
-/**
- * raft_frag_rests - may all that is known of a peer's messages be forgotten?
- * @p: the peer
- * @now: ns, never running backwards
- *
- * A late copy of a message, or a late question, is then like one of a message that
- * never was; the core bears both.
- *
- * Context: as raft_frag_add().
- * Return: true if nothing came or went for RAFT_FRAG_LIFE, and no message that waits to
- *	be sent is younger.
+/*
+ * May the caller free the state of this peer?  True if no fragment was received, sent or queued
+ * during the last RAFT_FRAG_LIFE ns.  Afterwards, a late duplicate looks like a new message and a
+ * late ASK is ignored.  The core tolerates both.
  */
 bool raft_frag_rests(const struct raft_frag_peer *p, u64 now)
 {
@@ -477,16 +446,16 @@ static enum raft_frag_result slot_add(struct raft_frag_slot *s,
 }
 
 /**
- * raft_frag_add - take one datagram of a peer
- * @p: the peer
- * @f: the datagram, as raft_frag_parse() left it, not an ask
- * @now: ns, never running backwards
- * @msg: set to the message, @f->total bytes, when it is complete; valid until
- *	the next call for this peer or, if it is a single datagram, as long as
- *	the datagram is.  The memory of a long one is then to be taken back with
- *	raft_frag_take()
+ * raft_frag_add - add a received fragment to its message
+ * @p: the peer that sent the fragment
+ * @f: the datagram from raft_frag_parse(); must not be an ASK
+ * @now: monotonic time in ns
+ * @msg: out: with RAFT_FRAG_DONE, the complete message of @f->total bytes
  *
- * Context: any; the caller is the only one to touch @p.
+ * @msg is valid until the next call for this peer, except that a message of one fragment points
+ * into the datagram itself.  When a long message is complete, the caller must take its buffer back
+ * with raft_frag_take().
+ *
  * Return: enum raft_frag_result.
  */
 enum raft_frag_result raft_frag_add(struct raft_frag_peer *p,
@@ -516,8 +485,8 @@ enum raft_frag_result raft_frag_add(struct raft_frag_peer *p,
 }
 
 /*
- * The sender of a long message waits for an answer, also to hear that all is
- * there.  Who answers a datagram with a shorter one is of no use to a forger.
+ * Does @f call for an ASK?  The sender of a long message needs one even when the message is
+ * complete.  A reply that is shorter than the datagram is useless for an amplification attack.
  */
 static bool slot_polled(const struct raft_frag_slot *s,
 			const struct raft_frag *f)
@@ -560,15 +529,14 @@ static struct raft_frag_slot *slot_to_ask(struct raft_frag_peer *p,
 }
 
 /**
- * raft_frag_ask - ask a peer for fragments that did not come
+ * raft_frag_ask - build an ASK for missing fragments, if one is due
  * @p: the peer
- * @f: the datagram that has come from it, after raft_frag_add()
- * @now: ns, never running backwards
- * @from_inc: our boot
- * @ask: filled in: a datagram to be sent to the peer
+ * @f: the datagram just received from the peer, after raft_frag_add()
+ * @now: monotonic time in ns
+ * @from_inc: this node's incarnation
+ * @ask: out: the datagram to send to the peer
  *
- * Context: as raft_frag_add().
- * Return: bytes of @ask, 0 if nothing is to be sent.
+ * Return: the length of @ask, or 0 if no ASK is due.
  */
 u32 raft_frag_ask(struct raft_frag_peer *p, const struct raft_frag *f, u64 now,
 		  u64 from_inc, struct raft_wire_ask *ask)

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * frag.h - messages to and from datagrams.
+ * frag.h - fragmentation: messages to and from datagrams.
  *
- * Owns the header of a datagram, packets of several datagrams, the bounded store
- * for messages of which only fragments have come (frag.c), and what was sent and may
- * have to be sent again (frag_sent.c).  Never allocates: the caller gives the
- * memory, and an attacker can at most push out what is incomplete.  A message that
- * fits into one datagram needs no slot, so bulk data cannot displace a vote or a
- * heartbeat (trap 52).  IP fragmentation is never used (trap 53).
+ * Defines the datagram header, packets of several datagrams, and the state for reassembly (frag.c)
+ * and retransmission (frag_sent.c).  The caller provides all memory, so an attacker can at most
+ * evict incomplete messages.  A message that fits in one datagram needs no reassembly slot, so bulk
+ * data cannot displace a vote or a heartbeat (trap 52).  IP fragmentation is never used (trap 53).
  *
- * A message of more than RAFT_MSG_SHORT bytes is long: the two ends handle one of
- * a peer at a time, in bursts of fragments that are answered.
+ * A message is "short" up to RAFT_MSG_SHORT bytes, and "long" above that.  Only one long message is
+ * in flight to a peer at a time, in acknowledged bursts of fragments.  The acknowledgment is an
+ * ASK: a datagram that lists the received fragments, and so asks for the rest.
  *
- * A datagram is plain (version 1) or sealed with a key (version 2, seal.c).  A sealed one
- * has less room for data.  So a sender cuts all its messages to one size, and a receiver
- * remembers for each message which size came.
+ * A datagram is either plain (version 1) or sealed with a key (version 2, seal.c).  A sealed
+ * datagram holds less data, so there are two fragment sizes.  A sender uses one size for all its
+ * messages, and the receiver records the size for each message.
+ *
+ * The functions run in any context.  The caller serializes all access to a struct raft_frag_peer.
  */
 #ifndef _RAFT_FORMAT_FRAG_H
 #define _RAFT_FORMAT_FRAG_H
@@ -23,41 +24,40 @@
 #include "wire.h"
 
 #define RAFT_FRAG_MAGIC		0x44544652	/* "RFTD", little-endian */
-#define RAFT_FRAG_SLOTS		128	/* short messages of one peer that are known */
-#define RAFT_FRAG_ROOM		524288	/* bytes for those of them that are incomplete */
-#define RAFT_FRAG_UNIT		2048	/* of which each has a multiple of this */
-#define RAFT_FRAG_SENT		128	/* short messages to one peer that are known */
-#define RAFT_FRAG_QUEUE		16	/* long messages that wait for one peer */
-#define RAFT_FRAG_BURST		64	/* fragments of a long message sent at once, at most */
-#define RAFT_FRAG_POLLS		2	/* copies of the last one */
-#define RAFT_FRAG_ASKS		16	/* times that we ask before a fragment comes */
-#define RAFT_FRAG_RESENDS	4	/* times its size that we send a message */
-#define RAFT_FRAG_PATIENCE	2000000		/* ns that fragments may be late */
-#define RAFT_FRAG_STALL		20000000	/* ns that an answer may be late */
-#define RAFT_FRAG_LIFE		2000000000ULL	/* ns that nobody cares for a message */
+#define RAFT_FRAG_SLOTS		128	/* reassembly slots for short messages, per peer */
+#define RAFT_FRAG_ROOM		524288	/* bytes of buffer that a peer's slots share */
+#define RAFT_FRAG_UNIT		2048	/* allocation unit of the reassembly buffer */
+#define RAFT_FRAG_SENT		128	/* short messages kept for retransmission, per peer */
+#define RAFT_FRAG_QUEUE		16	/* long messages queued, per peer */
+#define RAFT_FRAG_BURST		64	/* most fragments in one burst of a long message */
+#define RAFT_FRAG_POLLS		2	/* times that the last fragment of a burst is sent */
+#define RAFT_FRAG_ASKS		16	/* most ASKs in a row without a new fragment */
+#define RAFT_FRAG_RESENDS	4	/* retransmission budget, in message sizes */
+#define RAFT_FRAG_PATIENCE	2000000		/* ns until a fragment is overdue */
+#define RAFT_FRAG_STALL		20000000	/* ns until an ASK is overdue */
+#define RAFT_FRAG_LIFE		2000000000ULL	/* ns until an idle message expires */
 
-#define RAFT_FRAG_ASK		0x01	/* asks for what is missing */
-#define RAFT_FRAG_POLL		0x02	/* the last of those sent at once */
+#define RAFT_FRAG_ASK		0x01	/* the datagram is a struct raft_wire_ask */
+#define RAFT_FRAG_POLL		0x02	/* the last fragment of a burst; prompts an ASK */
 
 /**
- * struct raft_wire_frag - first bytes of a datagram
+ * struct raft_wire_frag - the header of a datagram
  * @magic: RAFT_FRAG_MAGIC
- * @version: RAFT_WIRE_VERSION_1, or RAFT_WIRE_VERSION_2 if it is sealed
+ * @version: RAFT_WIRE_VERSION_1, or RAFT_WIRE_VERSION_2 if the datagram is sealed
  * @flags: RAFT_FRAG_ASK, RAFT_FRAG_POLL or 0
- * @len: bytes that follow: data, and of a sealed datagram what seal.h says
+ * @len: bytes after this header, including RAFT_SEAL_BYTES in a sealed datagram
  * @group: group id
  * @from: node id of the sender
  * @to: node id of the receiver
- * @from_inc: boot of the sender
- * @id: number of the message at (@from, @from_inc), its seq; with RAFT_FRAG_ASK
- *	at @to
- * @total: bytes of the whole message
- * @offset: of the data in the message, a multiple of RAFT_FRAG_DATA, or of
- *	RAFT_FRAG_SEALED if it is sealed
- * @round: how often fragments of the message were sent before; with RAFT_FRAG_ASK
- *	that of the fragments that are answered
- * @crc: crc32c of the header up to here and, with RAFT_FRAG_ASK in a plain datagram, of
- *	the data; that of a message has the sums of the message
+ * @from_inc: incarnation of the sender
+ * @id: the message's sequence number, unique for (@from, @from_inc).  In an ASK, the sequence
+ *	number of the message being acknowledged
+ * @total: length of the whole message
+ * @offset: offset of the data in the message.  A multiple of RAFT_FRAG_DATA, or of RAFT_FRAG_SEALED
+ *	in a sealed datagram
+ * @round: transmission round of the message, from 0.  An ASK echoes the round that it answers
+ * @crc: crc32c of the fields above.  In an unsealed ASK it also covers the data.  The data of a
+ *	fragment is covered by the message's own checksums
  */
 struct raft_wire_frag {
 	__le32 magic;
@@ -83,12 +83,12 @@ static_assert(offsetof(struct raft_wire_frag, round) == 48);
 static_assert(offsetof(struct raft_wire_frag, crc) == 52);
 
 /**
- * struct raft_wire_seal - what a sealed datagram has after its header, before the data
+ * struct raft_wire_seal - the fields between the header and the data of a sealed datagram
  * @key: id of the key
- * @count: number of the datagram, see seal.c
- * @random: keeps nonces apart if @count and the boot come again
+ * @count: the sender's datagram counter; see seal.c
+ * @random: keeps the nonce unique even if @count and the incarnation repeat
  *
- * A tag of RAFT_SEAL_TAG bytes follows the data.
+ * An authentication tag of RAFT_SEAL_TAG bytes follows the data.
  */
 struct raft_wire_seal {
 	u8 key[4];
@@ -101,7 +101,7 @@ static_assert(sizeof(struct raft_wire_seal) == 20);
 #define RAFT_SEAL_TAG		16
 #define RAFT_SEAL_BYTES		((u32)sizeof(struct raft_wire_seal) + RAFT_SEAL_TAG)
 
-/* Bytes of a message in a full datagram: a plain one, a sealed one. */
+/* The two fragment sizes: message bytes in a full plain datagram, and in a full sealed one. */
 #define RAFT_FRAG_DATA \
 	((u32)(RAFT_DATAGRAM_MAX - sizeof(struct raft_wire_frag)))
 #define RAFT_FRAG_SEALED	(RAFT_FRAG_DATA - RAFT_SEAL_BYTES)
@@ -110,10 +110,10 @@ static_assert(sizeof(struct raft_wire_seal) == 20);
 #define RAFT_FRAG_WORDS		((RAFT_FRAG_MAX + 63) / 64)
 
 /**
- * struct raft_wire_ask - datagram that asks for the rest of a message
- * @h: header with RAFT_FRAG_ASK, @h.offset 0, @h.len 8 for each word of @got
- * @got: bit n, from the lowest of the first word: fragment n is there, counted in the size
- *	that came; only words with bits of the message
+ * struct raft_wire_ask - an ASK: a selective acknowledgment that requests the missing fragments
+ * @h: header with RAFT_FRAG_ASK.  @h.offset is 0, and @h.len is the length of the bitmap
+ * @got: bitmap of received fragments, starting at the lowest bit of the first word.  It uses the
+ *	fragment size in which the message arrived.  Only the words that the message needs are sent
  */
 struct raft_wire_ask {
 	struct raft_wire_frag h;
@@ -123,7 +123,7 @@ struct raft_wire_ask {
 static_assert(offsetof(struct raft_wire_ask, got) == 56);
 static_assert(sizeof(struct raft_wire_ask) <= RAFT_DATAGRAM_MAX);
 
-/* Datagrams with a byte of data each that fit into a packet. */
+/* The most datagrams that fit in a packet, with one byte of data each. */
 #define RAFT_FRAG_PACKED \
 	(RAFT_DATAGRAM_MAX / (sizeof(struct raft_wire_frag) + 1))
 
@@ -131,26 +131,25 @@ static_assert(sizeof(struct raft_wire_ask) <= RAFT_DATAGRAM_MAX);
 
 static_assert(RAFT_FRAG_UNITS % 64 == 0);
 
-/* The fragments of a short message are bits of one word. */
+/* The fragment bitmap of a short message fits in one word. */
 static_assert(RAFT_MSG_SHORT <= 64 * RAFT_FRAG_SEALED);
 
 /**
- * struct raft_frag - one datagram, checked
- * @size: bytes of the packet that it takes: the next one begins behind them.  Also
- *	of one that is refused: if its length cannot be trusted, all that are left
- * @ask: asks for fragments of one of our messages, see struct raft_wire_ask
- * @poll: the sender waits for an answer
- * @frag_size: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if it is sealed: then @data is to be opened
- *	with raft_seal_open()
+ * struct raft_frag - a received datagram, parsed and validated
+ * @size: distance to the next datagram in the packet.  If the datagram is refused and its length
+ *	cannot be trusted, this is the whole rest of the packet
+ * @ask: the datagram is an ASK for one of our messages; see struct raft_wire_ask
+ * @poll: the datagram ends a burst, and the sender waits for an ASK
+ * @frag_size: RAFT_FRAG_DATA, or RAFT_FRAG_SEALED if raft_seal_open() must decrypt @data
  * @group: group id
  * @from: node id of the sender
  * @to: node id of the receiver
- * @from_inc: boot of the sender
- * @id: number of the message
- * @total: bytes of the whole message
- * @offset: of @data in it
- * @round: see struct raft_wire_frag
- * @len: bytes of @data
+ * @from_inc: incarnation of the sender
+ * @id: sequence number of the message
+ * @total: length of the whole message
+ * @offset: offset of @data in the message
+ * @round: transmission round; see struct raft_wire_frag
+ * @len: length of @data
  * @data: points into the datagram
  */
 struct raft_frag {
@@ -171,17 +170,17 @@ struct raft_frag {
 };
 
 /**
- * struct raft_frag_msg - an encoded message, to be cut
+ * struct raft_frag_msg - an encoded message, ready to be fragmented
  * @group: group id
  * @from: node id of the sender
  * @to: node id of the receiver
- * @from_inc: boot of the sender
- * @id: its number
- * @frag_size: how many bytes of it a datagram has: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
- * @total: bytes of it
- * @head_len: how many of them are at @head
- * @head: its first bytes
- * @tail: those that follow
+ * @from_inc: incarnation of the sender
+ * @id: sequence number of the message
+ * @frag_size: message bytes per datagram: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @total: length of the whole message
+ * @head_len: length of @head
+ * @head: the start of the message
+ * @tail: the rest of the message, if @head_len is less than @total
  */
 struct raft_frag_msg {
 	u64 group;
@@ -197,10 +196,10 @@ struct raft_frag_msg {
 };
 
 /**
- * struct raft_frag_out - one datagram of a message
- * @h: its header
- * @data: what follows, in two pieces
- * @len: bytes of each, may be 0
+ * struct raft_frag_out - an outgoing datagram
+ * @h: the header
+ * @data: the data after the header, in up to two pieces
+ * @len: the length of each piece, which may be 0
  */
 struct raft_frag_out {
 	struct raft_wire_frag h;
@@ -210,9 +209,9 @@ struct raft_frag_out {
 
 /**
  * struct raft_frag_packet - datagrams that share a UDP packet
- * @n: how many
+ * @n: number of datagrams
  * @len: bytes of @buf in use
- * @buf: they, one behind the other
+ * @buf: the datagrams, back to back
  */
 struct raft_frag_packet {
 	u32 n;
@@ -221,17 +220,16 @@ struct raft_frag_packet {
 };
 
 /**
- * struct raft_frag_burst - fragments of a message that are to be sent at once
- * @id: number of the message
- * @total: bytes of it
- * @head_len: as in struct raft_frag_msg
- * @head: as in struct raft_frag_msg
- * @tail: as in struct raft_frag_msg
- * @sent: a short message of which fragments are sent again, else NULL: the caller must
- *	encode it again, into @head
- * @want: bit n: fragment n
- * @round: of the fragments
- * @polls: how often the last one is sent, with RAFT_FRAG_POLL
+ * struct raft_frag_burst - fragments of one message to send together
+ * @id: sequence number of the message
+ * @total: length of the whole message
+ * @head_len: length of @head
+ * @head: the start of the message
+ * @tail: the rest of the message
+ * @sent: the short message to retransmit, or NULL.  The caller must encode it again into @head
+ * @want: bitmap of the fragments to send
+ * @round: transmission round to put in their headers
+ * @polls: how many times to send the last fragment, which has RAFT_FRAG_POLL
  */
 struct raft_frag_burst {
 	u64 id;
@@ -246,20 +244,19 @@ struct raft_frag_burst {
 };
 
 /**
- * struct raft_frag_slot - a message of which fragments have come
- * @from_inc: boot of the sender
- * @id: number of the message
- * @frag_size: bytes of a fragment, of the size that came first
- * @got: bit n: fragment n is there
- * @n_frags: how many that are; when all are there the slot is kept only to know
- *	late copies
- * @age: when the slot was taken, in messages of this peer; 0: never used
- * @touched: ns when the last fragment came, or when we asked last
- * @total: bytes of the whole message
- * @round: the latest that fragments came with
- * @asks: how often we asked since a fragment came
- * @units: of a short one that is incomplete: how many it has in the memory of the peer
- * @buf: where the message is put together
+ * struct raft_frag_slot - the reassembly state of one message
+ * @from_inc: incarnation of the sender
+ * @id: sequence number of the message
+ * @frag_size: fragment size, set by the first fragment to arrive
+ * @got: bitmap of received fragments
+ * @n_frags: number of received fragments.  A completed slot is kept only to detect late duplicates
+ * @age: value of raft_frag_peer.clock when reassembly began, or 0 if the slot is unused
+ * @touched: time of the last new fragment or the last ASK for overdue fragments, in ns
+ * @total: length of the whole message
+ * @round: the highest transmission round seen in a fragment
+ * @asks: ASKs for overdue fragments sent since the last new fragment
+ * @units: units of raft_frag_peer.in that @buf occupies; 0 for a long or completed message
+ * @buf: the reassembly buffer
  */
 struct raft_frag_slot {
 	u64 from_inc;
@@ -277,13 +274,13 @@ struct raft_frag_slot {
 };
 
 /**
- * struct raft_frag_sent - a short message of more than one fragment that was sent
- * @m: the message; its entries are where the caller had them
- * @handle: what else the caller needs to encode it again, or NULL
- * @total: bytes of it, 0: no message
- * @left: fragments that may be sent again yet
- * @round: how often fragments were sent again
- * @when: ns when they were last
+ * struct raft_frag_sent - a short, fragmented message, kept for retransmission
+ * @m: the message; its entries are not copied
+ * @handle: the caller's reference to any other data needed to encode @m again, or NULL
+ * @total: encoded length of the message, or 0 if this slot is unused
+ * @left: remaining retransmission budget, in fragments
+ * @round: number of retransmissions so far
+ * @when: time of the last transmission, in ns
  */
 struct raft_frag_sent {
 	struct raft_msg m;
@@ -298,13 +295,13 @@ struct raft_frag_sent {
 	(sizeof(struct raft_wire_header) + sizeof(struct raft_wire_entry))
 
 /**
- * struct raft_frag_long - a long message that is being sent, or waits for that
- * @m: the message; its entry is not read
- * @head: all of it but the command
- * @total: bytes with the command
- * @command: the command, which stays while the message is here
- * @handle: the caller's, given back when the message leaves
- * @since: ns when it came
+ * struct raft_frag_long - a long message that is queued or in flight
+ * @m: the message; its entry is never accessed
+ * @head: the encoded message up to the command
+ * @total: encoded length of the message, including the command
+ * @command: the command, which must stay valid while the message is queued
+ * @handle: the caller's reference to the command, returned by raft_frag_pop()
+ * @since: time when the message was queued, in ns
  */
 struct raft_frag_long {
 	struct raft_msg m;
@@ -316,9 +313,9 @@ struct raft_frag_long {
 };
 
 /**
- * struct raft_frag_mem - memory of a peer
- * @in: short messages of it that are incomplete
- * @queue: long ones to it
+ * struct raft_frag_mem - the buffers of a struct raft_frag_peer
+ * @in: reassembly buffer for short messages from the peer
+ * @queue: ring of long messages to the peer
  */
 struct raft_frag_mem {
 	u8 in[RAFT_FRAG_ROOM];
@@ -326,16 +323,16 @@ struct raft_frag_mem {
 };
 
 /**
- * struct raft_frag_queue - the long messages to a peer, one sent after the other
- * @first: of @ring, the one that is being sent
- * @n: messages in @ring
- * @flying: fragments were sent and not answered
- * @round: bursts of the first one that were answered
- * @burst: fragments that the next burst may have
- * @left: fragments of it that may be sent yet
- * @when: ns when fragments of it were sent last
- * @heard: ns of the last answer, or when it became the first
- * @got: what of it is there, as the last answer says
+ * struct raft_frag_queue - the long messages to a peer, which are sent one at a time
+ * @first: position in @ring of the current message, the one being sent
+ * @n: number of messages in @ring
+ * @flying: a burst is in flight and not yet acknowledged
+ * @round: number of acknowledged bursts of the current message
+ * @burst: most fragments that the next burst may have
+ * @left: remaining transmission budget of the current message, in fragments
+ * @when: time of the last burst or poll, in ns
+ * @heard: time of the last ASK, or else when the current message was started, in ns
+ * @got: bitmap of the fragments that the last ASK acknowledged
  * @ring: the messages
  */
 struct raft_frag_queue {
@@ -352,19 +349,19 @@ struct raft_frag_queue {
 };
 
 /**
- * struct raft_frag_peer - incomplete messages of one peer, and ours to it
- * @clock: messages begun
- * @evicted: incomplete messages that were pushed out by newer ones
- * @slots: short messages
- * @in: memory for those that are incomplete
- * @used: bit n: the unit n of @in is taken
- * @look_at: ns before which no fragment of them is overdue
- * @big: a long one, in memory that the caller lends for it
- * @lent: the caller's handle of that memory, NULL if there is none
- * @frag_size: bytes of a fragment of messages to the peer
- * @sent_next: which of @sent is the oldest
- * @sent: the last short messages that we sent
- * @queue: long messages that we send
+ * struct raft_frag_peer - reassembly and retransmission state for one peer
+ * @clock: counts the messages whose reassembly has begun, to order the slots by age
+ * @evicted: counts the incomplete messages that newer messages have evicted
+ * @slots: reassembly slots for short messages
+ * @in: the buffer that @slots share
+ * @used: bitmap of the allocated units of @in
+ * @look_at: earliest time at which a fragment of a short message can be overdue, in ns
+ * @big: the reassembly slot for a long message.  The caller lends its buffer
+ * @lent: the caller's handle for the buffer of @big, or NULL
+ * @frag_size: fragment size for messages to the peer
+ * @sent_next: position of the oldest message in @sent, which is replaced next
+ * @sent: ring of the most recent short messages to the peer
+ * @queue: long messages to the peer
  */
 struct raft_frag_peer {
 	u64 clock;
@@ -382,23 +379,23 @@ struct raft_frag_peer {
 };
 
 enum raft_frag_result {
-	RAFT_FRAG_MORE,		/* taken, the message is not complete */
+	RAFT_FRAG_MORE,		/* the fragment was stored, and others are still missing */
 	RAFT_FRAG_DONE,		/* the message is complete */
-	RAFT_FRAG_COPY,		/* came before, or too late */
-	RAFT_FRAG_FORGED,	/* contradicts what came before */
-	RAFT_FRAG_WANT,		/* a long message begins: raft_frag_lend(), again */
+	RAFT_FRAG_COPY,		/* the fragment is a duplicate, or its message is obsolete */
+	RAFT_FRAG_FORGED,	/* the fragment contradicts earlier ones of its message */
+	RAFT_FRAG_WANT,		/* a long message begins: call raft_frag_lend() and retry */
 };
 
 enum raft_frag_push {
-	RAFT_FRAG_QUEUED,	/* the handle is here now */
-	RAFT_FRAG_UNDER_WAY,	/* the same entry is */
+	RAFT_FRAG_QUEUED,	/* the queue now holds the message and its handle */
+	RAFT_FRAG_UNDER_WAY,	/* a message with the same entry is already queued */
 	RAFT_FRAG_FULL,
 };
 
 enum raft_frag_next {
 	RAFT_FRAG_IDLE,		/* nothing to send */
-	RAFT_FRAG_SEND,		/* a burst */
-	RAFT_FRAG_OVER,		/* raft_frag_pop(), and ask again */
+	RAFT_FRAG_SEND,		/* send the returned burst */
+	RAFT_FRAG_OVER,		/* delivered or abandoned: call raft_frag_pop() and retry */
 };
 
 u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len);

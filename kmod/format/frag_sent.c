@@ -1,29 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_sent.c - messages of many fragments, as they were sent.  Pure.
+ * frag_sent.c - the sender's side of fragmentation: pacing and retransmission.  Pure.
  *
- * A short message is sent whole; which ones were last is remembered, and what the peer
- * asks for is sent again.  It is encoded for that once more, for its entries are still
- * where they were: as many copies as there are messages on the way were too much.
+ * All fragments of a short message are sent at once.  The sender remembers its most recent
+ * messages, and retransmits the fragments that the peer's ASK reports missing.  For that it encodes
+ * the message again from the original entries, because a copy of every message in flight would take
+ * too much memory.
  *
- * A long message is kept by reference and waits until those before it are through,
- * for a peer puts together one at a time.  Its fragments leave in bursts:
+ * Long messages are queued by reference, because the peer reassembles only one at a time.  Their
+ * fragments are sent in bursts:
  *
- *   sender   RAFT_FRAG_BURST fragments that are missing, the last one with POLL, twice
- *   peer     which fragments it has; all of them: the next message begins
- *   sender   RAFT_FRAG_BURST fragments that are missing, ...
+ *   sender   up to RAFT_FRAG_BURST missing fragments; the last has POLL, and is sent twice
+ *   peer     an ASK that lists the fragments received so far
+ *   sender   the next burst, or the next message if no fragment is missing
  *
- * So what is on the way is bounded, whatever the speed of the network, the queues
- * in it and the socket of the peer hold it, and no burst keeps a heartbeat waiting
- * for long.  An answer counts if it has the round of the burst: copies and late
- * ones do nothing.  If no answer comes, the next sign of life of the peer is the
- * time to ask for one with a single fragment, and when there is none for RAFT_FRAG_LIFE
- * the message is given up: the core sends its entry again in a new one.  So is what is
- * of an older term than the newest message.
+ * This bounds the data in flight at any network speed, so that it fits in the network's queues and
+ * the peer's socket buffer, and no burst delays a heartbeat for long.  An ASK must echo the round
+ * number of the burst, so duplicate and late ASKs are ignored.  If the ASK is overdue, the next
+ * datagram from the peer triggers a poll with a single fragment.  After RAFT_FRAG_LIFE without an
+ * ASK the message is abandoned, and the core resends its entry in a new message.  A message is also
+ * abandoned when a message with a later term is queued.
  *
- * All of it is bounded: what is sent again to RAFT_FRAG_RESENDS times the size, lest
- * forged datagrams make us send more than a little, and that goes to the address
- * that the configuration has.
+ * Forged ASKs cannot cause a flood: retransmissions are limited to RAFT_FRAG_RESENDS times the size
+ * of the message, and go to the peer's configured address.
  */
 #include "frag.h"
 
@@ -36,7 +35,7 @@ static u32 count_missing(const u64 *got, u32 n_frags)
 	return n;
 }
 
-/* The first fragments that are missing, at most @max; returns how many. */
+/* Select up to @max missing fragments for @b, lowest first.  Returns how many were selected. */
 static u32 choose_missing(struct raft_frag_burst *b, const u64 *got, u32 n_frags,
 			  u32 max)
 {
@@ -65,15 +64,15 @@ static void read_got(u64 *got, const struct raft_frag *f)
 }
 
 /**
- * raft_frag_keep - remember a short message that is being sent
- * @p: the peer that it is sent to
+ * raft_frag_keep - remember a short message for retransmission
+ * @p: the receiving peer
  * @m: the message
- * @total: bytes of it, more than a datagram has
- * @handle: see struct raft_frag_sent; @p has it until it is given back
- * @now: ns, never running backwards
+ * @total: encoded length of the message, more than one fragment
+ * @handle: see struct raft_frag_sent.  @p holds it until this function or raft_frag_unkeep()
+ *	returns it
+ * @now: monotonic time in ns
  *
- * Context: the caller is the only one to touch @p.
- * Return: the handle of one that is forgotten instead, or NULL.
+ * Return: the handle of the oldest message, which @m replaces, or NULL.
  */
 void *raft_frag_keep(struct raft_frag_peer *p, const struct raft_msg *m,
 		     u32 total, void *handle, u64 now)
@@ -91,13 +90,7 @@ void *raft_frag_keep(struct raft_frag_peer *p, const struct raft_msg *m,
 	return old;
 }
 
-/**
- * raft_frag_unkeep - forget a short message that was sent
- * @p: the peer
- *
- * Context: as raft_frag_keep().
- * Return: its handle; NULL if none of those that are left has one.
- */
+/* Forget one sent message that has a handle, and return the handle.  NULL if none is left. */
 void *raft_frag_unkeep(struct raft_frag_peer *p)
 {
 	void *handle;
@@ -124,7 +117,7 @@ static bool asked_short(struct raft_frag_peer *p, const struct raft_frag *f,
 	for (i = 0; i < RAFT_FRAG_SENT; i++)
 		if (p->sent[i].total == f->total && p->sent[i].m.seq == f->id)
 			s = &p->sent[i];
-	/* A copy, unless what was sent then got lost and he asks once more. */
+	/* An ASK for an old round is a duplicate, unless the retransmission is overdue by now. */
 	if (!s || (f->round != s->round && now - s->when < RAFT_FRAG_PATIENCE))
 		return false;
 	read_got(got, f);
@@ -144,8 +137,8 @@ static bool asked_short(struct raft_frag_peer *p, const struct raft_frag *f,
 }
 
 /*
- * Twice the fragments that have just arrived.  A short queue on the way drops the end of each
- * burst, and full bursts would use up what may be sent.
+ * The next burst is twice the number of fragments that just arrived.  A short queue on the path
+ * drops the tail of each burst, so full bursts would exhaust the retransmission budget.
  */
 static u32 next_burst(u32 missed, u32 missing)
 {
@@ -155,16 +148,15 @@ static u32 next_burst(u32 missed, u32 missing)
 }
 
 /**
- * raft_frag_asked - a peer says which fragments of one of our messages it has
+ * raft_frag_asked - handle an ASK, in which a peer lists the fragments that it has received
  * @p: the peer
- * @f: the datagram, an ask
- * @now: ns, never running backwards
- * @b: filled in: what of a short message is to be sent again
+ * @f: the ASK
+ * @now: monotonic time in ns
+ * @b: out: the fragments of a short message to retransmit
  *
- * Of a long message it is remembered: raft_frag_next() says how it goes on.
+ * An ASK for a long message is only recorded.  raft_frag_next() then returns the next burst.
  *
- * Context: as raft_frag_keep().
- * Return: true if @b is to be sent.
+ * Return: true if the caller must send @b.
  */
 bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 		     u64 now, struct raft_frag_burst *b)
@@ -191,8 +183,8 @@ bool raft_frag_asked(struct raft_frag_peer *p, const struct raft_frag *f,
 }
 
 /*
- * Nobody cares for a message any more: its receiver was silent for long, or its sender
- * speaks of a later term by now.
+ * Has message @i of the queue expired?  It has if the receiver was silent for RAFT_FRAG_LIFE, or if
+ * the newest message in the queue has a later term.
  */
 static bool is_over(const struct raft_frag_queue *q, u32 i, u64 now)
 {
@@ -204,7 +196,7 @@ static bool is_over(const struct raft_frag_queue *q, u32 i, u64 now)
 	       l->m.term < last->m.term;
 }
 
-/* The message at the head of the queue begins. */
+/* Start transmitting the message at the head of the queue. */
 static void queue_begin(struct raft_frag_peer *p, u64 now)
 {
 	struct raft_frag_queue *q = &p->queue;
@@ -220,8 +212,8 @@ static void queue_begin(struct raft_frag_peer *p, u64 now)
 }
 
 /*
- * The same entry at the same place of the log, or the same proposal.  What else the
- * message says will be said by the next one.
+ * Do two messages carry the same log entry or the same proposal?  Other fields, such as the commit
+ * index, may differ: a later message will repeat them.
  */
 static bool same_cargo(const struct raft_msg *a, const struct raft_msg *b)
 {
@@ -231,14 +223,9 @@ static bool same_cargo(const struct raft_msg *a, const struct raft_msg *b)
 	       a->serial == b->serial;
 }
 
-/**
- * raft_frag_push - a long message is to be sent
- * @p: the peer
- * @l: the message, copied
- *
- * Context: as raft_frag_keep().
- * Return: RAFT_FRAG_QUEUED, then @l->handle belongs to @p until raft_frag_pop();
- *	else not, and the message is as lost.
+/*
+ * Queue a copy of @l for transmission.  After RAFT_FRAG_QUEUED, @p holds @l->handle until
+ * raft_frag_pop().  After any other result the message is dropped, and the caller keeps the handle.
  */
 enum raft_frag_push raft_frag_push(struct raft_frag_peer *p,
 				   const struct raft_frag_long *l)
@@ -260,13 +247,7 @@ enum raft_frag_push raft_frag_push(struct raft_frag_peer *p,
 	return RAFT_FRAG_QUEUED;
 }
 
-/**
- * raft_frag_pop - the first long message leaves
- * @p: the peer
- *
- * Context: as raft_frag_keep().
- * Return: its handle, NULL if there is none.
- */
+/* Dequeue the first long message.  Returns its handle, or NULL if the queue is empty. */
 void *raft_frag_pop(struct raft_frag_peer *p)
 {
 	struct raft_frag_queue *q = &p->queue;
@@ -282,37 +263,29 @@ void *raft_frag_pop(struct raft_frag_peer *p)
 	return handle;
 }
 
-/**
- * raft_frag_idle - is there no long message that may still arrive?
- * @p: the peer
- * @now: ns, never running backwards
- *
- * Of a node that leads no more nothing may ever come to its peers, nor of them.
- *
- * Context: as raft_frag_keep().
- * Return: true if so: those that wait can be given up.
+/*
+ * Have all queued long messages expired, so that they can be dropped?  A deposed leader may never
+ * exchange another datagram with this peer, so raft_frag_next() may never clear the queue.
  */
 bool raft_frag_idle(const struct raft_frag_peer *p, u64 now)
 {
 	return !p->queue.n || is_over(&p->queue, p->queue.n - 1, now);
 }
 
-/* It doubles while no answer comes: on a slow line each poll delays the next burst. */
+/* The time between polls backs off exponentially: on a slow link, polls delay the next burst. */
 static u64 poll_pause(const struct raft_frag_queue *q)
 {
 	return min_t(u64, max_t(u64, q->when - q->heard, RAFT_FRAG_STALL), RAFT_FRAG_LIFE / 8);
 }
 
 /**
- * raft_frag_next - what is to be done for the long messages to a peer?
+ * raft_frag_next - advance the transmission of long messages to a peer
  * @p: the peer
- * @now: ns, never running backwards
- * @b: filled in with RAFT_FRAG_SEND: fragments to be sent
+ * @now: monotonic time in ns
+ * @b: out: with RAFT_FRAG_SEND, the fragments to send
  *
- * To be asked after raft_frag_push() and whenever something has come from the
- * peer.
+ * Call this after raft_frag_push(), and after each datagram from the peer.
  *
- * Context: as raft_frag_keep().
  * Return: enum raft_frag_next.
  */
 enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, u64 now,
@@ -333,7 +306,7 @@ enum raft_frag_next raft_frag_next(struct raft_frag_peer *p, u64 now,
 		return RAFT_FRAG_IDLE;
 	memset(b, 0, sizeof(*b));
 	b->total = l->total;
-	/* No answer: one fragment is enough to get one. */
+	/* If the last burst is still unacknowledged, one fragment is enough to prompt an ASK. */
 	n = choose_missing(b, q->got, n_frags,
 			   min_t(u32, q->left, q->flying ? 1 : q->burst));
 	q->left -= n;

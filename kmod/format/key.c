@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * key.c - what a key is called: by its id, the same in the kernel and for people.  Pure.
- */
+/* key.c - derives the public id of a key, for the kernel and the tools alike.  Pure. */
 #include "raft_cipher.h"
 #include "seal.h"
 
-/**
- * raft_key_id - the number by which a key is known
- * @secret: RAFT_KEY_SECRET bytes
- *
- * It says nothing of the key.
- *
- * Context: any.
- * Return: the id.  0 stands for no key: a key that has it is of no use.
+/*
+ * Derive a key's id from the RAFT_KEY_SECRET bytes of @secret.  The id does not reveal the secret.
+ * Id 0 means "no key", so a secret whose id is 0 cannot be used.
  */
 u32 raft_key_id(const u8 *secret)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * members.c - configurations and changes as bytes, and what is well formed.
+ * members.c - encodes, decodes and validates configurations and membership changes.
  *
- * Entries, messages and tools share this encoding.  Must know nothing of a group:
- * it calls no other file of the core, so that tools can link it alone.  What a
- * configuration does is in membership.c, which changes are allowed in change.c.
+ * Log entries, messages and tools share this encoding.  The file must not call into the core, so
+ * that tools can link it alone. core/membership.c applies configurations, and core/change.c decides
+ * which changes are allowed.
  *
  *   0        1     2    3        4         8         16
  *   +--------+-----+----+--------+---------+---------+----------------------+
@@ -12,7 +12,7 @@
  *   |        |     |    |or joint|         |         |        address 24 }  |
  *   +--------+-----+----+--------+---------+---------+----------------------+
  *
- * All integers are little-endian.  What is not used is zero.
+ * All integers are little-endian.  Unused bytes are zero.
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -25,7 +25,7 @@
 
 struct code_member {
 	__le32 id;
-	__le32 flags;		/* of a change: the operation */
+	__le32 flags;		/* in a change: enum raft_change_op */
 	u8 addr[RAFT_ADDR_BYTES];
 };
 
@@ -33,7 +33,7 @@ struct code {
 	u8 version;
 	u8 kind;
 	u8 n;
-	u8 result;		/* of a change: is it joint? */
+	u8 result;		/* in a change: 1 for joint consensus */
 	__le32 subject;
 	u8 reserved[8];
 	struct code_member m[RAFT_MAX_NODES];
@@ -94,7 +94,7 @@ static bool is_zero(const u8 *p, size_t n)
 	return true;
 }
 
-/* Everything but the members themselves. */
+/* Check the length and the header, and that the unused member slots are zero. */
 static bool members_head_ok(const u8 *buf, u32 len, u8 kind)
 {
 	u32 n;
@@ -112,11 +112,7 @@ static bool members_head_ok(const u8 *buf, u32 len, u8 kind)
 		       (RAFT_MAX_NODES - n) * sizeof(struct code_member));
 }
 
-/**
- * raft_membership_encode() - a configuration to bytes
- * @c: the configuration; its index is not part of it
- * @buf: RAFT_CONFIG_BYTES, filled
- */
+/* Encode @c into the RAFT_CONFIG_BYTES of @buf.  @c->index is not encoded. */
 void raft_membership_encode(const struct raft_membership *c, u8 *buf)
 {
 	u32 i;
@@ -126,7 +122,7 @@ void raft_membership_encode(const struct raft_membership *c, u8 *buf)
 		put_member(buf, i, &c->m[i], c->m[i].flags);
 }
 
-/* Flags that can be together. */
+/* Is this a valid combination of RAFT_MEMBER_* flags? */
 static bool flags_ok(u32 flags)
 {
 	if (flags & ~KNOWN_FLAGS)
@@ -138,22 +134,17 @@ static bool flags_ok(u32 flags)
 	    (flags & (RAFT_MEMBER_OLD | RAFT_MEMBER_GONE) ||
 	     !(flags & RAFT_MEMBER_LEARNER)))
 		return false;
-	/* A witness without a vote is one that catches up. */
+	/* A witness may be a learner only while it catches up to become a voter. */
 	if (flags & RAFT_MEMBER_WITNESS && flags & RAFT_MEMBER_LEARNER &&
 	    (flags & RAFT_MEMBER_KEEP || !(flags & RAFT_MEMBER_PROMOTE)))
 		return false;
 	return !(flags & RAFT_MEMBER_KEEP) || flags & RAFT_MEMBER_PROMOTE;
 }
 
-/**
- * raft_witnesses_fit() - are at most half of the voters witnesses?
- * @m: members
- * @n: how many
- *
- * Then every majority has a full voter, so at least one disk has each committed command.  Both
- * halves of a joint configuration count, and so does a learner that will be a witness.
- *
- * Return: true if so.
+/*
+ * Are at most half of the voters among the @n members witnesses?  Then every majority includes a
+ * full voter, so each committed command is on at least one disk.  The rule applies to both halves
+ * of a joint configuration.  A witness that is still catching up counts as a voter.
  */
 bool raft_witnesses_fit(const struct raft_member *m, u32 n)
 {
@@ -175,14 +166,7 @@ bool raft_witnesses_fit(const struct raft_member *m, u32 n)
 	return 2 * witnesses[0] <= voters[0] && 2 * witnesses[1] <= voters[1];
 }
 
-/**
- * raft_membership_decode() - a configuration from bytes that may be forged or damaged
- * @c: filled; its index is 0
- * @buf: the bytes
- * @len: how many
- *
- * Return: 0, -EINVAL.
- */
+/* Decode a configuration from untrusted bytes, leaving @c->index 0.  Returns 0 or -EINVAL. */
 int raft_membership_decode(struct raft_membership *c, const u8 *buf, u32 len)
 {
 	u32 i, last = 0, voters = 0;
@@ -208,10 +192,9 @@ int raft_membership_decode(struct raft_membership *c, const u8 *buf, u32 len)
 	return voters && raft_witnesses_fit(c->m, c->n) ? 0 : -EINVAL;
 }
 
-/**
- * raft_change_encode() - a change to bytes, to be passed on to the leader
- * @c: a change that raft_change_check() likes
- * @buf: RAFT_CONFIG_BYTES, filled
+/*
+ * Encode @c into the RAFT_CONFIG_BYTES of @buf, for forwarding to the leader.  @c must have passed
+ * raft_change_check().
  */
 void raft_change_encode(const struct raft_change *c, u8 *buf)
 {
@@ -222,12 +205,7 @@ void raft_change_encode(const struct raft_change *c, u8 *buf)
 		put_member(buf, i, &c->item[i].m, c->item[i].op);
 }
 
-/**
- * raft_change_check() - is a change well formed?
- * @c: the change, of an operator or from the wire
- *
- * Return: 0, -EINVAL.
- */
+/* Check that a change from an operator or a peer is well formed.  Returns 0 or -EINVAL. */
 int raft_change_check(const struct raft_change *c)
 {
 	u32 i, j;
@@ -252,14 +230,7 @@ int raft_change_check(const struct raft_change *c)
 	return 0;
 }
 
-/**
- * raft_change_decode() - a change from bytes that may be forged or damaged
- * @c: filled
- * @buf: the bytes
- * @len: how many
- *
- * Return: 0, -EINVAL.
- */
+/* Decode a change from untrusted bytes.  Returns 0 or -EINVAL. */
 int raft_change_decode(struct raft_change *c, const u8 *buf, u32 len)
 {
 	u32 i;
@@ -275,12 +246,6 @@ int raft_change_decode(struct raft_change *c, const u8 *buf, u32 len)
 	return raft_change_check(c);
 }
 
-/**
- * raft_is_joint() - is a configuration joint?
- * @c: the configuration
- *
- * Return: true if so.
- */
 bool raft_is_joint(const struct raft_membership *c)
 {
 	u32 i;
@@ -291,13 +256,7 @@ bool raft_is_joint(const struct raft_membership *c)
 	return false;
 }
 
-/**
- * raft_member_of() - look for a member
- * @c: a configuration
- * @id: node id
- *
- * Return: the member, NULL if @id is none.
- */
+/* Returns the member of @c with node id @id, or NULL. */
 const struct raft_member *raft_member_of(const struct raft_membership *c,
 					 u32 id)
 {

@@ -1,36 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * members.h - the members of a group: their configuration, and changes of it.
+ * members.h - configurations and membership changes.
  *
- * Owns what a configuration and a change are; members.c has their bytes.  Knows
- * nothing of a group or a core.
+ * members.c encodes these types.  They do not depend on the core or on a running group.
  */
 #ifndef _RAFT_FORMAT_MEMBERS_H
 #define _RAFT_FORMAT_MEMBERS_H
 
 #include "raft_env.h"
 
-#define RAFT_MAX_NODES		16	/* members of a group, learners too */
-#define RAFT_ADDR_BYTES		24	/* of a member, opaque to the core */
-#define RAFT_CONFIG_BYTES	528	/* an encoded configuration or change */
+#define RAFT_MAX_NODES		16	/* members of a group, including learners */
+#define RAFT_ADDR_BYTES		24	/* size of an address; opaque to the core */
+#define RAFT_CONFIG_BYTES	528	/* size of an encoded configuration or change */
 
 /*
- * A member without flags is a voter.  The configuration is joint (Raft 6, thesis
- * 4.3) while a member has RAFT_MEMBER_OLD; then a majority is one of those with
- * it and one of those that vote in the new one.
+ * A member without flags is a voter.  A configuration is joint (Raft 6, thesis 4.3) while any
+ * member has RAFT_MEMBER_OLD.  A quorum then needs a majority of the old voters (C_old) and a
+ * majority of the new voters (C_new).
  */
 #define RAFT_MEMBER_LEARNER	0x1	/* receives the log, has no vote */
-#define RAFT_MEMBER_OLD		0x2	/* joint: votes in the old one */
-#define RAFT_MEMBER_GONE	0x4	/* joint: not in the new one, voter or learner */
-#define RAFT_MEMBER_PROMOTE	0x8	/* a learner, to vote when it has caught up */
-#define RAFT_MEMBER_KEEP	0x10	/* ... and to stay a learner if it does not */
+#define RAFT_MEMBER_OLD		0x2	/* joint: a voter in C_old */
+#define RAFT_MEMBER_GONE	0x4	/* joint: not a member of C_new, in any role */
+#define RAFT_MEMBER_PROMOTE	0x8	/* a learner that becomes a voter once caught up */
+#define RAFT_MEMBER_KEEP	0x10	/* with PROMOTE: stays a learner if that fails */
 #define RAFT_MEMBER_WITNESS	0x20	/* gets the log without the commands */
 
 /**
  * struct raft_member - one member of a configuration
  * @id: node id, not 0
  * @flags: RAFT_MEMBER_*
- * @addr: where it listens, the shell's; replicated as it is
+ * @addr: the address that the member listens on.  The core replicates it without interpreting it
  */
 struct raft_member {
 	u32 id;
@@ -38,21 +37,21 @@ struct raft_member {
 	u8 addr[RAFT_ADDR_BYTES];
 };
 
-/* Why a configuration follows the one before. */
+/* Why a configuration replaced the previous one. */
 enum raft_change_result {
-	RAFT_CHANGE_DONE = 0,		/* as asked, or on its way there */
-	RAFT_CHANGE_ABORTED = 1,	/* the operator took it back */
-	RAFT_CHANGE_GIVEN_UP = 2,	/* a new node made no progress */
-	RAFT_CHANGE_TOO_SLOW = 3,	/* given up as well: it never caught up */
+	RAFT_CHANGE_DONE = 0,		/* the requested change, or a step towards it */
+	RAFT_CHANGE_ABORTED = 1,	/* the operator aborted the change */
+	RAFT_CHANGE_GIVEN_UP = 2,	/* abandoned: a new node made no progress */
+	RAFT_CHANGE_TOO_SLOW = 3,	/* abandoned: a new node never caught up */
 };
 
 /**
  * struct raft_membership - a configuration
- * @index: of its entry, 0 for the initial one
- * @n: number of @m
+ * @index: log index of the configuration's entry, 0 for the initial configuration
+ * @n: number of members
  * @result: enum raft_change_result
- * @subject: GIVEN_UP, TOO_SLOW: the node that did not catch up; DONE: the node
- *	that left, and was in no joint one; else 0
+ * @subject: with GIVEN_UP or TOO_SLOW, the node that failed to catch up.  With DONE, the node that
+ *	was removed without a joint configuration.  Otherwise 0
  * @m: members in ascending order of id
  */
 struct raft_membership {
@@ -65,22 +64,22 @@ struct raft_membership {
 
 enum raft_change_op {
 	RAFT_OP_ADD_LEARNER = 1,
-	RAFT_OP_ADD_VOTER = 2,	/* a learner first (thesis 4.2.1), not if joint */
-	RAFT_OP_PROMOTE = 3,	/* a learner that has caught up */
+	RAFT_OP_ADD_VOTER = 2,	/* catches up as a learner (thesis 4.2.1), unless joint */
+	RAFT_OP_PROMOTE = 3,	/* make a learner a voter once it has caught up */
 	RAFT_OP_DEMOTE = 4,
 	RAFT_OP_REMOVE = 5,
-	RAFT_OP_ADDRESS = 6,	/* the member has moved */
-	RAFT_OP_ABORT = 7,	/* take back what is not committed, or catches up */
-	RAFT_OP_ADD_WITNESS = 8,	/* like ADD_VOTER, of who is no member */
-	RAFT_OP_JOIN = 9,	/* as ADD_VOTER, of one that is no member yet */
+	RAFT_OP_ADDRESS = 6,	/* change a member's address */
+	RAFT_OP_ABORT = 7,	/* undo a change that is uncommitted or still catching up */
+	RAFT_OP_ADD_WITNESS = 8,	/* like ADD_VOTER, but only for a non-member */
+	RAFT_OP_JOIN = 9,	/* ADD_VOTER, requested by the non-member itself */
 };
 
 /**
- * struct raft_change - a change of the configuration that an operator asks for
- * @joint: by joint consensus, all at once; without it @n is 1
- * @n: number of @item
- * @item: the operations, each for another node id.  Of @item.m only @m.id counts, and @m.addr for
- *	the ADD operations, JOIN and ADDRESS
+ * struct raft_change - a membership change that an operator requests
+ * @joint: apply all operations at once, by joint consensus.  Otherwise @n must be 1
+ * @n: number of operations
+ * @item: the operations, at most one for each node.  @item.m.id names the node.  The ADD
+ *	operations, JOIN and ADDRESS also use @item.m.addr
  */
 struct raft_change {
 	bool joint;

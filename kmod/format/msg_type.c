@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * msg_type.c - the types of messages: the name of each, its flags, and what it is.
+ * msg_type.c - the table of message types: name, permitted flags and properties.
  *
- * The only list of them.  Whoever asks something of a type, asks here: what reads datagrams,
- * the core, traces, and the language of scenarios.
+ * The decoder, the core, the traces and the scenario language all use this one table.
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -55,23 +54,13 @@ static const struct raft_msg_kind kinds[RAFT_MSG_TYPES] = {
 	[RAFT_MSG_JOIN_RESP] = { "join_resp", RAFT_MSG_REJECT, 0 },
 };
 
-/**
- * raft_msg_kind() - what is known of a message type
- * @type: the type, any value
- *
- * Return: its row, NULL if there is no such type.
- */
+/* Returns the table row for @type, or NULL if the type is unknown. */
 const struct raft_msg_kind *raft_msg_kind(u8 type)
 {
 	return type < RAFT_MSG_TYPES && kinds[type].name ? &kinds[type] : NULL;
 }
 
-/**
- * raft_msg_name() - the word for a message type, as scenarios use it
- * @type: the type, any value
- *
- * Return: a constant string.
- */
+/* The name of @type in scenarios and traces, or "unknown". */
 const char *raft_msg_name(enum raft_msg_type type)
 {
 	const struct raft_msg_kind *kind = raft_msg_kind((u8)type);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * replay_window.c - tells copies of sealed datagrams.  Pure.
+ * replay_window.c - detects replays of sealed datagrams.  Pure.
  *
- * Somebody without the key can record a datagram, and send it again.  Each one has a number,
- * and counts once.  What is RAFT_REPLAY_WINDOW numbers older than the newest is refused, too, for
- * nobody remembers whether it came.  A restart of the receiver forgets all numbers.  The
- * core bears what is late then.
+ * An attacker without the key can still record a datagram and send it again.  So each datagram has
+ * a counter, and each counter value is accepted only once.  A value that is RAFT_REPLAY_WINDOW or
+ * more below the highest one is refused, because the window no longer covers it.  A restart of the
+ * receiver clears the window.  A replay then looks like a delayed message, which the core
+ * tolerates.
  */
 #include "seal.h"
 
@@ -14,13 +15,10 @@ static bool has_bit(const struct raft_replay_window_counts *c, u64 n)
 	return c->bits[n % RAFT_REPLAY_WINDOW / 64] >> n % 64 & 1;
 }
 
-/**
- * raft_replay_window_rejects - did a datagram come before?
- * @window: what came of the place that its sender has, or would get
- * @f: a sealed datagram
- *
- * Context: any.
- * Return: true if it did, if it may have, or if it is of an earlier boot than another one.
+/*
+ * Could the sealed datagram @f be a replay?  True if its counter was seen before or is too old, or
+ * if it comes from an earlier incarnation.  @window belongs to the sender's slot in the peer table,
+ * and may still describe the previous node in that slot.
  */
 bool raft_replay_window_rejects(const struct raft_replay_window *window, const struct raft_frag *f)
 {
@@ -34,12 +32,9 @@ bool raft_replay_window_rejects(const struct raft_replay_window *window, const s
 	return n <= c->top && (c->top - n >= RAFT_REPLAY_WINDOW || has_bit(c, n));
 }
 
-/**
- * raft_replay_window_mark - a datagram has come, and its tag was right
- * @window: see raft_replay_window_rejects(), which said that it is no copy
- * @f: the datagram
- *
- * Context: any; the caller is the only one to touch @window.
+/*
+ * Record @f as received.  It must have passed raft_replay_window_rejects() and authentication.  The
+ * caller serializes access to @window.
  */
 void raft_replay_window_mark(struct raft_replay_window *window, const struct raft_frag *f)
 {

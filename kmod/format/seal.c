@@ -8,16 +8,16 @@
  *   +-------+---+---------------------+-----+-------+--------+----------+-----+
  *   |<------------------- authentic ------------------------>|<encrypted|
  *
- * The cipher is XChaCha20-Poly1305.  Its nonce is @count, @random and the boot of the
- * sender.  A boot counts its datagrams, so a nonce comes once.  But boots repeat: a log was
- * copied, or a virtual machine was put back to an earlier state.  Then @random keeps the
- * nonces apart.
+ * The cipher is XChaCha20-Poly1305.  The nonce consists of @count, @random and the sender's
+ * incarnation.  Each incarnation counts its datagrams, so nonces do not repeat.  But an incarnation
+ * itself can repeat, if a log is copied or a virtual machine is rolled back.  @random keeps the
+ * nonces unique in that case.
  *
- * Bulk data has a count of its own.  Small messages overtake it in queues that heed their
- * class, and with one count it would then be taken for old.
+ * Bulk data has a separate counter.  Small messages overtake it in priority queues, so with a
+ * shared counter it would fall out of the replay window.
  *
- * The sum of the header stays.  It says where the next datagram of a packet begins, and
- * tells a damaged datagram from one with another key.
+ * A sealed datagram keeps its header CRC.  The CRC protects the length, which locates the next
+ * datagram in a packet, and it distinguishes a corrupt header from a wrong key.
  */
 #include "raft_cipher.h"
 #include "seal.h"
@@ -33,7 +33,7 @@ static const struct raft_wire_seal *seal_of(const struct raft_frag *f)
 	return (const void *)(f->data - sizeof(struct raft_wire_seal));
 }
 
-/* @buf: a datagram up to its data. */
+/* @buf starts with the datagram's header and its struct raft_wire_seal. */
 static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
 {
 	const size_t count = sizeof(struct raft_wire_frag) +
@@ -46,15 +46,14 @@ static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
 }
 
 /**
- * raft_seal - seal a datagram
- * @buf: room for it: RAFT_SEAL_BYTES more than @frag has
- * @frag: the datagram, plain, of a message that was cut for RAFT_FRAG_SEALED
+ * raft_seal - encrypt and authenticate a datagram
+ * @buf: out: the sealed datagram, which is RAFT_SEAL_BYTES longer than @frag
+ * @frag: the plain datagram, built with the fragment size RAFT_FRAG_SEALED
  * @key: the key
- * @count: not used before by this boot with any key of the group
- * @random: as the name says
+ * @count: a counter value that this incarnation has not yet used with any key of the group
+ * @random: random bits for the nonce
  *
- * Context: any.
- * Return: bytes of @buf.
+ * Return: the length of the sealed datagram.
  */
 u32 raft_seal(u8 *buf, const struct raft_frag_out *frag,
 	      const struct raft_key *key, u64 count, u64 random)
@@ -85,13 +84,7 @@ u32 raft_seal(u8 *buf, const struct raft_frag_out *frag,
 	return sizeof(h) + RAFT_SEAL_BYTES + len;
 }
 
-/**
- * raft_seal_key - the key that a sealed datagram names
- * @f: the datagram
- *
- * Context: any.
- * Return: its id.
- */
+/* The key id in a sealed datagram. */
 u32 raft_seal_key(const struct raft_frag *f)
 {
 	const u8 *id = seal_of(f)->key;
@@ -99,13 +92,7 @@ u32 raft_seal_key(const struct raft_frag *f)
 	return (u32)id[0] << 24 | id[1] << 16 | id[2] << 8 | id[3];
 }
 
-/**
- * raft_seal_count - the number of a sealed datagram
- * @f: the datagram
- *
- * Context: any.
- * Return: its count, with RAFT_SEAL_BULK if it has bulk data.
- */
+/* The counter of a sealed datagram.  RAFT_SEAL_BULK is set in it for bulk data. */
 u64 raft_seal_count(const struct raft_frag *f)
 {
 	__le64 count;
@@ -114,14 +101,10 @@ u64 raft_seal_count(const struct raft_frag *f)
 	return le64_to_cpu(count);
 }
 
-/**
- * raft_seal_open - open a sealed datagram
- * @buf: the datagram; its data is plain after this
- * @f: what raft_frag_parse() said of @buf
- * @key: the key that it names
- *
- * Context: any.
- * Return: false if it was not sealed with @key, or was changed since.
+/*
+ * Authenticate the datagram in @buf, and decrypt its data in place.  @f is the result of
+ * raft_frag_parse() for @buf.  Returns false if the datagram was not sealed with @key, or was
+ * modified.
  */
 bool raft_seal_open(u8 *buf, const struct raft_frag *f,
 		    const struct raft_key *key)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * seal.h - datagrams that only those with the key of the group can read or make.
+ * seal.h - authenticated encryption of datagrams with the key of a group.
  *
- * Owns how a datagram is sealed (drawn in seal.c), how copies of sealed ones are told
- * (replay_window.c), and what a key is called (key.c).  Pure but for the cipher: raft_cipher.h has
- * that from the kernel or from a library.
+ * seal.c seals and opens datagrams, replay_window.c detects replays, and key.c derives key ids.
+ * The code is pure except for the cipher, which raft_cipher.h takes from the kernel or from a
+ * library.  All functions run in any context.
  */
 #ifndef _RAFT_FORMAT_SEAL_H
 #define _RAFT_FORMAT_SEAL_H
@@ -13,12 +13,12 @@
 #include "raft_env.h"
 
 #define RAFT_KEY_SECRET		32	/* bytes */
-#define RAFT_SEAL_BULK		0x8000000000000000ULL	/* in a count: bulk data has its own */
-#define RAFT_REPLAY_WINDOW	2048	/* counts below the highest that are known */
+#define RAFT_SEAL_BULK		0x8000000000000000ULL	/* marks the counter for bulk data */
+#define RAFT_REPLAY_WINDOW	2048	/* recent counter values that a receiver remembers */
 
 /**
  * struct raft_key - a key of a group
- * @id: raft_key_id() of @secret; 0: no key, datagrams are plain
+ * @id: raft_key_id() of @secret.  0 stands for no key, that is, for plain datagrams
  * @secret: shared by the nodes of the group
  */
 struct raft_key {
@@ -27,13 +27,13 @@ struct raft_key {
 };
 
 /**
- * struct raft_replay_window - sealed datagrams that came from a node
- * @id: the node, 0 if there is none
- * @boot: its boot
- * @counts: of small messages and of bulk data
- * @counts.top: the highest that came
- * @counts.bits: bit n % RAFT_REPLAY_WINDOW: n came; of those not more than RAFT_REPLAY_WINDOW below
- *	@counts.top
+ * struct raft_replay_window - records which sealed datagrams a node has already sent us
+ * @id: node id of the sender, or 0 if the window is unused
+ * @boot: the sender's latest known incarnation
+ * @counts: one window for small messages, and one for bulk data
+ * @counts.top: the highest counter value received
+ * @counts.bits: bit n % RAFT_REPLAY_WINDOW is set if counter value n was received.  Covers the last
+ *	RAFT_REPLAY_WINDOW values up to @counts.top
  */
 struct raft_replay_window {
 	u32 id;

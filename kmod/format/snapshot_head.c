@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_head.c - the head of a snapshot's file: to bytes and back.
+ * snapshot_head.c - encodes and decodes the head of a snapshot file.
  *
- * snapshot_head.h has the layout.  Knows nothing of files, and of the content only how
- * its checksum is made.
+ * snapshot_head.h shows the layout.  This file also computes the checksum and the id of the
+ * content.  It does no I/O.
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -17,25 +17,15 @@ static u32 head_crc(const struct raft_snapshot_head_le *le)
 	return ~crc32c(CRC_SEED, le, offsetof(struct raft_snapshot_head_le, crc));
 }
 
-/**
- * raft_snapshot_crc() - let the checksum of a content go on
- * @crc: of the bytes before, 0 at the start
- * @buf: the next bytes
- * @len: how many
- *
- * Return: the checksum of all up to the end of @buf.
- */
+/* Extend @crc, the running checksum of a snapshot, over @len more bytes.  Start with 0. */
 u32 raft_snapshot_crc(u32 crc, const void *buf, size_t len)
 {
 	return ~crc32c(~crc, buf, len);
 }
 
-/**
- * raft_snapshot_id() - the id of a snapshot
- * @image_crc: raft_snapshot_crc() of its image
- * @crc: of all of it
- *
- * Return: the id; not 0, which is that of a witness's.
+/*
+ * Make a snapshot's id from the raft_snapshot_crc() of its metadata and of its whole content.  The
+ * id is never 0, which marks the metadata-only snapshot of a witness.
  */
 u64 raft_snapshot_id(u32 image_crc, u32 crc)
 {
@@ -45,18 +35,18 @@ u64 raft_snapshot_id(u32 image_crc, u32 crc)
 }
 
 /**
- * raft_snapshot_sum_add() - bytes of a content were read: are they what was written?
- * @sum: of those before; all zero at the start
+ * raft_snapshot_sum_add() - verify a snapshot incrementally while it is being read
+ * @sum: the running checksum, zeroed at the start
  * @of: the snapshot
- * @offset: of the bytes in it
- * @buf: the bytes
- * @len: how many
+ * @offset: offset of @buf in the snapshot
+ * @buf: the bytes just read
+ * @len: length of @buf
  *
- * What was read before is passed over, and what is ahead does not count: nothing is
- * said then before it was read in order.  That of a witness, the image, has a checksum
- * of its own (core/image.c).
+ * Bytes that @sum already covers are skipped, and bytes after a gap are ignored.  So only a
+ * snapshot that is read in order gets verified.  A witness's snapshot is not verified here: it is
+ * only metadata, which has its own checksum (core/image.c).
  *
- * Return: false if all was read by now, and is something else.
+ * Return: false if these bytes complete the snapshot and its checksum is wrong.
  */
 bool raft_snapshot_sum_add(struct raft_snapshot_sum *sum,
 			   const struct raft_snapshot *of, u64 offset,
@@ -72,11 +62,7 @@ bool raft_snapshot_sum_add(struct raft_snapshot_sum *sum,
 	       raft_snapshot_id(of->id >> 32, sum->crc) == of->id;
 }
 
-/**
- * raft_snapshot_head_encode() - the first bytes of a snapshot's file
- * @head: what they say
- * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes, filled
- */
+/* Fill the RAFT_SNAPSHOT_HEAD_BYTES of @buf, which the caller writes at the start of the file. */
 void raft_snapshot_head_encode(const struct raft_snapshot_head *head, u8 *buf)
 {
 	struct raft_snapshot_head_le le = {
@@ -130,7 +116,7 @@ static bool head_ok(const struct raft_snapshot_head *s, u64 size)
 	    !s->group_id || !s->node_id || s->image > s->of.total ||
 	    s->image > RAFT_SNAPSHOT_META)
 		return false;
-	/* Of what is said to be there the file has at least the places. */
+	/* The file must be long enough for the bytes that the head claims are stored. */
 	if (size < RAFT_SNAPSHOT_HEAD_BYTES || s->stored > size - RAFT_SNAPSHOT_HEAD_BYTES)
 		return false;
 	if (s->state == RAFT_SLOT_COMPLETE)
@@ -138,7 +124,7 @@ static bool head_ok(const struct raft_snapshot_head *s, u64 size)
 	return s->state == RAFT_SLOT_PARTIAL;
 }
 
-/* 0, -ENODATA: all zero, -EMEDIUMTYPE, -EPROTO, -EILSEQ. */
+/* Decode one copy of the head.  Returns the same codes as raft_snapshot_head_decode(). */
 static int decode_copy(struct raft_snapshot_head *head, const u8 *buf, u64 size)
 {
 	static const u8 zero[sizeof(struct raft_snapshot_head_le)];
@@ -159,13 +145,13 @@ static int decode_copy(struct raft_snapshot_head *head, const u8 *buf, u64 size)
 }
 
 /**
- * raft_snapshot_head_decode() - the head of a snapshot's file from bytes nobody vouches for
- * @head: filled in if it is good
- * @buf: the first RAFT_SNAPSHOT_HEAD_BYTES bytes of the file, what it lacks is zero
- * @size: bytes of the file
+ * raft_snapshot_head_decode() - decode the head of a snapshot file from untrusted bytes
+ * @head: out: the newest valid copy of the head
+ * @buf: the first RAFT_SNAPSHOT_HEAD_BYTES of the file, padded with zeros if the file is shorter
+ * @size: size of the file
  *
- * Return: 0; -ENODATA: nothing is in there; -EMEDIUMTYPE: something else is;
- * -EPROTO: of another version; -EILSEQ: damaged.
+ * Return: 0; -ENODATA if the head is all zero; -EMEDIUMTYPE if the file is not a snapshot; -EPROTO
+ *	for an unknown version or feature; -EILSEQ if the head is damaged.
  */
 int raft_snapshot_head_decode(struct raft_snapshot_head *head, const u8 *buf, u64 size)
 {

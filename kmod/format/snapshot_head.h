@@ -1,29 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * snapshot_head.h - the on-disk format of a snapshot's file.
+ * snapshot_head.h - the on-disk format of a snapshot file.
  *
- * Owns the layout below and the only code that reads it: the kernel, raftdump,
- * the fuzzer and the tests.  Never trusts a byte of the file.  Pure.
+ * The kernel, raftdump, the fuzzer and the tests all parse the layout below with this code.  It
+ * treats the file as untrusted.  Pure.
  *
  *   0        4096
  *   +--------+---------------------------------------------------+
  *   | head   | image (core/image.c) | bytes of the state machine |
  *   +--------+---------------------------------------------------+
  *
- * A node has two such files.  One holds the snapshot that is current: of those
- * that are complete that with the highest index, and then of the later generation:
- * one that is damaged is mended by another one of the same index.  The other one is filled, and
- * becomes current by the write of its head, after all else in it is durable.  So
- * a crash at any point leaves the one or the other.
+ * The content after the head starts with the snapshot's metadata: members and sessions.
  *
- * The head holds two copies, at +0 and +2048, each within a sector.  Of two good
- * ones the later generation counts.  While a snapshot comes over the network
- * its head says how many bytes of it are durable, so that it goes on after a
- * restart.
+ * A node has two such files, called slots.  The current snapshot is the complete one with the
+ * higher index.  If the indexes are equal, the later generation wins, so a damaged snapshot can be
+ * replaced by one with the same index.  A new snapshot goes into the other slot.  It becomes
+ * current when its head is written, after its content is durable.  So a crash at any point leaves
+ * either the old or the new snapshot.
  *
- * The id of a snapshot stands for its bytes: the crc32c of all of them, and above
- * it that of the image.  It is the same on every node that has it.  That of a
- * witness, which is the image and nothing else, is 0.
+ * The head is stored twice, at +0 and +2048, and each copy lies within one sector.  If both copies
+ * are valid, the later generation wins.  While a snapshot is being received, the head records how
+ * many bytes are durable, so that the transfer can resume after a restart.
+ *
+ * A snapshot's id is derived from its content, so it is the same on every node.  The low 32 bits
+ * are the crc32c of the whole content, and the high 32 bits are the crc32c of the metadata.  A
+ * witness's snapshot has only metadata, and its id is 0.
  */
 #ifndef _RAFT_FORMAT_SNAPSHOT_HEAD_H
 #define _RAFT_FORMAT_SNAPSHOT_HEAD_H
@@ -32,16 +33,16 @@
 #include "raft_types.h"
 
 #define RAFT_SNAPSHOT_HEAD_VERSION	1
-#define RAFT_SNAPSHOT_HEAD_INCOMPAT	0ULL	/* known bits; a stranger is refused */
+#define RAFT_SNAPSHOT_HEAD_INCOMPAT	0ULL	/* known feature bits; others are refused */
 #define RAFT_SNAPSHOT_HEAD_MAGIC	"RAFTSNP"	/* and its NUL */
 #define RAFT_SNAPSHOT_HEAD_BYTES	4096	/* bytes before the content */
-#define RAFT_SNAPSHOT_HEAD_COPY	2048	/* bytes between copies of the head */
+#define RAFT_SNAPSHOT_HEAD_COPY		2048	/* bytes between copies of the head */
 #define RAFT_SNAPSHOT_HEAD_COPIES	2
-#define RAFT_SNAPSHOT_TOTAL_MAX	0x100000000000000ULL	/* bytes of content */
+#define RAFT_SNAPSHOT_TOTAL_MAX		0x100000000000000ULL	/* limit on the content */
 
 enum raft_slot_state {
 	RAFT_SLOT_EMPTY = 0,	/* never on disk */
-	RAFT_SLOT_PARTIAL = 1,	/* comes over the network */
+	RAFT_SLOT_PARTIAL = 1,	/* the snapshot is still being received */
 	RAFT_SLOT_COMPLETE = 2,
 };
 
@@ -66,7 +67,7 @@ struct raft_snapshot_head_le {
 	__le32 node_id;
 	__le32 image;
 	u8 reserved[148];
-	__le32 crc;		/* over all before it, in every version */
+	__le32 crc;		/* covers all bytes above, in every format version */
 	/* --- 256 bytes --- */
 };
 
@@ -89,16 +90,15 @@ static_assert(offsetof(struct raft_snapshot_head_le, reserved) == 104);
 static_assert(offsetof(struct raft_snapshot_head_le, crc) == 252);
 
 /**
- * struct raft_snapshot_head - the head of a snapshot's file
+ * struct raft_snapshot_head - the head of a snapshot file, decoded
  * @state: enum raft_slot_state
- * @group_id: identity of the group
- * @node_id: this node
- * @log_id: the log that it belongs to (format/disk.h)
- * @generation: of this head; each write of a head raises it above those of both
- *	files of the node
- * @of: the snapshot
- * @stored: bytes of it that are durable, from 0
- * @image: bytes of the image at its start; 0 if not known yet
+ * @group_id: the group that the file belongs to
+ * @node_id: the node that the file belongs to
+ * @log_id: the log that the file belongs to (format/disk.h)
+ * @generation: orders the heads.  Each new head gets a higher generation than both slots have
+ * @of: index, term, id and size of the snapshot
+ * @stored: length of the durable prefix of the content
+ * @image: length of the metadata at the start of the content, or 0 if not known yet
  */
 struct raft_snapshot_head {
 	u32 state;
@@ -112,9 +112,9 @@ struct raft_snapshot_head {
 };
 
 /**
- * struct raft_snapshot_sum - the checksum of a content that is read in order
- * @at: bytes that it is of, from 0
- * @crc: raft_snapshot_crc() of them
+ * struct raft_snapshot_sum - the running checksum of a snapshot that is read in order
+ * @at: length of the prefix read so far
+ * @crc: raft_snapshot_crc() of that prefix
  */
 struct raft_snapshot_sum {
 	u64 at;

@@ -20,12 +20,11 @@
  *   | the commands, back to back, in the same order |
  *   +-----------------------------------------------+ length
  *
- * All integers are little-endian.  The checksum of the header is that of the entry
- * headers, too, and each of them has that of its command, which was summed where it
- * was proposed: so a message is only read once, and parts of two messages never
- * make one.  The receiver believes nothing before the length and the checksums are
- * right, and then still checks every field: a checksum keeps damage out, not malice
- * (trap 53, 54).
+ * All integers are little-endian.  The header's CRC also covers the entry headers.  Each entry
+ * header holds the CRC of its command, computed by the node that proposed it.  So each byte is
+ * checksummed only once, and fragments of two messages cannot combine into a valid one.  The
+ * receiver verifies the length and the checksums, and still validates every field, because a
+ * checksum detects corruption but not forgery (trap 53, 54).
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -33,12 +32,7 @@
 
 #define CRC_SEED	0xffffffffU
 
-/**
- * raft_wire_error_name - word for a reason to refuse a datagram
- * @e: the reason
- *
- * Return: a lower-case word, never NULL.
- */
+/* A lower-case word for @e, never NULL. */
 const char *raft_wire_error_name(enum raft_wire_error e)
 {
 	switch (e) {
@@ -78,30 +72,18 @@ const char *raft_wire_error_name(enum raft_wire_error e)
 	return "unknown";
 }
 
-/**
- * raft_wire_header_bytes - encoded size of a message without its commands
- * @n_entries: entries in it
- *
- * Return: bytes.
- */
 size_t raft_wire_header_bytes(u32 n_entries)
 {
 	return sizeof(struct raft_wire_header) +
 	       n_entries * sizeof(struct raft_wire_entry);
 }
 
-/**
- * raft_wire_entry_bytes - what an entry adds to a message
- * @len: bytes of its command
- *
- * Return: bytes.
- */
 size_t raft_wire_entry_bytes(u32 len)
 {
 	return sizeof(struct raft_wire_entry) + len;
 }
 
-/* Of the first @len bytes of a message: all but the commands. */
+/* The CRC of the message header and the entry headers, which together have @len bytes. */
 static u32 header_crc(const u8 *buf, size_t len)
 {
 	u32 crc;
@@ -128,7 +110,7 @@ static void put_entry(u8 *at, const struct raft_entry *e, u32 crc)
 	memcpy(at, &h, sizeof(h));
 }
 
-/* What is known when all the rest is: length and checksum. */
+/* Fill in the length and the checksum, once the rest of the headers is encoded. */
 static void seal_message(u8 *buf, u32 n_entries, size_t len)
 {
 	__le32 v;
@@ -139,15 +121,9 @@ static void seal_message(u8 *buf, u32 n_entries, size_t len)
 	memcpy(buf + offsetof(struct raft_wire_header, crc), &v, sizeof(v));
 }
 
-/**
- * raft_wire_begin - begin to encode a message
- * @w: state of the encoder, filled in
- * @buf: room for the message
- * @size: bytes of room
- * @group: group id
- * @m: the message; @m->n_entries calls of raft_wire_add() must follow
- *
- * Context: any; @buf and @w belong to the caller.
+/*
+ * Start encoding @m into the @size bytes of @buf.  The caller then calls raft_wire_add() for each
+ * of the @m->n_entries entries, and finally raft_wire_end().
  */
 void raft_wire_begin(struct raft_wire_out *w, u8 *buf, size_t size, u64 group,
 		     const struct raft_msg *m)
@@ -186,13 +162,7 @@ void raft_wire_begin(struct raft_wire_out *w, u8 *buf, size_t size, u64 group,
 	memcpy(buf, &h, sizeof(h));
 }
 
-/**
- * raft_wire_add - encode the next entry of a message
- * @w: state of the encoder
- * @e: the entry
- * @command: @e->len bytes
- * @crc: raft_command_crc() of them
- */
+/* Encode the next entry.  @command has @e->len bytes, and @crc is its raft_command_crc(). */
 void raft_wire_add(struct raft_wire_out *w, const struct raft_entry *e,
 		   const void *command, u32 crc)
 {
@@ -207,12 +177,7 @@ void raft_wire_add(struct raft_wire_out *w, const struct raft_entry *e,
 	w->added++;
 }
 
-/**
- * raft_wire_end - finish the encoding of a message
- * @w: state of the encoder
- *
- * Return: bytes of the message, 0 if it did not fit or entries are missing.
- */
+/* Finish the message.  Returns its length, or 0 if it did not fit or entries are missing. */
 size_t raft_wire_end(struct raft_wire_out *w)
 {
 	if (w->bad || w->added != w->n_entries)
@@ -222,14 +187,14 @@ size_t raft_wire_end(struct raft_wire_out *w)
 }
 
 /**
- * raft_wire_head - encode a message of one entry without its command
- * @head: raft_wire_header_bytes(1) bytes, filled in
+ * raft_wire_head - encode only the headers of a one-entry message, to avoid copying the command
+ * @head: out: raft_wire_header_bytes(1) bytes
  * @group: group id
- * @m: the message, of one entry
- * @e: the entry
- * @crc: raft_command_crc() of the command, which follows @head in the message
+ * @m: the message
+ * @e: its only entry
+ * @crc: raft_command_crc() of the command, which the caller sends after @head
  *
- * Return: bytes of the message, the command included.
+ * Return: the length of the message, including the command.
  */
 size_t raft_wire_head(u8 *head, u64 group, const struct raft_msg *m,
 		      const struct raft_entry *e, u32 crc)
@@ -243,7 +208,7 @@ size_t raft_wire_head(u8 *head, u64 group, const struct raft_msg *m,
 	return len + e->len;
 }
 
-/* Entries that a message of a type may have, at most. */
+/* The most entries that a message with this header may carry. */
 static u32 type_entries(const struct raft_wire_header *h)
 {
 	if (h->type == RAFT_MSG_APPEND)
@@ -255,7 +220,7 @@ static u32 type_entries(const struct raft_wire_header *h)
 	return h->flags & RAFT_MSG_CHANGE ? 1 : RAFT_MAX_BATCH;
 }
 
-/* Types of entries that a message may have. */
+/* May a message with this header carry an entry of @type? */
 static bool entry_fits(const struct raft_wire_header *h, u8 type)
 {
 	if (h->flags & RAFT_MSG_CHANGE || h->type == RAFT_MSG_JOIN)
@@ -269,9 +234,8 @@ static bool entry_fits(const struct raft_wire_header *h, u8 type)
 }
 
 /*
- * A no-op has no command, nor has what opens a session, a command is never empty
- * but left out for a witness, configurations and changes have one size, and a part
- * of a snapshot may be empty.
+ * Is @len valid for this type of entry?  A command is empty only in an APPEND, where it is left out
+ * for a witness.  An empty snapshot chunk is a progress query.
  */
 static bool entry_len_ok(const struct raft_wire_header *h, u8 type, u32 len)
 {
@@ -291,7 +255,7 @@ static bool entry_len_ok(const struct raft_wire_header *h, u8 type, u32 len)
 	}
 }
 
-/* A part of a snapshot lies within it, and has no proposer. */
+/* A chunk must lie within its snapshot, and has no term or proposer. */
 static bool chunk_ok(const struct raft_wire_entry *h)
 {
 	u64 total = le64_to_cpu(h->incarnation), offset = le64_to_cpu(h->serial);
@@ -308,7 +272,7 @@ static bool all_zero(const u8 *p, size_t n)
 	return true;
 }
 
-/* Magic, version, length, checksum: after this the headers are as sent. */
+/* Check the magic number, version, length and CRC, which show that the headers are intact. */
 static enum raft_wire_error check_frame(const struct raft_wire_header *h,
 					const u8 *buf, size_t len)
 {
@@ -325,7 +289,7 @@ static enum raft_wire_error check_frame(const struct raft_wire_header *h,
 		return RAFT_WIRE_LENGTH;
 	if (n > RAFT_MAX_BATCH)
 		return RAFT_WIRE_LIMIT;
-	/* That there are so many entries is not known yet. */
+	/* n_entries is not verified yet, so do not read past the end of the message. */
 	headers = min_t(size_t, raft_wire_header_bytes(n), len);
 	if (le32_to_cpu(h->crc) != header_crc(buf, headers))
 		return RAFT_WIRE_CRC;
@@ -333,8 +297,8 @@ static enum raft_wire_error check_frame(const struct raft_wire_header *h,
 }
 
 /*
- * Who joins knows the address of a member, not its id, and nobody's term: a JOIN
- * is for whoever is there, and neither it nor its answer moves a term.
+ * A joining node knows a member's address, but not its id or the current term.  So a JOIN, and only
+ * a JOIN, has receiver id 0.  A JOIN and its reply must both have term 0.
  */
 static bool joins_ok(const struct raft_wire_header *h)
 {
@@ -345,7 +309,7 @@ static bool joins_ok(const struct raft_wire_header *h)
 	return !h->term || (!join && h->type != RAFT_MSG_JOIN_RESP);
 }
 
-/* Whose message it is and whether its fields can be (trap 27, 56). */
+/* Check that the message is for this group and node, and its fields are valid (trap 27, 56). */
 static enum raft_wire_error check_fields(const struct raft_wire_header *h,
 					 u64 group, u32 node)
 {
@@ -454,19 +418,17 @@ static enum raft_wire_error decode_entries(const struct raft_wire_header *h,
 }
 
 /**
- * raft_wire_decode - read a message from bytes that nobody vouches for
- * @buf: the bytes
- * @len: how many; the message must have this length
- * @group: group id that it must have
- * @node: node id that it must be for; 0 for a JOIN, and for nothing else
- * @m: the message, filled in; @m->entries points to @entries
- * @entries: room for @max entries; the payloads are left NULL
- * @commands: room for @max: the command of entry i has @entries[i].len bytes at
- *	@buf + @commands[i].offset
- * @max: entries that the caller has room for
+ * raft_wire_decode - decode and validate a message from untrusted bytes
+ * @buf: the encoded message
+ * @len: length of @buf, which must be exactly the length of the message
+ * @group: the expected group id
+ * @node: the expected receiver id; 0 accepts only a JOIN
+ * @m: out: the message; @m->entries points to @entries
+ * @entries: out: the entries, with NULL payloads
+ * @commands: out: the command of entry i has @entries[i].len bytes at @buf + @commands[i].offset
+ * @max: capacity of @entries and of @commands
  *
- * Return: RAFT_WIRE_OK, or why the message was refused; @m, @entries and
- *	@commands mean nothing then.
+ * Return: RAFT_WIRE_OK, or why the message was refused.  After an error the outputs are undefined.
  */
 enum raft_wire_error raft_wire_decode(const u8 *buf, size_t len, u64 group,
 				      u32 node, struct raft_msg *m,

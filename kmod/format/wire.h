@@ -2,11 +2,10 @@
 /*
  * wire.h - the wire format: messages of the core to and from bytes.
  *
- * Owns the layout of a message (drawn in wire.c and Documentation/wire.rst).
- * Never trusts a byte: every length is checked before it is used.  Pure.
+ * A message is a header, then the entry headers, then the commands back to back.  wire.c and
+ * Documentation/wire.rst show the layout, and frag.c splits a message into datagrams.
  *
- * A message is a header, then entry headers, then the commands back to back.
- * It is cut into datagrams by frag.c.
+ * All input is untrusted: every length is checked before it is used.  Pure.
  */
 #ifndef _RAFT_FORMAT_WIRE_H
 #define _RAFT_FORMAT_WIRE_H
@@ -16,7 +15,7 @@
 
 #define RAFT_WIRE_MAGIC		0x4d544652	/* "RFTM", little-endian */
 #define RAFT_WIRE_VERSION_1	1
-#define RAFT_WIRE_VERSION_2	2		/* of a datagram that is sealed */
+#define RAFT_WIRE_VERSION_2	2		/* marks a sealed datagram */
 #define RAFT_WIRE_AUTH		16		/* bytes reserved for a tag */
 
 /*
@@ -26,20 +25,20 @@
 #define RAFT_DATAGRAM_MAX	1232
 
 /**
- * struct raft_wire_header - first bytes of an encoded message
+ * struct raft_wire_header - the header of an encoded message
  * @magic: RAFT_WIRE_MAGIC
  * @version: RAFT_WIRE_VERSION_1
  * @type: enum raft_msg_type
  * @flags: RAFT_MSG_*
  * @reserved0: 0
- * @length: bytes of the whole message
- * @n_entries: entry headers that follow
+ * @length: length of the whole message
+ * @n_entries: number of entry headers that follow
  * @group: group id
  * @from: node id of the sender
- * @to: node id of the receiver; JOIN: 0, whoever is there
- * @from_inc: boot of the sender, not 0
- * @to_inc: boot of the receiver, 0 if not known
- * @term: as in struct raft_msg, and so are the fields that follow
+ * @to: node id of the receiver; 0 in a JOIN, whose sender does not know the id
+ * @from_inc: incarnation of the sender, not 0
+ * @to_inc: incarnation of the receiver, 0 if unknown
+ * @term: see struct raft_msg
  * @seq: see struct raft_msg
  * @ack_seq: see struct raft_msg
  * @index: see struct raft_msg
@@ -47,10 +46,9 @@
  * @commit: see struct raft_msg
  * @reject_index: see struct raft_msg
  * @serial: see struct raft_msg
- * @auth: room for authentication; zero in version 1
+ * @auth: reserved for authentication; zero in version 1
  * @priority: see struct raft_msg
- * @crc: crc32c of the header up to here and of the entry headers, which have the
- *	sums of the commands
+ * @crc: crc32c of the fields above and of the entry headers, which hold the CRCs of the commands
  */
 struct raft_wire_header {
 	__le32 magic;
@@ -91,14 +89,14 @@ static_assert(offsetof(struct raft_wire_header, priority) == 128);
 static_assert(offsetof(struct raft_wire_header, crc) == 132);
 
 /**
- * struct raft_wire_entry - header of one entry
- * @term: as in struct raft_entry, and so are the fields that follow
- * @incarnation: boot of @origin
- * @serial: number of the proposal
- * @client: client session
- * @client_serial: number that the client gave
- * @origin: node that proposed it
- * @len: bytes of command
+ * struct raft_wire_entry - the header of an encoded entry; see also struct raft_entry
+ * @term: term of the entry
+ * @incarnation: incarnation of @origin.  In a snapshot chunk, the size of the whole snapshot
+ * @serial: serial number of the proposal.  In a snapshot chunk, the chunk's offset
+ * @client: client session, 0 if none
+ * @client_serial: serial number of the command within the client session
+ * @origin: id of the node that proposed the entry
+ * @len: length of the command
  * @type: enum raft_entry_type
  * @reserved: 0
  * @crc: raft_command_crc() of the command
@@ -131,31 +129,31 @@ static_assert(sizeof(struct raft_wire_header) + sizeof(struct raft_wire_entry) +
 
 enum raft_wire_error {
 	RAFT_WIRE_OK = 0,
-	RAFT_WIRE_SHORT,	/* ends before its own length */
-	RAFT_WIRE_MAGIC_BAD,	/* not ours */
-	RAFT_WIRE_VERSION,	/* of a version that we do not know */
+	RAFT_WIRE_SHORT,	/* shorter than its header, or than its length field says */
+	RAFT_WIRE_MAGIC_BAD,	/* wrong magic number */
+	RAFT_WIRE_VERSION,	/* unknown version */
 	RAFT_WIRE_CRC,
-	RAFT_WIRE_TYPE,		/* a type that this version does not have */
-	RAFT_WIRE_GROUP,	/* another group */
-	RAFT_WIRE_NODE,		/* from 0, to another node, from == to */
+	RAFT_WIRE_TYPE,		/* unknown message type */
+	RAFT_WIRE_GROUP,	/* addressed to another group */
+	RAFT_WIRE_NODE,		/* wrong receiver, or the sender's id is 0 or our own */
 	RAFT_WIRE_LENGTH,	/* lengths do not add up */
-	RAFT_WIRE_LIMIT,	/* too many entries, command too long, absurd index */
-	RAFT_WIRE_FIELD,	/* a field has a value that cannot be */
-	RAFT_WIRE_PLAIN,	/* without a key, and the group needs one */
-	RAFT_WIRE_KEY,		/* with a key that is not here */
-	RAFT_WIRE_TAG,		/* not made with the key that it names */
-	RAFT_WIRE_COPY,		/* came before */
+	RAFT_WIRE_LIMIT,	/* a count, length, index, term or incarnation is too large */
+	RAFT_WIRE_FIELD,	/* a field has an invalid value */
+	RAFT_WIRE_PLAIN,	/* not sealed, but the group requires a key */
+	RAFT_WIRE_KEY,		/* sealed with a key that this node does not have */
+	RAFT_WIRE_TAG,		/* authentication failed */
+	RAFT_WIRE_COPY,		/* refused by the replay window */
 	RAFT_WIRE_ERRORS
 };
 
 /**
  * struct raft_wire_out - a message that is being encoded
- * @buf: where it goes
- * @size: bytes of room in @buf
- * @pos: where the next command goes
- * @n_entries: entries that the message has
- * @added: entries encoded so far
- * @bad: something did not fit
+ * @buf: the output buffer
+ * @size: capacity of @buf
+ * @pos: offset in @buf for the next command
+ * @n_entries: number of entries that the header announces
+ * @added: number of entries encoded so far
+ * @bad: the message did not fit, or has too many entries
  */
 struct raft_wire_out {
 	u8 *buf;
@@ -167,9 +165,9 @@ struct raft_wire_out {
 };
 
 /**
- * struct raft_wire_command - where the command of an entry is
- * @offset: in the message, bytes
- * @crc: raft_command_crc() of it
+ * struct raft_wire_command - locates an entry's command in an encoded message
+ * @offset: byte offset of the command in the message
+ * @crc: raft_command_crc() of the command
  */
 struct raft_wire_command {
 	u32 offset;
@@ -178,9 +176,9 @@ struct raft_wire_command {
 
 const char *raft_wire_error_name(enum raft_wire_error e);
 
-/* Encoded size of a message without its commands, bytes. */
+/* Encoded size of a message without its commands. */
 size_t raft_wire_header_bytes(u32 n_entries);
-/* What an entry with @len bytes of command adds to a message. */
+/* Encoded size of an entry, including its command of @len bytes. */
 size_t raft_wire_entry_bytes(u32 len);
 
 void raft_wire_begin(struct raft_wire_out *w, u8 *buf, size_t size, u64 group,
