@@ -240,7 +240,7 @@ static int batch_copy(struct raft_command *c,
 	return err;
 }
 
-/* What became of each; with @error, or without @c, the same of all. */
+/* Copy each command's outcome to user space.  If @error is set, report it for all. */
 static int batch_tell(const struct raft_ioc_propose_batch *b,
 		      const struct raft_command *c, int error)
 {
@@ -269,7 +269,7 @@ static int batch_propose(struct file *file, struct raft_proposing *in,
 	int err;
 
 	err = batch_copy(in->commands, b);
-	/* True whatever comes, should nothing be written later. */
+	/* Write "outcome unknown" first, in case the final copy to user space fails. */
 	if (!err)
 		err = batch_tell(b, NULL, -ETIMEDOUT);
 	g = err ? NULL : raft_file_group(file);

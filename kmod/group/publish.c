@@ -273,7 +273,7 @@ void raft_publish_end_lease(struct raft_group_priv *p)
 }
 
 /**
- * raft_publish_end_alone - if the only voter gets company, publish that before the pass ends
+ * raft_publish_end_alone - publish at once when a group of one gains a second voter
  * @p: the group, with a new configuration
  *
  * The only voter leads without a lease.  That right must end before others can elect a leader.

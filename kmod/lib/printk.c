@@ -53,7 +53,7 @@ static void printk_work(struct work_struct *work)
 }
 
 /**
- * raft_printk_init - nothing is said
+ * raft_printk_init - set up an empty queue of lines
  * @s: zeroed
  *
  * Context: any.
@@ -94,8 +94,8 @@ static __printf(3, 0) void add(struct raft_printk *s, int level, const char *fmt
 }
 
 /**
- * raft_printk - have a line printed
- * @s: whose
+ * raft_printk - queue a line for the kernel log
+ * @s: the queue of a group or an endpoint
  * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
  * @fmt: as of printk()
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * printk.h - what the owner thread has to say to the operator.
+ * printk.h - deferred printk() for the owner thread.
  *
  * printk() writes out all that waits, of others, too.  On a serial console a kilobyte takes
  * 90 ms, in which no heartbeat would leave.  So the owner leaves lines here, and a worker
@@ -21,11 +21,11 @@
 /**
  * struct raft_printk - lines of a group, or of an endpoint, that are to be printed
  * @work: prints them
- * @queued: lines so far; the owner's, with release
- * @printed: of those; the worker's, with release
+ * @queued: lines queued so far; the owner's, with release
+ * @printed: lines printed so far; the worker's, with release
  * @lost: lines for which there was no room; the owner adds, the worker takes
  * @line: the last ones, each with its level
- * @topic: sentences that are not repeated without end, and their limits; the owner's
+ * @topic: one rate limit for each format string; the owner's
  */
 struct raft_printk {
 	struct work_struct work;

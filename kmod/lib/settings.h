@@ -2,9 +2,8 @@
 /*
  * settings.h - the settings of a group, and the checks of what users ask for.
  *
- * raft_settings_check_*() check arguments of ioctls.  They return NULL, or the reason in words
- * that name the field.  The caller returns -EINVAL and prints the reason.
- * raft_settings_*() tell others what is in force.
+ * raft_settings_check_*() and raft_settings_set() check the arguments of ioctls.  They return NULL,
+ * or a reason that names the field.  The caller then prints the reason and returns -EINVAL.
  */
 #ifndef _RAFT_LIB_SETTINGS_H
 #define _RAFT_LIB_SETTINGS_H

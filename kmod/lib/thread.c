@@ -41,7 +41,7 @@ struct thread_call {
 static struct workqueue_struct *raft_wq;
 
 /**
- * raft_thread_set_realtime - make a thread urgent: SCHED_FIFO, above whoever chose to be
+ * raft_thread_set_realtime - run a thread at the highest SCHED_FIFO priority
  * @task: the thread
  *
  * A thread of a low priority waits for every real-time process that never sleeps, and a leader

@@ -44,7 +44,7 @@ struct raft_thread {
 } ____cacheline_aligned_in_smp;
 
 /**
- * struct raft_wakeup - a group, as far as its thread is to be woken for it
+ * struct raft_wakeup - the state by which a group wakes its thread
  * @thread: the thread; it lives until a grace period after raft_wakeup_close()
  * @ready: bit 0: the group has something to do; set by anyone before that of its bucket
  * @bucket: where the group is hashed to

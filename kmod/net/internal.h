@@ -42,7 +42,7 @@ struct raft_frag_buf {
 };
 
 /**
- * struct raft_frag_pool - such memory that no node uses
+ * struct raft_frag_pool - fragment buffers that no peer uses
  * @spare: to be taken; xchg() and cmpxchg() only
  * @unused: more than is kept
  * @work: frees @unused and fills @spare
@@ -73,7 +73,7 @@ void raft_net_peer_free(struct raft_net_peers *rs);
  * struct raft_keys - the keys of a group
  * @n: how many there are
  * @key: the first seals what is sent, all are accepted
- * @windows: by the places of struct raft_net_peers; NULL if no key has a secret
+ * @windows: one replay window for each slot of struct raft_net_peers; NULL if no key has a secret
  */
 struct raft_keys {
 	u32 n;
@@ -96,7 +96,7 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 #define RAFT_COALESCE_DESTS	RAFT_MAX_NODES	/* addresses: those of the largest group */
 
 /**
- * struct raft_coalesce_dest - a packet that is being filled
+ * struct raft_coalesce_dest - a destination, and the packet that is being filled for it
  * @to: where it goes
  * @to_len: bytes of @to in use
  * @sealed: they are sealed: a module without keys drops all that follows one of them
@@ -115,7 +115,7 @@ struct raft_coalesce_dest {
 };
 
 /**
- * struct raft_coalesce - those of an endpoint
+ * struct raft_coalesce - the packets that an endpoint is filling
  * @n: how many of @open are in use
  * @open: one for each address
  */
@@ -169,7 +169,7 @@ struct raft_sock {
 };
 
 /**
- * struct raft_net_rx - where raft_net_receive() is
+ * struct raft_net_rx - the state of raft_net_receive() between calls
  * @family: the socket that is read
  * @taken: datagrams of it
  * @bytes: what they took of its buffer

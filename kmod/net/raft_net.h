@@ -55,7 +55,7 @@ enum raft_family {
 };
 
 /**
- * struct raft_commit_notify - a message that is kept for a moment, see send.c
+ * struct raft_commit_notify - a commit notification that is deferred for a moment, see send.c
  * @m: the message; its type is 0 if none is kept
  * @due: ktime ns when it leaves at the latest
  */
@@ -99,7 +99,7 @@ struct raft_moved {
  * @key_at: ktime ns when that came
  * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
  * @other_since: ktime ns when it was first heard to do so
- * @notify: a message to it that is kept
+ * @notify: the deferred commit notification for this peer
  * @frags: messages of several fragments, from it and to it; NULL if there are none, or no
  *	memory for them: then such messages are lost
  *

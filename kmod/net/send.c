@@ -7,10 +7,10 @@
  * sends again.
  *
  * A leader tells the others of each commit.  Under load the next entries do that as well, a
- * moment later.  So a message that only tells of a commit is a notice: it is kept for up to
- * NOTIFY_DELAY_NS, and left out if another one with that commit index goes to the same node.  The
- * core says which message is one (raft_msg.lazy).  To all others it is as if the network had
- * delayed it, or lost it.  No notice is kept without a time at which it leaves.
+ * moment later.  So a message that only tells of a commit is a commit notification: it is deferred
+ * for up to NOTIFY_DELAY_NS, and left out if another one with that commit index goes to the same
+ * node.  The core says which message is one (raft_msg.lazy).  To all others it is as if the network
+ * had delayed it, or lost it.  Every deferred notification has a deadline.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -360,9 +360,8 @@ void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
 }
 
 /*
- * Will the receiver know by @m what @notify says?  Of the commit index of an APPEND it
- * believes only what the message itself shows to match, see raft_handle_append().  That of a
- * HEARTBEAT it has.
+ * Does @m make @notify redundant?  A follower caps the commit index of an APPEND at that message's
+ * last entry, see raft_handle_append().  It accepts the commit index of a HEARTBEAT as it is.
  */
 static bool tells(const struct raft_msg *m, const struct raft_msg *notify)
 {
@@ -372,7 +371,7 @@ static bool tells(const struct raft_msg *m, const struct raft_msg *notify)
 	return m->type == RAFT_MSG_HEARTBEAT && m->commit >= notify->commit;
 }
 
-/* A message leaves: the notice that is kept for the same node may be of no use any more. */
+/* @m is being sent to @peer, which may make its deferred commit notification redundant. */
 void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *m)
 {
 	struct raft_commit_notify *n = &peer->notify;
@@ -405,8 +404,8 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 }
 
 /*
- * Instead of the notice that is kept for the same node.  The time of the older one stands, so
- * that none waits for ever.
+ * Replace the commit notification that is deferred for this peer.  The time of the older one
+ * stands, so that none waits for ever.
  */
 static void defer_notify(struct raft_link *link, const struct raft_msg *m)
 {

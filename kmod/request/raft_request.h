@@ -163,7 +163,7 @@ struct raft_joiner {
  * @admin_queued: admin requests for the next steps
  * @asked: the requests of the present step, except an admin request that is in @admin_pending
  *	already
- * @admin_current: the request of the present step
+ * @admin_current: the admin request of the present step
  * @pending: proposals that @core accepted, by serial
  * @reads: read barriers that @core accepted, by number
  * @n_reads: number of @reads
@@ -287,7 +287,7 @@ enum raft_admin_op {
 };
 
 /**
- * struct raft_admin - an admin request of an operator, or of a worker that takes a snapshot
+ * struct raft_admin - an admin request from an operator, or from a worker that takes a snapshot
  * @w: the caller
  * @op: enum raft_admin_op
  * @change: RAFT_ADMIN_CHANGE, _ABORT: the change, checked

@@ -208,8 +208,9 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec,
 }
 
 /*
- * A block could not be read for a while.  0: it is lost; -EAGAIN: it is not.  -EIO: the first
- * block cannot be read either, so the device is away; or the error is not about the medium.
+ * A block was unreadable during recovery.  Return 0 for a bad block, -EAGAIN if the block is
+ * readable now.  Return -EIO if the error is not a media error, or if the first block is
+ * unreadable too, which means that the whole device is gone.
  */
 static int judge_unread(struct recovery *r)
 {

@@ -20,7 +20,8 @@
 
 #define READ_SIZE	65536
 #define IN_MAX		(MESSAGE_MAX + 2 * READ_SIZE)
-#define WAITING_MAX	16777216	/* of a client's requests; then it is not heard */
+/* Limit on a client's pending requests, in bytes.  Above it, stop reading from the client. */
+#define WAITING_MAX	16777216
 #define LOOK_MS		1000		/* between looks at clients to whom nothing happens */
 
 /* With these bytes each connection of HTTP/2 begins. */

@@ -64,7 +64,7 @@ static void group_print(const struct raft_ioc_status *st)
 		puts("# The path of the log cannot be asked from the kernel.");
 }
 
-/* Who is on the way out is not there any more for a group that starts. */
+/* Skip members that a joint change is removing. */
 static void peers_print(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
