@@ -177,7 +177,7 @@ void raft_request_go_on(struct raft *r)
 	struct raft_msg change = { .flags = RAFT_MSG_CHANGE, .n_entries = 1 };
 	struct raft_msg transfer = {
 		.flags = RAFT_MSG_TRANSFER,
-		.index = transfer_of(r)->target,
+		.target = transfer_of(r)->target,
 	};
 
 	pass_on(r, &r->requests[RAFT_REQ_CHANGE], &change);
@@ -351,7 +351,7 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
 	out.flags = RAFT_MSG_REJECT | (m->flags & (RAFT_MSG_CHANGE |
 						   RAFT_MSG_TRANSFER));
 	out.serial = m->serial;
-	out.index = (u64)-error;
+	out.error = (u64)-error;
 	raft_emit(r, &out);
 }
 
@@ -423,7 +423,7 @@ void raft_handle_request(struct raft *r, struct raft_peer *p,
 	else if (m->flags & RAFT_MSG_CHANGE)
 		a->error = change_asked(r, m, &c);
 	else
-		a->error = raft_transfer_begin(r, (u32)m->index);
+		a->error = raft_transfer_begin(r, (u32)m->target);
 	if (a->error)
 		request_answer(r, m, a->error);
 }
@@ -438,16 +438,16 @@ void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 	struct raft_request *q;
 	u32 i;
 
-	if (m->index > RAFT_MAX_ERRNO)
+	if (m->error > RAFT_MAX_ERRNO)
 		return;
 	for (i = 0; i < RAFT_REQ_KINDS; i++) {
 		q = &r->requests[i];
 		if (!q->active || q->serial != m->serial || q->logged)
 			continue;
 		if (i == RAFT_REQ_TRANSFER)
-			transfer_done(r, -(int)m->index);
+			transfer_done(r, -(int)m->error);
 		else
-			change_done(r, q, -(int)m->index);
+			change_done(r, q, -(int)m->error);
 	}
 }
 

@@ -148,7 +148,7 @@ void raft_lost_hear(struct raft *r, const struct raft_msg *m)
 /* This store voted for the leader, which began with an empty log. */
 static bool founded_group(const struct raft *r, const struct raft_msg *m)
 {
-	return r->reach == RAFT_REACH_NEW && r->vote == m->from && !m->index &&
+	return r->reach == RAFT_REACH_NEW && r->vote == m->from && !m->prev_index &&
 	       m->n_entries && m->entries[0].term == m->term;
 }
 
@@ -167,10 +167,10 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
 {
 	if (!raft_is_unproven(r)) {
 		if (r->log.last || m->commit <= r->reach ||
-		    m->reject_index < r->reach_term)
+		    m->commit_term < r->reach_term)
 			return true;
 		r->reach = m->commit;
-		r->reach_term = m->reject_index;
+		r->reach_term = m->commit_term;
 		return true;
 	}
 	if (founded_group(r, m)) {
@@ -180,7 +180,7 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
 	if (!(m->flags & RAFT_MSG_LOST) || m->to_inc != r->cfg.incarnation)
 		return false;
 	r->reach = m->commit;
-	r->reach_term = m->reject_index;
+	r->reach_term = m->commit_term;
 	r->state_changed = true;
 	return true;
 }

@@ -97,10 +97,10 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 		.type = type,
 		.flags = flags,
 		.term = term,
-		.index = r->log.last,
-		.log_term = raft_log_term(&r->log, r->log.last),
+		.last_index = r->log.last,
+		.last_term = raft_log_term(&r->log, r->log.last),
 		.commit = r->commit,
-		.serial = r->sounding,
+		.trial_term = r->sounding,
 	};
 	const struct raft_peer *p;
 
@@ -265,8 +265,8 @@ bool raft_ballot_won(const struct raft *r)
 static void refuse_candidate(struct raft *r, const struct raft_msg *m, struct raft_msg *out)
 {
 	out->flags = RAFT_MSG_REJECT;
-	if (!raft_log_suffices(r, m->index, m->log_term))
-		raft_standstill_needed(r, m->index);
+	if (!raft_log_suffices(r, m->last_index, m->last_term))
+		raft_standstill_needed(r, m->last_index);
 }
 
 /**
@@ -285,7 +285,7 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 	out.commit = r->commit;
 	/* A disk that hangs lets no vote out, so the term would be raised in vain. */
 	if (m->term > r->term && !raft_protects_leader(r, m) &&
-	    raft_log_suffices(r, m->index, m->log_term) && !raft_disk_stalled(r)) {
+	    raft_log_suffices(r, m->last_index, m->last_term) && !raft_disk_stalled(r)) {
 		out.term = m->term;
 		raft_emit(r, &out);
 		return;
@@ -315,7 +315,7 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	    (!raft_is_unproven(r) || m->to_inc == r->cfg.incarnation) &&
 	    (r->vote == m->from ||
 	     (!r->vote && !r->leader && !raft_protects_leader(r, m))) &&
-	    raft_log_suffices(r, m->index, m->log_term)) {
+	    raft_log_suffices(r, m->last_index, m->last_term)) {
 		r->vote = m->from;
 		raft_reset_election_timer(r);
 	} else {

@@ -44,11 +44,11 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 {
 	struct raft_membership c;
-	u64 term = m->log_term;
+	u64 term = m->prev_term;
 	u32 i;
 
-	if (m->index > RAFT_MAX_INDEX - RAFT_MAX_BATCH ||
-	    (!m->index && m->log_term) || m->reject_index > m->term)
+	if (m->prev_index > RAFT_MAX_INDEX - RAFT_MAX_BATCH || (!m->prev_index && m->prev_term) ||
+	    m->commit_term > m->term)
 		return false;
 	for (i = 0; i < m->n_entries; i++) {
 		if (m->entries[i].term < term || m->entries[i].term > m->term ||
@@ -73,7 +73,7 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 static bool take_entries(struct raft *r, const struct raft_msg *m,
 			 u64 *verified)
 {
-	u64 index = m->index;
+	u64 index = m->prev_index;
 	u32 i;
 
 	for (i = 0; i < m->n_entries; i++, index++) {
@@ -100,12 +100,12 @@ static bool take_entries(struct raft *r, const struct raft_msg *m,
 static void reject_append(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
-	u64 hint = raft_log_find_by_term(&r->log, m->index, m->log_term);
+	u64 hint = raft_log_find_by_term(&r->log, m->prev_index, m->prev_term);
 
 	out.flags = RAFT_MSG_REJECT;
-	out.reject_index = m->index;
-	out.index = hint;
-	out.log_term = raft_log_term(&r->log, hint);
+	out.reject_index = m->prev_index;
+	out.hint_index = hint;
+	out.hint_term = raft_log_term(&r->log, hint);
 	raft_hold(r, &out, 0);
 }
 
@@ -137,8 +137,8 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	/* The next step tells of more, or the leader would send that again. */
 	if (raft_early_has(r, verified + 1))
 		return;
-	out.index = verified;
-	out.flags = raft_bare_up_to(r, out.index);
+	out.match_index = verified;
+	out.flags = raft_bare_up_to(r, out.match_index);
 	raft_hold(r, &out, verified);
 }
 
@@ -156,7 +156,7 @@ void raft_follower_go_on(struct raft *r)
 		return;
 	append_matching(r, &m);
 	/* There is no room for them. */
-	if (r->verified < m.index + m.n_entries)
+	if (r->verified < m.prev_index + m.n_entries)
 		raft_early_drop(r);
 }
 
@@ -179,16 +179,15 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 	 * What is committed here is the same at every leader: say so instead of
 	 * comparing (trap 13).
 	 */
-	if (m->index < r->commit) {
+	if (m->prev_index < r->commit) {
 		r->verified = max(r->verified, r->commit);
-		out.index = r->commit;
-		out.flags = raft_bare_up_to(r, out.index);
-		raft_hold(r, &out, out.index);
+		out.match_index = r->commit;
+		out.flags = raft_bare_up_to(r, out.match_index);
+		raft_hold(r, &out, out.match_index);
 		return;
 	}
 	/* 2. Reply false if there is no entry at prevLogIndex with prevLogTerm. */
-	if (m->index > r->log.last ||
-	    raft_log_term(&r->log, m->index) != m->log_term) {
+	if (m->prev_index > r->log.last || raft_log_term(&r->log, m->prev_index) != m->prev_term) {
 		if (!raft_early_keep(r, m))
 			reject_append(r, m);
 		return;
@@ -214,7 +213,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
 	if (p && fresh)
-		p->election_timeout = m->reject_index;
+		p->election_timeout = m->timeout_ns;
 	if (raft_is_unproven(r)) {
 		refuse_append(r, m, RAFT_MSG_HEARTBEAT_RESP);
 		return;
@@ -230,17 +229,17 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	 */
 	if (raft_disk_stalled(r))
 		return;
-	out.index = r->verified;
-	out.commit = min(r->verified, r->durable);
+	out.verified_index = r->verified;
+	out.durable_index = min(r->verified, r->durable);
 	/* Also of entries that are not verified: a change may be about to make this node vote. */
 	out.flags = raft_bare_up_to(r, r->log.last);
-	out.log_term = raft_snapshot_needed(r);
-	if (out.log_term)
+	out.wanted_index = raft_snapshot_needed(r);
+	if (out.wanted_index)
 		out.flags |= RAFT_MSG_WANTS;
-	out.serial = m->serial;
+	out.round = m->round;
 	out.priority = r->cfg.priority;
 	if (fresh && r->cfg.check_quorum)
-		out.reject_index = r->cfg.election_timeout;
+		out.vote_lease_ns = r->cfg.election_timeout;
 	if (!raft_quiet_keeps(r, m, &out, fresh))
 		raft_hold(r, &out, 0);
 }

@@ -105,15 +105,14 @@ bool raft_quiet_keeps(struct raft *r, const struct raft_msg *m,
 	/* It proves nothing, nor does the answer promise anything. */
 	if (!fresh)
 		return false;
-	if (m->flags & RAFT_MSG_QUIET && out->commit >= m->commit &&
-	    t->term == r->term && t->flags == out->flags &&
-	    t->promise == out->reject_index && t->wants == out->log_term &&
-	    t->priority == out->priority)
+	if (m->flags & RAFT_MSG_QUIET && out->durable_index >= m->commit && t->term == r->term &&
+	    t->flags == out->flags && t->promise == out->vote_lease_ns &&
+	    t->wants == out->wanted_index && t->priority == out->priority)
 		return true;
 	t->term = r->term;
 	t->flags = out->flags;
-	t->promise = out->reject_index;
-	t->wants = out->log_term;
+	t->promise = out->vote_lease_ns;
+	t->wants = out->wanted_index;
 	t->priority = out->priority;
 	return false;
 }
@@ -158,13 +157,13 @@ void raft_leader_heartbeat(struct raft *r)
 	struct raft_msg m = {
 		.type = RAFT_MSG_HEARTBEAT,
 		.term = r->term,
-		.reject_index = r->cfg.election_timeout,
+		.timeout_ns = r->cfg.election_timeout,
 	};
 	bool due = r->now >= r->heartbeat_deadline;
 	u64 heard = raft_quorum_round(r);
 	struct raft_peer *p;
 
-	m.serial = ++r->round;
+	m.round = ++r->round;
 	r->round_sent[r->round % RAFT_ROUNDS] = r->boot_now;
 	raft_for_each_peer(r, p) {
 		bool awaited = r->newcomers.conf.n && !p->trusted;

@@ -107,7 +107,7 @@ void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft
 		return;
 	if (m->flags & RAFT_MSG_BARE && !(to_be->flags & RAFT_MEMBER_WITNESS))
 		p->trusted = false;
-	else if (m->type == RAFT_MSG_HEARTBEAT_RESP && m->serial > w->round)
+	else if (m->type == RAFT_MSG_HEARTBEAT_RESP && m->round > w->round)
 		p->trusted = true;
 	else if (p->lost)
 		raft_leader_heartbeat(r);

@@ -317,7 +317,7 @@ void raft_forward(struct raft *r)
 		.type = RAFT_MSG_FORWARD,
 		.to = r->leader,
 		.term = r->term,
-		.commit = r->applied + 1,
+		.first_unapplied = r->applied + 1,
 	};
 
 	if (!r->leader || !r->pend_count)
@@ -361,7 +361,7 @@ static bool may_be_copy(struct raft *r, const struct raft_peer *origin,
 			const struct raft_msg *m)
 {
 	return raft_session_forgotten(&r->tables, origin->appended_inc) &&
-	       m->commit && m->commit <= r->conf.index;
+	       m->first_unapplied && m->first_unapplied <= r->conf.index;
 }
 
 /**

@@ -82,8 +82,8 @@ static void answer_reads(struct raft *r, struct raft_peer *p, u64 batch, u64 ind
 		.type = RAFT_MSG_READ_INDEX_RESP,
 		.to = p->id,
 		.term = r->term,
-		.serial = batch,
-		.index = index,
+		.read_batch = batch,
+		.read_index = index,
 	};
 
 	raft_emit(r, &m);
@@ -152,7 +152,7 @@ static void ask_read_index(struct raft *r)
 		take_off_reads(rd);
 	if (!rd->flying || !r->leader || r->now < rd->again_at)
 		return;
-	m.serial = rd->flying;
+	m.read_batch = rd->flying;
 	m.flags = rd->flying_lease ? RAFT_MSG_LEASE : 0;
 	raft_emit(r, &m);
 	rd->again_at = r->now + 2 * r->cfg.heartbeat;
@@ -263,12 +263,12 @@ u64 raft_read_deadline(const struct raft *r)
 void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 			    const struct raft_msg *m)
 {
-	if (r->role != RAFT_LEADER || !m->serial)
+	if (r->role != RAFT_LEADER || !m->read_batch)
 		return;
 	if (m->flags & RAFT_MSG_LEASE && has_lease(r))
-		answer_reads(r, p, m->serial, r->commit);
+		answer_reads(r, p, m->read_batch, r->commit);
 	else
-		p->read_asked = max(p->read_asked, m->serial);
+		p->read_asked = max(p->read_asked, m->read_batch);
 }
 
 /**
@@ -278,6 +278,6 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
  */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
-	if (r->role != RAFT_LEADER && m->serial == r->reads.flying && m->serial)
-		confirm_reads(r, m->index);
+	if (r->role != RAFT_LEADER && m->read_batch == r->reads.flying && m->read_batch)
+		confirm_reads(r, m->read_index);
 }

@@ -114,7 +114,7 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 bool raft_early_keep(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_early *early = &r->early;
-	u64 index = m->index, end;
+	u64 index = m->prev_index, end;
 	struct raft_entry *to;
 	u32 i;
 
@@ -145,7 +145,7 @@ bool raft_early_keep(struct raft *r, const struct raft_msg *m)
 		early->last = max(early->last, index);
 	}
 	early->commit = max(early->commit, m->commit);
-	early->index = m->index;
+	early->index = m->prev_index;
 	early->seq = m->seq;
 	/* It was told, and perhaps did not hear it. */
 	if (early->tell_at == U64_MAX)
@@ -178,8 +178,8 @@ static void tell_early_gap(struct raft *r, const struct raft_msg *m)
 
 	out.flags = RAFT_MSG_REJECT;
 	out.reject_index = r->early.index;
-	out.index = r->verified;
-	out.log_term = raft_log_term(&r->log, r->verified);
+	out.hint_index = r->verified;
+	out.hint_term = raft_log_term(&r->log, r->verified);
 	raft_hold(r, &out, 0);
 	r->early.tell_at = U64_MAX;
 }
@@ -209,9 +209,9 @@ bool raft_early_next(struct raft *r, struct raft_msg *m)
 	drop_to(r, r->verified);
 	if (!early->last)
 		return false;
-	m->index = r->verified;
-	m->log_term = raft_log_term(&r->log, m->index);
-	m->entries = entry_at(early, m->index + 1);
+	m->prev_index = r->verified;
+	m->prev_term = raft_log_term(&r->log, m->prev_index);
+	m->entries = entry_at(early, m->prev_index + 1);
 	if (!m->entries) {
 		if (early->gap != r->verified) {
 			early->gap = r->verified;
@@ -227,8 +227,8 @@ bool raft_early_next(struct raft *r, struct raft_msg *m)
 		return false;
 	do
 		m->n_entries++;
-	while ((m->index + m->n_entries) % RAFT_CHUNK_ENTRIES &&
-	       entry_at(early, m->index + m->n_entries + 1));
+	while ((m->prev_index + m->n_entries) % RAFT_CHUNK_ENTRIES &&
+	       entry_at(early, m->prev_index + m->n_entries + 1));
 	return true;
 }
 

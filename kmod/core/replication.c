@@ -177,10 +177,10 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 		.type = RAFT_MSG_APPEND,
 		.to = p->id,
 		.term = r->term,
-		.index = p->next - 1,
-		.log_term = raft_log_term(&r->log, p->next - 1),
+		.prev_index = p->next - 1,
+		.prev_term = raft_log_term(&r->log, p->next - 1),
 		.commit = r->commit,
-		.reject_index = raft_log_term(&r->log, r->commit),
+		.commit_term = raft_log_term(&r->log, r->commit),
 		.n_entries = n,
 		.lazy = lazy,
 	};
@@ -190,7 +190,7 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 	raft_emit(r, &m);
 	p->commit_sent = r->commit;
 	if (n || p->state == RAFT_PROBE)
-		raft_progress_sent(r, p, m.index + n, bytes);
+		raft_progress_sent(r, p, m.prev_index + n, bytes);
 }
 
 /*
@@ -366,8 +366,8 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
 	 * @log_term: skip what is newer here (Raft 5.3).
 	 */
 	hint = raft_log_find_by_term(&r->log,
-				     min(m->index, m->reject_index - 1),
-				     m->log_term);
+				     min(m->hint_index, m->reject_index - 1),
+				     m->hint_term);
 	raft_progress_probe(r, p, hint + 1);
 }
 
@@ -388,9 +388,9 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 		handle_reject(r, p, m);
 		return;
 	}
-	if (m->index > r->log.last)
+	if (m->match_index > r->log.last)
 		return;
-	grew = raft_progress_ack(r, p, m->index);
+	grew = raft_progress_ack(r, p, m->match_index);
 	raft_snapshot_reconnect(r, p);
 	if (p->state != RAFT_PROBE)
 		return;
@@ -398,7 +398,7 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 	 * It matches but took nothing: it has no room.  More would go round and
 	 * round; the next sign of life is time to ask again.
 	 */
-	if (!grew && m->index < p->probe_last) {
+	if (!grew && m->match_index < p->probe_last) {
 		p->no_room = min_t(u32, p->no_room + 1, RAFT_NO_ROOM);
 		return;
 	}
@@ -432,21 +432,21 @@ static void learn_commit(struct raft *r, const struct raft_peer *p)
 void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh)
 {
-	if (m->index > r->log.last || m->commit > m->index ||
-	    m->serial > r->round)
+	if (m->verified_index > r->log.last || m->durable_index > m->verified_index ||
+	    m->round > r->round)
 		return;
-	p->round = max(p->round, m->serial);
+	p->round = max(p->round, m->round);
 	p->priority = m->priority;
 	/* 0 is no promise; it says nothing of the setting. */
-	if (fresh && m->reject_index)
-		p->election_timeout = m->reject_index;
+	if (fresh && m->vote_lease_ns)
+		p->election_timeout = m->vote_lease_ns;
 	if (fresh) {
 		raft_snapshot_note_wants(p, m);
-		raft_quiet_answered(r, p, m->serial);
+		raft_quiet_answered(r, p, m->round);
 	}
-	raft_lease_renew(r, p, m->serial, m->reject_index);
+	raft_lease_renew(r, p, m->round, m->vote_lease_ns);
 	if (!lacks_commands(p, m))
-		raft_progress_ack(r, p, m->commit);
+		raft_progress_ack(r, p, m->durable_index);
 	learn_commit(r, p);
 	raft_snapshot_reconnect(r, p);
 	if (p->state == RAFT_SNAPSHOT || !fresh)
@@ -460,6 +460,6 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	 * an append without entries finds out, even with a full window (trap
 	 * 45): what was lost makes it be refused.
 	 */
-	if (m->index < p->next - 1)
+	if (m->verified_index < p->next - 1)
 		send_append(r, p, 0, 0, false);
 }

@@ -192,11 +192,11 @@ static void send_part(struct raft *r, struct raft_peer *p, u32 len)
 		.type = RAFT_MSG_SNAPSHOT,
 		.to = p->id,
 		.term = r->term,
-		.index = p->snap.of.index,
-		.log_term = p->snap.of.term,
+		.snapshot_index = p->snap.of.index,
+		.snapshot_term = p->snap.of.term,
 		.commit = r->commit,
-		.reject_index = raft_log_term(&r->log, r->commit),
-		.serial = p->snap.of.id,
+		.commit_term = raft_log_term(&r->log, r->commit),
+		.snapshot_id = p->snap.of.id,
 		.n_entries = 1,
 		.chunk = {
 			.offset = p->snap.sent,
@@ -277,23 +277,23 @@ void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 {
 	struct raft_sending *s = &p->snap;
 	bool answer = s->probe && m->ack_seq >= s->probe;
-	bool grew = m->commit > s->acked;
+	bool grew = m->bytes_stored > s->acked;
 	bool gap = m->flags & RAFT_MSG_REJECT && !s->probe &&
-		   m->reject_index >= max(s->acked, s->again) &&
-		   m->reject_index < s->sent;
+		   m->bytes_received >= max(s->acked, s->again) &&
+		   m->bytes_received < s->sent;
 
 	if ((p->state != RAFT_SNAPSHOT && !p->wants) || !s->of.index ||
-	    m->index != s->of.index || m->log_term != s->of.term ||
-	    m->serial != s->of.id || m->reject_index > s->of.total ||
-	    m->commit > m->reject_index || (!answer && !grew && !gap))
+	    m->snapshot_index != s->of.index || m->snapshot_term != s->of.term ||
+	    m->snapshot_id != s->of.id || m->bytes_received > s->of.total ||
+	    m->bytes_stored > m->bytes_received || (!answer && !grew && !gap))
 		return;
 	if (grew)
 		s->progress = r->now;
 	if (answer)
 		s->probe = 0;
-	s->again = answer ? 0 : gap ? m->reject_index + 1 : s->again;
-	s->acked = answer ? m->commit : max(s->acked, m->commit);
-	s->sent = answer || gap ? m->reject_index : max(s->sent, s->acked);
+	s->again = answer ? 0 : gap ? m->bytes_received + 1 : s->again;
+	s->acked = answer ? m->bytes_stored : max(s->acked, m->bytes_stored);
+	s->sent = answer || gap ? m->bytes_received : max(s->sent, s->acked);
 	s->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
@@ -309,16 +309,16 @@ static void tell_received(struct raft *r, const struct raft_snapshot *s, u64 ask
 		.term = r->term,
 		.ack_seq = asked,
 		.flags = flags,
-		.index = s->index,
-		.log_term = s->term,
-		.serial = s->id,
+		.snapshot_index = s->index,
+		.snapshot_term = s->term,
+		.snapshot_id = s->id,
 	};
 
 	if (!r->leader || r->role == RAFT_LEADER)
 		return;
 	if (is_same(s, &r->incoming.of)) {
-		m.commit = r->incoming.stored;
-		m.reject_index = r->incoming.received;
+		m.bytes_stored = r->incoming.stored;
+		m.bytes_received = r->incoming.received;
 	}
 	raft_hold(r, &m, 0);
 }
@@ -330,13 +330,13 @@ static void tell_committed(struct raft *r)
 		.type = RAFT_MSG_APPEND_RESP,
 		.to = r->leader,
 		.term = r->term,
-		.index = r->commit,
+		.match_index = r->commit,
 		.flags = raft_bare_up_to(r, r->commit),
 	};
 
 	r->verified = max(r->verified, r->commit);
 	if (r->leader && r->role != RAFT_LEADER)
-		raft_hold(r, &m, m.index);
+		raft_hold(r, &m, m.match_index);
 }
 
 /* Does the snapshot have committed entries that the log lacks? */
@@ -394,7 +394,7 @@ static void receive_part(struct raft *r, const struct raft_msg *m,
 			 const struct raft_snapshot *s)
 {
 	struct raft_receiving *in = &r->incoming;
-	u64 offset = m->entries[0].serial;
+	u64 offset = m->entries[0].chunk_offset;
 	u32 len = m->entries[0].len;
 
 	if (!is_same(s, &in->of)) {
@@ -439,14 +439,14 @@ static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 {
 	const struct raft_entry *e = m->entries;
 
-	if (!m->serial && m->to_inc != r->cfg.incarnation)
+	if (!m->snapshot_id && m->to_inc != r->cfg.incarnation)
 		return false;
-	return m->n_entries == 1 && e->type == RAFT_ENTRY_CHUNK && m->index &&
-	       m->index <= RAFT_MAX_INDEX && m->log_term &&
-	       m->log_term <= m->term && m->reject_index <= m->term &&
-	       e->len <= RAFT_MAX_CHUNK && e->incarnation &&
-	       e->serial <= e->incarnation &&
-	       e->len <= e->incarnation - e->serial;
+	return m->n_entries == 1 && e->type == RAFT_ENTRY_CHUNK && m->snapshot_index &&
+	       m->snapshot_index <= RAFT_MAX_INDEX && m->snapshot_term &&
+	       m->snapshot_term <= m->term && m->commit_term <= m->term &&
+	       e->len <= RAFT_MAX_CHUNK && e->snapshot_bytes &&
+	       e->chunk_offset <= e->snapshot_bytes &&
+	       e->len <= e->snapshot_bytes - e->chunk_offset;
 }
 
 /* As of an APPEND: nothing is taken before a leader has let this node in. */
@@ -468,14 +468,14 @@ static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_snapshot s = {
-		.index = m->index,
-		.term = m->log_term,
-		.id = m->serial,
+		.index = m->snapshot_index,
+		.term = m->snapshot_term,
+		.id = m->snapshot_id,
 	};
 
 	if (!is_plausible(r, m))
 		return;
-	s.total = m->entries[0].incarnation;
+	s.total = m->entries[0].snapshot_bytes;
 	if (!raft_lost_take(r, m)) {
 		refuse_snapshot(r, m);
 		return;

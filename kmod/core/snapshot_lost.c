@@ -91,7 +91,7 @@ void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
  */
 void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
 {
-	p->wants = m->flags & RAFT_MSG_WANTS ? m->log_term : 0;
+	p->wants = m->flags & RAFT_MSG_WANTS ? m->wanted_index : 0;
 }
 
 /**

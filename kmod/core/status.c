@@ -40,7 +40,7 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 	/* What another leader put there since was never said by that one. */
 	if (m->type == RAFT_MSG_APPEND)
 		return r->role == RAFT_LEADER && r->term == m->term ?
-		       raft_window_entry(r, m->index + 1 + i) : NULL;
+		       raft_window_entry(r, m->prev_index + 1 + i) : NULL;
 	if (m->type == RAFT_MSG_FORWARD && m->flags & RAFT_MSG_CHANGE)
 		return raft_request_entry(r, m->serial);
 	if (m->type != RAFT_MSG_FORWARD || at >= r->pend_count)
@@ -92,8 +92,8 @@ struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 {
 	return (struct raft_entry) {
 		.type = RAFT_ENTRY_CHUNK,
-		.incarnation = m->chunk.total,
-		.serial = m->chunk.offset,
+		.snapshot_bytes = m->chunk.total,
+		.chunk_offset = m->chunk.offset,
 		.len = m->chunk.len,
 	};
 }

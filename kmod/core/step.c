@@ -187,7 +187,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 {
 	switch (m->type) {
 	case RAFT_MSG_PREVOTE:
-		if (m->serial)
+		if (m->trial_term)
 			p->sounds = true;
 		raft_handle_prevote(r, m);
 		break;
@@ -217,7 +217,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 		raft_handle_read_index_resp(r, m);
 		break;
 	case RAFT_MSG_FORWARD_RESP:
-		if (m->index)
+		if (m->error)
 			raft_handle_refusal(r, m);
 		else
 			raft_forward_again(r, m->serial);
@@ -246,7 +246,7 @@ static struct raft_peer *find_stranger(struct raft *r, const struct raft_msg *m)
 	if (!msg_is(m, RAFT_KIND_LEADER) && !msg_is(m, RAFT_KIND_BALLOT))
 		return NULL;
 	if (msg_is(m, RAFT_KIND_BALLOT) &&
-	    !raft_log_suffices(r, m->index, m->log_term))
+	    !raft_log_suffices(r, m->last_index, m->last_term))
 		return NULL;
 	return raft_peer_get(r, m->from);
 }

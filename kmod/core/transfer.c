@@ -219,7 +219,7 @@ static void send_offer(struct raft *r, u32 to, u32 id)
 		.flags = RAFT_MSG_TRANSFER,
 		.to = to,
 		.term = r->term,
-		.index = id,
+		.target = id,
 	};
 
 	raft_emit(r, &m);
@@ -308,8 +308,8 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 	if (m->term != r->term)
 		return;
 	if (r->role == RAFT_FOLLOWER && m->from == r->leader &&
-	    m->index == r->cfg.id)
+	    m->target == r->cfg.id)
 		raft_sound_out(r);
-	if (r->role == RAFT_LEADER && m->index == p->id && p->offers)
+	if (r->role == RAFT_LEADER && m->target == p->id && p->offers)
 		begin_offered(r, p);
 }

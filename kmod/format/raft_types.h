@@ -36,34 +36,34 @@ enum raft_entry_type {
 #define RAFT_ENTRY_APPLIED	0x01	/* the state machine has it */
 #define RAFT_ENTRY_DROPPED	0x02	/* committed, but a duplicate */
 
-/**
- * struct raft_entry - one log entry as the core sees it
- * @term: term of the leader that appended it
- * @incarnation: boot of @origin that proposed it, 0 if it has no proposer
- *	RAFT_ENTRY_CHUNK: bytes of the whole snapshot
- * @serial: number of the proposal at (@origin, @incarnation), from 1, no gaps;
- *	RAFT_ENTRY_CONFIG: number of the request for it, counted separately;
- *	RAFT_ENTRY_CHUNK: offset in the snapshot
- * @client: session of the client that proposed it, 0 if none: client_session.c
- * @client_serial: number that the client gave it, not 0 with @client
- * @payload: the shell's handle, NULL if @len is 0; the log holds a reference
- * @len: bytes of command; a RAFT_ENTRY_COMMAND without any is bare: it was left
- *	out for a witness, no command is empty
- * @origin: node that proposed it, 0 if none
- * @type: enum raft_entry_type
- * @flags: RAFT_ENTRY_*
- */
+/* A log entry. A SNAPSHOT message uses the same struct to carry a chunk of a snapshot. */
 struct raft_entry {
-	u64 term;
-	u64 incarnation;
-	u64 serial;
-	u64 client;
-	u64 client_serial;
+	u64 term;		/* Term of the leader that appended the entry. */
+	union {
+		u64 incarnation;	/* Incarnation of the origin; 0 without an origin. */
+		u64 snapshot_bytes;	/* RAFT_ENTRY_CHUNK: size of the whole snapshot. */
+	};
+	union {
+		/*
+		 * Each incarnation of an origin numbers its proposals from 1, without gaps. A
+		 * RAFT_ENTRY_CONFIG carries the number of the admin request that caused it; admin
+		 * requests are numbered separately.
+		 */
+		u64 serial;
+		u64 chunk_offset;	/* RAFT_ENTRY_CHUNK: byte offset in the snapshot. */
+	};
+	u64 client;		/* Client session id, or 0. See client_session.c. */
+	u64 client_serial;	/* The client's number for the command; never 0 in a session. */
+	/* The shell's handle for the data; NULL if @len is 0. The log holds a reference. */
 	void *payload;
+	/*
+	 * Payload size in bytes. Commands are never empty, so a RAFT_ENTRY_COMMAND of size 0 is
+	 * "bare": its command was stripped for a witness.
+	 */
 	u32 len;
-	u32 origin;
-	u8 type;
-	u8 flags;
+	u32 origin;		/* Node that proposed the entry, or 0. */
+	u8 type;		/* enum raft_entry_type */
+	u8 flags;		/* RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED */
 };
 
 /**
@@ -178,77 +178,109 @@ static inline bool raft_snapshot_is_bare(const struct raft_snapshot *s)
 	return !s->id;
 }
 
-/**
- * struct raft_msg - one message between two nodes of a group
- * @type: enum raft_msg_type
- * @flags: RAFT_MSG_*
- * @from: node id of the sender
- * @to: node id of the receiver
- * @term: sender's term; PREVOTE and its grant: the term asked for (trap 30)
- * @seq: number of the message at (@from, @from_inc), increasing: a copy or a
- *	late one does not count as a sign of life (trap 36)
- * @ack_seq: responses: @seq of the request that is answered
- * @from_inc: incarnation (boot) of the sender
- * @to_inc: incarnation of the receiver as far as the sender knows it, 0 if it
- *	does not; a response to an earlier boot is dropped (trap 16, 27)
- * @index: APPEND: previous index.  VOTE, PREVOTE: candidate's last index.
- *	APPEND_RESP: match index, or the largest index that may match (reject).
- *	HEARTBEAT_RESP: last index verified in this term.  READ_INDEX_RESP: read
- *	index.  FORWARD of a transfer: target, 0 for the best.  FORWARD_RESP,
- *	JOIN_RESP: errno, positive; FORWARD_RESP to proposals: 0.  SNAPSHOT and its
- *	answer: last index in it
- * @log_term: APPEND: term at @index.  VOTE, PREVOTE: last term.
- *	APPEND_RESP reject: term at @index in the follower's log.  SNAPSHOT and
- *	its answer: term at @index.  HEARTBEAT_RESP with RAFT_MSG_WANTS: lowest
- *	last index of a snapshot that is of use
- * @commit: APPEND, SNAPSHOT, HEARTBEAT: commit index; HEARTBEAT: not above the
- *	receiver's match index (trap 10).  HEARTBEAT_RESP: what of @index is
- *	durable.  PREVOTE, VOTE and their answers: what the sender knows to be
- *	committed.  SNAPSHOT_RESP: bytes of the snapshot that are durable, from 0.
- *	FORWARD of proposals: first index that the sender has not applied; 0: not said
- * @reject_index: APPEND_RESP reject: the @index of the refused APPEND (trap 15).
- *	APPEND, SNAPSHOT: term of the entry at @commit, 0 if @commit is 0.
- *	HEARTBEAT: election timeout of the sender, ns.
- *	HEARTBEAT_RESP: ns for which the sender refuses votes from now on: its
- *	election timeout, or 0.
- *	SNAPSHOT_RESP: bytes of the snapshot that were received, from 0
- * @n_entries: APPEND, FORWARD: number of entries.  SNAPSHOT: 1, of
- *	RAFT_ENTRY_CHUNK; one without bytes asks how much is there
- * @entries: incoming messages only: the decoded entries, valid during the step;
- *	of an outgoing one ask raft_msg_entry()
- * @serial: FORWARD: serial of the first entry (the others follow without gap),
- *	or of the request, and so in FORWARD_RESP; 0 of a transfer: transfer.c.
- *	FORWARD_RESP to proposals: the first one that the leader lacks.
- *	PREVOTE: not 0 if the sender follows, and sounds out others.  HEARTBEAT:
- *	round, echoed in HEARTBEAT_RESP.  READ_INDEX: batch of reads, echoed in
- *	READ_INDEX_RESP.  SNAPSHOT and its answer: id of the snapshot
- * @priority: HEARTBEAT_RESP: election priority of the sender
- * @lazy: of an outgoing APPEND: it only tells of a commit, for which nobody at the
- *	receiver is known to wait; a shell may send it a moment later, or not at all
- *	if a later message tells the receiver the same.  Not on the wire
- * @chunk: of an outgoing SNAPSHOT, else not used: raft_msg_chunk().  With @serial
- *	0 the receiver is a witness: @chunk.total are the first bytes of the
- *	snapshot, which has another id and more bytes unless it is bare, too
+/*
+ * A message between two nodes of a group.
+ *
+ * All message types share five 64-bit fields on the wire. Each of these is a union here, with one
+ * name for each meaning. The first name in a union is the name of the wire field, and is the one
+ * used by code that handles all types alike, such as the codec and the tracepoints.
  */
 struct raft_msg {
-	u8 type;
-	u8 flags;
-	u32 from;
-	u32 to;
+	u8 type;		/* enum raft_msg_type */
+	u8 flags;		/* RAFT_MSG_* */
+	u32 from;		/* Node id of the sender. */
+	u32 to;			/* Node id of the receiver. */
+	/* The sender's term. A PREVOTE and its grant carry the proposed term (trap 30). */
 	u64 term;
+	/*
+	 * Sequence number, increasing within an incarnation of the sender. Duplicate and reordered
+	 * messages do not prove that the sender is alive (trap 36).
+	 */
 	u64 seq;
-	u64 ack_seq;
-	u64 from_inc;
+	u64 ack_seq;		/* In a reply: the sequence number of the request. */
+	u64 from_inc;		/* The sender's incarnation. */
+	/*
+	 * The receiver's incarnation as known to the sender, or 0. Replies addressed to an earlier
+	 * incarnation are dropped (traps 16, 27).
+	 */
 	u64 to_inc;
-	u64 index;
-	u64 log_term;
-	u64 commit;
-	u64 reject_index;
-	u64 serial;
+	union {
+		u64 index;
+		u64 prev_index;		/* APPEND: prevLogIndex. */
+		u64 last_index;		/* PREVOTE, VOTE: lastLogIndex. */
+		u64 match_index;	/* APPEND_RESP, success: last matching index. */
+		u64 hint_index;		/* APPEND_RESP, rejection: last index that may match. */
+		u64 verified_index;	/* HEARTBEAT_RESP: last index matched in this term. */
+		u64 snapshot_index;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedIndex. */
+		u64 read_index;		/* READ_INDEX_RESP: index to apply before reading. */
+		u64 target;		/* FORWARD of a transfer: new leader; 0 picks the best. */
+		/* FORWARD_RESP, JOIN_RESP: a positive errno. It is 0 in a reply to proposals. */
+		u64 error;
+	};
+	union {
+		u64 log_term;
+		u64 prev_term;		/* APPEND: prevLogTerm. */
+		u64 last_term;		/* PREVOTE, VOTE: lastLogTerm. */
+		u64 hint_term;		/* APPEND_RESP, rejection: the term at @hint_index. */
+		u64 snapshot_term;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedTerm. */
+		/* HEARTBEAT_RESP with RAFT_MSG_WANTS: the snapshot must cover this index. */
+		u64 wanted_index;
+	};
+	union {
+		/*
+		 * APPEND, SNAPSHOT, HEARTBEAT, PREVOTE, VOTE and vote replies: the sender's commit
+		 * index. A HEARTBEAT caps it at the receiver's match index (trap 10).
+		 */
+		u64 commit;
+		u64 durable_index;	/* HEARTBEAT_RESP: last verified index that is on disk. */
+		u64 bytes_stored;	/* SNAPSHOT_RESP: length of the durable prefix. */
+		/* FORWARD of proposals: the sender's applied index plus 1; 0 if not reported. */
+		u64 first_unapplied;
+	};
+	union {
+		/* APPEND_RESP, rejection: @prev_index of the rejected APPEND (trap 15). */
+		u64 reject_index;
+		u64 commit_term;	/* APPEND, SNAPSHOT: term of entry @commit, or 0. */
+		u64 timeout_ns;		/* HEARTBEAT: the leader's election timeout. */
+		/* HEARTBEAT_RESP: how long the sender will refuse to vote. May be 0. */
+		u64 vote_lease_ns;
+		u64 bytes_received;	/* SNAPSHOT_RESP: length of the received prefix. */
+	};
+	union {
+		/*
+		 * FORWARD: serial of the first of the consecutive proposals, or of the admin
+		 * request; 0 in a leadership offer (transfer.c). FORWARD_RESP: serial of the first
+		 * missing proposal, or of the refused request.
+		 */
+		u64 serial;
+		u64 trial_term;		/* PREVOTE: the sender's term if a trial, otherwise 0. */
+		u64 round;		/* HEARTBEAT: round number, echoed in the reply. */
+		u64 read_batch;		/* READ_INDEX: batch number, echoed in the reply. */
+		u64 snapshot_id;	/* SNAPSHOT, SNAPSHOT_RESP: see struct raft_snapshot. */
+		u64 ticket;		/* JOIN_RESP: a token to echo in the next JOIN. */
+	};
+	/*
+	 * APPEND, FORWARD: number of entries. A SNAPSHOT has exactly one RAFT_ENTRY_CHUNK; an empty
+	 * chunk asks the receiver how many bytes it has.
+	 */
 	u32 n_entries;
-	u32 priority;
+	u32 priority;		/* HEARTBEAT_RESP: the sender's election priority. */
+	/*
+	 * Outgoing APPEND only, and not on the wire: the message just announces a commit that no
+	 * caller at the receiver is known to wait for. The shell may delay the message, or drop it
+	 * if a later message announces the same commit.
+	 */
 	bool lazy;
+	/*
+	 * The decoded entries of an incoming message, valid during the step. For an outgoing
+	 * message, use raft_msg_entry().
+	 */
 	const struct raft_entry *entries;
+	/*
+	 * Outgoing SNAPSHOT only: the byte range to send; see raft_msg_chunk(). If @snapshot_id is
+	 * 0, the receiver is a witness and gets only the first @chunk.total bytes of the local
+	 * snapshot, whatever that snapshot's own id and size are.
+	 */
 	struct raft_chunk chunk;
 };
 

@@ -73,7 +73,7 @@ void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 	v->addr = rx->from;
 	v->addr_len = rx->from_len;
 	if (m->type == RAFT_MSG_PREVOTE || m->type == RAFT_MSG_VOTE)
-		v->has_more = raft_term_at(link->core, m->index) != m->log_term;
+		v->has_more = raft_term_at(link->core, m->last_index) != m->last_term;
 }
 
 /* Does @m answer a node that has, or may have, entries that this one lacks? */

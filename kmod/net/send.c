@@ -367,7 +367,7 @@ static bool tells(const struct raft_msg *m, const struct raft_msg *notify)
 {
 	if (m->type == RAFT_MSG_APPEND)
 		return m->commit >= notify->commit &&
-		       m->index + m->n_entries >= notify->commit;
+		       m->prev_index + m->n_entries >= notify->commit;
 	return m->type == RAFT_MSG_HEARTBEAT && m->commit >= notify->commit;
 }
 

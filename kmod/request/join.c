@@ -69,17 +69,17 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
 {
 	struct raft_waiter *w, *next;
-	int result = m->flags & RAFT_MSG_REJECT ? -(int)m->index : 0;
+	int result = m->flags & RAFT_MSG_REJECT ? -(int)m->error : 0;
 
-	if (m->to_inc != rq->link->incarnation || m->index > MAX_ERRNO)
+	if (m->to_inc != rq->link->incarnation || m->error > MAX_ERRNO)
 		return;
 	list_for_each_entry_safe(w, next, &rq->admin_pending, node) {
 		struct raft_admin *req = raft_admin_of(w);
 
 		if (req->op != RAFT_ADMIN_JOIN || req->join.seq != m->ack_seq)
 			continue;
-		if (!req->join.ticket && m->serial) {
-			req->join.ticket = m->serial;
+		if (!req->join.ticket && m->ticket) {
+			req->join.ticket = m->ticket;
 			req->join.to_inc = m->from_inc;
 			raft_join_ask(rq, &req->join);
 			continue;
@@ -101,8 +101,8 @@ static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner,
 		.to_inc = joiner->incarnation,
 		.seq = ++rq->join_seq,
 		.ack_seq = joiner->seq,
-		.index = (u64)-error,
-		.serial = ktime_get_ns(),
+		.error = (u64)-error,
+		.ticket = ktime_get_ns(),
 	};
 
 	raft_net_send_to(rq->link, &m, NULL, NULL, &joiner->from, joiner->from_len);

@@ -129,9 +129,9 @@ bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 	if (!chunk)
 		return false;
 	chunk->of = (struct raft_snapshot) {
-		.index = m->index,
-		.term = m->log_term,
-		.id = m->serial,
+		.index = m->snapshot_index,
+		.term = m->snapshot_term,
+		.id = m->snapshot_id,
 		.total = m->chunk.total,
 	};
 	chunk->offset = m->chunk.offset;

@@ -309,8 +309,8 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	bad.m.to_inc = 102;
 	bad.m.seq = 1000;
 	bad.m.term = 9;
-	bad.m.index = 2;
-	bad.m.log_term = 1;
+	bad.m.prev_index = 2;
+	bad.m.prev_term = 1;
 	bad.m.n_entries = 1;
 	bad.m.entries = bad.entries;
 	bad.entries[0].term = 9;
@@ -318,8 +318,8 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	case_deliver(c, &bad);
 	CASE_EXPECT(c, case_status(c, 2)->last == 3);
 	/* Now the same term claims another entry 2, which is committed. */
-	bad.m.index = 0;
-	bad.m.log_term = 0;
+	bad.m.prev_index = 0;
+	bad.m.prev_term = 0;
 	bad.m.seq++;
 	ev.now = c->now;
 	raft_step(n->r, &ev, &n->up);
@@ -353,8 +353,8 @@ static inline void case_commit_only_verified(struct raft_case_env *env)
 	m.m.to_inc = 102;
 	m.m.seq = 1000;
 	m.m.term = 2;
-	m.m.index = 1;
-	m.m.log_term = 1;
+	m.m.prev_index = 1;
+	m.m.prev_term = 1;
 	m.m.commit = 4;
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->leader == 3);
@@ -490,7 +490,7 @@ static inline void case_leader_says(struct case_cluster *c, u32 from, u64 term,
 	struct case_msg m = { .m = {
 		.type = RAFT_MSG_APPEND, .from = from, .to = 3, .term = term,
 		.seq = 1000 + c->sent[0]++, .from_inc = 100 + from, .to_inc = 103,
-		.index = prev, .log_term = prev ? 1 : 0, .n_entries = n,
+		.prev_index = prev, .prev_term = prev ? 1 : 0, .n_entries = n,
 	} };
 	u32 i;
 

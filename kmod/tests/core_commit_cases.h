@@ -89,7 +89,7 @@ static inline void case_sent_before(struct raft_case_env *env)
 	case_campaign(c, 2);
 	case_settle(c);
 	CASE_EXPECT(c, case_status(c, 2)->role == RAFT_LEADER);
-	CASE_EXPECT(c, raft_entry_at(first, m.index + 1));
+	CASE_EXPECT(c, raft_entry_at(first, m.prev_index + 1));
 	CASE_EXPECT(c, !raft_msg_entry(first, &m, 0, &e));
 }
 
@@ -120,7 +120,7 @@ static inline u64 case_packed(struct case_cluster *c, const struct case_msg *m, 
 	u64 bytes = 0;
 	u32 i;
 
-	CASE_EXPECT(c, m->m.index == has && m->m.n_entries);
+	CASE_EXPECT(c, m->m.prev_index == has && m->m.n_entries);
 	for (i = 0; i < m->m.n_entries; i++) {
 		e = raft_entry_at(c->nodes[0].r, has + 1 + i);
 		CASE_EXPECT(c, m->entries[i].serial == e->serial);
@@ -155,7 +155,7 @@ static inline void case_packing(struct raft_case_env *env)
 			c->head = (c->head + 1) % CASE_MSGS;
 			c->count--;
 			if (m->m.to == 3 && m->m.type == RAFT_MSG_APPEND &&
-			    m->m.n_entries && m->m.index >= has)
+			    m->m.n_entries && m->m.prev_index >= has)
 				has = case_packed(c, m, has);
 			case_deliver(c, m);
 		}

@@ -471,7 +471,7 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	struct case_node *n = &c->nodes[0];
 	struct case_msg m = { .m = {
 		.type = RAFT_MSG_VOTE, .from = 2, .to = 1, .from_inc = 102,
-		.to_inc = 101, .seq = 1, .term = 5, .index = 7, .log_term = 4,
+		.to_inc = 101, .seq = 1, .term = 5, .last_index = 7, .last_term = 4,
 	} };
 
 	cfg.n_members = 0;
@@ -497,7 +497,8 @@ static inline bool case_asks_after(struct case_cluster *c, u64 index)
 	struct case_node *n = &c->nodes[0];
 	struct case_msg m = { .m = {
 		.type = RAFT_MSG_APPEND, .from = 2, .to = 1, .from_inc = 102, .to_inc = 101,
-		.seq = ++c->sent[0], .term = 1, .index = index - 1, .log_term = index > 1,
+		.seq = ++c->sent[0], .term = 1,
+		.prev_index = index - 1, .prev_term = index > 1,
 		.commit = index, .n_entries = 1,
 	} };
 

@@ -339,14 +339,14 @@ static inline void case_part(struct case_cluster *c, u64 seq, u64 offset,
 		.m = {
 			.type = RAFT_MSG_SNAPSHOT, .from = 2, .to = 1,
 			.from_inc = 102, .to_inc = 101, .seq = seq, .term = 5,
-			.index = s->index, .log_term = s->term,
-			.serial = s->id, .n_entries = 1,
+			.snapshot_index = s->index, .snapshot_term = s->term,
+			.snapshot_id = s->id, .n_entries = 1,
 		},
 	};
 
 	m.entries[0].type = RAFT_ENTRY_CHUNK;
-	m.entries[0].incarnation = s->total;
-	m.entries[0].serial = offset;
+	m.entries[0].snapshot_bytes = s->total;
+	m.entries[0].chunk_offset = offset;
 	m.entries[0].len = len;
 	case_deliver(c, &m);
 }
@@ -361,7 +361,7 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	struct raft_snapshot s = { .index = 9, .term = 4, .id = 7, .total = 1000 };
 	struct case_msg m = { .m = {
 		.type = RAFT_MSG_APPEND, .from = 3, .to = 1, .from_inc = 103,
-		.to_inc = 101, .seq = 1, .term = 6, .index = 1, .log_term = 1,
+		.to_inc = 101, .seq = 1, .term = 6, .prev_index = 1, .prev_term = 1,
 	} };
 	u8 *meta = env->alloc(env, RAFT_SNAPSHOT_META);
 	struct raft *r = c->nodes[0].r;
@@ -379,12 +379,12 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	/* It has the same one, and goes on with it. */
 	m.m.type = RAFT_MSG_SNAPSHOT;
 	m.m.seq = 2;
-	m.m.index = s.index;
-	m.m.log_term = s.term;
-	m.m.serial = s.id;
+	m.m.snapshot_index = s.index;
+	m.m.snapshot_term = s.term;
+	m.m.snapshot_id = s.id;
 	m.m.n_entries = 1;
 	m.entries[0].type = RAFT_ENTRY_CHUNK;
-	m.entries[0].incarnation = s.total;
+	m.entries[0].snapshot_bytes = s.total;
 	case_deliver(c, &m);
 	CASE_EXPECT(c, raft_snapshot_encode(r, 1, meta, &len, &term) == -EBUSY);
 }
@@ -479,8 +479,8 @@ static inline void case_parts_of_earlier_boot(struct raft_case_env *env)
 	case_part(d, 1, 0, 0, &s);
 	case_persist(d, n);
 	CASE_EXPECT(d, n->up.n_msgs == 1 && m->type == RAFT_MSG_SNAPSHOT_RESP);
-	CASE_EXPECT(d, m->ack_seq == 1 && m->commit == 600);
-	CASE_EXPECT(d, m->reject_index == 600);
+	CASE_EXPECT(d, m->ack_seq == 1 && m->bytes_stored == 600);
+	CASE_EXPECT(d, m->bytes_received == 600);
 	case_part(d, 2, 600, 400, &s);
 	CASE_EXPECT(d, n->up.flags & RAFT_UP_CHUNK && n->up.chunk.offset == 600);
 }
@@ -493,8 +493,8 @@ static inline u32 case_snapshot_resp(struct case_cluster *c, u64 ack_seq,
 	struct case_msg m = { .m = {
 		.type = RAFT_MSG_SNAPSHOT_RESP, .from = 3, .to = 1, .term = 1,
 		.seq = 1000 + c->sent[0]++, .from_inc = 103, .to_inc = 101,
-		.ack_seq = ack_seq, .index = s->index, .log_term = s->term,
-		.serial = s->id, .commit = stored, .reject_index = received,
+		.ack_seq = ack_seq, .snapshot_index = s->index, .snapshot_term = s->term,
+		.snapshot_id = s->id, .bytes_stored = stored, .bytes_received = received,
 	} };
 	const struct raft_update *up = &c->nodes[0].up;
 	u32 i, n = 0;

@@ -70,8 +70,8 @@ static size_t encode(u8 *to, size_t size, const struct raft_msg *m, u32 len)
 		if (e.type == RAFT_ENTRY_CHUNK) {
 			e.term = 0;
 			e.origin = 0;
-			e.incarnation = 5000;
-			e.serial = 1000;
+			e.snapshot_bytes = 5000;
+			e.chunk_offset = 1000;
 		}
 		if (e.type == RAFT_ENTRY_COMMAND && i == 1) {
 			e.client = 9;

@@ -454,7 +454,7 @@ static bool leads_term(struct sim *s, const struct sim_node *n, u64 term)
 
 static bool is_of(const struct raft_msg *m, const struct raft_snapshot *of)
 {
-	return m->index == of->index && m->serial == of->id;
+	return m->snapshot_index == of->index && m->snapshot_id == of->id;
 }
 
 /* An answer may wait for the hard state while the next snapshot arrives.  It is only late then. */
@@ -500,25 +500,26 @@ void check_sent(struct sim *s, struct sim_node *n, const struct raft_msg *m)
 		if (n->disk.hs.term < m->term)
 			sim_fail(s, "node %u answers in term %llu, its disk is at %llu",
 				 n->id, (ull)m->term, (ull)n->disk.hs.term);
-		if (m->index && !sim_disk_has(s, n, m->index,
-					      chain_at(n, m->index)))
+		if (m->match_index &&
+		    !sim_disk_has(s, n, m->match_index, chain_at(n, m->match_index)))
 			sim_fail(s, "node %u acknowledges entry %llu, which is not on its disk",
-				 n->id, (ull)m->index);
+				 n->id, (ull)m->match_index);
 		/* The entry may be damaged on the disk, and the log would not know it. */
-		if (m->index > n->disk.n)
+		if (m->match_index > n->disk.n)
 			sim_fail(s, "node %u acknowledges entry %llu, which only its snapshot has",
-				 n->id, (ull)m->index);
+				 n->id, (ull)m->match_index);
 		break;
 	case RAFT_MSG_HEARTBEAT_RESP:
-		if (!no && m->commit &&
-		    !sim_disk_has(s, n, m->commit, chain_at(n, m->commit)))
+		if (!no && m->durable_index &&
+		    !sim_disk_has(s, n, m->durable_index, chain_at(n, m->durable_index)))
 			sim_fail(s, "node %u says that entry %llu is durable, and it is not",
-				 n->id, (ull)m->commit);
+				 n->id, (ull)m->durable_index);
 		break;
 	case RAFT_MSG_SNAPSHOT_RESP:
-		if (!no && !is_of(m, &n->disk.snap.of) && m->commit > stored_bytes(&n->disk, m))
+		if (!no && !is_of(m, &n->disk.snap.of) &&
+		    m->bytes_stored > stored_bytes(&n->disk, m))
 			sim_fail(s, "node %u has not got %llu bytes of a snapshot on disk",
-				 n->id, (ull)m->commit);
+				 n->id, (ull)m->bytes_stored);
 		break;
 	default:
 		break;

@@ -433,8 +433,7 @@ static bool is_rotten(struct sim *s, const struct sim_node *n,
 		.token = n->boot,
 	};
 
-	if (!snap->rotten || !m->serial ||
-	    m->chunk.offset + m->chunk.len < snap->of.total)
+	if (!snap->rotten || !m->snapshot_id || m->chunk.offset + m->chunk.len < snap->of.total)
 		return false;
 	sim_schedule(s, &ev);
 	return true;
@@ -452,16 +451,16 @@ struct sim_payload *sim_snapshot_part(struct sim *s, struct sim_node *n,
 				      const struct raft_msg *m)
 {
 	const struct sim_snapshot *snap = &n->disk.snap;
-	u64 total = m->serial ? snap->of.total : image_bytes(snap);
+	u64 total = m->snapshot_id ? snap->of.total : image_bytes(snap);
 	const struct raft_member *to = check_member(&n->conf, m->to);
 	struct sim_payload *p;
 
-	if (m->serial && to && to->flags & RAFT_MEMBER_WITNESS)
+	if (m->snapshot_id && to && to->flags & RAFT_MEMBER_WITNESS)
 		sim_fail(s, "node %u sends a state machine to witness %u",
 			 n->id, to->id);
-	if (snap->of.index != m->index || snap->of.term != m->log_term ||
-	    (m->serial && snap->of.id != m->serial) ||
-	    total != m->chunk.total || m->chunk.offset + m->chunk.len > total) {
+	if (snap->of.index != m->snapshot_index || snap->of.term != m->snapshot_term ||
+	    (m->snapshot_id && snap->of.id != m->snapshot_id) || total != m->chunk.total ||
+	    m->chunk.offset + m->chunk.len > total) {
 		sim_fail(s, "node %u sends bytes of a snapshot that is not there",
 			 n->id);
 		return NULL;

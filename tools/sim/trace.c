@@ -51,22 +51,22 @@ void sim_trace_msg(struct sim *s, const char *what, const struct raft_msg *m)
 	case RAFT_MSG_APPEND:
 		snprintf(more, sizeof(more),
 			 " prev %llu.%llu entries %u commit %llu",
-			 (ull)m->index, (ull)m->log_term, m->n_entries,
+			 (ull)m->prev_index, (ull)m->prev_term, m->n_entries,
 			 (ull)m->commit);
 		break;
 	case RAFT_MSG_PREVOTE:
 	case RAFT_MSG_VOTE:
-		snprintf(more, sizeof(more), " last %llu.%llu", (ull)m->index,
-			 (ull)m->log_term);
+		snprintf(more, sizeof(more), " last %llu.%llu", (ull)m->last_index,
+			 (ull)m->last_term);
 		break;
 	case RAFT_MSG_APPEND_RESP:
 		if (m->flags & RAFT_MSG_REJECT)
 			snprintf(more, sizeof(more), " no: at %llu, try %llu.%llu",
-				 (ull)m->reject_index, (ull)m->index,
-				 (ull)m->log_term);
+				 (ull)m->reject_index, (ull)m->hint_index,
+				 (ull)m->hint_term);
 		else
 			snprintf(more, sizeof(more), " match %llu",
-				 (ull)m->index);
+				 (ull)m->match_index);
 		break;
 	case RAFT_MSG_HEARTBEAT:
 		snprintf(more, sizeof(more), " commit %llu%s", (ull)m->commit,
@@ -74,7 +74,7 @@ void sim_trace_msg(struct sim *s, const char *what, const struct raft_msg *m)
 		break;
 	case RAFT_MSG_HEARTBEAT_RESP:
 		snprintf(more, sizeof(more), " verified %llu durable %llu",
-			 (ull)m->index, (ull)m->commit);
+			 (ull)m->verified_index, (ull)m->durable_index);
 		break;
 	case RAFT_MSG_FORWARD:
 		snprintf(more, sizeof(more), " serial %llu entries %u",
