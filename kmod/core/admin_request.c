@@ -23,7 +23,7 @@
 
 static struct raft_request *transfer_of(struct raft *r)
 {
-	return &r->requests[RAFT_REQ_TRANSFER];
+	return &r->admin.requests[RAFT_REQ_TRANSFER];
 }
 
 /* Taking back must be possible while a change is under way. */
@@ -39,7 +39,7 @@ static void change_done(struct raft *r, struct raft_request *q, int result)
 	if (q->change.payload)
 		raft_payload_put(q->change.payload);
 	q->change.payload = NULL;
-	if (q == &r->requests[RAFT_REQ_ABORT]) {
+	if (q == &r->admin.requests[RAFT_REQ_ABORT]) {
 		r->up->flags |= RAFT_UP_ABORT;
 		r->up->abort_result = result;
 	} else {
@@ -72,7 +72,7 @@ static void request_begin(struct raft *r, struct raft_request *q)
 {
 	memset(q, 0, sizeof(*q));
 	q->active = true;
-	q->serial = ++r->request_serial;
+	q->serial = ++r->admin.serial;
 	q->term = r->term;
 	q->again_at = r->now;
 }
@@ -80,9 +80,9 @@ static void request_begin(struct raft *r, struct raft_request *q)
 static void request_pack(struct raft *r, struct raft_request *q,
 			 const struct raft_change *c)
 {
-	void *payload = r->conf_spare;
+	void *payload = r->members.spare_payload;
 
-	r->conf_spare = NULL;
+	r->members.spare_payload = NULL;
 	raft_change_encode(c, raft_payload_bytes(payload));
 	q->change = (struct raft_entry) {
 		.type = RAFT_ENTRY_CHANGE,
@@ -107,9 +107,9 @@ void raft_request_change(struct raft *r, const struct raft_change *c)
 	r->up->refused = raft_change_check(c);
 	if (r->up->refused)
 		return;
-	q = &r->requests[kind_of(c)];
+	q = &r->admin.requests[kind_of(c)];
 	r->up->refused = request_refusal(r, q);
-	if (!r->up->refused && !r->conf_spare)
+	if (!r->up->refused && !r->members.spare_payload)
 		r->up->refused = -ENOMEM;
 	if (r->up->refused)
 		return;
@@ -180,8 +180,8 @@ void raft_request_go_on(struct raft *r)
 		.target = transfer_of(r)->target,
 	};
 
-	pass_on(r, &r->requests[RAFT_REQ_CHANGE], &change);
-	pass_on(r, &r->requests[RAFT_REQ_ABORT], &change);
+	pass_on(r, &r->admin.requests[RAFT_REQ_CHANGE], &change);
+	pass_on(r, &r->admin.requests[RAFT_REQ_ABORT], &change);
 	pass_on(r, transfer_of(r), &transfer);
 	if (transfer_of(r)->active && r->now >= transfer_of(r)->deadline)
 		transfer_done(r, -ETIMEDOUT);
@@ -196,10 +196,10 @@ void raft_request_go_on(struct raft *r)
  */
 void raft_request_forgotten(struct raft *r)
 {
-	if (r->requests[RAFT_REQ_CHANGE].active)
-		change_done(r, &r->requests[RAFT_REQ_CHANGE], -ESTALE);
-	if (r->requests[RAFT_REQ_ABORT].active)
-		change_done(r, &r->requests[RAFT_REQ_ABORT], -ESTALE);
+	if (r->admin.requests[RAFT_REQ_CHANGE].active)
+		change_done(r, &r->admin.requests[RAFT_REQ_CHANGE], -ESTALE);
+	if (r->admin.requests[RAFT_REQ_ABORT].active)
+		change_done(r, &r->admin.requests[RAFT_REQ_ABORT], -ESTALE);
 	if (transfer_of(r)->active)
 		transfer_done(r, -ESTALE);
 }
@@ -217,7 +217,7 @@ u64 raft_request_deadline(const struct raft *r)
 	u32 i;
 
 	for (i = 0; i < RAFT_REQ_KINDS; i++) {
-		q = &r->requests[i];
+		q = &r->admin.requests[i];
 		if (!q->active)
 			continue;
 		if (i == RAFT_REQ_TRANSFER)
@@ -265,8 +265,8 @@ void raft_request_logged(struct raft *r, const struct raft_entry *e)
 	u32 i;
 
 	for (i = 0; i < RAFT_REQ_KINDS; i++)
-		if (is_own(r, &r->requests[i], e))
-			r->requests[i].logged = true;
+		if (is_own(r, &r->admin.requests[i], e))
+			r->admin.requests[i].logged = true;
 }
 
 /* Of joint ones and of nodes that catch up another entry tells the end. */
@@ -285,9 +285,10 @@ static void request_applied(struct raft *r, struct raft_request *q,
 {
 	if (is_own(r, q, e)) {
 		q->applied = true;
-		if (!goes_on(&r->conf_applied))
-			change_done(r, q, r->conf_applied.result >=
-					  RAFT_CHANGE_GIVEN_UP ? -ETIMEDOUT : 0);
+		if (!goes_on(&r->members.applied))
+			change_done(r, q,
+				    r->members.applied.result >= RAFT_CHANGE_GIVEN_UP ? -ETIMEDOUT :
+											0);
 	} else if (q->applied ? e->type == RAFT_ENTRY_CONFIG :
 				e->term > q->term) {
 		change_done(r, q, -ECANCELED);
@@ -296,23 +297,23 @@ static void request_applied(struct raft *r, struct raft_request *q,
 
 /**
  * raft_request_applied() - an entry is applied: is a change decided?
- * @r: the core; r->conf_applied is up to date
+ * @r: the core; r->members.applied is up to date
  * @e: the entry
  *
  * Context: in the order of the log.
  */
 void raft_request_applied(struct raft *r, const struct raft_entry *e)
 {
-	if (r->requests[RAFT_REQ_CHANGE].active)
-		request_applied(r, &r->requests[RAFT_REQ_CHANGE], e);
-	if (r->requests[RAFT_REQ_ABORT].active)
-		request_applied(r, &r->requests[RAFT_REQ_ABORT], e);
+	if (r->admin.requests[RAFT_REQ_CHANGE].active)
+		request_applied(r, &r->admin.requests[RAFT_REQ_CHANGE], e);
+	if (r->admin.requests[RAFT_REQ_ABORT].active)
+		request_applied(r, &r->admin.requests[RAFT_REQ_ABORT], e);
 }
 
 static void request_installed(struct raft *r, struct raft_request *q,
 			      u64 before)
 {
-	const struct raft_image *img = &r->image;
+	const struct raft_image *img = &r->snap.image;
 
 	if (!q->active)
 		return;
@@ -332,7 +333,7 @@ static void request_installed(struct raft *r, struct raft_request *q,
 
 /**
  * raft_request_installed() - a snapshot has replaced the log
- * @r: the core; r->image is that of the snapshot
+ * @r: the core; r->snap.image is that of the snapshot
  * @before: index of the configuration that was applied last before
  *
  * The snapshot has only the last configuration.  If that one is newer than @before and comes from
@@ -340,8 +341,8 @@ static void request_installed(struct raft *r, struct raft_request *q,
  */
 void raft_request_installed(struct raft *r, u64 before)
 {
-	request_installed(r, &r->requests[RAFT_REQ_CHANGE], before);
-	request_installed(r, &r->requests[RAFT_REQ_ABORT], before);
+	request_installed(r, &r->admin.requests[RAFT_REQ_CHANGE], before);
+	request_installed(r, &r->admin.requests[RAFT_REQ_ABORT], before);
 }
 
 static void request_answer(struct raft *r, const struct raft_msg *m, int error)
@@ -368,13 +369,13 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
 void raft_request_refuse(struct raft *r, u32 origin, u64 incarnation,
 			 u64 serial, int error)
 {
-	struct raft_request *q = &r->requests[RAFT_REQ_CHANGE];
+	struct raft_request *q = &r->admin.requests[RAFT_REQ_CHANGE];
 	struct raft_peer *p = raft_peer_find(r, origin);
-	struct raft_asked *a;
+	struct raft_peer_request *a;
 
 	if (!p)
 		return;
-	a = &p->asked[RAFT_REQ_CHANGE];
+	a = &p->last_request[RAFT_REQ_CHANGE];
 	if (p == r->self && q->active && q->serial == serial)
 		change_done(r, q, error);
 	else if (a->incarnation == incarnation && a->serial == serial)
@@ -397,7 +398,7 @@ void raft_handle_request(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m)
 {
 	enum raft_request_kind kind = RAFT_REQ_TRANSFER;
-	struct raft_asked *a;
+	struct raft_peer_request *a;
 	struct raft_change c;
 
 	if (r->role != RAFT_LEADER || m->term != r->term)
@@ -410,7 +411,7 @@ void raft_handle_request(struct raft *r, struct raft_peer *p,
 			return;
 		kind = kind_of(&c);
 	}
-	a = &p->asked[kind];
+	a = &p->last_request[kind];
 	if (a->incarnation == m->from_inc && a->serial >= m->serial) {
 		if (a->serial == m->serial && a->error)
 			request_answer(r, m, a->error);
@@ -441,7 +442,7 @@ void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 	if (m->error > RAFT_MAX_ERRNO)
 		return;
 	for (i = 0; i < RAFT_REQ_KINDS; i++) {
-		q = &r->requests[i];
+		q = &r->admin.requests[i];
 		if (!q->active || q->serial != m->serial || q->logged)
 			continue;
 		if (i == RAFT_REQ_TRANSFER)
@@ -464,8 +465,8 @@ const struct raft_entry *raft_request_entry(const struct raft *r, u64 serial)
 	u32 i;
 
 	for (i = 0; i < RAFT_REQ_KINDS; i++)
-		if (r->requests[i].active && r->requests[i].serial == serial &&
-		    r->requests[i].change.payload)
-			return &r->requests[i].change;
+		if (r->admin.requests[i].active && r->admin.requests[i].serial == serial &&
+		    r->admin.requests[i].change.payload)
+			return &r->admin.requests[i].change;
 	return NULL;
 }

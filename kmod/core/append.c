@@ -26,8 +26,8 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	u32 bytes = raft_entry_disk_bytes(e->len);
 
 	/* A no-op has its own reserve on disk: a term must be able to start. */
-	r->was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->log_room;
-	if (r->was_full) {
+	r->disk.was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->step.log_room;
+	if (r->disk.was_full) {
 		if (!(r->up->flags & RAFT_UP_FULL) || e->len < r->up->full_len)
 			r->up->full_len = e->len;
 		r->up->flags |= RAFT_UP_FULL;
@@ -35,14 +35,14 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	}
 	if (r->log.last >= RAFT_MAX_INDEX || !raft_log_append(&r->log, e))
 		return false;
-	r->log_room -= min_t(u64, bytes, r->log_room);
-	if (!r->append_first)
-		r->append_first = r->log.last;
-	if (!r->bare && raft_entry_is_bare(e))
-		r->bare = r->log.last;
+	r->step.log_room -= min_t(u64, bytes, r->step.log_room);
+	if (!r->step.append_first)
+		r->step.append_first = r->log.last;
+	if (!r->first_bare && raft_entry_is_bare(e))
+		r->first_bare = r->log.last;
 	if (e->type != RAFT_ENTRY_CONFIG && e->origin == r->cfg.id &&
 	    e->incarnation == r->cfg.incarnation)
-		r->own_logged = max(r->own_logged, e->serial);
+		r->proposals.last_logged = max(r->proposals.last_logged, e->serial);
 	return true;
 }
 
@@ -58,10 +58,10 @@ void raft_commit_to(struct raft *r, u64 commit)
 	if (commit <= r->commit)
 		return;
 	for (i = r->commit + 1; r->role == RAFT_LEADER && i <= commit; i++)
-		r->uncommitted_bytes -= min_t(u64, r->uncommitted_bytes,
-					      raft_log_entry(&r->log, i)->len);
+		r->lead.uncommitted_bytes -= min_t(u64, r->lead.uncommitted_bytes,
+						   raft_log_entry(&r->log, i)->len);
 	if (r->role != RAFT_LEADER)
-		memset(&r->standstill, 0, sizeof(r->standstill));
+		memset(&r->election.stall, 0, sizeof(r->election.stall));
 	r->commit = commit;
 	r->up->flags |= RAFT_UP_COMMIT;
 }
@@ -75,7 +75,7 @@ void raft_commit_to(struct raft *r, u64 commit)
  */
 u8 raft_bare_up_to(const struct raft *r, u64 index)
 {
-	return r->bare && r->bare <= index ? RAFT_MSG_BARE : 0;
+	return r->first_bare && r->first_bare <= index ? RAFT_MSG_BARE : 0;
 }
 
 /**

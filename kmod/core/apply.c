@@ -15,8 +15,7 @@ static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
 {
 	e->flags = RAFT_ENTRY_DROPPED;
 	/* Without a proposer it cannot be a copy. */
-	if (e->origin && !raft_session_apply(&r->tables, &r->conf_applied, e,
-					     index))
+	if (e->origin && !raft_session_apply(&r->tables, &r->members.applied, e, index))
 		return;
 	raft_pending_applied(r, e);
 	if (e->origin == r->cfg.id && e->incarnation > r->cfg.incarnation)

@@ -227,7 +227,7 @@ static int build_config(struct raft *r, const struct raft_change *change,
 	u32 i;
 	int err;
 
-	*c = r->conf;
+	*c = r->members.conf;
 	c->result = RAFT_CHANGE_DONE;
 	c->subject = left_at_once(change);
 	for (i = 0; change->joint && i < c->n; i++)
@@ -254,7 +254,7 @@ static int append_config(struct raft *r, const struct raft_membership *c, u32 or
 		.origin = origin,
 		.incarnation = incarnation,
 		.serial = serial,
-		.payload = r->conf_spare,
+		.payload = r->members.spare_payload,
 		.len = RAFT_CONFIG_BYTES,
 	};
 	struct raft_membership now;
@@ -269,9 +269,9 @@ static int append_config(struct raft *r, const struct raft_membership *c, u32 or
 	raft_membership_use(r, &now);
 	raft_request_logged(r, &e);
 	/* The log has a reference of its own. */
-	r->conf_spare = NULL;
+	r->members.spare_payload = NULL;
 	raft_payload_put(e.payload);
-	r->uncommitted_bytes += e.len;
+	r->lead.uncommitted_bytes += e.len;
 	return 0;
 }
 
@@ -299,21 +299,21 @@ static int abort_change(struct raft *r, struct raft_membership *c)
 {
 	struct raft_member *m;
 
-	if (r->newcomers.conf.n) {
-		*c = r->conf;
-	} else if (r->conf.index > r->commit) {
-		if (raft_log_term(&r->log, r->conf.index) != r->term ||
+	if (r->members.pending.conf.n) {
+		*c = r->members.conf;
+	} else if (r->members.conf.index > r->commit) {
+		if (raft_log_term(&r->log, r->members.conf.index) != r->term ||
 		    r->applied < r->commit)
 			return -EAGAIN;
 		/* It leaves a joint one, and that cannot be taken back. */
-		if (raft_is_joint(&r->conf_applied))
+		if (raft_is_joint(&r->members.applied))
 			return -EBUSY;
 		/* A second one would hide from a node that it had a vote: raft_may_campaign(). */
-		if (r->conf.result == RAFT_CHANGE_ABORTED)
+		if (r->members.conf.result == RAFT_CHANGE_ABORTED)
 			return -EAGAIN;
-		*c = r->conf_applied;
+		*c = r->members.applied;
 	} else {
-		*c = r->conf;
+		*c = r->members.conf;
 		/* A joint one that is committed can only be left forwards. */
 		if (!find_promoted(c))
 			return raft_is_joint(c) ? -EBUSY : -ENOENT;
@@ -330,10 +330,10 @@ static int may_change(const struct raft *r)
 {
 	if (!raft_leader_confirmed(r))
 		return -EAGAIN;
-	if (r->transfer.target || r->newcomers.conf.n)
+	if (r->lead.transfer.target || r->members.pending.conf.n)
 		return -EBUSY;
-	if (r->conf.index > r->commit || raft_is_joint(&r->conf) ||
-	    r->promote)
+	if (r->members.conf.index > r->commit || raft_is_joint(&r->members.conf) ||
+	    r->members.promote)
 		return -EBUSY;
 	return 0;
 }
@@ -341,7 +341,7 @@ static int may_change(const struct raft *r)
 /* The configuration that waits for newcomers is appended, or was given up. */
 static void end_waiting(struct raft *r, int error)
 {
-	const struct raft_newcomers w = r->newcomers;
+	const struct raft_newcomers w = r->members.pending;
 
 	if (!w.conf.n)
 		return;
@@ -353,7 +353,7 @@ static void end_waiting(struct raft *r, int error)
 
 static void go_on_waiting(struct raft *r)
 {
-	const struct raft_newcomers *w = &r->newcomers;
+	const struct raft_newcomers *w = &r->members.pending;
 	int err = raft_newcomers_ready(r);
 
 	if (!err)
@@ -394,7 +394,7 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	if (err)
 		return err;
 	if (CHANGE_ENTRIES * raft_entry_disk_bytes(RAFT_CONFIG_BYTES) >
-	    r->log_room)
+	    r->step.log_room)
 		return -ENOSPC;
 	if (change->joint && raft_newcomers_await(r, &w))
 		return 0;
@@ -407,21 +407,21 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 /* Goes on with what the entry in force has begun, whoever asked for it. */
 static void follow_up(struct raft *r, const struct raft_membership *c)
 {
-	const struct raft_entry *e = raft_log_entry(&r->log, r->conf.index);
+	const struct raft_entry *e = raft_log_entry(&r->log, r->members.conf.index);
 
 	/* Without memory or room: at the next step. */
 	if (e)
 		append_config(r, c, e->origin, e->incarnation, e->serial);
-	else if (r->conf.index && r->conf.index == r->image.conf.index)
-		append_config(r, c, r->image.origin, r->image.incarnation,
-			      r->image.serial);
+	else if (r->members.conf.index && r->members.conf.index == r->snap.image.conf.index)
+		append_config(r, c, r->snap.image.origin, r->snap.image.incarnation,
+			      r->snap.image.serial);
 	else
 		append_config(r, c, 0, 0, 0);
 }
 
 static void leave_joint(struct raft *r)
 {
-	struct raft_membership c = r->conf;
+	struct raft_membership c = r->members.conf;
 	u32 i;
 
 	c.result = RAFT_CHANGE_DONE;
@@ -436,8 +436,8 @@ static void leave_joint(struct raft *r)
 
 static void end_catch_up(struct raft *r, enum raft_change_result result)
 {
-	struct raft_membership c = r->conf;
-	struct raft_member *m = find_member(&c, r->promote);
+	struct raft_membership c = r->members.conf;
+	struct raft_member *m = find_member(&c, r->members.promote);
 
 	if (!m)
 		return;
@@ -453,9 +453,9 @@ static void end_catch_up(struct raft *r, enum raft_change_result result)
 
 static void begin_catch_up(struct raft *r, u32 round)
 {
-	r->catch_up.round = round;
-	r->catch_up.target = r->log.last;
-	r->catch_up.since = r->now;
+	r->members.catch_up.round = round;
+	r->members.catch_up.target = r->log.last;
+	r->members.catch_up.since = r->now;
 }
 
 /*
@@ -465,8 +465,8 @@ static void begin_catch_up(struct raft *r, u32 round)
  */
 static void catch_up(struct raft *r)
 {
-	struct raft_catch_up *cu = &r->catch_up;
-	const struct raft_peer *p = raft_peer_member(r, r->promote);
+	struct raft_catch_up *cu = &r->members.catch_up;
+	const struct raft_peer *p = raft_peer_member(r, r->members.promote);
 
 	if (!p)
 		return;
@@ -481,7 +481,7 @@ static void catch_up(struct raft *r)
 		cu->progress = r->now;
 	}
 	/* A large snapshot takes its time (trap 47). */
-	cu->progress = max(cu->progress, p->snap.progress);
+	cu->progress = max(cu->progress, p->snap.progress_at);
 	if (p->match < cu->target) {
 		if (r->now - cu->progress >
 		    CATCH_UP_PATIENCE * r->cfg.election_timeout)
@@ -521,16 +521,16 @@ static void step_down(struct raft *r)
  */
 void raft_change_lead(struct raft *r)
 {
-	if (!r->promote)
-		r->catch_up.id = 0;
-	if (r->conf.index > r->commit || !raft_leader_confirmed(r))
+	if (!r->members.promote)
+		r->members.catch_up.id = 0;
+	if (r->members.conf.index > r->commit || !raft_leader_confirmed(r))
 		return;
-	if (raft_is_joint(&r->conf))
+	if (raft_is_joint(&r->members.conf))
 		leave_joint(r);
 	else if (!raft_votes(r->self))
 		step_down(r);
-	else if (r->promote)
+	else if (r->members.promote)
 		catch_up(r);
-	else if (r->newcomers.conf.n)
+	else if (r->members.pending.conf.n)
 		go_on_waiting(r);
 }

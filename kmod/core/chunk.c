@@ -54,9 +54,9 @@ void raft_chunk_put(struct raft_log *log, struct raft_log_chunk *c)
 /* For each peer that may be sent entries, what is on its way to it. */
 static u32 spare_of(const struct raft *r)
 {
-	u32 rings = r->role == RAFT_LEADER ? r->conf.n : 0;
+	u32 rings = r->role == RAFT_LEADER ? r->members.conf.n : 0;
 
-	return RAFT_CORE_SPARE + (rings > r->n_rings ? rings - r->n_rings : 0);
+	return RAFT_CORE_SPARE + (rings > r->lead.n_rings ? rings - r->lead.n_rings : 0);
 }
 
 /**

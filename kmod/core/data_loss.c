@@ -96,7 +96,7 @@ void raft_lost_start(struct raft *r, const struct raft_hard_state *hs)
 {
 	r->reach = hs->reach;
 	r->reach_term = hs->reach_term;
-	r->hs_reach = hs->reach;
+	r->disk.hs.reach = hs->reach;
 	if (!r->cfg.unproven) {
 		/* The operator knows better. */
 		if (raft_is_unproven(r))
@@ -124,7 +124,7 @@ void raft_lost_proven(struct raft *r)
 		return;
 	r->reach = 0;
 	r->reach_term = 0;
-	r->state_changed = true;
+	r->step.state_changed = true;
 }
 
 /**
@@ -140,7 +140,7 @@ void raft_lost_hear(struct raft *r, const struct raft_msg *m)
 	if (r->vote == m->from && r->term == m->term)
 		return;
 	r->reach = RAFT_REACH_LOST;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	if (r->role != RAFT_FOLLOWER)
 		raft_become_follower(r, r->term, 0);
 }
@@ -181,7 +181,7 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
 		return false;
 	r->reach = m->commit;
 	r->reach_term = m->commit_term;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	return true;
 }
 
@@ -198,12 +198,12 @@ void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again)
 {
 	struct raft_entry noop = { .type = RAFT_ENTRY_NOOP, .term = r->term };
 
-	p->lost = true;
+	p->loss.reported = true;
 	/* Its promise not to vote was in that log. */
-	p->lease_until = 0;
-	if (!p->proof && r->log_room >= 2 * raft_entry_disk_bytes(0) &&
+	p->heartbeat.lease_until = 0;
+	if (!p->loss.noop_index && r->step.log_room >= 2 * raft_entry_disk_bytes(0) &&
 	    raft_append_local(r, &noop))
-		p->proof = r->log.last;
+		p->loss.noop_index = r->log.last;
 	if (again)
 		raft_progress_probe(r, p, 1);
 }
@@ -217,7 +217,7 @@ void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again)
  */
 bool raft_lost_let_in(const struct raft *r, const struct raft_peer *p)
 {
-	return p->proof && r->commit >= p->proof;
+	return p->loss.noop_index && r->commit >= p->loss.noop_index;
 }
 
 /**
@@ -230,6 +230,7 @@ void raft_lost_committed(struct raft *r, u64 before)
 	struct raft_peer *p;
 
 	raft_for_each_peer(r, p)
-		if (p->lost && p->proof > before && p->proof <= r->commit)
+		if (p->loss.reported && p->loss.noop_index > before &&
+		    p->loss.noop_index <= r->commit)
 			raft_progress_probe(r, p, 1);
 }

@@ -141,8 +141,8 @@ void raft_session_applied(struct raft *r, struct raft_peer *p)
 {
 	const struct raft_session *s = raft_session_find(&r->tables, p->id);
 
-	p->appended_inc = s ? s->incarnation : 0;
-	p->appended_serial = s ? s->serial : 0;
+	p->appended.incarnation = s ? s->incarnation : 0;
+	p->appended.serial = s ? s->serial : 0;
 }
 
 /**
@@ -155,8 +155,8 @@ void raft_session_applied(struct raft *r, struct raft_peer *p)
 void raft_session_logged(struct raft_peer *p, const struct raft_entry *e)
 {
 	if (!raft_is_proposal(e) ||
-	    !raft_session_next(p->appended_inc, p->appended_serial, e))
+	    !raft_session_next(p->appended.incarnation, p->appended.serial, e))
 		return;
-	p->appended_inc = e->incarnation;
-	p->appended_serial = e->serial;
+	p->appended.incarnation = e->incarnation;
+	p->appended.serial = e->serial;
 }

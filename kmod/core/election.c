@@ -46,9 +46,9 @@ bool raft_term_is_absurd(struct raft *r, u64 term)
 {
 	if (term <= next_terms(r))
 		return false;
-	if (r->now < r->leap_at)
+	if (r->now < r->election.next_jump_at)
 		return true;
-	r->leap_at = r->now + TERM_REST;
+	r->election.next_jump_at = r->now + TERM_REST;
 	raft_become_follower(r, min(term, next_terms(r) + TERM_LEAP), 0);
 	return term > next_terms(r);
 }
@@ -100,7 +100,7 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 		.last_index = r->log.last,
 		.last_term = raft_log_term(&r->log, r->log.last),
 		.commit = r->commit,
-		.trial_term = r->sounding,
+		.trial_term = r->election.trial_term,
 	};
 	const struct raft_peer *p;
 
@@ -124,13 +124,14 @@ static u64 next_term(const struct raft *r)
 {
 	if (!raft_is_unproven(r))
 		return r->term + 1;
-	return max(r->term + 1, r->ballot_date);
+	return max(r->term + 1, r->election.date_ms);
 }
 
 /* Neither the date of the boot nor that of a pre-vote: others may have led those terms since. */
 static void date_ballot(struct raft *r)
 {
-	r->ballot_date = div_u64(r->cfg.incarnation + r->boot_now - r->started, MILLION);
+	r->election.date_ms = div_u64(r->cfg.incarnation + r->boot_now - r->election.first_step_at,
+				      MILLION);
 }
 
 static void become_candidate(struct raft *r, u8 flags)
@@ -148,7 +149,7 @@ static void become_precandidate(struct raft *r)
 {
 	date_ballot(r);
 	r->role = RAFT_PRECANDIDATE;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	raft_clear_votes(r);
 	/* Else it would keep refusing others (trap 32). */
 	raft_set_leader(r, 0);
@@ -225,7 +226,7 @@ void raft_sound_out(struct raft *r)
 	if (!raft_may_campaign(r) || raft_disk_stalled(r))
 		return;
 	raft_clear_votes(r);
-	r->sounding = r->term;
+	r->election.trial_term = r->term;
 	r->self->vote = 1;
 	ask_for_votes(r, RAFT_MSG_PREVOTE, r->term + 1, 0);
 }
@@ -235,7 +236,7 @@ static void handle_sounding(struct raft *r, struct raft_peer *p)
 	p->vote = 1;
 	if (raft_quorum_vote(r) <= 0)
 		return;
-	r->sounding = 0;
+	r->election.trial_term = 0;
 	raft_transfer_accept(r);
 }
 
@@ -338,7 +339,7 @@ void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 	bool pre = m->type == RAFT_MSG_PREVOTE_RESP;
 	bool yes = !(m->flags & RAFT_MSG_REJECT);
 
-	if (pre && r->sounding && r->sounding == r->term) {
+	if (pre && r->election.trial_term && r->election.trial_term == r->term) {
 		handle_sounding(r, p);
 		return;
 	}

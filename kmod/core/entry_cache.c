@@ -71,7 +71,7 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 		return 0;
 	if (index > r->log.last || index > hs->commit ||
 	    raft_snapshot_lost(r) ||
-	    raft_log_term(&r->log, r->snap.index) != r->snap.term)
+	    raft_log_term(&r->log, r->snap.latest.index) != r->snap.latest.term)
 		return -EINVAL;
 	while (r->applied < index) {
 		raft_image_advance(r, ++r->applied);
@@ -79,7 +79,7 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 		if (e->type == RAFT_ENTRY_CONFIG)
 			raft_membership_applied(r, e, r->applied);
 	}
-	r->tables = r->image.tables;
+	r->tables = r->snap.image.tables;
 	return 0;
 }
 
@@ -92,7 +92,7 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
  */
 const struct raft_entry *raft_window_entry(const struct raft *r, u64 index)
 {
-	const struct raft_readback *rb = &r->readback;
+	const struct raft_readback *rb = &r->lead.fetch;
 
 	if (index > r->log.evicted)
 		return raft_log_entry(&r->log, index);
@@ -109,7 +109,7 @@ const struct raft_entry *raft_window_entry(const struct raft *r, u64 index)
  */
 bool raft_readback_ready(const struct raft *r)
 {
-	return !r->readback.asked && r->now >= r->readback.retry_at;
+	return !r->lead.fetch.asked && r->now >= r->lead.fetch.retry_at;
 }
 
 /**
@@ -122,7 +122,7 @@ bool raft_readback_ready(const struct raft *r)
  */
 void raft_readback_ask(struct raft *r, u64 first, u64 last)
 {
-	struct raft_readback *rb = &r->readback;
+	struct raft_readback *rb = &r->lead.fetch;
 
 	rb->asked = first;
 	rb->n_asked = (u32)min_t(u64, last - first + 1, RAFT_MAX_BATCH);
@@ -139,7 +139,7 @@ void raft_readback_ask(struct raft *r, u64 first, u64 last)
  */
 void raft_readback_drop(struct raft *r)
 {
-	struct raft_readback *rb = &r->readback;
+	struct raft_readback *rb = &r->lead.fetch;
 	u32 i;
 
 	for (i = 0; i < rb->n; i++)
@@ -161,8 +161,7 @@ static bool readback_good(const struct raft *r, const struct raft_event *ev,
 {
 	u32 i;
 
-	if (!ev->fetched.n || ev->fetched.n > r->readback.n_asked ||
-	    index <= r->log.base)
+	if (!ev->fetched.n || ev->fetched.n > r->lead.fetch.n_asked || index <= r->log.base)
 		return false;
 	for (i = 0; i < ev->fetched.n; i++, index++)
 		if (index > r->log.evicted ||
@@ -177,7 +176,7 @@ static bool readback_good(const struct raft *r, const struct raft_event *ev,
  */
 static void readback_failed(struct raft *r, u64 index)
 {
-	struct raft_readback *rb = &r->readback;
+	struct raft_readback *rb = &r->lead.fetch;
 
 	rb->retry_at = r->now + r->cfg.heartbeat;
 	if (index <= r->log.base)
@@ -199,7 +198,7 @@ static void readback_failed(struct raft *r, u64 index)
  */
 void raft_readback_take(struct raft *r, const struct raft_event *ev)
 {
-	struct raft_readback *rb = &r->readback;
+	struct raft_readback *rb = &r->lead.fetch;
 	u64 asked = rb->asked;
 	struct raft_entry *e;
 	u32 i;

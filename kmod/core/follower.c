@@ -16,13 +16,13 @@ static void truncate_from(struct raft *r, u64 from)
 	raft_log_truncate(&r->log, from);
 	raft_membership_rollback(r);
 	r->durable = min(r->durable, from - 1);
-	r->verified = min(r->verified, from - 1);
-	if (!r->truncate_from || from < r->truncate_from)
-		r->truncate_from = from;
-	if (r->append_first > from)
-		r->append_first = from;
-	if (r->bare >= from)
-		r->bare = 0;
+	r->follower.verified = min(r->follower.verified, from - 1);
+	if (!r->step.truncate_from || from < r->step.truncate_from)
+		r->step.truncate_from = from;
+	if (r->step.append_first > from)
+		r->step.append_first = from;
+	if (r->first_bare >= from)
+		r->first_bare = 0;
 }
 
 static void take_config(struct raft *r, const struct raft_entry *e)
@@ -128,10 +128,10 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	/* 3. and 4. Delete what conflicts, append what is new. */
 	if (!take_entries(r, m, &verified))
 		return;
-	r->verified = max(r->verified, verified);
+	r->follower.verified = max(r->follower.verified, verified);
 	/* The leader has gone back to entries.  Its snapshot must not block one taken here. */
 	if (m->n_entries && !raft_snapshot_needed(r))
-		r->incoming.from_term = 0;
+		r->snap.incoming.from_term = 0;
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
 	raft_commit_to(r, min(m->commit, verified));
 	/* The next step tells of more, or the leader would send that again. */
@@ -156,7 +156,7 @@ void raft_follower_go_on(struct raft *r)
 		return;
 	append_matching(r, &m);
 	/* There is no room for them. */
-	if (r->verified < m.prev_index + m.n_entries)
+	if (r->follower.verified < m.prev_index + m.n_entries)
 		raft_early_drop(r);
 }
 
@@ -180,7 +180,7 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 	 * comparing (trap 13).
 	 */
 	if (m->prev_index < r->commit) {
-		r->verified = max(r->verified, r->commit);
+		r->follower.verified = max(r->follower.verified, r->commit);
 		out.match_index = r->commit;
 		out.flags = raft_bare_up_to(r, out.match_index);
 		raft_hold(r, &out, out.match_index);
@@ -222,15 +222,15 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	 * Only what this leader has verified can be committed by its word: a
 	 * wiped or restarted node has not verified anything yet (trap 10).
 	 */
-	raft_commit_to(r, min(m->commit, r->verified));
+	raft_commit_to(r, min(m->commit, r->follower.verified));
 	/*
 	 * Who can confirm no entry is no support: a leader that has no better one
 	 * can commit nothing, and must not keep those from the lead who could.
 	 */
 	if (raft_disk_stalled(r))
 		return;
-	out.verified_index = r->verified;
-	out.durable_index = min(r->verified, r->durable);
+	out.verified_index = r->follower.verified;
+	out.durable_index = min(r->follower.verified, r->durable);
 	/* Also of entries that are not verified: a change may be about to make this node vote. */
 	out.flags = raft_bare_up_to(r, r->log.last);
 	out.wanted_index = raft_snapshot_needed(r);

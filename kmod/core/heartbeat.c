@@ -37,8 +37,8 @@ static bool answers_awaited(const struct raft *r)
 		return true;
 	if (r->commit != r->log.last)
 		return true;
-	return r->transfer.target || r->promote || r->newcomers.conf.n ||
-	       raft_is_joint(&r->conf);
+	return r->lead.transfer.target || r->members.promote || r->members.pending.conf.n ||
+	       raft_is_joint(&r->members.conf);
 }
 
 /* Is a peer a member that has all there is, and wants nothing? */
@@ -46,7 +46,7 @@ static bool lacks_nothing(const struct raft *r, const struct raft_peer *p)
 {
 	return p->member && p->state == RAFT_REPLICATE &&
 	       p->match == r->log.last &&
-	       !p->wants && !p->lost && !p->proof && !p->read_asked;
+	       !p->wanted_index && !p->loss.reported && !p->loss.noop_index && !p->read.waiting;
 }
 
 /* For how long is an answer enough, counted from when the question left? */
@@ -65,12 +65,12 @@ static u64 answer_lasts(const struct raft *r, const struct raft_peer *p)
 bool raft_quiet_towards(struct raft *r, struct raft_peer *p)
 {
 	/* The last one that asked has no answer yet: it may be lost. */
-	if (p->round < p->wanted)
-		p->steady = 0;
-	if (p->steady >= STEADY && lacks_nothing(r, p) && !answers_awaited(r) &&
-	    r->boot_now - p->answered < answer_lasts(r, p))
+	if (p->heartbeat.acked_round < p->heartbeat.asked_round)
+		p->heartbeat.streak = 0;
+	if (p->heartbeat.streak >= STEADY && lacks_nothing(r, p) && !answers_awaited(r) &&
+	    r->boot_now - p->heartbeat.acked_sent_at < answer_lasts(r, p))
 		return true;
-	p->wanted = r->round;
+	p->heartbeat.asked_round = r->lead.round;
 	return false;
 }
 
@@ -82,10 +82,10 @@ bool raft_quiet_towards(struct raft *r, struct raft_peer *p)
  */
 void raft_quiet_answered(struct raft *r, struct raft_peer *p, u64 round)
 {
-	if (!round || round != p->wanted || r->round - round >= RAFT_ROUNDS)
+	if (!round || round != p->heartbeat.asked_round || r->lead.round - round >= RAFT_ROUNDS)
 		return;
-	p->answered = r->round_sent[round % RAFT_ROUNDS];
-	p->steady = min(p->steady + 1, STEADY);
+	p->heartbeat.acked_sent_at = r->lead.round_sent[round % RAFT_ROUNDS];
+	p->heartbeat.streak = min(p->heartbeat.streak + 1, STEADY);
 }
 
 /**
@@ -100,19 +100,19 @@ void raft_quiet_answered(struct raft *r, struct raft_peer *p, u64 round)
 bool raft_quiet_keeps(struct raft *r, const struct raft_msg *m,
 		      const struct raft_msg *out, bool fresh)
 {
-	struct raft_told *t = &r->told;
+	struct raft_heartbeat_reply *t = &r->follower.last_reply;
 
 	/* It proves nothing, nor does the answer promise anything. */
 	if (!fresh)
 		return false;
 	if (m->flags & RAFT_MSG_QUIET && out->durable_index >= m->commit && t->term == r->term &&
-	    t->flags == out->flags && t->promise == out->vote_lease_ns &&
-	    t->wants == out->wanted_index && t->priority == out->priority)
+	    t->flags == out->flags && t->vote_lease_ns == out->vote_lease_ns &&
+	    t->wanted_index == out->wanted_index && t->priority == out->priority)
 		return true;
 	t->term = r->term;
 	t->flags = out->flags;
-	t->promise = out->vote_lease_ns;
-	t->wants = out->wanted_index;
+	t->vote_lease_ns = out->vote_lease_ns;
+	t->wanted_index = out->wanted_index;
 	t->priority = out->priority;
 	return false;
 }
@@ -143,7 +143,7 @@ u64 raft_heartbeat_next(const struct raft *r)
  */
 static bool helps_readers(const struct raft_peer *p, u64 heard)
 {
-	return raft_votes(p) && p->round + RAFT_ROUNDS > heard;
+	return raft_votes(p) && p->heartbeat.acked_round + RAFT_ROUNDS > heard;
 }
 
 /**
@@ -159,16 +159,16 @@ void raft_leader_heartbeat(struct raft *r)
 		.term = r->term,
 		.timeout_ns = r->cfg.election_timeout,
 	};
-	bool due = r->now >= r->heartbeat_deadline;
+	bool due = r->now >= r->lead.heartbeat_deadline;
 	u64 heard = raft_quorum_round(r);
 	struct raft_peer *p;
 
-	m.round = ++r->round;
-	r->round_sent[r->round % RAFT_ROUNDS] = r->boot_now;
+	m.round = ++r->lead.round;
+	r->lead.round_sent[r->lead.round % RAFT_ROUNDS] = r->boot_now;
 	raft_for_each_peer(r, p) {
-		bool awaited = r->newcomers.conf.n && !p->trusted;
+		bool awaited = r->members.pending.conf.n && !p->joint.ready;
 
-		if (!p->newcomer &&
+		if (!p->joint.pending &&
 		    (!raft_is_served(r, p) || (!due && !awaited && !helps_readers(p, heard))))
 			continue;
 		m.to = p->id;
@@ -178,5 +178,5 @@ void raft_leader_heartbeat(struct raft *r)
 		raft_emit(r, &m);
 	}
 	if (due)
-		r->heartbeat_deadline = raft_heartbeat_next(r);
+		r->lead.heartbeat_deadline = raft_heartbeat_next(r);
 }

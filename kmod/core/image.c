@@ -187,7 +187,7 @@ u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e)
  */
 void raft_image_advance(struct raft *r, u64 index)
 {
-	struct raft_image *img = &r->image;
+	struct raft_image *img = &r->snap.image;
 	struct raft_entry *e;
 	u8 flags;
 

@@ -62,9 +62,9 @@ void raft_incarnation_check(struct raft *r)
 	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
 	u64 last = s ? s->incarnation : 0;
 
-	if (last == r->cfg.incarnation || r->requests[RAFT_REQ_CHANGE].active)
+	if (last == r->cfg.incarnation || r->admin.requests[RAFT_REQ_CHANGE].active)
 		return;
-	if (last > r->cfg.incarnation || r->pend_first > 1 || r->renewal.in_doubt)
+	if (last > r->cfg.incarnation || r->proposals.first > 1 || r->renewal.in_doubt)
 		renew_incarnation(r, max(last, r->cfg.incarnation));
 }
 
@@ -78,8 +78,8 @@ bool raft_incarnation_persisted(struct raft *r)
 {
 	u64 next = r->renewal.incarnation;
 
-	if (next <= r->cfg.incarnation || r->renewal.handed != next ||
-	    r->persisted_seq < r->renewal.seq)
+	if (next <= r->cfg.incarnation || r->disk.hs.incarnation != next ||
+	    r->disk.persisted_seq < r->renewal.seq)
 		return false;
 	r->cfg.incarnation = next;
 	r->self->incarnation = next;

@@ -78,12 +78,12 @@ void raft_membership_initial(const struct raft_config *cfg,
 
 static void init_members(struct raft *r)
 {
-	struct raft_membership *c = &r->conf;
+	struct raft_membership *c = &r->members.conf;
 
 	raft_membership_initial(&r->cfg, c);
-	r->conf_applied = *c;
-	r->image.conf = *c;
-	r->was_member = raft_member_of(c, r->cfg.id);
+	r->members.applied = *c;
+	r->snap.image.conf = *c;
+	r->members.was_member = raft_member_of(c, r->cfg.id);
 	r->self = raft_peer_get(r, r->cfg.id);
 	r->self->incarnation = r->cfg.incarnation;
 }
@@ -120,7 +120,7 @@ int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random
 	r->log.table = table;
 	r->log.table_size = table_size;
 	r->log.spare = &r->log.own;
-	r->pend_first = 1;
+	r->proposals.first = 1;
 	r->reads.tail = 1;
 	init_members(r);
 	return 0;
@@ -139,11 +139,11 @@ int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random
  */
 int raft_log_begin(struct raft *r, u64 base, u64 term)
 {
-	if ((r->snap.index && base > r->snap.index) || term > RAFT_MAX_TERM)
+	if ((r->snap.latest.index && base > r->snap.latest.index) || term > RAFT_MAX_TERM)
 		return -EINVAL;
 	raft_log_reset(&r->log, base, term);
 	r->applied = max(r->applied, base);
-	r->disk_base = base;
+	r->disk.base = base;
 	return 0;
 }
 
@@ -170,12 +170,12 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 		return -ENOMEM;
 	r->durable = r->log.last;
 	/* Also below a full snapshot: a leader sends entries from its log. */
-	if (!r->bare && raft_entry_is_bare(e))
-		r->bare = r->log.last;
+	if (!r->first_bare && raft_entry_is_bare(e))
+		r->first_bare = r->log.last;
 	/* In force is the last one, raft_start() sees to it. */
-	if (config && c.index > r->image.index) {
-		r->conf = c;
-		r->was_member |= !!raft_member_of(&c, r->cfg.id);
+	if (config && c.index > r->snap.image.index) {
+		r->members.conf = c;
+		r->members.was_member |= !!raft_member_of(&c, r->cfg.id);
 	}
 	return 0;
 }
@@ -196,7 +196,7 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	if (hs->term > RAFT_MAX_TERM)
 		return -EINVAL;
 	raft_snapshot_start(r);
-	c = r->conf;
+	c = r->members.conf;
 	raft_membership_use(r, &c);
 	last_term = raft_log_term(&r->log, r->log.last);
 	r->term = hs->term;
@@ -204,16 +204,16 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	raft_lost_start(r, hs);
 	raft_promise_start(r, hs);
 	/* As handed to the log: a raised term below goes there first. */
-	r->hs_term = r->term;
-	r->hs_vote = r->vote;
-	r->hs_commit = hs->commit;
+	r->disk.hs.term = r->term;
+	r->disk.hs.vote = r->vote;
+	r->disk.hs.commit = hs->commit;
 	if (r->term < last_term) {
 		r->term = last_term;
 		r->vote = 0;
 	}
 	r->durable = r->log.last;
 	r->commit = max(r->applied, min(hs->commit, r->log.last));
-	r->state_changed = true;
+	r->step.state_changed = true;
 	raft_reset_election_timer(r);
 	return 0;
 }
@@ -237,12 +237,12 @@ void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c))
 	raft_progress_drop(r);
 	raft_pending_drop(r);
 	for (i = 0; i < RAFT_REQ_KINDS; i++)
-		if (r->requests[i].change.payload)
-			raft_payload_put(r->requests[i].change.payload);
-	memset(r->requests, 0, sizeof(r->requests));
-	if (r->conf_spare)
-		raft_payload_put(r->conf_spare);
-	r->conf_spare = NULL;
+		if (r->admin.requests[i].change.payload)
+			raft_payload_put(r->admin.requests[i].change.payload);
+	memset(r->admin.requests, 0, sizeof(r->admin.requests));
+	if (r->members.spare_payload)
+		raft_payload_put(r->members.spare_payload);
+	r->members.spare_payload = NULL;
 	while ((c = raft_chunk_get(&r->log)))
 		free_chunk(c);
 }
@@ -271,14 +271,14 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 		return err;
 	/* A leader asks for answers less often from now on, so CheckQuorum must wait longer. */
 	if (new.election_timeout > r->cfg.election_timeout)
-		r->quorum_deadline += new.election_timeout - r->cfg.election_timeout;
+		r->lead.quorum_deadline += new.election_timeout - r->cfg.election_timeout;
 	/* A leader that stands back counts its pause in time-outs. */
-	r->standstill.until = min(r->standstill.until,
-				  r->now + r->standstill.pause * new.election_timeout);
+	r->election.stall.until = min(r->election.stall.until,
+				      r->now + r->election.stall.backoff * new.election_timeout);
 	r->cfg = new;
 	if (r->role == RAFT_LEADER)
-		r->heartbeat_deadline = min(r->heartbeat_deadline,
-					    raft_heartbeat_next(r));
+		r->lead.heartbeat_deadline = min(r->lead.heartbeat_deadline,
+						 raft_heartbeat_next(r));
 	else
 		raft_reset_election_timer(r);
 	return 0;

@@ -31,313 +31,248 @@ static_assert(RAFT_MAX_BATCH <= RAFT_CHUNK_ENTRIES);
 /* How long those in front of them may be late before the leader is told. */
 #define RAFT_EARLY_NS		20000000
 
-/**
- * struct raft_early - entries of the leader's log that came before others: reorder.c
- * @part: where they are, by index; without a term: not there
- * @first: none is before this one
- * @last: the last one, 0: there are none
- * @bytes: of their commands
- * @commit: highest commit index that came with them
- * @index: previous index of the message that came last
- * @seq: number of that
- * @gap: last entry before what is missing
- * @tell_at: ns when the leader is told so
- */
+/* Entries that arrived out of order and wait for a gap in the log to be filled: reorder.c. */
 struct raft_early {
-	struct raft_log_chunk *part[RAFT_EARLY_PARTS];
-	u64 first;
-	u64 last;
-	u64 bytes;
-	u64 commit;
-	u64 index;
-	u64 seq;
-	u64 gap;
-	u64 tell_at;
+	/* Buffered entries, by index. A slot with term 0 is empty. */
+	struct raft_log_chunk *extents[RAFT_EARLY_PARTS];
+	u64 first;		/* Lowest index that the buffer covers. */
+	u64 last;		/* Highest index that the buffer covers; 0 if it is unused. */
+	u64 bytes;		/* Total payload size of the buffered entries. */
+	u64 commit;		/* Highest commit index in any buffered APPEND. */
+	u64 prev_index;		/* prevLogIndex of the most recently buffered APPEND. */
+	u64 seq;		/* Sequence number of the most recently buffered APPEND. */
+	u64 gap;		/* Index of the last entry before the gap. */
+	u64 report_at;		/* When to report the gap to the leader. */
 };
 
-/**
- * struct raft_renewal - a later incarnation for a node that is not heard
- * @incarnation: the next one, 0 if none is needed
- * @handed: of the last hard state
- * @seq: last batch with another one than the one before
- * @in_doubt: the first proposal of this boot may be in a snapshot that has forgotten its session
- */
+/* A switch to a new incarnation without a restart: incarnation.c. */
 struct raft_renewal {
-	u64 incarnation;
-	u64 handed;
-	u64 seq;
+	u64 incarnation;	/* The incarnation to switch to; 0 if none was ever needed. */
+	u64 seq;		/* The last WAL batch that changed the incarnation. */
+	/*
+	 * An installed snapshot may contain this incarnation's first proposal, but has no dedup
+	 * record to show it. Sending the proposal again could apply it twice.
+	 */
 	bool in_doubt;
 };
 
-/**
- * struct raft_told - what a follower's last answer to a heartbeat said
- * @term: in which it was given, 0: never
- * @flags: RAFT_MSG_*
- * @promise: ns for which it refuses votes
- * @wants: raft_snapshot_wants()
- * @priority: election priority
- */
-struct raft_told {
-	u64 term;
-	u8 flags;
-	u64 promise;
-	u64 wants;
-	u32 priority;
+/* The contents of a follower's last heartbeat reply. An identical reply may be skipped. */
+struct raft_heartbeat_reply {
+	u64 term;		/* Term of the reply; 0 if none was sent yet. */
+	u8 flags;		/* RAFT_MSG_* */
+	u64 vote_lease_ns;	/* Length of the vote lease that the reply granted. */
+	u64 wanted_index;	/* Index that a requested snapshot must cover, or 0. */
+	u32 priority;		/* This node's election priority. */
 };
 
-/**
- * struct raft_held - a promise that waits for the disk
- * @msg: the message
- * @need_seq: batch with the hard state it speaks of
- * @need_index: log index that must be durable, 0 if none
- */
+/* A message that is held back until the state it reports is durable. */
 struct raft_held {
 	struct raft_msg msg;
-	u64 need_seq;
-	u64 need_index;
+	u64 need_seq;		/* WAL batch that must be durable first. */
+	u64 need_index;		/* Log index that must be durable first, or 0. */
 };
 
-/**
- * struct raft_standstill - a leader commits nothing, though there is something to commit
- * @commit: commit index at the last look, once an election timeout
- * @last: last index when that last moved, or when this node began to lead
- * @spread: how far the voters had come towards @last at the last look, in sum
- * @looks: how often @commit and @spread were the same in a row
- * @pause: election timeouts for which this node stood back when it gave up last; 0 if
- *	something was committed under another leader since, or its snapshot is whole again
- * @until: ns; the election timer begins no sooner
- */
+/* Detection of a commit stall, and the election backoff that follows one: standstill.c. */
 struct raft_standstill {
-	u64 commit;
-	u64 last;
-	u64 spread;
-	u32 looks;
-	u64 pause;
-	u64 until;
+	u64 commit;		/* Commit index at the previous check. */
+	u64 last;		/* Last log index as of the latest commit, or of the election. */
+	/* Sum of the voters' match indexes at the previous check, each capped at @last. */
+	u64 match_sum;
+	u32 checks;		/* Consecutive checks that found no progress. */
+	/*
+	 * Length of the latest backoff, in election timeouts. It is reset when another leader
+	 * commits an entry or this node gets a new snapshot.
+	 */
+	u64 backoff;
+	u64 until;		/* End of the backoff. The election timer starts from here. */
 };
 
-/**
- * struct raft_new_leader - what is remembered of a change of leader until the event is handled
- * @changed: the leader is another one, or not known any more
- * @id: node that became known as leader, 0 if none did
- * @term: the term in which it leads
- */
+/* A change of leader, recorded while an event is handled and acted on at the end of the step. */
 struct raft_new_leader {
-	bool changed;
-	u32 id;
-	u64 term;
+	bool changed;		/* The leader changed or became unknown. */
+	u32 id;			/* The newly discovered leader, or 0. */
+	u64 term;		/* The term of the newly discovered leader. */
 };
 
-/**
- * struct raft - one group at one node
- * @cfg: constant but for raft_reconfigure(); its members mean nothing later
- * @self: own slot in @peers, member or not
- * @role: RAFT_LEARNER is not used here: a learner is a follower without a vote
- * @term: current term (Raft 5.1)
- * @vote: voted for in @term
- * @leader: known leader of @term, 0 if none
- * @new_leader: raft_step() tells those who ask something of a leader
- * @now: of the current event
- * @heard_until: @now, or the earlier @unread_since of a TICK
- * @boot_now: of the current event
- * @random: state of the generator, mixed with every event
- * @log_room: of the current event, less what this step appended
- * @log: entries
- * @readback: leader: those that are not in memory and were asked for
- * @commit: commit index
- * @applied: applied index
- * @durable: last index on this node's disk that is still in the log
- * @verified: follower: last index that the leader of @term has confirmed to be
- *	the same in its log (trap 9)
- * @early: follower: entries that came before others in front of them
- * @persist_seq: last batch handed to the log
- * @persisted_seq: last batch known to be durable
- * @hs_seq: last batch with a hard state
- * @cut_seq: last batch with a truncation
- * @cut_from: while that is not durable: lowest index that was dropped
- * @hs_term: term of that hard state
- * @hs_vote: vote of that hard state
- * @hs_reach: reach of that hard state
- * @reach_seq: last batch with another reach than the one before
- * @hs_commit: commit index of that hard state, a hint
- * @reach: see struct raft_hard_state
- * @reach_term: see struct raft_hard_state
- * @bare: first entry whose command was left out, 0 if none was; 1: the snapshot
- *	has no state machine
- * @persist_since: when the disk last made progress, while it has work
- * @election_deadline: not for leaders
- * @heartbeat_deadline: leaders
- * @quorum_deadline: leaders: next CheckQuorum and look at the disk
- * @standstill: whether this leader gives up, and how long it stands back then
- * @sounding: follower: the term in which it asks whether it could lead, or 0
- * @leap_at: not before this the next leap towards an absurd term, ns
- * @started: the first step, ns on the clock of leases
- * @ballot_date: when this node last stood for election, ms since 1970 by its incarnation
- * @loyal_until: a leader was promised that nobody else gets a vote until then, ns
- *	on the clock of leases
- * @hs_promise: promise of that hard state
- * @uncommitted_bytes: leaders: bytes of commands above @commit
- * @durable_before: leaders: last index that was durable here one heartbeat ago
- * @durable_sample: leaders: the next such value, taken at @sampled_at
- * @sampled_at: leaders: ns
- * @seq: last sequence number given to a message
- * @peers: members and others we talk to; a slot does not move
- * @n_slots: slots of @peers that were ever used, the first ones
- * @n_rings: of them that have a @ring
- * @conf: configuration in force: the last one in the log (Raft 6)
- * @conf_applied: the last one that is applied, to fall back to
- * @given_up: by the configurations that are applied
- * @conf_spare: payload for the next configuration or change, or NULL
- * @was_member: this node was in a configuration once
- * @promote: learner of @conf that shall vote, 0 if none
- * @catch_up: leader: how that goes
- * @newcomers: leader: the joint configuration that waits for its new voters
- * @renewal: this node goes on as a later boot: incarnation.c
- * @transfer: leader: under way
- * @requests: changes and transfers that were asked at this node, by enum raft_request_kind
- * @request_serial: last number given to one
- * @reads: read barriers
- * @round: heartbeat rounds sent at this boot
- * @round_sent: ns on the clock of leases when round n left, at n % RAFT_ROUNDS
- * @told: follower: what the leader heard of it last
- * @was_full: the last entry that was to be appended found no room on disk
- * @lease_off: leader: it told a node to campaign, and has no lease in this term
- * @tables: as of @applied
- * @image: replicated state as of the snapshot, or later: of one that was begun
- *	since, or of what is only on disk
- * @snap: the snapshot that is current on disk
- * @snap_image: bytes of the image at its start
- * @snap_bad: its content is not what was written
- * @snap_begun: the last one that was begun here
- * @incoming: one that comes from a leader
- * @disk_base: @log.base as handed to the log
- * @base_promised: it is what the snapshot says, and the log has something else: no
- *	promise leaves before that is durable
- * @pending: ring of own proposals, in chunks that there are only for those in use;
- *	serials pend_first ...
- * @pend_head: slot of the first one
- * @pend_count: their number
- * @pend_first: serial of the first one: the lowest that is not applied
- * @pend_bytes: bytes of commands in them
- * @own_logged: highest own serial in this node's log
- * @fwd_next: follower: next serial to forward
- * @fwd_asked: follower: the last serial that the leader asked for again
- * @fwd_probe: follower: proposals seem lost, and only the first of them are sent again
- * @fwd_mark: follower: progress (applied and logged) at the last look
- * @fwd_deadline: follower: when to forward again what seems lost
- * @held: promises in order
- * @n_held: their number
- * @conflicts: messages that contradicted a committed entry: a node lost data, or forges
- * @failed: fail-stop reason
- * @error: errno with RAFT_FAIL_DISK
- * @truncate_from: this step dropped entries from here on, 0 if not
- * @append_first: this step appended entries from here on, 0 if not
- * @state_changed: this step changed role, term or leader
- * @up: of the current step
+/* Leader election (thesis 3.4). */
+struct raft_election_state {
+	u64 deadline;		/* When the election timer fires. Unused on a leader. */
+	u64 vote_lease_until;	/* This node refuses to vote until this time (lease clock). */
+	u64 trial_term;		/* Term in which a trial pre-vote is running, or 0. */
+	u64 next_jump_at;	/* Earliest time of the next jump towards an implausible term. */
+	u64 first_step_at;	/* Time of the first step (lease clock). */
+	/* Date of the latest campaign in ms since 1970, derived from the incarnation. */
+	u64 date_ms;
+	struct raft_standstill stall;	/* Commit stall and election backoff. */
+};
+
+/* Log replication, on a follower (thesis 3.5). */
+struct raft_follower_state {
+	u64 verified;		/* Last index known to match the current leader's log (trap 9). */
+	struct raft_early reorder;	/* Entries that arrived out of order. */
+	struct raft_heartbeat_reply last_reply;	/* The last heartbeat reply sent. */
+};
+
+/* Log replication, on a leader (thesis 3.5). nextIndex and matchIndex are in struct raft_peer. */
+struct raft_leader_state {
+	u64 heartbeat_deadline;	/* When the next periodic heartbeat is due. */
+	u64 quorum_deadline;	/* When to run CheckQuorum and check for a stalled disk. */
+	u64 round;		/* Number of the latest heartbeat round; never reset. */
+	/* Send times of recent rounds (lease clock), indexed by round % RAFT_ROUNDS. */
+	u64 round_sent[RAFT_ROUNDS];
+	bool lease_off;		/* TIMEOUT_NOW was sent, so there is no lease in this term. */
+	u64 uncommitted_bytes;	/* Payload size of the entries above the commit index. */
+	u64 durable_before;	/* The durable index of at least one heartbeat interval ago. */
+	u64 durable_sample;	/* The latest sample of the durable index. */
+	u64 sampled_at;		/* When @durable_sample was taken. */
+	u32 n_rings;		/* Number of peers that have an in-flight ring allocated. */
+	struct raft_readback fetch;	/* Evicted entries fetched for lagging peers. */
+	struct raft_transfer transfer;	/* Leadership transfer in progress (thesis 3.10). */
+};
+
+/* Persistence (thesis 3.8). Writes go to the write-ahead log (WAL) in numbered batches. */
+struct raft_disk_progress {
+	u64 submitted_seq;	/* The last batch submitted to the WAL. */
+	u64 persisted_seq;	/* The last batch known to be durable. */
+	u64 progress_at;	/* When the WAL last completed a batch or stopped being idle. */
+	struct raft_hard_state hs;	/* The last hard state submitted, without reach_term. */
+	u64 hs_seq;		/* The last batch that held messages must wait for. */
+	u64 reach_seq;		/* The last batch that changed the reach. */
+	u64 truncate_seq;	/* The last batch that truncated the log. */
+	u64 truncate_from;	/* Lowest index removed by truncations that are not yet durable. */
+	u64 base;		/* The last log base submitted. */
+	/* A snapshot has replaced the log. Replies must wait until the new base is durable. */
+	bool log_replaced;
+	bool was_full;		/* The latest append failed for lack of disk space. */
+};
+
+/* Outgoing messages: outbox.c. */
+struct raft_outbox {
+	u64 seq;		/* Sequence number of the last message sent. */
+	u32 n_held;		/* Number of held messages. */
+	struct raft_held held[RAFT_MAX_HELD];	/* Messages waiting for the WAL, oldest first. */
+};
+
+/* Cluster membership (thesis 4). */
+struct raft_members_state {
+	struct raft_membership conf;	/* The current configuration: the last one in the log. */
+	struct raft_membership applied;	/* The last applied configuration. */
+	struct raft_given_up given_up;	/* The last failed promotion, as of the applied index. */
+	struct raft_catch_up catch_up;	/* Leader: progress of the learner being promoted. */
+	struct raft_newcomers pending;	/* Leader: a joint change waiting for its voters. */
+	u32 promote;		/* The learner that is being promoted to voter, or 0. */
+	bool was_member;	/* This node has been a member at some time. */
+	void *spare_payload;	/* Buffer for the next configuration or change request, or NULL. */
+};
+
+/* Log compaction (thesis 5). */
+struct raft_snapshot_state {
+	struct raft_snapshot latest;	/* The current snapshot on disk. */
+	u32 image_bytes;	/* Size of the image at the start of the current snapshot. */
+	bool damaged;		/* The content of the current snapshot is corrupt. */
+	/*
+	 * The core's replicated state as of the current snapshot. The image advances past the
+	 * snapshot when a new snapshot is begun or entries are evicted.
+	 */
+	struct raft_image image;
+	/* The snapshot that this node most recently began to take. */
+	struct {
+		u64 index;		/* Last included index. */
+		u64 term;		/* Last included term. */
+		u32 image_bytes;	/* Size of the encoded image. */
+	} begun;
+	struct raft_incoming_snapshot incoming;	/* The snapshot being received from a leader. */
+};
+
+/* Proposals made on this node that are not applied yet (thesis 6): proposal.c. */
+struct raft_proposal_queue {
+	/* The proposals in serial order. Extents are allocated only for slots in use. */
+	struct raft_log_chunk *ring[RAFT_MAX_PENDING / RAFT_CHUNK_ENTRIES];
+	u32 head;		/* Ring slot of the oldest proposal. */
+	u32 count;		/* Number of pending proposals. */
+	u64 first;		/* Serial of the oldest pending proposal. */
+	u64 bytes;		/* Total payload size of the pending proposals. */
+	u64 last_logged;	/* Highest serial of a local proposal in the local log. */
+};
+
+/* Forwarding of a follower's proposals to the leader (thesis 6.2): proposal.c. */
+struct raft_forward_state {
+	u64 next;		/* Serial of the next proposal to forward. */
+	u64 requested;		/* The last serial that the leader reported missing. */
+	bool probing;		/* A timeout occurred: send one message until there is progress. */
+	u64 progress;		/* proposals.first + proposals.last_logged at the last check. */
+	u64 deadline;		/* When to retransmit if there is no progress. */
+};
+
+/* Membership changes and leadership transfers requested on this node: admin_request.c. */
+struct raft_admin_state {
+	struct raft_request requests[RAFT_REQ_KINDS];	/* One request of each kind. */
+	u64 serial;		/* Serial of the latest request. */
+};
+
+/* State that lasts for one call of raft_step(). */
+struct raft_step_state {
+	u64 heard_until;	/* All input that arrived before this time has been handled. */
+	u64 log_room;		/* Free bytes in the WAL, after this step's appends. */
+	u64 truncate_from;	/* First index that this step truncated, or 0. */
+	u64 append_first;	/* First index that this step appended, or 0. */
+	bool state_changed;	/* The role, term, leader or other published status changed. */
+	struct raft_new_leader new_leader;	/* A change of leader during this step. */
+};
+
+/*
+ * One node of one Raft group. The variables of figure 2 in the Raft paper come first, followed by
+ * one struct for each topic, in the order of the thesis.
  */
 struct raft {
-	struct raft_config cfg;
-	struct raft_peer *self;
-	enum raft_role role;
-	u64 term;
-	u32 vote;
-	u32 leader;
-	struct raft_new_leader new_leader;
-	u64 now;
-	u64 heard_until;
-	u64 boot_now;
-	u64 random;
-	u64 log_room;
-	struct raft_log log;
-	struct raft_readback readback;
-	u64 commit;
-	u64 applied;
-	u64 durable;
-	u64 verified;
-	struct raft_early early;
-	u64 persist_seq;
-	u64 persisted_seq;
-	u64 hs_seq;
-	u64 cut_seq;
-	u64 cut_from;
-	u64 hs_term;
-	u32 hs_vote;
-	u64 hs_reach;
-	u64 reach_seq;
-	u64 hs_commit;
-	u64 reach;
-	u64 reach_term;
-	u64 bare;
-	u64 persist_since;
-	u64 election_deadline;
-	u64 heartbeat_deadline;
-	u64 quorum_deadline;
-	struct raft_standstill standstill;
-	u64 sounding;
-	u64 leap_at;
-	u64 started;
-	u64 ballot_date;
-	u64 loyal_until;
-	u64 hs_promise;
-	u64 uncommitted_bytes;
-	u64 durable_before;
-	u64 durable_sample;
-	u64 sampled_at;
-	u64 seq;
-	struct raft_peer peers[RAFT_MAX_PEERS];
-	u32 n_slots;
-	u32 n_rings;
-	struct raft_membership conf;
-	struct raft_membership conf_applied;
-	struct raft_given_up given_up;
-	void *conf_spare;
-	bool was_member;
-	u32 promote;
-	struct raft_catch_up catch_up;
-	struct raft_newcomers newcomers;
+	/* Persistent state. */
+	u64 term;		/* currentTerm */
+	u32 vote;		/* votedFor, or 0 */
+	struct raft_log log;	/* log[] */
+	u64 reach;		/* Recovery floor after data loss; see struct raft_hard_state. */
+	u64 reach_term;		/* Term of the entry at index @reach. */
+
+	/* Volatile state. */
+	enum raft_role role;	/* Learners and witnesses are RAFT_FOLLOWER here. */
+	u32 leader;		/* Leader of the current term; 0 if unknown. */
+	u64 commit;		/* commitIndex */
+	u64 applied;		/* lastApplied */
+	u64 durable;		/* Last index of the log that is on the local disk. */
+	/* First entry stored without its command, or 0. It is 1 if the snapshot is bare. */
+	u64 first_bare;
+	struct raft_peer peers[RAFT_MAX_PEERS];	/* Known nodes. A slot never moves. */
+	u32 n_slots;		/* Number of slots in use, from the start of @peers. */
+	struct raft_peer *self;	/* This node's slot, even if it is not a member. */
+
+	/* The basic algorithm (thesis 3). */
+	struct raft_election_state election;
+	struct raft_follower_state follower;
+	struct raft_leader_state lead;
+	struct raft_disk_progress disk;
+	struct raft_outbox outbox;
+
+	/* Membership changes and log compaction (thesis 4, 5). */
+	struct raft_members_state members;
+	struct raft_admin_state admin;
+	struct raft_snapshot_state snap;
+
+	/* Client interaction (thesis 6). */
+	struct raft_proposal_queue proposals;
+	struct raft_forward_state forward;
+	struct raft_tables tables;	/* Dedup records and client sessions as of @applied. */
 	struct raft_renewal renewal;
-	struct raft_transfer transfer;
-	struct raft_request requests[RAFT_REQ_KINDS];
-	u64 request_serial;
 	struct raft_reads reads;
-	u64 round;
-	u64 round_sent[RAFT_ROUNDS];
-	struct raft_told told;
-	bool was_full;
-	bool lease_off;
-	struct raft_tables tables;
-	struct raft_image image;
-	struct raft_snapshot snap;
-	u32 snap_image;
-	bool snap_bad;
-	struct {
-		u64 index;
-		u64 term;
-		u32 image;
-	} snap_begun;
-	struct raft_receiving incoming;
-	u64 disk_base;
-	bool base_promised;
-	struct raft_log_chunk *pending[RAFT_MAX_PENDING / RAFT_CHUNK_ENTRIES];
-	u32 pend_head;
-	u32 pend_count;
-	u64 pend_first;
-	u64 pend_bytes;
-	u64 own_logged;
-	u64 fwd_next;
-	u64 fwd_asked;
-	bool fwd_probe;
-	u64 fwd_mark;
-	u64 fwd_deadline;
-	struct raft_held held[RAFT_MAX_HELD];
-	u32 n_held;
-	u64 conflicts;
-	enum raft_fail failed;
-	int error;
-	u64 truncate_from;
-	u64 append_first;
-	bool state_changed;
-	struct raft_update *up;
+
+	/* The interface to the shell. */
+	struct raft_config cfg;	/* Settings. cfg.members is only the initial configuration. */
+	u64 now;		/* Time of the current event. */
+	u64 boot_now;		/* Time of the current event on the lease clock. */
+	u64 random;		/* Random generator state; each event adds entropy. */
+	struct raft_update *up;	/* Output of the current step. */
+	struct raft_step_state step;
+	u64 conflicts;		/* Number of messages that contradicted a committed entry. */
+	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
+	int error;		/* The errno that caused RAFT_FAIL_DISK. */
 };
 
 /* role.c */

@@ -19,7 +19,7 @@ static const char *check_peer(const struct raft *r, const struct raft_peer *p)
 	if (p != r->self && p->next <= p->match)
 		return "next index not above the match index";
 	/* The setting is no bound: it can be lowered while messages are on their way. */
-	if (p->inflight_count > RAFT_MAX_INFLIGHT)
+	if (p->inflight.count > RAFT_MAX_INFLIGHT)
 		return "more messages in flight than the ring holds";
 	return NULL;
 }
@@ -30,9 +30,9 @@ static const char *check_leader(const struct raft *r)
 	const char *why = NULL;
 
 	/* A leader that is being removed leads until that is committed. */
-	if (!raft_votes(r->self) && r->conf.index <= r->applied)
+	if (!raft_votes(r->self) && r->members.conf.index <= r->applied)
 		return "leader is not a voter";
-	if (r->bare)
+	if (r->first_bare)
 		return "leader lacks commands";
 	if (raft_snapshot_lost(r))
 		return "leader lacks its snapshot";
@@ -48,22 +48,22 @@ static const char *check_leader(const struct raft *r)
 
 static const char *check_membership(const struct raft *r)
 {
-	const struct raft_entry *e = raft_log_entry(&r->log, r->conf.index);
+	const struct raft_entry *e = raft_log_entry(&r->log, r->members.conf.index);
 	const struct raft_peer *p;
 	u32 i, n = 0;
 
-	if (r->conf.index > r->log.last)
+	if (r->members.conf.index > r->log.last)
 		return "configuration of an entry that was cut";
-	if (e ? e->type != RAFT_ENTRY_CONFIG : r->conf.index > r->log.evicted)
+	if (e ? e->type != RAFT_ENTRY_CONFIG : r->members.conf.index > r->log.evicted)
 		return "configuration of an entry that is none";
-	if (r->conf_applied.index > r->applied)
+	if (r->members.applied.index > r->applied)
 		return "applied configuration is not applied";
 	raft_for_each_peer(r, p)
 		n += p->member;
-	if (n != r->conf.n)
+	if (n != r->members.conf.n)
 		return "members and their slots differ";
-	for (i = 1; i < r->conf.n; i++)
-		if (r->conf.m[i].id <= r->conf.m[i - 1].id)
+	for (i = 1; i < r->members.conf.n; i++)
+		if (r->members.conf.m[i].id <= r->members.conf.m[i - 1].id)
 			return "members are not in order";
 	return NULL;
 }
@@ -79,12 +79,12 @@ static const char *check_window(const struct raft *r)
 		return "evicted what is not applied and durable";
 	if (log->evicted == log->last && log->bytes)
 		return "no entry is in memory, but bytes of some are";
-	if (log->evicted > r->image.index && !raft_snapshot_lost(r))
+	if (log->evicted > r->snap.image.index && !raft_snapshot_lost(r))
 		return "evicted what is not in the image";
 	if (log->terms.n ? raft_terms_last(&log->terms) > log->evicted :
 	    log->evicted > log->base)
 		return "evicted entries and their terms differ";
-	if (r->readback.n && r->role != RAFT_LEADER)
+	if (r->lead.fetch.n && r->role != RAFT_LEADER)
 		return "keeps entries for peers and does not lead";
 	return NULL;
 }
@@ -101,11 +101,11 @@ const char *raft_check(const struct raft *r)
 		return "applied index above the commit index";
 	if (r->applied < r->log.base)
 		return "dropped what is not applied";
-	if (r->image.index < r->snap.index)
+	if (r->snap.image.index < r->snap.latest.index)
 		return "dropped what is in no snapshot";
-	if (raft_snapshot_lost(r) && (r->snap.index || r->applied > r->log.base))
+	if (raft_snapshot_lost(r) && (r->snap.latest.index || r->applied > r->log.base))
 		return "has applied what it has no state for";
-	if (r->snap.index && raft_snapshot_is_bare(&r->snap) && !r->bare)
+	if (r->snap.latest.index && raft_snapshot_is_bare(&r->snap.latest) && !r->first_bare)
 		return "nothing but an image is taken for a snapshot";
 	if (r->commit > r->log.last)
 		return "commit index above the last index";
@@ -113,7 +113,7 @@ const char *raft_check(const struct raft *r)
 		return "durable index above the last index";
 	if (r->reach == RAFT_REACH_NEW && r->log.last)
 		return "entries in a log that was not let in";
-	if (r->verified > r->log.last)
+	if (r->follower.verified > r->log.last)
 		return "verified index above the last index";
 	if (raft_log_term(&r->log, r->log.last) > r->term)
 		return "last term above the current term";
@@ -121,13 +121,13 @@ const char *raft_check(const struct raft *r)
 	    raft_log_term(&r->log, r->log.last) <
 	    raft_log_term(&r->log, r->log.last - 1))
 		return "terms fall along the log";
-	if (r->early.last && r->role == RAFT_LEADER)
+	if (r->follower.reorder.last && r->role == RAFT_LEADER)
 		return "keeps what came early and leads";
 	if (r->conflicts)
 		return "a leader contradicts a committed entry";
-	if (r->persisted_seq > r->persist_seq)
+	if (r->disk.persisted_seq > r->disk.submitted_seq)
 		return "more batches durable than written";
-	if (r->hs_term != r->term || r->hs_vote != r->vote)
+	if (r->disk.hs.term != r->term || r->disk.hs.vote != r->vote)
 		return "hard state was not handed to the log";
 	if (r->role == RAFT_CANDIDATE && r->vote != r->cfg.id)
 		return "candidate did not vote for itself";

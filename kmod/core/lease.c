@@ -26,7 +26,7 @@
  */
 u64 raft_lease_until(const struct raft *r)
 {
-	if (r->role != RAFT_LEADER || !r->cfg.check_quorum || r->lease_off ||
+	if (r->role != RAFT_LEADER || !r->cfg.check_quorum || r->lead.lease_off ||
 	    !raft_leader_confirmed(r))
 		return 0;
 	return raft_quorum_lease(r);
@@ -64,15 +64,14 @@ void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 {
 	u64 from;
 
-	if (!promise || !round || round > r->round ||
-	    r->round - round >= RAFT_ROUNDS)
+	if (!promise || !round || round > r->lead.round || r->lead.round - round >= RAFT_ROUNDS)
 		return;
-	from = r->round_sent[round % RAFT_ROUNDS];
+	from = r->lead.round_sent[round % RAFT_ROUNDS];
 	/* It left before a sleep. */
 	if (!from)
 		return;
-	p->lease_until = max(p->lease_until,
-			     from + raft_lease_length(r, promise));
+	p->heartbeat.lease_until = max(p->heartbeat.lease_until,
+				       from + raft_lease_length(r, promise));
 }
 
 /**
@@ -90,9 +89,9 @@ void raft_resume(struct raft *r, u64 boot_now)
 	struct raft_peer *p;
 
 	raft_for_each_peer(r, p) {
-		p->lease_until = 0;
-		p->steady = 0;
+		p->heartbeat.lease_until = 0;
+		p->heartbeat.streak = 0;
 	}
-	memset(r->round_sent, 0, sizeof(r->round_sent));
+	memset(r->lead.round_sent, 0, sizeof(r->lead.round_sent));
 	raft_promise_resume(r, boot_now);
 }

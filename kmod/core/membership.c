@@ -27,8 +27,8 @@ static void dismiss_member(struct raft *r, struct raft_peer *p)
 	p->member = false;
 	/* As a witness it still gets no commands. */
 	p->flags &= RAFT_MEMBER_WITNESS;
-	p->leave_until = r->now + 10 * r->cfg.election_timeout;
-	p->leave_index = r->conf.index;
+	p->leave.until = r->now + 10 * r->cfg.election_timeout;
+	p->leave.index = r->members.conf.index;
 }
 
 static void admit_member(struct raft *r, const struct raft_member *m)
@@ -41,7 +41,7 @@ static void admit_member(struct raft *r, const struct raft_member *m)
 	p->member = true;
 	p->flags = m->flags;
 	if (m->flags & RAFT_MEMBER_PROMOTE)
-		r->promote = m->id;
+		r->members.promote = m->id;
 	if (!fresh || r->role != RAFT_LEADER || p == r->self)
 		return;
 	raft_progress_reset(r, p, r->log.last + 1);
@@ -66,21 +66,21 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 	struct raft_peer *p;
 	u32 i;
 
-	r->conf = *c;
-	r->promote = 0;
+	r->members.conf = *c;
+	r->members.promote = 0;
 	raft_for_each_peer(r, p)
 		if (!raft_member_of(c, p->id))
 			dismiss_member(r, p);
 	for (i = 0; i < c->n; i++)
 		admit_member(r, &c->m[i]);
 	if (r->self->member)
-		r->was_member = true;
+		r->members.was_member = true;
 	/* Only voters have an election timer, and this node becomes one. */
 	if (!voted && raft_votes(r->self))
 		raft_reset_election_timer(r);
 	if (r->up)
 		r->up->flags |= RAFT_UP_CONFIG;
-	r->state_changed = true;
+	r->step.state_changed = true;
 }
 
 /**
@@ -110,7 +110,7 @@ static void config_up_to(const struct raft *r, u64 index,
 		if (raft_membership_read(c, raft_log_entry(&r->log, index),
 					 index))
 			return;
-	*c = r->conf_applied;
+	*c = r->members.applied;
 }
 
 /**
@@ -121,7 +121,7 @@ void raft_membership_rollback(struct raft *r)
 {
 	struct raft_membership c;
 
-	if (r->conf.index <= r->log.last)
+	if (r->members.conf.index <= r->log.last)
 		return;
 	config_up_to(r, r->log.last, &c);
 	raft_membership_use(r, &c);
@@ -148,13 +148,13 @@ bool raft_may_campaign(const struct raft *r)
 	/* It knows neither who is a member nor what is applied. */
 	if (raft_snapshot_lost(r))
 		return false;
-	if (r->bare || r->self->flags & RAFT_MEMBER_WITNESS)
+	if (r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return false;
 	if (raft_votes(r->self))
 		return true;
-	if (r->conf.index <= r->commit)
+	if (r->members.conf.index <= r->commit)
 		return false;
-	config_up_to(r, r->conf.index - 1, &c);
+	config_up_to(r, r->members.conf.index - 1, &c);
 	m = raft_member_of(&c, r->cfg.id);
 	return m && (m->flags & RAFT_MEMBER_OLD ||
 		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
@@ -193,8 +193,8 @@ void raft_membership_applied(struct raft *r, const struct raft_entry *e,
 
 	if (!raft_membership_read(&c, e, index))
 		return;
-	r->conf_applied = c;
-	raft_given_up_note(&r->given_up, &c);
+	r->members.applied = c;
+	raft_given_up_note(&r->members.given_up, &c);
 	raft_incarnation_check(r);
 }
 
@@ -206,7 +206,7 @@ void raft_membership_applied(struct raft *r, const struct raft_entry *e,
  */
 const struct raft_membership *raft_membership(const struct raft *r)
 {
-	return &r->conf;
+	return &r->members.conf;
 }
 
 /**
@@ -217,7 +217,7 @@ const struct raft_membership *raft_membership(const struct raft *r)
  */
 bool raft_config_want(const struct raft *r)
 {
-	return !r->conf_spare;
+	return !r->members.spare_payload;
 }
 
 /**
@@ -227,5 +227,5 @@ bool raft_config_want(const struct raft *r)
  */
 void raft_config_give(struct raft *r, void *payload)
 {
-	r->conf_spare = payload;
+	r->members.spare_payload = payload;
 }

@@ -34,7 +34,7 @@ static bool is_there(const struct raft *r, u32 id)
 
 	raft_for_each_peer(r, p)
 		if (p->id == id)
-			return p == r->self || p->trusted;
+			return p == r->self || p->joint.ready;
 	return false;
 }
 
@@ -68,22 +68,22 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 
 	/* Each node may have got a new disk since its last answer. */
 	raft_for_each_peer(r, p)
-		p->trusted = false;
+		p->joint.ready = false;
 	if (!missing_voter(r, &w->conf))
 		return false;
-	r->newcomers = *w;
-	r->newcomers.since = r->now;
-	r->newcomers.round = r->round;
+	r->members.pending = *w;
+	r->members.pending.since = r->now;
+	r->members.pending.round = r->lead.round;
 	for (i = 0; i < w->conf.n; i++) {
 		if (!will_vote(&w->conf.m[i]) ||
 		    raft_peer_member(r, w->conf.m[i].id))
 			continue;
 		p = raft_peer_get(r, w->conf.m[i].id);
-		p->newcomer = true;
+		p->joint.pending = true;
 		raft_progress_reset(r, p, 1);
 	}
 	r->up->flags |= RAFT_UP_CONFIG;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	raft_leader_heartbeat(r);
 	return true;
 }
@@ -100,28 +100,28 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
  */
 void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
 {
-	const struct raft_newcomers *w = &r->newcomers;
+	const struct raft_newcomers *w = &r->members.pending;
 	const struct raft_member *to_be = raft_member_of(&w->conf, p->id);
 
 	if (!to_be)
 		return;
 	if (m->flags & RAFT_MSG_BARE && !(to_be->flags & RAFT_MEMBER_WITNESS))
-		p->trusted = false;
+		p->joint.ready = false;
 	else if (m->type == RAFT_MSG_HEARTBEAT_RESP && m->round > w->round)
-		p->trusted = true;
-	else if (p->lost)
+		p->joint.ready = true;
+	else if (p->loss.reported)
 		raft_leader_heartbeat(r);
 }
 
 /**
  * raft_newcomers_ready() - can the configuration that waits be appended?
- * @r: the core, a leader with r->newcomers.conf
+ * @r: the core, a leader with r->members.pending.conf
  *
  * Return: 0 if so, -EAGAIN: not yet, -ETIMEDOUT: somebody did not come.
  */
 int raft_newcomers_ready(const struct raft *r)
 {
-	const struct raft_newcomers *w = &r->newcomers;
+	const struct raft_newcomers *w = &r->members.pending;
 
 	if (!missing_voter(r, &w->conf))
 		return 0;
@@ -137,7 +137,7 @@ int raft_newcomers_ready(const struct raft *r)
  */
 u32 raft_newcomers_missing(const struct raft *r)
 {
-	return missing_voter(r, &r->newcomers.conf);
+	return missing_voter(r, &r->members.pending.conf);
 }
 
 /**
@@ -148,13 +148,13 @@ void raft_newcomers_forget(struct raft *r)
 {
 	struct raft_peer *p;
 
-	if (!r->newcomers.conf.n)
+	if (!r->members.pending.conf.n)
 		return;
-	memset(&r->newcomers, 0, sizeof(r->newcomers));
+	memset(&r->members.pending, 0, sizeof(r->members.pending));
 	raft_for_each_peer(r, p)
-		p->newcomer = false;
+		p->joint.pending = false;
 	r->up->flags |= RAFT_UP_CONFIG;
-	r->state_changed = true;
+	r->step.state_changed = true;
 }
 
 /**
@@ -165,5 +165,5 @@ void raft_newcomers_forget(struct raft *r)
  */
 const struct raft_membership *raft_contacts(const struct raft *r)
 {
-	return r->newcomers.conf.n ? &r->newcomers.conf : &r->conf;
+	return r->members.pending.conf.n ? &r->members.pending.conf : &r->members.conf;
 }

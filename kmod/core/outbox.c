@@ -35,7 +35,7 @@ void raft_emit(struct raft *r, const struct raft_msg *m)
 	out = &r->up->msgs[r->up->n_msgs++];
 	*out = *m;
 	out->from = r->cfg.id;
-	out->seq = ++r->seq;
+	out->seq = ++r->outbox.seq;
 	out->from_inc = r->cfg.incarnation;
 	out->to_inc = p->incarnation;
 }
@@ -48,13 +48,13 @@ void raft_emit(struct raft *r, const struct raft_msg *m)
  */
 bool raft_hard_state_durable(const struct raft *r)
 {
-	return r->hs_term == r->term && r->hs_vote == r->vote &&
-	       r->persisted_seq >= r->hs_seq;
+	return r->disk.hs.term == r->term && r->disk.hs.vote == r->vote &&
+	       r->disk.persisted_seq >= r->disk.hs_seq;
 }
 
 static bool is_true(const struct raft *r, const struct raft_held *h)
 {
-	return r->persisted_seq >= h->need_seq &&
+	return r->disk.persisted_seq >= h->need_seq &&
 	       r->durable >= h->need_index;
 }
 
@@ -70,12 +70,12 @@ void raft_hold(struct raft *r, const struct raft_msg *m, u64 need_index)
 {
 	struct raft_held *h;
 
-	if (r->n_held == RAFT_MAX_HELD) {
-		memmove(&r->held[0], &r->held[1],
-			(RAFT_MAX_HELD - 1) * sizeof(r->held[0]));
-		r->n_held--;
+	if (r->outbox.n_held == RAFT_MAX_HELD) {
+		memmove(&r->outbox.held[0], &r->outbox.held[1],
+			(RAFT_MAX_HELD - 1) * sizeof(r->outbox.held[0]));
+		r->outbox.n_held--;
 	}
-	h = &r->held[r->n_held++];
+	h = &r->outbox.held[r->outbox.n_held++];
 	h->msg = *m;
 	h->need_seq = RAFT_HELD_NEW;
 	h->need_index = need_index;
@@ -89,8 +89,8 @@ void raft_hold_anew(struct raft *r)
 {
 	u32 i;
 
-	for (i = 0; i < r->n_held; i++)
-		r->held[i].need_seq = RAFT_HELD_NEW;
+	for (i = 0; i < r->outbox.n_held; i++)
+		r->outbox.held[i].need_seq = RAFT_HELD_NEW;
 }
 
 /**
@@ -103,19 +103,19 @@ void raft_hold_release(struct raft *r)
 {
 	u32 i, kept = 0;
 
-	for (i = 0; i < r->n_held; i++) {
-		struct raft_held *h = &r->held[i];
+	for (i = 0; i < r->outbox.n_held; i++) {
+		struct raft_held *h = &r->outbox.held[i];
 
 		if (h->msg.term != r->term)
 			continue;
 		if (h->need_seq == RAFT_HELD_NEW)
-			h->need_seq = r->hs_seq;
+			h->need_seq = r->disk.hs_seq;
 		if (is_true(r, h))
 			raft_emit(r, &h->msg);
 		else
-			r->held[kept++] = *h;
+			r->outbox.held[kept++] = *h;
 	}
-	r->n_held = kept;
+	r->outbox.n_held = kept;
 }
 
 /**
@@ -146,6 +146,6 @@ struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
  */
 bool raft_disk_stalled(const struct raft *r)
 {
-	return r->persisted_seq < r->persist_seq &&
-	       r->heard_until >= r->persist_since + r->cfg.election_timeout;
+	return r->disk.persisted_seq < r->disk.submitted_seq &&
+	       r->step.heard_until >= r->disk.progress_at + r->cfg.election_timeout;
 }

@@ -51,7 +51,7 @@ static struct raft_peer *slot_for(struct raft *r)
 	if (r->n_slots < RAFT_MAX_PEERS)
 		return &r->peers[r->n_slots++];
 	raft_for_each_peer(r, p) {
-		if (p->member || p->newcomer || p == r->self)
+		if (p->member || p->joint.pending || p == r->self)
 			continue;
 		if (!best || p->last_heard < best->last_heard)
 			best = p;
@@ -122,6 +122,6 @@ bool raft_heard(const struct raft *r, const struct raft_peer *p)
  */
 bool raft_is_served(const struct raft *r, const struct raft_peer *p)
 {
-	return p != r->self && !p->newcomer &&
-	       (p->member || r->now < p->leave_until);
+	return p != r->self && !p->joint.pending &&
+	       (p->member || r->now < p->leave.until);
 }

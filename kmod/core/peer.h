@@ -22,132 +22,111 @@ enum raft_request_kind {
 	RAFT_REQ_KINDS
 };
 
-/**
- * struct raft_asked - the last request of one kind that a peer passed on
- * @incarnation: its boot
- * @serial: its number, 0 if none
- * @error: how it was refused, 0 if it was not
- */
-struct raft_asked {
-	u64 incarnation;
-	u64 serial;
-	int error;
+/* The last admin request of one kind that a peer forwarded, kept to detect retransmissions. */
+struct raft_peer_request {
+	u64 incarnation;	/* The peer's incarnation when it sent the request. */
+	u64 serial;		/* Serial of the request; 0 if there was none. */
+	int error;		/* Why the request was refused; 0 if it was accepted. */
 };
 
-/**
- * struct raft_sending - a snapshot on its way to a peer
- * @of: which, @of.index 0: not begun
- * @acked: bytes that are durable there
- * @sent: offset of the next byte to send
- * @probe: sequence number of the first question how much is there that has no
- *	answer, 0: none
- * @again: what was lost before this offset is not sent again but for an answer to that
- * @retry_at: ns when that is asked again, for nothing is heard
- * @progress: ns when @acked last grew
- */
-struct raft_sending {
-	struct raft_snapshot of;
-	u64 acked;
-	u64 sent;
-	u64 probe;
-	u64 again;
-	u64 retry_at;
-	u64 progress;
+/* A snapshot that is being sent to a peer. */
+struct raft_outgoing_snapshot {
+	struct raft_snapshot of;	/* The snapshot; its index is 0 before sending begins. */
+	u64 acked;		/* Number of bytes that are durable on the peer. */
+	u64 sent;		/* Offset of the next byte to send. */
+	u64 query_seq;		/* The oldest unanswered progress query, or 0. */
+	/*
+	 * Gaps below this offset were retransmitted once. Only the reply to a progress query
+	 * resends them again.
+	 */
+	u64 resent_below;
+	u64 retry_at;		/* When to send a progress query if the peer stays silent. */
+	u64 progress_at;	/* When @acked last increased. */
 };
 
-/**
- * struct raft_peer - somebody we exchange messages with, this node included
- * @id: node id
- * @member: in the configuration in force; otherwise it left, or is a stranger:
- *	a leader or candidate of a configuration that we do not have
- * @flags: RAFT_MEMBER_*, of a member
- * @leave_until: leader: not a member any more, but still told so until then
- * @leave_index: leader: by this entry, the last that it gets
- * @state: enum raft_progress_state
- * @match: highest index known to be durable there; own slot: r->durable
- * @next: next index to send, above @match
- * @commit_sent: highest commit index sent in an AppendEntries
- * @probe_sent: PROBE: one append is on the way, wait for a sign of life
- * @probe_last: PROBE: last index in it
- * @no_room: leader: answers in a row that took none of the entries that fit
- * @snap: SNAPSHOT: how far that is; also of what it @wants
- * @wants: leader: it needs a snapshot from this index on, 0: it needs none
- * @active: answered this leader since the last CheckQuorum round
- * @lost: leader: it may have lost its log and is not let in
- * @proof: leader: entry that was appended for that, 0 if none
- * @trusted: leader: it answered as one that is let in, since a joint change began to wait
- * @newcomer: leader: no member, but is to be one: newcomer.c
- * @last_heard: ns of the last fresh message
- * @incarnation: highest boot seen
- * @recv_seq: highest sequence number seen from @incarnation
- * @vote: +1 granted, -1 rejected, 0 unknown; pre-votes or votes, by role
- * @priority: election priority that it told
- * @election_timeout: ns, that it told, 0 if it did not
- * @offers: leader: how often it was asked in vain whether it could lead
- * @sounds: leader: it understands that question
- * @offer_at: ns from which on it may be told to lead again
- * @offer_pause: how long that was after the last time
- * @round: leader: highest heartbeat round that it answered
- * @wanted: leader: the last round in which it was to answer: heartbeat.c
- * @answered: leader: when the last of those that it answered left, ns on
- *	the clock of leases
- * @steady: leader: how many of them it answered in a row before the next round
- * @lease_until: leader: it refuses votes until then, ns on the clock of
- *	leases
- * @read_asked: leader: batch of its reads that waits for a round, 0 if none
- * @read_flying: leader: batch of its reads in the current round, 0 if none
- * @asked: leader: its requests, by enum raft_request_kind
- * @appended_inc: leader: boot of the last proposal of it in the log
- * @appended_serial: leader: the serial of that
- * @inflight_start: first used slot of @ring
- * @inflight_count: used slots
- * @inflight_bytes: sum over them
- * @ring: AppendEntries with entries on the way; NULL if there are none
- */
+/* This node's view of another node, or of itself. */
 struct raft_peer {
-	u32 id;
+	u32 id;			/* Node id. */
+	u64 incarnation;	/* Highest incarnation seen from the peer. */
+	u64 recv_seq;		/* Highest sequence number seen from that incarnation. */
+	u64 last_heard;		/* When the last fresh message from the peer arrived. */
+
+	/* Leader election (thesis 3.4). */
+	int vote;		/* The peer's vote or pre-vote: 1 granted, -1 denied, 0 unknown. */
+	u32 priority;		/* The election priority that the peer reported. */
+	u64 election_timeout;	/* The election timeout that the peer reported, or 0. */
+
+	/* Log replication (thesis 3.5); leader only. */
+	u64 next;		/* nextIndex; always above @match. */
+	u64 match;		/* matchIndex; counts only entries durable on the peer. */
+	u8 state;		/* enum raft_progress_state */
+	u64 commit_sent;	/* Highest commit index sent to the peer in an APPEND. */
+	struct {
+		bool sent;		/* A probe is in flight; wait for a reply. */
+		u64 last;		/* Index of the last entry in the probe. */
+		u32 no_room;		/* Consecutive probes that matched but were not stored. */
+	} probe;
+	struct {
+		struct raft_log_chunk *ring;	/* Unacknowledged APPENDs; NULL if none. */
+		u32 start;		/* Ring slot of the oldest APPEND. */
+		u32 count;		/* Number of APPENDs in flight. */
+		u64 bytes;		/* Payload bytes in flight. */
+	} inflight;
+
+	/* Leadership offers (thesis 3.10, transfer.c); leader only. */
+	struct {
+		u32 count;		/* Number of unanswered offers. */
+		bool supported;		/* The peer supports trial pre-votes. */
+		u64 next_at;		/* Earliest time of the next offer. */
+		u64 backoff;		/* Delay imposed after the last automatic transfer. */
+	} offer;
+
+	/* Membership (thesis 4). */
+	/*
+	 * The peer is in the current configuration. A non-member is a removed node, a pending
+	 * voter, or a leader or candidate from a configuration that this node lacks.
+	 */
 	bool member;
-	u32 flags;
-	u64 leave_until;
-	u64 leave_index;
-	u8 state;
-	u64 match;
-	u64 next;
-	u64 commit_sent;
-	bool probe_sent;
-	u64 probe_last;
-	u32 no_room;
-	struct raft_sending snap;
-	u64 wants;
-	bool active;
-	bool lost;
-	u64 proof;
-	bool trusted;
-	bool newcomer;
-	u64 last_heard;
-	u64 incarnation;
-	u64 recv_seq;
-	int vote;
-	u32 priority;
-	u64 election_timeout;
-	u32 offers;
-	bool sounds;
-	u64 offer_at;
-	u64 offer_pause;
-	u64 round;
-	u64 wanted;
-	u64 answered;
-	u32 steady;
-	u64 lease_until;
-	u64 read_asked;
-	u64 read_flying;
-	struct raft_asked asked[RAFT_REQ_KINDS];
-	u64 appended_inc;
-	u64 appended_serial;
-	u32 inflight_start;
-	u32 inflight_count;
-	u64 inflight_bytes;
-	struct raft_log_chunk *ring;
+	u32 flags;		/* RAFT_MEMBER_* */
+	struct {
+		u64 until;		/* A leader replicates to a removed peer until this time. */
+		u64 index;		/* The entry that removed the peer; the last one it gets. */
+	} leave;
+	struct {
+		bool pending;		/* A pending joint change will add the peer as a voter. */
+		bool ready;		/* The peer has shown that it can vote in that change. */
+	} joint;
+	/* The last admin request of each kind that the peer forwarded to this leader. */
+	struct raft_peer_request last_request[RAFT_REQ_KINDS];
+
+	/* Snapshots (thesis 5); leader only. */
+	struct raft_outgoing_snapshot snap;	/* The snapshot being sent to the peer. */
+	u64 wanted_index;	/* The peer asks for a snapshot covering this index; 0 if not. */
+
+	/* Client interaction (thesis 6); leader only. */
+	bool active;		/* The peer has replied since the last CheckQuorum. */
+	struct {
+		u64 acked_round;	/* Highest round that the peer has answered. */
+		u64 asked_round;	/* The last round that required a reply from the peer. */
+		/* Send time of the last round whose required reply arrived (lease clock). */
+		u64 acked_sent_at;
+		u32 streak;		/* Consecutive required replies that arrived in time. */
+		u64 lease_until;	/* End of the peer's vote lease (lease clock). */
+	} heartbeat;
+	struct {
+		u64 waiting;		/* The peer's read batch for the next round, or 0. */
+		u64 in_flight;		/* The peer's read batch in the current round, or 0. */
+	} read;
+	struct {
+		u64 incarnation;	/* Incarnation of the peer's last proposal in the log. */
+		u64 serial;		/* Serial of the peer's last proposal in the log. */
+	} appended;
+
+	/* Readmission after data loss (data_loss.c); leader only. */
+	struct {
+		bool reported;		/* The peer may have lost its log and is not readmitted. */
+		u64 noop_index;		/* The no-op whose commit readmits the peer, or 0. */
+	} loss;
 };
 
 /* Slots in use, in no order. */

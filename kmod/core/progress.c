@@ -17,14 +17,14 @@
 
 static void inflight_clear(struct raft *r, struct raft_peer *p)
 {
-	p->inflight_start = 0;
-	p->inflight_count = 0;
-	p->inflight_bytes = 0;
-	if (!p->ring)
+	p->inflight.start = 0;
+	p->inflight.count = 0;
+	p->inflight.bytes = 0;
+	if (!p->inflight.ring)
 		return;
-	raft_chunk_put(&r->log, p->ring);
-	p->ring = NULL;
-	r->n_rings--;
+	raft_chunk_put(&r->log, p->inflight.ring);
+	p->inflight.ring = NULL;
+	r->lead.n_rings--;
 }
 
 /**
@@ -36,19 +36,19 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
 void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 {
 	p->match = 0;
-	p->no_room = 0;
+	p->probe.no_room = 0;
 	p->commit_sent = 0;
 	p->active = false;
-	p->lost = false;
-	p->trusted = false;
-	p->wants = 0;
-	p->proof = 0;
-	p->round = 0;
-	p->wanted = 0;
-	p->steady = 0;
-	p->lease_until = 0;
-	p->read_asked = 0;
-	p->read_flying = 0;
+	p->loss.reported = false;
+	p->joint.ready = false;
+	p->wanted_index = 0;
+	p->loss.noop_index = 0;
+	p->heartbeat.acked_round = 0;
+	p->heartbeat.asked_round = 0;
+	p->heartbeat.streak = 0;
+	p->heartbeat.lease_until = 0;
+	p->read.waiting = 0;
+	p->read.in_flight = 0;
 	raft_progress_probe(r, p, next);
 }
 
@@ -62,8 +62,8 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 {
 	p->state = RAFT_PROBE;
 	p->next = max(next, p->match + 1);
-	p->probe_sent = false;
-	p->probe_last = 0;
+	p->probe.sent = false;
+	p->probe.last = 0;
 	memset(&p->snap, 0, sizeof(p->snap));
 	inflight_clear(r, p);
 }
@@ -76,7 +76,7 @@ void raft_progress_drop(struct raft *r)
 {
 	struct raft_peer *p;
 
-	if (!r->n_rings)
+	if (!r->lead.n_rings)
 		return;
 	raft_for_each_peer(r, p)
 		inflight_clear(r, p);
@@ -97,15 +97,14 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 	if (grew)
 		p->match = match;
 	if (grew)
-		p->no_room = 0;
+		p->probe.no_room = 0;
 	p->next = max(p->next, p->match + 1);
-	while (p->inflight_count &&
-	       p->ring->inflight[p->inflight_start].last <= match) {
-		p->inflight_bytes -= p->ring->inflight[p->inflight_start].bytes;
-		p->inflight_start = (p->inflight_start + 1) % RAFT_MAX_INFLIGHT;
-		p->inflight_count--;
+	while (p->inflight.count && p->inflight.ring->inflight[p->inflight.start].last <= match) {
+		p->inflight.bytes -= p->inflight.ring->inflight[p->inflight.start].bytes;
+		p->inflight.start = (p->inflight.start + 1) % RAFT_MAX_INFLIGHT;
+		p->inflight.count--;
 	}
-	if (!p->inflight_count)
+	if (!p->inflight.count)
 		inflight_clear(r, p);
 	return grew;
 }
@@ -123,12 +122,11 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 bool raft_progress_full(const struct raft *r, const struct raft_peer *p)
 {
 	if (p->state == RAFT_PROBE)
-		return p->probe_sent;
-	if (!p->ring && !r->log.spare->n)
+		return p->probe.sent;
+	if (!p->inflight.ring && !r->log.spare->n)
 		return true;
-	return p->inflight_count >= r->cfg.max_inflight ||
-	       (p->inflight_count &&
-		p->inflight_bytes >= r->cfg.max_inflight_bytes);
+	return p->inflight.count >= r->cfg.max_inflight ||
+	       (p->inflight.count && p->inflight.bytes >= r->cfg.max_inflight_bytes);
 }
 
 /**
@@ -146,18 +144,18 @@ void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
 	u32 slot;
 
 	if (p->state == RAFT_PROBE) {
-		p->probe_sent = true;
-		p->probe_last = last;
+		p->probe.sent = true;
+		p->probe.last = last;
 		return;
 	}
-	if (!p->ring) {
-		p->ring = raft_chunk_get(&r->log);
-		r->n_rings++;
+	if (!p->inflight.ring) {
+		p->inflight.ring = raft_chunk_get(&r->log);
+		r->lead.n_rings++;
 	}
-	slot = (p->inflight_start + p->inflight_count) % RAFT_MAX_INFLIGHT;
-	p->ring->inflight[slot].last = last;
-	p->ring->inflight[slot].bytes = bytes;
-	p->inflight_count++;
-	p->inflight_bytes += bytes;
+	slot = (p->inflight.start + p->inflight.count) % RAFT_MAX_INFLIGHT;
+	p->inflight.ring->inflight[slot].last = last;
+	p->inflight.ring->inflight[slot].bytes = bytes;
+	p->inflight.count++;
+	p->inflight.bytes += bytes;
 	p->next = last + 1;
 }

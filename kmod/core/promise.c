@@ -29,10 +29,10 @@ void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
 {
 	u64 ns = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
-	r->hs_promise = hs->promise;
+	r->disk.hs.promise = hs->promise;
 	ns = max(ns, hs->promise);
 	if (r->cfg.withhold)
-		r->loyal_until = r->cfg.withhold + ns;
+		r->election.vote_lease_until = r->cfg.withhold + ns;
 }
 
 /**
@@ -42,8 +42,8 @@ void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
 void raft_promise_give(struct raft *r)
 {
 	if (r->cfg.check_quorum)
-		r->loyal_until = max(r->loyal_until,
-				     r->boot_now + r->cfg.election_timeout);
+		r->election.vote_lease_until = max(r->election.vote_lease_until,
+						   r->boot_now + r->cfg.election_timeout);
 }
 
 /**
@@ -56,7 +56,7 @@ void raft_promise_resume(struct raft *r, u64 boot_now)
 	if (boot_now <= r->boot_now)
 		return;
 	if (r->boot_now && raft_promise_holds(r))
-		r->loyal_until += boot_now - r->boot_now;
+		r->election.vote_lease_until += boot_now - r->boot_now;
 	r->boot_now = boot_now;
 }
 
@@ -68,7 +68,7 @@ void raft_promise_resume(struct raft *r, u64 boot_now)
  */
 bool raft_promise_holds(const struct raft *r)
 {
-	return r->boot_now < r->loyal_until;
+	return r->boot_now < r->election.vote_lease_until;
 }
 
 /**
@@ -84,6 +84,6 @@ u64 raft_promise_longest(const struct raft *r)
 {
 	u64 next = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
-	return r->loyal_until > r->boot_now + next ? max(next, r->hs_promise) :
+	return r->election.vote_lease_until > r->boot_now + next ? max(next, r->disk.hs.promise) :
 						     next;
 }

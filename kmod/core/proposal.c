@@ -20,7 +20,7 @@
 
 static u32 pending_slot(const struct raft *r, u64 serial)
 {
-	return (r->pend_head + (u32)(serial - r->pend_first)) %
+	return (r->proposals.head + (u32)(serial - r->proposals.first)) %
 	       RAFT_MAX_PENDING;
 }
 
@@ -34,7 +34,7 @@ static u32 pending_slot(const struct raft *r, u64 serial)
 struct raft_entry *raft_pending_entry(const struct raft *r, u64 serial)
 {
 	u32 slot = pending_slot(r, serial);
-	struct raft_log_chunk *c = r->pending[slot / RAFT_CHUNK_ENTRIES];
+	struct raft_log_chunk *c = r->proposals.ring[slot / RAFT_CHUNK_ENTRIES];
 
 	return &c->entries[slot % RAFT_CHUNK_ENTRIES];
 }
@@ -42,8 +42,8 @@ struct raft_entry *raft_pending_entry(const struct raft *r, u64 serial)
 /* Is there memory for one more? */
 static bool pending_room(struct raft *r)
 {
-	u32 slot = pending_slot(r, r->pend_first + r->pend_count);
-	struct raft_log_chunk **c = &r->pending[slot / RAFT_CHUNK_ENTRIES];
+	u32 slot = pending_slot(r, r->proposals.first + r->proposals.count);
+	struct raft_log_chunk **c = &r->proposals.ring[slot / RAFT_CHUNK_ENTRIES];
 
 	if (!*c)
 		*c = raft_chunk_get(&r->log);
@@ -53,27 +53,27 @@ static bool pending_room(struct raft *r)
 /* The oldest one leaves, and with the last one in it its memory. */
 static void pending_pop(struct raft *r)
 {
-	u32 chunk = r->pend_head / RAFT_CHUNK_ENTRIES;
+	u32 chunk = r->proposals.head / RAFT_CHUNK_ENTRIES;
 
-	r->pend_first++;
-	r->pend_head = (r->pend_head + 1) % RAFT_MAX_PENDING;
-	r->pend_count--;
+	r->proposals.first++;
+	r->proposals.head = (r->proposals.head + 1) % RAFT_MAX_PENDING;
+	r->proposals.count--;
 	/* The ring may be so full that its end is in there. */
-	if (r->pend_count && (r->pend_head / RAFT_CHUNK_ENTRIES == chunk ||
-			      r->pend_count > RAFT_MAX_PENDING - RAFT_CHUNK_ENTRIES))
+	if (r->proposals.count && (r->proposals.head / RAFT_CHUNK_ENTRIES == chunk ||
+				   r->proposals.count > RAFT_MAX_PENDING - RAFT_CHUNK_ENTRIES))
 		return;
-	raft_chunk_put(&r->log, r->pending[chunk]);
-	r->pending[chunk] = NULL;
+	raft_chunk_put(&r->log, r->proposals.ring[chunk]);
+	r->proposals.ring[chunk] = NULL;
 }
 
 static u64 pending_end(const struct raft *r)
 {
-	return r->pend_first + r->pend_count;
+	return r->proposals.first + r->proposals.count;
 }
 
 static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 {
-	u64 waiting = r->pend_bytes;
+	u64 waiting = r->proposals.bytes;
 
 	if (r->failed)
 		return -EIO;
@@ -85,12 +85,12 @@ static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 	if (!e->client != !e->client_serial ||
 	    (e->client && e->type == RAFT_ENTRY_OPEN))
 		return -EINVAL;
-	if (raft_entry_disk_bytes(e->len) > r->log_room)
+	if (raft_entry_disk_bytes(e->len) > r->step.log_room)
 		return -ENOSPC;
-	if (r->pend_count == RAFT_MAX_PENDING)
+	if (r->proposals.count == RAFT_MAX_PENDING)
 		return -EAGAIN;
 	if (r->role == RAFT_LEADER)
-		waiting = max(waiting, r->uncommitted_bytes);
+		waiting = max(waiting, r->lead.uncommitted_bytes);
 	if (waiting && waiting + e->len > r->cfg.max_uncommitted)
 		return -EAGAIN;
 	return 0;
@@ -132,8 +132,8 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 		};
 		if (e->payload)
 			raft_payload_get(e->payload);
-		r->pend_count++;
-		r->pend_bytes += e->len;
+		r->proposals.count++;
+		r->proposals.bytes += e->len;
 		r->up->accepted++;
 		if (r->role == RAFT_LEADER)
 			raft_take_pending(r);
@@ -143,9 +143,9 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 static bool leader_has_room(const struct raft *r, const struct raft_entry *e)
 {
 	/* Proposals wait while another node is to lead (trap 38). */
-	return !r->transfer.target &&
-	       (!r->uncommitted_bytes ||
-		r->uncommitted_bytes + e->len <= r->cfg.max_uncommitted);
+	return !r->lead.transfer.target &&
+	       (!r->lead.uncommitted_bytes ||
+		r->lead.uncommitted_bytes + e->len <= r->cfg.max_uncommitted);
 }
 
 /* Leader: the entry is the next of its session and there is room for it. */
@@ -156,14 +156,14 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 
 	if (!leader_has_room(r, in))
 		return false;
-	if (!raft_session_next(origin->appended_inc, origin->appended_serial, in))
+	if (!raft_session_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
 	e.term = r->term;
 	if (!raft_append_local(r, &e))
 		return false;
-	r->uncommitted_bytes += e.len;
-	origin->appended_inc = e.incarnation;
-	origin->appended_serial = e.serial;
+	r->lead.uncommitted_bytes += e.len;
+	origin->appended.incarnation = e.incarnation;
+	origin->appended.serial = e.serial;
 	return true;
 }
 
@@ -173,13 +173,13 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
  */
 void raft_take_pending(struct raft *r)
 {
-	u64 serial = r->pend_first;
+	u64 serial = r->proposals.first;
 	u32 taken = 0;
 
 	if (r->renewal.in_doubt)
 		return;
-	if (r->self->appended_inc == r->cfg.incarnation)
-		serial = max(serial, r->self->appended_serial + 1);
+	if (r->self->appended.incarnation == r->cfg.incarnation)
+		serial = max(serial, r->self->appended.serial + 1);
 	for (; serial < pending_end(r); serial++) {
 		if (taken++ == RAFT_STEP_TAKE) {
 			r->up->flags |= RAFT_UP_AGAIN;
@@ -200,13 +200,13 @@ void raft_proposal_lead(struct raft *r)
 	struct raft_peer *p;
 	u64 i;
 
-	r->uncommitted_bytes = 0;
+	r->lead.uncommitted_bytes = 0;
 	raft_for_each_peer(r, p)
 		raft_session_applied(r, p);
 	for (i = r->applied + 1; i <= r->log.last; i++) {
 		e = raft_log_entry(&r->log, i);
 		if (i > r->commit)
-			r->uncommitted_bytes += e->len;
+			r->lead.uncommitted_bytes += e->len;
 		p = e->origin ? raft_peer_find(r, e->origin) : NULL;
 		if (p)
 			raft_session_logged(p, e);
@@ -227,7 +227,7 @@ void raft_proposal_truncated(struct raft *r, u64 from)
 		e = raft_log_entry(&r->log, i);
 		if (raft_is_proposal(e) && e->origin == r->cfg.id &&
 		    e->incarnation == r->cfg.incarnation && e->serial)
-			r->own_logged = min(r->own_logged, e->serial - 1);
+			r->proposals.last_logged = min(r->proposals.last_logged, e->serial - 1);
 	}
 }
 
@@ -239,11 +239,11 @@ void raft_proposal_truncated(struct raft *r, u64 from)
  */
 void raft_forward_restart(struct raft *r)
 {
-	r->fwd_next = r->pend_first;
-	r->fwd_asked = 0;
-	r->fwd_probe = false;
-	r->fwd_mark = r->pend_first + r->own_logged;
-	r->fwd_deadline = r->now + 2 * r->cfg.heartbeat;
+	r->forward.next = r->proposals.first;
+	r->forward.requested = 0;
+	r->forward.probing = false;
+	r->forward.progress = r->proposals.first + r->proposals.last_logged;
+	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
 }
 
 static u32 forward_batch(struct raft *r, u64 serial)
@@ -264,7 +264,7 @@ static u32 forward_batch(struct raft *r, u64 serial)
 
 static u64 first_unlogged(const struct raft *r)
 {
-	return max(r->pend_first, r->own_logged + 1);
+	return max(r->proposals.first, r->proposals.last_logged + 1);
 }
 
 /*
@@ -273,20 +273,20 @@ static u64 first_unlogged(const struct raft *r)
  */
 static void forward_retry(struct raft *r)
 {
-	u64 mark = r->pend_first + r->own_logged;
+	u64 mark = r->proposals.first + r->proposals.last_logged;
 
-	if (r->fwd_mark == mark) {
-		if (r->now < r->fwd_deadline)
+	if (r->forward.progress == mark) {
+		if (r->now < r->forward.deadline)
 			return;
-		r->fwd_probe |= r->fwd_next > first_unlogged(r);
-		r->fwd_next = first_unlogged(r);
-		r->fwd_asked = 0;
+		r->forward.probing |= r->forward.next > first_unlogged(r);
+		r->forward.next = first_unlogged(r);
+		r->forward.requested = 0;
 		raft_incarnation_check(r);
 	} else {
-		r->fwd_probe = false;
+		r->forward.probing = false;
 	}
-	r->fwd_mark = mark;
-	r->fwd_deadline = r->now + 2 * r->cfg.heartbeat;
+	r->forward.progress = mark;
+	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
 }
 
 /**
@@ -299,10 +299,11 @@ static void forward_retry(struct raft *r)
  */
 void raft_forward_again(struct raft *r, u64 serial)
 {
-	if (serial <= r->fwd_asked || serial < r->pend_first || serial >= r->fwd_next)
+	if (serial <= r->forward.requested || serial < r->proposals.first ||
+	    serial >= r->forward.next)
 		return;
-	r->fwd_asked = serial;
-	r->fwd_next = serial;
+	r->forward.requested = serial;
+	r->forward.next = serial;
 }
 
 /**
@@ -320,22 +321,23 @@ void raft_forward(struct raft *r)
 		.first_unapplied = r->applied + 1,
 	};
 
-	if (!r->leader || !r->pend_count)
+	if (!r->leader || !r->proposals.count)
 		return;
 	forward_retry(r);
 	if (r->renewal.in_doubt)
 		return;
-	r->fwd_next = max(r->fwd_next, r->pend_first);
-	while (r->fwd_next < pending_end(r) &&
-	       r->fwd_next < first_unlogged(r) + (r->fwd_probe ? 1 : RAFT_FORWARD_ENTRIES)) {
+	r->forward.next = max(r->forward.next, r->proposals.first);
+	while (r->forward.next < pending_end(r) &&
+	       r->forward.next <
+		       first_unlogged(r) + (r->forward.probing ? 1 : RAFT_FORWARD_ENTRIES)) {
 		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2) {
 			r->up->flags |= RAFT_UP_AGAIN;
 			break;
 		}
-		m.serial = r->fwd_next;
-		m.n_entries = forward_batch(r, r->fwd_next);
+		m.serial = r->forward.next;
+		m.n_entries = forward_batch(r, r->forward.next);
 		raft_emit(r, &m);
-		r->fwd_next += m.n_entries;
+		r->forward.next += m.n_entries;
 	}
 }
 
@@ -346,9 +348,9 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_FORWARD_RESP);
 
 	out.flags = RAFT_MSG_REJECT;
-	out.serial = e->incarnation == origin->appended_inc ?
-		     origin->appended_serial + 1 : 1;
-	if (e->incarnation >= origin->appended_inc && e->serial > out.serial &&
+	out.serial = e->incarnation == origin->appended.incarnation ?
+		     origin->appended.serial + 1 : 1;
+	if (e->incarnation >= origin->appended.incarnation && e->serial > out.serial &&
 	    leader_has_room(r, e))
 		raft_emit(r, &out);
 }
@@ -360,8 +362,8 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 static bool may_be_copy(struct raft *r, const struct raft_peer *origin,
 			const struct raft_msg *m)
 {
-	return raft_session_forgotten(&r->tables, origin->appended_inc) &&
-	       m->first_unapplied && m->first_unapplied <= r->conf.index;
+	return raft_session_forgotten(&r->tables, origin->appended.incarnation) &&
+	       m->first_unapplied && m->first_unapplied <= r->members.conf.index;
 }
 
 /**
@@ -387,8 +389,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 		    e->incarnation != m->from_inc ||
 		    e->serial != m->serial + i)
 			return;
-		if (e->incarnation == p->appended_inc &&
-		    e->serial <= p->appended_serial)
+		if (e->incarnation == p->appended.incarnation && e->serial <= p->appended.serial)
 			continue;
 		if (!leader_append(r, p, e)) {
 			ask_for_missing(r, p, m, e);
@@ -400,10 +401,10 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 /* The first own proposal that waits is decided. */
 static void complete_first(struct raft *r)
 {
-	struct raft_entry *own = raft_pending_entry(r, r->pend_first);
+	struct raft_entry *own = raft_pending_entry(r, r->proposals.first);
 
 	r->renewal.in_doubt = false;
-	r->pend_bytes -= own->len;
+	r->proposals.bytes -= own->len;
 	if (own->payload)
 		raft_payload_put(own->payload);
 	pending_pop(r);
@@ -417,7 +418,7 @@ static void complete_first(struct raft *r)
  */
 void raft_pending_drop(struct raft *r)
 {
-	while (r->pend_count)
+	while (r->proposals.count)
 		complete_first(r);
 }
 
@@ -428,8 +429,8 @@ void raft_pending_drop(struct raft *r)
 void raft_proposal_renewed(struct raft *r)
 {
 	raft_pending_drop(r);
-	r->pend_first = 1;
-	r->own_logged = 0;
+	r->proposals.first = 1;
+	r->proposals.last_logged = 0;
 	raft_forward_restart(r);
 }
 
@@ -443,7 +444,7 @@ void raft_proposal_renewed(struct raft *r)
 void raft_pending_applied(struct raft *r, const struct raft_entry *e)
 {
 	if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation &&
-	    r->pend_count && e->serial == r->pend_first)
+	    r->proposals.count && e->serial == r->proposals.first)
 		complete_first(r);
 }
 
@@ -457,13 +458,13 @@ void raft_proposal_installed(struct raft *r)
 {
 	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
 
-	r->own_logged = 0;
-	if (r->pend_count && raft_session_forgotten(&r->tables, s ? s->incarnation : 0))
+	r->proposals.last_logged = 0;
+	if (r->proposals.count && raft_session_forgotten(&r->tables, s ? s->incarnation : 0))
 		r->renewal.in_doubt = true;
 	raft_incarnation_check(r);
 	if (!s || s->incarnation != r->cfg.incarnation)
 		return;
-	while (r->pend_count && r->pend_first <= s->serial)
+	while (r->proposals.count && r->proposals.first <= s->serial)
 		complete_first(r);
-	r->own_logged = s->serial;
+	r->proposals.last_logged = s->serial;
 }

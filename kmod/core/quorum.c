@@ -42,7 +42,7 @@ static bool half_counts(const struct raft *r, enum half which)
 {
 	if (which == HALF_NEW)
 		return true;
-	return raft_is_joint(&r->conf);
+	return raft_is_joint(&r->members.conf);
 }
 
 /* The highest number that a majority has reached in one half. */
@@ -103,7 +103,7 @@ u64 raft_quorum_match(const struct raft *r)
 
 static u64 round_of(const struct raft *r, const struct raft_peer *p)
 {
-	return p == r->self ? r->round : p->round;
+	return p == r->self ? r->lead.round : p->heartbeat.acked_round;
 }
 
 /**
@@ -120,7 +120,7 @@ u64 raft_quorum_round(const struct raft *r)
 static u64 lease_of(const struct raft *r, const struct raft_peer *p)
 {
 	return p == r->self ? r->boot_now + r->cfg.election_timeout :
-			      p->lease_until;
+			      p->heartbeat.lease_until;
 }
 
 /**

@@ -30,7 +30,7 @@ static bool has_lease(const struct raft *r)
 /* Nothing is there to be read. */
 static bool nothing_to_read(const struct raft *r)
 {
-	return r->bare || r->self->flags & RAFT_MEMBER_WITNESS;
+	return r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS;
 }
 
 /**
@@ -108,19 +108,19 @@ static void begin_read_round(struct raft *r)
 	if (rd->round)
 		return;
 	raft_for_each_peer(r, p)
-		others |= p->read_asked;
+		others |= p->read.waiting;
 	if ((!rd->flying && !rd->waiting && !others) ||
 	    !raft_leader_confirmed(r))
 		return;
 	if (!rd->flying)
 		take_off_reads(rd);
 	raft_for_each_peer(r, p) {
-		p->read_flying = p->read_asked;
-		p->read_asked = 0;
+		p->read.in_flight = p->read.waiting;
+		p->read.waiting = 0;
 	}
 	rd->index = r->commit;
 	raft_leader_heartbeat(r);
-	rd->round = r->round;
+	rd->round = r->lead.round;
 	rd->rounds++;
 }
 
@@ -132,9 +132,9 @@ static void end_read_round(struct raft *r)
 	if (!rd->round || raft_quorum_round(r) < rd->round)
 		return;
 	raft_for_each_peer(r, p) {
-		if (p->read_flying)
-			answer_reads(r, p, p->read_flying, rd->index);
-		p->read_flying = 0;
+		if (p->read.in_flight)
+			answer_reads(r, p, p->read.in_flight, rd->index);
+		p->read.in_flight = 0;
 	}
 	confirm_reads(r, rd->index);
 }
@@ -236,8 +236,8 @@ void raft_read_restart(struct raft *r)
 	r->reads.round = 0;
 	r->reads.again_at = 0;
 	raft_for_each_peer(r, p) {
-		p->read_asked = 0;
-		p->read_flying = 0;
+		p->read.waiting = 0;
+		p->read.in_flight = 0;
 	}
 }
 
@@ -268,7 +268,7 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 	if (m->flags & RAFT_MSG_LEASE && has_lease(r))
 		answer_reads(r, p, m->read_batch, r->commit);
 	else
-		p->read_asked = max(p->read_asked, m->read_batch);
+		p->read.waiting = max(p->read.waiting, m->read_batch);
 }
 
 /**

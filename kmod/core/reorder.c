@@ -27,7 +27,7 @@ static u64 chunk_of(u64 index)
 
 static struct raft_log_chunk **part_of(struct raft_early *early, u64 index)
 {
-	return &early->part[chunk_of(index) % RAFT_EARLY_PARTS];
+	return &early->extents[chunk_of(index) % RAFT_EARLY_PARTS];
 }
 
 /* NULL if there is none. */
@@ -45,7 +45,7 @@ static struct raft_entry *entry_at(struct raft_early *early, u64 index)
 /* Those up to an index are not needed any more. */
 static void drop_to(struct raft *r, u64 index)
 {
-	struct raft_early *early = &r->early;
+	struct raft_early *early = &r->follower.reorder;
 	struct raft_log_chunk **part;
 	struct raft_entry *e;
 
@@ -85,10 +85,10 @@ void raft_early_drop(struct raft *r)
  */
 static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 {
-	struct raft_log_chunk **part = part_of(&r->early, index);
+	struct raft_log_chunk **part = part_of(&r->follower.reorder, index);
 	u32 i;
 
-	if (raft_entry_disk_bytes(len) > r->log_room)
+	if (raft_entry_disk_bytes(len) > r->step.log_room)
 		return NULL;
 	if (!*part) {
 		if (r->log.spare->n <= RAFT_LOG_SPARE)
@@ -113,17 +113,16 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
  */
 bool raft_early_keep(struct raft *r, const struct raft_msg *m)
 {
-	struct raft_early *early = &r->early;
+	struct raft_early *early = &r->follower.reorder;
 	u64 index = m->prev_index, end;
 	struct raft_entry *to;
 	u32 i;
 
-	if (!r->verified || index <= r->verified ||
-	    (!m->n_entries && !early->last) ||
-	    early->bytes >= r->cfg.max_inflight_bytes)
+	if (!r->follower.verified || index <= r->follower.verified ||
+	    (!m->n_entries && !early->last) || early->bytes >= r->cfg.max_inflight_bytes)
 		return false;
 	if (!early->last) {
-		early->first = r->verified + 1;
+		early->first = r->follower.verified + 1;
 		early->gap = 0;
 		early->commit = 0;
 	}
@@ -145,11 +144,11 @@ bool raft_early_keep(struct raft *r, const struct raft_msg *m)
 		early->last = max(early->last, index);
 	}
 	early->commit = max(early->commit, m->commit);
-	early->index = m->prev_index;
+	early->prev_index = m->prev_index;
 	early->seq = m->seq;
 	/* It was told, and perhaps did not hear it. */
-	if (early->tell_at == U64_MAX)
-		early->tell_at = r->now + RAFT_EARLY_NS;
+	if (early->report_at == U64_MAX)
+		early->report_at = r->now + RAFT_EARLY_NS;
 	return true;
 }
 
@@ -162,7 +161,7 @@ bool raft_early_keep(struct raft *r, const struct raft_msg *m)
  */
 bool raft_early_has(struct raft *r, u64 index)
 {
-	return entry_at(&r->early, index);
+	return entry_at(&r->follower.reorder, index);
 }
 
 /* Who asks for votes may go back to the same leader. */
@@ -177,11 +176,11 @@ static void tell_early_gap(struct raft *r, const struct raft_msg *m)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
 
 	out.flags = RAFT_MSG_REJECT;
-	out.reject_index = r->early.index;
-	out.hint_index = r->verified;
-	out.hint_term = raft_log_term(&r->log, r->verified);
+	out.reject_index = r->follower.reorder.prev_index;
+	out.hint_index = r->follower.verified;
+	out.hint_term = raft_log_term(&r->log, r->follower.verified);
 	raft_hold(r, &out, 0);
-	r->early.tell_at = U64_MAX;
+	r->follower.reorder.report_at = U64_MAX;
 }
 
 /**
@@ -194,7 +193,7 @@ static void tell_early_gap(struct raft *r, const struct raft_msg *m)
  */
 bool raft_early_next(struct raft *r, struct raft_msg *m)
 {
-	struct raft_early *early = &r->early;
+	struct raft_early *early = &r->follower.reorder;
 
 	*m = (struct raft_msg) {
 		.from = r->leader,
@@ -205,25 +204,25 @@ bool raft_early_next(struct raft *r, struct raft_msg *m)
 
 	if (!follows_leader(r))
 		return false;
-	raft_commit_to(r, min(early->commit, r->verified));
-	drop_to(r, r->verified);
+	raft_commit_to(r, min(early->commit, r->follower.verified));
+	drop_to(r, r->follower.verified);
 	if (!early->last)
 		return false;
-	m->prev_index = r->verified;
+	m->prev_index = r->follower.verified;
 	m->prev_term = raft_log_term(&r->log, m->prev_index);
 	m->entries = entry_at(early, m->prev_index + 1);
 	if (!m->entries) {
-		if (early->gap != r->verified) {
-			early->gap = r->verified;
-			early->tell_at = r->now + RAFT_EARLY_NS;
-		} else if (r->now >= early->tell_at) {
+		if (early->gap != r->follower.verified) {
+			early->gap = r->follower.verified;
+			early->report_at = r->now + RAFT_EARLY_NS;
+		} else if (r->now >= early->report_at) {
 			tell_early_gap(r, m);
 		}
 		return false;
 	}
-	early->tell_at = U64_MAX;
+	early->report_at = U64_MAX;
 	r->up->flags |= RAFT_UP_AGAIN;
-	if (r->append_first)
+	if (r->step.append_first)
 		return false;
 	do
 		m->n_entries++;
@@ -240,5 +239,6 @@ bool raft_early_next(struct raft *r, struct raft_msg *m)
  */
 u64 raft_early_deadline(const struct raft *r)
 {
-	return r->early.last && follows_leader(r) ? r->early.tell_at : U64_MAX;
+	return r->follower.reorder.last && follows_leader(r) ? r->follower.reorder.report_at :
+							       U64_MAX;
 }

@@ -74,7 +74,7 @@ void raft_replay_loaded(struct raft_image *img, struct raft *r)
 {
 	struct raft_entry *e = raft_log_entry(&r->log, r->log.last);
 
-	if (r->log.last <= r->snap.index)
+	if (r->log.last <= r->snap.latest.index)
 		e->flags = raft_image_apply(img, e);
 }
 

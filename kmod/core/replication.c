@@ -29,19 +29,19 @@ void raft_become_leader(struct raft *r)
 
 	r->role = RAFT_LEADER;
 	raft_set_leader(r, r->cfg.id);
-	r->lease_off = false;
+	r->lead.lease_off = false;
 	raft_lost_proven(r);
-	r->durable_before = 0;
-	r->durable_sample = 0;
-	r->sampled_at = r->now;
+	r->lead.durable_before = 0;
+	r->lead.durable_sample = 0;
+	r->lead.sampled_at = r->now;
 	raft_for_each_peer(r, p) {
 		raft_progress_reset(r, p, next);
 		/* A vote is an answer.  The next one may take as long, up to two time-outs. */
 		p->active = p->vote > 0;
 	}
 	r->self->match = r->durable;
-	memset(&r->catch_up, 0, sizeof(r->catch_up));
-	memset(&r->transfer, 0, sizeof(r->transfer));
+	memset(&r->members.catch_up, 0, sizeof(r->members.catch_up));
+	memset(&r->lead.transfer, 0, sizeof(r->lead.transfer));
 	raft_proposal_lead(r);
 	/*
 	 * Without memory for one more entry it cannot lead: the term stays
@@ -52,8 +52,8 @@ void raft_become_leader(struct raft *r)
 		return;
 	}
 	/* The append with the no-op is the first sign of life. */
-	r->heartbeat_deadline = raft_heartbeat_next(r);
-	r->quorum_deadline = r->now + r->cfg.election_timeout;
+	r->lead.heartbeat_deadline = raft_heartbeat_next(r);
+	r->lead.quorum_deadline = r->now + r->cfg.election_timeout;
 	raft_standstill_lead(r);
 	raft_take_pending(r);
 }
@@ -72,8 +72,8 @@ void raft_leader_tick(struct raft *r)
 	struct raft_peer *p;
 
 	/* The time-out may have been lowered since. */
-	r->quorum_deadline = min(r->quorum_deadline, r->now + r->cfg.election_timeout);
-	if (r->heard_until >= r->quorum_deadline) {
+	r->lead.quorum_deadline = min(r->lead.quorum_deadline, r->now + r->cfg.election_timeout);
+	if (r->step.heard_until >= r->lead.quorum_deadline) {
 		if (raft_disk_stalled(r) ||
 		    (r->cfg.check_quorum && !raft_quorum_active(r))) {
 			raft_become_follower(r, r->term, 0);
@@ -85,18 +85,18 @@ void raft_leader_tick(struct raft *r)
 		}
 		raft_for_each_peer(r, p)
 			p->active = false;
-		r->quorum_deadline = r->now + r->cfg.election_timeout;
+		r->lead.quorum_deadline = r->now + r->cfg.election_timeout;
 		raft_transfer_offer(r, raft_snapshot_unfit(r));
 		raft_incarnation_check(r);
 	}
-	if (r->now >= r->heartbeat_deadline)
+	if (r->now >= r->lead.heartbeat_deadline)
 		raft_leader_heartbeat(r);
 }
 
 /* How far a full voter could lead.  One that lacks the configuration may not know that it votes. */
 static u64 leads_up_to(const struct raft *r, const struct raft_peer *p)
 {
-	return p->match >= r->conf.index ? p->match : min(p->match, r->durable_before);
+	return p->match >= r->members.conf.index ? p->match : min(p->match, r->lead.durable_before);
 }
 
 /*
@@ -120,7 +120,7 @@ static u64 last_for_witness(const struct raft *r)
 		second = max(second, min(best, has));
 		best = max(best, has);
 	}
-	return heard < 2 ? best : max(second, min(best, r->durable_before));
+	return heard < 2 ? best : max(second, min(best, r->lead.durable_before));
 }
 
 /*
@@ -130,7 +130,7 @@ static u64 last_for_witness(const struct raft *r)
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
-	u64 last = p->member ? r->log.last : min(r->log.last, p->leave_index);
+	u64 last = p->member ? r->log.last : min(r->log.last, p->leave.index);
 
 	if (!p->member || p->flags & RAFT_MEMBER_WITNESS)
 		last = min(last, last_for_witness(r));
@@ -233,7 +233,7 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	 * The peer lacks entries that were dropped from the log: it needs a snapshot
 	 * (Raft 7).
 	 */
-	if (p->next <= r->log.base && !p->member && p->next > p->leave_index)
+	if (p->next <= r->log.base && !p->member && p->next > p->leave.index)
 		return true;
 	if (p->next <= r->log.base)
 		return raft_snapshot_send(r, p);
@@ -281,7 +281,7 @@ static bool lacks_memory(const struct raft *r, const struct raft_peer *p,
 /* One peer at a time, in turn. */
 static void read_back_next(struct raft *r)
 {
-	u32 i, slot = r->readback.turn;
+	u32 i, slot = r->lead.fetch.turn;
 	u64 last;
 
 	if (!r->log.evicted || !raft_readback_ready(r))
@@ -290,7 +290,7 @@ static void read_back_next(struct raft *r)
 		slot = (slot + 1) % r->n_slots;
 		if (lacks_memory(r, &r->peers[slot], &last)) {
 			raft_readback_ask(r, r->peers[slot].next, last);
-			r->readback.turn = slot;
+			r->lead.fetch.turn = slot;
 			break;
 		}
 	}
@@ -306,13 +306,13 @@ void raft_leader_replicate(struct raft *r)
 {
 	struct raft_peer *p;
 
-	if (r->now >= r->sampled_at + r->cfg.heartbeat) {
-		r->durable_before = r->durable_sample;
-		r->durable_sample = r->durable;
-		r->sampled_at = r->now;
+	if (r->now >= r->lead.sampled_at + r->cfg.heartbeat) {
+		r->lead.durable_before = r->lead.durable_sample;
+		r->lead.durable_sample = r->durable;
+		r->lead.sampled_at = r->now;
 	}
 	raft_for_each_peer(r, p) {
-		if (p->newcomer)
+		if (p->joint.pending)
 			send_let_in(r, p);
 		else if (gets_log(r, p) && !replicate_to(r, p))
 			r->up->flags |= RAFT_UP_AGAIN;
@@ -398,13 +398,13 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 	 * It matches but took nothing: it has no room.  More would go round and
 	 * round; the next sign of life is time to ask again.
 	 */
-	if (!grew && m->match_index < p->probe_last) {
-		p->no_room = min_t(u32, p->no_room + 1, RAFT_NO_ROOM);
+	if (!grew && m->match_index < p->probe.last) {
+		p->probe.no_room = min_t(u32, p->probe.no_room + 1, RAFT_NO_ROOM);
 		return;
 	}
 	p->state = RAFT_REPLICATE;
 	p->next = p->match + 1;
-	p->probe_sent = false;
+	p->probe.sent = false;
 }
 
 /*
@@ -414,9 +414,9 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
  */
 static void learn_commit(struct raft *r, const struct raft_peer *p)
 {
-	u64 index = min(p->wants, p->match);
+	u64 index = min(p->wanted_index, p->match);
 
-	if (index > r->commit && (index < r->conf.index || raft_votes(r->self)) &&
+	if (index > r->commit && (index < r->members.conf.index || raft_votes(r->self)) &&
 	    raft_log_term(&r->log, index) != r->term)
 		raft_commit_to(r, index);
 }
@@ -433,9 +433,9 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh)
 {
 	if (m->verified_index > r->log.last || m->durable_index > m->verified_index ||
-	    m->round > r->round)
+	    m->round > r->lead.round)
 		return;
-	p->round = max(p->round, m->round);
+	p->heartbeat.acked_round = max(p->heartbeat.acked_round, m->round);
 	p->priority = m->priority;
 	/* 0 is no promise; it says nothing of the setting. */
 	if (fresh && m->vote_lease_ns)
@@ -452,7 +452,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	if (p->state == RAFT_SNAPSHOT || !fresh)
 		return;
 	if (p->state == RAFT_PROBE) {
-		p->probe_sent = false;
+		p->probe.sent = false;
 		return;
 	}
 	/*

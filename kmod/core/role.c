@@ -32,7 +32,7 @@ void raft_reset_election_timer(struct raft *r)
 	u64 us = div_u64(r->cfg.election_timeout, 1000);
 	u64 jitter = ((u64)next_random(r) * (us & U32_MAX) >> 32) * 1000;
 
-	r->election_deadline = max(r->now, r->standstill.until) + r->cfg.election_timeout +
+	r->election.deadline = max(r->now, r->election.stall.until) + r->cfg.election_timeout +
 			       jitter;
 }
 
@@ -48,7 +48,7 @@ void raft_clear_votes(struct raft *r)
 
 	raft_for_each_peer(r, p)
 		p->vote = 0;
-	r->sounding = 0;
+	r->election.trial_term = 0;
 }
 
 /**
@@ -60,12 +60,12 @@ void raft_clear_votes(struct raft *r)
 void raft_set_term(struct raft *r, u64 term, u32 vote)
 {
 	if (term != r->term) {
-		r->verified = 0;
+		r->follower.verified = 0;
 		raft_early_drop(r);
 	}
 	r->term = term;
 	r->vote = vote;
-	r->state_changed = true;
+	r->step.state_changed = true;
 }
 
 /**
@@ -75,12 +75,12 @@ void raft_set_term(struct raft *r, u64 term, u32 vote)
  */
 void raft_set_leader(struct raft *r, u32 leader)
 {
-	struct raft_new_leader *new = &r->new_leader;
+	struct raft_new_leader *new = &r->step.new_leader;
 
 	if (r->leader == leader)
 		return;
 	r->leader = leader;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	new->changed = true;
 	if (leader) {
 		new->id = leader;
@@ -101,9 +101,9 @@ void raft_become_follower(struct raft *r, u64 term, u32 leader)
 {
 	if (r->role != RAFT_FOLLOWER) {
 		r->role = RAFT_FOLLOWER;
-		r->state_changed = true;
+		r->step.state_changed = true;
 		raft_reset_election_timer(r);
-		memset(&r->transfer, 0, sizeof(r->transfer));
+		memset(&r->lead.transfer, 0, sizeof(r->lead.transfer));
 		raft_newcomers_forget(r);
 		raft_clear_votes(r);
 	}
@@ -144,7 +144,7 @@ void raft_fail(struct raft *r, enum raft_fail why, int error)
 	r->error = error;
 	r->role = RAFT_FOLLOWER;
 	r->leader = 0;
-	r->state_changed = true;
-	r->n_held = 0;
+	r->step.state_changed = true;
+	r->outbox.n_held = 0;
 	r->up->n_msgs = 0;
 }

@@ -44,21 +44,21 @@ static bool log_matches(const struct raft *r, const struct raft_snapshot *s)
 /* A boot begins with the snapshot: if that has no commands, nor has the log up to there. */
 static u64 bare_by_snapshot(const struct raft *r)
 {
-	return r->snap.index && raft_snapshot_is_bare(&r->snap);
+	return r->snap.latest.index && raft_snapshot_is_bare(&r->snap.latest);
 }
 
 /* Another snapshot is current, of which the first @image bytes are the image. */
 static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image)
 {
-	r->snap = *s;
-	r->snap_image = image;
-	r->snap_bad = false;
-	if (r->standstill.until && r->role != RAFT_LEADER) {
-		memset(&r->standstill, 0, sizeof(r->standstill));
+	r->snap.latest = *s;
+	r->snap.image_bytes = image;
+	r->snap.damaged = false;
+	if (r->election.stall.until && r->role != RAFT_LEADER) {
+		memset(&r->election.stall, 0, sizeof(r->election.stall));
 		raft_reset_election_timer(r);
 	}
 	if (bare_by_snapshot(r))
-		r->bare = 1;
+		r->first_bare = 1;
 }
 
 /**
@@ -74,16 +74,16 @@ static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image
 int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 		       const u8 *meta, u64 len)
 {
-	if (raft_image_decode(&r->image, s, meta, len))
+	if (raft_image_decode(&r->snap.image, s, meta, len))
 		return -EINVAL;
 	set_current(r, s, raft_image_length(meta));
 	r->applied = s->index;
-	r->tables = r->image.tables;
-	r->conf = r->image.conf;
-	r->conf_applied = r->conf;
-	r->given_up = r->image.given_up;
-	r->was_member |= raft_member_of(&r->conf, r->cfg.id) ||
-			 raft_image_left(&r->image, r->cfg.id);
+	r->tables = r->snap.image.tables;
+	r->members.conf = r->snap.image.conf;
+	r->members.applied = r->members.conf;
+	r->members.given_up = r->snap.image.given_up;
+	r->members.was_member |= raft_member_of(&r->members.conf, r->cfg.id) ||
+			 raft_image_left(&r->snap.image, r->cfg.id);
 	return 0;
 }
 
@@ -98,11 +98,11 @@ int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
 			  u64 stored)
 {
-	if (s->index <= r->snap.index || !stored || stored > s->total)
+	if (s->index <= r->snap.latest.index || !stored || stored > s->total)
 		return;
-	r->incoming.of = *s;
-	r->incoming.received = stored;
-	r->incoming.stored = stored;
+	r->snap.incoming.of = *s;
+	r->snap.incoming.received = stored;
+	r->snap.incoming.stored = stored;
 }
 
 /**
@@ -117,13 +117,13 @@ void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
  */
 void raft_snapshot_start(struct raft *r)
 {
-	if (!r->snap.index ||
-	    raft_log_term(&r->log, r->snap.index) == r->snap.term)
+	if (!r->snap.latest.index ||
+	    raft_log_term(&r->log, r->snap.latest.index) == r->snap.latest.term)
 		return;
-	raft_log_reset(&r->log, r->snap.index, r->snap.term);
-	r->base_promised = true;
-	r->bare = bare_by_snapshot(r);
-	r->conf = r->image.conf;
+	raft_log_reset(&r->log, r->snap.latest.index, r->snap.latest.term);
+	r->disk.log_replaced = true;
+	r->first_bare = bare_by_snapshot(r);
+	r->members.conf = r->snap.image.conf;
 }
 
 /**
@@ -133,9 +133,9 @@ void raft_snapshot_start(struct raft *r)
  */
 void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s)
 {
-	if (s->index == r->snap_begun.index && s->term == r->snap_begun.term &&
-	    s->index > r->snap.index)
-		set_current(r, s, r->snap_begun.image);
+	if (s->index == r->snap.begun.index && s->term == r->snap.begun.term &&
+	    s->index > r->snap.latest.index)
+		set_current(r, s, r->snap.begun.image_bytes);
 }
 
 /**
@@ -153,7 +153,7 @@ void raft_compact(struct raft *r, u64 index)
 	 * Trap 18: the snapshot is durable before the log is cut.  If it is damaged, the
 	 * log may be all that there is.
 	 */
-	if (r->snap_bad || index > min(r->snap.index, r->applied)) {
+	if (r->snap.damaged || index > min(r->snap.latest.index, r->applied)) {
 		r->up->refused = -EINVAL;
 		return;
 	}
@@ -164,11 +164,11 @@ void raft_compact(struct raft *r, u64 index)
 static struct raft_snapshot snapshot_for(const struct raft *r,
 					 const struct raft_peer *p)
 {
-	struct raft_snapshot s = r->snap;
+	struct raft_snapshot s = r->snap.latest;
 
 	if (p->flags & RAFT_MEMBER_WITNESS) {
 		s.id = 0;
-		s.total = r->snap_image;
+		s.total = r->snap.image_bytes;
 	}
 	return s;
 }
@@ -226,9 +226,9 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 {
 	u32 part = max_t(u32, CHUNK_MIN, r->cfg.max_chunk);
 	const struct raft_snapshot of = snapshot_for(r, p);
-	struct raft_sending *s = &p->snap;
+	struct raft_outgoing_snapshot *s = &p->snap;
 
-	if (r->snap_bad)
+	if (r->snap.damaged)
 		return true;
 	if ((p->state != RAFT_SNAPSHOT && p->next <= r->log.base) ||
 	    !is_same(&s->of, &of))
@@ -238,12 +238,11 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 	if (r->now >= s->retry_at) {
 		send_part(r, p, 0);
 		/* An answer to the first may be slower than the next question. */
-		if (!s->probe)
-			s->probe = r->seq;
+		if (!s->query_seq)
+			s->query_seq = r->outbox.seq;
 		s->retry_at = r->now + 2 * r->cfg.heartbeat;
 	}
-	while (!s->probe && s->sent < of.total &&
-	       s->sent < s->acked + (u64)WINDOW * part) {
+	while (!s->query_seq && s->sent < of.total && s->sent < s->acked + (u64)WINDOW * part) {
 		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
 			return false;
 		send_part(r, p, (u32)min_t(u64, part, of.total - s->sent));
@@ -275,23 +274,23 @@ void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p)
 void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m)
 {
-	struct raft_sending *s = &p->snap;
-	bool answer = s->probe && m->ack_seq >= s->probe;
+	struct raft_outgoing_snapshot *s = &p->snap;
+	bool answer = s->query_seq && m->ack_seq >= s->query_seq;
 	bool grew = m->bytes_stored > s->acked;
-	bool gap = m->flags & RAFT_MSG_REJECT && !s->probe &&
-		   m->bytes_received >= max(s->acked, s->again) &&
+	bool gap = m->flags & RAFT_MSG_REJECT && !s->query_seq &&
+		   m->bytes_received >= max(s->acked, s->resent_below) &&
 		   m->bytes_received < s->sent;
 
-	if ((p->state != RAFT_SNAPSHOT && !p->wants) || !s->of.index ||
+	if ((p->state != RAFT_SNAPSHOT && !p->wanted_index) || !s->of.index ||
 	    m->snapshot_index != s->of.index || m->snapshot_term != s->of.term ||
 	    m->snapshot_id != s->of.id || m->bytes_received > s->of.total ||
 	    m->bytes_stored > m->bytes_received || (!answer && !grew && !gap))
 		return;
 	if (grew)
-		s->progress = r->now;
+		s->progress_at = r->now;
 	if (answer)
-		s->probe = 0;
-	s->again = answer ? 0 : gap ? m->bytes_received + 1 : s->again;
+		s->query_seq = 0;
+	s->resent_below = answer ? 0 : gap ? m->bytes_received + 1 : s->resent_below;
 	s->acked = answer ? m->bytes_stored : max(s->acked, m->bytes_stored);
 	s->sent = answer || gap ? m->bytes_received : max(s->sent, s->acked);
 	s->retry_at = r->now + 2 * r->cfg.heartbeat;
@@ -316,9 +315,9 @@ static void tell_received(struct raft *r, const struct raft_snapshot *s, u64 ask
 
 	if (!r->leader || r->role == RAFT_LEADER)
 		return;
-	if (is_same(s, &r->incoming.of)) {
-		m.bytes_stored = r->incoming.stored;
-		m.bytes_received = r->incoming.received;
+	if (is_same(s, &r->snap.incoming.of)) {
+		m.bytes_stored = r->snap.incoming.stored;
+		m.bytes_received = r->snap.incoming.received;
 	}
 	raft_hold(r, &m, 0);
 }
@@ -334,7 +333,7 @@ static void tell_committed(struct raft *r)
 		.flags = raft_bare_up_to(r, r->commit),
 	};
 
-	r->verified = max(r->verified, r->commit);
+	r->follower.verified = max(r->follower.verified, r->commit);
 	if (r->leader && r->role != RAFT_LEADER)
 		raft_hold(r, &m, m.match_index);
 }
@@ -355,11 +354,11 @@ static bool is_needed(const struct raft *r, const struct raft_snapshot *s)
 /* The snapshot is not needed any more.  It may still tell what is committed. */
 static void forget_received(struct raft *r)
 {
-	const struct raft_snapshot *s = &r->incoming.of;
+	const struct raft_snapshot *s = &r->snap.incoming.of;
 
 	if (s->index > r->commit && log_matches(r, s))
 		raft_commit_to(r, s->index);
-	memset(&r->incoming, 0, sizeof(r->incoming));
+	memset(&r->snap.incoming, 0, sizeof(r->snap.incoming));
 }
 
 /*
@@ -368,7 +367,7 @@ static void forget_received(struct raft *r)
  */
 static void install_if_complete(struct raft *r)
 {
-	struct raft_receiving *in = &r->incoming;
+	struct raft_incoming_snapshot *in = &r->snap.incoming;
 
 	/* Else the leader's next question comes back to it. */
 	if (in->received < in->of.total || in->installing || !raft_snapshot_allowed(r))
@@ -393,7 +392,7 @@ static void tell_part_gap(struct raft *r, const struct raft_snapshot *s)
 static void receive_part(struct raft *r, const struct raft_msg *m,
 			 const struct raft_snapshot *s)
 {
-	struct raft_receiving *in = &r->incoming;
+	struct raft_incoming_snapshot *in = &r->snap.incoming;
 	u64 offset = m->entries[0].chunk_offset;
 	u32 len = m->entries[0].len;
 
@@ -490,7 +489,7 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 	if (!m->entries[0].len)
 		tell_received(r, &s, m->seq, 0);
 	/* All may be here since an earlier boot. */
-	if (is_same(&s, &r->incoming.of))
+	if (is_same(&s, &r->snap.incoming.of))
 		install_if_complete(r);
 }
 
@@ -503,7 +502,7 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 			  u64 bytes)
 {
-	struct raft_receiving *in = &r->incoming;
+	struct raft_incoming_snapshot *in = &r->snap.incoming;
 
 	if (!is_same(s, &in->of) || bytes > in->received)
 		return;
@@ -520,27 +519,27 @@ void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 /* Take over the state of the image. */
 static void adopt_state(struct raft *r)
 {
-	const struct raft_image *img = &r->image;
-	u64 conf_before = r->conf_applied.index;
+	const struct raft_image *img = &r->snap.image;
+	u64 conf_before = r->members.applied.index;
 
 	r->applied = img->index;
 	raft_commit_to(r, img->index);
 	r->tables = img->tables;
-	r->conf_applied = img->conf;
-	r->given_up = img->given_up;
+	r->members.applied = img->conf;
+	r->members.given_up = img->given_up;
 	/* A later one is in the log that is kept. */
-	if (r->conf.index <= img->index)
+	if (r->members.conf.index <= img->index)
 		raft_membership_use(r, &img->conf);
 	raft_proposal_installed(r);
 	raft_request_installed(r, conf_before);
 	r->up->flags |= RAFT_UP_SNAPSHOT;
-	r->up->snapshot = r->snap;
+	r->up->snapshot = r->snap.latest;
 }
 
 /* The snapshot replaces the log, and all that followed from it. */
 static void adopt_snapshot(struct raft *r)
 {
-	const struct raft_image *img = &r->image;
+	const struct raft_image *img = &r->snap.image;
 
 	/*
 	 * Whoever leads has what is committed, so this is no leader; and a
@@ -549,15 +548,15 @@ static void adopt_snapshot(struct raft *r)
 	if (r->role != RAFT_FOLLOWER)
 		raft_become_follower(r, r->term, 0);
 	raft_log_reset(&r->log, img->index, img->term);
-	r->bare = bare_by_snapshot(r);
-	r->truncate_from = img->index + 1;
-	r->append_first = 0;
+	r->first_bare = bare_by_snapshot(r);
+	r->step.truncate_from = img->index + 1;
+	r->step.append_first = 0;
 	r->durable = img->index;
-	r->verified = img->index;
-	r->base_promised = true;
+	r->follower.verified = img->index;
+	r->disk.log_replaced = true;
 	raft_hold_anew(r);
 	/* Of the log that is gone. */
-	r->conf.index = min(r->conf.index, img->index);
+	r->members.conf.index = min(r->members.conf.index, img->index);
 	adopt_state(r);
 }
 
@@ -575,10 +574,10 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 	const struct raft_snapshot *s = &ev->installed.of;
 	bool lost = raft_snapshot_lost(r);
 
-	if (!r->incoming.installing || !is_same(s, &r->incoming.of))
+	if (!r->snap.incoming.installing || !is_same(s, &r->snap.incoming.of))
 		return;
 	/* The image does not go back: nor can it go on from what was evicted. */
-	if (raft_image_decode(s->index < r->image.index ? NULL : &r->image, s,
+	if (raft_image_decode(s->index < r->snap.image.index ? NULL : &r->snap.image, s,
 			      ev->installed.meta, ev->installed.len)) {
 		raft_fail(r, RAFT_FAIL_INVARIANT, 0);
 		return;

@@ -9,14 +9,14 @@
 #include "peer.h"
 
 /**
- * struct raft_receiving - a snapshot on its way from a leader
+ * struct raft_incoming_snapshot - a snapshot on its way from a leader
  * @of: which, @of.index 0: none
  * @from_term: term of the leader that sent the last part; 0 once it sends entries
  * @received: bytes that came, from 0
  * @stored: those of them that are durable
  * @installing: all parts came, and the shell says whether it is current
  */
-struct raft_receiving {
+struct raft_incoming_snapshot {
 	struct raft_snapshot of;
 	u64 from_term;
 	u64 received;

@@ -36,7 +36,7 @@
  */
 bool raft_snapshot_lost(const struct raft *r)
 {
-	return r->log.base > r->snap.index;
+	return r->log.base > r->snap.latest.index;
 }
 
 /**
@@ -49,7 +49,7 @@ u64 raft_snapshot_wants(const struct raft *r)
 {
 	if (raft_snapshot_lost(r))
 		return r->log.base;
-	return r->snap_bad ? r->snap.index : 0;
+	return r->snap.damaged ? r->snap.latest.index : 0;
 }
 
 /**
@@ -65,7 +65,7 @@ u64 raft_snapshot_needed(const struct raft *r)
 {
 	u64 from = raft_snapshot_wants(r);
 
-	if (from || !r->was_full || r->conf_applied.n || r->image.conf.n)
+	if (from || !r->disk.was_full || r->members.applied.n || r->snap.image.conf.n)
 		return from;
 	return r->applied;
 }
@@ -77,11 +77,11 @@ u64 raft_snapshot_needed(const struct raft *r)
  */
 void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
 {
-	if (s->index != r->snap.index || s->term != r->snap.term ||
-	    s->id != r->snap.id || !s->index)
+	if (s->index != r->snap.latest.index || s->term != r->snap.latest.term ||
+	    s->id != r->snap.latest.id || !s->index)
 		return;
-	r->snap_bad = true;
-	r->state_changed = true;
+	r->snap.damaged = true;
+	r->step.state_changed = true;
 }
 
 /**
@@ -91,7 +91,7 @@ void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
  */
 void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
 {
-	p->wants = m->flags & RAFT_MSG_WANTS ? m->wanted_index : 0;
+	p->wanted_index = m->flags & RAFT_MSG_WANTS ? m->wanted_index : 0;
 }
 
 /**
@@ -103,7 +103,7 @@ void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
  */
 bool raft_snapshot_serves(const struct raft *r, const struct raft_peer *p)
 {
-	return p->wants && p->wants <= r->snap.index &&
+	return p->wanted_index && p->wanted_index <= r->snap.latest.index &&
 	       p->state != RAFT_SNAPSHOT;
 }
 
@@ -120,7 +120,7 @@ u64 raft_snapshot_asked(const struct raft *r)
 
 	raft_for_each_peer(r, p)
 		if (p->member)
-			asked = max(asked, p->wants);
+			asked = max(asked, p->wanted_index);
 	return asked;
 }
 

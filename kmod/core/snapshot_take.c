@@ -23,7 +23,7 @@
  */
 bool raft_snapshot_allowed(const struct raft *r)
 {
-	return r->reach == r->hs_reach && r->persisted_seq >= r->reach_seq;
+	return r->reach == r->disk.hs.reach && r->disk.persisted_seq >= r->disk.reach_seq;
 }
 
 /*
@@ -33,7 +33,7 @@ bool raft_snapshot_allowed(const struct raft *r)
  */
 static bool is_coming(const struct raft *r)
 {
-	const struct raft_receiving *in = &r->incoming;
+	const struct raft_incoming_snapshot *in = &r->snap.incoming;
 
 	return in->installing ||
 	       (in->of.index > r->applied && in->from_term == r->term);
@@ -48,7 +48,7 @@ static bool is_witness(const struct raft *r)
 /* May one be taken? */
 static int may_begin(const struct raft *r, u64 index)
 {
-	if (index <= r->snap.index)
+	if (index <= r->snap.latest.index)
 		return -EEXIST;
 	if (index > r->applied)
 		return -EINVAL;
@@ -58,9 +58,9 @@ static int may_begin(const struct raft *r, u64 index)
 
 static void note_begun(struct raft *r, u64 index, u64 term, u32 image)
 {
-	r->snap_begun.index = index;
-	r->snap_begun.term = term;
-	r->snap_begun.image = image;
+	r->snap.begun.index = index;
+	r->snap.begun.term = term;
+	r->snap.begun.image_bytes = image;
 }
 
 /* The image as of an index; see raft_snapshot_encode(). */
@@ -71,15 +71,15 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 	if (err)
 		return err;
 	/* A replay reads the disk, which may have overruled entries after the durable ones. */
-	if (index < r->image.index)
+	if (index < r->snap.image.index)
 		return index > r->durable ? -EBUSY : -ESTALE;
-	raft_image_advance(r, min(index, r->image.index + RAFT_STEP_APPLY));
-	if (r->image.index < index)
+	raft_image_advance(r, min(index, r->snap.image.index + RAFT_STEP_APPLY));
+	if (r->snap.image.index < index)
 		return -EAGAIN;
-	if (!r->image.conf.n)
+	if (!r->snap.image.conf.n)
 		return -ENODATA;
-	*len = raft_image_encode(&r->image, buf);
-	*term = r->image.term;
+	*len = raft_image_encode(&r->snap.image, buf);
+	*term = r->snap.image.term;
 	note_begun(r, index, *term, *len);
 	return 0;
 }
@@ -109,7 +109,7 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 			 u64 *term)
 {
-	if (r->bare || is_witness(r))
+	if (r->first_bare || is_witness(r))
 		return -EOPNOTSUPP;
 	return encode_image(r, index, buf, len, term);
 }
@@ -129,7 +129,7 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
 {
 	int err;
 
-	if (r->bare || is_witness(r))
+	if (r->first_bare || is_witness(r))
 		return -EOPNOTSUPP;
 	err = may_begin(r, index);
 	if (err)
@@ -157,8 +157,7 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
  */
 int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 {
-	const struct raft_member *m = raft_member_of(&r->conf_applied,
-						     r->cfg.id);
+	const struct raft_member *m = raft_member_of(&r->members.applied, r->cfg.id);
 	u32 len = 0;
 	int err;
 
@@ -168,7 +167,7 @@ int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 	 * before the reach may speak of an earlier node with this id.
 	 */
 	if ((!m || !(m->flags & RAFT_MEMBER_WITNESS) || r->applied < r->reach) &&
-	    (!r->bare || r->bare > r->applied))
+	    (!r->first_bare || r->first_bare > r->applied))
 		return -EOPNOTSUPP;
 	s->index = r->applied;
 	s->id = 0;

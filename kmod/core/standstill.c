@@ -24,16 +24,16 @@
  */
 void raft_standstill_lead(struct raft *r)
 {
-	r->standstill.looks = 0;
-	r->standstill.commit = r->commit;
-	r->standstill.last = r->log.last;
+	r->election.stall.checks = 0;
+	r->election.stall.commit = r->commit;
+	r->election.stall.last = r->log.last;
 }
 
 /* Does a voter answer, but store nothing of the snapshot that it needs?  Its disk may hang. */
 static bool is_stuck(const struct raft *r, const struct raft_peer *p)
 {
 	return raft_votes(p) && p->active && p->state == RAFT_SNAPSHOT &&
-	       r->now - p->snap.progress >= STANDSTILL * r->cfg.election_timeout;
+	       r->now - p->snap.progress_at >= STANDSTILL * r->cfg.election_timeout;
 }
 
 static u64 is_sound(const struct raft *r, const struct raft_peer *p)
@@ -70,7 +70,7 @@ static u64 spread_of(const struct raft *r)
 
 	raft_for_each_peer(r, p)
 		if (raft_votes(p))
-			sum += min(p->match, r->standstill.last);
+			sum += min(p->match, r->election.stall.last);
 	return sum;
 }
 
@@ -81,17 +81,17 @@ static u64 spread_of(const struct raft *r)
  */
 static bool is_useless(struct raft *r)
 {
-	struct raft_standstill *s = &r->standstill;
+	struct raft_standstill *s = &r->election.stall;
 	u64 spread = spread_of(r);
 
 	if (r->commit != s->commit || r->commit == r->log.last)
 		s->last = r->log.last;
-	s->looks = r->commit == s->commit && r->commit < r->log.last && spread == s->spread ?
-		   s->looks + 1 : 0;
+	s->checks = r->commit == s->commit && r->commit < r->log.last && spread == s->match_sum ?
+		   s->checks + 1 : 0;
 	s->commit = r->commit;
-	s->spread = spread;
-	return s->looks >= STANDSTILL &&
-	       (raft_snapshot_unfit(r) || r->readback.failing_since || snapshot_is_stuck(r));
+	s->match_sum = spread;
+	return s->checks >= STANDSTILL &&
+	       (raft_snapshot_unfit(r) || r->lead.fetch.failing_since || snapshot_is_stuck(r));
 }
 
 /**
@@ -105,12 +105,12 @@ static bool is_useless(struct raft *r)
  */
 bool raft_standstill_look(struct raft *r)
 {
-	struct raft_standstill *s = &r->standstill;
+	struct raft_standstill *s = &r->election.stall;
 
 	if (!is_useless(r))
 		return false;
-	s->pause = min_t(u64, max_t(u64, 2 * s->pause, STAND_BACK), STAND_BACK_MAX);
-	s->until = r->now + s->pause * r->cfg.election_timeout;
+	s->backoff = min_t(u64, max_t(u64, 2 * s->backoff, STAND_BACK), STAND_BACK_MAX);
+	s->until = r->now + s->backoff * r->cfg.election_timeout;
 	return true;
 }
 
@@ -124,12 +124,12 @@ bool raft_standstill_look(struct raft *r)
  */
 void raft_standstill_needed(struct raft *r, u64 last)
 {
-	u64 waived = r->standstill.pause - r->standstill.pause / PAUSE_KEPT;
+	u64 waived = r->election.stall.backoff - r->election.stall.backoff / PAUSE_KEPT;
 
-	if (r->now >= r->standstill.until || (last < r->log.base && raft_snapshot_unfit(r)))
+	if (r->now >= r->election.stall.until || (last < r->log.base && raft_snapshot_unfit(r)))
 		return;
-	if (r->now + waived * r->cfg.election_timeout < r->standstill.until)
+	if (r->now + waived * r->cfg.election_timeout < r->election.stall.until)
 		return;
-	r->standstill.until = 0;
+	r->election.stall.until = 0;
 	raft_reset_election_timer(r);
 }

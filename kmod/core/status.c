@@ -35,7 +35,7 @@ u64 raft_term_at(const struct raft *r, u64 index)
 static const struct raft_entry *msg_entry(const struct raft *r,
 					  const struct raft_msg *m, u32 i)
 {
-	u64 at = m->serial + i - r->pend_first;
+	u64 at = m->serial + i - r->proposals.first;
 
 	/* What another leader put there since was never said by that one. */
 	if (m->type == RAFT_MSG_APPEND)
@@ -43,7 +43,7 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 		       raft_window_entry(r, m->prev_index + 1 + i) : NULL;
 	if (m->type == RAFT_MSG_FORWARD && m->flags & RAFT_MSG_CHANGE)
 		return raft_request_entry(r, m->serial);
-	if (m->type != RAFT_MSG_FORWARD || at >= r->pend_count)
+	if (m->type != RAFT_MSG_FORWARD || at >= r->proposals.count)
 		return NULL;
 	return raft_pending_entry(r, m->serial + i);
 }
@@ -106,7 +106,7 @@ struct raft_entry raft_msg_chunk(const struct raft_msg *m)
  */
 u64 raft_applied_serial(const struct raft *r)
 {
-	return r->pend_first - 1;
+	return r->proposals.first - 1;
 }
 
 static void status_peer(const struct raft *r, const struct raft_peer *p,
@@ -117,10 +117,10 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->state = p->state;
 	out->match = p->match;
 	out->next = p->next;
-	out->inflight = p->inflight_count;
-	out->active = raft_heard(r, p) && !p->lost;
-	out->lost = p->lost;
-	out->full = p->no_room == RAFT_NO_ROOM;
+	out->inflight = p->inflight.count;
+	out->active = raft_heard(r, p) && !p->loss.reported;
+	out->lost = p->loss.reported;
+	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
 	/* A follower hears only the leader say it. */
@@ -135,7 +135,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 
 	st->flags = r->self->flags;
 	st->member = r->self->member;
-	st->removed = r->was_member && !r->self->member;
+	st->removed = r->members.was_member && !r->self->member;
 	/* Who waits to be added misses nothing. */
 	if (st->member || r->log.last) {
 		st->unproven = raft_is_unproven(r);
@@ -143,24 +143,24 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 		if (!st->unproven && raft_lost_lacks(r))
 			st->reach = r->reach;
 	}
-	st->bare = r->bare;
-	st->config_index = r->conf.index;
-	st->joint = raft_is_joint(&r->conf);
-	st->given_up = r->given_up.subject;
-	st->given_up_why = r->given_up.result;
-	st->given_up_index = r->given_up.index;
+	st->bare = r->first_bare;
+	st->config_index = r->members.conf.index;
+	st->joint = raft_is_joint(&r->members.conf);
+	st->given_up = r->members.given_up.subject;
+	st->given_up_why = r->members.given_up.result;
+	st->given_up_index = r->members.given_up.index;
 	if (r->role == RAFT_LEADER) {
-		st->catching_up = r->catch_up.id ?: raft_newcomers_missing(r);
-		st->round = r->catch_up.round;
-		st->transferring = r->transfer.target;
+		st->catching_up = r->members.catch_up.id ?: raft_newcomers_missing(r);
+		st->round = r->members.catch_up.round;
+		st->transferring = r->lead.transfer.target;
 		st->lease_until = raft_lease_until(r);
 	}
 	st->read_rounds = r->reads.rounds;
-	for (i = 0; i < r->conf.n; i++) {
-		if (r->conf.m[i].id == r->cfg.id)
+	for (i = 0; i < r->members.conf.n; i++) {
+		if (r->members.conf.m[i].id == r->cfg.id)
 			continue;
 		raft_for_each_peer(r, p)
-			if (p->id == r->conf.m[i].id)
+			if (p->id == r->members.conf.m[i].id)
 				status_peer(r, p, &st->peers[st->n_peers++]);
 	}
 }
@@ -179,7 +179,7 @@ bool raft_awaits_commit(const struct raft *r)
 {
 	if (r->role == RAFT_LEADER)
 		return r->commit < r->log.last;
-	return r->leader && r->pend_count;
+	return r->leader && r->proposals.count;
 }
 
 /**
@@ -203,7 +203,7 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	st->first = r->log.base + 1;
 	st->window = r->log.evicted + 1;
 	st->window_bytes = r->log.bytes;
-	st->snapshot = r->snap.index;
+	st->snapshot = r->snap.latest.index;
 	st->wants = raft_snapshot_wants(r);
 	if (r->role == RAFT_LEADER)
 		st->asked = raft_snapshot_asked(r);
@@ -212,9 +212,9 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	st->durable = r->durable;
 	st->commit = r->commit;
 	st->applied = raft_snapshot_lost(r) ? 0 : r->applied;
-	st->pending = r->pend_count;
+	st->pending = r->proposals.count;
 	st->clients = r->tables.n_clients;
-	st->uncommitted_bytes = r->role == RAFT_LEADER ? r->uncommitted_bytes : 0;
+	st->uncommitted_bytes = r->role == RAFT_LEADER ? r->lead.uncommitted_bytes : 0;
 	st->conflicts = r->conflicts;
 	st->failed = r->failed;
 	st->error = r->error;

@@ -42,18 +42,18 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		 * lost its disk, more.  Ask again.
 		 */
 		p->match = 0;
-		p->lost = false;
-		p->trusted = false;
-		p->proof = 0;
+		p->loss.reported = false;
+		p->joint.ready = false;
+		p->loss.noop_index = 0;
 		/* A node that left may have been emptied, and may be no witness now. */
 		if (!p->member)
 			p->flags = 0;
-		p->steady = 0;
-		p->offers = 0;
-		p->sounds = false;
-		p->offer_at = 0;
-		p->read_asked = 0;
-		p->read_flying = 0;
+		p->heartbeat.streak = 0;
+		p->offer.count = 0;
+		p->offer.supported = false;
+		p->offer.next_at = 0;
+		p->read.waiting = 0;
+		p->read.in_flight = 0;
 		raft_progress_probe(r, p, p->next);
 	}
 	if (msg_is(m, RAFT_KIND_ANSWER) && !to_me)
@@ -161,7 +161,7 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	if (r->role != RAFT_LEADER)
 		return;
 	if (m->flags & RAFT_MSG_LOST) {
-		if (fresh && (p->member || p->newcomer))
+		if (fresh && (p->member || p->joint.pending))
 			raft_lost_lead(r, p,
 				       m->type == RAFT_MSG_HEARTBEAT_RESP);
 		return;
@@ -171,8 +171,8 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	/* It was let in. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
 		raft_newcomers_heard(r, p, m);
-		p->lost = false;
-		p->proof = 0;
+		p->loss.reported = false;
+		p->loss.noop_index = 0;
 	}
 	if (m->type == RAFT_MSG_APPEND_RESP)
 		raft_handle_append_resp(r, p, m);
@@ -188,7 +188,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 	switch (m->type) {
 	case RAFT_MSG_PREVOTE:
 		if (m->trial_term)
-			p->sounds = true;
+			p->offer.supported = true;
 		raft_handle_prevote(r, m);
 		break;
 	case RAFT_MSG_VOTE:
@@ -240,7 +240,7 @@ static struct raft_peer *find_stranger(struct raft *r, const struct raft_msg *m)
 	 * its change.
 	 */
 	if (p && r->role == RAFT_LEADER &&
-	    (p->newcomer || r->now < p->leave_until) &&
+	    (p->joint.pending || r->now < p->leave.until) &&
 	    (msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
 		return p;
 	if (!msg_is(m, RAFT_KIND_LEADER) && !msg_is(m, RAFT_KIND_BALLOT))
@@ -293,10 +293,10 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 static void handle_tick(struct raft *r, const struct raft_event *ev)
 {
 	if (ev->unread_since)
-		r->heard_until = ev->unread_since;
+		r->step.heard_until = ev->unread_since;
 	if (r->role == RAFT_LEADER)
 		raft_leader_tick(r);
-	else if (r->heard_until >= r->election_deadline)
+	else if (r->step.heard_until >= r->election.deadline)
 		raft_election_due(r);
 }
 
@@ -304,17 +304,17 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 {
 	u64 seq = ev->persisted.seq, index = ev->persisted.index;
 
-	if (seq <= r->persisted_seq || seq > r->persist_seq)
+	if (seq <= r->disk.persisted_seq || seq > r->disk.submitted_seq)
 		return;
-	r->persisted_seq = seq;
-	r->persist_since = r->now;
+	r->disk.persisted_seq = seq;
+	r->disk.progress_at = r->now;
 	/*
 	 * The suffix may have been rewritten since: ABA (trap 17).  A term may
 	 * come back too: cut, and written again by a later leader.
 	 */
 	if (index > r->durable && index <= r->log.last &&
 	    (raft_log_term(&r->log, index) == ev->persisted.term &&
-	     (seq >= r->cut_seq || index < r->cut_from)))
+	     (seq >= r->disk.truncate_seq || index < r->disk.truncate_from)))
 		r->durable = index;
 	if (raft_incarnation_persisted(r)) {
 		raft_proposal_renewed(r);
@@ -376,10 +376,10 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 
 static bool hard_state_changed(const struct raft *r)
 {
-	return r->term != r->hs_term || r->vote != r->hs_vote ||
-	       r->reach != r->hs_reach ||
-	       r->renewal.incarnation > r->renewal.handed ||
-	       r->hs_promise != raft_promise_longest(r);
+	return r->term != r->disk.hs.term || r->vote != r->disk.hs.vote ||
+	       r->reach != r->disk.hs.reach ||
+	       r->renewal.incarnation > r->disk.hs.incarnation ||
+	       r->disk.hs.promise != raft_promise_longest(r);
 }
 
 /*
@@ -390,13 +390,13 @@ static bool hard_state_changed(const struct raft *r)
  */
 static bool hint_is_needed(const struct raft *r)
 {
-	bool full = r->up->flags & RAFT_UP_FULL || r->log_room < raft_entry_disk_bytes(0);
-	bool joins = r->append_first && r->append_first <= r->conf.index &&
-		     raft_is_joint(&r->conf);
+	bool full = r->up->flags & RAFT_UP_FULL || r->step.log_room < raft_entry_disk_bytes(0);
+	bool joins = r->step.append_first && r->step.append_first <= r->members.conf.index &&
+		     raft_is_joint(&r->members.conf);
 
-	return r->log.evicted > max(r->hs_commit, r->snap.index) ||
-	       ((joins || (full && r->persisted_seq == r->persist_seq)) &&
-		min(r->commit, r->durable) > r->hs_commit);
+	return r->log.evicted > max(r->disk.hs.commit, r->snap.latest.index) ||
+	       ((joins || (full && r->disk.persisted_seq == r->disk.submitted_seq)) &&
+		min(r->commit, r->durable) > r->disk.hs.commit);
 }
 
 /* All that must become durable because of this step is one batch for the log. */
@@ -408,59 +408,59 @@ static void make_batch(struct raft *r)
 	b->what = 0;
 	if (news || hint_is_needed(r))
 		b->what |= RAFT_PERSIST_HARD_STATE;
-	if (r->truncate_from)
+	if (r->step.truncate_from)
 		b->what |= RAFT_PERSIST_TRUNCATE;
-	if (r->append_first && r->append_first <= r->log.last)
+	if (r->step.append_first && r->step.append_first <= r->log.last)
 		b->what |= RAFT_PERSIST_ENTRIES;
-	if (r->log.base != r->disk_base)
+	if (r->log.base != r->disk.base)
 		b->what |= RAFT_PERSIST_BASE;
 	if (!b->what)
 		return;
-	if (r->persisted_seq == r->persist_seq)
-		r->persist_since = r->now;
-	b->seq = ++r->persist_seq;
+	if (r->disk.persisted_seq == r->disk.submitted_seq)
+		r->disk.progress_at = r->now;
+	b->seq = ++r->disk.submitted_seq;
 	b->hs.term = r->term;
 	b->hs.vote = r->vote;
 	b->hs.reach = r->reach;
 	b->hs.reach_term = r->reach_term;
 	b->hs.promise = raft_promise_longest(r);
 	b->hs.incarnation = max(r->renewal.incarnation, r->cfg.incarnation);
-	if (b->hs.incarnation != r->renewal.handed)
+	if (b->hs.incarnation != r->disk.hs.incarnation)
 		r->renewal.seq = b->seq;
-	r->renewal.handed = b->hs.incarnation;
+	r->disk.hs.incarnation = b->hs.incarnation;
 	/*
 	 * The hint is on disk before the truncation and the entries of the
 	 * same batch: it must be true of the log as it is there now.  That may
 	 * still be the log that a snapshot has just replaced.
 	 */
-	b->hs.commit = r->base_promised ? r->hs_commit : min(r->commit, r->durable);
-	b->truncate_from = r->truncate_from;
+	b->hs.commit = r->disk.log_replaced ? r->disk.hs.commit : min(r->commit, r->durable);
+	b->truncate_from = r->step.truncate_from;
 	if (b->what & RAFT_PERSIST_TRUNCATE) {
-		if (r->cut_seq <= r->persisted_seq ||
-		    b->truncate_from < r->cut_from)
-			r->cut_from = b->truncate_from;
-		r->cut_seq = b->seq;
+		if (r->disk.truncate_seq <= r->disk.persisted_seq ||
+		    b->truncate_from < r->disk.truncate_from)
+			r->disk.truncate_from = b->truncate_from;
+		r->disk.truncate_seq = b->seq;
 	}
 	b->base = r->log.base;
 	b->base_term = r->log.base_term;
-	r->disk_base = r->log.base;
-	b->first = r->append_first;
+	r->disk.base = r->log.base;
+	b->first = r->step.append_first;
 	b->last = r->log.last;
 	if (b->what & RAFT_PERSIST_HARD_STATE) {
-		r->hs_commit = b->hs.commit;
-		r->hs_promise = b->hs.promise;
+		r->disk.hs.commit = b->hs.commit;
+		r->disk.hs.promise = b->hs.promise;
 	}
 	/* No promise waits for the hint. */
-	if (r->reach != r->hs_reach)
-		r->reach_seq = b->seq;
-	if (r->base_promised)
-		r->hs_seq = b->seq;
-	r->base_promised = false;
+	if (r->reach != r->disk.hs.reach)
+		r->disk.reach_seq = b->seq;
+	if (r->disk.log_replaced)
+		r->disk.hs_seq = b->seq;
+	r->disk.log_replaced = false;
 	if (news) {
-		r->hs_term = r->term;
-		r->hs_vote = r->vote;
-		r->hs_reach = r->reach;
-		r->hs_seq = b->seq;
+		r->disk.hs.term = r->term;
+		r->disk.hs.vote = r->vote;
+		r->disk.hs.reach = r->reach;
+		r->disk.hs_seq = b->seq;
 	}
 	r->up->flags |= RAFT_UP_PERSIST;
 }
@@ -474,13 +474,13 @@ static u64 next_deadline(const struct raft *r)
 	at = raft_request_deadline(r);
 	if (r->role == RAFT_LEADER) {
 		at = min(at, raft_transfer_deadline(r));
-		at = min(at, r->heartbeat_deadline);
-		return min(at, r->quorum_deadline);
+		at = min(at, r->lead.heartbeat_deadline);
+		return min(at, r->lead.quorum_deadline);
 	}
 	if (raft_may_campaign(r))
-		at = min(at, r->election_deadline);
-	if (r->leader && r->pend_count)
-		at = min(at, r->fwd_deadline);
+		at = min(at, r->election.deadline);
+	if (r->leader && r->proposals.count)
+		at = min(at, r->forward.deadline);
 	at = min(at, raft_early_deadline(r));
 	return min(at, raft_read_deadline(r));
 }
@@ -500,14 +500,14 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	up->applied_last = 0;
 	r->up = up;
 	r->now = max(r->now, ev->now);
-	r->heard_until = r->now;
+	r->step.heard_until = r->now;
 	r->boot_now = max(r->boot_now, ev->boot_now);
-	if (!r->started)
-		r->started = r->boot_now;
+	if (!r->election.first_step_at)
+		r->election.first_step_at = r->boot_now;
 	r->random ^= ev->random;
-	r->log_room = ev->log_room;
-	r->truncate_from = 0;
-	r->append_first = 0;
+	r->step.log_room = ev->log_room;
+	r->step.truncate_from = 0;
+	r->step.append_first = 0;
 }
 
 /*
@@ -516,11 +516,11 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
  */
 static void follow_leader(struct raft *r)
 {
-	const struct raft_new_leader new = r->new_leader;
+	const struct raft_new_leader new = r->step.new_leader;
 
 	if (!new.changed)
 		return;
-	memset(&r->new_leader, 0, sizeof(r->new_leader));
+	memset(&r->step.new_leader, 0, sizeof(r->step.new_leader));
 	raft_read_restart(r);
 	if (!new.id)
 		return;
@@ -536,7 +536,7 @@ static void finish_step(struct raft *r)
 		raft_take_pending(r);
 		raft_leader_commit(r);
 		raft_change_lead(r);
-	} else if (r->early.last) {
+	} else if (r->follower.reorder.last) {
 		raft_follower_go_on(r);
 	}
 	follow_leader(r);
@@ -580,9 +580,9 @@ void raft_step(struct raft *r, const struct raft_event *ev,
 		raft_become_leader(r);
 	if (!r->failed)
 		finish_step(r);
-	if (r->state_changed)
+	if (r->step.state_changed)
 		up->flags |= RAFT_UP_STATE;
-	r->state_changed = false;
+	r->step.state_changed = false;
 	if (r->failed)
 		up->flags |= RAFT_UP_FAILED;
 	up->deadline = next_deadline(r);

@@ -39,7 +39,7 @@ static bool may_lead(const struct raft_peer *p)
 /* Could it lead soon? */
 static bool is_ready(const struct raft *r, const struct raft_peer *p)
 {
-	return p != r->self && may_lead(p) && raft_heard(r, p) && !p->wants &&
+	return p != r->self && may_lead(p) && raft_heard(r, p) && !p->wanted_index &&
 	       p->state == RAFT_REPLICATE &&
 	       r->log.last - p->match <= max_lag(r);
 }
@@ -91,7 +91,7 @@ static int target_error(struct raft *r, u32 target)
  */
 int raft_transfer_begin(struct raft *r, u32 target)
 {
-	struct raft_transfer *t = &r->transfer;
+	struct raft_transfer *t = &r->lead.transfer;
 	int err;
 
 	if (t->target)
@@ -107,14 +107,14 @@ int raft_transfer_begin(struct raft *r, u32 target)
 	memset(t, 0, sizeof(*t));
 	t->target = target;
 	t->deadline = r->now + r->cfg.election_timeout;
-	r->state_changed = true;
+	r->step.state_changed = true;
 	return 0;
 }
 
 static void give_up_transfer(struct raft *r)
 {
-	memset(&r->transfer, 0, sizeof(r->transfer));
-	r->state_changed = true;
+	memset(&r->lead.transfer, 0, sizeof(r->lead.transfer));
+	r->step.state_changed = true;
 }
 
 /**
@@ -125,7 +125,7 @@ static void give_up_transfer(struct raft *r)
  */
 void raft_transfer_check(struct raft *r)
 {
-	const struct raft_transfer *t = &r->transfer;
+	const struct raft_transfer *t = &r->lead.transfer;
 	const struct raft_peer *p;
 
 	if (!t->target)
@@ -142,7 +142,7 @@ static bool target_is_level(const struct raft *r)
 	const struct raft_peer *p;
 
 	raft_for_each_peer(r, p)
-		if (p->id == r->transfer.target)
+		if (p->id == r->lead.transfer.target)
 			return p->member && p->match >= r->log.last;
 	return false;
 }
@@ -157,7 +157,7 @@ static bool target_is_level(const struct raft *r)
  */
 void raft_transfer_go_on(struct raft *r)
 {
-	struct raft_transfer *t = &r->transfer;
+	struct raft_transfer *t = &r->lead.transfer;
 	struct raft_msg m = {
 		.type = RAFT_MSG_TIMEOUT_NOW,
 		.to = t->target,
@@ -171,7 +171,7 @@ void raft_transfer_go_on(struct raft *r)
 	raft_emit(r, &m);
 	t->sent = true;
 	t->again_at = r->now + r->cfg.heartbeat;
-	r->lease_off = true;
+	r->lead.lease_off = true;
 }
 
 /**
@@ -184,7 +184,7 @@ void raft_transfer_go_on(struct raft *r)
  */
 u64 raft_transfer_deadline(const struct raft *r)
 {
-	const struct raft_transfer *t = &r->transfer;
+	const struct raft_transfer *t = &r->lead.transfer;
 
 	if (!t->target)
 		return U64_MAX;
@@ -203,12 +203,12 @@ static void begin_offered(struct raft *r, struct raft_peer *p)
 
 	if (raft_transfer_begin(r, p->id))
 		return;
-	if (r->now >= p->offer_at + p->offer_pause)
-		p->offer_pause = 0;
-	p->offer_pause = min(max(2 * p->offer_pause, first),
-			     OFFER_PAUSE_MAX * r->cfg.election_timeout);
-	p->offer_at = r->now + p->offer_pause;
-	p->offers = 0;
+	if (r->now >= p->offer.next_at + p->offer.backoff)
+		p->offer.backoff = 0;
+	p->offer.backoff = min(max(2 * p->offer.backoff, first),
+			       OFFER_PAUSE_MAX * r->cfg.election_timeout);
+	p->offer.next_at = r->now + p->offer.backoff;
+	p->offer.count = 0;
 }
 
 /* A request for a transfer to @id without a caller, so it has no number. */
@@ -228,7 +228,7 @@ static void send_offer(struct raft *r, u32 to, u32 id)
 /* Ask them in turn; the best one first. */
 static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 {
-	return p->offers != than->offers ? p->offers < than->offers :
+	return p->offer.count != than->offer.count ? p->offer.count < than->offer.count :
 					   is_better(p, than);
 }
 
@@ -238,22 +238,22 @@ static void offer_lead(struct raft *r, bool unfit)
 	struct raft_peer *p, *next = NULL;
 
 	/* A change that waits would end with this leader. */
-	if (r->transfer.target || r->newcomers.conf.n)
+	if (r->lead.transfer.target || r->members.pending.conf.n)
 		return;
 	raft_for_each_peer(r, p) {
 		if (!is_ready(r, p) || (!unfit && p->priority <= r->cfg.priority) ||
-		    r->now < p->offer_at)
+		    r->now < p->offer.next_at)
 			continue;
 		if (!next || is_next(p, next))
 			next = p;
 	}
 	if (!next)
 		return;
-	if (!next->sounds && next->offers == OFFERS_IN_VAIN) {
+	if (!next->offer.supported && next->offer.count == OFFERS_IN_VAIN) {
 		begin_offered(r, next);
 		return;
 	}
-	next->offers++;
+	next->offer.count++;
 	send_offer(r, next->id, next->id);
 }
 
@@ -310,6 +310,6 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 	if (r->role == RAFT_FOLLOWER && m->from == r->leader &&
 	    m->target == r->cfg.id)
 		raft_sound_out(r);
-	if (r->role == RAFT_LEADER && m->target == p->id && p->offers)
+	if (r->role == RAFT_LEADER && m->target == p->id && p->offer.count)
 		begin_offered(r, p);
 }
