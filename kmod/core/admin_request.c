@@ -74,7 +74,7 @@ static void request_begin(struct raft *r, struct raft_request *q)
 	q->active = true;
 	q->serial = ++r->admin.serial;
 	q->term = r->term;
-	q->again_at = r->now;
+	q->retry_at = r->now;
 }
 
 static void request_pack(struct raft *r, struct raft_request *q,
@@ -95,11 +95,11 @@ static void request_pack(struct raft *r, struct raft_request *q,
 }
 
 /**
- * raft_request_change() - a RAFT_EV_CHANGE
+ * raft_admin_request_change() - a RAFT_EV_CHANGE
  * @r: the core
  * @c: the change
  */
-void raft_request_change(struct raft *r, const struct raft_change *c)
+void raft_admin_request_change(struct raft *r, const struct raft_change *c)
 {
 	struct raft_request *q;
 	int err;
@@ -125,11 +125,11 @@ void raft_request_change(struct raft *r, const struct raft_change *c)
 }
 
 /**
- * raft_request_transfer() - a RAFT_EV_TRANSFER
+ * raft_admin_request_transfer() - a RAFT_EV_TRANSFER
  * @r: the core
  * @target: node id, 0 for the best
  */
-void raft_request_transfer(struct raft *r, u32 target)
+void raft_admin_request_transfer(struct raft *r, u32 target)
 {
 	struct raft_request *q = transfer_of(r);
 	int err = request_refusal(r, q);
@@ -153,26 +153,26 @@ void raft_request_transfer(struct raft *r, u32 target)
 }
 
 /* Only to the leader of the term in which it was asked. */
-static void pass_on(struct raft *r, struct raft_request *q, struct raft_msg *m)
+static void forward_request(struct raft *r, struct raft_request *q, struct raft_msg *m)
 {
 	if (!q->active || q->logged || r->role == RAFT_LEADER || !r->leader ||
-	    q->term != r->term || r->now < q->again_at)
+	    q->term != r->term || r->now < q->retry_at)
 		return;
 	m->type = RAFT_MSG_FORWARD;
 	m->to = r->leader;
 	m->term = r->term;
 	m->serial = q->serial;
-	raft_emit(r, m);
-	q->again_at = r->now + 2 * r->cfg.heartbeat;
+	raft_outbox_send(r, m);
+	q->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
 /**
- * raft_request_go_on() - pass requests on, and give up on a transfer
+ * raft_admin_request_advance() - pass requests on, and give up on a transfer
  * @r: the core
  *
  * Context: at the end of a step.
  */
-void raft_request_go_on(struct raft *r)
+void raft_admin_request_advance(struct raft *r)
 {
 	struct raft_msg change = { .flags = RAFT_MSG_CHANGE, .n_entries = 1 };
 	struct raft_msg transfer = {
@@ -180,21 +180,21 @@ void raft_request_go_on(struct raft *r)
 		.target = transfer_of(r)->target,
 	};
 
-	pass_on(r, &r->admin.requests[RAFT_REQ_CHANGE], &change);
-	pass_on(r, &r->admin.requests[RAFT_REQ_ABORT], &change);
-	pass_on(r, transfer_of(r), &transfer);
+	forward_request(r, &r->admin.requests[RAFT_REQ_CHANGE], &change);
+	forward_request(r, &r->admin.requests[RAFT_REQ_ABORT], &change);
+	forward_request(r, transfer_of(r), &transfer);
 	if (transfer_of(r)->active && r->now >= transfer_of(r)->deadline)
 		transfer_done(r, -ETIMEDOUT);
 }
 
 /**
- * raft_request_forgotten() - this node goes on as a later boot
+ * raft_admin_request_forgotten() - this node goes on as a later boot
  * @r: the core
  *
  * The leader knows what was asked by the boot before.  If that was asked again it would be
  * refused, as there is nothing left to do.
  */
-void raft_request_forgotten(struct raft *r)
+void raft_admin_request_forgotten(struct raft *r)
 {
 	if (r->admin.requests[RAFT_REQ_CHANGE].active)
 		change_done(r, &r->admin.requests[RAFT_REQ_CHANGE], -ESTALE);
@@ -205,12 +205,12 @@ void raft_request_forgotten(struct raft *r)
 }
 
 /**
- * raft_request_deadline() - when must raft_request_go_on() be called again?
+ * raft_admin_request_deadline() - when must raft_admin_request_advance() be called again?
  * @r: the core
  *
  * Return: absolute ns, U64_MAX if not.
  */
-u64 raft_request_deadline(const struct raft *r)
+u64 raft_admin_request_deadline(const struct raft *r)
 {
 	const struct raft_request *q;
 	u64 at = U64_MAX;
@@ -224,18 +224,18 @@ u64 raft_request_deadline(const struct raft *r)
 			at = min(at, q->deadline);
 		if (r->role != RAFT_LEADER && r->leader &&
 		    q->term == r->term && !q->logged)
-			at = min(at, q->again_at);
+			at = min(at, q->retry_at);
 	}
 	return at;
 }
 
 /**
- * raft_request_leader() - a leader became known
+ * raft_admin_request_leader() - a leader became known
  * @r: the core
  * @leader: its id
  * @term: the term in which it leads, which may be over
  */
-void raft_request_leader(struct raft *r, u32 leader, u64 term)
+void raft_admin_request_leader(struct raft *r, u32 leader, u64 term)
 {
 	struct raft_request *q = transfer_of(r);
 
@@ -256,11 +256,11 @@ static bool is_own(const struct raft *r, const struct raft_request *q,
 }
 
 /**
- * raft_request_logged() - a configuration was appended to the own log
+ * raft_admin_request_logged() - a configuration was appended to the own log
  * @r: the core
  * @e: its entry
  */
-void raft_request_logged(struct raft *r, const struct raft_entry *e)
+void raft_admin_request_logged(struct raft *r, const struct raft_entry *e)
 {
 	u32 i;
 
@@ -270,7 +270,7 @@ void raft_request_logged(struct raft *r, const struct raft_entry *e)
 }
 
 /* Of joint ones and of nodes that catch up another entry tells the end. */
-static bool goes_on(const struct raft_membership *c)
+static bool is_transitional(const struct raft_membership *c)
 {
 	u32 i;
 
@@ -285,7 +285,7 @@ static void request_applied(struct raft *r, struct raft_request *q,
 {
 	if (is_own(r, q, e)) {
 		q->applied = true;
-		if (!goes_on(&r->members.applied))
+		if (!is_transitional(&r->members.applied))
 			change_done(r, q,
 				    r->members.applied.result >= RAFT_CHANGE_GIVEN_UP ? -ETIMEDOUT :
 											0);
@@ -296,13 +296,13 @@ static void request_applied(struct raft *r, struct raft_request *q,
 }
 
 /**
- * raft_request_applied() - an entry is applied: is a change decided?
+ * raft_admin_request_applied() - an entry is applied: is a change decided?
  * @r: the core; r->members.applied is up to date
  * @e: the entry
  *
  * Context: in the order of the log.
  */
-void raft_request_applied(struct raft *r, const struct raft_entry *e)
+void raft_admin_request_applied(struct raft *r, const struct raft_entry *e)
 {
 	if (r->admin.requests[RAFT_REQ_CHANGE].active)
 		request_applied(r, &r->admin.requests[RAFT_REQ_CHANGE], e);
@@ -321,7 +321,7 @@ static void request_installed(struct raft *r, struct raft_request *q,
 	    img->incarnation == r->cfg.incarnation) {
 		q->applied = true;
 		q->logged = true;
-		if (!goes_on(&img->conf))
+		if (!is_transitional(&img->conf))
 			change_done(r, q, img->conf.result >=
 					  RAFT_CHANGE_GIVEN_UP ? -ETIMEDOUT : 0);
 	} else if (img->conf.index > before) {
@@ -332,14 +332,14 @@ static void request_installed(struct raft *r, struct raft_request *q,
 }
 
 /**
- * raft_request_installed() - a snapshot has replaced the log
+ * raft_admin_request_installed() - a snapshot has replaced the log
  * @r: the core; r->snap.image is that of the snapshot
  * @before: index of the configuration that was applied last before
  *
  * The snapshot has only the last configuration.  If that one is newer than @before and comes from
  * another request, the outcome of a change of this node is unknown.
  */
-void raft_request_installed(struct raft *r, u64 before)
+void raft_admin_request_installed(struct raft *r, u64 before)
 {
 	request_installed(r, &r->admin.requests[RAFT_REQ_CHANGE], before);
 	request_installed(r, &r->admin.requests[RAFT_REQ_ABORT], before);
@@ -353,11 +353,11 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
 						   RAFT_MSG_TRANSFER));
 	out.serial = m->serial;
 	out.error = (u64)-error;
-	raft_emit(r, &out);
+	raft_outbox_send(r, &out);
 }
 
 /**
- * raft_request_refuse() - a change that a leader has taken will not be
+ * raft_admin_request_refuse() - a change that a leader has taken will not be
  * @r: the core, the leader
  * @origin: node that asked for it
  * @incarnation: its boot
@@ -366,8 +366,7 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
  *
  * Another node asks again as long as it sees nothing in its log, and hears it then.
  */
-void raft_request_refuse(struct raft *r, u32 origin, u64 incarnation,
-			 u64 serial, int error)
+void raft_admin_request_refuse(struct raft *r, u32 origin, u64 incarnation, u64 serial, int error)
 {
 	struct raft_request *q = &r->admin.requests[RAFT_REQ_CHANGE];
 	struct raft_peer *p = raft_peer_find(r, origin);
@@ -453,14 +452,14 @@ void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 }
 
 /**
- * raft_request_entry() - the change in a FORWARD that was sent
+ * raft_admin_request_entry() - the change in a FORWARD that was sent
  * @r: the core
  * @serial: number of the request
  *
  * Context: before the next step.
  * Return: its RAFT_ENTRY_CHANGE, NULL if there is none.
  */
-const struct raft_entry *raft_request_entry(const struct raft *r, u64 serial)
+const struct raft_entry *raft_admin_request_entry(const struct raft *r, u64 serial)
 {
 	u32 i;
 

@@ -15,28 +15,28 @@ static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
 {
 	e->flags = RAFT_ENTRY_DROPPED;
 	/* Without a proposer it cannot be a copy. */
-	if (e->origin && !raft_session_apply(&r->tables, &r->members.applied, e, index))
+	if (e->origin && !raft_dedup_apply(&r->tables, &r->members.applied, e, index))
 		return;
-	raft_pending_applied(r, e);
+	raft_proposal_applied(r, e);
 	if (e->origin == r->cfg.id && e->incarnation > r->cfg.incarnation)
 		raft_incarnation_check(r);
-	if (e->client && !raft_client_apply(&r->tables, e, index,
-					    &r->up->repeated[r->up->n_repeated])) {
+	if (e->client &&
+	    !raft_client_session_apply(&r->tables, e, index, &r->up->repeated[r->up->n_repeated])) {
 		r->up->n_repeated++;
 		return;
 	}
 	if (e->type == RAFT_ENTRY_OPEN)
-		raft_client_open(&r->tables, index);
+		raft_client_session_open(&r->tables, index);
 	e->flags = RAFT_ENTRY_APPLIED;
 }
 
 static void apply_one(struct raft *r, struct raft_entry *e, u64 index)
 {
-	if (raft_is_proposal(e))
+	if (raft_entry_is_proposal(e))
 		apply_proposal(r, e, index);
 	else if (e->type == RAFT_ENTRY_CONFIG)
 		raft_membership_applied(r, e, index);
-	raft_request_applied(r, e);
+	raft_admin_request_applied(r, e);
 }
 
 /**

@@ -24,7 +24,7 @@
 
 #define CATCH_UP_ROUNDS		10	/* thesis 4.2.1 */
 /* Election timeouts without any progress after which a node is given up. */
-#define CATCH_UP_PATIENCE	50
+#define CATCH_UP_TIMEOUTS	50
 /* Entries of the log's room that a change may need: it, leaving it, a spare. */
 #define CHANGE_ENTRIES		3
 
@@ -198,8 +198,7 @@ static u32 left_at_once(const struct raft_change *change)
  * not be reached.  A node that leaves may have had the address, and one that asks to join does
  * listen there.
  */
-static bool place_taken(const struct raft_membership *c,
-			const struct raft_change_item *item)
+static bool address_taken(const struct raft_membership *c, const struct raft_change_item *item)
 {
 	const struct raft_member *m = raft_member_of(c, item->m.id);
 	u32 i;
@@ -239,7 +238,7 @@ static int build_config(struct raft *r, const struct raft_change *change,
 			return err;
 	}
 	for (i = 0; i < change->n; i++)
-		if (place_taken(c, &change->item[i]))
+		if (address_taken(c, &change->item[i]))
 			return -EADDRINUSE;
 	return has_voter(c) && raft_witnesses_fit(c->m, c->n) ? 0 : -EDOM;
 }
@@ -267,7 +266,7 @@ static int append_config(struct raft *r, const struct raft_membership *c, u32 or
 	now = *c;
 	now.index = r->log.last;
 	raft_membership_use(r, &now);
-	raft_request_logged(r, &e);
+	raft_admin_request_logged(r, &e);
 	/* The log has a reference of its own. */
 	r->members.spare_payload = NULL;
 	raft_payload_put(e.payload);
@@ -339,28 +338,27 @@ static int may_change(const struct raft *r)
 }
 
 /* The configuration that waits for newcomers is appended, or was given up. */
-static void end_waiting(struct raft *r, int error)
+static void end_pending(struct raft *r, int error)
 {
-	const struct raft_newcomers w = r->members.pending;
+	const struct raft_pending_voters w = r->members.pending;
 
 	if (!w.conf.n)
 		return;
-	raft_newcomers_forget(r);
+	raft_pending_voters_clear(r);
 	if (error)
-		raft_request_refuse(r, w.origin, w.incarnation, w.serial,
-				    error);
+		raft_admin_request_refuse(r, w.origin, w.incarnation, w.serial, error);
 }
 
-static void go_on_waiting(struct raft *r)
+static void advance_pending(struct raft *r)
 {
-	const struct raft_newcomers *w = &r->members.pending;
-	int err = raft_newcomers_ready(r);
+	const struct raft_pending_voters *w = &r->members.pending;
+	int err = raft_pending_voters_ready(r);
 
 	if (!err)
 		err = append_config(r, &w->conf, w->origin, w->incarnation, w->serial);
 	/* Without memory: at the next step. */
 	if (err != -EAGAIN && err != -ENOMEM)
-		end_waiting(r, err);
+		end_pending(r, err);
 }
 
 /**
@@ -376,7 +374,7 @@ static void go_on_waiting(struct raft *r)
 int raft_change_execute(struct raft *r, const struct raft_change *change,
 			u32 origin, u64 incarnation, u64 serial)
 {
-	struct raft_newcomers w = {
+	struct raft_pending_voters w = {
 		.origin = origin,
 		.incarnation = incarnation,
 		.serial = serial,
@@ -396,11 +394,11 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	if (CHANGE_ENTRIES * raft_entry_disk_bytes(RAFT_CONFIG_BYTES) >
 	    r->step.log_room)
 		return -ENOSPC;
-	if (change->joint && raft_newcomers_await(r, &w))
+	if (change->joint && raft_pending_voters_await(r, &w))
 		return 0;
 	err = append_config(r, &w.conf, origin, incarnation, serial);
 	if (aborts && !err)
-		end_waiting(r, -ECANCELED);
+		end_pending(r, -ECANCELED);
 	return err;
 }
 
@@ -484,7 +482,7 @@ static void catch_up(struct raft *r)
 	cu->progress = max(cu->progress, p->snap.progress_at);
 	if (p->match < cu->target) {
 		if (r->now - cu->progress >
-		    CATCH_UP_PATIENCE * r->cfg.election_timeout)
+		    CATCH_UP_TIMEOUTS * r->cfg.election_timeout)
 			end_catch_up(r, RAFT_CHANGE_GIVEN_UP);
 	} else if (r->now - cu->since < r->cfg.election_timeout) {
 		end_catch_up(r, RAFT_CHANGE_DONE);
@@ -509,7 +507,7 @@ static void step_down(struct raft *r)
 	};
 
 	if (m.to)
-		raft_emit(r, &m);
+		raft_outbox_send(r, &m);
 	raft_become_follower(r, r->term, 0);
 }
 
@@ -527,10 +525,10 @@ void raft_change_lead(struct raft *r)
 		return;
 	if (raft_is_joint(&r->members.conf))
 		leave_joint(r);
-	else if (!raft_votes(r->self))
+	else if (!raft_peer_votes(r->self))
 		step_down(r);
 	else if (r->members.promote)
 		catch_up(r);
 	else if (r->members.pending.conf.n)
-		go_on_waiting(r);
+		advance_pending(r);
 }

@@ -50,13 +50,13 @@ static void close_oldest(struct raft_tables *t)
 }
 
 /**
- * raft_client_open() - a RAFT_ENTRY_OPEN is applied
+ * raft_client_session_open() - a RAFT_ENTRY_OPEN is applied
  * @t: the tables
  * @index: its index, the id of the session
  *
  * Context: in the order of the log.
  */
-void raft_client_open(struct raft_tables *t, u64 index)
+void raft_client_session_open(struct raft_tables *t, u64 index)
 {
 	if (t->n_clients == RAFT_MAX_CLIENTS)
 		close_oldest(t);
@@ -68,7 +68,7 @@ void raft_client_open(struct raft_tables *t, u64 index)
 }
 
 /**
- * raft_client_apply() - decide a committed command of a client
+ * raft_client_session_apply() - decide a committed command of a client
  * @t: the tables before it
  * @e: the entry, with a client
  * @index: its index
@@ -78,8 +78,8 @@ void raft_client_open(struct raft_tables *t, u64 index)
  * Return: true if it is to be applied; false if it is a copy or of a session
  * that is closed.
  */
-bool raft_client_apply(struct raft_tables *t, const struct raft_entry *e,
-		       u64 index, struct raft_repeated *out)
+bool raft_client_session_apply(struct raft_tables *t, const struct raft_entry *e, u64 index,
+			       struct raft_repeated *out)
 {
 	struct raft_client *c = client_find(t, e->client);
 

@@ -14,7 +14,7 @@
  *     begins in this term.  So the group is as new as the store.
  *   - The leader has committed an entry that it appended after it had heard of this
  *     boot, and without counting this node.  The leader tells its commit index, and the
- *     node counts as having all up to there (raft_log_suffices()).
+ *     node counts as having all up to there (raft_election_log_suffices()).
  *
  * A log that is damaged in the middle ends before the damage.  Recovery knows how far
  * it went, and hands that over as the reach of the hard state.  The reach is durable
@@ -38,12 +38,12 @@
 #include "internal.h"
 
 /**
- * raft_is_unproven() - is this a node that may have lost its log, and not let in?
+ * raft_data_loss_unproven() - is this a node that may have lost its log, and not let in?
  * @r: the core
  *
  * Return: true if so.
  */
-bool raft_is_unproven(const struct raft *r)
+bool raft_data_loss_unproven(const struct raft *r)
 {
 	return r->reach >= RAFT_REACH_NEW;
 }
@@ -56,7 +56,7 @@ static bool log_reaches(const struct raft *r, u64 last, u64 last_term)
 }
 
 /**
- * raft_lost_suffices() - has a log all that this node counts as having?
+ * raft_data_loss_log_suffices() - has a log all that this node counts as having?
  * @r: the core
  * @last: last index of that log
  * @last_term: its last term
@@ -65,46 +65,46 @@ static bool log_reaches(const struct raft *r, u64 last, u64 last_term)
  *
  * Return: true if so.
  */
-bool raft_lost_suffices(const struct raft *r, u64 last, u64 last_term)
+bool raft_data_loss_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
-	if (raft_is_unproven(r))
+	if (raft_data_loss_unproven(r))
 		return r->reach == RAFT_REACH_NEW && !last;
 	return log_reaches(r, last, last_term);
 }
 
 /**
- * raft_lost_lacks() - does this node itself lack what it counts as having?
+ * raft_data_loss_recovering() - does this node itself lack what it counts as having?
  * @r: the core
  *
  * Return: true if so: it must not lead.
  */
-bool raft_lost_lacks(const struct raft *r)
+bool raft_data_loss_recovering(const struct raft *r)
 {
-	if (raft_is_unproven(r))
+	if (raft_data_loss_unproven(r))
 		return r->reach != RAFT_REACH_NEW || r->log.last;
 	return !log_reaches(r, r->log.last, raft_log_term(&r->log, r->log.last));
 }
 
 /**
- * raft_lost_start() - what the store says of it
+ * raft_data_loss_start() - what the store says of it
  * @r: the core; its log is loaded, its configuration is in force
  * @hs: what was on disk
  *
  * Context: as raft_start().
  */
-void raft_lost_start(struct raft *r, const struct raft_hard_state *hs)
+void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs)
 {
 	r->reach = hs->reach;
 	r->reach_term = hs->reach_term;
 	r->disk.hs.reach = hs->reach;
 	if (!r->cfg.unproven) {
 		/* The operator knows better. */
-		if (raft_is_unproven(r))
+		if (raft_data_loss_unproven(r))
 			r->reach = 0;
 		return;
 	}
 	if (!r->log.last && !r->self->member &&
-	    (!r->reach || raft_is_unproven(r))) {
+	    (!r->reach || raft_data_loss_unproven(r))) {
 		r->reach = RAFT_REACH_LOST;
 		r->reach_term = 0;
 		return;
@@ -115,12 +115,12 @@ void raft_lost_start(struct raft *r, const struct raft_hard_state *hs)
 }
 
 /**
- * raft_lost_proven() - the group is as new as the log of this node
+ * raft_data_loss_ruled_out() - the group is as new as the log of this node
  * @r: the core, elected from an empty log, or a follower of such a leader
  */
-void raft_lost_proven(struct raft *r)
+void raft_data_loss_ruled_out(struct raft *r)
 {
-	if (!raft_is_unproven(r))
+	if (!raft_data_loss_unproven(r))
 		return;
 	r->reach = 0;
 	r->reach_term = 0;
@@ -128,11 +128,11 @@ void raft_lost_proven(struct raft *r)
 }
 
 /**
- * raft_lost_hear() - does a message say that the group is older than the store?
+ * raft_data_loss_detect() - does a message say that the group is older than the store?
  * @r: the core
  * @m: a message that speaks of its sender's commit index
  */
-void raft_lost_hear(struct raft *r, const struct raft_msg *m)
+void raft_data_loss_detect(struct raft *r, const struct raft_msg *m)
 {
 	if (r->reach != RAFT_REACH_NEW || !m->commit)
 		return;
@@ -153,7 +153,7 @@ static bool founded_group(const struct raft *r, const struct raft_msg *m)
 }
 
 /**
- * raft_lost_take() - may this node take what a leader sends?
+ * raft_data_loss_accept() - may this node take what a leader sends?
  * @r: the core, a follower of m->from in m->term
  * @m: an APPEND that is plausible
  *
@@ -163,9 +163,9 @@ static bool founded_group(const struct raft *r, const struct raft_msg *m)
  *
  * Return: false if it must be refused.
  */
-bool raft_lost_take(struct raft *r, const struct raft_msg *m)
+bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m)
 {
-	if (!raft_is_unproven(r)) {
+	if (!raft_data_loss_unproven(r)) {
 		if (r->log.last || m->commit <= r->reach ||
 		    m->commit_term < r->reach_term)
 			return true;
@@ -174,7 +174,7 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
 		return true;
 	}
 	if (founded_group(r, m)) {
-		raft_lost_proven(r);
+		raft_data_loss_ruled_out(r);
 		return true;
 	}
 	if (!(m->flags & RAFT_MSG_LOST) || m->to_inc != r->cfg.incarnation)
@@ -186,7 +186,7 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
 }
 
 /**
- * raft_lost_lead() - a member says that it may have lost its log
+ * raft_data_loss_reported() - a member says that it may have lost its log
  * @r: the core, a leader
  * @p: the member
  * @again: it is time to send it something: once a heartbeat is enough
@@ -194,7 +194,7 @@ bool raft_lost_take(struct raft *r, const struct raft_msg *m)
  * An entry for it, once for each of its boots, and the log from the start.  The
  * room of a no-op is left for the term that follows.
  */
-void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again)
+void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 {
 	struct raft_entry noop = { .type = RAFT_ENTRY_NOOP, .term = r->term };
 
@@ -209,23 +209,23 @@ void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again)
 }
 
 /**
- * raft_lost_let_in() - may a member that lost its log be let in?
+ * raft_data_loss_may_readmit() - may a member that lost its log be let in?
  * @r: the core, a leader
  * @p: the member
  *
  * Return: true if an APPEND may say so.
  */
-bool raft_lost_let_in(const struct raft *r, const struct raft_peer *p)
+bool raft_data_loss_may_readmit(const struct raft *r, const struct raft_peer *p)
 {
 	return p->loss.noop_index && r->commit >= p->loss.noop_index;
 }
 
 /**
- * raft_lost_committed() - tell nodes that wait for an entry that it is committed now
+ * raft_data_loss_committed() - tell nodes that wait for an entry that it is committed now
  * @r: the core, a leader
  * @before: the commit index before
  */
-void raft_lost_committed(struct raft *r, u64 before)
+void raft_data_loss_committed(struct raft *r, u64 before)
 {
 	struct raft_peer *p;
 

@@ -17,19 +17,19 @@
 #include "internal.h"
 
 /**
- * raft_is_proposal() - does an entry have a place in its origin's session?
+ * raft_entry_is_proposal() - does an entry have a place in its origin's session?
  * @e: the entry
  *
  * Context: any.
  * Return: true for commands and what opens a client session.
  */
-bool raft_is_proposal(const struct raft_entry *e)
+bool raft_entry_is_proposal(const struct raft_entry *e)
 {
 	return e->type == RAFT_ENTRY_COMMAND || e->type == RAFT_ENTRY_OPEN;
 }
 
 /**
- * raft_session_next() - is this the next entry of its session?
+ * raft_dedup_is_next() - is this the next entry of its session?
  * @inc: boot of the last one, 0 if none
  * @serial: its serial
  * @e: the entry
@@ -39,7 +39,7 @@ bool raft_is_proposal(const struct raft_entry *e)
  *
  * Return: true if so.
  */
-bool raft_session_next(u64 inc, u64 serial, const struct raft_entry *e)
+bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e)
 {
 	if (e->incarnation == inc)
 		return e->serial == serial + 1;
@@ -47,43 +47,43 @@ bool raft_session_next(u64 inc, u64 serial, const struct raft_entry *e)
 }
 
 /**
- * raft_session_find() - what is applied of an origin
+ * raft_dedup_find() - what is applied of an origin
  * @t: the tables
  * @origin: node id; 0: a free slot
  *
  * Return: its session, NULL if there is none.
  */
-struct raft_session *raft_session_find(struct raft_tables *t, u32 origin)
+struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin)
 {
 	u32 i;
 
-	for (i = 0; i < RAFT_MAX_SESSIONS; i++)
-		if (t->sessions[i].origin == origin)
-			return &t->sessions[i];
+	for (i = 0; i < RAFT_MAX_ORIGINS; i++)
+		if (t->origins[i].origin == origin)
+			return &t->origins[i];
 	return NULL;
 }
 
 /**
- * raft_session_forgotten() - may the session of an origin have been given away?
+ * raft_dedup_forgotten() - may the session of an origin have been given away?
  * @t: the tables
  * @inc: boot of its last proposal as far as is known, 0 if none
  *
  * Return: true if so: a copy of its first proposal would be applied again.
  */
-bool raft_session_forgotten(struct raft_tables *t, u64 inc)
+bool raft_dedup_forgotten(struct raft_tables *t, u64 inc)
 {
-	return !inc && !raft_session_find(t, 0);
+	return !inc && !raft_dedup_find(t, 0);
 }
 
 /* Never NULL: there are twice as many slots as members. */
-static struct raft_session *oldest_stranger(struct raft_tables *t,
-					    const struct raft_membership *conf)
+static struct raft_dedup_record *oldest_non_member(struct raft_tables *t,
+						   const struct raft_membership *conf)
 {
-	struct raft_session *best = NULL, *s;
+	struct raft_dedup_record *best = NULL, *s;
 	u32 i;
 
-	for (i = 0; i < RAFT_MAX_SESSIONS; i++) {
-		s = &t->sessions[i];
+	for (i = 0; i < RAFT_MAX_ORIGINS; i++) {
+		s = &t->origins[i];
 		if (raft_member_of(conf, s->origin))
 			continue;
 		if (!best || s->index < best->index)
@@ -92,24 +92,23 @@ static struct raft_session *oldest_stranger(struct raft_tables *t,
 	return best;
 }
 
-static struct raft_session *session_get(struct raft_tables *t,
-					const struct raft_membership *conf,
-					u32 origin)
+static struct raft_dedup_record *record_get(struct raft_tables *t,
+					    const struct raft_membership *conf, u32 origin)
 {
-	struct raft_session *s = raft_session_find(t, origin);
+	struct raft_dedup_record *s = raft_dedup_find(t, origin);
 
 	if (s)
 		return s;
-	s = raft_session_find(t, 0);
+	s = raft_dedup_find(t, 0);
 	if (!s)
-		s = oldest_stranger(t, conf);
+		s = oldest_non_member(t, conf);
 	memset(s, 0, sizeof(*s));
 	s->origin = origin;
 	return s;
 }
 
 /**
- * raft_session_apply() - decide a committed command
+ * raft_dedup_apply() - decide a committed command
  * @t: the tables before it
  * @conf: the last configuration before it
  * @e: the entry
@@ -118,13 +117,12 @@ static struct raft_session *session_get(struct raft_tables *t,
  * Context: in the order of the log.
  * Return: true if it is to be applied, false if it is a duplicate.
  */
-bool raft_session_apply(struct raft_tables *t,
-			const struct raft_membership *conf,
-			const struct raft_entry *e, u64 index)
+bool raft_dedup_apply(struct raft_tables *t, const struct raft_membership *conf,
+		      const struct raft_entry *e, u64 index)
 {
-	struct raft_session *s = session_get(t, conf, e->origin);
+	struct raft_dedup_record *s = record_get(t, conf, e->origin);
 
-	if (!raft_session_next(s->incarnation, s->serial, e))
+	if (!raft_dedup_is_next(s->incarnation, s->serial, e))
 		return false;
 	s->incarnation = e->incarnation;
 	s->serial = e->serial;
@@ -133,29 +131,29 @@ bool raft_session_apply(struct raft_tables *t,
 }
 
 /**
- * raft_session_applied() - a leader begins to learn what its log holds
+ * raft_dedup_init_peer() - a leader begins to learn what its log holds
  * @r: the core, a leader
  * @p: slot of an origin: what is applied of it
  */
-void raft_session_applied(struct raft *r, struct raft_peer *p)
+void raft_dedup_init_peer(struct raft *r, struct raft_peer *p)
 {
-	const struct raft_session *s = raft_session_find(&r->tables, p->id);
+	const struct raft_dedup_record *s = raft_dedup_find(&r->tables, p->id);
 
 	p->appended.incarnation = s ? s->incarnation : 0;
 	p->appended.serial = s ? s->serial : 0;
 }
 
 /**
- * raft_session_logged() - ... and goes on with an entry that is not applied yet
+ * raft_dedup_logged() - ... and goes on with an entry that is not applied yet
  * @p: slot of its origin
  * @e: the entry
  *
  * Context: in the order of the log.
  */
-void raft_session_logged(struct raft_peer *p, const struct raft_entry *e)
+void raft_dedup_logged(struct raft_peer *p, const struct raft_entry *e)
 {
-	if (!raft_is_proposal(e) ||
-	    !raft_session_next(p->appended.incarnation, p->appended.serial, e))
+	if (!raft_entry_is_proposal(e) ||
+	    !raft_dedup_is_next(p->appended.incarnation, p->appended.serial, e))
 		return;
 	p->appended.incarnation = e->incarnation;
 	p->appended.serial = e->serial;

@@ -4,9 +4,9 @@
  *
  * Raft 5.2 and 5.4.1, thesis 9.6 and 4.2.3.
  *
- * Durability of the vote is outbox.c's: what is sent here through raft_hold() leaves
+ * Durability of the vote is outbox.c's: what is sent here through raft_outbox_send_after_persist() leaves
  * when it is on disk, and a candidate's own vote is counted only then (trap 3).  Nobody
- * becomes leader here: raft_step() asks raft_ballot_won() when the event is handled.
+ * becomes leader here: raft_step() asks raft_election_won() when the event is handled.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
  */
@@ -21,17 +21,17 @@
  */
 #define TERM_DATES	0x80000000000ULL	/* the year 2248 */
 #define TERM_MISSED	0x10000ULL	/* elections that a node may not have heard of */
-#define TERM_LEAP	0x10000000000ULL
-#define TERM_REST	60000000000ULL	/* ns from one leap to the next */
+#define TERM_JUMP	0x10000000000ULL
+#define TERM_JUMP_NS	60000000000ULL	/* ns from one leap to the next */
 
 /* Terms up to there are taken as they come. */
-static u64 next_terms(const struct raft *r)
+static u64 max_plausible_term(const struct raft *r)
 {
 	return max(r->term, TERM_DATES) + TERM_MISSED;
 }
 
 /**
- * raft_term_is_absurd() - is a newer term too far ahead to be taken as it is?
+ * raft_election_term_implausible() - is a newer term too far ahead to be taken as it is?
  * @r: the core
  * @term: the term of a message, above the own one
  *
@@ -42,19 +42,19 @@ static u64 next_terms(const struct raft *r)
  *
  * Return: true if so: the message is to be ignored.
  */
-bool raft_term_is_absurd(struct raft *r, u64 term)
+bool raft_election_term_implausible(struct raft *r, u64 term)
 {
-	if (term <= next_terms(r))
+	if (term <= max_plausible_term(r))
 		return false;
 	if (r->now < r->election.next_jump_at)
 		return true;
-	r->election.next_jump_at = r->now + TERM_REST;
-	raft_become_follower(r, min(term, next_terms(r) + TERM_LEAP), 0);
-	return term > next_terms(r);
+	r->election.next_jump_at = r->now + TERM_JUMP_NS;
+	raft_become_follower(r, min(term, max_plausible_term(r) + TERM_JUMP), 0);
+	return term > max_plausible_term(r);
 }
 
 /**
- * raft_protects_leader() - must a candidate be refused, whatever its log has?
+ * raft_election_protects_leader() - must a candidate be refused, whatever its log has?
  * @r: the core
  * @m: its PREVOTE or VOTE
  *
@@ -65,16 +65,16 @@ bool raft_term_is_absurd(struct raft *r, u64 term)
  *
  * Return: true if so.
  */
-bool raft_protects_leader(const struct raft *r, const struct raft_msg *m)
+bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *m)
 {
 	if (m->flags & RAFT_MSG_TRANSFER)
 		return false;
-	return raft_promise_holds(r) ||
+	return raft_vote_lease_active(r) ||
 	       (r->role == RAFT_LEADER && r->cfg.check_quorum);
 }
 
 /**
- * raft_log_suffices() - may a node with this log lead, as far as this one knows?
+ * raft_election_log_suffices() - may a node with this log lead, as far as this one knows?
  * @r: the core
  * @last: its last index
  * @last_term: its last term
@@ -84,9 +84,9 @@ bool raft_protects_leader(const struct raft *r, const struct raft_msg *m)
  *
  * Return: true if so.
  */
-bool raft_log_suffices(const struct raft *r, u64 last, u64 last_term)
+bool raft_election_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
-	return raft_lost_suffices(r, last, last_term) &&
+	return raft_data_loss_log_suffices(r, last, last_term) &&
 	       raft_log_up_to_date(&r->log, last, last_term);
 }
 
@@ -105,13 +105,13 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 	const struct raft_peer *p;
 
 	raft_for_each_peer(r, p) {
-		if (!raft_votes(p) || p == r->self)
+		if (!raft_peer_votes(p) || p == r->self)
 			continue;
 		m.to = p->id;
 		if (type == RAFT_MSG_PREVOTE)
-			raft_emit(r, &m);
+			raft_outbox_send(r, &m);
 		else
-			raft_hold(r, &m, 0);
+			raft_outbox_send_after_persist(r, &m, 0);
 	}
 }
 
@@ -122,13 +122,13 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
  */
 static u64 next_term(const struct raft *r)
 {
-	if (!raft_is_unproven(r))
+	if (!raft_data_loss_unproven(r))
 		return r->term + 1;
 	return max(r->term + 1, r->election.date_ms);
 }
 
 /* Neither the date of the boot nor that of a pre-vote: others may have led those terms since. */
-static void date_ballot(struct raft *r)
+static void note_campaign_date(struct raft *r)
 {
 	r->election.date_ms = div_u64(r->cfg.incarnation + r->boot_now - r->election.first_step_at,
 				      MILLION);
@@ -136,7 +136,7 @@ static void date_ballot(struct raft *r)
 
 static void become_candidate(struct raft *r, u8 flags)
 {
-	date_ballot(r);
+	note_campaign_date(r);
 	r->role = RAFT_CANDIDATE;
 	raft_clear_votes(r);
 	raft_set_leader(r, 0);
@@ -147,7 +147,7 @@ static void become_candidate(struct raft *r, u8 flags)
 
 static void become_precandidate(struct raft *r)
 {
-	date_ballot(r);
+	note_campaign_date(r);
 	r->role = RAFT_PRECANDIDATE;
 	r->step.state_changed = true;
 	raft_clear_votes(r);
@@ -163,13 +163,13 @@ static void become_precandidate(struct raft *r)
 }
 
 /**
- * raft_campaign() - stand for election (Raft 5.2)
+ * raft_election_campaign() - stand for election (Raft 5.2)
  * @r: the core
  *
  * Nothing happens at a leader, or at a node that may not (traps 24, 25), nor
  * while the disk does not answer: such a leader could commit nothing.
  */
-void raft_campaign(struct raft *r)
+void raft_election_campaign(struct raft *r)
 {
 	if (r->role == RAFT_LEADER)
 		return;
@@ -193,10 +193,10 @@ void raft_campaign(struct raft *r)
  */
 void raft_election_due(struct raft *r)
 {
-	if (raft_promise_holds(r))
+	if (raft_vote_lease_active(r))
 		raft_reset_election_timer(r);
 	else
-		raft_campaign(r);
+		raft_election_campaign(r);
 }
 
 /**
@@ -215,13 +215,13 @@ void raft_handle_timeout_now(struct raft *r)
 }
 
 /**
- * raft_sound_out() - the leader asks whether this node could lead
+ * raft_election_trial_prevote() - the leader asks whether this node could lead
  * @r: the core, its follower
  *
  * It could if it reaches a majority both ways.  Any answer to a pre-vote tells that:
  * voters are loyal, and refuse.
  */
-void raft_sound_out(struct raft *r)
+void raft_election_trial_prevote(struct raft *r)
 {
 	if (!raft_may_campaign(r) || raft_disk_stalled(r))
 		return;
@@ -231,7 +231,7 @@ void raft_sound_out(struct raft *r)
 	ask_for_votes(r, RAFT_MSG_PREVOTE, r->term + 1, 0);
 }
 
-static void handle_sounding(struct raft *r, struct raft_peer *p)
+static void handle_trial_reply(struct raft *r, struct raft_peer *p)
 {
 	p->vote = 1;
 	if (raft_quorum_vote(r) <= 0)
@@ -241,10 +241,10 @@ static void handle_sounding(struct raft *r, struct raft_peer *p)
 }
 
 /**
- * raft_count_own_vote() - the candidate's vote for itself is on disk
+ * raft_election_count_own_vote() - the candidate's vote for itself is on disk
  * @r: the core
  */
-void raft_count_own_vote(struct raft *r)
+void raft_election_count_own_vote(struct raft *r)
 {
 	if (r->role != RAFT_CANDIDATE || r->vote != r->cfg.id ||
 	    !raft_hard_state_durable(r))
@@ -253,12 +253,12 @@ void raft_count_own_vote(struct raft *r)
 }
 
 /**
- * raft_ballot_won() - has a majority voted for this node?
+ * raft_election_won() - has a majority voted for this node?
  * @r: the core
  *
  * Return: true if so: it is to lead.
  */
-bool raft_ballot_won(const struct raft *r)
+bool raft_election_won(const struct raft *r)
 {
 	return r->role == RAFT_CANDIDATE && raft_quorum_vote(r) > 0;
 }
@@ -266,8 +266,8 @@ bool raft_ballot_won(const struct raft *r)
 static void refuse_candidate(struct raft *r, const struct raft_msg *m, struct raft_msg *out)
 {
 	out->flags = RAFT_MSG_REJECT;
-	if (!raft_log_suffices(r, m->last_index, m->last_term))
-		raft_standstill_needed(r, m->last_index);
+	if (!raft_election_log_suffices(r, m->last_index, m->last_term))
+		raft_commit_stall_end_backoff(r, m->last_index);
 }
 
 /**
@@ -285,14 +285,14 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 
 	out.commit = r->commit;
 	/* A disk that hangs lets no vote out, so the term would be raised in vain. */
-	if (m->term > r->term && !raft_protects_leader(r, m) &&
-	    raft_log_suffices(r, m->last_index, m->last_term) && !raft_disk_stalled(r)) {
+	if (m->term > r->term && !raft_election_protects_leader(r, m) &&
+	    raft_election_log_suffices(r, m->last_index, m->last_term) && !raft_disk_stalled(r)) {
 		out.term = m->term;
-		raft_emit(r, &out);
+		raft_outbox_send(r, &out);
 		return;
 	}
 	refuse_candidate(r, m, &out);
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /**
@@ -313,16 +313,16 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	 */
 	out.commit = r->commit;
 	if (m->term == r->term &&
-	    (!raft_is_unproven(r) || m->to_inc == r->cfg.incarnation) &&
+	    (!raft_data_loss_unproven(r) || m->to_inc == r->cfg.incarnation) &&
 	    (r->vote == m->from ||
-	     (!r->vote && !r->leader && !raft_protects_leader(r, m))) &&
-	    raft_log_suffices(r, m->last_index, m->last_term)) {
+	     (!r->vote && !r->leader && !raft_election_protects_leader(r, m))) &&
+	    raft_election_log_suffices(r, m->last_index, m->last_term)) {
 		r->vote = m->from;
 		raft_reset_election_timer(r);
 	} else {
 		refuse_candidate(r, m, &out);
 	}
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /**
@@ -340,7 +340,7 @@ void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 	bool yes = !(m->flags & RAFT_MSG_REJECT);
 
 	if (pre && r->election.trial_term && r->election.trial_term == r->term) {
-		handle_sounding(r, p);
+		handle_trial_reply(r, p);
 		return;
 	}
 	if (r->role != (pre ? RAFT_PRECANDIDATE : RAFT_CANDIDATE))

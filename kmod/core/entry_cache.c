@@ -26,14 +26,14 @@
  * @r: the core
  * @index: last one that shall leave; nothing happens if it has
  *
- * Then raft_entry_at() has them no more, as after a compaction, raft_log_take()
+ * Then raft_entry_at() has them no more, as after a compaction, raft_extent_reclaim()
  * gives memory back, and the log on disk must be readable: RAFT_UP_FETCH.
  *
  * Context: between steps; before the first one, too.
  * Return: 0; -EAGAIN: that is a long way, of which this call has gone a part: ask
  * again, after what else there is to do; -EINVAL: @index is not applied, or not
  * durable here; -ENOSPC: the log has RAFT_LOG_TERMS terms on disk, or more, and not
- * all up to @index left; -ENOMEM: the same for want of memory, see raft_log_want().
+ * all up to @index left; -ENOMEM: the same for want of memory, see raft_extent_needed().
  */
 int raft_evict(struct raft *r, u64 index)
 {
@@ -84,80 +84,79 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 }
 
 /**
- * raft_window_entry() - look up an entry in memory, or among those read back
+ * raft_entry_cache_get() - look up an entry in memory, or among those read back
  * @r: the core
  * @index: of the entry
  *
  * Return: the entry, NULL if it is not there.
  */
-const struct raft_entry *raft_window_entry(const struct raft *r, u64 index)
+const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
 {
-	const struct raft_readback *rb = &r->lead.fetch;
+	const struct raft_fetch_state *fetch = &r->lead.fetch;
 
 	if (index > r->log.evicted)
 		return raft_log_entry(&r->log, index);
-	if (index < rb->first || index - rb->first >= rb->n)
+	if (index < fetch->first || index - fetch->first >= fetch->n)
 		return NULL;
-	return &rb->mem->entries[index - rb->first];
+	return &fetch->mem->entries[index - fetch->first];
 }
 
 /**
- * raft_readback_ready() - may entries be asked for?
+ * raft_entry_cache_can_fetch() - may entries be asked for?
  * @r: the core, a leader
  *
  * Return: false if some are under way, or could not be read a moment ago.
  */
-bool raft_readback_ready(const struct raft *r)
+bool raft_entry_cache_can_fetch(const struct raft *r)
 {
 	return !r->lead.fetch.asked && r->now >= r->lead.fetch.retry_at;
 }
 
 /**
- * raft_readback_ask() - ask for entries that are only on disk
- * @r: the core, a leader; raft_readback_ready()
+ * raft_entry_cache_fetch() - ask for entries that are only on disk
+ * @r: the core, a leader; raft_entry_cache_can_fetch()
  * @first: first entry
  * @last: last one that can be of use, on disk only, too
  *
  * Context: at the end of a step.
  */
-void raft_readback_ask(struct raft *r, u64 first, u64 last)
+void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 {
-	struct raft_readback *rb = &r->lead.fetch;
+	struct raft_fetch_state *fetch = &r->lead.fetch;
 
-	rb->asked = first;
-	rb->n_asked = (u32)min_t(u64, last - first + 1, RAFT_MAX_BATCH);
+	fetch->asked = first;
+	fetch->n_asked = (u32)min_t(u64, last - first + 1, RAFT_MAX_BATCH);
 	r->up->flags |= RAFT_UP_FETCH;
-	r->up->fetch.id = ++rb->id;
+	r->up->fetch.id = ++fetch->id;
 	r->up->fetch.first = first;
-	r->up->fetch.n = rb->n_asked;
+	r->up->fetch.n = fetch->n_asked;
 	r->up->fetch.bytes = r->cfg.max_batch_bytes;
 }
 
 /**
- * raft_readback_drop() - what was read back is not needed any more
+ * raft_entry_cache_drop_fetched() - what was read back is not needed any more
  * @r: the core
  */
-void raft_readback_drop(struct raft *r)
+void raft_entry_cache_drop_fetched(struct raft *r)
 {
-	struct raft_readback *rb = &r->lead.fetch;
+	struct raft_fetch_state *fetch = &r->lead.fetch;
 	u32 i;
 
-	for (i = 0; i < rb->n; i++)
-		if (rb->mem->entries[i].payload)
-			raft_payload_put(rb->mem->entries[i].payload);
-	rb->n = 0;
-	if (rb->mem)
-		raft_chunk_put(&r->log, rb->mem);
-	rb->mem = NULL;
-	rb->failing_since = 0;
+	for (i = 0; i < fetch->n; i++)
+		if (fetch->mem->entries[i].payload)
+			raft_payload_put(fetch->mem->entries[i].payload);
+	fetch->n = 0;
+	if (fetch->mem)
+		raft_extent_put(&r->log, fetch->mem);
+	fetch->mem = NULL;
+	fetch->failing_since = 0;
 }
 
 /*
  * Evicted entries never change, but they may have been compacted since; and disks and
  * shells err.
  */
-static bool readback_good(const struct raft *r, const struct raft_event *ev,
-			  u64 index)
+static bool fetched_valid(const struct raft *r, const struct raft_event *ev, u64 index)
 {
 	u32 i;
 
@@ -174,54 +173,54 @@ static bool readback_good(const struct raft *r, const struct raft_event *ev,
  * Nothing could be read.  If that lasts, a node whose disk still has the entries should
  * lead instead.
  */
-static void readback_failed(struct raft *r, u64 index)
+static void fetch_failed(struct raft *r, u64 index)
 {
-	struct raft_readback *rb = &r->lead.fetch;
+	struct raft_fetch_state *fetch = &r->lead.fetch;
 
-	rb->retry_at = r->now + r->cfg.heartbeat;
+	fetch->retry_at = r->now + r->cfg.heartbeat;
 	if (index <= r->log.base)
 		return;
-	if (!rb->failing_since)
-		rb->failing_since = r->now;
-	if (r->now - rb->failing_since < 2 * r->cfg.election_timeout)
+	if (!fetch->failing_since)
+		fetch->failing_since = r->now;
+	if (r->now - fetch->failing_since < 2 * r->cfg.election_timeout)
 		return;
-	rb->failing_since = r->now;
-	raft_transfer_unread(r);
+	fetch->failing_since = r->now;
+	raft_transfer_fetch_failed(r);
 }
 
 /**
- * raft_readback_take() - a RAFT_EV_FETCHED
+ * raft_entry_cache_fetched() - a RAFT_EV_FETCHED
  * @r: the core
  * @ev: the event
  *
  * What fails is asked for again after a heartbeat, for whoever needs it then.
  */
-void raft_readback_take(struct raft *r, const struct raft_event *ev)
+void raft_entry_cache_fetched(struct raft *r, const struct raft_event *ev)
 {
-	struct raft_readback *rb = &r->lead.fetch;
-	u64 asked = rb->asked;
+	struct raft_fetch_state *fetch = &r->lead.fetch;
+	u64 asked = fetch->asked;
 	struct raft_entry *e;
 	u32 i;
 
-	if (!asked || ev->fetched.id != rb->id)
+	if (!asked || ev->fetched.id != fetch->id)
 		return;
-	rb->asked = 0;
+	fetch->asked = 0;
 	if (r->role != RAFT_LEADER)
 		return;
-	if (!readback_good(r, ev, asked)) {
-		readback_failed(r, asked);
+	if (!fetched_valid(r, ev, asked)) {
+		fetch_failed(r, asked);
 		return;
 	}
-	raft_readback_drop(r);
-	rb->mem = raft_chunk_get(&r->log);
-	if (!rb->mem) {
-		rb->retry_at = r->now + r->cfg.heartbeat;
+	raft_entry_cache_drop_fetched(r);
+	fetch->mem = raft_extent_get(&r->log);
+	if (!fetch->mem) {
+		fetch->retry_at = r->now + r->cfg.heartbeat;
 		return;
 	}
-	rb->first = asked;
-	rb->n = ev->fetched.n;
-	for (i = 0; i < rb->n; i++) {
-		e = &rb->mem->entries[i];
+	fetch->first = asked;
+	fetch->n = ev->fetched.n;
+	for (i = 0; i < fetch->n; i++) {
+		e = &fetch->mem->entries[i];
 		*e = ev->fetched.entries[i];
 		e->flags = 0;
 		if (e->payload)

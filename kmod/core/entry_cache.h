@@ -9,7 +9,7 @@
 #include "log.h"
 
 /**
- * struct raft_readback - entries that were read back from disk, for peers
+ * struct raft_fetch_state - entries that were read back from disk, for peers
  * @id: number of the last request
  * @asked: first entry that was asked for, 0: nothing is under way
  * @n_asked: how many
@@ -20,7 +20,7 @@
  * @n: entries in @mem, 0: none
  * @mem: the entries, with a reference on their payloads; NULL if none
  */
-struct raft_readback {
+struct raft_fetch_state {
 	u64 id;
 	u64 asked;
 	u32 n_asked;
@@ -29,14 +29,14 @@ struct raft_readback {
 	u32 turn;
 	u64 first;
 	u32 n;
-	struct raft_log_chunk *mem;
+	struct raft_extent *mem;
 };
 
 /* entry_cache.c */
-const struct raft_entry *raft_window_entry(const struct raft *r, u64 index);
-bool raft_readback_ready(const struct raft *r);
-void raft_readback_ask(struct raft *r, u64 first, u64 last);
-void raft_readback_take(struct raft *r, const struct raft_event *ev);
-void raft_readback_drop(struct raft *r);
+const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index);
+bool raft_entry_cache_can_fetch(const struct raft *r);
+void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last);
+void raft_entry_cache_fetched(struct raft *r, const struct raft_event *ev);
+void raft_entry_cache_drop_fetched(struct raft *r);
 
 #endif /* _RAFT_CORE_ENTRY_CACHE_H */

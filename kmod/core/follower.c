@@ -33,7 +33,7 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 	if (!raft_membership_read(&c, e, r->log.last))
 		return;
 	raft_membership_use(r, &c);
-	raft_request_logged(r, e);
+	raft_admin_request_logged(r, e);
 }
 
 /*
@@ -106,7 +106,7 @@ static void reject_append(struct raft *r, const struct raft_msg *m)
 	out.reject_index = m->prev_index;
 	out.hint_index = hint;
 	out.hint_term = raft_log_term(&r->log, hint);
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /* Before a leader has let this node in, it takes nothing and promises nothing. */
@@ -116,7 +116,7 @@ static void refuse_append(struct raft *r, const struct raft_msg *m,
 	struct raft_msg out = raft_reply(r, m, type);
 
 	out.flags = RAFT_MSG_REJECT | RAFT_MSG_LOST;
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /* Take the entries of an APPEND; the entry before its first one is the leader's, too. */
@@ -135,29 +135,29 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
 	raft_commit_to(r, min(m->commit, verified));
 	/* The next step tells of more, or the leader would send that again. */
-	if (raft_early_has(r, verified + 1))
+	if (raft_reorder_has(r, verified + 1))
 		return;
 	out.match_index = verified;
 	out.flags = raft_bare_up_to(r, out.match_index);
-	raft_hold(r, &out, verified);
+	raft_outbox_send_after_persist(r, &out, verified);
 }
 
 /**
- * raft_follower_go_on() - take what came early and is not early any more
+ * raft_follower_advance() - take what came early and is not early any more
  * @r: the core, a follower
  *
  * Context: before its batch is made.
  */
-void raft_follower_go_on(struct raft *r)
+void raft_follower_advance(struct raft *r)
 {
 	struct raft_msg m;
 
-	if (!raft_early_next(r, &m))
+	if (!raft_reorder_next(r, &m))
 		return;
 	append_matching(r, &m);
 	/* There is no room for them. */
 	if (r->follower.verified < m.prev_index + m.n_entries)
-		raft_early_drop(r);
+		raft_reorder_drop(r);
 }
 
 /**
@@ -171,7 +171,7 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 
 	if (!entries_plausible(r, m))
 		return;
-	if (!raft_lost_take(r, m)) {
+	if (!raft_data_loss_accept(r, m)) {
 		refuse_append(r, m, RAFT_MSG_APPEND_RESP);
 		return;
 	}
@@ -183,12 +183,12 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 		r->follower.verified = max(r->follower.verified, r->commit);
 		out.match_index = r->commit;
 		out.flags = raft_bare_up_to(r, out.match_index);
-		raft_hold(r, &out, out.match_index);
+		raft_outbox_send_after_persist(r, &out, out.match_index);
 		return;
 	}
 	/* 2. Reply false if there is no entry at prevLogIndex with prevLogTerm. */
 	if (m->prev_index > r->log.last || raft_log_term(&r->log, m->prev_index) != m->prev_term) {
-		if (!raft_early_keep(r, m))
+		if (!raft_reorder_add(r, m))
 			reject_append(r, m);
 		return;
 	}
@@ -214,7 +214,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 
 	if (p && fresh)
 		p->election_timeout = m->timeout_ns;
-	if (raft_is_unproven(r)) {
+	if (raft_data_loss_unproven(r)) {
 		refuse_append(r, m, RAFT_MSG_HEARTBEAT_RESP);
 		return;
 	}
@@ -240,6 +240,6 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	out.priority = r->cfg.priority;
 	if (fresh && r->cfg.check_quorum)
 		out.vote_lease_ns = r->cfg.election_timeout;
-	if (!raft_quiet_keeps(r, m, &out, fresh))
-		raft_hold(r, &out, 0);
+	if (!raft_heartbeat_skip_reply(r, m, &out, fresh))
+		raft_outbox_send_after_persist(r, &out, 0);
 }

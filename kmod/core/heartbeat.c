@@ -25,15 +25,15 @@
 #include "raft_env.h"
 #include "internal.h"
 
-#define HEARTBEAT_PART	618	/* of 1000: no common interval makes it a tick */
-#define STEADY	8U	/* answers in time before the first that is left out */
+#define HEARTBEAT_PHASE	618	/* of 1000: no common interval makes it a tick */
+#define QUIET_STREAK	8U	/* answers in time before the first that is left out */
 
 /* Does anything go on that needs answers? */
 static bool answers_awaited(const struct raft *r)
 {
 	const struct raft_reads *rd = &r->reads;
 
-	if (rd->flying || rd->waiting)
+	if (rd->in_flight || rd->waiting)
 		return true;
 	if (r->commit != r->log.last)
 		return true;
@@ -56,18 +56,18 @@ static u64 answer_lasts(const struct raft *r, const struct raft_peer *p)
 }
 
 /**
- * raft_quiet_towards() - need a peer not answer the heartbeat that leaves now?
+ * raft_heartbeat_is_quiet() - need a peer not answer the heartbeat that leaves now?
  * @r: the core, a leader; its round is counted
  * @p: the peer
  *
  * Return: true if not.
  */
-bool raft_quiet_towards(struct raft *r, struct raft_peer *p)
+bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p)
 {
 	/* The last one that asked has no answer yet: it may be lost. */
 	if (p->heartbeat.acked_round < p->heartbeat.asked_round)
 		p->heartbeat.streak = 0;
-	if (p->heartbeat.streak >= STEADY && lacks_nothing(r, p) && !answers_awaited(r) &&
+	if (p->heartbeat.streak >= QUIET_STREAK && lacks_nothing(r, p) && !answers_awaited(r) &&
 	    r->boot_now - p->heartbeat.acked_sent_at < answer_lasts(r, p))
 		return true;
 	p->heartbeat.asked_round = r->lead.round;
@@ -75,21 +75,21 @@ bool raft_quiet_towards(struct raft *r, struct raft_peer *p)
 }
 
 /**
- * raft_quiet_answered() - a peer has answered a heartbeat
+ * raft_heartbeat_answered() - a peer has answered a heartbeat
  * @r: the core, a leader
  * @p: the peer
  * @round: the heartbeat; not from the future
  */
-void raft_quiet_answered(struct raft *r, struct raft_peer *p, u64 round)
+void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round)
 {
 	if (!round || round != p->heartbeat.asked_round || r->lead.round - round >= RAFT_ROUNDS)
 		return;
 	p->heartbeat.acked_sent_at = r->lead.round_sent[round % RAFT_ROUNDS];
-	p->heartbeat.streak = min(p->heartbeat.streak + 1, STEADY);
+	p->heartbeat.streak = min(p->heartbeat.streak + 1, QUIET_STREAK);
 }
 
 /**
- * raft_quiet_keeps() - may a follower leave out its answer to a heartbeat?
+ * raft_heartbeat_skip_reply() - may a follower leave out its answer to a heartbeat?
  * @r: the core, a follower
  * @m: the heartbeat
  * @out: the answer; what it says counts as said if it is not left out
@@ -97,8 +97,8 @@ void raft_quiet_answered(struct raft *r, struct raft_peer *p, u64 round)
  *
  * Return: true if so.
  */
-bool raft_quiet_keeps(struct raft *r, const struct raft_msg *m,
-		      const struct raft_msg *out, bool fresh)
+bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
+			       bool fresh)
 {
 	struct raft_heartbeat_reply *t = &r->follower.last_reply;
 
@@ -131,9 +131,9 @@ bool raft_quiet_keeps(struct raft *r, const struct raft_msg *m,
 u64 raft_heartbeat_next(const struct raft *r)
 {
 	u64 interval = r->cfg.heartbeat;
-	u64 part = div_u64(interval * HEARTBEAT_PART, 1000);
+	u64 phase = div_u64(interval * HEARTBEAT_PHASE, 1000);
 
-	return div64_u64(r->now + interval - part, interval) * interval + part;
+	return div64_u64(r->now + interval - phase, interval) * interval + phase;
 }
 
 /*
@@ -143,16 +143,16 @@ u64 raft_heartbeat_next(const struct raft *r)
  */
 static bool helps_readers(const struct raft_peer *p, u64 heard)
 {
-	return raft_votes(p) && p->heartbeat.acked_round + RAFT_ROUNDS > heard;
+	return raft_peer_votes(p) && p->heartbeat.acked_round + RAFT_ROUNDS > heard;
 }
 
 /**
- * raft_leader_heartbeat() - a round of heartbeats
+ * raft_heartbeat_broadcast() - a round of heartbeats
  * @r: the core, a leader
  *
  * One before the next is due is for readers, or for nodes that a change waits for.
  */
-void raft_leader_heartbeat(struct raft *r)
+void raft_heartbeat_broadcast(struct raft *r)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_HEARTBEAT,
@@ -168,14 +168,14 @@ void raft_leader_heartbeat(struct raft *r)
 	raft_for_each_peer(r, p) {
 		bool awaited = r->members.pending.conf.n && !p->joint.ready;
 
-		if (!p->joint.pending &&
-		    (!raft_is_served(r, p) || (!due && !awaited && !helps_readers(p, heard))))
+		if (!p->joint.pending && (!raft_peer_is_replicated_to(r, p) ||
+					  (!due && !awaited && !helps_readers(p, heard))))
 			continue;
 		m.to = p->id;
 		/* A follower must not commit what it may not have (trap 10). */
 		m.commit = min(p->match, r->commit);
-		m.flags = raft_quiet_towards(r, p) ? RAFT_MSG_QUIET : 0;
-		raft_emit(r, &m);
+		m.flags = raft_heartbeat_is_quiet(r, p) ? RAFT_MSG_QUIET : 0;
+		raft_outbox_send(r, &m);
 	}
 	if (due)
 		r->lead.heartbeat_deadline = raft_heartbeat_next(r);

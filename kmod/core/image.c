@@ -40,7 +40,7 @@ struct image_head {
 	u8 version;
 	u8 reserved0[3];
 	__le32 length;
-	__le32 n_sessions;
+	__le32 n_origins;
 	__le32 n_clients;
 	__le32 origin;
 	__le64 index;
@@ -58,7 +58,7 @@ struct image_head {
 	u8 conf[RAFT_CONFIG_BYTES];
 };
 
-struct image_session {
+struct image_origin {
 	__le32 origin;
 	__le32 reserved;
 	__le64 incarnation;
@@ -80,10 +80,10 @@ static_assert(offsetof(struct image_head, given_up_index) == 64);
 static_assert(offsetof(struct image_head, crc) == 80);
 static_assert(offsetof(struct image_head, left) == 88);
 static_assert(offsetof(struct image_head, conf) == 152);
-static_assert(sizeof(struct image_session) == 32);
+static_assert(sizeof(struct image_origin) == 32);
 static_assert(sizeof(struct image_client) == 40);
 static_assert(sizeof(struct image_head) +
-	      RAFT_MAX_SESSIONS * sizeof(struct image_session) +
+	      RAFT_MAX_ORIGINS * sizeof(struct image_origin) +
 	      RAFT_MAX_CLIENTS * sizeof(struct image_client) <=
 	      RAFT_SNAPSHOT_META);
 
@@ -94,12 +94,12 @@ static u8 advance_proposal(struct raft_image *img, const struct raft_entry *e,
 	struct raft_repeated copy;
 
 	if (e->origin &&
-	    !raft_session_apply(&img->tables, &img->conf, e, index))
+	    !raft_dedup_apply(&img->tables, &img->conf, e, index))
 		return RAFT_ENTRY_DROPPED;
-	if (e->client && !raft_client_apply(&img->tables, e, index, &copy))
+	if (e->client && !raft_client_session_apply(&img->tables, e, index, &copy))
 		return RAFT_ENTRY_DROPPED;
 	if (e->type == RAFT_ENTRY_OPEN)
-		raft_client_open(&img->tables, index);
+		raft_client_session_open(&img->tables, index);
 	return RAFT_ENTRY_APPLIED;
 }
 
@@ -171,7 +171,7 @@ u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e)
 	u64 index = img->index + 1;
 	u8 flags = 0;
 
-	if (raft_is_proposal(e))
+	if (raft_entry_is_proposal(e))
 		flags = advance_proposal(img, e, index);
 	else
 		advance_config(img, e, index);
@@ -208,13 +208,13 @@ static u32 image_crc(const u8 *buf, u64 len)
 		       len - offsetof(struct image_head, reserved1));
 }
 
-static u32 put_sessions(const struct raft_tables *t, u8 *buf)
+static u32 put_origins(const struct raft_tables *t, u8 *buf)
 {
 	u32 i, n = 0;
 
-	for (i = 0; i < RAFT_MAX_SESSIONS; i++) {
-		const struct raft_session *s = &t->sessions[i];
-		struct image_session le = {
+	for (i = 0; i < RAFT_MAX_ORIGINS; i++) {
+		const struct raft_dedup_record *s = &t->origins[i];
+		struct image_origin le = {
 			.origin = cpu_to_le32(s->origin),
 			.incarnation = cpu_to_le64(s->incarnation),
 			.serial = cpu_to_le64(s->serial),
@@ -274,11 +274,11 @@ u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 	for (i = 0; i < RAFT_MAX_NODES; i++)
 		head.left[i] = cpu_to_le32(img->left[i]);
 
-	n = put_sessions(&img->tables, buf + sizeof(head));
-	len = sizeof(head) + n * sizeof(struct image_session);
+	n = put_origins(&img->tables, buf + sizeof(head));
+	len = sizeof(head) + n * sizeof(struct image_origin);
 	put_clients(&img->tables, buf + len);
 	len += img->tables.n_clients * sizeof(struct image_client);
-	head.n_sessions = cpu_to_le32(n);
+	head.n_origins = cpu_to_le32(n);
 	head.length = cpu_to_le32(len);
 	raft_membership_encode(&img->conf, head.conf);
 	memcpy(buf, &head, sizeof(head));
@@ -291,7 +291,7 @@ u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 static bool head_ok(const struct image_head *h, const u8 *buf, u64 len)
 {
 	u64 index = le64_to_cpu(h->index);
-	u32 n_sessions = le32_to_cpu(h->n_sessions);
+	u32 n_origins = le32_to_cpu(h->n_origins);
 	u32 n_clients = le32_to_cpu(h->n_clients);
 
 	if (le32_to_cpu(h->magic) != IMAGE_MAGIC ||
@@ -299,10 +299,10 @@ static bool head_ok(const struct image_head *h, const u8 *buf, u64 len)
 	    h->reserved0[1] || h->reserved0[2] || h->reserved1 ||
 	    h->reserved2[0] || h->reserved2[1] || h->reserved2[2])
 		return false;
-	if (n_sessions > RAFT_MAX_SESSIONS || n_clients > RAFT_MAX_CLIENTS)
+	if (n_origins > RAFT_MAX_ORIGINS || n_clients > RAFT_MAX_CLIENTS)
 		return false;
 	if (le32_to_cpu(h->length) > len || le32_to_cpu(h->length) !=
-	    sizeof(*h) + n_sessions * sizeof(struct image_session) +
+	    sizeof(*h) + n_origins * sizeof(struct image_origin) +
 	    n_clients * sizeof(struct image_client))
 		return false;
 	if (le32_to_cpu(h->crc) != image_crc(buf, le32_to_cpu(h->length)))
@@ -316,9 +316,9 @@ static bool head_ok(const struct image_head *h, const u8 *buf, u64 len)
 			      !h->given_up_result && !h->given_up_index);
 }
 
-static void get_session(const u8 *buf, u32 i, struct raft_session *s)
+static void get_origin(const u8 *buf, u32 i, struct raft_dedup_record *s)
 {
-	struct image_session le;
+	struct image_origin le;
 
 	memcpy(&le, buf + i * sizeof(le), sizeof(le));
 	s->origin = le32_to_cpu(le.origin);
@@ -339,17 +339,17 @@ static void get_client(const u8 *buf, u32 i, struct raft_client *c)
 	c->used = le64_to_cpu(le.used);
 }
 
-static bool sessions_ok(const u8 *buf, u32 n, u64 index)
+static bool origins_ok(const u8 *buf, u32 n, u64 index)
 {
-	struct raft_session s, other;
+	struct raft_dedup_record s, other;
 	u32 i, k;
 
 	for (i = 0; i < n; i++) {
-		get_session(buf, i, &s);
+		get_origin(buf, i, &s);
 		if (!s.origin || s.index > index)
 			return false;
 		for (k = 0; k < i; k++) {
-			get_session(buf, k, &other);
+			get_origin(buf, k, &other);
 			if (other.origin == s.origin)
 				return false;
 		}
@@ -387,8 +387,8 @@ int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 {
 	struct raft_membership conf;
 	struct image_head h;
-	const u8 *sessions = buf + sizeof(h), *clients;
-	u32 i, n_sessions, n_clients;
+	const u8 *origins = buf + sizeof(h), *clients;
+	u32 i, n_origins, n_clients;
 	u64 index;
 
 	if (len < sizeof(h))
@@ -402,11 +402,10 @@ int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 	    le32_to_cpu(h.length) > s->total ||
 	    (raft_snapshot_is_bare(s) && le32_to_cpu(h.length) != s->total))
 		return -EINVAL;
-	n_sessions = le32_to_cpu(h.n_sessions);
+	n_origins = le32_to_cpu(h.n_origins);
 	n_clients = le32_to_cpu(h.n_clients);
-	clients = sessions + n_sessions * sizeof(struct image_session);
-	if (!sessions_ok(sessions, n_sessions, index) ||
-	    !clients_ok(clients, n_clients, index))
+	clients = origins + n_origins * sizeof(struct image_origin);
+	if (!origins_ok(origins, n_origins, index) || !clients_ok(clients, n_clients, index))
 		return -EINVAL;
 	if (!img)
 		return 0;
@@ -423,8 +422,8 @@ int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 	img->given_up.result = h.given_up_result;
 	for (i = 0; i < RAFT_MAX_NODES; i++)
 		img->left[i] = le32_to_cpu(h.left[i]);
-	for (i = 0; i < n_sessions; i++)
-		get_session(sessions, i, &img->tables.sessions[i]);
+	for (i = 0; i < n_origins; i++)
+		get_origin(origins, i, &img->tables.origins[i]);
 	for (i = 0; i < n_clients; i++)
 		get_client(clients, i, &img->tables.clients[i]);
 	img->tables.n_clients = n_clients;

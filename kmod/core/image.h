@@ -16,16 +16,16 @@ struct raft_peer;
 /* Origins of applied proposals that are remembered: members, and as many that
  * left and may come back.
  */
-#define RAFT_MAX_SESSIONS	(2 * RAFT_MAX_NODES)
+#define RAFT_MAX_ORIGINS	(2 * RAFT_MAX_NODES)
 
 /**
- * struct raft_session - what is applied of one origin; replicated state
+ * struct raft_dedup_record - what is applied of one origin; replicated state
  * @origin: node id, 0 if the slot is free
  * @incarnation: boot of its last applied proposal
  * @serial: its serial
  * @index: its index
  */
-struct raft_session {
+struct raft_dedup_record {
 	u32 origin;
 	u64 incarnation;
 	u64 serial;
@@ -55,7 +55,7 @@ struct raft_client {
  * @n_clients: their number
  */
 struct raft_tables {
-	struct raft_session sessions[RAFT_MAX_SESSIONS];
+	struct raft_dedup_record origins[RAFT_MAX_ORIGINS];
 	struct raft_client clients[RAFT_MAX_CLIENTS];
 	u32 n_clients;
 };
@@ -97,20 +97,19 @@ struct raft_image {
 };
 
 /* dedup.c */
-bool raft_is_proposal(const struct raft_entry *e);
-bool raft_session_next(u64 inc, u64 serial, const struct raft_entry *e);
-struct raft_session *raft_session_find(struct raft_tables *t, u32 origin);
-bool raft_session_forgotten(struct raft_tables *t, u64 inc);
-bool raft_session_apply(struct raft_tables *t,
-			const struct raft_membership *conf,
-			const struct raft_entry *e, u64 index);
-void raft_session_applied(struct raft *r, struct raft_peer *p);
-void raft_session_logged(struct raft_peer *p, const struct raft_entry *e);
+bool raft_entry_is_proposal(const struct raft_entry *e);
+bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e);
+struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin);
+bool raft_dedup_forgotten(struct raft_tables *t, u64 inc);
+bool raft_dedup_apply(struct raft_tables *t, const struct raft_membership *conf,
+		      const struct raft_entry *e, u64 index);
+void raft_dedup_init_peer(struct raft *r, struct raft_peer *p);
+void raft_dedup_logged(struct raft_peer *p, const struct raft_entry *e);
 
 /* client_session.c */
-void raft_client_open(struct raft_tables *t, u64 index);
-bool raft_client_apply(struct raft_tables *t, const struct raft_entry *e,
-		       u64 index, struct raft_repeated *out);
+void raft_client_session_open(struct raft_tables *t, u64 index);
+bool raft_client_session_apply(struct raft_tables *t, const struct raft_entry *e, u64 index,
+			       struct raft_repeated *out);
 
 /* image.c */
 u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e);

@@ -59,7 +59,7 @@ void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
  */
 void raft_incarnation_check(struct raft *r)
 {
-	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
+	const struct raft_dedup_record *s = raft_dedup_find(&r->tables, r->cfg.id);
 	u64 last = s ? s->incarnation : 0;
 
 	if (last == r->cfg.incarnation || r->admin.requests[RAFT_REQ_CHANGE].active)

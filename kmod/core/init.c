@@ -95,7 +95,7 @@ static void init_members(struct raft *r)
  * @now: ns on the clock of the events
  * @random: 64 random bits
  * @table: room for @table_size pointers, kept until raft_destroy()
- * @table_size: bounds the log: RAFT_CHUNK_ENTRIES entries each
+ * @table_size: bounds the log: RAFT_EXTENT_ENTRIES entries each
  *
  * Then, if there is a snapshot that the log goes back to, raft_snapshot_load(), and
  * raft_snapshot_resume() if there are parts of another; raft_log_begin() if the log
@@ -107,7 +107,7 @@ static void init_members(struct raft *r)
  * Return: 0 or -EINVAL.
  */
 int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random,
-	      struct raft_log_chunk **table, u32 table_size)
+	      struct raft_extent **table, u32 table_size)
 {
 	int err = raft_config_check(cfg);
 
@@ -149,7 +149,7 @@ int raft_log_begin(struct raft *r, u64 base, u64 term)
 
 /**
  * raft_log_load() - an entry that was found on disk
- * @r: the core, after raft_init(); give it chunks first: raft_log_want()
+ * @r: the core, after raft_init(); give it chunks first: raft_extent_needed()
  * @e: the next entry; the log takes a reference on its payload
  *
  * Context: as raft_init().
@@ -201,8 +201,8 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	last_term = raft_log_term(&r->log, r->log.last);
 	r->term = hs->term;
 	r->vote = hs->vote;
-	raft_lost_start(r, hs);
-	raft_promise_start(r, hs);
+	raft_data_loss_start(r, hs);
+	raft_vote_lease_start(r, hs);
 	/* As handed to the log: a raised term below goes there first. */
 	r->disk.hs.term = r->term;
 	r->disk.hs.vote = r->vote;
@@ -221,21 +221,21 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 /**
  * raft_destroy() - give everything back
  * @r: the core; its own memory and the table stay the caller's
- * @free_chunk: called for every chunk
+ * @free_extent: called for every chunk
  *
  * Context: nobody else uses @r or reads its entries any more; its spare chunks are
  * its own.
  */
-void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c))
+void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c))
 {
-	struct raft_log_chunk *c;
+	struct raft_extent *c;
 	u32 i;
 
 	raft_log_reset(&r->log, 0, 0);
-	raft_readback_drop(r);
-	raft_early_drop(r);
+	raft_entry_cache_drop_fetched(r);
+	raft_reorder_drop(r);
 	raft_progress_drop(r);
-	raft_pending_drop(r);
+	raft_proposal_drop_all(r);
 	for (i = 0; i < RAFT_REQ_KINDS; i++)
 		if (r->admin.requests[i].change.payload)
 			raft_payload_put(r->admin.requests[i].change.payload);
@@ -243,8 +243,8 @@ void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c))
 	if (r->members.spare_payload)
 		raft_payload_put(r->members.spare_payload);
 	r->members.spare_payload = NULL;
-	while ((c = raft_chunk_get(&r->log)))
-		free_chunk(c);
+	while ((c = raft_extent_get(&r->log)))
+		free_extent(c);
 }
 
 /**
@@ -252,7 +252,7 @@ void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c))
  * @r: the core
  * @cfg: the new ones; id, incarnation and members are not looked at
  *
- * What was promised by the old ones holds: promise.c.
+ * What was promised by the old ones holds: vote_lease.c.
  *
  * Context: between steps; a TICK should follow.
  * Return: 0, -EINVAL.

@@ -24,17 +24,17 @@
 /* FORWARD messages on the way, beyond which a follower waits. */
 #define RAFT_FORWARD_ENTRIES	256
 
-static_assert(RAFT_MAX_BATCH <= RAFT_CHUNK_ENTRIES);
+static_assert(RAFT_MAX_BATCH <= RAFT_EXTENT_ENTRIES);
 
 /* Chunks for entries that came early: a window of small commands. */
-#define RAFT_EARLY_PARTS	16
+#define RAFT_REORDER_EXTENTS	16
 /* How long those in front of them may be late before the leader is told. */
-#define RAFT_EARLY_NS		20000000
+#define RAFT_REORDER_NS		20000000
 
 /* Entries that arrived out of order and wait for a gap in the log to be filled: reorder.c. */
-struct raft_early {
+struct raft_reorder_buffer {
 	/* Buffered entries, by index. A slot with term 0 is empty. */
-	struct raft_log_chunk *extents[RAFT_EARLY_PARTS];
+	struct raft_extent *extents[RAFT_REORDER_EXTENTS];
 	u64 first;		/* Lowest index that the buffer covers. */
 	u64 last;		/* Highest index that the buffer covers; 0 if it is unused. */
 	u64 bytes;		/* Total payload size of the buffered entries. */
@@ -72,8 +72,8 @@ struct raft_held {
 	u64 need_index;		/* Log index that must be durable first, or 0. */
 };
 
-/* Detection of a commit stall, and the election backoff that follows one: standstill.c. */
-struct raft_standstill {
+/* Detection of a commit stall, and the election backoff that follows one: commit_stall.c. */
+struct raft_commit_stall {
 	u64 commit;		/* Commit index at the previous check. */
 	u64 last;		/* Last log index as of the latest commit, or of the election. */
 	/* Sum of the voters' match indexes at the previous check, each capped at @last. */
@@ -103,13 +103,13 @@ struct raft_election_state {
 	u64 first_step_at;	/* Time of the first step (lease clock). */
 	/* Date of the latest campaign in ms since 1970, derived from the incarnation. */
 	u64 date_ms;
-	struct raft_standstill stall;	/* Commit stall and election backoff. */
+	struct raft_commit_stall stall;	/* Commit stall and election backoff. */
 };
 
 /* Log replication, on a follower (thesis 3.5). */
 struct raft_follower_state {
 	u64 verified;		/* Last index known to match the current leader's log (trap 9). */
-	struct raft_early reorder;	/* Entries that arrived out of order. */
+	struct raft_reorder_buffer reorder;	/* Entries that arrived out of order. */
 	struct raft_heartbeat_reply last_reply;	/* The last heartbeat reply sent. */
 };
 
@@ -126,7 +126,7 @@ struct raft_leader_state {
 	u64 durable_sample;	/* The latest sample of the durable index. */
 	u64 sampled_at;		/* When @durable_sample was taken. */
 	u32 n_rings;		/* Number of peers that have an in-flight ring allocated. */
-	struct raft_readback fetch;	/* Evicted entries fetched for lagging peers. */
+	struct raft_fetch_state fetch;	/* Evicted entries fetched for lagging peers. */
 	struct raft_transfer transfer;	/* Leadership transfer in progress (thesis 3.10). */
 };
 
@@ -159,7 +159,7 @@ struct raft_members_state {
 	struct raft_membership applied;	/* The last applied configuration. */
 	struct raft_given_up given_up;	/* The last failed promotion, as of the applied index. */
 	struct raft_catch_up catch_up;	/* Leader: progress of the learner being promoted. */
-	struct raft_newcomers pending;	/* Leader: a joint change waiting for its voters. */
+	struct raft_pending_voters pending;	/* Leader: a joint change waiting for its voters. */
 	u32 promote;		/* The learner that is being promoted to voter, or 0. */
 	bool was_member;	/* This node has been a member at some time. */
 	void *spare_payload;	/* Buffer for the next configuration or change request, or NULL. */
@@ -187,7 +187,7 @@ struct raft_snapshot_state {
 /* Proposals made on this node that are not applied yet (thesis 6): proposal.c. */
 struct raft_proposal_queue {
 	/* The proposals in serial order. Extents are allocated only for slots in use. */
-	struct raft_log_chunk *ring[RAFT_MAX_PENDING / RAFT_CHUNK_ENTRIES];
+	struct raft_extent *ring[RAFT_MAX_PENDING / RAFT_EXTENT_ENTRIES];
 	u32 head;		/* Ring slot of the oldest proposal. */
 	u32 count;		/* Number of pending proposals. */
 	u64 first;		/* Serial of the oldest pending proposal. */
@@ -291,36 +291,36 @@ u8 raft_bare_up_to(const struct raft *r, u64 index);
 bool raft_leader_confirmed(const struct raft *r);
 
 /* outbox.c */
-void raft_emit(struct raft *r, const struct raft_msg *m);
-void raft_hold(struct raft *r, const struct raft_msg *m, u64 need_index);
-void raft_hold_anew(struct raft *r);
-void raft_hold_release(struct raft *r);
+void raft_outbox_send(struct raft *r, const struct raft_msg *m);
+void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u64 need_index);
+void raft_outbox_postpone(struct raft *r);
+void raft_outbox_release(struct raft *r);
 bool raft_hard_state_durable(const struct raft *r);
 bool raft_disk_stalled(const struct raft *r);
 struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 			   enum raft_msg_type type);
 
 /* election.c */
-bool raft_term_is_absurd(struct raft *r, u64 term);
-void raft_campaign(struct raft *r);
+bool raft_election_term_implausible(struct raft *r, u64 term);
+void raft_election_campaign(struct raft *r);
 void raft_election_due(struct raft *r);
 void raft_handle_timeout_now(struct raft *r);
-void raft_sound_out(struct raft *r);
+void raft_election_trial_prevote(struct raft *r);
 void raft_handle_prevote(struct raft *r, const struct raft_msg *m);
 void raft_handle_vote(struct raft *r, const struct raft_msg *m);
 void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 			   const struct raft_msg *m);
-void raft_count_own_vote(struct raft *r);
-bool raft_ballot_won(const struct raft *r);
-bool raft_protects_leader(const struct raft *r, const struct raft_msg *m);
-bool raft_log_suffices(const struct raft *r, u64 last, u64 last_term);
+void raft_election_count_own_vote(struct raft *r);
+bool raft_election_won(const struct raft *r);
+bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *m);
+bool raft_election_log_suffices(const struct raft *r, u64 last, u64 last_term);
 
-/* standstill.c */
-void raft_standstill_lead(struct raft *r);
-bool raft_standstill_look(struct raft *r);
-void raft_standstill_needed(struct raft *r, u64 last);
+/* commit_stall.c */
+void raft_commit_stall_reset(struct raft *r);
+bool raft_commit_stall_check(struct raft *r);
+void raft_commit_stall_end_backoff(struct raft *r, u64 last);
 
-/* replication.c: the leader's side */
+/* leader.c: the leader's side */
 void raft_become_leader(struct raft *r);
 void raft_leader_tick(struct raft *r);
 void raft_leader_replicate(struct raft *r);
@@ -330,37 +330,37 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh);
 
-/* promise.c */
-void raft_promise_start(struct raft *r, const struct raft_hard_state *hs);
-void raft_promise_give(struct raft *r);
-void raft_promise_resume(struct raft *r, u64 boot_now);
-bool raft_promise_holds(const struct raft *r);
-u64 raft_promise_longest(const struct raft *r);
+/* vote_lease.c */
+void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs);
+void raft_vote_lease_grant(struct raft *r);
+void raft_vote_lease_resume(struct raft *r, u64 boot_now);
+bool raft_vote_lease_active(const struct raft *r);
+u64 raft_vote_lease_longest(const struct raft *r);
 
 /* follower.c */
 void raft_handle_append(struct raft *r, const struct raft_msg *m);
 void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m,
 			   bool fresh);
-void raft_follower_go_on(struct raft *r);
+void raft_follower_advance(struct raft *r);
 
 /* reorder.c */
-bool raft_early_keep(struct raft *r, const struct raft_msg *m);
-bool raft_early_has(struct raft *r, u64 index);
-bool raft_early_next(struct raft *r, struct raft_msg *m);
-u64 raft_early_deadline(const struct raft *r);
-void raft_early_drop(struct raft *r);
+bool raft_reorder_add(struct raft *r, const struct raft_msg *m);
+bool raft_reorder_has(struct raft *r, u64 index);
+bool raft_reorder_next(struct raft *r, struct raft_msg *m);
+u64 raft_reorder_deadline(const struct raft *r);
+void raft_reorder_drop(struct raft *r);
 
 /* data_loss.c */
-bool raft_is_unproven(const struct raft *r);
-bool raft_lost_suffices(const struct raft *r, u64 last, u64 last_term);
-bool raft_lost_lacks(const struct raft *r);
-void raft_lost_start(struct raft *r, const struct raft_hard_state *hs);
-void raft_lost_proven(struct raft *r);
-void raft_lost_hear(struct raft *r, const struct raft_msg *m);
-bool raft_lost_take(struct raft *r, const struct raft_msg *m);
-void raft_lost_lead(struct raft *r, struct raft_peer *p, bool again);
-bool raft_lost_let_in(const struct raft *r, const struct raft_peer *p);
-void raft_lost_committed(struct raft *r, u64 before);
+bool raft_data_loss_unproven(const struct raft *r);
+bool raft_data_loss_log_suffices(const struct raft *r, u64 last, u64 last_term);
+bool raft_data_loss_recovering(const struct raft *r);
+void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs);
+void raft_data_loss_ruled_out(struct raft *r);
+void raft_data_loss_detect(struct raft *r, const struct raft_msg *m);
+bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m);
+void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again);
+bool raft_data_loss_may_readmit(const struct raft *r, const struct raft_peer *p);
+void raft_data_loss_committed(struct raft *r, u64 before);
 
 /* incarnation.c */
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m);

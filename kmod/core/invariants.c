@@ -30,7 +30,7 @@ static const char *check_leader(const struct raft *r)
 	const char *why = NULL;
 
 	/* A leader that is being removed leads until that is committed. */
-	if (!raft_votes(r->self) && r->members.conf.index <= r->applied)
+	if (!raft_peer_votes(r->self) && r->members.conf.index <= r->applied)
 		return "leader is not a voter";
 	if (r->first_bare)
 		return "leader lacks commands";

@@ -3,7 +3,7 @@
  * lease.c - for how long a leader knows that nobody else leads.
  *
  * A majority refuses votes to others for a time that begins, at the latest, when it answers
- * a heartbeat (promise.c).  The leader counts from when it sent that heartbeat, on a clock
+ * a heartbeat (vote_lease.c).  The leader counts from when it sent that heartbeat, on a clock
  * that counts suspend, less what clocks may differ.  Within that time it answers reads
  * without a round of heartbeats (read_index.c).
  *
@@ -35,15 +35,15 @@ u64 raft_lease_until(const struct raft *r)
 /**
  * raft_lease_length() - for how long can a leader rely on a promise?
  * @r: the core
- * @promise: ns for which a voter says that it refuses votes
+ * @vote_lease_ns: ns for which a voter says that it refuses votes
  *
  * The shorter of both time-outs counts, for they may differ, less what clocks may.
  *
  * Return: ns.
  */
-u64 raft_lease_length(const struct raft *r, u64 promise)
+u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns)
 {
-	u64 ns = min(promise, r->cfg.election_timeout);
+	u64 ns = min(vote_lease_ns, r->cfg.election_timeout);
 
 	/* Microseconds keep the product within 64 bits. */
 	ns = div_u64(div_u64(ns, 1000) * (MILLION - r->cfg.lease_drift), MILLION);
@@ -55,23 +55,24 @@ u64 raft_lease_length(const struct raft *r, u64 promise)
  * @r: the core, a leader
  * @p: the voter
  * @round: the heartbeat
- * @promise: ns for which it refuses votes since it got that, 0: it does not
+ * @vote_lease_ns: ns for which it refuses votes since it got that, 0: it does not
  *
  * The lease begins when the heartbeat left, not when the answer came (trap 43).
  */
 void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
-		      u64 promise)
+		      u64 vote_lease_ns)
 {
 	u64 from;
 
-	if (!promise || !round || round > r->lead.round || r->lead.round - round >= RAFT_ROUNDS)
+	if (!vote_lease_ns || !round || round > r->lead.round ||
+	    r->lead.round - round >= RAFT_ROUNDS)
 		return;
 	from = r->lead.round_sent[round % RAFT_ROUNDS];
 	/* It left before a sleep. */
 	if (!from)
 		return;
 	p->heartbeat.lease_until = max(p->heartbeat.lease_until,
-				       from + raft_lease_length(r, promise));
+				       from + raft_lease_length(r, vote_lease_ns));
 }
 
 /**
@@ -93,5 +94,5 @@ void raft_resume(struct raft *r, u64 boot_now)
 		p->heartbeat.streak = 0;
 	}
 	memset(r->lead.round_sent, 0, sizeof(r->lead.round_sent));
-	raft_promise_resume(r, boot_now);
+	raft_vote_lease_resume(r, boot_now);
 }

@@ -8,7 +8,7 @@
  *
  * The log begins after its base, the last entry that compaction dropped.  Only the index and term
  * of the base are known.  Of evicted entries the terms are kept (terms.c).  Owns one payload
- * reference for each entry in memory.  Its chunks come from chunk.c.  Knows nothing of commit,
+ * reference for each entry in memory.  Its extents come from extent.c.  Knows nothing of commit,
  * votes or disks, and never decides what to drop.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
@@ -17,25 +17,25 @@
 #include "internal.h"
 
 /*
- * Chunks are counted from index 1 on, and the table is a ring of those in use.  The place of a
- * chunk depends on its number alone.  So a reader of an entry need not know whether earlier ones
+ * Extents are counted from index 1 on, and the table is a ring of those in use.  The place of a
+ * extent depends on its number alone.  So a reader of an entry need not know whether earlier ones
  * are dropped meanwhile.
  */
-static u64 chunk_of(u64 index)
+static u64 extent_of(u64 index)
 {
-	return (index - 1) / RAFT_CHUNK_ENTRIES;
+	return (index - 1) / RAFT_EXTENT_ENTRIES;
 }
 
-static struct raft_log_chunk **slot_of(const struct raft_log *log, u64 chunk)
+static struct raft_extent **slot_of(const struct raft_log *log, u64 extent)
 {
 	u32 size = log->table_size;
 
-	return &log->table[chunk - div_u64(chunk, size) * size];
+	return &log->table[extent - div_u64(extent, size) * size];
 }
 
-static struct raft_entry *entry_in(struct raft_log_chunk *c, u64 index)
+static struct raft_entry *entry_in(struct raft_extent *c, u64 index)
 {
-	return &c->entries[(index - 1) % RAFT_CHUNK_ENTRIES];
+	return &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 }
 
 /**
@@ -50,7 +50,7 @@ struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
 {
 	if (index <= log->evicted || index > log->last)
 		return NULL;
-	return entry_in(*slot_of(log, chunk_of(index)), index);
+	return entry_in(*slot_of(log, extent_of(index)), index);
 }
 
 /**
@@ -85,31 +85,31 @@ u64 raft_log_term(const struct raft_log *log, u64 index)
 	return e ? e->term : 0;
 }
 
-/* The next chunk from the spare ones; NULL if there is none or no slot. */
-static struct raft_log_chunk *chunk_add(struct raft_log *log, u64 chunk)
+/* The next extent from the spare ones; NULL if there is none or no slot. */
+static struct raft_extent *extent_add(struct raft_log *log, u64 extent)
 {
-	struct raft_log_chunk *c;
+	struct raft_extent *c;
 
-	if (log->n_chunks >= log->table_size)
+	if (log->n_extents >= log->table_size)
 		return NULL;
-	c = raft_chunk_get(log);
+	c = raft_extent_get(log);
 	if (!c)
 		return NULL;
-	if (!log->n_chunks)
-		log->first_chunk = chunk;
-	log->n_chunks++;
-	*slot_of(log, chunk) = c;
+	if (!log->n_extents)
+		log->first_extent = extent;
+	log->n_extents++;
+	*slot_of(log, extent) = c;
 	return c;
 }
 
-/* The first chunk is not needed any more. */
-static void chunk_drop(struct raft_log *log)
+/* The first extent is not needed any more. */
+static void extent_drop(struct raft_log *log)
 {
-	struct raft_log_chunk *c = *slot_of(log, log->first_chunk);
+	struct raft_extent *c = *slot_of(log, log->first_extent);
 
-	log->first_chunk++;
-	log->n_chunks--;
-	raft_chunk_put(log, c);
+	log->first_extent++;
+	log->n_extents--;
+	raft_extent_put(log, c);
 }
 
 /**
@@ -121,14 +121,14 @@ static void chunk_drop(struct raft_log *log)
  */
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e)
 {
-	u64 index = log->last + 1, chunk = chunk_of(index);
-	struct raft_log_chunk *c;
+	u64 index = log->last + 1, extent = extent_of(index);
+	struct raft_extent *c;
 	struct raft_entry *to;
 
-	if (!log->n_chunks || chunk >= log->first_chunk + log->n_chunks)
-		c = chunk_add(log, chunk);
+	if (!log->n_extents || extent >= log->first_extent + log->n_extents)
+		c = extent_add(log, extent);
 	else
-		c = *slot_of(log, chunk);
+		c = *slot_of(log, extent);
 	if (!c)
 		return false;
 	to = entry_in(c, index);
@@ -171,8 +171,8 @@ static void entries_drop(struct raft_log *log, u64 index)
 		entry_drop(log, raft_log_entry(log, log->evicted + 1));
 		log->evicted++;
 	}
-	while (log->n_chunks && log->first_chunk < chunk_of(log->evicted + 1))
-		chunk_drop(log);
+	while (log->n_extents && log->first_extent < extent_of(log->evicted + 1))
+		extent_drop(log);
 }
 
 /**
@@ -221,8 +221,8 @@ void raft_log_compact(struct raft_log *log, u64 index)
 void raft_log_reset(struct raft_log *log, u64 index, u64 term)
 {
 	raft_log_truncate(log, log->evicted + 1);
-	while (log->n_chunks)
-		chunk_drop(log);
+	while (log->n_extents)
+		extent_drop(log);
 	raft_terms_drop(log, log->evicted, log->evicted);
 	log->base = index;
 	log->base_term = term;

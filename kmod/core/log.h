@@ -2,7 +2,7 @@
 /*
  * log.h - the log of the core: the entries in memory, and the terms of all.
  *
- * Owns what log.c, terms.c and chunk.c offer to the other files of kmod/core/.  Knows
+ * Owns what log.c, terms.c and extent.c offer to the other files of kmod/core/.  Knows
  * nothing of nodes, roles or what is committed.  Belongs to the thread that calls
  * raft_step(); readers elsewhere: internal.h.
  */
@@ -12,7 +12,7 @@
 #include "raft_env.h"
 #include "raft_core.h"
 
-/* Spare chunks that cover what one step may append: a message or as many own
+/* Spare extents that cover what one step may append: a message or as many own
  * proposals, and the no-op.
  */
 #define RAFT_LOG_SPARE		4
@@ -31,8 +31,8 @@ struct raft_term_run {
 	u64 term;
 };
 
-#define RAFT_CHUNK_RUNS \
-	(RAFT_CHUNK_ENTRIES * sizeof(struct raft_entry) / sizeof(struct raft_term_run))
+#define RAFT_EXTENT_RUNS \
+	(RAFT_EXTENT_ENTRIES * sizeof(struct raft_entry) / sizeof(struct raft_term_run))
 
 /**
  * struct raft_inflight - an AppendEntries with entries on its way
@@ -45,26 +45,25 @@ struct raft_inflight {
 };
 
 /**
- * struct raft_log_chunk - memory for RAFT_CHUNK_ENTRIES consecutive entries
- * @next: in the list of spare chunks
+ * struct raft_extent - memory for RAFT_EXTENT_ENTRIES consecutive entries
+ * @next: in the list of spare extents
  * @entries: the entries, once it is in use; 16 KiB to the byte
  * @runs: or terms of others
  * @inflight: or what is on its way to a peer
  *
- * The same chunks serve everything that needs much memory for a short time: proposals,
+ * The same extents serve everything that needs much memory for a short time: proposals,
  * messages in flight, entries read back.
  */
-struct raft_log_chunk {
+struct raft_extent {
 	union {
-		struct raft_log_chunk *next;
-		struct raft_entry entries[RAFT_CHUNK_ENTRIES];
-		struct raft_term_run runs[RAFT_CHUNK_RUNS];
+		struct raft_extent *next;
+		struct raft_entry entries[RAFT_EXTENT_ENTRIES];
+		struct raft_term_run runs[RAFT_EXTENT_RUNS];
 		struct raft_inflight inflight[RAFT_MAX_INFLIGHT];
 	};
 };
 
-static_assert(sizeof(struct raft_log_chunk) ==
-	      RAFT_CHUNK_ENTRIES * sizeof(struct raft_entry));
+static_assert(sizeof(struct raft_extent) == RAFT_EXTENT_ENTRIES * sizeof(struct raft_entry));
 
 /**
  * struct raft_terms - the terms of entries that are not in memory
@@ -73,16 +72,16 @@ static_assert(sizeof(struct raft_log_chunk) ==
  */
 struct raft_terms {
 	u32 n;
-	struct raft_log_chunk *part[RAFT_LOG_TERMS / RAFT_CHUNK_RUNS];
+	struct raft_extent *extents[RAFT_LOG_TERMS / RAFT_EXTENT_RUNS];
 };
 
 /**
  * struct raft_log - the log: what of it is in memory, and all terms
- * @table: ring of chunks in order; memory of the shell
+ * @table: ring of extents in order; memory of the shell
  * @table_size: slots of @table
- * @first_chunk: its number, counted from that of index 1
- * @n_chunks: chunks in use
- * @spare: chunks given but not used yet: @own, or shared with other cores
+ * @first_extent: its number, counted from that of index 1
+ * @n_extents: extents in use
+ * @spare: extents given but not used yet: @own, or shared with other cores
  * @own: see there
  * @base: entries up to this one were dropped, 0 if none were
  * @base_term: its term
@@ -92,12 +91,12 @@ struct raft_terms {
  * @last: last index, @base if empty
  */
 struct raft_log {
-	struct raft_log_chunk **table;
+	struct raft_extent **table;
 	u32 table_size;
-	u64 first_chunk;
-	u32 n_chunks;
-	struct raft_chunks *spare;
-	struct raft_chunks own;
+	u64 first_extent;
+	u32 n_extents;
+	struct raft_extent_pool *spare;
+	struct raft_extent_pool own;
 	u64 base;
 	u64 base_term;
 	u64 evicted;
@@ -117,9 +116,9 @@ void raft_log_reset(struct raft_log *log, u64 index, u64 term);
 u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term);
 bool raft_log_up_to_date(const struct raft_log *log, u64 last, u64 last_term);
 
-/* chunk.c */
-struct raft_log_chunk *raft_chunk_get(struct raft_log *log);
-void raft_chunk_put(struct raft_log *log, struct raft_log_chunk *c);
+/* extent.c */
+struct raft_extent *raft_extent_get(struct raft_log *log);
+void raft_extent_put(struct raft_log *log, struct raft_extent *c);
 
 /* terms.c */
 bool raft_terms_add(struct raft_log *log, u64 index, u64 term);

@@ -45,11 +45,11 @@ static void admit_member(struct raft *r, const struct raft_member *m)
 	if (!fresh || r->role != RAFT_LEADER || p == r->self)
 		return;
 	raft_progress_reset(r, p, r->log.last + 1);
-	raft_session_applied(r, p);
+	raft_dedup_init_peer(r, p);
 	for (i = r->applied + 1; i <= r->log.last; i++) {
 		e = raft_log_entry(&r->log, i);
 		if (e->origin == p->id)
-			raft_session_logged(p, e);
+			raft_dedup_logged(p, e);
 	}
 }
 
@@ -62,7 +62,7 @@ static void admit_member(struct raft *r, const struct raft_member *m)
  */
 void raft_membership_use(struct raft *r, const struct raft_membership *c)
 {
-	bool voted = raft_votes(r->self);
+	bool voted = raft_peer_votes(r->self);
 	struct raft_peer *p;
 	u32 i;
 
@@ -76,7 +76,7 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 	if (r->self->member)
 		r->members.was_member = true;
 	/* Only voters have an election timer, and this node becomes one. */
-	if (!voted && raft_votes(r->self))
+	if (!voted && raft_peer_votes(r->self))
 		raft_reset_election_timer(r);
 	if (r->up)
 		r->up->flags |= RAFT_UP_CONFIG;
@@ -143,14 +143,14 @@ bool raft_may_campaign(const struct raft *r)
 	const struct raft_member *m;
 	struct raft_membership c;
 
-	if (raft_lost_lacks(r))
+	if (raft_data_loss_recovering(r))
 		return false;
 	/* It knows neither who is a member nor what is applied. */
 	if (raft_snapshot_lost(r))
 		return false;
 	if (r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS)
 		return false;
-	if (raft_votes(r->self))
+	if (raft_peer_votes(r->self))
 		return true;
 	if (r->members.conf.index <= r->commit)
 		return false;
@@ -210,22 +210,22 @@ const struct raft_membership *raft_membership(const struct raft *r)
 }
 
 /**
- * raft_config_want() - does the core need a payload for a configuration?
+ * raft_config_payload_needed() - does the core need a payload for a configuration?
  * @r: the core
  *
- * Return: true if raft_config_give() should be called before the next step.
+ * Return: true if raft_config_payload_refill() should be called before the next step.
  */
-bool raft_config_want(const struct raft *r)
+bool raft_config_payload_needed(const struct raft *r)
 {
 	return !r->members.spare_payload;
 }
 
 /**
- * raft_config_give() - give a payload of RAFT_CONFIG_BYTES
+ * raft_config_payload_refill() - give a payload of RAFT_CONFIG_BYTES
  * @r: the core
  * @payload: the reference that the caller had is the core's now
  */
-void raft_config_give(struct raft *r, void *payload)
+void raft_config_payload_refill(struct raft *r, void *payload)
 {
 	r->members.spare_payload = payload;
 }

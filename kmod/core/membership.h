@@ -28,7 +28,7 @@ struct raft_catch_up {
 };
 
 /**
- * struct raft_newcomers - a joint configuration that waits for those it adds
+ * struct raft_pending_voters - a joint configuration that waits for those it adds
  * @conf: the configuration; no members if there is none
  * @origin: node that asked for it
  * @incarnation: boot of @origin
@@ -36,7 +36,7 @@ struct raft_catch_up {
  * @since: ns when it began to wait
  * @round: the last round of heartbeats before that
  */
-struct raft_newcomers {
+struct raft_pending_voters {
 	struct raft_membership conf;
 	u32 origin;
 	u64 incarnation;
@@ -45,12 +45,12 @@ struct raft_newcomers {
 	u64 round;
 };
 
-/* newcomer.c */
-bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w);
-void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
-int raft_newcomers_ready(const struct raft *r);
-u32 raft_newcomers_missing(const struct raft *r);
-void raft_newcomers_forget(struct raft *r);
+/* pending_voters.c */
+bool raft_pending_voters_await(struct raft *r, const struct raft_pending_voters *w);
+void raft_pending_voters_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+int raft_pending_voters_ready(const struct raft *r);
+u32 raft_pending_voters_missing(const struct raft *r);
+void raft_pending_voters_clear(struct raft *r);
 
 /* membership.c */
 void raft_membership_use(struct raft *r, const struct raft_membership *c);

@@ -2,7 +2,7 @@
 /*
  * outbox.c - messages that leave a node: now, or when what they promise is on disk.
  *
- * raft_emit() puts a message into the update of this step.  raft_hold() keeps one back
+ * raft_outbox_send() puts a message into the update of this step.  raft_outbox_send_after_persist() keeps one back
  * that promises something: a vote, or an acknowledgment.  It leaves when the
  * write-ahead log says that the promise is durable, else a crash could break it.
  *
@@ -21,11 +21,11 @@
 #define RAFT_HELD_NEW	U64_MAX
 
 /**
- * raft_emit() - send a message now
+ * raft_outbox_send() - send a message now
  * @r: the core
  * @m: copied; gets its sequence number and incarnations here
  */
-void raft_emit(struct raft *r, const struct raft_msg *m)
+void raft_outbox_send(struct raft *r, const struct raft_msg *m)
 {
 	const struct raft_peer *p = raft_peer_find(r, m->to);
 	struct raft_msg *out;
@@ -52,21 +52,21 @@ bool raft_hard_state_durable(const struct raft *r)
 	       r->disk.persisted_seq >= r->disk.hs_seq;
 }
 
-static bool is_true(const struct raft *r, const struct raft_held *h)
+static bool is_durable(const struct raft *r, const struct raft_held *h)
 {
 	return r->disk.persisted_seq >= h->need_seq &&
 	       r->durable >= h->need_index;
 }
 
 /**
- * raft_hold() - send a message as soon as what it promises is durable
+ * raft_outbox_send_after_persist() - send a message as soon as what it promises is durable
  * @r: the core
  * @m: copied; speaks of the current term and vote
  * @need_index: log index that it promises, 0 if none
  *
- * Context: in a step; raft_hold_release() ends the step.
+ * Context: in a step; raft_outbox_release() ends the step.
  */
-void raft_hold(struct raft *r, const struct raft_msg *m, u64 need_index)
+void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u64 need_index)
 {
 	struct raft_held *h;
 
@@ -82,10 +82,10 @@ void raft_hold(struct raft *r, const struct raft_msg *m, u64 need_index)
 }
 
 /**
- * raft_hold_anew() - what is held waits for the batch of this step, too
+ * raft_outbox_postpone() - what is held waits for the batch of this step, too
  * @r: the core
  */
-void raft_hold_anew(struct raft *r)
+void raft_outbox_postpone(struct raft *r)
 {
 	u32 i;
 
@@ -94,12 +94,12 @@ void raft_hold_anew(struct raft *r)
 }
 
 /**
- * raft_hold_release() - send the promises that became true
+ * raft_outbox_release() - send the promises that became true
  * @r: the core; hs_seq is that of this step's batch, if it has one
  *
  * Context: at the end of a step.
  */
-void raft_hold_release(struct raft *r)
+void raft_outbox_release(struct raft *r)
 {
 	u32 i, kept = 0;
 
@@ -110,8 +110,8 @@ void raft_hold_release(struct raft *r)
 			continue;
 		if (h->need_seq == RAFT_HELD_NEW)
 			h->need_seq = r->disk.hs_seq;
-		if (is_true(r, h))
-			raft_emit(r, &h->msg);
+		if (is_durable(r, h))
+			raft_outbox_send(r, &h->msg);
 		else
 			r->outbox.held[kept++] = *h;
 	}

@@ -85,14 +85,14 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 }
 
 /**
- * raft_votes() - does a node vote in the configuration in force?
+ * raft_peer_votes() - does a node vote in the configuration in force?
  * @p: its slot
  *
  * In a joint configuration both halves vote (Raft 6).
  *
  * Return: true if so.
  */
-bool raft_votes(const struct raft_peer *p)
+bool raft_peer_votes(const struct raft_peer *p)
 {
 	return p->member &&
 	       (p->flags & RAFT_MEMBER_OLD ||
@@ -100,19 +100,19 @@ bool raft_votes(const struct raft_peer *p)
 }
 
 /**
- * raft_heard() - did a node say something lately?
+ * raft_peer_heard() - did a node say something lately?
  * @r: the core
  * @p: its slot
  *
  * Return: true if within an election timeout.
  */
-bool raft_heard(const struct raft *r, const struct raft_peer *p)
+bool raft_peer_heard(const struct raft *r, const struct raft_peer *p)
 {
 	return p->last_heard && r->now - p->last_heard < r->cfg.election_timeout;
 }
 
 /**
- * raft_is_served() - does a leader send a node heartbeats and entries?
+ * raft_peer_is_replicated_to() - does a leader send a node heartbeats and entries?
  * @r: the core, a leader
  * @p: its slot
  *
@@ -120,7 +120,7 @@ bool raft_heard(const struct raft *r, const struct raft_peer *p)
  *
  * Return: true if so.
  */
-bool raft_is_served(const struct raft *r, const struct raft_peer *p)
+bool raft_peer_is_replicated_to(const struct raft *r, const struct raft_peer *p)
 {
 	return p != r->self && !p->joint.pending &&
 	       (p->member || r->now < p->leave.until);

@@ -67,7 +67,7 @@ struct raft_peer {
 		u32 no_room;		/* Consecutive probes that matched but were not stored. */
 	} probe;
 	struct {
-		struct raft_log_chunk *ring;	/* Unacknowledged APPENDs; NULL if none. */
+		struct raft_extent *ring;	/* Unacknowledged APPENDs; NULL if none. */
 		u32 start;		/* Ring slot of the oldest APPEND. */
 		u32 count;		/* Number of APPENDs in flight. */
 		u64 bytes;		/* Payload bytes in flight. */
@@ -137,9 +137,9 @@ struct raft_peer {
 struct raft_peer *raft_peer_find(struct raft *r, u32 id);
 struct raft_peer *raft_peer_member(struct raft *r, u32 id);
 struct raft_peer *raft_peer_get(struct raft *r, u32 id);
-bool raft_votes(const struct raft_peer *p);
-bool raft_heard(const struct raft *r, const struct raft_peer *p);
-bool raft_is_served(const struct raft *r, const struct raft_peer *p);
+bool raft_peer_votes(const struct raft_peer *p);
+bool raft_peer_heard(const struct raft *r, const struct raft_peer *p);
+bool raft_peer_is_replicated_to(const struct raft *r, const struct raft_peer *p);
 
 /* progress.c */
 void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next);
@@ -161,16 +161,16 @@ bool raft_quorum_active(const struct raft *r);
 
 /* heartbeat.c */
 u64 raft_heartbeat_next(const struct raft *r);
-void raft_leader_heartbeat(struct raft *r);
-bool raft_quiet_towards(struct raft *r, struct raft_peer *p);
-void raft_quiet_answered(struct raft *r, struct raft_peer *p, u64 round);
-bool raft_quiet_keeps(struct raft *r, const struct raft_msg *m,
-		      const struct raft_msg *out, bool fresh);
+void raft_heartbeat_broadcast(struct raft *r);
+bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p);
+void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round);
+bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
+			       bool fresh);
 
 /* lease.c */
 u64 raft_lease_until(const struct raft *r);
-u64 raft_lease_length(const struct raft *r, u64 promise);
+u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns);
 void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
-		      u64 promise);
+		      u64 vote_lease_ns);
 
 #endif /* _RAFT_CORE_PEER_H */

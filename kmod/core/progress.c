@@ -8,7 +8,7 @@
  *   SNAPSHOT   the peer lacks entries that were dropped: it gets a snapshot first
  *
  * match only grows within a term, and next is always above it (trap 14).  Knows nothing
- * of messages: replication.c decides what to send.
+ * of messages: leader.c decides what to send.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
  */
@@ -22,7 +22,7 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
 	p->inflight.bytes = 0;
 	if (!p->inflight.ring)
 		return;
-	raft_chunk_put(&r->log, p->inflight.ring);
+	raft_extent_put(&r->log, p->inflight.ring);
 	p->inflight.ring = NULL;
 	r->lead.n_rings--;
 }
@@ -149,7 +149,7 @@ void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
 		return;
 	}
 	if (!p->inflight.ring) {
-		p->inflight.ring = raft_chunk_get(&r->log);
+		p->inflight.ring = raft_extent_get(&r->log);
 		r->lead.n_rings++;
 	}
 	slot = (p->inflight.start + p->inflight.count) % RAFT_MAX_INFLIGHT;

@@ -6,7 +6,7 @@
  * keeps it until it is applied in its own log, so no reply can get lost.  It forwards
  * it to the leader, and again after a loss, or to another leader (go-back-N).
  *
- * Copies do no harm, by one rule: raft_session_next().  The leader asks it before it
+ * Copies do no harm, by one rule: raft_dedup_is_next().  The leader asks it before it
  * appends, and each replica before it applies.  So one slot for each origin is enough,
  * and the commands of a proposer keep their order (trap 60).
  *
@@ -25,45 +25,45 @@ static u32 pending_slot(const struct raft *r, u64 serial)
 }
 
 /**
- * raft_pending_entry() - an own proposal that is not applied yet
+ * raft_proposal_entry() - an own proposal that is not applied yet
  * @r: the core
  * @serial: its number, of one that is pending
  *
  * Return: the proposal.
  */
-struct raft_entry *raft_pending_entry(const struct raft *r, u64 serial)
+struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial)
 {
 	u32 slot = pending_slot(r, serial);
-	struct raft_log_chunk *c = r->proposals.ring[slot / RAFT_CHUNK_ENTRIES];
+	struct raft_extent *c = r->proposals.ring[slot / RAFT_EXTENT_ENTRIES];
 
-	return &c->entries[slot % RAFT_CHUNK_ENTRIES];
+	return &c->entries[slot % RAFT_EXTENT_ENTRIES];
 }
 
 /* Is there memory for one more? */
 static bool pending_room(struct raft *r)
 {
 	u32 slot = pending_slot(r, r->proposals.first + r->proposals.count);
-	struct raft_log_chunk **c = &r->proposals.ring[slot / RAFT_CHUNK_ENTRIES];
+	struct raft_extent **c = &r->proposals.ring[slot / RAFT_EXTENT_ENTRIES];
 
 	if (!*c)
-		*c = raft_chunk_get(&r->log);
+		*c = raft_extent_get(&r->log);
 	return *c;
 }
 
 /* The oldest one leaves, and with the last one in it its memory. */
 static void pending_pop(struct raft *r)
 {
-	u32 chunk = r->proposals.head / RAFT_CHUNK_ENTRIES;
+	u32 extent = r->proposals.head / RAFT_EXTENT_ENTRIES;
 
 	r->proposals.first++;
 	r->proposals.head = (r->proposals.head + 1) % RAFT_MAX_PENDING;
 	r->proposals.count--;
 	/* The ring may be so full that its end is in there. */
-	if (r->proposals.count && (r->proposals.head / RAFT_CHUNK_ENTRIES == chunk ||
-				   r->proposals.count > RAFT_MAX_PENDING - RAFT_CHUNK_ENTRIES))
+	if (r->proposals.count && (r->proposals.head / RAFT_EXTENT_ENTRIES == extent ||
+				   r->proposals.count > RAFT_MAX_PENDING - RAFT_EXTENT_ENTRIES))
 		return;
-	raft_chunk_put(&r->log, r->proposals.ring[chunk]);
-	r->proposals.ring[chunk] = NULL;
+	raft_extent_put(&r->log, r->proposals.ring[extent]);
+	r->proposals.ring[extent] = NULL;
 }
 
 static u64 pending_end(const struct raft *r)
@@ -118,7 +118,7 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 			r->up->refused = -ENOMEM;
 		if (r->up->refused)
 			break;
-		e = raft_pending_entry(r, pending_end(r));
+		e = raft_proposal_entry(r, pending_end(r));
 		*e = (struct raft_entry) {
 			.incarnation = r->cfg.incarnation,
 			.serial = pending_end(r),
@@ -136,7 +136,7 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 		r->proposals.bytes += e->len;
 		r->up->accepted++;
 		if (r->role == RAFT_LEADER)
-			raft_take_pending(r);
+			raft_proposal_append_pending(r);
 	}
 }
 
@@ -156,7 +156,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 
 	if (!leader_has_room(r, in))
 		return false;
-	if (!raft_session_next(origin->appended.incarnation, origin->appended.serial, in))
+	if (!raft_dedup_is_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
 	e.term = r->term;
 	if (!raft_append_local(r, &e))
@@ -168,10 +168,10 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 }
 
 /**
- * raft_take_pending() - a leader appends its own proposals
+ * raft_proposal_append_pending() - a leader appends its own proposals
  * @r: the core, a leader
  */
-void raft_take_pending(struct raft *r)
+void raft_proposal_append_pending(struct raft *r)
 {
 	u64 serial = r->proposals.first;
 	u32 taken = 0;
@@ -185,7 +185,7 @@ void raft_take_pending(struct raft *r)
 			r->up->flags |= RAFT_UP_AGAIN;
 			break;
 		}
-		if (!leader_append(r, r->self, raft_pending_entry(r, serial)))
+		if (!leader_append(r, r->self, raft_proposal_entry(r, serial)))
 			break;
 	}
 }
@@ -202,14 +202,14 @@ void raft_proposal_lead(struct raft *r)
 
 	r->lead.uncommitted_bytes = 0;
 	raft_for_each_peer(r, p)
-		raft_session_applied(r, p);
+		raft_dedup_init_peer(r, p);
 	for (i = r->applied + 1; i <= r->log.last; i++) {
 		e = raft_log_entry(&r->log, i);
 		if (i > r->commit)
 			r->lead.uncommitted_bytes += e->len;
 		p = e->origin ? raft_peer_find(r, e->origin) : NULL;
 		if (p)
-			raft_session_logged(p, e);
+			raft_dedup_logged(p, e);
 	}
 }
 
@@ -225,19 +225,19 @@ void raft_proposal_truncated(struct raft *r, u64 from)
 
 	for (i = from; i <= r->log.last; i++) {
 		e = raft_log_entry(&r->log, i);
-		if (raft_is_proposal(e) && e->origin == r->cfg.id &&
+		if (raft_entry_is_proposal(e) && e->origin == r->cfg.id &&
 		    e->incarnation == r->cfg.incarnation && e->serial)
 			r->proposals.last_logged = min(r->proposals.last_logged, e->serial - 1);
 	}
 }
 
 /**
- * raft_forward_restart() - a leader became known
+ * raft_proposal_forward_restart() - a leader became known
  * @r: the core
  *
  * It may have none of what is pending: its log decides what is a copy.
  */
-void raft_forward_restart(struct raft *r)
+void raft_proposal_forward_restart(struct raft *r)
 {
 	r->forward.next = r->proposals.first;
 	r->forward.requested = 0;
@@ -251,7 +251,7 @@ static u32 forward_batch(struct raft *r, u64 serial)
 	u32 n = 0, wire = 0;
 
 	while (n < r->cfg.max_batch && serial + n < pending_end(r)) {
-		u32 len = raft_pending_entry(r, serial + n)->len;
+		u32 len = raft_proposal_entry(r, serial + n)->len;
 		u32 more = (u32)raft_wire_entry_bytes(len);
 
 		if (n && wire + more > r->cfg.max_batch_bytes)
@@ -290,14 +290,14 @@ static void forward_retry(struct raft *r)
 }
 
 /**
- * raft_forward_again() - the leader lacks a proposal that was sent, and has later ones
+ * raft_proposal_forward_again() - the leader lacks a proposal that was sent, and has later ones
  * @r: the core
  * @serial: the first one that it lacks
  *
  * Each is asked for once: if it is lost again, or the leader has no memory for it, the
  * deadline has it sent.
  */
-void raft_forward_again(struct raft *r, u64 serial)
+void raft_proposal_forward_again(struct raft *r, u64 serial)
 {
 	if (serial <= r->forward.requested || serial < r->proposals.first ||
 	    serial >= r->forward.next)
@@ -307,12 +307,12 @@ void raft_forward_again(struct raft *r, u64 serial)
 }
 
 /**
- * raft_forward() - pass own proposals on to the leader
+ * raft_proposal_forward() - pass own proposals on to the leader
  * @r: the core, not a leader
  *
  * Context: at the end of a step.
  */
-void raft_forward(struct raft *r)
+void raft_proposal_forward(struct raft *r)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_FORWARD,
@@ -336,7 +336,7 @@ void raft_forward(struct raft *r)
 		}
 		m.serial = r->forward.next;
 		m.n_entries = forward_batch(r, r->forward.next);
-		raft_emit(r, &m);
+		raft_outbox_send(r, &m);
 		r->forward.next += m.n_entries;
 	}
 }
@@ -352,17 +352,17 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 		     origin->appended.serial + 1 : 1;
 	if (e->incarnation >= origin->appended.incarnation && e->serial > out.serial &&
 	    leader_has_room(r, e))
-		raft_emit(r, &out);
+		raft_outbox_send(r, &out);
 }
 
 /*
  * A session is given away only while its origin is no member.  So all that was in it is before the
  * configuration in force.  An origin that had applied that one sends no copy of it.
  */
-static bool may_be_copy(struct raft *r, const struct raft_peer *origin,
-			const struct raft_msg *m)
+static bool may_be_duplicate(struct raft *r, const struct raft_peer *origin,
+			     const struct raft_msg *m)
 {
-	return raft_session_forgotten(&r->tables, origin->appended.incarnation) &&
+	return raft_dedup_forgotten(&r->tables, origin->appended.incarnation) &&
 	       m->first_unapplied && m->first_unapplied <= r->members.conf.index;
 }
 
@@ -380,14 +380,13 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 {
 	u32 i;
 
-	if (r->role != RAFT_LEADER || may_be_copy(r, p, m))
+	if (r->role != RAFT_LEADER || may_be_duplicate(r, p, m))
 		return;
 	for (i = 0; i < m->n_entries; i++) {
 		const struct raft_entry *e = &m->entries[i];
 
-		if (!raft_is_proposal(e) || e->origin != m->from ||
-		    e->incarnation != m->from_inc ||
-		    e->serial != m->serial + i)
+		if (!raft_entry_is_proposal(e) || e->origin != m->from ||
+		    e->incarnation != m->from_inc || e->serial != m->serial + i)
 			return;
 		if (e->incarnation == p->appended.incarnation && e->serial <= p->appended.serial)
 			continue;
@@ -401,7 +400,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 /* The first own proposal that waits is decided. */
 static void complete_first(struct raft *r)
 {
-	struct raft_entry *own = raft_pending_entry(r, r->proposals.first);
+	struct raft_entry *own = raft_proposal_entry(r, r->proposals.first);
 
 	r->renewal.in_doubt = false;
 	r->proposals.bytes -= own->len;
@@ -411,12 +410,12 @@ static void complete_first(struct raft *r)
 }
 
 /**
- * raft_pending_drop() - forget the proposals of this node
+ * raft_proposal_drop_all() - forget the proposals of this node
  * @r: the core
  *
  * Context: owner thread, or a thread that has @r alone.
  */
-void raft_pending_drop(struct raft *r)
+void raft_proposal_drop_all(struct raft *r)
 {
 	while (r->proposals.count)
 		complete_first(r);
@@ -428,20 +427,20 @@ void raft_pending_drop(struct raft *r)
  */
 void raft_proposal_renewed(struct raft *r)
 {
-	raft_pending_drop(r);
+	raft_proposal_drop_all(r);
 	r->proposals.first = 1;
 	r->proposals.last_logged = 0;
-	raft_forward_restart(r);
+	raft_proposal_forward_restart(r);
 }
 
 /**
- * raft_pending_applied() - a proposal is applied: is it the first of those that wait here?
+ * raft_proposal_applied() - a proposal is applied: is it the first of those that wait here?
  * @r: the core
  * @e: its entry
  *
  * Context: in the order of the log.
  */
-void raft_pending_applied(struct raft *r, const struct raft_entry *e)
+void raft_proposal_applied(struct raft *r, const struct raft_entry *e)
 {
 	if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation &&
 	    r->proposals.count && e->serial == r->proposals.first)
@@ -456,10 +455,10 @@ void raft_pending_applied(struct raft *r, const struct raft_entry *e)
  */
 void raft_proposal_installed(struct raft *r)
 {
-	const struct raft_session *s = raft_session_find(&r->tables, r->cfg.id);
+	const struct raft_dedup_record *s = raft_dedup_find(&r->tables, r->cfg.id);
 
 	r->proposals.last_logged = 0;
-	if (r->proposals.count && raft_session_forgotten(&r->tables, s ? s->incarnation : 0))
+	if (r->proposals.count && raft_dedup_forgotten(&r->tables, s ? s->incarnation : 0))
 		r->renewal.in_doubt = true;
 	raft_incarnation_check(r);
 	if (!s || s->incarnation != r->cfg.incarnation)

@@ -5,7 +5,7 @@
  * One thread owns a struct raft and is the only one to call raft_step().  The
  * core owns the protocol state and nothing else: it takes no lock, knows no
  * clock, allocates nothing, does no I/O.  Time and randomness are fields of the
- * event; memory is given by raft_init() and raft_log_give(); payloads are
+ * event; memory is given by raft_init() and raft_extent_refill(); payloads are
  * opaque, reference-counted handles of the shell.
  *
  * What the shell must do with an update, in this order (Documentation/core.rst):
@@ -50,7 +50,7 @@
 #define RAFT_STEP_MSGS		128	/* messages out of one step */
 #define RAFT_STEP_APPLY		1024	/* entries applied by one step */
 #define RAFT_MAX_HELD		64	/* promises that wait for the disk */
-#define RAFT_CHUNK_ENTRIES	256	/* log entries in one chunk of memory */
+#define RAFT_EXTENT_ENTRIES	256	/* log entries in one chunk of memory */
 
 #define RAFT_MAX_CLIENTS	1024	/* open client sessions of a group */
 #define RAFT_STEP_REPEATED	32	/* copies of clients' commands in one step */
@@ -364,7 +364,7 @@ struct raft_update {
 };
 
 struct raft;
-struct raft_log_chunk;
+struct raft_extent;
 struct raft_image;
 
 /* Supplied by the shell: the only calls that leave the core. */
@@ -374,22 +374,22 @@ void raft_payload_put(void *payload);
 void *raft_payload_bytes(void *payload);
 
 /**
- * struct raft_chunks - memory that is given and not in use
+ * struct raft_extent_pool - memory that is given and not in use
  * @first: the chunks
  * @n: how many
  *
  * A core has its own; cores that one thread steps may share one.
  */
-struct raft_chunks {
-	struct raft_log_chunk *first;
+struct raft_extent_pool {
+	struct raft_extent *first;
 	u32 n;
 };
 
 size_t raft_size(void);
-size_t raft_log_chunk_size(void);
+size_t raft_extent_size(void);
 int raft_config_check(const struct raft_config *cfg);
 int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random,
-	      struct raft_log_chunk **table, u32 table_size);
+	      struct raft_extent **table, u32 table_size);
 int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 		       const u8 *meta, u64 len);
 void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
@@ -398,15 +398,15 @@ int raft_log_begin(struct raft *r, u64 base, u64 term);
 int raft_log_load(struct raft *r, const struct raft_entry *e);
 int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index);
 int raft_start(struct raft *r, const struct raft_hard_state *hs);
-void raft_destroy(struct raft *r, void (*free_chunk)(struct raft_log_chunk *c));
+void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c));
 
-u32 raft_log_want(const struct raft *r);
-void raft_log_give(struct raft *r, struct raft_log_chunk *chunk);
-struct raft_log_chunk *raft_log_take(struct raft *r);
-void raft_log_share(struct raft *r, struct raft_chunks *with);
-struct raft_log_chunk *raft_chunks_take(struct raft_chunks *spare);
-bool raft_config_want(const struct raft *r);
-void raft_config_give(struct raft *r, void *payload);
+u32 raft_extent_needed(const struct raft *r);
+void raft_extent_refill(struct raft *r, struct raft_extent *extent);
+struct raft_extent *raft_extent_reclaim(struct raft *r);
+void raft_extent_share(struct raft *r, struct raft_extent_pool *with);
+struct raft_extent *raft_extent_pool_take(struct raft_extent_pool *spare);
+bool raft_config_payload_needed(const struct raft *r);
+void raft_config_payload_refill(struct raft *r, void *payload);
 
 void raft_step(struct raft *r, const struct raft_event *ev,
 	       struct raft_update *up);

@@ -34,11 +34,11 @@ static bool nothing_to_read(const struct raft *r)
 }
 
 /**
- * raft_read() - a RAFT_EV_READ
+ * raft_read_index_request() - a RAFT_EV_READ
  * @r: the core
  * @lease: the reader takes the answer of a lease
  */
-void raft_read(struct raft *r, bool lease)
+void raft_read_index_request(struct raft *r, bool lease)
 {
 	struct raft_reads *rd = &r->reads;
 
@@ -70,9 +70,9 @@ static void confirm_reads(struct raft *r, u64 index)
 		last--;
 	else
 		rd->n_confirmed++;
-	rd->confirmed[last].id = rd->flying;
+	rd->confirmed[last].id = rd->in_flight;
 	rd->confirmed[last].index = index;
-	rd->flying = 0;
+	rd->in_flight = 0;
 	rd->round = 0;
 }
 
@@ -86,16 +86,16 @@ static void answer_reads(struct raft *r, struct raft_peer *p, u64 batch, u64 ind
 		.read_index = index,
 	};
 
-	raft_emit(r, &m);
+	raft_outbox_send(r, &m);
 }
 
-static void take_off_reads(struct raft_reads *rd)
+static void start_read_batch(struct raft_reads *rd)
 {
-	rd->flying = rd->tail++;
-	rd->flying_lease = rd->waiting_lease;
+	rd->in_flight = rd->tail++;
+	rd->in_flight_lease = rd->waiting_lease;
 	rd->waiting = false;
 	rd->waiting_lease = false;
-	rd->again_at = 0;
+	rd->retry_at = 0;
 }
 
 /* Leader: own readers and those of others in one round. */
@@ -109,17 +109,16 @@ static void begin_read_round(struct raft *r)
 		return;
 	raft_for_each_peer(r, p)
 		others |= p->read.waiting;
-	if ((!rd->flying && !rd->waiting && !others) ||
-	    !raft_leader_confirmed(r))
+	if ((!rd->in_flight && !rd->waiting && !others) || !raft_leader_confirmed(r))
 		return;
-	if (!rd->flying)
-		take_off_reads(rd);
+	if (!rd->in_flight)
+		start_read_batch(rd);
 	raft_for_each_peer(r, p) {
 		p->read.in_flight = p->read.waiting;
 		p->read.waiting = 0;
 	}
 	rd->index = r->commit;
-	raft_leader_heartbeat(r);
+	raft_heartbeat_broadcast(r);
 	rd->round = r->lead.round;
 	rd->rounds++;
 }
@@ -148,14 +147,14 @@ static void ask_read_index(struct raft *r)
 		.term = r->term,
 	};
 
-	if (!rd->flying && rd->waiting)
-		take_off_reads(rd);
-	if (!rd->flying || !r->leader || r->now < rd->again_at)
+	if (!rd->in_flight && rd->waiting)
+		start_read_batch(rd);
+	if (!rd->in_flight || !r->leader || r->now < rd->retry_at)
 		return;
-	m.read_batch = rd->flying;
-	m.flags = rd->flying_lease ? RAFT_MSG_LEASE : 0;
-	raft_emit(r, &m);
-	rd->again_at = r->now + 2 * r->cfg.heartbeat;
+	m.read_batch = rd->in_flight;
+	m.flags = rd->in_flight_lease ? RAFT_MSG_LEASE : 0;
+	raft_outbox_send(r, &m);
+	rd->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
 /* Trap 44: not before what they shall see is applied here. */
@@ -192,9 +191,9 @@ static void give_up_reads(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
 
-	if (!rd->flying && !rd->waiting && !rd->n_confirmed)
+	if (!rd->in_flight && !rd->waiting && !rd->n_confirmed)
 		return;
-	rd->flying = 0;
+	rd->in_flight = 0;
 	rd->waiting = false;
 	rd->waiting_lease = false;
 	rd->n_confirmed = 0;
@@ -202,12 +201,12 @@ static void give_up_reads(struct raft *r)
 }
 
 /**
- * raft_read_go_on() - begin, confirm and finish reads
+ * raft_read_index_advance() - begin, confirm and finish reads
  * @r: the core; entries of this step are applied
  *
  * Context: towards the end of a step.
  */
-void raft_read_go_on(struct raft *r)
+void raft_read_index_advance(struct raft *r)
 {
 	if (r->role == RAFT_LEADER) {
 		end_read_round(r);
@@ -224,17 +223,17 @@ void raft_read_go_on(struct raft *r)
 }
 
 /**
- * raft_read_restart() - there is another leader, or none is known any more
+ * raft_read_index_restart() - there is another leader, or none is known any more
  * @r: the core
  *
  * Reads under way at this node are asked again.  Other nodes do the same with theirs.
  */
-void raft_read_restart(struct raft *r)
+void raft_read_index_restart(struct raft *r)
 {
 	struct raft_peer *p;
 
 	r->reads.round = 0;
-	r->reads.again_at = 0;
+	r->reads.retry_at = 0;
 	raft_for_each_peer(r, p) {
 		p->read.waiting = 0;
 		p->read.in_flight = 0;
@@ -242,16 +241,16 @@ void raft_read_restart(struct raft *r)
 }
 
 /**
- * raft_read_deadline() - when must the leader be asked again?
+ * raft_read_index_deadline() - when must the leader be asked again?
  * @r: the core
  *
  * Return: absolute ns, U64_MAX if never.
  */
-u64 raft_read_deadline(const struct raft *r)
+u64 raft_read_index_deadline(const struct raft *r)
 {
-	if (r->role == RAFT_LEADER || !r->leader || !r->reads.flying)
+	if (r->role == RAFT_LEADER || !r->leader || !r->reads.in_flight)
 		return U64_MAX;
-	return r->reads.again_at;
+	return r->reads.retry_at;
 }
 
 /**
@@ -278,6 +277,6 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
  */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
-	if (r->role != RAFT_LEADER && m->read_batch == r->reads.flying && m->read_batch)
+	if (r->role != RAFT_LEADER && m->read_batch == r->reads.in_flight && m->read_batch)
 		confirm_reads(r, m->read_index);
 }

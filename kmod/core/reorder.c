@@ -10,7 +10,7 @@
  * kept.
  *
  * The kept entries are of the leader's log, at their index.  That log only grows while
- * it leads, so they are true until the term ends.  They take spare chunks, and no more
+ * it leads, so they are true until the term ends.  They take spare extents, and no more
  * bytes than may be on their way to a node.
  *
  * Owns raft.early.
@@ -20,61 +20,61 @@
 #include "raft_env.h"
 #include "internal.h"
 
-static u64 chunk_of(u64 index)
+static u64 extent_of(u64 index)
 {
-	return (index - 1) / RAFT_CHUNK_ENTRIES;
+	return (index - 1) / RAFT_EXTENT_ENTRIES;
 }
 
-static struct raft_log_chunk **part_of(struct raft_early *early, u64 index)
+static struct raft_extent **extent_slot(struct raft_reorder_buffer *buf, u64 index)
 {
-	return &early->extents[chunk_of(index) % RAFT_EARLY_PARTS];
+	return &buf->extents[extent_of(index) % RAFT_REORDER_EXTENTS];
 }
 
 /* NULL if there is none. */
-static struct raft_entry *entry_at(struct raft_early *early, u64 index)
+static struct raft_entry *entry_at(struct raft_reorder_buffer *buf, u64 index)
 {
-	struct raft_log_chunk *c = *part_of(early, index);
+	struct raft_extent *c = *extent_slot(buf, index);
 	struct raft_entry *e;
 
-	if (!c || index < early->first || index > early->last)
+	if (!c || index < buf->first || index > buf->last)
 		return NULL;
-	e = &c->entries[(index - 1) % RAFT_CHUNK_ENTRIES];
+	e = &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 	return e->term ? e : NULL;
 }
 
 /* Those up to an index are not needed any more. */
 static void drop_to(struct raft *r, u64 index)
 {
-	struct raft_early *early = &r->follower.reorder;
-	struct raft_log_chunk **part;
+	struct raft_reorder_buffer *buf = &r->follower.reorder;
+	struct raft_extent **extent;
 	struct raft_entry *e;
 
-	while (early->last && early->first <= index) {
-		e = entry_at(early, early->first);
+	while (buf->last && buf->first <= index) {
+		e = entry_at(buf, buf->first);
 		if (e) {
-			early->bytes -= e->len;
+			buf->bytes -= e->len;
 			if (e->payload)
 				raft_payload_put(e->payload);
 			e->term = 0;
 		}
-		part = part_of(early, early->first);
-		if (early->first == early->last)
-			early->last = 0;
-		else if (early->first % RAFT_CHUNK_ENTRIES)
-			part = NULL;
-		early->first++;
-		if (part && *part) {
-			raft_chunk_put(&r->log, *part);
-			*part = NULL;
+		extent = extent_slot(buf, buf->first);
+		if (buf->first == buf->last)
+			buf->last = 0;
+		else if (buf->first % RAFT_EXTENT_ENTRIES)
+			extent = NULL;
+		buf->first++;
+		if (extent && *extent) {
+			raft_extent_put(&r->log, *extent);
+			*extent = NULL;
 		}
 	}
 }
 
 /**
- * raft_early_drop() - forget what came early
+ * raft_reorder_drop() - forget what came early
  * @r: the core
  */
-void raft_early_drop(struct raft *r)
+void raft_reorder_drop(struct raft *r)
 {
 	drop_to(r, U64_MAX);
 }
@@ -85,23 +85,23 @@ void raft_early_drop(struct raft *r)
  */
 static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 {
-	struct raft_log_chunk **part = part_of(&r->follower.reorder, index);
+	struct raft_extent **extent = extent_slot(&r->follower.reorder, index);
 	u32 i;
 
 	if (raft_entry_disk_bytes(len) > r->step.log_room)
 		return NULL;
-	if (!*part) {
+	if (!*extent) {
 		if (r->log.spare->n <= RAFT_LOG_SPARE)
 			return NULL;
-		*part = raft_chunk_get(&r->log);
-		for (i = 0; i < RAFT_CHUNK_ENTRIES; i++)
-			(*part)->entries[i].term = 0;
+		*extent = raft_extent_get(&r->log);
+		for (i = 0; i < RAFT_EXTENT_ENTRIES; i++)
+			(*extent)->entries[i].term = 0;
 	}
-	return &(*part)->entries[(index - 1) % RAFT_CHUNK_ENTRIES];
+	return &(*extent)->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 }
 
 /**
- * raft_early_keep() - keep an APPEND for which entries are missing
+ * raft_reorder_add() - keep an APPEND for which entries are missing
  * @r: the core, a follower
  * @m: the message, plausible
  *
@@ -111,28 +111,28 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
  *
  * Return: false if it is to be refused at once.
  */
-bool raft_early_keep(struct raft *r, const struct raft_msg *m)
+bool raft_reorder_add(struct raft *r, const struct raft_msg *m)
 {
-	struct raft_early *early = &r->follower.reorder;
+	struct raft_reorder_buffer *buf = &r->follower.reorder;
 	u64 index = m->prev_index, end;
 	struct raft_entry *to;
 	u32 i;
 
 	if (!r->follower.verified || index <= r->follower.verified ||
-	    (!m->n_entries && !early->last) || early->bytes >= r->cfg.max_inflight_bytes)
+	    (!m->n_entries && !buf->last) || buf->bytes >= r->cfg.max_inflight_bytes)
 		return false;
-	if (!early->last) {
-		early->first = r->follower.verified + 1;
-		early->gap = 0;
-		early->commit = 0;
+	if (!buf->last) {
+		buf->first = r->follower.verified + 1;
+		buf->gap = 0;
+		buf->commit = 0;
 	}
-	end = (chunk_of(early->first) + RAFT_EARLY_PARTS) * RAFT_CHUNK_ENTRIES;
-	if (index < early->first || index + m->n_entries > end)
+	end = (extent_of(buf->first) + RAFT_REORDER_EXTENTS) * RAFT_EXTENT_ENTRIES;
+	if (index < buf->first || index + m->n_entries > end)
 		return false;
-	early->last = max(early->last, index);
+	buf->last = max(buf->last, index);
 	for (i = 0; i < m->n_entries; i++) {
 		index++;
-		if (entry_at(early, index))
+		if (entry_at(buf, index))
 			continue;
 		to = room_for(r, index, m->entries[i].len);
 		if (!to)
@@ -140,26 +140,26 @@ bool raft_early_keep(struct raft *r, const struct raft_msg *m)
 		*to = m->entries[i];
 		if (to->payload)
 			raft_payload_get(to->payload);
-		early->bytes += to->len;
-		early->last = max(early->last, index);
+		buf->bytes += to->len;
+		buf->last = max(buf->last, index);
 	}
-	early->commit = max(early->commit, m->commit);
-	early->prev_index = m->prev_index;
-	early->seq = m->seq;
+	buf->commit = max(buf->commit, m->commit);
+	buf->prev_index = m->prev_index;
+	buf->seq = m->seq;
 	/* It was told, and perhaps did not hear it. */
-	if (early->report_at == U64_MAX)
-		early->report_at = r->now + RAFT_EARLY_NS;
+	if (buf->report_at == U64_MAX)
+		buf->report_at = r->now + RAFT_REORDER_NS;
 	return true;
 }
 
 /**
- * raft_early_has() - is an entry kept that came early?
+ * raft_reorder_has() - is an entry kept that came early?
  * @r: the core, a follower
  * @index: of the entry
  *
  * Return: true if so.
  */
-bool raft_early_has(struct raft *r, u64 index)
+bool raft_reorder_has(struct raft *r, u64 index)
 {
 	return entry_at(&r->follower.reorder, index);
 }
@@ -171,7 +171,7 @@ static bool follows_leader(const struct raft *r)
 }
 
 /* The leader does not know what is missing. */
-static void tell_early_gap(struct raft *r, const struct raft_msg *m)
+static void report_gap(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
 
@@ -179,65 +179,65 @@ static void tell_early_gap(struct raft *r, const struct raft_msg *m)
 	out.reject_index = r->follower.reorder.prev_index;
 	out.hint_index = r->follower.verified;
 	out.hint_term = raft_log_term(&r->log, r->follower.verified);
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 	r->follower.reorder.report_at = U64_MAX;
 }
 
 /**
- * raft_early_next() - what was early, and is not any more?
+ * raft_reorder_next() - what was early, and is not any more?
  * @r: the core, a follower
  * @m: filled: an APPEND with it, as much as one message has
  *
  * Return: false if there is nothing, or this step has appended something: the next one
  * goes on.
  */
-bool raft_early_next(struct raft *r, struct raft_msg *m)
+bool raft_reorder_next(struct raft *r, struct raft_msg *m)
 {
-	struct raft_early *early = &r->follower.reorder;
+	struct raft_reorder_buffer *buf = &r->follower.reorder;
 
 	*m = (struct raft_msg) {
 		.from = r->leader,
 		.term = r->term,
-		.seq = early->seq,
-		.commit = early->commit,
+		.seq = buf->seq,
+		.commit = buf->commit,
 	};
 
 	if (!follows_leader(r))
 		return false;
-	raft_commit_to(r, min(early->commit, r->follower.verified));
+	raft_commit_to(r, min(buf->commit, r->follower.verified));
 	drop_to(r, r->follower.verified);
-	if (!early->last)
+	if (!buf->last)
 		return false;
 	m->prev_index = r->follower.verified;
 	m->prev_term = raft_log_term(&r->log, m->prev_index);
-	m->entries = entry_at(early, m->prev_index + 1);
+	m->entries = entry_at(buf, m->prev_index + 1);
 	if (!m->entries) {
-		if (early->gap != r->follower.verified) {
-			early->gap = r->follower.verified;
-			early->report_at = r->now + RAFT_EARLY_NS;
-		} else if (r->now >= early->report_at) {
-			tell_early_gap(r, m);
+		if (buf->gap != r->follower.verified) {
+			buf->gap = r->follower.verified;
+			buf->report_at = r->now + RAFT_REORDER_NS;
+		} else if (r->now >= buf->report_at) {
+			report_gap(r, m);
 		}
 		return false;
 	}
-	early->report_at = U64_MAX;
+	buf->report_at = U64_MAX;
 	r->up->flags |= RAFT_UP_AGAIN;
 	if (r->step.append_first)
 		return false;
 	do
 		m->n_entries++;
-	while ((m->prev_index + m->n_entries) % RAFT_CHUNK_ENTRIES &&
-	       entry_at(early, m->prev_index + m->n_entries + 1));
+	while ((m->prev_index + m->n_entries) % RAFT_EXTENT_ENTRIES &&
+	       entry_at(buf, m->prev_index + m->n_entries + 1));
 	return true;
 }
 
 /**
- * raft_early_deadline() - when must the leader be told what is missing?
+ * raft_reorder_deadline() - when must the leader be told what is missing?
  * @r: the core
  *
  * Return: ns, U64_MAX if it need not.
  */
-u64 raft_early_deadline(const struct raft *r)
+u64 raft_reorder_deadline(const struct raft *r)
 {
 	return r->follower.reorder.last && follows_leader(r) ? r->follower.reorder.report_at :
 							       U64_MAX;

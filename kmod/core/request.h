@@ -31,7 +31,7 @@ struct raft_request {
 	bool logged;
 	u64 serial;
 	u64 term;
-	u64 again_at;
+	u64 retry_at;
 	struct raft_entry change;
 	u32 target;
 	u32 old;
@@ -48,7 +48,7 @@ struct raft_request {
 struct raft_transfer {
 	u32 target;
 	bool sent;
-	u64 again_at;
+	u64 retry_at;
 	u64 deadline;
 };
 
@@ -70,11 +70,11 @@ struct raft_reads {
 	u64 tail;
 	bool waiting;
 	bool waiting_lease;
-	u64 flying;
-	bool flying_lease;
+	u64 in_flight;
+	bool in_flight_lease;
 	u64 round;
 	u64 index;
-	u64 again_at;
+	u64 retry_at;
 	struct {
 		u64 id;
 		u64 index;
@@ -84,15 +84,15 @@ struct raft_reads {
 };
 
 /* proposal.c */
-struct raft_entry *raft_pending_entry(const struct raft *r, u64 serial);
-void raft_pending_drop(struct raft *r);
-void raft_pending_applied(struct raft *r, const struct raft_entry *e);
+struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial);
+void raft_proposal_drop_all(struct raft *r);
+void raft_proposal_applied(struct raft *r, const struct raft_entry *e);
 void raft_proposal_renewed(struct raft *r);
 void raft_propose(struct raft *r, const struct raft_event *ev);
-void raft_take_pending(struct raft *r);
-void raft_forward(struct raft *r);
-void raft_forward_restart(struct raft *r);
-void raft_forward_again(struct raft *r, u64 serial);
+void raft_proposal_append_pending(struct raft *r);
+void raft_proposal_forward(struct raft *r);
+void raft_proposal_forward_restart(struct raft *r);
+void raft_proposal_forward_again(struct raft *r, u64 serial);
 void raft_handle_forward(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m);
 void raft_proposal_lead(struct raft *r);
@@ -100,39 +100,38 @@ void raft_proposal_truncated(struct raft *r, u64 from);
 void raft_proposal_installed(struct raft *r);
 
 /* read_index.c */
-void raft_read(struct raft *r, bool lease);
-void raft_read_go_on(struct raft *r);
-void raft_read_restart(struct raft *r);
-u64 raft_read_deadline(const struct raft *r);
+void raft_read_index_request(struct raft *r, bool lease);
+void raft_read_index_advance(struct raft *r);
+void raft_read_index_restart(struct raft *r);
+u64 raft_read_index_deadline(const struct raft *r);
 void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 			    const struct raft_msg *m);
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m);
 
 /* admin_request.c */
-void raft_request_change(struct raft *r, const struct raft_change *c);
-void raft_request_transfer(struct raft *r, u32 target);
-void raft_request_go_on(struct raft *r);
-void raft_request_forgotten(struct raft *r);
-u64 raft_request_deadline(const struct raft *r);
-void raft_request_leader(struct raft *r, u32 leader, u64 term);
-void raft_request_logged(struct raft *r, const struct raft_entry *e);
-void raft_request_applied(struct raft *r, const struct raft_entry *e);
-void raft_request_installed(struct raft *r, u64 before);
-void raft_request_refuse(struct raft *r, u32 origin, u64 incarnation,
-			 u64 serial, int error);
+void raft_admin_request_change(struct raft *r, const struct raft_change *c);
+void raft_admin_request_transfer(struct raft *r, u32 target);
+void raft_admin_request_advance(struct raft *r);
+void raft_admin_request_forgotten(struct raft *r);
+u64 raft_admin_request_deadline(const struct raft *r);
+void raft_admin_request_leader(struct raft *r, u32 leader, u64 term);
+void raft_admin_request_logged(struct raft *r, const struct raft_entry *e);
+void raft_admin_request_applied(struct raft *r, const struct raft_entry *e);
+void raft_admin_request_installed(struct raft *r, u64 before);
+void raft_admin_request_refuse(struct raft *r, u32 origin, u64 incarnation, u64 serial, int error);
 void raft_handle_request(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m);
 void raft_handle_refusal(struct raft *r, const struct raft_msg *m);
-const struct raft_entry *raft_request_entry(const struct raft *r, u64 serial);
+const struct raft_entry *raft_admin_request_entry(const struct raft *r, u64 serial);
 
 /* transfer.c */
 int raft_transfer_begin(struct raft *r, u32 target);
-void raft_transfer_go_on(struct raft *r);
+void raft_transfer_advance(struct raft *r);
 void raft_transfer_check(struct raft *r);
 u64 raft_transfer_deadline(const struct raft *r);
 u32 raft_transfer_best(struct raft *r);
 void raft_transfer_offer(struct raft *r, bool unfit);
-void raft_transfer_unread(struct raft *r);
+void raft_transfer_fetch_failed(struct raft *r);
 void raft_transfer_accept(struct raft *r);
 void raft_handle_offer(struct raft *r, struct raft_peer *p,
 		       const struct raft_msg *m);

@@ -3,7 +3,7 @@
  * role.c - role, term, vote and leader of this node, and its random election time-out.
  *
  * All changes of them go through here, but two: election.c makes a candidate,
- * replication.c a leader.  Never calls the files that ask something of a leader.  It
+ * leader.c a leader.  Never calls the files that ask something of a leader.  It
  * notes the change in raft.new_leader, and raft_step() tells them.
  *
  * Runs in the thread that steps the core, unless a function says otherwise.
@@ -61,7 +61,7 @@ void raft_set_term(struct raft *r, u64 term, u32 vote)
 {
 	if (term != r->term) {
 		r->follower.verified = 0;
-		raft_early_drop(r);
+		raft_reorder_drop(r);
 	}
 	r->term = term;
 	r->vote = vote;
@@ -104,7 +104,7 @@ void raft_become_follower(struct raft *r, u64 term, u32 leader)
 		r->step.state_changed = true;
 		raft_reset_election_timer(r);
 		memset(&r->lead.transfer, 0, sizeof(r->lead.transfer));
-		raft_newcomers_forget(r);
+		raft_pending_voters_clear(r);
 		raft_clear_votes(r);
 	}
 	if (term > r->term)
@@ -125,7 +125,7 @@ void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
 	if (fresh) {
 		if (r->role != RAFT_FOLLOWER)
 			raft_become_follower(r, r->term, leader);
-		raft_promise_give(r);
+		raft_vote_lease_grant(r);
 		raft_reset_election_timer(r);
 	}
 	if (r->role == RAFT_FOLLOWER)

@@ -186,7 +186,7 @@ static void begin_sending(struct raft *r, struct raft_peer *p,
 	p->snap.retry_at = r->now;
 }
 
-static void send_part(struct raft *r, struct raft_peer *p, u32 len)
+static void send_chunk(struct raft *r, struct raft_peer *p, u32 len)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_SNAPSHOT,
@@ -205,9 +205,9 @@ static void send_part(struct raft *r, struct raft_peer *p, u32 len)
 		},
 	};
 
-	if (raft_lost_let_in(r, p))
+	if (raft_data_loss_may_readmit(r, p))
 		m.flags = RAFT_MSG_LOST;
-	raft_emit(r, &m);
+	raft_outbox_send(r, &m);
 	p->snap.sent += len;
 }
 
@@ -224,7 +224,7 @@ static void send_part(struct raft *r, struct raft_peer *p, u32 len)
  */
 bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 {
-	u32 part = max_t(u32, CHUNK_MIN, r->cfg.max_chunk);
+	u32 chunk = max_t(u32, CHUNK_MIN, r->cfg.max_chunk);
 	const struct raft_snapshot of = snapshot_for(r, p);
 	struct raft_outgoing_snapshot *s = &p->snap;
 
@@ -236,16 +236,16 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 	if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
 		return false;
 	if (r->now >= s->retry_at) {
-		send_part(r, p, 0);
+		send_chunk(r, p, 0);
 		/* An answer to the first may be slower than the next question. */
 		if (!s->query_seq)
 			s->query_seq = r->outbox.seq;
 		s->retry_at = r->now + 2 * r->cfg.heartbeat;
 	}
-	while (!s->query_seq && s->sent < of.total && s->sent < s->acked + (u64)WINDOW * part) {
+	while (!s->query_seq && s->sent < of.total && s->sent < s->acked + (u64)WINDOW * chunk) {
 		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
 			return false;
-		send_part(r, p, (u32)min_t(u64, part, of.total - s->sent));
+		send_chunk(r, p, (u32)min_t(u64, chunk, of.total - s->sent));
 	}
 	return true;
 }
@@ -300,7 +300,7 @@ void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
  * To the leader of this term; @asked: the question that is answered, 0: none; @flags:
  * RAFT_MSG_REJECT if a part came before an earlier one.
  */
-static void tell_received(struct raft *r, const struct raft_snapshot *s, u64 asked, u8 flags)
+static void report_received(struct raft *r, const struct raft_snapshot *s, u64 asked, u8 flags)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_SNAPSHOT_RESP,
@@ -319,11 +319,11 @@ static void tell_received(struct raft *r, const struct raft_snapshot *s, u64 ask
 		m.bytes_stored = r->snap.incoming.stored;
 		m.bytes_received = r->snap.incoming.received;
 	}
-	raft_hold(r, &m, 0);
+	raft_outbox_send_after_persist(r, &m, 0);
 }
 
 /* The log up to the commit index is what the leader of this term has, too. */
-static void tell_committed(struct raft *r)
+static void report_committed(struct raft *r)
 {
 	struct raft_msg m = {
 		.type = RAFT_MSG_APPEND_RESP,
@@ -335,7 +335,7 @@ static void tell_committed(struct raft *r)
 
 	r->follower.verified = max(r->follower.verified, r->commit);
 	if (r->leader && r->role != RAFT_LEADER)
-		raft_hold(r, &m, m.match_index);
+		raft_outbox_send_after_persist(r, &m, m.match_index);
 }
 
 /* Does the snapshot have committed entries that the log lacks? */
@@ -374,7 +374,7 @@ static void install_if_complete(struct raft *r)
 		return;
 	if (!is_needed(r, &in->of)) {
 		forget_received(r);
-		tell_committed(r);
+		report_committed(r);
 		return;
 	}
 	in->installing = true;
@@ -383,14 +383,13 @@ static void install_if_complete(struct raft *r)
 }
 
 /* A part came, and one before it did not: the leader need not wait to find that out. */
-static void tell_part_gap(struct raft *r, const struct raft_snapshot *s)
+static void report_chunk_gap(struct raft *r, const struct raft_snapshot *s)
 {
-	tell_received(r, s, 0, RAFT_MSG_REJECT);
+	report_received(r, s, 0, RAFT_MSG_REJECT);
 }
 
 /* A part of a snapshot that is needed. */
-static void receive_part(struct raft *r, const struct raft_msg *m,
-			 const struct raft_snapshot *s)
+static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct raft_snapshot *s)
 {
 	struct raft_incoming_snapshot *in = &r->snap.incoming;
 	u64 offset = m->entries[0].chunk_offset;
@@ -406,7 +405,7 @@ static void receive_part(struct raft *r, const struct raft_msg *m,
 		    (m->term == in->from_term && s->index < in->of.index))
 			return;
 		if (offset) {
-			tell_part_gap(r, s);
+			report_chunk_gap(r, s);
 			return;
 		}
 		memset(in, 0, sizeof(*in));
@@ -417,7 +416,7 @@ static void receive_part(struct raft *r, const struct raft_msg *m,
 		return;
 	if (offset != in->received) {
 		if (offset > in->received)
-			tell_part_gap(r, s);
+			report_chunk_gap(r, s);
 		return;
 	}
 	in->received = offset + len;
@@ -454,7 +453,7 @@ static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_SNAPSHOT_RESP);
 
 	out.flags = RAFT_MSG_REJECT | RAFT_MSG_LOST;
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /**
@@ -475,19 +474,19 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 	if (!is_plausible(r, m))
 		return;
 	s.total = m->entries[0].snapshot_bytes;
-	if (!raft_lost_take(r, m)) {
+	if (!raft_data_loss_accept(r, m)) {
 		refuse_snapshot(r, m);
 		return;
 	}
 	if (!is_needed(r, &s)) {
 		if (s.index > r->commit)
 			raft_commit_to(r, s.index);
-		tell_committed(r);
+		report_committed(r);
 		return;
 	}
-	receive_part(r, m, &s);
+	receive_chunk(r, m, &s);
 	if (!m->entries[0].len)
-		tell_received(r, &s, m->seq, 0);
+		report_received(r, &s, m->seq, 0);
 	/* All may be here since an earlier boot. */
 	if (is_same(&s, &r->snap.incoming.of))
 		install_if_complete(r);
@@ -512,7 +511,7 @@ void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 	}
 	in->stored = max(in->stored, bytes);
 	if (in->from_term == r->term)
-		tell_received(r, s, 0, 0);
+		report_received(r, s, 0, 0);
 	install_if_complete(r);
 }
 
@@ -531,7 +530,7 @@ static void adopt_state(struct raft *r)
 	if (r->members.conf.index <= img->index)
 		raft_membership_use(r, &img->conf);
 	raft_proposal_installed(r);
-	raft_request_installed(r, conf_before);
+	raft_admin_request_installed(r, conf_before);
 	r->up->flags |= RAFT_UP_SNAPSHOT;
 	r->up->snapshot = r->snap.latest;
 }
@@ -554,7 +553,7 @@ static void adopt_snapshot(struct raft *r)
 	r->durable = img->index;
 	r->follower.verified = img->index;
 	r->disk.log_replaced = true;
-	raft_hold_anew(r);
+	raft_outbox_postpone(r);
 	/* Of the log that is gone. */
 	r->members.conf.index = min(r->members.conf.index, img->index);
 	adopt_state(r);
@@ -588,5 +587,5 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 	else if (lost)
 		adopt_state(r);
 	forget_received(r);
-	tell_committed(r);
+	report_committed(r);
 }

@@ -42,7 +42,8 @@ static bool is_coming(const struct raft *r)
 /* A new log meets old configurations on its way, in which an earlier node had this id. */
 static bool is_witness(const struct raft *r)
 {
-	return r->self->member && r->self->flags & RAFT_MEMBER_WITNESS && !raft_lost_lacks(r);
+	return r->self->member && r->self->flags & RAFT_MEMBER_WITNESS &&
+	       !raft_data_loss_recovering(r);
 }
 
 /* May one be taken? */

@@ -40,12 +40,12 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 	/* What another leader put there since was never said by that one. */
 	if (m->type == RAFT_MSG_APPEND)
 		return r->role == RAFT_LEADER && r->term == m->term ?
-		       raft_window_entry(r, m->prev_index + 1 + i) : NULL;
+		       raft_entry_cache_get(r, m->prev_index + 1 + i) : NULL;
 	if (m->type == RAFT_MSG_FORWARD && m->flags & RAFT_MSG_CHANGE)
-		return raft_request_entry(r, m->serial);
+		return raft_admin_request_entry(r, m->serial);
 	if (m->type != RAFT_MSG_FORWARD || at >= r->proposals.count)
 		return NULL;
-	return raft_pending_entry(r, m->serial + i);
+	return raft_proposal_entry(r, m->serial + i);
 }
 
 /**
@@ -118,7 +118,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->match = p->match;
 	out->next = p->next;
 	out->inflight = p->inflight.count;
-	out->active = raft_heard(r, p) && !p->loss.reported;
+	out->active = raft_peer_heard(r, p) && !p->loss.reported;
 	out->lost = p->loss.reported;
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
@@ -138,9 +138,9 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->removed = r->members.was_member && !r->self->member;
 	/* Who waits to be added misses nothing. */
 	if (st->member || r->log.last) {
-		st->unproven = raft_is_unproven(r);
+		st->unproven = raft_data_loss_unproven(r);
 		st->lost = r->reach == RAFT_REACH_LOST;
-		if (!st->unproven && raft_lost_lacks(r))
+		if (!st->unproven && raft_data_loss_recovering(r))
 			st->reach = r->reach;
 	}
 	st->bare = r->first_bare;
@@ -150,7 +150,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->given_up_why = r->members.given_up.result;
 	st->given_up_index = r->members.given_up.index;
 	if (r->role == RAFT_LEADER) {
-		st->catching_up = r->members.catch_up.id ?: raft_newcomers_missing(r);
+		st->catching_up = r->members.catch_up.id ?: raft_pending_voters_missing(r);
 		st->round = r->members.catch_up.round;
 		st->transferring = r->lead.transfer.target;
 		st->lease_until = raft_lease_until(r);
@@ -192,7 +192,7 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	memset(st, 0, sizeof(*st));
 	st->role = r->role;
 	if (r->role == RAFT_FOLLOWER && r->self->member &&
-	    !raft_votes(r->self))
+	    !raft_peer_votes(r->self))
 		st->role = RAFT_LEARNER;
 	else if (r->role == RAFT_FOLLOWER && r->self->member &&
 		 r->self->flags & RAFT_MEMBER_WITNESS)

@@ -79,7 +79,7 @@ static void refuse_leader(struct raft *r, const struct raft_msg *m)
 	if (m->type == RAFT_MSG_TIMEOUT_NOW)
 		return;
 	out.flags = RAFT_MSG_REJECT;
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 /* The sender has an old term.  Without an answer it may never learn that (traps 30, 31). */
@@ -110,9 +110,9 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 	if (m->type == RAFT_MSG_PREVOTE ||
 	    (m->type == RAFT_MSG_PREVOTE_RESP && !(m->flags & RAFT_MSG_REJECT)))
 		return true;
-	if (m->type == RAFT_MSG_VOTE && raft_protects_leader(r, m))
+	if (m->type == RAFT_MSG_VOTE && raft_election_protects_leader(r, m))
 		return false;
-	if (raft_term_is_absurd(r, m->term))
+	if (raft_election_term_implausible(r, m->term))
 		return false;
 	raft_become_follower(r, m->term, msg_is(m, RAFT_KIND_LEADER) ? m->from : 0);
 	return true;
@@ -123,14 +123,14 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
  * no sign of life here.  If it is in no configuration of the candidate, it does not
  * hear of an election, either.  So a refusal tells it of this boot.
  */
-static void tell_boot(struct raft *r, const struct raft_msg *m)
+static void report_incarnation(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_HEARTBEAT_RESP);
 
 	if (m->type != RAFT_MSG_HEARTBEAT || m->to_inc == r->cfg.incarnation)
 		return;
 	out.flags = RAFT_MSG_REJECT;
-	raft_hold(r, &out, 0);
+	raft_outbox_send_after_persist(r, &out, 0);
 }
 
 static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
@@ -141,7 +141,7 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		return;
 	raft_leader_seen(r, m->from, fresh);
 	if (r->role != RAFT_FOLLOWER) {
-		tell_boot(r, m);
+		report_incarnation(r, m);
 		return;
 	}
 	if (m->type == RAFT_MSG_APPEND)
@@ -162,15 +162,14 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 		return;
 	if (m->flags & RAFT_MSG_LOST) {
 		if (fresh && (p->member || p->joint.pending))
-			raft_lost_lead(r, p,
-				       m->type == RAFT_MSG_HEARTBEAT_RESP);
+			raft_data_loss_reported(r, p, m->type == RAFT_MSG_HEARTBEAT_RESP);
 		return;
 	}
 	if (fresh)
 		p->active = true;
 	/* It was let in. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
-		raft_newcomers_heard(r, p, m);
+		raft_pending_voters_heard(r, p, m);
 		p->loss.reported = false;
 		p->loss.noop_index = 0;
 	}
@@ -220,7 +219,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 		if (m->error)
 			raft_handle_refusal(r, m);
 		else
-			raft_forward_again(r, m->serial);
+			raft_proposal_forward_again(r, m->serial);
 		break;
 	}
 }
@@ -231,7 +230,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
  * not: if it had been added, it would know more than this node.  It was removed and does not know
  * it, and must not disturb the group.
  */
-static struct raft_peer *find_stranger(struct raft *r, const struct raft_msg *m)
+static struct raft_peer *find_non_member(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
@@ -246,7 +245,7 @@ static struct raft_peer *find_stranger(struct raft *r, const struct raft_msg *m)
 	if (!msg_is(m, RAFT_KIND_LEADER) && !msg_is(m, RAFT_KIND_BALLOT))
 		return NULL;
 	if (msg_is(m, RAFT_KIND_BALLOT) &&
-	    !raft_log_suffices(r, m->last_index, m->last_term))
+	    !raft_election_log_suffices(r, m->last_index, m->last_term))
 		return NULL;
 	return raft_peer_get(r, m->from);
 }
@@ -264,12 +263,12 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	    !m->term || m->n_entries > RAFT_MAX_BATCH)
 		return;
 	if (!p)
-		p = find_stranger(r, m);
+		p = find_non_member(r, m);
 	if (!p || !note_sender(r, p, m, &fresh))
 		return;
 	raft_incarnation_heard(r, m);
 	if (msg_is(m, RAFT_KIND_COMMIT))
-		raft_lost_hear(r, m);
+		raft_data_loss_detect(r, m);
 	/* Proposals outlive terms: the session of their origin tells copies. */
 	if (m->type == RAFT_MSG_FORWARD) {
 		if (m->flags & RAFT_MSG_TRANSFER && !m->serial)
@@ -318,9 +317,9 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 		r->durable = index;
 	if (raft_incarnation_persisted(r)) {
 		raft_proposal_renewed(r);
-		raft_request_forgotten(r);
+		raft_admin_request_forgotten(r);
 	}
-	raft_count_own_vote(r);
+	raft_election_count_own_vote(r);
 }
 
 static void handle_event(struct raft *r, const struct raft_event *ev)
@@ -339,19 +338,19 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 		handle_persisted(r, ev);
 		break;
 	case RAFT_EV_CAMPAIGN:
-		raft_campaign(r);
+		raft_election_campaign(r);
 		break;
 	case RAFT_EV_DISK_FAILED:
 		raft_fail(r, RAFT_FAIL_DISK, ev->error);
 		break;
 	case RAFT_EV_READ:
-		raft_read(r, ev->lease);
+		raft_read_index_request(r, ev->lease);
 		break;
 	case RAFT_EV_CHANGE:
-		raft_request_change(r, ev->change);
+		raft_admin_request_change(r, ev->change);
 		break;
 	case RAFT_EV_TRANSFER:
-		raft_request_transfer(r, ev->target);
+		raft_admin_request_transfer(r, ev->target);
 		break;
 	case RAFT_EV_SNAPSHOT:
 		raft_snapshot_taken(r, &ev->snapshot);
@@ -366,7 +365,7 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 		raft_snapshot_installed(r, ev);
 		break;
 	case RAFT_EV_FETCHED:
-		raft_readback_take(r, ev);
+		raft_entry_cache_fetched(r, ev);
 		break;
 	case RAFT_EV_SNAPSHOT_DAMAGED:
 		raft_snapshot_damaged(r, &ev->snapshot);
@@ -379,7 +378,7 @@ static bool hard_state_changed(const struct raft *r)
 	return r->term != r->disk.hs.term || r->vote != r->disk.hs.vote ||
 	       r->reach != r->disk.hs.reach ||
 	       r->renewal.incarnation > r->disk.hs.incarnation ||
-	       r->disk.hs.promise != raft_promise_longest(r);
+	       r->disk.hs.promise != raft_vote_lease_longest(r);
 }
 
 /*
@@ -423,7 +422,7 @@ static void make_batch(struct raft *r)
 	b->hs.vote = r->vote;
 	b->hs.reach = r->reach;
 	b->hs.reach_term = r->reach_term;
-	b->hs.promise = raft_promise_longest(r);
+	b->hs.promise = raft_vote_lease_longest(r);
 	b->hs.incarnation = max(r->renewal.incarnation, r->cfg.incarnation);
 	if (b->hs.incarnation != r->disk.hs.incarnation)
 		r->renewal.seq = b->seq;
@@ -471,7 +470,7 @@ static u64 next_deadline(const struct raft *r)
 
 	if (r->failed)
 		return U64_MAX;
-	at = raft_request_deadline(r);
+	at = raft_admin_request_deadline(r);
 	if (r->role == RAFT_LEADER) {
 		at = min(at, raft_transfer_deadline(r));
 		at = min(at, r->lead.heartbeat_deadline);
@@ -481,8 +480,8 @@ static u64 next_deadline(const struct raft *r)
 		at = min(at, r->election.deadline);
 	if (r->leader && r->proposals.count)
 		at = min(at, r->forward.deadline);
-	at = min(at, raft_early_deadline(r));
-	return min(at, raft_read_deadline(r));
+	at = min(at, raft_reorder_deadline(r));
+	return min(at, raft_read_index_deadline(r));
 }
 
 static void begin_step(struct raft *r, const struct raft_event *ev,
@@ -521,11 +520,11 @@ static void follow_leader(struct raft *r)
 	if (!new.changed)
 		return;
 	memset(&r->step.new_leader, 0, sizeof(r->step.new_leader));
-	raft_read_restart(r);
+	raft_read_index_restart(r);
 	if (!new.id)
 		return;
-	raft_forward_restart(r);
-	raft_request_leader(r, new.id, new.term);
+	raft_proposal_forward_restart(r);
+	raft_admin_request_leader(r, new.id, new.term);
 }
 
 /* What follows from the state, whatever the event was. */
@@ -533,25 +532,25 @@ static void finish_step(struct raft *r)
 {
 	raft_transfer_check(r);
 	if (r->role == RAFT_LEADER) {
-		raft_take_pending(r);
+		raft_proposal_append_pending(r);
 		raft_leader_commit(r);
 		raft_change_lead(r);
 	} else if (r->follower.reorder.last) {
-		raft_follower_go_on(r);
+		raft_follower_advance(r);
 	}
 	follow_leader(r);
 	raft_apply(r);
-	raft_read_go_on(r);
-	raft_request_go_on(r);
+	raft_read_index_advance(r);
+	raft_admin_request_advance(r);
 	make_batch(r);
-	raft_hold_release(r);
+	raft_outbox_release(r);
 	if (r->role == RAFT_LEADER) {
 		raft_leader_replicate(r);
-		raft_transfer_go_on(r);
+		raft_transfer_advance(r);
 	} else {
-		raft_readback_drop(r);
+		raft_entry_cache_drop_fetched(r);
 		raft_progress_drop(r);
-		raft_forward(r);
+		raft_proposal_forward(r);
 	}
 }
 
@@ -576,7 +575,7 @@ void raft_step(struct raft *r, const struct raft_event *ev,
 		return;
 	}
 	handle_event(r, ev);
-	if (raft_ballot_won(r))
+	if (raft_election_won(r))
 		raft_become_leader(r);
 	if (!r->failed)
 		finish_step(r);

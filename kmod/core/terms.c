@@ -15,7 +15,7 @@
 
 static struct raft_term_run *run_at(const struct raft_terms *t, u32 i)
 {
-	return &t->part[i / RAFT_CHUNK_RUNS]->runs[i % RAFT_CHUNK_RUNS];
+	return &t->extents[i / RAFT_EXTENT_RUNS]->runs[i % RAFT_EXTENT_RUNS];
 }
 
 /**
@@ -41,16 +41,16 @@ u64 raft_terms_last(const struct raft_terms *t)
 bool raft_terms_add(struct raft_log *log, u64 index, u64 term)
 {
 	struct raft_terms *t = &log->terms;
-	struct raft_log_chunk **part;
+	struct raft_extent **extent;
 
 	if (t->n && run_at(t, t->n - 1)->term == term)
 		return true;
 	if (t->n == RAFT_LOG_TERMS)
 		return false;
-	part = &t->part[t->n / RAFT_CHUNK_RUNS];
-	if (!*part)
-		*part = raft_chunk_get(log);
-	if (!*part)
+	extent = &t->extents[t->n / RAFT_EXTENT_RUNS];
+	if (!*extent)
+		*extent = raft_extent_get(log);
+	if (!*extent)
 		return false;
 	*run_at(t, t->n++) = (struct raft_term_run) { index, term };
 	return true;
@@ -99,10 +99,10 @@ void raft_terms_drop(struct raft_log *log, u64 index, u64 last)
 	t->n -= n;
 	for (i = 0; n && i < t->n; i++)
 		*run_at(t, i) = *run_at(t, i + n);
-	for (i = (t->n + RAFT_CHUNK_RUNS - 1) / RAFT_CHUNK_RUNS;
-	     i < RAFT_LOG_TERMS / RAFT_CHUNK_RUNS; i++) {
-		if (t->part[i])
-			raft_chunk_put(log, t->part[i]);
-		t->part[i] = NULL;
+	for (i = (t->n + RAFT_EXTENT_RUNS - 1) / RAFT_EXTENT_RUNS;
+	     i < RAFT_LOG_TERMS / RAFT_EXTENT_RUNS; i++) {
+		if (t->extents[i])
+			raft_extent_put(log, t->extents[i]);
+		t->extents[i] = NULL;
 	}
 }

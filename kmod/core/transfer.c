@@ -17,11 +17,11 @@
 #include "internal.h"
 
 /* Election timeouts until a voter is told again to lead: at first, and at most. */
-#define OFFER_PAUSE	16
-#define OFFER_PAUSE_MAX	4096
+#define OFFER_BACKOFF	16
+#define OFFER_BACKOFF_MAX	4096
 
 /* Unanswered questions after which a voter is taken for an older version. */
-#define OFFERS_IN_VAIN	2
+#define OFFERS_UNANSWERED	2
 
 /* Entries that a target may lack; more would take longer than it may. */
 static u64 max_lag(const struct raft *r)
@@ -32,14 +32,14 @@ static u64 max_lag(const struct raft *r)
 /* A witness has nothing to lead with. */
 static bool may_lead(const struct raft_peer *p)
 {
-	return raft_votes(p) &&
+	return raft_peer_votes(p) &&
 	       !(p->flags & (RAFT_MEMBER_GONE | RAFT_MEMBER_WITNESS));
 }
 
 /* Could it lead soon? */
 static bool is_ready(const struct raft *r, const struct raft_peer *p)
 {
-	return p != r->self && may_lead(p) && raft_heard(r, p) && !p->wanted_index &&
+	return p != r->self && may_lead(p) && raft_peer_heard(r, p) && !p->wanted_index &&
 	       p->state == RAFT_REPLICATE &&
 	       r->log.last - p->match <= max_lag(r);
 }
@@ -131,13 +131,12 @@ void raft_transfer_check(struct raft *r)
 	if (!t->target)
 		return;
 	p = raft_peer_member(r, t->target);
-	if (r->role != RAFT_LEADER || !p || !raft_votes(p) ||
-	    r->now >= t->deadline)
+	if (r->role != RAFT_LEADER || !p || !raft_peer_votes(p) || r->now >= t->deadline)
 		give_up_transfer(r);
 }
 
 /* Has the target all, so that it can be told to campaign? */
-static bool target_is_level(const struct raft *r)
+static bool target_caught_up(const struct raft *r)
 {
 	const struct raft_peer *p;
 
@@ -148,14 +147,14 @@ static bool target_is_level(const struct raft *r)
 }
 
 /**
- * raft_transfer_go_on() - tell the target to campaign when it is up to date
+ * raft_transfer_advance() - tell the target to campaign when it is up to date
  * @r: the core, a leader
  *
  * The message may be lost and nothing answers it (trap 39).
  *
  * Context: at the end of a step.
  */
-void raft_transfer_go_on(struct raft *r)
+void raft_transfer_advance(struct raft *r)
 {
 	struct raft_transfer *t = &r->lead.transfer;
 	struct raft_msg m = {
@@ -164,13 +163,13 @@ void raft_transfer_go_on(struct raft *r)
 		.term = r->term,
 	};
 
-	if (!t->target || (t->sent && r->now < t->again_at))
+	if (!t->target || (t->sent && r->now < t->retry_at))
 		return;
-	if (!target_is_level(r))
+	if (!target_caught_up(r))
 		return;
-	raft_emit(r, &m);
+	raft_outbox_send(r, &m);
 	t->sent = true;
-	t->again_at = r->now + r->cfg.heartbeat;
+	t->retry_at = r->now + r->cfg.heartbeat;
 	r->lead.lease_off = true;
 }
 
@@ -188,9 +187,9 @@ u64 raft_transfer_deadline(const struct raft *r)
 
 	if (!t->target)
 		return U64_MAX;
-	if (!t->sent || !target_is_level(r))
+	if (!t->sent || !target_caught_up(r))
 		return t->deadline;
-	return min(t->deadline, t->again_at);
+	return min(t->deadline, t->retry_at);
 }
 
 /*
@@ -199,14 +198,14 @@ u64 raft_transfer_deadline(const struct raft *r)
  */
 static void begin_offered(struct raft *r, struct raft_peer *p)
 {
-	u64 first = OFFER_PAUSE * r->cfg.election_timeout;
+	u64 first = OFFER_BACKOFF * r->cfg.election_timeout;
 
 	if (raft_transfer_begin(r, p->id))
 		return;
 	if (r->now >= p->offer.next_at + p->offer.backoff)
 		p->offer.backoff = 0;
 	p->offer.backoff = min(max(2 * p->offer.backoff, first),
-			       OFFER_PAUSE_MAX * r->cfg.election_timeout);
+			       OFFER_BACKOFF_MAX * r->cfg.election_timeout);
 	p->offer.next_at = r->now + p->offer.backoff;
 	p->offer.count = 0;
 }
@@ -222,7 +221,7 @@ static void send_offer(struct raft *r, u32 to, u32 id)
 		.target = id,
 	};
 
-	raft_emit(r, &m);
+	raft_outbox_send(r, &m);
 }
 
 /* Ask them in turn; the best one first. */
@@ -249,7 +248,7 @@ static void offer_lead(struct raft *r, bool unfit)
 	}
 	if (!next)
 		return;
-	if (!next->offer.supported && next->offer.count == OFFERS_IN_VAIN) {
+	if (!next->offer.supported && next->offer.count == OFFERS_UNANSWERED) {
 		begin_offered(r, next);
 		return;
 	}
@@ -274,13 +273,13 @@ void raft_transfer_offer(struct raft *r, bool unfit)
 }
 
 /**
- * raft_transfer_unread() - what a member lacks cannot be read here for some time
+ * raft_transfer_fetch_failed() - what a member lacks cannot be read here for some time
  * @r: the core, a leader
  *
  * If that member is needed for a majority, this leader has not committed anything, and
  * never will.
  */
-void raft_transfer_unread(struct raft *r)
+void raft_transfer_fetch_failed(struct raft *r)
 {
 	offer_lead(r, true);
 }
@@ -309,7 +308,7 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 		return;
 	if (r->role == RAFT_FOLLOWER && m->from == r->leader &&
 	    m->target == r->cfg.id)
-		raft_sound_out(r);
+		raft_election_trial_prevote(r);
 	if (r->role == RAFT_LEADER && m->target == p->id && p->offer.count)
 		begin_offered(r, p);
 }

@@ -66,9 +66,9 @@ static void boot_config(struct raft_group_priv *p, struct raft_config *cfg,
 	cfg->unproven = !(ioc->flags & RAFT_START_LOST_NOTHING);
 }
 
-static void free_chunk(struct raft_log_chunk *chunk)
+static void free_extent(struct raft_extent *extent)
 {
-	kfree(chunk);
+	kfree(extent);
 }
 
 static void boot_refill(struct work_struct *work)
@@ -78,7 +78,7 @@ static void boot_refill(struct work_struct *work)
 
 	/* Only this work fills the spares, and it never runs twice at once. */
 	if (!READ_ONCE(p->spare))
-		xchg(&p->spare, kzalloc(raft_log_chunk_size(), GFP_NOIO));
+		xchg(&p->spare, kzalloc(raft_extent_size(), GFP_NOIO));
 	if (!READ_ONCE(p->spare_config))
 		xchg(&p->spare_config,
 		     raft_payload_alloc(RAFT_CONFIG_BYTES, GFP_NOIO));
@@ -86,31 +86,31 @@ static void boot_refill(struct work_struct *work)
 	raft_wakeup_signal(&p->wakeup);
 }
 
-static int boot_give_chunks(struct raft_group_priv *p)
+static int boot_give_extents(struct raft_group_priv *p)
 {
-	struct raft_log_chunk *chunk;
+	struct raft_extent *extent;
 
-	while (raft_log_want(p->core)) {
-		chunk = kzalloc(raft_log_chunk_size(), GFP_KERNEL);
-		if (!chunk)
+	while (raft_extent_needed(p->core)) {
+		extent = kzalloc(raft_extent_size(), GFP_KERNEL);
+		if (!extent)
 			return -ENOMEM;
-		raft_log_give(p->core, chunk);
+		raft_extent_refill(p->core, extent);
 	}
 	return 0;
 }
 
 /*
- * The table has room for as many chunks as a file of this size can ever fill.  Otherwise the
+ * The table has room for as many extents as a file of this size can ever fill.  Otherwise the
  * log would refuse entries although the disk has room.  The entries of a witness are the
- * shortest, without commands.  The limit of kvcalloc() is no limit here: that many chunks
+ * shortest, without commands.  The limit of kvcalloc() is no limit here: that many extents
  * would fill 4 TiB of memory.
  */
 static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 {
 	u64 bytes = i_size_read(log->f_mapping->host);
-	u64 n = div_u64(bytes, raft_disk_record_bytes(0)) / RAFT_CHUNK_ENTRIES;
+	u64 n = div_u64(bytes, raft_disk_record_bytes(0)) / RAFT_EXTENT_ENTRIES;
 
-	/* The first and the last chunk may be partly used. */
+	/* The first and the last extent may be partly used. */
 	*size = min_t(u64, n + 2, INT_MAX / sizeof(*p->table));
 	p->table = kvcalloc(*size, sizeof(*p->table), GFP_KERNEL_ACCOUNT);
 	return p->table ? 0 : -ENOMEM;
@@ -162,7 +162,7 @@ static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
 	err = raft_payload_load(&e, data, GFP_KERNEL);
 	if (err)
 		return err;
-	err = boot_give_chunks(l->p);
+	err = boot_give_extents(l->p);
 	if (!err)
 		err = raft_log_load(l->p->core, &e);
 	raft_payload_put(e.payload);
@@ -375,7 +375,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 void raft_boot_free(struct raft_group_priv *p)
 {
 	if (p->core)
-		raft_destroy(p->core, free_chunk);
+		raft_destroy(p->core, free_extent);
 	kvfree(p->core);
 	p->core = NULL;
 	kvfree(p->table);

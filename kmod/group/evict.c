@@ -112,17 +112,17 @@ void raft_evict_forget(struct raft_evict *v, u64 first)
 }
 
 /**
- * raft_evict_chunks - give memory back that no entry needs any more
+ * raft_evict_extents - give memory back that no entry needs any more
  * @p: the group; nobody looks at what was in it
  *
  * Context: the owner thread, or before it knows @p.
  */
-void raft_evict_chunks(struct raft_group_priv *p)
+void raft_evict_extents(struct raft_group_priv *p)
 {
-	struct raft_log_chunk *chunk;
+	struct raft_extent *extent;
 
-	while ((chunk = raft_log_take(p->core)))
-		kfree(chunk);
+	while ((extent = raft_extent_reclaim(p->core)))
+		kfree(extent);
 }
 
 /* The core takes a bounded step in each call. */
@@ -133,7 +133,7 @@ static int evict_leave(struct raft_group_priv *p, u64 to)
 	do
 		err = raft_evict(p->core, to);
 	while (err == -EAGAIN);
-	raft_evict_chunks(p);
+	raft_evict_extents(p);
 	return err;
 }
 

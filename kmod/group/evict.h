@@ -40,7 +40,7 @@ bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp);
 bool raft_evict_is_copy(const struct raft_evict *v, u64 index);
 void raft_evict_forget(struct raft_evict *v, u64 first);
 void raft_evict_pass(struct raft_group_priv *p);
-void raft_evict_chunks(struct raft_group_priv *p);
+void raft_evict_extents(struct raft_group_priv *p);
 int raft_evict_loaded(struct raft_group_priv *p,
 		      const struct raft_hard_state *hs, u64 may);
 

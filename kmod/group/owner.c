@@ -61,23 +61,22 @@ static u32 id_of(const struct raft_group_priv *p)
  * Memory for entries that the next step may append.  If there is none, the core
  * refuses what has no room, and a worker that may wait fetches some.
  */
-static void give_chunks(struct raft_group_priv *p)
+static void give_extents(struct raft_group_priv *p)
 {
-	struct raft_log_chunk *chunk;
+	struct raft_extent *extent;
 
-	while (raft_log_want(p->core)) {
-		chunk = kzalloc(raft_log_chunk_size(),
-				GFP_NOWAIT | __GFP_NOWARN);
-		if (!chunk) {
-			chunk = xchg(&p->spare, NULL);
+	while (raft_extent_needed(p->core)) {
+		extent = kzalloc(raft_extent_size(), GFP_NOWAIT | __GFP_NOWARN);
+		if (!extent) {
+			extent = xchg(&p->spare, NULL);
 			raft_queue_work(&p->refill);
 		}
-		if (!chunk)
+		if (!extent)
 			return;
-		raft_log_give(p->core, chunk);
+		raft_extent_refill(p->core, extent);
 	}
-	if (p->owner->chunks.n > RAFT_OWNER_CHUNKS)
-		kfree(raft_log_take(p->core));
+	if (p->owner->extents.n > RAFT_OWNER_EXTENTS)
+		kfree(raft_extent_reclaim(p->core));
 }
 
 /* The same for the next configuration: without, a change is refused. */
@@ -85,7 +84,7 @@ static void give_config(struct raft_group_priv *p)
 {
 	struct raft_payload *payload;
 
-	if (!raft_config_want(p->core))
+	if (!raft_config_payload_needed(p->core))
 		return;
 	payload = raft_payload_alloc(RAFT_CONFIG_BYTES,
 				     GFP_NOWAIT | __GFP_NOWARN);
@@ -94,7 +93,7 @@ static void give_config(struct raft_group_priv *p)
 		raft_queue_work(&p->refill);
 	}
 	if (payload)
-		raft_config_give(p->core, payload);
+		raft_config_payload_refill(p->core, payload);
 }
 
 /* Times, randomness and room are filled in here; the update stays until the next step. */
@@ -103,7 +102,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	struct raft_update *up = &p->owner->up;
 	bool memory = raft_wal_prepare(p->g->wal);
 
-	give_chunks(p);
+	give_extents(p);
 	give_config(p);
 	ev->now = ktime_get_ns();
 	ev->boot_now = raft_clock_ns();
@@ -122,7 +121,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	raft_fault_late_applied(p->owner, up);
 	/* The log begins later than before: it needs less memory. */
 	if (ev->type == RAFT_EV_COMPACT || ev->type == RAFT_EV_INSTALLED)
-		raft_evict_chunks(p);
+		raft_evict_extents(p);
 	return up;
 }
 
@@ -446,7 +445,7 @@ static int owner_thread(void *arg)
 
 static void owner_free(struct raft_owner *o)
 {
-	struct raft_log_chunk *chunk;
+	struct raft_extent *extent;
 
 	/* Nothing wakes the thread when it is gone, and it has no socket less before. */
 	if (o->ep)
@@ -456,8 +455,8 @@ static void owner_free(struct raft_owner *o)
 	if (o->ep)
 		raft_endpoint_free(o->ep);
 	raft_wal_reserve_free(&o->reserve);
-	while ((chunk = raft_chunks_take(&o->chunks)))
-		kfree(chunk);
+	while ((extent = raft_extent_pool_take(&o->extents)))
+		kfree(extent);
 	kvfree(o);
 }
 
@@ -555,7 +554,7 @@ int raft_owner_attach(void *priv)
 {
 	struct raft_group_priv *p = priv;
 
-	raft_log_share(p->core, &p->owner->chunks);
+	raft_extent_share(p->core, &p->owner->extents);
 	raft_wal_share(p->g->wal, &p->owner->reserve);
 	raft_link_attach(&p->link);
 	p->attached = true;
@@ -594,7 +593,7 @@ int raft_owner_detach(void *priv)
 	raft_link_rekey(&p->link, &keys);
 	raft_keys_free(keys);
 	/* What it has in use is freed by whoever lets go of the group last. */
-	raft_log_share(p->core, NULL);
+	raft_extent_share(p->core, NULL);
 	if (p->g->wal)
 		raft_wal_share(p->g->wal, NULL);
 	return 0;

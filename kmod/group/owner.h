@@ -30,13 +30,13 @@
 #include "snapshot.h"
 #include "timer.h"
 
-#define RAFT_OWNER_CHUNKS	64	/* more that are not in use are given back */
+#define RAFT_OWNER_EXTENTS	64	/* more that are not in use are given back */
 
 /**
  * struct raft_group_priv - the owner's side of a group
  * @g: the group
  * @core: the protocol; only the owner steps it
- * @table: memory of @core for its chunks of log
+ * @table: memory of @core for its extents of log
  * @owners: where @owner is counted
  * @owner: its thread, referenced until the group is stopped
  * @wakeup: how the owner is woken for it
@@ -54,7 +54,7 @@
  * @step_room: bytes that the log had for the last step
  * @full: is the log full?
  * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
- * @spare: a chunk of log for times without memory, or NULL; xchg() only
+ * @spare: an extent of log for times without memory, or NULL; xchg() only
  * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
  * @refill: gets new spares, for @link, too
  * @policy: snapshots that the kernel takes by itself
@@ -70,7 +70,7 @@
 struct raft_group_priv {
 	struct raft_group *g;
 	struct raft *core;
-	struct raft_log_chunk **table;
+	struct raft_extent **table;
 	struct raft_owners *owners;
 	struct raft_owner *owner;
 	struct raft_wakeup wakeup;
@@ -88,7 +88,7 @@ struct raft_group_priv {
 	u64 step_room;
 	struct raft_full full;
 	u64 slow_told_at;
-	struct raft_log_chunk *spare;
+	struct raft_extent *spare;
 	struct raft_payload *spare_config;
 	struct work_struct refill;
 	struct raft_snapshot_policy policy;
@@ -108,7 +108,7 @@ struct raft_group_priv {
  * @ep: the endpoint
  * @links: the groups that it serves, and those that this pass looks at
  * @postponed: buckets of @links with a group that is postponed
- * @chunks: memory that no core has in use
+ * @extents: memory that no core has in use
  * @reserve: the same for what is handed to logs
  * @taken: bytes of a socket's buffer since they were last found empty, of that with most
  * @late_ms: fault hook: this pass stands still for so long
@@ -126,7 +126,7 @@ struct raft_owner {
 	struct raft_endpoint *ep;
 	struct raft_links links;
 	DECLARE_BITMAP(postponed, RAFT_THREAD_BUCKETS);
-	struct raft_chunks chunks;
+	struct raft_extent_pool extents;
 	struct raft_wal_reserve reserve;
 	u32 taken;
 	u32 late_ms;

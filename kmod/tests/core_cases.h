@@ -12,11 +12,11 @@
 #include "core_commit_cases.h"
 #include "core_member_cases.h"
 #include "core_outsider_cases.h"
-#include "core_promise_cases.h"
+#include "core_vote_lease_cases.h"
 #include "core_quiet_cases.h"
 #include "core_snapshot_cases.h"
 #include "core_window_cases.h"
-#include "core_chunk_cases.h"
+#include "core_extent_cases.h"
 
 struct raft_case {
 	const char *name;
@@ -105,7 +105,7 @@ static const struct raft_case raft_cases[] = {
 	{ "propose_without_memory", case_propose_without_memory },
 	{ "send_without_memory", case_send_without_memory },
 	{ "evict_without_memory", case_evict_without_memory },
-	{ "chunks_shared", case_chunks_shared },
+	{ "extents_shared", case_extents_shared },
 };
 
 #endif /* _RAFT_CORE_CASES_H */

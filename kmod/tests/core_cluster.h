@@ -11,7 +11,7 @@
 #include "core/raft_core.h"
 
 #define CASE_NODES	3
-#define CASE_CHUNKS	16
+#define CASE_EXTENTS	16
 #define CASE_MSGS	256
 #define CASE_ENTRIES	8
 #define CASE_MS		1000000ULL
@@ -38,7 +38,7 @@ struct case_msg {
 
 struct case_node {
 	struct raft *r;
-	struct raft_log_chunk *table[CASE_CHUNKS];
+	struct raft_extent *table[CASE_EXTENTS];
 	bool disk_stalls;
 	bool disk_full;
 	u64 seq;
@@ -113,11 +113,10 @@ static inline void case_take_update(struct case_cluster *c,
 static inline void case_step(struct case_cluster *c, struct case_node *n,
 			     struct raft_event *ev)
 {
-	while (raft_log_want(n->r))
-		raft_log_give(n->r, c->env->alloc(c->env,
-						  raft_log_chunk_size()));
-	if (raft_config_want(n->r))
-		raft_config_give(n->r, c->env->payload(c->env));
+	while (raft_extent_needed(n->r))
+		raft_extent_refill(n->r, c->env->alloc(c->env, raft_extent_size()));
+	if (raft_config_payload_needed(n->r))
+		raft_config_payload_refill(n->r, c->env->payload(c->env));
 	ev->now = c->now + c->ahead;
 	ev->boot_now = c->now;
 	ev->random = c->now * 2654435761ULL + (u64)(n - c->nodes);
@@ -218,7 +217,7 @@ static inline struct case_cluster *case_cluster_new(struct raft_case_env *env)
 
 		n->r = env->alloc(env, raft_size());
 		CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, i, n->table,
-					  CASE_CHUNKS));
+					  CASE_EXTENTS));
 		CASE_EXPECT(c, !raft_start(n->r, &hs));
 	}
 	return c;

@@ -477,7 +477,7 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	cfg.n_members = 0;
 	cfg.unproven = true;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	case_deliver(c, &m);
 	CASE_EXPECT(c, !case_status(c, 1)->vote);
@@ -485,7 +485,7 @@ static inline void case_blank_lost_nothing(struct raft_case_env *env)
 	hs.reach = RAFT_REACH_LOST;
 	cfg.unproven = false;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 1)->vote == 2);
@@ -523,7 +523,7 @@ static inline void case_blank_has_room_again(struct raft_case_env *env)
 
 	cfg.n_members = 0;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	CASE_EXPECT(c, !case_asks_after(c, 1));
 	n->disk_full = true;

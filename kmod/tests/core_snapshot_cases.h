@@ -42,9 +42,9 @@ static inline int case_compact(struct case_cluster *c, u32 id, u64 index)
 	return c->nodes[id - 1].up.refused;
 }
 
-/* A group of one node whose log has room for so many chunks. */
+/* A group of one node whose log has room for so many extents. */
 static inline struct case_cluster *case_alone(struct raft_case_env *env,
-					      u32 chunks)
+					      u32 extents)
 {
 	struct case_cluster *c = env->alloc(env, sizeof(*c));
 	struct raft_config cfg = case_config(1);
@@ -55,7 +55,7 @@ static inline struct case_cluster *case_alone(struct raft_case_env *env,
 	c->env = env;
 	c->now = CASE_MS;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, chunks));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, extents));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	case_campaign(c, 1);
 	case_settle(c);
@@ -72,11 +72,11 @@ static inline void case_grow(struct case_cluster *c, u64 to)
 	CASE_EXPECT(c, case_status(c, 1)->applied == to);
 }
 
-/* On, before and behind the ends of chunks. */
+/* On, before and behind the ends of extents. */
 static inline void case_log_base(struct raft_case_env *env)
 {
 	static const u64 at[] = { 1, 2, 255, 256, 257, 511, 512, 513, 1024 };
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft *r = c->nodes[0].r;
 	struct raft_snapshot s;
 	u32 i;
@@ -98,7 +98,7 @@ static inline void case_log_base(struct raft_case_env *env)
 		CASE_EXPECT(c, raft_entry_at(r, at[i] + 1)->serial == at[i]);
 		CASE_EXPECT(c, !raft_entry_at(r, at[i] + 2));
 	}
-	CASE_EXPECT(c, raft_log_take(r));
+	CASE_EXPECT(c, raft_extent_reclaim(r));
 }
 
 /* The table goes round: what was dropped makes room. */
@@ -116,7 +116,7 @@ static inline void case_log_goes_round(struct raft_case_env *env)
 		CASE_EXPECT(c, !raft_entry_at(c->nodes[0].r, index - 60));
 		CASE_EXPECT(c, raft_entry_at(c->nodes[0].r,
 					     index - 59)->serial == index - 60);
-		while (raft_log_take(c->nodes[0].r))
+		while (raft_extent_reclaim(c->nodes[0].r))
 			;
 	}
 }
@@ -124,7 +124,7 @@ static inline void case_log_goes_round(struct raft_case_env *env)
 /* All of the log dropped, and it goes on. */
 static inline void case_log_all_dropped(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_snapshot s;
 
 	case_grow(c, 256);
@@ -140,7 +140,7 @@ static inline void case_log_all_dropped(struct raft_case_env *env)
 /* Every bit counts, and so does which snapshot it is said to be. */
 static inline void case_image_is_checked(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_snapshot s, other;
 	u64 i;
 	u8 *meta;
@@ -172,8 +172,8 @@ static inline void case_boot(struct case_cluster *c, struct case_node *n,
 	n->r = c->env->alloc(c->env, raft_size());
 	memset(n->table, 0, sizeof(n->table));
 	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table,
-				  CASE_CHUNKS));
-	raft_log_give(n->r, c->env->alloc(c->env, raft_log_chunk_size()));
+				  CASE_EXTENTS));
+	raft_extent_refill(n->r, c->env->alloc(c->env, raft_extent_size()));
 	CASE_EXPECT(c, !raft_snapshot_load(n->r, s, meta, s->total));
 }
 
@@ -226,7 +226,7 @@ static inline void case_boot_from_snapshot(struct raft_case_env *env)
 /* A long way is gone in parts. */
 static inline void case_image_in_parts(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft *r = c->nodes[0].r;
 	u8 *meta = env->alloc(env, RAFT_SNAPSHOT_META);
 	u64 term, index = 2000;
@@ -278,8 +278,8 @@ static inline void case_bare_snapshot(struct raft_case_env *env)
 		       -EOPNOTSUPP);
 	cfg.members[2].flags = RAFT_MEMBER_WITNESS;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
-	raft_log_give(n->r, env->alloc(env, raft_log_chunk_size()));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
+	raft_extent_refill(n->r, env->alloc(env, raft_extent_size()));
 	CASE_EXPECT(c, !raft_log_load(n->r, &e));
 	e.type = RAFT_ENTRY_COMMAND;
 	CASE_EXPECT(c, !raft_log_load(n->r, &e));
@@ -321,8 +321,8 @@ static inline void case_bare_before_witness(struct raft_case_env *env)
 
 	cfg.n_members = 2;
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_CHUNKS));
-	raft_log_give(n->r, env->alloc(env, raft_log_chunk_size()));
+	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table, CASE_EXTENTS));
+	raft_extent_refill(n->r, env->alloc(env, raft_extent_size()));
 	CASE_EXPECT(c, !raft_log_load(n->r, &e));
 	CASE_EXPECT(c, !raft_start(n->r, &hs));
 	CASE_EXPECT(c, raft_snapshot_encode_bare(n->r, meta, &s) == -EOPNOTSUPP);
@@ -473,7 +473,7 @@ static inline void case_parts_of_earlier_boot(struct raft_case_env *env)
 	const struct raft_msg *m = n->up.msgs;
 
 	n->r = env->alloc(env, raft_size());
-	CASE_EXPECT(d, !raft_init(n->r, &cfg, d->now, 1, n->table, CASE_CHUNKS));
+	CASE_EXPECT(d, !raft_init(n->r, &cfg, d->now, 1, n->table, CASE_EXTENTS));
 	raft_snapshot_resume(n->r, &s, 600);
 	CASE_EXPECT(d, !raft_start(n->r, &hs));
 	case_part(d, 1, 0, 0, &s);
@@ -647,7 +647,7 @@ static inline void case_image_remembers(struct raft_case_env *env)
 		*cfg = case_config(id);
 		cfg->n_members = 0;
 		CASE_EXPECT(c, !raft_init(n->r, cfg, c->now, 1, n->table,
-					  CASE_CHUNKS));
+					  CASE_EXTENTS));
 		CASE_EXPECT(c, !raft_snapshot_load(n->r, &s, meta, s.total));
 		CASE_EXPECT(c, !raft_start(n->r, &hs));
 		CASE_EXPECT(c, case_status(c, 1)->removed == (id == 9));

@@ -6,7 +6,7 @@
 #ifndef _RAFT_CORE_WINDOW_CASES_H
 #define _RAFT_CORE_WINDOW_CASES_H
 
-/* Two chunks are enough for any log; its terms and its end are known. */
+/* Two extents are enough for any log; its terms and its end are known. */
 static inline void case_log_evicted(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_alone(env, 2);
@@ -21,7 +21,7 @@ static inline void case_log_evicted(struct raft_case_env *env)
 		CASE_EXPECT(c, !raft_evict(r, last - 50));
 		CASE_EXPECT(c, !raft_entry_at(r, last - 7));
 		CASE_EXPECT(c, raft_entry_at(r, last - 6)->serial == last - 7);
-		while (raft_log_take(r))
+		while (raft_extent_reclaim(r))
 			;
 	}
 	CASE_EXPECT(c, case_status(c, 1)->first == 1);
@@ -44,7 +44,7 @@ static inline void case_log_evicted(struct raft_case_env *env)
 /* A long way takes more than one call. */
 static inline void case_evict_in_parts(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft *r = c->nodes[0].r;
 
 	case_grow(c, 2 * RAFT_STEP_APPLY + 10);
@@ -58,7 +58,7 @@ static inline void case_evict_in_parts(struct raft_case_env *env)
 /* The disk is told how far all is committed before that is needed. */
 static inline void case_evict_writes_hint(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_event ev = { .type = RAFT_EV_TICK };
 	struct raft_persist *b = &c->nodes[0].up.persist;
 
@@ -82,7 +82,7 @@ static inline void case_evict_writes_hint(struct raft_case_env *env)
 /* A snapshot that was begun in time, and one that was not. */
 static inline void case_evict_and_snapshot(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_event ev = { .type = RAFT_EV_SNAPSHOT };
 	struct raft_snapshot s, late;
 	u8 *meta;
@@ -107,7 +107,7 @@ static inline void case_evict_and_snapshot(struct raft_case_env *env)
  */
 static inline void case_evict_and_replay(struct raft_case_env *env)
 {
-	struct case_cluster *c = case_alone(env, CASE_CHUNKS);
+	struct case_cluster *c = case_alone(env, CASE_EXTENTS);
 	struct raft_image *img = env->alloc(env, raft_replay_size());
 	struct raft_event ev = { .type = RAFT_EV_SNAPSHOT };
 	struct raft_snapshot none = { 0 }, s, late;
@@ -161,7 +161,7 @@ static inline struct raft *case_loading(struct case_cluster *c)
 	n->r = c->env->alloc(c->env, raft_size());
 	memset(n->table, 0, sizeof(n->table));
 	CASE_EXPECT(c, !raft_init(n->r, &cfg, c->now, 1, n->table,
-				  CASE_CHUNKS));
+				  CASE_EXTENTS));
 	return n->r;
 }
 
@@ -172,12 +172,12 @@ static inline void case_load(struct case_cluster *c, u64 term, u64 serial)
 		.term = term, .type = RAFT_ENTRY_COMMAND, .len = 8,
 		.origin = 2, .incarnation = 7, .serial = serial,
 	};
-	struct raft_log_chunk *chunk;
+	struct raft_extent *extent;
 
-	while (raft_log_want(r))
-		raft_log_give(r, c->env->alloc(c->env, raft_log_chunk_size()));
+	while (raft_extent_needed(r))
+		raft_extent_refill(r, c->env->alloc(c->env, raft_extent_size()));
 	CASE_EXPECT(c, !raft_log_load(r, &e));
-	while ((chunk = raft_log_take(r)))
+	while ((extent = raft_extent_reclaim(r)))
 		;
 }
 

@@ -68,9 +68,9 @@ static void evict_forget(struct kunit *test)
 	raft_evict_free(&v);
 }
 
-static void chunk_free(struct raft_log_chunk *chunk)
+static void extent_free(struct raft_extent *extent)
 {
-	kfree(chunk);
+	kfree(extent);
 }
 
 /* A log of HELD applied entries, all of them with the same command. */
@@ -96,9 +96,8 @@ static struct raft *new_core(struct kunit *test, struct raft_payload *payload)
 	KUNIT_ASSERT_NOT_NULL(test, r);
 	KUNIT_ASSERT_NOT_NULL(test, table);
 	KUNIT_ASSERT_EQ(test, raft_init(r, &cfg, 0, 0, table, 4), 0);
-	while (raft_log_want(r))
-		raft_log_give(r, kzalloc(raft_log_chunk_size(),
-					 GFP_KERNEL | __GFP_NOFAIL));
+	while (raft_extent_needed(r))
+		raft_extent_refill(r, kzalloc(raft_extent_size(), GFP_KERNEL | __GFP_NOFAIL));
 	for (i = 1; i <= HELD; i++)
 		KUNIT_ASSERT_EQ(test, raft_log_load(r, &e), 0);
 	KUNIT_ASSERT_EQ(test, raft_log_pass(r, &hs, HELD), 0);
@@ -157,7 +156,7 @@ static void evict_held(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, refcount_read(&payload->ref), 1);
 	KUNIT_EXPECT_NULL(test, raft_entry_at(p->core, HELD));
 	KUNIT_EXPECT_EQ(test, raft_group_entry(p->g, HELD, &e), -ENODATA);
-	raft_destroy(p->core, chunk_free);
+	raft_destroy(p->core, extent_free);
 	raft_evict_free(&p->evict);
 	raft_payload_put(payload);
 }

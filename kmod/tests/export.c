@@ -29,7 +29,7 @@
 #include "wal/internal.h"
 
 EXPORT_SYMBOL_GPL(raft_size);
-EXPORT_SYMBOL_GPL(raft_log_chunk_size);
+EXPORT_SYMBOL_GPL(raft_extent_size);
 EXPORT_SYMBOL_GPL(raft_config_check);
 EXPORT_SYMBOL_GPL(raft_init);
 EXPORT_SYMBOL_GPL(raft_log_begin);
@@ -38,11 +38,11 @@ EXPORT_SYMBOL_GPL(raft_log_pass);
 EXPORT_SYMBOL_GPL(raft_evict);
 EXPORT_SYMBOL_GPL(raft_start);
 EXPORT_SYMBOL_GPL(raft_destroy);
-EXPORT_SYMBOL_GPL(raft_log_want);
-EXPORT_SYMBOL_GPL(raft_log_give);
-EXPORT_SYMBOL_GPL(raft_log_take);
-EXPORT_SYMBOL_GPL(raft_log_share);
-EXPORT_SYMBOL_GPL(raft_chunks_take);
+EXPORT_SYMBOL_GPL(raft_extent_needed);
+EXPORT_SYMBOL_GPL(raft_extent_refill);
+EXPORT_SYMBOL_GPL(raft_extent_reclaim);
+EXPORT_SYMBOL_GPL(raft_extent_share);
+EXPORT_SYMBOL_GPL(raft_extent_pool_take);
 EXPORT_SYMBOL_GPL(raft_term_at);
 EXPORT_SYMBOL_GPL(raft_snapshot_load);
 EXPORT_SYMBOL_GPL(raft_snapshot_resume);
@@ -54,8 +54,8 @@ EXPORT_SYMBOL_GPL(raft_replay_begin);
 EXPORT_SYMBOL_GPL(raft_replay_entry);
 EXPORT_SYMBOL_GPL(raft_replay_end);
 EXPORT_SYMBOL_GPL(raft_snapshot_check);
-EXPORT_SYMBOL_GPL(raft_config_want);
-EXPORT_SYMBOL_GPL(raft_config_give);
+EXPORT_SYMBOL_GPL(raft_config_payload_needed);
+EXPORT_SYMBOL_GPL(raft_config_payload_refill);
 EXPORT_SYMBOL_GPL(raft_step);
 EXPORT_SYMBOL_GPL(raft_resume);
 EXPORT_SYMBOL_GPL(raft_reconfigure);

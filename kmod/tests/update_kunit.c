@@ -78,7 +78,7 @@ static void raft_update_test_second_voter(struct kunit *test)
 	};
 	struct raft_update *up = kunit_kzalloc(test, sizeof(*up), GFP_KERNEL);
 	struct raft_group_priv *p = new_leader(test);
-	struct raft_log_chunk *table[4] = {};
+	struct raft_extent *table[4] = {};
 
 	p->core = kunit_kzalloc(test, raft_size(), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, up);

@@ -35,7 +35,7 @@
  * @boot: what the last open found
  * @cores: hold the entries that are submitted
  * @n_cores: their number
- * @tables: their chunk tables
+ * @tables: their extent tables
  * @seq: last batch submitted
  * @loaded: entries loaded by the last open
  * @first: index of the first of them
@@ -59,7 +59,7 @@ struct wal_env {
 	struct raft_wal_boot boot;
 	struct raft *cores[8];
 	u32 n_cores;
-	struct raft_log_chunk *tables[8][WAL_CASE_MAX / RAFT_CHUNK_ENTRIES + 1];
+	struct raft_extent *tables[8][WAL_CASE_MAX / RAFT_EXTENT_ENTRIES + 1];
 	u64 seq;
 	u64 loaded;
 	u64 first;
@@ -183,7 +183,7 @@ static void wal_case_close(struct wal_env *env)
 	env->wal = NULL;
 }
 
-static void wal_core_free(struct raft_log_chunk *c)
+static void wal_core_free(struct raft_extent *c)
 {
 	kfree(c);
 }
@@ -221,9 +221,8 @@ static struct raft *wal_case_core(struct wal_env *env, u64 n, u64 t1,
 		struct raft_payload *p = NULL;
 		u32 b;
 
-		while (raft_log_want(r))
-			raft_log_give(r, kzalloc(raft_log_chunk_size(),
-						 GFP_KERNEL));
+		while (raft_extent_needed(r))
+			raft_extent_refill(r, kzalloc(raft_extent_size(), GFP_KERNEL));
 		if (e.len) {
 			p = raft_payload_alloc(e.len, GFP_KERNEL);
 			WAL_EXPECT(env, p);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * lease.pml - a leader that may answer reads by itself (kmod/core/lease.c, promise.c).
+ * lease.pml - a leader that may answer reads by itself (kmod/core/lease.c, vote_lease.c).
  *
  * A follower that hears a leader promises to help nobody else to lead for an election
  * et, its own one, and says so in its answer.  The leader counts that from when it

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * witness.pml - voters whose log has no commands (kmod/core/quorum.c, replication.c).
+ * witness.pml - voters whose log has no commands (kmod/core/quorum.c, leader.c).
  *
  * At most half of the voters are witnesses, in each half of a joint configuration.  None of
  * them leads.  A witness gets an entry when the leader and another full voter have it,

@@ -11,7 +11,7 @@
  */
 #include "fuzz.h"
 
-#define CHUNKS	4U		/* of the table: a log needs no more than two */
+#define EXTENTS	4U		/* of the table: a log needs no more than two */
 
 static u32 voters(const struct sim *s)
 {
@@ -122,7 +122,7 @@ void fuzz_long(struct fuzz *f, u32 max)
 
 	f->lasts = true;
 	f->full = true;
-	s->table = CHUNKS;
+	s->table = EXTENTS;
 	fuzz_setup(f);
 	ages = (u32)fuzz_between(f, 40, 80);
 	while (ages-- && !s->failed[0]) {

@@ -38,7 +38,7 @@ struct sim_node *sim_node(struct sim *s, u32 id)
 	n = sim_alloc(sizeof(*n));
 	n->id = id;
 	n->r = sim_alloc(raft_size());
-	n->table = sim_alloc(SIM_TABLE * sizeof(struct raft_log_chunk *));
+	n->table = sim_alloc(SIM_TABLE * sizeof(struct raft_extent *));
 	n->inbox_tail = &n->inbox;
 	n->reads_tail = &n->reads;
 	n->deadline = U64_MAX;
@@ -80,15 +80,15 @@ void sim_bring_back(struct sim *s, struct sim_node *n)
 
 static void give_memory(struct sim_node *n)
 {
-	u32 want = n->poor ? 0 : raft_log_want(n->r);
-	struct raft_log_chunk *c;
+	u32 want = n->poor ? 0 : raft_extent_needed(n->r);
+	struct raft_extent *c;
 
 	while (want--)
-		raft_log_give(n->r, sim_chunk_get());
-	while ((c = raft_log_take(n->r)))
-		sim_chunk_put(c);
-	if (!n->poor && raft_config_want(n->r))
-		raft_config_give(n->r, sim_payload_config());
+		raft_extent_refill(n->r, sim_extent_get());
+	while ((c = raft_extent_reclaim(n->r)))
+		sim_extent_put(c);
+	if (!n->poor && raft_config_payload_needed(n->r))
+		raft_config_payload_refill(n->r, sim_payload_config());
 }
 
 static void stop_itself(struct sim *s, struct sim_node *n, const char *why)
@@ -628,7 +628,7 @@ static const char *load(struct sim *s, struct sim_node *n, bool withhold)
 	if (d->base && raft_log_begin(n->r, d->base, d->base_term))
 		return "its log begins behind its snapshot";
 	for (i = (u32)d->base; i < d->n; i++) {
-		if (raft_log_want(n->r))
+		if (raft_extent_needed(n->r))
 			give_memory(n);
 		if (raft_log_load(n->r, &d->e[i]))
 			return "its log cannot be loaded";
@@ -734,7 +734,7 @@ void sim_crash(struct sim *s, struct sim_node *n)
 	drop_inbox(n);
 	sim_datagram_forget(s, n->id);
 	sim_prop_lost(n);
-	raft_destroy(n->r, sim_chunk_put);
+	raft_destroy(n->r, sim_extent_put);
 	sim_disk_crash(s, n, 0);
 	n->stopped_at = s->now;
 	n->running = false;

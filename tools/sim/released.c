@@ -13,7 +13,7 @@
 
 /* The function of this version, by the name that the linker gives it. */
 extern __typeof__(raft_size) __real_raft_size;
-extern __typeof__(raft_log_chunk_size) __real_raft_log_chunk_size;
+extern __typeof__(raft_extent_size) __real_raft_extent_size;
 extern __typeof__(raft_init) __real_raft_init;
 extern __typeof__(raft_reconfigure) __real_raft_reconfigure;
 extern __typeof__(raft_snapshot_load) __real_raft_snapshot_load;
@@ -24,11 +24,11 @@ extern __typeof__(raft_log_pass) __real_raft_log_pass;
 extern __typeof__(raft_start) __real_raft_start;
 extern __typeof__(raft_destroy) __real_raft_destroy;
 extern __typeof__(raft_step) __real_raft_step;
-extern __typeof__(raft_log_want) __real_raft_log_want;
-extern __typeof__(raft_log_give) __real_raft_log_give;
-extern __typeof__(raft_log_take) __real_raft_log_take;
-extern __typeof__(raft_config_want) __real_raft_config_want;
-extern __typeof__(raft_config_give) __real_raft_config_give;
+extern __typeof__(raft_extent_needed) __real_raft_extent_needed;
+extern __typeof__(raft_extent_refill) __real_raft_extent_refill;
+extern __typeof__(raft_extent_reclaim) __real_raft_extent_reclaim;
+extern __typeof__(raft_config_payload_needed) __real_raft_config_payload_needed;
+extern __typeof__(raft_config_payload_refill) __real_raft_config_payload_refill;
 extern __typeof__(raft_evict) __real_raft_evict;
 extern __typeof__(raft_snapshot_encode) __real_raft_snapshot_encode;
 extern __typeof__(raft_snapshot_encode_bare) __real_raft_snapshot_encode_bare;
@@ -51,9 +51,9 @@ size_t __wrap_raft_size(void)
 }
 
 /* Both take their memory from the same heap. */
-size_t __wrap_raft_log_chunk_size(void)
+size_t __wrap_raft_extent_size(void)
 {
-	return max(__real_raft_log_chunk_size(), released_log_chunk_size());
+	return max(__real_raft_extent_size(), released_log_chunk_size());
 }
 
 static bool is_released(const struct raft *r)
@@ -149,7 +149,7 @@ static void old_step(struct raft *r, const struct raft_event *ev,
 }
 
 static int old_init(struct raft *r, const struct raft_config *cfg, u64 now,
-		    u64 random, struct raft_log_chunk **table, u32 table_size)
+		    u64 random, struct raft_extent **table, u32 table_size)
 {
 	struct released_config old = old_config(cfg);
 
@@ -178,7 +178,7 @@ static int old_start(struct raft *r, const struct raft_hard_state *hs)
 }
 
 int __wrap_raft_init(struct raft *r, const struct raft_config *cfg, u64 now,
-		     u64 random, struct raft_log_chunk **table, u32 n)
+		     u64 random, struct raft_extent **table, u32 n)
 {
 	return is_released(r) ? old_init(r, cfg, now, random, table, n) :
 				__real_raft_init(r, cfg, now, random, table, n);
@@ -227,7 +227,7 @@ int __wrap_raft_start(struct raft *r, const struct raft_hard_state *hs)
 	return is_released(r) ? old_start(r, hs) : __real_raft_start(r, hs);
 }
 
-void __wrap_raft_destroy(struct raft *r, void (*put)(struct raft_log_chunk *c))
+void __wrap_raft_destroy(struct raft *r, void (*put)(struct raft_extent *c))
 {
 	is_released(r) ? released_destroy(r, put) : __real_raft_destroy(r, put);
 }
@@ -238,30 +238,30 @@ void __wrap_raft_step(struct raft *r, const struct raft_event *ev,
 	is_released(r) ? old_step(r, ev, up) : __real_raft_step(r, ev, up);
 }
 
-u32 __wrap_raft_log_want(const struct raft *r)
+u32 __wrap_raft_extent_needed(const struct raft *r)
 {
-	return is_released(r) ? released_log_want(r) : __real_raft_log_want(r);
+	return is_released(r) ? released_log_want(r) : __real_raft_extent_needed(r);
 }
 
-void __wrap_raft_log_give(struct raft *r, struct raft_log_chunk *c)
+void __wrap_raft_extent_refill(struct raft *r, struct raft_extent *c)
 {
-	is_released(r) ? released_log_give(r, c) : __real_raft_log_give(r, c);
+	is_released(r) ? released_log_give(r, c) : __real_raft_extent_refill(r, c);
 }
 
-struct raft_log_chunk *__wrap_raft_log_take(struct raft *r)
+struct raft_extent *__wrap_raft_extent_reclaim(struct raft *r)
 {
-	return is_released(r) ? released_log_take(r) : __real_raft_log_take(r);
+	return is_released(r) ? released_log_take(r) : __real_raft_extent_reclaim(r);
 }
 
-bool __wrap_raft_config_want(const struct raft *r)
+bool __wrap_raft_config_payload_needed(const struct raft *r)
 {
-	return is_released(r) ? released_config_want(r) : __real_raft_config_want(r);
+	return is_released(r) ? released_config_want(r) : __real_raft_config_payload_needed(r);
 }
 
-void __wrap_raft_config_give(struct raft *r, void *payload)
+void __wrap_raft_config_payload_refill(struct raft *r, void *payload)
 {
 	is_released(r) ? released_config_give(r, payload) :
-			 __real_raft_config_give(r, payload);
+			 __real_raft_config_payload_refill(r, payload);
 }
 
 int __wrap_raft_evict(struct raft *r, u64 index)

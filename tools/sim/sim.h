@@ -25,7 +25,7 @@
 #define SIM_EPOCH		1000000000ULL	/* ns, where time begins */
 #define SIM_SOCKET_BUFFER	256		/* messages that wait while paused */
 #define SIM_LAST_EVENTS		40		/* kept for a failure report */
-#define SIM_TABLE		1024		/* chunks of log memory */
+#define SIM_TABLE		1024		/* extents of log memory */
 #define SIM_SETTLE_MAX		5000000ULL	/* events of one settle */
 #define SIM_MILLION		1000000U
 
@@ -218,7 +218,7 @@ struct sim_node {
 	bool poor;		/* there is no memory to give */
 	const char *why;	/* failed: reason */
 	struct raft *r;
-	struct raft_log_chunk **table;
+	struct raft_extent **table;
 	u64 boot;
 	u64 incarnation;
 	u64 deadline;
@@ -394,7 +394,7 @@ struct sim {
 	bool waits;		/* fuzzer: it waits at its end for what is damaged */
 	bool history_alone;	/* must find stale reads and what is applied twice */
 	u64 window;		/* newest entries in memory, U64_MAX: all */
-	u32 table;		/* chunks of log memory, at most SIM_TABLE */
+	u32 table;		/* extents of log memory, at most SIM_TABLE */
 	struct sim_node *by_id[SIM_MAX_ID + 1];
 	struct sim_node *nodes[SIM_MAX_ID];	/* ascending ids, but for those put away */
 	u32 n_nodes;
@@ -447,9 +447,9 @@ void sim_unkept(struct sim *s, const char *fmt, ...)
 void *sim_alloc(size_t size);
 void *sim_grow(void *p, size_t size);
 
-/* chunk.c: memory of logs */
-struct raft_log_chunk *sim_chunk_get(void);
-void sim_chunk_put(struct raft_log_chunk *chunk);
+/* extent.c: memory of logs */
+struct raft_extent *sim_extent_get(void);
+void sim_extent_put(struct raft_extent *extent);
 
 /* node.c: life of a node, events into its core */
 struct sim_node *sim_node(struct sim *s, u32 id);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * promise.c - a follower promises its leader to help nobody else to lead.
+ * vote_lease.c - a follower promises its leader to help nobody else to lead.
  *
  * With CheckQuorum a node that hears a leader refuses votes for an election timeout
  * (thesis 4.2.3).  Its answers to heartbeats say so, and leases are made of them
@@ -19,13 +19,13 @@
 #include "internal.h"
 
 /**
- * raft_promise_start() - what an earlier boot promised holds
+ * raft_vote_lease_start() - what an earlier boot promised holds
  * @r: the core
  * @hs: what was on disk
  *
  * Context: as raft_start().
  */
-void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
+void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 {
 	u64 ns = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
@@ -36,10 +36,10 @@ void raft_promise_start(struct raft *r, const struct raft_hard_state *hs)
 }
 
 /**
- * raft_promise_give() - the leader was heard: nobody else gets a vote for a while
+ * raft_vote_lease_grant() - the leader was heard: nobody else gets a vote for a while
  * @r: the core
  */
-void raft_promise_give(struct raft *r)
+void raft_vote_lease_grant(struct raft *r)
 {
 	if (r->cfg.check_quorum)
 		r->election.vote_lease_until = max(r->election.vote_lease_until,
@@ -47,32 +47,32 @@ void raft_promise_give(struct raft *r)
 }
 
 /**
- * raft_promise_resume() - the time since the last step does not count for a promise
+ * raft_vote_lease_resume() - the time since the last step does not count for a promise
  * @r: the core
  * @boot_now: ns on the clock of leases
  */
-void raft_promise_resume(struct raft *r, u64 boot_now)
+void raft_vote_lease_resume(struct raft *r, u64 boot_now)
 {
 	if (boot_now <= r->boot_now)
 		return;
-	if (r->boot_now && raft_promise_holds(r))
+	if (r->boot_now && raft_vote_lease_active(r))
 		r->election.vote_lease_until += boot_now - r->boot_now;
 	r->boot_now = boot_now;
 }
 
 /**
- * raft_promise_holds() - has this node promised a leader to help nobody else?
+ * raft_vote_lease_active() - has this node promised a leader to help nobody else?
  * @r: the core
  *
  * Return: true if so.
  */
-bool raft_promise_holds(const struct raft *r)
+bool raft_vote_lease_active(const struct raft *r)
 {
 	return r->boot_now < r->election.vote_lease_until;
 }
 
 /**
- * raft_promise_longest() - for how long may votes be refused, from now on?
+ * raft_vote_lease_longest() - for how long may votes be refused, from now on?
  * @r: the core
  *
  * What the hard state says before a promise of that length is told to anybody.  One
@@ -80,7 +80,7 @@ bool raft_promise_holds(const struct raft *r)
  *
  * Return: ns.
  */
-u64 raft_promise_longest(const struct raft *r)
+u64 raft_vote_lease_longest(const struct raft *r)
 {
 	u64 next = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 

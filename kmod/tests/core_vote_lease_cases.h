@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * core_promise_cases.h - cases for what followers promise their leader: core_cases.h.
+ * core_vote_lease_cases.h - cases for what followers promise their leader: core_cases.h.
  */
-#ifndef _RAFT_CORE_PROMISE_CASES_H
-#define _RAFT_CORE_PROMISE_CASES_H
+#ifndef _RAFT_CORE_VOTE_LEASE_CASES_H
+#define _RAFT_CORE_VOTE_LEASE_CASES_H
 
 /* CLOCK_MONOTONIC is corrected and runs ahead, the clock of leases does not. */
 static inline void case_promise_not_corrected(struct raft_case_env *env)
@@ -48,4 +48,4 @@ static inline void case_promise_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, c->sent[RAFT_MSG_HEARTBEAT_RESP] == before + 4);
 }
 
-#endif /* _RAFT_CORE_PROMISE_CASES_H */
+#endif /* _RAFT_CORE_VOTE_LEASE_CASES_H */

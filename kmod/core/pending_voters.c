@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * newcomer.c - a joint configuration waits for the voters that it adds.
+ * pending_voters.c - a joint configuration waits for the voters that it adds.
  *
  * A node with an empty log does not vote, and confirms no entry, until a leader has let it in
  * (data_loss.c).  If the joint configuration were in the log before that, its new half might have
@@ -21,14 +21,14 @@
 #include "internal.h"
 
 /* Election time-outs after which missing newcomers are given up. */
-#define NEWCOMER_PATIENCE	50
+#define PENDING_TIMEOUTS	50
 
 static bool will_vote(const struct raft_member *m)
 {
 	return !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-static bool is_there(const struct raft *r, u32 id)
+static bool voter_ready(const struct raft *r, u32 id)
 {
 	const struct raft_peer *p;
 
@@ -49,19 +49,19 @@ static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 	u32 i;
 
 	for (i = 0; i < c->n; i++)
-		if (gains_vote(&c->m[i]) && !is_there(r, c->m[i].id))
+		if (gains_vote(&c->m[i]) && !voter_ready(r, c->m[i].id))
 			return c->m[i].id;
 	return 0;
 }
 
 /**
- * raft_newcomers_await() - must a joint configuration wait for the voters that it adds?
+ * raft_pending_voters_await() - must a joint configuration wait for the voters that it adds?
  * @r: the core, a leader
  * @w: the configuration, and the request that it comes from
  *
  * Return: false if it can be appended at once.
  */
-bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
+bool raft_pending_voters_await(struct raft *r, const struct raft_pending_voters *w)
 {
 	struct raft_peer *p;
 	u32 i;
@@ -84,12 +84,12 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
 	}
 	r->up->flags |= RAFT_UP_CONFIG;
 	r->step.state_changed = true;
-	raft_leader_heartbeat(r);
+	raft_heartbeat_broadcast(r);
 	return true;
 }
 
 /**
- * raft_newcomers_heard() - a peer answers as one that is let in
+ * raft_pending_voters_heard() - a peer answers as one that is let in
  * @r: the core, a leader
  * @p: the peer; still marked as lost if this is its first such answer
  * @m: the answer, fresh and no refusal
@@ -98,9 +98,9 @@ bool raft_newcomers_await(struct raft *r, const struct raft_newcomers *w)
  * and of a log that is gone.  Bare entries count only for a node that is to be a witness.  A node
  * that was just let in is asked at once, so that the change need not wait for the next heartbeat.
  */
-void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
+void raft_pending_voters_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
 {
-	const struct raft_newcomers *w = &r->members.pending;
+	const struct raft_pending_voters *w = &r->members.pending;
 	const struct raft_member *to_be = raft_member_of(&w->conf, p->id);
 
 	if (!to_be)
@@ -110,41 +110,41 @@ void raft_newcomers_heard(struct raft *r, struct raft_peer *p, const struct raft
 	else if (m->type == RAFT_MSG_HEARTBEAT_RESP && m->round > w->round)
 		p->joint.ready = true;
 	else if (p->loss.reported)
-		raft_leader_heartbeat(r);
+		raft_heartbeat_broadcast(r);
 }
 
 /**
- * raft_newcomers_ready() - can the configuration that waits be appended?
+ * raft_pending_voters_ready() - can the configuration that waits be appended?
  * @r: the core, a leader with r->members.pending.conf
  *
  * Return: 0 if so, -EAGAIN: not yet, -ETIMEDOUT: somebody did not come.
  */
-int raft_newcomers_ready(const struct raft *r)
+int raft_pending_voters_ready(const struct raft *r)
 {
-	const struct raft_newcomers *w = &r->members.pending;
+	const struct raft_pending_voters *w = &r->members.pending;
 
 	if (!missing_voter(r, &w->conf))
 		return 0;
-	return r->now - w->since > NEWCOMER_PATIENCE * r->cfg.election_timeout ?
+	return r->now - w->since > PENDING_TIMEOUTS * r->cfg.election_timeout ?
 	       -ETIMEDOUT : -EAGAIN;
 }
 
 /**
- * raft_newcomers_missing() - the node that a change waits for
+ * raft_pending_voters_missing() - the node that a change waits for
  * @r: the core, a leader
  *
  * Return: the first of them, 0 if no change waits.
  */
-u32 raft_newcomers_missing(const struct raft *r)
+u32 raft_pending_voters_missing(const struct raft *r)
 {
 	return missing_voter(r, &r->members.pending.conf);
 }
 
 /**
- * raft_newcomers_forget() - no configuration waits any more
+ * raft_pending_voters_clear() - no configuration waits any more
  * @r: the core
  */
-void raft_newcomers_forget(struct raft *r)
+void raft_pending_voters_clear(struct raft *r)
 {
 	struct raft_peer *p;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * replication.c - the leader's side: AppendEntries, and what is committed.
+ * leader.c - the leader's side: AppendEntries, and what is committed.
  *
  * Decides what each peer is sent and when an entry is committed (Raft 5.3,
  * 5.4.2, thesis 10.2.1: the own disk write runs beside replication).
@@ -30,7 +30,7 @@ void raft_become_leader(struct raft *r)
 	r->role = RAFT_LEADER;
 	raft_set_leader(r, r->cfg.id);
 	r->lead.lease_off = false;
-	raft_lost_proven(r);
+	raft_data_loss_ruled_out(r);
 	r->lead.durable_before = 0;
 	r->lead.durable_sample = 0;
 	r->lead.sampled_at = r->now;
@@ -54,8 +54,8 @@ void raft_become_leader(struct raft *r)
 	/* The append with the no-op is the first sign of life. */
 	r->lead.heartbeat_deadline = raft_heartbeat_next(r);
 	r->lead.quorum_deadline = r->now + r->cfg.election_timeout;
-	raft_standstill_lead(r);
-	raft_take_pending(r);
+	raft_commit_stall_reset(r);
+	raft_proposal_append_pending(r);
 }
 
 /**
@@ -79,7 +79,7 @@ void raft_leader_tick(struct raft *r)
 			raft_become_follower(r, r->term, 0);
 			return;
 		}
-		if (raft_standstill_look(r)) {
+		if (raft_commit_stall_check(r)) {
 			raft_become_follower(r, r->term, 0);
 			return;
 		}
@@ -90,7 +90,7 @@ void raft_leader_tick(struct raft *r)
 		raft_incarnation_check(r);
 	}
 	if (r->now >= r->lead.heartbeat_deadline)
-		raft_leader_heartbeat(r);
+		raft_heartbeat_broadcast(r);
 }
 
 /* How far a full voter could lead.  One that lacks the configuration may not know that it votes. */
@@ -113,9 +113,9 @@ static u64 last_for_witness(const struct raft *r)
 	u32 heard = 0;
 
 	raft_for_each_peer(r, p) {
-		if (!raft_votes(p) || p->flags & RAFT_MEMBER_WITNESS)
+		if (!raft_peer_votes(p) || p->flags & RAFT_MEMBER_WITNESS)
 			continue;
-		heard += p == r->self || raft_heard(r, p);
+		heard += p == r->self || raft_peer_heard(r, p);
 		has = p == r->self ? r->durable : min(leads_up_to(r, p), r->durable);
 		second = max(second, min(best, has));
 		best = max(best, has);
@@ -156,7 +156,7 @@ static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 
 	*bytes = 0;
 	while (n < r->cfg.max_batch && p->next + n <= last) {
-		e = raft_window_entry(r, p->next + n);
+		e = raft_entry_cache_get(r, p->next + n);
 		if (!e)
 			break;
 		len = len_for(p, e);
@@ -185,9 +185,9 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 		.lazy = lazy,
 	};
 
-	if (raft_lost_let_in(r, p))
+	if (raft_data_loss_may_readmit(r, p))
 		m.flags = RAFT_MSG_LOST;
-	raft_emit(r, &m);
+	raft_outbox_send(r, &m);
 	p->commit_sent = r->commit;
 	if (n || p->state == RAFT_PROBE)
 		raft_progress_sent(r, p, m.prev_index + n, bytes);
@@ -220,7 +220,7 @@ static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
  */
 static bool gets_log(const struct raft *r, const struct raft_peer *p)
 {
-	return raft_is_served(r, p) && (raft_votes(p) || raft_leader_confirmed(r));
+	return raft_peer_is_replicated_to(r, p) && (raft_peer_votes(p) || raft_leader_confirmed(r));
 }
 
 /* Returns false if the step has no room for more messages. */
@@ -259,37 +259,36 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 }
 
 /* A newcomer gets no entries: an empty append lets it in. */
-static void send_let_in(struct raft *r, struct raft_peer *p)
+static void send_readmission(struct raft *r, struct raft_peer *p)
 {
-	if (raft_lost_let_in(r, p) && !raft_progress_full(r, p) &&
+	if (raft_data_loss_may_readmit(r, p) && !raft_progress_full(r, p) &&
 	    r->up->n_msgs < APPEND_MSGS)
 		send_append(r, p, 0, 0, false);
 }
 
 /* Must the next entry for a peer be read from disk?  Sets the last one it may have. */
-static bool lacks_memory(const struct raft *r, const struct raft_peer *p,
-			 u64 *last)
+static bool needs_fetch(const struct raft *r, const struct raft_peer *p, u64 *last)
 {
 	if (!gets_log(r, p) || p->next <= r->log.base ||
 	    p->next > r->log.evicted || raft_progress_full(r, p) ||
-	    raft_window_entry(r, p->next))
+	    raft_entry_cache_get(r, p->next))
 		return false;
 	*last = min(last_for(r, p), r->log.evicted);
 	return p->next <= *last;
 }
 
 /* One peer at a time, in turn. */
-static void read_back_next(struct raft *r)
+static void fetch_next(struct raft *r)
 {
 	u32 i, slot = r->lead.fetch.turn;
 	u64 last;
 
-	if (!r->log.evicted || !raft_readback_ready(r))
+	if (!r->log.evicted || !raft_entry_cache_can_fetch(r))
 		return;
 	for (i = 0; i < r->n_slots; i++) {
 		slot = (slot + 1) % r->n_slots;
-		if (lacks_memory(r, &r->peers[slot], &last)) {
-			raft_readback_ask(r, r->peers[slot].next, last);
+		if (needs_fetch(r, &r->peers[slot], &last)) {
+			raft_entry_cache_fetch(r, r->peers[slot].next, last);
 			r->lead.fetch.turn = slot;
 			break;
 		}
@@ -313,11 +312,11 @@ void raft_leader_replicate(struct raft *r)
 	}
 	raft_for_each_peer(r, p) {
 		if (p->joint.pending)
-			send_let_in(r, p);
+			send_readmission(r, p);
 		else if (gets_log(r, p) && !replicate_to(r, p))
 			r->up->flags |= RAFT_UP_AGAIN;
 	}
-	read_back_next(r);
+	fetch_next(r);
 }
 
 /**
@@ -338,7 +337,7 @@ void raft_leader_commit(struct raft *r)
 	if (raft_log_term(&r->log, match) != r->term)
 		return;
 	raft_commit_to(r, match);
-	raft_lost_committed(r, before);
+	raft_data_loss_committed(r, before);
 }
 
 /*
@@ -416,7 +415,7 @@ static void learn_commit(struct raft *r, const struct raft_peer *p)
 {
 	u64 index = min(p->wanted_index, p->match);
 
-	if (index > r->commit && (index < r->members.conf.index || raft_votes(r->self)) &&
+	if (index > r->commit && (index < r->members.conf.index || raft_peer_votes(r->self)) &&
 	    raft_log_term(&r->log, index) != r->term)
 		raft_commit_to(r, index);
 }
@@ -442,7 +441,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		p->election_timeout = m->vote_lease_ns;
 	if (fresh) {
 		raft_snapshot_note_wants(p, m);
-		raft_quiet_answered(r, p, m->round);
+		raft_heartbeat_answered(r, p, m->round);
 	}
 	raft_lease_renew(r, p, m->round, m->vote_lease_ns);
 	if (!lacks_commands(p, m))
