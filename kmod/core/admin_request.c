@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * admin_request.c - membership changes and transfers that are asked at any node.
+ * admin_request.c - membership changes and leadership transfers, requested on any node.
  *
- * A node passes a request on to its leader, and repeats it until there is an answer.  Datagrams get
- * lost, and the leader knows a copy by its number.  Unlike a proposal, a request never goes to the
- * next leader, because an operator who changes members wants to look first.
+ * The requesting node, called the origin, forwards the request to its leader and retransmits it
+ * until it sees a result. The leader recognizes duplicates by their serial. Unlike a proposal, a
+ * request is never resent to the next leader, because an operator will want to check the state of
+ * the group before trying again.
  *
- * The leader answers only if it refuses.  The origin sees the outcome of a change in its own log,
- * because each configuration names its request.  If it applies an entry of a later term, and has
- * seen nothing of the change, the change is lost with the term (trap 60).  A node that was removed
- * cannot see in its log whether it will come back, so the leader tells it.  The outcome of a
- * transfer is the next leader.
+ * The leader replies only to refuse a request. Otherwise the origin reads the outcome of a change
+ * from its own log, where each configuration entry identifies the request that caused it. If the
+ * origin applies an entry of a later term without having seen its change, the change was lost
+ * (trap 60). A removed node no longer receives the log, so the leader refuses its requests
+ * explicitly. The outcome of a transfer is known once the next leader is known.
  *
- * Owns raft.requests: one request of each kind at a time.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A node has at most one active request of each kind, in raft.admin.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -26,7 +25,7 @@ static struct raft_request *transfer_of(struct raft *r)
 	return &r->admin.requests[RAFT_REQ_TRANSFER];
 }
 
-/* Taking back must be possible while a change is under way. */
+/* An abort has its own request slot, so that it can be issued while a change is active. */
 static enum raft_request_kind kind_of(const struct raft_change *c)
 {
 	return c->item[0].op == RAFT_OP_ABORT ? RAFT_REQ_ABORT :
@@ -94,11 +93,7 @@ static void request_pack(struct raft *r, struct raft_request *q,
 	};
 }
 
-/**
- * raft_admin_request_change() - a RAFT_EV_CHANGE
- * @r: the core
- * @c: the change
- */
+/* Handle RAFT_EV_CHANGE: start the change on a leader, or queue it for forwarding. */
 void raft_admin_request_change(struct raft *r, const struct raft_change *c)
 {
 	struct raft_request *q;
@@ -124,11 +119,7 @@ void raft_admin_request_change(struct raft *r, const struct raft_change *c)
 		change_done(r, q, err);
 }
 
-/**
- * raft_admin_request_transfer() - a RAFT_EV_TRANSFER
- * @r: the core
- * @target: node id, 0 for the best
- */
+/* Handle RAFT_EV_TRANSFER. If @target is 0, the leader picks the best successor. */
 void raft_admin_request_transfer(struct raft *r, u32 target)
 {
 	struct raft_request *q = transfer_of(r);
@@ -152,7 +143,7 @@ void raft_admin_request_transfer(struct raft *r, u32 target)
 		transfer_done(r, err);
 }
 
-/* Only to the leader of the term in which it was asked. */
+/* Send or resend a request, but only to the leader of the term in which it was made. */
 static void forward_request(struct raft *r, struct raft_request *q, struct raft_msg *m)
 {
 	if (!q->active || q->logged || r->role == RAFT_LEADER || !r->leader ||
@@ -166,12 +157,7 @@ static void forward_request(struct raft *r, struct raft_request *q, struct raft_
 	q->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
-/**
- * raft_admin_request_advance() - pass requests on, and give up on a transfer
- * @r: the core
- *
- * Context: at the end of a step.
- */
+/* At the end of a step, forward the requests that are due and time out an overdue transfer. */
 void raft_admin_request_advance(struct raft *r)
 {
 	struct raft_msg change = { .flags = RAFT_MSG_CHANGE, .n_entries = 1 };
@@ -187,12 +173,10 @@ void raft_admin_request_advance(struct raft *r)
 		transfer_done(r, -ETIMEDOUT);
 }
 
-/**
- * raft_admin_request_forgotten() - this node goes on as a later boot
- * @r: the core
- *
- * The leader knows what was asked by the boot before.  If that was asked again it would be
- * refused, as there is nothing left to do.
+/*
+ * This node has switched to a new incarnation: fail all active requests with "outcome unknown". The
+ * leader may already have executed them under the old incarnation, in which case a retry would get
+ * a misleading refusal.
  */
 void raft_admin_request_forgotten(struct raft *r)
 {
@@ -204,12 +188,7 @@ void raft_admin_request_forgotten(struct raft *r)
 		transfer_done(r, -ESTALE);
 }
 
-/**
- * raft_admin_request_deadline() - when must raft_admin_request_advance() be called again?
- * @r: the core
- *
- * Return: absolute ns, U64_MAX if not.
- */
+/* Return when raft_admin_request_advance() must run next, or U64_MAX for never. */
 u64 raft_admin_request_deadline(const struct raft *r)
 {
 	const struct raft_request *q;
@@ -229,11 +208,9 @@ u64 raft_admin_request_deadline(const struct raft *r)
 	return at;
 }
 
-/**
- * raft_admin_request_leader() - a leader became known
- * @r: the core
- * @leader: its id
- * @term: the term in which it leads, which may be over
+/*
+ * Complete an active transfer request, now that @leader is known to have won @term. That term may
+ * already be over.
  */
 void raft_admin_request_leader(struct raft *r, u32 leader, u64 term)
 {
@@ -255,11 +232,7 @@ static bool is_own(const struct raft *r, const struct raft_request *q,
 	       e->incarnation == r->cfg.incarnation && e->serial == q->serial;
 }
 
-/**
- * raft_admin_request_logged() - a configuration was appended to the own log
- * @r: the core
- * @e: its entry
- */
+/* Configuration @e was appended. If it results from a local request, stop retransmitting. */
 void raft_admin_request_logged(struct raft *r, const struct raft_entry *e)
 {
 	u32 i;
@@ -269,7 +242,7 @@ void raft_admin_request_logged(struct raft *r, const struct raft_entry *e)
 			r->admin.requests[i].logged = true;
 }
 
-/* Of joint ones and of nodes that catch up another entry tells the end. */
+/* A joint configuration or a promotion in progress needs another entry to complete the change. */
 static bool is_transitional(const struct raft_membership *c)
 {
 	u32 i;
@@ -295,12 +268,9 @@ static void request_applied(struct raft *r, struct raft_request *q,
 	}
 }
 
-/**
- * raft_admin_request_applied() - an entry is applied: is a change decided?
- * @r: the core; r->members.applied is up to date
- * @e: the entry
- *
- * Context: in the order of the log.
+/*
+ * Complete any request whose outcome is decided by applying @e. Called in log order, after
+ * r->members.applied has been updated.
  */
 void raft_admin_request_applied(struct raft *r, const struct raft_entry *e)
 {
@@ -331,13 +301,12 @@ static void request_installed(struct raft *r, struct raft_request *q,
 	}
 }
 
-/**
- * raft_admin_request_installed() - a snapshot has replaced the log
- * @r: the core; r->snap.image is that of the snapshot
- * @before: index of the configuration that was applied last before
+/*
+ * Update the active requests after a snapshot was installed and its image loaded. @before is the
+ * index of the last configuration applied before the installation.
  *
- * The snapshot has only the last configuration.  If that one is newer than @before and comes from
- * another request, the outcome of a change of this node is unknown.
+ * A snapshot contains only the latest configuration. If that configuration is newer than @before
+ * and was caused by a different request, the outcome of the local request is unknown.
  */
 void raft_admin_request_installed(struct raft *r, u64 before)
 {
@@ -356,15 +325,9 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
 	raft_outbox_send(r, &out);
 }
 
-/**
- * raft_admin_request_refuse() - a change that a leader has taken will not be
- * @r: the core, the leader
- * @origin: node that asked for it
- * @incarnation: its boot
- * @serial: the number of its request
- * @error: why
- *
- * Another node asks again as long as it sees nothing in its log, and hears it then.
+/*
+ * Fail a change that this leader accepted earlier but has not appended. A remote origin is still
+ * retransmitting the request, and gets @error in reply to its next attempt.
  */
 void raft_admin_request_refuse(struct raft *r, u32 origin, u64 incarnation, u64 serial, int error)
 {
@@ -387,11 +350,9 @@ static int change_asked(struct raft *r, const struct raft_msg *m,
 	return raft_change_execute(r, c, m->from, m->from_inc, m->serial);
 }
 
-/**
- * raft_handle_request() - FORWARD of a change or transfer
- * @r: the core
- * @p: the sender: a member, or one that was removed and does not know it yet
- * @m: the message; its entry, if it has one, is a RAFT_ENTRY_CHANGE
+/*
+ * Handle a FORWARD that carries a membership change or a transfer request. The sender is a member,
+ * or a removed node that has not yet learned of its removal.
  */
 void raft_handle_request(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m)
@@ -428,11 +389,7 @@ void raft_handle_request(struct raft *r, struct raft_peer *p,
 		request_answer(r, m, a->error);
 }
 
-/**
- * raft_handle_refusal() - FORWARD_RESP with an error: the leader refuses a request
- * @r: the core
- * @m: the message
- */
+/* Handle a FORWARD_RESP with an error: the leader has refused a request. */
 void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_request *q;
@@ -451,13 +408,9 @@ void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 	}
 }
 
-/**
- * raft_admin_request_entry() - the change in a FORWARD that was sent
- * @r: the core
- * @serial: number of the request
- *
- * Context: before the next step.
- * Return: its RAFT_ENTRY_CHANGE, NULL if there is none.
+/*
+ * Return the RAFT_ENTRY_CHANGE of request @serial, for encoding an outgoing FORWARD, or NULL if
+ * there is none. The entry is valid until the next step.
  */
 const struct raft_entry *raft_admin_request_entry(const struct raft *r, u64 serial)
 {

@@ -1,31 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * append.c - the end of the log, and how far it is committed.
+ * append.c - appending to the local log and advancing the commit index.
  *
- * A leader appends its own entries here, a follower those of its leader.  This file
- * checks room, and nothing else.  The caller knows what may be appended or committed, and
- * lets a configuration take effect (membership.c).
- *
- * Owns raft.was_full.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Both leaders and followers use these functions. They check only for free space; the caller is
+ * responsible for Raft's rules on which entries may be appended or committed.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_append_local() - put an entry at the end of the own log
- * @r: the core
- * @e: the entry; its payload stays the caller's.  A configuration is in force from then
- *	on: the caller calls raft_membership_use()
- *
- * Return: false if the disk or the memory has no room.
+/*
+ * Append @e to the local log. Returns false if the disk is full or memory is short. The caller
+ * keeps its payload reference. After appending a configuration, the caller must activate it with
+ * raft_membership_use().
  */
 bool raft_append_local(struct raft *r, const struct raft_entry *e)
 {
 	u32 bytes = raft_entry_disk_bytes(e->len);
 
-	/* A no-op has its own reserve on disk: a term must be able to start. */
+	/* No-ops use reserved disk space, so that a leader with a full log can start its term. */
 	r->disk.was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->step.log_room;
 	if (r->disk.was_full) {
 		if (!(r->up->flags & RAFT_UP_FULL) || e->len < r->up->full_len)
@@ -46,11 +38,7 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	return true;
 }
 
-/**
- * raft_commit_to() - entries are known to be committed
- * @r: the core
- * @commit: the last one, in the log
- */
+/* Raise the commit index to @commit, which must not be past the end of the log. */
 void raft_commit_to(struct raft *r, u64 commit)
 {
 	u64 i;
@@ -66,25 +54,15 @@ void raft_commit_to(struct raft *r, u64 commit)
 	r->up->flags |= RAFT_UP_COMMIT;
 }
 
-/**
- * raft_bare_up_to() - what is acknowledged up to an index may lack commands
- * @r: the core
- * @index: the index
- *
- * Return: RAFT_MSG_BARE if an entry up to there has no command, else 0.
- */
+/* Return RAFT_MSG_BARE if any entry up to @index is stored without its command, otherwise 0. */
 u8 raft_bare_up_to(const struct raft *r, u64 index)
 {
 	return r->first_bare && r->first_bare <= index ? RAFT_MSG_BARE : 0;
 }
 
-/**
- * raft_leader_confirmed() - has this leader committed an entry of its own term?
- * @r: the core, a leader
- *
- * Before that it does not know what is committed (Raft 8).
- *
- * Return: true if so.
+/*
+ * Has this leader committed an entry of its own term? Until it has, its commit index may be out of
+ * date (Raft 8).
  */
 bool raft_leader_confirmed(const struct raft *r)
 {

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * apply.c - what is committed is decided, in the order of the log.
+ * apply.c - applying committed entries in log order.
  *
- * Each replica decides alike.  A command is applied, or is a copy (dedup.c,
- * client_session.c).  A configuration is the one of snapshots from here on.  Then the
- * proposals and requests of this node that waited for the entry are over.
- *
- * Runs in the thread that steps the core.  Never looks at what is not committed.
+ * Each command is either applied or dropped as a duplicate (dedup.c, client_session.c), and all
+ * replicas make the same decision. An applied configuration becomes the configuration recorded in
+ * later snapshots. Applying an entry also completes the local proposal or admin request that was
+ * waiting for it.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -14,7 +13,7 @@
 static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
 {
 	e->flags = RAFT_ENTRY_DROPPED;
-	/* Without a proposer it cannot be a copy. */
+	/* An entry without an origin cannot be a duplicate. */
 	if (e->origin && !raft_dedup_apply(&r->tables, &r->members.applied, e, index))
 		return;
 	raft_proposal_applied(r, e);
@@ -39,12 +38,7 @@ static void apply_one(struct raft *r, struct raft_entry *e, u64 index)
 	raft_admin_request_applied(r, e);
 }
 
-/**
- * raft_apply() - decide entries up to the commit index, a bounded number
- * @r: the core
- *
- * Context: at the end of a step.
- */
+/* At the end of a step, apply up to RAFT_STEP_APPLY committed entries. */
 void raft_apply(struct raft *r)
 {
 	u64 last = min(r->commit, r->applied + RAFT_STEP_APPLY);
@@ -52,7 +46,10 @@ void raft_apply(struct raft *r)
 
 	if (last == r->applied || raft_snapshot_lost(r))
 		return;
-	/* raft_applied_serial() is to tell what the snapshot has, and no more. */
+	/*
+	 * This step installed a snapshot, and the shell will call raft_applied_serial() to learn
+	 * which proposals it contains. Leave later entries for the next step.
+	 */
 	if (r->up->flags & RAFT_UP_SNAPSHOT) {
 		r->up->flags |= RAFT_UP_AGAIN;
 		return;

@@ -1,34 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * change.c - a leader changes the configuration (Raft 6, thesis 4).
+ * change.c - membership changes on the leader (Raft 6, thesis 4).
  *
- * One change at a time, and none before the leader has committed an entry of its own
- * term (dissertation errata, traps 20, 21).
+ * A leader makes one change at a time, and only after it has committed an entry of its own term
+ * (dissertation errata, traps 20, 21). A single entry can add, remove, promote or demote one node,
+ * because every old majority then overlaps every new majority (thesis 4.1). A change to several
+ * nodes goes through a joint configuration, which the leader leaves automatically once it is
+ * committed (thesis 4.3, trap 26). A new voter starts as a learner until it has caught up
+ * (thesis 4.2.1, trap 29).
  *
- * One entry adds, removes, promotes or demotes one node: each majority of the
- * configuration before has a node in common with each majority of the one after (thesis
- * 4.1).  Several nodes go through a joint configuration.  Whoever leads then leaves it
- * by itself (thesis 4.3, trap 26).  A node that is to vote is a learner until it has
- * caught up (thesis 4.2.1, trap 29).
- *
- * Taking back: a leader may have appended a configuration in its own term that is not
- * committed.  Then it may append the one before again, even without a majority of the
- * new one.  That is safe: a leader of a later term needs a majority of the old
- * configuration, too, and then this leader has none.  A later leader must not do it.
- * It cannot know whether the entry is committed, and others went on from it.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A leader can abort an uncommitted change of its own term by appending the previous configuration
+ * again, even if it cannot reach a majority of the new configuration. This is safe because a leader
+ * of a later term also needs a majority of the old configuration, and that majority would keep this
+ * leader from committing the abort. A later leader must not abort the change: the entry may be
+ * committed without its knowledge, and further changes may be based on it.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 #define CATCH_UP_ROUNDS		10	/* thesis 4.2.1 */
-/* Election timeouts without any progress after which a node is given up. */
+/* A promotion is given up after this many election timeouts without progress. */
 #define CATCH_UP_TIMEOUTS	50
-/* Entries of the log's room that a change may need: it, leaving it, a spare. */
+/* A change needs log space for its own entry, the entry that completes it, and one spare. */
 #define CHANGE_ENTRIES		3
 
-/* A member of a configuration that is being made. */
+/* Like raft_member_of(), but the result may be modified. */
 static struct raft_member *find_member(struct raft_membership *c, u32 id)
 {
 	return (struct raft_member *)raft_member_of(c, id);
@@ -62,7 +58,7 @@ static bool is_learner(const struct raft_member *m)
 	return m->flags & RAFT_MEMBER_LEARNER;
 }
 
-/* Its vote would not hold up the next commit. */
+/* A node that has all committed entries can become a voter without delaying the next commit. */
 static bool caught_up(struct raft *r, u32 id)
 {
 	const struct raft_peer *p = raft_peer_member(r, id);
@@ -87,7 +83,7 @@ static int add_voter(struct raft *r, struct raft_membership *c,
 	return 0;
 }
 
-/* A member keeps what it has, so it cannot become one: remove it first. */
+/* An existing member already stores commands. To become a witness, it must be removed first. */
 static int add_witness(struct raft_membership *c, const struct raft_member *m,
 		       bool joint)
 {
@@ -110,7 +106,7 @@ static int promote_member(struct raft *r, struct raft_member *old)
 	return 0;
 }
 
-/* Voters of a joint configuration are in the old half already. */
+/* In a joint change, the demoted node still votes in the old half. */
 static int demote_member(struct raft_member *old, bool joint)
 {
 	if (!old)
@@ -126,7 +122,7 @@ static int remove_member(struct raft_membership *c, struct raft_member *old,
 {
 	if (!old)
 		return -ENOENT;
-	/* Voters are in the old half already. */
+	/* In a joint change, the node stays listed, and a voter still votes in the old half. */
 	if (joint)
 		old->flags |= RAFT_MEMBER_GONE;
 	else
@@ -146,7 +142,7 @@ static int apply_item(struct raft *r, struct raft_membership *c,
 	case RAFT_OP_ADD_VOTER:
 		return add_voter(r, c, &item->m, joint);
 	case RAFT_OP_JOIN:
-		/* It asks for itself, maybe long ago: a member stays what it is. */
+		/* A join request may be stale, so it must not change an existing member's role. */
 		if (old)
 			return -EEXIST;
 		return add_voter(r, c, &item->m, joint);
@@ -180,9 +176,9 @@ static bool has_voter(const struct raft_membership *c)
 }
 
 /*
- * The node that leaves with this entry, 0 if none does.  The entry names it for nodes
- * that lack the configuration before: note_left() in image.c.  A joint one still has it
- * among its members.
+ * Return the node that a non-joint change removes, or 0. The entry records this id for nodes that
+ * do not know the previous configuration; see note_left() in image.c. A joint configuration needs
+ * no such record, because it still lists the nodes being removed.
  */
 static u32 left_at_once(const struct raft_change *change)
 {
@@ -194,9 +190,9 @@ static u32 left_at_once(const struct raft_change *change)
 }
 
 /*
- * Does another member listen at the address of a node that joins or moves?  Then that node could
- * not be reached.  A node that leaves may have had the address, and one that asks to join does
- * listen there.
+ * Does the address of an added or moved node belong to another member? The node would then be
+ * unreachable. Reusing the address of a departing member is allowed. RAFT_OP_JOIN is not checked,
+ * because the joining node has proved that it listens on the address.
  */
 static bool address_taken(const struct raft_membership *c, const struct raft_change_item *item)
 {
@@ -219,7 +215,7 @@ static bool address_taken(const struct raft_membership *c, const struct raft_cha
 	return false;
 }
 
-/* The configuration that a change makes of the one in force. */
+/* Apply @change to a copy of the current configuration, and store the result in @c. */
 static int build_config(struct raft *r, const struct raft_change *change,
 			struct raft_membership *c)
 {
@@ -243,7 +239,7 @@ static int build_config(struct raft *r, const struct raft_change *change,
 	return has_voter(c) && raft_witnesses_fit(c->m, c->n) ? 0 : -EDOM;
 }
 
-/* In force from here on. */
+/* Append configuration @c to the log. It takes effect immediately. */
 static int append_config(struct raft *r, const struct raft_membership *c, u32 origin,
 			 u64 incarnation, u64 serial)
 {
@@ -274,7 +270,7 @@ static int append_config(struct raft *r, const struct raft_membership *c, u32 or
 	return 0;
 }
 
-/* The node stays a learner if it was one, else it is no member again. */
+/* Cancel a promotion. The node is removed, unless it was a learner before the promotion began. */
 static void end_promotion(struct raft_membership *c, struct raft_member *m)
 {
 	if (m->flags & RAFT_MEMBER_KEEP)
@@ -293,7 +289,7 @@ static struct raft_member *find_promoted(struct raft_membership *c)
 	return NULL;
 }
 
-/* The configuration that takes the change back: see the top of the file. */
+/* Build the configuration that aborts the current change. See the top of this file. */
 static int abort_change(struct raft *r, struct raft_membership *c)
 {
 	struct raft_member *m;
@@ -304,16 +300,19 @@ static int abort_change(struct raft *r, struct raft_membership *c)
 		if (raft_log_term(&r->log, r->members.conf.index) != r->term ||
 		    r->applied < r->commit)
 			return -EAGAIN;
-		/* It leaves a joint one, and that cannot be taken back. */
+		/* The entry that leaves a joint configuration cannot be aborted. */
 		if (raft_is_joint(&r->members.applied))
 			return -EBUSY;
-		/* A second one would hide from a node that it had a vote: raft_may_campaign(). */
+		/*
+		 * Allow only one uncommitted abort. raft_may_campaign() looks back just one
+		 * configuration to find out whether a node was a voter.
+		 */
 		if (r->members.conf.result == RAFT_CHANGE_ABORTED)
 			return -EAGAIN;
 		*c = r->members.applied;
 	} else {
 		*c = r->members.conf;
-		/* A joint one that is committed can only be left forwards. */
+		/* A committed joint configuration must be completed; it cannot be aborted. */
 		if (!find_promoted(c))
 			return raft_is_joint(c) ? -EBUSY : -ENOENT;
 	}
@@ -337,7 +336,7 @@ static int may_change(const struct raft *r)
 	return 0;
 }
 
-/* The configuration that waits for newcomers is appended, or was given up. */
+/* End the wait for pending voters. If @error is set, report it to the requesting node. */
 static void end_pending(struct raft *r, int error)
 {
 	const struct raft_pending_voters w = r->members.pending;
@@ -356,20 +355,14 @@ static void advance_pending(struct raft *r)
 
 	if (!err)
 		err = append_config(r, &w->conf, w->origin, w->incarnation, w->serial);
-	/* Without memory: at the next step. */
+	/* If memory is short, retry in the next step. */
 	if (err != -EAGAIN && err != -ENOMEM)
 		end_pending(r, err);
 }
 
-/**
- * raft_change_execute() - begin a change of the configuration
- * @r: the core, a leader
- * @change: the change, well formed
- * @origin: node that asked for it
- * @incarnation: its boot
- * @serial: the number of its request
- *
- * Return: 0, or why it is refused: see raft_update.change_result.
+/*
+ * Start a well-formed @change on this leader. @origin, @incarnation and @serial identify the
+ * request. Returns 0, or one of the errors listed at raft_update.change_result.
  */
 int raft_change_execute(struct raft *r, const struct raft_change *change,
 			u32 origin, u64 incarnation, u64 serial)
@@ -402,12 +395,12 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	return err;
 }
 
-/* Goes on with what the entry in force has begun, whoever asked for it. */
+/* Append @c as the second entry of the current change, tagged with the same request. */
 static void follow_up(struct raft *r, const struct raft_membership *c)
 {
 	const struct raft_entry *e = raft_log_entry(&r->log, r->members.conf.index);
 
-	/* Without memory or room: at the next step. */
+	/* If the append fails for lack of memory or disk space, the next step retries it. */
 	if (e)
 		append_config(r, c, e->origin, e->incarnation, e->serial);
 	else if (r->members.conf.index && r->members.conf.index == r->snap.image.conf.index)
@@ -457,9 +450,9 @@ static void begin_catch_up(struct raft *r, u32 round)
 }
 
 /*
- * Rounds of replication, each to what was the end of the log when it began; once
- * one takes less than an election timeout the node would not hold up the others
- * for longer than an election does (thesis 4.2.1).
+ * Catch up a learner in rounds. Each round replicates the entries that the leader had when the
+ * round began. Once a round takes less than an election timeout, the learner is promoted: it can no
+ * longer delay commits by more than an election would (thesis 4.2.1).
  */
 static void catch_up(struct raft *r)
 {
@@ -478,7 +471,7 @@ static void catch_up(struct raft *r)
 		cu->match = p->match;
 		cu->progress = r->now;
 	}
-	/* A large snapshot takes its time (trap 47). */
+	/* Receiving a snapshot also counts as progress, since it can take long (trap 47). */
 	cu->progress = max(cu->progress, p->snap.progress_at);
 	if (p->match < cu->target) {
 		if (r->now - cu->progress >
@@ -494,9 +487,9 @@ static void catch_up(struct raft *r)
 }
 
 /*
- * The leader is not in the configuration that is committed now: it has done its
- * duty (thesis 4.2.2, trap 23).  The best of the others need not wait for its
- * election timeout.
+ * Step down, because the committed configuration no longer has this leader as a voter
+ * (thesis 4.2.2, trap 23). TIMEOUT_NOW saves the best successor from waiting for its election
+ * timeout.
  */
 static void step_down(struct raft *r)
 {
@@ -511,12 +504,7 @@ static void step_down(struct raft *r)
 	raft_become_follower(r, r->term, 0);
 }
 
-/**
- * raft_change_lead() - a leader goes on with the change that is under way
- * @r: the core, a leader
- *
- * Context: towards the end of a step.
- */
+/* Advance the membership change in progress. A leader calls this in every step. */
 void raft_change_lead(struct raft *r)
 {
 	if (!r->members.promote)

@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * client_session.c - a client may repeat a command, and it is applied once (thesis
- * 6.3).
+ * client_session.c - exactly-once semantics for commands that a client retries (thesis 6.3).
  *
- * dedup.c does that for the retries of the kernel.  A client of its own accord repeats
- * a command after a time-out, or a crash of its node, at any node.  For that it opens a
- * session, whose id is the index of the entry that opened it: so no id comes twice.  It
- * numbers its commands, and has one under way at a time.  The number that was applied
- * last is a copy, and gets the same answer.  A lower one is too old, a higher one is
- * new.
+ * dedup.c handles the module's own retransmissions. This file handles a client that retries a
+ * command, possibly on another node, after a timeout or a crash. The client first opens a session.
+ * The session id is the index of the opening entry, so ids are never reused. The client numbers its
+ * commands and has one outstanding at a time. A command with the last applied serial is a duplicate
+ * and gets the original result. A lower serial is rejected, and a higher serial is a new command.
  *
- * With RAFT_MAX_CLIENTS sessions open, the next one closes the session that was unused
- * for the longest part of the log.  Its client gets an error from then on, and never a
- * second application.
+ * When RAFT_MAX_CLIENTS sessions are open, opening another closes the least recently used session,
+ * as measured by log index. Further commands of the closed session fail, so they are never applied
+ * twice.
  *
- * Replicated state: each replica decides by applied entries alone.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * The session table is replicated state, and depends only on the applied entries.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -49,13 +45,7 @@ static void close_oldest(struct raft_tables *t)
 		(t->n_clients - oldest) * sizeof(t->clients[0]));
 }
 
-/**
- * raft_client_session_open() - a RAFT_ENTRY_OPEN is applied
- * @t: the tables
- * @index: its index, the id of the session
- *
- * Context: in the order of the log.
- */
+/* Apply the RAFT_ENTRY_OPEN at @index, which becomes the session id. Called in log order. */
 void raft_client_session_open(struct raft_tables *t, u64 index)
 {
 	if (t->n_clients == RAFT_MAX_CLIENTS)
@@ -67,16 +57,10 @@ void raft_client_session_open(struct raft_tables *t, u64 index)
 	};
 }
 
-/**
- * raft_client_session_apply() - decide a committed command of a client
- * @t: the tables before it
- * @e: the entry, with a client
- * @index: its index
- * @out: if it is not to be applied: why
- *
- * Context: in the order of the log.
- * Return: true if it is to be applied; false if it is a copy or of a session
- * that is closed.
+/*
+ * Check the committed command @e against its client session, and update the session. Called in log
+ * order. Returns true if the command is new and must be applied. Returns false if it is a duplicate
+ * or its session is closed; @out then holds the result for the client.
  */
 bool raft_client_session_apply(struct raft_tables *t, const struct raft_entry *e, u64 index,
 			       struct raft_repeated *out)

@@ -1,27 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * commit_stall.c - a leader that commits nothing, and keeps others from doing better.
+ * commit_stall.c - deposing a leader that cannot commit.
  *
- * Decides when such a leader steps down, and how long it stands back from elections.
- *
- * Owns raft.standstill.
- *
- * Runs in the thread that steps the core.
+ * A leader can pass CheckQuorum and still be unable to commit, while its heartbeats prevent the
+ * election of a better leader. This file decides when such a leader steps down, and how long it
+ * then backs off from elections.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Election timeouts in which nothing is committed, before a leader looks for the reason. */
+/* Commits count as stalled after this many election timeouts without progress. */
 #define STALL_TIMEOUTS	8
-/* Election timeouts until it stands for election again: at first, and at most. */
+/* The initial and maximum election backoff, in election timeouts. */
 #define BACKOFF_MIN	4
 #define BACKOFF_MAX	4096
-#define BACKOFF_KEPT	16	/* 1/16 of that pause stays, whatever candidates need */
+#define BACKOFF_KEPT	16	/* at least 1/16 of a backoff is always served */
 
-/**
- * raft_commit_stall_reset() - this node begins to lead
- * @r: the core
- */
+/* Restart stall detection when this node becomes leader. */
 void raft_commit_stall_reset(struct raft *r)
 {
 	r->election.stall.checks = 0;
@@ -29,7 +24,7 @@ void raft_commit_stall_reset(struct raft *r)
 	r->election.stall.last = r->log.last;
 }
 
-/* Does a voter answer, but store nothing of the snapshot that it needs?  Its disk may hang. */
+/* A voter is stuck if it replies but stores no snapshot chunks. Its disk may be hanging. */
 static bool is_stuck(const struct raft *r, const struct raft_peer *p)
 {
 	return raft_peer_votes(p) && p->active && p->state == RAFT_SNAPSHOT &&
@@ -47,8 +42,8 @@ static u64 is_other_healthy(const struct raft *r, const struct raft_peer *p)
 }
 
 /*
- * It counts only if another leader could do without such voters.  One that this node hears would
- * have this node, too, for its majority.
+ * Is a voter stuck, and could another leader form a majority without the stuck voters? This node
+ * counts towards that majority only if it is in contact with another healthy voter.
  */
 static bool snapshot_is_stuck(const struct raft *r)
 {
@@ -62,7 +57,10 @@ static bool snapshot_is_stuck(const struct raft *r)
 	return stuck && raft_quorum_reached(r, heard ? is_healthy : is_other_healthy);
 }
 
-/* It grows while a voter catches up with what was there when this leader last committed. */
+/*
+ * Measure replication progress. The sum grows while any voter is catching up on the entries that
+ * the log held at the last commit.
+ */
 static u64 match_sum_of(const struct raft *r)
 {
 	const struct raft_peer *p;
@@ -75,9 +73,9 @@ static u64 match_sum_of(const struct raft *r)
 }
 
 /*
- * Nothing was committed for long, and this leader cannot bring a member up to date: so the
- * member is needed for a majority.  Other nodes could do better, but this leader may not hear
- * them.  Then it can hand over to nobody, and its heartbeats keep them from leading.
+ * Update the progress counters. Return true if commits have stalled and this leader is unable to
+ * catch up some member, which is then presumably needed for a majority. A leadership transfer
+ * cannot always resolve this, because the leader may not hear the nodes that could take over.
  */
 static bool is_stalled(struct raft *r)
 {
@@ -87,21 +85,19 @@ static bool is_stalled(struct raft *r)
 	if (r->commit != s->commit || r->commit == r->log.last)
 		s->last = r->log.last;
 	s->checks = r->commit == s->commit && r->commit < r->log.last && match_sum == s->match_sum ?
-		   s->checks + 1 : 0;
+		    s->checks + 1 : 0;
 	s->commit = r->commit;
 	s->match_sum = match_sum;
 	return s->checks >= STALL_TIMEOUTS &&
 	       (raft_snapshot_unfit(r) || r->lead.fetch.failing_since || snapshot_is_stuck(r));
 }
 
-/**
- * raft_commit_stall_check() - must this leader step down?  Once an election timeout
- * @r: the core, a leader
+/*
+ * Called on a leader once per election timeout. Returns true if the leader must step down, and
+ * starts a backoff so that other nodes campaign first.
  *
- * The others come first then.  If none of them can win, this one is elected again, and can do no
- * more than before.  Each time costs an entry, so the pause doubles until something has changed.
- *
- * Return: true if so; the pause has begun.
+ * If no other node can win, this node is elected again and stalls again. Each election uses log
+ * space for a no-op, so the backoff doubles every time.
  */
 bool raft_commit_stall_check(struct raft *r)
 {
@@ -114,13 +110,11 @@ bool raft_commit_stall_check(struct raft *r)
 	return true;
 }
 
-/**
- * raft_commit_stall_end_backoff() - a candidate has an older log, and cannot win with this node
- * @r: the core
- * @last: the last index of the candidate
- *
- * If the candidate lacks only what is whole here, this node is needed again.  That may be in
- * vain, too, so a part of the pause is kept.
+/*
+ * This node has rejected a candidate whose log, ending at @last, is out of date. The group may
+ * therefore need this node as leader, so end the backoff early, unless the candidate would need
+ * this node's damaged snapshot. Leading again may not help either, so a fraction of the backoff is
+ * always served.
  */
 void raft_commit_stall_end_backoff(struct raft *r, u64 last)
 {

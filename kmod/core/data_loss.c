@@ -1,69 +1,59 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * data_loss.c - a node that may have lost its log (trap 27), or a part of it.
+ * data_loss.c - recovery of a node that may have lost all or part of its log (trap 27).
  *
- * A new store belongs to a node that never ran, or to one that lost its term, its votes
- * and what it acknowledged.  The node cannot know which.  So it stores nothing,
- * confirms nothing, and votes for no node that has entries.  It may only help to elect
- * a first leader, among logs that are all empty (NEW), until it hears that something is
- * committed (LOST).  Without an initial configuration it is LOST from the start: other
- * nodes may know its id as that of a voter, and not know yet that it was removed.
+ * A node with an empty disk cannot tell whether it is new or has lost its term, its vote and
+ * entries that it acknowledged. Such a node is "unproven": it stores no entries, acknowledges
+ * nothing, and votes for no candidate that has entries. There are two unproven states:
  *
- * A node is let in again by either proof that the leader knows of its loss:
- *   - It voted for the leader of this term with this store, and the log of that leader
- *     begins in this term.  So the group is as new as the store.
- *   - The leader has committed an entry that it appended after it had heard of this
- *     boot, and without counting this node.  The leader tells its commit index, and the
- *     node counts as having all up to there (raft_election_log_suffices()).
+ * - RAFT_REACH_NEW: the whole group may be new, so the node helps to elect a first leader among
+ *   nodes with empty logs.
+ * - RAFT_REACH_LOST: the node has heard of a committed entry, so it does not vote at all. A node
+ *   without an initial configuration starts in this state, because its id may belong to a former
+ *   voter whose removal some nodes have not yet seen.
  *
- * A log that is damaged in the middle ends before the damage.  Recovery knows how far
- * it went, and hands that over as the reach of the hard state.  The reach is durable
- * before anything is written over the damaged part (format/disk.c).  The node
- * acknowledged the whole log, so it counts as having the whole: until its log has come
- * as far again, it neither leads nor votes for a node that has less.  If no majority is
- * whole, and the whole nodes have less, the group waits (Alagappan et al., FAST 2018,
- * 3.3).  A leader may rightly have other entries in place of the lost ones.  Its log
- * ends in its own term, which is above all that was lost.
+ * An unproven node becomes a normal follower in one of two ways:
  *
- * A store whose term and vote are illegible has a log, and does not know its votes.  It
- * is LOST, too, with what is left of its log.  The same proofs are enough: the entry
- * that proves it is above all that was ever acknowledged, and no node that got a
- * forgotten vote can win after it.
+ * - It voted for the current leader while in RAFT_REACH_NEW, and the leader's log starts in the
+ *   current term. The group is then new, and nothing was lost.
+ * - The leader readmits it. After hearing from the node's current incarnation, the leader appends a
+ *   no-op and commits it without counting the node. The leader's commit index then becomes the
+ *   node's "reach".
  *
- * Owns raft.reach.  election.c decides about votes.
+ * The reach is a recovery floor: the node votes as if its log extended to the reach, and does not
+ * campaign until its log really does.
  *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * The same floor protects a log that is damaged in the middle. Recovery keeps the entries before
+ * the damage and sets the reach to the former end of the log, since the node may have acknowledged
+ * all of it. The reach is durable before the damaged part is overwritten (format/disk.c). If no
+ * majority is intact and the intact nodes have shorter logs, the group waits (Alagappan et al.,
+ * FAST 2018, 3.3). A new leader may legitimately replace the lost entries. Its log then ends in a
+ * higher term than the reach, which also satisfies the floor.
+ *
+ * A node whose stored term and vote are corrupt keeps its entries but enters RAFT_REACH_LOST.
+ * Readmission is safe here too: the no-op follows every entry that the node acknowledged, and a
+ * candidate that received a forgotten vote cannot win once the no-op is committed.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_data_loss_unproven() - is this a node that may have lost its log, and not let in?
- * @r: the core
- *
- * Return: true if so.
- */
+/* Return true if this node may have lost its log and has not been readmitted yet. */
 bool raft_data_loss_unproven(const struct raft *r)
 {
 	return r->reach >= RAFT_REACH_NEW;
 }
 
-/* Is a log as good as what this node, let in, counts as having? */
+/* Is a log that ends at (@last, @last_term) at least as up to date as this node's reach? */
 static bool log_reaches(const struct raft *r, u64 last, u64 last_term)
 {
 	return last_term != r->reach_term ? last_term > r->reach_term :
 					    last >= r->reach;
 }
 
-/**
- * raft_data_loss_log_suffices() - has a log all that this node counts as having?
- * @r: the core
- * @last: last index of that log
- * @last_term: its last term
- *
- * Before it is let in, only an empty log is as good as its own.
- *
- * Return: true if so.
+/*
+ * Given the entries that this node may have lost, may it vote for a candidate whose log ends at
+ * (@last, @last_term)? An unproven node votes only for an empty log, and only if the group may be
+ * new.
  */
 bool raft_data_loss_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
@@ -72,12 +62,7 @@ bool raft_data_loss_log_suffices(const struct raft *r, u64 last, u64 last_term)
 	return log_reaches(r, last, last_term);
 }
 
-/**
- * raft_data_loss_recovering() - does this node itself lack what it counts as having?
- * @r: the core
- *
- * Return: true if so: it must not lead.
- */
+/* Return true if this node may still be missing lost entries, and therefore must not lead. */
 bool raft_data_loss_recovering(const struct raft *r)
 {
 	if (raft_data_loss_unproven(r))
@@ -85,12 +70,9 @@ bool raft_data_loss_recovering(const struct raft *r)
 	return !log_reaches(r, r->log.last, raft_log_term(&r->log, r->log.last));
 }
 
-/**
- * raft_data_loss_start() - what the store says of it
- * @r: the core; its log is loaded, its configuration is in force
- * @hs: what was on disk
- *
- * Context: as raft_start().
+/*
+ * Initialize the reach from the stored hard state. Called by raft_start(), once the log and the
+ * configuration are loaded.
  */
 void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs)
 {
@@ -98,7 +80,7 @@ void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs)
 	r->reach_term = hs->reach_term;
 	r->disk.hs.reach = hs->reach;
 	if (!r->cfg.unproven) {
-		/* The operator knows better. */
+		/* The operator guarantees that no data was lost. */
 		if (raft_data_loss_unproven(r))
 			r->reach = 0;
 		return;
@@ -114,9 +96,9 @@ void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs)
 		r->reach = RAFT_REACH_NEW;
 }
 
-/**
- * raft_data_loss_ruled_out() - the group is as new as the log of this node
- * @r: the core, elected from an empty log, or a follower of such a leader
+/*
+ * Leave the unproven state, because the group has turned out to be new: either this node or the
+ * leader it voted for was elected with an empty log.
  */
 void raft_data_loss_ruled_out(struct raft *r)
 {
@@ -127,16 +109,12 @@ void raft_data_loss_ruled_out(struct raft *r)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_data_loss_detect() - does a message say that the group is older than the store?
- * @r: the core
- * @m: a message that speaks of its sender's commit index
- */
+/* Enter RAFT_REACH_LOST if the commit index in @m shows that the group is not new. */
 void raft_data_loss_detect(struct raft *r, const struct raft_msg *m)
 {
 	if (r->reach != RAFT_REACH_NEW || !m->commit)
 		return;
-	/* Whom this store elected began with an empty log: the group is as new. */
+	/* If this node voted for the sender, the sender's log was empty and the group is new. */
 	if (r->vote == m->from && r->term == m->term)
 		return;
 	r->reach = RAFT_REACH_LOST;
@@ -145,23 +123,21 @@ void raft_data_loss_detect(struct raft *r, const struct raft_msg *m)
 		raft_become_follower(r, r->term, 0);
 }
 
-/* This store voted for the leader, which began with an empty log. */
+/* Did this node vote for the sender as the first leader of a new group? */
 static bool founded_group(const struct raft *r, const struct raft_msg *m)
 {
 	return r->reach == RAFT_REACH_NEW && r->vote == m->from && !m->prev_index &&
 	       m->n_entries && m->entries[0].term == m->term;
 }
 
-/**
- * raft_data_loss_accept() - may this node take what a leader sends?
- * @r: the core, a follower of m->from in m->term
- * @m: an APPEND that is plausible
+/*
+ * Decide whether to accept a validated APPEND or SNAPSHOT from the current leader, and set the
+ * reach if the message readmits this node. Returns false if the message must be rejected.
  *
- * A node with an empty log meets old configurations on its way through the log, and may be
- * the majority of one.  Its reach keeps it from leading by that.  If the operator says that it
- * lost nothing, that holds only as far as the leader knows its own commit index.
- *
- * Return: false if it must be refused.
+ * A node with an empty log gets a reach even if the operator guarantees that it lost nothing. While
+ * catching up, the node passes through old configurations and may be the only voter in one of them;
+ * the reach keeps it from electing itself. In this case the protection extends only to the commit
+ * index that the leader knows, which may be out of date.
  */
 bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m)
 {
@@ -185,21 +161,17 @@ bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m)
 	return true;
 }
 
-/**
- * raft_data_loss_reported() - a member says that it may have lost its log
- * @r: the core, a leader
- * @p: the member
- * @again: it is time to send it something: once a heartbeat is enough
- *
- * An entry for it, once for each of its boots, and the log from the start.  The
- * room of a no-op is left for the term that follows.
+/*
+ * Peer @p has told this leader that it may have lost its log. Append the no-op that will readmit
+ * the peer, once for each of its incarnations, leaving space for the next leader's no-op. If @again
+ * is set, restart replication from index 1; the caller does so once per heartbeat.
  */
 void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 {
 	struct raft_entry noop = { .type = RAFT_ENTRY_NOOP, .term = r->term };
 
 	p->loss.reported = true;
-	/* Its promise not to vote was in that log. */
+	/* The peer has lost the record of its vote lease along with its log. */
 	p->heartbeat.lease_until = 0;
 	if (!p->loss.noop_index && r->step.log_room >= 2 * raft_entry_disk_bytes(0) &&
 	    raft_append_local(r, &noop))
@@ -208,23 +180,13 @@ void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 		raft_progress_probe(r, p, 1);
 }
 
-/**
- * raft_data_loss_may_readmit() - may a member that lost its log be let in?
- * @r: the core, a leader
- * @p: the member
- *
- * Return: true if an APPEND may say so.
- */
+/* A leader may readmit @p once the no-op that it appended for @p is committed. */
 bool raft_data_loss_may_readmit(const struct raft *r, const struct raft_peer *p)
 {
 	return p->loss.noop_index && r->commit >= p->loss.noop_index;
 }
 
-/**
- * raft_data_loss_committed() - tell nodes that wait for an entry that it is committed now
- * @r: the core, a leader
- * @before: the commit index before
- */
+/* The commit index has advanced from @before. Probe the peers that can now be readmitted. */
 void raft_data_loss_committed(struct raft *r, u64 before)
 {
 	struct raft_peer *p;

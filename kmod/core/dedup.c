@@ -1,43 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * dedup.c - which proposals of each origin are applied.
+ * dedup.c - deduplication of retransmitted proposals.
  *
- * Replicated state: each replica applies the same entries, so each has the same table,
- * and drops the same copies.  Never ask the configuration in force here: it may be
- * ahead of what is applied.
+ * The node on which a command is proposed is its origin. The dedup table records the last applied
+ * proposal of each origin. All replicas apply the same entries, so they have the same table and
+ * drop the same duplicates. For that reason this file must use the applied configuration, never the
+ * current one, which may differ between replicas.
  *
- * An origin that left keeps its session, for it may come back in the same boot.  When a
- * slot is needed, the origin loses it that is no member by the last applied
- * configuration, and proposed longest ago.  Such an origin must catch up before it proposes
- * again, so that it knows what became of its first proposal: proposal.c.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A removed node keeps its record, because it may be added again without restarting. When the table
+ * is full, the least recently used record of a non-member is evicted. A node whose record was
+ * evicted must catch up before it proposes again, to learn whether its first proposal was already
+ * applied (proposal.c).
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_entry_is_proposal() - does an entry have a place in its origin's session?
- * @e: the entry
- *
- * Context: any.
- * Return: true for commands and what opens a client session.
- */
+/* Commands and requests to open a client session are proposals, and are deduplicated. */
 bool raft_entry_is_proposal(const struct raft_entry *e)
 {
 	return e->type == RAFT_ENTRY_COMMAND || e->type == RAFT_ENTRY_OPEN;
 }
 
-/**
- * raft_dedup_is_next() - is this the next entry of its session?
- * @inc: boot of the last one, 0 if none
- * @serial: its serial
- * @e: the entry
- *
- * The next serial of the newest boot of the origin, or the first one of a newer
- * boot; all else is a duplicate or follows a gap.
- *
- * Return: true if so.
+/*
+ * Does @e directly follow its origin's last proposal, (@inc, @serial)? It must have the next serial
+ * of the same incarnation, or serial 1 of a newer incarnation. Any other entry is a duplicate or
+ * follows a gap. @inc is 0 if the origin has no earlier proposal.
  */
 bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e)
 {
@@ -46,13 +33,7 @@ bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e)
 	return e->incarnation > inc && e->serial == 1;
 }
 
-/**
- * raft_dedup_find() - what is applied of an origin
- * @t: the tables
- * @origin: node id; 0: a free slot
- *
- * Return: its session, NULL if there is none.
- */
+/* Return the record of @origin, or NULL. An @origin of 0 finds a free slot. */
 struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin)
 {
 	u32 i;
@@ -63,19 +44,17 @@ struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin)
 	return NULL;
 }
 
-/**
- * raft_dedup_forgotten() - may the session of an origin have been given away?
- * @t: the tables
- * @inc: boot of its last proposal as far as is known, 0 if none
- *
- * Return: true if so: a copy of its first proposal would be applied again.
+/*
+ * Could an origin's record have been evicted? A duplicate of its first proposal would then be
+ * applied again. @inc is the incarnation of the origin's last known proposal, or 0 if none is
+ * known.
  */
 bool raft_dedup_forgotten(struct raft_tables *t, u64 inc)
 {
 	return !inc && !raft_dedup_find(t, 0);
 }
 
-/* Never NULL: there are twice as many slots as members. */
+/* Pick the record to evict. There is always one, as members fill at most half the table. */
 static struct raft_dedup_record *oldest_non_member(struct raft_tables *t,
 						   const struct raft_membership *conf)
 {
@@ -107,15 +86,9 @@ static struct raft_dedup_record *record_get(struct raft_tables *t,
 	return s;
 }
 
-/**
- * raft_dedup_apply() - decide a committed command
- * @t: the tables before it
- * @conf: the last configuration before it
- * @e: the entry
- * @index: its index
- *
- * Context: in the order of the log.
- * Return: true if it is to be applied, false if it is a duplicate.
+/*
+ * Record the committed proposal @e and return true, or return false if it is a duplicate or follows
+ * a gap. Called in log order; @conf is the last configuration before @index.
  */
 bool raft_dedup_apply(struct raft_tables *t, const struct raft_membership *conf,
 		      const struct raft_entry *e, u64 index)
@@ -130,10 +103,10 @@ bool raft_dedup_apply(struct raft_tables *t, const struct raft_membership *conf,
 	return true;
 }
 
-/**
- * raft_dedup_init_peer() - a leader begins to learn what its log holds
- * @r: the core, a leader
- * @p: slot of an origin: what is applied of it
+/*
+ * A leader tracks each peer's last proposal in the log, to avoid appending duplicates. Start from
+ * the peer's last applied proposal; the caller then passes the unapplied entries to
+ * raft_dedup_logged().
  */
 void raft_dedup_init_peer(struct raft *r, struct raft_peer *p)
 {
@@ -143,13 +116,7 @@ void raft_dedup_init_peer(struct raft *r, struct raft_peer *p)
 	p->appended.serial = s ? s->serial : 0;
 }
 
-/**
- * raft_dedup_logged() - ... and goes on with an entry that is not applied yet
- * @p: slot of its origin
- * @e: the entry
- *
- * Context: in the order of the log.
- */
+/* Update the last logged proposal of origin @p with the unapplied entry @e, in log order. */
 void raft_dedup_logged(struct raft_peer *p, const struct raft_entry *e)
 {
 	if (!raft_entry_is_proposal(e) ||

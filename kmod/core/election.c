@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * election.c - elections: when a node asks for votes, and to which node it gives its own.
+ * election.c - campaigning and voting (Raft 5.2, 5.4.1; thesis 4.2.3, 9.6).
  *
- * Raft 5.2 and 5.4.1, thesis 9.6 and 4.2.3.
- *
- * Durability of the vote is outbox.c's: what is sent here through raft_outbox_send_after_persist() leaves
- * when it is on disk, and a candidate's own vote is counted only then (trap 3).  Nobody
- * becomes leader here: raft_step() asks raft_election_won() when the event is handled.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Vote requests and replies wait in the outbox until the term and vote are on disk. A candidate
+ * likewise counts its own vote only when it is durable (trap 3). This file does not make the winner
+ * a leader: raft_step() does that, by checking raft_election_won() after each event.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -16,31 +12,29 @@
 #define MILLION		1000000U
 
 /*
- * A group begins with a term below the date in ms, see next_term(), and ms pass faster than
- * elections: without a forged or damaged message there is no term above TERM_DATES.
+ * A group's first term is at most the date in milliseconds (see next_term()), and there is less
+ * than one election per millisecond. Only a forged or corrupt message can therefore push the term
+ * above TERM_DATES.
  */
 #define TERM_DATES	0x80000000000ULL	/* the year 2248 */
-#define TERM_MISSED	0x10000ULL	/* elections that a node may not have heard of */
+#define TERM_MISSED	0x10000ULL	/* elections that a node may have missed */
 #define TERM_JUMP	0x10000000000ULL
-#define TERM_JUMP_NS	60000000000ULL	/* ns from one leap to the next */
+#define TERM_JUMP_NS	60000000000ULL	/* minimum time between jumps */
 
-/* Terms up to there are taken as they come. */
+/* Return the highest term that this node adopts without rate limiting. */
 static u64 max_plausible_term(const struct raft *r)
 {
 	return max(r->term, TERM_DATES) + TERM_MISSED;
 }
 
-/**
- * raft_election_term_implausible() - is a newer term too far ahead to be taken as it is?
- * @r: the core
- * @term: the term of a message, above the own one
+/*
+ * Rate-limit the adoption of an implausibly high @term. Returns true if the message that carries
+ * the term must be ignored.
  *
- * Terms end at RAFT_MAX_TERM, and with them the group.  One message must not bring it there (trap
- * 56).  But if a group was once sent far ahead, it stays there, and a node that was away, or is
- * new, has to follow.  So a node approaches such a term in leaps, one a minute.  From TERM_DATES
- * to the end takes 45 days of them.
- *
- * Return: true if so: the message is to be ignored.
+ * A group that reaches RAFT_MAX_TERM can hold no more elections, so a single bad message must not
+ * take it there (trap 56). But if the group's term really has jumped, a new or returning node must
+ * be able to follow. A node therefore approaches such a term in bounded jumps, one per minute. At
+ * that rate it takes 45 days to get from TERM_DATES to RAFT_MAX_TERM.
  */
 bool raft_election_term_implausible(struct raft *r, u64 term)
 {
@@ -53,17 +47,13 @@ bool raft_election_term_implausible(struct raft *r, u64 term)
 	return term > max_plausible_term(r);
 }
 
-/**
- * raft_election_protects_leader() - must a candidate be refused, whatever its log has?
- * @r: the core
- * @m: its PREVOTE or VOTE
+/*
+ * Leader stickiness (thesis 4.2.3): must this PREVOTE or VOTE be refused, whatever the candidate's
+ * log?
  *
- * Leader stickiness (thesis 4.2.3).  A node that hears a leader has promised not to help any other
- * node to replace it, perhaps before a crash (trap 40).  A leader refuses, too, until CheckQuorum
- * makes it step down (traps 34, 43).  Only a candidate that the leader itself wants is not refused
- * (trap 38).
- *
- * Return: true if so.
+ * A follower refuses while its vote lease is active, even if it granted the lease before a crash
+ * (trap 40). A leader refuses until CheckQuorum makes it step down (traps 34, 43). The target of a
+ * leadership transfer is exempt (trap 38).
  */
 bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *m)
 {
@@ -73,16 +63,10 @@ bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *
 	       (r->role == RAFT_LEADER && r->cfg.check_quorum);
 }
 
-/**
- * raft_election_log_suffices() - may a node with this log lead, as far as this one knows?
- * @r: the core
- * @last: its last index
- * @last_term: its last term
- *
- * Raft 5.4.1, and trap 27: a node that may have lost what it once had counts as
- * having it (data_loss.c).
- *
- * Return: true if so.
+/*
+ * The election restriction (Raft 5.4.1): is a log that ends at (@last, @last_term) up to date
+ * enough for this node's vote? Entries that this node may have lost count as part of its own log
+ * (data_loss.c, trap 27).
  */
 bool raft_election_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
@@ -116,9 +100,9 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 }
 
 /*
- * A new store knows no term, but the node may have lost a log with some.  If a new
- * history had the same terms, the logs of both would look the same.  So it begins with
- * the date in ms: terms pass more slowly.
+ * Return the term to campaign in. An unproven node may have forgotten earlier terms, and reusing
+ * one would make different entries look identical. Such a node uses the date in milliseconds, which
+ * grows faster than terms do.
  */
 static u64 next_term(const struct raft *r)
 {
@@ -127,7 +111,7 @@ static u64 next_term(const struct raft *r)
 	return max(r->term + 1, r->election.date_ms);
 }
 
-/* Neither the date of the boot nor that of a pre-vote: others may have led those terms since. */
+/* Refresh the date for each campaign. An older date may have been used as a term by now. */
 static void note_campaign_date(struct raft *r)
 {
 	r->election.date_ms = div_u64(r->cfg.incarnation + r->boot_now - r->election.first_step_at,
@@ -151,10 +135,10 @@ static void become_precandidate(struct raft *r)
 	r->role = RAFT_PRECANDIDATE;
 	r->step.state_changed = true;
 	raft_clear_votes(r);
-	/* Else it would keep refusing others (trap 32). */
+	/* Forget the leader, or this node would keep refusing other candidates (trap 32). */
 	raft_set_leader(r, 0);
 	raft_reset_election_timer(r);
-	/* A pre-vote for itself promises nothing: it counts at once. */
+	/* A pre-vote need not be durable, so this node's own pre-vote counts immediately. */
 	r->self->vote = 1;
 	if (raft_quorum_vote(r) > 0)
 		become_candidate(r, 0);
@@ -162,12 +146,10 @@ static void become_precandidate(struct raft *r)
 		ask_for_votes(r, RAFT_MSG_PREVOTE, next_term(r), 0);
 }
 
-/**
- * raft_election_campaign() - stand for election (Raft 5.2)
- * @r: the core
- *
- * Nothing happens at a leader, or at a node that may not (traps 24, 25), nor
- * while the disk does not answer: such a leader could commit nothing.
+/*
+ * Start an election (Raft 5.2), unless this node is already leader or is not eligible (traps 24,
+ * 25). A node with a stalled disk does not campaign either, because it could commit nothing as
+ * leader.
  */
 void raft_election_campaign(struct raft *r)
 {
@@ -184,12 +166,9 @@ void raft_election_campaign(struct raft *r)
 		become_candidate(r, 0);
 }
 
-/**
- * raft_election_due() - no leader was heard for an election timeout
- * @r: the core
- *
- * It may have been promised more, with another time-out, or by a clock that was not
- * corrected meanwhile.
+/*
+ * The election timer has fired. The vote lease can outlast the timer if the timeout was lowered, or
+ * because the lease runs on a different clock. In that case, keep waiting.
  */
 void raft_election_due(struct raft *r)
 {
@@ -199,12 +178,9 @@ void raft_election_due(struct raft *r)
 		raft_election_campaign(r);
 }
 
-/**
- * raft_handle_timeout_now() - TIMEOUT_NOW: the leader wants this node to lead
- * @r: the core, a follower of the sender
- *
- * No pre-vote, and voters need not be loyal to the leader: it asked for it
- * itself (thesis 3.10, trap 38).
+/*
+ * Handle TIMEOUT_NOW from the current leader: campaign immediately, without a pre-vote.
+ * RAFT_MSG_TRANSFER tells the voters to disregard their vote leases (thesis 3.10, trap 38).
  */
 void raft_handle_timeout_now(struct raft *r)
 {
@@ -214,12 +190,10 @@ void raft_handle_timeout_now(struct raft *r)
 	become_candidate(r, RAFT_MSG_TRANSFER);
 }
 
-/**
- * raft_election_trial_prevote() - the leader asks whether this node could lead
- * @r: the core, its follower
- *
- * It could if it reaches a majority both ways.  Any answer to a pre-vote tells that:
- * voters are loyal, and refuse.
+/*
+ * The leader has offered leadership to this follower. Run a trial pre-vote to test whether this
+ * node can exchange messages with a majority. Every reply counts, since the voters still have a
+ * leader and are expected to refuse.
  */
 void raft_election_trial_prevote(struct raft *r)
 {
@@ -240,10 +214,7 @@ static void handle_trial_reply(struct raft *r, struct raft_peer *p)
 	raft_transfer_accept(r);
 }
 
-/**
- * raft_election_count_own_vote() - the candidate's vote for itself is on disk
- * @r: the core
- */
+/* Count a candidate's vote for itself once that vote is durable. */
 void raft_election_count_own_vote(struct raft *r)
 {
 	if (r->role != RAFT_CANDIDATE || r->vote != r->cfg.id ||
@@ -252,12 +223,7 @@ void raft_election_count_own_vote(struct raft *r)
 	r->self->vote = 1;
 }
 
-/**
- * raft_election_won() - has a majority voted for this node?
- * @r: the core
- *
- * Return: true if so: it is to lead.
- */
+/* Return true if this node is a candidate with a majority of the votes. */
 bool raft_election_won(const struct raft *r)
 {
 	return r->role == RAFT_CANDIDATE && raft_quorum_vote(r) > 0;
@@ -270,21 +236,19 @@ static void refuse_candidate(struct raft *r, const struct raft_msg *m, struct ra
 		raft_commit_stall_end_backoff(r, m->last_index);
 }
 
-/**
- * raft_handle_prevote() - PREVOTE: would this node vote? (thesis 9.6)
- * @r: the core
- * @m: m->term is the term the sender would campaign in
+/*
+ * Handle PREVOTE: would this node vote for the sender in m->term (thesis 9.6)?
  *
- * A yes promises nothing and changes nothing here.  It carries the term that was asked for.  A no
- * carries the own term, so that a sender with an older term catches up (trap 30).  Every node
- * answers, also a learner, which may be a voter already (trap 24).
+ * Granting a pre-vote changes no local state. A grant carries the proposed term. A rejection
+ * carries this node's term, so that a sender with an older term catches up (trap 30). Learners
+ * reply too, because they may have been promoted without knowing it (trap 24).
  */
 void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_PREVOTE_RESP);
 
 	out.commit = r->commit;
-	/* A disk that hangs lets no vote out, so the term would be raised in vain. */
+	/* A stalled disk would block the real vote, so do not encourage an election. */
 	if (m->term > r->term && !raft_election_protects_leader(r, m) &&
 	    raft_election_log_suffices(r, m->last_index, m->last_term) && !raft_disk_stalled(r)) {
 		out.term = m->term;
@@ -295,21 +259,19 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/**
- * raft_handle_vote() - VOTE: RequestVote (Raft 5.2, 5.4.1)
- * @r: the core
- * @m: of the current term, or of an older one, which is told so
- */
+/* Handle RequestVote (Raft 5.2, 5.4.1). The caller has already adopted a newer term. */
 void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_VOTE_RESP);
 
-	/* 1. Reply false if term < currentTerm.
-	 * 2. Grant if votedFor is null or the candidate (again: trap 7), and
-	 *    the candidate's log is at least as up to date.  A term that has a
-	 *    leader needs no other.
-	 * A new log votes only for a candidate that asked this boot: founded_group() in
-	 * data_loss.c.
+	/*
+	 * 1. Reply false if term < currentTerm.
+	 * 2. Grant the vote if votedFor is null or the candidate (trap 7), and the candidate's log
+	 *    is at least as up to date.
+	 *
+	 * In addition, cast no new vote if the term already has a leader. An unproven node votes
+	 * only if the request is addressed to its current incarnation; founded_group() in
+	 * data_loss.c relies on this.
 	 */
 	out.commit = r->commit;
 	if (m->term == r->term &&
@@ -325,13 +287,9 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/**
- * raft_handle_vote_resp() - VOTE_RESP and PREVOTE_RESP
- * @r: the core
- * @p: the voter
- * @m: of the current term, or the grant of a pre-vote for the next one
- *
- * Each kind counts only in its own ballot (trap 8).
+/*
+ * Handle VOTE_RESP or PREVOTE_RESP. The message has the current term, except that a granted
+ * pre-vote has the proposed term. Pre-votes and votes are never mixed in one tally (trap 8).
  */
 void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 			   const struct raft_msg *m)

@@ -1,39 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * entry_cache.c - a log that is longer than the memory: eviction, and reading back.
+ * entry_cache.c - evicting log entries from memory, and fetching them back from disk.
  *
- * Owns which entries may leave the memory, and the few that a leader has had read back
- * for peers that lack them.  An entry that leaves is applied, and durable here.  So it
- * is committed, never changes, and only a slow peer needs it.  The image goes on first
- * (image.c): no snapshot can end among entries that left.
+ * Only entries that are applied and locally durable can be evicted. They never change, and only a
+ * lagging peer still needs them. Before entries are evicted, the snapshot image (image.c) is
+ * advanced past them, because advancing it needs the entries in memory.
  *
- * A boot must see each entry once, for what is applied follows from them.  They pass
- * through the memory and leave it again.  The hard state on disk tells how far they are
- * committed.  make_batch() writes it anew when it is behind the evicted entries, else a
- * boot would need more memory than the life before.
+ * At startup, every entry is loaded once to rebuild the applied state. Entries up to the commit
+ * index in the hard state can be evicted again during loading. make_batch() keeps that stored
+ * commit index ahead of the evicted entries, so that a restart needs no more memory than the
+ * running node did.
  *
- * Reading back is slow, and may hang, fail, or come too late.  So the core asks for it
- * by an update, and gets it by an event.  Peers have their turn, one range at a time,
- * and nothing else waits for it.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A fetch is slow and may hang or fail, so it is asynchronous: the core requests it with
+ * RAFT_UP_FETCH and gets the result as RAFT_EV_FETCHED. Lagging peers take turns, one range of
+ * entries at a time. No other work waits for a fetch.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /**
- * raft_evict() - let entries leave the memory; they stay in the log
+ * raft_evict() - drop entries from memory but keep them in the log
  * @r: the core
- * @index: last one that shall leave; nothing happens if it has
+ * @index: the last entry to evict; it may be evicted already
  *
- * Then raft_entry_at() has them no more, as after a compaction, raft_extent_reclaim()
- * gives memory back, and the log on disk must be readable: RAFT_UP_FETCH.
+ * raft_entry_at() no longer finds the entries, and raft_extent_reclaim() returns their memory. A
+ * shell that evicts entries must be able to serve RAFT_UP_FETCH.
  *
- * Context: between steps; before the first one, too.
- * Return: 0; -EAGAIN: that is a long way, of which this call has gone a part: ask
- * again, after what else there is to do; -EINVAL: @index is not applied, or not
- * durable here; -ENOSPC: the log has RAFT_LOG_TERMS terms on disk, or more, and not
- * all up to @index left; -ENOMEM: the same for want of memory, see raft_extent_needed().
+ * Context: between steps, or before the first step.
+ * Return: 0 on success, or
+ * * -EAGAIN if only part of the work was done; call again after other pending work
+ * * -EINVAL if @index is not applied or not locally durable
+ * * -ENOSPC if eviction stopped because the evicted entries span RAFT_LOG_TERMS terms
+ * * -ENOMEM if eviction stopped for lack of an extent; see raft_extent_needed()
  */
 int raft_evict(struct raft *r, u64 index)
 {
@@ -51,17 +49,17 @@ int raft_evict(struct raft *r, u64 index)
 }
 
 /**
- * raft_log_pass() - entries that were loaded are applied, before raft_start()
+ * raft_log_pass() - apply loaded entries during startup, so that they can be evicted
  * @r: the core
- * @hs: what was on disk, as for raft_start()
- * @index: the last one that shall be; up to the snapshot all are
+ * @hs: the stored hard state, as for raft_start()
+ * @index: the last entry to apply; entries covered by the snapshot already count as applied
  *
- * RAFT_ENTRY_APPLIED and _DROPPED are set in them, as by a step; raft_evict()
- * may follow.  The first RAFT_UP_APPLIED begins behind @index.
+ * Marks proposals RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED, as a step would. The first
+ * RAFT_UP_APPLIED will start after @index.
  *
- * Context: as raft_init().
- * Return: 0; -EINVAL: @index is not loaded, or not known to be committed, or the
- * log is not that of the snapshot, or that is gone.
+ * Context: between raft_init() and raft_start().
+ * Return: 0, or -EINVAL if @index is not loaded or not known to be committed, or if the snapshot is
+ * missing or does not match the log.
  */
 int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 {
@@ -83,13 +81,7 @@ int raft_log_pass(struct raft *r, const struct raft_hard_state *hs, u64 index)
 	return 0;
 }
 
-/**
- * raft_entry_cache_get() - look up an entry in memory, or among those read back
- * @r: the core
- * @index: of the entry
- *
- * Return: the entry, NULL if it is not there.
- */
+/* Look up an entry in the in-memory log or among the fetched entries. Returns NULL if absent. */
 const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
 {
 	const struct raft_fetch_state *fetch = &r->lead.fetch;
@@ -101,24 +93,15 @@ const struct raft_entry *raft_entry_cache_get(const struct raft *r, u64 index)
 	return &fetch->mem->entries[index - fetch->first];
 }
 
-/**
- * raft_entry_cache_can_fetch() - may entries be asked for?
- * @r: the core, a leader
- *
- * Return: false if some are under way, or could not be read a moment ago.
- */
+/* A fetch may start unless another is in progress or one has just failed. */
 bool raft_entry_cache_can_fetch(const struct raft *r)
 {
 	return !r->lead.fetch.asked && r->now >= r->lead.fetch.retry_at;
 }
 
-/**
- * raft_entry_cache_fetch() - ask for entries that are only on disk
- * @r: the core, a leader; raft_entry_cache_can_fetch()
- * @first: first entry
- * @last: last one that can be of use, on disk only, too
- *
- * Context: at the end of a step.
+/*
+ * Ask the shell to read the evicted entries @first to @last, up to one message's worth. The caller
+ * must have checked raft_entry_cache_can_fetch().
  */
 void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 {
@@ -133,10 +116,7 @@ void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 	r->up->fetch.bytes = r->cfg.max_batch_bytes;
 }
 
-/**
- * raft_entry_cache_drop_fetched() - what was read back is not needed any more
- * @r: the core
- */
+/* Release the fetched entries. */
 void raft_entry_cache_drop_fetched(struct raft *r)
 {
 	struct raft_fetch_state *fetch = &r->lead.fetch;
@@ -153,8 +133,8 @@ void raft_entry_cache_drop_fetched(struct raft *r)
 }
 
 /*
- * Evicted entries never change, but they may have been compacted since; and disks and
- * shells err.
+ * Validate the result of a fetch. The entries may have been compacted in the meantime, or the disk
+ * or the shell may have returned the wrong data.
  */
 static bool fetched_valid(const struct raft *r, const struct raft_event *ev, u64 index)
 {
@@ -170,8 +150,8 @@ static bool fetched_valid(const struct raft *r, const struct raft_event *ev, u64
 }
 
 /*
- * Nothing could be read.  If that lasts, a node whose disk still has the entries should
- * lead instead.
+ * Schedule a retry. If fetches keep failing for two election timeouts, offer leadership to another
+ * node, whose copy of the entries may be readable.
  */
 static void fetch_failed(struct raft *r, u64 index)
 {
@@ -188,13 +168,7 @@ static void fetch_failed(struct raft *r, u64 index)
 	raft_transfer_fetch_failed(r);
 }
 
-/**
- * raft_entry_cache_fetched() - a RAFT_EV_FETCHED
- * @r: the core
- * @ev: the event
- *
- * What fails is asked for again after a heartbeat, for whoever needs it then.
- */
+/* Handle RAFT_EV_FETCHED. After a failure, fetching pauses for one heartbeat interval. */
 void raft_entry_cache_fetched(struct raft *r, const struct raft_event *ev)
 {
 	struct raft_fetch_state *fetch = &r->lead.fetch;

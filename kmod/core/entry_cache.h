@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * entry_cache.h - entries that left the memory, and those that a leader has read back.
+ * entry_cache.h - evicted entries that a leader fetches back from disk.
  */
 #ifndef _RAFT_CORE_ENTRY_CACHE_H
 #define _RAFT_CORE_ENTRY_CACHE_H
@@ -8,27 +8,17 @@
 #include "raft_env.h"
 #include "log.h"
 
-/**
- * struct raft_fetch_state - entries that were read back from disk, for peers
- * @id: number of the last request
- * @asked: first entry that was asked for, 0: nothing is under way
- * @n_asked: how many
- * @retry_at: ns until which nothing is asked, for it failed
- * @failing_since: ns when that was first, and nothing was read since; 0: it is not
- * @turn: slot of the peer that was asked for last
- * @first: first entry in @mem
- * @n: entries in @mem, 0: none
- * @mem: the entries, with a reference on their payloads; NULL if none
- */
+/* Entries fetched from disk for lagging peers, and the fetch in progress. */
 struct raft_fetch_state {
-	u64 id;
-	u64 asked;
-	u32 n_asked;
-	u64 retry_at;
-	u64 failing_since;
-	u32 turn;
-	u64 first;
-	u32 n;
+	u64 id;			/* Id of the latest fetch. */
+	u64 asked;		/* First index of the fetch in progress; 0 if there is none. */
+	u32 n_asked;		/* Number of entries requested. */
+	u64 retry_at;		/* Earliest time of the next fetch after a failure. */
+	u64 failing_since;	/* When the current series of failures began, or 0. */
+	u32 turn;		/* Slot of the peer that the latest fetch was for. */
+	u64 first;		/* Index of the first entry in @mem. */
+	u32 n;			/* Number of entries in @mem. */
+	/* The fetched entries, each with a payload reference; or NULL. */
 	struct raft_extent *mem;
 };
 

@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * extent.c - the memory of a core: extents that the shell gives, and takes back.
+ * extent.c - the core's memory: fixed-size extents supplied by the shell.
  *
- * Owns the list of spare extents.  The log, the terms of what left it, proposals, and
- * what is on its way to peers take from there.  Never allocates: without an extent the
- * caller does without, and the shell gives more before the next step.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * The log, the terms of evicted entries, pending proposals and in-flight rings all take extents
+ * from one free pool. The core never allocates memory. If the pool is empty, the operation fails or
+ * is postponed, and the shell refills the pool before the next step.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_extent_pool_take() - take memory that no core uses
- * @spare: the extents
- *
- * Return: an extent, NULL if there is none.
- */
+/* Remove an extent from a free pool. Returns NULL if the pool is empty. */
 struct raft_extent *raft_extent_pool_take(struct raft_extent_pool *spare)
 {
 	struct raft_extent *c = spare->first;
@@ -28,22 +21,13 @@ struct raft_extent *raft_extent_pool_take(struct raft_extent_pool *spare)
 	return c;
 }
 
-/**
- * raft_extent_get() - take memory from the spare extents
- * @log: the log
- *
- * Return: an extent, NULL if there is none.
- */
+/* Take an extent from the log's free pool. Returns NULL if the pool is empty. */
 struct raft_extent *raft_extent_get(struct raft_log *log)
 {
 	return raft_extent_pool_take(log->spare);
 }
 
-/**
- * raft_extent_put() - an extent is not needed any more
- * @log: the log
- * @c: the extent
- */
+/* Return an extent to the log's free pool. */
 void raft_extent_put(struct raft_log *log, struct raft_extent *c)
 {
 	c->next = log->spare->first;
@@ -51,7 +35,10 @@ void raft_extent_put(struct raft_log *log, struct raft_extent *c)
 	log->spare->n++;
 }
 
-/* For each peer that may be sent entries, what is on its way to it. */
+/*
+ * Count the free extents needed for uses other than the log. A leader needs one for each member
+ * that has no in-flight ring yet.
+ */
 static u32 spare_of(const struct raft *r)
 {
 	u32 rings = r->role == RAFT_LEADER ? r->members.conf.n : 0;
@@ -59,23 +46,13 @@ static u32 spare_of(const struct raft *r)
 	return RAFT_CORE_SPARE + (rings > r->lead.n_rings ? rings - r->lead.n_rings : 0);
 }
 
-/**
- * raft_extent_size() - bytes of one extent of log memory
- *
- * Context: any.
- * Return: bytes.
- */
+/* Return the size of an extent in bytes. Callable from any context. */
 size_t raft_extent_size(void)
 {
 	return sizeof(struct raft_extent);
 }
 
-/**
- * raft_extent_needed() - extents the shell should give before the next step
- * @r: the core
- *
- * Return: number of extents, 0 if there are enough.
- */
+/* Return how many extents the shell should supply before the next step. */
 u32 raft_extent_needed(const struct raft *r)
 {
 	const struct raft_log *log = &r->log;
@@ -85,21 +62,18 @@ u32 raft_extent_needed(const struct raft *r)
 	return log->spare->n < goal ? goal - log->spare->n : 0;
 }
 
-/**
- * raft_extent_refill() - give memory for the log
- * @r: the core, which owns the extent until raft_destroy()
- * @extent: raft_extent_size() bytes
+/*
+ * Add raft_extent_size() bytes of memory to the free pool. The core owns the memory until
+ * raft_extent_reclaim() or raft_destroy() returns it.
  */
 void raft_extent_refill(struct raft *r, struct raft_extent *extent)
 {
 	raft_extent_put(&r->log, extent);
 }
 
-/**
- * raft_extent_reclaim() - take memory back that compaction or eviction has freed
- * @r: the core
- *
- * Return: an extent, the caller's now; NULL if none is left over.
+/*
+ * Hand a surplus extent back to the shell, typically after compaction or eviction. Returns NULL if
+ * there is no surplus.
  */
 struct raft_extent *raft_extent_reclaim(struct raft *r)
 {
@@ -108,14 +82,10 @@ struct raft_extent *raft_extent_reclaim(struct raft *r)
 	return raft_extent_get(&r->log);
 }
 
-/**
- * raft_extent_share() - use the spare extents of others
- * @r: the core
- * @with: of cores that the same thread steps, and takes memory of; what @r has
- *	spare of its own is there then.  NULL: use the own ones again, which are
- *	none
- *
- * Context: between steps.
+/*
+ * Make @r use @with, a free pool shared by the cores of one thread. The free extents of @r move
+ * into the shared pool. If @with is NULL, @r returns to its private pool, which is then empty. Call
+ * this between steps.
  */
 void raft_extent_share(struct raft *r, struct raft_extent_pool *with)
 {

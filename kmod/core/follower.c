@@ -2,10 +2,9 @@
 /*
  * follower.c - the receiving side of AppendEntries (Raft 5.3, figure 2).
  *
- * Never trusts a message: it checks each claim, and asserts nothing.  Cuts the log only
- * at a real conflict, and never at or below the commit index (traps 11, 12).
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Messages are untrusted: an invalid message is ignored and never trips an assertion. The log is
+ * truncated only at a real conflict, and never at or below the commit index (traps 11, 12).
+ * Numbered comments are the receiver's steps in figure 2.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -29,7 +28,7 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 {
 	struct raft_membership c;
 
-	/* It was legible when it came. */
+	/* This cannot fail: entries_plausible() has already decoded the entry. */
 	if (!raft_membership_read(&c, e, r->log.last))
 		return;
 	raft_membership_use(r, &c);
@@ -37,9 +36,9 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 }
 
 /*
- * Terms do not fall along a log, no entry is newer than its sender, and a
- * configuration is legible.  Bare entries must be meant for this boot: a witness
- * may have been emptied since, to be a full voter.
+ * Validate an APPEND. Entry terms must not decrease or exceed the sender's term, and configurations
+ * must decode. Entries stripped for a witness must be addressed to this incarnation, because this
+ * node may since have been wiped and added again as a full voter.
  */
 static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 {
@@ -66,9 +65,9 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * Sets *verified to the last index that is now known to equal the leader's log.
- * Returns false if the leader contradicts a committed entry: that is refused,
- * and is an alarm (trap 12).
+ * Store the entries of @m, and set *verified to the last index now known to match the leader's log.
+ * If the leader contradicts a committed entry, count the conflict as an alarm and return false
+ * (trap 12).
  */
 static bool take_entries(struct raft *r, const struct raft_msg *m,
 			 u64 *verified)
@@ -109,7 +108,7 @@ static void reject_append(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/* Before a leader has let this node in, it takes nothing and promises nothing. */
+/* A node that may have lost its log rejects all replication until it is readmitted. */
 static void refuse_append(struct raft *r, const struct raft_msg *m,
 			  enum raft_msg_type type)
 {
@@ -119,22 +118,25 @@ static void refuse_append(struct raft *r, const struct raft_msg *m,
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/* Take the entries of an APPEND; the entry before its first one is the leader's, too. */
+/* Process an APPEND that has passed the prevLogIndex and prevLogTerm check. */
 static void append_matching(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
 	u64 verified;
 
-	/* 3. and 4. Delete what conflicts, append what is new. */
+	/* 3. and 4. Delete conflicting entries and append the new entries. */
 	if (!take_entries(r, m, &verified))
 		return;
 	r->follower.verified = max(r->follower.verified, verified);
-	/* The leader has gone back to entries.  Its snapshot must not block one taken here. */
+	/*
+	 * The leader is sending entries again. Mark any partly received snapshot as abandoned, so
+	 * that it does not block local snapshots.
+	 */
 	if (m->n_entries && !raft_snapshot_needed(r))
 		r->snap.incoming.from_term = 0;
 	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
 	raft_commit_to(r, min(m->commit, verified));
-	/* The next step tells of more, or the leader would send that again. */
+	/* If buffered entries follow, reply after appending them, to avoid a retransmission. */
 	if (raft_reorder_has(r, verified + 1))
 		return;
 	out.match_index = verified;
@@ -142,11 +144,9 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, verified);
 }
 
-/**
- * raft_follower_advance() - take what came early and is not early any more
- * @r: the core, a follower
- *
- * Context: before its batch is made.
+/*
+ * Append entries from the reorder buffer once the gap before them is filled. This must run before
+ * the step's WAL batch is built.
  */
 void raft_follower_advance(struct raft *r)
 {
@@ -155,16 +155,12 @@ void raft_follower_advance(struct raft *r)
 	if (!raft_reorder_next(r, &m))
 		return;
 	append_matching(r, &m);
-	/* There is no room for them. */
+	/* Discard the buffer if the log had no room for the entries. */
 	if (r->follower.verified < m.prev_index + m.n_entries)
 		raft_reorder_drop(r);
 }
 
-/**
- * raft_handle_append() - APPEND: AppendEntries, with entries or without
- * @r: the core, a follower of m->from in m->term
- * @m: the message
- */
+/* Handle AppendEntries from the current leader. The message may have no entries. */
 void raft_handle_append(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
@@ -176,8 +172,8 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 		return;
 	}
 	/*
-	 * What is committed here is the same at every leader: say so instead of
-	 * comparing (trap 13).
+	 * Committed entries match every leader's log, so acknowledge them without comparing terms
+	 * (trap 13).
 	 */
 	if (m->prev_index < r->commit) {
 		r->follower.verified = max(r->follower.verified, r->commit);
@@ -195,17 +191,14 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 	append_matching(r, m);
 }
 
-/**
- * raft_handle_heartbeat() - HEARTBEAT: the leader lives
- * @r: the core, a follower of m->from in m->term
- * @m: the message
- * @fresh: not a copy or a late one: this node refuses votes because of it
+/*
+ * Handle a HEARTBEAT from the current leader. @fresh means that the message is neither a duplicate
+ * nor delayed, and has therefore renewed this node's vote lease.
  *
- * The answer does not wait for entries on their way to the disk.  It tells what
- * is verified, so that the leader notices lost appends (traps 45, 46), and what
- * of that is durable, so that a lost acknowledgment does no harm.  The round and
- * the time for which this node is loyal are what reads rely on (read_index.c).  Who has
- * nothing new to say need not, if the leader says so (heartbeat.c).
+ * The reply does not wait for pending log writes. It reports the verified index, so that the leader
+ * notices lost APPENDs (traps 45, 46), and the durable index, which makes up for lost
+ * acknowledgments. It also carries the round number and the vote lease, on which reads rely
+ * (read_index.c). The leader may allow an unchanged reply to be skipped (heartbeat.c).
  */
 void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 {
@@ -219,19 +212,19 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 		return;
 	}
 	/*
-	 * Only what this leader has verified can be committed by its word: a
-	 * wiped or restarted node has not verified anything yet (trap 10).
+	 * Commit only entries known to match this leader's log. A wiped or restarted node has
+	 * verified no entries yet (trap 10).
 	 */
 	raft_commit_to(r, min(m->commit, r->follower.verified));
 	/*
-	 * Who can confirm no entry is no support: a leader that has no better one
-	 * can commit nothing, and must not keep those from the lead who could.
+	 * With a stalled disk, stay silent so as not to count for CheckQuorum. A leader that
+	 * depends on this node cannot commit, and should make way for a leader that can.
 	 */
 	if (raft_disk_stalled(r))
 		return;
 	out.verified_index = r->follower.verified;
 	out.durable_index = min(r->follower.verified, r->durable);
-	/* Also of entries that are not verified: a change may be about to make this node vote. */
+	/* Report even unverified bare entries: a pending change may make this node a voter. */
 	out.flags = raft_bare_up_to(r, r->log.last);
 	out.wanted_index = raft_snapshot_needed(r);
 	if (out.wanted_index)

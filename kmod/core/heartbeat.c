@@ -1,34 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * heartbeat.c - when a leader sends heartbeats, and which of them need no answer.
+ * heartbeat.c - sending heartbeats, and suppressing redundant replies.
  *
- * In a group at rest each answer says the same as the one before.  A leader still needs
- * some: to know that a majority hears it (CheckQuorum), for its lease (trap 43), and to
- * notice a node that came back with less than it had (traps 45, 46).  So it marks a
- * heartbeat QUIET for a peer that
+ * In an idle group, all heartbeat replies are the same. The leader still needs some of them: for
+ * CheckQuorum, to renew its lease (trap 43), and to notice a node that restarted with fewer entries
+ * (traps 45, 46). It makes the reply optional, by setting RAFT_MSG_QUIET, when all of the following
+ * hold:
  *
- *   - has the whole log, while nothing goes on for which answers are needed;
- *   - has answered a heartbeat that left less than a quarter of an election timeout
- *     ago: three quarters are left for those that ask again;
- *   - has answered STEADY of them in a row in time: where datagrams get lost, each
- *     heartbeat asks.
+ * - The peer has the whole log, and no operation is waiting for replies.
+ * - The peer has answered a heartbeat sent within the last quarter of an election timeout. This
+ *   leaves three quarters of the timeout for getting the next reply.
+ * - The peer's last QUIET_STREAK required replies arrived in time. On a lossy link, every heartbeat
+ *   therefore requires a reply.
  *
- * A follower leaves out the answer only if it would repeat the one before in this term,
- * and has all that the leader believes it to have.  So a node that was restarted, or
- * wiped, speaks at once.  An answer too many does no harm, nor does a forged mark: the
- * leader only hears less.
- *
- * Owns raft.told, and wanted, answered and steady of raft_peer.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A follower skips an optional reply only if the reply would repeat its previous one in this term,
+ * and it has all the entries that the leader thinks it has. A restarted or wiped node therefore
+ * replies immediately. Safety is not at stake: an extra reply is harmless, and a forged flag only
+ * means that the leader gets fewer replies.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-#define HEARTBEAT_PHASE	618	/* of 1000: no common interval makes it a tick */
-#define QUIET_STREAK	8U	/* answers in time before the first that is left out */
+#define HEARTBEAT_PHASE	618	/* thousandths of the interval; avoids the timer tick */
+#define QUIET_STREAK	8U	/* timely replies needed before any may be skipped */
 
-/* Does anything go on that needs answers? */
+/* Is a read, a commit, a transfer or a membership change waiting for replies? */
 static bool answers_awaited(const struct raft *r)
 {
 	const struct raft_reads *rd = &r->reads;
@@ -41,7 +37,7 @@ static bool answers_awaited(const struct raft *r)
 	       raft_is_joint(&r->members.conf);
 }
 
-/* Is a peer a member that has all there is, and wants nothing? */
+/* Is @p a fully caught-up member that is not waiting for anything from the leader? */
 static bool lacks_nothing(const struct raft *r, const struct raft_peer *p)
 {
 	return p->member && p->state == RAFT_REPLICATE &&
@@ -49,22 +45,19 @@ static bool lacks_nothing(const struct raft *r, const struct raft_peer *p)
 	       !p->wanted_index && !p->loss.reported && !p->loss.noop_index && !p->read.waiting;
 }
 
-/* For how long is an answer enough, counted from when the question left? */
+/* Return how long @p may stay quiet, counted from the sending of the last answered heartbeat. */
 static u64 answer_lasts(const struct raft *r, const struct raft_peer *p)
 {
 	return raft_lease_length(r, p->election_timeout) / 4;
 }
 
-/**
- * raft_heartbeat_is_quiet() - need a peer not answer the heartbeat that leaves now?
- * @r: the core, a leader; its round is counted
- * @p: the peer
- *
- * Return: true if not.
+/*
+ * Decide whether @p may skip its reply to the current round. If not, record that a reply is
+ * expected. The caller has already incremented the round number.
  */
 bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p)
 {
-	/* The last one that asked has no answer yet: it may be lost. */
+	/* The last required reply has not arrived, so the link may be lossy. */
 	if (p->heartbeat.acked_round < p->heartbeat.asked_round)
 		p->heartbeat.streak = 0;
 	if (p->heartbeat.streak >= QUIET_STREAK && lacks_nothing(r, p) && !answers_awaited(r) &&
@@ -74,12 +67,7 @@ bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p)
 	return false;
 }
 
-/**
- * raft_heartbeat_answered() - a peer has answered a heartbeat
- * @r: the core, a leader
- * @p: the peer
- * @round: the heartbeat; not from the future
- */
+/* Record that @p has answered @round, which must be a round that was already sent. */
 void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round)
 {
 	if (!round || round != p->heartbeat.asked_round || r->lead.round - round >= RAFT_ROUNDS)
@@ -88,21 +76,16 @@ void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round)
 	p->heartbeat.streak = min(p->heartbeat.streak + 1, QUIET_STREAK);
 }
 
-/**
- * raft_heartbeat_skip_reply() - may a follower leave out its answer to a heartbeat?
- * @r: the core, a follower
- * @m: the heartbeat
- * @out: the answer; what it says counts as said if it is not left out
- * @fresh: the heartbeat is no copy, not late, and not for another boot
- *
- * Return: true if so.
+/*
+ * Decide whether a follower may skip @out, its reply to heartbeat @m. If the reply to a fresh
+ * heartbeat must be sent, remember it for the next comparison.
  */
 bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
 			       bool fresh)
 {
 	struct raft_heartbeat_reply *t = &r->follower.last_reply;
 
-	/* It proves nothing, nor does the answer promise anything. */
+	/* The reply to a stale heartbeat grants no vote lease. Send it, but do not remember it. */
 	if (!fresh)
 		return false;
 	if (m->flags & RAFT_MSG_QUIET && out->durable_index >= m->commit && t->term == r->term &&
@@ -117,16 +100,12 @@ bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const s
 	return false;
 }
 
-/**
- * raft_heartbeat_next() - when is the next round of heartbeats?
- * @r: the core
+/*
+ * Return the time of the next periodic heartbeat, at most one interval from now.
  *
- * At multiples of the interval and a part of it: groups of a node that have the same
- * one are due at the same time, so one wake-up does for all, and one packet for many.
- * The part keeps them off the tick, at which much else on a machine is due.  Never
- * later than an interval from now, for followers count on that.
- *
- * Return: ns, after now.
+ * Heartbeats are aligned to multiples of the interval, so that groups with the same interval share
+ * one wakeup and can share packets. A fixed phase offset keeps them away from the kernel's timer
+ * tick, when the machine is busy with other timers.
  */
 u64 raft_heartbeat_next(const struct raft *r)
 {
@@ -137,20 +116,18 @@ u64 raft_heartbeat_next(const struct raft *r)
 }
 
 /*
- * Does the answer of a peer help readers?  Not that of a learner, nor of a voter that
- * answers many rounds later than a majority: each read may cost a round, and a slow
- * line would get thousands a second.
+ * Should @p be included in an extra round for reads? Learners do not help to confirm a read, nor do
+ * voters that lag far behind @heard, the round that a majority has answered. Reads can cause
+ * thousands of rounds a second, which would flood a slow link.
  */
 static bool helps_readers(const struct raft_peer *p, u64 heard)
 {
 	return raft_peer_votes(p) && p->heartbeat.acked_round + RAFT_ROUNDS > heard;
 }
 
-/**
- * raft_heartbeat_broadcast() - a round of heartbeats
- * @r: the core, a leader
- *
- * One before the next is due is for readers, or for nodes that a change waits for.
+/*
+ * Send a round of heartbeats. A periodic round goes to all peers. An extra round goes only to the
+ * peers whose replies a read or a pending membership change needs.
  */
 void raft_heartbeat_broadcast(struct raft *r)
 {
@@ -172,7 +149,7 @@ void raft_heartbeat_broadcast(struct raft *r)
 					  (!due && !awaited && !helps_readers(p, heard))))
 			continue;
 		m.to = p->id;
-		/* A follower must not commit what it may not have (trap 10). */
+		/* Cap the commit index at the entries the follower is known to have (trap 10). */
 		m.commit = min(p->match, r->commit);
 		m.flags = raft_heartbeat_is_quiet(r, p) ? RAFT_MSG_QUIET : 0;
 		raft_outbox_send(r, &m);

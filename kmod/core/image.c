@@ -1,32 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * image.c - the core's own replicated state as of an index, and its bytes.
+ * image.c - the image: the core's own metadata at the start of every snapshot.
  *
- * A snapshot of the state machine alone would forget who is a member and what
- * was applied of whom.  So every snapshot begins with this (trap 49).  Owns the
- * encoding, and how the state at a later index follows from the log.  Nothing
- * here knows of disks or peers: snapshot.c does.
+ * Besides the state machine, a snapshot must preserve the configuration, the dedup table and the
+ * client sessions (trap 49). This file encodes and decodes that state, and advances it by applying
+ * log entries. snapshot.c deals with disks and peers.
  *
- *   0       4    5         8        12           16          20       24
- *   +-------+----+---------+--------+------------+-----------+--------+
- *   | magic |vers| 0       | length | n_sessions | n_clients | origin |
- *   +-------+----+---------+--------+------------+-----------+--------+
- *   | index 24  term 32  index of the configuration 40                |
- *   | incarnation 48  serial 56                                       |
- *   | given up: index 64  node 72  result 76  0 77                    |
- *   | crc 80  0 84                                                    |
- *   | RAFT_MAX_NODES ids of nodes that left 88                        |
- *   +-----------------------------------------------------------------+ 152
- *   | the configuration, RAFT_CONFIG_BYTES                            |
- *   +-----------------------------------------------------------------+ 680
- *   | n_sessions * { origin 4, 0 4, incarnation, serial, index }      |
- *   | n_clients * { id, serial, index, term, used }                   |
- *   +-----------------------------------------------------------------+ length
+ *    0       4    5         8        12           16          20       24
+ *    +-------+----+---------+--------+------------+-----------+--------+
+ *    | magic |vers| 0       | length | n_origins  | n_clients | origin |
+ *    +-------+----+---------+--------+------------+-----------+--------+
+ *    | index 24  term 32  index of the configuration 40                |
+ *    | incarnation 48  serial 56                                       |
+ *    | given up: index 64  node 72  result 76  0 77                    |
+ *    | crc 80  0 84                                                    |
+ *    | RAFT_MAX_NODES ids of nodes that left 88                        |
+ *    +-----------------------------------------------------------------+ 152
+ *    | the configuration, RAFT_CONFIG_BYTES                            |
+ *    +-----------------------------------------------------------------+ 680
+ *    | n_origins  * { origin 4, 0 4, incarnation, serial, index }      |
+ *    | n_clients * { id, serial, index, term, used }                   |
+ *    +-----------------------------------------------------------------+ length
  *
- * origin, incarnation and serial are of the request that the configuration came
- * from.  All integers are little-endian, crc is crc32c of all but itself.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * origin, incarnation and serial identify the request that created the configuration. All integers
+ * are little-endian. crc is the CRC-32C of all other bytes of the image.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -87,7 +84,7 @@ static_assert(sizeof(struct image_head) +
 	      RAFT_MAX_CLIENTS * sizeof(struct image_client) <=
 	      RAFT_SNAPSHOT_META);
 
-/* As raft_apply() decides, without callers. */
+/* Make the same decision as raft_apply(), without completing any local proposal. */
 static u8 advance_proposal(struct raft_image *img, const struct raft_entry *e,
 			   u64 index)
 {
@@ -104,9 +101,12 @@ static u8 advance_proposal(struct raft_image *img, const struct raft_entry *e,
 }
 
 /*
- * Nodes that left, the last one first, without those that came back.  A node that boots with a
- * snapshot must know that it was removed.  A node that joined with an empty log does not know the
- * initial configuration.  So the entry itself names the nodes that left it.
+ * Update the list of removed nodes for configuration @new. The list is ordered newest first, and
+ * omits nodes that were added again. It lets a node that restarts from a snapshot see that it was
+ * removed.
+ *
+ * A node that joined with an empty log does not know the initial configuration, so it has nothing
+ * to compare the first change with. It takes the removed node's id from new->subject instead.
  */
 static void note_left(struct raft_image *img, const struct raft_membership *new)
 {
@@ -125,7 +125,7 @@ static void note_left(struct raft_image *img, const struct raft_membership *new)
 	memcpy(img->left, left, min_t(u32, n, RAFT_MAX_NODES) * sizeof(*left));
 }
 
-/* As raft_membership_applied(). */
+/* This is the image's counterpart of raft_membership_applied(). */
 static void advance_config(struct raft_image *img, const struct raft_entry *e,
 			   u64 index)
 {
@@ -141,13 +141,7 @@ static void advance_config(struct raft_image *img, const struct raft_entry *e,
 	img->serial = e->serial;
 }
 
-/**
- * raft_image_left() - did a node leave the group?
- * @img: the image
- * @id: the node
- *
- * Return: true if it did, and is not back, and not too many did since.
- */
+/* Was node @id removed and not added again? Only the last RAFT_MAX_NODES removals are known. */
 bool raft_image_left(const struct raft_image *img, u32 id)
 {
 	u32 i;
@@ -158,13 +152,9 @@ bool raft_image_left(const struct raft_image *img, u32 id)
 	return false;
 }
 
-/**
- * raft_image_apply() - apply one entry to an image
- * @img: the image
- * @e: the next entry
- *
- * Context: any; one caller at a time.
- * Return: RAFT_ENTRY_APPLIED or _DROPPED, 0 if the entry is no proposal.
+/*
+ * Apply the next entry to @img. Returns RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED for a proposal,
+ * and 0 for other entries. Any thread with exclusive access to @img may call this.
  */
 u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e)
 {
@@ -180,11 +170,7 @@ u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e)
 	return flags;
 }
 
-/**
- * raft_image_advance() - let the image go on to a later index
- * @r: the core
- * @index: applied, still in memory; nothing happens if the image is there
- */
+/* Advance the core's image to at least @index. The entries must be applied and in memory. */
 void raft_image_advance(struct raft *r, u64 index)
 {
 	struct raft_image *img = &r->snap.image;
@@ -194,7 +180,7 @@ void raft_image_advance(struct raft *r, u64 index)
 	while (img->index < index) {
 		e = raft_log_entry(&r->log, img->index + 1);
 		flags = raft_image_apply(img, e);
-		/* Only before the first step: raft_log_pass(). */
+		/* A proposal is still unmarked only during startup; see raft_log_pass(). */
 		if (!e->flags)
 			e->flags = flags;
 	}
@@ -245,12 +231,9 @@ static void put_clients(const struct raft_tables *t, u8 *buf)
 	}
 }
 
-/**
- * raft_image_encode() - an image to bytes
- * @img: the image, with a configuration
- * @buf: RAFT_SNAPSHOT_META bytes, filled
- *
- * Return: bytes used.
+/*
+ * Encode @img, which must have a configuration, into a buffer of RAFT_SNAPSHOT_META bytes. Returns
+ * the encoded length.
  */
 u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 {
@@ -287,7 +270,7 @@ u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 	return len;
 }
 
-/* Lengths and limits: after this the tables are where they should be. */
+/* Validate the header and the checksum. On success, both tables lie within the buffer. */
 static bool head_ok(const struct image_head *h, const u8 *buf, u64 len)
 {
 	u64 index = le64_to_cpu(h->index);
@@ -373,14 +356,9 @@ static bool clients_ok(const u8 *buf, u32 n, u64 index)
 	return last <= index;
 }
 
-/**
- * raft_image_decode() - an image from bytes that may be forged or damaged
- * @img: filled if the image is good, else as before; NULL: only look
- * @s: the snapshot that it must belong to
- * @buf: the bytes; the image is at their start
- * @len: how many
- *
- * Return: 0, -EINVAL.
+/*
+ * Decode the image at the start of @buf, which may be forged or corrupt, and check that it belongs
+ * to snapshot @s. Returns 0, or -EINVAL without changing @img. Pass a NULL @img to validate only.
  */
 int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 		      const u8 *buf, u64 len)
@@ -430,27 +408,17 @@ int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 	return 0;
 }
 
-/**
- * raft_snapshot_check() - can a snapshot be installed?
- * @meta: its first bytes
- * @len: how many, the first RAFT_SNAPSHOT_META if there are so many
- * @s: which it is said to be
- *
- * Context: any.
- * Return: 0, -EINVAL.
+/*
+ * Check that snapshot @s has a valid image and can be installed. @meta holds the first
+ * RAFT_SNAPSHOT_META bytes of the snapshot, or all of it if it is shorter. Returns 0 or -EINVAL.
+ * Callable from any context.
  */
 int raft_snapshot_check(const u8 *meta, u64 len, const struct raft_snapshot *s)
 {
 	return raft_image_decode(NULL, s, meta, len);
 }
 
-/**
- * raft_image_length() - how long is an image?
- * @buf: bytes that raft_image_decode() liked, or raft_image_encode() filled
- *
- * Context: any.
- * Return: bytes.
- */
+/* Return the length of an encoded image that is known to be valid. Callable from any context. */
 u32 raft_image_length(const u8 *buf)
 {
 	struct image_head h;

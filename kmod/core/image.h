@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * image.h - the replicated state that the core itself has, as of an index.
+ * image.h - the image: the core's own replicated state as of a log index.
  *
- * It has the members, and the last applied command of each origin and client.  It is the same at
- * the same index on every node, and every snapshot begins with it.
+ * The image holds the configuration and the last applied command of each origin and client. All
+ * nodes have the same image at a given index, and every snapshot starts with one.
  */
 #ifndef _RAFT_CORE_IMAGE_H
 #define _RAFT_CORE_IMAGE_H
@@ -13,87 +13,51 @@
 
 struct raft_peer;
 
-/* Origins of applied proposals that are remembered: members, and as many that
- * left and may come back.
- */
+/* Size of the dedup table: all members, plus as many removed nodes that may return. */
 #define RAFT_MAX_ORIGINS	(2 * RAFT_MAX_NODES)
 
-/**
- * struct raft_dedup_record - what is applied of one origin; replicated state
- * @origin: node id, 0 if the slot is free
- * @incarnation: boot of its last applied proposal
- * @serial: its serial
- * @index: its index
- */
+/* The last applied proposal of one origin. This is replicated state. */
 struct raft_dedup_record {
-	u32 origin;
-	u64 incarnation;
-	u64 serial;
-	u64 index;
+	u32 origin;		/* Id of the proposing node; 0 if the slot is free. */
+	u64 incarnation;	/* Incarnation that made the proposal. */
+	u64 serial;		/* Serial of the proposal. */
+	u64 index;		/* Log index of the proposal. */
 };
 
-/**
- * struct raft_client - an open client session; replicated state
- * @id: its id: the index of the entry that opened it
- * @serial: of its last applied command, 0 if none
- * @index: index of that
- * @term: term of that
- * @used: index of the last entry of this client
- */
+/* An open client session. This is replicated state. */
 struct raft_client {
-	u64 id;
-	u64 serial;
-	u64 index;
-	u64 term;
-	u64 used;
+	u64 id;			/* Session id: the index of the entry that opened the session. */
+	u64 serial;		/* Serial of the last applied command, or 0. */
+	u64 index;		/* Log index of the last applied command. */
+	u64 term;		/* Term of the last applied command. */
+	u64 used;		/* Log index of the session's last use, for LRU eviction. */
 };
 
-/**
- * struct raft_tables - what is applied, by who proposed it; replicated state
- * @sessions: by origin
- * @clients: open client sessions, in ascending order of id
- * @n_clients: their number
- */
+/* The replicated tables that detect duplicate commands. */
 struct raft_tables {
-	struct raft_dedup_record origins[RAFT_MAX_ORIGINS];
-	struct raft_client clients[RAFT_MAX_CLIENTS];
-	u32 n_clients;
+	struct raft_dedup_record origins[RAFT_MAX_ORIGINS];	/* One record per origin. */
+	struct raft_client clients[RAFT_MAX_CLIENTS];	/* Open sessions, sorted by id. */
+	u32 n_clients;		/* Number of open sessions. */
 };
 
-/**
- * struct raft_given_up - the last node that was given up and is no voter yet
- * @index: of the configuration that says so
- * @subject: the node, 0 if there is none
- * @result: enum raft_change_result
- */
+/* The last node whose promotion failed, unless it has become a voter since. */
 struct raft_given_up {
-	u64 index;
-	u32 subject;
-	u8 result;
+	u64 index;		/* Index of the configuration that ended the promotion. */
+	u32 subject;		/* Id of the node; 0 if there is none. */
+	u8 result;		/* enum raft_change_result */
 };
 
-/**
- * struct raft_image - the core's own replicated state as of an index
- * @index: the index, 0: before the first entry
- * @term: its term
- * @conf: the last configuration up to there
- * @origin: node that asked for that, 0 if none
- * @incarnation: boot of @origin
- * @serial: number of the request
- * @given_up: by the configurations up to there
- * @left: nodes that left and are not back, the last one first; 0: no more
- * @tables: what was applied
- */
+/* The core's replicated state after applying the log up to @index. */
 struct raft_image {
-	u64 index;
-	u64 term;
-	struct raft_membership conf;
-	u32 origin;
-	u64 incarnation;
-	u64 serial;
-	struct raft_given_up given_up;
-	u32 left[RAFT_MAX_NODES];
-	struct raft_tables tables;
+	u64 index;		/* Last applied index; 0 before the first entry. */
+	u64 term;		/* Term of the entry at @index. */
+	struct raft_membership conf;	/* The last configuration at or before @index. */
+	u32 origin;		/* Node that requested @conf, or 0. */
+	u64 incarnation;	/* Incarnation that requested @conf. */
+	u64 serial;		/* Serial of the request for @conf. */
+	struct raft_given_up given_up;	/* The last failed promotion. */
+	u32 left[RAFT_MAX_NODES];	/* Removed nodes, newest first, padded with zeros. */
+	struct raft_tables tables;	/* Dedup records and client sessions. */
 };
 
 /* dedup.c */

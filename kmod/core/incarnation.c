@@ -1,47 +1,45 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * incarnation.c - a node goes on as if it had booted again.
+ * incarnation.c - switching to a new incarnation without restarting.
  *
- * The incarnation names a boot, and other nodes hear only the latest boot of a node.
- * Its proposals are numbered from 1, and what does not go on from there is a copy
- * (dedup.c).  Two things would make a boot unheard for ever:
- *   - A new log takes its incarnation from the date.  If the clock is behind, the
- *     others know a later boot of the node, from before it lost its log.
- *   - A node was removed and comes back in the same boot, and the group has given its
- *     session to another origin.
+ * Each start of a node has a higher incarnation number, and peers ignore all but the highest
+ * incarnation they have seen. Each incarnation numbers its proposals from 1, and proposals out of
+ * sequence are dropped (dedup.c). A node could therefore be ignored forever in two cases:
  *
- * Such a node takes an incarnation above all that it hears of, makes it durable, and
- * begins to count anew.  As after a crash, it cannot know what became of the proposals
- * and requests that wait then.
+ * - The node lost its log. A new log takes its incarnation from the date, so if the clock is
+ *   behind, the peers remember a higher incarnation from before the loss.
+ * - The node was removed and added again without restarting, and its dedup record was evicted in
+ *   between.
  *
- * Owns raft.cfg.incarnation and raft.renewal.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * In both cases the node picks an incarnation above any it has heard of, makes it durable, and
+ * numbers its proposals from 1 again. As after a crash, the outcome of its pending proposals and
+ * requests is unknown.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * After a boot of a lost log, the next number may belong to a boot that this node never heard of.
- * So it skips up to 18 minutes, at random.  After its own boot it skips nothing.  That would put
- * it ahead of the date, and a new log with a correct clock would look like an earlier boot.
+ * Choose an incarnation higher than @above.
+ *
+ * If @above dates from before a data loss, the numbers just after it may have been used as well, so
+ * skip a random amount of up to 18 minutes (incarnations are dates in nanoseconds). If @above is
+ * the current incarnation, just add 1. Skipping would put the incarnation ahead of the date, and a
+ * log created soon afterwards would look older.
  */
 static void renew_incarnation(struct raft *r, u64 above)
 {
 	u64 more = above > r->cfg.incarnation ? r->random >> 24 : 0;
 
-	/* What is absurd no log could be recovered with. */
+	/* Ignore implausibly high values, which log recovery would reject. */
 	if (!(above >> 61) && r->renewal.incarnation <= above)
 		r->renewal.incarnation = above + 1 + more;
 }
 
-/**
- * raft_incarnation_heard() - somebody speaks to this node: to which boot of it?
- * @r: the core
- * @m: the message
+/*
+ * Renew the incarnation if @m is addressed to a higher one and the local log is empty.
  *
- * With entries in its log it is the latest one.  If others know a later one, another machine
- * has its id, and may have voted: this one must not be heard again.
+ * A node that has entries should already have the highest incarnation. If its peers know a higher
+ * one, another machine is using the same id and may have voted, so this node must remain ignored.
  */
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
 {
@@ -49,13 +47,13 @@ void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
 		renew_incarnation(r, m->to_inc);
 }
 
-/**
- * raft_incarnation_check() - can what this boot proposes ever be applied?
- * @r: the core; it has waited for that in vain, or a configuration is applied
+/*
+ * Renew the incarnation if its proposals can no longer be applied exactly once: either this node's
+ * dedup record has a higher incarnation, or the record was evicted. Called when proposals make no
+ * progress, when a configuration or snapshot is applied, and periodically on a leader.
  *
- * Not if its session is that of a later boot, or has forgotten this one.  Nor would an old
- * copy be known as one then.  A change that is under way is known to the leader by this
- * boot, and comes first.
+ * Renewal waits for any active membership request, because the leader identifies the request by the
+ * current incarnation.
  */
 void raft_incarnation_check(struct raft *r)
 {
@@ -68,11 +66,9 @@ void raft_incarnation_check(struct raft *r)
 		renew_incarnation(r, max(last, r->cfg.incarnation));
 }
 
-/**
- * raft_incarnation_persisted() - a batch is durable: does another boot begin?
- * @r: the core
- *
- * Return: true if so: what waits here is to be told, and is counted from 1 again.
+/*
+ * Switch to the new incarnation once it is durable. Returns true after a switch; the caller must
+ * then fail the pending proposals and requests, and restart the proposal serials from 1.
  */
 bool raft_incarnation_persisted(struct raft *r)
 {

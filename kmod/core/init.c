@@ -1,31 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * init.c - the life of a core: made, given its log, started, configured, destroyed.
+ * init.c - creating, loading, starting, reconfiguring and destroying a core.
  *
- * Owns what is checked before the first step and between steps.  Never handles an
- * event or a message: step.c.
+ * These functions run before the first step or between steps. Events are handled in step.c.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_size() - bytes of a struct raft
- *
- * Context: any.
- * Return: bytes; the caller allocates them for raft_init().
- */
+/* Return the number of bytes to allocate for raft_init(). Callable from any context. */
 size_t raft_size(void)
 {
 	return sizeof(struct raft);
 }
 
-/**
- * raft_config_check() - is a configuration usable?
- * @cfg: the configuration
- *
- * Context: any.
- * Return: 0 or -EINVAL.
- */
+/* Validate the settings and initial members. Returns 0 or -EINVAL. Callable from any context. */
 int raft_config_check(const struct raft_config *cfg)
 {
 	u32 i, j;
@@ -56,13 +44,7 @@ int raft_config_check(const struct raft_config *cfg)
 	return raft_witnesses_fit(cfg->members, cfg->n_members) ? 0 : -EINVAL;
 }
 
-/**
- * raft_membership_initial() - the configuration that stands before index 1
- * @cfg: has its members
- * @c: filled, sorted
- *
- * Context: any.
- */
+/* Fill @c with the initial configuration, which precedes index 1. Members are sorted by id. */
 void raft_membership_initial(const struct raft_config *cfg,
 			     struct raft_membership *c)
 {
@@ -89,21 +71,24 @@ static void init_members(struct raft *r)
 }
 
 /**
- * raft_init() - first of three steps to boot a node
- * @r: raft_size() bytes
- * @cfg: copied
- * @now: ns on the clock of the events
+ * raft_init() - initialize a core
+ * @r: uninitialized memory of raft_size() bytes
+ * @cfg: the settings, which are copied
+ * @now: the current time, on the same clock as raft_event.now
  * @random: 64 random bits
- * @table: room for @table_size pointers, kept until raft_destroy()
- * @table_size: bounds the log: RAFT_EXTENT_ENTRIES entries each
+ * @table: an array of @table_size pointers, which the core uses until raft_destroy()
+ * @table_size: limits the in-memory log to this many extents of RAFT_EXTENT_ENTRIES entries
  *
- * Then, if there is a snapshot that the log goes back to, raft_snapshot_load(), and
- * raft_snapshot_resume() if there are parts of another; raft_log_begin() if the log
- * on disk does not begin with entry 1; raft_log_load() for each entry there, and
- * raft_log_pass() and raft_evict() when they are too many for the memory;
- * raft_start(); and a TICK.
+ * To finish starting the node, call these functions in order:
  *
- * Context: any, nobody else knows @r yet.
+ * 1. raft_snapshot_load(), if there is a snapshot that covers the log's base.
+ * 2. raft_snapshot_resume(), if there is a partly received snapshot.
+ * 3. raft_log_begin(), if the stored log does not start at index 1.
+ * 4. raft_log_load() for each stored entry. Use raft_log_pass() and raft_evict() along the way if
+ *    the entries do not fit in memory.
+ * 5. raft_start(), and then raft_step() with a RAFT_EV_TICK.
+ *
+ * Context: any thread with exclusive access to @r, up to and including raft_start().
  * Return: 0 or -EINVAL.
  */
 int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random,
@@ -126,16 +111,10 @@ int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random
 	return 0;
 }
 
-/**
- * raft_log_begin() - the log on disk begins after an entry
- * @r: the core, after raft_snapshot_load(), before raft_log_load()
- * @base: index of that entry
- * @term: its term
- *
- * If there is no snapshot, it is lost, and the node fetches one: snapshot_lost.c.
- *
- * Context: as raft_init().
- * Return: 0, -EINVAL: the snapshot does not reach that far.
+/*
+ * During startup, declare that the stored log starts after entry (@base, @term). If no snapshot was
+ * loaded, the node will request one from the leader (snapshot_lost.c). Returns 0, or -EINVAL if the
+ * snapshot ends before @base or @term is out of range.
  */
 int raft_log_begin(struct raft *r, u64 base, u64 term)
 {
@@ -148,13 +127,12 @@ int raft_log_begin(struct raft *r, u64 base, u64 term)
 }
 
 /**
- * raft_log_load() - an entry that was found on disk
- * @r: the core, after raft_init(); give it chunks first: raft_extent_needed()
- * @e: the next entry; the log takes a reference on its payload
+ * raft_log_load() - load the next stored entry during startup
+ * @r: the core; supply the extents that raft_extent_needed() asks for first
+ * @e: the entry; the log takes its own reference to the payload
  *
- * Context: as raft_init().
- * Return: 0, -ENOMEM if there is no chunk for it, -EINVAL if its term is 0 or
- * below that of the entry before, or it is a configuration that is illegible.
+ * Return: 0; -ENOMEM if no extent is free; or -EINVAL if the entry's term is out of range or below
+ * the previous entry's, or the entry is a malformed configuration.
  */
 int raft_log_load(struct raft *r, const struct raft_entry *e)
 {
@@ -169,10 +147,10 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 	if (!raft_log_append(&r->log, e))
 		return -ENOMEM;
 	r->durable = r->log.last;
-	/* Also below a full snapshot: a leader sends entries from its log. */
+	/* A bare entry counts even if a full snapshot covers it: a leader might have to send it. */
 	if (!r->first_bare && raft_entry_is_bare(e))
 		r->first_bare = r->log.last;
-	/* In force is the last one, raft_start() sees to it. */
+	/* Remember the last configuration, which raft_start() will activate. */
 	if (config && c.index > r->snap.image.index) {
 		r->members.conf = c;
 		r->members.was_member |= !!raft_member_of(&c, r->cfg.id);
@@ -180,13 +158,9 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 	return 0;
 }
 
-/**
- * raft_start() - the log is loaded: begin as a follower
- * @r: the core
- * @hs: what was on disk; a term below that of the last entry is raised to it
- *
- * Context: as raft_init().
- * Return: 0 or -EINVAL (absurd term).
+/*
+ * Start as a follower, once the log is loaded. @hs is the stored hard state; if its term is below
+ * the last entry's term, the term is raised. Returns 0, or -EINVAL if the term is out of range.
  */
 int raft_start(struct raft *r, const struct raft_hard_state *hs)
 {
@@ -203,7 +177,7 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	r->vote = hs->vote;
 	raft_data_loss_start(r, hs);
 	raft_vote_lease_start(r, hs);
-	/* As handed to the log: a raised term below goes there first. */
+	/* Record the stored values first, so that the first step persists a raised term. */
 	r->disk.hs.term = r->term;
 	r->disk.hs.vote = r->vote;
 	r->disk.hs.commit = hs->commit;
@@ -218,13 +192,10 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	return 0;
 }
 
-/**
- * raft_destroy() - give everything back
- * @r: the core; its own memory and the table stay the caller's
- * @free_extent: called for every chunk
- *
- * Context: nobody else uses @r or reads its entries any more; its spare chunks are
- * its own.
+/*
+ * Release all payloads, and pass every extent to @free_extent. The caller frees @r and the extent
+ * table. No other thread may still be reading entries, and @r must no longer use a shared extent
+ * pool.
  */
 void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c))
 {
@@ -247,15 +218,10 @@ void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c))
 		free_extent(c);
 }
 
-/**
- * raft_reconfigure() - other time-outs, limits and options from now on
- * @r: the core
- * @cfg: the new ones; id, incarnation and members are not looked at
- *
- * What was promised by the old ones holds: vote_lease.c.
- *
- * Context: between steps; a TICK should follow.
- * Return: 0, -EINVAL.
+/*
+ * Change the timeouts, limits and options. The id, incarnation and members in @cfg are ignored. A
+ * vote lease granted under the old settings stays valid (vote_lease.c). Call this between steps,
+ * and follow it with a RAFT_EV_TICK. Returns 0 or -EINVAL.
  */
 int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 {
@@ -269,10 +235,10 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 	err = raft_config_check(&new);
 	if (err)
 		return err;
-	/* A leader asks for answers less often from now on, so CheckQuorum must wait longer. */
+	/* A longer timeout makes heartbeat replies rarer, so CheckQuorum must wait longer. */
 	if (new.election_timeout > r->cfg.election_timeout)
 		r->lead.quorum_deadline += new.election_timeout - r->cfg.election_timeout;
-	/* A leader that stands back counts its pause in time-outs. */
+	/* The election backoff is measured in timeouts, so a shorter timeout shortens it. */
 	r->election.stall.until = min(r->election.stall.until,
 				      r->now + r->election.stall.backoff * new.election_timeout);
 	r->cfg = new;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - the state of the core, shared by the files of kmod/core/ only.
+ * internal.h - the state of the core, private to kmod/core/.
  *
- * Everything here belongs to the one thread that calls raft_step().  The one
- * exception: entries up to the applied index never change again, so a reader
- * who learned that index with acquire semantics may look at them.
+ * All of this state belongs to the thread that calls raft_step(), with one exception. Applied
+ * entries never change, so another thread may read them after loading the applied index with
+ * acquire semantics.
+ *
+ * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock".
  */
 #ifndef _RAFT_CORE_INTERNAL_H
 #define _RAFT_CORE_INTERNAL_H
@@ -19,16 +21,16 @@
 #include "request.h"
 #include "snapshot.h"
 
-/* Entries that a new leader takes over from its own queue in one step. */
+/* Maximum number of local proposals that raft_proposal_append_pending() appends at once. */
 #define RAFT_STEP_TAKE		256
-/* FORWARD messages on the way, beyond which a follower waits. */
+/* A follower stops forwarding when this many of its proposals have not reached its log yet. */
 #define RAFT_FORWARD_ENTRIES	256
 
 static_assert(RAFT_MAX_BATCH <= RAFT_EXTENT_ENTRIES);
 
-/* Chunks for entries that came early: a window of small commands. */
+/* Size of the reorder buffer in extents: enough for an in-flight window of small commands. */
 #define RAFT_REORDER_EXTENTS	16
-/* How long those in front of them may be late before the leader is told. */
+/* How long a follower waits for a gap to be filled before reporting it to the leader. */
 #define RAFT_REORDER_NS		20000000
 
 /* Entries that arrived out of order and wait for a gap in the log to be filled: reorder.c. */
@@ -320,7 +322,7 @@ void raft_commit_stall_reset(struct raft *r);
 bool raft_commit_stall_check(struct raft *r);
 void raft_commit_stall_end_backoff(struct raft *r, u64 last);
 
-/* leader.c: the leader's side */
+/* leader.c */
 void raft_become_leader(struct raft *r);
 void raft_leader_tick(struct raft *r);
 void raft_leader_replicate(struct raft *r);

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * invariants.c - what must be true of one node's state after each step.
+ * invariants.c - consistency checks on the state of one node.
  *
- * Test builds and the simulator ask after each step, so the checks are cheap.  The
- * simulator has those that need more than one node.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Test builds and the simulator run these checks after every step, so they must be cheap.
+ * Invariants that span several nodes are checked by the simulator.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -18,7 +16,7 @@ static const char *check_peer(const struct raft *r, const struct raft_peer *p)
 		return "sends a snapshot to a peer that needs none";
 	if (p != r->self && p->next <= p->match)
 		return "next index not above the match index";
-	/* The setting is no bound: it can be lowered while messages are on their way. */
+	/* Do not check cfg.max_inflight, which can be lowered while messages are in flight. */
 	if (p->inflight.count > RAFT_MAX_INFLIGHT)
 		return "more messages in flight than the ring holds";
 	return NULL;
@@ -29,7 +27,7 @@ static const char *check_leader(const struct raft *r)
 	const struct raft_peer *p;
 	const char *why = NULL;
 
-	/* A leader that is being removed leads until that is committed. */
+	/* A leader that is being removed stays leader until its removal is committed. */
 	if (!raft_peer_votes(r->self) && r->members.conf.index <= r->applied)
 		return "leader is not a voter";
 	if (r->first_bare)
@@ -89,12 +87,7 @@ static const char *check_window(const struct raft *r)
 	return NULL;
 }
 
-/**
- * raft_check() - is the state of this node consistent with itself?
- * @r: the core, between steps
- *
- * Return: NULL, or what is wrong.
- */
+/* Return a description of the first violated invariant, or NULL. Call this between steps. */
 const char *raft_check(const struct raft *r)
 {
 	if (r->applied > r->commit)

@@ -1,25 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * leader.c - the leader's side: AppendEntries, and what is committed.
+ * leader.c - the leader's side of log replication (Raft 5.3, 5.4.2).
  *
- * Decides what each peer is sent and when an entry is committed (Raft 5.3,
- * 5.4.2, thesis 10.2.1: the own disk write runs beside replication).
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * This file decides which entries to send to each peer, and when an entry is committed. The leader
+ * writes to its own disk in parallel with replication (thesis 10.2.1).
  */
 #include "raft_env.h"
 #include "internal.h"
 #include "format/wire.h"
 
-/* Leave room for the messages that are not appends. */
+/* Limit the APPENDs of one step, to leave room in the update for other messages. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
 
-/**
- * raft_become_leader() - the ballot is won (Raft 5.2)
- * @r: the core, a candidate whose own vote is durable
- *
- * Begins the term with a no-op: until it is committed, entries of earlier terms
- * cannot be (Raft 5.4.2, 8; traps 1, 2).
+/*
+ * Take office after winning an election (Raft 5.2). The term starts with a no-op, because entries
+ * of earlier terms can only be committed together with an entry of the current term (Raft 5.4.2, 8;
+ * traps 1, 2).
  */
 void raft_become_leader(struct raft *r)
 {
@@ -36,42 +32,40 @@ void raft_become_leader(struct raft *r)
 	r->lead.sampled_at = r->now;
 	raft_for_each_peer(r, p) {
 		raft_progress_reset(r, p, next);
-		/* A vote is an answer.  The next one may take as long, up to two time-outs. */
+		/*
+		 * Votes count for the first CheckQuorum. On a slow network the first replies may
+		 * take as long as the votes did, up to two election timeouts.
+		 */
 		p->active = p->vote > 0;
 	}
 	r->self->match = r->durable;
 	memset(&r->members.catch_up, 0, sizeof(r->members.catch_up));
 	memset(&r->lead.transfer, 0, sizeof(r->lead.transfer));
 	raft_proposal_lead(r);
-	/*
-	 * Without memory for one more entry it cannot lead: the term stays
-	 * without a leader, CheckQuorum of the others is not concerned.
-	 */
+	/* Without memory for the no-op, step down and leave this term without a leader. */
 	if (!raft_append_local(r, &noop)) {
 		raft_become_follower(r, r->term, 0);
 		return;
 	}
-	/* The append with the no-op is the first sign of life. */
+	/* The APPEND that carries the no-op serves as the first heartbeat. */
 	r->lead.heartbeat_deadline = raft_heartbeat_next(r);
 	r->lead.quorum_deadline = r->now + r->cfg.election_timeout;
 	raft_commit_stall_reset(r);
 	raft_proposal_append_pending(r);
 }
 
-/**
- * raft_leader_tick() - a deadline of the leader may have passed
- * @r: the core, a leader
+/*
+ * Run the leader's timers. Heartbeats never wait for the disk.
  *
- * Heartbeats never wait for the disk; but a leader whose disk does not answer
- * for an election timeout steps down, as one does that a majority has not
- * answered (thesis 6.2, traps 34, 35).  Then is also the time to look whether
- * somebody with a higher priority could lead.
+ * Once per election timeout, the leader steps down if its disk has stalled or a majority has not
+ * replied (thesis 6.2, traps 34, 35). At the same time it checks whether to offer leadership to a
+ * voter with a higher priority.
  */
 void raft_leader_tick(struct raft *r)
 {
 	struct raft_peer *p;
 
-	/* The time-out may have been lowered since. */
+	/* The election timeout may have been lowered since the deadline was set. */
 	r->lead.quorum_deadline = min(r->lead.quorum_deadline, r->now + r->cfg.election_timeout);
 	if (r->step.heard_until >= r->lead.quorum_deadline) {
 		if (raft_disk_stalled(r) ||
@@ -93,18 +87,23 @@ void raft_leader_tick(struct raft *r)
 		raft_heartbeat_broadcast(r);
 }
 
-/* How far a full voter could lead.  One that lacks the configuration may not know that it votes. */
+/*
+ * Return the index up to which full voter @p counts as a possible successor. A voter that lacks the
+ * current configuration may not know that it can campaign, so its most recent entries do not count.
+ */
 static u64 leads_up_to(const struct raft *r, const struct raft_peer *p)
 {
 	return p->match >= r->members.conf.index ? p->match : min(p->match, r->lead.durable_before);
 }
 
 /*
- * A witness must not get ahead of the full voters: it would refuse its vote to every
- * node that can lead.  So it gets only entries that two full voters have.  If the second is
- * slow, it gets what one has and was durable here a heartbeat ago.  If no second one is heard,
- * the witness is needed at once.  A leader that is no voter any more will be gone soon, and
- * does not count as a full voter.
+ * Return the last index that may be sent to a witness.
+ *
+ * A witness that is ahead of the surviving full voters would refuse to vote for any of them. It
+ * therefore normally gets only entries that two full voters have. If the second full voter is slow,
+ * one copy is enough for entries that have been durable here for a heartbeat interval. If no second
+ * full voter is reachable, commits depend on the witness, and there is no delay. A leader that is
+ * no longer a voter is about to step down, and does not count as a full voter.
  */
 static u64 last_for_witness(const struct raft *r)
 {
@@ -124,9 +123,9 @@ static u64 last_for_witness(const struct raft *r)
 }
 
 /*
- * A node that left gets no entry after the one by which it left.  It may have been a
- * witness, and a later boot of it has no flags here: so it gets entries no sooner than
- * a witness.
+ * Return the last index that may be sent to @p. A removed node gets no entries after the one that
+ * removed it. The limit for witnesses applies to every removed node, because the leader forgets the
+ * witness flag when a removed node restarts.
  */
 static u64 last_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -137,7 +136,7 @@ static u64 last_for(const struct raft *r, const struct raft_peer *p)
 	return last;
 }
 
-/* Bytes of an entry that a peer gets: a witness gets no commands. */
+/* Return the payload size of @e as sent to @p. Commands are stripped for a witness. */
 static u32 len_for(const struct raft_peer *p, const struct raft_entry *e)
 {
 	return p->flags & RAFT_MEMBER_WITNESS &&
@@ -145,8 +144,8 @@ static u32 len_for(const struct raft_peer *p, const struct raft_entry *e)
 }
 
 /*
- * How many entries up to @last are in memory and fit into one message; sets their
- * size.
+ * Count the entries from p->next to @last that are in memory and fit into one message. Sets @bytes
+ * to their total payload size.
  */
 static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 		      u32 *bytes)
@@ -194,8 +193,9 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 }
 
 /*
- * Does a caller at a peer wait for this commit?  The peer proposed one of the entries,
- * or is to learn that it left.  If they are many, do not look at each.
+ * Does @p need the new commit index urgently? It does if it proposed one of the newly committed
+ * entries, or has to learn of its removal. If there are too many entries to scan, assume that it
+ * does.
  */
 static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
 {
@@ -213,10 +213,12 @@ static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
 }
 
 /*
- * A candidate may count a learner or a node that left as a voter, by a configuration that this
- * leader lacks.  That node must not have the best log while it does not campaign.  Entries could
- * give it that log, and the commit index could end its campaigns.  So it gets neither until a
- * majority has an entry of this term.
+ * May @p be sent APPENDs? Learners and removed nodes get none until this leader has committed an
+ * entry of its term.
+ *
+ * Until then, a candidate may have a configuration, unknown to this leader, in which such a node is
+ * a voter. Elections could deadlock if that node had the most up-to-date log but did not campaign.
+ * New entries could give it such a log, and a new commit index could stop it from campaigning.
  */
 static bool gets_log(const struct raft *r, const struct raft_peer *p)
 {
@@ -229,10 +231,7 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	u64 last = last_for(r, p);
 	u32 n, bytes;
 
-	/*
-	 * The peer lacks entries that were dropped from the log: it needs a snapshot
-	 * (Raft 7).
-	 */
+	/* A peer that needs compacted entries is sent a snapshot instead (Raft 7). */
 	if (p->next <= r->log.base && !p->member && p->next > p->leave.index)
 		return true;
 	if (p->next <= r->log.base)
@@ -241,14 +240,14 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 		return false;
 	while (!raft_progress_full(r, p)) {
 		n = batch_size(r, p, last, &bytes);
-		/* Nothing is left for it, or it must be read from disk. */
+		/* There is nothing to send, or the next entry must first be fetched from disk. */
 		if (!n && (p->state == RAFT_REPLICATE || p->next <= last))
 			break;
 		if (r->up->n_msgs >= APPEND_MSGS)
 			return false;
 		send_append(r, p, n, bytes, false);
 	}
-	/* No entries are left that could tell of the commit. */
+	/* With no entries left to carry the new commit index, send an empty APPEND. */
 	if (p->state == RAFT_REPLICATE && p->next > last &&
 	    p->commit_sent < r->commit) {
 		if (r->up->n_msgs >= APPEND_MSGS)
@@ -258,7 +257,7 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	return true;
 }
 
-/* A newcomer gets no entries: an empty append lets it in. */
+/* A pending voter gets no entries yet, so readmit it with an empty APPEND. */
 static void send_readmission(struct raft *r, struct raft_peer *p)
 {
 	if (raft_data_loss_may_readmit(r, p) && !raft_progress_full(r, p) &&
@@ -266,7 +265,7 @@ static void send_readmission(struct raft *r, struct raft_peer *p)
 		send_append(r, p, 0, 0, false);
 }
 
-/* Must the next entry for a peer be read from disk?  Sets the last one it may have. */
+/* Must the next entry for @p be fetched from disk? If so, set @last to the end of the range. */
 static bool needs_fetch(const struct raft *r, const struct raft_peer *p, u64 *last)
 {
 	if (!gets_log(r, p) || p->next <= r->log.base ||
@@ -277,7 +276,7 @@ static bool needs_fetch(const struct raft *r, const struct raft_peer *p, u64 *la
 	return p->next <= *last;
 }
 
-/* One peer at a time, in turn. */
+/* Start a fetch for the next peer that needs one, in round-robin order. */
 static void fetch_next(struct raft *r)
 {
 	u32 i, slot = r->lead.fetch.turn;
@@ -295,12 +294,7 @@ static void fetch_next(struct raft *r)
 	}
 }
 
-/**
- * raft_leader_replicate() - send every peer what it lacks and may get
- * @r: the core, a leader
- *
- * Context: at the end of a step.
- */
+/* At the end of a step, send each peer its missing entries, as far as flow control allows. */
 void raft_leader_replicate(struct raft *r)
 {
 	struct raft_peer *p;
@@ -319,12 +313,10 @@ void raft_leader_replicate(struct raft *r)
 	fetch_next(r);
 }
 
-/**
- * raft_leader_commit() - advance the commit index (Raft 5.4.2)
- * @r: the core, a leader
- *
- * Only an entry of the own term is committed by counting; older ones ride along
- * (trap 1).  The own slot counts what is durable (trap 17).
+/*
+ * Advance the commit index (Raft 5.4.2). Only entries of the current term are committed by counting
+ * replicas; earlier entries are committed along with them (trap 1). The leader's own copy counts
+ * only once it is durable (trap 17).
  */
 void raft_leader_commit(struct raft *r)
 {
@@ -341,8 +333,8 @@ void raft_leader_commit(struct raft *r)
 }
 
 /*
- * The peer was a witness, and is none by this configuration.  It acknowledges entries
- * without their commands, so it must not count as a full voter.
+ * Is @p a former witness whose log still lacks commands? Its acknowledgments must not count as
+ * those of a full voter.
  */
 static bool lacks_commands(const struct raft_peer *p, const struct raft_msg *m)
 {
@@ -354,15 +346,15 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
 {
 	u64 hint;
 
-	/* An answer to something older than what is known (traps 14, 15). */
+	/* Ignore stale rejections (traps 14, 15). */
 	if (m->reject_index <= p->match)
 		return;
 	if (p->state == RAFT_SNAPSHOT ||
 	    (p->state == RAFT_PROBE && m->reject_index != p->next - 1))
 		return;
 	/*
-	 * The follower's log may match up to @index at best, and there it has
-	 * @log_term: skip what is newer here (Raft 5.3).
+	 * The follower's log matches at most up to hint_index, where its term is hint_term. Skip
+	 * back over the local entries with higher terms (Raft 5.3).
 	 */
 	hint = raft_log_find_by_term(&r->log,
 				     min(m->hint_index, m->reject_index - 1),
@@ -370,12 +362,7 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
 	raft_progress_probe(r, p, hint + 1);
 }
 
-/**
- * raft_handle_append_resp() - APPEND_RESP of the current term
- * @r: the core, a leader
- * @p: the peer
- * @m: the message
- */
+/* Handle an APPEND_RESP of the current term. */
 void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 			     const struct raft_msg *m)
 {
@@ -394,8 +381,8 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 	if (p->state != RAFT_PROBE)
 		return;
 	/*
-	 * It matches but took nothing: it has no room.  More would go round and
-	 * round; the next sign of life is time to ask again.
+	 * The probe matched, but the peer stored nothing, so it has no room. Retrying now would
+	 * cause a busy loop; wait for the next heartbeat reply.
 	 */
 	if (!grew && m->match_index < p->probe.last) {
 		p->probe.no_room = min_t(u32, p->probe.no_room + 1, RAFT_NO_ROOM);
@@ -407,9 +394,12 @@ void raft_handle_append_resp(struct raft *r, struct raft_peer *p,
 }
 
 /*
- * A peer asks only for a snapshot of committed entries.  A new leader may not know of them, and
- * may need that peer to commit anything.  Only a majority commits the own term, or the
- * configuration that takes the vote of this leader.
+ * Learn the commit index from a peer's request for a snapshot, which always names a committed
+ * index. A new leader may not know that the index is committed, and may be unable to commit
+ * anything until that peer has its snapshot.
+ *
+ * This shortcut is not used for entries of the current term, or for a configuration that removes
+ * this leader's vote. Those entries are committed only by a majority.
  */
 static void learn_commit(struct raft *r, const struct raft_peer *p)
 {
@@ -420,13 +410,9 @@ static void learn_commit(struct raft *r, const struct raft_peer *p)
 		raft_commit_to(r, index);
 }
 
-/**
- * raft_handle_heartbeat_resp() - HEARTBEAT_RESP of the current term
- * @r: the core, a leader
- * @p: the peer
- * @m: index: verified there in this term, commit: of that durable, serial: the
- *	round that is answered, reject_index: for how long it refuses votes
- * @fresh: newer than all that came before from this peer
+/*
+ * Handle a HEARTBEAT_RESP of the current term. @fresh means that the message is newer than all
+ * others received from @p.
  */
 void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh)
@@ -436,7 +422,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		return;
 	p->heartbeat.acked_round = max(p->heartbeat.acked_round, m->round);
 	p->priority = m->priority;
-	/* 0 is no promise; it says nothing of the setting. */
+	/* A vote lease, if granted, is as long as the peer's election timeout. */
 	if (fresh && m->vote_lease_ns)
 		p->election_timeout = m->vote_lease_ns;
 	if (fresh) {
@@ -455,9 +441,9 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		return;
 	}
 	/*
-	 * It has not seen all that was sent.  Perhaps it is still on the way;
-	 * an append without entries finds out, even with a full window (trap
-	 * 45): what was lost makes it be refused.
+	 * The peer has not received all the entries sent to it; they are either in flight or lost.
+	 * Send an empty APPEND, even if the window is full (trap 45). If entries were lost, the
+	 * peer will reject it.
 	 */
 	if (m->verified_index < p->next - 1)
 		send_append(r, p, 0, 0, false);

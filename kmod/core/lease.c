@@ -1,28 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lease.c - for how long a leader knows that nobody else leads.
+ * lease.c - the leader lease: a period in which no other leader can be elected (thesis 6.4.1).
  *
- * A majority refuses votes to others for a time that begins, at the latest, when it answers
- * a heartbeat (vote_lease.c).  The leader counts from when it sent that heartbeat, on a clock
- * that counts suspend, less what clocks may differ.  Within that time it answers reads
- * without a round of heartbeats (read_index.c).
- *
- * Owns raft_peer.lease_until.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A follower that answers a heartbeat grants a vote lease: it refuses to vote for a stated time
+ * (vote_lease.c). The leader counts that time from when it sent the heartbeat, on a clock that
+ * includes suspend, and subtracts an allowance for clock drift. While it holds vote leases from a
+ * majority, the leader can serve reads without a round of heartbeats (read_index.c).
  */
 #include "raft_env.h"
 #include "internal.h"
 
 #define MILLION		1000000U
 
-/**
- * raft_lease_until() - when does the lease of this leader end?
- * @r: the core
- *
- * Return: ns on the clock of leases, 0 if it has none: not a leader, one that has not
- * committed in its term (trap 41), has told somebody to campaign (trap 43), or
- * whose group does not refuse votes.
+/*
+ * Return the end of the leader lease on the lease clock, or 0 if there is no lease. A leader has no
+ * lease without CheckQuorum, before it has committed an entry of its term (trap 41), or after it
+ * has sent TIMEOUT_NOW (trap 43).
  */
 u64 raft_lease_until(const struct raft *r)
 {
@@ -32,14 +25,9 @@ u64 raft_lease_until(const struct raft *r)
 	return raft_quorum_lease(r);
 }
 
-/**
- * raft_lease_length() - for how long can a leader rely on a promise?
- * @r: the core
- * @vote_lease_ns: ns for which a voter says that it refuses votes
- *
- * The shorter of both time-outs counts, for they may differ, less what clocks may.
- *
- * Return: ns.
+/*
+ * Return how long the leader may rely on a vote lease of @vote_lease_ns. Nodes may have different
+ * election timeouts, so use the shorter of the two, and subtract the allowance for clock drift.
  */
 u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns)
 {
@@ -50,14 +38,9 @@ u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns)
 	return ns * 1000;
 }
 
-/**
- * raft_lease_renew() - a voter has answered a heartbeat
- * @r: the core, a leader
- * @p: the voter
- * @round: the heartbeat
- * @vote_lease_ns: ns for which it refuses votes since it got that, 0: it does not
- *
- * The lease begins when the heartbeat left, not when the answer came (trap 43).
+/*
+ * Record the vote lease that @p granted in its reply to heartbeat @round, if any. The lease is
+ * counted from when the heartbeat was sent, not from when the reply arrived (trap 43).
  */
 void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 		      u64 vote_lease_ns)
@@ -68,22 +51,19 @@ void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 	    r->lead.round - round >= RAFT_ROUNDS)
 		return;
 	from = r->lead.round_sent[round % RAFT_ROUNDS];
-	/* It left before a sleep. */
+	/* raft_resume() has cleared the send times of heartbeats sent before a suspend. */
 	if (!from)
 		return;
 	p->heartbeat.lease_until = max(p->heartbeat.lease_until,
 				       from + raft_lease_length(r, vote_lease_ns));
 }
 
-/**
- * raft_resume() - the machine may have slept since the last step
- * @r: the core
- * @boot_now: ns on the clock of leases
+/*
+ * Tell the core, between steps, that the machine may have been suspended. @boot_now is the current
+ * time on the lease clock.
  *
- * Most machines measure a sleep in whole seconds.  So a lease ends here, and a promise goes on as
- * if no time had passed.
- *
- * Context: between steps.
+ * Most machines measure a suspend only in whole seconds, so assume the worst on both sides: a
+ * leader gives up its lease, and a follower keeps its vote lease as if no time had passed.
  */
 void raft_resume(struct raft *r, u64 boot_now)
 {

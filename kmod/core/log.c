@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * log.c - the log in memory: terms, lengths and payload handles by index.
+ * log.c - the in-memory log: the term, length and payload handle of each entry.
  *
- *	base ... evicted ... last
- *	    ^^^^^       ^^^^^
- *	    on disk     in memory
+ *     base  ...  evicted  ...  last
+ *          ^^^^^         ^^^^^
+ *         on disk      in memory
  *
- * The log begins after its base, the last entry that compaction dropped.  Only the index and term
- * of the base are known.  Of evicted entries the terms are kept (terms.c).  Owns one payload
- * reference for each entry in memory.  Its extents come from extent.c.  Knows nothing of commit,
- * votes or disks, and never decides what to drop.
+ * The log starts after its base, the last entry removed by compaction. Only the index and term of
+ * the base are known. Evicted entries are on disk only, but their terms stay in memory (terms.c).
  *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Entries are stored in extents (extent.c), and each holds one reference to its payload. This file
+ * is only a container: its callers decide which entries to append or drop.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * Extents are counted from index 1 on, and the table is a ring of those in use.  The place of a
- * extent depends on its number alone.  So a reader of an entry need not know whether earlier ones
- * are dropped meanwhile.
+ * Extents are numbered from log index 1, and the table is a ring of the extents in use. An extent's
+ * slot depends only on its number, so another thread can read an entry while earlier entries are
+ * being dropped.
  */
 static u64 extent_of(u64 index)
 {
@@ -38,13 +37,9 @@ static struct raft_entry *entry_in(struct raft_extent *c, u64 index)
 	return &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 }
 
-/**
- * raft_log_entry() - look up an entry in memory
- * @log: the log
- * @index: above log->evicted, to log->last
- *
- * Context: owner thread; for an applied index, any, unless it is being dropped.
- * Return: the entry, NULL if there is none at @index.
+/*
+ * Return the entry at @index, or NULL if it is not in memory. Other threads may look up an applied
+ * entry, provided that it is not being evicted or compacted.
  */
 struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
 {
@@ -53,27 +48,13 @@ struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
 	return entry_in(*slot_of(log, extent_of(index)), index);
 }
 
-/**
- * raft_entry_is_bare() - was the command of an entry left out?
- * @e: the entry
- *
- * As in the log of a witness.
- *
- * Context: any.
- * Return: true if so.
- */
+/* Was this entry's command stripped for a witness? Callable from any context. */
 bool raft_entry_is_bare(const struct raft_entry *e)
 {
 	return e->type == RAFT_ENTRY_COMMAND && !e->len;
 }
 
-/**
- * raft_log_term() - term of an entry
- * @log: the log
- * @index: log->base to log->last; 0 is before the first entry: term 0
- *
- * Return: the term, 0 if @index is not in the log.
- */
+/* Return the term at @index, which may be the base. Returns 0 for an index outside the log. */
 u64 raft_log_term(const struct raft_log *log, u64 index)
 {
 	const struct raft_entry *e = raft_log_entry(log, index);
@@ -85,7 +66,7 @@ u64 raft_log_term(const struct raft_log *log, u64 index)
 	return e ? e->term : 0;
 }
 
-/* The next extent from the spare ones; NULL if there is none or no slot. */
+/* Add an extent at the end of the log. Returns NULL if none is free or the table is full. */
 static struct raft_extent *extent_add(struct raft_log *log, u64 extent)
 {
 	struct raft_extent *c;
@@ -102,7 +83,7 @@ static struct raft_extent *extent_add(struct raft_log *log, u64 extent)
 	return c;
 }
 
-/* The first extent is not needed any more. */
+/* Release the log's first extent. */
 static void extent_drop(struct raft_log *log)
 {
 	struct raft_extent *c = *slot_of(log, log->first_extent);
@@ -112,12 +93,9 @@ static void extent_drop(struct raft_log *log)
 	raft_extent_put(log, c);
 }
 
-/**
- * raft_log_append() - add an entry after the last one
- * @log: the log
- * @e: copied; the log takes a reference on its payload
- *
- * Return: false if there is no memory for it, nothing changed then.
+/*
+ * Append a copy of @e and take a reference to its payload. Returns false, leaving the log
+ * unchanged, if there is no memory.
  */
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e)
 {
@@ -149,12 +127,9 @@ static void entry_drop(struct raft_log *log, struct raft_entry *e)
 	e->payload = NULL;
 }
 
-/**
- * raft_log_truncate() - drop a suffix
- * @log: the log
- * @from: first index to drop, above log->evicted
- *
- * Drops from the back, as the disk does (trap 18).
+/*
+ * Remove the entries from @from onwards, none of which may be evicted. They are removed last to
+ * first, as on disk (trap 18).
  */
 void raft_log_truncate(struct raft_log *log, u64 from)
 {
@@ -164,7 +139,7 @@ void raft_log_truncate(struct raft_log *log, u64 from)
 	}
 }
 
-/* Entries up to an index leave the memory. */
+/* Free the memory of the entries up to @index. */
 static void entries_drop(struct raft_log *log, u64 index)
 {
 	while (log->evicted < index) {
@@ -175,14 +150,10 @@ static void entries_drop(struct raft_log *log, u64 index)
 		extent_drop(log);
 }
 
-/**
- * raft_log_evict() - entries leave the memory and stay in the log
- * @log: the log
- * @index: last one that shall, to log->last
- *
- * Context: owner thread; nobody else looks at them.
- * Return: the last one that did: @index, unless there are too many terms or no
- * memory for them.
+/*
+ * Evict the entries up to @index, keeping their terms. No other thread may be reading these
+ * entries. Returns the last evicted index, which is below @index if the term table is full or out
+ * of memory.
  */
 u64 raft_log_evict(struct raft_log *log, u64 index)
 {
@@ -195,12 +166,9 @@ u64 raft_log_evict(struct raft_log *log, u64 index)
 	return log->evicted;
 }
 
-/**
- * raft_log_compact() - drop a prefix
- * @log: the log
- * @index: last index to drop, log->base to log->last
- *
- * Context: owner thread; nobody else looks at what is dropped.
+/*
+ * Remove the entries up to @index, which must lie between the base and the last index. No other
+ * thread may be reading these entries.
  */
 void raft_log_compact(struct raft_log *log, u64 index)
 {
@@ -210,13 +178,9 @@ void raft_log_compact(struct raft_log *log, u64 index)
 	entries_drop(log, index);
 }
 
-/**
- * raft_log_reset() - drop everything and begin after another entry
- * @log: the log
- * @index: of that entry, which is in a snapshot
- * @term: its term
- *
- * Context: owner thread, as raft_log_compact().
+/*
+ * Discard the whole log, and restart it after (@index, @term), the last entry of a snapshot. No
+ * other thread may be reading entries.
  */
 void raft_log_reset(struct raft_log *log, u64 index, u64 term)
 {
@@ -230,18 +194,12 @@ void raft_log_reset(struct raft_log *log, u64 index, u64 term)
 	log->last = index;
 }
 
-/**
- * raft_log_find_by_term() - where a log with a conflict may begin to match
- * @log: the log
- * @index: start here and go down
- * @term: term that the other side has at @index
+/*
+ * Find the last index at which this log could match another log that has @term at @index. Local
+ * entries with a higher term cannot match, so whole terms are skipped at once (Raft 5.3).
  *
- * Entries above the result have a term above @term, so they cannot match what
- * the other side has there: whole terms are skipped at once (Raft 5.3).  What is
- * below the base is not known, so that is no reason to skip.
- *
- * Return: the largest index up to @index whose term is at most @term; the base
- * if there is none; @index if that is below the base.
+ * Returns the highest index up to @index whose term is at most @term, or the base if there is none.
+ * An @index below the base is returned unchanged, because the terms there are unknown.
  */
 u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term)
 {
@@ -251,7 +209,7 @@ u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term)
 		return index;
 	if (index > log->last)
 		index = log->last;
-	/* Terms never fall along a log: @low fits, above @index nothing does. */
+	/* Terms never decrease along the log, so use binary search between @low and @index. */
 	while (low < index) {
 		mid = index - (index - low) / 2;
 		if (raft_log_term(log, mid) <= term)
@@ -262,15 +220,9 @@ u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term)
 	return low;
 }
 
-/**
- * raft_log_up_to_date() - may a candidate with this log be voted for?
- * @log: the voter's log
- * @last: candidate's last index
- * @last_term: candidate's last term
- *
- * Raft 5.4.1, trap 6: the last term decides, then the length.
- *
- * Return: true if the candidate's log is at least as up to date.
+/*
+ * Is a candidate's log, which ends at (@last, @last_term), at least as up to date as @log? Compare
+ * the last terms first, then the lengths (Raft 5.4.1, trap 6).
  */
 bool raft_log_up_to_date(const struct raft_log *log, u64 last, u64 last_term)
 {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * log.h - the log of the core: the entries in memory, and the terms of all.
+ * log.h - the core's log: the entries in memory, and the terms of all entries.
  *
- * Owns what log.c, terms.c and extent.c offer to the other files of kmod/core/.  Knows
- * nothing of nodes, roles or what is committed.  Belongs to the thread that calls
- * raft_step(); readers elsewhere: internal.h.
+ * This is the interface of log.c, terms.c and extent.c. It is independent of peers, roles and the
+ * commit index. See internal.h for access from other threads.
  */
 #ifndef _RAFT_CORE_LOG_H
 #define _RAFT_CORE_LOG_H
@@ -12,97 +11,65 @@
 #include "raft_env.h"
 #include "raft_core.h"
 
-/* Spare extents that cover what one step may append: a message or as many own
- * proposals, and the no-op.
- */
+/* Free extents reserved for one step's appends: a message or batch of proposals, and a no-op. */
 #define RAFT_LOG_SPARE		4
-/* And what else it may begin to keep: proposals, entries that were read back. */
+/* Free extents reserved for one step's other needs: pending proposals and fetched entries. */
 #define RAFT_CORE_SPARE		3
-/* Terms that a log may have where it is only on disk. */
+/* Maximum number of distinct terms among the evicted entries. */
 #define RAFT_LOG_TERMS		4096
 
-/**
- * struct raft_term_run - consecutive entries of one term; the next run ends it
- * @first: index of the first one
- * @term: their term
- */
+/* Consecutive entries with the same term. A run ends where the next run starts. */
 struct raft_term_run {
-	u64 first;
-	u64 term;
+	u64 first;		/* Index of the first entry. */
+	u64 term;		/* Term of all entries in the run. */
 };
 
 #define RAFT_EXTENT_RUNS \
 	(RAFT_EXTENT_ENTRIES * sizeof(struct raft_entry) / sizeof(struct raft_term_run))
 
-/**
- * struct raft_inflight - an AppendEntries with entries on its way
- * @last: last index in it
- * @bytes: of commands in it
- */
+/* An APPEND with entries that has not been acknowledged yet. */
 struct raft_inflight {
-	u64 last;
-	u32 bytes;
+	u64 last;		/* Index of the last entry in the message. */
+	u32 bytes;		/* Total payload size of the message. */
 };
 
-/**
- * struct raft_extent - memory for RAFT_EXTENT_ENTRIES consecutive entries
- * @next: in the list of spare extents
- * @entries: the entries, once it is in use; 16 KiB to the byte
- * @runs: or terms of others
- * @inflight: or what is on its way to a peer
- *
- * The same extents serve everything that needs much memory for a short time: proposals,
- * messages in flight, entries read back.
+/*
+ * The core's unit of memory, 16 KiB. Extents hold the log and everything else whose size varies
+ * widely, such as pending proposals, fetched entries and in-flight rings.
  */
 struct raft_extent {
 	union {
-		struct raft_extent *next;
-		struct raft_entry entries[RAFT_EXTENT_ENTRIES];
-		struct raft_term_run runs[RAFT_EXTENT_RUNS];
+		struct raft_extent *next;	/* Link in the free pool. */
+		struct raft_entry entries[RAFT_EXTENT_ENTRIES];	/* Consecutive entries. */
+		struct raft_term_run runs[RAFT_EXTENT_RUNS];	/* Terms of evicted entries. */
+		/* A peer's in-flight ring. */
 		struct raft_inflight inflight[RAFT_MAX_INFLIGHT];
 	};
 };
 
 static_assert(sizeof(struct raft_extent) == RAFT_EXTENT_ENTRIES * sizeof(struct raft_entry));
 
-/**
- * struct raft_terms - the terms of entries that are not in memory
- * @n: number of runs
- * @part: the runs, ascending; those beyond @n have no memory
- */
+/* The terms of the evicted entries. */
 struct raft_terms {
-	u32 n;
+	u32 n;			/* Number of runs. */
+	/* The runs in index order. Extents are allocated only for runs in use. */
 	struct raft_extent *extents[RAFT_LOG_TERMS / RAFT_EXTENT_RUNS];
 };
 
-/**
- * struct raft_log - the log: what of it is in memory, and all terms
- * @table: ring of extents in order; memory of the shell
- * @table_size: slots of @table
- * @first_extent: its number, counted from that of index 1
- * @n_extents: extents in use
- * @spare: extents given but not used yet: @own, or shared with other cores
- * @own: see there
- * @base: entries up to this one were dropped, 0 if none were
- * @base_term: its term
- * @evicted: entries from @base up to this one are only on disk; @base if none
- * @bytes: of the commands of those in memory
- * @terms: of these
- * @last: last index, @base if empty
- */
+/* The log. See the top of log.c for the meaning of @base, @evicted and @last. */
 struct raft_log {
-	struct raft_extent **table;
-	u32 table_size;
-	u64 first_extent;
-	u32 n_extents;
-	struct raft_extent_pool *spare;
-	struct raft_extent_pool own;
-	u64 base;
-	u64 base_term;
-	u64 evicted;
-	u64 bytes;
-	struct raft_terms terms;
-	u64 last;
+	struct raft_extent **table;	/* Ring of the extents in use; allocated by the shell. */
+	u32 table_size;		/* Number of slots in @table. */
+	u64 first_extent;	/* Number of the first extent in use; index 1 is in extent 0. */
+	u32 n_extents;		/* Number of extents in use. */
+	struct raft_extent_pool *spare;	/* The free pool in use: @own, or a shared pool. */
+	struct raft_extent_pool own;	/* This core's private free pool. */
+	u64 base;		/* Last compacted index, or 0. */
+	u64 base_term;		/* Term of the entry at @base. */
+	u64 evicted;		/* Last index that is only on disk; @base if there is none. */
+	u64 bytes;		/* Total payload size of the entries in memory. */
+	struct raft_terms terms;	/* Terms of the evicted entries. */
+	u64 last;		/* Last index; @base if the log is empty. */
 };
 
 /* log.c */

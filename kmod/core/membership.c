@@ -1,31 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * membership.c - the configuration in force (Raft 6, thesis 4).
+ * membership.c - tracking the current configuration (Raft 6, thesis 4).
  *
- * A configuration takes effect when it is appended, not when it is applied, on each
- * node (thesis 4.1, trap 22).  So a leader can remove a dead node of two without a
- * majority of the old configuration (trap 28), and a node that starts knows who votes
- * without a commit index.
+ * On every node, a configuration takes effect when it is appended, not when it is applied
+ * (thesis 4.1, trap 22). The leader of a two-node group can therefore remove a dead peer (trap 28),
+ * and a restarting node knows the voters without knowing the commit index.
  *
- * When its entry is cut from the log, the configuration before is in force again.  That
- * one is above the applied index, where the log is searched, or it is the last applied
- * one, which is kept.
+ * If a configuration entry is truncated, the previous configuration takes effect again. It is found
+ * by searching the unapplied entries, falling back to a saved copy of the last applied
+ * configuration.
  *
- * Owns the slots of members.  format/members.c has the bytes, change.c what changes are
- * allowed, admin_request.c who asked for them.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * See format/members.c for the encoding, change.c for the rules on changes, and admin_request.c for
+ * how changes are requested.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* A leader goes on telling a node for a while that it left. */
+/* Mark @p as removed. A leader keeps replicating to it for a while, so that it finds out. */
 static void dismiss_member(struct raft *r, struct raft_peer *p)
 {
 	if (!p->member)
 		return;
 	p->member = false;
-	/* As a witness it still gets no commands. */
+	/* Keep the witness flag, so that a removed witness is still sent no commands. */
 	p->flags &= RAFT_MEMBER_WITNESS;
 	p->leave.until = r->now + 10 * r->cfg.election_timeout;
 	p->leave.index = r->members.conf.index;
@@ -53,13 +50,7 @@ static void admit_member(struct raft *r, const struct raft_member *m)
 	}
 }
 
-/**
- * raft_membership_use() - a configuration takes effect
- * @r: the core
- * @c: the configuration, copied
- *
- * Context: in a step or before the first.
- */
+/* Make a copy of @c the current configuration. Called during a step or at startup. */
 void raft_membership_use(struct raft *r, const struct raft_membership *c)
 {
 	bool voted = raft_peer_votes(r->self);
@@ -75,7 +66,7 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 		admit_member(r, &c->m[i]);
 	if (r->self->member)
 		r->members.was_member = true;
-	/* Only voters have an election timer, and this node becomes one. */
+	/* Start the election timer if this node has just become a voter. */
 	if (!voted && raft_peer_votes(r->self))
 		raft_reset_election_timer(r);
 	if (r->up)
@@ -83,14 +74,7 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_membership_read() - the configuration in an entry
- * @c: filled
- * @e: the entry
- * @index: its index
- *
- * Return: false if @e is not a legible RAFT_ENTRY_CONFIG.
- */
+/* Decode entry @e at @index into @c. Returns false unless @e is a valid RAFT_ENTRY_CONFIG. */
 bool raft_membership_read(struct raft_membership *c,
 			  const struct raft_entry *e, u64 index)
 {
@@ -101,11 +85,11 @@ bool raft_membership_read(struct raft_membership *c,
 	return true;
 }
 
-/* The last configuration up to an index, which is not below the applied one. */
+/* Find the last configuration at or before @index, which must be at least the applied index. */
 static void config_up_to(const struct raft *r, u64 index,
 			 struct raft_membership *c)
 {
-	/* What is cut is not there any more. */
+	/* After a truncation, @index may be past the end of the log. */
 	for (index = min(index, r->log.last); index > r->applied; index--)
 		if (raft_membership_read(c, raft_log_entry(&r->log, index),
 					 index))
@@ -113,10 +97,7 @@ static void config_up_to(const struct raft *r, u64 index,
 	*c = r->members.applied;
 }
 
-/**
- * raft_membership_rollback() - entries were cut: which configuration is left?
- * @r: the core
- */
+/* If a truncation removed the current configuration, revert to the last one that remains. */
 void raft_membership_rollback(struct raft *r)
 {
 	struct raft_membership c;
@@ -127,16 +108,13 @@ void raft_membership_rollback(struct raft *r)
 	raft_membership_use(r, &c);
 }
 
-/**
- * raft_may_campaign() - may this node become leader?
- * @r: the core
+/*
+ * May this node become leader?
  *
- * A voter may, unless it lacks entries that it may have lost (trap 27).  So may a node that loses
- * its vote by a configuration that may not be committed yet, because the others may need it until
- * then (thesis 4.2.2).  It does not count itself.  A node that lacks commands may not, whatever
- * its configuration says, because it could not pass them on.
- *
- * Return: true if so.
+ * A voter may, unless it is still recovering from data loss (trap 27). A node that was removed or
+ * demoted may also campaign until that change is committed, because the group may still need it as
+ * leader (thesis 4.2.2); its own vote does not count. A node whose log lacks commands may never
+ * lead, because it could not replicate them.
  */
 bool raft_may_campaign(const struct raft *r)
 {
@@ -145,7 +123,7 @@ bool raft_may_campaign(const struct raft *r)
 
 	if (raft_data_loss_recovering(r))
 		return false;
-	/* It knows neither who is a member nor what is applied. */
+	/* Without its snapshot, the node knows neither the members nor the applied state. */
 	if (raft_snapshot_lost(r))
 		return false;
 	if (r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS)
@@ -160,10 +138,9 @@ bool raft_may_campaign(const struct raft *r)
 		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
 }
 
-/**
- * raft_given_up_note() - did one more configuration give a node up?
- * @g: the node that earlier ones gave up
- * @c: the next one that is applied
+/*
+ * Update @g, the record of the last failed promotion, for the newly applied configuration @c. The
+ * record is cleared when the node becomes a voter or its promotion is retried.
  */
 void raft_given_up_note(struct raft_given_up *g, const struct raft_membership *c)
 {
@@ -180,12 +157,7 @@ void raft_given_up_note(struct raft_given_up *g, const struct raft_membership *c
 		memset(g, 0, sizeof(*g));
 }
 
-/**
- * raft_membership_applied() - a configuration is committed and applied
- * @r: the core
- * @e: its entry
- * @index: of the entry
- */
+/* Apply the committed configuration entry @e. */
 void raft_membership_applied(struct raft *r, const struct raft_entry *e,
 			     u64 index)
 {
@@ -198,33 +170,19 @@ void raft_membership_applied(struct raft *r, const struct raft_entry *e,
 	raft_incarnation_check(r);
 }
 
-/**
- * raft_membership() - the configuration in force
- * @r: the core
- *
- * Return: the configuration, without members if this node has none.
- */
+/* Return the current configuration. It is empty if this node does not know one yet. */
 const struct raft_membership *raft_membership(const struct raft *r)
 {
 	return &r->members.conf;
 }
 
-/**
- * raft_config_payload_needed() - does the core need a payload for a configuration?
- * @r: the core
- *
- * Return: true if raft_config_payload_refill() should be called before the next step.
- */
+/* Return true if the shell should call raft_config_payload_refill() before the next step. */
 bool raft_config_payload_needed(const struct raft *r)
 {
 	return !r->members.spare_payload;
 }
 
-/**
- * raft_config_payload_refill() - give a payload of RAFT_CONFIG_BYTES
- * @r: the core
- * @payload: the reference that the caller had is the core's now
- */
+/* Supply a payload of RAFT_CONFIG_BYTES. The core takes over the caller's reference. */
 void raft_config_payload_refill(struct raft *r, void *payload)
 {
 	r->members.spare_payload = payload;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * membership.h - the members of the group, and changes of them.
+ * membership.h - the group's configuration, and membership changes.
  */
 #ifndef _RAFT_CORE_MEMBERSHIP_H
 #define _RAFT_CORE_MEMBERSHIP_H
@@ -9,40 +9,24 @@
 #include "image.h"
 #include "peer.h"
 
-/**
- * struct raft_catch_up - a leader brings a node up to date before it votes
- * @id: the node, 0 if none
- * @round: from 1 (thesis 4.2.1)
- * @target: index at which the round ends
- * @since: ns when it began
- * @match: match index at the last progress
- * @progress: ns of the last progress
- */
+/* The progress of a learner that is catching up to become a voter (thesis 4.2.1). */
 struct raft_catch_up {
-	u32 id;
-	u32 round;
-	u64 target;
-	u64 since;
-	u64 match;
-	u64 progress;
+	u32 id;			/* Id of the learner; 0 if there is none. */
+	u32 round;		/* Number of the current round, from 1. */
+	u64 target;		/* Index at which the current round ends. */
+	u64 since;		/* When the current round began. */
+	u64 match;		/* The learner's highest match index so far. */
+	u64 progress;		/* When the learner last made progress. */
 };
 
-/**
- * struct raft_pending_voters - a joint configuration that waits for those it adds
- * @conf: the configuration; no members if there is none
- * @origin: node that asked for it
- * @incarnation: boot of @origin
- * @serial: number of the request
- * @since: ns when it began to wait
- * @round: the last round of heartbeats before that
- */
+/* A joint change that the leader will append once its new voters are ready. */
 struct raft_pending_voters {
-	struct raft_membership conf;
-	u32 origin;
-	u64 incarnation;
-	u64 serial;
-	u64 since;
-	u64 round;
+	struct raft_membership conf;	/* The joint configuration; empty if none is pending. */
+	u32 origin;		/* Node that requested the change. */
+	u64 incarnation;	/* Incarnation that requested the change. */
+	u64 serial;		/* Serial of the request. */
+	u64 since;		/* When the wait began. */
+	u64 round;		/* The last heartbeat round sent before the wait began. */
 };
 
 /* pending_voters.c */

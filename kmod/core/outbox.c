@@ -1,30 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * outbox.c - messages that leave a node: now, or when what they promise is on disk.
+ * outbox.c - sending messages, either immediately or after a write to disk.
  *
- * raft_outbox_send() puts a message into the update of this step.  raft_outbox_send_after_persist() keeps one back
- * that promises something: a vote, or an acknowledgment.  It leaves when the
- * write-ahead log says that the promise is durable, else a crash could break it.
+ * raft_outbox_send() adds a message to the current step's update. Votes and acknowledgments report
+ * state that must survive a crash, so raft_outbox_send_after_persist() holds them back until the
+ * write-ahead log (WAL) has made that state durable.
  *
- * A held message of an older term is dropped, for its receiver would ignore it.  When
- * the queue is full the oldest one goes, as if the network had lost it: acknowledgments
- * are cumulative, so the newest one says all.
- *
- * Owns raft.held.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A held message is dropped when the term changes, because it is then obsolete. If the queue is
+ * full, the oldest message is dropped, as if the network had lost it. Acknowledgments are
+ * cumulative, so a newer one makes up for the loss.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* The batch with the hard state is not numbered before the step ends. */
+/* Placeholder for need_seq until the end of the step, when the WAL batch gets its number. */
 #define RAFT_HELD_NEW	U64_MAX
 
-/**
- * raft_outbox_send() - send a message now
- * @r: the core
- * @m: copied; gets its sequence number and incarnations here
- */
+/* Send a copy of @m in this step, filling in the sender, sequence number and incarnations. */
 void raft_outbox_send(struct raft *r, const struct raft_msg *m)
 {
 	const struct raft_peer *p = raft_peer_find(r, m->to);
@@ -40,12 +32,7 @@ void raft_outbox_send(struct raft *r, const struct raft_msg *m)
 	out->to_inc = p->incarnation;
 }
 
-/**
- * raft_hard_state_durable() - are the current term and vote on disk?
- * @r: the core
- *
- * Return: true if so.
- */
+/* Are the current term and vote on disk? */
 bool raft_hard_state_durable(const struct raft *r)
 {
 	return r->disk.hs.term == r->term && r->disk.hs.vote == r->vote &&
@@ -58,13 +45,9 @@ static bool is_durable(const struct raft *r, const struct raft_held *h)
 	       r->durable >= h->need_index;
 }
 
-/**
- * raft_outbox_send_after_persist() - send a message as soon as what it promises is durable
- * @r: the core
- * @m: copied; speaks of the current term and vote
- * @need_index: log index that it promises, 0 if none
- *
- * Context: in a step; raft_outbox_release() ends the step.
+/*
+ * Send a copy of @m once the current hard state and the log up to @need_index are durable. Pass 0
+ * for @need_index if the message acknowledges no entries.
  */
 void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u64 need_index)
 {
@@ -81,10 +64,7 @@ void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u6
 	h->need_index = need_index;
 }
 
-/**
- * raft_outbox_postpone() - what is held waits for the batch of this step, too
- * @r: the core
- */
+/* Make all held messages wait for this step's WAL batch as well. */
 void raft_outbox_postpone(struct raft *r)
 {
 	u32 i;
@@ -93,11 +73,9 @@ void raft_outbox_postpone(struct raft *r)
 		r->outbox.held[i].need_seq = RAFT_HELD_NEW;
 }
 
-/**
- * raft_outbox_release() - send the promises that became true
- * @r: the core; hs_seq is that of this step's batch, if it has one
- *
- * Context: at the end of a step.
+/*
+ * Send the held messages whose writes have completed. Called at the end of a step, after the step's
+ * WAL batch has been built.
  */
 void raft_outbox_release(struct raft *r)
 {
@@ -118,14 +96,7 @@ void raft_outbox_release(struct raft *r)
 	r->outbox.n_held = kept;
 }
 
-/**
- * raft_reply() - begin the answer to a message
- * @r: the core
- * @m: what is answered
- * @type: type of the answer
- *
- * Return: the answer with the current term.
- */
+/* Return a reply to @m with its type, receiver, term and ack_seq filled in. */
 struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 			   enum raft_msg_type type)
 {
@@ -137,13 +108,7 @@ struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 	};
 }
 
-/**
- * raft_disk_stalled() - has the log stopped making progress?
- * @r: the core
- *
- * Return: true if work is outstanding and nothing completed for an election
- * timeout.
- */
+/* The disk is stalled if writes are pending and none has completed for an election timeout. */
 bool raft_disk_stalled(const struct raft *r)
 {
 	return r->disk.persisted_seq < r->disk.submitted_seq &&

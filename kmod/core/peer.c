@@ -1,24 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * peer.c - the slots of the nodes that this one exchanges messages with.
+ * peer.c - the table of nodes that this node exchanges messages with.
  *
- * Owns which slot is whose.  A member has one as long as it is a member.  The others
- * are for nodes that the configuration in force lacks: a leader or candidate of a newer
- * one, or a node that left.  A slot never moves within a step, so pointers to it stay
- * good.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Every member has a slot in the table. The remaining slots hold non-members, such as removed
+ * nodes, or leaders and candidates from a newer configuration. Slots never move, so a pointer to a
+ * slot stays valid throughout a step.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_peer_find() - the slot of a node
- * @r: the core
- * @id: node id
- *
- * Return: the slot, NULL if there is none.
- */
+/* Return the slot of node @id, or NULL if it has none. */
 struct raft_peer *raft_peer_find(struct raft *r, u32 id)
 {
 	struct raft_peer *p;
@@ -29,13 +20,7 @@ struct raft_peer *raft_peer_find(struct raft *r, u32 id)
 	return NULL;
 }
 
-/**
- * raft_peer_member() - the slot of a member of the configuration in force
- * @r: the core
- * @id: node id
- *
- * Return: the slot, NULL if @id is not a member.
- */
+/* Return the slot of node @id, or NULL if the node is not in the current configuration. */
 struct raft_peer *raft_peer_member(struct raft *r, u32 id)
 {
 	struct raft_peer *p = raft_peer_find(r, id);
@@ -43,7 +28,7 @@ struct raft_peer *raft_peer_member(struct raft *r, u32 id)
 	return p && p->member ? p : NULL;
 }
 
-/* A new slot, or that of the node which nobody needs and is silent longest. */
+/* Pick an unused slot, or else the slot of the non-member that has been silent the longest. */
 static struct raft_peer *slot_for(struct raft *r)
 {
 	struct raft_peer *p, *best = NULL;
@@ -59,15 +44,9 @@ static struct raft_peer *slot_for(struct raft *r)
 	return best;
 }
 
-/**
- * raft_peer_get() - the slot of a node, made if there is none
- * @r: the core
- * @id: node id, not 0
- *
- * Members and this node take at most RAFT_MAX_NODES + 1 slots, so that there is
- * always one for a stranger, who may take that of another.
- *
- * Return: the slot.
+/*
+ * Find or create the slot of node @id, which must not be 0. This cannot fail: the members and this
+ * node occupy at most RAFT_MAX_NODES + 1 slots, and the other slots can be reused.
  */
 struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 {
@@ -76,7 +55,7 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 	if (p)
 		return p;
 	p = slot_for(r);
-	/* Who had it may have left with entries on the way. */
+	/* Release the in-flight ring that the slot's previous occupant may have left behind. */
 	raft_progress_probe(r, p, 0);
 	memset(p, 0, sizeof(*p));
 	p->id = id;
@@ -84,14 +63,7 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 	return p;
 }
 
-/**
- * raft_peer_votes() - does a node vote in the configuration in force?
- * @p: its slot
- *
- * In a joint configuration both halves vote (Raft 6).
- *
- * Return: true if so.
- */
+/* Is @p a voter? In a joint configuration, the voters of both halves count (Raft 6). */
 bool raft_peer_votes(const struct raft_peer *p)
 {
 	return p->member &&
@@ -99,26 +71,15 @@ bool raft_peer_votes(const struct raft_peer *p)
 		!(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
 }
 
-/**
- * raft_peer_heard() - did a node say something lately?
- * @r: the core
- * @p: its slot
- *
- * Return: true if within an election timeout.
- */
+/* Has a fresh message from @p arrived within the last election timeout? */
 bool raft_peer_heard(const struct raft *r, const struct raft_peer *p)
 {
 	return p->last_heard && r->now - p->last_heard < r->cfg.election_timeout;
 }
 
-/**
- * raft_peer_is_replicated_to() - does a leader send a node heartbeats and entries?
- * @r: the core, a leader
- * @p: its slot
- *
- * Members; and nodes that left, for a while: else they never learn that they did.
- *
- * Return: true if so.
+/*
+ * Does the leader send heartbeats and entries to @p? It replicates to all other members, and for a
+ * while to removed nodes, which would otherwise never learn of their removal.
  */
 bool raft_peer_is_replicated_to(const struct raft *r, const struct raft_peer *p)
 {

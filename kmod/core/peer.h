@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * peer.h - the nodes that this one exchanges messages with.
+ * peer.h - per-peer state, and the majorities computed from it.
  *
- * Owns what is known of each, and what follows from that of a majority.
+ * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock".
  */
 #ifndef _RAFT_CORE_PEER_H
 #define _RAFT_CORE_PEER_H
@@ -10,9 +10,9 @@
 #include "raft_env.h"
 #include "log.h"
 
-/* Answers in a row after which a peer is called full, for one may be late. */
+/* A peer is reported full after this many probes store nothing. One reply could be stale. */
 #define RAFT_NO_ROOM		3
-/* Heartbeat rounds whose time of sending is remembered for leases. */
+/* Number of recent heartbeat rounds whose send times are kept for computing leases. */
 #define RAFT_ROUNDS		16
 
 enum raft_request_kind {
@@ -129,7 +129,7 @@ struct raft_peer {
 	} loss;
 };
 
-/* Slots in use, in no order. */
+/* Iterate over all slots in use, including this node's, in no particular order. */
 #define raft_for_each_peer(r, p) \
 	for ((p) = (r)->peers; (p) < (r)->peers + (r)->n_slots; (p)++)
 

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * pending_voters.c - a joint configuration waits for the voters that it adds.
+ * pending_voters.c - delaying a joint configuration until its new voters are ready.
  *
- * A node with an empty log does not vote, and confirms no entry, until a leader has let it in
- * (data_loss.c).  If the joint configuration were in the log before that, its new half might have
- * no majority that votes.  Then the leader could not commit it, and after its death no node could
- * be elected.  So the leader first sends heartbeats to the newcomers, lets them in, and then
- * appends the configuration.  Until then they are no members and get no entries, and the group
- * works on as it is.
+ * A node with an empty log neither votes nor acknowledges entries until a leader has readmitted it
+ * (data_loss.c). If a joint configuration were appended before that, its new half might have no
+ * working majority. The leader could not commit it, and if the leader failed, no successor could be
+ * elected.
  *
- * All of them must answer, not just a majority.  Otherwise the next change could leave half of the
- * votes to the missing ones, and no other node could let them in.  Only the leader knows of a
- * change that waits, and the change ends with it.
+ * The leader therefore first sends heartbeats to these pending voters and readmits them, and only
+ * then appends the configuration. Until then the new nodes are not members and receive no entries,
+ * and the group runs as before.
  *
- * Owns raft.newcomers, and newcomer and trusted of raft_peer.
+ * All pending voters must reply, not just a majority. Otherwise a later change could leave half of
+ * the votes with nodes that were never readmitted, and no majority would remain to readmit them.
  *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A pending change exists only in the leader's memory, and is lost when the leader steps down.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Election time-outs after which missing newcomers are given up. */
+/* A pending change fails if its voters are not ready within this many election timeouts. */
 #define PENDING_TIMEOUTS	50
 
 static bool will_vote(const struct raft_member *m)
@@ -43,7 +42,7 @@ static bool gains_vote(const struct raft_member *m)
 	return will_vote(m) && !(m->flags & RAFT_MEMBER_OLD);
 }
 
-/* The first node that is to vote, does not yet, and was not let in; 0: none. */
+/* Return the first new voter in @c that is not ready, or 0 if all are ready. */
 static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 {
 	u32 i;
@@ -54,19 +53,16 @@ static u32 missing_voter(const struct raft *r, const struct raft_membership *c)
 	return 0;
 }
 
-/**
- * raft_pending_voters_await() - must a joint configuration wait for the voters that it adds?
- * @r: the core, a leader
- * @w: the configuration, and the request that it comes from
- *
- * Return: false if it can be appended at once.
+/*
+ * Start waiting for the new voters of the joint change @w. Returns false if there are none to wait
+ * for, in which case the configuration can be appended immediately.
  */
 bool raft_pending_voters_await(struct raft *r, const struct raft_pending_voters *w)
 {
 	struct raft_peer *p;
 	u32 i;
 
-	/* Each node may have got a new disk since its last answer. */
+	/* Earlier replies do not count, because any node may have lost its disk since. */
 	raft_for_each_peer(r, p)
 		p->joint.ready = false;
 	if (!missing_voter(r, &w->conf))
@@ -88,15 +84,15 @@ bool raft_pending_voters_await(struct raft *r, const struct raft_pending_voters 
 	return true;
 }
 
-/**
- * raft_pending_voters_heard() - a peer answers as one that is let in
- * @r: the core, a leader
- * @p: the peer; still marked as lost if this is its first such answer
- * @m: the answer, fresh and no refusal
+/*
+ * Update the readiness of @p from @m, a fresh reply that is not a rejection.
  *
- * Only an answer to a heartbeat that left after the change began counts.  Another one may be late,
- * and of a log that is gone.  Bare entries count only for a node that is to be a witness.  A node
- * that was just let in is asked at once, so that the change need not wait for the next heartbeat.
+ * Only the reply to a heartbeat sent after the change began makes a peer ready. An older reply
+ * could describe a log that has since been lost. A peer whose log lacks commands can only become a
+ * witness.
+ *
+ * If p->loss.reported is still set, the peer has only just been readmitted. Send a heartbeat
+ * immediately, so that the change need not wait for the next periodic one.
  */
 void raft_pending_voters_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
 {
@@ -113,11 +109,9 @@ void raft_pending_voters_heard(struct raft *r, struct raft_peer *p, const struct
 		raft_heartbeat_broadcast(r);
 }
 
-/**
- * raft_pending_voters_ready() - can the configuration that waits be appended?
- * @r: the core, a leader with r->members.pending.conf
- *
- * Return: 0 if so, -EAGAIN: not yet, -ETIMEDOUT: somebody did not come.
+/*
+ * Return 0 if the pending configuration can be appended, -EAGAIN if a voter is not ready yet, or
+ * -ETIMEDOUT if the wait has lasted too long.
  */
 int raft_pending_voters_ready(const struct raft *r)
 {
@@ -129,21 +123,13 @@ int raft_pending_voters_ready(const struct raft *r)
 	       -ETIMEDOUT : -EAGAIN;
 }
 
-/**
- * raft_pending_voters_missing() - the node that a change waits for
- * @r: the core, a leader
- *
- * Return: the first of them, 0 if no change waits.
- */
+/* Return the first node that the pending change is waiting for, or 0 if there is none. */
 u32 raft_pending_voters_missing(const struct raft *r)
 {
 	return missing_voter(r, &r->members.pending.conf);
 }
 
-/**
- * raft_pending_voters_clear() - no configuration waits any more
- * @r: the core
- */
+/* Discard the pending change, if any. */
 void raft_pending_voters_clear(struct raft *r)
 {
 	struct raft_peer *p;
@@ -157,11 +143,9 @@ void raft_pending_voters_clear(struct raft *r)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_contacts() - the nodes that messages may go to
- * @r: the core
- *
- * Return: the configuration in force, or one that waits and has all members of that.
+/*
+ * Return the nodes whose addresses the shell needs. This is the pending joint configuration if
+ * there is one, since it includes all current members, and otherwise the current configuration.
  */
 const struct raft_membership *raft_contacts(const struct raft *r)
 {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * progress.c - what a leader knows of one peer's log.
+ * progress.c - the leader's replication progress for each peer.
  *
- *   PROBE      one append at a time, until the peer acknowledges one.  An answer to a
- *              heartbeat allows the next one (traps 45, 46), also to a peer without room
- *   REPLICATE  many at a time; the ring of appends on their way limits them
- *   SNAPSHOT   the peer lacks entries that were dropped: it gets a snapshot first
+ * A peer is in one of three states:
  *
- * match only grows within a term, and next is always above it (trap 14).  Knows nothing
- * of messages: leader.c decides what to send.
+ * - PROBE: the leader sends one APPEND at a time until the peer accepts one. A heartbeat reply
+ *   allows another attempt (traps 45, 46), even if the peer's log was full.
+ * - REPLICATE: the leader pipelines APPENDs, up to the in-flight limits.
+ * - SNAPSHOT: the peer needs compacted entries, so the leader sends a snapshot first.
  *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Acknowledgments never lower the match index, and the next index is always above the match index
+ * (trap 14). This file only does the bookkeeping; leader.c decides which messages to send.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -27,12 +27,7 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
 	r->lead.n_rings--;
 }
 
-/**
- * raft_progress_reset() - a new leader knows nothing yet (Raft 5.3, figure 2)
- * @r: the core
- * @p: the peer
- * @next: last index of the leader plus one
- */
+/* Reset the progress of @p after an election or when it is added (Raft 5.3, figure 2). */
 void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 {
 	p->match = 0;
@@ -52,12 +47,7 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 	raft_progress_probe(r, p, next);
 }
 
-/**
- * raft_progress_probe() - find the match again
- * @r: the core
- * @p: the peer
- * @next: where to try; raised above match
- */
+/* Enter the PROBE state at index @next, or just after the match index if that is higher. */
 void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 {
 	p->state = RAFT_PROBE;
@@ -68,10 +58,7 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 	inflight_clear(r, p);
 }
 
-/**
- * raft_progress_drop() - forget messages in flight, because this node no longer leads
- * @r: the core
- */
+/* Release all in-flight rings, because this node is no longer leader. */
 void raft_progress_drop(struct raft *r)
 {
 	struct raft_peer *p;
@@ -82,13 +69,9 @@ void raft_progress_drop(struct raft *r)
 		inflight_clear(r, p);
 }
 
-/**
- * raft_progress_ack() - everything up to an index is durable at the peer
- * @r: the core
- * @p: the peer
- * @match: the index, not above the leader's last index
- *
- * Return: true if match grew.
+/*
+ * Record that the entries up to @match are durable on @p. @match must not exceed the leader's last
+ * index. Returns true if the match index advanced.
  */
 bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 {
@@ -109,15 +92,10 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 	return grew;
 }
 
-/**
- * raft_progress_full() - must the peer answer before it gets more entries?
- * @r: the core
- * @p: the peer
- *
- * Without memory to note what is on its way nothing is sent either; the next
- * heartbeat is the time to look again.
- *
- * Return: true if so.
+/*
+ * Must the leader wait before sending more entries to @p? It waits when the in-flight window is
+ * full, and also when there is no memory for an in-flight ring. A later step retries, at the next
+ * heartbeat at the latest.
  */
 bool raft_progress_full(const struct raft *r, const struct raft_peer *p)
 {
@@ -129,14 +107,9 @@ bool raft_progress_full(const struct raft *r, const struct raft_peer *p)
 	       (p->inflight.count && p->inflight.bytes >= r->cfg.max_inflight_bytes);
 }
 
-/**
- * raft_progress_sent() - an append with entries left
- * @r: the core
- * @p: the peer
- * @last: last index in it
- * @bytes: bytes of commands in it
- *
- * Context: owner thread, raft_progress_full() is false.
+/*
+ * Record that an APPEND ending at index @last, with @bytes of payload, was sent to @p. The caller
+ * must have checked raft_progress_full().
  */
 void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
 			u32 bytes)

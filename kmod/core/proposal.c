@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * proposal.c - the way of a command from its proposer into the log of the leader.
+ * proposal.c - getting a proposed command into the leader's log.
  *
- * A proposal is (origin, incarnation, serial), and serials have no gaps.  The origin
- * keeps it until it is applied in its own log, so no reply can get lost.  It forwards
- * it to the leader, and again after a loss, or to another leader (go-back-N).
+ * A proposal is identified by its origin (the proposing node), the origin's incarnation, and a
+ * serial without gaps. The origin keeps the proposal until it has applied it locally, so no
+ * acknowledgment is needed. It forwards its proposals to the leader, and retransmits them go-back-N
+ * style after a loss or a change of leader.
  *
- * Copies do no harm, by one rule: raft_dedup_is_next().  The leader asks it before it
- * appends, and each replica before it applies.  So one slot for each origin is enough,
- * and the commands of a proposer keep their order (trap 60).
- *
- * Owns raft.pending.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Duplicates are harmless, because only an origin's next serial is accepted (raft_dedup_is_next()).
+ * The leader checks this before appending, and every replica checks it before applying. One dedup
+ * record per origin is therefore enough, and each origin's commands stay in order (trap 60).
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -24,13 +21,7 @@ static u32 pending_slot(const struct raft *r, u64 serial)
 	       RAFT_MAX_PENDING;
 }
 
-/**
- * raft_proposal_entry() - an own proposal that is not applied yet
- * @r: the core
- * @serial: its number, of one that is pending
- *
- * Return: the proposal.
- */
+/* Return the local proposal with this @serial, which must be pending. */
 struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial)
 {
 	u32 slot = pending_slot(r, serial);
@@ -39,7 +30,7 @@ struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial)
 	return &c->entries[slot % RAFT_EXTENT_ENTRIES];
 }
 
-/* Is there memory for one more? */
+/* Make sure that the ring has memory for one more proposal. Returns false if it cannot. */
 static bool pending_room(struct raft *r)
 {
 	u32 slot = pending_slot(r, r->proposals.first + r->proposals.count);
@@ -50,7 +41,7 @@ static bool pending_room(struct raft *r)
 	return *c;
 }
 
-/* The oldest one leaves, and with the last one in it its memory. */
+/* Remove the oldest proposal, and release its extent if no other proposal uses it. */
 static void pending_pop(struct raft *r)
 {
 	u32 extent = r->proposals.head / RAFT_EXTENT_ENTRIES;
@@ -58,7 +49,7 @@ static void pending_pop(struct raft *r)
 	r->proposals.first++;
 	r->proposals.head = (r->proposals.head + 1) % RAFT_MAX_PENDING;
 	r->proposals.count--;
-	/* The ring may be so full that its end is in there. */
+	/* In a nearly full ring, the tail may have wrapped around into the same extent. */
 	if (r->proposals.count && (r->proposals.head / RAFT_EXTENT_ENTRIES == extent ||
 				   r->proposals.count > RAFT_MAX_PENDING - RAFT_EXTENT_ENTRIES))
 		return;
@@ -96,13 +87,9 @@ static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 	return 0;
 }
 
-/**
- * raft_propose() - commands proposed at this node
- * @r: the core
- * @ev: a RAFT_EV_PROPOSE
- *
- * Takes them in order up to the first that is refused; a refused one gets no
- * serial, so it can never be applied.
+/*
+ * Handle RAFT_EV_PROPOSE. Proposals are accepted in order until one is refused. A refused proposal
+ * gets no serial, so it can never be applied.
  */
 void raft_propose(struct raft *r, const struct raft_event *ev)
 {
@@ -142,13 +129,13 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 
 static bool leader_has_room(const struct raft *r, const struct raft_entry *e)
 {
-	/* Proposals wait while another node is to lead (trap 38). */
+	/* Proposals wait during a leadership transfer (trap 38). */
 	return !r->lead.transfer.target &&
 	       (!r->lead.uncommitted_bytes ||
 		r->lead.uncommitted_bytes + e->len <= r->cfg.max_uncommitted);
 }
 
-/* Leader: the entry is the next of its session and there is room for it. */
+/* Append a proposal if it is its origin's next one and there is room. Returns true on success. */
 static bool leader_append(struct raft *r, struct raft_peer *origin,
 			  const struct raft_entry *in)
 {
@@ -167,10 +154,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 	return true;
 }
 
-/**
- * raft_proposal_append_pending() - a leader appends its own proposals
- * @r: the core, a leader
- */
+/* On a leader, append the local proposals that are not in the log yet. */
 void raft_proposal_append_pending(struct raft *r)
 {
 	u64 serial = r->proposals.first;
@@ -190,10 +174,7 @@ void raft_proposal_append_pending(struct raft *r)
 	}
 }
 
-/**
- * raft_proposal_lead() - a new leader learns what its log holds
- * @r: the core, becoming leader
- */
+/* On becoming leader, find each origin's last logged proposal and count uncommitted bytes. */
 void raft_proposal_lead(struct raft *r)
 {
 	const struct raft_entry *e;
@@ -213,11 +194,7 @@ void raft_proposal_lead(struct raft *r)
 	}
 }
 
-/**
- * raft_proposal_truncated() - own proposals are about to leave the log
- * @r: the core
- * @from: first index that is dropped
- */
+/* Before the log is truncated at @from, mark the affected local proposals as no longer logged. */
 void raft_proposal_truncated(struct raft *r, u64 from)
 {
 	const struct raft_entry *e;
@@ -231,11 +208,9 @@ void raft_proposal_truncated(struct raft *r, u64 from)
 	}
 }
 
-/**
- * raft_proposal_forward_restart() - a leader became known
- * @r: the core
- *
- * It may have none of what is pending: its log decides what is a copy.
+/*
+ * Forward all pending proposals again, since a new leader may have none of them. The leader drops
+ * any duplicates.
  */
 void raft_proposal_forward_restart(struct raft *r)
 {
@@ -268,8 +243,8 @@ static u64 first_unlogged(const struct raft *r)
 }
 
 /*
- * No sign of progress for a while: what was sent may be lost (trap 39's kin).  It may also wait
- * in the queue of a slow line.  So only one message leaves until there is progress.
+ * Retransmit after two heartbeat intervals without progress (compare trap 39). The earlier messages
+ * may just be queued on a slow link, so send only one message until progress resumes.
  */
 static void forward_retry(struct raft *r)
 {
@@ -289,13 +264,10 @@ static void forward_retry(struct raft *r)
 	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
 }
 
-/**
- * raft_proposal_forward_again() - the leader lacks a proposal that was sent, and has later ones
- * @r: the core
- * @serial: the first one that it lacks
- *
- * Each is asked for once: if it is lost again, or the leader has no memory for it, the
- * deadline has it sent.
+/*
+ * The leader has reported a gap, so retransmit from @serial. This happens only once for each
+ * serial. If the proposal is lost again or the leader has no memory for it, forward_retry() resends
+ * it after a timeout.
  */
 void raft_proposal_forward_again(struct raft *r, u64 serial)
 {
@@ -306,12 +278,7 @@ void raft_proposal_forward_again(struct raft *r, u64 serial)
 	r->forward.next = serial;
 }
 
-/**
- * raft_proposal_forward() - pass own proposals on to the leader
- * @r: the core, not a leader
- *
- * Context: at the end of a step.
- */
+/* On a non-leader, forward pending proposals to the leader at the end of a step. */
 void raft_proposal_forward(struct raft *r)
 {
 	struct raft_msg m = {
@@ -341,7 +308,7 @@ void raft_proposal_forward(struct raft *r)
 	}
 }
 
-/* Was one before it lost?  Its origin need not wait to find that out. */
+/* If a proposal before @e is missing, tell the origin, so that it need not wait for a timeout. */
 static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 			    const struct raft_msg *m, const struct raft_entry *e)
 {
@@ -356,8 +323,11 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 }
 
 /*
- * A session is given away only while its origin is no member.  So all that was in it is before the
- * configuration in force.  An origin that had applied that one sends no copy of it.
+ * Could @m contain a duplicate that goes undetected because its origin's dedup record was evicted?
+ *
+ * Only non-members lose their records, so any forgotten proposal precedes the current configuration
+ * in the log. An origin that has applied that configuration has also applied those proposals, and
+ * does not resend them.
  */
 static bool may_be_duplicate(struct raft *r, const struct raft_peer *origin,
 			     const struct raft_msg *m)
@@ -366,14 +336,9 @@ static bool may_be_duplicate(struct raft *r, const struct raft_peer *origin,
 	       m->first_unapplied && m->first_unapplied <= r->members.conf.index;
 }
 
-/**
- * raft_handle_forward() - FORWARD: proposals of another member
- * @r: the core
- * @p: the origin
- * @m: entries with consecutive serials
- *
- * Whoever is not the leader drops them, and so does a leader without room: the
- * origin tries again.
+/*
+ * Handle a FORWARD with consecutive proposals from member @p. If this node is not the leader or has
+ * no room, it drops the proposals, and the origin retransmits them later.
  */
 void raft_handle_forward(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m)
@@ -397,7 +362,7 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 	}
 }
 
-/* The first own proposal that waits is decided. */
+/* Release the oldest pending proposal. */
 static void complete_first(struct raft *r)
 {
 	struct raft_entry *own = raft_proposal_entry(r, r->proposals.first);
@@ -409,22 +374,14 @@ static void complete_first(struct raft *r)
 	pending_pop(r);
 }
 
-/**
- * raft_proposal_drop_all() - forget the proposals of this node
- * @r: the core
- *
- * Context: owner thread, or a thread that has @r alone.
- */
+/* Discard all pending proposals. */
 void raft_proposal_drop_all(struct raft *r)
 {
 	while (r->proposals.count)
 		complete_first(r);
 }
 
-/**
- * raft_proposal_renewed() - this node goes on as a later boot, and numbers its proposals from 1
- * @r: the core
- */
+/* After a switch to a new incarnation, discard pending proposals and restart from serial 1. */
 void raft_proposal_renewed(struct raft *r)
 {
 	raft_proposal_drop_all(r);
@@ -433,13 +390,7 @@ void raft_proposal_renewed(struct raft *r)
 	raft_proposal_forward_restart(r);
 }
 
-/**
- * raft_proposal_applied() - a proposal is applied: is it the first of those that wait here?
- * @r: the core
- * @e: its entry
- *
- * Context: in the order of the log.
- */
+/* If the applied entry @e is the oldest pending proposal, complete it. Called in log order. */
 void raft_proposal_applied(struct raft *r, const struct raft_entry *e)
 {
 	if (e->origin == r->cfg.id && e->incarnation == r->cfg.incarnation &&
@@ -447,11 +398,9 @@ void raft_proposal_applied(struct raft *r, const struct raft_entry *e)
 		complete_first(r);
 }
 
-/**
- * raft_proposal_installed() - a snapshot took the place of the log
- * @r: the core; its tables are those of the snapshot
- *
- * What the session of this boot has is applied; the rest is not in the log.
+/*
+ * Complete the pending proposals that a newly installed snapshot contains, according to its dedup
+ * table. The remaining proposals are treated as not yet logged.
  */
 void raft_proposal_installed(struct raft *r)
 {

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * quorum.c - what a majority of the voters has, grants or hears.
+ * quorum.c - majority calculations for commits, votes, reads and leases.
  *
- * Counts the slots of struct raft, and changes nothing.  Learners and nodes that left
- * never count.  A joint configuration needs both majorities (Raft 6, trap 19): that
- * rule is here and nowhere else.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * These functions read the peer table and change nothing. Learners and removed nodes never count. A
+ * joint configuration needs a majority in both halves (Raft 6, trap 19), and this is the only file
+ * that implements that rule.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Which half of a joint configuration; a simple one has only the new half. */
+/* The halves of a joint configuration. An ordinary configuration has only HALF_NEW. */
 enum half {
 	HALF_NEW,
 	HALF_OLD,
@@ -19,7 +17,7 @@ enum half {
 
 static bool votes_in(const struct raft_peer *p, enum half which)
 {
-	/* A leader that left does not count itself (thesis 4.2.2, trap 23). */
+	/* Non-members never count, not even a leader removing itself (thesis 4.2.2, trap 23). */
 	if (!p->member)
 		return false;
 	if (which == HALF_OLD)
@@ -27,7 +25,7 @@ static bool votes_in(const struct raft_peer *p, enum half which)
 	return !(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
 }
 
-/* Voters in a majority; 1 if there are no voters, so nobody can reach it. */
+/* Return the size of a majority. With no voters this is 1, which can never be reached. */
 static u32 majority_of(const struct raft *r, enum half which)
 {
 	const struct raft_peer *p;
@@ -45,7 +43,7 @@ static bool half_counts(const struct raft *r, enum half which)
 	return raft_is_joint(&r->members.conf);
 }
 
-/* The highest number that a majority has reached in one half. */
+/* Return the highest value of @number() that a majority of one half has reached. */
 static u64 half_reached(const struct raft *r, enum half which,
 			u64 (*number)(const struct raft *r,
 				      const struct raft_peer *p))
@@ -67,12 +65,9 @@ static u64 half_reached(const struct raft *r, enum half which,
 	return best;
 }
 
-/**
- * raft_quorum_reached() - the highest number that a majority has reached
- * @r: the core
- * @number: gives that of a voter
- *
- * Return: the number, 0 if there are no voters.
+/*
+ * Return the highest value x such that @number() is at least x for a majority of the voters.
+ * Returns 0 if there are no voters.
  */
 u64 raft_quorum_reached(const struct raft *r,
 			u64 (*number)(const struct raft *r, const struct raft_peer *p))
@@ -90,12 +85,7 @@ static u64 match_of(const struct raft *r, const struct raft_peer *p)
 	return p->match;
 }
 
-/**
- * raft_quorum_match() - highest index that is durable on a majority
- * @r: the core, a leader
- *
- * Return: the index.
- */
+/* Return the highest index that is durable on a majority. */
 u64 raft_quorum_match(const struct raft *r)
 {
 	return raft_quorum_reached(r, match_of);
@@ -106,11 +96,9 @@ static u64 round_of(const struct raft *r, const struct raft_peer *p)
 	return p == r->self ? r->lead.round : p->heartbeat.acked_round;
 }
 
-/**
- * raft_quorum_round() - last heartbeat round that a majority has answered
- * @r: the core, a leader, which answers itself if it is a voter
- *
- * Return: the round, 0 if none.
+/*
+ * Return the last heartbeat round that a majority has answered, or 0. A leader that is a voter
+ * counts as having answered every round.
  */
 u64 raft_quorum_round(const struct raft *r)
 {
@@ -123,18 +111,16 @@ static u64 lease_of(const struct raft *r, const struct raft_peer *p)
 			      p->heartbeat.lease_until;
 }
 
-/**
- * raft_quorum_lease() - until when a majority refuses votes to others
- * @r: the core, a leader, which refuses them itself
- *
- * Return: ns on the clock of leases, 0 if no majority does.
+/*
+ * Return the time on the lease clock until which a majority refuses to vote for another node, or 0.
+ * A leader that is a voter counts towards that majority.
  */
 u64 raft_quorum_lease(const struct raft *r)
 {
 	return raft_quorum_reached(r, lease_of);
 }
 
-/* 1 won, -1 lost, 0 open. */
+/* Tally the votes of one half: 1 if won, -1 if lost, 0 if undecided. */
 static int half_vote(const struct raft *r, enum half which)
 {
 	u32 yes = 0, no = 0, n = 0, need = majority_of(r, which);
@@ -152,13 +138,9 @@ static int half_vote(const struct raft *r, enum half which)
 	return n - no < need ? -1 : 0;
 }
 
-/**
- * raft_quorum_vote() - the state of a ballot
- * @r: the core, a candidate or pre-candidate
- *
- * Each voter counts once, whatever it repeats (trap 7).
- *
- * Return: 1 won, -1 lost, 0 open.
+/*
+ * Tally an election or pre-vote: 1 if won, -1 if lost, 0 if undecided. Each voter counts once, even
+ * if its reply is duplicated (trap 7).
  */
 int raft_quorum_vote(const struct raft *r)
 {
@@ -174,12 +156,7 @@ static u64 active_of(const struct raft *r, const struct raft_peer *p)
 	return p == r->self || p->active;
 }
 
-/**
- * raft_quorum_active() - did a majority answer since the last look?
- * @r: the core, a leader, which counts itself if it is a voter
- *
- * Return: true if so.
- */
+/* CheckQuorum: has a majority replied since the last check? A voting leader counts itself. */
 bool raft_quorum_active(const struct raft *r)
 {
 	return raft_quorum_reached(r, active_of);

@@ -1,42 +1,69 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_core.h - the contract of the pure core: events in, updates out.
+ * raft_core.h - the interface of the Raft core: events go in, updates come out.
  *
- * One thread owns a struct raft and is the only one to call raft_step().  The
- * core owns the protocol state and nothing else: it takes no lock, knows no
- * clock, allocates nothing, does no I/O.  Time and randomness are fields of the
- * event; memory is given by raft_init() and raft_extent_refill(); payloads are
- * opaque, reference-counted handles of the shell.
+ * The core is a pure state machine. It takes no locks, reads no clock, allocates no memory and does
+ * no I/O; the surrounding code, called the shell, does all of that. Time and randomness arrive in
+ * events. Memory comes from raft_init() and raft_extent_refill(). Payloads are opaque,
+ * reference-counted handles of the shell.
  *
- * What the shell must do with an update, in this order (Documentation/core.rst):
+ * One thread owns a struct raft, and all functions of the core run in that thread unless their
+ * comments say otherwise. Times are in nanoseconds on the clock of raft_event.now, or, where noted,
+ * on the lease clock of raft_event.boot_now.
  *
- *   0. RAFT_UP_INCARNATION: this node goes on as a later boot, and what became of the
- *	proposals that wait is not known;
- *   1. RAFT_UP_CONFIG: raft_membership() or raft_contacts() is another one: take
- *	over the addresses of the latter, for messages of this update may go there;
- *   2. send up->msgs[]: every message in there may leave now.  A message that
- *      promises durability (vote, append acknowledgment, RequestVote) is kept
- *      inside the core until the PERSISTED event that it waits for, so the
- *      shell cannot send it too early;
- *   3. RAFT_UP_PERSIST: hand up->persist to the write-ahead log, which works
- *      asynchronously, in the order of .seq, and answers RAFT_EV_PERSISTED;
- *   4. RAFT_UP_SNAPSHOT: the state machine is to be that of the snapshot that
- *	became current last, raft_applied_serial() tells which own proposals it
- *	has; then RAFT_UP_APPLIED: entries [applied_first, applied_last] are
- *	committed and decided: publish them, wake readers, complete own proposals;
- *   5. RAFT_UP_READ, then RAFT_UP_READ_LOST, RAFT_UP_CHANGE, RAFT_UP_ABORT,
- *	RAFT_UP_TRANSFER: read barriers, a membership change, its taking back
- *	or a transfer that was asked here is decided;
- *   6. RAFT_UP_STATE: role, term or leader changed: publish, uevent;
- *   7. RAFT_UP_FAILED: stop answering, say why, keep the data;
- *   8. RAFT_UP_CHUNK, RAFT_UP_INSTALL, at any time after 3: a part of a snapshot is to
- *	be stored, then the whole one to become current: Documentation/core.rst,
- *	"Snapshots"; RAFT_UP_FETCH: entries that left the memory are to be read, "Memory";
- *   9. arm one timer for up->deadline; RAFT_UP_AGAIN: step a TICK at once, but
- *	behind all that has arrived: a TICK looks at the deadline.
+ * These files implement Raft as published:
  *
- * "Raft n.m" cites the paper (extended version), "thesis n.m" the dissertation,
- * "trap n" number n in Documentation/pitfalls.rst.
+ *   role.c, election.c                  terms, elections and pre-vote (thesis 3.3, 3.4, 9.6)
+ *   leader.c, follower.c, progress.c    log replication (thesis 3.5, 3.6, 10.2)
+ *   append.c, apply.c, quorum.c         committing and applying (thesis 3.5, 3.6)
+ *   outbox.c                            persisting before replying (thesis 3.8)
+ *   transfer.c                          leadership transfer (thesis 3.10)
+ *   membership.c, change.c              membership changes (thesis 4)
+ *   snapshot.c, snapshot_take.c         log compaction (thesis 5)
+ *   client_session.c                    client sessions (thesis 6.3)
+ *   read_index.c, lease.c               linearizable reads (thesis 6.4)
+ *
+ * These files add rules of our own, and each starts with the reason:
+ *
+ *   data_loss.c, snapshot_lost.c        recovery from a lost or damaged log or snapshot
+ *   incarnation.c                       renewing a node's incarnation without a restart
+ *   pending_voters.c                    a joint change waits for its new voters
+ *   vote_lease.c                        leader stickiness that survives a restart
+ *   commit_stall.c                      a leader that cannot commit steps down
+ *   heartbeat.c                         separate heartbeats, with optional replies
+ *   reorder.c                           buffering of out-of-order entries
+ *   proposal.c, dedup.c                 exactly-once forwarding of proposals
+ *   admin_request.c                     forwarding of membership changes and transfers
+ *
+ * A few more rules of our own are in the first group of files: witnesses (leader.c, snapshot.c),
+ * aborting a change (change.c), priorities and leadership offers (transfer.c), and the limit on
+ * term jumps (election.c). step.c dispatches events, and is the place to start reading. The
+ * remaining files hold data structures, startup and status.
+ *
+ * The shell must carry out an update in this order (see Documentation/core.rst):
+ *
+ * 0. RAFT_UP_INCARNATION: switch to the new incarnation, and fail pending proposals with "outcome
+ *    unknown".
+ * 1. RAFT_UP_CONFIG: raft_membership() or raft_contacts() has changed. Load the addresses from
+ *    raft_contacts(), because this update's messages may need them.
+ * 2. Send up->msgs[]. All of them may be sent immediately: the core holds back votes, vote requests
+ *    and acknowledgments until the state they report is durable.
+ * 3. RAFT_UP_PERSIST: submit up->persist to the write-ahead log (WAL). The WAL writes batches
+ *    asynchronously and in order, and reports back with RAFT_EV_PERSISTED.
+ * 4. RAFT_UP_SNAPSHOT: reset the state machine to the current snapshot; raft_applied_serial() says
+ *    which local proposals it contains. Then RAFT_UP_APPLIED: publish the applied entries, wake
+ *    readers and complete local proposals.
+ * 5. RAFT_UP_READ, then RAFT_UP_READ_LOST, RAFT_UP_CHANGE, RAFT_UP_ABORT and RAFT_UP_TRANSFER:
+ *    complete the corresponding local requests.
+ * 6. RAFT_UP_STATE: publish the new role, term and leader, and send a uevent.
+ * 7. RAFT_UP_FAILED: stop serving and log the reason, but keep the data.
+ * 8. At any time after step 3: store a snapshot chunk (RAFT_UP_CHUNK), install the received
+ *    snapshot (RAFT_UP_INSTALL), and read evicted entries (RAFT_UP_FETCH).
+ * 9. Arm a timer for up->deadline. With RAFT_UP_AGAIN, deliver a RAFT_EV_TICK without waiting, but
+ *    after the events already queued, because a tick checks for timeouts.
+ *
+ * "Raft n.m" cites the extended Raft paper, "thesis n.m" cites Ongaro's dissertation, and "trap n"
+ * cites item n of Documentation/pitfalls.rst.
  */
 #ifndef _RAFT_CORE_H
 #define _RAFT_CORE_H
@@ -45,66 +72,57 @@
 #include "format/raft_types.h"
 #include "raft_status.h"
 
-#define RAFT_MAX_PEERS		20	/* and those who left or come from elsewhere */
-#define RAFT_MAX_PENDING	1024	/* own proposals not yet applied */
-#define RAFT_STEP_MSGS		128	/* messages out of one step */
+#define RAFT_MAX_PEERS		20	/* members, plus slots for non-members */
+#define RAFT_MAX_PENDING	1024	/* local proposals not yet applied */
+#define RAFT_STEP_MSGS		128	/* messages sent by one step */
 #define RAFT_STEP_APPLY		1024	/* entries applied by one step */
-#define RAFT_MAX_HELD		64	/* promises that wait for the disk */
-#define RAFT_EXTENT_ENTRIES	256	/* log entries in one chunk of memory */
+#define RAFT_MAX_HELD		64	/* messages waiting for the disk */
+#define RAFT_EXTENT_ENTRIES	256	/* log entries in one extent */
 
 #define RAFT_MAX_CLIENTS	1024	/* open client sessions of a group */
-#define RAFT_STEP_REPEATED	32	/* copies of clients' commands in one step */
+#define RAFT_STEP_REPEATED	32	/* duplicate client commands reported by one step */
 
 static_assert(RAFT_MAX_PEERS * 4 <= RAFT_STEP_MSGS);
 
-/**
- * struct raft_config - what raft_init() needs to know
- * @id: id of this node, not 0; need not be a member (a blank node)
- * @n_members: number of @members, at most RAFT_MAX_NODES, 0 for a blank node
- * @members: initial configuration, without joint flags; stands before index 1,
- *	and means nothing once the log has another
- * @incarnation: this boot; larger than that of every earlier boot of this node,
- *	durable before the first step; not 0.  That of a new log is the date, ns
- * @election_timeout: ns; deadlines are drawn from [it, 2 * it)
- * @heartbeat: ns between heartbeats of a leader, below @election_timeout
- * @prevote: ask before raising the term (thesis 9.6)
- * @check_quorum: a leader without a majority steps down, and a node that hears
- *	a leader refuses votes (thesis 6.2, 4.2.3)
- * @withhold: ns on the clock of leases when this boot began: from then on what an
- *	earlier one may have promised to a leader holds; 0: it promised nothing
- * @max_inflight: AppendEntries with entries on the way to one peer, 1 to
- *	RAFT_MAX_INFLIGHT
- * @max_inflight_bytes: payload bytes on the way to one peer
- * @max_batch: entries in one AppendEntries, 1 to RAFT_MAX_BATCH
- * @max_batch_bytes: encoded bytes of entries in one message; one entry always
- *	fits
- * @max_chunk: bytes of a snapshot in one message, at most RAFT_MAX_CHUNK
- * @max_uncommitted: payload bytes that may wait for commit; one entry always
- *	fits when nothing waits
- * @priority: a leader hands over to a voter with a higher one
- * @lease_drift: millionths by which clocks may differ: a lease is shorter by
- *	them than @election_timeout; below 1000000
- * @unproven: a node whose store is new may have lost another (data_loss.c); without
- *	it the operator vouches that nothing was lost
- */
+/* The settings of one node, for raft_init() and raft_reconfigure(). */
 struct raft_config {
-	u32 id;
-	u32 n_members;
+	u32 id;			/* This node's id; not 0. The node need not be a member. */
+	u32 n_members;		/* Number of @members; 0 for a blank node. */
+	/*
+	 * The initial configuration, which must not be joint. It precedes index 1, and is
+	 * superseded by any configuration in the log.
+	 */
 	struct raft_member members[RAFT_MAX_NODES];
+	/*
+	 * Identifies this start of the node. It must be nonzero, higher than at any earlier start,
+	 * and durable before the first step. A new log uses the date in nanoseconds.
+	 */
 	u64 incarnation;
-	u64 election_timeout;
-	u64 heartbeat;
-	bool prevote;
+	u64 election_timeout;	/* The election timer is drawn from 1 to 2 times this value. */
+	u64 heartbeat;		/* Heartbeat interval; less than @election_timeout. */
+	bool prevote;		/* Run a pre-vote before raising the term (thesis 9.6). */
+	/*
+	 * A leader that loses contact with the majority steps down, and a node that hears from a
+	 * leader refuses to vote (thesis 6.2, 4.2.3).
+	 */
 	bool check_quorum;
+	/*
+	 * Startup time on the lease clock. Votes are withheld for one vote lease from this time, in
+	 * case a lease was granted before the restart. 0 if none can have been granted.
+	 */
 	u64 withhold;
-	u32 max_inflight;
-	u32 max_inflight_bytes;
-	u32 max_batch;
-	u32 max_batch_bytes;
-	u32 max_chunk;
-	u64 max_uncommitted;
-	u32 priority;
-	u32 lease_drift;
+	u32 max_inflight;	/* APPENDs in flight to one peer; 1 to RAFT_MAX_INFLIGHT. */
+	u32 max_inflight_bytes;	/* Payload bytes in flight to one peer. */
+	u32 max_batch;		/* Entries in one message; 1 to RAFT_MAX_BATCH. */
+	u32 max_batch_bytes;	/* Encoded entry bytes in one message; one entry always fits. */
+	u32 max_chunk;		/* Snapshot bytes in one message; at most RAFT_MAX_CHUNK. */
+	u64 max_uncommitted;	/* Uncommitted payload bytes; one entry is always allowed. */
+	u32 priority;		/* A leader hands over to a voter with a higher priority. */
+	u32 lease_drift;	/* Clock drift that leases allow for, in ppm; below 1000000. */
+	/*
+	 * Treat an empty disk as possible data loss (data_loss.c). If false, the operator
+	 * guarantees that nothing was lost.
+	 */
 	bool unproven;
 };
 
@@ -113,93 +131,93 @@ enum raft_event_type {
 	RAFT_EV_MESSAGE,	/* .msg */
 	RAFT_EV_PROPOSE,	/* .propose */
 	RAFT_EV_PERSISTED,	/* .persisted */
-	RAFT_EV_CAMPAIGN,	/* the election deadline fires now */
-	RAFT_EV_DISK_FAILED,	/* .error: the log is gone, fail-stop */
-	RAFT_EV_READ,		/* .lease: a read barrier is wanted here */
-	RAFT_EV_CHANGE,		/* .change: of the membership */
-	RAFT_EV_TRANSFER,	/* .target: of the leadership, 0: to the best */
-	RAFT_EV_SNAPSHOT,	/* .snapshot: one that was taken here is durable */
+	RAFT_EV_CAMPAIGN,	/* start an election now */
+	RAFT_EV_DISK_FAILED,	/* .error: the WAL has failed; fail-stop */
+	RAFT_EV_READ,		/* .lease: request a read barrier */
+	RAFT_EV_CHANGE,		/* .change: request a membership change */
+	RAFT_EV_TRANSFER,	/* .target: request a leadership transfer */
+	RAFT_EV_SNAPSHOT,	/* .snapshot: a local snapshot is durable */
 	RAFT_EV_COMPACT,	/* .index: drop the log up to here */
-	RAFT_EV_STORED,		/* .stored: parts of a snapshot are durable */
-	RAFT_EV_INSTALLED,	/* .installed: what was received is current */
+	RAFT_EV_STORED,		/* .stored: received chunks are durable */
+	RAFT_EV_INSTALLED,	/* .installed: the received snapshot is current */
 	RAFT_EV_FETCHED,	/* .fetched: the answer to RAFT_UP_FETCH */
-	RAFT_EV_SNAPSHOT_DAMAGED,	/* .snapshot: is not what was written */
+	RAFT_EV_SNAPSHOT_DAMAGED,	/* .snapshot: the snapshot is corrupt */
 };
 
-/**
- * struct raft_event - one thing that happened
- * @type: enum raft_event_type
- * @now: ns on CLOCK_MONOTONIC, never running backwards
- * @boot_now: ns on the clock of leases, which counts suspend (trap 59) and is not
- *	corrected by anybody; read after the event was taken from its queue
- * @random: 64 fresh random bits
- * @log_room: bytes of entries that the write-ahead log still takes, by the
- *	measure of raft_entry_disk_bytes(), not counting what was handed to it
- * @msg: a message, decoded; its lengths were checked, nothing else was
- * @propose: commands proposed at this node, in order.  Of the entries only
- *	@payload, @len, @client, @client_serial and whether @type is
- *	RAFT_ENTRY_OPEN count.  Either all up to a point are accepted, see
- *	struct raft_update
- * @persisted: the log wrote everything up to batch @seq; the last entry in it
- *	is (@index, @term) - 0, 0 if it has none.  Index alone would suffer ABA
- *	when a suffix is rewritten (trap 17)
- * @error: errno of the write that failed, negative
- * @lease: answer from the leader's lease if it has one
- * @change: the membership change
- * @target: node to lead, 0 for the best
- * @snapshot: what raft_snapshot_encode() was last asked for, with all that
- *	belongs to it, is on disk and current; or the current one is damaged, and
- *	is neither sent nor given to a state machine any more
- * @index: last index to drop; not above the snapshot, nor what is applied
- * @stored: of the snapshot @stored.of bytes up to @stored.bytes are durable; 0:
- *	what was received is of no use and was dropped
- * @installed: the snapshot @installed.of is durable and current, and begins with
- *	the @installed.len bytes at @installed.meta, which
- *	raft_snapshot_check() likes
- * @fetched: the first @fetched.n of the entries that were asked for with number
- *	@fetched.id; the core takes references of its own on their payloads.
- *	0: they cannot be read now, or are not there any more
- * @unread_since: TICK: messages and reports that came after this time may still wait; 0: none do.
- *	A later time-out of the leader or of the quorum stays due, for the next TICK
- */
+/* The input of one step. */
 struct raft_event {
 	enum raft_event_type type;
-	u64 now;
+	u64 now;		/* CLOCK_MONOTONIC in nanoseconds. */
+	/*
+	 * The lease clock in nanoseconds. This clock includes suspend (trap 59) and is never
+	 * adjusted. The shell must read it after dequeuing the event.
+	 */
 	u64 boot_now;
-	u64 random;
+	u64 random;		/* 64 fresh random bits. */
+	/* Free space in the WAL after all submitted batches, as by raft_entry_disk_bytes(). */
 	u64 log_room;
 	union {
+		/* A decoded message. Only its lengths and limits have been validated. */
 		const struct raft_msg *msg;
+		/*
+		 * Local proposals, in order. The core reads only payload, len, client and
+		 * client_serial, and whether the type is RAFT_ENTRY_OPEN. It accepts a prefix of
+		 * the proposals; see raft_update.accepted.
+		 */
 		struct {
 			const struct raft_entry *entries;
 			u32 n;
 		} propose;
+		/*
+		 * All batches up to @seq are durable. The last entry written is (@index, @term), or
+		 * (0, 0) if there is none. The index alone would be ambiguous after a truncation
+		 * (trap 17).
+		 */
 		struct {
 			u64 seq;
 			u64 index;
 			u64 term;
 		} persisted;
-		int error;
-		bool lease;
+		int error;		/* Negative errno of the failed write. */
+		bool lease;		/* The read may be served from the leader's lease. */
 		const struct raft_change *change;
-		u32 target;
+		u32 target;		/* The desired leader; 0 picks the best successor. */
+		/*
+		 * RAFT_EV_SNAPSHOT: the most recently begun snapshot, now durable and current.
+		 * RAFT_EV_SNAPSHOT_DAMAGED: the current snapshot, which must no longer be sent or
+		 * given to a state machine.
+		 */
 		struct raft_snapshot snapshot;
+		/* Last index to compact. It must be applied and covered by the snapshot. */
 		u64 index;
+		/* The first @bytes of snapshot @of are durable. 0 means that it was discarded. */
 		struct {
 			struct raft_snapshot of;
 			u64 bytes;
 		} stored;
+		/*
+		 * Snapshot @of is durable and current. Its first @len bytes are in @meta, and have
+		 * passed raft_snapshot_check().
+		 */
 		struct {
 			struct raft_snapshot of;
 			const u8 *meta;
 			u64 len;
 		} installed;
+		/*
+		 * The first @n entries of fetch @id. @n is 0 if they are unreadable or gone. The
+		 * core takes its own payload references.
+		 */
 		struct {
 			u64 id;
 			u32 n;
 			const struct raft_entry *entries;
 		} fetched;
 	};
+	/*
+	 * RAFT_EV_TICK: input that arrived after this time may still be queued; 0 if nothing is
+	 * queued. Election and CheckQuorum timeouts after this time are left for a later tick.
+	 */
 	u64 unread_since;
 };
 
@@ -207,182 +225,179 @@ struct raft_event {
 #define RAFT_UP_APPLIED		0x02	/* .applied_first, .applied_last */
 #define RAFT_UP_STATE		0x04	/* role, term or leader changed */
 #define RAFT_UP_COMMIT		0x08	/* commit index moved */
-#define RAFT_UP_FAILED		0x10	/* see raft_failed() */
+#define RAFT_UP_FAILED		0x10	/* see raft_status.failed */
 #define RAFT_UP_AGAIN		0x20	/* more to do: step a TICK at once */
 #define RAFT_UP_READ		0x40	/* .read_done, .read_index */
 #define RAFT_UP_CHANGE		0x80	/* .change_result */
 #define RAFT_UP_TRANSFER	0x100	/* .transfer_result */
 #define RAFT_UP_CONFIG		0x200	/* see raft_membership(), raft_contacts() */
 #define RAFT_UP_ABORT		0x400	/* .abort_result */
-#define RAFT_UP_READ_LOST	0x800	/* removed: reads that wait get no answer */
-#define RAFT_UP_SNAPSHOT	0x1000	/* .snapshot replaces all that was applied */
-#define RAFT_UP_CHUNK		0x2000	/* .snapshot, .chunk: store it */
-#define RAFT_UP_INSTALL		0x4000	/* .snapshot: make it current */
-#define RAFT_UP_FETCH		0x8000	/* .fetch: read it */
+#define RAFT_UP_READ_LOST	0x800	/* the remaining reads have failed */
+#define RAFT_UP_SNAPSHOT	0x1000	/* .snapshot replaces the applied state */
+#define RAFT_UP_CHUNK		0x2000	/* .snapshot, .chunk: store the chunk */
+#define RAFT_UP_INSTALL		0x4000	/* .snapshot: install the snapshot */
+#define RAFT_UP_FETCH		0x8000	/* .fetch: read evicted entries */
 #define RAFT_UP_INCARNATION	0x10000	/* .incarnation */
 #define RAFT_UP_FULL		0x20000	/* .full_len: an entry found no room on disk */
 
 /* struct raft_persist.what */
 #define RAFT_PERSIST_HARD_STATE	0x01
 #define RAFT_PERSIST_TRUNCATE	0x02	/* drop entries from .truncate_from on */
-#define RAFT_PERSIST_ENTRIES	0x04	/* then append [.first, .last] */
-#define RAFT_PERSIST_BASE	0x08	/* before that: the log begins behind .base */
+#define RAFT_PERSIST_ENTRIES	0x04	/* append entries .first to .last */
+#define RAFT_PERSIST_BASE	0x08	/* drop entries up to .base */
 
-/**
- * struct raft_persist - a batch for the write-ahead log
- * @seq: number of the batch, from 1, no gaps
- * @what: RAFT_PERSIST_*; in this order: hard state, truncation, base, entries
- * @hs: the hard state after this step
- * @truncate_from: first index to drop
- * @base: entries up to this one are in a durable snapshot and are dropped; all
- *	of them if the log does not have (@base, @base_term)
- * @base_term: its term
- * @first: first entry to append; the shell reads them with raft_entry_at()
- *	before the next step and takes its own references
- * @last: last entry to append
- */
+/* A batch for the WAL, to be written in this order: hard state, truncation, base, entries. */
 struct raft_persist {
-	u64 seq;
-	u32 what;
-	struct raft_hard_state hs;
-	u64 truncate_from;
+	u64 seq;		/* Batch number, from 1, without gaps. */
+	u32 what;		/* RAFT_PERSIST_* */
+	struct raft_hard_state hs;	/* The hard state after this step. */
+	u64 truncate_from;	/* First index to truncate. */
+	/*
+	 * Drop the entries up to this index, which a durable snapshot covers. If the log does not
+	 * contain (@base, @base_term), drop the whole log.
+	 */
 	u64 base;
-	u64 base_term;
+	u64 base_term;		/* Term of the entry at @base. */
+	/*
+	 * First index to append. The shell must get the entries with raft_entry_at() before the
+	 * next step, and take its own payload references.
+	 */
 	u64 first;
-	u64 last;
+	u64 last;		/* Last index to append. */
 };
 
-/**
- * struct raft_repeated - a command of a client that was not applied
- * @index: of this copy, which is dropped
- * @first: where it was applied before; 0: its session is closed, or it is older
- *	than the last command of it
- * @term: of that entry
- */
+/* A committed command that its client session rejected, usually as a duplicate. */
 struct raft_repeated {
-	u64 index;
+	u64 index;		/* Index of the dropped entry. */
+	/*
+	 * Index at which the command was originally applied. It is 0 if the session is closed, or
+	 * has already applied a later command.
+	 */
 	u64 first;
-	u64 term;
+	u64 term;		/* Term of the entry at @first. */
 };
 
-/**
- * struct raft_update - what one step asks for
- * @flags: RAFT_UP_*
- * @n_msgs: messages in @msgs, to be sent now
- * @persist: a batch for the log, with RAFT_UP_PERSIST
- * @applied_first: first entry decided by this step, with RAFT_UP_APPLIED
- * @applied_last: last entry decided by this step
- * @n_repeated: entries of @repeated
- * @repeated: entries among those decided that are copies of what a client
- *	proposed before, in ascending order
- * @accepted: PROPOSE: how many of the proposals were taken, the first ones
- * @first_serial: PROPOSE: serial of the first one taken
- * @refused: PROPOSE: why the others were not: -EAGAIN (too much waits for
- *	commit, or RAFT_MAX_PENDING), -ENOSPC (log full), -EMSGSIZE, -EINVAL (a
- *	client without a number, or the other way round), -ENOMEM (no
- *	memory was given), -ENOTCONN (not a member of a configuration), -EIO
- *	(failed); certainly never applied
- *	CHANGE, TRANSFER: 0 if it was taken: the outcome follows with
- *	RAFT_UP_CHANGE (RAFT_UP_ABORT for RAFT_OP_ABORT) or RAFT_UP_TRANSFER, at
- *	the earliest in this step; else
- *	-EBUSY (one of this node is under way), -ENOLINK (no leader is known),
- *	-ENOTCONN, -EINVAL, -ENOMEM, -EIO; READ: -ENOTCONN, -EIO, -EOPNOTSUPP
- *	(a witness has nothing to read); COMPACT: 0, -EINVAL (beyond the
- *	snapshot, or what is applied, or the snapshot is damaged), -EIO
- * @read_id: READ: the read is decided with this number
- * @read_done: RAFT_UP_READ: reads up to this number are: what is applied now
- *	includes everything acknowledged before they began
- * @read_index: RAFT_UP_READ: their read index, applied here.  With
- *	RAFT_UP_READ_LOST all that are not done by then are over: -ENOTCONN
- * @lease_until: READ: answered by the own lease, which ends then (ns on
- *	the clock of leases); a caller that returns later must read again without.
- *	0: not by an own lease
- * @lease_index: READ: with @lease_until: the read index, applied here
- * @change_result: RAFT_UP_CHANGE: 0: in force (joint: left again; ADD_VOTER: it
- *	votes); or certainly not: -EBUSY another change is under way; -EAGAIN
- *	the leader has not committed in its term, or the node to be promoted is
- *	far behind; -EEXIST, -ENOENT it is a member already, is none;
- *	-EADDRINUSE another member listens at that address; -EINVAL
- *	not a voter, not a learner; -EDOM no voter would be left, or more
- *	witnesses than half of them; -E2BIG too many members; -ENOSPC,
- *	-ENOMEM; -ENOTCONN this node was removed;
- *	-ETIMEDOUT did not catch up; -ECANCELED aborted, or lost with its leader.
- *	-ESTALE: not known, for a snapshot has what became of it, or this node goes on
- *	as a later boot
- * @abort_result: RAFT_UP_ABORT: likewise; -ENOENT nothing to take back, -EBUSY
- *	a joint configuration is committed and will be left, -EAGAIN not by
- *	this leader, or not yet
- * @transfer_result: RAFT_UP_TRANSFER: 0: the target leads; -EINVAL not a
- *	voter, or a witness; -ENOENT not a member; -EAGAIN far behind or not
- *	heard of; -EBUSY
- *	a transfer to another node is under way; -ETIMEDOUT did not happen;
- *	-ECANCELED another node leads; -ESTALE as above
- * @snapshot: RAFT_UP_SNAPSHOT, RAFT_UP_CHUNK, RAFT_UP_INSTALL: which
- * @chunk: RAFT_UP_CHUNK: where the bytes of the entry of the message that is
- *	being handled go; what was stored of another snapshot is dropped.  They
- *	come in order.  RAFT_EV_STORED answers
- * @fetch: RAFT_UP_FETCH: entries @fetch.first, ... are to be read from the log on
- *	disk: @fetch.n of them or fewer, but one, so that their commands have no
- *	more than @fetch.bytes, unless one has.  RAFT_EV_FETCHED answers, once,
- *	with @fetch.id; before that nothing more is asked for
- * @incarnation: RAFT_UP_INCARNATION: what @incarnation of struct raft_config was
- * @full_len: RAFT_UP_FULL: bytes of the shortest command that found no room
- * @deadline: absolute ns at which a TICK is wanted, U64_MAX if never
- * @msgs: messages to send
- */
+/* The output of one step: the actions that the shell must carry out. */
 struct raft_update {
-	u32 flags;
-	u32 n_msgs;
-	struct raft_persist persist;
-	u64 applied_first;
-	u64 applied_last;
-	u32 n_repeated;
+	u32 flags;		/* RAFT_UP_* */
+	u32 n_msgs;		/* Number of messages in @msgs. */
+	struct raft_persist persist;	/* RAFT_UP_PERSIST: the batch to write. */
+	u64 applied_first;	/* RAFT_UP_APPLIED: first index applied by this step. */
+	u64 applied_last;	/* RAFT_UP_APPLIED: last index applied by this step. */
+	u32 n_repeated;		/* Number of elements in @repeated. */
+	/* The client commands in the applied range that were dropped, in index order. */
 	struct raft_repeated repeated[RAFT_STEP_REPEATED];
-	u32 accepted;
-	u64 first_serial;
+	u32 accepted;		/* RAFT_EV_PROPOSE: length of the accepted prefix of proposals. */
+	u64 first_serial;	/* RAFT_EV_PROPOSE: serial of the first accepted proposal. */
+	/*
+	 * Why the request in the event was refused, or 0. A refused request never takes effect. An
+	 * accepted change, abort or transfer reports its result below, in this step or a later one.
+	 *
+	 *   -EIO         any request: this node has failed
+	 *   -ENOTCONN    any but COMPACT: this node is not a member
+	 *   -ENOMEM      PROPOSE, CHANGE: the shell has not supplied enough memory
+	 *   -EAGAIN      PROPOSE: too many proposals or bytes are uncommitted
+	 *   -ENOSPC      PROPOSE: the log is full
+	 *   -EMSGSIZE    PROPOSE: the command is empty or too large
+	 *   -EINVAL      PROPOSE: only one of client and client_serial is set
+	 *                CHANGE: the change is malformed
+	 *                COMPACT: the index is not applied or not in an intact snapshot
+	 *   -EBUSY       CHANGE, TRANSFER: a local request of this kind is active
+	 *   -ENOLINK     CHANGE, TRANSFER: no leader is known
+	 *   -EOPNOTSUPP  READ: this node is a witness
+	 */
 	int refused;
-	u64 read_id;
+	u64 read_id;		/* RAFT_EV_READ: the batch that the read has joined. */
+	/*
+	 * RAFT_UP_READ: the batches up to this id are complete. Every entry acknowledged before
+	 * they began is now applied. With RAFT_UP_READ_LOST, all other reads fail with -ENOTCONN.
+	 */
 	u64 read_done;
-	u64 read_index;
+	u64 read_index;		/* RAFT_UP_READ: the read index of the completed batches. */
+	/*
+	 * RAFT_EV_READ: if nonzero, the read was served from this leader's lease, which ends at
+	 * this time on the lease clock. A caller that returns later must retry without a lease.
+	 */
 	u64 lease_until;
-	u64 lease_index;
+	u64 lease_index;	/* The read index, already applied, if @lease_until is set. */
+	/*
+	 * RAFT_UP_CHANGE: 0 if the change is complete, including any joint phase or promotion.
+	 * -ESTALE if the outcome is unknown, because of an installed snapshot or a new incarnation.
+	 * Any other error means that the change has failed:
+	 *
+	 *   -EBUSY       another change is in progress
+	 *   -EAGAIN      the leader has not committed in its term, or the learner lags
+	 *   -EEXIST      the node is already a member
+	 *   -ENOENT      the node is not a member
+	 *   -EADDRINUSE  another member has the same address
+	 *   -EINVAL      the node has the wrong role for this operation
+	 *   -EDOM        no voter would remain, or more than half would be witnesses
+	 *   -E2BIG       there would be too many members
+	 *   -ENOSPC      the leader's log is full
+	 *   -ENOMEM      the leader is out of memory
+	 *   -ENOTCONN    the requesting node was removed
+	 *   -ETIMEDOUT   the new voter did not catch up
+	 *   -ECANCELED   the change was aborted, or lost in a change of leader
+	 */
 	int change_result;
+	/*
+	 * RAFT_UP_ABORT: as for @change_result, except for these errors:
+	 *
+	 *   -ENOENT      there is no change to abort
+	 *   -EBUSY       a joint configuration is committed, and must be completed
+	 *   -EAGAIN      this leader cannot abort the change, or cannot do so yet
+	 */
 	int abort_result;
+	/*
+	 * RAFT_UP_TRANSFER: 0 if the target is now leader, or:
+	 *
+	 *   -EINVAL      the target is not a voter, or is a witness
+	 *   -ENOENT      the target is not a member
+	 *   -EAGAIN      the target is far behind or unreachable
+	 *   -EBUSY       a transfer to another node is in progress
+	 *   -ETIMEDOUT   no new leader was seen in time
+	 *   -ECANCELED   a different node became leader
+	 *   -ESTALE      the outcome is unknown, because of a new incarnation
+	 */
 	int transfer_result;
+	/* The snapshot that RAFT_UP_SNAPSHOT, RAFT_UP_CHUNK or RAFT_UP_INSTALL refers to. */
 	struct raft_snapshot snapshot;
+	/*
+	 * RAFT_UP_CHUNK: where to store the payload of the message being handled. Chunks come in
+	 * order, and replace any other partly received snapshot. Reply with RAFT_EV_STORED.
+	 */
 	struct raft_chunk chunk;
+	/*
+	 * RAFT_UP_FETCH: read up to @n entries from disk, starting at @first. Stop before the
+	 * payloads exceed @bytes, but read at least one entry. Reply with exactly one
+	 * RAFT_EV_FETCHED that carries @id; the core starts no other fetch until then.
+	 */
 	struct {
 		u64 id;
 		u64 first;
 		u32 n;
 		u32 bytes;
 	} fetch;
-	u64 incarnation;
-	u32 full_len;
-	u64 deadline;
-	struct raft_msg msgs[RAFT_STEP_MSGS];
+	u64 incarnation;	/* RAFT_UP_INCARNATION: replaces raft_config.incarnation. */
+	u32 full_len;		/* RAFT_UP_FULL: size of the smallest command that did not fit. */
+	u64 deadline;		/* When to deliver the next RAFT_EV_TICK; U64_MAX for never. */
+	struct raft_msg msgs[RAFT_STEP_MSGS];	/* The messages to send now. */
 };
 
 struct raft;
 struct raft_extent;
 struct raft_image;
 
-/* Supplied by the shell: the only calls that leave the core. */
+/* The shell implements the payload functions. The core makes no other calls into the shell. */
 void raft_payload_get(void *payload);
 void raft_payload_put(void *payload);
-/* The bytes of a payload: written by the core only before anybody else has it. */
+/* Return a payload's data. The core writes to a payload only before sharing it. */
 void *raft_payload_bytes(void *payload);
 
-/**
- * struct raft_extent_pool - memory that is given and not in use
- * @first: the chunks
- * @n: how many
- *
- * A core has its own; cores that one thread steps may share one.
- */
+/* A pool of free extents. Each core has one, and the cores of one thread may share one. */
 struct raft_extent_pool {
-	struct raft_extent *first;
-	u32 n;
+	struct raft_extent *first;	/* Head of the free list. */
+	u32 n;			/* Number of free extents. */
 };
 
 size_t raft_size(void);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_status.h - what raft_status() tells of a core.  Part of raft_core.h.
+ * raft_status.h - the result of raft_status(). Included by raft_core.h.
  */
 #ifndef _RAFT_CORE_STATUS_H
 #define _RAFT_CORE_STATUS_H
@@ -13,14 +13,14 @@ enum raft_role {
 	RAFT_PRECANDIDATE = 1,
 	RAFT_CANDIDATE = 2,
 	RAFT_LEADER = 3,
-	RAFT_LEARNER = 4,	/* a follower without a vote in its configuration */
+	RAFT_LEARNER = 4,	/* a follower that is not a voter */
 	RAFT_WITNESS = 5,	/* a follower that votes and gets no commands */
 };
 
 enum raft_fail {
 	RAFT_OK = 0,
 	RAFT_FAIL_DISK = 1,		/* a write or sync failed */
-	RAFT_FAIL_INVARIANT = 2,	/* own state is inconsistent */
+	RAFT_FAIL_INVARIANT = 2,	/* the local state is inconsistent */
 };
 
 enum raft_progress_state {
@@ -29,126 +29,87 @@ enum raft_progress_state {
 	RAFT_SNAPSHOT = 2,	/* gets a snapshot, no entries */
 };
 
-/**
- * struct raft_peer_status - how the leader sees one peer
- * @id: node id
- * @flags: RAFT_MEMBER_*
- * @state: enum raft_progress_state
- * @match: highest index known to be durable there
- * @next: next index to send
- * @inflight: AppendEntries on the way
- * @active: heard within an election timeout, and not @lost
- * @lost: it may have lost its log, and does not count yet
- * @full: it is heard and takes no more entries, for want of room on its disk, or of memory
- * @last_heard: ns of the last response, 0 if none
- * @priority: its election priority, as it said last
- * @election_timeout: ns, as it said last; 0 if it did not, as without
- *	CheckQuorum.  Of all peers at a leader, else of the leader only
- */
+/* The leader's view of one peer. */
 struct raft_peer_status {
 	u32 id;
-	u32 flags;
-	u8 state;
-	u64 match;
-	u64 next;
-	u32 inflight;
+	u32 flags;		/* RAFT_MEMBER_* */
+	u8 state;		/* enum raft_progress_state */
+	u64 match;		/* Highest index known to be durable on the peer. */
+	u64 next;		/* Next index to send. */
+	u32 inflight;		/* Number of APPENDs in flight. */
+	/* The peer was heard within an election timeout and is not @lost. */
 	bool active;
-	bool lost;
-	bool full;
-	u64 last_heard;
-	u32 priority;
+	bool lost;		/* The peer may have lost its log, and is not readmitted yet. */
+	bool full;		/* The peer replies, but lacks disk space or memory for entries. */
+	u64 last_heard;		/* When the last fresh message arrived, or 0. */
+	u32 priority;		/* The election priority that the peer last reported. */
+	/*
+	 * The election timeout that the peer last reported, or 0. Followers report theirs only with
+	 * CheckQuorum. A follower knows only the leader's timeout.
+	 */
 	u64 election_timeout;
 };
 
-/**
- * struct raft_status - the state of a group at this node
- * @role: enum raft_role; RAFT_LEARNER or RAFT_WITNESS for a follower that is one
- * @leader: node id, 0 if unknown
- * @term: current term
- * @vote: voted for in @term, 0 if none
- * @first: first index in the log, 1 unless compacted
- * @window: first index in memory: the entries before are on disk only
- * @window_bytes: of the commands in memory
- * @last: last index in memory
- * @last_term: its term
- * @durable: last index known to be on this node's disk
- * @commit: commit index
- * @applied: applied index, 0 as long as the snapshot is gone
- * @snapshot: last index in the snapshot, 0 if there is none
- * @wants: the snapshot is damaged, or gone if that is above @snapshot: from this
- *	index on one of another node is of use; 0: it is not
- * @asked: leader: a member wants a snapshot from this index on, 0: none does
- * @pending: own proposals that are undecided
- * @clients: client sessions that are open
- * @uncommitted_bytes: leader: payload bytes that wait for commit
- * @conflicts: messages refused because they contradict a committed entry: an
- *	alarm, somebody lost data or forges (trap 12)
- * @failed: enum raft_fail
- * @error: errno with RAFT_FAIL_DISK
- * @flags: RAFT_MEMBER_* of this node
- * @member: this node is in the configuration in force
- * @removed: it is not, and was before
- * @reach: index without which this node neither leads nor votes as it likes, 0 if
- *	it has that or may not take anything yet: see @unproven
- * @unproven: its log is new, or was lost, and no leader has let it in; not said of a
- *	node that waits to be added
- * @lost: ... and the group is older than its log
- * @bare: first entry whose command was left out, 0 if none was, 1 if the
- *	snapshot has no state machine
- * @config_index: entry of the configuration in force, 0 for the initial one
- * @joint: that is joint
- * @catching_up: leader: node that is to vote when it has caught up, 0 if none
- * @round: leader: of its catching up, from 1; 0: a joint configuration waits for it
- * @given_up: the last node that did not catch up and is none of the voters
- *	since, 0 if none
- * @given_up_why: RAFT_CHANGE_GIVEN_UP or _TOO_SLOW
- * @given_up_index: entry of the configuration by which it was given up
- * @transferring: leader: node that is to lead, 0 if none
- * @lease_until: leader: ns on the clock of leases, 0 if it has none
- * @read_rounds: leader: heartbeat rounds that were sent for reads
- * @n_peers: entries of @peers; members other than this node, ascending ids
- * @peers: progress, meaningful at a leader
- */
+/* One node's view of its group. */
 struct raft_status {
-	enum raft_role role;
-	u32 leader;
-	u64 term;
-	u32 vote;
-	u64 first;
-	u64 window;
-	u64 window_bytes;
-	u64 last;
-	u64 last_term;
-	u64 durable;
-	u64 commit;
-	u64 applied;
-	u64 snapshot;
+	enum raft_role role;	/* Distinguishes learners and witnesses from other followers. */
+	u32 leader;		/* Id of the leader; 0 if unknown. */
+	u64 term;		/* currentTerm */
+	u32 vote;		/* votedFor, or 0 */
+	u64 first;		/* First index in the log; 1 unless the log was compacted. */
+	u64 window;		/* First index in memory. Earlier entries are only on disk. */
+	u64 window_bytes;	/* Total payload size of the entries in memory. */
+	u64 last;		/* Last index in the log. */
+	u64 last_term;		/* Term of the last entry. */
+	u64 durable;		/* Last index known to be on the local disk. */
+	u64 commit;		/* commitIndex */
+	u64 applied;		/* lastApplied; 0 while the snapshot is lost. */
+	u64 snapshot;		/* Last index in the snapshot; 0 if there is no snapshot. */
+	/*
+	 * The index that a replacement snapshot must cover; 0 if none is needed. It equals
+	 * @snapshot if the snapshot is damaged, and is higher if the snapshot is lost.
+	 */
 	u64 wants;
-	u64 asked;
-	u32 pending;
-	u32 clients;
-	u64 uncommitted_bytes;
+	u64 asked;		/* Leader: a member needs a snapshot covering this index, or 0. */
+	u32 pending;		/* Number of local proposals that are not applied yet. */
+	u32 clients;		/* Number of open client sessions. */
+	u64 uncommitted_bytes;	/* Leader: total payload size of the uncommitted entries. */
+	/*
+	 * Number of messages that contradicted a committed entry. Any such message means that a
+	 * node has lost data or that messages are being forged (trap 12).
+	 */
 	u64 conflicts;
-	enum raft_fail failed;
-	int error;
-	u32 flags;
-	bool member;
-	bool removed;
+	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
+	int error;		/* The errno that caused RAFT_FAIL_DISK. */
+	u32 flags;		/* This node's RAFT_MEMBER_* flags. */
+	bool member;		/* This node is in the current configuration. */
+	bool removed;		/* This node was a member, but no longer is. */
+	/*
+	 * The index that this node must recover before it campaigns or votes normally. It is 0 once
+	 * the log has caught up, and while the node is @unproven.
+	 */
 	u64 reach;
+	/*
+	 * The log is new or was lost, and no leader has readmitted this node. Not set on a blank
+	 * node that is waiting to be added.
+	 */
 	bool unproven;
-	bool lost;
+	bool lost;		/* This node is @unproven, and the group is known not to be new. */
+	/* First entry stored without its command, or 0. It is 1 if the snapshot is bare. */
 	u64 bare;
-	u64 config_index;
-	bool joint;
-	u32 catching_up;
-	u32 round;
+	u64 config_index;	/* Index of the current configuration; 0 for the initial one. */
+	bool joint;		/* The current configuration is a joint configuration. */
+	u32 catching_up;	/* Leader: the future voter that a change is waiting for, or 0. */
+	u32 round;		/* Leader: the catch-up round, from 1; 0 for a joint change. */
+	/* The last node that failed to catch up and is still no voter, or 0. */
 	u32 given_up;
-	u8 given_up_why;
-	u64 given_up_index;
-	u32 transferring;
-	u64 lease_until;
-	u64 read_rounds;
-	u32 n_peers;
+	u8 given_up_why;	/* RAFT_CHANGE_GIVEN_UP or RAFT_CHANGE_TOO_SLOW */
+	u64 given_up_index;	/* Index of the configuration that ended the failed promotion. */
+	u32 transferring;	/* Leader: the target of the running transfer, or 0. */
+	u64 lease_until;	/* Leader: end of the lease on the lease clock, or 0. */
+	u64 read_rounds;	/* Leader: number of heartbeat rounds sent for reads. */
+	u32 n_peers;		/* Number of members other than this node. */
+	/* The other members, sorted by id. Their progress is meaningful only on a leader. */
 	struct raft_peer_status peers[RAFT_MAX_NODES];
 };
 

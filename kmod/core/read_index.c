@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * read_index.c - read barriers: ReadIndex (thesis 6.4, traps 41 to 44).
+ * read_index.c - linearizable reads with ReadIndex (thesis 6.4, traps 41 to 44).
  *
- * A read is decided when this node has applied all that was acknowledged before the
- * read began.  The leader takes its commit index as read index, once it has committed
- * in its term.  Then it asks a majority whether it still leads, by a round of
- * heartbeats.  Each round has a number, and an answer to an older one confirms nothing
- * (trap 42).
+ * A read completes when this node has applied every entry that was acknowledged before the read
+ * began. Once the leader has committed an entry of its term, it uses its commit index as the read
+ * index. It then confirms with a round of heartbeats that it is still leader. Rounds are numbered,
+ * so that replies to an earlier round do not count (trap 42).
  *
- * Readers share rounds.  While one is under way, all new readers gather in the next
- * batch: a thousand readers cost two rounds.  Other nodes ask the leader for a batch,
- * and again if no answer comes.  A late answer, or a copy, is still true: the reads of
- * the batch began before it was asked for.
+ * Reads are batched. While one round is in flight, new reads collect in the next batch, so a
+ * thousand concurrent reads cost two rounds. A follower asks the leader for one read index per
+ * batch, and retries if it gets no reply. A late or duplicate reply is still valid, because all
+ * reads in the batch began before the first request was sent.
  *
- * A lease saves the round: lease.c.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A leader that holds a lease can skip the round of heartbeats (lease.c).
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -27,17 +24,13 @@ static bool has_lease(const struct raft *r)
 	return r->boot_now < until;
 }
 
-/* Nothing is there to be read. */
+/* A witness, or a former witness whose log still lacks commands, has no state to read. */
 static bool nothing_to_read(const struct raft *r)
 {
 	return r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS;
 }
 
-/**
- * raft_read_index_request() - a RAFT_EV_READ
- * @r: the core
- * @lease: the reader takes the answer of a lease
- */
+/* Handle RAFT_EV_READ. If @lease is set, the read may be served from the leader's lease. */
 void raft_read_index_request(struct raft *r, bool lease)
 {
 	struct raft_reads *rd = &r->reads;
@@ -65,7 +58,7 @@ static void confirm_reads(struct raft *r, u64 index)
 	struct raft_reads *rd = &r->reads;
 	u32 last = rd->n_confirmed;
 
-	/* The later index holds for the earlier batch, too. */
+	/* If the queue is full, merge with the last batch. A later read index is valid for both. */
 	if (last == RAFT_READS_CONFIRMED)
 		last--;
 	else
@@ -98,7 +91,7 @@ static void start_read_batch(struct raft_reads *rd)
 	rd->retry_at = 0;
 }
 
-/* Leader: own readers and those of others in one round. */
+/* On a leader, start one heartbeat round for all waiting reads, both local and remote. */
 static void begin_read_round(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
@@ -157,7 +150,7 @@ static void ask_read_index(struct raft *r)
 	rd->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
-/* Trap 44: not before what they shall see is applied here. */
+/* Complete the confirmed batches whose read index has been applied locally (trap 44). */
 static void finish_reads(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
@@ -176,9 +169,9 @@ static void finish_reads(struct raft *r)
 }
 
 /*
- * A node that was removed has no leader to ask, and may never get the entries that it was
- * promised.  A leader that removes itself can still answer, until that is committed.  A node that
- * came back as a witness gets the entries without the commands.
+ * Must the waiting reads fail? A removed node has no leader to ask, and may never receive the
+ * entries up to its read index. A node that was added again as a witness receives no commands.
+ * However, a leader that is removing itself can serve reads until its removal is committed.
  */
 static bool reads_lost(const struct raft *r)
 {
@@ -200,18 +193,13 @@ static void give_up_reads(struct raft *r)
 	r->up->flags |= RAFT_UP_READ_LOST;
 }
 
-/**
- * raft_read_index_advance() - begin, confirm and finish reads
- * @r: the core; entries of this step are applied
- *
- * Context: towards the end of a step.
- */
+/* Start, confirm and complete reads. Called in every step, after entries have been applied. */
 void raft_read_index_advance(struct raft *r)
 {
 	if (r->role == RAFT_LEADER) {
 		end_read_round(r);
 		begin_read_round(r);
-		/* A leader that is a majority by itself needs no answers. */
+		/* If the leader is the only voter, the new round is already complete. */
 		end_read_round(r);
 	} else {
 		ask_read_index(r);
@@ -222,11 +210,9 @@ void raft_read_index_advance(struct raft *r)
 		give_up_reads(r);
 }
 
-/**
- * raft_read_index_restart() - there is another leader, or none is known any more
- * @r: the core
- *
- * Reads under way at this node are asked again.  Other nodes do the same with theirs.
+/*
+ * The leader has changed or become unknown, so request the read index for local reads again. Forget
+ * the reads of other nodes, which will retry by themselves.
  */
 void raft_read_index_restart(struct raft *r)
 {
@@ -240,12 +226,7 @@ void raft_read_index_restart(struct raft *r)
 	}
 }
 
-/**
- * raft_read_index_deadline() - when must the leader be asked again?
- * @r: the core
- *
- * Return: absolute ns, U64_MAX if never.
- */
+/* Return when to resend READ_INDEX to the leader, or U64_MAX for never. */
 u64 raft_read_index_deadline(const struct raft *r)
 {
 	if (r->role == RAFT_LEADER || !r->leader || !r->reads.in_flight)
@@ -253,12 +234,7 @@ u64 raft_read_index_deadline(const struct raft *r)
 	return r->reads.retry_at;
 }
 
-/**
- * raft_handle_read_index() - READ_INDEX: a node asks for a read index
- * @r: the core
- * @p: the node
- * @m: the message
- */
+/* Handle READ_INDEX: reply from the lease if allowed, or queue the batch for the next round. */
 void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 			    const struct raft_msg *m)
 {
@@ -270,11 +246,7 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 		p->read.waiting = max(p->read.waiting, m->read_batch);
 }
 
-/**
- * raft_handle_read_index_resp() - READ_INDEX_RESP: the leader gives one
- * @r: the core
- * @m: the message
- */
+/* Handle READ_INDEX_RESP: the leader has confirmed a batch of reads. */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
 	if (r->role != RAFT_LEADER && m->read_batch == r->reads.in_flight && m->read_batch)

@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * reorder.c - entries that arrive before those in front of them.
+ * reorder.c - a follower's buffer for entries that arrive out of order.
  *
- * A leader sends many AppendEntries without waiting.  A network may change their order,
- * or lose a part of one, which is sent again a moment later.  If a follower refused the
- * later ones, the leader would send all of them again.  So the follower keeps them.  If
- * the missing entries do not come within RAFT_EARLY_NS, it tells the leader where its
- * log ends.  The leader sends the missing message, and goes on after those that are
- * kept.
+ * The leader pipelines AppendEntries messages. The network may reorder them, or delay one while a
+ * lost fragment is retransmitted. If the follower rejected the messages after the gap, the leader
+ * would have to resend them all, so the follower buffers their entries instead. If the gap is not
+ * filled within RAFT_REORDER_NS, the follower reports where its log ends. The leader then resends
+ * the missing message and continues after the buffered entries.
  *
- * The kept entries are of the leader's log, at their index.  That log only grows while
- * it leads, so they are true until the term ends.  They take spare extents, and no more
- * bytes than may be on their way to a node.
- *
- * Owns raft.early.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A leader never overwrites its own log, so buffered entries stay valid until the term ends. The
+ * buffer uses spare extents, and accepts no more messages once it holds cfg.max_inflight_bytes.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -30,7 +24,7 @@ static struct raft_extent **extent_slot(struct raft_reorder_buffer *buf, u64 ind
 	return &buf->extents[extent_of(index) % RAFT_REORDER_EXTENTS];
 }
 
-/* NULL if there is none. */
+/* Return the buffered entry at @index, or NULL. */
 static struct raft_entry *entry_at(struct raft_reorder_buffer *buf, u64 index)
 {
 	struct raft_extent *c = *extent_slot(buf, index);
@@ -42,7 +36,7 @@ static struct raft_entry *entry_at(struct raft_reorder_buffer *buf, u64 index)
 	return e->term ? e : NULL;
 }
 
-/* Those up to an index are not needed any more. */
+/* Discard the buffered entries up to @index. */
 static void drop_to(struct raft *r, u64 index)
 {
 	struct raft_reorder_buffer *buf = &r->follower.reorder;
@@ -70,18 +64,15 @@ static void drop_to(struct raft *r, u64 index)
 	}
 }
 
-/**
- * raft_reorder_drop() - forget what came early
- * @r: the core
- */
+/* Empty the reorder buffer. */
 void raft_reorder_drop(struct raft *r)
 {
 	drop_to(r, U64_MAX);
 }
 
 /*
- * Memory for an entry that the log has room for; what the log itself may need in a step
- * stays.
+ * Return the buffer slot for @index. Returns NULL if the entry would not fit on disk, or if the
+ * only free extents are those reserved for the log.
  */
 static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 {
@@ -100,16 +91,12 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 	return &(*extent)->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 }
 
-/**
- * raft_reorder_add() - keep an APPEND for which entries are missing
- * @r: the core, a follower
- * @m: the message, plausible
+/*
+ * Buffer a validated APPEND that follows a gap. Returns false if the message must be rejected
+ * instead.
  *
- * A leader that has verified nothing here in this term looks for where the logs
- * match, and waits for the answer.  So may one that sends no entries, unless there are
- * others on the way.
- *
- * Return: false if it is to be refused at once.
+ * A probing leader is waiting for the rejection, so probes are not buffered. A message may be a
+ * probe if no entry has matched yet in this term, or if both the message and the buffer are empty.
  */
 bool raft_reorder_add(struct raft *r, const struct raft_msg *m)
 {
@@ -146,31 +133,25 @@ bool raft_reorder_add(struct raft *r, const struct raft_msg *m)
 	buf->commit = max(buf->commit, m->commit);
 	buf->prev_index = m->prev_index;
 	buf->seq = m->seq;
-	/* It was told, and perhaps did not hear it. */
+	/* An earlier report of the gap may have been lost, so schedule another. */
 	if (buf->report_at == U64_MAX)
 		buf->report_at = r->now + RAFT_REORDER_NS;
 	return true;
 }
 
-/**
- * raft_reorder_has() - is an entry kept that came early?
- * @r: the core, a follower
- * @index: of the entry
- *
- * Return: true if so.
- */
+/* Is the entry at @index in the buffer? */
 bool raft_reorder_has(struct raft *r, u64 index)
 {
 	return entry_at(&r->follower.reorder, index);
 }
 
-/* Who asks for votes may go back to the same leader. */
+/* A pre-candidate keeps its buffer without using it, in case it returns to the same leader. */
 static bool follows_leader(const struct raft *r)
 {
 	return r->role == RAFT_FOLLOWER && r->leader;
 }
 
-/* The leader does not know what is missing. */
+/* Reject the last buffered APPEND, so that the leader resends the missing entries. */
 static void report_gap(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
@@ -183,13 +164,11 @@ static void report_gap(struct raft *r, const struct raft_msg *m)
 	r->follower.reorder.report_at = U64_MAX;
 }
 
-/**
- * raft_reorder_next() - what was early, and is not any more?
- * @r: the core, a follower
- * @m: filled: an APPEND with it, as much as one message has
+/*
+ * If buffered entries now directly follow the log, fill @m with an APPEND that carries up to one
+ * extent of them, and return true. If a gap remains, report it to the leader when that is due.
  *
- * Return: false if there is nothing, or this step has appended something: the next one
- * goes on.
+ * If this step has already appended entries, return false and request another step to continue.
  */
 bool raft_reorder_next(struct raft *r, struct raft_msg *m)
 {
@@ -231,12 +210,7 @@ bool raft_reorder_next(struct raft *r, struct raft_msg *m)
 	return true;
 }
 
-/**
- * raft_reorder_deadline() - when must the leader be told what is missing?
- * @r: the core
- *
- * Return: ns, U64_MAX if it need not.
- */
+/* Return when to report the gap to the leader, or U64_MAX for never. */
 u64 raft_reorder_deadline(const struct raft *r)
 {
 	return r->follower.reorder.last && follows_leader(r) ? r->follower.reorder.report_at :

@@ -1,42 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * replay.c - the image at an index whose entries have left the memory.
+ * replay.c - rebuilding the snapshot image for an index whose entries were evicted.
  *
- * The image of the core goes on with the entries that leave (entry_cache.c), and cannot
- * go back.  But any image follows from the last snapshot and the entries after it,
- * which are on disk.  So the thread that takes a snapshot makes the image itself, in
- * its own memory.
+ * The core's image (image.c) advances as entries are evicted, and cannot be rewound. To take a
+ * snapshot at an earlier index, the shell builds a private image from the previous snapshot and the
+ * entries on disk. If the log was never compacted, startup uses the same method to identify
+ * duplicates among the entries that the snapshot covers.
  *
- * A boot finds the copies before a snapshot in the same way, if the log was never cut.
- *
- * Owns an image that is no part of a core.
- *
- * Runs in the thread that takes the snapshot, or loads the log.
+ * These functions run in the thread that takes the snapshot or loads the log. That thread must have
+ * exclusive access to its image.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_replay_size() - bytes of an image
- *
- * Context: any.
- * Return: bytes; the caller allocates them for raft_replay_begin().
- */
+/* Return the number of bytes to allocate for raft_replay_begin(). */
 size_t raft_replay_size(void)
 {
 	return sizeof(struct raft_image);
 }
 
-/**
- * raft_replay_begin() - begin with a snapshot, or before the first entry
- * @img: raft_replay_size() bytes
- * @cfg: without a snapshot: the initial configuration, as for raft_init()
- * @s: the snapshot, with index 0: none
- * @meta: its first bytes
- * @len: how many
- *
- * Context: any.
- * Return: 0, -EINVAL.
+/*
+ * Initialize @img from snapshot @s, whose first @len bytes are in @meta. If s->index is 0, there is
+ * no snapshot: start before the first entry, with the initial configuration in @cfg. Returns 0 or
+ * -EINVAL.
  */
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len)
@@ -48,27 +34,16 @@ int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 	return 0;
 }
 
-/**
- * raft_replay_entry() - go on by one entry
- * @img: the image
- * @e: the next entry, committed; of a configuration with its payload
- *
- * Context: any; one caller at a time.
- */
+/* Apply the next committed entry to @img. Only configuration entries need their payload. */
 void raft_replay_entry(struct raft_image *img, const struct raft_entry *e)
 {
 	raft_image_apply(img, e);
 }
 
-/**
- * raft_replay_loaded() - go on by the entry that was loaded last, and mark it
- * @img: the image before that entry
- * @r: the core, after raft_log_load()
- *
- * The core does not apply entries up to its snapshot.  So only this call sets RAFT_ENTRY_APPLIED
- * or _DROPPED in them.  It does nothing for later entries.
- *
- * Context: as raft_init().
+/*
+ * Call this after raft_log_load(). If the snapshot covers the loaded entry, apply the entry to @img
+ * and mark it RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED. The core never applies such entries, so
+ * they would otherwise stay unmarked.
  */
 void raft_replay_loaded(struct raft_image *img, struct raft *r)
 {
@@ -78,15 +53,9 @@ void raft_replay_loaded(struct raft_image *img, struct raft *r)
 		e->flags = raft_image_apply(img, e);
 }
 
-/**
- * raft_replay_end() - the image as bytes
- * @img: the image
- * @buf: RAFT_SNAPSHOT_META bytes, filled
- * @len: bytes used of it, set
- * @term: of the last entry, set
- *
- * Context: any.
- * Return: 0, -ENODATA: no configuration is known there.
+/*
+ * Encode @img into a buffer of RAFT_SNAPSHOT_META bytes. Sets @len to the encoded length and @term
+ * to the term of the last entry. Returns 0, or -ENODATA if the image has no configuration yet.
  */
 int raft_replay_end(const struct raft_image *img, u8 *buf, u32 *len, u64 *term)
 {

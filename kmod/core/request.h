@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * request.h - what is asked at this node, and of whoever leads: proposals, reads,
- * changes of the membership, transfers.
+ * request.h - requests that need the leader: proposals, reads, membership changes, transfers.
  */
 #ifndef _RAFT_CORE_REQUEST_H
 #define _RAFT_CORE_REQUEST_H
@@ -9,78 +8,48 @@
 #include "raft_env.h"
 #include "peer.h"
 
-/* Batches of reads that are confirmed and wait for entries to be applied. */
+/* Maximum number of confirmed read batches that wait for their read index to be applied. */
 #define RAFT_READS_CONFIRMED	8
 
-/**
- * struct raft_request - a change or transfer that was asked at this node
- * @active: undecided
- * @applied: change: a configuration of it is applied, more will follow
- * @logged: change: a configuration of it is in the log, no need to ask again
- * @serial: its number at this boot
- * @term: in which it was asked for; it is not carried into another
- * @again_at: ns when the leader is asked again
- * @change: change: as it is passed on
- * @target: transfer: node to lead, 0 for another one
- * @old: transfer: leader when it was asked for
- * @deadline: transfer: ns when it has failed
- */
+/* A membership change or leadership transfer requested on this node. */
 struct raft_request {
-	bool active;
-	bool applied;
-	bool logged;
-	u64 serial;
-	u64 term;
-	u64 retry_at;
-	struct raft_entry change;
-	u32 target;
-	u32 old;
-	u64 deadline;
+	bool active;		/* The outcome is not known yet. */
+	bool applied;		/* The first entry of a two-entry change has been applied. */
+	bool logged;		/* The change is in the local log, so retransmission can stop. */
+	u64 serial;		/* Identifies the request within this incarnation. */
+	u64 term;		/* Term of the request; it is not resent in later terms. */
+	u64 retry_at;		/* When to resend the request to the leader. */
+	struct raft_entry change;	/* The encoded change, for forwarding. */
+	u32 target;		/* Transfer: the desired leader; 0 for any other node. */
+	u32 old;		/* Transfer: the leader at the time of the request. */
+	u64 deadline;		/* Transfer: when the request times out. */
 };
 
-/**
- * struct raft_transfer - a leader hands over (thesis 3.10)
- * @target: node to lead, 0 if none
- * @sent: it was told to campaign
- * @again_at: ns when it is told again
- * @deadline: ns when the leader gives up
- */
+/* A leadership transfer in progress on the leader (thesis 3.10). */
 struct raft_transfer {
-	u32 target;
-	bool sent;
-	u64 retry_at;
-	u64 deadline;
+	u32 target;		/* The intended successor; 0 if there is no transfer. */
+	bool sent;		/* TIMEOUT_NOW has been sent. */
+	u64 retry_at;		/* When to resend TIMEOUT_NOW. */
+	u64 deadline;		/* When to abandon the transfer. */
 };
 
-/**
- * struct raft_reads - read barriers of this node, and of others at a leader
- * @tail: batch that the next reader joins
- * @waiting: it has readers
- * @waiting_lease: all of them take the answer of a lease
- * @flying: batch that is being confirmed, 0 if none
- * @flying_lease: as @waiting_lease
- * @round: leader: heartbeat round that confirms it, 0 if not begun
- * @index: leader: read index of the round
- * @again_at: follower: ns when the leader is asked again
- * @confirmed: batches that wait until @index is applied, in order
- * @n_confirmed: their number
- * @rounds: rounds that were begun for reads
- */
+/* Batches of local reads. A batch is first waiting, then in flight, then confirmed. */
 struct raft_reads {
-	u64 tail;
-	bool waiting;
-	bool waiting_lease;
-	u64 in_flight;
-	bool in_flight_lease;
-	u64 round;
-	u64 index;
-	u64 retry_at;
+	u64 tail;		/* Id of the waiting batch, which new reads join. */
+	bool waiting;		/* The waiting batch is not empty. */
+	bool waiting_lease;	/* All reads in the waiting batch allow the use of a lease. */
+	u64 in_flight;		/* Id of the batch that is being confirmed, or 0. */
+	bool in_flight_lease;	/* All reads in the in-flight batch allow the use of a lease. */
+	u64 round;		/* Leader: the heartbeat round in flight for reads, or 0. */
+	u64 index;		/* Leader: the read index that @round will confirm. */
+	u64 retry_at;		/* Follower: when to resend READ_INDEX. */
+	/* Batches waiting for their read index to be applied, oldest first. */
 	struct {
 		u64 id;
 		u64 index;
 	} confirmed[RAFT_READS_CONFIRMED];
-	u32 n_confirmed;
-	u64 rounds;
+	u32 n_confirmed;	/* Number of confirmed batches. */
+	u64 rounds;		/* Number of heartbeat rounds started for reads. */
 };
 
 /* proposal.c */

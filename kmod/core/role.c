@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * role.c - role, term, vote and leader of this node, and its random election time-out.
+ * role.c - this node's role, term, vote, known leader and election timer.
  *
- * All changes of them go through here, but two: election.c makes a candidate,
- * leader.c a leader.  Never calls the files that ask something of a leader.  It
- * notes the change in raft.new_leader, and raft_step() tells them.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * The transitions to candidate and to leader are in election.c and leader.c; the other transitions
+ * are here. A change of leader is only recorded, in raft.step.new_leader. At the end of the step,
+ * raft_step() notifies the code for proposals, reads and admin requests.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* splitmix64: the event brings the entropy, this only stretches it. */
+/* This is splitmix64. The entropy comes from the random bits in each event. */
 static u32 next_random(struct raft *r)
 {
 	u64 z = (r->random += 0x9e3779b97f4a7c15ULL);
@@ -21,11 +19,9 @@ static u32 next_random(struct raft *r)
 	return (u32)(z >> 32);
 }
 
-/**
- * raft_reset_election_timer() - draw a new election deadline
- * @r: the core
- *
- * From [T, 2T), T the election timeout (Raft 5.2, 9.3); later if this node stands back.
+/*
+ * Set the election timer to a random value in [T, 2T), where T is the election timeout (Raft 5.2,
+ * 9.3). During an election backoff (commit_stall.c), count from the end of the backoff.
  */
 void raft_reset_election_timer(struct raft *r)
 {
@@ -36,12 +32,7 @@ void raft_reset_election_timer(struct raft *r)
 			       jitter;
 }
 
-/**
- * raft_clear_votes() - a ballot begins, or ends
- * @r: the core
- *
- * A tally must not leak into the next ballot (trap 32).
- */
+/* Clear the tally, so that votes do not carry over into the next election (trap 32). */
 void raft_clear_votes(struct raft *r)
 {
 	struct raft_peer *p;
@@ -51,12 +42,7 @@ void raft_clear_votes(struct raft *r)
 	r->election.trial_term = 0;
 }
 
-/**
- * raft_set_term() - another term, or a vote in this one
- * @r: the core
- * @term: the term
- * @vote: node that is voted for, 0 if none
- */
+/* Set currentTerm and votedFor. A @vote of 0 means no vote. */
 void raft_set_term(struct raft *r, u64 term, u32 vote)
 {
 	if (term != r->term) {
@@ -68,11 +54,7 @@ void raft_set_term(struct raft *r, u64 term, u32 vote)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_set_leader() - who leads in the current term?
- * @r: the core
- * @leader: node id, 0 if that is not known
- */
+/* Record the leader of the current term. A @leader of 0 means unknown. */
 void raft_set_leader(struct raft *r, u32 leader)
 {
 	struct raft_new_leader *new = &r->step.new_leader;
@@ -88,14 +70,12 @@ void raft_set_leader(struct raft *r, u32 leader)
 	}
 }
 
-/**
- * raft_become_follower() - step down, or learn of a newer term (Raft 5.1)
- * @r: the core
- * @term: at least the current term; the vote is kept within a term (trap 5)
- * @leader: its leader, 0 if not known
+/*
+ * Become a follower in @term, which must be at least the current term (Raft 5.1). @leader is 0 if
+ * unknown. The vote is kept unless the term changes (trap 5).
  *
- * A follower that merely learns of a term keeps its timer; one that steps down
- * starts it (trap 35).
+ * A node that steps down restarts its election timer. A follower that merely learns of a newer term
+ * leaves its timer running (trap 35).
  */
 void raft_become_follower(struct raft *r, u64 term, u32 leader)
 {
@@ -112,13 +92,10 @@ void raft_become_follower(struct raft *r, u64 term, u32 leader)
 	raft_set_leader(r, leader);
 }
 
-/**
- * raft_leader_seen() - a message of the leader of the current term came
- * @r: the core
- * @leader: its id
- * @fresh: not a copy or a late one: only that proves that it lives (trap 36)
- *
- * A candidate of the same term falls back (Raft 5.2, trap 37).
+/*
+ * Note a message from the leader of the current term. Only a @fresh message, one that is neither a
+ * duplicate nor delayed, proves that the leader is alive (trap 36). A fresh message also turns a
+ * candidate back into a follower (Raft 5.2, trap 37).
  */
 void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
 {
@@ -132,11 +109,9 @@ void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
 		raft_set_leader(r, leader);
 }
 
-/**
- * raft_fail() - fail-stop: answer nobody any more, keep the data
- * @r: the core
- * @why: the reason
- * @error: errno with RAFT_FAIL_DISK, else 0
+/*
+ * Fail-stop: send no more messages, but keep the data. @error is the errno for RAFT_FAIL_DISK, and
+ * otherwise 0.
  */
 void raft_fail(struct raft *r, enum raft_fail why, int error)
 {

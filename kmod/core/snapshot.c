@@ -1,33 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - snapshots: the current one, compaction, and InstallSnapshot (Raft 7).
- * snapshot_take.c begins those that are taken here.
+ * snapshot.c - the current snapshot, log compaction, and InstallSnapshot (Raft 7).
  *
- * The shell has the bytes.  The core knows a snapshot by (index, term, id) and its length.  It
- * decides which bytes to send, and counts those that arrive.  When the shell has made a snapshot
- * current, the core takes over the image at its start (image.c).
+ * The shell stores the snapshot data. The core knows only a snapshot's index, term, id and length;
+ * it decides which bytes to send, and counts the bytes received. Once the shell has installed a
+ * snapshot, the core loads its own state from the image at the start (image.c). Local snapshots are
+ * begun in snapshot_take.c.
  *
- * A leader sends a snapshot when a peer lacks entries that were compacted.  It first asks how much
- * of it is there, for the peer may have parts from before a crash or from another leader.  Then it
- * sends parts in order, up to WINDOW bytes ahead of those that are durable there.  No lost message
- * stops it: without an answer it asks again, for ever (trap 47).  It ends when the peer's log
- * reaches the own one, in whatever way.  Heartbeats go on meanwhile (trap 52).
+ * A leader sends its snapshot when a peer needs compacted entries. It starts with a progress query,
+ * an empty chunk, because the peer may have part of the snapshot from before a crash or from
+ * another leader. It then sends chunks in order, at most WINDOW chunks ahead of the peer's durable
+ * offset. If replies stop, the leader repeats the query indefinitely (trap 47). Sending ends as
+ * soon as the peer's match index reaches the leader's log base. Heartbeats continue throughout
+ * (trap 52).
  *
- * A follower takes parts in order, one snapshot at a time (trap 50).  It never goes back.  If the
- * snapshot is committed here already, the answer is success (trap 13).  If its last entry is in
- * the log, it only tells that this entry is committed (trap 48).  Any other snapshot replaces the
- * log, once it is durable and current.
+ * A follower accepts chunks in order, for one snapshot at a time (trap 50), and never rolls its
+ * state back. If it has already committed the snapshot's last index, it reports success (trap 13).
+ * If its log contains the snapshot's last entry, it just commits up to that entry (trap 48).
+ * Otherwise the snapshot replaces the log, once it is durable and installed.
  *
- * A witness has no state machine, so its snapshot is bare: it has only the image.  A leader sends
- * it just that part of its own snapshot.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A witness has no state machine, so the leader sends it only the image. Such a snapshot is called
+ * bare.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-#define CHUNK_MIN	512	/* bytes of each part except the last */
-#define WINDOW		4	/* parts on the way to one peer */
+#define CHUNK_MIN	512	/* minimum size in bytes, except for the last chunk */
+#define WINDOW		4	/* chunks in flight to one peer */
 
 static bool is_same(const struct raft_snapshot *a, const struct raft_snapshot *b)
 {
@@ -41,13 +40,13 @@ static bool log_matches(const struct raft *r, const struct raft_snapshot *s)
 	return raft_log_term(&r->log, s->index) == s->term;
 }
 
-/* A boot begins with the snapshot: if that has no commands, nor has the log up to there. */
+/* Return the r->first_bare that the snapshot implies: 1 if the snapshot is bare, otherwise 0. */
 static u64 bare_by_snapshot(const struct raft *r)
 {
 	return r->snap.latest.index && raft_snapshot_is_bare(&r->snap.latest);
 }
 
-/* Another snapshot is current, of which the first @image bytes are the image. */
+/* Make @s the current snapshot. @image is the size of its image in bytes. */
 static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image)
 {
 	r->snap.latest = *s;
@@ -61,15 +60,9 @@ static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image
 		r->first_bare = 1;
 }
 
-/**
- * raft_snapshot_load() - the snapshot that was found on disk
- * @r: the core, after raft_init()
- * @s: which
- * @meta: its first bytes
- * @len: how many
- *
- * Context: as raft_init().
- * Return: 0, -EINVAL.
+/*
+ * During startup, load the stored snapshot @s, whose first @len bytes are in @meta. Returns 0, or
+ * -EINVAL if the image is invalid.
  */
 int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 		       const u8 *meta, u64 len)
@@ -83,17 +76,13 @@ int raft_snapshot_load(struct raft *r, const struct raft_snapshot *s,
 	r->members.applied = r->members.conf;
 	r->members.given_up = r->snap.image.given_up;
 	r->members.was_member |= raft_member_of(&r->members.conf, r->cfg.id) ||
-			 raft_image_left(&r->snap.image, r->cfg.id);
+				 raft_image_left(&r->snap.image, r->cfg.id);
 	return 0;
 }
 
-/**
- * raft_snapshot_resume() - parts of a snapshot that were found on disk
- * @r: the core, after raft_snapshot_load()
- * @s: which
- * @stored: bytes of it that are there, from 0
- *
- * Context: as raft_init().
+/*
+ * During startup, note that the first @stored bytes of a partly received snapshot @s are on disk.
+ * Call this after raft_snapshot_load().
  */
 void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
 			  u64 stored)
@@ -105,15 +94,13 @@ void raft_snapshot_resume(struct raft *r, const struct raft_snapshot *s,
 	r->snap.incoming.stored = stored;
 }
 
-/**
- * raft_snapshot_start() - does the log on disk fit to the snapshot?
- * @r: the core, being started
+/*
+ * During startup, reconcile the stored log with the snapshot.
  *
- * If it has the last entry of that, it goes on from there, and from before; if
- * not, the snapshot has replaced it, and a crash came before the log was cut: that is
- * done before anything else is promised, for the snapshot may be damaged one day.
- *
- * Context: as raft_init().
+ * A log that contains the snapshot's last entry is kept whole. Otherwise the node crashed between
+ * installing the snapshot and discarding the old log, so discard the log now. Replies wait until
+ * the new log base is durable: if the snapshot is damaged later, the log alone must show how much
+ * this node has acknowledged.
  */
 void raft_snapshot_start(struct raft *r)
 {
@@ -126,11 +113,7 @@ void raft_snapshot_start(struct raft *r)
 	r->members.conf = r->snap.image.conf;
 }
 
-/**
- * raft_snapshot_taken() - a RAFT_EV_SNAPSHOT
- * @r: the core
- * @s: what is current on disk
- */
+/* Handle RAFT_EV_SNAPSHOT: the locally taken snapshot @s is now durable and current. */
 void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s)
 {
 	if (s->index == r->snap.begun.index && s->term == r->snap.begun.term &&
@@ -138,20 +121,17 @@ void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s)
 		set_current(r, s, r->snap.begun.image_bytes);
 }
 
-/**
- * raft_compact() - a RAFT_EV_COMPACT
- * @r: the core
- * @index: drop up to here; nothing happens if that is gone
- *
- * Who has not got all of it yet gets the snapshot instead.
+/*
+ * Handle RAFT_EV_COMPACT: discard the log up to @index. Peers that still need those entries will be
+ * sent the snapshot instead.
  */
 void raft_compact(struct raft *r, u64 index)
 {
 	if (index <= r->log.base)
 		return;
 	/*
-	 * Trap 18: the snapshot is durable before the log is cut.  If it is damaged, the
-	 * log may be all that there is.
+	 * Discard only entries that a durable snapshot covers (trap 18). If the snapshot is
+	 * damaged, the log may be the only remaining copy.
 	 */
 	if (r->snap.damaged || index > min(r->snap.latest.index, r->applied)) {
 		r->up->refused = -EINVAL;
@@ -160,7 +140,7 @@ void raft_compact(struct raft *r, u64 index)
 	raft_log_compact(&r->log, index);
 }
 
-/* A witness gets the image at the start, and nothing else. */
+/* Return the snapshot to send to @p. A witness gets only the image. */
 static struct raft_snapshot snapshot_for(const struct raft *r,
 					 const struct raft_peer *p)
 {
@@ -173,7 +153,7 @@ static struct raft_snapshot snapshot_for(const struct raft *r,
 	return s;
 }
 
-/* A peer whose log goes on from there gets its entries beside the snapshot. */
+/* Start sending @s. A peer that needs no compacted entries keeps receiving APPENDs meanwhile. */
 static void begin_sending(struct raft *r, struct raft_peer *p,
 			  const struct raft_snapshot *s)
 {
@@ -211,16 +191,10 @@ static void send_chunk(struct raft *r, struct raft_peer *p, u32 len)
 	p->snap.sent += len;
 }
 
-/**
- * raft_snapshot_send() - send a peer what it may get of the snapshot
- * @r: the core, a leader
- * @p: the peer, whose next entry is not in the log any more, or which
- *	raft_snapshot_serves()
- *
- * Of one that is damaged nothing is sent.
- *
- * Context: at the end of a step.
- * Return: false if the step has no room for more messages.
+/*
+ * Send @p a progress query if one is due, and as many chunks as the window allows. The peer either
+ * needs compacted entries or has requested a snapshot. A damaged snapshot is never sent. Returns
+ * false if the step has no room for more messages.
  */
 bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 {
@@ -237,7 +211,7 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 		return false;
 	if (r->now >= s->retry_at) {
 		send_chunk(r, p, 0);
-		/* An answer to the first may be slower than the next question. */
+		/* Remember the oldest query, since its reply may take longer than a retry. */
 		if (!s->query_seq)
 			s->query_seq = r->outbox.seq;
 		s->retry_at = r->now + 2 * r->cfg.heartbeat;
@@ -250,26 +224,19 @@ bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
 	return true;
 }
 
-/**
- * raft_snapshot_reconnect() - an answer came: does the peer's log reach the own?
- * @r: the core, a leader
- * @p: the peer; its match index is up to date
- */
+/* Leave the SNAPSHOT state once the peer's match index has reached the log base. */
 void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p)
 {
 	if (p->state == RAFT_SNAPSHOT && p->match >= r->log.base)
 		raft_progress_probe(r, p, p->match + 1);
 }
 
-/**
- * raft_handle_snapshot_resp() - SNAPSHOT_RESP of the current term
- * @r: the core, a leader
- * @p: the peer
- * @m: commit: bytes that are durable there; reject_index: bytes that it has; with
- *	RAFT_MSG_REJECT: and a part that comes later in the snapshot
+/*
+ * Handle a SNAPSHOT_RESP of the current term.
  *
- * An answer to a question tells how it is; all else only what was so.  What was lost is sent
- * again at once, but once: whether that is lost, too, the next question shows.
+ * The reply to a progress query is authoritative. Any other reply may be stale. RAFT_MSG_REJECT
+ * reports a gap, which is retransmitted immediately, but only once. If the retransmission is lost
+ * too, the next progress query reveals it.
  */
 void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m)
@@ -297,8 +264,8 @@ void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 }
 
 /*
- * To the leader of this term; @asked: the question that is answered, 0: none; @flags:
- * RAFT_MSG_REJECT if a part came before an earlier one.
+ * Tell the leader how much of @s has arrived. @asked is the sequence number of the progress query
+ * being answered, or 0. @flags is RAFT_MSG_REJECT to report a gap.
  */
 static void report_received(struct raft *r, const struct raft_snapshot *s, u64 asked, u8 flags)
 {
@@ -322,7 +289,7 @@ static void report_received(struct raft *r, const struct raft_snapshot *s, u64 a
 	raft_outbox_send_after_persist(r, &m, 0);
 }
 
-/* The log up to the commit index is what the leader of this term has, too. */
+/* Acknowledge the log up to the commit index. Committed entries match every leader's log. */
 static void report_committed(struct raft *r)
 {
 	struct raft_msg m = {
@@ -351,7 +318,7 @@ static bool is_needed(const struct raft *r, const struct raft_snapshot *s)
 	return replaces_log(r, s) || (from && s->index >= from);
 }
 
-/* The snapshot is not needed any more.  It may still tell what is committed. */
+/* Forget the incoming snapshot. If the log contains its last entry, that entry is committed. */
 static void forget_received(struct raft *r)
 {
 	const struct raft_snapshot *s = &r->snap.incoming.of;
@@ -362,14 +329,14 @@ static void forget_received(struct raft *r)
 }
 
 /*
- * All parts are here, whether they are durable or not: the shell says in any case whether
- * it could install them, also if one was lost on the way to the disk.
+ * Ask the shell to install the snapshot once all chunks have arrived. They need not be durable yet,
+ * because the shell always reports the result, even if it failed to store a chunk.
  */
 static void install_if_complete(struct raft *r)
 {
 	struct raft_incoming_snapshot *in = &r->snap.incoming;
 
-	/* Else the leader's next question comes back to it. */
+	/* If installation is not allowed yet, the leader's next progress query retries it. */
 	if (in->received < in->of.total || in->installing || !raft_snapshot_allowed(r))
 		return;
 	if (!is_needed(r, &in->of)) {
@@ -382,13 +349,13 @@ static void install_if_complete(struct raft *r)
 	r->up->snapshot = in->of;
 }
 
-/* A part came, and one before it did not: the leader need not wait to find that out. */
+/* Report a missing chunk, so that the leader need not wait for a timeout. */
 static void report_chunk_gap(struct raft *r, const struct raft_snapshot *s)
 {
 	report_received(r, s, 0, RAFT_MSG_REJECT);
 }
 
-/* A part of a snapshot that is needed. */
+/* Handle a chunk of a snapshot that this node needs. */
 static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct raft_snapshot *s)
 {
 	struct raft_incoming_snapshot *in = &r->snap.incoming;
@@ -397,9 +364,9 @@ static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct
 
 	if (!is_same(s, &in->of)) {
 		/*
-		 * Another begins with its first part (trap 49).  Within a term
-		 * an older one is a late copy; one of the same index is bare
-		 * and the other is not, for this node is a witness now or was.
+		 * Switch to a different snapshot only at its first chunk (trap 49). Within a term,
+		 * a chunk of an older snapshot is a delayed message. A different snapshot with the
+		 * same index is valid: this node has become a witness, or ceased to be one.
 		 */
 		if (!len || in->installing ||
 		    (m->term == in->from_term && s->index < in->of.index))
@@ -430,8 +397,8 @@ static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct
 }
 
 /*
- * As bare entries, a bare snapshot must be meant for this boot: a witness may
- * have been emptied since, to be a full voter.
+ * Validate a SNAPSHOT message. A bare snapshot must be addressed to this incarnation, because this
+ * node may since have been wiped and added again as a full voter.
  */
 static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 {
@@ -447,7 +414,7 @@ static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 	       e->len <= e->snapshot_bytes - e->chunk_offset;
 }
 
-/* As of an APPEND: nothing is taken before a leader has let this node in. */
+/* A node that may have lost its log rejects snapshots until it is readmitted. */
 static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_SNAPSHOT_RESP);
@@ -456,12 +423,9 @@ static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/**
- * raft_handle_snapshot() - SNAPSHOT: a part of one, or a question how much is here
- * @r: the core, a follower of m->from in m->term
- * @m: the message
- *
- * Parts that come in order are not answered; when they are durable the leader is told.
+/*
+ * Handle a SNAPSHOT from the current leader: a chunk, or a progress query if the chunk is empty.
+ * In-order chunks are acknowledged later, when they are durable.
  */
 void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 {
@@ -487,16 +451,14 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 	receive_chunk(r, m, &s);
 	if (!m->entries[0].len)
 		report_received(r, &s, m->seq, 0);
-	/* All may be here since an earlier boot. */
+	/* Check even after a query, since all chunks may have arrived before a restart. */
 	if (is_same(&s, &r->snap.incoming.of))
 		install_if_complete(r);
 }
 
-/**
- * raft_snapshot_stored() - a RAFT_EV_STORED
- * @r: the core
- * @s: which snapshot
- * @bytes: of it that are durable, 0: it was of no use
+/*
+ * Handle RAFT_EV_STORED: the first @bytes of the incoming snapshot @s are durable. If @bytes is 0,
+ * the shell has discarded the snapshot as unusable.
  */
 void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 			  u64 bytes)
@@ -515,7 +477,7 @@ void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 	install_if_complete(r);
 }
 
-/* Take over the state of the image. */
+/* Replace the applied state with the state in the snapshot's image. */
 static void adopt_state(struct raft *r)
 {
 	const struct raft_image *img = &r->snap.image;
@@ -526,7 +488,7 @@ static void adopt_state(struct raft *r)
 	r->tables = img->tables;
 	r->members.applied = img->conf;
 	r->members.given_up = img->given_up;
-	/* A later one is in the log that is kept. */
+	/* A newer configuration in the retained log takes precedence. */
 	if (r->members.conf.index <= img->index)
 		raft_membership_use(r, &img->conf);
 	raft_proposal_installed(r);
@@ -535,14 +497,14 @@ static void adopt_state(struct raft *r)
 	r->up->snapshot = r->snap.latest;
 }
 
-/* The snapshot replaces the log, and all that followed from it. */
+/* Replace the log, and all state derived from it, with the snapshot. */
 static void adopt_snapshot(struct raft *r)
 {
 	const struct raft_image *img = &r->snap.image;
 
 	/*
-	 * Whoever leads has what is committed, so this is no leader; and a
-	 * candidate may have lost its vote.
+	 * This node cannot be leader, because it lacked committed entries. A candidate steps down,
+	 * because it may not be a voter in the snapshot's configuration.
 	 */
 	if (r->role != RAFT_FOLLOWER)
 		raft_become_follower(r, r->term, 0);
@@ -554,19 +516,18 @@ static void adopt_snapshot(struct raft *r)
 	r->follower.verified = img->index;
 	r->disk.log_replaced = true;
 	raft_outbox_postpone(r);
-	/* Of the log that is gone. */
+	/* A configuration from the discarded log must not override the snapshot's. */
 	r->members.conf.index = min(r->members.conf.index, img->index);
 	adopt_state(r);
 }
 
-/**
- * raft_snapshot_installed() - a RAFT_EV_INSTALLED
- * @r: the core
- * @ev: the event
+/*
+ * Handle RAFT_EV_INSTALLED.
  *
- * The log may have reached that index by itself meanwhile.  Then the snapshot is treated like one
- * that was taken here.  So is one that replaces a damaged snapshot, unless entries could not be
- * applied without it.
+ * If the log has caught up with the snapshot in the meantime, the log and the applied state are
+ * kept, as for a local snapshot. The same goes for the replacement of a damaged snapshot. If the
+ * old snapshot was lost entirely, the log is kept but the applied state is loaded from the new
+ * image.
  */
 void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 {
@@ -575,7 +536,7 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 
 	if (!r->snap.incoming.installing || !is_same(s, &r->snap.incoming.of))
 		return;
-	/* The image does not go back: nor can it go on from what was evicted. */
+	/* Never rewind the image: the entries needed to advance it again may be evicted. */
 	if (raft_image_decode(s->index < r->snap.image.index ? NULL : &r->snap.image, s,
 			      ev->installed.meta, ev->installed.len)) {
 		raft_fail(r, RAFT_FAIL_INVARIANT, 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * snapshot.h - snapshots that are here, come from a leader, or go to peers.
+ * snapshot.h - taking, sending and receiving snapshots.
  */
 #ifndef _RAFT_CORE_SNAPSHOT_H
 #define _RAFT_CORE_SNAPSHOT_H
@@ -8,20 +8,13 @@
 #include "raft_env.h"
 #include "peer.h"
 
-/**
- * struct raft_incoming_snapshot - a snapshot on its way from a leader
- * @of: which, @of.index 0: none
- * @from_term: term of the leader that sent the last part; 0 once it sends entries
- * @received: bytes that came, from 0
- * @stored: those of them that are durable
- * @installing: all parts came, and the shell says whether it is current
- */
+/* A snapshot that is being received from a leader. */
 struct raft_incoming_snapshot {
-	struct raft_snapshot of;
-	u64 from_term;
-	u64 received;
-	u64 stored;
-	bool installing;
+	struct raft_snapshot of;	/* The snapshot; its index is 0 if there is none. */
+	u64 from_term;		/* Term of the last chunk's sender; 0 once it sends entries. */
+	u64 received;		/* Number of bytes received, without gaps. */
+	u64 stored;		/* Number of bytes that are durable. */
+	bool installing;	/* All chunks have arrived, and the shell is installing them. */
 };
 
 /* snapshot.c */

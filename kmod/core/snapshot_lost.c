@@ -1,50 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_lost.c - this node lacks a snapshot: it is damaged, gone, or cannot be taken.
+ * snapshot_lost.c - requesting a replacement for a damaged or missing snapshot.
  *
- * A disk may damage the snapshot that the log begins with.  The rest of the log is
- * good, and so are the promises of the node: it votes and confirms entries as before.
- * But another node must give it what only the snapshot had:
+ * If only the snapshot is damaged, the log and the hard state are still valid, so the node keeps
+ * voting and acknowledging entries. It needs a new snapshot from another node, however. There are
+ * two cases:
  *
- *   its content  the bytes of the state machine.  The core has the image, and goes on.
- *                A state machine that starts anew has nothing to start from
- *   all of it    a boot found no image that reaches to the log: LOST.  Sessions and
- *                configuration are not known, so nothing is applied, the node does not
- *                lead, and readers wait
+ * - The snapshot is damaged: the state machine's data is corrupt, but the core has its image and
+ *   runs normally. Only a restarting state machine is blocked.
+ * - The snapshot is lost: startup found no valid image that covers the log base. The configuration
+ *   and the dedup state are unknown, so the node applies nothing and does not campaign, and reads
+ *   wait.
  *
- * Each answer to a heartbeat says from which index on a snapshot is of use (WANTS).
- * The leader sends its own one beside the entries, as to a node that lags (snapshot.c),
- * and the log of the node is not cut.  If the snapshot of the leader is older, its
- * state machine is asked for another one (raft_status.asked).  A leader whose own one
- * is damaged hands over to a node with a whole one.  If no node has one, all wait for a
- * state machine that can give one: nothing is made up.
+ * The node sets RAFT_MSG_WANTS in its heartbeat replies, with the index that a snapshot must cover.
+ * The leader sends its snapshot (snapshot.c) alongside normal replication, and the node keeps its
+ * log. If the leader's snapshot is too old, the leader asks its state machine for a new one
+ * (raft_status.asked). If the leader's snapshot is damaged, it transfers leadership to a node with
+ * an intact snapshot. If no node has one, the group waits until some state machine can supply one.
  *
- * A new node with a full log asks for its first snapshot in the same way.
- *
- * Owns raft.snap_bad and raft_peer.wants.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A new node with a full log requests its first snapshot in the same way.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_snapshot_lost() - does the log begin after a snapshot that is lost?
- * @r: the core
- *
- * Return: true if so: nothing can be applied.
- */
+/* Is the snapshot that covers the log base missing? No entry can be applied without it. */
 bool raft_snapshot_lost(const struct raft *r)
 {
 	return r->log.base > r->snap.latest.index;
 }
 
-/**
- * raft_snapshot_wants() - does this node want a snapshot in place of a damaged one?
- * @r: the core
- *
- * Return: lowest last index of one that is of use, 0: it wants none.
- */
+/* If the snapshot is damaged or lost, return the index that a replacement must cover, else 0. */
 u64 raft_snapshot_wants(const struct raft *r)
 {
 	if (raft_snapshot_lost(r))
@@ -52,14 +37,12 @@ u64 raft_snapshot_wants(const struct raft *r)
 	return r->snap.damaged ? r->snap.latest.index : 0;
 }
 
-/**
- * raft_snapshot_needed() - which snapshot does this node ask the leader for?
- * @r: the core
+/*
+ * Return the index that a snapshot requested from the leader must cover, or 0 if none is needed.
  *
- * One in place of a damaged one, or its first one.  A new node knows no configuration before it
- * has applied one, and can take no snapshot.  If its log is full by then, it cannot make room.
- *
- * Return: lowest last index of one that is of use, 0: it asks for none.
+ * Besides replacing a bad snapshot, this rescues a new node whose log fills up before it has
+ * applied any configuration. Without a configuration, the node cannot take a snapshot of its own to
+ * free space.
  */
 u64 raft_snapshot_needed(const struct raft *r)
 {
@@ -70,11 +53,7 @@ u64 raft_snapshot_needed(const struct raft *r)
 	return r->applied;
 }
 
-/**
- * raft_snapshot_damaged() - a RAFT_EV_SNAPSHOT_DAMAGED
- * @r: the core
- * @s: which; nothing happens if another one is current by now
- */
+/* Handle RAFT_EV_SNAPSHOT_DAMAGED. The event is ignored if @s is no longer current. */
 void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
 {
 	if (s->index != r->snap.latest.index || s->term != r->snap.latest.term ||
@@ -84,35 +63,20 @@ void raft_snapshot_damaged(struct raft *r, const struct raft_snapshot *s)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_snapshot_note_wants() - a peer says whether it wants a snapshot
- * @p: the peer
- * @m: a HEARTBEAT_RESP of it
- */
+/* Record whether the heartbeat reply @m requests a snapshot. */
 void raft_snapshot_note_wants(struct raft_peer *p, const struct raft_msg *m)
 {
 	p->wanted_index = m->flags & RAFT_MSG_WANTS ? m->wanted_index : 0;
 }
 
-/**
- * raft_snapshot_serves() - is a peer sent a snapshot beside its entries?
- * @r: the core, a leader
- * @p: the peer
- *
- * Return: true if so.
- */
+/* Has @p requested a snapshot that this leader can send alongside normal replication? */
 bool raft_snapshot_serves(const struct raft *r, const struct raft_peer *p)
 {
 	return p->wanted_index && p->wanted_index <= r->snap.latest.index &&
 	       p->state != RAFT_SNAPSHOT;
 }
 
-/**
- * raft_snapshot_asked() - from where on do peers want a snapshot?
- * @r: the core, a leader
- *
- * Return: the highest index that one of them wants it from, 0: none wants one.
- */
+/* Return the highest index for which any member requests a snapshot, or 0 if none does. */
 u64 raft_snapshot_asked(const struct raft *r)
 {
 	const struct raft_peer *p;
@@ -124,14 +88,7 @@ u64 raft_snapshot_asked(const struct raft *r)
 	return asked;
 }
 
-/**
- * raft_snapshot_unfit() - should a node with a whole snapshot lead instead?
- * @r: the core, a leader
- *
- * Only after all members that are heard have told about their snapshots.
- *
- * Return: true if so.
- */
+/* A leader with a damaged snapshot should hand over to a node with an intact one. */
 bool raft_snapshot_unfit(const struct raft *r)
 {
 	return raft_snapshot_wants(r);

@@ -1,25 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_take.c - a snapshot that is taken at this node begins: its image.
+ * snapshot_take.c - beginning a local snapshot.
  *
- * Owns which index a snapshot may be taken of, and the image at its start.  The bytes
- * after that are the state machine's, and the shell writes them.  snapshot.c hears when
- * the snapshot is durable.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * This file checks whether a snapshot may be taken at an index, and encodes the image (image.c)
+ * that starts the snapshot. The shell writes the image, followed by the state machine's data.
+ * snapshot.c takes over once the snapshot is durable.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_snapshot_allowed() - may a snapshot become durable here?
- * @r: the core
- *
- * What this node counts as having (data_loss.c), or that it is let in, must be on disk
- * before a snapshot is: after a crash a log that begins there must not look like one
- * that is lost.
- *
- * Return: true if so.
+/*
+ * May a snapshot be made durable now? A readmission after data loss, or any other change of the
+ * reach (data_loss.c), must be durable first. Otherwise a crash could leave a node that has a
+ * snapshot but is still marked as having lost its log.
  */
 bool raft_snapshot_allowed(const struct raft *r)
 {
@@ -27,9 +20,9 @@ bool raft_snapshot_allowed(const struct raft *r)
 }
 
 /*
- * Does the leader of this term send one that has more than is applied here?  That of
- * an earlier one may never go on: the next leader may send entries, for which a full
- * log needs a snapshot first.
+ * Is a snapshot being installed, or is the current leader sending one beyond the applied index? A
+ * transfer from an earlier leader does not count, because it may never finish. The new leader may
+ * send entries instead, and a full log then needs a local snapshot to make room.
  */
 static bool is_coming(const struct raft *r)
 {
@@ -39,14 +32,17 @@ static bool is_coming(const struct raft *r)
 	       (in->of.index > r->applied && in->from_term == r->term);
 }
 
-/* A new log meets old configurations on its way, in which an earlier node had this id. */
+/*
+ * Ignore the witness flag while this node is recovering its log. The flag may come from an old
+ * configuration, in which a different node had this id.
+ */
 static bool is_witness(const struct raft *r)
 {
 	return r->self->member && r->self->flags & RAFT_MEMBER_WITNESS &&
 	       !raft_data_loss_recovering(r);
 }
 
-/* May one be taken? */
+/* Return 0 if a snapshot may be taken at @index, or an error as for raft_snapshot_encode(). */
 static int may_begin(const struct raft *r, u64 index)
 {
 	if (index <= r->snap.latest.index)
@@ -64,14 +60,17 @@ static void note_begun(struct raft *r, u64 index, u64 term, u32 image)
 	r->snap.begun.image_bytes = image;
 }
 
-/* The image as of an index; see raft_snapshot_encode(). */
+/* Advance the image to @index and encode it. See raft_snapshot_encode(). */
 static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 {
 	int err = may_begin(r, index);
 
 	if (err)
 		return err;
-	/* A replay reads the disk, which may have overruled entries after the durable ones. */
+	/*
+	 * The image is already past @index, so the shell must replay the log from disk. That has to
+	 * wait until @index is durable, or the replay could read stale entries.
+	 */
 	if (index < r->snap.image.index)
 		return index > r->durable ? -EBUSY : -ESTALE;
 	raft_image_advance(r, min(index, r->snap.image.index + RAFT_STEP_APPLY));
@@ -86,26 +85,27 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 }
 
 /**
- * raft_snapshot_encode() - begin to take a snapshot
+ * raft_snapshot_encode() - begin a snapshot by encoding its image
  * @r: the core
- * @index: last index in it, applied, above that of the last snapshot
- * @buf: RAFT_SNAPSHOT_META bytes, filled: the start of the snapshot
- * @len: bytes used of it, set
- * @term: term of @index, set
+ * @index: the last index to include
+ * @buf: a buffer of RAFT_SNAPSHOT_META bytes that receives the image
+ * @len: receives the length of the image
+ * @term: receives the term of entry @index
  *
- * RAFT_EV_SNAPSHOT tells that it is durable.  If that never comes nothing is
- * lost, but of one below @index, or what raft_evict() was asked for meanwhile, the
- * image must be replayed: replay.c.
+ * The shell sends RAFT_EV_SNAPSHOT when the snapshot is durable. It may also abandon the snapshot.
+ * The core's image only moves forward, so a later snapshot below @index, or below an evicted index,
+ * needs a replay (replay.c).
  *
  * Context: between steps.
- * Return: 0; -EAGAIN: it is a long way from the last one, of which this call has
- * gone a part: ask again, after what else there is to do; -EEXIST: there is one
- * that reaches as far; -EINVAL: @index is not
- * applied; -ESTALE: the way from the last snapshot to @index is not in memory any
- * more: raft_snapshot_replayed(); -EBUSY: one comes from the leader, or is gone and
- * has to, or what a new store must know first is not durable yet, or what is to be replayed;
- * -ENODATA: no configuration is known at @index; -EOPNOTSUPP: a witness has no
- * commands, so there is no state machine.
+ * Return: 0 on success, or
+ * * -EAGAIN if only part of the work was done; call again after other pending work
+ * * -EEXIST if the current snapshot already covers @index
+ * * -EINVAL if @index is not applied
+ * * -ESTALE if the image is past @index; replay it and call raft_snapshot_replayed()
+ * * -EBUSY if a snapshot from the leader is arriving or required, or if a new reach or the entries
+ *   to replay are not durable yet
+ * * -ENODATA if no configuration is known at @index
+ * * -EOPNOTSUPP if this node is a witness or lacks commands, and so has no state machine
  */
 int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 			 u64 *term)
@@ -115,16 +115,12 @@ int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 	return encode_image(r, index, buf, len, term);
 }
 
-/**
- * raft_snapshot_replayed() - begin to take a snapshot whose image was replayed
- * @r: the core
- * @index: last index in it, as for raft_snapshot_encode()
- * @term: of @index, as raft_replay_end() says
- * @len: bytes of the image
+/*
+ * Begin a snapshot at @index whose image the shell has rebuilt by replay. @term and @len come from
+ * raft_replay_end(). Call this between steps.
  *
- * Context: between steps.
- * Return: as raft_snapshot_encode(), but -EAGAIN and -ESTALE: @term is not that of
- * @index here.
+ * Returns -ESTALE if @term does not match the log. The other results are as for
+ * raft_snapshot_encode(), except that -EAGAIN does not occur.
  */
 int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
 {
@@ -142,19 +138,17 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
 }
 
 /**
- * raft_snapshot_encode_bare() - a witness begins to take a snapshot
+ * raft_snapshot_encode_bare() - begin a witness's snapshot, at the applied index
  * @r: the core
- * @buf: RAFT_SNAPSHOT_META bytes, filled: the snapshot is the first @s->total
- *	of them, and nothing follows
- * @s: filled: of what is applied
+ * @buf: a buffer of RAFT_SNAPSHOT_META bytes that receives the whole snapshot
+ * @s: receives the snapshot's index, term, id and length
  *
- * Nobody calls on the shell for it: there is no state machine.  So it is for the
- * shell to see that the log is long and to cut it.  The rest is as with
- * raft_snapshot_encode().
+ * A witness has no state machine to request snapshots, so the shell must call this by itself when
+ * the log grows long. It then continues as after raft_snapshot_encode().
  *
  * Context: between steps.
- * Return: 0; -EOPNOTSUPP: this node is no witness, by what is applied here; else
- * as raft_snapshot_encode().
+ * Return: -EOPNOTSUPP if the applied state does not show this node to be a witness; otherwise as
+ * for raft_snapshot_encode().
  */
 int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 {
@@ -163,9 +157,10 @@ int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 	int err;
 
 	/*
-	 * Not before it is committed: what has the commands shall keep them.  Who
-	 * lacks some for good may: the entry that makes it a witness needs room.  What is
-	 * before the reach may speak of an earlier node with this id.
+	 * A bare snapshot discards commands, so the applied configuration must list this node as a
+	 * witness. Configurations before the reach do not count, as they may refer to an earlier
+	 * node with this id. A node that has applied bare entries is exempt: it already lacks
+	 * commands, and may need space for the entry that makes it a witness.
 	 */
 	if ((!m || !(m->flags & RAFT_MEMBER_WITNESS) || r->applied < r->reach) &&
 	    (!r->first_bare || r->first_bare > r->applied))

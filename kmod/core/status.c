@@ -1,32 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * status.c - looking at the core without changing it: status, names, sizes.
+ * status.c - read-only access to the core: entries, status, and the names of states.
  *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * The functions that take no struct raft are callable from any context.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_entry_at() - look at an entry
- * @r: the core
- * @index: behind what was compacted or evicted, to the last index
- *
- * Context: owner thread; any, for an index that was published as applied.
- * Return: the entry, NULL if there is none.  Its payload belongs to the log.
+/*
+ * Return the entry at @index, or NULL if it is not in memory. The log keeps ownership of the
+ * payload. Other threads may call this for an index that was published as applied.
  */
 const struct raft_entry *raft_entry_at(const struct raft *r, u64 index)
 {
 	return raft_log_entry(&r->log, index);
 }
 
-/**
- * raft_term_at() - term of an entry, in memory or not
- * @r: the core
- * @index: of the entry
- *
- * Return: its term, 0 if it is not in the log.
- */
+/* Return the term at @index, even for an evicted entry, or 0 if @index is not in the log. */
 u64 raft_term_at(const struct raft *r, u64 index)
 {
 	return raft_log_term(&r->log, index);
@@ -37,7 +27,7 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 {
 	u64 at = m->serial + i - r->proposals.first;
 
-	/* What another leader put there since was never said by that one. */
+	/* Once this node has stepped down, another leader may have overwritten the entries. */
 	if (m->type == RAFT_MSG_APPEND)
 		return r->role == RAFT_LEADER && r->term == m->term ?
 		       raft_entry_cache_get(r, m->prev_index + 1 + i) : NULL;
@@ -48,15 +38,12 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 	return raft_proposal_entry(r, m->serial + i);
 }
 
-/**
- * raft_msg_entry() - entry of an outgoing message
- * @r: the core
- * @m: an APPEND or FORWARD out of an update of this boot
- * @i: 0 to m->n_entries - 1
- * @e: filled with the entry as the receiver gets it: a witness without command.
- *	Its payload belongs to the core
+/*
+ * Copy entry number @i of the outgoing APPEND or FORWARD @m into @e, stripping the command if the
+ * receiver is a witness. @m must come from an update of the current incarnation. The core keeps
+ * ownership of the payload.
  *
- * Return: false if it is not there; after the next step that may be so.
+ * Returns false if the entry is no longer available, which can happen after any later step.
  */
 bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 		    struct raft_entry *e)
@@ -78,15 +65,9 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 	return true;
 }
 
-/**
- * raft_msg_chunk() - the entry of an outgoing SNAPSHOT
- * @m: a SNAPSHOT out of the update of the last step
- *
- * The shell reads the bytes: @m->chunk.len of them, from @m->chunk.offset of the
- * snapshot (@m->index, @m->log_term, @m->serial).
- *
- * Context: any.
- * Return: the entry without its payload.
+/*
+ * Return the entry of a SNAPSHOT message from the last step, without its payload. The shell reads
+ * the payload itself: it is the byte range m->chunk of the snapshot that the message identifies.
  */
 struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 {
@@ -98,12 +79,7 @@ struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 	};
 }
 
-/**
- * raft_applied_serial() - highest own proposal that is applied
- * @r: the core
- *
- * Return: its serial at this boot, 0 if none.
- */
+/* Return the serial of this incarnation's last applied proposal, or 0 if there is none. */
 u64 raft_applied_serial(const struct raft *r)
 {
 	return r->proposals.first - 1;
@@ -123,7 +99,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
-	/* A follower hears only the leader say it. */
+	/* A follower has up-to-date information only about the leader's timeout. */
 	if (r->role == RAFT_LEADER || p->id == r->leader)
 		out->election_timeout = p->election_timeout;
 }
@@ -136,7 +112,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->flags = r->self->flags;
 	st->member = r->self->member;
 	st->removed = r->members.was_member && !r->self->member;
-	/* Who waits to be added misses nothing. */
+	/* Do not report data loss for a blank node that is waiting to be added. */
 	if (st->member || r->log.last) {
 		st->unproven = raft_data_loss_unproven(r);
 		st->lost = r->reach == RAFT_REACH_LOST;
@@ -165,15 +141,10 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	}
 }
 
-/**
- * raft_awaits_commit() - is something on its way whose commit will be heard of here?
- * @r: the core
- *
- * At a leader an entry that is not committed, elsewhere an own proposal that was
- * passed on to the leader: what is proposed meanwhile may as well go after it, all
- * at once.
- *
- * Return: true if so.
+/*
+ * Is this node waiting for a commit, either of any entry as leader or of a forwarded proposal as
+ * follower? If so, the shell may collect new proposals and submit them as one batch after that
+ * commit.
  */
 bool raft_awaits_commit(const struct raft *r)
 {
@@ -182,11 +153,7 @@ bool raft_awaits_commit(const struct raft *r)
 	return r->leader && r->proposals.count;
 }
 
-/**
- * raft_status() - the state of the group at this node
- * @r: the core
- * @st: filled
- */
+/* Fill @st with this node's view of the group. */
 void raft_status(const struct raft *r, struct raft_status *st)
 {
 	memset(st, 0, sizeof(*st));
@@ -221,13 +188,7 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	status_membership(r, st);
 }
 
-/**
- * raft_role_name() - the word for a role, as sysfs shows it
- * @role: the role
- *
- * Context: any.
- * Return: a constant string.
- */
+/* Return the name of a role, as shown in sysfs. */
 const char *raft_role_name(enum raft_role role)
 {
 	switch (role) {
@@ -247,13 +208,6 @@ const char *raft_role_name(enum raft_role role)
 	return "unknown";
 }
 
-/**
- * raft_fail_name() - the word for a fail-stop reason
- * @fail: the reason
- *
- * Context: any.
- * Return: a constant string.
- */
 const char *raft_fail_name(enum raft_fail fail)
 {
 	switch (fail) {
@@ -267,13 +221,6 @@ const char *raft_fail_name(enum raft_fail fail)
 	return "unknown";
 }
 
-/**
- * raft_progress_name() - the word for how a peer is sent the log
- * @state: enum raft_progress_state
- *
- * Context: any.
- * Return: a constant string.
- */
 const char *raft_progress_name(enum raft_progress_state state)
 {
 	switch (state) {
@@ -287,13 +234,7 @@ const char *raft_progress_name(enum raft_progress_state state)
 	return "unknown";
 }
 
-/**
- * raft_given_up_name() - the word for why a node was given up
- * @result: enum raft_change_result
- *
- * Context: any.
- * Return: a constant string.
- */
+/* Return why a promotion was given up, as one word. @result is an enum raft_change_result. */
 const char *raft_given_up_name(u8 result)
 {
 	switch (result) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * step.c - the one way into the core: an event in, an update out.
+ * step.c - the core's entry point: an event goes in, and an update comes out.
  *
- * Owns the order of a step: the event is handled, by its type and role; whoever won its
- * ballot becomes leader; then follows what each event may have caused.  What changed
- * becomes a batch for the log.  The rules are in the file that is named after them.
+ * A step first dispatches the event to its handler. A candidate that has won then becomes leader.
+ * Finally, finish_step() does the work that any event can trigger: committing, applying, building a
+ * batch for the write-ahead log (WAL), and sending messages. The protocol rules are in the files
+ * that raft_core.h lists.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -16,7 +17,7 @@ static bool msg_is(const struct raft_msg *m, u8 is)
 	return kind && kind->is & is;
 }
 
-/* A change or transfer that is passed on. */
+/* Is @m a forwarded membership change or leadership transfer? */
 static bool is_request(const struct raft_msg *m)
 {
 	return m->type == RAFT_MSG_FORWARD &&
@@ -24,8 +25,9 @@ static bool is_request(const struct raft_msg *m)
 }
 
 /*
- * Boots and sequence numbers (traps 16, 27, 36).  Returns false for a message
- * of an earlier boot of either side; *fresh tells a first, timely copy.
+ * Track the sender's incarnation and sequence number (traps 16, 27, 36). Returns false if @m comes
+ * from an old incarnation of the sender, or is a reply to another incarnation of this node. Sets
+ * *fresh if @m is the newest message from the sender and is addressed to this incarnation.
  */
 static bool note_sender(struct raft *r, struct raft_peer *p,
 			const struct raft_msg *m, bool *fresh)
@@ -38,14 +40,14 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->incarnation = m->from_inc;
 		p->recv_seq = 0;
 		/*
-		 * It forgot what was in flight and what it had verified; if it
-		 * lost its disk, more.  Ask again.
+		 * The peer has restarted. It has lost the messages in flight and its verified
+		 * index, and possibly its disk, so probe it again.
 		 */
 		p->match = 0;
 		p->loss.reported = false;
 		p->joint.ready = false;
 		p->loss.noop_index = 0;
-		/* A node that left may have been emptied, and may be no witness now. */
+		/* A removed witness may have been wiped, and may no longer be a witness. */
 		if (!p->member)
 			p->flags = 0;
 		p->heartbeat.streak = 0;
@@ -59,8 +61,8 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 	if (msg_is(m, RAFT_KIND_ANSWER) && !to_me)
 		return false;
 	/*
-	 * What names no boot may have been said at any time before this one.  Somebody can
-	 * have recorded what a leader said to a node that was off.
+	 * A message that is not addressed to this incarnation can be arbitrarily old. It could have
+	 * been recorded while this node was down, and replayed.
 	 */
 	*fresh = m->seq > p->recv_seq && to_me;
 	if (m->seq > p->recv_seq)
@@ -70,10 +72,10 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 	return true;
 }
 
-/* The refusal tells a leader the term of this node, and its boot. */
+/* Reject a stale leader's message, which tells it this node's term and incarnation. */
 static void refuse_leader(struct raft *r, const struct raft_msg *m)
 {
-	/* The type of an answer follows that of its request. */
+	/* In enum raft_msg_type, each of these requests is directly followed by its reply. */
 	struct raft_msg out = raft_reply(r, m, m->type + 1);
 
 	if (m->type == RAFT_MSG_TIMEOUT_NOW)
@@ -82,7 +84,7 @@ static void refuse_leader(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/* The sender has an old term.  Without an answer it may never learn that (traps 30, 31). */
+/* Reject a request with a stale term, so that its sender learns the new term (traps 30, 31). */
 static void handle_old_term(struct raft *r, const struct raft_msg *m)
 {
 	switch (m->type) {
@@ -101,9 +103,9 @@ static void handle_old_term(struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * A newer term makes a follower (Raft 5.1).  A pre-vote and its grant carry a term that no node
- * has yet.  A request for a vote is ignored while there is a leader to believe in.  Returns false
- * if the message is to be ignored.
+ * Adopt a newer term and become a follower (Raft 5.1). Pre-votes and their grants are exempt,
+ * because their term is only proposed. A vote request is ignored while leader stickiness applies.
+ * Returns false if the message must be ignored.
  */
 static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 {
@@ -119,9 +121,10 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * The leader may know no boot of this candidate, or an earlier one.  Then its heartbeats are
- * no sign of life here.  If it is in no configuration of the candidate, it does not
- * hear of an election, either.  So a refusal tells it of this boot.
+ * Tell the leader this candidate's incarnation, by rejecting its heartbeat. Until the leader knows
+ * the incarnation, its heartbeats are not fresh and cannot end the campaign. The leader may have no
+ * other way to find out, since it gets no vote requests if it is missing from the candidate's
+ * configuration.
  */
 static void report_incarnation(struct raft *r, const struct raft_msg *m)
 {
@@ -136,7 +139,7 @@ static void report_incarnation(struct raft *r, const struct raft_msg *m)
 static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 			      bool fresh)
 {
-	/* A term has one leader.  A message of a second one is forged. */
+	/* A term has only one leader, so a message from a second leader must be forged. */
 	if (r->role == RAFT_LEADER || (r->leader && r->leader != m->from))
 		return;
 	raft_leader_seen(r, m->from, fresh);
@@ -150,7 +153,7 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		raft_handle_heartbeat(r, m, fresh);
 	else if (m->type == RAFT_MSG_SNAPSHOT)
 		raft_handle_snapshot(r, m);
-	/* A transfer of which an earlier boot was told may have been given up long ago. */
+	/* A TIMEOUT_NOW for an earlier incarnation may belong to a long-abandoned transfer. */
 	else if (m->to_inc == r->cfg.incarnation)
 		raft_handle_timeout_now(r);
 }
@@ -167,7 +170,7 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	}
 	if (fresh)
 		p->active = true;
-	/* It was let in. */
+	/* A successful reply shows that any readmission after data loss is complete. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
 		raft_pending_voters_heard(r, p, m);
 		p->loss.reported = false;
@@ -225,19 +228,17 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 }
 
 /*
- * Another node may have a newer configuration.  So a leader or candidate that is not a member by
- * the own one may be right (thesis 4.2.2, traps 24, 25).  But a candidate with an older log is
- * not: if it had been added, it would know more than this node.  It was removed and does not know
- * it, and must not disturb the group.
+ * Return a slot for a sender outside the current configuration, or NULL to ignore its message.
+ *
+ * Such a leader or candidate may be legitimate, because it may have a newer configuration
+ * (thesis 4.2.2, traps 24, 25). But a candidate with an out-of-date log cannot have been added
+ * recently. It was removed without learning of it, and must not disrupt the group.
  */
 static struct raft_peer *find_non_member(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
-	/*
-	 * A node that left is served until it knows that; a newcomer from the start of
-	 * its change.
-	 */
+	/* A leader accepts replies and requests from pending voters and recently removed nodes. */
 	if (p && r->role == RAFT_LEADER &&
 	    (p->joint.pending || r->now < p->leave.until) &&
 	    (msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
@@ -269,7 +270,7 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	raft_incarnation_heard(r, m);
 	if (msg_is(m, RAFT_KIND_COMMIT))
 		raft_data_loss_detect(r, m);
-	/* Proposals outlive terms: the session of their origin tells copies. */
+	/* Skip the term check: proposals stay valid across terms, and are deduplicated. */
 	if (m->type == RAFT_MSG_FORWARD) {
 		if (m->flags & RAFT_MSG_TRANSFER && !m->serial)
 			raft_handle_offer(r, p, m);
@@ -288,7 +289,10 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	handle_by_type(r, p, m, fresh);
 }
 
-/* A late thread must not take its own delay for the silence of other nodes, or of the disk. */
+/*
+ * Run the timers. Timeouts count only up to the oldest unread input, so that a delayed thread does
+ * not mistake its own delay for a silent peer or a stalled disk.
+ */
 static void handle_tick(struct raft *r, const struct raft_event *ev)
 {
 	if (ev->unread_since)
@@ -308,8 +312,9 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 	r->disk.persisted_seq = seq;
 	r->disk.progress_at = r->now;
 	/*
-	 * The suffix may have been rewritten since: ABA (trap 17).  A term may
-	 * come back too: cut, and written again by a later leader.
+	 * The entry may have been overwritten since this batch was submitted (trap 17). Comparing
+	 * terms is not enough, because a truncated entry can be restored by a later leader (the ABA
+	 * problem). So also check for a truncation after this batch.
 	 */
 	if (index > r->durable && index <= r->log.last &&
 	    (raft_log_term(&r->log, index) == ev->persisted.term &&
@@ -382,10 +387,15 @@ static bool hard_state_changed(const struct raft *r)
 }
 
 /*
- * A boot knows only the commit index of the hard state.  It needs that to evict entries.  With a
- * full log it needs it to make room, because no leader can commit anything there before.  A want
- * of memory looks the same, so one such write at a time is enough.  A joint configuration may need
- * a new voter with a full log, which needs a snapshot of committed entries from the next leader.
+ * Must the commit index be written, even if the rest of the hard state is unchanged? A restarted
+ * node knows only the stored commit index, and depends on it in three cases:
+ *
+ * - Entries were evicted. Startup can evict only entries that it knows to be committed.
+ * - The log is full. No leader can commit more entries on this node until it has compacted its log.
+ *   A memory shortage also looks like a full log, so these writes are issued only when the WAL is
+ *   idle.
+ * - A joint configuration was appended. It may depend on a new voter with a full log, for which the
+ *   next leader must be able to snapshot the committed entries.
  */
 static bool hint_is_needed(const struct raft *r)
 {
@@ -398,7 +408,7 @@ static bool hint_is_needed(const struct raft *r)
 		min(r->commit, r->durable) > r->disk.hs.commit);
 }
 
-/* All that must become durable because of this step is one batch for the log. */
+/* Collect everything that this step must persist into one WAL batch. */
 static void make_batch(struct raft *r)
 {
 	struct raft_persist *b = &r->up->persist;
@@ -428,9 +438,9 @@ static void make_batch(struct raft *r)
 		r->renewal.seq = b->seq;
 	r->disk.hs.incarnation = b->hs.incarnation;
 	/*
-	 * The hint is on disk before the truncation and the entries of the
-	 * same batch: it must be true of the log as it is there now.  That may
-	 * still be the log that a snapshot has just replaced.
+	 * The hard state is written before the rest of the batch, so its commit index must be valid
+	 * for the log that is on disk now. If a snapshot has just replaced the log, the disk still
+	 * holds the old log, so keep the old commit index.
 	 */
 	b->hs.commit = r->disk.log_replaced ? r->disk.hs.commit : min(r->commit, r->durable);
 	b->truncate_from = r->step.truncate_from;
@@ -449,7 +459,7 @@ static void make_batch(struct raft *r)
 		r->disk.hs.commit = b->hs.commit;
 		r->disk.hs.promise = b->hs.promise;
 	}
-	/* No promise waits for the hint. */
+	/* Held messages do not wait for a hard state that only updates the commit index. */
 	if (r->reach != r->disk.hs.reach)
 		r->disk.reach_seq = b->seq;
 	if (r->disk.log_replaced)
@@ -510,8 +520,9 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 }
 
 /*
- * There is another leader, or none is known.  Requests to the one before are made again.  That one
- * may be unknown by now: TIMEOUT_NOW can be the first message that a node gets from its leader.
+ * After a change of leader, restart reads and proposals and complete any transfer request. Use the
+ * recorded leader, because r->leader may be 0 again by now: a leader's first message can be a
+ * TIMEOUT_NOW, which starts an election.
  */
 static void follow_leader(struct raft *r)
 {
@@ -527,7 +538,7 @@ static void follow_leader(struct raft *r)
 	raft_admin_request_leader(r, new.id, new.term);
 }
 
-/* What follows from the state, whatever the event was. */
+/* Do the work that depends only on the new state, regardless of the event. */
 static void finish_step(struct raft *r)
 {
 	raft_transfer_check(r);
@@ -555,15 +566,14 @@ static void finish_step(struct raft *r)
 }
 
 /**
- * raft_step() - the only way to change the core
+ * raft_step() - process one event
  * @r: the core
- * @ev: what happened; nothing in it is kept after the step
- * @up: filled: what the shell must do, see the head of raft_core.h
+ * @ev: the event; it need not stay valid after the call
+ * @up: receives the actions that the shell must carry out; see the top of raft_core.h
  *
- * A core that failed answers every event with nothing, and refuses whatever is
- * asked of it with -EIO.
+ * After a fail-stop, the core ignores all events and refuses all requests with -EIO.
  *
- * Context: the one thread that owns @r.  Does not sleep, lock or allocate.
+ * Context: the thread that owns @r. Does not sleep, lock or allocate.
  */
 void raft_step(struct raft *r, const struct raft_event *ev,
 	       struct raft_update *up)

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * terms.c - the terms of entries that are only on disk, as runs of equal terms.
+ * terms.c - the terms of evicted entries, run-length encoded.
  *
- * To compare logs needs the term of any index, for ever.  A term is an election, so
- * there are few of them.  So evicted entries are read from disk, and their terms are
- * still here (log.c).
- *
- * Owns the runs.  Knows nothing of entries.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Log matching needs the term of any index, including entries that are only on disk. The term
+ * changes only with an election, so there are few runs of equal terms, and all of them stay in
+ * memory.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -18,25 +14,15 @@ static struct raft_term_run *run_at(const struct raft_terms *t, u32 i)
 	return &t->extents[i / RAFT_EXTENT_RUNS]->runs[i % RAFT_EXTENT_RUNS];
 }
 
-/**
- * raft_terms_last() - where the last run begins
- * @t: the runs
- *
- * Return: index of its first entry, 0 if there is none.
- */
+/* Return the first index of the last run, or 0 if there are no runs. */
 u64 raft_terms_last(const struct raft_terms *t)
 {
 	return t->n ? run_at(t, t->n - 1)->first : 0;
 }
 
-/**
- * raft_terms_add() - add the term of the next entry
- * @log: the log that has the terms
- * @index: of the entry, after all that were added
- * @term: its term
- *
- * Return: false if that is one run too many, or there is no memory for it; nothing
- * changed then.
+/*
+ * Record the term of the next evicted entry. Returns false, changing nothing, if a new run is
+ * needed and the table is full or out of memory.
  */
 bool raft_terms_add(struct raft_log *log, u64 index, u64 term)
 {
@@ -56,7 +42,7 @@ bool raft_terms_add(struct raft_log *log, u64 index, u64 term)
 	return true;
 }
 
-/* The run that an index is in; there is one. */
+/* Return the position of the run that contains @index. Such a run must exist. */
 static u32 run_of(const struct raft_terms *t, u64 index)
 {
 	u32 low = 0, high = t->n - 1, mid;
@@ -71,24 +57,13 @@ static u32 run_of(const struct raft_terms *t, u64 index)
 	return low;
 }
 
-/**
- * raft_terms_at() - the term of an entry
- * @t: the runs
- * @index: of an entry that was added and not dropped
- *
- * Return: its term.
- */
+/* Return the term at @index, which must be an evicted entry that is not yet compacted. */
 u64 raft_terms_at(const struct raft_terms *t, u64 index)
 {
 	return t->n ? run_at(t, run_of(t, index))->term : 0;
 }
 
-/**
- * raft_terms_drop() - a prefix is not needed any more
- * @log: the log, whose terms they are
- * @index: last entry of the prefix
- * @last: last entry that was added
- */
+/* Forget the terms of the entries up to @index. @last is the last evicted index. */
 void raft_terms_drop(struct raft_log *log, u64 index, u64 last)
 {
 	struct raft_terms *t = &log->terms;

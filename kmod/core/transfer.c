@@ -1,42 +1,40 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * transfer.c - a leader hands over (thesis 3.10, traps 38, 39, 43).
+ * transfer.c - leadership transfer (thesis 3.10, traps 38, 39, 43).
  *
- * The leader brings the target up to date, takes no new entries meanwhile (proposals
- * wait), and tells the target to campaign at once, again and again until it does.
- * After one election timeout it goes on leading.  From the first such message on it has
- * no lease in this term: the campaign of the target does not respect one, however late
- * it comes.
+ * The leader stops appending proposals, brings the target up to date, and then sends TIMEOUT_NOW
+ * repeatedly until the target campaigns. If the transfer has not succeeded after one election
+ * timeout, the leader resumes normal operation. After the first TIMEOUT_NOW, the leader has no
+ * lease for the rest of its term: the message may arrive at any later time, and the resulting
+ * election overrides vote leases.
  *
- * A leader hands over by itself, too: to a voter with a higher priority, and when it
- * lacks something that members need of it.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * A leader also offers leadership on its own initiative, if a voter has a higher priority or if the
+ * leader cannot read data that a member needs.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Election timeouts until a voter is told again to lead: at first, and at most. */
+/* Initial and maximum delay between automatic transfers to one voter, in election timeouts. */
 #define OFFER_BACKOFF	16
 #define OFFER_BACKOFF_MAX	4096
 
-/* Unanswered questions after which a voter is taken for an older version. */
+/* After this many unanswered offers, assume that the voter's version does not support offers. */
 #define OFFERS_UNANSWERED	2
 
-/* Entries that a target may lack; more would take longer than it may. */
+/* A target may lag by this many entries. With more, it might not catch up before the deadline. */
 static u64 max_lag(const struct raft *r)
 {
 	return (u64)r->cfg.max_inflight * r->cfg.max_batch;
 }
 
-/* A witness has nothing to lead with. */
+/* Only a voter that is staying can lead. A witness cannot, because it stores no commands. */
 static bool may_lead(const struct raft_peer *p)
 {
 	return raft_peer_votes(p) &&
 	       !(p->flags & (RAFT_MEMBER_GONE | RAFT_MEMBER_WITNESS));
 }
 
-/* Could it lead soon? */
+/* Is @p eligible, reachable and nearly up to date? */
 static bool is_ready(const struct raft *r, const struct raft_peer *p)
 {
 	return p != r->self && may_lead(p) && raft_peer_heard(r, p) && !p->wanted_index &&
@@ -44,19 +42,14 @@ static bool is_ready(const struct raft *r, const struct raft_peer *p)
 	       r->log.last - p->match <= max_lag(r);
 }
 
-/* The highest priority, then the longest log. */
+/* Prefer the higher priority, then the longer log. */
 static bool is_better(const struct raft_peer *p, const struct raft_peer *than)
 {
 	return p->priority != than->priority ? p->priority > than->priority :
 					       p->match > than->match;
 }
 
-/**
- * raft_transfer_best() - the best next leader, of the nodes that could lead soon
- * @r: the core, a leader
- *
- * Return: node id, 0 if there is none.
- */
+/* Return the best successor among the peers that are ready, or 0 if none is ready. */
 u32 raft_transfer_best(struct raft *r)
 {
 	struct raft_peer *p, *best = NULL;
@@ -79,15 +72,10 @@ static int target_error(struct raft *r, u32 target)
 	return is_ready(r, p) ? 0 : -EAGAIN;
 }
 
-/**
- * raft_transfer_begin() - hand over from now on
- * @r: the core, a leader
- * @target: node id, not this one; 0 for the best
- *
- * A second request for the same target joins the first and does not extend it.
- *
- * Return: 0, or -ENOENT, -EINVAL, -EAGAIN, -EBUSY: see
- *	raft_update.transfer_result.
+/*
+ * Start a transfer to the peer @target, or to the best successor if @target is 0. A second request
+ * for the same target joins the running transfer without extending its deadline. Returns 0, or one
+ * of the errors listed at raft_update.transfer_result.
  */
 int raft_transfer_begin(struct raft *r, u32 target)
 {
@@ -117,12 +105,7 @@ static void give_up_transfer(struct raft *r)
 	r->step.state_changed = true;
 }
 
-/**
- * raft_transfer_check() - is the transfer still wanted?
- * @r: the core
- *
- * It ends with its deadline, and when its target must not lead any more.
- */
+/* Cancel the transfer if it has timed out or its target is no longer a voter. */
 void raft_transfer_check(struct raft *r)
 {
 	const struct raft_transfer *t = &r->lead.transfer;
@@ -135,7 +118,7 @@ void raft_transfer_check(struct raft *r)
 		give_up_transfer(r);
 }
 
-/* Has the target all, so that it can be told to campaign? */
+/* Does the target have the leader's whole log? */
 static bool target_caught_up(const struct raft *r)
 {
 	const struct raft_peer *p;
@@ -146,13 +129,9 @@ static bool target_caught_up(const struct raft *r)
 	return false;
 }
 
-/**
- * raft_transfer_advance() - tell the target to campaign when it is up to date
- * @r: the core, a leader
- *
- * The message may be lost and nothing answers it (trap 39).
- *
- * Context: at the end of a step.
+/*
+ * At the end of a step, send TIMEOUT_NOW if the target has caught up. The message has no reply and
+ * may be lost, so repeat it every heartbeat interval (trap 39).
  */
 void raft_transfer_advance(struct raft *r)
 {
@@ -173,13 +152,9 @@ void raft_transfer_advance(struct raft *r)
 	r->lead.lease_off = true;
 }
 
-/**
- * raft_transfer_deadline() - when the leader must next act on the transfer
- * @r: the core, a leader
- *
- * A target that fell behind after it was told needs no deadline: it is told again when it answers.
- *
- * Return: ns, U64_MAX if never.
+/*
+ * Return when the transfer next needs a timer, or U64_MAX for never. A target that has fallen
+ * behind needs no retransmission timer, because its next acknowledgment triggers a step.
  */
 u64 raft_transfer_deadline(const struct raft *r)
 {
@@ -193,8 +168,8 @@ u64 raft_transfer_deadline(const struct raft *r)
 }
 
 /*
- * Hand over to a voter, and then leave it alone for a pause.  The pause doubles each
- * time, unless all went well for as long as the last one.
+ * Start an automatic transfer to @p, and back off before making it another offer. The backoff
+ * doubles each time. It is reset if the previous transfer was at least two backoff periods ago.
  */
 static void begin_offered(struct raft *r, struct raft_peer *p)
 {
@@ -210,7 +185,7 @@ static void begin_offered(struct raft *r, struct raft_peer *p)
 	p->offer.count = 0;
 }
 
-/* A request for a transfer to @id without a caller, so it has no number. */
+/* Send an offer or its acceptance. Both are encoded as a transfer request to @id with serial 0. */
 static void send_offer(struct raft *r, u32 to, u32 id)
 {
 	struct raft_msg m = {
@@ -224,19 +199,22 @@ static void send_offer(struct raft *r, u32 to, u32 id)
 	raft_outbox_send(r, &m);
 }
 
-/* Ask them in turn; the best one first. */
+/* Make offers round-robin, starting with the best successor. */
 static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 {
 	return p->offer.count != than->offer.count ? p->offer.count < than->offer.count :
 					   is_better(p, than);
 }
 
-/* The pause holds in any case, or two unfit leaders would hand over to each other for ever. */
+/*
+ * Offer leadership to the next suitable voter. The backoff applies even to an @unfit leader, or two
+ * unfit nodes would pass leadership back and forth forever.
+ */
 static void offer_lead(struct raft *r, bool unfit)
 {
 	struct raft_peer *p, *next = NULL;
 
-	/* A change that waits would end with this leader. */
+	/* A change that is waiting for its new voters would be lost in a transfer. */
 	if (r->lead.transfer.target || r->members.pending.conf.n)
 		return;
 	raft_for_each_peer(r, p) {
@@ -256,15 +234,14 @@ static void offer_lead(struct raft *r, bool unfit)
 	send_offer(r, next->id, next->id);
 }
 
-/**
- * raft_transfer_offer() - hand over to a better voter, without a request
- * @r: the core, a leader
- * @unfit: any voter that could lead is better; else only one with a higher priority
+/*
+ * Offer leadership to a voter with a higher priority, or to any ready voter if this leader is
+ * @unfit.
  *
- * Such a voter may reach the leader but no majority.  If it were told to campaign, there would be
- * no leader until it has lost, and then the same would happen again.  So the leader asks it first,
- * and it answers if it could lead.  Older nodes do not understand the question, and are told at
- * once.
+ * The voter might be able to reach the leader but not a majority. Transferring to it would then
+ * cause one failed election after another. The leader therefore makes an offer first, which the
+ * voter accepts only after a successful trial pre-vote. Older versions ignore offers, so they
+ * eventually get the transfer without accepting.
  */
 void raft_transfer_offer(struct raft *r, bool unfit)
 {
@@ -272,35 +249,22 @@ void raft_transfer_offer(struct raft *r, bool unfit)
 		offer_lead(r, unfit);
 }
 
-/**
- * raft_transfer_fetch_failed() - what a member lacks cannot be read here for some time
- * @r: the core, a leader
- *
- * If that member is needed for a majority, this leader has not committed anything, and
- * never will.
+/*
+ * Offer leadership, because entries that a member needs cannot be read from the local disk. Do not
+ * wait for a commit in this term: if the majority depends on that member, there will never be one.
  */
 void raft_transfer_fetch_failed(struct raft *r)
 {
 	offer_lead(r, true);
 }
 
-/**
- * raft_transfer_accept() - this node could lead, as its leader wanted to know
- * @r: the core, a follower
- *
- * It is said once: the leader asks again.
- */
+/* Accept the leader's offer. If this message is lost, the leader repeats the offer. */
 void raft_transfer_accept(struct raft *r)
 {
 	send_offer(r, r->leader, r->cfg.id);
 }
 
-/**
- * raft_handle_offer() - FORWARD of a transfer without a number: no caller waits for it
- * @r: the core
- * @p: the sender
- * @m: the message: from the leader a question, and from another node the answer
- */
+/* Handle a leadership offer on a follower, or the acceptance of an offer on the leader. */
 void raft_handle_offer(struct raft *r, struct raft_peer *p,
 		       const struct raft_msg *m)
 {

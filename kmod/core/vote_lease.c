@@ -1,30 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * vote_lease.c - a follower promises its leader to help nobody else to lead.
+ * vote_lease.c - a follower's guarantee not to help elect another leader for a time.
  *
- * With CheckQuorum a node that hears a leader refuses votes for an election timeout
- * (thesis 4.2.3).  Its answers to heartbeats say so, and leases are made of them
- * (lease.c).  So a promise must outlast all that may happen to the node: a newer term,
- * another role, other settings, a restart.  It is counted on the clock of leases, and
- * the hard state says how long one can be.
+ * With CheckQuorum, a node that hears from a leader refuses to vote for one election timeout
+ * (thesis 4.2.3). The node reports this vote lease in its heartbeat replies, and the leader builds
+ * its own lease on it (lease.c). A vote lease must therefore survive a new term, a change of role
+ * or settings, and a restart. It is measured on the lease clock, and its maximum length is stored
+ * in the hard state.
  *
- * Only the leader can end it: it tells a node to campaign, and has no lease in its term
- * from then on (transfer.c).
- *
- * Owns raft.loyal_until.
- *
- * Runs in the thread that steps the core, unless a function says otherwise.
+ * Only the leader can override a vote lease, by transferring leadership. In doing so, the leader
+ * gives up its own lease for the rest of the term (transfer.c).
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/**
- * raft_vote_lease_start() - what an earlier boot promised holds
- * @r: the core
- * @hs: what was on disk
- *
- * Context: as raft_start().
- */
+/* At startup, assume that a vote lease of maximum length was granted just before the restart. */
 void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 {
 	u64 ns = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
@@ -35,10 +25,7 @@ void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 		r->election.vote_lease_until = r->cfg.withhold + ns;
 }
 
-/**
- * raft_vote_lease_grant() - the leader was heard: nobody else gets a vote for a while
- * @r: the core
- */
+/* Start or extend the vote lease, after a fresh message from the leader. */
 void raft_vote_lease_grant(struct raft *r)
 {
 	if (r->cfg.check_quorum)
@@ -46,10 +33,9 @@ void raft_vote_lease_grant(struct raft *r)
 						   r->boot_now + r->cfg.election_timeout);
 }
 
-/**
- * raft_vote_lease_resume() - the time since the last step does not count for a promise
- * @r: the core
- * @boot_now: ns on the clock of leases
+/*
+ * After a suspend, extend an active vote lease by the time since the last step. @boot_now is the
+ * current time on the lease clock.
  */
 void raft_vote_lease_resume(struct raft *r, u64 boot_now)
 {
@@ -60,25 +46,16 @@ void raft_vote_lease_resume(struct raft *r, u64 boot_now)
 	r->boot_now = boot_now;
 }
 
-/**
- * raft_vote_lease_active() - has this node promised a leader to help nobody else?
- * @r: the core
- *
- * Return: true if so.
- */
+/* Must this node still refuse to vote? */
 bool raft_vote_lease_active(const struct raft *r)
 {
 	return r->boot_now < r->election.vote_lease_until;
 }
 
-/**
- * raft_vote_lease_longest() - for how long may votes be refused, from now on?
- * @r: the core
- *
- * What the hard state says before a promise of that length is told to anybody.  One
- * that was given with a longer time-out is there already, and stays until it is over.
- *
- * Return: ns.
+/*
+ * Return the vote lease length to store in the hard state. The length must be durable before such a
+ * lease is reported to a leader. If the election timeout was lowered, the old length stays stored
+ * for as long as the running lease would outlast a new one.
  */
 u64 raft_vote_lease_longest(const struct raft *r)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_types.h - what nodes send to each other, and what they keep on disk.
+ * raft_types.h - the data that nodes exchange and store.
  *
- * Owns entries, messages, snapshots, the hard state and their limits, as the core sees
- * them; wire.h, disk.h and snapshot_head.h have them as bytes.  Knows no group and no core.
+ * These are the in-memory forms of entries, messages, snapshots and the hard state, with their
+ * limits. Their encodings are in wire.h, disk.h and snapshot_head.h.
  */
 #ifndef _RAFT_FORMAT_TYPES_H
 #define _RAFT_FORMAT_TYPES_H
@@ -11,29 +11,29 @@
 #include "raft_env.h"
 #include "members.h"
 
-#define RAFT_MAX_INFLIGHT	256	/* AppendEntries on the way to a peer */
+#define RAFT_MAX_INFLIGHT	256	/* APPENDs in flight to one peer */
 #define RAFT_MAX_BATCH		256	/* entries in one message */
 #define RAFT_MAX_COMMAND	1048576	/* 1 MiB, bytes in one command */
-#define RAFT_MAX_CHUNK		61440	/* bytes in one part of a snapshot */
+#define RAFT_MAX_CHUNK		61440	/* bytes in one chunk of a snapshot */
 #define RAFT_MAX_MSG_BYTES	1048768	/* encoded message: 1 MiB and headers */
-#define RAFT_MSG_SHORT		65536	/* what is longer has one entry */
-#define RAFT_MAX_INDEX		0xffffffffffffffULL	/* above: absurd (trap 56) */
+#define RAFT_MSG_SHORT		65536	/* a longer message has only one entry */
+#define RAFT_MAX_INDEX		0xffffffffffffffULL	/* higher is invalid (trap 56) */
 #define RAFT_MAX_TERM		0xffffffffffffffULL
-#define RAFT_MAX_BOOT		0x3fffffffffffffffULL	/* what a log can hold */
-/* What the core wants to have at the start of a snapshot, at most. */
+#define RAFT_MAX_BOOT		0x3fffffffffffffffULL	/* highest storable incarnation */
+/* Maximum size of the image, the core's metadata at the start of a snapshot. */
 #define RAFT_SNAPSHOT_META	43008
 
 enum raft_entry_type {
-	RAFT_ENTRY_NOOP = 1,	/* the barrier of a new leader (trap 2) */
+	RAFT_ENTRY_NOOP = 1,	/* a new leader's first entry (trap 2) */
 	RAFT_ENTRY_COMMAND = 2,
-	RAFT_ENTRY_CONFIG = 3,	/* a configuration, RAFT_CONFIG_BYTES of it */
-	RAFT_ENTRY_CHANGE = 4,	/* a request for one; in FORWARD and JOIN, not in a log */
+	RAFT_ENTRY_CONFIG = 3,	/* a configuration, RAFT_CONFIG_BYTES long */
+	RAFT_ENTRY_CHANGE = 4,	/* a change request; in FORWARD and JOIN, never in a log */
 	RAFT_ENTRY_OPEN = 5,	/* opens a client session; no command */
-	RAFT_ENTRY_CHUNK = 6,	/* part of a snapshot; in SNAPSHOT, never in a log */
+	RAFT_ENTRY_CHUNK = 6,	/* a snapshot chunk; in SNAPSHOT, never in a log */
 };
 
-/* Decided when the entry is applied, never stored. */
-#define RAFT_ENTRY_APPLIED	0x01	/* the state machine has it */
+/* Entry flags. They are set when the entry is applied, and are never stored. */
+#define RAFT_ENTRY_APPLIED	0x01	/* delivered to the state machine */
 #define RAFT_ENTRY_DROPPED	0x02	/* committed, but a duplicate */
 
 /* A log entry. A SNAPSHOT message uses the same struct to carry a chunk of a snapshot. */
@@ -66,15 +66,9 @@ struct raft_entry {
 	u8 flags;		/* RAFT_ENTRY_APPLIED or RAFT_ENTRY_DROPPED */
 };
 
-/**
- * raft_command_crc - what vouches for a command, on the wire and on the disk
- * @command: its bytes
- * @len: how many, may be 0
- *
- * Summed where the command is proposed, and carried from there.
- *
- * Context: any.
- * Return: CRC-32C; 0 of nothing.
+/*
+ * Return the CRC-32C of a command, which is 0 if @len is 0. The proposing node computes the
+ * checksum once, and it then accompanies the command on the wire and on disk.
  */
 static inline u32 raft_command_crc(const void *command, u32 len)
 {
@@ -92,85 +86,74 @@ enum raft_msg_type {
 	RAFT_MSG_APPEND_RESP = 6,
 	RAFT_MSG_HEARTBEAT = 7,
 	RAFT_MSG_HEARTBEAT_RESP = 8,
-	RAFT_MSG_SNAPSHOT = 9,		/* part of a snapshot (Raft 7) */
+	RAFT_MSG_SNAPSHOT = 9,		/* InstallSnapshot: one chunk (Raft 7) */
 	RAFT_MSG_SNAPSHOT_RESP = 10,
 	RAFT_MSG_TIMEOUT_NOW = 11,	/* campaign at once (thesis 3.10) */
 	RAFT_MSG_FORWARD = 12,
 	RAFT_MSG_READ_INDEX = 13,
 	RAFT_MSG_READ_INDEX_RESP = 14,
 	RAFT_MSG_FORWARD_RESP = 15,	/* a request is refused, or proposals are missing */
-	RAFT_MSG_JOIN = 16,		/* of the shell, without a term: */
-	RAFT_MSG_JOIN_RESP = 17,	/* the core knows neither */
+	RAFT_MSG_JOIN = 16,		/* handled by the shell; has no term */
+	RAFT_MSG_JOIN_RESP = 17,	/* handled by the shell; has no term */
 	RAFT_MSG_TYPES
 };
 
-/* A response that says no; SNAPSHOT_RESP: a part came before an earlier one */
+/* The reply is a rejection. In a SNAPSHOT_RESP, the flag reports a missing chunk. */
 #define RAFT_MSG_REJECT		0x01
-/* VOTE: the leader asked for it, do not protect him; FORWARD: of a transfer;
- * FORWARD_RESP: to one.
+/*
+ * VOTE: the leader requested this election, so vote leases do not apply. FORWARD, FORWARD_RESP: the
+ * message concerns a leadership transfer.
  */
 #define RAFT_MSG_TRANSFER	0x02
-#define RAFT_MSG_LEASE		0x04	/* READ_INDEX: by lease if there is one */
-/* FORWARD: of a membership change; FORWARD_RESP: to one */
+#define RAFT_MSG_LEASE		0x04	/* READ_INDEX: the leader may use its lease */
+/* FORWARD, FORWARD_RESP: the message concerns a membership change. */
 #define RAFT_MSG_CHANGE		0x08
-/* APPEND_RESP, HEARTBEAT_RESP: commands were left out of the sender's log */
+/* APPEND_RESP, HEARTBEAT_RESP: the sender's log has entries without their commands. */
 #define RAFT_MSG_BARE		0x10
-/* Answers of a follower: refused, for it may have lost its log; APPEND, SNAPSHOT: to
- * such a node: it counts as having what is committed (data_loss.c)
+/*
+ * In a follower's reply: the follower may have lost its log, and needs to be readmitted. In an
+ * APPEND or SNAPSHOT: the leader readmits the follower (data_loss.c).
  */
 #define RAFT_MSG_LOST		0x20
-/* HEARTBEAT_RESP: the sender needs a snapshot: raft_snapshot_needed() */
+/* HEARTBEAT_RESP: the sender requests a snapshot; see raft_snapshot_needed(). */
 #define RAFT_MSG_WANTS		0x40
-/* HEARTBEAT: who has nothing new to say need not answer (heartbeat.c) */
+/* HEARTBEAT: a follower whose state has not changed may skip its reply (heartbeat.c). */
 #define RAFT_MSG_QUIET		0x80
 
 /* raft_msg_kind.is */
-#define RAFT_KIND_ANSWER	0x1	/* to a request: of use to the boot that asked */
+#define RAFT_KIND_ANSWER	0x1	/* a reply, valid only for the incarnation that asked */
 #define RAFT_KIND_LEADER	0x2	/* only the leader of its term sends it */
 #define RAFT_KIND_BALLOT	0x4	/* asks for a vote */
-#define RAFT_KIND_COMMIT	0x8	/* its @commit is what the sender knows to be committed */
+#define RAFT_KIND_COMMIT	0x8	/* carries the sender's commit index */
 
-/**
- * struct raft_msg_kind - what is known of a message type
- * @name: the word for it
- * @flags: RAFT_MSG_* that it may have
- * @is: RAFT_KIND_*
- */
+/* The properties of a message type. */
 struct raft_msg_kind {
 	const char *name;
-	u8 flags;
-	u8 is;
+	u8 flags;		/* The RAFT_MSG_* flags that are valid for this type. */
+	u8 is;			/* RAFT_KIND_* */
 };
 
 const struct raft_msg_kind *raft_msg_kind(u8 type);
 const char *raft_msg_name(enum raft_msg_type type);
 
-/**
- * struct raft_chunk - bytes of a snapshot
- * @offset: of the first one
- * @total: bytes of the whole snapshot
- * @len: how many, at most RAFT_MAX_CHUNK
- */
+/* A byte range of a snapshot. */
 struct raft_chunk {
-	u64 offset;
-	u64 total;
-	u32 len;
+	u64 offset;		/* Offset of the chunk in the snapshot. */
+	u64 total;		/* Size of the whole snapshot. */
+	u32 len;		/* Size of the chunk; at most RAFT_MAX_CHUNK. */
 };
 
-/**
- * struct raft_snapshot - names a snapshot
- * @index: last index in it, 0: none
- * @term: its term
- * @id: names its bytes: equal ids, equal bytes, on whatever node; 0: it is bare,
- *	a witness's: what raft_snapshot_encode() gives and nothing else, which is
- *	the same on every node.  The shell gives no other one this id
- * @total: how many bytes, what raft_snapshot_encode() gave included
- */
+/* The identity of a snapshot. */
 struct raft_snapshot {
-	u64 index;
-	u64 term;
+	u64 index;		/* Last included index; 0 means no snapshot. */
+	u64 term;		/* Last included term. */
+	/*
+	 * Identifies the content: snapshots with equal ids have equal bytes, on any node. Id 0 is
+	 * reserved for a witness's "bare" snapshot, which consists only of the image and is the
+	 * same on every node.
+	 */
 	u64 id;
-	u64 total;
+	u64 total;		/* Size in bytes, including the image. */
 };
 
 static inline bool raft_snapshot_is_bare(const struct raft_snapshot *s)
@@ -284,33 +267,33 @@ struct raft_msg {
 	struct raft_chunk chunk;
 };
 
-/* raft_hard_state.reach of a node that may have lost its log: data_loss.c. */
-#define RAFT_REACH_NEW		(U64_MAX - 1)	/* its store was new */
-/* ... and the group is not; or its term and vote are illegible. */
+/* Special values of raft_hard_state.reach for a node that may have lost its log (data_loss.c). */
+#define RAFT_REACH_NEW		(U64_MAX - 1)	/* The store is new; the group may be too. */
+/* The store is new but the group is not, or the stored term and vote are corrupt. */
 #define RAFT_REACH_LOST		U64_MAX
 
-/**
- * struct raft_hard_state - what must survive a crash besides the log
- * @term: current term
- * @vote: candidate voted for in @term, 0 if none
- * @commit: a lower bound of the commit index; a hint, never speaks of entries
- *	that are not durable yet, and forces no write but for raft_evict()
- * @reach: what was committed when a leader let this empty log in, or the last
- *	entry of a log that is damaged before it: until that is here, this node
- *	neither leads nor votes for who lacks it; or RAFT_REACH_*
- * @reach_term: term of entry @reach
- * @promise: ns for which votes may be refused to others than a leader: a boot may
- *	follow with other settings.  0 also if that is not known
- * @incarnation: of this boot, or with which it will go on; out only
- */
+/* The state, other than the log, that must survive a crash. */
 struct raft_hard_state {
-	u64 term;
-	u32 vote;
+	u64 term;		/* currentTerm */
+	u32 vote;		/* votedFor, or 0 */
+	/*
+	 * A lower bound on the commit index, covering only durable entries. It is a hint, and
+	 * rarely causes a write by itself; see hint_is_needed() in core/step.c.
+	 */
 	u64 commit;
+	/*
+	 * The recovery floor after data loss, or RAFT_REACH_*. The floor is the leader's commit
+	 * index at readmission, or the former end of a damaged log. The node does not campaign
+	 * until its log reaches the floor, and votes only for candidates whose logs do.
+	 */
 	u64 reach;
-	u64 reach_term;
+	u64 reach_term;		/* Term of the entry at index @reach. */
+	/*
+	 * Length in nanoseconds of the longest vote lease that may be running; 0 if none or
+	 * unknown. It is stored because the node may restart with a shorter election timeout.
+	 */
 	u64 promise;
-	u64 incarnation;
+	u64 incarnation;	/* The current or upcoming incarnation. Output of the core only. */
 };
 
 #endif /* _RAFT_FORMAT_TYPES_H */
