@@ -15,7 +15,7 @@
 #include "internal.h"
 
 /* Initial and maximum delay between automatic transfers to one voter, in election timeouts. */
-#define OFFER_BACKOFF	16
+#define OFFER_BACKOFF		16
 #define OFFER_BACKOFF_MAX	4096
 
 /* After this many unanswered offers, assume that the voter's version does not support offers. */

@@ -258,7 +258,7 @@ static inline void case_change_is_rolled_back(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->config_index == 0);
 }
 
-/* Thesis 3.10, trap 38: asked at a follower, against loyal voters. */
+/* Thesis 3.10, trap 38: asked at a follower, despite vote leases. */
 static inline void case_transfer(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);

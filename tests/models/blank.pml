@@ -5,21 +5,21 @@
  *
  * Any node may be emptied at any time, whether it votes, was removed, or is to be added
  * again, and others may still count on it.  It votes for nobody and takes nothing until
- * a leader lets it in, which has committed an entry for that, without it.  From then on
+ * a leader readmits it, which has committed an entry for that, without it.  From then on
  * the node counts as having the log up to that entry: its reach.  Claim: no term has two
  * leaders, and what is committed stays committed, also while configurations change.
  *
  * Left out, beside what raft.inc says: a store of a new group, which votes before it is
- * let in (lost.pml); that a joint configuration waits until those that it adds are let
- * in, for that is a matter of progress.
+ * readmitted (lost.pml); that a joint configuration waits until those that it adds are
+ * readmitted, for that is a matter of progress.
  *
  * holds: -DT=2 -DL=4
  * long: -DT=2 -DL=5 -DEMPTIED=2
  * long: -DT=3 -DL=4
  * long: -DT=2 -DL=4 -DJOINT
  * fails: -DT=2 -DL=4 -DTRUSTED	an empty store votes and acknowledges
- * fails: -DT=2 -DL=5 -DNOENTRY	the commit index lets it in, without an entry
- * fails: -DT=2 -DL=5 -DNOREACH	who was let in counts as having what it has
+ * fails: -DT=2 -DL=5 -DNOENTRY	the commit index readmits it, without an entry
+ * fails: -DT=2 -DL=5 -DNOREACH	who was readmitted counts as having what it has
  */
 #define N 4
 #ifndef EMPTIED

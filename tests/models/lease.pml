@@ -6,22 +6,22 @@
  * et, its own one, and says so in its answer.  The leader counts that from when it
  * sent the heartbeat; it has a lease while a majority has promised, itself included.
  * Nodes get newer terms, other time-outs and new boots at any moment.  The hard state says
- * how long a promise can be, and a boot keeps one of that length.  Who tells a follower to
- * campaign has no lease any more in its term, for that campaign ends promises, however
+ * how long a vote lease can be, and a boot keeps one of that length.  Who tells a follower to
+ * campaign has no lease any more in its term, for that campaign ends vote leases, however
  * late it comes.  That campaign is for the next term only: a later one could depose a leader that
  * knows nothing of it.  Claim: while a leader has a lease nobody else is elected.
  *
  * Left out: logs, changes of members; clocks that differ, of which a lease takes off a
  * part; heartbeats that need no answer.  Messages take no time but where a premise is left
- * out: one that does makes a lease shorter, and a promise end later.
+ * out: one that does makes a lease shorter, and a vote lease end later.
  *
  * holds: -DT=2 -DD=2
  * holds: -DT=3 -DD=1
  * long: -DT=3 -DD=2
  * long: -DT=2 -DD=3	with three terms too, the states need more than 8 GB
- * fails: -DT=2 -DD=2 -DNOTERM	a newer term ends a promise
+ * fails: -DT=2 -DD=2 -DNOTERM	a newer term ends a vote lease
  * fails: -DT=2 -DD=2 -DNOSELF	a node promises nothing for itself
- * fails: -DT=2 -DD=2 -DNOSET	a shorter time-out ends a promise
+ * fails: -DT=2 -DD=2 -DNOSET	a shorter time-out ends a vote lease
  * fails: -DT=2 -DD=2 -DNODISK	a boot promises what its own time-out is
  * fails: -DT=2 -DD=2 -DNOSTART	a lease begins when the answer comes
  * fails: -DT=2 -DD=2 -DNOEND	who told a follower to campaign has a lease again
@@ -34,7 +34,7 @@
 typedef Node {
 	byte term; bit vote; bit leads;
 	bit asks; bit wanted;		/* a candidate; did the leader tell it to? */
-	byte et; byte loyal; byte disk;	/* its time-out; a promise, and the longest on disk */
+	byte et; byte vlease; byte disk;	/* its time-out; a vote lease, and the longest on disk */
 	/* A leader: */
 	bit told;
 	byte lease[N];
@@ -60,7 +60,7 @@ inline raise(x, to) {
 	:: n[x].term < to ->
 		step_down(x); n[x].term = to; n[x].vote = 0;
 #ifdef NOTERM
-		n[x].loyal = 0
+		n[x].vlease = 0
 #endif
 	:: else
 	fi
@@ -72,7 +72,7 @@ inline check() {
 }
 
 #define CAMPAIGN(t) \
-	:: d_step { n[i].term < t && !n[i].leads && NOT_LOYAL(i) -> \
+	:: d_step { n[i].term < t && !n[i].leads && MAY_VOTE(i) -> \
 		printf("%d campaigns in term %d\n", i, t); \
 		raise(i, t); n[i].vote = 1; n[i].asks = 1 } \
 	:: d_step { FOLLOWS(t) && !n[i].leads && campaigns[n[i].term] & BIT(i) -> \
@@ -84,22 +84,22 @@ inline check() {
 #define FOLLOWS(t) (n[i].term + 1 == t)
 #endif
 #ifdef NOSELF
-#define NOT_LOYAL(i) true
+#define MAY_VOTE(i) true
 #else
-#define NOT_LOYAL(i) (n[i].loyal == 0)
+#define MAY_VOTE(i) (n[i].vlease == 0)
 #endif
 #define WITH(j) \
 	/* j votes for i, which leads then */ \
 	:: d_step { n[i].asks && (n[j].term < n[i].term || (n[j].term == n[i].term && !n[j].vote)) && \
-	   (n[i].wanted || (n[j].loyal == 0 && !n[j].leads)) -> \
+	   (n[i].wanted || (n[j].vlease == 0 && !n[j].leads)) -> \
 		printf("%d votes for %d in term %d\n", j, i, n[i].term); \
 		raise(j, n[i].term); n[j].vote = 1; n[i].asks = 0; n[i].wanted = 0; n[i].leads = 1; check() } \
 	/* a heartbeat to j, which promises, and its answer; nobody comes after term T */ \
 	:: d_step { n[i].leads && n[i].term < T && j != i && n[j].term <= n[i].term -> \
 		printf("%d promises %d to %d\n", j, n[j].et, i); \
 		raise(j, n[i].term); n[j].asks = 0; n[j].wanted = 0; \
-		n[j].disk = (n[j].loyal > n[j].et -> MAX(n[j].disk, n[j].et) : n[j].et); \
-		n[j].loyal = MAX(n[j].loyal, n[j].et); ANSWER(j) = n[j].et; check() } \
+		n[j].disk = (n[j].vlease > n[j].et -> MAX(n[j].disk, n[j].et) : n[j].et); \
+		n[j].vlease = MAX(n[j].vlease, n[j].et); ANSWER(j) = n[j].et; check() } \
 	/* j hears of a newer term */ \
 	:: d_step { n[j].term < n[i].term -> printf("%d hears of term %d\n", j, n[i].term); raise(j, n[i].term) } \
 	:: d_step { n[i].leads && n[i].term < T && j != i && !(campaigns[n[i].term] & BIT(j)) -> \
@@ -123,7 +123,7 @@ inline check() {
 	:: d_step { n[i].et != ticks -> \
 		printf("%d has a time-out of %d\n", i, ticks); n[i].et = ticks; SHORTEN }
 #ifdef NOSET
-#define SHORTEN n[i].loyal = (n[i].loyal > n[i].et -> n[i].et : n[i].loyal)
+#define SHORTEN n[i].vlease = (n[i].vlease > n[i].et -> n[i].et : n[i].vlease)
 #else
 #define SHORTEN skip
 #endif
@@ -148,9 +148,9 @@ end:	do
 		printf("%d boots\n", i);
 		step_down(i);
 #ifdef NODISK
-		n[i].loyal = n[i].et
+		n[i].vlease = n[i].et
 #else
-		n[i].loyal = MAX(n[i].et, n[i].disk)
+		n[i].vlease = MAX(n[i].et, n[i].disk)
 #endif
 		}
 	od
@@ -169,7 +169,7 @@ end:	do
 		printf("tick\n");
 		do
 		:: k < N ->
-			n[k].loyal = (n[k].loyal -> n[k].loyal - 1 : 0);
+			n[k].vlease = (n[k].vlease -> n[k].vlease - 1 : 0);
 			w = 0;
 			do
 			:: w < N ->

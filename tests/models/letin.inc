@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * letin.inc - a leader lets in a node without a log (kmod/core/data_loss.c); after raft.inc.
+ * letin.inc - a leader readmits a node without a log (kmod/core/data_loss.c); after raft.inc.
  *
  * Such a node is lost: it votes for nobody and takes nothing until the leader has committed
  * an entry for it, without it.  From then on it counts as having the log up to that entry:
@@ -15,7 +15,7 @@ Disk d[N];
 Host g[T + 1];
 #define MINE g[n[i].term]
 
-/* The leader i hears that j is not let in. */
+/* The leader i hears that j is not readmitted. */
 #ifdef NOENTRY
 #define PROOF(j) MINE.proof[j] = ME.commit
 #else
@@ -29,7 +29,7 @@ Host g[T + 1];
 	:: d_step { UNPROVEN(i) && n[i].term <= t && g[t].proof[i] && l[t].commit >= g[t].proof[i] -> \
 		raise(i, t); \
 		d[i].lost = 0; d[i].reach = g[t].proof[i]; d[i].reach_term = TERM(l[t].e[g[t].proof[i] - 1]); \
-		printf("%d is let in by the leader of term %d, reach %d\n", i, t, d[i].reach); TIDY }
+		printf("%d is readmitted by the leader of term %d, reach %d\n", i, t, d[i].reach); TIDY }
 
 /* x leads no more, and what leaders did for it was for a boot before this one. */
 inline boot(x) {

@@ -5,7 +5,7 @@
  * A member with a new log cannot know whether the group is new, too.  So it votes for a
  * candidate whose log is empty, and for no other.  If its vote made a leader whose log
  * begins in that term the group is as new as the log, and the node takes what that leader
- * sends.  Else a leader lets it in by an entry (letin.inc).
+ * sends.  Else a leader readmits it by an entry (letin.inc).
  *
  * A damaged entry is cut with all after it, and the node counts as having them.  A node that
  * cannot read its term and vote is lost, but for its log.
@@ -33,7 +33,7 @@
 #else
 #define REACHES(x, term, index) GE(term, index, d[x].reach_term, d[x].reach)
 #endif
-/* A new log that has entries was let in. */
+/* A new log that has entries was readmitted. */
 #define UNPROVEN(x) (d[x].lost && !(d[x].blank && n[x].ln))
 #define MAYVOTE(j) (UNPROVEN(j) -> d[j].blank && n[i].ln == 0 : REACHES(j, LAST(i), n[i].ln))
 #define MAYLEAD (UNPROVEN(i) -> d[i].blank : REACHES(i, LAST(i), n[i].ln))

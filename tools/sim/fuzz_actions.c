@@ -471,7 +471,7 @@ static void act_read_old(struct fuzz *f, struct sim_node *n)
 
 /*
  * An old leader is back for a moment, when the others are about to elect another one.  One voter
- * hears it and promises to be loyal.  Then earlier requests to that voter arrive, in any order.
+ * hears it and grants a vote lease.  Then earlier requests to that voter arrive, in any order.
  */
 static void act_blink(struct fuzz *f, struct sim_node *n)
 {

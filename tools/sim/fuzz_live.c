@@ -149,7 +149,7 @@ static bool has_leader(struct sim *s)
 		if (belongs(s, n) && n->st.leader != l->id)
 			return false;
 	}
-	/* A change that waits for a newcomer goes on even if the node that asked has crashed. */
+	/* A change that waits for a new voter goes on even if the node that asked has crashed. */
 	return l && l->conf.index <= l->st.commit && is_final(&l->conf) && !l->st.catching_up;
 }
 
