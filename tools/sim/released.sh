@@ -23,9 +23,10 @@ core() {
 	mkdir -p $core
 	sources $tree
 	cp $tree/kmod/core/*.[ch] $core
+	sed -i -E 's/\braft_log_chunk\b/raft_extent/g; s/RAFT_CHUNK_ENTRIES/RAFT_EXTENT_ENTRIES/g' $core/*.[ch]
 	mv $core/raft_core.h $core/released_core.h
 	sed -i -E 's/\braft_/released_/g; s/\b(_?)RAFT_/\1RELEASED_/g
-		s/\breleased_(env\.h|payload_|get_le|log_chunk\b)/raft_\1/g' $core/*.[ch]
+		s/\breleased_(env\.h|payload_|get_le|extent\b)/raft_\1/g' $core/*.[ch]
 	constants >$core/released_constants.h
 	for f in $core/*.c; do
 		${CC:-gcc} -std=gnu11 -O2 -g -Itools/lib/env '-DRELEASED_MUTANT(name)=0' -c -o "${f%.c}.o" "$f"
@@ -44,7 +45,9 @@ constants() {
 # definition NAME FILE...: of a structure, without comments. The released core does not read the
 # last field of an event.
 definition() {
-	sed -n "/^struct raft_$1 {/,/^};/{/unread_since/d;s|[ \t]*/\*.*\*/||;p}" "${@:2}"
+	sed -n "s/raft_log_chunk/raft_extent/; s/raft_extent_pool/raft_chunks/
+		/^struct raft_$1 {/,/^};/{/unread_since/d;p}" "${@:2}" |
+		perl -0pe 's{/\*.*?\*/}{}gs; s/union \{\s*(u64 \w+;)(\s*u64 \w+;)*\s*\};/$1/g; s/\s*\n\s*/\n/g'
 }
 
 same() {
