@@ -1,44 +1,45 @@
 # SPDX-License-Identifier: GPL-2.0
-# disk.c with the disk format of the released version, which tools/sim/released.sh fetches,
-# and with today's.
-RELEASED_DISK := $(addprefix $(B)/released/disk-,released today)
+# For each VERSION of versions.sh:
+#   raft-sim-VERSION        the simulator with that core beside today's
+#   released/VERSION/disk   disk.c with that disk format; released/disk has today's
 
-$(B)/released/disk-released: FROM := $(B)/released/tree/
-$(B)/released/disk-released: FORMAT := core
-$(B)/released/disk-today: FORMAT := format
-$(RELEASED_DISK): tests/released/disk.c $(B)/released/core.o $(CORE_HDR) \
-		$(DISK_SRC) $(wildcard kmod/tests/disk_*.h)
-	$(CC) $(HOSTFLAGS) -Wno-unused-function -DRELEASED=$(if $(FROM),1,0) \
-		$(addprefix -I$(FROM),tools/lib/env tools/lib kmod/$(FORMAT) kmod) -o $@ $< \
-		$(FROM)kmod/$(FORMAT)/disk*.c $(FROM)tools/lib/$(if $(FROM),,env/)crc32c.c
+RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
 
-# Programs of the released version: its raftctl, and history.c as if written for it.
-RELEASED_TREE := $(B)/released/tree
+# What shim.c converts, and new members that the released core does without: see layout.py.
+SHIM_HANDLES_24b59c5 := config hard_state persist update peer_status.full event.unread_since
 
-.PHONY: released-tools released-tests
-released-tools: $(addprefix $(RELEASED_TREE)/build/,raftctl history)
-$(RELEASED_TREE)/build/raftctl: $(B)/released/core.o
-	$(MAKE) -s -C $(RELEASED_TREE) VERSION=released build/raftctl
-$(RELEASED_TREE)/build/history: $(wildcard tests/module/progs/history*.[ch]) $(LINCHECK_SRC) $(LINCHECK_HDR) \
-		$(B)/released/core.o
-	@mkdir -p $(@D)
-	$(CC) $(HOSTFLAGS) -Werror $(addprefix -I$(RELEASED_TREE)/,tools/lib uapi) -O2 -pthread -o $@ \
-		$(filter %.c,$^) $(addprefix $(RELEASED_TREE)/tools/lib/,ioc.c util.c)
-
-# What its tests of the module need.
-released-tests: $(B)/released/core.o
-	$(MAKE) -s -C $(RELEASED_TREE) VERSION=released $(addprefix build/,raftctl raftdump raftmklog raft-bench \
-		badinput $(addprefix module-,probe large sniff stamp))
-
-# The simulator with the released core next to today's.  Each core is linked by itself first, so
-# that calls between its files are not wrapped.
-$(B)/released/core.o: tools/sim/released.sh
-	tools/sim/released.sh core
+# Each core is linked by itself first, so that calls between its files are not wrapped.
 $(B)/released/today.o: $(call objects,plain,$(filter kmod/%,$(SIM_SRC)))
 	@mkdir -p $(@D)
 	ld -r -o $@ $^
-$(B)/released/shim.o: tools/sim/released.c $(B)/released/core.o $(B)/released/today.o
-	tools/sim/released.sh same
-	$(COMPILER_plain) -Wno-missing-prototypes $(CPPFLAGS) -I$(B)/released/core -c -o $@ $<
-$(call program,raft-sim-released,plain,$(filter-out kmod/%,$(SIM_SRC)) \
-	$(addprefix $(B)/released/,shim.o today.o core.o),`tools/sim/released.sh wrap` -lsodium)
+
+# All calls about one core, or its memory.  The link fails if shim.c lacks one that is used.
+$(B)/released/wrap: kmod/core/raft_core.h
+	@mkdir -p $(@D)
+	sed -nE '/raft_replay_/d; s/^[a-z].*\b(raft_\w+)\((void\)|(const )?struct raft \*).*/-Wl,--wrap=\1/p' $< >$@
+
+$(call program,released/disk,plain,tests/released/disk.c $(DISK_SRC))
+$(call objects,plain,tests/released/disk.c): FILE_FLAGS := -O0 -Wno-unused-function
+
+# $1 is the version, $2 its directory.
+define released_rules
+$2/released.h: $(addprefix tests/released/,shim.sh cached.sh renamed.sed)
+	tests/released/shim.sh $1 $2
+
+$2/shim.o: $(addprefix tests/released/,shim.c layout.py build.mk) $2/released.h \
+		$(B)/released/today.o tools/sim/sim.h
+	$(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(CPPFLAGS) -Itools/sim -I$2 -DVERSION_$1 \
+		-Wno-missing-prototypes -fno-eliminate-unused-debug-types -c -o $2/unchecked.o $$<
+	tests/released/layout.py $2/unchecked.o $(SHIM_HANDLES_$1)
+	mv $2/unchecked.o $$@
+
+$(B)/raft-sim-$1: $(B)/released/wrap
+$$(call program,raft-sim-$1,plain,$(filter-out kmod/%,$(SIM_SRC)) $(B)/released/today.o $2/shim.o,\
+	$2/prefixed/core.o @$(B)/released/wrap -lsodium)
+
+$2/disk: tests/released/disk.c $2/released.h $(call objects,plain,tools/lib/env/crc32c.c)
+	$(CC) $(HOSTFLAGS) -Wno-unused-function -DVERSION_$1 \
+		$(addprefix -I$2/renamed/,tools/lib kmod/core kmod) -c -o $$@.o $$<
+	$(CC) -Wl,--gc-sections -o $$@ $$@.o $2/renamed/core.o $$(filter %.o,$$^)
+endef
+$(foreach v,$(RELEASED_VERSIONS),$(eval $(call released_rules,$v,$(B)/released/$v)))

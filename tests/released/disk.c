@@ -6,12 +6,17 @@
  * step continues the log of a file.  What it must find there is known from making all
  * steps before it anew, in memory.
  *
- *	disk STEP FILE
+ *	disk STEP FILE kept|lost
+ *
+ * The last word says what becomes of the promise in the hard state when the other version writes.
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/disk_cases.h"
+
+static bool promise_lost;
 
 static void expect(struct disk_env *env, bool ok, const char *what, int line)
 {
@@ -30,7 +35,7 @@ static void hard_state(struct disk_env *env, u64 term, u32 vote)
 	env->st.commit = env->tail.index;
 	env->st.reach = env->tail.index;
 	env->st.reach_term = env->tail.term;
-#if !RELEASED
+#ifndef VERSION_24b59c5
 	env->st.promise = 300000000;
 #endif
 	img_durable(env);
@@ -51,7 +56,6 @@ static void step(struct disk_env *env, u64 n)
 	hard_state(env, n + 3, (u32)n % 3 + 1);
 }
 
-/* A promise that the released version does not know is 0 after it. */
 static void compare(struct disk_env *env)
 {
 	const struct raft_disk_state *want = &env->st, *got = &env->s.state;
@@ -73,8 +77,8 @@ static void compare(struct disk_env *env)
 	EXPECT(env, got->base.lap == want->base.lap);
 	EXPECT(env, got->base.pos == want->base.pos);
 	EXPECT(env, got->base.crc == want->base.crc);
-#if !RELEASED
-	EXPECT(env, !got->promise);
+#ifndef VERSION_24b59c5
+	EXPECT(env, got->promise == (promise_lost ? 0 : want->promise));
 #endif
 }
 
@@ -85,8 +89,9 @@ int main(int argc, char **argv)
 	u64 i, last;
 	FILE *f;
 
-	if (argc != 3)
+	if (argc != 4)
 		return 2;
+	promise_lost = !strcmp(argv[3], "lost");
 	env.ctx = argv[1];
 	last = strtoull(argv[1], NULL, 10);
 	for (i = 0; i < last; i++)

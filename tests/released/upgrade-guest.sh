@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# shellcheck disable=SC2034 # RAFT_DIR and count are for the scripts that are sourced
-# upgrade-guest.sh [FUNC...] - runs in the guest of upgrade.sh: nodes change between the
+# shellcheck disable=SC2034 # RAFT_DIR and only are for the scripts that are sourced
+# upgrade-guest.sh CASE... - runs in the guest of upgrade.sh: nodes change between a
 # released version and today's while clients write and read. Is what they see linearizable?
 # TAP on stdout.
 #
@@ -24,6 +24,7 @@ only=("$@")
 # --- Nodes of two versions: instead of the functions of cluster.sh -----------
 
 home=()		# of each node: a process in its namespaces
+settings=()	# of the group that start makes
 tools=()	# of each node: the folder of its programs
 
 raft_load() { insmod "$RAFT_KO" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"} && insmod "$RELEASED_KO"; }
@@ -57,7 +58,7 @@ module() {
 start() {
 	local i all
 	all=$(seq -s ' ' $#)
-	raft_conf g $# -s 1M SnapshotAt=5
+	raft_conf g $# -s 1M SnapshotAt=5 "${settings[@]}"
 	for i in $all; do
 		machine "$i"
 		programs "$i" "${!i}"
@@ -150,11 +151,12 @@ lead() { until_true led_by "$1" || fail "node $1 does not lead"; }
 
 # lag I: node I is off until the leader's log lacks what it needs, and gets a snapshot.
 snapshot_after() { [ "$(raft_get g "$1" snapshot)" -gt "$2" ]; }
+compacted_beyond() { [ "$(raft_get g "$1" first)" -gt $(($2 + 1)) ]; }
 lag() {
 	local last
 	last=$(raft_get g "$1" last)
 	raft_down g "$1"
-	until_true snapshot_after "$leader" "$last" || fail "node $leader takes no snapshot"
+	until_true compacted_beyond "$leader" "$last" || fail "node $leader does not compact its log"
 	raft_up g "$1"
 	until_true snapshot_after "$1" "$last" || fail "node $1 gets no snapshot"
 	go_on
@@ -193,13 +195,31 @@ t_stays() {
 t "one stays old while members, leaders and snapshots change: linearizable" t_stays 4
 tell
 
-# The released module drops the rest of a packet after a sealed datagram. So those of group g must
+make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
+
+# Each version leads once and sends a snapshot to the other. Then the old clients get a new module.
+t_keyed() {
+	make_key "$RELEASED_TOOLS"
+	settings=("Keys=$TMP/key")
+	start released today released
+	clients
+	lead 1
+	lag 2
+	lead 2
+	lag 3
+	change 1 today
+	judge keyed
+}
+t "a mixed group with a key, and an old program on today's module: linearizable" t_keyed
+tell
+
+# Version 24b59c5 drops the rest of a packet after a sealed datagram. So those of group g must
 # not share packets with those of group k, which has the same port and the same heartbeat.
 t_beside_keys() {
 	local i before
 	start today today released
 	lead 1
-	(umask 077; "$RAFT_TOOLS/raftctl" genkey >"$TMP/key")
+	make_key "$RAFT_TOOLS"
 	raft_conf k 3 -s 1M
 	raft_up k 3
 	for i in k l m n; do
@@ -215,5 +235,125 @@ t_beside_keys() {
 }
 t "an old node is named in a group with a key, and works on in a group without" t_beside_keys
 
-echo "1..$count"
-[ $failed = 0 ] && [ $count -gt 0 ]
+# --- raft-etcd ----------------------------------------------------------------
+#
+# Keys and values are base64, as any word of four letters and digits is.
+
+daemons=()
+
+daemon_up() {
+	: >"$TMP/daemon.$1"
+	nsenter -t "${home[$1]}" -n -m -r -w "${tools[$1]}/raft-etcd" --listen 127.0.0.1:2379 --name "n$1" \
+		2>"$TMP/daemon.$1" &
+	daemons[$1]=$!
+	until_true grep -q serves "$TMP/daemon.$1" || fail "daemon $1 does not start: $(<"$TMP/daemon.$1")"
+}
+daemon_down() { kill "${daemons[$1]}"; wait "${daemons[$1]}" || :; }
+
+# requests I [PATH BODY]...: prints an answer on each line.
+requests() {
+	local node=$1 words=()
+	while shift && [ $# -gt 0 ]; do
+		words+=(--next -sSf -m 60 -w '\n' -d "$2" "http://127.0.0.1:2379/v3/$1")
+		shift
+	done
+	ns "$node" curl --fail-early "${words[@]:1}"
+}
+
+# writes I DIGIT: five revisions with each kind of command. Lease DIGIT stays, and has keyDIGIT.
+writes() {
+	requests "$1" \
+		lease/grant '{"ID":'"$2"',"TTL":900'"$2"'}' \
+		kv/put '{"key":"key'"$2"'","value":"kept","lease":'"$2"'}' \
+		lease/grant '{"ID":99,"TTL":9000}' \
+		kv/put '{"key":"lost","value":"lost","lease":99}' \
+		lease/revoke '{"ID":99}' \
+		kv/txn '{"compare":[{"key":"lost","target":"VERSION","version":0}],"success":[
+			{"request_put":{"key":"same","value":"val'"$2"'"}},{"request_put":{"key":"gone"}}]}' \
+		kv/deleterange '{"key":"gone"}' >/dev/null
+}
+
+# store I: all keys, now and at an old revision, and the leases; without what depends on the node,
+# the term or the time.
+store() {
+	local answers all='"key":"AA==","range_end":"AA=="'
+	answers=$(requests "$1" kv/range "{$all}" kv/range "{$all,\"revision\":5}" lease/leases '{}' \
+		lease/timetolive '{"ID":1,"keys":true}' lease/timetolive '{"ID":2,"keys":true}')
+	[[ $answers == *'"gone"'*'"grantedTTL":"9001"'*key1*'"grantedTTL":"9002"'*key2* ]] ||
+		fail "the store of node $1 is incomplete: $answers"
+	sed -E 's/"(member_id|raft_term|TTL)":"[0-9]+"//g' <<<"$answers"
+}
+
+# compact_log I: writes until node I has all earlier entries in its snapshot only.
+compact_log() {
+	local last
+	last=$(raft_get g "$1" last)
+	printf '{"key":"fill","value":"%040000d"}' 0 >"$TMP/fill"
+	until_true filled_beyond "$1" "$last" || fail "node $1 does not compact its log"
+}
+filled_beyond() {
+	! compacted_beyond "$@" || return 0
+	requests "$1" kv/put "@$TMP/fill" kv/put "@$TMP/fill" kv/deleterange '{"key":"fill"}' >/dev/null || exit
+	return 1
+}
+
+# hand_over VERSION DIGIT: leaves writes in the snapshot and in the log, for that version to open.
+hand_over() {
+	local before last
+	writes 1 "$2"
+	compact_log 1
+	last=$(raft_get g 1 last)
+	writes 1 $(($2 + 1))
+	before=$(store 1)
+	daemon_down 1
+	! snapshot_after 1 "$last" || fail "the last writes are in a snapshot, too"
+	raft_down g 1
+	programs 1 "$1"
+	module 1 "$1"
+	raft_up g 1
+	daemon_up 1
+	is "$(store 1)" "$before" "the store as '$1' opens it"
+}
+
+# A single node, so that no peer can make up for what it fails to read.
+t_etcd_store() {
+	start released
+	daemon_up 1
+	hand_over today 1
+	hand_over released 3
+}
+t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
+
+# restore I J: node J is off until leader I must send it a snapshot.
+restore() {
+	lead "$1"
+	daemon_down "$2"
+	raft_down g "$2"
+	compact_log "$1"
+	raft_up g "$2"
+	daemon_up "$2"
+}
+
+same_stores() {
+	local i first
+	first=$(store 1)
+	for i in 2 3; do is "$(store $i)" "$first" "the store of node $i"; done
+}
+
+# Node 3 has the old daemon on today's module.
+t_etcd_mixed() {
+	local i
+	start released today today
+	programs 3 released
+	for i in 1 2 3; do daemon_up $i; done
+	for i in 1 2 3; do writes $i $i; done
+	same_stores
+	restore 1 2
+	same_stores
+	restore 2 1
+	same_stores
+}
+t "raft-etcd: old and new daemons have one store, and load each other's snapshots" t_etcd_mixed
+
+[ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
+tap_done

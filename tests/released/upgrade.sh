@@ -1,23 +1,62 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# upgrade.sh [FUNC...] - a group of nodes of the released version and of today's, in one
-# machine of User-mode Linux; upgrade-guest.sh tells what happens to them. TAP on stdout.
+# upgrade.sh - runs the cases of upgrade-guest.sh: a released module and today's in one User-mode
+# Linux, on simulated time. TAP on stdout.
 #
-#   [SEED=N] upgrade.sh [FUNC...]
+#   [SEED=N] upgrade.sh [--version VERSION] [CASE...]
 #
-# The histories are in build/upgrade afterwards.
+# By default each case runs with all versions that it applies to. The histories are left in
+# build/upgrade/VERSION.
 set -eu
-top=$(cd "$(dirname "$0")/../.." && pwd)
-cd "$top"
-export SEED=${SEED:-$((RANDOM % 32768))}
+cd "$(dirname "$0")/../.."
+# shellcheck source=tools/lab/lib.sh
+. tools/lab/lib.sh
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+# shellcheck source=tests/released/versions.sh
+. tests/released/versions.sh
+
+versions=("${RELEASED_VERSIONS[@]}")
+[ "${1:-}" != --version ] || { versions=("$2"); shift 2; }
+# shellcheck disable=SC2046
+[ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
+
+# applies CASE VERSION: 24b59c5 has neither keys nor raft-etcd.
+applies() {
+	case $1 in
+	t_beside_keys) [ "$2" = 24b59c5 ] ;;
+	t_keyed | t_etcd_*) [ "$2" != 24b59c5 ] ;;
+	esac
+}
+
+# boot VERSION CASE...
+boot() {
+	local out=build/upgrade/$1 programs twin ko
+	make -s build/{raftctl,raft-etcd,history,lincheck}
+	programs=$(tests/released/cached.sh "$1" programs)
+	twin=$(tests/released/cached.sh "$1" twin um)
+	ko=$(tools/lab/module.sh um --faults)
+	rm -rf "$out"
+	mkdir -p "$out"
+	tools/lab/um.sh --time-travel -m 768 -t 1500 -o "$out" \
+		-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" \
+		-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko" \
+		-e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "${@:2}"
+}
+
+export SEED=${SEED:-$RANDOM}
 echo "# SEED=$SEED"
-make -s tools build/history released-tools
-released=$(tests/released/module.sh um raft_released)
-ko=$(tools/lab/module.sh um --faults)
-out=build/upgrade
-rm -rf "$out"
-mkdir -p "$out"
-tools/lab/um.sh -m 768 -t 1500 -o "$out" \
-	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" \
-	-e "RELEASED_TOOLS=$top/build/released/tree/build" -e "RELEASED_KO=$released" \
-	-e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "$@"
+found=''
+for version in "${versions[@]}"; do
+	cases=()
+	for name; do ! applies "$name" "$version" || cases+=("$name"); done
+	[ ${#cases[@]} != 0 ] || continue
+	found=1
+	if has_version "$version"; then
+		tap_include "$version" boot "$version" "${cases[@]}"
+	else
+		tap_skip "$version" "$NO_HISTORY"
+	fi
+done
+[ -n "$found" ] || die "no such case for ${versions[*]}: $*"
+tap_done

@@ -5,7 +5,7 @@
 #   raft-sim-mutants  with the deliberate mistakes of tests/mutants
 
 SCENARIO_SRC := $(sort $(wildcard tools/sim/scenario/*.c))
-SIM_SRC := $(sort $(filter-out %/released.c %/mutant.c,$(wildcard tools/sim/*.c))) \
+SIM_SRC := $(sort $(filter-out %/mutant.c,$(wildcard tools/sim/*.c))) \
 	$(SCENARIO_SRC) tools/lib/page.c $(CORE_SRC) $(LINCHECK_SRC)
 
 $(call program,raft-sim,plain,$(SIM_SRC),-lsodium)

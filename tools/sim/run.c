@@ -184,7 +184,7 @@ static bool do_released(struct run *r)
 	u32 i;
 
 	if (!sim_released)
-		return error(r, "expected raft-sim-released, which has that version");
+		return error(r, "expected raft-sim-VERSION, which has that version");
 	for (i = 0; i < r->s->n_nodes; i++)
 		r->s->nodes[i]->released = false;
 	for (i = 0; i < r->d->ids.n; i++)

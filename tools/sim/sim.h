@@ -475,8 +475,10 @@ bool sim_alive(const struct sim_node *n);
 
 int sim_evict(struct sim *s, struct sim_node *n, u64 index);
 
-/* released.c; NULL but in raft-sim-released */
+/* tests/released/shim.c; NULL but in raft-sim-VERSION */
 void sim_released(struct raft *r, bool released) __attribute__((weak));
+/* Random runs avoid the known bugs of that version. */
+extern bool sim_released_is_24b59c5;
 
 /* propose.c */
 struct sim_prop *sim_propose(struct sim *s, struct sim_node *n, const char *name,

@@ -406,8 +406,8 @@ int sim_compact(struct sim *s, struct sim_node *n, u64 index)
 	struct raft_event ev = { .type = RAFT_EV_COMPACT, .index = index };
 	u64 first = n->st.first;
 
-	/* The released version would compact it, and lose entries that only the log has. */
-	if (n->released && n->st.wants && index >= first)
+	/* Version 24b59c5 would compact it, and lose entries that only the log has. */
+	if (n->released && sim_released_is_24b59c5 && n->st.wants && index >= first)
 		return -EINVAL;
 	s->refused = 0;
 	sim_event(s, n, &ev);

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * released.c - simulated nodes that run the core of the released version.
+ * shim.c - simulated nodes that run the core of a released version.
  *
- * Only build/raft-sim-released has this file, and both cores: released.sh.  The linker leads each
- * call of the simulator into a core to this file (--wrap).  A mark after the memory of a core
- * tells its version.  Structures that are equal in both versions are passed on, and released.sh
- * checks that they are.  The others are copied.
+ * build/raft-sim-VERSION has this file and two cores.  The linker redirects each call from the
+ * simulator into a core to this file (--wrap).  A mark after the memory of a core tells its
+ * version.  Structures with the same layout in both versions are passed on, and layout.py checks
+ * that.  The others are converted.
  */
 #include "sim.h"
-#include "released_core.h"
-#include "released_constants.h"
+#include "released.h"
 
 /* The function of this version, by the name that the linker gives it. */
 extern __typeof__(raft_size) __real_raft_size;
@@ -53,7 +52,7 @@ size_t __wrap_raft_size(void)
 /* Both take their memory from the same heap. */
 size_t __wrap_raft_extent_size(void)
 {
-	return max(__real_raft_extent_size(), released_log_chunk_size());
+	return max(__real_raft_extent_size(), released_extent_size());
 }
 
 static bool is_released(const struct raft *r)
@@ -70,6 +69,9 @@ void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
 }
+
+#ifdef VERSION_24b59c5
+bool sim_released_is_24b59c5 = true;
 
 #define COPY(field)	.field = from->field
 
@@ -177,6 +179,24 @@ static int old_start(struct raft *r, const struct raft_hard_state *hs)
 	return released_start(r, &old);
 }
 
+/* This version has padding where today's has @full. */
+static void old_status(const struct raft *r, struct raft_status *st)
+{
+	u32 i;
+
+	released_status(r, (void *)st);
+	for (i = 0; i < st->n_peers; i++)
+		st->peers[i].full = false;
+}
+#else
+#define old_step(r, ev, up)		released_step(r, (const void *)(ev), (void *)(up))
+#define old_init(r, cfg, ...)		released_init(r, (const void *)(cfg), __VA_ARGS__)
+#define old_reconfigure(r, cfg)		released_reconfigure(r, (const void *)(cfg))
+#define old_log_pass(r, hs, index)	released_log_pass(r, (const void *)(hs), index)
+#define old_start(r, hs)		released_start(r, (const void *)(hs))
+#define old_status(r, st)		released_status(r, (void *)(st))
+#endif
+
 int __wrap_raft_init(struct raft *r, const struct raft_config *cfg, u64 now,
 		     u64 random, struct raft_extent **table, u32 n)
 {
@@ -240,27 +260,27 @@ void __wrap_raft_step(struct raft *r, const struct raft_event *ev,
 
 u32 __wrap_raft_extent_needed(const struct raft *r)
 {
-	return is_released(r) ? released_log_want(r) : __real_raft_extent_needed(r);
+	return is_released(r) ? released_extent_needed(r) : __real_raft_extent_needed(r);
 }
 
 void __wrap_raft_extent_refill(struct raft *r, struct raft_extent *c)
 {
-	is_released(r) ? released_log_give(r, c) : __real_raft_extent_refill(r, c);
+	is_released(r) ? released_extent_refill(r, c) : __real_raft_extent_refill(r, c);
 }
 
 struct raft_extent *__wrap_raft_extent_reclaim(struct raft *r)
 {
-	return is_released(r) ? released_log_take(r) : __real_raft_extent_reclaim(r);
+	return is_released(r) ? released_extent_reclaim(r) : __real_raft_extent_reclaim(r);
 }
 
 bool __wrap_raft_config_payload_needed(const struct raft *r)
 {
-	return is_released(r) ? released_config_want(r) : __real_raft_config_payload_needed(r);
+	return is_released(r) ? released_config_payload_needed(r) : __real_raft_config_payload_needed(r);
 }
 
 void __wrap_raft_config_payload_refill(struct raft *r, void *payload)
 {
-	is_released(r) ? released_config_give(r, payload) :
+	is_released(r) ? released_config_payload_refill(r, payload) :
 			 __real_raft_config_payload_refill(r, payload);
 }
 
@@ -306,22 +326,9 @@ const struct raft_membership *__wrap_raft_membership(const struct raft *r)
 				__real_raft_membership(r);
 }
 
-/* The released version has a hole where this one has its additional fields. */
-static_assert(sizeof(struct raft_peer_status) == sizeof(struct released_peer_status));
-static_assert(offsetof(struct raft_peer_status, last_heard) ==
-	      offsetof(struct released_peer_status, last_heard));
-
 void __wrap_raft_status(const struct raft *r, struct raft_status *st)
 {
-	u32 i;
-
-	if (!is_released(r)) {
-		__real_raft_status(r, st);
-		return;
-	}
-	released_status(r, (void *)st);
-	for (i = 0; i < st->n_peers; i++)
-		st->peers[i].full = false;
+	is_released(r) ? old_status(r, st) : __real_raft_status(r, st);
 }
 
 u64 __wrap_raft_applied_serial(const struct raft *r)

@@ -1,0 +1,120 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# cached.sh - builds a part of a released version in the cache, and prints its directory.
+#
+#   cached.sh VERSION core             the sources, and core.o: core and formats for user space
+#   cached.sh VERSION programs         raftctl, history and, if the version has it, raft-etcd
+#   cached.sh VERSION tests            the sources, and in build/ all that their module tests run
+#   cached.sh VERSION module KERNEL    raft.ko
+#   cached.sh VERSION twin KERNEL      raft_released.ko, which can be loaded beside raft.ko
+#
+# The key of a build is the version, the compiler, the kernel, and the functions of its recipe as
+# bash prints them, which is without comments. Paths in a recipe are those of the released tree.
+set -eu -o pipefail
+# shellcheck source=tools/lab/lib.sh
+. "$(dirname "$0")/../../tools/lab/lib.sh"
+[ $# -ge 2 ] || die "usage: cached.sh VERSION core|programs|tests|module KERNEL|twin KERNEL"
+version=$1 part=$2 KDIR='' ARCH=''
+
+unpack() { git -C "$LAB/../.." archive "$@" | tar -x; }
+
+# Each recipe runs in the unpacked tree, and leaves its results in ../out.
+build_core() {
+	cp -r --parents kmod tools/lib ../out
+	find kmod -regex 'kmod/\(core\|format\)/.*\.c' | sort |
+		xargs gcc -std=gnu11 -O1 -g -ffunction-sections -Itools/lib -Ikmod -r -o ../out/core.o
+}
+
+# Unoptimised, because they take longer to compile than to run.
+make_programs() {
+	sed -i 's/ -O2 / /' {tools,tests}/*/build.mk
+	make -j"$(nproc)" VERSION="$version" "${@/#/build/}"
+}
+
+build_programs() {
+	local programs=(raftctl history)
+	[ ! -d tools/etcd ] || programs+=(raft-etcd)
+	# Its own clients misreport a write that arrives in a snapshot. The header stays the old one.
+	[ "$version" != 24b59c5 ] || unpack 094d15e 'tests/module/history*.[ch]' 'tools/lincheck/*.[ch]'
+	make_programs "${programs[@]}"
+	mv "${programs[@]/#/build/}" ../out
+}
+
+build_tests() {
+	# shellcheck disable=SC2046
+	make_programs raftctl raftdump raftmklog raft-bench $(grep -oP ' build/\K[\w-]+' tests/module/host.sh)
+	mv ./* ../out
+}
+
+build_module() {
+	# The core needs little of compat.h, and parsing it takes a third of the build.
+	sed -i 's|#include "compat.h"|#include <linux/kernel.h>|' kmod/raft_env.h
+	find kmod -name '*.c' ! -path 'kmod/core/*' ! -path 'kmod/format/*' |
+		sed 's|\(.*\)\.c|CFLAGS_\1.o += -DRAFT_SHELL|' >>Kbuild
+	printf '#ifdef RAFT_SHELL\n#include "compat.h"\n#endif\n' >>kmod/raft_env.h
+	kbuild
+}
+
+kbuild() {
+	make -j"$(nproc)" -C "$KDIR" "ARCH=$ARCH" "M=$PWD" "RAFT_MODULE_VERSION=$version" modules
+	mv ./*.ko ../out
+}
+
+# join_sources DIR: prints one translation unit for DIR, so that the kernel's headers are parsed
+# once. Static functions that share a name get that of their file as a suffix.
+join_sources() {
+	local file name files static='^static [^(=]*\b\K(?=[a-z])'
+	mapfile -t files < <(find "$1" -maxdepth 1 -name '*.c' ! -name '*fault.c' ! -name trace.c | sort)
+	for name in $(grep -hoP "$static\w+(?=\()" "${files[@]}" | sort | uniq -d); do
+		for file in $(grep -lP "$static$name\(" "${files[@]}"); do
+			sed -i -E "/^#include/!s/([^.>])\b$name\b/\1${name}_$(basename "$file" .c)/g" "$file"
+		done
+	done
+	printf '#define pr_fmt(fmt) fmt\n#include "%s"\n' "${files[@]}"
+}
+
+# The device, its class and the directories in debugfs and tracefs are renamed with the module.
+build_twin() {
+	local dir
+	find kmod -name '*.[ch]' -exec sed -i '/^EXPORT_SYMBOL_IF_KUNIT/d; s/"raft"/"raft_released"/
+		s/^#define TRACE_SYSTEM raft$/&_released/' {} +
+	[ "$version" != 24b59c5 ] || sed -i 's/\bin_use/wal_&/g' kmod/wal.c
+	sed -i '/^obj-m/,$d; s|^CFLAGS_kmod/main.o :=|ccflags-y +=|' Kbuild
+	printf '%s\n' 'ccflags-y += -w -g0' 'obj-m := raft_released.o' 'raft_released-y := kmod/trace.o' >>Kbuild
+	for dir in kmod/ kmod/*/; do
+		[ "$dir" != kmod/tests/ ] || continue
+		join_sources "$dir" >"${dir//\//_}all.c"
+		echo "raft_released-y += ${dir//\//_}all.o" >>Kbuild
+	done
+	kbuild
+}
+
+case $part in
+core) helpers=() ;;
+programs | tests) helpers=(make_programs) ;;
+module) helpers=(kbuild) ;;
+twin) helpers=(kbuild join_sources) ;;
+*) die "unknown part $part" ;;
+esac
+if [[ ${helpers[*]} == kbuild* ]]; then
+	vars=$("$LAB/kernel.sh" "${3:?which kernel?}")
+	eval "$vars"
+fi
+key=$({ echo "$KDIR"; gcc --version | sed -n 1p; declare -f "build_$part" "${helpers[@]}"; } | sha1sum)
+result=$CACHE/released/$version-$part-${key:0:12}
+
+[ -d "$result" ] || lab_lock "released-$version-$part"
+if [ ! -d "$result" ]; then
+	say "building '${*:2}' of version $version, once"
+	work=$CACHE/released/$version-$part.work
+	rm -rf "$work"
+	mkdir -p "$work"/{tree,out}
+	use_ccache
+	unset MAKEFLAGS MAKELEVEL HOSTFLAGS_EXTRA FAULTS CC
+	# In the background, because set -e has no effect before a ||.
+	(cd "$work/tree"; unpack "$version"; "build_$part") >"$work/log" 2>&1 &
+	wait $! || die "the build failed, see $work/log"
+	mv "$work/out" "$result"
+	rm -rf "$work"
+fi
+echo "$result"

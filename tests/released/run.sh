@@ -1,0 +1,59 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# run.sh sim|module quick|full|long - tests today's version together with the released ones, in
+# user space or on the module. TAP on stdout.
+#
+#   quick   the newest released version, with fewer seeds and cases
+#   full    all versions
+#   long    also their own tests of the interface, on today's module
+set -eu -o pipefail
+cd "$(dirname "$0")/../.."
+# shellcheck source=tools/lab/lib.sh
+. tools/lab/lib.sh
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+# shellcheck source=tests/released/versions.sh
+. tests/released/versions.sh
+[[ $* =~ ^(sim|module)\ (quick|full|long)$ ]] || die "usage: run.sh sim|module quick|full|long"
+where=$1 tier=$2
+
+versions=("${RELEASED_VERSIONS[@]}") seeds=300 cases=()
+[ "$tier" != quick ] || versions=("${versions[0]}") seeds=100 cases=(t_keyed t_etcd_store)
+
+scenarios() {
+	local files=(tests/scenarios/released/*.scn)
+	"build/raft-sim-$version" run "${files[@]}" 2>&1 | tests/scenario-tap.sh ${#files[@]}
+}
+
+log_in_turn() {
+	local step writers=("build/released/$version/disk" build/released/disk) promise=kept
+	[ "$version" != 24b59c5 ] || promise=lost
+	for step in {0..15}; do
+		"${writers[step % 2]}" "$step" "build/released/$version/log" $promise || return
+	done
+}
+
+test_sim() {
+	local mode
+	if ! make -s "build/raft-sim-$version" build/released/{,"$version"/}disk; then
+		tap_fail "$version: its core fits today's simulator"
+		return
+	fi
+	tap_include "$version" scenarios
+	for mode in life uneven full; do
+		tap_check "$version: random mixed groups, $mode, seeds 1..$seeds" \
+			"build/raft-sim-$version" fuzz --mode $mode --seeds 1..$seeds --jobs 2
+	done
+	tap_check "$version: a log that both versions write in turn" log_in_turn
+}
+
+test_module() {
+	tap_include '' tests/released/upgrade.sh --version "$version" "${cases[@]}"
+	[ "$tier" != long ] || tap_include "$version: its own test" tests/released/interface.sh "$version"
+}
+
+use_ccache
+for version in "${versions[@]}"; do
+	if has_version "$version"; then "test_$where"; else tap_skip "$version" "$NO_HISTORY"; fi
+done
+tap_done
