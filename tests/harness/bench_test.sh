@@ -1,72 +1,40 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# bench.sh - the judges of tools/bench, fed with rounds that went wrong: guard.py must see each,
-# and hold_trace.py a leader that falls silent. TAP on stdout.
+# bench_test.sh - feeds bad runs to the judges of tools/bench: count_report.py must notice a slower
+# module, and hold_trace.py a leader that falls silent. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-# rounds TODAY RELEASED [LINE...]: two rounds with those words in each load, and more lines.
-rounds() {
-	local n storage
-	: >"$tmp/runs"
-	for n in 1 2; do
-		echo "{\"round\":$n,\"host_load\":1}" >>"$tmp/runs"
-		for storage in mem disk nvme; do
-			load "$n" raft.ko "$storage" "$1"
-			load "$n" "raft.ko, before" "$storage" "$2"
-		done
-	done
-	[ $# = 2 ] || printf '%s\n' "${@:3}" >>"$tmp/runs"
+# counts MODULE SINGLE BATCH BATCH_WITH_KEY: what count_guest.sh prints for these instructions.
+counts() {
+	local format='{"module":"'$1'","key":%s,"threads":%s,"done":1000,"failed":0,"unknown":0,"elapsed_ns":%s000}\n'
+	# shellcheck disable=SC2059
+	printf "$format" false 1 "$2" true 1 "$2" false 64 "$3" true 64 "$4"
 }
-load() {
-	[ "$4" = none ] || printf '{"round":%s,"system":"%s","storage":"%s","what":"commit","size":256,"threads":64,"elapsed_ns":1000000000,%s}\n' \
-		"$@" >>"$tmp/runs"
+# judged TOOLCHAIN TODAY RELEASED [OPTION]: three figures for each module. EDIT spoils the run.
+# shellcheck disable=SC2086
+judged() {
+	{ counts today $2; [ -z "$3" ] || counts v1 $3; } | sed "${EDIT:-}" >"$tmp/runs"
+	tools/bench/count_report.py "${4:---tap}" "$tmp/runs" "$tmp/record" "$1"
 }
-guard() { tools/bench/guard.py "$tmp/runs"; }
 
-ours='"done":60000,"failed":0,"unknown":0,"busy_ns":2000000000'
-theirs='"done":70000,"failed":0,"unknown":0,"busy_ns":2000000000'
-
-rounds "$ours" "$theirs"
-accepts "guard: two good rounds" guard
-rounds "$ours" "$theirs" '{"round":2,"broken":"the machine under stock ended with 125"}'
-rejects "guard: a kernel that complained" 'not ok - each round.* 125' guard
-rounds none "$theirs" '{"round":1,"cannot":"raft.ko on mem: no leader"}'
-rejects "guard: raft.ko elects no leader" 'not ok - commits.* no leader' guard
-rounds '"done":0,"failed":0,"unknown":0,"busy_ns":1' "$theirs"
-rejects "guard: raft.ko commits nothing" 'not ok - commits' guard
-rounds none none
-rejects "guard: a machine that died at once" 'not ok - commits' guard
-rounds "${ours/\"failed\":0/\"failed\":540000}" "$theirs"
-rejects "guard: nine of ten proposals fail" 'not ok - raft.ko refuses.* 540000 of 600000' guard
-rounds "${ours%,*}" "$theirs"
-rejects "guard: no processor time of raft.ko" 'not ok - processor time' guard
-rounds "${ours/60000/34000}" "$theirs"
-rejects "guard: less than half as fast as the released version" 'not ok - commits' guard
-rounds "${ours/2000000000/4000000000}" "$theirs"
-rejects "guard: more than twice its processor time" 'not ok - processor time' guard
-rounds "$ours" none
-rejects "guard: the released version was not measured" 'not ok - commits.* no figure of raft.ko, before' guard
-
-# The whole script, with a machine that leaves good figures and a kernel that complains.
-guard_whole() {
-	rounds "$ours" "$theirs"
-	copy tools/bench tools/lab/lib.sh
-	stand_in tools/lab/deps.sh ''
-	stand_in tools/lab/kernel.sh 'echo KDIR=/'
-	stand_in tools/lab/module.sh 'echo /none/raft.ko'
-	# shellcheck disable=SC2016
-	stand_in tools/lab/vm.sh 'until [ "$1" = -o ]; do shift; done
-		grep "\"round\":1,.*system" "$RUNS" >"$2/runs.jsonl"
-		exit "$RC"'
-	stand_in bin/make ''
-	stand_in bin/mkfs.ext4 ''
-	PATH=$tmp/tree/bin:$PATH RUNS=$tmp/runs RC=$1 GUARD=1 ROUNDS=1 "$tmp/tree/tools/bench/bench.sh"
-}
-accepts "guard: a machine that ends well" guard_whole 0
-rejects "guard: its kernel complains after good figures" 'not ok - each round.* 125' guard_whole 125
+today='9000 1000 2000' released='9000 1100 2200' doubled='18000 2200 4400'
+accepts "count: a record is written" judged gcc-12 "$today" "$released" --record
+accepts "count: batches 2.9 % above the record" judged gcc-12 '9900 1029 2058' "$released"
+rejects "count: a batch 3.1 % above the record" 'not ok - batch of 64:' judged gcc-12 '9000 1031 2000' "$released"
+rejects "count: the same with a key" 'not ok - batch of 64, key:' judged gcc-12 '9000 1000 2062' "$released"
+rejects "count: the same in the table" 'more than 3 %' judged gcc-12 '9000 1031 2000' '' --
+rejects "count: both modules are slower" 'not ok' judged gcc-12 '18000 2000 4000' "$doubled"
+accepts "count: another compiler slows both modules" judged gcc-13 '18000 2000 4000' "$doubled"
+rejects "count: a better compiler hides a slower module" 'not ok' judged gcc-13 "$today" '9000 1000 2200'
+accepts "count: another compiler, and no released module" judged gcc-13 "$doubled" ''
+says 'SKIP .*gcc-12'
+rejects "count: a record without a released module" 'released' judged gcc-12 "$today" '' --record
+EDIT=4d rejects "count: a load is missing" 'not counted' judged gcc-12 "$today" "$released"
+EDIT=d rejects "count: nothing was counted" 'not counted' judged gcc-12 "$today" "$released"
+EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals failed' judged gcc-12 "$today" "$released"
 
 # trace BEGIN END: heartbeats of node 1, one each 20 ms, in a trace of 5 s.
 trace() {

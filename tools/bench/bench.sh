@@ -5,7 +5,6 @@
 #
 #   ROUNDS=5          how often everything is measured; each round boots the machine anew
 #   SHORT=1           few workloads
-#   GUARD=1           only what guard.py looks at, two rounds; it judges by BEFORE. TAP on stdout
 #   OUT=build/bench   results.json, results.rst, *.svg; Documentation/performance to record
 #   KERNELS="stock um"  um: raft.ko alone under User-mode Linux, whose kernel code runs at
 #                     native speed; that kernel is built first, ten minutes, once. SHORT: stock
@@ -27,7 +26,6 @@ cd "$top"
 # shellcheck source=tools/bench/etcd.sh
 . tools/bench/etcd.sh
 
-if [ -n "${GUARD:-}" ]; then SHORT=1 OUT=${OUT:-build/guard} ROUNDS=${ROUNDS:-2} SYSTEMS=ko PARTS=loads; fi
 OUT=${OUT:-build/bench} ROUNDS=${ROUNDS:-5}
 [ -n "${KERNELS:-}" ] || { KERNELS=stock; [ -n "${SHORT:-}" ] || KERNELS+=" um"; }
 mkdir -p "$OUT"
@@ -39,9 +37,7 @@ if [ -z "${REPORT:-}" ]; then
 fi
 
 settings() {
-	if [ -n "${GUARD:-}" ]; then
-		sizes=256 clients=64 readers='' rates='' heartbeats='' seconds=1
-	elif [ -n "${SHORT:-}" ]; then
+	if [ -n "${SHORT:-}" ]; then
 		sizes=256 clients="1 64" rates=50 heartbeats=10 seconds=2 nodes="3 9" groups="1 10"
 	else
 		sizes="61440 4096 256" clients="1 8 64" readers="1 2 8 64" rates="50 500" heartbeats="100 10 1" seconds=2
@@ -56,7 +52,7 @@ settings() {
 	entries_um=${ENTRIES-$entries_um}
 	env=(-e "BENCH_SIZES=${SIZES:-$sizes}" -e "BENCH_CLIENTS=$clients" -e "BENCH_RATES=$rates" -e "BENCH_READERS=${readers-$clients}"
 		-e "BENCH_NODES=${nodes:-}" -e "BENCH_HEARTBEATS=$heartbeats" -e "BENCH_SECONDS=${SECONDS_EACH:-$seconds}"
-		-e BEFORE -e GUARD -e BENCH_IDLE=5 -e "RAFT_TOOLS=$top/build")
+		-e BEFORE -e BENCH_IDLE=5 -e "RAFT_TOOLS=$top/build")
 }
 
 limits_module() { # limits_module KERNEL: its path
@@ -134,7 +130,7 @@ measure() {
 	tools/lab/deps.sh build vm bench
 	make -s tools bench-peers
 	settings
-	[ -n "${GUARD:-}" ] || env+=(-e "BENCH_ETCD=$(unpack_etcd)")
+	env+=(-e "BENCH_ETCD=$(unpack_etcd)")
 	machine "$OUT/runs.jsonl"
 	round=$(sed -nE 's/^\{"round":([0-9]+).*/\1/p' "$OUT"/runs*.jsonl | sort -n | tail -n 1)
 	last=$((round + ROUNDS))
@@ -147,8 +143,4 @@ measure() {
 }
 
 [ -z "${work:-}" ] || measure
-if [ -n "${GUARD:-}" ]; then
-	tools/bench/guard.py "$OUT/runs.jsonl"
-else
-	tools/bench/report.py "$OUT"
-fi
+tools/bench/report.py "$OUT"

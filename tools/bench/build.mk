@@ -7,8 +7,8 @@ $(call program,raft-bench,plain,$(call bench_src,raft-bench.c machine.c modes.c)
 $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c grpc.c),-lnghttp2)
 
-.PHONY: bench-peers bench figures hold profile
+.PHONY: bench-peers bench count figures hold profile
 tools: $(B)/raft-bench
 bench-peers: $(B)/bench-libraft $(B)/bench-etcd
-bench figures hold profile:
+bench count figures hold profile:
 	@tools/bench/$@.sh

@@ -159,7 +159,7 @@ loads_of() { # loads_of SYSTEM STORAGE
 	if is_variant "$system"; then
 		local BENCH_SIZES=256 BENCH_CLIENTS='1 64' BENCH_RATES='' BENCH_READERS=${BENCH_READERS:+64}
 	fi
-	[ "$system" != ko ] || [ -n "${GUARD:-}" ] || limits "$storage"
+	[ "$system" != ko ] || limits "$storage"
 	# A log is written in full when it is made, and the host is busy with that for long.
 	[[ $BENCH_SIZES =~ [0-9]{5} ]] || local KO_LOG=32M
 	before=$(memory_kib)
@@ -171,7 +171,7 @@ loads_of() { # loads_of SYSTEM STORAGE
 	term=$("${system}_term")
 	# Connections, caches and lazily made files.
 	"${system}_load" propose -s 256 -t 8 -T 1 >/dev/null || :
-	[ "$system" != ko ] || [ -n "${GUARD:-}" ] || in_kernel "$storage"
+	[ "$system" != ko ] || in_kernel "$storage"
 	for size in $BENCH_SIZES; do
 		for clients in $BENCH_CLIENTS; do
 			load "$system" "$storage" commit propose -s "$size" -t "$clients" -T "$BENCH_SECONDS"

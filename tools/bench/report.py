@@ -33,7 +33,7 @@ class Runs:
     """All runs; a metric of those that fit is a list of (round, value)."""
 
     def __init__(self, path):
-        self.runs, self.cannot, self.host_load, self.broken = [], [], [], []
+        self.runs, self.cannot, self.host_load = [], [], []
         self.machine = None
         with open(path, encoding="utf-8") as f:
             for line in f:
@@ -45,7 +45,6 @@ class Runs:
                     self.host_load.append((run["round"], run["host_load"]))
                     continue
                 if "broken" in run:
-                    self.broken.append(run)
                     run["cannot"] = run["broken"]
                 if "cannot" in run:
                     self.cannot.append(run)

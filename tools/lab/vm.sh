@@ -14,6 +14,8 @@
 #   --mac MAC          of the --nic before it
 #   --monitor SOCK     QEMU's monitor: echo quit | socat - unix:SOCK is a hard power-off
 #   --pidfile FILE     QEMU's process id: kill -9 is a hard power-off, too
+#   --count            one processor, whose clock advances 1 ns for each instruction and skips
+#                      idle time, also while it waits for a file of the host; never with KVM
 #   -i                 interactive; SCRIPT defaults to a shell
 #   -v                 the kernel log to stderr while it runs
 #   --without FEATURES of the emulated processor, as sse4.2,pclmulqdq
@@ -35,7 +37,7 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 kernel=stock smp=2 mem=1024 timeout=600 out='' tty='' verbose='' append='' without='' ENVS=() dev=()
-disks=0 nics=0 pidfile=''
+disks=0 nics=0 pidfile='' count=''
 boot_limit=${RAFT_BOOT_LIMIT:-180} boots=3
 
 add_disk() { # add_disk DEVICE FILE
@@ -76,6 +78,7 @@ while [ $# -gt 0 ]; do
 	--mac) set_mac "$2"; shift ;;
 	--monitor) dev+=(-monitor "unix:$2,server=on,wait=off"); shift ;;
 	--pidfile) pidfile=$2; shift ;;
+	--count) count=1 ;;
 	-i) tty=1 ;;
 	-v) verbose=1 ;;
 	--without) without=",-${2//,/,-}"; shift ;;
@@ -133,6 +136,12 @@ share ctl "$ctl" off
 share out "${out:-$ctl/out}" off
 accel=(-accel "tcg,thread=multi" -cpu "max$without")
 [ "${RAFT_KVM:-}" != 1 ] || accel=(-accel kvm -cpu host)
+if [ -n "$count" ]; then
+	# With ERMS, a copy would count as one instruction for each byte instead of each word.
+	accel=(-accel tcg -cpu "max,-erms$without" -icount "shift=0,sleep=off" -rtc clock=vm)
+	# The watchdogs would take skipped time for a hang.
+	smp=1 append+=' nosoftlockup sysctl.kernel.hung_task_timeout_secs=0'
+fi
 # norandmaps: TCG keeps what it translated by physical page and virtual address. With each
 # process at other addresses a page of a library has thousands of translations after a
 # while, and when it becomes something else each store to it looks for them: clearing such a
