@@ -275,7 +275,8 @@ struct raft_extent *__wrap_raft_extent_reclaim(struct raft *r)
 
 bool __wrap_raft_config_payload_needed(const struct raft *r)
 {
-	return is_released(r) ? released_config_payload_needed(r) : __real_raft_config_payload_needed(r);
+	return is_released(r) ? released_config_payload_needed(r) :
+				__real_raft_config_payload_needed(r);
 }
 
 void __wrap_raft_config_payload_refill(struct raft *r, void *payload)
