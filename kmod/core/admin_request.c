@@ -3,15 +3,15 @@
  * admin_request.c - membership changes and leadership transfers, requested on any node.
  *
  * The requesting node, called the origin, forwards the request to its leader and retransmits it
- * until it sees a result. The leader recognizes duplicates by their serial. Unlike a proposal, a
- * request is never resent to the next leader, because an operator will want to check the state of
- * the group before trying again.
+ * until it sees a result. The leader recognizes duplicates by their serial number. Unlike a
+ * proposal, a request is never resent to the next leader, because an operator will want to check
+ * the state of the group before trying again.
  *
  * The leader replies only to refuse a request. Otherwise the origin reads the outcome of a change
  * from its own log, where each configuration entry identifies the request that caused it. If the
  * origin applies an entry of a later term without having seen its change, the change was lost
- * (trap 60). A removed node no longer receives the log, so the leader refuses its requests
- * explicitly. The outcome of a transfer is known once the next leader is known.
+ * (trap 60 in pitfalls.rst). A removed node no longer receives the log, so the leader refuses its
+ * requests explicitly. The outcome of a transfer is known once the next leader is known.
  *
  * A node has at most one active request of each kind, in raft.admin.
  */
@@ -25,7 +25,7 @@ static struct raft_request *transfer_of(struct raft *r)
 	return &r->admin.requests[RAFT_REQ_TRANSFER];
 }
 
-/* An abort has its own request slot, so that it can be issued while a change is active. */
+/* An abort is a separate kind of request, so that it can be issued while a change is active. */
 static enum raft_request_kind kind_of(const struct raft_change *c)
 {
 	return c->item[0].op == RAFT_OP_ABORT ? RAFT_REQ_ABORT :
@@ -174,9 +174,9 @@ void raft_admin_request_advance(struct raft *r)
 }
 
 /*
- * This node has switched to a new incarnation: fail all active requests with "outcome unknown". The
- * leader may already have executed them under the old incarnation, in which case a retry would get
- * a misleading refusal.
+ * This node has switched to a new incarnation, the number that identifies one start of a node
+ * (incarnation.c). Fail all active requests with "outcome unknown". The leader may already have
+ * executed them under the old incarnation, in which case a retry would get a misleading refusal.
  */
 void raft_admin_request_forgotten(struct raft *r)
 {
@@ -302,8 +302,8 @@ static void request_installed(struct raft *r, struct raft_request *q,
 }
 
 /*
- * Update the active requests after a snapshot was installed and its image loaded. @before is the
- * index of the last configuration applied before the installation.
+ * Update the active requests after a snapshot was installed and its metadata was loaded into
+ * r->snap.image. @before is the index of the last configuration applied before the installation.
  *
  * A snapshot contains only the latest configuration. If that configuration is newer than @before
  * and was caused by a different request, the outcome of the local request is unknown.

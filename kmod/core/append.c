@@ -9,9 +9,9 @@
 #include "internal.h"
 
 /*
- * Append @e to the local log. Returns false if the disk is full or memory is short. The caller
- * keeps its payload reference. After appending a configuration, the caller must activate it with
- * raft_membership_use().
+ * Append @e to the local log. Returns false if the disk is full or memory is short, or if the log
+ * has reached RAFT_MAX_INDEX. The caller keeps its payload reference. After appending a
+ * configuration, the caller must activate it with raft_membership_use().
  */
 bool raft_append_local(struct raft *r, const struct raft_entry *e)
 {
@@ -54,7 +54,10 @@ void raft_commit_to(struct raft *r, u64 commit)
 	r->up->flags |= RAFT_UP_COMMIT;
 }
 
-/* Return RAFT_MSG_BARE if any entry up to @index is stored without its command, otherwise 0. */
+/*
+ * Return RAFT_MSG_BARE if any entry up to @index is stored without its command, because this node
+ * is or was a witness (a voter that gets no commands). Otherwise return 0.
+ */
 u8 raft_bare_up_to(const struct raft *r, u64 index)
 {
 	return r->first_bare && r->first_bare <= index ? RAFT_MSG_BARE : 0;

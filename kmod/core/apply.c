@@ -4,8 +4,8 @@
  *
  * Each command is either applied or dropped as a duplicate (dedup.c, client_session.c), and all
  * replicas make the same decision. An applied configuration becomes the configuration recorded in
- * later snapshots. Applying an entry also completes the local proposal or admin request that was
- * waiting for it.
+ * later snapshots. Applying an entry also completes the local proposal or membership request that
+ * was waiting for it.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -13,7 +13,7 @@
 static void apply_proposal(struct raft *r, struct raft_entry *e, u64 index)
 {
 	e->flags = RAFT_ENTRY_DROPPED;
-	/* An entry without an origin cannot be a duplicate. */
+	/* An entry that names no proposing node cannot be a duplicate. */
 	if (e->origin && !raft_dedup_apply(&r->tables, &r->members.applied, e, index))
 		return;
 	raft_proposal_applied(r, e);
@@ -47,8 +47,8 @@ void raft_apply(struct raft *r)
 	if (last == r->applied || raft_snapshot_lost(r))
 		return;
 	/*
-	 * This step installed a snapshot, and the shell will call raft_applied_serial() to learn
-	 * which proposals it contains. Leave later entries for the next step.
+	 * This step installed a snapshot, and the core's caller will call raft_applied_serial() to
+	 * learn which proposals the snapshot contains. Leave later entries for the next step.
 	 */
 	if (r->up->flags & RAFT_UP_SNAPSHOT) {
 		r->up->flags |= RAFT_UP_AGAIN;

@@ -3,17 +3,17 @@
  * change.c - membership changes on the leader (Raft 6, thesis 4).
  *
  * A leader makes one change at a time, and only after it has committed an entry of its own term
- * (dissertation errata, traps 20, 21). A single entry can add, remove, promote or demote one node,
- * because every old majority then overlaps every new majority (thesis 4.1). A change to several
- * nodes goes through a joint configuration, which the leader leaves automatically once it is
- * committed (thesis 4.3, trap 26). A new voter starts as a learner until it has caught up
- * (thesis 4.2.1, trap 29).
+ * (dissertation errata, traps 20, 21 in pitfalls.rst). A single entry can add, remove, promote or
+ * demote one node, because every old majority then overlaps every new majority (thesis 4.1). A
+ * change to several nodes goes through a joint configuration, which the leader leaves automatically
+ * once it is committed (thesis 4.3, trap 26). A new voter starts as a learner until it has caught
+ * up (thesis 4.2.1, trap 29).
  *
  * A leader can abort an uncommitted change of its own term by appending the previous configuration
  * again, even if it cannot reach a majority of the new configuration. This is safe because a leader
  * of a later term also needs a majority of the old configuration, and that majority would keep this
  * leader from committing the abort. A later leader must not abort the change: the entry may be
- * committed without its knowledge, and further changes may be based on it.
+ * committed without that leader knowing, and further changes may be based on the entry.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -83,7 +83,10 @@ static int add_voter(struct raft *r, struct raft_membership *c,
 	return 0;
 }
 
-/* An existing member already stores commands. To become a witness, it must be removed first. */
+/*
+ * A witness is a voter that stores no commands. An existing member already stores commands, so it
+ * must be removed before it can become a witness.
+ */
 static int add_witness(struct raft_membership *c, const struct raft_member *m,
 		       bool joint)
 {
@@ -106,7 +109,7 @@ static int promote_member(struct raft *r, struct raft_member *old)
 	return 0;
 }
 
-/* In a joint change, the demoted node still votes in the old half. */
+/* In a joint change, the demoted node still votes in C_old. */
 static int demote_member(struct raft_member *old, bool joint)
 {
 	if (!old)
@@ -122,7 +125,7 @@ static int remove_member(struct raft_membership *c, struct raft_member *old,
 {
 	if (!old)
 		return -ENOENT;
-	/* In a joint change, the node stays listed, and a voter still votes in the old half. */
+	/* In a joint change, the node stays listed, and a voter still votes in C_old. */
 	if (joint)
 		old->flags |= RAFT_MEMBER_GONE;
 	else
@@ -336,7 +339,10 @@ static int may_change(const struct raft *r)
 	return 0;
 }
 
-/* End the wait for pending voters. If @error is set, report it to the requesting node. */
+/*
+ * Stop waiting for the new voters of a joint change (pending_voters.c). If @error is set, report it
+ * to the requesting node.
+ */
 static void end_pending(struct raft *r, int error)
 {
 	const struct raft_pending_voters w = r->members.pending;
@@ -395,7 +401,10 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	return err;
 }
 
-/* Append @c as the second entry of the current change, tagged with the same request. */
+/*
+ * Append @c, the configuration that ends a joint phase or a promotion. The new entry names the same
+ * request as the entry that began the change.
+ */
 static void follow_up(struct raft *r, const struct raft_membership *c)
 {
 	const struct raft_entry *e = raft_log_entry(&r->log, r->members.conf.index);

@@ -5,8 +5,9 @@
  * dedup.c handles the module's own retransmissions. This file handles a client that retries a
  * command, possibly on another node, after a timeout or a crash. The client first opens a session.
  * The session id is the index of the opening entry, so ids are never reused. The client numbers its
- * commands and has one outstanding at a time. A command with the last applied serial is a duplicate
- * and gets the original result. A lower serial is rejected, and a higher serial is a new command.
+ * commands and has one outstanding at a time. A command whose number, or serial, equals that of the
+ * last applied command is a duplicate and gets the original result. A lower serial is rejected, and
+ * a higher serial is a new command.
  *
  * When RAFT_MAX_CLIENTS sessions are open, opening another closes the least recently used session,
  * as measured by log index. Further commands of the closed session fail, so they are never applied
@@ -59,8 +60,9 @@ void raft_client_session_open(struct raft_tables *t, u64 index)
 
 /*
  * Check the committed command @e against its client session, and update the session. Called in log
- * order. Returns true if the command is new and must be applied. Returns false if it is a duplicate
- * or its session is closed; @out then holds the result for the client.
+ * order. Returns true if the command is new and must be applied. Returns false if the command is a
+ * duplicate, is older than the session's last command, or belongs to a closed session; @out then
+ * holds the result for the client.
  */
 bool raft_client_session_apply(struct raft_tables *t, const struct raft_entry *e, u64 index,
 			       struct raft_repeated *out)

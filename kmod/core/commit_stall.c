@@ -14,7 +14,7 @@
 /* The initial and maximum election backoff, in election timeouts. */
 #define BACKOFF_MIN	4
 #define BACKOFF_MAX	4096
-#define BACKOFF_KEPT	16	/* at least 1/16 of a backoff is always served */
+#define BACKOFF_KEPT	16	/* the first 1/16 of a backoff cannot be waived */
 
 /* Restart stall detection when this node becomes leader. */
 void raft_commit_stall_reset(struct raft *r)
@@ -24,7 +24,10 @@ void raft_commit_stall_reset(struct raft *r)
 	r->election.stall.last = r->log.last;
 }
 
-/* A voter is stuck if it replies but stores no snapshot chunks. Its disk may be hanging. */
+/*
+ * A voter is stuck if it needs a snapshot and replies, but has stored no chunk of the snapshot for
+ * STALL_TIMEOUTS election timeouts. Its disk may be hanging.
+ */
 static bool is_stuck(const struct raft *r, const struct raft_peer *p)
 {
 	return raft_peer_votes(p) && p->active && p->state == RAFT_SNAPSHOT &&
@@ -73,9 +76,10 @@ static u64 match_sum_of(const struct raft *r)
 }
 
 /*
- * Update the progress counters. Return true if commits have stalled and this leader is unable to
- * catch up some member, which is then presumably needed for a majority. A leadership transfer
- * cannot always resolve this, because the leader may not hear the nodes that could take over.
+ * Update the progress counters. Return true if commits have stalled and this leader may be unable
+ * to bring a member up to date: its snapshot is damaged, it cannot read entries from disk, or a
+ * voter is stuck. Presumably the majority depends on that member. A leadership transfer cannot
+ * always resolve this, because the leader may not hear the nodes that could take over.
  */
 static bool is_stalled(struct raft *r)
 {
@@ -113,8 +117,8 @@ bool raft_commit_stall_check(struct raft *r)
 /*
  * This node has rejected a candidate whose log, ending at @last, is out of date. The group may
  * therefore need this node as leader, so end the backoff early, unless the candidate would need
- * this node's damaged snapshot. Leading again may not help either, so a fraction of the backoff is
- * always served.
+ * this node's damaged snapshot. Leading again may not help either, so this node always waits for
+ * the first 1/BACKOFF_KEPT of the backoff.
  */
 void raft_commit_stall_end_backoff(struct raft *r, u64 last)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * data_loss.c - recovery of a node that may have lost all or part of its log (trap 27).
+ * data_loss.c - recovery after a node may have lost some or all entries (trap 27 in pitfalls.rst).
  *
  * A node with an empty disk cannot tell whether it is new or has lost its term, its vote and
  * entries that it acknowledged. Such a node is "unproven": it stores no entries, acknowledges
@@ -16,23 +16,23 @@
  *
  * - It voted for the current leader while in RAFT_REACH_NEW, and the leader's log starts in the
  *   current term. The group is then new, and nothing was lost.
- * - The leader readmits it. After hearing from the node's current incarnation, the leader appends a
- *   no-op and commits it without counting the node. The leader's commit index then becomes the
- *   node's "reach".
+ * - The leader readmits it. After hearing from the node's current incarnation (that is, since the
+ *   node's latest start), the leader appends a no-op and commits it without counting the node. The
+ *   leader's commit index then becomes the node's "reach".
  *
- * The reach is a recovery floor: the node votes as if its log extended to the reach, and does not
- * campaign until its log really does.
+ * The reach is the index that the node's log must regain. The node votes as if its log extended to
+ * the reach, and does not campaign until its log really does.
  *
- * The same floor protects a log that is damaged in the middle. Recovery keeps the entries before
+ * The reach also protects a log that is damaged in the middle. Recovery keeps the entries before
  * the damage and sets the reach to the former end of the log, since the node may have acknowledged
  * all of it. The reach is durable before the damaged part is overwritten (format/disk.c). If no
  * majority is intact and the intact nodes have shorter logs, the group waits (Alagappan et al.,
- * FAST 2018, 3.3). A new leader may legitimately replace the lost entries. Its log then ends in a
- * higher term than the reach, which also satisfies the floor.
+ * FAST 2018, 3.3). A new leader may legitimately replace the lost entries. That leader's log then
+ * ends in a higher term than the lost entries had, which counts as extending to the reach.
  *
  * A node whose stored term and vote are corrupt keeps its entries but enters RAFT_REACH_LOST.
- * Readmission is safe here too: the no-op follows every entry that the node acknowledged, and a
- * candidate that received a forgotten vote cannot win once the no-op is committed.
+ * Readmission is safe here too: the no-op follows every entry that the node acknowledged, and once
+ * the no-op is committed, no candidate can win with a vote that the node cast and then forgot.
  */
 #include "raft_env.h"
 #include "internal.h"

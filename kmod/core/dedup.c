@@ -22,9 +22,10 @@ bool raft_entry_is_proposal(const struct raft_entry *e)
 }
 
 /*
- * Does @e directly follow its origin's last proposal, (@inc, @serial)? It must have the next serial
- * of the same incarnation, or serial 1 of a newer incarnation. Any other entry is a duplicate or
- * follows a gap. @inc is 0 if the origin has no earlier proposal.
+ * Does @e directly follow its origin's last proposal, (@inc, @serial)? An incarnation identifies
+ * one start of the origin, and a serial numbers the proposals of that start. @e must have the next
+ * serial of the same incarnation, or serial 1 of a newer incarnation. Any other entry is a
+ * duplicate or follows a gap. @inc is 0 if the origin has no earlier proposal.
  */
 bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e)
 {
@@ -33,7 +34,7 @@ bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e)
 	return e->incarnation > inc && e->serial == 1;
 }
 
-/* Return the record of @origin, or NULL. An @origin of 0 finds a free slot. */
+/* Return the record of @origin, or NULL. An @origin of 0 finds an unused record. */
 struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin)
 {
 	u32 i;
@@ -116,7 +117,7 @@ void raft_dedup_init_peer(struct raft *r, struct raft_peer *p)
 	p->appended.serial = s ? s->serial : 0;
 }
 
-/* Update the last logged proposal of origin @p with the unapplied entry @e, in log order. */
+/* If the unapplied entry @e is the next proposal of @p, record it. Called in log order. */
 void raft_dedup_logged(struct raft_peer *p, const struct raft_entry *e)
 {
 	if (!raft_entry_is_proposal(e) ||

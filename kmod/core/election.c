@@ -2,9 +2,10 @@
 /*
  * election.c - campaigning and voting (Raft 5.2, 5.4.1; thesis 4.2.3, 9.6).
  *
- * Vote requests and replies wait in the outbox until the term and vote are on disk. A candidate
- * likewise counts its own vote only when it is durable (trap 3). This file does not make the winner
- * a leader: raft_step() does that, by checking raft_election_won() after each event.
+ * Vote requests and replies are held back (outbox.c) until the term and vote are on disk. A
+ * candidate likewise counts its own vote only when it is durable (trap 3 in pitfalls.rst). This
+ * file does not make the winner a leader: raft_step() does that, by checking raft_election_won()
+ * after each event.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -51,9 +52,10 @@ bool raft_election_term_implausible(struct raft *r, u64 term)
  * Leader stickiness (thesis 4.2.3): must this PREVOTE or VOTE be refused, whatever the candidate's
  * log?
  *
- * A follower refuses while its vote lease is active, even if it granted the lease before a crash
- * (trap 40). A leader refuses until CheckQuorum makes it step down (traps 34, 43). The target of a
- * leadership transfer is exempt (trap 38).
+ * A follower that hears from a leader promises not to vote for a time, called its vote lease. The
+ * follower refuses until that lease ends, even if it has crashed in between (trap 40). A leader
+ * refuses until CheckQuorum makes it step down (traps 34, 43). The target of a leadership transfer
+ * is exempt (trap 38).
  */
 bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *m)
 {
@@ -100,9 +102,9 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 }
 
 /*
- * Return the term to campaign in. An unproven node may have forgotten earlier terms, and reusing
- * one would make different entries look identical. Such a node uses the date in milliseconds, which
- * grows faster than terms do.
+ * Return the term to campaign in. A node that may have lost its disk (data_loss.c) may have
+ * forgotten earlier terms, and reusing one would make different entries look identical. Such a node
+ * uses the date in milliseconds, which grows faster than terms do.
  */
 static u64 next_term(const struct raft *r)
 {
@@ -269,9 +271,10 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	 * 2. Grant the vote if votedFor is null or the candidate (trap 7), and the candidate's log
 	 *    is at least as up to date.
 	 *
-	 * In addition, cast no new vote if the term already has a leader. An unproven node votes
-	 * only if the request is addressed to its current incarnation; founded_group() in
-	 * data_loss.c relies on this.
+	 * In addition, cast no new vote if the term already has a leader. A node that may have lost
+	 * its disk votes only if the request is addressed to its current incarnation, which shows
+	 * that the request was sent after the node started; founded_group() in data_loss.c relies
+	 * on this.
 	 */
 	out.commit = r->commit;
 	if (m->term == r->term &&

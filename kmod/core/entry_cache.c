@@ -3,12 +3,12 @@
  * entry_cache.c - evicting log entries from memory, and fetching them back from disk.
  *
  * Only entries that are applied and locally durable can be evicted. They never change, and only a
- * lagging peer still needs them. Before entries are evicted, the snapshot image (image.c) is
- * advanced past them, because advancing it needs the entries in memory.
+ * lagging peer still needs them. Before entries are evicted, they are applied to the metadata for
+ * the next snapshot (image.c), which is possible only while they are in memory.
  *
  * At startup, every entry is loaded once to rebuild the applied state. Entries up to the commit
- * index in the hard state can be evicted again during loading. make_batch() keeps that stored
- * commit index ahead of the evicted entries, so that a restart needs no more memory than the
+ * index in the hard state can be evicted again during loading. make_batch() in step.c keeps that
+ * stored commit index ahead of the evicted entries, so that a restart needs no more memory than the
  * running node did.
  *
  * A fetch is slow and may hang or fail, so it is asynchronous: the core requests it with
@@ -24,14 +24,14 @@
  * @index: the last entry to evict; it may be evicted already
  *
  * raft_entry_at() no longer finds the entries, and raft_extent_reclaim() returns their memory. A
- * shell that evicts entries must be able to serve RAFT_UP_FETCH.
+ * caller that evicts entries must be able to serve RAFT_UP_FETCH.
  *
  * Context: between steps, or before the first step.
  * Return: 0 on success, or
  * * -EAGAIN if only part of the work was done; call again after other pending work
  * * -EINVAL if @index is not applied or not locally durable
  * * -ENOSPC if eviction stopped because the evicted entries span RAFT_LOG_TERMS terms
- * * -ENOMEM if eviction stopped for lack of an extent; see raft_extent_needed()
+ * * -ENOMEM if eviction stopped for lack of memory; see raft_extent_needed()
  */
 int raft_evict(struct raft *r, u64 index)
 {
@@ -100,8 +100,8 @@ bool raft_entry_cache_can_fetch(const struct raft *r)
 }
 
 /*
- * Ask the shell to read the evicted entries @first to @last, up to one message's worth. The caller
- * must have checked raft_entry_cache_can_fetch().
+ * Request the evicted entries @first to @last with RAFT_UP_FETCH, up to one message's worth. Call
+ * this only if raft_entry_cache_can_fetch() is true.
  */
 void raft_entry_cache_fetch(struct raft *r, u64 first, u64 last)
 {
@@ -134,7 +134,7 @@ void raft_entry_cache_drop_fetched(struct raft *r)
 
 /*
  * Validate the result of a fetch. The entries may have been compacted in the meantime, or the disk
- * or the shell may have returned the wrong data.
+ * or the core's caller may have returned the wrong data.
  */
 static bool fetched_valid(const struct raft *r, const struct raft_event *ev, u64 index)
 {

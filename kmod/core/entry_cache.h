@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * entry_cache.h - evicted entries that a leader fetches back from disk.
+ * entry_cache.h - entries that a leader reads back from disk after evicting them from memory.
  */
 #ifndef _RAFT_CORE_ENTRY_CACHE_H
 #define _RAFT_CORE_ENTRY_CACHE_H
@@ -15,10 +15,10 @@ struct raft_fetch_state {
 	u32 n_asked;		/* Number of entries requested. */
 	u64 retry_at;		/* Earliest time of the next fetch after a failure. */
 	u64 failing_since;	/* When the current series of failures began, or 0. */
-	u32 turn;		/* Slot of the peer that the latest fetch was for. */
+	u32 turn;		/* The latest fetch served raft.peers[@turn]. Peers take turns. */
 	u64 first;		/* Index of the first entry in @mem. */
 	u32 n;			/* Number of entries in @mem. */
-	/* The fetched entries, each with a payload reference; or NULL. */
+	/* Memory for the fetched entries, or NULL. Each entry holds a reference to its payload. */
 	struct raft_extent *mem;
 };
 

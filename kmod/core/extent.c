@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * extent.c - the core's memory: fixed-size extents supplied by the shell.
+ * extent.c - the core's memory: 16 KiB blocks, called extents, that its caller supplies.
  *
- * The log, the terms of evicted entries, pending proposals and in-flight rings all take extents
- * from one free pool. The core never allocates memory. If the pool is empty, the operation fails or
- * is postponed, and the shell refills the pool before the next step.
+ * The log, the terms of entries that are only on disk, pending proposals and the in-flight rings
+ * (each peer's unacknowledged APPENDs) all take extents from one free pool. The core never
+ * allocates memory. If the pool is empty, the operation fails or is postponed, and the core's
+ * caller refills the pool before the next step.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -52,7 +53,7 @@ size_t raft_extent_size(void)
 	return sizeof(struct raft_extent);
 }
 
-/* Return how many extents the shell should supply before the next step. */
+/* Return how many extents the core's caller should supply before the next step. */
 u32 raft_extent_needed(const struct raft *r)
 {
 	const struct raft_log *log = &r->log;
@@ -72,8 +73,8 @@ void raft_extent_refill(struct raft *r, struct raft_extent *extent)
 }
 
 /*
- * Hand a surplus extent back to the shell, typically after compaction or eviction. Returns NULL if
- * there is no surplus.
+ * Hand a surplus extent back to the core's caller, typically after compaction or eviction. Returns
+ * NULL if there is no surplus.
  */
 struct raft_extent *raft_extent_reclaim(struct raft *r)
 {
@@ -83,9 +84,9 @@ struct raft_extent *raft_extent_reclaim(struct raft *r)
 }
 
 /*
- * Make @r use @with, a free pool shared by the cores of one thread. The free extents of @r move
- * into the shared pool. If @with is NULL, @r returns to its private pool, which is then empty. Call
- * this between steps.
+ * Switch @r to the free pool @with, which all cores that run in one thread may share. The free
+ * extents of @r move into the shared pool. If @with is NULL, @r returns to its private pool, which
+ * is then empty. Call this between steps.
  */
 void raft_extent_share(struct raft *r, struct raft_extent_pool *with)
 {

@@ -3,8 +3,8 @@
  * follower.c - the receiving side of AppendEntries (Raft 5.3, figure 2).
  *
  * Messages are untrusted: an invalid message is ignored and never trips an assertion. The log is
- * truncated only at a real conflict, and never at or below the commit index (traps 11, 12).
- * Numbered comments are the receiver's steps in figure 2.
+ * truncated only at a real conflict, and never at or below the commit index (traps 11, 12 in
+ * pitfalls.rst). Numbered comments are the receiver's steps in figure 2.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -37,8 +37,9 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 
 /*
  * Validate an APPEND. Entry terms must not decrease or exceed the sender's term, and configurations
- * must decode. Entries stripped for a witness must be addressed to this incarnation, because this
- * node may since have been wiped and added again as a full voter.
+ * must decode. Entries without their commands are meant for a witness, a voter that stores no
+ * commands. Such entries must be addressed to this incarnation (the current start of this node),
+ * because a former witness may have been wiped and added again as a full voter.
  */
 static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 {
@@ -66,7 +67,7 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 
 /*
  * Store the entries of @m, and set *verified to the last index now known to match the leader's log.
- * If the leader contradicts a committed entry, count the conflict as an alarm and return false
+ * If the leader contradicts a committed entry, count the conflict in r->conflicts and return false
  * (trap 12).
  */
 static bool take_entries(struct raft *r, const struct raft_msg *m,
@@ -108,7 +109,10 @@ static void reject_append(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/* A node that may have lost its log rejects all replication until it is readmitted. */
+/*
+ * A node that may have lost its log rejects all replication until a leader lets it count again
+ * (data_loss.c).
+ */
 static void refuse_append(struct raft *r, const struct raft_msg *m,
 			  enum raft_msg_type type)
 {
@@ -145,8 +149,8 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * Append entries from the reorder buffer once the gap before them is filled. This must run before
- * the step's WAL batch is built.
+ * Append the entries that arrived out of order (reorder.c), once the gap before them is filled.
+ * This must run before the step collects its disk writes in make_batch().
  */
 void raft_follower_advance(struct raft *r)
 {
@@ -193,12 +197,14 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 
 /*
  * Handle a HEARTBEAT from the current leader. @fresh means that the message is neither a duplicate
- * nor delayed, and has therefore renewed this node's vote lease.
+ * nor delayed, and has therefore renewed this node's vote lease: its promise not to vote for an
+ * election timeout.
  *
- * The reply does not wait for pending log writes. It reports the verified index, so that the leader
- * notices lost APPENDs (traps 45, 46), and the durable index, which makes up for lost
- * acknowledgments. It also carries the round number and the vote lease, on which reads rely
- * (read_index.c). The leader may allow an unchanged reply to be skipped (heartbeat.c).
+ * The reply does not wait for pending log writes. It reports the last index verified to match the
+ * leader's log, so that the leader notices lost APPENDs (traps 45, 46), and the durable index,
+ * which makes up for lost acknowledgments. It also carries the round number and the vote lease, on
+ * which reads rely (read_index.c). The leader may allow an unchanged reply to be skipped
+ * (heartbeat.c).
  */
 void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 {
@@ -224,7 +230,10 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 		return;
 	out.verified_index = r->follower.verified;
 	out.durable_index = min(r->follower.verified, r->durable);
-	/* Report even unverified bare entries: a pending change may make this node a voter. */
+	/*
+	 * Report any entry stored without its command, even beyond the verified index: a pending
+	 * change may make this node a voter.
+	 */
 	out.flags = raft_bare_up_to(r, r->log.last);
 	out.wanted_index = raft_snapshot_needed(r);
 	if (out.wanted_index)

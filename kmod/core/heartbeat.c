@@ -3,9 +3,9 @@
  * heartbeat.c - sending heartbeats, and suppressing redundant replies.
  *
  * In an idle group, all heartbeat replies are the same. The leader still needs some of them: for
- * CheckQuorum, to renew its lease (trap 43), and to notice a node that restarted with fewer entries
- * (traps 45, 46). It makes the reply optional, by setting RAFT_MSG_QUIET, when all of the following
- * hold:
+ * CheckQuorum, to renew its lease (trap 43 in pitfalls.rst), and to notice a node that restarted
+ * with fewer entries (traps 45, 46). The leader makes the reply optional, by setting
+ * RAFT_MSG_QUIET, when all of the following hold:
  *
  * - The peer has the whole log, and no operation is waiting for replies.
  * - The peer has answered a heartbeat sent within the last quarter of an election timeout. This
@@ -77,15 +77,16 @@ void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round)
 }
 
 /*
- * Decide whether a follower may skip @out, its reply to heartbeat @m. If the reply to a fresh
- * heartbeat must be sent, remember it for the next comparison.
+ * Decide whether a follower may skip @out, its reply to heartbeat @m. @fresh means that the
+ * heartbeat is neither a duplicate nor delayed. If the reply to a fresh heartbeat must be sent,
+ * remember it for the next comparison.
  */
 bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
 			       bool fresh)
 {
 	struct raft_heartbeat_reply *t = &r->follower.last_reply;
 
-	/* The reply to a stale heartbeat grants no vote lease. Send it, but do not remember it. */
+	/* The reply to a stale heartbeat renews no lease. Send it, but do not remember it. */
 	if (!fresh)
 		return false;
 	if (m->flags & RAFT_MSG_QUIET && out->durable_index >= m->commit && t->term == r->term &&

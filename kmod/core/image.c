@@ -2,9 +2,10 @@
 /*
  * image.c - the image: the core's own metadata at the start of every snapshot.
  *
- * Besides the state machine, a snapshot must preserve the configuration, the dedup table and the
- * client sessions (trap 49). This file encodes and decodes that state, and advances it by applying
- * log entries. snapshot.c deals with disks and peers.
+ * Besides the state machine, a snapshot must preserve the configuration, each node's last applied
+ * proposal (dedup.c) and the client sessions (trap 49 in pitfalls.rst). This file encodes and
+ * decodes that state, and advances it by applying log entries. snapshot.c deals with disks and
+ * peers.
  *
  *    0       4    5         8        12           16          20       24
  *    +-------+----+---------+--------+------------+-----------+--------+
@@ -22,8 +23,10 @@
  *    | n_clients * { id, serial, index, term, used }                   |
  *    +-----------------------------------------------------------------+ length
  *
- * origin, incarnation and serial identify the request that created the configuration. All integers
- * are little-endian. crc is the CRC-32C of all other bytes of the image.
+ * In the header, origin, incarnation and serial identify the request that created the
+ * configuration: the requesting node, which start of that node, and the request's number. "given
+ * up" describes the last promotion of a learner that failed. All integers are little-endian. crc is
+ * the CRC-32C of all other bytes of the image.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -102,8 +105,8 @@ static u8 advance_proposal(struct raft_image *img, const struct raft_entry *e,
 
 /*
  * Update the list of removed nodes for configuration @new. The list is ordered newest first, and
- * omits nodes that were added again. It lets a node that restarts from a snapshot see that it was
- * removed.
+ * omits nodes that were added again. A node that restarts from a snapshot learns from the list
+ * whether it was removed.
  *
  * A node that joined with an empty log does not know the initial configuration, so it has nothing
  * to compare the first change with. It takes the removed node's id from new->subject instead.
@@ -180,7 +183,7 @@ void raft_image_advance(struct raft *r, u64 index)
 	while (img->index < index) {
 		e = raft_log_entry(&r->log, img->index + 1);
 		flags = raft_image_apply(img, e);
-		/* A proposal is still unmarked only during startup; see raft_log_pass(). */
+		/* Only during startup does a proposal have no flags yet; see raft_log_pass(). */
 		if (!e->flags)
 			e->flags = flags;
 	}

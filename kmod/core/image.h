@@ -2,8 +2,9 @@
 /*
  * image.h - the image: the core's own replicated state as of a log index.
  *
- * The image holds the configuration and the last applied command of each origin and client. All
- * nodes have the same image at a given index, and every snapshot starts with one.
+ * The image holds the configuration and the last applied command of each origin (proposing node)
+ * and of each client session. All nodes have the same image at a given index, and every snapshot
+ * starts with one.
  */
 #ifndef _RAFT_CORE_IMAGE_H
 #define _RAFT_CORE_IMAGE_H
@@ -13,14 +14,14 @@
 
 struct raft_peer;
 
-/* Size of the dedup table: all members, plus as many removed nodes that may return. */
+/* The dedup table has room for all members and equally many removed nodes, which may return. */
 #define RAFT_MAX_ORIGINS	(2 * RAFT_MAX_NODES)
 
 /* The last applied proposal of one origin. This is replicated state. */
 struct raft_dedup_record {
-	u32 origin;		/* Id of the proposing node; 0 if the slot is free. */
-	u64 incarnation;	/* Incarnation that made the proposal. */
-	u64 serial;		/* Serial of the proposal. */
+	u32 origin;		/* Id of the proposing node; 0 if the record is unused. */
+	u64 incarnation;	/* Identifies which start of that node made the proposal. */
+	u64 serial;		/* Number of the proposal within that start, from 1. */
 	u64 index;		/* Log index of the proposal. */
 };
 
@@ -53,7 +54,7 @@ struct raft_image {
 	u64 term;		/* Term of the entry at @index. */
 	struct raft_membership conf;	/* The last configuration at or before @index. */
 	u32 origin;		/* Node that requested @conf, or 0. */
-	u64 incarnation;	/* Incarnation that requested @conf. */
+	u64 incarnation;	/* Identifies which start of that node requested @conf. */
 	u64 serial;		/* Serial of the request for @conf. */
 	struct raft_given_up given_up;	/* The last failed promotion. */
 	u32 left[RAFT_MAX_NODES];	/* Removed nodes, newest first, padded with zeros. */

@@ -8,8 +8,8 @@
  *
  * - The node lost its log. A new log takes its incarnation from the date, so if the clock is
  *   behind, the peers remember a higher incarnation from before the loss.
- * - The node was removed and added again without restarting, and its dedup record was evicted in
- *   between.
+ * - The node was removed and added again without restarting, and in between its dedup record (the
+ *   group's record of its last applied proposal) was evicted.
  *
  * In both cases the node picks an incarnation above any it has heard of, makes it durable, and
  * numbers its proposals from 1 again. As after a crash, the outcome of its pending proposals and

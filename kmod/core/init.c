@@ -77,11 +77,12 @@ static void init_members(struct raft *r)
  * @now: the current time, on the same clock as raft_event.now
  * @random: 64 random bits
  * @table: an array of @table_size pointers, which the core uses until raft_destroy()
- * @table_size: limits the in-memory log to this many extents of RAFT_EXTENT_ENTRIES entries
+ * @table_size: limits the in-memory log to this many extents (blocks) of RAFT_EXTENT_ENTRIES
+ *     entries
  *
  * To finish starting the node, call these functions in order:
  *
- * 1. raft_snapshot_load(), if there is a snapshot that covers the log's base.
+ * 1. raft_snapshot_load(), if there is a snapshot that covers all compacted entries.
  * 2. raft_snapshot_resume(), if there is a partly received snapshot.
  * 3. raft_log_begin(), if the stored log does not start at index 1.
  * 4. raft_log_load() for each stored entry. Use raft_log_pass() and raft_evict() along the way if
@@ -128,7 +129,7 @@ int raft_log_begin(struct raft *r, u64 base, u64 term)
 
 /**
  * raft_log_load() - load the next stored entry during startup
- * @r: the core; supply the extents that raft_extent_needed() asks for first
+ * @r: the core; before the call, supply as many extents as raft_extent_needed() returns
  * @e: the entry; the log takes its own reference to the payload
  *
  * Return: 0; -ENOMEM if no extent is free; or -EINVAL if the entry's term is out of range or below
@@ -147,7 +148,11 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 	if (!raft_log_append(&r->log, e))
 		return -ENOMEM;
 	r->durable = r->log.last;
-	/* A bare entry counts even if a full snapshot covers it: a leader might have to send it. */
+	/*
+	 * Note the first entry that is stored without its command, as on a witness. The entry
+	 * counts even if a full snapshot covers it, because as leader this node might have to send
+	 * it.
+	 */
 	if (!r->first_bare && raft_entry_is_bare(e))
 		r->first_bare = r->log.last;
 	/* Remember the last configuration, which raft_start() will activate. */
@@ -219,9 +224,10 @@ void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c))
 }
 
 /*
- * Change the timeouts, limits and options. The id, incarnation and members in @cfg are ignored. A
- * vote lease granted under the old settings stays valid (vote_lease.c). Call this between steps,
- * and follow it with a RAFT_EV_TICK. Returns 0 or -EINVAL.
+ * Change the timeouts, limits and options. The fields id, incarnation, members and withhold of @cfg
+ * are ignored. If this node promised a leader not to vote under the old settings, the promise stays
+ * valid (vote_lease.c). Call this between steps, and follow it with a RAFT_EV_TICK. Returns 0 or
+ * -EINVAL.
  */
 int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 {
@@ -238,7 +244,7 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 	/* A longer timeout makes heartbeat replies rarer, so CheckQuorum must wait longer. */
 	if (new.election_timeout > r->cfg.election_timeout)
 		r->lead.quorum_deadline += new.election_timeout - r->cfg.election_timeout;
-	/* The election backoff is measured in timeouts, so a shorter timeout shortens it. */
+	/* The election backoff (commit_stall.c) is counted in timeouts, and shrinks with them. */
 	r->election.stall.until = min(r->election.stall.until,
 				      r->now + r->election.stall.backoff * new.election_timeout);
 	r->cfg = new;

@@ -6,7 +6,8 @@
  * entries never change, so another thread may read them after loading the applied index with
  * acquire semantics.
  *
- * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock".
+ * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock". The
+ * lease clock, raft.boot_now, includes suspend and is never adjusted.
  */
 #ifndef _RAFT_CORE_INTERNAL_H
 #define _RAFT_CORE_INTERNAL_H
@@ -28,14 +29,17 @@
 
 static_assert(RAFT_MAX_BATCH <= RAFT_EXTENT_ENTRIES);
 
-/* Size of the reorder buffer in extents: enough for an in-flight window of small commands. */
+/*
+ * Size of the reorder buffer in extents (16 KiB blocks of memory). This is enough for a leader's
+ * in-flight window of small commands.
+ */
 #define RAFT_REORDER_EXTENTS	16
 /* How long a follower waits for a gap to be filled before reporting it to the leader. */
 #define RAFT_REORDER_NS		20000000
 
 /* Entries that arrived out of order and wait for a gap in the log to be filled: reorder.c. */
 struct raft_reorder_buffer {
-	/* Buffered entries, by index. A slot with term 0 is empty. */
+	/* Buffered entries, by index. An element with term 0 is unused. */
 	struct raft_extent *extents[RAFT_REORDER_EXTENTS];
 	u64 first;		/* Lowest index that the buffer covers. */
 	u64 last;		/* Highest index that the buffer covers; 0 if it is unused. */
@@ -47,13 +51,17 @@ struct raft_reorder_buffer {
 	u64 report_at;		/* When to report the gap to the leader. */
 };
 
-/* A switch to a new incarnation without a restart: incarnation.c. */
+/*
+ * The incarnation is a number that identifies one start of a node. This struct tracks a switch to a
+ * new incarnation without a restart: incarnation.c.
+ */
 struct raft_renewal {
 	u64 incarnation;	/* The incarnation to switch to; 0 if none was ever needed. */
-	u64 seq;		/* The last WAL batch that changed the incarnation. */
+	u64 seq;		/* The last batch of disk writes that changed the incarnation. */
 	/*
-	 * An installed snapshot may contain this incarnation's first proposal, but has no dedup
-	 * record to show it. Sending the proposal again could apply it twice.
+	 * An installed snapshot may contain this incarnation's first proposal, but the snapshot has
+	 * no record of this node's proposals (dedup.c) that would tell. Sending the proposal again
+	 * could apply it twice.
 	 */
 	bool in_doubt;
 };
@@ -62,7 +70,7 @@ struct raft_renewal {
 struct raft_heartbeat_reply {
 	u64 term;		/* Term of the reply; 0 if none was sent yet. */
 	u8 flags;		/* RAFT_MSG_* */
-	u64 vote_lease_ns;	/* Length of the vote lease that the reply granted. */
+	u64 vote_lease_ns;	/* For how long the reply promised not to vote. */
 	u64 wanted_index;	/* Index that a requested snapshot must cover, or 0. */
 	u32 priority;		/* This node's election priority. */
 };
@@ -70,11 +78,11 @@ struct raft_heartbeat_reply {
 /* A message that is held back until the state it reports is durable. */
 struct raft_held {
 	struct raft_msg msg;
-	u64 need_seq;		/* WAL batch that must be durable first. */
+	u64 need_seq;		/* Batch of disk writes that must be durable first. */
 	u64 need_index;		/* Log index that must be durable first, or 0. */
 };
 
-/* Detection of a commit stall, and the election backoff that follows one: commit_stall.c. */
+/* A leader that cannot commit steps down and backs off from elections: commit_stall.c. */
 struct raft_commit_stall {
 	u64 commit;		/* Commit index at the previous check. */
 	u64 last;		/* Last log index as of the latest commit, or of the election. */
@@ -100,8 +108,10 @@ struct raft_new_leader {
 struct raft_election_state {
 	u64 deadline;		/* When the election timer fires. Unused on a leader. */
 	u64 vote_lease_until;	/* This node refuses to vote until this time (lease clock). */
-	u64 trial_term;		/* Term in which a trial pre-vote is running, or 0. */
-	u64 next_jump_at;	/* Earliest time of the next jump towards an implausible term. */
+	/* Term in which this node is testing whether it can reach a majority, or 0. */
+	u64 trial_term;
+	/* When the term may next be raised towards an implausibly high term (election.c). */
+	u64 next_jump_at;
 	u64 first_step_at;	/* Time of the first step (lease clock). */
 	/* Date of the latest campaign in ms since 1970, derived from the incarnation. */
 	u64 date_ms;
@@ -110,7 +120,8 @@ struct raft_election_state {
 
 /* Log replication, on a follower (thesis 3.5). */
 struct raft_follower_state {
-	u64 verified;		/* Last index known to match the current leader's log (trap 9). */
+	/* Last index known to match the current leader's log (trap 9 in pitfalls.rst). */
+	u64 verified;
 	struct raft_reorder_buffer reorder;	/* Entries that arrived out of order. */
 	struct raft_heartbeat_reply last_reply;	/* The last heartbeat reply sent. */
 };
@@ -124,11 +135,11 @@ struct raft_leader_state {
 	u64 round_sent[RAFT_ROUNDS];
 	bool lease_off;		/* TIMEOUT_NOW was sent, so there is no lease in this term. */
 	u64 uncommitted_bytes;	/* Payload size of the entries above the commit index. */
-	u64 durable_before;	/* The durable index of at least one heartbeat interval ago. */
+	u64 durable_before;	/* raft.durable as it was at least one heartbeat interval ago. */
 	u64 durable_sample;	/* The latest sample of the durable index. */
 	u64 sampled_at;		/* When @durable_sample was taken. */
 	u32 n_rings;		/* Number of peers that have an in-flight ring allocated. */
-	struct raft_fetch_state fetch;	/* Evicted entries fetched for lagging peers. */
+	struct raft_fetch_state fetch;	/* Entries read back from disk for lagging peers. */
 	struct raft_transfer transfer;	/* Leadership transfer in progress (thesis 3.10). */
 };
 
@@ -139,7 +150,7 @@ struct raft_disk_progress {
 	u64 progress_at;	/* When the WAL last completed a batch or stopped being idle. */
 	struct raft_hard_state hs;	/* The last hard state submitted, without reach_term. */
 	u64 hs_seq;		/* The last batch that held messages must wait for. */
-	u64 reach_seq;		/* The last batch that changed the reach. */
+	u64 reach_seq;		/* The last batch that changed raft.reach. */
 	u64 truncate_seq;	/* The last batch that truncated the log. */
 	u64 truncate_from;	/* Lowest index removed by truncations that are not yet durable. */
 	u64 base;		/* The last log base submitted. */
@@ -170,11 +181,11 @@ struct raft_members_state {
 /* Log compaction (thesis 5). */
 struct raft_snapshot_state {
 	struct raft_snapshot latest;	/* The current snapshot on disk. */
-	u32 image_bytes;	/* Size of the image at the start of the current snapshot. */
+	u32 image_bytes;	/* Size of the encoded @image that starts the current snapshot. */
 	bool damaged;		/* The content of the current snapshot is corrupt. */
 	/*
 	 * The core's replicated state as of the current snapshot. The image advances past the
-	 * snapshot when a new snapshot is begun or entries are evicted.
+	 * snapshot when a new snapshot is begun or entries are evicted from memory.
 	 */
 	struct raft_image image;
 	/* The snapshot that this node most recently began to take. */
@@ -188,9 +199,9 @@ struct raft_snapshot_state {
 
 /* Proposals made on this node that are not applied yet (thesis 6): proposal.c. */
 struct raft_proposal_queue {
-	/* The proposals in serial order. Extents are allocated only for slots in use. */
+	/* The proposals, ordered by serial number. Only the parts in use have memory. */
 	struct raft_extent *ring[RAFT_MAX_PENDING / RAFT_EXTENT_ENTRIES];
-	u32 head;		/* Ring slot of the oldest proposal. */
+	u32 head;		/* Position of the oldest proposal in @ring. */
 	u32 count;		/* Number of pending proposals. */
 	u64 first;		/* Serial of the oldest pending proposal. */
 	u64 bytes;		/* Total payload size of the pending proposals. */
@@ -231,7 +242,7 @@ struct raft {
 	u64 term;		/* currentTerm */
 	u32 vote;		/* votedFor, or 0 */
 	struct raft_log log;	/* log[] */
-	u64 reach;		/* Recovery floor after data loss; see struct raft_hard_state. */
+	u64 reach;		/* Index that the log must regain after data loss (data_loss.c). */
 	u64 reach_term;		/* Term of the entry at index @reach. */
 
 	/* Volatile state. */
@@ -240,11 +251,14 @@ struct raft {
 	u64 commit;		/* commitIndex */
 	u64 applied;		/* lastApplied */
 	u64 durable;		/* Last index of the log that is on the local disk. */
-	/* First entry stored without its command, or 0. It is 1 if the snapshot is bare. */
+	/*
+	 * Index of the first entry stored without its command, as on a witness, or 0. The index is
+	 * 1 if the snapshot has no state machine data.
+	 */
 	u64 first_bare;
-	struct raft_peer peers[RAFT_MAX_PEERS];	/* Known nodes. A slot never moves. */
-	u32 n_slots;		/* Number of slots in use, from the start of @peers. */
-	struct raft_peer *self;	/* This node's slot, even if it is not a member. */
+	struct raft_peer peers[RAFT_MAX_PEERS];	/* Known nodes. An element never moves. */
+	u32 n_slots;		/* Number of elements in use, from the start of @peers. */
+	struct raft_peer *self;	/* This node in @peers, even if it is not a member. */
 
 	/* The basic algorithm (thesis 3). */
 	struct raft_election_state election;
@@ -265,7 +279,7 @@ struct raft {
 	struct raft_renewal renewal;
 	struct raft_reads reads;
 
-	/* The interface to the shell. */
+	/* The interface to the core's caller. */
 	struct raft_config cfg;	/* Settings. cfg.members is only the initial configuration. */
 	u64 now;		/* Time of the current event. */
 	u64 boot_now;		/* Time of the current event on the lease clock. */

@@ -4,18 +4,21 @@
  *
  * This file decides which entries to send to each peer, and when an entry is committed. The leader
  * writes to its own disk in parallel with replication (thesis 10.2.1).
+ *
+ * A witness is a voter that gets the entries without their commands, and so can never lead. All
+ * other voters are called full voters.
  */
 #include "raft_env.h"
 #include "internal.h"
 #include "format/wire.h"
 
-/* Limit the APPENDs of one step, to leave room in the update for other messages. */
+/* Limit the APPENDs of one step, to leave room in struct raft_update for other messages. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
 
 /*
  * Take office after winning an election (Raft 5.2). The term starts with a no-op, because entries
  * of earlier terms can only be committed together with an entry of the current term (Raft 5.4.2, 8;
- * traps 1, 2).
+ * traps 1, 2 in pitfalls.rst).
  */
 void raft_become_leader(struct raft *r)
 {
@@ -57,9 +60,9 @@ void raft_become_leader(struct raft *r)
 /*
  * Run the leader's timers. Heartbeats never wait for the disk.
  *
- * Once per election timeout, the leader steps down if its disk has stalled or a majority has not
- * replied (thesis 6.2, traps 34, 35). At the same time it checks whether to offer leadership to a
- * voter with a higher priority.
+ * Once per election timeout, the leader steps down if its disk has stalled, if a majority has not
+ * replied (thesis 6.2, traps 34, 35), or if it cannot commit (commit_stall.c). At the same time it
+ * checks whether to offer leadership to a voter with a higher priority.
  */
 void raft_leader_tick(struct raft *r)
 {
@@ -88,8 +91,9 @@ void raft_leader_tick(struct raft *r)
 }
 
 /*
- * Return the index up to which full voter @p counts as a possible successor. A voter that lacks the
- * current configuration may not know that it can campaign, so its most recent entries do not count.
+ * Return the last index that full voter @p can be relied on to have as the next leader. A voter
+ * that lacks the current configuration may not know that it can campaign. For such a voter, count
+ * only entries that have been durable on this leader for a heartbeat interval.
  */
 static u64 leads_up_to(const struct raft *r, const struct raft_peer *p)
 {
@@ -99,11 +103,11 @@ static u64 leads_up_to(const struct raft *r, const struct raft_peer *p)
 /*
  * Return the last index that may be sent to a witness.
  *
- * A witness that is ahead of the surviving full voters would refuse to vote for any of them. It
- * therefore normally gets only entries that two full voters have. If the second full voter is slow,
- * one copy is enough for entries that have been durable here for a heartbeat interval. If no second
- * full voter is reachable, commits depend on the witness, and there is no delay. A leader that is
- * no longer a voter is about to step down, and does not count as a full voter.
+ * A witness that is ahead of the surviving full voters would refuse to vote for any of them. A
+ * witness therefore normally gets only entries that two full voters have. If the second full voter
+ * is slow, one copy is enough for entries that have been durable here for a heartbeat interval. If
+ * no second full voter is reachable, commits depend on the witness, and there is no delay. A leader
+ * that is no longer a voter is about to step down, and does not count as a full voter.
  */
 static u64 last_for_witness(const struct raft *r)
 {
@@ -216,9 +220,10 @@ static bool is_waited_for(const struct raft *r, const struct raft_peer *p)
  * May @p be sent APPENDs? Learners and removed nodes get none until this leader has committed an
  * entry of its term.
  *
- * Until then, a candidate may have a configuration, unknown to this leader, in which such a node is
- * a voter. Elections could deadlock if that node had the most up-to-date log but did not campaign.
- * New entries could give it such a log, and a new commit index could stop it from campaigning.
+ * Until then, such a node may be a voter in a configuration that some candidate has and this leader
+ * does not know. Elections could deadlock if that node had the most up-to-date log but did not
+ * campaign. New entries could give it such a log, and a new commit index could stop it from
+ * campaigning.
  */
 static bool gets_log(const struct raft *r, const struct raft_peer *p)
 {
@@ -257,7 +262,10 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 	return true;
 }
 
-/* A pending voter gets no entries yet, so readmit it with an empty APPEND. */
+/*
+ * Tell @p, which reported that it may have lost its log, that it counts again (data_loss.c). A
+ * pending joint change has yet to add @p, so @p gets no entries and the APPEND is empty.
+ */
 static void send_readmission(struct raft *r, struct raft_peer *p)
 {
 	if (raft_data_loss_may_readmit(r, p) && !raft_progress_full(r, p) &&
@@ -333,8 +341,8 @@ void raft_leader_commit(struct raft *r)
 }
 
 /*
- * Is @p a former witness whose log still lacks commands? Its acknowledgments must not count as
- * those of a full voter.
+ * Is @p a former witness that still has entries without their commands? Its acknowledgments must
+ * not count as those of a full voter.
  */
 static bool lacks_commands(const struct raft_peer *p, const struct raft_msg *m)
 {
@@ -412,7 +420,7 @@ static void learn_commit(struct raft *r, const struct raft_peer *p)
 
 /*
  * Handle a HEARTBEAT_RESP of the current term. @fresh means that the message is newer than all
- * others received from @p.
+ * others received from @p, and was sent to the current start of this node.
  */
 void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 				const struct raft_msg *m, bool fresh)
@@ -422,7 +430,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		return;
 	p->heartbeat.acked_round = max(p->heartbeat.acked_round, m->round);
 	p->priority = m->priority;
-	/* A vote lease, if granted, is as long as the peer's election timeout. */
+	/* If the peer promises not to vote, it does so for the length of its election timeout. */
 	if (fresh && m->vote_lease_ns)
 		p->election_timeout = m->vote_lease_ns;
 	if (fresh) {
@@ -442,8 +450,8 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	}
 	/*
 	 * The peer has not received all the entries sent to it; they are either in flight or lost.
-	 * Send an empty APPEND, even if the window is full (trap 45). If entries were lost, the
-	 * peer will reject it.
+	 * Send an empty APPEND, even if the in-flight limit is reached (trap 45). If entries were
+	 * lost, the peer will reject it.
 	 */
 	if (m->verified_index < p->next - 1)
 		send_append(r, p, 0, 0, false);

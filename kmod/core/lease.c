@@ -4,8 +4,9 @@
  *
  * A follower that answers a heartbeat grants a vote lease: it refuses to vote for a stated time
  * (vote_lease.c). The leader counts that time from when it sent the heartbeat, on a clock that
- * includes suspend, and subtracts an allowance for clock drift. While it holds vote leases from a
- * majority, the leader can serve reads without a round of heartbeats (read_index.c).
+ * includes suspend (the lease clock), and subtracts an allowance for clock drift. While it holds
+ * vote leases from a majority, the leader can serve reads without a round of heartbeats
+ * (read_index.c).
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -14,8 +15,8 @@
 
 /*
  * Return the end of the leader lease on the lease clock, or 0 if there is no lease. A leader has no
- * lease without CheckQuorum, before it has committed an entry of its term (trap 41), or after it
- * has sent TIMEOUT_NOW (trap 43).
+ * lease without CheckQuorum, before it has committed an entry of its term (trap 41 in
+ * pitfalls.rst), or after it has sent TIMEOUT_NOW (trap 43).
  */
 u64 raft_lease_until(const struct raft *r)
 {
@@ -27,7 +28,8 @@ u64 raft_lease_until(const struct raft *r)
 
 /*
  * Return how long the leader may rely on a vote lease of @vote_lease_ns. Nodes may have different
- * election timeouts, so use the shorter of the two, and subtract the allowance for clock drift.
+ * election timeouts, so use the shorter of that vote lease and the leader's own timeout, and
+ * subtract the allowance for clock drift.
  */
 u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns)
 {

@@ -9,16 +9,16 @@
  * The log starts after its base, the last entry removed by compaction. Only the index and term of
  * the base are known. Evicted entries are on disk only, but their terms stay in memory (terms.c).
  *
- * Entries are stored in extents (extent.c), and each holds one reference to its payload. This file
- * is only a container: its callers decide which entries to append or drop.
+ * Entries are stored in 16 KiB blocks called extents (extent.c). Each entry holds one reference to
+ * its payload. This file is only a container: its callers decide which entries to append or drop.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * Extents are numbered from log index 1, and the table is a ring of the extents in use. An extent's
- * slot depends only on its number, so another thread can read an entry while earlier entries are
- * being dropped.
+ * Extent 0 starts at log index 1, and the table is a ring of the extents in use. An extent's
+ * position in the table depends only on its number, so another thread can read an entry while
+ * earlier entries are being dropped.
  */
 static u64 extent_of(u64 index)
 {
@@ -48,7 +48,10 @@ struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
 	return entry_in(*slot_of(log, extent_of(index)), index);
 }
 
-/* Was this entry's command stripped for a witness? Callable from any context. */
+/*
+ * Was this entry's command left out for a witness, a voter that stores no commands? Callable from
+ * any context.
+ */
 bool raft_entry_is_bare(const struct raft_entry *e)
 {
 	return e->type == RAFT_ENTRY_COMMAND && !e->len;
@@ -129,7 +132,7 @@ static void entry_drop(struct raft_log *log, struct raft_entry *e)
 
 /*
  * Remove the entries from @from onwards, none of which may be evicted. They are removed last to
- * first, as on disk (trap 18).
+ * first, as on disk (trap 18 in pitfalls.rst).
  */
 void raft_log_truncate(struct raft_log *log, u64 from)
 {

@@ -4,6 +4,9 @@
  *
  * This is the interface of log.c, terms.c and extent.c. It is independent of peers, roles and the
  * commit index. See internal.h for access from other threads.
+ *
+ * Memory comes in blocks of 16 KiB, called extents. An evicted entry has been dropped from memory,
+ * but is still in the log on disk.
  */
 #ifndef _RAFT_CORE_LOG_H
 #define _RAFT_CORE_LOG_H
@@ -35,7 +38,8 @@ struct raft_inflight {
 
 /*
  * The core's unit of memory, 16 KiB. Extents hold the log and everything else whose size varies
- * widely, such as pending proposals, fetched entries and in-flight rings.
+ * widely, such as pending proposals, fetched entries and the rings that track each peer's
+ * unacknowledged APPENDs.
  */
 struct raft_extent {
 	union {
@@ -58,8 +62,8 @@ struct raft_terms {
 
 /* The log. See the top of log.c for the meaning of @base, @evicted and @last. */
 struct raft_log {
-	struct raft_extent **table;	/* Ring of the extents in use; allocated by the shell. */
-	u32 table_size;		/* Number of slots in @table. */
+	struct raft_extent **table;	/* Ring of the extents in use; passed to raft_init(). */
+	u32 table_size;		/* Number of elements in @table. */
 	u64 first_extent;	/* Number of the first extent in use; index 1 is in extent 0. */
 	u32 n_extents;		/* Number of extents in use. */
 	struct raft_extent_pool *spare;	/* The free pool in use: @own, or a shared pool. */

@@ -3,12 +3,12 @@
  * membership.c - tracking the current configuration (Raft 6, thesis 4).
  *
  * On every node, a configuration takes effect when it is appended, not when it is applied
- * (thesis 4.1, trap 22). The leader of a two-node group can therefore remove a dead peer (trap 28),
- * and a restarting node knows the voters without knowing the commit index.
+ * (thesis 4.1, trap 22 in pitfalls.rst). The leader of a two-node group can therefore remove a dead
+ * peer (trap 28), and a restarting node knows the voters without knowing the commit index.
  *
- * If a configuration entry is truncated, the previous configuration takes effect again. It is found
- * by searching the unapplied entries, falling back to a saved copy of the last applied
- * configuration.
+ * If a configuration entry is truncated, the previous configuration takes effect again. That is the
+ * last configuration among the unapplied entries or, if they contain none, the saved copy of the
+ * last applied configuration.
  *
  * See format/members.c for the encoding, change.c for the rules on changes, and admin_request.c for
  * how changes are requested.
@@ -16,13 +16,16 @@
 #include "raft_env.h"
 #include "internal.h"
 
-/* Mark @p as removed. A leader keeps replicating to it for a while, so that it finds out. */
+/*
+ * Mark @p as removed. A leader keeps replicating to it for a while, so that @p learns of its
+ * removal.
+ */
 static void dismiss_member(struct raft *r, struct raft_peer *p)
 {
 	if (!p->member)
 		return;
 	p->member = false;
-	/* Keep the witness flag, so that a removed witness is still sent no commands. */
+	/* A witness is a voter that is sent no commands. Keep that true after its removal. */
 	p->flags &= RAFT_MEMBER_WITNESS;
 	p->leave.until = r->now + 10 * r->cfg.election_timeout;
 	p->leave.index = r->members.conf.index;
@@ -50,7 +53,7 @@ static void admit_member(struct raft *r, const struct raft_member *m)
 	}
 }
 
-/* Make a copy of @c the current configuration. Called during a step or at startup. */
+/* Switch to configuration @c, which is copied. Called during a step or at startup. */
 void raft_membership_use(struct raft *r, const struct raft_membership *c)
 {
 	bool voted = raft_peer_votes(r->self);
@@ -111,10 +114,12 @@ void raft_membership_rollback(struct raft *r)
 /*
  * May this node become leader?
  *
- * A voter may, unless it is still recovering from data loss (trap 27). A node that was removed or
- * demoted may also campaign until that change is committed, because the group may still need it as
- * leader (thesis 4.2.2); its own vote does not count. A node whose log lacks commands may never
- * lead, because it could not replicate them.
+ * A voter may. So may a voter that was removed or demoted, until that change is committed, because
+ * the group may still need it as leader (thesis 4.2.2); its own vote does not count.
+ *
+ * However, no node may lead while it is recovering from data loss (trap 27) or has lost its
+ * snapshot. Nor may a witness, or a former witness that still has entries without their commands,
+ * because it could not replicate those commands.
  */
 bool raft_may_campaign(const struct raft *r)
 {
@@ -176,13 +181,16 @@ const struct raft_membership *raft_membership(const struct raft *r)
 	return &r->members.conf;
 }
 
-/* Return true if the shell should call raft_config_payload_refill() before the next step. */
+/* Return true if raft_config_payload_refill() should be called before the next step. */
 bool raft_config_payload_needed(const struct raft *r)
 {
 	return !r->members.spare_payload;
 }
 
-/* Supply a payload of RAFT_CONFIG_BYTES. The core takes over the caller's reference. */
+/*
+ * Give the core a buffer of RAFT_CONFIG_BYTES in which to encode its next configuration entry or
+ * change request. The caller's reference to @payload passes to the core.
+ */
 void raft_config_payload_refill(struct raft *r, void *payload)
 {
 	r->members.spare_payload = payload;

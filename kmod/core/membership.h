@@ -23,8 +23,8 @@ struct raft_catch_up {
 struct raft_pending_voters {
 	struct raft_membership conf;	/* The joint configuration; empty if none is pending. */
 	u32 origin;		/* Node that requested the change. */
-	u64 incarnation;	/* Incarnation that requested the change. */
-	u64 serial;		/* Serial of the request. */
+	u64 incarnation;	/* Identifies which start of that node made the request. */
+	u64 serial;		/* Number of the request on that node. */
 	u64 since;		/* When the wait began. */
 	u64 round;		/* The last heartbeat round sent before the wait began. */
 };

@@ -2,21 +2,30 @@
 /*
  * outbox.c - sending messages, either immediately or after a write to disk.
  *
- * raft_outbox_send() adds a message to the current step's update. Votes and acknowledgments report
- * state that must survive a crash, so raft_outbox_send_after_persist() holds them back until the
- * write-ahead log (WAL) has made that state durable.
+ * raft_outbox_send() adds a message to the output of the current step, struct raft_update. Votes
+ * and acknowledgments report state that must survive a crash, so raft_outbox_send_after_persist()
+ * holds them back until the write-ahead log (WAL) has made that state durable.
  *
- * A held message is dropped when the term changes, because it is then obsolete. If the queue is
- * full, the oldest message is dropped, as if the network had lost it. Acknowledgments are
- * cumulative, so a newer one makes up for the loss.
+ * A held message is dropped when the term changes, because it is then obsolete. If the queue of
+ * held messages is full, the oldest message is dropped, as if the network had lost it.
+ * Acknowledgments are cumulative, so a newer one makes up for the loss.
  */
 #include "raft_env.h"
 #include "internal.h"
 
-/* Placeholder for need_seq until the end of the step, when the WAL batch gets its number. */
+/*
+ * A held message waits for the batch of WAL writes whose number is in raft_held.need_seq. This
+ * placeholder stands there until the end of the step. raft_outbox_release() then replaces it with
+ * disk.hs_seq, the last batch that replaced the log or changed the hard state (other than its
+ * commit index).
+ */
 #define RAFT_HELD_NEW	U64_MAX
 
-/* Send a copy of @m in this step, filling in the sender, sequence number and incarnations. */
+/*
+ * Send a copy of @m in this step, filling in the sender, the sequence number and both nodes'
+ * incarnations (the numbers of their latest starts). The message is dropped if the receiver is
+ * unknown or the step's output is full.
+ */
 void raft_outbox_send(struct raft *r, const struct raft_msg *m)
 {
 	const struct raft_peer *p = raft_peer_find(r, m->to);
@@ -64,7 +73,10 @@ void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u6
 	h->need_index = need_index;
 }
 
-/* Make all held messages wait for this step's WAL batch as well. */
+/*
+ * Make all held messages wait for disk.hs_seq as it will be at the end of this step. Called when a
+ * snapshot replaces the log, so that the messages wait until the replacement is durable.
+ */
 void raft_outbox_postpone(struct raft *r)
 {
 	u32 i;
@@ -74,8 +86,8 @@ void raft_outbox_postpone(struct raft *r)
 }
 
 /*
- * Send the held messages whose writes have completed. Called at the end of a step, after the step's
- * WAL batch has been built.
+ * Send the held messages whose writes have completed, and drop those of an earlier term. Called at
+ * the end of a step, after the step's WAL batch has been built.
  */
 void raft_outbox_release(struct raft *r)
 {
@@ -108,7 +120,10 @@ struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 	};
 }
 
-/* The disk is stalled if writes are pending and none has completed for an election timeout. */
+/*
+ * The disk is stalled if writes are pending and none has completed for an election timeout. Time
+ * counts only up to step.heard_until, because a later completion may still be queued as an event.
+ */
 bool raft_disk_stalled(const struct raft *r)
 {
 	return r->disk.persisted_seq < r->disk.submitted_seq &&

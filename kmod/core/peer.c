@@ -2,9 +2,9 @@
 /*
  * peer.c - the table of nodes that this node exchanges messages with.
  *
- * Every member has a slot in the table. The remaining slots hold non-members, such as removed
- * nodes, or leaders and candidates from a newer configuration. Slots never move, so a pointer to a
- * slot stays valid throughout a step.
+ * The table is the array raft.peers, whose elements are called slots. Every member has a slot. The
+ * remaining slots hold non-members, such as removed nodes, or leaders and candidates from a newer
+ * configuration. Slots never move, so a pointer to a slot stays valid throughout a step.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -45,8 +45,9 @@ static struct raft_peer *slot_for(struct raft *r)
 }
 
 /*
- * Find or create the slot of node @id, which must not be 0. This cannot fail: the members and this
- * node occupy at most RAFT_MAX_NODES + 1 slots, and the other slots can be reused.
+ * Find or create the slot of node @id, which must not be 0. This cannot fail: the members, the
+ * voters that a pending change will add, and this node occupy at most RAFT_MAX_NODES + 1 slots, and
+ * the other slots can be reused.
  */
 struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 {
@@ -55,7 +56,7 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 	if (p)
 		return p;
 	p = slot_for(r);
-	/* Release the in-flight ring that the slot's previous occupant may have left behind. */
+	/* The slot's previous node may have left a ring of unacknowledged APPENDs. Free it. */
 	raft_progress_probe(r, p, 0);
 	memset(p, 0, sizeof(*p));
 	p->id = id;
@@ -63,7 +64,7 @@ struct raft_peer *raft_peer_get(struct raft *r, u32 id)
 	return p;
 }
 
-/* Is @p a voter? In a joint configuration, the voters of both halves count (Raft 6). */
+/* Is @p a voter? In a joint configuration, the voters of both C_old and C_new count (Raft 6). */
 bool raft_peer_votes(const struct raft_peer *p)
 {
 	return p->member &&
@@ -71,7 +72,7 @@ bool raft_peer_votes(const struct raft_peer *p)
 		!(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
 }
 
-/* Has a fresh message from @p arrived within the last election timeout? */
+/* Was @p heard within the last election timeout? Duplicate and stale messages do not count. */
 bool raft_peer_heard(const struct raft *r, const struct raft_peer *p)
 {
 	return p->last_heard && r->now - p->last_heard < r->cfg.election_timeout;

@@ -2,7 +2,8 @@
 /*
  * peer.h - per-peer state, and the majorities computed from it.
  *
- * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock".
+ * Times are in nanoseconds, on the clock of raft.now unless they are marked "lease clock". The
+ * lease clock, raft.boot_now, includes suspend and is never adjusted.
  */
 #ifndef _RAFT_CORE_PEER_H
 #define _RAFT_CORE_PEER_H
@@ -10,7 +11,10 @@
 #include "raft_env.h"
 #include "log.h"
 
-/* A peer is reported full after this many probes store nothing. One reply could be stale. */
+/*
+ * A peer is reported as full once it has accepted this many probing APPENDs in a row without
+ * storing their entries. A single such reply could be stale.
+ */
 #define RAFT_NO_ROOM		3
 /* Number of recent heartbeat rounds whose send times are kept for computing leases. */
 #define RAFT_ROUNDS		16
@@ -24,7 +28,7 @@ enum raft_request_kind {
 
 /* The last admin request of one kind that a peer forwarded, kept to detect retransmissions. */
 struct raft_peer_request {
-	u64 incarnation;	/* The peer's incarnation when it sent the request. */
+	u64 incarnation;	/* Identifies which start of the peer sent the request. */
 	u64 serial;		/* Serial of the request; 0 if there was none. */
 	int error;		/* Why the request was refused; 0 if it was accepted. */
 };
@@ -34,7 +38,11 @@ struct raft_outgoing_snapshot {
 	struct raft_snapshot of;	/* The snapshot; its index is 0 before sending begins. */
 	u64 acked;		/* Number of bytes that are durable on the peer. */
 	u64 sent;		/* Offset of the next byte to send. */
-	u64 query_seq;		/* The oldest unanswered progress query, or 0. */
+	/*
+	 * Sequence number of the oldest unanswered progress query, or 0. A progress query asks the
+	 * peer how many bytes it has.
+	 */
+	u64 query_seq;
 	/*
 	 * Gaps below this offset were retransmitted once. Only the reply to a progress query
 	 * resends them again.
@@ -47,9 +55,9 @@ struct raft_outgoing_snapshot {
 /* This node's view of another node, or of itself. */
 struct raft_peer {
 	u32 id;			/* Node id. */
-	u64 incarnation;	/* Highest incarnation seen from the peer. */
+	u64 incarnation;	/* Number of the peer's latest known start. */
 	u64 recv_seq;		/* Highest sequence number seen from that incarnation. */
-	u64 last_heard;		/* When the last fresh message from the peer arrived. */
+	u64 last_heard;		/* Arrival of the last message that was not duplicate or stale. */
 
 	/* Leader election (thesis 3.4). */
 	int vote;		/* The peer's vote or pre-vote: 1 granted, -1 denied, 0 unknown. */
@@ -68,7 +76,7 @@ struct raft_peer {
 	} probe;
 	struct {
 		struct raft_extent *ring;	/* Unacknowledged APPENDs; NULL if none. */
-		u32 start;		/* Ring slot of the oldest APPEND. */
+		u32 start;		/* Position of the oldest APPEND in @ring. */
 		u32 count;		/* Number of APPENDs in flight. */
 		u64 bytes;		/* Payload bytes in flight. */
 	} inflight;
@@ -76,15 +84,16 @@ struct raft_peer {
 	/* Leadership offers (thesis 3.10, transfer.c); leader only. */
 	struct {
 		u32 count;		/* Number of unanswered offers. */
-		bool supported;		/* The peer supports trial pre-votes. */
+		bool supported;		/* The peer's version understands offers. */
 		u64 next_at;		/* Earliest time of the next offer. */
 		u64 backoff;		/* Delay imposed after the last automatic transfer. */
 	} offer;
 
 	/* Membership (thesis 4). */
 	/*
-	 * The peer is in the current configuration. A non-member is a removed node, a pending
-	 * voter, or a leader or candidate from a configuration that this node lacks.
+	 * The peer is in the current configuration. A non-member is a removed node, a node that a
+	 * pending joint change will add, or a leader or candidate from a configuration that this
+	 * node lacks.
 	 */
 	bool member;
 	u32 flags;		/* RAFT_MEMBER_* */
@@ -111,7 +120,7 @@ struct raft_peer {
 		/* Send time of the last round whose required reply arrived (lease clock). */
 		u64 acked_sent_at;
 		u32 streak;		/* Consecutive required replies that arrived in time. */
-		u64 lease_until;	/* End of the peer's vote lease (lease clock). */
+		u64 lease_until;	/* The peer will not vote before this (lease clock). */
 	} heartbeat;
 	struct {
 		u64 waiting;		/* The peer's read batch for the next round, or 0. */
@@ -122,14 +131,17 @@ struct raft_peer {
 		u64 serial;		/* Serial of the peer's last proposal in the log. */
 	} appended;
 
-	/* Readmission after data loss (data_loss.c); leader only. */
+	/*
+	 * A peer that may have lost its log counts towards no majority until the leader readmits it
+	 * (data_loss.c); leader only.
+	 */
 	struct {
 		bool reported;		/* The peer may have lost its log and is not readmitted. */
 		u64 noop_index;		/* The no-op whose commit readmits the peer, or 0. */
 	} loss;
 };
 
-/* Iterate over all slots in use, including this node's, in no particular order. */
+/* Iterate over all known nodes, including this node, in no particular order. */
 #define raft_for_each_peer(r, p) \
 	for ((p) = (r)->peers; (p) < (r)->peers + (r)->n_slots; (p)++)
 

@@ -2,10 +2,10 @@
 /*
  * pending_voters.c - delaying a joint configuration until its new voters are ready.
  *
- * A node with an empty log neither votes nor acknowledges entries until a leader has readmitted it
- * (data_loss.c). If a joint configuration were appended before that, its new half might have no
- * working majority. The leader could not commit it, and if the leader failed, no successor could be
- * elected.
+ * A node with an empty log may have lost its data. It neither votes nor acknowledges entries until
+ * a leader has readmitted it, that is, told it that it can safely count again (data_loss.c). If a
+ * joint configuration were appended before that, C_new might have no working majority. The leader
+ * could not commit the configuration, and if the leader failed, no successor could be elected.
  *
  * The leader therefore first sends heartbeats to these pending voters and readmits them, and only
  * then appends the configuration. Until then the new nodes are not members and receive no entries,
@@ -85,11 +85,11 @@ bool raft_pending_voters_await(struct raft *r, const struct raft_pending_voters 
 }
 
 /*
- * Update the readiness of @p from @m, a fresh reply that is not a rejection.
+ * Update the readiness of @p from @m, a reply that is not duplicate, stale or a rejection.
  *
  * Only the reply to a heartbeat sent after the change began makes a peer ready. An older reply
- * could describe a log that has since been lost. A peer whose log lacks commands can only become a
- * witness.
+ * could describe a log that has since been lost. A peer that has entries without their commands can
+ * only become a witness, a voter that stores no commands.
  *
  * If p->loss.reported is still set, the peer has only just been readmitted. Send a heartbeat
  * immediately, so that the change need not wait for the next periodic one.
@@ -144,8 +144,8 @@ void raft_pending_voters_clear(struct raft *r)
 }
 
 /*
- * Return the nodes whose addresses the shell needs. This is the pending joint configuration if
- * there is one, since it includes all current members, and otherwise the current configuration.
+ * Return the nodes whose addresses the core's caller needs. This is the pending joint configuration
+ * if there is one, since it includes all current members, and otherwise the current configuration.
  */
 const struct raft_membership *raft_contacts(const struct raft *r)
 {

@@ -5,7 +5,7 @@
  * A peer is in one of three states:
  *
  * - PROBE: the leader sends one APPEND at a time until the peer accepts one. A heartbeat reply
- *   allows another attempt (traps 45, 46), even if the peer's log was full.
+ *   allows another attempt (traps 45, 46 in pitfalls.rst), even if the peer's log was full.
  * - REPLICATE: the leader pipelines APPENDs, up to the in-flight limits.
  * - SNAPSHOT: the peer needs compacted entries, so the leader sends a snapshot first.
  *
@@ -27,7 +27,7 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
 	r->lead.n_rings--;
 }
 
-/* Reset the progress of @p after an election or when it is added (Raft 5.3, figure 2). */
+/* Reset the progress of @p after an election, or when @p is added (Raft 5.3, figure 2). */
 void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 {
 	p->match = 0;
@@ -58,7 +58,7 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 	inflight_clear(r, p);
 }
 
-/* Release all in-flight rings, because this node is no longer leader. */
+/* Free each peer's ring of unacknowledged APPENDs, because this node is no longer leader. */
 void raft_progress_drop(struct raft *r)
 {
 	struct raft_peer *p;
@@ -93,9 +93,9 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 }
 
 /*
- * Must the leader wait before sending more entries to @p? It waits when the in-flight window is
- * full, and also when there is no memory for an in-flight ring. A later step retries, at the next
- * heartbeat at the latest.
+ * Must the leader wait before sending more entries to @p? The leader waits while a probe is
+ * unanswered, when the in-flight limits are reached, and when there is no memory to track the
+ * APPENDs in flight. A later step retries, at the next heartbeat at the latest.
  */
 bool raft_progress_full(const struct raft *r, const struct raft_peer *p)
 {

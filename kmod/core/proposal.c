@@ -2,14 +2,16 @@
 /*
  * proposal.c - getting a proposed command into the leader's log.
  *
- * A proposal is identified by its origin (the proposing node), the origin's incarnation, and a
- * serial without gaps. The origin keeps the proposal until it has applied it locally, so no
- * acknowledgment is needed. It forwards its proposals to the leader, and retransmits them go-back-N
- * style after a loss or a change of leader.
+ * A proposal is identified by its origin (the proposing node), the origin's incarnation (a number
+ * for each start of the node), and a serial that counts the incarnation's proposals without gaps.
+ * The origin keeps the proposal until the proposal is applied locally, so no acknowledgment is
+ * needed. The origin forwards its proposals to the leader, and retransmits them go-back-N style
+ * after a loss or a change of leader.
  *
  * Duplicates are harmless, because only an origin's next serial is accepted (raft_dedup_is_next()).
- * The leader checks this before appending, and every replica checks it before applying. One dedup
- * record per origin is therefore enough, and each origin's commands stay in order (trap 60).
+ * The leader checks this before appending, and every replica checks it before applying. It is
+ * therefore enough to remember each origin's last applied proposal, in its dedup record, and each
+ * origin's commands stay in order (trap 60 in pitfalls.rst).
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -41,7 +43,7 @@ static bool pending_room(struct raft *r)
 	return *c;
 }
 
-/* Remove the oldest proposal, and release its extent if no other proposal uses it. */
+/* Remove the oldest proposal, and free its block of memory if no other proposal is in it. */
 static void pending_pop(struct raft *r)
 {
 	u32 extent = r->proposals.head / RAFT_EXTENT_ENTRIES;
@@ -135,7 +137,7 @@ static bool leader_has_room(const struct raft *r, const struct raft_entry *e)
 		r->lead.uncommitted_bytes + e->len <= r->cfg.max_uncommitted);
 }
 
-/* Append a proposal if it is its origin's next one and there is room. Returns true on success. */
+/* Append a proposal if it has its origin's next serial and fits. Returns true on success. */
 static bool leader_append(struct raft *r, struct raft_peer *origin,
 			  const struct raft_entry *in)
 {

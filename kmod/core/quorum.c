@@ -3,8 +3,8 @@
  * quorum.c - majority calculations for commits, votes, reads and leases.
  *
  * These functions read the peer table and change nothing. Learners and removed nodes never count. A
- * joint configuration needs a majority in both halves (Raft 6, trap 19), and this is the only file
- * that implements that rule.
+ * joint configuration needs a majority in both of its halves, C_old and C_new (Raft 6, trap 19 in
+ * pitfalls.rst), and this is the only file that implements that rule.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -112,8 +112,8 @@ static u64 lease_of(const struct raft *r, const struct raft_peer *p)
 }
 
 /*
- * Return the time on the lease clock until which a majority refuses to vote for another node, or 0.
- * A leader that is a voter counts towards that majority.
+ * Return the time until which a majority refuses to vote for another node, or 0. The time is on the
+ * clock of raft.boot_now. A leader that is a voter counts towards that majority.
  */
 u64 raft_quorum_lease(const struct raft *r)
 {

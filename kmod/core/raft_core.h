@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_core.h - the interface of the Raft core: events go in, updates come out.
+ * raft_core.h - the interface of the Raft core: events go in, actions come out.
  *
  * The core is a pure state machine. It takes no locks, reads no clock, allocates no memory and does
  * no I/O; the surrounding code, called the shell, does all of that. Time and randomness arrive in
  * events. Memory comes from raft_init() and raft_extent_refill(). Payloads are opaque,
  * reference-counted handles of the shell.
+ *
+ * One call of raft_step() is a step. It takes a struct raft_event and fills in an update (struct
+ * raft_update), which lists the actions for the shell. An incarnation is a number that identifies
+ * one start of a node. A witness is a voter that gets the log without the commands.
  *
  * One thread owns a struct raft, and all functions of the core run in that thread unless their
  * comments say otherwise. Times are in nanoseconds on the clock of raft_event.now, or, where noted,
@@ -58,7 +62,8 @@
  * 6. RAFT_UP_STATE: publish the new role, term and leader, and send a uevent.
  * 7. RAFT_UP_FAILED: stop serving and log the reason, but keep the data.
  * 8. At any time after step 3: store a snapshot chunk (RAFT_UP_CHUNK), install the received
- *    snapshot (RAFT_UP_INSTALL), and read evicted entries (RAFT_UP_FETCH).
+ *    snapshot (RAFT_UP_INSTALL), and read back entries that were evicted from memory
+ *    (RAFT_UP_FETCH).
  * 9. Arm a timer for up->deadline. With RAFT_UP_AGAIN, deliver a RAFT_EV_TICK without waiting, but
  *    after the events already queued, because a tick checks for timeouts.
  *
@@ -72,12 +77,12 @@
 #include "format/raft_types.h"
 #include "raft_status.h"
 
-#define RAFT_MAX_PEERS		20	/* members, plus slots for non-members */
+#define RAFT_MAX_PEERS		20	/* members, plus room for non-members */
 #define RAFT_MAX_PENDING	1024	/* local proposals not yet applied */
 #define RAFT_STEP_MSGS		128	/* messages sent by one step */
 #define RAFT_STEP_APPLY		1024	/* entries applied by one step */
 #define RAFT_MAX_HELD		64	/* messages waiting for the disk */
-#define RAFT_EXTENT_ENTRIES	256	/* log entries in one extent */
+#define RAFT_EXTENT_ENTRIES	256	/* log entries in one extent (block of memory) */
 
 #define RAFT_MAX_CLIENTS	1024	/* open client sessions of a group */
 #define RAFT_STEP_REPEATED	32	/* duplicate client commands reported by one step */
@@ -87,7 +92,7 @@ static_assert(RAFT_MAX_PEERS * 4 <= RAFT_STEP_MSGS);
 /* The settings of one node, for raft_init() and raft_reconfigure(). */
 struct raft_config {
 	u32 id;			/* This node's id; not 0. The node need not be a member. */
-	u32 n_members;		/* Number of @members; 0 for a blank node. */
+	u32 n_members;		/* Number of @members; 0 for a node that waits to be added. */
 	/*
 	 * The initial configuration, which must not be joint. It precedes index 1, and is
 	 * superseded by any configuration in the log.
@@ -107,8 +112,9 @@ struct raft_config {
 	 */
 	bool check_quorum;
 	/*
-	 * Startup time on the lease clock. Votes are withheld for one vote lease from this time, in
-	 * case a lease was granted before the restart. 0 if none can have been granted.
+	 * Startup time on the lease clock. Before the restart, the node may have promised a leader
+	 * not to vote for a while (vote_lease.c), so it withholds its vote for that long from this
+	 * time. Pass 0 if the node cannot have made such a promise.
 	 */
 	u64 withhold;
 	u32 max_inflight;	/* APPENDs in flight to one peer; 1 to RAFT_MAX_INFLIGHT. */
@@ -154,7 +160,10 @@ struct raft_event {
 	 */
 	u64 boot_now;
 	u64 random;		/* 64 fresh random bits. */
-	/* Free space in the WAL after all submitted batches, as by raft_entry_disk_bytes(). */
+	/*
+	 * Free space in the WAL after all submitted batches. Each new entry uses up
+	 * raft_entry_disk_bytes() of this space.
+	 */
 	u64 log_room;
 	union {
 		/* A decoded message. Only its lengths and limits have been validated. */
@@ -205,8 +214,8 @@ struct raft_event {
 			u64 len;
 		} installed;
 		/*
-		 * The first @n entries of fetch @id. @n is 0 if they are unreadable or gone. The
-		 * core takes its own payload references.
+		 * The first @n of the entries that the RAFT_UP_FETCH with this @id asked for. @n is
+		 * 0 if they are unreadable or gone. The core takes its own payload references.
 		 */
 		struct {
 			u64 id;
@@ -226,7 +235,7 @@ struct raft_event {
 #define RAFT_UP_STATE		0x04	/* role, term or leader changed */
 #define RAFT_UP_COMMIT		0x08	/* commit index moved */
 #define RAFT_UP_FAILED		0x10	/* see raft_status.failed */
-#define RAFT_UP_AGAIN		0x20	/* more to do: step a TICK at once */
+#define RAFT_UP_AGAIN		0x20	/* more to do: deliver a RAFT_EV_TICK at once */
 #define RAFT_UP_READ		0x40	/* .read_done, .read_index */
 #define RAFT_UP_CHANGE		0x80	/* .change_result */
 #define RAFT_UP_TRANSFER	0x100	/* .transfer_result */

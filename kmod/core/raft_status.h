@@ -9,7 +9,7 @@
 #include "format/members.h"
 
 enum raft_role {
-	RAFT_FOLLOWER = 0,	/* also blank and removed nodes */
+	RAFT_FOLLOWER = 0,	/* also nodes that are not yet or no longer members */
 	RAFT_PRECANDIDATE = 1,
 	RAFT_CANDIDATE = 2,
 	RAFT_LEADER = 3,
@@ -39,9 +39,10 @@ struct raft_peer_status {
 	u32 inflight;		/* Number of APPENDs in flight. */
 	/* The peer was heard within an election timeout and is not @lost. */
 	bool active;
-	bool lost;		/* The peer may have lost its log, and is not readmitted yet. */
+	bool lost;		/* The peer may have lost its log, and does not count yet. */
 	bool full;		/* The peer replies, but lacks disk space or memory for entries. */
-	u64 last_heard;		/* When the last fresh message arrived, or 0. */
+	/* When the last message that was not duplicate or stale arrived, or 0. */
+	u64 last_heard;
 	u32 priority;		/* The election priority that the peer last reported. */
 	/*
 	 * The election timeout that the peer last reported, or 0. Followers report theirs only with
@@ -76,7 +77,7 @@ struct raft_status {
 	u64 uncommitted_bytes;	/* Leader: total payload size of the uncommitted entries. */
 	/*
 	 * Number of messages that contradicted a committed entry. Any such message means that a
-	 * node has lost data or that messages are being forged (trap 12).
+	 * node has lost data or that messages are being forged (trap 12 in pitfalls.rst).
 	 */
 	u64 conflicts;
 	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
@@ -85,28 +86,31 @@ struct raft_status {
 	bool member;		/* This node is in the current configuration. */
 	bool removed;		/* This node was a member, but no longer is. */
 	/*
-	 * The index that this node must recover before it campaigns or votes normally. It is 0 once
-	 * the log has caught up, and while the node is @unproven.
+	 * After data loss, the index that the log must regain before this node campaigns or votes
+	 * normally. It is 0 once the log has caught up, and while the node is @unproven.
 	 */
 	u64 reach;
 	/*
-	 * The log is new or was lost, and no leader has readmitted this node. Not set on a blank
-	 * node that is waiting to be added.
+	 * The log is new or was lost, so this node acknowledges nothing until a leader lets it
+	 * count again (data_loss.c). Not set on an empty node that is waiting to be added.
 	 */
 	bool unproven;
 	bool lost;		/* This node is @unproven, and the group is known not to be new. */
-	/* First entry stored without its command, or 0. It is 1 if the snapshot is bare. */
+	/*
+	 * Index of the first entry stored without its command, as on a witness, or 0. The index is
+	 * 1 if the snapshot has no state machine data.
+	 */
 	u64 bare;
 	u64 config_index;	/* Index of the current configuration; 0 for the initial one. */
 	bool joint;		/* The current configuration is a joint configuration. */
 	u32 catching_up;	/* Leader: the future voter that a change is waiting for, or 0. */
 	u32 round;		/* Leader: the catch-up round, from 1; 0 for a joint change. */
-	/* The last node that failed to catch up and is still no voter, or 0. */
+	/* The last node that failed to catch up and has not become a voter since, or 0. */
 	u32 given_up;
 	u8 given_up_why;	/* RAFT_CHANGE_GIVEN_UP or RAFT_CHANGE_TOO_SLOW */
 	u64 given_up_index;	/* Index of the configuration that ended the failed promotion. */
 	u32 transferring;	/* Leader: the target of the running transfer, or 0. */
-	u64 lease_until;	/* Leader: end of the lease on the lease clock, or 0. */
+	u64 lease_until;	/* Leader: end of the lease (see raft_event.boot_now), or 0. */
 	u64 read_rounds;	/* Leader: number of heartbeat rounds sent for reads. */
 	u32 n_peers;		/* Number of members other than this node. */
 	/* The other members, sorted by id. Their progress is meaningful only on a leader. */

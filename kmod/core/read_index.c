@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * read_index.c - linearizable reads with ReadIndex (thesis 6.4, traps 41 to 44).
+ * read_index.c - linearizable reads with ReadIndex (thesis 6.4, traps 41 to 44 in pitfalls.rst).
  *
  * A read completes when this node has applied every entry that was acknowledged before the read
  * began. Once the leader has committed an entry of its term, it uses its commit index as the read
@@ -24,7 +24,10 @@ static bool has_lease(const struct raft *r)
 	return r->boot_now < until;
 }
 
-/* A witness, or a former witness whose log still lacks commands, has no state to read. */
+/*
+ * A witness votes but stores no commands, so it has no state to read. Neither has a former witness
+ * that still has entries without their commands.
+ */
 static bool nothing_to_read(const struct raft *r)
 {
 	return r->first_bare || r->self->flags & RAFT_MEMBER_WITNESS;

@@ -3,13 +3,14 @@
  * reorder.c - a follower's buffer for entries that arrive out of order.
  *
  * The leader pipelines AppendEntries messages. The network may reorder them, or delay one while a
- * lost fragment is retransmitted. If the follower rejected the messages after the gap, the leader
- * would have to resend them all, so the follower buffers their entries instead. If the gap is not
- * filled within RAFT_REORDER_NS, the follower reports where its log ends. The leader then resends
- * the missing message and continues after the buffered entries.
+ * lost datagram of that message is retransmitted. If the follower rejected the messages after the
+ * gap, the leader would have to resend them all, so the follower buffers their entries instead. If
+ * the gap is not filled within RAFT_REORDER_NS, the follower reports where its log ends. The leader
+ * then resends the missing message and continues after the buffered entries.
  *
  * A leader never overwrites its own log, so buffered entries stay valid until the term ends. The
- * buffer uses spare extents, and accepts no more messages once it holds cfg.max_inflight_bytes.
+ * buffer uses spare extents (16 KiB blocks of memory), and accepts no more messages once it holds
+ * cfg.max_inflight_bytes.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -71,8 +72,8 @@ void raft_reorder_drop(struct raft *r)
 }
 
 /*
- * Return the buffer slot for @index. Returns NULL if the entry would not fit on disk, or if the
- * only free extents are those reserved for the log.
+ * Return the place in the buffer for entry @index. Returns NULL if the entry would not fit on disk,
+ * or if the only free extents are those reserved for the log.
  */
 static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 {
@@ -95,8 +96,9 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
  * Buffer a validated APPEND that follows a gap. Returns false if the message must be rejected
  * instead.
  *
- * A probing leader is waiting for the rejection, so probes are not buffered. A message may be a
- * probe if no entry has matched yet in this term, or if both the message and the buffer are empty.
+ * A leader that is probing for the end of the matching log sends one APPEND at a time and waits for
+ * the reply, so probes are not buffered. A message may be a probe if no entry has matched yet in
+ * this term, or if both the message and the buffer are empty.
  */
 bool raft_reorder_add(struct raft *r, const struct raft_msg *m)
 {

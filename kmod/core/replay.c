@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * replay.c - rebuilding the snapshot image for an index whose entries were evicted.
+ * replay.c - rebuilding a snapshot's metadata from entries that are no longer in memory.
  *
- * The core's image (image.c) advances as entries are evicted, and cannot be rewound. To take a
- * snapshot at an earlier index, the shell builds a private image from the previous snapshot and the
- * entries on disk. If the log was never compacted, startup uses the same method to identify
- * duplicates among the entries that the snapshot covers.
+ * Every snapshot starts with an image: the configuration and the tables that detect duplicate
+ * commands (image.c). The core's own image advances as entries are evicted from memory, and cannot
+ * be rewound. To take a snapshot at an earlier index, the core's caller builds a private image from
+ * the previous snapshot and the entries on disk. If the log was never compacted, startup uses the
+ * same method to identify duplicates among the entries that the snapshot covers.
  *
  * These functions run in the thread that takes the snapshot or loads the log. That thread must have
  * exclusive access to its image.

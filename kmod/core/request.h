@@ -14,9 +14,13 @@
 /* A membership change or leadership transfer requested on this node. */
 struct raft_request {
 	bool active;		/* The outcome is not known yet. */
-	bool applied;		/* The first entry of a two-entry change has been applied. */
+	/*
+	 * The change's first configuration entry is applied. A joint change, or a promotion that
+	 * waits for the learner to catch up, needs a second entry to complete.
+	 */
+	bool applied;
 	bool logged;		/* The change is in the local log, so retransmission can stop. */
-	u64 serial;		/* Identifies the request within this incarnation. */
+	u64 serial;		/* Number of the request, counted since this node started. */
 	u64 term;		/* Term of the request; it is not resent in later terms. */
 	u64 retry_at;		/* When to resend the request to the leader. */
 	struct raft_entry change;	/* The encoded change, for forwarding. */

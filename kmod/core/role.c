@@ -4,7 +4,7 @@
  *
  * The transitions to candidate and to leader are in election.c and leader.c; the other transitions
  * are here. A change of leader is only recorded, in raft.step.new_leader. At the end of the step,
- * raft_step() notifies the code for proposals, reads and admin requests.
+ * raft_step() notifies the code for proposals, reads and leadership transfer requests.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -21,7 +21,8 @@ static u32 next_random(struct raft *r)
 
 /*
  * Set the election timer to a random value in [T, 2T), where T is the election timeout (Raft 5.2,
- * 9.3). During an election backoff (commit_stall.c), count from the end of the backoff.
+ * 9.3). If this node is backing off from elections because it could not commit as leader
+ * (commit_stall.c), count from the end of the backoff.
  */
 void raft_reset_election_timer(struct raft *r)
 {
@@ -32,7 +33,7 @@ void raft_reset_election_timer(struct raft *r)
 			       jitter;
 }
 
-/* Clear the tally, so that votes do not carry over into the next election (trap 32). */
+/* Clear the tally, so that no vote counts in the next election (trap 32 in pitfalls.rst). */
 void raft_clear_votes(struct raft *r)
 {
 	struct raft_peer *p;

@@ -2,25 +2,26 @@
 /*
  * snapshot.c - the current snapshot, log compaction, and InstallSnapshot (Raft 7).
  *
- * The shell stores the snapshot data. The core knows only a snapshot's index, term, id and length;
- * it decides which bytes to send, and counts the bytes received. Once the shell has installed a
- * snapshot, the core loads its own state from the image at the start (image.c). Local snapshots are
- * begun in snapshot_take.c.
+ * The core's caller stores the snapshot data. The core knows only a snapshot's index, term, id and
+ * length; it decides which bytes to send, and counts the bytes received. Every snapshot starts with
+ * the image, which is the core's own metadata (image.c). Once the caller has installed a snapshot,
+ * the core loads its state from that image. Local snapshots are begun in snapshot_take.c.
  *
- * A leader sends its snapshot when a peer needs compacted entries. It starts with a progress query,
- * an empty chunk, because the peer may have part of the snapshot from before a crash or from
- * another leader. It then sends chunks in order, at most WINDOW chunks ahead of the peer's durable
- * offset. If replies stop, the leader repeats the query indefinitely (trap 47). Sending ends as
- * soon as the peer's match index reaches the leader's log base. Heartbeats continue throughout
- * (trap 52).
+ * A leader sends its snapshot when a peer needs compacted entries. The leader starts with a
+ * progress query, an empty chunk that asks how many bytes the peer has, because the peer may have
+ * part of the snapshot from before a crash or from another leader. The leader then sends chunks in
+ * order, at most WINDOW chunks ahead of the peer's durable offset. If replies stop, the leader
+ * repeats the query indefinitely (trap 47 in pitfalls.rst). Sending ends as soon as the peer's
+ * match index reaches the leader's log base, the last compacted index. Heartbeats continue
+ * throughout (trap 52).
  *
  * A follower accepts chunks in order, for one snapshot at a time (trap 50), and never rolls its
  * state back. If it has already committed the snapshot's last index, it reports success (trap 13).
  * If its log contains the snapshot's last entry, it just commits up to that entry (trap 48).
  * Otherwise the snapshot replaces the log, once it is durable and installed.
  *
- * A witness has no state machine, so the leader sends it only the image. Such a snapshot is called
- * bare.
+ * A witness is a voter without a state machine, so the leader sends it only the image. Such a
+ * snapshot is called bare.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -40,7 +41,10 @@ static bool log_matches(const struct raft *r, const struct raft_snapshot *s)
 	return raft_log_term(&r->log, s->index) == s->term;
 }
 
-/* Return the r->first_bare that the snapshot implies: 1 if the snapshot is bare, otherwise 0. */
+/*
+ * Return the index of the first command that the snapshot lacks, for r->first_bare: 1 if the
+ * snapshot is bare, otherwise 0 for none.
+ */
 static u64 bare_by_snapshot(const struct raft *r)
 {
 	return r->snap.latest.index && raft_snapshot_is_bare(&r->snap.latest);
@@ -329,8 +333,8 @@ static void forget_received(struct raft *r)
 }
 
 /*
- * Ask the shell to install the snapshot once all chunks have arrived. They need not be durable yet,
- * because the shell always reports the result, even if it failed to store a chunk.
+ * Ask the core's caller to install the snapshot once all chunks have arrived. They need not be
+ * durable yet, because the caller always reports the result, even if it failed to store a chunk.
  */
 static void install_if_complete(struct raft *r)
 {
@@ -397,8 +401,9 @@ static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct
 }
 
 /*
- * Validate a SNAPSHOT message. A bare snapshot must be addressed to this incarnation, because this
- * node may since have been wiped and added again as a full voter.
+ * Validate a SNAPSHOT message. A bare snapshot must be addressed to this incarnation (the current
+ * start of this node), because a former witness may have been wiped and added again as a full
+ * voter.
  */
 static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 {
@@ -414,7 +419,10 @@ static bool is_plausible(const struct raft *r, const struct raft_msg *m)
 	       e->len <= e->snapshot_bytes - e->chunk_offset;
 }
 
-/* A node that may have lost its log rejects snapshots until it is readmitted. */
+/*
+ * A node that may have lost its log rejects snapshots until a leader lets it count again
+ * (data_loss.c).
+ */
 static void refuse_snapshot(struct raft *r, const struct raft_msg *m)
 {
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_SNAPSHOT_RESP);
@@ -458,7 +466,7 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 
 /*
  * Handle RAFT_EV_STORED: the first @bytes of the incoming snapshot @s are durable. If @bytes is 0,
- * the shell has discarded the snapshot as unusable.
+ * the core's caller has discarded the snapshot as unusable.
  */
 void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 			  u64 bytes)
@@ -536,7 +544,7 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 
 	if (!r->snap.incoming.installing || !is_same(s, &r->snap.incoming.of))
 		return;
-	/* Never rewind the image: the entries needed to advance it again may be evicted. */
+	/* Never rewind the image: the entries needed to advance it again may have left memory. */
 	if (raft_image_decode(s->index < r->snap.image.index ? NULL : &r->snap.image, s,
 			      ev->installed.meta, ev->installed.len)) {
 		raft_fail(r, RAFT_FAIL_INVARIANT, 0);

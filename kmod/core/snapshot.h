@@ -11,10 +11,11 @@
 /* A snapshot that is being received from a leader. */
 struct raft_incoming_snapshot {
 	struct raft_snapshot of;	/* The snapshot; its index is 0 if there is none. */
-	u64 from_term;		/* Term of the last chunk's sender; 0 once it sends entries. */
+	/* Term of the leader that sent the last chunk; 0 once a leader sends entries instead. */
+	u64 from_term;
 	u64 received;		/* Number of bytes received, without gaps. */
 	u64 stored;		/* Number of bytes that are durable. */
-	bool installing;	/* All chunks have arrived, and the shell is installing them. */
+	bool installing;	/* All chunks have arrived, and are being installed. */
 };
 
 /* snapshot.c */

@@ -6,11 +6,11 @@
  * voting and acknowledging entries. It needs a new snapshot from another node, however. There are
  * two cases:
  *
- * - The snapshot is damaged: the state machine's data is corrupt, but the core has its image and
- *   runs normally. Only a restarting state machine is blocked.
- * - The snapshot is lost: startup found no valid image that covers the log base. The configuration
- *   and the dedup state are unknown, so the node applies nothing and does not campaign, and reads
- *   wait.
+ * - The snapshot is damaged: the state machine's data is corrupt, but the core has its own metadata
+ *   from the snapshot (image.c) and runs normally. Only a restarting state machine is blocked.
+ * - The snapshot is lost: startup found no valid snapshot metadata that covers the log base, the
+ *   last compacted index. The configuration and the tables that detect duplicate commands are
+ *   unknown, so the node applies nothing and does not campaign, and reads wait.
  *
  * The node sets RAFT_MSG_WANTS in its heartbeat replies, with the index that a snapshot must cover.
  * The leader sends its snapshot (snapshot.c) alongside normal replication, and the node keeps its

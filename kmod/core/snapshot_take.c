@@ -2,17 +2,18 @@
 /*
  * snapshot_take.c - beginning a local snapshot.
  *
- * This file checks whether a snapshot may be taken at an index, and encodes the image (image.c)
- * that starts the snapshot. The shell writes the image, followed by the state machine's data.
- * snapshot.c takes over once the snapshot is durable.
+ * This file checks whether a snapshot may be taken at an index, and encodes the image: the core's
+ * own metadata, with which every snapshot starts (image.c). The core's caller writes the image,
+ * followed by the state machine's data. snapshot.c takes over once the snapshot is durable.
  */
 #include "raft_env.h"
 #include "internal.h"
 
 /*
- * May a snapshot be made durable now? A readmission after data loss, or any other change of the
- * reach (data_loss.c), must be durable first. Otherwise a crash could leave a node that has a
- * snapshot but is still marked as having lost its log.
+ * May a snapshot be made durable now? Any change of r->reach must be durable first. That field says
+ * whether this node may have lost its log, or which index the log must regain after a loss
+ * (data_loss.c). Otherwise a crash could leave a node that has a snapshot but is still marked as
+ * having lost its log.
  */
 bool raft_snapshot_allowed(const struct raft *r)
 {
@@ -21,8 +22,8 @@ bool raft_snapshot_allowed(const struct raft *r)
 
 /*
  * Is a snapshot being installed, or is the current leader sending one beyond the applied index? A
- * transfer from an earlier leader does not count, because it may never finish. The new leader may
- * send entries instead, and a full log then needs a local snapshot to make room.
+ * snapshot from an earlier leader does not count, because the rest of it may never arrive. The new
+ * leader may send entries instead, and a full log then needs a local snapshot to make room.
  */
 static bool is_coming(const struct raft *r)
 {
@@ -33,8 +34,9 @@ static bool is_coming(const struct raft *r)
 }
 
 /*
- * Ignore the witness flag while this node is recovering its log. The flag may come from an old
- * configuration, in which a different node had this id.
+ * Is this node a witness, a voter that stores no commands? Ignore the witness flag while this node
+ * is recovering its log. The flag may come from an old configuration, in which a different node had
+ * this id.
  */
 static bool is_witness(const struct raft *r)
 {
@@ -68,8 +70,8 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
 	if (err)
 		return err;
 	/*
-	 * The image is already past @index, so the shell must replay the log from disk. That has to
-	 * wait until @index is durable, or the replay could read stale entries.
+	 * The image is already past @index, so the core's caller must replay the log from disk.
+	 * That has to wait until @index is durable, or the replay could read stale entries.
 	 */
 	if (index < r->snap.image.index)
 		return index > r->durable ? -EBUSY : -ESTALE;
@@ -92,9 +94,9 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
  * @len: receives the length of the image
  * @term: receives the term of entry @index
  *
- * The shell sends RAFT_EV_SNAPSHOT when the snapshot is durable. It may also abandon the snapshot.
- * The core's image only moves forward, so a later snapshot below @index, or below an evicted index,
- * needs a replay (replay.c).
+ * The caller delivers RAFT_EV_SNAPSHOT when the snapshot is durable. It may also abandon the
+ * snapshot. The core's image only moves forward, so a later snapshot below @index, or below an
+ * entry that was evicted from memory, needs a replay (replay.c).
  *
  * Context: between steps.
  * Return: 0 on success, or
@@ -102,10 +104,11 @@ static int encode_image(struct raft *r, u64 index, u8 *buf, u32 *len, u64 *term)
  * * -EEXIST if the current snapshot already covers @index
  * * -EINVAL if @index is not applied
  * * -ESTALE if the image is past @index; replay it and call raft_snapshot_replayed()
- * * -EBUSY if a snapshot from the leader is arriving or required, or if a new reach or the entries
- *   to replay are not durable yet
+ * * -EBUSY if a snapshot from the leader is arriving or required, or if a change of r->reach or the
+ *   entries to replay are not durable yet
  * * -ENODATA if no configuration is known at @index
- * * -EOPNOTSUPP if this node is a witness or lacks commands, and so has no state machine
+ * * -EOPNOTSUPP if this node is a witness or has entries without their commands, and so has no
+ *   state machine
  */
 int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 			 u64 *term)
@@ -116,7 +119,7 @@ int raft_snapshot_encode(struct raft *r, u64 index, u8 *buf, u32 *len,
 }
 
 /*
- * Begin a snapshot at @index whose image the shell has rebuilt by replay. @term and @len come from
+ * Begin a snapshot at @index whose image the caller has rebuilt by replay. @term and @len come from
  * raft_replay_end(). Call this between steps.
  *
  * Returns -ESTALE if @term does not match the log. The other results are as for
@@ -143,8 +146,8 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len)
  * @buf: a buffer of RAFT_SNAPSHOT_META bytes that receives the whole snapshot
  * @s: receives the snapshot's index, term, id and length
  *
- * A witness has no state machine to request snapshots, so the shell must call this by itself when
- * the log grows long. It then continues as after raft_snapshot_encode().
+ * A witness has no state machine to request snapshots, so the core's caller must call this
+ * unprompted when the log grows long. It then continues as after raft_snapshot_encode().
  *
  * Context: between steps.
  * Return: -EOPNOTSUPP if the applied state does not show this node to be a witness; otherwise as
@@ -157,10 +160,11 @@ int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s)
 	int err;
 
 	/*
-	 * A bare snapshot discards commands, so the applied configuration must list this node as a
-	 * witness. Configurations before the reach do not count, as they may refer to an earlier
-	 * node with this id. A node that has applied bare entries is exempt: it already lacks
-	 * commands, and may need space for the entry that makes it a witness.
+	 * A witness's snapshot has only the image. It discards commands, so the applied
+	 * configuration must list this node as a witness. Configurations before index r->reach do
+	 * not count, as they may refer to an earlier node with this id. A node that has applied
+	 * entries without their commands is exempt: it already lacks commands, and may need space
+	 * for the entry that makes it a witness.
 	 */
 	if ((!m || !(m->flags & RAFT_MEMBER_WITNESS) || r->applied < r->reach) &&
 	    (!r->first_bare || r->first_bare > r->applied))

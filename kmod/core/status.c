@@ -8,15 +8,21 @@
 #include "internal.h"
 
 /*
- * Return the entry at @index, or NULL if it is not in memory. The log keeps ownership of the
- * payload. Other threads may call this for an index that was published as applied.
+ * Return the entry at @index, or NULL if it is not in memory. The caller gets no reference to the
+ * payload.
+ *
+ * Another thread may call this for an applied entry, if it has loaded the applied index with
+ * acquire semantics and the entry is not being evicted from memory or compacted.
  */
 const struct raft_entry *raft_entry_at(const struct raft *r, u64 index)
 {
 	return raft_log_entry(&r->log, index);
 }
 
-/* Return the term at @index, even for an evicted entry, or 0 if @index is not in the log. */
+/*
+ * Return the term at @index, even if the entry is only on disk or is the last compacted entry.
+ * Returns 0 for any other index outside the log.
+ */
 u64 raft_term_at(const struct raft *r, u64 index)
 {
 	return raft_log_term(&r->log, index);
@@ -40,8 +46,9 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 
 /*
  * Copy entry number @i of the outgoing APPEND or FORWARD @m into @e, stripping the command if the
- * receiver is a witness. @m must come from an update of the current incarnation. The core keeps
- * ownership of the payload.
+ * receiver is a witness (a voter that stores no commands). @m must come from raft_update.msgs, with
+ * no RAFT_UP_INCARNATION since then, because that renumbers the proposals. The core keeps ownership
+ * of the payload.
  *
  * Returns false if the entry is no longer available, which can happen after any later step.
  */
@@ -66,8 +73,8 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 }
 
 /*
- * Return the entry of a SNAPSHOT message from the last step, without its payload. The shell reads
- * the payload itself: it is the byte range m->chunk of the snapshot that the message identifies.
+ * Build the RAFT_ENTRY_CHUNK for @m, a SNAPSHOT message that the last step produced. The entry has
+ * no payload yet. The caller must read the bytes m->chunk from the snapshot that @m names.
  */
 struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 {
@@ -79,7 +86,10 @@ struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 	};
 }
 
-/* Return the serial of this incarnation's last applied proposal, or 0 if there is none. */
+/*
+ * Return the serial number of the last local proposal that was applied, or 0 if there is none. The
+ * numbers restart from 1 when the node starts, and at RAFT_UP_INCARNATION.
+ */
 u64 raft_applied_serial(const struct raft *r)
 {
 	return r->proposals.first - 1;
@@ -99,7 +109,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
-	/* A follower has up-to-date information only about the leader's timeout. */
+	/* A follower hears only from the leader, so the other peers' timeouts may be stale. */
 	if (r->role == RAFT_LEADER || p->id == r->leader)
 		out->election_timeout = p->election_timeout;
 }
@@ -112,7 +122,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->flags = r->self->flags;
 	st->member = r->self->member;
 	st->removed = r->members.was_member && !r->self->member;
-	/* Do not report data loss for a blank node that is waiting to be added. */
+	/* Do not report data loss for an empty node that is waiting to be added. */
 	if (st->member || r->log.last) {
 		st->unproven = raft_data_loss_unproven(r);
 		st->lost = r->reach == RAFT_REACH_LOST;
@@ -142,9 +152,9 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 }
 
 /*
- * Is this node waiting for a commit, either of any entry as leader or of a forwarded proposal as
- * follower? If so, the shell may collect new proposals and submit them as one batch after that
- * commit.
+ * Return true if this node is a leader with uncommitted entries, or if it follows a known leader
+ * and has local proposals that are not applied yet. The caller may then hold new proposals back,
+ * and submit them as one batch when the wait is over.
  */
 bool raft_awaits_commit(const struct raft *r)
 {
@@ -234,7 +244,7 @@ const char *raft_progress_name(enum raft_progress_state state)
 	return "unknown";
 }
 
-/* Return why a promotion was given up, as one word. @result is an enum raft_change_result. */
+/* Return one word for why a learner's promotion failed. @result is an enum raft_change_result. */
 const char *raft_given_up_name(u8 result)
 {
 	switch (result) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * step.c - the core's entry point: an event goes in, and an update comes out.
+ * step.c - the core's entry point: an event goes in, and a struct raft_update comes out.
  *
  * A step first dispatches the event to its handler. A candidate that has won then becomes leader.
  * Finally, finish_step() does the work that any event can trigger: committing, applying, building a
@@ -25,9 +25,10 @@ static bool is_request(const struct raft_msg *m)
 }
 
 /*
- * Track the sender's incarnation and sequence number (traps 16, 27, 36). Returns false if @m comes
- * from an old incarnation of the sender, or is a reply to another incarnation of this node. Sets
- * *fresh if @m is the newest message from the sender and is addressed to this incarnation.
+ * Track the sender's incarnation and sequence number (traps 16, 27, 36 in pitfalls.rst). An
+ * incarnation is a number that identifies one start of a node. Returns false if @m comes from an
+ * old incarnation of the sender, or is a reply to another incarnation of this node. Sets *fresh if
+ * @m is the newest message from the sender and is addressed to this incarnation.
  */
 static bool note_sender(struct raft *r, struct raft_peer *p,
 			const struct raft_msg *m, bool *fresh)
@@ -40,14 +41,14 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->incarnation = m->from_inc;
 		p->recv_seq = 0;
 		/*
-		 * The peer has restarted. It has lost the messages in flight and its verified
-		 * index, and possibly its disk, so probe it again.
+		 * The peer has restarted. It has lost the messages in flight, no longer knows how
+		 * far its log matches the leader's, and may have lost its disk, so probe it again.
 		 */
 		p->match = 0;
 		p->loss.reported = false;
 		p->joint.ready = false;
 		p->loss.noop_index = 0;
-		/* A removed witness may have been wiped, and may no longer be a witness. */
+		/* A removed witness (a voter without commands) may have been wiped since. */
 		if (!p->member)
 			p->flags = 0;
 		p->heartbeat.streak = 0;
@@ -72,7 +73,7 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 	return true;
 }
 
-/* Reject a stale leader's message, which tells it this node's term and incarnation. */
+/* Reject a stale leader's message, so that the sender learns this node's term and incarnation. */
 static void refuse_leader(struct raft *r, const struct raft_msg *m)
 {
 	/* In enum raft_msg_type, each of these requests is directly followed by its reply. */
@@ -104,8 +105,8 @@ static void handle_old_term(struct raft *r, const struct raft_msg *m)
 
 /*
  * Adopt a newer term and become a follower (Raft 5.1). Pre-votes and their grants are exempt,
- * because their term is only proposed. A vote request is ignored while leader stickiness applies.
- * Returns false if the message must be ignored.
+ * because their term is only proposed. A vote request is ignored while this node believes that a
+ * leader is alive (thesis 4.2.3). Returns false if the message must be ignored.
  */
 static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 {
@@ -122,9 +123,9 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 
 /*
  * Tell the leader this candidate's incarnation, by rejecting its heartbeat. Until the leader knows
- * the incarnation, its heartbeats are not fresh and cannot end the campaign. The leader may have no
- * other way to find out, since it gets no vote requests if it is missing from the candidate's
- * configuration.
+ * the incarnation, its heartbeats count as possibly stale (see note_sender()) and cannot end the
+ * campaign. The leader may have no other way to find out, since it gets no vote requests if it is
+ * missing from the candidate's configuration.
  */
 static void report_incarnation(struct raft *r, const struct raft_msg *m)
 {
@@ -170,7 +171,7 @@ static void handle_leader_resp(struct raft *r, struct raft_peer *p,
 	}
 	if (fresh)
 		p->active = true;
-	/* A successful reply shows that any readmission after data loss is complete. */
+	/* If the peer had reported data loss, a successful reply shows that it counts again. */
 	if (fresh && !(m->flags & RAFT_MSG_REJECT)) {
 		raft_pending_voters_heard(r, p, m);
 		p->loss.reported = false;
@@ -228,7 +229,8 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 }
 
 /*
- * Return a slot for a sender outside the current configuration, or NULL to ignore its message.
+ * Return the struct raft_peer for a sender outside the current configuration, or NULL to ignore its
+ * message.
  *
  * Such a leader or candidate may be legitimate, because it may have a newer configuration
  * (thesis 4.2.2, traps 24, 25). But a candidate with an out-of-date log cannot have been added
@@ -238,7 +240,10 @@ static struct raft_peer *find_non_member(struct raft *r, const struct raft_msg *
 {
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
-	/* A leader accepts replies and requests from pending voters and recently removed nodes. */
+	/*
+	 * A leader accepts replies and requests from nodes that a pending joint change will add,
+	 * and from recently removed nodes.
+	 */
 	if (p && r->role == RAFT_LEADER &&
 	    (p->joint.pending || r->now < p->leave.until) &&
 	    (msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
@@ -257,8 +262,8 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	bool fresh = false;
 
 	/*
-	 * Drop impossible values.  A forged term near the maximum would leave no term
-	 * for later elections (trap 56).
+	 * Drop impossible values. A forged term near the maximum would leave no term for later
+	 * elections (trap 56).
 	 */
 	if (!m->from || m->from == r->cfg.id || m->term > RAFT_MAX_TERM ||
 	    !m->term || m->n_entries > RAFT_MAX_BATCH)
@@ -390,12 +395,12 @@ static bool hard_state_changed(const struct raft *r)
  * Must the commit index be written, even if the rest of the hard state is unchanged? A restarted
  * node knows only the stored commit index, and depends on it in three cases:
  *
- * - Entries were evicted. Startup can evict only entries that it knows to be committed.
- * - The log is full. No leader can commit more entries on this node until it has compacted its log.
- *   A memory shortage also looks like a full log, so these writes are issued only when the WAL is
- *   idle.
- * - A joint configuration was appended. It may depend on a new voter with a full log, for which the
- *   next leader must be able to snapshot the committed entries.
+ * - Entries were evicted from memory. Startup can evict only entries that it knows to be committed.
+ * - The log is full. No leader can commit more entries on this node until the node has compacted
+ *   its log, which it can do only up to the commit index. A memory shortage also looks like a full
+ *   log, so these writes are issued only when the WAL is idle.
+ * - A joint configuration was appended. Committing it may depend on a new voter whose log is full.
+ *   The next leader must then be able to take a snapshot of the committed entries for that voter.
  */
 static bool hint_is_needed(const struct raft *r)
 {
@@ -569,7 +574,7 @@ static void finish_step(struct raft *r)
  * raft_step() - process one event
  * @r: the core
  * @ev: the event; it need not stay valid after the call
- * @up: receives the actions that the shell must carry out; see the top of raft_core.h
+ * @up: receives the actions that the caller must carry out; see the top of raft_core.h
  *
  * After a fail-stop, the core ignores all events and refuses all requests with -EIO.
  *

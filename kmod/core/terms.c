@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * terms.c - the terms of evicted entries, run-length encoded.
+ * terms.c - the terms of entries that were evicted from memory, run-length encoded.
  *
  * Log matching needs the term of any index, including entries that are only on disk. The term
  * changes only with an election, so there are few runs of equal terms, and all of them stay in

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * transfer.c - leadership transfer (thesis 3.10, traps 38, 39, 43).
+ * transfer.c - leadership transfer (thesis 3.10, traps 38, 39, 43 in pitfalls.rst).
  *
  * The leader stops appending proposals, brings the target up to date, and then sends TIMEOUT_NOW
  * repeatedly until the target campaigns. If the transfer has not succeeded after one election
  * timeout, the leader resumes normal operation. After the first TIMEOUT_NOW, the leader has no
- * lease for the rest of its term: the message may arrive at any later time, and the resulting
- * election overrides vote leases.
+ * lease for the rest of its term: the message may arrive at any later time, and in the resulting
+ * election the followers vote despite the promises on which the lease rests (vote_lease.c).
  *
  * A leader also offers leadership on its own initiative, if a voter has a higher priority or if the
  * leader cannot read data that a member needs.
@@ -27,7 +27,7 @@ static u64 max_lag(const struct raft *r)
 	return (u64)r->cfg.max_inflight * r->cfg.max_batch;
 }
 
-/* Only a voter that is staying can lead. A witness cannot, because it stores no commands. */
+/* A voter can lead unless it is being removed or is a witness, which stores no commands. */
 static bool may_lead(const struct raft_peer *p)
 {
 	return raft_peer_votes(p) &&
@@ -168,8 +168,9 @@ u64 raft_transfer_deadline(const struct raft *r)
 }
 
 /*
- * Start an automatic transfer to @p, and back off before making it another offer. The backoff
- * doubles each time. It is reset if the previous transfer was at least two backoff periods ago.
+ * Start an automatic transfer to @p, and back off before offering leadership to @p again. The
+ * backoff doubles each time. It is reset if the previous transfer was at least two backoff periods
+ * ago.
  */
 static void begin_offered(struct raft *r, struct raft_peer *p)
 {
@@ -185,7 +186,7 @@ static void begin_offered(struct raft *r, struct raft_peer *p)
 	p->offer.count = 0;
 }
 
-/* Send an offer or its acceptance. Both are encoded as a transfer request to @id with serial 0. */
+/* Send an offer or its acceptance. Both are transfer requests with target @id and serial 0. */
 static void send_offer(struct raft *r, u32 to, u32 id)
 {
 	struct raft_msg m = {
@@ -207,8 +208,9 @@ static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 }
 
 /*
- * Offer leadership to the next suitable voter. The backoff applies even to an @unfit leader, or two
- * unfit nodes would pass leadership back and forth forever.
+ * Offer leadership to the next suitable voter. @unfit means that this leader cannot read its
+ * snapshot or its entries. The backoff applies even then, or two unfit nodes would pass leadership
+ * back and forth forever.
  */
 static void offer_lead(struct raft *r, bool unfit)
 {
@@ -236,12 +238,12 @@ static void offer_lead(struct raft *r, bool unfit)
 
 /*
  * Offer leadership to a voter with a higher priority, or to any ready voter if this leader is
- * @unfit.
+ * @unfit because its snapshot is damaged.
  *
  * The voter might be able to reach the leader but not a majority. Transferring to it would then
  * cause one failed election after another. The leader therefore makes an offer first, which the
- * voter accepts only after a successful trial pre-vote. Older versions ignore offers, so they
- * eventually get the transfer without accepting.
+ * voter accepts only after a majority has answered its trial pre-vote. Nodes that run an older
+ * version ignore offers, so they eventually get the transfer without accepting.
  */
 void raft_transfer_offer(struct raft *r, bool unfit)
 {

@@ -3,10 +3,10 @@
  * vote_lease.c - a follower's guarantee not to help elect another leader for a time.
  *
  * With CheckQuorum, a node that hears from a leader refuses to vote for one election timeout
- * (thesis 4.2.3). The node reports this vote lease in its heartbeat replies, and the leader builds
- * its own lease on it (lease.c). A vote lease must therefore survive a new term, a change of role
- * or settings, and a restart. It is measured on the lease clock, and its maximum length is stored
- * in the hard state.
+ * (thesis 4.2.3). This promise is the node's vote lease. The node reports it in its heartbeat
+ * replies, and the leader builds its own lease on it (lease.c). A vote lease must therefore survive
+ * a new term, a change of role or settings, and a restart. It is measured on the lease clock, which
+ * includes suspend and is never adjusted, and its maximum length is stored in the hard state.
  *
  * Only the leader can override a vote lease, by transferring leadership. In doing so, the leader
  * gives up its own lease for the rest of the term (transfer.c).
@@ -25,7 +25,7 @@ void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 		r->election.vote_lease_until = r->cfg.withhold + ns;
 }
 
-/* Start or extend the vote lease, after a fresh message from the leader. */
+/* Start or extend the vote lease, after a leader's message that is not duplicate or stale. */
 void raft_vote_lease_grant(struct raft *r)
 {
 	if (r->cfg.check_quorum)

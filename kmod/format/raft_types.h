@@ -4,6 +4,9 @@
  *
  * These are the in-memory forms of entries, messages, snapshots and the hard state, with their
  * limits. Their encodings are in wire.h, disk.h and snapshot_head.h.
+ *
+ * Every start of a node has a new, higher number, called its incarnation. A witness is a voter that
+ * gets the log entries without their commands.
  */
 #ifndef _RAFT_FORMAT_TYPES_H
 #define _RAFT_FORMAT_TYPES_H
@@ -17,7 +20,8 @@
 #define RAFT_MAX_CHUNK		61440	/* bytes in one chunk of a snapshot */
 #define RAFT_MAX_MSG_BYTES	1048768	/* encoded message: 1 MiB and headers */
 #define RAFT_MSG_SHORT		65536	/* a longer message has only one entry */
-#define RAFT_MAX_INDEX		0xffffffffffffffULL	/* higher is invalid (trap 56) */
+/* A higher index or term is invalid (trap 56 in pitfalls.rst). */
+#define RAFT_MAX_INDEX		0xffffffffffffffULL
 #define RAFT_MAX_TERM		0xffffffffffffffULL
 #define RAFT_MAX_BOOT		0x3fffffffffffffffULL	/* highest storable incarnation */
 /* Maximum size of the image, the core's metadata at the start of a snapshot. */
@@ -40,21 +44,22 @@ enum raft_entry_type {
 struct raft_entry {
 	u64 term;		/* Term of the leader that appended the entry. */
 	union {
-		u64 incarnation;	/* Incarnation of the origin; 0 without an origin. */
+		u64 incarnation;	/* Incarnation of node @origin; 0 if @origin is 0. */
 		u64 snapshot_bytes;	/* RAFT_ENTRY_CHUNK: size of the whole snapshot. */
 	};
 	union {
 		/*
-		 * Each incarnation of an origin numbers its proposals from 1, without gaps. A
-		 * RAFT_ENTRY_CONFIG carries the number of the admin request that caused it; admin
-		 * requests are numbered separately.
+		 * Number of the proposal on node @origin. Each incarnation counts from 1, without
+		 * gaps. A RAFT_ENTRY_CONFIG instead carries the number of the request that caused
+		 * it. Admin requests (membership changes and leadership transfers) have a counter
+		 * of their own.
 		 */
 		u64 serial;
 		u64 chunk_offset;	/* RAFT_ENTRY_CHUNK: byte offset in the snapshot. */
 	};
 	u64 client;		/* Client session id, or 0. See client_session.c. */
 	u64 client_serial;	/* The client's number for the command; never 0 in a session. */
-	/* The shell's handle for the data; NULL if @len is 0. The log holds a reference. */
+	/* Opaque handle for the data; NULL if @len is 0. The log holds a reference. */
 	void *payload;
 	/*
 	 * Payload size in bytes. Commands are never empty, so a RAFT_ENTRY_COMMAND of size 0 is
@@ -93,16 +98,16 @@ enum raft_msg_type {
 	RAFT_MSG_READ_INDEX = 13,
 	RAFT_MSG_READ_INDEX_RESP = 14,
 	RAFT_MSG_FORWARD_RESP = 15,	/* a request is refused, or proposals are missing */
-	RAFT_MSG_JOIN = 16,		/* handled by the shell; has no term */
-	RAFT_MSG_JOIN_RESP = 17,	/* handled by the shell; has no term */
+	RAFT_MSG_JOIN = 16,		/* handled outside the core; has no term */
+	RAFT_MSG_JOIN_RESP = 17,	/* handled outside the core; has no term */
 	RAFT_MSG_TYPES
 };
 
 /* The reply is a rejection. In a SNAPSHOT_RESP, the flag reports a missing chunk. */
 #define RAFT_MSG_REJECT		0x01
 /*
- * VOTE: the leader requested this election, so vote leases do not apply. FORWARD, FORWARD_RESP: the
- * message concerns a leadership transfer.
+ * VOTE: the leader requested this election, so a node may vote even if it has just heard from that
+ * leader. FORWARD, FORWARD_RESP: the message concerns a leadership transfer.
  */
 #define RAFT_MSG_TRANSFER	0x02
 #define RAFT_MSG_LEASE		0x04	/* READ_INDEX: the leader may use its lease */
@@ -111,8 +116,9 @@ enum raft_msg_type {
 /* APPEND_RESP, HEARTBEAT_RESP: the sender's log has entries without their commands. */
 #define RAFT_MSG_BARE		0x10
 /*
- * In a follower's reply: the follower may have lost its log, and needs to be readmitted. In an
- * APPEND or SNAPSHOT: the leader readmits the follower (data_loss.c).
+ * In a follower's reply: the follower may have lost its log, and acknowledges nothing until the
+ * leader readmits it. In an APPEND or SNAPSHOT: the leader readmits the follower, which then counts
+ * towards majorities again (data_loss.c).
  */
 #define RAFT_MSG_LOST		0x20
 /* HEARTBEAT_RESP: the sender requests a snapshot; see raft_snapshot_needed(). */
@@ -215,7 +221,7 @@ struct raft_msg {
 		 * index. A HEARTBEAT caps it at the receiver's match index (trap 10).
 		 */
 		u64 commit;
-		u64 durable_index;	/* HEARTBEAT_RESP: last verified index that is on disk. */
+		u64 durable_index;	/* HEARTBEAT_RESP: last matched index that is on disk. */
 		u64 bytes_stored;	/* SNAPSHOT_RESP: length of the durable prefix. */
 		/* FORWARD of proposals: the sender's applied index plus 1; 0 if not reported. */
 		u64 first_unapplied;
@@ -236,7 +242,11 @@ struct raft_msg {
 		 * missing proposal, or of the refused request.
 		 */
 		u64 serial;
-		u64 trial_term;		/* PREVOTE: the sender's term if a trial, otherwise 0. */
+		/*
+		 * PREVOTE: the sender's term if the sender is only testing whether it can reach a
+		 * majority (transfer.c), otherwise 0.
+		 */
+		u64 trial_term;
 		u64 round;		/* HEARTBEAT: round number, echoed in the reply. */
 		u64 read_batch;		/* READ_INDEX: batch number, echoed in the reply. */
 		u64 snapshot_id;	/* SNAPSHOT, SNAPSHOT_RESP: see struct raft_snapshot. */
@@ -249,14 +259,15 @@ struct raft_msg {
 	u32 n_entries;
 	u32 priority;		/* HEARTBEAT_RESP: the sender's election priority. */
 	/*
-	 * Outgoing APPEND only, and not on the wire: the message just announces a commit that no
-	 * caller at the receiver is known to wait for. The shell may delay the message, or drop it
-	 * if a later message announces the same commit.
+	 * Outgoing APPEND only, and not on the wire: the message only announces a new commit index,
+	 * and as far as the leader knows, no client of the receiver is waiting for that commit. The
+	 * core's caller may delay the message, or drop it if a later message announces the same
+	 * commit.
 	 */
 	bool lazy;
 	/*
-	 * The decoded entries of an incoming message, valid during the step. For an outgoing
-	 * message, use raft_msg_entry().
+	 * The decoded entries of an incoming message, valid until raft_step() returns. For an
+	 * outgoing message, use raft_msg_entry().
 	 */
 	const struct raft_entry *entries;
 	/*
@@ -282,15 +293,18 @@ struct raft_hard_state {
 	 */
 	u64 commit;
 	/*
-	 * The recovery floor after data loss, or RAFT_REACH_*. The floor is the leader's commit
-	 * index at readmission, or the former end of a damaged log. The node does not campaign
-	 * until its log reaches the floor, and votes only for candidates whose logs do.
+	 * After data loss, the index that this node's log must reach again; or RAFT_REACH_*. The
+	 * index is the leader's commit index at readmission, or the former end of a damaged log.
+	 * The node does not campaign until its log reaches that index, and votes only for
+	 * candidates whose logs reach it.
 	 */
 	u64 reach;
 	u64 reach_term;		/* Term of the entry at index @reach. */
 	/*
-	 * Length in nanoseconds of the longest vote lease that may be running; 0 if none or
-	 * unknown. It is stored because the node may restart with a shorter election timeout.
+	 * After hearing from a leader, a node promises not to vote for a time (its vote lease).
+	 * This is the length in nanoseconds of the longest promise that may still be running; 0 if
+	 * none or unknown. The length is stored because the node may restart with a shorter
+	 * election timeout.
 	 */
 	u64 promise;
 	u64 incarnation;	/* The current or upcoming incarnation. Output of the core only. */
