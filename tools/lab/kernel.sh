@@ -151,7 +151,6 @@ collect() {
 	done
 	kbuild "$name" "$src" "$obj" modules_install INSTALL_MOD_PATH="$out" INSTALL_MOD_STRIP=1
 	rm -f "$out/lib/modules/"*/build "$out/lib/modules/"*/source
-	cp "$src/scripts/checkpatch.pl" "$src/scripts/spelling.txt" "$src/scripts/const_structs.checkpatch" "$out/"
 }
 
 # --- Debian's kernels ------------------------------------------------------
