@@ -9,11 +9,11 @@ looked for is a pattern that names each of them by a number, and what was read i
 import os
 import re
 import sys
-from pathlib import Path
 
 DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 CHUNK = 1 << 20
 KEY = 32
+RESERVED = 1 << 32
 
 
 def pattern(text: str) -> re.Pattern[bytes]:
@@ -31,11 +31,12 @@ def pattern(text: str) -> re.Pattern[bytes]:
 
 def first() -> int:
     """Where memory begins that can be read: before it is a hole, and who reads that ends the
-    machine.  The hole counts as present and is not managed."""
-    zones = Path("/proc/zoneinfo").read_text(encoding="ascii")
-    present, managed = (sum(map(int, re.findall(rf"^ +{word} +(\d+)$", zones, re.MULTILINE)))
-                        for word in ("present", "managed"))
-    return (present - managed) * os.sysconf("SC_PAGE_SIZE")
+    machine.  The pages of the hole are reserved."""
+    with open("/proc/kpageflags", "rb") as flags:
+        pages = 0
+        while int.from_bytes(flags.read(8), sys.byteorder) & RESERVED:
+            pages += 1
+    return pages * os.sysconf("SC_PAGE_SIZE")
 
 
 def main() -> None:
