@@ -67,9 +67,6 @@ t_large_heartbeat() {
 }
 realtime "50 commands of $LARGE bytes depose no leader" t_large_heartbeat
 
-# sniffs PID: a packet socket in its namespace is bound to a device.
-sniffs() { awk 'NR > 1 && $5 && $6 { bound = 1 } END { exit !bound }' "/proc/$1/net/packet"; }
-
 # large_mtu MTU [-6]
 large_mtu() {
 	local mtu=$1 i out
@@ -81,7 +78,7 @@ large_mtu() {
 	for i in 1 2 3; do
 		( exec nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/module-sniff" eth0 7000 ) >"$TMP/sniff.$i" &
 		pids[i]=$!
-		until_true sniffs $! || fail "no sniffer at node $i"
+		until_true sniffs $i || fail "no sniffer at node $i"
 	done
 	for i in 1 2 3; do large $i propose g "n$i" 3 $LARGE; done
 	all_there $LARGE n1 3 n2 3 n3 3
@@ -124,7 +121,7 @@ t_mtu_small() {
 	set_mtu 1000
 	( exec nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/module-sniff" eth0 7000 ) >"$TMP/sniff" &
 	pid=$!
-	until_true sniffs $pid || fail "no sniffer"
+	until_true sniffs "$leader" || fail "no sniffer"
 	ctl "$leader" propose -g g before >/dev/null
 	refused 3 UNKNOWN ctl "$leader" propose -g g --timeout 2s --stdin < <(head -c 100000 /dev/zero | tr '\0' x)
 	[ "$(raft_get g "$leader" send_errors)" -gt 0 ] || fail "no errors of sending"

@@ -22,9 +22,6 @@ each() {
 }
 each_reaches() { [ "$(each "$1")" -ge "$2" ]; }
 
-# sniffs I: node I has a packet socket.
-sniffs() { [ "$(ns "$1" cat /proc/net/packet | wc -l)" -gt 1 ]; }
-
 # A node sends the heartbeats of all its groups at the same time; one group alone takes a packet for
 # each. The sniffer counts packets and datagrams, so both numbers cover the same time.
 t_packets() {
