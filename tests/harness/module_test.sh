@@ -100,6 +100,10 @@ t_lacks_here() { lacking um "NVMe disk"; }
 accepts "t: it lacks what it cannot have" t_of t_lacks_here
 says 'SKIP no NVMe disk here'
 
+ends_with_results() { tap_failures=0 count=2 judged=$1; tests_done; }
+accepts "tests_done: each test has a result" ends_with_results 2
+rejects "tests_done: one was abandoned" 'only 1 of 2' ends_with_results 1
+
 # Its job holds a lock for as long as it lives.
 t_leaves_job() {
 	exec 9>"$tmp/job"

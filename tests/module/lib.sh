@@ -14,7 +14,7 @@
 . "$TOP/tools/lab/cluster.sh"
 
 TEST_LIMIT=${TEST_LIMIT:-400}		# seconds for one test
-count=0 only=()
+count=0 judged=0 only=()
 
 # --- For tests -------------------------------------------------------------
 
@@ -293,6 +293,7 @@ t() {
 	[ ! -e "$TMP/missing" ] || { cat "$TMP/missing" >>"$LOG"; rc=1; }
 	# raftctl has an exit code 4 of its own, which set -e may hand on.
 	[ $rc != 4 ] || [ -e "$TMP/skip" ] || rc=1
+	judged=$((judged + 1))
 	case $rc in
 	0) tap_pass "$name # $((SECONDS - t0)) s" ;;
 	4) tap_skip "$name" "$(<"$TMP/skip")" ;;
@@ -312,5 +313,7 @@ long() { [ -z "${TEST_LONG:-}" ] && [ ${#only[@]} = 0 ] || t "$@"; }
 
 tests_done() {
 	[ $count != 0 ] || tap_fail "no such test: ${only[*]}"
+	# After an error in an expansion, bash abandons t and goes on with the next line of the script.
+	[ $judged = $count ] || tap_fail "only $judged of $count tests have a result"
 	tap_done
 }

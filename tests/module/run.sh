@@ -26,7 +26,7 @@ for cases in "${files[@]}"; do
 	: >"$LOG.count"
 	# Not before a ||, where set -e would mean nothing in the tests.
 	# shellcheck disable=SC1090
-	(. "$cases"; echo "$count $tap_failures" >"$LOG.count")
-	read -r count tap_failures <"$LOG.count" || fail "${cases##*/} ended early"
+	(. "$cases"; echo "$count $judged $tap_failures" >"$LOG.count")
+	read -r count judged tap_failures <"$LOG.count" || fail "${cases##*/} ended early"
 done
 tests_done

@@ -115,16 +115,15 @@ raft_leader() {
 	echo "$leader"
 }
 
-# nap SECONDS: sleeps without a process, by reading from a pipe that nobody writes to.
+# Nobody writes to this pipe, so a read with a timeout sleeps without starting a process.
 exec {RAFT_SILENT_PIPE}<> <(:)
-nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
 
 # until_true CMD...: until it is, at most RAFT_PATIENCE seconds.
 until_true() {
 	local end=$((SECONDS + RAFT_PATIENCE))
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
-		nap 0.1
+		read -r -t 0.1 -u "$RAFT_SILENT_PIPE" _ || :
 	done
 }
 
