@@ -38,7 +38,7 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 /*
  * Validate an APPEND. Entry terms must not decrease or exceed the sender's term, and configurations
  * must decode. Entries without their commands are meant for a witness, a voter that stores no
- * commands. Such entries must be addressed to this incarnation (the current start of this node),
+ * commands. Such entries must be addressed to this incarnation (the current run of this node),
  * because a former witness may have been wiped and added again as a full voter.
  */
 static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
@@ -110,8 +110,8 @@ static void reject_append(struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * A node that may have lost its log rejects all replication until a leader lets it count again
- * (data_loss.c).
+ * A node that may have lost its log rejects all replication until a leader has readmitted it
+ * to the quorum (data_loss.c).
  */
 static void refuse_append(struct raft *r, const struct raft_msg *m,
 			  enum raft_msg_type type)
@@ -197,14 +197,14 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
 
 /*
  * Handle a HEARTBEAT from the current leader. @fresh means that the message is neither a duplicate
- * nor delayed, and has therefore renewed this node's vote lease: its promise not to vote for an
- * election timeout.
+ * nor delayed, and has therefore renewed this node's vote lease: its promise not to vote until
+ * one election timeout has passed.
  *
  * The reply does not wait for pending log writes. It reports the last index verified to match the
  * leader's log, so that the leader notices lost APPENDs (traps 45, 46), and the durable index,
  * which makes up for lost acknowledgments. It also carries the round number and the vote lease, on
- * which reads rely (read_index.c). The leader may allow an unchanged reply to be skipped
- * (heartbeat.c).
+ * which reads rely (read_index.c). If the leader allows it, the follower skips a reply that would
+ * repeat its previous reply (heartbeat.c).
  */
 void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 {
@@ -231,8 +231,8 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	out.verified_index = r->follower.verified;
 	out.durable_index = min(r->follower.verified, r->durable);
 	/*
-	 * Report any entry stored without its command, even beyond the verified index: a pending
-	 * change may make this node a voter.
+	 * Tell the leader if any entry is stored without its command, even beyond the verified
+	 * index. A pending membership change may make this node a full voter.
 	 */
 	out.flags = raft_bare_up_to(r, r->log.last);
 	out.wanted_index = raft_snapshot_needed(r);

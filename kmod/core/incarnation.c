@@ -23,8 +23,8 @@
  *
  * If @above dates from before a data loss, the numbers just after it may have been used as well, so
  * skip a random amount of up to 18 minutes (incarnations are dates in nanoseconds). If @above is
- * the current incarnation, just add 1. Skipping would put the incarnation ahead of the date, and a
- * log created soon afterwards would look older.
+ * the current incarnation, just add 1, so that the incarnation stays behind the wall clock.
+ * Otherwise a node that is wiped soon afterwards would start with a lower incarnation than before.
  */
 static void renew_incarnation(struct raft *r, u64 above)
 {
@@ -36,7 +36,8 @@ static void renew_incarnation(struct raft *r, u64 above)
 }
 
 /*
- * Renew the incarnation if @m is addressed to a higher one and the local log is empty.
+ * Each message carries the receiver's incarnation, as the sender knows it. Renew the local
+ * incarnation if @m carries a higher one and the local log is empty.
  *
  * A node that has entries should already have the highest incarnation. If its peers know a higher
  * one, another machine is using the same id and may have voted, so this node must remain ignored.

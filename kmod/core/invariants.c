@@ -27,7 +27,7 @@ static const char *check_leader(const struct raft *r)
 	const struct raft_peer *p;
 	const char *why = NULL;
 
-	/* A leader that is being removed stays leader until its removal is committed. */
+	/* A leader that is being removed stays leader until its removal is applied. */
 	if (!raft_peer_votes(r->self) && r->members.conf.index <= r->applied)
 		return "leader is not a voter";
 	if (r->first_bare)
@@ -51,9 +51,9 @@ static const char *check_membership(const struct raft *r)
 	u32 i, n = 0;
 
 	if (r->members.conf.index > r->log.last)
-		return "configuration of an entry that was cut";
+		return "configuration comes from a truncated entry";
 	if (e ? e->type != RAFT_ENTRY_CONFIG : r->members.conf.index > r->log.evicted)
-		return "configuration of an entry that is none";
+		return "configuration index names no configuration entry";
 	if (r->members.applied.index > r->applied)
 		return "applied configuration is not applied";
 	raft_for_each_peer(r, p)
@@ -71,14 +71,14 @@ static const char *check_window(const struct raft *r)
 	const struct raft_log *log = &r->log;
 
 	if (log->evicted < log->base)
-		return "evicted what was dropped";
+		return "eviction index below the base of the log";
 	if (log->evicted > r->applied ||
 	    (log->evicted > r->durable && log->evicted > log->base))
-		return "evicted what is not applied and durable";
+		return "evicted an entry before it was applied and durable";
 	if (log->evicted == log->last && log->bytes)
-		return "no entry is in memory, but bytes of some are";
+		return "bytes are accounted although no entry is in memory";
 	if (log->evicted > r->snap.image.index && !raft_snapshot_lost(r))
-		return "evicted what is not in the image";
+		return "evicted an entry beyond the snapshot metadata";
 	if (log->terms.n ? raft_terms_last(&log->terms) > log->evicted :
 	    log->evicted > log->base)
 		return "evicted entries and their terms differ";
@@ -93,19 +93,19 @@ const char *raft_check(const struct raft *r)
 	if (r->applied > r->commit)
 		return "applied index above the commit index";
 	if (r->applied < r->log.base)
-		return "dropped what is not applied";
+		return "compacted an entry before it was applied";
 	if (r->snap.image.index < r->snap.latest.index)
-		return "dropped what is in no snapshot";
+		return "snapshot metadata is older than the snapshot";
 	if (raft_snapshot_lost(r) && (r->snap.latest.index || r->applied > r->log.base))
-		return "has applied what it has no state for";
+		return "applied entries although the snapshot is lost";
 	if (r->snap.latest.index && raft_snapshot_is_bare(&r->snap.latest) && !r->first_bare)
-		return "nothing but an image is taken for a snapshot";
+		return "a full node has a metadata-only snapshot";
 	if (r->commit > r->log.last)
 		return "commit index above the last index";
 	if (r->durable > r->log.last)
 		return "durable index above the last index";
 	if (r->reach == RAFT_REACH_NEW && r->log.last)
-		return "entries in a log that was not let in";
+		return "a new log has entries before its readmission";
 	if (r->follower.verified > r->log.last)
 		return "verified index above the last index";
 	if (raft_log_term(&r->log, r->log.last) > r->term)
@@ -115,7 +115,7 @@ const char *raft_check(const struct raft *r)
 	    raft_log_term(&r->log, r->log.last - 1))
 		return "terms fall along the log";
 	if (r->follower.reorder.last && r->role == RAFT_LEADER)
-		return "keeps what came early and leads";
+		return "leader has entries in its reorder buffer";
 	if (r->conflicts)
 		return "a leader contradicts a committed entry";
 	if (r->disk.persisted_seq > r->disk.submitted_seq)
@@ -125,7 +125,7 @@ const char *raft_check(const struct raft *r)
 	if (r->role == RAFT_CANDIDATE && r->vote != r->cfg.id)
 		return "candidate did not vote for itself";
 	if (r->role != RAFT_LEADER && r->leader == r->cfg.id)
-		return "names itself leader but is none";
+		return "names itself as leader in another role";
 	if (check_window(r))
 		return check_window(r);
 	if (r->role == RAFT_LEADER && check_leader(r))

@@ -46,9 +46,9 @@ static const struct raft_entry *msg_entry(const struct raft *r,
 
 /*
  * Copy entry number @i of the outgoing APPEND or FORWARD @m into @e, stripping the command if the
- * receiver is a witness (a voter that stores no commands). @m must come from raft_update.msgs, with
- * no RAFT_UP_INCARNATION since then, because that renumbers the proposals. The core keeps ownership
- * of the payload.
+ * receiver is a witness (a voter that stores no commands). @m must come from raft_update.msgs. It
+ * becomes invalid once a step sets RAFT_UP_INCARNATION, which renumbers the proposals. The core
+ * keeps ownership of the payload.
  *
  * Returns false if the entry is no longer available, which can happen after any later step.
  */
@@ -74,7 +74,7 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 
 /*
  * Build the RAFT_ENTRY_CHUNK for @m, a SNAPSHOT message that the last step produced. The entry has
- * no payload yet. The caller must read the bytes m->chunk from the snapshot that @m names.
+ * no payload yet. The caller must read the byte range m->chunk from the snapshot that @m names.
  */
 struct raft_entry raft_msg_chunk(const struct raft_msg *m)
 {
