@@ -163,8 +163,6 @@ random_runs() {
 	while read -r mode seed reason; do
 		tap_check "$mode $seed: $reason" timeout 600 "$@" fuzz --mode "$mode" --seeds "$seed"
 	done < <(grep '^[a-z]' tests/scenarios/seeds.txt)
-	# A pinned seed has decided already.
-	[ $tap_failures = 0 ] || return 0
 	seeds=1..$(by_tier 1500 6000 240000)
 	tap_check "seeds $seeds" "$@" fuzz --seeds "$seeds" --jobs "$(by_tier 1 1 "$(nproc)")"
 }
@@ -176,9 +174,17 @@ fuzz() {
 
 released() { tests/released/run.sh sim "$TIER"; }
 
+hunt_in_simulator() { tools/sim/mutants.sh | tee build/mutants/found; }
+
 mutants() {
+	local name
 	make -s build/raft-sim-mutants
-	suite tools/sim/mutants.sh
+	suite hunt_in_simulator
+	# The quick tier has all scenarios and unit tests, but fewer seeds.
+	for name in $(awk '$5 $6 $7 == "foundbyseed" { print $4 }' build/mutants/found); do
+		TIER=quick tap_check "the quick tier's seeds, with tests/scenarios/seeds.txt, find $name" \
+			fails tests/steps.sh random_runs build/raft-sim-mutants --mutant "$name"
+	done
 	tap_check "an unknown mistake is an error" fails build/raft-sim-mutants hunt nobody --
 	tap_check "a scenario that fails without a mistake is an error" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn
