@@ -17,9 +17,9 @@ cd "$(dirname "$0")/.." || exit 2
 # These run one after the other, and all later steps need them.
 SETUP=(deps kernels programs)
 # These run side by side. The slowest come first, so that the CPUs finish together.
-PARALLEL=(build cases-vm cases-sim cases-real style module-um unit upgrade histories mutants:full
-	logwrites:full poweroff:full models:full count:full fuzz formats newest:full product:full scenarios
-	etcd tools harness released kunit fence module-net network:full no-ipv6 purity)
+PARALLEL=(cases-sim build cases-vm histories mutants:full logwrites:full poweroff:full module-um
+	cases-real product:full style models:full upgrade fence unit count:full newest:full formats fuzz
+	kunit tools etcd harness scenarios module-net purity released network:full no-ipv6)
 # These need the whole machine.
 SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long
 	{machines,fence-vms,nginx,demo}:long)
