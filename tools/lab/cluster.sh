@@ -25,10 +25,13 @@ raft_load() {
 # A group ends asynchronously after its namespace, and keeps the module busy until then.
 raft_unload() {
 	[ -c /dev/raft ] || return 0
-	until_true raft_unused || :
-	rmmod raft
+	until_true raft_try_unload || rmmod raft
 }
-raft_unused() { local users; read -r users </sys/module/raft/refcnt && [ "$users" = 0 ]; }
+
+raft_try_unload() {
+	local users
+	read -r users </sys/module/raft/refcnt && [ "$users" = 0 ] && rmmod raft 2>/dev/null
+}
 
 raft_conf() {
 	local name=$1 n=$2 v6='' port=7000 size=8M i kv

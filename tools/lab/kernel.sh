@@ -166,6 +166,7 @@ lists() {
 	uri=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Created-By: Packages' |
 		sed -n "s/^$2 //p" | sort -u | head -n 1)
 	[ -n "$uri" ] || none "apt's sources have no $2"
+	lab_lock lists
 	mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
 	for suite in $1; do
 		echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $suite main"
@@ -176,6 +177,7 @@ lists() {
 	# Old ones serve as long as there are no others.
 	[ -n "$(find "$dir/lists" -name '*_Packages*' -mtime -7)" ] || update ||
 		[ -n "$(find "$dir/lists" -name '*_Packages*')" ] || none "cannot fetch the list of $1"
+	lab_unlock
 }
 
 update() {
@@ -195,8 +197,8 @@ abi() {
 	*) re="${1//./[.]}[.][0-9]+[+]deb12-amd64" ;;
 	esac
 	kver=$(available "$re" | $pick -n 1)
-	[ -n "$kver" ] || kver=$(find "$CACHE/kernel" -maxdepth 1 -name 'stock-*' -printf '%f\n' |
-		sed -n 's/^stock-//p' | grep -xE "$re" | sort -V | $pick -n 1)
+	[ -n "$kver" ] || [ "$1" = oldest ] || kver=$(find "$CACHE/kernel" -maxdepth 1 -name 'stock-*' -printf '%f\n' |
+		sed -n 's/^stock-//p' | grep -xE "$re" | sort -V | tail -n 1)
 	[ -n "$kver" ] || { update; kver=$(available "$re" | $pick -n 1); }
 	[ -n "$kver" ] || none "the archive has no kernel $*"
 	echo "$kver"
