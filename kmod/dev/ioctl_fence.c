@@ -6,6 +6,7 @@
  */
 #include <linux/capability.h>
 #include <linux/err.h>
+#include <linux/pid_namespace.h>
 #include <linux/stddef.h>
 #include <net/net_namespace.h>
 
@@ -25,8 +26,9 @@ static bool is_valid(const struct raft_ioc_fence *f)
 /* A container must not restart its host, and a namespace must not end with an armed fence. */
 static int may_fence(const struct file *file, const struct raft_group *g)
 {
-	return raft_may_admin(file) ?:
-	       net_eq(g->net, &init_net) && capable(CAP_SYS_BOOT) ? 0 : -EPERM;
+	bool on_host = net_eq(g->net, &init_net) && task_active_pid_ns(current) == &init_pid_ns;
+
+	return raft_may_admin(file) ?: on_host && capable(CAP_SYS_BOOT) ? 0 : -EPERM;
 }
 
 /**
