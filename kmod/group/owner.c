@@ -263,6 +263,7 @@ static void step_deadline(struct raft_group_priv *p)
 /* Once a pass, however many steps a group had. */
 static void finish_group(struct raft_group_priv *p)
 {
+	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
 	raft_publish_pass(p);
 	raft_evict_pass(p);
 	raft_fetch_start(p);

@@ -40,9 +40,7 @@ static enum hrtimer_restart timer_fired(struct hrtimer *hrtimer)
 	if (early)
 		return deadline > KTIME_MAX ? HRTIMER_NORESTART :
 					      HRTIMER_RESTART;
-	/* Pairs with READ_ONCE() in publish.c; an old value does no harm. */
-	if (now - deadline > t->late_max)
-		WRITE_ONCE(t->late_max, now - deadline);
+	WRITE_ONCE(t->expired, deadline);
 	raft_wakeup_signal(t->wakeup);
 	return HRTIMER_NORESTART;
 }
@@ -53,7 +51,9 @@ void raft_timer_init(struct raft_timer *t, struct raft_wakeup *wakeup)
 	t->wakeup = wakeup;
 	raw_spin_lock_init(&t->lock);
 	t->deadline = U64_MAX;
+	t->expired = 0;
 	t->late_max = 0;
+	t->late_count = 0;
 	hrtimer_setup(&t->hrtimer, timer_fired, CLOCK_MONOTONIC,
 		      HRTIMER_MODE_ABS_HARD);
 }
@@ -74,6 +74,23 @@ void raft_timer_arm(struct raft_timer *t, u64 deadline)
 		hrtimer_start(&t->hrtimer, ns_to_ktime(deadline),
 			      HRTIMER_MODE_ABS_HARD);
 	raw_spin_unlock_irqrestore(&t->lock, flags);
+}
+
+/*
+ * The owner thread has served the group.  It measures the delay itself, because the callback is on
+ * time even when the thread is starved.  Returns whether a deadline had expired.
+ */
+bool raft_timer_handled(struct raft_timer *t, u32 election_timeout_ms)
+{
+	u64 expired, late;
+
+	if (!READ_ONCE(t->expired))
+		return false;
+	expired = xchg(&t->expired, 0);
+	late = ktime_get_ns() - expired;
+	t->late_max = max(t->late_max, late);
+	t->late_count += late > (u64)election_timeout_ms * NSEC_PER_MSEC / 10;
+	return true;
 }
 
 /* May sleep.  No callback runs after this (trap 58), if the owner no longer arms the timer. */

@@ -20,18 +20,23 @@ struct raft_wakeup;
  * @hrtimer: on CLOCK_MONOTONIC, never set later than @deadline
  * @lock: protects @deadline and the time that @hrtimer is set to
  * @deadline: [lock] absolute ns, U64_MAX for never; only the owner writes it
- * @late_max: longest delay of the callback after a deadline, ns; the callback writes it
+ * @expired: the deadline that the callback has signalled and the owner has not handled, or 0
+ * @late_max: [owner] longest delay between a deadline and its handling, ns
+ * @late_count: [owner] delays of more than a tenth of the election timeout
  */
 struct raft_timer {
 	struct raft_wakeup *wakeup;
 	struct hrtimer hrtimer;
 	raw_spinlock_t lock;
 	u64 deadline;
+	u64 expired;
 	u64 late_max;
+	u64 late_count;
 };
 
 void raft_timer_init(struct raft_timer *t, struct raft_wakeup *wakeup);
 void raft_timer_arm(struct raft_timer *t, u64 deadline);
+bool raft_timer_handled(struct raft_timer *t, u32 election_timeout_ms);
 void raft_timer_stop(struct raft_timer *t);
 
 #endif /* _RAFT_GROUP_TIMER_H */

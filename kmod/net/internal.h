@@ -9,6 +9,7 @@
 
 #include <linux/llist.h>
 #include <linux/mutex.h>
+#include <linux/siphash.h>
 #include <linux/socket.h>
 #include <linux/types.h>
 #include <linux/uio.h>
@@ -82,6 +83,7 @@ struct raft_keys {
 };
 
 u32 raft_keys_frag_size(const struct raft_link *link);
+u64 raft_keys_nonce(const struct raft_frag_out *frag, const siphash_key_t *entropy);
 u32 raft_keys_seal(struct raft_link *link, u8 *buf,
 		   const struct raft_frag_out *frag, bool bulk);
 enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,

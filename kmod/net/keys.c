@@ -129,6 +129,29 @@ u32 raft_keys_frag_size(const struct raft_link *link)
 	return is_sealing(link) ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
 }
 
+/* A message may end with its own CRC, which would make the CRC of all its bytes a constant. */
+static u64 checksum(const u8 *data, u32 len)
+{
+	u32 tail = 0, head = len - min_t(u32, len, sizeof(tail));
+
+	if (!len)
+		return 0;
+	memcpy(&tail, data + head, len - head);
+	return (u64)raft_command_crc(data, head) << 32 | tail;
+}
+
+/*
+ * Return the random part of a datagram's nonce.  A virtual machine that is resumed twice repeats
+ * its counters, its random numbers and perhaps its clock, so the content is mixed in.  Checksums
+ * stand in for the content, because hashing all of it would cost about as much as the cipher.
+ */
+u64 raft_keys_nonce(const struct raft_frag_out *frag, const siphash_key_t *entropy)
+{
+	return siphash_3u64(raft_command_crc(&frag->h, offsetof(struct raft_wire_frag, crc)),
+			    checksum(frag->data[0], frag->len[0]),
+			    checksum(frag->data[1], frag->len[1]), entropy);
+}
+
 /*
  * Seals a datagram into @buf, which has RAFT_DATAGRAM_MAX bytes.  Returns its bytes, 0 if the
  * group sends plain ones.  @bulk: it may be late by many others.
@@ -136,17 +159,15 @@ u32 raft_keys_frag_size(const struct raft_link *link)
 u32 raft_keys_seal(struct raft_link *link, u8 *buf,
 		   const struct raft_frag_out *frag, bool bulk)
 {
+	siphash_key_t entropy;
 	u64 count;
 
 	if (!is_sealing(link))
 		return 0;
 	count = ++link->sealed[bulk] | (bulk ? RAFT_SEAL_BULK : 0);
-	/*
-	 * A virtual machine that is put back has its generator put back as well.  The clock
-	 * keeps nonces apart until it is seeded anew.
-	 */
-	return raft_seal(buf, frag, &link->keys->key[0], count,
-			 get_random_u64() ^ ktime_get_real_ns());
+	entropy.key[0] = get_random_u64();
+	entropy.key[1] = ktime_get_real_ns();
+	return raft_seal(buf, frag, &link->keys->key[0], count, raft_keys_nonce(frag, &entropy));
 }
 
 static const struct raft_key *find_key(const struct raft_link *link, u32 id)

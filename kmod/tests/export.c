@@ -126,7 +126,9 @@ EXPORT_SYMBOL_GPL(raft_wakeup_init);
 
 EXPORT_SYMBOL_GPL(raft_timer_init);
 EXPORT_SYMBOL_GPL(raft_timer_arm);
+EXPORT_SYMBOL_GPL(raft_timer_handled);
 EXPORT_SYMBOL_GPL(raft_timer_stop);
+EXPORT_SYMBOL_GPL(raft_keys_nonce);
 
 EXPORT_SYMBOL_GPL(raft_evict_init);
 EXPORT_SYMBOL_GPL(raft_evict_free);

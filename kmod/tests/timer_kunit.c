@@ -65,6 +65,10 @@ static void raft_timer_test_later(struct kunit *test)
 			last);
 	await(test, p);
 	KUNIT_EXPECT_GE(test, ktime_get_ns(), last);
+	msleep(20);
+	KUNIT_EXPECT_TRUE(test, raft_timer_handled(&p->timer, 100));
+	KUNIT_EXPECT_EQ(test, p->timer.late_count, 1);
+	KUNIT_EXPECT_GE(test, p->timer.late_max, 10 * MS);
 	KUNIT_EXPECT_LE(test, p->timer.late_max, ktime_get_ns() - last);
 	raft_timer_stop(&p->timer);
 }
@@ -98,7 +102,7 @@ static void raft_timer_test_never(struct kunit *test)
 		usleep_range(1000, 2000);
 	KUNIT_EXPECT_FALSE(test, hrtimer_active(&p->timer.hrtimer));
 	KUNIT_EXPECT_FALSE(test, woken(p));
-	KUNIT_EXPECT_EQ(test, p->timer.late_max, 0);
+	KUNIT_EXPECT_FALSE(test, raft_timer_handled(&p->timer, 100));
 	raft_timer_arm(&p->timer, ktime_get_ns() + MS);
 	await(test, p);
 	raft_timer_stop(&p->timer);
