@@ -19,7 +19,7 @@
  *    +-----------------------------------------------------------------+ 152
  *    | the configuration, RAFT_CONFIG_BYTES                            |
  *    +-----------------------------------------------------------------+ 680
- *    | n_origins  * { origin 4, 0 4, incarnation, serial, index }      |
+ *    | n_origins  * { origin 4, flags 4, incarnation, serial, index }  |
  *    | n_clients * { id, serial, index, term, used }                   |
  *    +-----------------------------------------------------------------+ length
  *
@@ -60,11 +60,20 @@ struct image_head {
 
 struct image_origin {
 	__le32 origin;
-	__le32 reserved;
+	u8 flags;
+	u8 reserved[3];
 	__le64 incarnation;
 	__le64 serial;
 	__le64 index;
 };
+
+/*
+ * Set in the first origin if the snapshot has no state for the commands that it covers. Older
+ * versions reject unknown bits in the header but ignore this field. An image without origins covers
+ * no commands.
+ */
+#define ORIGIN_DROPPED	0x1
+#define FLAGS_POS	(sizeof(struct image_head) + offsetof(struct image_origin, flags))
 
 struct image_client {
 	__le64 id;
@@ -197,6 +206,13 @@ static u32 image_crc(const u8 *buf, u64 len)
 		       len - offsetof(struct image_head, reserved1));
 }
 
+static void put_crc(u8 *buf, u32 len)
+{
+	__le32 crc = cpu_to_le32(image_crc(buf, len));
+
+	memcpy(buf + offsetof(struct image_head, crc), &crc, sizeof(crc));
+}
+
 static u32 put_origins(const struct raft_tables *t, u8 *buf)
 {
 	u32 i, n = 0;
@@ -255,7 +271,6 @@ u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 		.given_up_result = img->given_up.result,
 	};
 	u32 n, len, i;
-	__le32 crc;
 
 	for (i = 0; i < RAFT_MAX_NODES; i++)
 		head.left[i] = cpu_to_le32(img->left[i]);
@@ -268,8 +283,7 @@ u32 raft_image_encode(const struct raft_image *img, u8 *buf)
 	head.length = cpu_to_le32(len);
 	raft_membership_encode(&img->conf, head.conf);
 	memcpy(buf, &head, sizeof(head));
-	crc = cpu_to_le32(image_crc(buf, len));
-	memcpy(buf + offsetof(struct image_head, crc), &crc, sizeof(crc));
+	put_crc(buf, len);
 	return len;
 }
 
@@ -428,4 +442,27 @@ u32 raft_image_length(const u8 *buf)
 
 	memcpy(&h, buf, sizeof(h));
 	return le32_to_cpu(h.length);
+}
+
+static bool has_origins(const u8 *buf)
+{
+	__le32 n;
+
+	memcpy(&n, buf + offsetof(struct image_head, n_origins), sizeof(n));
+	return n != 0;
+}
+
+/* Mark a valid encoded image: its snapshot drops commands. Callable from any context. */
+void raft_image_mark_dropped(u8 *buf)
+{
+	if (!has_origins(buf))
+		return;
+	buf[FLAGS_POS] |= ORIGIN_DROPPED;
+	put_crc(buf, raft_image_length(buf));
+}
+
+/* Does a valid encoded image have the mark of raft_image_mark_dropped()? */
+bool raft_image_dropped(const u8 *buf)
+{
+	return has_origins(buf) && buf[FLAGS_POS] & ORIGIN_DROPPED;
 }

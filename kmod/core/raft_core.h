@@ -444,6 +444,8 @@ int raft_snapshot_replayed(struct raft *r, u64 index, u64 term, u32 len);
 int raft_snapshot_encode_bare(struct raft *r, u8 *buf, struct raft_snapshot *s);
 int raft_snapshot_check(const u8 *meta, u64 len, const struct raft_snapshot *s);
 u32 raft_image_length(const u8 *buf);
+void raft_image_mark_dropped(u8 *buf);
+bool raft_image_dropped(const u8 *buf);
 size_t raft_replay_size(void);
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len);

@@ -135,6 +135,16 @@ static loff_t chardev_llseek(struct file *file, loff_t off, int whence)
 	return err ?: raft_file_seek(file, to);
 }
 
+/*
+ * Does the program itself ask for POLLPRI?  select() and io_uring add it to every request, together
+ * with one of the other bits.
+ */
+static bool awaits_snapshot_request(const poll_table *wait)
+{
+	return (poll_requested_events(wait) & (EPOLLPRI | EPOLLNVAL | EPOLLRDNORM | EPOLLWRNORM)) ==
+	       EPOLLPRI;
+}
+
 static __poll_t chardev_poll(struct file *file, poll_table *wait)
 {
 	struct raft_group *g = raft_file_group(file);
@@ -145,6 +155,8 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 	if (IS_ERR(g))
 		return EPOLLERR;
 
+	if (awaits_snapshot_request(wait))
+		raft_file_note_sign(file, RAFT_SIGN_POLLS);
 	poll_wait(file, &g->wait, wait);
 	state = raft_group_ended(g);
 	if (state)

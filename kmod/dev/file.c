@@ -42,6 +42,8 @@
  * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
  *	first that they were overtaken
  * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
+ * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
+ * @signs: the RAFT_SIGN_* that this file has shown
  */
 struct raft_file {
 	struct mutex lock; /* see above */
@@ -52,6 +54,8 @@ struct raft_file {
 	u64 until;
 	bool jump;
 	struct raft_lookup *lookup;
+	bool machine;
+	atomic_t signs;
 };
 
 /* The group @name of the namespace that @rf was opened in, referenced, or NULL. */
@@ -112,6 +116,37 @@ int raft_file_attach(struct file *file, const char *name)
 	if (!g)
 		return -ENODEV;
 	return file_set(rf, g) == g ? 0 : -EBUSY;
+}
+
+static int may_be_machine(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return file->f_mode & FMODE_WRITE ? raft_may_apply(rf->group) : -EBADF;
+}
+
+/* Handle RAFT_ATTACH_STATE_MACHINE for an attached file. */
+int raft_file_declare_machine(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return may_be_machine(file) ?: raft_state_machine_attach(rf->group, &rf->machine);
+}
+
+bool raft_file_is_machine(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return READ_ONCE(rf->machine);
+}
+
+/* An attached file behaves like a state machine.  @sign is one of RAFT_SIGN_*. */
+void raft_file_note_sign(struct file *file, u32 sign)
+{
+	struct raft_file *rf = file->private_data;
+
+	if (!READ_ONCE(rf->group->machine.known) && !may_be_machine(file))
+		raft_state_machine_infer(rf->group, atomic_fetch_or(sign, &rf->signs) | sign);
 }
 
 /**
@@ -419,6 +454,8 @@ int raft_file_release(struct inode *inode, struct file *file)
 	struct raft_file *rf = file->private_data;
 
 	raft_lookup_free(rf->lookup);
+	if (rf->machine)
+		raft_state_machine_detach(rf->group);
 	if (rf->group)
 		raft_group_put(rf->group);
 	kobj_ns_drop(KOBJ_NS_TYPE_NET, raft_net_to_tag(rf->net));

@@ -44,20 +44,20 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
-		     RAFT_FAULT_FEATURES;
+		     RAFT_FEATURE_STATE_MACHINE | RAFT_FAULT_FEATURES;
 	f.command_max = RAFT_COMMAND_MAX;
 	f.nodes_max = RAFT_NODES_MAX;
 	return raft_args_out(arg, &f, sizeof(f));
 }
 
-static int take_name(struct raft_ioc_name *n, void __user *arg)
+static int take_name(struct raft_ioc_name *n, void __user *arg, u32 flags)
 {
 	int err;
 
 	err = raft_args_in(n, sizeof(*n), RAFT_NAME_V1, arg);
 	if (err)
 		return err;
-	if (n->flags)
+	if (n->flags & ~flags)
 		return -EINVAL;
 	if (n->name[0] && !raft_settings_name_ok(n->name))
 		return -EINVAL;
@@ -72,7 +72,7 @@ static long raft_ioctl_stop(void __user *arg)
 
 	if (!raft_may_start(net))
 		return -EPERM;
-	err = take_name(&n, arg);
+	err = take_name(&n, arg, 0);
 	if (err)
 		return err;
 	return raft_netns_stop(net, n.name);
@@ -83,10 +83,13 @@ static long raft_ioctl_attach(struct file *file, void __user *arg)
 	struct raft_ioc_name n;
 	int err;
 
-	err = take_name(&n, arg);
+	err = take_name(&n, arg, RAFT_ATTACH_STATE_MACHINE);
 	if (err)
 		return err;
-	return raft_file_attach(file, n.name);
+	err = raft_file_attach(file, n.name);
+	if (!err && n.flags & RAFT_ATTACH_STATE_MACHINE)
+		err = raft_file_declare_machine(file);
+	return err;
 }
 
 static int wait_check(const struct raft_ioc_wait *w)

@@ -162,6 +162,12 @@ long raft_ioctl_transfer(struct file *file, void __user *arg)
 	return err;
 }
 
+static bool sets_retention(const struct raft_ioc_set *set)
+{
+	return (set->mask & RAFT_SET_RETAIN_ENTRIES && set->retain_entries) ||
+	       (set->mask & RAFT_SET_RETAIN_BYTES && set->retain_bytes);
+}
+
 /**
  * raft_ioctl_set() - RAFT_IOC_SET
  * @file: an open /dev/raft
@@ -190,6 +196,8 @@ long raft_ioctl_set(struct file *file, void __user *arg)
 		goto put;
 	g = raft_file_group(file);
 	err = PTR_ERR_OR_ZERO(g);
+	if (!err && sets_retention(&req->set) && READ_ONCE(g->machine.known))
+		err = -ENOTEMPTY;
 	if (err)
 		goto put;
 	err = raft_admin_wait(g->requests, req, 0, &outcome);

@@ -444,6 +444,8 @@ long raft_ioctl_applied(struct file *file, void __user *arg)
 		err = raft_may_apply(g);
 	if (!err)
 		err = applied_give(file, g, a.index, result);
+	if (!err)
+		raft_file_note_sign(file, RAFT_SIGN_APPLIES);
 	raft_payload_put(result);
 	return err;
 }

@@ -24,6 +24,13 @@ static bool readable(const struct file *file)
 	       file->f_op->read_iter && !file->f_op->read;
 }
 
+/* While a state machine runs, only the state machine can know that its state is empty. */
+static bool erases_state(struct file *file, const struct raft_group *g, const struct file *from)
+{
+	return !i_size_read(raft_file_host(from)) && READ_ONCE(g->machine.files) &&
+	       !raft_file_is_machine(file);
+}
+
 /**
  * raft_ioctl_snapshot() - RAFT_IOC_SNAPSHOT
  * @file: an open /dev/raft
@@ -64,11 +71,15 @@ long raft_ioctl_snapshot(struct file *file, void __user *arg)
 	ioc.bytes = 0;
 	/* Test the address first: -EFAULT would deny a snapshot that is current. */
 	err = raft_args_out(arg, &ioc, sizeof(ioc));
+	if (!err && erases_state(file, g, from))
+		err = -ENOTEMPTY;
 	if (!err)
 		err = raft_snapshot_take(g, from, ioc.index,
 					 ioc.flags & RAFT_SNAPSHOT_NO_COMPACT ?
 					 U64_MAX : ioc.keep, &ioc.bytes);
 	fput(from);
+	if (!err && !ioc.bytes)
+		raft_state_machine_forget(g);
 	if (!err)
 		raft_args_tell(arg, &ioc, sizeof(ioc));
 	return err;

@@ -57,6 +57,7 @@ static void raft_status_numbers(struct raft_ioc_status *s, struct raft_group *g,
 	s->log_room = wal.room;
 	s->events = pub->events;
 	s->timer_late_max_ns = pub->timer_late_max;
+	s->timers_late = pub->timers_late;
 	s->msgs_in = pub->msgs_in;
 	s->msgs_out = pub->msgs_out;
 	s->msgs_bad = pub->msgs_bad;
@@ -111,9 +112,13 @@ static void raft_status_snapshot(struct raft_ioc_status *s, struct raft_group *g
 	struct raft_snapshots *snaps = g->snapshots;
 	struct raft_snapshot of;
 
+	if (READ_ONCE(g->machine.known))
+		s->snapshot_flags = RAFT_SNAPSHOT_STATE_MACHINE;
 	if (!snaps)
 		return;
-	s->snapshot_flags = RAFT_SNAPSHOT_FILES;
+	s->snapshot_flags |= RAFT_SNAPSHOT_FILES;
+	if (READ_ONCE(snaps->refused) > s->applied)
+		s->snapshot_flags |= RAFT_SNAPSHOT_REFUSED;
 	if (raft_snapshots_current(snaps, &of)) {
 		s->snapshot = of.index;
 		s->snapshot_bytes = of.total;

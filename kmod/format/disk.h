@@ -65,6 +65,7 @@
 #define RAFT_DISK_RECORD_MAGIC	0x63527652	/* "RvRc" */
 
 #define RAFT_DISK_CLEAN		0x1	/* closed cleanly: no record follows .durable */
+#define RAFT_DISK_STATEFUL	0x2	/* a state machine depends on the log */
 
 struct raft_disk_super_le {
 	u8 magic[8];
@@ -280,7 +281,7 @@ struct raft_disk_point {
 
 /**
  * struct raft_disk_state - a hard-state slot, decoded
- * @flags: RAFT_DISK_CLEAN
+ * @flags: RAFT_DISK_CLEAN, RAFT_DISK_STATEFUL
  * @generation: incremented with each write.  The hard state with the highest generation is current
  * @term: current term
  * @commit: a lower bound on the commit index

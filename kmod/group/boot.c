@@ -318,6 +318,7 @@ static int boot_snapshots(struct raft_group_priv *p,
 		.log_id = log_id,
 		.wakeup = &p->wakeup,
 		.floor = &g->floor,
+		.stateful = &g->machine.known,
 	};
 
 	return raft_snapshots_open(&g->snapshots, &params, files->snapshot);
@@ -355,6 +356,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		g->wal = NULL;
 		return err;
 	}
+	g->machine.known = boot.stateful;
 	g->incarnation = boot.incarnation;
 	p->link.incarnation = boot.incarnation;
 	g->params.outdated = params.initial && params.initial != boot.initial;

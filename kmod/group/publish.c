@@ -231,7 +231,8 @@ void raft_publish_now(struct raft_group_priv *p)
 	g->pub.conf = *raft_membership(p->core);
 	g->pub.full = p->full.told;
 	g->pub.applied_serial = serial;
-	g->pub.timer_late_max = READ_ONCE(p->timer.late_max);
+	g->pub.timer_late_max = p->timer.late_max;
+	g->pub.timers_late = p->timer.late_count;
 	g->pub.msgs_in = p->link.msgs_in;
 	g->pub.msgs_out = p->link.msgs_out;
 	g->pub.msgs_bad = raft_link_bad(&p->link);

@@ -34,6 +34,7 @@
 #include "lib/settings.h"
 #include "net/raft_net.h"
 #include "request/raft_request.h"
+#include "state_machine.h"
 #include "wal/raft_wal.h"
 
 struct net;
@@ -52,6 +53,7 @@ struct raft_snapshots;
  * @full: its log is full, and a snapshot has to make room
  * @applied_serial: raft_applied_serial(): for RAFT_WAIT_SERIAL
  * @timer_late_max: ns
+ * @timers_late: deadlines that were handled too late
  * @msgs_in: messages taken
  * @msgs_out: messages sent
  * @msgs_bad: datagrams refused
@@ -70,6 +72,7 @@ struct raft_published {
 	bool full;
 	u64 applied_serial;
 	u64 timer_late_max;
+	u64 timers_late;
 	u64 msgs_in;
 	u64 msgs_out;
 	u64 msgs_bad;
@@ -117,6 +120,7 @@ enum raft_group_state {
  * @pub_lock: protects @pub, @settings and, against its removal, @wal
  * @pub: [pub_lock] what is published; publish.c writes
  * @fence: follows @pub; has locks of its own
+ * @machine: [pub_lock] whether a state machine depends on the log
  * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
  * @sysfs: private to dev/sysfs.c
  * @debugfs: private to dev/debugfs.c
@@ -144,6 +148,7 @@ struct raft_group {
 	spinlock_t pub_lock;	/* protects @pub, @settings and @wal */
 	struct raft_published pub;
 	struct raft_fence fence;
+	struct raft_state_machine machine;
 	struct work_struct notify;
 	void *sysfs;
 	void *debugfs;

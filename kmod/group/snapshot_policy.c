@@ -11,6 +11,7 @@
  *
  * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
  * either.  There the kernel takes the snapshot itself, bare or with an empty state.
+ * state_machine.c keeps these settings off where a state machine depends on the log.
  *
  * And the operator is told, once, of a log that is full.
  *
@@ -179,6 +180,7 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 	tell_full(p, &wal);
 	if (!s)
 		return;
+	raft_state_machine_pass(p);
 	if (is_filled(now, &wal))
 		wanted = is_worth(st);
 	/* A large command finds no room long before the log is full, and the log grows no more. */

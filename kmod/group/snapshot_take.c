@@ -50,6 +50,12 @@ struct taking {
 	bool bare;
 };
 
+/* Does the snapshot drop commands without a state that has them? */
+static bool is_retention(const struct taking *t)
+{
+	return !t->from && !t->bare;
+}
+
 static int must_stop(const struct raft_group *g)
 {
 	if (READ_ONCE(g->stopping))
@@ -166,6 +172,8 @@ static int take_image(struct taking *t)
 	t->of.index = req->snapshot.index;
 	t->of.term = req->snapshot.term;
 	t->image = req->meta_len;
+	if (is_retention(t))
+		raft_image_mark_dropped(req->meta);
 	t->image_crc = raft_snapshot_crc(0, req->meta, req->meta_len);
 	raft_snapshots_progress(t->s, &t->of, 0, true);
 	if (t->slot->head.state == RAFT_SLOT_PARTIAL)
@@ -245,6 +253,9 @@ static int take_all(struct taking *t)
 		err = take_file(t);
 	if (err)
 		return err;
+	/* A state machine may have appeared since the worker was queued. */
+	if (is_retention(t) && READ_ONCE(t->g->machine.known))
+		return -ECANCELED;
 	t->of.id = t->bare ? 0 : raft_snapshot_id(t->image_crc, t->crc);
 	return make_current(t);
 }

@@ -138,6 +138,7 @@ int raft_snapshots_open(struct raft_snapshots **sp,
 	s->name = params->name;
 	s->wakeup = params->wakeup;
 	s->floor = params->floor;
+	s->stateful = params->stateful;
 	s->identity.group_id = params->group_id;
 	s->identity.node_id = params->node_id;
 	s->identity.log_id = params->log_id;

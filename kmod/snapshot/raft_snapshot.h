@@ -119,6 +119,7 @@ struct raft_snapshot_done {
  * @log_id: that the heads must have: of the log, which is recovered
  * @wakeup: the owner is woken by it when the worker has something for it
  * @floor: first index of the log that may be read: raft_snapshots_floor() raises it
+ * @stateful: a state machine depends on the log; READ_ONCE()
  */
 struct raft_snapshot_params {
 	const char *name;
@@ -127,6 +128,7 @@ struct raft_snapshot_params {
 	u64 log_id;
 	struct raft_wakeup *wakeup;
 	u64 *floor;
+	const bool *stateful;
 };
 
 /**
@@ -135,6 +137,7 @@ struct raft_snapshot_params {
  * @identity: of the heads: group, node and log
  * @wakeup: see struct raft_snapshot_params
  * @floor: [lock] see struct raft_snapshot_params
+ * @stateful: see struct raft_snapshot_params
  * @fill: see the top
  * @sem: see the top
  * @slot: the two slots
@@ -150,6 +153,9 @@ struct raft_snapshot_params {
  * @damaged: the current snapshot is damaged, or it is gone and the log begins after it;
  *	READ_ONCE()
  * @wanted: the state machine is asked for a snapshot; group/snapshot_policy.c writes
+ * @has_content: the current snapshot has bytes of a state machine; READ_ONCE()
+ * @refused: index of the leader's last snapshot that was refused because it drops commands;
+ *	READ_ONCE()
  * @cut_at: the log was cut as the state machine wished for the snapshot of this index;
  *	READ_ONCE()
  * @lock: protects all below, and *@floor
@@ -180,6 +186,7 @@ struct raft_snapshots {
 	struct raft_snapshot_head identity;
 	struct raft_wakeup *wakeup;
 	u64 *floor;
+	const bool *stateful;
 	struct mutex fill;	/* see the top */
 	struct rw_semaphore sem;
 	struct raft_slot_file slot[RAFT_SLOTS];
@@ -193,6 +200,8 @@ struct raft_snapshots {
 	struct raft_snapshot_sent sent[RAFT_MAX_NODES];
 	bool damaged;
 	bool wanted;
+	bool has_content;
+	u64 refused;
 	u64 cut_at;
 	spinlock_t lock;	/* protects all below, and *floor */
 	struct list_head chunks;

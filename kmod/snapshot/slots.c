@@ -153,6 +153,7 @@ void raft_snapshots_note(struct raft_snapshots *s)
 	struct raft_slot_file *slot = raft_snapshots_slot(s);
 
 	spin_lock(&s->lock);
+	WRITE_ONCE(s->has_content, slot && slot->head.of.total > slot->head.image);
 	s->current_of = slot ? slot->head.of : (struct raft_snapshot) {};
 	spin_unlock(&s->lock);
 }

@@ -286,6 +286,19 @@ static void tell_installed(struct raft_snapshots *s,
 	raft_wakeup_signal(s->wakeup);
 }
 
+/* A leader without a state machine may have compacted its log by retention. */
+static int check_keeps_state(struct raft_snapshots *s, const struct raft_snapshot *of,
+			     const u8 *meta)
+{
+	if (!READ_ONCE(*s->stateful) || raft_snapshot_is_bare(of) || !raft_image_dropped(meta))
+		return 0;
+	if (s->refused != of->index)
+		pr_err_ratelimited("%s: node %u refuses the leader's empty snapshot, which would erase its state: transfer leadership to a node with a state machine, and remove RetainEntries and RetainBytes\n",
+				   s->name, s->identity.node_id);
+	WRITE_ONCE(s->refused, of->index);
+	return -ENOTEMPTY;
+}
+
 static void install_snapshot(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
 	struct raft_slot_file *slot = raft_snapshots_other(s);
@@ -302,13 +315,16 @@ static void install_snapshot(struct raft_snapshots *s, const struct raft_snapsho
 	    slot->head.stored == of->total)
 		err = slot_verify(s, slot, meta, len, &image);
 	if (!err)
+		err = check_keeps_state(s, of, meta);
+	if (!err)
 		err = raft_snapshots_switch(s, slot, of, image);
 	if (err) {
 		kvfree(meta);
 		if (READ_ONCE(s->closed))
 			return;
-		pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu from the leader cannot be used (error %d)\n",
-				    s->name, s->identity.node_id, of->index, err);
+		if (err != -ENOTEMPTY)
+			pr_warn_ratelimited("%s: node %u: the snapshot up to entry %llu from the leader cannot be used (error %d)\n",
+					    s->name, s->identity.node_id, of->index, err);
 		raft_snapshot_refuse(s, err);
 		return;
 	}

@@ -244,6 +244,7 @@ struct raft_wal_reader {
  * @worker: the log's own thread, so that a hung disk blocks nobody else
  * @work: the worker
  * @note: tells it that records are durable for a while
+ * @flags: of the next hard state; READ_ONCE()
  * @note_due: by @note, until the worker has seen it
  * @closing: nothing is noted any more but by raft_wal_close()
  *
@@ -304,6 +305,7 @@ struct raft_wal {
 	struct kthread_worker *worker;
 	struct kthread_delayed_work work;
 	struct kthread_delayed_work note;
+	u32 flags;
 	bool note_due;
 	bool closing;
 

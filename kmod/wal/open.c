@@ -292,6 +292,16 @@ static void scan_report(const struct raft_wal_params *params,
 			params->name, params->node_id, s->repaired);
 }
 
+/* A log keeps the block size of its first disk.  Without a device the block size is unknown. */
+static void check_block(const struct raft_wal *wal)
+{
+	u32 block = file_block(wal->file);
+
+	if (raft_file_device(wal->file) && block > wal->super.block)
+		pr_warn("%s: node %u: the log was made for sectors of %u bytes, but this disk has %u. A power failure can damage acknowledged entries: give the node a new log\n",
+			wal->name, wal->super.node_id, wal->super.block, block);
+}
+
 static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 		   struct raft_wal_boot *boot)
 {
@@ -326,6 +336,7 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 		goto free;
 
 	wal->super = s->super;
+	check_block(wal);
 	wal->backend = file_backend(wal->file, wal->super.block);
 	wal->tail = s->tail;
 	raft_disk_boot(s, params->wall_clock, &wal->state);
@@ -339,6 +350,7 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	}
 	wal->durable = wal->state;
 	wal->noted = wal->state.durable;
+	wal->flags = wal->state.flags;
 	raft_wal_count_room(wal);
 
 	boot->hs.term = wal->state.term;
@@ -354,6 +366,7 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	boot->last_index = wal->tail.index;
 	boot->initial = wal->state.initial;
 	boot->torn = s->torn;
+	boot->stateful = wal->flags & RAFT_DISK_STATEFUL;
 free:
 	kfree(r);
 	return err;
@@ -407,8 +420,6 @@ static struct raft_wal *wal_alloc(struct file *file,
 	if (!wal)
 		return NULL;
 	wal->file = get_file(file);
-	/* Else writes would wait for the file system's journal now and then. */
-	wal->file->f_mode |= FMODE_NOCMTIME;
 	wal->host = raft_file_host(file);
 	wal->ops = ops;
 	wal->ctx = ctx;
@@ -471,6 +482,11 @@ int raft_wal_open(struct raft_wal **walp, struct file *file,
 		err = raft_wal_work_init(wal);
 	if (err)
 		goto free;
+	/*
+	 * Updating the file's times would make writes wait for the file system's journal.  Only the
+	 * first and the last write update them, for backups that compare size and time.
+	 */
+	file->f_mode |= FMODE_NOCMTIME;
 	*walp = wal;
 	return 0;
 
@@ -502,6 +518,7 @@ void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
 	kthread_cancel_delayed_work_sync(&wal->work);
 	kthread_cancel_delayed_work_sync(&wal->note);
 	kthread_destroy_worker(wal->worker);
+	wal->file->f_mode &= ~FMODE_NOCMTIME;
 	if (!wal->error) {
 		/*
 		 * Without @hs the start failed, and knows less than the disk.  Entries that wait
@@ -510,7 +527,7 @@ void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
 		 */
 		if (hs && wal->queue.taken == wal->queue.submitted)
 			wal->state.commit = max(wal->state.commit, hs->commit);
-		wal->state.flags = RAFT_DISK_CLEAN;
+		wal->state.flags = wal->flags | RAFT_DISK_CLEAN;
 		wal->state.generation++;
 		noio = memalloc_noio_save();
 		err = write_state(wal);

@@ -67,6 +67,7 @@ struct raft_wal_params {
  * @initial: names the members that its entries began with, 0: unknown
  * @torn: a torn tail was dropped
  * @fresh: the log was formatted just now
+ * @stateful: see raft_wal_set_stateful()
  */
 struct raft_wal_boot {
 	struct raft_hard_state hs;
@@ -78,6 +79,7 @@ struct raft_wal_boot {
 	u32 initial;
 	bool torn;
 	bool fresh;
+	bool stateful;
 };
 
 /**
@@ -135,6 +137,7 @@ u64 raft_wal_room(const struct raft_wal *wal);
 u64 raft_wal_room_if_cut(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
 u64 raft_wal_before(struct raft_wal *wal, u64 bytes);
+void raft_wal_set_stateful(struct raft_wal *wal, bool stateful);
 void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs);
 
 struct raft_wal_reader *raft_wal_reader_new(void);

@@ -276,6 +276,24 @@ static bool is_note_due(struct raft_wal *wal)
 	return wal->durable.durable > wal->noted;
 }
 
+static void wset_flags(struct raft_wal *wal)
+{
+	u32 flags = READ_ONCE(wal->flags);
+
+	wal->wset.state |= wal->state.flags != flags;
+	wal->state.flags = flags;
+}
+
+/*
+ * Record whether a state machine depends on the log.  The flag is durable before any entry that is
+ * submitted later.  Any thread may call this; it does not wait.
+ */
+void raft_wal_set_stateful(struct raft_wal *wal, bool stateful)
+{
+	WRITE_ONCE(wal->flags, stateful ? RAFT_DISK_STATEFUL : 0);
+	raft_wal_kick(wal);
+}
+
 /**
  * raft_wal_gather() - make a write set of the queued items
  * @wal: log
@@ -319,6 +337,7 @@ bool raft_wal_gather(struct raft_wal *wal)
 		raft_wal_shrink(wal);
 	if (is_note_due(wal))
 		ws->state = true;
+	wset_flags(wal);
 	return !READ_ONCE(wal->error) && (ws->state || ws->fill);
 }
 

@@ -347,6 +347,15 @@ static const char *log_text(int error)
 	return NULL;
 }
 
+static const char *state_machine_text(enum raft_ioc_op op)
+{
+	if (op == RAFT_OP_SNAPSHOT)
+		return "a state machine is running, and an empty snapshot would erase its state";
+	if (op == RAFT_OP_SET)
+		return "a state machine depends on this log, and RetainEntries or RetainBytes would erase its state; nothing was changed. See raft.conf(5)";
+	return "RetainEntries or RetainBytes is set, which would erase the state: remove it";
+}
+
 static const char *any_text(enum raft_ioc_op op, int error)
 {
 	switch (error) {
@@ -378,6 +387,8 @@ static const char *any_text(enum raft_ioc_op op, int error)
 		return "no leader is known";
 	case -ETIMEDOUT:
 		return "timed out";
+	case -ENOTEMPTY:
+		return state_machine_text(op);
 	case -EPIPE:
 		return "the cursor was overtaken by compaction";
 	case -EOPNOTSUPP:
@@ -392,7 +403,7 @@ static const char *fence_text(int error)
 	case -EBUSY:
 		return "the fence of a service is armed: stop raftctl lead, or use its --cleanup";
 	case -EPERM:
-		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace";
+		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace, outside any container";
 	case -ENOTTY:
 		return "the loaded module has no fence: load a newer one";
 	}

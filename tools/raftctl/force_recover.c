@@ -350,7 +350,7 @@ static int copy_head(struct copy *c)
 	if (fsync(c->to))
 		return -errno;
 	c->st.stale_from = c->st.durable + 1;
-	c->st.flags = RAFT_DISK_CLEAN;
+	c->st.flags |= RAFT_DISK_CLEAN;
 	/* Both slots must be legible. */
 	for (c->st.generation = 2; c->st.generation < 4; c->st.generation++) {
 		raft_disk_state_encode(&c->st, c->sb.log_id, slot);
@@ -415,6 +415,7 @@ static int copy_begin(struct copy *c, const struct force_recover *s,
 	copy_base(c, s);
 	c->st.term = s->term + 1;
 	c->st.commit = s->commit;
+	c->st.flags = scan->state.flags & RAFT_DISK_STATEFUL;
 	c->st.incarnation = scan->state.incarnation;
 	c->pos = c->sb.data_start;
 	return c->st.term > RAFT_MAX_TERM ? -EOVERFLOW : 0;

@@ -115,6 +115,9 @@ static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
 		trouble(h, "LOST LOG", "it lost its log, or its vote, and waits for a leader");
 	else if (st->state & RAFT_STATUS_UNPROVEN)
 		trouble(h, "NEW LOG", "its log is new, and it waits for a leader");
+	else if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
+		trouble(h, "REFUSED",
+			"the leader's snapshot is empty: let a node with a state machine lead");
 	else if (st->reach)
 		trouble(h, "LACKS", "it lost entries up to %llu, and waits for a leader",
 			(ull)st->reach);

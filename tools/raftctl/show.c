@@ -125,6 +125,9 @@ static const struct field group_fields[] = {
 	ST(keys, FIELD_KEYS),
 	ST(foreign_key, FIELD_KEY),
 	ST(keys_refused, FIELD_U64),
+	ST(timers_late, FIELD_U64),
+	ST_FLAG("state_machine", snapshot_flags, RAFT_SNAPSHOT_STATE_MACHINE),
+	ST_FLAG("snapshot_refused", snapshot_flags, RAFT_SNAPSHOT_REFUSED),
 };
 
 static const struct field peer_fields[] = {

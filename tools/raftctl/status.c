@@ -71,6 +71,8 @@ static void snapshot_print(const struct raft_ioc_status *st)
 		       (unsigned long long)st->snapshot, has);
 	if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
 		puts("  DAMAGED  the snapshot: it is not used any more; see the kernel log");
+	if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
+		puts("  REFUSED  the leader's empty snapshot: let a node with a state machine lead");
 	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
 		puts("  WANTED   a snapshot by the state machine: the log fills up");
 	if (!st->coming)
@@ -100,8 +102,10 @@ static void room_print(const struct ctl_snapshot *snap)
 			       snap->peers[i].id);
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
+	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
 	    !(st->member_flags & RAFT_MEMBER_WITNESS))
-		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries");
+		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
+		     "           (RetainEntries only if no node runs a state machine)");
 }
 
 /* Who belongs to it, and what is under way. */

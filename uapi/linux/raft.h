@@ -60,6 +60,8 @@
  *               snapshot, or is too small for the command;
  *               (SNAPSHOT) the file system is full
  * ENOTCONN      this node is not a member, or not yet           later
+ * ENOTEMPTY     (ATTACH, SET, SNAPSHOT) a state machine would   no
+ *               lose its state: see struct raft_ioc_name
  * EOPNOTSUPP    this node is a witness and has no commands, or  no
  *               was started without files for snapshots;
  *               (START, SET) this kernel was built without the
@@ -181,6 +183,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_BATCH	0x200	/* RAFT_IOC_PROPOSE_BATCH */
 #define RAFT_FEATURE_KEYS	0x400	/* RAFT_SET_KEYS, struct raft_ioc_key */
 #define RAFT_FEATURE_FENCE	0x800	/* RAFT_IOC_FENCE */
+#define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
 
 /*
  * A member without flags is a voter.  While one has RAFT_MEMBER_OLD two
@@ -342,11 +345,24 @@ struct raft_ioc_key {
 #define RAFT_LOG_MIN		(1024 * 1024)
 #define RAFT_MEMORY_ENTRY	128	/* bytes of an entry besides its command */
 
+#define RAFT_ATTACH_STATE_MACHINE 0x2	/* this file belongs to a state machine */
+
 /**
  * struct raft_ioc_name - RAFT_IOC_STOP, RAFT_IOC_ATTACH: name a group
  * @size: sizeof this structure
- * @flags: 0
+ * @flags: RAFT_ATTACH_* for RAFT_IOC_ATTACH, else 0
  * @name: the group; empty: the only one of the namespace
+ *
+ * RAFT_ATTACH_STATE_MACHINE (since version 6) needs the same rights as RAFT_IOC_SNAPSHOT, and
+ * fails with ENOTEMPTY while retain_entries or retain_bytes is set.  The node then remembers its
+ * state machine, also over restarts (RAFT_SNAPSHOT_STATE_MACHINE): RAFT_IOC_SET refuses these two
+ * settings, RAFT_IOC_START ignores them, and the node refuses a snapshot that they produced on
+ * the leader.  An empty RAFT_IOC_SNAPSHOT makes it forget.  While this file is open, other files
+ * cannot take an empty snapshot.
+ *
+ * Without the flag, a node infers a state machine from a snapshot with content, from
+ * RAFT_IOC_APPLIED, or from a poll for POLLPRI on a writable file.  While one of the two settings
+ * is in force, the last two count only together, on one file.
  */
 struct raft_ioc_name {
 	__u32 size;
@@ -648,7 +664,7 @@ struct raft_ioc_transfer {
  * While it is armed the group cannot be stopped, and the machine does not suspend.
  *
  * Both flags need CAP_NET_ADMIN, CAP_SYS_BOOT, /dev/raft opened for writing, and a group of
- * the first network namespace.
+ * the first network namespace.  The caller must be in the first PID namespace.
  */
 struct raft_ioc_fence {
 	__u32 size;
@@ -954,7 +970,7 @@ struct raft_ioc_peer {
  * @events: counter of role, term, leader, membership and failure changes
  * @election_timeout_ms: as in force
  * @heartbeat_ms: as in force
- * @timer_late_max_ns: the latest that a timer of this group fired
+ * @timer_late_max_ns: the longest delay between a deadline of this group and its handling
  * @msgs_in: messages taken; several may share a UDP packet
  * @msgs_out: messages sent; the same
  * @msgs_bad: datagrams refused: garbage, another group, wrong node
@@ -1014,6 +1030,7 @@ struct raft_ioc_peer {
  *	have sent it
  * @keys: their ids, the one to send with first.  0: none, datagrams without a key
  * @keys_refused: datagrams refused for their key: another one, none, a wrong tag, or a copy
+ * @timers_late: deadlines that were handled more than a tenth of the election timeout late
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1094,6 +1111,7 @@ struct raft_ioc_status {
 	__u32 foreign_key;
 	__u32 keys[RAFT_KEYS_MAX];
 	__u64 keys_refused;
+	__u64 timers_late;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* there are files for them */
@@ -1101,6 +1119,9 @@ struct raft_ioc_status {
 #define RAFT_SNAPSHOT_WANTED	0x4	/* the state machine is asked for one */
 /* The last one is damaged or gone: another one is fetched. */
 #define RAFT_SNAPSHOT_DAMAGED	0x8
+#define RAFT_SNAPSHOT_STATE_MACHINE 0x10	/* a state machine depends on the log */
+/* The leader has dropped commands that the state machine needs, so its snapshot was refused. */
+#define RAFT_SNAPSHOT_REFUSED	0x20
 
 #define RAFT_IOC_TYPE		0xBB
 #define RAFT_IOC_FEATURES	_IOWR(RAFT_IOC_TYPE, 0x00, struct raft_ioc_features)
