@@ -6,7 +6,8 @@
 RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELEASED_VERSIONS[*]}')
 
 # What shim.c converts, and new members that the released core does without: see layout.py.
-SHIM_HANDLES_24b59c5 := config hard_state persist update peer_status.full event.unread_since
+SHIM_HANDLES_094d15e := config hard_state persist update status peer_status
+SHIM_HANDLES_24b59c5 := $(SHIM_HANDLES_094d15e) event.unread_since
 
 # Each core is linked by itself first, so that calls between its files are not wrapped.
 $(B)/released/today.o: $(call objects,plain,$(filter kmod/%,$(SIM_SRC)))

@@ -72,6 +72,10 @@ void sim_released(struct raft *r, bool released)
 
 #ifdef VERSION_24b59c5
 bool sim_released_is_24b59c5 = true;
+#define SINCE_094D15E(...)
+#else
+#define SINCE_094D15E(...)	__VA_ARGS__
+#endif
 
 #define COPY(field)	.field = from->field
 
@@ -94,7 +98,7 @@ static struct released_hard_state old_hard_state(const struct raft_hard_state *f
 {
 	return (struct released_hard_state) {
 		COPY(term), COPY(vote), COPY(commit), COPY(reach),
-		COPY(reach_term),
+		COPY(reach_term), SINCE_094D15E(COPY(promise), COPY(incarnation))
 	};
 }
 
@@ -105,12 +109,14 @@ static struct raft_persist new_persist(const struct released_persist *from)
 		COPY(seq), COPY(what), COPY(hs.term), COPY(hs.vote),
 		COPY(hs.commit), COPY(hs.reach), COPY(hs.reach_term),
 		COPY(truncate_from), COPY(base), COPY(base_term), COPY(first),
-		COPY(last),
+		COPY(last), SINCE_094D15E(COPY(hs.promise), COPY(hs.incarnation))
 	};
 }
 
 static void new_update(struct raft_update *to, const struct released_update *from)
 {
+	u32 i;
+
 	/* The array of messages is large and mostly unused, so it is not cleared. */
 	memset(to, 0, offsetof(struct raft_update, msgs));
 	to->flags = from->flags;
@@ -138,7 +144,12 @@ static void new_update(struct raft_update *to, const struct released_update *fro
 	to->fetch.n = from->fetch.n;
 	to->fetch.bytes = from->fetch.bytes;
 	to->deadline = from->deadline;
-	memcpy(to->msgs, from->msgs, from->n_msgs * sizeof(to->msgs[0]));
+	SINCE_094D15E(to->incarnation = from->incarnation);
+	SINCE_094D15E(to->full_len = from->full_len);
+	/* Today's message may have more members at its end. */
+	memset(to->msgs, 0, from->n_msgs * sizeof(to->msgs[0]));
+	for (i = 0; i < from->n_msgs; i++)
+		memcpy(&to->msgs[i], &from->msgs[i], sizeof(from->msgs[i]));
 }
 
 static void old_step(struct raft *r, const struct raft_event *ev,
@@ -179,23 +190,35 @@ static int old_start(struct raft *r, const struct raft_hard_state *hs)
 	return released_start(r, &old);
 }
 
-/* This version has padding where today's has @full. */
+static struct raft_peer_status new_peer_status(const struct released_peer_status *from)
+{
+	return (struct raft_peer_status) {
+		COPY(id), COPY(flags), COPY(state), COPY(match), COPY(next), COPY(inflight),
+		COPY(active), COPY(lost), COPY(last_heard), COPY(priority), COPY(election_timeout),
+		SINCE_094D15E(COPY(full))
+	};
+}
+
 static void old_status(const struct raft *r, struct raft_status *st)
 {
+	struct released_status old, *from = &old;
 	u32 i;
 
-	released_status(r, (void *)st);
-	for (i = 0; i < st->n_peers; i++)
-		st->peers[i].full = false;
+	released_status(r, &old);
+	*st = (struct raft_status) {
+		.role = (enum raft_role)old.role, .failed = (enum raft_fail)old.failed,
+		COPY(leader), COPY(term), COPY(vote), COPY(first), COPY(window), COPY(window_bytes),
+		COPY(last), COPY(last_term), COPY(durable), COPY(commit), COPY(applied),
+		COPY(snapshot), COPY(wants), COPY(asked), COPY(pending), COPY(clients),
+		COPY(uncommitted_bytes), COPY(conflicts), COPY(error), COPY(flags), COPY(member),
+		COPY(removed), COPY(reach), COPY(unproven), COPY(lost), COPY(bare),
+		COPY(config_index), COPY(joint), COPY(catching_up), COPY(round), COPY(given_up),
+		COPY(given_up_why), COPY(given_up_index), COPY(transferring), COPY(lease_until),
+		COPY(read_rounds), COPY(n_peers),
+	};
+	for (i = 0; i < old.n_peers; i++)
+		st->peers[i] = new_peer_status(&old.peers[i]);
 }
-#else
-#define old_step(r, ev, up)		released_step(r, (const void *)(ev), (void *)(up))
-#define old_init(r, cfg, ...)		released_init(r, (const void *)(cfg), __VA_ARGS__)
-#define old_reconfigure(r, cfg)		released_reconfigure(r, (const void *)(cfg))
-#define old_log_pass(r, hs, index)	released_log_pass(r, (const void *)(hs), index)
-#define old_start(r, hs)		released_start(r, (const void *)(hs))
-#define old_status(r, st)		released_status(r, (void *)(st))
-#endif
 
 int __wrap_raft_init(struct raft *r, const struct raft_config *cfg, u64 now,
 		     u64 random, struct raft_extent **table, u32 n)
