@@ -20,6 +20,10 @@
 #define RAFT_MAX_CHUNK		61440	/* bytes in one chunk of a snapshot */
 #define RAFT_MAX_MSG_BYTES	1048768	/* encoded message: 1 MiB and headers */
 #define RAFT_MSG_SHORT		65536	/* a longer message has only one entry */
+/* The module's limit on the entry bytes in one message. A single command may be larger. */
+#define RAFT_APPEND_BYTES	16384
+/* The module's usual size of a snapshot chunk. With its header, it fits into eight pages. */
+#define RAFT_CHUNK_BYTES	31744
 /* A higher index or term is invalid (trap 56 in pitfalls.rst). */
 #define RAFT_MAX_INDEX		0xffffffffffffffULL
 #define RAFT_MAX_TERM		0xffffffffffffffULL

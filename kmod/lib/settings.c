@@ -19,18 +19,6 @@
 #include "core/raft_core.h"
 #include "settings.h"
 
-/*
- * Bytes of entries in one message.  If one datagram is lost, the whole message is, so a
- * message should have few of them.  A single command may be larger.
- */
-#define BATCH_BYTES	(16 * 1024)
-
-/*
- * Bytes of a snapshot in one message.  Each message costs a wake-up, a read and a sync, so
- * it is larger than one with entries.  With its header it fits into eight pages in a row.
- */
-#define CHUNK_BYTES	(31 * 1024)
-
 #define RAFT_START_FLAGS	(RAFT_START_CREATE | RAFT_START_NO_PREVOTE | \
 				 RAFT_START_NO_CHECK_QUORUM | RAFT_START_FRESH | \
 				 RAFT_START_LOST_NOTHING | RAFT_START_SNAPSHOTS | \
@@ -453,8 +441,8 @@ void raft_settings_core(struct raft_config *cfg,
 	cfg->max_inflight = ioc->max_inflight;
 	cfg->max_inflight_bytes = ioc->max_inflight_bytes;
 	cfg->max_batch = ioc->max_batch;
-	cfg->max_batch_bytes = BATCH_BYTES;
-	cfg->max_chunk = CHUNK_BYTES;
+	cfg->max_batch_bytes = RAFT_APPEND_BYTES;
+	cfg->max_chunk = RAFT_CHUNK_BYTES;
 	cfg->max_uncommitted = ioc->max_uncommitted;
 	cfg->priority = ioc->priority;
 	cfg->lease_drift = ioc->lease_drift_ppm;
