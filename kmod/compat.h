@@ -23,12 +23,17 @@
 #include <linux/module.h>
 #include <linux/sched.h>
 #include <linux/swait.h>
+#include <linux/uio.h>
 #include <linux/wait.h>
 #include <net/net_namespace.h>
 
 /* Threads share indexes of 64 bits without a lock, and use them as keys of an xarray. */
 #if __SIZEOF_LONG__ != 8
 #error "raft.ko needs a 64-bit kernel"
+#endif
+
+#ifndef ITER_SOURCE
+#error "raft.ko needs Linux 6.1.11 or later"
 #endif
 
 /* 6.13 has hrtimer_setup(), 6.15 lost hrtimer_init().  Kbuild reads the header. */

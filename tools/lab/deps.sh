@@ -19,7 +19,7 @@ group() {
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
 		dmsetup e2fsprogs util-linux python3 curl ;;
 	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
-		iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
+		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
 	check) echo python3-docutils shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 spin udev \
 		etcd-client python3-grpcio python3-protobuf ;;

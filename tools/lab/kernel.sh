@@ -7,7 +7,8 @@
 #   kernel.sh kcsan                     for QEMU, from the same source: finds data races
 #   kernel.sh stock | stock-6.12        Debian's own image, unpacked, never installed
 #   kernel.sh stock-newest              that of the newest kernel that Debian has
-#   kernel.sh headers 6.1 | 6.12        Debian's headers, the same ABI as stock
+#   kernel.sh stock-rt                  Debian's 6.12 with PREEMPT_RT
+#   kernel.sh headers 6.1 | 6.12 | rt   Debian's headers, the same ABI as stock
 #   kernel.sh headers oldest            those of the oldest 6.1 in Debian's archive
 #   kernel.sh headers newest            those of the newest kernel that Debian has
 #   kernel.sh headers arm64 | ppc64el   6.1 for another machine, to compile across
@@ -193,6 +194,7 @@ abi() {
 	[ "$1" != oldest ] || pick='head'
 	case $1 in
 	6.1 | oldest) re="6[.]1[.]0-[0-9]+-${2:-amd64}" ;;
+	rt) re='6[.]12[.][0-9]+[+]deb12-rt-amd64' ;;
 	newest) re='[0-9.]+[+]deb[0-9]+-amd64' ;;
 	*) re="${1//./[.]}[.][0-9]+[+]deb12-amd64" ;;
 	esac
@@ -254,12 +256,13 @@ fetch_stock() {
 }
 
 fetch_headers() {
-	local kbuild dir=$2/usr/src/linux-headers-$1
+	local common kbuild dir=$2/usr/src/linux-headers-$1
 	kbuild=$(apt-cache "${LISTS[@]}" show "linux-headers-$1" | grep -oE 'linux-kbuild-[^ ,]+' | head -n 1)
-	unpack "$2" "linux-headers-$1" "linux-headers-${1%-*}-common" "$kbuild:amd64"
+	common=linux-headers-${1%-*}-common
+	unpack "$2" "linux-headers-$1" "${common/-rt-common/-common-rt}" "$kbuild:amd64"
 	sed -i "s|/usr/src/|$3/usr/src/|" "$dir/Makefile"
 	case $1 in
-	*+deb12-amd64 | 6.1.*-amd64) ;;
+	*+deb12*-amd64 | 6.1.*-amd64) ;;
 	*-arm64) echo 'override CROSS_COMPILE = aarch64-linux-gnu-' >>"$dir/.kernelvariables" ;;
 	*-powerpc64le) echo 'override CROSS_COMPILE = powerpc64le-linux-gnu-' >>"$dir/.kernelvariables" ;;
 	*) newer "$2" "$3" "$dir" ;;
@@ -323,13 +326,13 @@ main() {
 	case ${1:-} in
 	um | um-debug | kcsan) built "$1" ;;
 	stock) stock "$(abi 6.1)" ;;
-	stock-6.12) stock "$(abi 6.12)" ;;
+	stock-6.12 | stock-rt) stock "$(abi "${1#stock-}")" ;;
 	stock-newest)
 		lists "trixie trixie-backports" bookworm amd64
 		stock "$(abi newest)"
 		;;
-	headers) headers_of "${2:?which: oldest, 6.1, 6.12, newest, arm64 or ppc64el}" ;;
-	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-6.12|stock-newest|headers VERSION" ;;
+	headers) headers_of "${2:?which: oldest, 6.1, 6.12, rt, newest, arm64 or ppc64el}" ;;
+	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-6.12|stock-rt|stock-newest|headers VERSION" ;;
 	esac
 }
 

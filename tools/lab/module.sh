@@ -4,8 +4,8 @@
 #
 #   module.sh KERNEL [--faults] [--sparse] [--strict]
 #
-#   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, newest, arm64, ppc64el;
-#              stock is 6.1, stock-6.12 and stock-newest are 6.12 and newest
+#   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, rt, newest, arm64, ppc64el;
+#              stock is 6.1, and stock-X is X
 #   --faults   adds the fault hooks, and the deliberate mistakes of tests/mutants
 #   --sparse   runs sparse on each file whose object changed since sparse last accepted it
 #   --strict   fails on a warning, also on one that an earlier build has shown

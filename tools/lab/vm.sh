@@ -3,7 +3,7 @@
 # vm.sh - owns one run of a script, as root, under a Debian kernel in QEMU.
 #
 #   vm.sh [options] SCRIPT [ARGS]
-#   --kernel NAME      stock (Debian 12's 6.1, default), stock-6.12 or stock-newest
+#   --kernel NAME      stock (Debian 12's 6.1, default), stock-6.12, stock-rt or stock-newest
 #   -smp N             default 2          -m, --mem MIB      default 1024
 #   -t, --timeout S    default 600        -o, --out DIR      writable there as /mnt/out
 #   -e, --env N[=V]    a variable for the script (repeated)
