@@ -125,6 +125,8 @@ static bool cond_number(struct sim *s, const struct scn_cond *c,
 		value = n->st.vote;
 	else if (c->type == SCN_COND_COMMIT)
 		value = n->st.commit;
+	else if (c->type == SCN_COND_SENT)
+		value = s->net.sent[n->id];
 	else
 		value = n->st.last;
 	add(got, "%llu", (ull)value);
@@ -338,6 +340,7 @@ bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size)
 	case SCN_COND_VOTE:
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
+	case SCN_COND_SENT:
 		return cond_number(s, c, &text);
 	case SCN_COND_LOG:
 		return cond_log(s, c, &text);

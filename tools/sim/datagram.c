@@ -3,8 +3,8 @@
  * datagram.c - messages travel as the datagrams of the module.
  *
  * Between two nodes are the real frag.c and frag_sent.c.  Each datagram is lost,
- * doubled or late on its own, and takes the time at its sender that it needs at
- * 1 Gbit/s.  Their bytes are zeroes: what a message says is in struct sim_msg, to
+ * doubled or late on its own, and passes the interfaces and queues of
+ * line.c.  Their bytes are zeroes: what a message says is in struct sim_msg, to
  * which each part of it refers.  In a group with a key they are sealed, and a copy counts
  * once.
  *
@@ -15,8 +15,6 @@
 #include "format/frag.h"
 #include "format/seal.h"
 #include "sim.h"
-
-#define GRAM_NS		10000	/* 1250 bytes at 1 Gbit/s */
 
 struct sim_gram {
 	u32 from;
@@ -81,12 +79,12 @@ void sim_datagram_forget(struct sim *s, u32 id)
 	}
 }
 
-static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
+static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg, u64 leaves)
 {
 	struct sim_event ev = { .kind = SIM_DATAGRAM, .msg = msg };
 	const struct sim_net *net = &s->net;
 
-	ev.time = net->busy[g->from] + sim_range(s, net->delay_min, net->delay_max);
+	ev.time = leaves + sim_range(s, net->delay_min, net->delay_max);
 	/* Those behind it overtake it. */
 	if (sim_chance(s, net->reorder))
 		ev.time += sim_range(s, 1, 4 * net->delay_max + 1000000);
@@ -100,17 +98,19 @@ static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 /* @msg: of which it is a part, NULL if it asks for some. */
 static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 {
-	u64 *busy = &s->net.busy[g->from];
+	u64 leaves;
 
 	s->count.datagrams++;
-	*busy = max(*busy, s->now) + GRAM_NS;
+	s->net.sent[g->from] += g->len + SIM_HEADER_BYTES;
+	if (!sim_line_send(s, g->from, g->len, &leaves))
+		return;
 	if (s->net.cut[g->from][g->to] || sim_chance(s, s->net.loss)) {
 		s->count.lost++;
 		return;
 	}
-	fly(s, g, msg);
+	fly(s, g, msg, leaves);
 	if (sim_chance(s, s->net.dup))
-		fly(s, g, msg);
+		fly(s, g, msg, leaves);
 }
 
 /* Lays a datagram into @g, sealed if the group has a key. */
@@ -337,11 +337,16 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 /**
  * sim_datagram_come() - a datagram arrives
  * @s: simulation
- * @ev: the event, which ends here
+ * @ev: the event
  */
 void sim_datagram_come(struct sim *s, const struct sim_event *ev)
 {
-	take(s, ev->gram, ev->msg);
+	enum sim_line_result line = sim_line_receive(s, ev->gram->to, ev->gram->len, ev);
+
+	if (line == SIM_LINE_QUEUED)
+		return;
+	if (line == SIM_LINE_PASSED)
+		take(s, ev->gram, ev->msg);
 	if (ev->msg)
 		sim_msg_put(ev->msg);
 	free(ev->gram);

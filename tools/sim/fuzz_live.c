@@ -36,6 +36,7 @@ void fuzz_end_faults(struct fuzz *f)
 	sim_trace(s, "all faults end");
 	if (!s->conf.n)
 		s->conf.n = sim_initial(s, s->conf.m);
+	memset(s->net.line, 0, sizeof(s->net.line));
 	s->net.loss = 0;
 	s->net.dup = 0;
 	s->net.reorder = 0;

@@ -20,6 +20,9 @@ static const struct {
 	  "fuzz --seeds A..B [--jobs N] [--max-actions N] [--trace]\n"
 	  "     [--history FILE] [--history-alone]\n"
 	  "        random clusters and faults, one for each seed" },
+	{ "links", sim_links_command,
+	  "links [NETWORK...]\n"
+	  "        throughput on various networks, beside a model of TCP" },
 #ifdef RAFT_MUTANTS
 	{ "hunt", sim_hunt_command,
 	  "hunt [NAME...] [-- FILE...]\n"

@@ -302,6 +302,8 @@ static bool do_net(struct run *r)
 		to->datagrams = true;
 	if (net->set & SCN_NET_SEALED)
 		to->sealed = true;
+	if (net->set & SCN_NET_LINE)
+		sim_line_set(r->s, net->line, net->rate, net->queue);
 	return true;
 }
 
@@ -404,6 +406,8 @@ static bool do_snapshot(struct run *r)
 		return error(r, "expected an applied index, got %llu of %llu",
 			     (unsigned long long)at,
 			     (unsigned long long)n->st.applied);
+	if (r->d->size)
+		n->snapshot_size = r->d->size;
 	err = sim_snapshot(r->s, n, at);
 	if (err && err != -EEXIST && err != -EBUSY)
 		return error(r, "expected a snapshot of node %u, got error %d",

@@ -121,6 +121,28 @@ void sim_unkept(struct sim *s, const char *fmt, ...)
 	sim_fail(s, "%s", text);
 }
 
+enum {
+#define RAFT_SETTING(key, bit, field, sysfs, unit, initial, ...) DEFAULT_##bit = (initial),
+#include "lib/settings_table.h"
+};
+
+/* Fill @cfg with the module's default timeouts and limits. */
+void sim_module_defaults(struct raft_config *cfg)
+{
+	*cfg = (struct raft_config) {
+		.election_timeout = DEFAULT_ELECTION_TIMEOUT * 1000000ULL,
+		.heartbeat = DEFAULT_ELECTION_TIMEOUT * 100000ULL,
+		.prevote = true,
+		.check_quorum = true,
+		.max_inflight = DEFAULT_MAX_INFLIGHT,
+		.max_inflight_bytes = DEFAULT_MAX_INFLIGHT_BYTES,
+		.max_batch = DEFAULT_MAX_BATCH,
+		.max_batch_bytes = RAFT_APPEND_BYTES,
+		.max_chunk = RAFT_CHUNK_BYTES,
+		.max_uncommitted = DEFAULT_MAX_UNCOMMITTED,
+	};
+}
+
 /**
  * sim_new() - an empty world
  * @seed: all randomness derives from it
@@ -143,18 +165,11 @@ struct sim *sim_new(u64 seed)
 	s->props_tail = &s->props;
 	s->check = check_new();
 	s->applied = check_apply_new();
-	s->cfg = (struct raft_config) {
-		.election_timeout = SCN_ELECTION_TIMEOUT,
-		.heartbeat = SCN_HEARTBEAT,
-		.prevote = true,
-		.check_quorum = true,
-		.max_inflight = 64,
-		.max_inflight_bytes = 4 << 20,
-		.max_batch = 64,
-		.max_batch_bytes = 65000,
-		.max_chunk = RAFT_MAX_CHUNK,
-		.max_uncommitted = 16 << 20,
-	};
+	sim_module_defaults(&s->cfg);
+	/* Scenarios have shorter timeouts, and their proposals do not wait for room. */
+	s->cfg.election_timeout = SCN_ELECTION_TIMEOUT;
+	s->cfg.heartbeat = SCN_HEARTBEAT;
+	s->cfg.max_uncommitted = 16 << 20;
 	return s;
 }
 
@@ -274,6 +289,11 @@ static void happen(struct sim *s, const struct sim_event *ev)
 	case SIM_ROTTEN:
 		if (s->by_id[ev->node]->boot == ev->token)
 			sim_snapshot_rotten(s, s->by_id[ev->node]);
+		break;
+	case SIM_TCP_SEGMENT:
+	case SIM_TCP_ACK:
+	case SIM_TCP_TIMER:
+		sim_tcp_event(s, ev);
 		break;
 	}
 }

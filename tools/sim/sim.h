@@ -28,6 +28,7 @@
 #define SIM_TABLE		1024		/* extents of log memory */
 #define SIM_SETTLE_MAX		5000000ULL	/* events of one settle */
 #define SIM_MILLION		1000000U
+#define SIM_HEADER_BYTES	66		/* of each packet on a line */
 
 /* machine.c: the objects; from SIM_CAS on registers where cas is used, too. */
 #define SIM_LIST		0
@@ -247,6 +248,7 @@ struct sim_node {
 	u64 serial;		/* own proposals up to this one are decided */
 	u64 cap_list;
 	struct sim_machine machine;	/* made of that */
+	u64 snapshot_size;	/* its snapshots are padded to this many bytes */
 	bool stateless;		/* ... but for what no snapshot gave it */
 	u64 raised[SIM_MAX_ID + 1];	/* boot whose answer raised a match index */
 	struct sim_disk disk;
@@ -274,6 +276,9 @@ enum sim_event_kind {
 	SIM_DISK,
 	SIM_READ_BACK,
 	SIM_ROTTEN,
+	SIM_TCP_SEGMENT,
+	SIM_TCP_ACK,
+	SIM_TCP_TIMER,
 };
 
 struct sim_event {
@@ -284,6 +289,7 @@ struct sim_event {
 	u64 token;		/* disk: which flight; read: which, or a boot */
 	struct sim_msg *msg;	/* datagram: of which it is a part, or NULL */
 	struct sim_gram *gram;
+	bool past_line;		/* the packet has passed the receiver's line */
 };
 
 /* A drop or hold in force. */
@@ -300,6 +306,31 @@ struct sim_rule {
 	struct sim_msg **last;
 };
 
+/* line.c: a bottleneck in front of one node. */
+struct sim_line {
+	u64 rate;		/* bit/s, 0: the node has no line */
+	u64 queue;		/* bytes, in each direction */
+	u64 busy_out;		/* when the queue from the node is empty */
+	u64 busy_in;		/* when the queue to the node is empty */
+};
+
+enum sim_line_result {
+	SIM_LINE_PASSED,
+	SIM_LINE_QUEUED,
+	SIM_LINE_DROPPED,
+};
+
+/* tcp.c: a transfer to one node, counted in segments. */
+struct sim_tcp {
+	u32 from;
+	double window;
+	double threshold;	/* end of slow start */
+	u64 sent;
+	u64 acked;		/* or known to be lost */
+	u64 recover;		/* losses up to here have halved the window already */
+	u64 delivered;		/* bytes */
+};
+
 struct sim_net {
 	bool cut[SIM_MAX_ID + 1][SIM_MAX_ID + 1];
 	u64 floor[SIM_MAX_ID + 1][SIM_MAX_ID + 1];	/* first in, first out */
@@ -313,6 +344,10 @@ struct sim_net {
 	bool datagrams;		/* these are lost and late, not messages */
 	bool sealed;		/* and the group has a key */
 	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
+	u64 interface_rate;	/* bit/s, 0: about 1 Gbit/s */
+	u64 sent[SIM_MAX_ID + 1];	/* bytes of datagrams, with their headers */
+	struct sim_line line[SIM_MAX_ID + 1];
+	struct sim_tcp tcp[SIM_MAX_ID + 1];	/* by receiver */
 	struct sim_end *end[SIM_MAX_ID + 1][SIM_MAX_ID + 1];
 };
 
@@ -431,6 +466,7 @@ struct sim {
 };
 
 /* sim.c: time */
+void sim_module_defaults(struct raft_config *cfg);
 struct sim *sim_new(u64 seed);
 void sim_free(struct sim *s);
 u64 sim_random(struct sim *s);
@@ -526,6 +562,13 @@ void sim_hold_end(struct sim *s, struct sim_rule *rule);
 void sim_release(struct sim *s, struct sim_rule *rule);
 void sim_replay(struct sim *s, struct sim_rule *rule);
 void sim_net_free(struct sim *s);
+
+/* line.c, tcp.c */
+void sim_line_set(struct sim *s, u32 id, u64 rate, u64 queue);
+bool sim_line_send(struct sim *s, u32 id, u32 len, u64 *time);
+enum sim_line_result sim_line_receive(struct sim *s, u32 id, u32 len, const struct sim_event *ev);
+void sim_tcp_start(struct sim *s, u32 from, u32 to);
+void sim_tcp_event(struct sim *s, const struct sim_event *ev);
 
 /* datagram.c */
 void sim_datagram_send(struct sim *s, struct sim_msg *msg);
@@ -705,6 +748,7 @@ struct sim_how {
 int sim_run_command(int argc, char **argv);
 int sim_run_file(const char *file, const struct sim_how *how);
 int sim_fuzz_command(int argc, char **argv);
+int sim_links_command(int argc, char **argv);
 int sim_hunt_command(int argc, char **argv);
 bool sim_fuzz_seed(u64 seed, const struct sim_life *life, char *why,
 		   size_t size, struct sim_count *count);

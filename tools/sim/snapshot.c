@@ -29,24 +29,25 @@ void sim_list_apply(struct sim_node *n, u64 index, u64 id)
 	n->list[n->n_list++].id = id;
 }
 
+/* The end of a snapshot, after the image, the list, the versions and any padding. */
+struct trailer {
+	u32 n_list;
+	u32 n_versions;
+	u64 image_bytes;
+};
+
+static struct trailer trailer_of(const struct sim_snapshot *snap)
+{
+	struct trailer t;
+
+	memcpy(&t, snap->data + snap->len - sizeof(t), sizeof(t));
+	return t;
+}
+
 /* Where the list begins in the bytes of a snapshot.  A bare one has none. */
 static u64 image_bytes(const struct sim_snapshot *snap)
 {
-	u64 word;
-
-	if (raft_snapshot_is_bare(&snap->of))
-		return snap->len;
-	memcpy(&word, snap->data + snap->len - sizeof(word), sizeof(word));
-	return word;
-}
-
-/* The number of entries of the list. */
-static u64 list_entries(const struct sim_snapshot *snap)
-{
-	u64 word;
-
-	memcpy(&word, snap->data + snap->len - 2 * sizeof(word), sizeof(word));
-	return word;
+	return raft_snapshot_is_bare(&snap->of) ? snap->len : trailer_of(snap).image_bytes;
 }
 
 /**
@@ -64,9 +65,10 @@ void sim_list_load(struct sim *s, struct sim_node *n)
 		machine_reset(&n->machine);
 		return;
 	}
-	count = list_entries(snap);
+	count = trailer_of(snap).n_list;
 	bytes = count * sizeof(*n->list);
-	if (from + bytes + 2 * sizeof(u64) > snap->len) {
+	left = trailer_of(snap).n_versions * sizeof(*n->machine.v);
+	if (from + bytes + left + sizeof(struct trailer) > snap->len) {
 		sim_fail(s, "node %u: the bytes of snapshot %llu are a mess",
 			 n->id, (unsigned long long)snap->of.index);
 		return;
@@ -76,7 +78,6 @@ void sim_list_load(struct sim *s, struct sim_node *n)
 	n->list = sim_grow(n->list, max_t(u64, bytes, 1));
 	memcpy(n->list, snap->data + from, bytes);
 	from += bytes;
-	left = snap->len - 2 * sizeof(u64) - from;
 	n->machine.n = (u32)(left / sizeof(*n->machine.v));
 	n->machine.cap = n->machine.n;
 	n->machine.v = sim_grow(n->machine.v, max_t(u64, left, 1));
@@ -219,25 +220,27 @@ void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 static void fill(struct sim_node *n, u64 index, struct sim_snapshot *snap,
 		 u32 image)
 {
-	u64 word = image, count = n->n_list, bytes;
-	u32 made = n->machine.n;
+	struct trailer t = { (u32)n->n_list, n->machine.n, image };
+	u64 list, versions;
+	u8 *data;
 
-	while (count && n->list[count - 1].index > index)
-		count--;
-	while (made && n->machine.v[made - 1].index > index)
-		made--;
-	bytes = count * sizeof(*n->list);
-	snap->len = image + bytes + made * sizeof(*n->machine.v) +
-		    2 * sizeof(word);
-	snap->data = sim_grow(snap->data, snap->len);
-	if (bytes)
-		memcpy(snap->data + image, n->list, bytes);
-	if (made)
-		memcpy(snap->data + image + bytes, n->machine.v,
-		       made * sizeof(*n->machine.v));
-	memcpy(snap->data + snap->len - 2 * sizeof(word), &count, sizeof(count));
-	memcpy(snap->data + snap->len - sizeof(word), &word, sizeof(word));
-	snap->of.id = sim_hash_bytes(snap->data, snap->len);
+	while (t.n_list && n->list[t.n_list - 1].index > index)
+		t.n_list--;
+	while (t.n_versions && n->machine.v[t.n_versions - 1].index > index)
+		t.n_versions--;
+	list = t.n_list * sizeof(*n->list);
+	versions = t.n_versions * sizeof(*n->machine.v);
+	snap->len = max_t(u64, image + list + versions + sizeof(t), n->snapshot_size);
+	data = sim_alloc(snap->len);
+	memcpy(data, snap->data, image);
+	if (list)
+		memcpy(data + image, n->list, list);
+	if (versions)
+		memcpy(data + image + list, n->machine.v, versions);
+	memcpy(data + snap->len - sizeof(t), &t, sizeof(t));
+	free(snap->data);
+	snap->data = data;
+	snap->of.id = sim_hash(sim_hash_bytes(data, image + list + versions), snap->len);
 	snap->of.total = snap->len;
 }
 
@@ -508,7 +511,9 @@ void sim_snapshot_store(struct sim *s, struct sim_node *n,
 			 (unsigned long long)in->len);
 		return;
 	}
-	memcpy(in->data + offset, part->text, part->len);
+	/* Padding is zero, and takes no memory as long as it is not written. */
+	if (part->text[0] || memcmp(part->text, part->text + 1, part->len - 1))
+		memcpy(in->data + offset, part->text, part->len);
 	in->len = offset + part->len;
 }
 

@@ -396,6 +396,8 @@ bool run_cond(struct run *r, const struct scn_cond *c, char *got, size_t size)
 		return logs_equal(r, c, got, size);
 	case SCN_COND_FAILED:
 		return failed_is(r, c->id, got, size);
+	case SCN_COND_SENT:
+		fail(r, "only the simulator counts the bytes sent");
 	}
 	return false;
 }

@@ -386,6 +386,8 @@ static void one(struct run *r, const struct scn_dir *d)
 {
 	if (d->op >= ARRAY_SIZE(todo) || !todo[d->op])
 		fail(r, "not yet: %s", d->text);
+	if (d->net.set & SCN_NET_LINE || (d->op == SCN_SNAPSHOT && d->size))
+		fail(r, "only in the simulator: %s", d->text);
 	todo[d->op](r, d);
 }
 

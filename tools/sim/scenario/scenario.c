@@ -333,9 +333,13 @@ static bool dir_transfer(struct parse *p, struct scn_dir *d)
 
 static bool dir_snapshot(struct parse *p, struct scn_dir *d)
 {
-	if (!parse_id(p, &d->id))
+	const char *size;
+
+	if (!parse_id(p, &d->id) || (parse_is(p, "at") && !parse_number(p, "an index", &d->value)))
 		return false;
-	return !parse_is(p, "at") || parse_number(p, "an index", &d->value);
+	if (parse_assignment(p, "size", &size) && !parse_size_text(size, &d->size))
+		return parse_error(p, "expected a size (20M), got '%s'", size);
+	return true;
 }
 
 static bool dir_compact(struct parse *p, struct scn_dir *d)

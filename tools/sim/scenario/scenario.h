@@ -55,7 +55,7 @@ enum scn_op {
 	SCN_READ,		/* id, name or NULL, lease */
 	SCN_MEMBER,		/* id, change, name or NULL */
 	SCN_TRANSFER,		/* id, id2 or 0 (the best), name or NULL */
-	SCN_SNAPSHOT,		/* id, value: index, 0: what is applied */
+	SCN_SNAPSHOT,		/* id, value: index, 0: what is applied; size or 0 */
 	SCN_COMPACT,		/* id, value */
 	SCN_SET,		/* id, option, value */
 	SCN_BEHIND,		/* id, time */
@@ -110,6 +110,7 @@ enum scn_cond_type {
 	SCN_COND_INDEX,		/* text: NAME, cmp, value */
 	SCN_COND_LOGS_EQUAL,	/* ids, empty: all running members */
 	SCN_COND_FAILED,	/* id */
+	SCN_COND_SENT,		/* id, cmp, value: bytes */
 };
 
 enum scn_cmp {
@@ -174,6 +175,7 @@ struct scn_cond {
 #define SCN_NET_DELAY	0x08
 #define SCN_NET_DATAGRAMS 0x10	/* from now on it is each datagram that is lost or late */
 #define SCN_NET_SEALED	0x20	/* and it is sealed with a key */
+#define SCN_NET_LINE	0x40	/* line, rate, queue */
 
 /**
  * struct scn_net - the weather on all links
@@ -183,6 +185,9 @@ struct scn_cond {
  * @reorder: chance that later ones overtake it, in millionths
  * @delay_min: ns
  * @delay_max: ns, not below @delay_min
+ * @line: the node that is behind a line from now on
+ * @rate: of that line, in bit/s
+ * @queue: bytes that can wait for that line, in each direction
  */
 struct scn_net {
 	u32 set;
@@ -191,6 +196,9 @@ struct scn_net {
 	u32 reorder;
 	u64 delay_min;
 	u64 delay_max;
+	u32 line;
+	u64 rate;
+	u64 queue;
 };
 
 /**
@@ -212,7 +220,7 @@ struct scn_net {
  * @value: the number of the directive
  * @vote: term: candidate voted for, 0 if none
  * @time: duration in ns
- * @size: propose: bytes of each command, 0: as long as its text
+ * @size: propose: bytes of each command, 0: as long as its text; snapshot: its bytes
  * @count: propose: how many, 0 if not given (one, its text is @word without a
  *	number); drop, hold: how many messages, 0 for no limit
  * @name: NAME or H, NULL if none

@@ -140,6 +140,19 @@ static bool cond_number(struct parse *p, struct scn_cond *c)
 	return parse_number(p, "a number", &c->value);
 }
 
+static bool cond_bytes(struct parse *p, struct scn_cond *c)
+{
+	const char *word;
+
+	if (!parse_id(p, &c->id))
+		return false;
+	compare(p, &c->cmp, true);
+	if (!parse_word(p, "a size", &word))
+		return false;
+	return parse_size_text(word, &c->value) ||
+	       parse_error(p, "expected a size (20M), got '%s'", word);
+}
+
 static bool cond_role(struct parse *p, struct scn_cond *c)
 {
 	if (!parse_id(p, &c->id))
@@ -239,6 +252,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 		{ "learners", SCN_COND_LEARNERS, cond_members },
 		{ "logs", SCN_COND_LOGS_EQUAL, cond_logs },
 		{ "failed", SCN_COND_FAILED, cond_failed },
+		{ "sent", SCN_COND_SENT, cond_bytes },
 	};
 	u32 from = p->pos;
 	const char *word;
@@ -250,7 +264,8 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 	for (i = 0; i < ARRAY_SIZE(conds); i++)
 		if (!strcmp(word, conds[i].word))
 			break;
-	if (i < ARRAY_SIZE(conds)) {
+	/* "sent" is not reserved, so it may be the name of a request. */
+	if (i < ARRAY_SIZE(conds) && !parse_name_find(p->names, word)) {
 		c->type = conds[i].type;
 		ok = conds[i].parse(p, c);
 	} else {

@@ -3,6 +3,7 @@
  * scenario_net.c - the directives of the network: links, weather, rules.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "scenario_parse.h"
 
@@ -106,6 +107,31 @@ static bool net_chance(struct parse *p, const char *text, struct scn_net *net,
 	return parse_error(p, "expected a percentage (10%%), got '%s'", text);
 }
 
+static bool net_rate(struct parse *p, const char *text, u64 *rate)
+{
+	static const char *const units[] = { "kbit", "mbit", "gbit" };
+	char *unit;
+	double value = strtod(text, &unit);
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(units); i++) {
+		value *= 1000;
+		if (!strcasecmp(unit, units[i]) && value >= 1e3 && value <= 1e12) {
+			*rate = (u64)value;
+			return true;
+		}
+	}
+	return parse_error(p, "expected a rate from 1kbit to 1000gbit, got '%s'", text);
+}
+
+static bool net_line(struct parse *p, struct scn_net *net)
+{
+	if (!net->line || !net->rate || !net->queue)
+		return parse_error(p, "expected all of line=ID rate=100mbit queue=256K");
+	net->set |= SCN_NET_LINE;
+	return true;
+}
+
 /**
  * parse_dir_net() - net
  * @p: parser
@@ -130,6 +156,14 @@ bool parse_dir_net(struct parse *p, struct scn_dir *d)
 					&net->reorder);
 		else if (parse_assignment(p, "delay", &value))
 			ok = net_delay(p, value, net);
+		else if (parse_assignment(p, "line", &value))
+			ok = parse_id_text(value, strlen(value), &net->line) ||
+			     parse_error(p, "expected a node, got '%s'", value);
+		else if (parse_assignment(p, "rate", &value))
+			ok = net_rate(p, value, &net->rate);
+		else if (parse_assignment(p, "queue", &value))
+			ok = parse_size_text(value, &net->queue) ||
+			     parse_error(p, "expected a size (256K), got '%s'", value);
 		else if (parse_is(p, "datagrams"))
 			net->set |= SCN_NET_DATAGRAMS;
 		else if (parse_is(p, "sealed"))
@@ -137,9 +171,11 @@ bool parse_dir_net(struct parse *p, struct scn_dir *d)
 		else
 			break;
 	}
+	if (ok && (net->line || net->rate || net->queue))
+		return net_line(p, net);
 	if (ok && !net->set)
 		return parse_error(p,
-				   "expected datagrams, sealed, loss=, dup=, reorder= or delay=");
+				   "expected datagrams, sealed, loss=, dup=, reorder=, delay= or line=");
 	return ok;
 }
 

@@ -310,11 +310,11 @@ bool parse_size_text(const char *text, u64 *bytes)
 		return false;
 	if (!*end || !strcmp(end, "B"))
 		shift = 0;
-	else if (!strcmp(end, "KiB"))
+	else if (!strcmp(end, "KiB") || !strcmp(end, "K"))
 		shift = 10;
-	else if (!strcmp(end, "MiB"))
+	else if (!strcmp(end, "MiB") || !strcmp(end, "M"))
 		shift = 20;
-	else if (!strcmp(end, "GiB"))
+	else if (!strcmp(end, "GiB") || !strcmp(end, "G"))
 		shift = 30;
 	else
 		return false;
