@@ -14,7 +14,7 @@ from pathlib import Path
 TOP = Path(__file__).parents[1]
 PAGES = [TOP / "README.md", *sorted((TOP / "Documentation").rglob("*.rst"))]
 # What a page shows of a file, whole.
-SHOWN = {"state-machine.rst": "examples/total.c", "simulator.rst": "Documentation/partition.scn"}
+SHOWN = {"use/state-machine.rst": "examples/total.c", "internals/simulator.rst": "Documentation/partition.scn"}
 
 
 def git(*args: str) -> str:
@@ -60,7 +60,7 @@ def other_programs() -> Iterator[str]:
 
 def other_pitfalls() -> Iterator[str]:
     """Numbers that comments cite and the page lacks, and tests there that do not exist."""
-    page = (TOP / "Documentation/pitfalls.rst").read_text(encoding="utf-8")
+    page = (TOP / "Documentation/internals/pitfalls.rst").read_text(encoding="utf-8")
     there = {int(n) for n in re.findall(r"^ ?(\d+)  ", page, re.M)}
     for line in git("grep", "-hoiE", r"\btraps? [0-9]+((, | to | and )[0-9]+)*", "--", "kmod", "tests", "tools").split("\n"):
         yield from (line for n in re.findall(r"\d+", line) if int(n) not in there)

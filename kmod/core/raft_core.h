@@ -44,7 +44,7 @@
  * term jumps (election.c). step.c dispatches events, and is the place to start reading. The
  * remaining files hold data structures, startup and status.
  *
- * The shell must carry out an update in this order (see Documentation/core.rst):
+ * The shell must carry out an update in this order (see Documentation/internals/core.rst):
  *
  * 0. RAFT_UP_INCARNATION: switch to the new incarnation, and fail pending proposals with "outcome
  *    unknown".
@@ -68,7 +68,7 @@
  *    after the events already queued, because a tick checks for timeouts.
  *
  * "Raft n.m" cites the extended Raft paper, "thesis n.m" cites Ongaro's dissertation, and "trap n"
- * cites item n of Documentation/pitfalls.rst.
+ * cites item n of Documentation/internals/pitfalls.rst.
  */
 #ifndef _RAFT_CORE_H
 #define _RAFT_CORE_H

@@ -34,7 +34,7 @@
  * current epoch, and the index from which records of older epochs are stale.  That hard state is
  * made durable before any stale record is overwritten.
  *
- * See disk_recover.c and Documentation/disk.rst for the life of a record, the decision tree of
+ * See disk_recover.c and Documentation/internals/disk.rst for the write path, the decision tree of
  * recovery, and the guarantees.
  */
 #ifndef _RAFT_FORMAT_DISK_H

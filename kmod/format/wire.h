@@ -3,7 +3,7 @@
  * wire.h - the wire format: messages of the core to and from bytes.
  *
  * A message is a header, then the entry headers, then the commands back to back.  wire.c and
- * Documentation/wire.rst show the layout, and frag.c splits a message into datagrams.
+ * Documentation/internals/wire.rst show the layout, and frag.c splits a message into datagrams.
  *
  * All input is untrusted: every length is checked before it is used.  Pure.
  */

@@ -169,7 +169,7 @@ int raft_wal_init(void);
 void raft_wal_exit(void);
 
 #ifdef RAFT_FAULTS
-/* Debug builds: see Documentation/testing.rst. */
+/* Debug builds: see Documentation/internals/testing.rst. */
 int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg);
 void raft_wal_crash(struct raft_wal *wal, bool torn);
 bool raft_wal_stalled(const struct raft_wal *wal);

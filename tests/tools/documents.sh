@@ -1,20 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # documents.sh - raftctl understands each command that README and documents show, and the
-# configuration in README is one. TAP on stdout.
+# configuration in the quick start is valid. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
 cd "$tmp" || exit 2
 
-sed -n '/^    cat > .*demo.conf/,/^    END/p' "$top/README.md" | sed '1d;$d;s/^    //' >demo.conf
+sed -n '/^    cat > .*demo.conf/,/^    END/p' "$top/Documentation/quick-start.rst" | sed '1d;$d;s/^    //' >demo.conf
 run ctl checkconf "$tmp/demo.conf" --node 1
-is "$rc" 0 "the configuration in README.md"
+is "$rc" 0 "the configuration in the quick start"
 
 # Of the examples, which are indented, without comments and what is the shell's.
 # Not those with lead, which would run a service and set an address on this machine.
 # shellcheck disable=SC2016 # the documents say $(
-grep -hE '^ {3,}' "$top"/README.md "$top"/Documentation/*.rst | grep -vE '``|raftctl lead' | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
+sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "$top"/Documentation/{,*/}*.rst | grep -E '^ {3,}' |
+	grep -vE '`|raftctl lead|^ *raftctl: ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
 	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
 ( umask 077; ctl genkey >demo.key )
 n=0

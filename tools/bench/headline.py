@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""headline.py [--check] - writes the figures in Documentation/performance.rst and etcd.rst
+"""headline.py [--check] - writes the figures in Documentation/performance.rst
 anew from those on record, results.json and hold.json. With --check it only tells whether
 they are the same, by its exit code."""
 
@@ -15,9 +15,10 @@ from report import table  # noqa: E402
 
 TOP = Path(__file__).parents[2]
 RECORD = TOP / "Documentation/performance"
-SYSTEMS = ["raft.ko", "libraft", "etcd"]
+SYSTEMS = ["raft.ko", "raft.ko, key", "libraft", "etcd"]
 SERVERS = ["raft-etcd", "etcd"]
-TABLE = r"(?s)(headline.py:\n).*(\.\. The end)"
+TABLE = r"(?s)(Made by tools/bench/headline.py:\n).*?(\.\. The end)"
+API_TABLE = TABLE.replace("Made", "Made for raft-etcd")
 
 
 def number(x: float) -> str:
@@ -61,15 +62,13 @@ def rows(runs: list[dict[str, Any]], hold: dict[str, Any]) -> list[list[str]]:
         ("median latency, 1 client, ms", load(runs, "p50_ns", 1e-6, "commit", 1)),
         ("median latency, 64 clients, ms", load(runs, "p50_ns", 1e-6, "commit", 64)),
         ("99th percentile, 64 clients, ms", load(runs, "p99_ns", 1e-6, "commit", 64)),
-        ("processor time for each commit, 64 clients, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
+        ("CPU time per commit, 64 clients, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
         ("linearizable reads per second, 64 clients", load(runs, "per_second", 1, "read", 64)),
         ("slowest read, 64 clients, ms", load(runs, "max_ns", 1e-6, "read", 64)),
-        ("processor when idle, heartbeats of 100 ms, %",
+        ("idle CPU, 100 ms heartbeats, %",
          lambda system: figure(runs, "busy", 100, system=system, what="idle", storage="100")),
-        ("memory of three nodes after the load, MiB",
-         lambda system: figure(runs, "kib", 1 / 1024, system=system, what="memory", storage="nvme")),
         ("shortest heartbeat that keeps the leader, ms", lambda system: heartbeat(hold, "none", system)),
-        ("the same, the leader beside a busy real-time process",
+        ("the same, with a real-time hog on the leader's CPU",
          lambda system: heartbeat(hold, "leader50", system)),
     ]
     return [[text, *(of(system) for system in SYSTEMS)] for text, of in lines]
@@ -80,7 +79,7 @@ def api_rows(runs: list[dict[str, Any]]) -> list[list[str]]:
     lines = [
         ("puts per second, 64 clients", load(runs, "per_second", 1, "commit", 64)),
         ("99th percentile of these puts, ms", load(runs, "p99_ns", 1e-6, "commit", 64)),
-        ("processor time for each of them, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
+        ("CPU time per put, ms", load(runs, "cpu_ns", 1e-6, "commit", 64)),
         ("median latency of a put, 1 client, ms", load(runs, "p50_ns", 1e-6, "commit", 1)),
         ("linearizable reads per second, 64 clients", load(runs, "per_second", 1, "read", 64)),
     ]
@@ -91,12 +90,12 @@ def main() -> None:
     """See above."""
     results = json.loads((RECORD / "results.json").read_text(encoding="utf-8"))["qemu"]
     hold = json.loads((RECORD / "hold.json").read_text(encoding="utf-8"))
-    figures = table(["NVMe, commands of 256 bytes", *SYSTEMS], rows(results["runs"], hold))
-    api = table(["NVMe, values of 256 bytes", *SERVERS], api_rows(results["runs"]))
+    figures = table(["NVMe, 256-byte commands", *SYSTEMS], rows(results["runs"], hold))
+    api = table(["NVMe, 256-byte values", *SERVERS], api_rows(results["runs"]))
     good = True
     for name, pattern, new in (
             ("Documentation/performance.rst", TABLE, lambda m: f"{m[1]}\n{figures}\n{m[2]}"),
-            ("Documentation/etcd.rst", TABLE, lambda m: f"{m[1]}\n{api}\n{m[2]}")):
+            ("Documentation/performance.rst", API_TABLE, lambda m: f"{m[1]}\n{api}\n{m[2]}")):
         path = TOP / name
         old = path.read_text(encoding="utf-8")
         text, found = re.subn(pattern, new, old)

@@ -79,7 +79,7 @@ bool sim_released_is_24b59c5 __attribute__((weak));
 
 /*
  * A leader of version 24b59c5 does not wait for the voters that a joint change
- * adds: admin-guide.rst says to add them one at a time.
+ * adds: releases.rst says to add them one at a time.
  */
 static bool unwise(const struct raft_change_item *it)
 {
@@ -228,8 +228,8 @@ bool fuzz_is_whole(const struct sim *s, const struct sim_node *n)
  * @s: simulation
  * @n: node
  *
- * There must be a majority of other nodes with their disks (Documentation/core.rst, "A log that was
- * lost").
+ * There must be a majority of other nodes with their disks (Documentation/internals/core.rst,
+ * "Lost logs").
  *
  * Return: true if so.
  */

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
-# 29-examples.sh - the programs in examples/ do what Documentation/state-machine.rst says.
+# 29-examples.sh - the programs in examples/ do what Documentation/use/state-machine.rst says.
 
 counter() {
 	local i lags

@@ -44,7 +44,7 @@ ask "$first" "echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state &&
 	dmesg | grep -q 'stays awake while the fence is armed'"
 tap_pass "fence: the machine of the service refuses to suspend"
 
-# As leader-services.rst has an operator try it.
+# As use/failover.rst has an operator try it.
 send "$first" "pkill -STOP raftctl; ctl $first transfer demo"
 starts $((first % 3 + 1)) $(((first + 1) % 3 + 1))
 written=$(stat -c %s "$tmp/vm$first/ticks")

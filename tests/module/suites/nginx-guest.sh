@@ -17,7 +17,7 @@ set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 
-PAGE=Documentation/leader-services.rst SECTION='nginx on three machines'
+PAGE=Documentation/use/failover.rst SECTION='nginx on three machines'
 
 # inside I: becomes the systemd of machine I, in namespaces of its own.
 inside() {

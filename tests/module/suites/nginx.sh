@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# nginx.sh - the first page of Documentation/leader-services.rst, done as it is written: nginx on
+# nginx.sh - the first page of Documentation/use/failover.rst, done as it is written: nginx on
 # three systems of Debian with systemd, in containers of one user-mode machine. For check-long.
 # TAP on stdout; nginx-guest.sh tells the rest.
 set -eu
