@@ -22,6 +22,9 @@ AT(raft_record, origin, 24);
 AT(raft_record, incarnation, 32);
 AT(raft_record, serial, 40);
 
+SIZE(raft_record_session, 16);
+AT(raft_record_session, client_serial, 8);
+
 SIZE(raft_ioc_features, 24);
 AT(raft_ioc_features, features, 8);
 AT(raft_ioc_features, nodes_max, 20);
@@ -86,10 +89,14 @@ SIZE(raft_ioc_session, 24);
 AT(raft_ioc_session, timeout_ms, 8);
 AT(raft_ioc_session, client, 16);
 
-SIZE(raft_ioc_applied, 32);
+SIZE(raft_ioc_applied, 40);
 AT(raft_ioc_applied, index, 8);
 AT(raft_ioc_applied, result, 16);
 AT(raft_ioc_applied, result_len, 24);
+AT(raft_ioc_applied, client, 32);
+
+SIZE(raft_ioc_cancel, 16);
+AT(raft_ioc_cancel, count, 8);
 
 SIZE(raft_ioc_wait, 32);
 AT(raft_ioc_wait, value, 8);
@@ -215,9 +222,10 @@ NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);
 NUMBER(RAFT_IOC_SET, 0x4070bb0a);
 NUMBER(RAFT_IOC_SESSION, 0xc018bb0b);
-NUMBER(RAFT_IOC_APPLIED, 0x4020bb0c);
+NUMBER(RAFT_IOC_APPLIED, 0x4028bb0c);
 NUMBER(RAFT_IOC_JOIN, 0xc038bb0d);
 NUMBER(RAFT_IOC_SNAPSHOT, 0xc028bb0e);
 NUMBER(RAFT_IOC_SNAPSHOT_OPEN, 0xc028bb0f);
 NUMBER(RAFT_IOC_PROPOSE_BATCH, 0x4020bb10);
 NUMBER(RAFT_IOC_FENCE, 0xc020bb11);
+NUMBER(RAFT_IOC_CANCEL, 0xc010bb15);

@@ -21,7 +21,8 @@
  * EADDRNOTAVAIL this node's address does not belong to this     no
  *               machine
  * EAFNOSUPPORT  there is no IPv6 here; (JOIN) no such socket    no
- * EAGAIN        too much waits for commit, or nothing to read   yes
+ * EAGAIN        1024 proposals or max_uncommitted bytes wait    yes
+ *               for commit at this node; or nothing to read
  * EBADF         log_fd is not an open file, or /dev/raft was    no
  *               not opened for writing
  * EBUSY         the log or a snapshot file is in use; this file later
@@ -38,6 +39,8 @@
  *               snapshot, SNAPSHOT_OPEN) the snapshot is
  *               damaged: try again when another one has come
  * EINTR         a signal ended the wait: the outcome is UNKNOWN look first
+ *               Any signal interrupts read(2) and WAIT, but
+ *               only a fatal one a proposal, SESSION or READ
  * EINVAL        bad argument, size, flag or id                  no
  * EIO           the group has failed, see the status; (read(2)) no
  *               an entry cannot be read from the disk
@@ -85,6 +88,10 @@
  * will be by this call.  If it returns 0 or a length, the command is committed, durable
  * on a majority, and applied once.  READ changes nothing and can always be repeated.  So
  * can a proposal in a session, with the same number.
+ *
+ * No call waits for a state machine's snapshot, so ENOSPC is normal under load: retry until
+ * your own deadline.  If ENOSPC persists while the log is empty (@first is above @last in
+ * the status), the command never fits.
  *
  * MEMBERS, TRANSFER and JOIN say in @outcome what an error means.  Set it to 0 before:
  * EBADF, E2BIG, EFAULT and EPERM do not change it.  With RAFT_OUTCOME_NONE and
@@ -141,6 +148,9 @@
  *	@serial are 0.  Stop at a flag that you do not know
  * @incarnation: boot of @origin at which it was proposed
  * @serial: number of the proposal at that boot
+ *
+ * The header grows only if a flag of RAFT_IOC_ATTACH asks for it.  So a buffer for the header
+ * and RAFT_COMMAND_MAX bytes holds any record.
  */
 struct raft_record {
 	__u32 size;
@@ -154,6 +164,18 @@ struct raft_record {
 };
 
 #define RAFT_RECORD_SNAPSHOT	0x1	/* for all entries up to @index: load the snapshot */
+
+/**
+ * struct raft_record_session - with RAFT_ATTACH_SESSIONS, follows struct raft_record
+ * @client: session of the command, 0 if none
+ * @client_serial: number of the command in its session
+ *
+ * Since version 6.  It counts in @size of the record.
+ */
+struct raft_record_session {
+	__u64 client;
+	__u64 client_serial;
+};
 
 /**
  * struct raft_ioc_features - RAFT_IOC_FEATURES: ask what this module can do
@@ -183,6 +205,8 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_BATCH	0x200	/* RAFT_IOC_PROPOSE_BATCH */
 #define RAFT_FEATURE_KEYS	0x400	/* RAFT_SET_KEYS, struct raft_ioc_key */
 #define RAFT_FEATURE_FENCE	0x800	/* RAFT_IOC_FENCE */
+#define RAFT_FEATURE_RECORD_SESSIONS 0x2000	/* RAFT_ATTACH_SESSIONS; @client of APPLIED */
+#define RAFT_FEATURE_ASYNC_WRITE 0x4000	/* ordered io_uring writes, RAFT_IOC_CANCEL */
 #define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
 
 /*
@@ -345,6 +369,7 @@ struct raft_ioc_key {
 #define RAFT_LOG_MIN		(1024 * 1024)
 #define RAFT_MEMORY_ENTRY	128	/* bytes of an entry besides its command */
 
+#define RAFT_ATTACH_SESSIONS	0x1	/* from now on: struct raft_record_session */
 #define RAFT_ATTACH_STATE_MACHINE 0x2	/* this file belongs to a state machine */
 
 /**
@@ -489,9 +514,13 @@ struct raft_ioc_propose_batch {
  *
  * Since version 2.  A client that repeats commands numbers them from 1, and has one under
  * way at a time.  The command with the last number can be proposed again on any node, and
- * gets the answer of the first time.  A lower number gets EKEYEXPIRED.  Sessions survive all
+ * gets the original index and term.  A lower number gets EKEYEXPIRED.  Sessions survive all
  * crashes.  A group keeps RAFT_SESSIONS_MAX of them.  One more closes the one whose last use
  * is the oldest in the log.
+ *
+ * The kernel keeps results only in memory.  A retry gets the original result after a restart
+ * or a leader's snapshot only if the state machine stores the last result of each session in
+ * its snapshots, and reports these with RAFT_IOC_APPLIED after loading.  libraftko does so.
  *
  * This call has the errors of RAFT_IOC_PROPOSE.  If the outcome is UNKNOWN, open another
  * session: an unused one does no harm.
@@ -515,9 +544,12 @@ struct raft_ioc_session {
  * @result: user pointer to what the command at @index came to
  * @result_len: its bytes, 0 to RAFT_RESULT_MAX
  * @reserved: 0
+ * @client: with RAFT_APPLIED_RESULT, the session of the command at @index, or 0 to look it up
+ *	in the log.  A result from a snapshot needs it.  Since version 6
  *
  * Since version 2.  Call it in the order of the records.  A command that is passed over has
  * no result.  A state machine that begins anew may give results again; the first one stays.
+ * Also call it after loading a snapshot or a stored state, or retries wait in vain.
  * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
  */
 struct raft_ioc_applied {
@@ -526,6 +558,24 @@ struct raft_ioc_applied {
 	__u64 index;
 	__aligned_u64 result;
 	__u32 result_len;
+	__u32 reserved;
+	__u64 client;
+};
+
+/**
+ * struct raft_ioc_cancel - RAFT_IOC_CANCEL: cancel the io_uring writes of this open file
+ * @size: sizeof this structure
+ * @flags: 0
+ * @count: writes that were in flight (out)
+ * @reserved: 0
+ *
+ * Since version 6.  The writes complete with ECANCELED, unless they are applied first.  Writes
+ * that still wait for room are dropped.  The others may yet be committed.
+ */
+struct raft_ioc_cancel {
+	__u32 size;
+	__u32 flags;
+	__u32 count;
 	__u32 reserved;
 };
 
@@ -792,6 +842,10 @@ struct raft_ioc_snapshot_open {
  *	here, and applied at this node (out)
  *
  * Since version 2.  Calls that come together cost one round of heartbeats.
+ *
+ * Answer a query only when your state machine has applied @index.  The file position moves when
+ * read(2) returns, which is too early, and @index may have no record.  So the thread that
+ * applies must publish lseek(fd, 0, SEEK_CUR) - 1 after each buffer, and after EAGAIN.
  */
 struct raft_ioc_read {
 	__u32 size;
@@ -1142,5 +1196,6 @@ struct raft_ioc_status {
 #define RAFT_IOC_SNAPSHOT_OPEN	_IOWR(RAFT_IOC_TYPE, 0x0f, struct raft_ioc_snapshot_open)
 #define RAFT_IOC_PROPOSE_BATCH	_IOW(RAFT_IOC_TYPE, 0x10, struct raft_ioc_propose_batch)
 #define RAFT_IOC_FENCE		_IOWR(RAFT_IOC_TYPE, 0x11, struct raft_ioc_fence)
+#define RAFT_IOC_CANCEL		_IOWR(RAFT_IOC_TYPE, 0x15, struct raft_ioc_cancel)
 
 #endif /* _UAPI_LINUX_RAFT_H */

@@ -216,7 +216,7 @@ static const struct {
 	{ "SET", RAFT_IOC_SET, SET_V2, -ENODEV },
 	{ "SESSION", RAFT_IOC_SESSION, sizeof(struct raft_ioc_session),
 	  -ENODEV },
-	{ "APPLIED", RAFT_IOC_APPLIED, sizeof(struct raft_ioc_applied),
+	{ "APPLIED", RAFT_IOC_APPLIED, offsetof(struct raft_ioc_applied, client),
 	  -EINVAL },
 	{ "JOIN", RAFT_IOC_JOIN, sizeof(struct raft_ioc_join), -EINVAL },
 	{ "SNAPSHOT", RAFT_IOC_SNAPSHOT, sizeof(struct raft_ioc_snapshot),
