@@ -114,7 +114,7 @@ AT(raft_ioc_peer, election_timeout_ms, 72);
 AT(raft_ioc_peer, key, 76);
 AT(raft_ioc_peer, other_group, 80);
 
-SIZE(raft_ioc_status, 552);
+SIZE(raft_ioc_status, 560);
 AT(raft_ioc_status, group_id, 40);
 AT(raft_ioc_status, term, 56);
 AT(raft_ioc_status, first, 72);
@@ -216,7 +216,7 @@ NUMBER(RAFT_IOC_STOP, 0x4028bb02);
 NUMBER(RAFT_IOC_ATTACH, 0x4028bb03);
 NUMBER(RAFT_IOC_PROPOSE, 0xc050bb04);
 NUMBER(RAFT_IOC_WAIT, 0xc020bb05);
-NUMBER(RAFT_IOC_STATUS, 0xc228bb06);
+NUMBER(RAFT_IOC_STATUS, 0xc230bb06);
 NUMBER(RAFT_IOC_MEMBERS, 0xc028bb07);
 NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);

@@ -1085,6 +1085,7 @@ struct raft_ioc_peer {
  * @keys: their ids, the one to send with first.  0: none, datagrams without a key
  * @keys_refused: datagrams refused for their key: another one, none, a wrong tag, or a copy
  * @timers_late: deadlines that were handled more than a tenth of the election timeout late
+ * @history: name of the history that the log belongs to, 0 while unknown
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1166,6 +1167,7 @@ struct raft_ioc_status {
 	__u32 keys[RAFT_KEYS_MAX];
 	__u64 keys_refused;
 	__u64 timers_late;
+	__u64 history;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* there are files for them */
