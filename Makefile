@@ -16,22 +16,22 @@ CC	?= gcc
 HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 	-Wno-missing-field-initializers -g
 # tools/lib/env comes before kmod: both have a raft_env.h.
-CPPFLAGS := -Itools/lib/env -Itools/lib -Ikmod -Iuapi
+CPPFLAGS := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
 	dkms-install uninstall deb deb-module clean distclean FORCE
 all: module programs
 
 help::
-	@echo "make              the module (for KDIR), raftctl, raftdump and raft-etcd, in build/"
+	@echo "make              the module (for KDIR), raftctl, raftdump, raft-etcd and libraftko, in build/"
 	@echo "make install      module, tools, man pages, units; also: dkms-install, etcd-install"
 	@echo "make uninstall    removes them again; configuration, keys and logs stay"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
 	@echo "make deb-module   the module built for one kernel; KVER=..."
 	@echo "make distclean    removes build/ and the tests' cache, $${RAFT_CACHE:-~/.cache/raft}"
 
-include $(patsubst %,tools/%/build.mk,lib raftctl raftdump etcd)
-programs: $(B)/raftctl $(B)/raftdump $(B)/raft-etcd
+include $(patsubst %,tools/%/build.mk,lib libraftko raftctl raftdump etcd)
+programs: $(B)/raftctl $(B)/raftdump $(B)/raft-etcd library
 # The developers' tools add themselves.
 tools: programs
 -include tests/build.mk

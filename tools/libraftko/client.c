@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * client.c - commands of a program without a state machine.
+ *
+ * The result comes through the kernel from the node's state machine, and only a sleeping ioctl can
+ * receive it.  So a client has one command in flight.
+ */
+#include "internal.h"
+
+static void start(struct raftko *r, struct rko_job *job, struct rko_request *q)
+{
+	struct raft_ioc_propose *call = &job->arg.propose;
+	char *data, *end;
+
+	free(job->memory);
+	job->memory = calloc(1, RAFT_RESULT_MAX + 1 + RKO_PACK_HEADER + RKO_PACK_PREFIX + q->len);
+	if (!job->memory) {
+		rko_propose_refused(r, -ENOMEM);
+		return;
+	}
+	data = job->memory + RAFT_RESULT_MAX + 1;
+	if (rko_pack_has_mark(q->data, q->len))
+		end = rko_pack_add(rko_pack_begin(data), q->data, q->len);
+	else
+		end = mempcpy(data, q->data, q->len);
+	*call = (struct raft_ioc_propose){
+		.size = sizeof(*call),
+		.data = (uintptr_t)data,
+		.len = end - data,
+		.timeout_ms = q->deadline > r->now ? MIN(q->deadline - r->now, UINT32_MAX) : 1,
+		.client = q->options.session,
+		.client_serial = q->options.number,
+	};
+	if (!(q->options.flags & RAFTKO_NO_RESULT)) {
+		call->flags = RAFT_PROPOSE_RESULT;
+		call->result = (uintptr_t)job->memory;
+		call->result_len = RAFT_RESULT_MAX;
+	}
+	rko_request_move(r, q, RKO_SENT);
+	rko_job_start(r, job, RAFT_IOC_PROPOSE);
+}
+
+static void finish(struct raftko *r, const struct rko_job *job, struct rko_request *q)
+{
+	const struct raft_ioc_propose *call = &job->arg.propose;
+	struct raftko_reply reply = { RAFTKO_DONE, 0, call->index };
+
+	if (job->error == -ETIMEDOUT || job->error == -ECANCELED || job->error == -EINTR) {
+		rko_request_abort(r, q, job->error);
+		return;
+	}
+	if (job->error) {
+		TAILQ_REMOVE(&r->requests[RKO_SENT], q, link);
+		TAILQ_INSERT_HEAD(&r->requests[RKO_QUEUED], q, link);
+		q->stage = RKO_QUEUED;
+		r->deadline = MIN(r->deadline, q->deadline);
+		rko_propose_refused(r, job->error);
+		return;
+	}
+	if (call->result_state == RAFT_RESULT_GIVEN) {
+		reply.result = job->memory;
+		reply.len = call->result_len;
+	} else if (call->flags & RAFT_PROPOSE_RESULT) {
+		reply.outcome = RAFTKO_DONE_NO_RESULT;
+		reply.error = call->result_state == RAFT_RESULT_LATE ? -ETIMEDOUT : -ENODATA;
+	}
+	r->proposals.oversized_at = 0;
+	rko_request_end(r, q, reply);
+}
+
+void rko_client_turn(struct raftko *r)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_CLIENT];
+
+	if (rko_job_ended(r, job))
+		finish(r, job, rko_first(r, RKO_SENT));
+	if (rko_first(r, RKO_QUEUED) && !job->request && !r->error && !r->proposals.refused &&
+	    rko_propose_has_leader(r))
+		start(r, job, rko_first(r, RKO_QUEUED));
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * device.c - opening a group on /dev/raft.  Older modules work, without their missing features.
+ */
+#include "internal.h"
+
+#include <fcntl.h>
+#include <sys/ioctl.h>
+
+static int device_call(struct raftko *r, unsigned long request, void *arg)
+{
+	return ioctl(r->dev, request, arg) ? -errno : 0;
+}
+
+static ssize_t device_read(struct raftko *r, char *buffer, size_t len)
+{
+	ssize_t n = read(r->dev, buffer, len);
+
+	return n < 0 ? -errno : n;
+}
+
+static uint64_t device_seek(struct raftko *r, uint64_t index)
+{
+	off_t cursor = lseek(r->dev, index, index ? SEEK_SET : SEEK_CUR);
+
+	if (cursor > 0)
+		return cursor;
+	rko_fail(r, -errno, "cannot seek in the log: %m");
+	return r->applied + 1;
+}
+
+static const struct rko_log device_log = {
+	.call = device_call,
+	.read = device_read,
+	.seek = device_seek,
+	.blocks = true,
+};
+
+static int open_device(struct raftko *r)
+{
+	struct raft_ioc_features features = { sizeof(features) };
+
+	r->log = &device_log;
+	r->dev = open("/dev/raft", O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	if (r->dev < 0)
+		return rko_fail(r, -errno, "/dev/raft: %m%s",
+				errno == ENOENT ? "; the module is not loaded: modprobe raft" :
+				errno == EACCES ? "; see the permissions in raft(4)" : "");
+	if (device_call(r, RAFT_IOC_FEATURES, &features))
+		return rko_fail(r, -ENOTTY,
+				"/dev/raft is not the device: move it away, and load the module again");
+	r->features = features.features;
+	return 0;
+}
+
+static int attach(struct raftko *r, const char *group, uint32_t flags)
+{
+	struct raft_ioc_name name = { sizeof(name), flags };
+	int error = -EINVAL;
+
+	if (strlen(group) < sizeof(name.name)) {
+		strcpy(name.name, group);
+		error = device_call(r, RAFT_IOC_ATTACH, &name);
+	}
+	switch (error) {
+	case 0:
+		return 0;
+	case -EINVAL:
+		return rko_fail(r, error, "%s is not a valid name of a group", group);
+	case -ENODEV:
+		if (*group)
+			return rko_fail(r, error, "%s: no such group runs here: see raftctl status",
+					group);
+		return rko_fail(r, error,
+				"no group is named, and none or several run here: see raftctl status");
+	case -EPERM:
+		return rko_fail(r, error,
+				"this user may not run a state machine: see StateGroup in raft.conf(5)");
+	default:
+		return rko_fail(r, error, "cannot attach to the group: %s", strerror(-error));
+	}
+}
+
+static int attach_machine(struct raftko *r)
+{
+	const struct raft_ioc_status *st = &r->status;
+	uint32_t flags = 0;
+
+	if (st->retain_entries || st->retain_bytes)
+		return rko_fail(r, -EINVAL,
+				"%s has RetainEntries or RetainBytes, which would drop the state: remove it",
+				st->name);
+	if (!(st->snapshot_flags & RAFT_SNAPSHOT_FILES))
+		return rko_fail(r, -EOPNOTSUPP,
+				"%s has no files for snapshots: see Snapshots in raft.conf(5)",
+				st->name);
+	if (st->role == RAFT_ROLE_WITNESS)
+		return rko_fail(r, -EOPNOTSUPP,
+				"this node is a witness of %s, without commands: use others",
+				st->name);
+	if (r->features & RAFT_FEATURE_RECORD_SESSIONS)
+		flags |= RAFT_ATTACH_SESSIONS;
+	if (r->features & RAFT_FEATURE_STATE_MACHINE)
+		flags |= RAFT_ATTACH_STATE_MACHINE;
+	return attach(r, st->name, flags);
+}
+
+int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state)
+{
+	int error = rko_create(r, m, state) ?: open_device(*r) ?: attach(*r, group ?: "", 0);
+
+	if (!error && m)
+		error = rko_status_refresh(*r) ?: attach_machine(*r);
+	return error ?: rko_start(*r);
+}

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: GPL-2.0 OR MIT */
+/*
+ * internal.h - declarations that the files of libraftko share.
+ *
+ * Internal names begin with rko_, because the static library cannot hide them.
+ */
+#ifndef RAFTKO_INTERNAL_H
+#define RAFTKO_INTERNAL_H
+
+#define _FILE_OFFSET_BITS 64	/* an offset of /dev/raft is a log index */
+#include <errno.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/queue.h>
+#include <unistd.h>
+#include <linux/raft.h>
+
+#include "raftko.h"
+
+#define RKO_BUFFER	(RAFT_COMMAND_MAX + 4096)	/* holds the largest record */
+#define RKO_RETRY_MS	50
+#define RKO_NEVER	UINT64_MAX
+#define RKO_TOO_LONG	UINT32_MAX	/* length of a result beyond RAFTKO_RESULT_MAX */
+
+/**
+ * struct rko_log - the replicated log: /dev/raft, or the imitation in test_log.c
+ * @call: like ioctl(), but returns a negative errno
+ * @read: like read(), but returns a negative errno
+ * @seek: moves the cursor unless @index is 0, and returns the cursor
+ * @blocks: @call may sleep.  Otherwise it returns -EINPROGRESS, and is repeated
+ * @verify: optional: compares the hash of an entry's results with that of other replicas
+ * @after_turn: optional
+ * @close: optional
+ */
+struct rko_log {
+	int (*call)(struct raftko *r, unsigned long request, void *arg);
+	ssize_t (*read)(struct raftko *r, char *buffer, size_t len);
+	uint64_t (*seek)(struct raftko *r, uint64_t index);
+	bool blocks;
+	void (*verify)(struct raftko *r, uint64_t index, uint64_t hash);
+	void (*after_turn)(struct raftko *r);
+	void (*close)(struct raftko *r);
+};
+
+/**
+ * struct rko_request - an unfinished request
+ * @link: in the list that @stage names
+ * @options: the caller's
+ * @deadline: by rko_now()
+ * @serial: of its proposal, at RKO_SENT
+ * @index: of a barrier, at RKO_CONFIRMED
+ * @part: position in its packed entry, at RKO_SENT
+ */
+struct rko_request {
+	TAILQ_ENTRY(rko_request) link;
+	struct raftko_request options;
+	int stage;
+	uint32_t part;
+	uint64_t deadline, serial, index;
+	size_t len;
+	char data[];
+};
+
+enum rko_stage {
+	RKO_QUEUED,		/* commands that the kernel has not accepted yet */
+	RKO_SENT,		/* accepted commands, by serial */
+	RKO_BARRIER,		/* barriers that wait for the next RAFT_IOC_READ */
+	RKO_BARRIER_ASKED,	/* barriers that the current RAFT_IOC_READ answers */
+	RKO_LEASE,		/* the same two for barriers with RAFTKO_LEASE */
+	RKO_LEASE_ASKED,
+	RKO_CONFIRMED,		/* barriers that wait for the state machine */
+	RKO_OPENING,		/* requests for a session */
+	RKO_STAGES
+};
+
+union rko_ioctl {
+	struct raft_ioc_read read;
+	struct raft_ioc_session session;
+	struct raft_ioc_snapshot snapshot;
+	struct raft_ioc_propose propose;
+};
+
+/**
+ * struct rko_job - an ioctl that may sleep
+ * @request: its number, 0 while the job is idle
+ * @arg: its argument
+ * @memory: from malloc(), for pointers in @arg
+ * @error: its outcome
+ * @retry_at: the job is not ready again before this time
+ * @worker: its thread, started at the first use
+ */
+struct rko_job {
+	unsigned long request;
+	union rko_ioctl arg;
+	char *memory;
+	int error;
+	uint64_t retry_at;
+	struct rko_worker *worker;
+};
+
+enum {
+	RKO_JOB_BARRIER, RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_CLIENT,
+	RKO_JOB_RESUME, RKO_JOBS
+};
+
+/* The last result of a session. */
+struct rko_result {
+	LIST_ENTRY(rko_result) bucket;
+	TAILQ_ENTRY(rko_result) age;
+	uint64_t session, number, index;
+	uint32_t len;
+	char data[];
+};
+
+#define RKO_BUCKETS	1021
+
+struct rko_results {
+	LIST_HEAD(, rko_result) buckets[RKO_BUCKETS];
+	TAILQ_HEAD(, rko_result) by_age;
+	uint32_t count;
+};
+
+/**
+ * struct rko_proposals - state of propose.c
+ * @incarnation: the boot of the node that numbered the commands at RKO_SENT
+ * @unrecorded: proposals up to this serial may be decided without a record
+ * @skipped: proposals up to this serial may be hidden in a snapshot that was loaded
+ * @decided: proposals up to this serial were decided before the current status was read
+ * @refused: why the first queued command has to wait
+ * @oversized_at: when that command counts as too large for the empty log, or 0
+ */
+struct rko_proposals {
+	uint64_t incarnation, unrecorded, skipped, decided;
+	int refused;
+	uint64_t oversized_at;
+};
+
+/**
+ * struct rko_saving - state of snapshot_save.c
+ * @file: the snapshot in progress, or NULL
+ * @index: last index in the snapshot in progress, or in the previous one
+ * @keep: entries that stay in the log
+ * @due: take a snapshot once this index is applied, or 0
+ * @inspected: index of the last snapshot that was checked for being empty
+ * @done_fd: eventfd that raftko_saved() writes
+ * @later: the state machine is still writing @file
+ * @requested: by raftko_snapshot()
+ * @empty: the node's snapshot has no state
+ * @failing: the last attempt failed
+ */
+struct rko_saving {
+	FILE *file;
+	uint64_t index, keep, due, inspected;
+	int done_fd;
+	bool later, requested, empty, failing;
+};
+
+/**
+ * struct raftko - a replica, or a client
+ * @machine: all zero for a client
+ * @ignored_flags: never set in @machine
+ * @test: the node of a test log
+ * @dev: /dev/raft, or an eventfd of the test log
+ * @epoll: raftko_fd(): watches @dev, @wake and @timer
+ * @features: RAFT_FEATURE_*
+ * @status: as of the last event of @dev or @timer
+ * @now: when this turn began
+ * @wake_at: when the next turn is due
+ * @timer_at: when @timer fires
+ * @deadline: no request expires earlier
+ * @history: the history that the state belongs to, 0 if unknown
+ * @applied: the state includes all entries up to this index
+ * @parts: and so many commands of the next entry
+ * @reported: the last index given to RAFT_IOC_APPLIED
+ * @load_at: the snapshot was unreadable: when to try again
+ * @told_term: of the last call of leader_changed, as is @told_leader
+ * @again: another turn is needed at once
+ * @ended: the group has stopped or failed
+ * @resuming: the position of raftko_resume() is not verified yet
+ * @fit: as last reported to the kernel; the report is repeated at @renew_at
+ * @error: final
+ * @buffer: RKO_BUFFER bytes and a NUL, for records that are read and entries that are packed
+ * @result_stream: apply writes to it, and so to @result
+ * @reply: of raftko_call(), with its bytes in @reply_data
+ */
+struct raftko {
+	struct raftko_machine machine;
+	uint64_t ignored_flags;
+	void *state;
+	char name[RAFTKO_NAME_MAX + 1];
+	char *snapshot_dir;
+
+	const struct rko_log *log;
+	struct rko_test_replica *test;
+	int dev, epoll, wake, timer;
+	uint64_t features;
+	struct raft_ioc_status status;
+
+	uint64_t now, wake_at, timer_at, deadline;
+	uint64_t history, applied, parts, reported, load_at, renew_at, told_term;
+	uint32_t told_leader;
+	bool in_turn, again, ended, resuming, fit;
+	int error;
+	char why[320];
+
+	TAILQ_HEAD(rko_requests, rko_request) requests[RKO_STAGES];
+	size_t pending_bytes;
+	struct rko_job jobs[RKO_JOBS];
+	struct rko_proposals proposals;
+	struct rko_saving saving;
+	struct rko_results results;
+
+	char *buffer;
+	FILE *result_stream;
+	char *result;
+	uint32_t result_len;
+	struct raftko_reply reply;
+	char *reply_data;
+};
+
+static inline bool rko_is_client(const struct raftko *r)
+{
+	return !r->machine.apply;
+}
+
+static inline struct rko_request *rko_first(const struct raftko *r, int stage)
+{
+	return TAILQ_FIRST(&r->requests[stage]);
+}
+
+static inline size_t rko_result_bytes(uint32_t len)
+{
+	return len == RKO_TOO_LONG ? 0 : len;
+}
+
+static inline size_t rko_record_bytes(const struct raft_record *record)
+{
+	return roundup(record->size + record->len, 8);
+}
+
+#define RKO_PRINTF(n)	__attribute__((format(printf, n, n + 1)))
+
+/* open.c */
+int rko_create(struct raftko **r, const struct raftko_machine *m, void *state);
+int rko_start(struct raftko *r);
+int rko_copy_sized(void *to, size_t size, const void *from, size_t min_size);
+RKO_PRINTF(3) int rko_fail(struct raftko *r, int error, const char *format, ...);
+RKO_PRINTF(3) int rko_refuse(struct raftko *r, int error, const char *format, ...);
+RKO_PRINTF(2) void rko_warn(struct raftko *r, const char *format, ...);
+
+/* loop.c */
+uint64_t rko_now(void);
+void rko_wake(struct raftko *r);
+void rko_wake_at(struct raftko *r, uint64_t time);
+
+/* status.c */
+int rko_status_refresh(struct raftko *r);
+void rko_status_notify(struct raftko *r);
+int rko_status_ended(struct raftko *r);
+
+/* job.c */
+bool rko_job_ready(struct raftko *r, const struct rko_job *job);
+void rko_job_start(struct raftko *r, struct rko_job *job, unsigned long request);
+bool rko_job_ended(struct raftko *r, struct rko_job *job);
+void rko_job_free(struct rko_job *job);
+
+/* request.c */
+int rko_request_options(struct raftko *r, struct raftko_request *to,
+			const struct raftko_request *from);
+void rko_request_move(struct raftko *r, struct rko_request *q, int stage);
+void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_reply reply);
+void rko_request_abort(struct raftko *r, struct rko_request *q, int error);
+void rko_requests_abort(struct raftko *r, int stage, int error);
+void rko_requests_expire(struct raftko *r);
+bool rko_is_transient(const struct raftko *r, int error);
+
+/* propose.c, client.c, barrier.c */
+void rko_propose_poll_decided(struct raftko *r);
+void rko_propose_unrecorded(struct raftko *r, uint64_t serial);
+bool rko_propose_applied(struct raftko *r, uint64_t serial, const struct raftko_command *c);
+void rko_propose_snapshot_loaded(struct raftko *r);
+void rko_propose_refused(struct raftko *r, int error);
+bool rko_propose_has_leader(struct raftko *r);
+void rko_propose_turn(struct raftko *r);
+void rko_client_turn(struct raftko *r);
+void rko_barrier_turn(struct raftko *r);
+
+/* pack.c */
+#define RKO_PACK_HEADER	8
+#define RKO_PACK_PREFIX	4
+bool rko_pack_has_mark(const char *data, size_t len);
+char *rko_pack_begin(char *to);
+char *rko_pack_add(char *to, const char *data, size_t len);
+int rko_pack_count(const char *data, size_t len);
+size_t rko_pack_len(const char *prefix);
+
+/* apply.c, resume.c, fitness.c */
+int rko_apply_init(struct raftko *r);
+void rko_apply_turn(struct raftko *r);
+void rko_resume_turn(struct raftko *r);
+void rko_fitness_turn(struct raftko *r);
+
+/* session.c */
+void rko_session_turn(struct raftko *r);
+struct rko_result *rko_results_find(struct raftko *r, uint64_t session);
+void rko_results_add(struct raftko *r, const struct rko_result *result, const char *data);
+void rko_results_report(struct raftko *r, const struct rko_result *result, const char *data);
+void rko_results_clear(struct raftko *r);
+
+/* snapshot_header.c, snapshot_load.c, snapshot_save.c */
+void rko_header_write(struct raftko *r, FILE *out);
+int rko_header_read(struct raftko *r, FILE *in);
+void rko_snapshot_load(struct raftko *r);
+void rko_snapshot_load_results(struct raftko *r);
+FILE *rko_snapshot_file(const struct raftko *r);
+void rko_snapshot_turn(struct raftko *r);
+
+#endif /* RAFTKO_INTERNAL_H */

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * open.c - creating and closing a struct raftko, its options, and its error message.
+ */
+#include "internal.h"
+
+#include <stdarg.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/timerfd.h>
+
+#define PENDING_DEFAULT	(64 << 20)
+
+/* Record a fatal error.  The first one counts, because later ones are its consequences. */
+int rko_fail(struct raftko *r, int error, const char *format, ...)
+{
+	va_list args;
+
+	if (r->error)
+		return r->error;
+	va_start(args, format);
+	vsnprintf(r->why, sizeof(r->why), format, args);
+	va_end(args);
+	r->error = error;
+	return error;
+}
+
+/* Explain why a single call fails. */
+int rko_refuse(struct raftko *r, int error, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	if (!r->error)
+		vsnprintf(r->why, sizeof(r->why), format, args);
+	va_end(args);
+	return error;
+}
+
+void rko_warn(struct raftko *r, const char *format, ...)
+{
+	char message[sizeof(r->why)];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	if (r->machine.warn && !r->error)
+		r->machine.warn(r->state, message);
+}
+
+const char *raftko_why(const struct raftko *r)
+{
+	return r ? r->why : "out of memory";
+}
+
+/* Copy a structure that begins with its size, from an older or a newer program. */
+int rko_copy_sized(void *to, size_t size, const void *from, size_t min_size)
+{
+	size_t given = *(const size_t *)from;
+
+	if (given < min_size || given > 4096)
+		return -EINVAL;
+	for (size_t i = size; i < given; i++)
+		if (((const char *)from)[i])
+			return -E2BIG;
+	memset(to, 0, size);
+	memcpy(to, from, MIN(size, given));
+	return 0;
+}
+
+int raftko_set_flags(struct raftko *r, uint64_t flags)
+{
+	if (flags & ~(uint64_t)(RAFTKO_PACK | RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW))
+		return rko_refuse(r, -EINVAL, "the state machine has an unknown flag");
+	if (flags & RAFTKO_SAVE_RAW && !(flags & RAFTKO_LOAD_RAW))
+		return rko_refuse(r, -EINVAL, "RAFTKO_SAVE_RAW needs RAFTKO_LOAD_RAW");
+	r->machine.flags = flags & ~r->ignored_flags;
+	return 0;
+}
+
+/* Find a wrong directory now, and not when the log is nearly full. */
+static int set_snapshot_dir(struct raftko *r, const char *dir)
+{
+	FILE *file;
+
+	r->snapshot_dir = realpath(dir, NULL);
+	file = r->snapshot_dir ? rko_snapshot_file(r) : NULL;
+	if (!file)
+		return rko_fail(r, -errno, "cannot write snapshots in %s: %m", dir);
+	fclose(file);
+	return 0;
+}
+
+static int set_machine(struct raftko *r, const struct raftko_machine *given)
+{
+	struct raftko_machine *m = &r->machine;
+	int error = rko_copy_sized(m, sizeof(*m), given, offsetof(typeof(*m), leader_changed));
+
+	if (error)
+		return rko_fail(r, error, "struct raftko_machine has a wrong size or an unknown field");
+	if (!m->apply || !m->save || !m->load)
+		return rko_fail(r, -EINVAL, "the state machine needs apply, save and load");
+	if (!m->name || !*m->name || strlen(m->name) > RAFTKO_NAME_MAX)
+		return rko_fail(r, -EINVAL, "the state machine needs a name of 1 to %d bytes",
+				RAFTKO_NAME_MAX);
+	strcpy(r->name, m->name);
+	r->error = raftko_set_flags(r, m->flags);
+	if (m->snapshot_dir)
+		set_snapshot_dir(r, m->snapshot_dir);
+	return r->error ?: rko_apply_init(r);
+}
+
+/* All sources are edge-triggered, so a single epoll_wait() resets raftko_fd(). */
+static int watch(struct raftko *r, int fd, uint32_t events)
+{
+	struct epoll_event event = { events | EPOLLET, { .fd = fd } };
+
+	if (fd < 0 || epoll_ctl(r->epoll, EPOLL_CTL_ADD, fd, &event))
+		rko_fail(r, -errno, "cannot set up the event loop: %m");
+	return fd;
+}
+
+/* The first half of opening.  The caller then connects the log, and calls rko_start(). */
+int rko_create(struct raftko **out, const struct raftko_machine *m, void *state)
+{
+	struct raftko *r = calloc(1, sizeof(*r));
+
+	*out = r;
+	if (!r)
+		return -ENOMEM;
+	for (int stage = 0; stage < RKO_STAGES; stage++)
+		TAILQ_INIT(&r->requests[stage]);
+	TAILQ_INIT(&r->results.by_age);
+	r->state = state;
+	r->dev = -1;
+	r->deadline = RKO_NEVER;
+	r->epoll = epoll_create1(EPOLL_CLOEXEC);
+	r->wake = watch(r, eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK), EPOLLIN);
+	r->timer = watch(r, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), EPOLLIN);
+	r->saving.done_fd = watch(r, eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), EPOLLIN);
+	if (m && !r->error)
+		set_machine(r, m);
+	if (!r->machine.pending_max)
+		r->machine.pending_max = PENDING_DEFAULT;
+	return r->error;
+}
+
+int rko_start(struct raftko *r)
+{
+	/*
+	 * The device is nearly always writable, so EPOLLOUT yields an edge for each wake-up.  That
+	 * includes a new leader, and a proposal that is decided without a record.
+	 */
+	watch(r, r->dev, rko_is_client(r) ? EPOLLOUT : EPOLLIN | EPOLLOUT | EPOLLPRI);
+	return r->error ?: rko_status_refresh(r);
+}
+
+void raftko_close(struct raftko *r)
+{
+	if (!r)
+		return;
+	rko_fail(r, -ECANCELED, "the node was closed");
+	raftko_process(r);
+	for (int i = 0; i < RKO_JOBS; i++)
+		rko_job_free(&r->jobs[i]);
+	if (r->log && r->log->close)
+		r->log->close(r);
+	if (r->saving.file)
+		fclose(r->saving.file);
+	if (r->result_stream)
+		fclose(r->result_stream);
+	close(r->dev);
+	close(r->epoll);
+	close(r->wake);
+	close(r->timer);
+	close(r->saving.done_fd);
+	rko_results_clear(r);
+	free(r->snapshot_dir);
+	free(r->buffer);
+	free(r->result);
+	free(r->reply_data);
+	free(r);
+}

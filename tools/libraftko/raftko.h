@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0 OR MIT */
+/*
+ * raftko.h - run a replicated state machine on a group of raft.ko.  See raftko(3).
+ *
+ * One thread at a time uses a struct raftko.  All callbacks run in that thread, inside
+ * raftko_process().  They may make requests, but must not wait or call raftko_close().  Errors are
+ * negative errnos, and raftko_why() explains them.  The library never prints, exits, forks or
+ * handles a signal.
+ *
+ * A structure that begins with its size may grow.  Fields that you do not set must be zero.
+ */
+#ifndef RAFTKO_H
+#define RAFTKO_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define RAFTKO_COMMAND_MAX	1048576
+#define RAFTKO_RESULT_MAX	1048576
+#define RAFTKO_NAME_MAX		63
+#define RAFTKO_MEMBERS_MAX	16
+
+struct raftko;
+
+/* --- The state machine ---------------------------------------------------- */
+
+/**
+ * struct raftko_command - a committed command
+ * @data: valid during the call, and not aligned.  A NUL follows, which @len does not count
+ * @len: bytes of @data
+ * @index: of its log entry.  Packed commands share an index
+ * @term: of its log entry
+ * @part: position in a packed entry, from 1; 0 if the command is not packed
+ */
+struct raftko_command {
+	const char *data;
+	size_t len;
+	uint64_t index;
+	uint64_t term;
+	uint32_t part;
+};
+
+/**
+ * struct raftko_status - the local node's view of the group
+ * @size: sizeof this structure
+ * @group_id: identity of the group
+ * @term: current term
+ * @first: first index in the log
+ * @last: last index in the log, which may not be committed
+ * @applied: last index that this state machine has applied
+ * @snapshot: last index in the node's snapshot, 0 if there is none
+ * @node: id of this node
+ * @leader: id of the leader, 0 if unknown
+ * @election_timeout_ms: as in force
+ * @flags: RAFTKO_LEARNER, RAFTKO_WITNESS, RAFTKO_LOG_FULL
+ */
+struct raftko_status {
+	size_t size;
+	uint64_t group_id;
+	uint64_t term;
+	uint64_t first;
+	uint64_t last;
+	uint64_t applied;
+	uint64_t snapshot;
+	uint32_t node;
+	uint32_t leader;
+	uint32_t election_timeout_ms;
+	uint32_t flags;
+};
+
+#define RAFTKO_LEARNER		0x1
+#define RAFTKO_WITNESS		0x2
+#define RAFTKO_LOG_FULL		0x4
+
+/**
+ * struct raftko_machine - your state machine; the fields after @load are optional
+ * @size: sizeof this structure
+ * @name: is stored in snapshots.  A snapshot with another name is refused
+ * @apply: applies a command deterministically, and writes its result to @result.  An invalid
+ *	command gets a result, too: an error means that this replica cannot continue
+ * @save: writes the whole state, or returns RAFTKO_SAVE_LATER.  The library checks the stream
+ *	for errors
+ * @load: replaces the whole state by one that @save wrote.  The checksum is already verified
+ * @leader_changed: the leader or the term has changed
+ * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
+ * @snapshot_dir: for the temporary file of a snapshot.  Default: $TMPDIR, /var/tmp or /tmp
+ * @pending_max: bytes of all unfinished requests, beyond which a request returns -EAGAIN.
+ *	Default: 64 MiB
+ * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW
+ */
+struct raftko_machine {
+	size_t size;
+	const char *name;
+	int (*apply)(void *state, const struct raftko_command *command, FILE *result);
+	int (*save)(void *state, FILE *out);
+	int (*load)(void *state, FILE *in);
+	void (*leader_changed)(void *state, const struct raftko_status *status);
+	void (*warn)(void *state, const char *message);
+	const char *snapshot_dir;
+	size_t pending_max;
+	uint64_t flags;
+};
+
+#define RAFTKO_PACK		0x1	/* propose many small commands as one entry */
+#define RAFTKO_LOAD_RAW		0x2	/* also load snapshots without the library's header */
+#define RAFTKO_SAVE_RAW		0x4	/* write no header; needs RAFTKO_LOAD_RAW */
+
+/* A thread or a child process writes the state.  Call raftko_saved() when it has finished. */
+#define RAFTKO_SAVE_LATER	1
+
+/*
+ * @group may be NULL if there is only one.  @state is empty.  Without @m, this is a client of the
+ * node's state machine.  After an error, too, pass *@r to raftko_why() and raftko_close().
+ */
+int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state);
+/* Ends the unfinished requests.  A snapshot that the kernel is storing is completed first. */
+void raftko_close(struct raftko *r);
+const char *raftko_why(const struct raftko *r);
+/* Replaces the flags of struct raftko_machine. */
+int raftko_set_flags(struct raftko *r, uint64_t flags);
+
+/* --- The loop ------------------------------------------------------------- */
+
+/* Call raftko_process() whenever raftko_fd() is readable.  Its error is final. */
+int raftko_fd(const struct raftko *r);
+int raftko_process(struct raftko *r);
+/* For a program without an event loop.  Returns only with an error. */
+int raftko_run(struct raftko *r);
+/* Runs the loop until all requests have ended. */
+int raftko_wait(struct raftko *r);
+/* Ends the loop with -ESHUTDOWN.  No further command is applied, and no snapshot begins. */
+void raftko_stop(struct raftko *r);
+
+/* --- Requests ------------------------------------------------------------- */
+
+enum raftko_outcome {
+	RAFTKO_DONE,		/* applied once; or the barrier is passed, the session is open */
+	RAFTKO_DONE_NO_RESULT,	/* applied once, but the result is not available here */
+	RAFTKO_NOT_DONE,	/* this request had no effect, and never will */
+	RAFTKO_UNKNOWN,		/* it may be applied: only a session makes a retry safe */
+};
+
+/**
+ * struct raftko_reply - how a request ended
+ * @outcome: see above
+ * @error: the reason for any outcome but RAFTKO_DONE, as a negative errno
+ * @index: of the command or the barrier, or the id of a new session; 0 if unknown
+ * @result: valid during the call.  A NUL follows, which @len does not count
+ * @len: bytes of @result
+ * @part: as in struct raftko_command
+ */
+struct raftko_reply {
+	enum raftko_outcome outcome;
+	int error;
+	uint64_t index;
+	const char *result;
+	size_t len;
+	uint32_t part;
+};
+
+/**
+ * struct raftko_request - options of a request; NULL stands for the defaults
+ * @size: sizeof this structure
+ * @done: is called exactly once if the request returned 0, and never before it has returned.  For
+ *	a command it directly follows the call of apply
+ * @arg: for @done
+ * @timeout_ms: 0 for 30000
+ * @session: from raftko_session(), or 0.  A retry on any node gets the original result
+ * @number: of the command in @session, from 1.  A session has one command in flight
+ * @flags: RAFTKO_LEASE, RAFTKO_NO_RESULT
+ */
+struct raftko_request {
+	size_t size;
+	void (*done)(void *arg, const struct raftko_reply *reply);
+	void *arg;
+	uint32_t timeout_ms;
+	uint64_t session;
+	uint64_t number;
+	uint64_t flags;
+};
+
+#define RAFTKO_LEASE		0x1	/* a barrier may rely on the leader's lease */
+#define RAFTKO_NO_RESULT	0x2	/* a client does not wait for the state machine */
+
+/* These three never wait.  Commands are copied, and keep their order. */
+int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q);
+/* In @done, the state includes every command that was acknowledged anywhere before this call. */
+int raftko_barrier(struct raftko *r, const struct raftko_request *q);
+int raftko_session(struct raftko *r, const struct raftko_request *q);
+/* Proposes, and runs the loop until the reply, which is valid until the next raftko_call(). */
+const struct raftko_reply *raftko_call(struct raftko *r, const void *data, size_t len,
+				       const struct raftko_request *q);
+
+/* --- The group ------------------------------------------------------------ */
+
+struct raftko_member {
+	uint32_t id;
+	uint32_t flags;		/* RAFTKO_LEARNER, RAFTKO_WITNESS */
+	char address[80];	/* 192.0.2.1:7000 or [2001:db8::1]:7000 */
+};
+
+int raftko_status(struct raftko *r, struct raftko_status *status);
+/* Fills in at most @n members.  Returns how many the group has. */
+int raftko_members(struct raftko *r, struct raftko_member *members, size_t n);
+
+/* --- Snapshots, and a state on the program's own disk --------------------- */
+
+/* Takes a snapshot soon, although the kernel has not asked for one. */
+void raftko_snapshot(struct raftko *r);
+/* Call once after RAFTKO_SAVE_LATER, from any thread or from the child.  Flushes the stream. */
+void raftko_saved(struct raftko *r, int error);
+
+/* Identifies the commands that a state includes.  Store it atomically with the state. */
+struct raftko_position {
+	uint64_t group_id;
+	uint64_t history;
+	uint64_t index;		/* all entries up to this one */
+	uint64_t parts;		/* and so many packed commands of the next one */
+};
+
+/* Inside apply and load, the position includes the current command or snapshot. */
+void raftko_position(const struct raftko *r, struct raftko_position *position);
+/* Directly after raftko_open(): the state is not empty, but at @position. */
+int raftko_resume(struct raftko *r, const struct raftko_position *position);
+
+/* --- Tests without the module or root ------------------------------------- */
+
+/*
+ * One node on a log in memory.  @twin is a second empty state.  It misses some commands, loads a
+ * snapshot of @state instead, and must then give the same results.
+ */
+int raftko_open_test(struct raftko **r, const struct raftko_machine *m, void *state, void *twin);
+
+/* A group in memory, which threads and forked children share.  Node 1 leads at first. */
+struct raftko_test;
+
+enum raftko_test_event {
+	RAFTKO_TEST_CUT,	/* the node is cut off from the others */
+	RAFTKO_TEST_DEAF,	/* its commands are committed, but it receives nothing */
+	RAFTKO_TEST_FULL,	/* its log has no room */
+	RAFTKO_TEST_HEAL,	/* ends all three; the node installs a snapshot that it missed */
+	RAFTKO_TEST_LEAD,	/* the node leads a new term */
+};
+
+int raftko_test_create(struct raftko_test **t, unsigned int nodes);
+/* Like raftko_open() on @node, from 1.  All replicas must give the same results. */
+int raftko_test_open(struct raftko **r, struct raftko_test *t, unsigned int node,
+		     const struct raftko_machine *m, void *state);
+int raftko_test_inject(struct raftko_test *t, unsigned int node, enum raftko_test_event event);
+/* The memory is released when the last replica is closed, too. */
+void raftko_test_destroy(struct raftko_test *t);
+
+#ifdef __cplusplus
+}
+#endif
+#endif /* RAFTKO_H */

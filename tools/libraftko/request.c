@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * request.c - accepting requests, their deadlines, and ending each of them exactly once.
+ */
+#include "internal.h"
+
+#define TIMEOUT_DEFAULT_MS	30000
+#define EXPIRE_EVERY_MS		10		/* limits the scans of all requests */
+#define LOG_RESERVE		(64 << 10)	/* bytes of a log that commands never get */
+
+int rko_request_options(struct raftko *r, struct raftko_request *to,
+			const struct raftko_request *from)
+{
+	int error = 0;
+
+	if (!from)
+		*to = (struct raftko_request){};
+	else if (from->size == sizeof(*to))
+		*to = *from;
+	else
+		error = rko_copy_sized(to, sizeof(*to), from, offsetof(typeof(*to), flags));
+	to->size = sizeof(*to);
+	if (error || to->flags & ~(uint64_t)(RAFTKO_LEASE | RAFTKO_NO_RESULT))
+		return rko_refuse(r, error ?: -EINVAL,
+				  "struct raftko_request has a wrong size, or an unknown field or flag");
+	if (!to->session != !to->number)
+		return rko_refuse(r, -EINVAL, "a session needs both its id and a number from 1");
+	return r->error;
+}
+
+static int add(struct raftko *r, int stage, const void *data, size_t len,
+	       const struct raftko_request *given)
+{
+	struct raftko_request options;
+	struct rko_request *q;
+	int error = rko_request_options(r, &options, given);
+
+	if (error)
+		return error;
+	if ((options.session || stage == RKO_OPENING) && options.done && !rko_is_client(r) &&
+	    !(r->features & RAFT_FEATURE_RECORD_SESSIONS))
+		return rko_refuse(r, -EOPNOTSUPP, "results of sessions need a newer raft.ko");
+	if (r->pending_bytes && r->pending_bytes + sizeof(*q) + len > r->machine.pending_max)
+		return rko_refuse(r, -EAGAIN, "more than %zu bytes of requests are pending",
+				  r->machine.pending_max);
+	q = malloc(sizeof(*q) + len);
+	if (!q)
+		return rko_refuse(r, -ENOMEM, "out of memory");
+	q->options = options;
+	q->stage = stage == RKO_BARRIER && options.flags & RAFTKO_LEASE ? RKO_LEASE : stage;
+	q->deadline = rko_now() + (options.timeout_ms ?: TIMEOUT_DEFAULT_MS);
+	q->serial = 0;
+	q->len = len;
+	memcpy(q->data, data, len);
+	TAILQ_INSERT_TAIL(&r->requests[q->stage], q, link);
+	r->pending_bytes += sizeof(*q) + len;
+	r->deadline = MIN(r->deadline, q->deadline);
+	rko_wake(r);
+	return 0;
+}
+
+int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q)
+{
+	size_t max = MIN(RAFTKO_COMMAND_MAX, r->status.log_size - LOG_RESERVE);
+
+	if (rko_pack_has_mark(data, len))
+		max -= RKO_PACK_HEADER + RKO_PACK_PREFIX;
+	if (!len || len > max)
+		return rko_refuse(r, -EMSGSIZE, "a command for this log has 1 to %zu bytes, not %zu",
+				  max, len);
+	return add(r, RKO_QUEUED, data, len, q);
+}
+
+int raftko_barrier(struct raftko *r, const struct raftko_request *q)
+{
+	return add(r, RKO_BARRIER, "", 0, q);
+}
+
+int raftko_session(struct raftko *r, const struct raftko_request *q)
+{
+	return add(r, RKO_OPENING, "", 0, q);
+}
+
+void rko_request_move(struct raftko *r, struct rko_request *q, int stage)
+{
+	TAILQ_REMOVE(&r->requests[q->stage], q, link);
+	q->stage = stage;
+	TAILQ_INSERT_TAIL(&r->requests[stage], q, link);
+}
+
+/* The callback may add requests, but cannot remove any.  So callers may be walking a list. */
+void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_reply reply)
+{
+	TAILQ_REMOVE(&r->requests[q->stage], q, link);
+	r->pending_bytes -= sizeof(*q) + q->len;
+	if (reply.len == RKO_TOO_LONG)
+		reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -EMSGSIZE, reply.index };
+	if (!reply.result)
+		reply.result = "";
+	if (q->options.done)
+		q->options.done(q->options.arg, &reply);
+	free(q);
+}
+
+void rko_request_abort(struct raftko *r, struct rko_request *q, int error)
+{
+	enum raftko_outcome outcome = q->stage == RKO_SENT ? RAFTKO_UNKNOWN : RAFTKO_NOT_DONE;
+
+	rko_request_end(r, q, (struct raftko_reply){ outcome, error });
+}
+
+void rko_requests_abort(struct raftko *r, int stage, int error)
+{
+	while (rko_first(r, stage))
+		rko_request_abort(r, rko_first(r, stage), error);
+}
+
+static void expire_stage(struct raftko *r, int stage, int error)
+{
+	struct rko_request *q, *next;
+
+	for (q = rko_first(r, stage); q; q = next) {
+		next = TAILQ_NEXT(q, link);
+		if (q->deadline <= r->now)
+			rko_request_abort(r, q, error);
+		else
+			r->deadline = MIN(r->deadline, MAX(q->deadline, r->now + EXPIRE_EVERY_MS));
+	}
+}
+
+void rko_requests_expire(struct raftko *r)
+{
+	if (r->deadline <= r->now) {
+		r->deadline = RKO_NEVER;
+		expire_stage(r, RKO_QUEUED, r->proposals.refused ?: -ETIMEDOUT);
+		/* The kernel times a client's command, and may know that it is committed. */
+		if (!rko_is_client(r))
+			expire_stage(r, RKO_SENT, -ETIMEDOUT);
+		for (int stage = RKO_BARRIER; stage < RKO_STAGES; stage++)
+			expire_stage(r, stage, -ETIMEDOUT);
+	}
+	rko_wake_at(r, r->deadline);
+}
+
+/* Did the call have no effect, and may it succeed later? */
+bool rko_is_transient(const struct raftko *r, int error)
+{
+	if (error == -ENOTCONN)
+		return !(r->status.state & RAFT_STATUS_REMOVED);
+	return error == -EAGAIN || error == -ENOSPC || error == -ENOLINK || error == -ENOMEM ||
+	       error == -EMFILE;
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * session.c - opening client sessions, and the last result of each session.
+ *
+ * The kernel detects a retry, but its snapshots have no results.  So each replica keeps the results
+ * of all sessions, and stores them in its snapshots.
+ */
+#include "internal.h"
+
+/* Long, because each attempt that timed out may still open a session, and evict another one. */
+#define OPEN_TIMEOUT_MS	10000
+
+void rko_session_turn(struct raftko *r)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_SESSION];
+	struct raft_ioc_session *call = &job->arg.session;
+	struct rko_request *q = rko_first(r, RKO_OPENING);
+
+	if (rko_job_ended(r, job) && q) {
+		if (!job->error)
+			rko_request_end(r, q, (struct raftko_reply){ .index = call->client });
+		else if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))
+			rko_request_abort(r, q, job->error);
+	}
+	if (!rko_first(r, RKO_OPENING) || !r->status.leader || !rko_job_ready(r, job))
+		return;
+	*call = (struct raft_ioc_session){ sizeof(*call), 0, OPEN_TIMEOUT_MS };
+	rko_job_start(r, job, RAFT_IOC_SESSION);
+}
+
+struct rko_result *rko_results_find(struct raftko *r, uint64_t session)
+{
+	struct rko_result *result = LIST_FIRST(&r->results.buckets[session % RKO_BUCKETS]);
+
+	while (result && result->session != session)
+		result = LIST_NEXT(result, bucket);
+	return result;
+}
+
+static void drop(struct raftko *r, struct rko_result *result)
+{
+	LIST_REMOVE(result, bucket);
+	TAILQ_REMOVE(&r->results.by_age, result, age);
+	r->results.count--;
+	free(result);
+}
+
+/* Keep a copy of @result.  It replaces that of its session, or else the oldest one. */
+void rko_results_add(struct raftko *r, const struct rko_result *result, const char *data)
+{
+	struct rko_result *old = rko_results_find(r, result->session);
+	size_t bytes = rko_result_bytes(result->len);
+	struct rko_result *copy = malloc(sizeof(*copy) + bytes + 1);
+
+	if (!copy) {
+		rko_fail(r, -ENOMEM, "no memory for the result of a session");
+		return;
+	}
+	if (old || r->results.count == RAFT_SESSIONS_MAX)
+		drop(r, old ?: TAILQ_FIRST(&r->results.by_age));
+	*copy = *result;
+	memcpy(copy->data, data, bytes);
+	copy->data[bytes] = '\0';
+	LIST_INSERT_HEAD(&r->results.buckets[copy->session % RKO_BUCKETS], copy, bucket);
+	TAILQ_INSERT_TAIL(&r->results.by_age, copy, age);
+	r->results.count++;
+}
+
+/*
+ * Pass a result to the kernel, for other processes on this node.  If it is too long for the kernel,
+ * or the call fails, they learn later that there is no result.
+ */
+void rko_results_report(struct raftko *r, const struct rko_result *result, const char *data)
+{
+	struct raft_ioc_applied call = {
+		.size = sizeof(call),
+		.flags = RAFT_APPLIED_RESULT,
+		.index = result->index,
+		.result = (uintptr_t)data,
+		.result_len = result->len,
+		.client = r->features & RAFT_FEATURE_RECORD_SESSIONS ? result->session : 0,
+	};
+
+	if (result->len <= RAFT_RESULT_MAX && !r->log->call(r, RAFT_IOC_APPLIED, &call))
+		r->reported = result->index;
+}
+
+void rko_results_clear(struct raftko *r)
+{
+	struct rko_result *result, *next;
+
+	for (result = TAILQ_FIRST(&r->results.by_age); result; result = next) {
+		next = TAILQ_NEXT(result, age);
+		drop(r, result);
+	}
+}

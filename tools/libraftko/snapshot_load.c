@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * snapshot_load.c - replacing the state by the node's snapshot.
+ */
+#include "internal.h"
+
+#define RETRY_MS	1000
+#define LOAD_ATTEMPTS	3
+
+/* Only the last read reports damage, and the state machine must not parse damaged bytes. */
+static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, FILE **in)
+{
+	ssize_t len;
+	int error;
+
+	*snapshot = (struct raft_ioc_snapshot_open){ sizeof(*snapshot) };
+	error = r->log->call(r, RAFT_IOC_SNAPSHOT_OPEN, snapshot);
+	if (error)
+		return error;
+	do
+		len = read(snapshot->fd, r->buffer, RKO_BUFFER);
+	while (len > 0);
+	*in = len || lseek(snapshot->fd, 0, SEEK_SET) ? NULL : fdopen(snapshot->fd, "r");
+	if (*in)
+		return 0;
+	error = -errno;
+	close(snapshot->fd);
+	return error;
+}
+
+/* The kernel forgets results when it restarts, and gets none with a leader's snapshot. */
+static void report_results(struct raftko *r)
+{
+	struct rko_result *result;
+
+	TAILQ_FOREACH(result, &r->results.by_age, age)
+		if (result->index <= r->applied)
+			rko_results_report(r, result, result->data);
+}
+
+/* Returns false after a read error, which leaves the state undefined. */
+static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *snapshot, FILE *in)
+{
+	int error;
+
+	if (!snapshot->bytes)
+		rko_fail(r, -ENODATA,
+			 "the snapshot of %s is empty, as after RetainEntries or RetainBytes: the commands up to index %ju are gone from this node",
+			 r->status.name, (uintmax_t)snapshot->index);
+	/* The history may have become known only with this snapshot. */
+	if (rko_status_refresh(r) || rko_header_read(r, in))
+		return false;
+	r->applied = snapshot->index;
+	r->parts = 0;
+	error = r->machine.load(r->state, in);
+	if (error && !ferror(in))
+		rko_fail(r, -EBADMSG, "the state machine cannot load the snapshot of index %ju: %s",
+			 (uintmax_t)snapshot->index, strerror(abs(error)));
+	return !ferror(in) && !r->error;
+}
+
+/* The state is intact.  The kernel replaces a damaged snapshot by that of another node. */
+static void retry_later(struct raftko *r, int error)
+{
+	if (error == -ECANCELED || r->ended)
+		rko_status_ended(r);
+	if (!r->load_at && error != -ESTALE)
+		rko_warn(r, "waiting for a readable snapshot: %s",
+			 error == -EILSEQ ? "this one is damaged" : strerror(-error));
+	r->load_at = r->now + (error == -ESTALE ? RKO_RETRY_MS : RETRY_MS);
+	r->log->seek(r, r->applied + 1);
+}
+
+void rko_snapshot_load(struct raftko *r)
+{
+	struct raft_ioc_snapshot_open snapshot;
+	bool loaded = false;
+	FILE *in = NULL;
+
+	/* A newer snapshot may replace this one while it is loaded. */
+	for (int attempt = 0; attempt < LOAD_ATTEMPTS && !loaded && !r->error; attempt++) {
+		int error = open_verified(r, &snapshot, &in);
+
+		if (error && !attempt) {
+			retry_later(r, error);
+			return;
+		}
+		if (error)
+			continue;
+		loaded = load_state(r, &snapshot, in);
+		fclose(in);
+	}
+	if (!loaded) {
+		rko_fail(r, -EIO, "the snapshot became unreadable while it was loaded");
+		return;
+	}
+	r->load_at = 0;
+	r->log->seek(r, r->applied + 1);
+	report_results(r);
+	rko_propose_snapshot_loaded(r);
+}
+
+/* For a resumed state, which has no results of sessions. */
+void rko_snapshot_load_results(struct raftko *r)
+{
+	struct raft_ioc_snapshot_open snapshot;
+	FILE *in = NULL;
+
+	if (open_verified(r, &snapshot, &in))
+		return;
+	if (snapshot.bytes && !rko_header_read(r, in))
+		report_results(r);
+	fclose(in);
+}

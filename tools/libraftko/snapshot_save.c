@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * snapshot_save.c - deciding when to take a snapshot, and taking it.
+ *
+ * The state machine writes a temporary file, at once or in the background.  A worker thread then
+ * hands the file to the kernel, which copies it and compacts the log.
+ */
+#include "internal.h"
+
+#include <fcntl.h>
+#include <sys/eventfd.h>
+
+#define RETRY_MS	1000
+
+/* /tmp is the last choice, because it is often in memory. */
+static const char *directory(const struct raftko *r)
+{
+	const char *dir = r->snapshot_dir ?: secure_getenv("TMPDIR");
+
+	if (dir && *dir)
+		return dir;
+	return access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
+}
+
+/* An unlinked file, or NULL with errno set. */
+FILE *rko_snapshot_file(const struct raftko *r)
+{
+	char path[PATH_MAX];
+	FILE *file;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/raftko-XXXXXX", directory(r));
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		return NULL;
+	unlink(path);
+	file = fdopen(fd, "w");
+	if (!file)
+		close(fd);
+	return file;
+}
+
+static void discard(struct raftko *r)
+{
+	if (r->saving.file)
+		fclose(r->saving.file);
+	r->saving.file = NULL;
+}
+
+static void retry_later(struct raftko *r)
+{
+	discard(r);
+	r->saving.requested = true;
+	r->jobs[RKO_JOB_SNAPSHOT].retry_at = rko_now() + RETRY_MS;
+}
+
+/* A failure must not go unnoticed, because the log fills up without snapshots. */
+static void failed(struct raftko *r, const char *place, int error)
+{
+	const char *reason = strerror(abs(error));
+
+	if (r->machine.warn)
+		rko_warn(r, "cannot write a snapshot to %s: %s; retrying", place, reason);
+	else
+		rko_fail(r, -abs(error), "cannot write a snapshot to %s: %s", place, reason);
+	r->saving.failing = true;
+	retry_later(r);
+}
+
+static int flush(FILE *file)
+{
+	if (fflush(file))
+		return -errno;
+	return ferror(file) ? -EIO : 0;
+}
+
+/* The state machine has finished writing. */
+static void written(struct raftko *r, int error)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_SNAPSHOT];
+	struct rko_saving *s = &r->saving;
+
+	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
+	if (!error && lseek(fileno(s->file), 0, SEEK_END) <= 0)
+		error = -ENODATA;
+	if (error || r->error) {
+		failed(r, directory(r), error);
+		return;
+	}
+	job->arg.snapshot = (struct raft_ioc_snapshot){
+		.size = sizeof(job->arg.snapshot),
+		.fd = fileno(s->file),
+		.index = s->index,
+		.keep = s->keep,
+	};
+	rko_job_start(r, job, RAFT_IOC_SNAPSHOT);
+}
+
+/* The kernel has finished copying. */
+static void stored(struct raftko *r, int error)
+{
+	discard(r);
+	if (!error || error == -EEXIST)
+		r->saving.failing = false;
+	else if (error == -EPERM)
+		rko_fail(r, error, "this user may take no snapshots: see StateGroup in raft.conf(5)");
+	else if (error == -ENOSPC || error == -EDQUOT || error == -EFBIG || error == -EIO)
+		failed(r, "the node's snapshot file", error);
+	else
+		retry_later(r);
+	if (!error)
+		r->saving.inspected = r->saving.index;
+	r->saving.empty &= !!error;
+	/* Otherwise a request that this index cannot satisfy would cause a busy loop. */
+	if (error == -EEXIST)
+		r->jobs[RKO_JOB_SNAPSHOT].retry_at = r->now + RETRY_MS;
+	rko_status_refresh(r);
+}
+
+static bool is_full(const struct raftko *r)
+{
+	return r->status.state & RAFT_STATUS_FULL || r->proposals.refused == -ENOSPC;
+}
+
+static void begin(struct raftko *r)
+{
+	struct rko_saving *s = &r->saving;
+	int error;
+
+	s->index = r->applied;
+	s->due = 0;
+	s->requested = false;
+	/* A member that lags a little should not need the whole snapshot. */
+	s->keep = is_full(r) || s->index < r->status.first ? 0 : (s->index - r->status.first) / 4;
+	s->file = rko_snapshot_file(r);
+	if (!s->file) {
+		failed(r, directory(r), -errno);
+		return;
+	}
+	if (!(r->machine.flags & RAFTKO_SAVE_RAW))
+		rko_header_write(r, s->file);
+	/* Flush first, or both a forked child and its parent would write the header. */
+	error = flush(s->file) ?: r->machine.save(r->state, s->file);
+	s->later = error == RAFTKO_SAVE_LATER;
+	if (!s->later)
+		written(r, error ?: flush(s->file));
+}
+
+void raftko_saved(struct raftko *r, int error)
+{
+	if (r->saving.file)
+		eventfd_write(r->saving.done_fd, 1 + abs(error ?: flush(r->saving.file)));
+}
+
+void raftko_snapshot(struct raftko *r)
+{
+	r->saving.requested = true;
+	rko_wake(r);
+}
+
+/* After an empty snapshot, the state exists only in this process until a real one follows. */
+static void inspect_current(struct raftko *r)
+{
+	struct raft_ioc_snapshot_open current = { sizeof(current) };
+	struct rko_saving *s = &r->saving;
+
+	if (r->status.snapshot <= s->inspected || r->log->call(r, RAFT_IOC_SNAPSHOT_OPEN, &current))
+		return;
+	close(current.fd);
+	s->inspected = current.index;
+	s->empty = !current.bytes;
+	if (s->empty)
+		rko_warn(r, "%s has an empty snapshot, as after RetainEntries or RetainBytes: replacing it",
+			 r->status.name);
+}
+
+static bool is_wanted(const struct raftko *r)
+{
+	const struct raft_ioc_status *st = &r->status;
+
+	if (r->saving.requested || r->saving.empty || st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
+		return true;
+	/* The kernel does not ask again if the entries that were kept leave too little room. */
+	return is_full(r) && st->snapshot_at < 100 && st->first <= st->snapshot;
+}
+
+static bool is_due(struct raftko *r)
+{
+	struct rko_saving *s = &r->saving;
+
+	inspect_current(r);
+	/* A fixed index, which even a state machine that always lags a little will reach. */
+	s->due = is_wanted(r) ? s->due ?: r->status.applied : 0;
+	if (!s->due || r->applied < MAX(s->due, r->status.snapshot) || r->parts)
+		return false;
+	if (!s->empty || r->applied > s->inspected)
+		return true;
+	/* The new snapshot needs a higher index.  Opening a session adds a harmless entry. */
+	if (r->applied >= r->status.applied && !rko_first(r, RKO_OPENING))
+		raftko_session(r, NULL);
+	return false;
+}
+
+void rko_snapshot_turn(struct raftko *r)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_SNAPSHOT];
+	eventfd_t outcome;
+
+	if (r->saving.later && !eventfd_read(r->saving.done_fd, &outcome)) {
+		r->saving.later = false;
+		written(r, 1 - (int)outcome);
+	}
+	if (rko_job_ended(r, job))
+		stored(r, job->error);
+	if (!r->saving.file && !r->error && is_due(r) && rko_job_ready(r, job))
+		begin(r);
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * status.c - the node's status and members, and the changes that the library must react to.
+ */
+#include "internal.h"
+
+#include <arpa/inet.h>
+#include <net/if.h>
+
+static int fetch(struct raftko *r, struct raft_ioc_status *st, struct raft_ioc_peer *peers)
+{
+	int error;
+
+	*st = (struct raft_ioc_status){
+		.size = sizeof(*st),
+		.n_peers = peers ? RAFT_NODES_MAX : 0,
+		.peer_size = sizeof(*peers),
+		.peers = (uintptr_t)peers,
+	};
+	error = r->error ?: r->log->call(r, RAFT_IOC_STATUS, st);
+	return error ? rko_refuse(r, error, "cannot read the status: %s", strerror(-error)) : 0;
+}
+
+/* Update r->status.  This must precede each read of the log, to notice a new incarnation. */
+int rko_status_refresh(struct raftko *r)
+{
+	struct raft_ioc_status st;
+
+	r->error = fetch(r, &st, NULL);
+	if (r->error)
+		return r->error;
+	r->status = st;
+	if (rko_is_client(r))
+		return 0;
+	if (r->history && st.history && st.history != r->history)
+		return rko_fail(r, -ESTALE,
+				"the state belongs to another history of %s: start with an empty state",
+				st.name);
+	if (st.history && !r->resuming)
+		r->history = st.history;
+	/* A new incarnation numbers its proposals from 1, and never decides the older ones. */
+	if (st.incarnation != r->proposals.incarnation) {
+		r->proposals = (struct rko_proposals){ .incarnation = st.incarnation };
+		rko_requests_abort(r, RKO_SENT, -ECANCELED);
+	}
+	return r->error;
+}
+
+int rko_status_ended(struct raftko *r)
+{
+	if (r->status.failed)
+		return rko_fail(r, -EIO, "the group %s has failed, see the kernel log",
+				r->status.name);
+	return rko_fail(r, -ECANCELED, "the group %s was stopped", r->status.name);
+}
+
+static uint32_t member_flags(uint32_t flags)
+{
+	return (flags & RAFT_MEMBER_LEARNER ? RAFTKO_LEARNER : 0) |
+	       (flags & RAFT_MEMBER_WITNESS ? RAFTKO_WITNESS : 0);
+}
+
+static struct raftko_status convert(const struct raftko *r, const struct raft_ioc_status *st)
+{
+	return (struct raftko_status){
+		.size = sizeof(struct raftko_status),
+		.group_id = st->group_id,
+		.term = st->term,
+		.first = st->first,
+		.last = st->last,
+		.applied = rko_is_client(r) ? st->applied : r->applied,
+		.snapshot = st->snapshot,
+		.node = st->node_id,
+		.leader = st->leader,
+		.election_timeout_ms = st->election_timeout_ms,
+		.flags = member_flags(st->member_flags) |
+			 (st->state & RAFT_STATUS_FULL ? RAFTKO_LOG_FULL : 0),
+	};
+}
+
+void rko_status_notify(struct raftko *r)
+{
+	struct raftko_status status = convert(r, &r->status);
+
+	if (status.leader == r->told_leader && (!status.leader || status.term == r->told_term))
+		return;
+	r->told_leader = status.leader;
+	r->told_term = status.term;
+	if (r->machine.leader_changed && !r->error)
+		r->machine.leader_changed(r->state, &status);
+}
+
+int raftko_status(struct raftko *r, struct raftko_status *status)
+{
+	size_t size = status->size;
+	struct raft_ioc_status st;
+	int error;
+
+	if (size < sizeof(*status) || size > 4096)
+		return rko_refuse(r, -EINVAL, "struct raftko_status has a wrong size");
+	error = fetch(r, &st, NULL);
+	if (error)
+		return error;
+	memset(status, 0, size);
+	*status = convert(r, &st);
+	status->size = size;
+	return 0;
+}
+
+static void format_address(const struct raft_ioc_peer *peer, char *text, size_t size)
+{
+	char host[INET6_ADDRSTRLEN] = "", scope[IF_NAMESIZE + 1] = "%";
+
+	inet_ntop(peer->family, peer->addr, host, sizeof(host));
+	if (!peer->scope_id)
+		scope[0] = '\0';
+	else if (!if_indextoname(peer->scope_id, scope + 1))
+		snprintf(scope, sizeof(scope), "%%%u", peer->scope_id);
+	snprintf(text, size, peer->family == AF_INET6 ? "[%s%s]:%u" : "%s%s:%u", host, scope,
+		 peer->port);
+}
+
+int raftko_members(struct raftko *r, struct raftko_member *members, size_t n)
+{
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	struct raft_ioc_status st;
+	int error = fetch(r, &st, peers);
+
+	for (size_t i = 0; !error && i < MIN(n, st.n_peers); i++) {
+		members[i] = (struct raftko_member){ peers[i].id, member_flags(peers[i].flags) };
+		format_address(&peers[i], members[i].address, sizeof(members[i].address));
+	}
+	return error ?: (int)st.n_peers;
+}

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * test_log.c - an imitation of /dev/raft on a group in memory.
+ *
+ * It answers the ioctls that the library makes, so a test runs the same loop as a real replica.
+ */
+#include "test.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#define GROUP_ID	1
+#define INCARNATION	1
+
+static uint32_t node_id(const struct rko_test_replica *t)
+{
+	return t->node - t->group->nodes;
+}
+
+static uint64_t visible(const struct rko_test_replica *t)
+{
+	return MIN(t->node->applied, t->limit);
+}
+
+static int get_status(const struct rko_test_replica *t, struct raft_ioc_status *st)
+{
+	struct raft_ioc_peer *peers = (void *)(uintptr_t)st->peers;
+
+	for (uint32_t i = 0; peers && i < t->group->n_nodes; i++)
+		peers[i] = (struct raft_ioc_peer){
+			.id = i + 1, .family = AF_INET, .port = 7000, .addr = { 127, 0, 0, i + 1 } };
+	*st = (struct raft_ioc_status){
+		.name = "test",
+		.group_id = GROUP_ID,
+		.history = t->group->history,
+		.node_id = node_id(t),
+		.incarnation = INCARNATION,
+		.term = t->node->term,
+		.leader = t->node->leader,
+		.first = t->node->snapshot + 1,
+		.last = t->node->applied,
+		.applied = visible(t),
+		.snapshot = t->node->snapshot,
+		.log_size = RKO_TEST_BYTES,
+		.election_timeout_ms = 1000,
+		.n_peers = t->group->n_nodes,
+		.state = RAFT_STATUS_MEMBER |
+			 (rko_test_has(t->node, RAFTKO_TEST_FULL) ? RAFT_STATUS_FULL : 0),
+	};
+	return 0;
+}
+
+/* Returns false for a retry, an older number, or a session that is closed. */
+static bool session_accepts(struct rko_test_group *g, const struct raft_ioc_command *c)
+{
+	for (struct rko_test_session *s = g->sessions; s < g->sessions + RAFT_SESSIONS_MAX; s++) {
+		bool is_new = c->client_serial > s->number;
+
+		if (s->id != c->client || c->client_serial < s->number)
+			continue;
+		s->number = c->client_serial;
+		s->used = g->last;
+		return is_new;
+	}
+	return false;
+}
+
+static int propose(struct rko_test_replica *t, struct raft_ioc_command *c)
+{
+	struct rko_test_entry *entry;
+
+	if (!t->node->leader)
+		return -EAGAIN;
+	entry = rko_test_has(t->node, RAFTKO_TEST_FULL) ? NULL : rko_test_append(t->group, c->len);
+	if (!entry)
+		return -ENOSPC;
+	c->serial = ++t->node->serial;
+	memcpy(entry->data, (void *)(uintptr_t)c->data, c->len);
+	entry->record.origin = node_id(t);
+	entry->record.incarnation = INCARNATION;
+	entry->record.serial = c->serial;
+	entry->session = (struct raft_record_session){ c->client, c->client_serial };
+	if (!c->client || session_accepts(t->group, c))
+		entry->record.len = c->len;
+	return 0;
+}
+
+static int propose_batch(struct rko_test_replica *t, const struct raft_ioc_propose_batch *batch)
+{
+	struct raft_ioc_command *commands = (void *)(uintptr_t)batch->commands;
+	int error = 0;
+
+	for (uint32_t i = 0; i < batch->n_commands && !error; i++)
+		error = propose(t, &commands[i]);
+	if (commands[0].serial)
+		rko_test_replicate(t->group);
+	return error;
+}
+
+/* Like the kernel, this closes the least recently used session. */
+static int open_session(struct rko_test_replica *t, struct raft_ioc_session *call)
+{
+	struct rko_test_group *g = t->group;
+	struct rko_test_session *oldest = g->sessions;
+
+	if (rko_test_has(t->node, RAFTKO_TEST_FULL) || !rko_test_append(g, 0))
+		return -ENOSPC;
+	for (int i = 0; i < RAFT_SESSIONS_MAX; i++)
+		if (g->sessions[i].used < oldest->used)
+			oldest = &g->sessions[i];
+	*oldest = (struct rko_test_session){ .id = g->last, .used = g->last };
+	call->client = g->last;
+	rko_test_replicate(g);
+	return 0;
+}
+
+static int open_snapshot(const struct rko_test_node *node, struct raft_ioc_snapshot_open *call)
+{
+	struct stat file;
+	int error;
+
+	if (!node->snapshot)
+		return -ENODATA;
+	if (fstat(node->snapshot_fd, &file))
+		return -errno;
+	call->index = node->snapshot;
+	call->bytes = file.st_size;
+	call->fd = memfd_create("raftko-snapshot", MFD_CLOEXEC);
+	if (call->fd < 0)
+		return -errno;
+	error = rko_test_copy(call->fd, node->snapshot_fd);
+	if (error)
+		close(call->fd);
+	return error;
+}
+
+static bool is_decided(const struct rko_test_replica *t, const struct raft_ioc_wait *wait)
+{
+	return wait->value <= t->node->decided && visible(t) == t->node->applied;
+}
+
+static int call_locked(struct rko_test_replica *t, unsigned long request, void *arg)
+{
+	bool has_quorum = t->node->leader && rko_test_is_connected(t->node);
+	union rko_ioctl *job = arg;
+
+	switch (request) {
+	case RAFT_IOC_STATUS:
+		return get_status(t, arg);
+	case RAFT_IOC_PROPOSE_BATCH:
+		return propose_batch(t, arg);
+	case RAFT_IOC_WAIT:
+		return is_decided(t, arg) ? 0 : -ETIMEDOUT;
+	case RAFT_IOC_READ:
+		job->read.index = t->group->last;
+		return has_quorum ? 0 : -EINPROGRESS;
+	case RAFT_IOC_SESSION:
+		return has_quorum ? open_session(t, arg) : -EINPROGRESS;
+	case RAFT_IOC_SNAPSHOT:
+		return rko_test_install(t->node, job->snapshot.fd, job->snapshot.index);
+	case RAFT_IOC_SNAPSHOT_OPEN:
+		return open_snapshot(t->node, arg);
+	case RAFT_IOC_APPLIED:
+		return 0;
+	default:
+		return -ENOTTY;
+	}
+}
+
+static int test_call(struct raftko *r, unsigned long request, void *arg)
+{
+	int error;
+
+	rko_test_lock(r->test->group);
+	error = call_locked(r->test, request, arg);
+	pthread_mutex_unlock(&r->test->group->lock);
+	return error;
+}
+
+static size_t read_locked(struct rko_test_replica *t, char *buffer, size_t room)
+{
+	const struct raft_record snapshot = { sizeof(snapshot), .flags = RAFT_RECORD_SNAPSHOT };
+	size_t len = 0;
+
+	if (t->cursor <= t->node->snapshot) {
+		memcpy(buffer, &snapshot, sizeof(snapshot));
+		return sizeof(snapshot);
+	}
+	for (; t->cursor <= visible(t); t->cursor++) {
+		const struct rko_test_entry *entry = t->group->entries[t->cursor];
+		size_t bytes = entry->record.len ? rko_record_bytes(&entry->record) : 0;
+
+		if (bytes > room - len)
+			break;
+		memcpy(buffer + len, (char *)entry + offsetof(typeof(*entry), record), bytes);
+		len += bytes;
+	}
+	return len;
+}
+
+static ssize_t test_read(struct raftko *r, char *buffer, size_t room)
+{
+	ssize_t len;
+
+	rko_test_lock(r->test->group);
+	len = read_locked(r->test, buffer, room);
+	pthread_mutex_unlock(&r->test->group->lock);
+	return len ?: -EAGAIN;
+}
+
+static uint64_t test_seek(struct raftko *r, uint64_t index)
+{
+	if (index)
+		r->test->cursor = index;
+	return r->test->cursor;
+}
+
+static void test_verify(struct raftko *r, uint64_t index, uint64_t hash)
+{
+	struct rko_test_group *g = r->test->group;
+
+	rko_test_lock(g);
+	if (!g->entries[index]->hash)
+		g->entries[index]->hash = hash;
+	if (g->entries[index]->hash != hash)
+		rko_fail(r, -ENOTRECOVERABLE,
+			 "the command at index %ju gave another result on another replica: apply is not deterministic, or save or load misses a part of the state",
+			 (uintmax_t)index);
+	pthread_mutex_unlock(&g->lock);
+}
+
+static void test_close(struct raftko *r)
+{
+	raftko_close(r->test->twin);
+	raftko_test_destroy(r->test->test);
+	free(r->test);
+}
+
+static const struct rko_log test_log = {
+	.call = test_call,
+	.read = test_read,
+	.seek = test_seek,
+	.verify = test_verify,
+	.after_turn = rko_twin_turn,
+	.close = test_close,
+};
+
+int raftko_test_open(struct raftko **out, struct raftko_test *t, unsigned int node,
+		     const struct raftko_machine *m, void *state)
+{
+	int error = rko_create(out, m, state);
+	struct raftko *r = *out;
+
+	if (error)
+		return error;
+	if (!m || !node || node > t->group->n_nodes)
+		return rko_fail(r, -EINVAL, "a test needs a state machine, and a node from 1 to %u",
+				t->group->n_nodes);
+	r->test = malloc(sizeof(*r->test));
+	if (!r->test)
+		return rko_fail(r, -ENOMEM, "out of memory");
+	*r->test = (struct rko_test_replica){
+		t, t->group, &t->group->nodes[node], .cursor = 1, .limit = UINT64_MAX };
+	t->references++;
+	r->log = &test_log;
+	r->features = RAFT_FEATURE_RECORD_SESSIONS;
+	r->dev = fcntl(r->test->node->event_fd, F_DUPFD_CLOEXEC, 0);
+	return rko_start(r);
+}
