@@ -1,123 +1,107 @@
 /* SPDX-License-Identifier: (GPL-2.0 WITH Linux-syscall-note) OR MIT */
 /*
- * raft.h - the interface between raft.ko and programs: the ioctls of /dev/raft.
+ * raft.h - the user-space API of raft.ko: the ioctls of /dev/raft.
  *
- * raft(4) describes read(2), write(2), lseek(2) and poll(2).  For a first program see
- * Documentation/state-machine.rst, for examples of most calls
- * Documentation/user-interface.rst.
+ * raft(4) describes read(2), write(2), lseek(2) and poll(2).  For examples, see
+ * Documentation/use/state-machine.rst and Documentation/use/api.rst.
  *
- * A group is one replicated log.  An open file of /dev/raft speaks to one group: the
- * only one in the network namespace where it was opened, or that of RAFT_IOC_ATTACH.
- * It keeps that group until it is closed.
+ * A group is one replicated log.  An open /dev/raft is bound to one group until it is closed: the
+ * only group in its network namespace, or the one named by RAFT_IOC_ATTACH.
  *
- * The first field of each structure is its size.  If a newer program's structure is
- * larger than the module knows, the rest must be zero (else E2BIG).  If an older
- * program's is smaller, the rest counts as zero.  Reserved fields and unknown flags must
- * be zero (EINVAL).
+ * Each structure begins with its size.  Trailing fields that the module does not know must be zero
+ * (E2BIG), and missing ones are treated as zero.  Reserved fields and unknown flags must be zero
+ * (EINVAL).
  *
  * errno         meaning                                        safe to retry?
- * E2BIG         the kernel does not know a field that is set    no
- * EADDRINUSE    another program has the UDP port                no
- * EADDRNOTAVAIL this node's address does not belong to this     no
- *               machine
- * EAFNOSUPPORT  there is no IPv6 here; (JOIN) no such socket    no
+ * E2BIG         an unknown field is set                         no
+ * EADDRINUSE    the UDP port is in use                          no
+ * EADDRNOTAVAIL this node's address is not a local address      no
+ * EAFNOSUPPORT  IPv6 is unavailable; (JOIN) no such socket      no
  * EAGAIN        1024 proposals or max_uncommitted bytes wait    yes
  *               for commit at this node; or nothing to read
  * EBADF         log_fd is not an open file, or /dev/raft was    no
  *               not opened for writing
- * EBUSY         the log or a snapshot file is in use; this file later
- *               speaks to another group; a request like this
- *               one is under way; (SNAPSHOT) the leader sends
- *               one, or the one before the last is still open;
+ * EBUSY         the log or a snapshot file is in use; the file  later
+ *               is bound to another group; a similar request is
+ *               in progress; (SNAPSHOT) see its structure;
  *               (STOP, FENCE) the fence is armed
- * ECANCELED     the group stopped: the outcome is UNKNOWN       look first
- * EEXIST        a group of this name or id exists here;         no
- *               (SNAPSHOT) there is one that reaches as far
+ * ECANCELED     the group stopped: the outcome is UNKNOWN       check first
+ * EEXIST        a group with this name or id exists here;       no
+ *               (SNAPSHOT) a snapshot already covers @index
  * EFAULT        bad address                                     no
  * EFBIG         the snapshot is too large for its file          no
- * EILSEQ        the log is damaged beyond repair; (read(2) of a no
- *               snapshot, SNAPSHOT_OPEN) the snapshot is
- *               damaged: try again when another one has come
- * EINTR         a signal ended the wait: the outcome is UNKNOWN look first
+ * EILSEQ        the log is corrupted beyond repair, or a        no
+ *               snapshot is corrupted: wait for its replacement
+ * EINTR         interrupted by a signal: the outcome is UNKNOWN check first
  *               Any signal interrupts read(2) and WAIT, but
  *               only a fatal one a proposal, SESSION or READ
  * EINVAL        bad argument, size, flag or id                  no
  * EIO           the group has failed, see the status; (read(2)) no
  *               an entry cannot be read from the disk
- * EKEYEXPIRED   the session is closed, or has a later command:  look first
- *               this call applied nothing, but an earlier one
- *               may have
- * EMEDIUMTYPE   the file is not a log, or a snapshot file has   no
- *               something else in it
- * EMSGSIZE      the command is longer than RAFT_COMMAND_MAX,    no
- *               the result than RAFT_RESULT_MAX, or the batch
- *               than RAFT_BATCH_BYTES
+ * EKEYEXPIRED   the session expired or has a later command:     check first
+ *               this call applied nothing, but an earlier
+ *               attempt may have
+ * EMEDIUMTYPE   the log or a snapshot file has foreign content  no
+ * EMSGSIZE      RAFT_COMMAND_MAX, RAFT_RESULT_MAX or            no
+ *               RAFT_BATCH_BYTES is exceeded
  * ENODATA       (SNAPSHOT_OPEN) there is no snapshot; (START)   no
- *               the log begins after one, and no files for
- *               snapshots were given; (SNAPSHOT) the members at
- *               @index are unknown
+ *               the log is compacted, but no snapshot files
+ *               were given; (SNAPSHOT) the members at @index
+ *               are unknown
  * ENODEV        no such group, or several and none was named    no
  * ENOLINK       no leader is known: nothing happened            yes
  * ENOMEM        out of memory: nothing happened                 yes
- * ENOSPC        the log is full until somebody takes a          later
- *               snapshot, or is too small for the command;
- *               (SNAPSHOT) the file system is full
+ * ENOSPC        the log needs a snapshot, or is too small for   later
+ *               the command; (SNAPSHOT) the file system is full
  * ENOTCONN      this node is not a member, or not yet           later
  * ENOTEMPTY     (ATTACH, SET, SNAPSHOT) a state machine would   no
  *               lose its state: see struct raft_ioc_name
- * EOPNOTSUPP    this node is a witness and has no commands, or  no
- *               was started without files for snapshots;
- *               (START, SET) this kernel was built without the
- *               cipher that keys need
- * EPERM         the caller lacks CAP_NET_ADMIN, to start and    no
- *               stop also CAP_SYS_ADMIN; (SNAPSHOT, APPLIED) or
- *               is not in the group of users @state_gid;
- *               (FENCE) see struct raft_ioc_fence
- * EPIPE         the next entries were dropped: a snapshot comes read again
- * EPROTO        the log or a snapshot has another version       no
+ * EOPNOTSUPP    this node is a witness, or has no snapshot      no
+ *               files; (START, SET) the kernel lacks the cipher
+ * EPERM         the caller lacks CAP_NET_ADMIN or (START, STOP) no
+ *               CAP_SYS_ADMIN; (SNAPSHOT, APPLIED) see
+ *               @state_gid; (FENCE) see struct raft_ioc_fence
+ * EPIPE         entries were compacted: a snapshot follows      read again
+ * EPROTO        unsupported log or snapshot version             no
  * ESTALE        the log belongs to another group or node, or    no
  *               (JOIN) to a member that was removed; a snapshot
  *               file belongs to another log; (read(2) of a
  *               snapshot) another one has replaced it; (FENCE)
  *               this node has no lease in that term
- * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     look first
- * EXDEV         (START) the log began with other members or     no
- *               roles than @members
+ * ETIMEDOUT     the outcome is UNKNOWN, it may commit later     check first
+ * EXDEV         (START) @members differs from the log's initial no
+ *               members or roles
  *
- * A proposal with any other error than those marked UNKNOWN was not applied, and never
- * will be by this call.  If it returns 0 or a length, the command is committed, durable
- * on a majority, and applied once.  READ changes nothing and can always be repeated.  So
- * can a proposal in a session, with the same number.
+ * A proposal with any other error than those marked UNKNOWN was not applied, and never will be by
+ * this call.  On success, the command is durable on a quorum and was applied once.  It is always
+ * safe to retry READ, or a proposal with the same session and serial.
  *
  * No call waits for a state machine's snapshot, so ENOSPC is normal under load: retry until
  * your own deadline.  If ENOSPC persists while the log is empty (@first is above @last in
  * the status), the command never fits.
  *
- * MEMBERS, TRANSFER and JOIN say in @outcome what an error means.  Set it to 0 before:
- * EBADF, E2BIG, EFAULT and EPERM do not change it.  With RAFT_OUTCOME_NONE and
- * RAFT_OUTCOME_UNKNOWN the error is one of those above.  With the others it is one of
- * these, and what was asked for has certainly not happened:
+ * MEMBERS, TRANSFER and JOIN classify errors in @outcome.  Initialize it to 0, because EBADF,
+ * E2BIG, EFAULT and EPERM leave it unchanged.  With RAFT_OUTCOME_NONE or RAFT_OUTCOME_UNKNOWN, the
+ * table above applies.  With the outcomes below, the request definitely did not take effect:
  *
  * outcome   errno      meaning                                  safe to retry?
  * REFUSED   E2BIG      there are RAFT_NODES_MAX members         no
  *           EAGAIN     the leader is too new, or the member is  yes
- *                      too far behind or was not heard; an
+ *                      too far behind or unreachable; an
  *                      earlier abort is not committed yet
  *           EADDRINUSE another member listens at that address   no
  *           EBUSY      another change or transfer is under way  later
  *           EDOM       no voter would be left, or more than     no
  *                      half of the voters would be witnesses
- *           EEXIST     it is a member already                   no
- *           EINVAL     it is not a voter, not a learner, or a   no
- *                      witness
- *           ENOENT     it is not a member                       no
+ *           EEXIST     the node is already a member             no
+ *           EINVAL     the node has the wrong role              no
+ *           ENOENT     the node is not a member                 no
  *           ENOMEM     the leader is out of memory              yes
  *           ENOSPC     the leader's log is full                 later
  *           ENOTCONN   this node was removed meanwhile          later
  * GIVEN_UP  ETIMEDOUT  the new node did not catch up            yes
- * ABORTED   ECANCELED  somebody took it back                    yes
- *                      (RAFT_MEMBERS_ABORT), it was lost with
- *                      its leader, or another node leads
+ * ABORTED   ECANCELED  aborted (RAFT_MEMBERS_ABORT), lost in a  yes
+ *                      leader change, or another node leads
  */
 #ifndef _UAPI_LINUX_RAFT_H
 #define _UAPI_LINUX_RAFT_H
@@ -132,22 +116,21 @@
 #define RAFT_SESSIONS_MAX	1024	/* open at a time in a group */
 #define RAFT_RESULT_MAX		4096	/* bytes */
 #define RAFT_BATCH_MAX		64	/* commands proposed together */
-#define RAFT_BATCH_BYTES	4194304	/* of them all: 4 MiB */
-#define RAFT_KEYS_MAX		4	/* of a group at a time */
+#define RAFT_BATCH_BYTES	4194304	/* total per batch: 4 MiB */
+#define RAFT_KEYS_MAX		4	/* per group */
 #define RAFT_KEY_BYTES		32
 
 /**
  * struct raft_record - header of a record that read(2) returns
- * @size: bytes of this header; the command begins after it
- * @len: bytes of the command; the next record begins at @size + @len, rounded up to a
- *	multiple of 8
+ * @size: length of this header; the command follows it
+ * @len: length of the command; the next record is at @size + @len, rounded up to a multiple of 8
  * @index: log index
  * @term: term of the leader that appended it
  * @origin: node where it was proposed
  * @flags: 0, or RAFT_RECORD_SNAPSHOT: there is no command, and @origin, @incarnation and
  *	@serial are 0.  Stop at a flag that you do not know
- * @incarnation: boot of @origin at which it was proposed
- * @serial: number of the proposal at that boot
+ * @incarnation: incarnation (boot number) of @origin at the time
+ * @serial: sequence number of the proposal within that incarnation
  *
  * The header grows only if a flag of RAFT_IOC_ATTACH asks for it.  So a buffer for the header
  * and RAFT_COMMAND_MAX bytes holds any record.
@@ -163,7 +146,7 @@ struct raft_record {
 	__u64 serial;
 };
 
-#define RAFT_RECORD_SNAPSHOT	0x1	/* for all entries up to @index: load the snapshot */
+#define RAFT_RECORD_SNAPSHOT	0x1	/* load the snapshot, which covers @index */
 
 /**
  * struct raft_record_session - with RAFT_ATTACH_SESSIONS, follows struct raft_record
@@ -178,12 +161,12 @@ struct raft_record_session {
 };
 
 /**
- * struct raft_ioc_features - RAFT_IOC_FEATURES: ask what this module can do
+ * struct raft_ioc_features - RAFT_IOC_FEATURES: query the module's capabilities
  * @size: sizeof this structure
  * @api_version: RAFT_API_VERSION of the module (out)
  * @features: RAFT_FEATURE_* (out)
  * @command_max: largest command in bytes (out)
- * @nodes_max: most members of a group (out)
+ * @nodes_max: maximum number of members (out)
  */
 struct raft_ioc_features {
 	__u32 size;
@@ -210,14 +193,14 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
 
 /*
- * A member without flags is a voter.  While one has RAFT_MEMBER_OLD two
- * configurations are in force at once, and it takes a majority of each.
+ * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
+ * joint, and a quorum needs a majority of both the old and the new voters.
  */
 #define RAFT_MEMBER_LEARNER	0x1	/* receives the log, has no vote */
-#define RAFT_MEMBER_OLD		0x2	/* joint: votes in the old one */
-#define RAFT_MEMBER_GONE	0x4	/* joint: not in the new one, voter or learner */
-#define RAFT_MEMBER_PROMOTE	0x8	/* a learner, to vote when it has caught up */
-#define RAFT_MEMBER_KEEP	0x10	/* ... and to stay a learner if it does not */
+#define RAFT_MEMBER_OLD		0x2	/* joint: votes in the old configuration */
+#define RAFT_MEMBER_GONE	0x4	/* joint: absent from the new configuration */
+#define RAFT_MEMBER_PROMOTE	0x8	/* learner to be promoted once caught up */
+#define RAFT_MEMBER_KEEP	0x10	/* stays a learner if the promotion fails */
 #define RAFT_MEMBER_WITNESS	0x20	/* votes, gets the log without commands */
 
 /**
@@ -238,81 +221,69 @@ struct raft_ioc_member {
 	__u8 addr[16];
 };
 
-/* Format the log if the file is all zero: its first RAFT_LOG_MIN bytes are looked at. */
+/* Format the log if its first RAFT_LOG_MIN bytes are zero. */
 #define RAFT_START_CREATE	0x1
 #define RAFT_START_NO_PREVOTE	0x2
-#define RAFT_START_NO_CHECK_QUORUM 0x4	/* also no stickiness */
-#define RAFT_START_FRESH	0x8	/* off longer than any lease: vote at once */
-#define RAFT_START_LOST_NOTHING	0x10	/* a new log replaces no lost one: vote */
-#define RAFT_START_SNAPSHOTS	0x20	/* @snapshot_fd counts */
-#define RAFT_START_NO_JOIN	0x40	/* refuse nodes that ask by RAFT_IOC_JOIN */
+#define RAFT_START_NO_CHECK_QUORUM 0x4	/* also disables leader stickiness */
+#define RAFT_START_FRESH	0x8	/* was down longer than any lease: vote at once */
+#define RAFT_START_LOST_NOTHING	0x10	/* no earlier log was lost: vote */
+#define RAFT_START_SNAPSHOTS	0x20	/* @snapshot_fd is valid */
+#define RAFT_START_NO_JOIN	0x40	/* reject RAFT_IOC_JOIN from other nodes */
 
 /**
  * struct raft_ioc_start - RAFT_IOC_START: start a node of a group
  * @size: sizeof this structure
  * @flags: RAFT_START_*
- * @name: name of the group here: letters, digits, '-', '_', '.', not first '.'
+ * @name: local name of the group: letters, digits, '-', '_' and '.', but no leading '.'
  * @group_id: identity of the group, the same on every member, not 0
  * @node_id: this node, not 0
  * @log_fd: file or block device with the log, of at least RAFT_LOG_MIN bytes, opened for
  *	reading and writing, not O_APPEND
  * @n_members: number of members; 0 for a blank node, which waits until it is added
  * @member_size: sizeof(struct raft_ioc_member)
- * @members: user pointer to them.  They count until the log has a configuration.  The
- *	address of the member @node_id always counts
+ * @members: user pointer to the initial members.  A configuration in the log overrides them, except
+ *	for this node's own address
  * @listen: where this node listens if it is not in @members, else all zero
  * @election_timeout_ms: 0 for the default of 1000
- * @heartbeat_ms: at most half of the election timeout; 0 for the default of a tenth of it,
- *	also after RAFT_IOC_SET has changed that
+ * @heartbeat_ms: at most half the election timeout; 0 for a tenth of the current election timeout
  * @max_inflight: AppendEntries in flight to a peer, 0 for the default of 64
  * @max_inflight_bytes: 0 for the default of 1 MiB
  * @max_batch: entries in a message, 0 for the default of 64
- * @propose_timeout_ms: of write(2), 0 for the default of 30000
+ * @propose_timeout_ms: timeout of write(2), 0 for the default of 30000
  * @max_uncommitted: bytes of commands that may wait for commit at this node, 0 for the
  *	default of 4 MiB
- * @priority: a leader hands over to a voter with a higher one that is up to date
- * @lease_drift_ppm: by how many millionths the clocks of two members may differ in rate.  A
- *	lease is shorter than an election timeout by as much.  0 for the default of
- *	10000, at most 500000
+ * @priority: the leader transfers leadership to an up-to-date voter with a higher priority
+ * @lease_drift_ppm: maximum clock drift between members, by which leases are shortened.  At most
+ *	500000; 0 for the default of 10000
  * @reserved: 0
- * @snapshot_fd: with RAFT_START_SNAPSHOTS two regular files for snapshots, opened for
- *	reading and writing, not O_APPEND or O_DIRECT.  Each is empty or has a snapshot
- *	of this node and log.  Else 0
- * @snapshot_at: percent of the log in use at which the state machine is asked for a
- *	snapshot, by POLLPRI and a uevent; 0 for the default of 50, 100: never.  Below 100 it is
- *	also asked when a command finds no room
+ * @snapshot_fd: with RAFT_START_SNAPSHOTS, two regular files opened O_RDWR without O_APPEND or
+ *	O_DIRECT, each empty or holding a snapshot of this log.  Otherwise 0
+ * @snapshot_at: log usage in percent at which POLLPRI and a uevent request a snapshot, as they also
+ *	do when a command does not fit.  100: never; 0 for the default of 50
  * @reserved2: 0
- * @retain_entries: for a group without a state machine: the kernel keeps so many applied
- *	entries, and drops older ones by itself when it has more than twice as many and
- *	64 more, or when the log is as full as @snapshot_at says.  The first cut may come
- *	later, for it waits until it reaches the snapshot.  0: never
- * @retain_bytes: the same by what the entries take in the log file, to about 256 KiB or a
- *	thousandth of the file; with both the smaller one counts
- * @memory: bytes of kernel memory for entries; an entry counts for its command and
- *	RAFT_MEMORY_ENTRY.  Above that, entries that are committed and on disk leave the
- *	memory, and are read from the disk when somebody needs them.  0 for the default of
- *	64 MiB; 1: all leave as soon as they may
- * @state_gid: who may use RAFT_IOC_SNAPSHOT and RAFT_IOC_APPLIED.  0: whoever has /dev/raft
- *	open for writing.  Else only members of the group of users with this number in
- *	the first user namespace, and processes with CAP_NET_ADMIN.  All ones: only the
- *	latter
+ * @retain_entries: applied entries to keep in a group without a state machine; 0 keeps all.  The
+ *	kernel compacts above twice this number plus 64, or at @snapshot_at.  The first compaction
+ *	waits until it can reach an existing snapshot
+ * @retain_bytes: bytes of log to keep, accurate to 128 KiB or 1/4096 of the log.  The kernel
+ *	compacts above 1.25 times this size plus 512 KiB.  The smaller retention limit wins
+ * @memory: size of the entry cache; an entry costs its command plus RAFT_MEMORY_ENTRY.  Committed,
+ *	durable entries beyond it are evicted.  1: evict at once; 0 for the default of 64 MiB
+ * @state_gid: restricts RAFT_IOC_SNAPSHOT and RAFT_IOC_APPLIED to CAP_NET_ADMIN and this gid in the
+ *	initial user namespace.  0: any writer.  All ones: only CAP_NET_ADMIN
  * @reserved3: 0
- * @keys: user pointer to the keys of the group, see struct raft_ioc_key; the first one is
- *	the one that this node sends with
- * @n_keys: how many, at most RAFT_KEYS_MAX.  0 is the same as one RAFT_KEY_NONE
+ * @keys: user pointer to an array of struct raft_ioc_key
+ * @n_keys: number of keys, at most RAFT_KEYS_MAX.  0 is equivalent to one RAFT_KEY_NONE
  * @key_size: sizeof(struct raft_ioc_key), 0 without @keys
  *
- * All settings are checked before anything is started.  The kernel log says which one was
- * wrong.
+ * All settings are validated before anything starts.  The kernel log names an invalid one.
  *
  * A blank node is added by RAFT_IOC_JOIN here or RAFT_IOC_MEMBERS at a member.
  *
- * A member with a new log may have lost an old one, and with it what it promised.  So it
- * stores nothing and votes for nobody until a leader lets it in (RAFT_STATUS_UNPROVEN),
- * which needs a majority of the others.  Only the first leader of a new group is elected
- * without that.  With RAFT_START_LOST_NOTHING the caller guarantees that this node never had
- * another log, or that another node, which it will follow, has everything that was in it and
- * the members have never changed.  If that is not true, commands are lost.
+ * A member with a new log may have lost its votes and entries.  Except in a new group's first
+ * election, it neither votes nor stores entries until the leader readmits it
+ * (RAFT_STATUS_UNPROVEN).  That takes a majority of all voters, not counting this node.
+ * RAFT_START_LOST_NOTHING asserts that this node never had another log, or that the members never
+ * changed and its next leader has all its old entries.  A false assertion loses commands.
  */
 struct raft_ioc_start {
 	__u32 size;
@@ -354,9 +325,8 @@ struct raft_ioc_start {
  * @reserved: 0
  * @key: the secret, the same on all nodes, not all zero.  With RAFT_KEY_NONE all zero
  *
- * Since version 5.  A datagram is sealed with the first key of its sender, and taken if its
- * receiver has that key at any place.  RAFT_KEY_NONE stands for datagrams without a key.
- * The kernel shows a key by its id, and never gives it back.
+ * Since version 5.  A node encrypts with its first key and decrypts with any of its keys.
+ * RAFT_KEY_NONE stands for plaintext.  The kernel returns only key ids, never keys.
  */
 struct raft_ioc_key {
 	__u32 flags;
@@ -399,10 +369,10 @@ struct raft_ioc_name {
 #define RAFT_PROPOSE_NOWAIT	0x2	/* do not wait for commit: see @serial */
 #define RAFT_PROPOSE_RESULT	0x4	/* wait for its result, not with NOWAIT */
 
-/* What is known of a result. */
+/* Values of @result_state. */
 #define RAFT_RESULT_NOT_ASKED	0	/* or the call failed */
 #define RAFT_RESULT_GIVEN	1
-#define RAFT_RESULT_LATE	2	/* none yet when the time was up */
+#define RAFT_RESULT_LATE	2	/* timed out waiting for the result */
 #define RAFT_RESULT_NONE	3	/* none was given, or it was not kept */
 
 /**
@@ -410,24 +380,22 @@ struct raft_ioc_name {
  * @size: sizeof this structure
  * @flags: RAFT_PROPOSE_*
  * @data: user pointer to the command
- * @len: its bytes, 1 to RAFT_COMMAND_MAX
- * @timeout_ms: 0 for that of the group
- * @index: where it was applied (out); 0 with RAFT_PROPOSE_NOWAIT, and if it arrived here
- *	only as a part of a snapshot
- * @term: of that entry (out)
- * @serial: number of the proposal at this boot of the node (out), for RAFT_WAIT_SERIAL
+ * @len: length of the command, 1 to RAFT_COMMAND_MAX
+ * @timeout_ms: 0 for the group's propose timeout
+ * @index: log index of the command (out); 0 with RAFT_PROPOSE_NOWAIT, or if the command reached
+ *	this node only in a snapshot
+ * @term: term of the entry (out)
+ * @serial: sequence number within this incarnation (out), for RAFT_WAIT_SERIAL
  * @client: session that the command belongs to, 0 if none
- * @client_serial: its number in the session, from 1; 0 without @client
- * @result: user pointer to room for the result; 0 without RAFT_PROPOSE_RESULT.  A call that
- *	fails leaves it as it was, so it may be @data
- * @result_len: room at @result; with RAFT_RESULT_GIVEN the length of the result (out), even
- *	if there was less room
+ * @client_serial: sequence number within the session, from 1; 0 without @client
+ * @result: user pointer to the result buffer; 0 without RAFT_PROPOSE_RESULT.  A failed call leaves
+ *	the buffer unchanged, so it may be the same as @data
+ * @result_len: size of the buffer (in); with RAFT_RESULT_GIVEN, the untruncated length (out)
  * @result_state: RAFT_RESULT_* (out)
  *
- * If the command was applied before, see @client, @index and @term are those of that time.
- * With RAFT_PROPOSE_RESULT the call also waits until the state machine of this node has
- * applied @index.  It returns 0 even if there is no result, because the command is applied;
- * see @result_state.
+ * A retry within a session returns the original @index and @term.  With RAFT_PROPOSE_RESULT, the
+ * call also waits until the local state machine has applied @index.  It returns 0 even without a
+ * result, so check @result_state.
  */
 struct raft_ioc_propose {
 	__u32 size;
@@ -448,14 +416,14 @@ struct raft_ioc_propose {
 /**
  * struct raft_ioc_command - one command of a batch
  * @data: user pointer to the command
- * @len: its bytes, 1 to RAFT_COMMAND_MAX
+ * @len: length of the command, 1 to RAFT_COMMAND_MAX
  * @reserved: 0
  * @client: as in struct raft_ioc_propose
- * @client_serial: as there
- * @index: as there (out)
- * @term: as there (out)
- * @serial: as there (out)
- * @error: 0, or the errno that RAFT_IOC_PROPOSE would have had for it (out)
+ * @client_serial: as in struct raft_ioc_propose
+ * @index: as in struct raft_ioc_propose (out)
+ * @term: as in struct raft_ioc_propose (out)
+ * @serial: as in struct raft_ioc_propose (out)
+ * @error: 0, or the errno that RAFT_IOC_PROPOSE would have returned (out)
  * @reserved2: 0
  */
 struct raft_ioc_command {
@@ -475,24 +443,19 @@ struct raft_ioc_command {
  * struct raft_ioc_propose_batch - RAFT_IOC_PROPOSE_BATCH: propose several commands
  * @size: sizeof this structure
  * @flags: RAFT_PROPOSE_NONBLOCK, RAFT_PROPOSE_NOWAIT
- * @commands: user pointer to them, of RAFT_BATCH_BYTES together at most
- * @n_commands: how many, 1 to RAFT_BATCH_MAX
+ * @commands: user pointer to the commands, at most RAFT_BATCH_BYTES in total
+ * @n_commands: number of commands, 1 to RAFT_BATCH_MAX
  * @command_size: sizeof(struct raft_ioc_command)
- * @timeout_ms: for all of them, 0 for that of the group
+ * @timeout_ms: for the whole batch; 0 for the group's propose timeout
  * @reserved: 0
  *
- * Since version 4.  The commands keep their order, but each is on its own: others may come
- * between them, and some may be applied and others not.  The call returns the error of the
- * first one that failed.  Look at @error of all of them, because later ones may be committed
- * all the same.
+ * Since version 4.  A batch is ordered but not atomic, and other commands may interleave with it.
+ * The call returns the first error.  Check each @error, because later commands may have committed.
+ * Serials within a session must ascend.
  *
- * All arguments are checked first.  If one is wrong, nothing is proposed: EBADF, E2BIG,
- * EFAULT, EINVAL, EMSGSIZE or ENODEV, and after the first four @error may say nothing.  If
- * a command is refused later (EAGAIN, ENOSPC, ENOTCONN, ENOMEM, EIO), it and all that follow
- * it have this error and were not applied.  Without RAFT_PROPOSE_NONBLOCK the call waits for
- * room instead of EAGAIN.
- *
- * Commands of one session must have ascending numbers.
+ * If an argument is invalid, nothing is proposed: EBADF, E2BIG, EFAULT or EINVAL (which may leave
+ * @error unset), EMSGSIZE or ENODEV.  If a command is rejected later (EAGAIN, ENOSPC, ENOTCONN,
+ * ENOMEM, EIO), so are all that follow it.  EAGAIN occurs only with RAFT_PROPOSE_NONBLOCK.
  */
 struct raft_ioc_propose_batch {
 	__u32 size;
@@ -505,18 +468,17 @@ struct raft_ioc_propose_batch {
 };
 
 /**
- * struct raft_ioc_session - RAFT_IOC_SESSION: open a session of a client
+ * struct raft_ioc_session - RAFT_IOC_SESSION: open a client session
  * @size: sizeof this structure
  * @flags: 0
  * @timeout_ms: 0 for the propose timeout of the group
  * @reserved: 0
  * @client: id of the session (out)
  *
- * Since version 2.  A client that repeats commands numbers them from 1, and has one under
- * way at a time.  The command with the last number can be proposed again on any node, and
- * gets the original index and term.  A lower number gets EKEYEXPIRED.  Sessions survive all
- * crashes.  A group keeps RAFT_SESSIONS_MAX of them.  One more closes the one whose last use
- * is the oldest in the log.
+ * Since version 2.  A client numbers its commands from 1 and keeps one in flight.  It can retry the
+ * latest command on any node, and gets the original index and term.  A lower serial gets
+ * EKEYEXPIRED.  Sessions survive crashes.  Beyond RAFT_SESSIONS_MAX, the least recently used one
+ * is closed.
  *
  * The kernel keeps results only in memory.  A retry gets the original result after a restart
  * or a leader's snapshot only if the state machine stores the last result of each session in
@@ -533,24 +495,23 @@ struct raft_ioc_session {
 	__u64 client;
 };
 
-#define RAFT_APPLIED_RESULT	0x1	/* @result is that of @index */
+#define RAFT_APPLIED_RESULT	0x1	/* @result is valid */
 
 /**
- * struct raft_ioc_applied - RAFT_IOC_APPLIED: say how far the state machine has come
+ * struct raft_ioc_applied - RAFT_IOC_APPLIED: report the state machine's progress
  * @size: sizeof this structure
  * @flags: RAFT_APPLIED_RESULT or 0
- * @index: the state machine of this node has applied every record up to here; not above
- *	what read(2) returns (EINVAL).  The index of a snapshot's record will do, too
- * @result: user pointer to what the command at @index came to
- * @result_len: its bytes, 0 to RAFT_RESULT_MAX
+ * @index: the last record, command or snapshot, that the local state machine has applied; EINVAL if
+ *	it is not readable yet
+ * @result: user pointer to the result of the command at @index
+ * @result_len: length of the result, 0 to RAFT_RESULT_MAX
  * @reserved: 0
  * @client: with RAFT_APPLIED_RESULT, the session of the command at @index, or 0 to look it up
  *	in the log.  A result from a snapshot needs it.  Since version 6
  *
- * Since version 2.  Call it in the order of the records.  A command that is passed over has
- * no result.  A state machine that begins anew may give results again; the first one stays.
+ * Since version 2.  Call it in log order; skipped commands have no result.  If a restarted state
+ * machine repeats a result, the first one is kept.  Needs write access, subject to @state_gid.
  * Also call it after loading a snapshot or a stored state, or retries wait in vain.
- * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
  */
 struct raft_ioc_applied {
 	__u32 size;
@@ -585,21 +546,20 @@ struct raft_ioc_cancel {
 #define RAFT_WAIT_CHANGE	4	/* the event counter differs from @value */
 
 /**
- * struct raft_ioc_wait - RAFT_IOC_WAIT: wait until something is true
+ * struct raft_ioc_wait - RAFT_IOC_WAIT: wait for a condition
  * @size: sizeof this structure
  * @what: RAFT_WAIT_*
- * @value: what for, see RAFT_WAIT_*; 0 with RAFT_WAIT_LEADER
- * @timeout_ms: 0: only look, -1 (all ones): for ever; else ETIMEDOUT
+ * @value: argument of the condition; 0 with RAFT_WAIT_LEADER
+ * @timeout_ms: time until ETIMEDOUT; 0: do not wait; -1 (all ones): wait forever
  * @leader: leader known at the end, 0 if none (out, after an error too)
  * @events: counter of role, term, leader, membership and failure changes (out, after an
  *	error too)
  *
- * A decided proposal is applied, unless its session refused it.  To learn which, propose a
- * command of a session again, with the same number.
+ * A decided proposal was applied, unless its session rejected it.  Retry it to find out.
  *
- * RAFT_WAIT_SERIAL ends with ECANCELED if the node goes on as a later boot.  The outcome of
- * the proposal is then unknown, and the next ones are numbered from 1 again.  @value counts in
- * the boot that gave this file its last serial.  So wait on the file that has proposed.
+ * For RAFT_WAIT_SERIAL, @value refers to the incarnation of this file's last proposal, so wait on
+ * the file that proposed.  If the incarnation changes, the wait fails with ECANCELED, the outcome
+ * is unknown, and serials restart at 1.
  */
 struct raft_ioc_wait {
 	__u32 size;
@@ -610,29 +570,28 @@ struct raft_ioc_wait {
 	__u64 events;
 };
 
-/* What became of a request, for errors too; see the table at the top. */
-#define RAFT_OUTCOME_NONE	0	/* nothing was asked, nothing happened */
-#define RAFT_OUTCOME_DONE	1	/* as it was asked */
+/* The outcome of a request, also set on error; see the table at the top. */
+#define RAFT_OUTCOME_NONE	0	/* the request was never submitted */
+#define RAFT_OUTCOME_DONE	1	/* completed */
 #define RAFT_OUTCOME_REFUSED	2	/* nothing happened */
-#define RAFT_OUTCOME_GIVEN_UP	3	/* it began, and took too long */
-#define RAFT_OUTCOME_ABORTED	4	/* it began, and was taken back or lost */
-#define RAFT_OUTCOME_UNKNOWN	5	/* it may happen yet, or has */
+#define RAFT_OUTCOME_GIVEN_UP	3	/* started, but took too long */
+#define RAFT_OUTCOME_ABORTED	4	/* started, but was aborted or lost */
+#define RAFT_OUTCOME_UNKNOWN	5	/* may have completed, or still may */
 
 #define RAFT_MEMBERS_ADD_LEARNER 1	/* @member: id and address */
 #define RAFT_MEMBERS_ADD_VOTER	2	/* likewise; a learner until it caught up */
-#define RAFT_MEMBERS_PROMOTE	3	/* a learner that has caught up to a voter */
-#define RAFT_MEMBERS_DEMOTE	4	/* a voter to a learner */
+#define RAFT_MEMBERS_PROMOTE	3	/* make an up-to-date learner a voter */
+#define RAFT_MEMBERS_DEMOTE	4	/* make a voter a learner */
 #define RAFT_MEMBERS_REMOVE	5
-#define RAFT_MEMBERS_ADDRESS	6	/* it has moved; @member: id and address */
-#define RAFT_MEMBERS_ABORT	7	/* take back what is under way; no @member */
-#define RAFT_MEMBERS_ADD_WITNESS 8	/* as ADD_VOTER, not of a member */
+#define RAFT_MEMBERS_ADDRESS	6	/* @member: id and new address */
+#define RAFT_MEMBERS_ABORT	7	/* abort the pending change; no @member */
+#define RAFT_MEMBERS_ADD_WITNESS 8	/* like ADD_VOTER, for non-members only */
 
 /**
- * struct raft_ioc_change - what is to happen to one member
+ * struct raft_ioc_change - a change to one member
  * @op: RAFT_MEMBERS_ADD_LEARNER to RAFT_MEMBERS_ADD_WITNESS
  * @reserved: 0
- * @member: which one; its flags are 0.  Its address is 0 where @op needs none, and so is its
- *	id for RAFT_MEMBERS_ABORT
+ * @member: the member, with flags 0.  The address and the id are 0 if @op does not need them
  */
 struct raft_ioc_change {
 	__u32 op;
@@ -648,18 +607,17 @@ struct raft_ioc_change {
  * @flags: RAFT_MEMBERS_JOINT or 0
  * @n_changes: number of @changes, from 1; more than 1 needs RAFT_MEMBERS_JOINT
  * @change_size: sizeof(struct raft_ioc_change)
- * @changes: user pointer to them; no id twice; RAFT_MEMBERS_ABORT stands alone
- * @timeout_ms: how long to wait, 0 for the propose timeout of the group, -1 (all ones) for
- *	ever.  If the caller leaves, the change goes on
+ * @changes: user pointer to the changes, with distinct ids; RAFT_MEMBERS_ABORT must be alone
+ * @timeout_ms: 0 for the group's propose timeout, -1 (all ones) to wait forever.  The change
+ *	continues if the caller stops waiting
  * @outcome: RAFT_OUTCOME_* (out)
  * @index: log index of the configuration in force when it was decided (out)
  *
- * Since version 2.  Works on any member, one change at a time.  Waits until the change is
- * decided: it is in force, a joint configuration is left again, and a new voter votes.
- * Needs CAP_NET_ADMIN, and /dev/raft opened for writing.
+ * Since version 2.  Works on any member, one change at a time.  Waits until the final configuration
+ * is in force and any new voter votes.  Needs CAP_NET_ADMIN and write access.
  *
- * A node that was removed keeps what it has.  read(2) returns that and then waits, and
- * proposals fail with ENOTCONN.  A witness that is to become anything else needs a new log.
+ * A removed node keeps its log.  read(2) returns those entries and then blocks, and proposals fail
+ * with ENOTCONN.  A witness needs a new log to take any other role.
  */
 struct raft_ioc_members {
 	__u32 size;
@@ -699,22 +657,22 @@ struct raft_ioc_transfer {
 #define RAFT_FENCE_STOP_MS_MIN	1000
 
 /**
- * struct raft_ioc_fence - RAFT_IOC_FENCE: restart the machine if a service outlives the lead
+ * struct raft_ioc_fence - RAFT_IOC_FENCE: reboot if a service outlives this node's leadership
  * @size: sizeof this structure
- * @flags: RAFT_FENCE_ARM, RAFT_FENCE_DISARM, or 0 to ask for @token
- * @token: ARM: any number but 0.  DISARM: the same number, or 0 for any; a fence with another
- *	token stays armed.  Without flags: that of the armed fence, or 0 (out)
- * @term: ARM: the term in which this node leads.  Else 0
- * @lease_ms: ARM: a lease that this node gives up early counts at most so long after that.
- *	Usually the election timeout.  Else 0
- * @stop_ms: ARM: the time to stop the service, at least RAFT_FENCE_STOP_MS_MIN.  Else 0
+ * @flags: RAFT_FENCE_ARM, RAFT_FENCE_DISARM, or 0 to query @token
+ * @token: ARM: any nonzero number.  DISARM: disarm only if the token matches; 0 matches any.
+ *	Query: the token of the armed fence, or 0 (out)
+ * @term: ARM: the term in which this node leads.  Otherwise 0
+ * @lease_ms: ARM: the longest time for which a lease still counts after this node gives it up,
+ *	usually the election timeout.  Otherwise 0
+ * @stop_ms: ARM: time allowed to stop the service, at least RAFT_FENCE_STOP_MS_MIN.  Otherwise 0
  *
  * Since version 5.  If the fence is still armed @stop_ms after the end of the last lease of
  * @term, THE KERNEL PANICS and the machine restarts.  Closing the file does not disarm it.
  * While it is armed the group cannot be stopped, and the machine does not suspend.
  *
  * Both flags need CAP_NET_ADMIN, CAP_SYS_BOOT, /dev/raft opened for writing, and a group of
- * the first network namespace.  The caller must be in the first PID namespace.
+ * the initial network namespace.  The caller must be in the initial PID namespace.
  */
 struct raft_ioc_fence {
 	__u32 size;
@@ -725,26 +683,25 @@ struct raft_ioc_fence {
 	__u32 stop_ms;
 };
 
-#define RAFT_JOIN_LEARNER	0x1	/* and stay one */
+#define RAFT_JOIN_LEARNER	0x1	/* join as a learner */
 
 /**
- * struct raft_ioc_join - RAFT_IOC_JOIN: have this node, which is blank, added
+ * struct raft_ioc_join - RAFT_IOC_JOIN: ask a member to add this blank node
  * @size: sizeof this structure
- * @flags: RAFT_JOIN_LEARNER, or 0: it is to vote when it has caught up
- * @via: where any member listens; @via.id and @via.flags are 0
+ * @flags: RAFT_JOIN_LEARNER, or 0 to become a voter after catching up
+ * @via: address of any member; @via.id and @via.flags are 0
  * @timeout_ms: how long to wait, as in struct raft_ioc_members
  * @outcome: RAFT_OUTCOME_* (out)
- * @node: the member that answered last, 0 if nobody did (out)
- * @error: errno that it gave, 0: the change is under way (out)
+ * @node: the member that replied last, or 0 (out)
+ * @error: errno in that reply, or 0 if the change is in progress (out)
  *
- * Since version 2.  Asks again if something is lost or refused for the moment (EAGAIN,
- * EBUSY, ENOLINK, ENOMEM, ENOSPC).  It ends when this node is a member, when it is refused
- * for good, or when the time is up (ETIMEDOUT, RAFT_OUTCOME_UNKNOWN).  With
- * RAFT_OUTCOME_REFUSED
+ * Since version 2.  Retries after packet loss and transient errors (EAGAIN, EBUSY, ENOLINK, ENOMEM,
+ * ENOSPC) until this node is a member, is rejected, or times out (ETIMEDOUT, RAFT_OUTCOME_UNKNOWN).
+ * The errors with RAFT_OUTCOME_REFUSED are:
  *
- *  EACCES    that member lets nobody in (RAFT_START_NO_JOIN)
+ *  EACCES    the member rejects all joins (RAFT_START_NO_JOIN)
  *  EEXIST    another node has this id, or this one is a learner already
- *  EINVAL    the address of this node is of no use there
+ *  EINVAL    the member cannot use this node's address
  *  EIO       that member has failed
  *  ENOTCONN  the node at @via is not a member itself
  *  ESTALE    this node was a member and was removed: it needs a new log
@@ -767,27 +724,21 @@ struct raft_ioc_join {
  * struct raft_ioc_snapshot - RAFT_IOC_SNAPSHOT: take a snapshot, drop log entries
  * @size: sizeof this structure
  * @flags: RAFT_SNAPSHOT_NO_COMPACT or 0
- * @fd: regular file with the state of the state machine after every record up to @index;
- *	opened for reading, taken from its start to its end.  It may be empty, but not be
- *	a snapshot file of the node
+ * @fd: readable regular file with the state after @index, which is copied in full.  It may be
+ *	empty, but must not be one of the node's snapshot files
  * @reserved: 0
- * @index: last index in it: applied here, and above that of the snapshot before (EEXIST,
- *	EINVAL)
- * @keep: entries up to @index that stay in the log, for members that lag a little; 0 with
- *	RAFT_SNAPSHOT_NO_COMPACT.  After a restart read(2) begins with the snapshot and
- *	does not return them, unless the log was never cut and has retain_entries or _bytes
- * @bytes: how many were taken from @fd (out)
+ * @index: last index that the state includes; must be applied here (EINVAL) and newer than the
+ *	current snapshot (EEXIST)
+ * @keep: entries up to @index to keep for lagging members; 0 with RAFT_SNAPSHOT_NO_COMPACT.  After
+ *	a restart, read(2) skips them, unless the log has retention and was never compacted
+ * @bytes: bytes copied from @fd (out)
  *
- * Since version 3.  Copies the file, makes the copy durable, and makes it the current
- * snapshot of this node in one atomic write.  Then it drops the entries.  If it fails
- * before, the old snapshot stays current.  If there is one that reaches as far (EEXIST), it
- * stays, and the entries are dropped.
+ * Since version 3.  Makes a durable copy, atomically makes it this node's current snapshot, and
+ * compacts the log.  On failure the old snapshot stays current, but EEXIST still compacts.  New
+ * readers and lagging members start from the current snapshot.
  *
- * Each node takes its own snapshots.  New readers, and members that lag, begin with them.
- *
- * EBUSY: another one is being taken, the leader sends one that this node needs, or the one
- * before the last is still open and the log has room.  A killed caller (EINTR) ends it.
- * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
+ * EBUSY: another snapshot is being taken or received, or the previous one is still open and the log
+ * has space.  A fatal signal aborts the call (EINTR).  Needs write access, subject to @state_gid.
  */
 struct raft_ioc_snapshot {
 	__u32 size;
@@ -803,22 +754,20 @@ struct raft_ioc_snapshot {
  * struct raft_ioc_snapshot_open - RAFT_IOC_SNAPSHOT_OPEN: open the current snapshot
  * @size: sizeof this structure
  * @flags: 0
- * @fd: file with the bytes of the state machine (out, as is all below)
+ * @fd: file with the state machine's content (out, like all fields below)
  * @reserved: 0
- * @index: last index in it
+ * @index: last index in the snapshot
  * @term: its term
  * @bytes: size of the file
  *
- * Since version 3.  read(2), pread(2) and lseek(2) work on the file.  It stays readable when
- * the next snapshot becomes current.  The one after that is refused with EBUSY, until less
- * than a quarter of the log or less than 2 MiB is free, or the current one is damaged.  The
- * leader's snapshots never wait.  read(2) then fails with ESTALE: open the current one.
- * After the group has stopped it fails with ECANCELED.
+ * Since version 3.  The file supports read(2), pread(2) and lseek(2), and stays readable when the
+ * next snapshot becomes current.  A third snapshot fails with EBUSY, unless free log space is below
+ * a quarter or 2 MiB, the current snapshot is corrupted, or the leader sent the new one.  read(2)
+ * then fails with ESTALE: reopen.  After the group stops, it fails with ECANCELED.
  *
- * If the disk has changed a byte, and the file is read from start to end, the read that
- * would reach the end fails with EILSEQ, and so do all later ones.  So do not use the state
- * before that.  The kernel asks for another snapshot.  When RAFT_SNAPSHOT_DAMAGED is gone
- * from the status, open that one.  Needs /dev/raft opened for reading.
+ * If the content is corrupted, the last read of a sequential pass and all later reads fail with
+ * EILSEQ, so do not use the state before reaching the end.  The kernel requests a replacement;
+ * reopen once RAFT_SNAPSHOT_DAMAGED is clear in the status.  Needs read access.
  */
 struct raft_ioc_snapshot_open {
 	__u32 size;
@@ -835,13 +784,12 @@ struct raft_ioc_snapshot_open {
 /**
  * struct raft_ioc_read - RAFT_IOC_READ: read barrier
  * @size: sizeof this structure
- * @flags: RAFT_READ_LEASE: the leader may answer by its lease, without asking a majority
+ * @flags: RAFT_READ_LEASE: the leader may use its lease instead of contacting a quorum
  * @timeout_ms: how long to wait, as in struct raft_ioc_members
  * @reserved: 0
- * @index: everything that was acknowledged anywhere before the call is in the log up to
- *	here, and applied at this node (out)
+ * @index: a locally applied index that covers every command acknowledged before the call (out)
  *
- * Since version 2.  Calls that come together cost one round of heartbeats.
+ * Since version 2.  Concurrent calls share one round of heartbeats.
  *
  * Answer a query only when your state machine has applied @index.  The file position moves when
  * read(2) returns, which is too early, and @index may have no record.  So the thread that
@@ -877,33 +825,30 @@ struct raft_ioc_read {
 /**
  * struct raft_ioc_set - RAFT_IOC_SET: change the settings of this node
  * @size: sizeof this structure
- * @mask: RAFT_SET_*: which fields count; the others are 0
- * @flags: with RAFT_SET_PREVOTE RAFT_START_NO_PREVOTE or 0, with RAFT_SET_CHECK_QUORUM
- *	RAFT_START_NO_CHECK_QUORUM or 0, with RAFT_SET_JOIN RAFT_START_NO_JOIN or 0
- * @election_timeout_ms: this and the following as in struct raft_ioc_start, 0 for the
- *	default
- * @heartbeat_ms: see above
- * @max_inflight: see above
- * @max_inflight_bytes: see above
- * @max_batch: see above
- * @max_uncommitted: see above
- * @propose_timeout_ms: see above
- * @priority: see above
- * @lease_drift_ppm: see above
+ * @mask: RAFT_SET_* bits of the fields to change; the other fields are 0
+ * @flags: RAFT_START_NO_PREVOTE, _NO_CHECK_QUORUM and _NO_JOIN, each only with its bit in @mask
+ * @election_timeout_ms: see struct raft_ioc_start; 0 selects the default, here and below
+ * @heartbeat_ms: see struct raft_ioc_start
+ * @max_inflight: see struct raft_ioc_start
+ * @max_inflight_bytes: see struct raft_ioc_start
+ * @max_batch: see struct raft_ioc_start
+ * @max_uncommitted: see struct raft_ioc_start
+ * @propose_timeout_ms: see struct raft_ioc_start
+ * @priority: see struct raft_ioc_start
+ * @lease_drift_ppm: see struct raft_ioc_start
  * @reserved: 0
- * @snapshot_at: see above
+ * @snapshot_at: see struct raft_ioc_start
  * @reserved2: 0
- * @retain_entries: see above
- * @retain_bytes: see above
- * @memory: see above
- * @state_gid: see above
+ * @retain_entries: see struct raft_ioc_start
+ * @retain_bytes: see struct raft_ioc_start
+ * @memory: see struct raft_ioc_start
+ * @state_gid: see struct raft_ioc_start
  * @reserved3: 0
- * @keys: see above
- * @n_keys: see above
- * @key_size: see above
+ * @keys: see struct raft_ioc_start
+ * @n_keys: see struct raft_ioc_start
+ * @key_size: see struct raft_ioc_start
  *
- * Since version 2.  Changes all of them or none, until the group stops.  Needs
- * CAP_NET_ADMIN, and /dev/raft opened for writing.
+ * Since version 2.  Atomic, and lasts until the group stops.  Needs CAP_NET_ADMIN and write access.
  */
 struct raft_ioc_set {
 	__u32 size;
@@ -953,14 +898,13 @@ struct raft_ioc_set {
  * @match: leader only: highest index known to be durable there
  * @next: leader only: next index to send
  * @inflight: leader only: AppendEntries in flight
- * @priority: leader only: its election priority, as it last said
- * @heard_ns: ns since the last message from it, all ones if never
- * @incarnation: its boot, 0 if not known
- * @election_timeout_ms: as it last said, 0 if it did not, as without CheckQuorum; a leader
- *	knows those of all others, other nodes only that of the leader
- * @key: id of the key that it last spoke with, 0 if none
- * @other_group: identity of another group of which this member speaks while it is not heard
- *	of this one: its file may have another Id.  Else 0
+ * @priority: leader only: the member's last reported priority
+ * @heard_ns: ns since the member's last message, all ones if there was none
+ * @incarnation: the member's incarnation, 0 if unknown
+ * @election_timeout_ms: as last reported; 0 if unknown, as without CheckQuorum.  Followers know
+ *	only the leader's
+ * @key: id of the key that the member last used, 0 if none
+ * @other_group: the group id that a silent member sends instead of ours (a wrong Id?), or 0
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -980,29 +924,29 @@ struct raft_ioc_peer {
 	__u64 other_group;
 };
 
-#define RAFT_PEER_ACTIVE	0x100	/* heard within an election timeout */
+#define RAFT_PEER_ACTIVE	0x100	/* responded within an election timeout */
 #define RAFT_PEER_REPLICATE	0x200	/* pipelined, not probing */
 #define RAFT_PEER_SELF		0x400
-#define RAFT_PEER_LOST		0x800	/* has a new log, and is not let in yet */
-#define RAFT_PEER_SNAPSHOT	0x1000	/* gets a snapshot: the log lacks what it needs */
-#define RAFT_PEER_FULL		0x2000	/* leader only: takes no more, its log is full */
+#define RAFT_PEER_LOST		0x800	/* has a new log, and is not readmitted yet */
+#define RAFT_PEER_SNAPSHOT	0x1000	/* is receiving a snapshot */
+#define RAFT_PEER_FULL		0x2000	/* leader only: the member's log is full */
 
 #define RAFT_GIVEN_UP_SILENT	2	/* it made no progress */
 #define RAFT_GIVEN_UP_SLOW	3	/* it never caught up */
 
 #define RAFT_STATUS_MEMBER	0x1	/* this node is in the configuration */
-#define RAFT_STATUS_REMOVED	0x2	/* it is not, and was before */
+#define RAFT_STATUS_REMOVED	0x2	/* this node is a former member */
 #define RAFT_STATUS_JOINT	0x4	/* two configurations are in force */
-#define RAFT_STATUS_UNPROVEN	0x8	/* its log is new: not let in by a leader yet */
-/* ... and the group is older than the log; with entries: term and vote are unreadable */
+#define RAFT_STATUS_UNPROVEN	0x8	/* new log, not yet admitted by a leader */
+/* Unproven in a group that is not new.  If the log has entries, term and vote were unreadable. */
 #define RAFT_STATUS_LOST	0x10
-#define RAFT_STATUS_FULL	0x20	/* its log is full until somebody takes a snapshot */
+#define RAFT_STATUS_FULL	0x20	/* the log is full and needs a snapshot */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group
  * @size: sizeof this structure
  * @flags: 0
- * @name: of the group (out, as is all below)
+ * @name: name of the group (out, like all fields below)
  * @group_id: identity of the group
  * @node_id: this node
  * @role: RAFT_ROLE_*
@@ -1014,76 +958,71 @@ struct raft_ioc_peer {
  * @durable: last index on the disk of this node
  * @commit: commit index
  * @applied: applied index
- * @incarnation: this boot
- * @pending: own proposals that are undecided
+ * @incarnation: this node's boot number
+ * @pending: undecided local proposals
  * @failed: RAFT_FAILED_*
  * @error: errno of RAFT_FAILED_DISK, positive
- * @start_flags: RAFT_START_*, as in force
- * @log_size: bytes of the log
- * @log_room: bytes that are free in it
+ * @start_flags: current RAFT_START_* flags
+ * @log_size: size of the log in bytes
+ * @log_room: free bytes in the log
  * @events: counter of role, term, leader, membership and failure changes
- * @election_timeout_ms: as in force
- * @heartbeat_ms: as in force
+ * @election_timeout_ms: current setting
+ * @heartbeat_ms: current setting
  * @timer_late_max_ns: the longest delay between a deadline of this group and its handling
- * @msgs_in: messages taken; several may share a UDP packet
- * @msgs_out: messages sent; the same
+ * @msgs_in: messages received; several may share a UDP packet
+ * @msgs_out: messages sent
  * @msgs_bad: datagrams refused: garbage, another group, wrong node
  * @send_errors: messages that the network layer refused
- * @conflicts: messages that contradicted a committed entry and were refused: an alarm, a
- *	node lost data or somebody forges messages
- * @dup_id_seen: datagrams of another node that has this node's id: stop one of the two
- * @disk_writes: writes done to the log
- * @disk_bytes: bytes in them
- * @n_peers: room in @peers (in), members (out)
+ * @conflicts: alarm: messages that contradicted a committed entry, due to data loss or forgery
+ * @dup_id_seen: alarm: datagrams from another node with this node's id; stop one of the two
+ * @disk_writes: completed log writes
+ * @disk_bytes: bytes written to the log
+ * @n_peers: capacity of @peers (in), number of members (out)
  * @peer_size: sizeof(struct raft_ioc_peer)
  * @peers: user pointer to an array of struct raft_ioc_peer, or 0
  * @config_index: log index of the configuration in force, 0 for the initial one
  * @state: RAFT_STATUS_*
  * @member_flags: RAFT_MEMBER_* of this node
- * @catching_up: leader only: node that is to vote when it has caught up, else 0
- * @round: leader only: its round of catching up, from 1; 0: several nodes are to be added
- *	at once, and the leader waits to hear from this one
- * @transferring: leader only: node that is to lead, else 0
- * @priority: as in force
- * @lease_drift_ppm: as in force
- * @max_inflight: as in force
+ * @catching_up: leader only: node that is catching up to become a voter, or 0
+ * @round: leader only: its catch-up round, from 1; 0 if a joint change is waiting for its reply
+ * @transferring: leader only: target of a leadership transfer, or 0
+ * @priority: current setting
+ * @lease_drift_ppm: current setting
+ * @max_inflight: current setting
  * @lease_left_ns: leader only: how long its lease lasts from now, 0 if it has none
  * @read_rounds: leader only: heartbeat rounds that were sent for read barriers
- * @max_inflight_bytes: as in force
- * @max_batch: as in force
- * @max_uncommitted: as in force
- * @propose_timeout_ms: as in force
- * @sessions: of clients that are open
+ * @max_inflight_bytes: current setting
+ * @max_batch: current setting
+ * @max_uncommitted: current setting
+ * @propose_timeout_ms: current setting
+ * @sessions: open client sessions
  * @listen: where this node listens, member or not
- * @given_up: the last node whose addition was given up, until it votes or is tried again,
- *	else 0
+ * @given_up: the last node whose addition was abandoned; 0 once it votes or is added again
  * @given_up_why: RAFT_GIVEN_UP_*, 0 without @given_up
- * @given_up_index: log index of the configuration by which it was given up
- * @reach: the entries after @last up to here were damaged or lost on this node, or were
- *	committed before it came with an empty log.  Until a leader has sent them, the
- *	node does not lead, and votes only for nodes that have them.  0: nothing is missing
+ * @given_up_index: log index of the configuration that abandoned it
+ * @reach: if not 0, the entries from @last + 1 to here are missing because the log is corrupted or
+ *	new.  Until they arrive, the node cannot lead, and votes only for nodes that have them
  * @snapshot: last index in the snapshot, 0 if there is none
- * @snapshot_bytes: of it, those of the kernel included
+ * @snapshot_bytes: size of the snapshot, including the kernel's metadata
  * @coming: last index in a snapshot that is being received or taken, 0 if there is none
- * @coming_bytes: of it that are here
- * @coming_total: of it in all, 0 if not known yet
+ * @coming_bytes: bytes of that snapshot stored so far
+ * @coming_total: total size of that snapshot, 0 if not known yet
  * @snapshot_flags: RAFT_SNAPSHOT_*
- * @snapshot_at: as in force
- * @retain_entries: as in force
- * @retain_bytes: as in force
- * @memory: as in force
+ * @snapshot_at: current setting
+ * @retain_entries: current setting
+ * @retain_bytes: current setting
+ * @memory: current setting
  * @memory_used: bytes of entries that are in memory, counted as for @memory
  * @window: first index in memory; earlier entries are only on disk
- * @state_gid: as in force
+ * @state_gid: current setting
  * @reserved: 0
- * @disk_last_ns: how long the last write to the log took until it was durable
- * @disk_max_ns: the slowest one since the start
- * @disk_busy_ns: how long the one under way has taken so far, 0 if there is none
- * @n_keys: keys of the group; 0 is the same as one that is none
- * @foreign_key: id of the last key that came and is not here, 0 if none did.  Anybody can
- *	have sent it
- * @keys: their ids, the one to send with first.  0: none, datagrams without a key
- * @keys_refused: datagrams refused for their key: another one, none, a wrong tag, or a copy
+ * @disk_last_ns: latency of the last log write
+ * @disk_max_ns: highest write latency since the start
+ * @disk_busy_ns: age of the write in flight, or 0
+ * @n_keys: number of keys; 0 is equivalent to one RAFT_KEY_NONE
+ * @foreign_key: the last unknown key id received (unauthenticated), or 0
+ * @keys: key ids, the sending key first; 0 stands for plaintext
+ * @keys_refused: datagrams rejected for an unknown or missing key, a bad tag, or as replays
  * @timers_late: deadlines that were handled more than a tenth of the election timeout late
  * @history: name of the history that the log belongs to, 0 while unknown
  */
@@ -1170,10 +1109,10 @@ struct raft_ioc_status {
 	__u64 history;
 };
 
-#define RAFT_SNAPSHOT_FILES	0x1	/* there are files for them */
+#define RAFT_SNAPSHOT_FILES	0x1	/* the node has snapshot files */
 #define RAFT_SNAPSHOT_TAKING	0x2	/* @coming is being taken here */
-#define RAFT_SNAPSHOT_WANTED	0x4	/* the state machine is asked for one */
-/* The last one is damaged or gone: another one is fetched. */
+#define RAFT_SNAPSHOT_WANTED	0x4	/* the state machine should take a snapshot */
+/* The snapshot is corrupted or missing, and a replacement is being fetched. */
 #define RAFT_SNAPSHOT_DAMAGED	0x8
 #define RAFT_SNAPSHOT_STATE_MACHINE 0x10	/* a state machine depends on the log */
 /* The leader has dropped commands that the state machine needs, so its snapshot was refused. */
