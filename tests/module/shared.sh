@@ -58,8 +58,8 @@ where() { echo "$1=10.77.0.$1:7000"; }
 pull() { local i; for i; do ip -n labbr link set "v$i" down; done; }
 mend() { local i; for i; do ip -n labbr link set "v$i" up; done; }
 
-# sniffs I: node I has a packet socket.
-sniffs() { [ "$(ns "$1" cat /proc/net/packet | wc -l)" -gt 1 ]; }
+# sniffs I: node I has a packet socket that is bound to all protocols.
+sniffs() { ns "$1" grep -q ' 0003 ' /proc/net/packet; }
 
 set_mtu() {
 	local i

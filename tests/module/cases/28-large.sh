@@ -129,6 +129,7 @@ t_mtu_small() {
 	is "$(raft_wait_leader g 1 2 3) $(raft_get g "$leader" term)" "$leader $term" "leader and term"
 	kill $pid
 	wait $pid
+	[ "$(cut -d' ' -f2 "$TMP/sniff")" -ge 20 ] || fail "few packets were seen: $(cat "$TMP/sniff")"
 	is "$(cut -d' ' -f3-4 "$TMP/sniff")" "fragments 0" "what was seen: $(cat "$TMP/sniff"), of which"
 	set_mtu 1500
 	large 1 propose g after 1 $LARGE

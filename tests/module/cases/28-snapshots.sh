@@ -159,6 +159,9 @@ left_behind() {
 	raft_level g 1 2 3
 	raft_down g "$behind"
 	lines b 200 | propose g "$leader" -q
+	# Both snapshots get one index, because an older one cannot replace a damaged one.
+	# shellcheck disable=SC2046
+	raft_level g $(others 3 "$behind")
 	for i in $(others 3 "$behind"); do "$@" "$i" >/dev/null; done
 }
 # random_file MIB: $TMP/big; snap_big I: its snapshot.

@@ -113,19 +113,23 @@ int main(int argc, char **argv)
 
 	if (argc != 3)
 		return 2;
-	fd = socket(AF_PACKET, SOCK_DGRAM, htons(ETH_P_ALL));
+	sigaction(SIGTERM, &sa, NULL);
+	/* With a protocol here, bind() would stop the capture for an RCU grace period. */
+	fd = socket(AF_PACKET, SOCK_DGRAM, 0);
 	from.sll_ifindex = (int)if_nametoindex(argv[1]);
 	if (fd < 0 || !from.sll_ifindex ||
-	    bind(fd, (struct sockaddr *)&from, sizeof(from)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room))) {
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)) ||
+	    bind(fd, (struct sockaddr *)&from, sizeof(from))) {
 		perror(argv[1]);
 		return 1;
 	}
-	sigaction(SIGTERM, &sa, NULL);
-	while (!over) {
+	for (;;) {
 		len = sizeof(from);
-		n = recvfrom(fd, buf, sizeof(buf), 0, (struct sockaddr *)&from,
-			     &len);
+		/* After SIGTERM, drain the packets that are still queued. */
+		n = recvfrom(fd, buf, sizeof(buf), over ? MSG_DONTWAIT : 0,
+			     (struct sockaddr *)&from, &len);
+		if (n < 0 && errno != EINTR)
+			break;
 		if (n < 0)
 			continue;
 		if (from.sll_protocol == htons(ETH_P_IP))
