@@ -17,18 +17,21 @@
 #include <libgen.h>
 #include <limits.h>
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "../../uapi/linux/raft.h"
 
 #define CHUNK		(1u << 20)
 #define ALIGN		4096u
+#define ZFS_MAGIC	0x2fc12fc1
 
 /**
  * raft_logfile_dir_sync() - make a new file survive a crash
@@ -205,6 +208,25 @@ static int claim(struct raft_logfile *log, struct stat *st)
 	return size_get(log, st);
 }
 
+/* On btrfs and ZFS an overwrite may need new space, so preallocation reserves nothing. */
+bool raft_logfile_is_copy_on_write(int fd)
+{
+	struct statfs fs;
+
+	return !fstatfs(fd, &fs) && (fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == ZFS_MAGIC);
+}
+
+/* Have btrfs overwrite an empty file in place.  ZFS refuses, and the log works all the same. */
+static void disable_copy_on_write(int fd)
+{
+	int flags;
+
+	if (!raft_logfile_is_copy_on_write(fd) || ioctl(fd, FS_IOC_GETFLAGS, &flags))
+		return;
+	flags = (flags & ~(FS_COMPR_FL | FS_NOCOMP_FL)) | FS_NOCOW_FL;
+	ioctl(fd, FS_IOC_SETFLAGS, &flags);
+}
+
 static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 {
 	struct stat st;
@@ -220,6 +242,8 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 	if (log->size < RAFT_LOG_MIN && (!log->blank || size < RAFT_LOG_MIN))
 		return -EFBIG;
 	if (S_ISREG(st.st_mode) && log->blank) {
+		if (!log->size)
+			disable_copy_on_write(log->fd);
 		if (log->size < size)
 			log->size = size;
 		/* All of it at once, or ENOSPC before anything is written. */

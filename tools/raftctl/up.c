@@ -191,6 +191,9 @@ static int log_open(const struct raft_conf *conf, const char *path,
 		close(log->fd);
 		return CTL_FAILED;
 	}
+	if (raft_logfile_is_copy_on_write(log->fd))
+		ctl_warn("%s: %s is on a copy-on-write file system, so the node can fail when that is full: prefer ext4 or XFS",
+			 conf->name, path);
 	return CTL_OK;
 }
 
