@@ -28,13 +28,12 @@ static int slot_check(struct raft_snapshots *s, struct raft_slot_file *slot,
 
 	if (!err && head->state == RAFT_SLOT_EMPTY)
 		return 0;
-	if (err == -EMEDIUMTYPE || err == -EPROTO) {
-		pr_err("%s: node %u: snapshot file %zd %s\n", s->name, id->node_id,
-		       slot - s->slot, err == -EPROTO ?
-		       "has another format version: use the module that wrote it" :
-		       "has something else in it: move it away, or name another one");
-		return err;
-	}
+	if (err == -EPROTO)
+		pr_err("%s: node %u: snapshot file %zd has another format version: use the module that wrote it\n",
+		       s->name, id->node_id, slot - s->slot);
+	if (err == -EMEDIUMTYPE)
+		pr_err("%s: node %u: snapshot file %zd has something else in it: move it away, or name another one\n",
+		       s->name, id->node_id, slot - s->slot);
 	if (!err && (head->group_id != id->group_id ||
 		     head->node_id != id->node_id ||
 		     head->log_id != id->log_id)) {

@@ -1,13 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # host.sh KERNEL [NAME...] - builds the module and runs its cases (run.sh) on KERNEL: stock,
-# stock-6.12, stock-newest, um or um-debug. A NAME is a function or a file of cases/. TAP on stdout.
+# stock-6.12, stock-newest, stock-rt, um or um-debug. A NAME is a function or a file of cases/.
+# TAP on stdout.
 #
 # um boots twice: on simulated time, and on real time for the cases that need it.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
-kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|um|um-debug [NAME...]}
+kernel=${1:?usage: host.sh stock|stock-6.12|stock-newest|stock-rt|um|um-debug [NAME...]}
 shift
 names=$(tests/module/plan.py named vm "$@")
 make -s guest-programs
@@ -15,7 +16,8 @@ make -s guest-programs
 ko=$(tools/lab/module.sh "$kernel" ${TEST_FAULTS:+--faults})
 disk=$(mktemp)
 nvme=$(mktemp)
-trap 'rm -f "$disk" "$nvme"' EXIT
+out=$(mktemp -d)
+trap 'rm -rf "$disk" "$nvme" "$out"' EXIT
 truncate -s 512M "$disk" "$nvme"
 env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_ET -e RAFT_PATIENCE -e RAFT_MUTANT -e TEST_LIMIT -e MEMORY_SECONDS -e TEST_LONG
 	-e TEST_FAULTS -e WINDOW_N)
@@ -26,7 +28,7 @@ limit=3000
 # boot NAMES EMULATOR OPTION...
 boot() {
 	# shellcheck disable=SC2086
-	[ -z "$1" ] || "tools/lab/$2" "${@:3}" "${env[@]}" tests/module/run.sh $1 || status=$?
+	[ -z "$1" ] || "tools/lab/$2" "${@:3}" -o "$out" "${env[@]}" tests/module/run.sh $1 || status=$?
 }
 
 status=0
@@ -43,4 +45,5 @@ um)
 um-debug) boot "$names" um.sh -d -m 2048 -t $((2 * limit)) --disk "$disk" ;;
 *) echo "host.sh: no such kernel: $kernel" >&2; exit 2 ;;
 esac
+tests/module/alerts.py "$out" || status=1
 exit $status

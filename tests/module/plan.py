@@ -17,7 +17,7 @@ from typing import NamedTuple
 TOP = Path(__file__).resolve().parents[2]
 # In the full tier these files run in User-mode Linux, which is faster and has the fault hooks.
 # All other files run on Debian's kernel, with two CPUs and the production module.
-UM_FILES = re.compile(r"2[589]-|26-witness|40-|5[56]-|61-|7[26]-")
+UM_FILES = re.compile(r"2[589]-|26-witness|4[067]-|5[56]-|61-|7[26]-")
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"20-teardown", "t_jobs", "t_readers_share", "t_hold"}
 

@@ -15,6 +15,8 @@ export STOCK_ET=${RAFT_ET:-1s}
 . "$TOP/tests/module/lib.sh"
 # shellcheck source=tests/module/shared.sh
 . "$TOP/tests/module/shared.sh"
+# shellcheck source=tests/module/alarms.sh
+. "$TOP/tests/module/alarms.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"

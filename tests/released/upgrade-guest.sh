@@ -324,6 +324,28 @@ t_etcd_store() {
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
 
+# The released daemon does not declare itself, and has taken no snapshot yet.
+t_etcd_retention() {
+	local before
+	start today
+	ctl 1 set g SnapshotAt=100
+	programs 1 released
+	daemon_up 1
+	writes 1 1
+	writes 1 2
+	before=$(store 1)
+	raft_conf g 1 -s 1M SnapshotAt=1 RetainEntries=1
+	refused 1 . ctl 1 sync "$RAFT_DIR/g.conf"
+	daemon_down 1
+	raft_down g 1
+	raft_up g 1
+	ctl 1 read g
+	sleep 1
+	daemon_up 1
+	is "$(store 1)" "$before" "the store"
+}
+t "raft-etcd: RetainEntries does not erase the keys of the released daemon" t_etcd_retention 1
+
 # restore I J: node J is off until leader I must send it a snapshot.
 restore() {
 	lead "$1"

@@ -139,17 +139,14 @@ is "${name:+some}$missing" some "alerts and dashboard ask for metrics that there
 run python3 -m json.tool "$dist/dashboard.json"
 is "$rc" 0 "the dashboard is JSON"
 run ctl metrics
-if command -v promtool >/dev/null; then
-	cp "$tmp/out" "$tmp/metrics"
-	run promtool check metrics <"$tmp/metrics"
-	is "$rc $(cat "$tmp/out" "$tmp/err")" "0 " "promtool check metrics"
-	run promtool check rules "$dist/alerts.yml"
-	is "$rc" 0 "promtool check rules"
-	run promtool test rules "$top/tests/tools/alerts_test.yml"
-	is "$rc" 0 "each kind of trouble raises an alert that names the node"
-else
-	tap_skip "promtool checks metrics and alerts" "no prometheus package"
-fi
+promtool=$top/tools/lab/promtool.sh
+cp "$tmp/out" "$tmp/metrics"
+run "$promtool" check rules "$dist/alerts.yml"
+is "$rc" 0 "promtool check rules"
+run "$promtool" check metrics <"$tmp/metrics"
+is "$rc $(cat "$tmp/out" "$tmp/err")" "0 " "promtool check metrics"
+run "$promtool" test rules "$top/tests/tools/alerts_test.yml"
+is "$rc" 0 "each kind of trouble raises an alert that names the node"
 
 mkdir "$tmp/node-exporter"
 for name in first second; do

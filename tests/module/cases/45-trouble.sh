@@ -18,8 +18,8 @@ t_other_group() {
 		fail "the kernel log does not say that the groups are two"
 	until_true klog_has 'h: node 1 at 10.77.0.1:7000 speaks of another group' || fail "only one of them says it"
 	is "$(other_group 1 2)" 0x0000000000000007 "sysfs"
-	ctl 1 status g | grep -q 'WARNING  node 2, 10.77.0.2:7000, speaks of another group, 0x0000000000000007' ||
-		fail "the status does not say it: $(ctl 1 status g)"
+	status_says 1 'WARNING  node 2, 10.77.0.2:7000, speaks of another group, 0x0000000000000007'
+	top_says 1 2 'OTHER ID'
 	raft_down h 2
 	rm "$RAFT_DIR"/h.2.*
 	raft_up g 2 3
@@ -42,7 +42,6 @@ t_second_group() {
 long "a member with a second group is no mistake" t_second_group
 
 # Their logs are smaller than the leader's, which has room for all.
-followers_full() { [ "$(ctl 1 status g | grep -c '^  FULL     the log of node [23]:')" = 2 ]; }
 has_room() { [ "$(raft_get g "$1" full)" = no ]; }
 t_full_followers() {
 	local i pid
@@ -57,7 +56,7 @@ t_full_followers() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	yes "$(cat "$TMP/x")" | head -n 60 | propose g 1 -q -J 8 &
 	pid=$!
-	until_true followers_full || fail "the leader does not say who is full: $(ctl 1 status g)"
+	for i in 2 3; do status_says 1 "FULL     the log of node $i: raftctl snapshot there"; done
 	refused 3 'the log of node [23] is full' ctl 1 propose -g g --timeout 500ms late
 	for i in 2 3; do
 		is "$(raft_get g $i full)" yes "node $i is full, by its own word"

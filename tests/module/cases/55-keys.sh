@@ -314,6 +314,9 @@ t_keys_wiped() {
 	lines wiped 5 | propose g 1 -q
 	[ "$(in_memory)" -gt 0 ] || fail "the key of a group that runs is not found"
 	keys_step "1 2 3" a b
+	# An open file keeps the group's memory, but not its keys.
+	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/module-machine" declare stay &
+	shows 1 state_machine yes
 	raft_down g 1 2 3
 	is "$(in_memory)" 0 "copies of the key after the end of the group"
 }

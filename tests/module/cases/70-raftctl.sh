@@ -156,7 +156,7 @@ t_plain_file() {
 	rmmod raft
 	echo lost >/dev/raft
 	insmod "$RAFT_KO"
-	dmesg | grep -q "/dev/raft is not this device" || fail "the kernel log does not say it"
+	klog_gets "/dev/raft is not this device"
 	raft_conf g 1
 	refused 1 'is a plain file.*move it away' ctl 1 up "$RAFT_DIR/g.conf" --node 1
 	refused 1 'is a plain file.*move it away' ctl 1 status

@@ -61,16 +61,20 @@ t_hold_replaced() {
 }
 realtime "a SCHED_FIFO process on each processor: a leader that is gone is replaced" t_hold_replaced
 
+NVME=/dev/nvme0n1
+nvme_ready() {
+	[ -d /sys/module/nvme ] || modprobe -q nvme || lacking um "NVMe disk"
+	until_true test -b $NVME || fail "no NVMe disk came"
+	is "$(cat /sys/block/nvme0n1/queue/fua)" 1 "whether it knows FUA"
+}
+
 # A disk that writes through its cache when asked to. Nothing on the way to it may be left to
 # threads of the kernel that are not real-time: they would run 50 ms of each second.
-t_hold_disk() {
-	local term times dev=/dev/nvme0n1 HOGS=()
-	[ -d /sys/module/nvme ] || modprobe -q nvme || lacking um "NVMe disk"
-	until_true test -b $dev || fail "no NVMe disk came"
-	is "$(cat /sys/block/nvme0n1/queue/fua)" 1 "whether it knows FUA"
-	mkfs.ext4 -q -F $dev
+hold_on() {
+	local term times dev=$1 HOGS=()
+	mkfs.ext4 -q -F "$dev"
 	mkdir -p /srv/nvme
-	mount $dev /srv/nvme
+	mount "$dev" /srv/nvme
 	# shellcheck disable=SC2034 # cluster uses it
 	RAFT_DIR=/srv/nvme
 	RAFT_ET=500ms cluster g 3 -s 16M Heartbeat=50ms
@@ -88,4 +92,39 @@ t_hold_disk() {
 	raft_down g 1 2 3
 	umount /srv/nvme
 }
+t_hold_disk() { nvme_ready; hold_on $NVME; }
 realtime "a SCHED_FIFO process on each processor: logs on a disk that knows FUA" t_hold_disk
+
+t_hold_crypt() {
+	nvme_ready
+	modprobe -a dm_crypt xts aesni_intel
+	dmsetup create crypt --table "0 262144 crypt aes-xts-plain64 $(printf '%064d' 1) 0 $NVME 0 1 no_write_workqueue"
+	hold_on /dev/mapper/crypt
+}
+long "... and on dm-crypt without its write workqueue" t_hold_crypt
+
+# count_flushes LOG: sets $flushes to the cache flushes that 50 commands cost.
+count_flushes() {
+	RAFT_LOG=$1 cluster g 1 -s 1M
+	flushes=$(awk '{ print $16 }' /sys/block/nvme0n1/stat)
+	lines a 50 | propose g 1 -q
+	flushes=$(($(awk '{ print $16 }' /sys/block/nvme0n1/stat) - flushes))
+	raft_down g 1
+}
+
+# An ordinary worker sends each flush. That is why the manual prefers a file to the device.
+t_hold_flushes() {
+	nvme_ready
+	dd if=/dev/zero of=$NVME bs=1M count=1 status=none oflag=direct
+	modprobe dm_mod
+	dmsetup create raw --table "0 2048 linear $NVME 0"
+	count_flushes /dev/mapper/raw
+	[ "$flushes" -ge 50 ] || fail "a block device needs only $flushes flushes: update the manual"
+	until_true dmsetup remove raw
+	mkfs.ext4 -q -F $NVME 16M
+	mkdir -p /mnt/tnvme
+	mount $NVME /mnt/tnvme
+	count_flushes /mnt/tnvme/log
+	[ "$flushes" -lt 10 ] || fail "a file on ext4 needs $flushes flushes"
+}
+realtime "with FUA, a log on ext4 needs no flushes, but a log on the device does" t_hold_flushes 1

@@ -59,6 +59,7 @@ story_refused() {
 	cluster g 3
 	refused 1 'needs a group with a key' ctl 1 lead g --fence -- true
 	refused 1 'first network namespace' ctl 2 lead g --fence -- true
+	refused 1 'outside any container' unshare --pid --fork "$RAFT_TOOLS/raftctl" lead g --fence -- true
 	refused 1 'CAP_SYS_BOOT' setpriv --bounding-set -sys_boot "$RAFT_TOOLS/raftctl" lead g --fence -- true
 	refused 2 'neither --status nor a command' ctl 1 lead g --cleanup -- true
 	until_true ctl 1 transfer g 1 >/dev/null

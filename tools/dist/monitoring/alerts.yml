@@ -15,6 +15,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped after an error, most likely of its disk"
+      - alert: RaftGroupStopped
+        expr: last_over_time(raft_member[1h]) == 1 unless raft_member
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped reporting within the last hour: the group or its machine is down"
       - alert: RaftMemberSilent
         expr: raft_peer_active == 0
         for: 30s
@@ -47,18 +53,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl snapshot makes room"
+      # A small log can refuse large commands while more than a tenth is free.
       - alert: RaftLogFills
-        expr: raft_log_free_bytes / raft_log_size_bytes < 0.1 unless raft_log_full == 1
+        expr: >-
+          (raft_log_free_bytes / raft_log_size_bytes < 0.1
+          or raft_log_free_bytes / raft_log_size_bytes < 0.25 and raft_snapshot_wanted == 1)
+          unless raft_log_full == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is nearly full, and no snapshot is taken"
       - alert: RaftEntriesMissing
-        expr: raft_log_incomplete == 1 or raft_snapshot_damaged == 1
+        expr: raft_log_incomplete == 1 or raft_log_lost == 1 or raft_snapshot_damaged == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} lost a part of its data, and no leader sends it"
+      - alert: RaftSnapshotRefused
+        expr: raft_snapshot_refused == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} refuses the leader's empty snapshot: let a node with a state machine lead, and remove RetainEntries and RetainBytes"
       - alert: RaftTwoOfOneId
         expr: increase(raft_duplicate_id_datagrams_total[5m]) > 0
         labels: {severity: critical}
@@ -70,10 +85,12 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} got messages that contradict its log: a node lost data, or they are forged"
       - alert: RaftTimersLate
-        expr: raft_timer_late_max_seconds > raft_election_timeout_seconds / 10 and delta(raft_timer_late_max_seconds[5m]) > 0
+        expr: >-
+          raft_timer_late_max_seconds > raft_election_timeout_seconds / 10
+          and (increase(raft_timers_late_total[5m]) > 0 or delta(raft_timer_late_max_seconds[5m]) > 0)
         labels: {severity: warning}
         annotations:
-          summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for {{ $value | humanizeDuration }}"
+          summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for up to {{ $value | humanizeDuration }}"
       - alert: RaftMetricsOld
         expr: time() - node_textfile_mtime_seconds{file=~".*raft.prom"} > 120
         labels: {severity: warning}

@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# alarms.sh - assertions that the group g raises an alarm. tests/alarms.py checks that each alarm
+# in the sources has one of these, or a klog_gets.
+
+# status_says I 'REGEX': waits until raftctl status at node I has such a line.
+status_has() { ctl "$1" status g >"$TMP/page" && grep -qE -- "$2" "$TMP/page"; }
+status_says() { until_true status_has "$@" || fail "status lacks /$2/: $(cat "$TMP/page")"; }
+
+# top_says I NODE 'WORD': waits until raftctl top at node I shows WORD in the row of NODE.
+top_has() { ctl "$1" top g --interval 600ms >"$TMP/page" && grep -qE "^ +$2  .* $3( |\$)" "$TMP/page"; }
+top_says() { until_true top_has "$@" || fail "top lacks '$3' for node $2: $(cat "$TMP/page")"; }
+
+# scrape I...: records the metrics of these nodes before a fault.
+scrape() { local i; for i; do ctl "$i" metrics >"$TMP/metrics.$i"; done; }
+
+# alert_fires I ALERT [LABEL=VALUE...]: ALERT is quiet for the last scrape of node I, and fires for
+# its present metrics. host.sh has alerts.py judge this after the boot, with a result of its own.
+alert_fires() {
+	local dir
+	dir=$(mktemp -d "$LAB_OUT/alert.XXXXXX")
+	echo "${*:2}" >"$dir/alert"
+	cp "$TMP/metrics.$1" "$dir/before"
+	ctl "$1" metrics >"$dir/after"
+}

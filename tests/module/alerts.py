@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0
+"""alerts.py DIR - evaluates alerts.yml on the metrics that alert_fires (alarms.sh) left in DIR.
+
+Prometheus sees the scrape before the fault for ten minutes, then the scrape after the fault for ten
+minutes. The alert must fire only in the second period. TAP on stdout."""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+MINUTES = 10
+
+
+def samples(path: Path) -> dict[str, str]:
+    return dict(re.findall(r"^(\w\S*) (\S+)$", path.read_text(), re.M))
+
+
+def input_series(record: Path) -> list[dict[str, str]]:
+    scrapes = samples(record / "before"), samples(record / "after")
+    return [{"series": name,
+             "values": " ".join(s.get(name, "stale") for s in scrapes for _ in range(MINUTES))}
+            for name in scrapes[0] | scrapes[1]]
+
+
+def expectation(alert: str, minute: int, fired: bool) -> dict[str, object]:
+    name, *labels = alert.split()
+    selector = re.sub(r"=([^,]*)", r'="\1"', ",".join([f"alertname={name}", *labels]))
+    return {"expr": f'max(max_over_time(ALERTS{{{selector},alertstate="firing"}}[1h]))',
+            "eval_time": f"{minute}m",
+            "exp_samples": [{"labels": "{}", "value": 1}] if fired else []}
+
+
+def judge(record: Path) -> bool:
+    alert = (record / "alert").read_text().strip()
+    (record / "test.yml").write_text(json.dumps({
+        "rule_files": [str(TOP / "tools/dist/monitoring/alerts.yml")],
+        "tests": [{"interval": "1m", "input_series": input_series(record),
+                   "promql_expr_test": [expectation(alert, MINUTES - 1, False),
+                                        expectation(alert, 2 * MINUTES - 1, True)]}]}))
+    run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
+                         capture_output=True, text=True, check=False)
+    print("not ok" if run.returncode else "ok", f"- alert {alert} fires")
+    if run.returncode:
+        print(re.sub(r"(?m)^", "# ", run.stdout + run.stderr))
+    return not run.returncode
+
+
+if __name__ == "__main__":
+    results = [judge(record) for record in Path(sys.argv[1]).glob("alert.*")]
+    sys.exit(not all(results))

@@ -1,0 +1,63 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# starved-irq.sh KERNEL - follows the manual's advice for a machine with busy real-time programs.
+# Each node has a network card, because over veth the sender would do the receiver's work. The logs
+# are on NVMe. TAP on stdout. With ADVICE=true the advice is left out, and the test should fail.
+set -eu
+top=$(cd "$(dirname "$0")/../../.." && pwd)
+cd "$top"
+if [ -z "${LAB_GUEST:-}" ]; then
+	: "${ADVICE:=$(grep -rhE '^ +pgrep .*ksoftirqd.*chrt' Documentation)}"
+	make -s tools
+	ko=$(tools/lab/module.sh "$1" --strict)
+	dir=$(mktemp -d)
+	trap 'tools/lab/vde.sh stop "$dir"; rm -rf "$dir"' EXIT
+	tools/lab/vde.sh start "$dir"
+	truncate -s 64M "$dir/disk"
+	tools/lab/vm.sh --kernel "$1" --nic "vde:$dir" --nic "vde:$dir" --nic "vde:$dir" --nvme "$dir/disk" \
+		-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "ADVICE=${ADVICE:?is not in the manual}" \
+		tests/module/suites/starved-irq.sh "$1"
+	exit
+fi
+# shellcheck source=tools/lab/netns.sh
+. tools/lab/netns.sh
+# shellcheck source=tools/lab/cluster.sh
+. tools/lab/cluster.sh
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+
+[ "$1" != stock-rt ] || tap_check "the kernel has PREEMPT_RT" grep -w PREEMPT_RT /proc/version
+for i in 1 2 3; do
+	ip netns add n$i
+	ip link set eth$((i - 1)) netns n$i name eth0
+	lab_node_up $i -n n$i
+done
+modprobe nvme
+until_true test -b /dev/nvme0n1
+mkfs.ext4 -q /dev/nvme0n1
+mkdir -p "$RAFT_DIR"
+mount /dev/nvme0n1 "$RAFT_DIR"
+(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/key)
+raft_load
+raft_conf g 3 -s 4M Keys=/run/key
+raft_up g 1 2 3
+leader=$(raft_wait_leader g 1 2 3)
+term=$(raft_get g "$leader" term)
+sh -c "$ADVICE"
+
+# Without throttling, a starved thread never runs, so the outcome does not depend on speed.
+echo -1 >/proc/sys/kernel/sched_rt_runtime_us
+chrt -f -p 90 $$
+hogs=()
+for cpu in 0 1; do
+	taskset -c $cpu chrt -f 60 bash -c 'while ((SECONDS < 30)); do :; done' &
+	hogs+=($!)
+done
+sleep 3
+commit() { seq 500 | ctl "$leader" propose -g g -q -J 8 -; }
+tap_check "$1: commands are committed" commit
+tap_check "$1: ... beside a busy real-time program on each CPU" kill "${hogs[@]}"
+tap_check "$1: the term stays" test "$(raft_get g "$leader" term)" = "$term"
+raft_down g 1 2 3
+tap_check "$1: the module is unloaded" raft_unload
+tap_done
