@@ -76,6 +76,7 @@ deb() {
 # --- On the host -------------------------------------------------------------
 
 style() { tests/style.sh "--$TIER"; }
+alarms() { tests/alarms.py; }
 purity() { tests/purity.sh; }
 models() { if [ "$TIER" = long ]; then tests/models/run.sh --long; else tests/models/run.sh; fi; }
 
@@ -241,6 +242,11 @@ newest() {
 	if [ "$TIER" = long ]; then TEST_LONG=1 tests/module/host.sh stock-newest; else
 		tests/module/host.sh stock-newest t_elect
 	fi
+}
+
+preempt_rt() {
+	! has_headers "PREEMPT_RT" rt || suite $suites/starved-irq.sh stock-rt
+	[ "$TIER" != long ] || suite $suites/starved-irq.sh stock
 }
 
 histories() {

@@ -58,6 +58,8 @@ commit() { seq 500 | ctl "$leader" propose -g g -q -J 8 -; }
 tap_check "$1: commands are committed" commit
 tap_check "$1: ... beside a busy real-time program on each CPU" kill "${hogs[@]}"
 tap_check "$1: the term stays" test "$(raft_get g "$leader" term)" = "$term"
+pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
+tap_check "$1: the manual's command pins six threads" test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6
 raft_down g 1 2 3
 tap_check "$1: the module is unloaded" raft_unload
 tap_done
