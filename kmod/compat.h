@@ -65,6 +65,11 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define kthread_run_worker kthread_create_worker
 #endif
 
+/* Early 6.1 kernels cannot tell Linux AIO from io_uring. */
+#ifndef IOCB_AIO_RW
+#define IOCB_AIO_RW 0
+#endif
+
 /* MODULE_IMPORT_NS() takes a string from 6.13 on, a word before; both do this. */
 #define RAFT_IMPORT_NS(ns)	MODULE_INFO(import_ns, #ns)
 

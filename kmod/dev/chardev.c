@@ -19,6 +19,7 @@
 #include <linux/uio.h>
 #include <linux/wait.h>
 
+#include "compat.h"
 #include "group/raft_group.h"
 #include "lib/payload.h"
 #include "raft_dev.h"
@@ -43,7 +44,7 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 		return PTR_ERR(g);
 	for (;;) {
 		state = raft_group_ended(g);
-		ret = raft_file_read(file, to, &until);
+		ret = raft_file_read(file, to, !state && iocb->ki_flags & IOCB_NOWAIT, &until);
 		if (ret != -EAGAIN && ret != -EINPROGRESS)
 			return ret;
 		if (state || iocb->ki_flags & IOCB_NOWAIT)
@@ -56,6 +57,12 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 					     raft_group_ended(g)))
 			return -ERESTARTSYS;
 	}
+}
+
+/* Linux AIO stays synchronous: a killed process would wait for its writes, uninterruptibly. */
+static bool is_async(struct kiocb *iocb)
+{
+	return !is_sync_kiocb(iocb) && !(iocb->ki_flags & IOCB_AIO_RW);
 }
 
 static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
@@ -71,12 +78,9 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 		return -EINVAL;
 	if (len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
-	/*
-	 * io_uring first asks without waiting.  After -EAGAIN a worker of its own writes, and
-	 * io_uring goes on with the next command.  Else it would wait for each commit here.
-	 */
-	if (iocb->ki_flags & IOCB_NOWAIT && !(file->f_flags & O_NONBLOCK))
-		return -EAGAIN;
+	/* Any other write waits for its commit. */
+	if (iocb->ki_flags & IOCB_NOWAIT && !is_async(iocb))
+		return -EOPNOTSUPP;
 	g = raft_file_group(file);
 	if (IS_ERR(g))
 		return PTR_ERR(g);
@@ -90,7 +94,10 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 
 	if (file->f_flags & O_NONBLOCK)
 		in.flags |= RAFT_PROPOSE_NONBLOCK;
-	err = raft_propose_wait(g->requests, &in);
+	if (is_async(iocb))
+		err = raft_async_write(g->requests, iocb, c.payload);
+	else
+		err = raft_propose_wait(g->requests, &in);
 
 put_payload:
 	raft_payload_put(c.payload);
@@ -177,6 +184,7 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 static const struct file_operations chardev_fops = {
 	.owner = THIS_MODULE,
 	.open = raft_file_open,
+	.flush = raft_file_flush,
 	.release = raft_file_release,
 	.read_iter = chardev_read,
 	.write_iter = chardev_write,

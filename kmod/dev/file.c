@@ -42,6 +42,9 @@
  * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
  *	first that they were overtaken
  * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
+ * @prefetch: fills @lookup for a reader that must not sleep
+ * @prefetch_error: [lock] of @prefetch, for the next such read
+ * @sessions: without a lock: attached with RAFT_ATTACH_SESSIONS
  * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
  * @signs: the RAFT_SIGN_* that this file has shown
  */
@@ -54,6 +57,9 @@ struct raft_file {
 	u64 until;
 	bool jump;
 	struct raft_lookup *lookup;
+	struct work_struct prefetch;
+	int prefetch_error;
+	bool sessions;
 	bool machine;
 	atomic_t signs;
 };
@@ -116,6 +122,14 @@ int raft_file_attach(struct file *file, const char *name)
 	if (!g)
 		return -ENODEV;
 	return file_set(rf, g) == g ? 0 : -EBUSY;
+}
+
+/* Handle RAFT_ATTACH_SESSIONS. */
+void raft_file_show_sessions(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	WRITE_ONCE(rf->sessions, true);
 }
 
 static int may_be_machine(struct file *file)
@@ -230,9 +244,10 @@ static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
  *
  * -EAGAIN: the end of what is applied.  -EPIPE: compaction overtook the cursor.
  * -EINPROGRESS: the next entries are gone, and their snapshot is not published yet.
- * -EOPNOTSUPP: a witness has no commands.  Other errors: see raft_lookup().
+ * -EOPNOTSUPP: a witness has no commands.  -EBUSY: with @nowait, the entry is only on the disk.
+ * Other errors: see raft_lookup().
  */
-static int file_next(struct raft_file *rf, struct raft_entry *e, u64 *index)
+static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u64 *index)
 {
 	struct raft_group *g = rf->group;
 	u64 applied = raft_group_applied(g);
@@ -243,6 +258,8 @@ static int file_next(struct raft_file *rf, struct raft_entry *e, u64 *index)
 	for (; rf->cursor <= applied; rf->cursor++) {
 		if (rf->cursor < READ_ONCE(g->floor))
 			return file_jump(rf, e, index);
+		if (nowait && !raft_lookup_is_cached(g, rf->lookup, rf->cursor))
+			return -EBUSY;
 		err = raft_lookup(g, &rf->lookup, rf->cursor, e);
 		if (err == -ENOENT)	/* gone in this moment */
 			return file_jump(rf, e, index);
@@ -268,12 +285,30 @@ static int file_next(struct raft_file *rf, struct raft_entry *e, u64 *index)
 	return -EAGAIN;
 }
 
-/* Copies one record out: header, command, zeros up to a multiple of 8. */
-static int copy_record(u64 index, const struct raft_entry *e, struct iov_iter *to)
+static void file_prefetch(struct work_struct *work)
 {
+	struct raft_file *rf = container_of(work, struct raft_file, prefetch);
+	struct raft_entry e;
+	u64 index;
+	int err;
+
+	mutex_lock(&rf->lock);
+	err = file_next(rf, false, &e, &index);
+	rf->prefetch_error = err == -EIO || err == -ENOMEM ? err : 0;
+	mutex_unlock(&rf->lock);
+	if (!err)
+		raft_payload_put(e.payload);
+	wake_up_all(&rf->group->wait);
+}
+
+/* Copies one record out: header, command, zeros up to a multiple of 8. */
+static int copy_record(u64 index, const struct raft_entry *e, bool sessions, struct iov_iter *to)
+{
+	struct raft_record_session session = { e->client, e->client_serial };
+	size_t extra = sessions ? sizeof(session) : 0;
 	const struct raft_payload *payload = e->payload;
 	struct raft_record rec = {
-		.size = sizeof(rec),
+		.size = sizeof(rec) + extra,
 		.len = e->len,
 		.index = index,
 		.term = e->term,
@@ -284,9 +319,11 @@ static int copy_record(u64 index, const struct raft_entry *e, struct iov_iter *t
 	};
 	size_t pad = ALIGN(e->len, 8) - e->len;
 
-	if (iov_iter_count(to) < sizeof(rec) + e->len + pad)
+	if (iov_iter_count(to) < rec.size + e->len + pad)
 		return -EINVAL;
 	if (copy_to_iter(&rec, sizeof(rec), to) != sizeof(rec))
+		return -EFAULT;
+	if (extra && copy_to_iter(&session, extra, to) != extra)
 		return -EFAULT;
 	if (e->len && copy_to_iter(payload->data, e->len, to) != e->len)
 		return -EFAULT;
@@ -299,7 +336,7 @@ static int copy_record(u64 index, const struct raft_entry *e, struct iov_iter *t
  * As many whole records as fit.  The cursor passes a record only when all of it
  * was copied, so an error in the middle repeats that one.
  */
-static ssize_t read_records(struct raft_file *rf, struct iov_iter *to)
+static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowait)
 {
 	size_t room = iov_iter_count(to);
 	struct raft_entry e;
@@ -309,8 +346,8 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to)
 
 	lockdep_assert_held(&rf->lock);
 
-	while (!(err = file_next(rf, &e, &index))) {
-		err = copy_record(index, &e, to);
+	while (!(err = file_next(rf, nowait, &e, &index))) {
+		err = copy_record(index, &e, READ_ONCE(rf->sessions), to);
 		if (e.payload)
 			raft_payload_put(e.payload);
 		if (err)
@@ -332,22 +369,32 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to)
  * raft_file_read() - copy records out, from the cursor on
  * @file: an open /dev/raft that is attached
  * @to: where to
+ * @nowait: return -EAGAIN instead of waiting for the disk or for another reader; a wake-up follows
  * @until: set: at -EAGAIN and -EINPROGRESS there is more once this index is applied
  *
  * Return: bytes; -EAGAIN: there is none yet; -EINPROGRESS: the next one is a snapshot that is about
  * to be published; -EINTR: killed; else see read() in uapi/linux/raft.h.
  */
-ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until)
+ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until)
 {
 	struct raft_file *rf = file->private_data;
 	ssize_t ret;
 
-	if (mutex_lock_killable(&rf->lock))
+	if (nowait && !mutex_trylock(&rf->lock))
+		goto prefetch;
+	if (!nowait && mutex_lock_killable(&rf->lock))
 		return -EINTR;
-	ret = read_records(rf, to);
+	ret = read_records(rf, to, nowait);
+	if (ret == -EBUSY && rf->prefetch_error)
+		ret = rf->prefetch_error;
+	rf->prefetch_error = 0;
 	*until = rf->until;
 	mutex_unlock(&rf->lock);
-	return ret;
+	if (ret != -EBUSY)
+		return ret;
+prefetch:
+	queue_work(system_long_wq, &rf->prefetch);
+	return -EAGAIN;
 }
 
 /**
@@ -368,10 +415,9 @@ bool raft_file_has_record(struct file *file)
 
 	if (cursor > raft_group_applied(rf->group))
 		return false;
-	if (!raft_lookup_in_memory(rf->group, cursor) ||
-	    !mutex_trylock(&rf->lock))
+	if (!mutex_trylock(&rf->lock))
 		return true;
-	err = file_next(rf, &e, &index);
+	err = file_next(rf, true, &e, &index);
 	mutex_unlock(&rf->lock);
 	if (err)
 		return err != -EAGAIN && err != -EINPROGRESS;
@@ -433,12 +479,28 @@ int raft_file_open(struct inode *inode, struct file *file)
 	if (!rf)
 		return -ENOMEM;
 	mutex_init(&rf->lock);
+	INIT_WORK(&rf->prefetch, file_prefetch);
 	rf->cursor = 1;
 	rf->jump = true;
 	rf->net = raft_tag_to_net(kobj_ns_grab_current(KOBJ_NS_TYPE_NET));
 	file->private_data = rf;
 	/* The cursor counts log entries, not bytes: pread() has no meaning. */
 	file->f_mode &= ~(FMODE_PREAD | FMODE_PWRITE);
+	file->f_mode |= FMODE_NOWAIT;
+	return 0;
+}
+
+/*
+ * Each close().  Writes in flight would keep the file of a dead process open until their timeout.
+ * A live process may close its descriptor and still expect the completions.
+ */
+int raft_file_flush(struct file *file, fl_owner_t files)
+{
+	struct raft_file *rf = file->private_data;
+	struct raft_group *g = READ_ONCE(rf->group);
+
+	if (g && current->flags & PF_EXITING)
+		raft_async_write_cancel(g->requests, file, files);
 	return 0;
 }
 
@@ -453,6 +515,7 @@ int raft_file_release(struct inode *inode, struct file *file)
 {
 	struct raft_file *rf = file->private_data;
 
+	cancel_work_sync(&rf->prefetch);
 	raft_lookup_free(rf->lookup);
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);

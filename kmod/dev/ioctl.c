@@ -44,6 +44,7 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
+		     RAFT_FEATURE_RECORD_SESSIONS | RAFT_FEATURE_ASYNC_WRITE |
 		     RAFT_FEATURE_STATE_MACHINE | RAFT_FAULT_FEATURES;
 	f.command_max = RAFT_COMMAND_MAX;
 	f.nodes_max = RAFT_NODES_MAX;
@@ -83,12 +84,14 @@ static long raft_ioctl_attach(struct file *file, void __user *arg)
 	struct raft_ioc_name n;
 	int err;
 
-	err = take_name(&n, arg, RAFT_ATTACH_STATE_MACHINE);
+	err = take_name(&n, arg, RAFT_ATTACH_SESSIONS | RAFT_ATTACH_STATE_MACHINE);
 	if (err)
 		return err;
 	err = raft_file_attach(file, n.name);
 	if (!err && n.flags & RAFT_ATTACH_STATE_MACHINE)
 		err = raft_file_declare_machine(file);
+	if (!err && n.flags & RAFT_ATTACH_SESSIONS)
+		raft_file_show_sessions(file);
 	return err;
 }
 
@@ -275,6 +278,8 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return raft_ioctl_batch(file, p);
 	case _IOC_NR(RAFT_IOC_FENCE):
 		return raft_ioctl_fence(file, p);
+	case _IOC_NR(RAFT_IOC_CANCEL):
+		return raft_ioctl_cancel(file, p);
 	default:
 		return -ENOTTY;
 	}

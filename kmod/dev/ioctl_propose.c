@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_propose.c - RAFT_IOC_PROPOSE, RAFT_IOC_PROPOSE_BATCH, RAFT_IOC_SESSION, RAFT_IOC_APPLIED.
+ * ioctl_propose.c - the ioctls PROPOSE, PROPOSE_BATCH, CANCEL, SESSION and APPLIED.
  *
  * Owns the way of their arguments in and of what came of them out.  What becomes of a
  * proposal is in request/propose.c, of a result in request/result.c.  Any process may
@@ -34,6 +34,8 @@ static_assert(RAFT_SESSIONS_MAX == RAFT_MAX_CLIENTS);
 /* Of version 4. */
 #define RAFT_BATCH_V4		offsetofend(struct raft_ioc_propose_batch, reserved)
 #define RAFT_COMMAND_V4		offsetofend(struct raft_ioc_command, reserved2)
+/* Of version 6. */
+#define RAFT_CANCEL_V6		offsetofend(struct raft_ioc_cancel, reserved)
 
 static bool session_valid(u64 client, u64 client_serial)
 {
@@ -324,6 +326,31 @@ long raft_ioctl_batch(struct file *file, void __user *arg)
 }
 
 /**
+ * raft_ioctl_cancel() - RAFT_IOC_CANCEL
+ * @file: an open /dev/raft
+ * @arg: user pointer to a struct raft_ioc_cancel
+ *
+ * Return: 0; see uapi/linux/raft.h.
+ */
+long raft_ioctl_cancel(struct file *file, void __user *arg)
+{
+	struct raft_ioc_cancel c;
+	struct raft_group *g;
+	int err;
+
+	err = raft_args_in(&c, sizeof(c), RAFT_CANCEL_V6, arg);
+	if (err)
+		return err;
+	if (c.flags || c.reserved)
+		return -EINVAL;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	c.count = raft_async_write_cancel(g->requests, file, NULL);
+	return raft_args_out(arg, &c, sizeof(c));
+}
+
+/**
  * raft_ioctl_session() - RAFT_IOC_SESSION
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_session
@@ -368,7 +395,10 @@ static int applied_check(const struct raft_ioc_applied *a)
 	if (a->flags & ~RAFT_APPLIED_RESULT || a->reserved || !a->index)
 		return -EINVAL;
 	if (!(a->flags & RAFT_APPLIED_RESULT))
-		return a->result || a->result_len ? -EINVAL : 0;
+		return a->result || a->result_len || a->client ? -EINVAL : 0;
+	/* A session's id is the index of the entry that opened it. */
+	if (a->client >= a->index)
+		return -EINVAL;
 	return a->result_len > RAFT_RESULT_MAX ? -EMSGSIZE : 0;
 }
 
@@ -386,7 +416,7 @@ static int applied_snapshot(struct raft_group *g, u64 index,
 }
 
 /* @result may be NULL. */
-static int applied_give(struct file *file, struct raft_group *g, u64 index,
+static int applied_give(struct file *file, struct raft_group *g, u64 index, u64 client,
 			struct raft_payload *result)
 {
 	struct raft_entry e;
@@ -396,6 +426,8 @@ static int applied_give(struct file *file, struct raft_group *g, u64 index,
 	err = raft_group_ended(g);
 	if (err)
 		return err;
+	if (client && index <= raft_group_applied(g) && !is_witness(g))
+		return raft_result_give(&g->requests->results, index, client, result);
 	err = raft_file_entry(file, index, &e);
 	if (err == -ENOENT)
 		return applied_snapshot(g, index, result);
@@ -443,7 +475,7 @@ long raft_ioctl_applied(struct file *file, void __user *arg)
 	if (!err)
 		err = raft_may_apply(g);
 	if (!err)
-		err = applied_give(file, g, a.index, result);
+		err = applied_give(file, g, a.index, a.client, result);
 	if (!err)
 		raft_file_note_sign(file, RAFT_SIGN_APPLIES);
 	raft_payload_put(result);

@@ -7,6 +7,7 @@
 #ifndef _RAFT_DEV_H
 #define _RAFT_DEV_H
 
+#include <linux/fs.h>
 #include <linux/compiler_types.h>
 #include <linux/types.h>
 
@@ -36,13 +37,15 @@ int raft_file_open(struct inode *inode, struct file *file);
 int raft_file_release(struct inode *inode, struct file *file);
 int raft_file_attach(struct file *file, const char *name);
 struct raft_group *raft_file_group(struct file *file);
+void raft_file_show_sessions(struct file *file);
+int raft_file_flush(struct file *file, fl_owner_t files);
 int raft_file_declare_machine(struct file *file);
 bool raft_file_is_machine(struct file *file);
 void raft_file_note_sign(struct file *file, u32 sign);
 void raft_file_note_boot(struct file *file, u64 boot);
 u64 raft_file_boot(struct file *file);
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
-ssize_t raft_file_read(struct file *file, struct iov_iter *to, u64 *until);
+ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until);
 bool raft_file_has_record(struct file *file);
 loff_t raft_file_seek(struct file *file, u64 to);
 void raft_file_show(struct seq_file *m, struct file *file);
@@ -87,6 +90,7 @@ long raft_ioctl_join(struct file *file, void __user *arg);
 long raft_ioctl_propose(struct file *file, void __user *arg);
 long raft_ioctl_batch(struct file *file, void __user *arg);
 long raft_ioctl_session(struct file *file, void __user *arg);
+long raft_ioctl_cancel(struct file *file, void __user *arg);
 long raft_ioctl_applied(struct file *file, void __user *arg);
 long raft_ioctl_snapshot(struct file *file, void __user *arg);
 long raft_ioctl_snapshot_open(struct file *file, void __user *arg);

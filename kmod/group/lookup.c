@@ -118,17 +118,23 @@ static int lookup_flags(struct raft_group *g, u64 index, struct raft_entry *e)
 	return err;
 }
 
+static bool lookup_has(const struct raft_lookup *l, u64 index)
+{
+	return l && index >= l->first && index - l->first < l->n;
+}
+
 /**
- * raft_lookup_in_memory - can an entry be had without the disk?
+ * raft_lookup_is_cached - can raft_lookup() return an entry without the disk?
  * @g: the group
+ * @l: the entries that the caller has read, or NULL
  * @index: of the entry, applied
  *
- * Context: any.
+ * Context: one caller at a time with @l.
  * Return: true if so, in this moment.
  */
-bool raft_lookup_in_memory(const struct raft_group *g, u64 index)
+bool raft_lookup_is_cached(const struct raft_group *g, const struct raft_lookup *l, u64 index)
 {
-	return index >= READ_ONCE(g->window);
+	return index >= READ_ONCE(g->window) || lookup_has(l, index);
 }
 
 /**
@@ -160,7 +166,7 @@ int raft_lookup(struct raft_group *g, struct raft_lookup **lp, u64 index,
 	l = *lp;
 	if (!l)
 		return -ENOMEM;
-	if (index < l->first || index - l->first >= l->n) {
+	if (!lookup_has(l, index)) {
 		err = lookup_fill(g, l, index, window);
 		if (err)
 			return err;

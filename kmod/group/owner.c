@@ -217,6 +217,8 @@ static void step_requests(struct raft_group_priv *p)
 		raft_read_index_taken(rq, owner_step(p, &ev));
 	while (raft_propose_next(rq, p->owner->entries, &ev))
 		raft_propose_taken(rq, step_proposals(p, &ev));
+	while (raft_async_write_next(rq, p->owner->entries, &ev))
+		raft_async_write_taken(rq, step_proposals(p, &ev));
 	while (raft_admin_next(rq, &ev))
 		raft_admin_taken(rq, owner_step(p, &ev));
 	p->again |= rq->tick;
@@ -265,6 +267,7 @@ static void finish_group(struct raft_group_priv *p)
 {
 	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
 	raft_publish_pass(p);
+	raft_async_write_complete(&p->requests);
 	raft_evict_pass(p);
 	raft_fetch_start(p);
 	raft_timer_arm(&p->timer,

@@ -226,7 +226,7 @@ struct raft_wal *raft_group_take_wal(struct raft_group *g);
 /* lookup.c: applied entries for processes, from the memory or the disk */
 int raft_lookup(struct raft_group *g, struct raft_lookup **lp, u64 index,
 		struct raft_entry *e);
-bool raft_lookup_in_memory(const struct raft_group *g, u64 index);
+bool raft_lookup_is_cached(const struct raft_group *g, const struct raft_lookup *l, u64 index);
 void raft_lookup_free(struct raft_lookup *l);
 
 #endif /* _RAFT_GROUP_H */

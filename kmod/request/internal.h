@@ -56,6 +56,9 @@ void raft_waiter_decide(struct raft_requests *rq, struct raft_waiter *w,
 			int result);
 void raft_waiter_cancel(struct raft_requests *rq);
 
+/* propose.c */
+void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up);
+
 /* batch.c */
 void raft_batch_init(struct raft_batch *batch);
 bool raft_batch_needs_wake(const struct raft_batch *batch,

@@ -184,6 +184,14 @@ static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 		list_add_tail(&pr->w.node, &rq->pending);
 }
 
+/* Remember if the step of @up had no room for a proposal. */
+void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up)
+{
+	/* Entries that this step applied have made room since, and may have been the last ones. */
+	if ((up->refused == -ENOSPC || up->refused == -EAGAIN) && !(up->flags & RAFT_UP_APPLIED))
+		WRITE_ONCE(rq->full, true);
+}
+
 /**
  * raft_propose_taken - note which of the last proposals the core accepted
  * @rq: the group
@@ -199,9 +207,7 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 	u64 serial = up->first_serial;
 	u32 left = up->accepted, n;
 
-	/* Entries that this step applied have made room since, and may have been the last ones. */
-	if ((up->refused == -ENOSPC || up->refused == -EAGAIN) && !(up->flags & RAFT_UP_APPLIED))
-		WRITE_ONCE(rq->full, true);
+	raft_propose_note_refusal(rq, up);
 	list_for_each_entry_safe(pr, next, &rq->asked, w.node) {
 		list_del_init(&pr->w.node);
 		n = min(left, pr->n);

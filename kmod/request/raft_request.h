@@ -27,6 +27,7 @@
 #include <linux/wait.h>
 
 #include "../uapi/linux/raft.h"
+#include "async_write.h"
 #include "core/raft_core.h"
 
 struct raft_keys;
@@ -177,6 +178,7 @@ struct raft_joiner {
  * @tick: the settings changed, so @core must look at its deadlines
  * @dirty: a caller is to be answered or woken after the next publication
  * @results: results of commands
+ * @writes: writes from io_uring
  *
  * The creator of the group fills in @link to @wait.  The rest belongs to the owner thread, unless
  * said otherwise.
@@ -210,6 +212,7 @@ struct raft_requests {
 	bool tick;
 	bool dirty;
 	struct raft_results results;
+	struct raft_async_writes writes;
 };
 
 /**

@@ -252,6 +252,7 @@ void raft_requests_init(struct raft_requests *rq)
 	INIT_LIST_HEAD(&rq->admin_pending);
 	INIT_LIST_HEAD(&rq->decided);
 	raft_result_init(&rq->results);
+	raft_async_write_init(&rq->writes);
 }
 
 /**
@@ -290,15 +291,15 @@ static void take_held(struct raft_batch *batch, bool in_flight, struct list_head
 }
 
 /**
- * raft_requests_deadline - when must raft_requests_take() be called again, for held requests?
+ * raft_requests_deadline - when do held requests or asynchronous writes need another pass?
  * @rq: the group
  *
  * Context: the owner thread.
- * Return: ktime ns, U64_MAX if none is held.
+ * Return: ktime ns, U64_MAX if there are none.
  */
 u64 raft_requests_deadline(const struct raft_requests *rq)
 {
-	return min(rq->batch.until, rq->read_batch.until);
+	return min3(rq->batch.until, rq->read_batch.until, rq->writes.deadline);
 }
 
 /**
@@ -388,6 +389,7 @@ void raft_requests_end(struct raft_requests *rq)
 	raft_batch_init(&rq->batch);
 	raft_batch_init(&rq->read_batch);
 	drain_inbox(rq);
+	raft_async_write_close(rq);
 	/* No more commands will be applied. */
 	raft_result_close(&rq->results);
 }

@@ -10,6 +10,7 @@ guest-programs: tools $(B)/example-total
 $(call guest_program,module-probe,probe*.c,tools/lib/ioc.c,-pthread)
 $(call guest_program,module-large,large.c,tools/lib/ioc.c)
 $(call guest_program,module-machine,machine.c)
+$(call guest_program,module-uring,uring.c,,-luring)
 $(call guest_program,module-sniff,sniff.c)
 $(call guest_program,module-ticker,ticker.c)
 $(call guest_program,module-stamp,stamp.c,tools/lib/env/crc32c.c)

@@ -14,7 +14,7 @@ set -eu
 group() {
 	case $1 in
 	# pahole: what 6.12's headers depend on, which are unpacked and not installed.
-	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev kmod pkg-config bash pahole ccache ;;
+	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev kmod pkg-config bash pahole ccache liburing-dev ;;
 	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
 		dmsetup e2fsprogs util-linux python3 curl ;;

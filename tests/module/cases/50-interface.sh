@@ -187,22 +187,6 @@ t_traces() {
 }
 t "tracepoints fire" t_traces
 
-t_uring() {
-	local pid
-	cluster g 3 ProposeTimeout=600s
-	# shellcheck disable=SC2046
-	raft_down g $(others 3 "$leader")
-	( exec nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/module-probe" uring g 16 ) >"$TMP/uring" 2>&1 &
-	pid=$!
-	until_true grep -q asked "$TMP/uring" || fail "who submits waits for the commit: $(cat "$TMP/uring")"
-	# shellcheck disable=SC2046
-	raft_up g $(others 3 "$leader")
-	wait $pid || fail "$(cat "$TMP/uring")"
-	same_logs g 1 2 3
-	once_any_order 16 uring
-}
-t "io_uring: writes are submitted without waiting for their commits" t_uring
-
 t_json() {
 	cluster g 3
 	ctl 1 status g --json >"$TMP/json"

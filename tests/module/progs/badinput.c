@@ -216,8 +216,7 @@ static const struct {
 	{ "SET", RAFT_IOC_SET, SET_V2, -ENODEV },
 	{ "SESSION", RAFT_IOC_SESSION, sizeof(struct raft_ioc_session),
 	  -ENODEV },
-	{ "APPLIED", RAFT_IOC_APPLIED, offsetof(struct raft_ioc_applied, client),
-	  -EINVAL },
+	{ "APPLIED", RAFT_IOC_APPLIED, offsetof(struct raft_ioc_applied, client), -EINVAL },
 	{ "JOIN", RAFT_IOC_JOIN, sizeof(struct raft_ioc_join), -EINVAL },
 	{ "SNAPSHOT", RAFT_IOC_SNAPSHOT, sizeof(struct raft_ioc_snapshot),
 	  -EINVAL },
@@ -226,6 +225,7 @@ static const struct {
 	{ "PROPOSE_BATCH", RAFT_IOC_PROPOSE_BATCH,
 	  sizeof(struct raft_ioc_propose_batch), -EINVAL },
 	{ "FENCE", RAFT_IOC_FENCE, sizeof(struct raft_ioc_fence), -ENODEV },
+	{ "CANCEL", RAFT_IOC_CANCEL, sizeof(struct raft_ioc_cancel), -ENODEV },
 };
 
 #define N_CMDS	(sizeof(cmds) / sizeof(cmds[0]))
@@ -314,7 +314,7 @@ void test_generic(void)
 		test_sizes(dev, i);
 		test_pointers(dev, i);
 	}
-	for (i = N_CMDS; i < 256; i += 31)
+	for (i = _IOC_NR(RAFT_IOC_CANCEL) + 1; i < 256; i += 31)
 		expect(do_ioctl(dev, _IOWR(RAFT_IOC_TYPE, i, int), buf),
 		       -ENOTTY, "ioctl number %u", i);
 	expect(do_ioctl(dev, _IOWR(0xba, 0, int), buf), -ENOTTY,

@@ -311,7 +311,7 @@ static void test_bad_names(int dev)
 	}
 	expect(name_call(dev, RAFT_IOC_STOP, "a", 1), -EINVAL,
 	       "STOP with a flag");
-	expect(name_call(dev, RAFT_IOC_ATTACH, "a", 1), -EINVAL,
+	expect(name_call(dev, RAFT_IOC_ATTACH, "a", 0x80), -EINVAL,
 	       "ATTACH with a flag");
 	expect(name_call(dev, RAFT_IOC_STOP, "nobody", 0), -ENODEV,
 	       "STOP of no group");

@@ -743,7 +743,6 @@ static const struct {
 	{ "applied", 1, do_applied },
 	{ "beside", 1, do_beside },
 	{ "status", 1, do_status },
-	{ "uring", 2, probe_uring },
 	{ "fence", 1, probe_fence },
 	{ "slow-clock", 1, probe_slow_clock },
 };

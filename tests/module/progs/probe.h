@@ -14,7 +14,6 @@ void check(bool ok, const char *what, int line);
 /* An open /dev/raft that speaks to @group. */
 int attach(const char *group, int flags);
 
-int probe_uring(char **argv);
 int probe_fence(char **argv);
 int probe_slow_clock(char **argv);
 

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * async_write.h - writes from io_uring, for which no thread waits.
+ */
+#ifndef _RAFT_ASYNC_WRITE_H
+#define _RAFT_ASYNC_WRITE_H
+
+#include <linux/list.h>
+#include <linux/spinlock.h>
+#include <linux/types.h>
+
+struct file;
+struct kiocb;
+struct raft_entry;
+struct raft_event;
+struct raft_payload;
+struct raft_requests;
+struct raft_update;
+
+/**
+ * struct raft_async_writes - the asynchronous writes of a group
+ * @lock: a leaf
+ * @queued: [lock] writes that the core has not accepted, in the order of submission
+ * @accepted: [lock] writes that the core has accepted, by serial
+ * @charged: [lock] the memory that all writes count for; not 0 while there is a write
+ * @cancelled: [lock] some write is cancelled
+ * @closed: [lock] the error for new writes, or 0
+ * @n_accepted: length of @accepted
+ * @accepted_bytes: bytes of the commands in @accepted
+ * @n_proposed: so many of @queued are in the current step
+ * @room: raft_requests.room before the last step
+ * @blocked: the last step had no room, so wait until raft_requests.room changes
+ * @deadline: when the oldest write times out, ktime ns, or U64_MAX
+ *
+ * Any process appends to @queued.  Only the owner thread removes writes, and uses the fields that
+ * have no lock.
+ */
+struct raft_async_writes {
+	spinlock_t lock;	/* see above */
+	struct list_head queued;
+	struct list_head accepted;
+	u64 charged;
+	bool cancelled;
+	int closed;
+	u32 n_accepted;
+	u64 accepted_bytes;
+	u32 n_proposed;
+	u64 room;
+	bool blocked;
+	u64 deadline;
+};
+
+/* For processes. */
+int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct raft_payload *payload);
+u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, const void *files);
+
+/* For the owner thread. */
+void raft_async_write_init(struct raft_async_writes *aw);
+bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
+			   struct raft_event *ev);
+void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *up);
+void raft_async_write_complete(struct raft_requests *rq);
+void raft_async_write_close(struct raft_requests *rq);
+
+#endif /* _RAFT_ASYNC_WRITE_H */
