@@ -76,6 +76,16 @@ t_quick_start() {
 }
 t "the manual: the quick start, and a dead machine is replaced" t_quick_start 4
 
+t_man_example() {
+	example Documentation/quick-start.rst "Start the cluster" 2 |
+		sed -n 's/^Keys.*/LogSize = 1M/; /^\[Group/,/^END/{/^END/!p}' >"$TMP/demo.conf"
+	sed -n '/^for i in 1 2 3/,/^\.Ed/{/^\.Ed/!p}' "$TOP/tools/raftctl/raftctl.8" >"$TMP/example"
+	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -eu ./example >/dev/null)
+	raft_level demo 1 2 3
+	is "$(raft_log demo 1)" "set x = 1" "the log"
+}
+t "raftctl(8): a cluster on one machine" t_man_example
+
 t_guide_restore() {
 	local total conf=/etc/raft/demo.conf
 	program=("$RAFT_TOOLS/example-total") file=''
