@@ -20,7 +20,7 @@ group() {
 		dmsetup e2fsprogs util-linux python3 curl ;;
 	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
 		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
-	check) echo python3-docutils shellcheck sparse clang libclang-rt-dev flake8 mypy git \
+	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 spin udev \
 		etcd-client python3-grpcio python3-protobuf ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc linux-perf ;;
