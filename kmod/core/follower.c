@@ -211,6 +211,8 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_HEARTBEAT_RESP);
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
+	if (fresh)
+		raft_fitness_note_heartbeat(r, m);
 	if (p && fresh)
 		p->election_timeout = m->timeout_ns;
 	if (raft_data_loss_unproven(r)) {
@@ -238,6 +240,8 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	out.wanted_index = raft_snapshot_needed(r);
 	if (out.wanted_index)
 		out.flags |= RAFT_MSG_WANTS;
+	else
+		out.fitness = raft_fitness_own(r);
 	out.round = m->round;
 	out.priority = r->cfg.priority;
 	if (fresh && r->cfg.check_quorum)

@@ -141,6 +141,7 @@ void raft_heartbeat_broadcast(struct raft *r)
 	u64 heard = raft_quorum_round(r);
 	struct raft_peer *p;
 
+	raft_fitness_fill_heartbeat(r, &m);
 	m.round = ++r->lead.round;
 	r->lead.round_sent[r->lead.round % RAFT_ROUNDS] = r->boot_now;
 	raft_for_each_peer(r, p) {

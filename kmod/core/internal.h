@@ -71,7 +71,7 @@ struct raft_heartbeat_reply {
 	u64 term;		/* Term of the reply; 0 if none was sent yet. */
 	u8 flags;		/* RAFT_MSG_* */
 	u64 vote_lease_ns;	/* For how long the reply promised not to vote. */
-	u64 wanted_index;	/* Index that a requested snapshot must cover, or 0. */
+	u64 wanted_index;	/* Index of a requested snapshot, or else the fitness. */
 	u32 priority;		/* This node's election priority. */
 };
 
@@ -141,6 +141,13 @@ struct raft_leader_state {
 	u32 n_rings;		/* Number of peers that have an in-flight ring allocated. */
 	struct raft_fetch_state fetch;	/* Entries read back from disk for lagging peers. */
 	struct raft_transfer transfer;	/* Leadership transfer in progress (thesis 3.10). */
+};
+
+/* This node's fitness to lead: fitness.c. */
+struct raft_fitness_state {
+	u8 reported;		/* The enum raft_fitness of the last RAFT_EV_FITNESS. */
+	bool offer_due;		/* Leader: look for a fit successor at the next tick. */
+	u64 unreadable_until;	/* After a failed read of the log, unfit until this time. */
 };
 
 /* Persistence (thesis 3.8). Writes go to the write-ahead log (WAL) in numbered batches. */
@@ -264,6 +271,7 @@ struct raft {
 	struct raft_election_state election;
 	struct raft_follower_state follower;
 	struct raft_leader_state lead;
+	struct raft_fitness_state fitness;
 	struct raft_disk_progress disk;
 	struct raft_outbox outbox;
 

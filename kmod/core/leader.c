@@ -29,6 +29,7 @@ void raft_become_leader(struct raft *r)
 	r->role = RAFT_LEADER;
 	raft_set_leader(r, r->cfg.id);
 	r->lead.lease_off = false;
+	r->fitness.offer_due = true;
 	raft_data_loss_ruled_out(r);
 	r->lead.durable_before = 0;
 	r->lead.durable_sample = 0;
@@ -62,7 +63,7 @@ void raft_become_leader(struct raft *r)
  *
  * Once per election timeout, the leader steps down if its disk has stalled, if a majority has not
  * replied (thesis 6.2, traps 34, 35), or if it cannot commit (commit_stall.c). At the same time it
- * checks whether to offer leadership to a voter with a higher priority.
+ * checks whether to offer leadership to a voter that is fitter or has a higher priority.
  */
 void raft_leader_tick(struct raft *r)
 {
@@ -86,6 +87,7 @@ void raft_leader_tick(struct raft *r)
 		raft_transfer_offer(r, raft_snapshot_unfit(r));
 		raft_incarnation_check(r);
 	}
+	raft_transfer_failover(r);
 	if (r->now >= r->lead.heartbeat_deadline)
 		raft_heartbeat_broadcast(r);
 }
@@ -435,6 +437,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		p->election_timeout = m->vote_lease_ns;
 	if (fresh) {
 		raft_snapshot_note_wants(p, m);
+		raft_fitness_note_reply(r, p, m);
 		raft_heartbeat_answered(r, p, m->round);
 	}
 	raft_lease_renew(r, p, m->round, m->vote_lease_ns);

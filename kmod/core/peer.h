@@ -62,6 +62,7 @@ struct raft_peer {
 	/* Leader election (thesis 3.4). */
 	int vote;		/* The peer's vote or pre-vote: 1 granted, -1 denied, 0 unknown. */
 	u32 priority;		/* The election priority that the peer reported. */
+	u8 fitness;		/* enum raft_fitness */
 	u64 election_timeout;	/* The election timeout that the peer reported, or 0. */
 
 	/* Log replication (thesis 3.5); leader only. */
@@ -178,6 +179,13 @@ bool raft_heartbeat_is_quiet(struct raft *r, struct raft_peer *p);
 void raft_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round);
 bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const struct raft_msg *out,
 			       bool fresh);
+
+/* fitness.c */
+u8 raft_fitness_own(const struct raft *r);
+void raft_fitness_report(struct raft *r, u8 fitness);
+void raft_fitness_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m);
+void raft_fitness_note_heartbeat(struct raft *r, const struct raft_msg *m);
 
 /* lease.c */
 u64 raft_lease_until(const struct raft *r);

@@ -35,6 +35,7 @@
  *   vote_lease.c                        leader stickiness that survives a restart
  *   commit_stall.c                      a leader that cannot commit steps down
  *   heartbeat.c                         separate heartbeats, with optional replies
+ *   fitness.c                           leadership goes to nodes whose programs work
  *   reorder.c                           buffering of out-of-order entries
  *   proposal.c, dedup.c                 exactly-once forwarding of proposals
  *   admin_request.c                     forwarding of membership changes and transfers
@@ -148,6 +149,7 @@ enum raft_event_type {
 	RAFT_EV_INSTALLED,	/* .installed: the received snapshot is current */
 	RAFT_EV_FETCHED,	/* .fetched: the answer to RAFT_UP_FETCH */
 	RAFT_EV_SNAPSHOT_DAMAGED,	/* .snapshot: the snapshot is corrupt */
+	RAFT_EV_FITNESS,	/* .fitness: this node's fitness has changed */
 };
 
 /* The input of one step. */
@@ -189,6 +191,7 @@ struct raft_event {
 		} persisted;
 		int error;		/* Negative errno of the failed write. */
 		bool lease;		/* The read may be served from the leader's lease. */
+		u8 fitness;		/* enum raft_fitness */
 		const struct raft_change *change;
 		u32 target;		/* The desired leader; 0 picks the best successor. */
 		/*

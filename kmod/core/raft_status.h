@@ -41,6 +41,7 @@ struct raft_peer_status {
 	bool active;
 	bool lost;		/* The peer may have lost its log, and does not count yet. */
 	bool full;		/* The peer replies, but lacks disk space or memory for entries. */
+	u8 fitness;		/* enum raft_fitness; followers learn it from the leader. */
 	/* When the last message that was not duplicate or stale arrived, or 0. */
 	u64 last_heard;
 	u32 priority;		/* The election priority that the peer last reported. */
@@ -96,6 +97,7 @@ struct raft_status {
 	 */
 	bool unproven;
 	bool lost;		/* This node is @unproven, and the group is known not to be new. */
+	u8 fitness;		/* This node's enum raft_fitness. */
 	/*
 	 * Index of the first entry stored without its command, as on a witness, or 0. The index is
 	 * 1 if the snapshot has no state machine data.

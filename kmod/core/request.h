@@ -103,7 +103,8 @@ void raft_transfer_advance(struct raft *r);
 void raft_transfer_check(struct raft *r);
 u64 raft_transfer_deadline(const struct raft *r);
 u32 raft_transfer_best(struct raft *r);
-void raft_transfer_offer(struct raft *r, bool unfit);
+void raft_transfer_offer(struct raft *r, bool damaged);
+void raft_transfer_failover(struct raft *r);
 void raft_transfer_fetch_failed(struct raft *r);
 void raft_transfer_accept(struct raft *r);
 void raft_handle_offer(struct raft *r, struct raft_peer *p,

@@ -109,6 +109,8 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
+	if (r->role == RAFT_LEADER ? out->active : r->leader)
+		out->fitness = p->fitness;
 	/* A follower hears only from the leader, so the other peers' timeouts may be stale. */
 	if (r->role == RAFT_LEADER || p->id == r->leader)
 		out->election_timeout = p->election_timeout;
@@ -193,6 +195,7 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	st->clients = r->tables.n_clients;
 	st->uncommitted_bytes = r->role == RAFT_LEADER ? r->lead.uncommitted_bytes : 0;
 	st->conflicts = r->conflicts;
+	st->fitness = raft_fitness_own(r);
 	st->failed = r->failed;
 	st->error = r->error;
 	status_membership(r, st);

@@ -52,6 +52,7 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		if (!p->member)
 			p->flags = 0;
 		p->heartbeat.streak = 0;
+		p->fitness = RAFT_UNATTENDED;
 		p->offer.count = 0;
 		p->offer.supported = false;
 		p->offer.next_at = 0;
@@ -379,6 +380,9 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 		break;
 	case RAFT_EV_SNAPSHOT_DAMAGED:
 		raft_snapshot_damaged(r, &ev->snapshot);
+		break;
+	case RAFT_EV_FITNESS:
+		raft_fitness_report(r, ev->fitness);
 		break;
 	}
 }

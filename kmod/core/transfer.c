@@ -8,8 +8,9 @@
  * lease for the rest of its term: the message may arrive at any later time, and in the resulting
  * election the followers vote despite the promises on which the lease rests (vote_lease.c).
  *
- * A leader also offers leadership on its own initiative, if a voter has a higher priority or if the
- * leader cannot read data that a member needs.
+ * A leader also offers leadership on its own initiative, if a voter has a higher rank or if the
+ * leader cannot read data that a member needs. Fit nodes (fitness.c) rank above all others, and
+ * then the priority decides.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -42,11 +43,22 @@ static bool is_ready(const struct raft *r, const struct raft_peer *p)
 	       r->log.last - p->match <= max_lag(r);
 }
 
-/* Prefer the higher priority, then the longer log. */
+static u64 rank_of(u8 fitness, u32 priority)
+{
+	return (u64)(fitness == RAFT_FIT) << 32 | priority;
+}
+
+static bool outranks_leader(const struct raft *r, const struct raft_peer *p)
+{
+	return rank_of(p->fitness, p->priority) > rank_of(raft_fitness_own(r), r->cfg.priority);
+}
+
+/* Prefer the higher rank, then the longer log. */
 static bool is_better(const struct raft_peer *p, const struct raft_peer *than)
 {
-	return p->priority != than->priority ? p->priority > than->priority :
-					       p->match > than->match;
+	u64 rank = rank_of(p->fitness, p->priority), other = rank_of(than->fitness, than->priority);
+
+	return rank != other ? rank > other : p->match > than->match;
 }
 
 /* Return the best successor among the peers that are ready, or 0 if none is ready. */
@@ -208,11 +220,11 @@ static bool is_next(const struct raft_peer *p, const struct raft_peer *than)
 }
 
 /*
- * Offer leadership to the next suitable voter. @unfit means that this leader cannot read its
- * snapshot or its entries. The backoff applies even then, or two unfit nodes would pass leadership
+ * Offer leadership to the next suitable voter. @damaged means that this leader cannot read its
+ * snapshot or its entries. The backoff applies even then, or two such nodes would pass leadership
  * back and forth forever.
  */
-static void offer_lead(struct raft *r, bool unfit)
+static void offer_lead(struct raft *r, bool damaged)
 {
 	struct raft_peer *p, *next = NULL;
 
@@ -220,7 +232,7 @@ static void offer_lead(struct raft *r, bool unfit)
 	if (r->lead.transfer.target || r->members.pending.conf.n)
 		return;
 	raft_for_each_peer(r, p) {
-		if (!is_ready(r, p) || (!unfit && p->priority <= r->cfg.priority) ||
+		if (!is_ready(r, p) || (!damaged && !outranks_leader(r, p)) ||
 		    r->now < p->offer.next_at)
 			continue;
 		if (!next || is_next(p, next))
@@ -237,18 +249,31 @@ static void offer_lead(struct raft *r, bool unfit)
 }
 
 /*
- * Offer leadership to a voter with a higher priority, or to any ready voter if this leader is
- * @unfit because its snapshot is damaged.
+ * Offer leadership to a voter with a higher rank, or to any ready voter if this leader's snapshot
+ * is @damaged.
  *
  * The voter might be able to reach the leader but not a majority. Transferring to it would then
  * cause one failed election after another. The leader therefore makes an offer first, which the
  * voter accepts only after a majority has answered its trial pre-vote. Nodes that run an older
  * version ignore offers, so they eventually get the transfer without accepting.
  */
-void raft_transfer_offer(struct raft *r, bool unfit)
+void raft_transfer_offer(struct raft *r, bool damaged)
 {
 	if (raft_leader_confirmed(r))
-		offer_lead(r, unfit);
+		offer_lead(r, damaged);
+}
+
+/* After a change of fitness or leader, make an offer without waiting for the periodic check. */
+void raft_transfer_failover(struct raft *r)
+{
+	const struct raft_peer *best;
+
+	if (!r->fitness.offer_due || !raft_leader_confirmed(r))
+		return;
+	r->fitness.offer_due = false;
+	best = raft_peer_member(r, raft_transfer_best(r));
+	if (best && best->fitness == RAFT_FIT && raft_fitness_own(r) != RAFT_FIT)
+		offer_lead(r, false);
 }
 
 /*
@@ -257,6 +282,7 @@ void raft_transfer_offer(struct raft *r, bool unfit)
  */
 void raft_transfer_fetch_failed(struct raft *r)
 {
+	r->fitness.unreadable_until = r->now + OFFER_BACKOFF * r->cfg.election_timeout;
 	offer_lead(r, true);
 }
 
@@ -275,6 +301,8 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 	if (r->role == RAFT_FOLLOWER && m->from == r->leader &&
 	    m->target == r->cfg.id)
 		raft_election_trial_prevote(r);
-	if (r->role == RAFT_LEADER && m->target == p->id && p->offer.count)
+	/* The fitness of either node may have changed since the offer. */
+	if (r->role == RAFT_LEADER && m->target == p->id && p->offer.count &&
+	    (p->fitness == RAFT_FIT || raft_fitness_own(r) != RAFT_FIT))
 		begin_offered(r, p);
 }

@@ -130,6 +130,13 @@ enum raft_msg_type {
 /* HEARTBEAT: a follower whose state has not changed may skip its reply (heartbeat.c). */
 #define RAFT_MSG_QUIET		0x80
 
+/* Can the programs on a node serve clients if the node leads? See core/fitness.c. */
+enum raft_fitness {
+	RAFT_UNATTENDED = 0,	/* no program reports */
+	RAFT_UNFIT = 1,
+	RAFT_FIT = 2,
+};
+
 /* raft_msg_kind.is */
 #define RAFT_KIND_ANSWER	0x1	/* a reply, valid only for the incarnation that asked */
 #define RAFT_KIND_LEADER	0x2	/* only the leader of its term sends it */
@@ -206,6 +213,8 @@ struct raft_msg {
 		u64 verified_index;	/* HEARTBEAT_RESP: last index matched in this term. */
 		u64 snapshot_index;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedIndex. */
 		u64 read_index;		/* READ_INDEX_RESP: index to apply before reading. */
+		/* HEARTBEAT: two bits of enum raft_fitness for each member, in order of id. */
+		u64 fitness_map;
 		u64 target;		/* FORWARD of a transfer: new leader; 0 picks the best. */
 		/* FORWARD_RESP, JOIN_RESP: a positive errno. It is 0 in a reply to proposals. */
 		u64 error;
@@ -218,6 +227,8 @@ struct raft_msg {
 		u64 snapshot_term;	/* SNAPSHOT, SNAPSHOT_RESP: lastIncludedTerm. */
 		/* HEARTBEAT_RESP with RAFT_MSG_WANTS: the snapshot must cover this index. */
 		u64 wanted_index;
+		u64 fitness;		/* Any other HEARTBEAT_RESP: enum raft_fitness. */
+		u64 fitness_config;	/* HEARTBEAT: configuration index of @fitness_map. */
 	};
 	union {
 		/*

@@ -35,6 +35,7 @@ enum trouble {
 
 struct stay {
 	struct fuzz *f;
+	bool fitness;			/* nodes report their fitness */
 	enum trouble has[SIM_MAX_ID + 1];
 	bool whole[SIM_MAX_ID + 1];	/* belongs to the whole majority */
 	bool damaged[SIM_MAX_ID + 1];	/* may be damaged in this life; a minority */
@@ -60,6 +61,7 @@ static void setup(struct stay *st)
 	f->transfers = fuzz_percent(f, 30);
 	f->snapshots = fuzz_percent(f, 50);
 	s->cfg.election_timeout = fuzz_between(f, 20, 200) * MS;
+	st->fitness = s->cfg.election_timeout / MS % 4 == 0;
 	s->cfg.heartbeat = s->cfg.election_timeout / fuzz_between(f, 3, 6);
 	if (f->snapshots && fuzz_percent(f, 50))
 		s->window = fuzz_random(f, 10);
@@ -319,6 +321,17 @@ static void must_be_calm(struct stay *st, u64 term)
 			 (unsigned long long)term, (unsigned long long)now);
 }
 
+/* In some runs, each fault comes with a new choice of fit nodes. */
+static void choose_fit(struct stay *st)
+{
+	struct sim *s = st->f->s;
+	u32 i;
+
+	for (i = 0; st->fitness && i < s->n_nodes && !s->failed[0]; i++)
+		if (!s->nodes[i]->paused)
+			sim_set(s, s->nodes[i], SCN_OPT_FIT, fuzz_percent(st->f, 40));
+}
+
 static void snapshots(struct stay *st)
 {
 	struct fuzz *f = st->f;
@@ -353,6 +366,7 @@ void fuzz_stay(struct fuzz *f, u32 max)
 	for (i = 0; i < min(n, max) && !s->failed[0]; i++) {
 		sim_trace(s, "--- action %u", i + 1);
 		another_trouble(&st);
+		choose_fit(&st);
 		if (!s->failed[0])
 			must_serve(&st, FIRST);
 		sim_run(s, s->now + timeouts(s, CALM));

@@ -381,6 +381,7 @@ void sim_item(struct sim *s, struct sim_node *n, const struct sim_item *item)
 	case RAFT_EV_CAMPAIGN:
 	case RAFT_EV_SNAPSHOT:
 	case RAFT_EV_COMPACT:
+	case RAFT_EV_FITNESS:
 		break;
 	}
 	sim_event(s, n, &ev);
@@ -534,6 +535,8 @@ void sim_option(struct raft_config *cfg, enum scn_option option, u64 value)
 	case SCN_OPT_PRIORITY:
 		cfg->priority = (u32)value;
 		break;
+	case SCN_OPT_FIT:	/* an event, see sim_set() */
+		break;
 	}
 }
 
@@ -578,8 +581,12 @@ bool sim_set(struct sim *s, struct sim_node *n, enum scn_option option,
 	if (!sim_alive(n))
 		return true;
 	configure(s, n, &cfg, false);
-	if (raft_reconfigure(n->r, &cfg))
+	if (option == SCN_OPT_FIT) {
+		ev.type = RAFT_EV_FITNESS;
+		ev.fitness = value ? RAFT_FIT : RAFT_UNFIT;
+	} else if (raft_reconfigure(n->r, &cfg)) {
 		return false;
+	}
 	sim_event(s, n, &ev);
 	return true;
 }

@@ -110,6 +110,7 @@ static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 		{ "max_inflight", SCN_OPT_MAX_INFLIGHT },
 		{ "max_batch", SCN_OPT_MAX_BATCH },
 		{ "max_uncommitted", SCN_OPT_MAX_UNCOMMITTED },
+		{ "fit", SCN_OPT_FIT },
 		{ "priority", SCN_OPT_PRIORITY },
 	};
 	const char *word;
@@ -126,6 +127,10 @@ static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 		return parse_time(p, &d->value);
 	case SCN_OPT_UNPROVEN:
 		if (one)
+			break;
+		return parse_switch(p, &d->value);
+	case SCN_OPT_FIT:
+		if (!one)
 			break;
 		return parse_switch(p, &d->value);
 	case SCN_OPT_PREVOTE:

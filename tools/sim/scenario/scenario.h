@@ -71,6 +71,7 @@ enum scn_option {
 	SCN_OPT_MAX_INFLIGHT,		/* messages */
 	SCN_OPT_MAX_BATCH,		/* entries in an append */
 	SCN_OPT_MAX_UNCOMMITTED,	/* bytes */
+	SCN_OPT_FIT,			/* only with "set"; lasts until the node stops */
 	SCN_OPT_PRIORITY,		/* id, value */
 };
 
