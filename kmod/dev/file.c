@@ -42,6 +42,7 @@
  * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
  *	first that they were overtaken
  * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
+ * @fit: the last RAFT_IOC_FIT on this file
  * @prefetch: fills @lookup for a reader that must not sleep
  * @prefetch_error: [lock] of @prefetch, for the next such read
  * @sessions: without a lock: attached with RAFT_ATTACH_SESSIONS
@@ -57,6 +58,7 @@ struct raft_file {
 	u64 until;
 	bool jump;
 	struct raft_lookup *lookup;
+	struct raft_fit_report fit;
 	struct work_struct prefetch;
 	int prefetch_error;
 	bool sessions;
@@ -188,6 +190,13 @@ u64 raft_file_boot(struct file *file)
 	struct raft_file *rf = file->private_data;
 
 	return READ_ONCE(rf->boot) ?: READ_ONCE(rf->group->incarnation);
+}
+
+struct raft_fit_report *raft_file_fit_report(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return &rf->fit;
 }
 
 /**
@@ -519,8 +528,11 @@ int raft_file_release(struct inode *inode, struct file *file)
 	raft_lookup_free(rf->lookup);
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);
-	if (rf->group)
+	if (rf->group) {
+		raft_gate_release(rf->group, file);
+		raft_fit_withdraw(rf->group, &rf->fit);
 		raft_group_put(rf->group);
+	}
 	kobj_ns_drop(KOBJ_NS_TYPE_NET, raft_net_to_tag(rf->net));
 	mutex_destroy(&rf->lock);
 	kfree(rf);

@@ -44,6 +44,7 @@ static long raft_ioctl_features(void __user *arg)
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
+		     RAFT_FEATURE_FIT | RAFT_GATE_FEATURES |
 		     RAFT_FEATURE_RECORD_SESSIONS | RAFT_FEATURE_ASYNC_WRITE |
 		     RAFT_FEATURE_STATE_MACHINE | RAFT_FAULT_FEATURES;
 	f.command_max = RAFT_COMMAND_MAX;
@@ -278,6 +279,10 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return raft_ioctl_batch(file, p);
 	case _IOC_NR(RAFT_IOC_FENCE):
 		return raft_ioctl_fence(file, p);
+	case _IOC_NR(RAFT_IOC_FIT):
+		return raft_ioctl_fit(file, p);
+	case _IOC_NR(RAFT_IOC_GATE):
+		return raft_ioctl_gate(file, p);
 	case _IOC_NR(RAFT_IOC_CANCEL):
 		return raft_ioctl_cancel(file, p);
 	default:

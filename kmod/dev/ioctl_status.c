@@ -136,6 +136,13 @@ static void raft_status_snapshot(struct raft_ioc_status *s, struct raft_group *g
 	spin_unlock(&snaps->lock);
 }
 
+static u32 fitness_flags(u8 fitness)
+{
+	if (fitness == RAFT_UNATTENDED)
+		return 0;
+	return fitness == RAFT_FIT ? RAFT_PEER_FIT : RAFT_PEER_UNFIT;
+}
+
 static void raft_status_progress(struct raft_ioc_peer *peer,
 				 const struct raft_published *pub)
 {
@@ -150,6 +157,7 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 		peer->incarnation = pub->peer_incarnation[i];
 		peer->other_group = pub->peer_foreign[i];
 		peer->key = pub->peer_key[i];
+		peer->flags |= fitness_flags(st->peers[i].fitness);
 		heard = pub->peer_heard[i];
 		if (heard)
 			peer->heard_ns = ktime_get_ns() - heard;
@@ -196,7 +204,7 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 		raft_status_progress(peer, pub);
 		return;
 	}
-	peer->flags |= RAFT_PEER_SELF;
+	peer->flags |= RAFT_PEER_SELF | fitness_flags(pub->st.fitness);
 	peer->incarnation = READ_ONCE(g->incarnation);
 	peer->key = pub->keys.id[0];
 	if (pub->st.role != RAFT_LEADER)

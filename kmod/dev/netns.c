@@ -7,6 +7,7 @@
  *
  * A group that runs pins the module.  RAFT_IOC_STOP ends it, or the end of its namespace:
  *   raft_group_detach()    refuses requests, wakes callers, steps the core no more
+ *   raft_gate_stop()       deletes the addresses of a service
  *   debugfs, sysfs         are removed
  *   raft_group_leave()     the last group of a thread ends the thread and its sockets
  *   raft_group_close()     waits for disks: the snapshots, then the log
@@ -96,6 +97,7 @@ static int group_begin(struct raft_netns *ns, struct raft_group *g,
 static void group_leave(struct raft_group *g)
 {
 	raft_group_detach(g);
+	raft_gate_stop(g);
 	raft_debugfs_del(g);
 	raft_sysfs_del(g);
 	raft_group_leave(g);

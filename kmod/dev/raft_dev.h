@@ -13,6 +13,7 @@
 
 #include "../uapi/linux/raft.h"
 
+struct dentry;
 struct file;
 struct inode;
 struct iov_iter;
@@ -44,6 +45,7 @@ bool raft_file_is_machine(struct file *file);
 void raft_file_note_sign(struct file *file, u32 sign);
 void raft_file_note_boot(struct file *file, u64 boot);
 u64 raft_file_boot(struct file *file);
+struct raft_fit_report *raft_file_fit_report(struct file *file);
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until);
 bool raft_file_has_record(struct file *file);
@@ -86,6 +88,8 @@ long raft_ioctl_members(struct file *file, void __user *arg);
 long raft_ioctl_transfer(struct file *file, void __user *arg);
 long raft_ioctl_set(struct file *file, void __user *arg);
 long raft_ioctl_fence(struct file *file, void __user *arg);
+long raft_ioctl_fit(struct file *file, void __user *arg);
+long raft_ioctl_gate(struct file *file, void __user *arg);
 long raft_ioctl_join(struct file *file, void __user *arg);
 long raft_ioctl_propose(struct file *file, void __user *arg);
 long raft_ioctl_batch(struct file *file, void __user *arg);

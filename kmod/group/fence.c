@@ -33,10 +33,12 @@ bool raft_votes_alone(const struct raft_group *g, const struct raft_membership *
 }
 
 /*
+ * Return the end of the published lease of @term, or 0 if there is none.
+ *
  * The lease of another term does not count: another node may have led in between.  The only voter
  * needs no lease, and publishes none while it rests.
  */
-static u64 lease_end(const struct raft_group *g, u64 term)
+u64 raft_lease_end(const struct raft_group *g, u64 term)
 {
 	lockdep_assert_held(&g->pub_lock);
 	if (g->pub.st.role != RAFT_LEADER || g->pub.st.term != term)
@@ -100,7 +102,7 @@ void raft_fence_follow(struct raft_group *g)
 
 	if (!f->token)
 		return;
-	lease = lease_end(g, f->term);
+	lease = raft_lease_end(g, f->term);
 	most = raft_clock_ns() + f->lease_ns;
 	raw_spin_lock_irqsave(&f->lock, flags);
 	f->until = max(lease, min(f->until, most));
@@ -116,7 +118,7 @@ static int take_right(struct raft_group *g, const struct raft_ioc_fence *ioc)
 		return -ECANCELED;
 	if (f->token)
 		return -EBUSY;
-	f->until = lease_end(g, ioc->term);
+	f->until = raft_lease_end(g, ioc->term);
 	if (f->until <= raft_clock_ns())
 		return -ESTALE;
 	f->term = ioc->term;

@@ -44,6 +44,7 @@ struct raft_fence {
 };
 
 bool raft_votes_alone(const struct raft_group *g, const struct raft_membership *c);
+u64 raft_lease_end(const struct raft_group *g, u64 term);
 void raft_fence_init(struct raft_group *g);
 void raft_fence_follow(struct raft_group *g);
 int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc);

@@ -242,6 +242,10 @@ static void step_group(struct raft_group_priv *p)
 		owner_step(p, &ev);
 		raft_fetch_stepped(p);
 	}
+	if (raft_fit_next(p->g, &ev)) {
+		owner_step(p, &ev);
+		p->dirty = true;
+	}
 	step_requests(p);
 }
 
@@ -265,6 +269,8 @@ static void step_deadline(struct raft_group_priv *p)
 /* Once a pass, however many steps a group had. */
 static void finish_group(struct raft_group_priv *p)
 {
+	u64 due = min(p->link.notify_due, p->g->fit.expires ?: U64_MAX);
+
 	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
 	raft_publish_pass(p);
 	raft_async_write_complete(&p->requests);
@@ -272,8 +278,7 @@ static void finish_group(struct raft_group_priv *p)
 	raft_fetch_start(p);
 	raft_timer_arm(&p->timer,
 		       p->again ? U64_MAX :
-		       min3(p->deadline, raft_requests_deadline(&p->requests),
-			    p->link.notify_due));
+		       min3(p->deadline, raft_requests_deadline(&p->requests), due));
 }
 
 /*

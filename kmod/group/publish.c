@@ -241,6 +241,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	raft_keys_status(&p->link, &g->pub.keys);
 	fill_peers(p, &g->pub);
 	raft_fence_follow(g);
+	raft_gate_follow(g);
 	if (p->changed) {
 		/*
 		 * The number changes under the lock, together with the state.  Otherwise a caller
@@ -270,6 +271,7 @@ void raft_publish_end_lease(struct raft_group_priv *p)
 	spin_lock(&g->pub_lock);
 	g->pub.st.lease_until = 0;
 	raft_fence_follow(g);
+	raft_gate_follow(g);
 	spin_unlock(&g->pub_lock);
 }
 

@@ -11,6 +11,7 @@
  *   raft_owners.lock (mutex)     their threads and sockets
  *   snapshots.fill, .sem         snapshot/raft_snapshot.h
  *   group->fence.mutex           arming and disarming (fence.h)
+ *   gate_mutex, then the RTNL    installing and removing gates (gate.c)
  *   group->pub_lock (spinlock)   what is published, the pointer to the log
  *   requests->results.lock (spinlock) results of commands
  *   sk->sk_callback_lock         socket callbacks of an endpoint
@@ -30,6 +31,8 @@
 #include "../uapi/linux/raft.h"
 #include "core/raft_core.h"
 #include "fence.h"
+#include "fitness.h"
+#include "gate.h"
 #include "lib/payload.h"
 #include "lib/settings.h"
 #include "net/raft_net.h"
@@ -121,6 +124,8 @@ enum raft_group_state {
  * @pub: [pub_lock] what is published; publish.c writes
  * @fence: follows @pub; has locks of its own
  * @machine: [pub_lock] whether a state machine depends on the log
+ * @gate: [pub_lock and the mutex of gate.c] follows @pub; NULL if there is none
+ * @fit: the fitness reports of open files
  * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
  * @sysfs: private to dev/sysfs.c
  * @debugfs: private to dev/debugfs.c
@@ -148,6 +153,8 @@ struct raft_group {
 	spinlock_t pub_lock;	/* protects @pub, @settings and @wal */
 	struct raft_published pub;
 	struct raft_fence fence;
+	struct raft_gate *gate;
+	struct raft_fit_reports fit;
 	struct raft_state_machine machine;
 	struct work_struct notify;
 	void *sysfs;

@@ -167,6 +167,16 @@ AT(raft_ioc_fence, token, 8);
 AT(raft_ioc_fence, term, 16);
 AT(raft_ioc_fence, stop_ms, 28);
 
+SIZE(raft_ioc_fit, 16);
+AT(raft_ioc_fit, valid_ms, 8);
+
+SIZE(raft_ioc_address, 24);
+AT(raft_ioc_address, addr, 8);
+
+SIZE(raft_ioc_gate, 216);
+AT(raft_ioc_gate, term, 8);
+AT(raft_ioc_gate, addresses, 24);
+
 SIZE(raft_ioc_snapshot_open, 40);
 AT(raft_ioc_snapshot_open, fd, 8);
 AT(raft_ioc_snapshot_open, index, 16);
@@ -228,4 +238,6 @@ NUMBER(RAFT_IOC_SNAPSHOT, 0xc028bb0e);
 NUMBER(RAFT_IOC_SNAPSHOT_OPEN, 0xc028bb0f);
 NUMBER(RAFT_IOC_PROPOSE_BATCH, 0x4020bb10);
 NUMBER(RAFT_IOC_FENCE, 0xc020bb11);
+NUMBER(RAFT_IOC_FIT, 0x4010bb12);
+NUMBER(RAFT_IOC_GATE, 0x40d8bb13);
 NUMBER(RAFT_IOC_CANCEL, 0xc010bb15);

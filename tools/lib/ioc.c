@@ -408,6 +408,25 @@ uint64_t raft_ioc_fence_token(int fd)
 	return call(fd, RAFT_IOC_FENCE, &f) ? 0 : f.token;
 }
 
+/* Report this node's fitness, see struct raft_ioc_fit.  Returns 0 or a negative errno. */
+int raft_ioc_fit(int fd, bool fit, uint32_t valid_ms)
+{
+	struct raft_ioc_fit f = {
+		.size = sizeof(f),
+		.flags = fit ? RAFT_FIT_YES : 0,
+		.valid_ms = valid_ms,
+	};
+
+	return call(fd, RAFT_IOC_FIT, &f);
+}
+
+/* Install a gate that lasts until @fd is closed.  Returns 0 or a negative errno. */
+int raft_ioc_gate(int fd, struct raft_ioc_gate *gate)
+{
+	gate->size = sizeof(*gate);
+	return call(fd, RAFT_IOC_GATE, gate);
+}
+
 /**
  * raft_ioc_read() - read barrier
  * @fd: the device, attached

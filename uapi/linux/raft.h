@@ -191,6 +191,8 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_RECORD_SESSIONS 0x2000	/* RAFT_ATTACH_SESSIONS; @client of APPLIED */
 #define RAFT_FEATURE_ASYNC_WRITE 0x4000	/* ordered io_uring writes, RAFT_IOC_CANCEL */
 #define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
+#define RAFT_FEATURE_FIT	0x10000	/* RAFT_IOC_FIT */
+#define RAFT_FEATURE_GATE	0x20000	/* RAFT_IOC_GATE */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -683,6 +685,76 @@ struct raft_ioc_fence {
 	__u32 stop_ms;
 };
 
+#define RAFT_FIT_YES		0x1
+
+/**
+ * struct raft_ioc_fit - RAFT_IOC_FIT: report whether this node is fit to lead
+ * @size: sizeof this structure
+ * @flags: RAFT_FIT_YES if the caller could serve clients as the leader, else 0
+ * @valid_ms: the report expires after this time unless it is repeated; 0 for never
+ * @reserved: 0
+ *
+ * Since version 6.  The report belongs to the open file, and ends when the file is closed.  A
+ * node is fit if it has at least one report, and all its reports are RAFT_FIT_YES and have not
+ * expired.  A leader that is not fit hands over to a fit voter.  A fit leader hands over by
+ * priority only to a fit voter.  Elections ignore fitness.
+ *
+ * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
+ */
+struct raft_ioc_fit {
+	__u32 size;
+	__u32 flags;
+	__u32 valid_ms;
+	__u32 reserved;
+};
+
+#define RAFT_GATE_ADDRESSES_MAX	8
+
+/**
+ * struct raft_ioc_address - an IP address on an interface
+ * @family: AF_INET or AF_INET6
+ * @prefix: the prefix length with which the address is added
+ * @ifindex: the interface, in the group's network namespace
+ * @addr: as in struct raft_ioc_member; not all zero
+ */
+struct raft_ioc_address {
+	__u16 family;
+	__u16 prefix;
+	__u32 ifindex;
+	__u8 addr[16];
+};
+
+/**
+ * struct raft_ioc_gate - RAFT_IOC_GATE: tie IP addresses to the leader lease
+ * @size: sizeof this structure
+ * @flags: 0
+ * @term: the term in which this node leads
+ * @drain_ms: if this node gives up a valid lease, as in a leadership transfer, packets pass for
+ *	this much longer.  The next leader must allow for that time
+ * @n_addresses: 1 to RAFT_GATE_ADDRESSES_MAX
+ * @addresses: the addresses; add them to their interfaces after this call
+ *
+ * Since version 6.  Packets from and to the addresses, including ARP and neighbour discovery,
+ * pass only while this node has a lease in @term.  The gate belongs to the open file, and keeps
+ * the network namespace alive.  When the file is closed, the kernel deletes the addresses and
+ * then removes the gate.  RAFT_IOC_STOP also deletes the addresses.
+ *
+ *  EADDRINUSE  another gate has one of the addresses, or this node listens on it
+ *  EBUSY       the group already has a gate
+ *  EOPNOTSUPP  the kernel lacks CONFIG_NETFILTER_INGRESS or CONFIG_NETFILTER_EGRESS
+ *  ESTALE      this node has no lease in @term
+ *
+ * Needs CAP_NET_ADMIN, and /dev/raft opened for writing.
+ */
+struct raft_ioc_gate {
+	__u32 size;
+	__u32 flags;
+	__u64 term;
+	__u32 drain_ms;
+	__u32 n_addresses;
+	struct raft_ioc_address addresses[RAFT_GATE_ADDRESSES_MAX];
+};
+
 #define RAFT_JOIN_LEARNER	0x1	/* join as a learner */
 
 /**
@@ -930,6 +1002,8 @@ struct raft_ioc_peer {
 #define RAFT_PEER_LOST		0x800	/* has a new log, and is not readmitted yet */
 #define RAFT_PEER_SNAPSHOT	0x1000	/* is receiving a snapshot */
 #define RAFT_PEER_FULL		0x2000	/* leader only: the member's log is full */
+#define RAFT_PEER_FIT		0x40000	/* fit to lead, see struct raft_ioc_fit */
+#define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
 
 #define RAFT_GIVEN_UP_SILENT	2	/* it made no progress */
 #define RAFT_GIVEN_UP_SLOW	3	/* it never caught up */
@@ -1137,6 +1211,8 @@ struct raft_ioc_status {
 #define RAFT_IOC_SNAPSHOT_OPEN	_IOWR(RAFT_IOC_TYPE, 0x0f, struct raft_ioc_snapshot_open)
 #define RAFT_IOC_PROPOSE_BATCH	_IOW(RAFT_IOC_TYPE, 0x10, struct raft_ioc_propose_batch)
 #define RAFT_IOC_FENCE		_IOWR(RAFT_IOC_TYPE, 0x11, struct raft_ioc_fence)
+#define RAFT_IOC_FIT		_IOW(RAFT_IOC_TYPE, 0x12, struct raft_ioc_fit)
+#define RAFT_IOC_GATE		_IOW(RAFT_IOC_TYPE, 0x13, struct raft_ioc_gate)
 #define RAFT_IOC_CANCEL		_IOWR(RAFT_IOC_TYPE, 0x15, struct raft_ioc_cancel)
 
 #endif /* _UAPI_LINUX_RAFT_H */

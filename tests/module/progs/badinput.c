@@ -225,6 +225,8 @@ static const struct {
 	{ "PROPOSE_BATCH", RAFT_IOC_PROPOSE_BATCH,
 	  sizeof(struct raft_ioc_propose_batch), -EINVAL },
 	{ "FENCE", RAFT_IOC_FENCE, sizeof(struct raft_ioc_fence), -ENODEV },
+	{ "FIT", RAFT_IOC_FIT, sizeof(struct raft_ioc_fit), -ENODEV },
+	{ "GATE", RAFT_IOC_GATE, sizeof(struct raft_ioc_gate), -EINVAL },
 	{ "CANCEL", RAFT_IOC_CANCEL, sizeof(struct raft_ioc_cancel), -ENODEV },
 };
 

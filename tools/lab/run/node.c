@@ -257,7 +257,8 @@ void run_set(struct run *r, const struct scn_dir *d)
 		set.max_uncommitted = d->value;
 	else
 		set.priority = (u32)d->value;
-	err = raft_ioc_set(n->fd, &set);
+	err = d->option == SCN_OPT_FIT ? raft_ioc_fit(n->fd, d->value, 0) :
+					 raft_ioc_set(n->fd, &set);
 	if (err)
 		fail(r, "node %u refuses that: %s", d->id, strerror(-err));
 }

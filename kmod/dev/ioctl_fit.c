@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ioctl_fit.c - RAFT_IOC_FIT: a program reports whether its node is fit to lead.
+ */
+#include <linux/err.h>
+#include <linux/fs.h>
+#include <linux/stddef.h>
+
+#include "group/raft_group.h"
+#include "raft_dev.h"
+
+/* The size in version 6, which introduced this call. */
+#define RAFT_FIT_V6	offsetofend(struct raft_ioc_fit, reserved)
+
+long raft_ioctl_fit(struct file *file, void __user *arg)
+{
+	struct raft_ioc_fit ioc;
+	struct raft_group *g;
+	int err;
+
+	err = raft_args_in(&ioc, sizeof(ioc), RAFT_FIT_V6, arg);
+	if (err)
+		return err;
+	if (ioc.flags & ~RAFT_FIT_YES || ioc.reserved)
+		return -EINVAL;
+	if (!(file->f_mode & FMODE_WRITE))
+		return -EBADF;
+	g = raft_file_group(file);
+	if (IS_ERR(g))
+		return PTR_ERR(g);
+	err = raft_may_apply(g) ?: raft_group_ended(g);
+	if (!err)
+		raft_fit_set(g, raft_file_fit_report(file), ioc.flags & RAFT_FIT_YES, ioc.valid_ms);
+	return err;
+}
