@@ -97,6 +97,14 @@ def other_files() -> Iterator[str]:
     yield from there ^ set(re.findall(r"^What:\s+/sys/class/raft/<group>/(\S*\w)$", page, re.M))
 
 
+def unexplained_states() -> Iterator[str]:
+    """Problems that raftctl status or top reports, and the troubleshooting page omits."""
+    status, health = ((TOP / "tools/raftctl" / f).read_text(encoding="utf-8") for f in ("status.c", "health.c"))
+    page = (TOP / "Documentation/operate/troubleshooting.rst").read_text(encoding="utf-8")
+    for states in re.findall(r'"  ([A-Z]{3,}(?: [A-Z]+)?) ', status), re.findall(r'\(h, "([A-Z ]+)"', health):
+        yield from (state for state in states or ["no states found"] if f"``{state}``" not in page)
+
+
 def main() -> None:
     """See above."""
     bad = False
@@ -104,6 +112,7 @@ def main() -> None:
                         ("files, functions and constants in the documents exist", unknown_names()),
                         ("programs in the documents are as they are", other_programs()),
                         ("the page of pitfalls has what comments cite", other_pitfalls()),
+                        ("the troubleshooting page has every state of status and top", unexplained_states()),
                         ("raft(4) has the errors of raft.h", other_errors()),
                         ("the page of sysfs has the files of the module", other_files())):
         found = sorted(set(wrong))

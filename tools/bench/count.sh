@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # count.sh - `make count`: counts the instructions for a commit in QEMU, and fails if a batch needs
-# more than the record allows. Documentation/performance.rst has the method.
+# more than the record allows. Documentation/performance/method.rst has the method.
 #
 #   count.sh             prints a table
 #   count.sh --tap       prints TAP

@@ -233,7 +233,7 @@ static const struct sim_node *longest(const struct sim *s, const struct raft_mem
 
 /*
  * The limit of witnesses: with a bare majority, a witness may know of an entry whose command only
- * the missing nodes have (Documentation/core.rst).  The group then waits, because safety comes
+ * the missing nodes have (internals/core.rst).  The group then waits, because safety comes
  * first.
  */
 static bool only_a_witness_knows(const struct sim *s)

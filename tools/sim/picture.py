@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""picture.py - draws a run of the simulator, as in README.md:
+"""picture.py - draws a run of the simulator, as in concepts.rst:
 
     build/raft-sim run --trace Documentation/partition.scn | tools/sim/picture.py > Documentation/partition.svg
 

@@ -2,7 +2,7 @@
 /*
  * run.c - raft-sim run: a scenario drives a simulated cluster.
  *
- * Owns the meaning of the directives on the simulator: Documentation/simulator.rst.
+ * Owns the meaning of the directives on the simulator: Documentation/internals/simulator.rst.
  */
 #include <errno.h>
 #include <stdlib.h>

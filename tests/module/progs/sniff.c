@@ -27,7 +27,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Documentation/wire.rst: the header of a datagram, and where it tells how many bytes follow. */
+/* Documentation/internals/wire.rst: the datagram header, and the offset of its length field. */
 #define HEADER		56
 #define LENGTH_AT	6
 

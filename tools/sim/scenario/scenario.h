@@ -6,7 +6,7 @@
  * line.  Knows nothing of who runs it: tools/sim (pure core, virtual time) and
  * tools/lab/run (the real module) both walk the same array.
  *
- * Documentation/simulator.rst has the language itself.
+ * Documentation/internals/simulator.rst has the language itself.
  */
 #ifndef _SCENARIO_H
 #define _SCENARIO_H
