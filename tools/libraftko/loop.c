@@ -97,6 +97,7 @@ static void turn(struct raftko *r)
 	} else if (!r->resuming) {
 		rko_propose_turn(r);
 		rko_snapshot_turn(r);
+		rko_fitness_turn(r);
 	}
 	rko_barrier_turn(r);
 	rko_session_turn(r);
