@@ -6,6 +6,9 @@ VERSION	:= $(shell tools/dist/version.sh)
 PREFIX	?= /usr
 SBINDIR	?= $(PREFIX)/sbin
 MANDIR	?= $(PREFIX)/share/man
+LIBDIR	?= $(PREFIX)/$(or $(filter lib64,$(notdir $(shell $(CC) -print-multi-os-directory))),lib)
+# By default, where the system's python3 looks for packages under PREFIX.
+PYTHONDIR ?=
 DESTDIR	?=
 KDIR	?= $(firstword $(wildcard /lib/modules/$(shell uname -r)/build) \
 	     $(lastword $(sort $(wildcard /usr/src/linux-headers-6.1.*-amd64))))
@@ -24,7 +27,7 @@ all: module programs
 
 help::
 	@echo "make              the module (for KDIR), raftctl, raftdump, raft-etcd and libraftko, in build/"
-	@echo "make install      module, tools, man pages, units; also: dkms-install, etcd-install"
+	@echo "make install      module, tools, library, man pages, units; also: dkms-install, etcd-install"
 	@echo "make uninstall    removes them again; configuration, keys and logs stay"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
 	@echo "make deb-module   the module built for one kernel; KVER=..."
@@ -41,7 +44,10 @@ module:
 		$(if $(FAULTS),FAULTS=1)
 
 INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MANDIR="$(MANDIR)" \
-	B=$(B) tools/dist/install.sh
+	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" VERSION="$(VERSION)" B=$(B) tools/dist/install.sh
+
+# debian/rules installs each part into a package of its own.
+PARTS := tools library library_dev python_package
 
 install: modules_install tools-install
 # Debian's headers have no System.map, without which kbuild skips depmod.
@@ -49,14 +55,14 @@ modules_install: module
 	$(MAKE) -C "$(KDIR)" M="$(CURDIR)/$(B)/module" \
 		INSTALL_MOD_PATH="$(DESTDIR)" INSTALL_MOD_DIR=updates modules_install
 	[ -n "$(DESTDIR)" ] || depmod -a "$$(modinfo -F vermagic $(B)/module/raft.ko | cut -d' ' -f1)"
-tools-install: $(B)/raftctl $(B)/raftdump
-	@$(INSTALL_FILES) install tools
+tools-install: $(B)/raftctl $(B)/raftdump library
+	@$(INSTALL_FILES) install $(PARTS)
 etcd-install: $(B)/raft-etcd
 	@$(INSTALL_FILES) install etcd
 dkms-install:
 	tools/dist/dkms/install.sh "$(DESTDIR)" "$(VERSION)"
 uninstall:
-	@$(INSTALL_FILES) uninstall tools etcd module
+	@$(INSTALL_FILES) uninstall $(PARTS) etcd module
 
 # Debian packages, in build/deb.
 deb:

@@ -6,7 +6,7 @@ $(call flavour,asan,$(CC) $(HOSTFLAGS) $(SANITIZE))
 
 # In this order: a later file uses the lists of sources of an earlier one.
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
-	$(addprefix tests/,unit etcd fuzz logwrites module released tools))
+	$(addprefix tests/,unit etcd library fuzz logwrites module released tools))
 
 .PHONY: check check-full check-long style demo shell compile_commands.json
 check:

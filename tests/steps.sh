@@ -83,7 +83,7 @@ models() { if [ "$TIER" = long ]; then tests/models/run.sh --long; else tests/mo
 unit() {
 	local source name
 	make -s unit-tests
-	for source in tests/{unit,etcd}/*_test.c; do
+	for source in tests/{unit,etcd,library}/*_test.c; do
 		name=$(basename "$source" .c)
 		tap_include "$name" "build/unit/$name"
 	done
@@ -94,6 +94,7 @@ tools() {
 	local name
 	make -s tools build/standin.so build/module-ticker
 	for name in raftctl commands keys watch lead documents install; do tap_include $name tests/tools/$name.sh; done
+	tap_include library tests/library/run.sh
 }
 
 harness() {
@@ -105,7 +106,7 @@ harness() {
 etcd() {
 	local name
 	make -s build/raft-etcd-solo
-	for name in same password connections; do suite tests/etcd/$name.py build/raft-etcd-solo; done
+	for name in same password connections formats; do suite tests/etcd/$name.py build/raft-etcd-solo; done
 	[ "$TIER" = long ] || return 0
 	suite tests/etcd/same.sh
 	suite tests/etcd/patroni.sh um

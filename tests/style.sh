@@ -94,7 +94,7 @@ installed() { command -v "$1" >/dev/null || { tap_skip "$1" "not installed"; fal
 installed shellcheck &&
 	lint shellcheck "$(shellcheck --version)" shellcheck -x -S warning -f gcc < <(files '*.sh')
 
-mapfile -t manuals < <(files '*.[458]')
+mapfile -t manuals < <(files '*.[3458]')
 installed mandoc && tap_check "mandoc: ${#manuals[@]} manual pages" mandoc -Tlint -Wwarning "${manuals[@]}"
 
 new_python() { files '*.py' "$@" | grep -vxFf tests/python-exempt.txt; }

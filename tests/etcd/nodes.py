@@ -170,10 +170,11 @@ def late_at_rest() -> None:
 
 def snapshots() -> None:
     """More is written than the log holds, and the daemons start again."""
+    before = int(FIRST.raftctl("show", "demo", "applied")) + 20
     for turn in range(40):
         OTHERS[turn % 2].put(f"fill{turn % 3}", chr(65 + turn % 26) * 40000)
     for node in NODES:
-        until(lambda node=node: int(node.raftctl("show", "demo", "snapshot")) > 0, f"node {node.number} has a snapshot")
+        until(lambda node=node: int(node.raftctl("show", "demo", "snapshot")) > before, f"node {node.number} has a snapshot")
         node.stop()
     for node in NODES:
         node.start()

@@ -12,4 +12,4 @@ $(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
 $(call fuzzer,etcd,$(ETCD_STORE))
 # The daemon without its sockets and its event loop.
 $(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/client.c %/main.c,$(ETCD_DAEMON)) \
-	tests/etcd/solo_log.c,$(ETCD_LIBS))
+	$(RAFTKO_SRC),$(ETCD_LIBS))

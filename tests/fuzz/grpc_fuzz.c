@@ -5,8 +5,8 @@
  *
  * The first byte says in which way the others come: as they are, or as messages of a call.
  */
+#include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 
 #include "daemon.h"
 
@@ -30,6 +30,19 @@ static const char *const methods[] = {
 	"v3electionpb.Election/Resign",
 };
 
+static void replica_open(void)
+{
+	struct raftko_test *group;
+
+	store_init(&etcd.store);
+	if (raftko_test_create(&group, 1) ||
+	    raftko_test_open(&etcd.replica, group, 1, &replica_machine, &etcd.store))
+		abort();
+	raftko_test_destroy(group);
+	replica_refresh_status();
+	etcd.listening = true;
+}
+
 /* Nothing waits in here, so the loop of the daemon is this. */
 static void turns(struct client *c)
 {
@@ -44,7 +57,7 @@ static void turns(struct client *c)
 			stream_turn(s);
 		}
 		calls_turn();
-		log_turn();
+		replica_check(raftko_wait(etcd.replica));
 		if (!c->is_gone)
 			c->by->flush(c);
 		buffer_take(&c->out, buffer_len(&c->out));
@@ -95,12 +108,7 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 
 	if (!size || size > 10000)
 		return 0;
-	if (!etcd.listening) {
-		log_open(NULL, &calls_log, epoll_create1(0));
-		log_status(&etcd.log);
-		etcd.listening = true;
-	}
-	store_init(&etcd.store);
+	replica_open();
 	TAILQ_INIT(&c.streams);
 	c.by = *data % 4 == 1 ? &by_http : &by_grpc;
 	if (c.by == &by_grpc)
@@ -119,7 +127,7 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	buffer_free(&c.out);
 	/* What its client has left is proposed, and ends. */
 	calls_turn();
-	log_turn();
+	raftko_close(etcd.replica);
 	store_free(&etcd.store);
 	return 0;
 }

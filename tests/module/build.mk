@@ -5,7 +5,7 @@
 guest_program = $(call program,$1,plain,$(wildcard tests/module/progs/$2) $3,$4) \
 	$(eval guest-programs: $(B)/$1)
 .PHONY: guest-programs
-guest-programs: tools $(B)/example-total
+guest-programs: tools
 
 $(call guest_program,module-probe,probe*.c,tools/lib/ioc.c,-pthread)
 $(call guest_program,module-large,large.c,tools/lib/ioc.c)
@@ -16,11 +16,6 @@ $(call guest_program,module-ticker,ticker.c)
 $(call guest_program,module-stamp,stamp.c,tools/lib/env/crc32c.c)
 $(call guest_program,module-stranger,stranger.c,$(PLAIN_CORE_SRC),-lsodium)
 $(call guest_program,module-outsider,outsider.c,$(PLAIN_CORE_SRC),-lsodium)
-$(call guest_program,history,history*.c,$(IOC_SRC) $(LINCHECK_SRC),-pthread)
+$(call guest_program,history,history*.c,$(RAFTKO_DEVICE_SRC) $(TEXT_SRC) $(LINCHECK_SRC),-pthread)
 # Static, so that it also runs in a guest that has only busybox.
 $(call guest_program,badinput,badinput*.c,,-static)
-
-# Compiled as a user would: with nothing but the header.
-$(B)/example-total: examples/total.c uapi/linux/raft.h
-	@mkdir -p $(@D)
-	$(CC) -Wall -Wextra -Werror -Iuapi -O2 -o $@ $<

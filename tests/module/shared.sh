@@ -172,9 +172,13 @@ boot_behind() {
 
 counters=()
 
+use_python_package() {
+	export LD_LIBRARY_PATH=$RAFT_TOOLS PYTHONPATH=$TOP/tools/libraftko/python:$TOP/examples
+}
+
 # counter_at I: the program under test runs at node I; its process is ${counters[I]}.
 counter_at() {
-	nsenter "--net=/run/netns/n$1" "${program[@]}" ${file:+"$TMP/total.$1"} 2>"$TMP/counter.$1" &
+	nsenter "--net=/run/netns/n$1" "${program[@]}" 2>"$TMP/counter.$1" &
 	counters[$1]=$!
 }
 

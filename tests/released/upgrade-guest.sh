@@ -91,9 +91,9 @@ CLIENTS=()
 clients() {
 	local i program
 	for i in 1 2 3; do
-		program=$RAFT_TOOLS/history
-		[ $i != 1 ] || program=$RELEASED_TOOLS/history
-		nsenter -t "${home[$i]}" -n -m -r -w "$program" -g g -i $i -s "$SEED" -c 2 -t 50 list "$TMP/history.$i" 2>"$TMP/clients.$i" &
+		program=("$RAFT_TOOLS/history" -R)
+		[ $i != 1 ] || program=("$RELEASED_TOOLS/history")
+		nsenter -t "${home[$i]}" -n -m -r -w "${program[@]}" -g g -i $i -s "$SEED" -c 2 -t 50 list "$TMP/history.$i" 2>"$TMP/clients.$i" &
 		CLIENTS+=($!)
 	done
 	go_on
@@ -243,10 +243,13 @@ daemons=()
 
 daemon_up() {
 	: >"$TMP/daemon.$1"
-	nsenter -t "${home[$1]}" -n -m -r -w "${tools[$1]}/raft-etcd" --listen 127.0.0.1:2379 --name "n$1" \
+	nsenter -t "${home[$1]}" -n -m -r -w "${tools[$1]}/raft-etcd" --listen 127.0.0.1:2379 --name "n$1" "${@:2}" \
 		2>"$TMP/daemon.$1" &
 	daemons[$1]=$!
 	until_true grep -q serves "$TMP/daemon.$1" || fail "daemon $1 does not start: $(<"$TMP/daemon.$1")"
+}
+stores_format() {
+	until_true grep -q "stores format $2" "$TMP/daemon.$1" || fail "node $1 lacks format $2: $(<"$TMP/daemon.$1")"
 }
 daemon_down() { kill "${daemons[$1]}"; wait "${daemons[$1]}" || :; }
 
@@ -302,6 +305,7 @@ hand_over() {
 	local before last
 	writes 1 "$2"
 	compact_log 1
+	ctl 1 set -g g SnapshotAt=100
 	last=$(raft_get g 1 last)
 	writes 1 $(($2 + 1))
 	before=$(store 1)
@@ -320,6 +324,11 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
+	stores_format 1 2
+	daemon_down 1
+	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+	daemon_up 1 --format 1
+	stores_format 1 1
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
@@ -362,9 +371,16 @@ same_stores() {
 	for i in 2 3; do is "$(store $i)" "$first" "the store of node $i"; done
 }
 
+daemon_of() {
+	daemon_down "$1"
+	programs "$1" "$2"
+	daemon_up "$1"
+	writes "$1" $((++round))
+}
+
 # Node 3 has the old daemon on today's module.
 t_etcd_mixed() {
-	local i
+	local i round=3
 	start released today today
 	programs 3 released
 	for i in 1 2 3; do daemon_up $i; done
@@ -374,8 +390,38 @@ t_etcd_mixed() {
 	same_stores
 	restore 2 1
 	same_stores
+	# An old daemon withdraws the announcement of its predecessor.
+	daemon_of 3 today
+	daemon_of 3 released
+	daemon_of 1 today
+	sleep 5
+	! grep "stores format" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
+	daemon_of 3 today
+	for i in 1 2 3; do stores_format $i 2; done
+	restore 2 1
+	same_stores
 }
 t "raft-etcd: old and new daemons have one store, and load each other's snapshots" t_etcd_mixed
+
+# A released module accepts RetainEntries beside a state machine.
+t_etcd_retain() {
+	local before
+	start released
+	programs 1 today
+	daemon_up 1
+	writes 1 1
+	writes 1 2
+	ctl 1 set -g g RetainEntries=10
+	compact_log 1
+	ctl 1 set -g g RetainEntries=0
+	sleep 5
+	grep -q "empty snapshot" "$TMP/daemon.1" || fail "the daemon says nothing: $(<"$TMP/daemon.1")"
+	before=$(store 1)
+	daemon_down 1
+	daemon_up 1
+	is "$(store 1)" "$before" "the store after a restart"
+}
+t "raft-etcd: replaces the empty snapshot of a released module" t_etcd_retain 1
 
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done

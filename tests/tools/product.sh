@@ -30,6 +30,7 @@ touch "$stage/etc/raft/demo.key"
 makes uninstall "DESTDIR=$stage"
 is "$(installed ! -name 'modules.*')" demo.key "only the user's files are left"
 makes deb
-is "$(cd "$tree/build/deb" && printf '%s\n' *.deb | cut -d_ -f1 | xargs)" "raft-dkms raft-etcd raft-tools" "packages"
+is "$(cd "$tree/build/deb" && printf '%s\n' *.deb | cut -d_ -f1 | xargs)" \
+	"libraftko-dev libraftko0 python3-raftko raft-dkms raft-etcd raft-tools" "packages"
 rm -rf "$tree"
 tap_done

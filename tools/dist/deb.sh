@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deb.sh - Debian packages of this work tree, into build/deb; from make deb and make deb-module.
 #
-#   deb.sh VERSION         raft-dkms and raft-tools
+#   deb.sh VERSION         the packages of debian/control
 #   deb.sh VERSION KDIR    raft-module-KVER: the module, built for the kernel of these headers
 #
 # They are built in a copy, whose changelog is made here: a version is a commit, not a release.
@@ -19,7 +19,7 @@ if [ -n "$kdir" ]; then
 	package=raft-module-$(tr 'A-Z_~' 'a-z--' <<<"$kver")
 fi
 tree=$out/$source-$version
-tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms
+tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms dh-python python3
 rm -rf "$out"
 mkdir -p "$tree"
 tar -c --exclude=./build --exclude=./.git --exclude='*.o' . | tar -x -C "$tree"

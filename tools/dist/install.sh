@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0
 # install.sh - the list of installed files, for both `make install` and `make uninstall`.
 #
-#   install.sh install|uninstall tools|etcd|module...
+#   install.sh install|uninstall tools|library|library_dev|python_package|etcd|module...
 #
-# The Makefile sets DESTDIR, PREFIX, SBINDIR, MANDIR, and B (the build folder).
+# The Makefile sets DESTDIR, PREFIX, SBINDIR, MANDIR, LIBDIR, PYTHONDIR, VERSION, and B (the build folder).
 set -eu
 cd "$(dirname "$0")/../.."
 action=$1 dist=tools/dist units=$PREFIX/lib/systemd/system
@@ -53,6 +53,48 @@ tools() {
 		# rmdir refuses a folder that still holds the user's configuration or keys.
 		rmdir "$DESTDIR$PREFIX/share/raft" "$DESTDIR/etc/raft" 2>/dev/null || :
 	fi
+}
+
+library() {
+	put 644 "$B/libraftko.so.0" "$LIBDIR/"
+	[ -n "$DESTDIR" ] || [ "$EUID" != 0 ] || /sbin/ldconfig
+}
+
+# manual PACKAGE EXAMPLE...
+manual() {
+	local file
+	put 644 Documentation/use/state-machine.rst "$PREFIX/share/doc/$1/"
+	for file in "${@:2}"; do put 644 "$file" "$PREFIX/share/doc/$1/examples/"; done
+	[ "$action" = install ] || rmdir "$DESTDIR$PREFIX/share/doc/$1"{/examples,} 2>/dev/null || :
+}
+
+library_dev() {
+	put 644 "$B/libraftko.a" "$LIBDIR/"
+	put 644 tools/libraftko/raftko.h "$PREFIX/include/"
+	put 644 tools/libraftko/raftko.3 "$MANDIR/man3/"
+	put 644 tools/libraftko/raftko.pc "$LIBDIR/pkgconfig/"
+	manual libraftko-dev examples/*.c
+	if [ "$action" = install ]; then
+		sed -i "s|@PREFIX@|$PREFIX|; s|@LIBDIR@|$LIBDIR|; s|@VERSION@|$VERSION|" "$DESTDIR$LIBDIR/pkgconfig/raftko.pc"
+		ln -sf libraftko.so.0 "$DESTDIR$LIBDIR/libraftko.so"
+	else
+		remove "$DESTDIR$LIBDIR/libraftko.so"
+	fi
+}
+
+python_dir() {
+	PATH=/usr/bin:$PATH python3 -c 'import site; print(*site.getsitepackages(), sep="\n")' 2>/dev/null |
+		grep -m 1 "^$PREFIX/lib/" || echo "$PREFIX/lib/python3/dist-packages"
+}
+
+python_package() {
+	local file target=${PYTHONDIR:-$(python_dir)}/raftko
+	for file in tools/libraftko/python/raftko/{*.py,py.typed}; do put 644 "$file" "$target/"; done
+	manual python3-raftko examples/*.py
+	[ "$action" = uninstall ] || return 0
+	# Python would import an empty folder as a package.
+	rm -rf "$DESTDIR$target/__pycache__"
+	rmdir "$DESTDIR$target" 2>/dev/null || :
 }
 
 etcd() {

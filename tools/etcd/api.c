@@ -81,7 +81,7 @@ static bool fits(const struct command *command)
 	bool fits;
 
 	proto_write(&b, &command_message, command);
-	fits = b.end + COMMAND_SLACK <= LOG_COMMAND_MAX;
+	fits = b.end + COMMAND_SLACK <= RAFTKO_COMMAND_MAX;
 	buffer_free(&b);
 	return fits;
 }
@@ -191,7 +191,7 @@ int64_t lease_draw(void)
 static void serve_grant(struct call *c)
 {
 	struct lease_request *r = c->request;
-	int64_t least = (2 * etcd.log.election_ms + 999) / 1000;
+	int64_t least = (2 * etcd.log.election_timeout_ms + 999) / 1000;
 
 	if (r->ttl > LIMIT_TTL) {
 		refuse(c, &ttl_too_large);
@@ -305,13 +305,20 @@ static void serve_watch(struct call *c)
 static void serve_members(struct call *c)
 {
 	struct header none = { .revision = NO_REVISION };
-	struct member_answer a = { .header = &none, .members = log_members(&c->memory) };
-	size_t i;
+	struct member_answer a = { .header = &none };
+	struct raftko_member peers[RAFTKO_MEMBERS_MAX];
+	int i, n = replica_check(raftko_members(etcd.replica, peers, RAFTKO_MEMBERS_MAX));
 
-	for (i = 0; i < a.members.n; i++) {
-		struct member *m = a.members.at[i];
-		const struct member *said = member_find(&etcd.store, m->id);
+	for (i = 0; i < n; i++) {
+		const struct member *said = member_find(&etcd.store, peers[i].id);
+		struct member *m = arena_get(&c->memory, sizeof(*m));
+		struct bytes *url = arena_get(&c->memory, sizeof(*url));
 
+		*url = bytes_of(arena_print(&c->memory, "udp://%s", peers[i].address));
+		m->id = peers[i].id;
+		m->is_learner = peers[i].flags & RAFTKO_LEARNER;
+		list_add(&m->peer_urls, &c->memory, url);
+		list_add(&a.members, &c->memory, m);
 		/* Clients look for endpoints here, also before the log has this daemon's. */
 		if (m->id == etcd.self.id)
 			said = &etcd.self;
@@ -332,12 +339,12 @@ static void serve_status(struct call *c)
 		.db_size_in_use = etcd.store.used,
 	};
 
-	log_status(&etcd.log);
+	replica_refresh_status();
 	a.leader = etcd.log.leader;
 	a.raft_index = etcd.log.last;
 	a.raft_term = etcd.log.term;
-	a.raft_applied_index = log_next() - 1;
-	a.is_learner = etcd.log.is_learner;
+	a.raft_applied_index = etcd.log.applied;
+	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (!a.leader) {
 		struct bytes text = bytes_of(no_leader.text);
 

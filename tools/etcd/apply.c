@@ -54,6 +54,9 @@ static void command_run(struct store *s, const struct command *c, uint64_t index
 		o->failure = lease_revoke(s, c->revoke->id);
 	} else if (c->member) {
 		member_set(s, c->member);
+	} else if (c->format && (c->format != store_format(s) || index < s->format_index)) {
+		s->format = c->format;
+		s->format_index = index;
 	}
 	for (i = 0; i < c->renew.n; i++)
 		lease_renew(s, ((struct lease_request *)c->renew.at[i])->id, index);
@@ -80,7 +83,9 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 
 	memset(o, 0, sizeof(*o));
 	s->term = r->term;
-	if (r->data.len < mark || memcmp(r->data.data, STORE_MARK, mark))
+	/* It was in flight during a downgrade, and a daemon of the first format would skip it. */
+	o->is_void = r->is_packed && store_format(s) < FORMAT_LIBRARY;
+	if (o->is_void || r->data.len < mark || memcmp(r->data.data, STORE_MARK, mark))
 		return;
 	c = proto_read(a, &command_message,
 		       (struct bytes){ r->data.data + mark, r->data.len - mark });

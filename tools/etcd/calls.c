@@ -5,28 +5,24 @@
  * Runs in the thread of the daemon.  Must never answer a write before its record was applied
  * here, nor propose again what may have happened.
  *
- * While no leader is known writes wait here and not in the kernel: then they certainly did not
- * happen when their time is up.
+ * While no leader is known, writes wait here and not in the library.  They get their term and time
+ * when they leave, and would otherwise be void on arrival.
  */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "daemon.h"
 
-#define STUCK_MS	10
+#define SAVING_MS	10		/* no event tells that a snapshot is written */
 #define TICK_MS		200		/* leases and time-outs are looked at so often */
 
 static struct call_list ready = TAILQ_HEAD_INITIALIZER(ready);		/* to be proposed */
-static struct call_list sent = TAILQ_HEAD_INITIALIZER(sent);		/* by serial */
-static struct call_list reading = TAILQ_HEAD_INITIALIZER(reading);	/* to ask for a barrier */
-static struct call_list asked = TAILQ_HEAD_INITIALIZER(asked);		/* wait for the barrier */
+static struct call_list sent = TAILQ_HEAD_INITIALIZER(sent);		/* the library ends them */
 static struct call_list renewing = TAILQ_HEAD_INITIALIZER(renewing);	/* for the next RENEW */
 static struct call_list renewed = TAILQ_HEAD_INITIALIZER(renewed);	/* in the RENEW under way */
 
-static bool asking;			/* a barrier is under way */
-static uint64_t barrier;		/* its index, 0 while that is not known */
 static struct call *renewal;		/* the RENEW under way, or NULL */
 static bool news;			/* something came since the last turn */
-static bool stuck;			/* something waits that no event will tell of */
 static int64_t ahead = INT64_MIN;	/* of the store's clock before the one of this node */
 
 struct call *call_new(void (*done)(struct call *c, const struct outcome *o))
@@ -83,13 +79,6 @@ void call_write(struct call *c)
 	news = true;
 }
 
-/* Waits until this node has everything that was acknowledged anywhere before. */
-void call_read(struct call *c)
-{
-	call_move(c, &reading);
-	news = true;
-}
-
 /* Renews the lease of @c->request, together with those of others. */
 void call_renew(struct call *c)
 {
@@ -123,7 +112,7 @@ static void calls_end(struct call_list *list, const struct outcome *o)
 
 /* --- The log speaks ------------------------------------------------------- */
 
-static void clock_learn(void)
+void calls_learn_clock(void)
 {
 	if (etcd.store.clock - etcd.now > ahead)
 		ahead = etcd.store.clock - etcd.now;
@@ -135,71 +124,72 @@ static void clock_learn(void)
  */
 void calls_begin(void)
 {
-	clock_learn();
+	calls_learn_clock();
 	ahead += STORE_LATE + 1;
 }
 
-static void record_apply(const struct record *r, uint64_t serial)
+/* A new leader can take the writes that wait. */
+void calls_wake(void)
 {
-	const struct outcome late = { .failure = &timed_out };
-	struct call *c = serial ? TAILQ_FIRST(&sent) : NULL;
-	struct arena a = {};
-	struct outcome o;
-
-	store_apply(&etcd.store, r, &a, &o);
-	clock_learn();
-	/* It is the first, unless a snapshot has taken the records of others. */
-	while (c && c->serial != serial)
-		c = TAILQ_NEXT(c, next);
-	if (c) {
-		if (!o.is_void)
-			call_end(c, &o);
-		else if (c->wanted && c->until > etcd.now)
-			call_write(c);
-		else
-			call_end(c, &late);
-	}
-	arena_free(&a);
-}
-
-static const char *state_load(struct bytes state)
-{
-	int64_t now = etcd.store.now;
-	const char *wrong;
-
-	store_free(&etcd.store);
-	store_init(&etcd.store);
-	etcd.store.now = now;
-	wrong = store_load(&etcd.store, state);
-	clock_learn();
-	return wrong;
-}
-
-static void state_save(struct buffer *b)
-{
-	store_save(&etcd.store, b);
-}
-
-static void barrier_answer(uint64_t index)
-{
-	struct call *c;
-
-	asking = false;
 	news = true;
-	barrier = index;
-	while (!index && (c = TAILQ_FIRST(&asked)))
-		call_move(c, &reading);
 }
 
-const struct log_user calls_log = { record_apply, state_load, state_save, barrier_answer };
+static void call_fail(struct call *c, int error)
+{
+	const struct outcome o = { .failure = error == -EMSGSIZE ? &too_large : &timed_out };
+
+	call_end(c, &o);
+}
+
+/* With RAFTKO_DONE this directly follows the command's apply, so etcd.outcome belongs to it. */
+static void write_done(void *call, const struct raftko_reply *reply)
+{
+	struct call *c = call;
+
+	if (reply->outcome != RAFTKO_DONE)
+		call_fail(c, reply->error);
+	else if (!etcd.outcome.is_void)
+		call_end(c, &etcd.outcome);
+	else if (c->wanted && c->until > etcd.now)
+		call_write(c);
+	else
+		call_fail(c, -ETIMEDOUT);
+}
+
+static void read_done(void *call, const struct raftko_reply *reply)
+{
+	const struct outcome passed = {};
+
+	if (reply->outcome == RAFTKO_DONE)
+		call_end(call, &passed);
+	else
+		call_fail(call, reply->error);
+}
+
+static uint32_t time_left(const struct call *c)
+{
+	return c->until > etcd.now ? c->until - etcd.now : 1;
+}
+
+/* Waits until this node has everything that was acknowledged anywhere before. */
+void call_read(struct call *c)
+{
+	const struct raftko_request request = { sizeof(request), read_done, c, time_left(c) };
+
+	call_move(c, &sent);
+	replica_check(raftko_barrier(etcd.replica, &request));
+}
 
 /* --- Each turn ------------------------------------------------------------ */
 
 static void renewal_done(struct call *c, const struct outcome *o)
 {
+	const struct outcome lost = { .failure = &no_leader };
+
 	(void)c;
 	renewal = NULL;
-	calls_end(&renewed, o);
+	calls_end(&renewed, o->failure ? &lost : o);
+	news = true;
 }
 
 /* One RENEW at a time: all that come meanwhile go into the next. */
@@ -220,91 +210,37 @@ static void renewal_start(void)
 	call_write(renewal);
 }
 
-/* Hands over what fits.  Returns false if the log has no room at the moment. */
-static bool ready_propose(void)
+static void call_propose(struct call *c)
 {
-	struct bytes commands[LOG_BATCH];
-	uint64_t serials[LOG_BATCH];
-	size_t ends[LOG_BATCH], n = 0, taken, i;
-	struct buffer b = {};
-	struct call *c;
+	const struct raftko_request request = { sizeof(request), write_done, c, time_left(c) };
+	static struct buffer b;
+	int error;
 
-	clock_learn();
-	TAILQ_FOREACH(c, &ready, next) {
-		if (n == LOG_BATCH || b.end > LOG_BATCH_BYTES - LOG_COMMAND_MAX)
-			break;
-		c->command.term = etcd.store.term;
-		c->command.time = ahead + etcd.now;
-		c->command.idle = c->command.time - etcd.store.clock;
-		buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
-		proto_write(&b, &command_message, &c->command);
-		ends[n++] = b.end;
-	}
-	for (i = 0; i < n; i++) {
-		size_t start = i ? ends[i - 1] : 0;
-
-		commands[i] = (struct bytes){ b.data + start, ends[i] - start };
-	}
-	taken = log_propose(commands, n, serials);
-	buffer_free(&b);
-	for (i = 0; i < taken; i++) {
-		c = TAILQ_FIRST(&ready);
-		c->serial = serials[i];
-		call_move(c, &sent);
-	}
-	return taken == n;
+	c->command.term = etcd.store.term;
+	c->command.time = ahead + etcd.now;
+	c->command.idle = c->command.time - etcd.store.clock;
+	b.end = 0;
+	buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
+	proto_write(&b, &command_message, &c->command);
+	call_move(c, &sent);
+	error = raftko_propose(etcd.replica, b.data, b.end, &request);
+	if (error)
+		call_fail(c, error);
 }
 
-static void reads_turn(void)
+static void calls_expire(struct call_list *list, const struct failure *failure)
 {
-	struct outcome o = {};
-	struct call *c;
-
-	if (barrier && log_next() >= barrier) {
-		barrier = 0;
-		calls_end(&asked, &o);
-	}
-	if (asking || barrier || TAILQ_EMPTY(&reading) || !log_leader())
-		return;
-	while ((c = TAILQ_FIRST(&reading)))
-		call_move(c, &asked);
-	asking = true;
-	log_barrier();
-}
-
-/* Answers those whose time is up.  What was proposed may happen yet. */
-static void calls_expire(void)
-{
-	struct call_list *lists[] = { &ready, &sent, &reading, &asked, &renewing, &renewed };
-	const struct outcome late = { .failure = &timed_out }, lost = { .failure = &no_leader };
+	struct call_list expired = TAILQ_HEAD_INITIALIZER(expired);
+	const struct outcome o = { .failure = failure };
 	struct call *c, *next;
-	size_t i;
 
-	for (i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
-		for (c = TAILQ_FIRST(lists[i]); c; c = next) {
-			next = TAILQ_NEXT(c, next);
-			if (c->until > etcd.now || c == renewal)
-				continue;
-			if (lists[i] != &sent) {
-				call_end(c, i < 4 ? &late : &lost);
-				continue;
-			}
-			if (c->done)
-				c->done(c, &late);
-			c->done = NULL;
-			call_detach(c);
-			c->wanted = false;
-			/* A snapshot has taken its record, or the node was removed. */
-			if (c->until + REQUEST_MS < etcd.now && log_decided(c->serial))
-				call_free(c);
-		}
+	/* In two steps, because the end of a call may free other calls of its stream. */
+	for (c = TAILQ_FIRST(list); c; c = next) {
+		next = TAILQ_NEXT(c, next);
+		if (c->until <= etcd.now)
+			call_move(c, &expired);
 	}
-	if (renewal && renewal->until <= etcd.now) {
-		c = renewal;
-		renewal = NULL;
-		call_leave(c);
-		calls_end(&renewed, &lost);
-	}
+	calls_end(&expired, &o);
 }
 
 void calls_turn(void)
@@ -314,12 +250,14 @@ void calls_turn(void)
 	news = false;
 	if (etcd.now - looked >= 100) {
 		looked = etcd.now;
-		calls_expire();
+		calls_expire(&ready, &timed_out);
+		calls_expire(&renewing, &no_leader);
+		calls_expire(&renewed, &no_leader);
 	}
 	renewal_start();
-	stuck = !TAILQ_EMPTY(&ready) &&
-		(!log_leader() || !ready_propose() || !TAILQ_EMPTY(&ready));
-	reads_turn();
+	calls_learn_clock();
+	while (etcd.log.leader && !TAILQ_EMPTY(&ready))
+		call_propose(TAILQ_FIRST(&ready));
 }
 
 /* How long the next turn can wait if nothing happens, in ms. */
@@ -327,5 +265,5 @@ int calls_patience(void)
 {
 	if (news)
 		return 0;
-	return stuck || barrier || !TAILQ_EMPTY(&reading) ? STUCK_MS : TICK_MS;
+	return replica_is_saving() ? SAVING_MS : TICK_MS;
 }

@@ -15,7 +15,7 @@
 #define SAMPLE_MS	60000
 #define SAMPLES		10		/* the history of so many minutes stays */
 
-static struct call *expiry, *cleaning, *introduction;	/* under way, or NULL */
+static struct call *expiry, *cleaning, *introduction, *reformat;	/* under way, or NULL */
 
 static void chore_done(struct call *c, const struct outcome *o)
 {
@@ -26,6 +26,8 @@ static void chore_done(struct call *c, const struct outcome *o)
 		cleaning = NULL;
 	if (c == introduction)
 		introduction = NULL;
+	if (c == reformat)
+		reformat = NULL;
 }
 
 /*
@@ -38,11 +40,11 @@ static void clock_turn(void)
 	static int64_t last, held_until;
 	static uint32_t leader;
 	int64_t step = etcd.now - last;
-	uint32_t current = log_leader();
+	uint32_t current = etcd.log.leader;
 
 	last = etcd.now;
 	if (current != leader)
-		held_until = etcd.now + etcd.log.election_ms;
+		held_until = etcd.now + etcd.log.election_timeout_ms;
 	leader = current;
 	if (current && etcd.now >= held_until)
 		etcd.store.now += step < STEP_MAX ? step : STEP_MAX;
@@ -149,14 +151,28 @@ static bool is_known(void)
 	return same;
 }
 
-/* Puts name, URL and memory limit of this daemon into the log, unless they are there. */
+/* Puts name, URL, memory limit and format of this daemon into the log, unless they are there. */
 void chores_introduce(void)
 {
+	format_announce();
 	if (introduction || is_known())
 		return;
 	introduction = call_new(chore_done);
 	introduction->command.member = &etcd.self;
 	call_write(introduction);
+}
+
+static void format_change(void)
+{
+	uint64_t format = format_negotiate();
+
+	if (!format || reformat)
+		return;
+	reformat = call_new(chore_done);
+	/* The members may have changed before it could be proposed again. */
+	reformat->wanted = false;
+	reformat->command.format = format;
+	call_write(reformat);
 }
 
 void chores_turn(void)
@@ -167,11 +183,12 @@ void chores_turn(void)
 	if (etcd.now - looked < 200)
 		return;
 	looked = etcd.now;
-	log_status(&etcd.log);
+	replica_refresh_status();
 	if (!etcd.listening)
 		return;
 	leases_expire();
 	history_clean();
 	late_void();
+	format_change();
 	chores_introduce();
 }

@@ -167,9 +167,9 @@ static void leader_look(void)
 	struct client *c;
 	struct stream *s;
 
-	if (log_leader())
+	if (etcd.log.leader)
 		led = etcd.now;
-	if (etcd.now - led <= 3 * (int64_t)etcd.log.election_ms)
+	if (etcd.now - led <= 3 * (int64_t)etcd.log.election_timeout_ms)
 		return;
 	TAILQ_FOREACH(c, &clients, next)
 		TAILQ_FOREACH(s, &c->streams, next)

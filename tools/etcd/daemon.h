@@ -8,13 +8,17 @@
  *   lock.c      locks and elections
  *   password.c  which clients may use the keys
  *   calls.c     requests that wait for the log
+ *   replica.c   the store as a state machine of libraftko
+ *   format.c    the format that all daemons can read
  *   chores.c    what the daemon proposes by itself
  */
 #ifndef _RAFT_ETCD_DAEMON_H
 #define _RAFT_ETCD_DAEMON_H
 
+#include <raftko.h>
+
 #include "client.h"
-#include "log.h"
+#include "store.h"
 
 #define VERSION_SAID	"3.4.0"		/* clients make numbers of it: digits and dots */
 #define REQUEST_MS	7000		/* until a request is given up, as in etcd */
@@ -44,7 +48,6 @@ struct route {
  * @wanted: it may be proposed again if it becomes void
  * @request: of the client, as it was decoded into @memory
  * @until: when it is given up, by @now of struct daemon
- * @serial: of its proposal
  */
 struct call {
 	TAILQ_ENTRY(call) next;
@@ -58,7 +61,6 @@ struct call {
 	void *request;
 	struct command command;
 	int64_t until;
-	uint64_t serial;
 };
 
 TAILQ_HEAD(call_list, call);
@@ -66,12 +68,18 @@ TAILQ_HEAD(call_list, call);
 /**
  * struct daemon - what all parts use
  * @now: of this turn, ms; a clock that nobody sets or slews
+ * @outcome: of the last command that was applied
+ * @log: updated when the leader changes, and five times a second
+ * @format_max: the highest format that this daemon may use
  * @self: what this daemon says of itself in the log
  */
 struct daemon {
 	struct store store;
 	int64_t now;
-	struct log_status log;
+	struct raftko *replica;
+	struct outcome outcome;
+	struct raftko_status log;
+	uint64_t format_max;
 	struct member self;
 	bool listening;
 };
@@ -79,7 +87,6 @@ struct daemon {
 extern struct daemon etcd;
 
 /* calls.c */
-extern const struct log_user calls_log;
 struct call *call_new(void (*done)(struct call *c, const struct outcome *o));
 void call_attach(struct call *c, struct stream *s, size_t size);
 void call_write(struct call *c);
@@ -87,9 +94,23 @@ void call_read(struct call *c);
 void call_renew(struct call *c);
 void call_leave(struct call *c);
 void call_free(struct call *c);
+void calls_wake(void);
+void calls_learn_clock(void);
 void calls_begin(void);
 void calls_turn(void);
 int calls_patience(void);
+
+/* replica.c */
+extern const struct raftko_machine replica_machine;
+int replica_check(int result);
+void replica_refresh_status(void);
+bool replica_is_saving(void);
+void replica_turn(void);
+
+/* format.c */
+void format_follow(void);
+void format_announce(void);
+uint64_t format_negotiate(void);
 
 /* chores.c */
 void chores_introduce(void);

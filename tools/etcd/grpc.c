@@ -223,7 +223,7 @@ static int request_begin(struct stream *s)
 		s->ended = true;
 		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
 	}
-	if (s->needs_leader && !log_leader())
+	if (s->needs_leader && !etcd.log.leader)
 		stream_end(s, &no_leader);
 	if (s->refusal.text)
 		stream_end(s, &s->refusal);

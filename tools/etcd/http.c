@@ -247,7 +247,7 @@ static void get_serve(struct client *c, struct bytes path)
 				 VERSION_SAID "\"}");
 	else if (!is(path, "/health"))
 		http_say(c, 404, "404 page not found\n");
-	else if (log_leader())
+	else if (etcd.log.leader)
 		http_say(c, 200, "{\"health\":\"true\"}");
 	else
 		http_say(c, 503, "{\"health\":\"false\"}");

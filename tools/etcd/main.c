@@ -38,6 +38,7 @@ static const char usage[] =
 	"  -p, --password-file FILE\n"
 	"                         clients need the NAME:PASSWORD in it; the same on all members\n"
 	"  -u, --user NAME        runs as this user once /dev/raft is open\n"
+	"      --format NUMBER    the highest format of log and snapshots; 1 allows a downgrade\n"
 	"  -h, --help\n"
 	"  -V, --version\n";
 
@@ -49,6 +50,7 @@ static const struct option options[] = {
 	{ "memory", required_argument, NULL, 'm' },
 	{ "password-file", required_argument, NULL, 'p' },
 	{ "user", required_argument, NULL, 'u' },
+	{ "format", required_argument, NULL, 'F' },
 	{ "help", no_argument, NULL, 'h' },
 	{ "version", no_argument, NULL, 'V' },
 	{}
@@ -77,6 +79,17 @@ static int64_t memory_parse(const char *text)
 	return bytes;
 }
 
+static uint64_t format_parse(const char *text)
+{
+	char *end;
+	long format = strtol(text, &end, 10);
+
+	if (*end || format < FORMAT_FIRST || format > FORMAT_MAX)
+		errx(2, "--format %s: a number from %d to %d is expected", text, FORMAT_FIRST,
+		     FORMAT_MAX);
+	return format;
+}
+
 static void options_read(int argc, char **argv)
 {
 	static char machine[65];
@@ -87,6 +100,7 @@ static void options_read(int argc, char **argv)
 	gethostname(machine, sizeof(machine) - 1);
 	etcd.self.name = bytes_of(machine);
 	etcd.self.memory = MEMORY_DEFAULT;
+	etcd.format_max = FORMAT_MAX;
 	while ((c = getopt_long(argc, argv, "g:l:a:n:m:p:u:hV", options, NULL)) != -1) {
 		switch (c) {
 		case 'g':
@@ -114,6 +128,9 @@ static void options_read(int argc, char **argv)
 			user = getpwnam(optarg);
 			if (!user)
 				errx(2, "--user %s: there is no such user", optarg);
+			break;
+		case 'F':
+			etcd.format_max = format_parse(optarg);
 			break;
 		case 'h':
 			fputs(usage, stdout);
@@ -155,9 +172,14 @@ static void clients_welcome(struct call *c, const struct outcome *o)
  */
 static void start(void)
 {
+	struct epoll_event event = { .events = EPOLLIN };
+
+	if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, raftko_fd(etcd.replica), &event))
+		err(1, "epoll");
 	etcd.now = clock_ms();
-	while (log_turn())
-		;
+	while (epoll_wait(epoll_fd, &event, 1, 0))
+		replica_turn();
+	replica_refresh_status();
 	call_read(call_new(clients_welcome));
 }
 
@@ -175,8 +197,8 @@ int main(int argc, char **argv)
 	epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	if (epoll_fd < 0)
 		err(1, "epoll");
-	log_open(group, &calls_log, epoll_fd);
-	log_status(&etcd.log);
+	replica_check(raftko_open(&etcd.replica, group, &replica_machine, &etcd.store));
+	replica_refresh_status();
 	if (password_file)
 		password_read(password_file);
 	if (user && (initgroups(user->pw_name, user->pw_gid) || setgid(user->pw_gid) ||
@@ -195,8 +217,8 @@ int main(int argc, char **argv)
 		/* First what clients say: a renewal that has come must not come too late. */
 		clients_turn();
 		calls_turn();
-		more = log_turn();
+		replica_turn();
 		chores_turn();
-		more = clients_turn() || more;
+		more = clients_turn();
 	}
 }

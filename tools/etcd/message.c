@@ -413,6 +413,7 @@ FIELDS(command) = {
 	{ FIELD(command, 8, MESSAGE, expire), .message = &lease_end_message, .many = true },
 	{ FIELD(command, 9, MESSAGE, member), .message = &member_message },
 	{ FIELD(command, 10, INT, idle) },
+	{ FIELD(command, 11, UINT, format) },
 };
 
 TABLE(command, command);
@@ -428,6 +429,8 @@ FIELDS(saved) = {
 	{ FIELD(saved, 8, UINT, seen) },
 	{ FIELD(saved, 9, MESSAGE, member), .message = &member_message },
 	{ FIELD(saved, 10, BOOL, end) },
+	{ FIELD(saved, 11, UINT, format) },
+	{ FIELD(saved, 12, UINT, format_index) },
 };
 
 TABLE(saved, saved);

@@ -278,6 +278,7 @@ struct command {
 	struct list renew;			/* struct lease_request */
 	struct list expire;			/* struct lease_end */
 	struct member *member;
+	uint64_t format;
 };
 
 /* A snapshot is a row of these.  The last one has @end. */
@@ -290,6 +291,7 @@ struct saved {
 	uint64_t seen;
 	struct member *member;
 	bool end;
+	uint64_t format, format_index;
 };
 
 extern const struct message header_message, key_value_message, range_message,

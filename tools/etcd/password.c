@@ -31,7 +31,7 @@ static void token_make(const struct credentials *user, char *to)
 	unsigned char hash[crypto_generichash_BYTES];
 	struct buffer b = {};
 
-	buffer_print(&b, "raft-etcd token %llu ", (unsigned long long)etcd.log.group);
+	buffer_print(&b, "raft-etcd token %llu ", (unsigned long long)etcd.log.group_id);
 	proto_write(&b, &credentials_message, user);
 	crypto_generichash(hash, sizeof(hash), (unsigned char *)b.data, b.end, NULL, 0);
 	sodium_bin2hex(to, TOKEN_LEN + 1, hash, sizeof(hash));

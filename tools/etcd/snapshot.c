@@ -35,6 +35,8 @@ void store_save(const struct store *s, struct buffer *b)
 		.compacted = s->compacted,
 		.clock = s->clock,
 		.term = s->term,
+		.format = s->format,
+		.format_index = s->format_index,
 	};
 	const struct saved end = { .end = true };
 	const struct version *v;
@@ -111,6 +113,8 @@ const char *store_load(struct store *s, struct bytes data)
 			s->compacted = item->compacted;
 			s->clock = item->clock;
 			s->term = item->term;
+			s->format = item->format;
+			s->format_index = item->format_index;
 		}
 		item_load(s, item);
 		end = item->end;

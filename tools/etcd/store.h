@@ -18,6 +18,11 @@
 #define LIMIT_OPS	128		/* in each part of a transaction, as in etcd */
 #define LIMIT_TTL	9000000000
 
+/* Formats of the log and of snapshots.  format.c decides which one is in force. */
+#define FORMAT_FIRST	1
+#define FORMAT_LIBRARY	2		/* libraftko's snapshot header, and packed commands */
+#define FORMAT_MAX	FORMAT_LIBRARY
+
 /* An answer that is no success.  @code is that of gRPC; HTTP's follows from it. */
 struct failure {
 	const char *text;
@@ -67,6 +72,8 @@ struct lease {
  * @compacted: older versions than at this revision are gone
  * @term: of the last record that was applied
  * @clock: highest time of all commands, ms
+ * @format: FORMAT_*, or 0 if no command has set it: use store_format()
+ * @format_index: log index of that command
  * @used: bytes of keys and versions
  * @history: versions since @compacted, from @first to @last, in order of revision
  * @now: clock of the leases at this node, ms.  Its owner moves it; nothing else depends on it
@@ -75,6 +82,7 @@ struct store {
 	int64_t revision, compacted;
 	uint64_t term;
 	int64_t clock;
+	uint64_t format, format_index;
 	size_t used;
 	void *key_tree, *lease_tree;
 	struct key_list keys;
@@ -86,9 +94,15 @@ struct store {
 	int64_t now;
 };
 
+static inline uint64_t store_format(const struct store *s)
+{
+	return s->format ?: FORMAT_FIRST;
+}
+
 struct record {
 	uint64_t index, term;
 	struct bytes data;
+	bool is_packed;
 };
 
 /**

@@ -69,7 +69,7 @@ static void header_fill(struct arena *a, struct header **h)
 {
 	if (!*h)
 		*h = arena_get(a, sizeof(**h));
-	(*h)->cluster_id = etcd.log.group;
+	(*h)->cluster_id = etcd.log.group_id;
 	(*h)->member_id = etcd.log.node;
 	(*h)->raft_term = etcd.store.term ? etcd.store.term : 1;
 	if (!(*h)->revision)

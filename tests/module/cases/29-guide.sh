@@ -88,7 +88,7 @@ t "raftctl(8): a cluster on one machine" t_man_example
 
 t_guide_restore() {
 	local total conf=/etc/raft/demo.conf
-	program=("$RAFT_TOOLS/example-total") file=''
+	program=("$RAFT_TOOLS/example-total")
 	cluster demo 3 -s 1M SnapshotAt=5
 	ones 1
 	counter_at 1
@@ -96,7 +96,7 @@ t_guide_restore() {
 	ones 300
 	until_true has_snapshot 1 0 || fail "node 1 has no snapshot: $(cat "$TMP/counter.1")"
 	guide 1 backup "Back up the state" 1
-	total=$(cat "$TMP/backup")
+	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
 	[ "$total" -gt 0 ] || fail "the backup is '$total'"
 	raft_down demo 1 2 3
 	rm "$RAFT_DIR"/demo.*

@@ -9,7 +9,7 @@ t_etcd() {
 }
 t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
 
-# The daemon would take its own writes for those of another node, and answer none.
+# A later boot numbers its proposals anew, and the daemon must still recognize its own writes.
 t_etcd_boot() {
 	boot_behind
 	ns 3 "$RAFT_TOOLS/raft-etcd" 2>"$TMP/daemon" &
@@ -17,9 +17,9 @@ t_etcd_boot() {
 	raft_up g 1 2
 	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
 	later 1000
-	until_true grep -q 'later boot' "$TMP/daemon" || fail "the daemon goes on"
+	until_true ns 3 curl -sf -d '{"key":"key1"}' http://127.0.0.1:2379/v3/kv/put || fail "no write is answered: $(cat "$TMP/daemon")"
 }
-t "raft-etcd: ends, to be started again, when its node goes on as a later boot" t_etcd_boot
+t "raft-etcd: keeps serving when its node continues as a later boot" t_etcd_boot
 
 t_etcd_refused() {
 	refused 1 "no group is named" ns 1 "$RAFT_TOOLS/raft-etcd"

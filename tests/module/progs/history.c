@@ -22,11 +22,12 @@
  *	-j		note writes before they are made, as lines "#?": this machine
  *			may be switched off
  *	-b		broken on purpose: read without a barrier
+ *	-R		beside a released version: its formats, and no sessions
  *
  * A client does one operation after the other at one node: it writes a value that
  * nobody else writes, or reads: a barrier, then the node's state machine, which
- * history_replica.c keeps.  What a proposal's error means for the history is
- * what <linux/raft.h> says.  A client whose node is down waits.
+ * history_replica.c keeps.  The history records the outcome that libraftko reports.
+ * A client whose node is down waits.
  *
  * At a leader that is cut off whoever writes soon waits, and reads no more.  So one
  * client of each node only reads: it would see what is stale there.
@@ -34,8 +35,8 @@
  * SIGTERM ends the load.  Then each node reads each key once more, a list with all
  * of its elements, when it can; so the nodes must be well again by then.
  *
- * Never repeats an operation, and never tells a time that is not sure: a call is
- * told by the clock before it, a return by the clock after it.
+ * A third of the writes use a session, and only those are retried.  A call is
+ * timed by the clock before it, a return by the clock after it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -51,9 +52,7 @@
 #include <unistd.h>
 
 #include "history.h"
-#include "ioc.h"
 
-#define TIMEOUT_MS	3000
 #define REST_US		100000		/* after an error */
 #define FINAL_S		180
 #define TICK_US		500
@@ -75,6 +74,7 @@ static struct {
 	const char *clock;
 	bool journal;
 	bool broken;
+	bool released;
 } opt = {
 	.group = "g", .node = 1, .clients = 3, .keys = 2, .ops = 100000,
 	.think_ms = 20, .writes = 50, .lease = 30, .seed = 1,
@@ -88,8 +88,7 @@ static volatile sig_atomic_t ended;
  * struct client - does one operation after the other
  * @id: its name in the history
  * @replica: the state machine of its node
- * @fd: the node, -1 if it is down
- * @instance: which run of the node's group @fd belongs to
+ * @session: for some of its writes
  * @writes: percent of its operations
  * @seed: of its random numbers
  * @count: values that it wrote
@@ -98,8 +97,7 @@ struct client {
 	pthread_t thread;
 	uint32_t id;
 	struct replica *replica;
-	int fd;
-	uint64_t instance;
+	struct replica_session session;
 	unsigned int writes;
 	unsigned int seed;
 	uint32_t count;
@@ -169,17 +167,12 @@ static void line_end(void)
 	funlockfile(history);
 }
 
-static void node_leave(struct client *c)
-{
-	close(c->fd);
-	c->fd = -1;
-}
-
-static void do_write(struct client *c, unsigned int key)
+static bool do_write(struct client *c, unsigned int key)
 {
 	uint64_t value = (uint64_t)c->id << 24 | ++c->count, call, ret, index;
 	const char *what = opt.list ? "append" : "write";
-	int err;
+	struct replica_session *session = opt.released || c->count % 3 ? NULL : &c->session;
+	enum raftko_outcome outcome;
 
 	call = now();
 	if (opt.journal) {
@@ -187,15 +180,13 @@ static void do_write(struct client *c, unsigned int key)
 		fprintf(history, " %" PRIu64, value);
 		line_end();
 	}
-	err = replica_propose(c->fd, key, value, TIMEOUT_MS, &index);
+	outcome = replica_write(c->replica, session, key, value, &index);
 	ret = now();
-	if (err) {
+	if (outcome == RAFTKO_UNKNOWN || outcome == RAFTKO_NOT_DONE) {
 		line_begin(c, "", call, key, what);
-		fprintf(history, " %" PRIu64 "%s", value,
-			raft_ioc_unknown(RAFT_OP_PROPOSE, err) ? "" : " fail");
+		fprintf(history, " %" PRIu64 "%s", value, outcome == RAFTKO_UNKNOWN ? "" : " fail");
 		line_end();
-		node_leave(c);
-		return;
+		return false;
 	}
 	line_begin(c, "", call, key, NULL);
 	fprintf(history, "%" PRIu64 " %u/%s %" PRIu64 " ", ret, key, what, value);
@@ -205,6 +196,7 @@ static void do_write(struct client *c, unsigned int key)
 	else
 		fputs("ok", history);
 	line_end();
+	return true;
 }
 
 static void view_print(const struct replica_view *view)
@@ -223,39 +215,24 @@ static void view_print(const struct replica_view *view)
 		fprintf(history, "%s%" PRIu64, i ? "," : "", view->values[i]);
 }
 
-/* 0, or an error that the history tells, too. */
-static int do_read(struct client *c, unsigned int key, bool lease, bool all)
+/* Returns false if it failed, which the history tells, too. */
+static bool do_read(struct client *c, unsigned int key, enum replica_read how, bool all)
 {
-	uint64_t index = HISTORY_LATEST, call = now(), ret;
+	uint64_t call = now(), ret;
 	struct replica_view view;
-	int err = 0;
 
-	if (!opt.broken)
-		err = raft_ioc_read(c->fd, lease ? RAFT_READ_LEASE : 0,
-				    TIMEOUT_MS, &index);
-	if (!err)
-		err = replica_read(c->replica, c->instance, key, index, all,
-				   &view);
-	ret = now();
-	if (err) {
+	if (!replica_read(c->replica, key, opt.broken ? READ_STALE : how, all, &view)) {
 		line_begin(c, "", call, key, "read fail");
 		line_end();
-		node_leave(c);
-		return err;
+		return false;
 	}
+	ret = now();
 	line_begin(c, "", call, key, NULL);
 	fprintf(history, "%" PRIu64 " %u/read ", ret, key);
 	view_print(&view);
 	line_end();
 	free(view.values);
-	return 0;
-}
-
-static bool node_there(struct client *c)
-{
-	if (c->fd < 0)
-		c->fd = replica_use(c->replica, &c->instance);
-	return c->fd >= 0;
+	return true;
 }
 
 static unsigned int dice(struct client *c, unsigned int sides)
@@ -267,22 +244,21 @@ static void *client_main(void *arg)
 {
 	struct client *c = arg;
 	unsigned int key, ops = 0;
-	bool lease;
+	bool lease, well = false;
 
 	while (!ended && ops < opt.ops) {
-		usleep(c->fd < 0 ? REST_US : dice(c, 2000 * opt.think_ms + 1));
-		if (!node_there(c))
+		usleep(well ? dice(c, 2000 * opt.think_ms + 1) : REST_US);
+		well = replica_is_up(c->replica);
+		if (!well)
 			continue;
 		ops++;
 		key = dice(c, opt.keys);
 		lease = dice(c, 100) < opt.lease;
 		if (dice(c, 100) < c->writes)
-			do_write(c, key);
+			well = do_write(c, key);
 		else
-			do_read(c, key, lease, false);
+			well = do_read(c, key, lease ? READ_LEASE : READ_BARRIER, false);
 	}
-	if (c->fd >= 0)
-		node_leave(c);
 	return NULL;
 }
 
@@ -292,13 +268,12 @@ static void final_read(struct client *c)
 	unsigned int key;
 
 	for (key = 0; key < opt.keys; key++) {
-		while (!node_there(c) || do_read(c, key, false, true)) {
+		while (!replica_is_up(c->replica) || !do_read(c, key, READ_BARRIER, true)) {
 			if (time(NULL) > end)
 				die("a node does not come back", ETIMEDOUT);
 			usleep(REST_US);
 		}
 	}
-	node_leave(c);
 }
 
 static void client_init(struct client *c, struct replica *r, unsigned int node,
@@ -306,7 +281,6 @@ static void client_init(struct client *c, struct replica *r, unsigned int node,
 {
 	c->id = (opt.run * 100 + node) * 100 + k;
 	c->replica = r;
-	c->fd = -1;
 	c->writes = k ? opt.writes : 0;
 	c->seed = opt.seed * 10007 + c->id;
 }
@@ -325,7 +299,7 @@ static void load(void)
 	for (i = 0; i < n; i++) {
 		if (opt.nodes && asprintf(&netns, "/run/netns/n%u", i + 1) < 0)
 			die("clients", ENOMEM);
-		r = replica_start(opt.group, netns);
+		r = replica_start(opt.group, netns, opt.released);
 		for (k = 0; k < each; k++)
 			client_init(&c[i * each + k], r, first + i, k);
 	}
@@ -364,13 +338,15 @@ static void option(int o, const char *arg)
 		opt.journal = true;
 	else if (o == 'b')
 		opt.broken = true;
+	else if (o == 'R')
+		opt.released = true;
 }
 
 static void options(int argc, char **argv)
 {
 	int o;
 
-	while ((o = getopt(argc, argv, "g:n:i:r:c:k:o:t:w:l:s:C:jb")) != -1) {
+	while ((o = getopt(argc, argv, "g:n:i:r:c:k:o:t:w:l:s:C:jbR")) != -1) {
 		if (o == '?')
 			exit(2);
 		option(o, optarg);

@@ -7,9 +7,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <raftko.h>
 
 #define HISTORY_KEYS	16	/* at most */
-#define HISTORY_LATEST	UINT64_MAX
 
 /**
  * struct replica_view - a key as of an index
@@ -25,13 +25,20 @@ struct replica_view {
 	uint64_t *values;
 };
 
+/* A client's session; all zero at first. */
+struct replica_session {
+	uint64_t id, number;
+};
+
+enum replica_read { READ_BARRIER, READ_LEASE, READ_STALE };
+
 struct replica;
 
-struct replica *replica_start(const char *group, const char *netns);
-int replica_use(struct replica *r, uint64_t *instance);
-int replica_read(struct replica *r, uint64_t instance, unsigned int key,
-		 uint64_t index, bool all, struct replica_view *view);
-int replica_propose(int fd, unsigned int key, uint64_t value,
-		    uint32_t timeout_ms, uint64_t *index);
+struct replica *replica_start(const char *group, const char *netns, bool released);
+bool replica_is_up(struct replica *r);
+bool replica_read(struct replica *r, unsigned int key, enum replica_read how, bool all,
+		  struct replica_view *view);
+enum raftko_outcome replica_write(struct replica *r, struct replica_session *session,
+				  unsigned int key, uint64_t value, uint64_t *place);
 
 #endif /* _HISTORY_H */

@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * history_replica.c - a node's state machine: a few keys, made of nothing but the
- * records that /dev/raft of that node returns.
+ * history_replica.c - a node's state machine on libraftko: a few keys.
  *
- * A thread per node reads them; who has a barrier's index reads the rest itself.
- * All versions of a key are kept, so that a read sees what its barrier promised
- * and not more: what the node learns a moment later would hide a barrier that
- * promises too little.
+ * All versions of a key are kept, so that a read sees exactly the index of its barrier.  Later
+ * commands would hide a barrier that promises too little.
  *
- * When the group stops, all is forgotten, and read again from the first record
- * once it runs again.  A barrier of one run says nothing about the next: each run
- * is an instance, whose file descriptor serves proposals and barriers too.
- *
- * When the log fills up, the thread gives the kernel a snapshot.  It has all versions of
- * all keys, so that a reader of an older index still finds its own.
+ * One thread per node runs the library's loop, and opens it anew, with an empty state, whenever the
+ * group has stopped.  Clients make their requests under the same lock, and sleep until the reply.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -27,10 +20,11 @@
 
 #include "../../lincheck/lincheck.h"
 #include "history.h"
-#include "ioc.h"
 
 #define COMMAND_MAGIC	0x68697374u
 #define RETRY_US	50000
+#define TIMEOUT_MS	3000
+#define ATTEMPTS	3	/* of a command in a session */
 
 /**
  * struct command - what the clients propose
@@ -82,22 +76,31 @@ struct key {
 
 /**
  * struct replica - a node's state machine
- * @lock: protects all below
- * @group: constant: name of the group
- * @netns: constant: file of the namespace, or NULL: this one
- * @fd: attached to the group, -1 if there is none
- * @instance: grows when @fd is another one
- * @applied: index of the last record
- * @keys: what it was all made for
+ * @lock: protects @node and @keys
+ * @replied: a request has ended
+ * @group: name of the group
+ * @netns: file of the node's network namespace, or NULL for the current one
+ * @released: a released version of this program runs on another node
+ * @node: NULL while the group does not run
  */
 struct replica {
 	pthread_mutex_t lock;
+	pthread_cond_t replied;
 	const char *group;
 	const char *netns;
-	int fd;
-	uint64_t instance;
-	uint64_t applied;
+	bool released;
+	struct raftko *node;
 	struct key keys[HISTORY_KEYS];
+};
+
+/* A request.  If it has @view, that gets @key as of the barrier. */
+struct call {
+	struct replica *replica;
+	const struct key *key;
+	struct replica_view *view;
+	bool all, ended;
+	enum raftko_outcome outcome;
+	uint64_t index, result;
 };
 
 static void die(const char *what, int error)
@@ -106,58 +109,10 @@ static void die(const char *what, int error)
 	exit(1);
 }
 
-/* The thread comes back, lest it keep a deleted namespace alive. */
-static int device_open(const struct replica *r)
-{
-	int home = -1, there, fd;
-
-	if (r->netns) {
-		home = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-		there = open(r->netns, O_RDONLY | O_CLOEXEC);
-		if (home < 0 || there < 0 || setns(there, CLONE_NEWNET)) {
-			fd = -errno;
-			close(there);
-			close(home);
-			return fd;
-		}
-		close(there);
-	}
-	fd = raft_ioc_open(O_RDWR | O_NONBLOCK);
-	if (r->netns && setns(home, CLONE_NEWNET))
-		die("cannot leave a namespace", errno);
-	close(home);
-	return fd;
-}
-
-static int instance_open(const struct replica *r)
-{
-	int fd = device_open(r), ret;
-
-	if (fd < 0)
-		return fd;
-	ret = raft_ioc_attach(fd, r->group);
-	if (!ret)
-		return fd;
-	close(fd);
-	return ret;
-}
-
-/* The state becomes an empty one, as of before the first record. */
 static void forget(struct replica *r)
 {
-	int i;
-
-	r->applied = 0;
-	for (i = 0; i < HISTORY_KEYS; i++)
+	for (int i = 0; i < HISTORY_KEYS; i++)
 		r->keys[i].n = 0;
-}
-
-static void instance_end(struct replica *r)
-{
-	close(r->fd);
-	r->fd = -1;
-	r->instance++;
-	forget(r);
 }
 
 static void version_add(struct key *k, uint64_t index, uint64_t value)
@@ -177,148 +132,110 @@ static void version_add(struct key *k, uint64_t index, uint64_t value)
 	k->n++;
 }
 
-static void apply(struct replica *r, const struct raft_record *rec,
-		  const char *data)
+/* The result is the value's place in the list.  A released version uses the log index for that. */
+static int apply(void *state, const struct raftko_command *command, FILE *result)
 {
-	struct command c;
+	struct replica *r = state;
+	struct command c = {};
 
-	if (rec->index <= r->applied)
-		die("records are not in order", EPROTO);
-	r->applied = rec->index;
-	if (rec->len != sizeof(c))
-		return;
-	memcpy(&c, data, sizeof(c));
-	if (c.magic == COMMAND_MAGIC && c.key < HISTORY_KEYS)
-		version_add(&r->keys[c.key], rec->index, c.value);
+	if (command->len == sizeof(c))
+		memcpy(&c, command->data, sizeof(c));
+	if (c.magic != COMMAND_MAGIC || c.key >= HISTORY_KEYS)
+		return 0;
+	version_add(&r->keys[c.key], command->index, c.value);
+	fwrite(r->released ? &command->index : &r->keys[c.key].n, sizeof(uint64_t), 1, result);
+	return 0;
 }
 
-static void state_read(struct replica *r, const struct raft_ioc_snapshot_open *o)
+static int save(void *state, FILE *out)
 {
-	FILE *f = fdopen(o->fd, "r");
-	struct saved s;
+	struct replica *r = state;
+	struct saved s = { HISTORY_KEYS };
 
-	if (!f)
-		die("a snapshot", errno);
-	forget(r);
-	while (fread(&s, sizeof(s), 1, f))
-		if (s.key < HISTORY_KEYS)
-			version_add(&r->keys[s.key], s.index, s.value);
-	if (ferror(f))
-		forget(r);
-	else
-		r->applied = o->index;
-	fclose(f);
-}
-
-/*
- * The state becomes that of the current snapshot, and the next record is the one after it.
- * If that fails, as when another snapshot comes meanwhile, the next record is that of a
- * snapshot again.
- */
-static int snapshot_load(struct replica *r)
-{
-	struct raft_ioc_snapshot_open o;
-	int ret = raft_ioc_snapshot_open(r->fd, &o);
-
-	if (!ret)
-		state_read(r, &o);
-	if (lseek(r->fd, r->applied + 1, SEEK_SET) < 0)
-		return -errno;
-	return ret;
-}
-
-/* What fails is asked for again, as long as it is needed. */
-static void snapshot_save(struct replica *r)
-{
-	uint64_t index, bytes, i;
-	FILE *f = tmpfile();
-	struct saved s;
-
-	if (!f)
-		die("a snapshot", errno);
-	pthread_mutex_lock(&r->lock);
-	index = r->applied;
+	/* A snapshot without a header must not be empty.  Readers skip this key. */
+	fwrite(&s, sizeof(s), 1, out);
 	for (s.key = 0; s.key < HISTORY_KEYS; s.key++) {
-		for (i = 0; i < r->keys[s.key].n; i++) {
+		for (uint64_t i = 0; i < r->keys[s.key].n; i++) {
 			s.index = r->keys[s.key].versions[i].index;
 			s.value = r->keys[s.key].versions[i].value;
-			fwrite(&s, sizeof(s), 1, f);
-		}
-	}
-	pthread_mutex_unlock(&r->lock);
-	if (fflush(f))
-		die("a snapshot", errno);
-	if (raft_ioc_snapshot(r->fd, fileno(f), index, 0, &bytes))
-		usleep(RETRY_US);
-	fclose(f);
-}
-
-/* Up to record @index, or to the last one there is.  0, -EAGAIN or an error. */
-static int catch_up(struct replica *r, uint64_t index)
-{
-	static __thread char buf[65536];
-	struct raft_record rec;
-	ssize_t len, pos;
-	int ret;
-
-	while (r->applied < index) {
-		len = read(r->fd, buf, sizeof(buf));
-		if (len < 0 && errno != EPIPE)
-			return -errno;
-		for (pos = 0; pos < len;) {
-			memcpy(&rec, buf + pos, sizeof(rec));
-			if (rec.flags & RAFT_RECORD_SNAPSHOT) {
-				ret = snapshot_load(r);
-				if (ret)
-					return ret;
-				break;
-			}
-			apply(r, &rec, buf + pos + rec.size);
-			pos += ((ssize_t)rec.size + rec.len + 7) & ~7;
+			fwrite(&s, sizeof(s), 1, out);
 		}
 	}
 	return 0;
 }
 
+static int load(void *state, FILE *in)
+{
+	struct replica *r = state;
+	struct saved s;
+
+	forget(r);
+	while (fread(&s, sizeof(s), 1, in))
+		if (s.key < HISTORY_KEYS)
+			version_add(&r->keys[s.key], s.index, s.value);
+	return 0;
+}
+
+static bool enter(const char *netns)
+{
+	int fd = open(netns, O_RDONLY | O_CLOEXEC);
+	bool entered = fd >= 0 && !setns(fd, CLONE_NEWNET);
+
+	close(fd);
+	return entered;
+}
+
+static int node_open(struct replica *r)
+{
+	const struct raftko_machine machine = {
+		sizeof(machine), "history", apply, save, load,
+		.flags = r->released ? RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW : RAFTKO_PACK,
+	};
+	int error;
+
+	if (r->netns && !enter(r->netns))
+		return -ENODEV;
+	forget(r);
+	error = raftko_open(&r->node, r->group, &machine, r);
+	/* The thread must not keep a deleted namespace alive. */
+	if (r->netns && !enter("/proc/self/ns/net"))
+		die("cannot leave a namespace", errno);
+	return error;
+}
+
+static void node_run(struct replica *r)
+{
+	struct pollfd readable = { raftko_fd(r->node), POLLIN };
+	int error;
+
+	while (!(error = raftko_process(r->node))) {
+		pthread_mutex_unlock(&r->lock);
+		poll(&readable, 1, -1);
+		pthread_mutex_lock(&r->lock);
+	}
+	/* The tests stop nodes and break disks.  Any other end is a fault of the library. */
+	if (error != -ECANCELED && error != -EIO)
+		die(raftko_why(r->node), -error);
+}
+
 static void *replica_main(void *arg)
 {
-	struct pollfd p = { .events = POLLIN | POLLPRI };
 	struct replica *r = arg;
-	int fd, ret;
 
 	for (;;) {
-		fd = instance_open(r);
-		if (fd < 0) {
-			usleep(RETRY_US);
-			continue;
-		}
 		pthread_mutex_lock(&r->lock);
-		r->fd = fd;
+		if (!node_open(r))
+			node_run(r);
+		raftko_close(r->node);
+		r->node = NULL;
 		pthread_mutex_unlock(&r->lock);
-		p.fd = fd;
-		do {
-			poll(&p, 1, 1000);
-			pthread_mutex_lock(&r->lock);
-			ret = catch_up(r, UINT64_MAX);
-			if (ret != -EAGAIN)
-				instance_end(r);
-			pthread_mutex_unlock(&r->lock);
-			if (ret == -EAGAIN && p.revents & POLLPRI)
-				snapshot_save(r);
-		} while (ret == -EAGAIN);
 		usleep(RETRY_US);
 	}
 	return NULL;
 }
 
-/**
- * replica_start() - start a state machine
- * @group: name of the group
- * @netns: file of the node's network namespace; NULL: this one
- *
- * Return: the state machine, which runs until the program ends.
- */
-struct replica *replica_start(const char *group, const char *netns)
+/* Starts a state machine that runs until the program ends.  See struct replica. */
+struct replica *replica_start(const char *group, const char *netns, bool released)
 {
 	struct replica *r = calloc(1, sizeof(*r));
 	pthread_t thread;
@@ -327,32 +244,24 @@ struct replica *replica_start(const char *group, const char *netns)
 	if (!r)
 		die("state machine", ENOMEM);
 	pthread_mutex_init(&r->lock, NULL);
+	pthread_cond_init(&r->replied, NULL);
 	r->group = group;
 	r->netns = netns;
-	r->fd = -1;
+	r->released = released;
 	ret = pthread_create(&thread, NULL, replica_main, r);
 	if (ret)
 		die("thread", ret);
 	return r;
 }
 
-/**
- * replica_use() - speak to the node
- * @r: its state machine
- * @instance: which run of the group this is (out)
- *
- * Return: a file descriptor to be closed; -ENODEV if the group does not run.
- */
-int replica_use(struct replica *r, uint64_t *instance)
+bool replica_is_up(struct replica *r)
 {
-	int fd = -ENODEV;
+	bool is_up;
 
 	pthread_mutex_lock(&r->lock);
-	*instance = r->instance;
-	if (r->fd >= 0)
-		fd = fcntl(r->fd, F_DUPFD_CLOEXEC, 0);
+	is_up = r->node;
 	pthread_mutex_unlock(&r->lock);
-	return fd;
+	return is_up;
 }
 
 static void view_make(const struct key *k, uint64_t index, bool all,
@@ -380,54 +289,89 @@ static void view_make(const struct key *k, uint64_t index, bool all,
 		view->values[low] = k->versions[low].value;
 }
 
-/**
- * replica_read() - a key as of an index
- * @r: the state machine
- * @instance: the run of the group whose barrier gave @index
- * @key: which
- * @index: of a barrier; HISTORY_LATEST: whatever is there now
- * @all: all values, too
- * @view: what there is (out)
- *
- * Return: 0, or -ECANCELED: the group has stopped since.
- */
-int replica_read(struct replica *r, uint64_t instance, unsigned int key,
-		 uint64_t index, bool all, struct replica_view *view)
+static void call_done(void *arg, const struct raftko_reply *reply)
 {
-	int ret = -ECANCELED;
+	struct call *call = arg;
 
-	pthread_mutex_lock(&r->lock);
-	if (r->instance == instance && r->fd >= 0)
-		ret = catch_up(r, index);
-	/* -EAGAIN: what is behind the last record is no command. */
-	if (ret == -EAGAIN)
-		ret = 0;
-	if (!ret)
-		view_make(&r->keys[key], index, all, view);
-	pthread_mutex_unlock(&r->lock);
-	return ret ? -ECANCELED : 0;
+	call->ended = true;
+	call->outcome = reply->outcome;
+	call->index = reply->index;
+	if (reply->len == sizeof(call->result))
+		memcpy(&call->result, reply->result, reply->len);
+	if (call->view && reply->outcome == RAFTKO_DONE)
+		view_make(call->key, reply->index, call->all, call->view);
+	pthread_cond_broadcast(&call->replica->replied);
 }
 
-/**
- * replica_propose() - write or append
- * @fd: of replica_use()
- * @key: what
- * @value: the value
- * @timeout_ms: how long to wait
- * @index: where it stands (out)
- *
- * Return: as of raft_ioc_propose().
- */
-int replica_propose(int fd, unsigned int key, uint64_t value,
-		    uint32_t timeout_ms, uint64_t *index)
+/* @error is the return value of the request. */
+static enum raftko_outcome call_wait(struct call *call, int error)
 {
-	struct command c = {
-		.magic = COMMAND_MAGIC, .key = key, .value = value,
-	};
-	struct raft_ioc_propose result;
-	int ret;
+	for (call->ended = false; !error && !call->ended;)
+		pthread_cond_wait(&call->replica->replied, &call->replica->lock);
+	return error ? RAFTKO_NOT_DONE : call->outcome;
+}
 
-	ret = raft_ioc_propose(fd, &c, sizeof(c), 0, timeout_ms, &result);
-	*index = result.index;
-	return ret;
+/* Returns false if the read failed.  With @all, @view gets all values of the key. */
+bool replica_read(struct replica *r, unsigned int key, enum replica_read how, bool all,
+		  struct replica_view *view)
+{
+	struct call call = { r, &r->keys[key], view, all };
+	const struct raftko_request q = {
+		sizeof(q), call_done, &call, TIMEOUT_MS,
+		.flags = how == READ_LEASE ? RAFTKO_LEASE : 0,
+	};
+	bool done;
+
+	pthread_mutex_lock(&r->lock);
+	done = r->node;
+	if (done && how == READ_STALE)
+		view_make(call.key, UINT64_MAX, all, view);
+	else if (done)
+		done = call_wait(&call, raftko_barrier(r->node, &q)) == RAFTKO_DONE;
+	pthread_mutex_unlock(&r->lock);
+	return done;
+}
+
+static enum raftko_outcome attempt(struct call *call, struct replica_session *session,
+				   const struct command *c)
+{
+	struct raftko_request q = { sizeof(q), call_done, call, TIMEOUT_MS };
+	struct replica *r = call->replica;
+
+	if (r->node && session && !session->id &&
+	    call_wait(call, raftko_session(r->node, &q)) == RAFTKO_DONE)
+		session->id = call->index;
+	if (!r->node || (session && !session->id))
+		return RAFTKO_NOT_DONE;
+	if (session) {
+		q.session = session->id;
+		q.number = session->number;
+	} else if (!r->released && c->value % 2) {
+		/* So few clients would seldom make a packed entry by themselves. */
+		raftko_propose(r->node, "filler", 6, NULL);
+	}
+	return call_wait(call, raftko_propose(r->node, c, sizeof(*c), &q));
+}
+
+/* With @session, an unknown outcome is retried.  @place gets the result, or 0. */
+enum raftko_outcome replica_write(struct replica *r, struct replica_session *session,
+				  unsigned int key, uint64_t value, uint64_t *place)
+{
+	const struct command c = { COMMAND_MAGIC, key, value };
+	enum raftko_outcome outcome = RAFTKO_UNKNOWN;
+	struct call call = { r };
+
+	if (session)
+		session->number++;
+	for (int i = 0; i < (session ? ATTEMPTS : 1) && outcome == RAFTKO_UNKNOWN; i++) {
+		if (i)
+			sleep(1);
+		pthread_mutex_lock(&r->lock);
+		outcome = attempt(&call, session, &c);
+		pthread_mutex_unlock(&r->lock);
+		if (i && outcome == RAFTKO_NOT_DONE)
+			outcome = RAFTKO_UNKNOWN;
+	}
+	*place = call.result;
+	return outcome;
 }

@@ -20,7 +20,8 @@ leader=$(raft_wait_leader demo 1 2 3)
 mkdir -p /run/shell /etc/raft
 cp "$RAFT_DIR/demo.conf" /etc/raft/
 cat >/run/shell/rc <<-EOF
-	export PATH=$RAFT_TOOLS:\$PATH CPATH=$top/uapi
+	export PATH=$RAFT_TOOLS:\$PATH CPATH=$top/uapi:$top/tools/libraftko
+	export LIBRARY_PATH=$RAFT_TOOLS LD_LIBRARY_PATH=$RAFT_TOOLS PYTHONPATH=$top/tools/libraftko/python
 	. $top/tools/lab/netns.sh
 	node() { lab_in "\$@"; }
 	PS1='node \$(ip netns identify | tr -d n)# '

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * test_group.c - runs raft-etcd on a group in memory, without the module.  The linker diverts
+ * three functions to this file.
+ *
+ *	raft-etcd-solo [OPTION...]	one daemon
+ *	raft-etcd-solo --nodes N	several, by commands on stdin, each answered with "ok":
+ *		start NODE [OPTION...]
+ *		stop|cut|deaf|full|heal|lead NODE
+ *
+ * The single daemon gets no easy log.  Every few entries a new term makes the commands in flight
+ * void, and the store goes through a snapshot.
+ */
+#include <err.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon.h"
+
+#define TERM_LASTS	7		/* entries */
+#define SNAPSHOT_EVERY	13
+#define WORDS_MAX	32
+
+int __real_main(int argc, char **argv);
+int __wrap_main(int argc, char **argv);
+typeof(raftko_open) __wrap_raftko_open;
+typeof(raftko_process) __wrap_raftko_process, __real_raftko_process;
+
+static struct raftko_test *group;
+static unsigned int node = 1;
+static bool is_solo;
+
+int __wrap_raftko_open(struct raftko **r, const char *name, const struct raftko_machine *m,
+		       void *state)
+{
+	if (name)
+		errx(1, "%s: a group in memory has no name", name);
+	return raftko_test_open(r, group, node, m, state);
+}
+
+static void reload_store(void)
+{
+	struct buffer once = {}, again = {};
+	FILE *in;
+
+	store_save(&etcd.store, &once);
+	in = fmemopen(once.data, once.end, "r");
+	if (!in || replica_machine.load(&etcd.store, in))
+		errx(1, "a snapshot cannot be loaded");
+	fclose(in);
+	store_save(&etcd.store, &again);
+	if (bytes_compare(buffer_bytes(&once), buffer_bytes(&again)))
+		errx(1, "loading a snapshot has changed the store");
+	buffer_free(&once);
+	buffer_free(&again);
+}
+
+int __wrap_raftko_process(struct raftko *r)
+{
+	static uint64_t term_began, saved;
+	/* Only a term that the daemon knows ends, or a large batch could be void each time. */
+	bool term_known = etcd.store.term == etcd.log.term;
+	int error = __real_raftko_process(r);
+	struct raftko_position at;
+
+	raftko_position(r, &at);
+	if (is_solo && term_known && at.index >= term_began + TERM_LASTS) {
+		term_began = at.index;
+		raftko_test_inject(group, node, RAFTKO_TEST_LEAD);
+	}
+	if (is_solo && at.index >= saved + SNAPSHOT_EVERY) {
+		saved = at.index;
+		reload_store();
+		raftko_snapshot(r);
+	}
+	return error;
+}
+
+static pid_t start_daemon(int argc, char **argv)
+{
+	pid_t child = fork();
+
+	if (child < 0)
+		err(1, "fork");
+	if (child)
+		return child;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	exit(__real_main(argc, argv));
+}
+
+static void stop_daemon(pid_t *daemon)
+{
+	int status;
+
+	if (!*daemon || kill(*daemon, SIGTERM) || waitpid(*daemon, &status, 0) < 0 ||
+	    status != SIGTERM)
+		errx(1, "the daemon of node %u was not running", node);
+	*daemon = 0;
+}
+
+static void inject(const char *name)
+{
+	static const char *const events[] = { "cut", "deaf", "full", "heal", "lead" };
+	enum raftko_test_event event = RAFTKO_TEST_CUT;
+
+	while (event <= RAFTKO_TEST_LEAD && strcmp(name, events[event]))
+		event++;
+	if (raftko_test_inject(group, node, event))
+		errx(2, "%s %u is not possible", name, node);
+}
+
+static void run_command(char *line)
+{
+	static pid_t daemons[RAFTKO_MEMBERS_MAX + 1];
+	char *words[WORDS_MAX + 1] = {};
+	int n = 0;
+
+	while (n < WORDS_MAX && (words[n] = strtok(n ? NULL : line, " \n")))
+		n++;
+	node = n > 1 ? atoi(words[1]) : 0;
+	if (!node || node > RAFTKO_MEMBERS_MAX)
+		errx(2, "a command needs a node");
+	if (!strcmp(words[0], "start"))
+		daemons[node] = start_daemon(n - 1, words + 1);
+	else if (!strcmp(words[0], "stop"))
+		stop_daemon(&daemons[node]);
+	else
+		inject(words[0]);
+	dprintf(STDOUT_FILENO, "ok\n");
+}
+
+int __wrap_main(int argc, char **argv)
+{
+	char line[1024];
+
+	is_solo = argc != 3 || strcmp(argv[1], "--nodes");
+	if (raftko_test_create(&group, is_solo ? 1 : atoi(argv[2])))
+		errx(1, "cannot create a group in memory");
+	if (is_solo)
+		return __real_main(argc, argv);
+	while (fgets(line, sizeof(line), stdin))
+		run_command(line);
+	return 0;
+}

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-2.0
+# Unit tests of libraftko, and the examples, which are compiled as a user would.
+
+$(call program,unit/raftko_test,asan,$(wildcard tests/library/*.c) $(RAFTKO_SRC),-pthread)
+unit-tests: $(B)/unit/raftko_test
+
+$(B)/example-%: examples/%.c uapi/linux/raft.h $(B)/libraftko.so
+	$(CC) -Wall -Wextra -Werror -Iuapi -Itools/libraftko -O2 -o $@ $< \
+		-L$(B) -Wl,--as-needed,-rpath,'$$ORIGIN' -lraftko
+guest-programs: $(B)/example-total $(B)/example-total_ioctl

@@ -1,0 +1,173 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""python_test.py - the package raftko and the Python examples, without the module.  TAP on stdout.
+
+run.sh installs both first."""
+
+import asyncio
+import errno
+import os
+import pickle
+import signal
+import sys
+import traceback
+import unittest
+
+import kv
+import raftko
+from total import Total
+
+raises = unittest.TestCase().assertRaisesRegex
+
+
+def blocking(group, node, machine=None, **options):
+    return raftko.BlockingNode(machine or Total(), "total", group.node(node), **options)
+
+
+async def test_kv_example():
+    store = kv.Store()
+    async with raftko.Node(store, "kv", twin=kv.Store()) as node:
+        session = await kv.answer(node, store, b"session")
+        for n in range(1, 20):
+            for _ in range(2):
+                previous = await kv.answer(node, store, b"put %s %d k \xff %d" % (session, n, n))
+                assert previous == (b"\xff %d" % (n - 1) if n > 1 else b"")
+        assert await kv.answer(node, store, b"get k") == b"\xff 19"
+
+
+async def test_the_twin_finds_mistakes():
+    for methods, why in (({"load": lambda *_: None}, "another result"),
+                         ({"apply": lambda *_: os.urandom(8)}, "another result"),
+                         ({"apply": lambda *_: "text"}, "must be bytes, not str"),
+                         ({"apply": lambda *_: {}["key"]}, "failed at index 2: KeyError"),
+                         ({"save": lambda *_: 1 / 0}, "ZeroDivisionError")):
+        kind = type("Mistaken", (Total,), methods)
+        with raises(OSError, why):
+            async with raftko.Node(kind(), "total", twin=kind()) as node:
+                await node.propose(b"1")
+                await node.propose(b"1")
+
+
+async def test_packing_and_cancellation():
+    async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1), pack=True) as node:
+        tasks = [asyncio.create_task(node.propose(b"1")) for _ in range(100)]
+        await asyncio.sleep(0)
+        tasks.pop().cancel()
+        assert [int(result) for result in await asyncio.gather(*tasks)] == list(range(1, 100))
+        assert node.status().last == 2
+
+
+async def test_a_session_retries_on_another_node():
+    group, leaders = raftko.TestGroup(3), []
+    async with (raftko.Node(Total(), "total", group.node(1)) as one,
+                raftko.Node(Total(), "total", group.node(2), on_leader=leaders.append) as two):
+        session = raftko.Session(one, two, retry_after=0.02)
+        session.id = await one.session()
+        group.deafen(1)
+        results = await asyncio.gather(session.propose(b"1"), session.propose(b"2"))
+        assert results == [b"1\n", b"3\n"]
+        group.cut(1)
+        await two.barrier()
+        await two.snapshot()
+        assert [status.is_leader for status in leaders] == [False, True]
+        assert two.members()[2] == raftko.Member(3, "127.0.0.3:7000", False, False)
+
+
+def test_a_session_never_denies_an_earlier_attempt():
+    group = raftko.TestGroup(3)
+    with blocking(group, 1) as node:
+        session = raftko.BlockingSession(node)
+        session.propose(b"1")
+        group.deafen(1)
+        with raises(raftko.Unknown, "timed out"):
+            session.propose(b"2", timeout=0.01)
+        group.cut(1)
+        with raises(raftko.Unknown, "no leader"):
+            session.retry(timeout=0.01)
+        with raises(raftko.NotDone, "no leader"):
+            node.propose(b"4", timeout=0.01)
+        group.heal(1)
+        assert session.retry() == b"3\n"
+        node.snapshot()
+    with blocking(group, 1) as node:
+        assert raftko.BlockingSession(node, id=session.id, number=1).propose(b"2") == b"3\n"
+
+
+def test_a_closed_session_is_replaced_only_if_that_is_safe():
+    with blocking(raftko.TestGroup(1), 1) as node:
+        session = raftko.BlockingSession(node)
+        session.propose(b"1")
+        for _ in range(1024):
+            node.session()
+        with raises(raftko.Unknown, "session is closed"):
+            raftko.BlockingSession(node, id=session.id, number=1).propose(b"1")
+        assert session.propose(b"1") == b"2\n"
+
+
+class Large(Total):
+    def save(self, out):
+        pickle.dump((self.total, os.getpid(), bytes(3_000_000)), out)
+
+    def load(self, source):
+        self.total, self.saver, _ = pickle.load(source)
+
+
+def test_snapshots_in_a_child_and_resume():
+    for in_child in False, True:
+        group, machine = raftko.TestGroup(1), Large()
+        with blocking(group, 1, Large(), save_in_child=in_child) as node:
+            node.propose(b"5")
+            node.snapshot()
+        with blocking(group, 1, machine) as node:
+            assert node.propose(b"1") == b"6\n" and (machine.saver != os.getpid()) == in_child
+            position = node.position()
+    machine.saver = None
+    with blocking(group, 1, machine, resume=position) as node:
+        assert node.propose(b"1") == b"7\n" and machine.saver is None
+    with raises(OSError, "another history"), blocking(raftko.TestGroup(1), 1, resume=position):
+        pass
+
+
+async def test_an_interrupt_never_skips_a_command():
+    group = raftko.TestGroup(1)
+    async with raftko.Node(Total(), "total", group.node(1)) as node:
+        await asyncio.gather(*(node.propose(b"1") for _ in range(2000)))
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    for n in range(100):
+        with raises(KeyboardInterrupt, ""), blocking(group, 1) as node:
+            signal.setitimer(signal.ITIMER_REAL, 0.0005 + n * 1e-5)
+            node.run(60)
+
+
+def test_misuse_is_refused():
+    with raises(TypeError, "an object with apply"):
+        raftko.Node(Total, "total")
+    with blocking(raftko.TestGroup(1), 1) as node:
+        with raises(TypeError, "must be bytes"):
+            node.propose("1")
+        with raises(raftko.NotDone, "1 to 1048576 bytes") as caught:
+            raftko.BlockingSession(node).propose(b"")
+        assert caught.exception.errno == errno.EMSGSIZE
+    with raises(raftko.NotDone, "not open"):
+        node.propose(b"1")
+    with raises(RuntimeError, "runs once"), node:
+        pass
+
+
+def main():
+    tests = [test for name, test in globals().items() if name.startswith("test_")]
+    failed = False
+    print(f"1..{len(tests)}")
+    for n, test in enumerate(tests, 1):
+        try:
+            asyncio.run(test()) if asyncio.iscoroutinefunction(test) else test()
+            print(f"ok {n} - {test.__name__}", flush=True)
+        except Exception:
+            traceback.print_exc()
+            print(f"not ok {n} - {test.__name__}", flush=True)
+            failed = True
+    return failed
+
+
+if __name__ == "__main__":
+    sys.exit(main())

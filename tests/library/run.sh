@@ -1,0 +1,36 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# run.sh - libraftko and the Python package as `make tools-install` leaves them, without the
+# module, and not as root. TAP on stdout.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/../tools/lib.sh"
+stage=$tmp/stage
+lib=$stage/usr/lib
+
+run make -s -C "$top" tools-install "DESTDIR=$stage" LIBDIR=/usr/lib PYTHONDIR=/python
+is "$rc" 0 "make tools-install"
+cp "$top"/tests/library/*.py "$stage"/usr/share/doc/*raftko*/examples/* "$tmp"
+cd "$tmp" || exit 2
+chmod -R a+rX .
+export PKG_CONFIG_SYSROOT_DIR=$stage PKG_CONFIG_LIBDIR=$lib/pkgconfig LD_LIBRARY_PATH=$lib PYTHONPATH=$stage/python
+
+declared=$(grep -oP '^[a-z].*\b\Kraftko_\w+(?=\()' "$stage/usr/include/raftko.h" | sort)
+is "$(nm -D --defined-only "$lib/libraftko.so" | awk '$2 != "A" { print $3 }' | sed 's/@@RAFTKO_[0-9]*$/ versioned/' | sort)" \
+	"$(sed 's/$/ versioned/' <<<"$declared")" "it exports exactly the functions of raftko.h, with versions"
+is "$(grep -oP '^\.It Fn \Kraftko_\w+' "$stage/usr/share/man/man3/raftko.3" | sort -u)" "$declared" "raftko(3) has them all"
+is "$(objdump -p "$lib/libraftko.so" | awk '/NEEDED|SONAME/ && !/ld-/ { print $2 }' | xargs)" "libc.so.6 libraftko.so.0" "it needs only libc"
+is "$(nm -g --defined-only "$lib/libraftko.a" | grep -E '^\w+ ' | grep -vE ' (raftko|rko)_')" "" "the static library keeps to its prefixes"
+
+for static in '' --static; do
+	# shellcheck disable=SC2046
+	run cc -std=c99 -Wall -Wextra -Wpedantic -Werror $static total.c -o total $(pkg-config $static --cflags --libs raftko)
+	is "$rc" 0 "total.c builds with pkg-config $static"
+done
+tap_check "total.c has at most 60 lines" test "$(wc -l <total.c)" -le 60
+
+user=()
+[ "$EUID" != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups env -u TMPDIR)
+tap_include python "${user[@]}" ./python_test.py
+tap_check "a job queue passes its test" "${user[@]}" ./jobs.py --test
+tap_done

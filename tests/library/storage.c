@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * storage.c - unit tests of libraftko: snapshots, stored formats, and resuming a stored state.
+ *
+ * The bytes in tests/golden/raftko.hex never change, because users have stored such bytes.
+ */
+#include "fixture.h"
+
+#include <poll.h>
+#include <sys/wait.h>
+
+#define GOLDEN_HISTORY	0x0102030405060708
+
+static char golden[512];
+
+static size_t read_golden(const char *wanted)
+{
+	FILE *file = fopen("tests/golden/raftko.hex", "r");
+	char name[16], hex[1024];
+	size_t len = 0;
+
+	do
+		CHECK(file && fscanf(file, "%15s %1023s", name, hex) == 2);
+	while (strcmp(name, wanted));
+	while (sscanf(hex + 2 * len, "%2hhx", (unsigned char *)golden + len) == 1)
+		len++;
+	fclose(file);
+	return len;
+}
+
+/* Like a proposal of another program. */
+static void append(const char *data, size_t len)
+{
+	struct rko_test_entry *entry = rko_test_append(group->group, len);
+
+	memcpy(entry->data, data, len);
+	entry->record.len = len;
+	rko_test_replicate(group->group);
+}
+
+/* Give node 1 this snapshot of the whole log. */
+static void plant(const char *data, size_t len)
+{
+	struct rko_test_node *node = &group->group->nodes[1];
+
+	CHECK(!ftruncate(node->snapshot_fd, 0) && pwrite(node->snapshot_fd, data, len, 0) >= 0);
+	node->snapshot = group->group->last;
+	rko_test_replicate(group->group);
+}
+
+static int start_with(const char *data, size_t len)
+{
+	plant(data, len);
+	return settle(start(1));
+}
+
+static bool snapshot_is(const char *data, size_t len)
+{
+	char found[sizeof(golden)];
+
+	return pread(group->group->nodes[1].snapshot_fd, found, sizeof(found), 0) == (ssize_t)len &&
+	       !memcmp(found, data, len);
+}
+
+static void run_until_snapshot(struct raftko *r, uint64_t index)
+{
+	struct pollfd readable = { raftko_fd(r), POLLIN };
+
+	for (int turns = 0; group->group->nodes[1].snapshot < index; turns++)
+		CHECK(turns < 30 && poll(&readable, 1, -1) && !raftko_process(r));
+}
+
+static void the_snapshot_format_is_stable(void)
+{
+	size_t len = read_golden("snapshot");
+	struct raftko *r;
+
+	group->group->history = GOLDEN_HISTORY;
+	r = start(1);
+	CHECK(open_session(r) == 2 && open_session(r) == 3);
+	call(r, "5", 2, 7);
+	call(r, "long 2000000", 3, 1);
+	take_snapshot(r);
+	CHECK(snapshot_is(golden, len));
+	r = start(1);
+	CHECK(call(r, "5", 2, 7) == 5 && call(r, "x", 3, 1) == -EMSGSIZE && nodes[1].sum == 5);
+}
+
+static void a_restore_keeps_the_state_but_no_results(void)
+{
+	CHECK(!start_with(golden, read_golden("snapshot")) && open_session(nodes[1].r) == 2);
+	CHECK(call(nodes[1].r, "1", 2, 7) == 6);
+}
+
+static void foreign_snapshots_are_refused(void)
+{
+	size_t len = read_golden("snapshot");
+
+	CHECK(start_with("", 0) == -ENODATA && start_with("7", 1) == -EMEDIUMTYPE);
+	for (size_t cut = 1; cut < len; cut++)
+		CHECK(start_with(golden, cut) < 0);
+	machine.flags = RAFTKO_LOAD_RAW;
+	machine.name = "other";
+	CHECK(start_with("", 0) == -ENODATA && start_with(golden, len) == -EMEDIUMTYPE);
+	CHECK(strstr(raftko_why(nodes[1].r), "not written by other, but by sum"));
+	golden[8]++;
+	CHECK(start_with(golden, len) == -EPROTO && !nodes[1].loads);
+}
+
+static void raw_snapshots_are_optional(void)
+{
+	machine.flags = RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW;
+	CHECK(!start_with("7", 1) && call(nodes[1].r, "1", 0, 0) == 8);
+	take_snapshot(nodes[1].r);
+	CHECK(snapshot_is("8", 1));
+}
+
+static void an_empty_snapshot_is_replaced_at_once(void)
+{
+	CHECK(call(start(1), "5", 0, 0) == 5);
+	plant("", 0);
+	CHECK(!settle(nodes[1].r));
+	CHECK(!settle(start(1)) && nodes[1].sum == 5 && nodes[1].loads);
+}
+
+static void the_packed_format_is_stable(void)
+{
+	size_t len = read_golden("packed");
+	struct raftko *r = start(1);
+	struct rko_test_entry *entry;
+
+	raftko_set_flags(r, RAFTKO_PACK);
+	raftko_propose(r, "1", 1, NULL);
+	CHECK(call(r, "20", 0, 0) == 21);
+	entry = group->group->entries[2];
+	CHECK(entry->record.len == len && !memcmp(entry->data, golden, len));
+	for (size_t cut = len - 5; cut < len; cut++) {
+		append(golden, cut);
+		CHECK(!settle(r) && nodes[1].last_len == cut && nodes[1].sum == 21);
+	}
+	golden[7]++;
+	append(golden, len);
+	CHECK(settle(r) == -EPROTO);
+}
+
+static void a_command_may_look_packed(void)
+{
+	size_t len = read_golden("packed");
+	struct raftko *r = start(1);
+
+	CHECK(!raftko_call(r, golden, len, NULL)->error && nodes[1].last_len == len);
+	golden[7]++;
+	CHECK(!raftko_call(r, golden, len, REQUEST(NULL, NULL, 0, open_session(r), 1))->error);
+	CHECK(nodes[1].last_len == len && nodes[1].applies == 2);
+}
+
+static int save_later(void *state, FILE *out)
+{
+	((struct sum *)state)->out = out;
+	return RAFTKO_SAVE_LATER;
+}
+
+static void commands_continue_while_a_child_saves(void)
+{
+	struct raftko *r;
+
+	machine.save = save_later;
+	r = start(1);
+	call(r, "5", 0, 0);
+	raftko_snapshot(r);
+	CHECK(!settle(r) && call(r, "1", 0, 0) == 6 && !group->group->nodes[1].snapshot);
+	if (!fork()) {
+		fputs("5", nodes[1].out);
+		raftko_saved(r, 0);
+		_exit(0);
+	}
+	wait(NULL);
+	CHECK(!settle(r));
+	CHECK(!settle(start(1)) && nodes[1].sum == 6 && nodes[1].applies == 1);
+}
+
+static int save_after_warning(void *state, FILE *out)
+{
+	fputs("0", out);
+	return ((struct sum *)state)->warnings ? 0 : -ENOSPC;
+}
+
+static void count_warning(void *state, const char *message)
+{
+	((struct sum *)state)->warnings += !!strstr(message, "No space left");
+}
+
+static void a_failed_snapshot_is_fatal_or_reported(void)
+{
+	machine.save = save_after_warning;
+	raftko_snapshot(start(1));
+	CHECK(settle(nodes[1].r) == -ENOSPC);
+	machine.warn = count_warning;
+	raftko_snapshot(start(1));
+	run_until_snapshot(nodes[1].r, 1);
+	CHECK(nodes[1].warnings == 1);
+}
+
+static int resume(struct sum stored)
+{
+	struct raftko *r = start(1);
+
+	nodes[1].sum = stored.sum;
+	return raftko_resume(r, &stored.position) ?: settle(r);
+}
+
+static void a_state_resumes_inside_a_packed_entry(void)
+{
+	struct raftko *r = start(1);
+	uint64_t session = open_session(r);
+	struct sum old;
+
+	call(r, "1", 0, 0);
+	old = nodes[1];
+	call(r, "2", session, 1);
+	take_snapshot(r);
+	CHECK(!resume(old) && nodes[1].sum == 3 && nodes[1].loads);
+	r = nodes[1].r;
+	raftko_set_flags(r, RAFTKO_PACK);
+	raftko_propose(r, "4", 1, NULL);
+	raftko_propose(r, "stop", 4, NULL);
+	CHECK(call(r, "8", 0, 0) == -ESHUTDOWN && nodes[1].position.parts == 2);
+	CHECK(!resume(nodes[1]) && nodes[1].sum == 15 && nodes[1].applies == 1 && !nodes[1].loads);
+	CHECK(call(nodes[1].r, "2", session, 1) == 3);
+}
+
+static void a_foreign_state_is_refused(void)
+{
+	struct sum stored[3];
+
+	call(start(1), "1", 0, 0);
+	for (int i = 0; i < 3; i++)
+		stored[i] = nodes[1];
+	call(nodes[1].r, "1", 0, 0);
+	stored[0].position.group_id++;
+	stored[1].position.history++;
+	stored[2].position.index += 2;
+	for (int i = 0; i < 3; i++)
+		CHECK(resume(stored[i]) == -ESTALE && !nodes[1].applies);
+}
+
+void test_storage(void)
+{
+	RUN(the_snapshot_format_is_stable);
+	RUN(a_restore_keeps_the_state_but_no_results);
+	RUN(foreign_snapshots_are_refused);
+	RUN(raw_snapshots_are_optional);
+	RUN(an_empty_snapshot_is_replaced_at_once);
+	RUN(the_packed_format_is_stable);
+	RUN(a_command_may_look_packed);
+	RUN(commands_continue_while_a_child_saves);
+	RUN(a_failed_snapshot_is_fatal_or_reported);
+	RUN(a_state_resumes_inside_a_packed_entry);
+	RUN(a_foreign_state_is_refused);
+}
