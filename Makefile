@@ -22,13 +22,14 @@ HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 CPPFLAGS := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
-	dkms-install uninstall deb deb-module clean distclean FORCE
+	dkms-install uninstall html deb deb-module clean distclean FORCE
 all: module programs
 
 help::
 	@echo "make              the module (for KDIR), raftctl, raftdump, raft-etcd and libraftko, in build/"
 	@echo "make install      module, tools, library, man pages, units; also: dkms-install, etcd-install"
 	@echo "make uninstall    removes them again; configuration, keys and logs stay"
+	@echo "make html         the manual, with the man pages, in build/html"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
 	@echo "make deb-module   the module built for one kernel; KVER=..."
 	@echo "make distclean    removes build/ and the tests' cache, $${RAFT_CACHE:-~/.cache/raft}"
@@ -63,6 +64,10 @@ dkms-install:
 	tools/dist/dkms/install.sh "$(DESTDIR)" "$(VERSION)"
 uninstall:
 	@$(INSTALL_FILES) uninstall $(PARTS) etcd module
+
+html:
+	rm -rf $(B)/html
+	Documentation/sphinx/build.py $(B)/html "$(VERSION)"
 
 # Debian packages, in build/deb.
 deb:

@@ -73,18 +73,6 @@ git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$d
 tap_result $? "every file says its licence"
 cat $dir/spdx
 
-if python3 -c 'import docutils' 2>/dev/null; then
-	# Roles and directives of Sphinx are no mistakes.
-	git ls-files 'Documentation/*.rst' 'Documentation/**/*.rst' | sort -u | while read -r f; do
-		python3 -m docutils --report=2 "$f" /dev/null
-	done 2>&1 | grep -E '\((WARNING|ERROR|SEVERE)/' |
-		grep -vE 'Unknown (interpreted text role|directive type)|No (role|directive) entry' >$dir/docutils
-	[ ! -s $dir/docutils ]
-	tap_result $? "documents parse"
-	cat $dir/docutils
-else
-	tap_skip "documents parse" "no python3-docutils"
-fi
 tap_include '' tests/documents.py
 tools/bench/headline.py --check
 tap_result $? "figures in the documents are those on record"
@@ -96,6 +84,11 @@ installed shellcheck &&
 
 mapfile -t manuals < <(files '*.[3458]')
 installed mandoc && tap_check "mandoc: ${#manuals[@]} manual pages" mandoc -Tlint -Wwarning "${manuals[@]}"
+
+# The site is rebuilt only if a page or a man page has changed.
+build_site() { rm -rf $dir/html && "$1" $dir/html; }
+installed sphinx-build && lint "make html has no warning or dead link" \
+	"$(files Documentation 'tools/*.[1-8]' | xargs sha1sum | sha1sum)" build_site <<<Documentation/sphinx/build.py
 
 new_python() { files '*.py' "$@" | grep -vxFf tests/python-exempt.txt; }
 mapfile -t python < <(new_python)

@@ -32,5 +32,7 @@ is "$(installed ! -name 'modules.*')" demo.key "only the user's files are left"
 makes deb
 is "$(cd "$tree/build/deb" && printf '%s\n' *.deb | cut -d_ -f1 | xargs)" \
 	"libraftko-dev libraftko0 python3-raftko raft-dkms raft-etcd raft-tools" "packages"
+run dpkg-deb -c "$tree"/build/deb/raft-tools_*.deb
+has doc/raft-tools/html/man/raftctl.8.html "$tmp/out" "raft-tools has the manual"
 rm -rf "$tree"
 tap_done
