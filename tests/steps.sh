@@ -253,7 +253,10 @@ preempt_rt() {
 histories() {
 	case $TIER in
 	quick) HISTORY_SECONDS=20 $suites/history.sh um t_register t_no_barrier ;;
-	full) $suites/history.sh stock ;;
+	full)
+		suite $suites/history.sh stock
+		suite $suites/history.sh um-sim t_address t_address_ungated
+		;;
 	long)
 		HISTORY_SECONDS=900 suite $suites/history.sh stock
 		HISTORY_SECONDS=300 suite $suites/history.sh um-debug
@@ -261,6 +264,7 @@ histories() {
 		HISTORY_SECONDS=300 suite $suites/history-vms.sh 5
 		HISTORY_SECONDS=600 suite $suites/history.sh um t_etcd_history t_etcd_serializable
 		HISTORY_SECONDS=${LEAD_SECONDS:-3600} suite $suites/history.sh um t_service
+		HISTORY_SECONDS=600 suite $suites/history.sh um-sim t_address t_address_ungated
 		;;
 	esac
 }

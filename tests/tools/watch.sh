@@ -133,7 +133,7 @@ is "$(metric raft_peer_active ',peer="3"'),$(metric raft_peer_silent_seconds ',p
 dist=$top/tools/dist/monitoring
 missing=
 for name in $(grep -ohE '\braft_[a-z_]+' "$dist/alerts.yml" "$dist/dashboard.json" | sort -u); do
-	grep -qE "^${name}[{ ]" "$tmp/out" || missing+=" $name"
+	grep -q "^# TYPE $name " "$tmp/out" || missing+=" $name"
 done
 is "${name:+some}$missing" some "alerts and dashboard ask for metrics that there are"
 run python3 -m json.tool "$dist/dashboard.json"

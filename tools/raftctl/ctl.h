@@ -175,6 +175,23 @@ typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
 
 int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg);
 
+/**
+ * struct ctl_service - the service that "raftctl lead" runs in a group
+ * @exists: a keeper has run on this node since the machine booted
+ * @running: "raftctl lead --status" would succeed
+ * @fit: this node is fit to run the service
+ * @starts: how often the service was started on this node
+ */
+struct ctl_service {
+	bool exists;
+	uint32_t running;
+	uint32_t fit;
+	uint64_t starts;
+};
+
+/* lead_status.c: for metrics */
+void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service);
+
 /* transfer.c: for down */
 void ctl_hand_over(const char *group);
 

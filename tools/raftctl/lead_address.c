@@ -2,12 +2,12 @@
 /*
  * lead_address.c - the IP addresses that move along with the service.
  *
- * An address outlives the processes of a service, so the keeper owns it: it is added before the
- * command starts, and is gone before another node is told that the service has stopped.  The
- * kernel drops it by itself if nobody renews it, because keeper and guard may both be dead.
+ * The order is: gate, addresses, command; and the reverse before the claim is released.  If the
+ * keeper dies, the kernel deletes the addresses.  On a module without gates they expire instead.
  *
- * For the kernel it is deprecated.  So it never becomes the source of other packets of this
- * machine.
+ * An IPv4 address is added as a /32, with a separate route if the machine has none.  With its real
+ * prefix it could become the primary address of its subnet.  It would then be the source of the
+ * machine's own packets, and deleting it would also delete the machine's own address.
  *
  * Runs in the keeper and in the guard.  It must never wait for anything but the kernel.
  */
@@ -15,27 +15,21 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <linux/if_addr.h>
-#include <linux/if_arp.h>
-#include <linux/if_ether.h>
-#include <linux/if_packet.h>
-#include <linux/rtnetlink.h>
-#include <net/if.h>
-#include <netinet/icmp6.h>
-#include <stdlib.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 
-#define LIFETIME_S	60
 /* Renewed and announced again after pauses that grow: the first packets may get lost. */
-#define PAUSE_MS	1000
+#define PAUSE_MS	200
 #define PAUSE_MS_MAX	10000
 
-static size_t addr_size(const struct lead_address *a)
+static bool is_unicast(const struct lead_address *a)
 {
-	return a->family == AF_INET ? 4 : 16;
+	if (a->family == AF_INET)
+		return a->addr[0] && a->addr[0] >> 4 != 0xe;
+	return a->addr[0] != 0xff && memcmp(a->addr, &in6addr_any, sizeof(a->addr));
 }
 
 /**
@@ -50,19 +44,21 @@ int lead_address_parse(struct lead *l, const char *text)
 	const char *slash = strchr(text, '/'), *percent = strchr(text, '%');
 	struct lead_address *a = &l->addresses[l->n_addresses];
 	char addr[INET6_ADDRSTRLEN] = "", len[8] = "";
+	const struct lead_address *other;
 	uint64_t prefix;
 
-	if (l->n_addresses == LEAD_ADDRESSES_MAX)
+	if (l->n_addresses == RAFT_GATE_ADDRESSES_MAX)
 		return ctl_usage("--address \"%s\" is too much, expected %u at most", text,
-				 LEAD_ADDRESSES_MAX);
+				 RAFT_GATE_ADDRESSES_MAX);
+	memset(a, 0, sizeof(*a));
 	if (slash && percent > slash && slash - text < (int)sizeof(addr) &&
 	    percent - slash <= (int)sizeof(len)) {
 		memcpy(addr, text, slash - text);
 		memcpy(len, slash + 1, percent - slash - 1);
 		a->family = strchr(addr, ':') ? AF_INET6 : AF_INET;
 	}
-	if (!*addr || inet_pton(a->family, addr, a->addr) != 1 ||
-	    raft_u64_parse(len, &prefix) || !prefix || prefix > 8 * addr_size(a))
+	if (!*addr || inet_pton(a->family, addr, a->addr) != 1 || !is_unicast(a) ||
+	    raft_u64_parse(len, &prefix) || !prefix || prefix > 8 * lead_address_size(a))
 		return ctl_usage("--address is \"%s\", expected one such as 192.0.2.10/24%%eth0",
 				 text);
 	if (strlen(percent + 1) >= sizeof(a->interface))
@@ -70,249 +66,212 @@ int lead_address_parse(struct lead *l, const char *text)
 				 percent + 1);
 	a->prefix = prefix;
 	strcpy(a->interface, percent + 1);
+	a->text = text;
+	lead_for_each_address(l, other)
+		if (other->family == a->family && !memcmp(other->addr, a->addr, sizeof(a->addr)) &&
+		    !strcmp(other->interface, a->interface))
+			return CTL_OK;
 	l->n_addresses++;
 	return CTL_OK;
 }
 
-/* --- the kernel has it --- */
-
-/* A request to the kernel with room for its attributes. */
-struct request {
-	struct nlmsghdr head;
-	struct ifaddrmsg addr;
-	char attributes[128];
-};
-
-static void attribute_add(struct request *r, unsigned short type, const void *data, size_t len)
-{
-	struct rtattr *a = (void *)((char *)r + NLMSG_ALIGN(r->head.nlmsg_len));
-
-	a->rta_type = type;
-	a->rta_len = RTA_LENGTH(len);
-	memcpy(RTA_DATA(a), data, len);
-	r->head.nlmsg_len = NLMSG_ALIGN(r->head.nlmsg_len) + RTA_ALIGN(a->rta_len);
-}
-
-/* Return: 0 or a negative errno. */
-static int request_send(struct request *r)
-{
-	struct {
-		struct nlmsghdr head;
-		struct nlmsgerr error;
-		char rest[512];
-	} answer = { };
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-	int ret;
-
-	if (fd < 0)
-		return -errno;
-	r->head.nlmsg_flags |= NLM_F_REQUEST | NLM_F_ACK;
-	if (send(fd, r, r->head.nlmsg_len, 0) < 0 || recv(fd, &answer, sizeof(answer), 0) < 0)
-		ret = -errno;
-	else
-		ret = answer.error.error;
-	close(fd);
-	return ret;
-}
-
-/* @type: RTM_NEWADDR, RTM_DELADDR */
-static int address_request(const struct lead_address *a, int type)
-{
-	struct ifa_cacheinfo life = { .ifa_valid = LIFETIME_S };
-	struct request r = {
-		.head = {
-			.nlmsg_len = NLMSG_LENGTH(sizeof(r.addr)),
-			.nlmsg_type = type,
-		},
-		.addr = {
-			.ifa_family = a->family,
-			.ifa_prefixlen = a->prefix,
-			.ifa_index = if_nametoindex(a->interface),
-			.ifa_flags = a->family == AF_INET6 ? IFA_F_NODAD : 0,
-		},
-	};
-
-	attribute_add(&r, IFA_LOCAL, a->addr, addr_size(a));
-	attribute_add(&r, IFA_ADDRESS, a->addr, addr_size(a));
-	if (type == RTM_NEWADDR) {
-		r.head.nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
-		attribute_add(&r, IFA_CACHEINFO, &life, sizeof(life));
-	}
-	return request_send(&r);
-}
-
-/* --- the neighbours hear of it --- */
-
-/* Return: whether the interface has an Ethernet address. */
-static bool mac_get(const struct lead_address *a, uint8_t mac[ETH_ALEN])
-{
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq r = { };
-	int ret;
-
-	strcpy(r.ifr_name, a->interface);
-	ret = ioctl(fd, SIOCGIFHWADDR, &r);
-	close(fd);
-	memcpy(mac, r.ifr_hwaddr.sa_data, ETH_ALEN);
-	return !ret && r.ifr_hwaddr.sa_family == ARPHRD_ETHER;
-}
-
-static void arp_announce(const struct lead_address *a, const uint8_t mac[ETH_ALEN])
-{
-	struct {
-		struct arphdr head;
-		uint8_t from_mac[ETH_ALEN], from[4], to_mac[ETH_ALEN], to[4];
-	} __attribute__((packed)) arp = {
-		.head = {
-			.ar_hrd = htons(ARPHRD_ETHER),
-			.ar_pro = htons(ETH_P_IP),
-			.ar_hln = ETH_ALEN,
-			.ar_pln = 4,
-			.ar_op = htons(ARPOP_REQUEST),
-		},
-	};
-	struct sockaddr_ll to = {
-		.sll_family = AF_PACKET,
-		.sll_protocol = htons(ETH_P_ARP),
-		.sll_ifindex = if_nametoindex(a->interface),
-		.sll_halen = ETH_ALEN,
-		.sll_addr = { 0xff, 0xff, 0xff, 0xff, 0xff, 0xff },
-	};
-	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	memcpy(arp.from_mac, mac, ETH_ALEN);
-	memcpy(arp.from, a->addr, 4);
-	memcpy(arp.to, a->addr, 4);
-	sendto(fd, &arp, sizeof(arp), MSG_DONTWAIT, (void *)&to, sizeof(to));
-	close(fd);
-}
-
-static void neighbor_announce(const struct lead_address *a, const uint8_t mac[ETH_ALEN])
-{
-	struct {
-		struct nd_neighbor_advert head;
-		struct nd_opt_hdr option;
-		uint8_t mac[ETH_ALEN];
-	} na = {
-		.head = {
-			.nd_na_type = ND_NEIGHBOR_ADVERT,
-			.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE,
-		},
-		.option = { .nd_opt_type = ND_OPT_TARGET_LINKADDR, .nd_opt_len = 1 },
-	};
-	struct sockaddr_in6 from = { .sin6_family = AF_INET6 }, all = {
-		.sin6_family = AF_INET6,
-		.sin6_scope_id = if_nametoindex(a->interface),
-	};
-	int fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
-	int hops = 255;
-
-	memcpy(&na.head.nd_na_target, a->addr, 16);
-	memcpy(na.mac, mac, ETH_ALEN);
-	memcpy(&from.sin6_addr, a->addr, 16);
-	inet_pton(AF_INET6, "ff02::1", &all.sin6_addr);
-	setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof(hops));
-	if (!bind(fd, (void *)&from, sizeof(from)))
-		sendto(fd, &na, sizeof(na), MSG_DONTWAIT, (void *)&all, sizeof(all));
-	close(fd);
-}
-
-/* Nobody answers it, and a lost one is followed by the next. */
-static void address_announce(const struct lead_address *a)
-{
-	uint8_t mac[ETH_ALEN];
-
-	if (!mac_get(a, mac))
-		return;
-	if (a->family == AF_INET)
-		arp_announce(a, mac);
-	else
-		neighbor_announce(a, mac);
-}
-
-/* --- for the service --- */
-
-/**
- * lead_address_check() - are the interfaces there?  Only a keeper needs them, --cleanup does not
- * @l: the service
- *
- * Return: CTL_OK, or CTL_USAGE, which has been said.
- */
+/* Refuse a missing interface, and an address of the machine itself.  Returns an exit code. */
 int lead_address_check(const struct lead *l)
 {
 	const struct lead_address *a;
+	struct lead_survey survey;
 
-	for (a = l->addresses; a < l->addresses + l->n_addresses; a++)
-		if (!if_nametoindex(a->interface))
-			return ctl_usage("--address: there is no interface \"%s\" here",
-					 a->interface);
+	lead_for_each_address(l, a) {
+		if (!if_nametoindex(a->interface)) {
+			ctl_warn("--address: there is no interface \"%s\" here", a->interface);
+			return CTL_USAGE;
+		}
+		if (!lead_netlink_survey(a, &survey) && survey.foreign) {
+			ctl_warn("--address %s: this machine already has it; choose an unused one",
+				 a->text);
+			return CTL_USAGE;
+		}
+	}
 	return CTL_OK;
 }
 
-/**
- * lead_address_add() - have the addresses here, before the command starts
- * @l: the service
- *
- * Return: CTL_OK, or CTL_FAILED, which has been said.
- */
-int lead_address_add(struct lead *l)
+/* Keep two services from deleting each other's address.  Returns an exit code. */
+int lead_address_lock(struct lead *l)
 {
+	char addr[INET6_ADDRSTRLEN], name[NAME_MAX];
+	struct lead_address *a;
+	struct stat net = { };
+
+	stat("/proc/self/ns/net", &net);
+	lead_for_each_address(l, a) {
+		inet_ntop(a->family, a->addr, addr, sizeof(addr));
+		snprintf(name, sizeof(name), "%s%%%s.%ju.address", addr, a->interface,
+			 (uintmax_t)net.st_ino);
+		a->lock = lead_lock(l, name);
+		if (a->lock == -EBUSY)
+			ctl_warn("--address %s: another raftctl lead here uses it", a->text);
+		if (a->lock < 0)
+			return CTL_FAILED;
+	}
+	return CTL_OK;
+}
+
+static const struct lead_address *find_no_carrier(const struct lead *l)
+{
+	const struct lead_address *a;
+	struct ifreq r = { };
+
+	lead_for_each_address(l, a) {
+		strcpy(r.ifr_name, a->interface);
+		if (ioctl(l->events_fd, SIOCGIFFLAGS, &r) || !(r.ifr_flags & IFF_RUNNING))
+			return a;
+	}
+	return NULL;
+}
+
+/* Begin to watch the interfaces.  Returns an exit code. */
+int lead_address_open(struct lead *l)
+{
+	if (!l->n_addresses)
+		return CTL_OK;
+	if (!(l->features & RAFT_FEATURE_GATE))
+		lead_tell(l, "the loaded module has no gate: a failover takes the full wait");
+	l->events_fd = lead_netlink_subscribe();
+	if (l->events_fd < 0) {
+		lead_tell(l, "cannot watch the interfaces: %s", strerror(-l->events_fd));
+		return CTL_FAILED;
+	}
+	l->no_carrier = find_no_carrier(l);
+	return CTL_OK;
+}
+
+static uint8_t added_prefix(const struct lead_address *a)
+{
+	return a->family == AF_INET ? 32 : a->prefix;
+}
+
+/* A command may finish its requests after a transfer, because the next leader waits for it. */
+static int gate_install(struct lead *l)
+{
+	struct raft_ioc_gate gate = {
+		.term = l->right->term,
+		.drain_ms = l->command ? l->stop_ms : 0,
+	};
 	const struct lead_address *a;
 	int ret;
 
-	for (a = l->addresses; a < l->addresses + l->n_addresses; a++) {
-		l->right->adding = true;
-		ret = l->right->lost ? -ESTALE : address_request(a, RTM_NEWADDR);
-		l->right->adding = false;
-		/* The command is killed, or does not start. */
-		if (ret == -ESTALE)
-			break;
-		if (ret) {
-			lead_tell(l, "an address cannot be added to %s: %s", a->interface,
-				  strerror(-ret));
-			return CTL_FAILED;
-		}
-		address_announce(a);
+	if (!l->n_addresses || !(l->features & RAFT_FEATURE_GATE))
+		return CTL_OK;
+	lead_for_each_address(l, a) {
+		struct raft_ioc_address *to = &gate.addresses[gate.n_addresses++];
+
+		to->family = a->family;
+		to->prefix = added_prefix(a);
+		to->ifindex = a->ifindex;
+		memcpy(to->addr, a->addr, sizeof(to->addr));
 	}
-	l->renew_pause_ms = PAUSE_MS;
-	l->renew_at = raft_clock_ns() + PAUSE_MS * RAFT_NS_PER_MS;
+	if (ctl_attach(l->name, O_RDWR, &l->gate_fd))
+		return CTL_FAILED;
+	ret = raft_ioc_gate(l->gate_fd, &gate);
+	if (ret == -ESTALE || ret == -ECANCELED)
+		return LEAD_AGAIN;
+	if (ret)
+		lead_tell(l, "cannot install the gate: %s", strerror(-ret));
+	return ret ? CTL_FAILED : CTL_OK;
+}
+
+/* Add and announce @a if it is missing or @due.  Returns CTL_FAILED if it stays missing. */
+static int address_ensure(struct lead *l, const struct lead_address *a, bool due)
+{
+	struct lead_survey survey;
+	int ret = 0;
+
+	lead_netlink_survey(a, &survey);
+	due |= !survey.prefix;
+	l->right->adding = true;
+	if (due && !l->right->lost)
+		ret = lead_netlink_add(a, added_prefix(a));
+	l->right->adding = false;
+	if (l->right->lost)
+		return CTL_OK;
+	if (ret) {
+		lead_tell(l, "cannot add %s: %s", a->text, strerror(-ret));
+		return survey.prefix ? CTL_OK : CTL_FAILED;
+	}
+	ret = added_prefix(a) != a->prefix ? lead_netlink_route(a, !survey.routed) : 0;
+	if (ret)
+		lead_tell(l, "cannot set the route of %s: %s", a->text, strerror(-ret));
+	ret = due && a != l->no_carrier ? lead_announce(a) : 0;
+	if (ret)
+		lead_tell(l, "cannot announce %s: %s", a->text, strerror(-ret));
 	return CTL_OK;
 }
 
-/**
- * lead_address_renew() - keep the addresses, while the right lasts
- * @l: the service
- */
-void lead_address_renew(struct lead *l)
+static void renew_at_once(struct lead *l)
 {
-	uint32_t pause = 2 * l->renew_pause_ms;
-
-	if (!l->n_addresses || raft_clock_ns() < l->renew_at)
-		return;
-	lead_address_add(l);
-	l->renew_pause_ms = pause < PAUSE_MS_MAX ? pause : PAUSE_MS_MAX;
-	l->renew_at = raft_clock_ns() + l->renew_pause_ms * RAFT_NS_PER_MS;
+	l->renew_at = 0;
+	l->renew_pause_ms = PAUSE_MS;
 }
 
-/**
- * lead_address_remove() - have none of the addresses here
- * @l: the service
- *
- * Return: false if one may still be there, which has been said.
+/* Install the gate and add the addresses.  Returns an exit code, or LEAD_AGAIN. */
+int lead_address_add(struct lead *l)
+{
+	struct lead_address *a;
+
+	if (lead_address_check(l))
+		return CTL_FAILED;
+	lead_for_each_address(l, a)
+		a->ifindex = if_nametoindex(a->interface);
+	renew_at_once(l);
+	return gate_install(l) ?: lead_address_watch(l, true);
+}
+
+/*
+ * Note changes of the links.  With @renew, which needs the claim and a lease, also keep the
+ * addresses on their interfaces.  Returns CTL_FAILED if an address is lost and cannot be added.
  */
+int lead_address_watch(struct lead *l, bool renew)
+{
+	const struct lead_address *a, *before = l->no_carrier;
+	bool due, changed = false;
+
+	if (!l->n_addresses)
+		return CTL_OK;
+	while (recv(l->events_fd, NULL, 0, 0) >= 0 || errno == ENOBUFS)
+		changed = true;
+	if (changed)
+		l->no_carrier = find_no_carrier(l);
+	/* The neighbours may have missed announcements while the gate or the link was down. */
+	if (!renew || l->no_carrier != before)
+		renew_at_once(l);
+	due = raft_clock_ns() >= l->renew_at;
+	if (!renew || (!due && !changed))
+		return CTL_OK;
+	lead_for_each_address(l, a)
+		if (address_ensure(l, a, due))
+			return CTL_FAILED;
+	if (due) {
+		l->renew_at = raft_clock_ns() + l->renew_pause_ms * RAFT_NS_PER_MS;
+		l->renew_pause_ms = MIN(2 * l->renew_pause_ms, PAUSE_MS_MAX);
+	}
+	return CTL_OK;
+}
+
+/* Delete the addresses that a keeper has added.  Returns false, with a message, if one may stay. */
 bool lead_address_remove(struct lead *l)
 {
 	const struct lead_address *a;
+	struct lead_survey survey;
 	bool gone = true;
 	int ret;
 
-	for (a = l->addresses; a < l->addresses + l->n_addresses; a++) {
-		ret = address_request(a, RTM_DELADDR);
-		if (!ret || ret == -EADDRNOTAVAIL || ret == -ENODEV)
-			continue;
-		lead_tell(l, "an address cannot be removed from %s: %s", a->interface,
-			  strerror(-ret));
-		gone = false;
+	lead_for_each_address(l, a) {
+		ret = lead_netlink_survey(a, &survey);
+		if (survey.prefix)
+			ret = lead_netlink_delete(a, survey.prefix);
+		if (ret)
+			lead_tell(l, "cannot delete %s: %s", a->text, strerror(-ret));
+		gone &= !ret;
 	}
 	return gone;
 }

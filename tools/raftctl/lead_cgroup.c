@@ -21,7 +21,6 @@
 
 #define CGROUPS		"/sys/fs/cgroup"
 #define CGROUP_MAX	2048	/* bytes of the path of the own one */
-#define RUN_DIR		"/run/raft"
 #define NAP_MS		10
 
 /* Write @text to a file of the control group.  Return: 0 or a negative errno. */
@@ -47,14 +46,18 @@ static int cgroup_make(const struct lead *l)
 }
 
 /**
- * lead_cgroup_join() - the calling process goes into the control group
+ * lead_cgroup_join() - move a process into the control group
  * @l: the service
+ * @pid: the process, 0 for the caller
  *
  * Return: 0 or a negative errno.
  */
-int lead_cgroup_join(const struct lead *l)
+int lead_cgroup_join(const struct lead *l, pid_t pid)
 {
-	return cgroup_make(l) ?: cgroup_write(l, "cgroup.procs", "0");
+	char text[16];
+
+	snprintf(text, sizeof(text), "%d", pid);
+	return cgroup_make(l) ?: cgroup_write(l, "cgroup.procs", text);
 }
 
 /**
@@ -99,9 +102,13 @@ void lead_cgroup_end(struct lead *l)
 	uint64_t start = lead_clock();
 	FILE *log;
 
-	while (!lead_cgroup_empty(l)) {
+	lead_cgroup_kill(l);
+	while (lead_process_gather(l) || !lead_cgroup_empty(l)) {
 		lead_cgroup_kill(l);
-		poll(NULL, 0, NAP_MS);
+		/* A slow unmount must not cost this node the leadership. */
+		lead_fit_report(l, 0);
+		poll(NULL, 0, start ? NAP_MS : lead_tick(l));
+		lead_process_reap(l);
 		if (!start || lead_clock() < start + l->stop_ms / 2 * RAFT_NS_PER_MS)
 			continue;
 		start = 0;
@@ -115,8 +122,8 @@ void lead_cgroup_end(struct lead *l)
 	rmdir(l->cgroup);
 }
 
-/* The own control group, as a folder. */
-static int own_cgroup(char *path, size_t size)
+/* The folder of the control group that @file, a /proc/PID/cgroup, names. */
+static int read_cgroup(const char *file, char *path, size_t size)
 {
 	char line[CGROUP_MAX];
 	struct statfs fs;
@@ -124,7 +131,7 @@ static int own_cgroup(char *path, size_t size)
 
 	if (statfs(CGROUPS, &fs) || fs.f_type != CGROUP2_SUPER_MAGIC)
 		return -ENOENT;
-	f = fopen("/proc/self/cgroup", "re");
+	f = fopen(file, "re");
 	if (!f)
 		return -errno;
 	*path = '\0';
@@ -137,29 +144,42 @@ static int own_cgroup(char *path, size_t size)
 	return *path ? 0 : -ENOENT;
 }
 
-/* A guard keeps the lock until it has ended the service of a dead keeper. */
-static int lock_take(struct lead *l)
+/* Is the process @pid neither in the control group nor in one below it? */
+bool lead_cgroup_escaped(const struct lead *l, pid_t pid)
+{
+	char file[32], path[CGROUP_MAX + sizeof(CGROUPS)];
+	size_t len = strlen(l->cgroup);
+
+	snprintf(file, sizeof(file), "/proc/%d/cgroup", pid);
+	return !read_cgroup(file, path, sizeof(path)) &&
+	       (strncmp(path, l->cgroup, len) || (path[len] && path[len] != '/'));
+}
+
+/*
+ * Lock the file @name in LEAD_RUN_DIR, waiting for at most the time to stop.  Returns the open
+ * file, -EBUSY, or -EIO after printing an error.
+ */
+int lead_lock(const struct lead *l, const char *name)
 {
 	uint64_t end = raft_clock_ns() + l->stop_ms * RAFT_NS_PER_MS;
-	const struct raft_ioc_status *st = &l->snap.st;
-	char path[sizeof(RUN_DIR) + RAFT_NAME_LEN + 32];
+	char path[PATH_MAX];
+	int fd;
 
-	mkdir(RUN_DIR, 0755);
-	snprintf(path, sizeof(path), "%s/%s.%u.lead", RUN_DIR, l->name, st->node_id);
-	l->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (l->lock < 0) {
+	mkdir(LEAD_RUN_DIR, 0755);
+	snprintf(path, sizeof(path), LEAD_RUN_DIR "/%s", name);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0) {
 		ctl_warn("%s: %s", path, strerror(errno));
-		return CTL_FAILED;
+		return -EIO;
 	}
-	while (flock(l->lock, LOCK_EX | LOCK_NB)) {
+	while (flock(fd, LOCK_EX | LOCK_NB)) {
 		if (raft_clock_ns() > end) {
-			ctl_warn("%s: another raftctl lead of node %u runs here", l->name,
-				 st->node_id);
-			return CTL_FAILED;
+			close(fd);
+			return -EBUSY;
 		}
 		poll(NULL, 0, NAP_MS);
 	}
-	return CTL_OK;
+	return fd;
 }
 
 /**
@@ -175,14 +195,19 @@ int lead_cgroup_open(struct lead *l)
 	ssize_t n;
 	int ret;
 
-	if (lock_take(l))
+	/* A guard keeps the lock until it has ended the service of a dead keeper. */
+	snprintf(path, sizeof(path), "%s.%u.lead", l->name, st->node_id);
+	l->lock = lead_lock(l, path);
+	if (l->lock == -EBUSY)
+		ctl_warn("%s: another raftctl lead of node %u runs here", l->name, st->node_id);
+	if (l->lock < 0)
 		return CTL_FAILED;
 	n = pread(l->lock, l->cgroup, sizeof(l->cgroup) - 1, 0);
 	l->cgroup[n < 0 ? 0 : n] = '\0';
 	if (n > 0)
 		lead_cgroup_end(l);
 
-	ret = own_cgroup(path, sizeof(path));
+	ret = read_cgroup("/proc/self/cgroup", path, sizeof(path));
 	if (ret) {
 		ctl_warn("%s: control groups of version 2 are needed there", CGROUPS);
 		return CTL_FAILED;
@@ -194,7 +219,7 @@ int lead_cgroup_open(struct lead *l)
 		return CTL_FAILED;
 	}
 	if (ftruncate(l->lock, 0) || pwrite(l->lock, l->cgroup, n, 0) != n) {
-		ctl_warn("%s: %s", RUN_DIR, strerror(errno));
+		ctl_warn("%s: %s", LEAD_RUN_DIR, strerror(errno));
 		return CTL_FAILED;
 	}
 	return CTL_OK;

@@ -6,6 +6,10 @@
  *	lead claim node=2 term=8 boot=3f0c.. wait=7700	it starts the service
  *	lead release line=4711				all that began by that line has ended
  *
+ * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
+ * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
+ * wait that is then enough.
+ *
  * "here" and "claim" count only if their record has the term that they name.  The kernel keeps a
  * proposal until some node leads, and late ones must mean nothing.  So in its term only the
  * leader can claim, and only the last claim matters: its node had waited for the ones before.
@@ -44,9 +48,12 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 	char text[LINE_MAX_LEN + 1], boot[sizeof(log->boot)];
 	unsigned long long term, line;
 	unsigned int node, wait_ms;
+	const char *gate;
 
 	if (r->flags & RAFT_RECORD_SNAPSHOT) {
 		log->claim = 0;
+		log->term = r->term;
+		log->superseded_at = 0;
 		log->present = 0;
 		return true;
 	}
@@ -66,6 +73,11 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->node = node;
 		strcpy(log->boot, boot);
 		log->wait_ms = wait_ms;
+		gate = strstr(text, " gate=");
+		if (!gate || sscanf(gate, " gate=%u", &log->gate_ms) != 1)
+			log->gate_ms = 0;
+		log->term = term;
+		log->superseded_at = 0;
 		log->released = false;
 	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) != 2 ||
 		   term != r->term) {
@@ -73,6 +85,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 	}
 	log->present = r->index;
 	log->present_term = r->term;
+	log->reports = strstr(text, " fit=1");
 	return true;
 }
 
@@ -100,7 +113,7 @@ int lead_log_read(struct lead *l)
 }
 
 /**
- * lead_log_open() - read the log from its beginning
+ * lead_log_open() - ask for the module's features, and read the log from its beginning
  * @l: the service
  * @group: name of the group, NULL for the only one
  *
@@ -109,9 +122,12 @@ int lead_log_read(struct lead *l)
 int lead_log_open(struct lead *l, const char *group)
 {
 	int code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &l->log.fd), ret;
+	struct raft_ioc_features features;
 
 	if (code)
 		return code;
+	if (!raft_ioc_features(l->log.fd, &features))
+		l->features = features.features;
 	l->log.buf = malloc(RECORD_MAX);
 	ret = l->log.buf ? lead_log_read(l) : -ENOMEM;
 	return ret ? ctl_fail(RAFT_OP_READ, ret, group, NULL) : CTL_OK;
@@ -135,6 +151,7 @@ static uint64_t line_propose(struct lead *l, uint64_t term, const char *fmt, ...
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	lead_fit_report(l, patience_ms(l));
 	ret = raft_ioc_propose(l->fd, text, n, 0, patience_ms(l), &result);
 	if (ret) {
 		if (ret != -EINTR)
@@ -152,6 +169,11 @@ static uint64_t line_note(struct lead *l, uint64_t index)
 	return index;
 }
 
+static const char *fit_word(const struct lead *l)
+{
+	return l->features & RAFT_FEATURE_FIT ? " fit=1" : "";
+}
+
 /**
  * lead_log_here() - say that a keeper runs at the leader, and read all that was said before
  * @l: the service; this node leads
@@ -163,8 +185,8 @@ static uint64_t line_note(struct lead *l, uint64_t index)
 uint64_t lead_log_here(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
-	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu",
-				      st->node_id, (unsigned long long)st->term);
+	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu%s",
+				      st->node_id, (unsigned long long)st->term, fit_word(l));
 
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
@@ -179,6 +201,12 @@ static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 	return ms + ms / 10;
 }
 
+/* The same for addresses behind a gate, which need no time to stop. */
+static uint32_t gate_wait(const struct lead *l)
+{
+	return l->snap.st.election_timeout_ms + howmany(l->snap.st.election_timeout_ms, 10);
+}
+
 /**
  * lead_log_claim() - claim the service for this node
  * @l: the service; this node leads, and has waited
@@ -188,12 +216,15 @@ static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 uint64_t lead_log_claim(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
+	char gate[24] = "";
 
+	if (!l->command && l->features & RAFT_FEATURE_GATE)
+		snprintf(gate, sizeof(gate), " gate=%u", gate_wait(l));
 	l->right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
 	return line_note(l, line_propose(l, st->term,
-					 "lead claim node=%u term=%llu boot=%s wait=%u",
+					 "lead claim node=%u term=%llu boot=%s wait=%u%s%s",
 					 st->node_id, (unsigned long long)st->term, l->boot,
-					 own_wait(l, 0)));
+					 own_wait(l, 0), fit_word(l), gate));
 }
 
 /**
@@ -211,6 +242,47 @@ void lead_log_release(struct lead *l)
 		line_propose(l, 0, "lead release line=%llu", (unsigned long long)line);
 }
 
+static bool claimed_here(const struct lead *l)
+{
+	return l->log.claim && l->log.node == l->snap.st.node_id && !strcmp(l->log.boot, l->boot);
+}
+
+/*
+ * Release the claim of an earlier keeper of this node, after all that it left has been ended.  This
+ * keeper may have been given other addresses, so it relies on the kernel to have deleted them.
+ */
+void lead_log_release_orphan(struct lead *l)
+{
+	if (claimed_here(l) && !l->log.released && l->log.reports &&
+	    l->features & RAFT_FEATURE_GATE)
+		line_propose(l, 0, "lead release line=%llu", (unsigned long long)l->log.claim);
+}
+
+/*
+ * Start the wait if the status shows a leader that came after the last claim.  The first such
+ * election bounds the old lease, so later elections and gaps in the new lease do not restart it.
+ */
+void lead_log_note_leader(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	struct lead_log *log = &l->log;
+
+	if (!log->superseded_at && st->leader &&
+	    (st->term > log->term || (st->term == log->term && st->role == RAFT_ROLE_LEADER)))
+		log->superseded_at = raft_clock_ns();
+}
+
+/* Is a keeper working on the leader?  Of an older keeper, only its lines in the log are known. */
+bool lead_log_leader_attended(const struct lead *l)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, l->snap.st.leader);
+
+	if (!l->log.present || l->log.present_term != l->snap.st.term)
+		return false;
+	return !l->log.reports || !(l->features & RAFT_FEATURE_FIT) ||
+	       (leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT));
+}
+
 /**
  * lead_log_wait() - how long must this node wait until it may claim the service?
  * @l: the service; this node leads and has said so
@@ -218,7 +290,7 @@ void lead_log_release(struct lead *l)
  * The service of a node that is gone runs on for a while.  There is nothing to wait for if that
  * node has said that it stopped, or if it was this machine: its keeper has ended the service.
  *
- * Return: ms since this node had its first lease in this term.
+ * Return: ms since lead_log.superseded_at.
  */
 uint32_t lead_log_wait(const struct lead *l)
 {
@@ -226,8 +298,9 @@ uint32_t lead_log_wait(const struct lead *l)
 
 	if (!log->claim)
 		return own_wait(l, LEASE_MS_MAX);
-	if (log->released ||
-	    (log->node == l->snap.st.node_id && !strcmp(log->boot, l->boot)))
+	if (log->released || claimed_here(l))
 		return 0;
+	if (log->gate_ms)
+		return MAX(log->gate_ms, gate_wait(l));
 	return MAX(log->wait_ms, own_wait(l, 0));
 }

@@ -25,16 +25,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#define NAP_MS	10
-
-/* The guard, or 0. */
-static pid_t guard;
+#define NAP_MS		10
+#define TICK_MS_MAX	250
 
 /**
  * lead_clock() - now
@@ -53,11 +52,27 @@ uint64_t lead_clock(void)
  * lead_tick() - how long to sleep between two looks
  * @l: the service
  *
- * Return: ms, a sixteenth of the time to stop.
+ * Return: ms, at most a sixteenth of the time to stop.
  */
 int lead_tick(const struct lead *l)
 {
-	return l->stop_ms / 16;
+	return MIN(l->stop_ms / 16, TICK_MS_MAX);
+}
+
+/*
+ * Sleep for @ms, or until a signal arrives or the role, term or leader changes.  Returns 0, or a
+ * negative errno if the group has ended.
+ */
+int lead_sleep(struct lead *l, int ms)
+{
+	struct raft_ioc_wait result;
+	int ret = raft_ioc_wait(l->fd, RAFT_WAIT_CHANGE, l->snap.st.events, ms, &result);
+
+	if (!ret || ret == -ETIMEDOUT || ret == -EINTR)
+		return 0;
+	/* The next call would fail at once, too. */
+	poll(NULL, 0, ms);
+	return ret;
 }
 
 /* Is this node the only one that votes?  Then no other can be elected. */
@@ -70,6 +85,18 @@ static bool votes_alone(const struct ctl_snapshot *s)
 		    (!(p->flags & RAFT_MEMBER_LEARNER) || p->flags & RAFT_MEMBER_OLD))
 			return false;
 	return true;
+}
+
+/* Does this node lead with a lease?  The only voter needs none, and is given one in @snap. */
+bool lead_has_lease(struct ctl_snapshot *snap)
+{
+	struct raft_ioc_status *st = &snap->st;
+
+	if (st->role != RAFT_ROLE_LEADER)
+		return false;
+	if (votes_alone(snap))
+		st->lease_left_ns = st->election_timeout_ms * RAFT_NS_PER_MS;
+	return st->lease_left_ns;
 }
 
 /**
@@ -89,11 +116,7 @@ bool lead_look(struct lead *l)
 		st->leader = 0;
 		poll(NULL, 0, NAP_MS);
 	}
-	if (st->role != RAFT_ROLE_LEADER)
-		return false;
-	if (votes_alone(&l->snap))
-		st->lease_left_ns = st->election_timeout_ms * RAFT_NS_PER_MS;
-	if (!st->lease_left_ns)
+	if (!lead_has_lease(&l->snap))
 		return false;
 	/* Others were told how long a lease is when this node claimed the service. */
 	until = now + (st->lease_left_ns < most ? st->lease_left_ns : most);
@@ -110,7 +133,10 @@ void lead_enforce(struct lead *l)
 {
 	/* Read first: the keeper may make a new claim while the guard is here. */
 	uint64_t fence = l->right->fence;
-	bool adding;
+	/* The end of the last right whose processes are known to be gone. */
+	static uint64_t cleared;
+	uint64_t until = l->right->until;
+	bool adding, gone;
 
 	if (!l->right->term ||
 	    lead_clock() <= l->right->until + l->stop_ms / 2 * RAFT_NS_PER_MS)
@@ -118,8 +144,21 @@ void lead_enforce(struct lead *l)
 	l->right->lost = true;
 	adding = l->right->adding;
 	lead_cgroup_kill(l);
-	if (lead_address_remove(l) && !adding && lead_cgroup_empty(l))
+	gone = lead_address_remove(l);
+	if (cleared != until && lead_process_gather(l)) {
+		lead_cgroup_kill(l);
+		return;
+	}
+	cleared = until;
+	if (gone && !adding && lead_cgroup_empty(l))
 		lead_fence_disarm(l, fence);
+}
+
+static void close_device(int *fd)
+{
+	if (*fd > 0)
+		close(*fd);
+	*fd = 0;
 }
 
 /**
@@ -128,12 +167,18 @@ void lead_enforce(struct lead *l)
  */
 void lead_end(struct lead *l)
 {
-	lead_cgroup_end(l);
+	/* Without a command there is only the check, which must not delay the failover. */
+	if (l->command) {
+		lead_cgroup_end(l);
+		lead_process_reap(l);
+		l->check.group = 0;
+	}
 	if (lead_address_remove(l))
 		lead_fence_disarm(l, l->right->fence);
 	else
 		l->right->line = 0;	/* no release: the next node must wait */
 	l->right->term = 0;
+	close_device(&l->gate_fd);
 }
 
 /* Failures are no reason to stop: the guard then works as well as any process does. */
@@ -163,51 +208,64 @@ static void guard_harden(void)
 static void guard_run(struct lead *l, int keeper)
 {
 	struct pollfd p = { .fd = keeper, .events = POLLIN };
+	const struct lead_address *a;
 
+	/* The gate and the fitness report must end with the keeper. */
+	close_device(&l->gate_fd);
+	close_device(&l->fit_fd);
+	l->guard.pid = getpid();
 	guard_harden();
 	while (poll(&p, 1, lead_tick(l)) <= 0) {
 		lead_look(l);
 		lead_enforce(l);
 	}
 	/* The keeper is dead.  The next one waits for the lock. */
+	l->keeper = 0;
+	lead_cgroup_kill(l);
 	lead_end(l);
 	close(l->lock);
+	lead_for_each_address(l, a)
+		close(a->lock);
 	lead_log_release(l);
 	_exit(0);
 }
 
 /**
- * lead_guard() - see that the guard runs
+ * lead_guard() - reap children, and see that the guard runs
  * @l: the service
  *
  * Return: CTL_OK, or CTL_FAILED, which has been said.
  */
 int lead_guard(struct lead *l)
 {
+	pid_t guard;
 	int keeper;
 
-	if (guard && !waitpid(guard, NULL, WNOHANG))
+	lead_process_reap(l);
+	if (l->guard.pid)
 		return CTL_OK;
 	keeper = pidfd_open(getpid(), 0);
 	guard = keeper < 0 ? -1 : fork();
 	if (!guard)
 		guard_run(l, keeper);
 	close(keeper);
-	if (guard > 0)
+	if (guard > 0) {
+		l->guard.pid = guard;
 		return CTL_OK;
-	guard = 0;
+	}
 	lead_tell(l, "cannot start a guard: %s", strerror(errno));
 	return CTL_FAILED;
 }
 
 /**
  * lead_unguard() - end the guard: nothing runs any more
+ * @l: the service
  */
-void lead_unguard(void)
+void lead_unguard(struct lead *l)
 {
-	if (!guard)
+	if (!l->guard.pid)
 		return;
-	kill(guard, SIGKILL);
-	waitpid(guard, NULL, 0);
-	guard = 0;
+	kill(l->guard.pid, SIGKILL);
+	waitpid(l->guard.pid, NULL, 0);
+	l->guard.pid = 0;
 }

@@ -115,9 +115,19 @@ static const struct metric peer_metrics[] = {
 	PEER_FLAG("gets_snapshot", "1 while this member gets a snapshot.", RAFT_PEER_SNAPSHOT),
 };
 
+static const struct metric service_metrics[] = {
+	{ "raft_service_running", "1 if the service of raftctl lead runs on a fit node.",
+	  VALUE_U32, offsetof(struct ctl_service, running), 0 },
+	{ "raft_service_fit", "1 if this node is fit to run the service.",
+	  VALUE_U32, offsetof(struct ctl_service, fit), 0 },
+	{ "raft_service_starts_total", "Starts of the service on this node.",
+	  VALUE_U64, offsetof(struct ctl_service, starts), 0 },
+};
+
 /* All groups of this network namespace. */
 struct groups {
 	struct ctl_snapshot *snap;
+	struct ctl_service *service;
 	unsigned int n;
 };
 
@@ -208,6 +218,20 @@ static void voters_print(FILE *out, const struct groups *all)
 	}
 }
 
+static void services_print(FILE *out, const struct metric *m, const struct groups *all)
+{
+	unsigned int i;
+
+	head_print(out, m->name, m->help);
+	for (i = 0; i < all->n; i++) {
+		if (!all->service[i].exists)
+			continue;
+		fprintf(out, "%s{group=\"%s\",node=\"%u\"} ", m->name, all->snap[i].st.name,
+			all->snap[i].st.node_id);
+		value_print(out, m, &all->service[i]);
+	}
+}
+
 static void metrics_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap, *end = all->snap + all->n;
@@ -226,6 +250,8 @@ static void metrics_print(FILE *out, const struct groups *all)
 		}
 	}
 	voters_print(out, all);
+	for (i = 0; i < sizeof(service_metrics) / sizeof(*service_metrics); i++)
+		services_print(out, &service_metrics[i], all);
 	for (i = 0; i < sizeof(peer_metrics) / sizeof(*peer_metrics); i++) {
 		head_print(out, peer_metrics[i].name, peer_metrics[i].help);
 		for (snap = all->snap; snap < end; snap++)
@@ -236,23 +262,28 @@ static void metrics_print(FILE *out, const struct groups *all)
 static int group_add(const char *name, void *arg)
 {
 	struct groups *all = arg;
+	struct ctl_service *services;
 	struct ctl_snapshot *more;
 	int fd, code;
 
 	more = realloc(all->snap, (all->n + 1) * sizeof(*more));
-	if (!more) {
+	all->snap = more ?: all->snap;
+	services = realloc(all->service, (all->n + 1) * sizeof(*services));
+	all->service = services ?: all->service;
+	if (!more || !services) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;
 	}
-	all->snap = more;
 	code = ctl_attach(name, O_RDONLY, &fd);
 	if (code)
 		return code;
 	code = ctl_snapshot(fd, name, &more[all->n]);
 	close(fd);
-	if (!code)
-		all->n++;
-	return code;
+	if (code)
+		return code;
+	ctl_service_look(&more[all->n], &services[all->n]);
+	all->n++;
+	return CTL_OK;
 }
 
 /* Whoever reads the file finds the old one or the new one, whole. */
@@ -319,5 +350,6 @@ int ctl_metrics(int argc, char **argv)
 	else if (!code)
 		metrics_print(stdout, &all);
 	free(all.snap);
+	free(all.service);
 	return code;
 }

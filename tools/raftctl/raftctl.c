@@ -84,17 +84,20 @@ static const struct ctl_command commands[] = {
 	  "make another node the leader, and print who leads",
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout of the group\n" },
-	{ "lead", ctl_lead, "[NAME] [OPTION...] -- COMMAND [ARGUMENT...]",
-	  "run a command on the node that leads, and on no other",
+	{ "lead", ctl_lead, "[NAME] [OPTION...] [-- COMMAND [ARGUMENT...]]",
+	  "run a command or hold an address on the leader, and on no other node",
 	  GROUP_OPTION
 	  "--address ADDRESS/LENGTH%INTERFACE\n"
 	  "                    an IP address that moves along; once for each\n"
+	  "--check COMMAND     a shell command that tests the service each second\n"
+	  "--start T           time for the command to pass its check, default 60s\n"
 	  "--stop T            the time to stop it where the lead is lost, default\n"
 	  "                    5s; the same on all nodes\n"
 	  "--signal NAME       what asks the command to end, default TERM\n"
 	  "--fence             restart this machine if the command cannot be stopped\n"
 	  "--cleanup           run nothing, end what a killed raftctl lead has left\n"
-	  "--status            run nothing, print which node has it\n" },
+	  "--status            run nothing, print where it runs; exit 1 if it does not\n"
+	  "-j, --json          with --status: JSON, with each node's fitness\n" },
 	{ "set", ctl_set, "[NAME] KEY=VALUE...",
 	  "change settings of this node while it runs, keys of raft.conf(5)",
 	  GROUP_OPTION },

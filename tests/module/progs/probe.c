@@ -744,6 +744,8 @@ static const struct {
 	{ "beside", 1, do_beside },
 	{ "status", 1, do_status },
 	{ "fence", 1, probe_fence },
+	{ "fit", 1, probe_fit },
+	{ "gate", 2, probe_gate },
 	{ "slow-clock", 1, probe_slow_clock },
 };
 

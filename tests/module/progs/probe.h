@@ -15,6 +15,8 @@ void check(bool ok, const char *what, int line);
 int attach(const char *group, int flags);
 
 int probe_fence(char **argv);
+int probe_fit(char **argv);
+int probe_gate(char **argv);
 int probe_slow_clock(char **argv);
 
 #endif /* _PROBE_H */

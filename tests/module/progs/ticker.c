@@ -2,7 +2,7 @@
 /*
  * ticker.c - a service that says when and where it runs, for the tests of raftctl lead.
  *
- *	RAFT_TOKEN=N module-ticker FILE NODE
+ *	RAFT_TOKEN=N [TICK_MS=5] module-ticker FILE NODE
  *
  * It appends a line "CLOCK TOKEN NODE" every few milliseconds, until it is killed.  Sorted by the
  * clock, in ms, which all nodes of one machine share, the tokens of two that run at once mix.
@@ -13,12 +13,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PAUSE_US	5000
-
 int main(int argc, char **argv)
 {
 	const char *token = getenv("RAFT_TOKEN");
 	int fd = argc == 3 ? open(argv[1], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
+	int pause_ms = atoi(getenv("TICK_MS") ?: "5");
 	struct timespec ts;
 
 	if (fd < 0 || !token) {
@@ -26,7 +25,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	do {
-		usleep(PAUSE_US);
+		usleep(1000 * pause_ms);
 		clock_gettime(CLOCK_MONOTONIC, &ts);
 	} while (dprintf(fd, "%lld %s %s\n", ts.tv_sec * 1000LL + ts.tv_nsec / 1000000, token,
 			 argv[2]) > 0);

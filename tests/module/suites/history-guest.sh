@@ -23,6 +23,8 @@ TEST_LIMIT=$((HISTORY_SECONDS + 900))
 . "$TOP/tests/module/lib.sh"
 # shellcheck source=tests/module/service.sh
 . "$TOP/tests/module/service.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
@@ -347,7 +349,7 @@ start() {
 	local i blank=$2
 	n=$1 nodes_all=$(seq -s ' ' "$1")
 	modprobe sch_netem 2>/dev/null || :
-	mount -t ext4 "$(ls /dev/vda /dev/ubda 2>/dev/null)" "$RAFT_DIR"
+	[ -n "${IN_MEMORY:-}" ] || mount -t ext4 "$(ls /dev/vda /dev/ubda 2>/dev/null)" "$RAFT_DIR"
 	rm -rf "${RAFT_DIR:?}"/*
 	raft_conf g $((n - blank)) -s $LOG_SIZE "CheckQuorum=$CHECK_QUORUM"
 	for ((i = n - blank + 1; i <= n; i++)); do blank "$i"; done
@@ -511,7 +513,7 @@ OF_KEEPERS='frozen unguarded killed helpless helpless'
 # it, while PID lives.
 service_stays() {
 	while kill -0 "$2" 2>/dev/null; do
-		( service_at "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
+		( "${KEEPER:-service_at}" "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
 		echo $! >"$TMP/keeper_pid.$1"
 		wait $! || :
 		sleep 0.3
@@ -580,6 +582,67 @@ t_service() {
 	echo "two ran $(wc -l <"$TMP/two") times, each time where nobody was left to stop the first" >>"$TMP/told"
 }
 long "raftctl lead: 3 nodes in trouble, never two but where nobody is left to stop one" t_service
+tell
+
+# --- An address behind a gate -------------------------------------------------
+
+# Nothing runs on the node any more: no process, and not the module's thread.
+dead_on() { halt "$1" keeper guard; swoon_on "$1"; }
+dead_off() { go "$1"; swoon_off "$1"; }
+
+deposed_on() { halt "$1" keeper guard; transfer_on "$2"; }
+deposed_off() { go "$1"; }
+
+stopped_on() { halt "$1" keeper guard; down "$1"; }
+stopped_off() { up "$1"; go "$1"; }
+
+all_killed_on() {
+	halt "$1" keeper guard
+	[ ! -e "$TMP/halted.$1" ] || xargs kill -KILL <"$TMP/halted.$1" || :
+}
+all_killed_off() { go "$1"; }
+
+cable_on() { ip -n labbr link set "s$1" down; }
+cable_off() { ip -n labbr link set "s$1" up; }
+
+machine_on() { netns_on "$1"; }
+machine_off() { netns_off "$1"; until_true client_link_up "$1"; }
+
+# address_storm CMD...: troubles for as long as CMD works. Unlike in t_service, none is excused.
+address_storm() {
+	local i me=$BASHPID
+	KEEPER=holder_at RAFT_ET=100ms LOG_SIZE=8M
+	kinds_are "${ALL/netns/machine} frozen unguarded killed dead dead dead deposed deposed stopped all_killed cable"
+	rm -rf /run/raft
+	client_net_up
+	start 3 0
+	for i in $nodes_all; do service_stays "$i" "$me" & done
+	ask 20 ping echo arp nd
+	until_true answered_by_other 0 || fail "no answer: $(tail -n 3 "$TMP"/keeper.?)"
+	storm "$@"
+	cp $ANSWERS "$TMP/nemesis" "$TMP"/keeper.? "$LAB_OUT/"
+	until_true answered_by_other 0 || fail "no answer at the end: $(tail -n 3 "$TMP"/keeper.?)"
+	worked
+	moves=$(awk '$2 == "arp" && $3 != node { node = $3; n++ } END { print n - 1 }' $ANSWERS)
+	echo "$steps troubles, $moves moves, $(wc -l <$ANSWERS) answers, $(answered_twice | wc -l) of them second ones" >"$TMP/told"
+}
+
+t_address() {
+	address_storm true
+	is "$(answered_twice | head -n 5)" "" "two nodes answered"
+	[ "$moves" -gt $((steps / 20)) ] || fail "the address has hardly moved"
+}
+long "an address: 3 nodes in trouble, and never two that answer" t_address 4
+tell
+
+no_second_answer() { [ -z "$(answered_twice)" ]; }
+t_address_ungated() {
+	raft_unload
+	RAFT_MUTANT=gate-always-open raft_load
+	HISTORY_SECONDS=600 address_storm no_second_answer
+	is "$(answered_twice | cut -d' ' -f1 | sort -u | xargs)" "arp echo nd" "requests that two nodes answered"
+}
+long "an address: without the gate, the judge sees two nodes answer" t_address_ungated 4
 tell
 
 tests_done

@@ -82,7 +82,7 @@ t_nginx() {
 	step 4
 	moved "the first start"
 	i=${by#machine }
-	on "$i" systemctl status --no-pager web | grep "the service starts on node $i" >&2 || fail "the status of web does not say where it is"
+	on "$i" systemctl status --no-pager web | grep "Status: .the service runs on node $i" >&2 || fail "the status of web does not say where it is"
 
 	on "$i" raftctl transfer web $((i % 3 + 1))
 	moved "raftctl transfer"
@@ -92,6 +92,15 @@ t_nginx() {
 	on "$i" systemctl stop web
 	moved "systemctl stop"
 	on "$i" systemctl start web
+
+	i=${by#machine }
+	on "$i" systemctl kill --signal STOP nginx
+	moved "an nginx that hangs"
+	on "$i" systemctl kill --signal CONT nginx
+
+	i=${by#machine }
+	on "$i" systemctl kill --signal KILL web
+	moved "a unit that is killed"
 
 	# The machine is gone, with its network.
 	i=${by#machine }

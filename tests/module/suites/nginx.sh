@@ -12,12 +12,12 @@ cd "$top"
 make -s tools
 ko=$(tools/lab/module.sh um --faults | tail -n 1)
 system=$CACHE/nginx
-if [ ! -e "$system/usr/sbin/nginx" ]; then
+if [ ! -e "$system/usr/bin/curl" ]; then
 	tools/lab/deps.sh deb
 	say "making a system of Debian 12"
 	rm -rf "$system"
 	rm -rf "$system.part"
-	mmdebstrap --quiet --variant=minbase --include=systemd-sysv,nginx-light,iproute2,procps,kmod,libsodium23 \
+	mmdebstrap --quiet --variant=minbase --include=systemd-sysv,nginx-light,curl,iproute2,procps,kmod,libsodium23 \
 		bookworm "$system.part" >&2
 	mv "$system.part" "$system"
 fi

@@ -91,6 +91,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for up to {{ $value | humanizeDuration }}"
+      - alert: RaftServiceDown
+        expr: max by (group) (raft_service_running) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The service of {{ $labels.group }} is not running on any fit node: see raftctl lead --status"
+      - alert: RaftServiceFlapping
+        expr: sum by (group) (increase(raft_service_starts_total[15m])) > 3.5
+        labels: {severity: warning}
+        annotations:
+          summary: "The service of {{ $labels.group }} has moved or restarted more than three times in 15 minutes"
+      - alert: RaftServiceNodeUnfit
+        expr: raft_service_fit == 0
+        for: 6m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} is not fit to run the service of {{ $labels.group }}: see raftctl lead's journal there"
       - alert: RaftMetricsOld
         expr: time() - node_textfile_mtime_seconds{file=~".*raft.prom"} > 120
         labels: {severity: warning}

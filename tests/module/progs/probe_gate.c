@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * probe_gate.c - RAFT_IOC_GATE and RAFT_IOC_FIT answer as raft.h says.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "../../../tools/lib/ioc.h"
+#include "probe.h"
+
+static void wrong_gates(int fd, const struct raft_ioc_gate *good, const struct raft_ioc_status *st)
+{
+	struct raft_ioc_gate bad[11];
+	unsigned int i;
+
+	for (i = 0; i < 11; i++)
+		bad[i] = *good;
+	bad[0].flags = 1;
+	bad[1].term = 0;
+	bad[2].n_addresses = 0;
+	bad[3].n_addresses = RAFT_GATE_ADDRESSES_MAX + 1;
+	bad[4].addresses[0].family = AF_UNIX;
+	bad[5].addresses[0].prefix = 33;
+	bad[6].addresses[0].ifindex = 0;
+	bad[7].addresses[0].addr[4] = 1;
+	memset(bad[8].addresses[0].addr, 0, 4);
+	for (i = 0; i < 9; i++)
+		CHECK(raft_ioc_gate(fd, &bad[i]) == -EINVAL);
+	bad[9].term++;
+	CHECK(raft_ioc_gate(fd, &bad[9]) == -ESTALE);
+	memcpy(bad[10].addresses[0].addr, st->listen.addr, 4);
+	CHECK(raft_ioc_gate(fd, &bad[10]) == -EADDRINUSE);
+}
+
+/* gate GROUP OTHER: on the leader of both groups */
+int probe_gate(char **argv)
+{
+	int fd = attach(argv[0], O_RDWR), other = attach(argv[1], O_RDWR);
+	struct raft_ioc_gate gate = {
+		.n_addresses = 1,
+		.addresses = { { AF_INET, 32, 1, { 10, 88, 0, 100 } } },
+	};
+	struct raft_ioc_status st;
+
+	CHECK(!raft_ioc_status(fd, &st, NULL));
+	gate.term = st.term;
+	wrong_gates(fd, &gate, &st);
+	CHECK(raft_ioc_gate(attach(argv[0], O_RDONLY), &gate) == -EBADF);
+	CHECK(!raft_ioc_gate(fd, &gate));
+	close(attach(argv[0], O_RDWR));
+	CHECK(raft_ioc_gate(fd, &gate) == -EBUSY);
+	CHECK(!raft_ioc_status(other, &st, NULL));
+	gate.term = st.term;
+	CHECK(raft_ioc_gate(other, &gate) == -EADDRINUSE);
+	close(fd);
+	CHECK(!raft_ioc_gate(other, &gate));
+	CHECK(!raft_ioc_stop(other, argv[1]));
+	CHECK(raft_ioc_gate(other, &gate) == -ECANCELED);
+	/* The gate is removed at exit, although this process then has no privileges. */
+	CHECK(!setuid(65534));
+	CHECK(raft_ioc_gate(other, &gate) == -EPERM);
+	return 0;
+}
+
+static bool becomes(int fd, uint32_t flags)
+{
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	struct raft_ioc_status st;
+	int i;
+
+	for (i = 0; i < 300; i++) {
+		usleep(100000);
+		CHECK(!raft_ioc_status(fd, &st, peers));
+		if ((peers[0].flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT)) == flags)
+			return true;
+	}
+	return false;
+}
+
+/* fit GROUP: on its only node */
+int probe_fit(char **argv)
+{
+	int fd = attach(argv[0], O_RDWR), second = attach(argv[0], O_RDWR);
+	struct raft_ioc_fit flags = { .size = sizeof(flags), .flags = 2 };
+	struct raft_ioc_fit reserved = { .size = sizeof(reserved), .reserved = 1 };
+
+	CHECK(ioctl(fd, RAFT_IOC_FIT, &flags) && errno == EINVAL);
+	CHECK(ioctl(fd, RAFT_IOC_FIT, &reserved) && errno == EINVAL);
+	CHECK(raft_ioc_fit(attach(argv[0], O_RDONLY), true, 0) == -EBADF);
+	CHECK(becomes(fd, 0));
+	CHECK(!raft_ioc_fit(fd, true, 0) && becomes(fd, RAFT_PEER_FIT));
+	CHECK(!raft_ioc_fit(second, false, 0) && becomes(fd, RAFT_PEER_UNFIT));
+	CHECK(!raft_ioc_fit(second, true, 3000) && becomes(fd, RAFT_PEER_FIT));
+	CHECK(becomes(fd, RAFT_PEER_UNFIT));
+	CHECK(!close(second) && becomes(fd, RAFT_PEER_FIT));
+	CHECK(!raft_ioc_fit(fd, true, 1) && becomes(fd, 0));
+	return 0;
+}
