@@ -140,6 +140,26 @@ static void void_writes(void)
 	ok(!o.is_void && has("a", "4"), "the first one after an hour of rest counts");
 }
 
+static bool takes_packed(void)
+{
+	struct command c = put("a", "1", 0);
+	int64_t before = s.revision;
+
+	c.term = 1;
+	store_apply(&s, &(struct record){ ++at, 1, command_bytes(&c), true }, &memory, &o);
+	return !o.is_void || s.revision != before;
+}
+
+static void formats(void)
+{
+	start();
+	apply((struct command){ .format = FORMAT_LIBRARY });
+	apply((struct command){ .format = FORMAT_LIBRARY });
+	ok(s.format_index == 1 && takes_packed(), "a repeated change of format counts once");
+	apply((struct command){ .format = FORMAT_FIRST });
+	ok(!takes_packed(), "a packed command that arrives after a downgrade is void");
+}
+
 static void foreign_records(void)
 {
 	struct record r = { .index = ++at, .term = 1, .data = bytes_of("echo hello") };
@@ -421,6 +441,7 @@ int main(void)
 	store_init(&s);
 	void_writes();
 	foreign_records();
+	formats();
 	leases();
 	compaction();
 	fragments();

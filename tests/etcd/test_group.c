@@ -119,7 +119,7 @@ static void run_command(char *line)
 	char *words[WORDS_MAX + 1] = {};
 	int n = 0;
 
-	while (n < WORDS_MAX && (words[n] = strtok(n ? NULL : line, " \n")))
+	while (n < WORDS_MAX && (words[n] = strtok(n ? NULL : line, "\n ")))
 		n++;
 	node = n > 1 ? atoi(words[1]) : 0;
 	if (!node || node > RAFTKO_MEMBERS_MAX)

@@ -159,6 +159,10 @@ static void clients_welcome(struct call *c, const struct outcome *o)
 	(void)o;
 	if (etcd.listening)
 		return;
+	/* The store stays empty until a damaged snapshot is replaced. */
+	replica_refresh_status();
+	if (etcd.log.applied < etcd.log.snapshot)
+		return;
 	calls_begin();
 	chores_introduce();
 	clients_listen(listen_at, epoll_fd);
