@@ -9,7 +9,7 @@
 
 #define CHECK(condition)	check(condition, #condition, __FILE__, __LINE__)
 #define RUN(test)		run(test, #test)
-#define REQUEST(...)		(&(struct raftko_request){ sizeof(struct raftko_request), __VA_ARGS__ })
+#define REQUEST(...)	(&(struct raftko_request){ sizeof(struct raftko_request), __VA_ARGS__ })
 
 /* A command adds its number, and its result is the sum.  "long N" has a result of N bytes. */
 struct sum {

@@ -42,7 +42,8 @@ static void commands_of_sessions_are_not_packed(void)
 
 	raftko_set_flags(r, RAFTKO_PACK);
 	for (int i = 0; i < 5; i++)
-		raftko_propose(r, "1", 1, REQUEST(record_answer, &a[i], 0, session * (i == 2), i == 2));
+		raftko_propose(r, "1", 1,
+			       REQUEST(record_answer, &a[i], 0, session * (i == 2), i == 2));
 	CHECK(!settle(r) && a[1].reply.part == 2 && !a[2].reply.part && a[3].reply.part == 1);
 	CHECK(a[2].result == 3 && call(r, "1", session, 1) == 3);
 }

@@ -149,7 +149,7 @@ static void read_failed(struct raftko *r, int error)
 	else if (error == -ECANCELED || r->status.failed)
 		rko_status_ended(r);
 	else if (error == -EOPNOTSUPP)
-		rko_fail(r, error, "this node is a witness of %s, without commands", r->status.name);
+		rko_fail(r, error, "this node is a witness, without commands");
 	else
 		rko_fail(r, error, "cannot read the log: %s; see the kernel log", strerror(-error));
 }

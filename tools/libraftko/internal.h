@@ -116,9 +116,12 @@ struct rko_result {
 
 #define RKO_BUCKETS	1021
 
+LIST_HEAD(rko_bucket, rko_result);
+TAILQ_HEAD(rko_result_list, rko_result);
+
 struct rko_results {
-	LIST_HEAD(, rko_result) buckets[RKO_BUCKETS];
-	TAILQ_HEAD(, rko_result) by_age;
+	struct rko_bucket buckets[RKO_BUCKETS];
+	struct rko_result_list by_age;
 	uint32_t count;
 };
 

@@ -98,7 +98,8 @@ static int set_machine(struct raftko *r, const struct raftko_machine *given)
 	int error = rko_copy_sized(m, sizeof(*m), given, offsetof(typeof(*m), leader_changed));
 
 	if (error)
-		return rko_fail(r, error, "struct raftko_machine has a wrong size or an unknown field");
+		return rko_fail(r, error,
+				"struct raftko_machine has a wrong size or an unknown field");
 	if (!m->apply || !m->save || !m->load)
 		return rko_fail(r, -EINVAL, "the state machine needs apply, save and load");
 	if (!m->name || !*m->name || strlen(m->name) > RAFTKO_NAME_MAX)

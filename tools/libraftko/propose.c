@@ -102,7 +102,7 @@ static bool is_oversized(struct raftko *r, const struct rko_request *q, int erro
 	uint64_t *at = &r->proposals.oversized_at;
 
 	if (error != -ENOSPC || st->applied > st->snapshot || st->first <= st->last ||
-	    st->disk_busy_ns || q->len < st->log_size / 16)
+	    st->disk_busy_ns || q->len < st->log_size / 32)
 		*at = 0;
 	else if (!*at)
 		*at = r->now + OVERSIZED_MS;

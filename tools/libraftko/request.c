@@ -66,8 +66,8 @@ int raftko_propose(struct raftko *r, const void *data, size_t len, const struct 
 	if (rko_pack_has_mark(data, len))
 		max -= RKO_PACK_HEADER + RKO_PACK_PREFIX;
 	if (!len || len > max)
-		return rko_refuse(r, -EMSGSIZE, "a command for this log has 1 to %zu bytes, not %zu",
-				  max, len);
+		return rko_refuse(r, -EMSGSIZE,
+				  "this log takes commands of 1 to %zu bytes, not %zu", max, len);
 	return add(r, RKO_QUEUED, data, len, q);
 }
 

@@ -81,8 +81,8 @@ static void written(struct raftko *r, int error)
 	struct rko_saving *s = &r->saving;
 
 	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
-	if (!error && lseek(fileno(s->file), 0, SEEK_END) <= 0)
-		error = -ENODATA;
+	if (!error && !lseek(fileno(s->file), 0, SEEK_END))
+		rko_fail(r, -ENODATA, "with RAFTKO_SAVE_RAW, save must write at least one byte");
 	if (error || r->error) {
 		failed(r, directory(r), error);
 		return;
@@ -103,7 +103,7 @@ static void stored(struct raftko *r, int error)
 	if (!error || error == -EEXIST)
 		r->saving.failing = false;
 	else if (error == -EPERM)
-		rko_fail(r, error, "this user may take no snapshots: see StateGroup in raft.conf(5)");
+		failed(r, "the kernel, which checks StateGroup of raft.conf(5)", error);
 	else if (error == -ENOSPC || error == -EDQUOT || error == -EFBIG || error == -EIO)
 		failed(r, "the node's snapshot file", error);
 	else

@@ -30,7 +30,8 @@ static int get_status(const struct rko_test_replica *t, struct raft_ioc_status *
 
 	for (uint32_t i = 0; peers && i < t->group->n_nodes; i++)
 		peers[i] = (struct raft_ioc_peer){
-			.id = i + 1, .family = AF_INET, .port = 7000, .addr = { 127, 0, 0, i + 1 } };
+			.id = i + 1, .family = AF_INET, .port = 7000, .addr = { 127, 0, 0, i + 1 },
+		};
 	*st = (struct raft_ioc_status){
 		.name = "test",
 		.group_id = GROUP_ID,

@@ -70,6 +70,39 @@ t_library_jobs() {
 }
 t "library: a job queue survives the loss of its leader, snapshots and a full log" t_library_jobs
 
+t_library_room() {
+	use_python_package
+	cluster big 1 -s 8M SnapshotAt=99
+	script 1 <<-'END'
+		with raftko.BlockingNode(Total(), "total") as node:
+		    # For some count, the entries that a snapshot keeps leave no room for the next command.
+		    for count in 4, 3, 2, 1:
+		        for size in [1] * 24 + [1000000] * count:
+		            node.propose(bytes(size))
+		        node.snapshot()
+		        node.run(0.1)
+		        node.propose(bytes(1000000))
+	END
+	raft_down big 1
+	cluster g 1 -s 1M
+	script 1 <<-'END'
+		import asyncio
+		with raftko.BlockingNode(Total(), "total") as node:
+		    fails(raftko.NotDone, errno.EMSGSIZE, node.propose, bytes(1 << 20))
+		    fails(raftko.NotDone, errno.EMSGSIZE, node.propose, bytes(960 << 10), timeout=300)
+		async def flood(pack):
+		    async with raftko.Node(Total(), "total", pack=pack) as node:
+		        commands = [node.propose(b"1", session=2**64 - 1, number=1)]
+		        commands += [node.propose(c) for c in [b"1", bytes(3000)] * 600]
+		        results = await asyncio.gather(*commands, return_exceptions=True)
+		    assert results[0].errno == errno.EINVAL and all(type(r) is bytes for r in results[1:])
+		    return [int(result) for result in results[1::2]]
+		assert asyncio.run(flood(False)) + asyncio.run(flood(True)) == list(range(1, 1201))
+	END
+	klog_gets 'g: the log of node 1 is full'
+}
+t "library: commands wait for a snapshot, in order, unless they can never fit" t_library_room 1
+
 t_library_client() {
 	use_python_package
 	cluster demo 3
@@ -100,3 +133,21 @@ t_library_client() {
 	END
 }
 t "library: a client, changes of the leader, and outcomes without a quorum" t_library_client
+
+t_library_damage() {
+	local i slot program=("$RAFT_TOOLS/example-total")
+	cluster demo 3 -s 1M SnapshotAt=5
+	for i in 1 2 3; do counter_at $i; done
+	total 1 7654000 >/dev/null
+	ones 10
+	until_true has_snapshot 1 2 || fail "node 1 has no snapshot"
+	i=$(total 1 0)
+	kill "${counters[1]}"
+	wait "${counters[1]}" || :
+	for slot in $(grep -laP 'total\0+7654' "$RAFT_DIR"/demo.1.*); do spoil "$slot" "$(offset_in 7654 "$slot")"; done
+	counter_at 1
+	klog_gets 'snapshot.*damaged'
+	ones 1
+	is "$(ctl 1 propose --result --session "$(ctl 1 session)" --serial 1 0)" $((i + 1)) "the total after a damaged snapshot"
+}
+t "library: a replica waits until its damaged snapshot is replaced" t_library_damage

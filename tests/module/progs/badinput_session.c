@@ -150,6 +150,7 @@ static const struct field_case applied_cases[] = {
 	APPLIED(result_len, RAFT_RESULT_MAX + 1, -EMSGSIZE),
 	APPLIED(result_len, 0xffffffff, -EMSGSIZE),
 	APPLIED(reserved, 1, -EINVAL),
+	APPLIED(client, 1000000, -EINVAL),
 	APPLIED(result_len, 0, 0),
 };
 
