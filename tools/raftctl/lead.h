@@ -123,11 +123,15 @@ struct lead_check {
  * @starts: how often the service was started here
  * @pause_ms: for how long the last failure made this node unfit
  * @failed_at: the time of the last failure
+ * @token: the claim under which the service runs here, or 0; the log may have been compacted since
+ * @term: the term of that claim
  */
 struct lead_record {
 	uint64_t starts;
 	uint64_t pause_ms;
 	uint64_t failed_at;
+	uint64_t token;
+	uint64_t term;
 };
 
 /**
@@ -243,8 +247,8 @@ bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *reco
 int lead_fit_open(struct lead *l);
 void lead_fit_report(const struct lead *l, uint32_t extra_ms);
 void lead_fit_update(struct lead *l);
-void lead_fit_started(struct lead *l);
-void lead_fit_failed(struct lead *l);
+void lead_fit_started(struct lead *l, uint64_t token);
+void lead_fit_stopped(struct lead *l, bool failed);
 
 /* lead_check.c */
 void lead_check_reset(struct lead *l);

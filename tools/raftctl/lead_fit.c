@@ -34,14 +34,13 @@ bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *reco
 	f = fopen(path, "re");
 	if (!f)
 		return false;
-	if (fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64, &record->starts, &record->pause_ms,
-		   &record->failed_at) != 3)
+	if (fread(record, sizeof(*record), 1, f) != 1)
 		memset(record, 0, sizeof(*record));
 	fclose(f);
 	return true;
 }
 
-/* The line has a fixed length, so the file need not be truncated and is never seen empty. */
+/* The record has a fixed size, so the file need not be truncated and is never seen empty. */
 static void record_write(struct lead *l)
 {
 	const struct lead_record *r = &l->record;
@@ -50,8 +49,7 @@ static void record_write(struct lead *l)
 
 	record_path(&l->snap.st, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-	if (fd < 0 || dprintf(fd, "%20" PRIu64 " %20" PRIu64 " %20" PRIu64 "\n", r->starts,
-			      r->pause_ms, r->failed_at) < 0)
+	if (fd < 0 || write(fd, r, sizeof(*r)) != sizeof(*r))
 		lead_tell(l, "%s: %s", path, strerror(errno));
 	close(fd);
 }
@@ -66,8 +64,8 @@ int lead_fit_open(struct lead *l)
 {
 	int ret;
 
-	if (!lead_record_read(&l->snap.st, &l->record))
-		record_write(l);
+	lead_record_read(&l->snap.st, &l->record);
+	lead_fit_stopped(l, false);
 	lead_check_reset(l);
 	if (!(l->features & RAFT_FEATURE_FIT)) {
 		lead_tell(l, "the loaded module is too old to move a service off an unfit node");
@@ -122,20 +120,27 @@ void lead_fit_update(struct lead *l)
 	lead_notify(l);
 }
 
-void lead_fit_started(struct lead *l)
+void lead_fit_started(struct lead *l, uint64_t token)
 {
 	l->record.starts++;
+	l->record.token = token;
+	l->record.term = l->right->term;
 	record_write(l);
 }
 
 /* Begin a pause.  It doubles unless the last one has been over for LONGEST_PAUSE_MS. */
-void lead_fit_failed(struct lead *l)
+static void pause_begin(struct lead_record *r)
 {
-	struct lead_record *r = &l->record;
-
 	if (lead_clock() > pause_end(r) + LONGEST_PAUSE_MS * RAFT_NS_PER_MS)
 		r->pause_ms = 0;
 	r->pause_ms = MIN(MAX(2 * r->pause_ms, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
 	r->failed_at = lead_clock();
+}
+
+void lead_fit_stopped(struct lead *l, bool failed)
+{
+	if (failed)
+		pause_begin(&l->record);
+	l->record.token = 0;
 	record_write(l);
 }

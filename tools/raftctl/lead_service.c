@@ -158,7 +158,7 @@ int lead_service_run(struct lead *l, uint64_t token)
 	if (!lead_exit_signal && lead_look(l) && l->snap.st.term == l->right->term) {
 		lead_state(l, "the service starts on node %u, token %llu", l->snap.st.node_id,
 			   (unsigned long long)token);
-		lead_fit_started(l);
+		lead_fit_started(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
 	}
 	if (!code) {
@@ -167,8 +167,7 @@ int lead_service_run(struct lead *l, uint64_t token)
 		code = l->command ? command_run(l, token) : addresses_hold(l);
 	}
 	lead_end(l);
-	if (service_failed(l, code))
-		lead_fit_failed(l);
+	lead_fit_stopped(l, service_failed(l, code));
 	lead_state(l, "the service has stopped");
 	lead_log_release(l);
 	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;

@@ -16,22 +16,38 @@ struct verdict {
 	const char *reason;	/* NULL if the service runs */
 };
 
+/* If a snapshot has replaced the claim, the node that runs the service still has it on record. */
+static void recall_claim(struct lead *l)
+{
+	struct lead_log *log = &l->log;
+
+	if (log->claim || !lead_record_read(&l->snap.st, &l->record) || !l->record.token ||
+	    l->record.term != log->term)
+		return;
+	log->claim = l->record.token;
+	log->node = l->snap.st.node_id;
+	log->released = false;
+	log->present = log->claim;
+	log->present_term = log->term;
+	log->reports = true;
+}
+
 static struct verdict judge_service(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
 	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, st->leader);
-	bool claimed = l->log.claim && !l->log.released && l->log.term == st->term;
 	bool leads = st->role == RAFT_ROLE_LEADER;
 
+	recall_claim(l);
 	if (!leader || (!leads && !ctl_heard(&l->snap, leader)))
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
 	if (!l->log.claim && !l->log.present && l->log.term == st->term)
-		return (struct verdict) { "unknown", "a snapshot has replaced this term's lines" };
+		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))
 		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };
-	if (!claimed)
+	if (!l->log.claim || l->log.released || l->log.term != st->term)
 		return (struct verdict) { "starting", "the leader waits until it may start" };
 	if (leader->flags & RAFT_PEER_UNFIT)
 		return (struct verdict) { "degraded", "the service is on a node that is not fit" };

@@ -249,6 +249,10 @@ t "raftctl lead: a new election does not restart the wait" t_lead_flapping
 t_lead_alerts() {
 	local i
 	keepers 1
+	: >"$TMP/state"
+	snap 1 --index "$(raft_get g 1 applied)" --file "$TMP/state"
+	is "$(ctl 1 tail g --no-follow | grep -c 'lead claim')" 0 "claims in the compacted log"
+	is "$(ctl 1 lead g --status)" "node 1, token $token" "--status"
 	scrape 1
 	kill -KILL "${keeper[1]}"
 	for i in 1 2 3 4; do ctl 1 lead g --stop 2s -- true; done
