@@ -25,8 +25,8 @@ endif
 obj-m := raft.o
 
 # kmod/README has the folders, and which may call which.
-raft-src := $(wildcard $(src)/kmod/*.c $(foreach d,dev group request net snapshot wal lib core format,\
-	$(src)/kmod/$(d)/*.c))
+raft-src := $(wildcard $(src)/kmod/*.c \
+	$(foreach d,dev group request net snapshot wal lib core transport format,$(src)/kmod/$(d)/*.c))
 ifneq ($(FAULTS),1)
 raft-src := $(filter-out %/fault.c %/core/invariants.c,$(raft-src))
 endif

@@ -15,10 +15,11 @@ import subprocess
 import sys
 
 # From the top.
-FLOORS = ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "format"]
+FLOORS = ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
+          "format"]
 CIRCLE = 3
 # Each thing of theirs has a header of its own, for all.
-OPEN = {"lib", "format"}
+OPEN = {"lib", "transport", "format"}
 # Fault hooks reach into what they break.
 REACHES_IN = {"dev/fault.c"}
 # The core keeps payloads, and knows nothing of them: raft_env.h.

@@ -4,7 +4,7 @@
 # each other, to raft_payload_get/put/bytes, crc32c, a cipher and the memory and string functions
 # that a compiler emits, and to nothing else. No clock, lock, allocator, printk.
 #
-#   purity.sh        compiles kmod/core and kmod/format, and checks; TAP on stdout
+#   purity.sh        compiles the pure folders of kmod/, and checks; TAP on stdout
 set -eu
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
@@ -13,7 +13,7 @@ allowed='^(raft_payload_(get|put|bytes)|crc32c|crypto_aead_xchacha20poly1305_iet
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 n=0
-for f in kmod/{core,format}/*.c; do
+for f in kmod/{core,transport,format}/*.c; do
 	gcc -std=gnu11 -O2 -c -Itools/lib/env -Ikmod \
 		-o "$dir/$(basename "$f" .c).o" "$f"
 	if grep -nE '#include *<|\b(LINUX_VERSION_CODE|BUG|BUG_ON)\b' "$f" >&2; then

@@ -155,8 +155,11 @@ scenarios() {
 }
 
 network() {
+	local files=(tests/scenarios/network/*.scn) networks=()
+	[ "$TIER" != quick ] || networks=(1G/80ms/loss 100M/20ms/256K switch/64K)
 	make -s build/raft-sim
-	scenario_tap 5 datagrams build/raft-sim run tests/scenarios/network/*.scn
+	suite scenario_tap ${#files[@]} datagrams build/raft-sim run "${files[@]}"
+	tap_include goals tests/network.py build/raft-sim "${networks[@]}"
 }
 
 # random_runs SIMULATOR...
@@ -221,7 +224,8 @@ module_net() {
 	local ko
 	make -s tools
 	ko=$($lab/module.sh um --faults)
-	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" $suites/network-guest.sh
+	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" -e "TIER=$TIER" \
+		$suites/network-guest.sh
 }
 
 # cases_on KERNEL sim|real|vm: this tier's cases for that kind of machine.

@@ -154,6 +154,8 @@ void raft_heartbeat_broadcast(struct raft *r)
 		/* Cap the commit index at the entries the follower is known to have (trap 10). */
 		m.commit = min(p->match, r->commit);
 		m.flags = raft_heartbeat_is_quiet(r, p) ? RAFT_MSG_QUIET : 0;
+		if (due && !(m.flags & RAFT_MSG_QUIET))
+			raft_flow_heartbeat_sent(r, p);
 		raft_outbox_send(r, &m);
 	}
 	if (due)

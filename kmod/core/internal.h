@@ -24,8 +24,6 @@
 
 /* Maximum number of local proposals that raft_proposal_append_pending() appends at once. */
 #define RAFT_STEP_TAKE		256
-/* A follower stops forwarding when this many of its proposals have not reached its log yet. */
-#define RAFT_FORWARD_ENTRIES	256
 
 static_assert(RAFT_MAX_BATCH <= RAFT_EXTENT_ENTRIES);
 
@@ -190,6 +188,7 @@ struct raft_snapshot_state {
 	struct raft_snapshot latest;	/* The current snapshot on disk. */
 	u32 image_bytes;	/* Size of the encoded @image that starts the current snapshot. */
 	bool damaged;		/* The content of the current snapshot is corrupt. */
+	u64 oldest_stored;	/* Snapshots below this index can no longer be read. */
 	/*
 	 * The core's replicated state as of the current snapshot. The image advances past the
 	 * snapshot when a new snapshot is begun or entries are evicted from memory.
@@ -215,9 +214,12 @@ struct raft_proposal_queue {
 	u64 last_logged;	/* Highest serial of a local proposal in the local log. */
 };
 
-/* Forwarding of a follower's proposals to the leader (thesis 6.2): proposal.c. */
+/* Forwarding of a follower's proposals to the leader (thesis 6.2): forward.c. */
 struct raft_forward_state {
 	u64 next;		/* Serial of the next proposal to forward. */
+	u64 high;		/* Highest value that @next has had for this leader. */
+	u64 oldest;		/* Serial of the oldest proposal that @bytes includes. */
+	u64 bytes;		/* Encoded size of the proposals in flight. */
 	u64 requested;		/* The last serial that the leader reported missing. */
 	bool probing;		/* A timeout occurred: send one message until there is progress. */
 	u64 progress;		/* proposals.first + proposals.last_logged at the last check. */
@@ -234,6 +236,7 @@ struct raft_admin_state {
 struct raft_step_state {
 	u64 heard_until;	/* All input that arrived before this time has been handled. */
 	u64 log_room;		/* Free bytes in the WAL, after this step's appends. */
+	u64 wake_at;		/* Earliest deadline for pacing or retransmission. */
 	u64 truncate_from;	/* First index that this step truncated, or 0. */
 	u64 append_first;	/* First index that this step appended, or 0. */
 	bool state_changed;	/* The role, term, leader or other published status changed. */

@@ -14,6 +14,8 @@
 
 /* Limit the APPENDs of one step, to leave room in struct raft_update for other messages. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
+/* Timeouts that resend a large probe. After that, only heartbeat replies do. */
+#define PROBE_RETRIES	3
 
 /*
  * Take office after winning an election (Raft 5.2). The term starts with a no-op, because entries
@@ -156,7 +158,7 @@ static u32 len_for(const struct raft_peer *p, const struct raft_entry *e)
 static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 		      u32 *bytes)
 {
-	u32 n = 0, wire = 0, len, more;
+	u32 n = 0, wire = 0, len, more, limit = raft_flow_batch_bytes(r, p);
 	const struct raft_entry *e;
 
 	*bytes = 0;
@@ -166,7 +168,7 @@ static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 			break;
 		len = len_for(p, e);
 		more = (u32)raft_wire_entry_bytes(len);
-		if (n && wire + more > r->cfg.max_batch_bytes)
+		if (n && wire + more > limit)
 			break;
 		wire += more;
 		*bytes += len;
@@ -195,7 +197,8 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 	raft_outbox_send(r, &m);
 	p->commit_sent = r->commit;
 	if (n || p->state == RAFT_PROBE)
-		raft_progress_sent(r, p, m.prev_index + n, bytes);
+		raft_progress_sent(r, p, m.prev_index + n, bytes,
+				   (u32)raft_wire_header_bytes(n) + bytes);
 }
 
 /*
@@ -232,12 +235,43 @@ static bool gets_log(const struct raft *r, const struct raft_peer *p)
 	return raft_peer_is_replicated_to(r, p) && (raft_peer_votes(p) || raft_leader_confirmed(r));
 }
 
+static bool has_room(struct raft *r, struct raft_peer *p)
+{
+	return !raft_progress_full(r, p) && raft_flow_open(r, p, !p->inflight.count);
+}
+
+/*
+ * Run the retransmission timer for the APPENDs to @p. A timeout alone resends no pipelined entries,
+ * since the peer's disk may just be slow. An empty APPEND makes the peer report what it lacks.
+ */
+static void check_timeout(struct raft *r, struct raft_peer *p)
+{
+	if (p->state == RAFT_PROBE) {
+		if (p->probe.sent && raft_flow_is_bulk(r, p, p->probe.encoded) &&
+		    p->probe.encoded <= RAFT_MSG_SHORT && !p->probe.no_room &&
+		    p->flow.backoff < PROBE_RETRIES && raft_flow_timed_out(r, p))
+			p->probe.sent = false;
+		return;
+	}
+	if ((!p->missing && !raft_flow_is_bulk(r, p, p->inflight.encoded)) ||
+	    !raft_flow_timed_out(r, p))
+		return;
+	if (p->missing)
+		raft_progress_rewind(r, p, p->missing);
+	else if (raft_peer_heard(r, p))
+		send_append(r, p, 0, 0, false);
+}
+
 /* Returns false if the step has no room for more messages. */
 static bool replicate_to(struct raft *r, struct raft_peer *p)
 {
 	u64 last = last_for(r, p);
 	u32 n, bytes;
 
+	if (p->rejoin.moved_at)
+		raft_snapshot_track_log(r, p);
+	if (p->next > r->log.base)
+		check_timeout(r, p);
 	/* A peer that needs compacted entries is sent a snapshot instead (Raft 7). */
 	if (p->next <= r->log.base && !p->member && p->next > p->leave.index)
 		return true;
@@ -245,14 +279,18 @@ static bool replicate_to(struct raft *r, struct raft_peer *p)
 		return raft_snapshot_send(r, p);
 	if (raft_snapshot_serves(r, p) && !raft_snapshot_send(r, p))
 		return false;
-	while (!raft_progress_full(r, p)) {
+	while ((p->next <= last || p->state != RAFT_REPLICATE) && has_room(r, p)) {
 		n = batch_size(r, p, last, &bytes);
 		/* There is nothing to send, or the next entry must first be fetched from disk. */
 		if (!n && (p->state == RAFT_REPLICATE || p->next <= last))
 			break;
 		if (r->up->n_msgs >= APPEND_MSGS)
 			return false;
-		send_append(r, p, n, bytes, false);
+		/* A large command is too expensive for a probe that will probably be rejected. */
+		if (p->state == RAFT_PROBE && !p->probe.hinted && bytes > RAFT_APPEND_BYTES)
+			send_append(r, p, 0, 0, false);
+		else
+			send_append(r, p, n, bytes, false);
 	}
 	/* With no entries left to carry the new commit index, send an empty APPEND. */
 	if (p->state == RAFT_REPLICATE && p->next > last &&
@@ -276,10 +314,10 @@ static void send_readmission(struct raft *r, struct raft_peer *p)
 }
 
 /* Must the next entry for @p be fetched from disk? If so, set @last to the end of the range. */
-static bool needs_fetch(const struct raft *r, const struct raft_peer *p, u64 *last)
+static bool needs_fetch(struct raft *r, struct raft_peer *p, u64 *last)
 {
 	if (!gets_log(r, p) || p->next <= r->log.base ||
-	    p->next > r->log.evicted || raft_progress_full(r, p) ||
+	    p->next > r->log.evicted || !has_room(r, p) ||
 	    raft_entry_cache_get(r, p->next))
 		return false;
 	*last = min(last_for(r, p), r->log.evicted);
@@ -351,6 +389,17 @@ static bool lacks_commands(const struct raft_peer *p, const struct raft_msg *m)
 	return m->flags & RAFT_MSG_BARE && !(p->flags & RAFT_MEMBER_WITNESS);
 }
 
+/* A peer reports a gap only now and then, unless its reorder buffer is full and drops entries. */
+static bool drops_entries(struct raft *r, struct raft_peer *p, const struct raft_msg *m)
+{
+	bool in_a_row = p->missing && m->reject_index > p->rejected.index &&
+			r->now < p->rejected.at + RAFT_REORDER_NS / 4;
+
+	p->rejected.index = m->reject_index;
+	p->rejected.at = r->now;
+	return in_a_row;
+}
+
 static void handle_reject(struct raft *r, struct raft_peer *p,
 			  const struct raft_msg *m)
 {
@@ -369,7 +418,13 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
 	hint = raft_log_find_by_term(&r->log,
 				     min(m->hint_index, m->reject_index - 1),
 				     m->hint_term);
-	raft_progress_probe(r, p, hint + 1);
+	/* Later messages overtake one whose fragments are still being sent or repaired. */
+	if (p->state == RAFT_REPLICATE && raft_flow_busy(r, p) && !drops_entries(r, p, m)) {
+		if (hint >= p->match)
+			p->missing = hint + 1;
+		return;
+	}
+	raft_progress_rewind(r, p, hint + 1);
 }
 
 /* Handle an APPEND_RESP of the current term. */
@@ -439,16 +494,20 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 		raft_snapshot_note_wants(p, m);
 		raft_fitness_note_reply(r, p, m);
 		raft_heartbeat_answered(r, p, m->round);
+		raft_flow_heartbeat_answered(r, p, m->round);
 	}
 	raft_lease_renew(r, p, m->round, m->vote_lease_ns);
 	if (!lacks_commands(p, m))
 		raft_progress_ack(r, p, m->durable_index);
 	learn_commit(r, p);
 	raft_snapshot_reconnect(r, p);
-	if (p->state == RAFT_SNAPSHOT || !fresh)
+	if (p->state == RAFT_SNAPSHOT || !fresh || raft_flow_busy(r, p))
 		return;
 	if (p->state == RAFT_PROBE) {
-		p->probe.sent = false;
+		/* A large probe that only waits for the peer's disk is not sent again. */
+		if (p->probe.encoded <= RAFT_FLOW_BULK || m->verified_index < p->probe.last ||
+		    p->match >= p->probe.last)
+			p->probe.sent = false;
 		return;
 	}
 	/*

@@ -34,6 +34,7 @@ struct raft_term_run {
 struct raft_inflight {
 	u64 last;		/* Index of the last entry in the message. */
 	u32 bytes;		/* Total payload size of the message. */
+	u32 encoded;		/* Size of the encoded message. */
 };
 
 /*

@@ -9,6 +9,7 @@
 #define _RAFT_CORE_PEER_H
 
 #include "raft_env.h"
+#include "flow.h"
 #include "log.h"
 
 /*
@@ -38,6 +39,10 @@ struct raft_outgoing_snapshot {
 	struct raft_snapshot of;	/* The snapshot; its index is 0 before sending begins. */
 	u64 acked;		/* Number of bytes that are durable on the peer. */
 	u64 sent;		/* Offset of the next byte to send. */
+	u64 sent_high;		/* Highest value that @sent has had. */
+	u32 chunk;		/* Current chunk size, or 0 before the first chunk. */
+	u32 smallest;		/* Smallest size of the chunks in flight. */
+	u64 resized_at;		/* All chunks from this offset on have the current size. */
 	/*
 	 * Sequence number of the oldest unanswered progress query, or 0. A progress query asks the
 	 * peer how many bytes it has.
@@ -58,6 +63,7 @@ struct raft_peer {
 	u64 incarnation;	/* Number of the peer's latest known start. */
 	u64 recv_seq;		/* Highest sequence number seen from that incarnation. */
 	u64 last_heard;		/* Arrival of the last message that was not duplicate or stale. */
+	struct raft_flow flow;	/* Congestion control. */
 
 	/* Leader election (thesis 3.4). */
 	int vote;		/* The peer's vote or pre-vote: 1 granted, -1 denied, 0 unknown. */
@@ -70,9 +76,17 @@ struct raft_peer {
 	u64 match;		/* matchIndex; counts only entries durable on the peer. */
 	u8 state;		/* enum raft_progress_state */
 	u64 commit_sent;	/* Highest commit index sent to the peer in an APPEND. */
+	u64 sent_high;		/* Highest index sent to the peer in this term. */
+	u64 missing;		/* An entry that the peer lacks but that may yet arrive, or 0. */
+	struct {
+		u64 index;		/* prevLogIndex of the last APPEND rejected for @missing. */
+		u64 at;			/* When that rejection arrived. */
+	} rejected;
 	struct {
 		bool sent;		/* A probe is in flight; wait for a reply. */
+		bool hinted;		/* The position comes from the peer, and is no guess. */
 		u64 last;		/* Index of the last entry in the probe. */
+		u32 encoded;		/* Size of the encoded probe. */
 		u32 no_room;		/* Consecutive probes that matched but were not stored. */
 	} probe;
 	struct {
@@ -80,6 +94,7 @@ struct raft_peer {
 		u32 start;		/* Position of the oldest APPEND in @ring. */
 		u32 count;		/* Number of APPENDs in flight. */
 		u64 bytes;		/* Payload bytes in flight. */
+		u64 encoded;		/* Size of the encoded APPENDs in flight. */
 	} inflight;
 
 	/* Leadership offers (thesis 3.10, transfer.c); leader only. */
@@ -112,6 +127,14 @@ struct raft_peer {
 	/* Snapshots (thesis 5); leader only. */
 	struct raft_outgoing_snapshot snap;	/* The snapshot being sent to the peer. */
 	u64 wanted_index;	/* The peer asks for a snapshot covering this index; 0 if not. */
+	/* From the start of a snapshot transfer until the peer has caught up with the log. */
+	struct {
+		u64 moved_at;		/* When the peer last made progress, or 0. */
+		u64 log_room;		/* Free bytes in the leader's log at the last step. */
+		u64 log_growth;		/* Bytes appended to that log since the transfer began. */
+		u64 log_shortfall;	/* Room that the log lacked at the last overrun. */
+		u32 overruns;		/* Transfers that compaction has made useless. */
+	} rejoin;
 
 	/* Client interaction (thesis 6); leader only. */
 	bool active;		/* The peer has replied since the last CheckQuorum. */
@@ -161,7 +184,8 @@ void raft_progress_drop(struct raft *r);
 bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match);
 bool raft_progress_full(const struct raft *r, const struct raft_peer *p);
 void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
-			u32 bytes);
+			u32 bytes, u32 encoded);
+void raft_progress_rewind(struct raft *r, struct raft_peer *p, u64 next);
 
 /* quorum.c */
 u64 raft_quorum_reached(const struct raft *r,

@@ -20,6 +20,7 @@ static void inflight_clear(struct raft *r, struct raft_peer *p)
 	p->inflight.start = 0;
 	p->inflight.count = 0;
 	p->inflight.bytes = 0;
+	p->inflight.encoded = 0;
 	if (!p->inflight.ring)
 		return;
 	raft_extent_put(&r->log, p->inflight.ring);
@@ -33,6 +34,7 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 	p->match = 0;
 	p->probe.no_room = 0;
 	p->commit_sent = 0;
+	memset(&p->rejoin, 0, sizeof(p->rejoin));
 	p->active = false;
 	p->loss.reported = false;
 	p->joint.ready = false;
@@ -53,9 +55,23 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 	p->state = RAFT_PROBE;
 	p->next = max(next, p->match + 1);
 	p->probe.sent = false;
+	p->probe.hinted = p->match;
 	p->probe.last = 0;
+	p->missing = 0;
+	/* The peer is new or has restarted, so nothing counts as a retransmission. */
+	if (!p->match)
+		p->sent_high = 0;
 	memset(&p->snap, 0, sizeof(p->snap));
 	inflight_clear(r, p);
+}
+
+/* The entry at @next did not arrive, so give up the APPENDs in flight and probe from there. */
+void raft_progress_rewind(struct raft *r, struct raft_peer *p, u64 next)
+{
+	if (p->inflight.count)
+		raft_flow_rewind(r, p, p->inflight.encoded);
+	raft_progress_probe(r, p, next);
+	p->probe.hinted = true;
 }
 
 /* Free each peer's ring of unacknowledged APPENDs, because this node is no longer leader. */
@@ -76,6 +92,7 @@ void raft_progress_drop(struct raft *r)
 bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 {
 	bool grew = match > p->match;
+	u64 encoded = p->inflight.encoded;
 
 	if (grew)
 		p->match = match;
@@ -84,8 +101,18 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 	p->next = max(p->next, p->match + 1);
 	while (p->inflight.count && p->inflight.ring->inflight[p->inflight.start].last <= match) {
 		p->inflight.bytes -= p->inflight.ring->inflight[p->inflight.start].bytes;
+		p->inflight.encoded -= p->inflight.ring->inflight[p->inflight.start].encoded;
 		p->inflight.start = (p->inflight.start + 1) % RAFT_MAX_INFLIGHT;
 		p->inflight.count--;
+	}
+	if (grew) {
+		raft_flow_acked(r, p, encoded - p->inflight.encoded);
+		raft_snapshot_peer_advanced(r, p);
+	}
+	/* The rejected APPEND may have been the only one with the commit index. */
+	if (p->missing && p->missing <= match) {
+		p->missing = 0;
+		p->commit_sent = 0;
 	}
 	if (!p->inflight.count)
 		inflight_clear(r, p);
@@ -108,16 +135,19 @@ bool raft_progress_full(const struct raft *r, const struct raft_peer *p)
 }
 
 /*
- * Record that an APPEND ending at index @last, with @bytes of payload, was sent to @p. The caller
- * must have checked raft_progress_full().
+ * Record that an APPEND ending at index @last, with @bytes of payload and @encoded bytes in all,
+ * was sent to @p. The caller must have checked raft_progress_full().
  */
 void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
-			u32 bytes)
+			u32 bytes, u32 encoded)
 {
 	u32 slot;
 
+	if (last >= p->next)
+		raft_flow_send(r, p, encoded, last <= p->sent_high);
 	if (p->state == RAFT_PROBE) {
 		p->probe.sent = true;
+		p->probe.encoded = encoded;
 		p->probe.last = last;
 		return;
 	}
@@ -128,7 +158,10 @@ void raft_progress_sent(struct raft *r, struct raft_peer *p, u64 last,
 	slot = (p->inflight.start + p->inflight.count) % RAFT_MAX_INFLIGHT;
 	p->inflight.ring->inflight[slot].last = last;
 	p->inflight.ring->inflight[slot].bytes = bytes;
+	p->inflight.ring->inflight[slot].encoded = encoded;
+	p->inflight.encoded += encoded;
 	p->inflight.count++;
 	p->inflight.bytes += bytes;
+	p->sent_high = max(p->sent_high, last);
 	p->next = last + 1;
 }

@@ -6,7 +6,7 @@
  * for each start of the node), and a serial that counts the incarnation's proposals without gaps.
  * The origin keeps the proposal until the proposal is applied locally, so no acknowledgment is
  * needed. The origin forwards its proposals to the leader, and retransmits them go-back-N style
- * after a loss or a change of leader.
+ * after a loss or a change of leader (forward.c).
  *
  * Duplicates are harmless, because only an origin's next serial is accepted (raft_dedup_is_next()).
  * The leader checks this before appending, and every replica checks it before applying. It is
@@ -15,7 +15,6 @@
  */
 #include "raft_env.h"
 #include "internal.h"
-#include "format/wire.h"
 
 static u32 pending_slot(const struct raft *r, u64 serial)
 {
@@ -59,7 +58,8 @@ static void pending_pop(struct raft *r)
 	r->proposals.ring[extent] = NULL;
 }
 
-static u64 pending_end(const struct raft *r)
+/* Return the serial that the next local proposal will get. */
+u64 raft_proposal_end(const struct raft *r)
 {
 	return r->proposals.first + r->proposals.count;
 }
@@ -98,7 +98,7 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 	struct raft_entry *e;
 	u32 i;
 
-	r->up->first_serial = pending_end(r);
+	r->up->first_serial = raft_proposal_end(r);
 	for (i = 0; i < ev->propose.n; i++) {
 		const struct raft_entry *in = &ev->propose.entries[i];
 
@@ -107,10 +107,10 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 			r->up->refused = -ENOMEM;
 		if (r->up->refused)
 			break;
-		e = raft_proposal_entry(r, pending_end(r));
+		e = raft_proposal_entry(r, raft_proposal_end(r));
 		*e = (struct raft_entry) {
 			.incarnation = r->cfg.incarnation,
-			.serial = pending_end(r),
+			.serial = raft_proposal_end(r),
 			.payload = in->payload,
 			.len = in->len,
 			.origin = r->cfg.id,
@@ -166,7 +166,7 @@ void raft_proposal_append_pending(struct raft *r)
 		return;
 	if (r->self->appended.incarnation == r->cfg.incarnation)
 		serial = max(serial, r->self->appended.serial + 1);
-	for (; serial < pending_end(r); serial++) {
+	for (; serial < raft_proposal_end(r); serial++) {
 		if (taken++ == RAFT_STEP_TAKE) {
 			r->up->flags |= RAFT_UP_AGAIN;
 			break;
@@ -207,106 +207,6 @@ void raft_proposal_truncated(struct raft *r, u64 from)
 		if (raft_entry_is_proposal(e) && e->origin == r->cfg.id &&
 		    e->incarnation == r->cfg.incarnation && e->serial)
 			r->proposals.last_logged = min(r->proposals.last_logged, e->serial - 1);
-	}
-}
-
-/*
- * Forward all pending proposals again, since a new leader may have none of them. The leader drops
- * any duplicates.
- */
-void raft_proposal_forward_restart(struct raft *r)
-{
-	r->forward.next = r->proposals.first;
-	r->forward.requested = 0;
-	r->forward.probing = false;
-	r->forward.progress = r->proposals.first + r->proposals.last_logged;
-	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
-}
-
-static u32 forward_batch(struct raft *r, u64 serial)
-{
-	u32 n = 0, wire = 0;
-
-	while (n < r->cfg.max_batch && serial + n < pending_end(r)) {
-		u32 len = raft_proposal_entry(r, serial + n)->len;
-		u32 more = (u32)raft_wire_entry_bytes(len);
-
-		if (n && wire + more > r->cfg.max_batch_bytes)
-			break;
-		wire += more;
-		n++;
-	}
-	return n;
-}
-
-static u64 first_unlogged(const struct raft *r)
-{
-	return max(r->proposals.first, r->proposals.last_logged + 1);
-}
-
-/*
- * Retransmit after two heartbeat intervals without progress (compare trap 39). The earlier messages
- * may just be queued on a slow link, so send only one message until progress resumes.
- */
-static void forward_retry(struct raft *r)
-{
-	u64 mark = r->proposals.first + r->proposals.last_logged;
-
-	if (r->forward.progress == mark) {
-		if (r->now < r->forward.deadline)
-			return;
-		r->forward.probing |= r->forward.next > first_unlogged(r);
-		r->forward.next = first_unlogged(r);
-		r->forward.requested = 0;
-		raft_incarnation_check(r);
-	} else {
-		r->forward.probing = false;
-	}
-	r->forward.progress = mark;
-	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
-}
-
-/*
- * The leader has reported a gap, so retransmit from @serial. This happens only once for each
- * serial. If the proposal is lost again or the leader has no memory for it, forward_retry() resends
- * it after a timeout.
- */
-void raft_proposal_forward_again(struct raft *r, u64 serial)
-{
-	if (serial <= r->forward.requested || serial < r->proposals.first ||
-	    serial >= r->forward.next)
-		return;
-	r->forward.requested = serial;
-	r->forward.next = serial;
-}
-
-/* On a non-leader, forward pending proposals to the leader at the end of a step. */
-void raft_proposal_forward(struct raft *r)
-{
-	struct raft_msg m = {
-		.type = RAFT_MSG_FORWARD,
-		.to = r->leader,
-		.term = r->term,
-		.first_unapplied = r->applied + 1,
-	};
-
-	if (!r->leader || !r->proposals.count)
-		return;
-	forward_retry(r);
-	if (r->renewal.in_doubt)
-		return;
-	r->forward.next = max(r->forward.next, r->proposals.first);
-	while (r->forward.next < pending_end(r) &&
-	       r->forward.next <
-		       first_unlogged(r) + (r->forward.probing ? 1 : RAFT_FORWARD_ENTRIES)) {
-		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2) {
-			r->up->flags |= RAFT_UP_AGAIN;
-			break;
-		}
-		m.serial = r->forward.next;
-		m.n_entries = forward_batch(r, r->forward.next);
-		raft_outbox_send(r, &m);
-		r->forward.next += m.n_entries;
 	}
 }
 

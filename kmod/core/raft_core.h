@@ -23,7 +23,7 @@
  *   outbox.c                            persisting before replying (thesis 3.8)
  *   transfer.c                          leadership transfer (thesis 3.10)
  *   membership.c, change.c              membership changes (thesis 4)
- *   snapshot.c, snapshot_take.c         log compaction (thesis 5)
+ *   snapshot.c, snapshot_{take,send}.c  log compaction (thesis 5)
  *   client_session.c                    client sessions (thesis 6.3)
  *   read_index.c, lease.c               linearizable reads (thesis 6.4)
  *
@@ -37,7 +37,8 @@
  *   heartbeat.c                         separate heartbeats, with optional replies
  *   fitness.c                           leadership goes to nodes whose programs work
  *   reorder.c                           buffering of out-of-order entries
- *   proposal.c, dedup.c                 exactly-once forwarding of proposals
+ *   flow.c                              congestion control and retransmission timers
+ *   proposal.c, forward.c, dedup.c      exactly-once forwarding of proposals
  *   admin_request.c                     forwarding of membership changes and transfers
  *
  * A few more rules of our own are in the first group of files: witnesses (leader.c, snapshot.c),
@@ -399,6 +400,7 @@ struct raft_update {
 struct raft;
 struct raft_extent;
 struct raft_image;
+struct raft_window;
 
 /* The shell implements the payload functions. The core makes no other calls into the shell. */
 void raft_payload_get(void *payload);
@@ -465,6 +467,9 @@ const struct raft_membership *raft_membership(const struct raft *r);
 const struct raft_membership *raft_contacts(const struct raft *r);
 bool raft_awaits_commit(const struct raft *r);
 void raft_status(const struct raft *r, struct raft_status *st);
+void raft_flow_status(struct raft *r, u32 id, struct raft_flow_status *st);
+struct raft_window *raft_window_to(struct raft *r, u32 id);
+struct raft_pin raft_snapshot_pin(const struct raft *r);
 u64 raft_applied_serial(const struct raft *r);
 const char *raft_check(const struct raft *r);
 

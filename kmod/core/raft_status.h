@@ -52,6 +52,23 @@ struct raft_peer_status {
 	u64 election_timeout;
 };
 
+/* This node's transfers to one peer. */
+struct raft_flow_status {
+	u64 rtt;		/* Smoothed round-trip time in nanoseconds; 0 if unknown. */
+	u32 window;		/* Congestion window in bytes; 0 before the first data. */
+	u64 sent;		/* Bytes of entries, proposals and snapshots, including @resent. */
+	u64 resent;		/* Bytes retransmitted. */
+	u64 snapshot_acked;	/* Bytes of the outgoing snapshot that the peer has stored. */
+	u64 snapshot_total;	/* Size of the outgoing snapshot; 0 if there is none. */
+	u64 log_shortfall;	/* A transfer failed for lack of this much room in the log, or 0. */
+};
+
+/* The data that a leader should keep for peers that are catching up from a snapshot. */
+struct raft_pin {
+	u64 index;		/* The entries after this index are needed; 0 if none are. */
+	bool previous;		/* The snapshot before the current one is still being sent. */
+};
+
 /* One node's view of its group. */
 struct raft_status {
 	enum raft_role role;	/* Distinguishes learners and witnesses from other followers. */

@@ -58,19 +58,22 @@ struct raft_reads {
 
 /* proposal.c */
 struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial);
+u64 raft_proposal_end(const struct raft *r);
 void raft_proposal_drop_all(struct raft *r);
 void raft_proposal_applied(struct raft *r, const struct raft_entry *e);
 void raft_proposal_renewed(struct raft *r);
 void raft_propose(struct raft *r, const struct raft_event *ev);
 void raft_proposal_append_pending(struct raft *r);
-void raft_proposal_forward(struct raft *r);
-void raft_proposal_forward_restart(struct raft *r);
-void raft_proposal_forward_again(struct raft *r, u64 serial);
 void raft_handle_forward(struct raft *r, struct raft_peer *p,
 			 const struct raft_msg *m);
 void raft_proposal_lead(struct raft *r);
 void raft_proposal_truncated(struct raft *r, u64 from);
 void raft_proposal_installed(struct raft *r);
+
+/* forward.c */
+void raft_proposal_forward(struct raft *r);
+void raft_proposal_forward_restart(struct raft *r);
+void raft_proposal_forward_again(struct raft *r, struct raft_peer *leader, u64 serial);
 
 /* read_index.c */
 void raft_read_index_request(struct raft *r, bool lease);

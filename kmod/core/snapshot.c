@@ -5,15 +5,8 @@
  * The core's caller stores the snapshot data. The core knows only a snapshot's index, term, id and
  * length; it decides which bytes to send, and counts the bytes received. Every snapshot starts with
  * the image, which is the core's own metadata (image.c). Once the caller has installed a snapshot,
- * the core loads its state from that image. Local snapshots are begun in snapshot_take.c.
- *
- * A leader sends its snapshot when a peer needs compacted entries. The leader starts with a
- * progress query, an empty chunk that asks how many bytes the peer has, because the peer may have
- * part of the snapshot from before a crash or from another leader. The leader then sends chunks in
- * order, at most WINDOW chunks ahead of the peer's durable offset. If replies stop, the leader
- * repeats the query indefinitely (trap 47 in pitfalls.rst). Sending ends as soon as the peer's
- * match index reaches the leader's log base, the last compacted index. Heartbeats continue
- * throughout (trap 52).
+ * the core loads its state from that image. Local snapshots are begun in snapshot_take.c, and sent
+ * in snapshot_send.c.
  *
  * A follower accepts chunks in order, for one snapshot at a time (trap 50), and never rolls its
  * state back. If it has already committed the snapshot's last index, it reports success (trap 13).
@@ -26,10 +19,7 @@
 #include "raft_env.h"
 #include "internal.h"
 
-#define CHUNK_MIN	512	/* minimum size in bytes, except for the last chunk */
-#define WINDOW		4	/* chunks in flight to one peer */
-
-static bool is_same(const struct raft_snapshot *a, const struct raft_snapshot *b)
+bool raft_snapshot_same(const struct raft_snapshot *a, const struct raft_snapshot *b)
 {
 	return a->index == b->index && a->term == b->term && a->id == b->id &&
 	       a->total == b->total;
@@ -53,6 +43,7 @@ static u64 bare_by_snapshot(const struct raft *r)
 /* Make @s the current snapshot. @image is the size of its image in bytes. */
 static void set_current(struct raft *r, const struct raft_snapshot *s, u32 image)
 {
+	r->snap.oldest_stored = r->snap.damaged ? s->index : r->snap.latest.index;
 	r->snap.latest = *s;
 	r->snap.image_bytes = image;
 	r->snap.damaged = false;
@@ -144,129 +135,6 @@ void raft_compact(struct raft *r, u64 index)
 	raft_log_compact(&r->log, index);
 }
 
-/* Return the snapshot to send to @p. A witness gets only the image. */
-static struct raft_snapshot snapshot_for(const struct raft *r,
-					 const struct raft_peer *p)
-{
-	struct raft_snapshot s = r->snap.latest;
-
-	if (p->flags & RAFT_MEMBER_WITNESS) {
-		s.id = 0;
-		s.total = r->snap.image_bytes;
-	}
-	return s;
-}
-
-/* Start sending @s. A peer that needs no compacted entries keeps receiving APPENDs meanwhile. */
-static void begin_sending(struct raft *r, struct raft_peer *p,
-			  const struct raft_snapshot *s)
-{
-	if (p->next <= r->log.base) {
-		raft_progress_probe(r, p, p->next);
-		p->state = RAFT_SNAPSHOT;
-	}
-	memset(&p->snap, 0, sizeof(p->snap));
-	p->snap.of = *s;
-	p->snap.retry_at = r->now;
-}
-
-static void send_chunk(struct raft *r, struct raft_peer *p, u32 len)
-{
-	struct raft_msg m = {
-		.type = RAFT_MSG_SNAPSHOT,
-		.to = p->id,
-		.term = r->term,
-		.snapshot_index = p->snap.of.index,
-		.snapshot_term = p->snap.of.term,
-		.commit = r->commit,
-		.commit_term = raft_log_term(&r->log, r->commit),
-		.snapshot_id = p->snap.of.id,
-		.n_entries = 1,
-		.chunk = {
-			.offset = p->snap.sent,
-			.total = p->snap.of.total,
-			.len = len,
-		},
-	};
-
-	if (raft_data_loss_may_readmit(r, p))
-		m.flags = RAFT_MSG_LOST;
-	raft_outbox_send(r, &m);
-	p->snap.sent += len;
-}
-
-/*
- * Send @p a progress query if one is due, and as many chunks as the window allows. The peer either
- * needs compacted entries or has requested a snapshot. A damaged snapshot is never sent. Returns
- * false if the step has no room for more messages.
- */
-bool raft_snapshot_send(struct raft *r, struct raft_peer *p)
-{
-	u32 chunk = max_t(u32, CHUNK_MIN, r->cfg.max_chunk);
-	const struct raft_snapshot of = snapshot_for(r, p);
-	struct raft_outgoing_snapshot *s = &p->snap;
-
-	if (r->snap.damaged)
-		return true;
-	if ((p->state != RAFT_SNAPSHOT && p->next <= r->log.base) ||
-	    !is_same(&s->of, &of))
-		begin_sending(r, p, &of);
-	if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
-		return false;
-	if (r->now >= s->retry_at) {
-		send_chunk(r, p, 0);
-		/* Remember the oldest query, since its reply may take longer than a retry. */
-		if (!s->query_seq)
-			s->query_seq = r->outbox.seq;
-		s->retry_at = r->now + 2 * r->cfg.heartbeat;
-	}
-	while (!s->query_seq && s->sent < of.total && s->sent < s->acked + (u64)WINDOW * chunk) {
-		if (r->up->n_msgs >= RAFT_STEP_MSGS / 2)
-			return false;
-		send_chunk(r, p, (u32)min_t(u64, chunk, of.total - s->sent));
-	}
-	return true;
-}
-
-/* Leave the SNAPSHOT state once the peer's match index has reached the log base. */
-void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p)
-{
-	if (p->state == RAFT_SNAPSHOT && p->match >= r->log.base)
-		raft_progress_probe(r, p, p->match + 1);
-}
-
-/*
- * Handle a SNAPSHOT_RESP of the current term.
- *
- * The reply to a progress query is authoritative. Any other reply may be stale. RAFT_MSG_REJECT
- * reports a gap, which is retransmitted immediately, but only once. If the retransmission is lost
- * too, the next progress query reveals it.
- */
-void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
-			       const struct raft_msg *m)
-{
-	struct raft_outgoing_snapshot *s = &p->snap;
-	bool answer = s->query_seq && m->ack_seq >= s->query_seq;
-	bool grew = m->bytes_stored > s->acked;
-	bool gap = m->flags & RAFT_MSG_REJECT && !s->query_seq &&
-		   m->bytes_received >= max(s->acked, s->resent_below) &&
-		   m->bytes_received < s->sent;
-
-	if ((p->state != RAFT_SNAPSHOT && !p->wanted_index) || !s->of.index ||
-	    m->snapshot_index != s->of.index || m->snapshot_term != s->of.term ||
-	    m->snapshot_id != s->of.id || m->bytes_received > s->of.total ||
-	    m->bytes_stored > m->bytes_received || (!answer && !grew && !gap))
-		return;
-	if (grew)
-		s->progress_at = r->now;
-	if (answer)
-		s->query_seq = 0;
-	s->resent_below = answer ? 0 : gap ? m->bytes_received + 1 : s->resent_below;
-	s->acked = answer ? m->bytes_stored : max(s->acked, m->bytes_stored);
-	s->sent = answer || gap ? m->bytes_received : max(s->sent, s->acked);
-	s->retry_at = r->now + 2 * r->cfg.heartbeat;
-}
-
 /*
  * Tell the leader how much of @s has arrived. @asked is the sequence number of the progress query
  * being answered, or 0. @flags is RAFT_MSG_REJECT to report a gap.
@@ -286,7 +154,7 @@ static void report_received(struct raft *r, const struct raft_snapshot *s, u64 a
 
 	if (!r->leader || r->role == RAFT_LEADER)
 		return;
-	if (is_same(s, &r->snap.incoming.of)) {
+	if (raft_snapshot_same(s, &r->snap.incoming.of)) {
 		m.bytes_stored = r->snap.incoming.stored;
 		m.bytes_received = r->snap.incoming.received;
 	}
@@ -366,7 +234,7 @@ static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct
 	u64 offset = m->entries[0].chunk_offset;
 	u32 len = m->entries[0].len;
 
-	if (!is_same(s, &in->of)) {
+	if (!raft_snapshot_same(s, &in->of)) {
 		/*
 		 * Switch to a different snapshot only at its first chunk (trap 49). Within a term,
 		 * a chunk of an older snapshot is a delayed message. A different snapshot with the
@@ -460,7 +328,7 @@ void raft_handle_snapshot(struct raft *r, const struct raft_msg *m)
 	if (!m->entries[0].len)
 		report_received(r, &s, m->seq, 0);
 	/* Check even after a query, since all chunks may have arrived before a restart. */
-	if (is_same(&s, &r->snap.incoming.of))
+	if (raft_snapshot_same(&s, &r->snap.incoming.of))
 		install_if_complete(r);
 }
 
@@ -473,7 +341,7 @@ void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 {
 	struct raft_incoming_snapshot *in = &r->snap.incoming;
 
-	if (!is_same(s, &in->of) || bytes > in->received)
+	if (!raft_snapshot_same(s, &in->of) || bytes > in->received)
 		return;
 	if (!bytes) {
 		memset(in, 0, sizeof(*in));
@@ -542,7 +410,7 @@ void raft_snapshot_installed(struct raft *r, const struct raft_event *ev)
 	const struct raft_snapshot *s = &ev->installed.of;
 	bool lost = raft_snapshot_lost(r);
 
-	if (!r->snap.incoming.installing || !is_same(s, &r->snap.incoming.of))
+	if (!r->snap.incoming.installing || !raft_snapshot_same(s, &r->snap.incoming.of))
 		return;
 	/* Never rewind the image: the entries needed to advance it again may have left memory. */
 	if (raft_image_decode(s->index < r->snap.image.index ? NULL : &r->snap.image, s,

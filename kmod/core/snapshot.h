@@ -18,12 +18,17 @@ struct raft_incoming_snapshot {
 	bool installing;	/* All chunks have arrived, and are being installed. */
 };
 
-/* snapshot.c */
+/* snapshot_send.c */
+void raft_snapshot_peer_advanced(struct raft *r, struct raft_peer *p);
+void raft_snapshot_track_log(struct raft *r, struct raft_peer *p);
 bool raft_snapshot_send(struct raft *r, struct raft_peer *p);
 void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p);
-void raft_handle_snapshot(struct raft *r, const struct raft_msg *m);
 void raft_handle_snapshot_resp(struct raft *r, struct raft_peer *p,
 			       const struct raft_msg *m);
+
+/* snapshot.c */
+bool raft_snapshot_same(const struct raft_snapshot *a, const struct raft_snapshot *b);
+void raft_handle_snapshot(struct raft *r, const struct raft_msg *m);
 void raft_snapshot_taken(struct raft *r, const struct raft_snapshot *s);
 void raft_snapshot_stored(struct raft *r, const struct raft_snapshot *s,
 			  u64 bytes);

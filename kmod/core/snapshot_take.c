@@ -57,6 +57,8 @@ static int may_begin(const struct raft *r, u64 index)
 
 static void note_begun(struct raft *r, u64 index, u64 term, u32 image)
 {
+	/* The new snapshot overwrites the one before the current one. */
+	r->snap.oldest_stored = r->snap.latest.index;
 	r->snap.begun.index = index;
 	r->snap.begun.term = term;
 	r->snap.begun.image_bytes = image;

@@ -224,7 +224,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
 		if (m->error)
 			raft_handle_refusal(r, m);
 		else
-			raft_proposal_forward_again(r, m->serial);
+			raft_proposal_forward_again(r, p, m->serial);
 		break;
 	}
 }
@@ -489,7 +489,7 @@ static u64 next_deadline(const struct raft *r)
 
 	if (r->failed)
 		return U64_MAX;
-	at = raft_admin_request_deadline(r);
+	at = min(r->step.wake_at, raft_admin_request_deadline(r));
 	if (r->role == RAFT_LEADER) {
 		at = min(at, raft_transfer_deadline(r));
 		at = min(at, r->lead.heartbeat_deadline);
@@ -497,8 +497,6 @@ static u64 next_deadline(const struct raft *r)
 	}
 	if (raft_may_campaign(r))
 		at = min(at, r->election.deadline);
-	if (r->leader && r->proposals.count)
-		at = min(at, r->forward.deadline);
 	at = min(at, raft_reorder_deadline(r));
 	return min(at, raft_read_index_deadline(r));
 }
@@ -524,6 +522,7 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 		r->election.first_step_at = r->boot_now;
 	r->random ^= ev->random;
 	r->step.log_room = ev->log_room;
+	r->step.wake_at = U64_MAX;
 	r->step.truncate_from = 0;
 	r->step.append_first = 0;
 }

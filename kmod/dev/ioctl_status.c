@@ -143,6 +143,16 @@ static u32 fitness_flags(u8 fitness)
 	return fitness == RAFT_FIT ? RAFT_PEER_FIT : RAFT_PEER_UNFIT;
 }
 
+static void raft_status_flow(struct raft_ioc_peer *peer, const struct raft_flow_status *flow)
+{
+	peer->rtt_ns = flow->rtt;
+	peer->window_bytes = flow->window;
+	peer->sent_bytes = flow->sent;
+	peer->resent_bytes = flow->resent;
+	peer->snapshot_acked = flow->snapshot_acked;
+	peer->snapshot_total = flow->snapshot_total;
+}
+
 static void raft_status_progress(struct raft_ioc_peer *peer,
 				 const struct raft_published *pub)
 {
@@ -158,6 +168,8 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 		peer->other_group = pub->peer_foreign[i];
 		peer->key = pub->peer_key[i];
 		peer->flags |= fitness_flags(st->peers[i].fitness);
+		peer->log_size_needed = pub->peer_log_needed[i];
+		raft_status_flow(peer, &pub->peer_flow[i]);
 		heard = pub->peer_heard[i];
 		if (heard)
 			peer->heard_ns = ktime_get_ns() - heard;

@@ -38,6 +38,8 @@ struct raft_sysfs_peer {
  * @heard: ktime ns when it was heard, 0 if never
  * @foreign: group that it speaks of instead of this one, 0 if none
  * @key: id of the key that it spoke with last, 0 if none
+ * @flow: the transfers to it
+ * @log_needed: the LogSize that its snapshot transfer needs, or 0
  */
 struct raft_peer_view {
 	const struct raft_published *pub;
@@ -46,6 +48,8 @@ struct raft_peer_view {
 	u64 heard;
 	u64 foreign;
 	u32 key;
+	struct raft_flow_status flow;
+	u64 log_needed;
 };
 
 /**
@@ -195,6 +199,21 @@ static ssize_t raft_peer_key(const struct raft_peer_view *v, char *buf)
 }
 RAFT_PEER_ATTR(key);
 
+#define RAFT_PEER_NUMBER(_name, _field)						\
+static ssize_t raft_peer_##_name(const struct raft_peer_view *v, char *buf)	\
+{										\
+	return sysfs_emit(buf, "%llu\n", (u64)v->_field);			\
+}										\
+RAFT_PEER_ATTR(_name)
+
+RAFT_PEER_NUMBER(rtt_ns, flow.rtt);
+RAFT_PEER_NUMBER(window_bytes, flow.window);
+RAFT_PEER_NUMBER(sent_bytes, flow.sent);
+RAFT_PEER_NUMBER(resent_bytes, flow.resent);
+RAFT_PEER_NUMBER(snapshot_acked, flow.snapshot_acked);
+RAFT_PEER_NUMBER(snapshot_total, flow.snapshot_total);
+RAFT_PEER_NUMBER(log_size_needed, log_needed);
+
 static struct attribute *raft_peer_attrs[] = {
 	&raft_peer_attr_address.attr,
 	&raft_peer_attr_match.attr,
@@ -209,6 +228,13 @@ static struct attribute *raft_peer_attrs[] = {
 	&raft_peer_attr_other_group.attr,
 	&raft_peer_attr_full.attr,
 	&raft_peer_attr_key.attr,
+	&raft_peer_attr_rtt_ns.attr,
+	&raft_peer_attr_window_bytes.attr,
+	&raft_peer_attr_sent_bytes.attr,
+	&raft_peer_attr_resent_bytes.attr,
+	&raft_peer_attr_snapshot_acked.attr,
+	&raft_peer_attr_snapshot_total.attr,
+	&raft_peer_attr_log_size_needed.attr,
 	NULL
 };
 ATTRIBUTE_GROUPS(raft_peer);
@@ -226,6 +252,8 @@ static bool raft_peer_find(struct raft_peer_view *v, u32 id)
 		if (pub->st.peers[i].id != id)
 			continue;
 		v->st = &pub->st.peers[i];
+		v->flow = pub->peer_flow[i];
+		v->log_needed = pub->peer_log_needed[i];
 		v->heard = pub->peer_heard[i];
 		v->foreign = pub->peer_foreign[i];
 		v->key = pub->peer_key[i];

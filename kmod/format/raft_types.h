@@ -23,7 +23,9 @@
 /* The module's limit on the entry bytes in one message. A single command may be larger. */
 #define RAFT_APPEND_BYTES	16384
 /* The module's usual size of a snapshot chunk. With its header, it fits into eight pages. */
-#define RAFT_CHUNK_BYTES	31744
+#define RAFT_CHUNK_BYTES	(RAFT_MAX_CHUNK / 2)
+/* If more chunks than this wait for a node's disk, the node drops the whole snapshot. */
+#define RAFT_MAX_CHUNKS		32
 /* A higher index or term is invalid (trap 56 in pitfalls.rst). */
 #define RAFT_MAX_INDEX		0xffffffffffffffULL
 #define RAFT_MAX_TERM		0xffffffffffffffULL

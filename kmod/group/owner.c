@@ -269,7 +269,7 @@ static void step_deadline(struct raft_group_priv *p)
 /* Once a pass, however many steps a group had. */
 static void finish_group(struct raft_group_priv *p)
 {
-	u64 due = min(p->link.notify_due, p->g->fit.expires ?: U64_MAX);
+	u64 due = min3(p->link.notify_due, p->link.long_due, p->g->fit.expires ?: U64_MAX);
 
 	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
 	raft_publish_pass(p);

@@ -35,6 +35,22 @@ static u32 id_of(const struct raft_group_priv *p)
 	return p->g->params.ioc.node_id;
 }
 
+static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32 i)
+{
+	struct raft_flow_status *flow = &pub->peer_flow[i];
+	u64 before = flow->log_shortfall;
+
+	raft_flow_status(p->core, pub->st.peers[i].id, flow);
+	if (flow->log_shortfall == before)
+		return;
+	pub->peer_log_needed[i] = raft_snapshot_log_needed(p, flow->log_shortfall);
+	if (pub->peer_log_needed[i])
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+					"%s: the log filled up before node %u had caught up from a snapshot, so the transfer restarts. At this write rate, LogSize must be %lluM\n",
+					name_of(p), pub->st.peers[i].id,
+					pub->peer_log_needed[i] >> 20);
+}
+
 /* The peers of the status, with what only we know about them. */
 static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 {
@@ -47,6 +63,7 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
 		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
 		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
+		fill_flow(p, pub, i);
 	}
 }
 

@@ -3,6 +3,7 @@
  * snapshot.h - snapshots, as far as the owner thread handles them.
  *
  * snapshot_events.c  between the core and the files (snapshot/)
+ * snapshot_pin.c     postpones compaction while a follower is catching up
  * snapshot_policy.c  asks the state machine for a snapshot, or takes one without it
  * snapshot_replay.c  the image of an index that has left the memory
  * snapshot_take.c    takes a snapshot: raft_snapshot_take() in raft_group.h
@@ -13,10 +14,11 @@
 #include <linux/types.h>
 #include <linux/workqueue.h>
 
+#include "core/raft_core.h"
+
 struct raft_group;
 struct raft_group_priv;
-struct raft_event;
-struct raft_update;
+struct raft_wal_stat;
 
 /**
  * struct raft_snapshot_policy - the snapshots that the kernel takes by itself
@@ -24,12 +26,16 @@ struct raft_update;
  * @at: not before this, jiffies; READ_ONCE()
  * @full: first index of the log when it had no room, else 0; the owner sets it, @work takes it
  * @failed: @work has failed, and waits until @at
+ * @pin: the data that is kept for followers; the owner sets it, READ_ONCE()
+ * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
  */
 struct raft_snapshot_policy {
 	struct delayed_work work;
 	u64 at;
 	u64 full;
 	bool failed;
+	struct raft_pin pin;
+	u64 cut_due;
 };
 
 /* snapshot_events.c: the owner thread */
@@ -38,6 +44,14 @@ void raft_snapshot_update(struct raft_group_priv *p,
 void raft_snapshot_send_chunk(struct raft_group_priv *p);
 bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev);
+
+/* snapshot_pin.c */
+bool raft_snapshot_can_wait(const struct raft_wal_stat *wal);
+bool raft_snapshot_pin_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
+bool raft_snapshot_previous_pinned(const struct raft_group *g);
+int raft_snapshot_compact_unpinned(struct raft_group *g, u64 to);
+bool raft_snapshot_compact_postponed(struct raft_group *g);
+u64 raft_snapshot_log_needed(struct raft_group_priv *p, u64 shortfall);
 
 /* snapshot_take.c: a process or a worker */
 int raft_snapshot_recheck(struct raft_group *g);

@@ -170,7 +170,7 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 	const struct raft_ioc_start *now = &p->g->settings;
 	struct raft_snapshots *s = p->g->snapshots;
 	const struct raft_status *st = &p->st;
-	bool wanted = false, here = false;
+	bool wanted = false, here = false, pinned;
 	struct raft_wal_stat wal;
 
 	/* The log is gone with a group that stops. */
@@ -181,7 +181,8 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 	if (!s)
 		return;
 	raft_state_machine_pass(p);
-	if (is_filled(now, &wal))
+	pinned = raft_snapshot_pin_pass(p, &wal);
+	if (!pinned && is_filled(now, &wal))
 		wanted = is_worth(st);
 	/* A large command finds no room long before the log is full, and the log grows no more. */
 	if (now->snapshot_at < 100 && p->full.refused && would_make_room(s, st, p->full.applied)) {
@@ -199,7 +200,7 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 	if (counts_as_witness(st))
 		here = wanted || READ_ONCE(p->policy.full);
 	else if (raft_settings_retain(now))
-		here = wanted || READ_ONCE(p->policy.full) || is_cut_due(p, &wal);
+		here = wanted || READ_ONCE(p->policy.full) || (!pinned && is_cut_due(p, &wal));
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
 	wanted &= !raft_snapshot_policy_cuts(p);
@@ -307,6 +308,8 @@ static void policy_work(struct work_struct *work)
 		raft_snapshot_recheck(g);
 		return;
 	}
+	if (raft_snapshot_compact_postponed(g))
+		return;
 	full = xchg(&policy->full, 0);
 	raft_group_settings(g, &now);
 	raft_group_wal_stat(g, &wal);

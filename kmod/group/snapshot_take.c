@@ -270,11 +270,10 @@ static bool may_wait(const struct taking *t)
 	struct raft_wal_stat wal;
 
 	raft_group_wal_stat(t->g, &wal);
-	return !READ_ONCE(t->s->damaged) &&
-	       wal.room >= max_t(u64, wal.size / 4, 2 * RAFT_COMMAND_MAX);
+	return !READ_ONCE(t->s->damaged) && raft_snapshot_can_wait(&wal);
 }
 
-/* Choose the slot; -EBUSY: a process reads what is in it, and may go on. */
+/* Choose the slot; -EBUSY: a process or a follower is still reading it. */
 static int claim_slot(struct taking *t)
 {
 	struct raft_snapshots *s = t->s;
@@ -287,7 +286,7 @@ static int claim_slot(struct taking *t)
 	t->slot = raft_snapshots_other(s);
 	if (s->closed)
 		err = -ECANCELED;
-	else if (t->slot->opens && may_wait(t))
+	else if ((t->slot->opens && may_wait(t)) || raft_snapshot_previous_pinned(t->g))
 		err = -EBUSY;
 	up_read(&s->sem);
 	return err;
@@ -408,7 +407,7 @@ int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
 	 * it is full, no other snapshot can follow.
 	 */
 	if (keep < t.of.index)
-		cut = raft_snapshot_compact(g, t.of.index - keep);
+		cut = raft_snapshot_compact_unpinned(g, t.of.index - keep);
 	if (!cut)
 		note_cut(g, t.of.index);
 	return err ?: cut;

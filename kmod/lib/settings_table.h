@@ -34,10 +34,10 @@ RAFT_SETTING("Heartbeat", HEARTBEAT, heartbeat_ms, SHOWN, MS, 0, 1, FILE_ONLY(18
 RAFT_SETTING_FLAG("PreVote", PREVOTE, RAFT_START_NO_PREVOTE)
 RAFT_SETTING_FLAG("CheckQuorum", CHECK_QUORUM, RAFT_START_NO_CHECK_QUORUM)
 RAFT_SETTING_FLAG("Join", JOIN, RAFT_START_NO_JOIN)
-RAFT_SETTING("MaxInflight", MAX_INFLIGHT, max_inflight, HIDDEN, NUMBER, 64, 1, 256,
+RAFT_SETTING("MaxInflight", MAX_INFLIGHT, max_inflight, HIDDEN, NUMBER, 256, 1, 256,
 	     "a number of messages from 1 to 256")
 RAFT_SETTING("MaxInflightBytes", MAX_INFLIGHT_BYTES, max_inflight_bytes, HIDDEN, BYTES,
-	     1048576, 1, 268435456, "a size from 1 byte to 256M, such as 1M")
+	     3145728, 1, 268435456, "a size from 1 byte to 256M, such as 1M")
 RAFT_SETTING("MaxBatch", MAX_BATCH, max_batch, HIDDEN, NUMBER, 64, 1, 256,
 	     "a number of entries from 1 to 256")
 RAFT_SETTING("MaxUncommitted", MAX_UNCOMMITTED, max_uncommitted, HIDDEN, BYTES,

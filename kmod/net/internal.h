@@ -17,7 +17,7 @@
 
 #include "compat.h"
 #include "core/raft_core.h"
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "format/seal.h"
 #include "format/wire.h"
 #include "lib/printk.h"
@@ -34,11 +34,15 @@ struct socket;
  * struct raft_frag_buf - messages of several fragments, from and to another node
  * @state: reassembly and retransmission state
  * @mem: where its bytes are
+ * @split_seq: the last short message of one command that needed several bursts
+ * @split_head: that message up to its command, since the entry may be evicted meanwhile
  * @node: in struct raft_frag_pool.unused
  */
 struct raft_frag_buf {
 	struct raft_frag_peer state;
 	struct raft_frag_mem mem;
+	u64 split_seq;
+	u8 split_head[RAFT_FRAG_HEAD];
 	struct llist_node node;
 };
 
@@ -287,10 +291,11 @@ void raft_commit_notify_flush(struct raft_link *link);
 void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc);
 void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
-		     struct raft_frag_burst *b);
+		     const struct raft_frag *ask, u64 now);
 void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len);
 void raft_send_long(struct raft_link *link, struct raft_net_peer *peer);
+void raft_send_long_pass(struct raft_link *link, u64 now);
 void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 		       int err);
 void raft_send_warn_path(struct raft_link *link,

@@ -33,6 +33,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 	link->peers.pool = &ep->frag_pool;
 	link->peers.frag_size = raft_keys_frag_size(link);
 	link->notify_due = U64_MAX;
+	link->long_due = U64_MAX;
 	return raft_fault_init(link);
 }
 
@@ -176,11 +177,12 @@ void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
  * @link: the group
  * @now: ktime ns
  *
- * Sends notices that waited long enough, gives memory back, has missing sockets opened.
+ * Sends the notifications and bursts that are due, gives memory back, has missing sockets opened.
  */
 void raft_link_pass(struct raft_link *link, u64 now)
 {
 	raft_commit_notify_pass(link, now);
+	raft_send_long_pass(link, now);
 	raft_net_peer_rest(&link->peers, now);
 	look_for_sockets(link, now);
 }

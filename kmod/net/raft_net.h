@@ -165,10 +165,11 @@ struct raft_links {
  * @snapshots: the group has files for snapshots
  * @settings: those in force
  * @st: what the core said of itself last
- * @core: has the entries of messages that are sent
+ * @core: has the entries of messages that are sent, and the congestion windows
  * @printk: lines for the operator
  * @peers: the other nodes
  * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
+ * @long_due: ktime ns when a long message next needs its timer; U64_MAX: none does
  * @dirty: a counter or a node changed since the last publication
  * @refill: work of the group that calls raft_link_refill()
  * @spare: a payload for a command of some pages, RAFT_MSG_SHORT bytes, for times without
@@ -203,10 +204,11 @@ struct raft_link {
 	bool snapshots;
 	const struct raft_ioc_start *settings;
 	const struct raft_status *st;
-	const struct raft *core;
+	struct raft *core;
 	struct raft_printk *printk;
 	struct raft_net_peers peers;
 	u64 notify_due;
+	u64 long_due;
 	bool dirty;
 	struct work_struct *refill;
 	struct raft_payload *spare;
@@ -267,14 +269,15 @@ static inline enum raft_family raft_family(int family)
  * raft_net_is_chunk - does a message have bytes of a snapshot?
  * @m: the message, out of an update
  *
- * They are on a disk: whoever has read them calls raft_net_send_chunk().
+ * They are on a disk: whoever has read them calls raft_net_send_chunk().  A progress query in the
+ * middle of a transfer counts, too: if it overtook chunks, they would seem to be lost.
  *
  * Context: any.
  * Return: true if so.
  */
 static inline bool raft_net_is_chunk(const struct raft_msg *m)
 {
-	return m->type == RAFT_MSG_SNAPSHOT && m->chunk.len;
+	return m->type == RAFT_MSG_SNAPSHOT && (m->chunk.len || m->chunk.offset);
 }
 
 /* socket.c: may sleep */

@@ -264,7 +264,6 @@ static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 		      struct raft_net_peer *peer)
 {
 	const struct raft_frag *f = &rx->frag;
-	struct raft_frag_burst burst;
 	bool whole = false;
 
 	rx->now = ktime_get_ns();
@@ -280,9 +279,8 @@ static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 			return false;
 		}
 		whole = add_frag(rx, link, peer);
-	} else if (peer->frags &&
-		   raft_frag_asked(&peer->frags->state, f, rx->now, &burst)) {
-		raft_send_again(link, peer, &burst);
+	} else if (peer->frags) {
+		raft_send_again(link, peer, f, rx->now);
 	}
 	if (!whole)
 		go_on(rx, link, peer);

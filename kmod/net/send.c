@@ -146,25 +146,40 @@ void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int ad
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
 
-/* Goes on with the long messages to a node: it spoke, or one was queued for it. */
+/* Continue with the long messages to a node: it spoke, one was queued, or their timer fired. */
 void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
 {
 	struct raft_frag_buf *frags = peer->frags;
 	struct raft_frag_burst burst;
-	u64 now = ktime_get_ns();
+	enum raft_frag_next next;
+	struct raft_window *w;
+	u64 now;
 
-	while (frags) {
-		switch (raft_frag_next(&frags->state, now, &burst)) {
-		case RAFT_FRAG_IDLE:
-			return;
-		case RAFT_FRAG_SEND:
+	if (!frags || (!frags->state.queue.n && !frags->state.lent))
+		return;
+	w = raft_window_to(link->core, peer->id);
+	if (!w)
+		return;
+	now = ktime_get_ns();
+	while ((next = raft_frag_next(&frags->state, w, now, &burst)) != RAFT_FRAG_IDLE) {
+		if (next == RAFT_FRAG_SEND)
 			raft_gso_send(link, peer, &burst, false);
-			return;
-		case RAFT_FRAG_OVER:
+		else
 			raft_payload_put(raft_frag_pop(&frags->state));
-			break;
-		}
 	}
+	link->long_due = min(link->long_due, frags->state.queue.due);
+}
+
+/* Run the pacing and retransmission timers of long messages. */
+void raft_send_long_pass(struct raft_link *link, u64 now)
+{
+	u32 i;
+
+	if (now < link->long_due)
+		return;
+	link->long_due = U64_MAX;
+	for (i = 0; i < RAFT_MAX_PEERS; i++)
+		raft_send_long(link, &link->peers.slot[i]);
 }
 
 static void queue_long(struct raft_link *link, struct raft_net_peer *peer,
@@ -220,6 +235,34 @@ static bool is_control(const struct raft_msg *m)
 	return !m->n_entries && m->type != RAFT_MSG_APPEND;
 }
 
+static void point_at(struct raft_frag_burst *b, const struct raft_encoded *enc)
+{
+	b->head = enc->head;
+	b->head_len = enc->head_len;
+	b->tail = enc->command ? enc->command->data : NULL;
+}
+
+/*
+ * Remember a message of several fragments, and limit @b to its first burst.  Without memory the
+ * message is sent all the same, but lost fragments cannot be retransmitted.
+ */
+static void keep_short(struct raft_link *link, struct raft_net_peer *peer, const struct raft_msg *m,
+		       const struct raft_encoded *enc, struct raft_frag_burst *b)
+{
+	struct raft_window *w = raft_window_to(link->core, peer->id);
+
+	if (!w || !raft_net_peer_get_frags(&link->peers, peer))
+		return;
+	raft_payload_put(raft_frag_keep(&peer->frags->state, w, m, enc->total, ktime_get_ns(), b));
+	b->sent->handle = enc->chunk;
+	if (b->sent->split && enc->command) {
+		b->sent->handle = enc->command;
+		peer->frags->split_seq = m->seq;
+		memcpy(peer->frags->split_head, enc->head, RAFT_FRAG_HEAD);
+	}
+	raft_payload_get(b->sent->handle);
+}
+
 static void send_short(struct raft_link *link, struct raft_net_peer *peer,
 		       const struct raft_msg *m, const struct raft_encoded *enc)
 {
@@ -227,20 +270,13 @@ static void send_short(struct raft_link *link, struct raft_net_peer *peer,
 	struct raft_frag_burst b = {
 		.id = m->seq,
 		.total = enc->total,
-		.head = enc->head,
-		.head_len = enc->head_len,
-		.tail = enc->command ? enc->command->data : NULL,
 		.want = { U64_MAX >> (64 - n) },
 		.polls = n > 1,
 	};
 
-	/* Sent all the same, but fragments that get lost cannot be sent again. */
-	if (n > 1 && raft_net_peer_get_frags(&link->peers, peer)) {
-		raft_payload_get(enc->chunk);
-		raft_payload_put(raft_frag_keep(&peer->frags->state, m,
-						enc->total, enc->chunk,
-						ktime_get_ns()));
-	}
+	if (n > 1)
+		keep_short(link, peer, m, enc, &b);
+	point_at(&b, enc);
 	if (n == 1 && is_control(m))
 		dest(link, peer, &b);
 	else
@@ -249,26 +285,32 @@ static void send_short(struct raft_link *link, struct raft_net_peer *peer,
 }
 
 /*
- * Sends fragments of a short message again, for which its receiver asked: @b is from
- * raft_frag_asked().  If its entries have left the memory, or are not those that this node
- * sent as a leader, nothing is sent: the core will send what is still true.
+ * Answer an @ask with the missing fragments of a short message.  If its entries have left the
+ * memory, or are not those that this node sent as a leader, nothing is sent: the core retransmits.
  */
 void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
-		     struct raft_frag_burst *b)
+		     const struct raft_frag *ask, u64 now)
 {
-	const struct raft_msg *m = &b->sent->m;
+	struct raft_window *w = raft_window_to(link->core, peer->id);
 	struct raft_encoded enc = { };
+	struct raft_frag_burst b;
 
-	if (m->type == RAFT_MSG_SNAPSHOT)
-		encode_chunk(link, m, b->sent->handle, &enc);
-	else if (!encode(link, m, &enc))
+	if (!w || !raft_frag_asked(&peer->frags->state, w, ask, now, &b))
 		return;
-	if (enc.total != b->total)
+	if (b.sent->m.type == RAFT_MSG_SNAPSHOT) {
+		encode_chunk(link, &b.sent->m, b.sent->handle, &enc);
+	} else if (b.sent->handle && b.id == peer->frags->split_seq) {
+		enc.head = peer->frags->split_head;
+		enc.head_len = RAFT_FRAG_HEAD;
+		enc.command = b.sent->handle;
+		enc.total = b.total;
+	} else if (!encode(link, &b.sent->m, &enc)) {
 		return;
-	b->head = enc.head;
-	b->head_len = enc.head_len;
-	b->tail = enc.command ? enc.command->data : NULL;
-	raft_gso_send(link, peer, b, false);
+	}
+	if (enc.total != b.total)
+		return;
+	point_at(&b, &enc);
+	raft_gso_send(link, peer, &b, false);
 }
 
 /* Of @m only its receiver and its number are read, not its entries. */

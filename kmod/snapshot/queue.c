@@ -75,7 +75,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 {
 	struct raft_snapshot_chunk *chunk = NULL;
 
-	if (READ_ONCE(s->n_chunks) < RAFT_SNAPSHOT_CHUNKS)
+	if (READ_ONCE(s->n_chunks) < RAFT_MAX_CHUNKS)
 		chunk = kmalloc(sizeof(*chunk), GFP_NOWAIT | __GFP_NOWARN);
 	if (chunk) {
 		chunk->of = *of;
@@ -116,7 +116,7 @@ void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot 
 /**
  * raft_snapshot_post() - have a chunk read that is to be sent
  * @s: the snapshots, or NULL
- * @m: a SNAPSHOT message out of an update, with bytes
+ * @m: a SNAPSHOT message out of an update, for which raft_net_is_chunk() is true
  *
  * Return: false if the message is lost.
  */
@@ -124,7 +124,7 @@ bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 {
 	struct raft_snapshot_chunk *chunk = NULL;
 
-	if (s && READ_ONCE(s->n_sends) < RAFT_SNAPSHOT_CHUNKS)
+	if (s && READ_ONCE(s->n_sends) < RAFT_MAX_NODES * RAFT_MAX_CHUNKS)
 		chunk = kmalloc(sizeof(*chunk), GFP_NOWAIT | __GFP_NOWARN);
 	if (!chunk)
 		return false;

@@ -436,7 +436,7 @@ static void read_sends(struct raft_snapshots *s)
 	bool ok;
 
 	while ((chunk = next_send(s))) {
-		ok = read_chunk(s, chunk);
+		ok = !chunk->m.chunk.len || read_chunk(s, chunk);
 		spin_lock(&s->lock);
 		if (ok)
 			list_add_tail(&chunk->node, &s->ready);

@@ -511,18 +511,21 @@ static inline u32 case_snapshot_resp(struct case_cluster *c, u64 ack_seq,
 }
 
 /*
- * A leader sends what the other one lacks, from where that ends, and no more than four
- * parts ahead of what is durable there.
+ * A leader sends what the other one lacks, from where that ends, and no more than a
+ * window ahead of what is durable there.
  */
 static inline void case_parts_in_flight(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
-	u64 part = case_config(1).max_chunk, first = 0, question = 0;
+	u64 part = 4096, first = 0, question = 0;
+	struct raft_config cfg = case_config(1);
 	struct raft_event ev = { .type = RAFT_EV_SNAPSHOT };
 	struct raft_update *up = &c->nodes[0].up;
 	struct raft_snapshot s;
 	u32 i;
 
+	cfg.max_chunk = part;
+	CASE_EXPECT(c, !raft_reconfigure(c->nodes[0].r, &cfg));
 	for (i = 0; i < 3; i++)
 		case_propose(c, 1, 10);
 	case_settle_without_3(c);
@@ -544,12 +547,13 @@ static inline void case_parts_in_flight(struct raft_case_env *env)
 			question = up->msgs[up->n_msgs - 1].seq;
 	}
 	CASE_EXPECT(c, question);
-	CASE_EXPECT(c, case_snapshot_resp(c, question, 3 * part, 2 * part, &first, &s) == 3);
+	/* The initial window has 32 KiB, and one chunk is waiting for the disk. */
+	CASE_EXPECT(c, case_snapshot_resp(c, question, 3 * part, 2 * part, &first, &s) == 7);
 	CASE_EXPECT(c, first == 3 * part);
 	/* That nothing new is durable is no reason for more. */
 	CASE_EXPECT(c, !case_snapshot_resp(c, 0, 5 * part, 2 * part, &first, &s));
-	CASE_EXPECT(c, case_snapshot_resp(c, 0, 6 * part, 4 * part, &first, &s) == 2);
-	CASE_EXPECT(c, first == 6 * part);
+	CASE_EXPECT(c, case_snapshot_resp(c, 0, 6 * part, 3 * part, &first, &s) == 1);
+	CASE_EXPECT(c, first == 10 * part);
 	CASE_EXPECT(c, !case_snapshot_resp(c, 0, 21 * part, 5 * part, &first, &s));
 }
 

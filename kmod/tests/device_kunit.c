@@ -212,8 +212,8 @@ static void raft_device_test_defaults(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, p->ioc.name[RAFT_NAME_LEN - 1], 0);
 	KUNIT_EXPECT_EQ(test, p->ioc.election_timeout_ms, 1000);
 	KUNIT_EXPECT_EQ(test, raft_settings_heartbeat(&p->ioc), 100);
-	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight, 64);
-	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight_bytes, 1 << 20);
+	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight, 256);
+	KUNIT_EXPECT_EQ(test, p->ioc.max_inflight_bytes, 3 << 20);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_batch, 64);
 	KUNIT_EXPECT_EQ(test, p->ioc.propose_timeout_ms, 30000);
 	KUNIT_EXPECT_EQ(test, p->ioc.max_uncommitted, 4 << 20);

@@ -9,7 +9,7 @@
 
 #include "lib/address.h"
 #include "format/disk.h"
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "core/raft_core.h"
 #include "format/snapshot_head.h"
 #include "format/wire.h"

@@ -7,7 +7,7 @@
 #ifndef _RAFT_FRAG_GOLDEN_H
 #define _RAFT_FRAG_GOLDEN_H
 
-#include "format/frag.h"
+#include "transport/fragments.h"
 
 #define FRAG_GOLDEN_SHORT	(2 * RAFT_FRAG_DATA + 17)
 #define FRAG_GOLDEN_LONG	(RAFT_MSG_SHORT + 17)

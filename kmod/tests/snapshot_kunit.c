@@ -97,7 +97,7 @@ static void lose_chunk(struct raft_group *g, const struct raft_snapshot *of,
 		.len = of->total - offset,
 	};
 	/* As many as may wait: there is no room for this one, until they are stored. */
-	s->n_chunks = RAFT_SNAPSHOT_CHUNKS;
+	s->n_chunks = RAFT_MAX_CHUNKS;
 	raft_snapshot_update(g->priv, up);
 	s->n_chunks = 0;
 }

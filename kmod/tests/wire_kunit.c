@@ -9,7 +9,7 @@
 #include <linux/module.h>
 #include <linux/slab.h>
 
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "format/snapshot_head.h"
 #include "format/wire.h"
 #include "frag_golden.h"

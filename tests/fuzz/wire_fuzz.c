@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "format/wire.h"
 
 #define GROUP	1
@@ -119,6 +119,8 @@ static void check_burst(const struct raft_frag_burst *b)
 			abort();
 }
 
+static struct raft_window window;
+
 /* Returns the bytes that it takes of the packet. */
 static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 			     size_t len, u64 now)
@@ -138,7 +140,7 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 	    (f.frag_size == RAFT_FRAG_SEALED ? RAFT_SEAL_BYTES : 0) != f.size || !f.len)
 		abort();
 	if (f.ask) {
-		if (raft_frag_asked(peer, &f, now, &b))
+		if (raft_frag_asked(peer, &window, &f, now, &b))
 			check_burst(&b);
 	} else {
 		res = raft_frag_add(peer, &f, now, &msg);
@@ -154,7 +156,7 @@ static size_t check_datagram(struct raft_frag_peer *peer, const u8 *gram,
 			free(raft_frag_take(peer));
 	}
 	raft_frag_ask(peer, &f, now, 5, &ask);
-	while ((next = raft_frag_next(peer, now, &b)) == RAFT_FRAG_OVER)
+	while ((next = raft_frag_next(peer, &window, now, &b)) == RAFT_FRAG_OVER)
 		raft_frag_pop(peer);
 	if (next == RAFT_FRAG_SEND)
 		check_burst(&b);
@@ -190,11 +192,15 @@ static void check_datagrams(const uint8_t *data, size_t size)
 		.total = 200000, .command = (u8 *)&mem, .handle = &mem,
 	};
 	const struct raft_msg m = { .type = RAFT_MSG_APPEND, .seq = 1, };
+	const struct raft_window_limits limits = { 16384, 1 << 20, 10000000 };
+	struct raft_frag_burst b;
 	u64 now = 1;
 	size_t len;
 
 	raft_frag_init(&peer, &mem, RAFT_FRAG_DATA);
-	raft_frag_keep(&peer, &m, 3000, NULL, now);
+	memset(&window, 0, sizeof(window));
+	raft_window_prepare(&window, &limits, now);
+	raft_frag_keep(&peer, &window, &m, 3000, now, &b);
 	raft_frag_push(&peer, &l);
 	while (size > 2) {
 		len = data[0] | (size_t)(data[1] & 7) << 8;

@@ -19,6 +19,7 @@ MISTAKE is true if this one is made.  In brackets stands what finds it:
 
     sim SEEDS [MODE] [clients]    a scenario, or the fuzzer within so many seeds; the seeds of
                                   that MODE must; clients must see it by themselves, too
+    sim 0                         a scenario of tests/scenarios/network
     unit TEST                     tests/unit/TEST_test.c
     module TEST                   a test of tests/module/cases, kunit:CASE, upgrade:TEST, fence,
                                   or no-ipv6"""

@@ -44,6 +44,7 @@ test_sim() {
 		tap_check "$version: random mixed groups, $mode, seeds 1..$seeds" \
 			"build/raft-sim-$version" fuzz --mode $mode --seeds 1..$seeds --jobs 2
 	done
+	[ "$tier" = quick ] || tap_include "$version as follower" tests/network.py "build/raft-sim-$version"
 	tap_check "$version: a log that both versions write in turn" log_in_turn
 }
 

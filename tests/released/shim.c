@@ -38,6 +38,8 @@ extern __typeof__(raft_membership) __real_raft_membership;
 extern __typeof__(raft_status) __real_raft_status;
 extern __typeof__(raft_applied_serial) __real_raft_applied_serial;
 extern __typeof__(raft_check) __real_raft_check;
+extern __typeof__(raft_window_to) __real_raft_window_to;
+extern __typeof__(raft_snapshot_pin) __real_raft_snapshot_pin;
 
 static size_t mark_at(void)
 {
@@ -364,4 +366,15 @@ u64 __wrap_raft_applied_serial(const struct raft *r)
 const char *__wrap_raft_check(const struct raft *r)
 {
 	return is_released(r) ? released_check(r) : __real_raft_check(r);
+}
+
+/* A released core has no congestion window, and pins no snapshot. */
+struct raft_window *__wrap_raft_window_to(struct raft *r, u32 id)
+{
+	return is_released(r) ? NULL : __real_raft_window_to(r, id);
+}
+
+struct raft_pin __wrap_raft_snapshot_pin(const struct raft *r)
+{
+	return is_released(r) ? (struct raft_pin) { } : __real_raft_snapshot_pin(r);
 }

@@ -103,7 +103,7 @@ AT(raft_ioc_wait, value, 8);
 AT(raft_ioc_wait, timeout_ms, 16);
 AT(raft_ioc_wait, events, 24);
 
-SIZE(raft_ioc_peer, 88);
+SIZE(raft_ioc_peer, 144);
 AT(raft_ioc_peer, addr, 16);
 AT(raft_ioc_peer, match, 32);
 AT(raft_ioc_peer, inflight, 48);
@@ -113,6 +113,13 @@ AT(raft_ioc_peer, incarnation, 64);
 AT(raft_ioc_peer, election_timeout_ms, 72);
 AT(raft_ioc_peer, key, 76);
 AT(raft_ioc_peer, other_group, 80);
+AT(raft_ioc_peer, rtt_ns, 88);
+AT(raft_ioc_peer, window_bytes, 96);
+AT(raft_ioc_peer, sent_bytes, 104);
+AT(raft_ioc_peer, resent_bytes, 112);
+AT(raft_ioc_peer, snapshot_acked, 120);
+AT(raft_ioc_peer, snapshot_total, 128);
+AT(raft_ioc_peer, log_size_needed, 136);
 
 SIZE(raft_ioc_status, 560);
 AT(raft_ioc_status, group_id, 40);

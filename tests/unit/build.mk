@@ -5,7 +5,7 @@
 UNITS := $(patsubst tests/unit/%_test.c,%,$(wildcard tests/unit/*_test.c))
 WAL_UNITS := wal wal_crash wal_read
 # These are built once more with the deliberate mistakes, for mutants.sh.
-MUTANT_UNITS := core disk disk_sweep frag seal slot wire $(WAL_UNITS)
+MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 
 UNIT_conf := $(CONF_SRC)
 UNIT_settings := $(CONF_SRC)

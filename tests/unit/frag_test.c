@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_test.c - messages of many datagrams: kmod/format/frag.c, frag_sent.c.  TAP.
+ * frag_test.c - messages of many datagrams: kmod/format/frag.c and kmod/transport.  TAP.
  *
  * Two ends, each with its struct raft_frag_peer, and a network between them that
  * loses, copies, reorders and forges.
@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "tap.h"
 
 /* Of the longest message. */
@@ -18,6 +18,7 @@
 #define SENDER	1
 #define SELF	2
 #define MS	1000000ULL
+#define WINDOW	(64 * RAFT_DATAGRAM_MAX)
 #define WIRE	4096		/* datagrams on the way */
 
 /* A datagram on its way. */
@@ -42,6 +43,7 @@ struct weather {
 
 static struct raft_frag_mem near_mem, far_mem;
 static struct raft_frag_peer near_end, far_end;	/* receiver, sender */
+static struct raft_window cwnd;			/* of the sender */
 static struct wire there, back;
 static u8 buf[RAFT_MAX_MSG_BYTES];
 static u32 rng, n_sent, n_back, n_short, most;
@@ -90,8 +92,13 @@ static void wire_clear(struct wire *w)
 
 static void begin(u32 seed)
 {
+	const struct raft_window_limits limits = { WINDOW, WINDOW, 100 * MS };
+
 	rng = seed;
 	now = 10 * MS;
+	memset(&cwnd, 0, sizeof(cwnd));
+	raft_window_prepare(&cwnd, &limits, now);
+	raft_window_round_trip(&cwnd, now - MS, now);
 	n_sent = 0;
 	n_back = 0;
 	n_short = 0;
@@ -148,8 +155,9 @@ static u32 cut(u8 *gram, const struct raft_frag_burst *b, u32 i, bool poll)
 static void keep(u64 seq, u32 total)
 {
 	const struct raft_msg m = { .type = RAFT_MSG_APPEND, .seq = seq, };
+	struct raft_frag_burst b;
 
-	raft_frag_keep(&far_end, &m, total, NULL, now);
+	raft_frag_keep(&far_end, &cwnd, &m, total, now, &b);
 }
 
 /* As the module does it. */
@@ -178,12 +186,12 @@ static void go_on(const struct weather *at)
 	struct raft_frag_burst b;
 
 	for (;;) {
-		switch (raft_frag_next(&far_end, now, &b)) {
+		switch (raft_frag_next(&far_end, &cwnd, now, &b)) {
 		case RAFT_FRAG_IDLE:
 			return;
 		case RAFT_FRAG_SEND:
 			send_burst(at, &b);
-			return;
+			break;
 		case RAFT_FRAG_OVER:
 			raft_frag_pop(&far_end);
 			break;
@@ -262,7 +270,7 @@ static void answer(const struct weather *at, const struct gram *g)
 
 	if (raft_frag_parse(g->b, g->len, &f) || !f.ask)
 		abort();
-	if (raft_frag_asked(&far_end, &f, now, &b)) {
+	if (raft_frag_asked(&far_end, &cwnd, &f, now, &b)) {
 		b.head = buf;
 		b.head_len = b.total;
 		send_burst(at, &b);
@@ -291,7 +299,7 @@ static bool run(const struct weather *at, u64 until, void **whole, u32 *total)
 			answer(at, g);
 			free(g);
 		} else {
-			now += 50 * MS;
+			now = min_t(u64, now + 50 * MS, max(now, far_end.queue.due));
 			go_on(at);
 		}
 		now += 3000;
@@ -332,15 +340,14 @@ static void test_long(void)
 	};
 	static const struct weather hurricane = { .loss = 300, .reorder = 30 };
 	bool good = true;
-	u32 i, count = FRAG_PARTS, bursts;
+	u32 i, count = FRAG_PARTS;
 	u64 sum = 0;
 
-	bursts = (count + RAFT_FRAG_BURST - 1) / RAFT_FRAG_BURST;
 	ok(transfer(&fine, 1, 100 * MS, 1) &&
-	   n_sent == count + bursts * (RAFT_FRAG_POLLS - 1),
+	   n_sent == count + RAFT_FRAG_POLLS - 1,
 	   "1 MiB: each part once where nothing is lost");
-	ok(most <= RAFT_FRAG_BURST + RAFT_FRAG_POLLS,
-	   "and never more than a burst on the way");
+	ok(most <= WINDOW / RAFT_DATAGRAM_MAX + RAFT_FRAG_POLLS,
+	   "and never more than a window on the way");
 	for (i = 0; i < 20; i++)
 		good &= transfer(&windy, i, 1000 * MS, 1);
 	ok(good, "1 MiB: copied and reordered");
@@ -432,9 +439,9 @@ static void test_long_given_up(void)
 	l.since = now;
 	ok(raft_frag_push(&far_end, &l) == RAFT_FRAG_QUEUED,
 	   "what is given up is not under way");
-	ok(raft_frag_next(&far_end, now, &b) == RAFT_FRAG_OVER &&
+	ok(raft_frag_next(&far_end, &cwnd, now, &b) == RAFT_FRAG_OVER &&
 	   raft_frag_pop(&far_end) &&
-	   raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND && b.id == 2,
+	   raft_frag_next(&far_end, &cwnd, now, &b) == RAFT_FRAG_SEND && b.id == 2,
 	   "and makes place for the next try");
 	end();
 
@@ -445,7 +452,7 @@ static void test_long_given_up(void)
 		l.m.term += total == 4;
 		raft_frag_push(&far_end, &l);
 	}
-	for (total = 0; raft_frag_next(&far_end, now, &b) == RAFT_FRAG_OVER;
+	for (total = 0; raft_frag_next(&far_end, &cwnd, now, &b) == RAFT_FRAG_OVER;
 	     total++)
 		raft_frag_pop(&far_end);
 	ok(total == 3 && b.id == 4, "nobody waits for those of an older term");
@@ -456,7 +463,7 @@ static void test_long_given_up(void)
 	l = long_of(1, sizeof(buf));
 	raft_frag_push(&far_end, &l);
 	total = 0;
-	while (raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND && total < 100000) {
+	while (raft_frag_next(&far_end, &cwnd, now, &b) == RAFT_FRAG_SEND && total < 100000) {
 		struct raft_frag f = {
 			.ask = true, .total = sizeof(buf), .id = 1,
 			.round = b.round, .len = 0, .data = buf,
@@ -464,7 +471,7 @@ static void test_long_given_up(void)
 
 		/* The first parts are missing each time. */
 		total += (u32)__builtin_popcountll(b.want[0]);
-		raft_frag_asked(&far_end, &f, now, &b);
+		raft_frag_asked(&far_end, &cwnd, &f, now, &b);
 	}
 	ok(total && total <= RAFT_FRAG_RESENDS * FRAG_PARTS,
 	   "a long message is sent a bounded number of times");
@@ -783,28 +790,30 @@ static void test_short_ask(void)
 	begin(1);
 	n = cut_all(3, 60000);
 	keep(3, 60000);
-	for (round = 0; round < 10 && res != RAFT_FRAG_DONE; round++) {
+	for (round = 0; round < 20 && res != RAFT_FRAG_DONE; round++) {
 		for (i = 0; i < n && res != RAFT_FRAG_DONE; i++)
 			if (b.want[0] >> i & 1 && coin++ & 1)
 				res = add(i, &msg);
 		if (res == RAFT_FRAG_DONE)
 			break;
+		now += round * 100 * MS;
 		if (!overdue(&ask) ||
 		    raft_frag_parse((u8 *)&ask, sizeof(ask.h) + 8, &af) ||
 		    !af.ask || af.from != SELF || af.to != SENDER)
 			break;
-		if (!raft_frag_asked(&far_end, &af, now, &b) ||
+		if (!raft_frag_asked(&far_end, &cwnd, &af, now, &b) ||
 		    b.total != 60000)
 			break;
-		if (raft_frag_asked(&far_end, &af, now, &b))
+		if (raft_frag_asked(&far_end, &cwnd, &af, now, &b))
 			break;
 	}
 	ok(res == RAFT_FRAG_DONE && !memcmp(msg, buf, 60000),
 	   "what is lost is asked for until it is there");
 	ok(!overdue(&ask), "nothing is asked for when nothing is missing");
-	for (i = 0; i < 1000 && raft_frag_asked(&far_end, &af, now, &b); i++)
-		now += RAFT_FRAG_PATIENCE;
-	ok(i < 1000, "a message is sent again a bounded number of times");
+	now += 1000 * MS;
+	for (i = 0; i < 1000 && raft_frag_asked(&far_end, &cwnd, &af, now, &b); i++)
+		now += 1000 * MS;
+	ok(i > 1 && i < 1000, "a message is sent again a bounded number of times");
 	cut_all(7, 5000);
 	add(0, &msg);
 	for (i = 0; i < 100 && overdue(&ask); i++)
@@ -888,8 +897,8 @@ static void test_polls_back_off(void)
 	l = long_of(6, 1000000);
 	raft_frag_push(&far_end, &l);
 	for (ms = 0; ms < 1900; ms++)
-		sends += raft_frag_next(&far_end, now + ms * 1000000ULL, &b) == RAFT_FRAG_SEND;
-	ok(sends >= 8 && sends <= 14, "without an answer the polls get rarer, but go on");
+		sends += raft_frag_next(&far_end, &cwnd, now + ms * MS, &b) == RAFT_FRAG_SEND;
+	ok(sends >= 12 && sends <= 20, "without an answer the polls get rarer, but go on");
 	end();
 }
 
@@ -910,7 +919,7 @@ static void test_short_queue(void)
 	begin(1);
 	l = long_of(ask.id, ask.total);
 	raft_frag_push(&far_end, &l);
-	while (raft_frag_next(&far_end, now, &b) == RAFT_FRAG_SEND) {
+	while (raft_frag_next(&far_end, &cwnd, now, &b) == RAFT_FRAG_SEND) {
 		for (i = 0, room = 8; i < parts && room; i++) {
 			if (!(b.want[i / 64] >> i % 64 & 1))
 				continue;
@@ -919,9 +928,35 @@ static void test_short_queue(void)
 			room--;
 		}
 		ask.round = b.round;
-		raft_frag_asked(&far_end, &ask, now, &b);
+		now += MS / 10;
+		raft_frag_asked(&far_end, &cwnd, &ask, now, &b);
 	}
-	ok(came == parts, "a long message passes a queue that is shorter than a burst");
+	ok(came == parts && cwnd.resent < ask.total / 4,
+	   "a long message passes a queue that is shorter than a burst");
+	end();
+}
+
+/* An ASK of an earlier round lists fewer fragments, which must not be sent again. */
+static void test_late_ask(void)
+{
+	__le64 got = cpu_to_le64(0xffffffff);
+	struct raft_frag ask = {
+		.id = 6, .total = 70000, .round = 1, .data = (const u8 *)&got, .len = sizeof(got),
+	};
+	static const struct weather deaf = { .loss = 1000 };
+	struct raft_frag_long l;
+	struct raft_frag_burst b;
+
+	begin(1);
+	l = long_of(ask.id, ask.total);
+	raft_frag_push(&far_end, &l);
+	go_on(&deaf);
+	raft_frag_asked(&far_end, &cwnd, &ask, now, &b);
+	got = cpu_to_le64(0xffff);
+	ask.round = 0;
+	raft_frag_asked(&far_end, &cwnd, &ask, now, &b);
+	go_on(&deaf);
+	ok(far_end.queue.flight.n_got == 32 && !cwnd.resent, "a late ASK takes nothing back");
 	end();
 }
 
@@ -982,6 +1017,7 @@ int main(void)
 	test_long_slot();
 	test_polls_back_off();
 	test_short_queue();
+	test_late_ask();
 	test_rests();
 	printf("1..%d\n", n_tests);
 	return 0;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "format/frag.h"
+#include "transport/fragments.h"
 #include "tap.h"
 #include "format/wire.h"
 

@@ -44,6 +44,7 @@ IOC_SRC := tools/lib/ioc.c tools/lib/ioc_text.c $(TEXT_SRC)
 # The pure parts of the module also run in user space.  kmod/format/seal.c needs -lsodium.
 DISK_SRC := $(sort $(wildcard kmod/format/disk*.c)) tools/lib/env/crc32c.c
 STORE_SRC := $(DISK_SRC) kmod/format/members.c kmod/format/snapshot_head.c
-CORE_SRC := $(sort $(wildcard kmod/core/*.c kmod/format/*.c)) tools/lib/env/crc32c.c
+CORE_SRC := $(sort $(wildcard kmod/core/*.c kmod/transport/*.c kmod/format/*.c)) \
+	tools/lib/env/crc32c.c
 # The core with payloads that are plain bytes.
 PLAIN_CORE_SRC := $(CORE_SRC) tools/lib/env/payload_plain.c

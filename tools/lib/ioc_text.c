@@ -115,7 +115,7 @@ static const char *snapshot_text(int error)
 {
 	switch (error) {
 	case -EBUSY:
-		return "another one is being taken or received, or a program has an old one open";
+		return "another one is being taken or received, or a program has an old one open, or an old one is being sent to a follower";
 	case -ECANCELED:
 		return "the group was stopped";
 	case -EEXIST:

@@ -94,6 +94,10 @@ bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 void ctl_why(const char *group);
 
+/* path.c */
+#define CTL_PATH_LEN	160
+bool ctl_path(const struct raft_ioc_peer *p, char buf[CTL_PATH_LEN]);
+
 /* raftctl.c */
 int ctl_help(const char *name);
 

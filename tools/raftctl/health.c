@@ -192,6 +192,9 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		silence(p, h);
 	else if (p->flags & RAFT_PEER_FULL)
 		trouble(h, "LOG FULL", "its log takes no more: raftctl snapshot there makes room");
+	else if (p->log_size_needed)
+		trouble(h, "LAGS", "to catch up, it needs LogSize = %lluM on the leader",
+			(ull)p->log_size_needed >> 20);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it lags so much that it gets a snapshot");
 	else if (i < w->n_marks)

@@ -113,6 +113,16 @@ static const struct metric peer_metrics[] = {
 	PEER("match_index", "Last entry that is on the disk of this member.", VALUE_U64, match),
 	PEER_FLAG("log_full", "1 if the log of this member takes no more.", RAFT_PEER_FULL),
 	PEER_FLAG("gets_snapshot", "1 while this member gets a snapshot.", RAFT_PEER_SNAPSHOT),
+	PEER("rtt_seconds", "Smoothed round-trip time to this member.", VALUE_NS, rtt_ns),
+	PEER("window_bytes", "Congestion window towards this member.", VALUE_U64, window_bytes),
+	PEER("sent_bytes_total", "Data sent to this member.", VALUE_U64, sent_bytes),
+	PEER("resent_bytes_total", "Data retransmitted to this member.", VALUE_U64, resent_bytes),
+	PEER("snapshot_acked_bytes", "Part of the outgoing snapshot that this member has stored.",
+	     VALUE_U64, snapshot_acked),
+	PEER("snapshot_size_bytes", "Size of the snapshot being sent to this member, or 0.",
+	     VALUE_U64, snapshot_total),
+	PEER("log_size_needed_bytes", "LogSize that this member's snapshot transfer needs, or 0.",
+	     VALUE_U64, log_size_needed),
 };
 
 static const struct metric service_metrics[] = {

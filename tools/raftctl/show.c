@@ -150,6 +150,13 @@ static const struct field peer_fields[] = {
 	PEER(other_group, FIELD_HEX64),
 	PEER_FLAG("full", RAFT_PEER_FULL),
 	PEER(key, FIELD_KEY),
+	PEER(rtt_ns, FIELD_U64),
+	PEER(window_bytes, FIELD_U64),
+	PEER(sent_bytes, FIELD_U64),
+	PEER(resent_bytes, FIELD_U64),
+	PEER(snapshot_acked, FIELD_U64),
+	PEER(snapshot_total, FIELD_U64),
+	PEER(log_size_needed, FIELD_U64),
 };
 
 #define N_GROUP_FIELDS	(sizeof(group_fields) / sizeof(group_fields[0]))

@@ -338,6 +338,20 @@ static void groups_warn(const struct ctl_snapshot *snap)
 	}
 }
 
+static void paths_print(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+	char path[CTL_PATH_LEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (ctl_path(p, path))
+			printf("  path     to node %u: %s\n", p->id, path);
+		if (p->log_size_needed)
+			printf("  WARNING  log too small for node %u to catch up: LogSize = %lluM\n",
+			       p->id, (unsigned long long)p->log_size_needed >> 20);
+	}
+}
+
 static void page_print(const struct ctl_snapshot *snap)
 {
 	const char *key = has_keys(&snap->st) ? " KEY     " : "";
@@ -351,6 +365,7 @@ static void page_print(const struct ctl_snapshot *snap)
 	members_print(snap);
 	voters_print(snap);
 	counters_print(&snap->st);
+	paths_print(snap);
 	keys_print(&snap->st);
 	timeouts_warn(snap);
 	groups_warn(snap);

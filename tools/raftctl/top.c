@@ -128,6 +128,7 @@ static void members_put(struct top *t, const struct group *g)
 {
 	const struct ctl_snapshot *snap = &g->watch.snap;
 	struct ctl_health health[RAFT_NODES_MAX];
+	char path[CTL_PATH_LEN];
 	unsigned int i;
 
 	put_line(t, PLAIN, "  %4s  %-12s %8s %9s  %-9s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
@@ -139,6 +140,9 @@ static void members_put(struct top *t, const struct group *g)
 	for (i = 0; i < snap->st.n_peers; i++)
 		if (*health[i].why)
 			put_line(t, BAD, "  node %u: %s", snap->peers[i].id, health[i].why);
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (ctl_path(&snap->peers[i], path))
+			put_line(t, PLAIN, "  to node %u: %s", snap->peers[i].id, path);
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
 		put_line(t, PLAIN,
 			 "  Node %u leads, and knows how the others are: raftctl top there.",

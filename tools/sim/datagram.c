@@ -2,7 +2,7 @@
 /*
  * datagram.c - messages travel as the datagrams of the module.
  *
- * Between two nodes are the real frag.c and frag_sent.c.  Each datagram is lost,
+ * Between two nodes is the real kmod/transport.  Each datagram is lost,
  * doubled or late on its own, and passes the interfaces and queues of
  * line.c.  Their bytes are zeroes: what a message says is in struct sim_msg, to
  * which each part of it refers.  In a group with a key they are sealed, and a copy counts
@@ -12,9 +12,9 @@
  */
 #include <stdlib.h>
 
-#include "format/frag.h"
 #include "format/seal.h"
 #include "sim.h"
+#include "transport/fragments.h"
 
 struct sim_gram {
 	u32 from;
@@ -32,6 +32,8 @@ struct sim_end {
 	struct raft_frag_mem mem;
 	struct raft_replay_window seen;
 	u64 sealed[2];
+	struct raft_window fixed;	/* for a released core, which has no window */
+	u64 timer;		/* peer.queue.due by the clock of the world, or 0 */
 };
 
 static const u8 zeroes[RAFT_MAX_MSG_BYTES];
@@ -52,6 +54,23 @@ static struct sim_end *end_of(struct sim *s, u32 id, u32 other)
 		raft_frag_init(&(*end)->peer, &(*end)->mem, part_of(s));
 	}
 	return *end;
+}
+
+/* The monotonic clock of a node, which its core uses for the same window. */
+static u64 clock_of(const struct sim *s, u32 id)
+{
+	return sim_clock(s, s->by_id[id]) - s->by_id[id]->asleep;
+}
+
+static struct raft_window *window_of(struct sim *s, u32 id, u32 other)
+{
+	struct raft_window *w = raft_window_to(s->by_id[id]->r, other);
+
+	if (w)
+		return w;
+	w = &end_of(s, id, other)->fixed;
+	*w = (struct raft_window) { .size = RAFT_MSG_SHORT, .limits.ceiling = RAFT_MSG_SHORT };
+	return w;
 }
 
 /**
@@ -183,21 +202,38 @@ static void burst(struct sim *s, struct sim_msg *msg,
 		put_part(s, msg, b, last, b->polls);
 }
 
-static void go_on(struct sim *s, struct raft_frag_peer *p)
+/* Continue with the long messages from node @id to node @other. */
+static void go_on(struct sim *s, u32 id, u32 other)
 {
+	struct sim_end *end = end_of(s, id, other);
+	struct raft_frag_peer *p = &end->peer;
+	u64 now = clock_of(s, id);
+	enum raft_frag_next next;
 	struct raft_frag_burst b;
 
-	for (;;) {
-		switch (raft_frag_next(p, s->now, &b)) {
-		case RAFT_FRAG_IDLE:
-			return;
-		case RAFT_FRAG_SEND:
+	while ((next = raft_frag_next(p, window_of(s, id, other), now, &b)) != RAFT_FRAG_IDLE) {
+		if (next == RAFT_FRAG_SEND)
 			burst(s, p->queue.ring[p->queue.first].handle, &b);
-			return;
-		case RAFT_FRAG_OVER:
+		else
 			sim_msg_put(raft_frag_pop(p));
-			break;
-		}
+	}
+	end->timer = p->queue.n ? s->now + p->queue.due - now : 0;
+	if (end->timer)
+		s->net.timer = min(s->net.timer, end->timer);
+}
+
+/* Run the timers of long messages. Call this at the time s->net.timer. */
+void sim_datagram_timers(struct sim *s)
+{
+	const struct sim_node *n;
+	u32 i, other;
+
+	s->net.timer = U64_MAX;
+	for (i = 0; i < s->n_nodes; i++) {
+		n = s->nodes[i];
+		for (other = 1; other <= SIM_MAX_ID && sim_alive(n); other++)
+			if (s->net.end[n->id][other] && s->net.end[n->id][other]->timer)
+				go_on(s, n->id, other);
 	}
 }
 
@@ -209,12 +245,12 @@ static void send_long(struct sim *s, struct raft_frag_peer *p,
 		.total = total,
 		.command = zeroes,
 		.handle = msg,
-		.since = s->now,
+		.since = clock_of(s, msg->m.from),
 	};
 
 	if (raft_frag_push(p, &l) == RAFT_FRAG_QUEUED)
 		msg->refs++;
-	go_on(s, p);
+	go_on(s, msg->m.from, msg->m.to);
 }
 
 /**
@@ -225,7 +261,7 @@ static void send_long(struct sim *s, struct raft_frag_peer *p,
 void sim_datagram_send(struct sim *s, struct sim_msg *msg)
 {
 	struct raft_frag_peer *p = &end_of(s, msg->m.from, msg->m.to)->peer;
-	u32 i, n, total = (u32)raft_wire_header_bytes(msg->m.n_entries);
+	u32 i, total = (u32)raft_wire_header_bytes(msg->m.n_entries);
 	struct raft_frag_burst b = { .id = msg->m.seq };
 	struct sim_msg *old;
 
@@ -235,13 +271,13 @@ void sim_datagram_send(struct sim *s, struct sim_msg *msg)
 		send_long(s, p, msg, total);
 		return;
 	}
-	n = raft_frag_count(total, part_of(s));
 	b.total = total;
-	b.want[0] = U64_MAX >> (64 - n);
-	b.polls = n > 1;
-	if (n > 1) {
+	b.want[0] = 1;
+	if (total > part_of(s)) {
 		msg->refs++;
-		old = raft_frag_keep(p, &msg->m, total, msg, s->now);
+		old = raft_frag_keep(p, window_of(s, msg->m.from, msg->m.to), &msg->m, total,
+				     clock_of(s, msg->m.from), &b);
+		b.sent->handle = msg;
 		if (old)
 			sim_msg_put(old);
 	}
@@ -274,8 +310,8 @@ static void answer(struct sim *s, struct raft_frag_peer *p,
 {
 	struct raft_frag_burst b;
 
-	if (raft_frag_asked(p, f, s->now, &b) &&
-	    encode_again(s, b.sent->handle))
+	if (raft_frag_asked(p, window_of(s, f->to, f->from), f, clock_of(s, f->to), &b) &&
+	    (b.sent->split || encode_again(s, b.sent->handle)))
 		burst(s, b.sent->handle, &b);
 }
 
@@ -286,11 +322,11 @@ static void add(struct sim *s, struct raft_frag_peer *p,
 	const u8 *whole;
 	u8 *mem;
 
-	res = raft_frag_add(p, f, s->now, &whole);
+	res = raft_frag_add(p, f, clock_of(s, f->to), &whole);
 	if (res == RAFT_FRAG_WANT) {
 		mem = sim_alloc(f->total);
-		free(raft_frag_lend(p, f, s->now, mem, mem));
-		res = raft_frag_add(p, f, s->now, &whole);
+		free(raft_frag_lend(p, f, clock_of(s, f->to), mem, mem));
+		res = raft_frag_add(p, f, clock_of(s, f->to), &whole);
 	}
 	if (res != RAFT_FRAG_DONE)
 		return;
@@ -309,7 +345,7 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 	struct raft_frag f;
 	u32 len;
 
-	if (!n || !n->running || n->failed)
+	if (!n || !n->running || n->failed || n->suspended_at)
 		return;
 	if (raft_frag_parse(from->b, from->len, &f)) {
 		sim_fail(s, "node %u refuses a datagram", n->id);
@@ -323,7 +359,7 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 	else
 		add(s, p, &f, msg);
 	/* It may have failed meanwhile; it has not crashed. */
-	len = raft_frag_ask(p, &f, s->now, n->incarnation, &ask);
+	len = raft_frag_ask(p, &f, clock_of(s, n->id), n->incarnation, &ask);
 	if (len) {
 		part.h = ask.h;
 		part.data[0] = (const u8 *)ask.got;
@@ -331,7 +367,7 @@ static void take(struct sim *s, struct sim_gram *from, struct sim_msg *msg)
 		lay(s, &g, &part, false);
 		put(s, &g, NULL);
 	}
-	go_on(s, p);
+	go_on(s, from->to, from->from);
 }
 
 /**

@@ -104,9 +104,15 @@ void sim_disk_part(struct sim *s, struct sim_node *n,
 		   const struct raft_update *up, struct sim_payload *part)
 {
 	struct sim_write *w;
+	u32 chunks = 0;
 
 	if (n->disk.dead)
 		return;
+	for (w = n->disk.head; w; w = w->next)
+		chunks += w->kind == SIM_PART;
+	/* In a random run, several leaders may add to the queue of a stalled disk. */
+	if (part && chunks >= RAFT_MAX_CHUNKS && !s->fuzz)
+		sim_fail(s, "node %u gets more chunks than can wait for its disk", n->id);
 	w = sim_alloc(sizeof(*w));
 	w->kind = part ? SIM_PART : SIM_INSTALL;
 	w->of = up->snapshot;

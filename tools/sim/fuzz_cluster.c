@@ -54,6 +54,24 @@ static void limits(struct fuzz *f)
 	}
 }
 
+/* One seed in 16 sends datagrams, over slow lines with short queues, and has large snapshots. */
+static void lines(struct fuzz *f)
+{
+	struct sim *s = f->s;
+	u64 rate;
+	u32 i;
+
+	if (f->lasts || sim_hash(s->seed, 3) % 16)
+		return;
+	s->net.datagrams = true;
+	for (i = 0; i < s->n_nodes; i++) {
+		rate = 1000000ULL << fuzz_random(f, 10);
+		if (fuzz_percent(f, 50))
+			sim_line_set(s, s->nodes[i]->id, rate, 4096 << fuzz_random(f, 7));
+		s->nodes[i]->snapshot_size = fuzz_random(f, 8 * s->cfg.max_chunk);
+	}
+}
+
 /* Clocks differ by no more than a lease allows.  Two clocks can differ by twice their own error. */
 static void clocks(struct fuzz *f)
 {
@@ -213,6 +231,7 @@ void fuzz_setup(struct fuzz *f)
 	}
 	fuzz_weather(f);
 	members(f);
+	lines(f);
 	clocks(f);
 	if (f->uneven)
 		differ(f);

@@ -3,8 +3,8 @@
  * links.c - raft-sim links: throughput on various networks, beside a model of TCP.
  *
  * Every figure comes from a new group of three with the module's default settings. In
- * raft-sim-VERSION, the followers run the released core. Documentation/network.rst explains the
- * columns, and tests/network.py checks them.
+ * raft-sim-VERSION, the followers run the released core. tests/network.py checks the table, and
+ * Documentation/performance/network.rst explains it.
  */
 #include "sim.h"
 
@@ -119,7 +119,12 @@ static void end_group(struct row *row, struct sim *s, u64 useful)
 	sim_free(s);
 }
 
-/* Propose commands as fast as the leader accepts them, until @index is committed. */
+static bool lacks(const struct sim *s, u32 id, u64 index)
+{
+	return s->by_id[id]->running && s->by_id[id]->st.durable < index;
+}
+
+/* Propose commands up to @last as fast as possible, until all running nodes have @index. */
 static void commit_up_to(struct sim *s, u32 size, u64 index, u64 last)
 {
 	u64 most = min_t(u64, RAFT_MAX_PENDING, s->cfg.max_uncommitted / size), count;
@@ -129,13 +134,14 @@ static void commit_up_to(struct sim *s, u32 size, u64 index, u64 last)
 		count = min(most - n->st.pending, last - min(last, n->st.last));
 		if (count)
 			sim_propose(s, n, NULL, "x", size, (u32)count);
-	} while (n->st.commit < index && sim_next(s, GIVE_UP));
+	} while ((n->st.commit < index || lacks(s, 2, index) || lacks(s, 3, index)) &&
+		 sim_next(s, GIVE_UP));
 }
 
 /* The first quarter is a warm-up. */
 static double commits(struct row *row, u32 size)
 {
-	u64 count = min_t(u64, volume(row->net) / size, 40000), start;
+	u64 count = min_t(u64, volume(row->net) / size, 40000), start, done;
 	struct sim *s = new_group();
 	double rate;
 
@@ -143,9 +149,10 @@ static double commits(struct row *row, u32 size)
 	sim_run(s, s->now + SECOND);
 	commit_up_to(s, size, 1 + count / 4, 1 + count);
 	start = s->now;
+	done = (s->by_id[2]->st.durable + s->by_id[3]->st.durable) / 2 - 1;
 	commit_up_to(s, size, 1 + count, 1 + count);
-	rate = mb_per_second((count - count / 4) * size, s->now - start);
-	end_group(row, s, (count + min(s->by_id[2]->st.last, s->by_id[3]->st.last) - 1) * size);
+	rate = mb_per_second((count - done) * size, s->now - start);
+	end_group(row, s, 2 * count * size);
 	return rate;
 }
 
@@ -224,23 +231,31 @@ static double tcp(const struct network *net, u32 flows)
 	return rate;
 }
 
-/* The rate of a TCP transfer to a follower, for as long as that follower is catching up. */
+/*
+ * The rate that a running TCP transfer to a follower keeps while that follower is catching up. Any
+ * line is the follower's here: TCP alone could fill the leader's queue until the leader is deposed.
+ */
 static double tcp_beside(struct row *row)
 {
-	u64 bytes = volume(row->net), start;
-	struct sim *s = lagging_group(row->net, bytes / 4096);
-	const struct sim_tcp *t = &s->net.tcp[LAGGARD];
+	struct network net = *row->net;
+	u64 bytes = volume(&net), start, *delivered;
+	struct sim *s;
 	double rate;
 
+	net.ports = true;
+	s = lagging_group(&net, bytes / 4096);
+	delivered = &s->net.tcp[LAGGARD].delivered;
+	/* The follower rejoins at the next heartbeat, about 60 ms from now. */
 	boot(s, LAGGARD);
-	while (s->by_id[LAGGARD]->st.last < bytes / 4096 / 16 && sim_next(s, GIVE_UP))
-		;
 	sim_tcp_start(s, LEADER, LAGGARD);
+	while (s->by_id[LAGGARD]->st.last < 2 && sim_next(s, GIVE_UP))
+		;
 	start = s->now;
-	while (s->by_id[LAGGARD]->st.last < bytes / 4096 && t->delivered < bytes &&
+	*delivered = 0;
+	while (s->by_id[LAGGARD]->st.last < bytes / 4096 && *delivered < 2 * bytes &&
 	       sim_next(s, GIVE_UP))
 		;
-	rate = mb_per_second(t->delivered, s->now - start);
+	rate = mb_per_second(*delivered, s->now - start);
 	end_group(row, s, bytes);
 	return rate;
 }

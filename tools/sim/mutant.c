@@ -71,6 +71,27 @@ static void hunt_scenarios(const glob_t *files, char *by, size_t size)
 	}
 }
 
+/* These scenarios are slow, and need all entries in memory to be in time. */
+static void hunt_network(char *by, size_t size)
+{
+	struct sim_how how = { .window = U64_MAX, .quiet = true };
+	char *mistake = raft_mutant;
+	glob_t files = { 0 };
+	size_t i;
+
+	by[0] = '\0';
+	glob("tests/scenarios/network/*.scn", 0, NULL, &files);
+	for (i = 0; i < files.gl_pathc && !by[0]; i++) {
+		if (!sim_run_file(files.gl_pathv[i], &how))
+			continue;
+		raft_mutant = NULL;
+		if (!sim_run_file(files.gl_pathv[i], &how))
+			snprintf(by, size, "%s", files.gl_pathv[i]);
+		raft_mutant = mistake;
+	}
+	globfree(&files);
+}
+
 /* A seed that always fails finds no mistake. */
 static bool holds_without(u32 seed, const struct sim_life *life)
 {
@@ -111,7 +132,10 @@ static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
 	bool good;
 
 	sim_mutant_set(m->name);
-	hunt_scenarios(files, scenario, sizeof(scenario));
+	if (m->seeds)
+		hunt_scenarios(files, scenario, sizeof(scenario));
+	else
+		hunt_network(scenario, sizeof(scenario));
 	if (!scenario[0] || m->mode)
 		hunt_seeds(m->seeds, m->mode, false, seed, sizeof(seed));
 	if (m->visible)

@@ -422,7 +422,7 @@ static bool do_compact(struct run *r)
 
 	if (!n)
 		return false;
-	err = sim_compact(r->s, n, r->d->value);
+	err = sim_compact_unless_pinned(r->s, n, r->d->value);
 	if (err && n->st.wants)
 		return error(r, "expected a snapshot that is whole");
 	if (err)

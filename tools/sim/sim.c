@@ -160,6 +160,7 @@ struct sim *sim_new(u64 seed)
 	s->log_room = U64_MAX;
 	s->window = U64_MAX;
 	s->table = SIM_TABLE;
+	s->net.timer = U64_MAX;
 	s->net.delay_min = SIM_DELAY;
 	s->net.delay_max = SIM_DELAY;
 	s->props_tail = &s->props;
@@ -349,6 +350,11 @@ bool sim_next(struct sim *s, u64 until)
 
 	if (s->failed[0])
 		return false;
+	if (s->net.timer <= until && s->net.timer < min(min(t_tick, t_stall), t_heap)) {
+		s->now = max(s->now, s->net.timer);
+		sim_datagram_timers(s);
+		return true;
+	}
 	if (min(min(t_tick, t_stall), t_heap) > until) {
 		s->now = max(s->now, until);
 		return false;

@@ -124,6 +124,7 @@ struct sim_disk {
 	u64 base;			/* entries up to here are gone */
 	u64 base_term;
 	struct sim_snapshot snap;
+	struct sim_snapshot previous;	/* until the next one begins, it can still be sent */
 	struct sim_snapshot incoming;
 	struct sim_snapshot abandoned;	/* the incoming one before it, without data */
 	/* What does not. */
@@ -249,6 +250,8 @@ struct sim_node {
 	u64 cap_list;
 	struct sim_machine machine;	/* made of that */
 	u64 snapshot_size;	/* its snapshots are padded to this many bytes */
+	u64 snapshot_due;	/* index of a snapshot that waits for a transfer, or 0 */
+	u64 compact_due;	/* the same for a compaction */
 	bool stateless;		/* ... but for what no snapshot gave it */
 	u64 raised[SIM_MAX_ID + 1];	/* boot whose answer raised a match index */
 	struct sim_disk disk;
@@ -344,6 +347,7 @@ struct sim_net {
 	bool datagrams;		/* these are lost and late, not messages */
 	bool sealed;		/* and the group has a key */
 	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
+	u64 timer;		/* when sim_datagram_timers() is due */
 	u64 interface_rate;	/* bit/s, 0: about 1 Gbit/s */
 	u64 sent[SIM_MAX_ID + 1];	/* bytes of datagrams, with their headers */
 	struct sim_line line[SIM_MAX_ID + 1];
@@ -573,6 +577,7 @@ void sim_tcp_event(struct sim *s, const struct sim_event *ev);
 /* datagram.c */
 void sim_datagram_send(struct sim *s, struct sim_msg *msg);
 void sim_datagram_come(struct sim *s, const struct sim_event *ev);
+void sim_datagram_timers(struct sim *s);
 void sim_datagram_forget(struct sim *s, u32 id);
 
 /* disk.c */
@@ -610,6 +615,7 @@ void sim_snapshot_rotten(struct sim *s, struct sim_node *n);
 void sim_snapshot_go_on(struct sim *s, struct sim_node *n);
 bool sim_snapshot_lacks(const struct sim_node *n);
 int sim_snapshot(struct sim *s, struct sim_node *n, u64 index);
+int sim_compact_unless_pinned(struct sim *s, struct sim_node *n, u64 index);
 int sim_compact(struct sim *s, struct sim_node *n, u64 index);
 struct sim_payload *sim_snapshot_part(struct sim *s, struct sim_node *n,
 				      const struct raft_msg *m);

@@ -97,6 +97,7 @@ static void snapshot_free(struct sim_snapshot *snap)
 void sim_snapshot_wipe(struct sim_node *n)
 {
 	snapshot_free(&n->disk.snap);
+	snapshot_free(&n->disk.previous);
 	snapshot_free(&n->disk.incoming);
 }
 
@@ -119,6 +120,8 @@ void sim_snapshot_found(struct sim *s, struct sim_node *n)
 		s->count.rotten++;
 	}
 	d->snap_gone = false;
+	n->snapshot_due = 0;
+	n->compact_due = 0;
 	n->stateless = d->snap.rotten || d->base > d->snap.of.index;
 }
 
@@ -156,16 +159,47 @@ bool sim_snapshot_lacks(const struct sim_node *n)
 	       (d->snap_gone && d->snap.of.index);
 }
 
+/* Like the module, honor the core's pin as long as a quarter of the log is free. */
+static struct raft_pin pin_of(const struct sim_node *n)
+{
+	if (sim_disk_room(n) < n->disk.room / 4 || n->st.wants || n->st.asked > n->st.snapshot)
+		return (struct raft_pin) { };
+	return raft_snapshot_pin(n->r);
+}
+
+/* As sim_compact(), but if a follower depends on the entries, the compaction happens later. */
+int sim_compact_unless_pinned(struct sim *s, struct sim_node *n, u64 index)
+{
+	u64 pinned = pin_of(n).index;
+
+	if (!pinned || index <= pinned || index > max(n->st.snapshot, n->snapshot_due))
+		return sim_compact(s, n, index);
+	n->compact_due = max(n->compact_due, index);
+	return 0;
+}
+
+static void retry_postponed(struct sim *s, struct sim_node *n)
+{
+	u64 snapshot = n->snapshot_due, compact = n->compact_due;
+
+	n->snapshot_due = 0;
+	n->compact_due = 0;
+	if (snapshot)
+		sim_snapshot(s, n, snapshot);
+	if (compact && !s->failed[0] && sim_alive(n))
+		sim_compact_unless_pinned(s, n, compact);
+}
+
 /* As the module does with RetainEntries. */
 static void cut_half_full(struct sim *s, struct sim_node *n)
 {
 	if (n->disk.room == U64_MAX || sim_disk_room(n) > n->disk.room / 2 ||
-	    n->st.applied < n->st.first)
+	    n->st.applied < n->st.first || n->compact_due)
 		return;
 	if (n->st.applied > n->st.snapshot && sim_snapshot(s, n, 0))
 		return;
 	if (!s->failed[0] && sim_alive(n))
-		sim_compact(s, n, n->st.snapshot);
+		sim_compact_unless_pinned(s, n, n->st.snapshot);
 }
 
 /* Is the snapshot of a leader damaged, and does no other voter run that could give one? */
@@ -213,6 +247,8 @@ void sim_snapshot_go_on(struct sim *s, struct sim_node *n)
 		sim_snapshot(s, n, 0);
 	else if (s->fuzz && n->st.applied > index && nobody_mends(s, n))
 		sim_snapshot(s, n, 0);
+	if (!s->failed[0] && sim_alive(n))
+		retry_postponed(s, n);
 	if (s->cuts && !s->failed[0] && sim_alive(n))
 		cut_half_full(s, n);
 }
@@ -361,6 +397,10 @@ int sim_snapshot(struct sim *s, struct sim_node *n, u64 index)
 		index = n->st.applied;
 	if (n->stateless)
 		return -EBUSY;
+	if (pin_of(n).previous) {
+		n->snapshot_due = max(n->snapshot_due, index);
+		return -EBUSY;
+	}
 	snap.data = sim_alloc(RAFT_SNAPSHOT_META);
 	err = encode(s, n, index, &snap);
 	if (err) {
@@ -382,7 +422,8 @@ int sim_snapshot(struct sim *s, struct sim_node *n, u64 index)
 		  (unsigned long long)snap.of.index,
 		  (unsigned long long)snap.of.term,
 		  (unsigned long long)snap.len);
-	snapshot_free(&n->disk.snap);
+	snapshot_free(&n->disk.previous);
+	n->disk.previous = n->disk.snap;
 	n->disk.snap = snap;
 	s->count.snapshots++;
 	s->count.bare += raft_snapshot_is_bare(&snap.of);
@@ -424,11 +465,16 @@ int sim_compact(struct sim *s, struct sim_node *n, u64 index)
 	return 0;
 }
 
+static const struct sim_snapshot *source_of(const struct sim_node *n, const struct raft_msg *m)
+{
+	return m->snapshot_index < n->disk.snap.of.index ? &n->disk.previous : &n->disk.snap;
+}
+
 /* The node notices the damage when it reads the last bytes, and does not send them. */
 static bool is_rotten(struct sim *s, const struct sim_node *n,
 		      const struct raft_msg *m)
 {
-	const struct sim_snapshot *snap = &n->disk.snap;
+	const struct sim_snapshot *snap = source_of(n, m);
 	struct sim_event ev = {
 		.time = s->now,
 		.kind = SIM_ROTTEN,
@@ -453,7 +499,7 @@ static bool is_rotten(struct sim *s, const struct sim_node *n,
 struct sim_payload *sim_snapshot_part(struct sim *s, struct sim_node *n,
 				      const struct raft_msg *m)
 {
-	const struct sim_snapshot *snap = &n->disk.snap;
+	const struct sim_snapshot *snap = source_of(n, m);
 	u64 total = m->snapshot_id ? snap->of.total : image_bytes(snap);
 	const struct raft_member *to = check_member(&n->conf, m->to);
 	struct sim_payload *p;
@@ -546,7 +592,8 @@ bool sim_snapshot_install(struct sim *s, struct sim_node *n,
 		snapshot_free(&d->incoming);
 		return false;
 	}
-	snapshot_free(&d->snap);
+	snapshot_free(&d->previous);
+	d->previous = d->snap;
 	d->snap = d->incoming;
 	memset(&d->incoming, 0, sizeof(d->incoming));
 	s->count.installs++;

@@ -193,6 +193,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
 #define RAFT_FEATURE_FIT	0x10000	/* RAFT_IOC_FIT */
 #define RAFT_FEATURE_GATE	0x20000	/* RAFT_IOC_GATE */
+#define RAFT_FEATURE_CONGESTION	0x40000	/* raft_ioc_peer.rtt_ns and the fields after it */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -248,8 +249,8 @@ struct raft_ioc_member {
  * @listen: where this node listens if it is not in @members, else all zero
  * @election_timeout_ms: 0 for the default of 1000
  * @heartbeat_ms: at most half the election timeout; 0 for a tenth of the current election timeout
- * @max_inflight: AppendEntries in flight to a peer, 0 for the default of 64
- * @max_inflight_bytes: 0 for the default of 1 MiB
+ * @max_inflight: AppendEntries in flight to a peer, 0 for the default of 256
+ * @max_inflight_bytes: ceiling of the congestion window, 0 for the default of 3 MiB
  * @max_batch: entries in a message, 0 for the default of 64
  * @propose_timeout_ms: timeout of write(2), 0 for the default of 30000
  * @max_uncommitted: bytes of commands that may wait for commit at this node, 0 for the
@@ -807,10 +808,12 @@ struct raft_ioc_join {
  *
  * Since version 3.  Makes a durable copy, atomically makes it this node's current snapshot, and
  * compacts the log.  On failure the old snapshot stays current, but EEXIST still compacts.  New
- * readers and lagging members start from the current snapshot.
+ * readers and lagging members start from the current snapshot.  While a follower is catching up
+ * from an older one, a leader postpones compaction for as long as its log has space.
  *
- * EBUSY: another snapshot is being taken or received, or the previous one is still open and the log
- * has space.  A fatal signal aborts the call (EINTR).  Needs write access, subject to @state_gid.
+ * EBUSY: another snapshot is being taken or received, or the previous one is still open or being
+ * sent and the log has space.  A fatal signal aborts the call (EINTR).  Needs write access,
+ * subject to @state_gid.
  */
 struct raft_ioc_snapshot {
 	__u32 size;
@@ -977,6 +980,15 @@ struct raft_ioc_set {
  *	only the leader's
  * @key: id of the key that the member last used, 0 if none
  * @other_group: the group id that a silent member sends instead of ours (a wrong Id?), or 0
+ * @rtt_ns: smoothed round-trip time, 0 if unknown.  A follower measures only the path to its
+ *	leader, when it forwards proposals.  From here on: RAFT_FEATURE_CONGESTION
+ * @window_bytes: congestion window towards it, 0 if this node sends it no data
+ * @sent_bytes: entries, proposals and snapshots sent to it, including @resent_bytes
+ * @resent_bytes: retransmissions
+ * @snapshot_acked: leader only: bytes of the outgoing snapshot that it has stored
+ * @snapshot_total: leader only: size of the outgoing snapshot, 0 if there is none
+ * @log_size_needed: leader only: the log filled up before it had caught up from a snapshot, and
+ *	a log of this size would have sufficed.  0 otherwise, and once it has caught up
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -994,6 +1006,13 @@ struct raft_ioc_peer {
 	__u32 election_timeout_ms;
 	__u32 key;
 	__u64 other_group;
+	__u64 rtt_ns;
+	__u64 window_bytes;
+	__u64 sent_bytes;
+	__u64 resent_bytes;
+	__u64 snapshot_acked;
+	__u64 snapshot_total;
+	__u64 log_size_needed;
 };
 
 #define RAFT_PEER_ACTIVE	0x100	/* responded within an election timeout */

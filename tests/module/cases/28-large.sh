@@ -54,7 +54,7 @@ t_slow_line() {
 	sent=$(ns "$leader" tc -s qdisc show dev eth0 | awk '$1 == "Sent" { print $2; exit }')
 	[ "$sent" -gt 1600000 ] && [ "$sent" -lt 2400000 ] || fail "$sent bytes were sent for 1600000"
 }
-realtime "on a slow line entries are sent once" t_slow_line
+t "on a slow line entries are sent once" t_slow_line
 
 # The heartbeats go between the parts.
 t_large_heartbeat() {

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# network-guest.sh - tests/scenarios/network on the module: 20 MB over a network that loses or
-# reorders packets take at most twice as long as over a clean one. Runs in a guest with simulated
-# time, so the load of the host does not count. TAP on stdout.
+# network-guest.sh - tests/scenarios/network on the module: loss, reordering, short queues and a
+# long path, the last two beside the kernel's TCP. Runs in a guest with simulated time, so the load
+# of the host does not count. TAP on stdout.
 set -eu -o pipefail
 TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/module/lib.sh
@@ -20,6 +20,88 @@ bulk() {
 		sed -E 's/.*"elapsed_ns":([0-9]+)[0-9]{6}.*/\1/'
 }
 
+now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
+dropped() { tc -n labbr -s qdisc show dev "v$laggard" | sed -nE 's/.*dropped ([0-9]+).*/\1/p'; }
+
+# path DELAY INTERFACE_RATE [RATE QUEUE]: the last two make a bottleneck in front of $laggard.
+path() {
+	local i
+	for i in 1 2 3; do
+		ns $i tc qdisc del dev eth0 root
+		ns $i tc qdisc add dev eth0 root netem limit 100000 delay "$1" rate "$2"
+		tc -n labbr qdisc del dev "v$i" root 2>/dev/null || :
+	done
+	[ $# = 2 ] || tc -n labbr qdisc add dev "v$laggard" root tbf rate "$3" burst 16k limit "$4"
+}
+
+# tcp BYTES: prints the ms that a new connection from the leader to $laggard takes for them.
+tcp() {
+	local start
+	ns "$laggard" socat -u TCP-LISTEN:9000,reuseaddr /dev/null &
+	sleep 0.1
+	start=$(now_ms)
+	ns "$leader" socat -u -b 262144 "/dev/zero,readbytes=$1" "TCP:10.77.0.$laggard:9000"
+	wait $!
+	echo $(($(now_ms) - start))
+}
+
+# await_laggard FIELD VALUE: waits for at most half a minute.
+await_laggard() {
+	local field end=$((SECONDS + 30))
+	until raft_read g "$laggard" "$1" && [ "$field" -ge "$2" ] || [ $SECONDS -ge $end ]; do
+		read -r -t 0.005 -u "$RAFT_SILENT_PIPE" _ || :
+	done
+}
+
+# Starts $laggard, and sets $start to the time at which it hears the leader.
+rejoin() {
+	raft_up g "$laggard"
+	await_laggard leader 1
+	start=$(now_ms)
+}
+
+# beside_tcp NAME BYTES INDEX: $laggard applies INDEX at 40 % of the speed of TCP or more, and
+# fewer packets are dropped than delivered.
+beside_tcp() {
+	local took drops tcp_took
+	await_laggard applied "$3"
+	took=$(($(now_ms) - start)) drops=$(dropped)
+	tcp_took=$(tcp "$2")
+	tap_check "module, $1: $took ms, $drops dropped; TCP $tcp_took ms, $(($(dropped) - drops)) dropped" \
+		[ $((2 * took <= 5 * tcp_took && drops < $2 / 1232)) = 1 ]
+}
+
+# catch_up PATH...
+catch_up() {
+	raft_down g "$laggard"
+	ns "$leader" "$RAFT_TOOLS/raft-bench" propose -g g -s 4096 -t 256 -b 64 -n 1280 >/dev/null
+	path "$@"
+	sleep 3
+	rejoin
+	beside_tcp "5 MB behind $3 with a queue of $4" $((1280 * 4096)) "$(raft_get g "$leader" applied)"
+}
+
+take_snapshot() {
+	lines x 1 | propose g "$leader" -q
+	ctl "$leader" snapshot -g g --file "$RAFT_DIR/state" --index "$(raft_get g "$leader" applied)"
+}
+
+superseded_snapshot() {
+	local index
+	raft_down g "$laggard"
+	head -c 20000000 /dev/zero >"$RAFT_DIR/state"
+	index=$(take_snapshot)
+	path 40ms 1gbit
+	sleep 3
+	rejoin
+	sleep 0.7
+	take_snapshot >/dev/null
+	tap_check "module: a newer snapshot is taken during the transfer" \
+		[ "$(raft_get g "$laggard" snapshot)" = 0 ]
+	beside_tcp "a snapshot of 20 MB at 80 ms" 20000000 "$index"
+	tap_check "module: the transfer is finished" [ "$(raft_get g "$laggard" snapshot)" = "$index" ]
+}
+
 raft_load
 lab_net_up 3
 cluster g 3 -s 100M
@@ -29,4 +111,11 @@ for network in 'delay 100us loss 1%' 'delay 1500us 500us'; do
 	took=$(bulk $network)
 	tap_check "module, $network: $took ms, clean $clean ms" [ "$took" -le $((2 * clean)) ]
 done
+laggard=$((leader % 3 + 1))
+raft_level g 1 2 3
+catch_up 10ms 1gbit 100mbit 256k
+if [ "$TIER" != quick ]; then
+	catch_up 50us 10gbit 1gbit 128k
+	superseded_snapshot
+fi
 tap_done

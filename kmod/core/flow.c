@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * flow.c - keeping entries, forwarded proposals and snapshots within a peer's congestion window.
+ *
+ * The wire has no acknowledgment for a short message as such, so Raft's own progress serves as one:
+ * the match index for entries, the stored bytes for a snapshot, and the arrival in the local log
+ * for a forwarded proposal. transport/window.c decides the size of the window. Messages without
+ * data, such as heartbeats and votes, are never held back.
+ */
+#include "raft_env.h"
+#include "internal.h"
+
+/* A leader's initial windows add up to this, because they may all share one slow uplink. */
+#define INITIAL_TOTAL	65536U
+#define QUEUE_MIN_NS	5000000
+
+/* Ask for a tick at @time, which is in the future. The request lasts until the next step. */
+void raft_wake_at(struct raft *r, u64 time)
+{
+	r->step.wake_at = min(r->step.wake_at, time);
+}
+
+/*
+ * Return the congestion window towards node @id, or NULL if the node is unknown. The core's caller
+ * passes it to the senders of fragments. The pointer is valid until the next step.
+ */
+struct raft_window *raft_window_to(struct raft *r, u32 id)
+{
+	struct raft_peer *p = raft_peer_find(r, id);
+
+	return p ? &p->flow.window : NULL;
+}
+
+static u64 in_flight(const struct raft *r, const struct raft_peer *p)
+{
+	if (r->role != RAFT_LEADER)
+		return p->id == r->leader ? r->forward.bytes : 0;
+	if (p->state == RAFT_SNAPSHOT || p->wanted_index)
+		return p->inflight.encoded + p->snap.sent - p->snap.acked;
+	return p->inflight.encoded;
+}
+
+/* Peers may share a queue, so the path to @p is idle only if no peer has bulk data in flight. */
+static void rebase_if_idle(struct raft *r, struct raft_peer *p)
+{
+	const struct raft_peer *other;
+
+	raft_for_each_peer(r, other)
+		if (in_flight(r, other) > RAFT_FLOW_BULK && other->flow.started_at != r->now &&
+		    raft_peer_heard(r, other))
+			return;
+	raft_window_idle(&p->flow.window, r->now);
+}
+
+/*
+ * May a message with data be sent to @p now? @first means that no message of its kind is in flight.
+ * Such a message is always allowed, so that entries and a snapshot cannot starve each other.
+ */
+bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first)
+{
+	const struct raft_window_limits limits = {
+		.initial = INITIAL_TOTAL / (max(r->members.conf.n, 3U) - 1),
+		.ceiling = max(r->cfg.max_inflight_bytes, INITIAL_TOTAL),
+		.queue_ns = max_t(u64, div_u64(r->cfg.election_timeout, 10), QUEUE_MIN_NS),
+	};
+	struct raft_window *w = &p->flow.window;
+
+	raft_window_prepare(w, &limits, r->now);
+	if (first)
+		return true;
+	if (in_flight(r, p) >= w->size)
+		return false;
+	if (r->now >= w->send_at || in_flight(r, p) < RAFT_WINDOW_BURST)
+		return true;
+	raft_wake_at(r, w->send_at);
+	return false;
+}
+
+/* Return the limit on the encoded entries in one message to @p. One entry always fits. */
+u32 raft_flow_batch_bytes(const struct raft *r, const struct raft_peer *p)
+{
+	return min(r->cfg.max_batch_bytes, raft_window_quantum(&p->flow.window));
+}
+
+/* Do @bytes in flight to @p need the timer? Just after a loss, even a few bytes do. */
+bool raft_flow_is_bulk(const struct raft *r, const struct raft_peer *p, u64 bytes)
+{
+	u64 lost_at = p->flow.window.lost_at;
+
+	return bytes > RAFT_FLOW_BULK || (bytes && lost_at && r->now < lost_at + r->cfg.heartbeat);
+}
+
+static u64 timeout_at(const struct raft *r, const struct raft_flow *flow)
+{
+	const struct raft_window *w = &flow->window;
+	u64 timeout = raft_rtt_timeout(w->path.smoothed > w->ack.smoothed ? &w->path : &w->ack);
+
+	timeout = min(timeout << flow->backoff, r->cfg.election_timeout);
+	return max(flow->timer_from + timeout, w->busy_until);
+}
+
+/*
+ * Record a message of @bytes to @p, before it is added to the data in flight. @again means that it
+ * is a retransmission.
+ */
+void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
+{
+	bool is_long = bytes > RAFT_MSG_SHORT;
+	struct raft_flow *flow = &p->flow;
+	struct raft_window *w = &flow->window;
+	u64 before = in_flight(r, p);
+
+	if (!before) {
+		flow->started_at = r->now;
+		flow->timer_from = r->now;
+		flow->timed_bytes = 0;
+		if (bytes > RAFT_DATAGRAM_MAX)
+			rebase_if_idle(r, p);
+	}
+	/* A message of several bursts is timed by the polls that end them. */
+	if (!flow->timed_bytes &&
+	    (is_long ? raft_window_streams(w, bytes) : bytes <= max(w->size, RAFT_WINDOW_BURST))) {
+		flow->timed_at = r->now;
+		flow->timed_bytes = before + bytes;
+	}
+	if (again)
+		raft_window_resent(w, bytes);
+	else
+		w->sent += bytes;
+	/* The fragments of a long message are paced when they leave. */
+	raft_window_sent(w, is_long ? 0 : bytes, before + bytes, r->now);
+	if (raft_flow_is_bulk(r, p, before + bytes) && !raft_flow_is_bulk(r, p, before)) {
+		flow->timer_from = r->now;
+		raft_wake_at(r, timeout_at(r, flow));
+	}
+}
+
+/* @p has acknowledged the oldest @bytes in flight. */
+void raft_flow_acked(struct raft *r, struct raft_peer *p, u64 bytes)
+{
+	struct raft_flow *flow = &p->flow;
+
+	flow->timer_from = r->now;
+	flow->backoff = 0;
+	raft_window_acked(&flow->window, bytes);
+	if (flow->timed_bytes && flow->timed_bytes <= bytes)
+		raft_window_delivered(&flow->window, flow->timed_at, r->now);
+	flow->timed_bytes -= min(flow->timed_bytes, bytes);
+}
+
+/* A message to @p is missing, and the newest @bytes in flight are given up. */
+void raft_flow_rewind(struct raft *r, struct raft_peer *p, u64 bytes)
+{
+	p->flow.timed_bytes = 0;
+	p->flow.timer_from = r->now;
+	raft_window_rewound(&p->flow.window, bytes, r->now);
+}
+
+/* Is it too early for a report of a gap to be about the last go-back-N retransmission? */
+bool raft_flow_just_rewound(const struct raft *r, const struct raft_peer *p)
+{
+	const struct raft_window *w = &p->flow.window;
+
+	return raft_window_is_paced(w) && r->now < w->rewound_at + w->base;
+}
+
+/* Are fragments still being sent to @p? A message that seems to be lost may then yet arrive. */
+bool raft_flow_busy(const struct raft *r, const struct raft_peer *p)
+{
+	return r->now < p->flow.window.busy_until;
+}
+
+/* Run the retransmission timer of @p. Returns true if it has fired; it then backs off. */
+bool raft_flow_timed_out(struct raft *r, struct raft_peer *p)
+{
+	struct raft_flow *flow = &p->flow;
+	u64 at = timeout_at(r, flow);
+	bool fired = r->now >= at;
+
+	if (fired) {
+		if (flow->window.lossy)
+			flow->window.lost_at = r->now;
+		flow->timer_from = r->now;
+		flow->backoff = min(flow->backoff + 1, RAFT_BACKOFF_MAX);
+		at = timeout_at(r, flow);
+	}
+	raft_wake_at(r, at);
+	return fired;
+}
+
+/* A periodic heartbeat that requires a reply is being sent to @p. */
+void raft_flow_heartbeat_sent(struct raft *r, struct raft_peer *p)
+{
+	struct raft_flow *flow = &p->flow;
+
+	if (flow->heartbeat_round && raft_peer_heard(r, p))
+		return;
+	flow->heartbeat_round = r->lead.round;
+	flow->heartbeat_at = r->now;
+	rebase_if_idle(r, p);
+}
+
+void raft_flow_heartbeat_answered(struct raft *r, struct raft_peer *p, u64 round)
+{
+	struct raft_flow *flow = &p->flow;
+
+	if (!flow->heartbeat_round || round < flow->heartbeat_round)
+		return;
+	if (round == flow->heartbeat_round)
+		raft_window_round_trip(&flow->window, flow->heartbeat_at, r->now);
+	flow->heartbeat_round = 0;
+}
+
+/* Fill @st with the state of the transfers to node @id. It is all zero for an unknown node. */
+void raft_flow_status(struct raft *r, u32 id, struct raft_flow_status *st)
+{
+	const struct raft_peer *p = raft_peer_find(r, id);
+	const struct raft_window *w;
+
+	memset(st, 0, sizeof(*st));
+	if (!p)
+		return;
+	w = &p->flow.window;
+	st->sent = w->sent;
+	st->resent = w->resent;
+	if (r->role != RAFT_LEADER && id != r->leader)
+		return;
+	st->rtt = w->path.smoothed ?: w->ack.smoothed;
+	st->window = w->size;
+	if (r->role != RAFT_LEADER)
+		return;
+	st->log_shortfall = p->rejoin.log_shortfall;
+	if (p->state == RAFT_SNAPSHOT || p->wanted_index) {
+		st->snapshot_acked = p->snap.acked;
+		st->snapshot_total = p->snap.of.total;
+	}
+}

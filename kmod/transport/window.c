@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * window.c - congestion control and pacing (RFC 8085, 3.1). Pure.
+ *
+ * The window changes at most once per round trip. It doubles during slow start. Later it grows by
+ * half a datagram while the path has a queue, and ever faster while it has none.
+ * Four signals reduce it:
+ *
+ * - A fragment is lost while the round trip shows a queue.
+ * - The tail of a burst is lost. A queue overflows like this if it is too short to show as delay.
+ * - A go-back-N retransmission wastes more data than was acknowledged since the previous one.
+ * - The round trip grows by limits.queue_ns. Heartbeats and votes may share that queue.
+ *
+ * Any other loss is taken to be random, and is repaired without slowing down.
+ */
+#include "window.h"
+
+#define MS		1000000ULL
+/* With a shorter round trip, the acknowledgments pace the sender, and a timer would cost CPU. */
+#define PACED_FROM	(2 * MS)
+#define PACING_SLACK	(MS / 2)	/* how much of a timer's delay is made up for */
+#define QUEUE_NOISE	(3 * MS)	/* a smaller rise of the round trip shows no queue */
+/* A loss stalls the peer for RAFT_FRAG_PATIENCE or more, so a LAN must not provoke it often. */
+#define GROWTH_PERIOD	(10 * MS)
+#define IDLE_PERIOD	(100 * MS)	/* an unused window halves this often, at most */
+#define PATH_LIFE	(5000 * MS)	/* an older sample of the path is discarded */
+#define REORDER_MEMORY	16		/* timeouts */
+#define NOISY_FROM	3U		/* random losses */
+#define NOISY_SIZE	(2U * RAFT_MAX_CHUNK)
+#define LOSS_MEMORY	(8U << 20)	/* bytes */
+
+static void resize(struct raft_window *w, u32 size, u64 now)
+{
+	w->size = max(min_t(u32, size, w->limits.ceiling), RAFT_WINDOW_MIN);
+	w->resized_at = now;
+	w->filled = false;
+}
+
+/* Call this before sending. An unused window decays, because the path may change (RFC 7661). */
+void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now)
+{
+	u64 periods, idle = now - min(now, w->used_at);
+	u32 size;
+
+	w->limits = *limits;
+	if (w->size && idle < IDLE_PERIOD)
+		return;
+	periods = div64_u64(idle, max_t(u64, IDLE_PERIOD, 2 * raft_rtt_timeout(&w->ack)));
+	if (w->size && !periods)
+		return;
+	size = w->size >> min_t(u64, periods, 31);
+	w->threshold = size ? max(w->threshold, w->size) : U32_MAX;
+	if (size && w->size < limits->initial)
+		return;
+	resize(w, max(size, limits->initial), now);
+	w->used_at = now;
+	if (now > w->path_sent_at + PATH_LIFE)
+		memset(&w->path, 0, sizeof(w->path));
+}
+
+/* Either sample may be too high: the path's can be stale, and an acknowledgment can be held up. */
+static u64 round_trip(const struct raft_window *w)
+{
+	if (!w->path.latest || !w->ack.latest)
+		return w->path.latest ?: w->ack.latest;
+	return min(w->path.latest, w->ack.latest);
+}
+
+static bool shows_queue(const struct raft_window *w, u64 sample)
+{
+	return sample > w->base + max_t(u64, w->base / 4, QUEUE_NOISE);
+}
+
+bool raft_window_is_paced(const struct raft_window *w)
+{
+	return w->base >= PACED_FROM && round_trip(w) >= PACED_FROM;
+}
+
+/*
+ * Is the window small although the path loses at random? Go-back-N then does best with a few large
+ * messages, because the fragments within a message are repaired selectively.
+ */
+bool raft_window_is_noisy(const struct raft_window *w)
+{
+	return w->lossy && w->noise >= NOISY_FROM && w->size <= 2 * NOISY_SIZE;
+}
+
+/* The preferred size of a message or a burst. Several must be in flight to keep the link busy. */
+u32 raft_window_quantum(const struct raft_window *w)
+{
+	if (raft_window_is_noisy(w))
+		return w->size / 2;
+	if (!raft_window_is_paced(w))
+		return w->size / 4;
+	return max(w->size / 15, min_t(u32, w->size / 4, RAFT_WINDOW_BURST));
+}
+
+/*
+ * May a long message of @bytes be followed by the next one before it is acknowledged? That saves a
+ * round trip, but a single lost fragment then costs the whole message (long_message.c).
+ */
+bool raft_window_streams(const struct raft_window *w, u32 bytes)
+{
+	bool clean = !w->lossy || LOSS_MEMORY - w->lossy >= 8 * bytes;
+
+	return clean && bytes <= w->size / 2 && raft_window_is_paced(w);
+}
+
+/* @bytes were sent, and are included in @in_flight. Pacing spreads a window over a round trip. */
+void raft_window_sent(struct raft_window *w, u32 bytes, u64 in_flight, u64 now)
+{
+	u32 per_round = w->size + (w->size < w->threshold ? w->size : w->size / 4);
+	u64 rtt;
+
+	if (in_flight >= w->size / 2 || bytes >= w->size / 5)
+		w->filled = true;
+	if (in_flight >= w->size / 8)
+		w->used_at = now;
+	if (!w->size || !raft_window_is_paced(w))
+		return;
+	rtt = round_trip(w);
+	w->send_at = max_t(u64, w->send_at + PACING_SLACK, now) - PACING_SLACK;
+	w->send_at = min(w->send_at + div_u64(rtt * bytes, per_round), now + rtt);
+}
+
+/* Count a retransmission for the statistics. */
+void raft_window_resent(struct raft_window *w, u32 bytes)
+{
+	w->sent += bytes;
+	w->resent += bytes;
+}
+
+/* Data from before the last reduction says nothing about the current size. */
+static void reduce(struct raft_window *w, u64 sent_at, u64 now)
+{
+	bool mild = w->size >= w->threshold && !shows_queue(w, w->ack.latest);
+
+	if (sent_at < w->reduced_at || !w->size)
+		return;
+	resize(w, w->size - w->size / (mild ? 4 : 2), now);
+	w->threshold = w->size;
+	w->reduced_at = now + 1;
+	w->calm_rounds = 0;
+}
+
+/* The sender has no data in any queue, so a round trip that begins now is that of the path. */
+void raft_window_idle(struct raft_window *w, u64 now)
+{
+	w->idle_at = now;
+	w->rebase_at = w->rebase_at ?: now;
+}
+
+static void update_base(struct raft_window *w, u64 sample, u64 sent_at)
+{
+	if (w->rebase_at && sent_at >= w->rebase_at) {
+		w->rebase_at = sent_at < w->idle_at ? w->idle_at : 0;
+		w->base = 0;
+	}
+	if (!w->base || sample < w->base)
+		w->base = sample;
+}
+
+static void limit_queue(struct raft_window *w, u64 sent_at, u64 now)
+{
+	if (now - sent_at <= w->base + w->limits.queue_ns || sent_at < w->reduced_at)
+		return;
+	/* If the delay outlasts the smallest window, a new route or other traffic causes it. */
+	if (w->size > RAFT_WINDOW_MIN)
+		reduce(w, sent_at, now);
+	else if (sent_at > w->reduced_at + 2 * (now - sent_at))
+		w->base = now - sent_at;
+}
+
+/* A heartbeat or a poll that was sent at @sent_at has been answered. */
+void raft_window_round_trip(struct raft_window *w, u64 sent_at, u64 now)
+{
+	u64 sample = max_t(u64, now - sent_at, 1);
+
+	raft_rtt_add(&w->path, sample);
+	w->path_sent_at = sent_at;
+	update_base(w, sample, sent_at);
+	limit_queue(w, sent_at, now);
+}
+
+/*
+ * Was the data of @sent_at delayed by a long queue? A later heartbeat that was not delayed points
+ * to the peer's disk instead. But heartbeats can bypass a queue, so that excuse has a limit.
+ */
+static bool queue_is_long(const struct raft_window *w, u64 sent_at)
+{
+	if (w->path_sent_at >= sent_at && !shows_queue(w, w->path.latest))
+		return w->ack.latest > w->base + 5 * w->limits.queue_ns;
+	return w->ack.latest > w->base + w->limits.queue_ns / 2;
+}
+
+static void grow(struct raft_window *w, u64 sent_at, u64 now)
+{
+	u32 step = 0;
+
+	if (queue_is_long(w, sent_at)) {
+		w->calm_rounds = 0;
+		if (round_trip(w) > w->base + w->limits.queue_ns)
+			return;
+	} else if (w->size < w->threshold) {
+		step = shows_queue(w, w->ack.latest) ? w->size / 4 : w->size;
+		/* Without pacing, the increase leaves as one burst. */
+		if (!raft_window_is_paced(w))
+			step = min(step, max(w->size / 8, 2 * RAFT_WINDOW_BURST));
+		step = min(step, w->threshold - w->size);
+	} else if (now < w->resized_at + GROWTH_PERIOD) {
+		return;
+	} else {
+		w->calm_rounds = shows_queue(w, round_trip(w)) ? 0 : min(w->calm_rounds + 1, 32U);
+		step = w->size / 128 * w->calm_rounds;
+	}
+	resize(w, w->size + max_t(u32, step, RAFT_DATAGRAM_MAX / 2), now);
+}
+
+/* Data that was sent at @sent_at has been acknowledged. */
+void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
+{
+	u64 sample = max_t(u64, now - sent_at, 1);
+
+	/* The wait for a retransmission must not lengthen the next timeout (Karn). */
+	if (w->lost_at > sent_at && w->ack.latest)
+		sample = min(sample, max(w->ack.smoothed, w->path.latest));
+	/* An acknowledgment that beats the path belongs to an earlier copy of the data. */
+	sample = max(sample, min_t(u64, w->base, w->path.latest));
+	raft_rtt_add(&w->ack, sample);
+	update_base(w, sample, sent_at);
+	/* A follower sends no heartbeats, so this is its only measure of the queue. */
+	if (!w->path.latest)
+		limit_queue(w, sent_at, now);
+	if (w->filled && sent_at >= w->resized_at)
+		grow(w, sent_at, now);
+}
+
+/* Messages of @bytes in all have been acknowledged. */
+void raft_window_acked(struct raft_window *w, u64 bytes)
+{
+	w->useful += bytes;
+	w->lossy -= (u32)min_t(u64, w->lossy, bytes);
+}
+
+/* Fragments that were sent at @sent_at are missing. With @overflow, a burst has lost its tail. */
+void raft_window_lost(struct raft_window *w, bool overflow, u64 sent_at, u64 now)
+{
+	/* The report itself may have waited for the next datagram, so another sample must agree. */
+	u64 other = w->noise >= NOISY_FROM ? w->path.latest : max(w->path.latest, w->ack.latest);
+	bool queue = shows_queue(w, now - sent_at) && shows_queue(w, other);
+	bool congested = now >= w->reorders_until && (overflow || queue);
+
+	w->lossy = LOSS_MEMORY;
+	w->lost_at = now;
+	w->noise = congested ? w->noise / 2 : min(w->noise + 1, 2 * NOISY_FROM);
+	/* Amid much random loss, a single lost tail is chance. */
+	if (congested && (queue || w->noise < NOISY_FROM))
+		reduce(w, sent_at, now);
+}
+
+/* A fragment that was reported missing has arrived without a retransmission. */
+void raft_window_reordered(struct raft_window *w, u64 now)
+{
+	w->reorders_until = now + REORDER_MEMORY * raft_rtt_timeout(&w->path);
+}
+
+/* A message is missing, and the sender goes back to it, giving up @wasted bytes in flight. */
+void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
+{
+	/* The lost fragments of the same message may have been reported a little earlier. */
+	u64 age = min(now, 2 * max_t(u64, w->path.latest, w->ack.latest));
+	bool wasteful = wasted > w->useful &&
+			!(raft_window_is_noisy(w) && w->size < NOISY_SIZE * 4 / 3);
+
+	if (wasted >= w->size / 4 && (wasteful || shows_queue(w, round_trip(w))))
+		reduce(w, now - age, now);
+	if (wasted > RAFT_WINDOW_BURST)
+		w->rewound_at = now;
+	w->useful = 0;
+	w->lossy = LOSS_MEMORY;
+}

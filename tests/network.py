@@ -1,0 +1,111 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""network.py SIMULATOR [NETWORK...] - checks the throughput goals in simulated time.  TAP.
+
+Without a NETWORK, all rows of "raft-sim links" are checked, and a large snapshot under load.  With
+raft-sim-VERSION the followers are of that version, also in the scenarios about congestion.
+"""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+LOADS = ["256B", "4KiB", "1MiB", "catch-up", "snapshot"]
+# MB/s of version 094d15e, which has no congestion control.  No figure may fall by over a third.
+UNCONTROLLED = {
+    "10G/0.1ms": [454, 550, 437, 1084, 422],
+    "25G/0.1ms": [918, 1450, 557, 2507, 423],
+    "5G/1.5ms/disk": [87, 254, 46, 248, 42],
+    "1G/30ms": [8.7, 26, 2.2, 24, 4.2],
+    "1G/30ms/loss": [8.1, 20, 2.4, 17, 3.7],
+    "1G/80ms": [3.3, 9.8, 0.87, 9.1, 1.6],
+    "1G/80ms/loss": [3.0, 7.7, 0.98, 6.5, 1.4],
+    "100M/20ms/256K": [0.71, 0.70, 2.8, 0.35, 5.5],
+    "10M/20ms/32K": [0.13, 0.16, 0.31, 0.32, 0.16],
+    "10M/20ms/1250K": [0.45, 0.17, 0.52, 1.08, 1.1],
+    "2M/20ms/32K": [0.018, 0.034, 0.11, 0.068, 0.082],
+    "2M/20ms/1250K": [0.087, 0.013, 0.087, 0.21, 0.22],
+    "switch/128K": [8.5, 4.4, 97, 4.6, 112],
+    "switch/64K": [4.4, 2.9, 0.87, 2.9, 9.0],
+}
+SHARE_OF_TCP = {"4KiB": ("TCPx2", 0.4), "1MiB": ("TCPx2", 0.15),
+                "catch-up": ("TCP", 0.4), "snapshot": ("TCP", 0.4)}
+
+
+def missed_goals(network, row):
+    lossy = network.endswith("loss")
+    floors = [(load, old * 2 / 3) for load, old in zip(LOADS, UNCONTROLLED[network])]
+    if not lossy:
+        floors += [(load, row[tcp] * share) for load, (tcp, share) in SHARE_OF_TCP.items()]
+    # TCP's payload is 95.6 % of a line, so this is a third of the line.
+    floors.append(("beside", row["TCP"] * 0.35))
+    yield from (f"{load} is {row[load]}, below {floor:.3g}" for load, floor in floors
+                if row[load] < floor)
+    if row["sent"] > (3 if lossy else 2):
+        yield f"{row['sent']} bytes are sent for each useful byte"
+
+
+def check_links(sim, networks):
+    table = subprocess.check_output([sim, "links", *networks], text=True)
+    head, *lines = (line.split() for line in table.splitlines())
+    rows = {line[0]: dict(zip(head[1:], map(float, line[1:]))) for line in lines}
+    for network in networks:
+        yield network, list(missed_goals(network, rows[network]))
+
+
+def large_snapshot():
+    """Writes of 1 MB/s into a log of 64 MiB, with a snapshot after every 32 MB.  The first of them
+    comes in the middle of the transfer."""
+    lines = ["nodes 3", "option election_timeout 1s", "option heartbeat 100ms", "start all",
+             "elect 1", "run 300ms", f"disk 1 room {(64 << 20) // 512}", "crash 3", "propose 1 a",
+             "run 1s", "snapshot 1 size=500000000", "compact 1 2", "net datagrams delay=40ms"]
+    last = 2
+    for second in range(1, 51):
+        lines += ["propose 1 x size=4000 count=250", "run 1s"]
+        last += 250
+        if second == 15:
+            lines.append("restart 3")
+        if second % 32 == 0:
+            lines += ["expect commit 3 <= 1", "snapshot 1", f"compact 1 {last}"]
+    return "\n".join([*lines, f"expect commit 3 {last}", "expect sent 1 <= 720M", ""])
+
+
+def check_scenario(sim, text):
+    with tempfile.NamedTemporaryFile("w", suffix=".scn") as file:
+        file.write(text)
+        file.flush()
+        done = subprocess.run([sim, "run", file.name], stdout=subprocess.PIPE, text=True)
+    return [done.stdout.partition("\n")[0]] if done.returncode else []
+
+
+def check_scenarios(sim):
+    if sim.endswith("raft-sim"):
+        yield "a snapshot of 500 MB under load", check_scenario(sim, large_snapshot())
+        return
+    texts = {"a snapshot of 500 MB under load": large_snapshot()}
+    # A released follower forwards its proposals without congestion control.
+    for path in sorted((pathlib.Path(__file__).parent / "scenarios/network").glob("*.scn")):
+        if not path.name.startswith("forward"):
+            texts[path.name] = path.read_text()
+    for name, text in texts.items():
+        followers = "2,3,4,5" if "nodes 5" in text else "2,3"
+        text = text.replace("start all", f"released {followers}\nstart all")
+        yield name, check_scenario(sim, text)
+
+
+def main():
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    sim, *networks = sys.argv[1:]
+    results = list(check_links(sim, networks or UNCONTROLLED))
+    if not networks:
+        results += check_scenarios(sim)
+    for number, (name, problems) in enumerate(results, 1):
+        print(f"{'not ok' if problems else 'ok'} {number} - {name}", *problems, sep="\n# ")
+    print(f"1..{len(results)}")
+    sys.exit(any(problems for _, problems in results))
+
+
+if __name__ == "__main__":
+    main()
