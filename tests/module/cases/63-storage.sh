@@ -28,6 +28,7 @@ t "a stop and a start change the log's time" t_log_times 1
 
 t_larger_sectors() {
 	local small large
+	modprobe loop
 	truncate -s 1M "$TMP/log"
 	small=$(losetup --find --show --sector-size 512 "$TMP/log")
 	RAFT_LOG=$small cluster g 1

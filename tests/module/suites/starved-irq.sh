@@ -44,22 +44,29 @@ raft_up g 1 2 3
 leader=$(raft_wait_leader g 1 2 3)
 term=$(raft_get g "$leader" term)
 sh -c "$ADVICE"
+pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
+tap_check "$1: the manual's command pins six threads" \
+	test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6
+# The module runs pending softirqs when it sends, so the cards interrupt the other CPU. The small
+# budget hands their packets to ksoftirqd, as heavy traffic would.
+for irq in /proc/irq/*/virtio*-input.0; do echo 1 >"${irq%/*}/smp_affinity_list"; done
+echo 1 >/proc/sys/net/core/netdev_budget
+echo 1 >/proc/sys/net/core/dev_weight
+for i in 1 2 3; do lab_in $i sh -c 'echo 2 >/sys/class/net/eth0/queues/rx-0/rps_cpus'; done
 
 # Without throttling, a starved thread never runs, so the outcome does not depend on speed.
 echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 chrt -f -p 90 $$
 hogs=()
 for cpu in 0 1; do
-	taskset -c $cpu chrt -f 60 bash -c 'while ((SECONDS < 30)); do :; done' &
+	taskset -c $cpu chrt -f 60 bash -c 'while ((SECONDS < 20)); do :; done' &
 	hogs+=($!)
 done
 sleep 3
-commit() { seq 500 | ctl "$leader" propose -g g -q -J 8 -; }
+commit() { seq -f '%020000g' 50 | ctl "$leader" propose -g g -q -J 8 -; }
 tap_check "$1: commands are committed" commit
 tap_check "$1: ... beside a busy real-time program on each CPU" kill "${hogs[@]}"
 tap_check "$1: the term stays" test "$(raft_get g "$leader" term)" = "$term"
-pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
-tap_check "$1: the manual's command pins six threads" test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6
-raft_down g 1 2 3
+for i in 1 2 3; do ctl $i down g --no-transfer; done
 tap_check "$1: the module is unloaded" raft_unload
 tap_done
