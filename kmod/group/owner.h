@@ -53,6 +53,7 @@
  * @room_told: @requests.room when waiters were last woken for it
  * @step_room: bytes that the log had for the last step
  * @full: is the log full?
+ * @flows_at: jiffies when the statistics of the transfers were last published
  * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
  * @spare: an extent of log for times without memory, or NULL; xchg() only
  * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
@@ -87,6 +88,7 @@ struct raft_group_priv {
 	u64 room_told;
 	u64 step_room;
 	struct raft_full full;
+	unsigned long flows_at;
 	u64 slow_told_at;
 	struct raft_extent *spare;
 	struct raft_payload *spare_config;

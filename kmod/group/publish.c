@@ -8,6 +8,7 @@
  *
  * Context: the owner thread.  It never waits here, and never steps the core.
  */
+#include <linux/jiffies.h>
 #include <linux/ktime.h>
 #include <linux/math64.h>
 #include <linux/spinlock.h>
@@ -63,8 +64,13 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
 		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
 		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
-		fill_flow(p, pub, i);
 	}
+	/* These are only statistics, which a busy group need not copy for each commit. */
+	if (!p->changed && p->flows_at == jiffies)
+		return;
+	p->flows_at = jiffies;
+	for (i = 0; i < pub->st.n_peers; i++)
+		fill_flow(p, pub, i);
 }
 
 static bool gets_snapshot(const struct raft_status *st, u32 id)

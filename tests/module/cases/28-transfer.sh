@@ -5,6 +5,7 @@
 
 of_laggard() { lab_in "$leader" cat "/sys/class/raft/g/peers/$laggard/$1"; }
 laggard_has() { [ "$(of_laggard "$1")" -ge "$2" ]; }
+log_suffices() { [ "$(of_laggard log_size_needed)" = 0 ]; }
 snapshot_again() {
 	lines more 3 | propose g "$leader" -q
 	snap "$leader" --file "$TMP/state" --index "$(raft_get g "$leader" applied)"
@@ -59,7 +60,7 @@ t_transfer_overrun() {
 	slow_transfer
 	large "$leader" propose g early 14 $LARGE
 	newer=$(snapshot_again)
-	is "$(of_laggard log_size_needed)" 0 "log_size_needed while the log has room"
+	log_suffices || fail "a warning while the log has room"
 	large "$leader" propose g late 11 $LARGE
 	until_true laggard_has log_size_needed $((64 << 20)) ||
 		fail "no larger log is asked for: $(ctl "$leader" status g)"
@@ -71,6 +72,6 @@ t_transfer_overrun() {
 	is "$(raft_get g "$leader" first)" $((newer + 1)) "first index after the overrun"
 	finish_transfer
 	is "$(raft_get g "$laggard" snapshot)" "$newer" "the follower's snapshot"
-	is "$(of_laggard log_size_needed)" 0 "log_size_needed after catching up"
+	until_true log_suffices || fail "the warning stays after the follower has caught up"
 }
 t "a log that is too small for a transfer is compacted, and a larger size is named" t_transfer_overrun
