@@ -197,6 +197,8 @@ static void retire(struct raft_async_writes *aw, struct async_write *w, int resu
 {
 	lockdep_assert_held(&aw->lock);
 	if (w->serial) {
+		/* Its room may have been announced before the refusal that set the flag. */
+		aw->blocked = false;
 		aw->n_accepted--;
 		aw->accepted_bytes -= w->payload->len;
 	}
@@ -264,6 +266,15 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	return true;
 }
 
+/* Fail up to @n queued writes.  One that is smaller than the first gets its own chance. */
+static void refuse(struct raft_async_writes *aw, u32 n, int error, struct list_head *done)
+{
+	u32 len = first_of(&aw->queued)->payload->len;
+
+	while (n-- && first_of(&aw->queued)->payload->len >= len)
+		retire(aw, first_of(&aw->queued), error == -EFBIG ? -ENOSPC : error, done);
+}
+
 /* Like raft_propose_taken(). */
 void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *up)
 {
@@ -273,7 +284,6 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 	u32 i;
 
 	raft_propose_note_refusal(rq, up);
-	aw->blocked = up->refused == -EAGAIN;
 	spin_lock(&aw->lock);
 	for (i = 0; i < up->accepted; i++) {
 		w = first_of(&aw->queued);
@@ -283,11 +293,10 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 		aw->accepted_bytes += w->payload->len;
 		list_move_tail(&w->node, &aw->accepted);
 	}
-	if (up->refused == -EFBIG)
-		retire(aw, first_of(&aw->queued), -ENOSPC, &done);
-	else
-		for (; i < aw->n_proposed && !aw->blocked; i++)
-			retire(aw, first_of(&aw->queued), up->refused ?: -EIO, &done);
+	/* The log's free space is underestimated while entries are in flight. */
+	aw->blocked = up->refused == -EAGAIN || (up->refused == -ENOSPC && aw->n_accepted);
+	if (i < aw->n_proposed && !aw->blocked)
+		refuse(aw, aw->n_proposed - i, up->refused ?: -EIO, &done);
 	spin_unlock(&aw->lock);
 	complete_list(&done);
 }

@@ -85,7 +85,7 @@ t "io_uring: cancellation, a killed writer, the queue's limit, a stop" t_uring_c
 t_uring_full() {
 	cluster g 1 -s 1M
 	uring_submit 1 full 40 50000
-	uring_ends "[0-9]+ ok [0-9]+ ENOSPC"
+	uring_ends "1[0-9] ok [0-9]+ ENOSPC"
 	short_log g 1
 	once "$(grep -c ok "$TMP/uring")" full
 	ctl 1 set -g g RetainEntries=2
