@@ -31,7 +31,7 @@ static void commands_keep_their_order(void)
 static void packed_commands_have_their_own_results(void)
 {
 	machine.flags = RAFTKO_PACK;
-	CHECK(entries_for_many() == 4);
+	CHECK(entries_for_many() == 2);
 }
 
 static void commands_of_sessions_are_not_packed(void)

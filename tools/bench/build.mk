@@ -4,6 +4,7 @@
 
 bench_src = $(addprefix tools/bench/,$1 hist.c options.c pace.c report.c) $(IOC_SRC)
 $(call program,raft-bench,plain,$(call bench_src,raft-bench.c machine.c modes.c),-pthread)
+$(call program,bench-pipeline,plain,tools/bench/pipeline.c $(IOC_SRC) $(RAFTKO_DEVICE_SRC),-pthread -luring)
 $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c grpc.c),-lnghttp2)
 
