@@ -16,6 +16,8 @@ RAFT_ET=2s		# a leader has so long to hand over
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
 set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
@@ -70,7 +72,7 @@ start() {
 	leader=$(raft_wait_leader g $all)
 }
 
-# change I VERSION: the steps of the admin guide. The programs come first: so those of each
+# change I VERSION: the steps of releases.rst. The programs come first: so those of each
 # version meet the module of the other one.
 change() {
 	echo "node $1: $2"
@@ -422,6 +424,33 @@ t_etcd_retain() {
 	is "$(store 1)" "$before" "the store after a restart"
 }
 t "raft-etcd: replaces the empty snapshot of a released module" t_etcd_retain 1
+
+# Node 1 is released, node 2 is today's, and node 3 has today's keeper on the released module.
+t_keepers() {
+	local i next keeper at=0 shells=()
+	client_net_up
+	RAFT_ET=300ms start released today released
+	programs 3 today
+	ctl 1 lead g "${ADDRESSES[@]}" --stop 4s -- sleep 600 &
+	shells[1]=$!
+	for i in 2 3; do ctl $i lead g "${ADDRESSES[@]}" --stop 4s & shells[i]=$!; done
+	ask 100 ping arp nd
+	for i in 1 2 3; do
+		lead $i
+		until [ "$at" = $i ]; do until_true answered_by_other "$at" || fail "node $i does not answer"; done
+		# Without a gate, the address now stays until the guard deletes it.
+		keeper=$(pgrep -P "${shells[i]}") next=$((i % 3 + 1))
+		kill -STOP "$keeper"
+		ip -n labbr link set v$i down
+		until_true ctl $next transfer -g g $next >/dev/null
+		until_true answered_by_other $i || fail "no node takes over from node $i"
+		ip -n labbr link set v$i up
+		kill -CONT "$keeper"
+		is "$(answered_twice | head -n 3)" "" "two nodes answered after node $i was cut off"
+	done
+	is "$(raft_log g 2 | awk '/gate=/ { print $3 }' | sort -u)" node=2 "claims that shorten the wait"
+}
+t "old and new keepers take an address over from each other, and never share it" t_keepers 4
 
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done

@@ -21,18 +21,18 @@ versions=("${RELEASED_VERSIONS[@]}")
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
 
-# applies CASE VERSION: 24b59c5 has neither keys nor raft-etcd.
+# applies CASE VERSION: 24b59c5 has no keys, no raftctl lead and no raft-etcd.
 applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
-	t_keyed | t_etcd_*) [ "$2" != 24b59c5 ] ;;
+	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
 }
 
 # boot VERSION CASE...
 boot() {
 	local out=build/upgrade/$1 programs twin ko
-	make -s build/{raftctl,raft-etcd,history,lincheck}
+	make -s build/{raftctl,raft-etcd,history,lincheck,module-asker}
 	programs=$(tests/released/cached.sh "$1" programs)
 	twin=$(tests/released/cached.sh "$1" twin um)
 	ko=$(tools/lab/module.sh um --faults)
