@@ -29,6 +29,7 @@ bool raft_ioc_unknown(enum raft_ioc_op op, int error)
 	       (error == -ETIMEDOUT || error == -EINTR);
 }
 
+#define NO_CONTAINER	", outside any container"
 #define NO_CIPHER	"this kernel was built without the cipher that keys need, ChaCha20-Poly1305"
 
 static const char *start_text(int error)
@@ -352,7 +353,7 @@ static const char *state_machine_text(enum raft_ioc_op op)
 	if (op == RAFT_OP_SNAPSHOT)
 		return "a state machine is running, and an empty snapshot would erase its state";
 	if (op == RAFT_OP_SET)
-		return "a state machine depends on this log, and RetainEntries or RetainBytes would erase its state; nothing was changed. See raft.conf(5)";
+		return "a state machine uses this log: RetainEntries/Bytes would erase its state";
 	return "RetainEntries or RetainBytes is set, which would erase the state: remove it";
 }
 
@@ -403,7 +404,8 @@ static const char *fence_text(int error)
 	case -EBUSY:
 		return "the fence of a service is armed: stop raftctl lead, or use its --cleanup";
 	case -EPERM:
-		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace, outside any container";
+		return "a fence needs CAP_NET_ADMIN, CAP_SYS_BOOT and the first network namespace"
+		       NO_CONTAINER;
 	case -ENOTTY:
 		return "the loaded module has no fence: load a newer one";
 	}

@@ -72,7 +72,7 @@ static void snapshot_print(const struct raft_ioc_status *st)
 	if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
 		puts("  DAMAGED  the snapshot: it is not used any more; see the kernel log");
 	if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
-		puts("  REFUSED  the leader's empty snapshot: let a node with a state machine lead");
+		puts("  REFUSED  the leader's empty snapshot: the leader needs a state machine");
 	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
 		puts("  WANTED   a snapshot by the state machine: the log fills up");
 	if (!st->coming)

@@ -3,9 +3,9 @@
 # shellcheck disable=SC2154 # $leader is set by cluster
 # 46-alarms.sh - each fault raises its alarm in raftctl status, raftctl top and alerts.yml.
 
-# healthy [SETTING...]: three nodes with some commands, scraped. $follower does not lead.
+# healthy: three nodes with some commands, scraped. $follower does not lead.
 healthy() {
-	cluster g 3 "$@"
+	cluster g 3
 	follower=$((leader % 3 + 1))
 	lines kept 5 | propose g "$leader" -q
 	raft_level g 1 2 3
