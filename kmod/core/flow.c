@@ -114,7 +114,8 @@ void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
 		flow->started_at = r->now;
 		flow->timer_from = r->now;
 		flow->timed_bytes = 0;
-		if (bytes > RAFT_DATAGRAM_MAX)
+		/* Data that was given up may still fill the queues. */
+		if (bytes > RAFT_DATAGRAM_MAX && !again)
 			rebase_if_idle(r, p);
 	}
 	/* A message of several bursts is timed by the polls that end them. */
@@ -193,7 +194,9 @@ void raft_flow_heartbeat_sent(struct raft *r, struct raft_peer *p)
 {
 	struct raft_flow *flow = &p->flow;
 
-	if (flow->heartbeat_round && raft_peer_heard(r, p))
+	if (!raft_peer_heard(r, p))
+		raft_window_forget_path(&flow->window);
+	else if (flow->heartbeat_round)
 		return;
 	flow->heartbeat_round = r->lead.round;
 	flow->heartbeat_at = r->now;

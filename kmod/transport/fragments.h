@@ -101,7 +101,8 @@ struct raft_frag_slot {
  * @n_sent: the fragments below this one were sent at least once
  * @split: the message is too large for one burst, so the caller must keep its data available
  * @got: bitmap of the fragments that the last ASK acknowledged
- * @flying: bitmap of the fragments of the last burst
+ * @flying: bitmap of the fragments of the last burst, until an ASK reports on them
+ * @began: time of the first transmission, in ns
  * @when: time of the last transmission, in ns
  */
 struct raft_frag_sent {
@@ -114,6 +115,7 @@ struct raft_frag_sent {
 	bool split;
 	u64 got;
 	u64 flying;
+	u64 began;
 	u64 when;
 };
 

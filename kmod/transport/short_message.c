@@ -74,6 +74,7 @@ void *raft_frag_keep(struct raft_frag_peer *p, struct raft_window *w, const stru
 	*s = (struct raft_frag_sent) {
 		.m = *m,
 		.total = total,
+		.began = now,
 		.left = RAFT_FRAG_RESENDS * n_frags,
 	};
 	next_burst(p, w, s, now, b);
@@ -115,8 +116,9 @@ static bool is_slow(const struct raft_window *w)
 }
 
 /* Tell the window what became of the last burst. Returns false if that is still open. */
-static bool judge_burst(struct raft_window *w, const struct raft_frag_sent *s, bool news, u64 now)
+static bool judge_burst(struct raft_window *w, struct raft_frag_sent *s, bool news, u64 now)
 {
+	u64 timeout = max(raft_rtt_timeout(&w->path), raft_rtt_timeout(&w->ack));
 	struct raft_burst_loss loss = { };
 	u32 i;
 
@@ -126,11 +128,16 @@ static bool judge_burst(struct raft_window *w, const struct raft_frag_sent *s, b
 	/* A heartbeat that overtakes the tail of a burst triggers an ASK, too. */
 	if (loss.tail && news && is_slow(w) && now - s->when < raft_rtt_timeout(&w->ack))
 		return false;
-	if (!loss.tail)
+	s->flying = 0;
+	/* A much later ASK only repeats the lost answer to the poll, and measures nothing. */
+	if (!loss.tail && now - s->when < timeout)
 		raft_window_round_trip(w, s->when, now);
 	if (loss.lost)
+		w->lost_at = now;
+	/* Repairs of a message from before the last reduction belong to the same congestion. */
+	if (loss.lost && (s->split || s->began >= w->reduced_at))
 		raft_window_lost(w, raft_burst_overflowed(&loss), s->when, now);
-	if (!loss.tail && s->split)
+	if (!loss.tail && s->split && (!w->lossy || now - s->when < timeout))
 		raft_window_delivered(w, s->when, now);
 	return true;
 }
@@ -170,7 +177,7 @@ bool raft_frag_asked(struct raft_frag_peer *p, struct raft_window *w, const stru
 			return false;
 	}
 	s->got = got;
-	if (f->round == s->round && !judge_burst(w, s, news, now))
+	if (f->round == s->round && s->flying && !judge_burst(w, s, news, now))
 		return false;
 	/* The peer buffers only APPENDs after a gap. The core is resending any other message. */
 	if (s->when < w->rewound_at && s->m.type != RAFT_MSG_APPEND && !s->split &&

@@ -3,7 +3,7 @@
  * window.c - congestion control and pacing (RFC 8085, 3.1). Pure.
  *
  * The window changes at most once per round trip. It doubles during slow start. Later it grows by
- * half a datagram while the path has a queue, and ever faster while it has none.
+ * GROWTH_MIN while the path has a queue, and ever faster while it has none.
  * Four signals reduce it:
  *
  * - A fragment is lost while the round trip shows a queue.
@@ -22,8 +22,11 @@
 #define QUEUE_NOISE	(3 * MS)	/* a smaller rise of the round trip shows no queue */
 /* A loss stalls the peer for RAFT_FRAG_PATIENCE or more, so a LAN must not provoke it often. */
 #define GROWTH_PERIOD	(10 * MS)
+/* Less than Reno's step, so that TCP keeps its share even if it suffers most of the drops. */
+#define GROWTH_MIN	(RAFT_DATAGRAM_MAX / 4)
 #define IDLE_PERIOD	(100 * MS)	/* an unused window halves this often, at most */
 #define PATH_LIFE	(5000 * MS)	/* an older sample of the path is discarded */
+#define RECOVERY	8		/* round trips */
 #define REORDER_MEMORY	16		/* timeouts */
 #define NOISY_FROM	3U		/* random losses */
 #define NOISY_SIZE	(2U * RAFT_MAX_CHUNK)
@@ -54,8 +57,13 @@ void raft_window_prepare(struct raft_window *w, const struct raft_window_limits 
 		return;
 	resize(w, max(size, limits->initial), now);
 	w->used_at = now;
-	if (now > w->path_sent_at + PATH_LIFE)
-		memset(&w->path, 0, sizeof(w->path));
+}
+
+/* The peer has been away, and may come back over another path. */
+void raft_window_forget_path(struct raft_window *w)
+{
+	memset(&w->path, 0, sizeof(w->path));
+	memset(&w->ack, 0, sizeof(w->ack));
 }
 
 /* Either sample may be too high: the path's can be stale, and an acknowledgment can be held up. */
@@ -213,7 +221,7 @@ static void grow(struct raft_window *w, u64 sent_at, u64 now)
 		w->calm_rounds = shows_queue(w, round_trip(w)) ? 0 : min(w->calm_rounds + 1, 32U);
 		step = w->size / 128 * w->calm_rounds;
 	}
-	resize(w, w->size + max_t(u32, step, RAFT_DATAGRAM_MAX / 2), now);
+	resize(w, w->size + max_t(u32, step, GROWTH_MIN), now);
 }
 
 /* Data that was sent at @sent_at has been acknowledged. */
@@ -221,11 +229,14 @@ void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
 {
 	u64 sample = max_t(u64, now - sent_at, 1);
 
+	if (now > w->path_sent_at + PATH_LIFE)
+		memset(&w->path, 0, sizeof(w->path));
 	/* The wait for a retransmission must not lengthen the next timeout (Karn). */
 	if (w->lost_at > sent_at && w->ack.latest)
 		sample = min(sample, max(w->ack.smoothed, w->path.latest));
-	/* An acknowledgment that beats the path belongs to an earlier copy of the data. */
-	sample = max(sample, min_t(u64, w->base, w->path.latest));
+	/* An acknowledgment that beats a recent heartbeat belongs to an earlier copy. */
+	if (now < w->path_sent_at + 2 * (w->path.latest + w->limits.queue_ns))
+		sample = max(sample, min_t(u64, w->base, w->path.latest));
 	raft_rtt_add(&w->ack, sample);
 	update_base(w, sample, sent_at);
 	/* A follower sends no heartbeats, so this is its only measure of the queue. */
@@ -267,8 +278,8 @@ void raft_window_reordered(struct raft_window *w, u64 now)
 /* A message is missing, and the sender goes back to it, giving up @wasted bytes in flight. */
 void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
 {
-	/* The lost fragments of the same message may have been reported a little earlier. */
-	u64 age = min(now, 2 * max_t(u64, w->path.latest, w->ack.latest));
+	/* One overflow leaves several gaps, which come to light one after the other. */
+	u64 age = min(now, RECOVERY * max_t(u64, w->path.latest, w->ack.latest));
 	bool wasteful = wasted > w->useful &&
 			!(raft_window_is_noisy(w) && w->size < NOISY_SIZE * 4 / 3);
 

@@ -57,6 +57,7 @@ struct raft_window {
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
+void raft_window_forget_path(struct raft_window *w);
 bool raft_window_is_paced(const struct raft_window *w);
 bool raft_window_is_noisy(const struct raft_window *w);
 u32 raft_window_quantum(const struct raft_window *w);

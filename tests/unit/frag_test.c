@@ -960,6 +960,23 @@ static void test_late_ask(void)
 	end();
 }
 
+/* The answer to a poll is lost, and the next heartbeat makes the peer repeat it. */
+static void test_repeated_ask(void)
+{
+	__le64 got = cpu_to_le64(0x5);
+	struct raft_frag ask = {
+		.id = 6, .total = 3000, .data = (const u8 *)&got, .len = sizeof(got),
+	};
+	struct raft_frag_burst b;
+
+	begin(1);
+	keep(ask.id, ask.total);
+	ok(raft_frag_asked(&far_end, &cwnd, &ask, now + 300 * MS, &b) && b.want[0] == 0x2 &&
+	   cwnd.path.smoothed == MS && cwnd.size == WINDOW,
+	   "a repeated ASK is answered, but its delay is no round trip");
+	end();
+}
+
 /* When the memory of a peer may go to another one. */
 static void test_rests(void)
 {
@@ -1018,6 +1035,7 @@ int main(void)
 	test_polls_back_off();
 	test_short_queue();
 	test_late_ask();
+	test_repeated_ask();
 	test_rests();
 	printf("1..%d\n", n_tests);
 	return 0;

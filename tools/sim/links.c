@@ -138,7 +138,7 @@ static void commit_up_to(struct sim *s, u32 size, u64 index, u64 last)
 		 sim_next(s, GIVE_UP));
 }
 
-/* The first quarter is a warm-up. */
+/* The first quarter is a warm-up, unless half a command would distort the result. */
 static double commits(struct row *row, u32 size)
 {
 	u64 count = min_t(u64, volume(row->net) / size, 40000), start, done;
@@ -147,7 +147,8 @@ static double commits(struct row *row, u32 size)
 
 	connect_nodes(s, row->net);
 	sim_run(s, s->now + SECOND);
-	commit_up_to(s, size, 1 + count / 4, 1 + count);
+	if (count >= 64)
+		commit_up_to(s, size, 1 + count / 4, 1 + count);
 	start = s->now;
 	done = (s->by_id[2]->st.durable + s->by_id[3]->st.durable) / 2 - 1;
 	commit_up_to(s, size, 1 + count, 1 + count);

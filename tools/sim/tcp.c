@@ -11,7 +11,7 @@
 #define MSS		1448
 #define WINDOW_INITIAL	10
 #define WINDOW_MAX	((3 << 20) / MSS)
-#define TIMEOUT_NS	1000000000
+#define TIMEOUT_NS	200000000
 
 static void send_segments(struct sim *s, u32 to)
 {
@@ -27,11 +27,14 @@ static void send_segments(struct sim *s, u32 to)
 	}
 }
 
+/* The timeout is the current round trip plus a margin, as on Linux. */
 static void arm_timer(struct sim *s, u32 to)
 {
+	u64 drained = max(s->net.line[to].busy_in, s->net.line[s->net.tcp[to].from].busy_out);
+
 	sim_schedule(s, &(struct sim_event) {
 		.kind = SIM_TCP_TIMER,
-		.time = s->now + TIMEOUT_NS,
+		.time = max(drained, s->now) + 2 * s->net.delay_min + TIMEOUT_NS,
 		.node = to,
 		.token = s->net.tcp[to].acked,
 	});

@@ -47,7 +47,7 @@ t_transfer_finished() {
 	done
 	newer=$(snapshot_again)
 	is "$(raft_get g "$leader" first)" $((sending + 1)) "first index during the transfer"
-	refused 1 'sent to a follower' snapshot_again
+	refused 1 'being sent' snapshot_again
 	finish_transfer
 	is "$(raft_get g "$laggard" snapshot)" "$sending" "the follower's snapshot"
 	until_true at_least "$leader" first $((newer + 1)) || fail "the log is never compacted"
