@@ -126,10 +126,12 @@ static int hook_interface(struct gate_filter *filter, struct net_device *dev)
 
 static void unhook_interface(struct gate_filter *filter, const struct net_device *dev)
 {
-	struct gate_hooks *hooks = xa_erase(&filter->hooks, dev->ifindex);
+	struct gate_hooks *hooks = xa_load(&filter->hooks, dev->ifindex);
 
-	if (!hooks)
+	/* NETDEV_UNREGISTER can be repeated after another interface has taken the index. */
+	if (!hooks || hooks->ops[0].dev != dev)
 		return;
+	xa_erase(&filter->hooks, dev->ifindex);
 	nf_unregister_net_hooks(filter->net, hooks->ops, ARRAY_SIZE(hooks->ops));
 	kfree_rcu(hooks, rcu);
 }

@@ -250,11 +250,13 @@ static bool claimed_here(const struct lead *l)
 /*
  * Release the claim of an earlier keeper of this node, after all that it left has been ended.  This
  * keeper may have been given other addresses, so it relies on the kernel to have deleted them.
+ * The lock proves that keeper dead only if it used the same /run/raft, which its record shows.
  */
 void lead_log_release_orphan(struct lead *l)
 {
 	if (claimed_here(l) && !l->log.released && l->log.reports &&
-	    l->features & RAFT_FEATURE_GATE)
+	    l->features & RAFT_FEATURE_GATE && lead_record_read(&l->snap.st, &l->record) &&
+	    l->record.token == l->log.claim)
 		line_propose(l, 0, "lead release line=%llu", (unsigned long long)l->log.claim);
 }
 

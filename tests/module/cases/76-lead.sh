@@ -146,6 +146,9 @@ t_lead_killed() {
 	keepers 3
 	first=$at
 	ctl "$first" set g Priority=10
+	# shellcheck disable=SC2016
+	ns "$first" unshare -m sh -c 'mount -t tmpfs none /run/raft && "$0" lead g --cleanup' "$RAFT_TOOLS/raftctl"
+	is "$(ctl "$first" lead g --status)" "node $at, token $token" "after --cleanup with another /run"
 	kill -STOP "${keeper[$first]}"
 	echo 1 >"/sys/fs/cgroup/lead.g.$first/cgroup.kill"
 	kill -KILL "$(guard_of "${keeper[$first]}")" "${keeper[$first]}"
