@@ -14,62 +14,6 @@ def fails(kind, code, call, *args, **options):
 $(cat)"
 }
 
-jobs_at() {
-	nsenter "--net=/run/netns/n$1" "$TMP/jobs.py" "$TMP" "$1" &
-	queues[$1]=$!
-}
-all_jobs() { grep -h '^job-' "$TMP/$1".* | sort; }
-has_taken() { [ "$(grep -c '^job-' "$TMP/taken.$1")" -ge "$2" ]; }
-takes_more() {
-	local i
-	for i; do until_true has_taken "$i" $(($(grep -c '^job-' "$TMP/taken.$i") + 2)) || fail "worker $i gets no jobs"; done
-}
-
-# crash_deaf I: the node dies with commands that the others commit. It comes back when their results
-# are only in a snapshot.
-crash_deaf() {
-	local i last
-	ns "$1" nft 'add table ip deaf; add chain ip deaf in { type filter hook input priority 0; policy drop; }'
-	until_true at_least "$1" pending 2 || fail "node $1 has no commands in flight"
-	kill -KILL "${queues[$1]}"
-	ctl "$1" down g --no-transfer
-	last=$(raft_get g $(($1 % 3 + 1)) last)
-	for i in $(others 3 "$1"); do until_true at_least "$i" first $((last + 5)) || fail "log $i is not compacted"; done
-	ns "$1" nft delete table ip deaf
-	raft_up g "$1"
-	jobs_at "$1"
-	takes_more "$1"
-}
-
-t_library_jobs() {
-	local i queues=() other
-	use_python_package
-	cp "$TOP/tests/library/jobs.py" "$TMP"
-	touch "$TMP"/taken.{1,2,3}
-	cluster g 3 -s 1M SnapshotAt=20
-	for i in 1 2 3; do jobs_at $i; done
-	takes_more 1 2 3
-
-	leader=$(raft_wait_leader g 1 2 3)
-	crash_deaf "$leader"
-	other=$(($(raft_wait_leader g 1 2 3) % 3 + 1))
-	crash_deaf $other
-
-	# No program takes snapshots until the log is full.
-	kill -STOP "${queues[@]}"
-	for i in 100000 4000; do
-		while ctl $other propose -g g -q --timeout 2s "$(printf "%${i}s" x)" 2>/dev/null; do :; done
-	done
-	klog_gets 'log of node . is full'
-	kill -CONT "${queues[@]}"
-	takes_more 1 2 3
-
-	touch "$TMP/stop"
-	for i in 1 2 3; do until_true test -e "$TMP/done.$i" || fail "worker $i does not finish"; done
-	diff <(all_jobs put | uniq) <(all_jobs taken) || fail "jobs were lost, or given out twice"
-}
-t "library: a job queue survives the loss of its leader, snapshots and a full log" t_library_jobs
-
 t_library_room() {
 	use_python_package
 	cluster big 1 -s 8M SnapshotAt=99
@@ -151,3 +95,59 @@ t_library_damage() {
 	is "$(ctl 1 propose --result --session "$(ctl 1 session)" --serial 1 0)" $((i + 1)) "the total after a damaged snapshot"
 }
 t "library: a replica waits until its damaged snapshot is replaced" t_library_damage
+
+jobs_at() {
+	nsenter "--net=/run/netns/n$1" "$TMP/jobs.py" "$TMP" "$1" &
+	queues[$1]=$!
+}
+all_jobs() { grep -h '^job-' "$TMP/$1".* | sort; }
+has_taken() { [ "$(grep -c '^job-' "$TMP/taken.$1")" -ge "$2" ]; }
+takes_more() {
+	local i
+	for i; do until_true has_taken "$i" $(($(grep -c '^job-' "$TMP/taken.$i") + 2)) || fail "worker $i gets no jobs"; done
+}
+
+# crash_deaf I: the node dies with commands that the others commit. It comes back when their results
+# are only in a snapshot.
+crash_deaf() {
+	local i last
+	ns "$1" nft 'add table ip deaf; add chain ip deaf in { type filter hook input priority 0; policy drop; }'
+	until_true at_least "$1" pending 2 || fail "node $1 has no commands in flight"
+	kill -KILL "${queues[$1]}"
+	ctl "$1" down g --no-transfer
+	last=$(raft_get g $(($1 % 3 + 1)) last)
+	for i in $(others 3 "$1"); do until_true at_least "$i" first $((last + 5)) || fail "log $i is not compacted"; done
+	ns "$1" nft delete table ip deaf
+	raft_up g "$1"
+	jobs_at "$1"
+	takes_more "$1"
+}
+
+t_library_jobs() {
+	local i queues=() other
+	use_python_package
+	cp "$TOP/tests/library/jobs.py" "$TMP"
+	touch "$TMP"/taken.{1,2,3}
+	cluster g 3 -s 1M SnapshotAt=20
+	for i in 1 2 3; do jobs_at $i; done
+	takes_more 1 2 3
+
+	leader=$(raft_wait_leader g 1 2 3)
+	crash_deaf "$leader"
+	other=$(($(raft_wait_leader g 1 2 3) % 3 + 1))
+	crash_deaf $other
+
+	# No program takes snapshots until the log is full.
+	kill -STOP "${queues[@]}"
+	for i in 100000 4000; do
+		while ctl $other propose -g g -q --timeout 2s "$(printf "%${i}s" x)" 2>/dev/null; do :; done
+	done
+	klog_gets 'log of node . is full'
+	kill -CONT "${queues[@]}"
+	takes_more 1 2 3
+
+	touch "$TMP/stop"
+	for i in 1 2 3; do until_true test -e "$TMP/done.$i" || fail "worker $i does not finish"; done
+	diff <(all_jobs put | uniq) <(all_jobs taken) || fail "jobs were lost, or given out twice"
+}
+t "library: a job queue survives the loss of its leader, snapshots and a full log" t_library_jobs
