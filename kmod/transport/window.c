@@ -64,6 +64,8 @@ void raft_window_forget_path(struct raft_window *w)
 {
 	memset(&w->path, 0, sizeof(w->path));
 	memset(&w->ack, 0, sizeof(w->ack));
+	w->size = min_t(u32, w->size, max(w->limits.initial, RAFT_WINDOW_MIN));
+	w->threshold = U32_MAX;
 }
 
 /* Either sample may be too high: the path's can be stale, and an acknowledgment can be held up. */
@@ -215,9 +217,9 @@ static void grow(struct raft_window *w, u64 sent_at, u64 now)
 		if (!raft_window_is_paced(w))
 			step = min(step, max(w->size / 8, 2 * RAFT_WINDOW_BURST));
 		step = min(step, w->threshold - w->size);
-	} else if (now < w->resized_at + GROWTH_PERIOD) {
-		return;
 	} else {
+		if (now < w->resized_at + GROWTH_PERIOD)
+			return;
 		w->calm_rounds = shows_queue(w, round_trip(w)) ? 0 : min(w->calm_rounds + 1, 32U);
 		step = w->size / 128 * w->calm_rounds;
 	}

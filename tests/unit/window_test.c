@@ -62,6 +62,8 @@ static void test_loss(void)
 	ok(w.size == LARGE / 2, "an overflow halves it");
 	raft_window_lost(&w, true, now - RTT / 2, now + RTT / 2);
 	ok(w.size == LARGE / 2, "once in a round trip");
+	raft_window_forget_path(&w);
+	ok(w.size == INITIAL && w.threshold > LARGE, "a peer that was away gets a new slow start");
 
 	begin();
 	exchange(1000, 2 * RTT);

@@ -116,7 +116,7 @@ static const char *snapshot_text(int error)
 {
 	switch (error) {
 	case -EBUSY:
-		return "another one is being taken or received, or an old one is open or being sent";
+		return "another is being taken or received, or an old one is open or being sent";
 	case -ECANCELED:
 		return "the group was stopped";
 	case -EEXIST:

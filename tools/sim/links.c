@@ -75,7 +75,7 @@ static void connect_nodes(struct sim *s, const struct network *net)
 	s->net.loss = net->loss_ppm;
 	s->disk_delay = net->disk_us ? net->disk_us * US : SIM_DELAY;
 	for (id = LEADER; id <= LAGGARD; id++)
-		if (net->ports == (id != LEADER))
+		if (id == LEADER ? !net->ports : net->ports)
 			sim_line_set(s, id, net->line_mbit * MB, net->queue_kib * 1024);
 }
 

@@ -58,10 +58,10 @@ t "a snapshot transfer is shown, and finished although a newer snapshot is taken
 t_transfer_overrun() {
 	local newer needed
 	slow_transfer
-	large "$leader" propose g early 14 $LARGE
+	large "$leader" propose g early 14 "$LARGE"
 	newer=$(snapshot_again)
 	log_suffices || fail "a warning while the log has room"
-	large "$leader" propose g late 11 $LARGE
+	large "$leader" propose g late 11 "$LARGE"
 	until_true laggard_has log_size_needed $((64 << 20)) ||
 		fail "no larger log is asked for: $(ctl "$leader" status g)"
 	needed=$(($(of_laggard log_size_needed) >> 20))M
