@@ -28,12 +28,14 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	if (r->log.last >= RAFT_MAX_INDEX || !raft_log_append(&r->log, e))
 		return false;
 	r->step.log_room -= min_t(u64, bytes, r->step.log_room);
+	if (r->log.last == 1)
+		raft_identity_logged(r, e);
 	if (!r->step.append_first)
 		r->step.append_first = r->log.last;
 	if (!r->first_bare && raft_entry_is_bare(e))
 		r->first_bare = r->log.last;
 	if (e->type != RAFT_ENTRY_CONFIG && e->origin == r->cfg.id &&
-	    e->incarnation == r->cfg.incarnation)
+	    e->incarnation == r->cfg.incarnation && e->serial < raft_proposal_end(r))
 		r->proposals.last_logged = max(r->proposals.last_logged, e->serial);
 	return true;
 }
@@ -51,6 +53,7 @@ void raft_commit_to(struct raft *r, u64 commit)
 	if (r->role != RAFT_LEADER)
 		memset(&r->election.stall, 0, sizeof(r->election.stall));
 	r->commit = commit;
+	r->identity.conflict = 0;
 	r->up->flags |= RAFT_UP_COMMIT;
 }
 

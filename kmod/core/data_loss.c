@@ -6,16 +6,14 @@
  * entries that it acknowledged. Such a node is "unproven": it stores no entries, acknowledges
  * nothing, and votes for no candidate that has entries. There are two unproven states:
  *
- * - RAFT_REACH_NEW: the whole group may be new, so the node helps to elect a first leader among
- *   nodes with empty logs.
+ * - RAFT_REACH_NEW: the whole group may be new. bootstrap.c finds out whether it is.
  * - RAFT_REACH_LOST: the node has heard of a committed entry, so it does not vote at all. A node
  *   without an initial configuration starts in this state, because its id may belong to a former
  *   voter whose removal some nodes have not yet seen.
  *
  * An unproven node becomes a normal follower in one of two ways:
  *
- * - It voted for the current leader while in RAFT_REACH_NEW, and the leader's log starts in the
- *   current term. The group is then new, and nothing was lost.
+ * - It finds that the group is new, and votes in the first election.
  * - The leader readmits it. After hearing from the node's current incarnation (that is, since the
  *   node's latest start), the leader appends a no-op and commits it without counting the node. The
  *   leader's commit index then becomes the node's "reach".
@@ -96,10 +94,7 @@ void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs)
 		r->reach = RAFT_REACH_NEW;
 }
 
-/*
- * Leave the unproven state, because the group has turned out to be new: either this node or the
- * leader it voted for was elected with an empty log.
- */
+/* Leave the unproven state, because this node has voted in, or won, a first election. */
 void raft_data_loss_ruled_out(struct raft *r)
 {
 	if (!raft_data_loss_unproven(r))
@@ -109,25 +104,15 @@ void raft_data_loss_ruled_out(struct raft *r)
 	r->step.state_changed = true;
 }
 
-/* Enter RAFT_REACH_LOST if the commit index in @m shows that the group is not new. */
-void raft_data_loss_detect(struct raft *r, const struct raft_msg *m)
+/* The group has turned out to be older than this node's new log. */
+void raft_data_loss_detected(struct raft *r)
 {
-	if (r->reach != RAFT_REACH_NEW || !m->commit)
-		return;
-	/* If this node voted for the sender, the sender's log was empty and the group is new. */
-	if (r->vote == m->from && r->term == m->term)
+	if (r->reach != RAFT_REACH_NEW)
 		return;
 	r->reach = RAFT_REACH_LOST;
 	r->step.state_changed = true;
 	if (r->role != RAFT_FOLLOWER)
 		raft_become_follower(r, r->term, 0);
-}
-
-/* Did this node vote for the sender as the first leader of a new group? */
-static bool founded_group(const struct raft *r, const struct raft_msg *m)
-{
-	return r->reach == RAFT_REACH_NEW && r->vote == m->from && !m->prev_index &&
-	       m->n_entries && m->entries[0].term == m->term;
 }
 
 /*
@@ -147,10 +132,6 @@ bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m)
 			return true;
 		r->reach = m->commit;
 		r->reach_term = m->commit_term;
-		return true;
-	}
-	if (founded_group(r, m)) {
-		raft_data_loss_ruled_out(r);
 		return true;
 	}
 	if (!(m->flags & RAFT_MSG_LOST) || m->to_inc != r->cfg.incarnation)

@@ -86,6 +86,7 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 		.last_index = r->log.last,
 		.last_term = raft_log_term(&r->log, r->log.last),
 		.commit = r->commit,
+		.commit_term = raft_log_term(&r->log, r->commit),
 		.trial_term = r->election.trial_term,
 	};
 	const struct raft_peer *p;
@@ -102,22 +103,35 @@ static void ask_for_votes(struct raft *r, enum raft_msg_type type, u64 term,
 }
 
 /*
- * Return the term to campaign in. A node that may have lost its disk (data_loss.c) may have
- * forgotten earlier terms, and reusing one would make different entries look identical. Such a node
- * uses the date in milliseconds, which grows faster than terms do.
+ * Return the term to campaign in. An empty node may have lost its disk (data_loss.c) and forgotten
+ * earlier terms, and reusing one would make different entries look identical. Such a node uses the
+ * date in milliseconds, which grows faster than terms do.
  */
 static u64 next_term(const struct raft *r)
 {
-	if (!raft_data_loss_unproven(r))
+	if (r->log.last || !r->cfg.unproven)
 		return r->term + 1;
 	return max(r->term + 1, r->election.date_ms);
+}
+
+/* Return the date in milliseconds since 1970, as derived from the incarnation. */
+u64 raft_election_date_ms(const struct raft *r)
+{
+	return div_u64(r->cfg.incarnation + r->boot_now - r->election.first_step_at, MILLION);
 }
 
 /* Refresh the date for each campaign. An older date may have been used as a term by now. */
 static void note_campaign_date(struct raft *r)
 {
-	r->election.date_ms = div_u64(r->cfg.incarnation + r->boot_now - r->election.first_step_at,
-				      MILLION);
+	r->election.date_ms = raft_election_date_ms(r);
+}
+
+/* Return the term for a poll of bootstrap.c. During a pre-vote, replies count for both. */
+u64 raft_election_poll_term(struct raft *r)
+{
+	if (r->role == RAFT_FOLLOWER)
+		note_campaign_date(r);
+	return next_term(r);
 }
 
 static void become_candidate(struct raft *r, u8 flags)
@@ -131,6 +145,14 @@ static void become_candidate(struct raft *r, u8 flags)
 	ask_for_votes(r, RAFT_MSG_VOTE, r->term, flags);
 }
 
+/* Become a candidate if the pre-vote is won. A new log may have to wait for its poll first. */
+void raft_election_count_prevotes(struct raft *r)
+{
+	if (r->role == RAFT_PRECANDIDATE && raft_quorum_vote(r) > 0 &&
+	    raft_bootstrap_may_campaign(r))
+		become_candidate(r, 0);
+}
+
 static void become_precandidate(struct raft *r)
 {
 	note_campaign_date(r);
@@ -142,9 +164,8 @@ static void become_precandidate(struct raft *r)
 	raft_reset_election_timer(r);
 	/* A pre-vote need not be durable, so this node's own pre-vote counts immediately. */
 	r->self->vote = 1;
-	if (raft_quorum_vote(r) > 0)
-		become_candidate(r, 0);
-	else
+	raft_election_count_prevotes(r);
+	if (r->role == RAFT_PRECANDIDATE)
 		ask_for_votes(r, RAFT_MSG_PREVOTE, next_term(r), 0);
 }
 
@@ -162,7 +183,8 @@ void raft_election_campaign(struct raft *r)
 		raft_reset_election_timer(r);
 		return;
 	}
-	if (r->cfg.prevote)
+	/* A node that its peers refuse must not drive up the term, whatever the setting. */
+	if (r->cfg.prevote || r->alarms.n || !raft_bootstrap_may_campaign(r))
 		become_precandidate(r);
 	else
 		become_candidate(r, 0);
@@ -187,7 +209,7 @@ void raft_election_due(struct raft *r)
 void raft_handle_timeout_now(struct raft *r)
 {
 	if (!raft_may_campaign(r) || raft_disk_stalled(r) ||
-	    r->term >= RAFT_MAX_TERM)
+	    r->term >= RAFT_MAX_TERM || raft_data_loss_unproven(r))
 		return;
 	become_candidate(r, RAFT_MSG_TRANSFER);
 }
@@ -250,6 +272,7 @@ void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_PREVOTE_RESP);
 
 	out.commit = r->commit;
+	out.last_index = r->log.last;
 	/* A stalled disk would block the real vote, so do not encourage an election. */
 	if (m->term > r->term && !raft_election_protects_leader(r, m) &&
 	    raft_election_log_suffices(r, m->last_index, m->last_term) && !raft_disk_stalled(r)) {
@@ -273,16 +296,16 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 	 *
 	 * In addition, cast no new vote if the term already has a leader. A node that may have lost
 	 * its disk votes only if the request is addressed to its current incarnation, which shows
-	 * that the request was sent after the node started; founded_group() in data_loss.c relies
-	 * on this.
+	 * that the request was sent after the node started, in a term that it cannot have voted in.
 	 */
 	out.commit = r->commit;
-	if (m->term == r->term &&
+	if (m->term == r->term && raft_bootstrap_may_vote(r) &&
 	    (!raft_data_loss_unproven(r) || m->to_inc == r->cfg.incarnation) &&
 	    (r->vote == m->from ||
 	     (!r->vote && !r->leader && !raft_election_protects_leader(r, m))) &&
 	    raft_election_log_suffices(r, m->last_index, m->last_term)) {
 		r->vote = m->from;
+		raft_data_loss_ruled_out(r);
 		raft_reset_election_timer(r);
 	} else {
 		refuse_candidate(r, m, &out);
@@ -309,13 +332,8 @@ void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 	if (yes && m->term != (pre ? next_term(r) : r->term))
 		return;
 	p->vote = yes ? 1 : -1;
-	switch (raft_quorum_vote(r)) {
-	case 1:
-		if (pre)
-			become_candidate(r, 0);
-		break;
-	case -1:
+	if (raft_quorum_vote(r) < 0)
 		raft_become_follower(r, r->term, 0);
-		break;
-	}
+	else
+		raft_election_count_prevotes(r);
 }

@@ -66,12 +66,10 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * Store the entries of @m, and set *verified to the last index now known to match the leader's log.
- * If the leader contradicts a committed entry, count the conflict in r->conflicts and return false
- * (trap 12).
+ * Store the entries of @m, but never overwrite a committed entry (trap 12). Returns the last index
+ * now known to match the leader's log.
  */
-static bool take_entries(struct raft *r, const struct raft_msg *m,
-			 u64 *verified)
+static u64 take_entries(struct raft *r, const struct raft_msg *m)
 {
 	u64 index = m->prev_index;
 	u32 i;
@@ -82,10 +80,8 @@ static bool take_entries(struct raft *r, const struct raft_msg *m,
 		if (index + 1 <= r->log.last) {
 			if (raft_log_term(&r->log, index + 1) == e->term)
 				continue;
-			if (index + 1 <= r->commit) {
-				r->conflicts++;
-				return false;
-			}
+			if (index + 1 <= r->commit)
+				break;
 			truncate_from(r, index + 1);
 		}
 		if (!raft_append_local(r, e))
@@ -93,8 +89,7 @@ static bool take_entries(struct raft *r, const struct raft_msg *m,
 		if (e->type == RAFT_ENTRY_CONFIG)
 			take_config(r, e);
 	}
-	*verified = index;
-	return true;
+	return index;
 }
 
 static void reject_append(struct raft *r, const struct raft_msg *m)
@@ -129,8 +124,7 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	u64 verified;
 
 	/* 3. and 4. Delete conflicting entries and append the new entries. */
-	if (!take_entries(r, m, &verified))
-		return;
+	verified = take_entries(r, m);
 	r->follower.verified = max(r->follower.verified, verified);
 	/*
 	 * The leader is sending entries again. Mark any partly received snapshot as abandoned, so
@@ -164,26 +158,33 @@ void raft_follower_advance(struct raft *r)
 		raft_reorder_drop(r);
 }
 
+/*
+ * Acknowledge an APPEND that begins below the commit index (trap 13). Committed entries match every
+ * leader's log unless the logs have diverged, and divergence.c has compared only the entries in @m.
+ * So acknowledge no more than those, unless they are compacted here and could not be compared.
+ */
+static void append_committed(struct raft *r, const struct raft_msg *m)
+{
+	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
+	u64 compared = max(m->prev_index + m->n_entries, r->log.base);
+
+	r->follower.verified = max(r->follower.verified, min(compared, r->commit));
+	out.match_index = min(r->follower.verified, r->commit);
+	out.flags = raft_bare_up_to(r, out.match_index);
+	raft_outbox_send_after_persist(r, &out, out.match_index);
+}
+
 /* Handle AppendEntries from the current leader. The message may have no entries. */
 void raft_handle_append(struct raft *r, const struct raft_msg *m)
 {
-	struct raft_msg out = raft_reply(r, m, RAFT_MSG_APPEND_RESP);
-
 	if (!entries_plausible(r, m))
 		return;
 	if (!raft_data_loss_accept(r, m)) {
 		refuse_append(r, m, RAFT_MSG_APPEND_RESP);
 		return;
 	}
-	/*
-	 * Committed entries match every leader's log, so acknowledge them without comparing terms
-	 * (trap 13).
-	 */
 	if (m->prev_index < r->commit) {
-		r->follower.verified = max(r->follower.verified, r->commit);
-		out.match_index = r->commit;
-		out.flags = raft_bare_up_to(r, out.match_index);
-		raft_outbox_send_after_persist(r, &out, out.match_index);
+		append_committed(r, m);
 		return;
 	}
 	/* 2. Reply false if there is no entry at prevLogIndex with prevLogTerm. */

@@ -30,8 +30,7 @@ static void renew_incarnation(struct raft *r, u64 above)
 {
 	u64 more = above > r->cfg.incarnation ? r->random >> 24 : 0;
 
-	/* Ignore implausibly high values, which log recovery would reject. */
-	if (!(above >> 61) && r->renewal.incarnation <= above)
+	if (above <= RAFT_MAX_DATE && r->renewal.incarnation <= above)
 		r->renewal.incarnation = above + 1 + more;
 }
 
@@ -40,12 +39,19 @@ static void renew_incarnation(struct raft *r, u64 above)
  * incarnation if @m carries a higher one and the local log is empty.
  *
  * A node that has entries should already have the highest incarnation. If its peers know a higher
- * one, another machine is using the same id and may have voted, so this node must remain ignored.
+ * one, another machine is using the same id and may have voted, so this node must remain ignored
+ * until an operator restarts it.
  */
 void raft_incarnation_heard(struct raft *r, const struct raft_msg *m)
 {
-	if (m->to_inc > r->cfg.incarnation && !r->log.last)
+	if (m->to_inc <= max(r->cfg.incarnation, r->renewal.incarnation))
+		return;
+	if (!r->log.last)
 		renew_incarnation(r, m->to_inc);
+	else
+		raft_alarm_raise(r, &(struct raft_raised_alarm) {
+			.alarm = { RAFT_ALARM_DUPLICATE, r->cfg.id, m->from },
+		});
 }
 
 /*

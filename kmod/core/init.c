@@ -148,6 +148,8 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 	if (!raft_log_append(&r->log, e))
 		return -ENOMEM;
 	r->durable = r->log.last;
+	if (r->log.last == 1)
+		raft_identity_logged(r, e);
 	/*
 	 * Note the first entry that is stored without its command, as on a witness. The entry
 	 * counts even if a full snapshot covers it, because as leader this node might have to send
@@ -180,12 +182,16 @@ int raft_start(struct raft *r, const struct raft_hard_state *hs)
 	last_term = raft_log_term(&r->log, r->log.last);
 	r->term = hs->term;
 	r->vote = hs->vote;
+	r->identity.history = hs->history;
+	r->identity.conflict = hs->conflict;
 	raft_data_loss_start(r, hs);
 	raft_vote_lease_start(r, hs);
 	/* Record the stored values first, so that the first step persists a raised term. */
 	r->disk.hs.term = r->term;
 	r->disk.hs.vote = r->vote;
 	r->disk.hs.commit = hs->commit;
+	r->disk.hs.history = hs->history;
+	r->disk.hs.conflict = hs->conflict;
 	if (r->term < last_term) {
 		r->term = last_term;
 		r->vote = 0;
@@ -224,7 +230,7 @@ void raft_destroy(struct raft *r, void (*free_extent)(struct raft_extent *c))
 }
 
 /*
- * Change the timeouts, limits and options. The fields id, incarnation, members and withhold of @cfg
+ * Change the timeouts, limits and options. The fields of @cfg that describe the start of the node
  * are ignored. If this node promised a leader not to vote under the old settings, the promise stays
  * valid (vote_lease.c). Call this between steps, and follow it with a RAFT_EV_TICK. Returns 0 or
  * -EINVAL.
@@ -238,6 +244,8 @@ int raft_reconfigure(struct raft *r, const struct raft_config *cfg)
 	new.incarnation = r->cfg.incarnation;
 	new.n_members = 0;
 	new.withhold = r->cfg.withhold;
+	new.unproven = r->cfg.unproven;
+	new.bootstrap_all = r->cfg.bootstrap_all;
 	err = raft_config_check(&new);
 	if (err)
 		return err;

@@ -15,6 +15,7 @@
 #include "raft_env.h"
 #include "raft_core.h"
 #include "entry_cache.h"
+#include "history.h"
 #include "image.h"
 #include "log.h"
 #include "membership.h"
@@ -24,6 +25,9 @@
 
 /* Maximum number of local proposals that raft_proposal_append_pending() appends at once. */
 #define RAFT_STEP_TAKE		256
+
+/* An odd multiplier that mixes bits well: 2^64 divided by the golden ratio. */
+#define RAFT_HASH_FACTOR	0x9e3779b97f4a7c15ULL
 
 static_assert(RAFT_MAX_BATCH <= RAFT_EXTENT_ENTRIES);
 
@@ -120,6 +124,7 @@ struct raft_election_state {
 struct raft_follower_state {
 	/* Last index known to match the current leader's log (trap 9 in pitfalls.rst). */
 	u64 verified;
+	u64 leader_incarnation;	/* The incarnation of the leader that @verified refers to. */
 	struct raft_reorder_buffer reorder;	/* Entries that arrived out of order. */
 	struct raft_heartbeat_reply last_reply;	/* The last heartbeat reply sent. */
 };
@@ -290,6 +295,11 @@ struct raft {
 	struct raft_renewal renewal;
 	struct raft_reads reads;
 
+	/* Protection against a second history. */
+	struct raft_bootstrap bootstrap;
+	struct raft_identity identity;
+	struct raft_alarms alarms;
+
 	/* The interface to the core's caller. */
 	struct raft_config cfg;	/* Settings. cfg.members is only the initial configuration. */
 	u64 now;		/* Time of the current event. */
@@ -305,6 +315,7 @@ struct raft {
 /* role.c */
 void raft_reset_election_timer(struct raft *r);
 void raft_clear_votes(struct raft *r);
+void raft_forget_leader_log(struct raft *r);
 void raft_set_term(struct raft *r, u64 term, u32 vote);
 void raft_set_leader(struct raft *r, u32 leader);
 void raft_become_follower(struct raft *r, u64 term, u32 leader);
@@ -320,6 +331,7 @@ bool raft_leader_confirmed(const struct raft *r);
 /* outbox.c */
 void raft_outbox_send(struct raft *r, const struct raft_msg *m);
 void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u64 need_index);
+void raft_outbox_refuse(struct raft *r, const struct raft_msg *m, u64 to_inc, u64 conflict_index);
 void raft_outbox_postpone(struct raft *r);
 void raft_outbox_release(struct raft *r);
 bool raft_hard_state_durable(const struct raft *r);
@@ -330,6 +342,9 @@ struct raft_msg raft_reply(const struct raft *r, const struct raft_msg *m,
 /* election.c */
 bool raft_election_term_implausible(struct raft *r, u64 term);
 void raft_election_campaign(struct raft *r);
+u64 raft_election_date_ms(const struct raft *r);
+u64 raft_election_poll_term(struct raft *r);
+void raft_election_count_prevotes(struct raft *r);
 void raft_election_due(struct raft *r);
 void raft_handle_timeout_now(struct raft *r);
 void raft_election_trial_prevote(struct raft *r);
@@ -383,7 +398,7 @@ bool raft_data_loss_log_suffices(const struct raft *r, u64 last, u64 last_term);
 bool raft_data_loss_recovering(const struct raft *r);
 void raft_data_loss_start(struct raft *r, const struct raft_hard_state *hs);
 void raft_data_loss_ruled_out(struct raft *r);
-void raft_data_loss_detect(struct raft *r, const struct raft_msg *m);
+void raft_data_loss_detected(struct raft *r);
 bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m);
 void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again);
 bool raft_data_loss_may_readmit(const struct raft *r, const struct raft_peer *p);

@@ -116,8 +116,6 @@ const char *raft_check(const struct raft *r)
 		return "terms fall along the log";
 	if (r->follower.reorder.last && r->role == RAFT_LEADER)
 		return "leader has entries in its reorder buffer";
-	if (r->conflicts)
-		return "a leader contradicts a committed entry";
 	if (r->disk.persisted_seq > r->disk.submitted_seq)
 		return "more batches durable than written";
 	if (r->disk.hs.term != r->term || r->disk.hs.vote != r->vote)

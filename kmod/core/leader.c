@@ -24,7 +24,11 @@
  */
 void raft_become_leader(struct raft *r)
 {
-	struct raft_entry noop = { .type = RAFT_ENTRY_NOOP, .term = r->term };
+	struct raft_entry noop = {
+		.type = RAFT_ENTRY_NOOP,
+		.term = r->term,
+		.date_ms = raft_election_date_ms(r),
+	};
 	u64 next = r->log.last + 1;
 	struct raft_peer *p;
 
@@ -192,6 +196,7 @@ static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 		.lazy = lazy,
 	};
 
+	m.prev_fingerprint = raft_divergence_fingerprint(raft_log_entry(&r->log, m.prev_index));
 	if (raft_data_loss_may_readmit(r, p))
 		m.flags = RAFT_MSG_LOST;
 	raft_outbox_send(r, &m);

@@ -62,6 +62,7 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 
 	r->members.conf = *c;
 	r->members.promote = 0;
+	raft_identity_configured(r);
 	raft_for_each_peer(r, p)
 		if (!raft_member_of(c, p->id))
 			dismiss_member(r, p);

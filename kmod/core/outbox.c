@@ -21,24 +21,53 @@
  */
 #define RAFT_HELD_NEW	U64_MAX
 
-/*
- * Send a copy of @m in this step, filling in the sender, the sequence number and both nodes'
- * incarnations (the numbers of their latest starts). The message is dropped if the receiver is
- * unknown or the step's output is full.
- */
-void raft_outbox_send(struct raft *r, const struct raft_msg *m)
+static void send_to(struct raft *r, const struct raft_msg *m, u64 to_inc)
 {
-	const struct raft_peer *p = raft_peer_find(r, m->to);
 	struct raft_msg *out;
 
-	if (!p || r->up->n_msgs >= RAFT_STEP_MSGS)
+	if (r->up->n_msgs >= RAFT_STEP_MSGS)
 		return;
 	out = &r->up->msgs[r->up->n_msgs++];
 	*out = *m;
 	out->from = r->cfg.id;
 	out->seq = ++r->outbox.seq;
 	out->from_inc = r->cfg.incarnation;
-	out->to_inc = p->incarnation;
+	out->to_inc = to_inc;
+	raft_identity_stamp(r, out);
+}
+
+/*
+ * Send a copy of @m in this step, filling in the sender, its identity, the sequence number and both
+ * nodes' incarnations (the numbers of their latest starts). The message is dropped if the receiver
+ * is unknown or the step's output is full.
+ */
+void raft_outbox_send(struct raft *r, const struct raft_msg *m)
+{
+	const struct raft_peer *p = raft_peer_find(r, m->to);
+
+	if (p)
+		send_to(r, m, p->incarnation);
+}
+
+/*
+ * Tell the sender of the dropped message @m about this node's log, unless @m is itself a reply. The
+ * refusal is a rejected pre-vote of the lowest term: every version accepts that from any member,
+ * and it deposes no leader.
+ */
+void raft_outbox_refuse(struct raft *r, const struct raft_msg *m, u64 to_inc, u64 conflict_index)
+{
+	const struct raft_msg out = {
+		.type = RAFT_MSG_PREVOTE_RESP,
+		.flags = RAFT_MSG_REJECT,
+		.to = m->from,
+		.term = 1,
+		.last_index = r->log.last,
+		.commit = r->commit,
+		.conflict_index = conflict_index,
+	};
+
+	if (!raft_msg_is(m, RAFT_KIND_ANSWER))
+		send_to(r, &out, to_inc);
 }
 
 /* Are the current term and vote on disk? */

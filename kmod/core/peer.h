@@ -163,6 +163,12 @@ struct raft_peer {
 		bool reported;		/* The peer may have lost its log and is not readmitted. */
 		u64 noop_index;		/* The no-op whose commit readmits the peer, or 0. */
 	} loss;
+
+	/* The peer's reply to the poll of a node with a new log (bootstrap.c). */
+	struct {
+		bool empty;		/* The peer's log was empty after this node started. */
+		u64 veto_until;		/* The peer's entries prevent an election until then. */
+	} poll;
 };
 
 /* Iterate over all known nodes, including this node, in no particular order. */

@@ -316,5 +316,5 @@ void raft_proposal_installed(struct raft *r)
 		return;
 	while (r->proposals.count && r->proposals.first <= s->serial)
 		complete_first(r);
-	r->proposals.last_logged = s->serial;
+	r->proposals.last_logged = min(s->serial, raft_proposal_end(r) - 1);
 }

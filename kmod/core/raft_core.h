@@ -30,6 +30,8 @@
  * These files add rules of our own, and each starts with the reason:
  *
  *   data_loss.c, snapshot_lost.c        recovery from a lost or damaged log or snapshot
+ *   bootstrap.c                         new logs begin a group only if none exists
+ *   identity.c, divergence.c, alarm.c   refusing nodes whose logs have another history
  *   incarnation.c                       renewing a node's incarnation without a restart
  *   pending_voters.c                    a joint change waits for its new voters
  *   vote_lease.c                        leader stickiness that survives a restart
@@ -132,6 +134,8 @@ struct raft_config {
 	 * guarantees that nothing was lost.
 	 */
 	bool unproven;
+	/* With @unproven: begin a group only if all voters are empty, not just a majority. */
+	bool bootstrap_all;
 };
 
 enum raft_event_type {

@@ -29,11 +29,57 @@ enum raft_progress_state {
 	RAFT_SNAPSHOT = 2,	/* gets a snapshot, no entries */
 };
 
+#define RAFT_ALARM_NONE		0
+#define RAFT_ALARM_HISTORY	1	/* the node's log belongs to another history */
+#define RAFT_ALARM_MEMBERS	2	/* the node began with another list of members */
+#define RAFT_ALARM_DIVERGED	3	/* the node's log contradicts committed entries */
+#define RAFT_ALARM_DUPLICATE	4	/* two machines use the node's id */
+
+/* Return the word for a RAFT_ALARM_*, as in sysfs and in scenarios. */
+static inline const char *raft_alarm_name(u32 kind)
+{
+	switch (kind) {
+	case RAFT_ALARM_HISTORY:
+		return "history";
+	case RAFT_ALARM_MEMBERS:
+		return "members";
+	case RAFT_ALARM_DIVERGED:
+		return "diverged";
+	case RAFT_ALARM_DUPLICATE:
+		return "duplicate";
+	default:
+		return "none";
+	}
+}
+
+/* An alarm ends if its cause has not been seen for so many election timeouts. */
+#define RAFT_ALARM_TIMEOUTS	10
+
+/* A conflict that only an operator can resolve. */
+struct raft_alarm {
+	u32 kind;		/* RAFT_ALARM_* */
+	u32 node;		/* The node that the alarm is about. */
+	/*
+	 * HISTORY, MEMBERS: the name of that node's history, or 0. DIVERGED: an index at which the
+	 * logs differ. DUPLICATE of this node: the peer that ignores this node because of it.
+	 */
+	u64 detail;
+};
+
+/* Whether a member holds up the first election of a node with a new log (bootstrap.c). */
+enum raft_poll_result {
+	RAFT_POLL_CLEAR = 0,	/* its log is empty, or there is no poll */
+	RAFT_POLL_SILENT = 1,	/* it has not confirmed that its log is empty */
+	RAFT_POLL_VETO = 2,	/* it has entries */
+};
+
 /* The leader's view of one peer. */
 struct raft_peer_status {
 	u32 id;
 	u32 flags;		/* RAFT_MEMBER_* */
 	u8 state;		/* enum raft_progress_state */
+	u8 alarm;		/* RAFT_ALARM_* about this peer; known on any node. */
+	u8 poll;		/* enum raft_poll_result */
 	u64 match;		/* Highest index known to be durable on the peer. */
 	u64 next;		/* Next index to send. */
 	u32 inflight;		/* Number of APPENDs in flight. */
@@ -98,6 +144,15 @@ struct raft_status {
 	 * node has lost data or that messages are being forged (trap 12 in pitfalls.rst).
 	 */
 	u64 conflicts;
+	struct raft_alarm alarm;	/* The oldest alarm in force. */
+	u64 history;		/* Name of the history (identity.c); 0 if unknown. */
+	/* A commit index that is valid for the log on disk, to store when convenient; may be 0. */
+	u64 commit_hint;
+	/*
+	 * End of a refusal to vote that an earlier, longer election timeout has caused (see
+	 * raft_event.boot_now), or 0.
+	 */
+	u64 no_vote_until;
 	enum raft_fail failed;	/* Why this node has stopped, or RAFT_OK. */
 	int error;		/* The errno that caused RAFT_FAIL_DISK. */
 	u32 flags;		/* This node's RAFT_MEMBER_* flags. */

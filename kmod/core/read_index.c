@@ -252,6 +252,9 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 /* Handle READ_INDEX_RESP: the leader has confirmed a batch of reads. */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
+	/* Until the logs are compared, the applied entries may have diverged from the leader's. */
+	if (r->follower.verified < min(m->read_index, r->commit))
+		return;
 	if (r->role != RAFT_LEADER && m->read_batch == r->reads.in_flight && m->read_batch)
 		confirm_reads(r, m->read_index);
 }

@@ -43,13 +43,18 @@ void raft_clear_votes(struct raft *r)
 	r->election.trial_term = 0;
 }
 
+/* Discard everything that this node knows about its leader's log. */
+void raft_forget_leader_log(struct raft *r)
+{
+	r->follower.verified = 0;
+	raft_reorder_drop(r);
+}
+
 /* Set currentTerm and votedFor. A @vote of 0 means no vote. */
 void raft_set_term(struct raft *r, u64 term, u32 vote)
 {
-	if (term != r->term) {
-		r->follower.verified = 0;
-		raft_reorder_drop(r);
-	}
+	if (term != r->term)
+		raft_forget_leader_log(r);
 	r->term = term;
 	r->vote = vote;
 	r->step.state_changed = true;

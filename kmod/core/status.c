@@ -98,13 +98,17 @@ u64 raft_applied_serial(const struct raft *r)
 static void status_peer(const struct raft *r, const struct raft_peer *p,
 			struct raft_peer_status *out)
 {
+	const struct raft_raised_alarm *a = r->alarms.n ? raft_alarm_of(r, p->id) : NULL;
+
 	out->id = p->id;
+	out->alarm = a ? a->alarm.kind : RAFT_ALARM_NONE;
+	out->poll = raft_bootstrap_result(r, p);
 	out->flags = p->flags;
 	out->state = p->state;
 	out->match = p->match;
 	out->next = p->next;
 	out->inflight = p->inflight.count;
-	out->active = raft_peer_heard(r, p) && !p->loss.reported;
+	out->active = raft_peer_heard(r, p) && !p->loss.reported && !a;
 	out->lost = p->loss.reported;
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
 	out->last_heard = p->last_heard;
@@ -139,7 +143,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->given_up_index = r->members.given_up.index;
 	if (r->role == RAFT_LEADER) {
 		st->catching_up = r->members.catch_up.id ?: raft_pending_voters_missing(r);
-		st->round = r->members.catch_up.round;
+		st->round = r->members.catch_up.id ? r->members.catch_up.round : 0;
 		st->transferring = r->lead.transfer.target;
 		st->lease_until = raft_lease_until(r);
 	}
@@ -196,6 +200,14 @@ void raft_status(const struct raft *r, struct raft_status *st)
 	st->uncommitted_bytes = r->role == RAFT_LEADER ? r->lead.uncommitted_bytes : 0;
 	st->conflicts = r->conflicts;
 	st->fitness = raft_fitness_own(r);
+	if (r->alarms.n)
+		st->alarm = r->alarms.raised[0].alarm;
+	st->history = r->identity.history;
+	/* The disk may still hold an older term, or a log that a snapshot has replaced. */
+	if (raft_hard_state_durable(r) && !r->disk.log_replaced)
+		st->commit_hint = min(r->commit, r->durable);
+	if (r->election.vote_lease_until > r->boot_now + r->cfg.election_timeout)
+		st->no_vote_until = r->election.vote_lease_until;
 	st->failed = r->failed;
 	st->error = r->error;
 	status_membership(r, st);

@@ -10,13 +10,6 @@
 #include "raft_env.h"
 #include "internal.h"
 
-static bool msg_is(const struct raft_msg *m, u8 is)
-{
-	const struct raft_msg_kind *kind = raft_msg_kind(m->type);
-
-	return kind && kind->is & is;
-}
-
 /* Is @m a forwarded membership change or leadership transfer? */
 static bool is_request(const struct raft_msg *m)
 {
@@ -35,8 +28,12 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 {
 	bool to_me = m->to_inc == r->cfg.incarnation;
 
-	if (m->from_inc < p->incarnation)
+	if (m->from_inc < p->incarnation) {
+		/* The sender may have a new log and a clock that is behind (incarnation.c). */
+		if (raft_bootstrap_is_poll(m))
+			raft_outbox_refuse(r, m, p->incarnation, 0);
 		return false;
+	}
 	if (m->from_inc > p->incarnation) {
 		p->incarnation = m->from_inc;
 		p->recv_seq = 0;
@@ -60,7 +57,8 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->read.in_flight = 0;
 		raft_progress_probe(r, p, p->next);
 	}
-	if (msg_is(m, RAFT_KIND_ANSWER) && !to_me)
+	raft_incarnation_heard(r, m);
+	if (raft_msg_is(m, RAFT_KIND_ANSWER) && !to_me)
 		return false;
 	/*
 	 * A message that is not addressed to this incarnation can be arbitrarily old. It could have
@@ -118,7 +116,7 @@ static bool handle_new_term(struct raft *r, const struct raft_msg *m)
 		return false;
 	if (raft_election_term_implausible(r, m->term))
 		return false;
-	raft_become_follower(r, m->term, msg_is(m, RAFT_KIND_LEADER) ? m->from : 0);
+	raft_become_follower(r, m->term, raft_msg_is(m, RAFT_KIND_LEADER) ? m->from : 0);
 	return true;
 }
 
@@ -149,6 +147,11 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 		report_incarnation(r, m);
 		return;
 	}
+	/* After a disk was restored, one term can have two leaders (divergence.c). */
+	if (r->follower.leader_incarnation != m->from_inc) {
+		r->follower.leader_incarnation = m->from_inc;
+		raft_forget_leader_log(r);
+	}
 	if (m->type == RAFT_MSG_APPEND)
 		raft_handle_append(r, m);
 	else if (m->type == RAFT_MSG_HEARTBEAT)
@@ -158,6 +161,8 @@ static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 	/* A TIMEOUT_NOW for an earlier incarnation may belong to a long-abandoned transfer. */
 	else if (m->to_inc == r->cfg.incarnation)
 		raft_handle_timeout_now(r);
+	if (!r->identity.history)
+		raft_identity_learn(r, m);
 }
 
 static void handle_leader_resp(struct raft *r, struct raft_peer *p,
@@ -247,13 +252,17 @@ static struct raft_peer *find_non_member(struct raft *r, const struct raft_msg *
 	 */
 	if (p && r->role == RAFT_LEADER &&
 	    (p->joint.pending || r->now < p->leave.until) &&
-	    (msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
+	    (raft_msg_is(m, RAFT_KIND_ANSWER) || is_request(m)))
 		return p;
-	if (!msg_is(m, RAFT_KIND_LEADER) && !msg_is(m, RAFT_KIND_BALLOT))
+	if (!raft_msg_is(m, RAFT_KIND_LEADER) && !raft_msg_is(m, RAFT_KIND_BALLOT))
 		return NULL;
-	if (msg_is(m, RAFT_KIND_BALLOT) &&
-	    !raft_election_log_suffices(r, m->last_index, m->last_term))
+	if (raft_msg_is(m, RAFT_KIND_BALLOT) &&
+	    !raft_election_log_suffices(r, m->last_index, m->last_term)) {
+		/* A reinstalled former member must learn that the group exists (bootstrap.c). */
+		if (raft_bootstrap_is_poll(m) && r->log.last)
+			raft_outbox_refuse(r, m, m->from_inc, 0);
 		return NULL;
+	}
 	return raft_peer_get(r, m->from);
 }
 
@@ -269,15 +278,19 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 	if (!m->from || m->from == r->cfg.id || m->term > RAFT_MAX_TERM ||
 	    !m->term || m->n_entries > RAFT_MAX_BATCH)
 		return;
+	if (!raft_identity_admits(r, m) || !raft_divergence_admits_ballot(r, m))
+		return;
 	if (!p)
 		p = find_non_member(r, m);
-	if (!p || !note_sender(r, p, m, &fresh))
+	if (!p || !note_sender(r, p, m, &fresh) || !raft_divergence_admits(r, p, m))
 		return;
-	raft_incarnation_heard(r, m);
-	if (msg_is(m, RAFT_KIND_COMMIT))
-		raft_data_loss_detect(r, m);
+	if (r->reach == RAFT_REACH_NEW)
+		raft_bootstrap_heard(r, p, m);
 	/* Skip the term check: proposals stay valid across terms, and are deduplicated. */
 	if (m->type == RAFT_MSG_FORWARD) {
+		/* Without this check, a recording from an earlier group could be committed. */
+		if (m->n_entries && m->to_inc != r->cfg.incarnation)
+			return;
 		if (m->flags & RAFT_MSG_TRANSFER && !m->serial)
 			raft_handle_offer(r, p, m);
 		else if (is_request(m))
@@ -303,6 +316,8 @@ static void handle_tick(struct raft *r, const struct raft_event *ev)
 {
 	if (ev->unread_since)
 		r->step.heard_until = ev->unread_since;
+	raft_alarm_expire(r);
+	raft_bootstrap_tick(r);
 	if (r->role == RAFT_LEADER)
 		raft_leader_tick(r);
 	else if (r->step.heard_until >= r->election.deadline)
@@ -349,6 +364,8 @@ static void handle_event(struct raft *r, const struct raft_event *ev)
 		handle_persisted(r, ev);
 		break;
 	case RAFT_EV_CAMPAIGN:
+		/* The event stands for a timeout, during which silent members had their chance. */
+		r->bootstrap.wait_until = r->now;
 		raft_election_campaign(r);
 		break;
 	case RAFT_EV_DISK_FAILED:
@@ -424,7 +441,8 @@ static void make_batch(struct raft *r)
 	bool news = hard_state_changed(r);
 
 	b->what = 0;
-	if (news || hint_is_needed(r))
+	if (news || hint_is_needed(r) || r->identity.history != r->disk.hs.history ||
+	    r->identity.conflict != r->disk.hs.conflict)
 		b->what |= RAFT_PERSIST_HARD_STATE;
 	if (r->step.truncate_from)
 		b->what |= RAFT_PERSIST_TRUNCATE;
@@ -439,6 +457,8 @@ static void make_batch(struct raft *r)
 	b->seq = ++r->disk.submitted_seq;
 	b->hs.term = r->term;
 	b->hs.vote = r->vote;
+	b->hs.history = r->identity.history;
+	b->hs.conflict = r->identity.conflict;
 	b->hs.reach = r->reach;
 	b->hs.reach_term = r->reach_term;
 	b->hs.promise = raft_vote_lease_longest(r);
@@ -467,8 +487,10 @@ static void make_batch(struct raft *r)
 	if (b->what & RAFT_PERSIST_HARD_STATE) {
 		r->disk.hs.commit = b->hs.commit;
 		r->disk.hs.promise = b->hs.promise;
+		r->disk.hs.history = b->hs.history;
+		r->disk.hs.conflict = b->hs.conflict;
 	}
-	/* Held messages do not wait for a hard state that only updates the commit index. */
+	/* Held messages do not wait for a new commit index or for the name of the history. */
 	if (r->reach != r->disk.hs.reach)
 		r->disk.reach_seq = b->seq;
 	if (r->disk.log_replaced)
@@ -490,6 +512,8 @@ static u64 next_deadline(const struct raft *r)
 	if (r->failed)
 		return U64_MAX;
 	at = min(r->step.wake_at, raft_admin_request_deadline(r));
+	if (r->alarms.n)
+		at = min(at, raft_alarm_deadline(r));
 	if (r->role == RAFT_LEADER) {
 		at = min(at, raft_transfer_deadline(r));
 		at = min(at, r->lead.heartbeat_deadline);
@@ -497,6 +521,7 @@ static u64 next_deadline(const struct raft *r)
 	}
 	if (raft_may_campaign(r))
 		at = min(at, r->election.deadline);
+	at = min(at, raft_bootstrap_deadline(r));
 	at = min(at, raft_reorder_deadline(r));
 	return min(at, raft_read_index_deadline(r));
 }
@@ -557,6 +582,8 @@ static void finish_step(struct raft *r)
 	} else if (r->follower.reorder.last) {
 		raft_follower_advance(r);
 	}
+	if (!r->identity.history)
+		raft_identity_update(r);
 	follow_leader(r);
 	raft_apply(r);
 	raft_read_index_advance(r);

@@ -20,7 +20,10 @@ void raft_vote_lease_start(struct raft *r, const struct raft_hard_state *hs)
 	u64 ns = r->cfg.check_quorum ? r->cfg.election_timeout : 0;
 
 	r->disk.hs.promise = hs->promise;
-	ns = max(ns, hs->promise);
+	/* A new log has never answered a leader, so no leader relies on an earlier timeout. */
+	if (hs->reach == RAFT_REACH_NEW)
+		r->disk.hs.promise = 0;
+	ns = max(ns, r->disk.hs.promise);
 	if (r->cfg.withhold)
 		r->election.vote_lease_until = r->cfg.withhold + ns;
 }

@@ -39,7 +39,8 @@ static long raft_ioctl_features(void __user *arg)
 	if (err)
 		return err;
 	f.api_version = RAFT_API_VERSION;
-	f.features = RAFT_FEATURE_MEMBERS | RAFT_FEATURE_TRANSFER |
+	f.features = RAFT_FEATURE_HISTORY |
+		     RAFT_FEATURE_MEMBERS | RAFT_FEATURE_TRANSFER |
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |

@@ -105,6 +105,11 @@ static void raft_status_members(struct raft_ioc_status *s,
 	s->given_up_why = st->given_up_why;
 	s->given_up_index = st->given_up_index;
 	s->reach = st->reach;
+	s->history = st->history;
+	s->alarm = st->alarm.kind;
+	s->alarm_node = st->alarm.node;
+	s->alarm_detail = st->alarm.detail;
+	s->no_vote_ns = st->no_vote_until > boot_now ? st->no_vote_until - boot_now : 0;
 }
 
 static void raft_status_snapshot(struct raft_ioc_status *s, struct raft_group *g)
@@ -170,6 +175,11 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 		peer->flags |= fitness_flags(st->peers[i].fitness);
 		peer->log_size_needed = pub->peer_log_needed[i];
 		raft_status_flow(peer, &pub->peer_flow[i]);
+		peer->alarm = st->peers[i].alarm;
+		if (st->peers[i].poll == RAFT_POLL_SILENT)
+			peer->flags |= RAFT_PEER_AWAITED;
+		if (st->peers[i].poll == RAFT_POLL_VETO)
+			peer->flags |= RAFT_PEER_NOT_EMPTY;
 		heard = pub->peer_heard[i];
 		if (heard)
 			peer->heard_ns = ktime_get_ns() - heard;
@@ -309,6 +319,8 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	raft_status_members(&s, &pub->st);
 	if (pub->full)
 		s.state |= RAFT_STATUS_FULL;
+	if (READ_ONCE(g->rejoined))
+		s.state |= RAFT_STATUS_REJOINED;
 	raft_status_snapshot(&s, g);
 	err = raft_status_peers(&s, g, pub, s.n_peers);
 	kfree(pub);

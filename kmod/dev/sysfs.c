@@ -196,6 +196,9 @@ RAFT_ATTR_PUB(failed, "%s", raft_fail_name(pub->st.failed));
 RAFT_ATTR_PUB(error, "%d", abs(pub->st.error));
 RAFT_ATTR_PUB(timer_late_max_ns, "%llu", pub->timer_late_max);
 RAFT_ATTR_PUB(conflicts, "%llu", pub->st.conflicts);
+RAFT_ATTR_PUB(history, "%llu", pub->st.history);
+RAFT_ATTR_PUB(alarm, "%s", raft_alarm_name(pub->st.alarm.kind));
+RAFT_ATTR_PUB(alarm_node, "%u", pub->st.alarm.node);
 RAFT_ATTR_PUB(dup_id_seen, "%llu", pub->dup_id_seen);
 RAFT_ATTR_PUB(config_index, "%llu", pub->st.config_index);
 RAFT_ATTR_PUB(joint, "%d", pub->st.joint);
@@ -274,6 +277,9 @@ static struct attribute *raft_attrs[] = {
 	&dev_attr_error.attr,
 	&dev_attr_timer_late_max_ns.attr,
 	&dev_attr_conflicts.attr,
+	&dev_attr_history.attr,
+	&dev_attr_alarm.attr,
+	&dev_attr_alarm_node.attr,
 	&dev_attr_dup_id_seen.attr,
 	&dev_attr_node_id.attr,
 	&dev_attr_group_id.attr,

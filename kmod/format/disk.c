@@ -215,6 +215,8 @@ void raft_disk_state_encode(const struct raft_disk_state *st, u64 log_id,
 		.base_crc = cpu_to_le32(st->base.crc),
 		.initial = cpu_to_le32(st->initial),
 		.promise = cpu_to_le64(st->promise),
+		.history = cpu_to_le64(st->history),
+		.conflict = cpu_to_le64(st->conflict),
 	};
 
 	le.crc = cpu_to_le32(raft_disk_crc(&le, sizeof(le) - 4));

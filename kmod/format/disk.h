@@ -131,7 +131,9 @@ struct raft_disk_state_le {
 	__le32 initial;
 	__le64 promise;
 	/* --- 152 bytes --- */
-	u8 reserved2[100];
+	__le64 history;
+	__le64 conflict;
+	u8 reserved2[84];
 	__le32 crc;		/* covers all bytes above */
 	/* --- 256 bytes --- */
 };
@@ -159,7 +161,9 @@ static_assert(offsetof(struct raft_disk_state_le, base_pos) == 128);
 static_assert(offsetof(struct raft_disk_state_le, base_crc) == 136);
 static_assert(offsetof(struct raft_disk_state_le, initial) == 140);
 static_assert(offsetof(struct raft_disk_state_le, promise) == 144);
-static_assert(offsetof(struct raft_disk_state_le, reserved2) == 152);
+static_assert(offsetof(struct raft_disk_state_le, history) == 152);
+static_assert(offsetof(struct raft_disk_state_le, conflict) == 160);
+static_assert(offsetof(struct raft_disk_state_le, reserved2) == 168);
 static_assert(offsetof(struct raft_disk_state_le, crc) == 252);
 
 struct raft_disk_record_le {
@@ -295,6 +299,8 @@ struct raft_disk_point {
  * @reach: last index that the log had before it lost data; see struct raft_hard_state
  * @reach_term: term of the entry at @reach
  * @promise: length of the vote lease that a restart must honour; see struct raft_hard_state
+ * @history: name of the log's history, or 0 if unknown; see core/identity.c
+ * @conflict: index at which the log has diverged from a peer's, or 0; see core/divergence.c
  * @initial: checksum of the ids and roles in the initial configuration, or 0 if unknown
  * @base: the end of the last compacted record.  A snapshot covers all entries up to there
  */
@@ -312,6 +318,8 @@ struct raft_disk_state {
 	u64 reach;
 	u64 reach_term;
 	u64 promise;
+	u64 history;
+	u64 conflict;
 	u32 initial;
 	struct raft_disk_point base;
 };

@@ -85,6 +85,8 @@ static bool state_decode(const u8 *copy, u64 log_id, u32 slot,
 	st->reach = le64_to_cpu(le.reach);
 	st->reach_term = le64_to_cpu(le.reach_term);
 	st->promise = le64_to_cpu(le.promise);
+	st->history = le64_to_cpu(le.history);
+	st->conflict = le64_to_cpu(le.conflict);
 	st->initial = le32_to_cpu(le.initial);
 	st->base.index = le64_to_cpu(le.base);
 	st->base.term = le64_to_cpu(le.base_term);
@@ -233,8 +235,8 @@ static bool state_sane(const struct raft_disk_scan *s)
 
 	return st->term <= RAFT_MAX_TERM && st->stale_from &&
 	       st->durable <= RAFT_MAX_INDEX &&
-	       !((st->generation | st->epoch | st->incarnation |
-		  st->promise) >> 62) &&
+	       !((st->generation | st->epoch | st->promise) >> 62) &&
+	       !(st->incarnation >> 63) && st->history <= RAFT_MAX_HISTORY &&
 	       base->index <= RAFT_MAX_INDEX && base->term <= RAFT_MAX_TERM &&
 	       base->epoch <= st->epoch && !(base->lap >> 62) &&
 	       base->pos >= s->super.data_start &&

@@ -29,9 +29,24 @@
 /* A higher index or term is invalid (trap 56 in pitfalls.rst). */
 #define RAFT_MAX_INDEX		0xffffffffffffffULL
 #define RAFT_MAX_TERM		0xffffffffffffffULL
+#define RAFT_MAX_HISTORY	0x7ffffffffffULL	/* highest name of a history: 43 bits */
 #define RAFT_MAX_BOOT		0x3fffffffffffffffULL	/* highest storable incarnation */
+/*
+ * Neither the wall clock nor a peer can raise an incarnation above this date, around 2115. That
+ * leaves room for all later starts.
+ */
+#define RAFT_MAX_DATE		0x3f80000000000000ULL
 /* Maximum size of the image, the core's metadata at the start of a snapshot. */
 #define RAFT_SNAPSHOT_META	43008
+
+/* Return the incarnation for a start at @wall_clock. A date beyond RAFT_MAX_DATE is ignored. */
+static inline u64 raft_incarnation_at(u64 at_least, u64 wall_clock)
+{
+	if (wall_clock <= RAFT_MAX_DATE && wall_clock >= at_least)
+		return wall_clock;
+	/* Two starts from one restored disk must differ, or their proposals would be confused. */
+	return at_least + (wall_clock >> 16 & 0xffffff);
+}
 
 enum raft_entry_type {
 	RAFT_ENTRY_NOOP = 1,	/* a new leader's first entry (trap 2) */
@@ -61,6 +76,7 @@ struct raft_entry {
 		 * of their own.
 		 */
 		u64 serial;
+		u64 date_ms;		/* A leader's first RAFT_ENTRY_NOOP: ms since 1970, or 0. */
 		u64 chunk_offset;	/* RAFT_ENTRY_CHUNK: byte offset in the snapshot. */
 	};
 	u64 client;		/* Client session id, or 0. See client_session.c. */
@@ -199,7 +215,10 @@ struct raft_msg {
 	 * messages do not prove that the sender is alive (trap 36).
 	 */
 	u64 seq;
-	u64 ack_seq;		/* In a reply: the sequence number of the request. */
+	union {
+		u64 ack_seq;	/* SNAPSHOT_RESP, JOIN_RESP: sequence number of the request. */
+		u64 identity;	/* Other messages of the core: see core/identity.c. */
+	};
 	u64 from_inc;		/* The sender's incarnation. */
 	/*
 	 * The receiver's incarnation as known to the sender, or 0. Replies addressed to an earlier
@@ -209,7 +228,7 @@ struct raft_msg {
 	union {
 		u64 index;
 		u64 prev_index;		/* APPEND: prevLogIndex. */
-		u64 last_index;		/* PREVOTE, VOTE: lastLogIndex. */
+		u64 last_index;		/* PREVOTE, its reply, VOTE: lastLogIndex. */
 		u64 match_index;	/* APPEND_RESP, success: last matching index. */
 		u64 hint_index;		/* APPEND_RESP, rejection: last index that may match. */
 		u64 verified_index;	/* HEARTBEAT_RESP: last index matched in this term. */
@@ -246,7 +265,7 @@ struct raft_msg {
 	union {
 		/* APPEND_RESP, rejection: @prev_index of the rejected APPEND (trap 15). */
 		u64 reject_index;
-		u64 commit_term;	/* APPEND, SNAPSHOT: term of entry @commit, or 0. */
+		u64 commit_term;	/* APPEND, SNAPSHOT, (PRE)VOTE: term at @commit, or 0. */
 		u64 timeout_ns;		/* HEARTBEAT: the leader's election timeout. */
 		/* HEARTBEAT_RESP: how long the sender will refuse to vote. May be 0. */
 		u64 vote_lease_ns;
@@ -267,6 +286,8 @@ struct raft_msg {
 		u64 round;		/* HEARTBEAT: round number, echoed in the reply. */
 		u64 read_batch;		/* READ_INDEX: batch number, echoed in the reply. */
 		u64 snapshot_id;	/* SNAPSHOT, SNAPSHOT_RESP: see struct raft_snapshot. */
+		u64 prev_fingerprint;	/* APPEND: identifies the entry at @prev_index, or 0. */
+		u64 conflict_index;	/* PREVOTE_RESP: the two logs have diverged here, or 0. */
 		u64 ticket;		/* JOIN_RESP: a token to echo in the next JOIN. */
 	};
 	/*
@@ -294,6 +315,14 @@ struct raft_msg {
 	 */
 	struct raft_chunk chunk;
 };
+
+/* Does the type of @m have one of these RAFT_KIND_* properties? */
+static inline bool raft_msg_is(const struct raft_msg *m, u8 is)
+{
+	const struct raft_msg_kind *kind = raft_msg_kind(m->type);
+
+	return kind && kind->is & is;
+}
 
 /* Special values of raft_hard_state.reach for a node that may have lost its log (data_loss.c). */
 #define RAFT_REACH_NEW		(U64_MAX - 1)	/* The store is new; the group may be too. */
@@ -325,6 +354,8 @@ struct raft_hard_state {
 	 */
 	u64 promise;
 	u64 incarnation;	/* The current or upcoming incarnation. Output of the core only. */
+	u64 history;		/* Name of the log's history, or 0; see core/identity.c. */
+	u64 conflict;		/* Index of an unresolved conflict, or 0; see core/divergence.c. */
 };
 
 #endif /* _RAFT_FORMAT_TYPES_H */

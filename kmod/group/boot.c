@@ -64,6 +64,7 @@ static void boot_config(struct raft_group_priv *p, struct raft_config *cfg,
 	if (!fresh && !(ioc->flags & RAFT_START_FRESH))
 		cfg->withhold = raft_clock_ns();
 	cfg->unproven = !(ioc->flags & RAFT_START_LOST_NOTHING);
+	cfg->bootstrap_all = ioc->flags & RAFT_START_BOOTSTRAP_ALL;
 }
 
 static void free_extent(struct raft_extent *extent)
@@ -347,6 +348,9 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 	struct raft_wal_boot boot = {};
 	int err;
 
+	if (params.wall_clock > RAFT_MAX_DATE)
+		pr_warn("%s: node %u: the clock shows a year after 2114, and is ignored: set the date\n",
+			ioc->name, ioc->node_id);
 	INIT_WORK(&p->refill, boot_refill);
 	err = raft_fetch_init(&p->fetch, g);
 	if (err)

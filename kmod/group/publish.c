@@ -52,6 +52,14 @@ static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32
 					pub->peer_log_needed[i] >> 20);
 }
 
+/* The core never hears of a copy that net/clone.c ignores. */
+static void raise_duplicate(struct raft_status *st, struct raft_peer_status *peer)
+{
+	peer->alarm = peer->alarm ?: RAFT_ALARM_DUPLICATE;
+	if (!st->alarm.kind)
+		st->alarm = (struct raft_alarm) { .kind = RAFT_ALARM_DUPLICATE, .node = peer->id };
+}
+
 /* The peers of the status, with what only we know about them. */
 static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 {
@@ -64,6 +72,8 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
 		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
 		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
+		if (peer && raft_clone_runs(peer))
+			raise_duplicate(&pub->st, &pub->st.peers[i]);
 	}
 	/* These are only statistics, which a busy group need not copy for each commit. */
 	if (!p->changed && p->flows_at == jiffies)
@@ -240,6 +250,9 @@ void raft_publish_now(struct raft_group_priv *p)
 	raft_status(p->core, &p->st);
 	trace_changes(p, last_published(g));
 	tell_lost(p, last_published(g));
+	raft_alarm_tell(p, last_published(g));
+	if (p->attached && g->wal)
+		raft_wal_hint_commit(g->wal, p->st.commit_hint);
 	tell_disk(p);
 	tell_full(p, last_published(g));
 	raft_snapshot_policy_pass(p);

@@ -12,4 +12,9 @@ void raft_publish_end_lease(struct raft_group_priv *p);
 void raft_publish_end_alone(struct raft_group_priv *p);
 void raft_publish_pass(struct raft_group_priv *p);
 
+struct raft_status;
+
+/* alarm.c */
+void raft_alarm_tell(struct raft_group_priv *p, const struct raft_status *old);
+
 #endif /* _RAFT_GROUP_PUBLISH_H */

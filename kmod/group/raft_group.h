@@ -117,6 +117,7 @@ enum raft_group_state {
  * @params: constant after creation (without files and keys)
  * @settings: [pub_lock; owner.c writes] @params.ioc with what RAFT_IOC_SET
  *	changed since: the settings in force
+ * @rejoined: see RAFT_STATUS_REJOINED; READ_ONCE()
  * @incarnation: of this boot, or a later one as which it goes on; [owner.c writes] read
  *	with READ_ONCE() elsewhere
  * @applied: last applied index, read with smp_load_acquire(): every entry up to
@@ -150,6 +151,7 @@ struct raft_group {
 	struct net *net;
 	struct raft_group_params params;
 	struct raft_ioc_start settings;
+	bool rejoined;
 	u64 incarnation;
 	u64 applied;
 	bool stopping;

@@ -22,7 +22,7 @@
 #define RAFT_START_FLAGS	(RAFT_START_CREATE | RAFT_START_NO_PREVOTE | \
 				 RAFT_START_NO_CHECK_QUORUM | RAFT_START_FRESH | \
 				 RAFT_START_LOST_NOTHING | RAFT_START_SNAPSHOTS | \
-				 RAFT_START_NO_JOIN)
+				 RAFT_START_NO_JOIN | RAFT_START_BOOTSTRAP_ALL)
 
 /* Users see only the UAPI header, so its numbers must be those of the core. */
 static_assert(RAFT_NODES_MAX == RAFT_MAX_NODES);

@@ -260,9 +260,16 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
 int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx);
 
+/* clone.c */
+bool raft_clone_suspected(struct raft_link *link, struct raft_net_peer *peer,
+			  const struct raft_net_rx *rx);
+
 /* moved.c */
 void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		      const struct raft_net_rx *rx);
+void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
+		     const struct raft_net_rx *rx);
+bool raft_moved_is_known(const struct raft_net_peer *peer, const struct raft_net_rx *rx);
 bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m);
 bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len);

@@ -43,6 +43,24 @@ static bool same_place(const struct sockaddr_storage *a, const struct sockaddr_s
 	return same_host(a, b) && a4->sin_port == b4->sin_port;
 }
 
+/* Does the datagram of @rx come from the address of @peer, or from where it was last heard? */
+bool raft_moved_is_known(const struct raft_net_peer *peer, const struct raft_net_rx *rx)
+{
+	return same_place(&rx->from, &peer->addr) || same_place(&rx->from, &peer->moved.addr);
+}
+
+/* Log the source of the datagram of @rx, if it is an unexpected host. */
+void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
+		     const struct raft_net_rx *rx)
+{
+	/* Another port is not worth a word: a translator may have chosen it. */
+	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
+	    !same_host(&rx->from, &peer->moved.addr))
+		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
+					"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
+					link->name, peer->id, &rx->from, &peer->addr);
+}
+
 /* The message of @rx has come.  A non-member may be a member by the time it is answered. */
 void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		      const struct raft_net_rx *rx)
@@ -62,12 +80,7 @@ void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		v->owed = 0;
 		return;
 	}
-	/* Another port is not worth a word: a translator may have chosen it. */
-	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
-	    !same_host(&rx->from, &v->addr))
-		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
-					"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
-					link->name, peer->id, &rx->from, &peer->addr);
+	raft_moved_tell(link, peer, rx);
 	/* One copy for each message from there, or a forged one could flood somebody else. */
 	v->owed = same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
 	v->addr = rx->from;

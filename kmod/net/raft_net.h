@@ -83,12 +83,25 @@ struct raft_moved {
 };
 
 /**
+ * struct raft_clone - a suspected copy of a member; see clone.c
+ * @incarnation: the incarnation that is ignored
+ * @since: when it was first heard
+ * @alarm_until: end of the alarm; 0 unless the original was heard meanwhile
+ */
+struct raft_clone {
+	u64 incarnation;
+	u64 since;
+	u64 alarm_until;
+};
+
+/**
  * struct raft_net_peer - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
  * @member: in the configuration in force
  * @addr: of a member as the configuration says, of a non-member where its last datagram
  *	came from
  * @addr_len: bytes of @addr in use, 0: the node is nowhere
+ * @clone: a suspected copy of this member
  * @moved: of a member that speaks from another address
  * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
  * @narrow_until: ktime ns until which the operator is not told again of a narrow path
@@ -110,6 +123,7 @@ struct raft_net_peer {
 	bool member;
 	struct sockaddr_storage addr;
 	int addr_len;
+	struct raft_clone clone;
 	struct raft_moved moved;
 	u64 singly_until;
 	u64 narrow_until;
@@ -343,6 +357,7 @@ u32 raft_keys_spoken(const struct raft_link *link,
 struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id);
 void raft_net_peer_configure(struct raft_net_peers *rs,
 			     const struct raft_membership *c);
+bool raft_clone_runs(const struct raft_net_peer *peer);
 u64 raft_group_mismatch_id(const struct raft_link *link, struct raft_net_peer *peer);
 
 /* fault.c */

@@ -6,8 +6,8 @@
  * for memory.
  *
  * Every datagram is refused until proven good.  A refusal is counted and traced, and the
- * operator is told if it shows a mistake of his.  The source address of a member is not
- * looked at: behind a translator it is not the configured one, and an attacker who can forge
+ * operator is told if it shows a mistake of his.  The source address of a member matters
+ * only to clone.c: behind NAT it is not the configured one, and an attacker who can forge
  * a node id can forge an address.  A non-member is answered where its datagrams come from.
  */
 #include <linux/gfp.h>
@@ -419,8 +419,8 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		refuse(link, RAFT_DROP_NODE, f->to);
 		return NULL;
 	}
-	peer = find_peer(rx, link);
-	if (!peer) {
+	peer = f->from_inc <= RAFT_MAX_BOOT ? find_peer(rx, link) : NULL;
+	if (!peer || (f->from_inc > peer->incarnation && raft_clone_suspected(link, peer, rx))) {
 		refuse(link, RAFT_DROP_NODE, f->from);
 		return NULL;
 	}

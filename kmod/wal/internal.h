@@ -245,6 +245,7 @@ struct raft_wal_reader {
  * @work: the worker
  * @note: tells it that records are durable for a while
  * @flags: of the next hard state; READ_ONCE()
+ * @commit_hint: see raft_wal_hint_commit(); READ_ONCE()
  * @note_due: by @note, until the worker has seen it
  * @closing: nothing is noted any more but by raft_wal_close()
  *
@@ -306,6 +307,7 @@ struct raft_wal {
 	struct kthread_delayed_work work;
 	struct kthread_delayed_work note;
 	u32 flags;
+	u64 commit_hint;
 	bool note_due;
 	bool closing;
 

@@ -359,6 +359,8 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	boot->hs.reach = wal->state.reach;
 	boot->hs.reach_term = wal->state.reach_term;
 	boot->hs.promise = wal->state.promise;
+	boot->hs.history = wal->state.history;
+	boot->hs.conflict = wal->state.conflict;
 	boot->incarnation = wal->state.incarnation;
 	boot->log_id = wal->super.log_id;
 	boot->base = wal->state.base.index;

@@ -138,6 +138,7 @@ u64 raft_wal_room_if_cut(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
 u64 raft_wal_before(struct raft_wal *wal, u64 bytes);
 void raft_wal_set_stateful(struct raft_wal *wal, bool stateful);
+void raft_wal_hint_commit(struct raft_wal *wal, u64 commit);
 void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs);
 
 struct raft_wal_reader *raft_wal_reader_new(void);

@@ -54,7 +54,9 @@ static void wset_durable(struct raft_wal *wal, bool records)
 		wal->state.durable_crc = wal->tail.crc;
 		raft_wal_mark(wal, &wal->tail);
 	}
-	if ((records || wal->large) && !READ_ONCE(wal->closing))
+	/* The last records may commit just after a note, which then needs a successor. */
+	if ((records || wal->large || wal->state.commit < wal->state.durable) &&
+	    !READ_ONCE(wal->closing))
 		kthread_queue_delayed_work(wal->worker, &wal->note,
 					   msecs_to_jiffies(RAFT_WAL_NOTE_MS));
 	spin_lock(&wal->lock);
@@ -233,6 +235,8 @@ static int wset_take(struct raft_wal *wal, const struct raft_wal_item *it)
 		wal->state.reach = it->hs.reach;
 		wal->state.reach_term = it->hs.reach_term;
 		wal->state.promise = it->hs.promise;
+		wal->state.history = it->hs.history;
+		wal->state.conflict = it->hs.conflict;
 		if (wal->state.incarnation < it->hs.incarnation)
 			wal->state.incarnation = it->hs.incarnation;
 		ws->state = true;
@@ -268,12 +272,22 @@ static int wset_unblock(struct raft_wal *wal)
 	return -EAGAIN;
 }
 
-/* Were records durable for a while, and no hard state says so? */
+/*
+ * Have the next note say that the durable records up to @commit are committed.  After a power
+ * failure, the node can then tell if a leader contradicts them.  Any thread may call this.
+ */
+void raft_wal_hint_commit(struct raft_wal *wal, u64 commit)
+{
+	WRITE_ONCE(wal->commit_hint, commit);
+}
+
+/* Were records durable or committed for a while, and no hard state says so? */
 static bool is_note_due(struct raft_wal *wal)
 {
 	if (!xchg(&wal->note_due, false) || READ_ONCE(wal->closing))
 		return false;
-	return wal->durable.durable > wal->noted;
+	wal->state.commit = max(wal->state.commit, READ_ONCE(wal->commit_hint));
+	return wal->durable.durable > wal->noted || wal->state.commit > wal->durable.commit;
 }
 
 static void wset_flags(struct raft_wal *wal)

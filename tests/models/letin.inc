@@ -4,11 +4,9 @@
  *
  * Such a node is lost: it votes for nobody and takes nothing until the leader has committed
  * an entry for it, without it.  From then on it counts as having the log up to that entry:
- * its reach.  Who includes it may define UNPROVEN(x): is x lost?
+ * its reach.
  */
-#ifndef UNPROVEN
 #define UNPROVEN(x) d[x].lost
-#endif
 typedef Disk { bit blank; bit lost; byte reach; byte reach_term };
 typedef Host { byte proof[N] };		/* of a leader: the entries that let nodes in */
 Disk d[N];

@@ -2,22 +2,24 @@
 /*
  * lost.pml - a new group, or a log that was lost or damaged (kmod/core/data_loss.c).
  *
- * A member with a new log cannot know whether the group is new, too.  So it votes for a
- * candidate whose log is empty, and for no other.  If its vote made a leader whose log
- * begins in that term the group is as new as the log, and the node takes what that leader
- * sends.  Else a leader readmits it by an entry (letin.inc).
+ * A member with a new log cannot know whether the group is new, too (kmod/core/bootstrap.c).  It
+ * polls the others, and once a majority was empty, it may vote for an empty log.  That vote makes
+ * it a normal node.  Otherwise a leader readmits it by an entry (letin.inc).  The veto of a node
+ * with entries is left out, because that node may be unreachable.
  *
  * A damaged entry is cut with all after it, and the node counts as having them.  A node that
  * cannot read its term and vote is lost, but for its log.
  *
  * Claim: no term has two leaders, and what is committed stays committed.  A log is only lost
- * while the other two have all that is committed; damage comes at any time.
+ * while the other two have all that is committed; damage comes at any time.  With ALL the poll
+ * must find all logs empty, and then one node that keeps the committed entries is enough (ONE).
  *
  * holds: -DT=3 -DL=4
  * long: -DT=3 -DL=4 -DLOSSES=2
  * long: -DT=3 -DL=5
- * fails: -DT=3 -DL=4 -DANYLEADER	a new log takes what any first leader sends
- * fails: -DT=3 -DL=4 -DLATE	a request of before the loss gets a vote
+ * holds: -DT=3 -DL=2 -DLOSSES=2 -DONE -DALL
+ * fails: -DT=3 -DL=2 -DLOSSES=2 -DONE	a majority of new logs begins a second history
+ * fails: -DT=3 -DL=2 -DLOSSES=2 -DONE -DALL -DOLDPOLL	replies from before the loss count
  * fails: -DT=3 -DL=4 -DNOREACH	a damaged log counts as what is left of it
  * fails: -DT=3 -DL=4 -DFORGETFUL	who cannot read its vote votes again
  */
@@ -33,22 +35,23 @@
 #else
 #define REACHES(x, term, index) GE(term, index, d[x].reach_term, d[x].reach)
 #endif
-/* A new log that has entries was readmitted. */
-#define UNPROVEN(x) (d[x].lost && !(d[x].blank && n[x].ln))
-#define MAYVOTE(j) (UNPROVEN(j) -> d[j].blank && n[i].ln == 0 : REACHES(j, LAST(i), n[i].ln))
-#define MAYLEAD (UNPROVEN(i) -> d[i].blank : REACHES(i, LAST(i), n[i].ln))
-#define VOTE (i + 1)
-#ifdef ANYLEADER
-#define FOUNDED(t) (TERM(l[t].e[0]) == t)
+#ifdef ALL
+#define IS_NEW(x) (d[x].blank && (polled[x] | BIT(x)) == FIRST)
 #else
-#define FOUNDED(t) (TERM(l[t].e[0]) == t && n[i].term == t && n[i].vote == l[t].id)
+#define IS_NEW(x) (d[x].blank && polled[x])
 #endif
-#define MAYTAKE(t) (!UNPROVEN(i) || (d[i].blank && FOUNDED(t)))
+#define MAYVOTE(j) (d[j].lost -> IS_NEW(j) && n[i].ln == 0 : REACHES(j, LAST(i), n[i].ln))
+#define MAYLEAD (d[i].lost -> IS_NEW(i) : REACHES(i, LAST(i), n[i].ln))
+/* An empty log campaigns with the date, which is above all terms so far. */
+#define MAYPICK(t) (n[i].ln || t > date)
+#define VOTED(x) d[x].lost = 0; date = (n[x].term > date -> n[x].term : date)
+#define MAYTAKE(t) (!d[i].lost)
 #define PAST(t) w = 0; do :: w < N -> g[t].proof[w] = 0; w++ :: else -> break od
 #include "raft.inc"
 #include "letin.inc"
 
-byte losses = LOSSES;
+byte losses = LOSSES, date;
+byte polled[N];		/* the nodes that a new log has found empty */
 /* Has x all that is committed, and knows it? */
 #define HAS_ALL(x) (!UNPROVEN(x) && REACHES(x, LAST(x), n[x].ln) && n[x].ln >= clen && \
 	(clen == 0 || n[x].e[clen - 1] == clog[clen - 1]))
@@ -65,14 +68,14 @@ byte losses = LOSSES;
 		w = k; \
 		do :: w < n[i].ln -> n[i].e[w] = 0; w++ :: else -> break od; \
 		n[i].ln = k; d[i].blank = 0; d[i].lost = 0; TIDY }
-#ifdef LATE
-/* A request of before the loss comes to the new log. */
-#define LATE_VOTE(t) \
-	:: d_step { UNPROVEN(i) && n[i].term <= t && !n[i].vote && l[t].ln && TERM(l[t].e[0]) == t -> \
-		printf("%d votes for the leader of term %d, late\n", i, t); raise(i, t); n[i].vote = l[t].id; TIDY }
+#ifdef ONE
+#define MAYLOSE(a, b) (clen && (HAS_ALL(a) || HAS_ALL(b)))
 #else
-#define LATE_VOTE(t)
+#define MAYLOSE(a, b) (HAS_ALL(a) && HAS_ALL(b) && n[a].ln && n[b].ln)
 #endif
+#define POLL(j) \
+	:: d_step { d[i].lost && d[i].blank && !IS_NEW(i) && n[j].ln == 0 && \
+		(d[j].lost -> d[j].blank : !d[j].reach) -> polled[i] = polled[i] | BIT(j) }
 
 proctype node(byte i) {
 end:	do
@@ -81,8 +84,11 @@ end:	do
 	COMMIT
 	FOR_NODES(HEAR)
 	FOR_TERMS(LET_IN)
-	:: d_step { losses && !UNPROVEN(i) && HAS_ALL((i + 1) % 3) && HAS_ALL((i + 2) % 3) ->
+	:: d_step { losses && !UNPROVEN(i) && MAYLOSE((i + 1) % 3, (i + 2) % 3) ->
 		printf("%d loses its log\n", i);
+#ifndef OLDPOLL
+		polled[i] = 0;
+#endif
 		losses--; wipe(i); d[i].lost = 1; TIDY }
 	DAMAGE(0) DAMAGE(1) DAMAGE(2)
 	:: d_step { losses && !UNPROVEN(i) && n[i].ln ->
@@ -93,7 +99,7 @@ end:	do
 		d[i].lost = 1;
 #endif
 		TIDY }
-	FOR_TERMS(LATE_VOTE)
+	POLL((i + 1) % 3) POLL((i + 2) % 3)
 	od
 }
 

@@ -23,7 +23,8 @@
  *	FITS(c)		may the voters c be a configuration?
  *	SENDS(t)	did the leader of term t send i the entry after k?
  *	COUNTS(t)	does it count what i acknowledges?
- *	VOTE		a vote for i
+ *	MAYPICK(t)	may i campaign in term t?
+ *	VOTED(x)	what else happens when x grants a vote, or wins
  *
  * Each step is one d_step of a process for the node i.
  */
@@ -34,8 +35,9 @@
 #define SENDS(t) true
 #define COUNTS(t) true
 #endif
-#ifndef VOTE
-#define VOTE 1
+#ifndef VOTED
+#define VOTED(x) skip
+#define MAYPICK(t) true
 #endif
 #define BIT(x) (1 << (x))
 #define CNT(m) (((m) & 1) + (((m) >> 1) & 1) + (((m) >> 2) & 1) + (((m) >> 3) & 1))
@@ -167,15 +169,15 @@ inline begin(these) {
 	(n[j].term < t || (n[j].term == t && !n[j].vote)) && \
 	GE(LAST(i), n[i].ln, LAST(j), n[j].ln) && MAYVOTE(j)
 #define ELECT(j, t) \
-	:: d_step { n[i].term < t && n[i].ln < L && j != i && (VOTERS(n[i].conf) & BIT(j)) && MAYLEAD && GRANTS(j, t) -> \
+	:: d_step { n[i].term < t && n[i].ln < L && j != i && (VOTERS(n[i].conf) & BIT(j)) && MAYLEAD && MAYPICK(t) && GRANTS(j, t) -> \
 		printf("%d votes for %d in term %d\n", j, i, t); \
-		raise(i, t); raise(j, t); n[i].vote = VOTE; n[j].vote = VOTE; n[i].got = BIT(i) | BIT(j); \
-		if :: QUORUM(n[i].got, n[i].conf) -> lead(i) :: else fi; TIDY }
+		raise(i, t); raise(j, t); n[i].vote = 1; n[j].vote = 1; VOTED(j); n[i].got = BIT(i) | BIT(j); \
+		if :: QUORUM(n[i].got, n[i].conf) -> VOTED(i); lead(i) :: else fi; TIDY }
 #define ELECTED(j) \
 	:: d_step { n[i].got && !(n[i].got & BIT(j)) && (VOTERS(n[i].conf) & BIT(j)) && GRANTS(j, n[i].term) -> \
 		printf("%d votes for %d in term %d, too\n", j, i, n[i].term); \
-		raise(j, n[i].term); n[j].vote = VOTE; n[i].got = n[i].got | BIT(j); \
-		if :: QUORUM(n[i].got, n[i].conf) -> lead(i) :: else fi; TIDY }
+		raise(j, n[i].term); n[j].vote = 1; VOTED(j); n[i].got = n[i].got | BIT(j); \
+		if :: QUORUM(n[i].got, n[i].conf) -> VOTED(i); lead(i) :: else fi; TIDY }
 /* i gets the next entry that the leader of term t had, and acknowledges it if that lives. */
 #define RECEIVE(t) \
 	:: d_step { l[t].ln && l[t].id != i + 1 && n[i].term <= t && MAYTAKE(t) -> \

@@ -375,7 +375,7 @@ static int features(void *arg)
 	struct raft_ioc_features *f = arg;
 
 	f->api_version = RAFT_API_VERSION;
-	f->features = RAFT_FEATURE_KEYS;
+	f->features = RAFT_FEATURE_KEYS | RAFT_FEATURE_HISTORY;
 	f->command_max = RAFT_COMMAND_MAX;
 	f->nodes_max = RAFT_NODES_MAX;
 	return 0;

@@ -103,7 +103,7 @@ AT(raft_ioc_wait, value, 8);
 AT(raft_ioc_wait, timeout_ms, 16);
 AT(raft_ioc_wait, events, 24);
 
-SIZE(raft_ioc_peer, 144);
+SIZE(raft_ioc_peer, 152);
 AT(raft_ioc_peer, addr, 16);
 AT(raft_ioc_peer, match, 32);
 AT(raft_ioc_peer, inflight, 48);
@@ -120,8 +120,9 @@ AT(raft_ioc_peer, resent_bytes, 112);
 AT(raft_ioc_peer, snapshot_acked, 120);
 AT(raft_ioc_peer, snapshot_total, 128);
 AT(raft_ioc_peer, log_size_needed, 136);
+AT(raft_ioc_peer, alarm, 144);
 
-SIZE(raft_ioc_status, 560);
+SIZE(raft_ioc_status, 584);
 AT(raft_ioc_status, group_id, 40);
 AT(raft_ioc_status, term, 56);
 AT(raft_ioc_status, first, 72);
@@ -163,6 +164,10 @@ AT(raft_ioc_status, n_keys, 512);	/* from here on version 5 */
 AT(raft_ioc_status, keys, 520);
 AT(raft_ioc_status, keys_refused, 536);
 AT(raft_ioc_status, timers_late, 544);
+AT(raft_ioc_status, history, 552);
+AT(raft_ioc_status, alarm, 560);
+AT(raft_ioc_status, alarm_detail, 568);
+AT(raft_ioc_status, no_vote_ns, 576);
 
 SIZE(raft_ioc_snapshot, 40);
 AT(raft_ioc_snapshot, fd, 8);
@@ -233,7 +238,7 @@ NUMBER(RAFT_IOC_STOP, 0x4028bb02);
 NUMBER(RAFT_IOC_ATTACH, 0x4028bb03);
 NUMBER(RAFT_IOC_PROPOSE, 0xc050bb04);
 NUMBER(RAFT_IOC_WAIT, 0xc020bb05);
-NUMBER(RAFT_IOC_STATUS, 0xc230bb06);
+NUMBER(RAFT_IOC_STATUS, 0xc248bb06);
 NUMBER(RAFT_IOC_MEMBERS, 0xc028bb07);
 NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);

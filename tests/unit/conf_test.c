@@ -62,7 +62,7 @@ static const struct bad bad[] = {
 	{ "key before any section", 0, "Id = 1\n" G P1,
 	  "t:1: \"Id\" before any section, expected [Group] first\n" },
 	{ "unknown key in [Group]", 0, G "Heartbeet = 1s\n" P1,
-	  "t:2: unknown key \"Heartbeet\" in [Group], expected Id, Node, Log, LogSize, Snapshots, Keys"
+	  "t:2: unknown key \"Heartbeet\" in [Group], expected Id, Node, Log, LogSize, Snapshots, Keys, Bootstrap"
 #define RAFT_SETTING(key, ...)		", " key
 #define RAFT_SETTING_FLAG(key, ...)	", " key
 #include "lib/settings_table.h"
@@ -411,7 +411,7 @@ static void set_test(void)
 	struct raft_ioc_status st = {
 		.name = "demo", .group_id = 5, .node_id = 3, .log_size = 1 << 20,
 		.election_timeout_ms = 500, .heartbeat_ms = 50,
-		.max_inflight = 64, .max_inflight_bytes = 1 << 20,
+		.max_inflight = 256, .max_inflight_bytes = 3 << 20,
 		.max_batch = 64, .max_uncommitted = 4 << 20,
 		.propose_timeout_ms = 30000, .priority = 2,
 		.lease_drift_ppm = 10000, .snapshot_at = 70,
@@ -450,8 +450,8 @@ static void set_test(void)
 	   set.retain_bytes == 10 && set.memory == 1 << 20 &&
 	   set.state_gid == 7, "set: all");
 	ok(writes(&now, 0x1ffff, "ElectionTimeout = 500ms\nHeartbeat = 50ms\n"
-		  "PreVote = on\nCheckQuorum = off\nJoin = off\nMaxInflight = 64\n"
-		  "MaxInflightBytes = 1048576\nMaxBatch = 64\n"
+		  "PreVote = on\nCheckQuorum = off\nJoin = off\nMaxInflight = 256\n"
+		  "MaxInflightBytes = 3145728\nMaxBatch = 64\n"
 		  "MaxUncommitted = 4194304\nProposeTimeout = 30000ms\n"
 		  "Priority = 2\nLeaseDrift = 10000ppm\nSnapshotAt = 70\n"
 		  "RetainEntries = 9\nRetainBytes = 10\n"

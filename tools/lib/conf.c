@@ -18,7 +18,7 @@
 #include <strings.h>
 
 #define ARRAY_LEN(a)		(sizeof(a) / sizeof((a)[0]))
-#define RAFT_CONF_KEYS_MAX	24	/* in a section */
+#define RAFT_CONF_KEYS_MAX	32	/* in a section */
 #define RAFT_CONF_QUOTE		64
 #define RAFT_CONF_ERRORS_MAX	100	/* more are of a file that is something else */
 
@@ -31,6 +31,7 @@ enum value_type {
 	VALUE_USERS,		/* a group of users; see raft_ioc_start.state_gid */
 	VALUE_BOOL,
 	VALUE_FLAG,		/* on: not in the flags */
+	VALUE_BOOTSTRAP,	/* all or majority, kept in the flags */
 	VALUE_PATH,
 	VALUE_SECRET,		/* the path of one; somebody may write the secret itself */
 	VALUE_ADDR,
@@ -87,6 +88,7 @@ static const struct key group_keys[] = {
 	      "an absolute path, in which %n is the node id and %g the group"),
 	GROUP("Keys", keys, VALUE_SECRET, 0, 0,
 	      "the absolute path of a file with keys, in which %n is the node id and %g the group"),
+	GROUP("Bootstrap", settings.flags, VALUE_BOOTSTRAP, 0, 0, "all or majority"),
 #include "lib/settings_table.h"
 	GROUP("Listen", listen, VALUE_ADDR, 0, 0, EXPECTED_ADDR),
 };
@@ -231,6 +233,15 @@ static int flag_store(const char *value, uint32_t flag, uint32_t *flags)
 	return ret;
 }
 
+static int bootstrap_store(const char *value, uint32_t *flags)
+{
+	if (!strcasecmp(value, "all"))
+		*flags |= RAFT_START_BOOTSTRAP_ALL;
+	else if (strcasecmp(value, "majority"))
+		return -EINVAL;
+	return 0;
+}
+
 static int value_store(const struct key *key, const char *value, void *field)
 {
 	uint64_t v = 0;
@@ -241,6 +252,8 @@ static int value_store(const struct key *key, const char *value, void *field)
 		return raft_bool_parse(value, field);
 	case VALUE_FLAG:
 		return flag_store(value, key->flag, field);
+	case VALUE_BOOTSTRAP:
+		return bootstrap_store(value, field);
 	case VALUE_ADDR:
 		return raft_addr_parse(value, field);
 	case VALUE_PATH:

@@ -81,6 +81,11 @@ void ctl_changed(void);
 bool ctl_written(void);
 int ctl_flush(int code);
 
+/* alarm.c */
+const char *ctl_alarm_word(uint32_t kind);
+const char *ctl_alarm_cause(uint32_t kind);
+void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap);
+
 /* voters.c */
 struct ctl_majority {
 	unsigned int voters;

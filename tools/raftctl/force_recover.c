@@ -415,6 +415,7 @@ static int copy_begin(struct copy *c, const struct force_recover *s,
 	copy_base(c, s);
 	c->st.term = s->term + 1;
 	c->st.commit = s->commit;
+	c->st.history = scan->state.history;
 	c->st.flags = scan->state.flags & RAFT_DISK_STATEFUL;
 	c->st.incarnation = scan->state.incarnation;
 	c->pos = c->sb.data_start;

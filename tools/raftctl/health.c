@@ -105,7 +105,10 @@ static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
 		trouble(h, "FAILED", "it has stopped (%s%s%s) and keeps its data",
 			raft_failed_name(st->failed), st->error ? ": " : "",
 			st->error ? strerror(st->error) : "");
-	else if (st->conflicts || st->dup_id_seen)
+	else if (st->alarm)
+		trouble(h, "ALARM", "node %u %s: see raftctl status", st->alarm_node,
+			ctl_alarm_cause(st->alarm));
+	else if (st->dup_id_seen)
 		trouble(h, "ALARM", "raftctl status there says what is wrong");
 	else if (st->state & RAFT_STATUS_FULL)
 		trouble(h, "LOG FULL", "its log takes no more: raftctl snapshot there makes room");
@@ -184,6 +187,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 	h->why[0] = 0;
 	if (p->flags & RAFT_PEER_SELF)
 		self_health(&w->snap, h);
+	else if (p->alarm)
+		trouble(h, "ALARM", "it %s: see raftctl status", ctl_alarm_cause(p->alarm));
 	else if (st->leader && st->role != RAFT_ROLE_LEADER)
 		h->word = p->id == st->leader ? "ok" : "-";
 	else if (p->flags & RAFT_PEER_LOST)

@@ -100,6 +100,8 @@ static const struct metric group_metrics[] = {
 	   VALUE_U64, keys_refused),
 	ST("send_errors_total", "Messages that the network layer refused.", VALUE_U64,
 	   send_errors),
+	ST("alarm_node", "Node that the oldest alarm is about, 0 if there is no alarm.", VALUE_U32,
+	   alarm_node),
 	ST("conflicts_total", "Messages that contradict the committed log.", VALUE_U64,
 	   conflicts),
 	ST("duplicate_id_datagrams_total", "Datagrams of another node that has this node's id.",

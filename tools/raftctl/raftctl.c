@@ -55,6 +55,7 @@ static const struct ctl_command commands[] = {
 	  "-l, --log PATH      its log, default /var/lib/raft/NAME.log\n"
 	  "--id ID             of the group, default a hash of NAME\n"
 	  "--log-size SIZE     of a new log, default 64M\n"
+	  "--bootstrap all     begin the group only when every voter has started\n"
 	  "--listen ADDRESS:PORT  for a node that joins later\n"
 	  "--election-timeout T, --heartbeat T, --propose-timeout T,\n"
 	  "--prevote on|off, --check-quorum on|off, --max-inflight N,\n"

@@ -26,6 +26,7 @@ enum field_type {
 	FIELD_ADDR,
 	FIELD_LISTEN,
 	FIELD_GIVEN_UP,
+	FIELD_ALARM,
 	FIELD_FLAG,		/* a bit of a u32 */
 	FIELD_KIND,		/* of a member: RAFT_MEMBER_* */
 	FIELD_KEY,		/* the id of one */
@@ -128,6 +129,11 @@ static const struct field group_fields[] = {
 	ST(timers_late, FIELD_U64),
 	ST_FLAG("state_machine", snapshot_flags, RAFT_SNAPSHOT_STATE_MACHINE),
 	ST_FLAG("snapshot_refused", snapshot_flags, RAFT_SNAPSHOT_REFUSED),
+	ST(history, FIELD_U64),
+	ST(alarm, FIELD_ALARM),
+	ST(alarm_node, FIELD_U32),
+	ST(alarm_detail, FIELD_U64),
+	ST(no_vote_ns, FIELD_U64),
 };
 
 static const struct field peer_fields[] = {
@@ -157,6 +163,8 @@ static const struct field peer_fields[] = {
 	PEER(snapshot_acked, FIELD_U64),
 	PEER(snapshot_total, FIELD_U64),
 	PEER(log_size_needed, FIELD_U64),
+	PEER(alarm, FIELD_ALARM),
+	PEER_FLAG("awaited", RAFT_PEER_AWAITED),
 };
 
 #define N_GROUP_FIELDS	(sizeof(group_fields) / sizeof(group_fields[0]))
@@ -224,6 +232,9 @@ static void field_print(const struct ctl_snapshot *snap, const void *base,
 	case FIELD_LISTEN:
 		listen_print(&snap->st.listen, addr, sizeof(addr));
 		fputs(addr, stdout);
+		break;
+	case FIELD_ALARM:
+		fputs(ctl_alarm_word(u32_at(base, f)), stdout);
 		break;
 	case FIELD_GIVEN_UP:
 		fputs(raft_given_up_word(u32_at(base, f)), stdout);
@@ -293,6 +304,9 @@ static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
 	case FIELD_LISTEN:
 		listen_print(&snap->st.listen, text, sizeof(text));
 		raft_json_str(j, f->name, text);
+		break;
+	case FIELD_ALARM:
+		raft_json_str(j, f->name, ctl_alarm_word(u32_at(base, f)));
 		break;
 	case FIELD_GIVEN_UP:
 		raft_json_str(j, f->name, raft_given_up_word(u32_at(base, f)));

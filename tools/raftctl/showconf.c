@@ -56,6 +56,8 @@ static void group_print(const struct raft_ioc_status *st)
 	/* Of a member its [Peer] says it. */
 	if (!(st->state & RAFT_STATUS_MEMBER))
 		printf("Listen = %s\n", addr);
+	if (st->start_flags & RAFT_START_BOOTSTRAP_ALL)
+		puts("Bootstrap = all");
 	keys_print(st);
 	raft_conf_write(stdout, &conf, ALL_SETTINGS);
 	if (ctl_place_now(st, log))
@@ -130,6 +132,9 @@ static void conf_describe(const char *path, const struct raft_conf *conf)
 		printf(", node %u\n", conf->node);
 	else
 		puts(", any node");
+	if (voters > 1 && !(conf->settings.flags & RAFT_START_BOOTSTRAP_ALL))
+		ctl_warn("%s: recommended: Bootstrap = all in [Group], so that reinstalled nodes cannot begin a second group",
+			 path);
 	if (*conf->name == '-')
 		ctl_warn("%s: a command takes this name only behind --, such as raftctl up -- %s",
 			 path, conf->name);

@@ -135,11 +135,17 @@ static int take(const struct snapshot_args *args)
 	code = ctl_attach(args->group, O_RDWR, &fd);
 	if (code)
 		return code;
-	/* Nothing has no index of its own. */
-	if (!index) {
-		ret = raft_ioc_status(fd, &st, NULL);
-		index = st.applied;
+	ret = raft_ioc_status(fd, &st, NULL);
+	/* The file is probably a backup that was meant for a new group. */
+	if (!ret && !args->empty && st.state & RAFT_STATUS_REJOINED) {
+		close(fd);
+		ctl_warn("%s: this node lists only itself, but has rejoined a running group. To restore a backup, start with a new Id and a new log. To take a snapshot, restart the node first",
+			 st.name);
+		return CTL_FAILED;
 	}
+	/* Nothing has no index of its own. */
+	if (!index)
+		index = st.applied;
 	if (!ret)
 		ret = raft_ioc_snapshot(fd, from, index, args->keep, &bytes);
 	close(fd);

@@ -24,7 +24,7 @@ static const char * const keys[] = {
 	"Node", "Id", "LogSize", "Listen", "ElectionTimeout", "Heartbeat",
 	"ProposeTimeout", "PreVote", "CheckQuorum", "MaxInflight",
 	"MaxInflightBytes", "MaxBatch", "MaxUncommitted", "Priority",
-	"LeaseDrift", "Keys",
+	"LeaseDrift", "Keys", "Bootstrap",
 };
 
 static const struct option options[] = {
@@ -50,6 +50,7 @@ static const struct option options[] = {
 	{ "priority", required_argument, NULL, OPT_KEY + 13 },
 	{ "lease-drift", required_argument, NULL, OPT_KEY + 14 },
 	{ "keys", required_argument, NULL, OPT_KEY + 15 },
+	{ "bootstrap", required_argument, NULL, OPT_KEY + 16 },
 	{ }
 };
 

@@ -199,7 +199,7 @@ static void counters_print(const struct raft_ioc_status *st)
 		printf("  STUCK    the disk: a write has not ended after %s\n", last);
 	}
 	if (st->conflicts)
-		printf("  ALARM  %llu messages contradict the committed log: data lost or forged\n",
+		printf("  refused  %llu messages that contradict the committed log\n",
 		       (unsigned long long)st->conflicts);
 	if (st->dup_id_seen)
 		printf("  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
@@ -294,7 +294,7 @@ static void peer_print(const struct ctl_snapshot *snap,
 	}
 	printf(" %-14s %-10s %10llu %10llu %8u %8u\n", heard,
 	       self ? "-" : p->flags & RAFT_PEER_LOST ? "lost log" :
-	       !(p->flags & RAFT_PEER_ACTIVE) ? "silent" :
+	       !(p->flags & RAFT_PEER_ACTIVE) ? (p->alarm ? "refused" : "silent") :
 	       p->flags & RAFT_PEER_FULL ? "full" :
 	       p->flags & RAFT_PEER_SNAPSHOT ? "snapshot" :
 	       p->flags & RAFT_PEER_REPLICATE ? "replicate" : "probe",
@@ -363,6 +363,7 @@ static void page_print(const struct ctl_snapshot *snap)
 	snapshot_print(&snap->st);
 	room_print(snap);
 	members_print(snap);
+	ctl_alarms_print(stdout, snap);
 	voters_print(snap);
 	counters_print(&snap->st);
 	paths_print(snap);

@@ -159,6 +159,18 @@ static int address_check(const struct raft_conf *conf,
 	return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
 }
 
+static int bootstrap_check(int fd, const struct raft_conf *conf)
+{
+	struct raft_ioc_features f;
+
+	if (!(conf->settings.flags & RAFT_START_BOOTSTRAP_ALL) ||
+	    (!raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_HISTORY))
+		return CTL_OK;
+	ctl_warn("%s: the loaded module is too old for Bootstrap = all: load the new module, or remove the line",
+		 conf->name);
+	return CTL_FAILED;
+}
+
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
@@ -349,7 +361,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		ret = running(fd, conf, path, opt);
 		goto close_device;
 	}
-	ret = address_check(conf, &start, members);
+	ret = address_check(conf, &start, members) ?: bootstrap_check(fd, conf);
 	if (!ret && !ctl_keys_plain(ring)) {
 		ret = ctl_keys_known(fd, conf->name);
 		start.keys = (uintptr_t)ring->key;

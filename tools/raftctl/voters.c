@@ -38,6 +38,8 @@ bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 		return !st->failed && !(st->state & RAFT_STATUS_LOST);
 	if (st->role == RAFT_ROLE_LEADER)
 		return p->flags & RAFT_PEER_ACTIVE;
+	if (p->alarm && p->alarm != RAFT_ALARM_DUPLICATE)
+		return false;
 	return p->heard_ns < ASKS_WITHIN * st->election_timeout_ms * RAFT_NS_PER_MS;
 }
 
@@ -53,6 +55,9 @@ static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
 		m.heard += ctl_heard(snap, &snap->peers[i]);
 	}
 	m.needed = m.voters / 2 + 1;
+	if (snap->st.start_flags & RAFT_START_BOOTSTRAP_ALL &&
+	    (snap->st.state & (RAFT_STATUS_UNPROVEN | RAFT_STATUS_LOST)) == RAFT_STATUS_UNPROVEN)
+		m.needed = m.voters;
 	return m;
 }
 
@@ -140,4 +145,5 @@ void ctl_why(const char *group)
 	else if (st->leader && st->leader != st->node_id)
 		ctl_warn("%s: raftctl status at node %u, the leader, may say more",
 			 st->name, st->leader);
+	ctl_alarms_print(stderr, &snap);
 }

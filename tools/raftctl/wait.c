@@ -51,6 +51,7 @@ static void waiting_tell(int fd, char told[CTL_VOTERS_LEN])
 	strcpy(told, text);
 	ctl_warn("%s: waiting for a leader: %s%s", snap.st.name,
 		 snap.st.n_peers ? "voters: " : "", text);
+	ctl_alarms_print(stderr, &snap);
 }
 
 static int leader_wait(int fd, uint32_t timeout_ms, struct raft_ioc_wait *result)

@@ -277,6 +277,7 @@ static void state_json(struct dump *d, const struct raft_disk_scan *s)
 	raft_json_u64(j, "reach", st->reach);
 	raft_json_u64(j, "reach_term", st->reach_term);
 	raft_json_u64(j, "promise", st->promise);
+	raft_json_u64(j, "history", st->history);
 	raft_json_bool(j, "closed", st->flags & RAFT_DISK_CLEAN);
 	raft_json_close(j, '}');
 	point_json(j, "base", &st->base);

@@ -54,6 +54,7 @@ struct check {
 	u64 *term;			/* term in which each was first seen to be committed */
 	struct chk_log log;		/* committed */
 	u64 committed;
+	u64 history;			/* its name */
 	u64 cap;
 };
 
@@ -475,6 +476,8 @@ void check_sent(struct sim *s, struct sim_node *n, const struct raft_msg *m)
 {
 	bool no = m->flags & RAFT_MSG_REJECT;
 
+	if (s->slipped)
+		sim_slip_check_sent(s, n, m);
 	switch ((enum raft_msg_type)m->type) {
 	case RAFT_MSG_PREVOTE:
 		check_campaign(s, n);
@@ -602,6 +605,21 @@ static void check_peers(struct sim *s, struct sim_node *n,
 	}
 }
 
+/* No false alarms. A node whose incarnation went back may rightly report a duplicate id. */
+static void check_one_history(struct sim *s, const struct sim_node *n)
+{
+	const struct raft_status *st = &n->st;
+
+	if (s->preset_commit)
+		return;
+	if (st->conflicts || (st->alarm.kind && st->alarm.kind != RAFT_ALARM_DUPLICATE))
+		sim_fail(s, "node %u has a conflict with node %u: %s", n->id, st->alarm.node,
+			 raft_alarm_name(st->alarm.kind));
+	s->check->history = s->check->history ?: st->history;
+	if (st->history && st->history != s->check->history)
+		sim_fail(s, "node %u has another name for the history", n->id);
+}
+
 /* Else a boot would need memory for all evicted entries. */
 static void check_hint(struct sim *s, struct sim_node *n)
 {
@@ -646,6 +664,7 @@ void check_step(struct sim *s, struct sim_node *n,
 	if (st->failed)
 		return;
 	check_hint(s, n);
+	check_one_history(s, n);
 	if (st->role == RAFT_LEADER &&
 	    (old->role != RAFT_LEADER || old->term != st->term))
 		check_leader(s, n);
@@ -658,7 +677,7 @@ void check_step(struct sim *s, struct sim_node *n,
 	check_config_step(s, n);
 	why = raft_check(n->r);
 	if (why)
-		sim_fail(s, "node %u: the core finds: %s", n->id, why);
+		sim_fail_always(s, "node %u: the core finds: %s", n->id, why);
 }
 
 /**

@@ -302,6 +302,16 @@ static bool cond_logs(struct sim *s, const struct scn_cond *c, struct text *got)
 	return equal;
 }
 
+static bool cond_alarm(struct sim *s, const struct scn_cond *c, struct text *got)
+{
+	struct sim_node *n = running(s, c->id, got);
+
+	if (!n)
+		return false;
+	add(got, "%s", raft_alarm_name(n->st.alarm.kind));
+	return n->st.alarm.kind == c->value;
+}
+
 static bool cond_failed(struct sim *s, const struct scn_cond *c,
 			struct text *got)
 {
@@ -336,6 +346,8 @@ bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size)
 		return cond_leaders(s, 1, &text);
 	case SCN_COND_ROLE:
 		return cond_role(s, c, &text);
+	case SCN_COND_ALARM:
+		return cond_alarm(s, c, &text);
 	case SCN_COND_TERM:
 	case SCN_COND_VOTE:
 	case SCN_COND_COMMIT:

@@ -725,6 +725,12 @@ void sim_disk_wipe(struct sim *s, struct sim_node *n)
 	n->wiped++;
 }
 
+/* Append @e to the log on the disk of the stopped node @n. */
+void sim_disk_add(struct sim_node *n, const struct raft_entry *e)
+{
+	durable_entry(n, e, check_chain(n->disk.n ? n->disk.chain[n->disk.n - 1] : 0, e));
+}
+
 /**
  * sim_disk_preset() - fill the log of a stopped node
  * @s: simulation
@@ -736,7 +742,6 @@ void sim_disk_preset(struct sim *s, struct sim_node *n,
 {
 	struct raft_entry e = { .type = RAFT_ENTRY_COMMAND };
 	struct sim_payload *p;
-	u64 chain = 0;
 	char text[48];
 	u32 i;
 
@@ -749,8 +754,7 @@ void sim_disk_preset(struct sim *s, struct sim_node *n,
 		e.term = terms->term[i];
 		e.payload = n->witness ? NULL : p;
 		e.len = n->witness ? 0 : p->len;
-		chain = check_chain(chain, &e);
-		durable_entry(n, &e, chain);
+		sim_disk_add(n, &e);
 		raft_payload_put(p);
 	}
 }

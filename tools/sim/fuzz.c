@@ -30,11 +30,12 @@ static const struct {
 	u32 share;
 	void (*run)(struct fuzz *f, u32 max);
 } modes[SIM_MODES] = {
-	[SIM_LIFE] = { "life", 400, fuzz_life },
+	[SIM_LIFE] = { "life", 350, fuzz_life },
 	[SIM_UNEVEN] = { "uneven", 200, fuzz_uneven },
 	[SIM_STAY] = { "stay", 195, fuzz_stay },
 	[SIM_FULL] = { "full", 200, fuzz_full },
 	[SIM_LONG] = { "long", 5, fuzz_long },
+	[SIM_SLIPS] = { "slips", 50, fuzz_slips },
 };
 
 struct options {
@@ -77,6 +78,8 @@ static struct sim *run_seed(u64 seed, const struct sim_life *life)
 
 	fuzz_begin(&f, seed, life);
 	modes[mode_of(seed, life)].run(&f, life->max_actions);
+	if (mode_of(seed, life) == SIM_SLIPS)
+		return f.s;
 	if (!f.s->failed[0])
 		fuzz_liveness(&f);
 	if (!f.s->failed[0])
@@ -349,7 +352,7 @@ int sim_fuzz_command(int argc, char **argv)
 
 	if (!parse_options(argc, argv, &o)) {
 		fprintf(stderr,
-			"usage: raft-sim fuzz --seeds A..B [--mode life|uneven|stay|full|long] [--jobs N] [--max-actions N]\n"
+			"usage: raft-sim fuzz --seeds A..B [--mode life|uneven|stay|full|long|slips] [--jobs N] [--max-actions N]\n"
 			"                     [--keep-going] [--trace] [--history FILE] [--history-alone]\n"
 			"--history writes FILE.register and FILE.list, of one seed\n");
 		return 2;

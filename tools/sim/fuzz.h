@@ -101,6 +101,9 @@ struct sim_node *fuzz_must_remove(struct fuzz *f, u32 k);
 /* fuzz_stay.c */
 void fuzz_stay(struct fuzz *f, u32 max);
 
+/* fuzz_slips.c */
+void fuzz_slips(struct fuzz *f, u32 max);
+
 /* fuzz_long.c */
 void fuzz_long(struct fuzz *f, u32 max);
 

@@ -171,6 +171,8 @@ static void act_crash(struct fuzz *f, struct sim_node *n)
 	}
 	sim_trace(f->s, "node %u crashes, %llu parts of its write are there",
 		  n->id, (unsigned long long)units);
+	if (!units && f->s->count.crashes % 4 == 0)
+		sim_slip_store_commit(n);
 	sim_disk_crash(f->s, n, units);
 	sim_crash(f->s, n);
 }

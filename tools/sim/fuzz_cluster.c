@@ -159,8 +159,7 @@ static void members(struct fuzz *f)
 		learners = (u32)fuzz_between(f, 1, 2);
 	if (f->changes)
 		blank = (u32)fuzz_between(f, 0, 3);
-	/* With an even number, each half can lack entries that the other one has: data_loss.c. */
-	s->cfg.unproven = voters % 2 && fuzz_percent(f, f->changes ? 30 : 60);
+	s->cfg.unproven = fuzz_percent(f, f->changes ? 30 : 60);
 	/* Which nodes may lose their disks then is a matter of chance: fuzz_may_lose(). */
 	if (s->cfg.unproven && f->changes)
 		f->hopeless = true;

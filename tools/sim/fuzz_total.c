@@ -16,7 +16,8 @@ struct total {
 	u32 modes;		/* modes that must have it: 1 << enum sim_mode */
 };
 
-#define ALL		U32_MAX
+#define SLIPS		(1U << SIM_SLIPS)
+#define ALL		(~SLIPS)
 #define LIFE		(1U << SIM_LIFE | UNEVEN | FULL)
 #define LONG		(1U << SIM_LONG)
 #define UNEVEN		(1U << SIM_UNEVEN)
@@ -49,6 +50,9 @@ static const struct total totals[] = {
 	TOTAL("faults that stayed", stays, STAY),
 	TOTAL("newcomers", newcomers, LONG),
 	TOTAL("of them back again", returns, LONG),
+	LINE_ENDS,
+	TOTAL("slips of the operator", slips, SLIPS),
+	TOTAL("runs that end with an alarm", alarms, SLIPS),
 	LINE_ENDS,
 	TOTAL("disk failures", disk_failures, LIFE),
 	TOTAL("disks lost", wipes, LIFE),

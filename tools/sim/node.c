@@ -285,8 +285,7 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		ev->type = RAFT_EV_TICK;
 		s->asked = NULL;
 		if (again++ > 10000)
-			sim_fail(s, "node %u asks for one more step for ever",
-				 n->id);
+			sim_fail_always(s, "node %u asks for one more step for ever", n->id);
 		/* Before a TICK looks at deadlines, the node reads its inbox. */
 	} while ((s->up.flags & RAFT_UP_AGAIN) && !n->inbox);
 }
@@ -304,7 +303,7 @@ void sim_tick(struct sim *s, struct sim_node *n)
 	sim_event(s, n, &ev);
 	/* A deadline that stays in the past would be a busy loop. */
 	if (n->deadline <= s->now && !s->failed[0] && n->running && !n->failed)
-		sim_fail(s, "node %u: deadline is not in the future", n->id);
+		sim_fail_always(s, "node %u: deadline is not in the future", n->id);
 }
 
 static void item_keep(struct sim_node *n, const struct sim_item *item)
@@ -520,6 +519,9 @@ void sim_option(struct raft_config *cfg, enum scn_option option, u64 value)
 	case SCN_OPT_CHECK_QUORUM:
 		cfg->check_quorum = value;
 		break;
+	case SCN_OPT_BOOTSTRAP_ALL:
+		cfg->bootstrap_all = value;
+		break;
 	case SCN_OPT_UNPROVEN:
 		cfg->unproven = value;
 		break;
@@ -555,7 +557,9 @@ static void configure(struct sim *s, struct sim_node *n,
 			sim_option(cfg, i, n->opt[i]);
 	cfg->unproven |= n->disk.hs.reach == RAFT_REACH_LOST;
 	/* The option is for members: a blank node may always have lost a log. */
-	if (n->member && !n->blank)
+	if (n->lists)
+		cfg->n_members = sim_slip_members(n, cfg->members);
+	else if (n->member && !n->blank)
 		cfg->n_members = sim_initial(s, cfg->members);
 	else
 		cfg->unproven = true;
@@ -659,7 +663,7 @@ static void begin_clocks(struct sim *s, struct sim_node *n)
 /**
  * sim_behind() - set the wall clock of a node back, also for the first boot of a log
  * @n: node that does not run
- * @time: by this much, ns
+ * @time: by this much, ns; a negative amount sets it ahead
  */
 void sim_behind(struct sim_node *n, u64 time)
 {
@@ -677,7 +681,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 {
 	/* If its clock is behind, some nodes may ignore a new log for ever. */
 	u64 behind = n->disk.incarnation || n->unset ? n->behind : 0;
-	u64 wall = 1000000000000000000ULL + s->now - behind;
+	u64 wall = SIM_WALL_CLOCK + s->now - behind;
 	struct raft_event ev = { .type = RAFT_EV_TICK };
 
 	begin_clocks(s, n);
@@ -685,7 +689,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 		n->released = sim_chance(s, SIM_MILLION / 2);
 	/* The incarnation is the wall clock, or the last one plus 1 if that is larger. */
 	n->boot = ++s->boots;
-	n->incarnation = max(n->disk.incarnation + 1, wall + n->boot);
+	n->incarnation = raft_incarnation_at(n->disk.incarnation + 1, wall + n->boot);
 	n->disk.incarnation = n->incarnation;
 	n->disk.dead = false;
 	n->running = true;

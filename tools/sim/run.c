@@ -140,6 +140,7 @@ static bool do_preset(struct run *r)
 		n->disk.hs.vote = d->vote;
 	} else {
 		n->disk.hs.commit = d->value;
+		r->s->preset_commit = true;
 	}
 	raise_term(&n->disk);
 	return true;
@@ -381,6 +382,51 @@ static bool do_node(struct run *r)
 	return true;
 }
 
+static bool do_slip(struct run *r)
+{
+	r->s->slipped = true;
+	return true;
+}
+
+static bool do_copy(struct run *r)
+{
+	struct sim_node *n = known(r, r->d->id);
+
+	return n && (sim_slip_copy(r->s, n) || error(r, "expected a disk without a snapshot"));
+}
+
+static bool do_restore(struct run *r)
+{
+	struct sim_node *n = stopped(r, r->d->id);
+
+	if (!n || !n->copy)
+		return error(r, "expected a copy of the disk of node %u", r->d->id);
+	sim_slip_restore(r->s, n);
+	return true;
+}
+
+static bool do_list(struct run *r)
+{
+	struct sim_node *n = stopped(r, r->d->id);
+	u32 i;
+
+	if (!n)
+		return false;
+	n->lists = 0;
+	for (i = 0; i < r->d->ids.n; i++)
+		n->lists |= 1ULL << (r->d->ids.id[i] - 1);
+	return true;
+}
+
+static bool do_year(struct run *r)
+{
+	struct sim_node *n = stopped(r, r->d->id);
+
+	if (n)
+		sim_behind(n, SIM_WALL_CLOCK - (r->d->value - 1970) * SIM_YEAR);
+	return n;
+}
+
 /* A running node, whose core can be asked at once. */
 static struct sim_node *awake(struct run *r, u32 id)
 {
@@ -543,6 +589,11 @@ static bool (*const todo[])(struct run *r) = {
 	[SCN_RESTART] = do_node,
 	[SCN_WIPE] = do_node,
 	[SCN_BEHIND] = do_node,
+	[SCN_YEAR] = do_year,
+	[SCN_SLIP] = do_slip,
+	[SCN_LIST] = do_list,
+	[SCN_COPY] = do_copy,
+	[SCN_RESTORE] = do_restore,
 	[SCN_RELEASED] = do_released,
 	[SCN_PAUSE] = do_node,
 	[SCN_RESUME] = do_node,

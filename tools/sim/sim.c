@@ -84,11 +84,11 @@ bool sim_chance(struct sim *s, u32 millionths)
 }
 
 /**
- * sim_fail() - an invariant is broken; the first one is kept
+ * sim_fail_always() - an invariant is broken; the first one is kept
  * @s: simulation
  * @fmt: printf format
  */
-void sim_fail(struct sim *s, const char *fmt, ...)
+void sim_fail_always(struct sim *s, const char *fmt, ...)
 {
 	va_list args;
 
@@ -196,6 +196,7 @@ void sim_free(struct sim *s)
 			continue;
 		sim_crash(s, n);
 		sim_disk_wipe(s, n);
+		sim_slip_free_copy(n);
 		free(n->disk.e);
 		free(n->disk.chain);
 		free(n->log.term);

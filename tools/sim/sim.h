@@ -23,6 +23,8 @@
 #define SIM_MAX_ID		SCN_MAX_IDS
 #define SIM_DELAY		100000ULL	/* ns, message and disk write */
 #define SIM_EPOCH		1000000000ULL	/* ns, where time begins */
+#define SIM_WALL_CLOCK		1000000000000000000ULL	/* ns since 1970 at that time */
+#define SIM_YEAR		31557600000000000ULL	/* ns */
 #define SIM_SOCKET_BUFFER	256		/* messages that wait while paused */
 #define SIM_LAST_EVENTS		40		/* kept for a failure report */
 #define SIM_TABLE		1024		/* extents of log memory */
@@ -261,6 +263,8 @@ struct sim_node {
 	u32 n_lost;
 	u64 stopped_at;		/* when it crashed */
 	bool blank;		/* boots without the initial configuration */
+	u64 lists;		/* or, if not 0, with these voters: bit id - 1 */
+	struct sim_disk_copy *copy;	/* of its disk, or NULL */
 	bool released;		/* boots the released version */
 	bool lean;		/* fuzzer: may lack commands */
 	s32 skew;		/* its clocks are fast, millionths */
@@ -375,6 +379,8 @@ struct sim_count {
 	u64 rotten;		/* snapshots, found at a boot or when sent */
 	u64 mended;		/* of them, by one of another node */
 	u64 forgot;		/* hard states */
+	u64 slips;		/* mistakes of the operator */
+	u64 alarms;		/* runs that ended with an alarm */
 	u64 partitions;
 	u64 pauses;
 	u64 full;		/* proposals that found no room */
@@ -430,6 +436,8 @@ struct sim {
 	bool fuzz;
 	bool cuts;		/* nodes cut logs that are half full */
 	bool ordered;		/* a test had a node campaign: no promise holds */
+	bool slipped;		/* an operator may have made a second history: slip.c */
+	bool preset_commit;	/* a scenario has set a commit index, perhaps a false one */
 	bool waits;		/* fuzzer: it waits at its end for what is damaged */
 	bool history_alone;	/* must find stale reads and what is applied twice */
 	u64 window;		/* newest entries in memory, U64_MAX: all */
@@ -480,8 +488,14 @@ void sim_schedule(struct sim *s, const struct sim_event *ev);
 bool sim_next(struct sim *s, u64 until);
 void sim_run(struct sim *s, u64 until);
 void sim_settle(struct sim *s);
-void sim_fail(struct sim *s, const char *fmt, ...)
+void sim_fail_always(struct sim *s, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+/* A rule is broken that holds only as long as the operator has made no mistake. */
+#define sim_fail(s, ...) ({					\
+	struct sim *sim_ = (s);					\
+	if (!sim_->slipped)					\
+		sim_fail_always(sim_, __VA_ARGS__);		\
+})
 void sim_unkept(struct sim *s, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void *sim_alloc(size_t size);
@@ -603,6 +617,7 @@ u64 sim_disk_units(const struct sim_node *n);
 void sim_disk_crash(struct sim *s, struct sim_node *n, u64 units);
 void sim_disk_preset(struct sim *s, struct sim_node *n,
 		     const struct scn_terms *terms);
+void sim_disk_add(struct sim_node *n, const struct raft_entry *e);
 void sim_disk_wipe(struct sim *s, struct sim_node *n);
 u64 sim_disk_room(const struct sim_node *n);
 const struct raft_entry *sim_entry(const struct sim_node *n, u64 index);
@@ -625,6 +640,15 @@ void sim_snapshot_store(struct sim *s, struct sim_node *n,
 bool sim_snapshot_install(struct sim *s, struct sim_node *n,
 			  const struct raft_snapshot *of);
 void sim_snapshot_wipe(struct sim_node *n);
+
+/* slip.c */
+void sim_slip_store_commit(struct sim_node *n);
+bool sim_slip_copy(struct sim *s, struct sim_node *n);
+void sim_slip_restore(struct sim *s, struct sim_node *n);
+void sim_slip_free_copy(struct sim_node *n);
+u32 sim_slip_members(const struct sim_node *n, struct raft_member *m);
+bool sim_slip_agree(const struct sim_node *a, const struct sim_node *b, u64 index);
+void sim_slip_check_sent(struct sim *s, const struct sim_node *n, const struct raft_msg *m);
 
 /* payload.c */
 struct sim_payload *sim_payload_new(const char *text, u64 size, u64 id);
@@ -728,6 +752,7 @@ enum sim_mode {
 	SIM_STAY,
 	SIM_FULL,
 	SIM_LONG,
+	SIM_SLIPS,
 	SIM_MODES
 };
 

@@ -109,7 +109,7 @@
 #include <linux/ioctl.h>
 #include <linux/types.h>
 
-#define RAFT_API_VERSION	5
+#define RAFT_API_VERSION	6
 #define RAFT_NAME_LEN		32	/* with the terminating NUL */
 #define RAFT_COMMAND_MAX	1048576	/* bytes: 1 MiB */
 #define RAFT_NODES_MAX		16
@@ -188,6 +188,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_BATCH	0x200	/* RAFT_IOC_PROPOSE_BATCH */
 #define RAFT_FEATURE_KEYS	0x400	/* RAFT_SET_KEYS, struct raft_ioc_key */
 #define RAFT_FEATURE_FENCE	0x800	/* RAFT_IOC_FENCE */
+#define RAFT_FEATURE_HISTORY	0x1000	/* @history, @alarm, RAFT_START_BOOTSTRAP_ALL */
 #define RAFT_FEATURE_RECORD_SESSIONS 0x2000	/* RAFT_ATTACH_SESSIONS; @client of APPLIED */
 #define RAFT_FEATURE_ASYNC_WRITE 0x4000	/* ordered io_uring writes, RAFT_IOC_CANCEL */
 #define RAFT_FEATURE_STATE_MACHINE 0x8000	/* RAFT_ATTACH_STATE_MACHINE */
@@ -232,6 +233,7 @@ struct raft_ioc_member {
 #define RAFT_START_LOST_NOTHING	0x10	/* no earlier log was lost: vote */
 #define RAFT_START_SNAPSHOTS	0x20	/* @snapshot_fd is valid */
 #define RAFT_START_NO_JOIN	0x40	/* reject RAFT_IOC_JOIN from other nodes */
+#define RAFT_START_BOOTSTRAP_ALL 0x80	/* begin a group only if every voter's log is empty */
 
 /**
  * struct raft_ioc_start - RAFT_IOC_START: start a node of a group
@@ -989,6 +991,8 @@ struct raft_ioc_set {
  * @snapshot_total: leader only: size of the outgoing snapshot, 0 if there is none
  * @log_size_needed: leader only: the log filled up before it had caught up from a snapshot, and
  *	a log of this size would have sufficed.  0 otherwise, and once it has caught up
+ * @alarm: RAFT_ALARM_* about this member
+ * @reserved: 0
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -1013,6 +1017,8 @@ struct raft_ioc_peer {
 	__u64 snapshot_acked;
 	__u64 snapshot_total;
 	__u64 log_size_needed;
+	__u32 alarm;
+	__u32 reserved;
 };
 
 #define RAFT_PEER_ACTIVE	0x100	/* responded within an election timeout */
@@ -1021,8 +1027,17 @@ struct raft_ioc_peer {
 #define RAFT_PEER_LOST		0x800	/* has a new log, and is not readmitted yet */
 #define RAFT_PEER_SNAPSHOT	0x1000	/* is receiving a snapshot */
 #define RAFT_PEER_FULL		0x2000	/* leader only: the member's log is full */
+#define RAFT_PEER_AWAITED	0x4000	/* first election: its log is not known to be empty */
+#define RAFT_PEER_NOT_EMPTY	0x8000	/* first election: its entries prevent a new group */
 #define RAFT_PEER_FIT		0x40000	/* fit to lead, see struct raft_ioc_fit */
 #define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
+
+/* An alarm ends ten election timeouts after its cause was last seen. */
+#define RAFT_ALARM_NONE		0
+#define RAFT_ALARM_HISTORY	1	/* the node's log belongs to another history */
+#define RAFT_ALARM_MEMBERS	2	/* the node began with another list of members */
+#define RAFT_ALARM_DIVERGED	3	/* the node's log contradicts committed entries */
+#define RAFT_ALARM_DUPLICATE	4	/* two machines use the node's id */
 
 #define RAFT_GIVEN_UP_SILENT	2	/* it made no progress */
 #define RAFT_GIVEN_UP_SLOW	3	/* it never caught up */
@@ -1034,6 +1049,7 @@ struct raft_ioc_peer {
 /* Unproven in a group that is not new.  If the log has entries, term and vote were unreadable. */
 #define RAFT_STATUS_LOST	0x10
 #define RAFT_STATUS_FULL	0x20	/* the log is full and needs a snapshot */
+#define RAFT_STATUS_REJOINED	0x40	/* started as a new group of one, but was readmitted */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group
@@ -1117,7 +1133,15 @@ struct raft_ioc_peer {
  * @keys: key ids, the sending key first; 0 stands for plaintext
  * @keys_refused: datagrams rejected for an unknown or missing key, a bad tag, or as replays
  * @timers_late: deadlines that were handled more than a tenth of the election timeout late
- * @history: name of the history that the log belongs to, 0 while unknown
+ * @history: name of the log's history, usually the date of its first entry in ms since 1970.
+ *	A stored state belongs to this log only if both @group_id and @history are equal.  0:
+ *	unknown, before the first commit or if an older version compacted entry 1 on all nodes
+ * @alarm: RAFT_ALARM_*: the oldest alarm in force
+ * @alarm_node: the node that @alarm is about; it need not be a member
+ * @alarm_detail: RAFT_ALARM_HISTORY: that node's history.  RAFT_ALARM_DIVERGED: an index at which
+ *	the logs differ.  RAFT_ALARM_DUPLICATE of this node: the member that ignores this node
+ * @no_vote_ns: how long this node will still refuse to vote, because its election timeout was
+ *	longer before; usually 0
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1200,6 +1224,10 @@ struct raft_ioc_status {
 	__u64 keys_refused;
 	__u64 timers_late;
 	__u64 history;
+	__u32 alarm;
+	__u32 alarm_node;
+	__u64 alarm_detail;
+	__u64 no_vote_ns;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* the node has snapshot files */

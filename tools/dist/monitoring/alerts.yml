@@ -79,8 +79,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Another machine runs as node {{ $labels.node }} of {{ $labels.group }}, too: stop one of them"
+      - alert: RaftAlarm
+        expr: raft_alarm_node > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} is in conflict with node {{ $value }}: raftctl status there says what to do"
       - alert: RaftDataLost
-        expr: raft_conflicts_total > 0
+        expr: increase(raft_conflicts_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} got messages that contradict its log: a node lost data, or they are forged"

@@ -331,6 +331,14 @@ static bool failed_is(struct run *r, u32 id, char *got, size_t size)
 	return say(st.failed, got, size, "node %u works", id);
 }
 
+static bool alarm_is(struct run *r, const struct scn_cond *c, char *got, size_t size)
+{
+	struct raft_ioc_status st;
+
+	run_status(r, c->id, &st);
+	return say(st.alarm == c->value, got, size, "%s", raft_alarm_name(st.alarm));
+}
+
 /* The configuration in force at a node; a joint one has no list of voters. */
 static bool members_are(struct run *r, const struct scn_cond *c, bool learners,
 			char *got, size_t size)
@@ -381,6 +389,8 @@ bool run_cond(struct run *r, const struct scn_cond *c, char *got, size_t size)
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
 		return number_is(r, c, got, size);
+	case SCN_COND_ALARM:
+		return alarm_is(r, c, got, size);
 	case SCN_COND_LOG:
 		return log_is(r, c, got, size);
 	case SCN_COND_APPLIED:

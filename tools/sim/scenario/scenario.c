@@ -106,6 +106,7 @@ static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 		{ "heartbeat", SCN_OPT_HEARTBEAT },
 		{ "prevote", SCN_OPT_PREVOTE },
 		{ "check_quorum", SCN_OPT_CHECK_QUORUM },
+		{ "bootstrap", SCN_OPT_BOOTSTRAP_ALL },
 		{ "unproven", SCN_OPT_UNPROVEN },
 		{ "max_inflight", SCN_OPT_MAX_INFLIGHT },
 		{ "max_batch", SCN_OPT_MAX_BATCH },
@@ -133,6 +134,12 @@ static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 		if (!one)
 			break;
 		return parse_switch(p, &d->value);
+	case SCN_OPT_BOOTSTRAP_ALL:
+		if (one)
+			break;
+		d->value = parse_is(p, "all");
+		return d->value || parse_is(p, "majority") ||
+		       parse_error(p, "expected all or majority");
 	case SCN_OPT_PREVOTE:
 	case SCN_OPT_CHECK_QUORUM:
 		return parse_switch(p, &d->value);
@@ -224,6 +231,19 @@ static bool dir_node(struct parse *p, struct scn_dir *d)
 static bool dir_behind(struct parse *p, struct scn_dir *d)
 {
 	return parse_id(p, &d->id) && parse_time(p, &d->time);
+}
+
+static bool dir_year(struct parse *p, struct scn_dir *d)
+{
+	if (!parse_id(p, &d->id) || !parse_number(p, "a year", &d->value))
+		return false;
+	return (d->value > 1970 && d->value <= 2262) ||
+	       parse_error(p, "expected a year from 1971 to 2262");
+}
+
+static bool dir_list(struct parse *p, struct scn_dir *d)
+{
+	return parse_id(p, &d->id) && parse_ids(p, &d->ids);
 }
 
 static bool dir_released(struct parse *p, struct scn_dir *d)
@@ -386,6 +406,11 @@ static const struct {
 	{ "restart", SCN_RESTART, dir_node },
 	{ "wipe", SCN_WIPE, dir_node },
 	{ "behind", SCN_BEHIND, dir_behind },
+	{ "year", SCN_YEAR, dir_year },
+	{ "slip", SCN_SLIP, dir_nothing },
+	{ "list", SCN_LIST, dir_list },
+	{ "copy", SCN_COPY, dir_node },
+	{ "restore", SCN_RESTORE, dir_node },
 	{ "released", SCN_RELEASED, dir_released },
 	{ "pause", SCN_PAUSE, dir_node },
 	{ "resume", SCN_RESUME, dir_node },

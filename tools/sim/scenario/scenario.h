@@ -59,6 +59,11 @@ enum scn_op {
 	SCN_COMPACT,		/* id, value */
 	SCN_SET,		/* id, option, value */
 	SCN_BEHIND,		/* id, time */
+	SCN_YEAR,		/* id, value */
+	SCN_SLIP,
+	SCN_LIST,		/* id, ids */
+	SCN_COPY,		/* id */
+	SCN_RESTORE,		/* id */
 	SCN_RELEASED,		/* ids */
 };
 
@@ -67,6 +72,7 @@ enum scn_option {
 	SCN_OPT_HEARTBEAT,		/* ns */
 	SCN_OPT_PREVOTE,		/* 0, 1 */
 	SCN_OPT_UNPROVEN,		/* 0, 1 */
+	SCN_OPT_BOOTSTRAP_ALL,		/* 0, 1 */
 	SCN_OPT_CHECK_QUORUM,		/* 0, 1 */
 	SCN_OPT_MAX_INFLIGHT,		/* messages */
 	SCN_OPT_MAX_BATCH,		/* entries in an append */
@@ -99,6 +105,7 @@ enum scn_cond_type {
 	SCN_COND_LEADER_NONE,
 	SCN_COND_LEADER_ONE,
 	SCN_COND_ROLE,		/* id, cmp, value: enum raft_role */
+	SCN_COND_ALARM,		/* id, value: RAFT_ALARM_* */
 	SCN_COND_TERM,		/* id, cmp, value */
 	SCN_COND_VOTE,		/* id, cmp, value */
 	SCN_COND_COMMIT,	/* id, cmp, value */

@@ -33,7 +33,7 @@ static const char *const roles[] = {
 bool parse_cond_word(const char *word)
 {
 	static const char *const words[] = {
-		"leader", "none", "one", "role", "follower", "precandidate",
+		"leader", "none", "one", "role", "follower", "precandidate", "alarm",
 		"candidate", "learner", "witness", "term", "vote", "commit", "last", "log",
 		"applied", "voters", "learners", "committed", "failed",
 		"unknown", "pending", "index", "logs", "equal", "within", "-",
@@ -161,6 +161,16 @@ static bool cond_role(struct parse *p, struct scn_cond *c)
 	return choice(p, "a role", roles, ARRAY_SIZE(roles), &c->value);
 }
 
+static bool cond_alarm(struct parse *p, struct scn_cond *c)
+{
+	const char *names[RAFT_ALARM_DUPLICATE + 1];
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(names); i++)
+		names[i] = raft_alarm_name(i);
+	return parse_id(p, &c->id) && choice(p, "an alarm", names, ARRAY_SIZE(names), &c->value);
+}
+
 static bool cond_log(struct parse *p, struct scn_cond *c)
 {
 	return parse_id(p, &c->id) && parse_terms(p, &c->terms);
@@ -242,6 +252,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 	} conds[] = {
 		{ "leader", SCN_COND_LEADER, cond_leader },
 		{ "role", SCN_COND_ROLE, cond_role },
+		{ "alarm", SCN_COND_ALARM, cond_alarm },
 		{ "term", SCN_COND_TERM, cond_number },
 		{ "vote", SCN_COND_VOTE, cond_number },
 		{ "commit", SCN_COND_COMMIT, cond_number },

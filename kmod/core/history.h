@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * history.h - the rules that keep a group to one history when an operator makes a mistake.
+ */
+#ifndef _RAFT_CORE_HISTORY_H
+#define _RAFT_CORE_HISTORY_H
+
+#include "raft_env.h"
+#include "peer.h"
+
+/* The values that nodes compare before they work together: identity.c. */
+struct raft_identity {
+	u64 history;		/* Name of the history; 0 if unknown. It never changes once set. */
+	u64 first_entry;	/* The name that entry 1 will give the history, if it commits. */
+	u64 conflict;		/* Index of a divergence seen since the last commit, or 0. */
+	u32 members;		/* Hash of the initial configuration while it is in force, or 0. */
+};
+
+/* An alarm that is in force: alarm.c. */
+struct raft_raised_alarm {
+	struct raft_alarm alarm;
+	u64 incarnation;	/* The start of alarm.node that caused the alarm. */
+	u64 until;		/* When the alarm ends, unless it is raised again. */
+	bool reported;		/* The other node found the cause, and told this node. */
+};
+
+struct raft_alarms {
+	u32 n;			/* Number of alarms in force. */
+	struct raft_raised_alarm raised[RAFT_MAX_NODES];	/* Oldest first; one per node. */
+};
+
+/* The poll by which a node with a new log finds out whether its group is new: bootstrap.c. */
+struct raft_bootstrap {
+	u64 poll_at;		/* When to ask the members that have not replied again. */
+	u64 wait_until;		/* End of the wait for silent members; 0 before it begins. */
+};
+
+/* identity.c */
+void raft_identity_logged(struct raft *r, const struct raft_entry *e);
+void raft_identity_configured(struct raft *r);
+void raft_identity_update(struct raft *r);
+void raft_identity_learn(struct raft *r, const struct raft_msg *m);
+void raft_identity_stamp(const struct raft *r, struct raft_msg *m);
+bool raft_identity_stamped(const struct raft_msg *m);
+u64 raft_identity_history(const struct raft_msg *m);
+bool raft_identity_admits(struct raft *r, const struct raft_msg *m);
+
+/* divergence.c */
+u64 raft_divergence_fingerprint(const struct raft_entry *e);
+bool raft_divergence_admits_ballot(struct raft *r, const struct raft_msg *m);
+bool raft_divergence_admits(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+
+/* alarm.c */
+void raft_alarm_raise(struct raft *r, const struct raft_raised_alarm *new);
+const struct raft_raised_alarm *raft_alarm_of(const struct raft *r, u32 node);
+void raft_alarm_end(struct raft *r, const struct raft_raised_alarm *a);
+void raft_alarm_expire(struct raft *r);
+u64 raft_alarm_deadline(const struct raft *r);
+
+/* bootstrap.c */
+void raft_bootstrap_heard(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+bool raft_bootstrap_may_vote(const struct raft *r);
+bool raft_bootstrap_may_campaign(const struct raft *r);
+bool raft_bootstrap_is_poll(const struct raft_msg *m);
+void raft_bootstrap_tick(struct raft *r);
+u64 raft_bootstrap_deadline(const struct raft *r);
+enum raft_poll_result raft_bootstrap_result(const struct raft *r, const struct raft_peer *p);
+
+#endif /* _RAFT_CORE_HISTORY_H */

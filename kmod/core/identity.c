@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * identity.c - refusing nodes that belong to another history or began with other members.
+ *
+ * Raft assumes that all logs grew from one beginning. The group id cannot show that, because a test
+ * cluster or a reinstalled cluster often has the same configuration file. So each message carries
+ * two more values, and a node drops the message if either differs from its own:
+ *
+ * - The name of the history, which is the date of entry 1. A node knows the name once that entry is
+ *   committed, and keeps it in the hard state. A node without entry 1 learns it from its leader.
+ * - A hash of the initial configuration, which is in no log. It is compared only until the log has
+ *   a configuration, because from then on the initial one is irrelevant.
+ *
+ * A value of 0 is unknown and matches any other. Versions without this file send neither value.
+ */
+#include "raft_env.h"
+#include "internal.h"
+
+/* The layout of raft_msg.identity. */
+#define STAMPED		(1ULL << 63)
+#define MEMBERS_SHIFT	43
+#define MEMBERS_MAX	((1U << 20) - 1)
+
+static_assert(RAFT_MAX_HISTORY == (1ULL << MEMBERS_SHIFT) - 1);
+
+/* @e was appended or loaded at index 1. Older versions did not date no-ops, so use the term. */
+void raft_identity_logged(struct raft *r, const struct raft_entry *e)
+{
+	u64 date = e->type == RAFT_ENTRY_NOOP && e->date_ms ? e->date_ms : e->term;
+
+	r->identity.first_entry = min(date, RAFT_MAX_HISTORY);
+}
+
+/* Update the hash after a change of configuration. Addresses may differ, as they do behind NAT. */
+void raft_identity_configured(struct raft *r)
+{
+	const struct raft_membership *c = &r->members.conf;
+	u64 hash = 0;
+	u32 i;
+
+	for (i = 0; i < c->n; i++) {
+		hash = (hash ^ ((u64)c->m[i].flags << 32 | c->m[i].id)) * RAFT_HASH_FACTOR;
+		hash ^= hash >> 32;
+	}
+	r->identity.members = c->index || !c->n ? 0 : (u32)hash % MEMBERS_MAX + 1;
+}
+
+/* Name the history once entry 1 is committed. */
+void raft_identity_update(struct raft *r)
+{
+	if (r->commit && !r->log.base)
+		r->identity.history = r->identity.first_entry;
+}
+
+/*
+ * After handling @m from the leader, adopt the leader's name if the logs are known to match. A node
+ * that has committed nothing also adopts it with a snapshot, so that the name is known by the time
+ * a state machine loads the snapshot.
+ */
+void raft_identity_learn(struct raft *r, const struct raft_msg *m)
+{
+	if (r->follower.verified ||
+	    (m->type == RAFT_MSG_SNAPSHOT && !r->commit && !raft_data_loss_unproven(r)))
+		r->identity.history = raft_identity_history(m);
+}
+
+/* A SNAPSHOT_RESP needs the field for its ack_seq. It only answers a message that was admitted. */
+void raft_identity_stamp(const struct raft *r, struct raft_msg *m)
+{
+	if (m->type != RAFT_MSG_SNAPSHOT_RESP)
+		m->identity = STAMPED | (u64)r->identity.members << MEMBERS_SHIFT |
+			      r->identity.history;
+}
+
+bool raft_identity_stamped(const struct raft_msg *m)
+{
+	return m->identity & STAMPED;
+}
+
+/* Return the name of the sender's history, or 0 if it is unknown. */
+u64 raft_identity_history(const struct raft_msg *m)
+{
+	return raft_identity_stamped(m) ? m->identity & RAFT_MAX_HISTORY : 0;
+}
+
+static bool both_known_and_differ(u64 a, u64 b)
+{
+	return a != b && a && b;
+}
+
+/* Return the RAFT_ALARM_* that @m calls for. Other members come first, as the likely root cause. */
+static u32 mismatch(const struct raft *r, const struct raft_msg *m)
+{
+	if (!raft_identity_stamped(m))
+		return RAFT_ALARM_NONE;
+	if (both_known_and_differ(r->identity.members, m->identity >> MEMBERS_SHIFT & MEMBERS_MAX))
+		return RAFT_ALARM_MEMBERS;
+	if (both_known_and_differ(r->identity.history, raft_identity_history(m)))
+		return RAFT_ALARM_HISTORY;
+	return RAFT_ALARM_NONE;
+}
+
+static void refuse_sender(struct raft *r, const struct raft_msg *m, u32 kind)
+{
+	const struct raft_peer *p = raft_peer_find(r, m->from);
+	const struct raft_raised_alarm a = {
+		.alarm = { .kind = kind, .node = m->from, .detail = raft_identity_history(m) },
+		.incarnation = m->from_inc,
+	};
+
+	/* A delayed message from a node that has since been corrected needs no alarm. */
+	if (p && m->from_inc < p->incarnation && m->to_inc != r->cfg.incarnation)
+		return;
+	raft_alarm_raise(r, &a);
+	if (both_known_and_differ(r->identity.history, a.alarm.detail))
+		r->conflicts++;
+	/* A running group counts this node as a member, so this node must never begin its own. */
+	if (a.alarm.detail && !(p && p->member))
+		raft_data_loss_detected(r);
+	/* The refusal carries this node's identity, and so raises the alarm at the sender. */
+	raft_outbox_refuse(r, m, m->from_inc, 0);
+}
+
+/*
+ * Return false, and raise an alarm, if @m comes from another history or another initial
+ * configuration. Such a message must not even update the term or the sender's incarnation.
+ */
+bool raft_identity_admits(struct raft *r, const struct raft_msg *m)
+{
+	u32 kind = mismatch(r, m);
+	const struct raft_raised_alarm *a;
+
+	if (kind) {
+		refuse_sender(r, m, kind);
+		return false;
+	}
+	/* A restart may have corrected the sender. If not, the alarm is raised again. */
+	a = r->alarms.n ? raft_alarm_of(r, m->from) : NULL;
+	if (a && m->from_inc > a->incarnation)
+		raft_alarm_end(r, a);
+	return true;
+}
