@@ -174,7 +174,7 @@ static void act(struct slips *x)
 		mistakes[i](x, n);
 		s->count.slips++;
 	}
-	sim_run(s, s->now + fuzz_random(f, s->cfg.election_timeout * (fuzz_percent(f, 40) ? 4 : 1)));
+	sim_run(s, s->now + fuzz_random(f, s->cfg.election_timeout << 2 * fuzz_percent(f, 40)));
 }
 
 static void set_up(struct slips *x)
@@ -252,7 +252,8 @@ static void judge(struct slips *x)
 		if (n->st.role == RAFT_LEADER && led[n->id] == n->st.term)
 			judge_members(x, n);
 		alarm |= has_alarm(n);
-		explained |= n->st.leader || n->st.unproven || n->st.reach || n->witness || n->lists;
+		explained |= n->st.leader || n->st.unproven || n->st.reach ||
+			     n->witness || n->lists;
 	}
 	if (!explained && !alarm)
 		sim_fail_always(s, "there is no leader, and no node says why");
