@@ -88,7 +88,7 @@ struct raft_group_priv {
 	u64 room_told;
 	u64 step_room;
 	struct raft_full full;
-	unsigned long flows_at;
+	u64 flows_at;
 	u64 slow_told_at;
 	struct raft_extent *spare;
 	struct raft_payload *spare_config;

@@ -76,9 +76,9 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 			raise_duplicate(&pub->st, &pub->st.peers[i]);
 	}
 	/* These are only statistics, which a busy group need not copy for each commit. */
-	if (!p->changed && p->flows_at == jiffies)
+	if (!p->changed && time_before_eq64(get_jiffies_64(), p->flows_at))
 		return;
-	p->flows_at = jiffies;
+	p->flows_at = get_jiffies_64();
 	for (i = 0; i < pub->st.n_peers; i++)
 		fill_flow(p, pub, i);
 }
