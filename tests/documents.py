@@ -106,6 +106,12 @@ def unexplained_states() -> Iterator[str]:
         yield from (state for state in states or ["no states found"] if f"``{state}``" not in page)
 
 
+def missing_pages() -> Iterator[str]:
+    """Pages that a source file or a man page cites, but that do not exist."""
+    cited = git("grep", "-hoE", r"Documentation/[a-z/-]+\.rst").split()
+    yield from (path for path in cited if not (TOP / path).exists())
+
+
 def main() -> None:
     """See above."""
     bad = False
@@ -113,6 +119,7 @@ def main() -> None:
                         ("files, functions and constants in the documents exist", unknown_names()),
                         ("programs in the documents are as they are", other_programs()),
                         ("the page of pitfalls has what comments cite", other_pitfalls()),
+                        ("pages that the sources cite exist", missing_pages()),
                         ("the troubleshooting page has every state of status and top", unexplained_states()),
                         ("raft(4) has the errors of raft.h", other_errors()),
                         ("the page of sysfs has the files of the module", other_files())):

@@ -407,6 +407,14 @@ static void case_boot(struct disk_env *env)
 	/* What was promised before holds in this boot. */
 	EXPECT(env, env->st.promise == 300000000);
 	expect_clean(env, 6);
+	/* An older version stored a date in 2165. */
+	env->st.incarnation = 6150000000000000000ULL;
+	env->st.history = 77;
+	env->st.conflict = 5;
+	img_next_state(env);
+	img_boot(env);
+	EXPECT(env, env->st.incarnation == 1000 && env->st.history == 77 && env->st.conflict == 5);
+	expect_clean(env, 6);
 }
 
 /* --- the decision tree -------------------------------------------------- */

@@ -9,7 +9,7 @@ shift
 tree=$(tests/released/cached.sh "$version" tests)
 # t_badinput expects that flags are refused which have a meaning now. t_ctl_down_transfers expects
 # that a restart makes a node forget for how long it promised not to vote.
-outdated=''
+outdated=t_badinput
 [ "$version" != 24b59c5 ] || outdated='t_badinput|t_ctl_down_transfers'
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&
 	grep -hoP '^t ".*" \Kt_\w+' {27,40,50,70,72}-*.sh | grep -vxE "$outdated")

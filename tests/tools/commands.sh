@@ -236,6 +236,19 @@ is "$rc $(wc -l <"$tmp/err")" "2 1" "a command that does not exist gets one line
 
 run ctl checkconf "$tmp/demo.conf"
 has ', 1 voter, 0 learners, node 1$' "$tmp/out" "checkconf counts in words"
+two_voters() {
+	printf '[Group]\n%s\n' "$1"
+	printf '[Peer]\nId = %s\nAddress = 192.0.2.%s:7000\n' 1 1 2 2
+} >"$tmp/two.conf"
+two_voters ''
+run ctl checkconf "$tmp/two.conf"
+has 'recommended: Bootstrap = all' "$tmp/err" "checkconf recommends Bootstrap = all"
+two_voters 'Bootstrap = all'
+run ctl checkconf "$tmp/two.conf"
+is "$rc $(cat "$tmp/err")" "0 " "checkconf with Bootstrap = all"
+two_voters 'Bootstrap = yes'
+run ctl checkconf "$tmp/two.conf"
+has ':2: Bootstrap is "yes", expected all or majority' "$tmp/err" "another value of Bootstrap"
 cp "$tmp/demo.conf" "$tmp/-demo.conf"
 run ctl checkconf "$tmp/-demo.conf"
 is "$rc" 0 "checkconf of a group -demo"

@@ -151,3 +151,19 @@ t_library_jobs() {
 	diff <(all_jobs put | uniq) <(all_jobs taken) || fail "jobs were lost, or given out twice"
 }
 t "library: a job queue survives the loss of its leader, snapshots and a full log" t_library_jobs
+t_library_resume() {
+	use_python_package
+	cluster demo 1
+	script 1 <<-END
+		machine = Total()
+		with raftko.BlockingNode(machine, "total") as node:
+		    node.propose(b"5")
+		    position = node.position()
+		with raftko.BlockingNode(machine, "total", resume=position) as node:
+		    assert node.propose(b"1") == b"6\n"
+		assert not os.system("""set -e; PATH=$RAFT_TOOLS:$PATH; raftctl down demo; rm $RAFT_DIR/demo.1.*
+		    raftctl up $RAFT_DIR/demo.conf --node 1; seq 9 | raftctl propose -q -""")
+		fails(OSError, errno.ESTALE, raftko.run, machine, "total", resume=position)
+	END
+}
+t "library: a stored state resumes, but not in a group that was created anew" t_library_resume 1
