@@ -117,7 +117,7 @@ static void raft_expect_why(struct kunit *test, const char *why,
 
 static const struct raft_field_case raft_start_cases[] = {
 	RAFT_START_FIELD(flags, 0x5f, NULL),
-	RAFT_START_FIELD(flags, 0x80, "flags"),
+	RAFT_START_FIELD(flags, 0x8000, "flags"),
 	RAFT_START_FIELD(flags, 0x80000000, "flags"),
 	RAFT_START_FIELD(snapshot_fd[0], 1, "snapshot_fd"),
 	RAFT_START_FIELD(snapshot_at, 100, NULL),

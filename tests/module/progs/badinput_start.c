@@ -16,7 +16,7 @@
 #define START(field, val, err)	FIELD(struct start, field, val, err)
 
 static const struct field_case start_cases[] = {
-	START(s.flags, 0x80, -EINVAL),
+	START(s.flags, 0x8000, -EINVAL),
 	START(s.snapshot_fd[1], 1, -EINVAL),
 	START(s.snapshot_at, 101, -EINVAL),
 	START(s.reserved2, 1, -EINVAL),
