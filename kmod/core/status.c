@@ -102,7 +102,8 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 
 	out->id = p->id;
 	out->alarm = a ? a->alarm.kind : RAFT_ALARM_NONE;
-	out->poll = raft_bootstrap_result(r, p);
+	if (r->reach == RAFT_REACH_NEW)
+		out->poll = raft_bootstrap_result(r, p);
 	out->flags = p->flags;
 	out->state = p->state;
 	out->match = p->match;

@@ -228,6 +228,15 @@ static void end_leadership(struct raft_status *st)
 	st->lease_until = 0;
 }
 
+/* Most of a status is room for peers that the group does not have. */
+static void copy_status(struct raft_status *to, const struct raft_status *from)
+{
+	u32 n = max(to->n_peers, from->n_peers);
+
+	static_assert(offsetofend(struct raft_status, peers) == sizeof(*to));
+	memcpy(to, from, offsetof(struct raft_status, peers) + n * sizeof(to->peers[0]));
+}
+
 /* Nothing before the first publication, so that what a boot has found is told, too. */
 static const struct raft_status *last_published(const struct raft_group *g)
 {
@@ -261,10 +270,11 @@ void raft_publish_now(struct raft_group_priv *p)
 	smp_store_release(&g->applied, p->st.applied);
 	/* Entries come before the state: pairs with wait_vain() and raft_group_ended(). */
 	smp_wmb();
-	g->pub.st = p->st;
+	copy_status(&g->pub.st, &p->st);
 	if (!p->attached)
 		end_leadership(&g->pub.st);
-	g->pub.conf = *raft_membership(p->core);
+	if (p->changed)
+		g->pub.conf = *raft_membership(p->core);
 	g->pub.full = p->full.told;
 	g->pub.applied_serial = serial;
 	g->pub.timer_late_max = p->timer.late_max;

@@ -51,10 +51,13 @@ static bool slot_is(const struct raft_frag_slot *s, const struct raft_frag *f)
 static struct raft_frag_slot *slot_find(struct raft_frag_peer *p,
 					const struct raft_frag *f)
 {
-	u32 i;
+	/* Without loss, slots are used in turn, and a fragment belongs to the newest message. */
+	u32 i = (p->clock - 1) % RAFT_FRAG_SLOTS;
 
 	if (f->total > RAFT_MSG_SHORT)
 		return slot_is(&p->big, f) ? &p->big : NULL;
+	if (slot_is(&p->slots[i], f))
+		return &p->slots[i];
 	for (i = 0; i < RAFT_FRAG_SLOTS; i++)
 		if (slot_is(&p->slots[i], f))
 			return &p->slots[i];
