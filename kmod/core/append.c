@@ -35,7 +35,8 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	if (!r->first_bare && raft_entry_is_bare(e))
 		r->first_bare = r->log.last;
 	if (e->type != RAFT_ENTRY_CONFIG && e->origin == r->cfg.id &&
-	    e->incarnation == r->cfg.incarnation && e->serial < raft_proposal_end(r))
+	    e->incarnation == r->cfg.incarnation &&
+	    e->serial < r->proposals.first + r->proposals.count)
 		r->proposals.last_logged = max(r->proposals.last_logged, e->serial);
 	return true;
 }

@@ -39,10 +39,13 @@ struct raft_bootstrap {
 void raft_identity_logged(struct raft *r, const struct raft_entry *e);
 void raft_identity_configured(struct raft *r);
 void raft_identity_update(struct raft *r);
-void raft_identity_learn(struct raft *r, const struct raft_msg *m);
 void raft_identity_stamp(const struct raft *r, struct raft_msg *m);
 bool raft_identity_stamped(const struct raft_msg *m);
 u64 raft_identity_history(const struct raft_msg *m);
+u32 raft_identity_mismatch(const struct raft *r, const struct raft_msg *m);
+
+/* identity_check.c */
+void raft_identity_learn(struct raft *r, const struct raft_msg *m);
 bool raft_identity_admits(struct raft *r, const struct raft_msg *m);
 
 /* divergence.c */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * identity.c - refusing nodes that belong to another history or began with other members.
+ * identity.c - the name of the history, and the hash of the initial members.
  *
  * Raft assumes that all logs grew from one beginning. The group id cannot show that, because a test
  * cluster or a reinstalled cluster often has the same configuration file. So each message carries
@@ -52,18 +52,6 @@ void raft_identity_update(struct raft *r)
 		r->identity.history = r->identity.first_entry;
 }
 
-/*
- * After handling @m from the leader, adopt the leader's name if the logs are known to match. A node
- * that has committed nothing also adopts it with a snapshot, so that the name is known by the time
- * a state machine loads the snapshot.
- */
-void raft_identity_learn(struct raft *r, const struct raft_msg *m)
-{
-	if (r->follower.verified ||
-	    (m->type == RAFT_MSG_SNAPSHOT && !r->commit && !raft_data_loss_unproven(r)))
-		r->identity.history = raft_identity_history(m);
-}
-
 /* A SNAPSHOT_RESP needs the field for its ack_seq. It only answers a message that was admitted. */
 void raft_identity_stamp(const struct raft *r, struct raft_msg *m)
 {
@@ -89,7 +77,7 @@ static bool both_known_and_differ(u64 a, u64 b)
 }
 
 /* Return the RAFT_ALARM_* that @m calls for. Other members come first, as the likely root cause. */
-static u32 mismatch(const struct raft *r, const struct raft_msg *m)
+u32 raft_identity_mismatch(const struct raft *r, const struct raft_msg *m)
 {
 	if (!raft_identity_stamped(m))
 		return RAFT_ALARM_NONE;
@@ -98,45 +86,4 @@ static u32 mismatch(const struct raft *r, const struct raft_msg *m)
 	if (both_known_and_differ(r->identity.history, raft_identity_history(m)))
 		return RAFT_ALARM_HISTORY;
 	return RAFT_ALARM_NONE;
-}
-
-static void refuse_sender(struct raft *r, const struct raft_msg *m, u32 kind)
-{
-	const struct raft_peer *p = raft_peer_find(r, m->from);
-	const struct raft_raised_alarm a = {
-		.alarm = { .kind = kind, .node = m->from, .detail = raft_identity_history(m) },
-		.incarnation = m->from_inc,
-	};
-
-	/* A delayed message from a node that has since been corrected needs no alarm. */
-	if (p && m->from_inc < p->incarnation && m->to_inc != r->cfg.incarnation)
-		return;
-	raft_alarm_raise(r, &a);
-	if (both_known_and_differ(r->identity.history, a.alarm.detail))
-		r->conflicts++;
-	/* A running group counts this node as a member, so this node must never begin its own. */
-	if (a.alarm.detail && !(p && p->member))
-		raft_data_loss_detected(r);
-	/* The refusal carries this node's identity, and so raises the alarm at the sender. */
-	raft_outbox_refuse(r, m, m->from_inc, 0);
-}
-
-/*
- * Return false, and raise an alarm, if @m comes from another history or another initial
- * configuration. Such a message must not even update the term or the sender's incarnation.
- */
-bool raft_identity_admits(struct raft *r, const struct raft_msg *m)
-{
-	u32 kind = mismatch(r, m);
-	const struct raft_raised_alarm *a;
-
-	if (kind) {
-		refuse_sender(r, m, kind);
-		return false;
-	}
-	/* A restart may have corrected the sender. If not, the alarm is raised again. */
-	a = r->alarms.n ? raft_alarm_of(r, m->from) : NULL;
-	if (a && m->from_inc > a->incarnation)
-		raft_alarm_end(r, a);
-	return true;
 }

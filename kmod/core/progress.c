@@ -85,6 +85,16 @@ void raft_progress_drop(struct raft *r)
 		inflight_clear(r, p);
 }
 
+/* A peer pins the log (snapshot_send.c) until its match index has passed the latest snapshot. */
+static void note_rejoin_progress(struct raft *r, struct raft_peer *p)
+{
+	if (!p->rejoin.moved_at || p->wanted_index)
+		return;
+	p->rejoin.moved_at = r->now;
+	if (p->match > r->snap.latest.index || p->match >= r->log.last)
+		memset(&p->rejoin, 0, sizeof(p->rejoin));
+}
+
 /*
  * Record that the entries up to @match are durable on @p. @match must not exceed the leader's last
  * index. Returns true if the match index advanced.
@@ -107,7 +117,7 @@ bool raft_progress_ack(struct raft *r, struct raft_peer *p, u64 match)
 	}
 	if (grew) {
 		raft_flow_acked(r, p, encoded - p->inflight.encoded);
-		raft_snapshot_peer_advanced(r, p);
+		note_rejoin_progress(r, p);
 	}
 	/* The rejected APPEND may have been the only one with the commit index. */
 	if (p->missing && p->missing <= match) {

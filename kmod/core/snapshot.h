@@ -19,7 +19,6 @@ struct raft_incoming_snapshot {
 };
 
 /* snapshot_send.c */
-void raft_snapshot_peer_advanced(struct raft *r, struct raft_peer *p);
 void raft_snapshot_track_log(struct raft *r, struct raft_peer *p);
 bool raft_snapshot_send(struct raft *r, struct raft_peer *p);
 void raft_snapshot_reconnect(struct raft *r, struct raft_peer *p);

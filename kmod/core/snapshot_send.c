@@ -63,16 +63,6 @@ struct raft_pin raft_snapshot_pin(const struct raft *r)
 	return pin;
 }
 
-/* The match index of @p has advanced. The pin ends once the peer has passed the latest snapshot. */
-void raft_snapshot_peer_advanced(struct raft *r, struct raft_peer *p)
-{
-	if (!p->rejoin.moved_at || p->wanted_index)
-		return;
-	p->rejoin.moved_at = r->now;
-	if (p->match > r->snap.latest.index || p->match >= r->log.last)
-		memset(&p->rejoin, 0, sizeof(p->rejoin));
-}
-
 /* Add up how much the log grows while @p is rejoining. No room at all means a lack of memory. */
 void raft_snapshot_track_log(struct raft *r, struct raft_peer *p)
 {

@@ -40,12 +40,12 @@
 #define RAFT_SNAPSHOT_META	43008
 
 /* Return the incarnation for a start at @wall_clock. A date beyond RAFT_MAX_DATE is ignored. */
-static inline u64 raft_incarnation_at(u64 at_least, u64 wall_clock)
+static inline u64 raft_incarnation_at(u64 lowest, u64 wall_clock)
 {
-	if (wall_clock <= RAFT_MAX_DATE && wall_clock >= at_least)
+	if (wall_clock <= RAFT_MAX_DATE && wall_clock >= lowest)
 		return wall_clock;
 	/* Two starts from one restored disk must differ, or their proposals would be confused. */
-	return at_least + (wall_clock >> 16 & 0xffffff);
+	return lowest + (wall_clock >> 16 & 0xffffff);
 }
 
 enum raft_entry_type {
