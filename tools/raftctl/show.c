@@ -385,6 +385,9 @@ static void snapshot_show(const struct ctl_snapshot *snap)
 	for (i = 0; i < snap->st.n_peers; i++) {
 		printf("  peer:");
 		for (k = 0; k < N_PEER_FIELDS; k++) {
+			/* Existing scripts match the end of the peer line. */
+			if (k && peer_fields[k - 1].type == FIELD_KEY)
+				printf("\n  link: to=%u", snap->peers[i].id);
 			printf(" %s=", peer_fields[k].name);
 			field_print(snap, &snap->peers[i], &peer_fields[k]);
 		}
