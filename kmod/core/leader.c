@@ -352,6 +352,9 @@ void raft_leader_replicate(struct raft *r)
 {
 	struct raft_peer *p;
 
+	/* A first leader must not restart as a new log after others have stored its entries. */
+	if (r->disk.persisted_seq < r->disk.reach_seq)
+		return;
 	if (r->now >= r->lead.sampled_at + r->cfg.heartbeat) {
 		r->lead.durable_before = r->lead.durable_sample;
 		r->lead.durable_sample = r->durable;
