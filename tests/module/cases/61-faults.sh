@@ -743,20 +743,21 @@ no_failures() {
 t "what a member lacks cannot be read back: another one leads, and it catches up" t_unread_back
 
 # What is applied but not on this disk yet stays in memory, however little that may be.
+# A stalled disk acknowledges nothing, so the commands must fit into the first congestion window.
 t_window_undurable() {
 	cluster g 3 -s 32M Memory=1 SnapshotAt=100
 	followers
 	inject "$follower" "stall 60000000000"
-	window_fill "$leader" a 50
+	window_fill "$leader" a 20
 	until_true window_ahead || fail "applied $(raft_get g "$follower" applied), durable $(raft_get g "$follower" durable)"
-	window_is "$follower" a 50
+	window_is "$follower" a 20
 	window_ahead || fail "the disk hangs no more: durable $(raft_get g "$follower" durable)"
 	inject "$follower" disk-ok
 	until_true window_moved "$follower" || fail "nothing has left"
-	window_is "$follower" a 50
+	window_is "$follower" a 20
 }
 window_ahead() {
-	[ "$(raft_get g "$follower" applied)" -gt 50 ] && [ "$(raft_get g "$follower" durable)" -lt 50 ]
+	[ "$(raft_get g "$follower" applied)" -gt 20 ] && [ "$(raft_get g "$follower" durable)" -lt 20 ]
 }
 t "what is applied and not on the disk stays in memory" t_window_undurable
 
