@@ -139,8 +139,12 @@ static void report_incarnation(struct raft *r, const struct raft_msg *m)
 static void handle_leader_msg(struct raft *r, const struct raft_msg *m,
 			      bool fresh)
 {
-	/* A term has only one leader, so a message from a second leader must be forged. */
-	if (r->role == RAFT_LEADER || (r->leader && r->leader != m->from))
+	/*
+	 * A second leader of a term is forged, or comes from a restored disk. A voter listens to it
+	 * once the first leader has timed out. So must a witness or learner, to notice a conflict.
+	 */
+	if (r->role == RAFT_LEADER ||
+	    (r->leader && r->leader != m->from && r->now < r->election.deadline))
 		return;
 	raft_leader_seen(r, m->from, fresh);
 	if (r->role != RAFT_FOLLOWER) {
