@@ -17,7 +17,7 @@
 #include "internal.h"
 
 /* The layout of raft_msg.identity. */
-#define STAMPED		(1ULL << 63)
+#define STAMPED		0x8000000000000000ULL
 #define MEMBERS_SHIFT	43
 #define MEMBERS_MAX	((1U << 20) - 1)
 

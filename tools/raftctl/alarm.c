@@ -66,7 +66,8 @@ static void alarm_print(FILE *out, const struct raft_ioc_status *st)
 	unsigned long long detail = st->alarm_detail;
 
 	if (st->alarm_node == st->node_id) {
-		fprintf(out, "  ALARM    node %llu ignores this node: it knows a later start of node %u\n"
+		fprintf(out,
+			"  ALARM    node %llu ignores this node: it saw a later start of node %u\n"
 			"           stop any copy of this node, then restart this node and node %llu\n",
 			detail, st->node_id, detail);
 		return;
@@ -107,7 +108,8 @@ void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap)
 		peer_print(out, st, &snap->peers[i]);
 	if (st->no_vote_ns) {
 		raft_duration_format(st->no_vote_ns, left, sizeof(left));
-		fprintf(out, "  WAITING  refuses to vote for another %s: ElectionTimeout was longer\n"
+		fprintf(out,
+			"  WAITING  refuses to vote for another %s: ElectionTimeout was longer\n"
 			"           if no node leads, raftctl down and up --fresh end the wait\n",
 			left);
 	}

@@ -272,7 +272,7 @@ void fuzz_slips(struct fuzz *f, u32 max)
 	history_free(s->history);
 	s->history = NULL;
 	set_up(&x);
-	for (i = min((u32)fuzz_between(f, 10, 70), max); i && !s->failed[0]; i--)
+	for (i = min_t(u32, fuzz_between(f, 10, 70), max); i && !s->failed[0]; i--)
 		act(&x);
 	fuzz_end_faults(f);
 	for_each_node(s, n, i)

@@ -98,6 +98,6 @@ void sim_slip_check_sent(struct sim *s, const struct sim_node *n, const struct r
 	    leader->st.term != m->term)
 		return;
 	if (!sim_slip_agree(n, leader, m->match_index))
-		sim_fail_always(s, "node %u acknowledges entry %llu of node %u, and has another one",
+		sim_fail_always(s, "node %u acknowledges entry %llu of node %u, and has another",
 				n->id, (unsigned long long)m->match_index, leader->id);
 }
