@@ -183,7 +183,8 @@ void raft_status(const struct raft *r, struct raft_status *st)
 		st->role = RAFT_WITNESS;
 	st->leader = r->leader;
 	st->term = r->term;
-	st->vote = r->vote;
+	/* If the newest hard state was unreadable, the stored vote may be out of date. */
+	st->vote = r->reach == RAFT_REACH_LOST && r->log.last ? 0 : r->vote;
 	st->first = r->log.base + 1;
 	st->window = r->log.evicted + 1;
 	st->window_bytes = r->log.bytes;
