@@ -392,6 +392,8 @@ static bool do_copy(struct run *r)
 {
 	struct sim_node *n = known(r, r->d->id);
 
+	/* Only entries in memory have fingerprints (core/divergence.c), so override --window. */
+	r->s->window = U64_MAX;
 	return n && (sim_slip_copy(r->s, n) || error(r, "expected a disk without a snapshot"));
 }
 
