@@ -160,6 +160,8 @@ static void members(struct fuzz *f)
 	if (f->changes)
 		blank = (u32)fuzz_between(f, 0, 3);
 	s->cfg.unproven = fuzz_percent(f, f->changes ? 30 : 60);
+	/* With an even number of voters, a released version can get stuck in its first election. */
+	s->cfg.unproven &= voters % 2 || !sim_released;
 	/* Which nodes may lose their disks then is a matter of chance: fuzz_may_lose(). */
 	if (s->cfg.unproven && f->changes)
 		f->hopeless = true;

@@ -687,6 +687,9 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 	begin_clocks(s, n);
 	if (s->fuzz && sim_released)
 		n->released = sim_chance(s, SIM_MILLION / 2);
+	/* A crash during a first election among mixed versions can leave a group stuck. */
+	if (s->fuzz && sim_released && s->cfg.unproven && !check_committed(s))
+		n->released = s->seed % 2;
 	/* The incarnation is the wall clock, or the last one plus 1 if that is larger. */
 	n->boot = ++s->boots;
 	n->incarnation = raft_incarnation_at(n->disk.incarnation + 1, wall + n->boot);
