@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154 # $leader is set by cluster
 # 28-state-machine.sh - RetainEntries and RetainBytes never erase the state of a state machine.
 
-machine() { ns "$1" "$RAFT_TOOLS/module-machine" "${@:2}"; }
+acts_as_machine() { ns "$1" "$RAFT_TOOLS/module-machine" "${@:2}"; }
 one_node() { cluster g 1 "$@"; ctl 1 propose -g g -q first; }
 # overfill I: proposes more commands than RetainEntries=10 allows.
 overfill() { lines a 100 | propose g "$1" -q --batch 20; }
@@ -30,7 +30,7 @@ t_machine_refuses() {
 		if [ $sign = snapshot ]; then
 			echo state | snap 1 --file - --index "$(ctl 1 propose -g g a)"
 		else
-			machine 1 $sign
+			acts_as_machine 1 $sign
 		fi
 		! status_has 1 RetainEntries || fail "status advises RetainEntries after $sign"
 		refused 1 'would erase its state' ctl 1 set g RetainEntries=10
@@ -49,7 +49,7 @@ t "retention is refused after each sign of a state machine, until an empty snaps
 # The node crashes first and stops cleanly next. The program does not run again.
 t_machine_restart() {
 	one_node
-	machine 1 declare
+	acts_as_machine 1 declare
 	ctl 1 propose -g g -q a
 	echo crash >"$(hooks 1)"
 	for _ in 1 2; do
@@ -59,22 +59,22 @@ t_machine_restart() {
 	done
 	klog_gets 'ignores RetainEntries and RetainBytes'
 	refused 1 'would erase its state' ctl 1 sync "$RAFT_DIR/g.conf"
-	machine 1 declare
+	acts_as_machine 1 declare
 }
 t "a node remembers its state machine, and ignores retention in its file" t_machine_restart 1
 
 t_machine_stateless() {
 	one_node
-	machine 1 select
-	machine 1 read-only poll
-	refused 1 EBADF machine 1 read-only declare
+	acts_as_machine 1 select
+	acts_as_machine 1 read-only poll
+	refused 1 EBADF acts_as_machine 1 read-only declare
 	ctl 1 set g RetainEntries=10
-	machine 1 poll
-	machine 1 select applied
-	refused 1 ENOTEMPTY machine 1 declare
+	acts_as_machine 1 poll
+	acts_as_machine 1 select applied
+	refused 1 ENOTEMPTY acts_as_machine 1 declare
 	is_cut 1
 	sleep 1
-	machine 1 poll applied
+	acts_as_machine 1 poll applied
 	is_kept 1
 }
 t "programs without state keep their retention" t_machine_stateless 1
@@ -84,7 +84,7 @@ t_machine_running() {
 	nsenter --net=/run/netns/n1 "$RAFT_TOOLS/module-machine" declare declare stay &
 	shows 1 state_machine yes
 	refused 1 'a state machine is running' snap 1 --empty
-	machine 1 declare empty
+	acts_as_machine 1 declare empty
 	is "$(raft_get g 1 state_machine)" yes "state_machine after its own empty snapshot"
 	kill $!
 	wait $! || :
@@ -98,7 +98,7 @@ one_behind() {
 	cluster g 3
 	behind=$((leader % 3 + 1)) other=$((behind % 3 + 1))
 	ctl $behind propose -g g -q first
-	machine $behind declare
+	acts_as_machine $behind declare
 	scrape $behind
 	raft_down g $behind
 }
@@ -122,7 +122,7 @@ t "a node with a state machine refuses the snapshot of a leader with retention" 
 t_machine_empty_state() {
 	one_behind
 	overfill "$leader"
-	machine "$leader" declare empty
+	acts_as_machine "$leader" declare empty
 	raft_up g $behind
 	until_true at_least $behind snapshot 100 || fail "the snapshot is not installed"
 }
