@@ -30,10 +30,14 @@
 #define REORDER_MEMORY	16		/* timeouts */
 #define NOISY_FROM	3U		/* random losses */
 #define NOISY_SIZE	(2U * RAFT_MAX_CHUNK)
+#define LOSSY_LAN_MAX	(768U << 10)	/* bytes */
 #define LOSS_MEMORY	(8U << 20)	/* bytes */
 
 static void resize(struct raft_window *w, u32 size, u64 now)
 {
+	/* On a short path, more only builds a queue, and repairs then miss the peer's deadline. */
+	if (w->lossy && w->base < PACED_FROM)
+		size = min(size, LOSSY_LAN_MAX);
 	w->size = max(min_t(u32, size, w->limits.ceiling), RAFT_WINDOW_MIN);
 	w->resized_at = now;
 	w->filled = false;
