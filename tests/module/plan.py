@@ -20,6 +20,8 @@ TOP = Path(__file__).resolve().parents[2]
 UM_FILES = re.compile(r"2[589]-|26-witness|4[067]-|5[56]-|61-|7[26]-")
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"20-teardown", "t_jobs", "t_readers_share", "t_hold"}
+# Its only case on real time, unless a deliberate mistake needs another.
+QUICK_REAL = "t_window_live"
 
 
 class Case(NamedTuple):
@@ -67,7 +69,7 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
 
     def machine_of(case: Case) -> str | None:
         simulated = [c for c in cases if c.file == case.file and c.clock() == "sim"]
-        if case.name in finders:
+        if case.name in finders or case.name == QUICK_REAL:
             return case.clock()
         if case.declared == "long":
             return None
