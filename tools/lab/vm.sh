@@ -141,6 +141,10 @@ if [ -n "$count" ]; then
 	accel=(-accel tcg -cpu "max,-erms$without" -icount "shift=0,sleep=off" -rtc clock=vm)
 	# The watchdogs would take skipped time for a hang.
 	smp=1 append+=' nosoftlockup sysctl.kernel.hung_task_timeout_secs=0'
+elif grep -qw constant_tsc /proc/cpuinfo; then
+	# The guest reads the host's TSC. Its own calibration can be off by a factor of ten on a busy
+	# host, so pass the frequency, which on x86 is half the BogoMIPS.
+	append+=$(awk '$1 == "bogomips" { printf " tsc_early_khz=%d", $3 * 500; exit }' /proc/cpuinfo)
 fi
 # norandmaps: TCG keeps what it translated by physical page and virtual address. With each
 # process at other addresses a page of a library has thousands of translations after a
