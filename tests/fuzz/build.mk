@@ -10,6 +10,6 @@ $(call fuzzer,disk,$(DISK_SRC))
 $(call fuzzer,slot,$(PLAIN_CORE_SRC),-lsodium)
 $(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
 $(call fuzzer,etcd,$(ETCD_STORE))
-# The daemon without its sockets and its event loop.
-$(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/client.c %/main.c,$(ETCD_DAEMON)) \
+# The daemon without its event loop.
+$(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/main.c,$(ETCD_DAEMON)) \
 	$(RAFTKO_SRC),$(ETCD_LIBS))

@@ -30,6 +30,27 @@ static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 static TAILQ_HEAD(, client) clients = TAILQ_HEAD_INITIALIZER(clients);
 static int listener = -1, epoll_fd;
 
+/* Schedules the input and output of @c for the next turn. */
+void client_wake(struct client *c)
+{
+	c->touched = true;
+}
+
+/* Schedules a call of stream_turn() for @s. */
+void stream_wake(struct stream *s)
+{
+	client_wake(s->client);
+}
+
+/* Whether the next response must wait for the client to read.  If so, @s is woken afterwards. */
+bool stream_congested(struct stream *s)
+{
+	if (buffer_len(s->out) < OUT_ENOUGH)
+		return false;
+	s->client->held = true;
+	return true;
+}
+
 static void client_free(struct client *c)
 {
 	if (c->by)

@@ -116,6 +116,9 @@ extern const struct protocol by_http, by_grpc;
 void clients_listen(const char *address, int epoll);
 void clients_event(void *data, unsigned int events);
 bool clients_turn(void);
+void client_wake(struct client *c);
+void stream_wake(struct stream *s);
+bool stream_congested(struct stream *s);
 
 /* stream.c */
 struct stream *stream_new(struct client *c);

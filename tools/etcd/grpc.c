@@ -225,6 +225,9 @@ static int request_begin(struct stream *s)
 	}
 	if (s->needs_leader && !etcd.log.leader)
 		stream_end(s, &no_leader);
+	/* A CONNECT request has no path. */
+	if (!s->route && !s->refusal.text)
+		s->refusal = (struct failure){ "malformed method name", STATUS_UNIMPLEMENTED };
 	if (s->refusal.text)
 		stream_end(s, &s->refusal);
 	return 0;
