@@ -60,21 +60,6 @@ static void op_read(struct call *c, const struct outcome *o)
 		op_answer(c, &read);
 }
 
-/* The smallest memory of all daemons counts: each must take what the others take. */
-static bool has_space(void)
-{
-	int64_t memory = etcd.self.memory;
-	size_t i;
-
-	for (i = 0; i < etcd.store.members.n; i++) {
-		const struct member *m = etcd.store.members.at[i];
-
-		if (m->memory < memory)
-			memory = m->memory;
-	}
-	return (int64_t)etcd.store.used < memory;
-}
-
 static bool fits(const struct command *command)
 {
 	struct buffer b = {};
@@ -91,7 +76,7 @@ void api_write(struct call *c)
 {
 	const struct failure *f = op_check(c->command.op, &c->memory);
 
-	if (!f && !c->command.op->delete && !has_space())
+	if (!f && !c->command.op->delete && alarm_is_active(ALARM_NOSPACE))
 		f = &no_space;
 	if (!f && !fits(&c->command))
 		f = &too_large;

@@ -15,6 +15,8 @@
 #define SAMPLE_MS	60000
 #define SAMPLES		10		/* the history of so many minutes stays */
 
+struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
+
 static struct call *expiry, *cleaning, *introduction, *reformat;	/* under way, or NULL */
 
 static void chore_done(struct call *c, const struct outcome *o)

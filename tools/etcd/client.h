@@ -22,6 +22,7 @@ struct call;
 struct client;
 struct place;
 struct stream;
+struct watch_stream;
 
 LIST_HEAD(stream_calls, call);
 TAILQ_HEAD(stream_list, stream);
@@ -77,6 +78,7 @@ struct client {
  * @denied: why its token is refused, or NULL
  * @calls: those that wait for the log
  * @watches: what it follows
+ * @watching: its watches, or NULL
  * @place: what it waits for in the row for a lock
  * @next_watch: id of the next one that has none
  * @out: where its answers wait for the client
@@ -96,6 +98,7 @@ struct stream {
 	const struct failure *denied;
 	struct stream_calls calls;
 	struct watch_list watches;
+	struct watch_stream *watching;
 	struct place *place;
 	int64_t next_watch;
 	struct buffer *out;

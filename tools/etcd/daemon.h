@@ -66,6 +66,27 @@ struct call {
 TAILQ_HEAD(call_list, call);
 
 /**
+ * struct settings - options with a default
+ * @retention_ms: automatic compaction keeps the history of this period
+ * @retention_revisions: or, if not 0, this many revisions.  Both 0: no automatic compaction
+ * @retention_is_set: by an option.  Otherwise the period shrinks when memory is short
+ * @progress_ms: interval of progress notifications to idle watches
+ */
+struct settings {
+	int64_t retention_ms, retention_revisions;
+	bool retention_is_set;
+	int64_t progress_ms;
+};
+
+extern struct settings settings;
+
+/* For metrics.  The first three are gauges. */
+struct daemon_counters {
+	uint64_t watchers, slow_watchers, proposals_pending;
+	uint64_t events, proposals_failed, reads_failed, leader_changes;
+};
+
+/**
  * struct daemon - what all parts use
  * @now: of this turn, ms; a clock that nobody sets or slews
  * @outcome: of the last command that was applied
@@ -82,6 +103,7 @@ struct daemon {
 	uint64_t format_max;
 	struct member self;
 	bool listening;
+	struct daemon_counters count;
 };
 
 extern struct daemon etcd;
@@ -111,6 +133,10 @@ void replica_turn(void);
 void format_follow(void);
 void format_announce(void);
 uint64_t format_negotiate(void);
+
+/* alarm.c */
+int64_t quota_bytes(void);
+bool alarm_is_active(enum alarm_type type);
 
 /* chores.c */
 void chores_introduce(void);

@@ -144,7 +144,7 @@ static void entered(struct call *c, const struct outcome *o)
 	v = version_of(r->key);
 	p->own.revision = v ? v->kv.create_revision : 0;
 	s->place = p;
-	s->client->touched = true;
+	stream_wake(s);
 }
 
 /* A transaction that does @put if its key compares so with 0, or with the value. */
@@ -313,7 +313,7 @@ static void observe_begin(struct call *c, const struct outcome *o)
 	s->place = arena_get(&s->memory, sizeof(*s->place));
 	s->place->prefix = prefix_of(&s->memory, ((struct lock_request *)c->request)->name);
 	s->place->observes = true;
-	s->client->touched = true;
+	stream_wake(s);
 }
 
 /* The first leader that it hears of must not be one that has resigned before. */

@@ -207,6 +207,8 @@ struct status_answer {
 	bool is_learner;
 };
 
+enum alarm_type { ALARM_NONE, ALARM_NOSPACE, ALARM_CORRUPT };
+
 struct credentials {
 	struct bytes name, password;
 };

@@ -66,6 +66,13 @@ struct lease {
 	uint64_t seen;
 };
 
+/* For metrics.  The first two are gauges, and the others count since the daemon started. */
+struct store_counters {
+	uint64_t keys, leases;
+	uint64_t puts, deletes, ranges, txns;
+	uint64_t leases_granted, leases_renewed, leases_revoked, leases_expired;
+};
+
 /**
  * struct store - the state
  * @revision: of the last write; 1 if there was none
@@ -92,6 +99,7 @@ struct store {
 	struct list members;		/* struct member, by id */
 	struct arena member_memory;
 	int64_t now;
+	struct store_counters count;
 };
 
 static inline uint64_t store_format(const struct store *s)

@@ -9,8 +9,6 @@
 
 #include "daemon.h"
 
-#define QUIET_MS	600000		/* until a watch that asks for it hears that all is well */
-
 /* What etcd says of a watch that cannot be. */
 static const char empty_range[] = "mvcc: watcher range is empty";
 static const char duplicate_id[] = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -58,7 +56,7 @@ void stream_end(struct stream *s, const struct failure *f)
 		return;
 	s->ended = true;
 	s->client->by->end(s, f && s->route && s->route->has_no_codes ? &plain : f);
-	s->client->touched = true;
+	client_wake(s->client);
 }
 
 /*
@@ -87,7 +85,7 @@ void stream_answer(struct stream *s, struct arena *a, const struct message *m, v
 		header_fill(a, message);
 	s->client->by->send(s, m, message);
 	s->begun = true;
-	s->client->touched = true;
+	client_wake(s->client);
 	if (!s->route->has_many)
 		stream_end(s, NULL);
 }
@@ -161,7 +159,7 @@ static bool watch_tell(struct stream *s, struct watch *w)
 	bool over = false;
 
 	next = watch_next(&etcd.store, w, &a);
-	if (!next && w->progress && etcd.now - w->told >= QUIET_MS)
+	if (!next && w->progress && etcd.now - w->told >= settings.progress_ms)
 		next = &nothing;
 	if (next) {
 		next->watch_id = w->id;
@@ -185,10 +183,8 @@ void stream_turn(struct stream *s)
 	struct watch *w, *next;
 
 	for (w = TAILQ_FIRST(&s->watches); w; w = next) {
-		if (buffer_len(s->out) >= OUT_ENOUGH) {
-			s->client->held = true;
+		if (stream_congested(s))
 			return;
-		}
 		next = TAILQ_NEXT(w, next);
 		if (!watch_tell(s, w))
 			continue;
