@@ -569,6 +569,25 @@ int raft_pread(int fd, uint64_t pos, void *buf, size_t len)
 	return 0;
 }
 
+/* Write all @len bytes at @pos.  Returns 0 or a negative errno. */
+int raft_pwrite(int fd, uint64_t pos, const void *buf, size_t len)
+{
+	const uint8_t *p = buf;
+	ssize_t n;
+
+	while (len) {
+		n = pwrite(fd, p, len, (off_t)pos);
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return n ? -errno : -ENOSPC;
+		p += n;
+		pos += (uint64_t)n;
+		len -= (size_t)n;
+	}
+	return 0;
+}
+
 /**
  * raft_clock_ns() - now
  *

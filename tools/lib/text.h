@@ -72,6 +72,7 @@ const char *raft_member_role(uint32_t flags, bool joint);
 
 void raft_stdio_open(void);
 int raft_pread(int fd, uint64_t pos, void *buf, size_t len);
+int raft_pwrite(int fd, uint64_t pos, const void *buf, size_t len);
 uint64_t raft_clock_ns(void);
 void raft_size_format(uint64_t bytes, char *buf, size_t size);
 void raft_duration_format(uint64_t ns, char *buf, size_t size);

@@ -24,6 +24,11 @@ extern "C" {
 #define RAFTKO_RESULT_MAX	1048576
 #define RAFTKO_NAME_MAX		63
 #define RAFTKO_MEMBERS_MAX	16
+/*
+ * "raftctl restore" raises the term by at least this much, and at least to the date in ms since
+ * 1970.  So all replicas can recognize the first command after a restore by its term.
+ */
+#define RAFTKO_RESTORE_TERMS	1000000000
 
 struct raftko;
 

@@ -13,11 +13,14 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "progress.h"
+
 #define SYSFS_DIR	"/sys/class/raft"
 #define SYSFS_SUBDIR	"class/raft"
 
 static void warn_va(const char *fmt, va_list ap)
 {
+	progress_finish();
 	fflush(stdout);
 	fputs("raftctl: ", stderr);
 	vfprintf(stderr, fmt, ap);
@@ -96,6 +99,7 @@ static void room_tell(void)
 int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 	     const char *log)
 {
+	progress_finish();
 	fflush(stdout);
 	fputs("raftctl: ", stderr);
 	raft_ioc_explain(stderr, op, error, group, log);

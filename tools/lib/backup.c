@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backup.c - taking a backup of a running group.
+ *
+ * A read barrier gives the last index.  The data then comes through /dev/raft, as for any reader,
+ * so a backup needs neither the node's files nor help from the state machine.
+ *
+ * A backup does not hold up compaction.  The next snapshot may drop the commands, but an open
+ * snapshot lasts at least until the one after.  So the commands are copied first, then the
+ * snapshot, and the slow checksum comes last.  A copy that is overtaken anyway starts again.
+ */
+#include "backup_format.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ioc.h"
+#include "text.h"
+
+#define BUFFER		(sizeof(struct raft_record) + RAFT_COMMAND_MAX)
+#define ATTEMPTS	20
+#define POLL_MS		100
+#define OVERTAKEN	1	/* a result besides 0 and the negative errnos */
+
+struct copy {
+	struct backup_job *job;
+	struct raft_ioc_status status;
+	uint8_t *buf;		/* BUFFER bytes */
+	uint64_t pos;		/* of the next write */
+};
+
+static int fail(struct copy *c, int error, const char *why)
+{
+	snprintf(c->job->why, sizeof(c->job->why), "%s", why);
+	return error;
+}
+
+static int fail_errno(struct copy *c, int error, const char *action)
+{
+	snprintf(c->job->why, sizeof(c->job->why), "cannot %s: %s", action, strerror(-error));
+	return error;
+}
+
+static int node_failed(struct copy *c, int error)
+{
+	switch (error) {
+	case -EPIPE:
+	case -ESTALE:
+		return OVERTAKEN;
+	case -ENOLINK:
+	case -ETIMEDOUT:
+		return fail(c, -ETIMEDOUT, "no quorum has confirmed that this node is up to date");
+	case -ENOTCONN:
+		return fail(c, error, "this node is not a member: use another node");
+	case -EOPNOTSUPP:
+		return fail(c, error, "this node is a witness, without commands: use another node");
+	case -EILSEQ:
+		return fail(c, error, "this node's snapshot is damaged: use another node");
+	case -EIO:
+		return fail(c, error, "this node has failed (see the kernel log): use another one");
+	case -ECANCELED:
+		return fail(c, error, "the group was stopped on this node");
+	}
+	return fail_errno(c, error, "read from the group");
+}
+
+static void report(struct copy *c, enum backup_phase phase, uint64_t done, uint64_t total)
+{
+	if (c->job->progress)
+		c->job->progress(phase, done, total);
+}
+
+static int write_buffer(struct copy *c, size_t len)
+{
+	int err = raft_pwrite(c->job->file, c->pos, c->buf, len);
+
+	c->pos += len;
+	return err ? fail_errno(c, err, "write the backup") : 0;
+}
+
+static int refresh_status(struct copy *c)
+{
+	int err = raft_ioc_status(c->job->device, &c->status, NULL);
+
+	if (!err && c->status.member_flags & RAFT_MEMBER_WITNESS)
+		err = -EOPNOTSUPP;
+	return err ? node_failed(c, err) : 0;
+}
+
+static int find_last_index(struct copy *c)
+{
+	struct backup_job *job = c->job;
+	uint64_t began = raft_clock_ns(), waited_ms = 0;
+	int err = -ENOLINK;
+
+	if (job->local) {
+		job->info.last = c->status.applied;
+		return job->info.last ? 0 : fail(c, -ENODATA, "this node has applied nothing yet");
+	}
+	while (err == -ENOLINK && waited_ms < job->timeout_ms) {
+		report(c, BACKUP_QUORUM, 0, 0);
+		err = raft_ioc_read(job->device, 0, job->timeout_ms - waited_ms, &job->info.last);
+		if (err == -ENOLINK)
+			poll(NULL, 0, POLL_MS);
+		waited_ms = (raft_clock_ns() - began) / RAFT_NS_PER_MS;
+	}
+	return err ? node_failed(c, err) : 0;
+}
+
+/* Convert @len bytes of records in place, as a command's header is shorter in the backup. */
+static int write_records(struct copy *c, size_t len)
+{
+	struct backup_info *info = &c->job->info;
+	struct backup_command command;
+	struct raft_record r;
+	size_t out = 0;
+
+	for (size_t at = 0; at < len; at += roundup(r.size + r.len, 8)) {
+		memcpy(&r, c->buf + at, sizeof(r));
+		if (r.flags)
+			return OVERTAKEN;
+		if (r.index > info->last)
+			break;
+		command = (struct backup_command){
+			htole64(r.index), htole64(r.term), htole32(r.origin), htole32(r.len) };
+		memcpy(c->buf + out, &command, sizeof(command));
+		memmove(c->buf + out + sizeof(command), c->buf + at + r.size, r.len);
+		out += sizeof(command) + r.len;
+		info->commands++;
+		info->command_bytes += r.len;
+		info->term = MAX(info->term, r.term);
+	}
+	return write_buffer(c, out);
+}
+
+static int copy_commands(struct copy *c)
+{
+	uint64_t first = c->job->info.snapshot_index + 1, last = c->job->info.last;
+	int fd = c->job->device, err = 0;
+	off_t next = lseek(fd, first, SEEK_SET);
+	ssize_t len = 0;
+
+	while (!err && next >= 0 && (uint64_t)next <= last) {
+		report(c, BACKUP_COMMANDS, next - first, last + 1 - first);
+		if (len < 0)
+			poll(&(struct pollfd){ fd, POLLIN }, 1, POLL_MS);
+		len = read(fd, c->buf, BUFFER);
+		if (len > 0)
+			err = write_records(c, len);
+		else if (!len || (errno != EAGAIN && errno != EINTR))
+			err = node_failed(c, len ? -errno : -ECANCELED);
+		/* The position also passes the entries that are not commands. */
+		next = lseek(fd, 0, SEEK_CUR);
+	}
+	return next < 0 ? node_failed(c, -errno) : err;
+}
+
+/* The kernel verifies the content, and fails the last read if it is damaged. */
+static int copy_snapshot(struct copy *c, int fd)
+{
+	uint64_t total = c->job->info.snapshot_bytes;
+	int err = 0;
+	ssize_t len;
+
+	for (uint64_t done = 0; !err && done < total; done += len) {
+		report(c, BACKUP_SNAPSHOT, done, total);
+		len = TEMP_FAILURE_RETRY(read(fd, c->buf, BUFFER));
+		err = len > 0 ? write_buffer(c, len) : node_failed(c, len ? -errno : -EIO);
+	}
+	return err;
+}
+
+/*
+ * With retention the snapshot is empty, so the log is all that there is.  Include the commands
+ * before the snapshot, if they are readable.  And follow the end of the log, or a repeated attempt
+ * would find that all commands up to the barrier have expired.
+ */
+static void cover_retained(struct copy *c)
+{
+	const struct raft_record *r = (const void *)c->buf;
+	struct backup_info *info = &c->job->info;
+	uint64_t first = c->status.first;
+
+	info->last = MAX(info->last, c->status.applied);
+	if (first > info->snapshot_index || lseek(c->job->device, first, SEEK_SET) < 0 ||
+	    read(c->job->device, c->buf, BUFFER) <= 0 || r->flags)
+		return;
+	info->snapshot_index = first - 1;
+	info->snapshot_term = first > 1 ? MIN(r->term, info->snapshot_term) : 0;
+}
+
+static void begin_header(struct copy *c, const struct raft_ioc_snapshot_open *snapshot)
+{
+	const struct raft_ioc_status *st = &c->status;
+	bool has_state = snapshot->bytes || st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE;
+	struct backup_info *info = &c->job->info;
+
+	*info = (struct backup_info){
+		.flags = c->job->local ? BACKUP_LOCAL : 0,
+		.group_id = st->group_id,
+		.history = st->history,
+		.node_id = st->node_id,
+		.date_ms = info->date_ms,
+		.term = MAX(st->term, snapshot->term),
+		.last = MAX(info->last, snapshot->index),
+		.snapshot_index = snapshot->index,
+		.snapshot_term = snapshot->term,
+		.snapshot_bytes = snapshot->bytes,
+		.log_size = st->log_size,
+	};
+	memcpy(info->name, st->name, sizeof(info->name));
+	if (has_state) {
+		info->flags |= BACKUP_STATE_MACHINE;
+	} else if (st->retain_entries || st->retain_bytes) {
+		info->retain_entries = st->retain_entries;
+		info->retain_bytes = st->retain_bytes;
+		cover_retained(c);
+	}
+}
+
+static int copy_body(struct copy *c)
+{
+	struct raft_ioc_snapshot_open snapshot;
+	int err;
+
+	if (ftruncate(c->job->file, 0))
+		return fail_errno(c, -errno, "write the backup");
+	c->pos = BACKUP_BLOCK;
+	err = refresh_status(c);
+	if (err)
+		return err;
+	err = c->status.snapshot_flags & RAFT_SNAPSHOT_FILES ?
+	      raft_ioc_snapshot_open(c->job->device, &snapshot) : -ENODATA;
+	if (err == -ENODATA && c->status.snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
+		err = -EILSEQ;
+	if (err == -ENODATA)
+		snapshot = (struct raft_ioc_snapshot_open){ .fd = -1 };
+	else if (err)
+		return node_failed(c, err);
+	begin_header(c, &snapshot);
+	err = copy_commands(c) ?: copy_snapshot(c, snapshot.fd);
+	if (snapshot.fd >= 0)
+		close(snapshot.fd);
+	return err;
+}
+
+/* Write the padding, the header and the checksum. */
+static int seal(struct copy *c)
+{
+	uint64_t total = roundup(c->pos, BACKUP_BLOCK);
+	crypto_hash_sha256_state hash;
+	size_t len;
+	int err;
+
+	memset(c->buf, 0, BACKUP_BLOCK);
+	err = write_buffer(c, total - c->pos);
+	c->pos = 0;
+	backup_header_encode(&c->job->info, c->buf);
+	err = err ?: write_buffer(c, BACKUP_BLOCK);
+	if (err)
+		return err;
+	crypto_hash_sha256_init(&hash);
+	for (c->pos = 0; c->pos < total; c->pos += len) {
+		report(c, BACKUP_CHECKSUM, c->pos, total);
+		len = MIN(total - c->pos, RAFT_COMMAND_MAX);
+		err = raft_pread(c->job->file, c->pos, c->buf, len);
+		if (err)
+			return fail_errno(c, err, "read the backup back");
+		crypto_hash_sha256_update(&hash, c->buf, len);
+	}
+	crypto_hash_sha256_final(&hash, c->buf);
+	return write_buffer(c, BACKUP_HASH);
+}
+
+int backup_take(struct backup_job *job)
+{
+	struct copy c = { .job = job, .buf = malloc(BUFFER) };
+	int err;
+
+	if (!c.buf)
+		return fail(&c, -ENOMEM, "out of memory");
+	job->info.date_ms = time(NULL) * 1000ULL;
+	err = refresh_status(&c) ?: find_last_index(&c) ?: copy_body(&c);
+	for (int i = 1; err == OVERTAKEN && i < ATTEMPTS; i++)
+		err = copy_body(&c);
+	if (err == OVERTAKEN)
+		err = fail(&c, -EAGAIN, "compaction keeps overtaking the copy: use a faster disk");
+	err = err ?: seal(&c);
+	free(c.buf);
+	return err;
+}
+
+/* Not /tmp, which is often in memory. */
+const char *backup_spool_dir(void)
+{
+	const char *dir = getenv("TMPDIR");
+
+	if (dir && *dir)
+		return dir;
+	return access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
+}
+
+int backup_spool_open(void)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	if (snprintf(path, sizeof(path), "%s/raft.XXXXXX", backup_spool_dir()) >= PATH_MAX)
+		return -ENAMETOOLONG;
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	unlink(path);
+	return fd;
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * backup.h - backups of a running group: a snapshot and the commands after it, in one file.
+ *
+ * Documentation/internals/disk.rst describes the format.  Nothing here prints or has global state,
+ * so any thread may take a backup.  Memory use is constant.
+ */
+#ifndef _RAFT_BACKUP_H
+#define _RAFT_BACKUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "../../uapi/linux/raft.h"
+
+#define BACKUP_STATE_MACHINE	0x1	/* a state machine depends on the log */
+#define BACKUP_LOCAL		0x2	/* no quorum confirmed that the node was up to date */
+
+#define BACKUP_WHY_LEN		256
+
+/* The header of a backup. */
+struct backup_info {
+	char name[RAFT_NAME_LEN];
+	uint32_t flags;			/* BACKUP_* */
+	uint64_t group_id;
+	uint64_t history;
+	uint64_t node_id;		/* the node on which it was taken */
+	uint64_t date_ms;		/* since 1970 */
+	uint64_t term;			/* the node's current term */
+	uint64_t last;			/* the last index that the backup covers */
+	uint64_t snapshot_index;	/* 0 if there is no snapshot */
+	uint64_t snapshot_term;
+	uint64_t snapshot_bytes;
+	uint64_t commands;		/* number of commands after the snapshot */
+	uint64_t command_bytes;		/* their total length */
+	uint64_t log_size;		/* this and the next two: the node's settings */
+	uint64_t retain_entries;
+	uint64_t retain_bytes;
+};
+
+enum backup_phase {
+	BACKUP_QUORUM,		/* has no amounts */
+	BACKUP_COMMANDS,	/* counts entries */
+	BACKUP_SNAPSHOT,	/* counts bytes */
+	BACKUP_CHECKSUM,	/* counts bytes */
+};
+
+/**
+ * struct backup_job - the arguments and results of backup_take()
+ * @device: a /dev/raft that is attached to the group, opened with O_RDONLY | O_NONBLOCK.  Its
+ *	position changes
+ * @file: an empty regular file, open for reading and writing.  Its position does not change
+ * @timeout_ms: how long to wait for a quorum
+ * @local: do not ask a quorum, and copy the commands that this node has applied
+ * @progress: optional
+ * @info: the header (out)
+ * @why: after an error, its explanation (out)
+ */
+struct backup_job {
+	int device;
+	int file;
+	uint32_t timeout_ms;
+	bool local;
+	void (*progress)(enum backup_phase phase, uint64_t done, uint64_t total);
+	struct backup_info info;
+	char why[BACKUP_WHY_LEN];
+};
+
+/*
+ * Write a backup with every command that was acknowledged before the call.  Blocks, and does not
+ * sync.  Returns 0, -ETIMEDOUT without a quorum, or another negative errno.
+ */
+int backup_take(struct backup_job *job);
+
+/*
+ * Compaction does not wait for a slow reader, so a backup for a pipe or a socket goes through a
+ * temporary file.  Returns an unnamed file in backup_spool_dir(), or a negative errno.
+ */
+int backup_spool_open(void);
+const char *backup_spool_dir(void);
+
+/* The size of the whole file: a multiple of 512, and the SHA-256 of those bytes. */
+uint64_t backup_size(const struct backup_info *info);
+
+#endif /* _RAFT_BACKUP_H */

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backup_format.c - the header of a backup file, and a reader that verifies the whole file.
+ *
+ * The header has its own checksum, because a restore allocates the log before it has seen the end.
+ */
+#include "backup_format.h"
+
+#include <assert.h>
+#include <endian.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "text.h"
+
+/* Low enough that no sum of sizes overflows, and that indexes and terms can still grow. */
+#define NUMBER_MAX	(1ULL << 54)
+#define NUMBERS		14
+
+#define FIELD(name)	offsetof(struct backup_info, name)
+
+static const size_t fields[NUMBERS] = {
+	FIELD(group_id), FIELD(history), FIELD(node_id), FIELD(date_ms), FIELD(term), FIELD(last),
+	FIELD(snapshot_index), FIELD(snapshot_term), FIELD(snapshot_bytes), FIELD(commands),
+	FIELD(command_bytes), FIELD(log_size), FIELD(retain_entries), FIELD(retain_bytes),
+};
+
+struct header {
+	char magic[8];
+	uint32_t version;
+	uint32_t flags;
+	char name[RAFT_NAME_LEN];
+	uint64_t numbers[NUMBERS];
+	uint8_t reserved[320];
+	uint8_t hash[BACKUP_HASH];	/* of the bytes above, in every version */
+};
+
+static_assert(sizeof(struct header) == BACKUP_BLOCK, "a stored format");
+static_assert(sizeof(struct backup_command) == 24, "a stored format");
+
+uint64_t backup_size(const struct backup_info *info)
+{
+	uint64_t body = info->commands * sizeof(struct backup_command) + info->command_bytes +
+			info->snapshot_bytes;
+
+	return BACKUP_BLOCK + roundup(body, BACKUP_BLOCK) + BACKUP_HASH;
+}
+
+void backup_header_encode(const struct backup_info *info, uint8_t block[BACKUP_BLOCK])
+{
+	struct header h = { BACKUP_MAGIC, htole32(BACKUP_VERSION), htole32(info->flags) };
+
+	memcpy(h.name, info->name, strnlen(info->name, sizeof(h.name) - 1));
+	for (int i = 0; i < NUMBERS; i++)
+		h.numbers[i] = htole64(*(const uint64_t *)((const char *)info + fields[i]));
+	crypto_hash_sha256(h.hash, (const void *)&h, offsetof(struct header, hash));
+	memcpy(block, &h, sizeof(h));
+}
+
+__attribute__((format(printf, 3, 4)))
+static int refuse(struct backup_reader *r, int error, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(r->why, sizeof(r->why), format, args);
+	va_end(args);
+	return error;
+}
+
+static int read_bytes(struct backup_reader *r, void *buf, size_t len)
+{
+	size_t n = fread(buf, 1, len, r->in);
+
+	r->pos += n;
+	if (ferror(r->in))
+		return refuse(r, -EIO, "cannot read byte %" PRIu64 ": %m", r->pos);
+	if (r->pos < BACKUP_BLOCK)
+		return refuse(r, -EILSEQ, "the backup is truncated within its header");
+	if (n < len)
+		return refuse(r, -EILSEQ, "the backup is truncated: it has %ju of %ju bytes",
+			      (uintmax_t)r->pos, (uintmax_t)backup_size(&r->info));
+	crypto_hash_sha256_update(&r->hash, buf, len);
+	return 0;
+}
+
+static bool is_consistent(const struct backup_info *i)
+{
+	if (i->name[RAFT_NAME_LEN - 1] || !raft_name_valid(i->name))
+		return false;
+	if ((i->term | i->last | i->snapshot_bytes | i->command_bytes | i->log_size) >= NUMBER_MAX)
+		return false;
+	if (i->snapshot_index ? !i->snapshot_term : i->snapshot_term || i->snapshot_bytes)
+		return false;
+	return i->term && i->last && i->snapshot_term <= i->term && i->snapshot_index <= i->last &&
+	       i->commands <= i->last - i->snapshot_index;
+}
+
+int backup_read_header(struct backup_reader *r)
+{
+	uint8_t hash[BACKUP_HASH];
+	struct header h = {};
+	int err;
+
+	crypto_hash_sha256_init(&r->hash);
+	err = read_bytes(r, &h, sizeof(h));
+	if (err != -EIO && memcmp(h.magic, BACKUP_MAGIC, sizeof(h.magic)))
+		return refuse(r, -EMEDIUMTYPE, "%s, expected a file from \"raftctl backup\"",
+			      r->pos ? "not a backup" : "empty");
+	if (err)
+		return err;
+	crypto_hash_sha256(hash, (const void *)&h, offsetof(struct header, hash));
+	if (memcmp(hash, h.hash, sizeof(hash)))
+		return refuse(r, -EILSEQ, "the backup is damaged: wrong checksum of the header");
+	if (le32toh(h.version) != BACKUP_VERSION)
+		return refuse(r, -EPROTO, "the backup has format %u, expected %u: upgrade raftctl",
+			      le32toh(h.version), BACKUP_VERSION);
+	r->info.flags = le32toh(h.flags);
+	memcpy(r->info.name, h.name, sizeof(h.name));
+	for (int i = 0; i < NUMBERS; i++)
+		*(uint64_t *)((char *)&r->info + fields[i]) = le64toh(h.numbers[i]);
+	if (!is_consistent(&r->info))
+		return refuse(r, -EILSEQ, "the backup is damaged: its header is inconsistent");
+	return 0;
+}
+
+static int read_commands(struct backup_reader *r, void *buf)
+{
+	struct backup_command c, previous = {
+		r->info.snapshot_index, MAX(r->info.snapshot_term, 1) };
+	uint64_t left = r->info.command_bytes;
+	int err;
+
+	for (uint64_t i = 0; i < r->info.commands; i++) {
+		err = read_bytes(r, &c, sizeof(c));
+		if (err)
+			return err;
+		c = (struct backup_command){
+			le64toh(c.index), le64toh(c.term), le32toh(c.origin), le32toh(c.len) };
+		if (c.index <= previous.index || c.index > r->info.last || c.term < previous.term ||
+		    c.term > r->info.term || !c.len || c.len > MIN(left, RAFT_COMMAND_MAX))
+			return refuse(r, -EILSEQ, "the backup is damaged: bad command at byte %ju",
+				      (uintmax_t)(r->pos - sizeof(c)));
+		err = read_bytes(r, buf, c.len);
+		if (!err && r->command)
+			err = r->command(r->arg, &c, buf);
+		if (err)
+			return err;
+		left -= c.len;
+		previous = c;
+	}
+	return left ? refuse(r, -EILSEQ, "the backup is damaged: its commands are too short") : 0;
+}
+
+static int read_snapshot(struct backup_reader *r, void *buf)
+{
+	int err = 0;
+	size_t len;
+
+	for (uint64_t left = r->info.snapshot_bytes; left && !err; left -= len) {
+		len = MIN(left, RAFT_COMMAND_MAX);
+		err = read_bytes(r, buf, len);
+		if (!err && r->snapshot)
+			err = r->snapshot(r->arg, buf, len);
+	}
+	return err;
+}
+
+static int read_trailer(struct backup_reader *r, void *buf)
+{
+	int err = read_bytes(r, buf, -r->pos % BACKUP_BLOCK);
+	crypto_hash_sha256_state state = r->hash;
+	uint8_t hash[BACKUP_HASH];
+
+	crypto_hash_sha256_final(&state, hash);
+	err = err ?: read_bytes(r, buf, sizeof(hash));
+	if (err)
+		return err;
+	if (memcmp(buf, hash, sizeof(hash)))
+		return refuse(r, -EILSEQ, "the backup is damaged: wrong checksum");
+	/* If a newer backup was appended with ">>", restoring the first one would lose commands. */
+	if (getc(r->in) != EOF)
+		return refuse(r, -EILSEQ, "other data follows the backup, which has %ju bytes",
+			      (uintmax_t)r->pos);
+	return 0;
+}
+
+int backup_read_body(struct backup_reader *r)
+{
+	void *buf = malloc(RAFT_COMMAND_MAX);
+	int err;
+
+	if (!buf)
+		return refuse(r, -ENOMEM, "out of memory");
+	err = read_commands(r, buf) ?: read_snapshot(r, buf) ?: read_trailer(r, buf);
+	free(buf);
+	return err;
+}
+
+void backup_describe(FILE *out, const struct backup_info *info)
+{
+	time_t seconds = info->date_ms / 1000;
+	char date[40] = "", size[32];
+	struct tm tm;
+
+	if (gmtime_r(&seconds, &tm))
+		strftime(date, sizeof(date), "%F %T UTC", &tm);
+	raft_size_format(backup_size(info), size, sizeof(size));
+	fprintf(out, "%s up to index %" PRIu64 ", %s, %s%s", info->name, info->last, date, size,
+		info->flags & BACKUP_LOCAL ? ", taken without a quorum" : "");
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * backup_format.h - the bytes of a backup file, and a reader that verifies them.
+ *
+ *   | header 512 | commands | snapshot | zeros to a multiple of 512 | SHA-256 |
+ *
+ * "etcdctl snapshot save" requires the last two parts.
+ */
+#ifndef _RAFT_BACKUP_FORMAT_H
+#define _RAFT_BACKUP_FORMAT_H
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "backup.h"
+
+#define BACKUP_MAGIC	"RAFTBAK"	/* and its NUL */
+#define BACKUP_VERSION	1
+#define BACKUP_BLOCK	512
+#define BACKUP_HASH	crypto_hash_sha256_BYTES
+
+/* Precedes the bytes of each command.  It is little-endian in the file. */
+struct backup_command {
+	uint64_t index;
+	uint64_t term;
+	uint32_t origin;
+	uint32_t len;
+};
+
+/**
+ * struct backup_reader - one pass over a backup, which may come from a pipe
+ * @in: the file
+ * @command: optional; gets each command.  A nonzero result ends the pass
+ * @snapshot: optional; gets the snapshot in pieces, after the commands
+ * @arg: for the callbacks
+ * @info: the header (out)
+ * @pos: bytes read so far (out)
+ * @why: explains an error, unless a callback returned it (out)
+ * @hash: private
+ */
+struct backup_reader {
+	FILE *in;
+	int (*command)(void *arg, const struct backup_command *command, const void *data);
+	int (*snapshot)(void *arg, const void *data, size_t len);
+	void *arg;
+	struct backup_info info;
+	uint64_t pos;
+	char why[BACKUP_WHY_LEN];
+	crypto_hash_sha256_state hash;
+};
+
+void backup_header_encode(const struct backup_info *info, uint8_t block[BACKUP_BLOCK]);
+
+/*
+ * Both return 0, -EMEDIUMTYPE for another kind of file, -EPROTO for a newer format, -EILSEQ for
+ * damage, or another negative errno.  The callbacks' data is unverified until the body returns 0.
+ */
+int backup_read_header(struct backup_reader *r);
+int backup_read_body(struct backup_reader *r);
+
+/* Print one line without its newline: the origin, date and contents of a backup. */
+void backup_describe(FILE *out, const struct backup_info *info);
+
+#endif /* _RAFT_BACKUP_FORMAT_H */
