@@ -127,6 +127,24 @@ void buffer_print(struct buffer *b, const char *format, ...)
 	b->end += len;
 }
 
+/* Appends @from to @to, and frees @from.  If it has enough headroom, only @to is copied. */
+void buffer_move(struct buffer *to, struct buffer *from)
+{
+	size_t len = buffer_len(to);
+
+	if (len >= from->start) {
+		buffer_add(to, buffer_bytes(from).data, buffer_len(from));
+		buffer_free(from);
+		return;
+	}
+	from->start -= len;
+	if (len)
+		memcpy(from->data + from->start, to->data + to->start, len);
+	free(to->data);
+	*to = *from;
+	*from = (struct buffer){};
+}
+
 /* Drops @len bytes from the start. */
 void buffer_take(struct buffer *b, size_t len)
 {

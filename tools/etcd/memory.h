@@ -38,6 +38,7 @@ char *buffer_room(struct buffer *b, size_t len);
 void buffer_add(struct buffer *b, const void *data, size_t len);
 void buffer_print(struct buffer *b, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+void buffer_move(struct buffer *to, struct buffer *from);
 void buffer_take(struct buffer *b, size_t len);
 void buffer_free(struct buffer *b);
 

@@ -309,6 +309,9 @@ extern const struct message header_message, key_value_message, range_message,
 	health_answer_message, nothing_message, lease_end_message, command_message, saved_message,
 	token_answer_message;
 
+/* A struct buffer with a message that is already encoded.  Writing it empties the buffer. */
+extern const struct message encoded_message;
+
 const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out);
 void json_write(struct buffer *b, const struct message *m, const void *from);
 void json_text(struct buffer *b, struct bytes text);

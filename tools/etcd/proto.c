@@ -13,6 +13,8 @@
 
 enum { WIRE_VARINT, WIRE_FIXED64, WIRE_BYTES, WIRE_FIXED32 = 5 };
 
+const struct message encoded_message;
+
 static void varint_write(struct buffer *b, uint64_t value)
 {
 	char text[10];
@@ -59,6 +61,10 @@ void proto_write(struct buffer *b, const struct message *m, const void *from)
 {
 	const struct field *f;
 
+	if (m == &encoded_message) {
+		buffer_move(b, (struct buffer *)from);
+		return;
+	}
 	for (f = m->fields; f < m->fields + m->n_fields; f++) {
 		const void *at = (const char *)from + f->offset;
 		const struct list *l = at;
