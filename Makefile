@@ -51,11 +51,13 @@ INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MAN
 PARTS := tools library library_dev python_package
 
 install: modules_install tools-install
-# Debian's headers have no System.map, without which kbuild skips depmod.
+MODULE_KVER = $$(PATH=$$PATH:/sbin modinfo -F vermagic $(B)/module/raft.ko | cut -d' ' -f1)
 modules_install: module
-	$(MAKE) -C "$(KDIR)" M="$(CURDIR)/$(B)/module" \
-		INSTALL_MOD_PATH="$(DESTDIR)" INSTALL_MOD_DIR=updates modules_install
-	[ -n "$(DESTDIR)" ] || depmod -a "$$(modinfo -F vermagic $(B)/module/raft.ko | cut -d' ' -f1)"
+	@kver=$(MODULE_KVER); set -e; \
+	tools/dist/module-install.sh $(B)/module/raft.ko "$(KDIR)" \
+		"$(DESTDIR)/lib/modules/$${kver:?modinfo failed}/updates/raft.ko"; \
+	[ -n "$(DESTDIR)" ] || PATH=$$PATH:/sbin depmod -a "$$kver"; \
+	echo "raft.ko is installed for Linux $$kver only. make dkms-install covers future kernels."
 tools-install: $(B)/raftctl $(B)/raftdump library
 	@$(INSTALL_FILES) install $(PARTS)
 etcd-install: $(B)/raft-etcd

@@ -26,6 +26,14 @@ installed() { find "$stage" ! -type d "$@" -printf '%f\n' | sort | xargs; }
 makes all
 makes install etcd-install "DESTDIR=$stage"
 is "$(installed -path '*/sbin/*') $(installed -name '*.ko')" "raft-etcd raftctl raftdump raft.ko" "programs and module"
+is "$(cat "$tmp/err")" "" "make install prints no errors"
+module=$(find "$stage" -name raft.ko)
+is "$(readelf -S "$module" | grep -c debug_info) $(modinfo -F signer "$module")" "0 " "the module is stripped, and unsigned"
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=owner -keyout "$tmp/key" -outform DER -out "$tmp/cert" 2>/dev/null
+makes modules_install "DESTDIR=$stage" "SIGN_KEY=$tmp/key" "SIGN_CERT=$tmp/cert"
+is "$(modinfo -F signer "$module")" owner "SIGN_KEY signs it"
+SIGN_KEY=$tmp/typo SIGN_CERT=$tmp/cert run "$tree/tools/dist/module-install.sh" "$tree/build/module/raft.ko" "$KDIR" "$module"
+is "$rc $(modinfo -F signer "$module")" "1 owner" "a wrong key leaves the installed module alone"
 touch "$stage/etc/raft/demo.key"
 makes uninstall "DESTDIR=$stage"
 is "$(installed ! -name 'modules.*')" demo.key "only the user's files are left"

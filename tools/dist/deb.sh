@@ -26,7 +26,7 @@ mkdir -p "$tree"
 tar -c --exclude=./build --exclude=./.git --exclude='*.o' . | tar -x -C "$tree"
 if [ -n "$kdir" ]; then
 	tools/dist/module.sh . "$kdir" "build/module-$kver" "RAFT_MODULE_VERSION=$version" >&2
-	cp "build/module-$kver/raft.ko" "$tree/"
+	tools/dist/module-install.sh "build/module-$kver/raft.ko" "$kdir" "$tree/raft.ko" >&2
 	sed -i "s/@PACKAGE@/$package/g; s/@KVER@/$kver/g" "$tree"/debian/module/*
 	mv "$tree"/debian/module/* "$tree/debian/"
 fi

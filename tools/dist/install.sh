@@ -103,7 +103,7 @@ etcd() {
 	put 644 $dist/systemd/raft-etcd@.service "$units/"
 }
 
-# Only for uninstalling: kbuild installs the module, and may compress it.
+# Only for uninstalling: module-install.sh installs the module. Older versions may have compressed it.
 module() {
 	local file kernel
 	for file in "$DESTDIR"/lib/modules/*/updates/raft.ko{,.xz,.gz,.zst}; do
