@@ -31,7 +31,7 @@ enum {
 
 /**
  * struct ctl_command - a subcommand
- * @name: the word
+ * @name: the word; NULL if the entry is only a heading, which is in @help
  * @run: does it; argv[0] is @name
  * @args: synopsis of the arguments
  * @help: one line
@@ -124,7 +124,7 @@ int ctl_wait_leader(int argc, char **argv);	/* wait.c */
 int ctl_wait_applied(int argc, char **argv);	/* wait.c */
 int ctl_events(int argc, char **argv);		/* events.c */
 int ctl_showconf(int argc, char **argv);	/* showconf.c */
-int ctl_checkconf(int argc, char **argv);	/* showconf.c */
+int ctl_checkconf(int argc, char **argv);	/* checkconf.c */
 int ctl_member(int argc, char **argv);		/* member.c */
 int ctl_transfer(int argc, char **argv);	/* transfer.c */
 int ctl_read(int argc, char **argv);		/* read.c */
@@ -161,6 +161,7 @@ struct ctl_place {
 };
 
 bool ctl_place_read(const char *name, struct ctl_place *place);
+bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
 bool ctl_place_is_own_conf(const char *name, const char *file);
 bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
@@ -170,6 +171,18 @@ bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *c
 			const struct raft_logfile *log);
 bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
+
+/* own_address.c: for up and checkconf */
+const struct raft_addr *ctl_own_address(const struct raft_conf *conf);
+int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port);
+int ctl_own_address_check(const struct raft_conf *conf);
+bool ctl_own_address_missing(const struct raft_conf *conf);
+int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms);
+
+/* version.c */
+#define CTL_VERSION_LEN	128
+bool ctl_module_installed(char version[CTL_VERSION_LEN]);
+int ctl_version(void);
 
 /* others.c: for status */
 int ctl_others(const struct ctl_snapshot *snap, bool json);
@@ -230,6 +243,7 @@ bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring 
  * @all: all groups of /etc/raft; those that run already are fine
  * @fresh: this node was off for longer than any lease
  * @lost_nothing: a new log of it replaces none that was lost
+ * @wait_ms: how long to wait for this node's address
  */
 struct ctl_up_options {
 	const char *log;
@@ -240,6 +254,7 @@ struct ctl_up_options {
 	bool all;
 	bool fresh;
 	bool lost_nothing;
+	uint32_t wait_ms;
 };
 
 int ctl_up_conf(const struct raft_conf *conf,

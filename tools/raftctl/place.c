@@ -59,6 +59,18 @@ static bool place_load(enum copy copy, const char *name, struct ctl_place *place
 	return found;
 }
 
+static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
+{
+	bool found = place_load(IN_STATE, name, place);
+	struct ctl_place other;
+
+	if (!place_load(IN_CONF, name, &other) || (node && other.node && other.node != node))
+		return found;
+	if (!found || (place->incarnation && other.incarnation > place->incarnation))
+		*place = other;
+	return true;
+}
+
 /**
  * ctl_place_read() - how was a group last started?
  * @name: of the group
@@ -68,14 +80,13 @@ static bool place_load(enum copy copy, const char *name, struct ctl_place *place
  */
 bool ctl_place_read(const char *name, struct ctl_place *place)
 {
-	bool found = place_load(IN_STATE, name, place);
-	struct ctl_place other;
+	return place_read(name, 0, place);
+}
 
-	if (!place_load(IN_CONF, name, &other))
-		return found;
-	if (!found || (place->incarnation && other.incarnation > place->incarnation))
-		*place = other;
-	return true;
+/* As ctl_place_read(), but ignore a note that came with a copy of another node's /etc/raft. */
+bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
+{
+	return place_read(conf->name, conf->node, place);
 }
 
 /* Returns 0 or a negative errno. */
@@ -191,7 +202,7 @@ bool ctl_place_is_noted(const struct raft_conf *conf, const char *log)
 {
 	struct ctl_place place;
 
-	return ctl_place_read(conf->name, &place) &&
+	return ctl_place_read_own(conf, &place) &&
 	       (is_of_node(&place, conf) || ctl_place_has_other(&place, conf, log));
 }
 
@@ -242,7 +253,7 @@ bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
 {
 	struct ctl_place place;
 
-	if (!ctl_place_read(st->name, &place))
+	if (!place_read(st->name, st->node_id, &place))
 		return false;
 	memcpy(log, place.log, PATH_MAX);
 	return ctl_place_is_in_use(st, log);

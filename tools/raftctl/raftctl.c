@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * raftctl.c - the table of subcommands, help and version.
+ * raftctl.c - the table of subcommands, and help.
  */
 #include "ctl.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -28,27 +27,29 @@ static int help_run(int argc, char **argv);
 	"--no-transfer       a leader just stops\n"
 
 static const struct ctl_command commands[] = {
-	{ "up", ctl_up, "NAME|FILE|--all [--node N] [--log PATH]",
-	  "start the group that a raft.conf(5) describes",
-	  "--all               each that has a file in /etc/raft\n"
-	  "-n, --node N        this node, instead of Node in the file\n"
-	  "-l, --log PATH      its log, instead of Log in the file\n"
-	  "--boot              for units: make a log only the first time, and do\n"
-	  "                    nothing if the group runs already\n"
-	  UP_OPTIONS },
-	{ "down", ctl_stop, "[NAME|FILE|--all] [--no-transfer]",
-	  "stop a group at this node; a leader hands over first",
-	  DOWN_OPTIONS },
+	{ .help = "Set up and run a group" },
 	{ "join", ctl_join, "NAME|FILE ADDRESS:PORT [OPTION...]",
 	  "start a new node, and wait until it is a member",
 	  "ADDRESS:PORT        where any member listens\n"
 	  "--learner           as a learner, without a vote\n"
 	  "-n, --node N        this node, instead of Node in the file\n"
 	  "-l, --log PATH      its log, instead of Log in the file\n"
-	  "-t, --timeout T     default for ever\n"
+	  "-t, --timeout T     default: no timeout\n"
 	  "--module FILE       raft.ko, if modprobe does not find it\n" },
+	{ "up", ctl_up, "NAME|FILE|--all [--node N] [--log PATH]",
+	  "start the group that a raft.conf(5) describes",
+	  "--all               each that has a file in /etc/raft\n"
+	  "-n, --node N        this node, instead of Node in the file\n"
+	  "-l, --log PATH      its log, instead of Log in the file\n"
+	  "--boot              for units: make a log only the first time, and do\n"
+	  "                    nothing if the group is already running\n"
+	  "--wait-address T    wait for this machine to get the node's address\n"
+	  UP_OPTIONS },
+	{ "down", ctl_stop, "[NAME|FILE|--all] [--no-transfer]",
+	  "stop a group at this node; a leader hands over first",
+	  DOWN_OPTIONS },
 	{ "start", ctl_start, "NAME --node N [OPTION...]",
-	  "start a group without a file, all by options",
+	  "start a group from options, without a file",
 	  "-n, --node N        this node\n"
 	  "-p, --peer ID=ADDRESS:PORT[,learner|,witness]\n"
 	  "                    a member, this node included; once for each\n"
@@ -61,7 +62,7 @@ static const struct ctl_command commands[] = {
 	  "--prevote on|off, --check-quorum on|off, --max-inflight N,\n"
 	  "--max-inflight-bytes SIZE, --max-batch N, --max-uncommitted SIZE,\n"
 	  "--priority N, --lease-drift PART, --keys FILE\n"
-	  "                    as the keys in raft.conf(5)\n"
+	  "                    as the settings in raft.conf(5)\n"
 	  UP_OPTIONS },
 	{ "stop", ctl_stop, "[NAME|FILE|--all] [--no-transfer]", "the same as down",
 	  DOWN_OPTIONS },
@@ -78,60 +79,60 @@ static const struct ctl_command commands[] = {
 	  "change ITEM...              several at once, each of\n"
 	  "       +ID=ADDRESS:PORT[,learner|,witness]  -ID\n"
 	  "       ID=voter  ID=learner\n"
-	  "abort                       take back what is under way\n"
+	  "abort                       cancel the change in progress\n"
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout; the change goes on\n" },
 	{ "transfer", ctl_transfer, "[NAME] [ID] [--timeout T]",
 	  "make another node the leader, and print who leads",
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout of the group\n" },
-	{ "lead", ctl_lead, "[NAME] [OPTION...] [-- COMMAND [ARGUMENT...]]",
-	  "run a command or hold an address on the leader, and on no other node",
-	  GROUP_OPTION
-	  "--address ADDRESS/LENGTH%INTERFACE\n"
-	  "                    an IP address that moves along; once for each\n"
-	  "--check COMMAND     a shell command that tests the service each second\n"
-	  "--start T           time for the command to pass its check, default 60s\n"
-	  "--stop T            the time to stop it where the lead is lost, default\n"
-	  "                    5s; the same on all nodes\n"
-	  "--signal NAME       what asks the command to end, default TERM\n"
-	  "--fence             restart this machine if the command cannot be stopped\n"
-	  "--cleanup           run nothing, end what a killed raftctl lead has left\n"
-	  "--status            run nothing, print where it runs; exit 1 if it does not\n"
-	  "-j, --json          with --status: JSON, with each node's fitness\n" },
+	{ .help = "Configure" },
+	{ "checkconf", ctl_checkconf, "NAME|FILE [--node N]",
+	  "check whether a group could start, without starting it",
+	  "-n, --node N        as if on this node\n" },
+	{ "showconf", ctl_showconf, "[NAME]",
+	  "print a running group's configuration as a raft.conf(5)",
+	  GROUP_OPTION },
 	{ "set", ctl_set, "[NAME] KEY=VALUE...",
-	  "change settings of this node while it runs, keys of raft.conf(5)",
+	  "change this node's settings until its next start",
 	  GROUP_OPTION },
 	{ "sync", ctl_sync, "NAME|FILE [--force]",
-	  "have a running group take the settings and keys of its files",
-	  "--force             drop a key with which a member still speaks\n" },
+	  "reload the configuration file and the key file",
+	  "--force             remove a key that a member still uses\n" },
 	{ "genkey", ctl_genkey, "",
-	  "print a new key, for the file that Keys names in raft.conf(5)", NULL },
-	{ "recover", ctl_recover, "NAME|FILE [OPTION...]",
-	  "a majority is lost for good: make a new group of what is left",
-	  "-n, --node N        this node, instead of Node in the file\n"
-	  "-l, --log PATH      its log, instead of Log in the file\n"
-	  "--to PATH           the new log, default the old path and .recovered\n"
-	  "--id ID             of the new group, default a random one\n"
-	  "--log-size SIZE     of the new log, default as the old one\n"
-	  "--yes-i-lost-the-majority\n"
-	  "                    do not ask on the terminal\n" },
+	  "print a new encryption key", NULL },
+	{ .help = "Monitor" },
 	{ "status", ctl_status, "[NAME] [--all] [--json]",
-	  "the state of a group, or of all, for people",
+	  "show the state of one group, or of all",
 	  GROUP_OPTION
 	  "--all               ask the other nodes, too, by ssh\n"
 	  "-j, --json          an object per group and line\n" },
 	{ "top", ctl_top, "[NAME] [--interval T]",
-	  "a page that redraws itself: who leads, who lags, whose disk is slow",
+	  "watch the health of all members",
 	  GROUP_OPTION
 	  "-i, --interval T    between two pages, default 1s\n" },
+	{ "events", ctl_events, "[NAME] [--now] [--json]",
+	  "print each change of role, term, leader or membership",
+	  GROUP_OPTION
+	  "--now               print only the current state\n"
+	  "--timestamps        put the time in front of each line\n"
+	  "-j, --json          an object per line\n" },
+	{ "metrics", ctl_metrics, "[--file FILE]",
+	  "print metrics for Prometheus",
+	  "--file FILE         into a file, which is replaced atomically\n" },
+	{ "record", ctl_record, "[NAME] --file PAGE [--time T]",
+	  "record this machine's nodes as an HTML page",
+	  GROUP_OPTION
+	  "--file PAGE         where to, such as run.html\n"
+	  "-t, --time T        for so long, default until ^C\n" },
 	{ "show", ctl_show, "[NAME] [FIELD]",
-	  "values for scripts, of one group or all",
+	  "print values for scripts",
 	  GROUP_OPTION },
 	{ "dump", ctl_dump, "[NAME] [--header]",
-	  "all values of groups and peers, tab separated",
+	  "print all values of groups and peers, tab-separated",
 	  GROUP_OPTION
 	  "--header            first the names of the columns\n" },
+	{ .help = "Write and read the log" },
 	{ "propose", ctl_propose, "[-g NAME] [OPTION...] TEXT...|-",
 	  "propose a command, print the index where it was applied",
 	  "--                  all that follows is TEXT, whatever it looks like\n"
@@ -150,14 +151,38 @@ static const struct ctl_command commands[] = {
 	  "--serial N          it is proposed with this session and number\n"
 	  "--result            for one command: wait for the state machine's\n"
 	  "                    answer, and print that instead of the index\n" },
+	{ "tail", ctl_tail, "[NAME] [OPTION...]",
+	  "print the committed commands, and wait for more",
+	  GROUP_OPTION
+	  "--from INDEX        begin at this index, default the oldest\n"
+	  "-n, --last N        begin with the last N commands\n"
+	  "--count N           stop after N commands\n"
+	  "--no-follow         stop at the end of the log\n"
+	  "-l, --long          with index, term, origin and serial\n"
+	  "--raw               bytes as they are, nothing added\n"
+	  "-j, --json          an object per command and line\n" },
+	{ "read", ctl_read, "[NAME] [--lease] [--timeout T]",
+	  "read barrier: wait for all acknowledged commands",
+	  GROUP_OPTION
+	  "-l, --lease         the leader may answer by its lease\n"
+	  "-t, --timeout T     default the propose timeout of the group\n" },
 	{ "session", ctl_session, "[NAME] [--timeout T]",
-	  "open a session for commands that are repeated, print its id",
+	  "open a session for safe retries, and print its id",
 	  GROUP_OPTION
 	  "-t, --timeout T     default the propose timeout of the group\n" },
 	{ "applied", ctl_applied, "[NAME] INDEX [--result FILE|-]",
-	  "for a state machine: say how far it has come",
+	  "report a state machine's applied index",
 	  GROUP_OPTION
-	  "--result FILE       what the command there came to; -: stdin\n" },
+	  "--result FILE       that command's result; -: stdin\n" },
+	{ "wait-leader", ctl_wait_leader, "[NAME] [--timeout T]",
+	  "wait until a leader is known, print its id",
+	  GROUP_OPTION
+	  "-t, --timeout T     default: no timeout\n" },
+	{ "wait-applied", ctl_wait_applied, "[NAME] INDEX [--timeout T]",
+	  "wait until this node has applied an index",
+	  GROUP_OPTION
+	  "-t, --timeout T     default: no timeout\n" },
+	{ .help = "Back up and recover" },
 	{ "snapshot", ctl_snap, "[NAME] --file FILE|- --index N [OPTION...]",
 	  "take a snapshot and drop log entries, or copy the current one",
 	  GROUP_OPTION
@@ -170,50 +195,32 @@ static const struct ctl_command commands[] = {
 	  "--no-compact        leave all of them\n"
 	  "--save FILE         copy the current one to FILE, -: stdout; print its\n"
 	  "                    index\n" },
-	{ "tail", ctl_tail, "[NAME] [OPTION...]",
-	  "print the committed commands, and wait for more",
+	{ "recover", ctl_recover, "NAME|FILE [OPTION...]",
+	  "make a new group from a survivor, after the quorum is lost",
+	  "-n, --node N        this node, instead of Node in the file\n"
+	  "-l, --log PATH      its log, instead of Log in the file\n"
+	  "--to PATH           the new log, default the old path and .recovered\n"
+	  "--id ID             of the new group, default a random one\n"
+	  "--log-size SIZE     of the new log, default as the old one\n"
+	  "--yes-i-lost-the-majority\n"
+	  "                    do not ask on the terminal\n" },
+	{ .help = "Fail over a service" },
+	{ "lead", ctl_lead, "[NAME] [OPTION...] [-- COMMAND [ARGUMENT...]]",
+	  "run a command or hold an address on the leader, and on no other node",
 	  GROUP_OPTION
-	  "--from INDEX        begin at this index, default the oldest\n"
-	  "-n, --last N        begin with the last N commands\n"
-	  "--count N           stop after N commands\n"
-	  "--no-follow         stop at the end of the log\n"
-	  "-l, --long          with index, term, origin and serial\n"
-	  "--raw               bytes as they are, nothing added\n"
-	  "-j, --json          an object per command and line\n" },
-	{ "read", ctl_read, "[NAME] [--lease] [--timeout T]",
-	  "read barrier: wait until all that was acknowledged is here",
-	  GROUP_OPTION
-	  "-l, --lease         the leader may answer by its lease\n"
-	  "-t, --timeout T     default the propose timeout of the group\n" },
-	{ "wait-leader", ctl_wait_leader, "[NAME] [--timeout T]",
-	  "wait until a leader is known, print its id",
-	  GROUP_OPTION
-	  "-t, --timeout T     default for ever\n" },
-	{ "wait-applied", ctl_wait_applied, "[NAME] INDEX [--timeout T]",
-	  "wait until this node has applied an index",
-	  GROUP_OPTION
-	  "-t, --timeout T     default for ever\n" },
-	{ "events", ctl_events, "[NAME] [--now] [--json]",
-	  "print what there is, then each change of role, term, leader, members",
-	  GROUP_OPTION
-	  "--now               only what there is\n"
-	  "--timestamps        put the time in front of each line\n"
-	  "-j, --json          an object per line\n" },
-	{ "metrics", ctl_metrics, "[--file FILE]",
-	  "all groups as metrics for Prometheus",
-	  "--file FILE         into a file, which is replaced at once\n" },
-	{ "record", ctl_record, "[NAME] --file PAGE [--time T]",
-	  "record what the nodes here do, as a page for a browser",
-	  GROUP_OPTION
-	  "--file PAGE         where to, such as run.html\n"
-	  "-t, --time T        for so long, default until ^C\n" },
-	{ "showconf", ctl_showconf, "[NAME]",
-	  "a running group as a raft.conf(5)",
-	  GROUP_OPTION },
-	{ "checkconf", ctl_checkconf, "NAME|FILE [--node N]",
-	  "check a raft.conf(5), start nothing",
-	  "-n, --node N        as if on this node\n" },
-	{ "help", help_run, "[COMMAND]", "this, or about a command", NULL },
+	  "--address ADDRESS/LENGTH%INTERFACE\n"
+	  "                    an IP address that moves along; once for each\n"
+	  "--check COMMAND     a shell command that tests the service each second\n"
+	  "--start T           time for the command to pass its check, default 60s\n"
+	  "--stop T            the time to stop it where the lead is lost, default\n"
+	  "                    5s; the same on all nodes\n"
+	  "--signal NAME       what asks the command to end, default TERM\n"
+	  "--fence             restart this machine if the command cannot be stopped\n"
+	  "--cleanup           run nothing, end what a killed raftctl lead has left\n"
+	  "--status            run nothing, print where it runs; exit 1 if it does not\n"
+	  "-j, --json          with --status: JSON, with each node's fitness\n" },
+	{ .help = "Help" },
+	{ "help", help_run, "[COMMAND]", "list the commands, or one command's options", NULL },
 };
 
 #define N_COMMANDS	(sizeof(commands) / sizeof(commands[0]))
@@ -223,7 +230,7 @@ static const struct ctl_command *command_find(const char *name)
 	size_t i;
 
 	for (i = 0; i < N_COMMANDS; i++)
-		if (!strcmp(name, commands[i].name))
+		if (commands[i].name && !strcmp(name, commands[i].name))
 			return &commands[i];
 	return NULL;
 }
@@ -247,11 +254,13 @@ static void overview(void)
 {
 	size_t i;
 
-	fputs("Usage: raftctl [COMMAND [ARGUMENT...]]\n\n", stdout);
+	fputs("Usage: raftctl [COMMAND [ARGUMENT...]]\n", stdout);
 	for (i = 0; i < N_COMMANDS; i++)
-		printf("  %-13s %s\n", commands[i].name, commands[i].help);
-	fputs("\nWithout a command: status on a terminal, else show.  raftctl help COMMAND says\n"
-	      "more, raftctl(8) all.\n"
+		if (commands[i].name)
+			printf("  %-13s %s\n", commands[i].name, commands[i].help);
+		else
+			printf("\n%s:\n", commands[i].help);
+	fputs("\nThe default is status on a terminal, otherwise show.  See also raftctl(8).\n"
 	      "Exit codes: 0 done, 1 failed, 2 usage or configuration, 3 outcome unknown,\n"
 	      "4 no such group or no module, 5 timed out while waiting.\n", stdout);
 }
@@ -266,7 +275,7 @@ static int help_run(int argc, char **argv)
 	}
 	c = command_find(argv[1]);
 	if (!c)
-		return ctl_usage("\"%s\" is no command; raftctl help lists them",
+		return ctl_usage("unknown command \"%s\"; see raftctl help",
 				 argv[1]);
 	command_help(c, stdout);
 	return CTL_OK;
@@ -281,24 +290,6 @@ static int help_run(int argc, char **argv)
 int ctl_help(const char *name)
 {
 	command_help(command_find(name), stdout);
-	return CTL_OK;
-}
-
-static int version_print(void)
-{
-	struct raft_ioc_features f;
-	int fd;
-
-	printf("raftctl %s, interface version %u\n", RAFT_VERSION,
-	       RAFT_API_VERSION);
-	fd = raft_ioc_open(O_RDONLY);
-	if (fd < 0)
-		return CTL_OK;
-	if (!raft_ioc_features(fd, &f))
-		printf("module: interface version %u, features 0x%llx, up to %u bytes, %u nodes\n",
-		       f.api_version, (unsigned long long)f.features,
-		       f.command_max, f.nodes_max);
-	close(fd);
 	return CTL_OK;
 }
 
@@ -329,12 +320,12 @@ int main(int argc, char **argv)
 		return ctl_flush(isatty(STDOUT_FILENO) ? ctl_status(1, status) :
 							 ctl_show(1, show));
 	if (!strcmp(argv[1], "--version") || !strcmp(argv[1], "-V"))
-		return ctl_flush(version_print());
+		return ctl_flush(ctl_version());
 	if (!strcmp(argv[1], "--help") || !strcmp(argv[1], "-h"))
 		return ctl_flush(help_run(1, argv));
 	c = command_find(argv[1]);
 	if (!c)
-		return ctl_usage("\"%s\" is no command; raftctl help lists them",
+		return ctl_usage("unknown command \"%s\"; see raftctl help",
 				 argv[1]);
 	argc--;
 	argv++;

@@ -7,7 +7,6 @@
  */
 #include "ctl.h"
 
-#include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -99,66 +97,6 @@ static void module_load(const char *path)
 		 path ? path : "raft");
 }
 
-/* Where this node listens. */
-static const struct raft_ioc_member *
-self_of(const struct raft_ioc_start *start,
-	const struct raft_ioc_member *members)
-{
-	uint32_t i;
-
-	for (i = 0; i < start->n_members; i++)
-		if (members[i].id == start->node_id)
-			return &members[i];
-	return &start->listen;
-}
-
-/* Most likely the file of another node was copied. */
-static int address_explain(const struct raft_conf *conf,
-			   const struct raft_ioc_member *self)
-{
-	unsigned int here = raft_conf_here(conf, 0);
-	char addr[RAFT_ADDR_STRLEN], hint[64] = "";
-
-	raft_addr_format(self->family, self->addr, self->scope_id, self->port,
-			 addr, sizeof(addr));
-	if (here < conf->n_peers)
-		snprintf(hint, sizeof(hint), "; that of node %u is: is Node right?",
-			 conf->peers[here].id);
-	ctl_warn("%s: node %u has the address %s, which is not one of this network namespace%s",
-		 conf->name, conf->node, addr, hint);
-	return CTL_FAILED;
-}
-
-/*
- * Whether this node has the address that its member has.  The kernel listens on
- * the port of all addresses and would never hear of a wrong one.
- */
-static int address_check(const struct raft_conf *conf,
-			 const struct raft_ioc_start *start,
-			 const struct raft_ioc_member *members)
-{
-	const struct raft_ioc_member *self = self_of(start, members);
-	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6 };
-	struct sockaddr_in in = { .sin_family = AF_INET };
-	int fd, ret;
-
-	memcpy(&in.sin_addr, self->addr, sizeof(in.sin_addr));
-	memcpy(&in6.sin6_addr, self->addr, sizeof(in6.sin6_addr));
-	in6.sin6_scope_id = self->scope_id;
-	fd = socket(self->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return ctl_fail(RAFT_OP_START, -errno, conf->name, NULL);
-	if (self->family == AF_INET)
-		ret = bind(fd, (struct sockaddr *)&in, sizeof(in));
-	else
-		ret = bind(fd, (struct sockaddr *)&in6, sizeof(in6));
-	ret = ret ? -errno : 0;
-	close(fd);
-	if (ret == -EADDRNOTAVAIL)
-		return address_explain(conf, self);
-	return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
-}
-
 static int bootstrap_check(int fd, const struct raft_conf *conf)
 {
 	struct raft_ioc_features f;
@@ -175,7 +113,7 @@ static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
 	struct ctl_place place;
-	bool had = opt->boot && ctl_place_read(conf->name, &place);
+	bool had = opt->boot && ctl_place_read_own(conf, &place);
 	int ret;
 
 	/* The log at @path may be an older one, which has forgotten votes and entries. */
@@ -218,7 +156,7 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 	if ((!opt->boot && !opt->all) || raft_ioc_status(fd, &st, NULL) ||
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
-	ctl_warn("%s: runs already", conf->name);
+	ctl_warn("%s: already running", conf->name);
 	if (ctl_place_is_in_use(&st, log))
 		ctl_place_write(conf->name, &st, log);
 	return CTL_OK;
@@ -361,7 +299,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		ret = running(fd, conf, path, opt);
 		goto close_device;
 	}
-	ret = address_check(conf, &start, members) ?: bootstrap_check(fd, conf);
+	ret = ctl_own_address_check(conf) ?: bootstrap_check(fd, conf);
 	if (!ret && !ctl_keys_plain(ring)) {
 		ret = ctl_keys_known(fd, conf->name);
 		start.keys = (uintptr_t)ring->key;
@@ -387,7 +325,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		others = ret == -EBUSY || ret == -EEXIST;
 		if (ret)
 			ret = start_fail(ret, conf, path, &log, &snapshots,
-					 self_of(&start, members)->port);
+					 ctl_own_address(conf)->port);
 	}
 	snapshots_close(&snapshots, ret && !others);
 	if (ret) {
@@ -437,6 +375,8 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	ret = raft_conf_load(&conf, path, node, stderr);
 	if (ret == -ENOENT)
 		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
+	if (!ret && opt->wait_ms && ctl_own_address_wait(&conf, opt->wait_ms))
+		return CTL_TIMEOUT;
 	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
@@ -474,7 +414,7 @@ static int all_up(uint32_t node, struct ctl_up_options *opt)
 	return code;
 }
 
-enum { OPT_MODULE = 256, OPT_NO_CREATE, OPT_BOOT, OPT_FRESH, OPT_LOST_NOTHING };
+enum { OPT_MODULE = 256, OPT_NO_CREATE, OPT_BOOT, OPT_FRESH, OPT_LOST_NOTHING, OPT_WAIT };
 
 /**
  * ctl_up() - raftctl up NAME|FILE|--all
@@ -491,6 +431,7 @@ int ctl_up(int argc, char **argv)
 		{ "module", required_argument, NULL, OPT_MODULE },
 		{ "no-create", no_argument, NULL, OPT_NO_CREATE },
 		{ "boot", no_argument, NULL, OPT_BOOT },
+		{ "wait-address", required_argument, NULL, OPT_WAIT },
 		{ "fresh", no_argument, NULL, OPT_FRESH },
 		{ "lost-nothing", no_argument, NULL, OPT_LOST_NOTHING },
 		{ "all", no_argument, NULL, 'a' },
@@ -521,6 +462,10 @@ int ctl_up(int argc, char **argv)
 			break;
 		case OPT_BOOT:
 			opt.boot = true;
+			break;
+		case OPT_WAIT:
+			if (ctl_ms_parse("--wait-address", optarg, &opt.wait_ms))
+				return CTL_USAGE;
 			break;
 		case OPT_FRESH:
 			opt.fresh = true;
