@@ -77,7 +77,7 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
             return "vm"
         if case.file in edited:
             return full_machine(case)
-        return "sim" if case in simulated[:2] else None
+        return "sim" if case in simulated[:1] else None
 
     return [case for case in cases if machine_of(case) == machine]
 

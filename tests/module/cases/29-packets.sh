@@ -16,8 +16,11 @@ led_by_1() { [ "$(raft_wait_leader "$1" 1 2 3)" = 1 ] || ctl 1 transfer -g "$1" 
 
 # each FIELD: of all groups at node 1, the sum.
 each() {
-	local i sum=0
-	for i in $(seq $GROUPS_N); do sum=$((sum + $(raft_get "m$i" 1 "$1"))); done
+	local i field sum=0
+	for ((i = 1; i <= GROUPS_N; i++)); do
+		raft_read "m$i" 1 "$1" || return
+		sum=$((sum + field))
+	done
 	echo $sum
 }
 each_reaches() { [ "$(each "$1")" -ge "$2" ]; }
