@@ -180,7 +180,7 @@ static bool has_voter(const struct raft_membership *c)
 
 /*
  * Return the node that a non-joint change removes, or 0. The entry records this id for nodes that
- * do not know the previous configuration; see note_left() in image.c. A joint configuration needs
+ * do not know the previous configuration; see image_apply.c. A joint configuration needs
  * no such record, because it still lists the nodes being removed.
  */
 static u32 left_at_once(const struct raft_change *change)

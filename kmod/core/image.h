@@ -76,10 +76,12 @@ void raft_client_session_open(struct raft_tables *t, u64 index);
 bool raft_client_session_apply(struct raft_tables *t, const struct raft_entry *e, u64 index,
 			       struct raft_repeated *out);
 
-/* image.c */
+/* image_apply.c */
 u8 raft_image_apply(struct raft_image *img, const struct raft_entry *e);
 void raft_image_advance(struct raft *r, u64 index);
 bool raft_image_left(const struct raft_image *img, u32 id);
+
+/* image.c */
 u32 raft_image_encode(const struct raft_image *img, u8 *buf);
 int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 		      const u8 *buf, u64 len);

@@ -10,12 +10,13 @@ MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 UNIT_conf := $(CONF_SRC)
 UNIT_settings := $(CONF_SRC)
 UNIT_text := $(TEXT_SRC)
-UNIT_logfile := tools/raftctl/logfile.c
+UNIT_logfile := tools/raftctl/logfile.c tools/raftctl/progress.c $(TEXT_SRC)
 UNIT_key := tools/raftctl/key.c tools/raftctl/key_file.c kmod/format/key.c
 UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
-UNIT_force_recover := $(wildcard tools/raftctl/force_recover*.c) $(UNIT_logfile) $(STORE_SRC) $(TEXT_SRC)
+UNIT_force_recover := $(wildcard tools/raftctl/force_recover*.c) tools/raftctl/log_writer.c \
+	$(UNIT_logfile) $(STORE_SRC)
 $(B)/unit/force_recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 
 # The kernel's WAL runs on stand-ins: each kernel header that it includes leads to kernel/kernel.h.

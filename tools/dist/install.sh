@@ -37,7 +37,7 @@ tools() {
 	put 644 uapi/linux/raft.h "$PREFIX/include/linux/"
 	for file in tools/{raftctl,raftdump}/*.[458]; do put 644 "$file" "$MANDIR/man${file##*.}/"; done
 	for file in raft@.service raft-wait-leader@.service raft-leader@.target raft.target \
-		raft-metrics.service raft-metrics.timer; do
+		raft-metrics.service raft-metrics.timer raft-backup@.service raft-backup@.timer; do
 		put 644 $dist/systemd/$file "$units/"
 	done
 	put 644 $dist/systemd/raft.modules-load.conf "$PREFIX/lib/modules-load.d/raft.conf"

@@ -47,6 +47,12 @@ static int fail_errno(struct copy *c, int error, const char *action)
 	return error;
 }
 
+static int file_failed(struct copy *c, int error)
+{
+	c->job->file_failed = true;
+	return fail_errno(c, error, "write the backup");
+}
+
 static int node_failed(struct copy *c, int error)
 {
 	switch (error) {
@@ -81,7 +87,7 @@ static int write_buffer(struct copy *c, size_t len)
 	int err = raft_pwrite(c->job->file, c->pos, c->buf, len);
 
 	c->pos += len;
-	return err ? fail_errno(c, err, "write the backup") : 0;
+	return err ? file_failed(c, err) : 0;
 }
 
 static int refresh_status(struct copy *c)
@@ -230,7 +236,7 @@ static int copy_body(struct copy *c)
 	int err;
 
 	if (ftruncate(c->job->file, 0))
-		return fail_errno(c, -errno, "write the backup");
+		return file_failed(c, -errno);
 	c->pos = BACKUP_BLOCK;
 	err = refresh_status(c);
 	if (err)
@@ -271,7 +277,7 @@ static int seal(struct copy *c)
 		len = MIN(total - c->pos, RAFT_COMMAND_MAX);
 		err = raft_pread(c->job->file, c->pos, c->buf, len);
 		if (err)
-			return fail_errno(c, err, "read the backup back");
+			return file_failed(c, err);
 		crypto_hash_sha256_update(&hash, c->buf, len);
 	}
 	crypto_hash_sha256_final(&hash, c->buf);

@@ -55,6 +55,7 @@ enum backup_phase {
  * @progress: optional
  * @info: the header (out)
  * @why: after an error, its explanation (out)
+ * @file_failed: the error concerns @file, not the group (out)
  */
 struct backup_job {
 	int device;
@@ -64,6 +65,7 @@ struct backup_job {
 	void (*progress)(enum backup_phase phase, uint64_t done, uint64_t total);
 	struct backup_info info;
 	char why[BACKUP_WHY_LEN];
+	bool file_failed;
 };
 
 /*

@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: GPL-2.0
 $(call program,raftctl,plain,$(sort $(wildcard tools/raftctl/*.c)) $(CONF_SRC) $(IOC_SRC) \
-	$(BACKUP_SRC) $(STORE_SRC) kmod/format/key.c tools/lib/page.c,-pthread -lsodium)
+	$(BACKUP_SRC) $(STORE_SRC) kmod/core/image.c kmod/format/key.c tools/lib/page.c,-pthread -lsodium)

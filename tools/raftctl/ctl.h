@@ -132,6 +132,8 @@ int ctl_set(int argc, char **argv);		/* set.c */
 int ctl_sync(int argc, char **argv);		/* set.c */
 int ctl_join(int argc, char **argv);		/* join.c */
 int ctl_snap(int argc, char **argv);	/* snapshot.c */
+int ctl_backup(int argc, char **argv);		/* backup.c */
+int ctl_restore(int argc, char **argv);		/* restore.c */
 int ctl_recover(int argc, char **argv);		/* recover.c */
 int ctl_genkey(int argc, char **argv);		/* keys.c */
 int ctl_lead(int argc, char **argv);		/* lead.c */

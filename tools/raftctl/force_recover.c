@@ -8,62 +8,59 @@
  * numbers, so that repeated proposals are still known.  After them comes a configuration of a new
  * term, with one voter.  Group and log have another identity.  So the old group cannot speak to
  * the new one, and no record of the old log can be taken for one of the new log.
- *
- * As when a log is formatted, the superblock is written last.  So a log that is not finished is
- * none.  In the end the new log is read back and compared.
  */
 #include "force_recover.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "format/disk.h"
 #include "../lib/text.h"
+#include "progress.h"
 
-#define WRITE_BYTES	(2u << 20)	/* records that are written at once */
+/**
+ * struct pass - one pass over the old log
+ * @s: the survivor
+ * @arg: for the function that gets the entries
+ * @bytes: read so far
+ */
+struct pass {
+	struct force_recover *s;
+	void *arg;
+	u64 bytes;
+};
 
-static_assert(RAFT_DISK_RECORD_MAX + RAFT_DISK_BLOCK_MAX <= WRITE_BYTES);
-static_assert(RAFT_ADDR_PACKED == RAFT_ADDR_BYTES);
-
-/* Whatever @ctx is, the file descriptor comes first in it. */
-static int fd_read(void *ctx, u64 pos, void *buf, u32 len)
+static int pass_read(void *ctx, u64 pos, void *buf, u32 len)
 {
-	return raft_pread(*(int *)ctx, pos, buf, len);
+	struct pass *p = ctx;
+
+	progress_update(min(p->bytes, p->s->log.size), p->s->log.size);
+	p->bytes += len;
+	return raft_pread(p->s->log.fd, pos, buf, len);
 }
 
-static int fd_write(int fd, u64 pos, const void *buf, size_t len)
+static int pass_run(struct pass *p, struct raft_disk_scan *scan, const char *label)
 {
-	const u8 *p = buf;
-	ssize_t n;
+	int err;
 
-	while (len) {
-		n = pwrite(fd, p, len, (off_t)pos);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n ? -errno : -ENOSPC;
-		p += n;
-		pos += (u64)n;
-		len -= (size_t)n;
-	}
-	return 0;
+	scan->read = pass_read;
+	scan->ctx = p;
+	scan->size = p->s->log.size;
+	scan->buf = malloc(RAFT_DISK_BUF);
+	progress_start(label, PROGRESS_BYTES);
+	err = scan->buf ? raft_disk_recover(scan) : -ENOMEM;
+	progress_finish();
+	free(scan->buf);
+	return err;
 }
 
 /* --- read ----------------------------------------------------------------- */
 
-struct look {
-	int fd;
-	struct force_recover *s;
-};
-
 static int entry_look(void *ctx, const struct raft_disk_record *rec,
 		      const u8 *data)
 {
-	struct force_recover *s = ((struct look *)ctx)->s;
+	struct force_recover *s = ((struct pass *)ctx)->s;
 	struct raft_membership c;
 
 	/* The log is a witness's, without commands, so no state can be made of it. */
@@ -119,12 +116,8 @@ static int whole_check(struct force_recover *s,
 int force_recover_open(struct force_recover *s, const char *path,
 		       uint64_t group_id, uint32_t node_id)
 {
-	struct look look = { .s = s };
 	struct raft_disk_scan scan = {
-		.read = fd_read,
 		.entry = entry_look,
-		.ctx = &look,
-		.buf = malloc(RAFT_DISK_BUF),
 		.group_id = group_id,
 		.node_id = node_id,
 	};
@@ -132,14 +125,11 @@ int force_recover_open(struct force_recover *s, const char *path,
 
 	memset(s, 0, sizeof(*s));
 	s->snap_fd = -1;
-	if (!scan.buf)
-		return -ENOMEM;
 	err = raft_logfile_read(&s->log, path);
 	if (err)
-		goto out;
-	look.fd = s->log.fd;
-	scan.size = s->log.size;
-	err = raft_disk_recover(&scan);
+		return err;
+	err = pass_run(&(struct pass){ s }, &scan, "checking the log");
+	s->state = scan.state;
 	s->group_id = scan.super.group_id;
 	s->node_id = scan.super.node_id;
 	s->log_id = scan.super.log_id;
@@ -161,8 +151,6 @@ int force_recover_open(struct force_recover *s, const char *path,
 		err = whole_check(s, &scan);
 	if (err)
 		force_recover_close(s);
-out:
-	free(scan.buf);
 	return err;
 }
 
@@ -179,47 +167,24 @@ void force_recover_close(struct force_recover *s)
 	s->log.fd = -1;
 }
 
-/* The term of the entry at @index, which the log has. */
-struct term_of {
-	int fd;
-	u64 index;
-	u64 term;
-};
-
-static int term_look(void *ctx, const struct raft_disk_record *rec,
-		     const u8 *data)
+static int snapshot_term_look(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
-	struct term_of *t = ctx;
+	struct pass *p = ctx;
 
 	(void)data;
-	if (rec->index == t->index)
-		t->term = rec->term;
+	if (rec->index == p->s->snap.of.index)
+		*(u64 *)p->arg = rec->term;
 	return 0;
 }
 
 /* A bad read of the last write looks like a torn one.  Its entries were promised by now. */
-static int scan_again(const struct force_recover *s, struct raft_disk_scan *scan)
+static int scan_again(struct force_recover *s, const char *label,
+		      int (*entry)(void *, const struct raft_disk_record *, const u8 *), void *arg)
 {
-	int err = raft_disk_recover(scan);
+	struct raft_disk_scan scan = { .entry = entry };
+	int err = pass_run(&(struct pass){ s, arg }, &scan, label);
 
-	return !err && scan->tail.index != s->last ? -EIO : err;
-}
-
-static int term_find(const struct force_recover *s, u64 index, u64 *term)
-{
-	struct term_of t = { .fd = s->log.fd, .index = index };
-	struct raft_disk_scan scan = {
-		.read = fd_read,
-		.entry = term_look,
-		.ctx = &t,
-		.buf = malloc(RAFT_DISK_BUF),
-		.size = s->log.size,
-	};
-	int err = scan.buf ? scan_again(s, &scan) : -ENOMEM;
-
-	*term = index == s->base ? s->base_term : t.term;
-	free(scan.buf);
-	return err;
+	return !err && scan.tail.index != s->last ? -EIO : err;
 }
 
 /**
@@ -244,7 +209,8 @@ int force_recover_settle(struct force_recover *s)
 	index = s->snap.of.index;
 	if (index < s->base)
 		return -EXDEV;
-	err = term_find(s, index, &term);
+	term = index == s->base ? s->base_term : 0;
+	err = scan_again(s, "comparing the log with the snapshot", snapshot_term_look, &term);
 	if (err)
 		return err;
 	s->replaced = term != s->snap.of.term;
@@ -265,161 +231,26 @@ int force_recover_settle(struct force_recover *s)
 
 /* --- write ---------------------------------------------------------------- */
 
-/*
- * The log that is being made; @st.durable is the last record in it, and @buf
- * holds the @len bytes of the next write, which begins at @pos with @first.
- */
-struct copy {
-	int from;
-	int to;
-	struct raft_disk_super sb;
-	struct raft_disk_state st;
-	u8 *buf;
-	u32 len;
-	u64 pos;
-	u64 first;
-};
-
-static int copy_flush(struct copy *c)
+static int copy_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
-	u32 bytes = (u32)raft_disk_round_up(c->len, c->sb.block);
-	int err;
-
-	memset(c->buf + c->len, 0, bytes - c->len);
-	err = fd_write(c->to, c->pos, c->buf, bytes);
-	c->pos += bytes;
-	c->len = 0;
-	return err;
+	return log_writer_append(((struct pass *)ctx)->arg, rec, data);
 }
 
-static int copy_entry(void *ctx, const struct raft_disk_record *from,
-		      const u8 *data)
+static int copy_log(struct force_recover *s, struct log_writer *w)
 {
-	u32 bytes = raft_disk_record_bytes(from->len);
-	struct raft_disk_record rec = *from;
-	struct copy *c = ctx;
-	int err;
-
-	if (c->len + bytes > WRITE_BYTES - RAFT_DISK_BLOCK_MAX) {
-		err = copy_flush(c);
-		if (err)
-			return err;
+	if (s->term >= RAFT_MAX_TERM)
+		return -EOVERFLOW;
+	w->st.term = s->term + 1;
+	w->st.commit = s->commit;
+	w->st.history = s->state.history;
+	w->st.flags = s->state.flags & RAFT_DISK_STATEFUL;
+	w->st.incarnation = s->state.incarnation;
+	if (s->replaced) {
+		log_writer_set_base(w, s->snap.of.index, s->snap.of.term);
+		return 0;
 	}
-	if (!c->len)
-		c->first = rec.index;
-	rec.pos = c->pos + c->len;
-	rec.lap = 0;
-	rec.epoch = c->st.epoch;
-	rec.durable_before = c->first;
-	rec.chain = c->st.durable_crc;
-	if (raft_disk_round_up(rec.pos + bytes, c->sb.block) > c->sb.data_end)
-		return -ENOSPC;
-	c->st.durable_crc = raft_disk_record_encode(&c->sb, &rec, data,
-						    c->buf + c->len);
-	c->st.durable = rec.index;
-	c->len += bytes;
-	return 0;
-}
-
-/* This node alone, in a term that no node of the old group has seen. */
-static int copy_config(struct copy *c, const struct raft_ioc_member *self)
-{
-	struct raft_membership conf = { .n = 1 };
-	struct raft_disk_record rec = {
-		.index = c->st.durable + 1,
-		.term = c->st.term,
-		.len = RAFT_CONFIG_BYTES,
-		.type = RAFT_ENTRY_CONFIG,
-	};
-	u8 data[RAFT_CONFIG_BYTES];
-	int err;
-
-	conf.m[0].id = self->id;
-	raft_addr_pack(self, conf.m[0].addr);
-	raft_membership_encode(&conf, data);
-	rec.data_crc = raft_command_crc(data, sizeof(data));
-	err = copy_entry(c, &rec, data);
-	return err ? err : copy_flush(c);
-}
-
-static int copy_head(struct copy *c)
-{
-	u8 slot[RAFT_DISK_SLOT];
-	int err;
-
-	if (fsync(c->to))
-		return -errno;
-	c->st.stale_from = c->st.durable + 1;
-	c->st.flags |= RAFT_DISK_CLEAN;
-	/* Both slots must be legible. */
-	for (c->st.generation = 2; c->st.generation < 4; c->st.generation++) {
-		raft_disk_state_encode(&c->st, c->sb.log_id, slot);
-		err = fd_write(c->to, raft_disk_state_pos(c->st.generation),
-			       slot, sizeof(slot));
-		if (err)
-			return err;
-	}
-	if (fsync(c->to))
-		return -errno;
-	raft_disk_super_encode(&c->sb, slot);
-	err = fd_write(c->to, 0, slot, sizeof(slot));
-	if (err)
-		return err;
-	return fsync(c->to) ? -errno : 0;
-}
-
-/* Is the new log on the disk as it was written? */
-static int copy_verify(struct copy *c, struct raft_disk_scan *scan, u64 size)
-{
-	int err;
-
-	scan->ctx = &c->to;
-	scan->entry = NULL;
-	scan->size = size;
-	scan->group_id = c->sb.group_id;
-	scan->node_id = c->sb.node_id;
-	err = raft_disk_recover(scan);
-	if (err)
-		return err;
-	return scan->torn || scan->repaired ||
-	       scan->tail.index != c->st.durable ||
-	       scan->tail.crc != c->st.durable_crc ? -EILSEQ : 0;
-}
-
-/* Behind an entry that this log never had. */
-static void copy_base(struct copy *c, const struct force_recover *s)
-{
-	struct raft_disk_point *base = &c->st.base;
-
-	base->index = s->replaced ? s->snap.of.index : s->base;
-	base->term = s->replaced ? s->snap.of.term : s->base_term;
-	c->st.durable = base->index;
-}
-
-static int copy_begin(struct copy *c, const struct force_recover *s,
-		      const struct raft_disk_scan *scan,
-		      const struct raft_logfile *to, u64 group_id)
-{
-	struct timespec now;
-
-	raft_disk_super_init(&c->sb, to->size, scan->super.block);
-	c->sb.group_id = group_id;
-	c->sb.node_id = scan->super.node_id;
-	while (!c->sb.log_id || c->sb.log_id == scan->super.log_id)
-		if (getrandom(&c->sb.log_id, sizeof(c->sb.log_id), 0) < 0 &&
-		    errno != EINTR)
-			return -errno;
-	clock_gettime(CLOCK_REALTIME, &now);
-	c->sb.created = now.tv_sec * RAFT_NS_PER_S + now.tv_nsec;
-	raft_disk_state_init(&c->st, &c->sb);
-	copy_base(c, s);
-	c->st.term = s->term + 1;
-	c->st.commit = s->commit;
-	c->st.history = scan->state.history;
-	c->st.flags = scan->state.flags & RAFT_DISK_STATEFUL;
-	c->st.incarnation = scan->state.incarnation;
-	c->pos = c->sb.data_start;
-	return c->st.term > RAFT_MAX_TERM ? -EOVERFLOW : 0;
+	log_writer_set_base(w, s->base, s->base_term);
+	return scan_again(s, "copying the log", copy_entry, w);
 }
 
 /**
@@ -439,46 +270,18 @@ int force_recover_copy(struct force_recover *s, const struct raft_logfile *to,
 		       const char *snapshot, uint64_t group_id,
 		       const struct raft_ioc_member *self)
 {
-	struct copy c = {
-		.from = s->log.fd,
-		.to = to->fd,
-		.buf = malloc(WRITE_BYTES),
-	};
-	struct raft_disk_scan scan = {
-		.read = fd_read,
-		.ctx = &c.from,
-		.buf = malloc(RAFT_DISK_BUF),
-		.size = s->log.size,
-	};
-	int err = -ENOMEM;
+	struct log_writer w;
+	int err;
 
-	if (!c.buf || !scan.buf)
-		goto out;
-	/* Once for the head, without which no record can be written. */
-	err = raft_disk_recover(&scan);
-	if (!err)
-		err = copy_begin(&c, s, &scan, to, group_id);
-	if (err)
-		goto out;
-	scan.ctx = &c;
-	scan.entry = copy_entry;
-	if (!s->replaced)
-		err = scan_again(s, &scan);
-	if (!err)
-		err = copy_config(&c, self);
-	/* Before the log: that needs it. */
+	err = log_writer_begin(&w, to, group_id, self) ?: copy_log(s, &w);
+	/* The log needs the snapshot, so it becomes valid last. */
 	if (!err && s->snap_fd >= 0)
-		err = force_recover_copy_snapshot(s, snapshot, group_id,
-						  c.sb.log_id);
-	if (err)
-		goto out;
-	err = copy_head(&c);
-	if (!err)
-		err = copy_verify(&c, &scan, to->size);
-	if (err && s->snap_fd >= 0)
-		unlink(snapshot);
-out:
-	free(scan.buf);
-	free(c.buf);
+		err = force_recover_copy_snapshot(s, snapshot, &w);
+	if (!err) {
+		err = log_writer_finish(&w);
+		if (err && s->snap_fd >= 0)
+			unlink(snapshot);
+	}
+	log_writer_free(&w);
 	return err;
 }

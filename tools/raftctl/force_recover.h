@@ -12,9 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "../../uapi/linux/raft.h"
-#include "logfile.h"
-#include "format/snapshot_head.h"
+#include "log_writer.h"
 
 /**
  * struct force_recover - a log that was left over, and what is in it
@@ -22,6 +20,7 @@
  * @group_id: identity of its group
  * @node_id: the node that it belongs to
  * @log_id: of the log
+ * @state: its hard state
  * @term: the largest term that it knows of
  * @commit: was committed for certain, up to here
  * @last: index of the last entry
@@ -46,6 +45,7 @@ struct force_recover {
 	uint64_t group_id;
 	uint32_t node_id;
 	uint64_t log_id;
+	struct raft_disk_state state;
 	uint64_t term;
 	uint64_t commit;
 	uint64_t last;
@@ -75,6 +75,6 @@ void force_recover_close(struct force_recover *s);
 /* force_recover_snapshot.c */
 int force_recover_snapshot(struct force_recover *s, const char *path);
 int force_recover_copy_snapshot(const struct force_recover *s, const char *path,
-				uint64_t group_id, uint64_t log_id);
+				const struct log_writer *log);
 
 #endif /* _RAFT_FORCE_RECOVER_H */

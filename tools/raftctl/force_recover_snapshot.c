@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "../lib/text.h"
+#include "progress.h"
 
 #define CHUNK	(256u << 10)
 
@@ -26,7 +27,9 @@ static int content_check(int fd, const struct raft_snapshot_head *slot)
 	int err = buf ? 0 : -ENOMEM;
 	u64 at;
 
+	progress_start("checking the snapshot", PROGRESS_BYTES);
 	for (at = 0; !err && at < slot->of.total; at += n) {
+		progress_update(at, slot->of.total);
 		n = (u32)min_t(u64, CHUNK, slot->of.total - at);
 		/* The image has a checksum of its own in the id. */
 		if (at < slot->image)
@@ -38,6 +41,7 @@ static int content_check(int fd, const struct raft_snapshot_head *slot)
 		if (at + n == slot->image)
 			image_crc = crc;
 	}
+	progress_finish();
 	free(buf);
 	if (!err && !raft_snapshot_is_bare(&slot->of) &&
 	    raft_snapshot_id(image_crc, crc) != slot->of.id)
@@ -103,31 +107,20 @@ int force_recover_snapshot(struct force_recover *s, const char *path)
 	return 0;
 }
 
-static bool is_zero(const u8 *buf, u32 n)
-{
-	return !*buf && !memcmp(buf, buf + 1, n - 1);
-}
-
-/* Zeros stay a hole, as in the kernel. */
-static int content_copy(int from, int to, const struct raft_snapshot_head *slot)
+static int content_copy(int from, int to, u64 total)
 {
 	u8 *buf = malloc(CHUNK);
 	int err = buf ? 0 : -ENOMEM;
-	u64 at;
 	u32 n;
 
-	for (at = 0; !err && at < slot->of.total; at += n) {
-		n = (u32)min_t(u64, CHUNK, slot->of.total - at);
-		err = raft_pread(from, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
-		if (!err && !is_zero(buf, n) &&
-		    pwrite(to, buf, n, (off_t)(RAFT_SNAPSHOT_HEAD_BYTES + at)) !=
-			    (ssize_t)n)
-			err = errno ? -errno : -ENOSPC;
+	progress_start("copying the snapshot", PROGRESS_BYTES);
+	for (u64 at = 0; !err && at < total; at += n) {
+		progress_update(at, total);
+		n = (u32)min_t(u64, CHUNK, total - at);
+		err = raft_pread(from, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n) ?:
+		      snapshot_file_write(to, at, buf, n);
 	}
 	free(buf);
-	if (!err && (ftruncate(to, (off_t)(RAFT_SNAPSHOT_HEAD_BYTES + slot->of.total)) ||
-		     fsync(to)))
-		err = -errno;
 	return err;
 }
 
@@ -135,35 +128,22 @@ static int content_copy(int from, int to, const struct raft_snapshot_head *slot)
  * force_recover_copy_snapshot() - make the snapshot of the new group
  * @s: the survivor, with a snapshot
  * @path: a file that is not there; removed again if something fails
- * @group_id: identity of the new group
- * @log_id: of its log
+ * @log: the new log
  *
  * Return: 0; -EEXIST; -ENOMEM; or any negative errno of open(2), read(2), write(2) or
  * fsync(2).
  */
 int force_recover_copy_snapshot(const struct force_recover *s, const char *path,
-				uint64_t group_id, uint64_t log_id)
+				const struct log_writer *log)
 {
-	struct raft_snapshot_head slot = s->snap;
-	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
 	int fd, err;
 
 	fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	slot.group_id = group_id;
-	slot.log_id = log_id;
-	slot.generation = 1;
-	err = content_copy(s->snap_fd, fd, &slot);
-	if (!err) {
-		raft_snapshot_head_encode(&slot, buf);
-		if (pwrite(fd, buf, sizeof(buf), 0) != (ssize_t)sizeof(buf) ||
-		    fsync(fd))
-			err = errno ? -errno : -ENOSPC;
-	}
-	/* Read the snapshot back, to see that the disk has it. */
-	if (!err)
-		err = content_check(fd, &slot);
+	err = content_copy(s->snap_fd, fd, s->snap.of.total) ?:
+	      snapshot_file_finish(fd, log, &s->snap.of, s->snap.image) ?:
+	      content_check(fd, &s->snap);
 	close(fd);
 	if (!err)
 		err = raft_logfile_dir_sync(path);

@@ -27,7 +27,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "../../uapi/linux/raft.h"
+#include "../lib/text.h"
+#include "progress.h"
 
 #define CHUNK		(1u << 20)
 #define ALIGN		4096u
@@ -111,28 +112,18 @@ static int file_open(struct raft_logfile *log, const char *path, bool make)
 /* Write @size zeros, holes of a sparse file included, and sync. */
 static int file_fill(int fd, uint64_t size)
 {
-	uint64_t pos = 0;
-	int ret = 0;
-	void *zeros;
-	ssize_t n;
+	void *zeros = calloc(1, CHUNK);
+	int ret = zeros ? 0 : -ENOMEM;
 
-	zeros = calloc(1, CHUNK);
-	if (!zeros)
-		return -ENOMEM;
-	while (pos < size) {
-		n = pwrite(fd, zeros, size - pos < CHUNK ? size - pos : CHUNK,
-			   pos);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0) {
-			ret = -errno;
-			break;
-		}
-		pos += n;
+	progress_start("allocating the log", PROGRESS_BYTES);
+	for (uint64_t pos = 0; !ret && pos < size; pos += CHUNK) {
+		progress_update(pos, size);
+		ret = raft_pwrite(fd, pos, zeros, size - pos < CHUNK ? size - pos : CHUNK);
 	}
 	free(zeros);
 	if (!ret && fsync(fd))
 		ret = -errno;
+	progress_finish();
 	return ret;
 }
 

@@ -183,6 +183,11 @@ static const struct ctl_command commands[] = {
 	  GROUP_OPTION
 	  "-t, --timeout T     default: no timeout\n" },
 	{ .help = "Back up and recover" },
+	{ "backup", ctl_backup, "NAME FILE|- [OPTION...]",
+	  "write all acknowledged data of a running group to one file",
+	  "-t, --timeout TIME  how long to wait for a quorum, default 10s\n"
+	  "--local             without a quorum: copy this node's data, which may\n"
+	  "                    lack the latest commands\n" },
 	{ "snapshot", ctl_snap, "[NAME] --file FILE|- --index N [OPTION...]",
 	  "take a snapshot and drop log entries, or copy the current one",
 	  GROUP_OPTION

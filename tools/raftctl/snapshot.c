@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "logfile.h"
-#include "format/disk.h"
-#include "format/snapshot_head.h"
+#include "output.h"
 
 #define BUFFER	(256u << 10)
 
@@ -31,22 +28,6 @@ struct snapshot_args {
 	uint64_t index;
 	uint64_t keep;
 };
-
-static int write_all(int fd, const char *buf, size_t len)
-{
-	ssize_t n;
-
-	while (len) {
-		n = write(fd, buf, len);
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			buf += n;
-			len -= n;
-		}
-	}
-	return 0;
-}
 
 static const char *temp_dir(void)
 {
@@ -78,13 +59,15 @@ static int spool(int from)
 {
 	char *buf = malloc(BUFFER);
 	int fd = unnamed_open();
+	uint64_t pos = 0;
 	ssize_t n = 0;
 	int err = 0;
 
 	while (buf && fd >= 0 && !err && (n = read(from, buf, BUFFER))) {
 		if (n < 0 && errno == EINTR)
 			continue;
-		err = n < 0 ? -errno : write_all(fd, buf, n);
+		err = n < 0 ? -errno : raft_pwrite(fd, pos, buf, n);
+		pos += n;
 	}
 	free(buf);
 	if (fd >= 0 && (!buf || err)) {
@@ -156,173 +139,61 @@ static int take(const struct snapshot_args *args)
 	return CTL_OK;
 }
 
-static int copy(int from, int to, uint64_t bytes, const char *path)
+static int copy(int from, const struct output *out, uint64_t bytes)
 {
-	char *buf = malloc(BUFFER);
-	ssize_t n = 0;
-	int ret = buf ? 0 : -ENOMEM;
+	static char buf[BUFFER];
+	ssize_t n;
 
-	while (!ret && bytes) {
-		n = read(from, buf, BUFFER);
+	for (; bytes; bytes -= n) {
+		n = read(from, buf, sizeof(buf));
+		if (n < 0 && errno == EILSEQ) {
+			ctl_warn("the snapshot is damaged, nothing of it is to be used");
+			return CTL_FAILED;
+		}
 		if (n <= 0)
-			break;
-		ret = write_all(to, buf, n);
-		bytes -= n;
+			return ctl_fail(RAFT_OP_SNAPSHOT, n ? -errno : -EIO, NULL, NULL);
+		if (output_write(out, buf, n))
+			return CTL_FAILED;
 	}
-	free(buf);
-	if (ret) {
-		ctl_warn("%s: %s", path, strerror(-ret));
-		return CTL_FAILED;
-	}
-	if (!bytes)
-		return CTL_OK;
-	if (n < 0 && errno == EILSEQ) {
-		ctl_warn("the snapshot is damaged, nothing of it is to be used");
-		return CTL_FAILED;
-	}
-	return ctl_fail(RAFT_OP_SNAPSHOT, n < 0 ? -errno : -EIO, NULL, NULL);
+	return CTL_OK;
 }
 
-/**
- * struct target - where a copy goes
- * @fd: written to
- * @path: what it is to be called; the file that has that name stays until the copy is
- *	all there
- * @temp: what it is called meanwhile, or empty: no regular file
- */
-struct target {
-	int fd;
-	char path[PATH_MAX];
-	char temp[PATH_MAX];
-};
-
-static struct target target = { .fd = -1 };
-
-/* The name of a log, or of a file that the kernel keeps a snapshot in, by mistake? */
-static bool is_rafts(const char *path)
+static void tell_age(int fd, uint64_t index)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char magic[8] = "";
-	bool found;
+	struct raft_ioc_status st;
 
-	if (fd < 0)
-		return false;
-	found = raft_logfile_is_slot(fd) ||
-		(pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
-		 (!memcmp(magic, RAFT_DISK_MAGIC, sizeof(magic)) ||
-		  !memcmp(magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(magic))));
-	close(fd);
-	return found;
-}
-
-/* What is interrupted leaves no half of a copy. */
-static void target_drop(int sig)
-{
-	unlink(target.temp);
-	raise(sig);
-}
-
-static int temp_open(struct target *t, const struct stat *old)
-{
-	struct sigaction drop = {
-		.sa_handler = target_drop,
-		.sa_flags = SA_RESETHAND | SA_NODEFER,
-	};
-
-	if (snprintf(t->temp, sizeof(t->temp), "%s.XXXXXX", t->path) >=
-	    (int)sizeof(t->temp))
-		return -ENAMETOOLONG;
-	t->fd = mkostemp(t->temp, O_CLOEXEC);
-	if (t->fd < 0)
-		return -errno;
-	sigaction(SIGINT, &drop, NULL);
-	sigaction(SIGTERM, &drop, NULL);
-	sigaction(SIGHUP, &drop, NULL);
-	/* Who may read the old one may read this one. */
-	return old && (fchown(t->fd, old->st_uid, old->st_gid) ||
-		       fchmod(t->fd, old->st_mode & 07777)) ? -errno : 0;
-}
-
-static int target_open(struct target *t, const char *path)
-{
-	struct stat st;
-
-	if (stat(path, &st)) {
-		if (errno != ENOENT)
-			return -errno;
-		snprintf(t->path, sizeof(t->path), "%s", path);
-		return temp_open(t, NULL);
-	}
-	if ((S_ISREG(st.st_mode) || S_ISBLK(st.st_mode)) && is_rafts(path))
-		return -EBUSY;
-	/* A link stays one. */
-	if (!realpath(path, t->path))
-		return -errno;
-	if (S_ISREG(st.st_mode))
-		return temp_open(t, &st);
-	t->fd = open(path, O_WRONLY | O_CLOEXEC);
-	return t->fd < 0 ? -errno : 0;
-}
-
-/* The name changes hands when all bytes are durable, or not at all. */
-static int target_close(struct target *t, bool good)
-{
-	int ret = 0;
-
-	if (*t->temp && good && (fsync(t->fd) || rename(t->temp, t->path)))
-		ret = -errno;
-	if (*t->temp && (!good || ret))
-		unlink(t->temp);
-	else if (*t->temp)
-		ret = raft_logfile_dir_sync(t->path);
-	if (close(t->fd) && !ret)
-		ret = -errno;
-	return ret;
-}
-
-static int save_to(const char *path, const struct raft_ioc_snapshot_open *from)
-{
-	int code = CTL_FAILED, ret, err;
-
-	ret = target_open(&target, path);
-	if (!ret)
-		code = copy(from->fd, target.fd, from->bytes, path);
-	if (target.fd >= 0) {
-		err = target_close(&target, !ret && !code);
-		ret = ret ? ret : err;
-	}
-	if (!ret)
-		return code;
-	ctl_warn("%s: %s", path, ret == -EBUSY ?
-		 "is a log or a file for snapshots; nothing was written to it" :
-		 strerror(-ret));
-	return CTL_FAILED;
+	if (!raft_ioc_status(fd, &st, NULL) && st.commit > index)
+		ctl_warn("%llu later %s not in this copy; for all data, use: raftctl backup %s FILE",
+			 st.commit - index, st.commit - index == 1 ? "entry is" : "entries are",
+			 st.name);
 }
 
 static int save(const struct snapshot_args *args)
 {
 	bool to_stdout = !strcmp(args->save, "-");
 	struct raft_ioc_snapshot_open from;
+	struct output out;
 	int fd, code, ret;
 
 	code = ctl_attach(args->group, O_RDONLY, &fd);
 	if (code)
 		return code;
 	ret = raft_ioc_snapshot_open(fd, &from);
-	close(fd);
 	if (ret == -ENODATA) {
-		ctl_warn("there is no snapshot yet: the log has all commands");
+		ctl_warn("there is no snapshot yet: the log has all commands; raftctl backup saves them");
 		return CTL_FAILED;
 	}
 	if (ret)
 		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
-	code = to_stdout ? copy(from.fd, STDOUT_FILENO, from.bytes, "stdout") :
-			   save_to(args->save, &from);
+	code = output_open(&out, args->save) ?: output_close(&out, copy(from.fd, &out, from.bytes));
 	close(from.fd);
-	if (!code)
-		fprintf(to_stdout ? stderr : stdout, "%" PRIu64 "\n",
-			(uint64_t)from.index);
-	return code;
+	if (code)
+		return code;
+	fprintf(to_stdout ? stderr : stdout, "%" PRIu64 "\n", (uint64_t)from.index);
+	/* With "-", scripts read the index from stderr. */
+	if (!to_stdout || isatty(STDERR_FILENO))
+		tell_age(fd, from.index);
+	return CTL_OK;
 }
 
 enum { OPT_FILE = 256, OPT_EMPTY, OPT_INDEX, OPT_KEEP, OPT_NO_COMPACT, OPT_SAVE };

@@ -20,28 +20,6 @@
 #include "raftdump.h"
 #include "text.h"
 
-/**
- * struct dump - what to do with the entries
- * @fd: the log
- * @check: print no entries
- * @raw: print commands only, each with a newline behind it
- * @json: print one JSON object
- * @first: first index to print
- * @last: last index to print
- * @illegible: index of the first configuration that nobody can read, 0 if none
- * @j: the JSON text
- */
-struct dump {
-	int fd;
-	bool check;
-	bool raw;
-	bool json;
-	u64 first;
-	u64 last;
-	u64 illegible;
-	struct raft_json j;
-};
-
 static u8 buf[RAFT_DISK_BUF];
 
 static int dump_read(void *ctx, u64 pos, void *to, u32 len)
@@ -454,6 +432,7 @@ static int dump(struct dump *d, u64 size)
 static void usage(FILE *out)
 {
 	fputs("usage: raftdump [--check] [--json] [--raw] [--entries A..B] FILE\n"
+	      "  FILE            a log, a snapshot file or a backup; - is stdin\n"
 	      "  --check         only verify: exit 0 clean, 1 torn tail or a bad copy, 2 damaged,\n"
 	      "                  3 not a log, 4 trouble\n"
 	      "  --entries A..B  only these indexes; A.. and ..B and A will do\n"
@@ -536,7 +515,9 @@ int main(int argc, char **argv)
 	const char *path = argv[options(&d, argc, argv)];
 	off_t size;
 
-	d.fd = open(path, O_RDONLY | O_CLOEXEC);
+	d.fd = strcmp(path, "-") ? open(path, O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
+	if (d.fd >= 0 && is_backup(d.fd))
+		return backup_dump(&d);
 	size = d.fd < 0 ? -1 : lseek(d.fd, 0, SEEK_END);
 	if (size < 0) {
 		fprintf(stderr, "raftdump: %s: %s\n", path, strerror(errno));

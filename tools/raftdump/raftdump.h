@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raftdump.h - shared by the two parts of raftdump: logs and snapshots.
+ * raftdump.h - shared by the parts of raftdump: logs, snapshots and backups.
  */
 #ifndef _RAFTDUMP_H
 #define _RAFTDUMP_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "text.h"
 
 enum {
 	EXIT_CLEAN = 0,
@@ -16,10 +18,34 @@ enum {
 	EXIT_TROUBLE = 4,	/* usage, or the file cannot be read */
 };
 
+/**
+ * struct dump - what to do with the entries
+ * @fd: the file
+ * @check: print no entries
+ * @raw: print commands only, each with a newline behind it
+ * @json: print one JSON object
+ * @first: first index to print
+ * @last: last index to print
+ * @illegible: index of the first configuration that nobody can read, 0 if none
+ * @j: the JSON text
+ */
+struct dump {
+	int fd;
+	bool check;
+	bool raw;
+	bool json;
+	uint64_t first;
+	uint64_t last;
+	uint64_t illegible;
+	struct raft_json j;
+};
+
+bool is_backup(int fd);
+int backup_dump(struct dump *d);
+
 bool is_snapshot(int fd, uint64_t size);
 int snapshot_dump(int fd, uint64_t size, bool raw, bool json);
 
-struct raft_json;
 void id_json(struct raft_json *j, const char *key, uint64_t id);
 
 #endif /* _RAFTDUMP_H */

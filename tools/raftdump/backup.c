@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backup.c - verifies and prints a backup, with the reader that "raftctl restore" uses.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup_format.h"
+#include "raftdump.h"
+
+/* Only a backup can be read from a pipe. */
+bool is_backup(int fd)
+{
+	char magic[sizeof(BACKUP_MAGIC)];
+	int err = raft_pread(fd, 0, magic, sizeof(magic));
+
+	return err ? err == -ESPIPE : !memcmp(magic, BACKUP_MAGIC, sizeof(magic));
+}
+
+static int print_command(void *arg, const struct backup_command *c, const void *data)
+{
+	struct dump *d = arg;
+
+	if (d->check || c->index < d->first || c->index > d->last)
+		return 0;
+	if (d->json) {
+		raft_json_open(&d->j, NULL, '{');
+		raft_json_u64(&d->j, "index", c->index);
+		raft_json_u64(&d->j, "term", c->term);
+		raft_json_u64(&d->j, "origin", c->origin);
+		raft_json_data(&d->j, data, c->len);
+		raft_json_close(&d->j, '}');
+	} else if (d->raw) {
+		fwrite(data, 1, c->len, stdout);
+		putchar('\n');
+	} else {
+		printf("%" PRIu64 " term %" PRIu64 " command from %u: ", c->index, c->term,
+		       c->origin);
+		raft_text_write(stdout, data, c->len);
+		putchar('\n');
+	}
+	return ferror(stdout) ? -EIO : 0;
+}
+
+static void header_json(struct raft_json *j, const struct backup_info *info)
+{
+	raft_json_str(j, "name", info->name);
+	id_json(j, "group_id", info->group_id);
+	raft_json_u64(j, "history", info->history);
+	raft_json_u64(j, "node_id", info->node_id);
+	raft_json_u64(j, "date_ms", info->date_ms);
+	raft_json_bool(j, "local", info->flags & BACKUP_LOCAL);
+	raft_json_u64(j, "last", info->last);
+	raft_json_u64(j, "snapshot_index", info->snapshot_index);
+	raft_json_u64(j, "snapshot_bytes", info->snapshot_bytes);
+	raft_json_u64(j, "commands", info->commands);
+}
+
+static int dump_json(struct backup_reader *r, struct raft_json *j)
+{
+	int err = backup_read_header(r);
+
+	raft_json_init(j, stdout);
+	raft_json_open(j, NULL, '{');
+	if (!err) {
+		header_json(j, &r->info);
+		raft_json_open(j, "entries", '[');
+		err = backup_read_body(r);
+		raft_json_close(j, ']');
+	}
+	raft_json_str(j, "backup", !err ? "whole" : err == -EILSEQ ? "damaged" : "unreadable");
+	if (err)
+		raft_json_str(j, "reason", r->why);
+	raft_json_close(j, '}');
+	raft_json_end(j);
+	return err;
+}
+
+static int dump_text(struct backup_reader *r, FILE *out)
+{
+	int err = backup_read_header(r);
+
+	if (!err) {
+		fputs("backup of ", out);
+		backup_describe(out, &r->info);
+		if (r->info.snapshot_index)
+			fprintf(out, "\nsnapshot at index %" PRIu64, r->info.snapshot_index);
+		else
+			fputs("\nno snapshot", out);
+		fprintf(out, ", %" PRIu64 " command%s\n", r->info.commands,
+			r->info.commands == 1 ? "" : "s");
+		err = backup_read_body(r);
+	}
+	fprintf(out, "%s\n", err ? r->why : "whole");
+	return err;
+}
+
+int backup_dump(struct dump *d)
+{
+	struct backup_reader r = { .in = fdopen(d->fd, "r"), .command = print_command, .arg = d };
+	int err;
+
+	if (!r.in) {
+		perror("raftdump");
+		return EXIT_TROUBLE;
+	}
+	err = d->json ? dump_json(&r, &d->j) : dump_text(&r, d->raw ? stderr : stdout);
+	if (fflush(stdout) || ferror(stdout)) {
+		perror("raftdump: stdout");
+		return EXIT_TROUBLE;
+	}
+	if (err == -EPROTO || err == -EMEDIUMTYPE)
+		return EXIT_NOT_A_LOG;
+	if (err)
+		return err == -EILSEQ ? EXIT_DAMAGED : EXIT_TROUBLE;
+	return EXIT_CLEAN;
+}
