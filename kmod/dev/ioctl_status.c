@@ -124,6 +124,8 @@ static void raft_status_snapshot(struct raft_ioc_status *s, struct raft_group *g
 	s->snapshot_flags |= RAFT_SNAPSHOT_FILES;
 	if (READ_ONCE(snaps->refused) > s->applied)
 		s->snapshot_flags |= RAFT_SNAPSHOT_REFUSED;
+	if (raft_snapshots_no_space(snaps))
+		s->snapshot_flags |= RAFT_SNAPSHOT_NO_SPACE;
 	if (raft_snapshots_current(snaps, &of)) {
 		s->snapshot = of.index;
 		s->snapshot_bytes = of.total;
@@ -158,6 +160,15 @@ static void raft_status_flow(struct raft_ioc_peer *peer, const struct raft_flow_
 	peer->snapshot_total = flow->snapshot_total;
 }
 
+static void raft_status_cause(struct raft_ioc_peer *peer, const struct raft_diagnosis *d)
+{
+	if (!d->cause || ktime_get_ns() >= d->until)
+		return;
+	peer->cause = d->cause;
+	peer->other_key = d->key;
+	peer->source = d->source;
+}
+
 static void raft_status_progress(struct raft_ioc_peer *peer,
 				 const struct raft_published *pub)
 {
@@ -175,6 +186,7 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 		peer->flags |= fitness_flags(st->peers[i].fitness);
 		peer->log_size_needed = pub->peer_log_needed[i];
 		raft_status_flow(peer, &pub->peer_flow[i]);
+		raft_status_cause(peer, &pub->peer_diagnosis[i]);
 		peer->alarm = st->peers[i].alarm;
 		if (st->peers[i].poll == RAFT_POLL_SILENT)
 			peer->flags |= RAFT_PEER_AWAITED;
@@ -195,6 +207,8 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 			peer->flags |= RAFT_PEER_ACTIVE;
 		if (st->peers[i].full)
 			peer->flags |= RAFT_PEER_FULL;
+		if (pub->peer_diagnosis[i].disk_full)
+			peer->flags |= RAFT_PEER_DISK_FULL;
 		if (st->peers[i].lost)
 			peer->flags |= RAFT_PEER_LOST;
 		if (st->peers[i].state == RAFT_REPLICATE)

@@ -22,6 +22,7 @@
 #include "snapshot.h"
 #include "trace.h"
 #include "net/raft_net.h"
+#include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
 #define SLOW_PAUSE	(60 * NSEC_PER_SEC)	/* between two warnings of a slow disk */
@@ -72,6 +73,7 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
 		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
 		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
+		pub->peer_diagnosis[i] = peer ? peer->diagnosis : (struct raft_diagnosis) { };
 		if (peer && raft_clone_runs(peer))
 			raise_duplicate(&pub->st, &pub->st.peers[i]);
 	}
@@ -147,20 +149,20 @@ static void tell_lost(struct raft_group_priv *p,
 
 	if (st->lost && !old->lost)
 		raft_printk(&p->printk, LOGLEVEL_NOTICE,
-			    "%s: node %u %s. It does not vote until a leader lets it in\n",
+			    "%s: node %u %s. It does not vote until a leader admits it\n",
 			    name_of(p), id_of(p), st->last ?
 			    "has lost its term and vote" :
 			    "has a new log, but the group is older");
 	if (old->unproven && !st->unproven)
 		raft_printk(&p->printk, LOGLEVEL_INFO,
-			    "%s: node %u is let in\n", name_of(p), id_of(p));
+			    "%s: node %u was admitted\n", name_of(p), id_of(p));
 	if (st->reach && !old->reach)
 		raft_printk(&p->printk, LOGLEVEL_NOTICE,
-			    "%s: node %u lacks entries %llu to %llu, and fetches them. Until then it does not lead, and votes only for nodes that have them\n",
+			    "%s: node %u is catching up on entries %llu to %llu. Until then it does not lead, and votes only for nodes that have them\n",
 			    name_of(p), id_of(p), st->last + 1, st->reach);
 	if (old->reach && !st->reach)
 		raft_printk(&p->printk, LOGLEVEL_INFO,
-			    "%s: node %u has all entries again\n", name_of(p),
+			    "%s: node %u has caught up\n", name_of(p),
 			    id_of(p));
 	for (i = 0; i < st->n_peers; i++) {
 		if (!st->peers[i].lost ||
@@ -168,11 +170,11 @@ static void tell_lost(struct raft_group_priv *p,
 			continue;
 		if (is_first_log(p, &old->peers[i], st->peers[i].id))
 			raft_printk(&p->printk, LOGLEVEL_INFO,
-				    "%s: node %u is new. It counts for majorities once the others have let it in\n",
+				    "%s: node %u is new. It counts towards the quorum once it is admitted\n",
 				    name_of(p), st->peers[i].id);
 		else
 			raft_printk(&p->printk, LOGLEVEL_NOTICE,
-				    "%s: node %u is new or has lost its log. It does not count for majorities until it is let in\n",
+				    "%s: node %u is new or has lost its log. It does not count towards the quorum until it is admitted\n",
 				    name_of(p), st->peers[i].id);
 	}
 }
@@ -197,7 +199,7 @@ static void tell_disk(struct raft_group_priv *p)
 	raft_printk(&p->printk, LOGLEVEL_WARNING,
 		    "%s: the disk of node %u is slow: a write %s %llu ms\n",
 		    name_of(p), id_of(p),
-		    slow == wal.last_ns ? "took" : "has not ended after",
+		    slow == wal.last_ns ? "took" : "has not completed after",
 		    div_u64(slow, NSEC_PER_MSEC));
 }
 
@@ -265,6 +267,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	tell_disk(p);
 	tell_full(p, last_published(g));
 	raft_snapshot_policy_pass(p);
+	p->link.disk_full = g->snapshots && raft_snapshots_no_space(g->snapshots);
 	spin_lock(&g->pub_lock);
 	/* Pairs with smp_load_acquire() in raft_group_entry(). */
 	smp_store_release(&g->applied, p->st.applied);

@@ -327,8 +327,9 @@ static void policy_work(struct work_struct *work)
 		WRITE_ONCE(policy->full, full);
 	policy->failed = true;
 	mod_delayed_work(g->snapshots->wq, &policy->work, RETRY);
-	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d): trying again in 10 seconds\n",
-			    g->params.ioc.name, g->params.ioc.node_id, err);
+	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d)%s: trying again in 10 seconds\n",
+			    g->params.ioc.name, g->params.ioc.node_id, err,
+			    err == -ENOSPC ? ", no space left on device" : "");
 }
 
 /**

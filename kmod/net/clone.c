@@ -16,11 +16,6 @@
 
 #include "internal.h"
 
-static u64 election_timeout(const struct raft_link *link)
-{
-	return (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
-}
-
 /* Only a node that receives messages knows our incarnation, or was asked to take over as leader. */
 static bool has_heard_the_group(const struct raft_link *link, const struct raft_frag *f)
 {
@@ -42,7 +37,7 @@ static bool heard_within(const struct raft_net_peer *peer, u64 now, u64 ns)
 static bool may_be_needed(struct raft_link *link, const struct raft_net_peer *peer, u64 now)
 {
 	const struct raft_net_peer *leader = raft_net_peer_find(&link->peers, link->st->leader);
-	u64 timeout = election_timeout(link);
+	u64 timeout = raft_link_timeout(link);
 
 	/* Without a leader, a voter campaigns at least once in two election timeouts. */
 	return link->st->role != RAFT_LEADER && !heard_within(leader, now, timeout) &&
@@ -53,7 +48,7 @@ static bool may_be_needed(struct raft_link *link, const struct raft_net_peer *pe
 static void note_sender(struct raft_link *link, struct raft_net_peer *peer,
 			const struct raft_net_rx *rx, u64 now)
 {
-	u64 timeout = election_timeout(link);
+	u64 timeout = raft_link_timeout(link);
 	struct raft_clone *c = &peer->clone;
 
 	if (c->incarnation != rx->frag.from_inc) {
@@ -79,6 +74,8 @@ bool raft_clone_suspected(struct raft_link *link, struct raft_net_peer *peer,
 	    may_be_needed(link, peer, now))
 		return false;
 	note_sender(link, peer, rx, now);
+	if (!heard_within(peer, now, raft_link_timeout(link) / 2))
+		raft_diagnosis_unreached(link, peer);
 	return true;
 }
 

@@ -33,7 +33,7 @@ static bool is_missed(const struct raft_link *link,
 
 static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 {
-	u64 patience = TIMEOUTS * (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
+	u64 patience = TIMEOUTS * raft_link_timeout(link);
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, from);
 	const struct raft_net_rx *rx = &link->ep->rx;
 
@@ -50,8 +50,9 @@ static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 	link->dirty = true;
 	raft_wakeup_resched(link->wakeup);
 	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
-				"%s: node %u at %pISpc speaks of another group, 0x%016llx, and not of 0x%016llx: is Id the same in both files?\n",
-				link->name, from, &rx->from, group, link->group_id);
+				"%s: node %u at %pISpc has the Id %llu (%#llx), ours is %llu (%#llx): use the same Id in both files\n",
+				link->name, from, &rx->from, group, group, link->group_id,
+				link->group_id);
 }
 
 /* The datagram in @ep->rx is of node @from and of a group that is not here. */

@@ -90,9 +90,7 @@ u32 raft_keys_frag_size(const struct raft_link *link);
 u64 raft_keys_nonce(const struct raft_frag_out *frag, const siphash_key_t *entropy);
 u32 raft_keys_seal(struct raft_link *link, u8 *buf,
 		   const struct raft_frag_out *frag, bool bulk);
-enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
-				    const struct raft_frag *f,
-				    const struct sockaddr_storage *from);
+enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, const struct raft_frag *f);
 void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer);
 void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f);
@@ -265,6 +263,7 @@ bool raft_clone_suspected(struct raft_link *link, struct raft_net_peer *peer,
 			  const struct raft_net_rx *rx);
 
 /* moved.c */
+bool raft_same_place(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		      const struct raft_net_rx *rx);
 void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
@@ -307,6 +306,19 @@ void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 		       int err);
 void raft_send_warn_path(struct raft_link *link,
 			 const struct raft_net_peer *peer);
+
+static inline u64 raft_link_timeout(const struct raft_link *link)
+{
+	return (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
+}
+
+/* diagnosis.c */
+void raft_diagnosis_unreached(struct raft_link *link, struct raft_net_peer *peer);
+void raft_diagnosis_wrong_key(struct raft_link *link, u32 key);
+const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_net_peer *peer,
+					   const struct raft_msg *m, struct raft_msg *hinted);
+void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
+			     const struct raft_msg *m);
 
 /* group_mismatch.c */
 void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group);

@@ -187,20 +187,12 @@ static struct raft_replay_window *window_of(const struct raft_link *link,
 	return &link->keys->windows[peer - link->peers.slot];
 }
 
-static enum raft_wire_error refuse_foreign(struct raft_link *link,
-					   const struct raft_frag *f, u32 id,
-					   const struct sockaddr_storage *from)
+static enum raft_wire_error refuse_foreign(struct raft_link *link, u32 id)
 {
-	if (!id) {
-		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
-					"%s: %pISpc says that it is node %u, and sends without a key, which this node does not accept\n",
-					link->name, from, f->from);
+	raft_diagnosis_wrong_key(link, id);
+	if (!id)
 		return RAFT_WIRE_PLAIN;
-	}
 	link->foreign_key = id;
-	raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
-				"%s: %pISpc says that it is node %u, and uses key %08x, which this node does not have\n",
-				link->name, from, f->from, id);
 	return RAFT_WIRE_KEY;
 }
 
@@ -208,9 +200,7 @@ static enum raft_wire_error refuse_foreign(struct raft_link *link,
  * Opens a datagram for the group, in place at @buf.  Its sender is who it says, or another
  * node with the key, if there is one.
  */
-enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
-				    const struct raft_frag *f,
-				    const struct sockaddr_storage *from)
+enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, const struct raft_frag *f)
 {
 	bool sealed = f->frag_size == RAFT_FRAG_SEALED;
 	const struct raft_net_peer *peer;
@@ -225,7 +215,7 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf,
 	/* A sealed datagram cannot have the key "none". */
 	key = sealed && !id ? NULL : find_key(link, id);
 	if (!key)
-		return refuse_foreign(link, f, id, from);
+		return refuse_foreign(link, id);
 	if (!sealed)
 		return RAFT_WIRE_OK;
 	/*
@@ -280,9 +270,7 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 u32 raft_keys_spoken(const struct raft_link *link,
 		     const struct raft_net_peer *peer)
 {
-	u64 time = (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
-
-	return peer->heard > peer->key_at + time ? 0 : peer->key;
+	return peer->heard > peer->key_at + raft_link_timeout(link) ? 0 : peer->key;
 }
 
 /**

@@ -34,7 +34,7 @@ static bool same_host(const struct sockaddr_storage *a, const struct sockaddr_st
 	return !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
 }
 
-static bool same_place(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+bool raft_same_place(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
 	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
 
@@ -46,7 +46,8 @@ static bool same_place(const struct sockaddr_storage *a, const struct sockaddr_s
 /* Does the datagram of @rx come from the address of @peer, or from where it was last heard? */
 bool raft_moved_is_known(const struct raft_net_peer *peer, const struct raft_net_rx *rx)
 {
-	return same_place(&rx->from, &peer->addr) || same_place(&rx->from, &peer->moved.addr);
+	return raft_same_place(&rx->from, &peer->addr) ||
+	       raft_same_place(&rx->from, &peer->moved.addr);
 }
 
 /* Log the source of the datagram of @rx, if it is an unexpected host. */
@@ -57,7 +58,7 @@ void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
 	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
 	    !same_host(&rx->from, &peer->moved.addr))
 		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
-					"%s: node %u speaks from %pISc, its address is %pISpc, and answers go there; if it has moved, see 'raftctl member address'\n",
+					"%s: node %u sends from %pISc, but is configured as %pISpc. If it has moved, see 'raftctl member address'\n",
 					link->name, peer->id, &rx->from, &peer->addr);
 }
 
@@ -76,13 +77,13 @@ void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 	/* Not the entries themselves: under load more are always on their way. */
 	if (m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT)
 		v->ahead = max(v->ahead, m->commit);
-	if (same_place(&rx->from, &peer->addr)) {
+	if (raft_same_place(&rx->from, &peer->addr)) {
 		v->owed = 0;
 		return;
 	}
 	raft_moved_tell(link, peer, rx);
 	/* One copy for each message from there, or a forged one could flood somebody else. */
-	v->owed = same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
+	v->owed = raft_same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
 	v->addr = rx->from;
 	v->addr_len = rx->from_len;
 	if (m->type == RAFT_MSG_PREVOTE || m->type == RAFT_MSG_VOTE)
@@ -123,5 +124,5 @@ bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m)
 bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len)
 {
-	return !same_place(&rx->from, &peer->addr) && len <= rx->frag.size;
+	return !raft_same_place(&rx->from, &peer->addr) && len <= rx->frag.size;
 }

@@ -94,6 +94,29 @@ struct raft_clone {
 	u64 alarm_until;
 };
 
+/* Why a member cannot take part; see diagnosis.c and struct raft_ioc_peer. */
+struct raft_diagnosis {
+	u32 cause;		/* RAFT_CAUSE_* */
+	u32 key;		/* RAFT_CAUSE_KEY: the member's key. */
+	u64 until;		/* ktime ns at which @cause expires. */
+	struct raft_ioc_member source;
+	bool disk_full;		/* As reported in its last heartbeat reply. */
+};
+
+/* The kernel log has named @key, and does not repeat it before @until (ktime ns). */
+struct raft_key_warning {
+	u64 until;
+	u32 key;
+};
+
+/* The observations that lead to a diagnosis.  Times are ktime ns. */
+struct raft_evidence {
+	u64 unanswered;		/* Heartbeats and ballots sent since the member's last reply. */
+	u64 asked_at;		/* When the first of them was sent. */
+	u64 unheard_since;	/* Since when its heartbeats report missing replies, or 0. */
+	struct raft_key_warning key_warning;
+};
+
 /**
  * struct raft_net_peer - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
@@ -112,6 +135,8 @@ struct raft_clone {
  * @key_at: ktime ns when that came
  * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
  * @other_since: ktime ns when it was first heard to do so
+ * @evidence: for @diagnosis
+ * @diagnosis: why it cannot take part
  * @notify: the deferred commit notification for this peer
  * @frags: messages of several fragments, from it and to it; NULL if there are none, or no
  *	memory for them: then such messages are lost
@@ -134,6 +159,8 @@ struct raft_net_peer {
 	u64 key_at;
 	u64 other_group;
 	u64 other_since;
+	struct raft_evidence evidence;
+	struct raft_diagnosis diagnosis;
 	struct raft_commit_notify notify;
 	struct raft_frag_buf *frags;
 };
@@ -201,6 +228,8 @@ struct raft_links {
  * @sealed: datagrams that this boot has sealed: small ones, and bulk data
  * @foreign_key: id of the last key that came and is not in @keys, 0: none did
  * @keys_refused: datagrams refused for their key, and copies
+ * @key_warning: about senders that are not at a member's address
+ * @disk_full: RAFT_SNAPSHOT_NO_SPACE, to be reported to the leader; set by the group
  * @faults: of debug builds, see fault.c
  *
  * Whoever makes a group fills in what the network is to know: @wakeup to @printk, @refill and
@@ -239,6 +268,8 @@ struct raft_link {
 	u64 sealed[2];
 	u32 foreign_key;
 	u64 keys_refused;
+	struct raft_key_warning key_warning;
+	bool disk_full;
 	struct raft_faults *faults;
 };
 

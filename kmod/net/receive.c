@@ -167,6 +167,7 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 	}
 	peer->heard = ktime_get_ns();
 	raft_group_mismatch_over(peer);
+	raft_diagnosis_received(link, peer, m);
 	raft_moved_heard(link, peer, rx);
 	if (m->from_inc > peer->incarnation)
 		peer->incarnation = m->from_inc;
@@ -379,7 +380,7 @@ static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 	const struct raft_frag *f = &rx->frag;
 	enum raft_wire_error err;
 
-	err = raft_keys_open(link, rx->buf + rx->at - f->size, f, &rx->from);
+	err = raft_keys_open(link, rx->buf + rx->at - f->size, f);
 	if (!err)
 		return true;
 	if (err == RAFT_WIRE_TAG)

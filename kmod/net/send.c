@@ -427,9 +427,12 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 {
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
 	struct raft_encoded enc = { };
+	struct raft_msg hinted;
 
-	if (peer)
+	if (peer) {
 		raft_commit_notify_told(peer, m);
+		m = raft_diagnosis_sent(link, peer, m, &hinted);
+	}
 	if (m->type == RAFT_MSG_SNAPSHOT) {
 		raft_net_send_chunk(link, m, NULL);
 		return;

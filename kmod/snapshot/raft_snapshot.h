@@ -49,6 +49,8 @@ struct raft_wakeup;
  * @content: [sem] counts contents, so that a descriptor of an earlier one is
  *	told so
  * @damaged: [sem] the content is not what was written
+ * @no_space: a write found the file system full, and no snapshot has been completed since;
+ *	READ_ONCE()
  */
 struct raft_slot_file {
 	struct file *file;
@@ -58,6 +60,7 @@ struct raft_slot_file {
 	u32 opens;
 	u64 content;
 	bool damaged;
+	bool no_space;
 };
 
 /**
@@ -224,6 +227,12 @@ struct raft_snapshots {
 	u64 stall_until;
 #endif
 };
+
+/* Did the last snapshot fail on a full file system?  Any context. */
+static inline bool raft_snapshots_no_space(const struct raft_snapshots *s)
+{
+	return READ_ONCE(s->slot[0].no_space) || READ_ONCE(s->slot[1].no_space);
+}
 
 /* open.c */
 int raft_snapshots_open(struct raft_snapshots **sp,

@@ -99,9 +99,22 @@ static int file_read(struct file *file, u64 at, void *buf, size_t len)
 	return file_io(file, at, buf, len, false);
 }
 
-static int file_write(struct file *file, u64 at, const void *buf, size_t len)
+static int note_no_space(struct raft_slot_file *slot, int err)
 {
-	return file_io(file, at, (void *)buf, len, true);
+	if (err == -ENOSPC || err == -EDQUOT)
+		WRITE_ONCE(slot->no_space, true);
+	return err;
+}
+
+static int file_write(struct raft_slot_file *slot, u64 at, const void *buf, size_t len)
+{
+	return note_no_space(slot, file_io(slot->file, at, (void *)buf, len, true));
+}
+
+static int file_sync(struct raft_slot_file *slot, u64 bytes)
+{
+	return note_no_space(slot, vfs_fsync_range(slot->file, 0, bytes - 1, 1)) ?:
+	       raft_file_synced(slot->file);
 }
 
 /**
@@ -144,7 +157,7 @@ int raft_slot_file_cut(struct raft_slot_file *slot, u64 bytes)
 	err = vfs_truncate(&slot->file->f_path,
 			   bytes ? RAFT_SNAPSHOT_HEAD_BYTES + bytes : 0);
 	revert_creds(old);
-	return err;
+	return note_no_space(slot, err);
 }
 
 /**
@@ -166,7 +179,7 @@ int raft_slot_file_write(struct raft_slot_file *slot, u64 offset, const void *bu
 		n = min_t(size_t, len, WRITE_ONCE_BYTES);
 		if (!memchr_inv(buf, 0, n))
 			continue;
-		err = file_write(slot->file, RAFT_SNAPSHOT_HEAD_BYTES + offset, buf, n);
+		err = file_write(slot, RAFT_SNAPSHOT_HEAD_BYTES + offset, buf, n);
 		if (err)
 			return err;
 	}
@@ -204,8 +217,7 @@ int raft_slot_file_sync(struct raft_slot_file *slot, u64 to)
 		if (err)
 			return err;
 	}
-	return vfs_fsync_range(slot->file, 0, RAFT_SNAPSHOT_HEAD_BYTES + to - 1, 1) ?:
-	       raft_file_synced(slot->file);
+	return file_sync(slot, RAFT_SNAPSHOT_HEAD_BYTES + to);
 }
 
 /**
@@ -223,9 +235,10 @@ int raft_slot_file_put_head(struct raft_slot_file *slot, const struct raft_snaps
 	int err;
 
 	raft_snapshot_head_encode(head, buf);
-	err = file_write(slot->file, 0, buf, RAFT_SNAPSHOT_HEAD_BYTES);
-	if (err || !sync)
-		return err;
-	return vfs_fsync_range(slot->file, 0, RAFT_SNAPSHOT_HEAD_BYTES - 1, 1) ?:
-	       raft_file_synced(slot->file);
+	err = file_write(slot, 0, buf, RAFT_SNAPSHOT_HEAD_BYTES);
+	if (!err && sync)
+		err = file_sync(slot, RAFT_SNAPSHOT_HEAD_BYTES);
+	if (!err && head->state == RAFT_SLOT_COMPLETE)
+		WRITE_ONCE(slot->no_space, false);
+	return err;
 }

@@ -216,8 +216,9 @@ static void store_chunks(struct raft_snapshots *s)
 	err = store_list(s, slot, &chunks);
 	raft_snapshot_chunks_free(&chunks);
 	if (err && err != -ESTALE)
-		pr_warn_ratelimited("%s: node %u: a snapshot from the leader cannot be stored (error %d)\n",
-				    s->name, s->identity.node_id, err);
+		pr_warn_ratelimited("%s: node %u: a snapshot from the leader cannot be stored (error %d)%s\n",
+				    s->name, s->identity.node_id, err,
+				    err == -ENOSPC ? ": no space left on device" : "");
 	if (err)
 		raft_snapshot_refuse(s, err);
 	else

@@ -270,7 +270,7 @@ static void scan_report(const struct raft_wal_params *params,
 		pr_err("%s: node %u: the log is damaged at entry %llu, byte %llu: %s\n",
 		       params->name, params->node_id, s->bad.index, s->bad.pos, why);
 	if (err == -EILSEQ && s->mends && s->reach == RAFT_REACH_LOST)
-		pr_warn("%s: node %u: its term and vote are lost, or entries after %llu. It does not vote until a leader lets it in\n",
+		pr_warn("%s: node %u: its term and vote are lost, or entries after %llu. It does not vote until a leader admits it\n",
 			params->name, params->node_id, s->tail.index);
 	else if (err == -EILSEQ && s->mends)
 		pr_warn("%s: node %u: entries %llu to %llu are fetched from the other nodes\n",

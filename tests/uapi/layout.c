@@ -103,7 +103,7 @@ AT(raft_ioc_wait, value, 8);
 AT(raft_ioc_wait, timeout_ms, 16);
 AT(raft_ioc_wait, events, 24);
 
-SIZE(raft_ioc_peer, 152);
+SIZE(raft_ioc_peer, 192);
 AT(raft_ioc_peer, addr, 16);
 AT(raft_ioc_peer, match, 32);
 AT(raft_ioc_peer, inflight, 48);
@@ -121,6 +121,9 @@ AT(raft_ioc_peer, snapshot_acked, 120);
 AT(raft_ioc_peer, snapshot_total, 128);
 AT(raft_ioc_peer, log_size_needed, 136);
 AT(raft_ioc_peer, alarm, 144);
+AT(raft_ioc_peer, cause, 148);
+AT(raft_ioc_peer, other_key, 152);
+AT(raft_ioc_peer, source, 156);
 
 SIZE(raft_ioc_status, 584);
 AT(raft_ioc_status, group_id, 40);

@@ -992,6 +992,9 @@ struct raft_ioc_set {
  * @log_size_needed: leader only: the log filled up before it had caught up from a snapshot, and
  *	a log of this size would have sufficed.  0 otherwise, and once it has caught up
  * @alarm: RAFT_ALARM_* about this member
+ * @cause: RAFT_CAUSE_*: why the member cannot take part although it is running
+ * @other_key: RAFT_CAUSE_KEY: id of the key that it uses (unauthenticated), 0 if none
+ * @source: with a @cause: the address that it sends from; id and flags are 0
  * @reserved: 0
  */
 struct raft_ioc_peer {
@@ -1018,8 +1021,17 @@ struct raft_ioc_peer {
 	__u64 snapshot_total;
 	__u64 log_size_needed;
 	__u32 alarm;
+	__u32 cause;
+	__u32 other_key;
+	struct raft_ioc_member source;
 	__u32 reserved;
 };
+
+/* A cause ends when the member answers, or after three election timeouts without a datagram. */
+#define RAFT_CAUSE_NONE		0
+#define RAFT_CAUSE_DEAF		1	/* it sends, but receives nothing from this node */
+#define RAFT_CAUSE_ADDRESS	2	/* the same, and it is not at its configured address */
+#define RAFT_CAUSE_KEY		3	/* this node does not accept its key */
 
 #define RAFT_PEER_ACTIVE	0x100	/* responded within an election timeout */
 #define RAFT_PEER_REPLICATE	0x200	/* pipelined, not probing */
@@ -1031,6 +1043,7 @@ struct raft_ioc_peer {
 #define RAFT_PEER_NOT_EMPTY	0x8000	/* first election: its entries prevent a new group */
 #define RAFT_PEER_FIT		0x40000	/* fit to lead, see struct raft_ioc_fit */
 #define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
+#define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
 
 /* An alarm ends ten election timeouts after its cause was last seen. */
 #define RAFT_ALARM_NONE		0
@@ -1238,6 +1251,7 @@ struct raft_ioc_status {
 #define RAFT_SNAPSHOT_STATE_MACHINE 0x10	/* a state machine depends on the log */
 /* The leader has dropped commands that the state machine needs, so its snapshot was refused. */
 #define RAFT_SNAPSHOT_REFUSED	0x20
+#define RAFT_SNAPSHOT_NO_SPACE	0x40	/* the last snapshot failed on a full file system */
 
 #define RAFT_IOC_TYPE		0xBB
 #define RAFT_IOC_FEATURES	_IOWR(RAFT_IOC_TYPE, 0x00, struct raft_ioc_features)

@@ -15,7 +15,7 @@ t_temporary() {
 	cluster g 3 -6
 	lines six 10 | propose g "$leader" -q
 	same_logs g 1 2 3
-	! klog_has 'speaks from' || fail "datagrams leave from temporary addresses"
+	! klog_has 'sends from' || fail "datagrams leave from temporary addresses"
 }
 has_temporary() { [ -n "$(ns "$1" ip -6 addr show dev eth0 temporary -tentative)" ]; }
 t "IPv6: datagrams leave from the address that stays" t_temporary
@@ -27,7 +27,7 @@ t_speaks_elsewhere() {
 	moved=${moved%% *}
 	ns "$moved" ip addr del "10.77.0.$moved/24" dev eth0
 	ns "$moved" ip addr add 10.77.0.33/24 dev eth0
-	klog_gets "g: node $moved speaks from 10.77.0.33, its address is 10.77.0.$moved:7000"
+	klog_gets "g: node $moved sends from 10.77.0.33, but is configured as 10.77.0.$moved:7000"
 	ctl "$leader" member address -g g "$moved=10.77.0.33:7000" >/dev/null
 	lines there 10 | propose g "$leader" -q
 	same_logs g 1 2 3

@@ -14,9 +14,9 @@ t_other_group() {
 	sed 's/^\[Group\]/&\nId = 7/' "$RAFT_DIR/g.conf" >"$RAFT_DIR/h.conf"
 	raft_up g 1
 	raft_up h 2
-	until_true klog_has 'g: node 2 at 10.77.0.2:7000 speaks of another group, 0x0000000000000007,.* is Id the same' ||
+	until_true klog_has 'g: node 2 at 10.77.0.2:7000 has the Id 7 .*, ours is .* use the same Id' ||
 		fail "the kernel log does not say that the groups are two"
-	until_true klog_has 'h: node 1 at 10.77.0.1:7000 speaks of another group' || fail "only one of them says it"
+	until_true klog_has 'h: node 1 at 10.77.0.1:7000 has the Id' || fail "only one of them says it"
 	is "$(other_group 1 2)" 0x0000000000000007 "sysfs"
 	status_says 1 'WARNING  node 2, 10.77.0.2:7000, speaks of another group, 0x0000000000000007'
 	top_says 1 2 'OTHER ID'
@@ -37,7 +37,7 @@ t_second_group() {
 	raft_up h 2
 	until_true refusals 1 $((bad + 20)) || fail "nothing came from the other group"
 	is "$(other_group 1 2)" 0x0000000000000000 "the group that node 2 speaks of instead"
-	if klog_has 'speaks of another group'; then fail "a second group is taken for a mistake"; fi
+	if klog_has 'use the same Id'; then fail "a second group is taken for a mistake"; fi
 }
 long "a member with a second group is no mistake" t_second_group
 

@@ -661,7 +661,7 @@ t_decay_state() {
 	ip -n labbr link set "v$follower" up
 	same_logs g 1 2 3
 	leads_again "$follower"
-	klog_has "node $follower is let in" || fail "the kernel does not say that it is let in"
+	klog_has "node $follower was admitted" || fail "the kernel does not say that it is let in"
 	once 30 kept
 }
 t "term and vote decay: the node is let in by a leader" t_decay_state

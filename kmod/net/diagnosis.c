@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * diagnosis.c - finding out why a member that is running cannot take part.
+ *
+ * To the protocol, a wrong key, a wrong address and a one-way firewall all look like a dead node.
+ * The datagrams that still arrive tell them apart.  Two more facts are known only at the other end,
+ * and travel as hints in spare bits of heartbeats and their replies, which the core ignores.
+ *
+ * The result is only shown to the operator, and never affects the protocol.
+ *
+ * Context: the owner thread.
+ */
+#include <linux/bits.h>
+#include <linux/in.h>
+#include <linux/in6.h>
+#include <linux/ktime.h>
+#include <linux/string.h>
+
+#include "internal.h"
+
+#define HINT_UNHEARD	BIT_ULL(48)	/* in fitness_map: the leader gets no replies */
+#define HINT_DISK_FULL	BIT_ULL(2)	/* in fitness: the last snapshot found no space */
+
+/* A voter without a leader campaigns at least once in two election timeouts. */
+#define VALID_TIMEOUTS	3
+#define KEY_WARNING_NS	(60 * NSEC_PER_SEC)
+
+static struct raft_ioc_member source_of(const struct raft_net_rx *rx)
+{
+	const struct sockaddr_in6 *in6 = (const void *)&rx->from;
+	const struct sockaddr_in *in = (const void *)&rx->from;
+	struct raft_ioc_member m = { .family = rx->from.ss_family, .port = ntohs(in->sin_port) };
+
+	if (m.family == AF_INET) {
+		memcpy(m.addr, &in->sin_addr, sizeof(in->sin_addr));
+	} else {
+		memcpy(m.addr, &in6->sin6_addr, sizeof(m.addr));
+		m.scope_id = in6->sin6_scope_id;
+	}
+	return m;
+}
+
+static void conclude(struct raft_link *link, struct raft_net_peer *peer, u32 cause, u32 key)
+{
+	struct raft_diagnosis *d = &peer->diagnosis;
+
+	d->cause = cause;
+	d->key = key;
+	d->source = source_of(&link->ep->rx);
+	d->until = ktime_get_ns() + VALID_TIMEOUTS * raft_link_timeout(link);
+}
+
+/* The current datagram shows that @peer is running, but receives nothing from this node. */
+void raft_diagnosis_unreached(struct raft_link *link, struct raft_net_peer *peer)
+{
+	bool as_configured = raft_same_place(&link->ep->rx.from, &peer->addr);
+
+	conclude(link, peer, as_configured ? RAFT_CAUSE_DEAF : RAFT_CAUSE_ADDRESS, 0);
+}
+
+static void warn_of_key(struct raft_link *link, struct raft_key_warning *last, u32 key, u64 now)
+{
+	const struct raft_net_rx *rx = &link->ep->rx;
+
+	if (now < last->until && key == last->key)
+		return;
+	*last = (struct raft_key_warning) { .until = now + KEY_WARNING_NS, .key = key };
+	if (key)
+		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+					"%s: %pISpc says that it is node %u, and uses key %08x, which this node does not have\n",
+					link->name, &rx->from, rx->frag.from, key);
+	else
+		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
+					"%s: %pISpc says that it is node %u, and sends without a key, which this node does not accept\n",
+					link->name, &rx->from, rx->frag.from);
+}
+
+/*
+ * The current datagram was refused because this node lacks @key (0: plaintext).  Anyone can send
+ * such a datagram, so it counts only from the address of a member that is otherwise silent.
+ */
+void raft_diagnosis_wrong_key(struct raft_link *link, u32 key)
+{
+	const struct raft_net_rx *rx = &link->ep->rx;
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, rx->frag.from);
+	u64 now = ktime_get_ns();
+
+	if (!peer || !raft_moved_is_known(peer, rx)) {
+		warn_of_key(link, &link->key_warning, key, now);
+		return;
+	}
+	warn_of_key(link, &peer->evidence.key_warning, key, now);
+	if (!peer->heard || now - peer->heard > raft_link_timeout(link) / 2)
+		conclude(link, peer, RAFT_CAUSE_KEY, key);
+}
+
+/* One lost packet proves nothing. */
+static bool ignores_requests(const struct raft_link *link, const struct raft_evidence *e, u64 now)
+{
+	return e->unanswered > 1 && now - e->asked_at > raft_link_timeout(link) / 2;
+}
+
+/* With these flags, a heartbeat reply uses the field for something else. */
+static bool has_fitness(const struct raft_msg *m)
+{
+	return m->type == RAFT_MSG_HEARTBEAT_RESP &&
+	       !(m->flags & (RAFT_MSG_WANTS | RAFT_MSG_REJECT));
+}
+
+/* Note that @m is being sent to @peer.  Returns @m, or a copy in @hinted with a hint added. */
+const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_net_peer *peer,
+					   const struct raft_msg *m, struct raft_msg *hinted)
+{
+	bool heartbeat = m->type == RAFT_MSG_HEARTBEAT && !(m->flags & RAFT_MSG_QUIET);
+	struct raft_evidence *e = &peer->evidence;
+	u64 now;
+
+	if (link->disk_full && has_fitness(m)) {
+		*hinted = *m;
+		hinted->fitness |= HINT_DISK_FULL;
+		return hinted;
+	}
+	if (!heartbeat && m->type != RAFT_MSG_PREVOTE && m->type != RAFT_MSG_VOTE)
+		return m;
+	now = ktime_get_ns();
+	if (!e->unanswered++)
+		e->asked_at = now;
+	if (!heartbeat || !ignores_requests(link, e, now))
+		return m;
+	*hinted = *m;
+	hinted->fitness_map |= HINT_UNHEARD;
+	return hinted;
+}
+
+/* The first heartbeats after an outage also have the hint, until a reply has reached the leader. */
+static void note_heartbeat(struct raft_link *link, struct raft_net_peer *peer,
+			   const struct raft_msg *m)
+{
+	struct raft_evidence *e = &peer->evidence;
+
+	e->unanswered = 0;
+	if (!(m->fitness_map & HINT_UNHEARD)) {
+		e->unheard_since = 0;
+		peer->diagnosis.cause = RAFT_CAUSE_NONE;
+	} else if (!e->unheard_since) {
+		e->unheard_since = peer->heard;
+	} else if (peer->heard - e->unheard_since > raft_link_timeout(link) / 2) {
+		raft_diagnosis_unreached(link, peer);
+	}
+}
+
+/* @m was accepted from @peer.  @peer->heard is already updated, @peer->incarnation is not. */
+void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
+			     const struct raft_msg *m)
+{
+	struct raft_diagnosis *d = &peer->diagnosis;
+	struct raft_evidence *e = &peer->evidence;
+	bool restarted = m->from_inc > peer->incarnation;
+
+	/* The peer could not answer while it was down, or while its key was wrong. */
+	if (restarted || d->cause == RAFT_CAUSE_KEY || raft_msg_is(m, RAFT_KIND_ANSWER)) {
+		e->unanswered = 0;
+		d->cause = RAFT_CAUSE_NONE;
+	}
+	if (has_fitness(m))
+		d->disk_full = m->fitness & HINT_DISK_FULL;
+	else if (restarted)
+		d->disk_full = false;
+	if (m->type == RAFT_MSG_HEARTBEAT)
+		note_heartbeat(link, peer, m);
+	else if (ignores_requests(link, e, peer->heard) && raft_msg_is(m, RAFT_KIND_BALLOT))
+		raft_diagnosis_unreached(link, peer);
+}
