@@ -808,6 +808,8 @@ t_queue_stalls() {
 	ip -n "n$leader" route add "10.77.0.$third/32" dev stuck
 	# As many as fq_codel keeps. Such heartbeats leave a kernel with KASAN no time to commit.
 	ctl "$leader" set -g g Heartbeat=1ms
+	# The queue cannot be full any sooner, and polling it is expensive.
+	sleep 10
 	RAFT_PATIENCE=$((RAFT_PATIENCE + 30)) until_true queued "$leader" 10240 || fail "node $leader sends nothing any more"
 	ctl "$leader" set -g g Heartbeat=100ms
 	lines a 10 | propose g "$leader" -q
