@@ -69,18 +69,17 @@ def refusals(client: Client) -> None:
     for what, text, why in (
             ("a web page", head(PUT, "Origin: http://example.com"), "no web page"),
             ("another host", head(PUT, "Host: example.com"), "--advertise"),
-            ("another version", "PUT / HTTP/3.0\r\n\r\n", "only HTTP/1.1 and HTTP/2"),
-            ("no HTTP", "hello\r\n\r\n", "not HTTP"),
-            ("chunks", "POST /v3/kv/put HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", "Content-Length"),
-            ("two lengths", head(PUT, "Content-Length: 3"), "Content-Length is wrong"),
+            ("another version", "PUT / HTTP/3.0\r\n\r\n", "version"),
+            ("no HTTP", "hello\r\n\r\n", "malformed HTTP"),
+            ("two lengths", head(PUT, "Content-Length: 3"), "malformed HTTP"),
             ("a head without end", "GET / HTTP/1.1\r\n" + "a: b\r\n" * 20000, "too long"),
-            ("too much", head("", ).replace("Length: 0", "Length: 3000000"), "request is too large")):
+            ("too much", head("", ).replace("Length: 0", "Length: 4000000"), "request is too large")):
         answer = say(text, count=9)
         ok(" 40" in answer[:14] or " 431" in answer[:14], f"refused: {what}")
         ok(why in answer, f"... and it says: {why}")
     status, answer = client.request("/v3/kv/put", '{"key": "a"}')
     ok((status, answer["error"]) == (400, "key: base64 with padding is expected"), "a mistake is named")
-    status, answer = client.request("/v3/kv/put", {"key": b64("large"), "value": b64("x" * 1048576)})
+    status, answer = client.request("/v3/kv/put", {"key": b64("large"), "value": b64("x" * 1600000)})
     ok((status, answer["code"]) == (400, 3), "a value that is too large for the log")
     ok(client.put("large", "x" * 1040000)["header"]["revision"] != "", "one that just fits")
     key = {"key": b64("both")}
@@ -132,7 +131,7 @@ def grpc_calls(client: GrpcClient) -> None:
     ok([len(kv["value"]) for kv in answer["kvs"]] == [400000] * 10, "gRPC: an answer of 3 MB")
     answer = client.request("kv/put", {"key": b64("a"), "value": b64("x" * 2097152)})
     ok(answer[1]["code"] == 8 and "larger than max" in answer[1]["error"], "gRPC: a message that is too large")
-    answer = client.request("kv/put", {"key": b64("large"), "value": b64("x" * 1048576)})
+    answer = client.request("kv/put", {"key": b64("large"), "value": b64("x" * 1600000)})
     ok(answer[1]["code"] == 3, "gRPC: a value that is too large for the log")
     answer = client.request("kv/range", {"key": b64("big"), "range_end": b64("bih")}, timeout=0.0001)
     # Client and server both watch the deadline, and either may be the first to say so.

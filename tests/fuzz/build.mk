@@ -9,7 +9,7 @@ $(call fuzzer,conf,$(CONF_SRC))
 $(call fuzzer,disk,$(DISK_SRC))
 $(call fuzzer,slot,$(PLAIN_CORE_SRC),-lsodium)
 $(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
-$(call fuzzer,etcd,$(ETCD_STORE))
+$(call fuzzer,etcd,$(ETCD_STORE),-lsodium)
 # The daemon without its event loop.
 $(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/main.c,$(ETCD_DAEMON)) \
-	$(RAFTKO_SRC),$(ETCD_LIBS))
+	tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_LIBS))

@@ -7,14 +7,17 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#include "daemon.h"
+#include "server.h"
 
 #define METHODS		(sizeof(methods) / sizeof(*methods))
 
 int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
 
 struct daemon etcd;
+const char program_version[] = "";
 
 static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0";
 static const char *const methods[] = {
@@ -43,24 +46,20 @@ static void replica_open(void)
 	etcd.listening = true;
 }
 
-/* Nothing waits in here, so the loop of the daemon is this. */
-static void turns(struct client *c)
+/* The daemon's loop, with a client that reads everything. */
+static void turns(int socket)
 {
-	struct stream *s, *next;
+	static char discarded[65536];
 	int i;
 
-	for (i = 0; i < 6 && !c->is_gone; i++) {
+	for (i = 0; i < 6; i++) {
 		etcd.now += 300;
-		c->by->receive(c);
-		for (s = TAILQ_FIRST(&c->streams); s; s = next) {
-			next = TAILQ_NEXT(s, next);
-			stream_turn(s);
-		}
+		clients_turn();
 		calls_turn();
 		replica_check(raftko_wait(etcd.replica));
-		if (!c->is_gone)
-			c->by->flush(c);
-		buffer_take(&c->out, buffer_len(&c->out));
+		clients_tick();
+		while (read(socket, discarded, sizeof(discarded)) > 0)
+			;
 	}
 }
 
@@ -104,27 +103,32 @@ static void messages_add(struct buffer *b, const unsigned char *data, size_t siz
 
 int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 {
-	struct client c = { .fd = -1 };
+	struct client *c;
+	int sockets[2];
 
 	if (!size || size > 10000)
 		return 0;
 	replica_open();
-	TAILQ_INIT(&c.streams);
-	c.by = *data % 4 == 1 ? &by_http : &by_grpc;
-	if (c.by == &by_grpc)
-		buffer_add(&c.in, preface, sizeof(preface));
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets))
+		abort();
+	c = client_new(sockets[0]);
+	c->by = *data % 4 == 1 ? &by_http : &by_grpc;
+	if (c->by == &by_grpc)
+		buffer_add(&c->in, preface, sizeof(preface));
 	if (*data % 4 > 1) {
-		call_add(&c.in, methods[*data / 4 % METHODS]);
-		messages_add(&c.in, data + 1, size - 1);
+		call_add(&c->in, methods[*data / 4 % METHODS]);
+		messages_add(&c->in, data + 1, size - 1);
 	} else {
-		buffer_add(&c.in, data + 1, size - 1);
+		buffer_add(&c->in, data + 1, size - 1);
 	}
-	turns(&c);
-	c.by->free(&c);
-	while (!TAILQ_EMPTY(&c.streams))
-		stream_free(TAILQ_FIRST(&c.streams));
-	buffer_free(&c.in);
-	buffer_free(&c.out);
+	client_wake(c);
+	turns(sockets[1]);
+	if (server_count.connections)
+		client_abort(c, NULL);
+	clients_turn();
+	close(sockets[1]);
+	if (server_count.connections || server_count.buffered)
+		abort();
 	/* What its client has left is proposed, and ends. */
 	calls_turn();
 	raftko_close(etcd.replica);

@@ -19,7 +19,8 @@ if [ -n "$kdir" ]; then
 	package=raft-module-$(tr 'A-Z_~' 'a-z--' <<<"$kver")
 fi
 tree=$out/$source-$version
-tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev dpkg-dev debhelper dh-dkms dh-python python3 \
+tools/dist/apt.sh install gcc make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
+	dpkg-dev debhelper dh-dkms dh-python python3 \
 	mandoc python3-sphinx
 rm -rf "$out"
 mkdir -p "$tree"

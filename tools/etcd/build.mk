@@ -2,9 +2,20 @@
 # The store is pure: the same entries make the same state.
 ETCD_STORE := $(addprefix tools/etcd/,apply.c json.c key.c lease.c member.c memory.c message.c \
 	proto.c range.c snapshot.c txn.c watch.c)
-ETCD_DAEMON := $(addprefix tools/etcd/,alarm.c api.c calls.c chores.c client.c format.c grpc.c \
-	http.c lock.c main.c password.c replica.c stream.c)
-ETCD_LIBS := -pthread -lnghttp2 -lsodium
+ETCD_DAEMON := $(addprefix tools/etcd/,alarm.c api.c calls.c chores.c format.c lock.c replica.c \
+	stream.c)
 
-$(call program,raft-etcd,plain,$(ETCD_STORE) $(ETCD_DAEMON) $(RAFTKO_DEVICE_SRC) $(TEXT_SRC),\
-	$(ETCD_LIBS))
+# The network and the operator's interfaces.  Tests replace module.c.
+ETCD_DAEMON += $(addprefix tools/etcd/,client.c download.c event.c grpc.c health.c helper.c http.c \
+	listener.c main.c maintenance.c metrics.c options.c password.c tls.c) $(BACKUP_SRC)
+
+# llhttp, or http_parser on a system without it.
+ifndef HTTP_PARSER
+HTTP_PARSER := $(shell $(CC) -E -include llhttp.h -xc /dev/null >/dev/null 2>&1 && echo llhttp || \
+	echo http_parser)
+endif
+$(B)/obj/%/tools/etcd/http.o: FILE_FLAGS := $(if $(filter llhttp,$(HTTP_PARSER)),-DHAVE_LLHTTP)
+ETCD_LIBS := -pthread -lnghttp2 -lsodium -lssl -lcrypto -l$(HTTP_PARSER)
+
+$(call program,raft-etcd,plain,$(ETCD_STORE) $(ETCD_DAEMON) tools/etcd/module.c $(IOC_SRC) \
+	$(RAFTKO_DEVICE_SRC),$(ETCD_LIBS))

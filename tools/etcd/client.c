@@ -1,255 +1,475 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * client.c - the connections of clients: their bytes, and their turn.
+ * client.c - socket I/O, scheduling and backpressure of client connections.
  *
- * Runs in the thread of the daemon.  Must never wait for a client, and never free one while
- * another part may still speak of it: that is done at the end of a turn.
+ * Only clients and streams that were woken get a turn, so idle ones add nothing to the cost of a
+ * request.  A client is freed only in its own turn, when no caller can hold a pointer to it.
+ *
+ * Unsent responses are limited per stream, per connection and in total.  At each limit, reads and
+ * watches wait before they build a response.  If the total stays at its limit, the connections that
+ * hold the memory are closed.
  */
 #include <err.h>
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
+#include <linux/sockios.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
-#include "daemon.h"
+#include "server.h"
 
-#define READ_SIZE	65536
-#define IN_MAX		(MESSAGE_MAX + 2 * READ_SIZE)
-/* Limit on a client's pending requests, in bytes.  Above it, stop reading from the client. */
-#define WAITING_MAX	16777216
-#define LOOK_MS		1000		/* between looks at clients to whom nothing happens */
+#define READ_SIZE		65536
+#define PIPELINED_MAX		(BODY_MAX + 2 * READ_SIZE)
+#define BACKLOG_UNARY		(16 << 20)
+#define BACKLOG_STREAMING	(64 << 20)
+#define OVERFLOW_MAX		(64 << 20)
+#define BUFFERED_MAX		(256 << 20)
+/* A single huge response must not block all other clients while it is being read. */
+#define CHARGE_MAX		(BUFFERED_MAX / 4)
+#define STALLED_MS		2000
+#define EXHAUSTED_MS		5000
+#define LINGER_MS		5000
+#define LOG_BURST		10
+#define LOG_INTERVAL_MS		10000
 
-/* With these bytes each connection of HTTP/2 begins. */
-static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+static const char http2_preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-static TAILQ_HEAD(, client) clients = TAILQ_HEAD_INITIALIZER(clients);
-static int listener = -1, epoll_fd;
+TAILQ_HEAD(client_list, client);
+static struct client_list clients = TAILQ_HEAD_INITIALIZER(clients);
+static struct client_list run_queue = TAILQ_HEAD_INITIALIZER(run_queue);
+static int64_t exhausted_since;		/* when the buffers reached BUFFERED_MAX, or 0 */
 
 /* Schedules the input and output of @c for the next turn. */
 void client_wake(struct client *c)
 {
+	if (!c->scheduled)
+		TAILQ_INSERT_TAIL(&run_queue, c, next_scheduled);
+	c->scheduled = true;
 	c->touched = true;
+}
+
+/* Reports why a connection ends.  Rate-limited, because clients reconnect in a loop. */
+void client_log(const struct client *c, const char *reason)
+{
+	static int64_t interval_end;
+	static unsigned int lines;
+
+	server_count.aborted++;
+	if (etcd.now >= interval_end) {
+		interval_end = etcd.now + LOG_INTERVAL_MS;
+		lines = 0;
+	}
+	if (++lines <= LOG_BURST)
+		warnx("closing the connection from %s: %s%s", c->peer, reason,
+		      lines == LOG_BURST ? " (suppressing such messages for up to 10 s)" : "");
+}
+
+/* Closes the connection without flushing it.  @reason is NULL for an ordinary disconnect. */
+void client_abort(struct client *c, const char *reason)
+{
+	if (reason && !c->dead)
+		client_log(c, reason);
+	c->dead = true;
+	client_wake(c);
+}
+
+static void stream_enqueue(struct stream *s, struct stream_list *queue)
+{
+	if (s->queue == queue)
+		return;
+	if (s->queue)
+		TAILQ_REMOVE(s->queue, s, next_queued);
+	s->queue = queue;
+	if (queue)
+		TAILQ_INSERT_TAIL(queue, s, next_queued);
 }
 
 /* Schedules a call of stream_turn() for @s. */
 void stream_wake(struct stream *s)
 {
+	stream_enqueue(s, &s->client->woken);
 	client_wake(s->client);
 }
 
-/* Whether the next response must wait for the client to read.  If so, @s is woken afterwards. */
+/* --- Backpressure --------------------------------------------------------- */
+
+static struct backlog *backlog_of(const struct stream *s)
+{
+	return &s->client->backlog[s->route && s->route->has_many];
+}
+
+static bool backlog_is_full(const struct client *c, const struct backlog *b)
+{
+	if (c->by == &by_http)
+		return buffer_len(&c->out) >= OUT_ENOUGH;
+	return b->bytes >= (b == c->backlog ? BACKLOG_UNARY : BACKLOG_STREAMING);
+}
+
+static struct stream *backlog_resumable(const struct client *c, const struct backlog *b)
+{
+	return exhausted_since || backlog_is_full(c, b) ? NULL : TAILQ_FIRST(&b->blocked);
+}
+
+static struct stream *client_resumable(const struct client *c)
+{
+	return backlog_resumable(c, &c->backlog[0]) ?: backlog_resumable(c, &c->backlog[1]);
+}
+
+/* Updates the share of @c in the total of all buffers. */
+static void client_charge(struct client *c)
+{
+	size_t bytes = buffer_len(&c->in) + c->partial + buffer_len(&c->out) +
+		       c->backlog[0].bytes + c->backlog[1].bytes;
+
+	server_count.buffered -= c->charged;
+	c->charged = c->dead ? 0 : bytes < CHARGE_MAX ? bytes : CHARGE_MAX;
+	server_count.buffered += c->charged;
+	if (server_count.buffered >= BUFFERED_MAX && !exhausted_since)
+		exhausted_since = etcd.now;
+}
+
+/* Whether the next response must wait for clients to read.  If so, @s is woken afterwards. */
 bool stream_congested(struct stream *s)
 {
-	if (buffer_len(s->out) < OUT_ENOUGH)
+	struct backlog *b = backlog_of(s);
+
+	if (buffer_len(&s->body) >= OUT_ENOUGH)
+		return true;
+	if (!exhausted_since && !backlog_is_full(s->client, b))
 		return false;
-	s->client->held = true;
+	stream_enqueue(s, &b->blocked);
 	return true;
+}
+
+/* Accounts for a new response, of which @len bytes went into the stream's @body. */
+void stream_backlog_add(struct stream *s, size_t len)
+{
+	struct backlog *b = backlog_of(s);
+
+	b->overflow = backlog_is_full(s->client, b) ? b->overflow + len : 0;
+	b->bytes += len;
+	if (b->overflow > OVERFLOW_MAX)
+		client_abort(s->client, "it sends requests, but does not read the responses");
+	client_charge(s->client);
+}
+
+/* Drops @len bytes that have been sent from the stream's @body. */
+void stream_backlog_take(struct stream *s, size_t len)
+{
+	bool was_congested = buffer_len(&s->body) >= OUT_ENOUGH;
+
+	backlog_of(s)->bytes -= len;
+	buffer_take(&s->body, len);
+	if (was_congested && buffer_len(&s->body) < OUT_ENOUGH)
+		stream_wake(s);
+}
+
+static void clients_resume(void)
+{
+	struct client *c;
+
+	if (!exhausted_since || server_count.buffered >= BUFFERED_MAX)
+		return;
+	exhausted_since = 0;
+	TAILQ_FOREACH(c, &clients, next)
+		if (client_resumable(c))
+			client_wake(c);
+}
+
+/* Stalled clients go first.  Slow ones follow if that has not freed enough. */
+static void client_shed(struct client *c)
+{
+	if (!exhausted_since || c->charged < BUFFERED_MAX / 2 / server_count.connections)
+		return;
+	if (etcd.now - c->active_at < STALLED_MS &&
+	    (etcd.now - exhausted_since < EXHAUSTED_MS || server_count.buffered < BUFFERED_MAX))
+		return;
+	client_abort(c, "it is too slow, and the buffers of all clients exceed 256 MiB");
+	client_charge(c);
+}
+
+/* --- I/O ------------------------------------------------------------------ */
+
+static const struct protocol *protocol_detect(struct bytes in)
+{
+	size_t whole = sizeof(http2_preface) - 1;
+
+	if (memcmp(in.data, http2_preface, in.len < whole ? in.len : whole))
+		return &by_http;
+	return in.len < whole ? NULL : &by_grpc;
+}
+
+/* Turns the result of recv() or send() into a number of bytes. */
+static size_t socket_result(struct client *c, ssize_t n)
+{
+	if (n > 0)
+		return n;
+	if (!n || errno == ECONNRESET || errno == EPIPE)
+		client_abort(c, NULL);
+	else if (errno != EAGAIN && errno != EINTR)
+		client_abort(c, strerror(errno));
+	return 0;
+}
+
+static void client_read(struct client *c)
+{
+	static char data[READ_SIZE];
+	size_t n;
+
+	if (c->tls && !c->lingering)
+		n = tls_read(c, data, sizeof(data));
+	else
+		n = socket_result(c, recv(c->socket.fd, data, sizeof(data), 0));
+	if (!n || c->closing)
+		return;
+	c->active_at = etcd.now;
+	server_count.received += n;
+	buffer_add(&c->in, data, n);
+	if (buffer_len(&c->in) > PIPELINED_MAX)
+		client_abort(c, "more than 3 MiB of pipelined requests");
+	if (!c->by)
+		c->by = protocol_detect(buffer_bytes(&c->in));
+}
+
+static void client_write(struct client *c)
+{
+	struct bytes out = buffer_bytes(&c->out);
+	size_t n;
+
+	if (c->tls)
+		n = tls_write(c, out);
+	else
+		n = socket_result(c, send(c->socket.fd, out.data, out.len, MSG_NOSIGNAL));
+	if (!n)
+		return;
+	c->active_at = etcd.now;
+	server_count.sent += n;
+	buffer_take(&c->out, n);
+	/* A pipelined request may have waited for room. */
+	if (c->by == &by_http && buffer_len(&c->in))
+		client_wake(c);
+}
+
+/* Closing with unread input would reset the connection before the client has read the response. */
+static void client_linger(struct client *c)
+{
+	if (c->tls)
+		tls_shutdown(c);
+	shutdown(c->socket.fd, SHUT_WR);
+	buffer_free(&c->in);
+	c->lingering = true;
+	c->deadline = etcd.now + LINGER_MS;
+}
+
+static void client_flush(struct client *c)
+{
+	bool more = c->by && c->by->flush(c);
+	/* A backlog drains only if the client's window updates are read. */
+	bool reads = c->waiting < WAITING_MAX || c->backlog[0].bytes;
+
+	if (buffer_len(&c->out))
+		client_write(c);
+	more = more || buffer_len(&c->out) || (c->tls && tls_wants_write(c));
+	if (!more && c->closing)
+		client_linger(c);
+	event_watch(&c->socket, EPOLLHUP | (reads ? EPOLLIN : 0) | (more ? EPOLLOUT : 0));
+}
+
+static void client_ready(struct event_source *socket, unsigned int events)
+{
+	struct client *c = (struct client *)socket;
+
+	/* A TLS handshake also continues when the socket becomes writable. */
+	if (events & ~EPOLLOUT || (c->tls && !buffer_len(&c->out)))
+		client_read(c);
+	client_wake(c);
+}
+
+/* --- Lifetime and scheduling ---------------------------------------------- */
+
+struct client *client_new(int fd)
+{
+	struct client *c = memory_need(sizeof(*c));
+
+	c->socket = (struct event_source){ .fd = fd, .ready = client_ready };
+	TAILQ_INIT(&c->streams);
+	TAILQ_INIT(&c->woken);
+	TAILQ_INIT(&c->backlog[0].blocked);
+	TAILQ_INIT(&c->backlog[1].blocked);
+	TAILQ_INSERT_TAIL(&clients, c, next);
+	event_watch(&c->socket, EPOLLHUP | EPOLLIN);
+	server_count.connections++;
+	return c;
+}
+
+/* Frees a stream that its protocol no longer refers to. */
+void stream_close(struct stream *s)
+{
+	metrics_call_ended(s, GRPC_CANCELED);
+	backlog_of(s)->bytes -= buffer_len(&s->body);
+	s->client->partial -= buffer_len(&s->in);
+	if (s->release)
+		s->release(s);
+	stream_enqueue(s, NULL);
+	/* It now counts as woken, so that the end of its calls cannot queue it again. */
+	s->queue = &s->client->woken;
+	stream_free(s);
 }
 
 static void client_free(struct client *c)
 {
-	if (c->by)
-		c->by->free(c);
 	while (!TAILQ_EMPTY(&c->streams))
-		stream_free(TAILQ_FIRST(&c->streams));
+		stream_close(TAILQ_FIRST(&c->streams));
+	if (c->session)
+		c->by->free(c);
+	tls_free(c);
 	buffer_free(&c->in);
 	buffer_free(&c->out);
-	/* A process that takes a snapshot has it, too: closing alone does not end its events. */
-	if (epoll_ctl(epoll_fd, EPOLL_CTL_DEL, c->fd, NULL))
-		err(1, "epoll");
-	close(c->fd);
+	event_close(&c->socket);
 	TAILQ_REMOVE(&clients, c, next);
+	server_count.connections--;
 	free(c);
 }
 
-static void clients_accept(void)
+/* A stream that wakes itself continues in the next turn, after the other clients. */
+static void client_run_streams(struct client *c)
 {
-	struct epoll_event e = { .events = EPOLLIN };
-	struct client *c;
-	int fd, one = 1;
+	struct stream_list batch = TAILQ_HEAD_INITIALIZER(batch);
+	struct stream *s;
 
-	while ((fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
-		/* Answers are small.  A machine that is gone says no goodbye. */
-		if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)) ||
-		    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof(one)))
-			warn("options of a connection");
-		c = memory_need(sizeof(*c));
-		c->fd = fd;
-		c->events = e.events;
-		TAILQ_INIT(&c->streams);
-		TAILQ_INSERT_TAIL(&clients, c, next);
-		e.data.ptr = c;
-		if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, fd, &e))
-			err(1, "epoll");
-	}
-	if (errno != EAGAIN && errno != ECONNABORTED && errno != EINTR)
-		warn("accept");
-}
-
-/* The first bytes tell. */
-static const struct protocol *protocol_find(const struct buffer *in)
-{
-	size_t len = buffer_len(in), whole = sizeof(preface) - 1;
-
-	if (!len)
-		return NULL;
-	if (memcmp(in->data + in->start, preface, len < whole ? len : whole))
-		return &by_http;
-	return len < whole ? NULL : &by_grpc;
-}
-
-static void client_receive(struct client *c)
-{
-	ssize_t n = recv(c->fd, buffer_room(&c->in, READ_SIZE), READ_SIZE, 0);
-
-	if (n > 0)
-		c->in.end += n;
-	else if (!n || (errno != EAGAIN && errno != EINTR))
-		c->is_gone = true;
-	/* Nobody needs to send that much ahead of an answer. */
-	if (buffer_len(&c->in) > IN_MAX)
-		c->is_gone = true;
-	if (!c->by)
-		c->by = protocol_find(&c->in);
-}
-
-static void client_send(struct client *c)
-{
-	struct epoll_event e = { .data.ptr = c };
-	bool more = c->by && c->by->flush(c);
-	ssize_t n = 0;
-
-	if (buffer_len(&c->out))
-		n = send(c->fd, c->out.data + c->out.start, buffer_len(&c->out), MSG_NOSIGNAL);
-	if (n > 0) {
-		buffer_take(&c->out, n);
-		c->touched = c->held;
-	} else if (n < 0 && errno != EAGAIN && errno != EINTR) {
-		c->is_gone = true;
-	}
-	more = more || buffer_len(&c->out);
-	if (!more && c->closes && (c->session || TAILQ_EMPTY(&c->streams)))
-		c->is_gone = true;
-	e.events = (c->waiting < WAITING_MAX ? EPOLLIN : 0) | (more ? EPOLLOUT : 0);
-	if (e.events == c->events || c->is_gone)
-		return;
-	c->events = e.events;
-	if (epoll_ctl(epoll_fd, EPOLL_CTL_MOD, c->fd, &e))
-		err(1, "epoll");
-}
-
-/* What epoll says of @data, which clients_listen() or a client gave it. */
-void clients_event(void *data, unsigned int events)
-{
-	struct client *c = data;
-
-	if (data == &listener) {
-		clients_accept();
-		return;
-	}
-	if (events & (EPOLLIN | EPOLLHUP | EPOLLERR))
-		client_receive(c);
-	c->touched = true;
-}
-
-/* Returns whether there is more to do at once. */
-static bool client_turn(struct client *c)
-{
-	struct stream *s, *next;
-
-	c->held = false;
-	/* An answer makes room for the next request. */
-	while (c->touched && !c->is_gone) {
-		c->touched = false;
-		if (c->by)
-			c->by->receive(c);
-		for (s = TAILQ_FIRST(&c->streams); s; s = next) {
-			next = TAILQ_NEXT(s, next);
+	while ((s = TAILQ_FIRST(&c->woken)))
+		stream_enqueue(s, &batch);
+	while ((s = client_resumable(c) ?: TAILQ_FIRST(&batch))) {
+		stream_enqueue(s, NULL);
+		if (s->download)
+			download_turn(s);
+		else
 			stream_turn(s);
-		}
 	}
-	if (!c->is_gone)
-		client_send(c);
-	if (!c->is_gone)
-		return c->touched;
-	client_free(c);
-	return false;
 }
 
-/* Ends what wants a leader, when there has been none for three election time-outs. */
-static void leader_look(void)
+static void client_turn(struct client *c)
 {
-	static int64_t led;
+	if (c->by && !c->dead && !c->closing)
+		c->by->receive(c);
+	if (!c->dead)
+		client_run_streams(c);
+	c->touched = false;
+	if (!c->dead && !c->lingering)
+		client_flush(c);
+	client_charge(c);
+	if (c->dead) {
+		client_free(c);
+		return;
+	}
+	c->scheduled = false;
+	if (c->touched || !TAILQ_EMPTY(&c->woken) || client_resumable(c))
+		client_wake(c);
+}
+
+/* The store does not wake the streams that a command concerns. */
+static void watchers_wake(void)
+{
+	static int64_t seen;
 	struct client *c;
 	struct stream *s;
 
-	if (etcd.log.leader)
-		led = etcd.now;
-	if (etcd.now - led <= 3 * (int64_t)etcd.log.election_timeout_ms)
+	if (seen == etcd.store.revision + etcd.store.clock)
 		return;
+	seen = etcd.store.revision + etcd.store.clock;
 	TAILQ_FOREACH(c, &clients, next)
 		TAILQ_FOREACH(s, &c->streams, next)
-			if (s->needs_leader)
-				stream_end(s, &no_leader);
+			stream_wake(s);
 }
 
-/*
- * Each client that something happened to; all if the store has changed, for their watches.
- * Returns whether one can go on at once.
- */
+/* Gives each woken client one turn.  Returns whether another turn is due at once. */
 bool clients_turn(void)
 {
-	static int64_t seen, looked;
-	bool all = etcd.store.revision != seen || etcd.now - looked >= LOOK_MS;
-	struct client *c, *next;
-	bool more = false;
+	struct client_list batch = TAILQ_HEAD_INITIALIZER(batch);
+	struct client *c;
 
-	if (etcd.now - looked >= LOOK_MS) {
-		looked = etcd.now;
-		leader_look();
+	watchers_wake();
+	TAILQ_CONCAT(&batch, &run_queue, next_scheduled);
+	while ((c = TAILQ_FIRST(&batch))) {
+		TAILQ_REMOVE(&batch, c, next_scheduled);
+		client_turn(c);
 	}
-	seen = etcd.store.revision;
-	for (c = TAILQ_FIRST(&clients); c; c = next) {
-		next = TAILQ_NEXT(c, next);
-		c->touched = c->touched || all;
-		if (c->touched)
-			more = client_turn(c) || more;
-	}
-	return more;
+	clients_resume();
+	return !TAILQ_EMPTY(&run_queue);
 }
 
-/* Takes clients at @address, "127.0.0.1:2379" or "[::]:2379", from now on. */
-void clients_listen(const char *address, int epoll)
+/* Once a second: timeouts, and a turn for each stream's timers. */
+void clients_tick(void)
 {
-	const struct addrinfo hints = {
-		.ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV,
-		.ai_socktype = SOCK_STREAM,
-	};
-	struct epoll_event e = { .events = EPOLLIN, .data.ptr = &listener };
-	const char *port = strrchr(address, ':');
-	struct addrinfo *a;
-	char host[64] = "";
-	int one = 1;
+	static int64_t leader_seen;
+	struct client *c;
+	struct stream *s;
+	bool leaderless;
 
-	if (port && port - address < (int)sizeof(host))
-		memcpy(host, address, port - address);
-	if (*host == '[' && host[strlen(host) - 1] == ']') {
-		host[strlen(host) - 1] = '\0';
-		memmove(host, host + 1, strlen(host));
+	if (etcd.log.leader)
+		leader_seen = etcd.now;
+	leaderless = etcd.now - leader_seen > 3 * (int64_t)etcd.log.election_timeout_ms;
+	TAILQ_FOREACH(c, &clients, next) {
+		if (c->deadline && c->deadline <= etcd.now)
+			client_abort(c, c->closing || c->over_limit ? NULL : "TLS: handshake timeout");
+		client_shed(c);
+		TAILQ_FOREACH(s, &c->streams, next) {
+			if (leaderless && s->needs_leader)
+				stream_end(s, &no_leader);
+			if (!s->queue)
+				stream_wake(s);
+		}
 	}
-	if (!*host || getaddrinfo(host, port + 1, &hints, &a))
-		errx(2, "--listen %s: an address and a port are expected, as 127.0.0.1:2379",
-		     address);
-	epoll_fd = epoll;
-	listener = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (listener < 0 || setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) ||
-	    bind(listener, a->ai_addr, a->ai_addrlen) || listen(listener, 1024) ||
-	    epoll_ctl(epoll, EPOLL_CTL_ADD, listener, &e))
-		err(1, "listen at %s", address);
-	freeaddrinfo(a);
+}
+
+/* Frees the descriptors that are reserved for refusals. */
+void clients_evict_over_limit(void)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next)
+		if (c->over_limit)
+			client_abort(c, NULL);
+}
+
+/* --- Shutdown ------------------------------------------------------------- */
+
+void clients_drain(void)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next) {
+		if (c->session)
+			c->by->drain(c);
+		else
+			c->closing = true;
+		client_wake(c);
+	}
+}
+
+/* Watches, keep-alives and waiting locks do not count: their clients resume them elsewhere. */
+static bool client_is_busy(const struct client *c)
+{
+	const struct stream *s;
+	int unsent = 0;
+
+	TAILQ_FOREACH(s, &c->streams, next)
+		if (s->route && !s->route->has_many && !s->place)
+			return true;
+	if (etcd.now - c->active_at >= STALLED_MS)
+		return false;
+	return c->partial || buffer_len(&c->out) ||
+	       (!ioctl(c->socket.fd, SIOCOUTQNSD, &unsent) && unsent);
+}
+
+/* Whether all requests in flight have been answered. */
+bool clients_drained(void)
+{
+	const struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next)
+		if (client_is_busy(c))
+			return false;
+	return true;
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * grpc.c - gRPC: HTTP/2 by libnghttp2, and messages in protobuf on its streams.
+ * grpc.c - gRPC: protobuf messages on HTTP/2 streams, by libnghttp2.
  *
- * Runs in the thread of the daemon.  Must never speak to nghttp2 about a stream that it has
- * closed: grpc_closed() is where our stream ends, too.
+ * A response consists of headers, length-prefixed messages, and trailers with the status.  A struct
+ * stream lives exactly as long as nghttp2's stream, until on_stream_close().
  *
- * An answer is a head, messages that have five bytes before them, and a trailer with the status.
- * No web page can come here: browsers speak HTTP/2 only with TLS, and ask before they send the
- * content type of gRPC.
+ * A web page cannot make these calls: browsers send gRPC's content type only after a preflight.
  */
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <err.h>
 #include <nghttp2/nghttp2.h>
@@ -16,32 +15,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon.h"
+#include "server.h"
 
-#define PREFIX		5		/* whether it is compressed, and four bytes of length */
+#define PREFIX		5		/* of a message: compression flag, 32-bit length */
 #define FRAME_HEAD	9		/* of HTTP/2: length in three bytes, type, flags, stream */
 #define FRAME_MAX	16384		/* after the head: the default of HTTP/2 */
 #define RESET_SIZE	4
 #define FLUSH_ENOUGH	262144
-#define STREAMS_MAX	10000
 #define WINDOW_STREAM	1048576
 #define WINDOW_CLIENT	16777216
-#define PARTS_MAX	(32 * MESSAGE_MAX)	/* of all messages that are not whole yet */
-
-enum {
-	STATUS_EXHAUSTED = 8,
-	STATUS_UNIMPLEMENTED = 12,
-	STATUS_INTERNAL = 13,
-};
+#define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* of all incomplete messages */
+#define PENDING_MAX	(4 * WAITING_MAX)
 
 #define HEADER(n, v) { \
 	.name = (uint8_t *)(n), .namelen = strlen(n), \
 	.value = (uint8_t *)(v), .valuelen = strlen(v), \
 	}
 
-/* --- Answers -------------------------------------------------------------- */
+/* Aborts the connection if a call of nghttp2 has failed. */
+static void session_check(struct client *c, ssize_t result)
+{
+	if (result < 0)
+		client_abort(c, nghttp2_strerror(result));
+}
 
-/* What is not printable, and the sign itself, becomes %XX. */
+/* --- Responses ------------------------------------------------------------ */
+
+/* Percent-encodes a grpc-message. */
 static char *text_escape(struct arena *a, const char *text)
 {
 	char *escaped = arena_get(a, 3 * strlen(text) + 1), *to = escaped;
@@ -55,8 +55,8 @@ static char *text_escape(struct arena *a, const char *text)
 	return escaped;
 }
 
-/* How @s ended: in a trailer, or in the head if there is nothing else. */
-static int grpc_tell(nghttp2_session *session, int32_t id, struct stream *s)
+/* Sends the status in trailers, or in the headers if there was no message. */
+static int status_submit(nghttp2_session *session, int32_t id, struct stream *s)
 {
 	const char *code = arena_print(&s->memory, "%d", s->refusal.code);
 	const nghttp2_nv all[] = {
@@ -71,7 +71,7 @@ static int grpc_tell(nghttp2_session *session, int32_t id, struct stream *s)
 	return nghttp2_submit_response(session, id, all, 4, NULL);
 }
 
-/* What nghttp2 calls for the next bytes of an answer. */
+/* nghttp2's data source for a response. */
 static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
 			 uint32_t *flags, nghttp2_data_source *source, void *user)
 {
@@ -82,14 +82,14 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 	n = n < room ? n : room;
 	if (n) {
 		memcpy(to, s->body.data + s->body.start, n);
-		buffer_take(&s->body, n);
+		stream_backlog_take(s, n);
 	}
 	if (buffer_len(&s->body))
 		return n;
 	if (!s->ended)
 		return n ? (ssize_t)n : NGHTTP2_ERR_DEFERRED;
 	*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-	return grpc_tell(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
+	return status_submit(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
 }
 
 static void grpc_send(struct stream *s, const struct message *m, const void *from)
@@ -103,38 +103,43 @@ static void grpc_send(struct stream *s, const struct message *m, const void *fro
 	char prefix[PREFIX] = "";
 	uint32_t len;
 
+	if (s->client->dead)
+		return;
 	buffer_add(&s->body, prefix, PREFIX);
 	proto_write(&s->body, m, from);
 	start += s->body.start;
-	len = __builtin_bswap32(s->body.end - start - PREFIX);
+	len = htonl(s->body.end - start - PREFIX);
 	memcpy(s->body.data + start + 1, &len, sizeof(len));
+	stream_backlog_add(s, s->body.end - start);
 	if (s->begun)
 		nghttp2_session_resume_data(s->client->session, s->id);
-	else if (nghttp2_submit_response(s->client->session, s->id, head, 2, &body))
-		s->client->is_gone = true;
+	else
+		session_check(s->client,
+			      nghttp2_submit_response(s->client->session, s->id, head, 2, &body));
 }
 
 static void grpc_end(struct stream *s, const struct failure *f)
 {
 	s->refusal.text = text_escape(&s->memory, f ? f->text : "");
 	s->refusal.code = f ? f->code : 0;
+	metrics_call_ended(s, s->refusal.code);
 	if (s->begun)
 		nghttp2_session_resume_data(s->client->session, s->id);
-	else if (grpc_tell(s->client->session, s->id, s))
-		s->client->is_gone = true;
+	else
+		session_check(s->client, status_submit(s->client->session, s->id, s));
 }
 
 /* --- Requests ------------------------------------------------------------- */
 
-static uint32_t number_at(const char *bytes)
+static uint32_t be32_at(const char *bytes)
 {
 	uint32_t number;
 
 	memcpy(&number, bytes, sizeof(number));
-	return __builtin_bswap32(number);
+	return ntohl(number);
 }
 
-static int grpc_opened(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	struct stream *s;
 
@@ -146,22 +151,23 @@ static int grpc_opened(nghttp2_session *session, const nghttp2_frame *frame, voi
 	return nghttp2_session_set_stream_user_data(session, s->id, s);
 }
 
-/* "250m" is a quarter of a second. */
+/* Converts a grpc-timeout such as "250m" to milliseconds, rounded up. */
 static int64_t timeout_read(struct bytes text)
 {
 	static const char units[] = "HMSmun";
-	static const int64_t ns[] = {
-		3600000000000, 60000000000, 1000000000, 1000000, 1000, 1
-	};
-	const char *unit;
+	static const int64_t multiplier[] = { 3600000, 60000, 1000, 1, 1, 1 };
+	static const int64_t divisor[] = { 1, 1, 1, 1, 1000, 1000000 };
 	int64_t value = 0;
+	size_t unit;
 
 	while (text.len > 1 && isdigit((unsigned char)*text.data) && value < 100000000) {
 		value = value * 10 + *text.data++ - '0';
 		text.len--;
 	}
-	unit = text.len == 1 && *text.data ? strchr(units, *text.data) : NULL;
-	return unit ? value * (ns[unit - units] / 1000) / 1000 : REQUEST_MS;
+	for (unit = 0; text.len == 1 && units[unit]; unit++)
+		if (*text.data == units[unit])
+			return (value * multiplier[unit] + divisor[unit] - 1) / divisor[unit];
+	return REQUEST_MS;
 }
 
 static const char *path_unknown(struct arena *a, struct bytes path)
@@ -179,15 +185,17 @@ static void path_read(struct stream *s, struct bytes path)
 {
 	const char *elsewhere = route_elsewhere(path, true);
 
-	s->route = route_find(path, true);
+	if (s->route || s->refusal.text)
+		return;
+	s->route = server_route(path, true);
 	if (!s->route)
 		s->refusal = (struct failure){
 			elsewhere ? elsewhere : path_unknown(&s->memory, path),
-			STATUS_UNIMPLEMENTED
+			GRPC_UNIMPLEMENTED
 		};
 }
 
-static int grpc_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
+static int on_metadata(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
 		       size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
 		       void *user)
 {
@@ -196,25 +204,24 @@ static int grpc_header(nghttp2_session *session, const nghttp2_frame *frame, con
 
 	(void)flags;
 	(void)user;
-	if (!s || s->ended)
+	if (!s || s->ended || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
 		return 0;
-	if (!bytes_compare(n, bytes_of(":path")))
+	if (bytes_are(n, ":path"))
 		path_read(s, v);
-	else if (!bytes_compare(n, bytes_of("content-type")))
+	else if (bytes_are(n, "content-type"))
 		s->is_grpc = bytes_start(&v, "application/grpc");
-	else if (!bytes_compare(n, bytes_of("grpc-timeout")))
+	else if (bytes_are(n, "grpc-timeout"))
 		s->until = etcd.now + timeout_read(v);
-	else if (!bytes_compare(n, bytes_of("grpc-encoding")))
+	else if (bytes_are(n, "grpc-encoding") && !s->encoding)
 		s->encoding = arena_print(&s->memory, "%.*s", (int)v.len, v.data);
-	else if (!bytes_compare(n, bytes_of("token")) ||
-		 !bytes_compare(n, bytes_of("authorization")))
+	else if (bytes_are(n, "token") || bytes_are(n, "authorization"))
 		s->denied = password_check(v);
-	else if (!bytes_compare(n, bytes_of("hasleader")))
-		s->needs_leader = !bytes_compare(v, bytes_of("true"));
+	else if (bytes_are(n, "hasleader"))
+		s->needs_leader = bytes_are(v, "true");
 	return 0;
 }
 
-/* The head of a request is whole. */
+/* The headers of a request are complete. */
 static int request_begin(struct stream *s)
 {
 	const nghttp2_nv wrong_type[] = { HEADER(":status", "415") };
@@ -223,17 +230,23 @@ static int request_begin(struct stream *s)
 		s->ended = true;
 		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
 	}
+	if (s->client->metrics_only)
+		s->refusal = (struct failure){ "this port serves only metrics", GRPC_UNIMPLEMENTED };
+	if (s->client->over_limit)
+		s->refusal = too_many_connections;
+	if (s->route)
+		metrics_call_started(s);
 	if (s->needs_leader && !etcd.log.leader)
 		stream_end(s, &no_leader);
 	/* A CONNECT request has no path. */
 	if (!s->route && !s->refusal.text)
-		s->refusal = (struct failure){ "malformed method name", STATUS_UNIMPLEMENTED };
+		s->refusal = (struct failure){ "malformed method name", GRPC_UNIMPLEMENTED };
 	if (s->refusal.text)
 		stream_end(s, &s->refusal);
 	return 0;
 }
 
-/* Serves the next message of @s if all of it is there. */
+/* Serves the next message of @s if it is complete. */
 static bool message_take(struct stream *s)
 {
 	const char *in = buffer_bytes(&s->in).data;
@@ -242,17 +255,19 @@ static bool message_take(struct stream *s)
 
 	if (s->ended || buffer_len(&s->in) < PREFIX)
 		return false;
-	len = number_at(in + 1);
+	len = be32_at(in + 1);
 	if (len > MESSAGE_MAX) {
-		f.code = STATUS_EXHAUSTED;
+		f.code = GRPC_RESOURCE_EXHAUSTED;
 		f.text = arena_print(&s->memory,
 				     "grpc: received message larger than max (%u vs. %u)", len,
 				     MESSAGE_MAX);
 	} else if (*in) {
-		f.code = STATUS_UNIMPLEMENTED;
+		f.code = GRPC_UNIMPLEMENTED;
 		f.text = arena_print(&s->memory,
 				     "grpc: Decompressor is not installed for grpc-encoding \"%s\"",
 				     s->encoding ? s->encoding : "");
+	} else if (s->client->waiting >= PENDING_MAX) {
+		f = (struct failure){ "etcdserver: too many requests", GRPC_RESOURCE_EXHAUSTED };
 	}
 	if (f.text) {
 		stream_end(s, &f);
@@ -260,13 +275,17 @@ static bool message_take(struct stream *s)
 	}
 	if (buffer_len(&s->in) < PREFIX + len)
 		return false;
-	api_serve(s, (struct bytes){ in + PREFIX, len });
+	/* Like etcd, a unary call ignores further messages. */
+	if (!s->has_request || s->route->has_many)
+		api_serve(s, (struct bytes){ in + PREFIX, len });
+	s->has_request = true;
+	stream_wake(s);
 	buffer_take(&s->in, PREFIX + len);
 	return true;
 }
 
-static int grpc_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
-		     size_t len, void *user)
+static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
+		   size_t len, void *user)
 {
 	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
 	struct client *c = user;
@@ -274,17 +293,19 @@ static int grpc_data(nghttp2_session *session, uint8_t flags, int32_t id, const 
 	(void)flags;
 	if (!s || s->ended)
 		return 0;
-	c->parts -= buffer_len(&s->in);
+	c->partial -= buffer_len(&s->in);
 	buffer_add(&s->in, data, len);
 	while (message_take(s))
 		;
-	c->parts += buffer_len(&s->in);
-	return c->parts > PARTS_MAX ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+	c->partial += buffer_len(&s->in);
+	if (c->partial > PARTIAL_MAX)
+		client_abort(c, "more than 64 MiB of incomplete requests");
+	return 0;
 }
 
-static int grpc_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
-	const struct failure none = { "the request has no message", STATUS_INTERNAL };
+	const struct failure none = { "the request has no message", GRPC_INTERNAL };
 	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 	int error = 0;
 
@@ -296,33 +317,42 @@ static int grpc_frame(nghttp2_session *session, const nghttp2_frame *frame, void
 	if (!(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
 		return error;
 	s->is_whole = true;
-	if (!s->ended && !s->route->has_many && LIST_EMPTY(&s->calls) && !s->place)
+	if (!s->ended && !s->route->has_many && !s->has_request)
 		stream_end(s, &none);
+	stream_wake(s);
 	return error;
 }
 
-/* Who has its answer need not say more. */
-static int grpc_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+static void goaway_log(struct client *c, const nghttp2_goaway *goaway)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "HTTP/2: %s %.*s", nghttp2_http2_strerror(goaway->error_code),
+		 (int)goaway->opaque_data_len, (const char *)goaway->opaque_data ?: "");
+	client_log(c, text);
+}
+
+static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	int32_t id = frame->hd.stream_id;
 
-	(void)user;
+	if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code)
+		goaway_log(user, &frame->goaway);
+	/* After the status, the client need not send the rest of its request. */
 	if (frame->hd.type == NGHTTP2_HEADERS && frame->hd.flags & NGHTTP2_FLAG_END_STREAM &&
 	    !nghttp2_session_get_stream_remote_close(session, id))
 		return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
 	return 0;
 }
 
-static int grpc_closed(nghttp2_session *session, int32_t id, uint32_t error, void *user)
+static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t error, void *user)
 {
 	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
-	struct client *c = user;
 
 	(void)error;
-	if (s) {
-		c->parts -= buffer_len(&s->in);
-		stream_free(s);
-	}
+	(void)user;
+	if (s)
+		stream_close(s);
 	return 0;
 }
 
@@ -340,12 +370,14 @@ static nghttp2_session *session_new(struct client *c)
 
 	if (nghttp2_session_callbacks_new(&cb) || nghttp2_option_new(&option))
 		errx(1, "no memory for HTTP/2");
-	nghttp2_session_callbacks_set_on_begin_headers_callback(cb, grpc_opened);
-	nghttp2_session_callbacks_set_on_header_callback(cb, grpc_header);
-	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, grpc_data);
-	nghttp2_session_callbacks_set_on_frame_recv_callback(cb, grpc_frame);
-	nghttp2_session_callbacks_set_on_frame_send_callback(cb, grpc_sent);
-	nghttp2_session_callbacks_set_on_stream_close_callback(cb, grpc_closed);
+	nghttp2_session_callbacks_set_on_begin_headers_callback(cb, on_stream_open);
+	nghttp2_session_callbacks_set_on_header_callback(cb, on_metadata);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, on_data);
+	nghttp2_session_callbacks_set_on_frame_recv_callback(cb, on_frame);
+	nghttp2_session_callbacks_set_on_frame_send_callback(cb, on_frame_sent);
+	nghttp2_session_callbacks_set_on_stream_close_callback(cb, on_stream_close);
+	/* etcd does not validate headers, and its Go client 3.5.0 sends an invalid :authority. */
+	nghttp2_option_set_no_http_messaging(option, 1);
 	nghttp2_option_set_no_closed_streams(option, 1);
 	/* A client may cancel all of its calls once a second.  nghttp2's default is 33 a second. */
 	nghttp2_option_set_stream_reset_rate_limit(option, STREAMS_MAX, STREAMS_MAX);
@@ -358,14 +390,14 @@ static nghttp2_session *session_new(struct client *c)
 	return session;
 }
 
-/* The bytes of the first frame, or 0 until it is whole.  nghttp2 refuses one that is too large. */
+/* The size of the first frame, or 0 while it is incomplete.  nghttp2 refuses an oversized one. */
 static size_t frame_size(struct bytes in)
 {
 	size_t len;
 
 	if (in.len < FRAME_HEAD)
 		return 0;
-	len = number_at(in.data) >> 8;
+	len = be32_at(in.data) >> 8;
 	if (len > FRAME_MAX)
 		return in.len;
 	return in.len < FRAME_HEAD + len ? 0 : FRAME_HEAD + len;
@@ -377,18 +409,17 @@ static size_t frame_size(struct bytes in)
  */
 static bool resets_idle_stream(nghttp2_session *session, const char *frame)
 {
-	int32_t id = number_at(frame + 5) & INT32_MAX;
+	int32_t id = be32_at(frame + 5) & INT32_MAX;
 
-	return number_at(frame) == (RESET_SIZE << 8 | NGHTTP2_RST_STREAM) &&
+	return be32_at(frame) == (RESET_SIZE << 8 | NGHTTP2_RST_STREAM) &&
 	       id > nghttp2_session_get_last_proc_stream_id(session);
 }
 
-static void session_give(struct client *c, size_t len)
+static void session_feed(struct client *c, size_t len)
 {
 	const char *in = buffer_bytes(&c->in).data;
 
-	if (nghttp2_session_mem_recv(c->session, (const uint8_t *)in, len) < 0)
-		c->is_gone = true;
+	session_check(c, nghttp2_session_mem_recv(c->session, (const uint8_t *)in, len));
 	buffer_take(&c->in, len);
 }
 
@@ -398,13 +429,13 @@ static void grpc_receive(struct client *c)
 
 	if (!c->session) {
 		c->session = session_new(c);
-		session_give(c, NGHTTP2_CLIENT_MAGIC_LEN);
+		session_feed(c, NGHTTP2_CLIENT_MAGIC_LEN);
 	}
-	while (!c->is_gone && (len = frame_size(buffer_bytes(&c->in)))) {
+	while (!c->dead && (len = frame_size(buffer_bytes(&c->in)))) {
 		if (resets_idle_stream(c->session, buffer_bytes(&c->in).data))
 			buffer_take(&c->in, len);
 		else
-			session_give(c, len);
+			session_feed(c, len);
 	}
 }
 
@@ -415,16 +446,24 @@ static bool grpc_flush(struct client *c)
 
 	while (buffer_len(&c->out) < FLUSH_ENOUGH) {
 		n = nghttp2_session_mem_send(c->session, &data);
-		if (n < 0)
-			c->is_gone = true;
+		session_check(c, n);
 		if (n <= 0) {
-			/* After a mistake of the client nghttp2 has said goodbye. */
-			c->closes = !nghttp2_session_want_read(c->session);
+			/* The session is over after a GOAWAY and its last stream. */
+			c->closing = !nghttp2_session_want_read(c->session);
 			return false;
 		}
 		buffer_add(&c->out, data, n);
 	}
 	return true;
+}
+
+/* GOAWAY tells the client which calls were never started, and are safe to retry elsewhere. */
+static void grpc_drain(struct client *c)
+{
+	int32_t last = nghttp2_session_get_last_proc_stream_id(c->session);
+
+	session_check(c, nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE, last,
+					       NGHTTP2_NO_ERROR, NULL, 0));
 }
 
 static void grpc_free(struct client *c)
@@ -440,5 +479,5 @@ static const char *grpc_read(struct arena *a, const struct message *m, struct by
 }
 
 const struct protocol by_grpc = {
-	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_free
+	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_drain, grpc_free
 };

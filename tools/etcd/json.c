@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * json.c - JSON as etcd's gateway speaks it: numbers of 64 bits are strings, and come as
- * either; bytes are base64; what is zero or empty is left out.
+ * json.c - the JSON of etcd's gateway.  64-bit integers are written as strings, and read in both
+ * forms.  Bytes are base64.  Zero and empty fields are omitted.
  *
- * Pure.  Must never trust what it reads: it comes from clients.
+ * The input comes from clients and is untrusted.
  */
 #include <ctype.h>
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "json.h"
 #include "message.h"
 
 #define DEPTH_MAX	100
+#define BASE64_DIGITS	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+
+static const char base64_digits[] = BASE64_DIGITS;
 
 struct reader {
 	const char *at, *end;
@@ -22,14 +27,14 @@ struct reader {
 	unsigned int depth;
 };
 
-static bool wrong(struct reader *r, const char *error)
+static bool fail(struct reader *r, const char *error)
 {
 	if (!r->error)
 		r->error = error;
 	return false;
 }
 
-static char look(struct reader *r)
+static char peek(struct reader *r)
 {
 	while (r->at < r->end && strchr(" \t\r\n", *r->at) && *r->at)
 		r->at++;
@@ -38,7 +43,7 @@ static char look(struct reader *r)
 
 static bool take(struct reader *r, char c)
 {
-	if (look(r) != c || !c)
+	if (peek(r) != c || !c)
 		return false;
 	r->at++;
 	return true;
@@ -85,7 +90,7 @@ static size_t utf8_write(char *to, unsigned int c)
 	return 4;
 }
 
-/* What follows \u.  Half of a pair stands for nothing, and becomes U+FFFD. */
+/* Decodes a \u escape.  An unpaired surrogate becomes U+FFFD. */
 static size_t escape_read(struct reader *r, char *to)
 {
 	int low, c = hex4(r);
@@ -99,7 +104,7 @@ static size_t escape_read(struct reader *r, char *to)
 		r->at = next;
 	}
 	if (c < 0) {
-		wrong(r, "\\u needs four hexadecimal digits");
+		fail(r, "\\u needs four hexadecimal digits");
 		return 0;
 	}
 	return utf8_write(to, c >= 0xd800 && c < 0xe000 ? 0xfffd : c);
@@ -111,19 +116,19 @@ static bool string_read(struct reader *r, struct bytes *s)
 	const char *end, *escape;
 	char *to;
 
-	if (look(r) != '"')
-		return wrong(r, "a string is expected");
-	/* It does not grow: six bytes of \uXXXX become three, twelve become four. */
+	if (peek(r) != '"')
+		return fail(r, "a string is expected");
+	/* Decoding only shrinks: six bytes of \uXXXX become three, twelve become four. */
 	end = r->at + 1;
 	while (end < r->end && *end != '"')
 		end += *end == '\\' ? 2 : 1;
 	if (end >= r->end)
-		return wrong(r, "a string has no end");
+		return fail(r, "a string has no end");
 	to = arena_get(r->arena, end - r->at);
 	s->data = to;
 	for (r->at++; *r->at != '"';) {
 		if ((unsigned char)*r->at < ' ')
-			return wrong(r, "a string has a control character");
+			return fail(r, "a string has a control character");
 		if (*r->at != '\\') {
 			*to++ = *r->at++;
 			continue;
@@ -138,11 +143,12 @@ static bool string_read(struct reader *r, struct bytes *s)
 		}
 		escape = memchr(from, *r->at, sizeof(from) - 1);
 		if (!escape)
-			return wrong(r, "a string has an unknown escape");
+			return fail(r, "a string has an unknown escape");
 		*to++ = becomes[escape - from];
 		r->at++;
 	}
 	r->at++;
+	*to = '\0';
 	s->len = to - s->data;
 	return true;
 }
@@ -152,7 +158,7 @@ static struct bytes word_read(struct reader *r)
 {
 	struct bytes word;
 
-	look(r);
+	peek(r);
 	word.data = r->at;
 	while (r->at < r->end && *r->at &&
 	       (isalnum((unsigned char)*r->at) || strchr("+-.", *r->at)))
@@ -169,28 +175,28 @@ static bool word_is(struct bytes word, const char *text)
 static bool value_skip(struct reader *r)
 {
 	struct bytes s;
-	char open = look(r), c;
+	char open = peek(r), c;
 
 	if (open == '"')
 		return string_read(r, &s);
 	if (open != '{' && open != '[') {
 		s = word_read(r);
 		return word_is(s, "null") || word_is(s, "true") || word_is(s, "false") ||
-		       (s.len && s.data[0] < 'A') || wrong(r, "a value is expected");
+		       (s.len && s.data[0] < 'A') || fail(r, "a value is expected");
 	}
 	if (++r->depth > DEPTH_MAX)
-		return wrong(r, "nested too deeply");
+		return fail(r, "nested too deeply");
 	r->at++;
 	c = open == '{' ? '}' : ']';
 	if (!take(r, c)) {
 		do {
 			if (open == '{' && (!string_read(r, &s) || !take(r, ':')))
-				return wrong(r, "a name and a colon are expected");
+				return fail(r, "a name and a colon are expected");
 			if (!value_skip(r))
 				return false;
 		} while (take(r, ','));
 		if (!take(r, c))
-			return wrong(r, "a comma or a closing bracket is expected");
+			return fail(r, "a comma or a closing bracket is expected");
 	}
 	r->depth--;
 	return true;
@@ -201,14 +207,14 @@ static bool number_read(struct reader *r, bool is_signed, void *to)
 	char text[24] = "", *end;
 	struct bytes word;
 
-	if (look(r) == '"') {
+	if (peek(r) == '"') {
 		if (!string_read(r, &word))
 			return false;
 	} else {
 		word = word_read(r);
 	}
 	if (!word.len || word.len >= sizeof(text) || !strchr("-0123456789", word.data[0]))
-		return wrong(r, "an integer is expected");
+		return fail(r, "an integer is expected");
 	memcpy(text, word.data, word.len);
 	errno = 0;
 	if (is_signed)
@@ -216,7 +222,7 @@ static bool number_read(struct reader *r, bool is_signed, void *to)
 	else
 		*(uint64_t *)to = strtoull(text, &end, 10);
 	if (errno || end != text + word.len || (!is_signed && text[0] == '-'))
-		return wrong(r, "an integer of 64 bits is expected");
+		return fail(r, "an integer of 64 bits is expected");
 	return true;
 }
 
@@ -225,13 +231,13 @@ static bool enum_read(struct reader *r, const char *const *names, int64_t *to)
 	struct bytes word;
 	int64_t i;
 
-	if (look(r) != '"') {
+	if (peek(r) != '"') {
 		if (!number_read(r, true, to))
 			return false;
 		for (i = 0; names[i]; i++)
 			if (i == *to)
 				return true;
-		return wrong(r, "an unknown number");
+		return fail(r, "an unknown number");
 	}
 	if (!string_read(r, &word))
 		return false;
@@ -241,49 +247,40 @@ static bool enum_read(struct reader *r, const char *const *names, int64_t *to)
 			return true;
 		}
 	}
-	return wrong(r, "an unknown name");
+	return fail(r, "an unknown name");
 }
 
-static int digit64(char c)
+/* etcd ignores the unused bits of the digit before the padding.  libsodium wants them zero. */
+static void base64_clear_unused_bits(char *text)
 {
-	if (c >= 'A' && c <= 'Z')
-		return c - 'A';
-	if (c >= 'a' && c <= 'z')
-		return c - 'a' + 26;
-	if (c >= '0' && c <= '9')
-		return c - '0' + 52;
-	return c == '+' ? 62 : c == '/' ? 63 : -1;
+	char *padding = strchr(text, '='), *last = padding;
+	int unused;
+
+	if (!padding)
+		return;
+	unused = strchr(padding + 1, '=') ? 15 : 3;
+	while (last > text && isspace(last[-1]))
+		last--;
+	if (last > text)
+		last[-1] = base64_digits[(strchr(base64_digits, last[-1]) - base64_digits) & ~unused];
 }
 
 static bool base64_read(struct reader *r, struct bytes *to)
 {
-	unsigned int bits = 0;
+	unsigned char *data;
 	struct bytes text;
-	size_t i, n;
-	char *data;
 
 	if (!string_read(r, &text))
 		return false;
-	if (text.len % 4)
-		return wrong(r, "base64 with padding is expected");
-	n = text.len;
-	while (n && text.len - n < 2 && text.data[n - 1] == '=')
-		n--;
+	/* libsodium would let NUL pass, and in some versions bytes above 127. */
+	if (strspn(text.data, BASE64_DIGITS "=\r\n") != text.len)
+		return fail(r, "base64 is expected");
+	base64_clear_unused_bits((char *)text.data);
 	data = arena_get(r->arena, text.len / 4 * 3 + 1);
-	to->data = data;
-	to->len = n * 3 / 4;
-	for (i = 0; i < text.len; i++) {
-		int digit = i < n ? digit64(text.data[i]) : 0;
-
-		if (digit < 0)
-			return wrong(r, "base64 is expected");
-		bits = bits << 6 | digit;
-		if (i % 4 == 3) {
-			*data++ = bits >> 16;
-			*data++ = bits >> 8;
-			*data++ = bits;
-		}
-	}
+	to->data = (char *)data;
+	if (sodium_base642bin(data, text.len / 4 * 3, text.data, text.len, "\r\n", &to->len, NULL,
+			      sodium_base64_VARIANT_ORIGINAL))
+		return fail(r, "base64 with padding is expected");
 	return true;
 }
 
@@ -317,7 +314,7 @@ static bool value_read(struct reader *r, const struct field *f, void *to)
 		word = word_read(r);
 		*(bool *)to = word_is(word, "true");
 		return *(bool *)to || word_is(word, "false") ||
-		       wrong(r, "true or false is expected");
+		       fail(r, "true or false is expected");
 	default:
 		return object_read(r, f->message, to);
 	}
@@ -326,7 +323,7 @@ static bool value_read(struct reader *r, const struct field *f, void *to)
 static bool list_read(struct reader *r, const struct field *f, struct list *l)
 {
 	if (!take(r, '['))
-		return wrong(r, "an array is expected");
+		return fail(r, "an array is expected");
 	if (take(r, ']'))
 		return true;
 	do {
@@ -336,10 +333,10 @@ static bool list_read(struct reader *r, const struct field *f, struct list *l)
 			return false;
 		list_add(l, r->arena, value);
 	} while (take(r, ','));
-	return take(r, ']') || wrong(r, "a comma or ] is expected");
+	return take(r, ']') || fail(r, "a comma or ] is expected");
 }
 
-/* Both as in rpc.proto and in camel case: clients that were made from it send that. */
+/* Accepts the spelling of rpc.proto, and the camel case of generated clients. */
 static bool name_matches(const char *name, struct bytes text)
 {
 	size_t i = 0;
@@ -365,10 +362,10 @@ static bool field_read(struct reader *r, const struct message *m, void *to)
 	void *value;
 
 	if (!string_read(r, &name) || !take(r, ':'))
-		return wrong(r, "a name and a colon are expected");
+		return fail(r, "a name and a colon are expected");
 	while (f < end && !name_matches(f->name, name))
 		f++;
-	look(r);
+	peek(r);
 	was = r->at;
 	if (f == end || word_is(word_read(r), "null")) {
 		r->at = was;
@@ -392,32 +389,47 @@ static bool field_read(struct reader *r, const struct message *m, void *to)
 static bool object_read(struct reader *r, const struct message *m, void *to)
 {
 	if (++r->depth > DEPTH_MAX)
-		return wrong(r, "nested too deeply");
+		return fail(r, "nested too deeply");
 	if (!take(r, '{'))
-		return wrong(r, "an object is expected");
+		return fail(r, "an object is expected");
 	if (!take(r, '}')) {
 		do {
 			if (!field_read(r, m, to))
 				return false;
 		} while (take(r, ','));
 		if (!take(r, '}'))
-			return wrong(r, "a comma or } is expected");
+			return fail(r, "a comma or } is expected");
 	}
 	r->depth--;
 	return true;
 }
 
-/* Fills a new message in @out.  Returns NULL, or where @text is wrong, and how. */
+/* Decodes @text into a new message.  Returns NULL, or an error that names the field. */
 const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out)
 {
 	struct reader r = { .at = text.data, .end = text.data + text.len, .arena = a };
 
 	*out = arena_get(a, m->size);
-	if (!look(&r))
+	if (!peek(&r))
 		return NULL;		/* no body: everything is zero */
-	if (object_read(&r, m, *out) && r.at < r.end && look(&r))
-		wrong(&r, "there is more after the object");
+	if (object_read(&r, m, *out) && r.at < r.end && peek(&r))
+		fail(&r, "there is more after the object");
 	return r.error;
+}
+
+/* Takes the first value from a sequence.  Takes all of @text if that value is malformed. */
+struct bytes json_take_value(struct bytes *text)
+{
+	struct arena scratch = {};
+	struct reader r = { .at = text->data, .end = text->data + text->len, .arena = &scratch };
+	struct bytes value = *text;
+
+	if (value_skip(&r) && peek(&r))
+		value.len = r.at - text->data;
+	text->data += value.len;
+	text->len -= value.len;
+	arena_free(&scratch);
+	return value;
 }
 
 void json_text(struct buffer *b, struct bytes text)
@@ -438,10 +450,10 @@ void json_text(struct buffer *b, struct bytes text)
 	buffer_add(b, "\"", 1);
 }
 
+/* libsodium's encoder runs in constant time, which is too slow for a large range. */
 static void base64_write(struct buffer *b, struct bytes from)
 {
-	static const char digits[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	const char *digits = base64_digits;
 	const unsigned char *s = (const unsigned char *)from.data;
 	char *to = buffer_room(b, (from.len + 2) / 3 * 4 + 2);
 	size_t i;
@@ -460,14 +472,46 @@ static void base64_write(struct buffer *b, struct bytes from)
 	b->end = to - b->data;
 }
 
+/* Numbers and names avoid printf(), which would take most of the time of a large range. */
+static void integer_write(struct buffer *b, uint64_t value, bool is_signed)
+{
+	bool negative = is_signed && (int64_t)value < 0;
+	char text[24], *end = text + sizeof(text), *at = end;
+
+	value = negative ? -value : value;
+	*--at = '"';
+	do {
+		*--at = '0' + value % 10;
+		value /= 10;
+	} while (value);
+	if (negative)
+		*--at = '-';
+	*--at = '"';
+	buffer_add(b, at, end - at);
+}
+
+static void name_write(struct buffer *b, const struct field *f, bool is_first)
+{
+	size_t len = strlen(f->name);
+	char *to = buffer_room(b, len + sizeof(",\"\":["));
+
+	if (!is_first)
+		*to++ = ',';
+	*to++ = '"';
+	to = mempcpy(to, f->name, len);
+	*to++ = '"';
+	*to++ = ':';
+	if (f->many)
+		*to++ = '[';
+	b->end = to - b->data;
+}
+
 static void value_write(struct buffer *b, const struct field *f, const void *from)
 {
 	switch (f->kind) {
 	case KIND_INT:
-		buffer_print(b, "\"%lld\"", *(const long long *)from);
-		break;
 	case KIND_UINT:
-		buffer_print(b, "\"%llu\"", *(const unsigned long long *)from);
+		integer_write(b, *(const uint64_t *)from, f->kind == KIND_INT);
 		break;
 	case KIND_UINT32:
 		buffer_print(b, "%llu", *(const unsigned long long *)from);
@@ -489,8 +533,8 @@ static void value_write(struct buffer *b, const struct field *f, const void *fro
 	}
 }
 
-/* What there is to write of the value at @at, or NULL: zero is left out. */
-static const void *value_there(const struct field *f, const void *at)
+/* The value at @at, or NULL if it is zero or empty. */
+static const void *value_if_set(const struct field *f, const void *at)
 {
 	switch (f->kind) {
 	case KIND_MESSAGE:
@@ -508,26 +552,30 @@ static const void *value_there(const struct field *f, const void *at)
 void json_write(struct buffer *b, const struct message *m, const void *from)
 {
 	const struct field *f;
-	const char *comma = "";
+	bool is_first = true;
 
+	if (m == &encoded_message) {
+		buffer_move(b, (struct buffer *)from);
+		return;
+	}
 	buffer_add(b, "{", 1);
 	for (f = m->fields; f < m->fields + m->n_fields; f++) {
 		const void *at = (const char *)from + f->offset;
 		const struct list *l = at;
 		size_t i;
 
-		if (f->many ? !l->n : !value_there(f, at))
+		if (f->many ? !l->n : !value_if_set(f, at))
 			continue;
-		buffer_print(b, "%s\"%s\":%s", comma, f->name, f->many ? "[" : "");
+		name_write(b, f, is_first);
 		if (!f->many)
-			value_write(b, f, value_there(f, at));
+			value_write(b, f, value_if_set(f, at));
 		for (i = 0; f->many && i < l->n; i++) {
 			buffer_add(b, ",", i ? 1 : 0);
 			value_write(b, f, l->at[i]);
 		}
 		if (f->many)
 			buffer_add(b, "]", 1);
-		comma = ",";
+		is_first = false;
 	}
 	buffer_add(b, "}", 1);
 }

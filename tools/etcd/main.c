@@ -1,159 +1,43 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * main.c - the options of raft-etcd, its start, and the loop in which each part has its
- * turn.  Must never do anything that waits, but for epoll_wait().
+ * main.c - startup, event loop and shutdown of raft-etcd.
  */
 #include <err.h>
-#include <getopt.h>
 #include <grp.h>
 #include <pwd.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/epoll.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "../lib/text.h"
-#include "daemon.h"
+#include "server.h"
+#include "text.h"
 
-#define EVENTS		64
-#define LISTEN_MS	3000		/* after so long clients are heard in any case */
-#define MEMORY_DEFAULT	(256 << 20)
-#define MEMORY_LEAST	(1 << 20)
+#define QUORUM_WAIT_MS	3000		/* at startup, before clients are accepted anyway */
+#define TICK_MS		1000
+#define DRAIN_MS	(REQUEST_MS + 1000)
 
 struct daemon etcd;
+const char program_version[] = RAFT_VERSION;
 
-static const char usage[] =
-	"Usage: raft-etcd [OPTION]...\n"
-	"Speaks etcd's API, version 3 by gRPC and JSON, for a group of raft.ko on this node.\n"
-	"\n"
-	"  -g, --group NAME       the group, if several run here; it must be raft-etcd's alone\n"
-	"  -l, --listen ADDR:PORT where clients come; default 127.0.0.1:2379\n"
-	"  -a, --advertise URL    what clients are told to use; default http://ADDR:PORT\n"
-	"  -n, --name NAME        of this member; default the name of the machine\n"
-	"  -m, --memory SIZE      for keys and their history; default 256M, the least of all\n"
-	"                         members counts\n"
-	"  -p, --password-file FILE\n"
-	"                         clients need the NAME:PASSWORD in it; the same on all members\n"
-	"  -u, --user NAME        runs as this user once /dev/raft is open\n"
-	"      --format NUMBER    the highest format of log and snapshots; 1 allows a downgrade\n"
-	"  -h, --help\n"
-	"  -V, --version\n";
+static _Atomic int stop_signal;
 
-static const struct option options[] = {
-	{ "group", required_argument, NULL, 'g' },
-	{ "listen", required_argument, NULL, 'l' },
-	{ "advertise", required_argument, NULL, 'a' },
-	{ "name", required_argument, NULL, 'n' },
-	{ "memory", required_argument, NULL, 'm' },
-	{ "password-file", required_argument, NULL, 'p' },
-	{ "user", required_argument, NULL, 'u' },
-	{ "format", required_argument, NULL, 'F' },
-	{ "help", no_argument, NULL, 'h' },
-	{ "version", no_argument, NULL, 'V' },
-	{}
-};
-
-static const char *group, *password_file, *listen_at = "127.0.0.1:2379";
-static const struct passwd *user;
-static int epoll_fd;
-
-static int64_t clock_ms(void)
+static void stop_request(int signo)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC_RAW, &t);
-	return t.tv_sec * 1000ll + t.tv_nsec / 1000000;
+	stop_signal = signo;
 }
 
-static int64_t memory_parse(const char *text)
+/* A second signal ends the daemon at once. */
+static void stop_signal_catch(int signo)
 {
-	uint64_t bytes;
+	struct sigaction action = {
+		.sa_handler = stop_request, .sa_flags = SA_RESETHAND | SA_RESTART
+	};
+	struct sigaction inherited;
 
-	if (raft_size_parse(text, &bytes) || bytes > INT64_MAX)
-		errx(2, "--memory %s: a size is expected, as 256M", text);
-	if (bytes < MEMORY_LEAST)
-		errx(2, "--memory %s: at least 1M is needed", text);
-	return bytes;
+	if (!sigaction(signo, NULL, &inherited) && inherited.sa_handler != SIG_IGN)
+		sigaction(signo, &action, NULL);
 }
 
-static uint64_t format_parse(const char *text)
-{
-	char *end;
-	long format = strtol(text, &end, 10);
-
-	if (*end || format < FORMAT_FIRST || format > FORMAT_MAX)
-		errx(2, "--format %s: a number from %d to %d is expected", text, FORMAT_FIRST,
-		     FORMAT_MAX);
-	return format;
-}
-
-static void options_read(int argc, char **argv)
-{
-	static char machine[65];
-	static struct bytes url;
-	static void *urls[] = { &url };
-	int c;
-
-	gethostname(machine, sizeof(machine) - 1);
-	etcd.self.name = bytes_of(machine);
-	etcd.self.memory = MEMORY_DEFAULT;
-	etcd.format_max = FORMAT_MAX;
-	while ((c = getopt_long(argc, argv, "g:l:a:n:m:p:u:hV", options, NULL)) != -1) {
-		switch (c) {
-		case 'g':
-			group = optarg;
-			break;
-		case 'l':
-			listen_at = optarg;
-			break;
-		case 'a':
-			if (!strstr(optarg, "://"))
-				errx(2, "--advertise %s: a URL is expected, as http://192.0.2.1:2379",
-				     optarg);
-			url = bytes_of(optarg);
-			break;
-		case 'n':
-			etcd.self.name = bytes_of(optarg);
-			break;
-		case 'm':
-			etcd.self.memory = memory_parse(optarg);
-			break;
-		case 'p':
-			password_file = optarg;
-			break;
-		case 'u':
-			user = getpwnam(optarg);
-			if (!user)
-				errx(2, "--user %s: there is no such user", optarg);
-			break;
-		case 'F':
-			etcd.format_max = format_parse(optarg);
-			break;
-		case 'h':
-			fputs(usage, stdout);
-			exit(0);
-		case 'V':
-			puts("raft-etcd " RAFT_VERSION);
-			exit(0);
-		default:
-			fputs("Try raft-etcd --help.\n", stderr);
-			exit(2);
-		}
-	}
-	if (optind < argc)
-		errx(2, "%s: no argument is expected here", argv[optind]);
-	if (!url.len) {
-		static struct arena forever;
-
-		url = bytes_of(arena_print(&forever, "http://%s", listen_at));
-	}
-	etcd.self.client_urls = (struct list){ urls, 1 };
-}
-
-static void clients_welcome(struct call *c, const struct outcome *o)
+static void serving_start(struct call *c, const struct outcome *o)
 {
 	(void)c;
 	(void)o;
@@ -165,64 +49,95 @@ static void clients_welcome(struct call *c, const struct outcome *o)
 		return;
 	calls_begin();
 	chores_introduce();
-	clients_listen(listen_at, epoll_fd);
+	stop_signal_catch(SIGTERM);
+	stop_signal_catch(SIGINT);
+	listeners_start();
 	etcd.listening = true;
-	fprintf(stderr, "raft-etcd: serves at %s\n", listen_at);
 }
 
-/*
- * This node may know less than it had shown before it started again.  So clients come when
- * everything that was acknowledged is here, or when nobody can tell for a while.
- */
-static void start(void)
+static void privileged_setup(void)
 {
-	struct epoll_event event = { .events = EPOLLIN };
+	const struct passwd *user = options.user;
 
-	if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, raftko_fd(etcd.replica), &event))
-		err(1, "epoll");
-	etcd.now = clock_ms();
-	while (epoll_wait(epoll_fd, &event, 1, 0))
+	/* The helpers come first, so that they inherit neither the group nor a listener. */
+	maintenance_init();
+	if (options.tls_files[TLS_CERT])
+		tls_init();
+	replica_check(raftko_open(&etcd.replica, options.group, &replica_machine, &etcd.store));
+	replica_refresh_status();
+	module_open();
+	if (options.password_file)
+		password_read(options.password_file);
+	listeners_bind();
+	if (user && (initgroups(user->pw_name, user->pw_gid) || setgid(user->pw_gid) ||
+		     setuid(user->pw_uid)))
+		err(1, "cannot switch to the user %s", user->pw_name);
+}
+
+static void log_replay(void)
+{
+	static struct event_source replica;
+
+	replica.fd = raftko_fd(etcd.replica);
+	event_watch(&replica, EPOLLIN);
+	while (events_dispatch(0))
 		replica_turn();
 	replica_refresh_status();
-	call_read(call_new(clients_welcome));
+}
+
+static void turn(void)
+{
+	static int64_t next_tick;
+	static bool busy;
+
+	events_dispatch(busy ? 0 : calls_patience());
+	/* Requests come first, so that no lease expires while its renewal is unread. */
+	clients_turn();
+	calls_turn();
+	replica_turn();
+	chores_turn();
+	if (etcd.listening && etcd.now >= next_tick) {
+		next_tick = etcd.now + TICK_MS;
+		listeners_resume();
+		clients_tick();
+		metrics_sample();
+	}
+	busy = clients_turn();
+}
+
+/* Answers the requests in flight, whose outcome would otherwise be unknown to their clients. */
+static void drain(void)
+{
+	int64_t deadline = etcd.now + DRAIN_MS;
+
+	listeners_close();
+	clients_drain();
+	clients_turn();
+	while (!clients_drained() && etcd.now < deadline)
+		turn();
+	if (etcd.now >= deadline)
+		warnx("stopping although some responses have not been sent");
 }
 
 int main(int argc, char **argv)
 {
-	struct epoll_event events[EVENTS];
-	int64_t began = clock_ms();
-	bool more = false;
-	int i, n;
+	int64_t deadline;
 
 	raft_stdio_open();
 	signal(SIGPIPE, SIG_IGN);
-	options_read(argc, argv);
+	options_parse(argc, argv);
 	store_init(&etcd.store);
-	epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	if (epoll_fd < 0)
-		err(1, "epoll");
-	replica_check(raftko_open(&etcd.replica, group, &replica_machine, &etcd.store));
-	replica_refresh_status();
-	if (password_file)
-		password_read(password_file);
-	if (user && (initgroups(user->pw_name, user->pw_gid) || setgid(user->pw_gid) ||
-		     setuid(user->pw_uid)))
-		err(1, "become %s", user->pw_name);
+	privileged_setup();
 	etcd.self.id = etcd.log.node;
-	start();
-	for (;;) {
-		n = epoll_wait(epoll_fd, events, EVENTS, more ? 0 : calls_patience());
-		etcd.now = clock_ms();
-		for (i = 0; i < n; i++)
-			if (events[i].data.ptr)
-				clients_event(events[i].data.ptr, events[i].events);
-		if (!etcd.listening && etcd.now - began > LISTEN_MS)
-			clients_welcome(NULL, NULL);
-		/* First what clients say: a renewal that has come must not come too late. */
-		clients_turn();
-		calls_turn();
-		replica_turn();
-		chores_turn();
-		more = clients_turn();
+	log_replay();
+	/* After a restart the store may be older than one that clients have seen here. */
+	call_read(call_new(serving_start));
+	deadline = etcd.now + QUORUM_WAIT_MS;
+	while (!stop_signal) {
+		turn();
+		if (etcd.now > deadline)
+			serving_start(NULL, NULL);
 	}
+	drain();
+	return raise(stop_signal);
 }

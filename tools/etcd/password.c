@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * password.c - the one user of --password-file, and the token that its clients show.
+ * password.c - the single user of --password-file, and its token.
  *
  * The token is a hash of the group, the name and the password.  So all daemons with the same file
  * accept it, also after a restart, and no secret goes into the log.
@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemon.h"
+#include "server.h"
 
 #define FILE_MAX	1024
-#define PASSWORD_MIN	16	/* nothing slows down a client that guesses */
+#define PASSWORD_MIN	16	/* login attempts are not rate-limited */
 #define TOKEN_LEN	(2 * crypto_generichash_BYTES)
 
 static const struct failure not_enabled = { "etcdserver: authentication is not enabled", 9 };
@@ -44,7 +44,7 @@ static bool token_matches(struct bytes shown)
 	return shown.len == TOKEN_LEN && !sodium_memcmp(shown.data, token, TOKEN_LEN);
 }
 
-/* Returns NULL, or what is wrong with the text of the file. */
+/* Returns NULL, or an error message. */
 static const char *user_parse(struct bytes text, struct credentials *user)
 {
 	if (text.len > FILE_MAX)
@@ -88,7 +88,12 @@ void password_read(const char *path)
 	sodium_memzero(text, sizeof(text));
 }
 
-/* Returns NULL if a client that shows this token may use the keys, or why it may not. */
+bool password_is_required(void)
+{
+	return *token;
+}
+
+/* Returns NULL if this token grants access, or the error for the client. */
 const struct failure *password_check(struct bytes shown)
 {
 	if (!*token || token_matches(shown))

@@ -14,7 +14,8 @@ set -eu
 group() {
 	case $1 in
 	# pahole: what 6.12's headers depend on, which are unpacked and not installed.
-	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev kmod pkg-config bash pahole ccache liburing-dev ;;
+	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
+		kmod pkg-config bash pahole ccache liburing-dev ;;
 	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
 		dmsetup e2fsprogs util-linux python3 curl ;;
@@ -22,7 +23,7 @@ group() {
 		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
 	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 spin udev \
-		etcd-client python3-grpcio python3-protobuf ;;
+		etcd-client openssl python3-grpcio python3-protobuf ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc linux-perf ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
 	deb) echo lintian mmdebstrap ;;
