@@ -9,6 +9,7 @@ guest-programs: tools
 
 $(call guest_program,module-probe,probe*.c,tools/lib/ioc.c,-pthread)
 $(call guest_program,module-large,large.c,tools/lib/ioc.c)
+$(call guest_program,module-backup,backup.c,$(BACKUP_SRC),-lsodium)
 $(call guest_program,module-machine,machine.c)
 $(call guest_program,module-uring,uring.c,,-luring)
 $(call guest_program,module-sniff,sniff.c)

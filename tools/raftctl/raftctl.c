@@ -188,6 +188,12 @@ static const struct ctl_command commands[] = {
 	  "-t, --timeout TIME  how long to wait for a quorum, default 10s\n"
 	  "--local             without a quorum: copy this node's data, which may\n"
 	  "                    lack the latest commands\n" },
+	{ "restore", ctl_restore, "NAME FILE|- [OPTION...]",
+	  "create a new group from a backup; the other machines then join",
+	  "--address ADDRESS[:PORT]\n"
+	  "                    default: that of the default route, port 7000\n"
+	  "--log-size SIZE     default: as on the node that was backed up\n"
+	  "--module FILE       raft.ko, if modprobe does not find it\n" },
 	{ "snapshot", ctl_snap, "[NAME] --file FILE|- --index N [OPTION...]",
 	  "take a snapshot and drop log entries, or copy the current one",
 	  GROUP_OPTION
