@@ -14,6 +14,10 @@
 #include "backup.h"
 #include "server.h"
 
+void module_wait(void)
+{
+}
+
 void module_open(void)
 {
 }

@@ -63,6 +63,8 @@ static void privileged_setup(void)
 	maintenance_init();
 	if (options.tls_files[TLS_CERT])
 		tls_init();
+	if (options.wait)
+		module_wait();
 	replica_check(raftko_open(&etcd.replica, options.group, &replica_machine, &etcd.store));
 	replica_refresh_status();
 	module_open();

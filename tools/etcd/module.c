@@ -12,6 +12,8 @@
 #include "ioc.h"
 #include "server.h"
 
+#define WAIT_POLL_US	250000
+
 /* Two files, because a backup runs in another thread. */
 static int status_fd, backup_fd;
 
@@ -24,6 +26,29 @@ static int group_open(int flags)
 	if (error)
 		close(fd);
 	return error ?: fd;
+}
+
+/* Waiting does not help against missing permissions, which raftko_open() will explain. */
+static bool group_is_down(void)
+{
+	struct raft_ioc_status status;
+	int fd = group_open(O_RDONLY);
+	bool down;
+
+	if (fd < 0)
+		return fd != -EACCES && fd != -EPERM && fd != -EINVAL;
+	down = raft_ioc_status(fd, &status, NULL) || status.failed;
+	close(fd);
+	return down;
+}
+
+void module_wait(void)
+{
+	if (group_is_down())
+		warnx("waiting for the group %s, which is not running; see raftctl status",
+		      options.group);
+	while (group_is_down())
+		usleep(WAIT_POLL_US);
 }
 
 /* Must precede the switch to --user. */

@@ -29,6 +29,7 @@ static const char usage[] =
 	"      --listen-metrics-urls URL,...  extra listeners for metrics and health only\n"
 	"  -n, --name NAME           of this member; default the host name\n"
 	"  -u, --user NAME           run as this user once /dev/raft is open\n"
+	"      --wait                wait for the group if it is not running\n"
 	"  -h, --help\n"
 	"  -V, --version\n"
 	"\n"
@@ -50,6 +51,7 @@ static const char usage[] =
 
 enum {
 	OPT_FORMAT = 256,
+	OPT_WAIT,
 	OPT_METRICS,
 	OPT_CLIENT_AUTH,
 	OPT_TLS_MIN,
@@ -83,6 +85,7 @@ static const struct option long_options[] = {
 	VALUED("watch-progress-notify-interval", OPT_PROGRESS),
 	VALUED("experimental-watch-progress-notify-interval", OPT_PROGRESS),
 	{ "client-cert-auth", optional_argument, NULL, OPT_CLIENT_AUTH },
+	{ "wait", no_argument, NULL, OPT_WAIT },
 	{ "help", no_argument, NULL, 'h' },
 	{ "version", no_argument, NULL, 'V' },
 	/* Abbreviations that a release accepted, and that would now be ambiguous. */
@@ -185,6 +188,9 @@ static void option_apply(int id)
 		options.user = getpwnam(optarg);
 		if (!options.user)
 			errx(2, "--user %s: there is no such user", optarg);
+		break;
+	case OPT_WAIT:
+		options.wait = true;
 		break;
 	case OPT_FORMAT:
 		etcd.format_max = number_parse("--format", optarg, FORMAT_FIRST, FORMAT_MAX);
@@ -311,6 +317,8 @@ void options_parse(int argc, char **argv)
 		option_apply(id);
 	if (optind < argc)
 		errx(2, "%s: no argument is expected here", argv[optind]);
+	if (options.wait && !options.group)
+		errx(2, "--wait needs --group");
 	retention_apply();
 	listeners_apply();
 	advertise(advertised.n ? &advertised : &client_urls);

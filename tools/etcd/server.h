@@ -48,7 +48,7 @@ struct options {
 	const struct passwd *user;
 	const char *tls_files[TLS_FILES];
 	struct list cipher_suites;		/* strings */
-	bool tls13_only;
+	bool tls13_only, wait;
 };
 
 extern struct options options;
@@ -108,6 +108,7 @@ bool password_is_required(void);
 
 /* module.c */
 struct backup_job;
+void module_wait(void);
 void module_open(void);
 int module_backup(struct backup_job *job);
 bool module_status(struct raft_ioc_status *status, struct raft_ioc_peer peers[RAFT_NODES_MAX]);
