@@ -11,22 +11,28 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[1]
 QUOTED = r"""['"]([^'"\n]+)"""
-LEVEL = r"(?:pr_(?:warn|err|crit)\w*\(|LOGLEVEL_(?:WARNING|ERR|CRIT),)"
+# The macro tell() of kmod/group/alarm.c counts at every level.
+LEVEL = r"(?:pr_(?:warn|err|crit)\w*\(|LOGLEVEL_(?:WARNING|ERR|CRIT),|\btell\(p, \w+,)"
 # The assertion, the sources of its alarms, an alarm there, and the assertion in a test.
 KINDS = [
     ("alert_fires", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)",
      r"alert_fires \S+ (\w+)"),
-    ("status_says", "tools/raftctl/status*.c", r'"  ([A-Z]{3,} [^"]*)"',
+    ("status_says", "tools/raftctl/status*.c tools/raftctl/alarm.c",
+     r'"  (?!ALARM +node %u %s)([A-Z]{3,} [^"]*)"',
      r"status_says \S+ " + QUOTED),
+    # The table that completes "ALARM node %u %s".
+    ("status_says", "tools/raftctl/alarm.c", r'\[RAFT_ALARM_\w+\] = {\s*"\w+", "([^"]+)"',
+     r"status_says \S+ .ALARM +node \S+ ([^'\"]+)"),
     ("top_says", "tools/raftctl/health*.c", r'trouble\(h, "([A-Z ]+)"',
-     r"top_says \S+ \S+ " + QUOTED),
+     r"(?:top_says|diagnosed) \S+ \S+ " + QUOTED),
     ("klog_gets", "kmod/*/*.c", LEVEL + r'\s*"([^"]{10,})"',
      r"(?<!! )(?<!if )klog_(?:gets|has) " + QUOTED),
 ]
 
 
 def found_in(files: str, regex: str) -> set[str]:
-    return {text for path in TOP.glob(files) if path.name != "fault.c"
+    return {text for pattern in files.split()
+            for path in TOP.glob(pattern) if path.name != "fault.c"
             for text in re.findall(regex, path.read_text())}
 
 

@@ -23,3 +23,18 @@ alert_fires() {
 	cp "$TMP/metrics.$1" "$dir/before"
 	ctl "$1" metrics >"$dir/after"
 }
+
+# diagnosed I NODE 'WORD' 'REGEX': once top at node I shows WORD for NODE, every later look gives this
+# diagnosis: top, status, the metrics, and a recording of five election timeouts.
+diagnosed() {
+	local state=${3,,} page=$TMP/run.html
+	top_says "$@"
+	grep -qE "^  node $2: .*$4" "$TMP/page" || fail "top lacks /$4/: $(cat "$TMP/page")"
+	status_has "$1" "^  ($3|ALARM) +node $2.*$4" || fail "status lacks /$4/: $(cat "$TMP/page")"
+	is "$(ctl "$1" metrics | sed -n "s/^raft_member_state.*peer=\"$2\",state=//p")" "\"${state// /_}\"} 1" "the metric"
+	ctl "$1" record g --file "$page" --time "$((5 * $(ctl "$1" show g election_timeout_ms)))ms" >/dev/null
+	is "$(sed -nE "s/^[0-9.]+ node $2: state ([^:]*).*/\1/p" "$page")" "$3" "the states in the recording"
+}
+
+# explains I 'REGEX': wait-leader at node I times out, and gives this cause.
+explains() { refused 5 "$2" ctl "$1" wait-leader g --timeout 5s; }

@@ -29,6 +29,18 @@ if command -v node >/dev/null; then
 	is "$(troubles partition)" "node 1 is cut off from the majority" "the page of a partition"
 	is "$(troubles full)" "node 3 has stopped (no room on its disk)" "the page of a full disk"
 	is "$(troubles lag)" "node 3 lags" "the page of a node that lags"
+	cat tools/lib/page.html - >"$tmp/recorded.html" <<-END
+		0.000000 node 1 is leader, term 1798547352999, last 1, durable 1, committed 1
+		0.000000 node 3: state DEAF: it sends, but receives nothing
+		$(printf '%s00.000000 send 1 -> 3 heartbeat term 1798547352999\n' 1 2 3 4)
+		800.000000 node 1 is leader, term 1798547353000, last 1, durable 1, committed 1
+		900.000000 the recording ends
+		</script>
+	END
+	is "$(node tests/tools/page.js "$tmp/recorded.html")" "node 3 DEAF: it sends, but receives nothing" \
+		"raftctl's diagnosis replaces the page's guess"
+	is "$(node tests/tools/page.js "$tmp/recorded.html" 'nodeOf(1).states.map((s) => short(s.term))' | xargs)" "0 1 2" \
+		"terms are counted from the first one"
 else
 	tap_skip "the pages say who is in trouble" "no node.js"
 fi

@@ -258,14 +258,14 @@ run ctl status
 has '^  voters   2 of 3 heard, 2 needed$' "$tmp/out" "status of a leader: the majority"
 seen 'role 0' 'leader 2' 'peer 1 0x400 -1' 'peer 2 0 10' 'peer 3 0 -1'
 run ctl status
-has '^  voters   3, of which 2 are needed$' "$tmp/out" "status of a follower: the majority"
+has '^  voters   3, quorum 2$' "$tmp/out" "status of a follower: the majority"
 is "$(grep -c never "$tmp/out")" 0 "... and nothing looks ill"
 seen 'role 1' 'leader 0' 'peer 1 0x400 -1' 'peer 2 0 -1' 'peer 3 0 50000' 'peer 4 0x1 10'
 run ctl status
 has '^  voters   1 of 3 heard, 2 needed$' "$tmp/out" "status of a node without a majority"
 run ctl wait-leader --timeout 10ms
 is "$rc" 5 "wait-leader without a majority"
-has 'demo: waiting for a leader: voters: 1 of 3 heard, 2 needed' "$tmp/err" "... and says why"
+has 'demo: waiting for a leader: 1 of 3 voters reachable, quorum 2' "$tmp/err" "... and says why"
 seen 'role 1' 'leader 0' 'state 0x5' 'peer 1 0x400 -1' 'peer 2 0x2 10' 'peer 3 0x6 -1' 'peer 4 0x2 -1'
 run ctl status
 has 'voters   2 of 3 heard, 2 needed; and of the old ones 1 of 3 heard, 2 needed' "$tmp/out" \
@@ -286,7 +286,7 @@ is "$rc" 3 "a proposal that times out"
 has 'the log of node 2 is full' "$tmp/err" "... names the log that is full"
 seen 'role 1' 'leader 0' 'peer 1 0x400 -1' 'peer 2 0 -1'
 run ctl propose x
-has 'no leader is known; voters: 1 of 2 heard, 2 needed' "$tmp/err" "... or says that nobody leads"
+has 'no leader is known: 1 of 2 voters reachable, quorum 2' "$tmp/err" "... or says that nobody leads"
 STANDIN_ANSWER='propose ENOSPC'
 run ctl propose - --keep-going < <(printf 'a\nb\n')
 is "$rc $(grep -c 'the log is full' "$tmp/err") $(grep -c 'snapshot.*LogSize' "$tmp/err")" "1 2 1" \

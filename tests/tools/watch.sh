@@ -15,7 +15,7 @@ seen() {
 }
 well='peer 2 0x300 10 900 901'
 # state N: what the table has for node N; said N: the sentence below it.
-state() { awk -v id="$1" '/^ +[0-9]+  / && $1 == id { word = substr($0, 42, 9); sub(/ +$/, "", word); print word }' "$tmp/out"; }
+state() { awk -v id="$1" '/^ +[0-9]+  / && $1 == id { word = substr($0, 42, 13); sub(/ +$/, "", word); print word }' "$tmp/out"; }
 said() { sed -nE "s/^  node $1: //p" "$tmp/out" | grep -v '^disk '; }
 look() { run ctl top --interval "${1:-1ms}"; }
 
@@ -23,7 +23,7 @@ seen "$well" 'peer 3 0x300 10 899 901 1'
 look
 is "$rc $(state 1),$(state 2),$(state 3) $(said '.')" "0 ok,ok,ok " "top: all is well"
 has '^group demo: node 1 leads in term 1; seen from node 1$' "$tmp/out" "... it says who leads"
-has 'voters: 3 of 3 heard, 2 needed$' "$tmp/out" "... and how many voters there are"
+has '3 of 3 voters reachable, quorum 2$' "$tmp/out" "... and how many voters there are"
 has '61 % of the log free$' "$tmp/out" "... and how full the log is"
 is "$(grep -c $'\033' "$tmp/out")" 0 "... and without a terminal no escape codes"
 
@@ -35,6 +35,9 @@ has '^  node 3: not heard for 12.0 s' "$tmp/out" "... and since when"
 seen "$well" 'peer 3 0x300 10 700 901 3'
 look 600ms
 is "$(state 2) $(state 3)" "ok SLOW DISK" "top: entries that a node has got and does not write"
+seen "$well" 'peer 3 0x300 800 700 901 3'
+look 600ms
+is "$(state 3)" ok "top: a node that has just fallen silent has no slow disk"
 seen "$well" 'peer 3 0x100 10 700 701'
 look 600ms
 is "$(state 2) $(state 3) $(said 3 | cut -d, -f1)" "ok LAGS it lacks 200 entries" "top: a node that lags"
@@ -46,16 +49,16 @@ look
 is "$(state 2) $(state 3)" "ok LOG FULL" "top: a node whose log is full"
 seen "$well" 'peer 3 0x300 10 900 901' 'disk_busy_ns 700000000'
 look
-is "$(state 1) $(state 3) $(said 1)" "SLOW DISK ok its disk has not ended a write after 700 ms" "top: the leader's own disk"
+is "$(state 1) $(state 3) $(said 1)" "SLOW DISK ok its disk has not completed a write after 700 ms" "top: the leader's own disk"
 seen 'role 1' 'leader 0' 'peer 2 0 9000' 'peer 3 0 -1'
 look
 is "$(state 1),$(state 2),$(state 3)" "NO LEADER,SILENT,SILENT" "top: a node that a partition leaves alone"
 has '^group demo: NO LEADER in term 1' "$tmp/out" "... and there it says so first"
-has 'node 1: .*voters: 1 of 3 heard, 2 needed$' "$tmp/out" "... and what is missing"
+has 'node 1: .*1 of 3 voters reachable, quorum 2$' "$tmp/out" "... and what is missing"
 seen 'role 0' 'leader 2' 'peer 2 0 10' 'peer 3 0 -1'
 look
 is "$(state 1),$(state 2),$(state 3)" "ok,ok,-" "top: a follower does not judge the others"
-has 'Node 2 leads, and knows how the others are' "$tmp/out" "... and says who can"
+has 'run raftctl top on node 2' "$tmp/out" "... and says who can"
 
 # The other nodes are asked by ssh, for which there is a script.
 seen "$well" 'peer 3 0 12000 700 701'
@@ -115,8 +118,9 @@ has $'\033\\[\\?1049h' "$tmp/out" "... it draws on a screen of its own"
 has $'\033\\[1;31m +3  voter .* SILENT' "$tmp/out" "... where a node in trouble is red"
 lines=$(sed -E $'s/\033\\[[0-9;?]*[A-Za-z]/\\n/g' "$tmp/plain" | sed -n '/^group/,/^exit/p' | awk '{ print length }' | sort -n | tail -n 1)
 is "$lines" 60 "... and no line is longer than the terminal is wide"
+has 'its disk hangs' "$tmp/out" "... but a long sentence is wrapped"
 page q 80 6
-has 'the window is too low for all' "$tmp/out" "top in a low window says that lines are missing"
+has 'enlarge the window' "$tmp/out" "top in a low window says that lines are missing"
 page q 80 24 dumb
 is "$(grep -c ' SILENT ' "$tmp/out") $(grep -c $'\033' "$tmp/out")" "1 0" "top on a terminal without a cursor prints one page"
 

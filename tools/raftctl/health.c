@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * health.c - which member of a group is in trouble, by what this node has seen.
+ * health.c - the diagnosis of each member, as far as this node can tell.
  *
- * Owns the words for it.  The leader knows most: what each member has on its disk, and when
- * it was heard.  How long a member lags shows only when one looks again and again.  All
- * durations are lower bounds, so a look that comes late raises no alarm.  Must not print.
+ * top, status, wait-leader, the metrics and the recorded page all take their diagnosis from here.
+ * The leader knows most.  Lag shows only over several looks; all durations are lower bounds, so a
+ * late look raises no alarm.
  */
 #include "health.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "key.h"
 
 typedef unsigned long long ull;
 
@@ -90,9 +92,64 @@ static bool disk_slow(const struct raft_ioc_status *st, struct ctl_health *h)
 		return false;
 	raft_duration_format(ns, took, sizeof(took));
 	trouble(h, "SLOW DISK", ns == st->disk_busy_ns ?
-		"its disk has not ended a write after %s" :
+		"its disk has not completed a write after %s" :
 		"its disk took %s for the last write", took);
 	return true;
+}
+
+static bool follows(const struct raft_ioc_status *st)
+{
+	return st->leader && st->role != RAFT_ROLE_LEADER;
+}
+
+/* @p is NULL for this node. */
+static bool is_disk_full(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	if (p)
+		return p->flags & RAFT_PEER_DISK_FULL;
+	return snap->st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE;
+}
+
+/* Return the remedy for the full log of @p, or of this node if @p is NULL. */
+const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	if (is_disk_full(snap, p))
+		return "free space on its file system, for a snapshot";
+	return p ? "raftctl snapshot there makes room" : "raftctl snapshot makes room";
+}
+
+static void disk_full(struct ctl_health *h)
+{
+	h->is_cause = true;
+	trouble(h, "DISK FULL",
+		"its last snapshot failed with no space left on device: free space there");
+}
+
+/* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
+static bool is_deaf(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
+{
+	return p->cause == RAFT_CAUSE_DEAF && p->key == st->keys[0];
+}
+
+static bool mute(const struct ctl_snapshot *snap, struct ctl_health *h)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(snap, snap->st.leader);
+
+	if (!leader || !is_deaf(&snap->st, leader))
+		return false;
+	h->is_cause = true;
+	trouble(h, "MUTE",
+		"it hears the leader, but its replies are lost: may it send to UDP port %u of node %u?",
+		leader->port, leader->id);
+	return true;
+}
+
+/* A node of a working group is not to blame for a conflict with another member. */
+static bool has_own_alarm(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *other = ctl_peer(snap, snap->st.alarm_node);
+
+	return snap->st.alarm && !(snap->st.leader && other && other->alarm);
 }
 
 /* This node: it knows itself. */
@@ -105,14 +162,16 @@ static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
 		trouble(h, "FAILED", "it has stopped (%s%s%s) and keeps its data",
 			raft_failed_name(st->failed), st->error ? ": " : "",
 			st->error ? strerror(st->error) : "");
-	else if (st->alarm)
+	else if (has_own_alarm(snap))
 		trouble(h, "ALARM", "node %u %s: see raftctl status", st->alarm_node,
 			ctl_alarm_cause(st->alarm));
 	else if (st->dup_id_seen)
-		trouble(h, "ALARM", "raftctl status there says what is wrong");
+		trouble(h, "ALARM", "another machine uses its node id: stop one of them");
+	else if (is_disk_full(snap, NULL))
+		disk_full(h);
 	else if (st->state & RAFT_STATUS_FULL)
-		trouble(h, "LOG FULL", "its log takes no more: raftctl snapshot there makes room");
-	else if (disk_slow(st, h))
+		trouble(h, "LOG FULL", "its log is full: %s", ctl_full_remedy(snap, NULL));
+	else if (disk_slow(st, h) || mute(snap, h))
 		return;
 	else if (st->state & RAFT_STATUS_LOST)
 		trouble(h, "LOST LOG", "it lost its log, or its vote, and waits for a leader");
@@ -126,8 +185,8 @@ static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
 			(ull)st->reach);
 	else if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
 		trouble(h, "DAMAGED", "its snapshot is damaged, and it waits for another one");
-	else if (!st->leader && ctl_voters(snap, voters, sizeof(voters)))
-		trouble(h, "NO LEADER", "it knows no leader; voters: %s", voters);
+	else if (!st->leader && ctl_quorum(snap, voters, sizeof(voters)))
+		trouble(h, "NO LEADER", "it knows no leader: %s", voters);
 }
 
 /* What a leader can tell of a member that it hears. */
@@ -141,7 +200,8 @@ static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_hea
 
 	if (late < m->took)
 		late = m->took;
-	if (late <= slow_ns(&w->snap.st))
+	/* A member that has just fallen silent also lags, but its disk is not to blame. */
+	if (late <= slow_ns(&w->snap.st) || p->heard_ns > slow_ns(&w->snap.st))
 		return;
 	raft_duration_format(late, time, sizeof(time));
 	/* It got them, or it takes no more before the first ones are written. */
@@ -155,20 +215,69 @@ static void lag_health(const struct ctl_watch *w, unsigned int i, struct ctl_hea
 			(ull)(w->snap.st.last - p->match), time);
 }
 
-static void silence(const struct raft_ioc_peer *p, struct ctl_health *h)
+static void other_key(const struct raft_ioc_status *st, uint32_t key, struct ctl_health *h)
 {
+	char its[RAFT_KEY_WORD], ours[RAFT_KEY_WORD];
+
+	trouble(h, "OTHER KEY", "its key is %s, ours is %s: use the same key file on all nodes",
+		raft_key_word(key, its), raft_key_word(st->keys[0], ours));
+}
+
+static void other_address(const struct raft_ioc_peer *p, struct ctl_health *h)
+{
+	char source[RAFT_ADDR_STRLEN], addr[RAFT_ADDR_STRLEN];
+	const struct raft_ioc_member *m = &p->source;
+
+	raft_addr_format(m->family, m->addr, m->scope_id, m->port, source, sizeof(source));
+	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
+	trouble(h, "OTHER ADDRESS",
+		"it sends from %s, but is configured as %s: correct [Peer], or use raftctl member address",
+		source, addr);
+}
+
+/* A follower ignores a node with the wrong key or Id, so only the leader's datagrams show it. */
+static const char *silence_guess(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+
+	if (snap->st.leader)
+		return "it is down or unreachable, or its disk hangs; try raftctl top there";
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (p->cause == RAFT_CAUSE_KEY)
+			return "it is down, or it also has another key";
+		if (p->other_group)
+			return "it is down, or it also has another Id";
+	}
+	return "it is down, or a firewall or a wrong address is in the way";
+}
+
+static void unreachable(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+			struct ctl_health *h)
+{
+	const struct raft_ioc_status *st = &snap->st;
 	char time[32];
 
-	if (p->other_group) {
-		trouble(h, "OTHER ID", "it speaks of another group, 0x%016llx: same Id?",
-			(ull)p->other_group);
-	} else if (p->heard_ns == UINT64_MAX) {
-		trouble(h, "SILENT", "never heard: it is off, or cut off, or its disk hangs");
-	} else {
-		raft_duration_format(p->heard_ns, time, sizeof(time));
-		trouble(h, "SILENT", "not heard for %s: it is off, or cut off, or its disk hangs",
-			time);
-	}
+	h->is_cause = true;
+	raft_duration_format(p->heard_ns, time, sizeof(time));
+	if (p->cause == RAFT_CAUSE_KEY)
+		other_key(st, p->other_key, h);
+	else if (p->cause == RAFT_CAUSE_ADDRESS)
+		other_address(p, h);
+	else if (p->cause == RAFT_CAUSE_DEAF && !is_deaf(st, p))
+		other_key(st, p->key, h);
+	else if (p->cause == RAFT_CAUSE_DEAF)
+		trouble(h, "DEAF",
+			"it sends, but receives nothing from node %u: is UDP port %u open there?",
+			st->node_id, p->port);
+	else if (p->other_group)
+		trouble(h, "OTHER ID",
+			"its Id is %llu (%#llx), ours is %llu (%#llx): use the same Id on all nodes",
+			(ull)p->other_group, (ull)p->other_group, (ull)st->group_id,
+			(ull)st->group_id);
+	else if (p->heard_ns == UINT64_MAX)
+		trouble(h, "SILENT", "never heard: %s", silence_guess(snap));
+	else
+		trouble(h, "SILENT", "not heard for %s: %s", time, silence_guess(snap));
 }
 
 /**
@@ -185,23 +294,52 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 
 	h->word = "ok";
 	h->why[0] = 0;
+	h->is_cause = false;
 	if (p->flags & RAFT_PEER_SELF)
 		self_health(&w->snap, h);
+	else if (p->alarm == RAFT_ALARM_HISTORY)
+		trouble(h, "OTHER HISTORY", "it has another history: see raftctl status");
 	else if (p->alarm)
 		trouble(h, "ALARM", "it %s: see raftctl status", ctl_alarm_cause(p->alarm));
-	else if (st->leader && st->role != RAFT_ROLE_LEADER)
-		h->word = p->id == st->leader ? "ok" : "-";
-	else if (p->flags & RAFT_PEER_LOST)
-		trouble(h, "LOST LOG", "its log is new, and it is not let in yet");
+	else if (follows(st) && p->id != st->leader)
+		h->word = "-";
+	else if (follows(st) && (ctl_heard(&w->snap, p) || is_deaf(st, p)))
+		return;
+	else if (p->flags & RAFT_PEER_LOST && !p->cause)
+		trouble(h, "LOST LOG", "its log is new, and it has not been admitted yet");
 	else if (!ctl_heard(&w->snap, p))
-		silence(p, h);
+		unreachable(&w->snap, p, h);
+	else if (is_disk_full(&w->snap, p))
+		disk_full(h);
 	else if (p->flags & RAFT_PEER_FULL)
-		trouble(h, "LOG FULL", "its log takes no more: raftctl snapshot there makes room");
+		trouble(h, "LOG FULL", "its log is full: %s", ctl_full_remedy(&w->snap, p));
 	else if (p->log_size_needed)
 		trouble(h, "LAGS", "to catch up, it needs LogSize = %lluM on the leader",
 			(ull)p->log_size_needed >> 20);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
-		trouble(h, "LAGS", "it lags so much that it gets a snapshot");
+		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");
 	else if (i < w->n_marks)
 		lag_health(w, i, h);
+}
+
+/* As ctl_health(), from a single look, which cannot show lag. */
+void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h)
+{
+	const struct ctl_watch once = { .snap = *snap };
+
+	ctl_health(&once, i, h);
+}
+
+/* Print the alarms, and why members cannot take part, as lines of the status. */
+void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap)
+{
+	struct ctl_health h;
+	unsigned int i;
+
+	for (i = 0; i < snap->st.n_peers; i++) {
+		ctl_health_now(snap, i, &h);
+		if (h.is_cause)
+			fprintf(out, "  %-7s  node %u: %s\n", h.word, snap->peers[i].id, h.why);
+	}
+	ctl_alarms_print(out, snap);
 }

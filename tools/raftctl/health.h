@@ -7,7 +7,7 @@
 
 #include "ctl.h"
 
-#define CTL_WHY_LEN	160
+#define CTL_WHY_LEN	224
 
 /**
  * struct ctl_mark - how long entries take until they are on a member's disk
@@ -43,9 +43,16 @@ struct ctl_watch {
 struct ctl_health {
 	const char *word;
 	char why[CTL_WHY_LEN];
+	bool is_cause;		/* ctl_causes_print() lists it; others have their own status line */
 };
 
 void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64_t now);
 void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h);
+void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h);
+void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap);
+const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
+
+/* voters.c */
+bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
 
 #endif /* _RAFT_HEALTH_H */

@@ -5,8 +5,9 @@
  * One table says which there are.  Names and labels are an interface: alerts and dashboards
  * of users have them.  A name that ends in _total is a counter, all others are gauges.
  */
-#include "ctl.h"
+#include "health.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -230,6 +231,25 @@ static void voters_print(FILE *out, const struct groups *all)
 	}
 }
 
+/* The states are the words of raftctl top, such as "other_key" for OTHER KEY. */
+static void states_print(FILE *out, const struct ctl_snapshot *snap)
+{
+	struct ctl_health h;
+	unsigned int i;
+	const char *c;
+
+	for (i = 0; i < snap->st.n_peers; i++) {
+		ctl_health_now(snap, i, &h);
+		if (!strcmp(h.word, "-"))
+			continue;
+		fprintf(out, "raft_member_state{group=\"%s\",node=\"%u\",peer=\"%u\",state=\"",
+			snap->st.name, snap->st.node_id, snap->peers[i].id);
+		for (c = h.word; *c; c++)
+			fputc(*c == ' ' ? '_' : tolower(*c), out);
+		fputs("\"} 1\n", out);
+	}
+}
+
 static void services_print(FILE *out, const struct metric *m, const struct groups *all)
 {
 	unsigned int i;
@@ -262,6 +282,9 @@ static void metrics_print(FILE *out, const struct groups *all)
 		}
 	}
 	voters_print(out, all);
+	head_print(out, "raft_member_state", "1 for the state in which this node sees a member.");
+	for (snap = all->snap; snap < end; snap++)
+		states_print(out, snap);
 	for (i = 0; i < sizeof(service_metrics) / sizeof(*service_metrics); i++)
 		services_print(out, &service_metrics[i], all);
 	for (i = 0; i < sizeof(peer_metrics) / sizeof(*peer_metrics); i++) {
@@ -351,7 +374,7 @@ int ctl_metrics(int argc, char **argv)
 		file = optarg;
 	}
 	if (optind < argc)
-		return ctl_usage("\"%s\" is too much: metrics has all groups", argv[optind]);
+		return ctl_usage("unexpected argument \"%s\": metrics covers all groups", argv[optind]);
 	fd = raft_ioc_open(O_RDONLY);
 	if (fd != -ENOENT && fd != -ENXIO)
 		code = ctl_each_group(group_add, &all);

@@ -6,7 +6,7 @@
  * turns the events raft:* into the lines that tools/lib/page.c describes.  All nodes of this
  * kernel are in them; what it says of others is only what came from them.
  */
-#include "ctl.h"
+#include "health.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -43,7 +43,7 @@ struct node {
 		uint64_t last;
 	} batches[BATCHES];
 	uint64_t terms[TERMS];	/* by index; 0: not known */
-	bool full;
+	const char *health;	/* the word that was last recorded, or NULL */
 	bool told;		/* its state, by itself */
 };
 
@@ -56,6 +56,7 @@ struct recording {
 	unsigned int n_nodes;
 	uint64_t events;
 	uint64_t lost;
+	struct ctl_watch watch;
 };
 
 static volatile sig_atomic_t ended;
@@ -170,7 +171,8 @@ static void sender_take(struct recording *r, uint64_t us, const char *type, cons
 	} else if (!strcmp(type, "heartbeat") || !strcmp(type, "append")) {
 		strcpy(n->role, "leader");
 		n->leader = n->id;
-		index += number(event, " n=");
+		/* The index field of a heartbeat is not a log index. */
+		index = *type == 'h' ? 0 : index + number(event, " n=");
 		n->commit = commit > n->commit ? commit : n->commit;
 		n->last = index > n->last ? index : n->last;
 		n->last = n->commit > n->last ? n->commit : n->last;
@@ -283,29 +285,28 @@ static void event_take(struct recording *r, const char *line)
 	node_put(r, us, n);
 }
 
-static void full_put(struct recording *r, uint32_t id, bool full)
+/* No event has the diagnosis, so poll for it. */
+static void health_look(struct recording *r)
 {
-	struct node *n = node_find(r, id);
-
-	if (!n || n->full == full)
-		return;
-	n->full = full;
-	put_line(r, raft_clock_ns() / 1000, "node %u: %s", id,
-		 full ? "its log is full" : "has room");
-}
-
-/* No event tells of full logs; the leader knows those of all. */
-static void full_look(struct recording *r)
-{
+	uint64_t now = raft_clock_ns();
 	struct ctl_snapshot snap;
+	struct ctl_health h;
+	struct node *n;
 	unsigned int i;
 
 	if (raft_ioc_status(r->fd, &snap.st, snap.peers))
 		return;
-	full_put(r, snap.st.node_id, snap.st.state & RAFT_STATUS_FULL);
-	for (i = 0; snap.st.role == RAFT_ROLE_LEADER && i < snap.st.n_peers; i++)
-		if (!(snap.peers[i].flags & RAFT_PEER_SELF))
-			full_put(r, snap.peers[i].id, snap.peers[i].flags & RAFT_PEER_FULL);
+	ctl_watch_look(&r->watch, &snap, now);
+	for (i = 0; i < snap.st.n_peers; i++) {
+		ctl_health(&r->watch, i, &h);
+		n = node_get(r, snap.peers[i].id);
+		if (!n || (n->health && !strcmp(n->health, h.word)))
+			continue;
+		if (n->health || *h.why)
+			put_line(r, now / 1000, "node %u: state %s%s%s", n->id, h.word,
+				 *h.why ? ": " : "", h.why);
+		n->health = h.word;
+	}
 }
 
 /* Until the time is over, or a signal. */
@@ -320,7 +321,7 @@ static int events_read(struct recording *r, int fd, uint64_t until)
 
 	while (!ended && raft_clock_ns() < until) {
 		if (raft_clock_ns() - looked >= LOOK_NS) {
-			full_look(r);
+			health_look(r);
 			/* Whoever kills this program finds all but the last moment. */
 			fflush(r->page);
 			looked = raft_clock_ns();
@@ -367,6 +368,9 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	struct node *n = node_get(r, st->node_id);
+	/* The clock of the events, trace_clock mono. */
+	uint64_t us = raft_clock_ns() / 1000;
+	const struct raft_ioc_peer *p;
 
 	n->told = true;
 	snprintf(n->role, sizeof(n->role), "%s", raft_role_name(st->role));
@@ -375,10 +379,22 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 	n->last = st->last;
 	n->durable = st->durable;
 	n->commit = st->commit;
-	/* The clock of the events, trace_clock mono. */
-	put_line(r, raft_clock_ns() / 1000, "node %u election timeout %llu us", n->id,
+	put_line(r, us, "node %u election timeout %llu us", n->id,
 		 (ull)st->election_timeout_ms * 1000);
-	node_put(r, raft_clock_ns() / 1000, n);
+	node_put(r, us, n);
+	for (p = snap->peers; p < snap->peers + st->n_peers; p++) {
+		n = node_get(r, p->id);
+		if (n->told || (st->role == RAFT_ROLE_LEADER ? !ctl_heard(snap, p) :
+							       p->id != st->leader))
+			continue;
+		strcpy(n->role, p->id == st->leader ? "leader" : "follower");
+		n->term = st->term;
+		n->leader = st->leader;
+		n->last = st->role == RAFT_ROLE_LEADER ? p->match : st->commit;
+		n->durable = n->last;
+		n->commit = n->last < st->commit ? n->last : st->commit;
+		node_put(r, us, n);
+	}
 }
 
 /* The kernel stops tracing and frees the buffer when this file is closed: also after SIGKILL. */
@@ -410,6 +426,7 @@ static int trace(struct recording *r, const struct ctl_snapshot *snap, uint64_t 
 	if (fd >= 0) {
 		begin_put(r, snap);
 		ret = events_read(r, fd, time ? raft_clock_ns() + time : UINT64_MAX);
+		put_line(r, raft_clock_ns() / 1000, "the recording ends");
 		close(fd);
 	} else if (!ret) {
 		ret = -errno;

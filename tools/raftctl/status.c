@@ -2,10 +2,11 @@
 /*
  * status.c - the state of a group as a page for people.
  */
-#include "ctl.h"
+#include "health.h"
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "key.h"
 
@@ -74,7 +75,7 @@ static void snapshot_print(const struct raft_ioc_status *st)
 	if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
 		puts("  REFUSED  the leader's empty snapshot: the leader needs a state machine");
 	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
-		puts("  WANTED   a snapshot by the state machine: the log fills up");
+		puts("  WANTED   a snapshot: waiting for the state machine to take one");
 	if (!st->coming)
 		return;
 	raft_size_format(st->coming_bytes, has, sizeof(has));
@@ -94,12 +95,12 @@ static void room_print(const struct ctl_snapshot *snap)
 	unsigned int i;
 
 	if (st->state & RAFT_STATUS_FULL)
-		printf("  FULL     the log of node %u, this one: raftctl snapshot makes room\n",
-		       st->node_id);
+		printf("  FULL     the log of node %u, this one: %s\n",
+		       st->node_id, ctl_full_remedy(snap, NULL));
 	for (i = 0; i < st->n_peers; i++)
 		if (snap->peers[i].flags & RAFT_PEER_FULL)
-			printf("  FULL     the log of node %u: raftctl snapshot there makes room\n",
-			       snap->peers[i].id);
+			printf("  FULL     the log of node %u: %s\n",
+			       snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
@@ -120,8 +121,8 @@ static void members_print(const struct ctl_snapshot *snap)
 		puts("  BLANK    not a member yet: raftctl join here, or member add at a member");
 	if (st->state & RAFT_STATUS_LOST)
 		puts(st->last ?
-		     "  LOST     its term and vote: it waits until a leader lets it in" :
-		     "  LOST     its log: it waits until a leader lets it in");
+		     "  LOST     its term and vote: waiting for a leader to admit it" :
+		     "  LOST     its log: waiting for a leader to admit it");
 	else if (st->state & RAFT_STATUS_UNPROVEN)
 		puts("  NEW      its log is new: it waits for the first leader");
 	if (st->reach)
@@ -196,7 +197,7 @@ static void counters_print(const struct raft_ioc_status *st)
 	/* From there on a leader steps down. */
 	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
 		raft_duration_format(st->disk_busy_ns, last, sizeof(last));
-		printf("  STUCK    the disk: a write has not ended after %s\n", last);
+		printf("  STUCK    the disk: a write has not completed after %s\n", last);
 	}
 	if (st->conflicts)
 		printf("  refused  %llu messages that contradict the committed log\n",
@@ -228,10 +229,10 @@ static void keys_print(const struct raft_ioc_status *st)
 	       keys_plain(st) ? ": not protected" : "");
 	if (!st->keys_refused)
 		return;
-	printf("  refused  %llu datagrams for their key",
+	printf("  refused  %llu datagrams: wrong key",
 	       (unsigned long long)st->keys_refused);
 	if (st->foreign_key)
-		printf("; the last one that is not here: %s", raft_key_word(st->foreign_key, word));
+		printf("; last unknown key: %s", raft_key_word(st->foreign_key, word));
 	putchar('\n');
 }
 
@@ -259,12 +260,34 @@ const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer
 	return kind;
 }
 
+/* The table is only as wide as its addresses, roles and indexes need. */
+struct widths {
+	int addr;
+	int role;
+	int index;
+};
+
+static struct widths widths_of(const struct ctl_snapshot *snap)
+{
+	int digits = snprintf(NULL, 0, "%llu", (unsigned long long)snap->st.last + 1);
+	struct widths w = { .index = MAX(digits, (int)strlen("MATCH")) };
+	const struct raft_ioc_peer *p;
+	char addr[RAFT_ADDR_STRLEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
+		w.addr = MAX(w.addr, (int)strlen(addr) + 1);
+		w.role = MAX(w.role, (int)strlen(ctl_role(snap, p)) + 1);
+	}
+	return w;
+}
+
 /*
  * What the leader knows of a peer.  A follower knows when it heard the leader; that the
  * others do not speak to it is no trouble.
  */
-static void peer_print(const struct ctl_snapshot *snap,
-		       const struct raft_ioc_peer *p)
+static void peer_print(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+		       struct widths w)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	bool self = p->flags & RAFT_PEER_SELF;
@@ -275,7 +298,7 @@ static void peer_print(const struct ctl_snapshot *snap,
 	if (self) {
 		strcpy(heard, "this node");
 	} else if (st->leader && st->role != RAFT_ROLE_LEADER && p->id != st->leader) {
-		strcpy(heard, "by the leader");
+		strcpy(heard, "-");
 	} else if (p->heard_ns == UINT64_MAX) {
 		strcpy(heard, "never");
 	} else {
@@ -285,20 +308,20 @@ static void peer_print(const struct ctl_snapshot *snap,
 	}
 	if (self)
 		raft_key_word(st->keys[0], key);
-	printf("  %-4u %-22s %-12s", p->id, addr, ctl_role(snap, p));
+	printf("  %-4u %-*s %-*s", p->id, w.addr, addr, w.role, ctl_role(snap, p));
 	if (has_keys(st))
 		printf(" %-8s", key);
 	if (st->role != RAFT_ROLE_LEADER) {
 		printf(" %s\n", heard);
 		return;
 	}
-	printf(" %-14s %-10s %10llu %10llu %8u %8u\n", heard,
+	printf(" %-12s %-9s %*llu %*llu %8u %8u\n", heard,
 	       self ? "-" : p->flags & RAFT_PEER_LOST ? "lost log" :
-	       !(p->flags & RAFT_PEER_ACTIVE) ? (p->alarm ? "refused" : "silent") :
+	       !ctl_heard(snap, p) ? (p->alarm ? "refused" : "silent") :
 	       p->flags & RAFT_PEER_FULL ? "full" :
 	       p->flags & RAFT_PEER_SNAPSHOT ? "snapshot" :
 	       p->flags & RAFT_PEER_REPLICATE ? "replicate" : "probe",
-	       (unsigned long long)p->match, (unsigned long long)p->next,
+	       w.index, (unsigned long long)p->match, w.index, (unsigned long long)p->next,
 	       p->inflight, self ? st->priority : p->priority);
 }
 
@@ -322,7 +345,7 @@ static void timeouts_warn(const struct ctl_snapshot *snap)
 	}
 }
 
-/* Two groups that were meant to be one, and refuse each other. */
+/* The OTHER ID line says more, but scripts may look for this one. */
 static void groups_warn(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -355,6 +378,7 @@ static void paths_print(const struct ctl_snapshot *snap)
 static void page_print(const struct ctl_snapshot *snap)
 {
 	const char *key = has_keys(&snap->st) ? " KEY     " : "";
+	struct widths w = widths_of(snap);
 	unsigned int i;
 
 	head_print(&snap->st);
@@ -363,7 +387,7 @@ static void page_print(const struct ctl_snapshot *snap)
 	snapshot_print(&snap->st);
 	room_print(snap);
 	members_print(snap);
-	ctl_alarms_print(stdout, snap);
+	ctl_causes_print(stdout, snap);
 	voters_print(snap);
 	counters_print(&snap->st);
 	paths_print(snap);
@@ -373,15 +397,14 @@ static void page_print(const struct ctl_snapshot *snap)
 	reads_print(&snap->st);
 	if (!snap->st.n_peers)
 		return;
+	printf("  %-4s %-*s %-*s%s ", "NODE", w.addr, "ADDRESS", w.role, "ROLE", key);
 	if (snap->st.role == RAFT_ROLE_LEADER)
-		printf("  %-4s %-22s %-12s%s %-14s %-10s %10s %10s %8s %8s\n", "NODE",
-		       "ADDRESS", "ROLE", key, "HEARD", "STATE", "MATCH", "NEXT",
-		       "INFLIGHT", "PRIORITY");
+		printf("%-12s %-9s %*s %*s INFLIGHT PRIORITY\n", "HEARD", "STATE", w.index, "MATCH",
+		       w.index, "NEXT");
 	else
-		printf("  %-4s %-22s %-12s%s %s\n", "NODE", "ADDRESS", "ROLE", key,
-		       "HEARD");
+		puts("HEARD");
 	for (i = 0; i < snap->st.n_peers; i++)
-		peer_print(snap, &snap->peers[i]);
+		peer_print(snap, &snap->peers[i], w);
 }
 
 struct status_args {

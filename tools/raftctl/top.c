@@ -83,17 +83,17 @@ static void put_line(struct top *t, enum style look, const char *fmt, ...)
 static void head_put(struct top *t, const struct group *g)
 {
 	const struct raft_ioc_status *st = &g->watch.snap.st;
-	char voters[CTL_VOTERS_LEN] = "none known", rate[48] = "";
+	char voters[CTL_VOTERS_LEN] = "no members known", rate[48] = "";
 	char leader[32] = "NO LEADER", disk[32], late[32];
 
 	if (st->leader)
 		snprintf(leader, sizeof(leader), "node %u leads", st->leader);
 	put_line(t, st->leader ? STRONG : BAD, "group %s: %s in term %llu; seen from node %u",
 		 g->name, leader, (unsigned long long)st->term, st->node_id);
-	ctl_voters(&g->watch.snap, voters, sizeof(voters));
+	ctl_quorum(&g->watch.snap, voters, sizeof(voters));
 	if (g->rate >= 0)
-		snprintf(rate, sizeof(rate), ", %.0f a second", g->rate);
-	put_line(t, PLAIN, "  committed up to %" PRIu64 "%s; voters: %s",
+		snprintf(rate, sizeof(rate), ", %.0f commits/s", g->rate);
+	put_line(t, PLAIN, "  commit index %" PRIu64 "%s; %s",
 		 (uint64_t)st->commit, rate, voters);
 	raft_duration_format(st->disk_busy_ns > st->disk_last_ns ? st->disk_busy_ns :
 			     st->disk_last_ns, disk, sizeof(disk));
@@ -120,8 +120,24 @@ static void member_put(struct top *t, const struct group *g, const struct raft_i
 	else if (strcmp(h->word, "-"))
 		raft_duration_format(p->heard_ns, heard, sizeof(heard));
 	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
-	put_line(t, *h->why ? BAD : PLAIN, "  %4u  %-12s %8s %9s  %-9s  %s", p->id,
+	put_line(t, *h->why ? BAD : PLAIN, "  %4u  %-12s %8s %9s  %-13s  %s", p->id,
 		 ctl_role(&g->watch.snap, p), lag, heard, h->word, addr);
+}
+
+/* The remedy comes last, so wrap the sentence instead of cutting it off. */
+static void why_put(struct top *t, uint32_t id, const char *why)
+{
+	char label[24];
+	int indent = snprintf(label, sizeof(label), "  node %u: ", id);
+	int room = (int)t->cols - indent;
+	const char *end;
+
+	while (room > 0 && (int)strlen(why) > room && (end = memrchr(why, ' ', room))) {
+		put_line(t, BAD, "%*s%.*s", indent, label, (int)(end - why), why);
+		why = end + 1;
+		*label = '\0';
+	}
+	put_line(t, BAD, "%*s%s", indent, label, why);
 }
 
 static void members_put(struct top *t, const struct group *g)
@@ -131,7 +147,7 @@ static void members_put(struct top *t, const struct group *g)
 	char path[CTL_PATH_LEN];
 	unsigned int i;
 
-	put_line(t, PLAIN, "  %4s  %-12s %8s %9s  %-9s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
+	put_line(t, PLAIN, "  %4s  %-12s %8s %9s  %-13s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
 		 "STATE", "ADDRESS");
 	for (i = 0; i < snap->st.n_peers; i++) {
 		ctl_health(&g->watch, i, &health[i]);
@@ -139,13 +155,13 @@ static void members_put(struct top *t, const struct group *g)
 	}
 	for (i = 0; i < snap->st.n_peers; i++)
 		if (*health[i].why)
-			put_line(t, BAD, "  node %u: %s", snap->peers[i].id, health[i].why);
+			why_put(t, snap->peers[i].id, health[i].why);
 	for (i = 0; i < snap->st.n_peers; i++)
 		if (ctl_path(&snap->peers[i], path))
 			put_line(t, PLAIN, "  to node %u: %s", snap->peers[i].id, path);
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
 		put_line(t, PLAIN,
-			 "  Node %u leads, and knows how the others are: raftctl top there.",
+			 "  For the health of the other members, run raftctl top on node %u.",
 			 snap->st.leader);
 }
 
@@ -225,7 +241,7 @@ static void page_put(struct top *t)
 		return;
 	strftime(clock, sizeof(clock), "%H:%M:%S", localtime(&now));
 	printf("\033[J\033[%u;1H%.*s", t->rows, (int)t->cols,
-	       t->row >= t->rows ? "... the window is too low for all; q quits" : clock);
+	       t->row >= t->rows ? "... enlarge the window to see more; q quits" : clock);
 	if (t->row < t->rows && t->cols > 20)
 		fputs("  q quits", stdout);
 }

@@ -6,7 +6,7 @@
  * A leader hears every member.  A follower hears the leader only, which has a
  * majority.  Who looks for a leader hears those who answer it.
  */
-#include "ctl.h"
+#include "health.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -36,6 +36,8 @@ bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 
 	if (p->flags & RAFT_PEER_SELF)
 		return !st->failed && !(st->state & RAFT_STATUS_LOST);
+	if (p->cause)
+		return false;
 	if (st->role == RAFT_ROLE_LEADER)
 		return p->flags & RAFT_PEER_ACTIVE;
 	if (p->alarm && p->alarm != RAFT_ALARM_DUPLICATE)
@@ -83,7 +85,7 @@ static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, si
 	struct ctl_majority m = count(snap, old);
 
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
-		snprintf(buf, size, "%u, of which %u are needed", m.voters, m.needed);
+		snprintf(buf, size, "%u, quorum %u", m.voters, m.needed);
 	else
 		snprintf(buf, size, "%u of %u heard, %u needed", m.heard, m.voters, m.needed);
 }
@@ -112,6 +114,25 @@ bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
 	return true;
 }
 
+/* As ctl_voters(), but as a phrase that needs no label. */
+bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	struct ctl_majority m;
+	const char *plural;
+
+	if (!st->n_peers)
+		return false;
+	ctl_majority(snap, &m);
+	plural = m.voters == 1 ? "" : "s";
+	if (st->leader && st->role != RAFT_ROLE_LEADER)
+		snprintf(buf, size, "%u voter%s, quorum %u", m.voters, plural, m.needed);
+	else
+		snprintf(buf, size, "%u of %u voter%s reachable, quorum %u%s", m.heard, m.voters,
+			 plural, m.needed, st->state & RAFT_STATUS_JOINT ? " (joint)" : "");
+	return true;
+}
+
 /**
  * ctl_why() - say why a group may have been slow to commit, if that is known here
  * @group: its name, or NULL
@@ -134,16 +155,16 @@ void ctl_why(const char *group)
 		return;
 	st = &snap.st;
 	if (st->state & RAFT_STATUS_FULL)
-		ctl_warn("%s: the log of node %u, this one, is full: raftctl snapshot makes room",
-			 st->name, st->node_id);
+		ctl_warn("%s: the log of node %u, this one, is full: %s",
+			 st->name, st->node_id, ctl_full_remedy(&snap, NULL));
 	for (i = 0; i < st->n_peers; i++)
 		if (snap.peers[i].flags & RAFT_PEER_FULL)
-			ctl_warn("%s: the log of node %u is full: raftctl snapshot there makes room",
-				 st->name, snap.peers[i].id);
-	if (!st->leader && ctl_voters(&snap, text, sizeof(text)))
-		ctl_warn("%s: no leader is known; voters: %s", st->name, text);
+			ctl_warn("%s: the log of node %u is full: %s", st->name, snap.peers[i].id,
+				 ctl_full_remedy(&snap, &snap.peers[i]));
+	if (!st->leader && ctl_quorum(&snap, text, sizeof(text)))
+		ctl_warn("%s: no leader is known: %s", st->name, text);
 	else if (st->leader && st->leader != st->node_id)
 		ctl_warn("%s: raftctl status at node %u, the leader, may say more",
 			 st->name, st->leader);
-	ctl_alarms_print(stderr, &snap);
+	ctl_causes_print(stderr, &snap);
 }

@@ -2,7 +2,7 @@
 /*
  * wait.c - wait for a leader or for an index.
  */
-#include "ctl.h"
+#include "health.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -37,26 +37,38 @@ static int options_read(int argc, char **argv, struct wait_args *args)
 	return CTL_OK;
 }
 
-/* Says why there is no leader, if that is not what was said last, in @told. */
-static void waiting_tell(int fd, char told[CTL_VOTERS_LEN])
+/* The last explanation, without the durations, which always change. */
+struct told {
+	char quorum[CTL_VOTERS_LEN];
+	const char *words[RAFT_NODES_MAX];
+};
+
+/* Explain why there is no leader, unless the explanation is still the same. */
+static void waiting_tell(int fd, struct told *told)
 {
-	char text[CTL_VOTERS_LEN] = "this node is not a member yet";
 	struct ctl_snapshot snap;
+	struct told now = { };
+	struct ctl_health h;
+	unsigned int i;
 
 	if (raft_ioc_status(fd, &snap.st, snap.peers) || snap.st.leader)
 		return;
-	ctl_voters(&snap, text, sizeof(text));
-	if (!strcmp(text, told))
+	if (!ctl_quorum(&snap, now.quorum, sizeof(now.quorum)))
+		strcpy(now.quorum, "this node is not a member yet");
+	for (i = 0; i < snap.st.n_peers; i++) {
+		ctl_health_now(&snap, i, &h);
+		now.words[i] = h.word;
+	}
+	if (!memcmp(&now, told, sizeof(now)))
 		return;
-	strcpy(told, text);
-	ctl_warn("%s: waiting for a leader: %s%s", snap.st.name,
-		 snap.st.n_peers ? "voters: " : "", text);
-	ctl_alarms_print(stderr, &snap);
+	*told = now;
+	ctl_warn("%s: waiting for a leader: %s", snap.st.name, now.quorum);
+	ctl_causes_print(stderr, &snap);
 }
 
 static int leader_wait(int fd, uint32_t timeout_ms, struct raft_ioc_wait *result)
 {
-	char told[CTL_VOTERS_LEN] = "";
+	struct told told = { };
 	uint32_t left = timeout_ms, ms;
 	int ret;
 
@@ -65,7 +77,7 @@ static int leader_wait(int fd, uint32_t timeout_ms, struct raft_ioc_wait *result
 		ret = ctl_wait(fd, RAFT_WAIT_LEADER, 0, ms, result);
 		if (ret != -ETIMEDOUT)
 			return ret;
-		waiting_tell(fd, told);
+		waiting_tell(fd, &told);
 		if (timeout_ms != RAFT_WAIT_FOREVER)
 			left -= ms;
 	} while (left);

@@ -56,6 +56,7 @@ t_full_followers() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	yes "$(cat "$TMP/x")" | head -n 60 | propose g 1 -q -J 8 &
 	pid=$!
+	status_says 1 'FULL     the log of node [23]: '
 	for i in 2 3; do status_says 1 "FULL     the log of node $i: raftctl snapshot there"; done
 	refused 3 'the log of node [23] is full' ctl 1 propose -g g --timeout 500ms late
 	for i in 2 3; do

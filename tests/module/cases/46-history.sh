@@ -64,7 +64,10 @@ t_history_foreign() {
 	status_has "$leader" "its history is $(raft_get g 1 history), begun 2"
 	klog_gets "g: node $leader: ALARM: node 1 has another history"
 	at_least "$leader" conflicts 1
-	top_says "$leader" 1 'ALARM'
+	top_says "$leader" $leader 'ok'
+	diagnosed "$leader" 1 'OTHER HISTORY' 'has another history'
+	explains 1 'has another history'
+	top_says 1 1 'ALARM'
 	alert_fires "$leader" RaftDataLost
 	alert_fires "$leader" RaftAlarm
 	! ctl 1 read g --timeout 3s 2>/dev/null || fail "a node of another history answers a read"

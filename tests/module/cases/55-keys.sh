@@ -167,7 +167,7 @@ t_keys_wrong() {
 	other=$(raft_get g 3 keys)
 	until_true klog_has "g: 10.77.0.3:7000 says that it is node 3, and uses key $other," || fail "nobody names the wrong key"
 	until_true foreign 1 "$other" || fail "node 1 does not know it"
-	ctl 1 status g | grep -qE "^  refused  [1-9][0-9]* datagrams for their key; .*: $other\$" || fail "$(ctl 1 status g)"
+	ctl 1 status g | grep -qE "^  refused  [1-9][0-9]* datagrams: wrong key; .*: $other\$" || fail "$(ctl 1 status g)"
 	is "$(raft_get g 3 leader)" 0 "leader of a node with another key"
 
 	keys_step 3 none

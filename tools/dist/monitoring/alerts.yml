@@ -22,11 +22,23 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped reporting within the last hour: the group or its machine is down"
       - alert: RaftMemberSilent
-        expr: raft_peer_active == 0
+        expr: raft_peer_active == 0 unless ignoring (state) raft_member_state{state=~"deaf|other_.*"}
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} is silent: it is off, or cut off, or its disk hangs"
+      - alert: RaftMemberUnreachable
+        expr: raft_member_state{state=~"deaf|mute|other_.*"} == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} is running, but cannot take part ({{ $labels.state }}): see raftctl top on node {{ $labels.node }}"
+      - alert: RaftDiskFull
+        expr: raft_member_state{state="disk_full"} == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} cannot store a snapshot: free space on its file system"
       - alert: RaftMemberLags
         expr: >-
           raft_peer_match_index < on (instance, group, node) group_left ()
