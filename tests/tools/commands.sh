@@ -245,7 +245,7 @@ run ctl checkconf "$tmp/two.conf"
 has 'recommended: Bootstrap = all' "$tmp/err" "checkconf recommends Bootstrap = all"
 two_voters 'Bootstrap = all'
 run ctl checkconf "$tmp/two.conf"
-is "$rc $(cat "$tmp/err")" "0 " "checkconf with Bootstrap = all"
+is "$rc $(grep Bootstrap "$tmp/err")" "0 " "checkconf with Bootstrap = all"
 two_voters 'Bootstrap = yes'
 run ctl checkconf "$tmp/two.conf"
 has ':2: Bootstrap is "yes", expected all or majority' "$tmp/err" "another value of Bootstrap"

@@ -38,7 +38,7 @@ is $same 1 "... others each time"
 : >"$tmp/open"
 chmod 644 "$tmp/open"
 ctl genkey >"$tmp/open" 2>"$tmp/err"
-has 'others can read this file: chmod 600' "$tmp/err" "genkey into a file that others can read"
+has 'the key file is readable by others: chmod 600' "$tmp/err" "genkey into a file that others can read"
 run ctl genkey demo
 is "$rc$(cat "$tmp/out")" 2 "genkey with a name"
 rc=0
@@ -55,7 +55,7 @@ for file in missing open wrong; do
 	esac
 	run ctl up "$tmp/demo.conf"
 	is "$rc $(calls)$(logs)" "2 0" "up with a file of keys that is $file"
-	has "demo.conf:6: the file of Keys cannot be used; nothing was started" "$tmp/err" "... names the line"
+	has "demo.conf:6: cannot use the key file; nothing was started" "$tmp/err" "... names the line"
 	silent "... and"
 done
 has "demo.key:2: neither a key nor none, expected 32 bytes" "$tmp/err" "a wrong key is told with its line"
@@ -89,7 +89,7 @@ is "$(grep -c KEY "$tmp/out")" 0 "... has no column for them"
 seen "keys $id 0" 'foreign_key 0x1f2e3d4c' 'keys_refused 7' 'peer 1 0x400 -1' "peer 2 0 10 0 0 0 $id" 'peer 3 0 10 0 0 0 0' 'peer 4 0 -1'
 run ctl status
 has "^  keys     $id, none: not protected\$" "$tmp/out" "status while a key is switched on"
-has '^  refused  7 datagrams for their key; the last one that is not here: 1f2e3d4c$' "$tmp/out" "... and foreign ones"
+has '^  refused  7 datagrams: wrong key; last unknown key: 1f2e3d4c$' "$tmp/out" "... and foreign ones"
 is "$(awk '/^  [1-4] / { print $4 }' "$tmp/out" | xargs)" "$id $id none -" "... and which key each member speaks with"
 run ctl show demo keys
 is "$(cat "$tmp/out")" "$id none" "show keys"
@@ -119,7 +119,7 @@ seen "keys $id 0" 'role 3' 'peer 1 0x400 -1' "peer 2 0x100 10 0 0 0 $id" 'peer 3
 run ctl sync "$tmp/demo.conf"
 is "$rc $(calls)" "1 " "sync refuses to drop a key with which a member speaks"
 has "node 3 sends with the key none, not with $id" "$tmp/err" "... and names it"
-has "node 4 is silent: it needs this file of keys" "$tmp/err" "... and who is silent"
+has "no answer from node 4: does it have this key" "$tmp/err" "... and who is silent"
 is "$(grep -c 'node [12] ' "$tmp/err")" 0 "... and nobody else"
 run ctl sync "$tmp/demo.conf" --force
 is "$rc$(given)" "0 keys $hex" "sync --force drops it"

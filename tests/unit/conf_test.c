@@ -34,7 +34,10 @@ struct bad {
 #define USERS	"any, root, or a group of users of this machine"
 #define LAST_KEY	" or Listen\n"
 #define SIZE	"a multiple of 4K from 1M up, such as 64M or 1GiB"
-#define NOPEER	"has no [Peer], expected one, or Listen = ADDRESS:PORT for a node that joins later\n"
+#define NOPEER	"has no [Peer]: correct Node.  " \
+	"To join a running group, delete Node and run raftctl join NAME HOST\n"
+#define HOST	", but the kernel cannot resolve host names, expected "
+#define SECRET	"FQyrKkeEmCN0yQ1sUvn3c0ZpR+7vWl/8hT2aXbJdG4o="
 #define A10	"aaaaaaaaaa"
 #define OUT	", which is out of range, expected "
 #define PORT	", whose port is out of range, expected "
@@ -49,9 +52,9 @@ struct bad {
 
 static const struct bad bad[] = {
 	{ "empty file", 0, "",
-	  "t:1: end of file without [Group], expected one\n" },
+	  "t:1: the file has no [Group]: add that line at the top\n" },
 	{ "no [Group]", 0, P1,
-	  "t:3: end of file without [Group], expected one\n" },
+	  "t:3: the file has no [Group]: add that line at the top\n" },
 	{ "two [Group]s", 0, G P1 G "Node = 1\n",
 	  "t:5: [Group] again, expected it once: it is in line 1\n" },
 	{ "keys of a second [Group] are still checked", 0, G P1 G "Node = x\n",
@@ -62,13 +65,18 @@ static const struct bad bad[] = {
 	{ "key before any section", 0, "Id = 1\n" G P1,
 	  "t:1: \"Id\" before any section, expected [Group] first\n" },
 	{ "unknown key in [Group]", 0, G "Heartbeet = 1s\n" P1,
-	  "t:2: unknown key \"Heartbeet\" in [Group], expected Id, Node, Log, LogSize, Snapshots, Keys, Bootstrap"
+	  "t:2: unknown setting \"Heartbeet\" in [Group], expected Id, Node, Log, LogSize, Snapshots, Keys, Bootstrap"
 #define RAFT_SETTING(key, ...)		", " key
 #define RAFT_SETTING_FLAG(key, ...)	", " key
 #include "lib/settings_table.h"
 	  LAST_KEY },
+	{ "quotes", 0, G "Id = \"1\"\n" P1, "t:2: the value of Id is in quotes: delete them\n" },
+	{ "a no-break space", 0, G "Id =\u00a01\n" P1,
+	  "t:2: Id is \"??1\", expected " ID64 "\nt:2: column 5 has a no-break space: delete it\n" },
+	{ "a pasted key is not printed", 0, G P1 SECRET "\n",
+	  "t:5: unknown setting \"(hidden: it looks like a secret key)\" in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "unknown key in [Peer]", 0, G P1 "Port = 1\n",
-	  "t:5: unknown key \"Port\" in [Peer], expected Id, Address, Learner or Witness\n" },
+	  "t:5: unknown setting \"Port\" in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "key twice", 0, G "Node = 1\nnode = 1\n" P1,
 	  "t:3: Node again, expected it once: it is in line 2\n" },
 	{ "no value", 0, G "LogSize =\n" P1,
@@ -77,7 +85,7 @@ static const struct bad bad[] = {
 	  "t:2: \"Node 1\", expected [SECTION], KEY = VALUE or # COMMENT\n" },
 	{ "section without its end", 0, "[Group\n" P1,
 	  "t:1: \"[Group\", expected [SECTION], KEY = VALUE or # COMMENT\n"
-	  "t:4: end of file without [Group], expected one\n" },
+	  "t:4: the file has no [Group]: add that line at the top\n" },
 	{ "id 0", 0, G "Id = 0\n" P1,
 	  "t:2: Id is \"0\"" OUT ID64 "\n" },
 	{ "id too large", 0, G "Id = 0x10000000000000000\n" P1,
@@ -109,15 +117,15 @@ static const struct bad bad[] = {
 	{ "log ends in a percent", 0, G "Log = /a%\n" P1,
 	  "t:2: Log is \"/a%\", expected " LOG "\n" },
 	{ "a key instead of its file is not shown", 0, G "Keys = c2VjcmV0=\n" P1,
-	  "t:2: Keys is something else, expected " KEYS_PATH "\n" },
+	  "t:2: Keys must be " KEYS_PATH "\n" },
 	{ "not a truth", 0, G "PreVote = maybe\n" P1,
 	  "t:2: PreVote is \"maybe\", expected on or off\n" },
 	{ "address without port", 0, G "[Peer]\nId = 1\nAddress = 10.0.0.1\n",
-	  "t:4: Address is \"10.0.0.1\", expected " ADDR "\n" },
+	  "t:4: Address is \"10.0.0.1\", which has no port, expected " ADDR "\n" },
 	{ "name of a host", 0, G "[Peer]\nId = 1\nAddress = node1:7000\n",
-	  "t:4: Address is \"node1:7000\", expected " ADDR "\n" },
+	  "t:4: Address is \"node1:7000\"" HOST ADDR "\n" },
 	{ "IPv6 without brackets", 0, G "[Peer]\nId = 1\nAddress = fd00::2:7000\n",
-	  "t:4: Address is \"fd00::2:7000\", expected " ADDR "\n" },
+	  "t:4: Address is \"fd00::2:7000\", but IPv6 needs brackets, expected " ADDR "\n" },
 	{ "port 0", 0, G "[Peer]\nId = 1\nAddress = 10.0.0.1:0\n",
 	  "t:4: Address is \"10.0.0.1:0\"" PORT ADDR "\n" },
 	{ "port too large", 0, G "[Peer]\nId = 1\nAddress = [fd00::1]:65536\n",
@@ -192,9 +200,9 @@ static const struct bad bad[] = {
 	  "[Group]\nId = x\nMaxBatch = 0\n[Peer]\nFoo = 1\nId = 0\nAddress = here\n",
 	  "t:2: Id is \"x\", expected " ID64 "\n"
 	  "t:3: MaxBatch is \"0\"" OUT "a number of entries from 1 to 256\n"
-	  "t:5: unknown key \"Foo\" in [Peer], expected Id, Address, Learner or Witness\n"
+	  "t:5: unknown setting \"Foo\" in [Peer], expected Id, Address, Learner or Witness\n"
 	  "t:6: Id is \"0\"" OUT U32 "\n"
-	  "t:7: Address is \"here\", expected " ADDR "\n" },
+	  "t:7: Address is \"here\"" HOST ADDR "\n" },
 	{ "line ends of old Macs", 0, "# nodes\r[Group]\rNode = 1\r",
 	  "t:1: " CR },
 	{ "an old Mac's line among others", 0, G "# first\rNode = 1\n" P1,
@@ -500,7 +508,7 @@ static void start_test(void)
 
 /* 127.0.0.1 is an address of every machine, 198.51.100.0/24 is for documents only. */
 #define NODE_OR	", expected Node = NUMBER here, or --node NUMBER\n"
-#define NONE	"no [Peer] has an address of this machine, expected one"
+#define NONE	"no [Peer] has an address of this machine: correct its Address"
 #define ELSE	"[Peer]\nId = 7\nAddress = 198.51.100.7:7000\n"
 #define HERE(id) "[Peer]\nId = " id "\nAddress = 127.0.0.1:700" id "\n"
 
@@ -517,7 +525,7 @@ static void node_test(void)
 		{ "two fit", G HERE("5") ELSE HERE("6"), 0,
 		  "t:1: nodes 5 and 6 both have an address of this machine" NODE_OR },
 		{ "none fits", G ELSE, 0,
-		  "t:1: " NONE ", or Node = NUMBER here, or --node NUMBER\n" },
+		  "t:1: " NONE ", or join a running group with raftctl join NAME HOST\n" },
 		{ "no [Peer]", G "Listen = 127.0.0.1:7000\n", 0,
 		  "t:1: [Group] without Node" NODE_OR },
 	};

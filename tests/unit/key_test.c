@@ -52,6 +52,9 @@ static const struct {
 		  "t:3: this key again, expected it once: it is in line 1\n"),
 	FILE_TEST("none twice", "none\n" K1 "\nnone\n",
 		  "t:3: none again, expected it once: it is in line 1\n"),
+	FILE_TEST("quotes", "'" K1 "'\n", "t:1: a key in quotes: delete them\n"),
+	FILE_TEST("a no-break space", K1 "\u00a0\n",
+		  "t:1: a no-break space, as copied from a web page: delete it\n"),
 	FILE_TEST("UTF-16", "\xff\xfen\0o\0n\0e\0",
 		  "t:1: a NUL byte, expected text: save the file as UTF-8\n"),
 };
@@ -136,15 +139,15 @@ static void load_test(void)
 	ok(fd >= 0 && write(fd, K1 "\n", sizeof(K1)) == sizeof(K1), "a file");
 	ok(!load(path, 0600, ""), "load: mode 600");
 	ok(!load(path, 0400, ""), "load: mode 400");
-	ok(load(path, 0640, "mode 0640 lets others in") == -EPERM, "load: mode 640");
-	ok(load(path, 0604, "expected 0600: chmod 600") == -EPERM, "load: mode 604");
+	ok(load(path, 0640, "mode 0640 is readable by others") == -EPERM, "load: mode 640");
+	ok(load(path, 0604, "others: chmod 600") == -EPERM, "load: mode 604");
 	memset(big, '\n', sizeof(big));
 	ok(write(fd, big, sizeof(big)) == sizeof(big) &&
 	   load(path, 0600, "larger than 16 KiB") == -EINVAL, "load: too large");
 	close(fd);
 	unlink(path);
 	ok(load(path, 0600, "No such file") == -ENOENT, "load: not there");
-	ok(load("/", 0755, "mode 0755 lets others in") == -EPERM, "load: a directory");
+	ok(load("/", 0755, "mode 0755 is readable by others") == -EPERM, "load: a directory");
 }
 
 int main(void)

@@ -20,6 +20,7 @@
 #define ARRAY_LEN(a)		(sizeof(a) / sizeof((a)[0]))
 #define RAFT_CONF_KEYS_MAX	32	/* in a section */
 #define RAFT_CONF_QUOTE		64
+#define SECRET_CHARS		32	/* a key has 43, but may have been cut */
 #define RAFT_CONF_ERRORS_MAX	100	/* more are of a file that is something else */
 
 /* Those before VALUE_BOOL are the units of settings_table.h. */
@@ -149,11 +150,33 @@ static void complain(struct parser *p, unsigned int line, const char *fmt, ...)
 	}
 }
 
+/* Could @text contain a key in base64?  A long path could too, but rarely has mixed case. */
+static bool may_have_secret(const char *text)
+{
+	unsigned int run = 0, upper = 0, lower = 0;
+
+	for (; *text; text++) {
+		if (!isalnum((unsigned char)*text) && *text != '+' && *text != '/') {
+			run = 0;
+			upper = 0;
+			lower = 0;
+			continue;
+		}
+		upper += !!isupper((unsigned char)*text);
+		lower += !!islower((unsigned char)*text);
+		if (++run >= SECRET_CHARS && upper && lower)
+			return true;
+	}
+	return false;
+}
+
 /* What a file says may hold anything: cut it and make it printable. */
 static const char *quote(const char *text, char buf[RAFT_CONF_QUOTE])
 {
 	size_t i;
 
+	if (may_have_secret(text))
+		return "(hidden: it looks like a secret key)";
 	for (i = 0; i < RAFT_CONF_QUOTE - 4 && text[i]; i++)
 		buf[i] = isprint((unsigned char)text[i]) ? text[i] : '?';
 	strcpy(buf + i, text[i] ? "..." : "");
@@ -271,8 +294,25 @@ static int value_store(const struct key *key, const char *value, void *field)
 	}
 }
 
+static bool is_quoted(const char *value)
+{
+	return *value == '"' || *value == '\'' || !strncmp(value, "\u201c", 3) ||
+	       !strncmp(value, "\u2018", 3);
+}
+
+static const char *address_mistake(const char *value)
+{
+	const char *colon = strchr(value, ':');
+
+	if (isalpha((unsigned char)*value) && colon == strrchr(value, ':'))
+		return ", but the kernel cannot resolve host names";
+	if (!colon || value[strlen(value) - 1] == ']')
+		return ", which has no port";
+	return *value != '[' && colon != strrchr(value, ':') ? ", but IPv6 needs brackets" : "";
+}
+
 /* Why a value was refused, for those whose form alone does not tell. */
-static const char *refusal(const struct key *key, int error)
+static const char *refusal(const struct key *key, const char *value, int error)
 {
 	if (key->type != VALUE_ADDR)
 		return error == -ERANGE ? ", which is out of range" : "";
@@ -284,7 +324,7 @@ static const char *refusal(const struct key *key, int error)
 	case -ENODEV:
 		return ", which must name an interface if, and only if, it is link-local";
 	default:
-		return "";
+		return address_mistake(value);
 	}
 }
 
@@ -313,7 +353,7 @@ static void key_parse(struct parser *p, const char *name, const char *value)
 			break;
 	if (i == s->n_keys) {
 		keys_list(s, list, sizeof(list));
-		complain(p, p->line, "unknown key \"%s\" in [%s], expected %s",
+		complain(p, p->line, "unknown setting \"%s\" in [%s], expected %s",
 			 quote(name, q), s->name, list);
 		return;
 	}
@@ -334,12 +374,13 @@ static void key_parse(struct parser *p, const char *name, const char *value)
 	if (!ret && p->target == p->conf && key->offset ==
 	    offsetof(struct raft_conf, log_size) && p->conf->log_size % 4096)
 		ret = -EINVAL;
-	if (ret && key->type == VALUE_SECRET)
-		complain(p, p->line, "%s is something else, expected %s", key->name,
-			 key->expected);
+	if (ret && is_quoted(value))
+		complain(p, p->line, "the value of %s is in quotes: delete them", key->name);
+	else if (ret && key->type == VALUE_SECRET)
+		complain(p, p->line, "%s must be %s", key->name, key->expected);
 	else if (ret)
 		complain(p, p->line, "%s is \"%s\"%s, expected %s", key->name,
-			 quote(value, q), refusal(key, ret), key->expected);
+			 quote(value, q), refusal(key, value, ret), key->expected);
 }
 
 /* Where [Group] has a key, or 0. */
@@ -557,7 +598,7 @@ static void node_check(struct parser *p)
 				 conf->node);
 	} else if (!listen) {
 		complain(p, conf->node_line,
-			 "node %u has no [Peer], expected one, or Listen = ADDRESS:PORT for a node that joins later",
+			 "node %u has no [Peer]: correct Node.  To join a running group, delete Node and run raftctl join NAME HOST",
 			 conf->node);
 	} else if (conf->n_peers) {
 		listen_warn(p);
@@ -585,7 +626,7 @@ static void whole_check(struct parser *p)
 	section_end(p);
 	if (!p->group_line)
 		complain(p, p->line ? p->line : 1,
-			 "end of file without [Group], expected one");
+			 "the file has no [Group]: add that line at the top");
 	peers_check(p);
 	node_check(p);
 	times_check(p);
@@ -628,8 +669,29 @@ static bool is_text(struct parser *p, const char *text, size_t len)
 	return false;
 }
 
+/* A line that was refused may look right, because of a character that editors do not show. */
+static void invisible_tell(struct parser *p, const char *line, size_t len)
+{
+	static const char * const invisible[][2] = {
+		{ "\u00a0", "no-break space" },
+		{ "\u202f", "narrow no-break space" },
+		{ "\u200b", "zero-width space" },
+		{ "\ufeff", "byte-order mark" },
+	};
+	const char *at;
+	size_t i;
+
+	for (i = 0; i < ARRAY_LEN(invisible) && !p->stop; i++) {
+		at = memmem(line, len, invisible[i][0], strlen(invisible[i][0]));
+		if (at)
+			complain(p, p->line, "column %td has a %s: delete it", at - line + 1,
+				 invisible[i][1]);
+	}
+}
+
 static void lines_parse(struct parser *p, const char *text, size_t len)
 {
+	unsigned int errors;
 	const char *end;
 	char *line;
 	size_t n;
@@ -645,7 +707,10 @@ static void lines_parse(struct parser *p, const char *text, size_t len)
 			p->stop = true;
 			break;
 		}
+		errors = p->errors;
 		line_parse(p, line);
+		if (p->errors > errors)
+			invisible_tell(p, text, n);
 		free(line);
 	}
 }

@@ -295,7 +295,7 @@ int raft_conf_node(struct raft_conf *conf, FILE *err)
 	i = raft_conf_here(conf, 0);
 	if (i == conf->n_peers) {
 		fprintf(err,
-			"%s:%u: no [Peer] has an address of this machine, expected one, or Node = NUMBER here, or --node NUMBER\n",
+			"%s:%u: no [Peer] has an address of this machine: correct its Address, or join a running group with raftctl join NAME HOST\n",
 			conf->file, conf->node_line);
 		return -EINVAL;
 	}

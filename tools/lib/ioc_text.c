@@ -57,7 +57,7 @@ static const char *start_text(int error)
 	case -ESTALE:
 		return "it belongs to another group or node, or a snapshot to another log";
 	case -EXDEV:
-		return "it began with other [Peer] ids or roles: restore them, use raftctl member";
+		return "the [Peer] list has changed: the log began with other [Peer] ids or roles.  Undo that, then use raftctl member";
 	case -ENODATA:
 		return "the log begins after the end of the snapshots: are they the right ones?";
 	case -EADDRINUSE:
@@ -97,7 +97,7 @@ static const char *propose_text(int error)
 	return NULL;
 }
 
-#define NOT_STATE_GROUP	"only root and the group of users in StateGroup speak for the state machine"
+#define NOT_STATE_GROUP	"only root and members of StateGroup may act as the state machine"
 
 static const char *applied_text(int error)
 {
@@ -126,9 +126,9 @@ static const char *snapshot_text(int error)
 	case -EILSEQ:
 		return "the snapshot is damaged";
 	case -EINVAL:
-		return "this index is not applied here or was dropped, or this is no regular file";
+		return "this index is not applied here or was dropped, or this is not a regular file";
 	case -EIO:
-		return "a file of it cannot be read or written, or the group has failed here";
+		return "a snapshot file cannot be read or written, or the group has failed here";
 	case -EINTR:
 		return "interrupted";
 	case -ENODATA:
@@ -153,8 +153,8 @@ static const char *order_text(enum raft_ioc_op op, int error)
 		return "the kernel refused an argument; dmesg may say which";
 	case -EBUSY:
 		return op == RAFT_OP_TRANSFER ?
-		       "a transfer that was asked here is under way" :
-		       "a change that was asked here is under way";
+		       "this node's previous transfer is still under way" :
+		       "this node's previous change is still under way";
 	case -ENOTCONN:
 		return "this node is not a member of the group";
 	case -EPERM:
@@ -371,7 +371,7 @@ static const char *any_text(enum raft_ioc_op op, int error)
 		       NULL;
 	case -EMEDIUMTYPE:
 		return RAFT_DEVICE
-			" is a plain file, no device: move it away and load the module anew";
+			" is a plain file, not a device: move it away and reload the module";
 	case -EPERM:
 	case -EACCES:
 		return op == RAFT_OP_OPEN ?
@@ -383,7 +383,7 @@ static const char *any_text(enum raft_ioc_op op, int error)
 		return "the group was stopped";
 	case -E2BIG:
 	case -ENOTTY:
-		return "raftctl and the module do not know each other's version";
+		return "raftctl and the module have incompatible versions";
 	case -ENOLINK:
 		return "no leader is known";
 	case -ETIMEDOUT:

@@ -156,7 +156,7 @@ int ctl_attach(const char *group, int flags, int *fd)
 
 	*fd = -1;
 	if (group && !raft_name_valid(group))
-		return ctl_usage("\"%s\" is no name of a group", group);
+		return ctl_usage("\"%s\" is not a valid group name", group);
 	ret = raft_ioc_open(flags);
 	if (ret < 0)
 		return ctl_fail(RAFT_OP_OPEN, ret, group, NULL);
@@ -252,7 +252,7 @@ int ctl_group_arg(int argc, char **argv, const char **group)
 		*group = argv[optind++];
 	}
 	if (optind < argc)
-		return ctl_usage("\"%s\" is too much, expected one group at most",
+		return ctl_usage("unexpected argument \"%s\", expected one group at most",
 				 argv[optind]);
 	return CTL_OK;
 }

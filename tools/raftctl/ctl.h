@@ -259,6 +259,7 @@ struct ctl_up_options {
 	uint32_t wait_ms;
 };
 
+int ctl_bootstrap_known(int fd, const struct raft_conf *conf);
 int ctl_up_conf(const struct raft_conf *conf,
 		const struct ctl_up_options *opt);
 

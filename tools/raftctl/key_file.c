@@ -52,6 +52,10 @@ static const char *key_read(struct raft_ioc_key *key, uint32_t *id, const char *
 		*id = 0;
 		return NULL;
 	}
+	if (memmem(text, len, "\xc2\xa0", 2))
+		return "a no-break space, as copied from a web page: delete it";
+	if (*text == '"' || *text == '\'')
+		return "a key in quotes: delete them";
 	if (sodium_base642bin(key->key, sizeof(key->key), text, len, NULL, &bytes, NULL,
 			      sodium_base64_VARIANT_ORIGINAL) || bytes != sizeof(key->key))
 		return "neither a key nor none, " EXPECTED;
@@ -144,8 +148,8 @@ static int unsafe(const char *file, const struct stat *st, FILE *err)
 		fprintf(err, "%s: belongs to user %u, expected root: chown root\n", file,
 			st->st_uid);
 	else if (st->st_mode & 077)
-		fprintf(err, "%s: mode %04o lets others in, expected 0600: chmod 600\n", file,
-			st->st_mode & 07777);
+		fprintf(err, "%s: mode %04o is %s by others: chmod 600\n", file,
+			st->st_mode & 07777, st->st_mode & 044 ? "readable" : "accessible");
 	else
 		return 0;
 	return -EPERM;

@@ -35,7 +35,7 @@ int ctl_genkey(int argc, char **argv)
 	if (getopt_long(argc, argv, "", options, NULL) != -1)
 		return CTL_USAGE;
 	if (optind != argc)
-		return ctl_usage("genkey: \"%s\" is too much, the key goes to stdout",
+		return ctl_usage("genkey: unexpected argument \"%s\"; the key goes to stdout",
 				 argv[optind]);
 	if (getrandom(key, sizeof(key), 0) != sizeof(key)) {
 		ctl_warn("no random bytes: %s", strerror(errno));
@@ -46,7 +46,7 @@ int ctl_genkey(int argc, char **argv)
 	sodium_memzero(key, sizeof(key));
 	sodium_memzero(text, sizeof(text));
 	if (!fstat(STDOUT_FILENO, &st) && S_ISREG(st.st_mode) && st.st_mode & 077)
-		ctl_warn("others can read this file: chmod 600, and umask 077 before the next");
+		ctl_warn("the key file is readable by others: chmod 600");
 	return CTL_OK;
 }
 
@@ -71,7 +71,7 @@ int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyri
 	if (!raft_conf_keys(conf, node, path, sizeof(path)) &&
 	    !raft_keyring_load(ring, path, stderr))
 		return CTL_OK;
-	return ctl_usage("%s:%u: the file of Keys cannot be used; nothing was started or changed",
+	return ctl_usage("%s:%u: cannot use the key file; nothing was started or changed",
 			 conf->file, conf->keys_line);
 }
 
@@ -162,7 +162,7 @@ bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring 
 		if (!speaks_here(st, p))
 			continue;
 		if (p->heard_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
-			ctl_warn("%s: node %u is silent: it needs this file of keys before it starts",
+			ctl_warn("%s: no answer from node %u: does it have this key?",
 				 st->name, p->id);
 		} else if (p->key != ring->id[0]) {
 			ctl_warn("%s: node %u sends with the key %s, not with %s", st->name, p->id,

@@ -80,7 +80,7 @@ static int there_open(struct raft_logfile *log, const char *path)
 }
 
 /* A file in the place of a device would be in memory, and gone at the next boot. */
-static bool names_device(const char *path)
+bool raft_logfile_names_device(const char *path)
 {
 	return !strncmp(path, "/dev/", strlen("/dev/")) &&
 	       strncmp(path, "/dev/shm/", strlen("/dev/shm/"));
@@ -92,7 +92,7 @@ static int file_open(struct raft_logfile *log, const char *path, bool make)
 
 	if (ret != -ENOENT || !make)
 		return ret;
-	if (names_device(path))
+	if (raft_logfile_names_device(path))
 		return -ENODEV;
 	ret = raft_logfile_dir_make(path);
 	if (ret)
@@ -128,7 +128,7 @@ static int file_fill(int fd, uint64_t size)
 }
 
 /* Whether there are only zeros; a log shows that it is one in its first KiB. */
-static int zeros_only(int fd, uint64_t size, bool *blank)
+int raft_logfile_is_blank(int fd, uint64_t size, bool *blank)
 {
 	unsigned char *buf;
 	uint64_t pos = 0;
@@ -227,7 +227,7 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 	if (!ret && raft_logfile_is_slot(log->fd))
 		ret = -EBUSY;
 	if (!ret)
-		ret = zeros_only(log->fd, log->size, &log->blank);
+		ret = raft_logfile_is_blank(log->fd, log->size, &log->blank);
 	if (ret)
 		return ret;
 	if (log->size < RAFT_LOG_MIN && (!log->blank || size < RAFT_LOG_MIN))

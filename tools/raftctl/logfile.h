@@ -29,6 +29,8 @@ int raft_logfile_open(struct raft_logfile *log, const char *path,
 		      uint64_t size);
 int raft_logfile_read(struct raft_logfile *log, const char *path);
 bool raft_logfile_is_copy_on_write(int fd);
+bool raft_logfile_names_device(const char *path);
+int raft_logfile_is_blank(int fd, uint64_t size, bool *blank);
 bool raft_logfile_is_slot(int fd);
 int raft_logfile_dir_make(const char *path);
 int raft_logfile_dir_sync(const char *path);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * showconf.c - a running group as a file, and a file as good or bad.
+ * showconf.c - a running group as a file.
  */
 #include "ctl.h"
 
@@ -114,61 +114,5 @@ int ctl_showconf(int argc, char **argv)
 		return code;
 	group_print(&snap.st);
 	peers_print(&snap);
-	return CTL_OK;
-}
-
-static void conf_describe(const char *path, const struct raft_conf *conf)
-{
-	unsigned int i, voters, learners = 0;
-
-	for (i = 0; i < conf->n_peers; i++)
-		learners += conf->peers[i].learner;
-	voters = conf->n_peers - learners;
-	printf("%s: good: group %s, id 0x%016llx, %u voter%s, %u learner%s",
-	       path, conf->name, (unsigned long long)conf->group_id,
-	       voters, voters == 1 ? "" : "s", learners,
-	       learners == 1 ? "" : "s");
-	if (conf->node)
-		printf(", node %u\n", conf->node);
-	else
-		puts(", any node");
-	if (voters > 1 && !(conf->settings.flags & RAFT_START_BOOTSTRAP_ALL))
-		ctl_warn("%s: recommended: Bootstrap = all in [Group], so that reinstalled nodes cannot begin a second group",
-			 path);
-	if (*conf->name == '-')
-		ctl_warn("%s: a command takes this name only behind --, such as raftctl up -- %s",
-			 path, conf->name);
-}
-
-/**
- * ctl_checkconf() - raftctl checkconf NAME|FILE [--node N]
- * @argc: as main's
- * @argv: as main's
- *
- * Return: an exit code.
- */
-int ctl_checkconf(int argc, char **argv)
-{
-	static const struct option options[] = {
-		{ "node", required_argument, NULL, 'n' },
-		{ }
-	};
-	struct raft_conf conf;
-	char path[PATH_MAX];
-	uint64_t node = 0;
-	int c;
-
-	while ((c = getopt_long(argc, argv, "n:", options, NULL)) != -1)
-		if (c != 'n' ||
-		    ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &node))
-			return CTL_USAGE;
-	if (optind + 1 != argc)
-		return ctl_usage("checkconf: expected one NAME or FILE");
-	if (raft_conf_path(argv[optind], path, sizeof(path)))
-		return ctl_usage("checkconf: \"%s\" is neither a name of a group nor a path",
-				 argv[optind]);
-	if (raft_conf_load(&conf, path, node, stderr))
-		return CTL_USAGE;
-	conf_describe(path, &conf);
 	return CTL_OK;
 }

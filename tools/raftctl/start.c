@@ -105,7 +105,7 @@ static int options_read(int argc, char **argv, struct ctl_up_options *opt,
 	if (optind + 1 != argc)
 		return ctl_usage("start: expected one NAME");
 	if (!raft_name_valid(argv[optind]))
-		return ctl_usage("start: \"%s\" is no name of a group", argv[optind]);
+		return ctl_usage("start: \"%s\" is not a valid group name", argv[optind]);
 	return CTL_OK;
 }
 

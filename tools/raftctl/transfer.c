@@ -56,7 +56,7 @@ int ctl_transfer(int argc, char **argv)
 	    ctl_u64_parse("ID", argv[optind++], 1, UINT32_MAX, &target))
 		return CTL_USAGE;
 	if (optind < argc)
-		return ctl_usage("\"%s\" is too much, expected one ID at most",
+		return ctl_usage("unexpected argument \"%s\", expected one ID at most",
 				 argv[optind]);
 	code = ctl_attach(group, O_RDWR, &fd);
 	if (code)

@@ -97,7 +97,8 @@ static void module_load(const char *path)
 		 path ? path : "raft");
 }
 
-static int bootstrap_check(int fd, const struct raft_conf *conf)
+/* Return CTL_OK, or explain that the loaded module does not support the Bootstrap setting. */
+int ctl_bootstrap_known(int fd, const struct raft_conf *conf)
 {
 	struct raft_ioc_features f;
 
@@ -299,7 +300,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		ret = running(fd, conf, path, opt);
 		goto close_device;
 	}
-	ret = ctl_own_address_check(conf) ?: bootstrap_check(fd, conf);
+	ret = ctl_own_address_check(conf) ?: ctl_bootstrap_known(fd, conf);
 	if (!ret && !ctl_keys_plain(ring)) {
 		ret = ctl_keys_known(fd, conf->name);
 		start.keys = (uintptr_t)ring->key;
@@ -370,7 +371,7 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	int ret;
 
 	if (raft_conf_path(file, path, sizeof(path)))
-		return ctl_usage("up: \"%s\" is neither a name of a group nor a path",
+		return ctl_usage("up: \"%s\" is neither a group name nor a path",
 				 file);
 	ret = raft_conf_load(&conf, path, node, stderr);
 	if (ret == -ENOENT)
@@ -548,7 +549,7 @@ int ctl_stop(int argc, char **argv)
 	if (ctl_group_arg(argc, argv, &group))
 		return CTL_USAGE;
 	if (group && raft_conf_name(group, name))
-		return ctl_usage("%s: \"%s\" is no name of a group", argv[0],
+		return ctl_usage("%s: \"%s\" is not a valid group name", argv[0],
 				 group);
 	if (group && all)
 		return ctl_usage("%s: expected one of %s and --all", argv[0], group);
