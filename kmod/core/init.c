@@ -159,6 +159,8 @@ int raft_log_load(struct raft *r, const struct raft_entry *e)
 		r->first_bare = r->log.last;
 	/* Remember the last configuration, which raft_start() will activate. */
 	if (config && c.index > r->snap.image.index) {
+		raft_membership_note_ids(r, &r->members.conf);
+		raft_membership_note_ids(r, &c);
 		r->members.conf = c;
 		r->members.was_member |= !!raft_member_of(&c, r->cfg.id);
 	}

@@ -184,6 +184,7 @@ struct raft_members_state {
 	struct raft_catch_up catch_up;	/* Leader: progress of the learner being promoted. */
 	struct raft_pending_voters pending;	/* Leader: a joint change waiting for its voters. */
 	u32 promote;		/* The learner that is being promoted to voter, or 0. */
+	u32 highest_id;		/* The highest node id in any configuration since the start. */
 	bool was_member;	/* This node has been a member at some time. */
 	void *spare_payload;	/* Buffer for the next configuration or change request, or NULL. */
 };

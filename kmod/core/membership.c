@@ -53,6 +53,29 @@ static void admit_member(struct raft *r, const struct raft_member *m)
 	}
 }
 
+/* Account for @c in raft_highest_id(). Its subject may be an initial member that was removed. */
+void raft_membership_note_ids(struct raft *r, const struct raft_membership *c)
+{
+	u32 i;
+
+	r->members.highest_id = max(r->members.highest_id, c->subject);
+	for (i = 0; i < c->n; i++)
+		r->members.highest_id = max(r->members.highest_id, c->m[i].id);
+}
+
+/*
+ * Return the highest id of a current or former member. A new node should get a higher one, because
+ * a removed machine may return. A snapshot remembers only the last RAFT_MAX_NODES removals.
+ */
+u32 raft_highest_id(const struct raft *r)
+{
+	u32 i, id = r->members.highest_id;
+
+	for (i = 0; i < RAFT_MAX_NODES; i++)
+		id = max(id, r->snap.image.left[i]);
+	return id;
+}
+
 /* Switch to configuration @c, which is copied. Called during a step or at startup. */
 void raft_membership_use(struct raft *r, const struct raft_membership *c)
 {
@@ -62,6 +85,7 @@ void raft_membership_use(struct raft *r, const struct raft_membership *c)
 
 	r->members.conf = *c;
 	r->members.promote = 0;
+	raft_membership_note_ids(r, c);
 	raft_identity_configured(r);
 	raft_for_each_peer(r, p)
 		if (!raft_member_of(c, p->id))

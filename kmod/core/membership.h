@@ -37,6 +37,7 @@ u32 raft_pending_voters_missing(const struct raft *r);
 void raft_pending_voters_clear(struct raft *r);
 
 /* membership.c */
+void raft_membership_note_ids(struct raft *r, const struct raft_membership *c);
 void raft_membership_use(struct raft *r, const struct raft_membership *c);
 bool raft_membership_read(struct raft_membership *c,
 			  const struct raft_entry *e, u64 index);

@@ -68,6 +68,8 @@ static int join_state(struct join_call *c)
 		return -EEXIST;
 	if (!st->member || st->reach)
 		return 0;
+	if (c->ioc->flags & RAFT_JOIN_WITNESS && !(st->flags & RAFT_MEMBER_WITNESS))
+		return -EEXIST;
 	if (st->flags & RAFT_MEMBER_LEARNER && !learner)
 		return st->flags & RAFT_MEMBER_PROMOTE ? 0 : -EEXIST;
 	return !st->joint && st->commit >= st->config_index;
@@ -148,7 +150,8 @@ static int join_try(struct join_call *c)
 		return -ENOMEM;
 	req->join.to = c->to;
 	req->join.to_len = c->to_len;
-	req->join.learner = c->ioc->flags & RAFT_JOIN_LEARNER;
+	req->join.op = c->ioc->flags & RAFT_JOIN_LEARNER ? RAFT_OP_ADD_LEARNER :
+		       c->ioc->flags & RAFT_JOIN_WITNESS ? RAFT_OP_ADD_WITNESS : RAFT_OP_JOIN;
 	err = raft_waiter_post(c->g->requests, &req->w);
 	if (!err)
 		err = join_wait(c, req, &most);
@@ -191,8 +194,10 @@ static const char *join_check(struct join_call *c)
 	struct raft_ioc_member m = c->ioc->via;
 	const char *why;
 
-	if (c->ioc->flags & ~RAFT_JOIN_LEARNER)
+	if (c->ioc->flags & ~(RAFT_JOIN_LEARNER | RAFT_JOIN_WITNESS))
 		return "flags: unknown flag";
+	if (c->ioc->flags == (RAFT_JOIN_LEARNER | RAFT_JOIN_WITNESS))
+		return "flags: both learner and witness";
 	if (m.id || m.flags)
 		return "via: its id or its flags are not 0";
 	/* Whoever it is. */

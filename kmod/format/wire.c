@@ -213,7 +213,8 @@ static u32 type_entries(const struct raft_wire_header *h)
 {
 	if (h->type == RAFT_MSG_APPEND)
 		return RAFT_MAX_BATCH;
-	if (h->type == RAFT_MSG_SNAPSHOT || h->type == RAFT_MSG_JOIN)
+	if (h->type == RAFT_MSG_SNAPSHOT || h->type == RAFT_MSG_JOIN ||
+	    h->type == RAFT_MSG_JOIN_RESP)
 		return 1;
 	if (h->type != RAFT_MSG_FORWARD || h->flags & RAFT_MSG_TRANSFER)
 		return 0;
@@ -227,6 +228,8 @@ static bool entry_fits(const struct raft_wire_header *h, u8 type)
 		return type == RAFT_ENTRY_CHANGE;
 	if (h->type == RAFT_MSG_SNAPSHOT)
 		return type == RAFT_ENTRY_CHUNK;
+	if (h->type == RAFT_MSG_JOIN_RESP)
+		return type == RAFT_ENTRY_COMMAND;
 	if (type == RAFT_ENTRY_COMMAND || type == RAFT_ENTRY_OPEN)
 		return true;
 	return h->type == RAFT_MSG_APPEND &&

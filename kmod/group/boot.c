@@ -346,6 +346,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		.initial = initial_sum(&g->params),
 	};
 	struct raft_wal_boot boot = {};
+	struct raft_wal_stat stat;
 	int err;
 
 	if (params.wall_clock > RAFT_MAX_DATE)
@@ -360,6 +361,8 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 		g->wal = NULL;
 		return err;
 	}
+	raft_wal_stat(g->wal, &stat);
+	p->requests.log_size = stat.size;
 	g->machine.known = boot.stateful;
 	g->incarnation = boot.incarnation;
 	p->link.incarnation = boot.incarnation;

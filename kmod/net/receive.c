@@ -312,12 +312,16 @@ static struct raft_net_peer *find_peer(const struct raft_net_rx *rx,
 	return peer;
 }
 
-/* A change that adds the sender, and nothing else. */
+/* A single change that adds the sender, or that removes the node which the sender replaces. */
 static bool is_join(const struct raft_change *c, u32 id)
 {
-	return c->n == 1 && !c->joint && c->item[0].m.id == id &&
-	       (c->item[0].op == RAFT_OP_JOIN ||
-		c->item[0].op == RAFT_OP_ADD_LEARNER);
+	u32 op = c->item[0].op;
+
+	if (c->n != 1 || c->joint)
+		return false;
+	if (c->item[0].m.id != id)
+		return op == RAFT_OP_REMOVE;
+	return op == RAFT_OP_JOIN || op == RAFT_OP_ADD_LEARNER || op == RAFT_OP_ADD_WITNESS;
 }
 
 static enum raft_wire_error decode_join(struct raft_net_rx *rx,

@@ -4,9 +4,9 @@
  *
  * Has the messages of both sides: the node that wants to join, and the member that it asks.
  * JOIN carries no term, and its receiver is whichever node has the address.  The core never sees
- * it.  The member makes a change of it, as if its own operator had asked for one: RAFT_OP_JOIN or
- * RAFT_OP_ADD_LEARNER.  The core passes that to the leader.  Neither changes a node that is a
- * member already.
+ * it.  The member makes a change of it, as if its own operator had asked for one: RAFT_OP_JOIN,
+ * RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS.  The core passes that to the leader.  None of them
+ * changes a node that is a member already.
  *
  *	the node                     the member
  *	JOIN                   ->
@@ -19,11 +19,15 @@
  * JOIN does nothing, and the node gets answers at the address that it sends from.  If a message is
  * lost, the node asks again (dev/ioctl_join.c).  It sees in its own log that it has joined.
  *
+ * Before its node exists, raftctl sends two kinds of JOIN itself: a query (format/join_info.h), and
+ * a RAFT_OP_REMOVE for the dead node that it replaces.
+ *
  * Context: the owner thread.  Allocates nothing.
  */
 #include <linux/err.h>
 #include <linux/ktime.h>
 
+#include "format/join_info.h"
 #include "internal.h"
 #include "lib/address.h"
 #include "lib/printk.h"
@@ -37,7 +41,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 	u32 id = rq->link->node_id;
 	struct raft_change c = {
 		.n = 1,
-		.item[0].op = a->learner ? RAFT_OP_ADD_LEARNER : RAFT_OP_JOIN,
+		.item[0].op = a->op,
 		.item[0].m.id = id,
 	};
 	struct raft_entry e = {
@@ -91,9 +95,10 @@ void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
 	}
 }
 
-static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner,
-			  int error)
+static void send_answer(struct raft_requests *rq, struct raft_joiner *joiner, int error,
+			const struct raft_join_info *info)
 {
+	static const struct raft_entry e = { .type = RAFT_ENTRY_COMMAND, .len = sizeof(*info) };
 	struct raft_msg m = {
 		.type = RAFT_MSG_JOIN_RESP,
 		.flags = error ? RAFT_MSG_REJECT : 0,
@@ -103,9 +108,67 @@ static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner,
 		.ack_seq = joiner->seq,
 		.error = (u64)-error,
 		.ticket = ktime_get_ns(),
+		.n_entries = !!info,
 	};
 
-	raft_net_send_to(rq->link, &m, NULL, NULL, &joiner->from, joiner->from_len);
+	raft_net_send_to(rq->link, &m, info ? &e : NULL, info, &joiner->from, joiner->from_len);
+}
+
+static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner, int error)
+{
+	send_answer(rq, joiner, error, NULL);
+}
+
+/* Returns 0 if this node serves machines that have no node yet, or the reason why not. */
+static int check_open(struct raft_requests *rq)
+{
+	if (rq->failed)
+		return -EIO;
+	if (!raft_member_of(raft_membership(rq->core), rq->link->node_id))
+		return -ENOTCONN;
+	return rq->settings->flags & RAFT_START_NO_JOIN ? -EACCES : 0;
+}
+
+/* The answer is only 40 bytes longer than the query, so it is useless for amplification. */
+static noinline_for_stack void answer_query(struct raft_requests *rq, struct raft_joiner *joiner)
+{
+	struct raft_join_info info = {
+		.leader = cpu_to_le32(rq->link->st->leader),
+		.highest_id = cpu_to_le32(raft_highest_id(rq->core)),
+		.election_timeout_ms = cpu_to_le32(rq->settings->election_timeout_ms),
+		.heartbeat_ms = cpu_to_le32(rq->settings->heartbeat_ms),
+		.log_size = cpu_to_le64(rq->log_size),
+		.retain_entries = cpu_to_le64(rq->settings->retain_entries),
+		.retain_bytes = cpu_to_le64(rq->settings->retain_bytes),
+	};
+	int err = check_open(rq);
+
+	if (err) {
+		answer_joiner(rq, joiner, err);
+		return;
+	}
+	raft_membership_encode(raft_membership(rq->core), info.members);
+	send_answer(rq, joiner, -EAGAIN, &info);
+}
+
+/*
+ * Returns 1 if the removal of node @id is to begin, or why not.  A mistyped id must not cost the
+ * group a running node, and only the leader hears from all nodes.
+ */
+static int consider_removal(struct raft_requests *rq, u32 id)
+{
+	const struct raft_net_peer *peer = raft_net_peer_find(&rq->link->peers, id);
+	u64 timeout = (u64)rq->settings->election_timeout_ms * NSEC_PER_MSEC;
+	int err = check_open(rq);
+
+	if (err)
+		return err;
+	if (rq->link->st->role != RAFT_LEADER)
+		return -EAGAIN;
+	if (id == rq->link->node_id ||
+	    (peer && peer->heard && ktime_get_ns() - peer->heard < timeout))
+		return -EISCONN;
+	return rq->joiner.id || raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE) ? -EBUSY : 1;
 }
 
 /*
@@ -164,18 +227,28 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		.from = *in->from,
 		.from_len = in->from_len,
 	};
+	const struct raft_change_item *item = &in->change->item[0];
 	int result = -EAGAIN;
 
+	if (m->index == RAFT_JOIN_QUERY) {
+		answer_query(rq, &joiner);
+		return false;
+	}
 	/* A node without a valid ticket only gets one. */
 	if (m->to_inc == rq->link->incarnation &&
 	    ktime_get_ns() - m->ack_seq < JOIN_TICKET_NS)
-		result = consider_joiner(rq, in->change, &joiner);
+		result = item->op == RAFT_OP_REMOVE ? consider_removal(rq, item->m.id) :
+						      consider_joiner(rq, in->change, &joiner);
 	if (result <= 0) {
 		answer_joiner(rq, &joiner, result);
 		return false;
 	}
 	/* Log it once for each boot of the node, however often it asks. */
-	if (rq->joiner.incarnation != joiner.incarnation)
+	if (rq->joiner.incarnation != joiner.incarnation && item->op == RAFT_OP_REMOVE)
+		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
+					"%s: %pISc asks to replace node %u\n",
+					rq->link->name, &joiner.from, item->m.id);
+	else if (rq->joiner.incarnation != joiner.incarnation)
 		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
 					"%s: node %u at %pISpc asks to be let in\n",
 					rq->link->name, joiner.id, &joiner.from);

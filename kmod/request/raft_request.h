@@ -172,6 +172,7 @@ struct raft_joiner {
  * @decided: struct raft_waiter to be answered after the publication
  * @joiner: a node that wants to join through this member; its change is under way
  * @join_seq: number of the last JOIN, or answer to one
+ * @log_size: size of the log in bytes, which a joining machine adopts
  * @failed: @core has failed; the owner writes, anyone reads
  * @room: changes when a refused proposal is worth another try; anyone reads
  * @full: the last proposal was refused for lack of room; anyone reads
@@ -206,6 +207,7 @@ struct raft_requests {
 	struct list_head decided;
 	struct raft_joiner joiner;
 	u64 join_seq;
+	u64 log_size;
 	bool failed;
 	u64 room;
 	bool full;
@@ -259,7 +261,7 @@ struct raft_proposing {
  * struct raft_join_ask - this node asks a member to let it join
  * @to: address of the member
  * @to_len: bytes of @to in use
- * @learner: join as a learner, and stay one
+ * @op: RAFT_OP_JOIN, RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS
  * @seq: number of the last JOIN
  * @ticket: number from the member, which proves that this node gets its answers.  0: none yet
  * @to_inc: boot of the member that gave @ticket
@@ -270,7 +272,7 @@ struct raft_proposing {
 struct raft_join_ask {
 	struct sockaddr_storage to;
 	int to_len;
-	bool learner;
+	u8 op;
 	u64 seq;
 	u64 ticket;
 	u64 to_inc;

@@ -19,5 +19,7 @@ $(call guest_program,module-stamp,stamp.c,tools/lib/env/crc32c.c)
 $(call guest_program,module-stranger,stranger.c,$(PLAIN_CORE_SRC),-lsodium)
 $(call guest_program,module-outsider,outsider.c,$(PLAIN_CORE_SRC),-lsodium)
 $(call guest_program,history,history*.c,$(RAFTKO_DEVICE_SRC) $(TEXT_SRC) $(LINCHECK_SRC),-pthread)
+$(call guest_program,module-kill.so,kill.c,,-shared)
+$(call objects,plain,tests/module/progs/kill.c): FILE_FLAGS := -fPIC
 # Static, so that it also runs in a guest that has only busybox.
 $(call guest_program,badinput,badinput*.c,,-static)

@@ -197,6 +197,27 @@ t_stays() {
 t "one stays old while members, leaders and snapshots change: linearizable" t_stays 4
 tell
 
+# with_token I OPTION...: today's raftctl joins on a machine without files.
+with_token() { ctl "$1" join g "${@:2}" --token-file "$TMP/token" --log-size 8M; }
+t_token() {
+	local i
+	start released released today
+	ctl 3 token "$RAFT_DIR/g.conf" >"$TMP/token"
+	mkdir -p /etc/raft /var/lib/raft
+	for i in 4 5; do
+		machine $i
+		programs $i today
+		ns $i sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
+	done
+	lead 1
+	refused 2 'choose an unused one with --node' with_token 4 10.77.0.2
+	refused 1 'node 1 runs a version without --replace' with_token 4 10.77.0.3 --replace 2
+	with_token 4 10.77.0.2 --node 4
+	with_token 5 10.77.0.3 --witness
+	is "$(ctl 1 member list g | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter 4 voter 5 witness" "the members"
+}
+t "machines join with a token under an old leader" t_token 5
+
 make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
 
 # Each version leads once and sends a snapshot to the other. Then the old clients get a new module.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deb.sh - the Debian packages: built, and as lintian wants them. TAP on stdout.
 #
-#   deb.sh [--long]     also installed, upgraded and removed in fresh systems: deb-system.sh
+#   deb.sh [--long]     also installed, upgraded and removed in fresh systems: deb-system.sh and deb-cluster.sh
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -39,4 +39,5 @@ is "$rc" 0 "packages with a later version"
 cp build/deb/*.deb build/deb-module/*.deb $packages/new/
 [ $tap_failures = 0 ] || exit 1
 for suite in bookworm trixie; do tap_include '' tests/tools/deb-system.sh $suite; done
+tap_include cluster tests/tools/deb-cluster.sh
 tap_done

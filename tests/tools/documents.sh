@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # documents.sh - raftctl understands each command that README and documents show, and the
-# configuration in the quick start is valid. TAP on stdout.
+# configuration in raft.conf(5) is valid. TAP on stdout.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/lib.sh"
 cd "$tmp" || exit 2
 
-sed -n '/^    cat > .*demo.conf/,/^    END/p' "$top/Documentation/quick-start.rst" | sed '1d;$d;s/^    //' >demo.conf
+sed -n '/^\[Group\]/,/^\.Ed/{/^\.Ed/!{/^Log /!p}}' "$top/tools/raftctl/raft.conf.5" >demo.conf
 run ctl checkconf "$tmp/demo.conf" --node 1
-is "$rc" 0 "the configuration in the quick start"
+is "$rc" 0 "the configuration in raft.conf(5)"
 
 # Of the examples, which are indented, without comments and what is the shell's.
-# Not those with lead, which would run a service and set an address on this machine.
+# Not those with lead, create, join or restore, which would change this machine: the guests run them.
 # shellcheck disable=SC2016 # the documents say $(
 sed -e :a -e '/\\$/{N;s/\\\n//;ba}' "$top"/README.md "$top"/Documentation/{,*/}*.rst | grep -E '^ {3,}' |
-	grep -vE '`|raftctl lead|^ *raftctl: ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
+	grep -vE '`|raftctl (lead|create|join|restore)|^ *raftctl: ' | sed "s,/etc/raft/demo.key,$tmp/demo.key," | sed 's/  *#.*//; s/"$([^)]*)"/1/' |
 	grep -oE '\braftctl [^&|;>()]*' | sed 's/ *$//' | sort -u >commands
 ( umask 077; ctl genkey >demo.key )
 n=0
@@ -27,8 +27,7 @@ while read -r _ line; do
 	# shellcheck disable=SC2086
 	run timeout 1 env LD_PRELOAD="$top/build/standin.so" "$top/build/raftctl" $line </dev/null
 	n=$((n + 1))
-	# A new node's file is another one.
-	[ "$rc" != 2 ] || grep -q 'not for a new node' err || is "$(cat err)" "" "raftctl $line"
+	[ "$rc" != 2 ] || is "$(cat err)" "" "raftctl $line"
 done <commands
 if [ $n -gt 20 ]; then is 0 0 "$n commands in documents"; else is $n "more than 20" "commands in documents"; fi
 tap_done

@@ -44,7 +44,7 @@ static u8 entry_type(const struct raft_msg *m, u32 i)
 		return RAFT_ENTRY_CHANGE;
 	if (m->type == RAFT_MSG_SNAPSHOT)
 		return RAFT_ENTRY_CHUNK;
-	if (m->type == RAFT_MSG_FORWARD)
+	if (m->type == RAFT_MSG_FORWARD || m->type == RAFT_MSG_JOIN_RESP)
 		return RAFT_ENTRY_COMMAND;
 	return i ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_NOOP;
 }
@@ -435,8 +435,9 @@ static void test_join(void)
 	   "refused: the answer to a join with a term");
 	m = resp;
 	m.n_entries = 1;
-	ok(refusal(SELF, &m) == RAFT_WIRE_FIELD,
-	   "refused: the answer to a join with an entry");
+	ok(!refusal(SELF, &m), "the answer to a join describes the group in an entry");
+	m.n_entries = 2;
+	ok(refusal(SELF, &m) == RAFT_WIRE_LIMIT, "refused: the answer to a join with two entries");
 	m = join;
 	m.n_entries = 2;
 	ok(refusal(0, &m) == RAFT_WIRE_LIMIT, "refused: a join of two");

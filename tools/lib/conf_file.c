@@ -72,11 +72,23 @@ static ssize_t file_read(const char *file, char *buf, size_t size)
 int raft_conf_load(struct raft_conf *conf, const char *file, uint32_t node,
 		   FILE *err)
 {
+	char *text;
+	int ret = raft_conf_load_text(conf, file, node, &text, err);
+
+	free(text);
+	return ret;
+}
+
+/* Like raft_conf_load(), but also return the file's text in @copy, which the caller must free. */
+int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node, char **copy,
+			FILE *err)
+{
 	char name[RAFT_NAME_LEN];
 	ssize_t len;
 	char *text;
 	int ret;
 
+	*copy = NULL;
 	if (raft_conf_name(file, name)) {
 		fprintf(err,
 			"%s: not the name of a group, expected 1 to %d letters, digits, '-', '_' or '.' before \".conf\"\n",
@@ -97,11 +109,12 @@ int raft_conf_load(struct raft_conf *conf, const char *file, uint32_t node,
 			file);
 		ret = -EINVAL;
 	} else {
+		text[len] = '\0';
 		raft_conf_init(conf, name);
 		ret = raft_conf_parse(conf, file, text, len, node, err) ?
 		      -EINVAL : 0;
 	}
-	free(text);
+	*copy = text;
 	return ret;
 }
 

@@ -466,18 +466,18 @@ int raft_ioc_set(int fd, struct raft_ioc_set *set)
  * raft_ioc_join() - have this blank node added to its group
  * @fd: the device, attached, open for writing
  * @via: where a member listens; its id and flags are not looked at
- * @learner: without a vote
+ * @flags: RAFT_JOIN_*
  * @timeout_ms: as in raft_ioc_members()
  * @result: outcome, and what the member said (out)
  *
  * Return: 0 or a negative errno, which means what @result->outcome says.
  */
-int raft_ioc_join(int fd, const struct raft_ioc_member *via, bool learner,
+int raft_ioc_join(int fd, const struct raft_ioc_member *via, uint32_t flags,
 		  uint32_t timeout_ms, struct raft_ioc_join *result)
 {
 	memset(result, 0, sizeof(*result));
 	result->size = sizeof(*result);
-	result->flags = learner ? RAFT_JOIN_LEARNER : 0;
+	result->flags = flags;
 	result->via = *via;
 	result->via.id = 0;
 	result->via.flags = 0;

@@ -74,7 +74,7 @@ int raft_ioc_transfer(int fd, uint32_t target, uint32_t timeout_ms,
 int raft_ioc_read(int fd, uint32_t flags, uint32_t timeout_ms,
 		  uint64_t *index);
 int raft_ioc_set(int fd, struct raft_ioc_set *set);
-int raft_ioc_join(int fd, const struct raft_ioc_member *via, bool learner,
+int raft_ioc_join(int fd, const struct raft_ioc_member *via, uint32_t flags,
 		  uint32_t timeout_ms, struct raft_ioc_join *result);
 
 /* ioc_text.c */

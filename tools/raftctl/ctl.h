@@ -130,6 +130,8 @@ int ctl_transfer(int argc, char **argv);	/* transfer.c */
 int ctl_read(int argc, char **argv);		/* read.c */
 int ctl_set(int argc, char **argv);		/* set.c */
 int ctl_sync(int argc, char **argv);		/* set.c */
+int ctl_create(int argc, char **argv);		/* create.c */
+int ctl_token(int argc, char **argv);		/* token.c */
 int ctl_join(int argc, char **argv);		/* join.c */
 int ctl_snap(int argc, char **argv);	/* snapshot.c */
 int ctl_backup(int argc, char **argv);		/* backup.c */

@@ -1,205 +1,213 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * join.c - a new node comes into a group that runs.
- *
- * Starts the node blank, if it does not run; the kernel asks the member and
- * waits.  What is here is the file, the address and the words.
+ * join.c - raftctl join: its command line, and the configuration or token that names the group.
  */
-#include "ctl.h"
+#include "join.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../lib/conf.h"
-#include "key.h"
-
-#define TELL_MS		5000	/* so long nobody asks why it takes its time */
-#define TELL_MS_MAX	600000
-
-/**
- * struct join_args - the command line
- * @address: where a member listens, as it was given
- * @via: the same
- * @learner: without a vote
- * @timeout_ms: how long to wait until it is a member
- * @up: how to start
- */
-struct join_args {
-	const char *address;
-	struct raft_ioc_member via;
-	bool learner;
-	uint32_t timeout_ms;
-	struct ctl_up_options up;
-};
-
-/* What is it that has not happened yet? */
-static void late(int fd, const struct raft_conf *conf, const struct join_args *args,
-		 const struct raft_ioc_join *result)
+static bool is_missing(const char *path)
 {
-	char words[RAFT_KEYS_WORDS];
-	struct raft_ioc_status st;
-	const char *why = NULL;
+	int fd = open(path, O_PATH | O_CLOEXEC);
 
-	if (!result->node) {
-		raft_ioc_status(fd, &st, NULL);
-		/* Who has another key hears nothing, not even that. */
-		ctl_warn("%s: no answer from %s: no member of group 0x%016llx is there, a packet filter is between, or it has another key (here: %s)",
-			 conf->name, args->address,
-			 (unsigned long long)conf->group_id,
-			 raft_keys_words(st.keys, st.n_keys, ", ", words));
-		return;
-	}
-	if (result->error)
-		why = raft_ioc_join_error((int)result->error);
-	ctl_warn("%s: not a member yet, it may become one: node %u says: %s",
-		 conf->name, result->node,
-		 why ? why : "under way; see raftctl status there");
-}
-
-/* Asks until the time is over, and says now and then why it is no member yet. */
-static int member_ask(int fd, const struct raft_conf *conf,
-		      const struct join_args *args)
-{
-	uint32_t left = args->timeout_ms, ms = TELL_MS;
-	struct raft_ioc_join result;
-	bool begun = false;
-	int ret;
-
-	for (;;) {
-		ms = ms < left ? ms : left;
-		ret = raft_ioc_join(fd, &args->via, args->learner, ms, &result);
-		if (!ret)
-			return CTL_OK;
-		if (ret != -ETIMEDOUT || result.outcome != RAFT_OUTCOME_UNKNOWN)
-			break;
-		late(fd, conf, args, &result);
-		begun |= result.node && !result.error;
-		if (left != RAFT_WAIT_FOREVER)
-			left -= ms;
-		if (!left)
-			return CTL_TIMEOUT;
-		if (ms < TELL_MS_MAX)
-			ms *= 2;
-	}
-	/* That member is out of it, but has passed on what was asked before. */
-	if (begun && (ret == -EIO || ret == -ENOTCONN))
-		result.outcome = RAFT_OUTCOME_UNKNOWN;
-	return ctl_outcome(RAFT_OP_JOIN_GROUP, result.outcome, ret, conf->name);
-}
-
-/* A group of this name runs.  It may be the one that this node is to leave for the new one. */
-static int running_check(int fd, const struct raft_conf *conf)
-{
-	struct raft_ioc_status st;
-	int ret = raft_ioc_status(fd, &st, NULL);
-
-	if (ret)
-		return ctl_fail(RAFT_OP_STATUS, ret, conf->name, NULL);
-	if (st.group_id == conf->group_id && st.node_id == conf->node)
-		return CTL_OK;
-	ctl_warn("%s: runs with another Id or Node than its file has: raftctl down %s first",
-		 conf->name, conf->name);
-	return CTL_FAILED;
-}
-
-static int group_join(const struct raft_conf *conf,
-		      const struct join_args *args)
-{
-	int fd, code;
-
-	fd = raft_ioc_open(O_RDWR);
-	code = fd >= 0 && !raft_ioc_attach(fd, conf->name) ? running_check(fd, conf) :
-	       ctl_up_conf(conf, &args->up);
-	if (fd >= 0)
-		close(fd);
-	if (!code)
-		code = ctl_attach(conf->name, O_RDWR, &fd);
-	if (code)
-		return code;
-	code = member_ask(fd, conf, args);
+	if (fd < 0)
+		return errno == ENOENT;
 	close(fd);
+	return false;
+}
+
+/* Does the file describe one node, as opposed to the group that its [Peer] sections list? */
+static bool describes_node(const struct raft_conf *conf)
+{
+	return conf->node && conf->listen_line && !conf->n_peers;
+}
+
+static int conf_read(struct join *j)
+{
+	free(j->text);
+	if (raft_conf_load_text(&j->conf, j->path, 0, &j->text, stderr))
+		return CTL_USAGE;
+	j->conf.node = j->args.node ?: j->conf.node;
+	return CTL_OK;
+}
+
+/* An existing file in /etc/raft is from an earlier attempt, and takes precedence over FILE. */
+static int own_conf_read(struct join *j, const char *own)
+{
+	uint64_t wanted = j->text ? j->conf.group_id : 0;
+
+	if (is_missing(own))
+		return CTL_OK;
+	snprintf(j->path, sizeof(j->path), "%s", own);
+	if (conf_read(j))
+		return CTL_USAGE;
+	if (wanted && wanted != j->conf.group_id)
+		return ctl_usage("%s belongs to another group: move it away", own);
+	return CTL_OK;
+}
+
+static int conf_find(struct join *j, const char *arg)
+{
+	char name[RAFT_NAME_LEN], own[PATH_MAX];
+	bool by_name;
+
+	if (raft_conf_path(arg, j->path, sizeof(j->path)) || raft_conf_name(j->path, name))
+		return ctl_usage("join: \"%s\" is neither a name of a group nor a path", arg);
+	by_name = strcmp(arg, j->path);
+	raft_conf_init(&j->conf, name);
+	setup_path(name, ".key", j->conf.keys);
+	if ((!by_name || !is_missing(j->path)) && conf_read(j))
+		return CTL_USAGE;
+	j->args.up.named = by_name || ctl_place_is_own_conf(name, j->path);
+	j->managed = !describes_node(&j->conf) ||
+		     (j->args.up.named && setup_conf_is_generated(j->text));
+	if (!j->managed)
+		return CTL_OK;
+	return setup_lock() ?: own_conf_read(j, setup_path(name, ".conf", own));
+}
+
+static bool lacks_key_file(const struct raft_conf *conf)
+{
+	char path[PATH_MAX];
+
+	return *conf->keys && !raft_conf_keys(conf, conf->node, path, sizeof(path)) &&
+	       is_missing(path);
+}
+
+/* A token never overrides existing files. */
+static int token_check(const struct join *j)
+{
+	struct raft_keyring ring;
+	uint32_t i;
+	int code;
+
+	if (j->text && j->conf.group_id != j->token.group_id)
+		return ctl_usage("%s: the token is for another group than %s.  To leave the old group, run raftctl down %s, and move its configuration, key, log and snapshots away",
+				 j->conf.name, j->path, j->conf.name);
+	if (lacks_key_file(&j->conf))
+		return CTL_OK;
+	code = ctl_keys_read(&j->conf, j->conf.node, &ring);
+	for (i = 0; i < ring.n && ring.id[i] != j->token.ring.id[0]; i++)
+		;
+	if (!code && i == ring.n)
+		code = ctl_usage("%s: %s does not have the token's key: move it away", j->conf.name,
+				 *j->conf.keys ? j->conf.keys : j->path);
+	raft_keyring_wipe(&ring);
 	return code;
 }
 
-static int conf_read(struct raft_conf *conf, const char *arg, char *path,
-		     size_t size, uint64_t node)
+static int credentials_read(struct join *j)
 {
-	if (raft_conf_path(arg, path, size))
-		return ctl_usage("join: \"%s\" is neither a name of a group nor a path",
-				 arg);
-	if (raft_conf_load(conf, path, node, stderr))
+	if (j->text && !j->args.token_file && !(j->managed && lacks_key_file(&j->conf)))
+		return setup_token_from_conf(&j->conf, &j->token);
+	return setup_token_read(j->args.token_file, &j->token) ?: token_check(j);
+}
+
+static int addresses_read(struct join *j)
+{
+	struct raft_ioc_member given;
+	int code = setup_host_resolve(j->args.host, j->token.port, &j->host);
+
+	if (code)
+		return code;
+	j->listen.port = j->host.address[0].port;
+	if (j->conf.listen_line && raft_addr_resolve(&j->conf.listen, &j->listen))
+		return ctl_usage("%s:%u: " CTL_NO_INTERFACE, j->path, j->conf.listen_line);
+	if (!j->args.address)
+		return CTL_OK;
+	code = setup_address_parse(j->args.address, j->listen.port, &given);
+	if (!code && describes_node(&j->conf) && memcmp(&given, &j->listen, sizeof(given)))
+		return ctl_usage("%s:%u: Listen differs from --address: change one of them",
+				 j->path, j->conf.listen_line);
+	j->listen = given;
+	return code;
+}
+
+static int option_parse(struct join_args *args, int c)
+{
+	switch (c) {
+	case 'n':
+		return ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &args->node);
+	case 'r':
+		return ctl_u64_parse("--replace", optarg, 1, UINT32_MAX, &args->replace);
+	case 't':
+		return ctl_ms_parse("--timeout", optarg, &args->timeout_ms);
+	case 's':
+		return setup_log_size_parse(optarg, &args->log_size);
+	case 'l':
+		args->up.log = optarg;
+		return CTL_OK;
+	case 'm':
+		args->up.module = optarg;
+		return CTL_OK;
+	case 'a':
+		args->address = optarg;
+		return CTL_OK;
+	case 'f':
+		args->token_file = optarg;
+		return CTL_OK;
+	case RAFT_JOIN_LEARNER:
+	case RAFT_JOIN_WITNESS:
+		if (args->role & ~c)
+			return ctl_usage("join: choose either --learner or --witness");
+		args->role = c;
+		return CTL_OK;
+	default:
 		return CTL_USAGE;
-	if (!conf->node)
-		return ctl_usage("%s:%u: [Group] without Node, expected one, or --node NUMBER",
-				 path, conf->node_line);
-	if (!conf->listen_line || conf->n_peers)
-		return ctl_usage("%s: not for a new node, expected Listen and no [Peer]",
-				 path);
-	return CTL_OK;
+	}
 }
 
-static int address_read(struct join_args *args, const char *text)
-{
-	struct raft_addr addr;
-	int ret;
-
-	args->address = text;
-	ret = raft_addr_parse(text, &addr);
-	if (!ret)
-		ret = raft_addr_resolve(&addr, &args->via);
-	if (ret == -ENODEV)
-		return ctl_usage("join: \"%s\": " CTL_NO_INTERFACE, text);
-	if (ret)
-		return ctl_usage("join: \"%s\", expected ADDRESS:PORT, such as 10.0.0.1:7000",
-				 text);
-	return CTL_OK;
-}
-
-enum { OPT_LEARNER = 256, OPT_MODULE };
-
-/**
- * ctl_join() - raftctl join NAME|FILE ADDRESS:PORT
- * @argc: as main's
- * @argv: as main's
- *
- * Return: an exit code.
- */
-int ctl_join(int argc, char **argv)
+static int args_parse(struct join_args *args, int argc, char **argv)
 {
 	static const struct option options[] = {
+		{ "token-file", required_argument, NULL, 'f' },
+		{ "address", required_argument, NULL, 'a' },
+		{ "replace", required_argument, NULL, 'r' },
+		{ "learner", no_argument, NULL, RAFT_JOIN_LEARNER },
+		{ "witness", no_argument, NULL, RAFT_JOIN_WITNESS },
 		{ "node", required_argument, NULL, 'n' },
 		{ "log", required_argument, NULL, 'l' },
+		{ "log-size", required_argument, NULL, 's' },
 		{ "timeout", required_argument, NULL, 't' },
-		{ "learner", no_argument, NULL, OPT_LEARNER },
-		{ "module", required_argument, NULL, OPT_MODULE },
+		{ "module", required_argument, NULL, 'm' },
+		/* Newer options have made these abbreviations ambiguous. */
+		{ "lo", required_argument, NULL, 'l' },
+		{ "t", required_argument, NULL, 't' },
 		{ }
 	};
-	struct join_args args = { .timeout_ms = RAFT_WAIT_FOREVER };
-	struct raft_conf conf;
-	char path[PATH_MAX];
-	uint64_t node = 0;
-	int c;
+	int c, i;
 
-	while ((c = getopt_long(argc, argv, "n:l:t:", options, NULL)) != -1) {
-		if (c == 'l')
-			args.up.log = optarg;
-		else if (c == OPT_LEARNER)
-			args.learner = true;
-		else if (c == OPT_MODULE)
-			args.up.module = optarg;
-		else if (c == 'n' ? ctl_u64_parse("--node", optarg, 1,
-						  UINT32_MAX, &node) :
-			 c != 't' || ctl_ms_parse("--timeout", optarg,
-						  &args.timeout_ms))
+	/* Check this first: other errors would quote the token, or send it to a name server. */
+	for (i = 1; i < argc; i++)
+		if (setup_token_is_in(argv[i]))
+			return ctl_usage("join: other users can read a command line: use --token-file FILE, or paste the token at the prompt");
+	while ((c = getopt_long(argc, argv, "n:l:t:", options, NULL)) != -1)
+		if (option_parse(args, c))
 			return CTL_USAGE;
-	}
 	if (optind + 2 != argc)
-		return ctl_usage("join: expected one NAME or FILE, and ADDRESS:PORT of a member");
-	if (conf_read(&conf, argv[optind], path, sizeof(path), node) ||
-	    address_read(&args, argv[optind + 1]))
-		return CTL_USAGE;
-	args.up.named = strcmp(argv[optind], path) || ctl_place_is_own_conf(conf.name, path);
-	return group_join(&conf, &args);
+		return ctl_usage("join: expected NAME or FILE, and the host name or ADDRESS:PORT of a member");
+	args->host = argv[optind + 1];
+	return CTL_OK;
+}
+
+/* raftctl join NAME|FILE HOST[:PORT] [OPTION...] */
+int ctl_join(int argc, char **argv)
+{
+	struct join j = { };
+	int code;
+
+	code = args_parse(&j.args, argc, argv) ?: conf_find(&j, argv[optind]) ?:
+	       credentials_read(&j) ?: addresses_read(&j);
+	if (!code) {
+		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
+		j.started_ns = raft_clock_ns();
+		code = describes_node(&j.conf) ? join_as_configured_node(&j) : join_as_new_node(&j);
+	}
+	raft_keyring_wipe(&j.token.ring);
+	free(j.text);
+	return code;
 }

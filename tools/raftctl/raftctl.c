@@ -28,13 +28,26 @@ static int help_run(int argc, char **argv);
 
 static const struct ctl_command commands[] = {
 	{ .help = "Set up and run a group" },
-	{ "join", ctl_join, "NAME|FILE ADDRESS:PORT [OPTION...]",
-	  "start a new node, and wait until it is a member",
-	  "ADDRESS:PORT        where any member listens\n"
-	  "--learner           as a learner, without a vote\n"
-	  "-n, --node N        this node, instead of Node in the file\n"
-	  "-l, --log PATH      its log, instead of Log in the file\n"
-	  "-t, --timeout T     default: no timeout\n"
+	{ "create", ctl_create, "NAME [OPTION...]",
+	  "create a group with this machine as its first node",
+	  "--address ADDRESS[:PORT]\n"
+	  "                    default: that of the default route, port 7000\n"
+	  "--log-size SIZE     default: 64M\n"
+	  "--module FILE       raft.ko, if modprobe does not find it\n" },
+	{ "token", ctl_token, "NAME|FILE", "print the secret token that join asks for", NULL },
+	{ "join", ctl_join, "NAME|FILE HOST[:PORT] [OPTION...]",
+	  "add this machine to a group, and wait until it has caught up",
+	  "HOST[:PORT]         name or address of any member\n"
+	  "--token-file FILE   default: ask for the token, or read it from stdin\n"
+	  "--replace ID        remove this dead node first\n"
+	  "--learner           replicate, but do not vote\n"
+	  "--witness           vote, but store no commands\n"
+	  "--address ADDRESS[:PORT]\n"
+	  "                    default: that of the route to the leader\n"
+	  "-n, --node N        default: an unused node id\n"
+	  "-l, --log PATH      default: /var/lib/raft/NAME.log\n"
+	  "--log-size SIZE     default: as on the leader\n"
+	  "-t, --timeout T     default: 30s to reach the leader, then no timeout\n"
 	  "--module FILE       raft.ko, if modprobe does not find it\n" },
 	{ "up", ctl_up, "NAME|FILE|--all [--node N] [--log PATH]",
 	  "start the group that a raft.conf(5) describes",

@@ -14,6 +14,7 @@
 
 #include "../lib/conf.h"
 #include "key.h"
+#include "setup.h"
 
 /* A setting, or what there is instead. */
 static int word_check(const char *word)
@@ -144,6 +145,19 @@ static bool peer_is_member(const struct raft_conf_peer *peer,
 	       !(p->flags & RAFT_MEMBER_WITNESS) == !peer->witness;
 }
 
+/* Once the members are in the log, the file no longer needs to list them. */
+static void peers_warn(const char *path, const struct raft_ioc_status *st)
+{
+	char address[RAFT_ADDR_STRLEN];
+
+	if (st->config_index)
+		ctl_warn("%s: the [Peer] list is out of date, and is ignored.  Delete it, and set Node = %u and Listen = %s in [Group]",
+			 path, st->node_id, setup_address_text(&st->listen, address));
+	else
+		ctl_warn("%s: the [Peer] list has changed.  Undo that, then use raftctl join or raftctl member",
+			 path);
+}
+
 /* What is in the file and cannot be changed while the group runs. */
 static int rest_compare(const char *path, const struct raft_conf *conf,
 			const struct ctl_snapshot *snap)
@@ -170,8 +184,7 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	for (i = 0; i < conf->n_peers; i++)
 		same = same && peer_is_member(&conf->peers[i], snap);
 	if (conf->n_peers && !same)
-		ctl_warn("%s: the members are not those of the file any more; raftctl member changes them, not this",
-			 path);
+		peers_warn(path, st);
 	return CTL_OK;
 }
 

@@ -12,8 +12,7 @@
 #include "../lib/conf.h"
 #include "key.h"
 
-#define SETUP_PORT		7000
-#define SETUP_TOKEN_PREFIX	"raft1-"
+#define SETUP_PORT	7000
 
 /**
  * struct setup_token - the credentials for joining a group
@@ -29,9 +28,9 @@ struct setup_token {
 
 /* token.c */
 void setup_token_print(const struct setup_token *token);
+bool setup_token_is_in(const char *text);
 int setup_token_read(const char *file, struct setup_token *token);
 int setup_token_from_conf(const struct raft_conf *conf, struct setup_token *token);
-uint16_t setup_conf_port(const struct raft_conf *conf);
 
 /* The addresses of a host. */
 struct setup_host {
@@ -92,8 +91,5 @@ int setup_log_size_parse(const char *text, uint64_t *bytes);
 /* setup_unit.c */
 bool setup_unit(const char *verb, const char *name);
 void setup_unit_finish(const char *name, bool enabled);
-
-int ctl_create(int argc, char **argv);
-int ctl_token(int argc, char **argv);
 
 #endif /* _RAFT_SETUP_H */

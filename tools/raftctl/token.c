@@ -20,6 +20,7 @@
 #include "format/disk.h"
 #include "setup.h"
 
+#define PREFIX		"raft1-"
 #define BASE64		sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define LINES_MAX	100
 
@@ -50,8 +51,7 @@ void setup_token_print(const struct setup_token *token)
 		memcpy(p.key[i], token->ring.key[i].key, RAFT_KEY_BYTES);
 	crc = checksum(&p, len);
 	memcpy(p.crc, &crc, sizeof(crc));
-	printf(SETUP_TOKEN_PREFIX "%s\n",
-	       sodium_bin2base64(text, sizeof(text), (u8 *)&p, len, BASE64));
+	printf(PREFIX "%s\n", sodium_bin2base64(text, sizeof(text), (u8 *)&p, len, BASE64));
 	sodium_memzero(text, sizeof(text));
 	sodium_memzero(&p, sizeof(p));
 }
@@ -94,6 +94,16 @@ static bool token_parse(const char *text, struct setup_token *token)
 	return valid;
 }
 
+bool setup_token_is_in(const char *text)
+{
+	const char *start = strstr(text, PREFIX);
+	struct setup_token token;
+	bool found = start && token_parse(start + strlen(PREFIX), &token);
+
+	raft_keyring_wipe(&token.ring);
+	return found;
+}
+
 /* Other text around the token is ignored, so the whole output of create is a valid token file. */
 static int token_scan(FILE *in, const char *source, int lines, struct setup_token *token)
 {
@@ -102,9 +112,9 @@ static int token_scan(FILE *in, const char *source, int lines, struct setup_toke
 	char line[1024];
 
 	while (!valid && lines-- && fgets(line, sizeof(line), in)) {
-		start = strstr(line, SETUP_TOKEN_PREFIX);
+		start = strstr(line, PREFIX);
 		seen = seen || start;
-		valid = start && token_parse(start + strlen(SETUP_TOKEN_PREFIX), token);
+		valid = start && token_parse(start + strlen(PREFIX), token);
 	}
 	sodium_memzero(line, sizeof(line));
 	if (valid)
@@ -163,7 +173,7 @@ int setup_token_read(const char *file, struct setup_token *token)
 }
 
 /* Return the UDP port of this node, or of the first [Peer] if this machine is not listed. */
-uint16_t setup_conf_port(const struct raft_conf *conf)
+static uint16_t port_of(const struct raft_conf *conf)
 {
 	unsigned int here = raft_conf_here(conf, 0);
 
@@ -178,7 +188,7 @@ int setup_token_from_conf(const struct raft_conf *conf, struct setup_token *toke
 	uint32_t node = conf->node ?: here < conf->n_peers ? conf->peers[here].id : 0;
 
 	token->group_id = conf->group_id;
-	token->port = setup_conf_port(conf);
+	token->port = port_of(conf);
 	return ctl_keys_read(conf, node, &token->ring);
 }
 

@@ -759,11 +759,12 @@ struct raft_ioc_gate {
 };
 
 #define RAFT_JOIN_LEARNER	0x1	/* join as a learner */
+#define RAFT_JOIN_WITNESS	0x2	/* join as a witness; both nodes need version 6 */
 
 /**
  * struct raft_ioc_join - RAFT_IOC_JOIN: ask a member to add this blank node
  * @size: sizeof this structure
- * @flags: RAFT_JOIN_LEARNER, or 0 to become a voter after catching up
+ * @flags: RAFT_JOIN_LEARNER, RAFT_JOIN_WITNESS, or 0 to become a voter after catching up
  * @via: address of any member; @via.id and @via.flags are 0
  * @timeout_ms: how long to wait, as in struct raft_ioc_members
  * @outcome: RAFT_OUTCOME_* (out)
@@ -775,7 +776,7 @@ struct raft_ioc_gate {
  * The errors with RAFT_OUTCOME_REFUSED are:
  *
  *  EACCES    the member rejects all joins (RAFT_START_NO_JOIN)
- *  EEXIST    another node has this id, or this one is a learner already
+ *  EEXIST    another node has this id, or this one already has another role
  *  EINVAL    the member cannot use this node's address
  *  EIO       that member has failed
  *  ENOTCONN  the node at @via is not a member itself

@@ -18,67 +18,44 @@ guide() {
 	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH ns "$1" bash -euc '. ./guide')
 }
 
-# three_machines PAGE SECTION N: example N generates the key, and each node runs example N + 1.
-# Each node has its own files, as on a separate machine.
-three_machines() {
-	local i pids=()
-	mkdir -p /etc/raft /var/lib/raft
-	example "$@" >"$TMP/genkey"
-	PATH=$RAFT_TOOLS:$PATH bash -eu "$TMP/genkey"
-	for i in 1 2 3; do
-		mkdir -p "$TMP/node$i"/{etc,lib}
-		cp /etc/raft/demo.key "$TMP/node$i/etc/"
-		on_machine $i "$(example "$1" "$2" $(($3 + 1)) | sed "s/--node 1/--node $i/")" >"$TMP/start.$i" 2>&1 &
-		pids+=($!)
-	done
-	rm /etc/raft/demo.key
-	for i in "${pids[@]}"; do wait "$i" || fail "$(cat "$TMP"/start.*)"; done
-	ctl 3 status demo | grep -qE '^  keys     [0-9a-f]{8}$' || fail "it has no key: $(ctl 3 status demo)"
-	# In the transcripts, node 1 leads.
-	raft_wait_leader demo 1 2 3 >/dev/null
-	raft_level demo 1 2 3
-	until_true ctl 1 transfer demo 1 >/dev/null
-}
-on_machine() {
-	PATH=$RAFT_TOOLS:$PATH ns "$1" unshare -m bash -euc \
-		"mount --bind $TMP/node$1/etc /etc/raft; mount --bind $TMP/node$1/lib /var/lib/raft; $2" </dev/null
-}
-# transcript PAGE SECTION N: runs the "nodeI# " lines, which must print the log that the page shows.
+# transcript PAGE SECTION N: runs the "nodeI# " lines, with the token of create on stdin. They must
+# print the log and the results that the page shows.
 transcript() {
 	local i command
 	example "$@" >"$TMP/shown"
+	grep -q node1 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' >>/etc/hosts
+	touch "$TMP/token"
 	while read -r i command; do
-		on_machine "$i" "$command" || fail "node $i: $command"
+		on_machine "$i" "exec <$TMP/token; $command" >"$TMP/out" || fail "node $i: $command"
+		if grep -q raft1- "$TMP/out"; then tee "$TMP/token"; else cat; fi <"$TMP/out"
 	done < <(sed -nE 's/^node([0-9])# /\1 /p' "$TMP/shown") >"$TMP/printed"
 	is "$(grep '^set ' "$TMP/printed")" "$(grep '^set ' "$TMP/shown")" "the log in $2"
+	is "$(grep -E '^(Created|Joined|Removed) ' "$TMP/shown" | grep -vxFf "$TMP/printed")" "" "not printed in $2"
 }
 
 t_readme() {
-	three_machines README.md "## Run it on three machines" 2
+	transcript README.md "## Run it on three machines" 2
 	transcript README.md "$(head -1 "$TOP/README.md")" 1
 }
 t "README: a cluster on three machines" t_readme
 
 t_quick_start() {
 	local page=Documentation/quick-start.rst members=Documentation/operate/membership.rst
-	three_machines $page "Start the cluster" 1
+	transcript $page "Start the cluster" 1
 	transcript $page "Write and read" 1
 	transcript $page "Stop the leader" 1
 
+	transcript $members "Add a node" 1
 	raft_down demo 3
-	raft_wait_leader demo 1 2 >/dev/null
-	transcript $members "Remove a node, or replace a dead machine" 1
-	mkdir -p "$TMP"/node4/{etc,lib}
-	cp "$TMP/node1/etc/demo.key" "$TMP/node4/etc/"
-	example $members "Add a node" 1 >"$TMP/node4/etc/demo.conf"
-	transcript $members "Add a node" 2
-	is "$(ctl 4 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 4 voter" "the members"
+	transcript $members "Replace a dead machine" 1
+	transcript $members "Remove a node" 1
+	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 5 voter" "the members"
 }
-t "the manual: the quick start, and a dead machine is replaced" t_quick_start 4
+t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
 
 t_man_example() {
-	example Documentation/quick-start.rst "Start the cluster" 2 |
-		sed -n 's/^Keys.*/LogSize = 1M/; /^\[Group/,/^END/{/^END/!p}' >"$TMP/demo.conf"
+	sed -n 's/^Keys.*/LogSize = 1M/; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
+		"$TOP/tools/raftctl/raft.conf.5" >"$TMP/demo.conf"
 	sed -n '/^for i in 1 2 3/,/^\.Ed/{/^\.Ed/!p}' "$TOP/tools/raftctl/raftctl.8" >"$TMP/example"
 	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -eu ./example >/dev/null)
 	raft_level demo 1 2 3

@@ -347,10 +347,9 @@ t_ctl_join() {
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
 	follower=$1
-	refused 2 'expected Listen and no \[Peer\]' ctl 4 join "$RAFT_DIR/g.conf" "$(at 1)" --node 1
 	blank_node g 4
 	refused 2 'ADDRESS:PORT of a member' ctl 4 join "$RAFT_DIR/g.4/g.conf"
-	refused 2 'expected ADDRESS:PORT' ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.0.1
+	refused 2 'expected HOST' ctl 4 join "$RAFT_DIR/g.4/g.conf" 10.77.1
 	# One follower is all that it knows, and that one passes it on.
 	ctl 4 join "$RAFT_DIR/g.4/g.conf" "$(at "$follower")" --timeout 300s 2>"$TMP/join" ||
 		fail "join: $(cat "$TMP/join")"

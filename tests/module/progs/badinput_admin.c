@@ -267,7 +267,8 @@ void test_barrier(void)
 #define JOIN(field, val)	FIELD(struct raft_ioc_join, field, val, -EINVAL)
 
 static const struct field_case join_cases[] = {
-	JOIN(flags, 2),
+	JOIN(flags, RAFT_JOIN_LEARNER | RAFT_JOIN_WITNESS),
+	JOIN(flags, 4),
 	JOIN(flags, 0x80000000),
 	JOIN(via.id, 1),
 	JOIN(via.flags, 1),

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * join_info.h - a member's description of its group, for a machine that has no node id yet.
+ */
+#ifndef _RAFT_FORMAT_JOIN_INFO_H
+#define _RAFT_FORMAT_JOIN_INFO_H
+
+#include "members.h"
+#include "raft_env.h"
+
+/* In raft_msg.index of a JOIN without a ticket: requests a struct raft_join_info. */
+#define RAFT_JOIN_QUERY		1
+
+/**
+ * struct raft_join_info - the command in the only entry of a JOIN_RESP
+ * @leader: node id of the leader, 0 if unknown
+ * @highest_id: see raft_highest_id()
+ * @election_timeout_ms: the sender's setting
+ * @heartbeat_ms: the sender's setting
+ * @log_size: size of the sender's log in bytes
+ * @retain_entries: the sender's setting
+ * @retain_bytes: the sender's setting
+ * @members: the current configuration, see raft_membership_encode()
+ *
+ * A receiver ignores further bytes, so later versions can add fields.
+ */
+struct raft_join_info {
+	__le32 leader;
+	__le32 highest_id;
+	__le32 election_timeout_ms;
+	__le32 heartbeat_ms;
+	__le64 log_size;
+	__le64 retain_entries;
+	__le64 retain_bytes;
+	u8 members[RAFT_CONFIG_BYTES];
+};
+
+static_assert(sizeof(struct raft_join_info) == 40 + RAFT_CONFIG_BYTES);
+
+#endif /* _RAFT_FORMAT_JOIN_INFO_H */

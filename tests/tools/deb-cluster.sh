@@ -1,0 +1,168 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2016 # the guests expand their commands
+# deb-cluster.sh - the life of a cluster, with the packages of deb.sh on fresh Debian systems with
+# systemd. Each machine is a User-mode Linux with its own kernel and disk. TAP on stdout.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/lib.sh"
+cd "$top" || exit 2
+shared=$tmp/shared packages=$top/build/packages/old
+guests=() jobs=0
+trap 'power_cut "${!guests[@]}"; rm -rf --one-file-system "$tmp"' EXIT
+
+# must WHAT CMD...: the later steps depend on this one.
+must() {
+	run "${@:2}"
+	is "$rc" 0 "$1"
+	[ "$rc" = 0 ] || tap_done
+}
+
+make_image() {
+	local root=$tmp/root i
+	mkdir "$root" "$shared"
+	mmdebstrap --format=tar --variant=apt --include=kmod,systemd-sysv,udev,dbus,iproute2,libsodium23,libnghttp2-14,libssl3,libhttp-parser2.9 \
+		bookworm | tar -x -C "$root" --exclude='./dev/*' || return
+	for i in 1 2 3 4; do echo "10.77.0.$i node$i"; done >>"$root/etc/hosts"
+	install -m 755 tests/tools/deb-init.sh "$root/lab"
+	printf '%s\n' '[Service]' 'ExecStart=/lab' >"$root/etc/systemd/system/lab.service"
+	ln -s /etc/systemd/system/lab.service "$root/etc/systemd/system/multi-user.target.wants/"
+	mke2fs -q -t ext4 -d "$root" "$tmp/image" 1G && : >"$tmp/wire" && make -s build/serial-nic
+}
+
+# The file "wire" is the hub between the serial lines: see serial_nic.c.
+power_on() {
+	local i unit words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top ssl1=fd:7,fd:8"
+	for unit in getty.target e2scrub_reap.service {apt-daily{,-upgrade},dpkg-db-backup,fstrim}.timer; do
+		words+=" systemd.mask=$unit"
+	done
+	for i; do
+		tools/lab/um.sh -m 256 -t 900 --disk "$tmp/disk$i" --append "$words" \
+			tests/tools/deb-cluster-guest.sh "$i" "$shared" >"$tmp/console$i" 2>&1 \
+			7< <(tail -n 0 -f --pid=$$ "$tmp/wire") 8> >(grep -a --line-buffered . >>"$tmp/wire") &
+		guests[i]=$!
+	done
+}
+power_cut() {
+	local i
+	for i; do kill "${guests[i]}"; done
+	for i; do
+		wait "${guests[i]}"
+		unset 'guests[i]'
+	done
+}
+# um.sh fails if the kernel has complained.
+shut_down() {
+	local i status=0
+	for i; do touch "$shared/$i.off"; done
+	for i; do
+		wait "${guests[i]}" || { status=1; cat "$tmp/console$i" >&2; }
+		unset 'guests[i]'
+	done
+	return $status
+}
+
+# on 'I...' COMMANDS: runs them on these machines at the same time.
+on() {
+	local i job status=0 end=$((SECONDS + 200))
+	jobs=$((jobs + 1))
+	for i in $1; do echo "$2" >"$shared/new" && mv "$shared/new" "$shared/$i.$jobs.job"; done
+	for i in $1; do
+		job=$shared/$i.$jobs.job
+		until [ -s "$job.rc" ] || [ $SECONDS -gt $end ] || ! kill -0 "${guests[i]}"; do sleep 0.2; done
+		cat "$job.out"
+		[ "$(cat "$job.rc")" = 0 ] || { status=1; tail -n 30 "$job.out" "$tmp/console$i" >&2; }
+	done
+	return $status
+}
+booted() { on "$*" 'systemctl is-system-running --wait || { systemctl --failed; false; }'; }
+new_machines() {
+	local i
+	for i; do cp --sparse=always "$tmp/image" "$tmp/disk$i"; done
+	power_on "$@"
+	booted "$@" && on "$*" "apt-get install -y $packages/{linux-image-,raft-module-,raft-tools_}*.deb; sync"
+}
+# eventually CONDITION: a command for a guest.
+eventually() { echo "until $1; do [ \$SECONDS -lt 60 ]; sleep 0.5; done"; }
+
+# writes I PREFIX: each acknowledged command is added to the file "acknowledged".
+writes() { on "$1" "for c in $2-{1..50}; do echo \$c >/dev/raft; echo \$c; done" >>"$tmp/acknowledged"; }
+all_have_everything() {
+	local i
+	for i; do
+		on "$i" 'raftctl read demo >/dev/null; raftctl tail demo --no-follow' >"$tmp/log" &&
+			diff "$tmp/acknowledged" "$tmp/log" >&2 || return
+	done
+	on "$*" 'systemctl is-active raft@demo; [ "$(raftctl member list demo | cut -f2 | xargs)" = "voter voter voter" ]'
+}
+
+must "a fresh system" make_image
+must "three machines install the packages" new_machines 1 2 3
+must "node1: create" on 1 'raftctl create demo >token'
+power_cut 1
+power_on 1
+must "node1 boots after a power cut" booted 1
+must "node1 commits alone" writes 1 alone
+must "node2 and node3: join, at the same time" on '2 3' 'raftctl join demo node1 --token-file token'
+must "node3 commits" writes 3 three
+power_cut 1 2 3
+power_on 1 2 3
+must "all boot after a power cut" booted 1 2 3
+must "three voters have every command" all_have_everything 1 2 3
+
+power_cut 1
+must "node1 is dead, and node2 commits" writes 2 degraded
+must "a fourth machine installs the packages" new_machines 4
+must "node4: join --replace" on 4 'raftctl join demo node2 --replace 1 <token'
+must "node4 commits" writes 4 replaced
+must "three voters have every command again" all_have_everything 2 3 4
+
+must "node3: backup" on 3 'raftctl backup demo demo.backup'
+power_cut 2 3 4
+rm "$tmp"/disk? "$shared/token"
+must "all are destroyed, and three new machines install the packages" new_machines 1 2 3
+must "node1: restore" on 1 'raftctl restore demo demo.backup >new-token'
+must "node2 and node3: join the restored group" on '2 3' 'raftctl join demo node1 --token-file new-token'
+must "the restored group commits" writes 2 restored
+must "three new voters have every acknowledged command" all_have_everything 1 2 3
+
+must "a group with a witness" on 1 'raftctl create small --log-size 1M >small-token'
+must "... which joins" on 2 'raftctl join small node1 --witness <small-token'
+must "a refused join leaves neither files nor an enabled unit" on 3 '
+	raftctl join small node1 --witness <small-token 2>/tmp/said && exit 1
+	grep "more witnesses" /tmp/said
+	[ -z "$(find /etc/raft /var/lib/raft /etc/systemd -name "*small*")" ]'
+
+must "the unit waits for its address, and tries again" on 1 '
+	ip addr add 10.78.0.1/24 dev eth0
+	raftctl create late --address 10.78.0.1 --log-size 1M
+	systemctl stop raft@late
+	ip addr del 10.78.0.1/24 dev eth0
+	systemctl cat raft@late | sed "s/--wait-address 60s/--wait-address 3s/" >/tmp/unit
+	mv /tmp/unit /etc/systemd/system/raft@late.service
+	systemctl daemon-reload
+	systemctl start --no-block raft@late
+	'"$(eventually '[ "$(systemctl show -P NRestarts raft@late)" -gt 0 ]')"'
+	ip addr add 10.78.0.1/24 dev eth0
+	'"$(eventually 'systemctl is-active raft@late')"
+must "a unit without a configuration fails once" on 1 '
+	systemctl start raft@missing && exit 1
+	systemctl is-failed raft@missing
+	[ "$(systemctl show -P NRestarts raft@missing)" = 0 ]'
+must "raft-metrics works without node_exporter" on 1 'systemctl start raft-metrics'
+must "raftctl --version names the module" on 1 'raftctl --version | grep -F "raft.ko $(cat /sys/module/raft/version) is loaded"'
+must "raft-etcd starts" on 1 "apt-get install -y $packages/raft-etcd_*.deb; systemctl enable --now raft-etcd@late"
+must "reinstalling raft-etcd restarts it" on 1 '
+	old=$(systemctl show -P MainPID raft-etcd@late)
+	[ "$old" != 0 ]
+	dpkg -i '"$packages"'/raft-etcd_*.deb
+	[ ! -e "/proc/$old" ]
+	[ "$(readlink "/proc/$(systemctl show -P MainPID raft-etcd@late)/exe")" = /usr/sbin/raft-etcd ]'
+must "purging raft-etcd stops and disables it, but not its group" on 1 '
+	old=$(systemctl show -P MainPID raft-etcd@late)
+	apt-get purge -y raft-etcd
+	[ ! -e "/proc/$old" ]
+	[ -z "$(find /etc/systemd -name "raft-etcd*")" ]
+	raftctl read late'
+must "all shut down cleanly" shut_down 1 2 3
+tap_done

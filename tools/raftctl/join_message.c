@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * join_message.c - the JOIN messages that raftctl sends before its node exists.
+ *
+ * The kernel can speak only for a node that has an id and a log.  Both depend on the group, so
+ * raftctl asks over a UDP socket of its own.  See kmod/request/join.c for the other side.
+ */
+#include "join.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <sodium.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "format/join_info.h"
+#include "format/seal.h"
+
+/* The sender of these messages.  join never assigns this id. */
+#define ANONYMOUS	UINT32_MAX
+#define REPLY_MS	1000
+
+static uint64_t random_u64(void)
+{
+	uint64_t n;
+
+	randombytes_buf(&n, sizeof(n));
+	return n;
+}
+
+static void key_get(const struct raft_keyring *ring, uint32_t i, struct raft_key *key)
+{
+	key->id = ring->id[i];
+	memcpy(key->secret, ring->key[i].key, sizeof(key->secret));
+}
+
+static void request_encode(const struct setup_token *token, const struct raft_msg *m,
+			   const struct raft_change *change, struct raft_frag_packet *packet)
+{
+	const struct raft_entry e = { .type = RAFT_ENTRY_CHANGE, .len = RAFT_CONFIG_BYTES };
+	u8 message[RAFT_FRAG_SEALED], command[RAFT_CONFIG_BYTES];
+	struct raft_frag_msg whole = {
+		.group = token->group_id,
+		.from = m->from,
+		.from_inc = m->from_inc,
+		.id = m->seq,
+		.frag_size = token->ring.id[0] ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA,
+		.head = message,
+	};
+	struct raft_frag_out frag;
+	struct raft_wire_out w;
+	struct raft_key key;
+
+	raft_change_encode(change, command);
+	raft_wire_begin(&w, message, sizeof(message), token->group_id, m);
+	raft_wire_add(&w, &e, command, raft_command_crc(command, e.len));
+	whole.total = raft_wire_end(&w);
+	whole.head_len = whole.total;
+	raft_frag_cut(&frag, &whole, 0, 0, false);
+	key_get(&token->ring, 0, &key);
+	/* All machines send as ANONYMOUS, so the counter in the nonce is random too. */
+	if (key.id)
+		packet->len = raft_seal(packet->buf, &frag, &key, m->seq, random_u64());
+	else
+		raft_frag_pack(packet, &frag);
+	sodium_memzero(&key, sizeof(key));
+}
+
+static bool datagram_open(const struct raft_keyring *ring, u8 *buf, const struct raft_frag *f)
+{
+	bool opened = false;
+	struct raft_key key;
+	uint32_t i;
+
+	for (i = 0; i < ring->n && !opened; i++) {
+		key_get(ring, i, &key);
+		if (f->frag_size != RAFT_FRAG_SEALED)
+			opened = !key.id;
+		else if (key.id && key.id == raft_seal_key(f))
+			opened = raft_seal_open(buf, f, &key);
+	}
+	sodium_memzero(&key, sizeof(key));
+	return opened;
+}
+
+static bool group_decode(const u8 *command, u32 len, struct join_group *g)
+{
+	struct raft_membership conf;
+	struct raft_join_info info;
+
+	if (len < sizeof(info))
+		return false;
+	memcpy(&info, command, sizeof(info));
+	if (raft_membership_decode(&conf, info.members, sizeof(info.members)))
+		return false;
+	g->leader = le32_to_cpu(info.leader);
+	g->highest_id = le32_to_cpu(info.highest_id);
+	g->log_size = le64_to_cpu(info.log_size);
+	g->settings.election_timeout_ms = le32_to_cpu(info.election_timeout_ms);
+	g->settings.heartbeat_ms = le32_to_cpu(info.heartbeat_ms);
+	g->settings.retain_entries = le64_to_cpu(info.retain_entries);
+	g->settings.retain_bytes = le64_to_cpu(info.retain_bytes);
+	for (g->n = 0; g->n < conf.n; g->n++) {
+		if (raft_addr_unpack(&g->members[g->n], conf.m[g->n].addr))
+			return false;
+		g->members[g->n].id = conf.m[g->n].id;
+		g->members[g->n].flags = conf.m[g->n].flags;
+	}
+	return true;
+}
+
+/* Returns false for any other datagram, such as a heartbeat for the machine being replaced. */
+static bool reply_receive(int fd, const struct setup_token *token, const struct raft_msg *request,
+			  struct join_reply *reply)
+{
+	struct raft_wire_command command;
+	u8 buf[RAFT_DATAGRAM_MAX];
+	struct raft_entry e;
+	struct raft_frag f;
+	struct raft_msg m;
+	ssize_t len = recv(fd, buf, sizeof(buf), MSG_DONTWAIT);
+
+	if (len <= 0 || raft_frag_parse(buf, len, &f) || f.ask ||
+	    !datagram_open(&token->ring, buf, &f) ||
+	    raft_wire_decode(f.data, f.len, token->group_id, ANONYMOUS, &m, &e, &command, 1) ||
+	    m.type != RAFT_MSG_JOIN_RESP || m.ack_seq != request->seq || m.error > INT_MAX)
+		return false;
+	*reply = (struct join_reply) {
+		.error = -(int)m.error,
+		.ticket = m.ticket,
+		.incarnation = m.from_inc,
+		.group.sender = m.from,
+	};
+	return !m.n_entries || group_decode(f.data + command.offset, e.len, &reply->group);
+}
+
+static int reply_await(int fd, const struct setup_token *token, const struct raft_msg *request,
+		       struct join_reply *reply)
+{
+	uint64_t now, end = raft_clock_ns() + REPLY_MS * RAFT_NS_PER_MS;
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+
+	while ((now = raft_clock_ns()) < end)
+		if (poll(&p, 1, (end - now) / RAFT_NS_PER_MS + 1) > 0 &&
+		    reply_receive(fd, token, request, reply))
+			return 0;
+	return -ETIMEDOUT;
+}
+
+static void exchange(const struct join *j, const struct raft_ioc_member *to, struct raft_msg *m,
+		     const struct raft_change *change, struct join_reply *reply)
+{
+	const struct raft_ioc_member local = { .family = to->family, .port = j->listen.port };
+	int ret, fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct raft_frag_packet packet = { };
+	struct sockaddr_storage sa;
+
+	if (fd < 0) {
+		*reply = (struct join_reply) { .error = -errno };
+		return;
+	}
+	m->type = RAFT_MSG_JOIN;
+	m->from = ANONYMOUS;
+	m->from_inc = j->started_ns + 1;
+	m->seq = random_u64() >> 1 | 1;
+	m->n_entries = 1;
+	request_encode(&j->token, m, change, &packet);
+	/* Firewalls are open for the node's port.  If a group has it already, any port must do. */
+	ret = bind(fd, (struct sockaddr *)&sa, setup_sockaddr(&local, &sa));
+	if ((ret && errno != EADDRINUSE) ||
+	    sendto(fd, packet.buf, packet.len, 0, (struct sockaddr *)&sa,
+		   setup_sockaddr(to, &sa)) < 0)
+		ret = -errno;
+	else
+		ret = reply_await(fd, &j->token, m, reply);
+	if (ret)
+		*reply = (struct join_reply) { .error = ret };
+	close(fd);
+}
+
+/* Ask for a description of the group.  This JOIN has no ticket, so no version acts on it. */
+void join_send_query(const struct join *j, const struct raft_ioc_member *to,
+		     struct join_reply *reply)
+{
+	const struct raft_change change = {
+		.n = 1, .item[0] = { .op = RAFT_OP_JOIN, .m.id = ANONYMOUS },
+	};
+	struct raft_msg m = { .index = RAFT_JOIN_QUERY };
+	unsigned int i;
+
+	exchange(j, to, &m, &change, reply);
+	if (reply->error == -EAGAIN && reply->group.sender)
+		reply->error = 0;
+	/* The interface index of a link-local address is that of another machine. */
+	for (i = 0; i < reply->group.n; i++)
+		if (reply->group.members[i].scope_id)
+			reply->group.members[i].scope_id = to->scope_id;
+}
+
+/* Ask the leader, which has answered @query, to remove the dead node.  Returns 0 or -errno. */
+int join_send_removal(const struct join *j, const struct join_reply *query)
+{
+	const struct raft_change change = {
+		.n = 1, .item[0] = { .op = RAFT_OP_REMOVE, .m.id = j->args.replace },
+	};
+	struct raft_msg m = { .to_inc = query->incarnation, .ack_seq = query->ticket };
+	struct join_reply reply;
+
+	exchange(j, &j->via, &m, &change, &reply);
+	return reply.error;
+}
