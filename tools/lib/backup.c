@@ -102,20 +102,13 @@ static int refresh_status(struct copy *c)
 static int find_last_index(struct copy *c)
 {
 	struct backup_job *job = c->job;
-	uint64_t began = raft_clock_ns(), waited_ms = 0;
-	int err = -ENOLINK;
+	int err;
 
 	if (job->local) {
 		job->info.last = c->status.applied;
 		return job->info.last ? 0 : fail(c, -ENODATA, "this node has applied nothing yet");
 	}
-	while (err == -ENOLINK && waited_ms < job->timeout_ms) {
-		report(c, BACKUP_QUORUM, 0, 0);
-		err = raft_ioc_read(job->device, 0, job->timeout_ms - waited_ms, &job->info.last);
-		if (err == -ENOLINK)
-			poll(NULL, 0, POLL_MS);
-		waited_ms = (raft_clock_ns() - began) / RAFT_NS_PER_MS;
-	}
+	err = raft_ioc_read(job->device, 0, job->timeout_ms, &job->info.last);
 	return err ? node_failed(c, err) : 0;
 }
 

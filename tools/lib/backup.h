@@ -39,7 +39,6 @@ struct backup_info {
 };
 
 enum backup_phase {
-	BACKUP_QUORUM,		/* has no amounts */
 	BACKUP_COMMANDS,	/* counts entries */
 	BACKUP_SNAPSHOT,	/* counts bytes */
 	BACKUP_CHECKSUM,	/* counts bytes */

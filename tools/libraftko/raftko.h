@@ -25,10 +25,10 @@ extern "C" {
 #define RAFTKO_NAME_MAX		63
 #define RAFTKO_MEMBERS_MAX	16
 /*
- * "raftctl restore" raises the term by at least this much, and at least to the date in ms since
- * 1970.  So all replicas can recognize the first command after a restore by its term.
+ * After "raftctl restore", the term exceeds both the old term and the date in ms since 1970 by at
+ * least this much.  So all replicas can recognize the first command after a restore by its term.
  */
-#define RAFTKO_RESTORE_TERMS	1000000000
+#define RAFTKO_RESTORE_TERMS	60000
 
 struct raftko;
 

@@ -20,7 +20,6 @@
 static void show_progress(enum backup_phase phase, uint64_t done, uint64_t total)
 {
 	static const char *const labels[] = {
-		[BACKUP_QUORUM] = "waiting for a quorum",
 		[BACKUP_COMMANDS] = "copying the log",
 		[BACKUP_SNAPSHOT] = "copying the snapshot",
 		[BACKUP_CHECKSUM] = "computing the checksum",
@@ -127,6 +126,5 @@ int ctl_backup(int argc, char **argv)
 	}
 	if (argc - optind != 2 || !*argv[optind + 1])
 		return ctl_usage("backup: expected NAME and FILE");
-	job.timeout_ms = job.timeout_ms ?: TIMEOUT_MS;
 	return backup(&job, argv[optind], argv[optind + 1]);
 }

@@ -25,6 +25,7 @@ static struct {
 	uint64_t since;		/* time of the phase's first update, or 0 */
 	uint64_t first;		/* amount that was done by then */
 	uint64_t draw_at;
+	bool drawn;		/* in this phase or an earlier one */
 	int width;		/* of the text on the screen */
 } line;
 
@@ -35,7 +36,7 @@ void progress_start(const char *label, enum progress_unit unit)
 	if (!line.draw_at)
 		line.draw_at = isatty(STDERR_FILENO) ? raft_clock_ns() + DELAY_NS : UINT64_MAX;
 	/* The new phase may block, so the old label must not wait for the next redraw. */
-	if (line.width)
+	if (line.drawn)
 		line.draw_at = raft_clock_ns();
 	snprintf(line.label, sizeof(line.label), "%s", label);
 	line.unit = unit;
@@ -55,7 +56,9 @@ static void draw(const char *text)
 	if (!ioctl(STDERR_FILENO, TIOCGWINSZ, &size) && size.ws_col && width >= size.ws_col)
 		width = size.ws_col - 1;
 	fprintf(stderr, "\r%-*.*s%s", line.width, width, text, width ? "" : "\r");
+	fflush(stderr);
 	line.width = width;
+	line.drawn = true;
 }
 
 static const char *amount(uint64_t n, char buf[AMOUNT_LEN])

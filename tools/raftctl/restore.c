@@ -83,13 +83,16 @@ static int open_source(struct source *source, const char *path)
 
 static int restore(struct create_options *opt, const struct backup_info *info)
 {
-	u64 needed = log_writer_size(info->last - info->snapshot_index, info->command_bytes);
+	u64 entries = info->last - info->snapshot_index;
+	u64 needed = log_writer_size(entries, info->command_bytes);
+	/* Joining nodes inherit the size, and their smaller writes need more padding. */
+	u64 ample = log_writer_size(2 * entries, 2 * info->command_bytes);
 
 	if (opt->log_size && opt->log_size < needed)
 		return ctl_usage("--log-size is too small for this backup, expected at least %juM",
 				 (uintmax_t)needed >> 20);
 	if (!opt->log_size)
-		opt->log_size = max(needed, raft_disk_round_up(info->log_size, RAFT_DISK_SLOT));
+		opt->log_size = max(ample, raft_disk_round_up(info->log_size, RAFT_DISK_SLOT));
 	opt->retain_entries = info->retain_entries;
 	opt->retain_bytes = info->retain_bytes;
 	fputs("Backup of ", stdout);

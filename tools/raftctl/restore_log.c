@@ -109,14 +109,15 @@ static int read_with_snapshot(struct restore *r)
 }
 
 /*
- * Terms are fencing tokens, so the new group must not repeat one.  The fixed step passes the terms
- * that followed the backup, and the date passes those of an earlier restore.
+ * Any new group takes its first term from the date, and so passes all earlier terms, also those of
+ * another restore.  The step makes the restore recognizable even if the clock is behind.
  */
 static void set_hard_state(struct log_writer *log, const struct backup_info *info)
 {
-	u64 date_ms = min_t(u64, log->sb.created / RAFT_NS_PER_MS, RAFT_MAX_HISTORY);
+	/* The kernel also ignores a clock that is far in the future. */
+	u64 date_ms = log->sb.created > RAFT_MAX_DATE ? 0 : log->sb.created / RAFT_NS_PER_MS;
 
-	log->st.term = max_t(u64, info->term + RAFTKO_RESTORE_TERMS, date_ms);
+	log->st.term = max_t(u64, info->term, date_ms) + RAFTKO_RESTORE_TERMS;
 	log->st.history = date_ms;
 	log->st.commit = info->last;
 	log->st.incarnation = info->last;
