@@ -5,12 +5,15 @@
  */
 #include <string.h>
 
+#include "snapshot_bytes.h"
 #include "tap.h"
 #include "watch.h"
 
 static struct store s;
 static struct arena memory;
 static struct outcome o;
+static struct watch cursor;
+static uint8_t mark;			/* the format of the next commands */
 static uint64_t at;			/* index of the last record */
 
 static struct bytes command_bytes(const struct command *c)
@@ -18,8 +21,7 @@ static struct bytes command_bytes(const struct command *c)
 	struct buffer b = {};
 	struct bytes data;
 
-	buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
-	proto_write(&b, &command_message, c);
+	command_encode(&b, c, mark);
 	data = arena_copy(&memory, b.data, b.end);
 	buffer_free(&b);
 	return data;
@@ -119,6 +121,7 @@ static void start(void)
 	arena_free(&memory);
 	store_init(&s);
 	at = 0;
+	mark = FORMAT_FIRST;
 }
 
 static void void_writes(void)
@@ -167,11 +170,11 @@ static void foreign_records(void)
 
 	start();
 	apply(put("a", "1", 0));
-	store_save(&s, &before);
+	save_bytes(&s, &before);
 	store_apply(&s, &r, &memory, &o);
-	r.data = (struct bytes){ STORE_MARK "\xff\xff\xff", 6 };
+	r.data = (struct bytes){ STORE_MAGIC "\x01\xff\xff\xff", 6 };
 	store_apply(&s, &r, &memory, &o);
-	store_save(&s, &after);
+	save_bytes(&s, &after);
 	ok(before.end == after.end && !memcmp(before.data, after.data, after.end),
 	   "records of other programs change nothing");
 	buffer_free(&before);
@@ -207,20 +210,25 @@ static void leases(void)
 	ok(o.failure == &no_lease && s.revision == 6, "no key can go with it any more");
 }
 
-static struct watch_answer *watch_from(int64_t revision, struct watch **w)
+static struct watch_answer *next_response(void)
+{
+	int64_t budget = INT64_MAX;
+
+	return watch_next(&s, &cursor, &memory, &budget);
+}
+
+static struct watch_answer *watch_from(int64_t revision)
 {
 	struct watch_create c = { .key = bytes_of("a"), .range_end = bytes_of("z") };
 
 	c.start_revision = revision;
 	c.prev_kv = true;
-	watch_free(*w);
-	*w = watch_new(&s, &c);
-	return watch_next(&s, *w, &memory);
+	watch_init(&cursor, &s, &c);
+	return next_response();
 }
 
 static void compaction(void)
 {
-	struct watch *w = NULL;
 	struct watch_answer *a;
 	struct event *e;
 
@@ -237,27 +245,28 @@ static void compaction(void)
 	apply(compact(6));
 	ok(!o.failure && s.last - s.first == 1,
 	   "a compaction leaves what was written at its revision");
-	a = watch_from(6, &w);
+	a = watch_from(6);
 	e = a && a->events.n == 1 ? a->events.at[0] : NULL;
 	ok(e && e->type == EVENT_DELETE && e->kv->mod_revision == 6,
 	   "a delete there can still be watched");
-	ok(!watch_next(&s, w, &memory), "it is told once");
-	a = watch_from(5, &w);
+	ok(!next_response(), "it is told once");
+	a = watch_from(5);
 	ok(a->canceled && a->compact_revision == 6, "a watch from before it is told so");
 	apply(put("c", "7", 0));
 	apply(compact(7));
 	ok(!key_from(&s, bytes_of("a"))->newest->deleted, "the next one drops the delete");
 	apply(compact(7));
 	ok(o.failure == &compacted, "the same compaction again is refused");
-	ok(!watch_from(9, &w), "a watch of the future waits");
+	ok(!watch_from(9), "a watch of the future waits");
 	apply(put("d", "8", 0));
-	ok(!watch_next(&s, w, &memory), "and is told nothing older");
+	watch_note(&cursor, s.history[s.last - 1], 0);
+	ok(!next_response(), "and is told nothing older");
 	apply(put("d", "9", 0));
-	a = watch_next(&s, w, &memory);
+	watch_note(&cursor, s.history[s.last - 1], 0);
+	a = next_response();
 	e = a && a->events.n == 1 ? a->events.at[0] : NULL;
 	ok(e && e->prev_kv && e->prev_kv->mod_revision == 8,
 	   "then it gets the value and the one before");
-	watch_free(w);
 }
 
 /* A revision that is too large for a message comes in pieces to who takes them. */
@@ -267,7 +276,6 @@ static void fragments(void)
 	static char large[600000];
 	struct watch_answer *a;
 	struct command both;
-	struct watch *w;
 	int i, n = 0;
 
 	start();
@@ -280,18 +288,16 @@ static void fragments(void)
 	apply(put("g", "1", 0));
 	c.start_revision = s.revision - 1;
 	c.prev_kv = true;
-	w = watch_new(&s, &c);
-	a = watch_next(&s, w, &memory);
+	watch_init(&cursor, &s, &c);
+	a = next_response();
 	ok(a->events.n == 5 && !a->fragment && a->header->revision == s.revision - 1,
 	   "a large revision comes as a whole");
-	watch_free(w);
 	c.fragment = true;
-	w = watch_new(&s, &c);
-	while ((a = watch_next(&s, w, &memory)) && a->fragment)
+	watch_init(&cursor, &s, &c);
+	while ((a = next_response()) && a->fragment)
 		n += a->events.n == 2 && a->header->revision == s.revision - 1;
 	ok(n == 2 && a && a->events.n == 2, "or in pieces, and what follows comes with the last");
-	ok(!watch_next(&s, w, &memory), "and nothing twice");
-	watch_free(w);
+	ok(!next_response(), "and nothing twice");
 }
 
 static unsigned int random_next(void)
@@ -349,18 +355,18 @@ static void same_everywhere(void)
 			continue;
 		buffer_take(&one, one.end);
 		buffer_take(&two, two.end);
-		store_save(&s, &one);
-		store_save(&other, &two);
+		save_bytes(&s, &one);
+		save_bytes(&other, &two);
 		same = same && one.end == two.end && !memcmp(one.data, two.data, one.end) &&
 		       s.used == other.used;
 		store_free(&other);
 		store_init(&other);
-		same = same && !store_load(&other, (struct bytes){ two.data, two.end });
+		same = same && !load_bytes(&other, (struct bytes){ two.data, two.end });
 		arena_free(&memory);
 	}
 	ok(same, "all nodes have the same state, with and without snapshots");
 	start();
-	ok(store_load(&s, (struct bytes){ two.data, two.end - 1 }),
+	ok(load_bytes(&s, (struct bytes){ two.data, two.end - 1 }),
 	   "a snapshot without its end is refused");
 	store_free(&other);
 	buffer_free(&one);

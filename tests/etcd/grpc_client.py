@@ -63,8 +63,11 @@ MemberListResponse: ResponseHeader header 1, Member* members 2
 StatusRequest:
 StatusResponse: ResponseHeader header 1, string version 2, int64 dbSize 3, uint64 leader 4, uint64 raftIndex 5,
   uint64 raftTerm 6, uint64 raftAppliedIndex 7, string* errors 8, int64 dbSizeInUse 9, bool isLearner 10
-AlarmRequest:
-AlarmResponse: ResponseHeader header 1
+AlarmRequest: AlarmAction action 1, uint64 memberID 2, AlarmType alarm 3
+AlarmMember: uint64 memberID 1, AlarmType alarm 2
+AlarmResponse: ResponseHeader header 1, AlarmMember* alarms 2
+HashRequest:
+HashResponse: ResponseHeader header 1, uint32 hash 2
 AuthenticateRequest: string name 1, string password 2
 AuthenticateResponse: ResponseHeader header 1, string token 2
 LockRequest: bytes name 1, int64 lease 2
@@ -83,7 +86,8 @@ ResignResponse: ResponseHeader header 1
 """
 ENUMS = {"SortOrder": "NONE ASCEND DESCEND", "SortTarget": "KEY VERSION CREATE MOD VALUE",
          "CompareResult": "EQUAL GREATER LESS NOT_EQUAL", "CompareTarget": "VERSION CREATE MOD VALUE LEASE",
-         "EventType": "PUT DELETE", "FilterType": "NOPUT NODELETE"}
+         "EventType": "PUT DELETE", "FilterType": "NOPUT NODELETE", "AlarmAction": "GET ACTIVATE DEACTIVATE",
+         "AlarmType": "NONE NOSPACE CORRUPT"}
 # The calls by their path in JSON: service, name, and the name of the messages if that is another one.
 CALLS = {"kv/range": "KV/Range", "kv/put": "KV/Put", "kv/deleterange": "KV/DeleteRange", "kv/txn": "KV/Txn",
          "kv/compaction": "KV/Compact/Compaction", "lease/grant": "Lease/LeaseGrant",
@@ -94,6 +98,7 @@ CALLS = {"kv/range": "KV/Range", "kv/put": "KV/Put", "kv/deleterange": "KV/Delet
          "auth/authenticate": "Auth/Authenticate", "lock/lock": "Lock/Lock", "lock/unlock": "Lock/Unlock",
          "election/campaign": "Election/Campaign", "election/proclaim": "Election/Proclaim",
          "election/leader": "Election/Leader", "election/resign": "Election/Resign",
+         "maintenance/hash": "Maintenance/Hash",
          # JSON has no such path.
          "hashkv": "Maintenance/HashKV", "none": "KV/None/Range"}
 # As etcd's gateway translates them.

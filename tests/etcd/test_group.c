@@ -7,6 +7,9 @@
  *	raft-etcd-solo --nodes N	several, by commands on stdin, each answered with "ok":
  *		start NODE [OPTION...]
  *		stop|cut|deaf|full|heal|lead NODE
+ *		members N	only nodes 1 to N remain members
+ *		restore NODE	it leads a term as after "raftctl restore"
+ *		newer NODE	it proposes a command of an unknown format
  *
  * The single daemon gets no easy log.  Every few entries a new term makes the commands in flight
  * void, and the store goes through a snapshot.
@@ -20,6 +23,8 @@
 #include <unistd.h>
 
 #include "daemon.h"
+#include "snapshot_bytes.h"
+#include "test.h"
 
 #define TERM_LASTS	7		/* entries */
 #define SNAPSHOT_EVERY	13
@@ -47,12 +52,12 @@ static void reload_store(void)
 	struct buffer once = {}, again = {};
 	FILE *in;
 
-	store_save(&etcd.store, &once);
+	save_bytes(&etcd.store, &once);
 	in = fmemopen(once.data, once.end, "r");
 	if (!in || replica_machine.load(&etcd.store, in))
 		errx(1, "a snapshot cannot be loaded");
 	fclose(in);
-	store_save(&etcd.store, &again);
+	save_bytes(&etcd.store, &again);
 	if (bytes_compare(buffer_bytes(&once), buffer_bytes(&again)))
 		errx(1, "loading a snapshot has changed the store");
 	buffer_free(&once);
@@ -68,7 +73,8 @@ int __wrap_raftko_process(struct raftko *r)
 	struct raftko_position at;
 
 	raftko_position(r, &at);
-	if (is_solo && term_known && at.index >= term_began + TERM_LASTS) {
+	if (is_solo && term_known && TAILQ_EMPTY(&etcd.store.partials) &&
+	    at.index >= term_began + TERM_LASTS) {
 		term_began = at.index;
 		raftko_test_inject(group, node, RAFTKO_TEST_LEAD);
 	}
@@ -113,6 +119,25 @@ static void inject(const char *name)
 		errx(2, "%s %u is not possible", name, node);
 }
 
+static void propose_newer(void)
+{
+	const char command[] = STORE_MAGIC "\x7f";
+	struct rko_test_entry *entry;
+
+	rko_test_lock(group->group);
+	entry = rko_test_append(group->group, strlen(command));
+	entry->record.len = strlen(command);
+	memcpy(entry->data, command, entry->record.len);
+	rko_test_replicate(group->group);
+	pthread_mutex_unlock(&group->group->lock);
+}
+
+static void restore(void)
+{
+	group->group->term += RAFTKO_RESTORE_TERMS;
+	inject("lead");
+}
+
 static void run_command(char *line)
 {
 	static pid_t daemons[RAFTKO_MEMBERS_MAX + 1];
@@ -128,6 +153,12 @@ static void run_command(char *line)
 		daemons[node] = start_daemon(n - 1, words + 1);
 	else if (!strcmp(words[0], "stop"))
 		stop_daemon(&daemons[node]);
+	else if (!strcmp(words[0], "members"))
+		group->group->n_nodes = node;
+	else if (!strcmp(words[0], "restore"))
+		restore();
+	else if (!strcmp(words[0], "newer"))
+		propose_newer();
 	else
 		inject(words[0]);
 	dprintf(STDOUT_FILENO, "ok\n");

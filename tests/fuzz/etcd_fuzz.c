@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store.h"
+#include "../etcd/snapshot_bytes.h"
 
 int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
 
@@ -20,7 +20,7 @@ static void apply(struct bytes command)
 	struct buffer b = {};
 	struct outcome o;
 
-	buffer_add(&b, STORE_MARK, sizeof(STORE_MARK) - 1);
+	buffer_add(&b, STORE_MAGIC "\2", 3);
 	buffer_add(&b, command.data, command.len);
 	r.data = (struct bytes){ b.data, b.end };
 	store_apply(&s, &r, &a, &o);
@@ -40,7 +40,7 @@ static void request(struct bytes text)
 	struct command c = { .term = 1, .op = &op };
 	struct buffer b = {};
 
-	if (json_read(&a, &txn_message, text, (void **)&op.txn) || op_check(&op, &a))
+	if (json_read(&a, &txn_message, text, (void **)&op.txn) || op_check(&op, FORMAT_MAX, &a))
 		return;
 	proto_write(&b, &command_message, &c);
 	apply((struct bytes){ b.data, b.end });
@@ -55,16 +55,17 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	if (!size)
 		return 0;
 	store_init(&s);
+	s.format = FORMAT_MAX;
 	at = 0;
 	if (*data == '{')
 		request((struct bytes){ (const char *)data, size });
 	else
 		apply((struct bytes){ (const char *)data + 1, size - 1 });
-	store_save(&s, &one);
+	save_bytes(&s, &one);
 	store_init(&other);
-	if (store_load(&other, (struct bytes){ one.data, one.end }))
+	if (load_bytes(&other, (struct bytes){ one.data, one.end }))
 		abort();
-	store_save(&other, &two);
+	save_bytes(&other, &two);
 	if (one.end != two.end || memcmp(one.data, two.data, one.end))
 		abort();
 	store_free(&s);

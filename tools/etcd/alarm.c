@@ -1,25 +1,98 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * alarm.c - the memory quota, and alarms.
+ *
+ * A full store has a NOSPACE alarm, which ends when there is room again.  An alarm that a client
+ * raises is replicated, and lasts until a client disarms it.
  */
 #include "daemon.h"
 
-/* The smallest --memory of all daemons, because each one holds the whole store. */
+static const struct failure needs_format = {
+	"raising an alarm needs format 2: upgrade raft-etcd on all members", 9
+};
+
+static const struct failure too_many_alarms = { "too many alarms: disarm some", 8 };
+
+static int64_t quota = INT64_MAX;
+static uint64_t smallest_member;
+
+/* Each daemon holds the whole store, so the smallest --memory of the current members counts. */
+void quota_update(void)
+{
+	quota = etcd.self.memory;
+	smallest_member = etcd.self.id;
+	for (int i = 0; i < etcd.n_members; i++) {
+		const struct member *m = member_find(&etcd.store, etcd.members[i].id);
+
+		if (!m || m->id == etcd.self.id || etcd.members[i].flags & RAFTKO_WITNESS)
+			continue;
+		if (m->memory < quota || (m->memory == quota && m->id < smallest_member)) {
+			quota = m->memory;
+			smallest_member = m->id;
+		}
+	}
+}
+
 int64_t quota_bytes(void)
 {
-	int64_t memory = etcd.self.memory;
-	size_t i;
+	return quota;
+}
 
-	for (i = 0; i < etcd.store.members.n; i++) {
-		const struct member *m = etcd.store.members.at[i];
-
-		if (m->memory < memory)
-			memory = m->memory;
-	}
-	return memory;
+bool store_is_full(void)
+{
+	return (int64_t)etcd.store.used >= quota;
 }
 
 bool alarm_is_active(enum alarm_type type)
 {
-	return type == ALARM_NOSPACE && (int64_t)etcd.store.used >= quota_bytes();
+	return (type == ALARM_NOSPACE && store_is_full()) || store_has_alarm(&etcd.store, type);
+}
+
+/* The active alarms of @type, or all for ALARM_NONE. */
+struct list alarms_list(int64_t type, struct arena *a)
+{
+	static struct alarm full = { .type = ALARM_NOSPACE };
+	struct list list = {};
+
+	for (size_t i = 0; i < etcd.store.n_alarms; i++)
+		if (!type || etcd.store.alarms[i].type == type)
+			list_add(&list, a, &etcd.store.alarms[i]);
+	full.member = smallest_member;
+	if ((!type || type == full.type) && store_is_full() &&
+	    !store_has_alarm(&etcd.store, full.type))
+		list_add(&list, a, &full);
+	return list;
+}
+
+static void alarm_done(struct call *c, const struct outcome *o)
+{
+	const struct failure *f = o->failure;
+	struct alarm *request = c->request;
+	struct alarm_answer a = {};
+
+	if (request->action == ALARM_GET)
+		a.alarms = alarms_list(request->type, &c->memory);
+	else if (o->has_alarm)
+		list_add(&a.alarms, &c->memory, request);
+	else if (request->action == ALARM_ACTIVATE && c->command.alarm)
+		f = f ?: &too_many_alarms;
+	else if (f == &needs_format)
+		f = NULL;	/* the first format has no alarm to disarm */
+	call_respond(c, (struct response){ &alarm_answer_message, &a, f });
+}
+
+void serve_alarm(struct call *c)
+{
+	struct alarm *r = c->request;
+
+	c->done = alarm_done;
+	if (r->action != ALARM_GET && (r->type == ALARM_NOSPACE || r->type == ALARM_CORRUPT)) {
+		c->command.alarm = r;
+		c->unsupported = &needs_format;
+		call_write(c);
+	} else if (etcd.log.leader) {
+		call_read(c);
+	} else {
+		call_end(c, &(struct outcome){});
+	}
 }

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0
 # The store is pure: the same entries make the same state.
-ETCD_STORE := $(addprefix tools/etcd/,apply.c json.c key.c lease.c member.c memory.c message.c \
-	proto.c range.c snapshot.c txn.c watch.c)
-ETCD_DAEMON := $(addprefix tools/etcd/,alarm.c api.c calls.c chores.c format.c lock.c replica.c \
-	stream.c)
+ETCD_STORE := $(addprefix tools/etcd/,apply.c index.c json.c key.c lease.c member.c memory.c \
+	message.c parts.c proto.c range.c snapshot.c tree.c trigger.c txn.c validate.c watch.c)
+ETCD_DAEMON := $(addprefix tools/etcd/,alarm.c api.c calls.c chores.c format.c kv.c lessor.c \
+	lock.c query.c replica.c stream.c waiter.c watcher.c)
 
 # The network and the operator's interfaces.  Tests replace module.c.
 ETCD_DAEMON += $(addprefix tools/etcd/,client.c download.c event.c grpc.c health.c helper.c http.c \

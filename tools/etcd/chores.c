@@ -1,130 +1,83 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * chores.c - what the daemon proposes by itself: the end of leases, compactions, and what
- * it says of itself.
+ * chores.c - periodic proposals: compaction, the daemon's description, and changes of format.
  *
- * Runs in the thread of the daemon.  Must never change the store: what is proposed here may
- * come twice, late or not at all, and the log decides.
+ * A proposal may be applied twice, late or never, so each chore checks the store again.
  */
 #include <string.h>
 
 #include "daemon.h"
 
-#define EXPIRE_MAX	100		/* leases in one command: others want to write, too */
-#define STEP_MAX	500		/* ms that the clock of leases moves in a turn */
-#define SAMPLE_MS	60000
-#define SAMPLES		10		/* the history of so many minutes stays */
+#define SAMPLES		10		/* of the revision in a retention period */
+#define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
-static struct call *expiry, *cleaning, *introduction, *reformat;	/* under way, or NULL */
+static struct call *compaction, *introduction, *reformat;	/* in flight, or NULL */
+static int64_t next_round;
 
 static void chore_done(struct call *c, const struct outcome *o)
 {
-	(void)o;
-	if (c == expiry)
-		expiry = NULL;
-	if (c == cleaning)
-		cleaning = NULL;
+	if (c == compaction)
+		compaction = NULL;
 	if (c == introduction)
 		introduction = NULL;
 	if (c == reformat)
 		reformat = NULL;
+	/* The steps of an upgrade follow each other without a pause. */
+	if (!o->failure && c->command.format)
+		next_round = 0;
 }
 
-/*
- * The clock of leases stands still while no leader is known, and for an election timeout more
- * after each new one: nobody could renew.  It also does while this process did not run.  So a
- * lease may end late, but never early.
- */
-static void clock_turn(void)
+static bool memory_is_short(void)
 {
-	static int64_t last, held_until;
-	static uint32_t leader;
-	int64_t step = etcd.now - last;
-	uint32_t current = etcd.log.leader;
-
-	last = etcd.now;
-	if (current != leader)
-		held_until = etcd.now + etcd.log.election_timeout_ms;
-	leader = current;
-	if (current && etcd.now >= held_until)
-		etcd.store.now += step < STEP_MAX ? step : STEP_MAX;
+	return (int64_t)etcd.store.used > quota_bytes() / 2;
 }
 
-/*
- * How long this node leaves the ends of leases to others, in ms.  The daemon where the leader
- * is comes first.  The module may lead on though that daemon is dead.
- */
-static int64_t patience(void)
-{
-	int64_t rank = 2;
-	size_t i;
-
-	if (etcd.log.leader == etcd.log.node)
-		return 0;
-	for (i = 0; i < etcd.store.members.n; i++) {
-		const struct member *m = etcd.store.members.at[i];
-
-		rank += m->id < etcd.log.node && m->id != etcd.log.leader;
-	}
-	return rank * 500;
-}
-
-static void leases_expire(void)
-{
-	/* The step of the clock after a renewal may be time that passed before it. */
-	int64_t now = etcd.store.now - STEP_MAX - patience();
-	struct call *c = NULL;
-	struct lease *l;
-
-	if (expiry)
-		return;
-	TAILQ_FOREACH(l, &etcd.store.leases, next) {
-		struct lease_end *end;
-
-		if (l->until > now)
-			continue;
-		if (!c)
-			c = call_new(chore_done);
-		end = arena_get(&c->memory, sizeof(*end));
-		end->id = l->id;
-		end->seen = l->seen;
-		list_add(&c->command.expire, &c->memory, end);
-		if (c->command.expire.n == EXPIRE_MAX)
-			break;
-	}
-	expiry = c;
-	if (c)
-		call_write(c);
-}
-
-/* Keeps the history of the last ten minutes, and of one when half of the memory is used. */
-static void history_clean(void)
+/* This function and the next return the revision to compact at, or 0 if it is not time yet. */
+static int64_t retain_period(void)
 {
 	static int64_t samples[SAMPLES], sampled;
 	int64_t revision;
 
-	if (etcd.now - sampled < SAMPLE_MS)
-		return;
+	if (!settings.retention_ms || etcd.now - sampled < settings.retention_ms / SAMPLES)
+		return 0;
 	sampled = etcd.now;
-	revision = samples[etcd.store.used > (size_t)etcd.self.memory / 2 ? SAMPLES - 1 : 0];
+	revision = samples[!settings.retention_is_set && memory_is_short() ? SAMPLES - 1 : 0];
 	memmove(samples, samples + 1, sizeof(samples) - sizeof(*samples));
 	samples[SAMPLES - 1] = etcd.store.revision;
-	if (cleaning || etcd.log.leader != etcd.log.node || revision <= etcd.store.compacted ||
+	return revision;
+}
+
+static int64_t retain_revisions(void)
+{
+	static int64_t last;
+
+	last = last ?: etcd.now;
+	if (etcd.now - last < BY_REVISION_MS && !memory_is_short())
+		return 0;
+	last = etcd.now;
+	return etcd.store.revision - settings.retention_revisions;
+}
+
+static void auto_compact(void)
+{
+	int64_t revision = settings.retention_revisions ? retain_revisions() : retain_period();
+
+	if (compaction || etcd.log.leader != etcd.log.node || revision <= etcd.store.compacted ||
 	    revision < 1)
 		return;
-	cleaning = call_new(chore_done);
-	cleaning->command.compaction = arena_get(&cleaning->memory, sizeof(struct compaction));
-	cleaning->command.compaction->revision = revision;
-	call_write(cleaning);
+	compaction = call_new(chore_done);
+	compaction->command.compaction = arena_get(&compaction->memory, sizeof(struct compaction));
+	compaction->command.compaction->revision = revision;
+	call_write(compaction);
 }
 
 /*
- * Only commands move the clock of the store.  So an empty one follows the last write, when all
- * that was proposed before that write is late.
+ * Only commands advance the store's clock.  So an empty command follows the last write, and voids
+ * all commands that were proposed before that write and are still in flight.
  */
-static void late_void(void)
+static void advance_clock(void)
 {
 	static int64_t revision, due;
 
@@ -140,15 +93,15 @@ static void late_void(void)
 static bool is_known(void)
 {
 	const struct member *m = member_find(&etcd.store, etcd.self.id);
-	struct buffer said = {}, now = {};
+	struct buffer stored = {}, now = {};
 	bool same;
 
 	if (!m)
 		return false;
-	proto_write(&said, &member_message, m);
+	proto_write(&stored, &member_message, m);
 	proto_write(&now, &member_message, &etcd.self);
-	same = said.end == now.end && !memcmp(said.data, now.data, now.end);
-	buffer_free(&said);
+	same = stored.end == now.end && !memcmp(stored.data, now.data, now.end);
+	buffer_free(&stored);
 	buffer_free(&now);
 	return same;
 }
@@ -179,18 +132,16 @@ static void format_change(void)
 
 void chores_turn(void)
 {
-	static int64_t looked;
-
-	clock_turn();
-	if (etcd.now - looked < 200)
+	if (etcd.now < next_round)
 		return;
-	looked = etcd.now;
+	next_round = etcd.now + CHORES_MS;
 	replica_refresh_status();
+	replica_refresh_members();
 	if (!etcd.listening)
 		return;
 	leases_expire();
-	history_clean();
-	late_void();
+	auto_compact();
+	advance_clock();
 	format_change();
 	chores_introduce();
 }

@@ -368,28 +368,12 @@ static void client_turn(struct client *c)
 		client_wake(c);
 }
 
-/* The store does not wake the streams that a command concerns. */
-static void watchers_wake(void)
-{
-	static int64_t seen;
-	struct client *c;
-	struct stream *s;
-
-	if (seen == etcd.store.revision + etcd.store.clock)
-		return;
-	seen = etcd.store.revision + etcd.store.clock;
-	TAILQ_FOREACH(c, &clients, next)
-		TAILQ_FOREACH(s, &c->streams, next)
-			stream_wake(s);
-}
-
 /* Gives each woken client one turn.  Returns whether another turn is due at once. */
 bool clients_turn(void)
 {
 	struct client_list batch = TAILQ_HEAD_INITIALIZER(batch);
 	struct client *c;
 
-	watchers_wake();
 	TAILQ_CONCAT(&batch, &run_queue, next_scheduled);
 	while ((c = TAILQ_FIRST(&batch))) {
 		TAILQ_REMOVE(&batch, c, next_scheduled);

@@ -17,7 +17,6 @@
 
 #include "event.h"
 #include "store.h"
-#include "watch.h"
 
 #define MESSAGE_MAX	(2 << 20)	/* of a gRPC request, as in etcd */
 #define BODY_MAX	(3 << 20)	/* of an HTTP request: MESSAGE_MAX in base64 */
@@ -34,7 +33,6 @@ struct watch_stream;
 
 LIST_HEAD(stream_calls, call);
 TAILQ_HEAD(stream_list, stream);
-TAILQ_HEAD(watch_list, watch);
 
 /**
  * struct protocol - HTTP/1.1 or gRPC
@@ -131,17 +129,15 @@ struct stream {
 	const struct route *route;
 	const struct failure *denied;
 	struct stream_calls calls;
-	struct watch_list watches;
 	struct watch_stream *watching;
 	struct place *place;
 	struct download *download;
 	void (*release)(struct stream *s);
-	int64_t next_watch;
 	struct buffer *out;
 	int64_t until;
 	struct method *method;
 	uint64_t started_ns;
-	bool begun, is_whole, ended, needs_leader, asks_progress;
+	bool begun, is_whole, ended, needs_leader;
 	struct arena memory;
 
 	int32_t id;

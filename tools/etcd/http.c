@@ -12,7 +12,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "json.h"
 #include "parser.h"
 #include "server.h"
 

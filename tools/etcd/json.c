@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json.h"
 #include "message.h"
 
 #define DEPTH_MAX	100

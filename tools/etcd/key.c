@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * key.c - the keys, their versions, and the history.  Pure; must never drop a version
- * that can still be read or watched.
+ * key.c - writing keys, their history, and its compaction.
  */
 #include <err.h>
-#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "store.h"
 
-static int name_compare(const void *a, const void *b)
-{
-	return bytes_compare(((const struct key *)a)->name, ((const struct key *)b)->name);
-}
+/* A key's share of the quota, besides its name.  An upgrade must not make a store fuller. */
+#define KEY_BYTES	(8 * sizeof(void *))
+#define SWEEP_AT_ONCE	1000
 
 static void history_add(struct store *s, struct version *v)
 {
@@ -47,32 +44,31 @@ size_t history_from(const struct store *s, int64_t revision)
 	return low;
 }
 
-static struct key *key_add(struct store *s, struct bytes name, struct key *after)
+/* Finds or creates a key.  key_write() must follow. */
+struct key *key_need(struct store *s, struct bytes name)
 {
-	struct key *k = memory_need(sizeof(*k) + name.len);
+	struct key *next = key_from(s, name), *k;
 
+	if (next && !bytes_compare(next->name, name))
+		return next;
+	k = memory_need(sizeof(*k) + name.len);
 	memcpy(k + 1, name.data, name.len);
 	k->name = (struct bytes){ (const char *)(k + 1), name.len };
-	if (!tsearch(k, &s->key_tree, name_compare))
-		err(1, "memory for a key");
-	if (after)
-		TAILQ_INSERT_BEFORE(after, k, next);
-	else
-		TAILQ_INSERT_TAIL(&s->keys, k, next);
-	s->used += sizeof(*k) + name.len;
+	tree_insert(&s->keys, k, next);
+	s->used += KEY_BYTES + name.len;
 	return k;
 }
 
-/* A new version of the key @name, which is made if need be.  Its lease is the caller's. */
-struct version *key_write(struct store *s, struct bytes name, const struct key_value *kv,
-			  bool deleted)
+/* Adds a version to @k, and moves the key to the lease of that version. */
+void key_write(struct store *s, struct key *k, const struct key_value *kv, bool deleted)
 {
-	struct key *k = key_from(s, name);
-	struct version *v;
+	struct version *v = memory_need(sizeof(*v) + kv->value.len);
+	bool was_live = k->newest && !k->newest->deleted;
 
-	if (!k || bytes_compare(k->name, name))
-		k = key_add(s, name, k);
-	v = memory_need(sizeof(*v) + kv->value.len);
+	if (deleted || !was_live)
+		tree_invalidate(k);
+	s->count.keys += !deleted - was_live;
+	lease_attach(k, kv->lease ? lease_find(s, kv->lease) : NULL);
 	v->kv = *kv;
 	v->kv.key = k->name;
 	if (kv->value.len)
@@ -86,7 +82,12 @@ struct version *key_write(struct store *s, struct bytes name, const struct key_v
 	k->newest = v;
 	s->used += sizeof(*v) + kv->value.len;
 	history_add(s, v);
-	return v;
+}
+
+/* The caller raises the store's revision afterwards. */
+void key_delete(struct store *s, struct key *k)
+{
+	key_write(s, k, &(struct key_value){ .mod_revision = s->revision + 1 }, true);
 }
 
 static void version_free(struct store *s, struct version *v)
@@ -103,59 +104,84 @@ static void version_free(struct store *s, struct version *v)
 	free(v);
 	if (k->newest)
 		return;
-	tdelete(k, &s->key_tree, name_compare);
-	TAILQ_REMOVE(&s->keys, k, next);
-	s->used -= sizeof(*k) + k->name.len;
+	tree_remove(&s->keys, k);
+	s->used -= KEY_BYTES + k->name.len;
 	free(k);
 }
 
-/*
- * Of each key the version that is read at @revision stays.  All that was written at @revision
- * stays, too: who read the state there goes on to watch from there.
- */
-const struct failure *store_compact(struct store *s, int64_t revision)
+void keys_free(struct store *s)
 {
-	size_t i, start, end;
+	struct key *k, *next;
 
-	if (revision <= s->compacted)
-		return &compacted;
-	if (revision > s->revision)
-		return &future_revision;
-	s->compacted = revision;
-	start = history_from(s, revision);
-	end = history_from(s, revision + 1);
-	for (i = s->first; i < end; i++) {
-		struct version *v = s->history[i];
-
-		/* It was before this one in the history, or left that earlier. */
-		if (v->older)
-			version_free(s, v->older);
-		if (v->deleted && i < start && (!v->newer || v->newer->kv.mod_revision > revision))
-			version_free(s, v);
-	}
-	s->first = start;
-	return NULL;
-}
-
-void store_init(struct store *s)
-{
-	*s = (struct store){ .revision = 1, .compacted = -1 };
-	TAILQ_INIT(&s->keys);
-	TAILQ_INIT(&s->leases);
-}
-
-void store_free(struct store *s)
-{
-	struct lease *l;
-	struct key *k;
-
-	while ((k = TAILQ_FIRST(&s->keys))) {
+	for (k = tree_first(&s->keys); k; k = next) {
+		next = tree_next(k);
 		while (k->newest->older)
 			version_free(s, k->newest->older);
 		version_free(s, k->newest);
 	}
-	while ((l = TAILQ_FIRST(&s->leases)))
-		lease_free(s, l);
-	arena_free(&s->member_memory);
 	free(s->history);
+}
+
+bool store_is_swept(const struct store *s)
+{
+	size_t next = s->first + s->swept;
+
+	return next == s->last || s->history[next]->kv.mod_revision > s->compacted;
+}
+
+/*
+ * Frees compacted versions, examining at most @versions of the history.  Readers cannot see them,
+ * so each replica sweeps at its own pace.  The versions that are current at the compacted revision
+ * stay.  So do the tombstones of that revision, because a watch may start there.
+ */
+void store_sweep(struct store *s, size_t versions)
+{
+	while (versions-- && !store_is_swept(s)) {
+		struct version *v = s->history[s->first + s->swept];
+
+		if (v->older && v->older->kv.mod_revision < s->compacted)
+			version_free(s, v->older);
+		if (v->kv.mod_revision == s->compacted) {
+			s->swept++;
+			continue;
+		}
+		s->first++;
+		if (v->deleted)
+			version_free(s, v);
+	}
+}
+
+const struct failure *store_compact(struct store *s, int64_t revision)
+{
+	if (revision <= s->compacted)
+		return &compacted;
+	if (revision > s->revision)
+		return &future_revision;
+	if (s->before_compaction)
+		s->before_compaction();
+	s->compacted = revision;
+	s->swept = 0;
+	store_sweep(s, SWEEP_AT_ONCE);
+	return NULL;
+}
+
+/* For a downgrade: in the first format, a key has at most one version in each revision. */
+void history_drop_shadowed(struct store *s)
+{
+	size_t kept;
+
+	if (s->before_compaction)
+		s->before_compaction();
+	store_sweep(s, SIZE_MAX);
+	s->swept = 0;
+	kept = s->first;
+	for (size_t i = s->first; i < s->last; i++) {
+		struct version *v = s->history[i];
+
+		if (v->newer && v->newer->kv.mod_revision == v->kv.mod_revision)
+			version_free(s, v);
+		else
+			s->history[kept++] = v;
+	}
+	s->last = kept;
 }

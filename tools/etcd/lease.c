@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lease.c - the leases and which keys go with them.
+ * lease.c - leases and their keys.
  *
- * Pure.  Must never decide that a lease is over: a node proposes that, and names the last
- * renewal that it knew.  A later one in the log makes it void, so it does not matter which
- * node proposes it, how many do, or what their clocks say.
+ * The store never decides that a lease has expired.  A daemon proposes that, citing the last
+ * renewal that it knows.  A later renewal in the log voids the proposal, so the daemons' clocks
+ * need not agree.
  */
 #include <err.h>
 #include <search.h>
@@ -17,7 +17,7 @@ static int id_compare(const void *a, const void *b)
 {
 	const struct lease *x = a, *y = b;
 
-	return (x->id > y->id) - (x->id < y->id);
+	return int_compare(x->id, y->id);
 }
 
 struct lease *lease_find(const struct store *s, int64_t id)
@@ -28,50 +28,62 @@ struct lease *lease_find(const struct store *s, int64_t id)
 	return found ? *found : NULL;
 }
 
-static void lease_seen(struct store *s, struct lease *l, uint64_t index)
+static bool expires_no_later(const void *a, const void *b)
 {
-	l->seen = index;
-	l->until = s->now + l->ttl * 1000;
+	return ((const struct lease *)a)->until <= ((const struct lease *)b)->until;
 }
 
-struct lease *lease_add(struct store *s, int64_t id, int64_t ttl, uint64_t seen)
+static void lease_start(struct store *s, struct lease *l, uint64_t index, int64_t date)
 {
-	struct lease *l = memory_need(sizeof(*l));
-
-	l->id = id;
-	l->ttl = ttl;
-	lease_seen(s, l, seen);
-	LIST_INIT(&l->keys);
-	TAILQ_INSERT_TAIL(&s->leases, l, next);
-	if (!tsearch(l, &s->lease_tree, id_compare))
-		err(1, "memory for a lease");
-	return l;
+	l->seen = index;
+	l->date = date;
+	l->until = s->now + l->ttl * 1000;
+	tree_insert(&s->deadlines, l, tree_seek(&s->deadlines, l, expires_no_later));
 }
 
 void lease_free(struct store *s, struct lease *l)
 {
 	tdelete(l, &s->lease_tree, id_compare);
+	tree_remove(&s->deadlines, l);
 	TAILQ_REMOVE(&s->leases, l, next);
+	s->used -= sizeof(*l);
+	s->count.leases--;
 	free(l);
 }
 
-/* From now on @k goes with @l, or with none. */
+/* Moves @k to the lease @l, which may be NULL. */
 void lease_attach(struct key *k, struct lease *l)
 {
-	if (k->lease)
+	if (k->lease) {
 		LIST_REMOVE(k, of_lease);
+		k->lease->n_keys--;
+	}
 	k->lease = l;
-	if (l)
+	if (l) {
 		LIST_INSERT_HEAD(&l->keys, k, of_lease);
+		l->n_keys++;
+	}
 }
 
-const struct failure *lease_grant(struct store *s, const struct lease_request *r, uint64_t index)
+const struct failure *lease_grant(struct store *s, const struct lease_request *r, uint64_t index,
+				  int64_t date)
 {
+	struct lease *l;
+
 	if (r->ttl < 1 || r->ttl > LIMIT_TTL)
 		return &ttl_too_large;
 	if (lease_find(s, r->id))
 		return &lease_exists;
-	lease_add(s, r->id, r->ttl, index);
+	l = memory_need(sizeof(*l));
+	l->id = r->id;
+	l->ttl = r->ttl;
+	lease_start(s, l, index, date);
+	TAILQ_INSERT_TAIL(&s->leases, l, next);
+	if (!tsearch(l, &s->lease_tree, id_compare))
+		err(1, "memory for a lease");
+	s->used += sizeof(*l);
+	s->count.leases++;
+	s->count.leases_granted++;
 	return NULL;
 }
 
@@ -82,7 +94,7 @@ static int key_compare(const void *a, const void *b)
 	return bytes_compare(x->name, y->name);
 }
 
-/* All keys go in one revision, in their order. */
+/* Deletes all keys of @l in one revision, in key order. */
 static void lease_end(struct store *s, struct lease *l)
 {
 	struct arena a = {};
@@ -94,13 +106,9 @@ static void lease_end(struct store *s, struct lease *l)
 		list_add(&keys, &a, k);
 	if (keys.n)
 		qsort(keys.at, keys.n, sizeof(void *), key_compare);
-	for (i = 0; i < keys.n; i++) {
-		struct key_value kv = { .mod_revision = s->revision + 1 };
-
-		k = keys.at[i];
-		lease_attach(k, NULL);
-		key_write(s, k->name, &kv, true);
-	}
+	for (i = 0; i < keys.n; i++)
+		key_delete(s, keys.at[i]);
+	s->count.leases_revoked++;
 	s->revision += keys.n > 0;
 	arena_free(&a);
 	lease_free(s, l);
@@ -116,18 +124,23 @@ const struct failure *lease_revoke(struct store *s, int64_t id)
 	return NULL;
 }
 
-void lease_renew(struct store *s, int64_t id, uint64_t index)
+void lease_renew(struct store *s, int64_t id, uint64_t index, int64_t date)
 {
 	struct lease *l = lease_find(s, id);
 
-	if (l)
-		lease_seen(s, l, index);
+	if (!l)
+		return;
+	tree_remove(&s->deadlines, l);
+	lease_start(s, l, index, date);
+	s->count.leases_renewed++;
 }
 
 void lease_expire(struct store *s, const struct lease_end *end)
 {
 	struct lease *l = lease_find(s, end->id);
 
-	if (l && l->seen == end->seen)
-		lease_end(s, l);
+	if (!l || l->seen != end->seen)
+		return;
+	lease_end(s, l);
+	s->count.leases_expired++;
 }

@@ -1,199 +1,240 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lock.c - locks and elections for clients that leave them to the server.
+ * lock.c - the Lock and Election services.
  *
- * Runs in the thread of the daemon.  Must never keep anything that the store has not: a lock is a
- * key below its name, with a lease, and whose key is the oldest has it.  So these clients and
- * those that do it by transactions, as etcdctl, wait for each other.
+ * Each contender has the key NAME/LEASE, and the oldest key owns the lock.  Clients that lock by
+ * transactions, such as etcdctl, follow the same rule, so both kinds exclude each other.
+ *
+ * When a waiter leaves, its daemon deletes its key.  But the client may have retried on another
+ * node with the same lease, and so the same key.  Three rules keep a late delete from releasing
+ * a lock that is held:
+ *
+ * 1. Each attempt writes the key, which keeps its create_revision and so its position.
+ * 2. An attempt acquires the lock or deletes the key only while its own write is the latest.
+ * 3. An attempt that rewrites the owner's key never deletes it.
  */
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemon.h"
+#include "waiter.h"
 
-#define LEASE_TTL	60		/* of who brings none, as in etcd */
+#define LEASE_TTL	60		/* for a request without a lease, as in etcd */
+#define WITHDRAW_MS	86400000	/* outlasts a partition */
+#define REMEMBERED	256
 
-/* etcd has no code for these. */
+/* etcd has no status codes for these. */
 static const struct failure not_leader = { "election: not leader", 2 };
 static const struct failure no_election = { "election: no leader", 2 };
 static const struct failure expired = { "concurrency: session is expired", 2 };
 
 /**
- * struct place - a client in the row for a lock
- * @is_election: it hears more at the end, and has a value
- * @observes: it is in no row, but hears who leads
- * @entered: revision of the write that put it there; of who observes: the last one it heard of
+ * struct place - a contender or an observer
+ * @request: with the contender's key and lease
+ * @revision: mod_revision of the contender's write, or of the last leader sent to the observer
  */
 struct place {
-	struct bytes prefix;
-	struct leader_key own;
-	int64_t entered;
-	bool is_election, observes;
+	struct waiter waiter;
+	struct arena memory;
+	struct lock_request *request;
+	int64_t revision;
 };
 
-static void lock_answer(struct stream *s, const struct message *m, void *message)
-{
-	struct arena a = {};
+/*
+ * Recent writes that acquired a lock on this node.  No delete can cite one of them.  So an owner
+ * that repeats its request here needs no new revision, as in etcd.
+ */
+static int64_t acquired[REMEMBERED];
 
-	stream_answer(s, &a, m, message);
-	arena_free(&a);
+static void enter(struct stream *s, const struct lock_request *r);
+
+static struct version *current(struct bytes key)
+{
+	return version_at(key_find(&etcd.store, key), INT64_MAX);
 }
 
-/* The oldest key below @prefix, or NULL. */
-static struct version *oldest(struct bytes prefix)
+static bool is_campaign(const struct stream *s)
 {
-	struct version *first = NULL, *v;
-	struct key *k = key_from(&etcd.store, prefix);
-
-	for (; k; k = TAILQ_NEXT(k, next)) {
-		struct bytes name = k->name;
-
-		if (name.len < prefix.len || memcmp(name.data, prefix.data, prefix.len))
-			break;
-		v = version_at(k, INT64_MAX);
-		if (v && (!first || v->kv.create_revision < first->kv.create_revision))
-			first = v;
-	}
-	return first;
+	return s->route->request == &campaign_message;
 }
 
-static struct version *version_of(struct bytes key)
+static struct lock_request *request_copy(struct arena *a, const struct lock_request *r)
 {
-	struct key *k = key_from(&etcd.store, key);
+	struct lock_request *copy = arena_get(a, sizeof(*copy));
 
-	return k && !bytes_compare(k->name, key) ? version_at(k, INT64_MAX) : NULL;
+	copy->lease = r->lease;
+	copy->key = arena_append(a, r->name, arena_print(a, "/%jx", (uintmax_t)r->lease));
+	copy->name = (struct bytes){ copy->key.data, r->name.len };
+	copy->value = arena_copy(a, r->value.data, r->value.len);
+	return copy;
 }
 
-/* Tells a client that waits that its turn has come. */
-static void place_turn(struct stream *s)
+static struct op *put_op(struct arena *a, struct bytes key, struct bytes value, int64_t lease)
 {
-	struct place *p = s->place;
-	struct header h = { .revision = p->entered };
-	struct lock_answer lock = { .key = p->own.key };
-	struct campaign_answer campaign = { .header = &h, .leader = &p->own };
-	struct version *v = version_of(p->own.key);
+	struct op *op = arena_get(a, sizeof(*op));
 
-	if (!v || v->kv.create_revision != p->own.revision) {
-		s->place = NULL;
-		stream_end(s, &expired);
-	} else if (oldest(p->prefix) == v) {
-		s->place = NULL;
-		if (p->is_election)
-			lock_answer(s, &campaign_answer_message, &campaign);
-		else
-			lock_answer(s, &lock_answer_message, &lock);
-	}
+	op->put = arena_get(a, sizeof(*op->put));
+	*op->put = (struct put){ key, value, lease };
+	return op;
 }
 
-/* Tells a client that observes of another leader, or of the leader's new value. */
-static void leader_turn(struct stream *s)
+static struct op *delete_op(struct arena *a, struct bytes key)
 {
-	struct version *v = oldest(s->place->prefix);
-	struct leader_answer a = { .kv = v ? &v->kv : NULL };
+	struct op *op = arena_get(a, sizeof(*op));
 
-	if (!v || v->kv.mod_revision == s->place->entered)
-		return;
-	s->place->entered = v->kv.mod_revision;
-	lock_answer(s, &leader_answer_message, &a);
+	op->delete = arena_get(a, sizeof(*op->delete));
+	op->delete->key = key;
+	return op;
 }
 
-/* For each stream with a place, when the store has changed. */
-void lock_turn(struct stream *s)
+static struct op *conditional(struct arena *a, struct compare condition, struct op *then)
 {
-	if (s->place->observes)
-		leader_turn(s);
-	else
-		place_turn(s);
-}
+	struct compare *copy = arena_get(a, sizeof(*copy));
+	struct op *op = arena_get(a, sizeof(*op));
 
-/* Its client does not wait any more: others need not wait for it. */
-void lock_leave(struct stream *s)
-{
-	struct bytes key = s->place->own.key;
-	struct call *c;
-
-	if (s->place->observes)
-		return;
-	c = call_new(NULL);
-	c->command.op = arena_get(&c->memory, sizeof(*c->command.op));
-	c->command.op->delete = arena_get(&c->memory, sizeof(*c->command.op->delete));
-	c->command.op->delete->key = arena_copy(&c->memory, key.data, key.len);
-	call_write(c);
-}
-
-/* --- Enter the row -------------------------------------------------------- */
-
-static void entered(struct call *c, const struct outcome *o)
-{
-	const struct lock_request *r = c->request;
-	struct stream *s = c->stream;
-	struct version *v;
-	struct place *p;
-
-	if (o->failure) {
-		stream_end(s, o->failure);
-		return;
-	}
-	p = arena_get(&s->memory, sizeof(*p));
-	p->is_election = s->route->request == &campaign_message;
-	p->entered = etcd.store.revision;
-	p->own.name = arena_copy(&s->memory, r->name.data, r->name.len);
-	p->own.key = arena_copy(&s->memory, r->key.data, r->key.len);
-	p->own.lease = r->lease;
-	p->prefix = (struct bytes){ p->own.key.data, r->name.len + 1 };
-	v = version_of(r->key);
-	p->own.revision = v ? v->kv.create_revision : 0;
-	s->place = p;
-	stream_wake(s);
-}
-
-/* A transaction that does @put if its key compares so with 0, or with the value. */
-static struct op *put_when(struct arena *a, enum target what, enum relation result,
-			   const struct put *put)
-{
-	struct compare *when = arena_get(a, sizeof(*when));
-	struct op *then = arena_get(a, sizeof(*then)), *op = arena_get(a, sizeof(*op));
-
-	when->key = put->key;
-	when->target = what;
-	when->result = result;
-	when->value = put->value;
-	then->put = (struct put *)put;
+	*copy = condition;
 	op->txn = arena_get(a, sizeof(*op->txn));
-	list_add(&op->txn->compare, a, when);
+	list_add(&op->txn->compare, a, copy);
 	list_add(&op->txn->success, a, then);
 	return op;
 }
 
-/*
- * Puts a key for this lease below the name, unless it is there.  In an election it gets the value
- * in any case.
- */
-static void enter(struct stream *s, const struct lock_request *r, int64_t lease)
+/* --- Waiting -------------------------------------------------------------- */
+
+static void place_new(struct stream *s, const struct lock_request *r, const struct version *own)
+{
+	struct place *p = memory_need(sizeof(*p));
+
+	p->request = request_copy(&p->memory, r);
+	p->revision = own ? own->kv.mod_revision : 0;
+	waiter_add(&p->waiter, s, r->name, own ? own->kv.create_revision : OBSERVER);
+	s->place = p;
+}
+
+static void place_free(struct stream *s)
+{
+	waiter_remove(&s->place->waiter);
+	arena_free(&s->place->memory);
+	free(s->place);
+	s->place = NULL;
+}
+
+static void acquire(struct stream *s, const struct lock_request *r, const struct version *own)
+{
+	struct leader_key leader = { r->name, r->key, own->kv.create_revision, r->lease };
+	struct header header = { .revision = own->kv.mod_revision };
+
+	acquired[own->kv.mod_revision % REMEMBERED] = own->kv.mod_revision;
+	if (is_campaign(s))
+		stream_answer(s, &s->memory, &campaign_answer_message,
+			      &(struct campaign_answer){ &header, &leader });
+	else
+		stream_answer(s, &s->memory, &lock_answer_message,
+			      &(struct lock_answer){ .key = r->key });
+}
+
+static void contender_turn(struct stream *s)
+{
+	const struct place *p = s->place;
+	const struct version *own = current(p->request->key);
+
+	if (!own || own->kv.create_revision != p->waiter.created)
+		stream_end(s, &expired);
+	else if (lock_owner(p->request->name) != own)
+		return;
+	else if (own->kv.mod_revision == p->revision)
+		acquire(s, p->request, own);
+	else
+		enter(s, p->request);
+	place_free(s);
+}
+
+static void observer_turn(struct stream *s)
+{
+	struct version *v = lock_owner(s->place->request->name);
+	struct header header = {};
+
+	if (!v || v->kv.mod_revision == s->place->revision || stream_congested(s))
+		return;
+	s->place->revision = v->kv.mod_revision;
+	stream_answer(s, NULL, &leader_answer_message, &(struct leader_answer){ &header, &v->kv });
+}
+
+void lock_turn(struct stream *s)
+{
+	struct waiter *w = &s->place->waiter;
+
+	if (w->created == OBSERVER) {
+		observer_turn(s);
+	} else if (w->is_woken) {
+		w->is_woken = false;
+		contender_turn(s);
+	}
+}
+
+/* Deletes @key unless it was written after @revision. */
+static void withdraw(struct bytes key, int64_t revision)
+{
+	struct compare unchanged = { IS_EQUAL, TARGET_MOD, .mod_revision = revision };
+	struct call *c = call_new(NULL);
+
+	unchanged.key = arena_copy(&c->memory, key.data, key.len);
+	c->command.op = conditional(&c->memory, unchanged, delete_op(&c->memory, unchanged.key));
+	c->until = etcd.now + WITHDRAW_MS;
+	call_write(c);
+}
+
+void lock_leave(struct stream *s)
+{
+	if (s->place->waiter.created != OBSERVER)
+		withdraw(s->place->request->key, s->place->revision);
+	place_free(s);
+}
+
+/* --- Lock and Campaign ---------------------------------------------------- */
+
+/* The client left while its write was in flight. */
+static void entered_too_late(struct call *c, const struct outcome *o)
+{
+	const struct lock_request *r = c->request;
+	const struct version *own = current(r->key);
+
+	if (!o->failure && o->answer.txn->succeeded &&
+	    (own->kv.version == 1 || lock_owner(r->name) != own))
+		withdraw(r->key, own->kv.mod_revision);
+}
+
+static void entered(struct call *c, const struct outcome *o)
+{
+	const struct lock_request *r = c->request;
+	const struct version *own = current(r->key);
+
+	if (o->failure)
+		stream_end(c->stream, o->failure);
+	else if (c->stream->ended)
+		entered_too_late(c, o);
+	else if (lock_owner(r->name) == own)
+		acquire(c->stream, r, own);
+	else
+		place_new(c->stream, r, own);
+}
+
+static void enter(struct stream *s, const struct lock_request *request)
 {
 	struct call *c = call_new(entered);
-	struct lock_request *own = arena_get(&c->memory, sizeof(*own));
-	struct put *put = arena_get(&c->memory, sizeof(*put));
-	char id[24];
-	char *key;
-	int len;
+	struct lock_request *r = request_copy(&c->memory, request);
+	struct compare not_acquired = { IS_NOT_EQUAL, TARGET_MOD, r->key, .mod_revision = -1 };
+	const struct version *own = current(r->key);
 
-	len = snprintf(id, sizeof(id), "/%llx", (unsigned long long)lease);
-	key = arena_get(&c->memory, r->name.len + len);
-	if (r->name.len)
-		memcpy(key, r->name.data, r->name.len);
-	memcpy(key + r->name.len, id, len);
-	own->name = arena_copy(&c->memory, r->name.data, r->name.len);
-	own->key = (struct bytes){ key, r->name.len + len };
-	own->lease = lease;
-	put->key = own->key;
-	put->value = arena_copy(&c->memory, r->value.data, r->value.len);
-	put->lease = lease;
-	c->request = own;
-	c->command.op = put_when(&c->memory, TARGET_CREATE, IS_EQUAL, put);
-	if (s->route->request == &campaign_message)
-		list_add(&c->command.op->txn->failure, &c->memory,
-			 put_when(&c->memory, TARGET_VALUE, IS_NOT_EQUAL, put));
+	if (own && !is_campaign(s))
+		r->value = arena_copy(&c->memory, own->kv.value.data, own->kv.value.len);
+	if (own && acquired[own->kv.mod_revision % REMEMBERED] == own->kv.mod_revision &&
+	    !bytes_compare(own->kv.value, r->value))
+		not_acquired.mod_revision = own->kv.mod_revision;
+	c->request = r;
+	c->abandoned = entered_too_late;
+	c->command.op = conditional(&c->memory, not_acquired,
+				    put_op(&c->memory, r->key, r->value, r->lease));
 	call_attach(c, s, r->name.len + r->value.len);
 	api_write(c);
 }
@@ -203,120 +244,84 @@ static void granted(struct call *c, const struct outcome *o)
 	if (o->failure)
 		stream_end(c->stream, o->failure);
 	else
-		enter(c->stream, c->request, c->command.grant->id);
+		enter(c->stream, c->request);
 }
 
-/* For Lock and for Campaign. */
 void serve_lock(struct call *c)
 {
-	const struct lock_request *r = c->request;
+	struct lock_request *r = c->request;
 
 	if (r->lease) {
-		enter(c->stream, r, r->lease);
+		enter(c->stream, r);
 		call_free(c);
 		return;
 	}
+	r->lease = random_id();
 	c->command.grant = arena_get(&c->memory, sizeof(*c->command.grant));
-	c->command.grant->id = lease_draw();
-	c->command.grant->ttl = LEASE_TTL;
+	*c->command.grant = (struct lease_request){ r->lease, LEASE_TTL };
 	c->done = granted;
-	call_write(c);
+	api_write(c);
 }
 
-/* --- What an owner does, and who asks for it ------------------------------ */
-
-static void owner_done(struct call *c, const struct outcome *o)
-{
-	bool proclaims = c->stream->route->request == &proclaim_message;
-	struct empty_answer a = {};
-
-	if (o->failure)
-		stream_end(c->stream, o->failure);
-	else if (proclaims && o->answer.txn && !o->answer.txn->succeeded)
-		stream_end(c->stream, &not_leader);
-	else
-		stream_answer(c->stream, &c->memory, &empty_answer_message, &a);
-}
+/* --- Unlock, Proclaim and Resign ------------------------------------------ */
 
 void serve_unlock(struct call *c)
 {
-	struct delete_range *d = arena_get(&c->memory, sizeof(*d));
-
-	d->key = ((struct lock_request *)c->request)->key;
-	c->command.op = arena_get(&c->memory, sizeof(*c->command.op));
-	c->command.op->delete = d;
-	c->done = owner_done;
+	c->command.op = delete_op(&c->memory, ((struct lock_request *)c->request)->key);
+	c->done = call_acknowledge;
 	api_write(c);
 }
 
-/* For Proclaim, which has a new value, and for Resign: if the key is still that of the leader. */
+static void proclaimed(struct call *c, const struct outcome *o)
+{
+	if (!o->failure && !o->answer.txn->succeeded)
+		stream_end(c->stream, &not_leader);
+	else
+		call_acknowledge(c, o);
+}
+
 void serve_leadership(struct call *c)
 {
 	const struct lock_request *r = c->request;
-	const struct leader_key none = {}, *l = r->leader ? r->leader : &none;
-	struct put *put = arena_get(&c->memory, sizeof(*put));
-	struct compare *when;
-	struct op *then;
+	const struct leader_key none = {}, *l = r->leader ?: &none;
+	struct compare leads = { IS_EQUAL, TARGET_CREATE, l->key, .create_revision = l->revision };
+	bool resigns = c->stream->route->request == &resign_message;
+	struct arena *a = &c->memory;
+	struct op *op = resigns ? delete_op(a, l->key) : put_op(a, l->key, r->value, l->lease);
 
-	put->key = l->key;
-	put->value = r->value;
-	put->lease = l->lease;
-	c->command.op = put_when(&c->memory, TARGET_CREATE, IS_EQUAL, put);
-	when = c->command.op->txn->compare.at[0];
-	when->create_revision = l->revision;
-	if (c->stream->route->request == &resign_message) {
-		then = c->command.op->txn->success.at[0];
-		then->put = NULL;
-		then->delete = arena_get(&c->memory, sizeof(*then->delete));
-		then->delete->key = l->key;
-	}
-	c->done = owner_done;
+	c->command.op = conditional(a, leads, op);
+	c->done = resigns ? call_acknowledge : proclaimed;
 	api_write(c);
 }
 
-static struct bytes prefix_of(struct arena *a, struct bytes name)
-{
-	char *prefix = arena_get(a, name.len + 1);
+/* --- Leader and Observe --------------------------------------------------- */
 
-	if (name.len)
-		memcpy(prefix, name.data, name.len);
-	prefix[name.len] = '/';
-	return (struct bytes){ prefix, name.len + 1 };
-}
-
-static void leader_told(struct call *c, const struct outcome *o)
+static void leader_read(struct call *c, const struct outcome *o)
 {
-	const struct lock_request *r = c->request;
-	struct version *v = oldest(prefix_of(&c->memory, r->name));
+	struct version *v = lock_owner(((struct lock_request *)c->request)->name);
 	struct leader_answer a = { .kv = v ? &v->kv : NULL };
 
 	if (o->failure || !v)
-		stream_end(c->stream, o->failure ? o->failure : &no_election);
+		stream_end(c->stream, o->failure ?: &no_election);
 	else
 		stream_answer(c->stream, &c->memory, &leader_answer_message, &a);
 }
 
 void serve_leader(struct call *c)
 {
-	c->done = leader_told;
+	c->done = leader_read;
 	call_read(c);
 }
 
 static void observe_begin(struct call *c, const struct outcome *o)
 {
-	struct stream *s = c->stream;
-
-	if (o->failure) {
-		stream_end(s, o->failure);
-		return;
-	}
-	s->place = arena_get(&s->memory, sizeof(*s->place));
-	s->place->prefix = prefix_of(&s->memory, ((struct lock_request *)c->request)->name);
-	s->place->observes = true;
-	stream_wake(s);
+	if (o->failure)
+		stream_end(c->stream, o->failure);
+	else if (!c->stream->place)
+		place_new(c->stream, c->request, NULL);
 }
 
-/* The first leader that it hears of must not be one that has resigned before. */
+/* The barrier keeps an observer from seeing a leader that has already resigned. */
 void serve_observe(struct call *c)
 {
 	c->done = observe_begin;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * member.c - what the daemons say of themselves.  Pure.  Must never be asked who is a
- * member: that is the module's.
+ * member.c - the daemons' descriptions of themselves, and their alarms.  A description outlives
+ * its member: only the module knows the current membership.
  */
 #include "store.h"
 
@@ -29,7 +29,7 @@ struct member *member_find(const struct store *s, uint64_t id)
 	return NULL;
 }
 
-/* In the order of their ids, whoever comes first. */
+/* Adds or replaces a description.  The list is sorted by id. */
 void member_set(struct store *s, const struct member *m)
 {
 	struct arena a = {};
@@ -52,4 +52,29 @@ void member_set(struct store *s, const struct member *m)
 	arena_free(&s->member_memory);
 	s->member_memory = a;
 	s->members = all;
+}
+
+bool store_has_alarm(const struct store *s, enum alarm_type type)
+{
+	for (size_t i = 0; i < s->n_alarms; i++)
+		if (s->alarms[i].type == type)
+			return true;
+	return false;
+}
+
+/* Raises or disarms an alarm.  Returns false if there is no room for it, or none to disarm. */
+bool alarm_apply(struct store *s, const struct alarm *request)
+{
+	struct alarm *a = s->alarms, *end = a + s->n_alarms;
+
+	while (a < end && (a->member != request->member || a->type != request->type))
+		a++;
+	if (a < end && request->action == ALARM_DEACTIVATE)
+		*a = s->alarms[--s->n_alarms];
+	if (a < end)
+		return true;
+	if (request->action != ALARM_ACTIVATE || s->n_alarms == ALARMS_MAX)
+		return false;
+	s->alarms[s->n_alarms++] = *request;
+	return true;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * memory.c - how memory is got and given back.  Runs in any thread; must never return
- * without the memory.
+ * memory.c - arenas, buffers and byte strings.
  */
 #include <err.h>
 #include <stdarg.h>
@@ -11,7 +10,7 @@
 
 #include "memory.h"
 
-#define CHUNK		4096
+#define CHUNK		992		/* with its header, it fits malloc's per-thread cache */
 #define ALIGN		16
 /* An empty buffer that once was larger gives its memory back. */
 #define BUFFER_KEEP	65536
@@ -22,7 +21,7 @@ struct arena_chunk {
 	char data[] __attribute__((aligned(ALIGN)));
 };
 
-/* Zeroed memory, or the end of the program. */
+/* Returns zeroed memory, or exits. */
 void *memory_need(size_t size)
 {
 	void *p = calloc(1, size ? size : 1);
@@ -41,14 +40,15 @@ void *arena_get(struct arena *a, size_t size)
 	if (!c || c->size - c->used < size) {
 		size_t room = size > CHUNK ? size : CHUNK;
 
-		c = memory_need(sizeof(*c) + room);
-		c->size = room;
-		c->next = a->chunks;
+		c = malloc(sizeof(*c) + room);
+		if (!c)
+			err(1, "%zu bytes of memory", room);
+		*c = (struct arena_chunk){ .next = a->chunks, .size = room };
 		a->chunks = c;
 	}
 	p = c->data + c->used;
 	c->used += size;
-	return p;
+	return memset(p, 0, size);
 }
 
 struct bytes arena_copy(struct arena *a, const void *data, size_t len)
@@ -58,6 +58,17 @@ struct bytes arena_copy(struct arena *a, const void *data, size_t len)
 	if (len)
 		memcpy(to, data, len);
 	return (struct bytes){ to, len };
+}
+
+struct bytes arena_append(struct arena *a, struct bytes head, const char *tail)
+{
+	size_t len = strlen(tail);
+	char *to = arena_get(a, head.len + len + 1);
+
+	if (head.len)
+		memcpy(to, head.data, head.len);
+	memcpy(to + head.len, tail, len + 1);
+	return (struct bytes){ to, head.len + len };
 }
 
 char *arena_print(struct arena *a, const char *format, ...)
@@ -86,7 +97,7 @@ void arena_free(struct arena *a)
 	}
 }
 
-/* Room for @len bytes at the end; whoever fills it moves @b->end. */
+/* Room for @len bytes at the end; the caller advances @b->end. */
 char *buffer_room(struct buffer *b, size_t len)
 {
 	if (b->room - b->end >= len)

@@ -2,8 +2,8 @@
 /*
  * memory.h - bytes, the memory of one request, and buffers that grow.
  *
- * A daemon that gets no memory ends, and the service manager starts it again: the log has
- * everything.  So no function here fails.
+ * No function here fails.  Out of memory, the daemon exits, the service manager restarts it, and it
+ * recovers from the log.
  */
 #ifndef _RAFT_ETCD_MEMORY_H
 #define _RAFT_ETCD_MEMORY_H
@@ -30,6 +30,7 @@ struct buffer {
 void *memory_need(size_t size);
 void *arena_get(struct arena *a, size_t size);
 struct bytes arena_copy(struct arena *a, const void *data, size_t len);
+struct bytes arena_append(struct arena *a, struct bytes head, const char *tail);
 char *arena_print(struct arena *a, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void arena_free(struct arena *a);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * message.c - the tables of fields.  What has no line here is not read or written.
- * Numbers that were once in a log must never mean anything else.
+ * message.c - the field tables.  Never reuse a field number of a command or a snapshot.
  */
 #include <string.h>
 
@@ -13,6 +12,8 @@ static const char *const relations[] = { "EQUAL", "GREATER", "LESS", "NOT_EQUAL"
 static const char *const targets[] = { "VERSION", "CREATE", "MOD", "VALUE", "LEASE", NULL };
 static const char *const event_types[] = { "PUT", "DELETE", NULL };
 static const char *const filters[] = { "NOPUT", "NODELETE", NULL };
+static const char *const alarm_actions[] = { "GET", "ACTIVATE", "DEACTIVATE", NULL };
+static const char *const alarm_types[] = { "NONE", "NOSPACE", "CORRUPT", NULL };
 
 FIELDS(header) = {
 	{ FIELD(header, 1, UINT, cluster_id) },
@@ -289,6 +290,27 @@ FIELDS(status_answer) = {
 
 TABLE(status_answer, status_answer);
 
+FIELDS(alarm) = {
+	{ FIELD(alarm, 1, ENUM, action), .names = alarm_actions },
+	{ NAMED(alarm, 2, UINT, member, "memberID") },
+	{ NAMED(alarm, 3, ENUM, type, "alarm"), .names = alarm_types },
+};
+
+TABLE(alarm, alarm);
+
+FIELDS(alarm_member) = {
+	{ NAMED(alarm, 1, UINT, member, "memberID") },
+	{ NAMED(alarm, 2, ENUM, type, "alarm"), .names = alarm_types },
+};
+
+static TABLE(alarm_member, alarm);
+
+FIELDS(alarm_answer) = {
+	{ FIELD(alarm_answer, 2, MESSAGE, alarms), .message = &alarm_member_message, .many = true },
+};
+
+TABLE(alarm_answer, alarm_answer);
+
 FIELDS(credentials) = {
 	{ FIELD(credentials, 1, TEXT, name) },
 	{ FIELD(credentials, 2, TEXT, password) },
@@ -373,7 +395,7 @@ FIELDS(leader_answer) = {
 
 TABLE(leader_answer, leader_answer);
 
-/* Of the service with which gRPC itself asks for the health of a server. */
+/* Of gRPC's health checking service. */
 FIELDS(health_answer) = {
 	{ FIELD(health_answer, 1, INT, status) },
 };
@@ -389,6 +411,15 @@ FIELDS(lease_end) = {
 
 TABLE(lease_end, lease_end);
 
+FIELDS(part) = {
+	{ FIELD(part, 1, INT, id) },
+	{ FIELD(part, 2, UINT, offset) },
+	{ FIELD(part, 3, BYTES, data) },
+	{ FIELD(part, 4, BOOL, is_last) },
+};
+
+static TABLE(part, part);
+
 FIELDS(command) = {
 	{ FIELD(command, 1, UINT, term) },
 	{ FIELD(command, 2, INT, time) },
@@ -401,6 +432,10 @@ FIELDS(command) = {
 	{ FIELD(command, 9, MESSAGE, member), .message = &member_message },
 	{ FIELD(command, 10, INT, idle) },
 	{ FIELD(command, 11, UINT, format) },
+	{ FIELD(command, 12, INT, date) },
+	{ FIELD(command, 13, MESSAGE, part), .message = &part_message },
+	{ FIELD(command, 14, MESSAGE, alarm), .message = &alarm_message },
+	{ FIELD(command, 15, BOOL, bumps) },
 };
 
 TABLE(command, command);
@@ -418,6 +453,9 @@ FIELDS(saved) = {
 	{ FIELD(saved, 10, BOOL, end) },
 	{ FIELD(saved, 11, UINT, format) },
 	{ FIELD(saved, 12, UINT, format_index) },
+	{ FIELD(saved, 13, INT, date) },
+	{ FIELD(saved, 14, MESSAGE, part), .message = &part_message },
+	{ FIELD(saved, 15, MESSAGE, alarm), .message = &alarm_message },
 };
 
 TABLE(saved, saved);

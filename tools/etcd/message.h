@@ -184,7 +184,7 @@ struct watch_answer {
 	struct list events;
 };
 
-/* What a daemon says of itself.  Of @memory the smallest counts. */
+/* A daemon's description of itself.  The smallest @memory among the members is the quota. */
 struct member {
 	uint64_t id;
 	struct bytes name;
@@ -208,6 +208,16 @@ struct status_answer {
 };
 
 enum alarm_type { ALARM_NONE, ALARM_NOSPACE, ALARM_CORRUPT };
+enum alarm_action { ALARM_GET, ALARM_ACTIVATE, ALARM_DEACTIVATE };
+
+struct alarm {
+	int64_t action, type;
+	uint64_t member;
+};
+
+struct alarm_answer {
+	struct list alarms;
+};
 
 struct credentials {
 	struct bytes name, password;
@@ -223,7 +233,7 @@ struct empty_answer {
 	struct header *header;
 };
 
-/* The key with which a client is in an election. */
+/* A candidate's key in an election. */
 struct leader_key {
 	struct bytes name, key;
 	int64_t revision, lease;
@@ -255,12 +265,18 @@ struct health_answer {
 	int64_t status;				/* 1: serves */
 };
 
-/*
- * The end of a lease names the entry that renewed it last.  If a later one did, nothing ends.
- */
+/* An expiry cites the index of the last renewal, and is ignored if there was a later one. */
 struct lease_end {
 	int64_t id;
 	uint64_t seen;
+};
+
+/* A piece of an encoded command that is too large for one entry.  @id is random. */
+struct part {
+	int64_t id;
+	uint64_t offset;
+	struct bytes data;
+	bool is_last;
 };
 
 /**
@@ -268,12 +284,15 @@ struct lease_end {
  * @term: term of the last record that the proposer had applied; in a later one it is void
  * @time: of the store's clock at the proposer, ms
  * @idle: so much of @time has passed since the last record that the proposer had applied
+ * @date: of a grant or renewal, in ms since 1970.  Only TimeToLive uses it
+ * @bumps: raise the revision if this is the first command after a restore
  *
- * One of the others is set.
+ * At most one of the other fields is set.
  */
 struct command {
 	uint64_t term;
-	int64_t time, idle;
+	int64_t time, idle, date;
+	bool bumps;
 	struct op *op;
 	struct compaction *compaction;
 	struct lease_request *grant, *revoke;
@@ -281,9 +300,11 @@ struct command {
 	struct list expire;			/* struct lease_end */
 	struct member *member;
 	uint64_t format;
+	struct part *part;
+	struct alarm *alarm;
 };
 
-/* A snapshot is a row of these.  The last one has @end. */
+/* A snapshot is a sequence of these.  The last one has @end. */
 struct saved {
 	int64_t revision, compacted, clock;
 	uint64_t term;
@@ -294,6 +315,9 @@ struct saved {
 	struct member *member;
 	bool end;
 	uint64_t format, format_index;
+	int64_t date;
+	struct part *part;
+	struct alarm *alarm;
 };
 
 extern const struct message header_message, key_value_message, range_message,
@@ -307,16 +331,19 @@ extern const struct message header_message, key_value_message, range_message,
 	unlock_message, lock_answer_message, leader_key_message, campaign_message,
 	campaign_answer_message, proclaim_message, resign_message, leader_answer_message,
 	health_answer_message, nothing_message, lease_end_message, command_message, saved_message,
-	token_answer_message;
+	alarm_message, alarm_answer_message, token_answer_message;
 
 /* A struct buffer with a message that is already encoded.  Writing it empties the buffer. */
 extern const struct message encoded_message;
 
 const char *json_read(struct arena *a, const struct message *m, struct bytes text, void **out);
+struct bytes json_take_value(struct bytes *text);
 void json_write(struct buffer *b, const struct message *m, const void *from);
 void json_text(struct buffer *b, struct bytes text);
 
 void *proto_read(struct arena *a, const struct message *m, struct bytes data);
+void *proto_read_stored(struct arena *a, const struct message *m, struct bytes data,
+			bool *has_unknown);
 void proto_write(struct buffer *b, const struct message *m, const void *from);
 
 #endif /* _RAFT_ETCD_MESSAGE_H */

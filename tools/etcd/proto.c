@@ -2,53 +2,77 @@
 /*
  * proto.c - protobuf: of gRPC, of commands in the log, and of snapshots.
  *
- * Pure.  Must never trust what it reads: it comes from clients, and any program may write into
- * the log.
+ * All input is untrusted: it comes from clients, and any program can write to the log.
  */
 #include <string.h>
 
 #include "message.h"
 
 #define DEPTH_MAX	200
+#define VARINT_MAX	10
 
 enum { WIRE_VARINT, WIRE_FIXED64, WIRE_BYTES, WIRE_FIXED32 = 5 };
 
 const struct message encoded_message;
 
-static void varint_write(struct buffer *b, uint64_t value)
+struct reader {
+	struct arena *memory;
+	bool has_unknown;
+};
+
+static size_t varint_encode(char *to, uint64_t value)
 {
-	char text[10];
 	size_t n = 0;
 
 	for (; value > 127; value >>= 7)
-		text[n++] = value | 128;
-	text[n++] = value;
-	buffer_add(b, text, n);
+		to[n++] = value | 128;
+	to[n++] = value;
+	return n;
+}
+
+/* Writes the tag of a field, and its value or length. */
+static void tag_write(struct buffer *b, const struct field *f, unsigned int wire, uint64_t value)
+{
+	char *to = buffer_room(b, 2 * VARINT_MAX);
+	size_t n = varint_encode(to, f->number << 3 | wire);
+
+	b->end += n + varint_encode(to + n, value);
+}
+
+/* Encodes in place after one byte for the length, and moves the message if it needs more. */
+static void nested_write(struct buffer *b, const struct field *f, const void *from)
+{
+	char prefix[VARINT_MAX], *message;
+	size_t len, n;
+
+	tag_write(b, f, WIRE_BYTES, 0);
+	len = buffer_len(b);
+	proto_write(b, f->message, from);
+	len = buffer_len(b) - len;
+	n = varint_encode(prefix, len);
+	message = buffer_room(b, n) - len;
+	if (n > 1)
+		memmove(message + n - 1, message, len);
+	memcpy(message - 1, prefix, n);
+	b->end += n - 1;
 }
 
 static void value_write(struct buffer *b, const struct field *f, const void *from)
 {
-	struct buffer inner = {};
-	struct bytes s;
-
 	if (f->kind == KIND_MESSAGE) {
-		proto_write(&inner, f->message, from);
-		s = (struct bytes){ inner.data, inner.end };
+		nested_write(b, f, from);
 	} else if (f->kind == KIND_BYTES || f->kind == KIND_TEXT) {
-		s = *(const struct bytes *)from;
+		const struct bytes *s = from;
+
+		tag_write(b, f, WIRE_BYTES, s->len);
+		buffer_add(b, s->data, s->len);
 	} else {
-		varint_write(b, f->number << 3 | WIRE_VARINT);
-		varint_write(b, f->kind == KIND_BOOL ? *(const bool *)from :
-						       *(const uint64_t *)from);
-		return;
+		tag_write(b, f, WIRE_VARINT,
+			  f->kind == KIND_BOOL ? *(const bool *)from : *(const uint64_t *)from);
 	}
-	varint_write(b, f->number << 3 | WIRE_BYTES);
-	varint_write(b, s.len);
-	buffer_add(b, s.data, s.len);
-	buffer_free(&inner);
 }
 
-static bool is_there(const struct field *f, const void *at)
+static bool is_set(const struct field *f, const void *at)
 {
 	if (f->kind == KIND_MESSAGE)
 		return *(void *const *)at;
@@ -72,7 +96,7 @@ void proto_write(struct buffer *b, const struct message *m, const void *from)
 
 		for (i = 0; f->many && i < l->n; i++)
 			value_write(b, f, l->at[i]);
-		if (!f->many && is_there(f, at))
+		if (!f->many && is_set(f, at))
 			value_write(b, f, f->kind == KIND_MESSAGE ? *(void *const *)at : at);
 	}
 }
@@ -93,7 +117,7 @@ static bool varint_read(struct bytes *from, uint64_t *value)
 	return false;
 }
 
-static void *message_read(struct arena *a, const struct message *m, struct bytes data,
+static void *message_read(struct reader *r, const struct message *m, struct bytes data,
 			  unsigned int depth);
 
 static void number_store(struct arena *a, const struct field *f, uint64_t number, void *to)
@@ -111,18 +135,19 @@ static void number_store(struct arena *a, const struct field *f, uint64_t number
 }
 
 /* One value of any kind: @number, or the bytes @s.  False if that does not fit the field. */
-static bool value_read(struct arena *a, const struct field *f, unsigned int wire, uint64_t number,
+static bool value_read(struct reader *r, const struct field *f, unsigned int wire, uint64_t number,
 		       struct bytes s, void *base, unsigned int depth)
 {
 	bool text = f->kind == KIND_BYTES || f->kind == KIND_TEXT;
 	void *to = (char *)base + f->offset, *value;
+	struct arena *a = r->memory;
 
 	if (!text && f->kind != KIND_MESSAGE) {
 		if (wire == WIRE_VARINT)
 			number_store(a, f, number, to);
 		else if (!f->many || wire != WIRE_BYTES)
 			return false;
-		/* Lists of numbers may come in one piece. */
+		/* Repeated numbers may be packed. */
 		while (s.len) {
 			if (!varint_read(&s, &number))
 				return false;
@@ -133,7 +158,7 @@ static bool value_read(struct arena *a, const struct field *f, unsigned int wire
 	if (wire != WIRE_BYTES)
 		return false;
 	if (f->kind == KIND_MESSAGE) {
-		value = message_read(a, f->message, s, depth + 1);
+		value = message_read(r, f->message, s, depth + 1);
 		if (!value)
 			return false;
 		if (f->many)
@@ -151,10 +176,10 @@ static bool value_read(struct arena *a, const struct field *f, unsigned int wire
 	return true;
 }
 
-static void *message_read(struct arena *a, const struct message *m, struct bytes data,
+static void *message_read(struct reader *r, const struct message *m, struct bytes data,
 			  unsigned int depth)
 {
-	void *to = arena_get(a, m->size);
+	void *to = arena_get(r->memory, m->size);
 	uint64_t tag, number = 0;
 	const struct field *f;
 
@@ -178,14 +203,29 @@ static void *message_read(struct arena *a, const struct message *m, struct bytes
 			data.len -= s.len;
 		}
 		for (f = m->fields; f < m->fields + m->n_fields; f++)
-			if (f->number == tag >> 3 && !value_read(a, f, wire, number, s, to, depth))
-				return NULL;
+			if (f->number == tag >> 3)
+				break;
+		if (f == m->fields + m->n_fields)
+			r->has_unknown = true;
+		else if (!value_read(r, f, wire, number, s, to, depth))
+			return NULL;
 	}
 	return to;
 }
 
-/* The message in @data, whose bytes it goes on using, or NULL if it is none. */
+/* Returns a message that points into @data, or NULL if it is malformed.  Skips unknown fields. */
 void *proto_read(struct arena *a, const struct message *m, struct bytes data)
 {
-	return message_read(a, m, data, 0);
+	return message_read(&(struct reader){ a }, m, data, 0);
+}
+
+/* For commands and snapshots, where skipping a field would make replicas diverge. */
+void *proto_read_stored(struct arena *a, const struct message *m, struct bytes data,
+			bool *has_unknown)
+{
+	struct reader r = { a };
+	void *message = message_read(&r, m, data, 0);
+
+	*has_unknown = r.has_unknown;
+	return message;
 }

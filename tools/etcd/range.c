@@ -1,58 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * range.c - how keys are found and read.  Pure; must never change the store.
+ * range.c - range requests: filters, sorting and paging.
  */
-#include <search.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "store.h"
 
-/* The last key on the way down that is not before @name is the first of them. */
-struct probe {
-	struct bytes name;
-	struct key *found;
+#define SORT_COST	10		/* of sorting a key, compared with reading it */
+#define SMALL_LIMIT	16		/* selecting so few keys costs about as much as reading */
+
+/* The keys that a request has selected so far.  A key after @cutoff is beyond its limit. */
+struct selection {
+	const struct range *request;
+	struct range_answer *answer;
+	struct arena *memory;
+	struct key_value *cutoff;
 };
-
-static int probe_compare(const void *a, const void *b)
-{
-	struct probe *p = (struct probe *)a;
-	struct key *k = (struct key *)b;
-	int diff = bytes_compare(p->name, k->name);
-
-	if (diff <= 0)
-		p->found = k;
-	return diff;
-}
-
-/* The first key that is not before @name, or NULL. */
-struct key *key_from(const struct store *s, struct bytes name)
-{
-	struct probe p = { .name = name };
-
-	tfind(&p, &s->key_tree, probe_compare);
-	return p.found;
-}
-
-/*
- * Whether a key that is not before @start belongs to the range: no @end means @start alone, and
- * one NUL everything.
- */
-bool key_before(struct bytes name, struct bytes start, struct bytes end)
-{
-	if (!end.len)
-		return !bytes_compare(name, start);
-	return (end.len == 1 && !end.data[0]) || bytes_compare(name, end) < 0;
-}
-
-/* What is read of @k at @revision, or NULL. */
-struct version *version_at(const struct key *k, int64_t revision)
-{
-	struct version *v = k->newest;
-
-	while (v && v->kv.mod_revision > revision)
-		v = v->older;
-	return v && !v->deleted ? v : NULL;
-}
 
 const struct failure *range_check(const struct store *s, const struct range *r)
 {
@@ -66,11 +30,6 @@ static bool is_within(int64_t value, int64_t min, int64_t max)
 	return (!min || value >= min) && (!max || value <= max);
 }
 
-static int order(int64_t a, int64_t b)
-{
-	return (a > b) - (a < b);
-}
-
 static int kv_compare(const void *a, const void *b, void *context)
 {
 	const struct key_value *x = *(void *const *)a, *y = *(void *const *)b;
@@ -79,57 +38,119 @@ static int kv_compare(const void *a, const void *b, void *context)
 
 	switch (r->sort_target) {
 	case BY_VERSION:
-		diff = order(x->version, y->version);
+		diff = int_compare(x->version, y->version);
 		break;
 	case BY_CREATE:
-		diff = order(x->create_revision, y->create_revision);
+		diff = int_compare(x->create_revision, y->create_revision);
 		break;
 	case BY_MOD:
-		diff = order(x->mod_revision, y->mod_revision);
+		diff = int_compare(x->mod_revision, y->mod_revision);
 		break;
 	case BY_VALUE:
 		diff = bytes_compare(x->value, y->value);
-		break;
-	case BY_KEY:
-		diff = bytes_compare(x->key, y->key);
 	}
 	if (r->sort_order == SORT_DESCEND)
 		diff = -diff;
 	return diff ? diff : bytes_compare(x->key, y->key);
 }
 
-/* The answer at @revision, if @r names none: a transaction sees its own writes. */
-struct range_answer *range_get(const struct store *s, const struct range *r, int64_t revision,
-			       struct arena *a)
+static int64_t read_revision(const struct range *r)
 {
-	bool sorted = r->sort_order != SORT_NONE || r->sort_target != BY_KEY;
+	/* A transaction sees its own writes. */
+	return r->revision > 0 ? r->revision : INT64_MAX;
+}
+
+/*
+ * Each page reports how many keys remain.  Counting at a past revision gets slower with each key
+ * that is created or deleted, so a page derives its count from that of the page before.
+ */
+static int64_t range_count(struct store *s, const struct range *r)
+{
+	struct page_count *page = &s->page_counts[read_revision(r) % PAGE_COUNTS];
+
+	if (r->revision <= 0 || r->limit <= 0 || !r->range_end.len || range_is_open(r->key))
+		return keys_count(s, r->key, r->range_end, read_revision(r));
+	if (page->revision == r->revision && !bytes_compare(page->end, r->range_end) &&
+	    range_contains(page->key, page->end, r->key))
+		page->count -= keys_count(s, page->key, r->key, r->revision);
+	else
+		page->count = keys_count(s, r->key, r->range_end, r->revision);
+	arena_free(&page->memory);
+	page->revision = r->revision;
+	page->key = arena_copy(&page->memory, r->key.data, r->key.len);
+	page->end = arena_copy(&page->memory, r->range_end.data, r->range_end.len);
+	return page->count;
+}
+
+/* Estimates the work of range_get(), in keys read. */
+int64_t range_cost(struct store *s, const struct range *r)
+{
+	bool has_filter = r->min_mod_revision || r->max_mod_revision || r->min_create_revision ||
+			  r->max_create_revision;
+	int64_t count;
+
+	if (!r->range_end.len || r->count_only || range_check(s, r))
+		return 1;
+	count = range_count(s, r);
+	if (r->sort_target != BY_KEY)
+		return r->limit > 0 && r->limit <= SMALL_LIMIT ? count : count * SORT_COST;
+	return r->limit > 0 && !has_filter ? MIN(count, r->limit) : count;
+}
+
+static void sort_and_limit(struct selection *sel)
+{
+	const struct range *r = sel->request;
+	struct list *kvs = &sel->answer->kvs;
+
+	if (r->sort_target != BY_KEY && kvs->n)
+		qsort_r(kvs->at, kvs->n, sizeof(void *), kv_compare, (void *)r);
+	if (r->limit <= 0 || (int64_t)kvs->n <= r->limit)
+		return;
+	kvs->n = r->limit;
+	sel->cutoff = kvs->at[kvs->n - 1];
+	sel->answer->more = true;
+}
+
+static bool select_key(void *selection, struct version *v)
+{
+	struct selection *sel = selection;
+	const struct range *r = sel->request;
+	struct list *kvs = &sel->answer->kvs;
+	struct key_value *kv = &v->kv;
+
+	if (!is_within(kv->mod_revision, r->min_mod_revision, r->max_mod_revision) ||
+	    !is_within(kv->create_revision, r->min_create_revision, r->max_create_revision) ||
+	    (sel->cutoff && kv_compare(&kv, &sel->cutoff, (void *)r) > 0))
+		return true;
+	/* After the first cut, the list has room for twice the limit. */
+	if (sel->cutoff)
+		kvs->at[kvs->n++] = kv;
+	else
+		list_add(kvs, sel->memory, kv);
+	if (r->sort_target == BY_KEY)
+		return r->limit <= 0 || (int64_t)kvs->n <= r->limit;
+	if (r->limit > 0 && (int64_t)kvs->n / 2 == r->limit)
+		sort_and_limit(sel);
+	return true;
+}
+
+/* Call range_check() first. */
+struct range_answer *range_get(struct store *s, const struct range *r, struct arena *a)
+{
 	struct range_answer *answer = arena_get(a, sizeof(*answer));
-	struct key *k = key_from(s, r->key);
-	size_t i;
+	struct selection selection = { r, answer, a };
+	const struct key_walk walk = {
+		r->key, r->range_end, read_revision(r),
+		.descending = r->sort_order == SORT_DESCEND,
+		.visit = select_key,
+		.context = &selection,
+	};
 
-	for (; k && key_before(k->name, r->key, r->range_end); k = TAILQ_NEXT(k, next)) {
-		struct version *v = version_at(k, r->revision > 0 ? r->revision : revision);
-
-		if (!v)
-			continue;
-		answer->count++;
-		if (r->count_only ||
-		    !is_within(v->kv.mod_revision, r->min_mod_revision, r->max_mod_revision) ||
-		    !is_within(v->kv.create_revision, r->min_create_revision,
-			       r->max_create_revision))
-			continue;
-		if (!sorted && r->limit > 0 && (int64_t)answer->kvs.n == r->limit)
-			answer->more = true;
-		else
-			list_add(&answer->kvs, a, &v->kv);
-	}
-	if (sorted && answer->kvs.n)
-		qsort_r(answer->kvs.at, answer->kvs.n, sizeof(void *), kv_compare, (void *)r);
-	if (r->limit > 0 && (int64_t)answer->kvs.n > r->limit) {
-		answer->kvs.n = r->limit;
-		answer->more = true;
-	}
-	for (i = 0; r->keys_only && i < answer->kvs.n; i++) {
+	answer->count = range_count(s, r);
+	if (!r->count_only)
+		keys_walk(s, &walk);
+	sort_and_limit(&selection);
+	for (size_t i = 0; r->keys_only && i < answer->kvs.n; i++) {
 		struct key_value *kv = arena_get(a, sizeof(*kv));
 
 		*kv = *(struct key_value *)answer->kvs.at[i];

@@ -10,8 +10,7 @@
 #include <unistd.h>
 
 #include "daemon.h"
-
-#define READ_STEP	(1 << 20)
+#include "trigger.h"
 
 static pid_t saver;	/* the child that writes a snapshot, or 0 */
 
@@ -19,10 +18,23 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 {
 	static struct arena memory;
 	const struct record record = { c->index, c->term, { c->data, c->len }, c->part };
+	int64_t revision = etcd.store.revision;
 
 	(void)result;
 	arena_free(&memory);
+	etcd.store.before_compaction = watches_flush;
 	store_apply(store, &record, &memory, &etcd.outcome);
+	if (etcd.outcome.failure == &too_old)
+		errx(1, "entry %ju cannot be applied: %s", (uintmax_t)c->index, too_old.text);
+	if (etcd.store.revision - revision >= RESTORE_REVISIONS) {
+		warnx("restored from a backup at revision %jd; continuing at revision %jd",
+		      (intmax_t)revision, (intmax_t)etcd.store.revision);
+		triggers_reset(revision);
+		/* A daemon of the first format that joins later must not replay this entry. */
+		raftko_snapshot(etcd.replica);
+	} else {
+		triggers_fire(store, revision);
+	}
 	calls_learn_clock();
 	format_follow();
 	return 0;
@@ -30,49 +42,51 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 
 static int save(void *store, FILE *out)
 {
-	struct buffer b = {};
-	pid_t child = fork();
-	int fd = fileno(out);
+	pid_t child = fork_with(fileno(out));
 
 	if (child < 0)
 		return -errno;
 	saver = child;
 	if (child)
 		return RAFTKO_SAVE_LATER;
-	/* A connection that the daemon closes must not stay open here. */
-	close_range(3, fd - 1, 0);
-	close_range(fd + 1, ~0U, 0);
-	store_save(store, &b);
-	_exit(fwrite(b.data, 1, b.end, out) != b.end || fflush(out) ? errno : 0);
+	store_save(store, out);
+	_exit(fflush(out) || ferror(out) ? errno ?: EIO : 0);
 }
 
 static int load(void *store, FILE *in)
 {
-	int64_t now = etcd.store.now;
-	struct buffer b = {};
-	const char *wrong;
-	size_t n;
+	struct store *s = store;
+	struct store_counters count = s->count;
+	int64_t now = s->now;
+	const char *error;
 
-	while ((n = fread(buffer_room(&b, READ_STEP), 1, READ_STEP, in)))
-		b.end += n;
-	store_free(store);
-	store_init(store);
-	etcd.store.now = now;
-	wrong = store_load(store, buffer_bytes(&b));
-	buffer_free(&b);
+	triggers_reset(s->revision);
+	store_free(s);
+	store_init(s);
+	s->now = now;
+	error = store_load(s, in);
 	if (ferror(in))
 		return -EIO;
+	if (error)
+		errx(1, "the snapshot cannot be used: %s", error);
+	count.keys = s->count.keys;
+	count.leases = s->count.leases;
+	s->count = count;
 	format_follow();
-	if (wrong)
-		errx(1, "the snapshot cannot be used: %s; is the group raft-etcd's alone?", wrong);
 	calls_learn_clock();
+	leases_doubt();
 	return 0;
 }
 
 static void leader_changed(void *store, const struct raftko_status *status)
 {
+	static uint32_t leader;
+
 	(void)store;
+	etcd.count.leader_changes += status->leader && status->leader != leader;
+	leader = status->leader;
 	etcd.log = *status;
+	leases_doubt();
 	calls_wake();
 }
 
@@ -107,6 +121,14 @@ void replica_refresh_status(void)
 {
 	etcd.log.size = sizeof(etcd.log);
 	replica_check(raftko_status(etcd.replica, &etcd.log));
+}
+
+void replica_refresh_members(void)
+{
+	int n = raftko_members(etcd.replica, etcd.members, RAFTKO_MEMBERS_MAX);
+
+	etcd.n_members = replica_check(n);
+	quota_update();
 }
 
 bool replica_is_saving(void)

@@ -1,124 +1,181 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot.c - the state as bytes: a row of messages, each after its length.
+ * snapshot.c - the state as a sequence of messages, each preceded by its length; and its hash.
  *
- * Pure.  The same state is the same bytes on every node.  Must never write anything that only
- * this node knows.
+ * The same state gives the same bytes on every node.  Saving and loading hold one message at a time.
  */
-#include <string.h>
-
 #include "store.h"
 
-static void item_write(struct buffer *b, const struct saved *item)
+#define ITEM_MAX	(16 << 20)
+#define FNV_BASIS	2166136261
+#define FNV_PRIME	16777619
+
+struct writer {
+	FILE *out;
+	struct buffer scratch;
+};
+
+static void item_write(struct writer *w, struct saved item)
 {
-	struct buffer inner = {};
 	uint32_t len;
 
-	proto_write(&inner, &saved_message, item);
-	len = __builtin_bswap32(inner.end);
-	buffer_add(b, &len, sizeof(len));
-	buffer_add(b, inner.data, inner.end);
-	buffer_free(&inner);
+	w->scratch.end = 0;
+	proto_write(&w->scratch, &saved_message, &item);
+	len = __builtin_bswap32(w->scratch.end);
+	fwrite(&len, sizeof(len), 1, w->out);
+	fwrite(w->scratch.data, 1, w->scratch.end, w->out);
 }
 
-static void version_save(struct buffer *b, const struct version *v)
+static void version_save(struct writer *w, struct version *v)
 {
-	struct saved item = { .kv = (struct key_value *)&v->kv, .deleted = v->deleted };
-
-	item_write(b, &item);
+	item_write(w, (struct saved){ .kv = &v->kv, .deleted = v->deleted });
 }
 
-void store_save(const struct store *s, struct buffer *b)
+/* First the versions that are older than the history, in key order. */
+static void keys_save(struct writer *w, const struct store *s)
 {
-	struct saved head = {
+	for (struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {
+		struct version *v = k->newest;
+
+		while (v->older)
+			v = v->older;
+		if (v->kv.mod_revision < s->compacted)
+			version_save(w, v);
+	}
+	for (size_t i = s->first; i < s->last; i++)
+		version_save(w, s->history[i]);
+}
+
+/* The caller checks @out for errors. */
+void store_save(struct store *s, FILE *out)
+{
+	struct writer w = { out };
+	const struct partial *p;
+	const struct lease *l;
+
+	store_sweep(s, SIZE_MAX);
+	item_write(&w, (struct saved){
 		.revision = s->revision,
 		.compacted = s->compacted,
 		.clock = s->clock,
 		.term = s->term,
 		.format = s->format,
 		.format_index = s->format_index,
-	};
-	const struct saved end = { .end = true };
-	const struct version *v;
-	const struct lease *l;
-	const struct key *k;
-	size_t i;
-
-	item_write(b, &head);
+	});
 	TAILQ_FOREACH(l, &s->leases, next) {
 		struct lease_request lease = { .id = l->id, .ttl = l->ttl };
-		struct saved item = { .lease = &lease, .seen = l->seen };
 
-		item_write(b, &item);
+		item_write(&w, (struct saved){ .lease = &lease, .seen = l->seen, .date = l->date });
 	}
-	for (i = 0; i < s->members.n; i++) {
-		struct saved item = { .member = s->members.at[i] };
+	for (size_t i = 0; i < s->members.n; i++)
+		item_write(&w, (struct saved){ .member = s->members.at[i] });
+	for (size_t i = 0; i < s->n_alarms; i++)
+		item_write(&w, (struct saved){ .alarm = &s->alarms[i] });
+	TAILQ_FOREACH(p, &s->partials, next) {
+		struct part part = { .id = p->id, .data = buffer_bytes(&p->data) };
 
-		item_write(b, &item);
+		item_write(&w, (struct saved){ .part = &part, .clock = p->time });
 	}
-	/* First what is older than the history, in the order of the keys. */
-	TAILQ_FOREACH(k, &s->keys, next) {
-		for (v = k->newest; v->older;)
-			v = v->older;
-		if (v->kv.mod_revision < s->compacted)
-			version_save(b, v);
-	}
-	for (i = s->first; i < s->last; i++)
-		version_save(b, s->history[i]);
-	item_write(b, &end);
+	keys_save(&w, s);
+	item_write(&w, (struct saved){ .end = true });
+	buffer_free(&w.scratch);
 }
 
 static void item_load(struct store *s, const struct saved *item)
 {
-	struct version *v;
-
+	if (item->revision) {
+		s->revision = item->revision;
+		s->compacted = item->compacted;
+		s->clock = item->clock;
+		s->term = item->term;
+		s->format = item->format;
+		s->format_index = item->format_index;
+	}
 	if (item->lease)
-		lease_add(s, item->lease->id, item->lease->ttl, item->seen);
+		lease_grant(s, item->lease, item->seen, item->date);
 	if (item->member)
 		member_set(s, item->member);
+	if (item->alarm)
+		alarm_apply(s, item->alarm);
+	if (item->part)
+		part_add(s, item->part, item->clock);
 	if (!item->kv)
 		return;
-	v = key_write(s, item->kv->key, item->kv, item->deleted);
-	/* That of an old version may be gone.  The newest one comes last. */
-	lease_attach(v->key, lease_find(s, item->kv->lease));
-	if (v->kv.mod_revision < s->compacted)
+	key_write(s, key_need(s, item->kv->key), item->kv, item->deleted);
+	if (item->kv->mod_revision < s->compacted)
 		s->first = s->last;
 }
 
-/* Fills @s, which is empty.  Returns NULL, or what is wrong with @data. */
-const char *store_load(struct store *s, struct bytes data)
+static const char *item_read(FILE *in, struct arena *a, struct saved **item)
 {
-	bool end = false;
+	static const char foreign[] = "it is not raft-etcd's; does another program use the group?";
+	static const char truncated[] = "it is truncated";
+	bool has_unknown;
 	uint32_t len;
+	char *data;
 
-	while (!end) {
+	if (!fread(&len, sizeof(len), 1, in))
+		return truncated;
+	len = __builtin_bswap32(len);
+	if (len > ITEM_MAX)
+		return foreign;
+	data = arena_get(a, len);
+	if (fread(data, 1, len, in) != len)
+		return truncated;
+	*item = proto_read_stored(a, &saved_message, (struct bytes){ data, len }, &has_unknown);
+	if (!*item)
+		return foreign;
+	return has_unknown || (*item)->format > FORMAT_MAX ? too_old.text : NULL;
+}
+
+/* Fills @s, which is empty.  Returns NULL, or why the snapshot cannot be used. */
+const char *store_load(struct store *s, FILE *in)
+{
+	const char *error = NULL;
+	bool end = false;
+
+	while (!end && !error) {
 		struct arena a = {};
 		struct saved *item;
 
-		if (data.len < sizeof(len))
-			return "its end is missing";
-		memcpy(&len, data.data, sizeof(len));
-		len = __builtin_bswap32(len);
-		data.data += sizeof(len);
-		data.len -= sizeof(len);
-		if (data.len < len)
-			return "its end is missing";
-		item = proto_read(&a, &saved_message, (struct bytes){ data.data, len });
-		if (!item)
-			return "it is not one of raft-etcd";
-		data.data += len;
-		data.len -= len;
-		if (item->revision) {
-			s->revision = item->revision;
-			s->compacted = item->compacted;
-			s->clock = item->clock;
-			s->term = item->term;
-			s->format = item->format;
-			s->format_index = item->format_index;
+		error = item_read(in, &a, &item);
+		if (!error) {
+			item_load(s, item);
+			end = item->end;
 		}
-		item_load(s, item);
-		end = item->end;
 		arena_free(&a);
 	}
-	return data.len ? "there is more after its end" : NULL;
+	return error || getc(in) == EOF ? error : "it has data after its end";
+}
+
+/* Adds the bytes of @b to an FNV-1a hash, and empties @b. */
+static uint32_t hash_add(uint32_t hash, struct buffer *b)
+{
+	for (size_t i = 0; i < b->end; i++)
+		hash = (hash ^ (unsigned char)b->data[i]) * FNV_PRIME;
+	b->end = 0;
+	return hash;
+}
+
+/* Covers all versions up to @revision.  Members agree on it if their last compaction is the same. */
+uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
+{
+	const struct lease *l = with_leases ? TAILQ_FIRST(&s->leases) : NULL;
+	uint32_t hash = FNV_BASIS;
+	struct buffer b = {};
+
+	store_sweep(s, SIZE_MAX);
+	for (const struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {
+		for (const struct version *v = k->newest; v; v = v->older) {
+			if (v->kv.mod_revision <= revision)
+				proto_write(&b, &key_value_message, &v->kv);
+			hash = hash_add(hash, &b);
+		}
+	}
+	for (; l; l = TAILQ_NEXT(l, next)) {
+		proto_write(&b, &lease_message, &(struct lease_request){ l->id, l->ttl });
+		hash = hash_add(hash, &b);
+	}
+	buffer_free(&b);
+	return hash;
 }

@@ -1,40 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * watch.h - a client that follows a range of keys.
+ * watch.h - a cursor that reads the events of a key range from the history.
  */
 #ifndef _RAFT_ETCD_WATCH_H
 #define _RAFT_ETCD_WATCH_H
 
 #include "store.h"
 
+#define BACKLOG_UNKNOWN	16
+
 /**
- * struct watch - a cursor into the history
- * @next: among the watches of a stream
- * @id: names it in its stream
- * @told: when its client last heard something, by @now of struct daemon
- * @key: first key, in @memory
- * @range_end: as in a range, in @memory
- * @revision: the first one that was not told as a whole
- * @passed: how many versions of @revision were
- * @puts: whether they are told
- * @deletes: whether they are told
- * @prev_kv: whether the value before comes along
- * @fragment: whether a large revision may come in several messages
- * @progress: whether the client wants to hear now and then that nothing has happened
+ * struct watch - the cursor
+ * @revision: the first one that was not sent completely.  It does not advance without a backlog
+ * @passed: versions of @revision that are behind the cursor
+ * @backlog: events to send.  With BACKLOG_UNKNOWN, the history must be scanned to its end
+ * @fragment: a large revision may be split into several responses
  */
 struct watch {
-	TAILQ_ENTRY(watch) next;
-	int64_t id, told;
-	struct arena memory;
 	struct bytes key, range_end;
 	int64_t revision;
 	size_t passed;
-	bool puts, deletes, prev_kv, fragment, progress;
+	unsigned int backlog;
+	bool puts, deletes, prev_kv, fragment;
 };
 
-bool watch_is_empty(const struct watch_create *c);
-struct watch *watch_new(const struct store *s, const struct watch_create *c);
-void watch_free(struct watch *w);
-struct watch_answer *watch_next(const struct store *s, struct watch *w, struct arena *a);
+void watch_init(struct watch *w, const struct store *s, const struct watch_create *c);
+void watch_note(struct watch *w, const struct version *v, size_t position);
+void watch_rescan(struct watch *w, int64_t noted);
+struct watch_answer *watch_next(const struct store *s, struct watch *w, struct arena *a,
+				int64_t *budget);
 
 #endif /* _RAFT_ETCD_WATCH_H */

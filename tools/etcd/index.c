@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * index.c - finding, counting and walking keys.
+ *
+ * Each key summarizes its subtree.  So counting a range, finding its oldest key and skipping a run
+ * of tombstones take logarithmic time.  At a past revision, only the subtrees in which a key has
+ * since been created or deleted are visited one key at a time.
+ */
+#include <sys/param.h>
+
+#include "store.h"
+
+static bool key_is_less(const void *key, const void *name)
+{
+	return bytes_compare(((const struct key *)key)->name, *(const struct bytes *)name) < 0;
+}
+
+/* The first key that is not before @name, or NULL. */
+struct key *key_from(const struct store *s, struct bytes name)
+{
+	return tree_seek(&s->keys, &name, key_is_less);
+}
+
+struct key *key_find(const struct store *s, struct bytes name)
+{
+	struct key *k = key_from(s, name);
+
+	return k && !bytes_compare(k->name, name) ? k : NULL;
+}
+
+/* A range that ends with one NUL has no upper bound. */
+bool range_is_open(struct bytes end)
+{
+	return end.len == 1 && !end.data[0];
+}
+
+bool range_contains(struct bytes key, struct bytes end, struct bytes name)
+{
+	int diff = bytes_compare(name, key);
+
+	if (!end.len)
+		return !diff;
+	return diff >= 0 && (range_is_open(end) || bytes_compare(name, end) < 0);
+}
+
+/* The version that a read at @revision sees, or NULL.  @k may be NULL. */
+struct version *version_at(const struct key *k, int64_t revision)
+{
+	struct version *v = k ? k->newest : NULL;
+
+	while (v && v->kv.mod_revision > revision)
+		v = v->older;
+	return v && !v->deleted ? v : NULL;
+}
+
+/* Either may be NULL.  @a wins a tie. */
+static struct key *older_key(struct key *a, struct key *b)
+{
+	return !a || (b && b->newest->kv.create_revision < a->newest->kv.create_revision) ? b : a;
+}
+
+static const struct key *summarize(struct node *n)
+{
+	static const struct key empty;
+	struct key *k = (struct key *)n;
+	const struct key *left, *right;
+	bool is_live;
+
+	if (!n || !n->is_stale)
+		return k ?: &empty;
+	left = summarize(n->child[LEFT]);
+	right = summarize(n->child[RIGHT]);
+	is_live = !k->newest->deleted;
+	k->live = left->live + is_live + right->live;
+	k->changed = is_live ? k->newest->kv.create_revision : k->newest->kv.mod_revision;
+	k->changed = MAX(k->changed, MAX(left->changed, right->changed));
+	k->oldest = older_key(older_key(left->oldest, is_live ? k : NULL), right->oldest);
+	n->is_stale = false;
+	return k;
+}
+
+static bool visit(const struct key_walk *w, const struct key *k)
+{
+	struct version *v = version_at(k, w->revision);
+
+	return !v || w->visit(w->context, v);
+}
+
+/* @bounds has a bit for each side on which the subtree may reach beyond the range. */
+static bool walk(const struct key_walk *w, struct node *n, unsigned int bounds)
+{
+	const struct key *k = (struct key *)n;
+	enum side first = w->descending ? RIGHT : LEFT;
+
+	if (!n)
+		return true;
+	if (bounds & 1 << LEFT && bytes_compare(k->name, w->key) < 0)
+		return walk(w, n->child[RIGHT], bounds);
+	if (bounds & 1 << RIGHT && bytes_compare(k->name, w->end) >= 0)
+		return walk(w, n->child[LEFT], bounds);
+	if (!bounds && summarize(n)->changed <= w->revision && (w->subtree || !k->live)) {
+		if (k->live)
+			w->subtree(w->context, k);
+		return true;
+	}
+	return walk(w, n->child[first], bounds & 1 << first) && visit(w, k) &&
+	       walk(w, n->child[!first], bounds & 1 << !first);
+}
+
+/* Returns false if the visitor stopped it.  The visitor may delete the key that it is given. */
+bool keys_walk(struct store *s, const struct key_walk *w)
+{
+	if (!w->end.len)
+		return visit(w, key_find(s, w->key));
+	return walk(w, s->keys.root, 1 << LEFT | !range_is_open(w->end) << RIGHT);
+}
+
+static bool count_key(void *count, struct version *v)
+{
+	(void)v;
+	++*(int64_t *)count;
+	return true;
+}
+
+static void count_subtree(void *count, const struct key *root)
+{
+	*(int64_t *)count += root->live;
+}
+
+int64_t keys_count(struct store *s, struct bytes key, struct bytes end, int64_t revision)
+{
+	int64_t count = 0;
+
+	keys_walk(s, &(struct key_walk){ key, end, revision, .visit = count_key,
+					 .subtree = count_subtree, .context = &count });
+	return count;
+}
+
+static bool oldest_key(void *context, struct version *v)
+{
+	struct key **oldest = context;
+
+	*oldest = older_key(*oldest, v->key);
+	return true;
+}
+
+static void oldest_subtree(void *oldest, const struct key *root)
+{
+	oldest_key(oldest, root->oldest->newest);
+}
+
+/* The current version of the key with the lowest create_revision in a range, or NULL. */
+struct version *keys_oldest(struct store *s, struct bytes key, struct bytes end)
+{
+	struct key *oldest = NULL;
+
+	keys_walk(s, &(struct key_walk){ key, end, INT64_MAX, .visit = oldest_key,
+					 .subtree = oldest_subtree, .context = &oldest });
+	return oldest ? oldest->newest : NULL;
+}
