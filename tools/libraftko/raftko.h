@@ -61,7 +61,7 @@ struct raftko_command {
  * @snapshot: last index in the node's snapshot, 0 if there is none
  * @node: id of this node
  * @leader: id of the leader, 0 if unknown
- * @election_timeout_ms: as in force
+ * @election_timeout_ms: current setting
  * @flags: RAFTKO_LEARNER, RAFTKO_WITNESS, RAFTKO_LOG_FULL
  */
 struct raftko_status {
@@ -119,8 +119,8 @@ struct raftko_machine {
 #define RAFTKO_SAVE_LATER	1
 
 /*
- * @group may be NULL if there is only one.  @state is empty.  Without @m, this is a client of the
- * node's state machine.  After an error, too, pass *@r to raftko_why() and raftko_close().
+ * @group may be NULL if there is only one.  @state must be empty.  A NULL @m opens a client of the
+ * local state machine.  Even after an error, pass *@r to raftko_why() and raftko_close().
  */
 int raftko_open(struct raftko **r, const char *group, const struct raftko_machine *m, void *state);
 /* Ends the unfinished requests.  A snapshot that the kernel is storing is completed first. */
@@ -131,7 +131,7 @@ int raftko_set_flags(struct raftko *r, uint64_t flags);
 
 /* --- The loop ------------------------------------------------------------- */
 
-/* Call raftko_process() whenever raftko_fd() is readable.  Its error is final. */
+/* Call raftko_process() whenever raftko_fd() is readable.  An error is fatal. */
 int raftko_fd(const struct raftko *r);
 int raftko_process(struct raftko *r);
 /* For a program without an event loop.  Returns only with an error. */
@@ -171,8 +171,8 @@ struct raftko_reply {
 /**
  * struct raftko_request - options of a request; NULL stands for the defaults
  * @size: sizeof this structure
- * @done: is called exactly once if the request returned 0, and never before it has returned.  For
- *	a command it directly follows the call of apply
+ * @done: called exactly once, after the request has returned 0.  For a command, it runs directly
+ *	after apply
  * @arg: for @done
  * @timeout_ms: 0 for 30000
  * @session: from raftko_session(), or 0.  A retry on any node gets the original result
@@ -215,7 +215,7 @@ int raftko_members(struct raftko *r, struct raftko_member *members, size_t n);
 
 /* --- Snapshots, and a state on the program's own disk --------------------- */
 
-/* Takes a snapshot soon, although the kernel has not asked for one. */
+/* Takes a snapshot soon, even if the kernel has not asked for one. */
 void raftko_snapshot(struct raftko *r);
 /* Call once after RAFTKO_SAVE_LATER, from any thread or from the child.  Flushes the stream. */
 void raftko_saved(struct raftko *r, int error);
@@ -225,12 +225,12 @@ struct raftko_position {
 	uint64_t group_id;
 	uint64_t history;
 	uint64_t index;		/* all entries up to this one */
-	uint64_t parts;		/* and so many packed commands of the next one */
+	uint64_t parts;		/* plus this many packed commands of the next entry */
 };
 
 /* Inside apply and load, the position includes the current command or snapshot. */
 void raftko_position(const struct raftko *r, struct raftko_position *position);
-/* Directly after raftko_open(): the state is not empty, but at @position. */
+/* Resumes from a stored state at @position.  Call it directly after raftko_open(). */
 int raftko_resume(struct raftko *r, const struct raftko_position *position);
 
 /* --- Tests without the module or root ------------------------------------- */
@@ -257,7 +257,7 @@ int raftko_test_create(struct raftko_test **t, unsigned int nodes);
 int raftko_test_open(struct raftko **r, struct raftko_test *t, unsigned int node,
 		     const struct raftko_machine *m, void *state);
 int raftko_test_inject(struct raftko_test *t, unsigned int node, enum raftko_test_event event);
-/* The memory is released when the last replica is closed, too. */
+/* Frees the group once its last replica is closed. */
 void raftko_test_destroy(struct raftko_test *t);
 
 #ifdef __cplusplus
