@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * test_module.c - replaces tools/etcd/module.c for a group in memory.  nodes_admin.py tests the real
- * one.  A backup is a copy of the file $TEST_BACKUP.
+ * test_module.c - replaces tools/etcd/module.c for a group in memory.  nodes_admin.py tests the
+ * real one.  A backup is a copy of the file $TEST_BACKUP.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -158,8 +158,10 @@ void stream_backlog_add(struct stream *s, size_t len)
 void stream_backlog_take(struct stream *s, size_t len)
 {
 	bool was_congested = buffer_len(&s->body) >= OUT_ENOUGH;
+	struct backlog *b = backlog_of(s);
 
-	backlog_of(s)->bytes -= len;
+	b->bytes -= len;
+	b->overflow -= len < b->overflow ? len : b->overflow;
 	buffer_take(&s->body, len);
 	if (was_congested && buffer_len(&s->body) < OUT_ENOUGH)
 		stream_wake(s);
@@ -395,8 +397,10 @@ void clients_tick(void)
 		leader_seen = etcd.now;
 	leaderless = etcd.now - leader_seen > 3 * (int64_t)etcd.log.election_timeout_ms;
 	TAILQ_FOREACH(c, &clients, next) {
+		bool is_logged = c->closing || c->over_limit;
+
 		if (c->deadline && c->deadline <= etcd.now)
-			client_abort(c, c->closing || c->over_limit ? NULL : "TLS: handshake timeout");
+			client_abort(c, is_logged ? NULL : "TLS: handshake timeout");
 		client_shed(c);
 		TAILQ_FOREACH(s, &c->streams, next) {
 			if (leaderless && s->needs_leader)

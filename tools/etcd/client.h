@@ -89,6 +89,7 @@ struct backlog {
  */
 struct client {
 	struct event_source socket;
+
 	TAILQ_ENTRY(client) next, next_scheduled;
 	char peer[PEER_NAME_MAX];
 	struct ssl_st *tls;

@@ -158,8 +158,9 @@ void serve_snapshot(struct call *c)
 	}
 	file = backup_spool_open();
 	if (file < 0) {
-		download_fail(s, GRPC_INTERNAL,
-			      arena_print(&s->memory, "%s: %s", backup_spool_dir(), strerror(-file)));
+		char *why = arena_print(&s->memory, "%s: %s", backup_spool_dir(), strerror(-file));
+
+		download_fail(s, GRPC_INTERNAL, why);
 		return;
 	}
 	downloads++;

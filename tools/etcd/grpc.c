@@ -231,7 +231,7 @@ static int request_begin(struct stream *s)
 		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
 	}
 	if (s->client->metrics_only)
-		s->refusal = (struct failure){ "this port serves only metrics", GRPC_UNIMPLEMENTED };
+		s->refusal = (struct failure){ "this is the metrics port", GRPC_UNIMPLEMENTED };
 	if (s->client->over_limit)
 		s->refusal = too_many_connections;
 	if (s->route)
@@ -415,6 +415,12 @@ static bool resets_idle_stream(nghttp2_session *session, const char *frame)
 	       id > nghttp2_session_get_last_proc_stream_id(session);
 }
 
+/* gRPC's Go library closes with a GOAWAY that has an invalid stream id.  etcd ignores it. */
+static bool is_goaway(const char *frame)
+{
+	return frame[3] == NGHTTP2_GOAWAY && be32_at(frame) >> 8 <= FRAME_MAX;
+}
+
 static void session_feed(struct client *c, size_t len)
 {
 	const char *in = buffer_bytes(&c->in).data;
@@ -432,7 +438,9 @@ static void grpc_receive(struct client *c)
 		session_feed(c, NGHTTP2_CLIENT_MAGIC_LEN);
 	}
 	while (!c->dead && (len = frame_size(buffer_bytes(&c->in)))) {
-		if (resets_idle_stream(c->session, buffer_bytes(&c->in).data))
+		const char *frame = buffer_bytes(&c->in).data;
+
+		if (resets_idle_stream(c->session, frame) || is_goaway(frame))
 			buffer_take(&c->in, len);
 		else
 			session_feed(c, len);

@@ -280,6 +280,13 @@ static void monitoring_serve(struct client *c, struct bytes path, struct bytes q
 	buffer_free(&b);
 }
 
+/* Older clients use the last two. */
+static bool api_prefix_take(struct bytes *path)
+{
+	return bytes_start(path, "/v3/") || bytes_start(path, "/v3beta/") ||
+	       bytes_start(path, "/v3alpha/");
+}
+
 static void request_serve(struct client *c, const struct request *r)
 {
 	struct bytes host = buffer_bytes(&r->host), query = buffer_bytes(&r->target), path = query;
@@ -292,8 +299,7 @@ static void request_serve(struct client *c, const struct request *r)
 		path = (struct bytes){ path.data - 1, path.len + 1 };
 	if (r->has_origin)
 		refuse(c, 403, "no web page may use this: the request has an Origin");
-	else if (!c->metrics_only && (bytes_start(&path, "/v3/") || bytes_start(&path, "/v3beta/") ||
-				      bytes_start(&path, "/v3alpha/")))
+	else if (!c->metrics_only && api_prefix_take(&path))
 		gateway_serve(c, host, path);
 	else
 		monitoring_serve(c, path, query);

@@ -260,8 +260,9 @@ static void base64_clear_unused_bits(char *text)
 	unused = strchr(padding + 1, '=') ? 15 : 3;
 	while (last > text && isspace(last[-1]))
 		last--;
-	if (last > text)
-		last[-1] = base64_digits[(strchr(base64_digits, last[-1]) - base64_digits) & ~unused];
+	if (last == text)
+		return;
+	last[-1] = base64_digits[(strchr(base64_digits, last[-1]) - base64_digits) & ~unused];
 }
 
 static bool base64_read(struct reader *r, struct bytes *to)

@@ -99,8 +99,7 @@ static struct addrinfo *url_resolve(const char *url, struct bytes rest)
 
 	if (!port || port == host || strchr(host, '/') || raft_u64_parse(port + 1, &number) ||
 	    number > UINT16_MAX)
-		errx(2, "cannot listen at %s: expected [http[s]://]HOST:PORT, such as 127.0.0.1:2379",
-		     url);
+		errx(2, "cannot listen at %s: expected [http[s]://]HOST:PORT", url);
 	*port = '\0';
 	if (*host == '[' && port[-1] == ']') {
 		host++;
@@ -108,7 +107,7 @@ static struct addrinfo *url_resolve(const char *url, struct bytes rest)
 	}
 	error = getaddrinfo(host, port + 1, &hints, &found);
 	if (error)
-		errx(error == EAI_AGAIN ? 1 : 2, "cannot listen at %s: %s", url, gai_strerror(error));
+		errx(error == EAI_AGAIN ? 1 : 2, "cannot resolve %s: %s", url, gai_strerror(error));
 	arena_free(&memory);
 	return found;
 }
@@ -139,7 +138,7 @@ void listener_add(const char *url, bool metrics_only)
 		if (listener_exists(&l))
 			continue;
 		if (listeners_end == listeners + LISTENERS_MAX)
-			errx(2, "cannot listen at %s: the limit is %d addresses", url, LISTENERS_MAX);
+			errx(2, "%s: the limit is %d listeners", url, LISTENERS_MAX);
 		*listeners_end++ = l;
 	}
 }

@@ -318,7 +318,7 @@ static void process_write(struct buffer *b)
 
 	if (statm && fscanf(statm, "%lf %lf", &size, &resident) == 2) {
 		gauge(b, "process_virtual_memory_bytes", size * getpagesize(), "Address space.");
-		gauge(b, "process_resident_memory_bytes", resident * getpagesize(), "Resident set.");
+		gauge(b, "process_resident_memory_bytes", resident * getpagesize(), "RSS.");
 	}
 	if (statm)
 		fclose(statm);

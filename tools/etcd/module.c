@@ -84,7 +84,7 @@ const char *module_transfer(uint32_t target)
 	if (!error)
 		return NULL;
 	if (result.outcome != RAFT_OUTCOME_NONE)
-		return raft_ioc_outcome(RAFT_OP_TRANSFER, result.outcome, error) ?: strerror(-error);
+		return raft_ioc_outcome(RAFT_OP_TRANSFER, result.outcome, error) ?: "failed";
 	if (error == -EPERM)
 		return "raft-etcd was started without CAP_NET_ADMIN: use raftctl transfer";
 	return strerror(-error);

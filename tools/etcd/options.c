@@ -47,7 +47,7 @@ static const char usage[] =
 	"      --auto-compaction-mode periodic|revision\n"
 	"      --auto-compaction-retention TIME|REVISIONS  default 10m; 0 keeps all history\n"
 	"      --watch-progress-notify-interval TIME       default 10m\n"
-	"      --format NUMBER       the highest format of log and snapshots; 1 allows a downgrade\n";
+	"      --format NUMBER       the highest storage format; 1 allows a downgrade\n";
 
 enum {
 	OPT_FORMAT = 256,
@@ -199,7 +199,8 @@ static void option_apply(int id)
 		options.tls_files[id - OPT_TLS_FILE] = optarg;
 		break;
 	case OPT_CLIENT_AUTH:
-		client_cert_auth = !optarg || is_second_choice("--client-cert-auth", "false", "true");
+		client_cert_auth = !optarg ||
+				   is_second_choice("--client-cert-auth", "false", "true");
 		break;
 	case OPT_TLS_MIN:
 		options.tls13_only = is_second_choice("--tls-min-version", "TLS1.2", "TLS1.3");

@@ -24,8 +24,9 @@ static inline void parser_init(parser_t *p, const parser_callbacks_t *callbacks)
 {
 	llhttp_init(p, HTTP_REQUEST, callbacks);
 #if LLHTTP_VERSION_MAJOR * 100 + LLHTTP_VERSION_MINOR >= 901
-	/* etcd accepts lines that end in a bare LF. */
+	/* etcd accepts lines that end in a bare LF.  llhttp 9.2 needs both options for that. */
 	llhttp_set_lenient_optional_cr_before_lf(p, 1);
+	llhttp_set_lenient_optional_lf_after_cr(p, 1);
 #endif
 }
 

@@ -32,8 +32,7 @@ struct bundle {
 
 struct config {
 	SSL_CTX *context;
-
-	STACK_OF(X509_CRL) *crls;
+	struct stack_st_X509_CRL *crls;
 };
 
 static struct config current;
@@ -52,7 +51,7 @@ static bool pem_ended_cleanly(void)
 }
 
 static const char *certificates_load(SSL_CTX *context, BIO *in,
-				     bool (*add)(SSL_CTX *context, X509 *cert))
+				     bool (*add)(SSL_CTX *context, struct x509_st *cert))
 {
 	bool found = false;
 	X509 *cert;
@@ -174,7 +173,7 @@ static void cipher_suites_set(SSL_CTX *context)
 		if (!strcmp(name, "(NONE)") && strstr(given, "POLY1305"))
 			name = OPENSSL_cipher_name(arena_print(&memory, "%s_SHA256", given));
 		if (!strcmp(name, "(NONE)"))
-			errx(2, "--cipher-suites: %s is not the IANA name of a cipher suite", given);
+			errx(2, "--cipher-suites: %s is not the IANA name of a suite", given);
 		list = arena_print(&memory, "%s:%s", list, name);
 	}
 	if (!SSL_CTX_set_cipher_list(context, *list ? list : "ECDHE+AESGCM:ECDHE+CHACHA20"))
@@ -222,7 +221,8 @@ static bool config_install(const struct bundle *b)
 			continue;
 		ERR_clear_error();
 		in = BIO_new_mem_buf(data, b->file[i].len);
-		error = b->file[i].error ? strerror(b->file[i].error) : loaders[i].load(&config, in);
+		error = b->file[i].error ? strerror(b->file[i].error) :
+					   loaders[i].load(&config, in);
 		BIO_free(in);
 		if (error) {
 			warnx("%s %s: %s%s", loaders[i].option, options.tls_files[i], error,

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: GPL-2.0
+"""harness.py - a server process, raw HTTP/2 and certificates, for the tests of the network side."""
+
+import contextlib
+import os
+import signal
+import socket
+import struct
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+from client import Client
+from same import free_port
+
+DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
+END_STREAM, END_HEADERS = 1, 4
+failures = []
+
+
+def expect(found, wanted, name):
+    print(f"{'' if found == wanted else 'not '}ok - {name}", flush=True)
+    if found != wanted:
+        failures.append(name)
+        print(f"# {found!r:.600}, not {wanted!r:.600}")
+
+
+def expect_in(part, text, name):
+    expect(part if part in text else text[-500:], part, name)
+
+
+def wait_for(condition, seconds=120):
+    """Returns the first true result.  A refused connection counts as false."""
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        with contextlib.suppress(ConnectionError):
+            if result := condition():
+                return result
+        time.sleep(0.1)
+    raise TimeoutError(f"still false after {seconds} s")
+
+
+def etcdctl(endpoint, *words):
+    command = [
+        "etcdctl", "--endpoints", endpoint, "--dial-timeout=60s", "--command-timeout=60s", *words
+    ]
+    return subprocess.run(command, env=os.environ | {
+        "ETCDCTL_API": "3"
+    }, text=True, timeout=180, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+
+
+def parse_metrics(text):
+    return {
+        name: float(value)
+        for name, value in (line.rsplit(" ", 1) for line in text.splitlines() if line[0] != "#")
+    }
+
+
+class Server(Client):
+    """A daemon on a free port, for a with statement.  It must end by SIGTERM."""
+    def __init__(self, program, *options, **popen):
+        super().__init__("127.0.0.1", free_port())
+        self.endpoint = "%s:%d" % self.address
+        self.stderr = tempfile.NamedTemporaryFile()
+        self.process = subprocess.Popen([program, "--listen", self.endpoint, *options],
+                                        stderr=self.stderr, **popen)
+
+    def __enter__(self):
+        wait_for(lambda: "serves at" in self.log() or self.process.poll() is not None)
+        return self
+
+    def __exit__(self, *_):
+        self.process.terminate()
+        assert self.process.wait() == -signal.SIGTERM, self.log()
+
+    def log(self):
+        return Path(self.stderr.name).read_text()
+
+    def expect_log(self, text, name):
+        with contextlib.suppress(TimeoutError):
+            wait_for(lambda: text in self.log(), 20)
+        expect_in(text, self.log(), name)
+
+    def page(self, path):
+        return self.request(path, method="GET")
+
+    def metrics(self):
+        return parse_metrics(self.page("/metrics")[1])
+
+
+def frame(kind, flags, stream, payload=b""):
+    return len(payload).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + payload
+
+
+def grpc_message(message):
+    return struct.pack(">BI", 0, len(message)) + message
+
+
+class Http2(socket.socket):
+    """A connection that sends exactly the given frames, and opens no window by itself."""
+    def __init__(self, address):
+        super().__init__()
+        self.settimeout(60)
+        self.connect(address)
+        self.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0))
+        self.stream = -1
+
+    def headers(self, fields, flags=0):
+        self.stream += 2
+        block = "".join(f"\0{len(name):c}{name}{len(value):c}{value}"
+                        for name, value in fields.items())
+        return frame(HEADERS, END_HEADERS | flags, self.stream, block.encode())
+
+    def begin(self, method, fields={}):
+        return self.headers({
+            ":method": "POST",
+            ":scheme": "http",
+            ":path": f"/etcdserverpb.{method}",
+            ":authority": "a",
+            "content-type": "application/grpc"
+        } | fields)
+
+    def finish(self, message):
+        return frame(DATA, END_STREAM, self.stream, grpc_message(message))
+
+    def call(self, method, message, fields={}):
+        return self.begin(method, fields) + self.finish(message)
+
+    def exactly(self, size):
+        data = b""
+        while len(data) < size and (more := self.recv(size - len(data))):
+            data += more
+        return data
+
+    def frames(self):
+        while head := self.exactly(9):
+            yield head[3], head[4], self.exactly(int.from_bytes(head[:3], "big"))
+
+    def next(self, wanted):
+        return next((payload for kind, _, payload in self.frames() if kind == wanted), None)
+
+    def response(self):
+        """The data up to the next end of a stream.  A call that fails has none."""
+        data = bytearray()
+        for kind, flags, payload in self.frames():
+            data += payload if kind == DATA else b""
+            if kind == RST_STREAM or kind == HEADERS and flags & END_STREAM:
+                break
+        return data
+
+    def sync(self):
+        self.sendall(frame(PING, 0, 0, bytes(8)))
+        return self.next(PING) is not None
+
+
+def openssl(arguments):
+    subprocess.run(["openssl", *arguments.split()], check=True, capture_output=True)
+
+
+def certificate(name, issuer=None, extension="basicConstraints=CA:FALSE"):
+    """Writes NAME.crt and NAME.key.  Without an issuer it is a root CA."""
+    signer = f"-CA {issuer}.crt -CAkey {issuer}.key" if issuer else ""
+    openssl(f"req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc "
+            f"-subj /CN={name} {signer} -keyout {name}.key -out {name}.crt "
+            f"-addext {extension if issuer else 'basicConstraints=CA:TRUE'}")

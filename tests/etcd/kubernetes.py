@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: GPL-2.0
+"""kubernetes.py - kube-apiserver on three nodes, through a crash of the leader, a restore, and
+another crash. machines.sh runs it.  TAP on stdout."""
+
+import json
+import os
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+import machines
+from harness import expect, failures, wait_for
+
+CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
+DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
+STREAMING = "?watch=1&sendInitialEvents=1&allowWatchBookmarks=1&resourceVersionMatch=NotOlderThan"
+LARGE = os.urandom(1 << 19).hex()
+LABELS = {"app": "web"}
+DEPLOYMENT = {
+    "metadata": {
+        "name": "web"
+    },
+    "spec": {
+        "replicas": 1,
+        "selector": {
+            "matchLabels": LABELS
+        },
+        "template": {
+            "metadata": {
+                "labels": LABELS
+            },
+            "spec": {
+                "containers": [{
+                    "name": "web",
+                    "image": "web"
+                }]
+            }
+        }
+    }
+}
+OPTIONS = """--bind-address 127.0.0.1 --advertise-address 10.77.0.4 --service-cluster-ip-range
+    10.96.0.0/24 --tls-cert-file server.crt --tls-private-key-file server.key --client-ca-file
+    ca.crt --authorization-mode AlwaysAllow --service-account-issuer test --service-account-key-file
+    server.crt --service-account-signing-key-file server.key --feature-gates WatchList=true"""
+
+
+def send(method, path, body=None):
+    kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    return machines.https("127.0.0.1", 6443, method, path, body, {"Content-Type": kind})
+
+
+def api(method, path, body=None):
+    """Retries after a server error.  An earlier attempt may have created the object."""
+    def attempt():
+        response = send(method, path + "?timeout=5s", body)
+        result = json.load(response)
+        if response.status >= 500 or response.status == 429:
+            return None
+        assert response.status < 300 or result["reason"] == "AlreadyExists", result
+        return result
+
+    return wait_for(attempt, 300)
+
+
+def create(name, value="1"):
+    return api("POST", CONFIGMAPS, {"metadata": {"name": name}, "data": {"v": value}})
+
+
+def version(item):
+    return int(item["metadata"]["resourceVersion"])
+
+
+def streaming_list(path):
+    """The initial objects by name, and the events that follow."""
+    events, objects = map(
+        json.loads, wait_for(lambda: (r := send("GET", path + STREAMING)).status == 200 and r)), {}
+    while (event := next(events))["type"] != "BOOKMARK":
+        assert event["type"] == "ADDED", event
+        objects[event["object"]["metadata"]["name"]] = event["object"]
+    return objects, (event["object"] for event in events if event["type"] != "BOOKMARK")
+
+
+def start_apiserver():
+    storage = machines.from_manual("etcd.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
+    process = subprocess.Popen(["kube-apiserver", *storage.split(), *OPTIONS.split()],
+                               stderr=open("apiserver.log", "w"))
+    wait_for(
+        lambda: process.poll() is not None or send("GET", "/api/v1/namespaces/default").status ==
+        200, 300)
+    wait_for(lambda: process.poll() is not None or send("GET", "/readyz").status == 200, 300)
+    assert process.poll() is None
+    return process
+
+
+def failover(phase, replicas):
+    before, events = streaming_list(CONFIGMAPS)
+    deployments, scalings = streaming_list(DEPLOYMENTS)
+    expect((before["large"]["data"]["v"] == LARGE, list(deployments)), (True, ["web"]),
+           f"{phase}: streaming lists have the ConfigMap of 1 MiB and the Deployment")
+    victim, names = machines.leader(), []
+    crash = threading.Thread(target=victim.crash)
+    while len(names) < 10 or crash.is_alive():
+        names.append(f"{phase}-{len(names)}")
+        create(names[-1])
+        if len(names) == 3:
+            crash.start()
+    assert victim.daemon.poll() is not None
+    names.append(f"{phase}-large")
+    create(names[-1], LARGE)
+    api("PATCH", f"{DEPLOYMENTS}/web/scale", {"spec": {"replicas": replicas}})
+    expect([next(events)["metadata"].get("name") for _ in names], names,
+           f"{phase}: an open watch gets each write once and in order while the leader crashes")
+    expect(
+        next(scalings)["spec"]["replicas"], replicas,
+        f"{phase}: the Deployment is scaled on two nodes")
+    after = streaming_list(CONFIGMAPS)[0]
+    expect((set(after), after[names[-1]]["data"]["v"] == LARGE), ({*before, *names}, True),
+           f"{phase}: a new streaming list has every acknowledged write")
+    victim.boot()
+    return set(after)
+
+
+def main():
+    machines.create()
+    apiserver = start_apiserver()
+    api("POST", DEPLOYMENTS, DEPLOYMENT)
+    create("large", LARGE)
+    saved = failover("original", 3)
+
+    assert "Snapshot saved" in machines.leader().etcdctl("snapshot", "save", "backup")
+    create("lost")
+    newest = version(api("GET", CONFIGMAPS + "/lost"))
+    machines.destroy()
+    # The API server keeps running, so its caches are ahead of the backup.
+    machines.form_group("restore demo backup")
+    listed = api("GET", CONFIGMAPS)
+    expect({item["metadata"]["name"]
+            for item in listed["items"]}, saved, "restored: the caches return to the backup")
+    expect(version(listed) > newest, True, "restored: resource versions do not go back")
+    expect(api("GET", DEPLOYMENTS)["items"][0]["spec"]["replicas"], 3, "restored: the Deployment")
+    failover("restored", 5)
+    apiserver.kill()
+    machines.destroy()
+
+
+try:
+    main()
+except Exception:
+    print(*(f"# {line:.300}" for line in Path("apiserver.log").read_text().splitlines()[-30:]),
+          sep="\n")
+    raise
+sys.exit(bool(failures))

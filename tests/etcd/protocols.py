@@ -1,0 +1,153 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""protocols.py RAFT_ETCD_SOLO [ETCD] - the HTTP/1.1 and HTTP/2 that etcd accepts.  With ETCD, that
+server must pass the same checks.  TAP on stdout."""
+
+import base64
+import socket
+import sys
+import time
+
+from client import Client, b64
+from harness import END_STREAM, GOAWAY, PING, Http2, Server, expect, expect_in, failures, frame
+from same import running, theirs
+
+PUT = '{"key":"YQ==","value":"MQ=="}'
+HEAD = "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+CHUNKED = f"{HEAD}Transfer-Encoding: chunked\r\n\r\n"
+CHUNKS = f"5;x=y\r\n{PUT[:5]}\r\n{len(PUT) - 5:x}\r\n{PUT[5:]}\r\n0\r\n"
+RANGE_A = b"\x0a\x01a"
+
+
+def put(headers=""):
+    return f"{HEAD}{headers}Content-Length: {len(PUT)}\r\n\r\n{PUT}"
+
+
+def exchange(client, *pieces, until=None):
+    with socket.create_connection(client.address, timeout=60) as connection:
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        for piece in pieces:
+            connection.sendall(piece.encode())
+            time.sleep(0.001)
+        text = ""
+        while not (until and until in text) and (more := connection.recv(65536)):
+            text += more.decode()
+        return text
+
+
+def http1(client, server):
+    for name, *pieces in (("a chunked body", CHUNKED + CHUNKS + "\r\n"),
+                          ("a chunked body, byte by byte",
+                           *(CHUNKED + CHUNKS + "\r\n")), ("trailers",
+                                                           CHUNKED + CHUNKS + "Origin: x\r\n\r\n"),
+                          ("a query", put().replace("/put", "/put?x=1")),
+                          ("a whole URL as the target",
+                           put().replace("/v3", "http://localhost/v3")), ("lines that end in LF",
+                                                                          put().replace("\r", "")),
+                          ("an offer to upgrade", put("Connection: Upgrade\r\nUpgrade: h2c\r\n")),
+                          ("a probe by any host name",
+                           "GET /health?serializable=true HTTP/1.0\r\nHost: etcd.example\r\n\r\n")):
+        expect(exchange(client, *pieces)[9:12], "200", f"{server} accepts {name}")
+    expect(
+        exchange(client,
+                 put().replace("close", "keep-alive") + "\r\n" + put()).count("200 OK"), 2,
+        f"{server} accepts an empty line between requests")
+    expect(
+        exchange(client, "HEAD /health HTTP/1.0\r\n\r\n").split("\r\n\r\n")[1], "",
+        f"{server} sends no body for HEAD")
+    body = '{"create_request":{"key":"YQ=="}}'
+    text = exchange(client, f"POST /v3/watch HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}",
+                    until="created")
+    expect_in('\r\n\r\n{"result"', text, f"{server} sends no chunks to an HTTP/1.0 client")
+
+
+def gateway(client, server):
+    for text, value in ((base64.encodebytes(b"x" * 100).decode(), "x" * 100), ("YR==", "a"),
+                        ("YWL\r\n=", "ab"), ("", "")):
+        client.call("kv/put", key=b64("b"), value=text)
+        expect(client.get("b"), value, f"{server} decodes the base64 {text[-8:]!r}")
+    bad = ["YQ", "YQ=", "Y===", "====", "YQ==YQ==", "YQ\0==", "Y Q==", "-_-_", "\xe9\xe9"]
+    expect([
+        text for text in bad if client.request("/v3/kv/put", {
+            "key": "Yg==",
+            "value": text
+        })[0] != 400
+    ], [], f"{server} refuses invalid base64")
+    for lease in (-2**63, 2**63 - 1):
+        expect(
+            client.call("lease/grant", ID=lease, TTL=900)["ID"], str(lease),
+            f"{server} prints {lease}")
+    text = client.request("/v3/lease/keepalive", f'{{"ID":{lease}}}\n' * 2)[1]
+    expect(text.count('"TTL":"900"'), 2, f"{server} answers two keep-alives in one body")
+    status, response = client.request("/v3/kv/put", {"key": "Yg==", "value": b64("x" * 1600000)})
+    expect((status, response["error"]), (400, "etcdserver: request is too large"),
+           f"{server} refuses 1.6 MB")
+
+
+def http2(client, server):
+    with Http2(client.address) as connection:
+        connection.sendall(
+            connection.headers(
+                {
+                    ":method": "CONNECT",
+                    ":authority": "a",
+                    "content-type": "application/grpc"
+                }, END_STREAM))
+        expect((connection.response(), client.get("a")), (b"", "1"),
+               f"{server} survives a request without a path")
+    with Http2(client.address) as connection:
+        connection.sendall(
+            connection.call("KV/Range", RANGE_A,
+                            {":authority": "#initially=[http://127.0.0.1:2379]"}))
+        expect_in(RANGE_A, connection.response(), f"{server} ignores an invalid :authority")
+        connection.sendall(frame(GOAWAY, 0, 0, b"\0\0\0\1" + bytes(4)))
+        expect(connection.sync(), True, f"{server} ignores the invalid GOAWAY of Go's gRPC")
+
+        def put_within(timeout):
+            # Timeouts are checked every 100 ms, so after this pause a check is due.
+            time.sleep(0.11)
+            connection.sendall(connection.call("KV/Put", b"\x0a\x01t", {"grpc-timeout": timeout}))
+            return bool(connection.response())
+
+        # On a busy machine the first deadline may really pass.
+        for timeout in ("99999999n", "99999999u", "99999999H"):
+            expect(any(put_within(timeout) and put_within(timeout) for _ in range(20)), True,
+                   f"{server} honours grpc-timeout {timeout}")
+
+
+def refusals(server):
+    large = "x" * 8000000
+    expect(
+        server.request("/v3/kv/put", large)[1]["error"], "etcdserver: request is too large",
+        "a client that is still sending an oversized body gets the error")
+    expect_in("too large", exchange(server, f"{CHUNKED}{len(large):x}\r\n{large}"),
+              "so does a chunked one")
+    expect_in("malformed", exchange(server, put("Transfer-Encoding: chunked\r\n")),
+              "a length and chunks together are refused")
+    expect_in("web page", exchange(server, put("Empty:\r\nOrigin: x\r\n")),
+              "an empty header does not hide the next one")
+    expect([
+        exchange(server,
+                 put().replace("localhost", host))[9:12]
+        for host in ("one.example", "two.example:1", "one")
+    ], ["200", "200", "403"], "each advertised name is accepted, and no other")
+    with Http2(server.address) as connection:
+        connection.sendall(frame(PING, 0, 0, b"ping"))
+        connection.next(GOAWAY)
+        server.expect_log("from %s:%d: HTTP/2: FRAME_SIZE_ERROR" % connection.getsockname(),
+                          "a protocol error is logged")
+    for _ in range(100):
+        exchange(server, "hello\r\n\r\n")
+    expect(server.log().count("closing") < 100 and "suppressing" in server.log(), True,
+           "the log is rate-limited")
+
+
+with Server(sys.argv[1], "--advertise", "http://one.example:2379,http://two.example") as ours:
+    for part in (http1, gateway, http2):
+        part(ours, "raft-etcd")
+    refusals(ours)
+if sys.argv[2:]:
+    with running(sys.argv[2], theirs) as port:
+        for part in (http1, gateway, http2):
+            part(Client("127.0.0.1", port), "etcd")
+sys.exit(bool(failures))
