@@ -12,6 +12,7 @@
 #include <linux/errno.h>
 #include <linux/hash.h>
 #include <linux/kthread.h>
+#include <linux/moduleparam.h>
 #include <linux/rcupdate.h>
 #include <linux/sched.h>
 #include <linux/sched/prio.h>
@@ -40,12 +41,27 @@ struct thread_call {
 
 static struct workqueue_struct *raft_wq;
 
+static unsigned int priority = MAX_RT_PRIO - 1;
+
+static int priority_set(const char *text, const struct kernel_param *kp)
+{
+	int err = param_set_uint_minmax(text, kp, 1, MAX_RT_PRIO - 1);
+
+	if (err)
+		pr_err(KBUILD_MODNAME ": priority must be from 1 to %d\n", MAX_RT_PRIO - 1);
+	return err;
+}
+
+static const struct kernel_param_ops priority_ops = { .set = priority_set, .get = param_get_uint };
+module_param_cb(priority, &priority_ops, &priority, 0444);
+MODULE_PARM_DESC(priority, "SCHED_FIFO priority of the module's threads, 1 to 99 (default 99)");
+
 /**
- * raft_thread_set_realtime - run a thread at the highest SCHED_FIFO priority
+ * raft_thread_set_realtime - run a thread at the module's SCHED_FIFO priority
  * @task: the thread
  *
  * A thread of a low priority waits for every real-time process that never sleeps, and a leader
- * that is silent for so long has no place.  So this is the highest priority there is.  A flood
+ * that is silent for so long has no place.  So the default is the highest priority.  A flood
  * cannot make the owner take a processor for ever: it rests (RX_REST in group/owner.c).
  *
  * Context: may sleep.
@@ -55,7 +71,7 @@ void raft_thread_set_realtime(struct task_struct *task)
 	const struct sched_attr attr = {
 		.size = sizeof(attr),
 		.sched_policy = SCHED_FIFO,
-		.sched_priority = MAX_RT_PRIO - 1,
+		.sched_priority = priority,
 	};
 
 	/* Fails only if the priority is none. */

@@ -128,3 +128,22 @@ t_hold_flushes() {
 	[ "$flushes" -lt 10 ] || fail "a file on ext4 needs $flushes flushes"
 }
 realtime "with FUA, a log on ext4 needs no flushes, but a log on the device does" t_hold_flushes 1
+
+thread_priorities() { ps -o cls=,rtprio= -p "$(pgrep -d, '^raft(_wal)?/')" | sort | uniq -c | xargs; }
+
+t_thread_priority() {
+	local bad
+	cluster g 1
+	is "$(thread_priorities)" "2 FF 99" "threads, policy and default priority"
+	raft_down g 1
+	raft_unload
+	for bad in 0 100 high; do refused 1 'Invalid' insmod "$RAFT_KO" priority=$bad; done
+	insmod "$RAFT_KO" priority=40
+	raft_up g 1
+	is "$(thread_priorities)" "2 FF 40" "threads, policy and priority"
+	is "$(cat /sys/module/raft/parameters/priority)" 40 "the parameter"
+	raft_down g 1
+	raft_unload
+	raft_load
+}
+t "the priority of the threads is a module parameter" t_thread_priority 1
