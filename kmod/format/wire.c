@@ -186,6 +186,15 @@ size_t raft_wire_end(struct raft_wire_out *w)
 	return w->pos;
 }
 
+/* Turn the encoded message of @len bytes in @buf into @m, which has the same entries. */
+void raft_wire_readdress(u8 *buf, size_t len, u64 group, const struct raft_msg *m)
+{
+	struct raft_wire_out w;
+
+	raft_wire_begin(&w, buf, len, group, m);
+	seal_message(buf, m->n_entries, len);
+}
+
 /**
  * raft_wire_head - encode only the headers of a one-entry message, to avoid copying the command
  * @head: out: raft_wire_header_bytes(1) bytes
@@ -269,10 +278,11 @@ static bool chunk_ok(const struct raft_wire_entry *h)
 
 static bool all_zero(const u8 *p, size_t n)
 {
+	u8 bits = 0;
+
 	while (n--)
-		if (*p++)
-			return false;
-	return true;
+		bits |= *p++;
+	return !bits;
 }
 
 /* Check the magic number, version, length and CRC, which show that the headers are intact. */

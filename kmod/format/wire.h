@@ -186,6 +186,7 @@ void raft_wire_begin(struct raft_wire_out *w, u8 *buf, size_t size, u64 group,
 void raft_wire_add(struct raft_wire_out *w, const struct raft_entry *e,
 		   const void *command, u32 crc);
 size_t raft_wire_end(struct raft_wire_out *w);
+void raft_wire_readdress(u8 *buf, size_t len, u64 group, const struct raft_msg *m);
 size_t raft_wire_head(u8 *head, u64 group, const struct raft_msg *m,
 		      const struct raft_entry *e, u32 crc);
 

@@ -214,6 +214,27 @@ struct raft_net_rx {
 	struct raft_payload *whole;
 };
 
+/* An APPEND of @len bytes in struct raft_append_cache. */
+struct raft_cached_append {
+	u64 prev_index;
+	u32 n_entries;
+	u32 len;
+};
+
+/**
+ * struct raft_append_cache - the first APPENDs of an update, encoded
+ * @n: number of @msgs
+ * @used: bytes of @buf that are unavailable
+ * @msgs: the messages
+ * @buf: their bytes, back to back
+ */
+struct raft_append_cache {
+	u32 n;
+	u32 used;
+	struct raft_cached_append msgs[8];
+	u8 buf[RAFT_MSG_SHORT];
+};
+
 /**
  * struct raft_endpoint - where the groups of a namespace meet the network
  * @net: its namespace; not referenced: its exit stops the groups
@@ -229,6 +250,7 @@ struct raft_net_rx {
  * @frag_pool: memory for messages of several fragments
  * @printk: what the operator is to know of groups that are not here
  * @rx: for raft_net_receive()
+ * @appends: encoded messages, for reuse with the next follower
  * @tx: an encoded message that is not long
  * @coalesce: datagrams that leave with the next raft_net_flush()
  * @gso: fragments of a message that leave in one call
@@ -247,6 +269,7 @@ struct raft_endpoint {
 	struct raft_frag_pool frag_pool;
 	struct raft_printk printk;
 	struct raft_net_rx rx;
+	struct raft_append_cache appends;
 	u8 tx[RAFT_MSG_SHORT];
 	struct raft_coalesce coalesce;
 	struct raft_gso gso;
@@ -273,7 +296,7 @@ bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m);
 bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len);
 
-/* send.c */
+/* encode.c */
 
 /**
  * struct raft_encoded - an encoded message
@@ -291,6 +314,13 @@ struct raft_encoded {
 	struct raft_payload *chunk;
 };
 
+bool raft_encode(struct raft_link *link, const struct raft_msg *m, struct raft_encoded *enc);
+void raft_encode_chunk(struct raft_link *link, const struct raft_msg *m,
+		       struct raft_payload *payload, struct raft_encoded *enc);
+void raft_encode_reset(struct raft_endpoint *ep);
+bool raft_encode_cached(struct raft_link *link, const struct raft_msg *m, struct raft_encoded *enc);
+
+/* send.c */
 void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *m);
 void raft_commit_notify_pass(struct raft_link *link, u64 now);
 void raft_commit_notify_flush(struct raft_link *link);

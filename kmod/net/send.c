@@ -24,62 +24,6 @@
 
 #define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
 
-/* The only command of a message is not copied: its fragments are cut from the payload. */
-static bool encode_head(struct raft_link *link, const struct raft_msg *m,
-			const struct raft_entry *e, struct raft_encoded *enc)
-{
-	u8 *buf = link->ep->tx;
-
-	enc->command = e->payload;
-	enc->head = buf;
-	enc->head_len = RAFT_FRAG_HEAD;
-	enc->total = raft_wire_head(buf, link->group_id, m, e,
-				    raft_payload_crc(enc->command));
-	return true;
-}
-
-/* False if it cannot be: then it is lost. */
-static bool encode(struct raft_link *link, const struct raft_msg *m,
-		   struct raft_encoded *enc)
-{
-	struct raft_payload *payload;
-	u8 *buf = link->ep->tx;
-	struct raft_wire_out w;
-	struct raft_entry e;
-	u32 i;
-
-	raft_wire_begin(&w, buf, RAFT_MSG_SHORT, link->group_id, m);
-	for (i = 0; i < m->n_entries; i++) {
-		if (!raft_msg_entry(link->core, m, i, &e))
-			return false;
-		if (m->n_entries == 1 && e.len > RAFT_DATAGRAM_MAX)
-			return encode_head(link, m, &e, enc);
-		payload = e.payload;
-		raft_wire_add(&w, &e, payload ? payload->data : NULL,
-			      payload ? raft_payload_crc(payload) : 0);
-	}
-	enc->command = NULL;
-	enc->head = buf;
-	enc->total = raft_wire_end(&w);
-	enc->head_len = enc->total;
-	return enc->total;
-}
-
-static void encode_chunk(struct raft_link *link, const struct raft_msg *m,
-			 struct raft_payload *payload, struct raft_encoded *enc)
-{
-	struct raft_entry e = raft_msg_chunk(m);
-	struct raft_wire_out w;
-
-	raft_wire_begin(&w, link->ep->tx, RAFT_MSG_SHORT, link->group_id, m);
-	raft_wire_add(&w, &e, payload ? payload->data : NULL,
-		      payload ? raft_payload_crc(payload) : 0);
-	enc->head = link->ep->tx;
-	enc->total = raft_wire_end(&w);
-	enc->head_len = enc->total;
-	enc->chunk = payload;
-}
-
 /**
  * raft_net_lost - count a message that is not sent
  * @link: the group
@@ -298,13 +242,13 @@ void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 	if (!w || !raft_frag_asked(&peer->frags->state, w, ask, now, &b))
 		return;
 	if (b.sent->m.type == RAFT_MSG_SNAPSHOT) {
-		encode_chunk(link, &b.sent->m, b.sent->handle, &enc);
+		raft_encode_chunk(link, &b.sent->m, b.sent->handle, &enc);
 	} else if (b.sent->handle && b.id == peer->frags->split_seq) {
 		enc.head = peer->frags->split_head;
 		enc.head_len = RAFT_FRAG_HEAD;
 		enc.command = b.sent->handle;
 		enc.total = b.total;
-	} else if (!encode(link, &b.sent->m, &enc)) {
+	} else if (!raft_encode(link, &b.sent->m, &enc)) {
 		return;
 	}
 	if (enc.total != b.total)
@@ -397,7 +341,7 @@ void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
 {
 	struct raft_encoded enc = { };
 
-	encode_chunk(link, m, payload, &enc);
+	raft_encode_chunk(link, m, payload, &enc);
 	send_or_lose(link, m, &enc);
 }
 
@@ -437,7 +381,7 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 		raft_net_send_chunk(link, m, NULL);
 		return;
 	}
-	if (!encode(link, m, &enc))
+	if (!raft_encode_cached(link, m, &enc))
 		enc.total = 0;
 	send_or_lose(link, m, &enc);
 	if (peer && raft_moved_take_copy(&peer->moved, m)) {
@@ -519,6 +463,16 @@ static void tell_reader(struct raft_link *link, u32 id)
 		send_notify(link, peer);
 }
 
+static void send_entries(struct raft_link *link, const struct raft_update *up)
+{
+	u32 i;
+
+	raft_encode_reset(link->ep);
+	for (i = 0; i < up->n_msgs; i++)
+		if (up->msgs[i].n_entries && !raft_net_is_chunk(&up->msgs[i]))
+			send_msg(link, &up->msgs[i]);
+}
+
 /**
  * raft_net_send - send the messages of an update
  * @link: the group
@@ -532,19 +486,22 @@ static void tell_reader(struct raft_link *link, u32 id)
  */
 void raft_net_send(struct raft_link *link, const struct raft_update *up)
 {
+	bool has_entries = false;
 	u32 i;
 
+	if (!up->n_msgs)
+		return;
 	for (i = 0; i < up->n_msgs; i++)
 		if (up->msgs[i].lazy)
 			defer_notify(link, &up->msgs[i]);
 		else if (!up->msgs[i].n_entries)
 			send_msg(link, &up->msgs[i]);
-	for (i = 0; i < up->n_msgs; i++)
-		if (up->msgs[i].n_entries && !raft_net_is_chunk(&up->msgs[i]))
-			send_msg(link, &up->msgs[i]);
+		else
+			has_entries = true;
+	if (has_entries)
+		send_entries(link, up);
 	for (i = 0; i < up->n_msgs; i++)
 		if (up->msgs[i].type == RAFT_MSG_READ_INDEX_RESP)
 			tell_reader(link, up->msgs[i].to);
-	if (up->n_msgs)
-		link->dirty = true;
+	link->dirty = true;
 }

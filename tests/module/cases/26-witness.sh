@@ -43,6 +43,23 @@ t_witness() {
 }
 t "a witness with 1 MiB in a group that has more" t_witness
 
+# The leader encodes a batch once for all followers. Witnesses come before and after the others here.
+t_witness_batches() {
+	local i leader
+	raft_conf g 5
+	for i in 1 5; do witness_conf g $i; done
+	raft_up g 1 2 3 4 5
+	leader=$(raft_wait_leader g 1 2 3 4 5)
+	for i in 100 2000; do
+		ns "$leader" "$RAFT_TOOLS/raft-bench" propose -g g -t 64 -b 64 -n 512 -s $i >/dev/null
+	done
+	raft_level g 1 2 3 4 5
+	for i in 1 5; do ! grep -qF .......... "$RAFT_DIR/g.$i.log" || fail "witness $i has commands"; done
+	for i in 1 2 3 4 5; do is "$(raft_get g $i msgs_bad)" 0 "bad messages at node $i"; done
+	same_logs g 2 3 4
+}
+t "batches reach the voters whole, and the witnesses without commands" t_witness_batches 5
+
 t_witness_counts() {
 	raft_conf g 3
 	witness_conf g 3
