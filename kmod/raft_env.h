@@ -25,4 +25,8 @@
 #include <linux/string.h>
 #include <linux/types.h>
 
+/* See lib/crc32c.c. */
+u32 raft_crc32c(u32 crc, const void *p, size_t len);
+#define crc32c(crc, p, len)	raft_crc32c(crc, p, len)
+
 #endif /* _RAFT_ENV_H */

@@ -22,8 +22,8 @@ CIRCLE = 3
 OPEN = {"lib", "transport", "format"}
 # Fault hooks reach into what they break.
 REACHES_IN = {"dev/fault.c"}
-# The core keeps payloads, and knows nothing of them: raft_env.h.
-OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes"}
+# The environment of the pure folders: raft_env.h.
+OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes", "raft_crc32c"}
 # Of a build with fault hooks: tests/mutants.
 OUT_OF_CORE.add("raft_mutant")
 

@@ -85,7 +85,10 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 	if (IS_ERR(g))
 		return PTR_ERR(g);
 
-	c.payload = raft_payload_alloc(len, GFP_KERNEL);
+	if (is_async(iocb))
+		c.payload = raft_file_carve(file, len);
+	else
+		c.payload = raft_payload_alloc(len, GFP_KERNEL);
 	if (!c.payload)
 		return -ENOMEM;
 	err = -EFAULT;

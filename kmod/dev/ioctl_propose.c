@@ -58,14 +58,12 @@ static bool propose_valid(const struct raft_ioc_propose *p)
 	return session_valid(p->client, p->client_serial) && p->len;
 }
 
-/* Bytes from user space; ERR_PTR: -ENOMEM, -EFAULT. */
-static struct raft_payload *payload_copy(u64 from, u32 len)
+/* Fill a new payload from user space, or put it.  ERR_PTR: -ENOMEM if it is NULL, -EFAULT. */
+static struct raft_payload *payload_fill(struct raft_payload *payload, u64 from)
 {
-	struct raft_payload *payload = raft_payload_alloc(len, GFP_KERNEL);
-
 	if (!payload)
 		return ERR_PTR(-ENOMEM);
-	if (copy_from_user(payload->data, u64_to_user_ptr(from), len)) {
+	if (copy_from_user(payload->data, u64_to_user_ptr(from), payload->len)) {
 		raft_payload_put(payload);
 		return ERR_PTR(-EFAULT);
 	}
@@ -161,7 +159,7 @@ long raft_ioctl_propose(struct file *file, void __user *arg)
 		return -EINVAL;
 	if (p.len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
-	c.payload = payload_copy(p.data, p.len);
+	c.payload = payload_fill(raft_payload_alloc(p.len, GFP_KERNEL), p.data);
 	if (IS_ERR(c.payload))
 		return PTR_ERR(c.payload);
 	err = propose_before(&p, arg);
@@ -206,7 +204,7 @@ static void __user *batch_at(const struct raft_ioc_propose_batch *b, u32 i)
 }
 
 static int command_copy(struct raft_command *c, void __user *from, size_t size,
-			u32 *room)
+			u32 *room, struct raft_payload **block, u32 left)
 {
 	struct raft_ioc_command ioc;
 	struct raft_payload *payload;
@@ -221,7 +219,7 @@ static int command_copy(struct raft_command *c, void __user *from, size_t size,
 	if (ioc.len > RAFT_COMMAND_MAX || ioc.len > *room)
 		return -EMSGSIZE;
 	*room -= ioc.len;
-	payload = payload_copy(ioc.data, ioc.len);
+	payload = payload_fill(raft_payload_carve(block, ioc.len, left, GFP_KERNEL), ioc.data);
 	if (IS_ERR(payload))
 		return PTR_ERR(payload);
 	c->payload = payload;
@@ -234,11 +232,13 @@ static int batch_copy(struct raft_command *c,
 		      const struct raft_ioc_propose_batch *b)
 {
 	u32 room = RAFT_BATCH_BYTES, i;
+	struct raft_payload *block = NULL;
 	int err = 0;
 
 	for (i = 0; i < b->n_commands && !err; i++)
 		err = command_copy(&c[i], batch_at(b, i), b->command_size,
-				   &room);
+				   &room, &block, b->n_commands - i);
+	raft_payload_put(block);
 	return err;
 }
 
@@ -467,7 +467,7 @@ long raft_ioctl_applied(struct file *file, void __user *arg)
 	if (err)
 		return err;
 	if (a.flags & RAFT_APPLIED_RESULT)
-		result = payload_copy(a.result, a.result_len);
+		result = payload_fill(raft_payload_alloc(a.result_len, GFP_KERNEL), a.result);
 	if (IS_ERR(result))
 		return PTR_ERR(result);
 	g = raft_file_group(file);

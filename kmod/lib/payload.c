@@ -21,14 +21,18 @@
 /* Below this, a second allocation gains nothing. */
 #define PAYLOAD_APART_MIN	1024
 
+/* One payload keeps its whole block allocated, so both are small. */
+#define CARVE_MAX	512
+#define BLOCK_BYTES	(4096 - sizeof(struct raft_payload))
+
 /*
  * Commands often have a power of two of bytes.  With the header kmalloc() would take twice as
  * many, and Debian's kernel would clear them all.
  */
-static bool is_apart(u32 len, size_t size)
+static bool is_apart(u32 len)
 {
 	return len >= PAYLOAD_APART_MIN && len <= RAFT_PAYLOAD_APART_MAX &&
-	       roundup_pow_of_two(len) < size;
+	       roundup_pow_of_two(len) < sizeof(struct raft_payload) + len;
 }
 
 static struct raft_payload *alloc_apart(u32 len, gfp_t gfp)
@@ -44,22 +48,11 @@ static struct raft_payload *alloc_apart(u32 len, gfp_t gfp)
 	return NULL;
 }
 
-/**
- * raft_payload_alloc - make a payload
- * @len: bytes, at most RAFT_MAX_MSG_BYTES
- * @gfp: how to allocate; the bytes are scattered in physical memory if there are
- *	many and @gfp allows it to sleep, else they are pages in a row
- *
- * Context: may sleep if @gfp allows it.
- * Return: a payload with one reference and bytes that the caller must fill in,
- *	NULL if out of memory.
- */
-struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
+static struct raft_payload *alloc(u32 len, bool apart, gfp_t gfp)
 {
 	struct raft_payload *p;
 	size_t size = struct_size(p, mem, len);
 	bool exact = size > PAYLOAD_LARGE && !gfpflags_allow_blocking(gfp);
-	bool apart = is_apart(len, size);
 
 	if (apart)
 		p = alloc_apart(len, gfp);
@@ -76,8 +69,66 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
 	p->summed = false;
 	p->exact = exact ? size : 0;
 	p->apart = apart;
+	p->offset = 0;
 	if (!apart)
 		p->data = p->mem;
+	return p;
+}
+
+/**
+ * raft_payload_alloc - make a payload
+ * @len: bytes, at most RAFT_MAX_MSG_BYTES
+ * @gfp: how to allocate; the bytes are scattered in physical memory if there are
+ *	many and @gfp allows it to sleep, else they are pages in a row
+ *
+ * Context: may sleep if @gfp allows it.
+ * Return: a payload with one reference and bytes that the caller must fill in,
+ *	NULL if out of memory.
+ */
+struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
+{
+	return alloc(len, is_apart(len), gfp);
+}
+
+/**
+ * raft_payload_carve - make a payload that shares an allocation with its neighbors in the log
+ * @block: the current block, initially NULL; the caller puts it after the last call
+ * @len: bytes, as for raft_payload_alloc()
+ * @count: number of payloads still to be made, including this one
+ * @gfp: how to allocate
+ *
+ * Allocating and freeing a small command costs more than copying it.  A block is itself a payload,
+ * whose data and length describe its unused part.  Each payload in it holds a reference to it.
+ *
+ * Context: may sleep if @gfp allows it.
+ * Return: as raft_payload_alloc().
+ */
+struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 count, gfp_t gfp)
+{
+	struct raft_payload *p, *b = *block;
+	u32 size = ALIGN(sizeof(*p) + len, __alignof__(*p));
+
+	if (len > CARVE_MAX)
+		return raft_payload_alloc(len, gfp);
+	if (!b || b->len < size) {
+		size_t bytes = min((size_t)count * size, BLOCK_BYTES);
+
+		b = count > 1 ? alloc(bytes, false, gfp | __GFP_NOWARN) : NULL;
+		if (!b)
+			return raft_payload_alloc(len, gfp);
+		raft_payload_put(*block);
+		*block = b;
+	}
+	p = (struct raft_payload *)b->data;
+	*p = (struct raft_payload) {
+		.ref = REFCOUNT_INIT(1),
+		.len = len,
+		.offset = b->data - (u8 *)b,
+		.data = p->mem,
+	};
+	b->data += size;
+	b->len -= size;
+	refcount_inc(&b->ref);
 	return p;
 }
 
@@ -165,6 +216,11 @@ void raft_payload_put(void *payload)
 
 	if (!p || !refcount_dec_and_test(&p->ref))
 		return;
+	if (p->offset) {
+		p = payload - p->offset;
+		if (!refcount_dec_and_test(&p->ref))
+			return;
+	}
 	if (p->apart)
 		kvfree(p->data);
 	if (p->exact)

@@ -25,6 +25,7 @@ struct raft_entry;
  * @summed: @crc is known: read and written in raft_payload_crc() and by who
  *	makes the payload
  * @apart: @data is an allocation of its own, and @mem is empty
+ * @offset: distance from the block that it was carved from, or 0
  * @exact: bytes that alloc_pages_exact() gave for all of it, 0: kvmalloc()
  * @data: the command, mostly in @mem
  * @mem: what was asked for: the command, or a whole message that it came in
@@ -35,12 +36,14 @@ struct raft_payload {
 	u32 crc;
 	bool summed;
 	bool apart;
+	u16 offset;
 	u32 exact;
 	u8 *data;
 	u8 mem[];
 };
 
 struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp);
+struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 count, gfp_t gfp);
 int raft_payload_load(struct raft_entry *e, const void *data, gfp_t gfp);
 u32 raft_payload_crc(struct raft_payload *p);
 

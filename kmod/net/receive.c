@@ -53,11 +53,12 @@ static void duplicate_id(struct raft_link *link, const struct raft_frag *f)
  * none for ever.  So a worker that may wait puts one together by scattered pages for the next
  * time.
  */
-static struct raft_payload *payload_alloc(struct raft_link *link, u32 len)
+static struct raft_payload *payload_alloc(struct raft_link *link, struct raft_payload **block,
+					  u32 len, u32 count)
 {
 	struct raft_payload *payload;
 
-	payload = raft_payload_alloc(len, GFP_NOWAIT | __GFP_NOWARN);
+	payload = raft_payload_carve(block, len, count, GFP_NOWAIT | __GFP_NOWARN);
 	if (payload || struct_size(payload, mem, len) <= PAGE_SIZE)
 		return payload;
 	if (len > RAFT_MSG_SHORT)
@@ -101,8 +102,8 @@ static void put_payloads(struct raft_entry *entries, u32 n)
 static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 			 const u8 *buf, struct raft_payload *whole)
 {
+	struct raft_payload *payload, *block = NULL;
 	u32 i, n = rx->msg.n_entries;
-	struct raft_payload *payload;
 
 	if (whole && n == 1 && rx->entries[0].len) {
 		raft_payload_get(whole);
@@ -116,11 +117,11 @@ static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 	for (i = 0; i < n; i++) {
 		if (!rx->entries[i].len)
 			continue;
-		payload = payload_alloc(link, rx->entries[i].len);
+		payload = payload_alloc(link, &block, rx->entries[i].len, n - i);
 		/* With one spare all of them might never fit.  So the rest counts as lost. */
 		if (!payload) {
 			rx->msg.n_entries = i;
-			return i;
+			break;
 		}
 		memcpy(payload->data, buf + rx->commands[i].offset,
 		       payload->len);
@@ -128,7 +129,8 @@ static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 		payload->summed = true;
 		rx->entries[i].payload = payload;
 	}
-	return true;
+	raft_payload_put(block);
+	return i || !n;
 }
 
 static void taken(struct raft_link *link, const struct raft_msg *m)
@@ -298,12 +300,13 @@ static struct raft_net_peer *find_peer(const struct raft_net_rx *rx,
 {
 	u32 id = rx->frag.from;
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, id);
-	u64 now = ktime_get_ns();
+	u64 now;
 
 	if (peer && peer->member)
 		return peer;
 	if (!id || id == link->peers.self)
 		return NULL;
+	now = ktime_get_ns();
 	if (!peer)
 		peer = raft_net_peer_add_nonmember(&link->peers, id, now);
 	peer->last_seen = now;

@@ -155,7 +155,9 @@ EXPORT_SYMBOL_GPL(raft_snapshot_install);
 EXPORT_SYMBOL_GPL(raft_snapshot_worker);
 EXPORT_SYMBOL_GPL(raft_snapshot_store);
 
+EXPORT_SYMBOL_GPL(raft_crc32c);
 EXPORT_SYMBOL_GPL(raft_payload_alloc);
+EXPORT_SYMBOL_GPL(raft_payload_carve);
 EXPORT_SYMBOL_GPL(raft_payload_get);
 EXPORT_SYMBOL_GPL(raft_payload_put);
 

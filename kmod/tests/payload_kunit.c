@@ -3,6 +3,7 @@
  * payload_kunit.c - payloads of each size hold their bytes, and waste little memory.
  */
 #include <kunit/test.h>
+#include <linux/random.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/string.h>
@@ -39,9 +40,61 @@ static void raft_payload_test_page(struct kunit *test)
 	raft_payload_put(p);
 }
 
+/* Payloads of mixed sizes do not overlap, and survive their neighbors. */
+static void raft_payload_test_carve(struct kunit *test)
+{
+	struct raft_payload *p[64], *block = NULL;
+	u32 i, n = ARRAY_SIZE(p);
+
+	for (i = 0; i < n; i++) {
+		p[i] = raft_payload_carve(&block, 1 + i * 37 % 600, n - i, GFP_KERNEL);
+		KUNIT_ASSERT_NOT_NULL(test, p[i]);
+		memset(p[i]->data, i, p[i]->len);
+	}
+	raft_payload_put(block);
+	for (i = 0; i < n; i++) {
+		KUNIT_EXPECT_EQ(test, p[i]->len, 1 + i * 37 % 600);
+		KUNIT_EXPECT_NULL(test, memchr_inv(p[i]->data, i, p[i]->len));
+		raft_payload_put(p[i]);
+	}
+}
+
+static void raft_payload_test_block(struct kunit *test)
+{
+	struct raft_payload *a, *b, *block = NULL;
+
+	raft_payload_put(raft_payload_carve(&block, 16, 1, GFP_KERNEL));
+	KUNIT_EXPECT_NULL(test, block);
+	a = raft_payload_carve(&block, 16, 2, GFP_KERNEL);
+	b = raft_payload_carve(&block, 16, 1, GFP_KERNEL);
+	KUNIT_ASSERT_NOT_NULL(test, block);
+	KUNIT_EXPECT_EQ(test, block->len, 0);
+	KUNIT_EXPECT_EQ(test, refcount_read(&block->ref), 3);
+	raft_payload_put(a);
+	raft_payload_put(b);
+	KUNIT_EXPECT_EQ(test, refcount_read(&block->ref), 1);
+	raft_payload_put(block);
+}
+
+/* The module's checksum equals the kernel's, at every length and alignment. */
+static void raft_payload_test_crc(struct kunit *test)
+{
+	u8 buf[600];
+	u32 at, len;
+
+	get_random_bytes(buf, sizeof(buf));
+	for (at = 0; at < 8; at++)
+		for (len = 0; at + len <= sizeof(buf); len++)
+			KUNIT_ASSERT_EQ(test, raft_crc32c(~len, buf + at, len),
+					(crc32c)(~len, buf + at, len));
+}
+
 static struct kunit_case raft_payload_cases[] = {
 	KUNIT_CASE(raft_payload_test_sizes),
 	KUNIT_CASE(raft_payload_test_page),
+	KUNIT_CASE(raft_payload_test_carve),
+	KUNIT_CASE(raft_payload_test_block),
+	KUNIT_CASE(raft_payload_test_crc),
 	{}
 };
 

@@ -9,7 +9,7 @@
 #include "internal.h"
 
 #define PACK_COMMAND_MAX	4096	/* larger commands gain little from packing */
-#define PACK_BYTES		32768	/* fits the smallest log */
+#define PACK_BYTES		32704	/* fits the smallest log, and a 32 KiB kernel allocation */
 #define STEPS_PER_TURN		64
 #define OVERSIZED_MS		1000
 

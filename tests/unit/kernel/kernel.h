@@ -23,6 +23,7 @@
 #define clamp_t(type, v, lo, hi) min_t(type, max_t(type, v, lo), hi)
 #define container_of(p, type, member) \
 	((type *)((char *)(p) - offsetof(type, member)))
+#define ALIGN(x, a)		(((x) + (a) - 1) / (a) * (a))
 #define struct_size(p, member, n) \
 	(sizeof(*(p)) + sizeof((p)->member[0]) * (n))
 
@@ -64,6 +65,7 @@ typedef struct { int v; } refcount_t;
 #define atomic_read(p)				((p)->v)
 #define atomic_inc(p)				((void)(p)->v++)
 #define atomic_dec_and_test(p)			(!--(p)->v)
+#define REFCOUNT_INIT(n)			{ (n) }
 #define refcount_set(p, n)			((p)->v = (n))
 #define refcount_inc(p)				((void)(p)->v++)
 #define refcount_dec_and_test(p)		(!--(p)->v)

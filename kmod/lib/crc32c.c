@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * crc32c.c - checksums of short buffers, without the overhead of the crypto API.
+ *
+ * Before Linux 6.14, crc32c() sets up a hash descriptor on every call, which costs more than
+ * checksumming a header.  raft_env.h routes the module's calls through this file.
+ */
+#include "raft_env.h"
+
+#ifdef CONFIG_X86_64
+#include <asm/cpufeature.h>
+
+/* From this length on, the kernel's version is faster: it interleaves three streams. */
+#define SHORT_BYTES	512
+
+static __always_inline u64 add_word(u64 crc, const u8 *p)
+{
+	u64 word;
+
+	memcpy(&word, p, sizeof(word));
+	asm("crc32q %1, %0" : "+r" (crc) : "rm" (word));
+	return crc;
+}
+
+static u32 crc32c_sse42(u64 crc, const u8 *p, size_t len)
+{
+	for (; len >= 32; p += 32, len -= 32) {
+		crc = add_word(crc, p);
+		crc = add_word(crc, p + 8);
+		crc = add_word(crc, p + 16);
+		crc = add_word(crc, p + 24);
+	}
+	for (; len >= 8; p += 8, len -= 8)
+		crc = add_word(crc, p);
+	for (; len; p++, len--)
+		asm("crc32b %1, %k0" : "+r" (crc) : "qm" (*p));
+	return crc;
+}
+#endif
+
+/* Same result as the kernel's crc32c().  Any context. */
+u32 raft_crc32c(u32 crc, const void *p, size_t len)
+{
+#ifdef CONFIG_X86_64
+	if (len < SHORT_BYTES && boot_cpu_has(X86_FEATURE_XMM4_2))
+		return crc32c_sse42(crc, p, len);
+#endif
+	return (crc32c)(crc, p, len);
+}
