@@ -114,6 +114,14 @@ static inline struct net *raft_tag_to_net(void *tag)
 
 /* --- private and deprecated interfaces ---------------------------------- */
 
+/* The test of udp_poll(), which would also verify the checksum of the first packet. */
+#define raft_udp_is_empty(sk) ({					\
+	struct sock *__sk = (sk);					\
+									\
+	skb_queue_empty_lockless(&__sk->sk_receive_queue) &&		\
+	skb_queue_empty_lockless(&udp_sk(__sk)->reader_queue);		\
+})
+
 /* wait_event_state() with a timeout.  No public macro takes both a state and a timeout. */
 #define raft_wait_event_state_timeout(wq, condition, state, timeout)		\
 	___wait_event(wq, ___wait_cond_timeout(condition), (state), 0, timeout,	\

@@ -144,31 +144,31 @@ void raft_admin_request_transfer(struct raft *r, u32 target)
 }
 
 /* Send or resend a request, but only to the leader of the term in which it was made. */
-static void forward_request(struct raft *r, struct raft_request *q, struct raft_msg *m)
+static void forward_request(struct raft *r, struct raft_request *q)
 {
+	bool transfer = q == transfer_of(r);
+
 	if (!q->active || q->logged || r->role == RAFT_LEADER || !r->leader ||
 	    q->term != r->term || r->now < q->retry_at)
 		return;
-	m->type = RAFT_MSG_FORWARD;
-	m->to = r->leader;
-	m->term = r->term;
-	m->serial = q->serial;
-	raft_outbox_send(r, m);
+	raft_outbox_send(r, &(struct raft_msg) {
+		.type = RAFT_MSG_FORWARD,
+		.flags = transfer ? RAFT_MSG_TRANSFER : RAFT_MSG_CHANGE,
+		.to = r->leader,
+		.term = r->term,
+		.serial = q->serial,
+		.target = transfer ? q->target : 0,
+		.n_entries = !transfer,
+	});
 	q->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
 /* At the end of a step, forward the requests that are due and time out an overdue transfer. */
 void raft_admin_request_advance(struct raft *r)
 {
-	struct raft_msg change = { .flags = RAFT_MSG_CHANGE, .n_entries = 1 };
-	struct raft_msg transfer = {
-		.flags = RAFT_MSG_TRANSFER,
-		.target = transfer_of(r)->target,
-	};
-
-	forward_request(r, &r->admin.requests[RAFT_REQ_CHANGE], &change);
-	forward_request(r, &r->admin.requests[RAFT_REQ_ABORT], &change);
-	forward_request(r, transfer_of(r), &transfer);
+	forward_request(r, &r->admin.requests[RAFT_REQ_CHANGE]);
+	forward_request(r, &r->admin.requests[RAFT_REQ_ABORT]);
+	forward_request(r, transfer_of(r));
 	if (transfer_of(r)->active && r->now >= transfer_of(r)->deadline)
 		transfer_done(r, -ETIMEDOUT);
 }

@@ -15,12 +15,6 @@
 #include "raft_env.h"
 #include "internal.h"
 
-/* Commands and requests to open a client session are proposals, and are deduplicated. */
-bool raft_entry_is_proposal(const struct raft_entry *e)
-{
-	return e->type == RAFT_ENTRY_COMMAND || e->type == RAFT_ENTRY_OPEN;
-}
-
 /*
  * Does @e directly follow its origin's last proposal, (@inc, @serial)? An incarnation identifies
  * one start of the origin, and a serial numbers the proposals of that start. @e must have the next

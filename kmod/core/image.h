@@ -61,8 +61,13 @@ struct raft_image {
 	struct raft_tables tables;	/* Dedup records and client sessions. */
 };
 
+/* Commands and requests to open a client session are proposals, and are deduplicated. */
+static inline bool raft_entry_is_proposal(const struct raft_entry *e)
+{
+	return e->type == RAFT_ENTRY_COMMAND || e->type == RAFT_ENTRY_OPEN;
+}
+
 /* dedup.c */
-bool raft_entry_is_proposal(const struct raft_entry *e);
 bool raft_dedup_is_next(u64 inc, u64 serial, const struct raft_entry *e);
 struct raft_dedup_record *raft_dedup_find(struct raft_tables *t, u32 origin);
 bool raft_dedup_forgotten(struct raft_tables *t, u64 inc);

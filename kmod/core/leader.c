@@ -379,6 +379,8 @@ void raft_leader_commit(struct raft *r)
 	u64 match, before = r->commit;
 
 	r->self->match = r->durable;
+	if (r->commit == r->log.last)
+		return;
 	match = raft_quorum_match(r);
 	if (match <= r->commit)
 		return;

@@ -16,39 +16,6 @@
 #include "internal.h"
 
 /*
- * Extent 0 starts at log index 1, and the table is a ring of the extents in use. An extent's
- * position in the table depends only on its number, so another thread can read an entry while
- * earlier entries are being dropped.
- */
-static u64 extent_of(u64 index)
-{
-	return (index - 1) / RAFT_EXTENT_ENTRIES;
-}
-
-static struct raft_extent **slot_of(const struct raft_log *log, u64 extent)
-{
-	u32 size = log->table_size;
-
-	return &log->table[extent - div_u64(extent, size) * size];
-}
-
-static struct raft_entry *entry_in(struct raft_extent *c, u64 index)
-{
-	return &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
-}
-
-/*
- * Return the entry at @index, or NULL if it is not in memory. Other threads may look up an applied
- * entry, provided that it is not being evicted or compacted.
- */
-struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
-{
-	if (index <= log->evicted || index > log->last)
-		return NULL;
-	return entry_in(*slot_of(log, extent_of(index)), index);
-}
-
-/*
  * Was this entry's command left out for a witness, a voter that stores no commands? Callable from
  * any context.
  */
@@ -82,14 +49,14 @@ static struct raft_extent *extent_add(struct raft_log *log, u64 extent)
 	if (!log->n_extents)
 		log->first_extent = extent;
 	log->n_extents++;
-	*slot_of(log, extent) = c;
+	*raft_extent_slot(log, extent) = c;
 	return c;
 }
 
 /* Release the log's first extent. */
 static void extent_drop(struct raft_log *log)
 {
-	struct raft_extent *c = *slot_of(log, log->first_extent);
+	struct raft_extent *c = *raft_extent_slot(log, log->first_extent);
 
 	log->first_extent++;
 	log->n_extents--;
@@ -102,17 +69,17 @@ static void extent_drop(struct raft_log *log)
  */
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e)
 {
-	u64 index = log->last + 1, extent = extent_of(index);
+	u64 index = log->last + 1, extent = raft_extent_of(index);
 	struct raft_extent *c;
 	struct raft_entry *to;
 
 	if (!log->n_extents || extent >= log->first_extent + log->n_extents)
 		c = extent_add(log, extent);
 	else
-		c = *slot_of(log, extent);
+		c = *raft_extent_slot(log, extent);
 	if (!c)
 		return false;
-	to = entry_in(c, index);
+	to = raft_extent_entry(c, index);
 	*to = *e;
 	to->flags = 0;
 	if (e->payload)
@@ -149,7 +116,7 @@ static void entries_drop(struct raft_log *log, u64 index)
 		entry_drop(log, raft_log_entry(log, log->evicted + 1));
 		log->evicted++;
 	}
-	while (log->n_extents && log->first_extent < extent_of(log->evicted + 1))
+	while (log->n_extents && log->first_extent < raft_extent_of(log->evicted + 1))
 		extent_drop(log);
 }
 

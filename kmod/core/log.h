@@ -77,9 +77,41 @@ struct raft_log {
 	u64 last;		/* Last index; @base if the log is empty. */
 };
 
+/*
+ * Extent 0 starts at log index 1, and the table is a ring of the extents in use. An extent's
+ * position in the table depends only on its number, so another thread can read an entry while
+ * earlier entries are being dropped.
+ */
+static inline u64 raft_extent_of(u64 index)
+{
+	return (index - 1) / RAFT_EXTENT_ENTRIES;
+}
+
+static inline struct raft_extent **raft_extent_slot(const struct raft_log *log, u64 extent)
+{
+	u32 size = log->table_size;
+
+	return &log->table[extent - div_u64(extent, size) * size];
+}
+
+static inline struct raft_entry *raft_extent_entry(struct raft_extent *c, u64 index)
+{
+	return &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
+}
+
+/*
+ * Return the entry at @index, or NULL if it is not in memory. Other threads may look up an applied
+ * entry, provided that it is not being evicted or compacted.
+ */
+static inline struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
+{
+	if (index <= log->evicted || index > log->last)
+		return NULL;
+	return raft_extent_entry(*raft_extent_slot(log, raft_extent_of(index)), index);
+}
+
 /* log.c */
 u64 raft_log_term(const struct raft_log *log, u64 index);
-struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index);
 bool raft_log_append(struct raft_log *log, const struct raft_entry *e);
 void raft_log_truncate(struct raft_log *log, u64 from);
 u64 raft_log_evict(struct raft_log *log, u64 index);

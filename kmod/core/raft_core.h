@@ -166,7 +166,7 @@ struct raft_event {
 	 * adjusted. The shell must read it after dequeuing the event.
 	 */
 	u64 boot_now;
-	u64 random;		/* 64 fresh random bits. */
+	u64 random;		/* Entropy for the core's generator, or 0. */
 	/*
 	 * Free space in the WAL after all submitted batches. Each new entry uses up
 	 * raft_entry_disk_bytes() of this space.

@@ -100,7 +100,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 {
 	const struct raft_raised_alarm *a = r->alarms.n ? raft_alarm_of(r, p->id) : NULL;
 
-	out->id = p->id;
+	*out = (struct raft_peer_status) { .id = p->id };
 	out->alarm = a ? a->alarm.kind : RAFT_ALARM_NONE;
 	if (r->reach == RAFT_REACH_NEW)
 		out->poll = raft_bootstrap_result(r, p);
@@ -170,10 +170,10 @@ bool raft_awaits_commit(const struct raft *r)
 	return r->leader && r->proposals.count;
 }
 
-/* Fill @st with this node's view of the group. */
+/* Fill @st with this node's view of the group. Unused elements of @st->peers are not written. */
 void raft_status(const struct raft *r, struct raft_status *st)
 {
-	memset(st, 0, sizeof(*st));
+	memset(st, 0, offsetof(struct raft_status, peers));
 	st->role = r->role;
 	if (r->role == RAFT_FOLLOWER && r->self->member &&
 	    !raft_peer_votes(r->self))

@@ -265,7 +265,8 @@ u32 raft_disk_record_encode(const struct raft_disk_super *sb,
 	memcpy(to, &le, sizeof(le));
 	if (rec->len)
 		memcpy(to + sizeof(le), data, rec->len);
-	memset(to + used, 0, bytes - used);
+	if (bytes > used)
+		memset(to + used, 0, bytes - used);
 	return crc;
 }
 

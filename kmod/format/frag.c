@@ -31,7 +31,7 @@ u32 raft_frag_crc(const struct raft_wire_frag *h, const void *data, u32 len)
 	u32 crc;
 
 	crc = crc32c(CRC_SEED, h, offsetof(struct raft_wire_frag, crc));
-	return ~crc32c(crc, data, len);
+	return ~(len ? crc32c(crc, data, len) : crc);
 }
 
 /* Number of 64-bit words in the bitmap of an ASK for a message of @total bytes. */

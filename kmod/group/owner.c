@@ -15,6 +15,7 @@
 #include <linux/delay.h>
 #include <linux/err.h>
 #include <linux/freezer.h>
+#include <linux/jiffies.h>
 #include <linux/kthread.h>
 #include <linux/ktime.h>
 #include <linux/random.h>
@@ -96,6 +97,17 @@ static void give_config(struct raft_group_priv *p)
 		raft_config_payload_refill(p->core, payload);
 }
 
+/* The core has its own generator, so a busy group needs new entropy only now and then. */
+static u64 entropy(struct raft_group_priv *p)
+{
+	u64 now = get_jiffies_64();
+
+	if (p->seeded_at == now)
+		return 0;
+	p->seeded_at = now;
+	return get_random_u64();
+}
+
 /* Times, randomness and room are filled in here; the update stays until the next step. */
 static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_event *ev)
 {
@@ -106,7 +118,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	give_config(p);
 	ev->now = ktime_get_ns();
 	ev->boot_now = raft_clock_ns();
-	ev->random = get_random_u64();
+	ev->random = entropy(p);
 	/* Without memory to hand entries to the log there is no room for any. */
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
 	p->step_room = ev->log_room;
@@ -287,14 +299,21 @@ static void finish_group(struct raft_group_priv *p)
  */
 static void take_ready(struct raft_owner *o)
 {
-	struct raft_group_priv *p;
+	struct raft_group_priv *p, **tail = &o->ready;
 	unsigned int b;
 
 	raft_thread_take(&o->thread, o->links.now);
-	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS)
-		hlist_for_each_entry(p, &o->links.head[b], link.node)
+	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS) {
+		hlist_for_each_entry(p, &o->links.head[b], link.node) {
 			if (raft_wakeup_take(&p->wakeup))
 				p->link.now = true;
+			if (p->link.now) {
+				*tail = p;
+				tail = &p->next_ready;
+			}
+		}
+	}
+	*tail = NULL;
 }
 
 /* Calls @fn for those that this pass looks at. */
@@ -302,12 +321,9 @@ static void each_ready(struct raft_owner *o,
 		       void (*fn)(struct raft_group_priv *p))
 {
 	struct raft_group_priv *p;
-	unsigned int b;
 
-	for_each_set_bit(b, o->links.now, RAFT_THREAD_BUCKETS)
-		hlist_for_each_entry(p, &o->links.head[b], link.node)
-			if (p->link.now)
-				fn(p);
+	for (p = o->ready; p; p = p->next_ready)
+		fn(p);
 }
 
 static void forget_group(struct raft_group_priv *p)
@@ -331,7 +347,11 @@ static void take_postponed(struct raft_owner *o)
 		__clear_bit(b, o->postponed);
 		__set_bit(b, o->links.now);
 		hlist_for_each_entry(p, &o->links.head[b], link.node) {
-			p->link.now |= p->postponed;
+			if (p->postponed && !p->link.now) {
+				p->link.now = true;
+				p->next_ready = o->ready;
+				o->ready = p;
+			}
 			p->postponed = false;
 		}
 	}

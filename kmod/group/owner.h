@@ -41,6 +41,7 @@
  * @owner: its thread, referenced until the group is stopped
  * @wakeup: how the owner is woken for it
  * @link: its side of the network; @link.now: this pass of the owner looks at the group
+ * @next_ready: see raft_owner.ready; valid only within a pass
  * @requests: what it is asked for, and who waits
  * @reports: what the write-ahead log said
  * @timer: the deadline of @core
@@ -54,6 +55,7 @@
  * @step_room: bytes that the log had for the last step
  * @full: is the log full?
  * @flows_at: jiffies when the statistics of the transfers were last published
+ * @seeded_at: jiffies when @core last got random bits
  * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
  * @spare: an extent of log for times without memory, or NULL; xchg() only
  * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
@@ -76,6 +78,7 @@ struct raft_group_priv {
 	struct raft_owner *owner;
 	struct raft_wakeup wakeup;
 	struct raft_link link;
+	struct raft_group_priv *next_ready;
 	struct raft_requests requests;
 	struct raft_reports reports;
 	struct raft_timer timer;
@@ -89,6 +92,7 @@ struct raft_group_priv {
 	u64 step_room;
 	struct raft_full full;
 	u64 flows_at;
+	u64 seeded_at;
 	u64 slow_told_at;
 	struct raft_extent *spare;
 	struct raft_payload *spare_config;
@@ -109,6 +113,7 @@ struct raft_group_priv {
  * @thread: how it is woken
  * @ep: the endpoint
  * @links: the groups that it serves, and those that this pass looks at
+ * @ready: the groups that this pass looks at, linked by their @next_ready
  * @postponed: buckets of @links with a group that is postponed
  * @extents: memory that no core has in use
  * @reserve: the same for what is handed to logs
@@ -127,6 +132,7 @@ struct raft_owner {
 	struct raft_thread thread;
 	struct raft_endpoint *ep;
 	struct raft_links links;
+	struct raft_group_priv *ready;
 	DECLARE_BITMAP(postponed, RAFT_THREAD_BUCKETS);
 	struct raft_extent_pool extents;
 	struct raft_wal_reserve reserve;

@@ -124,7 +124,8 @@ static void trace_changes(const struct raft_group_priv *p,
 				  st->applied);
 	if (st->transferring != old->transferring)
 		trace_raft_transfer(name_of(p), id_of(p), st->transferring);
-	trace_sends(p, old);
+	if (trace_raft_snapshot_enabled())
+		trace_sends(p, old);
 	if (p->changed)
 		trace_raft_state(name_of(p), id_of(p), st);
 }
@@ -186,14 +187,17 @@ static void tell_lost(struct raft_group_priv *p,
 static void tell_disk(struct raft_group_priv *p)
 {
 	u64 limit = (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 4;
-	u64 now = ktime_get_ns(), slow;
+	u64 now, slow;
 	struct raft_wal_stat wal;
 
 	if (!p->attached || !p->g->wal)
 		return;
 	raft_wal_stat(p->g->wal, &wal);
 	slow = max(wal.last_ns, wal.busy_ns);
-	if (slow < limit || (p->slow_told_at && now - p->slow_told_at < SLOW_PAUSE))
+	if (slow < limit)
+		return;
+	now = ktime_get_ns();
+	if (p->slow_told_at && now - p->slow_told_at < SLOW_PAUSE)
 		return;
 	p->slow_told_at = now;
 	raft_printk(&p->printk, LOGLEVEL_WARNING,
@@ -233,9 +237,11 @@ static void end_leadership(struct raft_status *st)
 /* Most of a status is room for peers that the group does not have. */
 static void copy_status(struct raft_status *to, const struct raft_status *from)
 {
-	u32 n = max(to->n_peers, from->n_peers);
+	u32 n = from->n_peers;
 
 	static_assert(offsetofend(struct raft_status, peers) == sizeof(*to));
+	if (to->n_peers > n)
+		memset(&to->peers[n], 0, (to->n_peers - n) * sizeof(to->peers[0]));
 	memcpy(to, from, offsetof(struct raft_status, peers) + n * sizeof(to->peers[0]));
 }
 

@@ -389,14 +389,8 @@ void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget)
 						   IP_PMTUDISC_DO);
 }
 
-/*
- * Takes one packet, or several that the network has merged, from the socket of @rx->family.  Fills
- * @rx->buf, @rx->segment and the sender.  Returns the bytes, or -EAGAIN if there is no packet or
- * no such socket.  Other errors concern one packet, and the next may be taken.
- */
-int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
+static int sock_recv(struct socket *sock, struct raft_net_rx *rx)
 {
-	struct socket *sock = endpoint_sock(ep, rx->family);
 	struct kvec vec = { .iov_base = rx->buf, .iov_len = sizeof(rx->buf) };
 	u8 control_buf[CMSG_SPACE(sizeof(int))] __aligned(8) = {};
 	struct cmsghdr *cmsg = (struct cmsghdr *)control_buf;
@@ -408,8 +402,6 @@ int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
 	};
 	int ret, segment = 0;
 
-	if (!sock)
-		return -EAGAIN;
 	ret = kernel_recvmsg(sock, &msg, &vec, 1, sizeof(rx->buf),
 			     MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (cmsg->cmsg_level == SOL_UDP && cmsg->cmsg_type == UDP_GRO)
@@ -417,4 +409,19 @@ int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
 	rx->segment = segment > 0 ? segment : sizeof(rx->buf);
 	rx->from_len = msg.msg_namelen;
 	return ret;
+}
+
+/*
+ * Takes one packet, or several that the network has merged, from the socket of @rx->family.  Fills
+ * @rx->buf, @rx->segment and the sender.  Returns the bytes, or -EAGAIN if there is no packet or
+ * no such socket.  Other errors concern one packet, and the next may be taken.
+ */
+int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
+{
+	struct socket *sock = endpoint_sock(ep, rx->family);
+
+	/* Each pass ends at an empty socket.  A packet that arrives now wakes the owner again. */
+	if (!sock || raft_udp_is_empty(sock->sk))
+		return -EAGAIN;
+	return sock_recv(sock, rx);
 }

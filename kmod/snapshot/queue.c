@@ -181,6 +181,10 @@ bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *don
 			struct raft_snapshot *bad)
 {
 	memset(done, 0, sizeof(*done));
+	bad->index = 0;
+	/* There is hardly ever any.  The worker wakes the owner after it has left some. */
+	if (!data_race(s->bad.index || s->done.stored || s->done.installed))
+		return false;
 	spin_lock(&s->lock);
 	*bad = s->bad;
 	s->bad.index = 0;

@@ -141,15 +141,27 @@ static void slot_evict(struct raft_frag_peer *p)
 	p->evicted++;
 }
 
-static struct raft_frag_slot *slot_take(struct raft_frag_peer *p,
-					const struct raft_frag *f, u64 now)
+static struct raft_frag_slot *slot_to_reuse(struct raft_frag_peer *p)
 {
-	u32 i, first, units = (f->total + RAFT_FRAG_UNIT - 1) / RAFT_FRAG_UNIT;
-	struct raft_frag_slot *s = &p->slots[0];
+	struct raft_frag_slot *s = &p->slots[p->clock % RAFT_FRAG_SLOTS];
+	u32 i;
 
+	/* Without loss, the next slot in turn is unused, or was completed a lap ago. */
+	if (!s->age || (slot_complete(s) && s->age + RAFT_FRAG_SLOTS <= p->clock + 1))
+		return s;
+	s = &p->slots[0];
 	for (i = 1; i < RAFT_FRAG_SLOTS; i++)
 		if (slot_cheaper(&p->slots[i], s))
 			s = &p->slots[i];
+	return s;
+}
+
+static struct raft_frag_slot *slot_take(struct raft_frag_peer *p,
+					const struct raft_frag *f, u64 now)
+{
+	u32 first, units = (f->total + RAFT_FRAG_UNIT - 1) / RAFT_FRAG_UNIT;
+	struct raft_frag_slot *s = slot_to_reuse(p);
+
 	room_free(p, s);
 	slot_begin(p, s, f, now);
 	while ((first = room_find(p, units)) == RAFT_FRAG_UNITS)

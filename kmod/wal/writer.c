@@ -33,6 +33,11 @@
 #include "lib/thread.h"
 #include "internal.h"
 
+static void count_free(struct raft_wal *wal)
+{
+	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base, &wal->tail));
+}
+
 /**
  * raft_wal_count_room() - there is more or less room now
  * @wal: log
@@ -41,8 +46,7 @@
  */
 void raft_wal_count_room(struct raft_wal *wal)
 {
-	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base,
-					     &wal->tail));
+	count_free(wal);
 	WRITE_ONCE(wal->free_if_cut, raft_disk_room(&wal->super, &wal->tail, &wal->tail));
 }
 
@@ -169,7 +173,7 @@ static int wset_append(struct raft_wal *wal, const struct raft_wal_item *it)
 	ws->fill += raft_disk_record_bytes(it->e.len);
 	raft_wal_mark_epoch(wal, &wal->tail, rec.epoch);
 	wal->tail = raft_disk_point(&rec);
-	raft_wal_count_room(wal);
+	count_free(wal);
 	wset_note(wal, it);
 	return 0;
 }
@@ -344,6 +348,7 @@ bool raft_wal_gather(struct raft_wal *wal)
 		}
 		raft_wal_queue_pop(wal, it);
 	}
+	raft_wal_count_room(wal);
 	/* A batch that changed nothing is reported, too, and in order. */
 	if (ws->seq && !ws->fill)
 		ws->state = true;
