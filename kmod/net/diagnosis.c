@@ -133,20 +133,20 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 }
 
 /* The first heartbeats after an outage also have the hint, until a reply has reached the leader. */
-static void note_heartbeat(struct raft_link *link, struct raft_net_peer *peer,
-			   const struct raft_msg *m)
+static void note_leader(struct raft_link *link, struct raft_net_peer *peer,
+			const struct raft_msg *m)
 {
 	struct raft_evidence *e = &peer->evidence;
 
 	e->unanswered = 0;
-	if (!(m->fitness_map & HINT_UNHEARD)) {
+	if (m->type == RAFT_MSG_HEARTBEAT && !(m->fitness_map & HINT_UNHEARD))
 		e->unheard_since = 0;
-		peer->diagnosis.cause = RAFT_CAUSE_NONE;
-	} else if (!e->unheard_since) {
+	else if (m->type == RAFT_MSG_HEARTBEAT && !e->unheard_since)
 		e->unheard_since = peer->heard;
-	} else if (peer->heard - e->unheard_since > raft_link_timeout(link) / 2) {
+	if (e->unheard_since && peer->heard - e->unheard_since > raft_link_timeout(link) / 2)
 		raft_diagnosis_unreached(link, peer);
-	}
+	else
+		peer->diagnosis.cause = RAFT_CAUSE_NONE;
 }
 
 /* @m was accepted from @peer.  @peer->heard is already updated, @peer->incarnation is not. */
@@ -160,14 +160,15 @@ void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 	/* The peer could not answer while it was down, or while its key was wrong. */
 	if (restarted || d->cause == RAFT_CAUSE_KEY || raft_msg_is(m, RAFT_KIND_ANSWER)) {
 		e->unanswered = 0;
+		e->unheard_since = 0;
 		d->cause = RAFT_CAUSE_NONE;
 	}
 	if (has_fitness(m))
 		d->disk_full = m->fitness & HINT_DISK_FULL;
 	else if (restarted)
 		d->disk_full = false;
-	if (m->type == RAFT_MSG_HEARTBEAT)
-		note_heartbeat(link, peer, m);
+	if (raft_msg_is(m, RAFT_KIND_LEADER))
+		note_leader(link, peer, m);
 	else if (ignores_requests(link, e, peer->heard) && raft_msg_is(m, RAFT_KIND_BALLOT))
 		raft_diagnosis_unreached(link, peer);
 }

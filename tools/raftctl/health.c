@@ -56,7 +56,8 @@ void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64
 		m = &w->marks[i];
 		for (k = 0; k < n && old[k].id != p->id;)
 			k++;
-		if (k == n) {
+		/* The time that a member was away says nothing about its disk. */
+		if (k == n || !ctl_heard(snap, p)) {
 			m->took = 0;
 			mark_set(m, p, st->last, now);
 			continue;
@@ -240,7 +241,7 @@ static const char *silence_guess(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
 
-	if (snap->st.leader)
+	if (snap->st.role == RAFT_ROLE_LEADER)
 		return "it is down or unreachable, or its disk hangs; try raftctl top there";
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
 		if (p->cause == RAFT_CAUSE_KEY)

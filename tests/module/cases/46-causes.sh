@@ -28,7 +28,11 @@ t_cause_firewall() {
 	status_has "$leader" 'voters   2 of 3 heard'
 	alert_fires "$leader" RaftMemberUnreachable peer=3 state=deaf
 	explains 3 'a firewall'
+	ctl "$leader" record g --file "$TMP/return.html" --time 3s &
+	sleep 1
 	firewall_off 3
+	all_succeed $!
+	! grep 'state SLOW DISK' "$TMP/return.html" || fail "a node that returns is blamed for its disk"
 	healed
 	firewall 3 output
 	diagnosed 3 3 'MUTE' "may it send to UDP port 7000 of node $leader"
