@@ -72,9 +72,11 @@ static const struct bad bad[] = {
 	  LAST_KEY },
 	{ "quotes", 0, G "Id = \"1\"\n" P1, "t:2: the value of Id is in quotes: delete them\n" },
 	{ "a no-break space", 0, G "Id =\u00a01\n" P1,
-	  "t:2: Id is \"??1\", expected " ID64 "\nt:2: column 5 has a no-break space: delete it\n" },
+	  "t:2: Id is \"??1\", expected " ID64 "\n"
+	  "t:2: column 5 has a no-break space: delete it\n" },
 	{ "a pasted key is not printed", 0, G P1 SECRET "\n",
-	  "t:5: unknown setting \"(hidden: it looks like a secret key)\" in [Peer], expected Id, Address, Learner or Witness\n" },
+	  "t:5: unknown setting \"(hidden: it looks like a secret key)\" in [Peer]"
+	  ", expected Id, Address, Learner or Witness\n" },
 	{ "unknown key in [Peer]", 0, G P1 "Port = 1\n",
 	  "t:5: unknown setting \"Port\" in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "key twice", 0, G "Node = 1\nnode = 1\n" P1,

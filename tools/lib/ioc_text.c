@@ -57,7 +57,7 @@ static const char *start_text(int error)
 	case -ESTALE:
 		return "it belongs to another group or node, or a snapshot to another log";
 	case -EXDEV:
-		return "the [Peer] list has changed: the log began with other [Peer] ids or roles.  Undo that, then use raftctl member";
+		return "it began with other [Peer] ids or roles: undo the edit, use raftctl member";
 	case -ENODATA:
 		return "the log begins after the end of the snapshots: are they the right ones?";
 	case -EADDRINUSE:
@@ -126,7 +126,7 @@ static const char *snapshot_text(int error)
 	case -EILSEQ:
 		return "the snapshot is damaged";
 	case -EINVAL:
-		return "this index is not applied here or was dropped, or this is not a regular file";
+		return "this index is not applied here or was dropped, or the input is not a file";
 	case -EIO:
 		return "a snapshot file cannot be read or written, or the group has failed here";
 	case -EINTR:

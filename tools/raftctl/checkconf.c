@@ -166,6 +166,8 @@ static void result_print(const struct check *c)
 	else
 		puts(", any node");
 	printf("  Id %llu, key %s\n", id, c->keys);
+	if (!conf->n_peers)
+		puts("  the file lists no members: they come from the log or the leader");
 	if (c->skipped)
 		printf("  this machine was not checked: %s\n", c->skipped);
 	else

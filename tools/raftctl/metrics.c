@@ -374,7 +374,8 @@ int ctl_metrics(int argc, char **argv)
 		file = optarg;
 	}
 	if (optind < argc)
-		return ctl_usage("unexpected argument \"%s\": metrics covers all groups", argv[optind]);
+		return ctl_usage("unexpected argument \"%s\": metrics covers all groups",
+				 argv[optind]);
 	fd = raft_ioc_open(O_RDONLY);
 	if (fd != -ENOENT && fd != -ENXIO)
 		code = ctl_each_group(group_add, &all);

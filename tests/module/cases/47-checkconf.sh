@@ -40,9 +40,9 @@ t_checkconf() {
 	ctl 1 propose -g g x
 	grep -qx "  Id 4711, key $(ctl 1 show g keys)" "$TMP/good" || fail "the key's id: $(cat "$TMP/good")"
 	ctl 1 checkconf "$RAFT_DIR/g.conf"
-	both_refuse 1 '\[Peer\] list has changed' "$peer"
+	both_refuse 1 'began with other \[Peer\]' "$peer"
 	raft_down g 1
-	both_refuse 1 '\[Peer\] list has changed' "$peer"
+	both_refuse 1 'began with other \[Peer\]' "$peer"
 	both_refuse 1 'another group' s/4711/4712/
 	raft_up g 1
 	ctl 1 read g
