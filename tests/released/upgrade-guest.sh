@@ -218,6 +218,28 @@ t_token() {
 }
 t "machines join with a token under an old leader" t_token 5
 
+t_backup() {
+	start released
+	programs 1 today
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
+	lines late 3 | propose g 1 -q
+	ctl 1 backup g "$TMP/backup"
+	raft_down g 1
+	mkdir -p /etc/raft /var/lib/raft
+	ns 1 sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
+	# The module of 24b59c5 has no keys.
+	ns 1 sh -c 'umask 077; echo none >/etc/raft/g.key'
+	ctl 1 restore g "$TMP/backup"
+	ctl 1 propose late-4
+	is "$(raft_log g 1)" "$(lines late 4)" "the commands on the old module"
+	raft_down g 1
+	module 1 today
+	ctl 1 up g
+	ctl 1 propose late-5
+	is "$(ctl 1 snapshot g --save -) $(raft_log g 1)" "state $(lines late 5)" "the data after the upgrade"
+}
+t "today's raftctl backs up and restores on an old module" t_backup 1
+
 make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
 
 # Each version leads once and sends a snapshot to the other. Then the old clients get a new module.

@@ -45,12 +45,11 @@ void progress_start(const char *label, enum progress_unit unit)
 
 static void draw(const char *text)
 {
-	pid_t foreground = tcgetpgrp(STDERR_FILENO);
 	int width = strlen(text);
 	struct winsize size;
 
-	/* A background job would overwrite the shell's prompt. */
-	if (foreground > 0 && foreground != getpgrp())
+	/* A background job would overwrite the shell's prompt, and a boot script the console. */
+	if (tcgetpgrp(STDERR_FILENO) != getpgrp())
 		return;
 	/* A carriage return cannot undo a line wrap. */
 	if (!ioctl(STDERR_FILENO, TIOCGWINSZ, &size) && size.ws_col && width >= size.ws_col)

@@ -64,32 +64,43 @@ t_man_example() {
 t "raftctl(8): a cluster on one machine" t_man_example
 
 t_guide_restore() {
-	local total conf=/etc/raft/demo.conf
+	local i page=Documentation/operate/backup.rst
+	cd "$TMP" || exit
 	program=("$RAFT_TOOLS/example-total")
 	cluster demo 3 -s 1M SnapshotAt=5
-	ones 1
-	counter_at 1
-	is "$(total 1 0)" 1 "the total before the load"
-	ones 300
-	until_true has_snapshot 1 0 || fail "node 1 has no snapshot: $(cat "$TMP/counter.1")"
-	guide 1 backup "Back up the state" 1
-	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
-	[ "$total" -gt 0 ] || fail "the backup is '$total'"
-	raft_down demo 1 2 3
-	rm "$RAFT_DIR"/demo.*
-
-	mkdir -p /etc/raft /var/lib/raft "$TMP/2"
-	printf '[Group]\nId = 99\nLog = %s\n[Peer]\nId = 1\nAddress = 10.77.0.1:7000\n' "$RAFT_DIR/%g.%n.log" >$conf
-	guide 1 backup Restore 1
-	counter_at 1
-	is "$(total 1 0)" "$total" "the total after the restore"
-	printf '[Group]\nId = 99\nNode = 2\nListen = 10.77.0.2:7000\nLog = %s\n' "$RAFT_DIR/%g.%n.log" >"$TMP/2/demo.conf"
-	ctl 2 join "$TMP/2/demo.conf" 10.77.0.1:7000
+	ones 30
 	counter_at 2
-	is "$(total 2 1)" $((total + 1)) "the total at a node that joined"
-	kill "${counters[@]}"
+	until_true has_snapshot 2 0 || fail "node 2 has no snapshot: $(cat "$TMP/counter.2")"
+	kill "${counters[2]}"
+	ones 20
+	transcript $page "Take a backup" 1
+	diff <(grep -v '^node' shown | tr -d 0-9.) <(tr -d 0-9. <printed)
+	raft_down demo 1 2 3
+
+	transcript $page Restore 1
+	for i in 1 2 3; do
+		counter_at $i
+		is "$(total $i 1)" $((50 + i)) "the total at node $i"
+	done
 }
 t "the manual: a backup is restored into a new group" t_guide_restore
+
+t_guide_saved_snapshot() {
+	local total
+	program=("$RAFT_TOOLS/example-total")
+	cluster demo 1 -s 1M SnapshotAt=5
+	ones 5
+	counter_at 1
+	until_true has_snapshot 1 0 || fail "node 1 has no snapshot: $(cat "$TMP/counter.1")"
+	ctl 1 snapshot demo --save "$TMP/backup"
+	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
+	[ "$total" -gt 0 ] || fail "the copy is '$total'"
+	on_machine 2 "raftctl create demo"
+	guide 2 ../releases "Rolling upgrade" 2
+	counter_at 2
+	is "$(total 2 0)" "$total" "the total after the restore"
+}
+t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
 
 # Keys are switched on, then changed: each node syncs after each step, as the guide has it. All
 # nodes share /etc/raft here, so nothing has to be copied.

@@ -161,9 +161,16 @@ t_library_resume() {
 		    position = node.position()
 		with raftko.BlockingNode(machine, "total", resume=position) as node:
 		    assert node.propose(b"1") == b"6\n"
-		assert not os.system("""set -e; PATH=$RAFT_TOOLS:$PATH; raftctl down demo; rm $RAFT_DIR/demo.1.*
+		assert not os.system("""set -e; PATH=$RAFT_TOOLS:$PATH; raftctl backup demo $TMP/backup
+		    raftctl down demo; rm $RAFT_DIR/demo.1.*
 		    raftctl up $RAFT_DIR/demo.conf --node 1; seq 9 | raftctl propose -q -""")
 		fails(OSError, errno.ESTALE, raftko.run, machine, "total", resume=position)
+		assert not os.system("""set -e; PATH=$RAFT_TOOLS:$PATH; raftctl down demo
+		    mkdir -p /etc/raft /var/lib/raft; unshare -m sh -ec 'mount -t tmpfs etc /etc/raft
+		    mount -t tmpfs lib /var/lib/raft; raftctl restore demo $TMP/backup'""")
+		fails(OSError, errno.ESTALE, raftko.run, machine, "total", resume=position)
+		with raftko.BlockingNode(Total(), "total") as node:
+		    assert node.propose(b"1") == b"7\n"
 	END
 }
-t "library: a stored state resumes, but not in a group that was created anew" t_library_resume 1
+t "library: a stored state resumes, but not in a group that was created anew or restored" t_library_resume 1
