@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0
-# raft-etcd on a group in memory, and the unit test of its store.
+# raft-etcd on a group in memory, and the unit tests of its store.
 
 ETCD_WRAP := -Wl,--wrap=main,--wrap=raftko_open,--wrap=raftko_process
-$(call program,raft-etcd-solo,asan,$(ETCD_STORE) $(ETCD_DAEMON) tests/etcd/test_group.c \
-	tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_WRAP) $(ETCD_LIBS))
+ETCD_IN_MEMORY := $(ETCD_STORE) $(ETCD_DAEMON) tests/etcd/test_group.c tests/etcd/test_module.c \
+	$(RAFTKO_SRC)
+$(call program,raft-etcd-solo,asan,$(ETCD_IN_MEMORY),$(ETCD_WRAP) $(ETCD_LIBS))
+$(call program,raft-etcd-plain,plain,$(ETCD_IN_MEMORY),$(ETCD_WRAP) $(ETCD_LIBS))
 $(call program,unit/etcd_test,asan,tests/etcd/etcd_test.c $(ETCD_STORE),-lsodium)
+$(call program,unit/etcd_index_test,asan,tests/etcd/etcd_index_test.c $(ETCD_STORE),-lsodium)
+$(call objects,plain,$(wildcard tests/etcd/*.c)) \
 $(call objects,asan,$(wildcard tests/etcd/*.c)): FILE_FLAGS := -Itools/etcd -Itests/unit
-unit-tests: $(B)/unit/etcd_test
+unit-tests: $(B)/unit/etcd_test $(B)/unit/etcd_index_test

@@ -3,6 +3,7 @@
  * etcd_test.c - the state machine of raft-etcd without log, clock and clients: what is void,
  * leases and their renewals, compaction and watches, and that all nodes come to the same state.
  */
+#include <sodium.h>
 #include <string.h>
 
 #include "snapshot_bytes.h"
@@ -161,6 +162,152 @@ static void formats(void)
 	ok(s.format_index == 1 && takes_packed(), "a repeated change of format counts once");
 	apply((struct command){ .format = FORMAT_FIRST });
 	ok(!takes_packed(), "a packed command that arrives after a downgrade is void");
+}
+
+static bool is_too_old(const char *command)
+{
+	store_apply(&s, &(struct record){ ++at, 1, bytes_of(command) }, &memory, &o);
+	return o.failure == &too_old;
+}
+
+static void newer_formats(void)
+{
+	start();
+	ok(is_too_old(STORE_MAGIC "\x03"), "a command of a newer format stops the replica");
+	ok(is_too_old(STORE_MAGIC "\x01\xf8\x01\x01"), "so does an unknown field");
+	ok(is_too_old(STORE_MAGIC "\x01\x1a\x04\x12\x02\x78\x01"), "also inside a put");
+	ok(is_too_old(STORE_MAGIC "\x01\x58\x03"), "and a switch to a newer format");
+	ok(load_bytes(&s, (struct bytes){ "\0\0\0\3\xf8\x01\x01", 7 }) == too_old.text &&
+	   load_bytes(&s, (struct bytes){ "\0\0\0\2\x58\x03", 6 }) == too_old.text,
+	   "a snapshot with an unknown item or a newer format is refused");
+}
+
+static void start_upgraded(void)
+{
+	start();
+	apply((struct command){ .format = FORMAT_LIBRARY });
+	mark = FORMAT_LIBRARY;
+}
+
+static void reload(void)
+{
+	struct buffer b = {};
+
+	save_bytes(&s, &b);
+	store_free(&s);
+	store_init(&s);
+	if (load_bytes(&s, buffer_bytes(&b)))
+		abort();
+	buffer_free(&b);
+}
+
+/* One half of a put of @key. */
+static struct command half(const char *key, bool is_last)
+{
+	struct part *part = arena_get(&memory, sizeof(*part));
+	struct command whole = put(key, "whole", 0);
+	struct bytes b = command_bytes(&whole);
+
+	*part = (struct part){ *key, is_last ? 5 : 0, .is_last = is_last };
+	part->data = (struct bytes){ b.data + part->offset, is_last ? b.len - 5 : 5 };
+	return (struct command){ .part = part };
+}
+
+static void parts(void)
+{
+	start_upgraded();
+	apply(half("a", false));
+	apply(half("b", false));
+	reload();
+	ok(s.revision == 1, "the first part of a command has no effect");
+	apply(half("a", true));
+	apply(half("b", true));
+	ok(has("a", "whole") && has("b", "whole"), "parts may interleave, and span a snapshot");
+	apply(half("c", false));
+	apply_in(1, 1, STORE_LATE + 1, (struct command){});
+	apply(half("c", true));
+	ok(o.is_void && TAILQ_EMPTY(&s.partials), "an incomplete command expires");
+	apply(half("c", false));
+	apply_in(1, 2, s.clock, half("c", true));
+	ok(o.is_void && TAILQ_EMPTY(&s.partials) && has("c", ""), "it also ends with its term");
+}
+
+static void downgrade(void)
+{
+	struct op *both;
+
+	start_upgraded();
+	both = delete("a").op;
+	both->delete->range_end = (struct bytes){ "", 1 };
+	both = &(struct op){ .txn = &(struct txn){
+		.success = { (void *[]){ both, put("b", "2", 0).op }, 2 } } };
+	apply(put("b", "1", 0));
+	apply((struct command){ .op = both });
+	ok(s.last == 3 && has("b", "2"), "a transaction deletes an open range and puts into it");
+	apply(compact(s.revision));
+	apply((struct command){ .format = FORMAT_FIRST });
+	ok(s.last - s.first == 1 && has("b", "2"), "a downgrade keeps one version per revision");
+	apply((struct command){ .op = both });
+	ok(o.is_void, "a command of the second format is then void");
+	mark = FORMAT_FIRST;
+	apply((struct command){ .op = both });
+	ok(o.failure == &duplicate_key, "the first format refuses that transaction");
+}
+
+static int64_t revision_after_restore(uint64_t date, bool bumps)
+{
+	start();
+	apply(put("a", "1", 0));
+	apply_in(1, date, 0, (struct command){ .bumps = bumps });
+	return s.revision;
+}
+
+static void restores(void)
+{
+	const uint64_t date = 1800000000000;
+	int64_t first = revision_after_restore(date, true);
+
+	ok(revision_after_restore(date + 1000, true) == first + 1000000,
+	   "a second restore of a backup skips a million revisions per second");
+	ok(revision_after_restore(date, false) == 2, "the log of an old daemon keeps its revisions");
+}
+
+/* Replays the records of a golden file, and compares the store with each snapshot in it. */
+static bool matches_golden(const char *path)
+{
+	FILE *file = fopen(path, "r");
+	struct buffer saved = {};
+	unsigned long long term;
+	bool same = false;
+	char kind[16], *hex;
+
+	start();
+	while (fscanf(file, "%15s %llu %ms", kind, &term, &hex) == 3) {
+		char *bytes = arena_get(&memory, strlen(hex));
+		struct bytes data = { bytes };
+
+		sodium_hex2bin((void *)bytes, strlen(hex), hex, strlen(hex), NULL, &data.len, NULL);
+		free(hex);
+		if (!strcmp(kind, "record")) {
+			store_apply(&s, &(struct record){ ++at, term, data }, &memory, &o);
+			continue;
+		}
+		save_bytes(&s, &saved);
+		same = !bytes_compare(buffer_bytes(&saved), data);
+		if (!same)
+			break;
+		reload();
+	}
+	buffer_free(&saved);
+	fclose(file);
+	return same;
+}
+
+/* These files never change, because users have stored such bytes. */
+static void golden(void)
+{
+	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the same snapshots as in 094d15e");
+	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
 }
 
 static void foreign_records(void)
@@ -448,6 +595,11 @@ int main(void)
 	void_writes();
 	foreign_records();
 	formats();
+	newer_formats();
+	parts();
+	downgrade();
+	restores();
+	golden();
 	leases();
 	compaction();
 	fragments();

@@ -3,100 +3,75 @@
 """formats.py RAFT-ETCD-SOLO - three daemons on a group in memory: a node that is cut off, and the
 agreement on formats.  TAP on stdout."""
 
-import subprocess
 import sys
-import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from client import Client
-from same import free_port
+from client import b64
+from group import Group, eventually, ok
+from same import delete, put
 
-NODES = {n: Client("127.0.0.1", free_port()) for n in (1, 2, 3)}
 WRITERS = 20
+LARGE = "0123456789" * 157000
 
 
-def ok(good, name):
-    print(f"{'' if good else 'not '}ok - {name}", flush=True)
-    if not good:
-        sys.exit(messages())
-
-
-def eventually(condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.05)
-    return True
-
-
-def messages():
-    return Path(log.name).read_text()
-
-
-def command(line):
-    print(line, file=group.stdin, flush=True)
-    assert group.stdout.readline() == "ok\n", messages()
-
-
-def start(node, options=""):
-    before = messages().count("serves at")
-    command(f"start {node} --listen 127.0.0.1:{NODES[node].address[1]} {options}")
-    assert eventually(lambda: messages().count("serves at") > before), messages()
-
-
-def all_store(format):
-    return eventually(lambda: messages().count(f"stores format {format}") >= len(NODES))
+def new_features():
+    """The HTTP status of each request that needs format 2."""
+    requests = [("kv/put", {"key": b64("large"), "value": b64(LARGE)}),
+                ("kv/txn", {"success": [delete("y", range_end=b64("\0")), put("z", "")]}),
+                ("maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE"})]
+    return [group[1].request("/v3/" + path, body)[0] for path, body in requests]
 
 
 def packs():
     """Do writes that have waited together share an entry?"""
-    before = int(NODES[1].call("maintenance/status")["raftIndex"])
-    command("full 1")
+    before = int(group[1].call("maintenance/status")["raftIndex"])
+    group.command("full 1")
     with ThreadPoolExecutor(WRITERS) as pool:
-        puts = pool.map(lambda n: NODES[1].put(f"key{n}", str(before)), range(WRITERS))
+        puts = pool.map(lambda n: group[1].put(f"key{n}", str(before)), range(WRITERS))
         time.sleep(0.5)
-        command("heal 1")
+        group.command("heal 1")
         assert len({put["header"]["revision"] for put in puts}) == WRITERS
-    assert NODES[2].get(f"key{WRITERS - 1}") == str(before)
-    return int(NODES[1].call("maintenance/status")["raftIndex"]) - before < WRITERS
+    assert group[2].get(f"key{WRITERS - 1}") == str(before)
+    return int(group[1].call("maintenance/status")["raftIndex"]) - before < WRITERS
 
 
 def formats():
-    start(1)
-    start(2)
-    ok(not packs() and "format" not in messages(), "format 1 while a member has announced nothing")
-    start(3, "--format 1")
-    ok(not packs() and "format" not in messages(), "format 1 while a member announces only that")
-    command("stop 3")
-    start(3)
-    ok(all_store(2), "each daemon takes a snapshot when all have announced format 2")
+    group.start(1)
+    group.start(2)
+    ok(not packs() and "format" not in group.messages(), "format 1 while a member has announced nothing")
+    group.start(3, "--format 1")
+    ok(not packs() and "format" not in group.messages(), "format 1 while a member announces only that")
+    ok(new_features() == [400, 400, 412], "its rules hold for all")
+    group.restart(3)
+    ok(group.stores_format(2), "each daemon takes a snapshot when all have announced format 2")
     ok(eventually(packs), "then commands are packed")
-    command("stop 3")
-    start(3, "--format 1")
-    ok(all_store(1) and not packs(), "--format 1 on one member takes all of them back")
+    ok(new_features() == [200] * 3 and group[2].get("large") == LARGE, "and the new rules hold")
+    group.restart(3, "--format 1")
+    ok(group.stores_format(1) and not packs(), "--format 1 on one member takes all of them back")
 
 
 def cut_off():
-    NODES[1].put("key", "old")
-    command("cut 1")
-    NODES[2].put("key", "new")
-    ok(NODES[1].get("key", serializable=True) == "old", "a node that is cut off falls behind")
+    group[1].put("key", "old")
+    group.command("cut 1")
+    group[2].put("key", "new")
+    ok(group[1].get("key", serializable=True) == "old", "a node that is cut off falls behind")
     with ThreadPoolExecutor() as pool:
-        read, write = pool.submit(NODES[1].get, "key"), pool.submit(NODES[1].put, "held", "yes")
+        read, write = pool.submit(group[1].get, "key"), pool.submit(group[1].put, "held", "yes")
         time.sleep(0.2)
         ok(not read.done() and not write.done(), "its linearizable reads and its writes wait")
-        command("heal 1")
-        ok(read.result() == "new" and write.result() and NODES[3].get("held") == "yes",
+        group.command("heal 1")
+        ok(read.result() == "new" and write.result() and group[3].get("held") == "yes",
            "they succeed when it is back")
 
 
-with (tempfile.NamedTemporaryFile("a") as log,
-      subprocess.Popen([sys.argv[1], "--nodes", "3"], stdin=subprocess.PIPE,
-                       stdout=subprocess.PIPE, stderr=log, text=True) as group):
+def too_old():
+    group.command("newer 1")
+    ok(eventually(lambda: group.messages().count("this program is too old") == 3), "a newer command stops all daemons")
+    group.pids.clear()
+
+
+with Group(sys.argv[1], 3) as group:
     formats()
     cut_off()
-    for number in NODES:
-        command(f"stop {number}")
+    too_old()

@@ -250,6 +250,11 @@ def grpc_answers(port: int) -> Iterator[tuple[str, Any]]:
     client = GrpcClient("127.0.0.1", port, compression=grpc.Compression.Gzip)
     yield "gRPC compressed", client.request("kv/range", {"key": b64("x" * 1000)})
     client.close()
+    client = GrpcClient("127.0.0.1", port)
+    for size in (1572800, 1572900):
+        yield f"gRPC put of {size} bytes", masked(client.request("kv/put", {"key": A, "value": b64("x" * size)}))
+    yield "gRPC hash of the store", masked(client.request("maintenance/hash"))
+    client.close()
 
 
 def locks(client: GrpcClient) -> Iterator[Json]:

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# same.sh [--record] - Debian's etcd and raft-etcd answer the same. With --record what etcd answers
-# is kept in same.json, with which `make check` compares. TAP on stdout.
+# same.sh [--record | --random SEEDS] - compares raft-etcd with Debian's etcd. TAP on stdout.
+# --record saves etcd's responses in same.json, for `make check`. --random runs differential.py.
 set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tools/lab/lib.sh
@@ -12,5 +12,6 @@ etcd=$(unpack_etcd)/etcd
 [ -x "$etcd" ] || die "etcd cannot be fetched"
 [ "${1:-}" != --record ] || exec tests/etcd/same.py --record "$etcd"
 make -s build/raft-etcd-solo
+[ "${1:-}" != --random ] || exec tests/etcd/differential.py build/raft-etcd-solo "$etcd" "$2"
 tests/etcd/same.py build/raft-etcd-solo "$etcd"
 tests/etcd/password.py build/raft-etcd-solo "$etcd"

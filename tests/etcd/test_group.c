@@ -4,11 +4,12 @@
  * three functions to this file.
  *
  *	raft-etcd-solo [OPTION...]	one daemon
- *	raft-etcd-solo --nodes N	several, by commands on stdin, each answered with "ok":
+ *	raft-etcd-solo --nodes N	several, by commands on stdin, each answered with a pid:
  *		start NODE [OPTION...]
- *		stop|cut|deaf|full|heal|lead NODE
+ *		stop|pause|cut|deaf|full|heal|lead NODE
  *		members N	only nodes 1 to N remain members
- *		restore NODE	it leads a term as after "raftctl restore"
+ *		jump NODE	it leads a much higher term
+ *		restore NODE	the same in a new history, as after "raftctl restore"
  *		newer NODE	it proposes a command of an unknown format
  *
  * The single daemon gets no easy log.  Every few entries a new term makes the commands in flight
@@ -70,11 +71,12 @@ int __wrap_raftko_process(struct raftko *r)
 	/* Only a term that the daemon knows ends, or a large batch could be void each time. */
 	bool term_known = etcd.store.term == etcd.log.term;
 	int error = __real_raftko_process(r);
+	/* A command may have more parts than a term has entries. */
+	bool in_parts = etcd.outcome.is_void || !TAILQ_EMPTY(&etcd.store.partials);
 	struct raftko_position at;
 
 	raftko_position(r, &at);
-	if (is_solo && term_known && TAILQ_EMPTY(&etcd.store.partials) &&
-	    at.index >= term_began + TERM_LASTS) {
+	if (is_solo && term_known && !in_parts && at.index >= term_began + TERM_LASTS) {
 		term_began = at.index;
 		raftko_test_inject(group, node, RAFTKO_TEST_LEAD);
 	}
@@ -132,8 +134,18 @@ static void propose_newer(void)
 	pthread_mutex_unlock(&group->group->lock);
 }
 
-static void restore(void)
+/* The daemon must not be stopped while it holds the group's mutex. */
+static void pause_daemon(pid_t daemon)
 {
+	rko_test_lock(group->group);
+	if (!daemon || kill(daemon, SIGSTOP) || waitpid(daemon, NULL, WUNTRACED) < 0)
+		errx(1, "the daemon of node %u is not running", node);
+	pthread_mutex_unlock(&group->group->lock);
+}
+
+static void jump(bool new_history)
+{
+	group->group->history += new_history;
 	group->group->term += RAFTKO_RESTORE_TERMS;
 	inject("lead");
 }
@@ -155,13 +167,17 @@ static void run_command(char *line)
 		stop_daemon(&daemons[node]);
 	else if (!strcmp(words[0], "members"))
 		group->group->n_nodes = node;
+	else if (!strcmp(words[0], "pause"))
+		pause_daemon(daemons[node]);
+	else if (!strcmp(words[0], "jump"))
+		jump(false);
 	else if (!strcmp(words[0], "restore"))
-		restore();
+		jump(true);
 	else if (!strcmp(words[0], "newer"))
 		propose_newer();
 	else
 		inject(words[0]);
-	dprintf(STDOUT_FILENO, "ok\n");
+	dprintf(STDOUT_FILENO, "%d\n", daemons[node]);
 }
 
 int __wrap_main(int argc, char **argv)
@@ -171,6 +187,8 @@ int __wrap_main(int argc, char **argv)
 	is_solo = argc != 3 || strcmp(argv[1], "--nodes");
 	if (raftko_test_create(&group, is_solo ? 1 : atoi(argv[2])))
 		errx(1, "cannot create a group in memory");
+	/* As in the module, the first term is a date. */
+	jump(false);
 	if (is_solo)
 		return __real_main(argc, argv);
 	while (fgets(line, sizeof(line), stdin))

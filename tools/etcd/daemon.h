@@ -43,11 +43,12 @@ struct route {
 	bool has_many, has_no_codes, is_open;
 };
 
-/* A message of @type, unless @failure is set. */
+/* A message of @type, unless @failure is set.  @bytes estimates its size if it may be large. */
 struct response {
 	const struct message *type;
 	void *message;
 	const struct failure *failure;
+	uint64_t bytes;
 };
 
 /**
@@ -168,7 +169,7 @@ int calls_patience(void);
 /* query.c */
 pid_t fork_with(int fd);
 void query_begin(struct call *c, const struct query *query, bool serializable);
-void query_run(struct call *c, int64_t cost);
+void query_respond(struct call *c, struct response r);
 void query_resume(struct stream *s);
 bool queries_are_runnable(void);
 bool queries_have_children(void);

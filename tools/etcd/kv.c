@@ -6,26 +6,24 @@
 
 /* Every replica executes the reads of a transaction that writes, and does nothing else meanwhile. */
 #define WRITE_COST_MAX	2000000
+#define READ_COST_MAX	20000000
 #define RESPONSE_MAX	(1 << 30)
 
-static const struct failure reads_too_much = {
+static const struct failure write_too_costly = {
 	"a transaction that writes may read 2000000 keys or sort 200000: read them separately", 8
+};
+
+static const struct failure read_too_costly = {
+	"a transaction may read 20000000 keys or sort 2000000: split it", 8
+};
+
+static const struct failure response_dropped = {
+	"the request was applied, but its response would exceed 1 GiB", 8
 };
 
 static const struct failure response_too_large = {
 	"the response would exceed 1 GiB: read the keys in pages, with a limit", 8
 };
-
-static struct response op_response(const struct op_answer *o)
-{
-	if (o->range)
-		return (struct response){ &range_answer_message, o->range };
-	if (o->put)
-		return (struct response){ &put_answer_message, o->put };
-	if (o->delete)
-		return (struct response){ &delete_answer_message, o->delete };
-	return (struct response){ &txn_answer_message, o->txn };
-}
 
 /* Estimates the encoded size. */
 static uint64_t answer_bytes(const struct op_answer *o)
@@ -43,6 +41,21 @@ static uint64_t answer_bytes(const struct op_answer *o)
 	return bytes;
 }
 
+static struct response op_response(const struct op_answer *o, const struct failure *if_too_large)
+{
+	struct response r = { &txn_answer_message, o->txn };
+
+	if (o->range)
+		r = (struct response){ &range_answer_message, o->range };
+	else if (o->put)
+		r = (struct response){ &put_answer_message, o->put };
+	else if (o->delete)
+		r = (struct response){ &delete_answer_message, o->delete };
+	r.bytes = answer_bytes(o);
+	r.failure = r.bytes > RESPONSE_MAX ? if_too_large : NULL;
+	return r;
+}
+
 static int64_t read_cost(struct call *c)
 {
 	return op_cost(&etcd.store, c->command.op);
@@ -55,30 +68,15 @@ static struct response read_run(struct call *c)
 
 	if (!store_has_alarm(&etcd.store, ALARM_CORRUPT))
 		f = op_run(&etcd.store, c->command.op, &c->memory, &answer);
-	if (!f && answer_bytes(&answer) > RESPONSE_MAX)
-		f = &response_too_large;
-	return f ? (struct response){ .failure = f } : op_response(&answer);
-}
-
-static struct response write_response(struct call *c)
-{
-	(void)c;
-	return op_response(&etcd.outcome.answer);
+	return f ? (struct response){ .failure = f } : op_response(&answer, &response_too_large);
 }
 
 static void op_written(struct call *c, const struct outcome *o)
 {
-	static const struct failure dropped = {
-		"the request was applied, but its response would exceed 1 GiB", 8
-	};
-	static const struct query response = { .run = write_response };
-	uint64_t bytes = answer_bytes(&o->answer);
-
-	c->query = &response;
-	if (o->failure || bytes > RESPONSE_MAX)
-		stream_end(c->stream, o->failure ?: &dropped);
+	if (o->failure)
+		stream_end(c->stream, o->failure);
 	else
-		query_run(c, bytes / BYTES_PER_COST);
+		query_respond(c, op_response(&o->answer, &response_dropped));
 }
 
 /* Proposes the command of @c if it is valid and the store has room for it. */
@@ -94,7 +92,7 @@ void api_write(struct call *c)
 	if (!f && store_is_full() && command_needs_space(&c->command))
 		f = &no_space;
 	if (!f && op && op_cost(&etcd.store, op) > WRITE_COST_MAX)
-		f = &reads_too_much;
+		f = &write_too_costly;
 	if (f)
 		call_refuse(c, f);
 	else
@@ -114,6 +112,8 @@ static void serve_op(struct call *c, struct op op)
 		return;
 	}
 	f = op_check(&op, FORMAT_MAX, &c->memory);
+	if (!f && op.txn && read_cost(c) > READ_COST_MAX)
+		f = &read_too_costly;
 	if (f)
 		call_refuse(c, f);
 	else

@@ -63,9 +63,8 @@ static struct worker *idle_worker(void)
 	return NULL;
 }
 
-static int worker_main(struct call *c, int fd)
+static int worker_main(struct call *c, struct response r, int fd)
 {
-	struct response r = c->query->run(c);
 	FILE *out = fdopen(fd, "w");
 	struct buffer b = {};
 
@@ -75,7 +74,8 @@ static int worker_main(struct call *c, int fd)
 	       (b.end && !fwrite(b.data, b.end, 1, out)) || fflush(out);
 }
 
-static bool worker_start(struct call *c)
+/* The child encodes @r.  If that is NULL, it runs the query first. */
+static bool worker_start(struct call *c, const struct response *r)
 {
 	struct worker *w = idle_worker();
 	pid_t child;
@@ -87,7 +87,7 @@ static bool worker_start(struct call *c)
 	fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
 	child = fork_with(fds[1]);
 	if (!child)
-		_exit(worker_main(c, fds[1]));
+		_exit(worker_main(c, r ? *r : c->query->run(c), fds[1]));
 	close(fds[1]);
 	if (child < 0) {
 		close(fds[0]);
@@ -138,13 +138,32 @@ static void worker_turn(struct worker *w)
 		w->pid = 0;
 }
 
-/* Runs @c->query on the current state.  A call that needs more time ends up in a queue. */
-void query_run(struct call *c, int64_t cost)
+static bool is_large(struct response r)
 {
-	if (cost > COST_PER_TURN && worker_start(c))
+	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
+}
+
+/* Call from @c->done.  A child encodes a large response, if a worker is idle. */
+void query_respond(struct call *c, struct response r)
+{
+	if (is_large(r) && worker_start(c, &r))
+		return;
+	etcd.budget -= r.bytes / BYTES_PER_COST;
+	call_respond(c, r);
+}
+
+static void query_run(struct call *c, int64_t cost)
+{
+	struct response r;
+
+	if (cost > COST_PER_TURN && worker_start(c, NULL))
 		return;
 	etcd.budget -= cost;
-	call_respond(c, c->query->run(c));
+	r = c->query->run(c);
+	if (is_large(r) && !idle_worker())
+		call_move(c, &need_worker);
+	else
+		query_respond(c, r);
 }
 
 /* The @done of a read.  It may run later, because any later state is linearizable, too. */

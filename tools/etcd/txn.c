@@ -21,12 +21,25 @@ struct deletion {
 	bool prev_kv;
 };
 
+/* Counting at a past revision may visit each later change, so a transaction must not try it. */
+static int64_t past_range_cost(struct store *s, struct range r)
+{
+	int64_t changes = s->last - history_from(s, r.revision);
+
+	r.revision = 0;
+	return changes + range_cost(s, &r);
+}
+
 static int64_t branch_cost(struct store *s, const struct list *ops)
 {
 	int64_t cost = 0;
 
-	for (size_t i = 0; i < ops->n; i++)
-		cost += op_cost(s, ops->at[i]);
+	for (size_t i = 0; i < ops->n; i++) {
+		const struct op *op = ops->at[i];
+		bool is_past = op->range && op->range->range_end.len && op->range->revision > 0;
+
+		cost += is_past ? past_range_cost(s, *op->range) : op_cost(s, op);
+	}
 	return cost;
 }
 

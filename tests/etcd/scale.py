@@ -1,0 +1,190 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""scale.py RAFT-ETCD-PLAIN [CASE...] - the cost of requests beside many watches, waiters, leases and keys.  Callgrind
+counts the daemon's instructions.  Stalls are CPU time of its main process.  TAP on stdout."""
+
+import contextlib
+import http.client
+import json
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from client import b64
+from group import Group, eventually, ok
+from grpc_client import GrpcClient
+
+KEYS = {"key": b64("k"), "range_end": b64("l")}
+
+
+class Daemon(GrpcClient):
+    def __init__(self, group, directory):
+        super().__init__(*group[1].address)
+        self.group, self.pid, self.directory = group, group.pids[1], directory
+
+    def send(self, call, **fields):
+        return self.method(call).future(self.messages[call.split("/")[-1] + "Request"](**fields))
+
+    def fill(self, keys):
+        request = self.messages["TxnRequest"](success=[{"request_put": {"value": bytes(64)}}] * 100)
+        puts = [op.request_put for op in request.success]
+        for first in range(0, len(keys), 100):
+            for put, key in zip(puts, keys[first:first + 100]):
+                put.key = key
+            self.method("KV/Txn")(request)
+
+    def instructions(self, work):
+        subprocess.run(["vgdb", f"--pid={self.pid}", "zero"], check=True, capture_output=True)
+        work()
+        subprocess.run(["vgdb", f"--pid={self.pid}", "dump"], check=True, capture_output=True)
+        dump, = Path(self.directory).glob(f"{self.pid}.*")
+        count = int(re.search(r"totals: (\d+)", dump.read_text())[1])
+        dump.unlink()
+        return count
+
+    def put_cost(self):
+        return self.instructions(lambda: [self.put(f"k{n * 20:07}x", "x" * 64) for n in range(500)]) // 500
+
+    def cpu_ms(self):
+        return int(Path(f"/proc/{self.pid}/schedstat").read_text().split()[0]) / 1e6
+
+    def stall(self, work):
+        """The most CPU time that the daemon uses between two responses to another client."""
+        longest, before = 0, self.cpu_ms()
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(work)
+            while not longest or not result.done():
+                time.sleep(0.002)
+                self.group[1].call("lease/keepalive", ID=1)
+                now = self.cpu_ms()
+                longest, before = max(longest, now - before), now
+            result.result()
+        return longest
+
+
+@contextlib.contextmanager
+def daemon(counted=False):
+    with tempfile.TemporaryDirectory() as directory:
+        tool = f"valgrind --tool=callgrind --callgrind-out-file={directory}/%p " if counted else ""
+        with Group(tool + sys.argv[1], 1) as group:
+            group.start(1, "--memory 1G")
+            assert group.stores_format(2)
+            with contextlib.closing(Daemon(group, directory)) as client:
+                yield client
+
+
+def names(first, end):
+    return [b"k%07d" % n for n in range(first, end)]
+
+
+def idle_clients():
+    def add_watches(first, end):
+        for n in range(first, end):
+            stream.say(create_request={"key": b64(f"k{n:07}"), "range_end": b64(f"k{n:07}a" * (n % 2))})
+        assert all(stream.next()["result"]["created"] for _ in range(first, end))
+
+    with daemon(counted=True) as d:
+        d.put_cost()
+        alone = d.put_cost()
+        stream = d.watch(600, key=b64("first"))
+        stream.next()
+        few, many = d.instructions(lambda: add_watches(0, 1000)), d.instructions(lambda: add_watches(1000, 10000))
+        ok(many < 1.5 * 9 * few, f"creating a watch: {few // 1000} instructions up to 1,000, {many // 9000} to 10,000")
+        d.put("a", "")
+        cost = d.put_cost()
+        ok(cost < 1.5 * alone, f"a put: {alone} instructions alone, {cost} beside 10,000 idle watches")
+        stream.close()
+        d.fill([b"L/%x" % n for n in range(20000)])
+        d.delete("L/", range_end=b64("L0"))
+        waiters = [d.send("Lock/Lock", name=b"L", lease=int(d.call("lease/grant", TTL=9000)["ID"])) for _ in range(1001)]
+        assert eventually(lambda: d.call("kv/range", key=b64("L/"), range_end=b64("L0"), limit=1)["count"] == "1001")
+        cost = d.put_cost()
+        ok(cost < 1.5 * alone, f"a put: {cost} beside 1,000 waiters and 20,000 deleted keys of their lock")
+        cost = d.instructions(lambda: [d.send("Lock/Unlock", key=w.result().key).result() for w in waiters[:100]]) // 100
+        ok(cost < 4 * alone, f"handing that lock over: {cost}")
+
+
+def paging():
+    def read_pages():
+        key, left = b"k", count
+        while left:
+            page = d.send("KV/Range", key=key, range_end=b"l", limit=100, revision=revision).result()
+            assert page.count == left
+            key, left = page.kvs[-1].key + b"\0", left - len(page.kvs)
+
+    costs = []
+    with daemon(counted=True) as d:
+        for count in (2000, 20000):
+            d.fill(names(0, count))
+            revision = 0
+            current = d.instructions(read_pages) // count
+            revision = int(d.call("kv/deleterange", **KEYS)["header"]["revision"]) - 1
+            costs.append((current, d.instructions(read_pages) // count))
+    for name, few, many in zip(("current", "deleted"), *costs):
+        ok(many < 1.2 * few, f"paging {name} keys: {few} instructions a key for 2,000, {many} for 20,000")
+
+
+def leases():
+    def renew():
+        connection = http.client.HTTPConnection(*d.address)
+        connection.request("POST", "/v3/lease/keepalive", json.dumps({"ID": 2**62}) * 10000)
+        return connection
+
+    with daemon() as d:
+        d.call("lease/grant", ID=2**62, TTL=9000)
+        d.group.command("cut 1")
+        connections = [renew() for _ in range(20)]
+        time.sleep(1)
+        d.group.command("heal 1")
+        ok(all(c.getresponse().read().count(b'"TTL"') == 10000 for c in connections),
+           "200,000 renewals that have piled up without a leader succeed")
+        # The lease clock stops after each change of leader, so these expire together.
+        for _ in range(50):
+            d.group.command("cut 1")
+            grants = [d.send("Lease/LeaseGrant", TTL=2) for _ in range(200)]
+            d.group.command("heal 1")
+            assert all(grant.result().ID for grant in grants)
+        counts = set()
+        assert eventually(lambda: counts.add(len(d.send("Lease/LeaseLeases").result().leases)) or 1 in counts)
+        ok(max(counts) > 5000 and len(counts) < 25, f"{max(counts) - 1} leases expire within {len(counts)} polls")
+
+
+def million_keys():
+    def by_json(path, **fields):
+        connection = http.client.HTTPConnection(*d.address)
+        connection.request("POST", "/v3/" + path, json.dumps(fields))
+        response = connection.getresponse()
+        assert response.status == 200
+        while response.read(1 << 20):
+            pass
+
+    def catch_up():
+        watch = d.watch(key=b64("k0999999"), start_revision=1)
+        assert "kv" in watch.events(1)[0]
+        watch.close()
+
+    with daemon() as d:
+        d.fill(names(0, 1000000))
+        raw_range = d.channel.unary_unary("/etcdserverpb.KV/Range")
+        for name, limit_ms, work in (
+                ("the first count", 500, lambda: d.call("kv/range", count_only=True, **KEYS)),
+                ("a page of 500", 50, lambda: d.call("kv/range", limit=500, **KEYS)),
+                ("the last key", 50, lambda: d.call("kv/range", limit=1, sort_order="DESCEND", **KEYS)),
+                ("sorting by revision", 200, lambda: d.call("kv/range", limit=500, sort_target="MOD", **KEYS)),
+                ("all keys by gRPC", 200, lambda: raw_range(d.message("KV/Range", KEYS).SerializeToString())),
+                ("all keys by JSON", 200, lambda: by_json("kv/range", **KEYS)),
+                ("HashKV", 200, lambda: d.call("hashkv")),
+                ("a watch from the first revision", 200, catch_up),
+                ("deleting all", 1000, lambda: d.call("kv/deleterange", **KEYS)),
+                ("compacting", 200, lambda: d.call("kv/compaction", revision=d.put("a", "")["header"]["revision"]))):
+            stall = d.stall(work)
+            ok(stall < limit_ms, f"a million keys: {name} delays a renewal by {stall:.0f} ms")
+
+
+for case in (idle_clients, paging, leases, million_keys):
+    if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
+        case()
