@@ -14,7 +14,8 @@ from same import ours, running, theirs
 # etcd's sort is stable only for up to twelve keys.
 KEYS = ["a", "a\0", "a/", "ab", "b", "b/1", "b/2", "c", "d", "\xff"]
 ALL = {"key": b64("a"), "range_end": b64("\0")}
-LOCAL = {"cluster_id", "member_id", "raft_term", "memberID"}
+# These differ between clusters.  "error" repeats "message", and only some builds of etcd send it.
+LOCAL = {"error", "cluster_id", "member_id", "raft_term", "memberID"}
 
 
 class Requests(random.Random):

@@ -84,7 +84,7 @@ static void write_randomly(void)
 	triggers_fire(&s, before);
 	for (size_t i = history_from(&s, before + 1); i < s.last; i++)
 		for (struct test_watch *w = watches; w < watches + WATCHES; w++)
-			if (range_contains(w->cursor.key, w->cursor.range_end, s.history[i]->kv.key))
+			if (range_contains(w->trigger.key, w->trigger.end, s.history[i]->kv.key))
 				w->due = w->due * 31 + (uintptr_t)&s.history[i]->kv;
 }
 
@@ -96,11 +96,12 @@ static void check_pages(struct range r, const struct list *expected)
 	do {
 		page = range_get(&s, &r, &memory);
 		wrong_counts += page->count + done != expected->n;
-		for (size_t i = 0; i < page->kvs.n; i++)
-			wrong_pages += done >= expected->n || page->kvs.at[i] != expected->at[done++];
-		if (page->more)
-			r.key = arena_append(&memory, ((struct key_value *)expected->at[done - 1])->key,
-					     " ");
+		for (size_t i = 0; i < page->kvs.n; i++) {
+			const struct key_value *kv = page->kvs.at[i];
+
+			wrong_pages += done >= expected->n || kv != expected->at[done++];
+			r.key = arena_append(&memory, kv->key, " ");
+		}
 	} while (page->more);
 	wrong_pages += done != expected->n;
 }

@@ -269,7 +269,7 @@ static void restores(void)
 
 	ok(revision_after_restore(date + 1000, true) == first + 1000000,
 	   "a second restore of a backup skips a million revisions per second");
-	ok(revision_after_restore(date, false) == 2, "the log of an old daemon keeps its revisions");
+	ok(revision_after_restore(date, false) == 2, "an old daemon's log keeps its revisions");
 }
 
 /* Replays the records of a golden file, and compares the store with each snapshot in it. */
@@ -306,7 +306,7 @@ static bool matches_golden(const char *path)
 /* These files never change, because users have stored such bytes. */
 static void golden(void)
 {
-	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the same snapshots as in 094d15e");
+	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of 094d15e");
 	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
 }
 

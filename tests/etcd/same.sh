@@ -15,3 +15,4 @@ make -s build/raft-etcd-solo
 [ "${1:-}" != --random ] || exec tests/etcd/differential.py build/raft-etcd-solo "$etcd" "$2"
 tests/etcd/same.py build/raft-etcd-solo "$etcd"
 tests/etcd/password.py build/raft-etcd-solo "$etcd"
+tests/etcd/protocols.py build/raft-etcd-solo "$etcd"

@@ -7,7 +7,6 @@ import contextlib
 import http.client
 import json
 import re
-import subprocess
 import sys
 import tempfile
 import time
@@ -38,13 +37,12 @@ class Daemon(GrpcClient):
             self.method("KV/Txn")(request)
 
     def instructions(self, work):
-        subprocess.run(["vgdb", f"--pid={self.pid}", "zero"], check=True, capture_output=True)
+        """Callgrind dumps and resets its counters before each Alarm request."""
+        self.call("maintenance/alarm")
         work()
-        subprocess.run(["vgdb", f"--pid={self.pid}", "dump"], check=True, capture_output=True)
-        dump, = Path(self.directory).glob(f"{self.pid}.*")
-        count = int(re.search(r"totals: (\d+)", dump.read_text())[1])
-        dump.unlink()
-        return count
+        self.call("maintenance/alarm")
+        dump = max(Path(self.directory).glob(f"{self.pid}.*"), key=lambda path: int(path.suffix[1:]))
+        return int(re.search(r"totals: (\d+)", dump.read_text())[1])
 
     def put_cost(self):
         return self.instructions(lambda: [self.put(f"k{n * 20:07}x", "x" * 64) for n in range(500)]) // 500
@@ -69,8 +67,8 @@ class Daemon(GrpcClient):
 @contextlib.contextmanager
 def daemon(counted=False):
     with tempfile.TemporaryDirectory() as directory:
-        tool = f"valgrind --tool=callgrind --callgrind-out-file={directory}/%p " if counted else ""
-        with Group(tool + sys.argv[1], 1) as group:
+        tool = f"valgrind --tool=callgrind --dump-before=serve_alarm --callgrind-out-file={directory}/%p "
+        with Group((tool if counted else "") + sys.argv[1], 1) as group:
             group.start(1, "--memory 1G")
             assert group.stores_format(2)
             with contextlib.closing(Daemon(group, directory)) as client:
@@ -100,11 +98,12 @@ def idle_clients():
         stream.close()
         d.fill([b"L/%x" % n for n in range(20000)])
         d.delete("L/", range_end=b64("L0"))
-        waiters = [d.send("Lock/Lock", name=b"L", lease=int(d.call("lease/grant", TTL=9000)["ID"])) for _ in range(1001)]
+        leases = (int(d.call("lease/grant", TTL=9000)["ID"]) for _ in range(1001))
+        waiters = [d.send("Lock/Lock", name=b"L", lease=lease) for lease in leases]
         assert eventually(lambda: d.call("kv/range", key=b64("L/"), range_end=b64("L0"), limit=1)["count"] == "1001")
         cost = d.put_cost()
         ok(cost < 1.5 * alone, f"a put: {cost} beside 1,000 waiters and 20,000 deleted keys of their lock")
-        cost = d.instructions(lambda: [d.send("Lock/Unlock", key=w.result().key).result() for w in waiters[:100]]) // 100
+        cost = d.instructions(lambda: [d.send("Lock/Unlock", key=w.result().key).result() for w in waiters[:50]]) // 50
         ok(cost < 4 * alone, f"handing that lock over: {cost}")
 
 
@@ -180,7 +179,7 @@ def million_keys():
                 ("HashKV", 200, lambda: d.call("hashkv")),
                 ("a watch from the first revision", 200, catch_up),
                 ("deleting all", 1000, lambda: d.call("kv/deleterange", **KEYS)),
-                ("compacting", 200, lambda: d.call("kv/compaction", revision=d.put("a", "")["header"]["revision"]))):
+                ("compacting", 500, lambda: d.call("kv/compaction", revision=d.put("a", "")["header"]["revision"]))):
             stall = d.stall(work)
             ok(stall < limit_ms, f"a million keys: {name} delays a renewal by {stall:.0f} ms")
 

@@ -303,9 +303,10 @@ static void entry_propose(struct call *c, const struct buffer *entry)
 static void parts_propose(struct call *c, struct bytes whole)
 {
 	struct part part = { .id = random_id() };
-	struct command wrapper = { c->command.term, c->command.time, c->command.idle, .part = &part };
+	struct command wrapper = { c->command.term, c->command.time, c->command.idle };
 	struct buffer b = {};
 
+	wrapper.part = &part;
 	while (!part.is_last && !c->error) {
 		part.data.data = whole.data + part.offset;
 		part.data.len = MIN(whole.len - part.offset, PART_BYTES);
@@ -314,7 +315,7 @@ static void parts_propose(struct call *c, struct bytes whole)
 		command_encode(&b, &wrapper, FORMAT_LIBRARY);
 		entry_propose(c, &b);
 		part.offset += part.data.len;
-		/* The first part advances the store's clock, which must not make the others late. */
+		/* The first part advances the clock, which must not make the others late. */
 		wrapper.idle = 0;
 	}
 	buffer_free(&b);

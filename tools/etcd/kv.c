@@ -4,7 +4,7 @@
  */
 #include "daemon.h"
 
-/* Every replica executes the reads of a transaction that writes, and does nothing else meanwhile. */
+/* Every replica executes the reads of a transaction that writes, and stalls meanwhile. */
 #define WRITE_COST_MAX	2000000
 #define READ_COST_MAX	20000000
 #define RESPONSE_MAX	(1 << 30)
@@ -28,9 +28,11 @@ static const struct failure response_too_large = {
 /* Estimates the encoded size. */
 static uint64_t answer_bytes(const struct op_answer *o)
 {
-	const struct list *kvs = o->range ? &o->range->kvs : o->delete ? &o->delete->prev_kvs : NULL;
+	const struct list *kvs = o->range ? &o->range->kvs : NULL;
 	uint64_t bytes = 0;
 
+	if (o->delete)
+		kvs = &o->delete->prev_kvs;
 	for (size_t i = 0; kvs && i < kvs->n; i++) {
 		const struct key_value *kv = kvs->at[i];
 

@@ -6,7 +6,7 @@
 
 #include "daemon.h"
 
-#define EXPIRE_MAX	100		/* leases in a command, so that other writes get their turn */
+#define EXPIRE_MAX	100		/* leases per command, to be fair to other writes */
 #define STEP_MAX	500		/* ms that the lease clock advances in a turn */
 #define STAGGER_MS	500
 #define TTL_MIN		2

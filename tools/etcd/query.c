@@ -65,12 +65,14 @@ static struct worker *idle_worker(void)
 
 static int worker_main(struct call *c, struct response r, int fd)
 {
+	struct report report = { r.failure };
 	FILE *out = fdopen(fd, "w");
 	struct buffer b = {};
 
 	if (!r.failure)
 		stream_encode(c->stream, &c->memory, r.type, r.message, &b);
-	return !out || !fwrite(&(struct report){ r.failure, b.end }, sizeof(struct report), 1, out) ||
+	report.len = b.end;
+	return !out || !fwrite(&report, sizeof(report), 1, out) ||
 	       (b.end && !fwrite(b.data, b.end, 1, out)) || fflush(out);
 }
 

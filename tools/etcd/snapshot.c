@@ -2,7 +2,7 @@
 /*
  * snapshot.c - the state as a sequence of messages, each preceded by its length; and its hash.
  *
- * The same state gives the same bytes on every node.  Saving and loading hold one message at a time.
+ * The same state gives the same bytes on every node.  Saving and loading are streamed.
  */
 #include "store.h"
 
@@ -157,7 +157,7 @@ static uint32_t hash_add(uint32_t hash, struct buffer *b)
 	return hash;
 }
 
-/* Covers all versions up to @revision.  Members agree on it if their last compaction is the same. */
+/* Covers all versions up to @revision.  Members with the same last compaction agree on it. */
 uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
 {
 	const struct lease *l = with_leases ? TAILQ_FIRST(&s->leases) : NULL;

@@ -100,7 +100,7 @@ static bool compare_key(void *comparison, struct version *v)
 	return kv_is(c->request, &v->kv);
 }
 
-/* It must hold for all keys of the range.  A missing key has no value, and all its numbers are 0. */
+/* It must hold for all keys of the range.  A missing key has no value, and its numbers are 0. */
 static bool compare_holds(struct store *s, const struct compare *c)
 {
 	const struct key_value missing = {};

@@ -34,7 +34,7 @@ void watch_init(struct watch *w, const struct store *s, const struct watch_creat
 	}
 	if (w->revision > s->revision)
 		return;
-	/* Clients reconnect with old revisions.  A single key that has not changed needs no scan. */
+	/* Clients reconnect with old revisions.  An unchanged single key needs no scan. */
 	k = key_find(s, w->key);
 	if (w->range_end.len || w->revision < s->compacted ||
 	    (k && k->newest->kv.mod_revision >= w->revision))
