@@ -102,12 +102,16 @@ harness() {
 	for script in tests/harness/*_test.sh; do suite "$script"; done
 }
 
-# raft-etcd answers as etcd did in a recording; in the long tier as etcd does, and with Patroni.
+# raft-etcd compared with etcd.  The long tier adds its cost at scale, and Patroni.
 etcd() {
 	local name
 	make -s build/raft-etcd-solo
-	for name in same password connections formats; do suite tests/etcd/$name.py build/raft-etcd-solo; done
+	for name in same password connections formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
+	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
 	[ "$TIER" = long ] || return 0
+	$lab/deps.sh bench
+	make -s build/raft-etcd-plain
+	suite tests/etcd/scale.py build/raft-etcd-plain
 	suite tests/etcd/same.sh
 	suite tests/etcd/patroni.sh um
 }

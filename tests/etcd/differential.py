@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""differential.py RAFT-ETCD-SOLO ETCD [SEEDS [FIRST]] - seeded random requests to raft-etcd and to etcd, by JSON
-and by gRPC.  All responses and all watch events must be equal.  TAP on stdout."""
+"""differential.py RAFT-ETCD-SOLO ETCD [SEEDS [FIRST]] - seeded random requests to raft-etcd and to
+etcd, by JSON and by gRPC.  All responses and all watch events must be equal.  TAP on stdout."""
 
 import json
 import random
@@ -30,7 +30,8 @@ class Requests(random.Random):
         return b64(self.choice(KEYS)) if self.random() < 0.99 else ""
 
     def keys(self):
-        return {"key": self.key(), **self.some(0.5, range_end=b64(self.choice([*KEYS, "\0", "\0", "z"])))}
+        return {"key": self.key(),
+                **self.some(0.5, range_end=b64(self.choice([*KEYS, "\0", "\0", "z"])))}
 
     def value(self):
         return b64(self.choice(["", "1", "2", "\0\xff", "x" * 130]))
@@ -42,16 +43,20 @@ class Requests(random.Random):
         return self.randint(1, 3)
 
     def range(self):
-        bounds = {f"{end}_{kind}_revision": self.recent() for end in ("min", "max") for kind in ("mod", "create")}
-        request = {**self.keys(), **self.some(0.3, limit=self.randint(-1, 3), revision=self.recent()),
+        bounds = {f"{end}_{kind}_revision": self.recent() for end in ("min", "max")
+                  for kind in ("mod", "create")}
+        request = {**self.keys(),
+                   **self.some(0.3, limit=self.randint(-1, 3), revision=self.recent()),
                    **self.some(0.1, keys_only=True, count_only=True, serializable=True, **bounds)}
         if self.random() < 0.4:
             # With a limit but no order, etcd sorts only the first keys.
-            request |= {"sort_target": self.randint(0, 4), "sort_order": self.randint("limit" in request, 2)}
+            request |= {"sort_target": self.randint(0, 4),
+                        "sort_order": self.randint("limit" in request, 2)}
         return request
 
     def put(self):
-        return {"key": self.key(), "value": self.value(), **self.some(0.2, lease=self.lease(), prev_kv=True),
+        return {"key": self.key(), "value": self.value(),
+                **self.some(0.2, lease=self.lease(), prev_kv=True),
                 **self.some(0.05, ignore_value=True, ignore_lease=True)}
 
     def delete_range(self):
@@ -59,8 +64,10 @@ class Requests(random.Random):
 
     def compare(self):
         target, field, value = self.choice([
-            ("VERSION", "version", self.randint(0, 2)), ("CREATE", "create_revision", self.recent()),
-            ("MOD", "mod_revision", self.recent()), ("VALUE", "value", self.value()), ("LEASE", "lease", self.lease())])
+            ("VERSION", "version", self.randint(0, 2)),
+            ("CREATE", "create_revision", self.recent()),
+            ("MOD", "mod_revision", self.recent()), ("VALUE", "value", self.value()),
+            ("LEASE", "lease", self.lease())])
         return {**self.keys(), "target": target, "result": self.randint(0, 3), field: value}
 
     def op(self, depth):
@@ -70,18 +77,22 @@ class Requests(random.Random):
 
     def txn(self, depth=0):
         return {"compare": [self.compare() for _ in range(self.randint(0, 2))],
-                **{branch: [self.op(depth) for _ in range(self.randint(0, 3))] for branch in ("success", "failure")}}
+                **{branch: [self.op(depth) for _ in range(self.randint(0, 3))]
+                   for branch in ("success", "failure")}}
 
     def watch(self):
         return {**self.keys(), **self.some(0.4, prev_kv=True, filters=[self.randint(0, 1)])}
 
     def request(self):
-        kinds = {"kv/range": (20, self.range), "kv/put": (25, self.put), "kv/deleterange": (4, self.delete_range),
-                 "kv/txn": (35, self.txn), "kv/compaction": (2, lambda: {"revision": self.recent(), "physical": True}),
+        kinds = {"kv/range": (20, self.range), "kv/put": (25, self.put),
+                 "kv/deleterange": (4, self.delete_range),
+                 "kv/txn": (35, self.txn),
+                 "kv/compaction": (2, lambda: {"revision": self.recent(), "physical": True}),
                  "lease/grant": (4, lambda: {"ID": self.lease(), "TTL": 9000}),
                  "lease/revoke": (1, lambda: {"ID": self.lease()}), "lease/leases": (1, dict),
                  "lease/keepalive": (1, lambda: {"ID": self.lease()}),
-                 "lease/timetolive": (2, lambda: {"ID": self.lease(), "keys": True}), "maintenance/alarm": (1, dict)}
+                 "lease/timetolive": (2, lambda: {"ID": self.lease(), "keys": True}),
+                 "maintenance/alarm": (1, dict)}
         path = self.choices(list(kinds), [weight for weight, _ in kinds.values()])[0]
         return path, kinds[path][1]()
 
@@ -98,14 +109,15 @@ def comparable(value, name=""):
 
 def equal(request, responses):
     mine, etcd = map(comparable, responses)
-    assert mine == etcd, f"{json.dumps(request)[:3000]}\n# ours: {json.dumps(mine)}\n# etcd: {json.dumps(etcd)}"
+    assert mine == etcd, f"{json.dumps(request)}\n# ours: {mine}\n# etcd: {etcd}"
     return mine
 
 
 class Pair:
     def __init__(self, seed, ports):
         self.random = Requests(seed)
-        self.protocols = [[kind("127.0.0.1", port) for port in ports] for kind in (Client, GrpcClient)]
+        self.protocols = [[kind("127.0.0.1", port) for port in ports]
+                          for kind in (Client, GrpcClient)]
 
     def send(self, path, body):
         clients = self.random.choice(self.protocols)
@@ -121,10 +133,11 @@ class Pair:
         return {self.send(path, body) for path, body in requests if path != without}
 
     def watches(self):
-        """Compares live watches, and watches that start in the past.  A compaction would race with both."""
+        """Live watches, and watches from the past.  A compaction would race with both."""
         def start(create):
             watches = [client.watch(600, **create) for client in self.random.choice(self.protocols)]
-            return create, watches, equal(create, [watch.next() for watch in watches])["result"].get("canceled")
+            created = equal(create, [watch.next() for watch in watches])
+            return create, watches, created["result"].get("canceled")
 
         def events(watch):
             found = watch.events(1)
@@ -133,12 +146,14 @@ class Pair:
             return [event for event in found if int(event["kv"]["mod_revision"]) <= end]
 
         first = self.random.revision + 1
-        started = [start(create) for create in [ALL | {"prev_kv": True}, *(self.random.watch() for _ in range(5))]]
+        started = [start(create) for create in [ALL | {"prev_kv": True},
+                                                *(self.random.watch() for _ in range(5))]]
         self.run(150, without="kv/compaction")
         started += [start(self.random.watch() | {"start_revision": first}) for _ in range(5)]
         end = self.random.revision
         # Each watch gets an event that marks the end.
-        self.send("kv/txn", {"success": [{"request_put": {"key": b64(key)}} for key in ["\0", *KEYS]]})
+        self.send("kv/txn",
+                  {"success": [{"request_put": {"key": b64(key)}} for key in ["\0", *KEYS]]})
         self.send("kv/deleterange", ALL | {"key": b64("\0")})
         for create, watches, canceled in started:
             if not canceled:
@@ -154,7 +169,8 @@ class Pair:
         self.send("maintenance/alarm", {"action": "ACTIVATE", "memberID": 7, "alarm": "NOSPACE"})
         assert {200, 429} <= self.run(50)
         for _ in range(2):
-            self.send("maintenance/alarm", {"action": "DEACTIVATE", "memberID": 7, "alarm": "NOSPACE"})
+            self.send("maintenance/alarm",
+                      {"action": "DEACTIVATE", "memberID": 7, "alarm": "NOSPACE"})
         assert 429 not in self.run(50)
 
     def full_store(self):
@@ -166,18 +182,23 @@ class Pair:
         assert {200, 429} <= self.run(100)
 
 
+def with_quota(*args):
+    return [*theirs(*args), "--quota-backend-bytes", "1500000"]
+
+
 def main(solo, etcd, seeds=1, first=1):
     failed = False
     for seed in range(int(first), int(first) + int(seeds)):
         with (running(solo + " --memory 1M", ours) as our_port,
-              running(etcd, lambda *args: [*theirs(*args), "--quota-backend-bytes", "1500000"]) as their_port):
+              running(etcd, with_quota) as their_port):
             pair = Pair(seed, [our_port, their_port])
             try:
                 for phase in (pair.watches, pair.requests, pair.alarm, pair.full_store):
                     phase()
                     print(f"ok - seed {seed}: {phase.__name__} as in etcd", flush=True)
             except AssertionError as difference:
-                print(f"not ok - seed {seed}: {phase.__name__} as in etcd\n# {difference}", flush=True)
+                print(f"not ok - seed {seed}: {phase.__name__} as in etcd\n# {difference}",
+                      flush=True)
                 failed = True
             for client in pair.protocols[1]:
                 client.close()

@@ -39,9 +39,11 @@ def packs():
 def formats():
     group.start(1)
     group.start(2)
-    ok(not packs() and "format" not in group.messages(), "format 1 while a member has announced nothing")
+    ok(not packs() and "format" not in group.messages(),
+       "format 1 while a member has announced nothing")
     group.start(3, "--format 1")
-    ok(not packs() and "format" not in group.messages(), "format 1 while a member announces only that")
+    ok(not packs() and "format" not in group.messages(),
+       "format 1 while a member announces only that")
     ok(new_features() == [400, 400, 412], "its rules hold for all")
     group.restart(3)
     ok(group.stores_format(2), "each daemon takes a snapshot when all have announced format 2")
@@ -67,7 +69,8 @@ def cut_off():
 
 def too_old():
     group.command("newer 1")
-    ok(eventually(lambda: group.messages().count("this program is too old") == 3), "a newer command stops all daemons")
+    ok(eventually(lambda: group.messages().count("this program is too old") == 3),
+       "a newer command stops all daemons")
     group.pids.clear()
 
 

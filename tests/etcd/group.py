@@ -36,7 +36,8 @@ class Group(dict):
         super().__init__({n: Client("127.0.0.1", free_port()) for n in range(1, nodes + 1)})
         self.pids = {}
         self.log = tempfile.NamedTemporaryFile("a")
-        self.process = subprocess.Popen([*program.split(), "--nodes", str(nodes)], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([*program.split(), "--nodes", str(nodes)],
+                                        stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=self.log, text=True)
 
     def __enter__(self):
@@ -60,7 +61,8 @@ class Group(dict):
 
     def start(self, node, options=""):
         before = self.messages().count("serves at")
-        self.pids[node] = self.command(f"start {node} --listen 127.0.0.1:{self[node].address[1]} {options}")
+        port = self[node].address[1]
+        self.pids[node] = self.command(f"start {node} --listen 127.0.0.1:{port} {options}")
         assert eventually(lambda: self.messages().count("serves at") > before)
 
     def stop(self, node):

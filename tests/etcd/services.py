@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""services.py RAFT-ETCD-SOLO [CASE...] - locks, watches, leases and the quota with three daemons, partitions and
-restarts.  TAP on stdout."""
+"""services.py RAFT-ETCD-SOLO [CASE...] - locks, watches, leases and the quota with three daemons,
+partitions and restarts.  TAP on stdout."""
 
 import http.client
 import json
@@ -55,9 +55,11 @@ def locks(g):
         assert retry.getresponse().status == 200
         g.command("heal 2")
         g[2].put("after the late delete", "")
-        ok(owner(g[1], name) == 2, f"{path}: a waiter that has moved to another node keeps the lock")
+        ok(owner(g[1], name) == 2,
+           f"{path}: a waiter that has moved to another node keeps the lock")
         other.close()
-        ok(eventually(lambda: not version(g[1], f"{name}/3")), f"{path}: the key of a waiter that leaves is deleted")
+        ok(eventually(lambda: not version(g[1], f"{name}/3")),
+           f"{path}: the key of a waiter that leaves is deleted")
 
     g[1].call("lock/lock", name=b64("M"), lease=1)
     retry = begin(g[1], "lock/lock", name=b64("M"), lease=2)
@@ -79,15 +81,18 @@ def locks(g):
     g.command("heal 2")
     for _ in range(2):
         g[2].put("after the late writes", "")
-    ok(version(g[1], "M/2") and not version(g[1], "M/3"), "an abandoned attempt deletes its key, but not an owner's")
+    ok(version(g[1], "M/2") and not version(g[1], "M/3"),
+       "an abandoned attempt deletes its key, but not an owner's")
     waiter = begin(g[3], "lock/lock", name=b64("M"), lease=3)
     assert eventually(lambda: version(g[3], "M/3"))
     g[1].call("lease/revoke", ID=3)
-    ok(b"session is expired" in waiter.getresponse().read(), "a waiter learns that its lease has ended")
+    ok(b"session is expired" in waiter.getresponse().read(),
+       "a waiter learns that its lease has ended")
 
 
 def watches(g):
-    quiet, busy, keyless = g[2].watch(key=b64("quiet")), g[2].watch(key=b64("x"), prev_kv=True), g[2].watch()
+    quiet, keyless = g[2].watch(key=b64("quiet")), g[2].watch()
+    busy = g[2].watch(key=b64("x"), prev_kv=True)
     assert all(watch.next()["result"]["created"] for watch in (quiet, busy, keyless))
     with g.paused(2):
         revisions = [revision(g[1].put("x", str(n))) for n in range(20)]
@@ -95,10 +100,12 @@ def watches(g):
     g[1].put("quiet", "1")
     ok("kv" in quiet.events(1)[0], "a compaction does not cancel an idle watch")
     events = busy.events(20)
-    ok([int(e.get("kv", {}).get("mod_revision", 0)) for e in events] == revisions and "prev_kv" in events[-1],
+    seen = [int(e.get("kv", {}).get("mod_revision", 0)) for e in events]
+    ok(seen == revisions and "prev_kv" in events[-1],
        "nor a watch whose events are applied in the same turn")
     g[1].put("\0", "")
-    ok(keyless.events(1)[0]["kv"]["key"] == b64("\0"), "a watch without a key sees only the smallest key")
+    ok(keyless.events(1)[0]["kv"]["key"] == b64("\0"),
+       "a watch without a key sees only the smallest key")
 
 
 def progress(g):
@@ -109,11 +116,12 @@ def progress(g):
     stream.say(progress_request={})
     stream.say(create_request={"key": b64("p"), "progress_notify": True, "watch_id": 2})
     responses = [stream.next()["result"] for _ in range(4)]
-    ok([r["watch_id"] for r in responses] == ["1", "2", "2", "2"] and revision(responses[-1]) == now,
+    ok([int(r["watch_id"]) for r in responses] == [1, 2, 2, 2] and revision(responses[-1]) == now,
        "progress is sent periodically, but not to a watch that starts in the future")
     stream.say(cancel_request={"watch_id": 1})
     stream.say(progress_request={})
-    ok(eventually(lambda: stream.next()["result"]["watch_id"] == "-1"), "without that watch, a request is answered")
+    ok(eventually(lambda: stream.next()["result"]["watch_id"] == "-1"),
+       "without that watch, a request is answered")
     stream.close()
     client.close()
 
@@ -127,12 +135,16 @@ def time_to_live(g):
     time.sleep(2.1)
     g.command("heal 2")
     g.restart(3)
-    ok(all(8000 < left(node) <= 8997 for node in (2, 3)), "TimeToLive counts the time of a partition or a restart")
-    g[1].call("lease/keepalive", ID=9)
-    ok(eventually(lambda: g[1].call("lease/keepalive", ID=9) and left(3) >= 8999), "a renewal resets it")
+    ok(all(8000 < left(node) <= 8997 for node in (2, 3)),
+       "TimeToLive counts the time of a partition or a restart")
+    ok(eventually(lambda: g[1].call("lease/keepalive", ID=9) and left(3) >= 8999),
+       "a renewal resets it")
 
 
 def large_reads(g):
+    def error(*ops):
+        return client.request("kv/txn", {"success": list(ops)})[1]["message"]
+
     keys = {"key": b64("k"), "range_end": b64("l")}
     for batch in range(20):
         g[1].call("kv/txn", success=[put(f"k{n:03}{batch:02}", "") for n in range(128)])
@@ -142,12 +154,13 @@ def large_reads(g):
     begin(g[2], "kv/range", **by_mod).close()
     pending = [begin(g[2], "kv/range", **by_mod) for _ in range(3)]
     responses = [client.call("kv/range", **by_mod), *(json.load(p.getresponse()) for p in pending)]
-    ok(all(r["kvs"] == expected for r in responses), "child processes answer expensive reads, by JSON and gRPC")
-    sort = {"request_range": by_mod}
-    ok(client.request("kv/txn", {"success": [sort, get("k", revision=10**9)]})[1]["code"] == 11, "or fail them")
-    ok("read them separately" in client.request("kv/txn", {"success": [sort] * 100 + [put("a", "")]})[1]["message"],
+    ok(all(r["kvs"] == expected for r in responses),
+       "child processes answer expensive reads, by JSON and gRPC")
+    sorts = [{"request_range": by_mod}] * 100
+    ok("future revision" in error(sorts[0], get("k", revision=10**9)), "or fail them")
+    ok("read them separately" in error(*sorts, put("a", "")),
        "a write that would stall all replicas is refused")
-    ok(client.request("kv/txn", {"success": [{"request_txn": {"success": [sort] * 100}}] * 8})[1]["code"] == 8,
+    ok("split it" in error(*[{"request_txn": {"success": sorts}}] * 8),
        "so is a read that would exhaust the memory")
     g[1].put("k", "x" * 100000)
     for extra in ([], [put("a", "")]):
@@ -156,11 +169,13 @@ def large_reads(g):
            f"a large response to a {'write' if extra else 'read'} of few keys")
     g[1].call("kv/deleterange", **keys)
     g[1].call("kv/compaction", revision=revision(g[1].put("x", "")))
-    ok(int(g[1].call("maintenance/status")["dbSize"]) < 50000, "a compaction returns when its memory is free")
+    ok(int(g[1].call("maintenance/status")["dbSize"]) < 50000,
+       "a compaction returns when its memory is free")
     before = g[1].call("maintenance/hash")["hash"]
     g[1].call("lease/grant", TTL=9000)
     hashes = {c.call("maintenance/hash")["hash"] for c in (client, *g.values())}
-    ok(len(hashes) == 1 and before not in hashes, "Hash covers the leases, and is the same on all members")
+    ok(len(hashes) == 1 and before not in hashes,
+       "Hash covers the leases, and is the same on all members")
     client.close()
 
 
@@ -168,7 +183,8 @@ def alarms(g):
     alarm = {"memberID": "2", "alarm": "CORRUPT"}
     g[1].call("maintenance/alarm", action="ACTIVATE", **alarm)
     ok(g[2].call("maintenance/alarm")["alarms"] == [alarm], "an alarm is replicated")
-    ok({g[3].request(f"/v3/kv/{call}", {"key": b64("a")})[1].get("code") for call in ("put", "range")} == {15},
+    ok({g[3].request(f"/v3/kv/{call}", {"key": b64("a")})[1].get("code")
+        for call in ("put", "range")} == {15},
        "CORRUPT stops reads and writes")
     g[3].call("maintenance/alarm", action="DEACTIVATE", **alarm)
     ok(g[1].put("a", "") and not g[1].call("maintenance/alarm"), "until it is disarmed")
@@ -177,7 +193,8 @@ def alarms(g):
 def restore(g):
     before = revision(g[1].put("kept", "yes"))
     g.command("jump 1")
-    ok(revision(g[1].put("a", "")) == before + 1, "a jump of the term alone does not bump the revision")
+    ok(revision(g[1].put("a", "")) == before + 1,
+       "a jump of the term alone does not bump the revision")
     for node in g:
         g.stop(node)
     g.command("restore 1")
@@ -189,8 +206,10 @@ def restore(g):
     ok(after >= before + 10**9, "after a restore, even the first read has a higher revision")
     g.start(2)
     g.start(3)
-    ok(revision(g[2].put("a", "")) == after + 1 and g[3].get("kept") == "yes", "all replicas bump it once")
-    ok(g[3].watch(key=b64("a"), start_revision=before + 5).events(1)[0]["result"]["compact_revision"] == str(after),
+    ok(revision(g[2].put("a", "")) == after + 1 and g[3].get("kept") == "yes",
+       "all replicas bump it once")
+    watch = g[3].watch(key=b64("a"), start_revision=before + 5)
+    ok(watch.events(1)[0]["result"]["compact_revision"] == str(after),
        "a watch from a lost revision is canceled as compacted")
 
 
@@ -201,7 +220,8 @@ def is_compacted(client, at):
 def retention(g):
     g.restart(1, "--auto-compaction-retention 1s")
     old, new = revision(g[1].put("a", "1")), revision(g[1].put("a", "2"))
-    ok(eventually(lambda: is_compacted(g[2], old)) and not is_compacted(g[2], new), "periodic compaction")
+    ok(eventually(lambda: is_compacted(g[2], old)) and not is_compacted(g[2], new),
+       "periodic compaction")
 
 
 def quota(g):
@@ -213,14 +233,18 @@ def quota(g):
     g[1].put("a", "")
     last = revision(g[1].put("large", "x" * 1100000))
     g.restart(3, "--memory 1M")
-    ok(eventually(lambda: g[1].call("maintenance/alarm") == {"alarms": [{"memberID": "3", "alarm": "NOSPACE"}]}) and
-       g[1].call("maintenance/status")["errors"] == ["memberID:3 alarm:NOSPACE "] and put_status() == 429,
+    assert eventually(lambda: g[1].call("maintenance/alarm")) and put_status() == 429
+    assert g[1].call("maintenance/status")["errors"] == ["memberID:3 alarm:NOSPACE "]
+    ok(g[1].call("maintenance/alarm") == {"alarms": [{"memberID": "3", "alarm": "NOSPACE"}]},
        "a full store has an alarm that names the smallest member")
-    ok(eventually(lambda: is_compacted(g[1], last - 3)) and not is_compacted(g[1], last - 2), "compaction by revision")
+    ok(eventually(lambda: is_compacted(g[1], last - 3)) and not is_compacted(g[1], last - 2),
+       "compaction by revision")
     g[1].call("election/resign", leader=leader)
     g[1].call("kv/txn", success=[{"request_txn": {"success": [delete("a")]}}])
-    ok(g[1].get("a") is None and g[1].get("Q", range_end=b64("R")) is None, "Resign and nested deletes still work")
-    ok(g[1].request("/v3/kv/txn", {"success": [{"request_txn": {"success": [put("a", "")]}}]})[0] == 429,
+    ok(g[1].get("a") is None and g[1].get("Q", range_end=b64("R")) is None,
+       "Resign and nested deletes still work")
+    ok(g[1].request("/v3/kv/txn",
+                    {"success": [{"request_txn": {"success": [put("a", "")]}}]})[0] == 429,
        "nested puts do not")
     g.stop(3)
     g.command("members 2")
@@ -231,8 +255,10 @@ def quota(g):
 with Group(sys.argv[1], 3) as group:
     for number in group:
         group.start(number)
-    ok(int(group[1].call("maintenance/status")["dbSize"]) > 0, "the size of an empty store is not 0")
+    ok(int(group[1].call("maintenance/status")["dbSize"]) > 0,
+       "the size of an empty store is not 0")
     assert group.stores_format(2)
-    for case in (locks, watches, progress, time_to_live, large_reads, alarms, restore, retention, quota):
+    for case in (locks, watches, progress, time_to_live, large_reads, alarms, restore, retention,
+                 quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
             case(group)
