@@ -36,7 +36,7 @@ bool raft_votes_alone(const struct raft_group *g, const struct raft_membership *
  * Return the end of the published lease of @term, or 0 if there is none.
  *
  * The lease of another term does not count: another node may have led in between.  The only voter
- * needs no lease, and publishes none while it rests.
+ * needs no lease, because no other node can be elected.
  */
 u64 raft_lease_end(const struct raft_group *g, u64 term)
 {

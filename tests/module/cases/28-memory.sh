@@ -203,9 +203,15 @@ t_memory_fragmented() {
 	faults_ready
 	[ -e $two ] || lacking vm "cache of two pages that fails on demand"
 	cluster g 3 -s 32M
+	# Open the congestion window, so that one message can carry several large commands.
+	seq -f %01000g 256 | propose g "$leader" -q -b 64
 	echo 1 >$two
 	trap 'faults_end; echo N >$FAULTS_DIR/failslab/cache-filter; echo 0 >/sys/kernel/slab/kmalloc-8k/failslab' EXIT
 	faults failslab cache-filter=Y ignore-gfp-wait=Y stacktrace-depth=9 probability=100
+	# A follower keeps the commands of a message that precede the first failed allocation.
+	printf '%04080d\n' 1 2 | propose g "$leader" -q -b 2
+	raft_level g 1 2 3
+	is "$(raft_get g $((leader % 3 + 1)) msgs_bad)" 0 "dropped messages"
 	for size in 4080 5000; do
 		printf "%0${size}d\n" 1 2 3 | propose g "$leader" -q -b 3 --timeout "${RAFT_PATIENCE}s"
 	done

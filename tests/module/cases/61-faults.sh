@@ -215,6 +215,8 @@ t "a sync fails behind a snapshot: it is not taken from the page cache" t_snapsh
 # Nothing else happens in the group that could make its owner look.
 t_snap_retried() {
 	cluster g 1 RetainEntries=10
+	# A heartbeat would trigger the retry, too.
+	ctl 1 set g ElectionTimeout=300s ProposeTimeout=600s Heartbeat=100s
 	inject 1 snapshot-crash 1
 	lines a 200 | propose g 1 -q
 	klog_gets "no snapshot could be taken"

@@ -101,7 +101,10 @@ story_alone() {
 	cluster g 1 "Keys=$TMP/key"
 	keep
 	starts
-	sleep 20
+	sleep 10
+	kill -STOP "$keeper" "$(guard_of "$keeper")"
+	echo pause >"$(hooks 1)"
+	sleep 10
 	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence"
 }
 

@@ -37,7 +37,7 @@ story() {
 
 story refused lives "wrong arguments, missing rights and a group without a key are refused"
 story spared lives "no panic while the keeper or its guard can stop the service"
-story alone lives "no panic at the only voter, which rests"
+story alone lives "no panic at the only voter, even if its lease expires"
 story cut panics "keeper and guard stand still, and the node is cut off"
 story paused panics "the module's own thread stands still, too"
 story again panics "the node leads again, in a later term"
