@@ -107,6 +107,7 @@ etcd() {
 	local name
 	make -s build/raft-etcd-solo
 	for name in same password connections formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
+	for name in protocols tls operations overload; do tap_include $name tests/etcd/$name.py build/raft-etcd-solo; done
 	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
 	[ "$TIER" = long ] || return 0
 	$lab/deps.sh bench
@@ -114,6 +115,12 @@ etcd() {
 	suite tests/etcd/scale.py build/raft-etcd-plain
 	suite tests/etcd/same.sh
 	suite tests/etcd/patroni.sh um
+}
+
+etcd_nodes() {
+	suite tests/etcd/machines.sh nodes_admin
+	suite tests/etcd/machines.sh kubernetes
+	! has_headers llhttp newest || tap_include llhttp tests/etcd/llhttp.sh
 }
 
 # Below the long tier, the inputs are the same in each run.
