@@ -6,4 +6,4 @@ $(B)/standin.so: tests/tools/standin.c uapi/linux/raft.h
 
 tools: $(B)/raftmklog
 $(call program,raftmklog,plain,tests/tools/raftmklog.c $(STORE_SRC) $(TEXT_SRC))
-$(call program,serial-nic,plain,tests/tools/serial_nic.c,-lsodium)
+$(call program,file-nic,plain,tests/tools/file_nic.c)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# shellcheck disable=SC2016 # the guests expand their commands
+# shellcheck disable=SC2016,SC2317 # the guests expand their commands; must calls the functions
 # deb-cluster.sh - the life of a cluster, with the packages of deb.sh on fresh Debian systems with
 # systemd. Each machine is a User-mode Linux with its own kernel and disk. TAP on stdout.
 set -u
@@ -27,19 +27,17 @@ make_image() {
 	install -m 755 tests/tools/deb-init.sh "$root/lab"
 	printf '%s\n' '[Service]' 'ExecStart=/lab' >"$root/etc/systemd/system/lab.service"
 	ln -s /etc/systemd/system/lab.service "$root/etc/systemd/system/multi-user.target.wants/"
-	mke2fs -q -t ext4 -d "$root" "$tmp/image" 1G && : >"$tmp/wire" && make -s build/serial-nic
+	mke2fs -q -t ext4 -d "$root" "$tmp/image" 1G && touch "$shared"/wire{1..4} && make -s build/file-nic
 }
 
-# The file "wire" is the hub between the serial lines: see serial_nic.c.
 power_on() {
-	local i unit words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top ssl1=fd:7,fd:8"
-	for unit in getty.target e2scrub_reap.service {apt-daily{,-upgrade},dpkg-db-backup,fstrim}.timer; do
+	local i unit words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top"
+	for unit in getty.target e2scrub_reap.service {apt-daily{,-upgrade},dpkg-db-backup,fstrim,systemd-tmpfiles-clean}.timer; do
 		words+=" systemd.mask=$unit"
 	done
 	for i; do
 		tools/lab/um.sh -m 256 -t 900 --disk "$tmp/disk$i" --append "$words" \
-			tests/tools/deb-cluster-guest.sh "$i" "$shared" >"$tmp/console$i" 2>&1 \
-			7< <(tail -n 0 -f --pid=$$ "$tmp/wire") 8> >(grep -a --line-buffered . >>"$tmp/wire") &
+			tests/tools/deb-cluster-guest.sh "$i" "$shared" >"$tmp/console$i" 2>&1 &
 		guests[i]=$!
 	done
 }
@@ -64,7 +62,7 @@ shut_down() {
 
 # on 'I...' COMMANDS: runs them on these machines at the same time.
 on() {
-	local i job status=0 end=$((SECONDS + 200))
+	local i job status=0 end=$((SECONDS + 120))
 	jobs=$((jobs + 1))
 	for i in $1; do echo "$2" >"$shared/new" && mv "$shared/new" "$shared/$i.$jobs.job"; done
 	for i in $1; do
@@ -86,7 +84,7 @@ new_machines() {
 eventually() { echo "until $1; do [ \$SECONDS -lt 60 ]; sleep 0.5; done"; }
 
 # writes I PREFIX: each acknowledged command is added to the file "acknowledged".
-writes() { on "$1" "for c in $2-{1..50}; do echo \$c >/dev/raft; echo \$c; done" >>"$tmp/acknowledged"; }
+writes() { on "$1" "for c in $2-{1..25}; do echo \$c >/dev/raft; echo \$c; done" >>"$tmp/acknowledged"; }
 all_have_everything() {
 	local i
 	for i; do
@@ -118,6 +116,11 @@ must "node4 commits" writes 4 replaced
 must "three voters have every command again" all_have_everything 2 3 4
 
 must "node3: backup" on 3 'raftctl backup demo demo.backup'
+must "node4: the nightly backup is off by default, and works" on 4 '
+	[ "$(systemctl is-enabled raft-backup@demo.timer)" = disabled ]
+	systemctl enable --now raft-backup@demo.timer
+	systemctl start raft-backup@demo.service
+	cp /var/backups/raft/demo.*.backup nightly.backup'
 power_cut 2 3 4
 rm "$tmp"/disk? "$shared/token"
 must "all are destroyed, and three new machines install the packages" new_machines 1 2 3
@@ -125,6 +128,9 @@ must "node1: restore" on 1 'raftctl restore demo demo.backup >new-token'
 must "node2 and node3: join the restored group" on '2 3' 'raftctl join demo node1 --token-file new-token'
 must "the restored group commits" writes 2 restored
 must "three new voters have every acknowledged command" all_have_everything 1 2 3
+must "the nightly backup is complete too" on 3 '
+	raftctl restore nightly nightly.backup
+	diff <(raftctl tail nightly --no-follow) <(raftctl tail demo --no-follow | grep -v ^restored)'
 
 must "a group with a witness" on 1 'raftctl create small --log-size 1M >small-token'
 must "... which joins" on 2 'raftctl join small node1 --witness <small-token'
@@ -151,7 +157,15 @@ must "a unit without a configuration fails once" on 1 '
 	[ "$(systemctl show -P NRestarts raft@missing)" = 0 ]'
 must "raft-metrics works without node_exporter" on 1 'systemctl start raft-metrics'
 must "raftctl --version names the module" on 1 'raftctl --version | grep -F "raft.ko $(cat /sys/module/raft/version) is loaded"'
-must "raft-etcd starts" on 1 "apt-get install -y $packages/raft-etcd_*.deb; systemctl enable --now raft-etcd@late"
+must "raft-etcd starts its group, and becomes ready" on 1 '
+	ready() (
+		exec 3<>/dev/tcp/127.0.0.1/2379 && printf "GET /readyz HTTP/1.0\r\n\r\n" >&3 &&
+			read -r -t 9 _ code _ <&3 && [ "$code" = 200 ]
+	)
+	apt-get install -y '"$packages"'/raft-etcd_*.deb
+	systemctl stop raft@late
+	systemctl enable --now raft-etcd@late
+	'"$(eventually ready)"
 must "reinstalling raft-etcd restarts it" on 1 '
 	old=$(systemctl show -P MainPID raft-etcd@late)
 	[ "$old" != 0 ]
