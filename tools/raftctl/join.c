@@ -102,9 +102,16 @@ static int token_check(const struct join *j)
 
 static int credentials_read(struct join *j)
 {
-	if (j->text && !j->args.token_file && !(j->managed && lacks_key_file(&j->conf)))
+	bool lacks_keys = lacks_key_file(&j->conf);
+
+	if (!j->text || j->args.token_file || (j->managed && lacks_keys))
+		return setup_token_read(j->args.token_file, &j->token) ?: token_check(j);
+	if (!lacks_keys || j->args.replace || j->args.role == RAFT_JOIN_WITNESS)
 		return setup_token_from_conf(&j->conf, &j->token);
-	return setup_token_read(j->args.token_file, &j->token) ?: token_check(j);
+	/* A node that is already running needs no key file. */
+	j->token.group_id = j->conf.group_id;
+	j->token.port = j->conf.listen.port;
+	return CTL_OK;
 }
 
 static int addresses_read(struct join *j)

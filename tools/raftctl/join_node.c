@@ -138,8 +138,8 @@ static int keys_provide(const struct join *j, struct node *n)
 {
 	char path[PATH_MAX];
 
-	if (!*n->conf.keys || raft_conf_keys(&n->conf, n->conf.node, path, sizeof(path)) ||
-	    !access(path, F_OK))
+	if (!*n->conf.keys || !j->token.ring.n ||
+	    raft_conf_keys(&n->conf, n->conf.node, path, sizeof(path)) || !access(path, F_OK))
 		return CTL_OK;
 	memcpy(n->new_keys, path, sizeof(path));
 	return setup_keys_write(path, &j->token.ring);
@@ -272,6 +272,21 @@ static int node_resume(const struct join *j)
 	return CTL_FAILED;
 }
 
+/* A node that was removed while it was unreachable still believes that it is a member. */
+static int discover_unless_removed(struct join *j)
+{
+	const char *name = j->conf.name;
+	struct ctl_snapshot snap;
+	int code = ctl_look(name, &snap) ?: join_discover(j);
+
+	if (code || !j->group.n || join_member(&j->group, j->conf.node) || snap.st.reach ||
+	    !(snap.st.state & (RAFT_STATUS_MEMBER | RAFT_STATUS_REMOVED)))
+		return code;
+	ctl_warn("%s: node %u was removed from the group.  To join again, run raftctl down %s, and move its configuration, log and snapshots away",
+		 name, j->conf.node, name);
+	return CTL_FAILED;
+}
+
 /* Join with a file that has Node and Listen: a hand-written one, or that of an earlier attempt. */
 int join_as_configured_node(struct join *j)
 {
@@ -282,7 +297,7 @@ int join_as_configured_node(struct join *j)
 
 	j->via = j->host.address[0];
 	if (!code && (j->managed || replaces || j->host.n > 1 || j->args.role == RAFT_JOIN_WITNESS))
-		code = join_discover(j);
+		code = discover_unless_removed(j);
 	if (!code && replaces)
 		code = join_remove_replaced(j);
 	if (code || !j->managed)

@@ -83,9 +83,19 @@ static bool is_blank(int fd)
 	return !raft_ioc_status(fd, &st, NULL) && !st.last && !st.snapshot;
 }
 
+/* With a hand-written file, the timeout does not include the start of the node. */
+static uint32_t time_left(const struct join *j)
+{
+	uint64_t spent = j->managed ? (raft_clock_ns() - j->started_ns) / RAFT_NS_PER_MS : 0;
+
+	if (!j->args.timeout_ms)
+		return RAFT_WAIT_FOREVER;
+	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
+}
+
 static int membership_await(int fd, struct join *j, bool may_change_id)
 {
-	uint32_t left = j->args.timeout_ms ?: RAFT_WAIT_FOREVER, ms = REPORT_MS;
+	uint32_t left = time_left(j), ms = REPORT_MS;
 	bool begun = false, under_way;
 	struct raft_ioc_join result;
 	int ret;

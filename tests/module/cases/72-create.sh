@@ -51,7 +51,7 @@ t_join_replace() {
 	refused 1 'node 1 is still running' joins 4 --replace 1
 	refused 1 'no node 33 to replace' joins 4 --replace 33
 	untouched 4
-	crash 1
+	pull 1
 	via=10.77.0.2 joins 4 --replace 1
 	via=10.77.0.2 joins 4 --replace 1
 	members_are 2 "2 voter 3 voter 4 voter"
@@ -61,6 +61,10 @@ t_join_replace() {
 	via=10.77.0.4 joins 3 --replace 3
 	members_are 2 "2 voter 4 voter 5 voter"
 	has_log 3 one
+	# The replaced machine returns after the leader has stopped telling it.
+	sleep 11
+	mend 1
+	via=10.77.0.2 refused 1 'node 1 was removed' joins 1
 }
 t "join --replace replaces a dead leader or follower, but no running node" t_join_replace 4
 
