@@ -37,6 +37,7 @@ struct bad {
 #define NOPEER	"has no [Peer]: correct Node.  " \
 	"To join a running group, delete Node and run raftctl join NAME HOST\n"
 #define HOST	", but the kernel cannot resolve host names, expected "
+#define HIDDEN	"\"(hidden: it looks like a secret key)\""
 #define SECRET	"FQyrKkeEmCN0yQ1sUvn3c0ZpR+7vWl/8hT2aXbJdG4o="
 #define A10	"aaaaaaaaaa"
 #define OUT	", which is out of range, expected "
@@ -75,8 +76,8 @@ static const struct bad bad[] = {
 	  "t:2: Id is \"??1\", expected " ID64 "\n"
 	  "t:2: column 5 has a no-break space: delete it\n" },
 	{ "a pasted key is not printed", 0, G P1 SECRET "\n",
-	  "t:5: unknown setting \"(hidden: it looks like a secret key)\" in [Peer]"
-	  ", expected Id, Address, Learner or Witness\n" },
+	  "t:5: unknown setting " HIDDEN
+	  " in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "unknown key in [Peer]", 0, G P1 "Port = 1\n",
 	  "t:5: unknown setting \"Port\" in [Peer], expected Id, Address, Learner or Witness\n" },
 	{ "key twice", 0, G "Node = 1\nnode = 1\n" P1,
