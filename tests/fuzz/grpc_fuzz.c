@@ -17,7 +17,7 @@
 int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
 
 struct daemon etcd;
-const char program_version[] = "";
+const char *const program_version = "";
 
 static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0";
 static const char *const methods[] = {

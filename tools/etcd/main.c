@@ -16,7 +16,7 @@
 #define DRAIN_MS	(REQUEST_MS + 1000)
 
 struct daemon etcd;
-const char program_version[] = RAFT_VERSION;
+const char *const program_version = RAFT_VERSION;
 
 static _Atomic int stop_signal;
 

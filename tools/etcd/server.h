@@ -38,7 +38,7 @@ static inline bool bytes_are(struct bytes b, const char *text)
 }
 
 /* main.c */
-extern const char program_version[];
+extern const char *const program_version;
 
 /* options.c */
 enum tls_file { TLS_CERT, TLS_KEY, TLS_CA, TLS_CRL, TLS_FILES };

@@ -28,3 +28,15 @@ t_etcd_refused() {
 	refused 1 "no such group" ns 1 "$RAFT_TOOLS/raft-etcd" --group other
 }
 t "raft-etcd: a group that it cannot use is refused" t_etcd_refused 1
+
+t_etcd_wait() {
+	ns 1 "$RAFT_TOOLS/raft-etcd" --group demo --wait 2>"$TMP/daemon" &
+	until_true grep -q waiting "$TMP/daemon" || fail "it does not wait: $(cat "$TMP/daemon")"
+	sleep 3
+	cluster demo 1
+	until_true grep -q serves "$TMP/daemon" || fail "it does not start: $(cat "$TMP/daemon")"
+	is "$(grep -c waiting "$TMP/daemon")" 1 "messages while the group was down"
+	raft_down demo 1
+	until_true grep -q "demo was stopped" "$TMP/daemon" || fail "it gives no reason: $(cat "$TMP/daemon")"
+}
+t "raft-etcd: --wait waits for the group with one message" t_etcd_wait 1
