@@ -110,5 +110,7 @@ t_late_address() {
 	test -s "$TMP/etc/g.place"
 	STATE_DIRECTORY=$TMP/state2 ctl 2 up --boot "$TMP/g.conf"
 	ctl 1 --version | grep -Fx "raft.ko $(cat /sys/module/raft/version) is loaded"
+	install <(printf '#!/bin/sh\necho 9.9\n') "$TMP/modinfo"
+	PATH=$TMP:$PATH ctl 1 --version | grep 'raft.ko 9.9 is installed, but not loaded: .*rmmod'
 }
 t "a start at boot waits for its address, and ignores another node's note" t_late_address 2

@@ -309,7 +309,7 @@ t_ctl_set() {
 	refused 1 'is for group' ctl 1 sync "$RAFT_DIR/s/g.conf"
 	sed '/Id = 3/,$d' "$RAFT_DIR/g.conf" | sed '$d' >"$RAFT_DIR/s/g.conf"
 	ctl 1 sync "$RAFT_DIR/s/g.conf" 2>"$TMP/err"
-	grep -q 'members are not those' "$TMP/err" || fail "sync did not tell: $(cat "$TMP/err")"
+	grep -q 'list has changed' "$TMP/err" || fail "sync did not tell: $(cat "$TMP/err")"
 	ctl 2 propose -g g x >/dev/null
 	same_logs g 1 2 3
 }
