@@ -86,21 +86,34 @@ static int take_through_spool(struct backup_job *job, const char *group, const s
 	return code;
 }
 
+static bool is_stderr(int fd)
+{
+	struct stat st, err;
+
+	return !fstat(fd, &st) && !fstat(STDERR_FILENO, &err) &&
+	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
+}
+
 static int backup(struct backup_job *job, const char *group, const char *path)
 {
 	struct output out;
 	FILE *summary;
+	bool quiet;
 	int code;
 
 	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?: output_open(&out, path);
 	if (code)
 		return code;
+	/* With nohup or 2>&1 the summary would follow the backup, and invalidate it. */
+	quiet = is_stderr(out.fd);
 	job->file = out.fd;
 	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);
 	code = output_close(&out, code);
 	if (code)
 		return code;
 	ctl_changed();
+	if (quiet)
+		return CTL_OK;
 	summary = out.is_file ? stdout : stderr;
 	fputs("backed up ", summary);
 	backup_describe(summary, &job->info);

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "create.h"
+#include "format/snapshot_head.h"
 #include "logfile.h"
 #include "setup.h"
 
@@ -33,7 +34,21 @@ struct creation {
 	bool new_key;
 };
 
-/* Remove the storage of an interrupted attempt, unless another group has used the log since. */
+/* Is the file missing, still without a header, or a snapshot of this group? */
+static bool snapshot_is_of(const char *path, uint64_t group_id)
+{
+	struct raft_snapshot_head_le head = { };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t len;
+
+	if (fd < 0)
+		return errno == ENOENT;
+	len = read(fd, &head, sizeof(head));
+	close(fd);
+	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
+}
+
+/* Remove the storage of an interrupted attempt, unless another group has used it since. */
 static void draft_discard(const struct creation *c)
 {
 	char text[1024] = "";
@@ -47,7 +62,9 @@ static void draft_discard(const struct creation *c)
 	len = fread(text, 1, sizeof(text), in);
 	fclose(in);
 	raft_conf_init(&draft, c->conf.name);
-	if (raft_conf_parse(&draft, c->draft_path, text, len, 0, stderr))
+	if (raft_conf_parse(&draft, c->draft_path, text, len, 0, stderr) ||
+	    !snapshot_is_of(c->storage.path[1], draft.group_id) ||
+	    !snapshot_is_of(c->storage.path[2], draft.group_id))
 		return;
 	fd = open(c->storage.path[0], O_RDONLY | O_CLOEXEC);
 	if (fd < 0 ? errno == ENOENT : !lseek(fd, 0, SEEK_END) || ctl_identity_is(fd, 0, 0) ||
@@ -69,6 +86,9 @@ static int name_claim(const struct creation *c)
 	if (ctl_group_runs(name)) {
 		ctl_warn("%s: already running: choose another name, or run raftctl down %s first",
 			 name, name);
+		if (!access(c->draft_path, F_OK))
+			ctl_warn("%s: an earlier attempt was interrupted, and the next one deletes its log.  If clients have written since, run raftctl backup first",
+				 name);
 		return CTL_FAILED;
 	}
 	draft_discard(c);

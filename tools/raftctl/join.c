@@ -26,10 +26,25 @@ static bool describes_node(const struct raft_conf *conf)
 	return conf->node && conf->listen_line && !conf->n_peers;
 }
 
+/* The next boot follows the file, so an override would leave the node with two logs or two ids. */
+static int overrides_check(const struct join *j)
+{
+	const char *given = j->args.up.log;
+	char log[PATH_MAX];
+
+	if (j->args.node && j->args.node != j->conf.node)
+		return ctl_usage("%s: Node differs from --node: omit the option", j->path);
+	if (given && !raft_conf_log(&j->conf, j->conf.node, log, sizeof(log)) && strcmp(given, log))
+		return ctl_usage("%s: Log differs from --log: omit the option", j->path);
+	return CTL_OK;
+}
+
 static int conf_read(struct join *j)
 {
 	free(j->text);
 	if (raft_conf_load_text(&j->conf, j->path, 0, &j->text, stderr))
+		return CTL_USAGE;
+	if (j->managed && describes_node(&j->conf) && overrides_check(j))
 		return CTL_USAGE;
 	j->conf.node = j->args.node ?: j->conf.node;
 	return CTL_OK;

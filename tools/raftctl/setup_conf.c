@@ -8,6 +8,7 @@
 #include "ctl.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -86,7 +87,38 @@ static void base_print(FILE *out, const struct setup_conf *c)
 	}
 }
 
-/* Generate the @text for @path and parse it into @conf.  The caller always frees @text. */
+/*
+ * A token does not name its group, so a machine could join again under another name.  Its node
+ * would then have two logs, and the next boot might start the older one.
+ */
+static int duplicate_check(const struct raft_conf *conf)
+{
+	FILE *quiet = fopen("/dev/null", "we");
+	struct raft_conf other;
+	glob_t files = { };
+	int code = CTL_OK;
+
+	if (!quiet)
+		return setup_error("/dev/null", errno);
+	glob(RAFT_CONF_DIR "/*.conf", 0, NULL, &files);
+	for (size_t i = 0; !code && i < files.gl_pathc; i++) {
+		if (raft_conf_load(&other, files.gl_pathv[i], 0, quiet) ||
+		    other.group_id != conf->group_id || !strcmp(other.name, conf->name) ||
+		    raft_conf_node(&other, quiet) || other.node != conf->node)
+			continue;
+		ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or stop that node and move its configuration, log and snapshots away",
+			 conf->name, conf->node, files.gl_pathv[i]);
+		code = CTL_FAILED;
+	}
+	globfree(&files);
+	fclose(quiet);
+	return code;
+}
+
+/*
+ * Generate the @text for @path and parse it into @conf.  Fails if another file describes the same
+ * node.  The caller always frees @text.
+ */
 int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_conf *conf,
 		     char **text)
 {
@@ -111,7 +143,9 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 	if (fclose(out))
 		return setup_error(path, ENOMEM);
 	raft_conf_init(conf, c->name);
-	return raft_conf_parse(conf, path, *text, len, 0, stderr) ? CTL_USAGE : CTL_OK;
+	if (raft_conf_parse(conf, path, *text, len, 0, stderr))
+		return CTL_USAGE;
+	return duplicate_check(conf);
 }
 
 int setup_log_size_parse(const char *text, uint64_t *bytes)

@@ -133,21 +133,31 @@ static void echo_restore_and_die(int sig)
 	raise(sig);
 }
 
+/* Also the handler of SIGCONT, because the shell turns the echo on after Ctrl-Z. */
+static void echo_disable(int sig)
+{
+	struct termios hidden = saved_terminal;
+
+	(void)sig;
+	hidden.c_lflag = (hidden.c_lflag & ~ECHO) | ECHONL;
+	tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+}
+
 static int token_prompt(struct setup_token *token)
 {
 	const struct sigaction restore = { .sa_handler = echo_restore_and_die,
 					   .sa_flags = SA_RESETHAND };
-	struct termios hidden = saved_terminal;
 	struct sigaction interrupt, terminate;
 	int code;
 
 	sigaction(SIGINT, &restore, &interrupt);
 	sigaction(SIGTERM, &restore, &terminate);
-	hidden.c_lflag = (hidden.c_lflag & ~ECHO) | ECHONL;
-	tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+	signal(SIGCONT, echo_disable);
+	echo_disable(0);
 	fputs("Token: ", stderr);
 	fflush(stderr);
 	code = token_scan(stdin, "stdin", 1, token);
+	signal(SIGCONT, SIG_DFL);
 	/* Discard the rest of a bad paste, which would otherwise end up in the shell's history. */
 	tcsetattr(STDIN_FILENO, code ? TCSAFLUSH : TCSANOW, &saved_terminal);
 	sigaction(SIGINT, &interrupt, NULL);
