@@ -250,7 +250,7 @@ static const char *join_refused(int error)
 	case -EAGAIN:
 		return "refused for now: the leader is too new";
 	case -EEXIST:
-		return "refused: another node has this id, or this one is a learner already, or has another role";
+		return "refused: another node has this id, or this one is a learner already";
 	case -EACCES:
 		return "refused: the node that was asked lets nobody in (Join = off)";
 	case -EINVAL:

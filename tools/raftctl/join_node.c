@@ -89,9 +89,11 @@ static int id_choose(struct join *j, struct raft_ioc_member *self)
 
 	if (old && old->id != args->replace)
 		return id_reclaim(j, old, &self->id);
-	if (!args->node && !j->group.n)
-		return ctl_usage("%s: node %u runs a version that cannot assign a node id: choose an unused one with --node",
-				 j->conf.name, j->group.sender);
+	if (!args->node && !j->group.n) {
+		ctl_warn("%s: node %u runs a version that cannot assign a node id: choose an unused one with --node",
+			 j->conf.name, j->group.sender);
+		return CTL_USAGE;
+	}
 	if (!args->node && j->group.highest_id >= UINT32_MAX - 1)
 		return ctl_usage("%s: the highest node id is in use: choose another with --node",
 				 j->conf.name);

@@ -121,6 +121,11 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 	j->id_taken = may_change_id && ret == -EEXIST && is_blank(fd);
 	if (j->id_taken)
 		return CTL_FAILED;
+	if (ret == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd)) {
+		ctl_warn("%s: this node has another role: remove it before it joins as a witness",
+			 j->conf.name);
+		return CTL_FAILED;
+	}
 	/* The member has failed or left, but it had already forwarded the request. */
 	if (begun && (ret == -EIO || ret == -ENOTCONN))
 		result.outcome = RAFT_OUTCOME_UNKNOWN;

@@ -82,9 +82,11 @@ int setup_address_parse(const char *text, uint16_t port, struct raft_ioc_member 
 
 	if (ret == -ENODEV)
 		return ctl_usage("--address is \"%s\": " CTL_NO_INTERFACE, text);
-	if (ret)
-		return ctl_usage("--address is \"%s\", expected an IP address of this machine, such as 192.0.2.1 or [fd00::1]:7001",
-				 text);
+	if (ret) {
+		ctl_warn("--address is \"%s\", expected an IP address of this machine, such as 192.0.2.1 or [fd00::1]:7001",
+			 text);
+		return CTL_USAGE;
+	}
 	fd = socket(m->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return setup_error(text, errno);
@@ -123,9 +125,11 @@ int setup_host_resolve(const char *text, uint16_t port, struct setup_host *host)
 		return ctl_usage("\"%s\": " CTL_NO_INTERFACE, text);
 	/* The resolver would accept a mistyped address such as 10.0.1. */
 	if (strspn(text, "0123456789.") >= len || len >= sizeof(name) ||
-	    (text[len] && raft_u64_parse(text + len + 1, &number)) || !number || number > 65535)
-		return ctl_usage("\"%s\", expected HOST[:PORT] of a member, such as node1 or 192.0.2.1:7000",
-				 text);
+	    (text[len] && raft_u64_parse(text + len + 1, &number)) || !number || number > 65535) {
+		ctl_warn("\"%s\", expected HOST[:PORT] of a member, such as node1 or 192.0.2.1:7000",
+			 text);
+		return CTL_USAGE;
+	}
 	snprintf(name, sizeof(name), "%.*s", (int)len, text);
 	return name_resolve(name, number, host);
 }
