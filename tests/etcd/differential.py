@@ -122,6 +122,8 @@ class Pair:
     def send(self, path, body):
         clients = self.random.choice(self.protocols)
         responses = [client.request("/v3/" + path, body) for client in clients]
+        if responses[1][1].get("code") == 9:
+            responses[1] = (412, responses[1][1])  # Debian 13's gateway answers 400
         if path == "maintenance/alarm":
             responses[1][1].pop("header", None)  # new in etcd 3.5
         status, response = equal([path, body], responses)

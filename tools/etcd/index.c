@@ -130,9 +130,11 @@ static void count_subtree(void *count, const struct key *root)
 int64_t keys_count(struct store *s, struct bytes key, struct bytes end, int64_t revision)
 {
 	int64_t count = 0;
+	const struct key_walk w = {
+		key, end, revision, .visit = count_key, .subtree = count_subtree, .context = &count
+	};
 
-	keys_walk(s, &(struct key_walk){ key, end, revision, .visit = count_key,
-					 .subtree = count_subtree, .context = &count });
+	keys_walk(s, &w);
 	return count;
 }
 
@@ -153,8 +155,11 @@ static void oldest_subtree(void *oldest, const struct key *root)
 struct version *keys_oldest(struct store *s, struct bytes key, struct bytes end)
 {
 	struct key *oldest = NULL;
+	const struct key_walk w = {
+		key, end, INT64_MAX,
+		.visit = oldest_key, .subtree = oldest_subtree, .context = &oldest
+	};
 
-	keys_walk(s, &(struct key_walk){ key, end, INT64_MAX, .visit = oldest_key,
-					 .subtree = oldest_subtree, .context = &oldest });
+	keys_walk(s, &w);
 	return oldest ? oldest->newest : NULL;
 }

@@ -127,9 +127,10 @@ static bool worker_read(struct worker *w)
 static void worker_turn(struct worker *w)
 {
 	if (w->call && (!w->call->stream || worker_read(w))) {
+		struct response r = { &encoded_message, &w->response, w->report.failure };
+
 		if (w->call->stream)
-			call_respond(w->call, (struct response){ &encoded_message, &w->response,
-								 w->report.failure });
+			call_respond(w->call, r);
 		call_free(w->call);
 		w->call = NULL;
 		buffer_free(&w->response);

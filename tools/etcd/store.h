@@ -66,6 +66,7 @@ struct key {
 	struct node node;
 	int64_t live, changed;
 	struct key *oldest;
+
 	LIST_ENTRY(key) of_lease;
 	struct lease *lease;
 	struct version *newest;
@@ -82,6 +83,7 @@ struct key {
  */
 struct lease {
 	struct node node;
+
 	TAILQ_ENTRY(lease) next;
 	struct lease_keys keys;
 	int64_t id, ttl, until, n_keys;

@@ -105,9 +105,11 @@ static bool compare_holds(struct store *s, const struct compare *c)
 {
 	const struct key_value missing = {};
 	struct comparison comparison = { c };
+	const struct key_walk w = {
+		c->key, c->range_end, INT64_MAX, .visit = compare_key, .context = &comparison
+	};
 
-	if (!keys_walk(s, &(struct key_walk){ c->key, c->range_end, INT64_MAX,
-					      .visit = compare_key, .context = &comparison }))
+	if (!keys_walk(s, &w))
 		return false;
 	return comparison.found || (c->target != TARGET_VALUE && kv_is(c, &missing));
 }
@@ -207,9 +209,11 @@ static struct delete_answer *delete_run(struct store *s, const struct delete_ran
 					struct arena *a)
 {
 	struct deletion deletion = { s, arena_get(a, sizeof(*deletion.answer)), a, d->prev_kv };
+	const struct key_walk w = {
+		d->key, d->range_end, INT64_MAX, .visit = delete_key, .context = &deletion
+	};
 
-	keys_walk(s, &(struct key_walk){ d->key, d->range_end, INT64_MAX, .visit = delete_key,
-					 .context = &deletion });
+	keys_walk(s, &w);
 	s->count.deletes++;
 	return deletion.answer;
 }

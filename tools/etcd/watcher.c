@@ -29,6 +29,7 @@ struct watcher {
 	struct trigger trigger;
 	struct watch cursor;
 	struct watch_stream *owner;
+
 	TAILQ_ENTRY(watcher) of_stream, by_age;
 	int64_t id, start_revision, sent_at;
 	bool is_pending, wants_progress;
