@@ -244,8 +244,12 @@ static void downgrade(void)
 	apply(put("b", "1", 0));
 	apply((struct command){ .op = both });
 	ok(s.last == 3 && has("b", "2"), "a transaction deletes an open range and puts into it");
+	watch_init(&cursor, &s, &(struct watch_create){ bytes_of("b"), .start_revision = 3 });
+	cursor.passed = 1;
 	apply(compact(s.revision));
 	apply((struct command){ .format = FORMAT_FIRST });
+	watch_rescan(&cursor, s.revision);
+	ok(watch_next(&s, &cursor, &memory, &(int64_t){ 9 }), "a watch survives a downgrade");
 	ok(s.last - s.first == 1 && has("b", "2"), "a downgrade keeps one version per revision");
 	apply((struct command){ .op = both });
 	ok(o.is_void, "a command of the second format is then void");

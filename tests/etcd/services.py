@@ -108,6 +108,22 @@ def watches(g):
        "a watch without a key sees only the smallest key")
 
 
+def fragments(g):
+    for n in range(3):
+        g[1].put(f"f{n}", "x" * 600000)
+    client = GrpcClient(*g[1].address)
+    stream = client.watch(key=b64("f"), range_end=b64("g"), prev_kv=True, fragment=True, watch_id=1)
+    stream.say(create_request={"key": b64("f0"), "watch_id": 2})
+    stream.say(create_request={"key": b64("f2"), "watch_id": 3})
+    assert all(stream.next()["result"]["created"] for _ in range(3))
+    g[1].delete("f", range_end=b64("g"))
+    stream.say(create_request={"key": b64("g"), "watch_id": 4})
+    ok("11" in "".join(stream.next()["result"]["watch_id"] for _ in range(5)),
+       "no other response comes between two fragments")
+    stream.close()
+    client.close()
+
+
 def progress(g):
     g.restart(3, "--watch-progress-notify-interval 100ms")
     client = GrpcClient(*g[3].address)
@@ -258,7 +274,7 @@ with Group(sys.argv[1], 3) as group:
     ok(int(group[1].call("maintenance/status")["dbSize"]) > 0,
        "the size of an empty store is not 0")
     assert group.stores_format(2)
-    for case in (locks, watches, progress, time_to_live, large_reads, alarms, restore, retention,
-                 quota):
+    for case in (locks, watches, fragments, progress, time_to_live, large_reads, alarms, restore,
+                 retention, quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
             case(group)

@@ -180,7 +180,9 @@ static void withdraw(struct bytes key, int64_t revision)
 
 	unchanged.key = arena_copy(&c->memory, key.data, key.len);
 	c->command.op = conditional(&c->memory, unchanged, delete_op(&c->memory, unchanged.key));
-	c->until = etcd.now + WITHDRAW_MS;
+	/* A daemon of the first format does not follow rule 1, so a late delete is risky. */
+	if (format_can_upgrade())
+		c->until = etcd.now + WITHDRAW_MS;
 	call_write(c);
 }
 

@@ -19,6 +19,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	static struct arena memory;
 	const struct record record = { c->index, c->term, { c->data, c->len }, c->part };
 	int64_t revision = etcd.store.revision;
+	uint64_t format = store_format(store);
 
 	(void)result;
 	arena_free(&memory);
@@ -32,6 +33,9 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 		triggers_reset(revision);
 		/* A daemon of the first format that joins later must not replay this entry. */
 		raftko_snapshot(etcd.replica);
+	} else if (store_format(store) < format) {
+		/* history_drop_shadowed() may have moved versions within their revision. */
+		triggers_reset(revision);
 	} else {
 		triggers_fire(store, revision);
 	}

@@ -61,10 +61,10 @@ void watch_note(struct watch *w, const struct version *v, size_t position)
 /* The history has changed without watch_note(), which was last called for revision @noted. */
 void watch_rescan(struct watch *w, int64_t noted)
 {
-	if (!w->backlog && w->revision <= noted) {
+	if (!w->backlog && w->revision <= noted)
 		w->revision = noted + 1;
+	if (!w->is_split)
 		w->passed = 0;
-	}
 	w->backlog = BACKLOG_UNKNOWN;
 }
 
@@ -124,6 +124,7 @@ struct watch_answer *watch_next(const struct store *s, struct watch *w, struct a
 	}
 	if (i >= s->last)
 		w->backlog = 0;
+	w->is_split = answer->fragment;
 	*budget -= bytes / BYTES_PER_COST;
 	answer->header = arena_get(a, sizeof(*answer->header));
 	answer->header->revision = w->backlog ? w->revision - !answer->fragment : s->revision;

@@ -15,13 +15,14 @@
  * @passed: versions of @revision that are behind the cursor
  * @backlog: events to send.  With BACKLOG_UNKNOWN, the history must be scanned to its end
  * @fragment: a large revision may be split into several responses
+ * @is_split: the last response was a fragment, and the rest of @revision must follow
  */
 struct watch {
 	struct bytes key, range_end;
 	int64_t revision;
 	size_t passed;
 	unsigned int backlog;
-	bool puts, deletes, prev_kv, fragment;
+	bool puts, deletes, prev_kv, fragment, is_split;
 };
 
 void watch_init(struct watch *w, const struct store *s, const struct watch_create *c);

@@ -53,6 +53,8 @@ struct watch_stream {
 static TAILQ_HEAD(, watch_stream) runnable = TAILQ_HEAD_INITIALIZER(runnable);
 static struct watcher_list notified = TAILQ_HEAD_INITIALIZER(notified);
 
+static void watcher_advance(struct watcher *w, int64_t *budget);
+
 static void set_runnable(struct watch_stream *ws, bool is_runnable)
 {
 	if (ws->is_runnable && !is_runnable)
@@ -75,7 +77,18 @@ static void requeue(struct watcher *w)
 	etcd.count.slow_watchers += !w->trigger.is_armed;
 	TAILQ_REMOVE(queue_of(w), w, of_stream);
 	w->is_pending = w->cursor.backlog;
-	TAILQ_INSERT_TAIL(queue_of(w), w, of_stream);
+	if (w->cursor.is_split)
+		TAILQ_INSERT_HEAD(queue_of(w), w, of_stream);
+	else
+		TAILQ_INSERT_TAIL(queue_of(w), w, of_stream);
+}
+
+/* Clients reassemble fragments per stream, so no other response may come between them. */
+static struct watcher *split_watcher(const struct watch_stream *ws)
+{
+	struct watcher *w = TAILQ_FIRST(&ws->pending);
+
+	return w && w->cursor.is_split ? w : NULL;
 }
 
 static void schedule(struct watcher *w)
@@ -207,6 +220,8 @@ void serve_watch(struct call *c)
 		TAILQ_INIT(&ws->pending);
 		c->stream->watching = ws;
 	}
+	while (!r->progress && (w = split_watcher(ws)))
+		watcher_advance(w, &(int64_t){ 1 });
 	if (r->create)
 		watch_create(ws, *r->create);
 	if (r->progress)
@@ -240,7 +255,7 @@ static void restart_progress_timer(struct watcher *w)
 	TAILQ_INSERT_TAIL(&notified, w, by_age);
 }
 
-/* Sends at most one response, and moves @w behind the other watches of its stream. */
+/* Sends at most one response, and requeues @w. */
 static void watcher_advance(struct watcher *w, int64_t *budget)
 {
 	struct header none = { .revision = NO_REVISION };
@@ -329,7 +344,8 @@ void watches_turn(void)
 	while ((w = TAILQ_FIRST(&notified)) && etcd.now - w->sent_at > settings.progress_ms) {
 		struct stream *s = w->owner->stream;
 
-		if (!w->is_pending && !is_future(w->start_revision) && !stream_congested(s))
+		if (!w->is_pending && !is_future(w->start_revision) && !split_watcher(w->owner) &&
+		    !stream_congested(s))
 			respond(s, &(struct watch_answer){ .watch_id = w->id });
 		restart_progress_timer(w);
 	}
