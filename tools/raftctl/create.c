@@ -67,8 +67,9 @@ static void draft_discard(const struct creation *c)
 	    !snapshot_is_of(c->storage.path[2], draft.group_id))
 		return;
 	fd = open(c->storage.path[0], O_RDONLY | O_CLOEXEC);
-	if (fd < 0 ? errno == ENOENT : !lseek(fd, 0, SEEK_END) || ctl_identity_is(fd, 0, 0) ||
-				       ctl_identity_is(fd, draft.group_id, draft.node))
+	if (fd < 0 ? errno == ENOENT :
+	    !lseek(fd, 0, SEEK_END) || ctl_identity_is(fd, 0, 0) ||
+	    ctl_identity_is(fd, draft.group_id, draft.node))
 		setup_storage_remove(&c->storage);
 	if (fd >= 0)
 		close(fd);
@@ -239,9 +240,11 @@ int create_group(const struct create_options *opt)
 	char name[RAFT_NAME_LEN], *text;
 	int code;
 
-	if (raft_conf_name(opt->name, name) || strcmp(name, opt->name))
-		return ctl_usage("invalid group name \"%s\": use up to %d letters, digits, '-', '_' or '.', without \".conf\"",
-				 opt->name, RAFT_NAME_LEN - 1);
+	if (raft_conf_name(opt->name, name) || strcmp(name, opt->name)) {
+		ctl_warn("invalid group name \"%s\": use up to %d letters, digits, '-', '_' or '.', without \".conf\"",
+			 opt->name, RAFT_NAME_LEN - 1);
+		return CTL_USAGE;
+	}
 	code = opt->address ? setup_address_parse(opt->address, SETUP_PORT, &c.self) :
 			      setup_address_detect(&c.self);
 	if (code)

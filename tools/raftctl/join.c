@@ -100,9 +100,11 @@ static int token_check(const struct join *j)
 	uint32_t i;
 	int code;
 
-	if (j->text && j->conf.group_id != j->token.group_id)
-		return ctl_usage("%s: the token is for another group than %s.  To leave the old group, run raftctl down %s, and move its configuration, key, log and snapshots away",
-				 j->conf.name, j->path, j->conf.name);
+	if (j->text && j->conf.group_id != j->token.group_id) {
+		ctl_warn("%s: the token is for another group than %s.  To leave the old group, run raftctl down %s, and move its configuration, key, log and snapshots away",
+			 j->conf.name, j->path, j->conf.name);
+		return CTL_USAGE;
+	}
 	if (lacks_key_file(&j->conf))
 		return CTL_OK;
 	code = ctl_keys_read(&j->conf, j->conf.node, &ring);
@@ -204,14 +206,19 @@ static int args_parse(struct join_args *args, int argc, char **argv)
 	int c, i;
 
 	/* Check this first: other errors would quote the token, or send it to a name server. */
-	for (i = 1; i < argc; i++)
-		if (setup_token_is_in(argv[i]))
-			return ctl_usage("join: other users can read a command line: use --token-file FILE, or paste the token at the prompt");
+	for (i = 1; i < argc; i++) {
+		if (setup_token_is_in(argv[i])) {
+			ctl_warn("join: other users can read a command line: use --token-file FILE, or paste the token at the prompt");
+			return CTL_USAGE;
+		}
+	}
 	while ((c = getopt_long(argc, argv, "n:l:t:", options, NULL)) != -1)
 		if (option_parse(args, c))
 			return CTL_USAGE;
-	if (optind + 2 != argc)
-		return ctl_usage("join: expected NAME or FILE, and the host name or ADDRESS:PORT of a member");
+	if (optind + 2 != argc) {
+		ctl_warn("join: expected NAME or FILE, and the host name or ADDRESS:PORT of a member");
+		return CTL_USAGE;
+	}
 	args->host = argv[optind + 1];
 	return CTL_OK;
 }
