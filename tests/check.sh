@@ -22,7 +22,7 @@ PARALLEL=(cases-sim build cases-vm histories mutants:full logwrites:full powerof
 	preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms)
 # These need the whole machine.
 SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long
-	{machines,fence-vms,nginx,demo}:long)
+	{machines,fence-vms,nginx,bench-hosts,demo}:long)
 
 TIER=quick only=() out=build/check lanes=$(nproc)
 for word; do

@@ -297,6 +297,7 @@ fence() { $suites/fence.sh; }
 fence_vms() { $suites/fence-vms.sh; }
 no_ipv6() { $suites/no-ipv6.sh; }
 machines() { $suites/machines.sh; }
+bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }
 
 demo() {
