@@ -74,7 +74,7 @@ tap_result $? "every file says its licence"
 cat $dir/spdx
 
 tap_include '' tests/documents.py
-tools/bench/headline.py --check
+tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null
 tap_result $? "figures in the documents are those on record"
 
 installed() { command -v "$1" >/dev/null || { tap_skip "$1" "not installed"; false; }; }

@@ -101,8 +101,6 @@ def build(site: Path, version: str) -> bool:
                                  "-d", f"{work}/doctrees", f"-Drelease={version}", source, site],
                                 stderr=subprocess.PIPE, encoding="utf-8", check=False)
     problems = sphinx.stderr.replace(f"{work}/", "").splitlines()
-    for plot in DOCS.glob("performance/*.svg"):
-        shutil.copy(plot, site / "performance")
     problems += sorted(dead_links(site))
     for problem in problems:
         print(problem, file=sys.stderr)

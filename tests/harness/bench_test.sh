@@ -9,29 +9,34 @@ cd "$(dirname "$0")/../.." || exit 2
 
 # counts MODULE SINGLE BATCH BATCH_WITH_KEY: what count_guest.sh prints for these instructions.
 counts() {
-	local format='{"module":"'$1'","key":%s,"threads":%s,"done":1000,"failed":0,"unknown":0,"elapsed_ns":%s000}\n'
+	local format='{"module":"'$1'","load":"%s","leader_ns":3000000,"done":1000,"failed":0,"unknown":0,"busy_ns":%s000}\n'
 	# shellcheck disable=SC2059
-	printf "$format" false 1 "$2" true 1 "$2" false 64 "$3" true 64 "$4"
+	printf "$format" 'single, memory' "$2" io_uring "$2" 'batch, memory' "$3" 'batch, memory, key' "$4"
 }
 # judged TOOLCHAIN TODAY RELEASED [OPTION]: three figures for each module. EDIT spoils the run.
 # shellcheck disable=SC2086
 judged() {
 	{ counts today $2; [ -z "$3" ] || counts v1 $3; } | sed "${EDIT:-}" >"$tmp/runs"
-	tools/bench/count_report.py "${4:---tap}" "$tmp/runs" "$tmp/record" "$1"
+	tools/bench/count_report.py ${4---tap} "$tmp/record" --runs "$tmp/runs" --toolchain "$1"
 }
 
 today='9000 1000 2000' released='9000 1100 2200' doubled='18000 2200 4400'
 accepts "count: a record is written" judged gcc-12 "$today" "$released" --record
 accepts "count: batches 2.9 % above the record" judged gcc-12 '9900 1029 2058' "$released"
-rejects "count: a batch 3.1 % above the record" 'not ok - batch of 64:' judged gcc-12 '9000 1031 2000' "$released"
-rejects "count: the same with a key" 'not ok - batch of 64, key:' judged gcc-12 '9000 1000 2062' "$released"
-rejects "count: the same in the table" 'more than 3 %' judged gcc-12 '9000 1031 2000' '' --
+rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged gcc-12 '9000 1031 2000' "$released"
+rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
+rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
+says "leader's thread  *3,000 .* met$"
+says '^io_uring / batch  *8.729 .* missed$'
+says '^raft-etcd.* not counted$'
+rejects "count: a page with other figures" 'differs' \
+	tools/bench/count_report.py "$tmp/record" --page Documentation/performance.rst
 rejects "count: both modules are slower" 'not ok' judged gcc-12 '18000 2000 4000' "$doubled"
 accepts "count: another compiler slows both modules" judged gcc-13 '18000 2000 4000' "$doubled"
 rejects "count: a better compiler hides a slower module" 'not ok' judged gcc-13 "$today" '9000 1000 2200'
 accepts "count: another compiler, and no released module" judged gcc-13 "$doubled" ''
 says 'SKIP .*gcc-12'
-rejects "count: a record without a released module" 'released' judged gcc-12 "$today" '' --record
+rejects "count: a record without a released module" 'released' judged gcc-13 "$today" '' --record
 EDIT=4d rejects "count: a load is missing" 'not counted' judged gcc-12 "$today" "$released"
 EDIT=d rejects "count: nothing was counted" 'not counted' judged gcc-12 "$today" "$released"
 EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals failed' judged gcc-12 "$today" "$released"

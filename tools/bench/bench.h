@@ -16,6 +16,10 @@
 
 #define BENCH_CLIENTS_MAX	4096u
 
+/* The displacements of two no-op instructions, by which profile_plugin.c recognizes a load. */
+#define BENCH_MARK_START	0x52414600
+#define BENCH_MARK_END		0x52414601
+
 /**
  * struct bench_args - the command line
  * @mode: first word
@@ -72,11 +76,13 @@ struct bench_result {
  * struct bench_pace - says when each request of a load is due
  * @args: count, seconds, rate
  * @begin_ns: when the first one was
+ * @idle_ns: bench_idle_ns() at that time
  * @next: number of the next one
  */
 struct bench_pace {
 	const struct bench_args *args;
 	uint64_t begin_ns;
+	uint64_t idle_ns;
 	atomic_uint_fast64_t next;
 };
 
@@ -86,6 +92,7 @@ int bench_options_read(int argc, char **argv, struct bench_args *args);
 /* pace.c */
 void bench_pace_start(struct bench_pace *pace, const struct bench_args *args);
 bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns);
+void bench_pace_end(const struct bench_pace *pace, struct bench_result *r);
 uint64_t bench_idle_ns(void);
 uint64_t bench_busy_ns(uint64_t idle_before_ns, uint64_t elapsed_ns);
 

@@ -1,15 +1,23 @@
 # SPDX-License-Identifier: GPL-2.0
 # raft-bench: latency and throughput of /dev/raft, of a disk and of UDP.
-# bench-peers: the same of etcd and libraft, with packages that only `make bench` installs.
+# bench-peers: the same of etcd and libraft, with packages that only the benchmarks install.
 
 bench_src = $(addprefix tools/bench/,$1 hist.c options.c pace.c report.c) $(IOC_SRC)
 $(call program,raft-bench,plain,$(call bench_src,raft-bench.c machine.c modes.c),-pthread)
-$(call program,bench-pipeline,plain,tools/bench/pipeline.c $(IOC_SRC) $(RAFTKO_DEVICE_SRC),-pthread -luring)
+$(call program,bench-pipeline,plain,$(call bench_src,pipeline.c) $(RAFTKO_DEVICE_SRC),-pthread -luring)
 $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c grpc.c),-lnghttp2)
+$(B)/bench-%.so: tools/bench/%.c
+	@mkdir -p $(@D)
+	$(COMPILER_plain) $(CPPFLAGS) -shared -fPIC -o $@ $<
 
 .PHONY: bench-peers bench count figures hold profile
 tools: $(B)/raft-bench
-bench-peers: $(B)/bench-libraft $(B)/bench-etcd
-bench count figures hold profile:
+bench-peers: $(B)/bench-libraft $(B)/bench-etcd $(B)/bench-realtime.so
+profile:
+	@tools/bench/count.sh --profile $(PARTS)
+count:
+	@tools/bench/count.sh $(PARTS)
+bench: $(B)/raft-bench
+bench figures hold:
 	@tools/bench/$@.sh

@@ -1,45 +1,81 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# count.sh - `make count`: counts the instructions for a commit in QEMU, and fails if a batch needs
-# more than the record allows. Documentation/performance/method.rst has the method.
+# count.sh - `make count`: counts the instructions for a commit in QEMU, says which goals are met,
+# and fails if a batch needs more than the record allows. Documentation/performance.rst has the method.
 #
-#   count.sh             prints a table
-#   count.sh --tap       prints TAP
-#   count.sh --record    writes the record anew, and its table in performance.rst
+#   count.sh [PART...]             prints the tables
+#   count.sh --record [PART...]    also updates the record, and its tables in performance.rst
+#   count.sh --profile [PART...]   also prints the instructions by function (make profile)
+#   count.sh --tap                 counts the guard, and prints TAP
+#
+#   guard     batches and single commands, with and without a key
+#   module    the guard, io_uring, libraftko, and no segmentation offload
+#   libraft   libraft, and raft.ko on disks
+#   etcd      raft-etcd and etcd
+#
+# The default is the last three. KO=FILE counts another build of the module.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
 cd "$LAB/../.."
 # shellcheck source=tests/released/versions.sh
 . tests/released/versions.sh
-[[ $* =~ ^(|--tap|--record)$ ]] || die "usage: count.sh [--tap|--record]"
+# shellcheck source=tools/bench/etcd.sh
+. tools/bench/etcd.sh
 record=Documentation/performance/count.json out=build/count
+mode='' packages=(build vm) programs=(build/{raftctl,raft-bench}) vm=(-m 512)
 
-tools/lab/deps.sh build vm >&2
+case ${1:-} in
+--tap) mode=$1; set -- guard ;;
+--record | --profile) mode=$1; shift ;;
+esac
+[ $# != 0 ] || set -- module libraft etcd
+for part; do
+	case $part in
+	guard) ;;
+	module) programs+=(build/bench-pipeline) ;;
+	libraft) programs+=(build/{bench-libraft,bench-realtime.so}) packages+=(bench) vm=(-m 1536) ;;
+	etcd) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
+	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|libraft|etcd]..." ;;
+	esac
+done
+if [ "$mode" = --profile ]; then
+	programs+=(build/bench-profile_plugin.so)
+	vm+=(--plugin "build/bench-profile_plugin.so,out=$out/blocks")
+fi
+
+tools/lab/deps.sh "${packages[@]}" >&2
 use_ccache
-make -s build/raftctl build/raft-bench >&2
+make -s "${programs[@]}" >&2
 rm -rf $out
 mkdir -p $out
-
-ko=$(tools/lab/module.sh stock)
+cp "${programs[@]}" $out
+ko=${KO:-$(tools/lab/module.sh stock)}
 strip -g -o $out/today.ko "$ko"
-if [ "$*" = --record ]; then
-	reference=${RELEASED_VERSIONS[0]}
-	set -- --record --page Documentation/performance.rst
-else
-	reference=$(grep -oP '"reference": "\K\w+' $record)
-fi
-modules=(today)
-if has_version "$reference"; then
-	dir=$(tests/released/cached.sh "$reference" module stock)
-	strip -g -o "$out/$reference.ko" "$dir/raft.ko"
-	modules+=("$reference")
-else
-	say "$reference is not counted: $NO_HISTORY"
-fi
-
 toolchain="Linux $(modinfo -F vermagic "$ko" | cut -d' ' -f1), gcc $(gcc -dumpfullversion)"
 toolchain+=", $(getconf GNU_LIBC_VERSION), QEMU $(qemu-system-x86_64 --version | awk 'NR == 1 { print $4 }')"
+
+# A released module shows how much of a change is due to another toolchain.
+add_released() {
+	local dir
+	has_version "$1" || { say "$1 is not counted: $NO_HISTORY"; return; }
+	dir=$(tests/released/cached.sh "$1" module stock)
+	strip -g -o "$out/$1.ko" "$dir/raft.ko"
+}
+if [[ $* =~ guard|module ]]; then
+	if [ "$mode" = --record ]; then
+		add_released "${RELEASED_VERSIONS[0]}"
+	elif [ "$mode" != --profile ] && ! grep -qF "\"$toolchain\"" $record; then
+		add_released "$(grep -oP '"reference": "\K\w+' $record)"
+	fi
+fi
+
 say "counting in QEMU"
-tools/lab/vm.sh --count -m 512 -t 1800 -o $out tools/bench/count_guest.sh "${modules[@]}" >&2
-tools/bench/count_report.py "$@" $out/runs.jsonl $record "$toolchain"
+tools/lab/vm.sh --count "${vm[@]}" -t 1800 -o $out tools/bench/count_guest.sh "$@" >&2
+report=(tools/bench/count_report.py "$record" --runs "$out/runs.jsonl" --toolchain "$toolchain")
+case $mode in
+--profile) tools/bench/count_profile.py $out ;;
+--record) report+=(--record --page Documentation/performance.rst) ;;
+--tap) report+=(--tap) ;;
+esac
+"${report[@]}"

@@ -1,50 +1,144 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# count_guest.sh MODULE... - runs in the guest of count.sh: the loads on each $LAB_OUT/MODULE.ko.
-# Leaves raft-bench's results in $LAB_OUT/runs.jsonl; their nanoseconds are instructions.
+# count_guest.sh PART... - runs in the guest of count.sh, which describes the parts. The module is
+# $LAB_OUT/today.ko, and any other module there runs the guard. Leaves the results of the loads in
+# $LAB_OUT/runs.jsonl; their nanoseconds are instructions.
 set -eu
-RAFT_TOOLS=/run/count RAFT_DIR=/run/count/group RAFT_KO=none
+RAFT_TOOLS=/run/count RAFT_KO=none KO_LOG=16M KO_RETAIN=8192
 # shellcheck source=tools/lab/netns.sh
 . tools/lab/netns.sh
 # shellcheck source=tools/lab/cluster.sh
 . tools/lab/cluster.sh
+# shellcheck source=tools/bench/systems.sh
+. tools/bench/systems.sh
 
 # The clock jumps while the guest waits for the host, so nothing may come from there under load.
-mkdir $RAFT_TOOLS
-cp build/{raftctl,raft-bench} /usr/bin/chrt "$LAB_OUT"/*.ko $RAFT_TOOLS
+mkdir -p $RAFT_TOOLS /run/memory/{1,2,3}
+cp /usr/bin/chrt "$LAB_OUT"/* $RAFT_TOOLS
 cd $RAFT_TOOLS
+BENCH_ETCD=$RAFT_TOOLS module=today thread=''
 
 # With the lowest priority, the client never competes with the kernel's workers.
-propose() { ns "$leader" ./chrt --idle 0 ./raft-bench propose -g g -s 256 --json "$@"; }
+client() { ns "$leader" ./chrt --idle 0 "./$1" "${@:2}" -g g --json; }
+propose() { client raft-bench propose "$@"; }
 
+# measure LOAD COMMAND...
 measure() {
-	local result
-	result=$(propose "$@")
-	echo "{\"module\":\"$module\",\"key\":$key,${result#\{}" >>runs.jsonl
+	local result before=0 after=0
+	[ -z "$thread" ] || read -r before _ <"/proc/$thread/schedstat"
+	result=$("${@:2}" -s 256)
+	[ -z "$thread" ] || read -r after _ <"/proc/$thread/schedstat"
+	echo "{\"module\":\"$module\",\"load\":\"$1\",\"leader_ns\":$((after - before)),${result#\{}" >>runs.jsonl
 }
 
-# loads KEYED [SETTING]: the log is compacted at about 16,400 entries, then after each 8,200. The
-# batches cover one such period, with the compaction in its middle. The cost of a compaction varies,
-# so shorter periods would not repeat.
-loads() {
-	local key=$1 leader i
-	raft_conf g 3 -s 16M Heartbeat=100ms RetainEntries=8192 "${@:2}"
-	raft_up g 1 2 3
-	leader=$(ctl 1 wait-leader g --timeout 60s)
-	propose -t 64 -b 64 -n 12288 >/dev/null
-	measure -t 64 -b 64 -n 8192
-	measure -t 1 -n 512
-	for i in 1 2 3; do ctl $i down g --no-transfer; done
-	rm -r $RAFT_DIR
+stop() {
+	"$1_down"
+	thread=''
+	rm -rf /run/{memory,disk}/?/*
+}
+
+offload() {
+	local i
+	for i in 1 2 3; do ns $i ethtool -K eth0 tx-udp-segmentation "$1"; done
+}
+
+# Three RAM disks with ext4, on which a request takes 0.5 ms of the guest's clock.
+disks_up() {
+	local dev i=0
+	[ ! -d /run/disk ] || return 0
+	modprobe sd_mod
+	modprobe scsi_debug add_host=3 per_host_store=1 dev_size_mb=192 ndelay=500000
+	for dev in /dev/sd{a,b,c}; do
+		until_true test -b $dev
+		# scsi_debug would take 50 ms for a cache flush, which only the peers need.
+		echo 'temporary write through' | tee "/sys/block/${dev##*/}"/device/scsi_disk/*/cache_type >/dev/null
+		mkfs.ext4 -q -F -b 4096 -N 512 -J size=4 -E lazy_itable_init=0 $dev
+		mkdir -p /run/disk/$((i += 1))
+		mount $dev /run/disk/$i
+	done
+}
+
+# ko_loads memory|disk ''|', key': starts a group. Its log is compacted at about 16,400 entries, then
+# after each 8,200. A load of 8,192 commands covers one such period, with the compaction in its
+# middle. The cost of a compaction varies, so shorter periods would not repeat.
+ko_loads() {
+	ko_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
+	thread=$(pgrep '^raft/' | sed -n "${leader}p")
+	measure warm-up propose -t 64 -b 64 -n 12288
+	measure "batch, $1$2" propose -t 64 -b 64 -n 8192
+	measure "single, $1$2" propose -n 512
+}
+
+part_guard() {
+	local key
+	for key in '' ', key'; do
+		ko_loads memory "$key"
+		stop ko
+	done
+}
+
+part_module() {
+	local key
+	for key in '' ', key'; do
+		ko_loads memory "$key"
+		measure "io_uring$key" client bench-pipeline io_uring -t 64 -n 8192
+		offload off
+		measure "no offload$key" propose -t 64 -b 64 -n 8192
+		offload on
+		stop ko
+		# A state machine would have to run on every node for the logs to be compacted.
+		KO_RETAIN=0 ko_up /run/memory 100 1000 SnapshotAt=100 ${key:+"Keys=$PWD/key"}
+		measure warm-up client bench-pipeline packed -t 256 -n 4096
+		measure "packed$key" client bench-pipeline packed -t 256 -n 8192
+		measure "packed, 64$key" client bench-pipeline packed -t 64 -n 4096
+		measure "library$key" client bench-pipeline library -t 64 -n 2048
+		stop ko
+	done
+}
+
+# libraft's batches, too, cover one period between snapshots.
+part_libraft() {
+	local key storage
+	disks_up
+	for key in '' ', key'; do
+		ko_loads disk "$key"
+		stop ko
+	done
+	for storage in memory disk; do
+		REALTIME=1 libraft_up /run/$storage 100
+		measure warm-up libraft_load propose -t 64 -b 64 -n 8192
+		measure "batch, $storage, peer" libraft_load propose -t 64 -b 64 -n 16384
+		measure "single, $storage, peer" libraft_load propose -n 512
+		stop libraft
+	done
+}
+
+# puts SYSTEM LOAD [SETTING]
+puts() {
+	"$1_up" /run/disk 100 1000 "${@:3}"
+	measure warm-up etcd_load propose -t 64 -n 512
+	measure "$2" etcd_load propose -t 64 -n 2048
+	stop "$1"
+}
+
+part_etcd() {
+	disks_up
+	puts api put
+	puts api 'put, key' "Keys=$PWD/key"
+	puts etcd 'put, peer'
 }
 
 modinfo -F depends ./*.ko | tr , ' ' | xargs -r modprobe -a
 lab_net_up 3
 (umask 077; ./raftctl genkey >key)
-for module; do
-	insmod "$module.ko"
-	loads false
-	loads true "Keys=$PWD/key"
-	rmmod raft
+insmod today.ko
+for part; do "part_$part"; done
+[ ! -e blocks ] || { cat /proc/kallsyms >kallsyms; cp kallsyms "$LAB_OUT"; }
+for file in *.ko; do
+	module=${file%.ko}
+	[ "$module" != today ] || continue
+	raft_unload
+	insmod "$file"
+	part_guard
 done
 cp runs.jsonl "$LAB_OUT"

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""Compares the instructions that count.sh has counted with the record, or writes the record."""
+"""Compares the instructions that count.sh has counted with the record and the goals."""
 
 import argparse
 import dataclasses
@@ -9,12 +9,40 @@ import re
 import sys
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+from rst import table  # noqa: E402
+
 TOLERANCE_PERCENT = 3
 TODAY = "today"
-# By clients and key.
-LOADS = {(1, False): "one client", (1, True): "one client, key",
-         (64, False): "batch of 64", (64, True): "batch of 64, key"}
-JUDGED = (LOADS[64, False], LOADS[64, True])
+# The names of loads are those of count_guest.sh.
+BATCH = "batch, memory"
+JUDGED = (BATCH, f"{BATCH}, key")
+WITH_LEADER = (BATCH, "no offload")
+ROWS = {
+    BATCH: "batch of 64",
+    f"leader of {BATCH}": "(in the leader's thread)",
+    "no offload": "batch, no segmentation offload",
+    "leader of no offload": "(in the leader's thread)",
+    "batch, disk": "batch, on disks",
+    "single, memory": "one client",
+    "single, disk": "one client, on disks",
+    "io_uring": "io_uring, 64 in flight",
+    "library": "libraftko, 64 in flight",
+    "packed, 64": "libraftko, packed, 64 in flight",
+    "packed": "libraftko, packed, 256 in flight",
+    "put": "raft-etcd put, 64 clients, on disks",
+}
+# Title, load, the load that it is divided by, limit.
+GOALS = (
+    ("batch", BATCH, "", 12000),
+    ("batch, in the leader's thread", f"leader of {BATCH}", "", 3000),
+    ("batch on disks / libraft", "batch, disk", "batch, disk, peer", 0.65),
+    ("batch, with a key", f"{BATCH}, key", "", 22000),
+    ("io_uring / batch", "io_uring", BATCH, 1.1),
+    ("packed, 256 in flight", "packed", "", 2700),
+    ("one client", "single, memory", "", 130000),
+    ("raft-etcd put / etcd put", "put", "put, peer", 0.1),
+)
 
 Counts = dict[str, int]
 
@@ -30,21 +58,31 @@ class Run:
 
 
 def read_run(path: Path, toolchain: str) -> Run:
-    """Exits unless each module has completed every load."""
+    """Exits if a load has failed."""
     modules: dict[str, Counts] = {TODAY: {}}
     for line in path.read_text(encoding="utf-8").splitlines():
         result = json.loads(line)
-        module, load = result["module"], LOADS[result["threads"], result["key"]]
-        if result["failed"] or result["unknown"] or not result["done"]:
-            sys.exit(f"{module}, {load}: proposals failed: {line}")
-        modules.setdefault(module, {})[load] = round(result["elapsed_ns"] / result["done"])
-    for module, counts in modules.items():
-        for load in LOADS.values():
-            if load not in counts:
-                sys.exit(f"{module}, {load}: not counted")
+        load = result["load"]
+        if not result.get("done") or result["failed"] or result["unknown"]:
+            sys.exit(f"proposals failed: {line}")
+        counts = modules.setdefault(result["module"], {})
+        if load != "warm-up":
+            counts[load] = round(result["busy_ns"] / result["done"])
+        if load.removesuffix(", key") in WITH_LEADER:
+            counts[f"leader of {load}"] = round(result["leader_ns"] / result["done"])
     run = Run(toolchain, modules.pop(TODAY))
     if modules:
         run.reference, run.released = modules.popitem()
+    return run
+
+
+def updated(record: Run, run: Run) -> Run:
+    """The record keeps the loads that did not run, if they are comparable."""
+    if run.toolchain == record.toolchain:
+        source = run if run.released else record
+        return Run(run.toolchain, record.today | run.today, source.reference, source.released)
+    if not run.released:
+        sys.exit("a record needs the counts of a released module, too")
     return run
 
 
@@ -55,76 +93,101 @@ def expectation(run: Run, record: Run) -> tuple[Counts, str]:
     origin = f"The record is from {record.toolchain}"
     if run.reference != record.reference:
         return {}, f"{origin}, and cannot be compared without the module of {record.reference}."
-    scaled = {load: round(count * run.released[load] / record.released[load])
-              for load, count in record.today.items()}
+    scaled = {load: round(record.today[load] * run.released[load] / record.released[load])
+              for load in JUDGED}
     return scaled, f"{origin}. It is scaled by the change in the counts of {record.reference}."
 
 
-def percent_above(count: int, base: int) -> float:
-    return 100 * (count - base) / base
+def counts_table(run: Run) -> str:
+    rows = []
+    for load, title in ROWS.items():
+        counts = [run.today.get(load + variant) for variant in ("", ", key", ", peer")]
+        if any(counts):
+            counts.append(run.released.get(load))
+            rows.append([title, *(f"{n:,}" if n else "" for n in counts)])
+    head = ["Instructions per command", "raft.ko", "with a key", "libraft, etcd", run.reference]
+    columns = len(head) - (not run.released)
+    text = table(head[:columns], [row[:columns] for row in rows])
+    return f"{text}\nCounted with {run.toolchain}.\n"
 
 
-def table(today: Counts, others: dict[str, Counts]) -> list[str]:
-    """Today's counts beside others, in reStructuredText."""
-    loads = LOADS.values()
-    columns = [["instructions for a commit", *loads], [TODAY, *(f"{today[x]:,}" for x in loads)]]
-    for name, counts in others.items():
-        if counts:
-            columns.append([name, *(f"{counts[x]:,}" for x in loads)])
-            columns.append(["change",
-                            *(f"{percent_above(today[x], counts[x]):+.1f} %" for x in loads)])
-    widths = [max(map(len, column)) for column in columns]
-    head, *rows = ("  ".join([load.ljust(widths[0]), *map(str.rjust, figures, widths[1:])])
-                   for load, *figures in zip(*columns))
-    rule = "  ".join("=" * width for width in widths)
-    return [rule, head, rule, *rows, rule]
+def goals(counts: Counts) -> list[list[str]]:
+    rows = []
+    for title, load, divisor, limit in GOALS:
+        if load not in counts or (divisor and divisor not in counts):
+            rows.append([title, "", f"{limit:,}", "not counted"])
+            continue
+        value = counts[load] / counts.get(divisor, 1)
+        rows.append([title, f"{value:,.{3 if divisor else 0}f}", f"{limit:,}",
+                     "met" if value <= limit else "missed"])
+    return rows
 
 
-def write_page(run: Run, page: Path) -> None:
-    lines = [*table(run.today, {run.reference: run.released}), "", f"Counted with {run.toolchain}."]
-    text, found = re.subn(r"(?s)(?<=count\.sh --record:\n\n).*?(?=\n\n\.\. End of the counts)",
-                          "\n".join(lines), page.read_text(encoding="utf-8"))
-    if found != 1:
-        sys.exit(f"{page}: the place for the counts is gone")
-    page.write_text(text, encoding="utf-8")
+def with_tables(page: str, record: Run) -> str:
+    tables = {"counts": counts_table(record),
+              "goals": table(["Goal", "counted", "at most", "result"], goals(record.today))}
+    for name, text in tables.items():
+        page, found = re.subn(rf"(?s)(?<=The {name}, by count\.sh --record:\n\n).*?(?=\n\.\. End)",
+                              text, page)
+        if found != 1:
+            sys.exit(f"the page has no place for the {name}")
+    return page
 
 
-def judge(run: Run, record: Run, tap: bool) -> bool:
-    """Prints the table and the verdict.  False if a batch needs too many instructions."""
+def guard(run: Run, record: Run) -> bool:
+    """Prints TAP.  False if a batch needs too many instructions."""
     expected, reason = expectation(run, record)
-    for line in (*table(run.today, {"record": expected, run.reference: run.released}),
-                 f"Counted with {run.toolchain}.", reason):
-        print(f"# {line}" if tap else line)
-    slow = [load for load in JUDGED
-            if expected and percent_above(run.today[load], expected[load]) > TOLERANCE_PERCENT]
+    print(f"# {reason}")
+    passed = True
     for load in JUDGED:
-        if tap:
-            print(f"{'not ok' if load in slow else 'ok'} - {load}: at most {TOLERANCE_PERCENT} %"
-                  f" more instructions than the record{'' if expected else ' # SKIP ' + reason}")
-        elif load in slow:
-            print(f"FAILED: {load} is more than {TOLERANCE_PERCENT} % above the record.")
-    return not slow
+        claim = f"{load}: at most {TOLERANCE_PERCENT} % more instructions than the record"
+        if load not in run.today:
+            sys.exit(f"{load}: not counted")
+        if not expected:
+            print(f"ok - {claim} # SKIP {reason}")
+            continue
+        percent = 100 * (run.today[load] / expected[load] - 1)
+        print(f"{'ok' if percent <= TOLERANCE_PERCENT else 'not ok'} - {claim} ({percent:+.1f} %)")
+        passed &= percent <= TOLERANCE_PERCENT
+    return passed
+
+
+def report(run: Run, record: Run, tap: bool) -> bool:
+    if tap:
+        print(re.sub(r"(?m)^", "# ", counts_table(run).rstrip()))
+        return guard(run, record)
+    print(f"\n{counts_table(run)}")
+    passed = BATCH not in run.today or guard(run, record)
+    print()
+    for title, value, limit, result in goals(run.today):
+        print(f"{title:30}{value:>8}   goal {limit:>7}   {result}")
+    return passed
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--tap", action="store_true", help="print TAP")
-    parser.add_argument("--record", action="store_true", dest="write", help="write the record")
-    parser.add_argument("--page", type=Path, help="replace the table in this document")
-    parser.add_argument("runs", type=Path, help="the results of count_guest.sh")
     parser.add_argument("record", type=Path)
-    parser.add_argument("toolchain", help="the versions of kernel, compiler, libc and QEMU")
+    parser.add_argument("--runs", type=Path, help="the results of count_guest.sh")
+    parser.add_argument("--toolchain", help="their versions of kernel, compiler, libc and QEMU")
+    parser.add_argument("--tap", action="store_true", help="print TAP")
+    parser.add_argument("--record", action="store_true", dest="write", help="update the record")
+    parser.add_argument("--page", type=Path, help="check its tables, or with --record replace them")
     args = parser.parse_args()
 
-    run = read_run(args.runs, args.toolchain)
+    record = Run("", {})
+    if args.record.exists() or not args.write:
+        record = Run(**json.loads(args.record.read_text(encoding="utf-8")))
+    run = read_run(args.runs, args.toolchain) if args.runs else record
     if args.write:
-        if not run.released:
-            sys.exit("a record needs the counts of a released module, too")
-        args.record.write_text(json.dumps(dataclasses.asdict(run), indent=2) + "\n", "utf-8")
+        record = updated(record, run)
+        args.record.write_text(json.dumps(dataclasses.asdict(record), indent=2) + "\n", "utf-8")
     if args.page:
-        write_page(run, args.page)
-    record = Run(**json.loads(args.record.read_text(encoding="utf-8")))
-    sys.exit(not judge(run, record, args.tap))
+        page = args.page.read_text(encoding="utf-8")
+        if args.write:
+            args.page.write_text(with_tables(page, record), encoding="utf-8")
+        elif page != with_tables(page, record):
+            sys.exit(f"{args.page} differs from the record: run this again with --record")
+    sys.exit(not report(run, record, args.tap))
 
 
 if __name__ == "__main__":

@@ -132,7 +132,6 @@ static int64_t due(void)
 
 static int load(void)
 {
-	uint64_t idle = bench_idle_ns();
 	unsigned int i;
 	int ret = 0;
 
@@ -142,8 +141,7 @@ static int load(void)
 		client_next(&clients[i]);
 	while (active && !ret)
 		ret = grpc_run(&grpc, due());
-	result.elapsed_ns = raft_clock_ns() - pace.begin_ns;
-	result.busy_ns = bench_busy_ns(idle, result.elapsed_ns);
+	bench_pace_end(&pace, &result);
 	return ret;
 }
 

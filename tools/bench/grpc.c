@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -116,6 +117,11 @@ int grpc_connect(struct grpc *g, const char *address)
 		close(g->fd);
 		return one;
 	}
+	g->out = fdopen(g->fd, "w");
+	if (!g->out)
+		return -ENOMEM;
+	setbuffer(g->out, g->buffer, sizeof(g->buffer));
+	signal(SIGPIPE, SIG_IGN);
 	return session_start(g);
 }
 
@@ -156,19 +162,18 @@ int grpc_start(struct grpc *g, const char *path, struct grpc_call *call)
 	return 0;
 }
 
-/* All that HTTP/2 lets us send now. */
+/* All that HTTP/2 lets us send now.  Frames share a system call, as in other gRPC clients. */
 static int out(struct grpc *g)
 {
 	const uint8_t *data;
-	ssize_t n, done, ret;
+	ssize_t n;
 
 	while ((n = nghttp2_session_mem_send(g->session, &data)) > 0)
-		for (done = 0; done < n; done += ret) {
-			ret = send(g->fd, data + done, n - done, MSG_NOSIGNAL);
-			if (ret < 0)
-				return -errno;
-		}
-	return n < 0 ? -EPROTO : 0;
+		if (!fwrite(data, n, 1, g->out))
+			return -errno;
+	if (n < 0)
+		return -EPROTO;
+	return fflush(g->out) ? -errno : 0;
 }
 
 /**
@@ -209,5 +214,5 @@ int grpc_run(struct grpc *g, int64_t wait_ns)
 void grpc_close(struct grpc *g)
 {
 	nghttp2_session_del(g->session);
-	close(g->fd);
+	fclose(g->out);
 }

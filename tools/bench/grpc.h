@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /**
  * struct grpc_call - one call; the caller's, free for the next when it is done
@@ -31,12 +32,16 @@ struct grpc_call {
 /**
  * struct grpc - a connection
  * @fd: its socket
+ * @out: writes to @fd
+ * @buffer: of @out
  * @address: where to
  * @session: HTTP/2
  * @done: is told that a call is done; may make it anew
  */
 struct grpc {
 	int fd;
+	FILE *out;
+	char buffer[32768];
 	const char *address;
 	nghttp2_session *session;
 	void (*done)(struct grpc_call *call);

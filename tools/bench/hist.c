@@ -37,13 +37,19 @@ static uint64_t bucket_top(size_t i)
  */
 void raft_hist_add(struct raft_hist *h, uint64_t ns)
 {
+	raft_hist_add_many(h, ns, 1);
+}
+
+/* The same for the @count commands of a batch. */
+void raft_hist_add_many(struct raft_hist *h, uint64_t ns, uint64_t count)
+{
 	if (!h->n || ns < h->min)
 		h->min = ns;
 	if (ns > h->max)
 		h->max = ns;
-	h->n++;
-	h->sum += ns;
-	h->bucket[bucket_of(ns)]++;
+	h->n += count;
+	h->sum += count * ns;
+	h->bucket[bucket_of(ns)] += count;
 }
 
 /**

@@ -27,6 +27,7 @@ struct raft_hist {
 };
 
 void raft_hist_add(struct raft_hist *h, uint64_t ns);
+void raft_hist_add_many(struct raft_hist *h, uint64_t ns, uint64_t count);
 void raft_hist_merge(struct raft_hist *h, const struct raft_hist *other);
 uint64_t raft_hist_quantile(const struct raft_hist *h, double q);
 

@@ -3,9 +3,10 @@
 # hold.sh - `make hold`: which heartbeat is enough to stay leader on a machine that is under
 # stress: raft.ko beside libraft and etcd, on Debian's stock kernel with two processors.
 #
-#   OUT=build/hold    hold.json, hold.rst; Documentation/performance to record
-#   SHORT=1           raft.ko, some of it, about five minutes
-#   SYSTEMS="ko libraft etcd"  STORAGES="disk mem nvme stable"  STRESS="none busy fifo1 fifo50 leader50
+#   OUT=build/hold    hold.json, hold.rst
+#   SHORT=1           as in Documentation/performance.rst, about seven minutes
+#   SYSTEMS="ko libraft-rt etcd-rt libraft etcd"   -rt: real-time (ksoftirqd too), memory locked
+#   STORAGES="disk mem nvme stable"  STRESS="none busy fifo1 fifo50 leader50
 #   memory leadermem io leaderio flood fork"  HEARTBEATS="100 50 20 10 5 2 1"  in ms  SECONDS_EACH=5  TRIES=3
 #   PARTS="hold checks"  CHECK=20   its heartbeat in ms
 #   KERNEL=um         raft.ko alone under User-mode Linux: native speed, one processor
@@ -25,11 +26,12 @@ cd "$top"
 
 OUT=${OUT:-build/hold}
 if [ -n "${SHORT:-}" ]; then
-	: "${SYSTEMS:=ko}" "${STORAGES:=disk}" "${STRESS:=none fifo50 io}" "${HEARTBEATS:=100 20 10}" "${SECONDS_EACH:=3}"
+	: "${STORAGES:=nvme}" "${STRESS:=leader50 memory}" "${HEARTBEATS:=100}" "${TRIES:=2}" "${PARTS:=hold}"
 fi
 : "${KERNEL:=stock}"
 [ "$KERNEL" != um ] || SYSTEMS=ko
-: "${SYSTEMS:=ko libraft etcd}" "${STORAGES:=disk mem}" "${STRESS:=none busy fifo1 fifo50 leader50 memory leadermem io leaderio flood fork}"
+: "${SYSTEMS:=ko libraft-rt etcd-rt libraft etcd}" "${STORAGES:=nvme disk}"
+: "${STRESS:=none busy fifo1 fifo50 leader50 memory leadermem io leaderio flood fork}"
 : "${HEARTBEATS:=100 50 20 10 5 2 1}" "${SECONDS_EACH:=5}" "${TRIES:=3}" "${PARTS:=hold checks}" "${CHECK:=20}"
 mkdir -p "$OUT"
 
@@ -64,7 +66,7 @@ machine() { # machine SYSTEM STORAGE STRESS
 measure() {
 	local system storage stress ko etcd
 	tools/lab/deps.sh build vm bench
-	make -s tools bench-peers
+	make -s build/raftctl build/raft-bench bench-peers
 	ko=${KO:-$(tools/lab/module.sh "$KERNEL" | tail -n 1)}
 	boot=(tools/lab/vm.sh -smp 2 -m 1024)
 	[ "$KERNEL" != um ] || boot=(tools/lab/um.sh -m 512)

@@ -5,7 +5,7 @@
 # tracepoints of raft.ko said to $LAB_OUT/trace-*, a line for people to stdout. Parts:
 #
 #   hold     for each heartbeat h of $HOLD_HEARTBEATS, longest first, elections after 5 h to
-#            10 h: 100 proposals a second, the stress for $HOLD_SECONDS; held if no node has
+#            10 h: 10 proposals a second, the stress for $HOLD_SECONDS; held if no node has
 #            a new term. Tried $HOLD_TRIES times at most; who does not hold goes no further.
 #   checks   of raft.ko alone, heartbeats of $HOLD_CHECK ms: under the stress the leader's group
 #            is ended; a new one, whose disk hangs (storage disk)
@@ -25,12 +25,13 @@ export RAFT_DIR
 # shellcheck source=tools/bench/stress.sh
 . "$TOP/tools/bench/stress.sh"
 
-system=$1 storage=$2 stress=$3
+system=${1%-rt} storage=$2 stress=$3
+[ "$system" = "$1" ] || REALTIME=1
 shift 3
 started=$SECONDS
 tracing=/sys/kernel/tracing
 
-progress() { printf '%s, %s, %s, %3d s: %s\n' "$system" "$storage" "$stress" $((SECONDS - started)) "$*"; }
+progress() { printf '%s, %s, %s, %3d s: %s\n' "$(system_name "$system")" "$storage" "$stress" $((SECONDS - started)) "$*"; }
 
 # above CMD...: as a real-time process that no stress keeps away.
 above() { chrt -f 90 "$@"; }
@@ -81,9 +82,10 @@ settle() { sleep 1; "${system}_find_leader"; }
 
 end() { "${system}_down" || progress "does not end"; }
 
-# load_on SECONDS: in the background; its result in /run/load.
+# load_on SECONDS: in the background; its result in /run/load. A higher rate alone would overload
+# etcd in the emulator.
 load_on() {
-	( chrt -f -p 90 $BASHPID; exec >/run/load; "${system}_load" propose -s 64 -t 16 -r 100 -T "$1" ) &
+	( chrt -f -p 90 $BASHPID; exec >/run/load; "${system}_load" propose -s 64 -t 16 -r 10 -T "$1" ) &
 	load=$!
 }
 
@@ -193,6 +195,8 @@ mkdir -p /srv/mem/{1,2,3}
 disks_up
 [ "$storage" != stable ] || stable
 lab_net_up 3
+# A real-time daemon still depends on these threads for its packets: see operate/tuning.rst.
+[ -z "${REALTIME:-}" ] || pgrep '^(irq|ksoftirqd)/' | xargs -n 1 chrt -f -p 98
 [ "$system" != ko ] || raft_load
 progress "kernel $(uname -r), $(nproc) processor(s), host $(host_load)"
 for part; do "$part"; done

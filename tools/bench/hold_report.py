@@ -8,9 +8,9 @@ import json
 import sys
 
 sys.dont_write_bytecode = True
-from report import table, title  # noqa: E402
+from rst import table, title  # noqa: E402
 
-SYSTEMS = ["raft.ko", "libraft", "etcd"]
+SYSTEMS = ["raft.ko", "libraft, real-time", "etcd, real-time", "libraft", "etcd"]
 STORAGES = ["mem", "stable", "nvme", "disk"]
 STRESS = ["none", "busy", "fifo1", "fifo50", "leader50", "memory", "leadermem", "io", "leaderio", "flood", "fork"]
 MS = 1e-6
@@ -90,7 +90,7 @@ def write_rst(path, runs):
     found = cells(runs)
     with open(path, "w", encoding="utf-8") as f:
         f.write(".. SPDX-License-Identifier: GPL-2.0\n\n===============\nLeadership hold\n===============\n\n"
-                "Made by ``make hold``, see `Performance <../performance.rst>`_. All times are in ms.\n")
+                "Made by ``make hold``. All times are in ms.\n")
         f.write(title("Shortest heartbeat with which the leader stayed"))
         f.write(table(["log", "stress"] + SYSTEMS,
                       [[a, b] + [smallest_text(found.get((a, b, s))) for s in SYSTEMS] for a, b in keys(found)]))

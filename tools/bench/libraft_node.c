@@ -25,6 +25,7 @@
 
 #define LINE_MAX_BYTES	256u
 #define ARGS_MAX	16
+#define SNAPSHOT_EVERY	16384	/* entries; the default of 1024 makes libraft stall */
 
 struct client {
 	struct raft_apply apply;
@@ -40,7 +41,6 @@ struct load {
 	struct bench_args args;
 	struct bench_pace pace;
 	struct bench_result result;
-	uint64_t idle_ns;
 	unsigned int active;	/* clients that have not come to the end */
 	struct client clients[BENCH_CLIENTS_MAX];
 };
@@ -121,9 +121,7 @@ static void load_end(struct load *load)
 {
 	unsigned int i;
 
-	load->result.elapsed_ns = raft_clock_ns() - load->pace.begin_ns;
-	load->result.busy_ns = bench_busy_ns(load->idle_ns,
-					     load->result.elapsed_ns);
+	bench_pace_end(&load->pace, &load->result);
 	bench_report(&load->args, &load->result);
 	if (load->args.rate) {
 		load->active = load->args.threads;
@@ -144,13 +142,15 @@ static void client_end(struct client *c)
 
 static void client_done(struct client *c, int status)
 {
+	uint64_t took = raft_clock_ns() - c->begin_ns;
+
 	if (status) {
 		if (!c->load->result.failed++)
 			bench_fail("libraft: %s", raft_strerror(status));
 		client_end(c);
 		return;
 	}
-	raft_hist_add(&c->load->result.hist, raft_clock_ns() - c->begin_ns);
+	raft_hist_add_many(&c->load->result.hist, took, c->load->args.batch);
 	client_next(c);
 }
 
@@ -165,25 +165,33 @@ static void barrier_done(struct raft_barrier *req, int status)
 	client_done(req->data, status);
 }
 
+/* libraft calls back for the first command only, but replicates and commits a batch as one. */
+static int client_propose(struct client *c)
+{
+	const struct bench_args *args = &c->load->args;
+	struct raft_buffer bufs[RAFT_BATCH_MAX];
+	int ret = RAFT_NOMEM;
+	unsigned int n;
+
+	for (n = 0; n < args->batch; n++) {
+		bufs[n] = (struct raft_buffer){ raft_malloc(args->size), args->size };
+		if (!bufs[n].base)
+			break;
+		memset(bufs[n].base, '.', args->size);
+	}
+	if (n && n == args->batch)
+		ret = raft_apply(&c->load->node->raft, &c->apply, bufs, n, applied);
+	while (ret && n--)
+		raft_free(bufs[n].base);
+	return ret;
+}
+
 static void client_request(struct client *c)
 {
 	struct load *load = c->load;
-	struct raft_buffer buf = { .len = load->args.size };
-	int ret;
+	int ret = load->args.read ? raft_barrier(&load->node->raft, &c->barrier, barrier_done) :
+				    client_propose(c);
 
-	if (load->args.read) {
-		ret = raft_barrier(&load->node->raft, &c->barrier, barrier_done);
-	} else {
-		buf.base = raft_malloc(buf.len);
-		if (!buf.base) {
-			client_done(c, RAFT_NOMEM);
-			return;
-		}
-		memset(buf.base, '.', buf.len);
-		ret = raft_apply(&load->node->raft, &c->apply, &buf, 1, applied);
-		if (ret)
-			raft_free(buf.base);
-	}
 	if (ret)
 		client_done(c, ret);
 }
@@ -244,16 +252,15 @@ static void load_start(struct node *node, const struct bench_args *args)
 	node->load = load;
 	load->node = node;
 	load->args = *args;
-	load->active = args->threads;
+	load->active = args->threads / args->batch;
 	for (i = 0; i < args->threads; i++) {
 		if (!client_init(&load->clients[i], load))
 			continue;
 		bench_fail("no timer for client %u", i);
 		exit(1);
 	}
-	load->idle_ns = bench_idle_ns();
 	bench_pace_start(&load->pace, &load->args);
-	for (i = 0; i < args->threads; i++)
+	for (i = 0; i < args->threads / args->batch; i++)
 		client_next(&load->clients[i]);
 }
 
@@ -335,7 +342,6 @@ static int node_bootstrap(struct node *node, char **addresses, int n)
 	return ret;
 }
 
-/* Timeouts, snapshots and entries kept as bench-guest.sh has them for all. */
 static int node_start(struct node *node, char **argv, int n, unsigned int id)
 {
 	unsigned int heartbeat = atoi(argv[3]);
@@ -362,7 +368,7 @@ static int node_start(struct node *node, char **argv, int n, unsigned int id)
 	raft_set_heartbeat_timeout(&node->raft, heartbeat);
 	raft_set_election_timeout(&node->raft, election);
 	raft_set_pre_vote(&node->raft, true);
-	raft_set_snapshot_threshold(&node->raft, 1024);
+	raft_set_snapshot_threshold(&node->raft, SNAPSHOT_EVERY);
 	raft_set_snapshot_trailing(&node->raft, 1024);
 	ret = node_bootstrap(node, argv + 5, n);
 	return ret ? ret : raft_start(&node->raft);

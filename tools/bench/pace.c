@@ -13,6 +13,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#ifdef __x86_64__
+#define mark(which)	asm volatile("nopl %c0(%%rax)" : : "i" (which))
+#else
+#define mark(which)	((void)(which))
+#endif
+
 /**
  * bench_pace_start() - begin a load now
  * @pace: the pace (out)
@@ -21,6 +27,8 @@
 void bench_pace_start(struct bench_pace *pace, const struct bench_args *args)
 {
 	pace->args = args;
+	pace->idle_ns = bench_idle_ns();
+	mark(BENCH_MARK_START);
 	pace->begin_ns = raft_clock_ns();
 	atomic_init(&pace->next, 0);
 }
@@ -46,17 +54,45 @@ bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns)
 	return (args->rate ? *due_ns : raft_clock_ns()) < end;
 }
 
+/* The load has ended: fill in its elapsed and busy time. */
+void bench_pace_end(const struct bench_pace *pace, struct bench_result *r)
+{
+	r->elapsed_ns = raft_clock_ns() - pace->begin_ns;
+	mark(BENCH_MARK_END);
+	r->busy_ns = bench_busy_ns(pace->idle_ns, r->elapsed_ns);
+}
+
+/* Returns 0 unless the caller is root.  Only the figures of a running CPU are up to date. */
+static uint64_t exact_idle_ns(void)
+{
+	FILE *f = sysconf(_SC_NPROCESSORS_ONLN) == 1 ? fopen("/proc/timer_list", "re") : NULL;
+	uint64_t sum = 0, ns;
+	char line[256];
+
+	if (!f)
+		return 0;
+	while (fgets(line, sizeof(line), f))
+		if (sscanf(line, " .idle_sleeptime : %" SCNu64, &ns) == 1 ||
+		    sscanf(line, " .iowait_sleeptime : %" SCNu64, &ns) == 1)
+			sum += ns;
+	fclose(f);
+	return sum;
+}
+
 /**
  * bench_idle_ns() - how long the processors have been idle since the boot
  *
- * Return: ns, the sum of all; of /proc/stat, whose steps are 10 ms.
+ * Return: ns, the sum of all; in steps of 10 ms, unless root asks on a machine with one CPU.
  */
 uint64_t bench_idle_ns(void)
 {
-	uint64_t user, nice, system, idle, iowait;
-	FILE *f = fopen("/proc/stat", "re");
+	uint64_t user, nice, system, idle = exact_idle_ns(), iowait;
 	int n = 0;
+	FILE *f;
 
+	if (idle)
+		return idle;
+	f = fopen("/proc/stat", "re");
 	if (f) {
 		n = fscanf(f, "cpu %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64
 			   " %" SCNu64, &user, &nice, &system, &idle, &iowait);

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * pipeline.c - one thread with many commands in flight.  Prints the nanoseconds per command.
+ * pipeline.c - one thread that proposes -t commands at a time, by io_uring or by libraftko.
  *
- *	bench-pipeline batch|io_uring|library|packed BYTES IN_FLIGHT COUNT
+ *	bench-pipeline io_uring|library|packed [OPTION...]     options of raft-bench
+ *
+ * It is separate from raft-bench, which must run on machines without liburing.
  */
+#include "bench.h"
+
 #include <err.h>
 #include <fcntl.h>
 #include <liburing.h>
@@ -12,26 +16,11 @@
 #include <string.h>
 
 #include "../lib/ioc.h"
-#include "../lib/text.h"
 
-static char command[4096];
+static char command[RAFT_COMMAND_MAX];
 static int dev, bytes, in_flight;
 static struct io_uring ring;
 static struct raftko *replica;
-
-/* Only the last batch of a round waits for its commit. */
-static void round_by_batch(void)
-{
-	struct raft_ioc_command batch[RAFT_BATCH_MAX];
-
-	for (int left = in_flight; left; left -= RAFT_BATCH_MAX) {
-		for (int i = 0; i < RAFT_BATCH_MAX; i++)
-			batch[i] = (struct raft_ioc_command){ (uintptr_t)command, bytes };
-		if (raft_ioc_batch(dev, batch, RAFT_BATCH_MAX,
-				   left > RAFT_BATCH_MAX ? RAFT_PROPOSE_NOWAIT : 0, 0))
-			errx(1, "a batch has failed");
-	}
-}
 
 static void round_by_uring(void)
 {
@@ -82,28 +71,39 @@ int main(int argc, char **argv)
 {
 	struct raftko_machine machine = { sizeof(machine), "bench", apply, no_state, no_state };
 	void (*round)(void) = round_by_library;
-	int64_t began, done;
+	struct bench_args args = { .threads = 64, .size = 64, .seconds = 5 };
+	static struct bench_result result;
+	struct bench_pace pace;
+	uint64_t due;
 
-	if (argc != 5)
-		errx(2, "usage: see the top of pipeline.c");
-	bytes = atoi(argv[2]);
-	in_flight = atoi(argv[3]);
-	if (bytes > (int)sizeof(command) || in_flight <= 0 || in_flight % RAFT_BATCH_MAX)
-		errx(2, "at most 4096 bytes, and a multiple of 64 in flight");
-	machine.flags = strcmp(argv[1], "packed") ? 0 : RAFTKO_PACK;
-	dev = raft_ioc_open(O_RDWR);
-	if (dev < 0 || io_uring_queue_init(in_flight, &ring, 0))
-		errx(1, "cannot open /dev/raft and an io_uring");
-	if (!strcmp(argv[1], "batch"))
-		round = round_by_batch;
-	else if (!strcmp(argv[1], "io_uring"))
+	if (bench_options_read(argc, argv, &args) || args.count % args.threads)
+		errx(2, "usage: see the top of pipeline.c; -t must divide -n");
+	bytes = args.size;
+	in_flight = args.threads;
+	args.count /= args.threads;
+	machine.flags = strcmp(args.mode, "packed") ? 0 : RAFTKO_PACK;
+	if (!strcmp(args.mode, "io_uring")) {
 		round = round_by_uring;
-	else if (raftko_open(&replica, NULL, &machine, NULL))
+		dev = raft_ioc_open(O_RDWR);
+		if (dev < 0 || raft_ioc_attach(dev, args.group) ||
+		    io_uring_queue_init(in_flight, &ring, 0))
+			errx(1, "cannot open the group and an io_uring");
+	} else if (!machine.flags && strcmp(args.mode, "library")) {
+		errx(2, "no such mode: %s", args.mode);
+	} else if (raftko_open(&replica, args.group, &machine, NULL)) {
 		errx(1, "%s", raftko_why(replica));
+	}
+	/* A replica first replays the log. */
 	round();
-	began = raft_clock_ns();
-	for (done = 0; !done || done < atoi(argv[4]); done += in_flight)
+	bench_pace_start(&pace, &args);
+	while (bench_pace_take(&pace, &due)) {
+		uint64_t began = raft_clock_ns(), took;
+
 		round();
-	printf("%jd\n", (intmax_t)((raft_clock_ns() - began) / done));
+		took = raft_clock_ns() - began;
+		raft_hist_add_many(&result.hist, took, in_flight);
+	}
+	bench_pace_end(&pace, &result);
+	bench_report(&args, &result);
 	return 0;
 }

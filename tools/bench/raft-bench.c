@@ -23,6 +23,8 @@
 
 #include "../lib/ioc.h"
 
+#define ROUND_DIGITS	10
+
 /* What the threads share; a thread stops at the first error of its own. */
 struct loop {
 	const struct bench_args *args;
@@ -81,29 +83,32 @@ static void client_error(struct client *c, int error)
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* No two commands are alike, as far as @size lets them differ. */
-static void command_fill(char *buf, uint32_t size, pid_t pid, unsigned int client,
-			 uint64_t n)
+/* A command names its round, client and process.  So no two are alike, as far as they have room. */
+static void commands_init(struct client *c)
 {
-	char head[64];
-	int len;
+	const struct bench_args *args = c->loop->args;
+	char head[64], *command = c->bytes;
 
-	len = snprintf(head, sizeof(head), "%" PRIu64 " %u %d ", n, client, pid);
-	memset(buf, '.', size);
-	memcpy(buf, head, (uint32_t)len < size ? (uint32_t)len : size);
+	for (unsigned int i = 0; i < args->batch; i++, command += args->size) {
+		uint32_t len = snprintf(head, sizeof(head), "%0*d %u %d ", ROUND_DIGITS, 0,
+					c->number * args->batch + i, c->loop->pid);
+
+		memset(command, '.', args->size);
+		memcpy(command, head, len < args->size ? len : args->size);
+		c->commands[i] = (struct raft_ioc_command){ (uintptr_t)command, args->size };
+	}
 }
 
-static void commands_fill(struct client *c)
+/* Count the round up in place: printf() would cost a tenth of a commit. */
+static void commands_next(struct client *c)
 {
-	uint32_t size = c->loop->args->size;
-	unsigned int i;
+	const struct bench_args *args = c->loop->args;
+	int digits = args->size < ROUND_DIGITS ? args->size : ROUND_DIGITS;
+	char *command = c->bytes;
 
-	for (i = 0; i < c->loop->args->batch; i++) {
-		command_fill(c->bytes + (size_t)i * size, size, c->loop->pid,
-			     c->number * c->loop->args->batch + i, c->n);
-		c->commands[i].data = (uintptr_t)c->bytes + (size_t)i * size;
-		c->commands[i].len = size;
-	}
+	for (unsigned int i = 0; i < args->batch; i++, command += args->size)
+		for (int d = digits - 1; d >= 0 && ++command[d] > '9'; d--)
+			command[d] = '0';
 	c->n++;
 }
 
@@ -132,12 +137,11 @@ static int client_once(const struct client *c)
 static int client_loop(struct client *c, struct raft_hist *hist)
 {
 	uint64_t before, took;
-	unsigned int i;
 	int ret;
 
 	for (;;) {
 		if (!c->loop->args->read)
-			commands_fill(c);
+			commands_next(c);
 		before = client_next(c);
 		if (!before)
 			return 0;
@@ -145,8 +149,7 @@ static int client_loop(struct client *c, struct raft_hist *hist)
 		if (ret)
 			return ret;
 		took = raft_clock_ns() - before;
-		for (i = 0; i < c->loop->args->batch; i++)
-			raft_hist_add(hist, took);
+		raft_hist_add_many(hist, took, c->loop->args->batch);
 	}
 }
 
@@ -160,6 +163,8 @@ static void *client_run(void *arg)
 	c->bytes = malloc((size_t)args->size * args->batch);
 	c->commands = calloc(args->batch, sizeof(*c->commands));
 	ret = hist && c->bytes && c->commands ? 0 : -ENOMEM;
+	if (!ret)
+		commands_init(c);
 	if (!ret && args->session)
 		ret = raft_ioc_session(c->fd, args->timeout_ms, &c->session);
 	pthread_barrier_wait(&c->loop->start);
@@ -200,7 +205,6 @@ static int clients_run(struct client *clients, struct loop *loop)
 {
 	const struct bench_args *args = loop->args;
 	unsigned int threads = args->threads / args->batch, i, n;
-	uint64_t idle;
 
 	pthread_barrier_init(&loop->start, NULL, threads + 1);
 	for (n = 0; n < threads; n++)
@@ -212,13 +216,11 @@ static int clients_run(struct client *clients, struct loop *loop)
 			   threads);
 		exit(1);	/* the others wait for ever */
 	}
-	idle = bench_idle_ns();
 	bench_pace_start(&loop->pace, args);
 	pthread_barrier_wait(&loop->start);
 	for (i = 0; i < n; i++)
 		pthread_join(clients[i].thread, NULL);
-	loop->result->elapsed_ns = raft_clock_ns() - loop->pace.begin_ns;
-	loop->result->busy_ns = bench_busy_ns(idle, loop->result->elapsed_ns);
+	bench_pace_end(&loop->pace, loop->result);
 	pthread_barrier_destroy(&loop->start);
 	if (loop->result->unknown)
 		return 3;

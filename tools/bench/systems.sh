@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # systems.sh - owns how each system that is measured is started, loaded and ended; source it
-# in a guest after cluster.sh. For each SYSTEM of ko, key, before, libraft, realtime, etcd, api:
+# in a guest after cluster.sh. For each SYSTEM of ko, libraft, etcd and api (raft-etcd):
 #
 #   SYSTEM_up DIR HEARTBEAT_MS [ELECTION_MS]   three nodes, their files in DIR/1, DIR/2 and
 #                                 DIR/3, until they have a leader: $leader; elections come
@@ -13,25 +13,16 @@
 #                                 with SYSTEM_find_leader only of those that hold.sh uses
 #   SYSTEM_down                   ends whatever runs of it; the files stay
 #
-# and system_name SYSTEM, as people know it. What each keeps of its log: raft.ko and
-# libraft about 1024 entries, for 60 KiB each of which raft.ko needs a log of 256 MiB; etcd
-# what it does by default. etcd is in $BENCH_ETCD.
+# and system_name SYSTEM, as people know it. Further arguments of ko_up and api_up are settings of
+# raft.conf(5). etcd is in $BENCH_ETCD. With $REALTIME, the daemons run with raft.ko's priority and
+# with locked memory.
 
 KO_LOG=${KO_LOG:-256M}
 LOAD_LIMIT=60		# seconds until a load has failed
 LEADER_LIMIT=60		# until a start has
 leader='' pids=()
 
-system_name() {
-	case $1 in
-	ko) echo raft.ko ;;
-	key) echo "raft.ko, key" ;;
-	before) echo "raft.ko, before" ;;
-	realtime) echo "libraft, real-time" ;;
-	api) echo raft-etcd ;;
-	*) echo "$1" ;;
-	esac
-}
+system_name() { echo "${1/ko/raft.ko}${REALTIME:+, real-time}"; }
 
 # node_group NODE: the control group of what runs of it, if NODE_GROUPS is set; its memory is
 # not limited.
@@ -47,9 +38,19 @@ node_group() {
 # in_background NODE CMD...: its id is in $pids; a shell gives it no stdin by itself.
 in_background() {
 	local group=''
+	[ -z "${REALTIME:-}" ] || set -- "$1" env "LD_PRELOAD=$RAFT_TOOLS/bench-realtime.so" "${@:2}"
 	[ -z "${NODE_GROUPS:-}" ] || group=$(node_group "$1")
 	( [ -z "$group" ] || echo $BASHPID >"$group/cgroup.procs"; exec nsenter "--net=/run/netns/n$1" "${@:2}" ) <&0 &
 	pids+=($!)
+}
+
+# A statically linked daemon would silently ignore LD_PRELOAD.
+check_realtime() {
+	local pid
+	for pid in ${REALTIME:+"${pids[@]}"}; do
+		until_true grep -q '^VmLck:\s*[1-9]' "/proc/$pid/status" ||
+			{ echo "process $pid has no locked memory" >&2; exit 1; }
+	done
 }
 
 end_processes() {
@@ -95,23 +96,6 @@ ko_down() {
 	for i in 1 2 3; do ctl "$i" down g --no-transfer; done
 }
 
-# The same, with datagrams that are sealed.
-key_up() {
-	(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/bench.key)
-	ko_up "$1" "$2" "${3:-}" Keys=/run/bench.key
-}
-key_find_leader() { ko_find_leader; }
-key_load() { ko_load "$@"; }
-key_term() { ko_term; }
-key_apart() { ko_apart; }
-key_down() { ko_down; }
-
-# The same, with the module of another commit.
-before_up() { raft_unload && RAFT_KO=$BEFORE raft_load && ko_up "$@"; }
-before_load() { ko_load "$@"; }
-before_term() { ko_term; }
-before_down() { ko_down && raft_unload && raft_load; }
-
 # --- libraft ---------------------------------------------------------------
 
 # Node I's stdin is the pipe at descriptor 10 + I, its stdout that at 20 + I.
@@ -125,7 +109,7 @@ libraft_up() {
 		in_background "$i" "$RAFT_TOOLS/bench-libraft" "$i" "$dir/$i/libraft" "$2" "${3:-1000}" \
 			10.77.0.{1,2,3}:7000 <"/run/libraft.$i.in" >"/run/libraft.$i.out"
 	done
-	libraft_find_leader
+	libraft_find_leader && check_realtime
 }
 
 libraft_find_leader() {
@@ -159,16 +143,6 @@ libraft_down() {
 	exec 11>&- 12>&- 13>&- 21>&- 22>&- 23>&-
 }
 
-# The same, with real-time priority: that is a part of raft.ko's lead, and any program can have it.
-realtime_up() {
-	local pid
-	libraft_up "$@" || return
-	for pid in "${pids[@]}"; do chrt -a -f -p 50 "$pid" || return; done
-}
-realtime_load() { libraft_load "$@"; }
-realtime_term() { libraft_term; }
-realtime_down() { libraft_down; }
-
 # --- etcd ------------------------------------------------------------------
 
 etcd_up() {
@@ -183,7 +157,7 @@ etcd_up() {
 			--quota-backend-bytes 8000000000 --logger zap --log-level error \
 			>"/run/etcd.$i.log" 2>&1
 	done
-	etcd_find_leader
+	etcd_find_leader && check_realtime
 }
 
 # "address, id, version, size, is it the leader, is it a learner, term, ..."

@@ -24,7 +24,7 @@ group() {
 	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 spin udev \
 		etcd-client openssl python3-grpcio python3-protobuf ;;
-	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 gnuplot-nox stress-ng psmisc linux-perf ;;
+	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
 	deb) echo lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;	# of Debian 12: 6.1, the newest

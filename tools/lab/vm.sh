@@ -16,6 +16,7 @@
 #   --pidfile FILE     QEMU's process id: kill -9 is a hard power-off, too
 #   --count            one processor, whose clock advances 1 ns for each instruction and skips
 #                      idle time, also while it waits for a file of the host; never with KVM
+#   --plugin FILE,ARGS a QEMU plugin
 #   -i                 interactive; SCRIPT defaults to a shell
 #   -v                 the kernel log to stderr while it runs
 #   --without FEATURES of the emulated processor, as sse4.2,pclmulqdq
@@ -79,6 +80,7 @@ while [ $# -gt 0 ]; do
 	--monitor) dev+=(-monitor "unix:$2,server=on,wait=off"); shift ;;
 	--pidfile) pidfile=$2; shift ;;
 	--count) count=1 ;;
+	--plugin) dev=(-plugin "$2" "${dev[@]}"); shift ;;
 	-i) tty=1 ;;
 	-v) verbose=1 ;;
 	--without) without=",-${2//,/,-}"; shift ;;
