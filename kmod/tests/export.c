@@ -165,6 +165,8 @@ EXPORT_SYMBOL_GPL(raft_address_encode);
 EXPORT_SYMBOL_GPL(raft_address_decode);
 EXPORT_SYMBOL_GPL(raft_address_sockaddr);
 EXPORT_SYMBOL_GPL(raft_commit_notify_told);
+EXPORT_SYMBOL_GPL(raft_encode);
+EXPORT_SYMBOL_GPL(raft_encode_cached);
 EXPORT_SYMBOL_GPL(raft_net_peer_find);
 EXPORT_SYMBOL_GPL(raft_net_peer_add_nonmember);
 EXPORT_SYMBOL_GPL(raft_net_peer_configure);

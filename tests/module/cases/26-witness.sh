@@ -43,7 +43,7 @@ t_witness() {
 }
 t "a witness with 1 MiB in a group that has more" t_witness
 
-# The leader encodes a batch once for all followers. Witnesses come before and after the others here.
+# The leader encodes a batch once for all followers. The larger batches overflow that cache.
 t_witness_batches() {
 	local i leader
 	raft_conf g 5
