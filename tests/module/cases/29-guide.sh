@@ -85,6 +85,27 @@ t_guide_restore() {
 }
 t "the manual: a backup is restored into a new group" t_guide_restore
 
+t_guide_full_log() {
+	local i
+	cluster demo 3 -s 4M
+	seq -f %050000g 100 >"$TMP/big"
+	refused 1 'log is full' propose demo "$leader" -q <"$TMP/big"
+	for i in 1 2 3; do ctl "$i" set demo RetainEntries=10000; done
+	head -n 1 "$TMP/big" | propose demo "$leader" -q
+
+	sed -i 's/^LogSize.*/LogSize = 8M\nRetainEntries = 10000/' "$RAFT_DIR/demo.conf"
+	ctl 1 propose -g demo -q kept
+	for i in 1 2 3; do
+		raft_down demo $i
+		rm "$RAFT_DIR/demo.$i".*
+		raft_up demo $i
+		raft_level demo 1 2 3
+		is "$(raft_get demo $i log_size)" $((8 << 20)) "the size of log $i"
+	done
+	is "$(raft_log demo 1 | tail -n 1)" kept "the last command"
+}
+t "the manual: retention frees a full log, and the logs are enlarged one by one" t_guide_full_log
+
 t_guide_saved_snapshot() {
 	local total
 	program=("$RAFT_TOOLS/example-total")
