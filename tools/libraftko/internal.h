@@ -185,6 +185,7 @@ struct rko_saving {
  * @fit: as last reported to the kernel; the report is repeated at @renew_at
  * @error: final
  * @buffer: RKO_BUFFER bytes and a NUL, for records that are read and entries that are packed
+ * @spare: a stack of ended requests, for reuse
  * @result_stream: apply writes to it, and so to @result
  * @reply: of raftko_call(), with its bytes in @reply_data
  */
@@ -210,6 +211,8 @@ struct raftko {
 
 	TAILQ_HEAD(rko_requests, rko_request) requests[RKO_STAGES];
 	size_t pending_bytes;
+	struct rko_request *spare;
+	size_t spare_bytes;
 	struct rko_job jobs[RKO_JOBS];
 	struct rko_proposals proposals;
 	struct rko_saving saving;
@@ -276,6 +279,7 @@ void rko_request_move(struct raftko *r, struct rko_request *q, int stage);
 void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_reply reply);
 void rko_request_abort(struct raftko *r, struct rko_request *q, int error);
 void rko_requests_abort(struct raftko *r, int stage, int error);
+void rko_requests_free_spare(struct raftko *r);
 void rko_requests_expire(struct raftko *r);
 bool rko_is_transient(const struct raftko *r, int error);
 

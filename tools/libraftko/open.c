@@ -177,6 +177,7 @@ void raftko_close(struct raftko *r)
 	close(r->timer);
 	close(r->saving.done_fd);
 	rko_results_clear(r);
+	rko_requests_free_spare(r);
 	free(r->snapshot_dir);
 	free(r->buffer);
 	free(r->result);

@@ -7,6 +7,45 @@
 #define TIMEOUT_DEFAULT_MS	30000
 #define EXPIRE_EVERY_MS		10		/* limits the scans of all requests */
 #define LOG_RESERVE		(64 << 10)	/* bytes of a log that commands never get */
+#define SPARE_BYTES		(256 << 10)	/* of ended requests that are kept for reuse */
+
+/* Sizes are rounded, so that a request can be reused for a command of a similar length. */
+static size_t request_size(size_t len)
+{
+	return sizeof(struct rko_request) + roundup(len, 128);
+}
+
+/* With many small commands in flight, malloc() and free() would be the library's largest cost. */
+static struct rko_request *request_alloc(struct raftko *r, size_t len)
+{
+	struct rko_request *q = r->spare;
+
+	if (q) {
+		r->spare = TAILQ_NEXT(q, link);
+		r->spare_bytes -= request_size(q->len);
+		if (request_size(q->len) == request_size(len))
+			return q;
+		free(q);
+	}
+	return malloc(request_size(len));
+}
+
+static void request_free(struct raftko *r, struct rko_request *q)
+{
+	if (r->spare_bytes + request_size(q->len) > SPARE_BYTES) {
+		free(q);
+		return;
+	}
+	r->spare_bytes += request_size(q->len);
+	TAILQ_NEXT(q, link) = r->spare;
+	r->spare = q;
+}
+
+void rko_requests_free_spare(struct raftko *r)
+{
+	for (struct rko_request *q; (q = r->spare); free(q))
+		r->spare = TAILQ_NEXT(q, link);
+}
 
 int rko_request_options(struct raftko *r, struct raftko_request *to,
 			const struct raftko_request *from)
@@ -43,7 +82,7 @@ static int add(struct raftko *r, int stage, const void *data, size_t len,
 	if (r->pending_bytes && r->pending_bytes + sizeof(*q) + len > r->machine.pending_max)
 		return rko_refuse(r, -EAGAIN, "more than %zu bytes of requests are pending",
 				  r->machine.pending_max);
-	q = malloc(sizeof(*q) + len);
+	q = request_alloc(r, len);
 	if (!q)
 		return rko_refuse(r, -ENOMEM, "out of memory");
 	q->options = options;
@@ -99,7 +138,7 @@ void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_repl
 		reply.result = "";
 	if (q->options.done)
 		q->options.done(q->options.arg, &reply);
-	free(q);
+	request_free(r, q);
 }
 
 void rko_request_abort(struct raftko *r, struct rko_request *q, int error)
