@@ -38,6 +38,9 @@ def missed_goals(network, row):
     floors = [(load, old * 2 / 3) for load, old in zip(LOADS, UNCONTROLLED[network])]
     if not lossy:
         floors += [(load, row[tcp] * share) for load, (tcp, share) in SHARE_OF_TCP.items()]
+    # Messages of full size would keep overflowing this queue.
+    if network == "switch/128K":
+        floors.append(("4KiB", row["TCPx2"] * 0.85))
     # TCP's payload is 95.6 % of a line, so this is a third of the line.
     floors.append(("beside", row["TCP"] * 0.35))
     yield from (f"{load} is {row[load]}, below {floor:.3g}" for load, floor in floors

@@ -79,7 +79,13 @@ bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first)
 /* Return the limit on the encoded entries in one message to @p. One entry always fits. */
 u32 raft_flow_batch_bytes(const struct raft *r, const struct raft_peer *p)
 {
-	return min(r->cfg.max_batch_bytes, raft_window_quantum(&p->flow.window));
+	const struct raft_window *w = &p->flow.window;
+	u32 bytes = min(r->cfg.max_batch_bytes, raft_window_quantum(w));
+
+	/* Large messages save CPU time, but each is a burst that can overflow a short queue. */
+	if (w->lost_at && r->now < w->lost_at + r->cfg.election_timeout)
+		return min(bytes, 2 * RAFT_WINDOW_BURST);
+	return bytes;
 }
 
 /* Do @bytes in flight to @p need the timer? Just after a loss, even a few bytes do. */

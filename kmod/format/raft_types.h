@@ -21,7 +21,7 @@
 #define RAFT_MAX_MSG_BYTES	1048768	/* encoded message: 1 MiB and headers */
 #define RAFT_MSG_SHORT		65536	/* a longer message has only one entry */
 /* The module's limit on the entry bytes in one message. A single command may be larger. */
-#define RAFT_APPEND_BYTES	16384
+#define RAFT_APPEND_BYTES	32768
 /* The module's usual size of a snapshot chunk. With its header, it fits into eight pages. */
 #define RAFT_CHUNK_BYTES	(RAFT_MAX_CHUNK / 2)
 /* If more chunks than this wait for a node's disk, the node drops the whole snapshot. */
