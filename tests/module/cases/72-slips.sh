@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0
 # 72-slips.sh - an operator's slips with create, join and backup lose no data and show no token.
 
-create() { on_machine 1 "raftctl create g --log-size 1M" >"$TMP/token"; }
+first_node() { on_machine 1 "raftctl create g --log-size 1M" >"$TMP/token"; }
 join_as() { on_machine 2 "raftctl join $1 10.77.0.1 --token-file $TMP/token ${*:2}"; }
 
 t_slip_name() {
-	create
+	first_node
 	join_as typo --learner
 	ctl 2 down typo
 	refused 1 'already node 2 .*/typo.conf' join_as g
@@ -17,7 +17,7 @@ t_slip_name() {
 t "a machine cannot be the same node under two names" t_slip_name 2
 
 t_slip_log() {
-	create
+	first_node
 	join_as g --learner --node 5 --log /var/lib/raft/first.log
 	ctl 2 down g
 	refused 2 'Log differs' join_as g --log /var/lib/raft/second.log
@@ -28,7 +28,7 @@ t "a repeated join cannot give its node a second log or id" t_slip_log 2
 
 t_slip_draft() {
 	local etc=$TMP/node1/etc
-	create
+	first_node
 	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose one)"
 	ctl 1 down g
 	sed 's/^Id = .*/Id = 7/' "$etc/g.conf" >"$etc/g.creating"
@@ -36,14 +36,14 @@ t_slip_draft() {
 	refused 1 'g.snap.0 already exists' create
 	# The snapshot of the interrupted attempt itself is discarded.
 	mv "$TMP/g.conf" "$etc/g.creating"
-	create
+	first_node
 	mv "$etc"/g.{conf,creating}
 	refused 1 'run raftctl backup first' create
 }
 t "the cleanup of an interrupted create spares another group's snapshots" t_slip_draft 1
 
 t_slip_suspend() {
-	create
+	first_node
 	# A shell does the same to the terminal at Ctrl-Z and fg.
 	cat >"$TMP/suspend" <<-'EOF'
 		raftctl join g 10.77.0.1 </dev/tty &
@@ -60,7 +60,7 @@ t_slip_suspend() {
 t "the token stays hidden after the prompt was suspended" t_slip_suspend 2
 
 t_slip_stderr() {
-	create
+	first_node
 	ctl 1 backup g - >"$TMP/backup" 2>&1
 	"$RAFT_TOOLS/raftdump" --check "$TMP/backup"
 }
