@@ -33,12 +33,12 @@ t_slip_draft() {
 	ctl 1 down g
 	sed 's/^Id = .*/Id = 7/' "$etc/g.conf" >"$etc/g.creating"
 	mv "$etc/g.conf" "$TMP/node1/lib/g.log" "$TMP"
-	refused 1 'g.snap.0 already exists' create
+	refused 1 'g.snap.0 already exists' first_node
 	# The snapshot of the interrupted attempt itself is discarded.
 	mv "$TMP/g.conf" "$etc/g.creating"
 	first_node
 	mv "$etc"/g.{conf,creating}
-	refused 1 'run raftctl backup first' create
+	refused 1 'run raftctl backup first' first_node
 }
 t "the cleanup of an interrupted create spares another group's snapshots" t_slip_draft 1
 
