@@ -81,9 +81,10 @@ u32 raft_flow_batch_bytes(const struct raft *r, const struct raft_peer *p)
 {
 	const struct raft_window *w = &p->flow.window;
 	u32 bytes = min(r->cfg.max_batch_bytes, raft_window_quantum(w));
+	bool lost = w->lost_at && r->now < w->lost_at + r->cfg.election_timeout;
 
 	/* Large messages save CPU time, but each is a burst that can overflow a short queue. */
-	if (w->lost_at && r->now < w->lost_at + r->cfg.election_timeout)
+	if (raft_window_is_paced(w) || lost)
 		return min(bytes, 2 * RAFT_WINDOW_BURST);
 	return bytes;
 }
