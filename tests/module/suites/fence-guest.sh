@@ -92,7 +92,8 @@ story_spared() {
 	kill -KILL "$(guard_of "$keeper")" "$keeper"
 	is "$(now_runs) $(fence)" "$token 1 $token" "service and fence without keeper and guard"
 	ctl 1 lead g --cleanup --address $ADDRESS --address 10.77.0.101/24%gone0
-	is "$(now_runs)$(ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
+	# Node 2 may already have taken over.
+	is "$(now_runs | grep ' 1$')$(ip -o addr show to ${ADDRESS%/*})" "" "service and address after --cleanup"
 	ctl 1 down g
 	starts
 }
