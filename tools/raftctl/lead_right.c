@@ -146,7 +146,9 @@ void lead_enforce(struct lead *l)
 	lead_cgroup_kill(l);
 	gone = lead_address_remove(l);
 	if (cleared != until && lead_process_gather(l)) {
-		lead_cgroup_kill(l);
+		/* The search is slow, and the keeper may have restarted the service meanwhile. */
+		if (l->right->until == until)
+			lead_cgroup_kill(l);
 		return;
 	}
 	cleared = until;
