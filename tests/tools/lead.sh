@@ -90,6 +90,15 @@ runs_anew() {
 	while [ "$(token)" = "$1" ] && [ $SECONDS -lt $end ]; do sleep 0.1; done
 }
 
+# reaches_state PID STATE: prints "yes" once ps(1) shows the process in that state.
+reaches_state() {
+	local end=$((SECONDS + 60)) state
+	while [ $SECONDS -lt $end ] && state=$(ps -o state= -p "$1"); do
+		[ "$state" != "$2" ] || { echo yes; return; }
+		sleep 0.05
+	done
+}
+
 elect 1
 for i in 1 2 3; do keep $i; done
 is "$(runs_at 1)" yes "it starts where the group leads"
@@ -113,13 +122,25 @@ is "$(runs_at 1)" yes "a leader is cut off, and its keeper stands still"
 kill -CONT "${keeper[3]}"
 while kill -0 "${keeper[3]}" && ! tail -n 1 "$tmp/keeper.3" | grep -q waits; do sleep 0.1; done
 is "$(kill -0 "${keeper[3]}" && echo yes)" yes "a keeper whose guard ended the service goes on"
+
+# The guard stalls just before it kills the service, and resumes after the keeper has restarted it.
+before=$(token) guard=$(guard_of "${keeper[1]}")
+kill -STOP "${keeper[1]}"
+touch "$tmp/n1/stall"
+cut_off 1
+is "$(reaches_state "$guard" T)" yes "the guard stalls before its kill"
 elect 1
+kill -CONT "${keeper[1]}"
+runs_anew "$before"
+before=$(token)
+kill -CONT "$guard" 2>/dev/null && reaches_state "$guard" S >/dev/null
+is "$(runs_at 1) $(token)" "yes $before" "... and does not kill the restarted service"
+
 guard=$(guard_of "${keeper[1]}")
 kill -STOP "$guard"
 cut_off 1
 elect 2 1
 is "$(runs_at 2)" yes "a leader is cut off, and the guard stands still"
-kill -CONT "$guard"
 elect 2
 before=$(token)
 kill_keeper 2

@@ -16,6 +16,8 @@
  *			"keys ID..." has those of the group, in hex; may be missing
  *	etc		the folder that /etc/raft is
  *	ssh		what runs in the place of ssh(1); may be missing
+ *	stall		the next process that kills a control group deletes this file, and stops
+ *			itself before the kill; may be missing
  *	calls		a line for each call that changes something, with what was asked
  *	device		what open(2) of /dev/raft opens: whoever write(2)s there fills it; without
  *			it the module is not loaded
@@ -31,6 +33,7 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <poll.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -97,6 +100,15 @@ int getopt_long(int argc, char *const argv[], const char *brief,
 	exit(0);
 }
 
+static void stall_if_asked(void)
+{
+	char path[512];
+
+	snprintf(path, sizeof(path), "%s/stall", getenv("STANDIN"));
+	if (!unlink(path))
+		raise(SIGSTOP);
+}
+
 /* --- what finds the device --- */
 
 int open(const char *path, int flags, ...)
@@ -112,6 +124,8 @@ int open(const char *path, int flags, ...)
 		snprintf(conf, sizeof(conf), "etc/%s", path + sizeof(CONF_DIR));
 		return file_open(conf, flags);
 	}
+	if (strstr(path, "/cgroup.kill"))
+		stall_if_asked();
 	if (strcmp(path, DEVICE))
 		return REAL(open)(path, flags, mode);
 	return file_open("device", flags | O_APPEND);

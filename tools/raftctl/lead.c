@@ -158,6 +158,9 @@ static int keeper_run(struct lead *l, const char *group)
 		token = lead_turn_wait(l, &code);
 		if (token)
 			code = lead_service_run(l, token);
+		/* A guard that has stalled in mid-kill would hit the service of the next claim. */
+		if (code == LEAD_AGAIN)
+			lead_unguard(l);
 	} while (code == LEAD_AGAIN);
 	lead_log_release(l);
 	lead_cgroup_kill(l);

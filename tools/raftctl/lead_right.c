@@ -11,7 +11,7 @@
  *	the rest	is for the kernel, to end them
  *	the end		with --fence the kernel restarts the machine if something is left
  *
- * The guard is a process of its own, which starts with the keeper.  It has its memory locked and
+ * The guard is a separate process, which starts before each claim.  It has its memory locked and
  * runs before ordinary processes, so that it works where the keeper is stopped, starved or
  * killed.  It must never wait for the log or for a disk while something runs.
  */
@@ -146,9 +146,7 @@ void lead_enforce(struct lead *l)
 	lead_cgroup_kill(l);
 	gone = lead_address_remove(l);
 	if (cleared != until && lead_process_gather(l)) {
-		/* The search is slow, and the keeper may have restarted the service meanwhile. */
-		if (l->right->until == until)
-			lead_cgroup_kill(l);
+		lead_cgroup_kill(l);
 		return;
 	}
 	cleared = until;
