@@ -28,7 +28,10 @@ tap_check() { if "${@:2}"; then tap_pass "$1"; else tap_fail "$1"; fi; }
 
 # A command that crashes, or that reports no test, fails although it printed no "not ok".
 tap_include() {
-	local line status=0 tests=0 before=$tap_failures
+	local line status status_file tests=0 before=$tap_failures
+	# The exit status goes through a file: in bash 5.2, wait can return -1 for a process substitution.
+	status_file=$(mktemp)
+	# shellcheck disable=SC2064 # Expanded early, because set -e drops local variables before the trap runs.
 	while IFS= read -r line || [ -n "$line" ]; do
 		if [[ $line =~ ^(not )?ok(\ [0-9]+)?(\ -)?\ (.*) ]]; then
 			tap_result ${#BASH_REMATCH[1]} "${1:+$1: }${BASH_REMATCH[4]}"
@@ -36,10 +39,11 @@ tap_include() {
 		else
 			printf '%s\n' "$line"
 		fi
-	done < <("${@:2}")
-	wait $! || status=$?
+	done < <(trap "echo \$? >${status_file@Q}" EXIT; ("${@:2}"))
+	status=$(<"$status_file")
+	rm -f "$status_file"
 	[ $tap_failures = "$before" ] || return 0
-	if [ $status != 0 ]; then
+	if [ "$status" != 0 ]; then
 		tap_fail "${1:-$2} exited with $status"
 	elif [ $tests = 0 ]; then
 		tap_fail "${1:-$2} reported no test"

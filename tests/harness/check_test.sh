@@ -39,6 +39,8 @@ accepts "tap_include: a test that passes" included 'echo ok 1 - a'
 says '^ok - part: a$'
 rejects "tap_include: one that fails, without a newline" '^not ok - part: b' included 'printf "not ok 2 - b"'
 rejects "tap_include: a crash" 'part exited with 3' included 'echo ok - a; exit 3'
+rejects "tap_include: set -e stops a function" 'part exited with 1$' \
+	bash -ec '. tests/tap.sh; part() { false; echo ok - a; }; tap_include part part; tap_done'
 rejects "tap_include: silence" 'reported no test' included true
 
 # linted VERSION: a checker that rejects the word "bad" in a.sh, and in the file that a.sh sources.
