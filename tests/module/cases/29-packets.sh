@@ -50,8 +50,9 @@ t "heartbeats of twelve groups share packets" t_packets
 
 # Less than what a path must carry: heartbeats go one by one.  Those of one leader fill a packet.
 t_packets_mtu() {
-	many_groups
+	# First, because the bridge drops full packets while the MTU changes, and the leaders would move.
 	set_mtu 1000
+	many_groups
 	sleep 3
 	lines small 5 | propose m1 2 -q
 	is "$(each send_errors)" 0 "heartbeats that were not sent"
