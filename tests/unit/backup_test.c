@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/restore_log.h"
+#include "../../tools/raftctl/setup/setup.h"
 #include "core/image.h"
 #include "tap.h"
 #include "text.h"

@@ -10,14 +10,14 @@ MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 UNIT_conf := $(CONF_SRC)
 UNIT_settings := $(CONF_SRC)
 UNIT_text := $(TEXT_SRC)
-UNIT_logfile := tools/raftctl/logfile.c tools/raftctl/progress.c $(TEXT_SRC)
-UNIT_key := tools/raftctl/key.c tools/raftctl/key_file.c kmod/format/key.c
+UNIT_logfile := tools/raftctl/disk/logfile.c tools/raftctl/common/progress.c $(TEXT_SRC)
+UNIT_key := tools/raftctl/common/key.c tools/raftctl/common/key_file.c kmod/format/key.c
 UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
-UNIT_backup := tools/lib/backup_format.c tools/raftctl/log_writer.c tools/raftctl/restore_log.c \
+UNIT_backup := tools/lib/backup_format.c tools/raftctl/disk/log_writer.c tools/raftctl/setup/restore_log.c \
 	kmod/core/image.c $(UNIT_logfile) $(STORE_SRC)
-UNIT_force_recover := $(wildcard tools/raftctl/force_recover*.c) tools/raftctl/log_writer.c \
+UNIT_force_recover := $(wildcard tools/raftctl/setup/force_recover*.c) tools/raftctl/disk/log_writer.c \
 	$(UNIT_logfile) $(STORE_SRC)
 $(B)/unit/force_recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 

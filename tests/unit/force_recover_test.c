@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/force_recover.h"
+#include "../../tools/raftctl/setup/force_recover.h"
 #include "../../tools/lib/text.h"
 #include "format/disk.h"
 

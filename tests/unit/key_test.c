@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/key.h"
+#include "../../tools/raftctl/common/common.h"
 #include "tap.h"
 
 #define K1	"gIGCg4SFhoeIiYqLjI2Oj5CRkpOUlZaXmJmam5ydnp8="	/* 80 81 ... 9f */

@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/logfile.h"
+#include "../../tools/raftctl/disk/disk.h"
 
 #define MIB	(1ull << 20)
 

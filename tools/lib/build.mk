@@ -27,7 +27,7 @@ endef
 -include $(shell find $(B)/obj -name '*.d' 2>/dev/null)
 
 # Only these files are compiled again after each commit.
-VERSIONED_SRC := tools/raftctl/version.c tools/raftdump/raftdump.c tools/etcd/main.c
+VERSIONED_SRC := tools/raftctl/group/version.c tools/raftdump/raftdump.c tools/etcd/main.c
 ifneq ($(VERSION),$(file <$(B)/version))
 $(B)/version: FORCE
 endif

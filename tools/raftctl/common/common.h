@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * common.h - the base of all commands: messages, arguments, keys, and the state of a group.
+ *
+ * A subcommand gets its own argc and argv, prints what it found on stdout and
+ * what went wrong on stderr, and returns one of the exit codes.
+ */
+#ifndef _RAFTCTL_COMMON_H
+#define _RAFTCTL_COMMON_H
+
+#include <getopt.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "conf.h"
+#include "ioc.h"
+#include "text.h"
+
+/* Exit codes: an interface, see raftctl(8). */
+enum {
+	CTL_OK = 0,
+	CTL_FAILED = 1,		/* for certain: nothing was done or proposed */
+	CTL_USAGE = 2,		/* command line or configuration file */
+	CTL_UNKNOWN = 3,	/* it may be done, or be done yet */
+	CTL_NO_GROUP = 4,	/* no such group, or no module */
+	CTL_TIMEOUT = 5,	/* what was waited for did not happen in time */
+};
+
+#define CTL_NO_INTERFACE \
+	"a link-local address needs %%INTERFACE, one that is here, and no other has one"
+
+/**
+ * struct ctl_command - a subcommand
+ * @name: the word; NULL if the entry is only a heading, which is in @help
+ * @run: does it; argv[0] is @name
+ * @args: synopsis of the arguments
+ * @help: one line
+ * @options: a line per option, or NULL
+ * @print_keys: prints the keys of KEY=VALUE arguments before @options, or NULL
+ */
+struct ctl_command {
+	const char *name;
+	int (*run)(int argc, char **argv);
+	const char *args;
+	const char *help;
+	const char *options;
+	void (*print_keys)(FILE *out);
+};
+
+#define CTL_GROUP_OPTION	"-g, --group NAME    the group; needed if there are several\n"
+
+/**
+ * struct ctl_snapshot - a group at a moment
+ * @st: status
+ * @peers: members, @st.n_peers of them
+ */
+struct ctl_snapshot {
+	struct raft_ioc_status st;
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+};
+
+/* ctl.c */
+__attribute__((format(printf, 1, 2))) void ctl_warn(const char *fmt, ...);
+__attribute__((format(printf, 1, 2))) int ctl_usage(const char *fmt, ...);
+int ctl_fail(enum raft_ioc_op op, int error, const char *group,
+	     const char *log);
+int ctl_outcome(enum raft_ioc_op op, uint32_t outcome, int error,
+		const char *group);
+int ctl_attach(const char *group, int flags, int *fd);
+int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap);
+int ctl_look(const char *group, struct ctl_snapshot *snap);
+const char *ctl_kind(const struct ctl_snapshot *snap,
+		     const struct raft_ioc_peer *p);
+const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
+				     uint32_t id);
+int ctl_group_arg(int argc, char **argv, const char **group);
+bool ctl_group_runs(const char *group);
+int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
+int ctl_ms_parse(const char *option, const char *text, uint32_t *ms);
+int ctl_u64_parse(const char *option, const char *text, uint64_t min,
+		  uint64_t max, uint64_t *value);
+int ctl_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
+	     struct raft_ioc_wait *result);
+const char *ctl_address_text(const struct raft_ioc_member *m, char text[RAFT_ADDR_STRLEN]);
+void ctl_changed(void);
+bool ctl_written(void);
+int ctl_flush(int code);
+int ctl_help(const struct ctl_command *c);
+
+/* Return: whether to go on. */
+typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
+			      void *arg);
+
+int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg);
+
+/* alarm.c */
+const char *ctl_alarm_word(uint32_t kind);
+const char *ctl_alarm_cause(uint32_t kind);
+void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap);
+
+/* voters.c */
+struct ctl_majority {
+	unsigned int voters;
+	unsigned int heard;
+	unsigned int needed;
+};
+
+void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m);
+#define CTL_VOTERS_LEN	160
+bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
+bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
+bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
+
+/* fields.c */
+bool ctl_field_exists(const char *name);
+void ctl_field_show(const struct ctl_snapshot *snap, const char *name);
+void ctl_fields_show(const struct ctl_snapshot *snap);
+void ctl_fields_dump_header(void);
+void ctl_fields_dump(const struct ctl_snapshot *snap);
+void ctl_json_status(struct raft_json *j, const struct ctl_snapshot *snap);
+void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
+
+/* health.c */
+
+#define CTL_WHY_LEN	224
+
+/**
+ * struct ctl_mark - how long entries take until they are on a member's disk
+ * @id: the member
+ * @index: where the leader's log ended when the mark was set
+ * @match: what the member had on its disk then
+ * @since: when that was
+ * @lacked: when the member was last seen to lack @index; @since if it never did
+ * @took: how long the mark before this one was lacked
+ */
+struct ctl_mark {
+	uint32_t id;
+	uint64_t index;
+	uint64_t match;
+	uint64_t since;
+	uint64_t lacked;
+	uint64_t took;
+};
+
+/**
+ * struct ctl_watch - a group that is looked at again and again
+ * @snap: the last look
+ * @marks: of @snap.peers, in their order
+ * @n_marks: how many there are; 0 unless this node leads
+ */
+struct ctl_watch {
+	struct ctl_snapshot snap;
+	struct ctl_mark marks[RAFT_NODES_MAX];
+	unsigned int n_marks;
+};
+
+/* One member: a word for a column, and a sentence if something is wrong. */
+struct ctl_health {
+	const char *word;
+	char why[CTL_WHY_LEN];
+	bool is_cause;		/* ctl_causes_print() lists it; others have their own status line */
+};
+
+void ctl_watch_look(struct ctl_watch *w, const struct ctl_snapshot *snap, uint64_t now);
+void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h);
+void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h);
+void ctl_why(const char *group);
+void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap);
+const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
+
+/*
+ * progress.c - one line on stderr that shows the progress of a long operation.
+ *
+ * The line appears only on a terminal, and only once the operation has taken half a second.
+ */
+
+enum progress_unit {
+	PROGRESS_BYTES,
+	PROGRESS_ENTRIES,
+};
+
+/* Begin a phase, which replaces the previous one.  Repeating the current @label does nothing. */
+void progress_start(const char *label, enum progress_unit unit);
+/* Cheap enough for every block.  @total may change.  With two zeros, the elapsed time is shown. */
+void progress_update(uint64_t done, uint64_t total);
+/* Erase the line.  Call this before printing; ctl_warn() and ctl_fail() do so themselves. */
+void progress_finish(void);
+
+/*
+ * The keys of a group: their ids, and the file that has them.
+ *
+ * A key is a secret, and is called by its id everywhere.  Nothing here prints a key.  Whoever
+ * has read some wipes them.
+ */
+
+#define RAFT_KEY_WORD		9	/* 8 hex digits or "none", and NUL */
+#define RAFT_KEYS_WORDS		(RAFT_KEYS_MAX * (RAFT_KEY_WORD + 1))
+
+/**
+ * struct raft_keyring - the keys of a group, the one to send with first
+ * @n: how many, at least one once it is read
+ * @key: they, as the kernel takes them
+ * @id: their ids, 0: none
+ */
+struct raft_keyring {
+	uint32_t n;
+	struct raft_ioc_key key[RAFT_KEYS_MAX];
+	uint32_t id[RAFT_KEYS_MAX];
+};
+
+/* kmod/format/key.c */
+uint32_t raft_key_id(const uint8_t *secret);
+
+/* key.c */
+const char *raft_key_word(uint32_t id, char word[RAFT_KEY_WORD]);
+const char *raft_keys_words(const uint32_t *id, uint32_t n, const char *between,
+			    char words[RAFT_KEYS_WORDS]);
+
+/* key_file.c */
+unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
+				const char *text, size_t len, FILE *err);
+int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err);
+void raft_keyring_wipe(struct raft_keyring *ring);
+
+#endif /* _RAFTCTL_COMMON_H */

@@ -1,0 +1,540 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * ctl.c - attach, complain, list: what the subcommands share.
+ */
+#include "common.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#define SYSFS_DIR	"/sys/class/raft"
+#define SYSFS_SUBDIR	"class/raft"
+
+static void warn_va(const char *fmt, va_list ap)
+{
+	progress_finish();
+	fflush(stdout);
+	fputs("raftctl: ", stderr);
+	vfprintf(stderr, fmt, ap);
+	putc('\n', stderr);
+}
+
+/**
+ * ctl_warn() - say something on stderr
+ * @fmt: as printf, without a newline
+ */
+void ctl_warn(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	warn_va(fmt, ap);
+	va_end(ap);
+}
+
+/**
+ * ctl_usage() - say what is wrong with the command line
+ * @fmt: as printf, without a newline
+ *
+ * Return: CTL_USAGE.
+ */
+int ctl_usage(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	warn_va(fmt, ap);
+	va_end(ap);
+	return CTL_USAGE;
+}
+
+static int groups_scan(struct dirent ***list);
+
+/* Which groups there are, for those who named none. */
+static void groups_tell(void)
+{
+	struct dirent **list;
+	int i, n = groups_scan(&list), told = 0;
+
+	for (i = 0; i < n; i++) {
+		if (ctl_group_runs(list[i]->d_name))
+			fprintf(stderr, "%s%s", told++ ? ", " : ": ",
+				list[i]->d_name);
+		free(list[i]);
+	}
+	if (n < 0)
+		return;
+	free(list);
+	if (!told)
+		fputs(": none does", stderr);
+}
+
+/* ENOSPC has two causes.  The advice comes once, however many lines are refused. */
+static void room_tell(void)
+{
+	static bool told;
+
+	if (!told)
+		ctl_warn("raftctl snapshot makes room; a very large command may need a larger LogSize");
+	told = true;
+}
+
+/**
+ * ctl_fail() - say why the kernel refused
+ * @op: what was attempted
+ * @error: negative errno
+ * @group: name of the group, or NULL
+ * @log: path of the log, or NULL
+ *
+ * Return: the exit code.
+ */
+int ctl_fail(enum raft_ioc_op op, int error, const char *group,
+	     const char *log)
+{
+	progress_finish();
+	fflush(stdout);
+	fputs("raftctl: ", stderr);
+	raft_ioc_explain(stderr, op, error, group, log);
+	if (op == RAFT_OP_STATUS && error == -ENODEV && !group)
+		groups_tell();
+	putc('\n', stderr);
+	if (op == RAFT_OP_PROPOSE && error == -ENOSPC)
+		room_tell();
+	if (raft_ioc_unknown(op, error))
+		return CTL_UNKNOWN;
+	if ((op == RAFT_OP_WAIT || op == RAFT_OP_BARRIER) &&
+	    error == -ETIMEDOUT)
+		return CTL_TIMEOUT;
+	if (error == -ECANCELED)
+		return CTL_NO_GROUP;
+	if (op == RAFT_OP_OPEN && (error == -ENOENT || error == -ENXIO))
+		return CTL_NO_GROUP;
+	if (error == -ENODEV)
+		return CTL_NO_GROUP;
+	return CTL_FAILED;
+}
+
+/**
+ * ctl_outcome() - say what became of a membership change or a transfer
+ * @op: what was asked
+ * @outcome: RAFT_OUTCOME_*
+ * @error: negative errno
+ * @group: name of the group, or NULL
+ *
+ * Return: the exit code.
+ */
+int ctl_outcome(enum raft_ioc_op op, uint32_t outcome, int error,
+		const char *group)
+{
+	const char *text = raft_ioc_outcome(op, outcome, error);
+
+	if (!text)
+		return ctl_fail(op, error, group, NULL);
+	ctl_warn("%s%s%s", group ? group : "", group ? ": " : "", text);
+	return outcome == RAFT_OUTCOME_UNKNOWN ? CTL_UNKNOWN : CTL_FAILED;
+}
+
+/**
+ * ctl_attach() - open the device for a group
+ * @group: its name, NULL for the only one here
+ * @flags: of open(2)
+ * @fd: the device (out), -1 on failure
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_attach(const char *group, int flags, int *fd)
+{
+	int ret;
+
+	*fd = -1;
+	if (group && !raft_name_valid(group))
+		return ctl_usage("\"%s\" is not a valid group name", group);
+	ret = raft_ioc_open(flags);
+	if (ret < 0)
+		return ctl_fail(RAFT_OP_OPEN, ret, group, NULL);
+	*fd = ret;
+	ret = raft_ioc_attach(*fd, group);
+	if (!ret)
+		return CTL_OK;
+	close(*fd);
+	*fd = -1;
+	/* Without a name the sentence is another one. */
+	return ctl_fail(group ? RAFT_OP_ATTACH : RAFT_OP_STATUS, ret, group,
+			NULL);
+}
+
+/**
+ * ctl_snapshot() - status and members of the attached group
+ * @fd: the device, attached
+ * @group: its name for messages, or NULL
+ * @snap: filled (out)
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_snapshot(int fd, const char *group, struct ctl_snapshot *snap)
+{
+	int ret = raft_ioc_status(fd, &snap->st, snap->peers);
+
+	return ret ? ctl_fail(RAFT_OP_STATUS, ret, group, NULL) : CTL_OK;
+}
+
+/**
+ * ctl_look() - status and members of a group by its name
+ * @group: the name, or NULL for the only group
+ * @snap: filled (out)
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_look(const char *group, struct ctl_snapshot *snap)
+{
+	int fd, code = ctl_attach(group, O_RDONLY, &fd);
+
+	if (code)
+		return code;
+	code = ctl_snapshot(fd, group, snap);
+	close(fd);
+	return code;
+}
+
+/**
+ * ctl_kind() - what a member is to its group
+ * @snap: the group
+ * @p: one of @snap->peers
+ *
+ * Return: a word, see raft_member_role().
+ */
+const char *ctl_kind(const struct ctl_snapshot *snap,
+		     const struct raft_ioc_peer *p)
+{
+	return raft_member_role(p->flags, snap->st.state & RAFT_STATUS_JOINT);
+}
+
+/**
+ * ctl_peer() - a member by its id
+ * @snap: the group
+ * @id: node id
+ *
+ * Return: one of @snap->peers, NULL if there is none.
+ */
+const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
+				     uint32_t id)
+{
+	unsigned int i;
+
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (snap->peers[i].id == id)
+			return &snap->peers[i];
+	return NULL;
+}
+
+/**
+ * ctl_group_arg() - the rest of the command line is a group or nothing
+ * @argc: as main's, @optind at the rest
+ * @argv: as main's
+ * @group: its name; left alone if there is nothing
+ *
+ * Return: CTL_OK, or CTL_USAGE if there is more, which has been said.
+ */
+int ctl_group_arg(int argc, char **argv, const char **group)
+{
+	if (optind < argc) {
+		if (*group)
+			return ctl_usage("\"%s\" and --group, expected one of them",
+					 argv[optind]);
+		*group = argv[optind++];
+	}
+	if (optind < argc)
+		return ctl_usage("unexpected argument \"%s\", expected one group at most",
+				 argv[optind]);
+	return CTL_OK;
+}
+
+static int visible(const struct dirent *d)
+{
+	return raft_name_valid(d->d_name);
+}
+
+/* The only group here, by the kernel's own view: 0 and its name. */
+static int only_group(char name[RAFT_NAME_LEN])
+{
+	struct raft_ioc_status st;
+	int fd, ret;
+
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd < 0)
+		return fd;
+	ret = raft_ioc_attach(fd, NULL);
+	if (!ret)
+		ret = raft_ioc_status(fd, &st, NULL);
+	close(fd);
+	if (!ret)
+		memcpy(name, st.name, RAFT_NAME_LEN);
+	return ret;
+}
+
+/**
+ * ctl_group_runs() - does a group run in this network namespace?
+ * @group: any text; sysfs may show groups of another namespace, or that have ended
+ *
+ * Return: true if so.
+ */
+bool ctl_group_runs(const char *group)
+{
+	int fd, ret;
+
+	if (!raft_name_valid(group))
+		return false;
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd < 0)
+		return false;
+	ret = raft_ioc_attach(fd, group);
+	close(fd);
+	return !ret;
+}
+
+/*
+ * A sysfs of this network namespace, mounted nowhere: what is at /sys shows the
+ * groups of the namespace that mounted it, which nsenter(1) does not change.
+ * Only root may; for others /sys has to do.
+ */
+static int sysfs_mount(void)
+{
+	int fs, mnt = -1;
+
+	fs = fsopen("sysfs", FSOPEN_CLOEXEC);
+	if (fs < 0)
+		return -1;
+	if (!fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		mnt = fsmount(fs, FSMOUNT_CLOEXEC, 0);
+	close(fs);
+	return mnt;
+}
+
+static int groups_scan(struct dirent ***list)
+{
+	int mnt, n = -1;
+
+	mnt = sysfs_mount();
+	if (mnt >= 0) {
+		n = scandirat(mnt, SYSFS_SUBDIR, list, visible, alphasort);
+		close(mnt);
+	}
+	return n < 0 ? scandir(SYSFS_DIR, list, visible, alphasort) : n;
+}
+
+/**
+ * ctl_each_group() - do something for each group of this network namespace
+ * @fn: does it; returns an exit code
+ * @arg: for @fn
+ *
+ * With several groups sysfs lists them; one that is of another namespace, or
+ * stops meanwhile, is passed over.
+ *
+ * Return: CTL_OK, the last exit code of @fn that was not, or that of a failure
+ * to list them, which has been explained.
+ */
+int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
+{
+	char only[RAFT_NAME_LEN];
+	struct dirent **list;
+	int n, i, ret, code = CTL_OK;
+
+	ret = only_group(only);
+	if (!ret)
+		return fn(only, arg);
+	if (ret != -ENODEV)
+		return ctl_fail(RAFT_OP_OPEN, ret, NULL, NULL);
+	n = groups_scan(&list);
+	if (n < 0) {
+		ctl_warn("%s: %s", SYSFS_DIR, strerror(errno));
+		return CTL_FAILED;
+	}
+	for (i = 0; i < n; i++) {
+		ret = ctl_group_runs(list[i]->d_name) ?
+		      fn(list[i]->d_name, arg) : CTL_OK;
+		if (ret)
+			code = ret;
+		free(list[i]);
+	}
+	free(list);
+	return code;
+}
+
+/**
+ * ctl_ms_parse() - a duration option
+ * @option: its name for messages
+ * @text: its value
+ * @ms: whole milliseconds, at least 1 (out)
+ *
+ * Return: CTL_OK, or CTL_USAGE, which has been said.
+ */
+int ctl_ms_parse(const char *option, const char *text, uint32_t *ms)
+{
+	uint64_t ns;
+
+	if (raft_duration_parse(text, &ns) || ns < RAFT_NS_PER_MS ||
+	    ns / RAFT_NS_PER_MS >= UINT32_MAX)
+		return ctl_usage("%s is \"%s\", expected a duration such as 500ms or 5s",
+				 option, text);
+	*ms = ns / RAFT_NS_PER_MS;
+	return CTL_OK;
+}
+
+/**
+ * ctl_u64_parse() - a number option
+ * @option: its name for messages
+ * @text: its value
+ * @min: least
+ * @max: most
+ * @value: the number (out)
+ *
+ * Return: CTL_OK, or CTL_USAGE, which has been said.
+ */
+int ctl_u64_parse(const char *option, const char *text, uint64_t min,
+		  uint64_t max, uint64_t *value)
+{
+	if (raft_u64_parse(text, value) || *value < min || *value > max)
+		return ctl_usage("%s is \"%s\", expected a number from %llu to %llu",
+				 option, text, (unsigned long long)min,
+				 (unsigned long long)max);
+	return CTL_OK;
+}
+
+/**
+ * ctl_wait() - raft_ioc_wait() that goes on after a signal that only stopped us
+ * @fd: the device, attached
+ * @what: RAFT_WAIT_*
+ * @value: what for
+ * @timeout_ms: ms, RAFT_WAIT_FOREVER for no end
+ * @result: leader and event counter (out)
+ *
+ * Return: 0 or a negative errno, never -EINTR.
+ */
+int ctl_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
+	     struct raft_ioc_wait *result)
+{
+	uint64_t start = raft_clock_ns(), spent;
+	uint32_t left = timeout_ms;
+	int ret;
+
+	for (;;) {
+		ret = raft_ioc_wait(fd, what, value, left, result);
+		if (ret != -EINTR)
+			return ret;
+		if (timeout_ms == RAFT_WAIT_FOREVER)
+			continue;
+		spent = (raft_clock_ns() - start) / RAFT_NS_PER_MS;
+		left = spent < timeout_ms ? timeout_ms - spent : 0;
+	}
+}
+
+/* Something was changed, which no failure undoes. */
+static bool changed;
+/* Why stdout did not take something, the first time. */
+static int out_error;
+
+/**
+ * ctl_changed() - what was asked is done; only the answer is still to be written
+ *
+ * Whoever cannot be told so must not take it for certain that it failed.
+ */
+void ctl_changed(void)
+{
+	changed = true;
+}
+
+/**
+ * ctl_written() - has stdout taken all that was printed?
+ *
+ * Return: false if not, now or before.
+ */
+bool ctl_written(void)
+{
+	if (!fflush(stdout) && !ferror(stdout))
+		return true;
+	if (!out_error)
+		out_error = errno ? errno : EIO;
+	return false;
+}
+
+/**
+ * ctl_flush() - the last thing a program does
+ * @code: exit code so far
+ *
+ * Return: @code; if that is CTL_OK and stdout did not take everything, CTL_FAILED or,
+ * after a change, CTL_UNKNOWN: a script must not take half an answer for a whole one.
+ */
+int ctl_flush(int code)
+{
+	if (ctl_written())
+		return code;
+	if (code || !changed) {
+		ctl_warn("stdout: %s", strerror(out_error));
+		return code ? code : CTL_FAILED;
+	}
+	ctl_warn("it is DONE, but the answer cannot be written: stdout: %s",
+		 strerror(out_error));
+	return CTL_UNKNOWN;
+}
+
+const char *ctl_address_text(const struct raft_ioc_member *m, char text[RAFT_ADDR_STRLEN])
+{
+	raft_addr_format(m->family, m->addr, m->scope_id, m->port, text, RAFT_ADDR_STRLEN);
+	return text;
+}
+
+/**
+ * ctl_records() - go through the records of one read(2)
+ * @buf: the bytes
+ * @n: how many
+ * @fn: called for each record until it has enough
+ * @arg: for @fn
+ *
+ * Unknown fields after the header are passed over, as its size says.
+ *
+ * Return: 1 to go on, 0 to end, or a negative errno.
+ */
+int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg)
+{
+	struct raft_record r;
+	uint64_t step;
+
+	while (n) {
+		if (n < sizeof(r))
+			return -EPROTO;
+		memcpy(&r, buf, sizeof(r));
+		if (r.size < sizeof(r) || (uint64_t)r.size + r.len > n)
+			return -EPROTO;
+		if (!fn(&r, buf + r.size, arg))
+			return 0;
+		step = ((uint64_t)r.size + r.len + 7) & ~7ull;
+		if (step > n)
+			return -EPROTO;
+		buf += step;
+		n -= step;
+	}
+	return 1;
+}
+
+/* Print the help of a command.  Returns CTL_OK. */
+int ctl_help(const struct ctl_command *c)
+{
+	const char *s, *end;
+
+	printf("Usage: raftctl %s %s\n%s.\n", c->name, c->args, c->help);
+	if (c->options)
+		putchar('\n');
+	if (c->print_keys)
+		c->print_keys(stdout);
+	for (s = c->options; s && *s; s = end + 1) {
+		end = strchr(s, '\n');
+		printf("  %.*s\n", (int)(end - s), s);
+	}
+	return CTL_OK;
+}

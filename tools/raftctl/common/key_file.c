@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * key_file.c - the file with the keys of a group: one a line, in base64, or the word "none".
+ *
+ * A file with a mistake is refused as a whole, and each mistake is told with its line.  The
+ * line itself is never quoted, for it may be a key with a letter too much.  What was read of
+ * the file is wiped.
+ */
+#include "common.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_BYTES_MAX	16384
+#define EXPECTED	"expected 32 bytes in base64, as raftctl genkey prints them, or none"
+
+struct reader {
+	struct raft_keyring *ring;
+	const char *file;
+	FILE *err;
+	unsigned int line;
+	unsigned int errors;
+	unsigned int lines[RAFT_KEYS_MAX];	/* of the keys */
+};
+
+__attribute__((format(printf, 2, 3)))
+static void complain(struct reader *r, const char *fmt, ...)
+{
+	va_list ap;
+
+	r->errors++;
+	fprintf(r->err, "%s:%u: ", r->file, r->line);
+	va_start(ap, fmt);
+	vfprintf(r->err, fmt, ap);
+	va_end(ap);
+	putc('\n', r->err);
+}
+
+static const char *key_read(struct raft_ioc_key *key, uint32_t *id, const char *text, size_t len)
+{
+	size_t bytes = 0;
+
+	if (len == 4 && !strncasecmp(text, "none", len)) {
+		key->flags = RAFT_KEY_NONE;
+		*id = 0;
+		return NULL;
+	}
+	if (memmem(text, len, "\xc2\xa0", 2))
+		return "a no-break space, as copied from a web page: delete it";
+	if (*text == '"' || *text == '\'')
+		return "a key in quotes: delete them";
+	if (sodium_base642bin(key->key, sizeof(key->key), text, len, NULL, &bytes, NULL,
+			      sodium_base64_VARIANT_ORIGINAL) || bytes != sizeof(key->key))
+		return "neither a key nor none, " EXPECTED;
+	*id = raft_key_id(key->key);
+	if (!*id || sodium_is_zero(key->key, sizeof(key->key)))
+		return "a key that is not secret, expected one of raftctl genkey";
+	return NULL;
+}
+
+static void word_parse(struct reader *r, const char *text, size_t len)
+{
+	struct raft_keyring *ring = r->ring;
+	struct raft_ioc_key key = { };
+	const char *wrong;
+	uint32_t id = 0, i;
+
+	wrong = key_read(&key, &id, text, len);
+	for (i = 0; !wrong && i < ring->n && ring->id[i] != id; i++)
+		;
+	if (wrong) {
+		complain(r, "%s", wrong);
+	} else if (i < ring->n) {
+		complain(r, "%s again, expected it once: it is in line %u",
+			 id ? "this key" : "none", r->lines[i]);
+	} else if (ring->n == RAFT_KEYS_MAX) {
+		complain(r, "one key too many, expected at most %u", RAFT_KEYS_MAX);
+	} else {
+		r->lines[ring->n] = r->line;
+		ring->id[ring->n] = id;
+		ring->key[ring->n++] = key;
+	}
+	sodium_memzero(&key, sizeof(key));
+}
+
+/* White space at both ends means nothing, as the line ends of Windows. */
+static void line_parse(struct reader *r, const char *text, size_t len)
+{
+	const char *comment = memchr(text, '#', len);
+
+	if (comment)
+		len = comment - text;
+	for (; len && isspace((unsigned char)*text); len--)
+		text++;
+	while (len && isspace((unsigned char)text[len - 1]))
+		len--;
+	if (len)
+		word_parse(r, text, len);
+}
+
+/**
+ * raft_keyring_parse() - read a file that is in memory
+ * @ring: the keys (out), for raft_keyring_wipe()
+ * @file: name of the file for messages
+ * @text: the file, not NUL-terminated
+ * @len: its bytes
+ * @err: where complaints go
+ *
+ * Return: how many complaints there were; @ring is good if none.
+ */
+unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
+				const char *text, size_t len, FILE *err)
+{
+	struct reader r = { .ring = ring, .file = file, .err = err, .line = 1 };
+	const char *end;
+	size_t n;
+
+	memset(ring, 0, sizeof(*ring));
+	if (memchr(text, '\0', len)) {
+		complain(&r, "a NUL byte, expected text: save the file as UTF-8");
+		return r.errors;
+	}
+	/* Editors of Windows begin UTF-8 with a mark that means nothing. */
+	if (len >= 3 && !memcmp(text, "\xef\xbb\xbf", 3)) {
+		text += 3;
+		len -= 3;
+	}
+	for (; len; text += n, len -= n, r.line++) {
+		end = memchr(text, '\n', len);
+		n = end ? (size_t)(end - text) + 1 : len;
+		line_parse(&r, text, n);
+	}
+	if (!ring->n && !r.errors)
+		complain(&r, "end of file without a key, " EXPECTED);
+	return r.errors;
+}
+
+static int unsafe(const char *file, const struct stat *st, FILE *err)
+{
+	if (st->st_uid && st->st_uid != geteuid())
+		fprintf(err, "%s: belongs to user %u, expected root: chown root\n", file,
+			st->st_uid);
+	else if (st->st_mode & 077)
+		fprintf(err, "%s: mode %04o is %s by others: chmod 600\n", file,
+			st->st_mode & 07777, st->st_mode & 044 ? "readable" : "accessible");
+	else
+		return 0;
+	return -EPERM;
+}
+
+static ssize_t all_read(int fd, char *buf, size_t size)
+{
+	size_t len = 0;
+	ssize_t n;
+
+	do {
+		n = read(fd, buf + len, size - len);
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		len += n > 0 ? n : 0;
+	} while (n && len < size);
+	return len;
+}
+
+/**
+ * raft_keyring_load() - read the file with the keys of a group
+ * @ring: the keys (out), for raft_keyring_wipe()
+ * @file: its path
+ * @err: where complaints go
+ *
+ * Return: 0; -EINVAL if there were complaints; -EPERM if others can read the file; or the
+ * negative errno with which it could not be read.  It has complained of each.
+ */
+int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err)
+{
+	char text[FILE_BYTES_MAX + 1];
+	struct stat st;
+	ssize_t len;
+	int fd, ret;
+
+	memset(ring, 0, sizeof(*ring));
+	fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	if (fd < 0 || fstat(fd, &st)) {
+		ret = -errno;
+		fprintf(err, "%s: %s\n", file, strerror(-ret));
+		if (fd >= 0)
+			close(fd);
+		return ret;
+	}
+	ret = unsafe(file, &st, err);
+	if (ret) {
+		close(fd);
+		return ret;
+	}
+	len = all_read(fd, text, sizeof(text));
+	close(fd);
+	if (len < 0) {
+		ret = len;
+		fprintf(err, "%s: %s\n", file, strerror(-ret));
+	} else if (len > FILE_BYTES_MAX) {
+		ret = -EINVAL;
+		fprintf(err, "%s: larger than 16 KiB, expected one key a line\n", file);
+	} else if (raft_keyring_parse(ring, file, text, len, err)) {
+		ret = -EINVAL;
+	}
+	sodium_memzero(text, sizeof(text));
+	return ret;
+}
+
+/**
+ * raft_keyring_wipe() - forget keys
+ * @ring: they
+ */
+void raft_keyring_wipe(struct raft_keyring *ring)
+{
+	sodium_memzero(ring, sizeof(*ring));
+}

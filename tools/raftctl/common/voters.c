@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * voters.c - is there a majority, and what keeps it from its work?  As far as this node
+ * can tell.
+ *
+ * A leader hears every member.  A follower hears the leader only, which has a
+ * majority.  Who looks for a leader hears those who answer it.
+ */
+#include "common.h"
+
+#include <stdio.h>
+
+/* Who looks for a leader asks the others at least once in two election timeouts. */
+#define ASKS_WITHIN	3
+
+/* Whether a member votes in the configuration that is to be, or in the old one. */
+static bool votes(const struct raft_ioc_peer *p, bool old)
+{
+	if (old)
+		return p->flags & RAFT_MEMBER_OLD;
+	return !(p->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE));
+}
+
+/**
+ * ctl_heard() - does this node hear a member?
+ * @snap: the group
+ * @p: one of @snap->peers; this node hears itself unless it has failed
+ *
+ * Return: true if so.
+ */
+bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	const struct raft_ioc_status *st = &snap->st;
+
+	if (p->flags & RAFT_PEER_SELF)
+		return !st->failed && !(st->state & RAFT_STATUS_LOST);
+	if (p->cause)
+		return false;
+	if (st->role == RAFT_ROLE_LEADER)
+		return p->flags & RAFT_PEER_ACTIVE;
+	if (p->alarm && p->alarm != RAFT_ALARM_DUPLICATE)
+		return false;
+	return p->heard_ns < ASKS_WITHIN * st->election_timeout_ms * RAFT_NS_PER_MS;
+}
+
+static struct ctl_majority count(const struct ctl_snapshot *snap, bool old)
+{
+	struct ctl_majority m = { };
+	unsigned int i;
+
+	for (i = 0; i < snap->st.n_peers; i++) {
+		if (!votes(&snap->peers[i], old))
+			continue;
+		m.voters++;
+		m.heard += ctl_heard(snap, &snap->peers[i]);
+	}
+	m.needed = m.voters / 2 + 1;
+	if (snap->st.start_flags & RAFT_START_BOOTSTRAP_ALL &&
+	    (snap->st.state & (RAFT_STATUS_UNPROVEN | RAFT_STATUS_LOST)) == RAFT_STATUS_UNPROVEN)
+		m.needed = m.voters;
+	return m;
+}
+
+/**
+ * ctl_majority() - how many voters there are, are heard and are needed
+ * @snap: the group
+ * @m: while two configurations are in force, of the one that lacks more (out)
+ */
+void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
+{
+	struct ctl_majority old;
+
+	*m = count(snap, false);
+	if (!(snap->st.state & RAFT_STATUS_JOINT))
+		return;
+	old = count(snap, true);
+	if (old.heard + m->needed < m->heard + old.needed)
+		*m = old;
+}
+
+static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, size_t size)
+{
+	struct ctl_majority m = count(snap, old);
+
+	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
+		snprintf(buf, size, "%u, quorum %u", m.voters, m.needed);
+	else
+		snprintf(buf, size, "%u of %u heard, %u needed", m.heard, m.voters, m.needed);
+}
+
+/**
+ * ctl_voters() - how many voters there are, are heard and are needed
+ * @snap: the group
+ * @buf: the words (out)
+ * @size: bytes at @buf, CTL_VOTERS_LEN are enough
+ *
+ * Return: false if no member is known.
+ */
+bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size)
+{
+	char now[64], before[64];
+
+	if (!snap->st.n_peers)
+		return false;
+	count_print(snap, false, now, sizeof(now));
+	if (!(snap->st.state & RAFT_STATUS_JOINT)) {
+		snprintf(buf, size, "%s", now);
+		return true;
+	}
+	count_print(snap, true, before, sizeof(before));
+	snprintf(buf, size, "%s; and of the old ones %s", now, before);
+	return true;
+}
+
+/* As ctl_voters(), but as a phrase that needs no label. */
+bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	struct ctl_majority m;
+	const char *plural;
+
+	if (!st->n_peers)
+		return false;
+	ctl_majority(snap, &m);
+	plural = m.voters == 1 ? "" : "s";
+	if (st->leader && st->role != RAFT_ROLE_LEADER)
+		snprintf(buf, size, "%u voter%s, quorum %u", m.voters, plural, m.needed);
+	else
+		snprintf(buf, size, "%u of %u voter%s reachable, quorum %u%s", m.heard, m.voters,
+			 plural, m.needed, st->state & RAFT_STATUS_JOINT ? " (joint)" : "");
+	return true;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * disk.h - a node's files while no kernel has them open, and output files.
+ */
+#ifndef _RAFTCTL_DISK_H
+#define _RAFTCTL_DISK_H
+
+#include "../common/common.h"
+#include "format/disk.h"
+#include "format/snapshot_head.h"
+
+/*
+ * logfile.c - the file or block device of a log, before the kernel gets it.
+ *
+ * Makes, fills with zeros, locks and opens it.  Must never write to a file that
+ * holds anything but zeros, and never shrinks one.
+ */
+
+/**
+ * struct raft_logfile - an open log
+ * @fd: open for reading and, unless by raft_logfile_read(), writing; locked
+ * @size: bytes
+ * @made: the file was made just now
+ * @blank: it holds zeros only: RAFT_START_CREATE may format it
+ */
+struct raft_logfile {
+	int fd;
+	uint64_t size;
+	bool made;
+	bool blank;
+};
+
+int raft_logfile_open(struct raft_logfile *log, const char *path,
+		      uint64_t size);
+int raft_logfile_read(struct raft_logfile *log, const char *path);
+bool raft_logfile_is_copy_on_write(int fd);
+bool raft_logfile_names_device(const char *path);
+int raft_logfile_is_blank(int fd, uint64_t size, bool *blank);
+bool raft_logfile_is_slot(int fd);
+int raft_logfile_dir_make(const char *path);
+int raft_logfile_dir_sync(const char *path);
+
+/* identity.c */
+bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
+bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
+			   uint64_t incarnation);
+
+/*
+ * log_writer.c - writes the log and the snapshot of a new group of one, before the group starts.
+ *
+ * All functions return 0 or a negative errno.
+ */
+
+/**
+ * struct log_writer - a log that is being written
+ * @st: the hard state.  The caller sets the term, commit, history, incarnation and flags.
+ *	@st.durable is the last index so far
+ * @sb: the superblock
+ * @members: the configuration, which has only this node
+ * @file: the file
+ * @buf: the records of the next write
+ * @len: bytes in @buf
+ * @pos: position of the next write
+ * @first: first index of the next write
+ */
+struct log_writer {
+	struct raft_disk_state st;
+	struct raft_disk_super sb;
+	struct raft_membership members;
+	struct raft_logfile file;
+	u8 *buf;
+	u32 len;
+	u64 pos;
+	u64 first;
+};
+
+/* @file must be blank.  Call log_writer_free() after an error, too. */
+int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 group_id,
+		     const struct raft_ioc_member *self);
+/* Before the first append: the log starts after this entry, which a snapshot must cover. */
+void log_writer_set_base(struct log_writer *w, u64 index, u64 term);
+/* The record's place in the file is ignored.  -ENOSPC if the log is too small. */
+int log_writer_append(struct log_writer *w, const struct raft_disk_record *rec, const void *data);
+/* Append the configuration, and make the log valid.  -EILSEQ if it does not read back. */
+int log_writer_finish(struct log_writer *w);
+void log_writer_free(struct log_writer *w);
+
+/* The size of a log that holds @entries with @bytes of commands, and has room to start. */
+u64 log_writer_size(u64 entries, u64 bytes);
+
+/* Write content at @offset of an empty snapshot file, and then its header. */
+int snapshot_file_write(int fd, u64 offset, const void *data, size_t len);
+int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
+			 u32 image);
+
+/* output.c */
+
+/**
+ * struct output - an open output; a process has one at a time
+ * @name: for messages
+ * @fd: the descriptor to write to
+ * @is_file: @fd is a new regular file that is also readable, and not stdout, a pipe or a device
+ * @path: the file that it will replace
+ */
+struct output {
+	const char *name;
+	int fd;
+	bool is_file;
+	char path[PATH_MAX];
+};
+
+/* These print their errors, and return an exit code.  "-" is stdout. */
+int output_open(struct output *out, const char *path);
+int output_write(const struct output *out, const void *buf, size_t len);
+/* If @code is CTL_OK, make the file durable and give it its name.  Otherwise discard it. */
+int output_close(struct output *out, int code);
+
+#endif /* _RAFTCTL_DISK_H */

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * identity.c - the identity of a log: its group, its node and its last start.
+ *
+ * Reads only the beginning of the file, so the size of the log does not matter.
+ */
+#include "disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "format/disk.h"
+
+/**
+ * ctl_identity_is() - is a file the log of a node?
+ * @fd: the file, which a group may be using
+ * @group: identity of the group
+ * @node: id of the node
+ *
+ * Return: true if so.
+ */
+bool ctl_identity_is(int fd, uint64_t group, uint32_t node)
+{
+	struct raft_disk_super_le super;
+
+	return pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
+	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
+}
+
+static int log_read(void *ctx, u64 pos, void *buf, u32 len)
+{
+	return raft_pread(*(int *)ctx, pos, buf, len);
+}
+
+/* The hard state is read before the first entry. */
+static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	(void)ctx;
+	(void)rec;
+	(void)data;
+	return -ECANCELED;
+}
+
+/**
+ * ctl_identity_is_older() - was a log last started before an incarnation?
+ * @log: the log, which no group uses
+ * @group: identity of its group
+ * @node: id of its node
+ * @incarnation: of a start of that node
+ *
+ * Each start raises the incarnation in a log, at least to the time of day.
+ *
+ * Return: true if so.  False, too, for a log that cannot tell: the kernel judges damage.
+ */
+bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
+			   uint64_t incarnation)
+{
+	int fd = log->fd, err;
+	struct raft_disk_scan scan = {
+		.read = log_read,
+		.entry = scan_end,
+		.ctx = &fd,
+		.buf = malloc(RAFT_DISK_BUF),
+		.size = log->size,
+		.group_id = group,
+		.node_id = node,
+	};
+
+	if (!scan.buf)
+		return false;
+	/* The module writes past the page cache. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	err = raft_disk_recover(&scan);
+	free(scan.buf);
+	return (!err || err == -ECANCELED) && !scan.forgot && scan.state.incarnation < incarnation;
+}

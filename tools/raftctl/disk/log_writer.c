@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * log_writer.c - writes the log and the snapshot of a new group of one, before the group starts.
+ *
+ * The superblock is written last, so the kernel refuses an unfinished log.
+ */
+#include "disk.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <time.h>
+#include <unistd.h>
+
+#define WRITE_BYTES	(2u << 20)
+#define START_BYTES	(256u << 10)	/* headers, the configuration, the kernel's reserve */
+
+static_assert(RAFT_DISK_RECORD_MAX + RAFT_DISK_BLOCK_MAX <= WRITE_BYTES);
+static_assert(RAFT_ADDR_PACKED == RAFT_ADDR_BYTES);
+
+/* The device's physical block size, which the kernel would choose.  The largest size is safe. */
+static u32 block_size(int fd)
+{
+	/* A partition uses the queue of its disk. */
+	static const char *const queues[] = { "queue", "../queue" };
+	unsigned int size = 0;
+	char path[80];
+	struct stat st;
+
+	for (int i = 0; i < 2 && !size && !fstat(fd, &st); i++) {
+		dev_t dev = S_ISBLK(st.st_mode) ? st.st_rdev : st.st_dev;
+		FILE *in;
+
+		snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s/physical_block_size",
+			 major(dev), minor(dev), queues[i]);
+		in = fopen(path, "re");
+		if (!in)
+			continue;
+		if (fscanf(in, "%u", &size) != 1)
+			size = 0;
+		fclose(in);
+	}
+	return size == RAFT_DISK_BLOCK_MIN ? size : RAFT_DISK_BLOCK_MAX;
+}
+
+int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 group_id,
+		     const struct raft_ioc_member *self)
+{
+	struct timespec now;
+
+	*w = (struct log_writer){ .file = *file, .buf = malloc(WRITE_BYTES) };
+	if (!w->buf)
+		return -ENOMEM;
+	raft_disk_super_init(&w->sb, file->size, block_size(file->fd));
+	w->sb.group_id = group_id;
+	w->sb.node_id = self->id;
+	while (!w->sb.log_id)
+		if (getrandom(&w->sb.log_id, sizeof(w->sb.log_id), 0) < 0 && errno != EINTR)
+			return -errno;
+	clock_gettime(CLOCK_REALTIME, &now);
+	w->sb.created = now.tv_sec * RAFT_NS_PER_S + now.tv_nsec;
+	raft_disk_state_init(&w->st, &w->sb);
+	w->pos = w->sb.data_start;
+	w->members.n = 1;
+	w->members.m[0].id = self->id;
+	raft_addr_pack(self, w->members.m[0].addr);
+	return 0;
+}
+
+void log_writer_free(struct log_writer *w)
+{
+	free(w->buf);
+	w->buf = NULL;
+}
+
+void log_writer_set_base(struct log_writer *w, u64 index, u64 term)
+{
+	w->st.base.index = index;
+	w->st.base.term = term;
+	w->st.durable = index;
+}
+
+u64 log_writer_size(u64 entries, u64 bytes)
+{
+	u64 records = entries * raft_disk_record_bytes(1) + bytes;
+	u64 writes = records / (WRITE_BYTES - RAFT_DISK_RECORD_MAX - RAFT_DISK_BLOCK_MAX);
+
+	return raft_disk_round_up(records + writes * RAFT_DISK_BLOCK_MAX + START_BYTES,
+				  RAFT_LOG_MIN);
+}
+
+static int flush(struct log_writer *w)
+{
+	u32 bytes = raft_disk_round_up(w->len, w->sb.block);
+	int err;
+
+	memset(w->buf + w->len, 0, bytes - w->len);
+	err = raft_pwrite(w->file.fd, w->pos, w->buf, bytes);
+	w->pos += bytes;
+	w->len = 0;
+	return err;
+}
+
+int log_writer_append(struct log_writer *w, const struct raft_disk_record *from, const void *data)
+{
+	u32 bytes = raft_disk_record_bytes(from->len);
+	struct raft_disk_record rec = *from;
+	int err;
+
+	if (w->len + bytes > WRITE_BYTES - RAFT_DISK_BLOCK_MAX) {
+		err = flush(w);
+		if (err)
+			return err;
+	}
+	if (!w->len)
+		w->first = rec.index;
+	rec.pos = w->pos + w->len;
+	rec.lap = 0;
+	rec.epoch = w->st.epoch;
+	rec.durable_before = w->first;
+	rec.chain = w->st.durable_crc;
+	if (raft_disk_round_up(rec.pos + bytes, w->sb.block) > w->sb.data_end)
+		return -ENOSPC;
+	w->st.durable_crc = raft_disk_record_encode(&w->sb, &rec, data, w->buf + w->len);
+	w->st.durable = rec.index;
+	w->len += bytes;
+	return 0;
+}
+
+static int append_configuration(struct log_writer *w)
+{
+	struct raft_disk_record rec = {
+		.index = w->st.durable + 1,
+		.term = w->st.term,
+		.len = RAFT_CONFIG_BYTES,
+		.type = RAFT_ENTRY_CONFIG,
+	};
+	u8 data[RAFT_CONFIG_BYTES];
+
+	raft_membership_encode(&w->members, data);
+	rec.data_crc = raft_command_crc(data, sizeof(data));
+	return log_writer_append(w, &rec, data) ?: flush(w);
+}
+
+static int sync_file(int fd)
+{
+	progress_start("waiting for the disk", PROGRESS_BYTES);
+	progress_update(0, 0);
+	return fsync(fd) ? -errno : 0;
+}
+
+static int write_headers(struct log_writer *w)
+{
+	int fd = w->file.fd, err = sync_file(fd);
+	u8 slot[RAFT_DISK_SLOT];
+
+	w->st.stale_from = w->st.durable + 1;
+	w->st.flags |= RAFT_DISK_CLEAN;
+	/* Both slots must be valid. */
+	for (w->st.generation = 2; !err && w->st.generation < 4; w->st.generation++) {
+		raft_disk_state_encode(&w->st, w->sb.log_id, slot);
+		err = raft_pwrite(fd, raft_disk_state_pos(w->st.generation), slot, sizeof(slot));
+	}
+	raft_disk_super_encode(&w->sb, slot);
+	return err ?: sync_file(fd) ?: raft_pwrite(fd, 0, slot, sizeof(slot)) ?: sync_file(fd);
+}
+
+static int read_back(void *ctx, u64 pos, void *buf, u32 len)
+{
+	const struct log_writer *w = ctx;
+
+	progress_update(pos, w->file.size);
+	return raft_pread(w->file.fd, pos, buf, len);
+}
+
+static int verify(struct log_writer *w)
+{
+	struct raft_disk_scan scan = {
+		.read = read_back,
+		.ctx = w,
+		.buf = w->buf,
+		.size = w->file.size,
+		.group_id = w->sb.group_id,
+		.node_id = w->sb.node_id,
+	};
+	int err;
+
+	static_assert(RAFT_DISK_BUF <= WRITE_BYTES);
+	progress_start("verifying the new log", PROGRESS_BYTES);
+	err = raft_disk_recover(&scan);
+	if (err)
+		return err;
+	return scan.torn || scan.repaired || scan.tail.index != w->st.durable ||
+	       scan.tail.crc != w->st.durable_crc ? -EILSEQ : 0;
+}
+
+int log_writer_finish(struct log_writer *w)
+{
+	int err = append_configuration(w) ?: write_headers(w) ?: verify(w);
+
+	progress_finish();
+	return err;
+}
+
+/* Zeros stay a hole, as in the kernel. */
+int snapshot_file_write(int fd, u64 offset, const void *data, size_t len)
+{
+	const u8 *p = data;
+
+	if (!*p && !memcmp(p, p + 1, len - 1))
+		return 0;
+	return raft_pwrite(fd, RAFT_SNAPSHOT_HEAD_BYTES + offset, data, len);
+}
+
+int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
+			 u32 image)
+{
+	struct raft_snapshot_head head = {
+		.state = RAFT_SLOT_COMPLETE,
+		.group_id = w->sb.group_id,
+		.node_id = w->sb.node_id,
+		.log_id = w->sb.log_id,
+		.generation = 1,
+		.of = *of,
+		.stored = of->total,
+		.image = image,
+	};
+	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES];
+
+	if (ftruncate(fd, RAFT_SNAPSHOT_HEAD_BYTES + of->total))
+		return -errno;
+	raft_snapshot_head_encode(&head, buf);
+	return sync_file(fd) ?: raft_pwrite(fd, 0, buf, sizeof(buf)) ?: sync_file(fd);
+}

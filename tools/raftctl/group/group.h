@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * group.h - commands that start, stop and change a configured group.
+ */
+#ifndef _RAFTCTL_GROUP_H
+#define _RAFTCTL_GROUP_H
+
+#include "../disk/disk.h"
+
+extern const struct ctl_command ctl_up_command;
+extern const struct ctl_command ctl_down_command;
+extern const struct ctl_command ctl_start_command;
+extern const struct ctl_command ctl_stop_command;
+extern const struct ctl_command ctl_member_command;
+extern const struct ctl_command ctl_transfer_command;
+extern const struct ctl_command ctl_set_command;
+extern const struct ctl_command ctl_sync_command;
+extern const struct ctl_command ctl_genkey_command;
+
+#define CTL_UP_OPTIONS \
+	"--module FILE       raft.ko, if modprobe does not find it\n" \
+	"--no-create         fail if there is no log yet\n" \
+	"--fresh             this node was off longer than any lease: let it\n" \
+	"                    vote at once\n" \
+	"--lost-nothing      its log is new, and it never had another: let it\n" \
+	"                    vote at once\n"
+
+/* place.c */
+
+/**
+ * struct ctl_place - how a group was last started
+ * @log: path of its log
+ * @group_id: the group, 0 if not known
+ * @node: this node, 0 if not known
+ * @incarnation: that start, 0 if not known
+ */
+struct ctl_place {
+	char log[PATH_MAX];
+	uint64_t group_id;
+	uint32_t node;
+	uint64_t incarnation;
+};
+
+bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
+void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
+bool ctl_place_is_own_conf(const char *name, const char *file);
+bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
+			 const char *log);
+bool ctl_place_is_noted(const struct raft_conf *conf, const char *log);
+bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
+			const struct raft_logfile *log);
+bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
+bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
+
+/* own_address.c */
+const struct raft_addr *ctl_own_address(const struct raft_conf *conf);
+int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port);
+int ctl_own_address_check(const struct raft_conf *conf);
+bool ctl_own_address_missing(const struct raft_conf *conf);
+int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms);
+
+/* version.c */
+#define CTL_VERSION_LEN	128
+bool ctl_module_installed(char version[CTL_VERSION_LEN]);
+int ctl_version(void);
+
+/* transfer.c */
+void ctl_hand_over(const char *group);
+
+/* keys.c */
+int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyring *ring);
+bool ctl_keys_plain(const struct raft_keyring *ring);
+int ctl_keys_known(int fd, const char *group);
+bool ctl_keys_differ(const struct raft_ioc_status *st, const struct raft_keyring *ring);
+bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring *ring);
+
+/* up.c */
+
+/**
+ * struct ctl_up_options - how to start what a configuration describes
+ * @log: path of the log that overrides the configuration's, or NULL
+ * @module: path of raft.ko if modprobe does not find it, or NULL
+ * @no_create: the log must be there
+ * @boot: as at each boot: a log is made the first time only, and a group that runs
+ *	already does no harm
+ * @named: it is a group of /etc/raft, for which that is noted
+ * @all: all groups of /etc/raft; those that run already are fine
+ * @fresh: this node was off for longer than any lease
+ * @lost_nothing: a new log of it replaces none that was lost
+ * @wait_ms: how long to wait for this node's address
+ */
+struct ctl_up_options {
+	const char *log;
+	const char *module;
+	bool no_create;
+	bool boot;
+	bool named;
+	bool all;
+	bool fresh;
+	bool lost_nothing;
+	uint32_t wait_ms;
+};
+
+int ctl_bootstrap_known(int fd, const struct raft_conf *conf);
+int ctl_up_conf(const struct raft_conf *conf,
+		const struct ctl_up_options *opt);
+
+#endif /* _RAFTCTL_GROUP_H */

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * keys.c - the keys of a group: made, read from the file that its configuration names, and
+ * compared with those of a group that runs.
+ *
+ * A file that cannot be used ends the command: a group with Keys never runs without them.
+ * Whoever has read keys wipes them with raft_keyring_wipe().
+ */
+#include "group.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static int ctl_genkey(int argc, char **argv)
+{
+	char text[sodium_base64_ENCODED_LEN(RAFT_KEY_BYTES, sodium_base64_VARIANT_ORIGINAL)];
+	static const struct option options[] = { { } };
+	uint8_t key[RAFT_KEY_BYTES];
+	struct stat st;
+
+	if (getopt_long(argc, argv, "", options, NULL) != -1)
+		return CTL_USAGE;
+	if (optind != argc)
+		return ctl_usage("genkey: unexpected argument \"%s\"; the key goes to stdout",
+				 argv[optind]);
+	if (getrandom(key, sizeof(key), 0) != sizeof(key)) {
+		ctl_warn("no random bytes: %s", strerror(errno));
+		return CTL_FAILED;
+	}
+	sodium_bin2base64(text, sizeof(text), key, sizeof(key), sodium_base64_VARIANT_ORIGINAL);
+	puts(text);
+	sodium_memzero(key, sizeof(key));
+	sodium_memzero(text, sizeof(text));
+	if (!fstat(STDOUT_FILENO, &st) && S_ISREG(st.st_mode) && st.st_mode & 077)
+		ctl_warn("the key file is readable by others: chmod 600");
+	return CTL_OK;
+}
+
+/**
+ * ctl_keys_read() - read the keys that a configuration names
+ * @conf: a good configuration; without Keys the only key is none
+ * @node: id of this node
+ * @ring: the keys (out), for raft_keyring_wipe(), whatever is returned
+ *
+ * Return: CTL_OK, or CTL_USAGE, which has been said.
+ */
+int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyring *ring)
+{
+	char path[PATH_MAX];
+
+	memset(ring, 0, sizeof(*ring));
+	if (!*conf->keys) {
+		ring->n = 1;
+		ring->key[0].flags = RAFT_KEY_NONE;
+		return CTL_OK;
+	}
+	if (!raft_conf_keys(conf, node, path, sizeof(path)) &&
+	    !raft_keyring_load(ring, path, stderr))
+		return CTL_OK;
+	return ctl_usage("%s:%u: cannot use the key file; nothing was started or changed",
+			 conf->file, conf->keys_line);
+}
+
+/**
+ * ctl_keys_plain() - is no key the only one?
+ * @ring: the keys
+ *
+ * Return: true if so: then a module without keys will do.
+ */
+bool ctl_keys_plain(const struct raft_keyring *ring)
+{
+	return ring->n == 1 && !ring->id[0];
+}
+
+/**
+ * ctl_keys_known() - does the module have keys?
+ * @fd: the device
+ * @group: name of the group
+ *
+ * Return: CTL_OK, or CTL_FAILED, which has been said.
+ */
+int ctl_keys_known(int fd, const char *group)
+{
+	struct raft_ioc_features f;
+
+	if (!raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_KEYS)
+		return CTL_OK;
+	ctl_warn("%s: this module has no keys: install the one of this raftctl", group);
+	return CTL_FAILED;
+}
+
+/**
+ * ctl_keys_differ() - does a group run with other keys, or in another order?
+ * @st: its status
+ * @ring: the keys
+ *
+ * Return: true if so.
+ */
+bool ctl_keys_differ(const struct raft_ioc_status *st, const struct raft_keyring *ring)
+{
+	if (!st->n_keys)
+		return !ctl_keys_plain(ring);
+	return st->n_keys != ring->n ||
+	       memcmp(st->keys, ring->id, ring->n * sizeof(ring->id[0]));
+}
+
+/* Is a key in force that is not in @ring? */
+static bool one_goes(const struct raft_ioc_status *st, const struct raft_keyring *ring)
+{
+	uint32_t i, k, n = st->n_keys ? st->n_keys : 1;
+
+	for (i = 0; i < n && i < RAFT_KEYS_MAX; i++) {
+		for (k = 0; k < ring->n && ring->id[k] != st->keys[i]; k++)
+			;
+		if (k == ring->n)
+			return true;
+	}
+	return false;
+}
+
+/* At rest a follower hears the leader only. */
+static bool speaks_here(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
+{
+	if (p->flags & RAFT_PEER_SELF)
+		return false;
+	return st->role == RAFT_ROLE_LEADER || !st->leader || p->id == st->leader;
+}
+
+/**
+ * ctl_keys_needed() - would a key go with which a member still speaks?
+ * @snap: the group
+ * @ring: its next keys
+ *
+ * Who sends with the first of them has them, and hears this node after the change.
+ *
+ * Return: true if so, which has been said.
+ */
+bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring *ring)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	char its[RAFT_KEY_WORD], next[RAFT_KEY_WORD];
+	const struct raft_ioc_peer *p;
+	bool needed = false;
+
+	if (!one_goes(st, ring))
+		return false;
+	for (p = snap->peers; p < snap->peers + st->n_peers; p++) {
+		if (!speaks_here(st, p))
+			continue;
+		if (p->heard_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
+			ctl_warn("%s: no answer from node %u: does it have this key?",
+				 st->name, p->id);
+		} else if (p->key != ring->id[0]) {
+			ctl_warn("%s: node %u sends with the key %s, not with %s", st->name, p->id,
+				 raft_key_word(p->key, its), raft_key_word(ring->id[0], next));
+			needed = true;
+		}
+	}
+	return needed;
+}
+
+const struct ctl_command ctl_genkey_command = {
+	.name = "genkey",
+	.run = ctl_genkey,
+	.args = "",
+	.help = "print a new encryption key",
+};

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * own_address.c - checks that this machine has its node's address, or waits until it does.
+ *
+ * The kernel listens on all addresses, and would never notice a wrong one.
+ */
+#include "group.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define POLL_US	200000
+
+/* Return the address of node @conf->node, which must be known. */
+const struct raft_addr *ctl_own_address(const struct raft_conf *conf)
+{
+	unsigned int i;
+
+	for (i = 0; i < conf->n_peers; i++)
+		if (conf->peers[i].id == conf->node)
+			return &conf->peers[i].addr;
+	return &conf->listen;
+}
+
+/* Test whether a UDP socket can be bound to @addr and @port.  Returns 0 or a negative errno. */
+int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port)
+{
+	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = htons(port) };
+	struct sockaddr_in in = { .sin_family = AF_INET, .sin_port = htons(port) };
+	struct raft_ioc_member m = { };
+	int fd, ret;
+
+	if (raft_addr_resolve(addr, &m))
+		return -EADDRNOTAVAIL;
+	memcpy(&in.sin_addr, m.addr, sizeof(in.sin_addr));
+	memcpy(&in6.sin6_addr, m.addr, sizeof(in6.sin6_addr));
+	in6.sin6_scope_id = m.scope_id;
+	fd = socket(m.family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -errno;
+	if (m.family == AF_INET)
+		ret = bind(fd, (struct sockaddr *)&in, sizeof(in));
+	else
+		ret = bind(fd, (struct sockaddr *)&in6, sizeof(in6));
+	ret = ret ? -errno : 0;
+	close(fd);
+	return ret;
+}
+
+/* Return CTL_OK if this machine has the address of node @conf->node.  Otherwise explain. */
+int ctl_own_address_check(const struct raft_conf *conf)
+{
+	const struct raft_addr *own = ctl_own_address(conf);
+	char addr[RAFT_ADDR_STRLEN], hint[64] = "";
+	int ret = ctl_own_address_probe(own, 0);
+	struct raft_ioc_member m = { };
+	unsigned int here;
+
+	if (ret != -EADDRNOTAVAIL)
+		return ret ? ctl_fail(RAFT_OP_START, ret, conf->name, NULL) : CTL_OK;
+	/* Most likely the file was copied from another node. */
+	here = raft_conf_here(conf, 0);
+	if (here < conf->n_peers)
+		snprintf(hint, sizeof(hint), "; that of node %u is: is Node right?",
+			 conf->peers[here].id);
+	raft_addr_resolve(own, &m);
+	raft_addr_format(own->family, own->addr, m.scope_id, own->port, addr, sizeof(addr));
+	ctl_warn("%s: node %u has the address %s, which is not one of this network namespace%s",
+		 conf->name, conf->node, addr, hint);
+	return CTL_FAILED;
+}
+
+/* Does this machine lack the node's address or, without Node, the addresses of all members? */
+bool ctl_own_address_missing(const struct raft_conf *conf)
+{
+	const struct raft_addr *own = ctl_own_address(conf);
+	unsigned int here;
+
+	if (!conf->node && !conf->listen_line) {
+		here = raft_conf_here(conf, 0);
+		if (here == conf->n_peers)
+			return conf->n_peers;
+		own = &conf->peers[here].addr;
+	}
+	/* An IPv6 address is listed during duplicate address detection, but cannot be used yet. */
+	return ctl_own_address_probe(own, 0) == -EADDRNOTAVAIL;
+}
+
+/* Wait for a tunnel or DHCP to add the node's address.  Returns CTL_OK or CTL_TIMEOUT. */
+int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms)
+{
+	uint64_t end = raft_clock_ns() + timeout_ms * RAFT_NS_PER_MS;
+
+	if (!ctl_own_address_missing(conf) || ctl_group_runs(conf->name))
+		return CTL_OK;
+	ctl_warn("%s: waiting for this machine to get its address in %s", conf->name, conf->file);
+	while (raft_clock_ns() < end) {
+		usleep(POLL_US);
+		if (!ctl_own_address_missing(conf))
+			return CTL_OK;
+	}
+	if (conf->node)
+		return ctl_own_address_check(conf) ? CTL_TIMEOUT : CTL_OK;
+	ctl_warn("%s: this machine has none of the addresses in %s: compare them with ip address",
+		 conf->name, conf->file);
+	return CTL_TIMEOUT;
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * place.c - where the log of a group of /etc/raft was when it was last started.
+ *
+ * For the start at boot: a log that was there and is not there now is most likely on a
+ * file system that is not mounted yet.  A new one in its place would begin the group anew,
+ * if it happens to a majority.  An older log has forgotten votes and entries.  So a small file
+ * notes each start.  It is never needed: without it a log is made.
+ * There are two copies.  The one in /var/lib/raft may be lost together with the log, and /etc may
+ * be read-only.
+ */
+#include "group.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum copy { IN_STATE, IN_CONF, COPIES };
+
+/* The folders are as systemd.exec(5) has them, or the default ones. */
+static int path_in(enum copy copy, const char *name, const char *end, char path[PATH_MAX])
+{
+	const char *dir = getenv(copy == IN_STATE ? "STATE_DIRECTORY" : "CONFIGURATION_DIRECTORY");
+	int n;
+
+	if (!dir || !*dir)
+		dir = copy == IN_STATE ? RAFT_CONF_LOG_DIR : RAFT_CONF_DIR;
+	n = snprintf(path, PATH_MAX, "%s/%s%s", dir, name, end);
+	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
+}
+
+/* The first line is the path.  The second one may be missing. */
+static bool place_load(enum copy copy, const char *name, struct ctl_place *place)
+{
+	char path[PATH_MAX];
+	FILE *f = NULL;
+	bool found;
+
+	memset(place, 0, sizeof(*place));
+	if (!path_in(copy, name, ".place", path))
+		f = fopen(path, "re");
+	if (!f)
+		return false;
+	found = fgets(place->log, sizeof(place->log), f) && *place->log == '/';
+	if (found && fscanf(f, "group %" SCNx64 " node %" SCNu32 " incarnation %" SCNu64,
+			    &place->group_id, &place->node, &place->incarnation) != 3)
+		place->incarnation = 0;
+	fclose(f);
+	place->log[found ? strcspn(place->log, "\n") : 0] = '\0';
+	return found;
+}
+
+static bool place_read(const char *name, uint32_t node, struct ctl_place *place)
+{
+	bool found = place_load(IN_STATE, name, place);
+	struct ctl_place other;
+
+	if (!place_load(IN_CONF, name, &other) || (node && other.node && other.node != node))
+		return found;
+	if (!found || (place->incarnation && other.incarnation > place->incarnation))
+		*place = other;
+	return true;
+}
+
+/* Read the note of the last start, unless it came with a copy of another node's /etc/raft. */
+bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
+{
+	return place_read(conf->name, conf->node, place);
+}
+
+/* Returns 0 or a negative errno. */
+static int place_store(const char *path, const char *temp, const char *log,
+		       const struct raft_ioc_status *st)
+{
+	int ret = raft_logfile_dir_make(path);
+	FILE *f;
+
+	if (ret)
+		return ret;
+	f = fopen(temp, "we");
+	if (!f)
+		return -errno;
+	fprintf(f, "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
+		(unsigned long long)st->group_id, st->node_id, (unsigned long long)st->incarnation);
+	if (fflush(f) || fsync(fileno(f)) || rename(temp, path)) {
+		ret = -errno;
+		unlink(temp);
+	}
+	fclose(f);
+	return ret ? ret : raft_logfile_dir_sync(path);
+}
+
+/**
+ * ctl_place_write() - the group runs with this log
+ * @name: of the group
+ * @st: its status
+ * @log: path of the log
+ *
+ * A failure is only a warning, because the group runs.
+ */
+void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
+{
+	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX];
+	enum copy copy;
+	int ret;
+
+	if (!realpath(log, full))
+		return;
+	for (copy = IN_STATE; copy < COPIES; copy++) {
+		if (path_in(copy, name, ".place", path) || path_in(copy, name, ".place.new", temp))
+			continue;
+		ret = place_store(path, temp, full, st);
+		if (ret && (copy == IN_STATE || ret != -EROFS))
+			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
+				 path, strerror(-ret));
+	}
+}
+
+static bool is_same_file(const char *a, const char *b)
+{
+	struct stat sa, sb;
+
+	return !stat(a, &sa) && !stat(b, &sb) && sa.st_dev == sb.st_dev && sa.st_ino == sb.st_ino;
+}
+
+/**
+ * ctl_place_is_own_conf() - is a file the configuration that the unit of its group uses?
+ * @name: of the group
+ * @file: path of the configuration
+ *
+ * Return: true if so.
+ */
+bool ctl_place_is_own_conf(const char *name, const char *file)
+{
+	char path[PATH_MAX];
+
+	return !path_in(IN_CONF, name, ".conf", path) && is_same_file(path, file);
+}
+
+static bool is_of_node(const struct ctl_place *place, const struct raft_conf *conf)
+{
+	return place->group_id == conf->group_id && place->node == conf->node;
+}
+
+/**
+ * ctl_place_has_other() - was this node last started with another log file, which still exists?
+ * @place: how it was last started
+ * @conf: the group and the node
+ * @log: path of the log that is meant now
+ *
+ * The log at @log may be a copy that was made while the node ran.  Its incarnation does not tell.
+ *
+ * Return: true if so.
+ */
+bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
+			 const char *log)
+{
+	struct stat last;
+	bool found;
+	int fd;
+
+	if (access(log, F_OK) || stat(place->log, &last) || !S_ISREG(last.st_mode) ||
+	    is_same_file(place->log, log))
+		return false;
+	fd = open(place->log, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	found = ctl_identity_is(fd, conf->group_id, conf->node);
+	close(fd);
+	return found;
+}
+
+/**
+ * ctl_place_is_noted() - is there a note of this node, which a start makes out of date?
+ * @conf: the group and the node
+ * @log: path of the log that was started
+ *
+ * Return: true if so.
+ */
+bool ctl_place_is_noted(const struct raft_conf *conf, const char *log)
+{
+	struct ctl_place place;
+
+	return ctl_place_read_own(conf, &place) &&
+	       (is_of_node(&place, conf) || ctl_place_has_other(&place, conf, log));
+}
+
+/**
+ * ctl_place_is_newer() - has this node run since a log was last started?
+ * @place: how the node was last started
+ * @conf: the group and the node
+ * @log: the log, which no group uses
+ *
+ * Return: true if so, and if @log can tell.
+ */
+bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
+			const struct raft_logfile *log)
+{
+	return is_of_node(place, conf) &&
+	       ctl_identity_is_older(log, conf->group_id, conf->node, place->incarnation);
+}
+
+/**
+ * ctl_place_is_in_use() - is a file the log of a group that runs?
+ * @st: status of the group
+ * @log: path of the file
+ *
+ * Return: true if it is the log of this node, and in use.
+ */
+bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log)
+{
+	int fd = open(log, O_RDONLY | O_CLOEXEC);
+	bool found;
+
+	if (fd < 0)
+		return false;
+	found = ctl_identity_is(fd, st->group_id, st->node_id) &&
+		flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
+	close(fd);
+	return found;
+}
+
+/**
+ * ctl_place_now() - where is the log of a group that runs?
+ * @st: status of the group
+ * @log: its path (out)
+ *
+ * Return: false if that is not certain: it may have been started by other means than
+ * its name, and then nothing was noted.
+ */
+bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX])
+{
+	struct ctl_place place;
+
+	if (!place_read(st->name, st->node_id, &place))
+		return false;
+	memcpy(log, place.log, PATH_MAX);
+	return ctl_place_is_in_use(st, log);
+}

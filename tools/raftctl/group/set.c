@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * set.c - changes settings of a running group, by the command line or from its file.
+ *
+ * The words of the command line become the text of a raft.conf(5) that is read
+ * over what is in force, so that they are checked by the same code.
+ */
+#include "group.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A setting, or what there is instead. */
+static int word_check(const char *word)
+{
+	const char *key, *eq = strchr(word, '=');
+	char buf[32] = "", list[512];
+	size_t len = 0;
+	uint32_t bit;
+
+	if (eq && (size_t)(eq - word) < sizeof(buf))
+		memcpy(buf, word, eq - word);
+	if (strpbrk(word, "\n#"))
+		return ctl_usage("set: \"%s\" has a newline or '#' in it", word);
+	if (raft_conf_key_set(buf))
+		return CTL_OK;
+	for (bit = 1; (key = raft_conf_set_key(bit)); bit <<= 1)
+		len += snprintf(list + len, sizeof(list) - len, "%s%s",
+				len ? ", " : "", key);
+	return ctl_usage("set: \"%s\", expected KEY=VALUE with one of %s",
+			 word, list);
+}
+
+static int words_read(int argc, char **argv, struct raft_conf *conf)
+{
+	char *text = NULL;
+	int ret = CTL_OK;
+	FILE *out;
+	size_t len;
+
+	out = open_memstream(&text, &len);
+	if (!out) {
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	fputs("[Group]", out);
+	for (; optind < argc && !ret; optind++) {
+		ret = word_check(argv[optind]);
+		fprintf(out, "\n%s", argv[optind]);
+	}
+	fclose(out);
+	/* Which node this is, and who the members are, is not asked here. */
+	conf->node = 0;
+	/* A heartbeat that nobody asked for goes with the election timeout. */
+	if (conf->settings.heartbeat_ms == conf->settings.election_timeout_ms / 10)
+		conf->settings.heartbeat_ms = 0;
+	if (!ret && raft_conf_parse(conf, "(arguments)", text, len, 0, stderr))
+		ret = CTL_USAGE;
+	free(text);
+	return ret;
+}
+
+/* @ring counts with RAFT_SET_KEYS only. */
+static int settings_set(int fd, const char *group, const struct raft_conf *conf,
+			uint32_t mask, const struct raft_keyring *ring)
+{
+	struct raft_ioc_set set;
+	int ret;
+
+	raft_conf_to_set(conf, mask, &set);
+	if (mask & RAFT_SET_KEYS) {
+		set.keys = (uintptr_t)ring->key;
+		set.n_keys = ring->n;
+		set.key_size = sizeof(ring->key[0]);
+	}
+	ret = raft_ioc_set(fd, &set);
+	if (ret)
+		return ctl_fail(RAFT_OP_SET, ret, group, NULL);
+	ctl_changed();
+	return CTL_OK;
+}
+
+static int ctl_set(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ }
+	};
+	const char *group = NULL;
+	struct ctl_snapshot snap;
+	struct raft_conf conf;
+	int c, fd, code;
+
+	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+		if (c != 'g')
+			return CTL_USAGE;
+		group = optarg;
+	}
+	if (optind < argc && !group && !strchr(argv[optind], '='))
+		group = argv[optind++];
+	if (optind == argc)
+		return ctl_usage("set: expected KEY=VALUE, such as Heartbeat=50ms");
+	for (c = optind; c < argc; c++)
+		if (word_check(argv[c]))
+			return CTL_USAGE;
+	code = ctl_attach(group, O_RDWR, &fd);
+	if (code)
+		return code;
+	code = ctl_snapshot(fd, group, &snap);
+	if (!code) {
+		raft_conf_from_status(&conf, &snap.st);
+		code = words_read(argc, argv, &conf);
+	}
+	if (!code)
+		code = settings_set(fd, group, &conf, conf.set, NULL);
+	close(fd);
+	return code;
+}
+
+/* Whether a [Peer] of the file is a member, as the file says. */
+static bool peer_is_member(const struct raft_conf_peer *peer,
+			   const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p = ctl_peer(snap, peer->id);
+	struct raft_ioc_member m = { };
+
+	return p && !raft_addr_resolve(&peer->addr, &m) &&
+	       p->family == m.family && p->port == m.port &&
+	       p->scope_id == m.scope_id &&
+	       !memcmp(p->addr, m.addr, sizeof(m.addr)) &&
+	       !(p->flags & RAFT_MEMBER_LEARNER) == !peer->learner &&
+	       !(p->flags & RAFT_MEMBER_WITNESS) == !peer->witness;
+}
+
+/* Once the members are in the log, the file no longer needs to list them. */
+static void peers_warn(const char *path, const struct raft_ioc_status *st)
+{
+	char address[RAFT_ADDR_STRLEN];
+
+	if (st->config_index)
+		ctl_warn("%s: the [Peer] list is out of date, and is ignored.  Delete it, and set Node = %u and Listen = %s in [Group]",
+			 path, st->node_id, ctl_address_text(&st->listen, address));
+	else
+		ctl_warn("%s: the [Peer] list has changed.  Undo that, then use raftctl join or raftctl member",
+			 path);
+}
+
+/* What is in the file and cannot be changed while the group runs. */
+static int rest_compare(const char *path, const struct raft_conf *conf,
+			const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	bool same = conf->n_peers == st->n_peers;
+	unsigned int i;
+
+	if (conf->group_id != st->group_id) {
+		ctl_warn("%s: is for group 0x%016llx, but 0x%016llx runs: down, move its log away, and up",
+			 path, (unsigned long long)conf->group_id,
+			 (unsigned long long)st->group_id);
+		return CTL_FAILED;
+	}
+	if (conf->node && conf->node != st->node_id) {
+		ctl_warn("%s: is for node %u, but node %u runs; down and up are needed",
+			 path, conf->node, st->node_id);
+		return CTL_FAILED;
+	}
+	if (conf->log_size != st->log_size &&
+	    conf->log_size != RAFT_CONF_LOG_SIZE)
+		ctl_warn("%s: LogSize does not change a log that is there",
+			 path);
+	for (i = 0; i < conf->n_peers; i++)
+		same = same && peer_is_member(&conf->peers[i], snap);
+	if (conf->n_peers && !same)
+		peers_warn(path, st);
+	return CTL_OK;
+}
+
+/* Whether the keys may change, if they do: a member that is cut off is hard to see. */
+static int keys_check(int fd, const struct ctl_snapshot *snap, const struct raft_keyring *ring,
+		      bool force)
+{
+	const char *group = snap->st.name;
+
+	if (ctl_keys_known(fd, group))
+		return CTL_FAILED;
+	if (!ctl_keys_needed(snap, ring) || force)
+		return CTL_OK;
+	ctl_warn("%s: a key goes that is still needed; nothing was changed. Change the keys there first, or use --force",
+		 group);
+	return CTL_FAILED;
+}
+
+static void changed_print(const struct raft_conf *conf, uint32_t mask,
+			  const struct raft_keyring *ring)
+{
+	char words[RAFT_KEYS_WORDS];
+
+	raft_conf_write(stdout, conf, mask);
+	if (!(mask & RAFT_SET_KEYS))
+		return;
+	if (*conf->keys)
+		printf("Keys = %s ", conf->keys);
+	printf("# keys: %s\n", raft_keys_words(ring->id, ring->n, ", ", words));
+}
+
+static int file_sync(int fd, struct raft_conf *conf, const struct ctl_snapshot *snap, bool force)
+{
+	struct raft_keyring ring;
+	struct raft_conf now;
+	uint32_t mask;
+	int code;
+
+	code = ctl_keys_read(conf, snap->st.node_id, &ring);
+	if (!code) {
+		raft_conf_defaults(conf);
+		raft_conf_from_status(&now, &snap->st);
+		mask = raft_conf_differ(conf, &now);
+		if (ctl_keys_differ(&snap->st, &ring)) {
+			mask |= RAFT_SET_KEYS;
+			code = keys_check(fd, snap, &ring, force);
+		}
+		if (mask && !code)
+			code = settings_set(fd, conf->name, conf, mask, &ring);
+		if (mask && !code)
+			changed_print(conf, mask, &ring);
+	}
+	raft_keyring_wipe(&ring);
+	return code;
+}
+
+static int ctl_sync(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "force", no_argument, NULL, 'f' },
+		{ }
+	};
+	struct ctl_snapshot snap;
+	struct raft_conf conf;
+	char path[PATH_MAX];
+	bool force = false;
+	int c, fd, code;
+
+	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
+		if (c != 'f')
+			return CTL_USAGE;
+		force = true;
+	}
+	if (optind + 1 != argc)
+		return ctl_usage("sync: expected one NAME or FILE");
+	if (raft_conf_path(argv[optind], path, sizeof(path)))
+		return ctl_usage("sync: \"%s\" is neither a name of a group nor a path",
+				 argv[optind]);
+	if (raft_conf_load(&conf, path, 0, stderr))
+		return CTL_USAGE;
+	code = ctl_attach(conf.name, O_RDWR, &fd);
+	if (code)
+		return code;
+	code = ctl_snapshot(fd, conf.name, &snap);
+	if (!code)
+		code = rest_compare(path, &conf, &snap);
+	if (!code)
+		code = file_sync(fd, &conf, &snap, force);
+	close(fd);
+	return code;
+}
+
+const struct ctl_command ctl_set_command = {
+	.name = "set",
+	.run = ctl_set,
+	.args = "[NAME] KEY=VALUE...",
+	.help = "change this node's settings until its next start",
+	.options = CTL_GROUP_OPTION,
+	.print_keys = raft_conf_help,
+};
+
+const struct ctl_command ctl_sync_command = {
+	.name = "sync",
+	.run = ctl_sync,
+	.args = "NAME|FILE [--force]",
+	.help = "reload the configuration file and the key file",
+	.options = "--force             remove a key that a member still uses\n",
+};

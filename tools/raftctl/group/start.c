@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * start.c - start a group all by options.
+ *
+ * The options become the text of a raft.conf(5), so that they are checked by the
+ * same code and mean the same.
+ */
+#include "group.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	OPT_MODULE = 256,
+	OPT_NO_CREATE,
+	OPT_FRESH,
+	OPT_LOST_NOTHING,
+	OPT_KEY,		/* and behind: keys[opt - OPT_KEY] */
+};
+
+static const char * const keys[] = {
+	"Node", "Id", "LogSize", "Listen", "ElectionTimeout", "Heartbeat",
+	"ProposeTimeout", "PreVote", "CheckQuorum", "MaxInflight",
+	"MaxInflightBytes", "MaxBatch", "MaxUncommitted", "Priority",
+	"LeaseDrift", "Keys", "Bootstrap",
+};
+
+static const struct option options[] = {
+	{ "log", required_argument, NULL, 'l' },
+	{ "peer", required_argument, NULL, 'p' },
+	{ "module", required_argument, NULL, OPT_MODULE },
+	{ "no-create", no_argument, NULL, OPT_NO_CREATE },
+	{ "fresh", no_argument, NULL, OPT_FRESH },
+	{ "lost-nothing", no_argument, NULL, OPT_LOST_NOTHING },
+	{ "node", required_argument, NULL, OPT_KEY },
+	{ "id", required_argument, NULL, OPT_KEY + 1 },
+	{ "log-size", required_argument, NULL, OPT_KEY + 2 },
+	{ "listen", required_argument, NULL, OPT_KEY + 3 },
+	{ "election-timeout", required_argument, NULL, OPT_KEY + 4 },
+	{ "heartbeat", required_argument, NULL, OPT_KEY + 5 },
+	{ "propose-timeout", required_argument, NULL, OPT_KEY + 6 },
+	{ "prevote", required_argument, NULL, OPT_KEY + 7 },
+	{ "check-quorum", required_argument, NULL, OPT_KEY + 8 },
+	{ "max-inflight", required_argument, NULL, OPT_KEY + 9 },
+	{ "max-inflight-bytes", required_argument, NULL, OPT_KEY + 10 },
+	{ "max-batch", required_argument, NULL, OPT_KEY + 11 },
+	{ "max-uncommitted", required_argument, NULL, OPT_KEY + 12 },
+	{ "priority", required_argument, NULL, OPT_KEY + 13 },
+	{ "lease-drift", required_argument, NULL, OPT_KEY + 14 },
+	{ "keys", required_argument, NULL, OPT_KEY + 15 },
+	{ "bootstrap", required_argument, NULL, OPT_KEY + 16 },
+	{ }
+};
+
+/* ID=ADDRESS:PORT[,learner|,witness] as a section of its own. */
+static int peer_write(FILE *out, const char *arg)
+{
+	const char *addr = strchr(arg, '=');
+	const char *comma = strchr(arg, ',');
+
+	if (!addr || (comma && strcmp(comma, ",learner") &&
+		      strcmp(comma, ",witness")))
+		return ctl_usage("--peer is \"%s\", expected ID=ADDRESS:PORT[,learner|,witness]",
+				 arg);
+	fprintf(out, "[Peer]\nId = %.*s\nAddress = %.*s\n", (int)(addr - arg),
+		arg, comma ? (int)(comma - addr - 1) : (int)strlen(addr + 1),
+		addr + 1);
+	if (comma)
+		fprintf(out, "%s = yes\n",
+			comma[1] == 'l' ? "Learner" : "Witness");
+	return CTL_OK;
+}
+
+static int options_read(int argc, char **argv, struct ctl_up_options *opt,
+			FILE *group, FILE *peers)
+{
+	int c;
+
+	fputs("[Group]\n", group);
+	while ((c = getopt_long(argc, argv, "n:l:p:", options, NULL)) != -1) {
+		if (c == 'n')
+			c = OPT_KEY;
+		if (c == '?')
+			return CTL_USAGE;
+		if (optarg && strpbrk(optarg, "\n#"))
+			return ctl_usage("start: \"%s\" has a newline or '#' in it",
+					 optarg);
+		if (c >= OPT_KEY)
+			fprintf(group, "%s = %s\n", keys[c - OPT_KEY], optarg);
+		else if (c == 'p' && peer_write(peers, optarg))
+			return CTL_USAGE;
+		else if (c == 'l')
+			opt->log = optarg;
+		else if (c == OPT_MODULE)
+			opt->module = optarg;
+		else if (c == OPT_NO_CREATE)
+			opt->no_create = true;
+		else if (c == OPT_FRESH)
+			opt->fresh = true;
+		else if (c == OPT_LOST_NOTHING)
+			opt->lost_nothing = true;
+	}
+	if (optind + 1 != argc)
+		return ctl_usage("start: expected one NAME");
+	if (!raft_name_valid(argv[optind]))
+		return ctl_usage("start: \"%s\" is not a valid group name", argv[optind]);
+	return CTL_OK;
+}
+
+static int ctl_start(int argc, char **argv)
+{
+	char *text = NULL, *peers_text = NULL;
+	struct ctl_up_options opt = { };
+	struct raft_conf conf;
+	FILE *group, *peers;
+	size_t len, n;
+	int ret;
+
+	group = open_memstream(&text, &len);
+	peers = open_memstream(&peers_text, &n);
+	if (!group || !peers) {
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	ret = options_read(argc, argv, &opt, group, peers);
+	fclose(peers);
+	fputs(peers_text, group);
+	fclose(group);
+	if (ret)
+		goto out;
+	raft_conf_init(&conf, argv[optind]);
+	if (raft_conf_parse(&conf, "(options)", text, len, 0, stderr) ||
+	    raft_conf_node(&conf, stderr))
+		ret = CTL_USAGE;
+	else
+		ret = ctl_up_conf(&conf, &opt);
+out:
+	free(peers_text);
+	free(text);
+	return ret;
+}
+
+const struct ctl_command ctl_start_command = {
+	.name = "start",
+	.run = ctl_start,
+	.args = "NAME --node N [OPTION...]",
+	.help = "start a group from options, without a file",
+	.options =
+		"-n, --node N        this node\n"
+		"-p, --peer ID=ADDRESS:PORT[,learner|,witness]\n"
+		"                    a member, this node included; once for each\n"
+		"-l, --log PATH      its log, default /var/lib/raft/NAME.log\n"
+		"--id ID             of the group, default a hash of NAME\n"
+		"--log-size SIZE     of a new log, default 64M\n"
+		"--bootstrap all     begin the group only when every voter has started\n"
+		"--listen ADDRESS:PORT  for a node that joins later\n"
+		"--election-timeout T, --heartbeat T, --propose-timeout T,\n"
+		"--prevote on|off, --check-quorum on|off, --max-inflight N,\n"
+		"--max-inflight-bytes SIZE, --max-batch N, --max-uncommitted SIZE,\n"
+		"--priority N, --lease-drift PART, --keys FILE\n"
+		"                    as the settings in raft.conf(5)\n"
+		CTL_UP_OPTIONS,
+};

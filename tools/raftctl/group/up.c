@@ -1,0 +1,577 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * up.c - start a group from its file, and stop it.
+ *
+ * Order: file, module, log, start.  What can be refused is refused before
+ * anything is made, and a log that was made for nothing is removed again.
+ */
+#include "group.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static bool spawn_ok(const char *program, const char *arg)
+{
+	char *argv[3] = { (char *)program, (char *)arg, NULL };
+	int status;
+	pid_t pid;
+
+	if (posix_spawnp(&pid, program, NULL, NULL, argv, environ))
+		return false;
+	while (waitpid(pid, &status, 0) < 0)
+		if (errno != EINTR)
+			return false;
+	return WIFEXITED(status) && !WEXITSTATUS(status);
+}
+
+/* cron(8) has a path without it. */
+static void sbin_find(void)
+{
+	const char *path = getenv("PATH");
+	char *more;
+
+	if (asprintf(&more, "%s:/usr/sbin:/sbin", path ? path : "/usr/bin:/bin") < 0)
+		return;
+	setenv("PATH", more, 1);
+	free(more);
+}
+
+/* Where a module names those that it needs: "a,b". */
+static void needs_read(int fd, char *names, size_t size)
+{
+	static const char field[] = "\0depends=";
+	const char *at, *file;
+	struct stat st;
+
+	*names = '\0';
+	if (fstat(fd, &st) || !st.st_size)
+		return;
+	file = mmap(NULL, st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (file == MAP_FAILED)
+		return;
+	at = memmem(file, st.st_size, field, sizeof(field) - 1);
+	if (at) {
+		at += sizeof(field) - 1;
+		snprintf(names, size, "%.*s", (int)(file + st.st_size - at), at);
+	}
+	munmap((void *)file, st.st_size);
+}
+
+/* insmod loads the file alone. */
+static void needs_load(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char names[256], *name;
+
+	if (fd < 0)
+		return;
+	needs_read(fd, names, sizeof(names));
+	close(fd);
+	for (name = strtok(names, ","); name; name = strtok(NULL, ","))
+		spawn_ok("modprobe", name);
+}
+
+/* Load the module if its device is missing; a dynamic minor has no alias. */
+static void module_load(const char *path)
+{
+	if (!access(RAFT_DEVICE, F_OK))
+		return;
+	sbin_find();
+	if (path)
+		needs_load(path);
+	if (path ? spawn_ok("insmod", path) : spawn_ok("modprobe", "raft"))
+		return;
+	ctl_warn("%s %s did not work", path ? "insmod" : "modprobe",
+		 path ? path : "raft");
+}
+
+/* Return CTL_OK, or explain that the loaded module does not support the Bootstrap setting. */
+int ctl_bootstrap_known(int fd, const struct raft_conf *conf)
+{
+	struct raft_ioc_features f;
+
+	if (!(conf->settings.flags & RAFT_START_BOOTSTRAP_ALL) ||
+	    (!raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_HISTORY))
+		return CTL_OK;
+	ctl_warn("%s: the loaded module is too old for Bootstrap = all: load the new module, or remove the line",
+		 conf->name);
+	return CTL_FAILED;
+}
+
+static int log_open(const struct raft_conf *conf, const char *path,
+		    const struct ctl_up_options *opt, struct raft_logfile *log)
+{
+	struct ctl_place place;
+	bool had = opt->boot && ctl_place_read_own(conf, &place);
+	int ret;
+
+	/* The log at @path may be an older one, which has forgotten votes and entries. */
+	if (had && ctl_place_has_other(&place, conf, path)) {
+		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the first, change Log.  To use the second: raftctl up %s",
+			 conf->name, place.log, path, conf->name);
+		return CTL_FAILED;
+	}
+	ret = raft_logfile_open(log, path, opt->no_create || had ? 0 :
+						conf->log_size);
+	if (had && (ret == -ENOENT || (!ret && log->blank))) {
+		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?  To begin with a new log: raftctl up %s",
+			 conf->name, place.log, conf->name);
+		if (!ret)
+			close(log->fd);
+		return CTL_FAILED;
+	}
+	if (ret) {
+		ctl_fail(RAFT_OP_LOG, ret, conf->name, path);
+		return CTL_FAILED;
+	}
+	if (had && ctl_place_is_newer(&place, conf, log)) {
+		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s.  Is the right file system mounted?  Compare the two with raftdump.  If the newer one is lost, move the old one and its snapshots away, then: raftctl up %s",
+			 conf->name, path, place.log, conf->name);
+		close(log->fd);
+		return CTL_FAILED;
+	}
+	if (raft_logfile_is_copy_on_write(log->fd))
+		ctl_warn("%s: %s is on a copy-on-write file system, so the node can fail when that is full: prefer ext4 or XFS",
+			 conf->name, path);
+	return CTL_OK;
+}
+
+/* The group is there: is it this one, and may it be? */
+static int running(int fd, const struct raft_conf *conf, const char *log,
+		   const struct ctl_up_options *opt)
+{
+	struct raft_ioc_status st;
+
+	if ((!opt->boot && !opt->all) || raft_ioc_status(fd, &st, NULL) ||
+	    st.group_id != conf->group_id || st.node_id != conf->node)
+		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
+	ctl_warn("%s: already running", conf->name);
+	if (ctl_place_is_in_use(&st, log))
+		ctl_place_write(conf->name, &st, log);
+	return CTL_OK;
+}
+
+/* What was opened, and whether it was made just now. */
+struct snapshot_files {
+	char path[2][PATH_MAX];
+	int fd[2];
+	bool made[2];
+};
+
+/* Those that were made for nothing are removed. */
+static void snapshots_close(struct snapshot_files *f, bool for_nothing)
+{
+	int i;
+
+	for (i = 0; i < 2; i++) {
+		if (for_nothing && f->made[i])
+			unlink(f->path[i]);
+		if (f->fd[i] >= 0)
+			close(f->fd[i]);
+	}
+}
+
+/* The lock lasts as long as the group has the file.  See raft_logfile_is_slot(). */
+static int snapshot_open(struct snapshot_files *f, int i)
+{
+	struct flock used = { .l_type = F_RDLCK };
+
+	f->fd[i] = open(f->path[i], O_RDWR | O_CLOEXEC);
+	if (f->fd[i] < 0 && errno == ENOENT) {
+		f->fd[i] = open(f->path[i], O_RDWR | O_CREAT | O_EXCL |
+				O_CLOEXEC, 0600);
+		f->made[i] = f->fd[i] >= 0;
+	}
+	if (f->fd[i] >= 0) {
+		fcntl(f->fd[i], F_OFD_SETLK, &used);
+		return CTL_OK;
+	}
+	ctl_warn("%s: %s", f->path[i], strerror(errno));
+	return CTL_FAILED;
+}
+
+/* A device has no place beside it: there must be a path. */
+static int snapshots_open(const struct raft_conf *conf, const char *log,
+			  int log_fd, struct snapshot_files *f,
+			  struct raft_ioc_start *start)
+{
+	struct stat st;
+	int i, ret = CTL_OK;
+
+	memset(f, 0, sizeof(*f));
+	f->fd[0] = -1;
+	f->fd[1] = -1;
+	if (!*conf->snapshots && (fstat(log_fd, &st) || !S_ISREG(st.st_mode)))
+		return CTL_OK;
+	for (i = 0; i < 2 && !ret; i++) {
+		if (raft_conf_snapshots(conf, conf->node, log, i, f->path[i],
+					sizeof(f->path[i])))
+			return ctl_usage("%s: the path of the snapshots is too long",
+					 conf->name);
+		ret = snapshot_open(f, i);
+		start->snapshot_fd[i] = f->fd[i];
+	}
+	/* The log is cut behind what is in them: they must be there after a crash. */
+	if (!ret && (f->made[0] || f->made[1]) &&
+	    raft_logfile_dir_sync(f->path[0])) {
+		ctl_warn("%s: %s", f->path[0], strerror(errno));
+		ret = CTL_FAILED;
+	}
+	start->flags |= RAFT_START_SNAPSHOTS;
+	return ret;
+}
+
+/* What is known here and not to ctl_fail(): a new log belongs to nobody else. */
+static int start_fail(int error, const struct raft_conf *conf, const char *path,
+		      const struct raft_logfile *log,
+		      const struct snapshot_files *f, uint16_t port)
+{
+	if (error == -EADDRINUSE)
+		ctl_warn("%s: UDP port %u is in use by another socket; ss -ulpn lists them",
+			 conf->name, port);
+	else if (error == -ESTALE && log->blank && !(f->made[0] && f->made[1]))
+		ctl_warn("%s: the log is new, but there are snapshots of another log: move %s and %s away",
+			 conf->name, f->path[0], f->path[1]);
+	else if (error == -ESTALE)
+		ctl_warn("%s: %s belongs to another group or node, or its snapshots to another log: has Id or Node changed?  To begin anew, move the log and its snapshots away",
+			 conf->name, path);
+	else
+		return ctl_fail(RAFT_OP_START, error, conf->name, path);
+	return CTL_FAILED;
+}
+
+static void made_print(const struct raft_conf *conf, const char *path,
+		       const struct raft_logfile *log)
+{
+	char size[32];
+
+	raft_size_format(log->size, size, sizeof(size));
+	ctl_warn("%s: made a new log of %s in %s", conf->name, size, path);
+}
+
+/* A group that is gone again at once has run all the same. */
+static void start_note(int fd, const struct raft_conf *conf, const char *log)
+{
+	struct raft_ioc_status st;
+
+	if (raft_ioc_status(fd, &st, NULL))
+		st.incarnation = 0;
+	st.group_id = conf->group_id;
+	st.node_id = conf->node;
+	ctl_place_write(conf->name, &st, log);
+}
+
+static int group_start(const struct raft_conf *conf, const struct ctl_up_options *opt,
+		       const struct raft_keyring *ring)
+{
+	struct raft_ioc_member members[RAFT_NODES_MAX];
+	struct snapshot_files snapshots;
+	struct raft_ioc_start start;
+	struct raft_logfile log;
+	bool others = false;
+	char path[PATH_MAX];
+	int fd, ret;
+
+	if (raft_conf_to_start(conf, &start, members, stderr))
+		return CTL_USAGE;
+	if (opt->log)
+		snprintf(path, sizeof(path), "%s", opt->log);
+	else if (raft_conf_log(conf, conf->node, path, sizeof(path)))
+		return ctl_usage("%s: the path of the log is too long: %s",
+				 conf->name, conf->log);
+	module_load(opt->module);
+	fd = raft_ioc_open(O_RDWR);
+	if (fd < 0)
+		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
+	/* The kernel checks it as well, but only with a log at hand. */
+	if (!raft_ioc_attach(fd, conf->name)) {
+		ret = running(fd, conf, path, opt);
+		goto close_device;
+	}
+	ret = ctl_own_address_check(conf) ?: ctl_bootstrap_known(fd, conf);
+	if (!ret && !ctl_keys_plain(ring)) {
+		ret = ctl_keys_known(fd, conf->name);
+		start.keys = (uintptr_t)ring->key;
+		start.n_keys = ring->n;
+		start.key_size = sizeof(ring->key[0]);
+	}
+	if (ret)
+		goto close_device;
+	ret = log_open(conf, path, opt, &log);
+	if (ret)
+		goto close_device;
+	start.log_fd = log.fd;
+	if (log.blank)
+		start.flags |= RAFT_START_CREATE;
+	if (opt->fresh)
+		start.flags |= RAFT_START_FRESH;
+	if (opt->lost_nothing)
+		start.flags |= RAFT_START_LOST_NOTHING;
+	ret = snapshots_open(conf, path, log.fd, &snapshots, &start);
+	if (!ret) {
+		ret = raft_ioc_start(fd, &start);
+		/* Then another group may have the files for snapshots by now. */
+		others = ret == -EBUSY || ret == -EEXIST;
+		if (ret)
+			ret = start_fail(ret, conf, path, &log, &snapshots,
+					 ctl_own_address(conf)->port);
+	}
+	snapshots_close(&snapshots, ret && !others);
+	if (ret) {
+		/* It never ran, so it promised nothing that would be lost. */
+		if (log.made && log.blank)
+			unlink(path);
+	} else if (log.made) {
+		made_print(conf, path, &log);
+	}
+	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf, path)))
+		start_note(fd, conf, path);
+	close(log.fd);
+close_device:
+	close(fd);
+	return ret;
+}
+
+/**
+ * ctl_up_conf() - start a group
+ * @conf: which
+ * @opt: how
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int ctl_up_conf(const struct raft_conf *conf,
+		const struct ctl_up_options *opt)
+{
+	struct raft_keyring ring;
+	int ret;
+
+	ret = ctl_keys_read(conf, conf->node, &ring);
+	if (!ret)
+		ret = group_start(conf, opt, &ring);
+	raft_keyring_wipe(&ring);
+	return ret;
+}
+
+static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
+{
+	struct raft_conf conf;
+	char path[PATH_MAX];
+	int ret;
+
+	if (raft_conf_path(file, path, sizeof(path)))
+		return ctl_usage("up: \"%s\" is neither a group name nor a path",
+				 file);
+	ret = raft_conf_load(&conf, path, node, stderr);
+	if (ret == -ENOENT)
+		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
+	if (!ret && opt->wait_ms && ctl_own_address_wait(&conf, opt->wait_ms))
+		return CTL_TIMEOUT;
+	if (ret || raft_conf_node(&conf, stderr))
+		return CTL_USAGE;
+	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
+	return ctl_up_conf(&conf, opt);
+}
+
+static int is_conf(const struct dirent *d)
+{
+	size_t len = strlen(d->d_name);
+	char name[RAFT_NAME_LEN];
+
+	return len > 5 && !strcmp(d->d_name + len - 5, ".conf") &&
+	       !raft_conf_name(d->d_name, name);
+}
+
+/* One that fails keeps no other from being started. */
+static int all_up(uint32_t node, struct ctl_up_options *opt)
+{
+	int i, n, ret, code = CTL_OK;
+	char name[RAFT_NAME_LEN];
+	struct dirent **list;
+
+	n = scandir(RAFT_CONF_DIR, &list, is_conf, alphasort);
+	if (n <= 0)
+		return ctl_usage("up: %s: %s", RAFT_CONF_DIR,
+				 n ? strerror(errno) : "no group has a file there");
+	for (i = 0; i < n; i++) {
+		raft_conf_name(list[i]->d_name, name);
+		ret = file_up(name, node, opt);
+		if (ret)
+			code = ret;
+		free(list[i]);
+	}
+	free(list);
+	return code;
+}
+
+enum { OPT_MODULE = 256, OPT_NO_CREATE, OPT_BOOT, OPT_FRESH, OPT_LOST_NOTHING, OPT_WAIT };
+
+static int ctl_up(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "node", required_argument, NULL, 'n' },
+		{ "log", required_argument, NULL, 'l' },
+		{ "module", required_argument, NULL, OPT_MODULE },
+		{ "no-create", no_argument, NULL, OPT_NO_CREATE },
+		{ "boot", no_argument, NULL, OPT_BOOT },
+		{ "wait-address", required_argument, NULL, OPT_WAIT },
+		{ "fresh", no_argument, NULL, OPT_FRESH },
+		{ "lost-nothing", no_argument, NULL, OPT_LOST_NOTHING },
+		{ "all", no_argument, NULL, 'a' },
+		{ }
+	};
+	struct ctl_up_options opt = { };
+	uint64_t node = 0;
+	int c;
+
+	while ((c = getopt_long(argc, argv, "n:l:", options, NULL)) != -1) {
+		switch (c) {
+		case 'n':
+			if (ctl_u64_parse("--node", optarg, 1, UINT32_MAX,
+					  &node))
+				return CTL_USAGE;
+			break;
+		case 'l':
+			opt.log = optarg;
+			break;
+		case 'a':
+			opt.all = true;
+			break;
+		case OPT_MODULE:
+			opt.module = optarg;
+			break;
+		case OPT_NO_CREATE:
+			opt.no_create = true;
+			break;
+		case OPT_BOOT:
+			opt.boot = true;
+			break;
+		case OPT_WAIT:
+			if (ctl_ms_parse("--wait-address", optarg, &opt.wait_ms))
+				return CTL_USAGE;
+			break;
+		case OPT_FRESH:
+			opt.fresh = true;
+			break;
+		case OPT_LOST_NOTHING:
+			opt.lost_nothing = true;
+			break;
+		default:
+			return CTL_USAGE;
+		}
+	}
+	if (optind + !opt.all != argc || (opt.all && opt.log))
+		return ctl_usage("up: expected one NAME or FILE, or --all without --log");
+	return opt.all ? all_up(node, &opt) : file_up(argv[optind], node, &opt);
+}
+
+static bool is_fenced(const char *group)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+	bool armed;
+
+	if (fd < 0)
+		return false;
+	armed = !raft_ioc_attach(fd, group) && raft_ioc_fence_token(fd);
+	close(fd);
+	return armed;
+}
+
+/* @group may be NULL for the only one; @arg: whether a leader hands over. */
+static int group_stop(const char *group, void *arg)
+{
+	bool *transfer = arg;
+	int fd, ret;
+
+	fd = raft_ioc_open(O_RDWR);
+	if (fd < 0)
+		return ctl_fail(RAFT_OP_OPEN, fd, group, NULL);
+	/* A stop that the kernel refuses must not move the service. */
+	if (*transfer && !is_fenced(group))
+		ctl_hand_over(group);
+	ret = raft_ioc_stop(fd, group);
+	close(fd);
+	if (!ret)
+		return CTL_OK;
+	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
+}
+
+enum { OPT_NO_TRANSFER = 256 };
+
+static int ctl_stop(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ "no-transfer", no_argument, NULL, OPT_NO_TRANSFER },
+		{ "all", no_argument, NULL, 'a' },
+		{ }
+	};
+	bool transfer = true, all = false;
+	const char *group = NULL;
+	char name[RAFT_NAME_LEN];
+	int c;
+
+	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+		if (c == 'g')
+			group = optarg;
+		else if (c == OPT_NO_TRANSFER)
+			transfer = false;
+		else if (c == 'a')
+			all = true;
+		else
+			return CTL_USAGE;
+	}
+	if (ctl_group_arg(argc, argv, &group))
+		return CTL_USAGE;
+	if (group && raft_conf_name(group, name))
+		return ctl_usage("%s: \"%s\" is not a valid group name", argv[0],
+				 group);
+	if (group && all)
+		return ctl_usage("%s: expected one of %s and --all", argv[0], group);
+	if (all)
+		return ctl_each_group(group_stop, &transfer);
+	return group_stop(group ? name : NULL, &transfer);
+}
+
+const struct ctl_command ctl_up_command = {
+	.name = "up",
+	.run = ctl_up,
+	.args = "NAME|FILE|--all [--node N] [--log PATH]",
+	.help = "start the group that a raft.conf(5) describes",
+	.options =
+		"--all               each that has a file in /etc/raft\n"
+		"-n, --node N        this node, instead of Node in the file\n"
+		"-l, --log PATH      its log, instead of Log in the file\n"
+		"--boot              for units: make a log only the first time, and do\n"
+		"                    nothing if the group is already running\n"
+		"--wait-address T    wait for this machine to get the node's address\n"
+		CTL_UP_OPTIONS,
+};
+
+#define DOWN_OPTIONS \
+	CTL_GROUP_OPTION \
+	"--all               all groups of this network namespace\n" \
+	"--no-transfer       a leader just stops\n"
+
+const struct ctl_command ctl_down_command = {
+	.name = "down",
+	.run = ctl_stop,
+	.args = "[NAME|FILE|--all] [--no-transfer]",
+	.help = "stop a group at this node; a leader hands over first",
+	.options = DOWN_OPTIONS,
+};
+
+const struct ctl_command ctl_stop_command = {
+	.name = "stop",
+	.run = ctl_stop,
+	.args = "[NAME|FILE|--all] [--no-transfer]",
+	.help = "the same as down",
+	.options = DOWN_OPTIONS,
+};

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * address.c - the IP addresses that move along with the service.
+ *
+ * The order is: gate, addresses, command; and the reverse before the claim is released.  If the
+ * keeper dies, the kernel deletes the addresses.  On a module without gates they expire instead.
+ *
+ * An IPv4 address is added as a /32, with a separate route if the machine has none.  With its real
+ * prefix it could become the primary address of its subnet.  It would then be the source of the
+ * machine's own packets, and deleting it would also delete the machine's own address.
+ *
+ * Runs in the keeper and in the guard.  It must never wait for anything but the kernel.
+ */
+#include "keeper.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+/* Renewed and announced again after pauses that grow: the first packets may get lost. */
+#define PAUSE_MS	200
+#define PAUSE_MS_MAX	10000
+
+static bool is_unicast(const struct lead_address *a)
+{
+	if (a->family == AF_INET)
+		return a->addr[0] && a->addr[0] >> 4 != 0xe;
+	return a->addr[0] != 0xff && memcmp(a->addr, &in6addr_any, sizeof(a->addr));
+}
+
+/**
+ * lead_address_parse() - an option --address
+ * @l: the service, which gets one more
+ * @text: ADDRESS/LENGTH%INTERFACE
+ *
+ * Return: CTL_OK, or CTL_USAGE, which has been said.
+ */
+int lead_address_parse(struct lead *l, const char *text)
+{
+	const char *slash = strchr(text, '/'), *percent = strchr(text, '%');
+	struct lead_address *a = &l->addresses[l->n_addresses];
+	char addr[INET6_ADDRSTRLEN] = "", len[8] = "";
+	const struct lead_address *other;
+	uint64_t prefix;
+
+	if (l->n_addresses == RAFT_GATE_ADDRESSES_MAX)
+		return ctl_usage("--address \"%s\" is too much, expected %u at most", text,
+				 RAFT_GATE_ADDRESSES_MAX);
+	memset(a, 0, sizeof(*a));
+	if (slash && percent > slash && slash - text < (int)sizeof(addr) &&
+	    percent - slash <= (int)sizeof(len)) {
+		memcpy(addr, text, slash - text);
+		memcpy(len, slash + 1, percent - slash - 1);
+		a->family = strchr(addr, ':') ? AF_INET6 : AF_INET;
+	}
+	if (!*addr || inet_pton(a->family, addr, a->addr) != 1 || !is_unicast(a) ||
+	    raft_u64_parse(len, &prefix) || !prefix || prefix > 8 * lead_address_size(a))
+		return ctl_usage("--address is \"%s\", expected one such as 192.0.2.10/24%%eth0",
+				 text);
+	if (strlen(percent + 1) >= sizeof(a->interface))
+		return ctl_usage("--address is \"%s\", but there is no interface \"%s\" here", text,
+				 percent + 1);
+	a->prefix = prefix;
+	strcpy(a->interface, percent + 1);
+	a->text = text;
+	lead_for_each_address(l, other)
+		if (other->family == a->family && !memcmp(other->addr, a->addr, sizeof(a->addr)) &&
+		    !strcmp(other->interface, a->interface))
+			return CTL_OK;
+	l->n_addresses++;
+	return CTL_OK;
+}
+
+/* Refuse a missing interface, and an address of the machine itself.  Returns an exit code. */
+int lead_address_check(const struct lead *l)
+{
+	const struct lead_address *a;
+	struct lead_survey survey;
+
+	lead_for_each_address(l, a) {
+		if (!if_nametoindex(a->interface)) {
+			ctl_warn("--address: there is no interface \"%s\" here", a->interface);
+			return CTL_USAGE;
+		}
+		if (!lead_netlink_survey(a, &survey) && survey.foreign) {
+			ctl_warn("--address %s: this machine already has it; choose an unused one",
+				 a->text);
+			return CTL_USAGE;
+		}
+	}
+	return CTL_OK;
+}
+
+/* Keep two services from deleting each other's address.  Returns an exit code. */
+int lead_address_lock(struct lead *l)
+{
+	char addr[INET6_ADDRSTRLEN], name[NAME_MAX];
+	struct lead_address *a;
+	struct stat net = { };
+
+	stat("/proc/self/ns/net", &net);
+	lead_for_each_address(l, a) {
+		inet_ntop(a->family, a->addr, addr, sizeof(addr));
+		snprintf(name, sizeof(name), "%s%%%s.%ju.address", addr, a->interface,
+			 (uintmax_t)net.st_ino);
+		a->lock = lead_lock(l, name);
+		if (a->lock == -EBUSY)
+			ctl_warn("--address %s: another raftctl lead here uses it", a->text);
+		if (a->lock < 0)
+			return CTL_FAILED;
+	}
+	return CTL_OK;
+}
+
+static const struct lead_address *find_no_carrier(const struct lead *l)
+{
+	const struct lead_address *a;
+	struct ifreq r = { };
+
+	lead_for_each_address(l, a) {
+		strcpy(r.ifr_name, a->interface);
+		if (ioctl(l->events_fd, SIOCGIFFLAGS, &r) || !(r.ifr_flags & IFF_RUNNING))
+			return a;
+	}
+	return NULL;
+}
+
+/* Begin to watch the interfaces.  Returns an exit code. */
+int lead_address_open(struct lead *l)
+{
+	if (!l->n_addresses)
+		return CTL_OK;
+	if (!(l->features & RAFT_FEATURE_GATE))
+		lead_tell(l, "the loaded module has no gate: a failover takes the full wait");
+	l->events_fd = lead_netlink_subscribe();
+	if (l->events_fd < 0) {
+		lead_tell(l, "cannot watch the interfaces: %s", strerror(-l->events_fd));
+		return CTL_FAILED;
+	}
+	l->no_carrier = find_no_carrier(l);
+	return CTL_OK;
+}
+
+static uint8_t added_prefix(const struct lead_address *a)
+{
+	return a->family == AF_INET ? 32 : a->prefix;
+}
+
+/* A command may finish its requests after a transfer, because the next leader waits for it. */
+static int gate_install(struct lead *l)
+{
+	struct raft_ioc_gate gate = {
+		.term = l->right->term,
+		.drain_ms = l->command ? l->stop_ms : 0,
+	};
+	const struct lead_address *a;
+	int ret;
+
+	if (!l->n_addresses || !(l->features & RAFT_FEATURE_GATE))
+		return CTL_OK;
+	lead_for_each_address(l, a) {
+		struct raft_ioc_address *to = &gate.addresses[gate.n_addresses++];
+
+		to->family = a->family;
+		to->prefix = added_prefix(a);
+		to->ifindex = a->ifindex;
+		memcpy(to->addr, a->addr, sizeof(to->addr));
+	}
+	if (ctl_attach(l->name, O_RDWR, &l->gate_fd))
+		return CTL_FAILED;
+	ret = raft_ioc_gate(l->gate_fd, &gate);
+	if (ret == -ESTALE || ret == -ECANCELED)
+		return LEAD_AGAIN;
+	if (ret)
+		lead_tell(l, "cannot install the gate: %s", strerror(-ret));
+	return ret ? CTL_FAILED : CTL_OK;
+}
+
+/* Add and announce @a if it is missing or @due.  Returns CTL_FAILED if it stays missing. */
+static int address_ensure(struct lead *l, const struct lead_address *a, bool due)
+{
+	struct lead_survey survey;
+	int ret = 0;
+
+	lead_netlink_survey(a, &survey);
+	due |= !survey.prefix;
+	l->right->adding = true;
+	if (due && !l->right->lost)
+		ret = lead_netlink_add(a, added_prefix(a));
+	l->right->adding = false;
+	if (l->right->lost)
+		return CTL_OK;
+	if (ret) {
+		lead_tell(l, "cannot add %s: %s", a->text, strerror(-ret));
+		return survey.prefix ? CTL_OK : CTL_FAILED;
+	}
+	ret = added_prefix(a) != a->prefix ? lead_netlink_route(a, !survey.routed) : 0;
+	if (ret)
+		lead_tell(l, "cannot set the route of %s: %s", a->text, strerror(-ret));
+	ret = due && a != l->no_carrier ? lead_announce(a) : 0;
+	if (ret)
+		lead_tell(l, "cannot announce %s: %s", a->text, strerror(-ret));
+	return CTL_OK;
+}
+
+static void renew_at_once(struct lead *l)
+{
+	l->renew_at = 0;
+	l->renew_pause_ms = PAUSE_MS;
+}
+
+/* Install the gate and add the addresses.  Returns an exit code, or LEAD_AGAIN. */
+int lead_address_add(struct lead *l)
+{
+	struct lead_address *a;
+
+	if (lead_address_check(l))
+		return CTL_FAILED;
+	lead_for_each_address(l, a)
+		a->ifindex = if_nametoindex(a->interface);
+	renew_at_once(l);
+	return gate_install(l) ?: lead_address_watch(l, true);
+}
+
+/*
+ * Note changes of the links.  With @renew, which needs the claim and a lease, also keep the
+ * addresses on their interfaces.  Returns CTL_FAILED if an address is lost and cannot be added.
+ */
+int lead_address_watch(struct lead *l, bool renew)
+{
+	const struct lead_address *a, *before = l->no_carrier;
+	bool due, changed = false;
+
+	if (!l->n_addresses)
+		return CTL_OK;
+	while (recv(l->events_fd, NULL, 0, 0) >= 0 || errno == ENOBUFS)
+		changed = true;
+	if (changed)
+		l->no_carrier = find_no_carrier(l);
+	/* The neighbours may have missed announcements while the gate or the link was down. */
+	if (!renew || l->no_carrier != before)
+		renew_at_once(l);
+	due = raft_clock_ns() >= l->renew_at;
+	if (!renew || (!due && !changed))
+		return CTL_OK;
+	lead_for_each_address(l, a)
+		if (address_ensure(l, a, due))
+			return CTL_FAILED;
+	if (due) {
+		l->renew_at = raft_clock_ns() + l->renew_pause_ms * RAFT_NS_PER_MS;
+		l->renew_pause_ms = MIN(2 * l->renew_pause_ms, PAUSE_MS_MAX);
+	}
+	return CTL_OK;
+}
+
+/* Delete the addresses that a keeper has added.  Returns false, with a message, if one may stay. */
+bool lead_address_remove(struct lead *l)
+{
+	const struct lead_address *a;
+	struct lead_survey survey;
+	bool gone = true;
+	int ret;
+
+	lead_for_each_address(l, a) {
+		ret = lead_netlink_survey(a, &survey);
+		if (survey.prefix)
+			ret = lead_netlink_delete(a, survey.prefix);
+		if (ret)
+			lead_tell(l, "cannot delete %s: %s", a->text, strerror(-ret));
+		gone &= !ret;
+	}
+	return gone;
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * cgroup.c - the control group in which the service runs, so that none of its processes
+ * gets away.
+ *
+ * It lies below that of the keeper.  Its path is in a file in /run/raft, which the keeper has
+ * locked: a later keeper of this node ends the processes that an earlier one has left.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#define CGROUPS		"/sys/fs/cgroup"
+#define CGROUP_MAX	2048	/* bytes of the path of the own one */
+#define NAP_MS		10
+
+/* Write @text to a file of the control group.  Return: 0 or a negative errno. */
+static int cgroup_write(const struct lead *l, const char *file, const char *text)
+{
+	char path[PATH_MAX + 32];
+	ssize_t n;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s", l->cgroup, file);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	n = write(fd, text, strlen(text));
+	n = n < 0 ? -errno : 0;
+	close(fd);
+	return n;
+}
+
+static int cgroup_make(const struct lead *l)
+{
+	return mkdir(l->cgroup, 0755) && errno != EEXIST ? -errno : 0;
+}
+
+/**
+ * lead_cgroup_join() - move a process into the control group
+ * @l: the service
+ * @pid: the process, 0 for the caller
+ *
+ * Return: 0 or a negative errno.
+ */
+int lead_cgroup_join(const struct lead *l, pid_t pid)
+{
+	char text[16];
+
+	snprintf(text, sizeof(text), "%d", pid);
+	return cgroup_make(l) ?: cgroup_write(l, "cgroup.procs", text);
+}
+
+/**
+ * lead_cgroup_kill() - kill all that runs in the control group
+ * @l: the service
+ */
+void lead_cgroup_kill(const struct lead *l)
+{
+	cgroup_write(l, "cgroup.kill", "1");
+}
+
+/**
+ * lead_cgroup_empty() - has the last process gone, with its files and mounts?
+ * @l: the service
+ *
+ * Return: true if so, or if there is no such control group.
+ */
+bool lead_cgroup_empty(const struct lead *l)
+{
+	char path[PATH_MAX + 32], text[128] = "";
+	ssize_t n;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/cgroup.events", l->cgroup);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return errno == ENOENT;
+	n = read(fd, text, sizeof(text) - 1);
+	close(fd);
+	return n > 0 && strstr(text, "populated 0");
+}
+
+/* The folder of the control group that @file, a /proc/PID/cgroup, names. */
+static int read_cgroup(const char *file, char *path, size_t size)
+{
+	char line[CGROUP_MAX];
+	struct statfs fs;
+	FILE *f;
+
+	if (statfs(CGROUPS, &fs) || fs.f_type != CGROUP2_SUPER_MAGIC)
+		return -ENOENT;
+	f = fopen(file, "re");
+	if (!f)
+		return -errno;
+	*path = '\0';
+	while (fgets(line, sizeof(line), f)) {
+		line[strcspn(line, "\n")] = '\0';
+		if (!strncmp(line, "0::/", 4))
+			snprintf(path, size, "%s%s", CGROUPS, line[4] ? line + 3 : "");
+	}
+	fclose(f);
+	return *path ? 0 : -ENOENT;
+}
+
+/* Is the process @pid neither in the control group nor in one below it? */
+bool lead_cgroup_escaped(const struct lead *l, pid_t pid)
+{
+	char file[32], path[CGROUP_MAX + sizeof(CGROUPS)];
+	size_t len = strlen(l->cgroup);
+
+	snprintf(file, sizeof(file), "/proc/%d/cgroup", pid);
+	return !read_cgroup(file, path, sizeof(path)) &&
+	       (strncmp(path, l->cgroup, len) || (path[len] && path[len] != '/'));
+}
+
+/*
+ * Lock the file @name in LEAD_RUN_DIR, waiting for at most the time to stop.  Returns the open
+ * file, -EBUSY, or -EIO after printing an error.
+ */
+int lead_lock(const struct lead *l, const char *name)
+{
+	uint64_t end = raft_clock_ns() + l->stop_ms * RAFT_NS_PER_MS;
+	char path[PATH_MAX];
+	int fd;
+
+	mkdir(LEAD_RUN_DIR, 0755);
+	snprintf(path, sizeof(path), LEAD_RUN_DIR "/%s", name);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0) {
+		ctl_warn("%s: %s", path, strerror(errno));
+		return -EIO;
+	}
+	while (flock(fd, LOCK_EX | LOCK_NB)) {
+		if (raft_clock_ns() > end) {
+			close(fd);
+			return -EBUSY;
+		}
+		poll(NULL, 0, NAP_MS);
+	}
+	return fd;
+}
+
+/*
+ * Become this node's only keeper, and set @l->cgroup to the control group of the previous keeper,
+ * if any.  Returns an exit code.
+ */
+int lead_cgroup_lock(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	char path[NAME_MAX];
+	ssize_t n;
+
+	/* A guard keeps the lock until it has ended the service of a dead keeper. */
+	snprintf(path, sizeof(path), "%s.%u.lead", l->name, st->node_id);
+	l->lock = lead_lock(l, path);
+	if (l->lock == -EBUSY)
+		ctl_warn("%s: another raftctl lead of node %u runs here", l->name, st->node_id);
+	if (l->lock < 0)
+		return CTL_FAILED;
+	n = pread(l->lock, l->cgroup, sizeof(l->cgroup) - 1, 0);
+	l->cgroup[n < 0 ? 0 : n] = '\0';
+	return CTL_OK;
+}
+
+/* Make this keeper's control group, and note it in the locked file.  Returns an exit code. */
+int lead_cgroup_open(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	char path[CGROUP_MAX + sizeof(CGROUPS)];
+	ssize_t n;
+	int ret;
+
+	ret = read_cgroup("/proc/self/cgroup", path, sizeof(path));
+	if (ret) {
+		ctl_warn("%s: control groups of version 2 are needed there", CGROUPS);
+		return CTL_FAILED;
+	}
+	n = snprintf(l->cgroup, sizeof(l->cgroup), "%s/lead.%s.%u", path, l->name, st->node_id);
+	ret = cgroup_make(l);
+	if (ret) {
+		ctl_warn("%s: %s", l->cgroup, strerror(-ret));
+		return CTL_FAILED;
+	}
+	if (ftruncate(l->lock, 0) || pwrite(l->lock, l->cgroup, n, 0) != n) {
+		ctl_warn("%s: %s", LEAD_RUN_DIR, strerror(errno));
+		return CTL_FAILED;
+	}
+	return CTL_OK;
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * check.c - --check: a command that tests the service once a second.
+ *
+ * The keeper never waits for a check.  With a command, checks run only where the command runs.  A
+ * service that is only an address has its program on every node, so there they run all the time.
+ */
+#include "keeper.h"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define INTERVAL_S	1
+#define TIMEOUT_S	2
+#define FAILURES_MAX	3
+
+/* Begin anew.  A command gets time to start; a node without one is unfit until a check passes. */
+void lead_check_reset(struct lead *l)
+{
+	struct lead_check *c = &l->check;
+
+	c->failures = l->command ? 0 : FAILURES_MAX;
+	c->grace_until = l->command ? lead_clock() + c->start_ms * RAFT_NS_PER_MS : 0;
+}
+
+bool lead_check_failed(const struct lead *l)
+{
+	return l->check.command && l->check.failures == FAILURES_MAX;
+}
+
+static void start_check(struct lead *l)
+{
+	struct lead_check *c = &l->check;
+	pid_t pid;
+	int null;
+
+	c->started_at = lead_clock();
+	pid = lead_process_fork(l);
+	if (pid > 0) {
+		c->child.pid = pid;
+		c->group = pid;
+	}
+	if (pid)
+		return;
+	setsid();
+	null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	dup2(null, STDIN_FILENO);
+	dup2(null, STDOUT_FILENO);
+	execl("/bin/sh", "sh", "-c", c->command, NULL);
+	_exit(LEAD_NOT_FOUND);
+}
+
+static void count_result(struct lead *l)
+{
+	struct lead_check *c = &l->check;
+
+	if (!c->child.pid && !c->child.status) {
+		c->failures = 0;
+		c->grace_until = 0;
+		return;
+	}
+	if (c->child.pid)
+		lead_tell(l, "the check timed out after %d s", TIMEOUT_S);
+	else if (WIFEXITED(c->child.status))
+		lead_tell(l, "the check exited with status %d", WEXITSTATUS(c->child.status));
+	else
+		lead_tell(l, "the check was killed by signal %d", WTERMSIG(c->child.status));
+	if (lead_clock() >= c->grace_until && c->failures < FAILURES_MAX)
+		c->failures++;
+}
+
+/* Count a check that has finished or timed out, and start the next one when it is due. */
+void lead_check_poll(struct lead *l)
+{
+	struct lead_check *c = &l->check;
+	uint64_t age = lead_clock() - c->started_at;
+
+	if (!c->command)
+		return;
+	lead_process_reap(l);
+	if (c->child.pid && age < TIMEOUT_S * RAFT_NS_PER_S)
+		return;
+	if (c->group) {
+		count_result(l);
+		kill(-c->group, SIGKILL);
+		c->group = 0;
+	} else if (c->child.pid && age >= FAILURES_MAX * TIMEOUT_S * RAFT_NS_PER_S) {
+		/* A check that cannot be killed keeps failing.  More of them would only pile up. */
+		count_result(l);
+	}
+	if (!c->child.pid && age >= INTERVAL_S * RAFT_NS_PER_S)
+		start_check(l);
+}

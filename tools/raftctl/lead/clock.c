@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * clock.c - the clock of the keeper and the guard, and their polling interval.
+ */
+#include "keeper.h"
+
+#include <sys/param.h>
+#include <time.h>
+
+#define TICK_MS_MAX	250
+
+/**
+ * lead_clock() - now
+ *
+ * Return: ns of CLOCK_BOOTTIME.
+ */
+uint64_t lead_clock(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_BOOTTIME, &ts);
+	return ts.tv_sec * RAFT_NS_PER_S + ts.tv_nsec;
+}
+
+/**
+ * lead_tick() - how long to sleep between two looks
+ * @l: the service
+ *
+ * Return: ms, at most a sixteenth of the time to stop.
+ */
+int lead_tick(const struct lead *l)
+{
+	return MIN(l->stop_ms / 16, TICK_MS_MAX);
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * fence.c - --fence: the kernel restarts the machine if keeper and guard both fail.
+ *
+ * The fence is armed between the claim and the start.  It must never be disarmed before the last
+ * process and the last address are gone.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+
+/* Without a key a stranger could depose the leader at the worst moment. */
+static bool has_key(const struct raft_ioc_status *st)
+{
+	uint32_t i;
+
+	for (i = 0; i < st->n_keys; i++)
+		if (!st->keys[i])
+			return false;
+	return st->n_keys;
+}
+
+/**
+ * lead_fence_open() - disarm the fence of an earlier keeper, and see whether this one may arm it
+ * @l: the service; nothing of it is left on this machine
+ *
+ * A refusal would otherwise come out only when this node is needed.
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int lead_fence_open(struct lead *l)
+{
+	int ret;
+
+	if (!l->fence && !raft_ioc_fence_token(l->fd))
+		return CTL_OK;
+	ret = raft_ioc_fence_disarm(l->fd, 0);
+	if (ret)
+		return ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL);
+	if (!l->fence || has_key(&l->snap.st))
+		return CTL_OK;
+	ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)", l->name);
+	return CTL_FAILED;
+}
+
+/**
+ * lead_fence_arm() - arm the fence, if the operator wants one
+ * @l: the service, which has its right and has not started
+ * @token: of the claim
+ *
+ * Return: CTL_OK; -1: the right is lost already; else the exit code of an explained failure.
+ */
+int lead_fence_arm(struct lead *l, uint64_t token)
+{
+	int ret;
+
+	if (!l->fence)
+		return CTL_OK;
+	/* First the token: the guard must find it if the keeper dies in the call. */
+	l->right->fence = token;
+	ret = raft_ioc_fence_arm(l->fd, token, l->right->term, l->right->lease_ms, l->stop_ms);
+	if (ret == -ESTALE)
+		return -1;
+	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL) : CTL_OK;
+}
+
+/**
+ * lead_fence_disarm() - all that ran under a claim is gone
+ * @l: the service
+ * @token: of that claim, 0 if it had no fence.  The fence of a later claim stays armed
+ */
+void lead_fence_disarm(struct lead *l, uint64_t token)
+{
+	int ret = token ? raft_ioc_fence_disarm(l->fd, token) : 0;
+
+	if (ret)
+		lead_explain(l, RAFT_OP_FENCE, ret);
+}

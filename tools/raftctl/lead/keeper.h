@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * keeper.h - shared by the files of "raftctl lead".
+ *
+ * Two processes watch over a service: the keeper, lead.c, which starts and stops it, and its
+ * guard, right.c, which kills it when the keeper does not stop it in time.  Each asks the
+ * kernel by itself.  They share only struct lead_right.
+ *
+ * Times in ns are of CLOCK_BOOTTIME, unless a comment says otherwise: a machine that slept has
+ * lost its right.
+ */
+#ifndef _RAFTCTL_KEEPER_H
+#define _RAFTCTL_KEEPER_H
+
+#include <limits.h>
+#include <net/if.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lead.h"
+
+#define LEAD_RUN_DIR		"/run/raft"
+#define LEAD_TEXT_MAX		256
+
+/* Results of running the service, besides the exit codes of raftctl and of the command. */
+#define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
+#define LEAD_NOT_FOUND		127	/* as in a shell */
+#define LEAD_KILLED		128	/* plus the signal */
+
+/**
+ * struct lead_right - the right of this node to run the service, in shared memory
+ * @term: the service may run while this node leads in this term; 0: nothing runs
+ * @until: no other node leads before then, as far as is known
+ * @line: index of the last line of this node in the log that is to be released once nothing
+ *	runs here, 0 if there is none
+ * @lease_ms: the longest lease that counts: others wait as if each were so long
+ * @lost: the right ended before the command, which was killed or not even started
+ * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
+ *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
+ * @fence: token with which the fence was armed last, 0 without --fence
+ */
+struct lead_right {
+	uint64_t term;
+	uint64_t until;
+	uint64_t line;
+	uint32_t lease_ms;
+	atomic_bool lost;
+	atomic_bool adding;
+	atomic_ullong fence;
+};
+
+/**
+ * struct lead_address - an address that moves along
+ * @family: AF_INET or AF_INET6
+ * @addr: in network byte order
+ * @prefix: bits of its network
+ * @interface: where it is added
+ * @text: the option's argument, for messages
+ * @ifindex: the interface for which the gate was installed
+ * @lock: a locked file that keeps other services from using the address
+ */
+struct lead_address {
+	int family;
+	uint8_t addr[16];
+	uint8_t prefix;
+	char interface[IF_NAMESIZE];
+	const char *text;
+	unsigned int ifindex;
+	int lock;
+};
+
+static inline size_t lead_address_size(const struct lead_address *a)
+{
+	return a->family == AF_INET ? 4 : 16;
+}
+
+/**
+ * struct lead_survey - how the machine's addresses relate to an address of the service
+ * @prefix: the prefix length with which a keeper has added the address; 0 if none has
+ * @foreign: the machine has the address, and no keeper has added it
+ * @routed: one of the interface's own addresses provides a route to the address's network
+ */
+struct lead_survey {
+	uint8_t prefix;
+	bool foreign;
+	bool routed;
+};
+
+/**
+ * struct lead_child - a child process of the keeper
+ * @pid: 0 if it has not been started or has been reaped
+ * @status: its wait status, once it has been reaped
+ */
+struct lead_child {
+	pid_t pid;
+	int status;
+};
+
+/**
+ * struct lead_check - the health check, see check.c
+ * @command: for the shell; NULL without --check
+ * @start_ms: failures do not count for this long after a start, until the first success
+ * @child: the check's process
+ * @group: the process group of a check whose result has not been counted yet, or 0
+ * @started_at: when the last check began
+ * @grace_until: the end of @start_ms
+ * @failures: consecutive failures that count
+ */
+struct lead_check {
+	const char *command;
+	uint32_t start_ms;
+	struct lead_child child;
+	pid_t group;
+	uint64_t started_at;
+	uint64_t grace_until;
+	unsigned int failures;
+};
+
+/**
+ * struct lead_record - the history of the service on this node; it outlives the keeper
+ * @starts: how often the service was started here
+ * @pause_ms: for how long the last failure made this node unfit
+ * @failed_at: the time of the last failure
+ * @token: the claim under which the service runs here, or 0; the log may have been compacted since
+ * @term: the term of that claim
+ */
+struct lead_record {
+	uint64_t starts;
+	uint64_t pause_ms;
+	uint64_t failed_at;
+	uint64_t token;
+	uint64_t term;
+};
+
+/**
+ * struct lead_log - the sum of the lines of all nodes, see log.c
+ * @fd: the device, for reading; does not wait
+ * @buf: room for the longest record
+ * @claim: index of the last claim that counts, 0 if none is known
+ * @term: its term; if none is known, the highest term that a forgotten claim can have
+ * @node: the node that made it
+ * @boot: the boot of its machine
+ * @wait_ms: how long another node must wait after it
+ * @gate_ms: the shorter wait if the service is only an address behind a gate, else 0
+ * @superseded_at: when a later leader was first seen, ns of CLOCK_MONOTONIC; 0 if none was
+ * @released: the service has stopped since
+ * @present: index of the last line of a leader that says that a keeper runs there, 0 if none
+ * @present_term: its term
+ * @reports: that keeper reports its fitness to the kernel
+ */
+struct lead_log {
+	int fd;
+	void *buf;
+	uint64_t claim;
+	uint64_t term;
+	uint32_t node;
+	char boot[40];
+	uint32_t wait_ms;
+	uint32_t gate_ms;
+	uint64_t superseded_at;
+	bool released;
+	uint64_t present;
+	uint64_t present_term;
+	bool reports;
+};
+
+/**
+ * struct lead - a service and its group
+ * @name: of the group
+ * @fd: the device, attached
+ * @features: RAFT_FEATURE_* of the loaded module
+ * @command: the service's program and its arguments; NULL if the service is only addresses
+ * @snap: the group when it was last looked at
+ * @stop_ms: within so long after the end of the right the service is gone
+ * @end_signal: the signal that asks the command to end
+ * @fence: the kernel restarts the machine if the service does not stop in time
+ * @boot: this boot of the machine
+ * @lock: file that only one keeper of this node has locked
+ * @cgroup: folder of the control group in which the service runs
+ * @right: shared with the guard
+ * @log: the lines
+ * @addresses: that the service has
+ * @n_addresses: how many
+ * @renew_at: when they are to be renewed, ns of CLOCK_MONOTONIC
+ * @renew_pause_ms: the pause before that
+ * @events_fd: a netlink socket that reports changes of links and addresses
+ * @no_carrier: an address whose interface is down, or NULL
+ * @gate_fd: the open device that holds the gate, or 0; only the keeper has it
+ * @fit_fd: the open device that holds the fitness report, or 0; only the keeper has it
+ * @keeper: the keeper's process; 0 if its descendants cannot be found
+ * @guard: the guard's process
+ * @service: the command's process
+ * @check: the health check
+ * @record: starts and failures
+ * @unfit: why this node is not fit; empty if it is
+ * @state: what the keeper is doing
+ * @told: the last message
+ */
+struct lead {
+	char name[RAFT_NAME_LEN];
+	int fd;
+	uint64_t features;
+	char **command;
+	struct ctl_snapshot snap;
+	uint32_t stop_ms;
+	int end_signal;
+	bool fence;
+	char boot[40];
+	int lock;
+	char cgroup[PATH_MAX];
+	struct lead_right *right;
+	struct lead_log log;
+	struct lead_address addresses[RAFT_GATE_ADDRESSES_MAX];
+	unsigned int n_addresses;
+	uint64_t renew_at;
+	uint32_t renew_pause_ms;
+	int events_fd;
+	const struct lead_address *no_carrier;
+	int gate_fd;
+	int fit_fd;
+	pid_t keeper;
+	struct lead_child guard;
+	struct lead_child service;
+	struct lead_check check;
+	struct lead_record record;
+	char unfit[LEAD_TEXT_MAX];
+	char state[LEAD_TEXT_MAX];
+	char told[LEAD_TEXT_MAX];
+};
+
+#define lead_for_each_address(l, a) \
+	for ((a) = (l)->addresses; (a) < (l)->addresses + (l)->n_addresses; (a)++)
+
+/* turn.c */
+uint64_t lead_turn_wait(struct lead *l, int *code);
+
+/* service.c */
+int lead_service_run(struct lead *l, uint64_t token);
+
+/* status.c */
+int lead_status(struct lead *l, const char *group, bool json);
+
+/* fit.c */
+bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record);
+int lead_fit_open(struct lead *l);
+void lead_fit_report(const struct lead *l, uint32_t extra_ms);
+void lead_fit_update(struct lead *l);
+void lead_fit_started(struct lead *l, uint64_t token);
+void lead_fit_stopped(struct lead *l, bool failed);
+
+/* check.c */
+void lead_check_reset(struct lead *l);
+void lead_check_poll(struct lead *l);
+bool lead_check_failed(const struct lead *l);
+
+/* process.c */
+extern volatile sig_atomic_t lead_exit_signal;
+void lead_process_init(struct lead *l);
+void lead_process_forward_signals(const struct lead *l);
+pid_t lead_process_fork(struct lead *l);
+void lead_process_reap(struct lead *l);
+bool lead_process_gather(struct lead *l);
+
+/* message.c */
+void lead_notify_open(void);
+void lead_notify(const struct lead *l);
+__attribute__((format(printf, 2, 3))) void lead_state(struct lead *l, const char *fmt, ...);
+__attribute__((format(printf, 2, 3))) void lead_tell(struct lead *l, const char *fmt, ...);
+void lead_explain(struct lead *l, enum raft_ioc_op op, int error);
+
+/* clock.c */
+uint64_t lead_clock(void);
+int lead_tick(const struct lead *l);
+
+/* right.c */
+int lead_sleep(struct lead *l, int ms);
+bool lead_has_lease(struct ctl_snapshot *snap);
+bool lead_look(struct lead *l);
+void lead_enforce(struct lead *l);
+void lead_kill_all(struct lead *l);
+void lead_end(struct lead *l);
+int lead_guard(struct lead *l);
+void lead_unguard(struct lead *l);
+
+/* cgroup.c */
+int lead_lock(const struct lead *l, const char *name);
+int lead_cgroup_lock(struct lead *l);
+int lead_cgroup_open(struct lead *l);
+int lead_cgroup_join(const struct lead *l, pid_t pid);
+bool lead_cgroup_escaped(const struct lead *l, pid_t pid);
+void lead_cgroup_kill(const struct lead *l);
+bool lead_cgroup_empty(const struct lead *l);
+
+/* address.c */
+int lead_address_parse(struct lead *l, const char *text);
+int lead_address_check(const struct lead *l);
+int lead_address_lock(struct lead *l);
+int lead_address_open(struct lead *l);
+int lead_address_add(struct lead *l);
+int lead_address_watch(struct lead *l, bool renew);
+bool lead_address_remove(struct lead *l);
+
+/* netlink.c */
+int lead_netlink_add(const struct lead_address *a, uint8_t prefix);
+int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
+int lead_netlink_route(const struct lead_address *a, bool add);
+int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);
+int lead_netlink_subscribe(void);
+
+/* announce.c */
+int lead_announce(const struct lead_address *a);
+
+/* fence.c */
+int lead_fence_open(struct lead *l);
+int lead_fence_arm(struct lead *l, uint64_t token);
+void lead_fence_disarm(struct lead *l, uint64_t token);
+
+/* log.c */
+int lead_log_open(struct lead *l, const char *group);
+int lead_log_read(struct lead *l);
+uint64_t lead_log_here(struct lead *l);
+uint64_t lead_log_claim(struct lead *l);
+void lead_log_release(struct lead *l);
+void lead_log_release_orphan(struct lead *l);
+void lead_log_note_leader(struct lead *l);
+bool lead_log_leader_attended(const struct lead *l);
+uint32_t lead_log_wait(const struct lead *l);
+
+#endif /* _RAFTCTL_KEEPER_H */

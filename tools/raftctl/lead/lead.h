@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * lead.h - raftctl lead, which runs a service on the leader.
+ */
+#ifndef _RAFTCTL_LEAD_H
+#define _RAFTCTL_LEAD_H
+
+#include "../common/common.h"
+
+extern const struct ctl_command ctl_lead_command;
+
+/**
+ * struct ctl_service - the service that "raftctl lead" runs in a group
+ * @exists: a keeper has run on this node since the machine booted
+ * @running: "raftctl lead --status" would succeed
+ * @fit: this node is fit to run the service
+ * @starts: how often the service was started on this node
+ */
+struct ctl_service {
+	bool exists;
+	uint32_t running;
+	uint32_t fit;
+	uint64_t starts;
+};
+
+/* status.c */
+void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service);
+
+#endif /* _RAFTCTL_LEAD_H */

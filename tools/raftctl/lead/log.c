@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * log.c - the lines by which the keepers of all nodes agree on where the service runs.
+ *
+ *	lead here node=2 term=8				a keeper runs at the leader
+ *	lead claim node=2 term=8 boot=3f0c.. wait=7700	it starts the service
+ *	lead release line=4711				all that began by that line has ended
+ *
+ * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
+ * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
+ * wait that is then enough.
+ *
+ * "here" and "claim" count only if their record has the term that they name.  The kernel keeps a
+ * proposal until some node leads, and late ones must mean nothing.  So in its term only the
+ * leader can claim, and only the last claim matters: its node had waited for the ones before.
+ *
+ * A release is true for ever, so it may come late.  It is believed only for the last claim.  If
+ * that is not known, as after a snapshot, another leader waits as if a service had just lost its
+ * node.
+ *
+ * Runs in the keeper, and at its end in the guard.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#define LINE_MAX_LEN	160
+#define RECORD_MAX	(sizeof(struct raft_record) + RAFT_COMMAND_MAX + 64)
+
+/* For slow processes and clocks of the old node: added to the time that it has to stop. */
+#define MARGIN_MS	1000
+
+/*
+ * A lease counts for at most so long after it was last seen, for a leader may give it up early.
+ * The next leader relies on this if it does not know the election time-out of this node.
+ */
+#define LEASE_MS_MAX	1000
+
+static bool record_take(const struct raft_record *r, const void *data, void *arg)
+{
+	struct lead_log *log = arg;
+	char text[LINE_MAX_LEN + 1], boot[sizeof(log->boot)];
+	unsigned long long term, line;
+	unsigned int node, wait_ms;
+	const char *gate;
+
+	if (r->flags & RAFT_RECORD_SNAPSHOT) {
+		log->claim = 0;
+		log->term = r->term;
+		log->superseded_at = 0;
+		log->present = 0;
+		return true;
+	}
+	if (r->len > LINE_MAX_LEN || r->len < 5 || memcmp(data, "lead ", 5))
+		return true;
+	memcpy(text, data, r->len);
+	text[r->len] = '\0';
+	if (sscanf(text, "lead release line=%llu", &line) == 1) {
+		log->released |= line == log->claim;
+		if (line == log->present)
+			log->present = 0;
+		return true;
+	}
+	if (sscanf(text, "lead claim node=%u term=%llu boot=%39s wait=%u", &node, &term,
+		   boot, &wait_ms) == 4 && term == r->term) {
+		log->claim = r->index;
+		log->node = node;
+		strcpy(log->boot, boot);
+		log->wait_ms = wait_ms;
+		gate = strstr(text, " gate=");
+		if (!gate || sscanf(gate, " gate=%u", &log->gate_ms) != 1)
+			log->gate_ms = 0;
+		log->term = term;
+		log->superseded_at = 0;
+		log->released = false;
+	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) != 2 ||
+		   term != r->term) {
+		return true;
+	}
+	log->present = r->index;
+	log->present_term = r->term;
+	log->reports = strstr(text, " fit=1");
+	return true;
+}
+
+/**
+ * lead_log_read() - take the lines that were added to the log
+ * @l: the service
+ *
+ * Return: 0 or a negative errno.
+ */
+int lead_log_read(struct lead *l)
+{
+	ssize_t n;
+	int ret;
+
+	for (;;) {
+		n = read(l->log.fd, l->log.buf, RECORD_MAX);
+		if (n < 0 && (errno == EINTR || errno == EPIPE))
+			continue;
+		if (n <= 0)
+			return n && errno != EAGAIN ? -errno : 0;
+		ret = ctl_records(l->log.buf, n, record_take, &l->log);
+		if (ret < 0)
+			return ret;
+	}
+}
+
+/**
+ * lead_log_open() - ask for the module's features, and read the log from its beginning
+ * @l: the service
+ * @group: name of the group, NULL for the only one
+ *
+ * Return: CTL_OK, or the exit code of a failure that has been explained.
+ */
+int lead_log_open(struct lead *l, const char *group)
+{
+	int code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &l->log.fd), ret;
+	struct raft_ioc_features features;
+
+	if (code)
+		return code;
+	if (!raft_ioc_features(l->log.fd, &features))
+		l->features = features.features;
+	l->log.buf = malloc(RECORD_MAX);
+	ret = l->log.buf ? lead_log_read(l) : -ENOMEM;
+	return ret ? ctl_fail(RAFT_OP_READ, ret, group, NULL) : CTL_OK;
+}
+
+/* Long enough for an election, and no longer: the caller has to look around. */
+static uint32_t patience_ms(const struct lead *l)
+{
+	return 2 * l->snap.st.election_timeout_ms + 1000;
+}
+
+/* Propose a line.  Return: its index; 0 if it does not count. */
+__attribute__((format(printf, 3, 4)))
+static uint64_t line_propose(struct lead *l, uint64_t term, const char *fmt, ...)
+{
+	struct raft_ioc_propose result;
+	char text[LINE_MAX_LEN];
+	va_list ap;
+	int n, ret;
+
+	va_start(ap, fmt);
+	n = vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	lead_fit_report(l, patience_ms(l));
+	ret = raft_ioc_propose(l->fd, text, n, 0, patience_ms(l), &result);
+	if (ret) {
+		if (ret != -EINTR)
+			lead_explain(l, RAFT_OP_PROPOSE, ret);
+		return 0;
+	}
+	return term && result.term != term ? 0 : result.index;
+}
+
+/* A line that is to be released one day. */
+static uint64_t line_note(struct lead *l, uint64_t index)
+{
+	if (index)
+		l->right->line = index;
+	return index;
+}
+
+static const char *fit_word(const struct lead *l)
+{
+	return l->features & RAFT_FEATURE_FIT ? " fit=1" : "";
+}
+
+/**
+ * lead_log_here() - say that a keeper runs at the leader, and read all that was said before
+ * @l: the service; this node leads
+ *
+ * The line is committed in the own term.  So all claims that count are before it, but for own ones.
+ *
+ * Return: index of the line, 0 if this node does not lead any more.
+ */
+uint64_t lead_log_here(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu%s",
+				      st->node_id, (unsigned long long)st->term, fit_word(l));
+
+	return line_note(l, lead_log_read(l) ? 0 : index);
+}
+
+/* How long others wait after a claim of this node, or of one with leases of @lease_ms. */
+static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
+{
+	uint64_t ms = (uint64_t)MAX(l->snap.st.election_timeout_ms, lease_ms) + l->stop_ms +
+		      MARGIN_MS;
+
+	/* The kernel lets a clock run up to 10 % too fast while it is corrected. */
+	return ms + ms / 10;
+}
+
+/* The same for addresses behind a gate, which need no time to stop. */
+static uint32_t gate_wait(const struct lead *l)
+{
+	return l->snap.st.election_timeout_ms + howmany(l->snap.st.election_timeout_ms, 10);
+}
+
+/**
+ * lead_log_claim() - claim the service for this node
+ * @l: the service; this node leads, and has waited
+ *
+ * Return: index of the claim, which is the token; 0 if it does not count.
+ */
+uint64_t lead_log_claim(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	char gate[24] = "";
+
+	if (!l->command && l->features & RAFT_FEATURE_GATE)
+		snprintf(gate, sizeof(gate), " gate=%u", gate_wait(l));
+	l->right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
+	return line_note(l, line_propose(l, st->term,
+					 "lead claim node=%u term=%llu boot=%s wait=%u%s%s",
+					 st->node_id, (unsigned long long)st->term, l->boot,
+					 own_wait(l, 0), fit_word(l), gate));
+}
+
+/**
+ * lead_log_release() - say that nothing runs here any more
+ * @l: the service
+ *
+ * If it takes too long the kernel goes on trying, and others wait instead.
+ */
+void lead_log_release(struct lead *l)
+{
+	uint64_t line = l->right->line;
+
+	l->right->line = 0;
+	if (line)
+		line_propose(l, 0, "lead release line=%llu", (unsigned long long)line);
+}
+
+static bool claimed_here(const struct lead *l)
+{
+	return l->log.claim && l->log.node == l->snap.st.node_id && !strcmp(l->log.boot, l->boot);
+}
+
+/*
+ * Release the claim of an earlier keeper of this node, after all that it left has been ended.  This
+ * keeper may have been given other addresses, so it relies on the kernel to have deleted them.
+ * The lock proves that keeper dead only if it used the same /run/raft, which its record shows.
+ */
+void lead_log_release_orphan(struct lead *l)
+{
+	if (claimed_here(l) && !l->log.released && l->log.reports &&
+	    l->features & RAFT_FEATURE_GATE && lead_record_read(&l->snap.st, &l->record) &&
+	    l->record.token == l->log.claim)
+		line_propose(l, 0, "lead release line=%llu", (unsigned long long)l->log.claim);
+}
+
+/*
+ * Start the wait if the status shows a leader that came after the last claim.  The first such
+ * election bounds the old lease, so later elections and gaps in the new lease do not restart it.
+ */
+void lead_log_note_leader(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	struct lead_log *log = &l->log;
+
+	if (!log->superseded_at && st->leader &&
+	    (st->term > log->term || (st->term == log->term && st->role == RAFT_ROLE_LEADER)))
+		log->superseded_at = raft_clock_ns();
+}
+
+/* Is a keeper working on the leader?  Of an older keeper, only its lines in the log are known. */
+bool lead_log_leader_attended(const struct lead *l)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, l->snap.st.leader);
+
+	if (!l->log.present || l->log.present_term != l->snap.st.term)
+		return false;
+	return !l->log.reports || !(l->features & RAFT_FEATURE_FIT) ||
+	       (leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT));
+}
+
+/**
+ * lead_log_wait() - how long must this node wait until it may claim the service?
+ * @l: the service; this node leads and has said so
+ *
+ * The service of a node that is gone runs on for a while.  There is nothing to wait for if that
+ * node has said that it stopped, or if it was this machine: its keeper has ended the service.
+ *
+ * Return: ms since lead_log.superseded_at.
+ */
+uint32_t lead_log_wait(const struct lead *l)
+{
+	const struct lead_log *log = &l->log;
+
+	if (!log->claim)
+		return own_wait(l, LEASE_MS_MAX);
+	if (log->released || claimed_here(l))
+		return 0;
+	if (log->gate_ms)
+		return MAX(log->gate_ms, gate_wait(l));
+	return MAX(log->wait_ms, own_wait(l, 0));
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * netlink.c - the keeper's rtnetlink requests.  All return 0 or a negative errno.
+ *
+ * A keeper adds an address as deprecated and with a short lifetime.  That distinguishes it from the
+ * machine's own addresses, and keeps IPv6 from choosing it as a source.
+ */
+#include "keeper.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/if_addr.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define LIFETIME_S	60
+/* The machine's own routes to the address's network stay separate, and take precedence. */
+#define ROUTE_METRIC	65535
+
+struct request {
+	struct nlmsghdr head;
+	union {
+		struct ifaddrmsg addr;
+		struct rtmsg route;
+	};
+	char attributes[128];
+};
+
+static void attribute_add(struct request *r, unsigned short type, const void *data, size_t len)
+{
+	struct rtattr head = { .rta_len = RTA_LENGTH(len), .rta_type = type };
+	char *end = (char *)r + r->head.nlmsg_len;
+
+	memcpy(end, &head, sizeof(head));
+	memcpy(end + sizeof(head), data, len);
+	r->head.nlmsg_len += RTA_SPACE(len);
+}
+
+static uint32_t network_of(const void *ipv4, unsigned int prefix)
+{
+	uint32_t addr;
+
+	memcpy(&addr, ipv4, sizeof(addr));
+	return addr & htonl((uint32_t)(~0ULL << (32 - prefix)));
+}
+
+/* Add one address of a dump to the survey of @a. */
+static void survey_add(const struct nlmsghdr *h, const struct lead_address *a, unsigned int ifindex,
+		       struct lead_survey *survey)
+{
+	const struct ifaddrmsg *ifa = NLMSG_DATA(h);
+	bool here = ifa->ifa_index == ifindex, kept = false;
+	const struct ifa_cacheinfo *life;
+	const struct rtattr *attr;
+	const void *local = NULL;
+	int len = IFA_PAYLOAD(h);
+
+	for (attr = IFA_RTA(ifa); RTA_OK(attr, len); attr = RTA_NEXT(attr, len)) {
+		if (attr->rta_type == IFA_LOCAL || (attr->rta_type == IFA_ADDRESS && !local))
+			local = RTA_DATA(attr);
+		if (attr->rta_type == IFA_CACHEINFO) {
+			life = RTA_DATA(attr);
+			kept = ifa->ifa_flags & IFA_F_DEPRECATED && life->ifa_valid <= LIFETIME_S;
+		}
+	}
+	if (!local || ifa->ifa_family != a->family)
+		return;
+	if (!memcmp(local, a->addr, lead_address_size(a))) {
+		if (here && kept)
+			survey->prefix = ifa->ifa_prefixlen;
+		survey->foreign |= !kept && (here || ifa->ifa_scope != RT_SCOPE_LINK);
+	} else if (a->family == AF_INET && here && !kept && ifa->ifa_prefixlen <= a->prefix) {
+		survey->routed |= network_of(local, ifa->ifa_prefixlen) ==
+				  network_of(a->addr, ifa->ifa_prefixlen);
+	}
+}
+
+/* Read up to the acknowledgment or the end of a dump.  -EAGAIN means an inconsistent dump. */
+static int replies_read(int fd, const struct request *r, const struct lead_address *a,
+			struct lead_survey *survey)
+{
+	static struct nlmsghdr buf[32768 / sizeof(struct nlmsghdr)];
+	const struct nlmsghdr *h;
+	ssize_t n;
+
+	while ((n = TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), 0))) >= 0) {
+		for (h = buf; NLMSG_OK(h, n); h = NLMSG_NEXT(h, n)) {
+			if (h->nlmsg_flags & NLM_F_DUMP_INTR)
+				return -EAGAIN;
+			if (h->nlmsg_type == NLMSG_ERROR || h->nlmsg_type == NLMSG_DONE)
+				return *(const int *)NLMSG_DATA(h);
+			if (survey && h->nlmsg_type == RTM_NEWADDR)
+				survey_add(h, a, r->addr.ifa_index, survey);
+		}
+	}
+	return -errno;
+}
+
+static int request_send(struct request *r, const struct lead_address *a, struct lead_survey *survey)
+{
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	int ret;
+
+	if (fd < 0)
+		return -errno;
+	r->head.nlmsg_flags |= NLM_F_REQUEST | (survey ? NLM_F_DUMP : NLM_F_ACK);
+	ret = send(fd, r, r->head.nlmsg_len, 0) < 0 ? -errno : replies_read(fd, r, a, survey);
+	close(fd);
+	return ret;
+}
+
+static struct request address_request(const struct lead_address *a, int type, uint8_t prefix)
+{
+	struct request r = {
+		.head = { .nlmsg_len = NLMSG_LENGTH(sizeof(r.addr)), .nlmsg_type = type },
+		.addr = {
+			.ifa_family = a->family,
+			.ifa_prefixlen = prefix,
+			.ifa_index = if_nametoindex(a->interface),
+		},
+	};
+
+	if (type != RTM_GETADDR) {
+		attribute_add(&r, IFA_LOCAL, a->addr, lead_address_size(a));
+		attribute_add(&r, IFA_ADDRESS, a->addr, lead_address_size(a));
+	}
+	return r;
+}
+
+/* Add the address or renew its lifetime, on the interface from which the gate will delete it. */
+int lead_netlink_add(const struct lead_address *a, uint8_t prefix)
+{
+	struct request r = address_request(a, RTM_NEWADDR, prefix);
+	struct ifa_cacheinfo life = { .ifa_valid = LIFETIME_S };
+	uint32_t metric = ROUTE_METRIC;
+
+	if (r.addr.ifa_index != a->ifindex)
+		return -ENODEV;
+	r.head.nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
+	attribute_add(&r, IFA_CACHEINFO, &life, sizeof(life));
+	if (a->family == AF_INET6) {
+		r.addr.ifa_flags = IFA_F_NODAD;
+		attribute_add(&r, IFA_RT_PRIORITY, &metric, sizeof(metric));
+	}
+	return request_send(&r, a, NULL);
+}
+
+int lead_netlink_delete(const struct lead_address *a, uint8_t prefix)
+{
+	struct request r = address_request(a, RTM_DELADDR, prefix);
+	int ret = request_send(&r, a, NULL);
+
+	return ret == -EADDRNOTAVAIL || ret == -ENODEV ? 0 : ret;
+}
+
+/* Add or delete the route to an IPv4 address's network.  The kernel deletes it with the address. */
+int lead_netlink_route(const struct lead_address *a, bool add)
+{
+	uint32_t network = network_of(a->addr, a->prefix), metric = ROUTE_METRIC;
+	struct request r = {
+		.head = {
+			.nlmsg_len = NLMSG_LENGTH(sizeof(r.route)),
+			.nlmsg_type = add ? RTM_NEWROUTE : RTM_DELROUTE,
+			.nlmsg_flags = add ? NLM_F_CREATE | NLM_F_APPEND : 0,
+		},
+		.route = {
+			.rtm_family = AF_INET,
+			.rtm_dst_len = a->prefix,
+			.rtm_table = RT_TABLE_MAIN,
+			.rtm_protocol = RTPROT_KERNEL,
+			.rtm_scope = RT_SCOPE_LINK,
+			.rtm_type = RTN_UNICAST,
+		},
+	};
+	int ret;
+
+	attribute_add(&r, RTA_DST, &network, sizeof(network));
+	attribute_add(&r, RTA_PREFSRC, a->addr, lead_address_size(a));
+	attribute_add(&r, RTA_OIF, &a->ifindex, sizeof(a->ifindex));
+	attribute_add(&r, RTA_PRIORITY, &metric, sizeof(metric));
+	ret = request_send(&r, a, NULL);
+	return ret == -EEXIST || ret == -ESRCH || ret == -ENETDOWN ? 0 : ret;
+}
+
+int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey)
+{
+	struct request r = address_request(a, RTM_GETADDR, 0);
+	int ret, tries = 10;
+
+	do {
+		memset(survey, 0, sizeof(*survey));
+		ret = request_send(&r, a, survey);
+	} while (ret == -EAGAIN && --tries);
+	return ret;
+}
+
+/* Returns a non-blocking socket that gets a message for each change of a link or an address. */
+int lead_netlink_subscribe(void)
+{
+	struct sockaddr_nl groups = {
+		.nl_family = AF_NETLINK,
+		.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
+	};
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+	return fd < 0 || bind(fd, (void *)&groups, sizeof(groups)) ? -errno : fd;
+}

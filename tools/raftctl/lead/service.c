@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * service.c - runs the service under one claim: starts it, watches it and stops it.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Searching /proc is costly, and processes mostly leave the control group as they start. */
+#define GATHER_NS_MAX	(5 * RAFT_NS_PER_S)
+
+static void command_exec(struct lead *l, uint64_t token)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)token);
+	setenv("RAFT_TOKEN", text, 1);
+	/* The last moment: this process may have stood still since the claim. */
+	if (!lead_look(l) || l->snap.st.term != l->right->term || l->right->lost) {
+		l->right->lost = true;
+		_exit(CTL_FAILED);
+	}
+	execvp(l->command[0], l->command);
+	ctl_warn("%s: %s", l->command[0], strerror(errno));
+	_exit(LEAD_NOT_FOUND);
+}
+
+/* Has this node lost the right?  Without a lease it may come back for a moment. */
+static bool right_lost(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+
+	if (l->right->lost)
+		return true;
+	if (lead_look(l) && st->term == l->right->term)
+		return false;
+	return st->role != RAFT_ROLE_LEADER || st->term != l->right->term ||
+	       lead_clock() > l->right->until + l->stop_ms / 4 * RAFT_NS_PER_MS;
+}
+
+/* Returns CTL_OK if the service may go on, else LEAD_AGAIN or CTL_FAILED. */
+static int service_verdict(struct lead *l)
+{
+	if (right_lost(l)) {
+		lead_state(l, "leads no more: the service stops");
+		return LEAD_AGAIN;
+	}
+	if (lead_address_watch(l, l->snap.st.lease_left_ns))
+		return CTL_FAILED;
+	/* A command that was asked to exit fails its check, and may take as long as it needs. */
+	if (lead_exit_signal)
+		return CTL_OK;
+	lead_check_poll(l);
+	lead_fit_update(l);
+	if (!l->command || !lead_check_failed(l))
+		return CTL_OK;
+	lead_state(l, "the check keeps failing: the service stops");
+	return CTL_FAILED;
+}
+
+static void service_sleep(struct lead *l)
+{
+	lead_enforce(l);
+	lead_fit_report(l, 0);
+	lead_sleep(l, lead_tick(l));
+	lead_guard(l);
+}
+
+/* Ask the command to exit.  A failed one is killed after half of the time to stop. */
+static void command_stop(struct lead *l, bool failed)
+{
+	uint64_t kill_at = lead_clock() + l->stop_ms / 2 * RAFT_NS_PER_MS;
+
+	if (l->service.pid) {
+		kill(l->service.pid, l->end_signal);
+		kill(l->service.pid, SIGCONT);
+	}
+	while (l->service.pid && !l->right->lost && (!failed || lead_clock() < kill_at)) {
+		lead_process_forward_signals(l);
+		lead_look(l);
+		service_sleep(l);
+	}
+}
+
+/* Returns the command's exit code, or the verdict that ended it. */
+static int command_run(struct lead *l, uint64_t token)
+{
+	uint64_t now, start = lead_clock(), gather_at = start;
+	pid_t pid = lead_process_fork(l);
+	int code;
+
+	if (pid < 0)
+		return CTL_FAILED;
+	if (!pid)
+		command_exec(l, token);
+	l->service.pid = pid;
+	lead_check_reset(l);
+	while (l->service.pid) {
+		lead_process_forward_signals(l);
+		code = service_verdict(l);
+		if (code) {
+			command_stop(l, code != LEAD_AGAIN);
+			return code;
+		}
+		service_sleep(l);
+		now = lead_clock();
+		if (now >= gather_at) {
+			lead_process_gather(l);
+			gather_at = now + MIN(now - start, GATHER_NS_MAX);
+		}
+	}
+	if (l->right->lost)
+		return LEAD_AGAIN;
+	if (!lead_exit_signal && !l->check.group && !lead_cgroup_empty(l))
+		lead_tell(l, "the command must stay in the foreground: what it left is ended");
+	code = l->service.status;
+	code = WIFEXITED(code) ? WEXITSTATUS(code) : LEAD_KILLED + WTERMSIG(code);
+	if (!lead_exit_signal && l->check.command)
+		lead_tell(l, "the command exited with status %d", code);
+	return code;
+}
+
+/* Without a command, keep the addresses for as long as this node leads, even if it is unfit. */
+static int addresses_hold(struct lead *l)
+{
+	int code;
+
+	while (!(code = service_verdict(l)) && !lead_exit_signal)
+		service_sleep(l);
+	return code;
+}
+
+/* Did the service end by a fault of this node?  @code is the result of running it. */
+static bool service_failed(const struct lead *l, int code)
+{
+	if (lead_exit_signal)
+		return false;
+	if (code == LEAD_AGAIN)
+		return l->no_carrier || (!l->command && lead_check_failed(l));
+	return code || l->check.command;
+}
+
+/* Run the service under the claim @token.  Returns the keeper's exit code, or LEAD_AGAIN. */
+int lead_service_run(struct lead *l, uint64_t token)
+{
+	int code = LEAD_AGAIN;
+
+	lead_process_forward_signals(l);
+	l->right->lost = false;
+	/* The guard looks at both as soon as there is a term. */
+	l->right->until = lead_clock();
+	l->right->term = l->snap.st.term;
+	if (!lead_exit_signal && lead_look(l) && l->snap.st.term == l->right->term) {
+		lead_state(l, "the service starts on node %u, token %llu", l->snap.st.node_id,
+			   (unsigned long long)token);
+		lead_fit_started(l, token);
+		code = lead_fence_arm(l, token) ?: lead_address_add(l);
+	}
+	if (!code) {
+		lead_state(l, "the service runs on node %u, token %llu", l->snap.st.node_id,
+			   (unsigned long long)token);
+		code = l->command ? command_run(l, token) : addresses_hold(l);
+	}
+	lead_end(l);
+	lead_fit_stopped(l, service_failed(l, code));
+	lead_state(l, "the service has stopped");
+	lead_log_release(l);
+	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * status.c - where the service runs, for "raftctl lead --status" and "raftctl metrics".
+ *
+ * The log only has the last claim.  That claim describes the present if its node still leads in the
+ * same term and still has a keeper.
+ */
+#include "keeper.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct verdict {
+	const char *state;
+	const char *reason;	/* NULL if the service runs */
+};
+
+/* If a snapshot has replaced the claim, the node that runs the service still has it on record. */
+static void recall_claim(struct lead *l)
+{
+	struct lead_log *log = &l->log;
+
+	if (log->claim || !lead_record_read(&l->snap.st, &l->record) || !l->record.token ||
+	    l->record.term != log->term)
+		return;
+	log->claim = l->record.token;
+	log->node = l->snap.st.node_id;
+	log->released = false;
+	log->present = log->claim;
+	log->present_term = log->term;
+	log->reports = true;
+}
+
+static struct verdict judge_service(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, st->leader);
+	bool leads = st->role == RAFT_ROLE_LEADER;
+
+	recall_claim(l);
+	if (!leader || (!leads && !ctl_heard(&l->snap, leader)))
+		return (struct verdict) { "unknown", "this node hears no leader" };
+	if (leads && !lead_has_lease(&l->snap))
+		return (struct verdict) { "unknown", "this node leads, but has no lease" };
+	if (!l->log.claim && !l->log.present && l->log.term == st->term)
+		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
+	if (!lead_log_leader_attended(l))
+		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };
+	if (!l->log.claim || l->log.released || l->log.term != st->term)
+		return (struct verdict) { "starting", "the leader waits until it may start" };
+	if (leader->flags & RAFT_PEER_UNFIT)
+		return (struct verdict) { "degraded", "the service is on a node that is not fit" };
+	return (struct verdict) { "running", NULL };
+}
+
+static const char *fitness_name(const struct raft_ioc_peer *p)
+{
+	if (p->flags & RAFT_PEER_FIT)
+		return "fit";
+	return p->flags & RAFT_PEER_UNFIT ? "unfit" : "absent";
+}
+
+static bool fence_armed(const struct lead_log *log)
+{
+	return log->claim && raft_ioc_fence_token(log->fd) == log->claim;
+}
+
+static void print_json(const struct lead *l, struct verdict v)
+{
+	const struct raft_ioc_peer *p;
+	struct raft_json j;
+
+	raft_json_init(&j, stdout);
+	raft_json_open(&j, NULL, '{');
+	raft_json_str(&j, "group", l->snap.st.name);
+	raft_json_str(&j, "state", v.state);
+	raft_json_str(&j, "reason", v.reason ?: "");
+	raft_json_u64(&j, "leader", l->snap.st.leader);
+	raft_json_u64(&j, "node", l->log.claim ? l->log.node : 0);
+	raft_json_u64(&j, "token", l->log.claim);
+	raft_json_bool(&j, "fence", fence_armed(&l->log));
+	raft_json_open(&j, "nodes", '[');
+	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++) {
+		raft_json_open(&j, NULL, '{');
+		raft_json_u64(&j, "id", p->id);
+		raft_json_str(&j, "fitness", fitness_name(p));
+		raft_json_close(&j, '}');
+	}
+	raft_json_close(&j, ']');
+	raft_json_close(&j, '}');
+	raft_json_end(&j);
+}
+
+/* Scripts parse the one line on stdout, so the explanation goes to stderr. */
+static void print_text(const struct lead *l, struct verdict v)
+{
+	const struct lead_log *log = &l->log;
+	const struct raft_ioc_peer *p;
+
+	if (log->claim && (log->released || (v.reason && strcmp(v.state, "degraded"))))
+		printf("%s, last on ", log->released ? "stopped" : v.state);
+	if (log->claim)
+		printf("node %u, token %llu%s\n", log->node, (unsigned long long)log->claim,
+		       fence_armed(log) ? ", fence armed" : "");
+	else
+		puts("unknown: the log has no claim");
+	if (!v.reason)
+		return;
+	fflush(stdout);
+	ctl_warn("%s: %s", l->snap.st.name, v.reason);
+	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+		fprintf(stderr, "  node %u: %s%s\n", p->id, fitness_name(p),
+			p->id == l->snap.st.leader ? ", leader" : "");
+}
+
+/* Returns CTL_OK only if the service runs on a fit node. */
+int lead_status(struct lead *l, const char *group, bool json)
+{
+	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->snap);
+	struct verdict v;
+
+	if (code)
+		return code;
+	v = judge_service(l);
+	if (json)
+		print_json(l, v);
+	else
+		print_text(l, v);
+	return v.reason ? CTL_FAILED : CTL_OK;
+}
+
+/* Fill in the metrics of a group's service.  The log is read only if a keeper has run here. */
+void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service)
+{
+	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
+	struct lead l = { .snap = *snap };
+
+	*service = (struct ctl_service) { .exists = lead_record_read(&snap->st, &l.record) };
+	if (!service->exists)
+		return;
+	service->starts = l.record.starts;
+	service->fit = self && self->flags & RAFT_PEER_FIT;
+	service->running = !lead_log_open(&l, snap->st.name) && !judge_service(&l).reason;
+	free(l.log.buf);
+	close(l.log.fd);
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * turn.c - the keeper waits until its node leads and may claim the service.
+ */
+#include "keeper.h"
+
+#include <poll.h>
+#include <sys/param.h>
+
+/* For how long a leader may be without a keeper, a lease or fitness before the keeper acts. */
+#define PATIENCE_MS	3000
+#define PATIENCE_MS_MAX	300000
+/* The minimum time between a failure and the next start on the same node. */
+#define RESTART_NS	RAFT_NS_PER_S
+
+/**
+ * struct turn - the wait for the service; times are ns of CLOCK_MONOTONIC
+ * @term: the last term in which this keeper has committed a "here" line
+ * @here_at: when it did so
+ * @idle_since: since when the leader has been unable to run the service; 0 if it is able
+ * @patience_ms: after this time, the keeper asks for another leader
+ */
+struct turn {
+	uint64_t term;
+	uint64_t here_at;
+	uint64_t idle_since;
+	uint32_t patience_ms;
+};
+
+/*
+ * The kernel moves the leadership only to a fit node, and older modules not at all.  So a follower
+ * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
+ * transfer, hands over to any node.
+ */
+static void request_transfer(struct lead *l, struct turn *t)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	bool leads = st->role == RAFT_ROLE_LEADER;
+	uint32_t timeout_ms = 2 * st->election_timeout_ms;
+	struct raft_ioc_transfer result;
+	uint64_t now = raft_clock_ns();
+
+	if (!st->leader || (!leads && lead_log_leader_attended(l))) {
+		t->idle_since = 0;
+		t->patience_ms = PATIENCE_MS;
+		return;
+	}
+	if (!t->idle_since)
+		t->idle_since = now;
+	if (now - t->idle_since < t->patience_ms * RAFT_NS_PER_MS ||
+	    (!leads && st->role != RAFT_ROLE_FOLLOWER))
+		return;
+	if (!leads)
+		lead_tell(l, "node %u leads without a raftctl lead: this one asks for the lead",
+			  st->leader);
+	lead_fit_report(l, timeout_ms);
+	raft_ioc_transfer(l->fd, leads ? 0 : st->node_id, timeout_ms, &result);
+	t->idle_since = raft_clock_ns();
+	t->patience_ms = MIN(2 * t->patience_ms, PATIENCE_MS_MAX);
+}
+
+static void waiting_tell(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+
+	if (!st->leader)
+		lead_state(l, "waits: no leader is known");
+	else if (st->role == RAFT_ROLE_LEADER)
+		lead_state(l, "waits: this node leads, but a majority has not confirmed it");
+	else
+		lead_state(l, "waits: node %u leads", st->leader);
+}
+
+/* An unfit leader waits for the kernel to hand over, but not for ever: the transfer may fail. */
+static bool awaits_transfer(const struct lead *l, const struct turn *t)
+{
+	uint64_t patience_ms = PATIENCE_MS + 2 * l->snap.st.election_timeout_ms;
+	const struct raft_ioc_peer *p;
+
+	if (!*l->unfit || raft_clock_ns() - t->here_at > patience_ms * RAFT_NS_PER_MS)
+		return false;
+	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+		if (p->flags & RAFT_PEER_FIT &&
+		    !(p->flags & (RAFT_PEER_SELF | RAFT_MEMBER_LEARNER)))
+			return true;
+	return false;
+}
+
+/* On a leader with a lease: return 0 if it may claim the service, else the ms to wait. */
+static uint32_t claim_delay(struct lead *l, struct turn *t)
+{
+	uint64_t spent;
+	uint32_t wait;
+
+	if (t->term != l->snap.st.term) {
+		if (!lead_log_here(l))
+			return lead_tick(l);
+		t->term = l->snap.st.term;
+		t->here_at = raft_clock_ns();
+		lead_log_note_leader(l);
+	}
+	if (awaits_transfer(l, t)) {
+		lead_state(l, "waits: this node leads, and hands over to a fit node");
+		return lead_tick(l);
+	}
+	/* The log can have a claim that is newer than the status. */
+	if (!l->log.superseded_at || lead_clock() < l->record.failed_at + RESTART_NS)
+		return lead_tick(l);
+	wait = lead_log_wait(l);
+	spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
+	if (spent >= wait)
+		return 0;
+	if (l->log.claim)
+		lead_state(l, "leads, and waits %u ms: the service may still run on node %u",
+			   wait, l->log.node);
+	else
+		lead_state(l, "leads, and waits %u ms: the service may still run elsewhere", wait);
+	return MIN(wait - spent, (uint64_t)lead_tick(l));
+}
+
+/* Returns the token, or 0 after a wait that a release in the log cuts short. */
+static uint64_t try_claim(struct lead *l, struct turn *t)
+{
+	struct pollfd p = { .fd = l->log.fd, .events = POLLIN };
+	int delay = claim_delay(l, t);
+	uint64_t token = delay ? 0 : lead_log_claim(l);
+
+	t->idle_since = 0;
+	if (!token)
+		poll(&p, 1, delay ?: lead_tick(l));
+	return token;
+}
+
+/* Returns CTL_OK, or an exit code if the group has ended. */
+static int await_lease(struct lead *l, struct turn *t)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	int ret, ms = lead_tick(l);
+
+	/* A new leader gets its lease with the first heartbeat, and no event tells of that. */
+	if (st->role == RAFT_ROLE_LEADER)
+		ms = MIN(ms, (int)st->heartbeat_ms / 4 + 1);
+	else
+		l->right->line = 0;
+	waiting_tell(l);
+	request_transfer(l, t);
+	ret = lead_sleep(l, ms);
+	return ret ? ctl_fail(RAFT_OP_WAIT, ret, l->name, NULL) : CTL_OK;
+}
+
+/* Returns the token of this node's claim, or 0 if the keeper must exit with @code. */
+uint64_t lead_turn_wait(struct lead *l, int *code)
+{
+	struct turn t = { .patience_ms = PATIENCE_MS };
+	uint64_t token = 0;
+	bool leased;
+
+	do {
+		*code = lead_exit_signal ? LEAD_KILLED + lead_exit_signal : lead_guard(l);
+		if (*code)
+			break;
+		lead_address_watch(l, false);
+		if (!l->command)
+			lead_check_poll(l);
+		lead_fit_update(l);
+		leased = lead_look(l);
+		leased &= !lead_log_read(l);
+		lead_log_note_leader(l);
+		if (leased)
+			token = try_claim(l, &t);
+		else
+			*code = await_lease(l, &t);
+	} while (!token && !*code);
+	return token;
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backup.c - raftctl backup NAME FILE.  tools/lib/backup.c copies the data.
+ */
+#include "log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup_format.h"
+
+#define TIMEOUT_MS	10000
+
+static void show_progress(enum backup_phase phase, uint64_t done, uint64_t total)
+{
+	static const char *const labels[] = {
+		[BACKUP_COMMANDS] = "copying the log",
+		[BACKUP_SNAPSHOT] = "copying the snapshot",
+		[BACKUP_CHECKSUM] = "computing the checksum",
+	};
+
+	progress_start(labels[phase], phase == BACKUP_COMMANDS ? PROGRESS_ENTRIES : PROGRESS_BYTES);
+	progress_update(done, total);
+}
+
+/* @place names the file in an error message. */
+static int take(struct backup_job *job, const char *group, const char *place)
+{
+	int err = backup_take(job);
+
+	if (!err)
+		return CTL_OK;
+	ctl_warn("%s: %s", job->file_failed ? place : group, job->why);
+	if (err != -ETIMEDOUT)
+		return CTL_FAILED;
+	ctl_why(group);
+	ctl_warn("--local backs up this node's commands, which may lack the latest ones");
+	return CTL_TIMEOUT;
+}
+
+static int send_spool(const struct backup_job *job, const struct output *out, const char *place)
+{
+	uint64_t size = backup_size(&job->info);
+	char buf[1 << 16];
+	size_t len;
+	int err;
+
+	progress_start("sending the backup", PROGRESS_BYTES);
+	for (uint64_t pos = 0; pos < size; pos += len) {
+		progress_update(pos, size);
+		len = MIN(size - pos, sizeof(buf));
+		err = raft_pread(job->file, pos, buf, len);
+		if (err)
+			ctl_warn("%s: %s", place, strerror(-err));
+		if (err || output_write(out, buf, len))
+			return CTL_FAILED;
+	}
+	return CTL_OK;
+}
+
+static int take_through_spool(struct backup_job *job, const char *group, const struct output *out)
+{
+	char place[PATH_MAX];
+	struct stat st;
+	int code;
+
+	if (isatty(out->fd))
+		return ctl_usage("backup: %s is a terminal, expected a file or a pipe", out->name);
+	/* A restore would refuse the data that follows the backup. */
+	if (!fstat(out->fd, &st) && S_ISBLK(st.st_mode))
+		return ctl_usage("backup: %s is a disk, expected a file or a pipe", out->name);
+	snprintf(place, sizeof(place), "a temporary file in %s (TMPDIR)", backup_spool_dir());
+	job->file = backup_spool_open();
+	if (job->file < 0) {
+		ctl_warn("%s: %s", place, strerror(-job->file));
+		return CTL_FAILED;
+	}
+	code = take(job, group, place) ?: send_spool(job, out, place);
+	close(job->file);
+	return code;
+}
+
+static bool is_stderr(int fd)
+{
+	struct stat st, err;
+
+	return !fstat(fd, &st) && !fstat(STDERR_FILENO, &err) &&
+	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
+}
+
+static int backup(struct backup_job *job, const char *group, const char *path)
+{
+	struct output out;
+	FILE *summary;
+	bool quiet;
+	int code;
+
+	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?: output_open(&out, path);
+	if (code)
+		return code;
+	/* With nohup or 2>&1 the summary would follow the backup, and invalidate it. */
+	quiet = is_stderr(out.fd);
+	job->file = out.fd;
+	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);
+	code = output_close(&out, code);
+	if (code)
+		return code;
+	ctl_changed();
+	if (quiet)
+		return CTL_OK;
+	summary = out.is_file ? stdout : stderr;
+	fputs("backed up ", summary);
+	backup_describe(summary, &job->info);
+	putc('\n', summary);
+	return CTL_OK;
+}
+
+static int ctl_backup(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "timeout", required_argument, NULL, 't' },
+		{ "local", no_argument, NULL, 'L' },
+		{ }
+	};
+	struct backup_job job = { .timeout_ms = TIMEOUT_MS, .progress = show_progress };
+	int c;
+
+	while ((c = getopt_long(argc, argv, "t:", options, NULL)) != -1) {
+		if (c == 'L')
+			job.local = true;
+		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &job.timeout_ms))
+			return CTL_USAGE;
+	}
+	if (argc - optind != 2 || !*argv[optind + 1])
+		return ctl_usage("backup: expected NAME and FILE");
+	return backup(&job, argv[optind], argv[optind + 1]);
+}
+
+const struct ctl_command ctl_backup_command = {
+	.name = "backup",
+	.run = ctl_backup,
+	.args = "NAME FILE|- [OPTION...]",
+	.help = "write all acknowledged data of a running group to one file",
+	.options =
+		"-t, --timeout TIME  how long to wait for a quorum, default 10s\n"
+		"--local             without a quorum: copy this node's data, which may\n"
+		"                    lack the latest commands\n",
+};

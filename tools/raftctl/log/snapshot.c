@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * snapshot.c - take a snapshot of a state machine, or copy the one there is.
+ */
+#include "log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define BUFFER	(256u << 10)
+
+struct snapshot_args {
+	const char *group;
+	const char *file;
+	const char *save;
+	bool empty;
+	bool no_compact;
+	uint64_t index;
+	uint64_t keep;
+};
+
+static const char *temp_dir(void)
+{
+	const char *dir = getenv("TMPDIR");
+
+	return dir && *dir ? dir : "/tmp";
+}
+
+/* A file without a name, in $TMPDIR as other programs have it. */
+static int unnamed_open(void)
+{
+	char path[PATH_MAX];
+	int fd = -1;
+
+	errno = ENAMETOOLONG;
+	if (snprintf(path, sizeof(path), "%s/raftctl.XXXXXX", temp_dir()) <
+	    (int)sizeof(path))
+		fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		ctl_warn("a copy of stdin in %s: %s", temp_dir(),
+			 strerror(errno));
+	else
+		unlink(path);
+	return fd;
+}
+
+/* What a pipe still has, or a file behind where it was read to; tells what fails. */
+static int spool(int from)
+{
+	char *buf = malloc(BUFFER);
+	int fd = unnamed_open();
+	uint64_t pos = 0;
+	ssize_t n = 0;
+	int err = 0;
+
+	while (buf && fd >= 0 && !err && (n = read(from, buf, BUFFER))) {
+		if (n < 0 && errno == EINTR)
+			continue;
+		err = n < 0 ? -errno : raft_pwrite(fd, pos, buf, n);
+		pos += n;
+	}
+	free(buf);
+	if (fd >= 0 && (!buf || err)) {
+		ctl_warn("a copy of stdin in %s: %s", temp_dir(),
+			 strerror(buf ? -err : ENOMEM));
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+/* The kernel takes all of a regular file, and nothing else. */
+static int stdin_open(void)
+{
+	struct stat st;
+
+	if (!fstat(STDIN_FILENO, &st) && S_ISREG(st.st_mode) &&
+	    !lseek(STDIN_FILENO, 0, SEEK_CUR))
+		return STDIN_FILENO;
+	return spool(STDIN_FILENO);
+}
+
+static int source_open(const struct snapshot_args *args)
+{
+	int fd;
+
+	if (!args->empty && !strcmp(args->file, "-"))
+		return stdin_open();
+	if (args->empty)
+		fd = memfd_create("empty", MFD_CLOEXEC);
+	else
+		fd = open(args->file, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		ctl_warn("%s: %s", args->empty ? "an empty file" : args->file,
+			 strerror(errno));
+	return fd;
+}
+
+static int take(const struct snapshot_args *args)
+{
+	uint64_t index = args->index, bytes = 0;
+	struct raft_ioc_status st;
+	int fd, from, code, ret = 0;
+
+	from = source_open(args);
+	if (from < 0)
+		return CTL_FAILED;
+	code = ctl_attach(args->group, O_RDWR, &fd);
+	if (code)
+		return code;
+	ret = raft_ioc_status(fd, &st, NULL);
+	/* The file is probably a backup that was meant for a new group. */
+	if (!ret && !args->empty && st.state & RAFT_STATUS_REJOINED) {
+		close(fd);
+		ctl_warn("%s: this node lists only itself, but has rejoined a running group. To restore a backup, start with a new Id and a new log. To take a snapshot, restart the node first",
+			 st.name);
+		return CTL_FAILED;
+	}
+	/* Nothing has no index of its own. */
+	if (!index)
+		index = st.applied;
+	if (!ret)
+		ret = raft_ioc_snapshot(fd, from, index, args->keep, &bytes);
+	close(fd);
+	if (ret)
+		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
+	ctl_changed();
+	printf("%" PRIu64 "\n", index);
+	return CTL_OK;
+}
+
+static int copy(int from, const struct output *out, uint64_t bytes)
+{
+	static char buf[BUFFER];
+	ssize_t n;
+
+	for (; bytes; bytes -= n) {
+		n = read(from, buf, sizeof(buf));
+		if (n < 0 && errno == EILSEQ) {
+			ctl_warn("the snapshot is damaged, nothing of it is to be used");
+			return CTL_FAILED;
+		}
+		if (n <= 0)
+			return ctl_fail(RAFT_OP_SNAPSHOT, n ? -errno : -EIO, NULL, NULL);
+		if (output_write(out, buf, n))
+			return CTL_FAILED;
+	}
+	return CTL_OK;
+}
+
+static void tell_age(int fd, uint64_t index)
+{
+	struct raft_ioc_status st;
+
+	if (!raft_ioc_status(fd, &st, NULL) && st.commit > index)
+		ctl_warn("%llu later %s not in this copy; for all data, use: raftctl backup %s FILE",
+			 st.commit - index, st.commit - index == 1 ? "entry is" : "entries are",
+			 st.name);
+}
+
+static int save(const struct snapshot_args *args)
+{
+	bool to_stdout = !strcmp(args->save, "-");
+	struct raft_ioc_snapshot_open from;
+	struct output out;
+	int fd, code, ret;
+
+	code = ctl_attach(args->group, O_RDONLY, &fd);
+	if (code)
+		return code;
+	ret = raft_ioc_snapshot_open(fd, &from);
+	if (ret == -ENODATA) {
+		ctl_warn("there is no snapshot yet: the log has all commands; raftctl backup saves them");
+		return CTL_FAILED;
+	}
+	if (ret)
+		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
+	code = output_open(&out, args->save) ?: output_close(&out, copy(from.fd, &out, from.bytes));
+	close(from.fd);
+	if (code)
+		return code;
+	fprintf(to_stdout ? stderr : stdout, "%" PRIu64 "\n", (uint64_t)from.index);
+	/* With "-", scripts read the index from stderr. */
+	if (!to_stdout || isatty(STDERR_FILENO))
+		tell_age(fd, from.index);
+	return CTL_OK;
+}
+
+enum { OPT_FILE = 256, OPT_EMPTY, OPT_INDEX, OPT_KEEP, OPT_NO_COMPACT, OPT_SAVE };
+
+static int options_read(int argc, char **argv, struct snapshot_args *args)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ "file", required_argument, NULL, OPT_FILE },
+		{ "empty", no_argument, NULL, OPT_EMPTY },
+		{ "index", required_argument, NULL, OPT_INDEX },
+		{ "keep", required_argument, NULL, OPT_KEEP },
+		{ "no-compact", no_argument, NULL, OPT_NO_COMPACT },
+		{ "save", required_argument, NULL, OPT_SAVE },
+		{ }
+	};
+	int c, bad = 0;
+
+	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+		if (c == 'g')
+			args->group = optarg;
+		else if (c == OPT_FILE)
+			args->file = optarg;
+		else if (c == OPT_EMPTY)
+			args->empty = true;
+		else if (c == OPT_INDEX)
+			bad |= ctl_u64_parse("--index", optarg, 1, UINT64_MAX,
+					     &args->index);
+		else if (c == OPT_KEEP)
+			bad |= ctl_u64_parse("--keep", optarg, 0,
+					     UINT64_MAX - 1, &args->keep);
+		else if (c == OPT_NO_COMPACT)
+			args->no_compact = true;
+		else if (c == OPT_SAVE)
+			args->save = optarg;
+		else
+			bad = CTL_USAGE;
+		if (bad)
+			return CTL_USAGE;
+	}
+	return CTL_OK;
+}
+
+static int ctl_snap(int argc, char **argv)
+{
+	struct snapshot_args args = { };
+
+	if (options_read(argc, argv, &args) ||
+	    ctl_group_arg(argc, argv, &args.group))
+		return CTL_USAGE;
+	if (!!args.file + args.empty + !!args.save != 1)
+		return ctl_usage("snapshot: expected one of --file, --empty and --save");
+	/* More may be applied here by now, and would be in no snapshot and no log. */
+	if (args.file && !args.index)
+		return ctl_usage("snapshot: --file needs --index N, the last in that state");
+	if (args.no_compact && args.keep)
+		return ctl_usage("snapshot: expected one of --keep and --no-compact");
+	if (args.save && (args.index || args.keep || args.no_compact))
+		ctl_warn("snapshot: --index, --keep and --no-compact mean nothing with --save: it copies what there is");
+	if (args.no_compact)
+		args.keep = UINT64_MAX;
+	return args.save ? save(&args) : take(&args);
+}
+
+const struct ctl_command ctl_snapshot_command = {
+	.name = "snapshot",
+	.run = ctl_snap,
+	.args = "[NAME] --file FILE|- --index N [OPTION...]",
+	.help = "take a snapshot and drop log entries, or copy the current one",
+	.options =
+		CTL_GROUP_OPTION
+		"--file FILE         the state of the state machine; -: stdin\n"
+		"--empty             an empty state: nodes that join later do not get\n"
+		"                    the earlier commands\n"
+		"--index N           last index whose command is in it; with --empty the\n"
+		"                    default is what is applied\n"
+		"--keep N            leave the last N of these entries in the log\n"
+		"--no-compact        leave all of them\n"
+		"--save FILE         copy the current one to FILE, -: stdout; print its\n"
+		"                    index\n",
+};

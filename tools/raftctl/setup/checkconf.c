@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * checkconf.c - checks whether a group could start, and exits as raftctl up would.
+ *
+ * A file may also be checked before it is deployed, on a machine that is not a node.  The output
+ * then says that the machine was not checked.
+ */
+#include "setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+struct check {
+	struct raft_conf conf;
+	uint32_t stated_node;		/* by Node or --node, or 0 */
+	bool installed;			/* the file was named as a group of /etc/raft */
+	bool as_if;			/* --node */
+	const char *skipped;		/* why this machine is not checked, or NULL */
+	char keys[RAFT_KEYS_WORDS];
+	bool plaintext;
+	bool running;
+	bool port_shared;		/* a running group has the port, and would share it */
+	char log[PATH_MAX];
+};
+
+static int node_check(struct check *c)
+{
+	struct raft_conf *conf = &c->conf;
+	unsigned int here = raft_conf_here(conf, 0);
+
+	if (geteuid())
+		c->skipped = "that needs root";
+	else if ((c->as_if || (!c->installed && here == conf->n_peers)) &&
+		 ctl_own_address_missing(conf))
+		c->skipped = "it does not have the node's address";
+	else if (!conf->node && (conf->listen_line || !conf->n_peers ||
+				 (here < conf->n_peers &&
+				  raft_conf_here(conf, here + 1) < conf->n_peers)))
+		c->skipped = "that needs --node, as a start does";
+	else if (raft_conf_node(conf, stderr))
+		return CTL_USAGE;
+	return CTL_OK;
+}
+
+/* Is the key file out of reach for a good reason: it is another node's, or only root's? */
+static bool keys_out_of_reach(const struct check *c)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	if (!c->skipped || !*c->conf.keys ||
+	    raft_conf_keys(&c->conf, c->conf.node, path, sizeof(path)))
+		return false;
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return errno == EACCES || c->as_if || strstr(c->conf.keys, "%n");
+	close(fd);
+	return false;
+}
+
+static int keys_check(struct check *c)
+{
+	struct raft_keyring ring;
+	uint32_t i;
+	int code;
+
+	if (keys_out_of_reach(c)) {
+		ctl_warn("%s: warning: cannot read the key file %s here", c->conf.file,
+			 c->conf.keys);
+		strcpy(c->keys, "not checked");
+		return CTL_OK;
+	}
+	code = ctl_keys_read(&c->conf, c->conf.node, &ring);
+	raft_keys_words(ring.id, ring.n, ", ", c->keys);
+	for (i = 0; i < ring.n; i++)
+		c->plaintext |= !ring.id[i];
+	raft_keyring_wipe(&ring);
+	return code;
+}
+
+static int group_compare(const char *name, void *arg)
+{
+	struct ctl_snapshot snap;
+	struct check *c = arg;
+
+	if (ctl_look(name, &snap))
+		return CTL_OK;
+	c->port_shared |= snap.st.listen.port == ctl_own_address(&c->conf)->port;
+	if (snap.st.group_id != c->conf.group_id)
+		return CTL_OK;
+	c->running = true;
+	/* Elsewhere than in /etc/raft, the file may be a draft for the running group. */
+	if (!c->installed || !strcmp(name, c->conf.name))
+		return CTL_OK;
+	ctl_warn("%s: the running group %s has the same Id: choose another", c->conf.name, name);
+	return CTL_FAILED;
+}
+
+static int module_check(struct check *c)
+{
+	int fd = raft_ioc_open(O_RDONLY), code;
+	char version[CTL_VERSION_LEN];
+
+	if (fd == -ENOENT) {
+		/* Only a warning, because raftctl up --module can load one from anywhere. */
+		if (!ctl_module_installed(version))
+			ctl_warn("%s: warning: the module raft is not installed for this kernel",
+				 c->conf.file);
+		return CTL_OK;
+	}
+	if (fd < 0)
+		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
+	code = ctl_bootstrap_known(fd, &c->conf);
+	if (!code && !c->plaintext)
+		code = ctl_keys_known(fd, c->conf.name);
+	close(fd);
+	return code ?: ctl_each_group(group_compare, c);
+}
+
+/* The kernel binds the port on all addresses. */
+static int port_check(const struct check *c)
+{
+	const struct raft_addr *own = ctl_own_address(&c->conf);
+	const struct raft_addr any = { .family = own->family };
+
+	if (c->port_shared || ctl_own_address_probe(&any, own->port) != -EADDRINUSE)
+		return CTL_OK;
+	ctl_warn("%s: UDP port %u is in use by another socket; ss -ulpn lists them", c->conf.name,
+		 own->port);
+	return CTL_FAILED;
+}
+
+static int machine_check(struct check *c)
+{
+	struct raft_ioc_member members[RAFT_NODES_MAX];
+	const struct raft_conf *conf = &c->conf;
+	struct raft_ioc_start start;
+
+	if (raft_conf_to_start(conf, &start, members, stderr))
+		return CTL_USAGE;
+	if (raft_conf_log(conf, conf->node, c->log, sizeof(c->log)))
+		return ctl_usage("%s: the path of the log is too long", conf->name);
+	ctl_warn_of_kernel(conf, c->plaintext);
+	return module_check(c) ?: ctl_own_address_check(conf) ?: port_check(c) ?:
+	       ctl_check_log(conf, c->log, c->running);
+}
+
+/* Scripts may read the first line. */
+static void result_print(const struct check *c)
+{
+	const struct raft_conf *conf = &c->conf;
+	unsigned int i, voters, learners = 0;
+	unsigned long long id = conf->group_id;
+
+	for (i = 0; i < conf->n_peers; i++)
+		learners += conf->peers[i].learner;
+	voters = conf->n_peers - learners;
+	printf("%s: good: group %s, id 0x%016llx, %u voter%s, %u learner%s", conf->file, conf->name,
+	       id, voters, voters == 1 ? "" : "s", learners, learners == 1 ? "" : "s");
+	if (c->stated_node)
+		printf(", node %u\n", c->stated_node);
+	else
+		puts(", any node");
+	printf("  Id %llu, key %s\n", id, c->keys);
+	if (!conf->n_peers)
+		puts("  the file lists no members: they come from the log or the leader");
+	if (c->skipped)
+		printf("  this machine was not checked: %s\n", c->skipped);
+	else
+		printf("  this machine is node %u, with UDP port %u and the log %s\n", conf->node,
+		       ctl_own_address(conf)->port, c->log);
+}
+
+/* raftctl checkconf NAME|FILE [--node N] */
+static int ctl_checkconf(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "node", required_argument, NULL, 'n' },
+		{ }
+	};
+	struct check c = { };
+	char path[PATH_MAX];
+	uint64_t node = 0;
+	int option, code;
+
+	while ((option = getopt_long(argc, argv, "n:", options, NULL)) != -1)
+		if (option != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &node))
+			return CTL_USAGE;
+	if (optind + 1 != argc)
+		return ctl_usage("checkconf: expected one NAME or FILE");
+	if (raft_conf_path(argv[optind], path, sizeof(path)))
+		return ctl_usage("checkconf: \"%s\" is neither a group name nor a path",
+				 argv[optind]);
+	if (raft_conf_load(&c.conf, path, node, stderr))
+		return CTL_USAGE;
+	c.stated_node = c.conf.node;
+	c.installed = strcmp(argv[optind], path) || ctl_place_is_own_conf(c.conf.name, path);
+	c.as_if = node;
+	code = node_check(&c) ?: keys_check(&c);
+	if (code)
+		return code;
+	ctl_warn_of_settings(&c.conf, c.plaintext);
+	code = c.skipped ? CTL_OK : machine_check(&c);
+	if (!code)
+		result_print(&c);
+	return code;
+}
+
+const struct ctl_command ctl_checkconf_command = {
+	.name = "checkconf",
+	.run = ctl_checkconf,
+	.args = "NAME|FILE [--node N]",
+	.help = "check whether a group could start, without starting it",
+	.options = "-n, --node N        as if on this node\n",
+};

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * checkconf_log.c - checks whether a start would accept the log and the snapshot files, or could
+ * create them.  The log is read with the kernel's own recovery code.
+ */
+#include "setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "format/disk.h"
+#include "format/snapshot_head.h"
+
+struct log_check {
+	const struct raft_conf *conf;
+	const char *path;
+	bool running;
+	struct raft_logfile file;
+	struct raft_disk_scan scan;
+	bool is_device;
+	bool has_members;	/* in an entry or a snapshot, so that [Peer] no longer counts */
+};
+
+static int refuse(const struct log_check *c, enum raft_ioc_op op, int error, const char *path)
+{
+	ctl_fail(op, error, c->conf->name, path);
+	return CTL_FAILED;
+}
+
+/* A start creates the log's folder, but not the folders above it. */
+static int creation_check(const struct log_check *c)
+{
+	char copy[PATH_MAX], *dir;
+	struct statvfs fs;
+	struct stat st;
+
+	if (!lstat(c->path, &st))
+		return -ENOLINK;
+	if (raft_logfile_names_device(c->path))
+		return -ENODEV;
+	dir = dirname(strcpy(copy, c->path));
+	if (access(dir, F_OK))
+		dir = dirname(dir);
+	if (access(dir, W_OK) || statvfs(dir, &fs))
+		return -errno;
+	if (fs.f_blocks && (uint64_t)fs.f_bfree * fs.f_frsize < c->conf->log_size)
+		return -ENOSPC;
+	ctl_warn_of_storage(c->conf, dir, 0);
+	return 0;
+}
+
+static int file_check(struct log_check *c)
+{
+	struct stat st;
+
+	if (fstat(c->file.fd, &st) || access(c->path, W_OK))
+		return -errno;
+	c->is_device = S_ISBLK(st.st_mode);
+	if (!c->is_device && !S_ISREG(st.st_mode))
+		return -ENXIO;
+	c->file.size = lseek(c->file.fd, 0, SEEK_END);
+	return raft_logfile_is_blank(c->file.fd, c->file.size, &c->file.blank) ?:
+	       c->file.size < RAFT_LOG_MIN && (c->is_device || !c->file.blank) ? -EFBIG : 0;
+}
+
+static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
+{
+	const struct log_check *c = ctx;
+
+	return raft_pread(c->file.fd, pos, buf, len);
+}
+
+static int scan_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	struct log_check *c = ctx;
+
+	(void)data;
+	c->has_members |= rec->type == RAFT_ENTRY_CONFIG;
+	return 0;
+}
+
+static int content_check(struct log_check *c)
+{
+	static u8 window[RAFT_DISK_BUF];
+	int err;
+
+	c->scan = (struct raft_disk_scan) {
+		.read = scan_read, .entry = scan_entry, .ctx = c, .buf = window,
+		.size = c->file.size, .group_id = c->conf->group_id, .node_id = c->conf->node,
+	};
+	/* The module writes past the page cache. */
+	posix_fadvise(c->file.fd, 0, 0, POSIX_FADV_DONTNEED);
+	err = raft_disk_recover(&c->scan);
+	c->has_members |= c->scan.state.base.index != 0;
+	/* A log that is written during the scan can look damaged. */
+	if (err != -EILSEQ || (!c->running && !c->scan.mends))
+		return err;
+	if (!c->running)
+		ctl_warn("%s: warning: %s is damaged, and the node will need the others to repair it",
+			 c->conf->file, c->path);
+	return 0;
+}
+
+static int snapshot_check(struct log_check *c, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), err;
+	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES] = { };
+	char own[PATH_MAX], log[PATH_MAX];
+	struct raft_snapshot_head head;
+	const char *dir;
+
+	if (fd < 0 && errno != ENOENT)
+		return -errno;
+	if (fd < 0) {
+		dir = dirname(strcpy(own, path));
+		if (!strcmp(dir, dirname(strcpy(log, c->path))))
+			return 0;
+		return access(dir, W_OK) ? -errno : 0;
+	}
+	err = read(fd, buf, sizeof(buf)) < 0 ? -errno :
+	      raft_snapshot_head_decode(&head, buf, lseek(fd, 0, SEEK_END));
+	close(fd);
+	/* A start ignores an empty or damaged snapshot. */
+	if (err)
+		return err == -ENODATA || err == -EILSEQ ? 0 : err;
+	c->has_members |= head.state == RAFT_SLOT_COMPLETE;
+	return head.log_id == c->scan.super.log_id ? 0 : -ESTALE;
+}
+
+static int snapshots_check(struct log_check *c)
+{
+	const struct raft_conf *conf = c->conf;
+	char path[PATH_MAX];
+	int i, err;
+
+	if (c->is_device && !*conf->snapshots) {
+		if (!c->scan.state.base.index && !conf->settings.retain_entries &&
+		    !conf->settings.retain_bytes)
+			return CTL_OK;
+		ctl_warn("%s: a compacted log on a device needs Snapshots = PATH", conf->name);
+		return CTL_FAILED;
+	}
+	for (i = 0; i < 2; i++) {
+		err = raft_conf_snapshots(conf, conf->node, c->path, i, path, sizeof(path)) ?:
+		      snapshot_check(c, path);
+		if (err)
+			return refuse(c, err == -ENOENT ? RAFT_OP_LOG : RAFT_OP_START, err, path);
+	}
+	return CTL_OK;
+}
+
+/* See raft_disk_state.initial, and boot_initial() in the module. */
+static int peers_check(const struct log_check *c)
+{
+	const struct raft_conf_peer *p;
+	__le32 member[2];
+	u32 sum = 0;
+
+	for (p = c->conf->peers; p < c->conf->peers + c->conf->n_peers; p++) {
+		member[0] = cpu_to_le32(p->id);
+		member[1] = cpu_to_le32(p->learner ? RAFT_MEMBER_LEARNER :
+					p->witness ? RAFT_MEMBER_WITNESS : 0);
+		sum += raft_disk_crc(member, sizeof(member));
+	}
+	if (c->has_members || !c->scan.tail.index || !c->scan.state.initial || !sum ||
+	    sum == c->scan.state.initial)
+		return CTL_OK;
+	return refuse(c, RAFT_OP_START, -EXDEV, c->path);
+}
+
+/* Only a warning, because a start by hand accepts such a log. */
+static void boot_warn(const struct log_check *c)
+{
+	const struct raft_conf *conf = c->conf;
+	struct ctl_place place;
+
+	if (!ctl_place_read_own(conf, &place))
+		return;
+	if (c->file.blank || ctl_place_has_other(&place, conf, c->path) ||
+	    (!c->running && ctl_place_is_newer(&place, conf, &c->file)))
+		ctl_warn("%s: warning: the unit will not start, because %s is %s: the node last ran with %s",
+			 conf->file, c->path, c->file.blank ? "missing or empty" : "outdated",
+			 place.log);
+}
+
+static int log_check(struct log_check *c)
+{
+	int err;
+
+	c->file.fd = open(c->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	if (c->file.fd >= 0)
+		err = file_check(c);
+	else if (errno != ENOENT)
+		err = -errno;
+	else	/* A running group may have been started with --log. */
+		err = c->running ? 0 : creation_check(c);
+	if (err)
+		return refuse(c, RAFT_OP_LOG, err, c->path);
+	err = c->file.blank ? 0 : content_check(c);
+	if (err)
+		return refuse(c, RAFT_OP_START, err, c->path);
+	if (c->file.fd >= 0)
+		ctl_warn_of_storage(c->conf, c->path, c->scan.super.block);
+	boot_warn(c);
+	return CTL_OK;
+}
+
+/* Return CTL_OK, or explain why a start would fail.  @running: the group may be writing the log. */
+int ctl_check_log(const struct raft_conf *conf, const char *path, bool running)
+{
+	struct log_check c = { .conf = conf, .path = path, .running = running, .file.blank = true };
+	int code = log_check(&c) ?: snapshots_check(&c) ?: peers_check(&c);
+
+	if (c.file.fd >= 0)
+		close(c.file.fd);
+	return code;
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * conf.c - the text of the configuration that create and join write.
+ *
+ * The file has Node and Listen, but no [Peer].  The members are only in the log, so a node that has
+ * lost its log waits for its group, and can never begin a second one.
+ */
+#include "setup.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define HEADER	"# Written by raftctl for this machine only. You can add settings: see raft.conf(5).\n"
+#define BOM	"\xef\xbb\xbf"
+#define BLANKS	" \t\v\f\r"
+
+bool setup_conf_is_generated(const char *text)
+{
+	return strstr(text, HEADER);
+}
+
+static bool starts_with(const char *line, const char *word)
+{
+	line += strspn(line, BLANKS);
+	return !strncasecmp(line, word, strlen(word)) && strchr(BLANKS "=]", line[strlen(word)]);
+}
+
+static void node_print(FILE *out, const struct setup_conf *c)
+{
+	bool whole_mib = !(c->log_size % (1 << 20));
+	char address[RAFT_ADDR_STRLEN];
+	const char *s;
+
+	fprintf(out, "Node = %u\nListen = %s\n", c->self.id, ctl_address_text(&c->self, address));
+	if (c->log_size)
+		fprintf(out, "LogSize = %llu%c\n",
+			(unsigned long long)c->log_size >> (whole_mib ? 20 : 10),
+			whole_mib ? 'M' : 'K');
+	if (!c->log)
+		return;
+	fputs("Log = ", out);
+	for (s = c->log; *s; s++)
+		fprintf(out, "%s%c", *s == '%' ? "%" : "", *s);
+	putc('\n', out);
+}
+
+static void settings_print(FILE *out, const struct setup_conf *c)
+{
+	struct raft_conf wanted = { .settings = c->settings }, defaults = { };
+
+	raft_conf_defaults(&wanted);
+	raft_conf_defaults(&defaults);
+	raft_conf_write(out, &wanted, raft_conf_differ(&wanted, &defaults));
+}
+
+static bool is_overridden(const struct setup_conf *c, const char *line)
+{
+	return starts_with(line, "Node") || starts_with(line, "Listen") ||
+	       starts_with(line, "Bootstrap") || (c->log && starts_with(line, "Log")) ||
+	       (c->log_size && starts_with(line, "LogSize"));
+}
+
+/* Copy a valid configuration.  Lines that no longer apply become comments, so nothing is lost. */
+static void base_print(FILE *out, const struct setup_conf *c)
+{
+	const char *line = c->base, *word;
+	bool in_peer = false;
+	int len;
+
+	if (!strncmp(line, BOM, strlen(BOM)))
+		line += strlen(BOM);
+	for (; *line; line += len + !!line[len]) {
+		len = strcspn(line, "\n");
+		word = line + strspn(line, BLANKS);
+		if (*word == '[')
+			in_peer = starts_with(word + 1, "Peer");
+		if (!strchr("#\n", *word) && (in_peer || is_overridden(c, word)))
+			fputs("# ", out);
+		fprintf(out, "%.*s\n", len, line);
+		if (*word == '[' && !in_peer)
+			node_print(out, c);
+	}
+}
+
+/*
+ * A token does not name its group, so a machine could join again under another name.  Its node
+ * would then have two logs, and the next boot might start the older one.
+ */
+static int duplicate_check(const struct raft_conf *conf)
+{
+	FILE *quiet = fopen("/dev/null", "we");
+	struct raft_conf other;
+	glob_t files = { };
+	int code = CTL_OK;
+
+	if (!quiet)
+		return setup_error("/dev/null", errno);
+	glob(RAFT_CONF_DIR "/*.conf", 0, NULL, &files);
+	for (size_t i = 0; !code && i < files.gl_pathc; i++) {
+		if (raft_conf_load(&other, files.gl_pathv[i], 0, quiet) ||
+		    other.group_id != conf->group_id || !strcmp(other.name, conf->name) ||
+		    raft_conf_node(&other, quiet) || other.node != conf->node)
+			continue;
+		ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or stop that node and move its configuration, log and snapshots away",
+			 conf->name, conf->node, files.gl_pathv[i]);
+		code = CTL_FAILED;
+	}
+	globfree(&files);
+	fclose(quiet);
+	return code;
+}
+
+/*
+ * Generate the @text for @path and parse it into @conf.  Fails if another file describes the same
+ * node.  The caller always frees @text.
+ */
+int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_conf *conf,
+		     char **text)
+{
+	char keys[PATH_MAX];
+	size_t len;
+	FILE *out;
+
+	*text = NULL;
+	out = open_memstream(text, &len);
+	if (!out)
+		return setup_error(path, ENOMEM);
+	if (!c->base || !setup_conf_is_generated(c->base))
+		fputs(HEADER, out);
+	if (c->base) {
+		base_print(out, c);
+	} else {
+		fprintf(out, "[Group]\nId = 0x%016llx\nKeys = %s\n",
+			(unsigned long long)c->group_id, setup_path(c->name, ".key", keys));
+		node_print(out, c);
+		settings_print(out, c);
+	}
+	if (fclose(out))
+		return setup_error(path, ENOMEM);
+	raft_conf_init(conf, c->name);
+	if (raft_conf_parse(conf, path, *text, len, 0, stderr))
+		return CTL_USAGE;
+	return duplicate_check(conf);
+}
+
+int setup_log_size_parse(const char *text, uint64_t *bytes)
+{
+	if (raft_size_parse(text, bytes) || *bytes < RAFT_LOG_MIN || *bytes % 4096) {
+		ctl_warn("--log-size is \"%s\", expected a multiple of 4K from 1M up, such as 64M",
+			 text);
+		return CTL_USAGE;
+	}
+	return CTL_OK;
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * files.c - write and remove the files of a new node.
+ */
+#include "setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define KEY_TEXT	sodium_base64_ENCODED_LEN(RAFT_KEY_BYTES, sodium_base64_VARIANT_ORIGINAL)
+
+/* Report the positive errno @error, and return CTL_FAILED. */
+int setup_error(const char *path, int error)
+{
+	ctl_warn("%s: %s%s", path, strerror(error),
+		 error == EACCES && geteuid() ? ": run this command as root" : "");
+	return CTL_FAILED;
+}
+
+/* Serialize setups until this process exits, so that none removes the files of another. */
+int setup_lock(void)
+{
+	int fd, ret = raft_logfile_dir_make(RAFT_CONF_DIR "/file");
+
+	if (ret)
+		return setup_error(RAFT_CONF_DIR, -ret);
+	if (access(RAFT_CONF_DIR, W_OK))
+		return setup_error(RAFT_CONF_DIR, errno);
+	fd = open(RAFT_CONF_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return setup_error(RAFT_CONF_DIR, errno);
+	if (!flock(fd, LOCK_EX | LOCK_NB))
+		return CTL_OK;
+	ctl_warn("waiting for another raftctl create, join or restore on this machine");
+	return flock(fd, LOCK_EX) ? setup_error(RAFT_CONF_DIR, errno) : CTL_OK;
+}
+
+/* Return the path of one of a group's files in /etc/raft. */
+const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/%s%s", RAFT_CONF_DIR, name, suffix);
+	return path;
+}
+
+/* Create or replace a file, atomically and durably. */
+int setup_file_write(const char *path, const char *text, mode_t mode)
+{
+	char temp[PATH_MAX + sizeof(".tmp")];
+	ssize_t len = strlen(text);
+	int fd, error;
+
+	snprintf(temp, sizeof(temp), "%s.tmp", path);
+	unlink(temp);
+	fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	if (fd < 0)
+		return setup_error(path, errno);
+	errno = ENOSPC;		/* A short write sets no errno. */
+	if (write(fd, text, len) != len || fsync(fd) || rename(temp, path)) {
+		error = errno;
+		unlink(temp);
+	} else {
+		error = -raft_logfile_dir_sync(path);
+	}
+	close(fd);
+	return error ? setup_error(path, error) : CTL_OK;
+}
+
+int setup_keys_write(const char *path, const struct raft_keyring *ring)
+{
+	char text[RAFT_KEYS_MAX * KEY_TEXT + 1] = "", *end = text;
+	uint32_t i;
+	int code;
+
+	for (i = 0; i < ring->n; i++) {
+		if (ring->id[i])
+			sodium_bin2base64(end, KEY_TEXT, ring->key[i].key, RAFT_KEY_BYTES,
+					  sodium_base64_VARIANT_ORIGINAL);
+		else
+			raft_key_word(0, end);
+		end = stpcpy(end + strlen(end), "\n");
+	}
+	code = setup_file_write(path, text, 0600);
+	sodium_memzero(text, sizeof(text));
+	return code;
+}
+
+int setup_storage_find(const struct raft_conf *conf, struct setup_storage *s)
+{
+	if (raft_conf_log(conf, conf->node, s->path[0], PATH_MAX) ||
+	    raft_conf_snapshots(conf, conf->node, s->path[0], 0, s->path[1], PATH_MAX) ||
+	    raft_conf_snapshots(conf, conf->node, s->path[0], 1, s->path[2], PATH_MAX))
+		return ctl_usage("%s: the path of the log or of the snapshots is too long",
+				 conf->name);
+	return CTL_OK;
+}
+
+/* Refuse existing data.  A block device is left to the kernel, which formats only a blank one. */
+int setup_storage_check(const char *name, const struct setup_storage *s)
+{
+	int i, code = CTL_OK;
+	struct stat st;
+
+	for (i = 0; i < 3; i++) {
+		if (stat(s->path[i], &st) || !S_ISREG(st.st_mode) || !st.st_size)
+			continue;
+		ctl_warn("%s: %s already exists: move it away if you no longer need its data",
+			 name, s->path[i]);
+		code = CTL_FAILED;
+	}
+	return code;
+}
+
+void setup_storage_remove(const struct setup_storage *s)
+{
+	struct stat st;
+	int i;
+
+	/* The log goes last, because it identifies the other files. */
+	for (i = 2; i >= 0; i--)
+		if (!lstat(s->path[i], &st) && S_ISREG(st.st_mode) && !unlink(s->path[i]))
+			raft_logfile_dir_sync(s->path[i]);
+}

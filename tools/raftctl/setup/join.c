@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * join.c - raftctl join: its command line, and the configuration or token that names the group.
+ */
+#include "join.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool is_missing(const char *path)
+{
+	int fd = open(path, O_PATH | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == ENOENT;
+	close(fd);
+	return false;
+}
+
+/* Does the file describe one node, as opposed to the group that its [Peer] sections list? */
+static bool describes_node(const struct raft_conf *conf)
+{
+	return conf->node && conf->listen_line && !conf->n_peers;
+}
+
+/* The next boot follows the file, so an override would leave the node with two logs or two ids. */
+static int overrides_check(const struct join *j)
+{
+	const char *given = j->args.up.log;
+	char log[PATH_MAX];
+
+	if (j->args.node && j->args.node != j->conf.node)
+		return ctl_usage("%s: Node differs from --node: omit the option", j->path);
+	if (given && !raft_conf_log(&j->conf, j->conf.node, log, sizeof(log)) && strcmp(given, log))
+		return ctl_usage("%s: Log differs from --log: omit the option", j->path);
+	return CTL_OK;
+}
+
+static int conf_read(struct join *j)
+{
+	free(j->text);
+	if (raft_conf_load_text(&j->conf, j->path, 0, &j->text, stderr))
+		return CTL_USAGE;
+	if (j->managed && describes_node(&j->conf) && overrides_check(j))
+		return CTL_USAGE;
+	j->conf.node = j->args.node ?: j->conf.node;
+	return CTL_OK;
+}
+
+/* An existing file in /etc/raft is from an earlier attempt, and takes precedence over FILE. */
+static int own_conf_read(struct join *j, const char *own)
+{
+	uint64_t wanted = j->text ? j->conf.group_id : 0;
+
+	if (is_missing(own))
+		return CTL_OK;
+	snprintf(j->path, sizeof(j->path), "%s", own);
+	if (conf_read(j))
+		return CTL_USAGE;
+	if (wanted && wanted != j->conf.group_id)
+		return ctl_usage("%s belongs to another group: move it away", own);
+	return CTL_OK;
+}
+
+static int conf_find(struct join *j, const char *arg)
+{
+	char name[RAFT_NAME_LEN], own[PATH_MAX];
+	bool by_name;
+
+	if (raft_conf_path(arg, j->path, sizeof(j->path)) || raft_conf_name(j->path, name))
+		return ctl_usage("join: \"%s\" is neither a name of a group nor a path", arg);
+	by_name = strcmp(arg, j->path);
+	raft_conf_init(&j->conf, name);
+	setup_path(name, ".key", j->conf.keys);
+	if ((!by_name || !is_missing(j->path)) && conf_read(j))
+		return CTL_USAGE;
+	j->args.up.named = by_name || ctl_place_is_own_conf(name, j->path);
+	j->managed = !describes_node(&j->conf) ||
+		     (j->args.up.named && setup_conf_is_generated(j->text));
+	if (!j->managed)
+		return CTL_OK;
+	return setup_lock() ?: own_conf_read(j, setup_path(name, ".conf", own));
+}
+
+static bool lacks_key_file(const struct raft_conf *conf)
+{
+	char path[PATH_MAX];
+
+	return *conf->keys && !raft_conf_keys(conf, conf->node, path, sizeof(path)) &&
+	       is_missing(path);
+}
+
+/* A token never overrides existing files. */
+static int token_check(const struct join *j)
+{
+	struct raft_keyring ring;
+	uint32_t i;
+	int code;
+
+	if (j->text && j->conf.group_id != j->token.group_id) {
+		ctl_warn("%s: the token is for another group than %s.  To leave the old group, run raftctl down %s, and move its configuration, key, log and snapshots away",
+			 j->conf.name, j->path, j->conf.name);
+		return CTL_USAGE;
+	}
+	if (lacks_key_file(&j->conf))
+		return CTL_OK;
+	code = ctl_keys_read(&j->conf, j->conf.node, &ring);
+	for (i = 0; i < ring.n && ring.id[i] != j->token.ring.id[0]; i++)
+		;
+	if (!code && i == ring.n)
+		code = ctl_usage("%s: %s does not have the token's key: move it away", j->conf.name,
+				 *j->conf.keys ? j->conf.keys : j->path);
+	raft_keyring_wipe(&ring);
+	return code;
+}
+
+static int credentials_read(struct join *j)
+{
+	bool lacks_keys = lacks_key_file(&j->conf);
+
+	if (!j->text || j->args.token_file || (j->managed && lacks_keys))
+		return setup_token_read(j->args.token_file, &j->token) ?: token_check(j);
+	if (!lacks_keys || j->args.replace || j->args.role == RAFT_JOIN_WITNESS)
+		return setup_token_from_conf(&j->conf, &j->token);
+	/* A node that is already running needs no key file. */
+	j->token.group_id = j->conf.group_id;
+	j->token.port = j->conf.listen.port;
+	return CTL_OK;
+}
+
+static int addresses_read(struct join *j)
+{
+	struct raft_ioc_member given;
+	int code = setup_host_resolve(j->args.host, j->token.port, &j->host);
+
+	if (code)
+		return code;
+	j->listen.port = j->host.address[0].port;
+	if (j->conf.listen_line && raft_addr_resolve(&j->conf.listen, &j->listen))
+		return ctl_usage("%s:%u: " CTL_NO_INTERFACE, j->path, j->conf.listen_line);
+	if (!j->args.address)
+		return CTL_OK;
+	code = setup_address_parse(j->args.address, j->listen.port, &given);
+	if (!code && describes_node(&j->conf) && memcmp(&given, &j->listen, sizeof(given)))
+		return ctl_usage("%s:%u: Listen differs from --address: change one of them",
+				 j->path, j->conf.listen_line);
+	j->listen = given;
+	return code;
+}
+
+static int option_parse(struct join_args *args, int c)
+{
+	switch (c) {
+	case 'n':
+		return ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &args->node);
+	case 'r':
+		return ctl_u64_parse("--replace", optarg, 1, UINT32_MAX, &args->replace);
+	case 't':
+		return ctl_ms_parse("--timeout", optarg, &args->timeout_ms);
+	case 's':
+		return setup_log_size_parse(optarg, &args->log_size);
+	case 'l':
+		args->up.log = optarg;
+		return CTL_OK;
+	case 'm':
+		args->up.module = optarg;
+		return CTL_OK;
+	case 'a':
+		args->address = optarg;
+		return CTL_OK;
+	case 'f':
+		args->token_file = optarg;
+		return CTL_OK;
+	case RAFT_JOIN_LEARNER:
+	case RAFT_JOIN_WITNESS:
+		if (args->role & ~c)
+			return ctl_usage("join: choose either --learner or --witness");
+		args->role = c;
+		return CTL_OK;
+	default:
+		return CTL_USAGE;
+	}
+}
+
+static int args_parse(struct join_args *args, int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "token-file", required_argument, NULL, 'f' },
+		{ "address", required_argument, NULL, 'a' },
+		{ "replace", required_argument, NULL, 'r' },
+		{ "learner", no_argument, NULL, RAFT_JOIN_LEARNER },
+		{ "witness", no_argument, NULL, RAFT_JOIN_WITNESS },
+		{ "node", required_argument, NULL, 'n' },
+		{ "log", required_argument, NULL, 'l' },
+		{ "log-size", required_argument, NULL, 's' },
+		{ "timeout", required_argument, NULL, 't' },
+		{ "module", required_argument, NULL, 'm' },
+		/* Newer options have made these abbreviations ambiguous. */
+		{ "lo", required_argument, NULL, 'l' },
+		{ "t", required_argument, NULL, 't' },
+		{ }
+	};
+	int c, i;
+
+	/* Check this first: other errors would quote the token, or send it to a name server. */
+	for (i = 1; i < argc; i++) {
+		if (setup_token_is_in(argv[i])) {
+			ctl_warn("join: other users can read a command line: use --token-file FILE, or paste the token at the prompt");
+			return CTL_USAGE;
+		}
+	}
+	while ((c = getopt_long(argc, argv, "n:l:t:", options, NULL)) != -1)
+		if (option_parse(args, c))
+			return CTL_USAGE;
+	if (optind + 2 != argc) {
+		ctl_warn("join: expected NAME or FILE, and the host name or ADDRESS:PORT of a member");
+		return CTL_USAGE;
+	}
+	args->host = argv[optind + 1];
+	return CTL_OK;
+}
+
+/* raftctl join NAME|FILE HOST[:PORT] [OPTION...] */
+static int ctl_join(int argc, char **argv)
+{
+	struct join j = { };
+	int code;
+
+	code = args_parse(&j.args, argc, argv) ?: conf_find(&j, argv[optind]) ?:
+	       credentials_read(&j) ?: addresses_read(&j);
+	if (!code) {
+		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
+		j.started_ns = raft_clock_ns();
+		code = describes_node(&j.conf) ? join_as_configured_node(&j) : join_as_new_node(&j);
+	}
+	raft_keyring_wipe(&j.token.ring);
+	free(j.text);
+	return code;
+}
+
+const struct ctl_command ctl_join_command = {
+	.name = "join",
+	.run = ctl_join,
+	.args = "NAME|FILE HOST[:PORT] [OPTION...]",
+	.help = "add this machine to a group, and wait until it has caught up",
+	.options =
+		"HOST[:PORT]         name or address of any member\n"
+		"--token-file FILE   default: ask for the token, or read it from stdin\n"
+		"--replace ID        remove this dead node first\n"
+		"--learner           replicate, but do not vote\n"
+		"--witness           vote, but store no commands\n"
+		"--address ADDRESS[:PORT]\n"
+		"                    default: that of the route to the leader\n"
+		"-n, --node N        default: an unused node id\n"
+		"-l, --log PATH      default: /var/lib/raft/NAME.log\n"
+		"--log-size SIZE     default: as on the leader\n"
+		"-t, --timeout T     default: 30s to reach the leader, then no timeout\n"
+		"--module FILE       raft.ko, if modprobe does not find it\n",
+};

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * join_group.c - find the group's leader, and have it remove the node that is being replaced.
+ */
+#include "join.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define CONTACT_TIMEOUT_MS	30000	/* without --timeout */
+#define RETRY_US		200000
+/* A machine that has just died still counts as alive for an election timeout. */
+#define ALIVE_TIMEOUTS		3
+
+const struct raft_ioc_member *join_member(const struct join_group *g, uint32_t id)
+{
+	unsigned int i;
+
+	for (i = 0; i < g->n; i++)
+		if (g->members[i].id == id)
+			return &g->members[i];
+	return NULL;
+}
+
+/* Return the RAFT_JOIN_* flag for the role that @m has, or will have once it has caught up. */
+uint32_t join_role_of(const struct raft_ioc_member *m)
+{
+	if (m->flags & RAFT_MEMBER_WITNESS)
+		return RAFT_JOIN_WITNESS;
+	return m->flags == RAFT_MEMBER_LEARNER ? RAFT_JOIN_LEARNER : 0;
+}
+
+const char *join_role_name(uint32_t role)
+{
+	return role == RAFT_JOIN_WITNESS ? "witness" : role ? "learner" : "voter";
+}
+
+static uint64_t ms_since(uint64_t ns)
+{
+	return (raft_clock_ns() - ns) / RAFT_NS_PER_MS;
+}
+
+/* Pause before the next attempt.  Returns false if the phase that began @since has timed out. */
+static bool retry(const struct join *j, uint64_t since, const char *phase)
+{
+	if (j->args.timeout_ms ? ms_since(j->started_ns) >= j->args.timeout_ms :
+				 ms_since(since) >= CONTACT_TIMEOUT_MS)
+		return false;
+	progress_start(phase, PROGRESS_ENTRIES);
+	progress_update(0, 0);
+	usleep(RETRY_US);
+	return true;
+}
+
+/* Query the host, and then its leader, whose member list is the newest. */
+static void leader_query(struct join *j, struct join_reply *reply)
+{
+	const struct raft_ioc_member *leader;
+	struct join_reply second;
+	unsigned int i = 0;
+
+	do {
+		j->via = j->host.address[i++];
+		join_send_query(j, &j->via, reply);
+	} while (!reply->group.sender && i < j->host.n);
+	if (!reply->group.n || reply->group.leader == reply->group.sender)
+		return;
+	leader = join_member(&reply->group, reply->group.leader);
+	if (!leader) {
+		reply->error = -ENOLINK;
+		return;
+	}
+	join_send_query(j, leader, &second);
+	/* A leader that is older or has Join = off still adds the nodes that the host lets in. */
+	if (second.group.sender && !second.group.n && !j->args.replace)
+		return;
+	j->via = *leader;
+	*reply = second;
+}
+
+static int silence_explain(const struct join *j, int error)
+{
+	char address[RAFT_ADDR_STRLEN];
+
+	ctl_address_text(&j->via, address);
+	if (error != -ETIMEDOUT)
+		ctl_warn("%s: cannot send to %s: %s", j->conf.name, address, strerror(-error));
+	else if (j->via.id)
+		ctl_warn("%s: no answer from the leader, node %u at %s: is UDP port %u open there?",
+			 j->conf.name, j->via.id, address, j->via.port);
+	else
+		ctl_warn("%s: no answer from %s.  Check that the group runs there, that UDP port %u is open on both machines, and that %s belongs to this group",
+			 j->conf.name, address, j->via.port, j->text ? j->path : "the token");
+	return CTL_TIMEOUT;
+}
+
+static int refusal_explain(const struct join *j, int error)
+{
+	ctl_warn("%s: %s", j->conf.name, raft_ioc_join_error(-error));
+	return CTL_FAILED;
+}
+
+static int leader_find(struct join *j, struct join_reply *reply)
+{
+	uint64_t since = raft_clock_ns();
+
+	do {
+		leader_query(j, reply);
+	} while ((!reply->group.sender || reply->error == -ENOLINK) &&
+		 retry(j, since, "contacting the leader"));
+	j->group = reply->group;
+	if (!reply->group.sender)
+		return silence_explain(j, reply->error);
+	if (reply->error == -ENOLINK) {
+		ctl_warn("%s: the group has no leader: see raftctl status on %s.  If a majority is lost for good, use raftctl recover or raftctl restore",
+			 j->conf.name, j->args.host);
+		return CTL_TIMEOUT;
+	}
+	if (reply->error)
+		return refusal_explain(j, reply->error);
+	if (j->group.n || (!j->args.replace && j->args.role != RAFT_JOIN_WITNESS))
+		return CTL_OK;
+	ctl_warn("%s: node %u runs a version without --replace and --witness: upgrade it, or use raftctl member there",
+		 j->conf.name, j->group.sender);
+	return CTL_FAILED;
+}
+
+/* Set @j->group and @j->via. */
+int join_discover(struct join *j)
+{
+	struct join_reply reply;
+
+	return leader_find(j, &reply);
+}
+
+static int replaced_check(const struct join *j)
+{
+	const struct raft_ioc_member *dead = join_member(&j->group, j->args.replace);
+	uint32_t id = j->args.replace, role = dead ? join_role_of(dead) : 0;
+
+	if (id > j->group.highest_id) {
+		ctl_warn("%s: there is no node %u to replace: see raftctl member list on %s",
+			 j->conf.name, id, j->args.host);
+		return CTL_FAILED;
+	}
+	/* The role is not inherited, because a repeated command could no longer look it up. */
+	if (role && !j->args.role) {
+		ctl_warn("%s: node %u is a %s: add --%s", j->conf.name, id, join_role_name(role),
+			 join_role_name(role));
+		return CTL_FAILED;
+	}
+	if (!dead)
+		ctl_warn("%s: node %u is no longer a member", j->conf.name, id);
+	return CTL_OK;
+}
+
+/*
+ * Carry out --replace, after join_discover().  The removal comes before the addition: it frees the
+ * address, and the quorum never grows while a voter is dead.
+ */
+int join_remove_replaced(struct join *j)
+{
+	uint64_t alive_ms = ALIVE_TIMEOUTS * (uint64_t)j->group.settings.election_timeout_ms;
+	uint64_t since = raft_clock_ns();
+	int error, code = replaced_check(j);
+	uint32_t id = j->args.replace;
+	struct join_reply reply;
+
+	if (code || !join_member(&j->group, id))
+		return code;
+	do {
+		code = leader_find(j, &reply);
+		if (code)
+			return code;
+		if (!join_member(&j->group, id)) {
+			progress_finish();
+			printf("Removed node %u.\n", id);
+			return CTL_OK;
+		}
+		error = join_send_removal(j, &reply);
+		if (error == -EDOM || error == -EACCES)
+			return refusal_explain(j, error);
+	} while ((error != -EISCONN || ms_since(since) < alive_ms) &&
+		 retry(j, since, "removing the dead node"));
+	if (error == -EISCONN) {
+		ctl_warn("%s: node %u is still running: check the id, or stop that node first",
+			 j->conf.name, id);
+		return CTL_FAILED;
+	}
+	ctl_warn("%s: node %u is not removed yet: %s", j->conf.name, id,
+		 raft_ioc_join_error(error ? -error : ETIMEDOUT));
+	return CTL_TIMEOUT;
+}

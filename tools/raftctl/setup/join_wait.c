@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * join_wait.c - have the kernel ask to add a running node, and show the progress.
+ */
+#include "join.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <unistd.h>
+
+/* The reason for the wait is reported after this time, which then doubles. */
+#define REPORT_MS	5000
+#define REPORT_MS_MAX	600000
+#define REFRESH_US	100000
+
+struct display {
+	int fd;
+	atomic_bool done;
+};
+
+static void *display_run(void *arg)
+{
+	struct raft_ioc_status st;
+	struct display *d = arg;
+
+	while (!d->done && !raft_ioc_status(d->fd, &st, NULL)) {
+		if (st.coming_total && !(st.snapshot_flags & RAFT_SNAPSHOT_TAKING)) {
+			progress_start("receiving the snapshot", PROGRESS_BYTES);
+			progress_update(st.coming_bytes, st.coming_total);
+		} else if (st.reach && !(st.state & RAFT_STATUS_UNPROVEN)) {
+			progress_start("receiving the log", PROGRESS_ENTRIES);
+			progress_update(st.last, st.reach);
+		} else {
+			progress_start("waiting for the leader", PROGRESS_ENTRIES);
+			progress_update(0, 0);
+		}
+		usleep(REFRESH_US);
+	}
+	return NULL;
+}
+
+/* The ioctl blocks, so a second thread draws the progress line in the meantime. */
+static int ask(int fd, const struct join *j, uint32_t ms, struct raft_ioc_join *result)
+{
+	struct display d = { .fd = fd };
+	pthread_t thread;
+	bool shown = isatty(STDERR_FILENO) && !pthread_create(&thread, NULL, display_run, &d);
+	int ret = raft_ioc_join(fd, &j->via, j->args.role, ms, result);
+
+	d.done = true;
+	if (shown)
+		pthread_join(thread, NULL);
+	return ret;
+}
+
+static void delay_explain(int fd, const struct join *j, const struct raft_ioc_join *result)
+{
+	char words[RAFT_KEYS_WORDS], address[RAFT_ADDR_STRLEN];
+	struct raft_ioc_status st = { };
+
+	if (result->node) {
+		ctl_warn("%s: not a member yet, it may become one: node %u says: %s", j->conf.name,
+			 result->node, result->error ? raft_ioc_join_error((int)result->error) :
+						       "under way; see raftctl status there");
+		return;
+	}
+	raft_ioc_status(fd, &st, NULL);
+	ctl_warn("%s: no answer from %s: no member of group 0x%016llx is there, a packet filter is between, or it has another key (here: %s)",
+		 j->conf.name, ctl_address_text(&j->via, address),
+		 (unsigned long long)j->token.group_id,
+		 raft_keys_words(st.keys, st.n_keys, ", ", words));
+}
+
+/* Was EEXIST about another machine's id, rather than about this node's role? */
+static bool is_blank(int fd)
+{
+	struct raft_ioc_status st;
+
+	return !raft_ioc_status(fd, &st, NULL) && !st.last && !st.snapshot;
+}
+
+/* With a hand-written file, the timeout does not include the start of the node. */
+static uint32_t time_left(const struct join *j)
+{
+	uint64_t spent = j->managed ? (raft_clock_ns() - j->started_ns) / RAFT_NS_PER_MS : 0;
+
+	if (!j->args.timeout_ms)
+		return RAFT_WAIT_FOREVER;
+	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
+}
+
+static int membership_await(int fd, struct join *j, bool may_change_id)
+{
+	uint32_t left = time_left(j), ms = REPORT_MS;
+	bool begun = false, under_way;
+	struct raft_ioc_join result;
+	int ret;
+
+	for (;;) {
+		ms = ms < left ? ms : left;
+		ret = ask(fd, j, ms, &result);
+		if (!ret)
+			return CTL_OK;
+		if (ret != -ETIMEDOUT || result.outcome != RAFT_OUTCOME_UNKNOWN)
+			break;
+		under_way = result.node && !result.error;
+		begun |= under_way;
+		if (left != RAFT_WAIT_FOREVER)
+			left -= ms;
+		if (!under_way || !left || !isatty(STDERR_FILENO))
+			delay_explain(fd, j, &result);
+		if (!left)
+			return CTL_TIMEOUT;
+		if (ms < REPORT_MS_MAX)
+			ms *= 2;
+	}
+	j->id_taken = may_change_id && ret == -EEXIST && is_blank(fd);
+	if (j->id_taken)
+		return CTL_FAILED;
+	if (ret == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd)) {
+		ctl_warn("%s: this node has another role: remove it before it joins as a witness",
+			 j->conf.name);
+		return CTL_FAILED;
+	}
+	/* The member has failed or left, but it had already forwarded the request. */
+	if (begun && (ret == -EIO || ret == -ENOTCONN))
+		result.outcome = RAFT_OUTCOME_UNKNOWN;
+	return ctl_outcome(RAFT_OP_JOIN_GROUP, result.outcome, ret, j->conf.name);
+}
+
+/* Wait for membership.  With @may_change_id, an id conflict silently sets @j->id_taken. */
+int join_wait(struct join *j, bool may_change_id)
+{
+	int fd, code = ctl_attach(j->conf.name, O_RDWR, &fd);
+
+	if (code)
+		return code;
+	code = membership_await(fd, j, may_change_id);
+	progress_finish();
+	close(fd);
+	return code;
+}

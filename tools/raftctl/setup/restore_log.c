@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * restore_log.c - converts a backup into the log and the snapshot of a new group.
+ *
+ * Commands keep their index, term and origin.  All other entries become no-ops, so the new group
+ * has none of the old members or sessions.
+ */
+#include "setup.h"
+
+#include <errno.h>
+
+#include "raftko.h"
+#include "core/image.h"
+
+struct restore {
+	struct backup_reader *backup;
+	struct log_writer *log;
+	int snapshot;
+	u64 bytes;	/* of the snapshot so far */
+	u32 crc;	/* of those bytes */
+};
+
+static void show_progress(const struct restore *r)
+{
+	progress_update(r->backup->pos, backup_size(&r->backup->info));
+}
+
+/* Fill the log with no-ops up to index @last. */
+static int append_noops(struct log_writer *log, u64 last, u64 term)
+{
+	struct raft_disk_record rec = { .type = RAFT_ENTRY_NOOP, .term = term };
+	int err = 0;
+
+	for (rec.index = log->st.durable + 1; !err && rec.index <= last; rec.index++) {
+		/* The date in entry 1 names the history. */
+		rec.serial = rec.index == 1 ? log->st.history : 0;
+		err = log_writer_append(log, &rec, "");
+	}
+	return err;
+}
+
+/*
+ * The original serials had gaps where a proposal opened a session or was a retry, and the kernel
+ * drops commands after a gap.  It always accepts serial 1 of a higher incarnation.
+ */
+static int append_command(void *arg, const struct backup_command *c, const void *data)
+{
+	struct raft_disk_record rec = {
+		.type = RAFT_ENTRY_COMMAND,
+		.index = c->index,
+		.term = c->term,
+		.origin = c->origin,
+		.incarnation = c->index,
+		.serial = 1,
+		.len = c->len,
+		.data_crc = raft_command_crc(data, c->len),
+	};
+	struct restore *r = arg;
+
+	show_progress(r);
+	return append_noops(r->log, c->index - 1, c->term) ?: log_writer_append(r->log, &rec, data);
+}
+
+static int append_snapshot(void *arg, const void *data, size_t len)
+{
+	struct restore *r = arg;
+	int err = snapshot_file_write(r->snapshot, r->bytes, data, len);
+
+	show_progress(r);
+	r->bytes += len;
+	r->crc = raft_snapshot_crc(r->crc, data, len);
+	return err;
+}
+
+static int append_image(struct restore *r)
+{
+	const struct backup_info *info = &r->backup->info;
+	struct raft_image image = {
+		.index = info->snapshot_index,
+		.term = info->snapshot_term,
+		.conf = r->log->members,
+		/* The mark below is stored in an origin. */
+		.tables.origins = { { r->log->sb.node_id, 1, 1, info->snapshot_index } },
+	};
+	u8 buf[RAFT_SNAPSHOT_META];
+	u32 len;
+
+	image.conf.index = image.index;
+	len = raft_image_encode(&image, buf);
+	if (info->retain_entries || info->retain_bytes)
+		raft_image_mark_dropped(buf);
+	return append_snapshot(r, buf, len);
+}
+
+static int read_with_snapshot(struct restore *r)
+{
+	const struct backup_info *info = &r->backup->info;
+	struct raft_snapshot of = { .index = info->snapshot_index, .term = info->snapshot_term };
+	int err = append_image(r);
+	u32 image_bytes = r->bytes, image_crc = r->crc;
+
+	log_writer_set_base(r->log, of.index, of.term);
+	err = err ?: backup_read_body(r->backup);
+	of.total = r->bytes;
+	of.id = raft_snapshot_id(image_crc, r->crc);
+	return err ?: snapshot_file_finish(r->snapshot, r->log, &of, image_bytes);
+}
+
+/*
+ * Any new group takes its first term from the date, and so passes all earlier terms, also those of
+ * another restore.  The step makes the restore recognizable even if the clock is behind.
+ */
+static void set_hard_state(struct log_writer *log, const struct backup_info *info)
+{
+	/* The kernel also ignores a clock that is far in the future. */
+	u64 date_ms = log->sb.created > RAFT_MAX_DATE ? 0 : log->sb.created / RAFT_NS_PER_MS;
+
+	log->st.term = max_t(u64, info->term, date_ms) + RAFTKO_RESTORE_TERMS;
+	log->st.history = date_ms;
+	log->st.commit = info->last;
+	log->st.incarnation = info->last;
+	log->st.flags = info->flags & BACKUP_STATE_MACHINE ? RAFT_DISK_STATEFUL : 0;
+}
+
+int restore_log(struct backup_reader *backup, struct log_writer *log, int snapshot)
+{
+	const struct backup_info *info = &backup->info;
+	struct restore r = { backup, log, snapshot };
+	int err;
+
+	backup->command = append_command;
+	backup->snapshot = append_snapshot;
+	backup->arg = &r;
+	set_hard_state(log, info);
+	progress_start("reading the backup", PROGRESS_BYTES);
+	err = info->snapshot_index ? read_with_snapshot(&r) : backup_read_body(backup);
+	backup->arg = NULL;
+	return err ?: append_noops(log, info->last, info->term) ?: log_writer_finish(log);
+}

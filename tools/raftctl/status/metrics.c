@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * metrics.c - all groups here as metrics for Prometheus.
+ *
+ * One table says which there are.  Names and labels are an interface: alerts and dashboards
+ * of users have them.  A name that ends in _total is a counter, all others are gauges.
+ */
+#include "status.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum value {
+	VALUE_U32,
+	VALUE_U64,
+	VALUE_MS,		/* u32, told in seconds */
+	VALUE_NS,		/* u64, told in seconds; all ones: never */
+	VALUE_SET,		/* u32, 1 unless it is 0 */
+	VALUE_SET64,
+	VALUE_FLAG,		/* u32, 1 if it has a bit */
+	VALUE_IS,		/* u32, 1 if it is that */
+};
+
+struct metric {
+	const char *name;
+	const char *help;
+	enum value value;
+	size_t offset;
+	uint32_t arg;
+};
+
+#define ST(name, help, value, field) \
+	{ "raft_" name, help, value, offsetof(struct raft_ioc_status, field), 0 }
+#define ST_ARG(name, help, value, field, arg) \
+	{ "raft_" name, help, value, offsetof(struct raft_ioc_status, field), arg }
+#define PEER(name, help, value, field) \
+	{ "raft_peer_" name, help, value, offsetof(struct raft_ioc_peer, field), 0 }
+#define PEER_FLAG(name, help, flag) \
+	{ "raft_peer_" name, help, VALUE_FLAG, offsetof(struct raft_ioc_peer, flags), flag }
+
+static const struct metric group_metrics[] = {
+	ST_ARG("leader", "1 if this node leads.", VALUE_IS, role, RAFT_ROLE_LEADER),
+	ST("leader_node", "Node that leads as far as this one knows, 0 if it knows none.",
+	   VALUE_U32, leader),
+	ST("term", "Current term.", VALUE_U64, term),
+	ST_ARG("member", "1 if this node is a member.", VALUE_FLAG, state, RAFT_STATUS_MEMBER),
+	ST("failed", "1 if this node has stopped after an error.", VALUE_SET, failed),
+	ST("log_first_index", "First entry in the log.", VALUE_U64, first),
+	ST("log_last_index", "Last entry in the log.", VALUE_U64, last),
+	ST("log_durable_index", "Last entry on the disk of this node.", VALUE_U64, durable),
+	ST("entries_committed_total", "Entries that are committed, by their index.", VALUE_U64,
+	   commit),
+	ST("entries_applied_total", "Entries that are applied here, by their index.", VALUE_U64,
+	   applied),
+	ST("log_size_bytes", "Size of the log file.", VALUE_U64, log_size),
+	ST("log_free_bytes", "Room that is left in it.", VALUE_U64, log_room),
+	ST_ARG("log_full", "1 if the log takes no more until there is a snapshot.", VALUE_FLAG,
+	       state, RAFT_STATUS_FULL),
+	ST("log_incomplete", "1 while entries are missing here that no leader has sent yet.",
+	   VALUE_SET64, reach),
+	ST_ARG("log_lost", "1 while this node has lost its log or vote, and is not readmitted.",
+	       VALUE_FLAG, state, RAFT_STATUS_LOST),
+	ST("snapshot_index", "Last entry in the snapshot, 0 if there is none.", VALUE_U64,
+	   snapshot),
+	ST("snapshot_size_bytes", "Size of the snapshot.", VALUE_U64, snapshot_bytes),
+	ST_ARG("snapshot_wanted", "1 while the state machine is asked for a snapshot.",
+	       VALUE_FLAG, snapshot_flags, RAFT_SNAPSHOT_WANTED),
+	ST_ARG("snapshot_damaged", "1 while the snapshot is damaged.", VALUE_FLAG,
+	       snapshot_flags, RAFT_SNAPSHOT_DAMAGED),
+	ST_ARG("snapshot_refused", "1 while the leader's snapshot would erase this node's state.",
+	       VALUE_FLAG, snapshot_flags, RAFT_SNAPSHOT_REFUSED),
+	ST("memory_used_bytes", "Entries that are in memory.", VALUE_U64, memory_used),
+	ST("memory_limit_bytes", "How much of them may be there.", VALUE_U64, memory),
+	ST("proposals_pending", "Proposals of this node that are undecided.", VALUE_U32, pending),
+	ST("sessions_open", "Sessions of clients.", VALUE_U32, sessions),
+	ST("election_timeout_seconds", "Election timeout of this node.", VALUE_MS,
+	   election_timeout_ms),
+	ST("timer_late_max_seconds", "Longest delay in handling a timer since the start.", VALUE_NS,
+	   timer_late_max_ns),
+	ST("timers_late_total", "Timers handled over a tenth of the election timeout late.",
+	   VALUE_U64, timers_late),
+	ST("disk_writes_total", "Writes to the log.", VALUE_U64, disk_writes),
+	ST("disk_written_bytes_total", "Bytes in them.", VALUE_U64, disk_bytes),
+	ST("disk_last_write_seconds", "How long the last write took until it was durable.",
+	   VALUE_NS, disk_last_ns),
+	ST("disk_slowest_write_seconds", "How long the slowest one since the start took.",
+	   VALUE_NS, disk_max_ns),
+	ST("disk_running_write_seconds", "How long the write under way has taken so far.",
+	   VALUE_NS, disk_busy_ns),
+	ST("messages_received_total", "Messages that were taken.", VALUE_U64, msgs_in),
+	ST("messages_sent_total", "Messages that were sent.", VALUE_U64, msgs_out),
+	ST("datagrams_refused_total", "Datagrams that do not belong here.", VALUE_U64, msgs_bad),
+	ST("datagrams_wrong_key_total", "Datagrams that were refused for their key, and copies.",
+	   VALUE_U64, keys_refused),
+	ST("send_errors_total", "Messages that the network layer refused.", VALUE_U64,
+	   send_errors),
+	ST("alarm_node", "Node that the oldest alarm is about, 0 if there is no alarm.", VALUE_U32,
+	   alarm_node),
+	ST("conflicts_total", "Messages that contradict the committed log.", VALUE_U64,
+	   conflicts),
+	ST("duplicate_id_datagrams_total", "Datagrams of another node that has this node's id.",
+	   VALUE_U64, dup_id_seen),
+};
+
+static const struct metric peer_metrics[] = {
+	PEER_FLAG("active", "1 if the leader hears this member.", RAFT_PEER_ACTIVE),
+	PEER("silent_seconds", "Time since the leader last heard this member.", VALUE_NS,
+	     heard_ns),
+	PEER("match_index", "Last entry that is on the disk of this member.", VALUE_U64, match),
+	PEER_FLAG("log_full", "1 if the log of this member takes no more.", RAFT_PEER_FULL),
+	PEER_FLAG("gets_snapshot", "1 while this member gets a snapshot.", RAFT_PEER_SNAPSHOT),
+	PEER("rtt_seconds", "Smoothed round-trip time to this member.", VALUE_NS, rtt_ns),
+	PEER("window_bytes", "Congestion window towards this member.", VALUE_U64, window_bytes),
+	PEER("sent_bytes_total", "Data sent to this member.", VALUE_U64, sent_bytes),
+	PEER("resent_bytes_total", "Data retransmitted to this member.", VALUE_U64, resent_bytes),
+	PEER("snapshot_acked_bytes", "Part of the outgoing snapshot that this member has stored.",
+	     VALUE_U64, snapshot_acked),
+	PEER("snapshot_size_bytes", "Size of the snapshot being sent to this member, or 0.",
+	     VALUE_U64, snapshot_total),
+	PEER("log_size_needed_bytes", "LogSize that this member's snapshot transfer needs, or 0.",
+	     VALUE_U64, log_size_needed),
+};
+
+static const struct metric service_metrics[] = {
+	{ "raft_service_running", "1 if the service of raftctl lead runs on a fit node.",
+	  VALUE_U32, offsetof(struct ctl_service, running), 0 },
+	{ "raft_service_fit", "1 if this node is fit to run the service.",
+	  VALUE_U32, offsetof(struct ctl_service, fit), 0 },
+	{ "raft_service_starts_total", "Starts of the service on this node.",
+	  VALUE_U64, offsetof(struct ctl_service, starts), 0 },
+};
+
+/* All groups of this network namespace. */
+struct groups {
+	struct ctl_snapshot *snap;
+	struct ctl_service *service;
+	unsigned int n;
+};
+
+static void value_print(FILE *out, const struct metric *m, const void *base)
+{
+	const void *field = (const char *)base + m->offset;
+	unsigned long long ns = 0;
+
+	switch (m->value) {
+	case VALUE_U32:
+		fprintf(out, "%" PRIu32 "\n", *(const uint32_t *)field);
+		return;
+	case VALUE_U64:
+		fprintf(out, "%" PRIu64 "\n", *(const uint64_t *)field);
+		return;
+	case VALUE_SET:
+		fprintf(out, "%d\n", !!*(const uint32_t *)field);
+		return;
+	case VALUE_SET64:
+		fprintf(out, "%d\n", !!*(const uint64_t *)field);
+		return;
+	case VALUE_FLAG:
+		fprintf(out, "%d\n", !!(*(const uint32_t *)field & m->arg));
+		return;
+	case VALUE_IS:
+		fprintf(out, "%d\n", *(const uint32_t *)field == m->arg);
+		return;
+	case VALUE_MS:
+		ns = *(const uint32_t *)field * RAFT_NS_PER_MS;
+		break;
+	case VALUE_NS:
+		ns = *(const uint64_t *)field;
+		break;
+	}
+	if (ns == UINT64_MAX)
+		fputs("+Inf\n", out);
+	else
+		fprintf(out, "%llu.%09llu\n", ns / RAFT_NS_PER_S,
+			ns % RAFT_NS_PER_S);
+}
+
+static void head_print(FILE *out, const char *name, const char *help)
+{
+	size_t len = strlen(name);
+	bool total = len > 6 && !strcmp(name + len - 6, "_total");
+
+	fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
+		total ? "counter" : "gauge");
+}
+
+/* Only the leader knows the others. */
+static void peers_print(FILE *out, const struct metric *m, const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+
+	if (snap->st.role != RAFT_ROLE_LEADER)
+		return;
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (p->flags & RAFT_PEER_SELF)
+			continue;
+		fprintf(out, "%s{group=\"%s\",node=\"%u\",peer=\"%u\"} ", m->name, snap->st.name,
+			snap->st.node_id, p->id);
+		value_print(out, m, p);
+	}
+}
+
+static void voters_print(FILE *out, const struct groups *all)
+{
+	static const char * const texts[][2] = {
+		{ "raft_voters", "Voters in the group." },
+		{ "raft_voters_heard", "Voters that the leader hears, itself included." },
+		{ "raft_voters_needed", "Voters that a leader needs to commit." },
+	};
+	const struct ctl_snapshot *snap;
+	struct ctl_majority most;
+	unsigned int i;
+
+	for (i = 0; i < 3; i++) {
+		head_print(out, texts[i][0], texts[i][1]);
+		for (snap = all->snap; snap < all->snap + all->n; snap++) {
+			if (snap->st.role != RAFT_ROLE_LEADER)
+				continue;
+			ctl_majority(snap, &most);
+			fprintf(out, "%s{group=\"%s\",node=\"%u\"} %u\n", texts[i][0],
+				snap->st.name, snap->st.node_id,
+				i == 0 ? most.voters : i == 1 ? most.heard : most.needed);
+		}
+	}
+}
+
+/* The states are the words of raftctl top, such as "other_key" for OTHER KEY. */
+static void states_print(FILE *out, const struct ctl_snapshot *snap)
+{
+	struct ctl_health h;
+	unsigned int i;
+	const char *c;
+
+	for (i = 0; i < snap->st.n_peers; i++) {
+		ctl_health_now(snap, i, &h);
+		if (!strcmp(h.word, "-"))
+			continue;
+		fprintf(out, "raft_member_state{group=\"%s\",node=\"%u\",peer=\"%u\",state=\"",
+			snap->st.name, snap->st.node_id, snap->peers[i].id);
+		for (c = h.word; *c; c++)
+			fputc(*c == ' ' ? '_' : tolower(*c), out);
+		fputs("\"} 1\n", out);
+	}
+}
+
+static void services_print(FILE *out, const struct metric *m, const struct groups *all)
+{
+	unsigned int i;
+
+	head_print(out, m->name, m->help);
+	for (i = 0; i < all->n; i++) {
+		if (!all->service[i].exists)
+			continue;
+		fprintf(out, "%s{group=\"%s\",node=\"%u\"} ", m->name, all->snap[i].st.name,
+			all->snap[i].st.node_id);
+		value_print(out, m, &all->service[i]);
+	}
+}
+
+static void metrics_print(FILE *out, const struct groups *all)
+{
+	const struct ctl_snapshot *snap, *end = all->snap + all->n;
+	const struct metric *m;
+	size_t i;
+
+	head_print(out, "raft_groups", "Groups that run in this network namespace.");
+	fprintf(out, "raft_groups %u\n", all->n);
+	for (i = 0; i < sizeof(group_metrics) / sizeof(*group_metrics); i++) {
+		m = &group_metrics[i];
+		head_print(out, m->name, m->help);
+		for (snap = all->snap; snap < end; snap++) {
+			fprintf(out, "%s{group=\"%s\",node=\"%u\"} ", m->name, snap->st.name,
+				snap->st.node_id);
+			value_print(out, m, &snap->st);
+		}
+	}
+	voters_print(out, all);
+	head_print(out, "raft_member_state", "1 for the state in which this node sees a member.");
+	for (snap = all->snap; snap < end; snap++)
+		states_print(out, snap);
+	for (i = 0; i < sizeof(service_metrics) / sizeof(*service_metrics); i++)
+		services_print(out, &service_metrics[i], all);
+	for (i = 0; i < sizeof(peer_metrics) / sizeof(*peer_metrics); i++) {
+		head_print(out, peer_metrics[i].name, peer_metrics[i].help);
+		for (snap = all->snap; snap < end; snap++)
+			peers_print(out, &peer_metrics[i], snap);
+	}
+}
+
+static int group_add(const char *name, void *arg)
+{
+	struct groups *all = arg;
+	struct ctl_service *services;
+	struct ctl_snapshot *more;
+	int fd, code;
+
+	more = realloc(all->snap, (all->n + 1) * sizeof(*more));
+	all->snap = more ?: all->snap;
+	services = realloc(all->service, (all->n + 1) * sizeof(*services));
+	all->service = services ?: all->service;
+	if (!more || !services) {
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	code = ctl_attach(name, O_RDONLY, &fd);
+	if (code)
+		return code;
+	code = ctl_snapshot(fd, name, &more[all->n]);
+	close(fd);
+	if (code)
+		return code;
+	ctl_service_look(&more[all->n], &services[all->n]);
+	all->n++;
+	return CTL_OK;
+}
+
+/* Whoever reads the file finds the old one or the new one, whole. */
+static int file_write(const char *path, const struct groups *all)
+{
+	char temp[PATH_MAX];
+	FILE *out = NULL;
+	int fd = -1;
+	bool good;
+
+	if (snprintf(temp, sizeof(temp), "%s.XXXXXX", path) >= (int)sizeof(temp))
+		errno = ENAMETOOLONG;
+	else
+		fd = mkostemp(temp, O_CLOEXEC);
+	if (fd >= 0)
+		out = fdopen(fd, "w");
+	if (!out) {
+		ctl_warn("%s: %s", path, strerror(errno));
+		return CTL_FAILED;
+	}
+	metrics_print(out, all);
+	good = !ferror(out) && !fchmod(fd, 0644);
+	good &= !fclose(out);
+	if (good && !rename(temp, path))
+		return CTL_OK;
+	ctl_warn("%s: %s", path, strerror(errno));
+	unlink(temp);
+	return CTL_FAILED;
+}
+
+/* Without the module there are no groups, which is an answer, too. */
+static int ctl_metrics(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "file", required_argument, NULL, 'f' },
+		{ }
+	};
+	const char *file = NULL;
+	struct groups all = { };
+	int c, fd, code = CTL_OK;
+
+	while ((c = getopt_long(argc, argv, "f:", options, NULL)) != -1) {
+		if (c != 'f')
+			return CTL_USAGE;
+		file = optarg;
+	}
+	if (optind < argc)
+		return ctl_usage("unexpected argument \"%s\": metrics covers all groups",
+				 argv[optind]);
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd != -ENOENT && fd != -ENXIO)
+		code = ctl_each_group(group_add, &all);
+	if (fd >= 0)
+		close(fd);
+	if (!code && file)
+		code = file_write(file, &all);
+	else if (!code)
+		metrics_print(stdout, &all);
+	free(all.snap);
+	free(all.service);
+	return code;
+}
+
+const struct ctl_command ctl_metrics_command = {
+	.name = "metrics",
+	.run = ctl_metrics,
+	.args = "[--file FILE]",
+	.help = "print metrics for Prometheus",
+	.options = "--file FILE         into a file, which is replaced atomically\n",
+};

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * showconf.c - a running group as a file.
+ */
+#include "status.h"
+
+#define ALL_SETTINGS	UINT32_MAX
+
+/* In a path of the file '%' means something. */
+static void log_print(const char *path)
+{
+	fputs("Log = ", stdout);
+	for (; *path; path++)
+		printf(*path == '%' ? "%%%%" : "%c", *path);
+	putchar('\n');
+}
+
+/*
+ * The kernel knows no path.  What the group's own file says is likely, and the usual place is
+ * better than no line: with that the group would start without its keys.
+ */
+static void keys_print(const struct raft_ioc_status *st)
+{
+	char words[RAFT_KEYS_WORDS], path[PATH_MAX];
+	struct raft_conf conf;
+	FILE *nowhere;
+
+	if (!st->n_keys || (st->n_keys == 1 && !st->keys[0]))
+		return;
+	raft_conf_init(&conf, st->name);
+	nowhere = fopen("/dev/null", "we");
+	if (nowhere) {
+		if (!raft_conf_path(st->name, path, sizeof(path)))
+			raft_conf_load(&conf, path, 0, nowhere);
+		fclose(nowhere);
+	}
+	printf("Keys = %s # has %s\n", *conf.keys ? conf.keys : RAFT_CONF_DIR "/%g.key",
+	       raft_keys_words(st->keys, st->n_keys, ", ", words));
+}
+
+static void group_print(const struct raft_ioc_status *st)
+{
+	const struct raft_ioc_member *m = &st->listen;
+	char addr[RAFT_ADDR_STRLEN], log[PATH_MAX];
+	struct raft_conf conf;
+
+	raft_conf_from_status(&conf, st);
+	printf("[Group]\nId = 0x%016llx\nNode = %u\nLogSize = %llu\n",
+	       (unsigned long long)conf.group_id, conf.node,
+	       (unsigned long long)conf.log_size);
+	raft_addr_format(m->family, m->addr, m->scope_id, m->port, addr,
+			 sizeof(addr));
+	/* Of a member its [Peer] says it. */
+	if (!(st->state & RAFT_STATUS_MEMBER))
+		printf("Listen = %s\n", addr);
+	if (st->start_flags & RAFT_START_BOOTSTRAP_ALL)
+		puts("Bootstrap = all");
+	keys_print(st);
+	raft_conf_write(stdout, &conf, ALL_SETTINGS);
+	if (ctl_place_now(st, log))
+		log_print(log);
+	else
+		puts("# The path of the log cannot be asked from the kernel.");
+}
+
+/* Skip members that a joint change is removing. */
+static void peers_print(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+	char addr[RAFT_ADDR_STRLEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (p->flags & RAFT_MEMBER_GONE)
+			continue;
+		raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr,
+				 sizeof(addr));
+		printf("\n[Peer]\nId = %u\nAddress = %s\n", p->id, addr);
+		if (p->flags & RAFT_MEMBER_WITNESS)
+			puts("Witness = yes");
+		else if (p->flags & RAFT_MEMBER_LEARNER)
+			puts("Learner = yes");
+	}
+}
+
+static int ctl_showconf(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ }
+	};
+	const char *group = NULL;
+	struct ctl_snapshot snap;
+	int c, code;
+
+	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+		if (c != 'g')
+			return CTL_USAGE;
+		group = optarg;
+	}
+	if (ctl_group_arg(argc, argv, &group))
+		return CTL_USAGE;
+	code = ctl_look(group, &snap);
+	if (code)
+		return code;
+	group_print(&snap.st);
+	peers_print(&snap);
+	return CTL_OK;
+}
+
+const struct ctl_command ctl_showconf_command = {
+	.name = "showconf",
+	.run = ctl_showconf,
+	.args = "[NAME]",
+	.help = "print a running group's configuration as a raft.conf(5)",
+	.options = CTL_GROUP_OPTION,
+};

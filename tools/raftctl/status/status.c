@@ -1,0 +1,476 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * status.c - the state of a group as a page for people.
+ */
+#include "status.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+static void head_print(const struct raft_ioc_status *st)
+{
+	printf("group %s, node %u: ", st->name, st->node_id);
+	if (st->failed) {
+		printf("FAILED (%s%s%s), was ", raft_failed_name(st->failed),
+		       st->error ? ": " : "",
+		       st->error ? strerror(st->error) : "");
+	}
+	printf("%s in term %" PRIu64, raft_role_name(st->role),
+	       (uint64_t)st->term);
+	if (st->role == RAFT_ROLE_LEADER)
+		putchar('\n');
+	else if (st->leader)
+		printf(", leader is node %u\n", st->leader);
+	else
+		printf(", no leader known\n");
+}
+
+static void log_print(const struct raft_ioc_status *st)
+{
+	char room[32], size[32];
+
+	raft_size_format(st->log_room, room, sizeof(room));
+	raft_size_format(st->log_size, size, sizeof(size));
+	printf("  log      ");
+	if (st->last && st->last < st->first)
+		printf("empty after %llu; ", (unsigned long long)st->last);
+	else if (st->last)
+		printf("%llu..%llu, durable %llu, committed %llu, applied %llu; ",
+		       (unsigned long long)st->first,
+		       (unsigned long long)st->last,
+		       (unsigned long long)st->durable,
+		       (unsigned long long)st->commit,
+		       (unsigned long long)st->applied);
+	else
+		printf("empty; ");
+	printf("%s of %s free\n", room, size);
+}
+
+/* Said when some have left it. */
+static void memory_print(const struct raft_ioc_status *st)
+{
+	char used[32], max[32];
+
+	if (st->window <= st->first)
+		return;
+	raft_size_format(st->memory_used, used, sizeof(used));
+	raft_size_format(st->memory, max, sizeof(max));
+	printf("  memory   entries %llu and later, %s of %s; the others on disk only\n",
+	       (unsigned long long)st->window, used, max);
+}
+
+static void snapshot_print(const struct raft_ioc_status *st)
+{
+	char has[32], total[32];
+
+	raft_size_format(st->snapshot_bytes, has, sizeof(has));
+	if (st->snapshot)
+		printf("  snapshot of %llu, %s\n",
+		       (unsigned long long)st->snapshot, has);
+	if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
+		puts("  DAMAGED  the snapshot: it is not used any more; see the kernel log");
+	if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
+		puts("  REFUSED  the leader's empty snapshot: the leader needs a state machine");
+	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
+		puts("  WANTED   a snapshot: waiting for the state machine to take one");
+	if (!st->coming)
+		return;
+	raft_size_format(st->coming_bytes, has, sizeof(has));
+	raft_size_format(st->coming_total, total, sizeof(total));
+	if (st->snapshot_flags & RAFT_SNAPSHOT_TAKING)
+		printf("  taking   a snapshot of %llu, %s so far\n",
+		       (unsigned long long)st->coming, has);
+	else
+		printf("  coming   a snapshot of %llu, %s of %s\n",
+		       (unsigned long long)st->coming, has, total);
+}
+
+/* A log that is full takes nothing more, and one that nobody cuts will be full one day. */
+static void room_print(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	unsigned int i;
+
+	if (st->state & RAFT_STATUS_FULL)
+		printf("  FULL     the log of node %u, this one: %s\n",
+		       st->node_id, ctl_full_remedy(snap, NULL));
+	for (i = 0; i < st->n_peers; i++)
+		if (snap->peers[i].flags & RAFT_PEER_FULL)
+			printf("  FULL     the log of node %u: %s\n",
+			       snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
+	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
+	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
+	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
+	    !(st->member_flags & RAFT_MEMBER_WITNESS))
+		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
+		     "           (RetainEntries only if no node runs a state machine)");
+}
+
+/* Who belongs to it, and what is under way. */
+static void members_print(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+
+	if (st->state & RAFT_STATUS_REMOVED)
+		printf("  REMOVED  node %u is not a member any more; it keeps its log\n",
+		       st->node_id);
+	else if (!(st->state & RAFT_STATUS_MEMBER))
+		puts("  BLANK    not a member yet: raftctl join here, or member add at a member");
+	if (st->state & RAFT_STATUS_LOST)
+		puts(st->last ?
+		     "  LOST     its term and vote: waiting for a leader to admit it" :
+		     "  LOST     its log: waiting for a leader to admit it");
+	else if (st->state & RAFT_STATUS_UNPROVEN)
+		puts("  NEW      its log is new: it waits for the first leader");
+	if (st->reach)
+		printf("  LACKS    entries %llu to %llu, fetched from a leader: cannot lead yet\n",
+		       (unsigned long long)st->last + 1,
+		       (unsigned long long)st->reach);
+	if (st->state & RAFT_STATUS_JOINT)
+		puts("  joint    two configurations are in force, a majority of each is needed");
+	if (st->catching_up && st->round)
+		printf("  joining  node %u catches up, round %u\n",
+		       st->catching_up, st->round);
+	else if (st->catching_up)
+		printf("  joining  several at once, which waits to hear of node %u\n",
+		       st->catching_up);
+	if (st->given_up)
+		printf("  given up node %u: %s (at %llu)\n", st->given_up,
+		       st->given_up_why == RAFT_GIVEN_UP_SLOW ?
+		       "too slow, it did not catch up in ten rounds" :
+		       "silent, nothing reached it for 50 election timeouts",
+		       (unsigned long long)st->given_up_index);
+	if (st->transferring)
+		printf("  transfer to node %u, proposals wait\n",
+		       st->transferring);
+}
+
+static void voters_print(const struct ctl_snapshot *snap)
+{
+	char text[CTL_VOTERS_LEN];
+
+	if (ctl_voters(snap, text, sizeof(text)))
+		printf("  voters   %s\n", text);
+}
+
+static void reads_print(const struct raft_ioc_status *st)
+{
+	char left[32];
+
+	if (st->role != RAFT_ROLE_LEADER)
+		return;
+	raft_duration_format(st->lease_left_ns, left, sizeof(left));
+	printf("  reads    %llu rounds for barriers, %s%s\n",
+	       (unsigned long long)st->read_rounds,
+	       st->lease_left_ns ? "lease for another " : "no lease",
+	       st->lease_left_ns ? left : "");
+}
+
+static void counters_print(const struct raft_ioc_status *st)
+{
+	char election[32], heartbeat[32], late[32], written[32];
+	char last[32], slowest[32];
+
+	raft_duration_format(st->election_timeout_ms * RAFT_NS_PER_MS, election,
+			     sizeof(election));
+	raft_duration_format(st->heartbeat_ms * RAFT_NS_PER_MS, heartbeat,
+			     sizeof(heartbeat));
+	raft_duration_format(st->timer_late_max_ns, late, sizeof(late));
+	raft_size_format(st->disk_bytes, written, sizeof(written));
+	printf("  timers   election %s, heartbeat %s, at most %s late, priority %u%s%s\n",
+	       election, heartbeat, late, st->priority,
+	       st->start_flags & RAFT_START_NO_PREVOTE ? ", no PreVote" : "",
+	       st->start_flags & RAFT_START_NO_CHECK_QUORUM ?
+	       ", no CheckQuorum" : "");
+	printf("  network  %llu messages in, %llu out, %llu refused, %llu not sent\n",
+	       (unsigned long long)st->msgs_in,
+	       (unsigned long long)st->msgs_out,
+	       (unsigned long long)st->msgs_bad,
+	       (unsigned long long)st->send_errors);
+	raft_duration_format(st->disk_last_ns, last, sizeof(last));
+	raft_duration_format(st->disk_max_ns, slowest, sizeof(slowest));
+	printf("  disk     %llu writes, %s; the last took %s, the slowest %s\n",
+	       (unsigned long long)st->disk_writes, written, last, slowest);
+	/* From there on a leader steps down. */
+	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
+		raft_duration_format(st->disk_busy_ns, last, sizeof(last));
+		printf("  STUCK    the disk: a write has not completed after %s\n", last);
+	}
+	if (st->conflicts)
+		printf("  refused  %llu messages that contradict the committed log\n",
+		       (unsigned long long)st->conflicts);
+	if (st->dup_id_seen)
+		printf("  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
+		       st->node_id, (unsigned long long)st->dup_id_seen);
+	if (st->pending)
+		printf("  pending  %u proposals of this node\n", st->pending);
+}
+
+/* Whoever has no key can do all that a member can, as long as none is accepted. */
+static bool keys_plain(const struct raft_ioc_status *st)
+{
+	uint32_t i;
+
+	for (i = 0; i < st->n_keys && i < RAFT_KEYS_MAX; i++)
+		if (!st->keys[i])
+			return true;
+	return !st->n_keys;
+}
+
+/* What is said of refused datagrams their senders may have made up. */
+static void keys_print(const struct raft_ioc_status *st)
+{
+	char words[RAFT_KEYS_WORDS], word[RAFT_KEY_WORD];
+
+	printf("  keys     %s%s\n", raft_keys_words(st->keys, st->n_keys, ", ", words),
+	       keys_plain(st) ? ": not protected" : "");
+	if (!st->keys_refused)
+		return;
+	printf("  refused  %llu datagrams: wrong key",
+	       (unsigned long long)st->keys_refused);
+	if (st->foreign_key)
+		printf("; last unknown key: %s", raft_key_word(st->foreign_key, word));
+	putchar('\n');
+}
+
+/* A group without any has no column for them. */
+static bool has_keys(const struct raft_ioc_status *st)
+{
+	return st->n_keys > 1 || (st->n_keys && st->keys[0]);
+}
+
+/**
+ * ctl_role() - what a member does
+ * @snap: the group
+ * @p: one of @snap->peers
+ *
+ * Return: the role of this node and of the leader, of others the kind.
+ */
+const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
+{
+	const char *kind = ctl_kind(snap, p);
+
+	if (p->id == snap->st.leader)
+		return "leader";
+	if (p->flags & RAFT_PEER_SELF && !strcmp(kind, "voter"))
+		return raft_role_name(snap->st.role);
+	return kind;
+}
+
+/* The table is only as wide as its addresses, roles and indexes need. */
+struct widths {
+	int addr;
+	int role;
+	int index;
+};
+
+static struct widths widths_of(const struct ctl_snapshot *snap)
+{
+	int digits = snprintf(NULL, 0, "%llu", (unsigned long long)snap->st.last + 1);
+	struct widths w = { .index = MAX(digits, (int)strlen("MATCH")) };
+	const struct raft_ioc_peer *p;
+	char addr[RAFT_ADDR_STRLEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
+		w.addr = MAX(w.addr, (int)strlen(addr) + 1);
+		w.role = MAX(w.role, (int)strlen(ctl_role(snap, p)) + 1);
+	}
+	return w;
+}
+
+/*
+ * What the leader knows of a peer.  A follower knows when it heard the leader; that the
+ * others do not speak to it is no trouble.
+ */
+static void peer_print(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+		       struct widths w)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	bool self = p->flags & RAFT_PEER_SELF;
+	char addr[RAFT_ADDR_STRLEN], heard[40], key[RAFT_KEY_WORD] = "-";
+
+	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr,
+			 sizeof(addr));
+	if (self) {
+		strcpy(heard, "this node");
+	} else if (st->leader && st->role != RAFT_ROLE_LEADER && p->id != st->leader) {
+		strcpy(heard, "-");
+	} else if (p->heard_ns == UINT64_MAX) {
+		strcpy(heard, "never");
+	} else {
+		raft_duration_format(p->heard_ns, heard, sizeof(heard) - 4);
+		strcat(heard, " ago");
+		raft_key_word(p->key, key);
+	}
+	if (self)
+		raft_key_word(st->keys[0], key);
+	printf("  %-4u %-*s %-*s", p->id, w.addr, addr, w.role, ctl_role(snap, p));
+	if (has_keys(st))
+		printf(" %-8s", key);
+	if (st->role != RAFT_ROLE_LEADER) {
+		printf(" %s\n", heard);
+		return;
+	}
+	printf(" %-12s %-9s %*llu %*llu %8u %8u\n", heard,
+	       self ? "-" : p->flags & RAFT_PEER_LOST ? "lost log" :
+	       !ctl_heard(snap, p) ? (p->alarm ? "refused" : "silent") :
+	       p->flags & RAFT_PEER_FULL ? "full" :
+	       p->flags & RAFT_PEER_SNAPSHOT ? "snapshot" :
+	       p->flags & RAFT_PEER_REPLICATE ? "replicate" : "probe",
+	       w.index, (unsigned long long)p->match, w.index, (unsigned long long)p->next,
+	       p->inflight, self ? st->priority : p->priority);
+}
+
+/* Safe, but elections are held by the shortest, and leases are as short. */
+static void timeouts_warn(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	const struct raft_ioc_peer *p;
+	char own[32], other[32];
+
+	raft_duration_format(st->election_timeout_ms * RAFT_NS_PER_MS, own,
+			     sizeof(own));
+	for (p = snap->peers; p < snap->peers + st->n_peers; p++) {
+		if (!p->election_timeout_ms ||
+		    p->election_timeout_ms == st->election_timeout_ms)
+			continue;
+		raft_duration_format(p->election_timeout_ms * RAFT_NS_PER_MS,
+				     other, sizeof(other));
+		printf("  WARNING  election timeouts differ: %s here, %s at node %u\n",
+		       own, other, p->id);
+	}
+}
+
+/* The OTHER ID line says more, but scripts may look for this one. */
+static void groups_warn(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+	char addr[RAFT_ADDR_STRLEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (!p->other_group)
+			continue;
+		raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr,
+				 sizeof(addr));
+		printf("  WARNING  node %u, %s, speaks of another group, 0x%016llx: same Id?\n",
+		       p->id, addr, (unsigned long long)p->other_group);
+	}
+}
+
+static void paths_print(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+	char path[CTL_PATH_LEN];
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
+		if (ctl_path(p, path))
+			printf("  path     to node %u: %s\n", p->id, path);
+		if (p->log_size_needed)
+			printf("  WARNING  log too small for node %u: it needs LogSize = %lluM\n",
+			       p->id, (unsigned long long)p->log_size_needed >> 20);
+	}
+}
+
+static void page_print(const struct ctl_snapshot *snap)
+{
+	const char *key = has_keys(&snap->st) ? " KEY     " : "";
+	struct widths w = widths_of(snap);
+	unsigned int i;
+
+	head_print(&snap->st);
+	log_print(&snap->st);
+	memory_print(&snap->st);
+	snapshot_print(&snap->st);
+	room_print(snap);
+	members_print(snap);
+	ctl_causes_print(stdout, snap);
+	voters_print(snap);
+	counters_print(&snap->st);
+	paths_print(snap);
+	keys_print(&snap->st);
+	timeouts_warn(snap);
+	groups_warn(snap);
+	reads_print(&snap->st);
+	if (!snap->st.n_peers)
+		return;
+	printf("  %-4s %-*s %-*s%s ", "NODE", w.addr, "ADDRESS", w.role, "ROLE", key);
+	if (snap->st.role == RAFT_ROLE_LEADER)
+		printf("%-12s %-9s %*s %*s INFLIGHT PRIORITY\n", "HEARD", "STATE", w.index, "MATCH",
+		       w.index, "NEXT");
+	else
+		puts("HEARD");
+	for (i = 0; i < snap->st.n_peers; i++)
+		peer_print(snap, &snap->peers[i], w);
+}
+
+struct status_args {
+	bool json;
+	bool all;		/* nodes */
+	unsigned int printed;
+};
+
+static int group_status(const char *group, void *arg)
+{
+	struct status_args *args = arg;
+	struct ctl_snapshot snap;
+	struct raft_json j;
+	int code = ctl_look(group, &snap);
+
+	if (code)
+		return code;
+	if (args->json) {
+		raft_json_init(&j, stdout);
+		ctl_json_status(&j, &snap);
+	} else {
+		if (args->printed)
+			putchar('\n');
+		page_print(&snap);
+	}
+	args->printed++;
+	return args->all ? ctl_others(&snap, args->json) : CTL_OK;
+}
+
+static int ctl_status(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ "json", no_argument, NULL, 'j' },
+		{ "all", no_argument, NULL, 'a' },
+		{ }
+	};
+	struct status_args args = { };
+	const char *group = NULL;
+	int c, code;
+
+	while ((c = getopt_long(argc, argv, "g:j", options, NULL)) != -1) {
+		if (c == 'g')
+			group = optarg;
+		else if (c == 'j')
+			args.json = true;
+		else if (c == 'a')
+			args.all = true;
+		else
+			return CTL_USAGE;
+	}
+	if (ctl_group_arg(argc, argv, &group))
+		return CTL_USAGE;
+	if (group)
+		return group_status(group, &args);
+	code = ctl_each_group(group_status, &args);
+	if (!code && !args.printed && !args.json)
+		puts("no groups here");
+	return code;
+}
+
+const struct ctl_command ctl_status_command = {
+	.name = "status",
+	.run = ctl_status,
+	.args = "[NAME] [--all] [--json]",
+	.help = "show the state of one group, or of all",
+	.options =
+		CTL_GROUP_OPTION
+		"--all               ask the other nodes, too, by ssh\n"
+		"-j, --json          an object per group and line\n",
+};

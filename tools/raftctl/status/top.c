@@ -1,0 +1,428 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * top.c - a page about the groups here that redraws itself: who leads, who lags.
+ *
+ * Owns the terminal while it runs, and gives it back as it was.  Looks more often than it
+ * draws, because how long a member lags shows only so.  Must never change a group.
+ */
+#include "status.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <termios.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LOOK_NS		(100 * RAFT_NS_PER_MS)
+#define LINE_LEN	256
+
+/* A group, and what the last page said of it. */
+struct group {
+	char name[RAFT_NAME_LEN];
+	int fd;			/* -1: it does not run */
+	struct ctl_watch watch;
+	uint64_t commit;
+	uint64_t drawn;		/* when */
+	double rate;		/* commits a second, below 0: unknown */
+};
+
+struct top {
+	struct group *groups;
+	unsigned int n;
+	uint64_t interval;
+	bool live;		/* redraws itself */
+	bool keys;		/* stdin is a terminal */
+	struct termios termios;	/* as it was */
+	unsigned int cols;
+	unsigned int rows;
+	unsigned int row;	/* lines so far */
+};
+
+enum style {
+	PLAIN,
+	STRONG,
+	BAD,
+};
+
+static volatile sig_atomic_t ended_by;
+
+static void signal_note(int sig)
+{
+	if (sig != SIGWINCH)
+		ended_by = sig;
+}
+
+__attribute__((format(printf, 3, 4)))
+static void put_line(struct top *t, enum style look, const char *fmt, ...)
+{
+	static const char * const codes[] = { "", "\033[1m", "\033[1;31m" };
+	char text[LINE_LEN];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	if (!t->live) {
+		puts(text);
+		return;
+	}
+	/* The last line is for the keys. */
+	if (++t->row >= t->rows)
+		return;
+	if (look == BAD && getenv("NO_COLOR"))
+		look = STRONG;
+	printf("%s%.*s\033[0m\033[K\n", codes[look], (int)t->cols, text);
+}
+
+static void head_put(struct top *t, const struct group *g)
+{
+	const struct raft_ioc_status *st = &g->watch.snap.st;
+	char voters[CTL_VOTERS_LEN] = "no members known", rate[48] = "";
+	char leader[32] = "NO LEADER", disk[32], late[32];
+
+	if (st->leader)
+		snprintf(leader, sizeof(leader), "node %u leads", st->leader);
+	put_line(t, st->leader ? STRONG : BAD, "group %s: %s in term %llu; seen from node %u",
+		 g->name, leader, (unsigned long long)st->term, st->node_id);
+	ctl_quorum(&g->watch.snap, voters, sizeof(voters));
+	if (g->rate >= 0)
+		snprintf(rate, sizeof(rate), ", %.0f commits/s", g->rate);
+	put_line(t, PLAIN, "  commit index %" PRIu64 "%s; %s",
+		 (uint64_t)st->commit, rate, voters);
+	raft_duration_format(st->disk_busy_ns > st->disk_last_ns ? st->disk_busy_ns :
+			     st->disk_last_ns, disk, sizeof(disk));
+	raft_duration_format(st->timer_late_max_ns, late, sizeof(late));
+	put_line(t, PLAIN, "  node %u: disk %s, timers up to %s late, %.0f %% of the log free",
+		 st->node_id, disk, late,
+		 st->log_size ? st->log_room * 100.0 / st->log_size : 0);
+}
+
+static void member_put(struct top *t, const struct group *g, const struct raft_ioc_peer *p,
+		       const struct ctl_health *h)
+{
+	const struct raft_ioc_status *st = &g->watch.snap.st;
+	bool self = p->flags & RAFT_PEER_SELF;
+	char lag[24] = "-", heard[32] = "-", addr[RAFT_ADDR_STRLEN];
+
+	if (st->role == RAFT_ROLE_LEADER)
+		snprintf(lag, sizeof(lag), "%" PRIu64,
+			 (uint64_t)(st->last > p->match ? st->last - p->match : 0));
+	if (self)
+		strcpy(heard, "here");
+	else if (p->heard_ns == UINT64_MAX)
+		strcpy(heard, strcmp(h->word, "-") ? "never" : "-");
+	else if (strcmp(h->word, "-"))
+		raft_duration_format(p->heard_ns, heard, sizeof(heard));
+	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
+	put_line(t, *h->why ? BAD : PLAIN, "  %4u  %-12s %8s %9s  %-13s  %s", p->id,
+		 ctl_role(&g->watch.snap, p), lag, heard, h->word, addr);
+}
+
+/* The remedy comes last, so wrap the sentence instead of cutting it off. */
+static void why_put(struct top *t, uint32_t id, const char *why)
+{
+	char label[24];
+	int indent = snprintf(label, sizeof(label), "  node %u: ", id);
+	int room = (int)t->cols - indent;
+	const char *end;
+
+	while (room > 0 && (int)strlen(why) > room && (end = memrchr(why, ' ', room))) {
+		put_line(t, BAD, "%*s%.*s", indent, label, (int)(end - why), why);
+		why = end + 1;
+		*label = '\0';
+	}
+	put_line(t, BAD, "%*s%s", indent, label, why);
+}
+
+static void members_put(struct top *t, const struct group *g)
+{
+	const struct ctl_snapshot *snap = &g->watch.snap;
+	struct ctl_health health[RAFT_NODES_MAX];
+	char path[CTL_PATH_LEN];
+	unsigned int i;
+
+	put_line(t, PLAIN, "  %4s  %-12s %8s %9s  %-13s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
+		 "STATE", "ADDRESS");
+	for (i = 0; i < snap->st.n_peers; i++) {
+		ctl_health(&g->watch, i, &health[i]);
+		member_put(t, g, &snap->peers[i], &health[i]);
+	}
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (*health[i].why)
+			why_put(t, snap->peers[i].id, health[i].why);
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (ctl_path(&snap->peers[i], path))
+			put_line(t, PLAIN, "  to node %u: %s", snap->peers[i].id, path);
+	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
+		put_line(t, PLAIN,
+			 "  For the health of the other members, run raftctl top on node %u.",
+			 snap->st.leader);
+}
+
+static void group_put(struct top *t, struct group *g, uint64_t now)
+{
+	const struct raft_ioc_status *st = &g->watch.snap.st;
+
+	if (g->fd < 0) {
+		put_line(t, BAD, "group %s does not run here any more", g->name);
+		return;
+	}
+	if (now - g->drawn >= LOOK_NS) {
+		g->rate = !g->drawn || st->commit < g->commit ? -1 :
+			  (double)(st->commit - g->commit) * RAFT_NS_PER_S / (now - g->drawn);
+		g->commit = st->commit;
+		g->drawn = now;
+	}
+	head_put(t, g);
+	if (st->n_peers)
+		members_put(t, g);
+	else
+		put_line(t, BAD,
+			 "  not a member yet: raftctl join here, or member add at a member");
+}
+
+/* One that has stopped may come back: it is tried again each time. */
+static void group_look(struct group *g, uint64_t now)
+{
+	struct ctl_snapshot snap;
+	int ret = 0;
+
+	if (g->fd < 0) {
+		g->fd = raft_ioc_open(O_RDONLY);
+		ret = g->fd < 0 ? g->fd : raft_ioc_attach(g->fd, g->name);
+		memset(&g->watch, 0, sizeof(g->watch));
+		g->drawn = 0;
+	}
+	if (!ret)
+		ret = raft_ioc_status(g->fd, &snap.st, snap.peers);
+	if (!ret) {
+		ctl_watch_look(&g->watch, &snap, now);
+		return;
+	}
+	if (g->fd >= 0)
+		close(g->fd);
+	g->fd = -1;
+}
+
+static void groups_look(struct top *t)
+{
+	unsigned int i;
+
+	for (i = 0; i < t->n; i++)
+		group_look(&t->groups[i], raft_clock_ns());
+}
+
+static void page_put(struct top *t)
+{
+	struct winsize size = { };
+	char clock[16] = "";
+	time_t now = time(NULL);
+	unsigned int i;
+
+	if (t->live) {
+		ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+		t->cols = size.ws_col ? size.ws_col : 80;
+		t->rows = size.ws_row ? size.ws_row : 24;
+		t->row = 0;
+		fputs("\033[H", stdout);
+	}
+	for (i = 0; i < t->n; i++) {
+		if (i)
+			put_line(t, PLAIN, "%s", "");
+		group_put(t, &t->groups[i], raft_clock_ns());
+	}
+	if (!t->live)
+		return;
+	strftime(clock, sizeof(clock), "%H:%M:%S", localtime(&now));
+	printf("\033[J\033[%u;1H%.*s", t->rows, (int)t->cols,
+	       t->row >= t->rows ? "... enlarge the window to see more; q quits" : clock);
+	if (t->row < t->rows && t->cols > 20)
+		fputs("  q quits", stdout);
+}
+
+static void screen_take(struct top *t)
+{
+	struct termios raw;
+
+	t->keys = !tcgetattr(STDIN_FILENO, &t->termios);
+	if (t->keys) {
+		raw = t->termios;
+		raw.c_lflag &= ~(ICANON | ECHO | ISIG);
+		tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
+	}
+	/* Another screen, so that the old text comes back; no cursor. */
+	fputs("\033[?1049h\033[?25l", stdout);
+}
+
+static void screen_give_back(struct top *t)
+{
+	fputs("\033[?25h\033[?1049l", stdout);
+	fflush(stdout);
+	if (t->keys)
+		tcsetattr(STDIN_FILENO, TCSADRAIN, &t->termios);
+}
+
+/* Returns false if it is to end. */
+static bool key_take(struct top *t)
+{
+	char key;
+
+	if (read(STDIN_FILENO, &key, 1) != 1)
+		return false;
+	if (key == CTRL('Z')) {
+		screen_give_back(t);
+		kill(0, SIGTSTP);
+		screen_take(t);
+	}
+	return key != 'q' && key != 'Q' && key != CTRL('C');
+}
+
+/* Until the next look, or a key or another size of the window, which ask for a new page. */
+static bool look_wait(struct top *t, const sigset_t *mask, bool *now)
+{
+	struct timespec wait = { .tv_nsec = LOOK_NS };
+	struct pollfd in = { .fd = t->keys ? STDIN_FILENO : -1, .events = POLLIN };
+	int ret = ppoll(&in, 1, &wait, mask);
+
+	*now = ret;
+	return !ended_by && (ret <= 0 || key_take(t));
+}
+
+static void live_show(struct top *t)
+{
+	static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGWINCH };
+	struct sigaction note = { .sa_handler = signal_note };
+	sigset_t blocked, mask;
+	uint64_t next = 0;
+	bool now = false;
+	unsigned int i;
+
+	sigemptyset(&blocked);
+	for (i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
+		sigaddset(&blocked, signals[i]);
+		sigaction(signals[i], &note, NULL);
+	}
+	sigprocmask(SIG_BLOCK, &blocked, &mask);
+	screen_take(t);
+	do {
+		groups_look(t);
+		if (!now && raft_clock_ns() < next)
+			continue;
+		page_put(t);
+		next = raft_clock_ns() + t->interval;
+	} while (ctl_written() && look_wait(t, &mask, &now));
+	screen_give_back(t);
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+	if (ended_by) {
+		signal(ended_by, SIG_DFL);
+		raise(ended_by);
+	}
+}
+
+/* Lags and rates show after a while only. */
+static void once_show(struct top *t)
+{
+	unsigned int i;
+	uint64_t end;
+
+	groups_look(t);
+	end = raft_clock_ns() + t->interval;
+	for (i = 0; i < t->n; i++) {
+		t->groups[i].commit = t->groups[i].watch.snap.st.commit;
+		t->groups[i].drawn = raft_clock_ns();
+	}
+	while (raft_clock_ns() < end) {
+		usleep(LOOK_NS / 1000);
+		groups_look(t);
+	}
+	page_put(t);
+}
+
+static int group_add(const char *name, void *arg)
+{
+	struct top *t = arg;
+	struct group *g;
+	int code, fd;
+
+	code = ctl_attach(name, O_RDONLY, &fd);
+	if (code)
+		return code;
+	g = realloc(t->groups, (t->n + 1) * sizeof(*g));
+	if (!g) {
+		close(fd);
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	t->groups = g;
+	g += t->n++;
+	memset(g, 0, sizeof(*g));
+	snprintf(g->name, sizeof(g->name), "%s", name);
+	g->fd = fd;
+	g->rate = -1;
+	return CTL_OK;
+}
+
+static int options_read(int argc, char **argv, const char **group, struct top *t)
+{
+	static const struct option options[] = {
+		{ "group", required_argument, NULL, 'g' },
+		{ "interval", required_argument, NULL, 'i' },
+		{ }
+	};
+	uint32_t ms = 1000;
+	int c;
+
+	while ((c = getopt_long(argc, argv, "g:i:", options, NULL)) != -1) {
+		if (c == 'g')
+			*group = optarg;
+		else if (c != 'i' || ctl_ms_parse("--interval", optarg, &ms))
+			return CTL_USAGE;
+	}
+	t->interval = ms * RAFT_NS_PER_MS;
+	return ctl_group_arg(argc, argv, group);
+}
+
+/* Without a terminal that can move the cursor the page is printed once. */
+static int ctl_top(int argc, char **argv)
+{
+	const char *group = NULL, *term = getenv("TERM");
+	struct top t = { };
+	unsigned int i;
+	int code;
+
+	if (options_read(argc, argv, &group, &t))
+		return CTL_USAGE;
+	code = group ? group_add(group, &t) : ctl_each_group(group_add, &t);
+	if (code)
+		return code;
+	if (!t.n) {
+		puts("no groups here");
+		return CTL_OK;
+	}
+	t.live = isatty(STDOUT_FILENO) && term && *term && strcmp(term, "dumb");
+	if (t.live)
+		live_show(&t);
+	else
+		once_show(&t);
+	for (i = 0; i < t.n; i++)
+		if (t.groups[i].fd >= 0)
+			close(t.groups[i].fd);
+	free(t.groups);
+	return CTL_OK;
+}
+
+const struct ctl_command ctl_top_command = {
+	.name = "top",
+	.run = ctl_top,
+	.args = "[NAME] [--interval T]",
+	.help = "watch the health of all members",
+	.options =
+		CTL_GROUP_OPTION
+		"-i, --interval T    between two pages, default 1s\n",
+};
