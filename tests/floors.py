@@ -1,27 +1,35 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""The folders of kmod/ are floors: a file calls and includes only what stands on its own
-floor or below, and of another folder only its public header.  And at most three files may
-need each other.
+"""The folders of the module and of the larger programs are floors: a file calls and includes only
+what stands on its own floor or below, and of another folder only its public header.  And at most
+three files may need each other.
 
-    floors.py DIR      DIR has the objects of the module: build/module-um
+    floors.py SOURCES OBJECTS      floors.py tools/raftctl build/obj/plain
 
-TAP on stdout; with -v each call that goes up."""
+OBJECTS/SOURCES has an object for each C file.  TAP on stdout."""
 
 import collections
+import os
 import pathlib
 import re
 import subprocess
 import sys
 
 # From the top.
-FLOORS = ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
-          "format"]
+FLOORS = {
+    "kmod": ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
+             "format"],
+    "tools/raftctl": ["", "setup", "status", "lead", "log", "group", "disk", "common"],
+}
 CIRCLE = 3
 # Each thing of theirs has a header of its own, for all.
-OPEN = {"lib", "transport", "format"}
+OPEN = {"kmod/lib", "kmod/transport", "kmod/format"}
 # Fault hooks reach into what they break.
 REACHES_IN = {"dev/fault.c"}
+# Tests, and the tracepoints, which all floors call.
+NO_FLOOR = re.compile(r"kmod/(tests/|trace)")
+# Only a build with fault hooks has objects for these.
+OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c")
 # The environment of the pure folders: raft_env.h.
 OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes", "raft_crc32c"}
 # Of a build with fault hooks: tests/mutants.
@@ -30,18 +38,25 @@ OUT_OF_CORE.add("raft_mutant")
 Edges = dict[tuple[str, str], set[str]]
 
 
-def floor_of(name: str) -> int:
-    return FLOORS.index(str(pathlib.PurePath(name).parent).removeprefix("."))
+def folder_of(name: str) -> str:
+    return os.path.dirname(name)
 
 
-def calls(objects: pathlib.Path) -> Edges:
+def files(sources: str, pattern: str) -> list[str]:
+    found = sorted(pathlib.Path(sources).rglob(pattern))
+    return [str(path.relative_to(sources)) for path in found if not NO_FLOOR.match(str(path))]
+
+
+def calls(sources: str, objects: str) -> Edges:
     """(file, file it needs): the symbols."""
     owner: dict[str, str] = {}
     wants: list[tuple[str, str]] = []
-    for path in sorted(objects.glob("**/*.o")):
-        name = str(path.relative_to(objects).with_suffix(""))
-        if name.startswith(("tests/", "trace")):
-            continue
+    for name in files(sources, "*.c"):
+        path = pathlib.Path(objects, sources, name).with_suffix(".o")
+        if not path.exists():
+            if OPTIONAL.match(f"{sources}/{name}"):
+                continue
+            sys.exit(f"floors.py: {path} has not been built")
         out = subprocess.run(["nm", str(path)], check=True, capture_output=True, text=True).stdout
         for line in out.splitlines():
             kind, symbol = line.split()[-2:]
@@ -56,33 +71,36 @@ def calls(objects: pathlib.Path) -> Edges:
     return edges
 
 
-def includes(sources: pathlib.Path) -> Edges:
+def includes(sources: str) -> Edges:
     """(file, header of another folder): itself."""
     edges: Edges = collections.defaultdict(set)
-    for path in sorted(sources.glob("*/*.[ch]")):
-        name = str(path.relative_to(sources))
-        if name.startswith("tests/"):
-            continue
-        for header in re.findall(r'^#include "([a-z]+/\w+\.h)"', path.read_text(), re.M):
-            edges[name, header].add(header)
+    names = files(sources, "*.[ch]")
+    for name in names:
+        text = pathlib.Path(sources, name).read_text()
+        for written in re.findall(r'^#include "(.+/\w+\.h)"', text, re.M):
+            for header in written, os.path.normpath(os.path.join(folder_of(name), written)):
+                if header in names and folder_of(header) != folder_of(name):
+                    edges[name, header].add(header)
     return edges
 
 
-def is_private(name: str) -> bool:
-    path = pathlib.PurePath(name)
-    return str(path.parent) not in OPEN and not path.name.startswith("raft_")
+def is_private(sources: str, header: str) -> bool:
+    path = pathlib.PurePath(sources, header)
+    if sources == "kmod":
+        return str(path.parent) not in OPEN and not path.name.startswith("raft_")
+    return path.stem != path.parent.name
 
 
-def report(words: str, found: Edges) -> int:
-    print(f"{'not ok' if found else 'ok'} - floors: {len(found)} files {words}")
-    if "-v" in sys.argv:
-        for (a, b), symbols in sorted(found.items()):
-            print(f"#   {a} -> {b}: {' '.join(sorted(symbols))}")
+def report(sources: str, words: str, found: Edges) -> int:
+    print(f"{'not ok' if found else 'ok'} - floors of {sources}: {len(found)} files {words}")
+    for (a, b), symbols in sorted(found.items()):
+        print(f"#   {a} -> {b}: {' '.join(sorted(symbols))}")
     return len(found)
 
 
-def going_up(edges: Edges) -> Edges:
-    return {p: s for p, s in edges.items() if floor_of(p[1]) < floor_of(p[0])}
+def going_up(sources: str, edges: Edges) -> Edges:
+    floor = FLOORS[sources].index
+    return {p: s for p, s in edges.items() if floor(folder_of(p[1])) < floor(folder_of(p[0]))}
 
 
 def circles(edges: Edges) -> list[list[str]]:
@@ -116,23 +134,23 @@ def circles(edges: Edges) -> list[list[str]]:
 
 
 def main() -> int:
-    args = [a for a in sys.argv[1:] if a != "-v"]
-    if len(args) != 1:
+    if len(sys.argv) != 3 or sys.argv[1] not in FLOORS:
         sys.exit(__doc__)
-    top = pathlib.Path(__file__).resolve().parents[1]
-    edges = calls(pathlib.Path(args[0]) / "kmod")
-    if not edges:
-        sys.exit(f"floors.py: {args[0]} has no objects of the module")
-    headers = includes(top / "kmod")
-    bad = report("have calls that go up", going_up(edges))
-    bad += report("have includes that go up", going_up(headers))
+    sources, objects = sys.argv[1:]
+    folders = {folder_of(name) for name in files(sources, "*.[ch]")}
+    if strays := folders ^ set(FLOORS[sources]):
+        sys.exit(f"floors.py: FLOORS and the folders of {sources} differ: {sorted(strays)}")
+    edges, headers = calls(sources, objects), includes(sources)
+    bad = report(sources, "have calls that go up", going_up(sources, edges))
+    bad += report(sources, "have includes that go up", going_up(sources, headers))
     bad += report(
-        "include a private header of another folder",
-        {p: s for p, s in headers.items() if is_private(p[1]) and p[0] not in REACHES_IN},
+        sources, "include a private header of another folder",
+        {p: s for p, s in headers.items() if is_private(sources, p[1]) and p[0] not in REACHES_IN},
     )
     large = [c for c in circles(edges) if len(c) > CIRCLE]
     bad += len(large)
-    print(f"{'not ok' if large else 'ok'} - floors: {len(large)} circles of more than {CIRCLE} files")
+    print(f"{'not ok' if large else 'ok'} - floors of {sources}: "
+          f"{len(large)} circles of more than {CIRCLE} files")
     for circle in large:
         print(f"#   {len(circle)}: {' '.join(circle)}")
     return 1 if bad else 0

@@ -56,7 +56,12 @@ build() {
 		[ "$TIER" != long ] || builds_for "$kernel" --faults
 	done
 	[ "$TIER" = quick ] || builds_for oldest
-	suite tests/floors.py build/module-6.1
+	suite tests/floors.py kmod build/module-6.1
+}
+
+floors() {
+	make -s programs
+	suite tests/floors.py tools/raftctl build/obj/plain
 }
 
 # Other architectures differ in the page size and in the sign of char.
