@@ -55,7 +55,7 @@ def main() -> None:
     problems = []
     for assertion, sources, alarm_regex, test_regex in KINDS:
         alarms = found_in(sources, alarm_regex)
-        tested = {alarm for pattern in found_in("tests/module/*/*.sh", test_regex)
+        tested = {alarm for pattern in found_in("tests/module/*/**/*.sh", test_regex)
                   for alarm in singled_out(pattern, alarms)}
         if tested:
             print(f"ok - {assertion}: {len(tested)} of {len(alarms)} alarms have a test")

@@ -3,7 +3,7 @@
 """nodes.py - raft-etcd on three nodes of the module: one store, leases, a write that comes too
 late, snapshots.
 
-    nodes.py TOOLS LEADER    in the lab's network, beside a group "demo"; 78-etcd.sh calls this
+    nodes.py TOOLS LEADER    in the lab's network, beside a group "demo"; clients/etcd.sh calls this
 
 Exits with 1 and says what is wrong.  It cuts links of the lab's network, never others.  How long
 something takes is no part of it."""

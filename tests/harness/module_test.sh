@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../.." || exit 2
 TOP=$PWD TMP=$tmp/t LAB_GUEST=um STOCK_ET=1s RAFT_TOOLS=/none RAFT_KO=/none RAFT_PATIENCE=1
 export TOP TMP LAB_GUEST RAFT_TOOLS RAFT_KO RAFT_PATIENCE
 mkdir "$TMP"
-for file in tests/module/{lib,shared}.sh tests/module/cases/*.sh; do
+for file in tests/module/{lib,shared}.sh tests/module/cases/*/*.sh; do
 	# shellcheck disable=SC1090
 	. "$file"
 	only=(none)	# no test of the files runs
@@ -19,11 +19,11 @@ done
 set +e
 
 # A later function takes the place of the other, and a test is called by its name alone.
-twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/module/cases/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
+twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/module/cases/*/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
 accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
 # cmp tells of a short file on stderr and by its exit code, so its output alone proves nothing.
-captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/{cases,suites}/*.sh | cut -d: -f1,2)
+captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/{cases/*,suites}/*.sh | cut -d: -f1,2)
 accepts "no case judges cmp by its output${captured:+: ${captured//$'\n'/ }}" test -z "$captured"
 
 # --- What is there ------------------------------------------------------------
@@ -154,12 +154,16 @@ rejects "alone: the first one runs on" 'token 7 ran on node 1 for 2 ms' alone
 planned() { local machine; for machine in sim real vm; do tests/module/plan.py "$1" $machine; done | tr ' ' '\n'; }
 # runs_all TIER PATTERN FILE...: the tier has each case that PATTERN finds in the files.
 runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
-accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*
+accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/*
 accepts "plan.py: the quick tier has the case of each mistake" runs_all quick '\(module \Kt_\w+' tests/mutants/*.txt
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
 copy tests/module/plan.py
-stand_in tests/module/cases/new.sh 't_forgotten() { :; }'
+stand_in tests/module/cases/cluster/new.sh 't_forgotten() { :; }'
 rejects "plan.py: a case that no line declares" t_forgotten "$tmp/tree/tests/module/plan.py" full vm
+stand_in tests/module/cases/cluster/new.sh '# machine: qemu'
+rejects "plan.py: a file that names no machine" 'cluster/new.sh needs' "$tmp/tree/tests/module/plan.py" full vm
+mv "$tmp"/tree/tests/module/cases/{cluster/,}new.sh
+rejects "plan.py: a file outside the folders" 'folder of its subject' "$tmp/tree/tests/module/plan.py" full vm
 
 # --- Deliberate mistakes of the module -------------------------------------------
 

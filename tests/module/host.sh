@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # host.sh KERNEL [NAME...] - builds the module and runs its cases (run.sh) on KERNEL: stock,
-# stock-6.12, stock-newest, stock-rt, um or um-debug. A NAME is a function or a file of cases/.
-# TAP on stdout.
+# stock-6.12, stock-newest, stock-rt, um or um-debug. A NAME is a function, or a file or folder of
+# cases/: t_elect, cluster/basics, cluster. TAP on stdout.
 #
 # um boots twice: on simulated time, and on real time for the cases that need it.
 set -eu

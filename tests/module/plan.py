@@ -3,9 +3,14 @@
 """plan.py - prints the cases of the module that run on one kind of machine.
 
     plan.py quick|full|long MACHINE    the cases of a tier
-    plan.py named MACHINE [NAME...]    these functions or files of cases/; default: all
+    plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
 
-MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU)."""
+MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU).
+
+A line in each file of cases says where the full tier runs it:
+
+    # machine: um      User-mode Linux, which is faster, with the module's fault hooks
+    # machine: vm      Debian's kernel, with two CPUs and the production module"""
 
 import os
 import re
@@ -15,35 +20,45 @@ from pathlib import Path
 from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
-# In the full tier these files run in User-mode Linux, which is faster and has the fault hooks.
-# All other files run on Debian's kernel, with two CPUs and the production module.
-UM_FILES = re.compile(r"2[589]-|26-witness|4[067]-|5[56]-|61-|7[26]-")
 # The quick tier boots QEMU only for these, which need two CPUs.
-QUICK_VM = {"20-teardown", "t_jobs", "t_readers_share", "t_hold"}
+QUICK_VM = {"cluster/teardown", "t_jobs", "t_readers_share", "t_hold"}
 # Its only case on real time, unless a deliberate mistake needs another.
 QUICK_REAL = "t_window_live"
 
 
 class Case(NamedTuple):
-    file: str
+    file: str  # FOLDER/NAME
+    machine: str  # um or vm
     declared: str  # t, realtime or long
     name: str
 
     def clock(self) -> str:
         return "sim" if self.declared == "t" else "real"
 
+    def names(self) -> set[str]:
+        return {self.name, self.file, self.file.split("/")[0]}
+
     def among(self, names: set[str]) -> bool:
-        return self.name in names or self.file in names
+        return bool(self.names() & names)
+
+
+def short_name(path: str) -> str:
+    return path.split("cases/")[-1].removesuffix(".sh").rstrip("/")
 
 
 def all_cases() -> list[Case]:
     cases = []
-    for path in sorted(TOP.glob("tests/module/cases/*.sh")):
-        text = path.read_text()
+    for path in sorted(TOP.glob("tests/module/cases/**/*.sh")):
+        file, text = short_name(str(path)), path.read_text()
+        if file.count("/") != 1:
+            sys.exit(f"{file}.sh: move it to the folder of its subject, cases/FOLDER/{path.name}")
         declared = re.findall(r'^(?:\w+=.* )?(t|realtime|long) ".*" (t_\w+)', text, re.M)
         if odd := set(re.findall(r"^(t_\w+)\(\)", text, re.M)) ^ {name for _, name in declared}:
             sys.exit(f'{path.name}: {min(odd)} needs a function and a line t "TITLE" {min(odd)}')
-        cases += [Case(path.stem, *found) for found in declared]
+        machines = re.findall(r"^# machine: (.*)", text, re.M)
+        if machines not in (["um"], ["vm"]):
+            sys.exit(f'{file}.sh needs one line "# machine: um" or "# machine: vm"')
+        cases += [Case(file, machines[0], *found) for found in declared]
     return cases
 
 
@@ -55,13 +70,13 @@ def mutant_finders() -> set[str]:
 
 def edited_files() -> set[str]:
     """The files of cases with uncommitted changes; none outside a git clone."""
-    status = subprocess.run(["git", "status", "--porcelain", "tests/module/cases"], cwd=TOP,
+    status = subprocess.run(["git", "status", "--porcelain", "-u", "tests/module/cases"], cwd=TOP,
                             capture_output=True, text=True, check=False)
-    return set(re.findall(r"([^/]+)\.sh$", status.stdout, re.M))
+    return set(re.findall(r"([^/]+/[^/]+)\.sh$", status.stdout, re.M))
 
 
 def full_machine(case: Case) -> str:
-    return case.clock() if UM_FILES.match(case.file) else "vm"
+    return case.clock() if case.machine == "um" else "vm"
 
 
 def quick(cases: list[Case], machine: str) -> list[Case]:
@@ -89,7 +104,7 @@ def full(cases: list[Case], machine: str) -> list[Case]:
 
 
 def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
-    if unknown := names - {c.name for c in cases} - {c.file for c in cases}:
+    if unknown := names - {name for c in cases for name in c.names()}:
         sys.exit(f"tests/module/cases has no function or file called {', '.join(sorted(unknown))}")
     return [c for c in cases if machine in ("vm", c.clock()) and (not names or c.among(names))
             and (c.declared != "long" or c.name in names or os.environ.get("TEST_LONG"))]
@@ -105,7 +120,7 @@ def main() -> None:
         case ["full" | "long", "sim" | "real" | "vm" as machine]:
             cases = full(cases, machine)
         case ["named", "sim" | "real" | "vm" as machine, *names]:
-            cases = named(cases, machine, {Path(name).stem for name in names})
+            cases = named(cases, machine, {short_name(name) for name in names})
         case _:
             sys.exit(__doc__)
     print(*(case.name for case in cases))

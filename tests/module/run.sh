@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh [FUNC...] - runs in the guest: the tests of cases/*.sh, all in one boot, or the
+# run.sh [FUNC...] - runs in the guest: the tests of cases/*/*.sh, all in one boot, or the
 # named functions.
 # TAP on stdout; host.sh on the host starts it and says where things are.
 set -u
@@ -21,7 +21,7 @@ set +e
 touch "$LAB_EXPECT"
 mkdir -p "$TMP"
 only=("$@")
-mapfile -t files < <(grep -lE "$(IFS='|'; echo "${*:-.}")" "$TOP"/tests/module/cases/*.sh)
+mapfile -t files < <(grep -lE "$(IFS='|'; echo "${*:-.}")" "$TOP"/tests/module/cases/*/*.sh)
 # Each file has a shell of its own. All of them in one make it ten times as large, and that
 # doubles the cost of each fork under User-mode Linux.
 for cases in "${files[@]}"; do

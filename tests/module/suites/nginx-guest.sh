@@ -10,8 +10,8 @@ export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 only=(none)		# no test of this file runs, but example is needed
-# shellcheck source=tests/module/cases/29-guide.sh
-. "$TOP/tests/module/cases/29-guide.sh"
+# shellcheck source=tests/module/cases/raftctl/guide.sh
+. "$TOP/tests/module/cases/raftctl/guide.sh"
 only=()
 set +e
 touch "$LAB_EXPECT"

@@ -339,7 +339,7 @@ static void seed(struct run *r, const struct scn_dir *d)
 
 static void slip(struct run *r, const struct scn_dir *d)
 {
-	skip(r, "%s: on the module, the cases of 46-history.sh make these mistakes", d->text);
+	skip(r, "%s: on the module, the cases of members/history.sh make these mistakes", d->text);
 }
 
 static void behind(struct run *r, const struct scn_dir *d)

@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# etcd.sh - raft-etcd on the module. tests/etcd/nodes.py is its clients.
+# machine: vm
+
+t_etcd() {
+	cluster demo 3 -s 1M SnapshotAt=20
+	ns 4 /usr/bin/python3 -B "$TOP/tests/etcd/nodes.py" "$RAFT_TOOLS" "$leader"
+}
+t "raft-etcd: one store, leases, a late write, snapshots" t_etcd 4
+
+# A later boot numbers its proposals anew, and the daemon must still recognize its own writes.
+t_etcd_boot() {
+	boot_behind
+	ns 3 "$RAFT_TOOLS/raft-etcd" 2>"$TMP/daemon" &
+	until_true grep -q serves "$TMP/daemon" || fail "it does not start: $(cat "$TMP/daemon")"
+	raft_up g 1 2
+	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
+	later 1000
+	until_true ns 3 curl -sf -d '{"key":"key1"}' http://127.0.0.1:2379/v3/kv/put || fail "no write is answered: $(cat "$TMP/daemon")"
+}
+t "raft-etcd: keeps serving when its node continues as a later boot" t_etcd_boot
+
+t_etcd_refused() {
+	refused 1 "no group is named" ns 1 "$RAFT_TOOLS/raft-etcd"
+	cluster demo 1 RetainEntries=100
+	refused 1 "RetainEntries or RetainBytes" ns 1 "$RAFT_TOOLS/raft-etcd"
+	refused 1 "no such group" ns 1 "$RAFT_TOOLS/raft-etcd" --group other
+}
+t "raft-etcd: a group that it cannot use is refused" t_etcd_refused 1
+
+t_etcd_wait() {
+	ns 1 "$RAFT_TOOLS/raft-etcd" --group demo --wait 2>"$TMP/daemon" &
+	until_true grep -q waiting "$TMP/daemon" || fail "it does not wait: $(cat "$TMP/daemon")"
+	sleep 3
+	cluster demo 1
+	until_true grep -q serves "$TMP/daemon" || fail "it does not start: $(cat "$TMP/daemon")"
+	is "$(grep -c waiting "$TMP/daemon")" 1 "messages while the group was down"
+	raft_down demo 1
+	until_true grep -q "demo was stopped" "$TMP/daemon" || fail "it gives no reason: $(cat "$TMP/daemon")"
+}
+t "raft-etcd: --wait waits for the group with one message" t_etcd_wait 1

@@ -1,0 +1,89 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
+# examples.sh - the programs in examples/ do what Documentation/use/state-machine.rst says.
+# machine: um
+
+counter() {
+	local i lags session
+	cluster demo 3 -s 1M SnapshotAt=5
+	for i in 1 2 3; do counter_at $i; done
+	is "$(total 1 5)" 5 "the total at node 1"
+	is "$(total 2 -7)" -2 "the total at node 2"
+	is "$(total 3 five)" "not a number, or too large" "the result of a word"
+	is "$(total 3 9223372036854775807)" 9223372036854775805 "the largest number"
+	is "$(total 1 3)" "not a number, or too large" "the result of an overflow"
+	is "$(total 1 -9223372036854775805)" 0 "the total after it"
+
+	session=$(ctl 1 session)
+	is "$(ctl 1 propose --result --session "$session" --serial 1 0)" 0 "the total in a session"
+
+	# The log asks for snapshots, and each node gives its own.
+	ones 400
+	for i in 1 2 3; do until_true has_snapshot $i 0 || fail "node $i has no snapshot: $(cat "$TMP/counter.$i")"; done
+	[ "$(raft_get demo 1 first)" -le "$(raft_get demo 1 snapshot)" ] || fail "no entries are kept for members that lag"
+	is "$(total 2 1)" 401 "the total after a snapshot"
+
+	# A restarted program has the same state.
+	kill "${counters[1]}"
+	wait "${counters[1]}" || :
+	total 2 1 >/dev/null
+	counter_at 1
+	is "$(total 1 1)" 403 "the total of a program that was restarted"
+
+	# A node that lags gets the leader's snapshot.
+	lags=$((leader % 3 + 1))
+	raft_down demo $lags
+	wait "${counters[lags]}" && fail "the program at node $lags does not tell that the group stopped"
+	# shellcheck disable=SC2046
+	leader=$(raft_wait_leader demo $(others 3 $lags))
+	i=$(raft_get demo "$leader" applied)
+	until has_snapshot "$leader" "$i"; do ones 100; done
+	raft_up demo $lags
+	counter_at $lags
+	is "$(ctl $lags propose --result --session "$session" --serial 1 0)" 0 "the result of a retry, which only a snapshot has"
+	i=$(total "$leader" 0)
+	[ "$i" -gt 500 ] || fail "the total after $i"
+	is "$(total $lags 1)" $((i + 1)) "the total at the node that lagged"
+	kill "${counters[@]}"
+}
+
+t_total_c() { program=("$RAFT_TOOLS/example-total"); counter; }
+t "examples/total.c: results, retries, restart, snapshots" t_total_c
+
+t_total_py() { use_python_package; program=("$TOP/examples/total.py"); counter; }
+t "examples/total.py: the same" t_total_py
+
+t_total_ioctl() { program=("$RAFT_TOOLS/example-total_ioctl"); counter; }
+t "examples/total_ioctl.c: the same" t_total_ioctl
+
+t_total_refused() {
+	local example
+	cluster demo 1 RetainEntries=10
+	ones 200
+	until_true has_snapshot 1 0 || fail "the kernel takes no snapshot"
+	for example in total{,_ioctl}; do refused 1 RetainEntries ns 1 "$RAFT_TOOLS/example-$example"; done
+	ctl 1 set -g demo RetainEntries=0
+	for example in total{,_ioctl}; do refused 1 "is empty" ns 1 "$RAFT_TOOLS/example-$example"; done
+}
+t "the examples never continue from the kernel's empty snapshot" t_total_refused 1
+
+kv() { echo "${*:2}" | socat -t 60 - "UNIX-CONNECT:$TMP/kv.$1"; }
+
+t_kv() {
+	local i session
+	use_python_package
+	cluster demo 3
+	for i in 1 2; do
+		ns $i "$TOP/examples/kv.py" "$TMP/kv.$i" &
+		until_true test -S "$TMP/kv.$i" || fail "server $i does not start"
+	done
+	session=$(kv 1 session)
+	is "$(kv 1 put "${session#ok }" 1 colour dark red)" "ok " "the first put"
+	is "$(kv 2 get colour)" "ok dark red" "a read at another node"
+	for i in 1 2; do is "$(kv $i put "${session#ok }" 2 colour blue)" "ok dark red" "the same put at node $i"; done
+	[[ $(kv 1 put x) = error* ]] || fail "a malformed request gets no error"
+	pull 2
+	[[ $(kv 2 get colour) = error* ]] || fail "a node that is cut off answers a read"
+}
+t "examples/kv.py: sessions and linearizable reads" t_kv

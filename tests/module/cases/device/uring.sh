@@ -1,0 +1,121 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# uring.sh - writes and reads by io_uring, with liburing.
+# machine: vm
+
+# uring_submit I PREFIX COUNT BYTES [cancel|close]: returns when all are submitted, by process $writer.
+uring_submit() {
+	: >"$TMP/uring.err"
+	nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/module-uring" write "${@:2}" >"$TMP/uring" 2>"$TMP/uring.err" &
+	writer=$!
+	until_true grep -q submitted "$TMP/uring.err" || fail "the submission waits: $(cat "$TMP/uring.err")"
+}
+
+# uring_ends PATTERN: the results, as in "3 ok 1 ENOSPC".
+uring_ends() {
+	local results
+	wait "$writer" || fail "$(cat "$TMP/uring.err")"
+	results=$(uniq -c "$TMP/uring" | xargs)
+	[[ $results =~ ^$1$ ]] || fail "the results are '$results', not '$1'"
+}
+
+# More writes than the core accepts, so that most of them wait for room.
+t_uring() {
+	local follower
+	cluster g 3 ProposeTimeout=600s MaxUncommitted=256K
+	follower=$((leader % 3 + 1))
+	pull $follower
+	uring_submit $follower small 3000 16 close
+	shows $follower pending 896
+	is "$(<"$TMP/uring")" "" "results without a quorum"
+	mend $follower
+	uring_ends "3000 ok"
+	uring_submit "$leader" large 20 50000
+	uring_ends "20 ok"
+	short_log g 1 2 3
+	once 3000 small
+	once 20 large
+}
+t "io_uring: writes wait for room in order, without threads" t_uring
+
+t_uring_timeout() {
+	cluster g 3 ProposeTimeout=3s
+	pull 1
+	uring_submit 1 late 1100 16
+	uring_ends "[0-9]+ ETIMEDOUT [0-9]+ EAGAIN"
+	mv "$TMP/uring" "$TMP/late"
+	# The core still has those proposals, so now the core itself refuses.
+	ctl 1 set -g g ProposeTimeout=600s
+	uring_submit 1 next 300 16
+	shows 1 pending 1024
+	mend 1
+	uring_ends "300 ok"
+	short_log g 1 2 3
+	once "$(grep -c ETIMEDOUT "$TMP/late")" late
+	once 300 next
+}
+t "io_uring: a timeout tells which writes may still be committed" t_uring_timeout
+
+module_users_are() { [ "$(</sys/module/raft/refcnt)" -le "$1" ]; }
+
+t_uring_cancel() {
+	local users
+	cluster g 3 ProposeTimeout=600s
+	users=$(</sys/module/raft/refcnt)
+	pull 1
+	uring_submit 1 killed 2000 16
+	shows 1 pending 896
+	kill -KILL "$writer"
+	until_true module_users_are "$users" || fail "the writes of a killed process keep its file open"
+	uring_submit 1 cancelled 2000 16 cancel
+	uring_ends "2000 ECANCELED"
+	mend 1
+	echo last | propose g 1 -q
+	short_log g 1 2 3
+	once 896 killed
+	! grep -q cancelled-129 "$TMP/log" || fail "a write that was cancelled in the queue is applied"
+
+	pull 1
+	uring_submit 1 stopped 258 "$LARGE"
+	ctl 1 down g --no-transfer
+	uring_ends "256 ECANCELED 2 EAGAIN"
+}
+t "io_uring: cancellation, a killed writer, the queue's limit, a stop" t_uring_cancel
+
+t_uring_full() {
+	cluster g 1 -s 1M
+	uring_submit 1 full 40 50000
+	uring_ends "1[0-9] ok [0-9]+ ENOSPC"
+	short_log g 1
+	once "$(grep -c ok "$TMP/uring")" full
+	ctl 1 set -g g RetainEntries=2
+	uring_submit 1 cut 40 50000
+	uring_ends "40 ok"
+	uring_submit 1 huge 2 "$LARGE"
+	uring_ends "2 ENOSPC"
+}
+t "io_uring: a full log refuses writes, unless the kernel compacts it" t_uring_full 1
+
+t_uring_boot() {
+	boot_behind
+	ctl 3 set -g g ProposeTimeout=600s
+	uring_submit 3 early 900 16
+	raft_up g 1 2
+	klog_gets 'goes on as boot'
+	later 1000
+	uring_ends "896 ETIMEDOUT 4 ok"
+}
+t "io_uring: a later boot does not take its serials for those of older writes" t_uring_boot
+
+t_uring_read() {
+	window_cluster 1
+	window_text old 1000 | propose g 1 -q --batch 50
+	until_true window_moved 1 || fail "the entries stay in memory"
+	ns 1 "$RAFT_TOOLS/module-uring" read 1001 >"$TMP/read" &
+	until_true grep -q '^990 ' "$TMP/read" || fail "entries on the disk are not read"
+	echo new | propose g 1 -q
+	all_succeed $!
+	{ window_text old 1000; echo new; } | cmp - "$TMP/read"
+}
+t "io_uring: reads of entries on the disk, and of new ones" t_uring_read 1

@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# record.sh - a recording of the real module: raftctl record.
+# machine: um
+
+t_record() {
+	local pid i
+	cluster g 3 -s 1M
+	(exec nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") >"$TMP/recorded" 2>&1 &
+	pid=$!
+	for i in 1 2 3; do
+		until_true grep -qE "node $i is (leader|follower), term" "$TMP/run.html" || fail "the recording has no node $i"
+	done
+	ctl 1 propose -g g x >/dev/null
+	until_true grep -qE 'send [0-9] -> [0-9] append term .* entries 1 ' "$TMP/run.html" || fail "... nor the entry"
+	kill $pid
+	wait $pid || fail "record exits with $?: $(cat "$TMP/recorded")"
+	grep -qE '[0-9]+ events, 3 nodes$' "$TMP/recorded" || fail "it says: $(cat "$TMP/recorded")"
+	[ -z "$(ls /sys/kernel/tracing/instances)" ] || fail "tracefs is not as it was"
+}
+t "record has all nodes of this kernel, and leaves tracefs as it was" t_record
+
+t_record_killed() {
+	local pid dir
+	cluster g 1 -s 1M
+	(exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
+	pid=$!
+	dir=/sys/kernel/tracing/instances/raftctl-$pid
+	until_true grep -qs 'node 1 is leader' "$TMP/run.html" || fail "nothing is recorded"
+	kill -KILL $pid
+	wait $pid || :
+	is "$(cat "$dir/tracing_on")" 0 "tracing_on"
+	[ "$(cat "$dir/buffer_size_kb")" -lt 100 ] || fail "$(cat "$dir/buffer_size_kb") KiB stay"
+}
+t "a recording that is killed traces no more, and frees its buffer" t_record_killed 1

@@ -1,0 +1,175 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
+# guide.sh - the examples in README.md and the manual do what they say.
+# machine: um
+
+# example FILE SECTION N: the Nth example in that section of a document, for the lab's addresses.
+example() {
+	awk -v section="$2" -v n="$3" '
+		$0 == section { there = NR }
+		there && NR > there + 1 && /^[=-]+$/ { exit }
+		there && /^    / { if (!inside) k++; inside = 1; if (k == n) print substr($0, 5); next }
+		/./ { inside = 0 }' "$TOP/$1" | sed 's/192\.0\.2\./10.77.0./g' | grep . || fail "$1 has no example $3 in $2"
+}
+# guide I PAGE SECTION N: runs an example from Documentation/operate on node I.
+guide() {
+	example "Documentation/operate/$2.rst" "$3" "$4" >"$TMP/guide"
+	# shellcheck disable=SC2016 # that shell knows $RAFT_TOOLS
+	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH ns "$1" bash -euc '. ./guide')
+}
+
+# transcript PAGE SECTION N: runs the "nodeI# " lines, with the token of create on stdin. They must
+# print the log and the results that the page shows.
+transcript() {
+	local i command
+	example "$@" >"$TMP/shown"
+	grep -q node1 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' >>/etc/hosts
+	touch "$TMP/token"
+	while read -r i command; do
+		on_machine "$i" "exec <$TMP/token; $command" >"$TMP/out" || fail "node $i: $command"
+		if grep -q raft1- "$TMP/out"; then tee "$TMP/token"; else cat; fi <"$TMP/out"
+	done < <(sed -nE 's/^node([0-9])# /\1 /p' "$TMP/shown") >"$TMP/printed"
+	is "$(grep '^set ' "$TMP/printed")" "$(grep '^set ' "$TMP/shown")" "the log in $2"
+	is "$(grep -E '^(Created|Joined|Removed) ' "$TMP/shown" | grep -vxFf "$TMP/printed")" "" "not printed in $2"
+}
+
+t_readme() {
+	transcript README.md "## Run it on three machines" 2
+	transcript README.md "$(head -1 "$TOP/README.md")" 1
+}
+t "README: a cluster on three machines" t_readme
+
+t_quick_start() {
+	local page=Documentation/quick-start.rst members=Documentation/operate/membership.rst
+	transcript $page "Start the cluster" 1
+	transcript $page "Write and read" 1
+	transcript $page "Stop the leader" 1
+
+	transcript $members "Add a node" 1
+	raft_down demo 3
+	transcript $members "Replace a dead machine" 1
+	transcript $members "Remove a node" 1
+	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 5 voter" "the members"
+}
+t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
+
+t_man_example() {
+	sed -n 's/^Keys.*/LogSize = 1M/; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
+		"$TOP/tools/raftctl/raft.conf.5" >"$TMP/demo.conf"
+	sed -n '/^for i in 1 2 3/,/^\.Ed/{/^\.Ed/!p}' "$TOP/tools/raftctl/raftctl.8" >"$TMP/example"
+	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -eu ./example >/dev/null)
+	raft_level demo 1 2 3
+	is "$(raft_log demo 1)" "set x = 1" "the log"
+}
+t "raftctl(8): a cluster on one machine" t_man_example
+
+t_guide_restore() {
+	local i page=Documentation/operate/backup.rst
+	cd "$TMP" || exit
+	program=("$RAFT_TOOLS/example-total")
+	cluster demo 3 -s 1M SnapshotAt=5
+	ones 30
+	counter_at 2
+	until_true has_snapshot 2 0 || fail "node 2 has no snapshot: $(cat "$TMP/counter.2")"
+	kill "${counters[2]}"
+	ones 20
+	transcript $page "Take a backup" 1
+	diff <(grep -v '^node' shown | tr -d 0-9.) <(tr -d 0-9. <printed)
+	raft_down demo 1 2 3
+
+	transcript $page Restore 1
+	for i in 1 2 3; do
+		counter_at $i
+		is "$(total $i 1)" $((50 + i)) "the total at node $i"
+	done
+}
+t "the manual: a backup is restored into a new group" t_guide_restore
+
+t_guide_full_log() {
+	local i
+	cluster demo 3 -s 4M
+	seq -f %050000g 100 >"$TMP/big"
+	refused 1 'log is full' propose demo "$leader" -q <"$TMP/big"
+	for i in 1 2 3; do ctl "$i" set demo RetainEntries=10000; done
+	head -n 1 "$TMP/big" | propose demo "$leader" -q
+
+	sed -i 's/^LogSize.*/LogSize = 8M\nRetainEntries = 10000/' "$RAFT_DIR/demo.conf"
+	ctl 1 propose -g demo -q kept
+	for i in 1 2 3; do
+		raft_down demo $i
+		rm "$RAFT_DIR/demo.$i".*
+		raft_up demo $i
+		raft_level demo 1 2 3
+		is "$(raft_get demo $i log_size)" $((8 << 20)) "the size of log $i"
+	done
+	is "$(raft_log demo 1 | tail -n 1)" kept "the last command"
+}
+t "the manual: retention frees a full log, and the logs are enlarged one by one" t_guide_full_log
+
+t_guide_saved_snapshot() {
+	local total
+	program=("$RAFT_TOOLS/example-total")
+	cluster demo 1 -s 1M SnapshotAt=5
+	ones 5
+	counter_at 1
+	until_true has_snapshot 1 0 || fail "node 1 has no snapshot: $(cat "$TMP/counter.1")"
+	ctl 1 snapshot demo --save "$TMP/backup"
+	total=$(tr '\0' '\n' <"$TMP/backup" | tail -n 1)
+	[ "$total" -gt 0 ] || fail "the copy is '$total'"
+	on_machine 2 "raftctl create demo"
+	guide 2 ../releases "Rolling upgrade" 2
+	counter_at 2
+	is "$(total 2 0)" "$total" "the total after the restore"
+}
+t "the manual: a copy from snapshot --save is restored" t_guide_saved_snapshot 2
+
+# Keys are switched on, then changed: each node syncs after each step, as the guide has it. All
+# nodes share /etc/raft here, so nothing has to be copied.
+guide_step() {
+	local i
+	guide "$leader" security "Key rotation" "$1"
+	for i in $2; do guide "$i" security "Key rotation" 2; done
+}
+all_new() { [ "$(ctl "$leader" show demo | grep -c "^  peer:.* key=$(ctl "$leader" show demo keys | cut -d' ' -f1)\$")" = 3 ]; }
+t_guide_keys() {
+	local others id i conf=/etc/raft/demo.conf
+	mkdir -p /etc/raft /var/lib/raft
+	RAFT_ET=2s cluster demo 3
+	others=$(others 3 "$leader")
+	sed 's|^\[Group\]|&\nKeys = /etc/raft/demo.key|' "$RAFT_DIR/demo.conf" >$conf
+	example Documentation/operate/security.rst "Key rotation" 1 | sed 's/^cp demo.key old .*: //' >"$TMP/enable"
+	(cd "$TMP" && PATH=$RAFT_TOOLS:$PATH bash -euc '. ./enable')
+	for i in 1 2 3; do guide $i security "Key rotation" 2; done
+	guide_step 3 "$others $leader"
+	until_true all_new || fail "not all send with the key: $(ctl "$leader" status demo)"
+	id=$(ctl 1 show demo keys)
+	for i in $others; do ctl "$i" read demo >/dev/null; done
+	guide_step 4 "$leader $others"
+	is "$id" "$(ctl 2 show demo keys) none" "keys before the last step"
+
+	guide_step 1 "1 2 3"
+	guide_step 3 "$others $leader"
+	until_true all_new || fail "not all send with the new key: $(ctl "$leader" status demo)"
+	for i in $others; do ctl "$i" read demo >/dev/null; done
+	guide_step 4 "$leader $others"
+	isnt "$(ctl 3 show demo keys)" "${id% none}" "the key after the change"
+	ctl 1 propose -g demo sealed >/dev/null
+	same_logs demo 1 2 3
+	rm /etc/raft/demo.*
+}
+t "the manual: keys are switched on and changed" t_guide_keys
+
+# Members pass the filter, and nobody else does.
+t_guide_filter() {
+	local i
+	RAFT_ET=2s cluster demo 3
+	for i in 1 2 3; do guide $i security Firewall 1; done
+	ctl "$leader" transfer demo >/dev/null
+	ctl 1 propose -g demo filtered >/dev/null
+	mkdir "$TMP/4"
+	printf '[Group]\nNode = 4\nListen = 10.77.0.4:7000\nLogSize = 1M\nLog = %s\n' "$RAFT_DIR/%g.%n.log" >"$TMP/4/demo.conf"
+	refused 5 . ctl 4 join "$TMP/4/demo.conf" 10.77.0.1:7000 --timeout 3s
+	guide 1 security Firewall 2
+}
+t "the manual: a packet filter that lets in members only" t_guide_filter 4

@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# slips.sh - an operator's slips with create, join and backup lose no data and show no token.
+# machine: um
+
+first_node() { on_machine 1 "raftctl create g --log-size 1M" >"$TMP/token"; }
+join_as() { on_machine 2 "raftctl join $1 10.77.0.1 --token-file $TMP/token ${*:2}"; }
+
+t_slip_name() {
+	first_node
+	join_as typo --learner
+	ctl 2 down typo
+	refused 1 'already node 2 .*/typo.conf' join_as g
+	is "$(find "$TMP/node2" -name 'g.*')" "" "files of the second name"
+	rm "$TMP"/node2/*/typo.*
+	join_as g
+}
+t "a machine cannot be the same node under two names" t_slip_name 2
+
+t_slip_log() {
+	first_node
+	join_as g --learner --node 5 --log /var/lib/raft/first.log
+	ctl 2 down g
+	refused 2 'Log differs' join_as g --log /var/lib/raft/second.log
+	refused 2 'Node differs' join_as g --node 6
+	join_as g --learner --node 5 --log /var/lib/raft/first.log
+}
+t "a repeated join cannot give its node a second log or id" t_slip_log 2
+
+t_slip_draft() {
+	local etc=$TMP/node1/etc
+	first_node
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose one)"
+	ctl 1 down g
+	sed 's/^Id = .*/Id = 7/' "$etc/g.conf" >"$etc/g.creating"
+	mv "$etc/g.conf" "$TMP/node1/lib/g.log" "$TMP"
+	refused 1 'g.snap.0 already exists' first_node
+	# The snapshot of the interrupted attempt itself is discarded.
+	mv "$TMP/g.conf" "$etc/g.creating"
+	first_node
+	mv "$etc"/g.{conf,creating}
+	refused 1 'run raftctl backup first' first_node
+}
+t "the cleanup of an interrupted create spares another group's snapshots" t_slip_draft 1
+
+t_slip_suspend() {
+	first_node
+	# A shell does the same to the terminal at Ctrl-Z and fg.
+	cat >"$TMP/suspend" <<-'EOF'
+		raftctl join g 10.77.0.1 </dev/tty &
+		until stty | grep -qw -- -echo; do sleep 0.1; done
+		kill -STOP $!; stty echo; kill -CONT $!
+		sleep 1; touch "$TMP/resumed"
+		wait
+	EOF
+	on_machine 2 "{ until [ -e $TMP/resumed ]; do sleep 1; done; tail -n 1 $TMP/token; sleep 10; } |
+		script -qec 'bash $TMP/suspend' /dev/null" >"$TMP/screen"
+	grep Joined "$TMP/screen" || fail "$(<"$TMP/screen")"
+	! grep -q raft1- "$TMP/screen" || fail "the token is on the screen"
+}
+t "the token stays hidden after the prompt was suspended" t_slip_suspend 2
+
+t_slip_stderr() {
+	first_node
+	ctl 1 backup g - >"$TMP/backup" 2>&1
+	"$RAFT_TOOLS/raftdump" --check "$TMP/backup"
+}
+t "a backup is valid although stderr goes to the same file" t_slip_stderr 1
