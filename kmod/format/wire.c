@@ -32,46 +32,6 @@
 
 #define CRC_SEED	0xffffffffU
 
-/* A lower-case word for @e, never NULL. */
-const char *raft_wire_error_name(enum raft_wire_error e)
-{
-	switch (e) {
-	case RAFT_WIRE_OK:
-		return "ok";
-	case RAFT_WIRE_SHORT:
-		return "short";
-	case RAFT_WIRE_MAGIC_BAD:
-		return "magic";
-	case RAFT_WIRE_VERSION:
-		return "version";
-	case RAFT_WIRE_CRC:
-		return "checksum";
-	case RAFT_WIRE_TYPE:
-		return "type";
-	case RAFT_WIRE_GROUP:
-		return "group";
-	case RAFT_WIRE_NODE:
-		return "node";
-	case RAFT_WIRE_LENGTH:
-		return "length";
-	case RAFT_WIRE_LIMIT:
-		return "limit";
-	case RAFT_WIRE_FIELD:
-		return "field";
-	case RAFT_WIRE_PLAIN:
-		return "plain";
-	case RAFT_WIRE_KEY:
-		return "key";
-	case RAFT_WIRE_TAG:
-		return "tag";
-	case RAFT_WIRE_COPY:
-		return "copy";
-	case RAFT_WIRE_ERRORS:
-		break;
-	}
-	return "unknown";
-}
-
 size_t raft_wire_header_bytes(u32 n_entries)
 {
 	return sizeof(struct raft_wire_header) +

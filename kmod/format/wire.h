@@ -174,7 +174,6 @@ struct raft_wire_command {
 	u32 crc;
 };
 
-const char *raft_wire_error_name(enum raft_wire_error e);
 
 /* Encoded size of a message without its commands. */
 size_t raft_wire_header_bytes(u32 n_entries);

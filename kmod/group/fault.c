@@ -52,6 +52,8 @@ void raft_fault_check_core(struct raft_group_priv *p, const struct raft_event *e
 {
 	const char *broken;
 
+	/* The core has no lock, because only one thread steps it. */
+	WARN_ON_ONCE(current != p->owner->thread.task);
 	/* A core that fails abandons its step halfway, and never acts again. */
 	if (p->requests.failed || p->owner->up.flags & RAFT_UP_FAILED)
 		return;

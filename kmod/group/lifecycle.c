@@ -280,17 +280,17 @@ static void group_close_log(struct raft_group *g)
 	struct raft_wal *wal = raft_group_take_wal(g);
 	struct raft_hard_state hs = {};
 	/* Before its first step the core may know of a cut that the log has not heard of. */
-	bool wakeup = g->pub.events;
+	bool stepped = g->pub.events;
 
 	if (!wal)
 		return;
-	if (wakeup) {
+	if (stepped) {
 		raft_status(p->core, &p->st);
 		hs.term = p->st.term;
 		hs.vote = p->st.vote;
 		hs.commit = p->st.commit;
 	}
-	raft_wal_close(wal, wakeup ? &hs : NULL);
+	raft_wal_close(wal, stepped ? &hs : NULL);
 }
 
 /**

@@ -80,7 +80,6 @@ EXPORT_SYMBOL_GPL(raft_wire_end);
 EXPORT_SYMBOL_GPL(raft_wire_decode);
 EXPORT_SYMBOL_GPL(raft_wire_header_bytes);
 EXPORT_SYMBOL_GPL(raft_wire_entry_bytes);
-EXPORT_SYMBOL_GPL(raft_wire_error_name);
 
 EXPORT_SYMBOL_GPL(raft_frag_crc);
 EXPORT_SYMBOL_GPL(raft_frag_count);

@@ -173,7 +173,6 @@ void raft_wal_exit(void);
 /* Debug builds: see Documentation/internals/testing.rst. */
 int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg);
 void raft_wal_crash(struct raft_wal *wal, bool torn);
-bool raft_wal_stalled(const struct raft_wal *wal);
 #endif
 
 #endif /* _RAFT_WAL_H */
