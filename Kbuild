@@ -8,7 +8,7 @@
 
 RAFT_MODULE_VERSION ?= 0.1
 
-ccflags-y := -I$(src)/kmod -I$(src)/uapi
+ccflags-y := -I$(src)/kmod -I$(src)/uapi -D'pr_fmt(fmt)="raft: " fmt'
 # Only there: another version compiles one file anew, not all.
 CFLAGS_kmod/main.o := -DRAFT_MODULE_VERSION=\"$(RAFT_MODULE_VERSION)\"
 ifeq ($(FAULTS),1)

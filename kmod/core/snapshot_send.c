@@ -20,7 +20,7 @@
 #define CHUNK_MIN	512U	/* minimum size in bytes, except for the last chunk */
 /* The first chunk after a resumption and the last chunk may be smaller than the others. */
 #define FULL_CHUNKS	(RAFT_MAX_CHUNKS - 2)
-#define STALL_TIMEOUTS	4	/* election timeouts without progress that end a pin */
+#define PIN_TIMEOUTS	4	/* election timeouts without progress that end a pin */
 #define MAX_OVERRUNS	3	/* restarts after which stored chunks no longer count as progress */
 
 /* Return the snapshot to send to @p. A witness gets only the image. */
@@ -40,7 +40,7 @@ static struct raft_snapshot snapshot_for(const struct raft *r,
 static bool is_rejoining(const struct raft *r, const struct raft_peer *p)
 {
 	return p->rejoin.moved_at && p->member &&
-	       r->now - p->rejoin.moved_at < STALL_TIMEOUTS * r->cfg.election_timeout;
+	       r->now - p->rejoin.moved_at < PIN_TIMEOUTS * r->cfg.election_timeout;
 }
 
 /* Return the snapshot and the entries that peers still depend on. Call this between steps. */

@@ -6,8 +6,6 @@
  * that it may grow (uapi/linux/raft.h).  Each byte is read once, and none is trusted.
  * Any process may enter, and may sleep.  Knows no ioctl.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/capability.h>
 #include <linux/cred.h>
 #include <linux/err.h>

@@ -8,8 +8,6 @@
  *
  * uapi/linux/raft.h says what each call does.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/miscdevice.h>

@@ -24,8 +24,6 @@
  *   stall NS | error | full | sync | unread | corrupt N | nosync | unordered | disk-ok
  *			      faults of the disk: raft_wal_fault()
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/debugfs.h>
 #include <linux/kernel.h>
 #include <linux/module.h>

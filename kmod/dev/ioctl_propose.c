@@ -10,8 +10,6 @@
  * The answer is written once before.  If the caller unmaps its memory meanwhile, the
  * answer cannot be written afterwards, and that is no error.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/printk.h>

@@ -17,8 +17,6 @@
  * A namespace that ends frees the name before the files are closed.  The kernel ends one namespace
  * after the other, and makes none meanwhile.  So a worker waits for the disks.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/module.h>
 #include <linux/mutex.h>
 #include <linux/workqueue.h>

@@ -6,8 +6,6 @@
  * and they are what was written.  Any process may enter, many at once on one file, and may
  * sleep.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/anon_inodes.h>
 #include <linux/err.h>
 #include <linux/file.h>

@@ -14,8 +14,6 @@
  * (POLLPRI).  commit and applied wake at most ten times a second, for they may
  * move ten thousand times.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/atomic.h>
 #include <linux/device.h>
 #include <linux/kobject.h>

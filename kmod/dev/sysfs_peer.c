@@ -4,8 +4,6 @@
  *
  * Shows what is published, like sysfs.c, which makes and removes all this.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/errno.h>
 #include <linux/kobject.h>
 #include <linux/ktime.h>

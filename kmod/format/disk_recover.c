@@ -52,14 +52,6 @@
  */
 #include "disk.h"
 
-static bool all_zero(const u8 *p, u32 len)
-{
-	while (len--)
-		if (*p++)
-			return false;
-	return true;
-}
-
 /* Decode one copy of a hard state.  The parity of its generation must match @slot. */
 static bool state_decode(const u8 *copy, u64 log_id, u32 slot,
 			 struct raft_disk_state *st)
@@ -158,7 +150,7 @@ static int rest_blank(struct raft_disk_scan *s)
 	for (; pos < RAFT_DISK_SIZE_MIN && s->blank && !err;
 	     pos += RAFT_DISK_BLOCK_MAX) {
 		err = raft_disk_window(s, pos, RAFT_DISK_BLOCK_MAX, &p);
-		s->blank = !err && all_zero(p, RAFT_DISK_BLOCK_MAX);
+		s->blank = !err && raft_all_zero(p, RAFT_DISK_BLOCK_MAX);
 	}
 	return err;
 }
@@ -175,12 +167,12 @@ static int no_super(struct raft_disk_scan *s, const u8 *head)
 	u32 i, slot;
 	int err;
 
-	blank = all_zero(head, RAFT_DISK_SLOT);
+	blank = raft_all_zero(head, RAFT_DISK_SLOT);
 	for (i = 0; i < 2 * RAFT_DISK_COPIES; i++) {
 		slot = i / RAFT_DISK_COPIES;
 		copy = head + RAFT_DISK_STATE_POS + i * RAFT_DISK_COPY;
 		if (!state_decode(copy, 0, slot, &st))
-			blank = blank && all_zero(copy, RAFT_DISK_COPY);
+			blank = blank && raft_all_zero(copy, RAFT_DISK_COPY);
 		else if (st.generation > 1 || st.term)
 			return report_damage(s, RAFT_DISK_SUPER, 0, 0);
 	}

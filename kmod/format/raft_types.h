@@ -358,4 +358,13 @@ struct raft_hard_state {
 	u64 conflict;		/* Index of an unresolved conflict, or 0; see core/divergence.c. */
 };
 
+static inline bool raft_all_zero(const u8 *p, size_t n)
+{
+	u8 bits = 0;
+
+	while (n--)
+		bits |= *p++;
+	return !bits;
+}
+
 #endif /* _RAFT_FORMAT_TYPES_H */

@@ -236,15 +236,6 @@ static bool chunk_ok(const struct raft_wire_entry *h)
 	       le32_to_cpu(h->len) <= total - offset && !h->term && !h->origin;
 }
 
-static bool all_zero(const u8 *p, size_t n)
-{
-	u8 bits = 0;
-
-	while (n--)
-		bits |= *p++;
-	return !bits;
-}
-
 /* Check the magic number, version, length and CRC, which show that the headers are intact. */
 static enum raft_wire_error check_frame(const struct raft_wire_header *h,
 					const u8 *buf, size_t len)
@@ -297,7 +288,7 @@ static enum raft_wire_error check_fields(const struct raft_wire_header *h,
 	if (h->flags & ~kind->flags || !joins_ok(h))
 		return RAFT_WIRE_FIELD;
 	if (h->reserved0 || !h->from_inc ||
-	    !all_zero(h->auth, sizeof(h->auth)))
+	    !raft_all_zero(h->auth, sizeof(h->auth)))
 		return RAFT_WIRE_FIELD;
 	if (h->priority && h->type != RAFT_MSG_HEARTBEAT_RESP)
 		return RAFT_WIRE_FIELD;
@@ -327,7 +318,7 @@ static enum raft_wire_error decode_entry(const struct raft_wire_header *head,
 				  RAFT_MAX_CHUNK : RAFT_MAX_COMMAND) ||
 	    le64_to_cpu(h.term) > RAFT_MAX_TERM)
 		return RAFT_WIRE_LIMIT;
-	if (!all_zero(h.reserved, sizeof(h.reserved)))
+	if (!raft_all_zero(h.reserved, sizeof(h.reserved)))
 		return RAFT_WIRE_FIELD;
 	if (!entry_fits(head, h.type) ||
 	    !entry_len_ok(head, h.type, le32_to_cpu(h.len)))

@@ -8,8 +8,6 @@
  *
  * Context: the process that starts the group, before the owner thread knows the group.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/fs.h>
 #include <linux/ktime.h>
 #include <linux/mm.h>

@@ -8,8 +8,6 @@
  *
  * An armed fence keeps its group from stopping, and the group pins the module.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/panic.h>
 #include <linux/suspend.h>
 

@@ -9,8 +9,6 @@
  *
  * Context: the owner thread, unless said otherwise.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/slab.h>
 
 #include "fetch.h"

@@ -11,8 +11,6 @@
  *
  * The timing argument is in Documentation/internals/failover.rst.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/module.h>
 #include <linux/slab.h>
 #include <net/ipv6.h>

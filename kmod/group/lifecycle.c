@@ -8,8 +8,6 @@
  *
  * Never touches the core of a group that is attached to its owner.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/err.h>
 #include <linux/mm.h>
 #include <linux/mutex.h>

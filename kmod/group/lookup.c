@@ -17,7 +17,7 @@
 #include "lib/payload.h"
 #include "wal/raft_wal.h"
 
-#define ENTRIES		64		/* read at once, at most */
+#define LOOKUP_ENTRIES	64		/* read at once, at most */
 #define BYTES		(64 * 1024)	/* ... unless one is larger */
 
 /**
@@ -31,7 +31,7 @@ struct raft_lookup {
 	struct raft_wal_reader *rd;
 	u64 first;
 	u32 n;
-	struct raft_entry e[ENTRIES];
+	struct raft_entry e[LOOKUP_ENTRIES];
 };
 
 static struct raft_lookup *lookup_new(void)
@@ -92,7 +92,7 @@ static int lookup_fill(struct raft_group *g, struct raft_lookup *l, u64 index,
 	if (!wal)
 		return -ECANCELED;
 	err = raft_wal_read(wal, l->rd, index,
-			    min_t(u64, ENTRIES, window - index), BYTES,
+			    min_t(u64, LOOKUP_ENTRIES, window - index), BYTES,
 			    lookup_take, l);
 	raft_wal_release(wal);
 	if (l->n)

@@ -48,16 +48,6 @@
 #define TICK_BUDGET	16	/* RAFT_UP_AGAIN in one pass */
 #define REPORT_BUDGET	(2 * RAFT_REPORTS_MAX)
 
-static const char *name_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.name;
-}
-
-static u32 id_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.node_id;
-}
-
 /*
  * Memory for entries that the next step may append.  If there is none, the core
  * refuses what has no room, and a worker that may wait fetches some.

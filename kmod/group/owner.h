@@ -13,6 +13,7 @@
 
 #include <linux/bitops.h>
 #include <linux/list.h>
+#include <linux/sched/signal.h>
 #include <linux/socket.h>
 #include <linux/types.h>
 #include <linux/workqueue.h>
@@ -144,6 +145,24 @@ struct raft_owner {
 	const struct raft_msg *msg;
 	struct raft_entry entries[RAFT_PROPOSE_BATCH];
 };
+
+static inline const char *name_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.name;
+}
+
+static inline u32 id_of(const struct raft_group_priv *p)
+{
+	return p->g->params.ioc.node_id;
+}
+
+/* For long work in a caller's context: 0, or the reason to give it up. */
+static inline int must_stop(const struct raft_group *g)
+{
+	if (READ_ONCE(g->stopping))
+		return -ECANCELED;
+	return fatal_signal_pending(current) ? -EINTR : 0;
+}
 
 struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
 				  u16 port, u32 families);

@@ -27,16 +27,6 @@
 
 #define SLOW_PAUSE	(60 * NSEC_PER_SEC)	/* between two warnings of a slow disk */
 
-static const char *name_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.name;
-}
-
-static u32 id_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.node_id;
-}
-
 static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32 i)
 {
 	struct raft_flow_status *flow = &pub->peer_flow[i];
@@ -211,8 +201,8 @@ static void tell_disk(struct raft_group_priv *p)
  * A member without room takes no entries, and once a majority has none nothing is
  * committed.  Of the own log raft_snapshot_policy_pass() tells.
  */
-static void tell_full(struct raft_group_priv *p,
-		      const struct raft_status *old)
+static void tell_peers_full(struct raft_group_priv *p,
+			    const struct raft_status *old)
 {
 	const struct raft_status *st = &p->st;
 	u32 i;
@@ -271,7 +261,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	if (p->attached && g->wal)
 		raft_wal_hint_commit(g->wal, p->st.commit_hint);
 	tell_disk(p);
-	tell_full(p, last_published(g));
+	tell_peers_full(p, last_published(g));
 	raft_snapshot_policy_pass(p);
 	p->link.disk_full = g->snapshots && raft_snapshots_no_space(g->snapshots);
 	spin_lock(&g->pub_lock);

@@ -17,8 +17,6 @@
  *
  * Context: the owner thread, unless said otherwise.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/jiffies.h>
 #include <linux/math64.h>
 

@@ -8,8 +8,6 @@
  *
  * Context: the thread that takes the snapshot; it sleeps as long as the disk likes.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/delay.h>
 #include <linux/mm.h>
 #include <linux/sched/signal.h>
@@ -35,13 +33,6 @@ static int replay_entry(void *ctx, u64 index, const struct raft_entry *found,
 	raft_replay_entry(ctx, &e);
 	raft_payload_put(e.payload);
 	return 0;
-}
-
-static int must_stop(const struct raft_group *g)
-{
-	if (READ_ONCE(g->stopping))
-		return -ECANCELED;
-	return fatal_signal_pending(current) ? -EINTR : 0;
 }
 
 /* Entries from @next to @last. */

@@ -56,13 +56,6 @@ static bool is_retention(const struct taking *t)
 	return !t->from && !t->bare;
 }
 
-static int must_stop(const struct raft_group *g)
-{
-	if (READ_ONCE(g->stopping))
-		return -ECANCELED;
-	return fatal_signal_pending(current) ? -EINTR : 0;
-}
-
 /* The inbox of the owner may be full for a moment. */
 static int submit_request(struct raft_group *g, struct raft_admin *req)
 {

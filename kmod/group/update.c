@@ -16,16 +16,6 @@
 #include "trace.h"
 #include "update.h"
 
-static const char *name_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.name;
-}
-
-static u32 id_of(const struct raft_group_priv *p)
-{
-	return p->g->params.ioc.node_id;
-}
-
 static void take_applied(struct raft_group_priv *p, const struct raft_update *up)
 {
 	const struct raft_repeated *copy;

@@ -5,8 +5,6 @@
  * Owns the lines and how often a sentence is repeated: each group has limits of its own, so
  * that noise in one hides nothing of another.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/kernel.h>
 #include <linux/printk.h>
 #include <linux/ratelimit.h>

@@ -48,7 +48,7 @@ static int priority_set(const char *text, const struct kernel_param *kp)
 	int err = param_set_uint_minmax(text, kp, 1, MAX_RT_PRIO - 1);
 
 	if (err)
-		pr_err(KBUILD_MODNAME ": priority must be from 1 to %d\n", MAX_RT_PRIO - 1);
+		pr_err("priority must be from 1 to %d\n", MAX_RT_PRIO - 1);
 	return err;
 }
 

@@ -29,7 +29,7 @@ static int send_bytes(struct raft_endpoint *ep, struct raft_coalesce_dest *dest,
  * Over a path that carries less than it must they go one by one, so that groups keep
  * their leaders there.
  */
-static void send_singly(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
+static void send_uncoalesced(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
 {
 	struct raft_frag_packet *packet = &dest->packet;
 	struct raft_frag f;
@@ -56,7 +56,7 @@ static void send_packet(struct raft_endpoint *ep, struct raft_coalesce_dest *des
 		return;
 	err = send_bytes(ep, dest, packet->buf, packet->len);
 	if (err == -EMSGSIZE && packet->n > 1)
-		send_singly(ep, dest);
+		send_uncoalesced(ep, dest);
 	else if (err)
 		for (i = 0; i < packet->n; i++)
 			raft_send_refused(dest->of[i].link, dest->of[i].peer, err);

@@ -6,8 +6,6 @@
  * thread gets no memory or no socket.  That thread never waits for either: work of the group
  * fetches them, and calls raft_link_refill().
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/ktime.h>
 #include <linux/limits.h>
 #include <linux/minmax.h>

@@ -8,8 +8,6 @@
  *
  * Context: the process that starts or stops the group.  Never the owner thread.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/delay.h>
 #include <linux/fs.h>
 #include <linux/mm.h>

@@ -9,8 +9,6 @@
  *
  * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
  */
-#define pr_fmt(fmt) "raft: " fmt
-
 #include <linux/delay.h>
 #include <linux/mm.h>
 #include <linux/sched.h>

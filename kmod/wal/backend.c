@@ -13,8 +13,6 @@
  *
  * Memory is passed as bvec: 6.1 cannot do direct I/O from a kvec.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/backing-dev.h>
 #include <linux/blkdev.h>
 #include <linux/dcache.h>

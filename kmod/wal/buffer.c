@@ -7,8 +7,6 @@
  * the large one back when it has been quiet.  Large areas are allocated as they are wanted.
  * Without memory logs wait for those that the module keeps (mempool), so no write fails.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/mempool.h>
 #include <linux/mm.h>
 #include <linux/slab.h>

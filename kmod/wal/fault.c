@@ -5,8 +5,6 @@
  * Owns the words of the scenario language about disks and crashes.  Must never
  * be part of a normal build.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/ktime.h>
 #include <linux/mm.h>
 #include <linux/slab.h>

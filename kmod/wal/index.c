@@ -10,8 +10,6 @@
  * overruled may still lie there, whole and chained.  A walk from an earlier place would take
  * them if it cannot read their successors.  So no walk passes such a mark.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/math64.h>
 #include <linux/mm.h>
 #include <linux/slab.h>

@@ -5,8 +5,6 @@
  * Owns the file from raft_wal_open() to raft_wal_close().  Must never open a path, or format
  * anything that is not zero.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/blkdev.h>
 #include <linux/delay.h>
 #include <linux/falloc.h>
@@ -92,7 +90,7 @@ static int write_slot(struct raft_wal *wal, u64 pos)
 	return wal->backend->write(wal, pos, &wal->page_bvec, RAFT_DISK_SLOT);
 }
 
-static int write_state(struct raft_wal *wal)
+static int write_state_now(struct raft_wal *wal)
 {
 	raft_disk_state_encode(&wal->state, wal->super.log_id,
 			       page_address(wal->page));
@@ -104,14 +102,14 @@ static int write_state(struct raft_wal *wal)
  * direct I/O (alignment, a stacked file system) may be answered by the other
  * backend.
  */
-static int write_state_first(struct raft_wal *wal)
+static int write_state_now_first(struct raft_wal *wal)
 {
-	int err = write_state(wal);
+	int err = write_state_now(wal);
 
 	if ((err == -EINVAL || err == -EOPNOTSUPP) &&
 	    wal->backend == &raft_wal_direct) {
 		wal->backend = &raft_wal_buffered;
-		err = write_state(wal);
+		err = write_state_now(wal);
 	}
 	return err;
 }
@@ -142,11 +140,11 @@ static int format(struct raft_wal *wal, const struct raft_wal_params *params)
 			return err;
 	}
 	raft_disk_state_init(&wal->state, sb);
-	err = write_state_first(wal);
+	err = write_state_now_first(wal);
 	if (err)
 		return err;
 	wal->state.generation = 1;
-	err = write_state(wal);
+	err = write_state_now(wal);
 	if (err)
 		return err;
 	raft_disk_super_encode(sb, page_address(wal->page));
@@ -342,11 +340,11 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	raft_disk_boot(s, params->wall_clock, &wal->state);
 	if (!wal->tail.index || !wal->state.initial)
 		wal->state.initial = params->initial;
-	err = write_state_first(wal);
+	err = write_state_now_first(wal);
 	/* A slot that was lost may be lost again.  The next boot would then get this number. */
 	if (!err && s->mends) {
 		wal->state.generation++;
-		err = write_state(wal);
+		err = write_state_now(wal);
 	}
 	wal->durable = wal->state;
 	wal->noted = wal->state.durable;
@@ -532,7 +530,7 @@ void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
 		wal->state.flags = wal->flags | RAFT_DISK_CLEAN;
 		wal->state.generation++;
 		noio = memalloc_noio_save();
-		err = write_state(wal);
+		err = write_state_now(wal);
 		memalloc_noio_restore(noio);
 		if (err)
 			pr_warn("%s: node %u: the end of the log could not be written (error %d). The next start recovers it, as after a crash\n",

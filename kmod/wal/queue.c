@@ -6,8 +6,6 @@
  * written wait here, and make the next write set (writer.qp): that is the group commit.  The
  * owner must never wait for the disk here.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/math64.h>
 #include <linux/slab.h>
 

@@ -8,8 +8,6 @@
  *
  * Context: a process or a worker; sleeps as long as the disk likes.  Never the owner thread.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
 

@@ -21,8 +21,6 @@
  *
  * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
  */
-#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
-
 #include <linux/err.h>
 #include <linux/ktime.h>
 #include <linux/mm.h>
