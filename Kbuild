@@ -5,6 +5,7 @@
 #   FAULTS=1	adds the fault hooks that tests need, a check of the core's invariants
 #		after each step, and the KUnit tests where the kernel has KUnit; never
 #		for production
+#   SEPARATE=1	compiles each file by itself, and not each floor as one unit
 
 RAFT_MODULE_VERSION ?= 0.1
 
@@ -25,10 +26,17 @@ endif
 obj-m := raft.o
 
 # kmod/README has the folders, and which may call which.
-raft-src := $(wildcard $(src)/kmod/*.c \
-	$(foreach d,dev group request net snapshot wal lib core transport format,$(src)/kmod/$(d)/*.c))
-ifneq ($(FAULTS),1)
-raft-src := $(filter-out %/fault.c %/core/invariants.c,$(raft-src))
+raft-units := $(wildcard $(src)/kmod/units/*.c)
+raft-files := $(wildcard $(patsubst %.c,$(src)/kmod/%/*.c,$(notdir $(raft-units))))
+raft-hooks := $(filter %/fault.c %/core/invariants.c,$(raft-files))
+raft-src := $(wildcard $(src)/kmod/*.c)
+ifeq ($(SEPARATE),1)
+raft-src += $(filter-out $(raft-hooks),$(raft-files))
+else
+raft-src += $(raft-units)
+endif
+ifeq ($(FAULTS),1)
+raft-src += $(raft-hooks)
 endif
 raft-y := $(patsubst $(src)/%.c,%.o,$(sort $(raft-src)))
 

@@ -42,7 +42,7 @@ tools: programs
 
 module:
 	+@tools/dist/module.sh . "$(KDIR)" $(B)/module RAFT_MODULE_VERSION="$(VERSION)" \
-		$(if $(FAULTS),FAULTS=1)
+		$(if $(FAULTS),FAULTS=1) $(if $(SEPARATE),SEPARATE=1)
 
 INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MANDIR="$(MANDIR)" \
 	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" VERSION="$(VERSION)" B=$(B) tools/dist/install.sh

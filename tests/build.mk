@@ -21,8 +21,9 @@ demo:
 	@VMS="$(VMS)" tools/lab/demo.sh
 shell:
 	@tools/lab/shell.sh
-compile_commands.json: module
-	@tools/lab/compile_commands.py "$(KDIR)" $(B)/module $@
+compile_commands.json:
+	+@tools/dist/module.sh . "$(KDIR)" $(B)/module-separate SEPARATE=1
+	@tools/lab/compile_commands.py "$(KDIR)" $(B)/module-separate $@
 
 help::
 	@echo "make tools        the programs, and the developers' tools: tools/README"

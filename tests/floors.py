@@ -26,8 +26,8 @@ CIRCLE = 3
 OPEN = {"kmod/lib", "kmod/transport", "kmod/format"}
 # Fault hooks reach into what they break.
 REACHES_IN = {"dev/fault.c"}
-# Tests, and the tracepoints, which all floors call.
-NO_FLOOR = re.compile(r"kmod/(tests/|trace)")
+# Tests, lists of files, and the tracepoints, which all floors call.
+NO_FLOOR = re.compile(r"kmod/(tests/|units/|trace)")
 # Only a build with fault hooks has objects for these.
 OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c")
 # The environment of the pure folders: raft_env.h.

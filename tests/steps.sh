@@ -56,7 +56,8 @@ build() {
 		[ "$TIER" != long ] || builds_for "$kernel" --faults
 	done
 	[ "$TIER" = quick ] || builds_for oldest
-	suite tests/floors.py kmod build/module-6.1
+	builds_for 6.1 --separate --sparse
+	suite tests/floors.py kmod build/module-6.1-separate
 }
 
 floors() {

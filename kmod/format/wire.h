@@ -174,7 +174,6 @@ struct raft_wire_command {
 	u32 crc;
 };
 
-
 /* Encoded size of a message without its commands. */
 size_t raft_wire_header_bytes(u32 n_entries);
 /* Encoded size of an entry, including its command of @len bytes. */

@@ -2,23 +2,25 @@
 # SPDX-License-Identifier: GPL-2.0
 # module.sh - builds raft.ko for a kernel of the lab, with W=1, and prints its path.
 #
-#   module.sh KERNEL [--faults] [--sparse] [--strict]
+#   module.sh KERNEL [--faults] [--separate] [--sparse] [--strict]
 #
 #   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, rt, newest, arm64, ppc64el;
 #              stock is 6.1, and stock-X is X
 #   --faults   adds the fault hooks, and the deliberate mistakes of tests/mutants
+#   --separate compiles file by file, and not each floor as one unit
 #   --sparse   runs sparse on each file whose object changed since sparse last accepted it
 #   --strict   fails on a warning, also on one that an earlier build has shown
 #
 # kbuild works in the cache, at a path that all clones share, so a new clone compiles only the
-# files that differ. The results are copied to build/module-KERNEL[-faults].
+# files that differ. The results are copied to build/module-KERNEL[-faults][-separate].
 set -eu
 . "$(dirname "$0")/lib.sh"
 top=$(cd "$LAB/../.." && pwd)
-name='' faults='' strict='' args=(W=1)
+name='' faults='' separate='' strict='' args=(W=1)
 for word; do
 	case $word in
 	--faults) faults=1 args+=(FAULTS=1) ;;
+	--separate) separate=1 args+=(SEPARATE=1) ;;
 	--sparse) args+=(C=2 "CHECK=$LAB/sparse.sh" CF=-Wno-shift-negative-value) ;;
 	--strict) strict=1 ;;
 	-*) die "unknown option $word" ;;
@@ -27,13 +29,13 @@ for word; do
 	esac
 done
 case $name in
-'') die "usage: module.sh KERNEL [--faults] [--sparse] [--strict]" ;;
+'') die "usage: module.sh KERNEL [--faults] [--separate] [--sparse] [--strict]" ;;
 um | um-debug | kcsan) vars=$("$LAB/kernel.sh" "$name") ;;
 *) vars=$("$LAB/kernel.sh" headers "$name") ;;
 esac
 KDIR='' ARCH=''
 eval "$vars"
-name+=${faults:+-faults}
+name+=${faults:+-faults}${separate:+-separate}
 out=$top/build/module-$name log=$top/build/module-$name/build.log
 work=$CACHE/module/$name-$(sha1sum <<<"$KDIR" | cut -c1-8)
 mkdir -p "$out" "$work"

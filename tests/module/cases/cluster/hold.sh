@@ -139,6 +139,7 @@ t_thread_priority() {
 	raft_down g 1
 	raft_unload
 	for bad in 0 100 high; do refused 1 'Invalid' insmod "$RAFT_KO" priority=$bad; done
+	klog_gets 'priority must be from 1 to 99'
 	insmod "$RAFT_KO" priority=40
 	raft_up g 1
 	is "$(thread_priorities)" "2 FF 40" "threads, policy and priority"

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * group.c - kmod/group as one translation unit.
+ */
+#include "group/alarm.c"
+#include "group/boot.c"
+#include "group/evict.c"
+#include "group/fence.c"
+#include "group/fetch.c"
+#include "group/fitness.c"
+#include "group/full.c"
+#include "group/gate.c"
+#include "group/gate_address.c"
+#include "group/gate_filter.c"
+#include "group/lifecycle.c"
+#include "group/lookup.c"
+#include "group/owner.c"
+#include "group/publish.c"
+#include "group/reports.c"
+#include "group/snapshot_events.c"
+#include "group/snapshot_pin.c"
+#include "group/snapshot_policy.c"
+#include "group/snapshot_replay.c"
+#include "group/snapshot_take.c"
+#include "group/state_machine.c"
+#include "group/timer.c"
+#include "group/update.c"
+#include "group/view.c"

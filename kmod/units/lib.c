@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * lib.c - kmod/lib as one translation unit.
+ */
+#include "lib/address.c"
+#include "lib/crc32c.c"
+#include "lib/payload.c"
+#include "lib/printk.c"
+#include "lib/settings.c"
+#include "lib/thread.c"

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * request.c - kmod/request as one translation unit.
+ */
+#include "request/admin.c"
+#include "request/async_write.c"
+#include "request/batch.c"
+#include "request/join.c"
+#include "request/propose.c"
+#include "request/read_index.c"
+#include "request/result.c"
+#include "request/waiter.c"

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * wal.c - kmod/wal as one translation unit.
+ */
+#include "wal/backend.c"
+#include "wal/buffer.c"
+#include "wal/claim.c"
+#include "wal/index.c"
+#include "wal/open.c"
+#include "wal/queue.c"
+#include "wal/reader.c"
+#include "wal/writer.c"
