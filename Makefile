@@ -47,8 +47,8 @@ module:
 INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MANDIR="$(MANDIR)" \
 	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" VERSION="$(VERSION)" B=$(B) tools/dist/install.sh
 
-# debian/rules installs each part into a package of its own.
-PARTS := tools library library_dev python_package
+# debian/rules installs each part into a package of its own, with PARTS=NAME.
+INSTALL_PARTS := $(if $(filter command,$(origin PARTS)),$(PARTS),tools library library_dev python_package)
 
 install: modules_install tools-install
 MODULE_KVER = $$(PATH=$$PATH:/sbin modinfo -F vermagic $(B)/module/raft.ko | cut -d' ' -f1)
@@ -59,13 +59,13 @@ modules_install: module
 	[ -n "$(DESTDIR)" ] || PATH=$$PATH:/sbin depmod -a "$$kver"; \
 	echo "raft.ko is installed for Linux $$kver only. make dkms-install covers future kernels."
 tools-install: $(B)/raftctl $(B)/raftdump library
-	@$(INSTALL_FILES) install $(PARTS)
+	@$(INSTALL_FILES) install $(INSTALL_PARTS)
 etcd-install: $(B)/raft-etcd
 	@$(INSTALL_FILES) install etcd
 dkms-install:
 	tools/dist/dkms/install.sh "$(DESTDIR)" "$(VERSION)"
 uninstall:
-	@$(INSTALL_FILES) uninstall $(PARTS) etcd module
+	@$(INSTALL_FILES) uninstall $(INSTALL_PARTS) etcd module
 
 html:
 	rm -rf $(B)/html
