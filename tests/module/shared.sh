@@ -187,10 +187,3 @@ total() { ctl "$1" propose --result -- "$2"; }
 has_snapshot() { [ "$(raft_get demo "$1" snapshot)" -gt "$2" ]; }
 # ones N: so many commands, each of which adds 1.
 ones() { yes 1 | head -n "$1" | propose demo "$leader" -q --batch 8; }
-
-# on_machine I COMMANDS: in a shell on node I, which has its own /etc/raft and /var/lib/raft.
-on_machine() {
-	[ -d "$TMP/node$1" ] || mkdir -p /etc/raft /var/lib/raft "$TMP/node$1"/{etc,lib}
-	PATH=$RAFT_TOOLS:$PATH ns "$1" unshare -m bash -euc "busybox mount --bind $TMP/node$1/etc /etc/raft
-		busybox mount --bind $TMP/node$1/lib /var/lib/raft; $2" </dev/null
-}

@@ -74,6 +74,13 @@ ctl() {
 	ns "$i" "$RAFT_TOOLS/raftctl" "$@"
 }
 
+# on_machine I COMMANDS: runs them in n<I>, with /etc/raft and /var/lib/raft kept in $TMP/node<I>.
+on_machine() {
+	[[ -d $TMP/node$1 && -d /etc/raft ]] || mkdir -p /etc/raft /var/lib/raft "$TMP/node$1"/{etc,lib}
+	PATH=$RAFT_TOOLS:$PATH ns "$1" unshare -m bash -euc "busybox mount --bind $TMP/node$1/etc /etc/raft
+		busybox mount --bind $TMP/node$1/lib /var/lib/raft; $2" </dev/null
+}
+
 raft_up() {
 	local name=$1 i
 	shift

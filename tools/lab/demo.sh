@@ -19,7 +19,7 @@ cd "$top"
 VMS=${VMS:-1}
 COUNT=${COUNT:-2000}
 [ "$VMS" = 1 ] || [ "$VMS" = 3 ] || die "VMS is 1 or 3, not $VMS"
-CHUNK=25				# lines proposed at one node, then the next one
+[[ $COUNT =~ ^[1-9][0-9]+$ ]] || die "COUNT is a number of lines, at least 10, not $COUNT"
 NODES=(1 2 3)
 live=(1 2 3)				# nodes that run
 tmp=${KEEP:-$(mktemp -d)}
@@ -40,8 +40,6 @@ step() { printf '\n%s%5s  %s%s\n' "$bold" "$(clock)" "$*" "$plain"; }
 note() { printf '       %s\n' "$*"; }
 passing() { [ -z "$tty" ] || printf '\r\e[K       %s%s%s' "$dim" "$*" "$plain"; }
 passed() { [ -z "$tty" ] || printf '\r\e[K'; }
-now_ms() { local t=${EPOCHREALTIME/./}; echo $((t / 1000)); }
-secs() { printf '%d.%d s' $(($1 / 1000)) $(($1 % 1000 / 100)); }
 
 verdict_bad() {
 	passed
@@ -64,17 +62,6 @@ while_waiting() {
 	wait "$1"
 }
 
-bar() { # bar DONE ALL TEXT
-	local w=30 f
-	f=$(($1 * w / $2))
-	if [ -n "$tty" ]; then
-		printf '\r\e[K       [%s%s] %5d of %d  %s' "$(printf '%*s' $f '' | tr ' ' '#')" \
-			"$(printf '%*s' $((w - f)) '' | tr ' ' .)" "$1" "$2" "$3"
-	elif [ $(($1 * 8 / $2)) -ne $((($1 - CHUNK) * 8 / $2)) ]; then
-		note "$(printf '%5d of %d  %s' "$1" "$2" "$3")"
-	fi
-}
-
 # --- The story -------------------------------------------------------------
 
 boot() { # boot VM...
@@ -87,119 +74,84 @@ boot() { # boot VM...
 roles() {
 	local i role term applied
 	for i in "${live[@]}"; do
-		learn "$i" "roles $i"
-		read -r _ role term applied <<<"$REPLY"
+		learn "$i" "role_of $i"
+		read -r role term applied <<<"$REPLY"
 		[ "$role" != leader ] || role="${bold}leader  $plain"
 		note "$(printf 'node %d  10.77.0.%d  %-8s  term %-3s applied %s' "$i" "$i" "$role" "$term" "$applied")"
 	done
 }
 
-up() { # up NODE...
-	local i r=()
-	for i; do
-		send "$i" "raft_up demo $i"
-		r+=("$i $request")
-	done
-	for i in "${r[@]}"; do
-		answer "${i% *}" "${i#* }" >/dev/null || verdict_bad "raftctl up failed on node ${i% *}"
-	done
+# typed NODE COMMAND [INPUT]: shows the command and runs it on that node; its output is in $REPLY.
+typed() {
+	local input=${3:-}
+	note "${dim}node$1#$plain $2"
+	local command="$2 <<<${input@Q}"
+	learn "$1" "on_machine $1 ${command@Q}"
 }
+
+form_group() {
+	local i token
+	typed 1 "raftctl create demo --log-size 16M"
+	token=$REPLY
+	for i in 2 3; do typed $i "raftctl join demo 10.77.0.1" "$token"; done
+	learn 3 "raft_get demo 3 keys"
+	note "the token carried the group's key, whose id is $REPLY: all traffic is encrypted"
+}
+
+up() { local i; for i; do typed "$i" "raftctl up demo"; done; }
 
 find_leader() { # a leader that is not node OLD, as the first live node sees it
 	learn "${live[0]}" "wait_other ${live[0]} ${1:-0}"
 	read -r leader term <<<"$REPLY"
 }
 
-# The next lines, at the next of the live nodes. $fed counts the lines, $turn the nodes.
-feed() { # feed NODE FROM TO
-	send "$1" "feed $1 $file $2 $3"
-}
-fed_well() { # fed_well NODE REQUEST LINES
-	local n
-	REPLY=$(answer "$1" "$2") || verdict_bad "proposing at node $1"
-	read -r n longest <<<"$REPLY"
-	[ "$n" = "$3" ] || { cat "$tmp/vm$(vm_of "$1")/$2.err" >&2; verdict_bad "node $1 committed $n of $3 lines"; }
-}
+# feed_until LINE: the live nodes propose equal shares of the next lines. $fed counts the lines.
 feed_until() {
-	local to=$1 i end t0 ms
-	t0=$(now_ms)
-	local from=$fed
-	while [ "$fed" -lt "$to" ]; do
-		i=${live[turn++ % ${#live[@]}]}
-		end=$((fed + CHUNK > to ? to : fed + CHUNK))
-		feed "$i" $((fed + 1)) "$end"
-		fed_well "$i" "$request" $((end - fed))
-		fed=$end ms=$(($(now_ms) - t0))
-		bar "$fed" "$COUNT" "at node $i, $(((fed - from) * 1000 / (ms + 1))) lines/s"
+	local i end left=${#live[@]}
+	for i in "${live[@]}"; do
+		end=$((fed + ($1 - fed) / left--))
+		learn "$i" "sed -n $((fed + 1)),${end}p ${file@Q} | ctl $i propose --batch 64 --keep-newline -"
+		[ "$(wc -l <<<"$REPLY")" = $((end - fed)) ] || verdict_bad "node $i did not commit each line"
+		note "$(printf 'node %d  lines %4d to %4d are committed' "$i" $((fed + 1)) $end)"
+		fed=$end
 	done
-	passed
 }
 
-# The leader stops while a follower is proposing; the proposer only waits a little.
 lose_leader() {
-	local i r end t0
 	find_leader
 	lost=$leader
 	mapfile -t live < <(printf '%s\n' "${NODES[@]}" | grep -vx "$lost")
-	i=${live[0]}
-	end=$((fed + CHUNK > COUNT ? LINES : fed + CHUNK))
-	feed "$i" $((fed + 1)) "$end"
-	r=$request
-	sleep 0.3
-	t0=$(now_ms)
 	if [ "$VMS" = 3 ]; then
-		step "Node $lost leads. Its virtual machine is killed, while node $i is proposing"
+		step "Node $lost leads. Its virtual machine is killed, and the others go on proposing"
 		power_off "$lost"
 	else
-		step "Node $lost leads. It is stopped, while node $i is proposing"
-		ask "$lost" "raft_down demo $lost"
+		step "Node $lost leads. It stops without a handover, and the others go on proposing"
+		typed "$lost" "raftctl down demo --no-transfer"
 	fi
-	find_leader "$lost"
-	note "after $(secs $(($(now_ms) - t0))) node $leader leads, in term $term"
-	fed_well "$i" "$r" $((end - fed))
-	fed=$end
-	note "at node $i no line failed: the one that met the gap waited $(secs "$longest")"
-	roles
 }
 
 bring_back() {
-	local t0 index
-	step "Node $lost comes back"
-	t0=$(now_ms)
+	step "Node $lost comes back, and catches up"
 	[ "$VMS" = 1 ] || boot "$lost"
 	up "$lost"
-	learn "$leader" "raft_get demo $leader commit"
-	index=$REPLY
-	ask "$lost" "ctl $lost wait-applied -g demo $index --timeout 120s"
-	note "it has caught up to entry $index, $(secs $(($(now_ms) - t0))) after its start"
 	live=("${NODES[@]}")
-	roles
 }
 
+summary() { printf '%5d lines  sha256 %.32s' "$(wc -l <"$1")" "$(sha256sum <"$1")"; }
+
 read_back() { # every node's log against the file
-	local i sum n bad=0 index
-	learn "$leader" "raft_get demo $leader commit"
-	index=$REPLY
-	note "$(printf '%-9s %5d lines  sha256 %s' "the file" "$(wc -l <"$file")" "${want:0:32}")"
+	local i
+	note "the file  $(summary "$file")"
 	for i in "${NODES[@]}"; do
-		ask "$i" "ctl $i wait-applied -g demo $index --timeout 120s"
-		learn "$i" "content $i"
-		sum=$REPLY
-		learn "$i" "lines_of $i"
-		n=$REPLY
-		if [ "$sum" = "$want" ]; then
-			note "$(printf 'node %-4d %5d lines  sha256 %s  %ssame%s' "$i" "$n" "${sum:0:32}" "$green" "$plain")"
-		else
-			note "$(printf 'node %-4d %5d lines  sha256 %s  %sNOT the file%s' "$i" "$n" "${sum:0:32}" "$red" "$plain")"
-			bad=1
-		fi
+		ask "$i" "ctl $i read --timeout 120s >/dev/null; ctl $i tail --no-follow --raw | cat" >"$tmp/log"
+		cmp -s "$file" "$tmp/log" || verdict_bad "the log of node $i is not the file: $(summary "$tmp/log")"
+		note "node $i    $(summary "$tmp/log")  ${green}same$plain"
 	done
-	[ $bad = 0 ] || verdict_bad "a node's log is not the file"
 }
 
 build() {
 	"$LAB/deps.sh" build vm &&
-		make -s tools HOSTFLAGS_EXTRA= &&
+		MAKEFLAGS=-j$(nproc) make -s build/raftctl HOSTFLAGS_EXTRA= &&
 		"$LAB/module.sh" stock >"$tmp/ko" &&
 		"$LAB/kernel.sh" stock >"$tmp/kernel"
 }
@@ -230,30 +182,24 @@ main() {
 		step "Boot Debian's $KVER in three virtual machines, each with a disk with ext4"
 	fi
 	boot "${machines[@]}"
-	learn 1 "cat /proc/sys/kernel/osrelease; nproc"
 	note "up; the module is loaded: /dev/raft is there"
 
-	step "Start the three nodes$([ "$VMS" = 3 ] || echo ", each in its network namespace, joined by a bridge")"
-	up "${NODES[@]}"
-	find_leader
+	step "Form a group of three nodes$([ "$VMS" = 3 ] || echo ", each in its network namespace, joined by a bridge")"
+	form_group
 	roles
 
 	# Debian ships its System.map as a stub; the kernel itself tells what is in it.
 	file=$tmp/System.map
 	ask 1 "head -n $COUNT /proc/kallsyms" >"$file"
-	want=$(sha256sum <"$file" | cut -d' ' -f1)
-	step "Propose the first $COUNT lines of the kernel's symbol map, $CHUNK at node 1, $CHUNK at node 2, ..."
-	fed=0 turn=0
+	[ "$(wc -l <"$file")" = "$COUNT" ] || verdict_bad "COUNT is at most $(wc -l <"$file")"
+	step "Propose the first $COUNT lines of the kernel's symbol map, in batches of 64"
+	fed=0
 	feed_until $((COUNT / 2))
-	note "$fed lines are committed"
 	lose_leader
-	step "The two go on"
 	feed_until $((COUNT * 3 / 4))
-	note "$fed lines are committed"
+	roles
 	bring_back
-	step "The rest of the lines, at all three again"
 	feed_until "$COUNT"
-	note "$fed lines are committed"
 
 	step "Read the log back from /dev/raft of each node"
 	read_back

@@ -10,7 +10,7 @@
 set -u
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 q=/mnt/out
-RAFT_DIR=/srv/raft
+RAFT_DIR=/srv/raft TMP=/srv
 # shellcheck source=tools/lab/netns.sh
 . "$top/tools/lab/netns.sh"
 # shellcheck source=tools/lab/cluster.sh
@@ -50,26 +50,9 @@ wait_other() {
 	echo "$leader $(raft_get demo "$1" term)"
 }
 
-# feed I FILE FROM TO: these lines, one after the other; prints how many were committed
-# and the longest time that one waited for that, in ms.
-feed() {
-	local t0 now max=0 n=0
-	t0=${EPOCHREALTIME/./}
-	while read -r _; do
-		now=${EPOCHREALTIME/./}
-		[ $((now - t0)) -le $max ] || max=$((now - t0))
-		t0=$now n=$((n + 1))
-	done < <(sed -n "$3,$4p" "$2" | ctl "$1" propose -g demo --keep-newline -)
-	echo "$n $((max / 1000))"
+role_of() {
+	ctl "$1" show demo | awk '{ is[$1] = $2 } END { print is["role:"], is["term:"], is["applied:"] }'
 }
-
-roles() {
-	local i
-	for i; do printf '%s %s %s %s\n' "$i" "$(raft_get demo "$i" role)" "$(raft_get demo "$i" term)" "$(raft_get demo "$i" applied)"; done
-}
-
-content() { ctl "$1" tail -g demo --no-follow --raw | sha256sum | cut -d' ' -f1; }
-lines_of() { ctl "$1" tail -g demo --no-follow --raw | wc -l; }
 
 prepare "$@" || { echo "$?" >"$q/failed"; exit 1; }
 touch "$q/ready"
