@@ -22,14 +22,14 @@ us() { # us NS...: microseconds
 field() { sed -nE "s/.*\"$1\": ?([0-9]+).*/\1/p"; }
 
 udp() {
-	local i len
-	insmod "$LIMITS_KO"
-	ns 2 sh -c 'echo server 9000 >/dev/limits'
+	local len json ping=(ns 1 "$RAFT_TOOLS/raft-bench" udp 10.77.0.2:9000 --json)
+	nsenter --net=/run/netns/n2 "$RAFT_TOOLS/raft-bench" udp-server 10.77.0.2:9000 >/dev/null &
+	until_true "${ping[@]}" -n 1 &>/dev/null
 	for len in 64 1024; do
-		ns 1 sh -c "echo client 10.77.0.2 9000 3000 $len >/dev/limits"
+		json=$("${ping[@]}" -n 3000 -s $len)
+		echo "UDP round trip of $len bytes, n1 to n2: p50 $(us "$(field p50_ns <<<"$json")")p99 $(us "$(field p99_ns <<<"$json")")"
 	done
-	dmesg | sed -n 's/.*limits: /UDP round trip n1 to n2, kernel to kernel: /p'
-	rmmod limits
+	kill $!
 }
 
 disk() {
@@ -223,15 +223,6 @@ failovers() {
 # rate MIB NS: as MiB/s.
 rate() { awk -v mib="$1" -v ns="$2" 'BEGIN { printf "%.1f MiB/s", mib * 1e9 / ns }'; }
 
-# udp_copy MIB: ns that the bare copy of as many bytes took, in datagrams as long as ours.
-udp_copy() {
-	insmod "$LIMITS_KO"
-	ns "$behind" sh -c 'echo server 9000 >/dev/limits'
-	ns "$leader" sh -c "echo copy 10.77.0.$behind 9000 $1 1200 >/dev/limits"
-	rmmod limits
-	dmesg | sed -n "s/.*limits: copy mib $1 len 1200 lost 0 ns //p" | tail -n 1
-}
-
 # act NODE WHAT: when the tracepoint of snapshots said so at the node last, in ns.
 act() {
 	sed -nE "s/.* ([0-9]+)\\.([0-9]{6}): raft_snapshot: group=g node=$1 $2 .*/\\1\\2000/p" $TRACING/trace | tail -n 1
@@ -280,7 +271,6 @@ snapshot_figures() { # snapshot_figures NAME DIR
 		raft_up g "$behind"
 		until_true has_it || fail "no snapshot came"
 		echo "$1, snapshot of $mib MiB comes: $(transfer_rate "$mib"), the last check of it took $(us $(($(act "$behind" installed) - $(act "$behind" install))))"
-		echo "  the bare copy of $mib MiB over UDP, kernel to kernel: $(rate "$mib" "$(udp_copy "$mib")")"
 		t=$((($(act "$behind" installed) - $(act "$behind" receive)) / 1000000000 + 2))
 		raft_level g 1 2 3
 		# Before it is taken, for that makes room in the log.

@@ -16,19 +16,11 @@ kernel=${1:-stock}
 shift $(($# > 0))
 make -s tools build/module-probe build/module-large
 ko=$(tools/lab/module.sh "$kernel")
-paths=$(tools/lab/kernel.sh "$kernel")
-eval "$paths"
-mkdir -p build/limits-"$kernel"
-cp -u tools/bench/limits/* build/limits-"$kernel"/
-make -s -C "$KDIR" ARCH="$ARCH" M="$top/build/limits-$kernel" modules >build/limits.log 2>&1 || {
-	cat build/limits.log >&2
-	exit 1
-}
 disk=$(mktemp)
 trap 'rm -f "$disk"' EXIT
 truncate -s 8G "$disk"
 mkfs.ext4 -q -F "$disk"
-env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "LIMITS_KO=$top/build/limits-$kernel/limits.ko"
+env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko"
 	-e ROUNDS -e TRANSFERS -e RESTARTS -e SECONDS_EACH -e COUNT_1 -e COUNT_8 -e COUNT_64 -e ENTRIES -e SNAPSHOT_MIB
 	-e MEMORY_ENTRIES -e RAFT_ET)
 echo "host: $(uptime)"
