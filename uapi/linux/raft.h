@@ -109,7 +109,7 @@
 #include <linux/ioctl.h>
 #include <linux/types.h>
 
-#define RAFT_API_VERSION	6
+#define RAFT_API_VERSION	7
 #define RAFT_NAME_LEN		32	/* with the terminating NUL */
 #define RAFT_COMMAND_MAX	1048576	/* bytes: 1 MiB */
 #define RAFT_NODES_MAX		16
