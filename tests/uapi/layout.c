@@ -98,12 +98,16 @@ AT(raft_ioc_applied, client, 32);
 SIZE(raft_ioc_cancel, 16);
 AT(raft_ioc_cancel, count, 8);
 
+SIZE(raft_ioc_override, 528);
+AT(raft_ioc_override, fd, 8);
+AT(raft_ioc_override, members, 16);
+
 SIZE(raft_ioc_wait, 32);
 AT(raft_ioc_wait, value, 8);
 AT(raft_ioc_wait, timeout_ms, 16);
 AT(raft_ioc_wait, events, 24);
 
-SIZE(raft_ioc_peer, 192);
+SIZE(raft_ioc_peer, 224);
 AT(raft_ioc_peer, addr, 16);
 AT(raft_ioc_peer, match, 32);
 AT(raft_ioc_peer, inflight, 48);
@@ -124,6 +128,7 @@ AT(raft_ioc_peer, alarm, 144);
 AT(raft_ioc_peer, cause, 148);
 AT(raft_ioc_peer, other_key, 152);
 AT(raft_ioc_peer, source, 156);
+AT(raft_ioc_peer, moving_to, 192);
 
 SIZE(raft_ioc_status, 584);
 AT(raft_ioc_status, group_id, 40);
@@ -256,3 +261,4 @@ NUMBER(RAFT_IOC_FENCE, 0xc020bb11);
 NUMBER(RAFT_IOC_FIT, 0x4010bb12);
 NUMBER(RAFT_IOC_GATE, 0x40d8bb13);
 NUMBER(RAFT_IOC_CANCEL, 0xc010bb15);
+NUMBER(RAFT_IOC_OVERRIDE, 0x4210bb16);

@@ -195,6 +195,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_FIT	0x10000	/* RAFT_IOC_FIT */
 #define RAFT_FEATURE_GATE	0x20000	/* RAFT_IOC_GATE */
 #define RAFT_FEATURE_CONGESTION	0x40000	/* raft_ioc_peer.rtt_ns and the fields after it */
+#define RAFT_FEATURE_OVERRIDE	0x100000	/* RAFT_IOC_OVERRIDE */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -636,6 +637,33 @@ struct raft_ioc_members {
 };
 
 /**
+ * struct raft_ioc_override - RAFT_IOC_OVERRIDE: tell this node the new addresses of members
+ * @size: sizeof this structure
+ * @flags: 0
+ * @fd: regular file in which the kernel keeps the overrides, opened like a snapshot file.  It is
+ *	empty, or was used for this call before (EMEDIUMTYPE).  Overrides of another log are ignored
+ * @n_members: number of @members.  Use 0 after RAFT_IOC_START, to load the overrides from @fd
+ * @members: ids and new addresses, with flags 0; the unused ones are all zero.  Each replaces
+ *	that member's override, and the address in the configuration cancels it
+ *
+ * Since version 7.  Needs no quorum, and changes no entry.  The node uses a new address once the
+ * member answers there, and a leader then logs it.  An override ends for good when the member's
+ * address in the log changes, when the member is removed, or when it keeps answering at its old
+ * address, unless the same incarnation answers at both.
+ *
+ * This node's own new address also becomes @listen of the status, and must have the same port
+ * (EINVAL).  ENOENT: another id is not a member's.  Needs write access, CAP_NET_ADMIN and
+ * CAP_SYS_ADMIN.
+ */
+struct raft_ioc_override {
+	__u32 size;
+	__u32 flags;
+	__s32 fd;
+	__u32 n_members;
+	struct raft_ioc_member members[RAFT_NODES_MAX];
+};
+
+/**
  * struct raft_ioc_transfer - RAFT_IOC_TRANSFER: make another node the leader
  * @size: sizeof this structure
  * @flags: 0
@@ -997,6 +1025,7 @@ struct raft_ioc_set {
  * @other_key: RAFT_CAUSE_KEY: id of the key that it uses (unauthenticated), 0 if none
  * @source: with a @cause: the address that it sends from; id and flags are 0
  * @reserved: 0
+ * @moving_to: its address from RAFT_IOC_OVERRIDE, with RAFT_OVERRIDE_* as flags; or all zero
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -1026,7 +1055,10 @@ struct raft_ioc_peer {
 	__u32 other_key;
 	struct raft_ioc_member source;
 	__u32 reserved;
+	struct raft_ioc_member moving_to;
 };
+
+#define RAFT_OVERRIDE_ANSWERS	0x1	/* the member is reachable at its new address */
 
 /* A cause ends when the member answers, or after three election timeouts without a datagram. */
 #define RAFT_CAUSE_NONE		0
@@ -1276,5 +1308,6 @@ struct raft_ioc_status {
 #define RAFT_IOC_FIT		_IOW(RAFT_IOC_TYPE, 0x12, struct raft_ioc_fit)
 #define RAFT_IOC_GATE		_IOW(RAFT_IOC_TYPE, 0x13, struct raft_ioc_gate)
 #define RAFT_IOC_CANCEL		_IOWR(RAFT_IOC_TYPE, 0x15, struct raft_ioc_cancel)
+#define RAFT_IOC_OVERRIDE	_IOW(RAFT_IOC_TYPE, 0x16, struct raft_ioc_override)
 
 #endif /* _UAPI_LINUX_RAFT_H */
