@@ -801,7 +801,8 @@ struct raft_ioc_gate {
  *
  * Since version 2.  Retries after packet loss and transient errors (EAGAIN, EBUSY, ENOLINK, ENOMEM,
  * ENOSPC) until this node is a member, is rejected, or times out (ETIMEDOUT, RAFT_OUTCOME_UNKNOWN).
- * The errors with RAFT_OUTCOME_REFUSED are:
+ * The leader may also give up (ETIMEDOUT, RAFT_OUTCOME_GIVEN_UP), or an operator may abort the
+ * change (ECANCELED, RAFT_OUTCOME_ABORTED).  The errors with RAFT_OUTCOME_REFUSED are:
  *
  *  EACCES    the member rejects all joins (RAFT_START_NO_JOIN)
  *  EEXIST    another node has this id, or this one already has another role
@@ -1188,6 +1189,10 @@ struct raft_ioc_peer {
  *	the logs differ.  RAFT_ALARM_DUPLICATE of this node: the member that ignores this node
  * @no_vote_ns: how long this node will still refuse to vote, because its election timeout was
  *	longer before; usually 0
+ * @keys_replayed: the part of @keys_refused that was repeated, late, or from an earlier incarnation
+ * @stray_group: a group that keeps sending to this UDP port but does not run on it, or 0.  That
+ *	group counts this machine as a member.  Unauthenticated
+ * @stray_sender: node id and source address of a node of @stray_group
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1274,6 +1279,9 @@ struct raft_ioc_status {
 	__u32 alarm_node;
 	__u64 alarm_detail;
 	__u64 no_vote_ns;
+	__u64 keys_replayed;
+	__u64 stray_group;
+	struct raft_ioc_member stray_sender;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* the node has snapshot files */
