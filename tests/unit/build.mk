@@ -16,9 +16,9 @@ UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
 UNIT_backup := tools/lib/backup_format.c tools/raftctl/disk/log_writer.c tools/raftctl/setup/restore_log.c \
-	kmod/core/image.c $(UNIT_logfile) $(STORE_SRC)
+	kmod/core/image.c $(UNIT_logfile) $(OFFLINE_SRC)
 UNIT_force_recover := $(wildcard tools/raftctl/setup/force_recover*.c) tools/raftctl/disk/log_writer.c \
-	$(UNIT_logfile) $(STORE_SRC)
+	$(UNIT_logfile) $(OFFLINE_SRC)
 $(B)/unit/force_recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 
 # The kernel's WAL runs on stand-ins: each kernel header that it includes leads to kernel/kernel.h.

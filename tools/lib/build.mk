@@ -46,6 +46,7 @@ BACKUP_SRC := tools/lib/backup.c tools/lib/backup_format.c tools/lib/ioc.c $(TEX
 # The pure parts of the module also run in user space.  kmod/format/seal.c needs -lsodium.
 DISK_SRC := $(sort $(wildcard kmod/format/disk*.c)) tools/lib/env/crc32c.c
 STORE_SRC := $(DISK_SRC) kmod/format/members.c kmod/format/snapshot_head.c
+OFFLINE_SRC := tools/lib/offline.c $(STORE_SRC) $(TEXT_SRC)
 CORE_SRC := $(sort $(wildcard kmod/core/*.c kmod/transport/*.c kmod/format/*.c)) \
 	tools/lib/env/crc32c.c
 # The core with payloads that are plain bytes.

@@ -16,18 +16,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "format/disk.h"
+#include "offline.h"
 #include "raftdump.h"
 #include "text.h"
-
-static u8 buf[RAFT_DISK_BUF];
-
-static int dump_read(void *ctx, u64 pos, void *to, u32 len)
-{
-	struct dump *d = ctx;
-
-	return raft_pread(d->fd, pos, to, len);
-}
 
 /* Why it follows the one before. */
 static const char *result_name(u8 result)
@@ -393,14 +384,9 @@ static int exit_code(const struct dump *d, const struct raft_disk_scan *s,
 }
 
 /* The text needs the head first; a pass without entries finds it. */
-static int dump(struct dump *d, u64 size)
+static int dump(struct dump *d)
 {
-	struct raft_disk_scan s = {
-		.read = dump_read,
-		.ctx = d,
-		.buf = buf,
-		.size = size,
-	};
+	struct raft_disk_scan s = { .ctx = d };
 	int err;
 
 	if (d->json) {
@@ -408,12 +394,12 @@ static int dump(struct dump *d, u64 size)
 		raft_json_open(&d->j, NULL, '{');
 		raft_json_open(&d->j, "entries", '[');
 	} else if (!d->raw && !d->check) {
-		err = raft_disk_recover(&s);
+		err = offline_log_scan(d->fd, &s, NULL);
 		if (!err || err == -EILSEQ)
 			super_text(&s);
 	}
 	s.entry = dump_entry;
-	err = raft_disk_recover(&s);
+	err = offline_log_scan(d->fd, &s, NULL);
 	if (d->json)
 		result_json(d, &s, err);
 	else
@@ -531,11 +517,11 @@ int main(int argc, char **argv)
 	else
 		flock(d.fd, LOCK_UN);
 	if (!is_snapshot(d.fd, (u64)size))
-		return dump(&d, (u64)size);
+		return dump(&d);
 	if (d.first || d.last != U64_MAX) {
 		fprintf(stderr, "raftdump: %s: a snapshot, it has no entries\n",
 			path);
 		return EXIT_TROUBLE;
 	}
-	return snapshot_dump(d.fd, (u64)size, d.raw, d.json);
+	return snapshot_dump(d.fd, d.raw, d.json);
 }

@@ -44,7 +44,7 @@ bool is_backup(int fd);
 int backup_dump(struct dump *d);
 
 bool is_snapshot(int fd, uint64_t size);
-int snapshot_dump(int fd, uint64_t size, bool raw, bool json);
+int snapshot_dump(int fd, bool raw, bool json);
 
 void id_json(struct raft_json *j, const char *key, uint64_t id);
 

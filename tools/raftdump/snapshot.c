@@ -11,10 +11,8 @@
 #include <string.h>
 
 #include "raftdump.h"
-#include "format/snapshot_head.h"
+#include "offline.h"
 #include "text.h"
-
-static u8 chunk[256 * 1024];
 
 /**
  * is_snapshot() - has a file the head of a snapshot?
@@ -36,31 +34,12 @@ bool is_snapshot(int fd, uint64_t size)
 	return false;
 }
 
-/* What comes of the state machine's bytes goes to stdout if @raw. */
-static int content_check(int fd, const struct raft_snapshot_head *slot, bool raw)
+/* Print only the state machine's bytes, which follow the image. */
+static int print_raw(void *ctx, u64 offset, const void *data, size_t len)
 {
-	u32 crc = 0, image_crc = 0, n;
-	u64 at;
-	int err;
+	const struct raft_snapshot_head *slot = ctx;
 
-	for (at = 0; at < slot->of.total; at += n) {
-		n = (u32)min_t(u64, slot->of.total - at, sizeof(chunk));
-		if (at < slot->image)
-			n = (u32)min_t(u64, n, slot->image - at);
-		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, chunk, n);
-		if (err)
-			return err;
-		crc = raft_snapshot_crc(crc, chunk, n);
-		if (at + n == slot->image)
-			image_crc = crc;
-		if (raw && at >= slot->image &&
-		    fwrite(chunk, 1, n, stdout) != n)
-			return -EIO;
-	}
-	/* That of a witness is the image, which the kernel checks by itself. */
-	if (raft_snapshot_is_bare(&slot->of))
-		return slot->image == slot->of.total ? 0 : -EILSEQ;
-	return raft_snapshot_id(image_crc, crc) == slot->of.id ? 0 : -EILSEQ;
+	return offset < slot->image || fwrite(data, 1, len, stdout) == len ? 0 : -EIO;
 }
 
 static const char *verdict(const struct raft_snapshot_head *slot, int err)
@@ -114,22 +93,19 @@ static void print_text(FILE *out, const struct raft_snapshot_head *slot, int err
 /**
  * snapshot_dump() - check a snapshot and print what it is
  * @fd: a file for which is_snapshot() is true
- * @size: its bytes
  * @raw: the state machine's bytes to stdout, the rest to stderr
  * @json: one JSON object
  *
  * Return: EXIT_*; EXIT_TORN for one of which not all has come.
  */
-int snapshot_dump(int fd, uint64_t size, bool raw, bool json)
+int snapshot_dump(int fd, bool raw, bool json)
 {
 	struct raft_snapshot_head slot = { 0 };
 	int err;
 
-	err = raft_pread(fd, 0, chunk, RAFT_SNAPSHOT_HEAD_BYTES);
-	if (!err)
-		err = raft_snapshot_head_decode(&slot, chunk, size);
+	err = offline_snapshot_head(fd, &slot);
 	if (!err && slot.state == RAFT_SLOT_COMPLETE)
-		err = content_check(fd, &slot, raw);
+		err = offline_snapshot_read(fd, &slot, raw ? print_raw : NULL, &slot, NULL);
 	if (json)
 		print_json(&slot, err);
 	else

@@ -6,8 +6,7 @@
 #define _RAFTCTL_DISK_H
 
 #include "../common/common.h"
-#include "format/disk.h"
-#include "format/snapshot_head.h"
+#include "offline.h"
 
 /*
  * logfile.c - the file or block device of a log, before the kernel gets it.

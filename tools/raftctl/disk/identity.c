@@ -7,11 +7,7 @@
 #include "disk.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <unistd.h>
-
-#include "format/disk.h"
 
 /**
  * ctl_identity_is() - is a file the log of a node?
@@ -27,11 +23,6 @@ bool ctl_identity_is(int fd, uint64_t group, uint32_t node)
 
 	return pread(fd, &super, sizeof(super), 0) == sizeof(super) &&
 	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
-}
-
-static int log_read(void *ctx, u64 pos, void *buf, u32 len)
-{
-	return raft_pread(*(int *)ctx, pos, buf, len);
 }
 
 /* The hard state is read before the first entry. */
@@ -57,22 +48,8 @@ static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *dat
 bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
 			   uint64_t incarnation)
 {
-	int fd = log->fd, err;
-	struct raft_disk_scan scan = {
-		.read = log_read,
-		.entry = scan_end,
-		.ctx = &fd,
-		.buf = malloc(RAFT_DISK_BUF),
-		.size = log->size,
-		.group_id = group,
-		.node_id = node,
-	};
+	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
+	int err = offline_log_scan(log->fd, &scan, NULL);
 
-	if (!scan.buf)
-		return false;
-	/* The module writes past the page cache. */
-	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	err = raft_disk_recover(&scan);
-	free(scan.buf);
 	return (!err || err == -ECANCELED) && !scan.forgot && scan.state.incarnation < incarnation;
 }

@@ -168,29 +168,13 @@ static int write_headers(struct log_writer *w)
 	return err ?: sync_file(fd) ?: raft_pwrite(fd, 0, slot, sizeof(slot)) ?: sync_file(fd);
 }
 
-static int read_back(void *ctx, u64 pos, void *buf, u32 len)
-{
-	const struct log_writer *w = ctx;
-
-	progress_update(pos, w->file.size);
-	return raft_pread(w->file.fd, pos, buf, len);
-}
-
 static int verify(struct log_writer *w)
 {
-	struct raft_disk_scan scan = {
-		.read = read_back,
-		.ctx = w,
-		.buf = w->buf,
-		.size = w->file.size,
-		.group_id = w->sb.group_id,
-		.node_id = w->sb.node_id,
-	};
+	struct raft_disk_scan scan = { .group_id = w->sb.group_id, .node_id = w->sb.node_id };
 	int err;
 
-	static_assert(RAFT_DISK_BUF <= WRITE_BYTES);
 	progress_start("verifying the new log", PROGRESS_BYTES);
-	err = raft_disk_recover(&scan);
+	err = offline_log_scan(w->file.fd, &scan, progress_update);
 	if (err)
 		return err;
 	return scan.torn || scan.repaired || scan.tail.index != w->st.durable ||

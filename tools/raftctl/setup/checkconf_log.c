@@ -14,9 +14,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "format/disk.h"
-#include "format/snapshot_head.h"
-
 struct log_check {
 	const struct raft_conf *conf;
 	const char *path;
@@ -69,13 +66,6 @@ static int file_check(struct log_check *c)
 	       c->file.size < RAFT_LOG_MIN && (c->is_device || !c->file.blank) ? -EFBIG : 0;
 }
 
-static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
-{
-	const struct log_check *c = ctx;
-
-	return raft_pread(c->file.fd, pos, buf, len);
-}
-
 static int scan_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
 	struct log_check *c = ctx;
@@ -87,16 +77,13 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec, const u8 *d
 
 static int content_check(struct log_check *c)
 {
-	static u8 window[RAFT_DISK_BUF];
 	int err;
 
 	c->scan = (struct raft_disk_scan) {
-		.read = scan_read, .entry = scan_entry, .ctx = c, .buf = window,
-		.size = c->file.size, .group_id = c->conf->group_id, .node_id = c->conf->node,
+		.entry = scan_entry, .ctx = c,
+		.group_id = c->conf->group_id, .node_id = c->conf->node,
 	};
-	/* The module writes past the page cache. */
-	posix_fadvise(c->file.fd, 0, 0, POSIX_FADV_DONTNEED);
-	err = raft_disk_recover(&c->scan);
+	err = offline_log_scan(c->file.fd, &c->scan, NULL);
 	c->has_members |= c->scan.state.base.index != 0;
 	/* A log that is written during the scan can look damaged. */
 	if (err != -EILSEQ || (!c->running && !c->scan.mends))
@@ -110,7 +97,6 @@ static int content_check(struct log_check *c)
 static int snapshot_check(struct log_check *c, const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), err;
-	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES] = { };
 	char own[PATH_MAX], log[PATH_MAX];
 	struct raft_snapshot_head head;
 	const char *dir;
@@ -123,8 +109,7 @@ static int snapshot_check(struct log_check *c, const char *path)
 			return 0;
 		return access(dir, W_OK) ? -errno : 0;
 	}
-	err = read(fd, buf, sizeof(buf)) < 0 ? -errno :
-	      raft_snapshot_head_decode(&head, buf, lseek(fd, 0, SEEK_END));
+	err = offline_snapshot_head(fd, &head);
 	close(fd);
 	/* A start ignores an empty or damaged snapshot. */
 	if (err)

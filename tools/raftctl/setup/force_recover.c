@@ -20,35 +20,20 @@
  * struct pass - one pass over the old log
  * @s: the survivor
  * @arg: for the function that gets the entries
- * @bytes: read so far
  */
 struct pass {
 	struct force_recover *s;
 	void *arg;
-	u64 bytes;
 };
-
-static int pass_read(void *ctx, u64 pos, void *buf, u32 len)
-{
-	struct pass *p = ctx;
-
-	progress_update(min(p->bytes, p->s->log.size), p->s->log.size);
-	p->bytes += len;
-	return raft_pread(p->s->log.fd, pos, buf, len);
-}
 
 static int pass_run(struct pass *p, struct raft_disk_scan *scan, const char *label)
 {
 	int err;
 
-	scan->read = pass_read;
 	scan->ctx = p;
-	scan->size = p->s->log.size;
-	scan->buf = malloc(RAFT_DISK_BUF);
 	progress_start(label, PROGRESS_BYTES);
-	err = scan->buf ? raft_disk_recover(scan) : -ENOMEM;
+	err = offline_log_scan(p->s->log.fd, scan, progress_update);
 	progress_finish();
-	free(scan->buf);
 	return err;
 }
 

@@ -15,34 +15,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CHUNK	(256u << 10)
-
 static int content_check(int fd, const struct raft_snapshot_head *slot)
 {
-	u32 crc = 0, image_crc = 0, n;
-	u8 *buf = malloc(CHUNK);
-	int err = buf ? 0 : -ENOMEM;
-	u64 at;
+	int err;
 
 	progress_start("checking the snapshot", PROGRESS_BYTES);
-	for (at = 0; !err && at < slot->of.total; at += n) {
-		progress_update(at, slot->of.total);
-		n = (u32)min_t(u64, CHUNK, slot->of.total - at);
-		/* The image has a checksum of its own in the id. */
-		if (at < slot->image)
-			n = (u32)min_t(u64, n, slot->image - at);
-		err = raft_pread(fd, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n);
-		if (err)
-			break;
-		crc = raft_snapshot_crc(crc, buf, n);
-		if (at + n == slot->image)
-			image_crc = crc;
-	}
+	err = offline_snapshot_read(fd, slot, NULL, NULL, progress_update);
 	progress_finish();
-	free(buf);
-	if (!err && !raft_snapshot_is_bare(&slot->of) &&
-	    raft_snapshot_id(image_crc, crc) != slot->of.id)
-		err = -EILSEQ;
 	return err;
 }
 
@@ -50,7 +29,6 @@ static int content_check(int fd, const struct raft_snapshot_head *slot)
 static int head_read(const struct force_recover *s, int fd,
 		     struct raft_snapshot_head *slot)
 {
-	u8 buf[RAFT_SNAPSHOT_HEAD_BYTES] = { 0 };
 	struct stat st;
 	int err;
 
@@ -58,10 +36,7 @@ static int head_read(const struct force_recover *s, int fd,
 		return -errno;
 	if (!S_ISREG(st.st_mode))
 		return -ENXIO;
-	err = raft_pread(fd, 0, buf,
-			 (u32)min_t(u64, (u64)st.st_size, sizeof(buf)));
-	if (!err)
-		err = raft_snapshot_head_decode(slot, buf, (u64)st.st_size);
+	err = offline_snapshot_head(fd, slot);
 	if (err)
 		return err;
 	if (slot->group_id != s->group_id || slot->node_id != s->node_id ||
@@ -104,21 +79,9 @@ int force_recover_snapshot(struct force_recover *s, const char *path)
 	return 0;
 }
 
-static int content_copy(int from, int to, u64 total)
+static int copy_piece(void *fd, u64 offset, const void *data, size_t len)
 {
-	u8 *buf = malloc(CHUNK);
-	int err = buf ? 0 : -ENOMEM;
-	u32 n;
-
-	progress_start("copying the snapshot", PROGRESS_BYTES);
-	for (u64 at = 0; !err && at < total; at += n) {
-		progress_update(at, total);
-		n = (u32)min_t(u64, CHUNK, total - at);
-		err = raft_pread(from, RAFT_SNAPSHOT_HEAD_BYTES + at, buf, n) ?:
-		      snapshot_file_write(to, at, buf, n);
-	}
-	free(buf);
-	return err;
+	return snapshot_file_write(*(int *)fd, offset, data, len);
 }
 
 /**
@@ -138,7 +101,8 @@ int force_recover_copy_snapshot(const struct force_recover *s, const char *path,
 	fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	err = content_copy(s->snap_fd, fd, s->snap.of.total) ?:
+	progress_start("copying the snapshot", PROGRESS_BYTES);
+	err = offline_snapshot_read(s->snap_fd, &s->snap, copy_piece, &fd, progress_update) ?:
 	      snapshot_file_finish(fd, log, &s->snap.of, s->snap.image) ?:
 	      content_check(fd, &s->snap);
 	close(fd);
