@@ -92,6 +92,32 @@ int snapshot_file_write(int fd, u64 offset, const void *data, size_t len);
 int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
 			 u32 image);
 
+/* replace.c - creates or replaces a file atomically.  Errors are negative errnos. */
+
+#define REPLACE_INHERIT		0x1	/* follow a symbolic link; keep the owner and permissions */
+#define REPLACE_CONCURRENT	0x2	/* nothing excludes other writers: use a random suffix */
+#define REPLACE_NO_SYNC		0x4	/* the file need not survive a power cut */
+
+/* A crash can leave a file with this suffix behind.  The next replacement removes it. */
+#define REPLACE_SUFFIX		".raft-tmp"
+
+struct replacement {
+	int fd;			/* the new file, open for reading and writing */
+	unsigned int flags;
+	bool named;		/* it has been given the name @temp */
+	bool done;		/* it has the name @path, even if the last sync failed */
+	char path[PATH_MAX];
+	char temp[PATH_MAX];
+};
+
+/* @mode is as in open(2).  Call replace_end() after an error, too. */
+int replace_begin(struct replacement *r, const char *path, mode_t mode, unsigned int flags);
+int replace_commit(struct replacement *r);
+/* Close the new file, and discard it unless it was committed. */
+void replace_end(struct replacement *r);
+/* All three steps, for a text. */
+int replace_file(const char *path, const char *text, mode_t mode, unsigned int flags);
+
 /* output.c */
 
 /**
@@ -99,13 +125,11 @@ int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_s
  * @name: for messages
  * @fd: the descriptor to write to
  * @is_file: @fd is a new regular file that is also readable, and not stdout, a pipe or a device
- * @path: the file that it will replace
  */
 struct output {
 	const char *name;
 	int fd;
 	bool is_file;
-	char path[PATH_MAX];
 };
 
 /* These print their errors, and return an exit code.  "-" is stdout. */

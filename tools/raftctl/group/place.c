@@ -75,25 +75,13 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 }
 
 /* Returns 0 or a negative errno. */
-static int place_store(const char *path, const char *temp, const char *log,
-		       const struct raft_ioc_status *st)
+static int place_store(const char *path, const char *log, const struct raft_ioc_status *st)
 {
-	int ret = raft_logfile_dir_make(path);
-	FILE *f;
+	char text[PATH_MAX + 100];
 
-	if (ret)
-		return ret;
-	f = fopen(temp, "we");
-	if (!f)
-		return -errno;
-	fprintf(f, "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
-		(unsigned long long)st->group_id, st->node_id, (unsigned long long)st->incarnation);
-	if (fflush(f) || fsync(fileno(f)) || rename(temp, path)) {
-		ret = -errno;
-		unlink(temp);
-	}
-	fclose(f);
-	return ret ? ret : raft_logfile_dir_sync(path);
+	snprintf(text, sizeof(text), "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
+		 st->group_id, st->node_id, st->incarnation);
+	return raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
 }
 
 /**
@@ -106,16 +94,16 @@ static int place_store(const char *path, const char *temp, const char *log,
  */
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
 {
-	char path[PATH_MAX], temp[PATH_MAX], full[PATH_MAX];
+	char path[PATH_MAX], full[PATH_MAX];
 	enum copy copy;
 	int ret;
 
 	if (!realpath(log, full))
 		return;
 	for (copy = IN_STATE; copy < COPIES; copy++) {
-		if (path_in(copy, name, ".place", path) || path_in(copy, name, ".place.new", temp))
+		if (path_in(copy, name, ".place", path))
 			continue;
-		ret = place_store(path, temp, full, st);
+		ret = place_store(path, full, st);
 		if (ret && (copy == IN_STATE || ret != -EROFS))
 			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
 				 path, strerror(-ret));

@@ -50,24 +50,9 @@ const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX]
 /* Create or replace a file, atomically and durably. */
 int setup_file_write(const char *path, const char *text, mode_t mode)
 {
-	char temp[PATH_MAX + sizeof(".tmp")];
-	ssize_t len = strlen(text);
-	int fd, error;
+	int err = replace_file(path, text, mode, 0);
 
-	snprintf(temp, sizeof(temp), "%s.tmp", path);
-	unlink(temp);
-	fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-	if (fd < 0)
-		return setup_error(path, errno);
-	errno = ENOSPC;		/* A short write sets no errno. */
-	if (write(fd, text, len) != len || fsync(fd) || rename(temp, path)) {
-		error = errno;
-		unlink(temp);
-	} else {
-		error = -raft_logfile_dir_sync(path);
-	}
-	close(fd);
-	return error ? setup_error(path, error) : CTL_OK;
+	return err ? setup_error(path, -err) : CTL_OK;
 }
 
 int setup_keys_write(const char *path, const struct raft_keyring *ring)

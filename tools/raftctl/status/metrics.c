@@ -324,29 +324,22 @@ static int group_add(const char *name, void *arg)
 /* Whoever reads the file finds the old one or the new one, whole. */
 static int file_write(const char *path, const struct groups *all)
 {
-	char temp[PATH_MAX];
-	FILE *out = NULL;
-	int fd = -1;
-	bool good;
+	char *text = NULL;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+	int err = -ENOMEM;
 
-	if (snprintf(temp, sizeof(temp), "%s.XXXXXX", path) >= (int)sizeof(temp))
-		errno = ENAMETOOLONG;
-	else
-		fd = mkostemp(temp, O_CLOEXEC);
-	if (fd >= 0)
-		out = fdopen(fd, "w");
-	if (!out) {
-		ctl_warn("%s: %s", path, strerror(errno));
-		return CTL_FAILED;
+	if (out) {
+		metrics_print(out, all);
+		/* The exporter runs as another user. */
+		umask(0);
+		if (!(ferror(out) | fclose(out)))
+			err = replace_file(path, text, 0644, REPLACE_CONCURRENT | REPLACE_NO_SYNC);
 	}
-	metrics_print(out, all);
-	good = !ferror(out) && !fchmod(fd, 0644);
-	good &= !fclose(out);
-	if (good && !rename(temp, path))
-		return CTL_OK;
-	ctl_warn("%s: %s", path, strerror(errno));
-	unlink(temp);
-	return CTL_FAILED;
+	free(text);
+	if (err)
+		ctl_warn("%s: %s", path, strerror(-err));
+	return err ? CTL_FAILED : CTL_OK;
 }
 
 /* Without the module there are no groups, which is an answer, too. */
