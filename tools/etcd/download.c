@@ -156,9 +156,9 @@ void serve_snapshot(struct call *c)
 		download_fail(s, GRPC_RESOURCE_EXHAUSTED, "four others are in progress");
 		return;
 	}
-	file = backup_spool_open();
+	file = spool_open();
 	if (file < 0) {
-		char *why = arena_print(&s->memory, "%s: %s", backup_spool_dir(), strerror(-file));
+		char *why = arena_print(&s->memory, "%s: %s", spool_dir(), strerror(-file));
 
 		download_fail(s, GRPC_INTERNAL, why);
 		return;

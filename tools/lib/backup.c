@@ -294,27 +294,3 @@ int backup_take(struct backup_job *job)
 	free(c.buf);
 	return err;
 }
-
-/* Not /tmp, which is often in memory. */
-const char *backup_spool_dir(void)
-{
-	const char *dir = getenv("TMPDIR");
-
-	if (dir && *dir)
-		return dir;
-	return access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
-}
-
-int backup_spool_open(void)
-{
-	char path[PATH_MAX];
-	int fd;
-
-	if (snprintf(path, sizeof(path), "%s/raft.XXXXXX", backup_spool_dir()) >= PATH_MAX)
-		return -ENAMETOOLONG;
-	fd = mkostemp(path, O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	unlink(path);
-	return fd;
-}

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "../../uapi/linux/raft.h"
+#include "spool.h"
 
 #define BACKUP_STATE_MACHINE	0x1	/* a state machine depends on the log */
 #define BACKUP_LOCAL		0x2	/* no quorum confirmed that the node was up to date */
@@ -69,16 +70,10 @@ struct backup_job {
 
 /*
  * Write a backup with every command that was acknowledged before the call.  Blocks, and does not
- * sync.  Returns 0, -ETIMEDOUT without a quorum, or another negative errno.
+ * sync.  Returns 0, -ETIMEDOUT without a quorum, or another negative errno.  Compaction does not
+ * wait for a slow reader, so a backup for a pipe or a socket must go through spool_open().
  */
 int backup_take(struct backup_job *job);
-
-/*
- * Compaction does not wait for a slow reader, so a backup for a pipe or a socket goes through a
- * temporary file.  Returns an unnamed file in backup_spool_dir(), or a negative errno.
- */
-int backup_spool_open(void);
-const char *backup_spool_dir(void);
 
 /* The size of the whole file: a multiple of 512, and the SHA-256 of those bytes. */
 uint64_t backup_size(const struct backup_info *info);

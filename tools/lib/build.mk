@@ -41,7 +41,7 @@ TEXT_SRC := tools/lib/text.c tools/lib/json.c
 CONF_SRC := $(addprefix tools/lib/,conf.c conf_file.c conf_set.c) $(TEXT_SRC)
 IOC_SRC := tools/lib/ioc.c tools/lib/ioc_text.c $(TEXT_SRC)
 # Needs -lsodium.
-BACKUP_SRC := tools/lib/backup.c tools/lib/backup_format.c tools/lib/ioc.c $(TEXT_SRC)
+BACKUP_SRC := $(addprefix tools/lib/,backup.c backup_format.c ioc.c spool.c) $(TEXT_SRC)
 
 # The pure parts of the module also run in user space.  kmod/format/seal.c needs -lsodium.
 DISK_SRC := $(sort $(wildcard kmod/format/disk*.c)) tools/lib/env/crc32c.c

@@ -73,8 +73,8 @@ static int take_through_spool(struct backup_job *job, const char *group, const s
 	/* A restore would refuse the data that follows the backup. */
 	if (!fstat(out->fd, &st) && S_ISBLK(st.st_mode))
 		return ctl_usage("backup: %s is a disk, expected a file or a pipe", out->name);
-	snprintf(place, sizeof(place), "a temporary file in %s (TMPDIR)", backup_spool_dir());
-	job->file = backup_spool_open();
+	snprintf(place, sizeof(place), "a temporary file in %s (TMPDIR)", spool_dir());
+	job->file = spool_open();
 	if (job->file < 0) {
 		ctl_warn("%s: %s", place, strerror(-job->file));
 		return CTL_FAILED;

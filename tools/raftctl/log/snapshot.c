@@ -15,6 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "spool.h"
+
 #define BUFFER	(256u << 10)
 
 struct snapshot_args {
@@ -27,54 +29,24 @@ struct snapshot_args {
 	uint64_t keep;
 };
 
-static const char *temp_dir(void)
-{
-	const char *dir = getenv("TMPDIR");
-
-	return dir && *dir ? dir : "/tmp";
-}
-
-/* A file without a name, in $TMPDIR as other programs have it. */
-static int unnamed_open(void)
-{
-	char path[PATH_MAX];
-	int fd = -1;
-
-	errno = ENAMETOOLONG;
-	if (snprintf(path, sizeof(path), "%s/raftctl.XXXXXX", temp_dir()) <
-	    (int)sizeof(path))
-		fd = mkostemp(path, O_CLOEXEC);
-	if (fd < 0)
-		ctl_warn("a copy of stdin in %s: %s", temp_dir(),
-			 strerror(errno));
-	else
-		unlink(path);
-	return fd;
-}
-
-/* What a pipe still has, or a file behind where it was read to; tells what fails. */
+/* Copy the rest of @from to a spool file.  Returns that file, or -1 after a message. */
 static int spool(int from)
 {
-	char *buf = malloc(BUFFER);
-	int fd = unnamed_open();
+	int fd = spool_open(), err = fd < 0 ? fd : 0;
+	static char buf[BUFFER];
 	uint64_t pos = 0;
-	ssize_t n = 0;
-	int err = 0;
+	ssize_t n;
 
-	while (buf && fd >= 0 && !err && (n = read(from, buf, BUFFER))) {
-		if (n < 0 && errno == EINTR)
-			continue;
+	while (!err && (n = TEMP_FAILURE_RETRY(read(from, buf, sizeof(buf))))) {
 		err = n < 0 ? -errno : raft_pwrite(fd, pos, buf, n);
 		pos += n;
 	}
-	free(buf);
-	if (fd >= 0 && (!buf || err)) {
-		ctl_warn("a copy of stdin in %s: %s", temp_dir(),
-			 strerror(buf ? -err : ENOMEM));
+	if (!err)
+		return fd;
+	ctl_warn("a copy of stdin in %s: %s", spool_dir(), strerror(-err));
+	if (fd >= 0)
 		close(fd);
-		return -1;
-	}
-	return fd;
+	return -1;
 }
 
 /* The kernel takes all of a regular file, and nothing else. */
