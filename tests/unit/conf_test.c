@@ -671,6 +671,35 @@ static void path_test(void)
 	   "name: too long");
 }
 
+static void edit_test(void)
+{
+	static const char *const cases[][3] = {
+		{ "edit: only the value changes",
+		  "\ufeff[ group ] # a\r\n#Id = 3\r\n\tid=  4\t# b\r\n" P1,
+		  "\ufeff[ group ] # a\r\n#Id = 3\r\n\tid=  77\t# b\r\n" P1 },
+		{ "edit: a new key follows the section's last one",
+		  P1 G "  Log = /a#b # c\n\n# d\n" P2,
+		  P1 G "  Log = /a#b # c\n  Id = 77\n\n# d\n" P2 },
+		{ "edit: CRLF, and no end of the last line",
+		  "[Group]\r\nLog = /a", "[Group]\r\nLog = /a\r\nId = 77\r\n" },
+		{ "edit: an empty section", "\ufeff" G P1, "\ufeff" G "Id = 77\n" P1 },
+	};
+	struct raft_conf_peer second = { .line = 5 };
+	char *text;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		text = raft_conf_edit(cases[i][1], NULL, "Id", "77");
+		ok(!strcmp(text, cases[i][2]), cases[i][0]);
+		free(text);
+	}
+	text = raft_conf_edit(G "LogSize = 1M\n", NULL, "Log", "/a");
+	ok(!strcmp(text, G "LogSize = 1M\nLog = /a\n"), "edit: a prefix of another key");
+	free(text);
+	text = raft_conf_edit(G P1 P2, &second, "Address", "[::1]:1");
+	ok(!strcmp(text, G P1 "[Peer]\nId = 2\nAddress = [::1]:1\n"), "edit: a [Peer]");
+	free(text);
+}
+
 int main(void)
 {
 	size_t i;
@@ -689,6 +718,7 @@ int main(void)
 	nul_test();
 	file_test();
 	path_test();
+	edit_test();
 	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		bad_test(&bad[i]);
 	printf("1..%u\n", tests);

@@ -103,6 +103,10 @@ int raft_conf_to_start(const struct raft_conf *conf,
 		       struct raft_ioc_member members[RAFT_NODES_MAX],
 		       FILE *err);
 
+/* conf_edit.c */
+char *raft_conf_edit(const char *text, const struct raft_conf_peer *peer, const char *key,
+		     const char *value);
+
 /* conf_set.c: settings of a group that runs */
 uint32_t raft_conf_key_set(const char *key);
 const char *raft_conf_set_key(uint32_t set);

@@ -118,6 +118,14 @@ void replace_end(struct replacement *r);
 /* All three steps, for a text. */
 int replace_file(const char *path, const char *text, mode_t mode, unsigned int flags);
 
+/* conf_change.c - these print their errors, and return an exit code. */
+
+/* Set a key in the file of @conf: in the [Peer] with the id @peer, or in [Group] if that is 0. */
+int conf_change(const struct raft_conf *conf, uint32_t peer, const char *key, const char *value);
+/* Only write the new file.  The caller may call replace_commit(), and must call replace_end(). */
+int conf_change_begin(struct replacement *r, const struct raft_conf *conf, uint32_t peer,
+		      const char *key, const char *value);
+
 /* output.c */
 
 /**
