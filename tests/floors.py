@@ -19,6 +19,7 @@ import sys
 FLOORS = {
     "kmod": ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
              "format"],
+    "tools/etcd": ["", "api", "replica", "store", "net", "codec", "base"],
     "tools/raftctl": ["", "setup", "status", "lead", "log", "group", "disk", "common"],
 }
 CIRCLE = 3

@@ -62,6 +62,7 @@ build() {
 
 floors() {
 	make -s programs
+	suite tests/floors.py tools/etcd build/obj/plain
 	suite tests/floors.py tools/raftctl build/obj/plain
 }
 

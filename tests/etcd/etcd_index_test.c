@@ -3,9 +3,8 @@
  * etcd_index_test.c - the key index, triggers and watch cursors of raft-etcd, compared with linear
  * searches while random writes and compactions change the store.
  */
+#include "store/store.h"
 #include "tap.h"
-#include "trigger.h"
-#include "watch.h"
 
 #define KEYS		300
 #define WATCHES		40

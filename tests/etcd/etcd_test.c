@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "snapshot_bytes.h"
+#include "store/store.h"
 #include "tap.h"
-#include "watch.h"
 
 static struct store s;
 static struct arena memory;

@@ -20,7 +20,7 @@ make -s build/raft-etcd-solo
 # The build must detect the library by itself. Only http.c differs.
 mkdir -p build/llhttp/obj
 cp -au build/obj/asan build/llhttp/obj/
-rm build/llhttp/obj/asan/tools/etcd/http.o
+rm build/llhttp/obj/asan/tools/etcd/net/http.o
 CPATH=$dir/usr/include LIBRARY_PATH=$dir/usr/lib/x86_64-linux-gnu make -s B=build/llhttp build/llhttp/raft-etcd-solo
 nm build/llhttp/raft-etcd-solo | grep llhttp_execute >/dev/null || die "the build did not choose llhttp"
 for name in protocols connections; do tests/etcd/$name.py build/llhttp/raft-etcd-solo; done

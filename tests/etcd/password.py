@@ -62,7 +62,7 @@ def clients(port: int, server: str) -> str:
 
 def strangers(port: int) -> None:
     """Each call of the table in api.c, so that no new one is open by mistake."""
-    source = (Path(__file__).parents[2] / "tools/etcd/api.c").read_text(encoding="utf-8")
+    source = (Path(__file__).parents[2] / "tools/etcd/api/api.c").read_text(encoding="utf-8")
     paths = re.findall(r'^\t\{ "([a-z/]+)",.* &', source, re.M)
     for client, calls in ((Client("127.0.0.1", port), paths), (GrpcClient("127.0.0.1", port), list(CALLS.keys() - {"none"}))):
         expect(sorted(path for path in calls if refusal(client, path)[2] != NO_TOKEN), OPEN,

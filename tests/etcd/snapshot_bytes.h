@@ -5,7 +5,7 @@
 #ifndef _RAFT_ETCD_SNAPSHOT_BYTES_H
 #define _RAFT_ETCD_SNAPSHOT_BYTES_H
 
-#include "store.h"
+#include "store/store.h"
 
 /* Replaces the contents of @b. */
 static inline void save_bytes(struct store *s, struct buffer *b)

@@ -23,7 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon.h"
+#include "replica/replica.h"
 #include "snapshot_bytes.h"
 #include "test.h"
 

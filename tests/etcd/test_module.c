@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * test_module.c - replaces tools/etcd/module.c for a group in memory.  nodes_admin.py tests the
+ * test_module.c - replaces replica/module.c for a group in memory.  nodes_admin.py tests the
  * real one.  A backup is a copy of the file $TEST_BACKUP.
  */
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "backup.h"
-#include "server.h"
+#include "replica/replica.h"
 
 void module_wait(void)
 {

@@ -11,5 +11,4 @@ $(call fuzzer,slot,$(PLAIN_CORE_SRC),-lsodium)
 $(call fuzzer,wire,$(filter-out kmod/core/%,$(PLAIN_CORE_SRC)),-lsodium)
 $(call fuzzer,etcd,$(ETCD_STORE),-lsodium)
 # The daemon without its event loop.
-$(call fuzzer,grpc,$(ETCD_STORE) $(filter-out %/main.c,$(ETCD_DAEMON)) \
-	tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_LIBS))
+$(call fuzzer,grpc,$(ETCD_STORE) $(ETCD_SERVICES) tests/etcd/test_module.c $(RAFTKO_SRC),$(ETCD_LIBS))

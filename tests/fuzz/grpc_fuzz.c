@@ -10,14 +10,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "server.h"
+#include "api/api.h"
 
 #define METHODS		(sizeof(methods) / sizeof(*methods))
 
 int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size);
-
-struct daemon etcd;
-const char *const program_version = "";
 
 static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0";
 static const char *const methods[] = {
@@ -37,6 +34,7 @@ static void replica_open(void)
 {
 	struct raftko_test *group;
 
+	api_init();
 	store_init(&etcd.store);
 	if (raftko_test_create(&group, 1) ||
 	    raftko_test_open(&etcd.replica, group, 1, &replica_machine, &etcd.store))
@@ -53,11 +51,11 @@ static void turns(int socket)
 	int i;
 
 	for (i = 0; i < 6; i++) {
-		etcd.now += 300;
+		now_ms += 300;
 		clients_turn();
-		calls_turn();
+		api_turn();
 		replica_check(raftko_wait(etcd.replica));
-		clients_tick();
+		clients_tick(false);
 		while (read(socket, discarded, sizeof(discarded)) > 0)
 			;
 	}
@@ -130,7 +128,7 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	if (server_count.connections || server_count.buffered)
 		abort();
 	/* What its client has left is proposed, and ends. */
-	calls_turn();
+	api_turn();
 	raftko_close(etcd.replica);
 	store_free(&etcd.store);
 	return 0;

@@ -8,14 +8,13 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "server.h"
+#include "options.h"
 #include "text.h"
 
 #define QUORUM_WAIT_MS	3000		/* at startup, before clients are accepted anyway */
 #define TICK_MS		1000
 #define DRAIN_MS	(REQUEST_MS + 1000)
 
-struct daemon etcd;
 const char *const program_version = RAFT_VERSION;
 
 static _Atomic int stop_signal;
@@ -61,11 +60,11 @@ static void privileged_setup(void)
 
 	/* The helpers come first, so that they inherit neither the group nor a listener. */
 	maintenance_init();
-	if (options.tls_files[TLS_CERT])
+	if (net_options.tls_files[TLS_CERT])
 		tls_init();
 	if (options.wait)
 		module_wait();
-	replica_check(raftko_open(&etcd.replica, options.group, &replica_machine, &etcd.store));
+	replica_check(raftko_open(&etcd.replica, etcd.group, &replica_machine, &etcd.store));
 	replica_refresh_status();
 	module_open();
 	if (options.password_file)
@@ -87,22 +86,31 @@ static void log_replay(void)
 	replica_refresh_status();
 }
 
+static void tick(void)
+{
+	static int64_t leader_seen;
+
+	if (etcd.log.leader)
+		leader_seen = now_ms;
+	listeners_resume();
+	clients_tick(now_ms - leader_seen > 3 * (int64_t)etcd.log.election_timeout_ms);
+	metrics_sample();
+}
+
 static void turn(void)
 {
 	static int64_t next_tick;
 	static bool busy;
 
-	events_dispatch(busy ? 0 : calls_patience());
+	events_dispatch(busy ? 0 : api_patience());
 	/* Requests come first, so that no lease expires while its renewal is unread. */
 	clients_turn();
-	calls_turn();
+	api_turn();
 	replica_turn();
 	chores_turn();
-	if (etcd.listening && etcd.now >= next_tick) {
-		next_tick = etcd.now + TICK_MS;
-		listeners_resume();
-		clients_tick();
-		metrics_sample();
+	if (etcd.listening && now_ms >= next_tick) {
+		next_tick = now_ms + TICK_MS;
+		tick();
 	}
 	busy = clients_turn();
 }
@@ -110,14 +118,14 @@ static void turn(void)
 /* Answers the requests in flight, whose outcome would otherwise be unknown to their clients. */
 static void drain(void)
 {
-	int64_t deadline = etcd.now + DRAIN_MS;
+	int64_t deadline = now_ms + DRAIN_MS;
 
 	listeners_close();
 	clients_drain();
 	clients_turn();
-	while (!clients_drained() && etcd.now < deadline)
+	while (!clients_drained() && now_ms < deadline)
 		turn();
-	if (etcd.now >= deadline)
+	if (now_ms >= deadline)
 		warnx("stopping although some responses have not been sent");
 }
 
@@ -129,15 +137,16 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	options_parse(argc, argv);
 	store_init(&etcd.store);
+	api_init();
 	privileged_setup();
 	etcd.self.id = etcd.log.node;
 	log_replay();
 	/* After a restart the store may be older than one that clients have seen here. */
 	call_read(call_new(serving_start));
-	deadline = etcd.now + QUORUM_WAIT_MS;
+	deadline = now_ms + QUORUM_WAIT_MS;
 	while (!stop_signal) {
 		turn();
-		if (etcd.now > deadline)
+		if (now_ms > deadline)
 			serving_start(NULL, NULL);
 	}
 	drain();

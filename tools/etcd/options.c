@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "server.h"
+#include "options.h"
 #include "text.h"
 
 #define MEMORY_DEFAULT	(256 << 20)
@@ -164,7 +164,7 @@ static void option_apply(int id)
 {
 	switch (id) {
 	case 'g':
-		options.group = optarg;
+		etcd.group = optarg;
 		break;
 	case 'l':
 		list_extend(&client_urls, optarg);
@@ -196,17 +196,17 @@ static void option_apply(int id)
 		etcd.format_max = number_parse("--format", optarg, FORMAT_FIRST, FORMAT_MAX);
 		break;
 	case OPT_TLS_FILE ... OPT_TLS_FILE + TLS_FILES - 1:
-		options.tls_files[id - OPT_TLS_FILE] = optarg;
+		net_options.tls_files[id - OPT_TLS_FILE] = optarg;
 		break;
 	case OPT_CLIENT_AUTH:
 		client_cert_auth = !optarg ||
 				   is_second_choice("--client-cert-auth", "false", "true");
 		break;
 	case OPT_TLS_MIN:
-		options.tls13_only = is_second_choice("--tls-min-version", "TLS1.2", "TLS1.3");
+		net_options.tls13_only = is_second_choice("--tls-min-version", "TLS1.2", "TLS1.3");
 		break;
 	case OPT_CIPHERS:
-		list_extend(&options.cipher_suites, optarg);
+		list_extend(&net_options.cipher_suites, optarg);
 		break;
 	case OPT_MODE:
 		by_revision = is_second_choice("--auto-compaction-mode", "periodic", "revision");
@@ -252,7 +252,7 @@ static void retention_apply(void)
 /* Completes the URLs and adds their listeners.  Returns whether one of them uses TLS. */
 static bool urls_apply(struct list *urls, bool metrics_only)
 {
-	bool has_cert = options.tls_files[TLS_CERT], uses_tls = false;
+	bool has_cert = net_options.tls_files[TLS_CERT], uses_tls = false;
 	size_t i;
 
 	for (i = 0; i < urls->n; i++) {
@@ -272,7 +272,7 @@ static bool urls_apply(struct list *urls, bool metrics_only)
 /* An incomplete TLS configuration must not silently leave the keys unprotected. */
 static void listeners_apply(void)
 {
-	const char **files = options.tls_files;
+	const char **files = net_options.tls_files;
 	bool uses_tls;
 
 	if (!files[TLS_CERT] != !files[TLS_KEY])
@@ -280,7 +280,8 @@ static void listeners_apply(void)
 	if ((client_cert_auth || files[TLS_CRL]) && !files[TLS_CA])
 		errx(2, "--client-%s needs --trusted-ca-file",
 		     client_cert_auth ? "cert-auth" : "crl-file");
-	if ((files[TLS_CA] || options.tls13_only || options.cipher_suites.n) && !files[TLS_CERT])
+	if ((files[TLS_CA] || net_options.tls13_only || net_options.cipher_suites.n) &&
+	    !files[TLS_CERT])
 		errx(2, "the TLS options need --cert-file and --key-file");
 	if (!client_urls.n)
 		list_extend(&client_urls, "127.0.0.1:2379");
@@ -303,6 +304,7 @@ static void advertise(const struct list *urls)
 			     url->data);
 		list_add(&etcd.self.client_urls, &memory, url);
 	}
+	net_options.advertised = etcd.self.client_urls;
 }
 
 void options_parse(int argc, char **argv)
@@ -318,7 +320,7 @@ void options_parse(int argc, char **argv)
 		option_apply(id);
 	if (optind < argc)
 		errx(2, "%s: no argument is expected here", argv[optind]);
-	if (options.wait && !options.group)
+	if (options.wait && !etcd.group)
 		errx(2, "--wait needs --group");
 	retention_apply();
 	listeners_apply();

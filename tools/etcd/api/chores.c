@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * chores.c - periodic proposals: compaction, the daemon's description, and changes of format.
+ *
+ * A proposal may be applied twice, late or never, so each chore checks the store again.
+ */
+#include <string.h>
+
+#include "api.h"
+
+#define SAMPLES		10		/* of the revision in a retention period */
+#define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
+
+struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
+
+static struct call *compaction, *introduction, *reformat;	/* in flight, or NULL */
+static int64_t next_round;
+
+static void chore_done(struct call *c, const struct outcome *o)
+{
+	if (c == compaction)
+		compaction = NULL;
+	if (c == introduction)
+		introduction = NULL;
+	if (c == reformat)
+		reformat = NULL;
+	/* The steps of an upgrade follow each other without a pause. */
+	if (!o->failure && c->command.format)
+		next_round = 0;
+}
+
+static bool memory_is_short(void)
+{
+	return (int64_t)etcd.store.used > etcd.quota / 2;
+}
+
+/* This function and the next return the revision to compact at, or 0 if it is not time yet. */
+static int64_t retain_period(void)
+{
+	static int64_t samples[SAMPLES], sampled;
+	int64_t revision;
+
+	if (!settings.retention_ms || now_ms - sampled < settings.retention_ms / SAMPLES)
+		return 0;
+	sampled = now_ms;
+	revision = samples[!settings.retention_is_set && memory_is_short() ? SAMPLES - 1 : 0];
+	memmove(samples, samples + 1, sizeof(samples) - sizeof(*samples));
+	samples[SAMPLES - 1] = etcd.store.revision;
+	return revision;
+}
+
+static int64_t retain_revisions(void)
+{
+	static int64_t last;
+
+	last = last ?: now_ms;
+	if (now_ms - last < BY_REVISION_MS && !memory_is_short())
+		return 0;
+	last = now_ms;
+	return etcd.store.revision - settings.retention_revisions;
+}
+
+static void auto_compact(void)
+{
+	int64_t revision = settings.retention_revisions ? retain_revisions() : retain_period();
+
+	if (compaction || etcd.log.leader != etcd.log.node || revision <= etcd.store.compacted ||
+	    revision < 1)
+		return;
+	compaction = call_new(chore_done);
+	compaction->command.compaction = arena_get(&compaction->memory, sizeof(struct compaction));
+	compaction->command.compaction->revision = revision;
+	call_write(compaction);
+}
+
+/*
+ * Only commands advance the store's clock.  So an empty command follows the last write, and voids
+ * all commands that were proposed before that write and are still in flight.
+ */
+static void advance_clock(void)
+{
+	static int64_t revision, due;
+
+	if (revision != etcd.store.revision) {
+		revision = etcd.store.revision;
+		due = now_ms + STORE_LATE;
+	} else if (due && now_ms > due) {
+		due = 0;
+		call_write(call_new(NULL));
+	}
+}
+
+static bool is_known(void)
+{
+	const struct member *m = member_find(&etcd.store, etcd.self.id);
+	struct buffer stored = {}, now = {};
+	bool same;
+
+	if (!m)
+		return false;
+	proto_write(&stored, &member_message, m);
+	proto_write(&now, &member_message, &etcd.self);
+	same = stored.end == now.end && !memcmp(stored.data, now.data, now.end);
+	buffer_free(&stored);
+	buffer_free(&now);
+	return same;
+}
+
+/* Puts name, URL, memory limit and format of this daemon into the log, unless they are there. */
+void chores_introduce(void)
+{
+	format_announce();
+	if (introduction || is_known())
+		return;
+	introduction = call_new(chore_done);
+	introduction->command.member = &etcd.self;
+	call_write(introduction);
+}
+
+static void format_change(void)
+{
+	uint64_t format = format_negotiate();
+
+	if (!format || reformat)
+		return;
+	reformat = call_new(chore_done);
+	/* The members may have changed before it could be proposed again. */
+	reformat->wanted = false;
+	reformat->command.format = format;
+	call_write(reformat);
+}
+
+void chores_turn(void)
+{
+	if (now_ms < next_round)
+		return;
+	next_round = now_ms + CHORES_MS;
+	replica_refresh_status();
+	replica_refresh_members();
+	if (!etcd.listening)
+		return;
+	leases_expire();
+	auto_compact();
+	advance_clock();
+	format_change();
+	chores_introduce();
+}

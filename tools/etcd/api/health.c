@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * health.c - /health, /livez and /readyz, with the checks and parameters of etcd 3.5.
+ *
+ * Knowing a leader does not prove that there is a quorum, so readiness takes a read barrier.
+ */
+#include "api.h"
+
+enum check { CHECK_CORRUPTION, CHECK_SERIALIZABLE, CHECK_LINEARIZABLE, CHECKS };
+
+static const char *const check_names[CHECKS] = {
+	"data_corruption", "serializable_read", "linearizable_read"
+};
+
+/**
+ * struct probe - a request
+ * @respond: gets the failure of the barrier, or NULL
+ * @checks: a bit for each enum check
+ */
+struct probe {
+	void (*respond)(struct client *c, const struct probe *p, const struct failure *read);
+	unsigned int checks;
+	bool verbose;
+};
+
+/* Whether @query has the parameter @name with @value, or with any value if that is NULL. */
+static bool query_has(struct bytes query, const char *name, const char *value)
+{
+	struct bytes pair;
+
+	while (query.len) {
+		if (!bytes_take(&query, "&", &pair)) {
+			pair = query;
+			query.len = 0;
+		}
+		if (bytes_start(&pair, name) && (!pair.len || bytes_start(&pair, "=")) &&
+		    (!value || bytes_are(pair, value)))
+			return true;
+	}
+	return false;
+}
+
+static void barrier_done(struct call *c, const struct outcome *o)
+{
+	const struct probe *p = c->request;
+
+	p->respond(c->stream->client, p, o->failure);
+	stream_end(c->stream, NULL);
+}
+
+static void probe_run(struct client *c, const struct probe *p)
+{
+	static const struct route route;
+	struct call *call;
+
+	if (!(p->checks & 1 << CHECK_LINEARIZABLE)) {
+		p->respond(c, p, NULL);
+		return;
+	}
+	if (c->over_limit || !etcd.log.leader) {
+		p->respond(c, p, c->over_limit ? &too_many_connections : &no_leader);
+		return;
+	}
+	call = call_new(barrier_done);
+	call->request = (void *)arena_copy(&call->memory, p, sizeof(*p)).data;
+	call_attach(call, stream_new(c), 0);
+	call->stream->route = &route;
+	call_read(call);
+}
+
+static void health_fail(struct client *c, const char *reason, const char *detail)
+{
+	char body[256];
+
+	server_count.health_failures++;
+	snprintf(body, sizeof(body), "{\"health\":\"false\",\"reason\":\"%s%s\"}", reason, detail);
+	http_respond(c, 503, bytes_of(body));
+}
+
+static void health_respond(struct client *c, const struct probe *p, const struct failure *read)
+{
+	(void)p;
+	if (read == &no_leader) {
+		health_fail(c, "RAFT NO LEADER", "");
+	} else if (read) {
+		health_fail(c, "RANGE ERROR:", read->text);
+	} else {
+		server_count.health_successes++;
+		http_respond(c, 200, bytes_of("{\"health\":\"true\"}"));
+	}
+}
+
+static void health_run(struct client *c, struct bytes query)
+{
+	struct probe p = { health_respond };
+
+	if (!query_has(query, "serializable", "true"))
+		p.checks = 1 << CHECK_LINEARIZABLE;
+	if (alarm_is_active(ALARM_NOSPACE) && !query_has(query, "exclude", "NOSPACE"))
+		health_fail(c, "ALARM ", "NOSPACE");
+	else if (alarm_is_active(ALARM_CORRUPT) && !query_has(query, "exclude", "CORRUPT"))
+		health_fail(c, "ALARM ", "CORRUPT");
+	else
+		probe_run(c, &p);
+}
+
+/* The store is in memory and belongs to this thread, so a serializable read cannot fail. */
+static void checks_respond(struct client *c, const struct probe *p, const struct failure *read)
+{
+	const char *errors[CHECKS] = { [CHECK_LINEARIZABLE] = read ? read->text : NULL };
+	struct buffer b = {};
+	bool failed = false;
+	int i;
+
+	if (alarm_is_active(ALARM_CORRUPT))
+		errors[CHECK_CORRUPTION] = "alarm activated: CORRUPT";
+	for (i = 0; i < CHECKS; i++) {
+		if (!(p->checks & 1 << i))
+			continue;
+		if (errors[i])
+			buffer_print(&b, "[-]%s failed: %s\n", check_names[i], errors[i]);
+		else
+			buffer_print(&b, "[+]%s ok\n", check_names[i]);
+		failed = failed || errors[i];
+	}
+	buffer_print(&b, failed ? "\n" : "ok\n");
+	http_respond(c, failed ? 503 : 200,
+		     failed || p->verbose ? buffer_bytes(&b) : bytes_of("ok\n"));
+	buffer_free(&b);
+}
+
+/* Responds now or later.  Returns false if @path is not a health endpoint. */
+bool health_serve(struct client *c, struct bytes path, struct bytes query)
+{
+	struct probe p = { checks_respond, .verbose = query_has(query, "verbose", NULL) };
+	bool liveness, found = false;
+	int i;
+
+	if (bytes_are(path, "/health")) {
+		health_run(c, query);
+		return true;
+	}
+	liveness = bytes_start(&path, "/livez");
+	if ((!liveness && !bytes_start(&path, "/readyz")) || (path.len && !bytes_start(&path, "/")))
+		return false;
+	for (i = 0; i < CHECKS; i++) {
+		if ((liveness && i != CHECK_SERIALIZABLE) ||
+		    (path.len && !bytes_are(path, check_names[i])))
+			continue;
+		found = true;
+		if (!query_has(query, "exclude", check_names[i]))
+			p.checks |= 1 << i;
+	}
+	if (found)
+		probe_run(c, &p);
+	return found;
+}

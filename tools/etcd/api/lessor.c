@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * lessor.c - the Lease service, this node's lease clock, and proposing expiries.
+ */
+#include <sys/param.h>
+
+#include "api.h"
+
+#define EXPIRE_MAX	100		/* leases per command, to be fair to other writes */
+#define STEP_MAX	500		/* ms that the lease clock advances in a turn */
+#define STAGGER_MS	500
+#define TTL_MIN		2
+
+static bool expiry_in_flight;
+
+static void granted(struct call *c, const struct outcome *o)
+{
+	struct lease_answer a = { .id = c->command.grant->id, .ttl = c->command.grant->ttl };
+
+	call_respond(c, (struct response){ &lease_answer_message, &a, o->failure });
+}
+
+/* The proposer chooses the id and rounds the TTL, because apply must be deterministic. */
+void serve_grant(struct call *c)
+{
+	int64_t least = MAX(TTL_MIN, howmany(2 * etcd.log.election_timeout_ms, 1000));
+	struct lease_request *r = c->request;
+
+	r->ttl = MAX(r->ttl, least);
+	r->id = r->id ?: random_id();
+	c->command.grant = r;
+	c->done = granted;
+	if (r->ttl > LIMIT_TTL)
+		call_refuse(c, &ttl_too_large);
+	else
+		api_write(c);
+}
+
+void serve_revoke(struct call *c)
+{
+	c->command.revoke = c->request;
+	c->done = call_acknowledge;
+	call_write(c);
+}
+
+static struct lease *requested_lease(const struct call *c)
+{
+	return lease_find(&etcd.store, ((struct lease_request *)c->request)->id);
+}
+
+static void renewed(struct call *c, const struct outcome *o)
+{
+	struct lease_answer a = { .id = ((struct lease_request *)c->request)->id };
+	const struct lease *l = requested_lease(c);
+
+	a.ttl = l ? l->ttl : 0;
+	call_respond(c, (struct response){ &lease_answer_message, &a, o->failure });
+}
+
+void serve_keepalive(struct call *c)
+{
+	c->done = renewed;
+	call_renew(c);
+}
+
+/*
+ * After a restart, a pause or a partition, this node's deadline may be later than the leader's.
+ * Only then is the date of the renewal used, which relies on synchronized clocks.
+ */
+static int64_t seconds_left(const struct lease *l)
+{
+	int64_t left = l->until - etcd.store.now;
+
+	if (l->seen <= etcd.doubtful_index && l->date > 0)
+		left = MIN(left, l->ttl * 1000 - MAX(date_ms() - l->date, 0));
+	return MAX(left / 1000, 0);
+}
+
+static int64_t time_to_live_cost(struct call *c)
+{
+	const struct lease *l = requested_lease(c);
+
+	return l && ((struct lease_request *)c->request)->keys ? l->n_keys : 1;
+}
+
+static struct response time_to_live_run(struct call *c)
+{
+	struct lease_answer *a = arena_get(&c->memory, sizeof(*a));
+	const struct lease_request *r = c->request;
+	const struct lease *l = requested_lease(c);
+	struct key *k;
+
+	a->id = r->id;
+	a->ttl = l ? seconds_left(l) : -1;
+	a->granted_ttl = l ? l->ttl : 0;
+	if (l && r->keys)
+		LIST_FOREACH(k, &l->keys, of_lease)
+			list_add(&a->keys, &c->memory, &k->name);
+	return (struct response){ &lease_answer_message, a };
+}
+
+void serve_time_to_live(struct call *c)
+{
+	static const struct query time_to_live = { time_to_live_cost, time_to_live_run };
+
+	query_begin(c, &time_to_live, false);
+}
+
+static int64_t leases_cost(struct call *c)
+{
+	(void)c;
+	return etcd.store.count.leases;
+}
+
+static struct response leases_run(struct call *c)
+{
+	struct leases_answer *a = arena_get(&c->memory, sizeof(*a));
+	const struct lease *l;
+
+	TAILQ_FOREACH(l, &etcd.store.leases, next) {
+		struct lease_request *r = arena_get(&c->memory, sizeof(*r));
+
+		r->id = l->id;
+		list_add(&a->leases, &c->memory, r);
+	}
+	return (struct response){ &leases_answer_message, a };
+}
+
+void serve_leases(struct call *c)
+{
+	static const struct query leases = { leases_cost, leases_run };
+
+	query_begin(c, &leases, false);
+}
+
+/* --- Expiry --------------------------------------------------------------- */
+
+/*
+ * The lease clock stops while no leader is known, and for an election timeout after each new one,
+ * because clients cannot renew.  It also stops while this process does not run.  So a lease may
+ * expire late, but never early.
+ */
+void lease_clock_turn(void)
+{
+	static int64_t last, held_until;
+	static uint32_t leader;
+	int64_t step = now_ms - last;
+	bool runs;
+
+	last = now_ms;
+	if (etcd.log.leader != leader)
+		held_until = now_ms + etcd.log.election_timeout_ms;
+	leader = etcd.log.leader;
+	runs = leader && now_ms >= held_until;
+	if (runs)
+		etcd.store.now += MIN(step, STEP_MAX);
+	if (step > (runs ? STEP_MAX : 0))
+		leases_doubt();
+}
+
+/* The leader's daemon proposes expiries first.  The others follow, in case that daemon is dead. */
+static int64_t expiry_delay(void)
+{
+	int64_t rank = 2;
+
+	if (etcd.log.leader == etcd.log.node)
+		return 0;
+	for (int i = 0; i < etcd.n_members; i++)
+		rank += etcd.members[i].id < etcd.log.node && etcd.members[i].id != etcd.log.leader;
+	return rank * STAGGER_MS;
+}
+
+static void expiry_done(struct call *c, const struct outcome *o)
+{
+	(void)c;
+	expiry_in_flight = false;
+	if (!o->failure)
+		leases_expire();
+}
+
+void leases_expire(void)
+{
+	/* The clock's first step after a renewal may include time that passed before it. */
+	int64_t now = etcd.store.now - STEP_MAX - expiry_delay();
+	const struct lease *l = tree_first(&etcd.store.deadlines);
+	struct call *c;
+
+	if (expiry_in_flight || !l || l->until > now)
+		return;
+	c = call_new(expiry_done);
+	for (; l && l->until <= now && c->command.expire.n < EXPIRE_MAX; l = tree_next(l)) {
+		struct lease_end *end = arena_get(&c->memory, sizeof(*end));
+
+		*end = (struct lease_end){ l->id, l->seen };
+		list_add(&c->command.expire, &c->memory, end);
+	}
+	expiry_in_flight = true;
+	call_write(c);
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * service.c - connects the services to the network layer, and gives each its turn.
+ */
+#include "api.h"
+
+#define REAP_MS		10		/* the exit of a child process is polled */
+
+/*
+ * A header keeps a revision that is already set.  The term is never 0, because clients compare it,
+ * although it is unknown until the first record is applied.
+ */
+static void header_fill(struct arena *a, struct header **h)
+{
+	if (!*h)
+		*h = arena_get(a, sizeof(**h));
+	(*h)->cluster_id = etcd.log.group_id;
+	(*h)->member_id = etcd.log.node;
+	(*h)->raft_term = etcd.store.term ? etcd.store.term : 1;
+	if (!(*h)->revision)
+		(*h)->revision = etcd.store.revision;
+	else if ((*h)->revision == NO_REVISION)
+		(*h)->revision = 0;
+}
+
+static bool monitoring_serve(struct client *c, struct bytes path, struct bytes query)
+{
+	struct buffer b = {};
+
+	if (bytes_are(path, "/version"))
+		buffer_print(&b, "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%.3s.0\"}", VERSION_SAID,
+			     VERSION_SAID);
+	else if (bytes_are(path, "/metrics"))
+		metrics_write(&b);
+	else
+		return health_serve(c, path, query);
+	http_respond(c, 200, buffer_bytes(&b));
+	buffer_free(&b);
+	return true;
+}
+
+static bool has_leader(void)
+{
+	return etcd.log.leader;
+}
+
+void api_init(void)
+{
+	etcd.before_compaction = watches_flush;
+	service = (struct service){
+		.route = server_route,
+		.elsewhere = route_elsewhere,
+		.check_token = password_check,
+		.has_leader = has_leader,
+		.serve = api_serve,
+		.serve_page = monitoring_serve,
+		.fill_header = header_fill,
+		.resume = query_resume,
+		.leave = call_leave,
+		.started = metrics_call_started,
+		.ended = metrics_call_ended,
+	};
+}
+
+void api_turn(void)
+{
+	calls_turn();
+	lease_clock_turn();
+	bump_turn();
+	queries_turn();
+	watches_turn();
+	calls_propose();
+}
+
+/* How long the next turn can wait if nothing happens, in ms. */
+int api_patience(void)
+{
+	if (calls_are_runnable() || watches_are_runnable() || queries_are_runnable() ||
+	    !store_is_swept(&etcd.store))
+		return 0;
+	return replica_is_saving() || queries_have_children() ? REAP_MS : CHORES_MS;
+}

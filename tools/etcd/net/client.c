@@ -1,0 +1,450 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * client.c - socket I/O, scheduling and backpressure of client connections.
+ *
+ * Only clients and streams that were woken get a turn, so idle ones add nothing to the cost of a
+ * request.  A client is freed only in its own turn, when no caller can hold a pointer to it.
+ *
+ * Unsent responses are limited per stream, per connection and in total.  At each limit, reads and
+ * watches wait before they build a response.  If the total stays at its limit, the connections that
+ * hold the memory are closed.
+ */
+#include <err.h>
+#include <errno.h>
+#include <linux/sockios.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include "net.h"
+
+#define READ_SIZE		65536
+#define PIPELINED_MAX		(BODY_MAX + 2 * READ_SIZE)
+#define BACKLOG_UNARY		(16 << 20)
+#define BACKLOG_STREAMING	(64 << 20)
+#define OVERFLOW_MAX		(64 << 20)
+#define BUFFERED_MAX		(256 << 20)
+/* A single huge response must not block all other clients while it is being read. */
+#define CHARGE_MAX		(BUFFERED_MAX / 4)
+#define STALLED_MS		2000
+#define EXHAUSTED_MS		5000
+#define LINGER_MS		5000
+#define LOG_BURST		10
+#define LOG_INTERVAL_MS		10000
+
+const struct failure too_many_connections = {
+	"too many connections: close some, or raise LimitNOFILE of raft-etcd", GRPC_UNAVAILABLE
+};
+
+struct service service;
+struct net_options net_options;
+struct server_counters server_count;
+
+TAILQ_HEAD(client_list, client);
+static struct client_list clients = TAILQ_HEAD_INITIALIZER(clients);
+static struct client_list run_queue = TAILQ_HEAD_INITIALIZER(run_queue);
+static int64_t exhausted_since;		/* when the buffers reached BUFFERED_MAX, or 0 */
+
+/* Schedules the input and output of @c for the next turn. */
+void client_wake(struct client *c)
+{
+	if (!c->scheduled)
+		TAILQ_INSERT_TAIL(&run_queue, c, next_scheduled);
+	c->scheduled = true;
+	c->touched = true;
+}
+
+/* Reports why a connection ends.  Rate-limited, because clients reconnect in a loop. */
+void client_log(const struct client *c, const char *reason)
+{
+	static int64_t interval_end;
+	static unsigned int lines;
+
+	server_count.aborted++;
+	if (now_ms >= interval_end) {
+		interval_end = now_ms + LOG_INTERVAL_MS;
+		lines = 0;
+	}
+	if (++lines <= LOG_BURST)
+		warnx("closing the connection from %s: %s%s", c->peer, reason,
+		      lines == LOG_BURST ? " (suppressing such messages for up to 10 s)" : "");
+}
+
+/* Closes the connection without flushing it.  @reason is NULL for an ordinary disconnect. */
+void client_abort(struct client *c, const char *reason)
+{
+	if (reason && !c->dead)
+		client_log(c, reason);
+	c->dead = true;
+	client_wake(c);
+}
+
+static void stream_enqueue(struct stream *s, struct stream_list *queue)
+{
+	if (s->queue == queue)
+		return;
+	if (s->queue)
+		TAILQ_REMOVE(s->queue, s, next_queued);
+	s->queue = queue;
+	if (queue)
+		TAILQ_INSERT_TAIL(queue, s, next_queued);
+}
+
+/* Schedules a call of stream_turn() for @s. */
+void stream_wake(struct stream *s)
+{
+	stream_enqueue(s, &s->client->woken);
+	client_wake(s->client);
+}
+
+/* --- Backpressure --------------------------------------------------------- */
+
+static struct backlog *backlog_of(const struct stream *s)
+{
+	return &s->client->backlog[s->route && s->route->has_many];
+}
+
+static bool backlog_is_full(const struct client *c, const struct backlog *b)
+{
+	if (c->by && c->by->is_serial)
+		return buffer_len(&c->out) >= OUT_ENOUGH;
+	return b->bytes >= (b == c->backlog ? BACKLOG_UNARY : BACKLOG_STREAMING);
+}
+
+static struct stream *backlog_resumable(const struct client *c, const struct backlog *b)
+{
+	return exhausted_since || backlog_is_full(c, b) ? NULL : TAILQ_FIRST(&b->blocked);
+}
+
+static struct stream *client_resumable(const struct client *c)
+{
+	return backlog_resumable(c, &c->backlog[0]) ?: backlog_resumable(c, &c->backlog[1]);
+}
+
+/* Updates the share of @c in the total of all buffers. */
+static void client_charge(struct client *c)
+{
+	size_t bytes = buffer_len(&c->in) + c->partial + buffer_len(&c->out) +
+		       c->backlog[0].bytes + c->backlog[1].bytes;
+
+	server_count.buffered -= c->charged;
+	c->charged = c->dead ? 0 : bytes < CHARGE_MAX ? bytes : CHARGE_MAX;
+	server_count.buffered += c->charged;
+	if (server_count.buffered >= BUFFERED_MAX && !exhausted_since)
+		exhausted_since = now_ms;
+}
+
+/* Whether the next response must wait for clients to read.  If so, @s is woken afterwards. */
+bool stream_congested(struct stream *s)
+{
+	struct backlog *b = backlog_of(s);
+
+	if (buffer_len(&s->body) >= OUT_ENOUGH)
+		return true;
+	if (!exhausted_since && !backlog_is_full(s->client, b))
+		return false;
+	stream_enqueue(s, &b->blocked);
+	return true;
+}
+
+/* Accounts for a new response, of which @len bytes went into the stream's @body. */
+void stream_backlog_add(struct stream *s, size_t len)
+{
+	struct backlog *b = backlog_of(s);
+
+	b->overflow = backlog_is_full(s->client, b) ? b->overflow + len : 0;
+	b->bytes += len;
+	if (b->overflow > OVERFLOW_MAX)
+		client_abort(s->client, "it sends requests, but does not read the responses");
+	client_charge(s->client);
+}
+
+/* Drops @len bytes that have been sent from the stream's @body. */
+void stream_backlog_take(struct stream *s, size_t len)
+{
+	bool was_congested = buffer_len(&s->body) >= OUT_ENOUGH;
+	struct backlog *b = backlog_of(s);
+
+	b->bytes -= len;
+	b->overflow -= len < b->overflow ? len : b->overflow;
+	buffer_take(&s->body, len);
+	if (was_congested && buffer_len(&s->body) < OUT_ENOUGH)
+		stream_wake(s);
+}
+
+static void clients_resume(void)
+{
+	struct client *c;
+
+	if (!exhausted_since || server_count.buffered >= BUFFERED_MAX)
+		return;
+	exhausted_since = 0;
+	TAILQ_FOREACH(c, &clients, next)
+		if (client_resumable(c))
+			client_wake(c);
+}
+
+/* Stalled clients go first.  Slow ones follow if that has not freed enough. */
+static void client_shed(struct client *c)
+{
+	if (!exhausted_since || c->charged < BUFFERED_MAX / 2 / server_count.connections)
+		return;
+	if (now_ms - c->active_at < STALLED_MS &&
+	    (now_ms - exhausted_since < EXHAUSTED_MS || server_count.buffered < BUFFERED_MAX))
+		return;
+	client_abort(c, "it is too slow, and the buffers of all clients exceed 256 MiB");
+	client_charge(c);
+}
+
+/* --- I/O ------------------------------------------------------------------ */
+
+/* Turns the result of recv() or send() into a number of bytes. */
+static size_t socket_result(struct client *c, ssize_t n)
+{
+	if (n > 0)
+		return n;
+	if (!n || errno == ECONNRESET || errno == EPIPE)
+		client_abort(c, NULL);
+	else if (errno != EAGAIN && errno != EINTR)
+		client_abort(c, strerror(errno));
+	return 0;
+}
+
+static void client_read(struct client *c)
+{
+	static char data[READ_SIZE];
+	size_t n;
+
+	if (c->tls && !c->lingering)
+		n = tls_read(c, data, sizeof(data));
+	else
+		n = socket_result(c, recv(c->socket.fd, data, sizeof(data), 0));
+	if (!n || c->closing)
+		return;
+	c->active_at = now_ms;
+	server_count.received += n;
+	buffer_add(&c->in, data, n);
+	if (buffer_len(&c->in) > PIPELINED_MAX)
+		client_abort(c, "more than 3 MiB of pipelined requests");
+	if (!c->by)
+		c->by = c->detect(buffer_bytes(&c->in));
+}
+
+static void client_write(struct client *c)
+{
+	struct bytes out = buffer_bytes(&c->out);
+	size_t n;
+
+	if (c->tls)
+		n = tls_write(c, out);
+	else
+		n = socket_result(c, send(c->socket.fd, out.data, out.len, MSG_NOSIGNAL));
+	if (!n)
+		return;
+	c->active_at = now_ms;
+	server_count.sent += n;
+	buffer_take(&c->out, n);
+	/* A pipelined request may have waited for room. */
+	if (c->by->is_serial && buffer_len(&c->in))
+		client_wake(c);
+}
+
+/* Closing with unread input would reset the connection before the client has read the response. */
+static void client_linger(struct client *c)
+{
+	if (c->tls)
+		tls_shutdown(c);
+	shutdown(c->socket.fd, SHUT_WR);
+	buffer_free(&c->in);
+	c->lingering = true;
+	c->deadline = now_ms + LINGER_MS;
+}
+
+static void client_flush(struct client *c)
+{
+	bool more = c->by && c->by->flush(c);
+	/* A backlog drains only if the client's window updates are read. */
+	bool reads = c->waiting < WAITING_MAX || c->backlog[0].bytes;
+
+	if (buffer_len(&c->out))
+		client_write(c);
+	more = more || buffer_len(&c->out) || (c->tls && tls_wants_write(c));
+	if (!more && c->closing)
+		client_linger(c);
+	event_watch(&c->socket, EPOLLHUP | (reads ? EPOLLIN : 0) | (more ? EPOLLOUT : 0));
+}
+
+static void client_ready(struct event_source *socket, unsigned int events)
+{
+	struct client *c = (struct client *)socket;
+
+	/* A TLS handshake also continues when the socket becomes writable. */
+	if (events & ~EPOLLOUT || (c->tls && !buffer_len(&c->out)))
+		client_read(c);
+	client_wake(c);
+}
+
+/* --- Lifetime and scheduling ---------------------------------------------- */
+
+struct client *client_new(int fd)
+{
+	struct client *c = memory_need(sizeof(*c));
+
+	c->socket = (struct event_source){ .fd = fd, .ready = client_ready };
+	TAILQ_INIT(&c->streams);
+	TAILQ_INIT(&c->woken);
+	TAILQ_INIT(&c->backlog[0].blocked);
+	TAILQ_INIT(&c->backlog[1].blocked);
+	TAILQ_INSERT_TAIL(&clients, c, next);
+	event_watch(&c->socket, EPOLLHUP | EPOLLIN);
+	server_count.connections++;
+	return c;
+}
+
+/* Frees a stream that its protocol no longer refers to. */
+void stream_close(struct stream *s)
+{
+	service.ended(s, GRPC_CANCELED);
+	backlog_of(s)->bytes -= buffer_len(&s->body);
+	s->client->partial -= buffer_len(&s->in);
+	stream_enqueue(s, NULL);
+	/* It now counts as woken, so that the end of its calls cannot queue it again. */
+	s->queue = &s->client->woken;
+	stream_free(s);
+}
+
+static void client_free(struct client *c)
+{
+	while (!TAILQ_EMPTY(&c->streams))
+		stream_close(TAILQ_FIRST(&c->streams));
+	if (c->session)
+		c->by->free(c);
+	tls_free(c);
+	buffer_free(&c->in);
+	buffer_free(&c->out);
+	event_close(&c->socket);
+	TAILQ_REMOVE(&clients, c, next);
+	server_count.connections--;
+	free(c);
+}
+
+/* A stream that wakes itself continues in the next turn, after the other clients. */
+static void client_run_streams(struct client *c)
+{
+	struct stream_list batch = TAILQ_HEAD_INITIALIZER(batch);
+	struct stream *s;
+
+	while ((s = TAILQ_FIRST(&c->woken)))
+		stream_enqueue(s, &batch);
+	while ((s = client_resumable(c) ?: TAILQ_FIRST(&batch))) {
+		stream_enqueue(s, NULL);
+		stream_turn(s);
+	}
+}
+
+static void client_turn(struct client *c)
+{
+	if (c->by && !c->dead && !c->closing)
+		c->by->receive(c);
+	if (!c->dead)
+		client_run_streams(c);
+	c->touched = false;
+	if (!c->dead && !c->lingering)
+		client_flush(c);
+	client_charge(c);
+	if (c->dead) {
+		client_free(c);
+		return;
+	}
+	c->scheduled = false;
+	if (c->touched || !TAILQ_EMPTY(&c->woken) || client_resumable(c))
+		client_wake(c);
+}
+
+/* Gives each woken client one turn.  Returns whether another turn is due at once. */
+bool clients_turn(void)
+{
+	struct client_list batch = TAILQ_HEAD_INITIALIZER(batch);
+	struct client *c;
+
+	TAILQ_CONCAT(&batch, &run_queue, next_scheduled);
+	while ((c = TAILQ_FIRST(&batch))) {
+		TAILQ_REMOVE(&batch, c, next_scheduled);
+		client_turn(c);
+	}
+	clients_resume();
+	return !TAILQ_EMPTY(&run_queue);
+}
+
+/* Once a second: timeouts, and a turn for each stream's timers. */
+void clients_tick(bool leaderless)
+{
+	struct client *c;
+	struct stream *s;
+
+	TAILQ_FOREACH(c, &clients, next) {
+		bool is_logged = c->closing || c->over_limit;
+
+		if (c->deadline && c->deadline <= now_ms)
+			client_abort(c, is_logged ? NULL : "TLS: handshake timeout");
+		client_shed(c);
+		TAILQ_FOREACH(s, &c->streams, next) {
+			if (leaderless && s->needs_leader)
+				stream_end(s, &no_leader);
+			if (!s->queue)
+				stream_wake(s);
+		}
+	}
+}
+
+/* Frees the descriptors that are reserved for refusals. */
+void clients_evict_over_limit(void)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next)
+		if (c->over_limit)
+			client_abort(c, NULL);
+}
+
+/* --- Shutdown ------------------------------------------------------------- */
+
+void clients_drain(void)
+{
+	struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next) {
+		if (c->session)
+			c->by->drain(c);
+		else
+			c->closing = true;
+		client_wake(c);
+	}
+}
+
+/* Watches, keep-alives and waiting locks do not count: their clients resume them elsewhere. */
+static bool client_is_busy(const struct client *c)
+{
+	const struct stream *s;
+	int unsent = 0;
+
+	TAILQ_FOREACH(s, &c->streams, next)
+		if (s->route && !s->route->has_many && !(s->ops && s->ops->resumes_elsewhere))
+			return true;
+	if (now_ms - c->active_at >= STALLED_MS)
+		return false;
+	return c->partial || buffer_len(&c->out) ||
+	       (!ioctl(c->socket.fd, SIOCOUTQNSD, &unsent) && unsent);
+}
+
+/* Whether all requests in flight have been answered. */
+bool clients_drained(void)
+{
+	const struct client *c;
+
+	TAILQ_FOREACH(c, &clients, next)
+		if (client_is_busy(c))
+			return false;
+	return true;
+}

@@ -1,0 +1,491 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * grpc.c - gRPC: protobuf messages on HTTP/2 streams, by libnghttp2.
+ *
+ * A response consists of headers, length-prefixed messages, and trailers with the status.  A struct
+ * stream lives exactly as long as nghttp2's stream, until on_stream_close().
+ *
+ * A web page cannot make these calls: browsers send gRPC's content type only after a preflight.
+ */
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <err.h>
+#include <nghttp2/nghttp2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "net.h"
+
+#define PREFIX		5		/* of a message: compression flag, 32-bit length */
+#define FRAME_HEAD	9		/* of HTTP/2: length in three bytes, type, flags, stream */
+#define FRAME_MAX	16384		/* after the head: the default of HTTP/2 */
+#define RESET_SIZE	4
+#define FLUSH_ENOUGH	262144
+#define WINDOW_STREAM	1048576
+#define WINDOW_CLIENT	16777216
+#define PARTIAL_MAX	(32 * MESSAGE_MAX)	/* of all incomplete messages */
+#define PENDING_MAX	(4 * WAITING_MAX)
+
+#define METADATA(n, v) { \
+	.name = (uint8_t *)(n), .namelen = strlen(n), \
+	.value = (uint8_t *)(v), .valuelen = strlen(v), \
+	}
+
+/* Aborts the connection if a call of nghttp2 has failed. */
+static void session_check(struct client *c, ssize_t result)
+{
+	if (result < 0)
+		client_abort(c, nghttp2_strerror(result));
+}
+
+/* --- Responses ------------------------------------------------------------ */
+
+/* Percent-encodes a grpc-message. */
+static char *text_escape(struct arena *a, const char *text)
+{
+	char *escaped = arena_get(a, 3 * strlen(text) + 1), *to = escaped;
+
+	for (; *text; text++) {
+		if (*text >= ' ' && *text <= '~' && *text != '%')
+			*to++ = *text;
+		else
+			to += sprintf(to, "%%%02X", (unsigned char)*text);
+	}
+	return escaped;
+}
+
+/* Sends the status in trailers, or in the headers if there was no message. */
+static int status_submit(nghttp2_session *session, int32_t id, struct stream *s)
+{
+	const char *code = arena_print(&s->memory, "%d", s->refusal.code);
+	const nghttp2_nv all[] = {
+		METADATA(":status", "200"),
+		METADATA("content-type", "application/grpc"),
+		METADATA("grpc-status", code),
+		METADATA("grpc-message", s->refusal.text),
+	};
+
+	if (s->begun)
+		return nghttp2_submit_trailer(session, id, all + 2, 2);
+	return nghttp2_submit_response(session, id, all, 4, NULL);
+}
+
+/* nghttp2's data source for a response. */
+static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
+			 uint32_t *flags, nghttp2_data_source *source, void *user)
+{
+	struct stream *s = source->ptr;
+	size_t n = buffer_len(&s->body);
+
+	(void)user;
+	n = n < room ? n : room;
+	if (n) {
+		memcpy(to, s->body.data + s->body.start, n);
+		stream_backlog_take(s, n);
+	}
+	if (buffer_len(&s->body))
+		return n;
+	if (!s->ended)
+		return n ? (ssize_t)n : NGHTTP2_ERR_DEFERRED;
+	*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+	return status_submit(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
+}
+
+static void grpc_send(struct stream *s, const struct message *m, const void *from)
+{
+	const nghttp2_nv head[] = {
+		METADATA(":status", "200"),
+		METADATA("content-type", "application/grpc"),
+	};
+	nghttp2_data_provider body = { .source.ptr = s, .read_callback = grpc_body };
+	size_t start = buffer_len(&s->body);
+	char prefix[PREFIX] = "";
+	uint32_t len;
+
+	if (s->client->dead)
+		return;
+	buffer_add(&s->body, prefix, PREFIX);
+	proto_write(&s->body, m, from);
+	start += s->body.start;
+	len = htonl(s->body.end - start - PREFIX);
+	memcpy(s->body.data + start + 1, &len, sizeof(len));
+	stream_backlog_add(s, s->body.end - start);
+	if (s->begun)
+		nghttp2_session_resume_data(s->client->session, s->id);
+	else
+		session_check(s->client,
+			      nghttp2_submit_response(s->client->session, s->id, head, 2, &body));
+}
+
+static void grpc_end(struct stream *s, const struct failure *f)
+{
+	s->refusal.text = text_escape(&s->memory, f ? f->text : "");
+	s->refusal.code = f ? f->code : 0;
+	service.ended(s, s->refusal.code);
+	if (s->begun)
+		nghttp2_session_resume_data(s->client->session, s->id);
+	else
+		session_check(s->client, status_submit(s->client->session, s->id, s));
+}
+
+/* --- Requests ------------------------------------------------------------- */
+
+static uint32_t be32_at(const char *bytes)
+{
+	uint32_t number;
+
+	memcpy(&number, bytes, sizeof(number));
+	return ntohl(number);
+}
+
+static int on_stream_open(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	struct stream *s;
+
+	if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
+		return 0;
+	s = stream_new(user);
+	s->id = frame->hd.stream_id;
+	s->out = &s->body;
+	return nghttp2_session_set_stream_user_data(session, s->id, s);
+}
+
+/* Converts a grpc-timeout such as "250m" to milliseconds, rounded up. */
+static int64_t timeout_read(struct bytes text)
+{
+	static const char units[] = "HMSmun";
+	static const int64_t multiplier[] = { 3600000, 60000, 1000, 1, 1, 1 };
+	static const int64_t divisor[] = { 1, 1, 1, 1, 1000, 1000000 };
+	int64_t value = 0;
+	size_t unit;
+
+	while (text.len > 1 && isdigit((unsigned char)*text.data) && value < 100000000) {
+		value = value * 10 + *text.data++ - '0';
+		text.len--;
+	}
+	for (unit = 0; text.len == 1 && units[unit]; unit++)
+		if (*text.data == units[unit])
+			return (value * multiplier[unit] + divisor[unit] - 1) / divisor[unit];
+	return REQUEST_MS;
+}
+
+static const char *path_unknown(struct arena *a, struct bytes path)
+{
+	struct bytes service = {}, name = path;
+
+	if (!bytes_start(&name, "/") || !bytes_take(&name, "/", &service) ||
+	    !bytes_start(&path, "/etcdserverpb."))
+		return arena_print(a, "unknown service %.*s", (int)service.len, service.data);
+	return arena_print(a, "unknown method %.*s for service %.*s", (int)name.len, name.data,
+			   (int)service.len, service.data);
+}
+
+static void path_read(struct stream *s, struct bytes path)
+{
+	const char *elsewhere = service.elsewhere(path, true);
+
+	if (s->route || s->refusal.text)
+		return;
+	s->route = service.route(path, true);
+	if (!s->route)
+		s->refusal = (struct failure){
+			elsewhere ? elsewhere : path_unknown(&s->memory, path),
+			GRPC_UNIMPLEMENTED
+		};
+}
+
+static int on_metadata(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
+		       size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
+		       void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	struct bytes n = { (const char *)name, name_len }, v = { (const char *)value, value_len };
+
+	(void)flags;
+	(void)user;
+	if (!s || s->ended || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
+		return 0;
+	if (bytes_are(n, ":path"))
+		path_read(s, v);
+	else if (bytes_are(n, "content-type"))
+		s->is_grpc = bytes_start(&v, "application/grpc");
+	else if (bytes_are(n, "grpc-timeout"))
+		s->until = now_ms + timeout_read(v);
+	else if (bytes_are(n, "grpc-encoding") && !s->encoding)
+		s->encoding = arena_print(&s->memory, "%.*s", (int)v.len, v.data);
+	else if (bytes_are(n, "token") || bytes_are(n, "authorization"))
+		s->denied = service.check_token(v);
+	else if (bytes_are(n, "hasleader"))
+		s->needs_leader = bytes_are(v, "true");
+	return 0;
+}
+
+/* The headers of a request are complete. */
+static int request_begin(struct stream *s)
+{
+	const nghttp2_nv wrong_type[] = { METADATA(":status", "415") };
+
+	if (!s->is_grpc) {
+		s->ended = true;
+		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
+	}
+	if (s->client->metrics_only)
+		s->refusal = (struct failure){ "this is the metrics port", GRPC_UNIMPLEMENTED };
+	if (s->client->over_limit)
+		s->refusal = too_many_connections;
+	if (s->route)
+		service.started(s);
+	if (s->needs_leader && !service.has_leader())
+		stream_end(s, &no_leader);
+	/* A CONNECT request has no path. */
+	if (!s->route && !s->refusal.text)
+		s->refusal = (struct failure){ "malformed method name", GRPC_UNIMPLEMENTED };
+	if (s->refusal.text)
+		stream_end(s, &s->refusal);
+	return 0;
+}
+
+/* Serves the next message of @s if it is complete. */
+static bool message_take(struct stream *s)
+{
+	const char *in = buffer_bytes(&s->in).data;
+	struct failure f = {};
+	uint32_t len;
+
+	if (s->ended || buffer_len(&s->in) < PREFIX)
+		return false;
+	len = be32_at(in + 1);
+	if (len > MESSAGE_MAX) {
+		f.code = GRPC_RESOURCE_EXHAUSTED;
+		f.text = arena_print(&s->memory,
+				     "grpc: received message larger than max (%u vs. %u)", len,
+				     MESSAGE_MAX);
+	} else if (*in) {
+		f.code = GRPC_UNIMPLEMENTED;
+		f.text = arena_print(&s->memory,
+				     "grpc: Decompressor is not installed for grpc-encoding \"%s\"",
+				     s->encoding ? s->encoding : "");
+	} else if (s->client->waiting >= PENDING_MAX) {
+		f = (struct failure){ "etcdserver: too many requests", GRPC_RESOURCE_EXHAUSTED };
+	}
+	if (f.text) {
+		stream_end(s, &f);
+		return false;
+	}
+	if (buffer_len(&s->in) < PREFIX + len)
+		return false;
+	/* Like etcd, a unary call ignores further messages. */
+	if (!s->has_request || s->route->has_many)
+		service.serve(s, (struct bytes){ in + PREFIX, len });
+	s->has_request = true;
+	stream_wake(s);
+	buffer_take(&s->in, PREFIX + len);
+	return true;
+}
+
+static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
+		   size_t len, void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
+	struct client *c = user;
+
+	(void)flags;
+	if (!s || s->ended)
+		return 0;
+	c->partial -= buffer_len(&s->in);
+	buffer_add(&s->in, data, len);
+	while (message_take(s))
+		;
+	c->partial += buffer_len(&s->in);
+	if (c->partial > PARTIAL_MAX)
+		client_abort(c, "more than 64 MiB of incomplete requests");
+	return 0;
+}
+
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	const struct failure none = { "the request has no message", GRPC_INTERNAL };
+	struct stream *s = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	int error = 0;
+
+	(void)user;
+	if (!s || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
+		return 0;
+	if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
+		error = request_begin(s);
+	if (!(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
+		return error;
+	s->is_whole = true;
+	if (!s->ended && !s->route->has_many && !s->has_request)
+		stream_end(s, &none);
+	stream_wake(s);
+	return error;
+}
+
+static void goaway_log(struct client *c, const nghttp2_goaway *goaway)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "HTTP/2: %s %.*s", nghttp2_http2_strerror(goaway->error_code),
+		 (int)goaway->opaque_data_len, (const char *)goaway->opaque_data ?: "");
+	client_log(c, text);
+}
+
+static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
+{
+	int32_t id = frame->hd.stream_id;
+
+	if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code)
+		goaway_log(user, &frame->goaway);
+	/* After the status, the client need not send the rest of its request. */
+	if (frame->hd.type == NGHTTP2_HEADERS && frame->hd.flags & NGHTTP2_FLAG_END_STREAM &&
+	    !nghttp2_session_get_stream_remote_close(session, id))
+		return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
+	return 0;
+}
+
+static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t error, void *user)
+{
+	struct stream *s = nghttp2_session_get_stream_user_data(session, id);
+
+	(void)error;
+	(void)user;
+	if (s)
+		stream_close(s);
+	return 0;
+}
+
+/* --- Connections ---------------------------------------------------------- */
+
+static nghttp2_session *session_new(struct client *c)
+{
+	static const nghttp2_settings_entry settings[] = {
+		{ NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX },
+		{ NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_STREAM },
+	};
+	nghttp2_session_callbacks *cb;
+	nghttp2_session *session;
+	nghttp2_option *option;
+
+	if (nghttp2_session_callbacks_new(&cb) || nghttp2_option_new(&option))
+		errx(1, "no memory for HTTP/2");
+	nghttp2_session_callbacks_set_on_begin_headers_callback(cb, on_stream_open);
+	nghttp2_session_callbacks_set_on_header_callback(cb, on_metadata);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, on_data);
+	nghttp2_session_callbacks_set_on_frame_recv_callback(cb, on_frame);
+	nghttp2_session_callbacks_set_on_frame_send_callback(cb, on_frame_sent);
+	nghttp2_session_callbacks_set_on_stream_close_callback(cb, on_stream_close);
+	/* etcd does not validate headers, and its Go client 3.5.0 sends an invalid :authority. */
+	nghttp2_option_set_no_http_messaging(option, 1);
+	nghttp2_option_set_no_closed_streams(option, 1);
+	/* A client may cancel all of its calls once a second.  nghttp2's default is 33 a second. */
+	nghttp2_option_set_stream_reset_rate_limit(option, STREAMS_MAX, STREAMS_MAX);
+	if (nghttp2_session_server_new2(&session, cb, c, option) ||
+	    nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, 2) ||
+	    nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, WINDOW_CLIENT))
+		errx(1, "no memory for HTTP/2");
+	nghttp2_session_callbacks_del(cb);
+	nghttp2_option_del(option);
+	return session;
+}
+
+/* The size of the first frame, or 0 while it is incomplete.  nghttp2 refuses an oversized one. */
+static size_t frame_size(struct bytes in)
+{
+	size_t len;
+
+	if (in.len < FRAME_HEAD)
+		return 0;
+	len = be32_at(in.data) >> 8;
+	if (len > FRAME_MAX)
+		return in.len;
+	return in.len < FRAME_HEAD + len ? 0 : FRAME_HEAD + len;
+}
+
+/*
+ * gRPC's C library may reset a stream that it has not begun, if the call ends very early.  HTTP/2
+ * forbids that, and nghttp2 would end the connection with all of its watches.  etcd ignores it.
+ */
+static bool resets_idle_stream(nghttp2_session *session, const char *frame)
+{
+	int32_t id = be32_at(frame + 5) & INT32_MAX;
+
+	return be32_at(frame) == (RESET_SIZE << 8 | NGHTTP2_RST_STREAM) &&
+	       id > nghttp2_session_get_last_proc_stream_id(session);
+}
+
+/* gRPC's Go library closes with a GOAWAY that has an invalid stream id.  etcd ignores it. */
+static bool is_goaway(const char *frame)
+{
+	return frame[3] == NGHTTP2_GOAWAY && be32_at(frame) >> 8 <= FRAME_MAX;
+}
+
+static void session_feed(struct client *c, size_t len)
+{
+	const char *in = buffer_bytes(&c->in).data;
+
+	session_check(c, nghttp2_session_mem_recv(c->session, (const uint8_t *)in, len));
+	buffer_take(&c->in, len);
+}
+
+static void grpc_receive(struct client *c)
+{
+	size_t len;
+
+	if (!c->session) {
+		c->session = session_new(c);
+		session_feed(c, NGHTTP2_CLIENT_MAGIC_LEN);
+	}
+	while (!c->dead && (len = frame_size(buffer_bytes(&c->in)))) {
+		const char *frame = buffer_bytes(&c->in).data;
+
+		if (resets_idle_stream(c->session, frame) || is_goaway(frame))
+			buffer_take(&c->in, len);
+		else
+			session_feed(c, len);
+	}
+}
+
+static bool grpc_flush(struct client *c)
+{
+	const uint8_t *data;
+	ssize_t n;
+
+	while (buffer_len(&c->out) < FLUSH_ENOUGH) {
+		n = nghttp2_session_mem_send(c->session, &data);
+		session_check(c, n);
+		if (n <= 0) {
+			/* The session is over after a GOAWAY and its last stream. */
+			c->closing = !nghttp2_session_want_read(c->session);
+			return false;
+		}
+		buffer_add(&c->out, data, n);
+	}
+	return true;
+}
+
+/* GOAWAY tells the client which calls were never started, and are safe to retry elsewhere. */
+static void grpc_drain(struct client *c)
+{
+	int32_t last = nghttp2_session_get_last_proc_stream_id(c->session);
+
+	session_check(c, nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE, last,
+					       NGHTTP2_NO_ERROR, NULL, 0));
+}
+
+static void grpc_free(struct client *c)
+{
+	nghttp2_session_del(c->session);
+}
+
+static const char *grpc_read(struct arena *a, const struct message *m, struct bytes data,
+			     void **out)
+{
+	*out = proto_read(a, m, data);
+	return *out ? NULL : "grpc: error unmarshalling request";
+}
+
+const struct protocol by_grpc = {
+	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_drain, grpc_free, proto_write
+};

@@ -1,0 +1,498 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * http.c - HTTP/1.1 with JSON, as etcd's gateway serves it.  A connection has one request in
+ * progress; pipelined requests stay unparsed until it is answered.
+ *
+ * Without a password any client may write, as with etcd, but a web page must not.  So a request
+ * with an Origin is refused, and so is one for a foreign host name, against DNS rebinding.
+ */
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "net.h"
+#include "parser.h"
+
+#define HEAD_MAX	65536
+#define TLS_HANDSHAKE	0x16		/* the first byte of a ClientHello */
+
+/**
+ * struct request - the current request of a connection
+ * @name: and @value: the header being parsed, which may arrive in pieces
+ * @size: bytes received
+ * @is_last: the connection closes after the response
+ */
+struct request {
+	parser_t parser;
+	struct buffer target, name, value, host, token, body;
+	size_t size;
+	bool has_value, has_head, is_complete;
+	bool expects_continue, has_origin, needs_leader, is_last;
+};
+
+/* --- Responses ------------------------------------------------------------ */
+
+/* The mapping of etcd's gateway. */
+static int status_of(int code)
+{
+	static const short status[GRPC_CODES] = {
+		[1] = 408, [3] = 400, [4] = 504, [5] = 404, [6] = 409, [7] = 403, [8] = 429,
+		[9] = 412, [10] = 409, [11] = 400, [12] = 501, [14] = 503, [16] = 401,
+	};
+
+	return status[code] ?: 500;
+}
+
+static const char *reason(int status)
+{
+	switch (status) {
+	case 200:
+		return "OK";
+	case 401:
+		return "Unauthorized";
+	case 403:
+		return "Forbidden";
+	case 404:
+		return "Not Found";
+	case 429:
+		return "Too Many Requests";
+	case 503:
+		return "Service Unavailable";
+	default:
+		return status < 500 ? "Bad Request" : "Error";
+	}
+}
+
+/* The first byte of the body tells JSON and metrics from plain text. */
+static void respond_head(struct client *c, int status, struct bytes body)
+{
+	const struct request *r = c->session;
+	const char *type = "text/plain";
+
+	if (body.len && *body.data == '{')
+		type = "application/json";
+	else if (body.len && *body.data == '#')
+		type = "text/plain; version=0.0.4; charset=utf-8";
+	buffer_print(&c->out, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s\r\n",
+		     status, reason(status), type, body.len,
+		     r->is_last ? "Connection: close\r\n" : "");
+}
+
+/* Sends a complete response. */
+void http_respond(struct client *c, int status, struct bytes body)
+{
+	const struct request *r = c->session;
+
+	respond_head(c, status, body);
+	if (r->parser.method != HTTP_HEAD)
+		buffer_add(&c->out, body.data, body.len);
+	client_wake(c);
+}
+
+static void respond_error(struct client *c, int status, const char *text, int code)
+{
+	struct buffer b = {};
+
+	buffer_print(&b, "{\"error\":");
+	json_text(&b, bytes_of(text));
+	buffer_print(&b, ",\"message\":");
+	json_text(&b, bytes_of(text));
+	buffer_print(&b, ",\"code\":%d}", code);
+	http_respond(c, status, buffer_bytes(&b));
+	buffer_free(&b);
+}
+
+/* Responds with an error and closes the connection.  Returns a parser callback's error code. */
+static int refuse(struct client *c, int status, const char *text)
+{
+	struct request *r = c->session;
+
+	r->is_last = true;
+	c->closing = true;
+	respond_error(c, status, text, GRPC_INVALID_ARGUMENT);
+	client_log(c, text);
+	return -1;
+}
+
+/* One chunk per message, because some clients parse each chunk.  HTTP/1.0 has no chunks. */
+static void respond_chunk(struct stream *s, struct bytes chunk)
+{
+	const struct request *r = s->client->session;
+	struct buffer *out = &s->client->out;
+	bool chunked = r->parser.http_minor;
+
+	if (!s->begun)
+		buffer_print(out, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n%s%s\r\n",
+			     chunked ? "Transfer-Encoding: chunked\r\n" : "",
+			     r->is_last ? "Connection: close\r\n" : "");
+	s->begun = true;
+	if (chunked)
+		buffer_print(out, "%zx\r\n", chunk.len);
+	buffer_add(out, chunk.data, chunk.len);
+	if (chunked)
+		buffer_add(out, "\r\n", 2);
+}
+
+static void http_send(struct stream *s, const struct message *m, const void *from)
+{
+	struct buffer b = {};
+
+	if (s->route->has_many) {
+		buffer_print(&b, "{\"result\":");
+		json_write(&b, m, from);
+		buffer_print(&b, "}\n");
+		respond_chunk(s, buffer_bytes(&b));
+	} else {
+		json_write(&b, m, from);
+		respond_head(s->client, 200, buffer_bytes(&b));
+		buffer_move(&s->client->out, &b);
+	}
+	buffer_free(&b);
+	stream_backlog_add(s, 0);
+}
+
+static void http_end(struct stream *s, const struct failure *f)
+{
+	struct buffer b = {};
+
+	service.ended(s, f ? f->code : 0);
+	if (f && !s->begun) {
+		respond_error(s->client, status_of(f->code), f->text, f->code);
+		return;
+	}
+	if (!s->route->has_many)
+		return;
+	if (f) {
+		buffer_print(&b, "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"message\":",
+			     f->code, status_of(f->code));
+		json_text(&b, bytes_of(f->text));
+		buffer_print(&b, ",\"http_status\":\"%s\"}}\n", reason(status_of(f->code)));
+		respond_chunk(s, buffer_bytes(&b));
+	}
+	respond_chunk(s, (struct bytes){});
+	buffer_free(&b);
+}
+
+/* --- Routing -------------------------------------------------------------- */
+
+static bool equals_nocase(struct bytes s, const char *text)
+{
+	return s.len == strlen(text) && (!s.len || !strncasecmp(s.data, text, s.len));
+}
+
+/* Whether @host is an address, localhost, or an advertised name. */
+static bool host_is_own(struct bytes host)
+{
+	struct in_addr address;
+	char name[256];
+	size_t i, len;
+
+	if (!host.len || *host.data == '[')
+		return true;
+	snprintf(name, sizeof(name), "%.*s", (int)host.len, host.data);
+	len = strcspn(name, ":");
+	name[len] = '\0';
+	if (!strcasecmp(name, "localhost") || inet_pton(AF_INET, name, &address) == 1)
+		return true;
+	for (i = 0; i < net_options.advertised.n; i++) {
+		struct bytes scheme, url = *(struct bytes *)net_options.advertised.at[i];
+
+		if (bytes_take(&url, "://", &scheme) && !strncasecmp(url.data, name, len) &&
+		    strchr(":/", url.data[len]))
+			return true;
+	}
+	return false;
+}
+
+/* The body of a streaming call is a sequence of requests. */
+static void body_serve(struct stream *s, struct bytes body)
+{
+	static const struct failure too_many = {
+		"more than 10000 requests in one body", GRPC_RESOURCE_EXHAUSTED
+	};
+	unsigned int n = 0;
+
+	if (!s->route->has_many) {
+		service.serve(s, body);
+		return;
+	}
+	do {
+		if (++n > STREAMS_MAX)
+			stream_end(s, &too_many);
+		else
+			service.serve(s, json_take_value(&body));
+	} while (body.len && !s->ended);
+}
+
+static void call_serve(struct client *c, const struct route *route)
+{
+	const struct request *r = c->session;
+	struct stream *s = stream_new(c);
+
+	s->route = route;
+	s->denied = service.check_token(buffer_bytes(&r->token));
+	s->needs_leader = r->needs_leader;
+	s->is_whole = true;
+	service.started(s);
+	if (c->over_limit)
+		stream_end(s, &too_many_connections);
+	else if (s->needs_leader && !service.has_leader())
+		stream_end(s, &no_leader);
+	else
+		body_serve(s, r->body.data ? buffer_bytes(&r->body) : bytes_of(""));
+	stream_wake(s);
+}
+
+static void gateway_serve(struct client *c, struct bytes host, struct bytes path)
+{
+	const struct route *route = service.route(path, false);
+	const char *elsewhere = service.elsewhere(path, false);
+	const struct request *r = c->session;
+
+	/* A rebound name fails the TLS handshake, and a web page has no password. */
+	if (!c->tls && !service.check_token((struct bytes){}) && !host_is_own(host))
+		refuse(c, 403, "the request is for another host: name it in --advertise");
+	else if (route && r->parser.method == HTTP_POST)
+		call_serve(c, route);
+	else if (route)
+		http_respond(c, 405, bytes_of("Method Not Allowed\n"));
+	else if (elsewhere)
+		respond_error(c, 501, elsewhere, GRPC_UNIMPLEMENTED);
+	else
+		http_respond(c, 404, bytes_of("Not Found\n"));
+}
+
+/* Older clients use the last two. */
+static bool api_prefix_take(struct bytes *path)
+{
+	return bytes_start(path, "/v3/") || bytes_start(path, "/v3beta/") ||
+	       bytes_start(path, "/v3alpha/");
+}
+
+static void request_serve(struct client *c, const struct request *r)
+{
+	struct bytes host = buffer_bytes(&r->host), query = buffer_bytes(&r->target), path = query;
+
+	if (!query.len || !bytes_take(&query, "?", &path))
+		query.len = 0;
+	/* The target may be a whole URL, whose host then replaces the header. */
+	if ((bytes_start(&path, "http://") || bytes_start(&path, "https://")) &&
+	    bytes_take(&path, "/", &host))
+		path = (struct bytes){ path.data - 1, path.len + 1 };
+	if (r->has_origin)
+		refuse(c, 403, "no web page may use this: the request has an Origin");
+	else if (!c->metrics_only && api_prefix_take(&path))
+		gateway_serve(c, host, path);
+	else if (!service.serve_page(c, path, query))
+		http_respond(c, 404, bytes_of("404 page not found\n"));
+}
+
+/* --- Parsing -------------------------------------------------------------- */
+
+static struct request *request_of(parser_t *p)
+{
+	return (struct request *)p;
+}
+
+static void buffer_set(struct buffer *b, struct bytes value)
+{
+	b->end = 0;
+	buffer_add(b, value.data, value.len);
+}
+
+static void header_finish(struct request *r)
+{
+	struct bytes name = buffer_bytes(&r->name), value = buffer_bytes(&r->value);
+
+	while (value.len && isspace((unsigned char)value.data[value.len - 1]))
+		value.len--;
+	if (equals_nocase(name, "Host"))
+		buffer_set(&r->host, value);
+	else if (equals_nocase(name, "Authorization") || equals_nocase(name, "Grpc-Metadata-Token"))
+		buffer_set(&r->token, value);
+	else if (equals_nocase(name, "Origin"))
+		r->has_origin = true;
+	else if (equals_nocase(name, "Expect"))
+		r->expects_continue = true;
+	else if (equals_nocase(name, "Grpc-Metadata-Hasleader"))
+		r->needs_leader = bytes_are(value, "true");
+	r->name.end = 0;
+	r->value.end = 0;
+	r->has_value = false;
+}
+
+static int on_target(parser_t *p, const char *data, size_t len)
+{
+	buffer_add(&request_of(p)->target, data, len);
+	return 0;
+}
+
+/* The two header callbacks also get trailers, and ignore them. */
+static int on_header_name(parser_t *p, const char *data, size_t len)
+{
+	struct request *r = request_of(p);
+
+	if (r->has_value)
+		header_finish(r);
+	if (!r->has_head)
+		buffer_add(&r->name, data, len);
+	return 0;
+}
+
+static int on_header_value(parser_t *p, const char *data, size_t len)
+{
+	struct request *r = request_of(p);
+
+	r->has_value = true;
+	if (!r->has_head)
+		buffer_add(&r->value, data, len);
+	return 0;
+}
+
+static int on_head(parser_t *p)
+{
+	struct request *r = request_of(p);
+	struct client *c = p->data;
+
+	header_finish(r);
+	r->has_head = true;
+	r->is_last |= !p->http_minor || !parser_keeps_alive(p) || c->over_limit;
+	if (p->http_major != 1)
+		return refuse(c, 400, "malformed HTTP request: unsupported version");
+	/* http-parser has all ones for an absent length. */
+	if (p->content_length > BODY_MAX && p->content_length != UINT64_MAX)
+		return refuse(c, 400, too_large.text);
+	if (r->expects_continue && p->http_minor)
+		buffer_print(&c->out, "HTTP/1.1 100 Continue\r\n\r\n");
+	return 0;
+}
+
+static int on_body(parser_t *p, const char *data, size_t len)
+{
+	struct request *r = request_of(p);
+
+	if (buffer_len(&r->body) + len > BODY_MAX)
+		return refuse(p->data, 400, too_large.text);
+	buffer_add(&r->body, data, len);
+	return 0;
+}
+
+static int on_complete(parser_t *p)
+{
+	request_of(p)->is_complete = true;
+	return parser_pause(p);
+}
+
+static const parser_callbacks_t callbacks = {
+	.on_url = on_target,
+	.on_header_field = on_header_name,
+	.on_header_value = on_header_value,
+	.on_headers_complete = on_head,
+	.on_body = on_body,
+	.on_message_complete = on_complete,
+};
+
+static void request_release(struct client *c)
+{
+	struct request *r = c->session;
+
+	buffer_free(&r->target);
+	buffer_free(&r->name);
+	buffer_free(&r->value);
+	buffer_free(&r->host);
+	buffer_free(&r->token);
+	buffer_free(&r->body);
+	c->partial = 0;
+}
+
+static void request_reset(struct client *c)
+{
+	struct request *r = c->session;
+
+	memset(r, 0, sizeof(*r));
+	parser_init(&r->parser, &callbacks);
+	r->parser.data = c;
+}
+
+static void request_parse(struct client *c, struct request *r)
+{
+	struct bytes in = buffer_bytes(&c->in);
+	const char *error;
+	char text[160];
+
+	if (!r->size && *in.data == TLS_HANDSHAKE) {
+		refuse(c, 400, "TLS on a plaintext port: the client must use http://");
+		return;
+	}
+	if (!r->has_head && in.len > HEAD_MAX - r->size)
+		in.len = HEAD_MAX - r->size;
+	in.len = parser_feed(&r->parser, &callbacks, in, &error);
+	buffer_take(&c->in, in.len);
+	r->size += in.len;
+	c->partial = r->size;
+	if (error && !c->closing) {
+		snprintf(text, sizeof(text), "malformed HTTP request: %s", error);
+		refuse(c, 400, text);
+	} else if (!r->has_head && r->size == HEAD_MAX) {
+		refuse(c, 431, "the request headers are too long: the limit is 64 KiB");
+	} else if (r->is_complete) {
+		request_serve(c, r);
+	}
+	if (r->is_complete || c->closing)
+		request_release(c);
+}
+
+/* Retires a request that has been answered.  Returns whether the parser can take input. */
+static bool request_retire(struct client *c)
+{
+	struct stream *s = TAILQ_FIRST(&c->streams);
+	struct request *r = c->session;
+
+	if (s && !s->ended)
+		return false;
+	if (s)
+		stream_close(s);
+	if (r->is_complete) {
+		c->closing |= r->is_last;
+		request_reset(c);
+	}
+	return !c->closing;
+}
+
+static void http_receive(struct client *c)
+{
+	if (!c->session) {
+		c->session = memory_need(sizeof(struct request));
+		request_reset(c);
+	}
+	while (request_retire(c) && buffer_len(&c->in) && buffer_len(&c->out) < OUT_ENOUGH)
+		request_parse(c, c->session);
+}
+
+static bool http_flush(struct client *c)
+{
+	request_retire(c);
+	return false;
+}
+
+static void http_drain(struct client *c)
+{
+	struct request *r = c->session;
+
+	r->is_last = true;
+	c->closing |= !r->size;
+}
+
+static void http_free(struct client *c)
+{
+	request_release(c);
+	free(c->session);
+}
+
+const struct protocol by_http = {
+	http_receive, http_flush, json_read, http_send, http_end, http_drain, http_free,
+	json_write, .is_serial = true
+};

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * listener.c - listening sockets, and the connection limit.
+ *
+ * The limit follows from RLIMIT_NOFILE.  Some descriptors are reserved for snapshots, and some for
+ * connections above the limit, which are accepted only to be told the reason for their refusal.
+ */
+#include <err.h>
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+
+#include "net.h"
+#include "text.h"
+
+#define LISTENERS_MAX	32
+#define FILES_RESERVED	128
+#define OVER_LIMIT_MAX	48		/* of the reserved files */
+#define OVER_LIMIT_MS	2000
+#define ACCEPT_BATCH	16
+
+struct listener {
+	struct event_source socket;
+	const char *url;
+	const struct addrinfo *address;
+	bool tls, metrics_only;
+};
+
+static struct listener listeners[LISTENERS_MAX], *listeners_end = listeners;
+
+static const char http2_preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+
+static const struct protocol *protocol_detect(struct bytes in)
+{
+	size_t whole = sizeof(http2_preface) - 1;
+
+	if (memcmp(in.data, http2_preface, in.len < whole ? in.len : whole))
+		return &by_http;
+	return in.len < whole ? NULL : &by_grpc;
+}
+
+static void address_format(const void *address, socklen_t len, char text[PEER_NAME_MAX])
+{
+	char host[INET6_ADDRSTRLEN] = "?", port[6] = "?";
+
+	getnameinfo(address, len, host, sizeof(host), port, sizeof(port),
+		    NI_NUMERICHOST | NI_NUMERICSERV);
+	snprintf(text, PEER_NAME_MAX, strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, port);
+}
+
+static bool listener_accept(struct listener *l)
+{
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof(peer);
+	int fd = accept4(l->socket.fd, (void *)&peer, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	struct client *c;
+
+	if (fd < 0) {
+		/* The connection stays pending, so retrying at once would spin. */
+		if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
+			warn("pausing %s for a second", l->url);
+			event_watch(&l->socket, 0);
+		}
+		return false;
+	}
+	c = client_new(fd);
+	c->detect = protocol_detect;
+	c->metrics_only = l->metrics_only;
+	address_format(&peer, len, c->peer);
+	if (l->tls)
+		tls_accept(c);
+	if (server_count.connections > server_count.connections_max) {
+		c->over_limit = true;
+		c->deadline = now_ms + OVER_LIMIT_MS;
+		server_count.refused++;
+		client_log(c, too_many_connections.text);
+	}
+	return true;
+}
+
+static void listener_ready(struct event_source *socket, unsigned int events)
+{
+	uint64_t most = server_count.connections_max + OVER_LIMIT_MAX;
+	int i;
+
+	(void)events;
+	if (server_count.connections >= most)
+		clients_evict_over_limit();
+	for (i = 0; i < ACCEPT_BATCH && server_count.connections < most; i++)
+		if (!listener_accept((struct listener *)socket))
+			break;
+}
+
+static struct addrinfo *url_resolve(const char *url, struct bytes rest)
+{
+	const struct addrinfo hints = { .ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM };
+	struct arena memory = {};
+	char *host = arena_print(&memory, "%s", rest.data), *port = strrchr(host, ':');
+	struct addrinfo *found;
+	uint64_t number;
+	int error;
+
+	if (!port || port == host || strchr(host, '/') || raft_u64_parse(port + 1, &number) ||
+	    number > UINT16_MAX)
+		errx(2, "cannot listen at %s: expected [http[s]://]HOST:PORT", url);
+	*port = '\0';
+	if (*host == '[' && port[-1] == ']') {
+		host++;
+		port[-1] = '\0';
+	}
+	error = getaddrinfo(host, port + 1, &hints, &found);
+	if (error)
+		errx(error == EAI_AGAIN ? 1 : 2, "cannot resolve %s: %s", url, gai_strerror(error));
+	arena_free(&memory);
+	return found;
+}
+
+static bool listener_exists(const struct listener *new)
+{
+	const struct listener *l;
+
+	for (l = listeners; l < listeners_end; l++) {
+		if (l->address->ai_addrlen != new->address->ai_addrlen ||
+		    memcmp(l->address->ai_addr, new->address->ai_addr, l->address->ai_addrlen))
+			continue;
+		if (l->tls != new->tls || l->metrics_only != new->metrics_only)
+			errx(2, "%s and %s need different ports", l->url, new->url);
+		return true;
+	}
+	return false;
+}
+
+/* Adds a listener for each address of @url, which has a scheme. */
+void listener_add(const char *url, bool metrics_only)
+{
+	struct listener l = { { .ready = listener_ready }, url, .metrics_only = metrics_only };
+	struct bytes rest = bytes_of(url);
+
+	l.tls = !bytes_start(&rest, "http://") && bytes_start(&rest, "https://");
+	for (l.address = url_resolve(url, rest); l.address; l.address = l.address->ai_next) {
+		if (listener_exists(&l))
+			continue;
+		if (listeners_end == listeners + LISTENERS_MAX)
+			errx(2, "%s: the limit is %d listeners", url, LISTENERS_MAX);
+		*listeners_end++ = l;
+	}
+}
+
+static void file_limit_raise(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit))
+		err(1, "getrlimit");
+	server_count.files_max = limit.rlim_cur;
+	limit.rlim_cur = limit.rlim_max;
+	if (!setrlimit(RLIMIT_NOFILE, &limit))
+		server_count.files_max = limit.rlim_max;
+	server_count.connections_max = server_count.files_max > 2 * FILES_RESERVED ?
+		server_count.files_max - FILES_RESERVED : server_count.files_max / 2;
+}
+
+static bool option_enable(int fd, int level, int name)
+{
+	const int one = 1;
+
+	return !setsockopt(fd, level, name, &one, sizeof(one));
+}
+
+static in_port_t port_of(const struct listener *l)
+{
+	return ((const struct sockaddr_in *)l->address->ai_addr)->sin_port;
+}
+
+/* [::] also takes IPv4 connections, which would collide with an IPv4 listener on its port. */
+static bool needs_v6only(const struct listener *v6)
+{
+	const struct listener *l;
+
+	for (l = listeners; l < listeners_end; l++)
+		if (l->address->ai_family == AF_INET && port_of(l) == port_of(v6))
+			return v6->address->ai_family == AF_INET6;
+	return false;
+}
+
+/* Connections inherit these net_options.  Keep-alives detect a client whose machine has crashed. */
+static bool listener_bind(struct listener *l)
+{
+	int fd = socket(l->address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	l->socket.fd = fd;
+	return fd >= 0 && option_enable(fd, SOL_SOCKET, SO_REUSEADDR) &&
+	       option_enable(fd, SOL_SOCKET, SO_KEEPALIVE) &&
+	       option_enable(fd, IPPROTO_TCP, TCP_NODELAY) &&
+	       (!needs_v6only(l) || option_enable(fd, IPPROTO_IPV6, IPV6_V6ONLY)) &&
+	       !bind(fd, l->address->ai_addr, l->address->ai_addrlen);
+}
+
+/* Comes before the store is loaded, so that a wrong address is reported at once. */
+void listeners_bind(void)
+{
+	struct listener *l = listeners;
+
+	file_limit_raise();
+	while (l < listeners_end) {
+		bool has_other_address = (l > listeners && l[-1].url == l->url) ||
+					 (l + 1 < listeners_end && l[1].url == l->url);
+
+		if (listener_bind(l)) {
+			l++;
+			continue;
+		}
+		/* "localhost" resolves to ::1 even if IPv6 is disabled. */
+		if (!has_other_address || (errno != EADDRNOTAVAIL && errno != EAFNOSUPPORT))
+			err(1, "cannot listen at %s", l->url);
+		event_close(&l->socket);
+		memmove(l, l + 1, (--listeners_end - l) * sizeof(*l));
+	}
+}
+
+void listeners_resume(void)
+{
+	struct listener *l;
+
+	for (l = listeners; l < listeners_end; l++)
+		event_watch(&l->socket, EPOLLIN);
+}
+
+void listeners_start(void)
+{
+	char name[PEER_NAME_MAX];
+	struct listener *l;
+
+	for (l = listeners; l < listeners_end; l++)
+		if (listen(l->socket.fd, SOMAXCONN))
+			err(1, "cannot listen at %s", l->url);
+	for (l = listeners; l < listeners_end; l++) {
+		address_format(l->address->ai_addr, l->address->ai_addrlen, name);
+		fprintf(stderr, "raft-etcd: serves %sat %s%s\n", l->metrics_only ? "metrics " : "",
+			name, l->tls ? " with TLS" : "");
+		if (net_options.tls_files[TLS_CA] && !l->tls && !l->metrics_only)
+			warnx("warning: clients of %s need no certificate", l->url);
+	}
+	listeners_resume();
+}
+
+void listeners_close(void)
+{
+	while (listeners_end > listeners)
+		event_close(&(--listeners_end)->socket);
+}

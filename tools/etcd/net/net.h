@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * net.h - client connections and their streams.  Only struct service leads to the layers above.
+ *
+ * A stream is one RPC: a request and its response, or a sequence of both.  An HTTP/1.1 connection
+ * has one stream at a time, a gRPC connection has many.
+ *
+ *   listener.c  listening sockets, and the connection limit
+ *   client.c    socket I/O, scheduling and backpressure
+ *   tls.c       TLS by OpenSSL
+ *   http.c      HTTP/1.1 with JSON
+ *   grpc.c      HTTP/2 with protobuf
+ *   stream.c    the part of a stream that is independent of the protocol
+ */
+#ifndef _RAFT_ETCD_NET_H
+#define _RAFT_ETCD_NET_H
+
+#include <sys/queue.h>
+
+#include "../codec/codec.h"
+
+#define MESSAGE_MAX	(2 << 20)	/* of a gRPC request, as in etcd */
+#define BODY_MAX	(3 << 20)	/* of an HTTP request: MESSAGE_MAX in base64 */
+#define STREAMS_MAX	10000		/* concurrent requests on a connection */
+#define WAITING_MAX	(16 << 20)	/* of a client's pending requests; then reading pauses */
+#define OUT_ENOUGH	65536		/* unsent bytes at which a stream is congested */
+#define REQUEST_MS	7000		/* until a request is given up, as in etcd */
+#define PEER_NAME_MAX	64
+
+struct call;
+struct client;
+struct stream;
+
+LIST_HEAD(stream_calls, call);
+TAILQ_HEAD(stream_list, stream);
+
+/**
+ * struct route - a call of etcd's API
+ * @path: its name by JSON, after the version; empty if it has none there
+ * @method: its name by gRPC
+ * @has_many: it may have several requests, and several answers to each
+ * @has_no_codes: all its failures have the code 2, as in etcd
+ * @is_open: it needs no password: clients ask for it before they have a token
+ */
+struct route {
+	const char *path, *method;
+	const struct message *request;
+	void (*serve)(struct call *c);
+	bool has_many, has_no_codes, is_open;
+};
+
+/**
+ * struct service - the API that the connections serve
+ * @route: finds a call by its gRPC method or JSON path, or returns NULL
+ * @elsewhere: returns the alternative to an unsupported call, or NULL
+ * @check_token: returns NULL if the token grants access, or the error for the client
+ * @has_leader: whether the group has a leader
+ * @serve: serves one request message
+ * @serve_page: responds to an HTTP request outside the API.  Returns false for an unknown path
+ * @fill_header: completes the header of a response
+ * @resume: continues the pending calls of a woken stream
+ * @leave: detaches a pending call from its closed stream
+ * @started: counts a new stream
+ * @ended: counts the status of a stream, and ignores any later status
+ */
+struct service {
+	const struct route *(*route)(struct bytes name, bool is_grpc);
+	const char *(*elsewhere)(struct bytes name, bool is_grpc);
+	const struct failure *(*check_token)(struct bytes token);
+	bool (*has_leader)(void);
+	void (*serve)(struct stream *s, struct bytes data);
+	bool (*serve_page)(struct client *c, struct bytes path, struct bytes query);
+	void (*fill_header)(struct arena *a, struct header **h);
+	void (*resume)(struct stream *s);
+	void (*leave)(struct call *c);
+	void (*started)(struct stream *s);
+	void (*ended)(struct stream *s, int code);
+};
+
+/**
+ * struct stream_ops - the work of a stream that outlasts its requests
+ * @turn: optional; continues a woken stream.  Returns whether more responses can come
+ * @release: is called before the stream is freed
+ * @resumes_elsewhere: the client can continue on another node, so a shutdown does not wait
+ */
+struct stream_ops {
+	bool (*turn)(struct stream *s);
+	void (*release)(struct stream *s);
+	bool resumes_elsewhere;
+};
+
+/**
+ * struct protocol - HTTP/1.1 or gRPC
+ * @receive: consumes the client's input, and serves the complete requests
+ * @flush: moves pending output to the client's @out.  Returns whether more is pending
+ * @read: decodes a request.  Returns NULL, or an error message
+ * @send: encodes a response
+ * @end: ends a stream, successfully if @f is NULL
+ * @drain: accepts no further requests, and closes the connection after the current ones
+ * @free: releases the client's @session
+ * @write: encodes a message without sending it
+ * @is_serial: a connection has one stream at a time
+ */
+struct protocol {
+	void (*receive)(struct client *c);
+	bool (*flush)(struct client *c);
+	const char *(*read)(struct arena *a, const struct message *m, struct bytes data,
+			    void **out);
+	void (*send)(struct stream *s, const struct message *m, const void *from);
+	void (*end)(struct stream *s, const struct failure *f);
+	void (*drain)(struct client *c);
+	void (*free)(struct client *c);
+	void (*write)(struct buffer *b, const struct message *m, const void *from);
+	bool is_serial;
+};
+
+/**
+ * struct backlog - responses that wait for HTTP/2 flow control
+ * @bytes: in the @body of all streams
+ * @overflow: bytes added in spite of congestion, because a write's response cannot wait
+ * @blocked: streams to resume when the congestion ends
+ */
+struct backlog {
+	size_t bytes, overflow;
+	struct stream_list blocked;
+};
+
+/**
+ * struct client - a connection
+ * @peer: its remote address, for the log
+ * @tls: NULL for plaintext
+ * @detect: identifies the protocol by the first bytes
+ * @by: NULL until then
+ * @session: the protocol's state
+ * @woken: streams that need a call of stream_turn()
+ * @backlog: of unary and of streaming calls, so that unread watches do not block reads
+ * @waiting: bytes of requests that wait for the log
+ * @partial: bytes of incomplete requests
+ * @charged: its share of the limit on all buffers
+ * @active_at: when it last sent or accepted a byte
+ * @deadline: when it is closed in any case, or 0
+ * @metrics_only: it came through --listen-metrics-urls
+ * @over_limit: there are too many connections, so its calls are refused
+ * @closing: it is closed when @out is empty
+ * @lingering: everything is sent, and input is discarded until the client closes
+ * @dead: it is freed in its next turn
+ * @scheduled: it is in the run queue, or has its turn
+ * @touched: it was woken since its input was last processed
+ */
+struct client {
+	struct event_source socket;
+
+	TAILQ_ENTRY(client) next, next_scheduled;
+	char peer[PEER_NAME_MAX];
+	struct ssl_st *tls;
+	const struct protocol *(*detect)(struct bytes in);
+	const struct protocol *by;
+	void *session;
+	struct buffer in, out;
+	struct stream_list streams, woken;
+	struct backlog backlog[2];
+	size_t waiting, partial, charged;
+	int64_t active_at, deadline;
+	bool metrics_only, over_limit, closing, lingering, dead, scheduled, touched;
+};
+
+/**
+ * struct stream - an RPC
+ * @queue: the client's @woken, a list of blocked streams, or NULL
+ * @route: the method; NULL if it is unknown
+ * @denied: why its token is refused, or NULL
+ * @calls: requests that wait for the log
+ * @ops: of the service that keeps state in it, or NULL
+ * @state: belongs to @ops
+ * @out: its unsent responses
+ * @until: the client's deadline, or 0
+ * @method: its metrics, until it has ended
+ * @begun: a response was sent
+ * @is_whole: the client has sent its last request
+ * @ended: the server has sent its status
+ * @needs_leader: it ends if the group stays without a leader
+ * @memory: is freed with the stream
+ * @id: this field and the following ones belong to grpc.c
+ */
+struct stream {
+	TAILQ_ENTRY(stream) next, next_queued;
+	struct stream_list *queue;
+	struct client *client;
+	const struct route *route;
+	const struct failure *denied;
+	struct stream_calls calls;
+	const struct stream_ops *ops;
+	void *state;
+	struct buffer *out;
+	int64_t until;
+	struct method *method;
+	uint64_t started_ns;
+	bool begun, is_whole, ended, needs_leader;
+	struct arena memory;
+
+	int32_t id;
+	struct buffer in, body;
+	struct failure refusal;
+	const char *encoding;
+	bool is_grpc, has_request;
+};
+
+enum tls_file { TLS_CERT, TLS_KEY, TLS_CA, TLS_CRL, TLS_FILES };
+
+struct net_options {
+	const char *tls_files[TLS_FILES];
+	struct list cipher_suites;		/* strings */
+	struct list advertised;			/* URLs, as struct bytes */
+	bool tls13_only;
+};
+
+struct server_counters {
+	uint64_t connections, connections_max, files_max, buffered;	/* gauges */
+	uint64_t refused, aborted, received, sent, health_successes, health_failures;
+};
+
+extern struct service service;
+extern struct net_options net_options;
+extern struct server_counters server_count;
+extern const struct failure too_many_connections;
+extern const struct protocol by_http, by_grpc;
+
+/* client.c */
+struct client *client_new(int fd);
+void client_wake(struct client *c);
+void client_log(const struct client *c, const char *reason);
+void client_abort(struct client *c, const char *reason);
+void stream_wake(struct stream *s);
+bool stream_congested(struct stream *s);
+void stream_backlog_add(struct stream *s, size_t len);
+void stream_backlog_take(struct stream *s, size_t len);
+void stream_close(struct stream *s);
+bool clients_turn(void);
+void clients_tick(bool leaderless);
+void clients_evict_over_limit(void);
+void clients_drain(void);
+bool clients_drained(void);
+
+/* stream.c */
+struct stream *stream_new(struct client *c);
+void stream_free(struct stream *s);
+void stream_answer(struct stream *s, struct arena *a, const struct message *m, void *message);
+void stream_end(struct stream *s, const struct failure *f);
+void stream_turn(struct stream *s);
+void stream_encode(const struct stream *s, struct arena *a, const struct message *m, void *message,
+		   struct buffer *out);
+
+/* listener.c */
+void listener_add(const char *url, bool metrics_only);
+void listeners_bind(void);
+void listeners_start(void);
+void listeners_resume(void);
+void listeners_close(void);
+
+/* tls.c */
+void tls_init(void);
+void tls_accept(struct client *c);
+size_t tls_read(struct client *c, char *to, size_t room);
+size_t tls_write(struct client *c, struct bytes data);
+bool tls_wants_write(const struct client *c);
+void tls_shutdown(struct client *c);
+void tls_free(struct client *c);
+double tls_expiry(void);
+
+/* http.c */
+void http_respond(struct client *c, int status, struct bytes body);
+
+#endif /* _RAFT_ETCD_NET_H */

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * stream.c - the part of a stream that is independent of the protocol.
+ *
+ * Ending a stream does not free it.  Its protocol does that when the client has the last response.
+ */
+#include <stdlib.h>
+
+#include "net.h"
+
+struct stream *stream_new(struct client *c)
+{
+	struct stream *s = memory_need(sizeof(*s));
+
+	s->client = c;
+	s->out = &c->out;
+	s->denied = service.check_token((struct bytes){});
+	LIST_INIT(&s->calls);
+	TAILQ_INSERT_TAIL(&c->streams, s, next);
+	return s;
+}
+
+void stream_free(struct stream *s)
+{
+	if (s->ops)
+		s->ops->release(s);
+	while (!LIST_EMPTY(&s->calls))
+		service.leave(LIST_FIRST(&s->calls));
+	TAILQ_REMOVE(&s->client->streams, s, next);
+	buffer_free(&s->in);
+	buffer_free(&s->body);
+	arena_free(&s->memory);
+	free(s);
+}
+
+/* Sends the status, which is success if @f is NULL.  Later responses are dropped. */
+void stream_end(struct stream *s, const struct failure *f)
+{
+	struct failure plain = { f ? f->text : NULL, 2 };
+
+	if (s->ended)
+		return;
+	s->ended = true;
+	s->client->by->end(s, f && s->route && s->route->has_no_codes ? &plain : f);
+	client_wake(s->client);
+}
+
+/* Encodes a response with a header, to be sent later as an encoded_message. */
+void stream_encode(const struct stream *s, struct arena *a, const struct message *m, void *message,
+		   struct buffer *out)
+{
+	service.fill_header(a, message);
+	s->client->by->write(out, m, message);
+}
+
+/* Completes the header and sends a response.  @a is needed only if the header is NULL. */
+void stream_answer(struct stream *s, struct arena *a, const struct message *m, void *message)
+{
+	if (s->ended)
+		return;
+	if (m->n_fields && m->fields->message == &header_message)
+		service.fill_header(a, message);
+	s->client->by->send(s, m, message);
+	s->begun = true;
+	client_wake(s->client);
+	if (!s->route->has_many)
+		stream_end(s, NULL);
+}
+
+/* Continues the work of a woken stream, and ends it if no more responses can come. */
+void stream_turn(struct stream *s)
+{
+	bool continues = s->ops && s->ops->turn && s->ops->turn(s);
+
+	service.resume(s);
+	if (s->is_whole && s->route && s->route->has_many && LIST_EMPTY(&s->calls) && !continues)
+		stream_end(s, NULL);
+}

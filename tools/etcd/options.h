@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * options.h - the command line.
+ */
+#ifndef _RAFT_ETCD_OPTIONS_H
+#define _RAFT_ETCD_OPTIONS_H
+
+#include "api/api.h"
+
+/* The options for startup.  The others go straight to the layer that uses them. */
+struct options {
+	const char *password_file;
+	const struct passwd *user;
+	bool wait;
+};
+
+extern const char *const program_version;
+extern struct options options;
+void options_parse(int argc, char **argv);
+
+#endif /* _RAFT_ETCD_OPTIONS_H */

@@ -1,0 +1,426 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * calls.c - the requests that wait for the log, from the proposal to the answer.
+ *
+ * A write is answered only after it was applied here, and proposed again only if it was void.
+ *
+ * While no leader is known, writes wait here and not in the library.  They get their term and time
+ * when they leave, and would otherwise be void on arrival.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/random.h>
+#include <time.h>
+
+#include "replica.h"
+
+#define EXPIRE_MS	100
+#define RENEW_MAX	2000		/* leases in a command, which fits the smallest log */
+#define PART_BYTES	(128 << 10)
+/* etcd's limit on a request, and room for the other fields of a command. */
+#define COMMAND_MAX	((3 << 19) + 32)
+
+#define CALL_LIST(name)	struct call_list name = TAILQ_HEAD_INITIALIZER(name)
+
+static CALL_LIST(held);			/* not served until the revision is bumped */
+static CALL_LIST(ready);		/* to be proposed */
+static CALL_LIST(upgrading);		/* wait for a change of format to complete */
+static CALL_LIST(sent);			/* the library ends them */
+static CALL_LIST(sweeping);		/* wait for store_sweep() */
+static CALL_LIST(renewing);		/* keep-alives for the next renewal command */
+static CALL_LIST(renewed);		/* keep-alives in the renewal command in flight */
+
+static struct call *renewal;		/* in flight, or NULL */
+static struct call *bump;		/* in flight, or NULL */
+static bool has_work;			/* the next turn must not wait */
+static int64_t ahead = INT64_MIN;	/* the store's clock minus this node's */
+
+int64_t random_id(void)
+{
+	int64_t id = 0;
+
+	while (!id)
+		if (getrandom(&id, sizeof(id), 0) == sizeof(id))
+			id &= INT64_MAX;
+	return id;
+}
+
+int64_t date_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	return t.tv_sec * 1000ll + t.tv_nsec / 1000000;
+}
+
+struct call *call_new(void (*done)(struct call *c, const struct outcome *o))
+{
+	struct call *c = memory_need(sizeof(*c));
+
+	c->done = done;
+	c->wanted = true;
+	c->until = now_ms + REQUEST_MS;
+	return c;
+}
+
+void call_move(struct call *c, struct call_list *to)
+{
+	if (c->queue)
+		TAILQ_REMOVE(c->queue, c, next);
+	c->queue = to;
+	if (to)
+		TAILQ_INSERT_TAIL(to, c, next);
+}
+
+/* @s gets the response to @c, a request of @size bytes. */
+void call_attach(struct call *c, struct stream *s, size_t size)
+{
+	c->stream = s;
+	c->size = sizeof(*c) + size;
+	s->client->waiting += c->size;
+	LIST_INSERT_HEAD(&s->calls, c, of_stream);
+	if (s->until && s->until < c->until)
+		c->until = s->until;
+}
+
+static void call_detach(struct call *c)
+{
+	if (!c->stream)
+		return;
+	LIST_REMOVE(c, of_stream);
+	c->stream->client->waiting -= c->size;
+	c->stream = NULL;
+}
+
+void call_free(struct call *c)
+{
+	call_move(c, NULL);
+	if (c->stream && c->stream->route && c->stream->route->has_many)
+		stream_wake(c->stream);
+	call_detach(c);
+	arena_free(&c->memory);
+	free(c);
+}
+
+/* Proposes @c->command. */
+void call_write(struct call *c)
+{
+	call_move(c, &ready);
+	has_work = true;
+}
+
+/* Renews the lease of @c->request, together with those of others. */
+void call_renew(struct call *c)
+{
+	call_move(c, &renewing);
+	has_work = true;
+}
+
+/* Ends @c when the last compaction has freed its memory. */
+void call_after_sweep(struct call *c)
+{
+	call_move(c, &sweeping);
+}
+
+/* The stream of @c is closed.  A command in flight may still be applied, but is not retried. */
+void call_leave(struct call *c)
+{
+	call_detach(c);
+	c->done = c->abandoned;
+	c->wanted = false;
+	if (!c->in_flight)
+		call_free(c);
+}
+
+void call_end(struct call *c, const struct outcome *o)
+{
+	call_move(c, NULL);
+	if (c->done)
+		c->done(c, o);
+	if (!c->queue)
+		call_free(c);
+}
+
+void call_respond(struct call *c, struct response r)
+{
+	if (r.failure)
+		stream_end(c->stream, r.failure);
+	else
+		stream_answer(c->stream, &c->memory, r.type, r.message);
+}
+
+/* The @done of a call whose response is only a header. */
+void call_acknowledge(struct call *c, const struct outcome *o)
+{
+	struct empty_answer empty = {};
+
+	call_respond(c, (struct response){ &empty_answer_message, &empty, o->failure });
+}
+
+void call_refuse(struct call *c, const struct failure *f)
+{
+	stream_end(c->stream, f);
+	call_free(c);
+}
+
+/* After a restore, no client may see the backup's revision. */
+void call_dispatch(struct call *c)
+{
+	if (format_needs_bump() || !TAILQ_EMPTY(&held)) {
+		c->done = call_acknowledge;
+		call_move(c, &held);
+	} else {
+		c->stream->route->serve(c);
+	}
+}
+
+static void calls_end(struct call_list *list, const struct outcome *o)
+{
+	while (!TAILQ_EMPTY(list))
+		call_end(TAILQ_FIRST(list), o);
+}
+
+/* --- Completions ---------------------------------------------------------- */
+
+void calls_learn_clock(void)
+{
+	if (etcd.store.clock - now_ms > ahead)
+		ahead = etcd.store.clock - now_ms;
+}
+
+/*
+ * Before the first client.  This daemon cannot know how long the group was idle.  So it assumes
+ * a long time, and its first write makes older commands void.
+ */
+void calls_begin(void)
+{
+	calls_learn_clock();
+	ahead += STORE_LATE + 1;
+}
+
+/* A new leader can take the writes that wait. */
+void calls_wake(void)
+{
+	has_work = true;
+}
+
+static void call_fail(struct call *c, const struct failure *f)
+{
+	etcd.count.proposals_failed++;
+	call_end(c, &(struct outcome){ .failure = f });
+}
+
+/* With RAFTKO_DONE this directly follows the command's apply, so etcd.outcome belongs to it. */
+static void write_done(void *call, const struct raftko_reply *reply)
+{
+	struct call *c = call;
+
+	etcd.count.proposals_pending--;
+	c->in_flight--;
+	/* Only the last part has a result. */
+	if (reply->outcome != RAFTKO_DONE &&
+	    (reply->outcome != RAFTKO_DONE_NO_RESULT || !c->in_flight))
+		c->error = c->error ?: reply->error;
+	if (c->in_flight)
+		return;
+	if (c->error)
+		call_fail(c, c->error == -EMSGSIZE ? &too_large : &timed_out);
+	else if (!etcd.outcome.is_void)
+		call_end(c, &etcd.outcome);
+	else if (c->wanted && c->until > now_ms)
+		call_write(c);
+	else
+		call_fail(c, &timed_out);
+}
+
+static void read_done(void *call, const struct raftko_reply *reply)
+{
+	bool failed = reply->outcome != RAFTKO_DONE;
+	struct call *c = call;
+
+	c->in_flight = 0;
+	etcd.count.reads_failed += failed;
+	call_end(c, &(struct outcome){ .failure = failed ? &timed_out : NULL });
+}
+
+static uint32_t time_left(const struct call *c)
+{
+	return c->until > now_ms ? c->until - now_ms : 1;
+}
+
+/* Waits until this node has everything that was acknowledged anywhere before. */
+void call_read(struct call *c)
+{
+	const struct raftko_request request = { sizeof(request), read_done, c, time_left(c) };
+
+	call_move(c, &sent);
+	c->in_flight = 1;
+	replica_check(raftko_barrier(etcd.replica, &request));
+}
+
+/* --- Each turn ------------------------------------------------------------ */
+
+static void renewal_done(struct call *c, const struct outcome *o)
+{
+	const struct outcome lost = { .failure = &no_leader };
+
+	(void)c;
+	renewal = NULL;
+	calls_end(&renewed, o->failure ? &lost : o);
+	has_work = true;
+}
+
+/* One renewal command is in flight at a time.  Keep-alives that arrive meanwhile share the next. */
+static void renewal_start(void)
+{
+	struct call *c;
+
+	if (renewal || TAILQ_EMPTY(&renewing))
+		return;
+	renewal = call_new(renewal_done);
+	while ((c = TAILQ_FIRST(&renewing)) && renewal->command.renew.n < RENEW_MAX) {
+		struct lease_request *r = arena_get(&renewal->memory, sizeof(*r));
+
+		r->id = ((struct lease_request *)c->request)->id;
+		list_add(&renewal->command.renew, &renewal->memory, r);
+		call_move(c, &renewed);
+	}
+	call_write(renewal);
+}
+
+static void entry_propose(struct call *c, const struct buffer *entry)
+{
+	const struct raftko_request request = { sizeof(request), write_done, c, time_left(c) };
+
+	c->error = raftko_propose(etcd.replica, entry->data, entry->end, &request);
+	c->in_flight += !c->error;
+	etcd.count.proposals_pending += !c->error;
+}
+
+/* The parts are small, so that a small log can take a snapshot between them. */
+static void parts_propose(struct call *c, struct bytes whole)
+{
+	struct part part = { .id = random_id() };
+	struct command wrapper = { c->command.term, c->command.time, c->command.idle };
+	struct buffer b = {};
+
+	wrapper.part = &part;
+	while (!part.is_last && !c->error) {
+		part.data.data = whole.data + part.offset;
+		part.data.len = MIN(whole.len - part.offset, PART_BYTES);
+		part.is_last = part.offset + part.data.len == whole.len;
+		b.end = 0;
+		command_encode(&b, &wrapper, FORMAT_LIBRARY);
+		entry_propose(c, &b);
+		part.offset += part.data.len;
+		/* The first part advances the clock, which must not make the others late. */
+		wrapper.idle = 0;
+	}
+	buffer_free(&b);
+}
+
+static void call_propose(struct call *c)
+{
+	static struct buffer b;
+
+	c->command.term = etcd.store.term;
+	c->command.time = ahead + now_ms;
+	c->command.idle = c->command.time - etcd.store.clock;
+	c->command.bumps = format_needs_bump();
+	if (c->command.grant || c->command.renew.n)
+		c->command.date = date_ms();
+	b.end = 0;
+	command_encode(&b, &c->command, c->unsupported ? FORMAT_LIBRARY : FORMAT_FIRST);
+	if (b.end > COMMAND_MAX) {
+		call_fail(c, &too_large);
+		return;
+	}
+	if ((c->unsupported || b.end > RAFTKO_COMMAND_MAX) && !format_is_upgraded()) {
+		if (format_can_upgrade())
+			call_move(c, &upgrading);
+		else
+			call_fail(c, c->unsupported ?: &too_large);
+		return;
+	}
+	call_move(c, &sent);
+	if (b.end > 2 * PART_BYTES && format_is_upgraded())
+		parts_propose(c, buffer_bytes(&b));
+	else
+		entry_propose(c, &b);
+	if (!c->in_flight)
+		call_fail(c, &timed_out);
+}
+
+static void bump_done(struct call *c, const struct outcome *o)
+{
+	(void)c;
+	(void)o;
+	bump = NULL;
+	has_work = true;
+}
+
+/* Any command bumps the revision, so an empty one will do. */
+void bump_turn(void)
+{
+	struct call *c;
+
+	if (!bump && etcd.listening && format_needs_bump()) {
+		bump = call_new(bump_done);
+		call_write(bump);
+	}
+	while ((c = TAILQ_FIRST(&held)) && !format_needs_bump()) {
+		call_move(c, NULL);
+		c->stream->route->serve(c);
+	}
+}
+
+static void calls_expire(struct call_list *list, const struct failure *failure)
+{
+	CALL_LIST(expired);
+	const struct outcome o = { .failure = failure };
+	struct call *c, *next;
+
+	/* In two steps, because the end of a call may free other calls of its stream. */
+	for (c = TAILQ_FIRST(list); c; c = next) {
+		next = TAILQ_NEXT(c, next);
+		if (c->until > now_ms)
+			continue;
+		etcd.count.proposals_failed += list == &ready;
+		call_move(c, &expired);
+	}
+	calls_end(&expired, &o);
+}
+
+void calls_turn(void)
+{
+	static int64_t checked;
+
+	has_work = false;
+	etcd.budget = COST_PER_TURN;
+	if (now_ms - checked >= EXPIRE_MS) {
+		checked = now_ms;
+		while (!TAILQ_EMPTY(&upgrading))
+			call_move(TAILQ_FIRST(&upgrading), &ready);
+		calls_expire(&held, &timed_out);
+		calls_expire(&ready, &timed_out);
+		calls_expire(&renewing, &no_leader);
+		calls_expire(&renewed, &no_leader);
+	}
+	store_sweep(&etcd.store, COST_PER_TURN);
+	if (!TAILQ_EMPTY(&sweeping) && store_is_swept(&etcd.store))
+		calls_end(&sweeping, &(struct outcome){});
+}
+
+void calls_propose(void)
+{
+	renewal_start();
+	calls_learn_clock();
+	while (etcd.log.leader && !TAILQ_EMPTY(&ready))
+		call_propose(TAILQ_FIRST(&ready));
+}
+
+bool calls_are_runnable(void)
+{
+	return has_work;
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * format.c - agreeing on the format of commands and snapshots, for upgrades node by node.
+ *
+ * 1. Each daemon announces the highest format that it may use.
+ * 2. A command sets the store's format to the lowest one among the members, so that all replicas
+ *    switch at the same index.  A member without an announcement counts as FORMAT_FIRST.
+ * 3. Each daemon takes a snapshot in the new format, and announces that.
+ * 4. Only then do commands use the new format.  A daemon of FORMAT_FIRST would silently skip them,
+ *    but now it meets a snapshot first, on whichever node it starts, and refuses that.
+ *
+ * The announcement is a text in peer_urls of the daemon's struct member, which is otherwise unused
+ * in the store.  Unlike a new field, it survives in the snapshots of FORMAT_FIRST daemons.  And
+ * such a daemon withdraws it after a downgrade, because it differs from its own description.
+ */
+#include <err.h>
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "replica.h"
+
+#define ANNOUNCEMENT	"format=%" PRIu64 ",snapshot=%" PRIu64 ",history=%" PRIu64
+#define TEXT_MAX	96
+
+/**
+ * struct announcement - what a daemon says about formats
+ * @format: the highest one that it may use
+ * @snapshot: its snapshot includes the change of format at this index, or 0
+ * @history: the name of the log's history, which a restore changes
+ */
+struct announcement {
+	uint64_t format, snapshot, history;
+};
+
+static uint64_t stored_everywhere;	/* the last change of format that has reached step 4 */
+
+static struct announcement announcement_of(uint64_t id)
+{
+	const struct member *m = member_find(&etcd.store, id);
+	const struct bytes *url = m && m->peer_urls.n ? m->peer_urls.at[0] : NULL;
+	char text[TEXT_MAX] = "";
+	struct announcement a = {};
+
+	if (url && url->len)
+		snprintf(text, sizeof(text), "%.*s", (int)url->len, url->data);
+	if (sscanf(text, ANNOUNCEMENT, &a.format, &a.snapshot, &a.history) < 2 ||
+	    a.format < FORMAT_FIRST)
+		return (struct announcement){ FORMAT_FIRST };
+	return a;
+}
+
+static uint64_t current_history(void)
+{
+	struct raftko_position position;
+
+	raftko_position(etcd.replica, &position);
+	return position.history;
+}
+
+/*
+ * Whether the next command must bump the revision because of a restore.  The term can also jump
+ * when a node with an empty log campaigns, but then the history stays the same.  A daemon of
+ * FORMAT_FIRST would not follow the bump.
+ */
+bool format_needs_bump(void)
+{
+	if (!store_is_restored_in(&etcd.store, etcd.log.term))
+		return false;
+	for (int i = 0; i < etcd.n_members; i++) {
+		uint64_t id = etcd.members[i].id;
+		struct announcement a = announcement_of(id);
+
+		if (!member_find(&etcd.store, id))
+			continue;
+		if ((a.history && a.history == current_history()) ||
+		    (id != etcd.self.id && a.format == FORMAT_FIRST))
+			return false;
+	}
+	return true;
+}
+
+/* Whether step 4 is reached, so that commands of FORMAT_LIBRARY may be proposed. */
+bool format_is_upgraded(void)
+{
+	return store_format(&etcd.store) >= FORMAT_LIBRARY &&
+	       stored_everywhere == etcd.store.format_index;
+}
+
+/* Whether it is worth waiting for step 4. */
+bool format_can_upgrade(void)
+{
+	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
+		if (m->id != etcd.self.id && !(m->flags & RAFTKO_WITNESS) &&
+		    announcement_of(m->id).format < FORMAT_LIBRARY)
+			return false;
+	return etcd.format_max >= FORMAT_LIBRARY;
+}
+
+/* Call whenever the store's format may have changed. */
+void format_follow(void)
+{
+	uint64_t flags = RAFTKO_LOAD_RAW;
+
+	if (store_format(&etcd.store) < FORMAT_LIBRARY)
+		flags |= RAFTKO_SAVE_RAW;
+	else if (format_is_upgraded())
+		flags |= RAFTKO_PACK;
+	raftko_set_flags(etcd.replica, flags);
+}
+
+/* Steps 1 and 3: update the announcement in etcd.self. */
+void format_announce(void)
+{
+	static uint64_t requested, stored;
+	static char text[TEXT_MAX];
+	static struct bytes url;
+	static void *urls[] = { &url };
+	uint64_t change = etcd.store.format_index;
+
+	/* Readers begin with the snapshot only if the log has lost its first entry. */
+	if (stored != change && etcd.log.snapshot >= change && etcd.log.first > 1) {
+		stored = change;
+		warnx("this node stores format %" PRIu64, store_format(&etcd.store));
+	} else if (stored != change && requested != change) {
+		requested = change;
+		raftko_snapshot(etcd.replica);
+	}
+	snprintf(text, sizeof(text), ANNOUNCEMENT, etcd.format_max, stored, current_history());
+	url = bytes_of(text);
+	etcd.self.peer_urls = (struct list){ urls, 1 };
+}
+
+/* Steps 2 and 4.  Returns the format to propose, or 0 if the store has the right one. */
+uint64_t format_negotiate(void)
+{
+	const struct raftko_member *members = etcd.members;
+	uint64_t lowest = UINT64_MAX;
+
+	stored_everywhere = etcd.store.format_index;
+	for (int i = 0; i < etcd.n_members; i++) {
+		struct announcement a = announcement_of(members[i].id);
+
+		if (members[i].flags & RAFTKO_WITNESS)
+			continue;
+		lowest = MIN(lowest, a.format);
+		if (a.snapshot != etcd.store.format_index)
+			stored_everywhere = 0;
+	}
+	format_follow();
+	/* This daemon's own announcement is not in the store yet. */
+	if (lowest > etcd.format_max)
+		return 0;
+	/* After a restore, the last change may have an index of another group. */
+	if (lowest != store_format(&etcd.store) || etcd.store.format_index > etcd.log.applied)
+		return lowest;
+	return 0;
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * module.c - the module's calls that libraftko does not offer.  Tests replace this file.
+ */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup.h"
+#include "ioc.h"
+#include "replica.h"
+
+#define WAIT_POLL_US	250000
+
+/* Two files, because a backup runs in another thread. */
+static int status_fd, backup_fd;
+
+/* Returns a descriptor or a negative errno. */
+static int group_open(int flags)
+{
+	int fd = raft_ioc_open(flags);
+	int error = fd >= 0 && etcd.group ? raft_ioc_attach(fd, etcd.group) : 0;
+
+	if (error)
+		close(fd);
+	return error ?: fd;
+}
+
+/* Waiting does not help against missing permissions, which raftko_open() will explain. */
+static bool group_is_down(void)
+{
+	struct raft_ioc_status status;
+	int fd = group_open(O_RDONLY);
+	bool down;
+
+	if (fd < 0)
+		return fd != -EACCES && fd != -EPERM && fd != -EINVAL;
+	down = raft_ioc_status(fd, &status, NULL) || status.failed;
+	close(fd);
+	return down;
+}
+
+void module_wait(void)
+{
+	if (group_is_down())
+		warnx("waiting for the group %s, which is not running; see raftctl status",
+		      etcd.group);
+	while (group_is_down())
+		usleep(WAIT_POLL_US);
+}
+
+/* Must precede the switch to --user. */
+void module_open(void)
+{
+	status_fd = group_open(O_RDONLY);
+	backup_fd = status_fd < 0 ? status_fd : group_open(O_RDONLY | O_NONBLOCK);
+	if (backup_fd < 0)
+		errx(1, "%s: %s", RAFT_DEVICE, strerror(-backup_fd));
+}
+
+bool module_status(struct raft_ioc_status *status, struct raft_ioc_peer peers[RAFT_NODES_MAX])
+{
+	return !raft_ioc_status(status_fd, status, peers);
+}
+
+/* Blocks. */
+int module_backup(struct backup_job *job)
+{
+	job->device = backup_fd;
+	return backup_take(job);
+}
+
+/* Blocks, and needs CAP_NET_ADMIN.  Returns NULL, or an error message. */
+const char *module_transfer(uint32_t target)
+{
+	struct raft_ioc_transfer result = {};
+	int fd = group_open(O_RDWR);
+	int error = fd < 0 ? fd : raft_ioc_transfer(fd, target, REQUEST_MS, &result);
+
+	if (fd >= 0)
+		close(fd);
+	if (!error)
+		return NULL;
+	if (result.outcome != RAFT_OUTCOME_NONE)
+		return raft_ioc_outcome(RAFT_OP_TRANSFER, result.outcome, error) ?: "failed";
+	if (error == -EPERM)
+		return "raft-etcd was started without CAP_NET_ADMIN: use raftctl transfer";
+	return strerror(-error);
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * query.c - scheduling reads, so that none stalls the daemon or fills its memory.
+ *
+ * A read waits while its client has unread responses, or the turn's budget is used up.  A read that
+ * exceeds a whole budget runs in a child process.  fork() gives the child a consistent view of the
+ * store without locks, and the child returns the encoded response through a pipe.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "replica.h"
+
+#define WORKERS		2
+#define PIPE_BYTES	(1 << 20)
+#define HEADROOM	(2 * OUT_ENOUGH)	/* for buffer_move() */
+
+/* A child sends this, and then the response.  Failures are static, so the pointer is valid. */
+struct report {
+	const struct failure *failure;
+	size_t len;
+};
+
+/* It is free when @pid is 0.  @call is NULL while the child exits. */
+struct worker {
+	struct call *call;
+	pid_t pid;
+	struct event_source pipe;
+	struct report report;
+	struct buffer response;
+};
+
+static const struct failure worker_failed = { "not enough memory for this response", 8 };
+
+static struct call_list congested = TAILQ_HEAD_INITIALIZER(congested);
+static struct call_list need_budget = TAILQ_HEAD_INITIALIZER(need_budget);
+static struct call_list need_worker = TAILQ_HEAD_INITIALIZER(need_worker);
+static struct call_list running = TAILQ_HEAD_INITIALIZER(running);
+static struct worker workers[WORKERS];
+
+static struct worker *idle_worker(void)
+{
+	for (struct worker *w = workers; w < workers + WORKERS; w++)
+		if (!w->pid)
+			return w;
+	return NULL;
+}
+
+static int worker_main(struct call *c, struct response r, int fd)
+{
+	struct report report = { r.failure };
+	FILE *out = fdopen(fd, "w");
+	struct buffer b = {};
+
+	if (!r.failure)
+		stream_encode(c->stream, &c->memory, r.type, r.message, &b);
+	report.len = b.end;
+	return !out || !fwrite(&report, sizeof(report), 1, out) ||
+	       (b.end && !fwrite(b.data, b.end, 1, out)) || fflush(out);
+}
+
+/* The child encodes @r.  If that is NULL, it runs the query first. */
+static bool worker_start(struct call *c, const struct response *r)
+{
+	struct worker *w = idle_worker();
+	pid_t child;
+	int fds[2];
+
+	if (!w || pipe(fds))
+		return false;
+	fcntl(fds[0], F_SETFL, O_NONBLOCK);
+	fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
+	child = fork_with(fds[1]);
+	if (!child)
+		_exit(worker_main(c, r ? *r : c->query->run(c), fds[1]));
+	close(fds[1]);
+	if (child < 0) {
+		close(fds[0]);
+		return false;
+	}
+	*w = (struct worker){ c, child, { .fd = fds[0] } };
+	event_watch(&w->pipe, EPOLLIN);
+	c->in_flight = 1;
+	call_move(c, &running);
+	return true;
+}
+
+/* Returns whether the response is complete, or has failed. */
+static bool worker_read(struct worker *w)
+{
+	struct buffer *b = &w->response;
+	ssize_t n;
+
+	if (b->data) {
+		n = read(w->pipe.fd, b->data + b->end, w->report.len - buffer_len(b));
+		b->end += n > 0 ? n : 0;
+	} else {
+		n = read(w->pipe.fd, &w->report, sizeof(w->report));
+	}
+	if (n > 0 && !b->data) {
+		buffer_room(b, HEADROOM + w->report.len);
+		b->start = HEADROOM;
+		b->end = HEADROOM;
+	}
+	if (!n || (n < 0 && errno != EAGAIN))
+		w->report.failure = &worker_failed;
+	return w->report.failure || (b->data && buffer_len(b) == w->report.len);
+}
+
+static void worker_turn(struct worker *w)
+{
+	if (w->call && (!w->call->stream || worker_read(w))) {
+		struct response r = { &encoded_message, &w->response, w->report.failure };
+
+		if (w->call->stream)
+			call_respond(w->call, r);
+		call_free(w->call);
+		w->call = NULL;
+		buffer_free(&w->response);
+		event_close(&w->pipe);
+		kill(w->pid, SIGKILL);
+	}
+	if (!w->call && w->pid && waitpid(w->pid, NULL, WNOHANG))
+		w->pid = 0;
+}
+
+static bool is_large(struct response r)
+{
+	return !r.failure && r.bytes / BYTES_PER_COST > COST_PER_TURN;
+}
+
+/* Call from @c->done.  A child encodes a large response, if a worker is idle. */
+void query_respond(struct call *c, struct response r)
+{
+	if (is_large(r) && worker_start(c, &r))
+		return;
+	etcd.budget -= r.bytes / BYTES_PER_COST;
+	call_respond(c, r);
+}
+
+static void query_run(struct call *c, int64_t cost)
+{
+	struct response r;
+
+	if (cost > COST_PER_TURN && worker_start(c, NULL))
+		return;
+	etcd.budget -= cost;
+	r = c->query->run(c);
+	if (is_large(r) && !idle_worker())
+		call_move(c, &need_worker);
+	else
+		query_respond(c, r);
+}
+
+/* The @done of a read.  It may run later, because any later state is linearizable, too. */
+static void query_schedule(struct call *c, const struct outcome *o)
+{
+	int64_t cost;
+
+	if (o->failure || c->stream->ended) {
+		stream_end(c->stream, o->failure);
+		return;
+	}
+	if (stream_congested(c->stream)) {
+		call_move(c, &congested);
+		return;
+	}
+	cost = c->query->cost(c);
+	if (cost > COST_PER_TURN && !idle_worker())
+		call_move(c, &need_worker);
+	else if (cost > COST_TRIVIAL && cost <= COST_PER_TURN && etcd.budget <= 0)
+		call_move(c, &need_budget);
+	else
+		query_run(c, cost);
+}
+
+static void query_retry(struct call *c)
+{
+	call_end(c, &(struct outcome){});
+}
+
+void query_begin(struct call *c, const struct query *query, bool serializable)
+{
+	c->query = query;
+	c->done = query_schedule;
+	if (serializable)
+		query_retry(c);
+	else
+		call_read(c);
+}
+
+/* The client of @s may have read its responses. */
+void query_resume(struct stream *s)
+{
+	struct call *c = LIST_FIRST(&s->calls);
+
+	if (c && c->queue == &congested)
+		query_retry(c);
+}
+
+bool queries_are_runnable(void)
+{
+	return !TAILQ_EMPTY(&need_budget);
+}
+
+bool queries_have_children(void)
+{
+	for (int i = 0; i < WORKERS; i++)
+		if (workers[i].pid)
+			return true;
+	return false;
+}
+
+void queries_turn(void)
+{
+	for (int i = 0; i < WORKERS; i++)
+		worker_turn(&workers[i]);
+	while (!TAILQ_EMPTY(&need_worker) && idle_worker())
+		query_retry(TAILQ_FIRST(&need_worker));
+	while (!TAILQ_EMPTY(&need_budget) && etcd.budget > 0)
+		query_retry(TAILQ_FIRST(&need_budget));
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * replica.c - the store as a state machine of libraftko.
+ *
+ * The daemon's thread must never wait for a disk, so a child process writes each snapshot.
+ */
+#include <err.h>
+#include <errno.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "replica.h"
+
+static pid_t saver;	/* the child that writes a snapshot, or 0 */
+
+static int apply(void *store, const struct raftko_command *c, FILE *result)
+{
+	static struct arena memory;
+	const struct record record = { c->index, c->term, { c->data, c->len }, c->part };
+	int64_t revision = etcd.store.revision;
+	uint64_t format = store_format(store);
+
+	(void)result;
+	arena_free(&memory);
+	etcd.store.before_compaction = etcd.before_compaction;
+	store_apply(store, &record, &memory, &etcd.outcome);
+	if (etcd.outcome.failure == &too_old)
+		errx(1, "entry %ju cannot be applied: %s", (uintmax_t)c->index, too_old.text);
+	if (etcd.store.revision - revision >= RESTORE_REVISIONS) {
+		warnx("restored from a backup at revision %jd; continuing at revision %jd",
+		      (intmax_t)revision, (intmax_t)etcd.store.revision);
+		triggers_reset(revision);
+		/* A daemon of the first format that joins later must not replay this entry. */
+		raftko_snapshot(etcd.replica);
+	} else if (store_format(store) < format) {
+		/* history_drop_shadowed() may have moved versions within their revision. */
+		triggers_reset(revision);
+	} else {
+		triggers_fire(store, revision);
+	}
+	calls_learn_clock();
+	format_follow();
+	return 0;
+}
+
+static int save(void *store, FILE *out)
+{
+	pid_t child = fork_with(fileno(out));
+
+	if (child < 0)
+		return -errno;
+	saver = child;
+	if (child)
+		return RAFTKO_SAVE_LATER;
+	store_save(store, out);
+	_exit(fflush(out) || ferror(out) ? errno ?: EIO : 0);
+}
+
+static int load(void *store, FILE *in)
+{
+	struct store *s = store;
+	struct store_counters count = s->count;
+	int64_t now = s->now;
+	const char *error;
+
+	triggers_reset(s->revision);
+	store_free(s);
+	store_init(s);
+	s->now = now;
+	error = store_load(s, in);
+	if (ferror(in))
+		return -EIO;
+	if (error)
+		errx(1, "the snapshot cannot be used: %s", error);
+	count.keys = s->count.keys;
+	count.leases = s->count.leases;
+	s->count = count;
+	format_follow();
+	calls_learn_clock();
+	leases_doubt();
+	return 0;
+}
+
+static void leader_changed(void *store, const struct raftko_status *status)
+{
+	static uint32_t leader;
+
+	(void)store;
+	etcd.count.leader_changes += status->leader && status->leader != leader;
+	leader = status->leader;
+	etcd.log = *status;
+	leases_doubt();
+	calls_wake();
+}
+
+static void print_warning(void *store, const char *message)
+{
+	(void)store;
+	warnx("%s", message);
+}
+
+const struct raftko_machine replica_machine = {
+	.size = sizeof(replica_machine),
+	.name = "raft-etcd",
+	.apply = apply,
+	.save = save,
+	.load = load,
+	.leader_changed = leader_changed,
+	.warn = print_warning,
+	/* Each client's requests are limited already. */
+	.pending_max = SIZE_MAX,
+	.flags = RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW,
+};
+
+bool replica_is_saving(void)
+{
+	return saver;
+}
+
+void replica_turn(void)
+{
+	int status;
+
+	if (saver && waitpid(saver, &status, WNOHANG) == saver) {
+		saver = 0;
+		raftko_saved(etcd.replica, WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR);
+	}
+	replica_check(raftko_process(etcd.replica));
+}

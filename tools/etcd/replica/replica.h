@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * replica.h - the store on the replicated log, and the requests that wait for either.
+ *
+ *   replica.c  the store as a state machine of libraftko
+ *   query.c    scheduling of reads
+ *   calls.c    requests that wait for the log
+ *   format.c   the format that all daemons can read
+ *   module.c   the module's calls that libraftko does not offer
+ *   state.c    the daemon's shared state
+ */
+#ifndef _RAFT_ETCD_REPLICA_H
+#define _RAFT_ETCD_REPLICA_H
+
+#include <linux/raft.h>
+#include <raftko.h>
+
+#include "../net/net.h"
+#include "../store/store.h"
+
+#define COST_PER_TURN	20000		/* keys that reads and watches may visit in a turn */
+#define COST_TRIVIAL	100		/* so little work never waits for the next turn */
+
+/* A message of @type, unless @failure is set.  @bytes estimates its size if it may be large. */
+struct response {
+	const struct message *type;
+	void *message;
+	const struct failure *failure;
+	uint64_t bytes;
+};
+
+/**
+ * struct query - a kind of read
+ * @cost: estimates the work, in keys read
+ * @run: may be called in a child process
+ */
+struct query {
+	int64_t (*cost)(struct call *c);
+	struct response (*run)(struct call *c);
+};
+
+/**
+ * struct call - a pending request of a client or of the daemon itself
+ * @queue: where it waits
+ * @stream: gets the response; NULL if it is closed, or if the call is the daemon's own
+ * @size: bytes of the request
+ * @done: completes the call, which is then freed unless @done has queued it again
+ * @abandoned: optional; replaces @done if the stream closes while the command is in flight
+ * @wanted: it may be proposed again if it becomes void
+ * @in_flight: requests of the library, or child processes, that refer to it
+ * @error: the first error of those requests
+ * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
+ * @request: the client's message, decoded into @memory
+ * @until: its deadline, by now_ms
+ */
+struct call {
+	TAILQ_ENTRY(call) next;
+	LIST_ENTRY(call) of_stream;
+	struct call_list *queue;
+	struct stream *stream;
+	size_t size;
+	void (*done)(struct call *c, const struct outcome *o);
+	void (*abandoned)(struct call *c, const struct outcome *o);
+	bool wanted;
+	int in_flight, error;
+	const struct failure *unsupported;
+	const struct query *query;
+	struct arena memory;
+	void *request;
+	struct command command;
+	int64_t until;
+};
+
+TAILQ_HEAD(call_list, call);
+
+/* For metrics.  The first three are gauges. */
+struct daemon_counters {
+	uint64_t watchers, slow_watchers, proposals_pending;
+	uint64_t events, proposals_failed, reads_failed, leader_changes;
+};
+
+/**
+ * struct daemon - the shared state
+ * @group: its name, or NULL for the only group
+ * @outcome: of the last command that was applied
+ * @log: updated when the leader changes, and five times a second
+ * @format_max: the highest format that this daemon may use
+ * @self: this daemon's description for the log
+ * @members: updated five times a second
+ * @quota: the smallest --memory of @members, which is that of @smallest_member
+ * @doubtful_index: lease renewals up to here may have been applied late
+ * @before_compaction: for the store
+ * @budget: the rest of COST_PER_TURN
+ */
+struct daemon {
+	struct store store;
+	const char *group;
+	struct raftko *replica;
+	struct outcome outcome;
+	struct raftko_status log;
+	uint64_t format_max;
+	struct member self;
+	struct raftko_member members[RAFTKO_MEMBERS_MAX];
+	int n_members;
+	int64_t quota;
+	uint64_t smallest_member, doubtful_index;
+	void (*before_compaction)(void);
+	int64_t budget;
+	bool listening;
+	struct daemon_counters count;
+};
+
+extern struct daemon etcd;
+
+/* calls.c */
+int64_t random_id(void);
+int64_t date_ms(void);
+struct call *call_new(void (*done)(struct call *c, const struct outcome *o));
+void call_attach(struct call *c, struct stream *s, size_t size);
+void call_write(struct call *c);
+void call_read(struct call *c);
+void call_renew(struct call *c);
+void call_dispatch(struct call *c);
+void call_after_sweep(struct call *c);
+void call_move(struct call *c, struct call_list *to);
+void call_end(struct call *c, const struct outcome *o);
+void call_respond(struct call *c, struct response r);
+void call_acknowledge(struct call *c, const struct outcome *o);
+void call_refuse(struct call *c, const struct failure *f);
+void call_leave(struct call *c);
+void call_free(struct call *c);
+void calls_wake(void);
+void calls_learn_clock(void);
+void calls_begin(void);
+void calls_turn(void);
+void bump_turn(void);
+void calls_propose(void);
+bool calls_are_runnable(void);
+
+/* query.c */
+void query_begin(struct call *c, const struct query *query, bool serializable);
+void query_respond(struct call *c, struct response r);
+void query_resume(struct stream *s);
+bool queries_are_runnable(void);
+bool queries_have_children(void);
+void queries_turn(void);
+
+/* state.c */
+int replica_check(int result);
+void replica_refresh_status(void);
+void replica_refresh_members(void);
+void leases_doubt(void);
+
+/* replica.c */
+extern const struct raftko_machine replica_machine;
+bool replica_is_saving(void);
+void replica_turn(void);
+
+/* format.c */
+bool format_needs_bump(void);
+bool format_is_upgraded(void);
+bool format_can_upgrade(void);
+void format_follow(void);
+void format_announce(void);
+uint64_t format_negotiate(void);
+
+/* module.c */
+struct backup_job;
+void module_wait(void);
+void module_open(void);
+int module_backup(struct backup_job *job);
+bool module_status(struct raft_ioc_status *status, struct raft_ioc_peer peers[RAFT_NODES_MAX]);
+const char *module_transfer(uint32_t target);
+
+#endif /* _RAFT_ETCD_REPLICA_H */

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * apply.c - applying a log record to the store.
+ *
+ * The module retransmits a command until it finds a leader.  That may be minutes after its client
+ * has given up, when other clients have written.  So a command is valid in one term only, and for
+ * seven seconds of the store's clock.  After that it is void on all nodes, and its proposer knows
+ * that it had no effect.
+ */
+#include <raftko.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "store.h"
+
+#define REVISIONS_PER_MS	1000
+
+void store_init(struct store *s)
+{
+	*s = (struct store){ .revision = 1, .compacted = -1 };
+	TAILQ_INIT(&s->leases);
+	TAILQ_INIT(&s->partials);
+}
+
+void store_free(struct store *s)
+{
+	keys_free(s);
+	while (!TAILQ_EMPTY(&s->leases))
+		lease_free(s, TAILQ_FIRST(&s->leases));
+	partials_expire(s, INT64_MAX);
+	arena_free(&s->member_memory);
+	for (int i = 0; i < PAGE_COUNTS; i++)
+		arena_free(&s->page_counts[i].memory);
+}
+
+/* @format is the lowest one whose daemons apply @c correctly. */
+void command_encode(struct buffer *b, const struct command *c, uint8_t format)
+{
+	buffer_add(b, STORE_MAGIC, strlen(STORE_MAGIC));
+	buffer_add(b, &format, 1);
+	proto_write(b, &command_message, c);
+}
+
+/* Returns NULL for the record of another program, and after setting a failure. */
+static struct command *command_decode(struct bytes data, uint8_t *format, struct arena *a,
+				      struct outcome *o)
+{
+	struct command *c;
+	bool has_unknown;
+
+	if (!bytes_start(&data, STORE_MAGIC) || !data.len || !*data.data)
+		return NULL;
+	*format = *data.data++;
+	data.len--;
+	c = proto_read_stored(a, &command_message, data, &has_unknown);
+	if (*format > FORMAT_MAX || (c && (has_unknown || c->format > FORMAT_MAX)))
+		o->failure = &too_old;
+	else if (!c)
+		o->failure = &too_many_ops;	/* the request was nested almost too deeply */
+	return o->failure ? NULL : c;
+}
+
+static void format_set(struct store *s, uint64_t format, uint64_t index)
+{
+	if (format == store_format(s) && index >= s->format_index)
+		return;
+	s->format = format;
+	s->format_index = index;
+	if (format != FORMAT_FIRST)
+		return;
+	s->n_alarms = 0;
+	partials_expire(s, INT64_MAX);
+	history_drop_shadowed(s);
+}
+
+static const struct failure *alarm_check(const struct store *s, const struct command *c)
+{
+	if (store_has_alarm(s, ALARM_CORRUPT) && (c->op || c->compaction || c->grant || c->revoke))
+		return &corrupt;
+	return store_has_alarm(s, ALARM_NOSPACE) && command_needs_space(c) ? &no_space : NULL;
+}
+
+static void command_run(struct store *s, const struct command *c, uint8_t format, uint64_t index,
+			struct arena *a, struct outcome *o)
+{
+	o->failure = alarm_check(s, c);
+	if (o->failure)
+		return;
+	if (c->op)
+		o->failure = op_check(c->op, format, a) ?: op_run(s, c->op, a, &o->answer);
+	else if (c->compaction)
+		o->failure = store_compact(s, c->compaction->revision);
+	else if (c->grant)
+		o->failure = lease_grant(s, c->grant, index, c->date);
+	else if (c->revoke)
+		o->failure = lease_revoke(s, c->revoke->id);
+	else if (c->member)
+		member_set(s, c->member);
+	else if (c->format)
+		format_set(s, c->format, index);
+	else if (c->alarm && format >= FORMAT_LIBRARY)
+		o->has_alarm = alarm_apply(s, c->alarm);
+	for (size_t i = 0; i < c->renew.n; i++)
+		lease_renew(s, ((struct lease_request *)c->renew.at[i])->id, index, c->date);
+	for (size_t i = 0; i < c->expire.n; i++)
+		lease_expire(s, c->expire.at[i]);
+}
+
+/* Returns the whole command if @c is its last part, or else NULL. */
+static struct command *reassemble(struct store *s, const struct command *c, uint8_t *format,
+				  struct arena *a, struct outcome *o)
+{
+	struct partial *p = part_add(s, c->part, c->time);
+	struct bytes whole;
+
+	o->is_void = !p;
+	if (!p || !c->part->is_last)
+		return NULL;
+	whole = arena_copy(a, p->data.data, buffer_len(&p->data));
+	partial_free(s, p);
+	return command_decode(whole, format, a, o);
+}
+
+/*
+ * This compares the last time that the proposer had seen in the log.  Its own clock keeps running
+ * while the group is idle, and may be far ahead of the clock of a daemon that started meanwhile.
+ */
+static bool is_late(const struct store *s, const struct command *c)
+{
+	int64_t seen;
+
+	return __builtin_sub_overflow(c->time, c->idle, &seen) || seen < s->clock - STORE_LATE;
+}
+
+/* Whether a restore lies between the last record and @term.  A new group begins at any term. */
+bool store_is_restored_in(const struct store *s, uint64_t term)
+{
+	return s->term && term > s->term && term - s->term >= RAFTKO_RESTORE_TERMS;
+}
+
+/*
+ * Clients may have seen revisions that the backup lacks.  Skip those, and compact so that clients
+ * reload their caches.  The term is the date of the restore, so even a second restore of the same
+ * backup moves forward.
+ */
+static void revision_bump(struct store *s, uint64_t term)
+{
+	int64_t by_date = MIN(term, INT64_MAX / 2 / REVISIONS_PER_MS) * REVISIONS_PER_MS;
+
+	s->revision = MAX(s->revision + RESTORE_REVISIONS, by_date);
+	store_compact(s, s->revision);
+}
+
+void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o)
+{
+	struct command *c;
+	uint8_t format;
+
+	*o = (struct outcome){};
+	c = command_decode(r->data, &format, a, o);
+	if (c && c->bumps && store_is_restored_in(s, r->term))
+		revision_bump(s, r->term);
+	partials_expire(s, r->term == s->term ? s->clock - STORE_LATE - 1 : INT64_MAX);
+	s->term = r->term;
+	if (!c)
+		return;
+	/* It was in flight during a downgrade, and an older daemon would skip it. */
+	o->is_void = format > store_format(s) || (r->is_packed && store_format(s) < FORMAT_LIBRARY);
+	if (o->is_void)
+		return;
+	o->is_void = c->term < r->term || is_late(s, c);
+	s->clock = MAX(s->clock, c->time);
+	if (!o->is_void && c->part && format >= FORMAT_LIBRARY)
+		c = reassemble(s, c, &format, a, o);
+	if (!o->is_void && c)
+		command_run(s, c, format, r->index, a, o);
+}

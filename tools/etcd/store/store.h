@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * store.h - the state machine: keys with their versions, leases, members and alarms.
+ *
+ * The store is deterministic: the same commands give the same state on every node.  Clocks, memory
+ * use and options are consulted before a command is proposed, never while it is applied.
+ */
+#ifndef _RAFT_ETCD_STORE_H
+#define _RAFT_ETCD_STORE_H
+
+#include <stdio.h>
+#include <sys/queue.h>
+
+#include "../codec/codec.h"
+
+/* Apply depends on these constants, so a change of one needs a new format. */
+#define STORE_MAGIC	"\xbbK"		/* begins each command; a byte with its format follows */
+#define STORE_LATE	7000		/* ms after which a command is void */
+#define LIMIT_OPS	128		/* in each part of a transaction, as in etcd */
+#define LIMIT_TTL	9000000000
+#define RESTORE_REVISIONS 1000000000	/* a restore skips at least so many */
+
+/*
+ * Formats of the log and of snapshots.  format.c decides which one is in force.  The second has
+ * libraftko's snapshot header, packed commands, commands in parts, alarms, and etcd's rule for
+ * duplicate keys.
+ */
+#define FORMAT_FIRST	1
+#define FORMAT_LIBRARY	2
+#define FORMAT_MAX	FORMAT_LIBRARY
+
+/* Work is estimated in keys read.  So many bytes count as one key. */
+#define BYTES_PER_COST	256
+
+LIST_HEAD(lease_keys, key);
+TAILQ_HEAD(lease_list, lease);
+TAILQ_HEAD(partial_list, partial);
+
+/* The result of one write to a key.  A delete leaves a tombstone. */
+struct version {
+	struct key_value kv;
+	struct key *key;
+	struct version *older, *newer;
+	bool deleted;
+	char value[];
+};
+
+/**
+ * struct key - a key with at least one version; it is live unless the newest is a tombstone
+ * @live: live keys in its subtree
+ * @changed: last revision that created or deleted a key in its subtree
+ * @oldest: the live key in its subtree that was created first, or NULL
+ */
+struct key {
+	struct node node;
+	int64_t live, changed;
+	struct key *oldest;
+
+	LIST_ENTRY(key) of_lease;
+	struct lease *lease;
+	struct version *newest;
+	struct bytes name;
+};
+
+/**
+ * struct lease - keys that are deleted unless a client renews the lease
+ * @node: in the order of @until
+ * @next: in the order of grants
+ * @until: deadline by @now of struct store; local, and not in snapshots
+ * @seen: log index of the grant or of the last renewal
+ * @date: of that command, or 0; see struct command
+ */
+struct lease {
+	struct node node;
+
+	TAILQ_ENTRY(lease) next;
+	struct lease_keys keys;
+	int64_t id, ttl, until, n_keys;
+	uint64_t seen;
+	int64_t date;
+};
+
+/* The first parts of a large command. */
+struct partial {
+	TAILQ_ENTRY(partial) next;
+	int64_t id, time;
+	struct buffer data;
+};
+
+/* The number of keys in a range at a past revision, cached for the next page. */
+struct page_count {
+	struct arena memory;
+	struct bytes key, end;
+	int64_t revision, count;
+};
+
+#define PAGE_COUNTS	13
+
+/* For metrics.  The first two are gauges, and the others count since the daemon started. */
+struct store_counters {
+	uint64_t keys, leases;
+	uint64_t puts, deletes, ranges, txns;
+	uint64_t leases_granted, leases_renewed, leases_revoked, leases_expired;
+};
+
+#define ALARMS_MAX	64
+
+/**
+ * struct store - the state
+ * @revision: of the last write; 1 if there was none
+ * @compacted: older revisions cannot be read or watched
+ * @term: of the last record that was applied
+ * @clock: highest time of all commands, ms
+ * @format: FORMAT_*, or 0 if no command has set it: use store_format()
+ * @format_index: log index of that command
+ * @history: versions from @first to @last, in order of revision
+ * @alarms: raised by clients
+ *
+ * The following fields are local, and do not affect the result of a command:
+ *
+ * @swept: store_sweep() continues so many versions after @first
+ * @used: bytes of keys, versions and leases
+ * @now: this node's lease clock, ms; the daemon advances it
+ * @before_compaction: the last chance to read the old history; may be NULL
+ */
+struct store {
+	int64_t revision, compacted;
+	uint64_t term;
+	int64_t clock;
+	uint64_t format, format_index;
+	struct tree keys, deadlines;
+	void *lease_tree;
+	struct lease_list leases;
+	struct version **history;
+	size_t first, last, room;
+	struct list members;		/* struct member, by id */
+	struct arena member_memory;
+	struct partial_list partials;
+	struct alarm alarms[ALARMS_MAX];
+	size_t n_alarms;
+
+	size_t swept, used;
+	int64_t now;
+	void (*before_compaction)(void);
+	struct page_count page_counts[PAGE_COUNTS];
+	struct store_counters count;
+};
+
+static inline uint64_t store_format(const struct store *s)
+{
+	return s->format ?: FORMAT_FIRST;
+}
+
+static inline int int_compare(int64_t a, int64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+struct record {
+	uint64_t index, term;
+	struct bytes data;
+	bool is_packed;
+};
+
+/**
+ * struct outcome - the result of a command
+ * @is_void: it came too late: it had no effect, and may be proposed again
+ * @failure: why it had no effect, or NULL.  After &too_old the replica must stop
+ * @answer: of its operation.  Points into the store: use it before the next command
+ * @has_alarm: the alarm that it names is active now, or was disarmed by it
+ */
+struct outcome {
+	bool is_void;
+	const struct failure *failure;
+	struct op_answer answer;
+	bool has_alarm;
+};
+
+/**
+ * struct key_walk - an iteration over the keys of a range that are live at @revision
+ * @end: empty for @key alone, one NUL for no upper bound
+ * @visit: returns false to stop
+ * @subtree: optional; replaces @visit for a whole subtree whose summary is valid at @revision
+ * @context: for both
+ */
+struct key_walk {
+	struct bytes key, end;
+	int64_t revision;
+	bool descending;
+	bool (*visit)(void *context, struct version *v);
+	void (*subtree)(void *context, const struct key *root);
+	void *context;
+};
+
+/* apply.c */
+void store_init(struct store *s);
+void store_free(struct store *s);
+void command_encode(struct buffer *b, const struct command *c, uint8_t format);
+bool store_is_restored_in(const struct store *s, uint64_t term);
+void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o);
+
+/* parts.c */
+struct partial *part_add(struct store *s, const struct part *part, int64_t time);
+void partial_free(struct store *s, struct partial *p);
+void partials_expire(struct store *s, int64_t time);
+
+/* index.c */
+struct key *key_from(const struct store *s, struct bytes name);
+struct key *key_find(const struct store *s, struct bytes name);
+bool range_is_open(struct bytes end);
+bool range_contains(struct bytes key, struct bytes end, struct bytes name);
+struct version *version_at(const struct key *k, int64_t revision);
+bool keys_walk(struct store *s, const struct key_walk *w);
+int64_t keys_count(struct store *s, struct bytes key, struct bytes end, int64_t revision);
+struct version *keys_oldest(struct store *s, struct bytes key, struct bytes end);
+
+/* range.c */
+const struct failure *range_check(const struct store *s, const struct range *r);
+int64_t range_cost(struct store *s, const struct range *r);
+struct range_answer *range_get(struct store *s, const struct range *r, struct arena *a);
+
+/* key.c */
+struct key *key_need(struct store *s, struct bytes name);
+void key_write(struct store *s, struct key *k, const struct key_value *kv, bool deleted);
+void key_delete(struct store *s, struct key *k);
+void keys_free(struct store *s);
+size_t history_from(const struct store *s, int64_t revision);
+void history_drop_shadowed(struct store *s);
+const struct failure *store_compact(struct store *s, int64_t revision);
+bool store_is_swept(const struct store *s);
+void store_sweep(struct store *s, size_t versions);
+
+/* lease.c */
+struct lease *lease_find(const struct store *s, int64_t id);
+void lease_attach(struct key *k, struct lease *l);
+const struct failure *lease_grant(struct store *s, const struct lease_request *r, uint64_t index,
+				  int64_t date);
+const struct failure *lease_revoke(struct store *s, int64_t id);
+void lease_renew(struct store *s, int64_t id, uint64_t index, int64_t date);
+void lease_expire(struct store *s, const struct lease_end *end);
+void lease_free(struct store *s, struct lease *l);
+
+/* validate.c */
+#define OP_PUTS		0x1
+#define OP_DELETES	0x2
+
+const struct failure *op_check(const struct op *op, uint8_t format, struct arena *a);
+unsigned int op_writes(const struct op *op);
+bool command_needs_space(const struct command *c);
+
+/* txn.c */
+int64_t op_cost(struct store *s, const struct op *op);
+const struct failure *op_run(struct store *s, const struct op *op, struct arena *a,
+			     struct op_answer *answer);
+
+/* member.c */
+struct member *member_find(const struct store *s, uint64_t id);
+void member_set(struct store *s, const struct member *m);
+bool store_has_alarm(const struct store *s, enum alarm_type type);
+bool alarm_apply(struct store *s, const struct alarm *request);
+
+/* snapshot.c */
+void store_save(struct store *s, FILE *out);
+const char *store_load(struct store *s, FILE *in);
+uint32_t store_hash(struct store *s, int64_t revision, bool with_leases);
+
+/* trigger.c: callbacks for changes in a key range, for watches and locks. */
+
+/**
+ * struct trigger - a key range with a callback
+ * @furthest: the armed trigger in its subtree whose range ends last, or NULL
+ * @fire: is called for each new version in the range, with its position in its revision.  It must
+ *	not add or remove a trigger
+ * @reset: a snapshot has replaced the store, which was at @revision
+ */
+struct trigger {
+	struct node node;
+	const struct trigger *furthest;
+	struct bytes key, end;
+	bool is_armed;
+	void (*fire)(struct trigger *t, const struct version *v, size_t position);
+	void (*reset)(struct trigger *t, int64_t revision);
+};
+
+void trigger_add(struct trigger *t);
+void trigger_remove(struct trigger *t);
+void trigger_arm(struct trigger *t, bool armed);
+void triggers_fire(const struct store *s, int64_t after_revision);
+void triggers_reset(int64_t revision);
+
+/* watch.c: a cursor that reads the events of a key range from the history. */
+
+#define BACKLOG_UNKNOWN	16
+
+/**
+ * struct watch - the cursor
+ * @revision: the first one that was not sent completely.  It does not advance without a backlog
+ * @passed: versions of @revision that are behind the cursor
+ * @backlog: events to send.  With BACKLOG_UNKNOWN, the history must be scanned to its end
+ * @fragment: a large revision may be split into several responses
+ * @is_split: the last response was a fragment, and the rest of @revision must follow
+ */
+struct watch {
+	struct bytes key, range_end;
+	int64_t revision;
+	size_t passed;
+	unsigned int backlog;
+	bool puts, deletes, prev_kv, fragment, is_split;
+};
+
+void watch_init(struct watch *w, const struct store *s, const struct watch_create *c);
+void watch_note(struct watch *w, const struct version *v, size_t position);
+void watch_rescan(struct watch *w, int64_t noted);
+struct watch_answer *watch_next(const struct store *s, struct watch *w, struct arena *a,
+				int64_t *budget);
+
+#endif /* _RAFT_ETCD_STORE_H */
