@@ -14,6 +14,19 @@ def b64(text: str) -> str:
     return base64.b64encode(text.encode("latin-1")).decode()
 
 
+def put(key: str, value: str, **fields: Any) -> Json:
+    """An operation of a transaction."""
+    return {"request_put": {"key": b64(key), "value": b64(value), **fields}}
+
+
+def get(key: str, **fields: Any) -> Json:
+    return {"request_range": {"key": b64(key), **fields}}
+
+
+def delete(key: str, **fields: Any) -> Json:
+    return {"request_delete_range": {"key": b64(key), **fields}}
+
+
 class Client:
     """A client of one server."""
 

@@ -18,18 +18,10 @@ import grpc
 
 from client import Client, b64
 from grpc_client import GrpcClient
-from same import free_port, ours
+from harness import eventually, free_port, ok, ours
 
 PORT = free_port()
 PUT = '{"key":"YQ==","value":"MQ=="}'
-BAD = 0
-
-
-def ok(good: bool, what: str) -> None:
-    """One line."""
-    global BAD
-    BAD |= not good
-    print("ok -" if good else "not ok -", what, flush=True)
 
 
 def head(body: str, *headers: str, path: str = "/v3/kv/put") -> str:
@@ -214,16 +206,11 @@ def never_early(client: Client) -> None:
     ok(not renewed or time.monotonic() - sent >= 2, "a lease has its whole time after a renewal")
 
 
-def main() -> int:
+def main() -> None:
     """See above."""
     with tempfile.TemporaryFile("w+") as log, subprocess.Popen(ours(sys.argv[1], PORT, ""), stderr=log) as server:
         client = Client("127.0.0.1", PORT)
-        for _ in range(6000):
-            try:
-                client.request("/health", method="GET")
-                break
-            except OSError:
-                time.sleep(0.01)
+        eventually(lambda: client.request("/health", method="GET"), pause=0.01)
         try:
             ok("clientURLs" in client.call("cluster/member/list")["members"][0], "the first client learns the daemon's URL")
             requests(client)
@@ -242,12 +229,11 @@ def main() -> int:
             alive = server.poll() is None
             server.terminate()
             server.wait()
-            ok(alive, "the server is still there")
             log.seek(0)
             if not alive:
                 print("".join(f"# {line}" for line in log.readlines()[:60]))
-    return BAD
+            ok(alive, "the server is still there")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -9,7 +9,7 @@ import sys
 
 from client import Client, b64
 from grpc_client import GrpcClient
-from same import ours, running, theirs
+from harness import ours, running, theirs
 
 # etcd's sort is stable only for up to twelve keys.
 KEYS = ["a", "a\0", "a/", "ab", "b", "b/1", "b/2", "c", "d", "\xff"]

@@ -7,9 +7,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from client import b64
-from group import Group, eventually, ok
-from same import delete, put
+from client import b64, delete, put
+from group import Group
+from harness import eventually, ok
 
 WRITERS = 20
 LARGE = "0123456789" * 157000

@@ -7,26 +7,10 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 from client import Client
-from same import free_port
-
-
-def ok(good, name):
-    print(f"{'' if good else 'not '}ok - {name}", flush=True)
-    if not good:
-        sys.exit(1)
-
-
-def eventually(condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.05)
-    return True
+from harness import eventually, free_port
 
 
 class Group(dict):

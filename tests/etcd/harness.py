@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-"""harness.py - a server process, raw HTTP/2 and certificates, for the tests of the network side."""
+"""harness.py - checks, waiting, server processes, raw HTTP/2 and certificates."""
 
 import contextlib
 import os
@@ -7,12 +7,12 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
 
 from client import Client
-from same import free_port
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
 END_STREAM, END_HEADERS = 1, 4
@@ -30,15 +30,64 @@ def expect_in(part, text, name):
     expect(part if part in text else text[-500:], part, name)
 
 
-def wait_for(condition, seconds=120):
-    """Returns the first true result.  A refused connection counts as false."""
+def ok(good, name):
+    """Ends the test after a failure, because its next steps depend on this one."""
+    expect(bool(good), True, name)
+    if not good:
+        sys.exit(1)
+
+
+def eventually(condition, seconds=120, pause=0.05):
+    """Returns the first true result, or False.  A refused connection counts as false."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         with contextlib.suppress(ConnectionError):
             if result := condition():
                 return result
-        time.sleep(0.1)
+        time.sleep(pause)
+    return False
+
+
+def wait_for(condition, seconds=120):
+    if result := eventually(condition, seconds, 0.1):
+        return result
     raise TimeoutError(f"still false after {seconds} s")
+
+
+def free_port():
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return s.getsockname()[1]
+
+
+def ours(program, port, _directory):
+    """The command of raft-etcd."""
+    return [*program.split(), "--listen", f"127.0.0.1:{port}"]
+
+
+def theirs(program, port, directory):
+    """The command of etcd, with one member on loopback."""
+    url, peer = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{free_port()}"
+    return [program, "--data-dir", directory, "--listen-client-urls", url,
+            "--advertise-client-urls", url, "--listen-peer-urls", peer,
+            "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}"]
+
+
+@contextlib.contextmanager
+def running(program, command):
+    """Runs the server of ours() or theirs(), and yields its port."""
+    port = free_port()
+    with tempfile.TemporaryDirectory() as directory, open(f"{directory}/log", "w+") as log:
+        server = subprocess.Popen(command(program, port, f"{directory}/data"),
+                                  stdout=log, stderr=log)
+        try:
+            wait_for(lambda: Client("127.0.0.1", port).request("/health", method="GET")[0] == 200)
+            yield port
+        finally:
+            server.terminate()
+            if server.wait() not in (0, -signal.SIGTERM):
+                log.seek(0)
+                sys.stdout.write("".join(f"# {line}" for line in log.readlines()[-40:]))
 
 
 def etcdctl(endpoint, *words):
@@ -78,8 +127,7 @@ class Server(Client):
         return Path(self.stderr.name).read_text()
 
     def expect_log(self, text, name):
-        with contextlib.suppress(TimeoutError):
-            wait_for(lambda: text in self.log(), 20)
+        eventually(lambda: text in self.log(), 20)
         expect_in(text, self.log(), name)
 
     def page(self, path):

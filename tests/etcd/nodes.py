@@ -17,25 +17,15 @@ from collections.abc import Callable
 
 from client import Client, b64
 from grpc_client import GrpcClient
+from harness import eventually, expect, failures, ok
 
 TOOLS, LEADER = sys.argv[1], int(sys.argv[2])
 PATIENCE = 600
 LEASE = 4711
 
 
-def expect(found: object, wanted: object, what: str) -> None:
-    """Ends the test if they differ."""
-    if found != wanted:
-        sys.exit(f"{what}: {str(found)[:300]!r}, not {str(wanted)[:300]!r}")
-
-
 def until(condition: Callable[[], bool], what: str) -> None:
-    """Waits for what must come true."""
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > end:
-            sys.exit(f"not after {PATIENCE} s: {what}")
-        time.sleep(0.2)
+    ok(eventually(condition, PATIENCE, 0.2), what)
 
 
 class Node(Client):
@@ -198,3 +188,4 @@ def main() -> None:
 
 if __name__ == "__main__":
     main()
+    sys.exit(bool(failures))

@@ -3,7 +3,6 @@
 """password.py RAFT_ETCD [ETCD] - with --password-file only clients with the password reach the keys.
 With ETCD, that server must give the same answers to the same clients.  TAP on stdout."""
 
-import os
 import re
 import subprocess
 import sys
@@ -13,27 +12,16 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from client import Client, b64  # noqa: E402
 from grpc_client import CALLS, GrpcClient  # noqa: E402
-from same import ours, running, theirs  # noqa: E402
+from harness import etcdctl, expect, failures, ours, running, theirs  # noqa: E402
 
 PASSWORD = "correct: horse battery"
 USER = f"root:{PASSWORD}"
 NO_TOKEN = "etcdserver: user name is empty"
 OPEN = ["auth/authenticate", "cluster/member/list", "maintenance/status"]
-failures = 0
 
 
-def expect(found: object, wanted: object, what: str) -> None:
-    """One line of TAP."""
-    global failures
-    failures += found != wanted
-    print(f"ok - password: {what}" if found == wanted else f"not ok - password: {what}\n# {found!r}, not {wanted!r}")
-
-
-def etcdctl(port: int, *words: str) -> str:
-    """The last line that it prints."""
-    command = ["etcdctl", "--endpoints", f"127.0.0.1:{port}", "--dial-timeout", "60s", "--command-timeout", "60s", *words]
-    return subprocess.run(command, env=os.environ | {"ETCDCTL_API": "3"}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, check=False).stdout.strip().split("\n")[-1]
+def last_line(port: int, *words: str) -> str:
+    return etcdctl(f"127.0.0.1:{port}", *words).strip().split("\n")[-1]
 
 
 def refusal(client: Client, path: str, **fields: str) -> tuple[int, int, str]:
@@ -53,10 +41,10 @@ def clients(port: int, server: str) -> str:
     client.headers = {"Authorization": "_" + token[1:]}
     expect(refusal(client, "kv/range", key=b64("a")), (401, 16, "etcdserver: invalid auth token"), f"{server} refuses a wrong token")
     client.headers = {"Authorization": token}
-    expect(etcdctl(port, "--user", USER, "put", "a", "1"), "OK", f"{server} lets etcdctl --user write")
+    expect(last_line(port, "--user", USER, "put", "a", "1"), "OK", f"{server} lets etcdctl --user write")
     expect(client.get("a"), "1", f"{server} lets a token read")
-    expect(etcdctl(port, "--user", USER, "lock", "l", "echo", "mine"), "mine", f"{server} lets etcdctl --user lock")
-    expect(etcdctl(port, "get", "a"), f"Error: {NO_TOKEN}", f"{server} refuses etcdctl without --user")
+    expect(last_line(port, "--user", USER, "lock", "l", "echo", "mine"), "mine", f"{server} lets etcdctl --user lock")
+    expect(last_line(port, "get", "a"), f"Error: {NO_TOKEN}", f"{server} refuses etcdctl without --user")
     return token
 
 
@@ -106,8 +94,8 @@ def main() -> None:
         wrong_files(program, file)
     for etcd in sys.argv[2:]:
         with running(etcd, theirs) as port:
-            etcdctl(port, "user", "add", "root", "--new-user-password", PASSWORD)
-            etcdctl(port, "auth", "enable")
+            last_line(port, "user", "add", "root", "--new-user-password", PASSWORD)
+            last_line(port, "auth", "enable")
             clients(port, "etcd")
     sys.exit(bool(failures))
 

@@ -20,7 +20,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from same import free_port
+from harness import eventually, free_port, ok
 
 PACKAGES, RAFT_ETCD = sys.argv[1:3]
 APART = sys.argv[3:] == ["nodes"]
@@ -131,16 +131,11 @@ def steady(leader: Node | None = None) -> bool:
 
 def until(condition: Callable[[], bool], what: str) -> None:
     """Waits; what does not become true is told, with the logs."""
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > end:
-            print("not ok -", what)
-            for log in (file for node in NODES for file in sorted(node.dir.glob("*.log"))):
-                lines = log.read_text(encoding="utf-8", errors="replace").splitlines()[-25:]
-                print("\n".join([f"# {log.parent.name}/{log.name}", *(f"#   {line}" for line in lines)]))
-            sys.exit(1)
-        time.sleep(1)
-    print("ok -", what, flush=True)
+    if not (good := eventually(condition, PATIENCE, 1)):
+        for log in (file for node in NODES for file in sorted(node.dir.glob("*.log"))):
+            lines = log.read_text(encoding="utf-8", errors="replace").splitlines()[-25:]
+            print("\n".join([f"# {log.parent.name}/{log.name}", *(f"#   {line}" for line in lines)]))
+    ok(good, what)
 
 
 def has_rows(node: Node, count: int) -> bool:

@@ -10,7 +10,7 @@ import time
 
 from client import Client, b64
 from harness import END_STREAM, GOAWAY, PING, Http2, Server, expect, expect_in, failures, frame
-from same import running, theirs
+from harness import running, theirs
 
 PUT = '{"key":"YQ==","value":"MQ=="}'
 HEAD = "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"

@@ -9,13 +9,8 @@ are the same but for ids.  This is the specification of the API.  Whoever finds 
 TAP on stdout.  Both servers run on loopback, on ports that are free.
 """
 
-import contextlib
 import json
-import signal
-import socket
-import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -23,9 +18,10 @@ from typing import Any
 
 import grpc
 
-from client import Client, Json, b64
+from client import Client, Json, b64, delete, get, put
 from etcdctl import answers as etcdctl_answers
 from grpc_client import GrpcClient, plain
+from harness import ours, running, theirs
 
 RECORD = Path(__file__).with_suffix(".json")
 # What differs between any two clusters.
@@ -34,21 +30,6 @@ MASKED = {"cluster_id", "member_id", "raft_term", "leader", "raftIndex", "raftTe
 FIRST, LAST = b64("\0"), b64("\0")
 
 A = b64("a")
-
-
-def put(key: str, value: str, **fields: Any) -> Json:
-    """An operation of a transaction."""
-    return {"request_put": {"key": b64(key), "value": b64(value), **fields}}
-
-
-def get(key: str, **fields: Any) -> Json:
-    """Another one."""
-    return {"request_range": {"key": b64(key), **fields}}
-
-
-def delete(key: str, **fields: Any) -> Json:
-    """Another one."""
-    return {"request_delete_range": {"key": b64(key), **fields}}
 
 
 def when(key: str, target: str, result: str = "EQUAL", **value: Any) -> Json:
@@ -315,48 +296,6 @@ def watches(client: GrpcClient) -> Iterator[Json]:
 # Each on a server of its own.
 WAYS: list[Callable[[int], Iterator[tuple[str, Any]]]] = [
     lambda port: answers(Client("127.0.0.1", port)), grpc_answers, etcdctl_answers]
-
-
-def free_port() -> int:
-    """A port of loopback that nobody uses."""
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return int(s.getsockname()[1])
-
-
-def ours(program: str, port: int, _directory: str) -> list[str]:
-    """The command of raft-etcd."""
-    return [*program.split(), "--listen", f"127.0.0.1:{port}"]
-
-
-def theirs(program: str, port: int, directory: str) -> list[str]:
-    """The command of etcd, one member that nobody else can reach."""
-    url, peer = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{free_port()}"
-    return [program, "--data-dir", directory, "--listen-client-urls", url, "--advertise-client-urls", url,
-            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}"]
-
-
-@contextlib.contextmanager
-def running(program: str, command: Callable[[str, int, str], list[str]]) -> Iterator[int]:
-    """A server that runs only for that: its port."""
-    port = free_port()
-    with tempfile.TemporaryDirectory() as directory, open(f"{directory}/log", "w+", encoding="utf-8") as log:
-        with subprocess.Popen(command(program, port, f"{directory}/data"), stdout=log, stderr=log) as server:
-            try:
-                client = Client("127.0.0.1", port)
-                for _ in range(300):
-                    try:
-                        if client.request("/health", method="GET")[0] == 200:
-                            break
-                    except OSError:
-                        time.sleep(0.1)
-                yield port
-            finally:
-                server.send_signal(signal.SIGTERM)
-                server.wait()
-                log.seek(0)
-                if server.returncode not in (0, -signal.SIGTERM):
-                    sys.stdout.write("".join(f"# {line}" for line in log.readlines()[-40:]))
 
 
 def ask(program: str, command: Callable[[str, int, str], list[str]]) -> dict[str, Any]:

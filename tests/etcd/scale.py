@@ -15,8 +15,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from client import b64
-from group import Group, eventually, ok
+from group import Group
 from grpc_client import GrpcClient
+from harness import eventually, ok
 
 KEYS = {"key": b64("k"), "range_end": b64("l")}
 

@@ -8,10 +8,10 @@ import json
 import sys
 import time
 
-from client import b64
-from group import Group, eventually, ok
+from client import b64, delete, get, put
+from group import Group
 from grpc_client import GrpcClient
-from same import delete, get, put
+from harness import eventually, ok
 
 
 def revision(response):

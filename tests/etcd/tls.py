@@ -16,7 +16,7 @@ from pathlib import Path
 from client import Client
 from grpc_client import GrpcClient
 from harness import Server, certificate, etcdctl, expect, expect_in, failures, openssl, wait_for
-from same import free_port
+from harness import free_port
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PAIR = "--cert-file server.crt --key-file server.key"
