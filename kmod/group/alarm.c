@@ -20,8 +20,8 @@
 
 static void tell_alarm(struct raft_group_priv *p, const struct raft_alarm *a)
 {
-	time64_t theirs = div_u64(a->detail, MSEC_PER_SEC);
-	time64_t ours = div_u64(p->st.history, MSEC_PER_SEC);
+	time64_t theirs = div_u64(a->detail & ~RAFT_HISTORY_RESTORED, MSEC_PER_SEC);
+	time64_t ours = div_u64(p->st.history & ~RAFT_HISTORY_RESTORED, MSEC_PER_SEC);
 
 	switch (a->kind) {
 	case RAFT_ALARM_HISTORY:

@@ -1079,6 +1079,9 @@ struct raft_ioc_peer {
 #define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
 #define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
 
+/* In the name of a history: the group was made from the data of an earlier group. */
+#define RAFT_HISTORY_RESTORED	0x40000000000ULL
+
 /* An alarm ends ten election timeouts after its cause was last seen. */
 #define RAFT_ALARM_NONE		0
 #define RAFT_ALARM_HISTORY	1	/* the node's log belongs to another history */
@@ -1181,6 +1184,7 @@ struct raft_ioc_peer {
  * @keys_refused: datagrams rejected for an unknown or missing key, a bad tag, or as replays
  * @timers_late: deadlines that were handled more than a tenth of the election timeout late
  * @history: name of the log's history, usually the date of its first entry in ms since 1970.
+ *	RAFT_HISTORY_RESTORED is added to the date of a restore or a recovery.
  *	A stored state belongs to this log only if both @group_id and @history are equal.  0:
  *	unknown, before the first commit or if an older version compacted entry 1 on all nodes
  * @alarm: RAFT_ALARM_*: the oldest alarm in force

@@ -52,7 +52,7 @@ const char *ctl_alarm_cause(uint32_t kind)
 
 static void history_print(FILE *out, const char *whose, uint64_t name)
 {
-	time_t seconds = (time_t)(name / 1000);
+	time_t seconds = (name & ~RAFT_HISTORY_RESTORED) / 1000;
 	char date[48] = "";
 	struct tm tm;
 

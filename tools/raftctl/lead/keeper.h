@@ -230,6 +230,19 @@ struct lead {
 	char told[LEAD_TEXT_MAX];
 };
 
+/*
+ * The fencing token of the claim at log index @claim.  A restored group uses lost indexes again, so
+ * it adds the date of the restore in microseconds.  Other groups add nothing, like older keepers.
+ */
+static inline unsigned long long lead_token(const struct lead *l, uint64_t claim)
+{
+	uint64_t history = l->snap.st.history;
+
+	if (!claim || !(history & RAFT_HISTORY_RESTORED))
+		return claim;
+	return claim + (history & ~RAFT_HISTORY_RESTORED) * 1000;
+}
+
 #define lead_for_each_address(l, a) \
 	for ((a) = (l)->addresses; (a) < (l)->addresses + (l)->n_addresses; (a)++)
 

@@ -18,7 +18,7 @@ static void command_exec(struct lead *l, uint64_t token)
 {
 	char text[24];
 
-	snprintf(text, sizeof(text), "%llu", (unsigned long long)token);
+	snprintf(text, sizeof(text), "%llu", lead_token(l, token));
 	setenv("RAFT_TOKEN", text, 1);
 	/* The last moment: this process may have stood still since the claim. */
 	if (!lead_look(l) || l->snap.st.term != l->right->term || l->right->lost) {
@@ -157,13 +157,13 @@ int lead_service_run(struct lead *l, uint64_t token)
 	l->right->term = l->snap.st.term;
 	if (!lead_exit_signal && lead_look(l) && l->snap.st.term == l->right->term) {
 		lead_state(l, "the service starts on node %u, token %llu", l->snap.st.node_id,
-			   (unsigned long long)token);
+			   lead_token(l, token));
 		lead_fit_started(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
 	}
 	if (!code) {
 		lead_state(l, "the service runs on node %u, token %llu", l->snap.st.node_id,
-			   (unsigned long long)token);
+			   lead_token(l, token));
 		code = l->command ? command_run(l, token) : addresses_hold(l);
 	}
 	lead_end(l);

@@ -78,7 +78,7 @@ static void print_json(const struct lead *l, struct verdict v)
 	raft_json_str(&j, "reason", v.reason ?: "");
 	raft_json_u64(&j, "leader", l->snap.st.leader);
 	raft_json_u64(&j, "node", l->log.claim ? l->log.node : 0);
-	raft_json_u64(&j, "token", l->log.claim);
+	raft_json_u64(&j, "token", lead_token(l, l->log.claim));
 	raft_json_bool(&j, "fence", fence_armed(&l->log));
 	raft_json_open(&j, "nodes", '[');
 	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++) {
@@ -101,7 +101,7 @@ static void print_text(const struct lead *l, struct verdict v)
 	if (log->claim && (log->released || (v.reason && strcmp(v.state, "degraded"))))
 		printf("%s, last on ", log->released ? "stopped" : v.state);
 	if (log->claim)
-		printf("node %u, token %llu%s\n", log->node, (unsigned long long)log->claim,
+		printf("node %u, token %llu%s\n", log->node, lead_token(l, log->claim),
 		       fence_armed(log) ? ", fence armed" : "");
 	else
 		puts("unknown: the log has no claim");
