@@ -6,7 +6,7 @@ $(call flavour,asan,$(CC) $(HOSTFLAGS) $(SANITIZE))
 
 # In this order: a later file uses the lists of sources of an earlier one.
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
-	$(addprefix tests/,unit etcd library fuzz logwrites module released tools))
+	$(addprefix tests/,unit drill etcd library fuzz logwrites module released tools))
 
 .PHONY: check check-full check-long style demo shell compile_commands.json
 check:
@@ -34,6 +34,7 @@ help::
 	@echo "make demo         a cluster in virtual machines; VMS=3: one for each node"
 	@echo "make shell        a running cluster to play with"
 	@echo "make check        the quick tests; check-full: all tests; check-long: soak runs"
+	@echo "make drill        a random operator on the module: SEEDS=1-100, WORKLOAD=log"
 	@echo "make count        instructions for a commit, beside libraft and etcd"
 	@echo "make figures      latency, throughput, failover time"
 	@echo "make bench        latency and throughput on real machines: HOSTS='a b c'"

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-2.0
+$(B)/drill-interrupt.so: tests/drill/interrupt.c
+	@mkdir -p $(@D)
+	$(CC) $(HOSTFLAGS) $(HOSTFLAGS_EXTRA) -O2 -shared -fPIC -o $@ $< -ldl
+
+.PHONY: drill
+drill:
+	+@WORKLOAD="$(WORKLOAD)" tests/drill/run.py $(or $(SEEDS),1-10)

@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# machines.sh - the drill's machines, for the drill and for the scripts that it prints.
+#
+# Machine I has the network namespace nI and the root /mnt/drill/mI. Its own folders are in
+# /run/drill/mI. All other files are shared.
+. tools/lab/netns.sh
+
+machines_up() {
+	local i root own
+	umask 077
+	[ -c /dev/raft ] || insmod "$RAFT_KO" || return
+	lab_net_up "$1" || return
+	for ((i = 1; i <= $1; i++)); do
+		root=/mnt/drill/m$i own=/run/drill/m$i
+		printf '%s,X-mount.mkdir\n' >/run/fstab \
+			"/ $root none bind" "/dev $root/dev none rbind" "proc $root/proc proc rw" \
+			"/run $root/run none rbind" "run $root/run/raft tmpfs rw" \
+			"sysfs $root/sys sysfs rw" "cgroup $root/sys/fs/cgroup cgroup2 rw" \
+			"etc $own/etc tmpfs mode=755" "$own/etc $root/etc/raft none bind" \
+			"lib $own/lib tmpfs mode=755,size=200M" "$own/lib $root/var/lib/raft none bind" \
+			"state $own/state tmpfs mode=755" "$own/state $root/var/lib/state none bind"
+		nsenter --net=/run/netns/n$i mount -n -a -T /run/fstab || return
+	done
+}
+
+# on I COMMAND
+on() {
+	echo "node$1# $2"
+	PATH=$RAFT_TOOLS:$PATH nsenter --net="/run/netns/n$1" --root="/mnt/drill/m$1" \
+		--wd="/mnt/drill/m$1/run/drill" sh -c "$2" </dev/null || echo "[exit $?]"
+}
+
+# crash I: the node ends without flushing its log.
+crash() { echo crash >"/sys/kernel/debug/raft/$(stat -c %i "/run/netns/n$1")-demo/fault"; }
+
+# kill_daemons I
+kill_daemons() { ip netns pids "n$1" | xargs -r kill -KILL; }

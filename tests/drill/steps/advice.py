@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-2.0
+"""The remedies that messages and the status name, carried out as printed."""
+from plugin import advice, skip_unless
+from steps.setup import join_through
+
+
+@advice(r"(/\S+)[^:\n]*: move it away( if you no longer need)?|was removed from the group.*away|"
+        r"(To leave the old group).*away")
+def move_files_away(d, m, match):
+    skip_unless(not (match[2] or match[3]) or m not in d.nodes())
+    if match[1]:
+        m.run(f"rm {match[1]}")
+    else:
+        d.wipe(m)
+
+
+@advice(r"(?:To start that group|To begin with a new log): (raftctl up demo)")
+def start_node(d, m, match):
+    skip_unless(m in d.nodes() and not m.runs() and not m.is_full and "new log" in match[0])
+    d.command(m, match[1], m.runs, must=True)
+
+
+@advice(r"Listen differs from --address: change one")
+def edit_listen(d, m, match):
+    m.edit_listen()
+
+
+@advice(r"No space left|free space")
+def free_space(d, m, match):
+    skip_unless(m.is_full)
+    m.set_full(False)
+
+
+@advice(r"BLANK .*raftctl join here")
+def join_here(d, m, match):
+    join_through(d, m, d.pick(d.servers()), must=d.is_calm())

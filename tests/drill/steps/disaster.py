@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Steps for backup, restore, and the form of recover that prints a configuration."""
+import re
+from pathlib import Path
+
+from plugin import INTERRUPTIONS, exemption, require, skip_unless, step
+from steps.setup import begin_beside, has_new_group, join_through
+
+CONFIRMED_LOSS = exemption("the operator confirmed a loss")
+
+
+def backup_files():
+    return {path.name: path.read_bytes() for path in Path().glob("*backup*")}
+
+
+@step(weight=4, slips=INTERRUPTIONS + ("wrong machine",))
+def backup(d):
+    m, name = d.where(d.servers()), d.pick(("a.backup", "b.backup"))
+    before = backup_files()
+    is_foreign = name in d.backups and d.backups[name][0] != d.group
+    result = d.command(m, f"raftctl backup demo {name} --timeout 3s", calls=10,
+                       must=not is_foreign and d.is_calm() and m in d.servers())
+    after = backup_files()
+    require(not is_foreign or before[name] in after.values(), 1,
+            f"{name}, the backup of another group, was destroyed")
+    if not result.status or after.get(name) != before.get(name):
+        require(not m.run(f"raftdump --check {name}").status, 4, f"{name} is not whole")
+        d.backups[name] = d.group, list(d.acked)
+
+
+def stop_all(d):
+    for m in d.machines:
+        d.stop(m)
+
+
+def regroup(d, first, acked):
+    """Adopt the new group on first, which must have these Acks, and join the old nodes to it."""
+    others = [m for m in d.nodes() if m is not first]
+    if {ack.value for ack in d.acked} - {ack.value for ack in acked}:
+        d.count(CONFIRMED_LOSS)
+    d.adopt(first, acked)
+    keeps_files = others and d.slip("step left out")
+    for m in others[:2]:
+        if not keeps_files:
+            d.wipe(m)
+        join_through(d, m, first, must=not keeps_files and d.is_calm())
+
+
+def restore_on(d, m, name):
+    stop_all(d)
+    d.wipe(m)
+    line = f"raftctl restore demo {name}"
+    if m.is_full:
+        d.command(m, line, lambda: has_new_group(d, m))
+        m.set_full(False)
+    d.command(m, line, lambda: has_new_group(d, m), must=True, calls=35)
+    regroup(d, m, d.backups[name][1])
+
+
+@step(weight=3, slips=INTERRUPTIONS + ("step left out",) * 3 + ("old token", "wrong machine"))
+def restore(d):
+    m, name = d.pick(d.machines), d.pick(d.backups)
+    if not d.slip("wrong machine"):
+        restore_on(d, m, name)
+    elif begin_beside(d, m, f"raftctl restore demo {name}"):
+        d.wipe(m)
+
+
+def survivors(d):
+    """Return the stopped nodes that have entries, in the manual's order of preference."""
+    ends = {m: (int(end[2]), int(end[1])) for m in d.nodes() if m.holds
+            if (end := re.search(r"last is index (\d+) term (\d+)",
+                                 m.run(f"raftdump --check {m.log()}").out))}
+    return sorted(ends, key=ends.get, reverse=True)
+
+
+def held_by(d, m):
+    return [ack for ack in d.acked if ack.index <= m.holds]
+
+
+def recover_on(d, m):
+    """Return whether the stopped node on m has become a new group."""
+    line = f"raftctl recover demo --node {m.node()} --yes-i-lost-the-majority >demo.new"
+    if d.command(m, line, calls=8).status:
+        return False
+    d.script.cat(["demo.new"], f"{m.etc}/demo.conf")
+    d.command(m, "raftctl up demo", m.runs, must=True)
+    regroup(d, m, held_by(d, m))
+    return True
+
+
+@step(weight=4, slips=("step left out", "old token", "wrong machine"))
+def recover(d):
+    skip_unless(d.nodes() and (not d.leader() or d.chance(0.15)))
+    stop_all(d)
+    order = survivors(d)
+    if len(order) > 1 and d.slip("wrong machine"):
+        order.reverse()
+    any(recover_on(d, m) for m in order)

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Events: the faults of machines, disks and the network."""
+from drill import is_quorum
+from plugin import exemption, require, skip_unless, step
+
+RUNNING_COPY = exemption("a copy of a node runs, with an alarm")
+
+
+def block(d, blocked):
+    """Replace the network's faults: see Drill.blocked."""
+    d.blocked = blocked
+    rules = "".join(f"iifname v{a.number} oifname v{b.number} {packets} drop; "
+                    for (a, b), packets in blocked.items())
+    d.script.run("nsenter --net=/run/netns/labbr nft 'add table bridge drill; "
+                 "delete table bridge drill; table bridge drill { chain faults { "
+                 f"type filter hook forward priority 0; {rules}}}; }}'")
+    d.disturb()
+
+
+def victim(d):
+    """Pick a node, and mostly spare the quorum, without which few steps are possible."""
+    m = d.pick(d.nodes())
+    skip_unless(is_quorum(d.members(), d.in_step().keys() - {m.node()}) or d.chance(0.25))
+    return m
+
+
+@step(weight=4)
+def crash(d):
+    m = victim(d)
+    skip_unless(m.runs())
+    d.stop(m, crash=True)
+
+
+@step(weight=3)
+def wipe(d):
+    d.wipe(victim(d))
+
+
+@step(weight=2)
+def lose_log(d):
+    m = victim(d)
+    d.stop(m, crash=True)
+    d.script.empty(m.lib, m.state)
+    m.holds = 0
+
+
+@step(weight=2)
+def partition(d):
+    side = victim(d), d.pick(d.machines)
+    block(d, {(a, b): "ether type ip" for a in d.machines for b in d.machines
+              if (a in side) != (b in side)})
+
+
+@step(weight=2)
+def firewall(d):
+    """A machine's port is closed to one machine, to all but the leader, or to all."""
+    m, leader = d.pick(d.machines), d.leader()
+    others = [x for x in d.machines if x is not m]
+    senders = d.pick(([d.pick(others)], [x for x in others if x is not leader], others))
+    block(d, {(x, m): "udp dport 7000" for x in senders} | d.blocked)
+
+
+@step(weight=1.5)
+def fill_disk(d):
+    d.pick(m for m in d.machines if not m.is_full).set_full(True)
+
+
+def events_undo(d):
+    if d.blocked:
+        block(d, {})
+    for m in d.machines:
+        if m.is_full:
+            m.set_full(False)
+
+
+@step(weight=6)
+def heal(d):
+    skip_unless(d.blocked or any(m.is_full for m in d.machines))
+    events_undo(d)
+
+
+@step(weight=2)
+def clone(d):
+    original = d.pick(d.in_step().values())
+    m = d.pick(m for m in d.machines if m.is_blank() and not m.is_full)
+    d.script.run(f"cp -a {original.etc} {original.lib} m{m.number}")
+    m.is_copy = True
+    if d.is_calm() and original is not d.leader() and original.show("role") == "follower":
+        m.edit_listen()
+        if d.chance(0.6) and not d.command(m, "raftctl up demo", m.runs).status:
+            require(d.until(lambda: any(x.show("alarm") == "duplicate" for x in d.machines)), 1,
+                    f"a copy of {original} runs without an alarm")
+            d.count(RUNNING_COPY)
+            d.stop(m)
