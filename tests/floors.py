@@ -21,16 +21,20 @@ FLOORS = {
              "format"],
     "tools/etcd": ["", "api", "replica", "store", "net", "codec", "base"],
     "tools/raftctl": ["", "setup", "status", "lead", "log", "group", "disk", "common"],
+    "tools/sim": ["", "fuzz", "run", "world", "check", "state", "scenario"],
 }
 CIRCLE = 3
+# A simulated node drives its disk, its network and its clients, and they deliver events to it.
+SIMULATED_NODE = {f"world/{name}.c" for name in
+                  "apply ask datagram disk net node propose slip snapshot".split()}
 # Each thing of theirs has a header of its own, for all.
 OPEN = {"kmod/lib", "kmod/transport", "kmod/format"}
 # Fault hooks reach into what they break.
 REACHES_IN = {"dev/fault.c"}
 # Tests, lists of files, and the tracepoints, which all floors call.
 NO_FLOOR = re.compile(r"kmod/(tests/|units/|trace)")
-# Only a build with fault hooks has objects for these.
-OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c")
+# Only a build with fault hooks or mutants has objects for these.
+OPTIONAL = re.compile(r"kmod/(\w+/fault|core/invariants)\.c|tools/sim/mutant\.c")
 # The environment of the pure folders: raft_env.h.
 OUT_OF_CORE = {"raft_payload_get", "raft_payload_put", "raft_payload_bytes", "raft_crc32c"}
 # Of a build with fault hooks: tests/mutants.
@@ -148,7 +152,7 @@ def main() -> int:
         sources, "include a private header of another folder",
         {p: s for p, s in headers.items() if is_private(sources, p[1]) and p[0] not in REACHES_IN},
     )
-    large = [c for c in circles(edges) if len(c) > CIRCLE]
+    large = [c for c in circles(edges) if len(c) > CIRCLE and not set(c) <= SIMULATED_NODE]
     bad += len(large)
     print(f"{'not ok' if large else 'ok'} - floors of {sources}: "
           f"{len(large)} circles of more than {CIRCLE} files")

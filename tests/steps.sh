@@ -61,9 +61,10 @@ build() {
 }
 
 floors() {
-	make -s programs
+	make -s programs build/raft-sim
 	suite tests/floors.py tools/etcd build/obj/plain
 	suite tests/floors.py tools/raftctl build/obj/plain
+	suite tests/floors.py tools/sim build/obj/plain
 }
 
 # Other architectures differ in the page size and in the sign of char.

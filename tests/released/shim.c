@@ -7,7 +7,7 @@
  * version.  Structures with the same layout in both versions are passed on, and layout.py checks
  * that.  The others are converted.
  */
-#include "sim.h"
+#include "world/world.h"
 #include "released.h"
 
 /* The function of this version, by the name that the linker gives it. */

@@ -13,7 +13,7 @@ UNIT_text := $(TEXT_SRC)
 UNIT_logfile := tools/raftctl/disk/logfile.c tools/raftctl/common/progress.c $(TEXT_SRC)
 UNIT_key := tools/raftctl/common/key.c tools/raftctl/common/key_file.c kmod/format/key.c
 UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
-UNIT_sim_total := tools/sim/fuzz_total.c $(PLAIN_CORE_SRC)
+UNIT_sim_total := tools/sim/fuzz/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
 UNIT_backup := tools/lib/backup_format.c tools/raftctl/disk/log_writer.c tools/raftctl/setup/restore_log.c \
 	kmod/core/image.c $(UNIT_logfile) $(OFFLINE_SRC)

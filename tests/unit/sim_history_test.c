@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "../lincheck/lincheck.h"
-#include "../../tools/sim/sim.h"
+#include "../../tools/sim/world/world.h"
 
 static unsigned int tests, failures;
 

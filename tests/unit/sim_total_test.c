@@ -2,7 +2,7 @@
 /*
  * sim_total_test.c - a long run of the fuzzer fails if it lacks what it should test.
  */
-#include "../../tools/sim/fuzz.h"
+#include "../../tools/sim/fuzz/fuzz.h"
 #include "tap.h"
 
 /* The totals of a run that had everything but newcomers, which only long lives have. */

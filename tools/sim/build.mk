@@ -5,8 +5,12 @@
 #   raft-sim-mutants  with the deliberate mistakes of tests/mutants
 
 SCENARIO_SRC := $(sort $(wildcard tools/sim/scenario/*.c))
-SIM_SRC := $(sort $(filter-out %/mutant.c,$(wildcard tools/sim/*.c))) \
-	$(SCENARIO_SRC) tools/lib/page.c $(CORE_SRC) $(LINCHECK_SRC)
+SIM_SRC := tools/sim/main.c $(sort $(wildcard tools/sim/*/*.c)) \
+	tools/lib/page.c $(CORE_SRC) $(LINCHECK_SRC)
+
+# The checker only observes: see state/state.h.
+$(call objects,plain,$(wildcard tools/sim/check/*.c)): FILE_FLAGS := -DOBSERVED=const \
+	-Werror=discarded-qualifiers -Werror=cast-qual
 
 $(call program,raft-sim,plain,$(SIM_SRC),-lsodium)
 $(call program,raft-sim-asan,asan,$(SIM_SRC),-lsodium)

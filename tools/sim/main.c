@@ -4,7 +4,9 @@
  */
 #include <stdlib.h>
 
-#include "sim.h"
+#include "fuzz/fuzz.h"
+#include "mutant.h"
+#include "run/run.h"
 
 static const struct {
 	const char *name;

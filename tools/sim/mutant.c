@@ -9,7 +9,9 @@
 #include <glob.h>
 #include <stdlib.h>
 
-#include "sim.h"
+#include "fuzz/fuzz.h"
+#include "mutant.h"
+#include "run/run.h"
 
 char *raft_mutant;
 

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * run.h - runs that follow a script: scenarios, and the measurement of links.
+ */
+#ifndef _SIM_RUN_H
+#define _SIM_RUN_H
+
+#include "../world/world.h"
+
+/* cond.c: conditions of scenarios */
+bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size);
+
+/* How to run a scenario. */
+struct sim_how {
+	u64 seed;		/* instead of the file's, 0: the file's */
+	u64 window;		/* as in struct sim */
+	bool trace;
+	bool quiet;		/* print nothing at all */
+	const char *html;	/* a page about it, or NULL */
+};
+
+/* run.c, links.c: the commands */
+int sim_run_command(int argc, char **argv);
+int sim_run_file(const char *file, const struct sim_how *how);
+int sim_links_command(int argc, char **argv);
+
+#endif /* _SIM_RUN_H */

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * slip.c - mistakes of an operator that can create a second history.
+ *
+ * Raft's guarantees do not survive these mistakes, so the observer of check.c stops reporting
+ * (sim.slipped). It still follows each node's log, which check_slip.c and fuzz_slips.c use.
+ */
+#include <stdlib.h>
+
+#include "world.h"
+
+/* A copy of a disk without a snapshot. */
+struct sim_disk_copy {
+	struct raft_hard_state hs;
+	u64 incarnation;
+	u32 n;
+	struct raft_entry e[];
+};
+
+void sim_slip_free_copy(struct sim_node *n)
+{
+	u32 i;
+
+	for (i = 0; n->copy && i < n->copy->n; i++)
+		if (n->copy->e[i].payload)
+			raft_payload_put(n->copy->e[i].payload);
+	free(n->copy);
+	n->copy = NULL;
+}
+
+/* Store the commit index, as the module's log does within two seconds of a commit. */
+void sim_slip_store_commit(struct sim_node *n)
+{
+	if (n->running && !n->failed)
+		n->disk.hs.commit = max(n->disk.hs.commit, n->st.commit_hint);
+}
+
+/* Copy the disk of @n, which may be running. Returns false if the disk has a snapshot. */
+bool sim_slip_copy(struct sim *s, struct sim_node *n)
+{
+	const struct sim_disk *d = &n->disk;
+	u32 i;
+
+	if (d->base || d->snap.of.index)
+		return false;
+	sim_trace(s, "node %u: its disk is copied", n->id);
+	sim_slip_store_commit(n);
+	sim_slip_free_copy(n);
+	n->copy = sim_alloc(sizeof(*n->copy) + d->n * sizeof(*d->e));
+	*n->copy = (struct sim_disk_copy) { d->hs, d->incarnation, d->n };
+	for (i = 0; i < d->n; i++) {
+		n->copy->e[i] = d->e[i];
+		if (d->e[i].payload)
+			raft_payload_get(d->e[i].payload);
+	}
+	return true;
+}
+
+/* Put the copy back on the stopped node @n. */
+void sim_slip_restore(struct sim *s, struct sim_node *n)
+{
+	u32 i;
+
+	sim_trace(s, "node %u: the copy of its disk is restored", n->id);
+	sim_disk_wipe(s, n);
+	n->disk.hs = n->copy->hs;
+	n->disk.incarnation = n->copy->incarnation;
+	for (i = 0; i < n->copy->n; i++)
+		sim_disk_add(n, &n->copy->e[i]);
+}
+
+/* Fill @m with the voters that the configuration file of @n lists by mistake. Returns how many. */
+u32 sim_slip_members(const struct sim_node *n, struct raft_member *m)
+{
+	u32 id, count = 0;
+
+	for (id = 1; id <= SIM_MAX_ID && count < RAFT_MAX_NODES; id++)
+		if (n->lists >> (id - 1) & 1)
+			m[count++] = (struct raft_member) { .id = id, .addr = { (u8)id } };
+	return count;
+}
