@@ -128,7 +128,7 @@ else
 fi
 if [ ${#left_to_full[@]} != 0 ]; then
 	echo "Skipped, and left to make check-full: ${left_to_full[*]}."
-	echo "It also has all cases of the module, more kernels and seeds, and both released versions."
+	echo "It also has all cases of the module, more kernels and seeds, and all released versions."
 	skipped=$((skipped + ${#left_to_full[@]}))
 fi
 printf '%s' "$failures"

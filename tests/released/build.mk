@@ -7,6 +7,7 @@ RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELE
 
 # What shim.c converts, and new members that the released core does without: see layout.py.
 SHIM_HANDLES_094d15e := config hard_state persist update status peer_status
+SHIM_HANDLES_6c57f27 := $(SHIM_HANDLES_094d15e)
 SHIM_HANDLES_24b59c5 := $(SHIM_HANDLES_094d15e) event.unread_since
 
 # Each core is linked by itself first, so that calls between its files are not wrapped.
@@ -40,7 +41,7 @@ $$(call program,raft-sim-$1,plain,$(filter-out kmod/%,$(SIM_SRC)) $(B)/released/
 
 $2/disk: tests/released/disk.c $2/released.h $(call objects,plain,tools/lib/env/crc32c.c)
 	$(CC) $(HOSTFLAGS) -Wno-unused-function -DVERSION_$1 \
-		$(addprefix -I$2/renamed/,tools/lib kmod/core kmod) -c -o $$@.o $$<
+		$(addprefix -I$2/renamed/,tools/lib/env tools/lib kmod/core kmod) -c -o $$@.o $$<
 	$(CC) -Wl,--gc-sections -o $$@ $$@.o $2/renamed/core.o $$(filter %.o,$$^)
 endef
 $(foreach v,$(RELEASED_VERSIONS),$(eval $(call released_rules,$v,$(B)/released/$v)))

@@ -21,13 +21,13 @@ unpack() { git -C "$LAB/../.." archive "$@" | tar -x; }
 # Each recipe runs in the unpacked tree, and leaves its results in ../out.
 build_core() {
 	cp -r --parents kmod tools/lib ../out
-	find kmod -regex 'kmod/\(core\|format\)/.*\.c' | sort |
-		xargs gcc -std=gnu11 -O1 -g -ffunction-sections -Itools/lib -Ikmod -r -o ../out/core.o
+	find kmod -regex 'kmod/\(core\|transport\|format\)/.*\.c' | sort |
+		xargs gcc -std=gnu11 -O1 -g -ffunction-sections -Itools/lib{/env,} -Ikmod -r -o ../out/core.o
 }
 
 # Unoptimised, because they take longer to compile than to run.
 make_programs() {
-	sed -i 's/ -O2 / /' {tools,tests}/*/build.mk
+	sed -i 's/ -O2\b//' {tools,tests}/*/build.mk
 	make -j"$(nproc)" VERSION="$version" "${@/#/build/}"
 }
 
@@ -41,12 +41,14 @@ build_programs() {
 }
 
 build_tests() {
+	! grep -q guest-programs tests/module/host.sh || make -j"$(nproc)" VERSION="$version" guest-programs
 	# shellcheck disable=SC2046
 	make_programs raftctl raftdump raftmklog raft-bench $(grep -oP ' build/\K[\w-]+' tests/module/host.sh)
 	mv ./* ../out
 }
 
 build_module() {
+	grep -q '#include "compat.h"' kmod/raft_env.h || { kbuild; return; }
 	# The core needs little of compat.h, and parsing it takes a third of the build.
 	sed -i 's|#include "compat.h"|#include <linux/kernel.h>|' kmod/raft_env.h
 	find kmod -name '*.c' ! -path 'kmod/core/*' ! -path 'kmod/format/*' |
@@ -64,7 +66,7 @@ kbuild() {
 # once. Static functions that share a name get that of their file as a suffix.
 join_sources() {
 	local file name files static='^static [^(=]*\b\K(?=[a-z])'
-	mapfile -t files < <(find "$1" -maxdepth 1 -name '*.c' ! -name '*fault.c' ! -name trace.c | sort)
+	mapfile -t files < <(find "$1" -maxdepth 1 -name '*.c' ! -name '*fault.c' ! -name trace.c ! -name invariants.c | sort)
 	for name in $(grep -hoP "$static\w+(?=\()" "${files[@]}" | sort | uniq -d); do
 		for file in $(grep -lP "$static$name\(" "${files[@]}"); do
 			sed -i -E "/^#include/!s/([^.>])\b$name\b/\1${name}_$(basename "$file" .c)/g" "$file"

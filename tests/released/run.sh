@@ -17,11 +17,13 @@ cd "$(dirname "$0")/../.."
 [[ $* =~ ^(sim|module)\ (quick|full|long)$ ]] || die "usage: run.sh sim|module quick|full|long"
 where=$1 tier=$2
 
-versions=("${RELEASED_VERSIONS[@]}") seeds=300 cases=()
-[ "$tier" != quick ] || versions=("${versions[0]}") seeds=100 cases=(t_keyed t_etcd_store)
+seeds=300 cases=()
+[ "$tier" != quick ] || seeds=100 cases=(t_keyed t_created t_etcd_store)
 
 scenarios() {
-	local files=(tests/scenarios/released/*.scn)
+	local files
+	# A scenario about a feature that a release lacks has a line "# Not with: VERSION...".
+	mapfile -t files < <(grep -L "^# Not with:.* $version" tests/scenarios/released/*.scn)
 	"build/raft-sim-$version" run "${files[@]}" 2>&1 | tests/scenario-tap.sh ${#files[@]}
 }
 
@@ -56,7 +58,8 @@ test_module() {
 }
 
 use_ccache
-for version in "${versions[@]}"; do
-	if has_version "$version"; then "test_$where"; else tap_skip "$version" "$NO_HISTORY"; fi
+for version in "${RELEASED_VERSIONS[@]}"; do
+	tap_needs_version "$version" || continue
+	[[ $tier == quick && $version != "${RELEASED_VERSIONS[0]}" ]] || "test_$where"
 done
 tap_done

@@ -8,6 +8,7 @@
  * that.  The others are converted.
  */
 #include "world/world.h"
+#include "transport/window.h"
 #include "released.h"
 
 /* The function of this version, by the name that the linker gives it. */
@@ -79,6 +80,15 @@ bool sim_released_is_24b59c5 = true;
 #define SINCE_094D15E(...)	__VA_ARGS__
 #endif
 
+#if defined(VERSION_24b59c5) || defined(VERSION_094d15e)
+#define SINCE_6C57F27(...)
+/* These cores have no congestion window, and pin no snapshot. */
+#define released_window_to(r, id)	NULL
+#define released_snapshot_pin(r)	((struct raft_pin) { })
+#else
+#define SINCE_6C57F27(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -90,6 +100,7 @@ static struct released_config old_config(const struct raft_config *from)
 		COPY(max_inflight_bytes), COPY(max_batch),
 		COPY(max_batch_bytes), COPY(max_chunk), COPY(max_uncommitted),
 		COPY(priority), COPY(lease_drift), COPY(unproven),
+		SINCE_6C57F27(COPY(bootstrap_all))
 	};
 
 	memcpy(to.members, from->members, sizeof(to.members));
@@ -101,6 +112,7 @@ static struct released_hard_state old_hard_state(const struct raft_hard_state *f
 	return (struct released_hard_state) {
 		COPY(term), COPY(vote), COPY(commit), COPY(reach),
 		COPY(reach_term), SINCE_094D15E(COPY(promise), COPY(incarnation))
+		SINCE_6C57F27(, COPY(history), COPY(conflict))
 	};
 }
 
@@ -112,6 +124,7 @@ static struct raft_persist new_persist(const struct released_persist *from)
 		COPY(hs.commit), COPY(hs.reach), COPY(hs.reach_term),
 		COPY(truncate_from), COPY(base), COPY(base_term), COPY(first),
 		COPY(last), SINCE_094D15E(COPY(hs.promise), COPY(hs.incarnation))
+		SINCE_6C57F27(, COPY(hs.history), COPY(hs.conflict))
 	};
 }
 
@@ -198,6 +211,7 @@ static struct raft_peer_status new_peer_status(const struct released_peer_status
 		COPY(id), COPY(flags), COPY(state), COPY(match), COPY(next), COPY(inflight),
 		COPY(active), COPY(lost), COPY(last_heard), COPY(priority), COPY(election_timeout),
 		SINCE_094D15E(COPY(full))
+		SINCE_6C57F27(, COPY(alarm), COPY(poll), COPY(fitness))
 	};
 }
 
@@ -217,6 +231,8 @@ static void old_status(const struct raft *r, struct raft_status *st)
 		COPY(config_index), COPY(joint), COPY(catching_up), COPY(round), COPY(given_up),
 		COPY(given_up_why), COPY(given_up_index), COPY(transferring), COPY(lease_until),
 		COPY(read_rounds), COPY(n_peers),
+		SINCE_6C57F27(COPY(alarm.kind), COPY(alarm.node), COPY(alarm.detail), COPY(history),
+			      COPY(commit_hint), COPY(no_vote_until), COPY(fitness))
 	};
 	for (i = 0; i < old.n_peers; i++)
 		st->peers[i] = new_peer_status(&old.peers[i]);
@@ -368,13 +384,17 @@ const char *__wrap_raft_check(const struct raft *r)
 	return is_released(r) ? released_check(r) : __real_raft_check(r);
 }
 
-/* A released core has no congestion window, and pins no snapshot. */
+/* Today's transport drives the window of a released core, so layout.py compares both. */
 struct raft_window *__wrap_raft_window_to(struct raft *r, u32 id)
 {
-	return is_released(r) ? NULL : __real_raft_window_to(r, id);
+	return is_released(r) ? (void *)released_window_to(r, id) : __real_raft_window_to(r, id);
 }
 
 struct raft_pin __wrap_raft_snapshot_pin(const struct raft *r)
 {
-	return is_released(r) ? (struct raft_pin) { } : __real_raft_snapshot_pin(r);
+	if (!is_released(r))
+		return __real_raft_snapshot_pin(r);
+	return (struct raft_pin) {
+		released_snapshot_pin(r).index, released_snapshot_pin(r).previous
+	};
 }

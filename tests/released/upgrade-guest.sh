@@ -56,6 +56,19 @@ module() {
 		[ "$0" = today ] || mount --bind /dev/raft_released /dev/raft' "$2"
 }
 
+empty_folders() {
+	mkdir -p /etc/raft /var/lib/raft
+	ns "$1" sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
+}
+
+# installed I VERSION: a machine with that version, and no files.
+installed() {
+	machine "$1"
+	programs "$@"
+	module "$@"
+	empty_folders "$1"
+}
+
 # start VERSION...: a group of nodes 1, 2, ... with logs that are soon full.
 start() {
 	local i all
@@ -93,7 +106,9 @@ CLIENTS=()
 clients() {
 	local i program
 	for i in 1 2 3; do
-		program=("$RAFT_TOOLS/history" -R)
+		program=("$RAFT_TOOLS/history")
+		# Before 6c57f27, the clients did not use libraftko, and had other commands and snapshots.
+		[[ $RELEASED != @(24b59c5|094d15e) ]] || program+=(-R)
 		[ $i != 1 ] || program=("$RELEASED_TOOLS/history")
 		nsenter -t "${home[$i]}" -n -m -r -w "${program[@]}" -g g -i $i -s "$SEED" -c 2 -t 50 list "$TMP/history.$i" 2>"$TMP/clients.$i" &
 		CLIENTS+=($!)
@@ -203,12 +218,7 @@ t_token() {
 	local i
 	start released released today
 	ctl 3 token "$RAFT_DIR/g.conf" >"$TMP/token"
-	mkdir -p /etc/raft /var/lib/raft
-	for i in 4 5; do
-		machine $i
-		programs $i today
-		ns $i sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
-	done
+	for i in 4 5; do installed $i today; done
 	lead 1
 	refused 2 'choose an unused one with --node' with_token 4 10.77.0.2
 	refused 1 'node 1 runs a version without --replace' with_token 4 10.77.0.3 --replace 2
@@ -225,8 +235,7 @@ t_backup() {
 	lines late 3 | propose g 1 -q
 	ctl 1 backup g "$TMP/backup"
 	raft_down g 1
-	mkdir -p /etc/raft /var/lib/raft
-	ns 1 sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
+	empty_folders 1
 	# The module of 24b59c5 has no keys.
 	ns 1 sh -c 'umask 077; echo none >/etc/raft/g.key'
 	ctl 1 restore g "$TMP/backup"
@@ -239,6 +248,55 @@ t_backup() {
 	is "$(ctl 1 snapshot g --save -) $(raft_log g 1)" "state $(lines late 5)" "the data after the upgrade"
 }
 t "today's raftctl backs up and restores on an old module" t_backup 1
+
+reinstall() {
+	ctl "$1" down g
+	programs "$@"
+	module "$@"
+	ctl "$1" up --boot g
+}
+
+# Each version joins a leader of the other, with the other's token, and starts from its files.
+t_created() {
+	local i
+	installed 1 released
+	installed 2 today
+	installed 3 released
+	ctl 1 create g --log-size 1M >"$TMP/token"
+	ctl 1 propose c-1
+	with_token 2 10.77.0.1
+	until_true ctl 2 transfer g 2
+	ctl 2 token g >"$TMP/token"
+	with_token 3 10.77.0.2
+	ctl 3 propose c-2
+	reinstall 1 today
+	reinstall 2 released
+	ctl 1 join g 10.77.0.2 --token-file "$TMP/token"
+	ctl 2 propose c-3
+	for i in 1 2 3; do
+		ctl $i read g
+		is "$(raft_log g $i)" "$(lines c 3)" "the commands of node $i"
+	done
+	is "$(ctl 1 member list g | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter" "the members"
+}
+t "a created group: tokens, joins and files work across versions" t_created
+
+t_backup_file() {
+	local i
+	installed 1 released
+	installed 2 today
+	installed 3 released
+	ctl 1 create g --log-size 1M >/dev/null
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
+	for i in 1 2; do
+		ctl $i propose late-$i
+		ctl $i backup g "$TMP/backup.$i"
+		ctl $((i + 1)) restore g "$TMP/backup.$i" >/dev/null
+		ctl $((i + 1)) read g
+		is "$(ctl $((i + 1)) snapshot g --save -) $(raft_log g $((i + 1)))" "state $(lines late $i)" "the restored data"
+	done
+}
+t "each version restores the other's backup file" t_backup_file
 
 make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
 
@@ -369,11 +427,13 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
-	stores_format 1 2
-	daemon_down 1
-	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
-	daemon_up 1 --format 1
-	stores_format 1 1
+	if [ "$RELEASED" = 094d15e ]; then
+		stores_format 1 2
+		daemon_down 1
+		refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+		daemon_up 1 --format 1
+		stores_format 1 1
+	fi
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
@@ -440,9 +500,9 @@ t_etcd_mixed() {
 	daemon_of 3 released
 	daemon_of 1 today
 	sleep 5
-	! grep "stores format" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
+	[ "$RELEASED" != 094d15e ] || ! grep "stores format" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
 	daemon_of 3 today
-	for i in 1 2 3; do stores_format $i 2; done
+	[ "$RELEASED" != 094d15e ] || for i in 1 2 3; do stores_format $i 2; done
 	restore 2 1
 	same_stores
 }
@@ -470,7 +530,7 @@ t "raft-etcd: replaces the empty snapshot of a released module" t_etcd_retain 1
 
 # Node 1 is released, node 2 is today's, and node 3 has today's keeper on the released module.
 t_keepers() {
-	local i next keeper at=0 shells=()
+	local i next keeper at=0 shells=() gated=node=2
 	client_net_up
 	RAFT_ET=300ms start released today released
 	programs 3 today
@@ -491,7 +551,8 @@ t_keepers() {
 		kill -CONT "$keeper"
 		is "$(answered_twice | head -n 3)" "" "two nodes answered after node $i was cut off"
 	done
-	is "$(raft_log g 2 | awk '/gate=/ { print $3 }' | sort -u)" node=2 "claims that shorten the wait"
+	[ "$RELEASED" = 094d15e ] || gated+=' node=3'
+	is "$(raft_log g 2 | awk '/gate=/ { print $3 }' | sort -u | xargs)" "$gated" "claims that shorten the wait"
 }
 t "old and new keepers take an address over from each other, and never share it" t_keepers 4
 

@@ -21,10 +21,14 @@ versions=("${RELEASED_VERSIONS[@]}")
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
 
-# applies CASE VERSION: 24b59c5 has no keys, no raftctl lead and no raft-etcd.
+# applies CASE VERSION: 24b59c5 has no keys, no raftctl lead and no raft-etcd. 6c57f27 added create,
+# backup files, the gate, and the protection of state machines from retention.
 applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
+	t_token) [[ $2 == @(24b59c5|094d15e) ]] ;;
+	t_created | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
+	t_etcd_retain) [ "$2" = 094d15e ] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
 }
@@ -41,7 +45,7 @@ boot() {
 	tools/lab/um.sh --time-travel -m 768 -t 1500 -o "$out" \
 		-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" \
 		-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko" \
-		-e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "${@:2}"
+		-e "RELEASED=$1" -e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "${@:2}"
 }
 
 export SEED=${SEED:-$RANDOM}
@@ -52,11 +56,7 @@ for version in "${versions[@]}"; do
 	for name; do ! applies "$name" "$version" || cases+=("$name"); done
 	[ ${#cases[@]} != 0 ] || continue
 	found=1
-	if has_version "$version"; then
-		tap_include "$version" boot "$version" "${cases[@]}"
-	else
-		tap_skip "$version" "$NO_HISTORY"
-	fi
+	! tap_needs_version "$version" || tap_include "$version" boot "$version" "${cases[@]}"
 done
 [ -n "$found" ] || die "no such case for ${versions[*]}: $*"
 tap_done
