@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * checkconf.c - checks whether a group could start, and exits as raftctl up would.
+ * checkconf.c - checks whether a group could start.
  *
  * A file may also be checked before it is deployed, on a machine that is not a node.  The output
- * then says that the machine was not checked.
+ * then says that the machine was not checked.  A key file, address or folder that is missing may
+ * still come before the start, so it is only a warning.  With --strict, the command exits as
+ * raftctl up would.
  */
 #include "setup.h"
 
@@ -17,6 +19,7 @@ struct check {
 	uint32_t stated_node;		/* by Node or --node, or 0 */
 	bool installed;			/* the file was named as a group of /etc/raft */
 	bool as_if;			/* --node */
+	bool strict;
 	const char *skipped;		/* why this machine is not checked, or NULL */
 	char keys[RAFT_KEYS_WORDS];
 	bool plaintext;
@@ -25,37 +28,57 @@ struct check {
 	char log[PATH_MAX];
 };
 
-static int node_check(struct check *c)
+/* Has this machine neither the node's address nor another member's, which suggests a wrong Node? */
+static bool address_may_come(const struct check *c)
 {
-	struct raft_conf *conf = &c->conf;
+	return !c->strict && ctl_own_address_missing(&c->conf) &&
+	       (!c->conf.node || raft_conf_here(&c->conf, 0) == c->conf.n_peers);
+}
+
+static const char *skip_reason(const struct check *c)
+{
+	const struct raft_conf *conf = &c->conf;
 	unsigned int here = raft_conf_here(conf, 0);
 
 	if (geteuid())
-		c->skipped = "that needs root";
-	else if ((c->as_if || (!c->installed && here == conf->n_peers)) &&
-		 ctl_own_address_missing(conf))
-		c->skipped = "it does not have the node's address";
-	else if (!conf->node && (conf->listen_line || !conf->n_peers ||
-				 (here < conf->n_peers &&
-				  raft_conf_here(conf, here + 1) < conf->n_peers)))
-		c->skipped = "that needs --node, as a start does";
-	else if (raft_conf_node(conf, stderr))
-		return CTL_USAGE;
-	return CTL_OK;
+		return "that needs root";
+	if (c->strict)
+		return NULL;
+	if (c->as_if ? ctl_own_address_missing(conf) :
+		       (!c->installed || !conf->node) && address_may_come(c))
+		return "it does not have the node's address";
+	if (!conf->node && (conf->listen_line || !conf->n_peers ||
+			    (here < conf->n_peers &&
+			     raft_conf_here(conf, here + 1) < conf->n_peers)))
+		return "that needs --node, as a start does";
+	return NULL;
 }
 
-/* Is the key file out of reach for a good reason: it is another node's, or only root's? */
+static int node_check(struct check *c)
+{
+	c->skipped = skip_reason(c);
+	if (c->skipped && c->strict) {
+		ctl_warn("checkconf: --strict checks this machine, and %s", c->skipped);
+		return CTL_FAILED;
+	}
+	if (c->installed && !c->as_if && address_may_come(c))
+		ctl_warn("%s: warning: this machine does not have the node's address yet",
+			 c->conf.file);
+	return !c->skipped && raft_conf_node(&c->conf, stderr) ? CTL_USAGE : CTL_OK;
+}
+
+/* Is the key file not deployed yet, another node's, or only root's? */
 static bool keys_out_of_reach(const struct check *c)
 {
 	char path[PATH_MAX];
 	int fd;
 
-	if (!c->skipped || !*c->conf.keys ||
+	if (c->strict || !*c->conf.keys ||
 	    raft_conf_keys(&c->conf, c->conf.node, path, sizeof(path)))
 		return false;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
-		return errno == EACCES || c->as_if || strstr(c->conf.keys, "%n");
+		return errno == ENOENT || c->skipped;
 	close(fd);
 	return false;
 }
@@ -143,8 +166,8 @@ static int machine_check(struct check *c)
 	if (raft_conf_log(conf, conf->node, c->log, sizeof(c->log)))
 		return ctl_usage("%s: the path of the log is too long", conf->name);
 	ctl_warn_of_kernel(conf, c->plaintext);
-	return module_check(c) ?: ctl_own_address_check(conf) ?: port_check(c) ?:
-	       ctl_check_log(conf, c->log, c->running);
+	return module_check(c) ?: (address_may_come(c) ? CTL_OK : ctl_own_address_check(conf)) ?:
+	       port_check(c) ?: ctl_check_log(conf, c->log, c->running, c->strict);
 }
 
 /* Scripts may read the first line. */
@@ -173,11 +196,11 @@ static void result_print(const struct check *c)
 		       ctl_own_address(conf)->port, c->log);
 }
 
-/* raftctl checkconf NAME|FILE [--node N] */
 static int ctl_checkconf(int argc, char **argv)
 {
 	static const struct option options[] = {
 		{ "node", required_argument, NULL, 'n' },
+		{ "strict", no_argument, NULL, 's' },
 		{ }
 	};
 	struct check c = { };
@@ -186,7 +209,9 @@ static int ctl_checkconf(int argc, char **argv)
 	int option, code;
 
 	while ((option = getopt_long(argc, argv, "n:", options, NULL)) != -1)
-		if (option != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &node))
+		if (option == 's')
+			c.strict = true;
+		else if (option != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &node))
 			return CTL_USAGE;
 	if (optind + 1 != argc)
 		return ctl_usage("checkconf: expected one NAME or FILE");
@@ -211,7 +236,9 @@ static int ctl_checkconf(int argc, char **argv)
 const struct ctl_command ctl_checkconf_command = {
 	.name = "checkconf",
 	.run = ctl_checkconf,
-	.args = "NAME|FILE [--node N]",
+	.args = "NAME|FILE [--node N] [--strict]",
 	.help = "check whether a group could start, without starting it",
-	.options = "-n, --node N        as if on this node\n",
+	.options =
+		"-n, --node N        as if on this node\n"
+		"--strict            fail if the key file, address or log folder is missing\n",
 };

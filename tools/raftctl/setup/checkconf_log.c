@@ -18,8 +18,10 @@ struct log_check {
 	const struct raft_conf *conf;
 	const char *path;
 	bool running;
+	bool strict;
 	struct raft_logfile file;
 	struct raft_disk_scan scan;
+	bool absent;		/* its folder or device is missing */
 	bool is_device;
 	bool has_members;	/* in an entry or a snapshot, so that [Peer] no longer counts */
 };
@@ -28,6 +30,15 @@ static int refuse(const struct log_check *c, enum raft_ioc_op op, int error, con
 {
 	ctl_fail(op, error, c->conf->name, path);
 	return CTL_FAILED;
+}
+
+/* The folder or device of @path may be mounted or attached before the start. */
+static bool may_come(const struct log_check *c, int error, const char *path)
+{
+	if (c->strict || (error != -ENOENT && error != -ENODEV && error != -ENOLINK))
+		return false;
+	ctl_warn("%s: warning: the folder or device of %s does not exist yet", c->conf->file, path);
+	return true;
 }
 
 /* A start creates the log's folder, but not the folders above it. */
@@ -134,6 +145,8 @@ static int snapshots_check(struct log_check *c)
 	for (i = 0; i < 2; i++) {
 		err = raft_conf_snapshots(conf, conf->node, c->path, i, path, sizeof(path)) ?:
 		      snapshot_check(c, path);
+		if (may_come(c, err, path))
+			break;
 		if (err)
 			return refuse(c, err == -ENOENT ? RAFT_OP_LOG : RAFT_OP_START, err, path);
 	}
@@ -185,6 +198,9 @@ static int log_check(struct log_check *c)
 		err = -errno;
 	else	/* A running group may have been started with --log. */
 		err = c->running ? 0 : creation_check(c);
+	c->absent = may_come(c, err, c->path);
+	if (c->absent)
+		return CTL_OK;
 	if (err)
 		return refuse(c, RAFT_OP_LOG, err, c->path);
 	err = c->file.blank ? 0 : content_check(c);
@@ -197,11 +213,15 @@ static int log_check(struct log_check *c)
 }
 
 /* Return CTL_OK, or explain why a start would fail.  @running: the group may be writing the log. */
-int ctl_check_log(const struct raft_conf *conf, const char *path, bool running)
+int ctl_check_log(const struct raft_conf *conf, const char *path, bool running, bool strict)
 {
-	struct log_check c = { .conf = conf, .path = path, .running = running, .file.blank = true };
-	int code = log_check(&c) ?: snapshots_check(&c) ?: peers_check(&c);
+	struct log_check c = {
+		.conf = conf, .path = path, .running = running, .strict = strict, .file.blank = true
+	};
+	int code = log_check(&c);
 
+	if (!code && !c.absent)
+		code = snapshots_check(&c) ?: peers_check(&c);
 	if (c.file.fd >= 0)
 		close(c.file.fd);
 	return code;

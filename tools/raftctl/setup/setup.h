@@ -158,7 +158,7 @@ int restore_log(struct backup_reader *backup, struct log_writer *log, int snapsh
 /* No part of checkconf creates, changes or locks a file. */
 
 /* checkconf_log.c */
-int ctl_check_log(const struct raft_conf *conf, const char *path, bool running);
+int ctl_check_log(const struct raft_conf *conf, const char *path, bool running, bool strict);
 
 /* checkconf_warn.c */
 void ctl_warn_of_settings(const struct raft_conf *conf, bool plaintext);

@@ -13,6 +13,12 @@ both_refuse() {
 }
 # check_warns 'REGEX' 'SED'
 check_warns() { variant "$2"; refused 0 "warning: .*$1" ctl 1 checkconf "$TMP/g.conf"; }
+# not_yet 'WARNING' CODE 'ERROR' 'SED': only --strict and a start refuse it.
+not_yet() {
+	check_warns "$1" "$4"
+	refused "$2" "$3" ctl 1 checkconf --strict "$TMP/g.conf"
+	refused "$2" . ctl 1 up "$TMP/g.conf"
+}
 
 t_checkconf() {
 	local peer='$a[Peer]\nId = 2\nAddress = 10.77.0.2:7000\nLearner = yes'
@@ -24,13 +30,13 @@ t_checkconf() {
 	is "$(ls "$RAFT_DIR")" g.conf "the files after checkconf"
 	grep -q 'this machine is node 1' "$TMP/good"
 	ctl 2 checkconf "$RAFT_DIR/g.conf" | grep 'this machine was not checked'
-	both_refuse 2 'No such file' 's|/key$|/kye|'
+	not_yet 'key file' 2 'No such file' 's|/key$|/kye|'
 	install -m 644 "$TMP/key" "$TMP/open"
 	both_refuse 2 'readable by others' 's|/key$|/open|'
 	both_refuse 1 'is Node right' "s/^Id = 4711/Node = 2/; $peer"
-	both_refuse 1 'No such file' "s|^Log =.*|Log = $TMP/a/b/log|"
-	both_refuse 1 'No such file' "1a Snapshots = $TMP/a/snap"
-	both_refuse 1 'no such device' 's|^Log =.*|Log = /dev/none|'
+	not_yet folder 1 'No such file' "s|^Log =.*|Log = $TMP/a/b/log|"
+	not_yet folder 1 'No such file' "1a Snapshots = $TMP/a/snap"
+	not_yet device 1 'no such device' 's|^Log =.*|Log = /dev/none|'
 	both_refuse 1 'smaller than 1 MiB' "s|^Log =.*|Log = $TMP/open|"
 	both_refuse 1 'no room' 's/^LogSize.*/LogSize = 1000G/'
 	ns 1 python3 -c 'import socket, time; s = socket.socket(type=2); s.bind(("", 7009)); time.sleep(999)' &
@@ -59,6 +65,23 @@ t_checkconf() {
 	check_warns 'the unit will not start' ''
 }
 t "checkconf refuses whatever a start refuses" t_checkconf 2
+
+t_checkconf_early() {
+	raft_conf g 1 -s 1M Id=4711
+	on_machine 2 "cp $RAFT_DIR/g.conf /etc/raft"
+	refused 0 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
+	refused 2 . on_machine 2 'raftctl checkconf g --strict'
+	sed -i '1a Node = 1' "$TMP/node2/etc/g.conf"
+	refused 0 'warning: .*address yet' on_machine 2 'raftctl checkconf g'
+	refused 1 'not one of this network' on_machine 2 'raftctl checkconf g --strict'
+	"$RAFT_TOOLS/raftmklog" --group 1 --node 1 --size 1M "$RAFT_DIR/g.1.log"
+	refused 1 'another group' on_machine 2 'raftctl checkconf g'
+	rm "$RAFT_DIR/g.1.log"
+	ctl 1 checkconf --strict "$RAFT_DIR/g.conf"
+	raft_up g 1
+	refused 1 'same Id' on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft/h.conf; raftctl checkconf h"
+}
+t "checkconf accepts a machine without its address, but no foreign log or duplicate id" t_checkconf_early 2
 
 t_checkconf_warnings() {
 	local disk softirq
