@@ -160,8 +160,8 @@ static int save(const struct snapshot_args *args)
 	if (code)
 		return code;
 	fprintf(to_stdout ? stderr : stdout, "%" PRIu64 "\n", (uint64_t)from.index);
-	/* With "-", scripts read the index from stderr. */
-	if (!to_stdout || isatty(STDERR_FILENO))
+	/* Scripts read the index from stderr, and cron mails any other output there. */
+	if (isatty(STDERR_FILENO))
 		tell_age(fd, from.index);
 	return CTL_OK;
 }

@@ -69,7 +69,8 @@ t_backup_snapshot() {
 	cluster g 1
 	take_state 300001
 	lines after 3 | propose g 1 -q
-	refused 0 '3 later entries are not in this copy' snap 1 --save "$TMP/copy"
+	is "$(snap 1 --save "$TMP/copy" 2>&1 >/dev/null)" '' "stderr, for cron"
+	ns 1 script -qec "$RAFT_TOOLS/raftctl snapshot g --save $TMP/copy" /dev/null | grep '3 later entries are not in this copy'
 	ctl 1 backup g - | tee "$BACKUP" | "$RAFT_TOOLS/raftdump" --check -
 	backup_has "snapshot at index 2, 3 commands"
 	is "$("$RAFT_TOOLS/raftdump" --raw --entries 4.. "$BACKUP" | xargs)" "after-2 after-3" "raftdump --raw"
