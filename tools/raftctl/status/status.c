@@ -200,6 +200,10 @@ static void counters_print(const struct raft_ioc_status *st)
 	if (st->conflicts)
 		printf("  refused  %llu messages that contradict the committed log\n",
 		       (unsigned long long)st->conflicts);
+	/* The counter outlasts its cause.  But an old module has no history name and no alarm. */
+	if (st->conflicts && (st->alarm || !st->history))
+		printf("  ALARM  %llu messages contradict the committed log: data lost or forged\n",
+		       (unsigned long long)st->conflicts);
 	if (st->dup_id_seen)
 		printf("  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
 		       st->node_id, (unsigned long long)st->dup_id_seen);

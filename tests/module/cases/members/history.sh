@@ -65,6 +65,7 @@ t_history_foreign() {
 	status_has "$leader" "its history is $(raft_get g 1 history), begun 2"
 	klog_gets "g: node $leader: ALARM: node 1 has another history"
 	at_least "$leader" conflicts 1
+	status_says "$leader" 'ALARM  .* messages contradict the committed log'
 	top_says "$leader" $leader 'ok'
 	diagnosed "$leader" 1 'OTHER HISTORY' 'has another history'
 	explains 1 'has another history'
