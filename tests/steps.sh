@@ -299,6 +299,7 @@ logwrites() {
 
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
+old_tests() { tests/released/run.sh raftctl "$TIER"; }
 count() { tools/bench/count.sh --tap; }
 module_mutants() { tests/module/mutants.sh; }
 fence() { $suites/fence.sh; }

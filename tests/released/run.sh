@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh sim|module quick|full|long - tests today's version together with the released ones, in
-# user space or on the module. TAP on stdout.
+# run.sh sim|module|raftctl quick|full|long - tests today's version together with the released
+# ones: in user space, on the module, or by their own tests of raftctl. TAP on stdout.
 #
 #   quick   the newest released version, with fewer seeds and cases
 #   full    all versions
@@ -14,7 +14,7 @@ cd "$(dirname "$0")/../.."
 . tests/tap.sh
 # shellcheck source=tests/released/versions.sh
 . tests/released/versions.sh
-[[ $* =~ ^(sim|module)\ (quick|full|long)$ ]] || die "usage: run.sh sim|module quick|full|long"
+[[ $* =~ ^(sim|module|raftctl)\ (quick|full|long)$ ]] || die "usage: run.sh sim|module|raftctl quick|full|long"
 where=$1 tier=$2
 
 seeds=300 cases=()
@@ -55,6 +55,14 @@ test_sim() {
 test_module() {
 	tap_include '' tests/released/upgrade.sh --version "$version" "${cases[@]}"
 	[ "$tier" != long ] || tap_include "$version: its own test" tests/released/interface.sh "$version"
+}
+
+test_raftctl() {
+	local programs
+	programs=$(tests/released/cached.sh "$version" programs)
+	make -s programs build/released/options.so
+	tap_include "$version" tests/released/abbreviations.py "$programs"
+	tap_include "$version" tests/released/raftctl.sh "$version"
 }
 
 use_ccache

@@ -1,0 +1,49 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# raftctl.sh VERSION [host | CASE...] - runs a released version's own tests of raftctl against
+# today's raftctl and module: its scripts for the host, and its module cases. TAP on stdout.
+#
+# corrected.sed edits the expectations that were wrong results.
+set -eu -o pipefail
+cd "$(dirname "$0")/../.."
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+version=${1:?usage: raftctl.sh VERSION [host | CASE...]}
+shift
+tree=$PWD/build/released/$version/tree
+
+unpack() {
+	local file
+	rm -rf "$tree"
+	mkdir -p "$tree"
+	git archive "$version" | tar -x -C "$tree"
+	ln -s "$PWD/build" "$tree/build"
+	# These files come with raftctl, and the tests compare them with its help.
+	for file in raftctl.8 raftctl.bash-completion; do
+		find "$tree/tools" -name $file -exec cp tools/raftctl/$file {} \;
+	done
+	find "$tree/tests" -name '*.sh' -exec sed -i -E -f tests/released/corrected.sed {} +
+}
+
+on_host() {
+	local name
+	# 24b59c5 tests raftctl only on the module.
+	[ "$version" != 24b59c5 ] || return 0
+	for name in raftctl commands keys watch lead; do tap_include $name "$tree/tests/tools/$name.sh"; done
+}
+
+on_module() {
+	local ko
+	# shellcheck disable=SC2046
+	[ $# != 0 ] || set -- $(grep -rhoP '^t ".*" \Kt_\w+' "$tree/tests/module/cases" \
+		--include={'7[02]-*',29-backup.sh,47-checkconf.sh})
+	ko=$(tools/lab/module.sh um --faults)
+	tap_include '' tools/lab/um.sh --time-travel -m 1024 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" \
+		-e TEST_FAULTS=1 -e RAFT_PATIENCE "$tree/tests/module/run.sh" "$@"
+}
+
+make -s guest-programs build/standin.so
+unpack
+[ "${1:-host}" != host ] || on_host
+[ "${1:-}" = host ] || on_module "$@"
+tap_done
