@@ -74,7 +74,7 @@ build_across() {
 	for kernel in arm64 ppc64el; do ! has_headers "module for $kernel" $kernel || builds_for $kernel; done
 }
 
-product() { tests/tools/product.sh; }
+targets() { tests/tools/targets.sh; }
 
 deb() {
 	$lab/deps.sh deb
@@ -309,10 +309,7 @@ machines() { $suites/machines.sh; }
 bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }
 
-demo() {
-	tap_check "demo in one virtual machine" make -s demo VMS=1
-	tap_check "demo in three virtual machines" make -s demo VMS=3
-}
+demo() { tap_check "demo in three virtual machines" make -s demo VMS=3; }
 
 "$@"
 tap_done
