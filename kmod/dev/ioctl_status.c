@@ -69,6 +69,10 @@ static void raft_status_numbers(struct raft_ioc_status *s, struct raft_group *g,
 	s->disk_last_ns = wal.last_ns;
 	s->disk_max_ns = wal.max_ns;
 	s->disk_busy_ns = wal.busy_ns;
+	if (pub->stray.sender.family && ktime_get_ns() < pub->stray.until) {
+		s->stray_group = pub->stray.group;
+		s->stray_sender = pub->stray.sender;
+	}
 }
 
 static void raft_status_keys(struct raft_ioc_status *s,
@@ -80,6 +84,7 @@ static void raft_status_keys(struct raft_ioc_status *s,
 	memcpy(s->keys, keys->id, sizeof(s->keys));
 	s->foreign_key = keys->foreign;
 	s->keys_refused = keys->refused;
+	s->keys_replayed = keys->replayed;
 }
 
 static void raft_status_members(struct raft_ioc_status *s,

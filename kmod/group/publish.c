@@ -284,6 +284,8 @@ void raft_publish_now(struct raft_group_priv *p)
 	g->pub.send_errors = p->link.send_errors;
 	g->pub.dup_id_seen = p->link.dup_id_seen;
 	raft_keys_status(&p->link, &g->pub.keys);
+	if (p->link.stray)
+		g->pub.stray = *p->link.stray;
 	fill_peers(p, &g->pub);
 	raft_fence_follow(g);
 	raft_gate_follow(g);

@@ -56,6 +56,7 @@ struct raft_snapshots;
  * @peer_log_needed: the LogSize that a snapshot transfer to each of them needs, or 0
  * @peer_key: id of the key that st.peers[i] spoke with last, 0 if none
  * @keys: those of the group
+ * @stray: a group that sends to this port without running on it
  * @full: its log is full, and a snapshot has to make room
  * @applied_serial: raft_applied_serial(): for RAFT_WAIT_SERIAL
  * @timer_late_max: ns
@@ -78,6 +79,7 @@ struct raft_published {
 	u64 peer_log_needed[RAFT_MAX_NODES];
 	u32 peer_key[RAFT_MAX_NODES];
 	struct raft_keys_view keys;
+	struct raft_stray stray;
 	bool full;
 	u64 applied_serial;
 	u64 timer_late_max;

@@ -181,3 +181,19 @@ int raft_address_sockaddr(struct sockaddr_storage *ss,
 		return 0;
 	}
 }
+
+/* The inverse of raft_address_sockaddr().  The id and the flags of the result are 0. */
+struct raft_ioc_member raft_address_from_sockaddr(const struct sockaddr_storage *ss)
+{
+	const struct sockaddr_in6 *in6 = (const void *)ss;
+	const struct sockaddr_in *in = (const void *)ss;
+	struct raft_ioc_member m = { .family = ss->ss_family, .port = ntohs(in->sin_port) };
+
+	if (m.family == AF_INET) {
+		memcpy(m.addr, &in->sin_addr, sizeof(in->sin_addr));
+	} else {
+		memcpy(m.addr, &in6->sin6_addr, sizeof(m.addr));
+		m.scope_id = in6->sin6_scope_id;
+	}
+	return m;
+}

@@ -16,5 +16,6 @@ void raft_address_encode(u8 *addr, const struct raft_ioc_member *m);
 int raft_address_decode(struct raft_ioc_member *m, const u8 *addr);
 int raft_address_sockaddr(struct sockaddr_storage *ss,
 			  const struct raft_ioc_member *m);
+struct raft_ioc_member raft_address_from_sockaddr(const struct sockaddr_storage *ss);
 
 #endif /* _RAFT_LIB_ADDRESS_H */

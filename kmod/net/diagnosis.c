@@ -11,12 +11,11 @@
  * Context: the owner thread.
  */
 #include <linux/bits.h>
-#include <linux/in.h>
-#include <linux/in6.h>
 #include <linux/ktime.h>
 #include <linux/string.h>
 
 #include "internal.h"
+#include "lib/address.h"
 
 #define HINT_UNHEARD	BIT_ULL(48)	/* in fitness_map: the leader gets no replies */
 #define HINT_DISK_FULL	BIT_ULL(2)	/* in fitness: the last snapshot found no space */
@@ -25,28 +24,13 @@
 #define VALID_TIMEOUTS	3
 #define KEY_WARNING_NS	(60 * NSEC_PER_SEC)
 
-static struct raft_ioc_member source_of(const struct raft_net_rx *rx)
-{
-	const struct sockaddr_in6 *in6 = (const void *)&rx->from;
-	const struct sockaddr_in *in = (const void *)&rx->from;
-	struct raft_ioc_member m = { .family = rx->from.ss_family, .port = ntohs(in->sin_port) };
-
-	if (m.family == AF_INET) {
-		memcpy(m.addr, &in->sin_addr, sizeof(in->sin_addr));
-	} else {
-		memcpy(m.addr, &in6->sin6_addr, sizeof(m.addr));
-		m.scope_id = in6->sin6_scope_id;
-	}
-	return m;
-}
-
 static void conclude(struct raft_link *link, struct raft_net_peer *peer, u32 cause, u32 key)
 {
 	struct raft_diagnosis *d = &peer->diagnosis;
 
 	d->cause = cause;
 	d->key = key;
-	d->source = source_of(&link->ep->rx);
+	d->source = raft_address_from_sockaddr(&link->ep->rx.from);
 	d->until = ktime_get_ns() + VALID_TIMEOUTS * raft_link_timeout(link);
 }
 

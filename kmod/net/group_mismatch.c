@@ -65,6 +65,7 @@ void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
 	if (now < ep->mismatch_at)
 		return;
 	ep->mismatch_at = now + LOOK_NS;
+	raft_stray_received(ep);
 	for (b = 0; b < RAFT_THREAD_BUCKETS; b++)
 		hlist_for_each_entry(link, &ep->links->head[b], node)
 			note_group(link, from, group, now);

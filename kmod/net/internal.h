@@ -246,6 +246,7 @@ struct raft_append_cache {
  * @bad: datagrams that belong to no group here
  * @bad_by: the same, by enum raft_wire_error
  * @mismatch_at: ktime ns before which no datagram of another group is looked at
+ * @stray: see stray.c
  * @nudge: runs softirqs that would otherwise wait for ksoftirqd
  * @frag_pool: memory for messages of several fragments
  * @printk: what the operator is to know of groups that are not here
@@ -265,6 +266,7 @@ struct raft_endpoint {
 	u64 bad;
 	u64 bad_by[RAFT_WIRE_ERRORS];
 	u64 mismatch_at;
+	struct raft_stray stray;
 	struct raft_softirq_nudge nudge;
 	struct raft_frag_pool frag_pool;
 	struct raft_printk printk;
@@ -349,6 +351,9 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 					   const struct raft_msg *m, struct raft_msg *hinted);
 void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 			     const struct raft_msg *m);
+
+/* stray.c */
+void raft_stray_received(struct raft_endpoint *ep);
 
 /* group_mismatch.c */
 void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group);

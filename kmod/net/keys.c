@@ -289,4 +289,5 @@ void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v)
 		v->id[i] = ks->key[i].id;
 	v->foreign = link->foreign_key;
 	v->refused = link->keys_refused;
+	v->replayed = link->keys_replayed;
 }

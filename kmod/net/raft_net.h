@@ -103,6 +103,14 @@ struct raft_diagnosis {
 	bool disk_full;		/* As reported in its last heartbeat reply. */
 };
 
+/* A group that sends to an endpoint without running on it; see stray.c.  Times are ktime ns. */
+struct raft_stray {
+	u64 group;
+	u64 since;
+	u64 until;
+	struct raft_ioc_member sender;	/* All zeros until the traffic has lasted long enough. */
+};
+
 /* The kernel log has named @key, and does not repeat it before @until (ktime ns). */
 struct raft_key_warning {
 	u64 until;
@@ -228,6 +236,8 @@ struct raft_links {
  * @sealed: datagrams that this boot has sealed: small ones, and bulk data
  * @foreign_key: id of the last key that came and is not in @keys, 0: none did
  * @keys_refused: datagrams refused for their key, and copies
+ * @keys_replayed: the copies among them
+ * @stray: the record of the endpoint, NULL until it has had a stray group
  * @key_warning: about senders that are not at a member's address
  * @disk_full: RAFT_SNAPSHOT_NO_SPACE, to be reported to the leader; set by the group
  * @faults: of debug builds, see fault.c
@@ -268,6 +278,8 @@ struct raft_link {
 	u64 sealed[2];
 	u32 foreign_key;
 	u64 keys_refused;
+	u64 keys_replayed;
+	const struct raft_stray *stray;
 	struct raft_key_warning key_warning;
 	bool disk_full;
 	struct raft_faults *faults;
@@ -367,12 +379,14 @@ void raft_net_flush(struct raft_endpoint *ep);
  * @id: their ids, the one to send with first; 0: none
  * @foreign: id of the last key that came and is not here, 0 if none did
  * @refused: datagrams refused for their key
+ * @replayed: the part of @refused that the replay protection rejected
  */
 struct raft_keys_view {
 	u32 n;
 	u32 id[RAFT_KEYS_MAX];
 	u32 foreign;
 	u64 refused;
+	u64 replayed;
 };
 
 /* keys.c: may sleep */

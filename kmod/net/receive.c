@@ -393,6 +393,7 @@ static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 	if (err == RAFT_WIRE_TAG)
 		rx->at = rx->end;
 	link->keys_refused++;
+	link->keys_replayed += err == RAFT_WIRE_COPY;
 	refuse(link, RAFT_DROP_WIRE, err);
 	return false;
 }

@@ -16,3 +16,4 @@
 #include "net/receive.c"
 #include "net/send.c"
 #include "net/socket.c"
+#include "net/stray.c"

@@ -132,6 +132,8 @@ static const struct field group_fields[] = {
 	ST(alarm_node, FIELD_U32),
 	ST(alarm_detail, FIELD_U64),
 	ST(no_vote_ns, FIELD_U64),
+	ST(keys_replayed, FIELD_U64),
+	ST(stray_group, FIELD_HEX64),
 };
 
 static const struct field peer_fields[] = {

@@ -116,7 +116,8 @@ static void members_print(const struct ctl_snapshot *snap)
 		printf("  REMOVED  node %u is not a member any more; it keeps its log\n",
 		       st->node_id);
 	else if (!(st->state & RAFT_STATUS_MEMBER))
-		puts("  BLANK    not a member yet: raftctl join here, or member add at a member");
+		puts("  BLANK    not a member yet: raftctl join here, or member add at a member\n"
+		     "           if all nodes have lost their logs, restore or create the group anew");
 	if (st->state & RAFT_STATUS_LOST)
 		puts(st->last ?
 		     "  LOST     its term and vote: waiting for a leader to admit it" :
@@ -229,10 +230,13 @@ static void keys_print(const struct raft_ioc_status *st)
 
 	printf("  keys     %s%s\n", raft_keys_words(st->keys, st->n_keys, ", ", words),
 	       keys_plain(st) ? ": not protected" : "");
-	if (!st->keys_refused)
+	if (st->keys_replayed)
+		printf("  refused  %llu datagrams: repeated, late, or from an earlier start\n",
+		       (unsigned long long)st->keys_replayed);
+	if (st->keys_refused == st->keys_replayed)
 		return;
 	printf("  refused  %llu datagrams: wrong key",
-	       (unsigned long long)st->keys_refused);
+	       (unsigned long long)(st->keys_refused - st->keys_replayed));
 	if (st->foreign_key)
 		printf("; last unknown key: %s", raft_key_word(st->foreign_key, word));
 	putchar('\n');
@@ -363,6 +367,19 @@ static void groups_warn(const struct ctl_snapshot *snap)
 	}
 }
 
+static void stray_warn(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	const struct raft_ioc_peer *p = ctl_peer(snap, st->stray_sender.id);
+	char addr[RAFT_ADDR_STRLEN];
+
+	if (!st->stray_group || (p && p->other_group == st->stray_group))
+		return;
+	printf("  WARNING  group 0x%016llx expects a node here, but none runs\n"
+	       "           was this machine reinstalled? See the status at %s\n",
+	       (unsigned long long)st->stray_group, ctl_address_text(&st->stray_sender, addr));
+}
+
 static void paths_print(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
@@ -396,6 +413,7 @@ static void page_print(const struct ctl_snapshot *snap)
 	keys_print(&snap->st);
 	timeouts_warn(snap);
 	groups_warn(snap);
+	stray_warn(snap);
 	reads_print(&snap->st);
 	if (!snap->st.n_peers)
 		return;
