@@ -150,6 +150,7 @@ static int join_try(struct join_call *c)
 		return -ENOMEM;
 	req->join.to = c->to;
 	req->join.to_len = c->to_len;
+	req->join.repeat = c->begun;
 	req->join.op = c->ioc->flags & RAFT_JOIN_LEARNER ? RAFT_OP_ADD_LEARNER :
 		       c->ioc->flags & RAFT_JOIN_WITNESS ? RAFT_OP_ADD_WITNESS : RAFT_OP_JOIN;
 	err = raft_waiter_post(c->g->requests, &req->w);

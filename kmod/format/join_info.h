@@ -10,6 +10,8 @@
 
 /* In raft_msg.index of a JOIN without a ticket: requests a struct raft_join_info. */
 #define RAFT_JOIN_QUERY		1
+/* In raft_msg.index of a JOIN: the member has already told the sender that it is being added. */
+#define RAFT_JOIN_REPEAT	2
 
 /**
  * struct raft_join_info - the command in the only entry of a JOIN_RESP
@@ -21,6 +23,7 @@
  * @retain_entries: the sender's setting
  * @retain_bytes: the sender's setting
  * @members: the current configuration, see raft_membership_encode()
+ * @source: the address that the query came from; absent before interface version 7
  *
  * A receiver ignores further bytes, so later versions can add fields.
  */
@@ -33,8 +36,9 @@ struct raft_join_info {
 	__le64 retain_entries;
 	__le64 retain_bytes;
 	u8 members[RAFT_CONFIG_BYTES];
+	u8 source[RAFT_ADDR_BYTES];
 };
 
-static_assert(sizeof(struct raft_join_info) == 40 + RAFT_CONFIG_BYTES);
+static_assert(sizeof(struct raft_join_info) == 64 + RAFT_CONFIG_BYTES);
 
 #endif /* _RAFT_FORMAT_JOIN_INFO_H */

@@ -54,6 +54,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 		.type = RAFT_MSG_JOIN,
 		.to_inc = a->to_inc,
 		.ack_seq = a->ticket,
+		.index = a->repeat ? RAFT_JOIN_REPEAT : 0,
 		.n_entries = 1,
 	};
 	u8 bytes[RAFT_CONFIG_BYTES];
@@ -129,7 +130,7 @@ static int check_open(struct raft_requests *rq)
 	return rq->settings->flags & RAFT_START_NO_JOIN ? -EACCES : 0;
 }
 
-/* The answer is only 40 bytes longer than the query, so it is useless for amplification. */
+/* The answer is only 64 bytes longer than the query, so it is useless for amplification. */
 static noinline_for_stack void answer_query(struct raft_requests *rq, struct raft_joiner *joiner)
 {
 	struct raft_join_info info = {
@@ -141,6 +142,7 @@ static noinline_for_stack void answer_query(struct raft_requests *rq, struct raf
 		.retain_entries = cpu_to_le64(rq->settings->retain_entries),
 		.retain_bytes = cpu_to_le64(rq->settings->retain_bytes),
 	};
+	struct raft_ioc_member source = raft_address_from_sockaddr(&joiner->from);
 	int err = check_open(rq);
 
 	if (err) {
@@ -148,6 +150,7 @@ static noinline_for_stack void answer_query(struct raft_requests *rq, struct raf
 		return;
 	}
 	raft_membership_encode(raft_membership(rq->core), info.members);
+	raft_address_encode(info.source, &source);
 	send_answer(rq, joiner, -EAGAIN, &info);
 }
 
@@ -179,8 +182,10 @@ static int consider_removal(struct raft_requests *rq, u32 id)
  * under way at a time.
  */
 static int consider_joiner(struct raft_requests *rq, const struct raft_change *c,
-			   const struct raft_joiner *joiner)
+			   const struct raft_joiner *joiner, bool repeat)
 {
+	bool pending = rq->joiner.id == joiner->id && rq->joiner.incarnation == joiner->incarnation;
+	struct raft_join_failure *failure = &rq->join_failure;
 	const struct raft_membership *conf = raft_membership(rq->core);
 	const struct raft_member *m = raft_member_of(conf, joiner->id);
 	struct raft_ioc_member where = { .id = joiner->id };
@@ -192,6 +197,9 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		return -EEXIST;
 	if (!raft_member_of(conf, self))
 		return -ENOTCONN;
+	/* The node accepts only an answer to its latest JOIN. */
+	if (pending)
+		rq->joiner = *joiner;
 	if (m)
 		return memcmp(m->addr, c->item[0].m.addr, RAFT_ADDR_BYTES) ?
 		       -EEXIST : 0;
@@ -199,10 +207,13 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		return -EACCES;
 	if (raft_address_decode(&where, c->item[0].m.addr))
 		return -EINVAL;
-	if (rq->joiner.id == joiner->id &&
-	    rq->joiner.incarnation == joiner->incarnation) {
-		rq->joiner = *joiner;
+	if (pending)
 		return 0;
+	/* Only a new command may try again, or the node would block other changes for ever. */
+	if (failure->id == joiner->id && failure->incarnation == joiner->incarnation) {
+		if (repeat)
+			return failure->error;
+		failure->id = 0;
 	}
 	return rq->joiner.id || raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE) ?
 	       -EBUSY : 1;
@@ -238,7 +249,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 	if (m->to_inc == rq->link->incarnation &&
 	    ktime_get_ns() - m->ack_seq < JOIN_TICKET_NS)
 		result = item->op == RAFT_OP_REMOVE ? consider_removal(rq, item->m.id) :
-						      consider_joiner(rq, in->change, &joiner);
+			 consider_joiner(rq, in->change, &joiner, m->index == RAFT_JOIN_REPEAT);
 	if (result <= 0) {
 		answer_joiner(rq, &joiner, result);
 		return false;
@@ -280,6 +291,13 @@ void raft_join_decided(struct raft_requests *rq, int result)
 	/* A snapshot has the outcome.  When the node asks again, this member knows it. */
 	if (result == -ESTALE)
 		result = -EAGAIN;
+	/* Nobody aborted the change: it was lost with its leader, and the next one can make it. */
+	if (result == -ECANCELED && raft_membership(rq->core)->result != RAFT_CHANGE_ABORTED)
+		result = -EAGAIN;
+	if (result == -ECANCELED || result == -ETIMEDOUT)
+		rq->join_failure = (struct raft_join_failure) {
+			.incarnation = rq->joiner.incarnation, .id = rq->joiner.id, .error = result,
+		};
 	if (result && result != -EBUSY && result != -EAGAIN)
 		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
 					"%s: node %u was not let in (error %d)\n",

@@ -147,6 +147,13 @@ struct raft_joiner {
 	int from_len;
 };
 
+/* The last join through this member that the leader gave up or an operator aborted. */
+struct raft_join_failure {
+	u64 incarnation;
+	u32 id;
+	int error;
+};
+
 /**
  * struct raft_requests - all requests to a group
  * @link: the group's messages, its name and ids
@@ -171,6 +178,7 @@ struct raft_joiner {
  * @admin_pending: admin requests that @core has not decided
  * @decided: struct raft_waiter to be answered after the publication
  * @joiner: a node that wants to join through this member; its change is under way
+ * @join_failure: kept in case the answer is lost
  * @join_seq: number of the last JOIN, or answer to one
  * @log_size: size of the log in bytes, which a joining machine adopts
  * @failed: @core has failed; the owner writes, anyone reads
@@ -206,6 +214,7 @@ struct raft_requests {
 	struct list_head admin_pending;
 	struct list_head decided;
 	struct raft_joiner joiner;
+	struct raft_join_failure join_failure;
 	u64 join_seq;
 	u64 log_size;
 	bool failed;
@@ -262,6 +271,7 @@ struct raft_proposing {
  * @to: address of the member
  * @to_len: bytes of @to in use
  * @op: RAFT_OP_JOIN, RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS
+ * @repeat: see RAFT_JOIN_REPEAT
  * @seq: number of the last JOIN
  * @ticket: number from the member, which proves that this node gets its answers.  0: none yet
  * @to_inc: boot of the member that gave @ticket
@@ -273,6 +283,7 @@ struct raft_join_ask {
 	struct sockaddr_storage to;
 	int to_len;
 	u8 op;
+	bool repeat;
 	u64 seq;
 	u64 ticket;
 	u64 to_inc;
