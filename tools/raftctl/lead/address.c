@@ -95,6 +95,17 @@ int lead_address_check(const struct lead *l)
 	return CTL_OK;
 }
 
+/* Has a keeper added the address @m to @interface? */
+bool ctl_address_floats(const struct raft_ioc_member *m, const char *interface)
+{
+	struct lead_address a = { .family = m->family };
+	struct lead_survey survey;
+
+	memcpy(a.addr, m->addr, sizeof(a.addr));
+	snprintf(a.interface, sizeof(a.interface), "%s", interface);
+	return !lead_netlink_survey(&a, &survey) && survey.prefix;
+}
+
 /* Keep two services from deleting each other's address.  Returns an exit code. */
 int lead_address_lock(struct lead *l)
 {

@@ -23,6 +23,9 @@ struct ctl_service {
 	uint64_t starts;
 };
 
+/* address.c */
+bool ctl_address_floats(const struct raft_ioc_member *m, const char *interface);
+
 /* status.c */
 void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service);
 

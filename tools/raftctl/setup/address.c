@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../lead/lead.h"
+
 socklen_t setup_sockaddr(const struct raft_ioc_member *m, struct sockaddr_storage *sa)
 {
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = htons(m->port),
@@ -28,7 +30,7 @@ socklen_t setup_sockaddr(const struct raft_ioc_member *m, struct sockaddr_storag
 	return sizeof(in6);
 }
 
-static struct raft_ioc_member from_sockaddr(const struct sockaddr *sa, uint16_t port)
+struct raft_ioc_member setup_address_from(const struct sockaddr *sa, uint16_t port)
 {
 	struct raft_ioc_member m = { .family = sa->sa_family, .port = port };
 	const struct sockaddr_in6 *in6 = (const void *)sa;
@@ -47,6 +49,43 @@ bool setup_address_is_loopback(const struct raft_ioc_member *m)
 {
 	return m->family == AF_INET ? m->addr[0] == IN_LOOPBACKNET :
 				      !memcmp(m->addr, &in6addr_loopback, sizeof(m->addr));
+}
+
+bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_member *b)
+{
+	return a->family == b->family && !memcmp(a->addr, b->addr, sizeof(a->addr));
+}
+
+/* Find the interface that has the address @m.  A test with bind(2) fails with ip_nonlocal_bind. */
+static bool interface_find(const struct raft_ioc_member *m, char name[IF_NAMESIZE])
+{
+	struct raft_ioc_member own;
+	struct ifaddrs *all, *a;
+
+	*name = '\0';
+	if (getifaddrs(&all))
+		return false;
+	for (a = all; a; a = a->ifa_next) {
+		if (!a->ifa_addr || a->ifa_addr->sa_family != m->family)
+			continue;
+		own = setup_address_from(a->ifa_addr, 0);
+		if (setup_same_host(&own, m) && own.scope_id == m->scope_id)
+			snprintf(name, IF_NAMESIZE, "%s", a->ifa_name);
+	}
+	freeifaddrs(all);
+	return *name;
+}
+
+bool setup_address_is_local(const struct raft_ioc_member *m)
+{
+	char interface[IF_NAMESIZE];
+
+	return setup_address_is_loopback(m) || interface_find(m, interface);
+}
+
+static bool is_floating(const struct raft_ioc_member *m, char interface[IF_NAMESIZE])
+{
+	return interface_find(m, interface) && ctl_address_floats(m, interface);
 }
 
 /* Parse ADDRESS[:PORT], where @port is the default.  Returns 0 or a negative errno. */
@@ -70,6 +109,7 @@ int setup_address_parse(const char *text, uint16_t port, struct raft_ioc_member 
 {
 	int fd, ret = numeric_parse(text, port, m);
 	struct raft_ioc_member any_port = *m;
+	char interface[IF_NAMESIZE];
 	struct sockaddr_storage sa;
 
 	if (ret == -ENODEV)
@@ -79,6 +119,9 @@ int setup_address_parse(const char *text, uint16_t port, struct raft_ioc_member 
 			 text);
 		return CTL_USAGE;
 	}
+	if (is_floating(m, interface))
+		return ctl_usage("--address: %s moves with raftctl lead: choose a fixed address",
+				 text);
 	fd = socket(m->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return setup_error(text, errno);
@@ -97,7 +140,7 @@ static int name_resolve(const char *name, uint16_t port, struct setup_host *host
 	if (ret)
 		return ctl_usage("cannot resolve \"%s\": %s", name, gai_strerror(ret));
 	for (a = all, host->n = 0; a && host->n < most; a = a->ai_next)
-		host->address[host->n++] = from_sockaddr(a->ai_addr, port);
+		host->address[host->n++] = setup_address_from(a->ai_addr, port);
 	freeaddrinfo(all);
 	return CTL_OK;
 }
@@ -126,30 +169,8 @@ int setup_host_resolve(const char *text, uint16_t port, struct setup_host *host)
 	return name_resolve(name, number, host);
 }
 
-/* Set @m to the source address of the route to @to, with the port of @to.  Sends nothing. */
-bool setup_address_towards(const struct raft_ioc_member *to, struct raft_ioc_member *m)
-{
-	int fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	int stable = IPV6_PREFER_SRC_PUBLIC;
-	struct sockaddr_storage sa;
-	socklen_t len = setup_sockaddr(to, &sa);
-	bool found;
-
-	if (fd < 0)
-		return false;
-	/* A temporary IPv6 address would expire within days. */
-	if (to->family == AF_INET6)
-		setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
-	found = !connect(fd, (struct sockaddr *)&sa, len) &&
-		!getsockname(fd, (struct sockaddr *)&sa, &len);
-	close(fd);
-	if (found)
-		*m = from_sockaddr((struct sockaddr *)&sa, to->port);
-	return found;
-}
-
-/* Count the addresses of @family that other machines may reach, and store the last one in @m. */
-static unsigned int addresses_count(int family, struct raft_ioc_member *m)
+/* Count the fixed, routable addresses of @interface (NULL: of all), and store the last in @m. */
+static unsigned int addresses_count(int family, const char *interface, struct raft_ioc_member *m)
 {
 	struct raft_ioc_member found;
 	struct ifaddrs *all, *a;
@@ -160,14 +181,46 @@ static unsigned int addresses_count(int family, struct raft_ioc_member *m)
 	for (a = all; a; a = a->ifa_next) {
 		if (!a->ifa_addr || a->ifa_addr->sa_family != family || !(a->ifa_flags & IFF_UP))
 			continue;
-		found = from_sockaddr(a->ifa_addr, SETUP_PORT);
-		if (found.scope_id || setup_address_is_loopback(&found))
+		found = setup_address_from(a->ifa_addr, SETUP_PORT);
+		if (found.scope_id || setup_address_is_loopback(&found) ||
+		    (interface && strcmp(interface, a->ifa_name)) ||
+		    ctl_address_floats(&found, a->ifa_name))
 			continue;
 		*m = found;
 		n++;
 	}
 	freeifaddrs(all);
 	return n;
+}
+
+/*
+ * Set @m to the source address of the route to @to, with the port of @to.  If that is a floating
+ * address, take the only fixed address of its interface instead.  Sends nothing.
+ */
+bool setup_address_towards(const struct raft_ioc_member *to, struct raft_ioc_member *m)
+{
+	int fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	int stable = IPV6_PREFER_SRC_PUBLIC;
+	struct sockaddr_storage sa;
+	socklen_t len = setup_sockaddr(to, &sa);
+	char interface[IF_NAMESIZE];
+	bool found;
+
+	if (fd < 0)
+		return false;
+	/* A temporary IPv6 address would expire within days. */
+	if (to->family == AF_INET6)
+		setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
+	found = !connect(fd, (struct sockaddr *)&sa, len) &&
+		!getsockname(fd, (struct sockaddr *)&sa, &len);
+	close(fd);
+	if (!found)
+		return false;
+	*m = setup_address_from((struct sockaddr *)&sa, 0);
+	if (is_floating(m, interface) && addresses_count(to->family, interface, m) != 1)
+		return false;
+	m->port = to->port;
+	return true;
 }
 
 /* Take the source address of the default route, or else the only address.  IPv4 comes first. */
@@ -183,7 +236,7 @@ int setup_address_detect(struct raft_ioc_member *m)
 	for (i = 0; i < 2; i++)
 		if (setup_address_towards(&remote[i], m) && !m->scope_id)
 			return CTL_OK;
-	n = addresses_count(AF_INET, m) ?: addresses_count(AF_INET6, m);
+	n = addresses_count(AF_INET, NULL, m) ?: addresses_count(AF_INET6, NULL, m);
 	if (n == 1)
 		return CTL_OK;
 	return ctl_usage("this machine has %s: choose an address with --address",

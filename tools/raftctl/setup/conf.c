@@ -85,32 +85,40 @@ static void base_print(FILE *out, const struct setup_conf *c)
 	}
 }
 
+/* Find the @path of a configuration for @group_id and @node (0: any), other than that of @name. */
+bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, char path[PATH_MAX])
+{
+	FILE *quiet = fopen("/dev/null", "we"), *err = quiet ?: stderr;
+	struct raft_conf other;
+	glob_t files = { };
+	bool found = false;
+
+	glob(RAFT_CONF_DIR "/*.conf", 0, NULL, &files);
+	for (size_t i = 0; !found && i < files.gl_pathc; i++) {
+		snprintf(path, PATH_MAX, "%s", files.gl_pathv[i]);
+		found = !raft_conf_load(&other, path, 0, err) && other.group_id == group_id &&
+			strcmp(other.name, name) &&
+			(!node || (!raft_conf_node(&other, err) && other.node == node));
+	}
+	globfree(&files);
+	if (quiet)
+		fclose(quiet);
+	return found;
+}
+
 /*
  * A token does not name its group, so a machine could join again under another name.  Its node
  * would then have two logs, and the next boot might start the older one.
  */
 static int duplicate_check(const struct raft_conf *conf)
 {
-	FILE *quiet = fopen("/dev/null", "we");
-	struct raft_conf other;
-	glob_t files = { };
-	int code = CTL_OK;
+	char path[PATH_MAX];
 
-	if (!quiet)
-		return setup_error("/dev/null", errno);
-	glob(RAFT_CONF_DIR "/*.conf", 0, NULL, &files);
-	for (size_t i = 0; !code && i < files.gl_pathc; i++) {
-		if (raft_conf_load(&other, files.gl_pathv[i], 0, quiet) ||
-		    other.group_id != conf->group_id || !strcmp(other.name, conf->name) ||
-		    raft_conf_node(&other, quiet) || other.node != conf->node)
-			continue;
-		ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or stop that node and move its configuration, log and snapshots away",
-			 conf->name, conf->node, files.gl_pathv[i]);
-		code = CTL_FAILED;
-	}
-	globfree(&files);
-	fclose(quiet);
-	return code;
+	if (!setup_conf_find_other(conf->name, conf->group_id, conf->node, path))
+		return CTL_OK;
+	ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or stop that node and move its configuration, log and snapshots away",
+		 conf->name, conf->node, path);
+	return CTL_FAILED;
 }
 
 /*
@@ -130,6 +138,8 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 		return setup_error(path, ENOMEM);
 	if (!c->base || !setup_conf_is_generated(c->base))
 		fputs(HEADER, out);
+	if (c->source)
+		fprintf(out, "# Created from %.*s\n", (int)strcspn(c->source, "\n"), c->source);
 	if (c->base) {
 		base_print(out, c);
 	} else {

@@ -3,8 +3,10 @@
  * create.c - create a group whose only member is this machine.
  *
  * Only the first start is given a member list, and that list is never written to the configuration.
- * The configuration is called NAME.creating until the list is durable in the log.  So an unfinished
- * group never starts at boot, and the next attempt recognizes its files and discards them.
+ * NAME.conf is written only when the list is durable in the log, so an unfinished group never
+ * starts at boot.  A draft of it, NAME.creating, exists from the first step to the last.  By that
+ * draft, the next attempt recognizes the files of an interrupted one.  It finishes the group if the
+ * log is valid, because clients may have written to it, and otherwise discards the files.
  */
 #include "setup.h"
 
@@ -14,11 +16,13 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "format/snapshot_head.h"
 
 #define COMMIT_TIMEOUT_MS	120000
+#define TEXT_MAX		16384
 
 struct creation {
 	const struct create_options *opt;
@@ -28,7 +32,9 @@ struct creation {
 	struct raft_ioc_member self;
 	struct setup_storage storage;
 	struct setup_token token;
+	char *text;
 	bool new_key;
+	bool resumed;		/* The storage is from an interrupted attempt. */
 };
 
 /* Is the file missing, still without a header, or a snapshot of this group? */
@@ -45,52 +51,116 @@ static bool snapshot_is_of(const char *path, uint64_t group_id)
 	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
 }
 
-/* Remove the storage of an interrupted attempt, unless another group has used it since. */
-static void draft_discard(const struct creation *c)
+static bool log_is_of(const char *path, uint64_t group_id, uint32_t node)
 {
-	char text[1024] = "";
-	struct raft_conf draft;
-	FILE *in = fopen(c->draft_path, "re");
-	size_t len;
-	int fd;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool found = fd >= 0 && ctl_identity_is(fd, group_id, node);
 
-	if (!in)
-		return;
-	len = fread(text, 1, sizeof(text), in);
-	fclose(in);
-	raft_conf_init(&draft, c->conf.name);
-	if (raft_conf_parse(&draft, c->draft_path, text, len, 0, stderr) ||
-	    !snapshot_is_of(c->storage.path[1], draft.group_id) ||
-	    !snapshot_is_of(c->storage.path[2], draft.group_id))
-		return;
-	fd = open(c->storage.path[0], O_RDONLY | O_CLOEXEC);
-	if (fd < 0 ? errno == ENOENT :
-	    !lseek(fd, 0, SEEK_END) || ctl_identity_is(fd, 0, 0) ||
-	    ctl_identity_is(fd, draft.group_id, draft.node))
-		setup_storage_remove(&c->storage);
 	if (fd >= 0)
 		close(fd);
+	return found;
+}
+
+/* Remove the storage of an attempt that never had a valid log, unless another group has used it. */
+static void draft_discard(const struct setup_storage *s, const struct raft_conf *draft)
+{
+	struct stat st;
+
+	if ((stat(s->path[0], &st) ? errno == ENOENT :
+	     !st.st_size || log_is_of(s->path[0], 0, 0)) &&
+	    snapshot_is_of(s->path[1], draft->group_id) &&
+	    snapshot_is_of(s->path[2], draft->group_id))
+		setup_storage_remove(s);
+}
+
+static bool text_read(const char *path, char text[TEXT_MAX])
+{
+	FILE *in = fopen(path, "re");
+
+	if (!in)
+		return false;
+	text[fread(text, 1, TEXT_MAX - 1, in)] = '\0';
+	fclose(in);
+	return true;
+}
+
+/* Decide on the configuration, without changing anything. */
+static int conf_plan(struct creation *c, uint64_t group_id)
+{
+	const struct setup_conf contents = {
+		.name = c->opt->name,
+		.source = c->opt->source,
+		.group_id = group_id,
+		.self = c->self,
+		.log_size = c->opt->log_size,
+		.settings.retain_entries = c->opt->retain_entries,
+		.settings.retain_bytes = c->opt->retain_bytes,
+	};
+
+	c->token.group_id = group_id;
+	free(c->text);
+	return setup_conf_build(&contents, c->conf_path, &c->conf, &c->text) ?:
+	       setup_storage_find(&c->conf, &c->storage);
+}
+
+static bool runs_other_group(const struct raft_conf *draft)
+{
+	struct ctl_snapshot snap;
+
+	return ctl_group_runs(draft->name) &&
+	       (ctl_look(draft->name, &snap) || snap.st.group_id != draft->group_id);
+}
+
+/* Resume or discard an interrupted attempt, if there is one. */
+static int draft_examine(struct creation *c)
+{
+	char text[TEXT_MAX], published[TEXT_MAX];
+	bool is_published = text_read(c->conf_path, published);
+	const char *name = c->opt->name;
+	struct raft_conf draft;
+	int code;
+
+	raft_conf_init(&draft, name);
+	if (!text_read(c->draft_path, text) || (is_published && strcmp(text, published)) ||
+	    raft_conf_parse(&draft, c->draft_path, text, strlen(text), 0, stderr) ||
+	    runs_other_group(&draft))
+		return CTL_OK;
+	if (!log_is_of(c->storage.path[0], draft.group_id, draft.node)) {
+		if (!is_published && !ctl_group_runs(name))
+			draft_discard(&c->storage, &draft);
+		return CTL_OK;
+	}
+	code = conf_plan(c, draft.group_id);
+	if (code)
+		return code;
+	c->resumed = !strcmp(text, c->text);
+	if (c->resumed) {
+		ctl_warn("%s: finishing an interrupted attempt", name);
+		return CTL_OK;
+	}
+	ctl_warn("%s: an interrupted command with other arguments has begun this group: see %s.  Repeat that command.  If you do not need its data, stop the node and " SETUP_MOVE_AWAY,
+		 name, c->draft_path, name, name);
+	return CTL_FAILED;
 }
 
 static int name_claim(const struct creation *c)
 {
 	const char *name = c->conf.name;
 
+	if (c->resumed)
+		return CTL_OK;
 	if (!access(c->conf_path, F_OK)) {
-		ctl_warn("%s: %s already exists.  To start that group: raftctl up %s.  For a new group, choose another name, or move the file away",
-			 name, c->conf_path, name);
+		ctl_warn("%s: %s already exists, and raftctl token %s prints that group's token.  For a new group, choose another name.  To replace the group, stop all its nodes and " SETUP_MOVE_AWAY,
+			 name, c->conf_path, name, name, name);
 		return CTL_FAILED;
 	}
 	if (ctl_group_runs(name)) {
 		ctl_warn("%s: already running: choose another name, or run raftctl down %s first",
 			 name, name);
-		if (!access(c->draft_path, F_OK))
-			ctl_warn("%s: an earlier attempt was interrupted, and the next one deletes its log.  If clients have written since, run raftctl backup first",
-				 name);
 		return CTL_FAILED;
 	}
-	draft_discard(c);
-	return setup_storage_check(name, &c->storage);
+	return setup_storage_check(name, &c->storage) ?:
+	       c->opt->force ? CTL_OK : setup_vacancy_check(name, c->self.port);
 }
 
 /* An existing key file is from an interrupted attempt, or the operator has provided it. */
@@ -98,6 +168,8 @@ static int key_provide(struct creation *c)
 {
 	struct raft_keyring *ring = &c->token.ring;
 
+	if (c->resumed)
+		return ctl_keys_read(&c->conf, c->conf.node, ring);
 	if (!access(c->conf.keys, F_OK)) {
 		ctl_warn("%s: using the existing key file %s", c->conf.name, c->conf.keys);
 		return ctl_keys_read(&c->conf, c->conf.node, ring);
@@ -142,22 +214,10 @@ static int members_commit(const struct creation *c, int fd)
 	return CTL_FAILED;
 }
 
-static int draft_publish(const struct creation *c)
-{
-	int ret;
-
-	if (rename(c->draft_path, c->conf_path))
-		return setup_error(c->conf_path, errno);
-	ret = raft_logfile_dir_sync(c->conf_path);
-	if (!ret)
-		return CTL_OK;
-	unlink(c->conf_path);
-	return setup_error(c->conf_path, -ret);
-}
-
 static int group_begin(const struct creation *c)
 {
 	const struct ctl_up_options up = { .module = c->opt->module };
+	bool running = c->resumed && ctl_group_runs(c->conf.name);
 	struct raft_conf first = c->conf;
 	struct ctl_snapshot snap;
 	int fd, code;
@@ -165,14 +225,15 @@ static int group_begin(const struct creation *c)
 	first.n_peers = 1;
 	first.peers[0] = (struct raft_conf_peer) { .id = first.node, .addr = first.listen };
 	first.listen_line = 0;
-	code = ctl_up_conf(&first, &up) ?: ctl_attach(first.name, O_RDWR, &fd);
+	code = (running ? CTL_OK : ctl_up_conf(&first, &up)) ?: ctl_attach(first.name, O_RDWR, &fd);
 	if (code)
 		return code;
-	code = members_commit(c, fd) ?: ctl_snapshot(fd, first.name, &snap) ?: draft_publish(c);
-	if (code)
-		raft_ioc_stop(fd, first.name);
-	else
+	code = members_commit(c, fd) ?: ctl_snapshot(fd, first.name, &snap) ?:
+	       setup_file_write(c->conf_path, c->text, 0644);
+	if (!code)
 		ctl_place_write(first.name, &snap.st, c->storage.path[0]);
+	else if (!running)
+		raft_ioc_stop(fd, first.name);
 	close(fd);
 	return code;
 }
@@ -196,14 +257,14 @@ static void instructions_print(const struct creation *c, bool enabled)
 	setup_token_print(&c->token);
 }
 
-static int group_create(struct creation *c, const char *text)
+static int group_create(struct creation *c)
 {
 	sigset_t all, before;
 	bool enabled = false;
 	int code;
 
-	code = setup_file_write(c->draft_path, text, 0644) ?: key_provide(c);
-	if (!code && c->opt->fill)
+	code = setup_file_write(c->draft_path, c->text, 0644) ?: key_provide(c);
+	if (!code && c->opt->fill && !c->resumed)
 		code = storage_fill(c);
 	/* An interruption from here on would leave a running group that no reboot brings back. */
 	sigfillset(&all);
@@ -211,7 +272,8 @@ static int group_create(struct creation *c, const char *text)
 	code = code ?: group_begin(c);
 	if (!code) {
 		enabled = setup_unit("enable", c->conf.name);
-	} else if (!ctl_group_runs(c->conf.name)) {
+	} else if (!c->resumed && !ctl_group_runs(c->conf.name)) {
+		unlink(c->conf_path);
 		setup_storage_remove(&c->storage);
 		if (c->new_key)
 			unlink(c->conf.keys);
@@ -222,19 +284,16 @@ static int group_create(struct creation *c, const char *text)
 		return code;
 	ctl_changed();
 	instructions_print(c, enabled);
+	/* If the token was not delivered, repeating the command prints it again. */
+	if (ctl_written())
+		unlink(c->draft_path);
 	return CTL_OK;
 }
 
 int create_group(const struct create_options *opt)
 {
-	struct setup_conf contents = {
-		.name = opt->name,
-		.log_size = opt->log_size,
-		.settings.retain_entries = opt->retain_entries,
-		.settings.retain_bytes = opt->retain_bytes,
-	};
 	struct creation c = { .opt = opt };
-	char name[RAFT_NAME_LEN], *text;
+	char name[RAFT_NAME_LEN];
 	int code;
 
 	if (raft_conf_name(opt->name, name) || strcmp(name, opt->name)) {
@@ -250,15 +309,12 @@ int create_group(const struct create_options *opt)
 	c.token.port = c.self.port;
 	while (!c.token.group_id)
 		randombytes_buf(&c.token.group_id, sizeof(c.token.group_id));
-	contents.self = c.self;
-	contents.group_id = c.token.group_id;
 	setup_path(name, ".conf", c.conf_path);
 	setup_path(name, ".creating", c.draft_path);
-	code = setup_conf_build(&contents, c.conf_path, &c.conf, &text) ?:
-	       setup_storage_find(&c.conf, &c.storage) ?: setup_lock() ?: name_claim(&c) ?:
-	       group_create(&c, text);
+	code = conf_plan(&c, c.token.group_id) ?: setup_lock() ?: draft_examine(&c) ?:
+	       name_claim(&c) ?: group_create(&c);
 	raft_keyring_wipe(&c.token.ring);
-	free(text);
+	free(c.text);
 	return code;
 }
 
@@ -269,6 +325,7 @@ static int ctl_create(int argc, char **argv)
 		{ "address", required_argument, NULL, 'a' },
 		{ "log-size", required_argument, NULL, 's' },
 		{ "module", required_argument, NULL, 'm' },
+		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
 	struct create_options opt = { };
@@ -279,6 +336,8 @@ static int ctl_create(int argc, char **argv)
 			opt.address = optarg;
 		else if (c == 'm')
 			opt.module = optarg;
+		else if (c == 'f')
+			opt.force = true;
 		else if (c != 's' || setup_log_size_parse(optarg, &opt.log_size))
 			return CTL_USAGE;
 	}
@@ -297,5 +356,6 @@ const struct ctl_command ctl_create_command = {
 		"--address ADDRESS[:PORT]\n"
 		"                    default: that of the default route, port 7000\n"
 		"--log-size SIZE     default: 64M\n"
+		CREATE_FORCE_OPTION
 		"--module FILE       raft.ko, if modprobe does not find it\n",
 };

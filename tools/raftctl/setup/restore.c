@@ -83,6 +83,7 @@ static int restore(struct create_options *opt, const struct backup_info *info)
 	u64 needed = log_writer_size(entries, info->command_bytes);
 	/* Joining nodes inherit the size, and their smaller writes need more padding. */
 	u64 ample = log_writer_size(2 * entries, 2 * info->command_bytes);
+	char source[80];
 
 	if (opt->log_size && opt->log_size < needed)
 		return ctl_usage("--log-size is too small for this backup, expected at least %juM",
@@ -91,6 +92,9 @@ static int restore(struct create_options *opt, const struct backup_info *info)
 		opt->log_size = max(ample, raft_disk_round_up(info->log_size, RAFT_DISK_SLOT));
 	opt->retain_entries = info->retain_entries;
 	opt->retain_bytes = info->retain_bytes;
+	snprintf(source, sizeof(source), "a backup of group 0x%016jx up to index %ju",
+		 (uintmax_t)info->group_id, (uintmax_t)info->last);
+	opt->source = source;
 	fputs("Backup of ", stdout);
 	backup_describe(stdout, info);
 	puts(".");
@@ -103,6 +107,7 @@ static int ctl_restore(int argc, char **argv)
 		{ "address", required_argument, NULL, 'a' },
 		{ "log-size", required_argument, NULL, 's' },
 		{ "module", required_argument, NULL, 'm' },
+		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
 	struct source source = { };
@@ -114,6 +119,8 @@ static int ctl_restore(int argc, char **argv)
 			opt.address = optarg;
 		else if (c == 'm')
 			opt.module = optarg;
+		else if (c == 'f')
+			opt.force = true;
 		else if (c != 's' || setup_log_size_parse(optarg, &opt.log_size))
 			return CTL_USAGE;
 	}
@@ -132,5 +139,6 @@ const struct ctl_command ctl_restore_command = {
 		"--address ADDRESS[:PORT]\n"
 		"                    default: that of the default route, port 7000\n"
 		"--log-size SIZE     default: as on the node that was backed up\n"
+		CREATE_FORCE_OPTION
 		"--module FILE       raft.ko, if modprobe does not find it\n",
 };

@@ -20,6 +20,8 @@ extern const struct ctl_command ctl_restore_command;
 extern const struct ctl_command ctl_recover_command;
 
 #define SETUP_PORT	7000
+/* Part of a format string, which takes the group's name twice. */
+#define SETUP_MOVE_AWAY	"move " RAFT_CONF_DIR "/%s.* and " RAFT_CONF_LOG_DIR "/%s.* away"
 
 /**
  * struct setup_token - the credentials for joining a group
@@ -37,6 +39,7 @@ struct setup_token {
 void setup_token_print(const struct setup_token *token);
 bool setup_token_is_in(const char *text);
 int setup_token_read(const char *file, struct setup_token *token);
+int setup_token_peek(struct setup_token *token);
 int setup_token_from_conf(const struct raft_conf *conf, struct setup_token *token);
 
 /* The addresses of a host. */
@@ -51,6 +54,9 @@ int setup_host_resolve(const char *text, uint16_t port, struct setup_host *host)
 int setup_address_detect(struct raft_ioc_member *m);
 bool setup_address_towards(const struct raft_ioc_member *to, struct raft_ioc_member *m);
 bool setup_address_is_loopback(const struct raft_ioc_member *m);
+bool setup_address_is_local(const struct raft_ioc_member *m);
+bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_member *b);
+struct raft_ioc_member setup_address_from(const struct sockaddr *sa, uint16_t port);
 socklen_t setup_sockaddr(const struct raft_ioc_member *m, struct sockaddr_storage *sa);
 
 /* The paths of a node's log and of its two snapshot files. */
@@ -72,6 +78,7 @@ void setup_storage_remove(const struct setup_storage *storage);
  * struct setup_conf - the contents of a generated configuration
  * @name: name of the group
  * @base: text of a configuration whose settings are kept, or NULL
+ * @source: for a comment that says where the data came from, or NULL
  * @group_id: id of the group, used without @base
  * @self: id and address of this node
  * @log: path of the log, or NULL to leave it as it is
@@ -81,6 +88,7 @@ void setup_storage_remove(const struct setup_storage *storage);
 struct setup_conf {
 	const char *name;
 	const char *base;
+	const char *source;
 	uint64_t group_id;
 	struct raft_ioc_member self;
 	const char *log;
@@ -92,7 +100,11 @@ struct setup_conf {
 int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_conf *conf,
 		     char **text);
 bool setup_conf_is_generated(const char *text);
+bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, char path[PATH_MAX]);
 int setup_log_size_parse(const char *text, uint64_t *bytes);
+
+/* vacancy.c */
+int setup_vacancy_check(const char *name, uint16_t port);
 
 /* unit.c */
 bool setup_unit(const char *verb, const char *name);
@@ -123,6 +135,9 @@ struct create_files {
  * @retain_entries: value of RetainEntries, 0 for none
  * @retain_bytes: value of RetainBytes, 0 for none
  * @node: node id, 0 for 1
+ * @force: do not check whether another group counts this machine as a member
+ * @source: one line that identifies the data of @fill.  An interrupted attempt whose log has its
+ *	superblock is finished without @fill, but only for the same source and options
  * @fill: optional.  Writes and syncs the log and a snapshot before the first start.  Their last
  *	configuration, if any, must list only this node.  Returns an exit code; after a failure,
  *	create_group() removes the files
@@ -136,9 +151,14 @@ struct create_options {
 	uint64_t retain_entries;
 	uint64_t retain_bytes;
 	uint32_t node;
+	bool force;
+	const char *source;
 	int (*fill)(const struct create_files *files, void *arg);
 	void *arg;
 };
+
+#define CREATE_FORCE_OPTION \
+	"--force             even if another group counts this machine as a member\n"
 
 /*
  * Generate the id and the key, write the configuration, start the group, enable its unit, and print

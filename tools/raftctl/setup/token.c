@@ -11,6 +11,8 @@
 #include "setup.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sodium.h>
 #include <string.h>
@@ -22,6 +24,12 @@
 #define PREFIX		"raft1-"
 #define BASE64		sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define LINES_MAX	100
+#define ALPHABET	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+#define TEXT_MAX	16384
+/* A shorter word after the prefix is more likely a host name than a damaged token. */
+#define STUMP_MIN	20
+#define PIPE_WAIT_MS	3000
+#define PIPE_POLL_MS	50
 
 struct packed_token {
 	u8 crc[4];
@@ -83,45 +91,128 @@ static bool token_unpack(const struct packed_token *p, size_t len, struct setup_
 static bool token_parse(const char *text, struct setup_token *token)
 {
 	struct packed_token p;
-	const char *end;
 	size_t len;
 	bool valid;
 
-	valid = !sodium_base642bin((u8 *)&p, sizeof(p), text, strlen(text), NULL, &len, &end,
-				   BASE64) && token_unpack(&p, len, token);
+	valid = !sodium_base642bin((u8 *)&p, sizeof(p), text, strspn(text, ALPHABET), NULL, &len,
+				   NULL, BASE64) && token_unpack(&p, len, token);
 	sodium_memzero(&p, sizeof(p));
 	return valid;
 }
 
+/* The best candidate for a token in a text, in ascending order. */
+enum finding { NOTHING, PREFIX_ONLY, DAMAGED, NOT_ASCII, VALID };
+
+/* Other text around the token is ignored, so the whole output of create is a valid token file. */
+static enum finding token_find(const char *text, struct setup_token *token)
+{
+	enum finding best = NOTHING;
+	size_t len;
+
+	while ((text = strstr(text, PREFIX))) {
+		text += strlen(PREFIX);
+		if (token_parse(text, token))
+			return VALID;
+		len = strspn(text, ALPHABET);
+		best = max_t(int, best, text[len] & 0x80 ? NOT_ASCII :
+					len < STUMP_MIN ? PREFIX_ONLY : DAMAGED);
+	}
+	raft_keyring_wipe(&token->ring);
+	return best;
+}
+
 bool setup_token_is_in(const char *text)
 {
-	const char *start = strstr(text, PREFIX);
 	struct setup_token token;
-	bool found = start && token_parse(start + strlen(PREFIX), &token);
+	bool found = token_find(text, &token) == VALID;
 
 	raft_keyring_wipe(&token.ring);
 	return found;
 }
 
-/* Other text around the token is ignored, so the whole output of create is a valid token file. */
+/* Search @len bytes, and wipe them.  Without its NUL bytes, a token in UTF-16 is ASCII. */
+static enum finding bytes_search(char text[TEXT_MAX + 1], size_t len, struct setup_token *token)
+{
+	enum finding found;
+	size_t n = 0;
+
+	for (size_t i = 0; i < len; i++)
+		if (text[i])
+			text[n++] = text[i];
+	text[n] = '\0';
+	found = token_find(text, token);
+	sodium_memzero(text, len);
+	return found;
+}
+
+static int finding_explain(const char *source, enum finding found)
+{
+	if (found == VALID)
+		return CTL_OK;
+	ctl_warn("%s: %s%s; run raftctl token on a member to print it", source,
+		 found ? "the token is incomplete or mistyped" : "no token found",
+		 found == NOT_ASCII ? ": it has a non-ASCII character, such as a long dash" : "");
+	return CTL_USAGE;
+}
+
 static int token_scan(FILE *in, const char *source, int lines, struct setup_token *token)
 {
-	bool seen = false, valid = false;
-	const char *start;
-	char line[1024];
+	enum finding found, best = NOTHING;
+	char line[TEXT_MAX + 1];
+	size_t len;
+	int c = 0;
 
-	while (!valid && lines-- && fgets(line, sizeof(line), in)) {
-		start = strstr(line, PREFIX);
-		seen = seen || start;
-		valid = start && token_parse(start + strlen(PREFIX), token);
+	while (best != VALID && c != EOF && lines--) {
+		for (len = 0; len < TEXT_MAX && (c = getc(in)) != EOF && c != '\n'; len++)
+			line[len] = c;
+		found = bytes_search(line, len, token);
+		best = max(best, found);
 	}
-	sodium_memzero(line, sizeof(line));
-	if (valid)
-		return CTL_OK;
-	if (ferror(in))
+	if (best != VALID && ferror(in))
 		return ctl_usage("%s: %s", source, strerror(errno));
-	return ctl_usage("%s: %s; run raftctl token on a member to print it", source,
-			 seen ? "the token is incomplete or mistyped" : "no token found");
+	return finding_explain(source, best);
+}
+
+/* Copy the pending input of a file, a socket or a pipe, without consuming it. */
+static size_t stdin_peek(char text[TEXT_MAX])
+{
+	ssize_t len = pread(STDIN_FILENO, text, TEXT_MAX, lseek(STDIN_FILENO, 0, SEEK_CUR));
+	int copy[2];
+
+	if (len < 0)
+		len = recv(STDIN_FILENO, text, TEXT_MAX, MSG_PEEK | MSG_DONTWAIT);
+	if (len < 0 && !pipe2(copy, O_CLOEXEC)) {
+		if (tee(STDIN_FILENO, copy[1], TEXT_MAX, SPLICE_F_NONBLOCK) > 0)
+			len = read(copy[0], text, TEXT_MAX);
+		close(copy[0]);
+		close(copy[1]);
+	}
+	return len < 0 ? 0 : len;
+}
+
+static bool stdin_is_complete(void)
+{
+	struct pollfd p = { .fd = STDIN_FILENO, .events = POLLRDHUP };
+
+	return lseek(STDIN_FILENO, 0, SEEK_CUR) >= 0 || poll(&p, 1, PIPE_POLL_MS);
+}
+
+/*
+ * Look for an optional token on stdin.  Without one, @token has no keys.  stdin may instead be the
+ * rest of a script, or a pipe that nobody closes, so nothing is consumed and the wait is limited.
+ */
+int setup_token_peek(struct setup_token *token)
+{
+	uint64_t end = raft_clock_ns() + PIPE_WAIT_MS * RAFT_NS_PER_MS;
+	bool complete = isatty(STDIN_FILENO);
+	enum finding found = NOTHING;
+	char text[TEXT_MAX + 1];
+
+	while (!complete && found != VALID && raft_clock_ns() < end) {
+		complete = stdin_is_complete();
+		found = bytes_search(text, stdin_peek(text), token);
+	}
+	return found <= PREFIX_ONLY ? CTL_OK : finding_explain("stdin", found);
 }
 
 static struct termios saved_terminal;
