@@ -41,6 +41,7 @@ int raft_logfile_dir_sync(const char *path);
 
 /* identity.c */
 bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
+bool ctl_identity_is_empty(const char *path, uint64_t group, uint32_t node);
 bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
 			   uint64_t incarnation);
 

@@ -7,6 +7,7 @@
 #include "disk.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 /**
@@ -52,4 +53,19 @@ bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint3
 	int err = offline_log_scan(log->fd, &scan, NULL);
 
 	return (!err || err == -ECANCELED) && !scan.forgot && scan.state.incarnation < incarnation;
+}
+
+/* Is the log at @path missing, unformatted, or an intact log of this node without any entry? */
+bool ctl_identity_is_empty(const char *path, uint64_t group, uint32_t node)
+{
+	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
+	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool blank;
+
+	if (fd < 0)
+		return errno == ENOENT;
+	err = offline_log_scan(fd, &scan, NULL);
+	raft_logfile_is_blank(fd, UINT64_MAX, &blank);
+	close(fd);
+	return blank || (!err && !scan.blank && !scan.tail.index);
 }

@@ -61,7 +61,7 @@ static int own_conf_read(struct join *j, const char *own)
 	if (conf_read(j))
 		return CTL_USAGE;
 	if (wanted && wanted != j->conf.group_id)
-		return ctl_usage("%s belongs to another group: move it away", own);
+		return ctl_usage("%s belongs to another group: give FILE another name", own);
 	return CTL_OK;
 }
 
@@ -93,16 +93,36 @@ static bool lacks_key_file(const struct raft_conf *conf)
 	       is_missing(path);
 }
 
-/* A token never overrides existing files. */
-static int token_check(const struct join *j)
+/* Either the token or the key file is from before a key rotation.  Only the group knows which. */
+static int key_conflict_explain(struct join *j)
 {
+	const char *name = j->conf.name, *file = *j->conf.keys ? j->conf.keys : j->path;
+
+	if (!join_probe(j))
+		ctl_warn("%s: %s does not have the token's key, and no leader accepts the token, so the token seems outdated.  Keep the file, and get the current token with raftctl token %s on the leader",
+			 name, file, name);
+	else if (!*j->conf.keys)
+		ctl_warn("%s: the group uses the token's key, but %s has no Keys line: add one",
+			 name, file);
+	else
+		ctl_warn("%s: the group uses the token's key, so %s is outdated: %smove it away, and repeat the command",
+			 name, file, ctl_group_runs(name) ? "stop this node, " : "");
+	return CTL_USAGE;
+}
+
+/* A token never overrides existing files. */
+static int token_check(struct join *j)
+{
+	const char *name = j->conf.name;
 	struct raft_keyring ring;
 	uint32_t i;
 	int code;
 
 	if (j->text && j->conf.group_id != j->token.group_id) {
-		ctl_warn("%s: the token is for another group than %s.  To leave the old group, run raftctl down %s, and move its configuration, key, log and snapshots away",
-			 j->conf.name, j->path, j->conf.name);
+		ctl_warn("%s: the token is for another group than %s.  Which group has the data that you need?  Compare raftctl status on both sides",
+			 name, j->path);
+		ctl_warn("%s: if it is this machine's group, keep these files, and use a token of this group.  If it is the token's, as after a restore, stop this node and " SETUP_MOVE_AWAY,
+			 name, name, name);
 		return CTL_USAGE;
 	}
 	if (lacks_key_file(&j->conf))
@@ -111,8 +131,9 @@ static int token_check(const struct join *j)
 	for (i = 0; i < ring.n && ring.id[i] != j->token.ring.id[0]; i++)
 		;
 	if (!code && i == ring.n)
-		code = ctl_usage("%s: %s does not have the token's key: move it away", j->conf.name,
-				 *j->conf.keys ? j->conf.keys : j->path);
+		code = key_conflict_explain(j);
+	/* The node will use the file, which has more keys during a rotation. */
+	j->token.ring = ring;
 	raft_keyring_wipe(&ring);
 	return code;
 }
@@ -120,9 +141,13 @@ static int token_check(const struct join *j)
 static int credentials_read(struct join *j)
 {
 	bool lacks_keys = lacks_key_file(&j->conf);
+	bool required = !j->text || j->args.token_file || (j->managed && lacks_keys);
+	int code = required ? setup_token_read(j->args.token_file, &j->token) :
+			      setup_token_peek(&j->token);
 
-	if (!j->text || j->args.token_file || (j->managed && lacks_keys))
-		return setup_token_read(j->args.token_file, &j->token) ?: token_check(j);
+	j->has_token = j->token.ring.n;
+	if (code || j->has_token)
+		return code;
 	if (!lacks_keys || j->args.replace || j->args.role == RAFT_JOIN_WITNESS)
 		return setup_token_from_conf(&j->conf, &j->token);
 	/* A node that is already running needs no key file. */
@@ -133,7 +158,6 @@ static int credentials_read(struct join *j)
 
 static int addresses_read(struct join *j)
 {
-	struct raft_ioc_member given;
 	int code = setup_host_resolve(j->args.host, j->token.port, &j->host);
 
 	if (code)
@@ -143,12 +167,7 @@ static int addresses_read(struct join *j)
 		return ctl_usage("%s:%u: " CTL_NO_INTERFACE, j->path, j->conf.listen_line);
 	if (!j->args.address)
 		return CTL_OK;
-	code = setup_address_parse(j->args.address, j->listen.port, &given);
-	if (!code && describes_node(&j->conf) && memcmp(&given, &j->listen, sizeof(given)))
-		return ctl_usage("%s:%u: Listen differs from --address: change one of them",
-				 j->path, j->conf.listen_line);
-	j->listen = given;
-	return code;
+	return setup_address_parse(j->args.address, j->listen.port, &j->listen);
 }
 
 static int option_parse(struct join_args *args, int c)
@@ -231,6 +250,8 @@ static int ctl_join(int argc, char **argv)
 
 	code = args_parse(&j.args, argc, argv) ?: conf_find(&j, argv[optind]) ?:
 	       credentials_read(&j) ?: addresses_read(&j);
+	if (!code && j.has_token)
+		code = token_check(&j);
 	if (!code) {
 		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
 		j.started_ns = raft_clock_ns();
@@ -257,6 +278,6 @@ const struct ctl_command ctl_join_command = {
 		"-n, --node N        default: an unused node id\n"
 		"-l, --log PATH      default: /var/lib/raft/NAME.log\n"
 		"--log-size SIZE     default: as on the leader\n"
-		"-t, --timeout T     default: 30s to reach the leader, then no timeout\n"
+		"-t, --timeout T     default: 30s to reach the leader, then until it stalls\n"
 		"--module FILE       raft.ko, if modprobe does not find it\n",
 };

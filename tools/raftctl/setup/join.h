@@ -9,6 +9,15 @@
 
 #include "setup.h"
 
+/* How long to look for a leader without --timeout. */
+#define JOIN_CONTACT_MS	30000
+
+/* Longer than the leader waits for a silent new voter, which is 50 election timeouts. */
+static inline uint32_t join_stall_ms(uint32_t election_timeout_ms)
+{
+	return max_t(uint32_t, 60 * election_timeout_ms, JOIN_CONTACT_MS);
+}
+
 /* The command line.  Options that were not given are 0. */
 struct join_args {
 	const char *host;
@@ -29,6 +38,7 @@ struct join_group {
 	uint32_t highest_id;
 	uint64_t log_size;
 	struct raft_ioc_start settings;
+	struct raft_ioc_member seen_as;	/* The source of the query, if the member has told it. */
 	unsigned int n;
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 };
@@ -43,10 +53,13 @@ struct join_group {
  * @host: addresses of the member on the command line
  * @listen: where this node will listen; only the port is set if the address is to be detected
  * @via: address of the member to ask
+ * @source: the address to send from; all zeros to leave that to the route
  * @group: the last description of the group
  * @started_ns: when the command began to contact the group
  * @managed: raftctl writes the configuration and enables the unit, or did so earlier
+ * @has_token: @token is from a token
  * @id_taken: the last request failed because another machine has this node's id
+ * @stalled: the wait has failed for lack of progress, so the group may still list this node
  */
 struct join {
 	struct join_args args;
@@ -57,10 +70,13 @@ struct join {
 	struct setup_host host;
 	struct raft_ioc_member listen;
 	struct raft_ioc_member via;
+	struct raft_ioc_member source;
 	struct join_group group;
 	uint64_t started_ns;
 	bool managed;
+	bool has_token;
 	bool id_taken;
+	bool stalled;
 };
 
 /* A member's reply.  @error is 0 or a negative errno; -ETIMEDOUT if there was no reply. */
@@ -74,20 +90,54 @@ struct join_reply {
 /* join_message.c */
 void join_send_query(const struct join *j, const struct raft_ioc_member *to,
 		     struct join_reply *reply);
-int join_send_removal(const struct join *j, const struct join_reply *query);
+bool join_node_answers(const struct join *j, const struct raft_ioc_member *member);
+int join_send_removal(const struct join *j, uint32_t id, const struct join_reply *query);
 
 /* join_group.c */
 const struct raft_ioc_member *join_member(const struct join_group *g, uint32_t id);
 uint32_t join_role_of(const struct raft_ioc_member *m);
 const char *join_role_name(uint32_t role);
+const struct raft_ioc_member *join_member_at(const struct join_group *g,
+					     const struct raft_ioc_member *address);
+bool join_retry(const struct join *j, uint64_t since, const char *phase);
+bool join_probe(struct join *j);
+int join_contact(struct join *j, bool needs_leader);
 int join_discover(struct join *j);
-int join_remove_replaced(struct join *j);
+int join_replaced_check(const struct join *j);
+int join_remove(struct join *j, uint32_t id);
 
 /* join_wait.c */
+bool join_hears_leader(const char *name);
 int join_wait(struct join *j, bool may_change_id);
 
+/**
+ * struct join_node - a node that is being set up
+ * @conf: its configuration
+ * @self: its id and address
+ * @path: path of the configuration in /etc/raft
+ * @storage: its log and snapshots
+ * @new_keys: path of the key file if this run has created it, or empty
+ * @enabled: its unit is enabled
+ * @reclaimed: the group already had this member, which has lost its disk
+ */
+struct join_node {
+	struct raft_conf conf;
+	struct raft_ioc_member self;
+	char path[PATH_MAX];
+	struct setup_storage storage;
+	char new_keys[PATH_MAX];
+	bool enabled;
+	bool reclaimed;
+};
+
 /* join_node.c */
+int join_node_keys(const struct join *j, struct join_node *n);
+bool join_node_stop(const struct join_node *n);
+bool join_node_discard(const struct join_node *n);
+int join_node_report(const struct join *j, const struct join_node *n, int code);
 int join_as_new_node(struct join *j);
+
+/* join_configured.c */
 int join_as_configured_node(struct join *j);
 
 #endif /* _RAFT_JOIN_H */

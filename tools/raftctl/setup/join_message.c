@@ -86,11 +86,13 @@ static bool datagram_open(const struct raft_keyring *ring, u8 *buf, const struct
 static bool group_decode(const u8 *command, u32 len, struct join_group *g)
 {
 	struct raft_membership conf;
-	struct raft_join_info info;
+	struct raft_join_info info = { };
 
-	if (len < sizeof(info))
+	if (len < offsetof(struct raft_join_info, source))
 		return false;
-	memcpy(&info, command, sizeof(info));
+	memcpy(&info, command, min_t(size_t, len, sizeof(info)));
+	if (raft_addr_unpack(&g->seen_as, info.source))
+		g->seen_as.family = 0;
 	if (raft_membership_decode(&conf, info.members, sizeof(info.members)))
 		return false;
 	g->leader = le32_to_cpu(info.leader);
@@ -147,10 +149,24 @@ static int reply_await(int fd, const struct setup_token *token, const struct raf
 	return -ETIMEDOUT;
 }
 
+/* Firewalls are open for the node's port.  If a group has it already, any port must do. */
+static int source_bind(int fd, const struct join *j, int family)
+{
+	struct raft_ioc_member local = { .family = family };
+	struct sockaddr_storage sa;
+
+	if (j->source.family == family)
+		local = j->source;
+	local.port = j->listen.port;
+	if (!bind(fd, (struct sockaddr *)&sa, setup_sockaddr(&local, &sa)))
+		return 0;
+	local.port = 0;
+	return bind(fd, (struct sockaddr *)&sa, setup_sockaddr(&local, &sa));
+}
+
 static void exchange(const struct join *j, const struct raft_ioc_member *to, struct raft_msg *m,
 		     const struct raft_change *change, struct join_reply *reply)
 {
-	const struct raft_ioc_member local = { .family = to->family, .port = j->listen.port };
 	int ret, fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	struct raft_frag_packet packet = { };
 	struct sockaddr_storage sa;
@@ -165,9 +181,7 @@ static void exchange(const struct join *j, const struct raft_ioc_member *to, str
 	m->seq = random_u64() >> 1 | 1;
 	m->n_entries = 1;
 	request_encode(&j->token, m, change, &packet);
-	/* Firewalls are open for the node's port.  If a group has it already, any port must do. */
-	ret = bind(fd, (struct sockaddr *)&sa, setup_sockaddr(&local, &sa));
-	if ((ret && errno != EADDRINUSE) ||
+	if (source_bind(fd, j, to->family) ||
 	    sendto(fd, packet.buf, packet.len, 0, (struct sockaddr *)&sa,
 		   setup_sockaddr(to, &sa)) < 0)
 		ret = -errno;
@@ -197,11 +211,20 @@ void join_send_query(const struct join *j, const struct raft_ioc_member *to,
 			reply->group.members[i].scope_id = to->scope_id;
 }
 
-/* Ask the leader, which has answered @query, to remove the dead node.  Returns 0 or -errno. */
-int join_send_removal(const struct join *j, const struct join_reply *query)
+/* Does @member run at its address? */
+bool join_node_answers(const struct join *j, const struct raft_ioc_member *member)
+{
+	struct join_reply reply;
+
+	join_send_query(j, member, &reply);
+	return reply.group.sender == member->id;
+}
+
+/* Ask the leader, which has answered @query, to remove a silent node.  Returns 0 or -errno. */
+int join_send_removal(const struct join *j, uint32_t id, const struct join_reply *query)
 {
 	const struct raft_change change = {
-		.n = 1, .item[0] = { .op = RAFT_OP_REMOVE, .m.id = j->args.replace },
+		.n = 1, .item[0] = { .op = RAFT_OP_REMOVE, .m.id = id },
 	};
 	struct raft_msg m = { .to_inc = query->incarnation, .ack_seq = query->ticket };
 	struct join_reply reply;

@@ -17,39 +17,11 @@
 /* Each id conflict means that another machine has joined. */
 #define ATTEMPTS_MAX	(2 * RAFT_NODES_MAX)
 
-/**
- * struct node - a node that is being set up
- * @conf: its configuration
- * @path: path of the configuration in /etc/raft
- * @storage: its log and snapshots
- * @new_keys: path of the key file if this run has created it, or empty
- * @enabled: its unit is enabled
- */
-struct node {
-	struct raft_conf conf;
-	char path[PATH_MAX];
-	struct setup_storage storage;
-	char new_keys[PATH_MAX];
-	bool enabled;
-};
-
-static const struct raft_ioc_member *member_at(const struct join_group *g,
-					       const struct raft_ioc_member *address)
-{
-	const struct raft_ioc_member *m;
-
-	for (m = g->members; m < g->members + g->n; m++)
-		if (m->family == address->family && m->port == address->port &&
-		    !memcmp(m->addr, address->addr, sizeof(m->addr)))
-			return m;
-	return NULL;
-}
-
 /* A host name may lead to another network than the group uses, so route to the member's address. */
 static int address_choose(const struct join *j, struct raft_ioc_member *self)
 {
 	const struct raft_ioc_member *peer = join_member(&j->group, j->group.sender) ?: &j->via;
-	char text[RAFT_ADDR_STRLEN];
+	char text[RAFT_ADDR_STRLEN], via[RAFT_ADDR_STRLEN];
 
 	ctl_address_text(peer, text);
 	if (setup_address_is_loopback(peer) && !setup_address_is_loopback(&j->via)) {
@@ -57,12 +29,19 @@ static int address_choose(const struct join *j, struct raft_ioc_member *self)
 			 j->conf.name, j->group.sender, text);
 		return CTL_FAILED;
 	}
+	if (setup_address_is_local(peer) && !setup_address_is_local(&j->via)) {
+		ctl_warn("%s: node %u has the address %s, which is also this machine's.  On that node, run raftctl member address %s %u=%s, and set Listen to the same address",
+			 j->conf.name, peer->id, text, j->conf.name, peer->id,
+			 ctl_address_text(&j->via, via));
+		return CTL_FAILED;
+	}
 	*self = j->listen;
 	if (self->family || setup_address_towards(peer, self)) {
 		self->port = j->listen.port;
 		return CTL_OK;
 	}
-	ctl_warn("%s: no route to node %u at %s", j->conf.name, j->group.sender, text);
+	ctl_warn("%s: no route to node %u at %s from a fixed address: add one, or use --address",
+		 j->conf.name, j->group.sender, text);
 	return CTL_FAILED;
 }
 
@@ -71,6 +50,11 @@ static int id_reclaim(struct join *j, const struct raft_ioc_member *old, uint32_
 {
 	const struct join_args *args = &j->args;
 
+	if (old->id == j->group.sender) {
+		ctl_warn("%s: this machine is already node %u of that group: see raftctl status",
+			 j->conf.name, old->id);
+		return CTL_FAILED;
+	}
 	if ((args->node && args->node != old->id) || join_member(&j->group, args->replace) ||
 	    (args->role && args->role != join_role_of(old))) {
 		ctl_warn("%s: node %u, a %s, has this machine's address: use --replace %u, or another --address",
@@ -84,7 +68,7 @@ static int id_reclaim(struct join *j, const struct raft_ioc_member *old, uint32_
 
 static int id_choose(struct join *j, struct raft_ioc_member *self)
 {
-	const struct raft_ioc_member *old = member_at(&j->group, self);
+	const struct raft_ioc_member *old = join_member_at(&j->group, self);
 	const struct join_args *args = &j->args;
 
 	if (old && old->id != args->replace)
@@ -112,13 +96,16 @@ static uint64_t log_size_choose(const struct join *j)
 
 	if (j->args.log_size || j->text)
 		return j->args.log_size;
+	if (!j->group.n)
+		ctl_warn("%s: warning: node %u runs a version that does not tell its log size.  This node gets the default: if the members' logs are larger, use raftctl resize",
+			 j->conf.name, j->group.sender);
 	if (j->args.role == RAFT_JOIN_WITNESS && size > RAFT_CONF_LOG_SIZE)
 		return 0;
 	return size == RAFT_CONF_LOG_SIZE ? 0 : size;
 }
 
 /* Decide on the node's configuration, without changing anything.  The caller frees @text. */
-static int node_plan(struct join *j, struct node *n, char **text)
+static int node_plan(struct join *j, struct join_node *n, char **text)
 {
 	struct setup_conf contents = {
 		.name = j->conf.name,
@@ -129,14 +116,19 @@ static int node_plan(struct join *j, struct node *n, char **text)
 	};
 	int code = address_choose(j, &contents.self) ?: id_choose(j, &contents.self);
 
+	if (code)
+		return code;
+	n->self = contents.self;
+	n->reclaimed = n->self.id != j->args.replace && join_member(&j->group, n->self.id);
 	contents.log_size = log_size_choose(j);
 	setup_path(j->conf.name, ".conf", n->path);
-	return code ?: setup_conf_build(&contents, n->path, &n->conf, text) ?:
+	return setup_conf_build(&contents, n->path, &n->conf, text) ?:
 	       setup_storage_find(&n->conf, &n->storage) ?:
 	       setup_storage_check(n->conf.name, &n->storage);
 }
 
-static int keys_provide(const struct join *j, struct node *n)
+/* Write the key file if it is missing. */
+int join_node_keys(const struct join *j, struct join_node *n)
 {
 	char path[PATH_MAX];
 
@@ -147,8 +139,8 @@ static int keys_provide(const struct join *j, struct node *n)
 	return setup_keys_write(path, &j->token.ring);
 }
 
-/* Stop the node and delete its storage.  Returns false if the node is still running. */
-static bool node_discard(const struct node *n)
+/* Returns false if the node is still running. */
+bool join_node_stop(const struct join_node *n)
 {
 	int fd = raft_ioc_open(O_RDWR);
 
@@ -156,15 +148,21 @@ static bool node_discard(const struct node *n)
 		raft_ioc_stop(fd, n->conf.name);
 		close(fd);
 	}
-	if (ctl_group_runs(n->conf.name))
+	return !ctl_group_runs(n->conf.name);
+}
+
+/* Stop the node and delete its storage.  Returns false if the node is still running. */
+bool join_node_discard(const struct join_node *n)
+{
+	if (!join_node_stop(n))
 		return false;
 	setup_storage_remove(&n->storage);
 	return true;
 }
 
-static void node_undo(const struct join *j, const struct node *n)
+static void node_undo(const struct join *j, const struct join_node *n)
 {
-	if (!node_discard(n))
+	if (!join_node_discard(n))
 		return;
 	if (n->enabled)
 		setup_unit("disable", n->conf.name);
@@ -177,7 +175,7 @@ static void node_undo(const struct join *j, const struct node *n)
 }
 
 /* Report how the wait has ended, for a node that stays. */
-static int node_report(const struct join *j, const struct node *n, int code)
+int join_node_report(const struct join *j, const struct join_node *n, int code)
 {
 	const char *name = n->conf.name;
 	char address[RAFT_ADDR_STRLEN];
@@ -193,9 +191,14 @@ static int node_report(const struct join *j, const struct node *n, int code)
 	if (ctl_place_is_in_use(&snap.st, n->storage.path[0]))
 		ctl_place_write(name, &snap.st, n->storage.path[0]);
 	self = ctl_peer(&snap, snap.st.node_id);
+	if (!self) {
+		ctl_warn("%s: node %u has just been removed again", name, snap.st.node_id);
+		return CTL_FAILED;
+	}
+	raft_addr_format(self->family, self->addr, self->scope_id, self->port, address,
+			 sizeof(address));
 	printf("Joined group %s as node %u (%s) at %s.\n", name, snap.st.node_id,
-	       self ? ctl_kind(&snap, self) : "removed",
-	       ctl_address_text(&snap.st.listen, address));
+	       ctl_kind(&snap, self), address);
 	setup_unit_finish(name, n->enabled);
 	/* A change of leader can discard a removal that was not committed yet. */
 	if (j->args.replace == snap.st.node_id || !ctl_peer(&snap, j->args.replace))
@@ -204,18 +207,79 @@ static int node_report(const struct join *j, const struct node *n, int code)
 	return CTL_UNKNOWN;
 }
 
-static int node_add(struct join *j, struct node *n, const char *text)
+/*
+ * Carry out --replace.  The removal comes before the addition: it frees the address, and the quorum
+ * never grows while a voter is dead.  It cannot be undone, so the new node first proves that it can
+ * start, and that the leader's answers reach its address.
+ */
+static int node_make_way(struct join *j, const struct join_node *n, const struct ctl_up_options *up)
+{
+	int code;
+
+	if (!join_member(&j->group, j->args.replace))
+		return CTL_OK;
+	code = ctl_up_conf(&n->conf, up);
+	if (code)
+		return code;
+	/* With the dead node's id, it may already have received that node's entries. */
+	if (n->self.id == j->args.replace)
+		join_node_discard(n);
+	else
+		join_node_stop(n);
+	j->source = n->self;
+	code = join_remove(j, j->args.replace);
+	j->source.family = 0;
+	return code;
+}
+
+/* The quorum may depend on such a node, so its log must stay even after a failure. */
+static bool node_may_vote(const struct join *j, const struct join_node *n)
+{
+	const struct raft_ioc_member *listed = join_member(&j->group, n->self.id);
+	struct ctl_snapshot snap;
+
+	if (ctl_look(n->conf.name, &snap) || !snap.st.last)
+		return false;
+	return (listed && !(listed->flags & RAFT_MEMBER_LEARNER)) ||
+	       (snap.st.state & RAFT_STATUS_MEMBER &&
+		!(snap.st.member_flags & RAFT_MEMBER_LEARNER));
+}
+
+/* Take a stalled node out of the member list.  The leader would keep a learner for ever. */
+static int node_withdraw(struct join *j, const struct join_node *n)
+{
+	const struct raft_ioc_member *listed = join_member_at(&j->group, &n->self);
+
+	if (!j->stalled || n->reclaimed || !listed || listed->id != n->self.id)
+		return CTL_FAILED;
+	join_node_stop(n);
+	/* The leader refuses other changes until it has given up a future voter by itself. */
+	if (!j->args.timeout_ms) {
+		j->started_ns = raft_clock_ns();
+		j->args.timeout_ms = join_stall_ms(j->group.settings.election_timeout_ms);
+	}
+	if (!join_remove(j, n->self.id))
+		return CTL_FAILED;
+	ctl_warn("%s: if the group still lists node %u, run raftctl member remove %s %u on a member",
+		 n->conf.name, n->self.id, n->conf.name, n->self.id);
+	return CTL_UNKNOWN;
+}
+
+static int node_add(struct join *j, struct join_node *n, const char *text)
 {
 	const struct ctl_up_options up = { .module = j->args.up.module };
 	int code;
 
-	code = keys_provide(j, n) ?: setup_file_write(n->path, text, 0644) ?:
-	       ctl_up_conf(&n->conf, &up);
+	code = join_node_keys(j, n) ?: setup_file_write(n->path, text, 0644) ?:
+	       node_make_way(j, n, &up) ?: ctl_up_conf(&n->conf, &up);
 	if (!code) {
 		n->enabled = setup_unit("enable", n->conf.name);
-		code = join_wait(j, !j->args.node);
+		code = join_wait(j, !j->args.node && !n->reclaimed);
+		if (code == CTL_FAILED && node_may_vote(j, n))
+			code = CTL_UNKNOWN;
 		if (code != CTL_FAILED)
-			return node_report(j, n, code);
+			return join_node_report(j, n, code);
+		code = node_withdraw(j, n);
 	}
 	node_undo(j, n);
 	return code;
@@ -223,14 +287,14 @@ static int node_add(struct join *j, struct node *n, const char *text)
 
 static int attempt(struct join *j)
 {
-	struct node n = { };
+	struct join_node n = { };
 	char *text = NULL;
 	int code;
 
 	j->id_taken = false;
 	code = join_discover(j) ?: node_plan(j, &n, &text);
 	if (!code && j->args.replace)
-		code = join_remove_replaced(j);
+		code = join_replaced_check(j);
 	code = code ?: node_add(j, &n, text);
 	if (j->id_taken)
 		ctl_warn("%s: another machine has just become node %u", n.conf.name, n.conf.node);
@@ -255,63 +319,4 @@ int join_as_new_node(struct join *j)
 		code = attempt(j);
 	} while (j->id_taken && ++attempts < ATTEMPTS_MAX);
 	return code;
-}
-
-/* A running group of this name may be an old one, which this node is leaving for the new one. */
-static int node_resume(const struct join *j)
-{
-	const struct raft_conf *conf = &j->conf;
-	struct ctl_snapshot snap;
-	int code;
-
-	if (!ctl_group_runs(conf->name))
-		return ctl_up_conf(conf, &j->args.up);
-	code = ctl_look(conf->name, &snap);
-	if (code || (snap.st.group_id == conf->group_id && snap.st.node_id == conf->node))
-		return code;
-	ctl_warn("%s: runs with another Id or Node than its file has: raftctl down %s first",
-		 conf->name, conf->name);
-	return CTL_FAILED;
-}
-
-/* A node that was removed while it was unreachable still believes that it is a member. */
-static int discover_unless_removed(struct join *j)
-{
-	const char *name = j->conf.name;
-	struct ctl_snapshot snap;
-	int code = ctl_look(name, &snap) ?: join_discover(j);
-
-	if (code || !j->group.n || join_member(&j->group, j->conf.node) || snap.st.reach ||
-	    !(snap.st.state & (RAFT_STATUS_MEMBER | RAFT_STATUS_REMOVED)))
-		return code;
-	ctl_warn("%s: node %u was removed from the group.  To join again, run raftctl down %s, and move its configuration, log and snapshots away",
-		 name, j->conf.node, name);
-	return CTL_FAILED;
-}
-
-/* Join with a file that has Node and Listen: a hand-written one, or that of an earlier attempt. */
-int join_as_configured_node(struct join *j)
-{
-	bool replaces = j->args.replace && j->args.replace != j->conf.node;
-	struct node n = { .conf = j->conf };
-	const struct raft_ioc_member *self;
-	int code = keys_provide(j, &n) ?: node_resume(j);
-
-	j->via = j->host.address[0];
-	if (!code && (j->managed || replaces || j->host.n > 1 || j->args.role == RAFT_JOIN_WITNESS))
-		code = discover_unless_removed(j);
-	if (!code && replaces)
-		code = join_remove_replaced(j);
-	if (code || !j->managed)
-		return code ?: join_wait(j, false);
-	self = member_at(&j->group, &j->listen);
-	if (self && !j->args.role)
-		j->args.role = join_role_of(self);
-	n.enabled = setup_unit("enable", n.conf.name);
-	code = setup_storage_find(&n.conf, &n.storage) ?: join_wait(j, !j->args.node);
-	if (!j->id_taken)
-		return node_report(j, &n, code);
-	ctl_warn("%s: another machine has become node %u", n.conf.name, n.conf.node);
-	node_discard(&n);
-	return join_as_new_node(j);
 }

@@ -12,7 +12,7 @@
 
 /* The reason for the wait is reported after this time, which then doubles. */
 #define REPORT_MS	5000
-#define REPORT_MS_MAX	600000
+#define REPORT_MS_MAX	40000
 #define REFRESH_US	100000
 
 struct display {
@@ -91,12 +91,91 @@ static uint32_t time_left(const struct join *j)
 	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
 }
 
+/* Did the node receive data since the status @last, or does it have a good reason to wait? */
+static bool has_advanced(int fd, const struct join *j, const struct raft_ioc_join *result,
+			 struct raft_ioc_status *last)
+{
+	const struct raft_ioc_status before = *last;
+
+	/* With a hand-written file, a script may start the member after this node. */
+	if (raft_ioc_status(fd, last, NULL) || result->error == EBUSY ||
+	    (!j->managed && (!result->node || result->error)))
+		return true;
+	/* A complete snapshot is being verified. */
+	return last->last != before.last || last->coming_bytes != before.coming_bytes ||
+	       (last->coming_total && last->coming_bytes == last->coming_total);
+}
+
+/* Say why the leader's entries did not arrive. */
+static void failure_explain(int fd, const struct join *j)
+{
+	char own[RAFT_ADDR_STRLEN], seen[RAFT_ADDR_STRLEN];
+	struct raft_ioc_member source = j->group.seen_as;
+	const char *name = j->conf.name;
+	struct raft_ioc_status st;
+
+	if (raft_ioc_status(fd, &st, NULL))
+		return;
+	if (!source.family && !setup_address_towards(&j->via, &source))
+		source = st.listen;
+	source.port = st.listen.port;
+	ctl_address_text(&st.listen, own);
+	if (st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE)
+		ctl_warn("%s: this machine has no space for the group's snapshot", name);
+	else if (st.state & RAFT_STATUS_FULL)
+		ctl_warn("%s: this node's log is full: it should be as large as the leader's",
+			 name);
+	else if (st.last || st.coming)
+		ctl_warn("%s: the leader reached this node, but the transfer was too slow or stopped: check the disk, the link and its MTU",
+			 name);
+	else if (!setup_same_host(&source, &st.listen))
+		ctl_warn("%s: the leader cannot reach this node at %s, and sees this machine as %s.  Use an --address that all members can reach without NAT",
+			 name, own, ctl_address_text(&source, seen));
+	else
+		ctl_warn("%s: no entry has reached this node at %s: check the MTU, and that UDP port %u is open in both directions",
+			 name, own, st.listen.port);
+}
+
+/* Returns CTL_OK if there is a new leader to ask. */
+static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *result)
+{
+	uint32_t asked = j->group.sender;
+
+	if (j->managed && join_discover(j))
+		return CTL_TIMEOUT;
+	if (j->group.sender != asked)
+		return CTL_OK;
+	ctl_warn("%s: given up: %s", j->conf.name,
+		 result->error ? raft_ioc_join_error(result->error) : "the node makes no progress");
+	if (!result->error)
+		failure_explain(fd, j);
+	j->stalled = true;
+	return j->managed ? CTL_FAILED : CTL_TIMEOUT;
+}
+
+static int verdict_explain(int fd, const struct join *j, uint32_t outcome, int error)
+{
+	int code;
+
+	if (error == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd)) {
+		ctl_warn("%s: this node has another role: remove it before it joins as a witness",
+			 j->conf.name);
+		return CTL_FAILED;
+	}
+	code = ctl_outcome(RAFT_OP_JOIN_GROUP, outcome, error, j->conf.name);
+	if (outcome == RAFT_OUTCOME_GIVEN_UP)
+		failure_explain(fd, j);
+	return code;
+}
+
 static int membership_await(int fd, struct join *j, bool may_change_id)
 {
 	uint32_t left = time_left(j), ms = REPORT_MS;
 	bool begun = false, under_way;
+	struct raft_ioc_status st = { };
 	struct raft_ioc_join result;
-	int ret;
+	uint64_t idle_ms = 0;
+	int ret, code;
 
 	for (;;) {
 		ms = ms < left ? ms : left;
@@ -113,21 +192,53 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 			delay_explain(fd, j, &result);
 		if (!left)
 			return CTL_TIMEOUT;
+		idle_ms = has_advanced(fd, j, &result, &st) ? 0 : idle_ms + ms;
+		/* The leader would send a snapshot that does not fit again and again. */
+		if (idle_ms >= join_stall_ms(st.election_timeout_ms) ||
+		    st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE) {
+			code = stall_judge(fd, j, &result);
+			if (code)
+				return code;
+			idle_ms = 0;
+		}
 		if (ms < REPORT_MS_MAX)
 			ms *= 2;
 	}
 	j->id_taken = may_change_id && ret == -EEXIST && is_blank(fd);
 	if (j->id_taken)
 		return CTL_FAILED;
-	if (ret == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd)) {
-		ctl_warn("%s: this node has another role: remove it before it joins as a witness",
-			 j->conf.name);
-		return CTL_FAILED;
-	}
 	/* The member has failed or left, but it had already forwarded the request. */
 	if (begun && (ret == -EIO || ret == -ENOTCONN))
 		result.outcome = RAFT_OUTCOME_UNKNOWN;
-	return ctl_outcome(RAFT_OP_JOIN_GROUP, result.outcome, ret, j->conf.name);
+	return verdict_explain(fd, j, result.outcome, ret);
+}
+
+/* Does the node run, and either lead or receive the leader's messages? */
+bool join_hears_leader(const char *name)
+{
+	const struct raft_ioc_peer *leader;
+	struct ctl_snapshot snap;
+
+	if (!ctl_group_runs(name) || ctl_look(name, &snap))
+		return false;
+	leader = ctl_peer(&snap, snap.st.leader);
+	return leader && ctl_heard(&snap, leader);
+}
+
+/* The kernel judges by the node's own log, which lists the node even if it is cut off. */
+static int leader_await(const struct join *j)
+{
+	uint64_t since = raft_clock_ns();
+
+	while (!join_hears_leader(j->conf.name)) {
+		if (join_retry(j, since, "waiting for the leader"))
+			continue;
+		ctl_warn("%s: this node hears no leader: see raftctl status on %s", j->conf.name,
+			 j->args.host);
+		ctl_why(j->conf.name);
+		return CTL_TIMEOUT;
+	}
+	return CTL_OK;
 }
 
 /* Wait for membership.  With @may_change_id, an id conflict silently sets @j->id_taken. */
@@ -138,6 +249,8 @@ int join_wait(struct join *j, bool may_change_id)
 	if (code)
 		return code;
 	code = membership_await(fd, j, may_change_id);
+	if (!code && j->managed)
+		code = leader_await(j);
 	progress_finish();
 	close(fd);
 	return code;
