@@ -4,27 +4,8 @@
 # create.sh - raftctl create, token, and join with a token.
 # machine: um
 
-on() { on_machine "$1" "exec raftctl ${*:2}"; }
-create() { on 1 create g --log-size 1M "$@" >"$TMP/token"; }
-# joins I [OPTION...]: through node 1, or through $via.
-joins() { on "$1" join g "${via:-10.77.0.1}" --token-file "$TMP/token" "${@:2}"; }
-three() { create; joins 2; joins 3; }
-members_are() {
-	ctl "$1" read g >/dev/null
-	is "$(ctl "$1" member list g | cut -f1,2 | xargs)" "$2" "the members"
-}
-untouched() {
-	is "$(find "$TMP/node$1" -type f)" "" "files on machine $1"
-	refused 4 . ctl "$1" status g
-}
-crash() { local i; for i; do ctl "$i" down g --no-transfer; done; }
-boot() { local i; for i; do on "$i" up --boot g; done; }
-has_log() { ctl "$1" read g >/dev/null; is "$(raft_log g "$1" | xargs)" "$2" "the log of machine $1"; }
-# queries_only I: the machine receives only the answers to raftctl's own queries, by their receiver.
-queries_only() {
-	ns "$1" nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }
-		add rule inet t in udp dport 7000 @th,224,32 != 0xffffffff drop'
-}
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
 
 t_create_reboot() {
 	create
@@ -87,6 +68,7 @@ t_join_wiped() {
 	crash 1 2 3
 	rm "$TMP"/node?/lib/*
 	for i in 1 2 3; do on $i up g; done
+	refused 1 'only raftctl restore or raftctl create' joins 2
 	refused 5 . ctl 1 wait-leader g --timeout 20s
 }
 t "a wiped machine waits or joins, and never begins a group" t_join_wiped
@@ -196,18 +178,30 @@ killed() {
 	[ $status = 137 ] || { is $status 0 "raftctl $3"; return 1; }
 }
 t_create_killed() {
-	local n=1
-	while killed $n 1 create g --log-size 1M; do
-		crash 1 2>/dev/null || :
-		if [ -e "$TMP/node1/etc/g.conf" ]; then boot 1; else create; fi
-		ctl 1 propose one
-		crash 1
-		rm -r "$TMP/node1"
+	local n=1 reboot acknowledged written=0
+	while :; do
+		for reboot in : crash; do
+			killed $n 1 create g --log-size 1M --force || break 2
+			acknowledged=
+			if ctl 1 propose -g g early 2>/dev/null; then
+				acknowledged="early " written=$((written + 1))
+				$reboot 1
+			fi
+			create
+			grep -q raft1- "$TMP/token" || fail "no token after step $n"
+			[ ! -e "$TMP/node1/etc/g.creating" ] || fail "the draft is left after step $n"
+			crash 1
+			boot 1
+			ctl 1 propose one
+			has_log 1 "${acknowledged}one"
+			wipe 1
+			[ -n "$acknowledged" ] || break
+		done
 		n=$((n + 1))
 	done
-	[ $n -gt 10 ] || fail "only $n steps"
+	[[ $n -gt 10 && $written -gt 4 ]] || fail "only $n steps, and $written with a running group"
 }
-t "create, killed at any step, is complete or can be repeated" t_create_killed 1
+t "create, killed at any step, is finished by a repeat that keeps all commands" t_create_killed 1
 
 t_join_killed() {
 	local n=1

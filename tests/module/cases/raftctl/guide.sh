@@ -54,6 +54,33 @@ t_quick_start() {
 }
 t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
 
+# playbook: the manual's script for three machines.
+playbook() {
+	grep -q node3 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' '3 node3' >>/etc/hosts
+	# shellcheck disable=SC2317 # the example calls it
+	ssh() { on_machine "${1#node}" "${*:2} <&5" 5<&0; }
+	example Documentation/operate/membership.rst "Add a node" 2 | sed 's/create demo/& --log-size 1M/' >"$TMP/guide"
+	eval "$(<"$TMP/guide")"
+	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter" "the members"
+}
+t_guide_playbook() {
+	local i
+	playbook
+	ctl 1 propose old
+	for i in 3 1; do
+		ctl $i down demo --no-transfer
+		rm -r "$TMP/node$i"
+		playbook
+		is "$(raft_log demo $i)" old "the log of the reinstalled machine $i"
+	done
+	raft_down demo 1 2 3
+	for i in 1 2 3; do on_machine $i "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; done
+	playbook
+	ctl 2 propose new
+	is "$(raft_log demo 2)" new "the log of the new group"
+}
+t "the manual: the script repairs reinstalled machines, and a group starts from scratch" t_guide_playbook
+
 t_man_example() {
 	sed -n 's/^Keys.*/LogSize = 1M/; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
 		"$TOP/tools/raftctl/raft.conf.5" >"$TMP/demo.conf"

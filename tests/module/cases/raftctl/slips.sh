@@ -39,9 +39,15 @@ t_slip_draft() {
 	mv "$TMP/g.conf" "$etc/g.creating"
 	first_node
 	mv "$etc"/g.{conf,creating}
-	refused 1 'run raftctl backup first' first_node
+	ctl 1 propose precious
+	ctl 1 backup g "$TMP/backup"
+	ctl 1 down g
+	refused 1 'with other arguments' on_machine 1 "raftctl restore g $TMP/backup --log-size 8M"
+	refused 3 'it is DONE' on_machine 1 "raftctl create g --log-size 1M >/dev/full"
+	first_node
+	is "$(raft_log g 1)" precious "the log"
 }
-t "the cleanup of an interrupted create spares another group's snapshots" t_slip_draft 1
+t "the repeat of an interrupted create spares its log, and another group's snapshots" t_slip_draft 1
 
 t_slip_suspend() {
 	first_node
