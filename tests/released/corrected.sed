@@ -7,3 +7,6 @@
 
 # snapshot --save wrote to stderr after a success.
 s/refused 0 '3 later entries are not in this copy' //
+
+# create could not finish an attempt that was killed after its start.
+s/refused 1 'run raftctl backup first' //
