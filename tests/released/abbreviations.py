@@ -15,7 +15,7 @@ BUILD = Path(__file__).resolve().parents[2] / "build"
 
 def options(folder, program, *command):
     out = subprocess.run([folder / program, *command], capture_output=True, text=True, check=False,
-                         env={"LD_PRELOAD": BUILD / "released/options.so"}, input="")
+                         env={"LD_PRELOAD": BUILD / "standin.so", "STANDIN_OPTIONS": "table"})
     return dict(re.findall(r"^option (\S+) (\S+)$", out.stdout, re.M))
 
 

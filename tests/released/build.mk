@@ -45,6 +45,3 @@ $2/disk: tests/released/disk.c $2/released.h $(call objects,plain,tools/lib/env/
 	$(CC) -Wl,--gc-sections -o $$@ $$@.o $2/renamed/core.o $$(filter %.o,$$^)
 endef
 $(foreach v,$(RELEASED_VERSIONS),$(eval $(call released_rules,$v,$(B)/released/$v)))
-
-$(call program,released/options.so,plain,tests/released/options.c,-shared)
-$(call objects,plain,tests/released/options.c): FILE_FLAGS := -fPIC -Wno-unused-parameter

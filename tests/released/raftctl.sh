@@ -22,7 +22,7 @@ unpack() {
 	for file in raftctl.8 raftctl.bash-completion; do
 		find "$tree/tools" -name $file -exec cp tools/raftctl/$file {} \;
 	done
-	find "$tree/tests" -name '*.sh' -exec sed -i -E -f tests/released/corrected.sed {} +
+	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +
 }
 
 on_host() {

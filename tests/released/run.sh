@@ -60,7 +60,7 @@ test_module() {
 test_raftctl() {
 	local programs
 	programs=$(tests/released/cached.sh "$version" programs)
-	make -s programs build/released/options.so
+	make -s programs build/standin.so
 	tap_include "$version" tests/released/abbreviations.py "$programs"
 	tap_include "$version" tests/released/raftctl.sh "$version"
 }

@@ -101,8 +101,7 @@ for command in $commands; do
 	[ $command != help ] || continue
 	verb=
 	[ $command != member ] || verb=list
-	# --lo and --t only keep old abbreviations working.
-	takes=$(STANDIN_OPTIONS=1 ctl $command $verb | grep -vxE -- '--(help|lo|t)' | sort | xargs)
+	takes=$(STANDIN_OPTIONS=1 ctl $command $verb | grep -vx -- --help | sort | xargs)
 	is "$(ctl help $command | grep -oE -- '--[a-z][a-z-]+' | sort -u | xargs)" "$takes" "help $command has its options"
 	is "$(completed $command --)" "$(printf '%s\n' --help $takes | sort | xargs)" "completion of the options of $command"
 	missing=

@@ -89,14 +89,28 @@ static void called(const char *fmt, ...)
 	close(fd);
 }
 
-/* With $STANDIN_OPTIONS a program only tells which long options it takes. */
+/* Does @o only keep a released abbreviation of an earlier option working? */
+static bool is_abbreviation(const struct option *first, const struct option *o)
+{
+	for (; first < o; first++)
+		if (first->val == o->val && !strncmp(first->name, o->name, strlen(o->name)))
+			return true;
+	return false;
+}
+
+/* With $STANDIN_OPTIONS a program only lists its long options; with "table", all rows in full. */
 int getopt_long(int argc, char *const argv[], const char *brief,
 		const struct option *options, int *i)
 {
-	if (!getenv("STANDIN_OPTIONS"))
+	const char *how = getenv("STANDIN_OPTIONS");
+
+	if (!how)
 		return REAL(getopt_long)(argc, argv, brief, options, i);
-	for (; options->name; options++)
-		printf("--%s\n", options->name);
+	for (const struct option *o = options; o->name; o++)
+		if (!strcmp(how, "table"))
+			printf("option %s %d/%d\n", o->name, o->val, o->has_arg);
+		else if (!is_abbreviation(options, o))
+			printf("--%s\n", o->name);
 	exit(0);
 }
 
