@@ -173,12 +173,12 @@ static bool is_too_old(const char *command)
 static void newer_formats(void)
 {
 	start();
-	ok(is_too_old(STORE_MAGIC "\x03"), "a command of a newer format stops the replica");
+	ok(is_too_old(STORE_MAGIC "\x04"), "a command of a newer format stops the replica");
 	ok(is_too_old(STORE_MAGIC "\x01\xf8\x01\x01"), "so does an unknown field");
 	ok(is_too_old(STORE_MAGIC "\x01\x1a\x04\x12\x02\x78\x01"), "also inside a put");
-	ok(is_too_old(STORE_MAGIC "\x01\x58\x03"), "and a switch to a newer format");
+	ok(is_too_old(STORE_MAGIC "\x01\x58\x04"), "and a switch to a newer format");
 	ok(load_bytes(&s, (struct bytes){ "\0\0\0\3\xf8\x01\x01", 7 }) == too_old.text &&
-	   load_bytes(&s, (struct bytes){ "\0\0\0\2\x58\x03", 6 }) == too_old.text,
+	   load_bytes(&s, (struct bytes){ "\0\0\0\2\x58\x04", 6 }) == too_old.text,
 	   "a snapshot with an unknown item or a newer format is refused");
 }
 
@@ -276,6 +276,46 @@ static void restores(void)
 	ok(revision_after_restore(date, false) == 2, "an old daemon's log keeps its revisions");
 }
 
+static void start_at(int64_t revision)
+{
+	start();
+	apply((struct command){ .format = FORMAT_JUMPS });
+	mark = FORMAT_JUMPS;
+	apply((struct command){ .lowest_revision = revision });
+}
+
+static int64_t jump_from(int64_t revision, uint64_t date)
+{
+	start_at(revision);
+	apply_in(1, date, 0, (struct command){ .bumps = true, .restored = date });
+	return s.revision;
+}
+
+static void jumps(void)
+{
+	const int64_t date = 1800000000000, year = 31557600000, exact = 100000000000000;
+	const int64_t first = jump_from(5, date), large = revision_after_restore(date, true);
+
+	ok(jump_from(5, date + 60 * year) < exact, "revisions have 14 digits for 60 years");
+	ok(jump_from(5, date + 2000) > jump_from(first + 1000, date + 1000),
+	   "an older backup that is restored later gets the higher revision");
+	ok(jump_from(5, year) >= 1000000000, "a clock in 1971 still gives a jump");
+	ok(jump_from(exact / 2, date + 1000) == jump_from(exact / 2, date) + 50000 &&
+	   s.revision > exact / 2 && s.revision < exact, "a store that is ahead of the clock");
+	ok(jump_from(exact - 1, date) > exact, "never going back outranks 14 digits");
+	ok(jump_from(large, date + year) >= revision_after_restore(date + year, true),
+	   "a store with 16 digits passes the jumps of older daemons");
+	start_at(100);
+	ok(o.jumped && s.revision == 100 && s.compacted == 100, "the lowest revision compacts");
+	apply((struct command){ .lowest_revision = 99 });
+	ok(!o.jumped && s.revision == 100, "and never lowers the revision");
+	store_apply(&s, &(struct record){ ++at, date, bytes_of("hello") }, &memory, &o);
+	ok(store_is_restored_in(&s, date), "another program's record does not hide a restore");
+	apply((struct command){ .format = FORMAT_LIBRARY });
+	apply((struct command){ .lowest_revision = 200 });
+	ok(o.is_void && s.revision == 100, "after a downgrade, the lowest revision is void");
+}
+
 /* Replays the records of a golden file, and compares the store with each snapshot in it. */
 static bool matches_golden(const char *path)
 {
@@ -312,6 +352,7 @@ static void golden(void)
 {
 	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of 094d15e");
 	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
+	ok(matches_golden("tests/golden/etcd-3.hex"), "the golden log of the third format");
 }
 
 static void foreign_records(void)
@@ -603,6 +644,7 @@ int main(void)
 	parts();
 	downgrade();
 	restores();
+	jumps();
 	golden();
 	leases();
 	compaction();

@@ -46,11 +46,33 @@ def formats():
        "format 1 while a member announces only that")
     ok(new_features() == [400, 400, 412], "its rules hold for all")
     group.restart(3)
-    ok(group.stores_format(2), "each daemon takes a snapshot when all have announced format 2")
+    ok(group.stores_format(3), "each daemon takes a snapshot when all have announced format 3")
     ok(eventually(packs), "then commands are packed")
     ok(new_features() == [200] * 3 and group[2].get("large") == LARGE, "and the new rules hold")
     group.restart(3, "--format 1")
     ok(group.stores_format(1) and not packs(), "--format 1 on one member takes all of them back")
+
+
+def revision(node):
+    return int(group[node].call("kv/range", key=b64("a"))["header"]["revision"])
+
+
+def lowest_revision():
+    group.restart(3, "--format 2")
+    ok(group.stores_format(2), "--format 2 on one member holds for all")
+    watch = group[2].watch(key=b64("a"), start_revision=revision(2) + 100)
+    group.restart(1, "--lowest-revision 5000")
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(revision, 1)
+        ok(eventually(lambda: "needs format 3" in group.messages()) and revision(2) < 5000,
+           "--lowest-revision waits for format 3, and says so")
+        ok(group[1].request("/health", method="GET")[0] == 503, "that daemon is not healthy")
+        group.restart(3)
+        ok(first.result() == revision(3) == 5000, "its first response has that revision")
+    ok(watch.events(1)[0]["result"]["compact_revision"] == "5000", "older watches are canceled")
+    group[1].put("a", "")
+    group.restart(1, "--lowest-revision 5000")
+    ok(revision(1) == 5001, "the option can stay")
 
 
 def cut_off():
@@ -76,5 +98,6 @@ def too_old():
 
 with Group(sys.argv[1], 3) as group:
     formats()
+    lowest_revision()
     cut_off()
     too_old()

@@ -219,7 +219,8 @@ def restore(g):
     early = begin(g[1], "kv/range", key=b64("kept"), serializable=True)
     g.command("heal 1")
     after = revision(json.load(early.getresponse()))
-    ok(after >= before + 10**9, "after a restore, even the first read has a higher revision")
+    ok(before + 10**9 < after < 10**14,
+       "after a restore, even the first read has a higher revision")
     g.start(2)
     g.start(3)
     ok(revision(g[2].put("a", "")) == after + 1 and g[3].get("kept") == "yes",
@@ -273,7 +274,7 @@ with Group(sys.argv[1], 3) as group:
         group.start(number)
     ok(int(group[1].call("maintenance/status")["dbSize"]) > 0,
        "the size of an empty store is not 0")
-    assert group.stores_format(2)
+    assert group.stores_format(3)
     for case in (locks, watches, fragments, progress, time_to_live, large_reads, alarms, restore,
                  retention, quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:

@@ -145,7 +145,8 @@ static void pause_daemon(pid_t daemon)
 
 static void jump(bool new_history)
 {
-	group->group->history += new_history;
+	if (new_history)
+		group->group->history = date_ms() | RAFT_HISTORY_RESTORED;
 	group->group->term += RAFTKO_RESTORE_TERMS;
 	inject("lead");
 }

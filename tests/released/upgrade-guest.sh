@@ -342,7 +342,8 @@ t "an old node is named in a group with a key, and works on in a group without" 
 #
 # Keys and values are base64, as any word of four letters and digits is.
 
-daemons=()
+daemons=() released_format=2
+[ "$RELEASED" != 094d15e ] || released_format=1
 
 daemon_up() {
 	: >"$TMP/daemon.$1"
@@ -427,13 +428,11 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
-	if [ "$RELEASED" = 094d15e ]; then
-		stores_format 1 2
-		daemon_down 1
-		refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
-		daemon_up 1 --format 1
-		stores_format 1 1
-	fi
+	stores_format 1 3
+	daemon_down 1
+	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+	daemon_up 1 --format $released_format
+	stores_format 1 $released_format
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1
@@ -500,9 +499,9 @@ t_etcd_mixed() {
 	daemon_of 3 released
 	daemon_of 1 today
 	sleep 5
-	[ "$RELEASED" != 094d15e ] || ! grep "stores format" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
+	! grep "stores format [$((released_format + 1))-9]" "$TMP"/daemon.* || fail "the format changes beside an old daemon"
 	daemon_of 3 today
-	[ "$RELEASED" != 094d15e ] || for i in 1 2 3; do stores_format $i 2; done
+	for i in 1 2 3; do stores_format $i 3; done
 	restore 2 1
 	same_stores
 }

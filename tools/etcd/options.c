@@ -47,10 +47,12 @@ static const char usage[] =
 	"      --auto-compaction-mode periodic|revision\n"
 	"      --auto-compaction-retention TIME|REVISIONS  default 10m; 0 keeps all history\n"
 	"      --watch-progress-notify-interval TIME       default 10m\n"
-	"      --format NUMBER       the highest storage format; 1 allows a downgrade\n";
+	"      --lowest-revision N   jump to this revision, and compact, if the store is below it\n"
+	"      --format NUMBER       the highest storage format; 1 or 2 allows a downgrade\n";
 
 enum {
 	OPT_FORMAT = 256,
+	OPT_LOWEST,
 	OPT_WAIT,
 	OPT_METRICS,
 	OPT_CLIENT_AUTH,
@@ -74,6 +76,7 @@ static const struct option long_options[] = {
 	VALUED("password-file", 'p'),
 	VALUED("user", 'u'),
 	VALUED("format", OPT_FORMAT),
+	VALUED("lowest-revision", OPT_LOWEST),
 	VALUED("cert-file", OPT_TLS_FILE + TLS_CERT),
 	VALUED("key-file", OPT_TLS_FILE + TLS_KEY),
 	VALUED("trusted-ca-file", OPT_TLS_FILE + TLS_CA),
@@ -191,6 +194,9 @@ static void option_apply(int id)
 		break;
 	case OPT_WAIT:
 		options.wait = true;
+		break;
+	case OPT_LOWEST:
+		etcd.lowest_revision = number_parse("--lowest-revision", optarg, 1, LIMIT_REVISION);
 		break;
 	case OPT_FORMAT:
 		etcd.format_max = number_parse("--format", optarg, FORMAT_FIRST, FORMAT_MAX);
@@ -322,6 +328,8 @@ void options_parse(int argc, char **argv)
 		errx(2, "%s: no argument is expected here", argv[optind]);
 	if (options.wait && !etcd.group)
 		errx(2, "--wait needs --group");
+	if (etcd.lowest_revision && etcd.format_max < FORMAT_JUMPS)
+		errx(2, "--lowest-revision needs format 3: omit --format");
 	retention_apply();
 	listeners_apply();
 	advertise(advertised.n ? &advertised : &client_urls);

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * chores.c - periodic proposals: compaction, the daemon's description, and changes of format.
+ * chores.c - periodic proposals: compaction, the daemon's description, formats and jumps.
  *
  * A proposal may be applied twice, late or never, so each chore checks the store again.
  */
+#include <err.h>
 #include <string.h>
 
 #include "api.h"
 
 #define SAMPLES		10		/* of the revision in a retention period */
 #define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
+#define UPGRADE_MS	2000		/* a change of format usually takes less */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
-static struct call *compaction, *introduction, *reformat;	/* in flight, or NULL */
+static struct call *compaction, *introduction, *reformat, *jump;	/* in flight, or NULL */
 static int64_t next_round;
 
 static void chore_done(struct call *c, const struct outcome *o)
@@ -24,6 +26,8 @@ static void chore_done(struct call *c, const struct outcome *o)
 		introduction = NULL;
 	if (c == reformat)
 		reformat = NULL;
+	if (c == jump)
+		jump = NULL;
 	/* The steps of an upgrade follow each other without a pause. */
 	if (!o->failure && c->command.format)
 		next_round = 0;
@@ -130,6 +134,27 @@ static void format_change(void)
 	call_write(reformat);
 }
 
+static void reach_lowest_revision(void)
+{
+	static int64_t warn_at;
+
+	if (jump || etcd.store.revision >= etcd.lowest_revision)
+		return;
+	if (store_format(&etcd.store) >= FORMAT_JUMPS && format_is_upgraded()) {
+		jump = call_new(chore_done);
+		/* The format may have changed before it could be proposed again. */
+		jump->wanted = false;
+		jump->command.lowest_revision = etcd.lowest_revision;
+		call_write(jump);
+		return;
+	}
+	warn_at = warn_at ?: now_ms + UPGRADE_MS;
+	if (now_ms < warn_at)
+		return;
+	warn_at = INT64_MAX;
+	warnx("requests wait, because --lowest-revision needs format 3: run this version of raft-etcd on all members, without --format");
+}
+
 void chores_turn(void)
 {
 	if (now_ms < next_round)
@@ -143,5 +168,6 @@ void chores_turn(void)
 	auto_compact();
 	advance_clock();
 	format_change();
+	reach_lowest_revision();
 	chores_introduce();
 }

@@ -50,6 +50,7 @@ static void barrier_done(struct call *c, const struct outcome *o)
 
 static void probe_run(struct client *c, const struct probe *p)
 {
+	static const struct failure behind = { "the revision has not been raised yet" };
 	static const struct route route;
 	struct call *call;
 
@@ -59,6 +60,10 @@ static void probe_run(struct client *c, const struct probe *p)
 	}
 	if (c->over_limit || !etcd.log.leader) {
 		p->respond(c, p, c->over_limit ? &too_many_connections : &no_leader);
+		return;
+	}
+	if (revision_is_behind()) {
+		p->respond(c, p, &behind);
 		return;
 	}
 	call = call_new(barrier_done);

@@ -284,6 +284,7 @@ struct part {
  * @idle: so much of @time has passed since the last record that the proposer had applied
  * @date: of a grant or renewal, in ms since 1970.  Only TimeToLive uses it
  * @bumps: raise the revision if this is the first command after a restore
+ * @restored: with @bumps, the date of that restore in ms since 1970; 0 for the bump of format 2
  *
  * At most one of the other fields is set.
  */
@@ -291,6 +292,7 @@ struct command {
 	uint64_t term;
 	int64_t time, idle, date;
 	bool bumps;
+	uint64_t restored;
 	struct op *op;
 	struct compaction *compaction;
 	struct lease_request *grant, *revoke;
@@ -300,6 +302,7 @@ struct command {
 	uint64_t format;
 	struct part *part;
 	struct alarm *alarm;
+	int64_t lowest_revision;
 };
 
 /* A snapshot is a sequence of these.  The last one has @end. */

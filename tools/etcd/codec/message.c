@@ -436,6 +436,8 @@ FIELDS(command) = {
 	{ FIELD(command, 13, MESSAGE, part), .message = &part_message },
 	{ FIELD(command, 14, MESSAGE, alarm), .message = &alarm_message },
 	{ FIELD(command, 15, BOOL, bumps) },
+	{ FIELD(command, 16, UINT, restored) },
+	{ FIELD(command, 17, INT, lowest_revision) },
 };
 
 TABLE(command, command);

@@ -165,9 +165,14 @@ void call_refuse(struct call *c, const struct failure *f)
 }
 
 /* After a restore, no client may see the backup's revision. */
+bool revision_is_behind(void)
+{
+	return etcd.store.revision < etcd.lowest_revision || format_needs_bump();
+}
+
 void call_dispatch(struct call *c)
 {
-	if (format_needs_bump() || !TAILQ_EMPTY(&held)) {
+	if (revision_is_behind() || !TAILQ_EMPTY(&held)) {
 		c->done = call_acknowledge;
 		call_move(c, &held);
 	} else {
@@ -320,6 +325,13 @@ static void parts_propose(struct call *c, struct bytes whole)
 	buffer_free(&b);
 }
 
+static uint8_t call_format(const struct call *c)
+{
+	if (c->command.lowest_revision)
+		return FORMAT_JUMPS;
+	return c->unsupported ? FORMAT_LIBRARY : FORMAT_FIRST;
+}
+
 static void call_propose(struct call *c)
 {
 	static struct buffer b;
@@ -328,10 +340,11 @@ static void call_propose(struct call *c)
 	c->command.time = ahead + now_ms;
 	c->command.idle = c->command.time - etcd.store.clock;
 	c->command.bumps = format_needs_bump();
+	c->command.restored = c->command.bumps ? format_restore_date() : 0;
 	if (c->command.grant || c->command.renew.n)
 		c->command.date = date_ms();
 	b.end = 0;
-	command_encode(&b, &c->command, c->unsupported ? FORMAT_LIBRARY : FORMAT_FIRST);
+	command_encode(&b, &c->command, call_format(c));
 	if (b.end > COMMAND_MAX) {
 		call_fail(c, &too_large);
 		return;
@@ -369,7 +382,7 @@ void bump_turn(void)
 		bump = call_new(bump_done);
 		call_write(bump);
 	}
-	while ((c = TAILQ_FIRST(&held)) && !format_needs_bump()) {
+	while ((c = TAILQ_FIRST(&held)) && !revision_is_behind()) {
 		call_move(c, NULL);
 		c->stream->route->serve(c);
 	}

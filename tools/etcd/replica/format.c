@@ -58,6 +58,20 @@ static uint64_t current_history(void)
 }
 
 /*
+ * Whether the old group's daemons all knew @format.  The store's format alone does not tell,
+ * because it drops to FORMAT_FIRST while a member is added.
+ */
+static bool all_knew(uint64_t format)
+{
+	const struct list *all = &etcd.store.members;
+
+	for (size_t i = 0; i < all->n && store_format(&etcd.store) < format; i++)
+		if (announcement_of(((struct member *)all->at[i])->id).format < format)
+			return false;
+	return true;
+}
+
+/*
  * Whether the next command must bump the revision because of a restore.  The term can also jump
  * when a node with an empty log campaigns, but then the history stays the same.  A daemon of
  * FORMAT_FIRST would not follow the bump.
@@ -70,7 +84,9 @@ bool format_needs_bump(void)
 		uint64_t id = etcd.members[i].id;
 		struct announcement a = announcement_of(id);
 
-		if (!member_find(&etcd.store, id))
+		/* After a recovery, an old daemon returns with a new id. */
+		if (!member_find(&etcd.store, id) &&
+		    (etcd.members[i].flags & RAFTKO_WITNESS || all_knew(FORMAT_LIBRARY)))
 			continue;
 		if ((a.history && a.history == current_history()) ||
 		    (id != etcd.self.id && a.format == FORMAT_FIRST))
@@ -79,7 +95,16 @@ bool format_needs_bump(void)
 	return true;
 }
 
-/* Whether step 4 is reached, so that commands of FORMAT_LIBRARY may be proposed. */
+/* The date for the bump of FORMAT_JUMPS, or 0 if an older daemon may have to follow the bump. */
+uint64_t format_restore_date(void)
+{
+	if (etcd.format_max < FORMAT_JUMPS || !all_knew(FORMAT_JUMPS))
+		return 0;
+	/* An older module has no history. */
+	return current_history() & ~RAFT_HISTORY_RESTORED ?: etcd.log.term - RAFTKO_RESTORE_TERMS;
+}
+
+/* Whether step 4 is reached, so that commands of the store's format may be proposed. */
 bool format_is_upgraded(void)
 {
 	return store_format(&etcd.store) >= FORMAT_LIBRARY &&

@@ -18,7 +18,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	static struct arena memory;
 	const struct record record = { c->index, c->term, { c->data, c->len }, c->part };
 	int64_t revision = etcd.store.revision;
-	uint64_t format = store_format(store);
+	uint64_t format = store_format(store), term = etcd.store.term;
 
 	(void)result;
 	arena_free(&memory);
@@ -26,8 +26,11 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	store_apply(store, &record, &memory, &etcd.outcome);
 	if (etcd.outcome.failure == &too_old)
 		errx(1, "entry %ju cannot be applied: %s", (uintmax_t)c->index, too_old.text);
-	if (etcd.store.revision - revision >= RESTORE_REVISIONS) {
-		warnx("restored from a backup at revision %jd; continuing at revision %jd",
+	if (etcd.outcome.jumped) {
+		bool restored = c->term != term;
+
+		warnx("%s at revision %jd; continuing at revision %jd",
+		      restored ? "restored from a backup" : "applied --lowest-revision",
 		      (intmax_t)revision, (intmax_t)etcd.store.revision);
 		triggers_reset(revision);
 		/* A daemon of the first format that joins later must not replay this entry. */

@@ -85,6 +85,7 @@ struct daemon_counters {
  * @outcome: of the last command that was applied
  * @log: updated when the leader changes, and five times a second
  * @format_max: the highest format that this daemon may use
+ * @lowest_revision: no request is served while the revision is lower
  * @self: this daemon's description for the log
  * @members: updated five times a second
  * @quota: the smallest --memory of @members, which is that of @smallest_member
@@ -99,6 +100,7 @@ struct daemon {
 	struct outcome outcome;
 	struct raftko_status log;
 	uint64_t format_max;
+	int64_t lowest_revision;
 	struct member self;
 	struct raftko_member members[RAFTKO_MEMBERS_MAX];
 	int n_members;
@@ -120,6 +122,7 @@ void call_attach(struct call *c, struct stream *s, size_t size);
 void call_write(struct call *c);
 void call_read(struct call *c);
 void call_renew(struct call *c);
+bool revision_is_behind(void);
 void call_dispatch(struct call *c);
 void call_after_sweep(struct call *c);
 void call_move(struct call *c, struct call_list *to);
@@ -158,6 +161,7 @@ void replica_turn(void);
 
 /* format.c */
 bool format_needs_bump(void);
+uint64_t format_restore_date(void);
 bool format_is_upgraded(void);
 bool format_can_upgrade(void);
 void format_follow(void);

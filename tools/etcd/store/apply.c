@@ -7,13 +7,10 @@
  * seven seconds of the store's clock.  After that it is void on all nodes, and its proposer knows
  * that it had no effect.
  */
-#include <raftko.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "store.h"
-
-#define REVISIONS_PER_MS	1000
 
 void store_init(struct store *s)
 {
@@ -100,6 +97,8 @@ static void command_run(struct store *s, const struct command *c, uint8_t format
 		format_set(s, c->format, index);
 	else if (c->alarm && format >= FORMAT_LIBRARY)
 		o->has_alarm = alarm_apply(s, c->alarm);
+	else if (c->lowest_revision && format >= FORMAT_JUMPS)
+		o->jumped |= revision_raise(s, MIN(c->lowest_revision, LIMIT_REVISION));
 	for (size_t i = 0; i < c->renew.n; i++)
 		lease_renew(s, ((struct lease_request *)c->renew.at[i])->id, index, c->date);
 	for (size_t i = 0; i < c->expire.n; i++)
@@ -132,25 +131,6 @@ static bool is_late(const struct store *s, const struct command *c)
 	return __builtin_sub_overflow(c->time, c->idle, &seen) || seen < s->clock - STORE_LATE;
 }
 
-/* Whether a restore lies between the last record and @term.  A new group begins at any term. */
-bool store_is_restored_in(const struct store *s, uint64_t term)
-{
-	return s->term && term > s->term && term - s->term >= RAFTKO_RESTORE_TERMS;
-}
-
-/*
- * Clients may have seen revisions that the backup lacks.  Skip those, and compact so that clients
- * reload their caches.  The term is the date of the restore, so even a second restore of the same
- * backup moves forward.
- */
-static void revision_bump(struct store *s, uint64_t term)
-{
-	int64_t by_date = MIN(term, INT64_MAX / 2 / REVISIONS_PER_MS) * REVISIONS_PER_MS;
-
-	s->revision = MAX(s->revision + RESTORE_REVISIONS, by_date);
-	store_compact(s, s->revision);
-}
-
 void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o)
 {
 	struct command *c;
@@ -159,7 +139,10 @@ void store_apply(struct store *s, const struct record *r, struct arena *a, struc
 	*o = (struct outcome){};
 	c = command_decode(r->data, &format, a, o);
 	if (c && c->bumps && store_is_restored_in(s, r->term))
-		revision_bump(s, r->term);
+		o->jumped = revision_bump(s, r->term, c->restored);
+	/* The record of another program must not hide a restore from the next command. */
+	if (!c && store_format(s) >= FORMAT_JUMPS && store_is_restored_in(s, r->term))
+		return;
 	partials_expire(s, r->term == s->term ? s->clock - STORE_LATE - 1 : INT64_MAX);
 	s->term = r->term;
 	if (!c)

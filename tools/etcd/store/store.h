@@ -18,16 +18,17 @@
 #define STORE_LATE	7000		/* ms after which a command is void */
 #define LIMIT_OPS	128		/* in each part of a transaction, as in etcd */
 #define LIMIT_TTL	9000000000
-#define RESTORE_REVISIONS 1000000000	/* a restore skips at least so many */
+#define LIMIT_REVISION	(INT64_MAX / 2)	/* of a jump */
 
 /*
  * Formats of the log and of snapshots.  format.c decides which one is in force.  The second has
  * libraftko's snapshot header, packed commands, commands in parts, alarms, and etcd's rule for
- * duplicate keys.
+ * duplicate keys.  The third has a smaller jump after a restore, and jumps to a given revision.
  */
 #define FORMAT_FIRST	1
 #define FORMAT_LIBRARY	2
-#define FORMAT_MAX	FORMAT_LIBRARY
+#define FORMAT_JUMPS	3
+#define FORMAT_MAX	FORMAT_JUMPS
 
 /* Work is estimated in keys read.  So many bytes count as one key. */
 #define BYTES_PER_COST	256
@@ -168,12 +169,13 @@ struct record {
  * @failure: why it had no effect, or NULL.  After &too_old the replica must stop
  * @answer: of its operation.  Points into the store: use it before the next command
  * @has_alarm: the alarm that it names is active now, or was disarmed by it
+ * @jumped: the revision has jumped, and the history is compacted
  */
 struct outcome {
 	bool is_void;
 	const struct failure *failure;
 	struct op_answer answer;
-	bool has_alarm;
+	bool has_alarm, jumped;
 };
 
 /**
@@ -196,8 +198,12 @@ struct key_walk {
 void store_init(struct store *s);
 void store_free(struct store *s);
 void command_encode(struct buffer *b, const struct command *c, uint8_t format);
-bool store_is_restored_in(const struct store *s, uint64_t term);
 void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o);
+
+/* revision.c */
+bool store_is_restored_in(const struct store *s, uint64_t term);
+bool revision_raise(struct store *s, int64_t lowest);
+bool revision_bump(struct store *s, uint64_t term, uint64_t date);
 
 /* parts.c */
 struct partial *part_add(struct store *s, const struct part *part, int64_t time);
