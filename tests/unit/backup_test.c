@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/setup/setup.h"
+#include "../../tools/raftctl/setup/restore.h"
 #include "core/image.h"
 #include "tap.h"
 #include "text.h"
@@ -91,17 +91,32 @@ static void test_format(void)
 	ok(check_with(535, 1) == -EILSEQ, "a command that is too long");
 }
 
+static struct backup_reader *reader;
+static uint64_t old_history;
+
+static int read_body(struct restore_source *source, void *restore)
+{
+	(void)source;
+	reader->command = restore_command;
+	reader->snapshot = restore_state;
+	reader->arg = restore;
+	return backup_read_body(reader);
+}
+
 static int restore(struct backup_reader *r)
 {
+	struct restore_source from = { .info = r->info, .drops_commands = true, .read = read_body };
 	const struct raft_ioc_member self = { .id = 1, .family = AF_INET, .port = 7000 };
 	struct log_writer w;
 	int err;
 
+	reader = r;
+	from.info.history = old_history;
 	log_file.fd = memfd_create("log", 0);
 	snapshot = memfd_create("snapshot", 0);
 	if (ftruncate(log_file.fd, log_file.size))
 		return -errno;
-	err = log_writer_begin(&w, &log_file, 99, &self) ?: restore_log(r, &w, snapshot);
+	err = log_writer_begin(&w, &log_file, 99, &self) ?: restore_log(&from, &w, snapshot);
 	log_writer_free(&w);
 	return err;
 }
@@ -140,6 +155,9 @@ static void test_restore(void)
 	ok(head.of.index == 6 && head.of.term == 2 && !memcmp(content + head.image, "state", 5),
 	   "the snapshot keeps index, term and content");
 	ok(raft_image_dropped(content), "a snapshot from retention keeps its mark");
+	old_history = RAFT_HISTORY_RESTORED | 4000000000000;
+	ok(!consume(SIZE, restore) && !raft_disk_recover(&scan) && scan.state.history > old_history,
+	   "the date of the history grows even if the clock is behind");
 }
 
 int main(void)

@@ -17,9 +17,8 @@ UNIT_sim_total := tools/sim/fuzz/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
 UNIT_backup := tools/lib/backup_format.c tools/raftctl/disk/log_writer.c tools/raftctl/setup/restore_log.c \
 	kmod/core/image.c $(UNIT_logfile) $(OFFLINE_SRC)
-UNIT_force_recover := $(wildcard tools/raftctl/setup/force_recover*.c) tools/raftctl/disk/log_writer.c \
-	$(UNIT_logfile) $(OFFLINE_SRC)
-$(B)/unit/force_recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
+UNIT_recover := $(OFFLINE_SRC) $(TEXT_SRC)
+$(B)/unit/recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 
 # The kernel's WAL runs on stand-ins: each kernel header that it includes leads to kernel/kernel.h.
 WAL_SRC := $(filter-out %/fault.c,$(wildcard kmod/wal/*.c)) kmod/lib/payload.c \

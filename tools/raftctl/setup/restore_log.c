@@ -1,29 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * restore_log.c - converts a backup into the log and the snapshot of a new group.
+ * restore_log.c - converts old data into the log and the snapshot of a new group.
  *
  * Commands keep their index, term and origin.  All other entries become no-ops, so the new group
  * has none of the old members or sessions.
  */
-#include "setup.h"
+#include "restore.h"
 
 #include <errno.h>
 
+#include "offline.h"
 #include "raftko.h"
 #include "core/image.h"
 
+#define CLOCK_STEP_MS	1000
+
 struct restore {
-	struct backup_reader *backup;
+	struct restore_source *source;
 	struct log_writer *log;
 	int snapshot;
 	u64 bytes;	/* of the snapshot so far */
 	u32 crc;	/* of those bytes */
 };
-
-static void show_progress(const struct restore *r)
-{
-	progress_update(r->backup->pos, backup_size(&r->backup->info));
-}
 
 /* Fill the log with no-ops up to index @last. */
 static int append_noops(struct log_writer *log, u64 last, u64 term)
@@ -43,7 +41,7 @@ static int append_noops(struct log_writer *log, u64 last, u64 term)
  * The original serials had gaps where a proposal opened a session or was a retry, and the kernel
  * drops commands after a gap.  It always accepts serial 1 of a higher incarnation.
  */
-static int append_command(void *arg, const struct backup_command *c, const void *data)
+int restore_command(void *restore, const struct backup_command *c, const void *data)
 {
 	struct raft_disk_record rec = {
 		.type = RAFT_ENTRY_COMMAND,
@@ -55,18 +53,16 @@ static int append_command(void *arg, const struct backup_command *c, const void 
 		.len = c->len,
 		.data_crc = raft_command_crc(data, c->len),
 	};
-	struct restore *r = arg;
+	struct restore *r = restore;
 
-	show_progress(r);
 	return append_noops(r->log, c->index - 1, c->term) ?: log_writer_append(r->log, &rec, data);
 }
 
-static int append_snapshot(void *arg, const void *data, size_t len)
+int restore_state(void *restore, const void *data, size_t len)
 {
-	struct restore *r = arg;
+	struct restore *r = restore;
 	int err = snapshot_file_write(r->snapshot, r->bytes, data, len);
 
-	show_progress(r);
 	r->bytes += len;
 	r->crc = raft_snapshot_crc(r->crc, data, len);
 	return err;
@@ -74,7 +70,7 @@ static int append_snapshot(void *arg, const void *data, size_t len)
 
 static int append_image(struct restore *r)
 {
-	const struct backup_info *info = &r->backup->info;
+	const struct backup_info *info = &r->source->info;
 	struct raft_image image = {
 		.index = info->snapshot_index,
 		.term = info->snapshot_term,
@@ -87,23 +83,46 @@ static int append_image(struct restore *r)
 
 	image.conf.index = image.index;
 	len = raft_image_encode(&image, buf);
-	if (info->retain_entries || info->retain_bytes)
+	if (r->source->drops_commands)
 		raft_image_mark_dropped(buf);
-	return append_snapshot(r, buf, len);
+	return restore_state(r, buf, len);
+}
+
+static int verify_snapshot(int fd)
+{
+	struct raft_snapshot_head head;
+
+	progress_start("verifying the new snapshot", PROGRESS_BYTES);
+	return offline_snapshot_head(fd, &head) ?:
+	       offline_snapshot_read(fd, &head, NULL, NULL, progress_update);
 }
 
 static int read_with_snapshot(struct restore *r)
 {
-	const struct backup_info *info = &r->backup->info;
+	const struct backup_info *info = &r->source->info;
 	struct raft_snapshot of = { .index = info->snapshot_index, .term = info->snapshot_term };
 	int err = append_image(r);
 	u32 image_bytes = r->bytes, image_crc = r->crc;
 
 	log_writer_set_base(r->log, of.index, of.term);
-	err = err ?: backup_read_body(r->backup);
+	err = err ?: r->source->read(r->source, r);
 	of.total = r->bytes;
 	of.id = raft_snapshot_id(image_crc, r->crc);
-	return err ?: snapshot_file_finish(r->snapshot, r->log, &of, image_bytes);
+	return err ?: snapshot_file_finish(r->snapshot, r->log, &of, image_bytes) ?:
+	       verify_snapshot(r->snapshot);
+}
+
+/*
+ * Fencing tokens and raft-etcd's revisions continue from the date in this name.  So the date must
+ * pass those of the old data, even if this machine's clock is behind.
+ */
+static u64 history_name(const struct backup_info *info, u64 date_ms)
+{
+	u64 known = max_t(u64, info->history & ~RAFT_HISTORY_RESTORED, info->date_ms);
+
+	if (date_ms <= known)
+		date_ms = known + CLOCK_STEP_MS;
+	return min_t(u64, date_ms, RAFT_HISTORY_RESTORED - 1) | RAFT_HISTORY_RESTORED;
 }
 
 /*
@@ -116,24 +135,24 @@ static void set_hard_state(struct log_writer *log, const struct backup_info *inf
 	u64 date_ms = log->sb.created > RAFT_MAX_DATE ? 0 : log->sb.created / RAFT_NS_PER_MS;
 
 	log->st.term = max_t(u64, info->term, date_ms) + RAFTKO_RESTORE_TERMS;
-	log->st.history = date_ms;
+	log->st.history = history_name(info, date_ms);
 	log->st.commit = info->last;
 	log->st.incarnation = info->last;
 	log->st.flags = info->flags & BACKUP_STATE_MACHINE ? RAFT_DISK_STATEFUL : 0;
 }
 
-int restore_log(struct backup_reader *backup, struct log_writer *log, int snapshot)
+int restore_log(struct restore_source *source, struct log_writer *log, int snapshot)
 {
-	const struct backup_info *info = &backup->info;
-	struct restore r = { backup, log, snapshot };
+	const struct backup_info *info = &source->info;
+	struct restore r = { source, log, snapshot };
 	int err;
 
-	backup->command = append_command;
-	backup->snapshot = append_snapshot;
-	backup->arg = &r;
+	if (info->term >= RAFT_MAX_TERM - RAFTKO_RESTORE_TERMS)
+		return -EOVERFLOW;
 	set_hard_state(log, info);
-	progress_start("reading the backup", PROGRESS_BYTES);
-	err = info->snapshot_index ? read_with_snapshot(&r) : backup_read_body(backup);
-	backup->arg = NULL;
+	err = info->snapshot_index ? read_with_snapshot(&r) : source->read(source, &r);
+	/* The kernel counts the subject of a change among the ids that join must not assign. */
+	if (source->highest_id > log->sb.node_id)
+		log->members.subject = source->highest_id;
 	return err ?: append_noops(log, info->last, info->term) ?: log_writer_finish(log);
 }

@@ -10,7 +10,6 @@
 #include <sys/socket.h>
 
 #include "../group/group.h"
-#include "backup_format.h"
 
 extern const struct ctl_command ctl_create_command;
 extern const struct ctl_command ctl_token_command;
@@ -165,15 +164,6 @@ struct create_options {
  * how to join it.  Never overwrites another group's data.  Returns an exit code.
  */
 int create_group(const struct create_options *opt);
-
-/* restore_log.c */
-
-/*
- * Read the body of @backup into @log, which was just begun, and into the empty file @snapshot.
- * Returns 0 or a negative errno, with @backup->why set if the backup is at fault.  The log becomes
- * valid only after the backup's checksum has matched.
- */
-int restore_log(struct backup_reader *backup, struct log_writer *log, int snapshot);
 
 /* No part of checkconf creates, changes or locks a file. */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * force_recover_test.c - a new group from the log of one survivor: what comes along,
+ * recover_test.c - a new group from the log of one survivor: what comes along,
  * what is refused, and that the old log is never touched.
  *
  * The logs are raftmklog's; raftctl recover is run as it is.
@@ -15,17 +15,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../tools/raftctl/setup/force_recover.h"
 #include "../../tools/lib/text.h"
-#include "format/disk.h"
+#include "format/members.h"
+#include "offline.h"
+#include "raftko.h"
 
 #define OLD_GROUP	0xabc
 #define NEW_GROUP	0xdef
 #define MEMBERS		"1=10.0.0.1:7000,2=10.0.0.2:7000,3=10.0.0.3:7000"
 
 static unsigned int tests, failures;
-static char bin[512], dir[] = "/tmp/force_recover_test.XXXXXX";
-static char from[64], to[64];
+static char bin[512], dir[] = "/tmp/recover_test.XXXXXX";
+static char from[64], to[64], conf[64];
 
 static void ok(bool good, const char *name)
 {
@@ -59,7 +60,7 @@ static void make(const char *options)
 	}
 }
 
-/* Every record of a log in one number, without what may be another in a copy. */
+/* The commands of a log in one number. */
 struct sum {
 	int fd;
 	u64 until;
@@ -92,16 +93,11 @@ static int sum_entry(void *ctx, const struct raft_disk_record *rec,
 	if (rec->type == RAFT_ENTRY_CONFIG &&
 	    raft_membership_decode(&s->conf, data, rec->len))
 		return -EILSEQ;
-	if (rec->index > s->until)
+	if (rec->index > s->until || rec->type != RAFT_ENTRY_COMMAND)
 		return 0;
 	s->hash = mix(s->hash, &rec->index, sizeof(rec->index));
 	s->hash = mix(s->hash, &rec->term, sizeof(rec->term));
 	s->hash = mix(s->hash, &rec->origin, sizeof(rec->origin));
-	s->hash = mix(s->hash, &rec->incarnation, sizeof(rec->incarnation));
-	s->hash = mix(s->hash, &rec->serial, sizeof(rec->serial));
-	s->hash = mix(s->hash, &rec->client, sizeof(rec->client));
-	s->hash = mix(s->hash, &rec->client_serial, sizeof(rec->client_serial));
-	s->hash = mix(s->hash, &rec->type, sizeof(rec->type));
 	s->hash = mix(s->hash, data, rec->len);
 	return 0;
 }
@@ -126,69 +122,40 @@ static int sum(const char *path, u64 until, struct sum *s,
 	return err;
 }
 
-static struct raft_ioc_member self(void)
-{
-	struct raft_ioc_member m = {
-		.id = 2, .family = AF_INET, .port = 7000, .addr = { 10, 0, 0, 2 },
-	};
+#define RECOVER(options) \
+	run("setsid %s/raftctl recover %s %s >%s/new.conf 2>%s/err <&-", bin, \
+	    conf, options, dir, dir)
+#define YES	"--yes-i-lost-the-majority "
 
-	return m;
+static bool says(const char *pattern)
+{
+	return !run("grep -q -- '%s' %s/err || ! cat %s/err", pattern, dir, dir);
 }
 
-static int copy(struct force_recover *s, uint64_t size)
+static bool is_refused(const char *pattern)
 {
-	struct raft_ioc_member m = self();
-	struct raft_logfile log;
-	int err;
-
-	err = raft_logfile_open(&log, to, size);
-	if (err)
-		return err;
-	err = force_recover_copy(s, &log, NULL, NEW_GROUP, &m);
-	close(log.fd);
-	return err;
+	return RECOVER(YES) == 1 && says(pattern) && access(to, F_OK);
 }
 
-static void copy_test(const char *options, u64 last, u64 term, u64 commit,
-		      const char *name)
+static void copy_test(const char *options, u64 last, u64 term, const char *name)
 {
 	struct raft_disk_scan a, b;
-	struct force_recover s;
 	struct sum old, new;
-	int err;
 
 	make(options);
-	printf("# %s\n", name);
-	err = force_recover_open(&s, from, OLD_GROUP, 2);
-	ok(!err && s.last == last && s.term == term && s.commit == commit &&
-	   !s.torn, "what is in it");
-	if (err)
-		return;
-	ok(!copy(&s, s.log.size), "copied");
-	force_recover_close(&s);
+	ok(!RECOVER(YES "--id 0xdef"), name);
 	ok(!sum(from, last, &old, &a) && !sum(to, last, &new, &b) &&
 	   old.hash == new.hash && b.records == last + 1,
 	   "all entries are there, and one more");
 	ok(b.super.group_id == NEW_GROUP && b.super.node_id == 2 &&
 	   b.super.log_id != a.super.log_id, "of another group and log");
-	ok(new.last.type == RAFT_ENTRY_CONFIG && new.last.term == term + 1 &&
-	   b.state.term == term + 1 && !b.state.vote &&
-	   b.state.commit == commit && b.state.incarnation ==
-	   a.state.incarnation, "the last one is of a new term");
+	ok(new.last.type == RAFT_ENTRY_CONFIG && new.last.term >= term + RAFTKO_RESTORE_TERMS &&
+	   b.state.term == new.last.term && !b.state.vote &&
+	   b.state.history & RAFT_HISTORY_RESTORED, "term and history are those of a restore");
 	ok(new.conf.n == 1 && new.conf.m[0].id == 2 && !new.conf.m[0].flags &&
 	   new.conf.m[0].addr[0] == 4 && new.conf.m[0].addr[8] == 10,
 	   "this node is the only voter");
 	ok(!run("%s/raftdump --check %s >/dev/null", bin, to), "raftdump");
-}
-
-static int open_error(uint64_t group, uint32_t node)
-{
-	struct force_recover s;
-	int err = force_recover_open(&s, from, group, node);
-
-	if (!err)
-		force_recover_close(&s);
-	return err;
 }
 
 /* Change a byte of record @index, @at bytes behind its start. */
@@ -256,7 +223,6 @@ static void boot_test(void)
 {
 	struct raft_disk_state st;
 	struct raft_disk_scan scan;
-	struct force_recover s;
 	struct sum sums;
 
 	make("--size 1M --log 1x5");
@@ -266,73 +232,59 @@ static void boot_test(void)
 	   "the end of a log is damaged: the kernel starts with the rest");
 	raft_disk_boot(&scan, 0, &st);
 	state_write(&scan, &st);
-	ok(force_recover_open(&s, from, 0, 0) == -EILSEQ && s.forgot &&
-	   s.bad_index == 4, "... and it is no survivor afterwards either");
+	ok(is_refused("index 4,.*--lost-nothing"), "... and it is no survivor afterwards either");
 	ok(!run("%s/raftdump --check %s | grep -q 'not whole'", bin, from),
 	   "... raftdump tells");
 	/* raftctl up --lost-nothing. */
 	st.generation++;
 	st.reach = 0;
 	state_write(&scan, &st);
-	ok(!force_recover_open(&s, from, 0, 0) && s.last == 3,
+	ok(!RECOVER(YES) && says("last entry is 3,"),
 	   "... unless somebody vouches for it");
-	force_recover_close(&s);
+}
+
+/* The last write goes bad while raftctl waits for consent. */
+static void second_read_test(void)
+{
+	char command[1024];
+	FILE *terminal;
+
+	make("--size 1M --log 1x5");
+	crash(5);
+	snprintf(command, sizeof(command), "script -qec '%s/raftctl recover %s' /dev/null >%s/err",
+		 bin, conf, dir);
+	terminal = popen(command, "w");
+	run("timeout 60 sh -c 'until grep -q Type.the.name %s/err; do sleep 0.05; done'", dir);
+	damage(5);
+	fputs("g\n", terminal);
+	ok(pclose(terminal) && says("second time") && access(to, F_OK),
+	   "an entry that was shown is not left out");
+	ok(!RECOVER(YES) && says("was torn") && says("index 5 is the new configuration"),
+	   "a torn tail is not copied");
 }
 
 static void refuse_test(void)
 {
-	struct force_recover s;
-	struct raft_logfile log;
-
+	make("--size 1M --log 1x5 --group 1");
+	ok(is_refused("another group"), "log of another group");
 	make("--size 1M --log 1x5");
-	ok(open_error(OLD_GROUP + 1, 0) == -ESTALE, "log of another group");
-	ok(open_error(OLD_GROUP, 3) == -ESTALE, "log of another node");
-	ok(!raft_logfile_read(&log, from) &&
-	   open_error(0, 0) == -EBUSY, "log in use");
-	close(log.fd);
 	damage(3);
-	ok(force_recover_open(&s, from, 0, 0) == -EILSEQ && s.bad_index == 3 &&
-	   s.bad && s.log.fd == -1, "damaged in the middle");
-	make("--size 1M --log 1x5");
-	crash(5);
-	ok(!force_recover_open(&s, from, 0, 0) && s.last == 5, "the last write before a crash");
-	damage(5);
-	ok(copy(&s, s.log.size) == -EIO, "is not left out if it reads otherwise for the copy");
-	force_recover_close(&s);
-	ok(!force_recover_open(&s, from, 0, 0) && s.torn && s.last == 4,
-	   "a torn tail is not counted");
-	ok(!copy(&s, s.log.size) && !run("%s/raftdump --check %s >/dev/null",
-					 bin, to), "and not copied");
-	force_recover_close(&s);
-	make("--size 1M --log 1x3");
-	ok(!force_recover_open(&s, from, 0, 0) && s.last == 3 && !s.torn &&
-	   !s.config_index, "no configuration in it");
-	force_recover_close(&s);
+	ok(is_refused("damaged at index 3,"), "damaged in the middle");
 	make("--size 1M");
-	ok(open_error(0, 0) == -ENODATA, "no entry");
-	ok(!run(": >%s; truncate -s 2M %s", from, from) &&
-	   open_error(0, 0) == -EMEDIUMTYPE, "not a log");
+	ok(is_refused("not one entry"), "no entry");
+	ok(!run(": >%s; truncate -s 2M %s", from, from) && is_refused("not a raft log"),
+	   "not a log");
 	unlink(from);
-	ok(open_error(0, 0) == -ENOENT, "not there");
+	ok(is_refused("No such file"), "not there");
 	make("--size 1M --log 1,1c --members 3=10.0.0.3:1,1=10.0.0.1:1");
-	ok(force_recover_open(&s, from, 0, 0) == -EILSEQ && s.bad_index == 2,
-	   "a configuration that is illegible");
+	ok(is_refused("index 2,.*illegible"), "a configuration that is illegible");
 	ok(run("%s/raftdump --check %s >/dev/null 2>&1", bin, from) == 2,
 	   "raftdump finds it too");
-	make("--size 2M --log 1x1000,2c --block 4096 --size 8M");
-	ok(!force_recover_open(&s, from, 0, 0) && s.config_index == 1001 &&
-	   s.n_members == 3, "the last configuration in it");
-	force_recover_close(&s);
 	make("--size 2M --log 1x3900");
-	ok(!force_recover_open(&s, from, 0, 0) && !copy(&s, 1 << 20),
-	   "packed closer");
-	force_recover_close(&s);
+	ok(!RECOVER(YES "--log-size 1M"), "packed closer");
 	make("--size 4M --log 1x7000");
-	ok(!force_recover_open(&s, from, 0, 0) &&
-	   copy(&s, 1 << 20) == -ENOSPC, "too small");
-	force_recover_close(&s);
-	ok(run("%s/raftdump --check %s >/dev/null", bin, to) == 3,
-	   "too small: it is no log");
+	ok(RECOVER(YES "--log-size 1M") == 1 && says("--log-size") && access(to, F_OK),
+	   "too small");
 }
 
 /* That of a witness, beside the old log: the image is all of it. */
@@ -363,10 +315,8 @@ static void snapshot_make(void)
 	close(fd);
 }
 
-/* As an operator would. */
-static void command_test(void)
+static void conf_make(void)
 {
-	char conf[80];
 	FILE *f;
 
 	snprintf(conf, sizeof(conf), "%s/g.conf", dir);
@@ -375,11 +325,12 @@ static void command_test(void)
 		"[Peer]\nId = 1\nAddress = 10.0.0.1:7000\n"
 		"[Peer]\nId = 2\nAddress = 10.0.0.2:7000\n", OLD_GROUP, from);
 	fclose(f);
+}
+
+static void command_test(void)
+{
 	make("--size 1M --log 1x5,2c,3x4 --commit 7");
 	run("cp %s %s.before", from, from);
-#define RECOVER(options) \
-	run("setsid %s/raftctl recover %s %s >%s/new.conf 2>%s/err <&-", bin, \
-	    conf, options, dir, dir)
 	ok(RECOVER("") == 1 && !run("grep -q 'no terminal' %s/err", dir) &&
 	   !run("grep -q 'entries above index 7 ' %s/err", dir) &&
 	   access(to, F_OK), "recover: nothing without consent");
@@ -398,7 +349,8 @@ static void command_test(void)
 	ok(!run("%s/raftctl checkconf %s/new.conf >/dev/null", bin, dir) &&
 	   !run("grep -qx 'Log = %s' %s/new.conf", to, dir) &&
 	   !run("grep -qx 'Heartbeat = 50ms' %s/new.conf", dir) &&
-	   run("grep -q 10.0.0.1 %s/new.conf", dir) == 1,
+	   !run("grep -qx 'Listen = 10.0.0.2:7000' %s/new.conf", dir) &&
+	   run("grep -q Peer %s/new.conf", dir) == 1,
 	   "recover: the new configuration");
 	ok(RECOVER("--yes-i-lost-the-majority") == 1 &&
 	   !run("grep -q 'holds something already' %s/err", dir),
@@ -426,13 +378,15 @@ int main(int argc, char **argv)
 		return 1;
 	snprintf(from, sizeof(from), "%s/old", dir);
 	snprintf(to, sizeof(to), "%s/old.recovered", dir);
-	copy_test("--size 1M --log 1x3,2x2 --commit 4", 5, 2, 4, "commands");
-	copy_test("--size 1M --log 1x3,1c,2x2,2c --term 9 --vote 3", 7, 9, 0,
+	conf_make();
+	copy_test("--size 1M --log 1x3,2x2 --commit 4", 5, 2, "commands");
+	copy_test("--size 1M --log 1x3,1c,2x2,2c --term 9000000000000 --vote 3", 7, 9000000000000,
 		  "configurations, and a term above that of the last entry");
-	copy_test("--size 8M --log 1x7000,3x2000 --commit 8999", 9000, 3, 8999,
+	copy_test("--size 8M --log 1x7000,3x2000 --commit 8999", 9000, 3,
 		  "more than one write");
-	copy_test("--size 1M --log 2 --block 4096", 1, 2, 0, "large blocks");
+	copy_test("--size 1M --log 2 --block 4096", 1, 2, "large blocks");
 	refuse_test();
+	second_read_test();
 	boot_test();
 	command_test();
 	run("rm -rf %s", dir);

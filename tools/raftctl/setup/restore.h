@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * restore.h - a new group from old data: from a backup (restore), or from a stopped node (recover).
+ */
+#ifndef _RAFTCTL_RESTORE_H
+#define _RAFTCTL_RESTORE_H
+
+#include "backup_format.h"
+#include "setup.h"
+
+/**
+ * struct restore_source - a snapshot, and the commands after it
+ * @name: its path, for messages
+ * @kind: "a backup" or "a node"
+ * @info: its contents
+ * @drops_commands: the snapshot is from retention, and so has no state
+ * @read: passes the contents to restore_command() and restore_state(), with @restore as their first
+ *	argument.  Returns 0 once all has been verified, or a negative errno
+ * @highest_id: of the old nodes; set by @read if it is known
+ * @why: explains an error of @read that is the source's fault; otherwise NULL or empty
+ */
+struct restore_source {
+	const char *name, *kind;
+	struct backup_info info;
+	bool drops_commands;
+	int (*read)(struct restore_source *source, void *restore);
+	u32 highest_id;
+	const char *why;
+};
+
+/**
+ * struct survivor - the files of a stopped node
+ * @log: open for reading, and locked
+ * @scan: the result of the first pass over @log
+ * @snapshot: the snapshot that precedes the log, or -1
+ * @head: its header
+ * @replaced: the snapshot has replaced the log, and a crash came before the log was emptied
+ * @last_term: of the last entry
+ * @commit: entries up to here are known to be committed
+ */
+struct survivor {
+	struct restore_source source;
+	struct raft_logfile log;
+	struct raft_disk_scan scan;
+	int snapshot;
+	struct raft_snapshot_head head;
+	bool replaced;
+	u64 last_term, commit;
+};
+
+/* restore_log.c.  These return 0 or a negative errno. */
+int restore_command(void *restore, const struct backup_command *c, const void *data);
+int restore_state(void *restore, const void *data, size_t len);
+/*
+ * Read @source into @log, which was just begun, and its snapshot, if any, into the empty file
+ * @snapshot.  The log becomes valid last.
+ */
+int restore_log(struct restore_source *source, struct log_writer *log, int snapshot);
+
+/* restore_group.c */
+int restore_files(struct restore_source *source, const struct create_files *files,
+		  const struct raft_logfile *log);
+int restore_group(struct restore_source *source, struct create_options opt);
+
+/* survivor.c.  The files stay open and locked until the process exits. */
+int survivor_open(struct survivor *s, const struct raft_conf *conf,
+		  const struct setup_storage *files);
+
+#endif /* _RAFTCTL_RESTORE_H */

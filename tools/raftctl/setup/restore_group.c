@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * restore_group.c - creates the files of a new group from old data, and then the group.
+ */
+#include "restore.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define CLOCK_SKEW_S	60
+
+static int explain(const struct restore_source *source, const struct create_files *files,
+		   const char *path, int error)
+{
+	char log[32], snapshot[32];
+
+	if (source->why && *source->why) {
+		ctl_warn("%s: %s; nothing was restored", source->name, source->why);
+		return CTL_FAILED;
+	}
+	ctl_warn("%s: %s; nothing was restored", path,
+		 error == -EILSEQ ? "the disk did not keep the data" :
+		 error == -EEXIST ? "it exists already: move it away" : strerror(-error));
+	raft_size_format(files->conf->log_size, log, sizeof(log));
+	raft_size_format(source->info.snapshot_bytes, snapshot, sizeof(snapshot));
+	if (error == -ENOSPC || error == -EDQUOT)
+		ctl_warn("the log needs %s or more (see --log-size), and the snapshot %s", log,
+			 snapshot);
+	return CTL_FAILED;
+}
+
+/* Fill the open @log, and create the snapshot.  A failure removes the files that were created. */
+int restore_files(struct restore_source *source, const struct create_files *files,
+		  const struct raft_logfile *log)
+{
+	const char *path = files->snapshot[0];
+	struct log_writer writer;
+	int snapshot = -1, err = 0;
+
+	if (!log->blank) {
+		ctl_warn("%s: holds something already; nothing was written to it", files->log);
+		return CTL_FAILED;
+	}
+	if (source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S)
+		ctl_warn("warning: %s is newer than this machine's clock, so fencing tokens and revisions may repeat",
+			 source->name);
+	if (source->info.snapshot_index) {
+		snapshot = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		err = snapshot < 0 ? -errno : raft_logfile_dir_sync(path);
+	}
+	if (!err) {
+		path = files->log;
+		err = log_writer_begin(&writer, log, files->conf->group_id, &files->self) ?:
+		      restore_log(source, &writer, snapshot);
+		log_writer_free(&writer);
+	}
+	if (snapshot >= 0)
+		close(snapshot);
+	if (!err)
+		return CTL_OK;
+	if (snapshot >= 0)
+		unlink(files->snapshot[0]);
+	if (log->made)
+		unlink(files->log);
+	return explain(source, files, path, err);
+}
+
+static int fill_storage(const struct create_files *files, void *source)
+{
+	struct raft_logfile log;
+	int code, err = raft_logfile_open(&log, files->log, files->conf->log_size);
+
+	if (err)
+		return explain(source, files, files->log, err);
+	code = restore_files(source, files, &log);
+	close(log.fd);
+	return code;
+}
+
+/* Like create_group(), with the data of @source. */
+int restore_group(struct restore_source *source, struct create_options opt)
+{
+	const struct backup_info *info = &source->info;
+	u64 entries = info->last - info->snapshot_index;
+	u64 needed = log_writer_size(entries, info->command_bytes);
+	/* Joining nodes inherit the size, and their smaller writes need more padding. */
+	u64 ample = log_writer_size(2 * entries, 2 * info->command_bytes);
+	char origin[80];
+
+	if (opt.log_size && opt.log_size < needed)
+		return ctl_usage("--log-size is too small for %s, expected at least %juM",
+				 source->name, (uintmax_t)needed >> 20);
+	if (!opt.log_size)
+		opt.log_size = max(ample, raft_disk_round_up(info->log_size, RAFT_DISK_SLOT));
+	snprintf(origin, sizeof(origin), "%s of group 0x%016jx up to index %ju", source->kind,
+		 (uintmax_t)info->group_id, (uintmax_t)info->last);
+	opt.source = origin;
+	opt.fill = fill_storage;
+	opt.arg = source;
+	return create_group(&opt);
+}

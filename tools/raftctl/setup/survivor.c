@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * survivor.c - reads from a stopped node's files the data that a backup of the node would have.
+ *
+ * It chooses between log and snapshots as the kernel does at a start, but refuses any damage, and
+ * treats all entries as committed.  The disk does not mark the duplicates among them, so the core's
+ * own tables find those again.
+ */
+#include "restore.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/image.h"
+#include "offline.h"
+
+/* @image is the state as of the current entry.  @error is that of the new files. */
+struct replay {
+	struct survivor *from;
+	void *restore;
+	struct raft_image image;
+	int error;
+};
+
+static const char *open_text(int error)
+{
+	switch (error) {
+	case -EBUSY:
+		return "a group or another program uses it: raftctl down first";
+	case -ENXIO:
+		return "neither a regular file nor a block device";
+	case -EMEDIUMTYPE:
+		return "not a raft log";
+	case -ENODATA:
+		return "there is not one entry in it: nothing can be recovered";
+	case -EXDEV:
+		return "its snapshot is missing or of no use: take another survivor";
+	case -EOPNOTSUPP:
+		return "the log of a witness, it has no commands: take another survivor";
+	case -EPROTO:
+		return "the log was written in another format version";
+	case -ESTALE:
+		return "the log belongs to another group or node; raftdump shows which";
+	}
+	return strerror(-error);
+}
+
+static int scan_log(struct survivor *s, struct raft_disk_scan *scan, const char *label)
+{
+	int err;
+
+	progress_start(label, PROGRESS_BYTES);
+	err = offline_log_scan(s->log.fd, scan, progress_update);
+	progress_finish();
+	return err;
+}
+
+/* A bad read of the last write looks like a torn write, but the operator was shown its entries. */
+static int scan_again(struct survivor *s, struct raft_disk_scan scan, const char *label)
+{
+	return scan_log(s, &scan, label) ?: scan.tail.index != s->scan.tail.index ? -EIO : 0;
+}
+
+/* Decode the snapshot's image into @image, or only check it if that is NULL. */
+static int read_image(struct survivor *s, struct raft_image *image)
+{
+	u32 len = min_t(u32, s->head.image, RAFT_SNAPSHOT_META);
+	u8 buf[RAFT_SNAPSHOT_META];
+	int err = raft_pread(s->snapshot, RAFT_SNAPSHOT_HEAD_BYTES, buf, len);
+
+	if (err || raft_image_decode(image, &s->head.of, buf, len))
+		return err ?: -EXDEV;
+	s->source.drops_commands = raft_image_dropped(buf);
+	return 0;
+}
+
+/* --- Reading -------------------------------------------------------------- */
+
+static int note_ids(struct replay *r)
+{
+	u32 *highest = &r->from->source.highest_id;
+
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		*highest = max(*highest, max(r->image.left[i], r->image.conf.m[i].id));
+	*highest = max(*highest, r->image.conf.subject);
+	return 0;
+}
+
+/* Makes the decision of raft_image_apply(), which would need the whole core. */
+static int replay_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	const struct backup_command command = { rec->index, rec->term, rec->origin, rec->len };
+	const struct raft_entry e = {
+		.type = rec->type, .term = rec->term, .origin = rec->origin,
+		.incarnation = rec->incarnation, .serial = rec->serial,
+		.client = rec->client, .client_serial = rec->client_serial,
+	};
+	struct replay *r = ctx;
+	struct raft_tables *tables = &r->image.tables;
+	struct raft_repeated repeated;
+
+	if (rec->index <= r->from->source.info.snapshot_index)
+		return 0;
+	if (e.type == RAFT_ENTRY_CONFIG)
+		return raft_membership_decode(&r->image.conf, data, rec->len) ?: note_ids(r);
+	if (!raft_entry_is_proposal(&e) ||
+	    (e.origin && !raft_dedup_apply(tables, &r->image.conf, &e, rec->index)) ||
+	    (e.client && !raft_client_session_apply(tables, &e, rec->index, &repeated)))
+		return 0;
+	if (e.type == RAFT_ENTRY_OPEN)
+		raft_client_session_open(tables, rec->index);
+	else
+		r->error = restore_command(r->restore, &command, data);
+	return r->error;
+}
+
+static int replay_state(void *ctx, u64 offset, const void *data, size_t len)
+{
+	struct replay *r = ctx;
+
+	if (offset >= r->from->head.image)
+		r->error = restore_state(r->restore, data, len);
+	return r->error;
+}
+
+static int survivor_read(struct restore_source *source, void *restore)
+{
+	struct survivor *s = (struct survivor *)source;
+	struct replay r = { s, restore };
+	int err = 0;
+
+	if (s->snapshot >= 0) {
+		progress_start("copying the snapshot", PROGRESS_BYTES);
+		err = read_image(s, &r.image) ?: note_ids(&r) ?:
+		      offline_snapshot_read(s->snapshot, &s->head, replay_state, &r,
+					    progress_update);
+	}
+	if (!err && !s->replaced)
+		err = scan_again(s, (struct raft_disk_scan){ .entry = replay_entry, .ctx = &r },
+				 "copying the log");
+	if (err && !r.error)
+		source->why = "the log or its snapshot cannot be read a second time";
+	return err;
+}
+
+/* --- Checking ------------------------------------------------------------- */
+
+/* Returns -ECANCELED, which stands for an error that has been explained. */
+static int damaged(const struct survivor *s, u64 index, u64 pos, const char *why)
+{
+	ctl_warn("%s: damaged at index %ju, byte %ju: %s; take another survivor%s", s->source.name,
+		 (uintmax_t)index, (uintmax_t)pos, why, s->scan.state.reach >= RAFT_REACH_NEW ?
+		 "; if there is none, raftctl up --lost-nothing first" : "");
+	return -ECANCELED;
+}
+
+static int check_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	struct raft_membership members;
+	struct survivor *s = ctx;
+
+	if (rec->type == RAFT_ENTRY_CONFIG && raft_membership_decode(&members, data, rec->len))
+		return damaged(s, rec->index, rec->pos, "configuration illegible");
+	if (rec->type != RAFT_ENTRY_COMMAND)
+		return 0;
+	s->source.info.command_bytes += rec->len;
+	return rec->len ? 0 : -EOPNOTSUPP;
+}
+
+static int check_log(struct survivor *s)
+{
+	const struct raft_disk_scan *scan = &s->scan;
+	const struct raft_disk_state *st = &scan->state;
+	int err = scan_log(s, &s->scan, "checking the log");
+
+	if (err == -EILSEQ)
+		return damaged(s, scan->bad.index, scan->bad.pos,
+			       raft_disk_reason_name(scan->bad.reason));
+	if (err || !scan->tail.index)
+		return err ?: -ENODATA;
+	/* A start truncates the damage, and then only the hard state tells of it. */
+	if (st->reach >= RAFT_REACH_NEW)
+		return damaged(s, scan->tail.index + 1, scan->tail.pos,
+			       "what followed the last entry is lost, and nobody knows how much");
+	if (st->reach_term > scan->tail.term ||
+	    (st->reach_term == scan->tail.term && st->reach > scan->tail.index))
+		return damaged(s, scan->tail.index + 1, scan->tail.pos,
+			       "entries that were damaged are not here again");
+	return 0;
+}
+
+/* -ENODATA if the file has no snapshot, or none that is newer than the chosen one. */
+static int check_snapshot(const struct survivor *s, int fd, struct raft_snapshot_head *head)
+{
+	const struct raft_disk_super *log = &s->scan.super;
+	int err = offline_snapshot_head(fd, head);
+
+	if (err)
+		return err;
+	if (head->group_id != log->group_id || head->node_id != log->node_id ||
+	    head->log_id != log->log_id)
+		return -ESTALE;
+	if (head->state != RAFT_SLOT_COMPLETE || head->of.index <= s->head.of.index)
+		return -ENODATA;
+	progress_start("checking the snapshot", PROGRESS_BYTES);
+	err = offline_snapshot_read(fd, head, NULL, NULL, progress_update);
+	progress_finish();
+	return err;
+}
+
+static void drop_snapshot(struct survivor *s)
+{
+	if (s->snapshot >= 0)
+		close(s->snapshot);
+	s->snapshot = -1;
+	s->head = (struct raft_snapshot_head){ };
+}
+
+/* A bad file is only a warning, because the other file or the log may be enough. */
+static void consider_snapshot(struct survivor *s, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	struct raft_snapshot_head head = { };
+	int err = fd < 0 ? -errno : check_snapshot(s, fd, &head);
+
+	if (!err) {
+		drop_snapshot(s);
+		s->snapshot = fd;
+		s->head = head;
+		return;
+	}
+	if (fd >= 0)
+		close(fd);
+	if (err != -ENOENT && err != -ENODATA)
+		ctl_warn("%s: %s, it is not used", path,
+			 err == -EILSEQ ? "damaged" : open_text(err));
+}
+
+static int compare_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	struct survivor *s = ctx;
+
+	(void)data;
+	if (rec->index == s->head.of.index)
+		s->replaced = rec->term != s->head.of.term;
+	return 0;
+}
+
+static int choose_snapshot(struct survivor *s, const struct setup_storage *files)
+{
+	const struct raft_disk_state *st = &s->scan.state;
+	const struct raft_snapshot *of = &s->head.of;
+	int err;
+
+	consider_snapshot(s, files->path[1]);
+	consider_snapshot(s, files->path[2]);
+	if (s->snapshot < 0 || of->index < st->base.index)
+		return st->base.index ? -EXDEV : 0;
+	if (raft_snapshot_is_bare(of))
+		return -EOPNOTSUPP;
+	s->replaced = of->index != st->base.index || of->term != st->base.term;
+	err = scan_again(s, (struct raft_disk_scan){ .entry = compare_entry, .ctx = s },
+			 "comparing the log with the snapshot");
+	if (err || s->replaced || st->base.index)
+		return err ?: read_image(s, NULL);
+	/* The log still has all entries. */
+	drop_snapshot(s);
+	return 0;
+}
+
+static void describe(struct survivor *s)
+{
+	const struct raft_disk_state *st = &s->scan.state;
+	const struct raft_snapshot *of = &s->head.of;
+	struct backup_info *info = &s->source.info;
+
+	s->last_term = s->replaced ? of->term : s->scan.tail.term;
+	info->last = s->replaced ? of->index : s->scan.tail.index;
+	s->commit = max_t(u64, min_t(u64, st->commit, info->last), of->index);
+	info->flags = st->flags & RAFT_DISK_STATEFUL ? BACKUP_STATE_MACHINE : 0;
+	info->group_id = s->scan.super.group_id;
+	info->history = st->history;
+	/* An incarnation is the date of a start. */
+	info->date_ms = st->incarnation / RAFT_NS_PER_MS;
+	info->term = max(st->term, s->last_term);
+	info->snapshot_index = of->index;
+	info->snapshot_term = of->term;
+	info->snapshot_bytes = of->total - s->head.image;
+	info->log_size = s->log.size & ~(u64)(RAFT_DISK_SLOT - 1);
+}
+
+int survivor_open(struct survivor *s, const struct raft_conf *conf,
+		  const struct setup_storage *files)
+{
+	int err;
+
+	*s = (struct survivor){
+		.source = { files->path[0], "a node", .read = survivor_read },
+		.scan = { .entry = check_entry, .ctx = s,
+			  .group_id = conf->group_id, .node_id = conf->node },
+		.snapshot = -1,
+	};
+	err = raft_logfile_read(&s->log, files->path[0]) ?: check_log(s) ?:
+	      choose_snapshot(s, files);
+	if (!err)
+		describe(s);
+	else if (err != -ECANCELED)
+		ctl_warn("%s: %s", files->path[0], open_text(err));
+	return err ? CTL_FAILED : CTL_OK;
+}
