@@ -88,6 +88,8 @@ int raft_conf_load(struct raft_conf *conf, const char *file, uint32_t node,
 		   FILE *err);
 int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node, char **copy,
 			FILE *err);
+int raft_conf_load_as(struct raft_conf *conf, const char *name, const char *file, uint32_t node,
+		      char **copy, FILE *err);
 int raft_conf_name(const char *file, char name[RAFT_NAME_LEN]);
 int raft_conf_path(const char *name, char *path, size_t size);
 int raft_conf_log(const struct raft_conf *conf, uint32_t node, char *path,

@@ -84,9 +84,6 @@ int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node,
 			FILE *err)
 {
 	char name[RAFT_NAME_LEN];
-	ssize_t len;
-	char *text;
-	int ret;
 
 	*copy = NULL;
 	if (raft_conf_name(file, name)) {
@@ -95,6 +92,18 @@ int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node,
 			file, RAFT_NAME_LEN - 1);
 		return -EINVAL;
 	}
+	return raft_conf_load_as(conf, name, file, node, copy, err);
+}
+
+/* The same for a file whose name is not that of its group. */
+int raft_conf_load_as(struct raft_conf *conf, const char *name, const char *file, uint32_t node,
+		      char **copy, FILE *err)
+{
+	ssize_t len;
+	char *text;
+	int ret;
+
+	*copy = NULL;
 	text = malloc(RAFT_CONF_BYTES_MAX + 1);
 	if (!text) {
 		fprintf(err, "%s: out of memory\n", file);

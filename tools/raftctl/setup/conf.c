@@ -56,6 +56,15 @@ static void settings_print(FILE *out, const struct setup_conf *c)
 	raft_conf_write(out, &wanted, raft_conf_differ(&wanted, &defaults));
 }
 
+static void inherited_print(FILE *out, const struct raft_conf *conf)
+{
+	if (*conf->log)
+		fprintf(out, "Log = %s\n", conf->log);
+	if (*conf->snapshots)
+		fprintf(out, "Snapshots = %s\n", conf->snapshots);
+	raft_conf_write(out, conf, conf->set);
+}
+
 static bool is_overridden(const struct setup_conf *c, const char *line)
 {
 	return starts_with(line, "Node") || starts_with(line, "Listen") ||
@@ -146,7 +155,10 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 		fprintf(out, "[Group]\nId = 0x%016llx\nKeys = %s\n",
 			(unsigned long long)c->group_id, setup_path(c->name, ".key", keys));
 		node_print(out, c);
-		settings_print(out, c);
+		if (c->inherited)
+			inherited_print(out, c->inherited);
+		else
+			settings_print(out, c);
 	}
 	if (fclose(out))
 		return setup_error(path, ENOMEM);

@@ -89,6 +89,7 @@ static int conf_plan(struct creation *c, uint64_t group_id)
 {
 	const struct setup_conf contents = {
 		.name = c->opt->name,
+		.inherited = c->opt->inherited,
 		.source = c->opt->source,
 		.group_id = group_id,
 		.self = c->self,

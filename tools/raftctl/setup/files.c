@@ -25,8 +25,11 @@ int setup_error(const char *path, int error)
 /* Serialize setups until this process exits, so that none removes the files of another. */
 int setup_lock(void)
 {
-	int fd, ret = raft_logfile_dir_make(RAFT_CONF_DIR "/file");
+	int ret = raft_logfile_dir_make(RAFT_CONF_DIR "/file");
+	static int fd = -1;
 
+	if (fd >= 0)
+		return CTL_OK;
 	if (ret)
 		return setup_error(RAFT_CONF_DIR, -ret);
 	if (access(RAFT_CONF_DIR, W_OK))

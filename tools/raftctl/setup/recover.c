@@ -228,6 +228,53 @@ static int recover_beside(struct recovery *r, const char *file)
 	       write_beside(r, &conf, &to);
 }
 
+/* --- Creating a group ----------------------------------------------------- */
+
+/* The new node keeps the old settings.  It also keeps the paths, unless the source is a copy. */
+static int group_create(struct recovery *r, bool in_place)
+{
+	struct raft_conf inherited = r->conf, defaults;
+	struct create_options opt = r->opt;
+	char address[RAFT_ADDR_STRLEN];
+
+	raft_conf_init(&defaults, r->conf.name);
+	if (!in_place || !strcmp(inherited.log, defaults.log))
+		*inherited.log = '\0';
+	if (!in_place)
+		*inherited.snapshots = '\0';
+	if (r->to && path_set(inherited.log, r->to, ""))
+		return CTL_USAGE;
+	if (!opt.address && setup_address_is_local(&r->self))
+		opt.address = ctl_address_text(&r->self, address);
+	opt.name = r->conf.name;
+	opt.node = r->conf.node;
+	opt.inherited = &inherited;
+	/* In place, alone_check() has listened already. */
+	opt.force |= in_place;
+	return restore_group(&r->survivor.source, opt);
+}
+
+/* A node that still calls this one may have a quorum, or a longer log. */
+static int alone_check(const struct recovery *r, const struct retirement *t)
+{
+	if (t->resumed)
+		return CTL_OK;
+	if (stopped_check(r->conf.name))
+		return CTL_FAILED;
+	return r->opt.force || !t->in_place ? CTL_OK :
+	       setup_vacancy_check(r->conf.name, r->self.port);
+}
+
+static int recover_create(struct recovery *r, const char *file)
+{
+	struct retirement t;
+
+	return setup_lock() ?: retire_load(&t, &r->conf, file, r->node) ?: node_find(r) ?:
+	       alone_check(r, &t) ?: retire_plan(&t, &r->conf, &r->old) ?:
+	       survivor_open(&r->survivor, &r->conf, &r->old) ?: consent_get(r) ?:
+	       retire_end(&t, retire_begin(&t) ?: group_create(r, t.in_place));
+}
+
 /* --- The command line ----------------------------------------------------- */
 
 static int size_option(const char *text, uint64_t *size)
@@ -258,6 +305,10 @@ static int ctl_recover(int argc, char **argv)
 		{ "id", required_argument, NULL, OPT_ID },
 		{ "log-size", required_argument, NULL, OPT_LOG_SIZE },
 		{ "yes-i-lost-the-majority", no_argument, NULL, OPT_YES },
+		{ "create", no_argument, NULL, 'c' },
+		{ "address", required_argument, NULL, 'a' },
+		{ "module", required_argument, NULL, 'm' },
+		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
 	struct recovery r = { };
@@ -277,6 +328,14 @@ static int ctl_recover(int argc, char **argv)
 			bad = size_option(optarg, &r.opt.log_size);
 		else if (c == OPT_YES)
 			bad = consent_option(argv[optind - 1]);
+		else if (c == 'c')
+			r.create = true;
+		else if (c == 'a')
+			r.opt.address = optarg;
+		else if (c == 'm')
+			r.opt.module = optarg;
+		else if (c == 'f')
+			r.opt.force = true;
 		else
 			bad = 1;
 		if (bad)
@@ -288,7 +347,11 @@ static int ctl_recover(int argc, char **argv)
 	if (raft_conf_path(argv[optind], path, sizeof(path)))
 		return ctl_usage("recover: \"%s\" is neither a name of a group nor a path",
 				 argv[optind]);
-	return recover_beside(&r, path);
+	if (r.create && r.id)
+		return ctl_usage("recover: --create takes no --id");
+	if (!r.create && (r.opt.address || r.opt.module || r.opt.force))
+		return ctl_usage("recover: --address, --module and --force need --create");
+	return r.create ? recover_create(&r, path) : recover_beside(&r, path);
 }
 
 const struct ctl_command ctl_recover_command = {
@@ -297,9 +360,16 @@ const struct ctl_command ctl_recover_command = {
 	.args = "NAME|FILE [OPTION...]",
 	.help = "make a new group from a survivor, after the quorum is lost",
 	.options =
+		"--create            replace this node by the new group, and print its token;\n"
+		"                    otherwise write a new log, and print its configuration\n"
+		"--address ADDRESS[:PORT]\n"
+		"                    with --create; default: the node's old address\n"
+		"--module FILE       with --create: raft.ko, if modprobe does not find it\n"
+		"--force             with --create: even if an old node still calls this one\n"
 		"-n, --node N        this node, instead of Node in the file\n"
 		"-l, --log PATH      its log, instead of Log in the file\n"
-		"--to PATH           the new log, default the old path and .recovered\n"
+		"--to PATH           the new log; default: the old path, plus .recovered\n"
+		"                    without --create\n"
 		"--id ID             of the new group, default a random one\n"
 		"--log-size SIZE     of the new log, default as the old one\n"
 		"--yes-i-lost-the-majority\n"

@@ -48,6 +48,29 @@ struct survivor {
 	u64 last_term, commit;
 };
 
+/**
+ * struct retirement - the files of the node that recover --create replaces
+ * @in_place: the configuration is this machine's own.  Otherwise there is nothing to retire
+ * @resumed: an interrupted attempt has begun to move the files
+ * @conf: path of NAME.conf
+ * @marker: path of the old configuration during the recovery
+ * @draft: path of the draft of create_group()
+ * @conf_aside: path of the old configuration after the recovery
+ * @files: the paths of the log and the snapshots; empty for a device, which stays as it is
+ * @aside: their paths after the recovery
+ */
+struct retirement {
+	bool in_place, resumed;
+	char conf[PATH_MAX], marker[PATH_MAX], draft[PATH_MAX], conf_aside[PATH_MAX];
+	struct setup_storage files, aside;
+};
+
+/* retire.c */
+int retire_load(struct retirement *t, struct raft_conf *conf, const char *file, uint32_t node);
+int retire_plan(struct retirement *t, const struct raft_conf *conf, struct setup_storage *source);
+int retire_begin(const struct retirement *t);
+int retire_end(const struct retirement *t, int code);
+
 /* restore_log.c.  These return 0 or a negative errno. */
 int restore_command(void *restore, const struct backup_command *c, const void *data);
 int restore_state(void *restore, const void *data, size_t len);

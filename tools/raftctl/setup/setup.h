@@ -77,6 +77,7 @@ void setup_storage_remove(const struct setup_storage *storage);
  * struct setup_conf - the contents of a generated configuration
  * @name: name of the group
  * @base: text of a configuration whose settings are kept, or NULL
+ * @inherited: NULL, or a configuration whose settings, Log and Snapshots replace @settings
  * @source: for a comment that says where the data came from, or NULL
  * @group_id: id of the group, used without @base
  * @self: id and address of this node
@@ -87,6 +88,7 @@ void setup_storage_remove(const struct setup_storage *storage);
 struct setup_conf {
 	const char *name;
 	const char *base;
+	const struct raft_conf *inherited;
 	const char *source;
 	uint64_t group_id;
 	struct raft_ioc_member self;
@@ -133,6 +135,7 @@ struct create_files {
  * @log_size: 0 for the default
  * @retain_entries: value of RetainEntries, 0 for none
  * @retain_bytes: value of RetainBytes, 0 for none
+ * @inherited: see struct setup_conf
  * @node: node id, 0 for 1
  * @force: do not check whether another group counts this machine as a member
  * @source: one line that identifies the data of @fill.  An interrupted attempt whose log has its
@@ -149,6 +152,7 @@ struct create_options {
 	uint64_t log_size;
 	uint64_t retain_entries;
 	uint64_t retain_bytes;
+	const struct raft_conf *inherited;
 	uint32_t node;
 	bool force;
 	const char *source;
