@@ -168,7 +168,8 @@ static void cipher_suites_set(SSL_CTX *context)
 	size_t i;
 
 	for (i = 0; i < net_options.cipher_suites.n; i++) {
-		const char *given = net_options.cipher_suites.at[i], *name = OPENSSL_cipher_name(given);
+		const char *given = net_options.cipher_suites.at[i];
+		const char *name = OPENSSL_cipher_name(given);
 
 		if (!strcmp(name, "(NONE)") && strstr(given, "POLY1305"))
 			name = OPENSSL_cipher_name(arena_print(&memory, "%s_SHA256", given));
