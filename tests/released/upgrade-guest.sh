@@ -507,6 +507,74 @@ t_etcd_mixed() {
 }
 t "raft-etcd: old and new daemons have one store, and load each other's snapshots" t_etcd_mixed
 
+revision() { requests "$1" kv/range '{"key":"same"}' | grep -oP '"revision":"\K\d+'; }
+all_keys() { requests "$1" kv/range '{"key":"AA==","range_end":"AA=="}' | sed -E 's/"(member_id|raft_term)":"[0-9]+"//g'; }
+
+# lose_node_2: recovers on node 1. rejoin VERSION: machine 2 returns with that daemon.
+lose_node_2() {
+	local i
+	for i in 1 2; do daemon_down $i; ctl $i down g --no-transfer; done
+	empty_folders 2
+	ctl 1 recover g --create --yes-i-lost-the-majority >"$TMP/token"
+}
+rejoin() {
+	programs 2 today
+	with_token 2 10.77.0.1
+	programs 2 "$1"
+}
+both_agree() {
+	daemon_up 2
+	writes 2 $((++round))
+	is "$(all_keys 2)" "$(all_keys 1)" "the keys of the two daemons"
+}
+pair() {
+	installed 1 today
+	installed 2 today
+	ctl 1 create g --log-size 1M >"$TMP/token"
+	rejoin "$1"
+	daemon_up 1
+	both_agree
+}
+
+t_etcd_old_jump() {
+	local round=0 before
+	pair released
+	lose_node_2
+	daemon_up 1
+	before=$(revision 1)
+	is ${#before} 16 "digits of the revision beside a released daemon"
+	until_true compacted_beyond 1 1
+	daemon_down 1
+	daemon_up 1 --format $released_format
+	sleep 3
+	rejoin released
+	both_agree
+	# Against the manual's order, the old daemon's node gets the entry with the jump.
+	lose_node_2
+	rejoin released
+	daemon_up 1
+	both_agree
+}
+t "raft-etcd: a group with a released daemon keeps the old jump" t_etcd_old_jump 2
+
+t_etcd_new_jump() {
+	local round=0 after
+	pair today
+	stores_format 1 3
+	lose_node_2
+	daemon_up 1
+	after=$(revision 1)
+	((after > 10 ** 9 && after < 10 ** 14)) || fail "the revision is $after"
+	daemon_down 1
+	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+	daemon_up 1 --format $released_format
+	stores_format 1 $released_format
+	rejoin released
+	both_agree
+	is "$(revision 2)" $((after + 5)) "the released daemon's revision"
+}
+t "raft-etcd: a released daemon refuses the new jump, and continues after a downgrade" t_etcd_new_jump 2
+
 # A released module accepts RetainEntries beside a state machine.
 t_etcd_retain() {
 	local before

@@ -1,0 +1,120 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# recover.sh - raftctl recover --create, and the fencing tokens after a recovery or a restore.
+# machine: um
+
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+RECOVER="raftctl recover g --create --yes-i-lost-the-majority"
+recovers() { on_machine "$1" "exec $RECOVER ${*:2}"; }
+sums_at() { cksum "$TMP/node$1"/*/*; }
+
+t_recover_create() {
+	local session sums old
+	three
+	echo "Priority = 7" >>"$TMP/node2/etc/g.conf"
+	# Only the snapshot knows that the first retry is a duplicate.
+	session=$(ctl 2 session g)
+	echo state | ctl 2 snapshot g --file - --index "$(ctl 2 propose --session "$session" --serial 1 early)"
+	for old in "1 early" "2 once" "2 once"; do on 2 propose --session "$session" --serial "$old"; done
+	refused 1 'down first' recovers 2
+	crash 2
+	sums=$(sums_at 2) old=$(cksum <"$TMP/node2/lib/g.log")
+	refused 1 'stop all its nodes' recovers 2
+	wipe 1 3
+	refused 1 'no terminal' on 2 recover g --create
+	refused 2 'takes no --id' recovers 2 --id 5
+	refused 2 'need --create' on 2 recover g --force
+	refused 1 'No space' recovers 2 --log-size 1024G
+	is "$(sums_at 2)" "$sums" "the files after the failures"
+
+	recovers 2 >"$TMP/token"
+	is "$(cksum <"$TMP"/node2/lib/g.log.old-*)" "$old" "the old log"
+	is "$(raft_get g 2 priority)" 7 "a setting"
+	refused 3 session ctl 2 propose --session "$session" --serial 3 closed
+	via=10.77.0.2 joins 1
+	members_are 1 "2 voter 4 voter"
+	has_log 1 once
+	is "$(ctl 1 snapshot g --save -)" state "the snapshot"
+
+	# Without its disk, the recovered node must not begin a second history.
+	crash 1 2
+	rm "$TMP"/node2/lib/*
+	on 2 up g
+	refused 5 . ctl 2 wait-leader g --timeout 10s
+}
+t "recover --create: a group like one from create, or no change at all" t_recover_create
+
+t_recover_killed() {
+	local call=0 files
+	create --force
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
+	ctl 1 propose late
+	crash 1
+	cp -a "$TMP/node1" "$TMP/before"
+	until on_machine 1 "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$((++call)) exec $RECOVER --force" >"$TMP/token"; do
+		# Once the token is printed, the job is done, and a repetition is refused.
+		recovers 1 --force || grep -q raft1- "$TMP/token" || fail "a kill at call $call is final"
+		has_log 1 late
+		is "$(ctl 1 snapshot g --save -)" state "the snapshot after a kill at call $call"
+		cmp "$TMP"/node1/lib/g.log.old-* "$TMP/before/lib/g.log"
+		files=("$TMP"/node1/etc/*)
+		[[ ${files[*]} != *g.@(recovering|creating)* ]] || fail "left after a kill at call $call: ${files[*]}"
+		wipe 1
+		cp -a "$TMP/before" "$TMP/node1"
+	done
+	[ $call -gt 20 ] || fail "only $call calls were interrupted"
+}
+t "recover --create is killed at each step, and repeated" t_recover_killed 1
+
+t_recover_paths() {
+	cluster g 1
+	ctl 1 propose kept
+	raft_down g 1
+	on 2 recover "$RAFT_DIR/g.conf" --node 1 --create --yes-i-lost-the-majority | grep 'at 10.77.0.2:'
+	has_log 2 kept
+	test -s "$TMP/node2/lib/g.log" -a -s "$RAFT_DIR/g.1.log"
+	crash 2
+	recovers 2 --to "$TMP/100%.log"
+	crash 2
+	recovers 2
+	crash 2
+	boot 2
+	has_log 2 kept
+	test -s "$TMP/100%.log" -a ! -e "$TMP/node2/lib/g.log"
+}
+t "recover --create: from a copy on another machine, and with a log at its own path" t_recover_paths 2
+
+# next_token I: runs a service once. Its token must exceed $token, and replaces it.
+next_token() {
+	local before=$token
+	token=$(ctl "$1" lead g --stop 1s -- printenv RAFT_TOKEN)
+	[ "$token" -gt "$before" ] || fail "token $token follows $before"
+	[[ $(ctl "$1" lead g --status || :) == *"token $token"* ]] || fail "the status shows another token"
+}
+
+t_recover_tokens() {
+	local token=0
+	create
+	joins 2 --learner
+	ctl 1 backup g "$TMP/backup"
+	crash 2
+	lines lost 20 | propose g 1 -q
+	next_token 1
+	[ "$token" -le "$(raft_get g 1 last)" ] || fail "a created group's token is not an index"
+	wipe 1
+	recovers 2 >"$TMP/token"
+	next_token 2
+	ctl 2 snapshot g --empty
+	via=10.77.0.2 joins 1
+	until_true ctl 2 transfer g 3
+	next_token 1
+	wipe 2
+	for _ in once again; do
+		wipe 1
+		on 1 restore g "$TMP/backup"
+		next_token 1
+	done
+}
+t "fencing tokens grow across a recovery, a join from a snapshot, and two restores" t_recover_tokens 2
