@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0
-"""Steps for backup, restore, and the form of recover that prints a configuration."""
+"""Steps for backup, restore, and both forms of recover."""
 import re
 from pathlib import Path
 
 from plugin import INTERRUPTIONS, exemption, require, skip_unless, step
 from steps.setup import begin_beside, has_new_group, join_through
 
+RECOVER = "raftctl recover demo --create --yes-i-lost-the-majority"
 CONFIRMED_LOSS = exemption("the operator confirmed a loss")
 
 
@@ -31,6 +32,8 @@ def backup(d):
 def stop_all(d):
     for m in d.machines:
         d.stop(m)
+    # The manual promises growing terms only if restores are a minute apart.
+    d.script.sleep(60)
 
 
 def regroup(d, first, acked):
@@ -80,6 +83,16 @@ def held_by(d, m):
 
 def recover_on(d, m):
     """Return whether the stopped node on m has become a new group."""
+    d.command(m, RECOVER, lambda: has_new_group(d, m), calls=55)
+    require(m.group(), 2, f"recover has left {m} without a configuration")
+    if not has_new_group(d, m):
+        return False
+    regroup(d, m, held_by(d, m))
+    return True
+
+
+def recover_by_file_on(d, m):
+    """The same by the form that only prints a configuration."""
     line = f"raftctl recover demo --node {m.node()} --yes-i-lost-the-majority >demo.new"
     if d.command(m, line, calls=8).status:
         return False
@@ -89,11 +102,27 @@ def recover_on(d, m):
     return True
 
 
-@step(weight=4, slips=("step left out", "old token", "wrong machine"))
-def recover(d):
-    skip_unless(d.nodes() and (not d.leader() or d.chance(0.15)))
+def lose_quorum(d):
+    """Stop all nodes, and return the survivors in the order in which the operator tries them."""
+    skip_unless(d.nodes() and (not d.leader() or d.chance(0.25)))
     stop_all(d)
     order = survivors(d)
     if len(order) > 1 and d.slip("wrong machine"):
         order.reverse()
-    any(recover_on(d, m) for m in order)
+    return order
+
+
+@step(weight=6, slips=INTERRUPTIONS + ("step left out", "old token", "wrong machine"))
+def recover(d):
+    if d.is_calm() and len(d.servers()) > 2 and d.slip("step left out"):
+        m = d.pick(x for x in d.servers() if x is not d.leader())
+        d.stop(m)
+        if d.until(d.leader):
+            require(d.attempt(m, RECOVER, None).status, 1, "recover ignores the running group")
+        return
+    any(recover_on(d, m) for m in lose_quorum(d))
+
+
+@step(weight=2, slips=("step left out", "old token", "wrong machine"))
+def recover_by_file(d):
+    any(recover_by_file_on(d, m) for m in lose_quorum(d))
