@@ -127,6 +127,11 @@ int conf_change(const struct raft_conf *conf, uint32_t peer, const char *key, co
 int conf_change_begin(struct replacement *r, const struct raft_conf *conf, uint32_t peer,
 		      const char *key, const char *value);
 
+/* protect.c */
+
+/* Refuse, with a message, an output path that is a node's file or, unless @for_backup, a backup. */
+int protect_check(const char *path, bool for_backup);
+
 /* output.c */
 
 /**
@@ -134,15 +139,19 @@ int conf_change_begin(struct replacement *r, const struct raft_conf *conf, uint3
  * @name: for messages
  * @fd: the descriptor to write to
  * @is_file: @fd is a new regular file that is also readable, and not stdout, a pipe or a device
+ * @keep_old: set by the caller: the file that is replaced must survive under another name
+ * @kept: that name, after output_close()
  */
 struct output {
 	const char *name;
 	int fd;
 	bool is_file;
+	bool keep_old;
+	char kept[PATH_MAX];
 };
 
 /* These print their errors, and return an exit code.  "-" is stdout. */
-int output_open(struct output *out, const char *path);
+int output_open(struct output *out, const char *path, bool for_backup);
 int output_write(const struct output *out, const void *buf, size_t len);
 /* If @code is CTL_OK, make the file durable and give it its name.  Otherwise discard it. */
 int output_close(struct output *out, int code);

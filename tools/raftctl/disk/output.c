@@ -13,23 +13,6 @@
 
 static struct replacement file = { .fd = -1 };
 
-/* Has the user named a node's log or snapshot file by mistake? */
-static bool is_node_file(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char magic[8] = "";
-	bool found;
-
-	if (fd < 0)
-		return false;
-	found = raft_logfile_is_slot(fd) ||
-		(pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
-		 (!memcmp(magic, RAFT_DISK_MAGIC, sizeof(magic)) ||
-		  !memcmp(magic, RAFT_SNAPSHOT_HEAD_MAGIC, sizeof(magic))));
-	close(fd);
-	return found;
-}
-
 static void remove_temp(int sig)
 {
 	unlink(file.temp);
@@ -64,8 +47,6 @@ static int open_path(struct output *out, const char *path)
 
 	if (stat(path, &st))
 		return errno == ENOENT ? open_file(out, path) : -errno;
-	if ((S_ISREG(st.st_mode) || S_ISBLK(st.st_mode)) && is_node_file(path))
-		return -EBUSY;
 	if (S_ISREG(st.st_mode))
 		return open_file(out, path);
 	out->fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -74,12 +55,11 @@ static int open_path(struct output *out, const char *path)
 
 static int fail(const struct output *out, int error)
 {
-	ctl_warn("%s: %s", out->name, error == -EBUSY ?
-		 "is a log or a file for snapshots; nothing was written to it" : strerror(-error));
+	ctl_warn("%s: %s", out->name, strerror(-error));
 	return CTL_FAILED;
 }
 
-int output_open(struct output *out, const char *path)
+int output_open(struct output *out, const char *path, bool for_backup)
 {
 	int err;
 
@@ -88,6 +68,8 @@ int output_open(struct output *out, const char *path)
 		return CTL_OK;
 	}
 	*out = (struct output){ path, -1 };
+	if (protect_check(path, for_backup))
+		return CTL_FAILED;
 	err = open_path(out, path);
 	return err ? output_close(out, fail(out, err)) : CTL_OK;
 }
@@ -104,14 +86,42 @@ int output_write(const struct output *out, const void *buf, size_t len)
 	return CTL_OK;
 }
 
-static int commit(const struct output *out)
+/* Without hard links, as on FAT, the old file is renamed, and its name is vacant for a moment. */
+static int keep_old(struct output *out)
+{
+	struct stat st;
+	int n = 0;
+
+	do {
+		if (snprintf(out->kept, PATH_MAX, "%s.kept-%d", file.path, ++n) >= PATH_MAX)
+			return -ENAMETOOLONG;
+	} while (!lstat(out->kept, &st));
+	if (link(file.path, out->kept) && (errno == EEXIST || rename(file.path, out->kept)))
+		return -errno;
+	return 0;
+}
+
+static int commit_beside_old(struct output *out)
+{
+	int err = fsync(out->fd) ? -errno : keep_old(out);
+
+	if (err)
+		return err;
+	err = raft_logfile_dir_sync(out->kept) ?: replace_commit(&file);
+	/* If both names are links to one file, rename(2) leaves both. */
+	if (!file.done && !rename(out->kept, file.path))
+		unlink(out->kept);
+	return err;
+}
+
+static int commit(struct output *out)
 {
 	struct stat st;
 
 	progress_start("waiting for the disk", PROGRESS_BYTES);
 	progress_update(0, 0);
 	if (out->is_file)
-		return replace_commit(&file);
+		return out->keep_old ? commit_beside_old(out) : replace_commit(&file);
 	/* Stdout may be a file, too. */
 	return fstat(out->fd, &st) || (S_ISREG(st.st_mode) && fsync(out->fd)) ? -errno : 0;
 }

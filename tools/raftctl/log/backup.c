@@ -92,24 +92,50 @@ static bool is_stderr(int fd)
 	       st.st_dev == err.st_dev && st.st_ino == err.st_ino;
 }
 
+/*
+ * Return why the file at @path may have data that the new backup lacks, or NULL.  A group that began
+ * again can have its old id.  Then its history differs or, on a module without histories, its
+ * index has gone back.
+ */
+static const char *reason_to_keep(const char *path, const struct backup_info *new)
+{
+	struct backup_reader old = { .in = fopen(path, "re") };
+	int err = old.in ? backup_read_header(&old) : -errno;
+
+	if (old.in)
+		fclose(old.in);
+	if (err)
+		return err == -ENOENT || err == -EMEDIUMTYPE ? NULL : "an unreadable backup";
+	if (old.info.group_id != new->group_id || old.info.history != new->history)
+		return "a backup of another group";
+	return old.info.last > new->last ? "a backup with later entries" : NULL;
+}
+
 static int backup(struct backup_job *job, const char *group, const char *path)
 {
+	const char *old = NULL;
 	struct output out;
 	FILE *summary;
 	bool quiet;
 	int code;
 
-	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?: output_open(&out, path);
+	code = ctl_attach(group, O_RDONLY | O_NONBLOCK, &job->device) ?:
+	       output_open(&out, path, true);
 	if (code)
 		return code;
 	/* With nohup or 2>&1 the summary would follow the backup, and invalidate it. */
 	quiet = is_stderr(out.fd);
 	job->file = out.fd;
 	code = out.is_file ? take(job, group, path) : take_through_spool(job, group, &out);
+	if (!code && out.is_file)
+		old = reason_to_keep(path, &job->info);
+	out.keep_old = old;
 	code = output_close(&out, code);
 	if (code)
 		return code;
 	ctl_changed();
+	if (old)
+		ctl_warn("%s was %s, which is now in %s", path, old, out.kept);
 	if (quiet)
 		return CTL_OK;
 	summary = out.is_file ? stdout : stderr;

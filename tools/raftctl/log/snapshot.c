@@ -155,7 +155,8 @@ static int save(const struct snapshot_args *args)
 	}
 	if (ret)
 		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
-	code = output_open(&out, args->save) ?: output_close(&out, copy(from.fd, &out, from.bytes));
+	code = output_open(&out, args->save, false) ?:
+	       output_close(&out, copy(from.fd, &out, from.bytes));
 	close(from.fd);
 	if (code)
 		return code;

@@ -367,7 +367,7 @@ static int ctl_metrics(int argc, char **argv)
 	if (fd >= 0)
 		close(fd);
 	if (!code && file)
-		code = file_write(file, &all);
+		code = protect_check(file, false) ?: file_write(file, &all);
 	else if (!code)
 		metrics_print(stdout, &all);
 	free(all.snap);

@@ -504,7 +504,7 @@ static int ctl_record(int argc, char **argv)
 	code = ctl_snapshot(r.fd, group, &snap);
 	memcpy(r.group, snap.st.name, sizeof(r.group));
 	if (!code)
-		code = record(&r, file, &snap, ms * RAFT_NS_PER_MS);
+		code = protect_check(file, false) ?: record(&r, file, &snap, ms * RAFT_NS_PER_MS);
 	close(r.fd);
 	return code;
 }

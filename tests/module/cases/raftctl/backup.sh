@@ -238,14 +238,69 @@ t_backup_full_log() {
 t "a full log is backed up, and restored with room for a join" t_backup_full_log
 
 t_backup_nightly() {
-	local commands
+	local commands file
 	cluster g 1
 	commands=$(sed -nE 's/^ExecStart(Pre)?=//; T; s,@SBINDIR@/,,; s/%i/g/; s/([$%])\1/\1/g; p' \
 		"$TOP/tools/dist/systemd/raft-backup@.service")
 	DIRECTORY=$TMP/nightly on_machine 1 "$commands"
 	"$RAFT_TOOLS/raftdump" --check "$TMP"/nightly/g.[MTWFS]??.backup
+	file=$(echo "$TMP"/nightly/*)
+	cp "$file" "$TMP/first"
+	raft_down g 1
+	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
+	for _ in 1 2; do DIRECTORY=$TMP/nightly on_machine 1 "$commands"; done
+	is "$(echo "$TMP"/nightly/*)" "$file $file.kept-1" "the files after two backups of a new group"
+	cmp "$TMP/first" "$file.kept-1"
 }
-t "the commands of raft-backup@.service write the weekday's file" t_backup_nightly 1
+t "raft-backup@.service writes the weekday's file, and keeps an earlier group's" t_backup_nightly 1
+
+t_backup_keeps() {
+	cluster g 3
+	BACKUP=$(mktemp -p "$TMP")
+	ctl 1 propose first
+	backup_at 3
+	ctl 1 transfer g 1
+	pull 3
+	ctl 1 propose second
+	backup_at 1
+	is "$(echo "$BACKUP"*)" "$BACKUP" "the files of one group"
+	refused 0 'later entries, which is now in .*kept-1' backup_at 3 --local
+
+	# The same id, and a longer log.
+	raft_down g 1 2 3
+	rm "$RAFT_DIR"/g.?.*
+	cluster g 1
+	lines new 20 | propose g 1 -q
+	refused 0 'another group, which is now in .*kept-2' backup_at 1
+	spoil "$BACKUP" 400
+	refused 0 'unreadable backup, which is now in .*kept-3' backup_at 1
+	backup_has "no snapshot, 20 commands"
+	BACKUP=$BACKUP.kept-1 backup_has "no snapshot, 2 commands"
+	BACKUP=$BACKUP.kept-2 backup_has "no snapshot, 1 command"
+}
+t "a backup keeps an older file that has other data" t_backup_keeps
+
+t_output_protects() {
+	local sum file command files=("$TMP"/node1/etc/g.{conf,key,place} "$TMP"/{saved,link})
+	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
+	take_state 100
+	backup_at 1
+	printf '\357\273\277# old\r\nnone\r\n%s\r\n' "$(<"${files[1]}")" >"$TMP/saved"
+	ln -s "${files[0]}" "$TMP/link"
+	sum=$(cksum "${files[@]}" "$BACKUP")
+	# shellcheck disable=SC2086
+	for command in "backup g" "snapshot --save" "metrics --file" "record --time 1ms --file"; do
+		for file in "${files[@]}" "$TMP"/node1/lib/g.{log,snap.1}; do
+			refused 1 'nothing was written' ctl 1 $command "$file"
+		done
+		[ "$command" = "backup g" ] || refused 1 'is a backup' ctl 1 $command "$BACKUP"
+	done
+	is "$(cksum "${files[@]}" "$BACKUP")" "$sum" "the files"
+	ctl 1 metrics --file "$TMP/state"
+	snap 1 --save "$TMP/state"
+	ctl 1 backup g "$TMP/state"
+}
+t "no command writes its output over a node's files or a backup" t_output_protects 1
 
 t_backup_memory() {
 	cluster g 1 -s 32M
