@@ -29,9 +29,14 @@ struct raft_logfile {
 	bool blank;
 };
 
+/* A file with the path of a log and this suffix: a resize has stopped the node. */
+#define RESIZE_MARKER	".resizing"
+
 int raft_logfile_open(struct raft_logfile *log, const char *path,
 		      uint64_t size);
 int raft_logfile_read(struct raft_logfile *log, const char *path);
+int raft_logfile_allocate(int fd, uint64_t size);
+void raft_logfile_started(const char *path);
 bool raft_logfile_is_copy_on_write(int fd);
 bool raft_logfile_names_device(const char *path);
 int raft_logfile_is_blank(int fd, uint64_t size, bool *blank);
@@ -46,7 +51,7 @@ bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint3
 			   uint64_t incarnation);
 
 /*
- * log_writer.c - writes the log and the snapshot of a new group of one, before the group starts.
+ * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.
  *
  * All functions return 0 or a negative errno.
  */
@@ -85,6 +90,11 @@ int log_writer_append(struct log_writer *w, const struct raft_disk_record *rec, 
 int log_writer_finish(struct log_writer *w);
 void log_writer_free(struct log_writer *w);
 
+/* Instead of the calls to begin and finish: keep the identity and the hard state of a log. */
+int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
+			  const struct raft_disk_scan *old);
+int log_writer_finish_copy(struct log_writer *w);
+
 /* The size of a log that holds @entries with @bytes of commands, and has room to start. */
 u64 log_writer_size(u64 entries, u64 bytes);
 
@@ -92,6 +102,18 @@ u64 log_writer_size(u64 entries, u64 bytes);
 int snapshot_file_write(int fd, u64 offset, const void *data, size_t len);
 int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
 			 u32 image);
+
+/* log_copy.c - copies a log into a file of another size.  Errors are as of offline_log_scan(). */
+
+struct log_copy {
+	struct raft_disk_scan scan;	/* of the old log; the caller sets the expected ids */
+	u64 needed;			/* the smallest size for the copy */
+};
+
+/* Only check the log, and set @c->needed.  @running: the node may be writing the log. */
+int log_copy_measure(struct log_copy *c, int from, bool running);
+/* @to must be blank.  -E2BIG if it is too small; -EINTR for a blocked SIGINT or SIGTERM. */
+int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to);
 
 /* replace.c - creates or replaces a file atomically.  Errors are negative errnos. */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * log_writer.c - writes the log and the snapshot of a new group of one, before the group starts.
+ * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.
  *
  * The superblock is written last, so the kernel refuses an unfinished log.
  */
@@ -68,6 +68,21 @@ int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 
 	w->members.m[0].id = self->id;
 	raft_addr_pack(self, w->members.m[0].addr);
 	return 0;
+}
+
+int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
+			  const struct raft_disk_scan *old)
+{
+	*w = (struct log_writer){
+		.st = old->state, .sb = old->super, .file = *file, .buf = malloc(WRITE_BYTES),
+		.pos = old->super.data_start,
+	};
+	w->sb.data_end = file->size;
+	/* The ring and the chain of checksums begin anew. */
+	w->st.base = (struct raft_disk_point){ .pos = w->pos };
+	w->st.durable_crc = 0;
+	log_writer_set_base(w, old->state.base.index, old->state.base.term);
+	return w->buf ? 0 : -ENOMEM;
 }
 
 void log_writer_free(struct log_writer *w)
@@ -142,7 +157,7 @@ static int append_configuration(struct log_writer *w)
 
 	raft_membership_encode(&w->members, data);
 	rec.data_crc = raft_command_crc(data, sizeof(data));
-	return log_writer_append(w, &rec, data) ?: flush(w);
+	return log_writer_append(w, &rec, data);
 }
 
 static int sync_file(int fd)
@@ -181,12 +196,17 @@ static int verify(struct log_writer *w)
 	       scan.tail.crc != w->st.durable_crc ? -EILSEQ : 0;
 }
 
-int log_writer_finish(struct log_writer *w)
+int log_writer_finish_copy(struct log_writer *w)
 {
-	int err = append_configuration(w) ?: write_headers(w) ?: verify(w);
+	int err = flush(w) ?: write_headers(w) ?: verify(w);
 
 	progress_finish();
 	return err;
+}
+
+int log_writer_finish(struct log_writer *w)
+{
+	return append_configuration(w) ?: log_writer_finish_copy(w);
 }
 
 /* Zeros stay a hole, as in the kernel. */

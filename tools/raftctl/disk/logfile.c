@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <limits.h>
 #include <linux/fs.h>
@@ -215,6 +216,48 @@ static void disable_copy_on_write(int fd)
 	ioctl(fd, FS_IOC_SETFLAGS, &flags);
 }
 
+/* Make a blank file @size bytes long, and durable.  -ENOSPC comes before anything is written. */
+int raft_logfile_allocate(int fd, uint64_t size)
+{
+	struct stat st;
+
+	if (!fstat(fd, &st) && !st.st_size)
+		disable_copy_on_write(fd);
+	return -posix_fallocate(fd, 0, size) ?: file_fill(fd, size);
+}
+
+static void remove_beside(const char *path, const char *suffix)
+{
+	char name[PATH_MAX];
+
+	if (snprintf(name, sizeof(name), "%s%s", path, suffix) < PATH_MAX)
+		unlink(name);
+}
+
+/*
+ * A resize that was killed before its rename may have left a copy, which this start would outdate.
+ * If it was killed just after the rename, a power cut could still bring the old log back.
+ */
+static int settle_resize(const char *path)
+{
+	char full[PATH_MAX];
+	int ret;
+
+	if (!realpath(path, full))
+		return 0;
+	if (!fnmatch("*" REPLACE_SUFFIX, full, 0))
+		return -EUCLEAN;
+	remove_beside(full, REPLACE_SUFFIX);
+	ret = raft_logfile_dir_sync(full);
+	return ret == -EINVAL || ret == -EACCES || ret == -EROFS ? 0 : ret;
+}
+
+/* The node of this log runs, so no resize has to start it. */
+void raft_logfile_started(const char *path)
+{
+	remove_beside(path, RESIZE_MARKER);
+}
+
 static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 {
 	struct stat st;
@@ -230,20 +273,13 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
 	if (log->size < RAFT_LOG_MIN && (!log->blank || size < RAFT_LOG_MIN))
 		return -EFBIG;
 	if (S_ISREG(st.st_mode) && log->blank) {
-		if (!log->size)
-			disable_copy_on_write(log->fd);
 		if (log->size < size)
 			log->size = size;
-		/* All of it at once, or ENOSPC before anything is written. */
-		ret = -posix_fallocate(log->fd, 0, log->size);
-		if (!ret)
-			ret = file_fill(log->fd, log->size);
-		if (!ret)
-			ret = raft_logfile_dir_sync(path);
-		if (ret)
-			return ret;
+		ret = raft_logfile_allocate(log->fd, log->size) ?: raft_logfile_dir_sync(path);
+	} else if (S_ISREG(st.st_mode)) {
+		ret = settle_resize(path);
 	}
-	return log->size < RAFT_LOG_MIN ? -EFBIG : 0;
+	return ret ?: log->size < RAFT_LOG_MIN ? -EFBIG : 0;
 }
 
 /**
@@ -258,8 +294,8 @@ static int prepare(struct raft_logfile *log, const char *path, uint64_t size)
  *
  * Return: 0; -EBUSY if it is locked; -ENXIO if it is of another kind; -EFBIG if
  * it is below RAFT_LOG_MIN; -ENOENT if it is not there and @size is 0; -ENOLINK if
- * it is a link to a file that is not there; -ENODEV if it is a device that is not there; or
- * any negative errno of open(2), mkdir(2), write(2) or fsync(2).
+ * it is a link to a file that is not there; -ENODEV if it is a device that is not there; -EUCLEAN
+ * if a resize has left it over; or any negative errno of open(2), mkdir(2), write(2) or fsync(2).
  */
 int raft_logfile_open(struct raft_logfile *log, const char *path,
 		      uint64_t size)

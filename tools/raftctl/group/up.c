@@ -128,6 +128,11 @@ static int log_open(const struct raft_conf *conf, const char *path,
 			close(log->fd);
 		return CTL_FAILED;
 	}
+	if (ret == -EUCLEAN) {
+		ctl_warn("%s: %s is left over from an interrupted resize: use the log without that suffix",
+			 conf->name, path);
+		return CTL_FAILED;
+	}
 	if (ret) {
 		ctl_fail(RAFT_OP_LOG, ret, conf->name, path);
 		return CTL_FAILED;
@@ -332,6 +337,8 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	} else if (log.made) {
 		made_print(conf, path, &log);
 	}
+	if (!ret)
+		raft_logfile_started(path);
 	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf, path)))
 		start_note(fd, conf, path);
 	close(log.fd);
@@ -501,6 +508,12 @@ static int group_stop(const char *group, void *arg)
 	if (!ret)
 		return CTL_OK;
 	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
+}
+
+/* Hand leadership over, and stop the node.  Returns an exit code. */
+int ctl_down(const char *group)
+{
+	return group_stop(group, &(bool){ true });
 }
 
 enum { OPT_NO_TRANSFER = 256 };

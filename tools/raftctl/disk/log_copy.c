@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * log_copy.c - copies a log into a file of another size.
+ *
+ * The copy is the same log to the node and its peers: only the positions of the records differ.
+ * A torn last write is dropped, as at a start.
+ */
+#include "disk.h"
+
+#include <errno.h>
+#include <signal.h>
+
+struct pass {
+	struct log_copy *copy;
+	const struct raft_logfile *to;	/* NULL: only measure */
+	struct log_writer writer;
+	u64 bytes;			/* of the records so far */
+};
+
+/* The scan has read the superblock and the hard state by its first entry, if there is one. */
+static int begin_once(struct pass *p)
+{
+	return p->writer.buf ? 0 : log_writer_begin_copy(&p->writer, p->to, &p->copy->scan);
+}
+
+static bool is_interrupted(void)
+{
+	sigset_t set;
+
+	return !sigpending(&set) && (sigismember(&set, SIGINT) || sigismember(&set, SIGTERM));
+}
+
+static int copy_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
+{
+	struct pass *p = ctx;
+	u64 pos = p->writer.pos;
+
+	p->bytes += raft_disk_record_bytes(rec->len);
+	/* Once the entries do not fit, only count them for the message. */
+	if (!p->to || log_writer_size(0, p->bytes) > p->to->size)
+		return 0;
+	return begin_once(p) ?: log_writer_append(&p->writer, rec, data) ?:
+	       p->writer.pos != pos && is_interrupted() ? -EINTR : 0;
+}
+
+static int scan(struct pass *p, int fd)
+{
+	int err;
+
+	p->copy->scan.entry = copy_entry;
+	p->copy->scan.ctx = p;
+	progress_start(p->to ? "copying the log" : "checking the log", PROGRESS_BYTES);
+	err = offline_log_scan(fd, &p->copy->scan, progress_update);
+	progress_finish();
+	p->copy->scan.ctx = NULL;
+	p->copy->needed = log_writer_size(0, p->bytes);
+	return err;
+}
+
+int log_copy_measure(struct log_copy *c, int from, bool running)
+{
+	int err = scan(&(struct pass){ c }, from);
+	struct raft_disk_bad first = c->scan.bad;
+
+	if (err != -EILSEQ || !running)
+		return err;
+	/* Writes during a scan look like damage, but not at the same entry twice. */
+	err = scan(&(struct pass){ c }, from);
+	return err == -EILSEQ && c->scan.bad.index != first.index ? 0 : err;
+}
+
+int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to)
+{
+	struct pass p = { c, to };
+	int err = scan(&p, from);
+
+	if (!err && c->needed > to->size)
+		err = -E2BIG;
+	if (!err) {
+		err = begin_once(&p) ?: log_writer_finish_copy(&p.writer);
+		/* It is not the old log that is damaged. */
+		if (err == -EILSEQ)
+			err = -EIO;
+	}
+	log_writer_free(&p.writer);
+	return err;
+}
