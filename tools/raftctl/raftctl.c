@@ -39,6 +39,7 @@ static const struct ctl_command *const commands[] = {
 	&ctl_showconf_command,
 	&ctl_set_command,
 	&ctl_sync_command,
+	&ctl_resize_command,
 	&ctl_genkey_command,
 	HEADING("Monitor"),
 	&ctl_status_command,

@@ -78,6 +78,30 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 		*m = old;
 }
 
+static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t within_ns)
+{
+	const struct raft_ioc_peer *p, *self = ctl_peer(snap, snap->st.node_id);
+	struct ctl_majority m = count(snap, old);
+	unsigned int others = 0;
+
+	if (m.voters < 3 || !self || !votes(self, old) || !ctl_heard(snap, self) ||
+	    (!snap->st.leader && m.heard < m.needed))
+		return false;
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
+		others += p != self && votes(p, old) && ctl_heard(snap, p) &&
+			  !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= within_ns;
+	return others < m.needed;
+}
+
+/*
+ * Would stopping this node take the quorum from three or more voters?  Only voters that were heard
+ * in the last @within_ns count.
+ */
+bool ctl_quorum_rests_here(const struct ctl_snapshot *snap, uint64_t within_ns)
+{
+	return rests_here(snap, false, within_ns) || rests_here(snap, true, within_ns);
+}
+
 static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, size_t size)
 {
 	struct ctl_majority m = count(snap, old);

@@ -94,7 +94,7 @@ static int content_check(struct log_check *c)
 		.entry = scan_entry, .ctx = c,
 		.group_id = c->conf->group_id, .node_id = c->conf->node,
 	};
-	err = offline_log_scan(c->file.fd, &c->scan, NULL);
+	err = offline_log_scan(c->file.fd, &c->scan, progress_update);
 	c->has_members |= c->scan.state.base.index != 0;
 	/* A log that is written during the scan can look damaged. */
 	if (err != -EILSEQ || (!c->running && !c->scan.mends))

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * resize_node.c - stops a node for a resize, and starts it again.
+ *
+ * A node that the operator has stopped must stay stopped.  So a marker beside the log says that a
+ * resize has stopped the node, in case that resize is killed.  The marker lists the programs that
+ * had the group open.  Any start removes it.
+ */
+#include "resize.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#define POLL_US		50000
+#define PATIENCE_MS_MAX	30000
+#define MARKER_LEN	(PATH_MAX + sizeof(RESIZE_MARKER))
+
+static uint32_t patience_ms(const struct resize *r, unsigned int election_timeouts)
+{
+	return min_t(u64, (u64)election_timeouts * r->snap.st.election_timeout_ms, PATIENCE_MS_MAX);
+}
+
+/* A voter counts only if it is heard from now on, because it may have stopped a moment ago. */
+static int quorum_check(struct resize *r, int fd)
+{
+	uint64_t began = raft_clock_ns(), waited;
+	const char *name = r->conf.name;
+
+	do {
+		waited = raft_clock_ns() - began;
+		if (ctl_snapshot(fd, name, &r->snap))
+			return CTL_FAILED;
+		if (r->force || !ctl_quorum_rests_here(&r->snap, waited))
+			return CTL_OK;
+		usleep(POLL_US);
+	} while (waited < patience_ms(r, 4) * RAFT_NS_PER_MS);
+	ctl_warn("%s: this node hears too few voters for a quorum without it.  Bring the others back, or use --force, which pauses the group during the copy",
+		 name);
+	if (r->snap.st.role == RAFT_ROLE_FOLLOWER)
+		ctl_warn("%s: with older modules, only the leader hears all nodes: see its status",
+			 name);
+	return CTL_FAILED;
+}
+
+static int stop_check(struct resize *r)
+{
+	int fd, code = ctl_attach(r->conf.name, O_RDWR, &fd);
+
+	if (code)
+		return code;
+	code = quorum_check(r, fd);
+	if (!code && raft_ioc_fence_token(fd))
+		code = ctl_fail(RAFT_OP_STOP, -EBUSY, r->conf.name, NULL);
+	close(fd);
+	return code;
+}
+
+static int keys_check(const struct resize *r)
+{
+	struct raft_keyring ring;
+	int code = ctl_keys_read(&r->conf, r->conf.node, &ring);
+
+	if (!code && ctl_keys_differ(&r->snap.st, &ring)) {
+		ctl_warn("%s: the node would restart with other keys: undo that change, or run raftctl sync %s",
+			 r->conf.name, r->conf.file);
+		code = CTL_FAILED;
+	}
+	raft_keyring_wipe(&ring);
+	return code;
+}
+
+int resize_node_check(struct resize *r)
+{
+	int code = keys_check(r) ?: ctl_own_address_check(&r->conf) ?: stop_check(r);
+
+	progress_start("checking the configuration", PROGRESS_BYTES);
+	code = code ?: ctl_check_log(&r->conf, r->log, true, true);
+	progress_finish();
+	return code;
+}
+
+static const char *marker_path(const struct resize *r, char path[MARKER_LEN])
+{
+	snprintf(path, MARKER_LEN, "%s" RESIZE_MARKER, r->log);
+	return path;
+}
+
+static int marker_write(const struct resize *r)
+{
+	char path[MARKER_LEN];
+	FILE *marker = fopen(marker_path(r, path), "we");
+
+	if (marker)
+		ctl_programs_print(marker, r->conf.name);
+	return !marker || ferror(marker) | fclose(marker) ? setup_error(path, errno) : CTL_OK;
+}
+
+int resize_node_stop(struct resize *r)
+{
+	/* Allocating the new log may have taken minutes, so check again. */
+	int code = stop_check(r) ?: marker_write(r) ?: ctl_down(r->conf.name);
+
+	r->runs = ctl_group_runs(r->conf.name);
+	return code;
+}
+
+/* The changes of "raftctl set" are not in the file. */
+static void keep_settings(struct resize *r)
+{
+	struct raft_conf before;
+
+	raft_conf_from_status(&before, &r->snap.st);
+	before.settings.flags |= r->conf.settings.flags & RAFT_START_BOOTSTRAP_ALL;
+	r->conf.settings = before.settings;
+}
+
+int resize_node_start(struct resize *r)
+{
+	const struct ctl_up_options options = { .log = r->log, .no_create = true };
+	char path[MARKER_LEN], line[256];
+	FILE *marker;
+
+	if (r->runs) {
+		raft_logfile_started(r->log);
+		return CTL_OK;
+	}
+	marker = fopen(marker_path(r, path), "re");
+	if (!marker && !r->snap.st.node_id)
+		return CTL_OK;
+	if (r->snap.st.node_id)
+		keep_settings(r);
+	r->runs = ctl_group_runs(r->conf.name) || !ctl_up_conf(&r->conf, &options);
+	if (r->runs)
+		printf("Restarted node %u.\n", r->conf.node);
+	else
+		ctl_warn("%s: the node is stopped: fix the cause, and repeat the command",
+			 r->conf.name);
+	for (bool first = true; marker && fgets(line, sizeof(line), marker); first = false) {
+		if (first)
+			puts("Restart these programs, unless systemd does so:");
+		fputs(line, stdout);
+	}
+	if (marker)
+		fclose(marker);
+	return r->runs ? CTL_OK : CTL_UNKNOWN;
+}
+
+void resize_node_wait(const struct resize *r)
+{
+	struct raft_ioc_wait result;
+	int fd;
+
+	if (!r->snap.st.leader || ctl_attach(r->conf.name, O_RDONLY, &fd))
+		return;
+	if (raft_ioc_wait(fd, RAFT_WAIT_LEADER, 0, patience_ms(r, 20), &result))
+		ctl_warn("%s: the node has no leader yet: see raftctl status", r->conf.name);
+	close(fd);
+}
