@@ -102,6 +102,7 @@ tools() {
 	local name
 	make -s tools build/standin.so build/module-ticker
 	for name in raftctl commands keys watch lead documents install; do tap_include $name tests/tools/$name.sh; done
+	tap_include resize tests/tools/resize.py
 	tap_include library tests/library/run.sh
 }
 

@@ -298,6 +298,24 @@ t_backup_file() {
 }
 t "each version restores the other's backup file" t_backup_file
 
+t_resize() {
+	local size
+	start released
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
+	for size in 3M 2M; do
+		ctl 1 propose $size
+		programs 1 today
+		ctl 1 resize "$RAFT_DIR/g.conf" $size
+		programs 1 released
+		raft_down g 1
+		raft_up g 1
+	done
+	ctl 1 propose last
+	is "$(raft_get g 1 log_size) $(ctl 1 snapshot g --save -) $(raft_log g 1 | xargs)" \
+		"2097152 state 3M 2M last" "the size and the data"
+}
+t "today's raftctl resizes a log of an old module, and the old version opens it" t_resize 1
+
 make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
 
 # Each version leads once and sends a snapshot to the other. Then the old clients get a new module.

@@ -24,6 +24,7 @@
  * @fd: where
  * @size: bytes of the file, 0 for what it has
  * @block: bytes of a block
+ * @length: commands are padded with zeros to this length
  * @sb: superblock
  * @st: hard state
  * @entries: terms of the entries: "1x3,4x2,4c", "-" for none
@@ -34,6 +35,7 @@ struct mklog {
 	int fd;
 	u64 size;
 	u64 block;
+	u64 length;
 	struct raft_disk_super sb;
 	struct raft_disk_state st;
 	const char *entries;
@@ -66,7 +68,7 @@ static void entry_put(struct mklog *m, u64 term, bool config)
 		.type = config ? RAFT_ENTRY_CONFIG : RAFT_ENTRY_COMMAND,
 	};
 	static u8 out[RAFT_DISK_BLOCK_MAX];
-	char text[RAFT_CONFIG_BYTES];
+	char text[RAFT_DISK_BLOCK_MAX] = "";
 	u32 bytes;
 
 	if (config) {
@@ -76,6 +78,7 @@ static void entry_put(struct mklog *m, u64 term, bool config)
 		rec.len = (u32)snprintf(text, sizeof(text),
 					"%" PRIu64 ".%" PRIu64, rec.index,
 					term);
+		rec.len = max_t(u32, rec.len, m->length);
 	}
 	bytes = (u32)raft_disk_round_up(raft_disk_record_bytes(rec.len),
 					m->sb.block);
@@ -176,7 +179,7 @@ static void usage(void)
 {
 	fputs("usage: raftmklog --group ID --node N [--term T] [--vote V] [--commit C]\n"
 	      "                 [--log 1x3,4x2,4c] [--members 1=10.0.0.1:7000,...]\n"
-	      "                 [--size BYTES] [--block BYTES] FILE\n",
+	      "                 [--size BYTES] [--block BYTES] [--length BYTES] FILE\n",
 	      stderr);
 	exit(1);
 }
@@ -221,6 +224,7 @@ int main(int argc, char **argv)
 		{ "block", required_argument, NULL, 'b' },
 		{ "commit", required_argument, NULL, 'c' },
 		{ "group", required_argument, NULL, 'g' },
+		{ "length", required_argument, NULL, 'L' },
 		{ "log", required_argument, NULL, 'l' },
 		{ "members", required_argument, NULL, 'm' },
 		{ "node", required_argument, NULL, 'n' },
@@ -244,6 +248,9 @@ int main(int argc, char **argv)
 			break;
 		case 'g':
 			m.sb.group_id = number(optarg);
+			break;
+		case 'L':
+			m.length = number(optarg);
 			break;
 		case 'l':
 			m.entries = optarg;
@@ -269,6 +276,7 @@ int main(int argc, char **argv)
 	}
 	if (optind + 1 != argc || !m.sb.group_id || !m.sb.node_id ||
 	    m.block < RAFT_DISK_BLOCK_MIN || m.block > RAFT_DISK_BLOCK_MAX ||
+	    m.length > RAFT_DISK_BLOCK_MAX - sizeof(struct raft_disk_record_le) ||
 	    m.block & (m.block - 1))
 		usage();
 	make(&m, argv[optind]);

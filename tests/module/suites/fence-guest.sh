@@ -73,6 +73,7 @@ story_spared() {
 	three
 	is "$(ctl 1 lead g --status)" "node 1, token $token, fence armed" "--status"
 	refused 1 'fence of a service is armed' ctl 1 down g
+	refused 1 'fence of a service is armed' ctl 1 resize "$RAFT_DIR/g.conf" 9M --force
 	sleep 10
 	is "$(now_runs)" "$token 1" "the service after a refused stop"
 	ctl 1 transfer g 2 >/dev/null
