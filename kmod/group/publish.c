@@ -38,7 +38,7 @@ static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32
 	pub->peer_log_needed[i] = raft_snapshot_log_needed(p, flow->log_shortfall);
 	if (pub->peer_log_needed[i])
 		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
-					"%s: the log filled up before node %u had caught up from a snapshot, so the transfer restarts. At this write rate, LogSize must be %lluM\n",
+					"%s: the log filled up before node %u had caught up from a snapshot, so the transfer restarts. At this write rate, LogSize must be %lluM: use raftctl resize\n",
 					name_of(p), pub->st.peers[i].id,
 					pub->peer_log_needed[i] >> 20);
 }

@@ -93,7 +93,7 @@ static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
 	    raft_entry_disk_bytes(len) <= raft_wal_room_if_cut(p->g->wal))
 		return false;
 	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
-				"%s: a command of %u bytes is too large for the log of node %u: it needs a larger LogSize\n",
+				"%s: a command of %u bytes is too large for the log of node %u: enlarge it with raftctl resize\n",
 				name_of(p), len, id_of(p));
 	return true;
 }

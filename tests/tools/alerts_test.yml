@@ -78,5 +78,5 @@ tests:
         alertname: RaftLogFull
         exp_alerts:
           - exp_labels: {severity: critical, group: demo, node: 2}
-            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl snapshot makes room'}
+            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl snapshot or raftctl resize makes room'}
       - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}

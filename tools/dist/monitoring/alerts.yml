@@ -64,7 +64,7 @@ groups:
         expr: raft_log_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl snapshot makes room"
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl snapshot or raftctl resize makes room"
       # A small log can refuse large commands while more than a tenth is free.
       - alert: RaftLogFills
         expr: >-
@@ -74,7 +74,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is nearly full, and no snapshot is taken"
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is nearly full, and no snapshot is taken: check its state machine, or use raftctl resize"
       - alert: RaftEntriesMissing
         expr: raft_log_incomplete == 1 or raft_log_lost == 1 or raft_snapshot_damaged == 1
         for: 5m

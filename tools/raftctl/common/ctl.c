@@ -81,7 +81,7 @@ static void room_tell(void)
 	static bool told;
 
 	if (!told)
-		ctl_warn("raftctl snapshot makes room; a very large command may need a larger LogSize");
+		ctl_warn("raftctl snapshot makes room; a very large command may need a larger LogSize: raftctl resize");
 	told = true;
 }
 

@@ -116,7 +116,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 {
 	if (is_disk_full(snap, p))
 		return "free space on its file system, for a snapshot";
-	return p ? "raftctl snapshot there makes room" : "raftctl snapshot makes room";
+	return p ? "raftctl snapshot or resize there makes room" :
+		   "raftctl snapshot or resize makes room";
 }
 
 static void disk_full(struct ctl_health *h)
@@ -315,7 +316,7 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 	else if (p->flags & RAFT_PEER_FULL)
 		trouble(h, "LOG FULL", "its log is full: %s", ctl_full_remedy(&w->snap, p));
 	else if (p->log_size_needed)
-		trouble(h, "LAGS", "to catch up, it needs LogSize = %lluM on the leader",
+		trouble(h, "LAGS", "to catch up, it needs LogSize = %lluM on the leader: raftctl resize",
 			(ull)p->log_size_needed >> 20);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");

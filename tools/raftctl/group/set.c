@@ -168,7 +168,7 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	}
 	if (conf->log_size != st->log_size &&
 	    conf->log_size != RAFT_CONF_LOG_SIZE)
-		ctl_warn("%s: LogSize does not change a log that is there",
+		ctl_warn("%s: LogSize does not change a log that is there: use raftctl resize",
 			 path);
 	for (i = 0; i < conf->n_peers; i++)
 		same = same && peer_is_member(&conf->peers[i], snap);

@@ -67,7 +67,7 @@ t_transfer_overrun() {
 		fail "no larger log is asked for: $(ctl "$leader" status g)"
 	needed=$(($(of_laggard log_size_needed) >> 20))M
 	status_says "$leader" 'WARNING  log too small for node'
-	leader_shows "node $laggard.*LogSize = $needed" status g
+	leader_shows "node $laggard.*LogSize = $needed.*raftctl resize" status g
 	leader_shows "node $laggard.*LogSize = $needed" top g
 	klog_gets 'from a snapshot, so the transfer restarts'
 	is "$(raft_get g "$leader" first)" $((newer + 1)) "first index after the overrun"
