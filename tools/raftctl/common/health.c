@@ -316,7 +316,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 	else if (p->flags & RAFT_PEER_FULL)
 		trouble(h, "LOG FULL", "its log is full: %s", ctl_full_remedy(&w->snap, p));
 	else if (p->log_size_needed)
-		trouble(h, "LAGS", "to catch up, it needs LogSize = %lluM on the leader: raftctl resize",
+		trouble(h, "LAGS",
+			"to catch up, it needs LogSize = %lluM on the leader: raftctl resize",
 			(ull)p->log_size_needed >> 20);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");

@@ -93,9 +93,9 @@ static bool is_stderr(int fd)
 }
 
 /*
- * Return why the file at @path may have data that the new backup lacks, or NULL.  A group that began
- * again can have its old id.  Then its history differs or, on a module without histories, its
- * index has gone back.
+ * Return why the file at @path may have data that the new backup lacks, or NULL.  A group that
+ * began again can have its old id.  Then its history differs or, on a module without histories,
+ * its index has gone back.
  */
 static const char *reason_to_keep(const char *path, const struct backup_info *new)
 {

@@ -3,7 +3,7 @@
  * resize.c - raftctl resize: replaces this node's log with a copy of another size.
  *
  * All checks, and the allocation of the new file, come before the node stops.  The old log is never
- * written, and one rename replaces it.  Documentation/internals/disk.rst has the order of the syncs.
+ * written, and one rename replaces it.  Documentation/internals/disk.rst explains the syncs.
  */
 #include "resize.h"
 
@@ -205,7 +205,7 @@ static int size_parse(struct resize *r, const char *text)
 	uint64_t n;
 
 	if (raft_size_parse(text, &r->size) || r->size < RAFT_LOG_MIN || r->size % 4096)
-		return ctl_usage("resize: SIZE is \"%s\", expected a multiple of 4K from 1M up, such as 1G",
+		return ctl_usage("resize: SIZE is \"%s\", expected a multiple of 4K from 1M up",
 				 text);
 	for (n = r->size >> 10; unit[1] && !(n % 1024); n >>= 10)
 		unit++;
