@@ -182,6 +182,15 @@ def a_start_refuses_and_removes_a_leftover_copy_and_syncs_the_directory():
     assert any(call == "fsync" and "/lib>" in args for call, args in trace())
 
 
+@test
+def ctrl_c_ends_the_copy():
+    fresh("1x600", "4M", "--block=4096", "--length=3900")
+    before = files()
+    # The third lock is that of the old log.
+    result = ctl("resize", CONF, "8M", strace=["--inject=flock:signal=INT:when=3"])
+    assert result.returncode == -2 and "not resized" in result.stderr and files() == before
+
+
 def survive(injection):
     fresh()
     before, old = meaning(), files()

@@ -102,7 +102,7 @@ struct ctl_up_options {
 };
 
 int ctl_bootstrap_known(int fd, const struct raft_conf *conf);
-int ctl_down(const char *group);
+int ctl_down(const char *group, bool transfer);
 int ctl_up_conf(const struct raft_conf *conf,
 		const struct ctl_up_options *opt);
 

@@ -510,10 +510,10 @@ static int group_stop(const char *group, void *arg)
 	return ctl_fail(group || ret == -EBUSY ? RAFT_OP_STOP : RAFT_OP_STATUS, ret, group, NULL);
 }
 
-/* Hand leadership over, and stop the node.  Returns an exit code. */
-int ctl_down(const char *group)
+/* Stop this node of @group.  Returns an exit code. */
+int ctl_down(const char *group, bool transfer)
 {
-	return group_stop(group, &(bool){ true });
+	return group_stop(group, &transfer);
 }
 
 enum { OPT_NO_TRANSFER = 256 };

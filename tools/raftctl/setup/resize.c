@@ -61,14 +61,14 @@ static int log_check(struct resize *r, bool *resized)
 		return refuse(r, "is not a regular file");
 	if (st.st_nlink > 1)
 		return refuse(r, "has another hard link, which would keep the old log: remove it");
-	if (r->runs && !ctl_place_is_in_use(&r->snap.st, r->log))
+	if (r->ran && !ctl_place_is_in_use(&r->snap.st, r->log))
 		return refuse(r, "is not the log of the running node: name that with --log");
 	fd = open(r->log, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return setup_error(r->log, errno);
 	r->copy.scan.group_id = r->conf.group_id;
 	r->copy.scan.node_id = r->conf.node;
-	err = log_copy_measure(&r->copy, fd, r->runs);
+	err = log_copy_measure(&r->copy, fd, r->ran);
 	close(fd);
 	*resized = r->copy.scan.super.data_end == r->size && (u64)st.st_size == r->size;
 	if (!err && !*resized && r->copy.needed > r->size)
@@ -109,7 +109,7 @@ static int replace_log(struct resize *r)
 {
 	const struct raft_logfile new = { .fd = r->file.fd, .size = r->size };
 	struct raft_logfile old;
-	int err, tries = r->snap.st.node_id ? LOCK_TRIES : 0;
+	int err, tries = r->stopped ? LOCK_TRIES : 0;
 
 	/* The kernel may release the file a moment after the stop. */
 	while ((err = raft_logfile_read(&old, r->log)) == -EBUSY && tries--)
@@ -147,12 +147,12 @@ static int resize(struct resize *r)
 	int code = log_check(r, &resized);
 
 	if (!code && !resized)
-		code = conf_check(r) ?: (r->runs ? resize_node_check(r) : CTL_OK) ?: allocate(r);
+		code = conf_check(r) ?: (r->ran ? resize_node_check(r) : CTL_OK) ?: allocate(r);
 	/* Neither Ctrl-C nor a lost terminal may leave the node stopped. */
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, &before);
 	if (!code && !resized)
-		code = (r->runs ? resize_node_stop(r) : CTL_OK) ?: replace_log(r);
+		code = (r->ran ? resize_node_stop(r) : CTL_OK) ?: replace_log(r);
 	replace_end(&r->file);
 	code = code ?: finish(r);
 	if (code && r->file.done) {
@@ -187,8 +187,8 @@ static int find_node(struct resize *r, const char *file, uint32_t node, const ch
 	lock_directory(file);
 	if (raft_conf_load(conf, file, node, stderr))
 		return CTL_USAGE;
-	r->runs = ctl_group_runs(conf->name);
-	if (r->runs && ctl_look(conf->name, &r->snap))
+	r->ran = ctl_group_runs(conf->name);
+	if (r->ran && ctl_look(conf->name, &r->snap))
 		return CTL_FAILED;
 	conf->node = conf->node ?: r->snap.st.node_id;
 	if (raft_conf_node(conf, stderr))

@@ -13,7 +13,8 @@ struct resize {
 	uint64_t size;
 	char size_text[32];		/* the new value of LogSize */
 	bool force;
-	bool runs;			/* the node runs now */
+	bool ran;			/* the node ran when the command began */
+	bool stopped;			/* this command has stopped it */
 	struct ctl_snapshot snap;	/* its last status; all zero if it did not run */
 	struct log_copy copy;
 	struct replacement file;	/* the new log */

@@ -100,9 +100,9 @@ static int marker_write(const struct resize *r)
 int resize_node_stop(struct resize *r)
 {
 	/* Allocating the new log may have taken minutes, so check again. */
-	int code = stop_check(r) ?: marker_write(r) ?: ctl_down(r->conf.name);
+	int code = stop_check(r) ?: marker_write(r) ?: ctl_down(r->conf.name, true);
 
-	r->runs = ctl_group_runs(r->conf.name);
+	r->stopped = !code;
 	return code;
 }
 
@@ -121,18 +121,19 @@ int resize_node_start(struct resize *r)
 	const struct ctl_up_options options = { .log = r->log, .no_create = true };
 	char path[MARKER_LEN], line[256];
 	FILE *marker;
+	bool runs;
 
-	if (r->runs) {
+	if (r->ran && !r->stopped) {
 		raft_logfile_started(r->log);
 		return CTL_OK;
 	}
 	marker = fopen(marker_path(r, path), "re");
-	if (!marker && !r->snap.st.node_id)
+	if (!marker && !r->stopped)
 		return CTL_OK;
-	if (r->snap.st.node_id)
+	if (r->stopped)
 		keep_settings(r);
-	r->runs = ctl_group_runs(r->conf.name) || !ctl_up_conf(&r->conf, &options);
-	if (r->runs)
+	runs = ctl_group_runs(r->conf.name) || !ctl_up_conf(&r->conf, &options);
+	if (runs)
 		printf("Restarted node %u.\n", r->conf.node);
 	else
 		ctl_warn("%s: the node is stopped: fix the cause, and repeat the command",
@@ -144,7 +145,7 @@ int resize_node_start(struct resize *r)
 	}
 	if (marker)
 		fclose(marker);
-	return r->runs ? CTL_OK : CTL_UNKNOWN;
+	return runs ? CTL_OK : CTL_UNKNOWN;
 }
 
 void resize_node_wait(const struct resize *r)

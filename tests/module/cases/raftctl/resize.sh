@@ -103,6 +103,13 @@ t_resize_interrupted() {
 	done
 	ctl 1 read
 	is "$(raft_log g 1)" "$(lines entry 3)" "the commands"
+
+	# The operator stops the node while the new log is allocated.
+	refused 4 . faulty fallocate:delay_exit=10s 3M &
+	sleep 5
+	raft_down g 1
+	wait $!
+	refused 4 . ctl 1 status g
 }
 t "the node runs again after a failure, a signal, or a kill and a repetition" t_resize_interrupted 1
 
