@@ -1,23 +1,24 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# failover_guest.sh SYSTEM - runs in the guest of failover.sh: owns three nodes, what keeps a
-# service on one of them, and what goes wrong there. A line for each measurement:
+# failover_guest.sh address|program SYSTEM - runs in the guest of failover.sh. Prints a line for
+# each measurement:
 #
-#	SYSTEM FAILURE SECONDS-WITHOUT-THE-SERVICE SECONDS-WITH-TWO
+#	SYSTEM FAILURE MS-WITHOUT-THE-SERVICE MS-ON-TWO-NODES
 #
-#   lead         raftctl lead
-#   keepalived   VRRP; its notify scripts start and stop the service, a check looks each second
-#   etcdctl      etcdctl lock, with a cluster of etcd on the same nodes
+#   lead, keepalived    default timers; keepalived does not preempt, and has high priorities, which
+#                       make its skew time short. Its notify scripts start and stop a program
+#   lead-fast           election timeout 100 ms, heartbeat 10 ms
+#   keepalived-fast     VRRP 3 with adverts every 100 ms
+#   etcdctl             etcdctl lock, with a cluster of etcd on the same nodes
 #
-# All have their defaults, but keepalived does not go back to the first node by itself. What ends
-# is started again after a second, as by systemd, which also ends what is left of it. $FAILURES of
-# the node where the service runs:
+# A daemon that exits is restarted after a second, as by systemd. $FAILURES of the active node:
 #
-#   killed   the process of the service is killed
-#   cut      the switch forgets the node, whose cable stays in, for 20 s
-#   still    all of the node stands still for 20 s, while its clocks go on
-#
-# The service is ticker.c. A tenth of a second in which it writes nothing is one without it.
+#   cut     the switches drop all its traffic, but its links stay up
+#   split   it is cut off from the other nodes, but not from the client
+#   link    the link to the client goes down
+#   check   its health check fails
+#   killed  the program is killed
+#   still   the whole node stands still, while its clocks go on
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 RAFT_DIR=/run/conf
@@ -29,14 +30,13 @@ RAFT_DIR=/run/conf
 . "$TOP/tools/bench/systems.sh"
 # shellcheck source=tests/module/service.sh
 . "$TOP/tests/module/service.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
 
-TICKS=/run/ticks
-FAILS_FOR=20 AFTERWARDS=10	# seconds
-ADDR=10.77.0.100/24%eth0
-system=$1
-cgroups=/sys/fs/cgroup
-KO_LOG=8M
-export RAFT_TOKEN=0		# of those that have none
+TICKS=/run/ticks cgroups=/sys/fs/cgroup
+service=$1 system=${2%-fast} version=2 advert=1
+[[ $2 != *-fast ]] || RAFT_ET=100ms version=3 advert=0.1
+export TICK_MS=50 RAFT_TOKEN=0		# the other tools have no token
 
 ticker() { echo "$RAFT_TOOLS/module-ticker" "$TICKS" "$1"; }
 # become I CMD...: at node I.
@@ -44,9 +44,13 @@ become() { exec nsenter "--net=/run/netns/n$1" "${@:2}"; }
 
 # --- What keeps the service on one node ----------------------------------------
 
-lead_begin() { raft_load; ko_up /run/logs 100; }
-# shellcheck disable=SC2046
-lead_at() { become "$1" "$RAFT_TOOLS/raftctl" lead g --address $ADDR -- $(ticker "$1"); }
+# SYSTEM_at I [CHECK] becomes the daemon of node I.
+lead_begin() { raft_load; raft_conf g 3; raft_up g 1 2 3; }
+lead_at() {
+	# shellcheck disable=SC2046
+	[ "$service" = address ] || holder_at "$1" -- $(ticker "$1")
+	holder_at "$1" ${2:+--check "$2"}
+}
 
 etcdctl_begin() { etcd_up /run/logs 100; }
 # shellcheck disable=SC2046
@@ -70,37 +74,33 @@ keepalived_begin() {
 	chmod 755 /run/service
 }
 keepalived_at() {
-	local i peers=''
-	for i in 1 2 3; do [ "$i" = "$1" ] || peers+=" 10.77.0.$i"; done
+	local check=$2 notify=''
+	if [ "$service" = program ]; then
+		check="/run/service check $1"
+		notify=$(printf "notify_%s \"/run/service %s $1\"\n" master start backup stop fault stop stop stop)
+	fi
 	cat >"/run/keepalived.$1" <<-END
 		global_defs {
 			script_user root
-			enable_script_security
+			vrrp_version $version
 		}
-		vrrp_script service {
-			script "/run/service check $1"
-			interval 1
-			timeout 5
+		vrrp_script check {
+			script "${check:-/bin/true}"
 		}
 		vrrp_instance service {
 			state BACKUP
 			nopreempt
 			interface eth0
 			virtual_router_id 51
-			priority $((100 + $1))
-			unicast_src_ip 10.77.0.$1
-			unicast_peer {$(printf '\n%s' $peers)
-			}
+			priority $((264 - 10 * $1))
+			advert_int $advert
 			virtual_ipaddress {
-				${ADDR/\%/ dev }
+				10.88.0.100/24 dev eth1
 			}
 			track_script {
-				service
+				${check:+check}
 			}
-			notify_master "/run/service start $1"
-			notify_backup "/run/service stop $1"
-			notify_fault "/run/service stop $1"
-			notify_stop "/run/service stop $1"
+			$notify
 		}
 	END
 	rm -f "/run/service.$1"
@@ -113,32 +113,28 @@ keepalived_at() {
 
 # unit I: while $cgroups/unit.I is there.
 unit() {
-	local group=$cgroups/unit.$1
+	local group=$cgroups/unit.$1 check=''
+	[ "$failure" != check ] || check="/usr/bin/test ! -e /run/sick.$1"
 	while [ -d "$group" ]; do
 		(
 			echo $BASHPID >"$group/cgroup.procs"
-			"${system}_at" "$1"
+			"${system}_at" "$1" "$check"
 		) >>"/run/unit.$1" 2>&1 || :
 		echo 1 >"$group/cgroup.kill" || return 0
 		sleep 1
 	done
 }
 
+# Each round has new daemons, so that no pause after a failure carries over.
 begin() {
 	local i
-	rm -f "$TICKS"
+	rm -rf "$TICKS" /run/raft /run/*.pid
 	for i in 1 2 3; do
 		mkdir $cgroups/unit.$i
 		unit $i 2>/dev/null &
 		units[i]=$!
 	done
-	until_true runs_for_long || { tail -n 20 /run/unit.?; exit 1; }
-}
-
-# runs_for_long: on one node, and there for a while; it is $at.
-runs_for_long() {
-	at=$(tail -n 500 "$TICKS" 2>/dev/null | cut -d' ' -f3 | sort | uniq -c | awk '$1 == 500 { print $2 }')
-	[ -n "$at" ]
+	sleep "5.$((RANDOM % 10))$((RANDOM % 10))$((RANDOM % 10))"
 }
 
 unit_gone() { find "$1" -depth -type d -exec rmdir {} + 2>/dev/null; }
@@ -150,6 +146,7 @@ end() {
 	for i in 1 2 3; do
 		echo 1 >$cgroups/unit.$i/cgroup.kill
 		until_true unit_gone $cgroups/unit.$i
+		ip -n n$i addr flush to 10.88.0.100
 	done
 }
 
@@ -158,8 +155,15 @@ end() {
 killed_on() { pkill -KILL -f "^$(ticker "$1")"; }
 killed_off() { :; }
 
-cut_on() { ip -n labbr link set "v$1" nomaster; }
-cut_off() { ip -n labbr link set "v$1" master br0; }
+port() { ip -n labbr link set "$@"; }
+split_on() { port "v$1" nomaster; }
+split_off() { port "v$1" master br0; }
+cut_on() { split_on "$1"; port "s$1" nomaster; }
+cut_off() { split_off "$1"; port "s$1" master br1; }
+link_on() { port "s$1" down; }
+link_off() { port "s$1" up; }
+check_on() { touch "/run/sick.$1"; }
+check_off() { rm "/run/sick.$1"; }
 
 # node_fault I WORD: to the thread of raft.ko there.
 node_fault() {
@@ -176,35 +180,68 @@ still_off() {
 	node_fault "$1" resume
 }
 
+# --- Measurements ----------------------------------------------------------------
+
 now_ms() {
 	local up
 	read -r up _ </proc/uptime
 	echo "${up/./}0"
 }
 
-# measured FROM TO: what the ticks say of that time.
-measured() {
-	sort -n "$TICKS" | awk -v from="$1" -v slots=$((($2 - $1) / 100)) '
+await() { until_true "$@" || { tail -n 20 /run/unit.? >&2; exit 1; }; }
+
+# The longest gap between answers. A node whose check fails still answers, but that does not count.
+measure_address() {
+	local old from client
+	ask 10 ping arp
+	client=$!
+	await answered_by_other 0
+	old=$at from=$(now_ms)
+	"${failure}_on" "$old"
+	await answered_by_other "$old"
+	kill $client
+	awk -v failure="$failure" -v old="$old" -v from="$from" -v two="$(answered_twice | cut -d' ' -f3 | sort -u | wc -l)" '
+		$2 != "ping" || (failure == "check" && $3 == old && $1 > from) { next }
+		last && $1 - last > gap { gap = $1 - last }
+		{ last = $1 }
+		END { print gap, 10 * two }' $ANSWERS
+	"${failure}_off" "$old"
+}
+
+# The program has run on one node for a while; that node is $at.
+settled() {
+	sleep 1
+	at=$(tail -n 50 "$TICKS" 2>/dev/null | cut -d' ' -f3 | uniq -c | awk '$1 == 50 { print $2 }')
+	[ -n "$at" ]
+}
+
+# The program is ticker.c. Counts the tenths of a second in which no node writes, or two do.
+measure_program() {
+	local from
+	await settled
+	from=$(now_ms)
+	"${failure}_on" "$at"
+	sleep 20
+	"${failure}_off" "$at"
+	sleep 10
+	awk -v from="$from" -v slots=300 '
 		$1 >= from && $1 < from + 100 * slots {
 			slot = int(($1 - from) / 100)
 			if (!(slot in node)) { node[slot] = $3; ran++ } else if (node[slot] != $3) two[slot]
 		}
-		END { for (slot in two) n++; printf "%.1f %.1f\n", (slots - ran) / 10, n / 10 }'
+		END { for (slot in two) n++; print 100 * (slots - ran), 100 * n }' "$TICKS"
 }
 
-lab_net_up 3
+lab_net_up 4
+client_net_up
 mkdir -p /run/logs/{1,2,3}
 mountpoint -q $cgroups || mount -t cgroup2 none $cgroups
 "${system}_begin" >&2
-for ((round = 0; round < ROUNDS; round++)); do
-	for failure in $FAILURES; do
+for failure in $FAILURES; do
+	for ((round = 0; round < ROUNDS; round++)); do
 		begin
-		from=$(now_ms)
-		"${failure}_on" "$at"
-		sleep $FAILS_FOR
-		"${failure}_off" "$at"
-		sleep $AFTERWARDS
-		echo "$system $failure $(measured "$from" "$(now_ms)")"
+		printf '%s %s ' "$2" "$failure"
+		"measure_$service"
 		end
 	done
 done
