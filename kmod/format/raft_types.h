@@ -155,6 +155,24 @@ enum raft_fitness {
 	RAFT_FIT = 2,
 };
 
+/* A fitness of RAFT_UNFIT may carry a rank in its upper four bits. Higher is better. */
+#define RAFT_RANK_SHIFT		4
+#define RAFT_RANK_MAX		15
+/* In RAFT_EV_FITNESS only: a program must prepare for a transfer, see core/transfer.c. */
+#define RAFT_FITNESS_HOLD	0x8
+/* In raft_msg.fitness_map: a transfer is waiting for such a program. */
+#define RAFT_MAP_HELD		(1ULL << 49)
+
+static inline u8 raft_unfit(u32 rank)
+{
+	return (u8)(RAFT_UNFIT | rank << RAFT_RANK_SHIFT);
+}
+
+static inline u32 raft_rank(u8 fitness)
+{
+	return fitness == RAFT_FIT ? RAFT_RANK_MAX + 1 : fitness >> RAFT_RANK_SHIFT;
+}
+
 /* raft_msg_kind.is */
 #define RAFT_KIND_ANSWER	0x1	/* a reply, valid only for the incarnation that asked */
 #define RAFT_KIND_LEADER	0x2	/* only the leader of its term sends it */

@@ -130,7 +130,7 @@ AT(raft_ioc_peer, other_key, 152);
 AT(raft_ioc_peer, source, 156);
 AT(raft_ioc_peer, moving_to, 192);
 
-SIZE(raft_ioc_status, 632);
+SIZE(raft_ioc_status, 648);
 AT(raft_ioc_status, group_id, 40);
 AT(raft_ioc_status, term, 56);
 AT(raft_ioc_status, first, 72);
@@ -178,6 +178,8 @@ AT(raft_ioc_status, alarm_detail, 568);
 AT(raft_ioc_status, no_vote_ns, 576);
 AT(raft_ioc_status, keys_replayed, 584);
 AT(raft_ioc_status, stray_sender, 600);
+AT(raft_ioc_status, gate_lapses, 632);
+AT(raft_ioc_status, gate_dropped, 640);
 
 SIZE(raft_ioc_snapshot, 40);
 AT(raft_ioc_snapshot, fd, 8);
@@ -248,7 +250,7 @@ NUMBER(RAFT_IOC_STOP, 0x4028bb02);
 NUMBER(RAFT_IOC_ATTACH, 0x4028bb03);
 NUMBER(RAFT_IOC_PROPOSE, 0xc050bb04);
 NUMBER(RAFT_IOC_WAIT, 0xc020bb05);
-NUMBER(RAFT_IOC_STATUS, 0xc278bb06);
+NUMBER(RAFT_IOC_STATUS, 0xc288bb06);
 NUMBER(RAFT_IOC_MEMBERS, 0xc028bb07);
 NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);

@@ -196,6 +196,8 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_GATE	0x20000	/* RAFT_IOC_GATE */
 #define RAFT_FEATURE_CONGESTION	0x40000	/* raft_ioc_peer.rtt_ns and the fields after it */
 #define RAFT_FEATURE_OVERRIDE	0x100000	/* RAFT_IOC_OVERRIDE */
+#define RAFT_FEATURE_FIT_RANK	0x200000	/* RAFT_FIT_RANK, RAFT_FIT_HOLD */
+#define RAFT_FEATURE_GATE_STATS	0x400000	/* @gate_lapses, @gate_dropped */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -717,11 +719,14 @@ struct raft_ioc_fence {
 };
 
 #define RAFT_FIT_YES		0x1
+#define RAFT_FIT_HOLD		0x80
+#define RAFT_FIT_RANK		0xf00	/* a number from 0 to 15 */
+#define RAFT_FIT_RANK_SHIFT	8
 
 /**
  * struct raft_ioc_fit - RAFT_IOC_FIT: report whether this node is fit to lead
  * @size: sizeof this structure
- * @flags: RAFT_FIT_YES if the caller could serve clients as the leader, else 0
+ * @flags: RAFT_FIT_YES if the caller could serve clients as the leader; others: see below
  * @valid_ms: the report expires after this time unless it is repeated; 0 for never
  * @reserved: 0
  *
@@ -729,6 +734,14 @@ struct raft_ioc_fence {
  * node is fit if it has at least one report, and all its reports are RAFT_FIT_YES and have not
  * expired.  A leader that is not fit hands over to a fit voter.  A fit leader hands over by
  * priority only to a fit voter.  Elections ignore fitness.
+ *
+ * Since version 7, a report without RAFT_FIT_YES may have a RAFT_FIT_RANK.  An unfit leader also
+ * hands over to an unfit voter of a higher rank.  A node has the lowest rank of its reports.  It
+ * has rank 0 without a report, with an expired one, or with an older module.
+ *
+ * While a valid report has RAFT_FIT_HOLD, a transfer from this node waits, for a minute at most.
+ * The node keeps its lease meanwhile, but appends no commands.  Watch @transferring of struct
+ * raft_ioc_status, prepare for the hand-over, and then repeat the report without the flag.
  *
  * Needs /dev/raft opened for writing, and see @state_gid of struct raft_ioc_start.
  */
@@ -770,7 +783,7 @@ struct raft_ioc_address {
  * the network namespace alive.  When the file is closed, the kernel deletes the addresses and
  * then removes the gate.  RAFT_IOC_STOP also deletes the addresses.
  *
- *  EADDRINUSE  another gate has one of the addresses, or this node listens on it
+ *  EADDRINUSE  another gate has one of the addresses, or a member listens on it
  *  EBUSY       the group already has a gate
  *  EOPNOTSUPP  the kernel lacks CONFIG_NETFILTER_INGRESS or CONFIG_NETFILTER_EGRESS
  *  ESTALE      this node has no lease in @term
@@ -1078,6 +1091,8 @@ struct raft_ioc_peer {
 #define RAFT_PEER_FIT		0x40000	/* fit to lead, see struct raft_ioc_fit */
 #define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
 #define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
+#define RAFT_PEER_RANK		0xf0000000	/* leader only: the member's RAFT_FIT_RANK */
+#define RAFT_PEER_RANK_SHIFT	28
 
 /* In the name of a history: the group was made from the data of an earlier group. */
 #define RAFT_HISTORY_RESTORED	0x40000000000ULL
@@ -1197,6 +1212,8 @@ struct raft_ioc_peer {
  * @stray_group: a group that keeps sending to this UDP port but does not run on it, or 0.  That
  *	group counts this machine as a member.  Unauthenticated
  * @stray_sender: node id and source address of a node of @stray_group
+ * @gate_lapses: how often a gate has closed because the lease expired
+ * @gate_dropped: packets that closed gates have dropped
  */
 struct raft_ioc_status {
 	__u32 size;
@@ -1286,6 +1303,8 @@ struct raft_ioc_status {
 	__u64 keys_replayed;
 	__u64 stray_group;
 	struct raft_ioc_member stray_sender;
+	__u64 gate_lapses;
+	__u64 gate_dropped;
 };
 
 #define RAFT_SNAPSHOT_FILES	0x1	/* the node has snapshot files */
