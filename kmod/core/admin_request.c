@@ -188,6 +188,12 @@ void raft_admin_request_forgotten(struct raft *r)
 		transfer_done(r, -ESTALE);
 }
 
+/* The leader is holding a transfer, so restart the timeout of this node's request, if any. */
+void raft_admin_request_prolong(struct raft *r)
+{
+	transfer_of(r)->deadline = r->now + r->cfg.election_timeout;
+}
+
 /* Return when raft_admin_request_advance() must run next, or U64_MAX for never. */
 u64 raft_admin_request_deadline(const struct raft *r)
 {

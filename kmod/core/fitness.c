@@ -7,7 +7,8 @@
  * leader's heartbeats carry the fitness of all members. Fitness ranks above priority in leadership
  * transfers (transfer.c). Elections ignore it, so it can never leave a group without a leader.
  *
- * Older versions send zero in these fields, which means RAFT_UNATTENDED.
+ * An unfit node may have a rank, which says how close it is to serving. Only the leader learns the
+ * ranks. Older versions ignore the rank, or send no fitness at all, which means RAFT_UNATTENDED.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -23,7 +24,7 @@ static_assert(1ULL << FITNESS_BITS * RAFT_MAX_NODES <= RAFT_MAX_INDEX);
  */
 u8 raft_fitness_own(const struct raft *r)
 {
-	if (r->fitness.reported == RAFT_FIT &&
+	if (r->fitness.reported != RAFT_UNATTENDED &&
 	    (raft_snapshot_unfit(r) || r->now < r->fitness.unreadable_until))
 		return RAFT_UNFIT;
 	return r->fitness.reported;
@@ -40,7 +41,9 @@ void raft_fitness_report(struct raft *r, u8 fitness)
 {
 	struct raft_peer *p;
 
-	if (r->fitness.reported == RAFT_FIT && fitness != RAFT_FIT) {
+	r->fitness.hold = fitness & RAFT_FITNESS_HOLD;
+	fitness &= (u8)~RAFT_FITNESS_HOLD;
+	if (raft_rank(fitness) < raft_rank(r->fitness.reported)) {
 		raft_for_each_peer(r, p)
 			end_backoff(p);
 		r->fitness.offer_due = true;
@@ -59,7 +62,9 @@ void raft_fitness_note_reply(struct raft *r, struct raft_peer *p, const struct r
 {
 	u8 fitness = m->flags & RAFT_MSG_WANTS ? RAFT_UNFIT : decode_fitness(m->fitness);
 
-	if (fitness == RAFT_FIT && p->fitness != RAFT_FIT)
+	if (fitness == RAFT_UNFIT && !(m->flags & RAFT_MSG_WANTS))
+		fitness = raft_unfit((u8)m->fitness >> RAFT_RANK_SHIFT);
+	if (raft_rank(fitness) > raft_rank(p->fitness))
 		r->fitness.offer_due = true;
 	p->fitness = fitness;
 }
@@ -81,8 +86,21 @@ void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m)
 			fitness = raft_fitness_own(r);
 		else
 			fitness = p && raft_peer_heard(r, p) ? p->fitness : RAFT_UNATTENDED;
-		m->fitness_map |= fitness << FITNESS_BITS * i;
+		m->fitness_map |= (fitness & FITNESS_MASK) << FITNESS_BITS * i;
 	}
+	if (raft_transfer_is_held(r))
+		m->fitness_map |= RAFT_MAP_HELD;
+}
+
+/*
+ * If this unfit node is elected, may it hand back at once to @leader, which has shown that it can
+ * commit? Nodes that cannot read their data have no rank, and so keep backing off from each other.
+ */
+static bool may_hand_back(const struct raft *r, const struct raft_peer *leader)
+{
+	if (r->fitness.reported == RAFT_FIT || leader->fitness == RAFT_UNATTENDED)
+		return false;
+	return leader->fitness == RAFT_FIT || raft_rank(raft_fitness_own(r));
 }
 
 /* On a follower, record the members' fitness from @m, the newest heartbeat. */
@@ -98,8 +116,9 @@ void raft_fitness_note_heartbeat(struct raft *r, const struct raft_msg *m)
 		if (!p)
 			continue;
 		p->fitness = decode_fitness(map);
-		/* If this node is elected, it may hand back at once to a leader that worked. */
-		if (p->id == m->from && p->fitness == RAFT_FIT && r->fitness.reported != RAFT_FIT)
+		if (p->id == m->from && may_hand_back(r, p))
 			end_backoff(p);
 	}
+	if (m->fitness_map & RAFT_MAP_HELD)
+		raft_admin_request_prolong(r);
 }

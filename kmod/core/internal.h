@@ -149,6 +149,7 @@ struct raft_leader_state {
 /* This node's fitness to lead: fitness.c. */
 struct raft_fitness_state {
 	u8 reported;		/* The enum raft_fitness of the last RAFT_EV_FITNESS. */
+	bool hold;		/* That event had RAFT_FITNESS_HOLD. */
 	bool offer_due;		/* Leader: look for a fit successor at the next tick. */
 	u64 unreadable_until;	/* After a failed read of the log, unfit until this time. */
 };

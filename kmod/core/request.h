@@ -35,6 +35,7 @@ struct raft_transfer {
 	bool sent;		/* TIMEOUT_NOW has been sent. */
 	u64 retry_at;		/* When to resend TIMEOUT_NOW. */
 	u64 deadline;		/* When to abandon the transfer. */
+	u64 hold_until;		/* A program may hold the transfer until this time. */
 };
 
 /* Batches of local reads. A batch is first waiting, then in flight, then confirmed. */
@@ -89,6 +90,7 @@ void raft_admin_request_change(struct raft *r, const struct raft_change *c);
 void raft_admin_request_transfer(struct raft *r, u32 target);
 void raft_admin_request_advance(struct raft *r);
 void raft_admin_request_forgotten(struct raft *r);
+void raft_admin_request_prolong(struct raft *r);
 u64 raft_admin_request_deadline(const struct raft *r);
 void raft_admin_request_leader(struct raft *r, u32 leader, u64 term);
 void raft_admin_request_logged(struct raft *r, const struct raft_entry *e);
@@ -104,6 +106,7 @@ const struct raft_entry *raft_admin_request_entry(const struct raft *r, u64 seri
 int raft_transfer_begin(struct raft *r, u32 target);
 void raft_transfer_advance(struct raft *r);
 void raft_transfer_check(struct raft *r);
+bool raft_transfer_is_held(const struct raft *r);
 u64 raft_transfer_deadline(const struct raft *r);
 u32 raft_transfer_best(struct raft *r);
 void raft_transfer_offer(struct raft *r, bool damaged);

@@ -9,8 +9,11 @@
  * election the followers vote despite the promises on which the lease rests (vote_lease.c).
  *
  * A leader also offers leadership on its own initiative, if a voter has a higher rank or if the
- * leader cannot read data that a member needs. Fit nodes (fitness.c) rank above all others, and
- * then the priority decides.
+ * leader cannot read data that a member needs. The fitness (fitness.c) decides first, and then
+ * the priority.
+ *
+ * A program on the leader may hold transfers, to finish some work under the lease. TIMEOUT_NOW and
+ * the transfer's timeout then wait for the program.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -21,6 +24,9 @@
 
 /* After this many unanswered offers, assume that the voter's version does not support offers. */
 #define OFFERS_UNANSWERED	2
+
+/* A held transfer blocks proposals, so a program cannot hold it for ever. */
+#define HOLD_MAX_NS		60000000000ULL
 
 /* A target may lag by this many entries. With more, it might not catch up before the deadline. */
 static u64 max_lag(const struct raft *r)
@@ -45,7 +51,7 @@ static bool is_ready(const struct raft *r, const struct raft_peer *p)
 
 static u64 rank_of(u8 fitness, u32 priority)
 {
-	return (u64)(fitness == RAFT_FIT) << 32 | priority;
+	return (u64)raft_rank(fitness) << 32 | priority;
 }
 
 static bool outranks_leader(const struct raft *r, const struct raft_peer *p)
@@ -106,6 +112,7 @@ int raft_transfer_begin(struct raft *r, u32 target)
 		return err;
 	memset(t, 0, sizeof(*t));
 	t->target = target;
+	t->hold_until = r->now + HOLD_MAX_NS;
 	t->deadline = r->now + r->cfg.election_timeout;
 	r->step.state_changed = true;
 	return 0;
@@ -117,14 +124,23 @@ static void give_up_transfer(struct raft *r)
 	r->step.state_changed = true;
 }
 
+bool raft_transfer_is_held(const struct raft *r)
+{
+	return r->fitness.hold && !r->lead.transfer.sent && r->now < r->lead.transfer.hold_until;
+}
+
 /* Cancel the transfer if it has timed out or its target is no longer a voter. */
 void raft_transfer_check(struct raft *r)
 {
-	const struct raft_transfer *t = &r->lead.transfer;
+	struct raft_transfer *t = &r->lead.transfer;
 	const struct raft_peer *p;
 
 	if (!t->target)
 		return;
+	if (raft_transfer_is_held(r)) {
+		t->deadline = r->now + r->cfg.election_timeout;
+		raft_admin_request_prolong(r);
+	}
 	p = raft_peer_member(r, t->target);
 	if (r->role != RAFT_LEADER || !p || !raft_peer_votes(p) || r->now >= t->deadline)
 		give_up_transfer(r);
@@ -155,6 +171,8 @@ void raft_transfer_advance(struct raft *r)
 	};
 
 	if (!t->target || (t->sent && r->now < t->retry_at))
+		return;
+	if (raft_transfer_is_held(r))
 		return;
 	if (!target_caught_up(r))
 		return;
@@ -272,7 +290,7 @@ void raft_transfer_failover(struct raft *r)
 		return;
 	r->fitness.offer_due = false;
 	best = raft_peer_member(r, raft_transfer_best(r));
-	if (best && best->fitness == RAFT_FIT && raft_fitness_own(r) != RAFT_FIT)
+	if (best && raft_rank(best->fitness) > raft_rank(raft_fitness_own(r)))
 		offer_lead(r, false);
 }
 
@@ -303,6 +321,6 @@ void raft_handle_offer(struct raft *r, struct raft_peer *p,
 		raft_election_trial_prevote(r);
 	/* The fitness of either node may have changed since the offer. */
 	if (r->role == RAFT_LEADER && m->target == p->id && p->offer.count &&
-	    (p->fitness == RAFT_FIT || raft_fitness_own(r) != RAFT_FIT))
+	    raft_rank(p->fitness) >= raft_rank(raft_fitness_own(r)))
 		begin_offered(r, p);
 }

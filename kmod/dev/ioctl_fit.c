@@ -21,7 +21,8 @@ long raft_ioctl_fit(struct file *file, void __user *arg)
 	err = raft_args_in(&ioc, sizeof(ioc), RAFT_FIT_V6, arg);
 	if (err)
 		return err;
-	if (ioc.flags & ~RAFT_FIT_YES || ioc.reserved)
+	if (ioc.flags & ~(RAFT_FIT_YES | RAFT_FIT_HOLD | RAFT_FIT_RANK) || ioc.reserved ||
+	    (ioc.flags & RAFT_FIT_YES && ioc.flags & RAFT_FIT_RANK))
 		return -EINVAL;
 	if (!(file->f_mode & FMODE_WRITE))
 		return -EBADF;
@@ -30,6 +31,6 @@ long raft_ioctl_fit(struct file *file, void __user *arg)
 		return PTR_ERR(g);
 	err = raft_may_apply(g) ?: raft_group_ended(g);
 	if (!err)
-		raft_fit_set(g, raft_file_fit_report(file), ioc.flags & RAFT_FIT_YES, ioc.valid_ms);
+		raft_fit_set(g, raft_file_fit_report(file), ioc.flags, ioc.valid_ms);
 	return err;
 }

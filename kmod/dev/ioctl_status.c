@@ -152,7 +152,9 @@ static u32 fitness_flags(u8 fitness)
 {
 	if (fitness == RAFT_UNATTENDED)
 		return 0;
-	return fitness == RAFT_FIT ? RAFT_PEER_FIT : RAFT_PEER_UNFIT;
+	if (fitness == RAFT_FIT)
+		return RAFT_PEER_FIT;
+	return RAFT_PEER_UNFIT | raft_rank(fitness) << RAFT_PEER_RANK_SHIFT;
 }
 
 static void raft_status_flow(struct raft_ioc_peer *peer, const struct raft_flow_status *flow)

@@ -10,12 +10,12 @@
 #include "owner.h"
 
 /* Record or replace a file's report. If @valid_ms is 0, it does not expire. */
-void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, bool fit, u32 valid_ms)
+void raft_fit_set(struct raft_group *g, struct raft_fit_report *report, u32 flags, u32 valid_ms)
 {
 	spin_lock(&g->pub_lock);
 	if (hlist_unhashed(&report->node))
 		hlist_add_head(&report->node, &g->fit.list);
-	report->fit = fit;
+	report->flags = flags;
 	report->until = valid_ms ? ktime_get_ns() + (u64)valid_ms * NSEC_PER_MSEC : U64_MAX;
 	WRITE_ONCE(g->fit.changed, true);
 	spin_unlock(&g->pub_lock);
@@ -34,24 +34,36 @@ void raft_fit_withdraw(struct raft_group *g, struct raft_fit_report *report)
 	raft_wakeup_signal(&g->priv->wakeup);
 }
 
+static u8 reported_fitness(u32 flags)
+{
+	if (flags & RAFT_FIT_YES)
+		return RAFT_FIT;
+	return raft_unfit((flags & RAFT_FIT_RANK) >> RAFT_FIT_RANK_SHIFT);
+}
+
 /* Return the fitness of the node, and set @reports->expires. */
 static u8 combine_reports(struct raft_fit_reports *reports, u64 now)
 {
 	const struct raft_fit_report *report;
-	bool attended = false, fit = true;
+	u8 fitness, worst = RAFT_FIT, hold = 0;
+	bool attended = false;
 
 	reports->expires = 0;
 	hlist_for_each_entry(report, &reports->list, node) {
 		bool valid = now < report->until;
 
 		attended |= valid;
-		fit &= valid && report->fit;
+		fitness = valid ? reported_fitness(report->flags) : RAFT_UNFIT;
+		if (raft_rank(fitness) < raft_rank(worst))
+			worst = fitness;
+		if (valid && report->flags & RAFT_FIT_HOLD)
+			hold = RAFT_FITNESS_HOLD;
 		if (valid && report->until != U64_MAX)
 			reports->expires = min_not_zero(reports->expires, report->until);
 	}
 	if (!attended)
 		return RAFT_UNATTENDED;
-	return fit ? RAFT_FIT : RAFT_UNFIT;
+	return worst | hold;
 }
 
 /* In the owner thread: if the node's fitness has changed, fill in @ev and return true. */

@@ -409,11 +409,11 @@ uint64_t raft_ioc_fence_token(int fd)
 }
 
 /* Report this node's fitness, see struct raft_ioc_fit.  Returns 0 or a negative errno. */
-int raft_ioc_fit(int fd, bool fit, uint32_t valid_ms)
+int raft_ioc_fit(int fd, uint32_t flags, uint32_t valid_ms)
 {
 	struct raft_ioc_fit f = {
 		.size = sizeof(f),
-		.flags = fit ? RAFT_FIT_YES : 0,
+		.flags = flags,
 		.valid_ms = valid_ms,
 	};
 

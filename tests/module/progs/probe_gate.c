@@ -75,7 +75,7 @@ static bool becomes(int fd, uint32_t flags)
 	for (i = 0; i < 300; i++) {
 		usleep(100000);
 		CHECK(!raft_ioc_status(fd, &st, peers));
-		if ((peers[0].flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT)) == flags)
+		if ((peers[0].flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT | RAFT_PEER_RANK)) == flags)
 			return true;
 	}
 	return false;
@@ -90,13 +90,18 @@ int probe_fit(char **argv)
 
 	CHECK(ioctl(fd, RAFT_IOC_FIT, &flags) && errno == EINVAL);
 	CHECK(ioctl(fd, RAFT_IOC_FIT, &reserved) && errno == EINVAL);
-	CHECK(raft_ioc_fit(attach(argv[0], O_RDONLY), true, 0) == -EBADF);
+	CHECK(raft_ioc_fit(attach(argv[0], O_RDONLY), RAFT_FIT_YES, 0) == -EBADF);
 	CHECK(becomes(fd, 0));
-	CHECK(!raft_ioc_fit(fd, true, 0) && becomes(fd, RAFT_PEER_FIT));
-	CHECK(!raft_ioc_fit(second, false, 0) && becomes(fd, RAFT_PEER_UNFIT));
-	CHECK(!raft_ioc_fit(second, true, 3000) && becomes(fd, RAFT_PEER_FIT));
+	CHECK(raft_ioc_fit(fd, RAFT_FIT_YES | RAFT_FIT_RANK, 0) == -EINVAL);
+	CHECK(!raft_ioc_fit(fd, 3 << RAFT_FIT_RANK_SHIFT, 0));
+	CHECK(!raft_ioc_fit(second, 5 << RAFT_FIT_RANK_SHIFT, 0));
+	CHECK(becomes(fd, RAFT_PEER_UNFIT | 3 << RAFT_PEER_RANK_SHIFT));
+	CHECK(!raft_ioc_fit(second, RAFT_FIT_YES, 0));
+	CHECK(!raft_ioc_fit(fd, RAFT_FIT_YES, 0) && becomes(fd, RAFT_PEER_FIT));
+	CHECK(!raft_ioc_fit(second, 0, 0) && becomes(fd, RAFT_PEER_UNFIT));
+	CHECK(!raft_ioc_fit(second, RAFT_FIT_YES, 3000) && becomes(fd, RAFT_PEER_FIT));
 	CHECK(becomes(fd, RAFT_PEER_UNFIT));
 	CHECK(!close(second) && becomes(fd, RAFT_PEER_FIT));
-	CHECK(!raft_ioc_fit(fd, true, 1) && becomes(fd, 0));
+	CHECK(!raft_ioc_fit(fd, RAFT_FIT_YES, 1) && becomes(fd, 0));
 	return 0;
 }

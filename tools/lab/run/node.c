@@ -216,6 +216,13 @@ static u32 option_flags(const struct run *r, u32 id)
 		RAFT_START_NO_CHECK_QUORUM);
 }
 
+static u32 fit_flags(u8 fitness)
+{
+	if (fitness & RAFT_FITNESS_HOLD)
+		return RAFT_FIT_YES | RAFT_FIT_HOLD;
+	return fitness == RAFT_FIT ? RAFT_FIT_YES : raft_rank(fitness) << RAFT_FIT_RANK_SHIFT;
+}
+
 /**
  * run_set() - change one setting of one node, now and at its next starts
  * @r: the run
@@ -257,7 +264,7 @@ void run_set(struct run *r, const struct scn_dir *d)
 		set.max_uncommitted = d->value;
 	else
 		set.priority = (u32)d->value;
-	err = d->option == SCN_OPT_FIT ? raft_ioc_fit(n->fd, d->value, 0) :
+	err = d->option == SCN_OPT_FIT ? raft_ioc_fit(n->fd, fit_flags((u8)d->value), 0) :
 					 raft_ioc_set(n->fd, &set);
 	if (err)
 		fail(r, "node %u refuses that: %s", d->id, strerror(-err));

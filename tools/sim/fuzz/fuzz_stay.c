@@ -329,7 +329,8 @@ static void choose_fit(struct stay *st)
 
 	for (i = 0; st->fitness && i < s->n_nodes && !s->failed[0]; i++)
 		if (!s->nodes[i]->paused)
-			sim_set(s, s->nodes[i], SCN_OPT_FIT, fuzz_percent(st->f, 40));
+			sim_set(s, s->nodes[i], SCN_OPT_FIT,
+				fuzz_percent(st->f, 40) ? RAFT_FIT : RAFT_UNFIT);
 }
 
 static void snapshots(struct stay *st)

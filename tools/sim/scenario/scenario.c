@@ -74,6 +74,22 @@ static bool option_range(struct parse *p, struct scn_dir *d, const char *key,
 	return true;
 }
 
+static bool option_fitness(struct parse *p, struct scn_dir *d)
+{
+	bool ok = true;
+
+	if (parse_is(p, "hold")) {
+		d->value = RAFT_FIT | RAFT_FITNESS_HOLD;
+	} else if (parse_is(p, "rank")) {
+		ok = option_range(p, d, "rank", RAFT_RANK_MAX);
+		d->value = raft_unfit((u32)d->value);
+	} else {
+		ok = parse_switch(p, &d->value);
+		d->value = d->value ? RAFT_FIT : RAFT_UNFIT;
+	}
+	return ok;
+}
+
 static bool option_size(struct parse *p, struct scn_dir *d)
 {
 	const char *word;
@@ -133,7 +149,7 @@ static bool option_value(struct parse *p, struct scn_dir *d, bool one)
 	case SCN_OPT_FIT:
 		if (!one)
 			break;
-		return parse_switch(p, &d->value);
+		return option_fitness(p, d);
 	case SCN_OPT_BOOTSTRAP_ALL:
 		if (one)
 			break;

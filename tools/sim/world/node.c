@@ -534,7 +534,7 @@ bool sim_set(struct sim *s, struct sim_node *n, enum scn_option option,
 	configure(s, n, &cfg, false);
 	if (option == SCN_OPT_FIT) {
 		ev.type = RAFT_EV_FITNESS;
-		ev.fitness = value ? RAFT_FIT : RAFT_UNFIT;
+		ev.fitness = (u8)value;
 	} else if (raft_reconfigure(n->r, &cfg)) {
 		return false;
 	}
