@@ -21,6 +21,18 @@ struct raft_group_priv;
 struct raft_wal_stat;
 
 /**
+ * struct raft_service_log - the compaction of a service's log; all with READ_ONCE()
+ * @requested: the owner thread wants the worker to look at the log
+ * @done: the applied index at the last look that did not fail
+ * @foreign: index of a command that is not a service's, or 0
+ */
+struct raft_service_log {
+	bool requested;
+	u64 done;
+	u64 foreign;
+};
+
+/**
  * struct raft_snapshot_policy - the snapshots that the kernel takes by itself
  * @work: takes one
  * @at: not before this, jiffies; READ_ONCE()
@@ -28,6 +40,7 @@ struct raft_wal_stat;
  * @failed: @work has failed, and waits until @at
  * @pin: the data that is kept for followers; the owner sets it, READ_ONCE()
  * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
+ * @service: see service_log.c
  */
 struct raft_snapshot_policy {
 	struct delayed_work work;
@@ -36,7 +49,12 @@ struct raft_snapshot_policy {
 	bool failed;
 	struct raft_pin pin;
 	u64 cut_due;
+	struct raft_service_log service;
 };
+
+/* service_log.c */
+bool raft_service_log_request(struct raft_group_priv *p);
+int raft_service_log_scan(struct raft_group *g, u64 last);
 
 /* snapshot_events.c: the owner thread */
 void raft_snapshot_update(struct raft_group_priv *p,

@@ -12,6 +12,7 @@
  * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
  * either.  There the kernel takes the snapshot itself, bare or with an empty state.
  * state_machine.c keeps these settings off where a state machine depends on the log.
+ * The log of "raftctl lead" needs no such setting: see service_log.c.
  *
  * And the operator is told, once, of a log that is full.
  *
@@ -199,6 +200,8 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 		here = wanted || READ_ONCE(p->policy.full);
 	else if (raft_settings_retain(now))
 		here = wanted || READ_ONCE(p->policy.full) || (!pinned && is_cut_due(p, &wal));
+	else if (wanted)
+		here = raft_service_log_request(p);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
 		queue_delayed_work(s->wq, &p->policy.work, 0);
 	wanted &= !raft_snapshot_policy_cuts(p);
@@ -270,9 +273,9 @@ static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
  * An earlier index may be out of reach: its image follows from a snapshot that is damaged, or
  * the members at that index are not known.  Then take all that is applied.
  */
-static int take_empty(struct raft_group *g, bool full)
+static int take_empty(struct raft_group *g, u64 applied, bool full)
 {
-	u64 applied = raft_group_applied(g), keep = keep_of(g, applied, full);
+	u64 keep = keep_of(g, applied, full);
 	u64 stay = applied - min(applied, keep);
 	u64 index = min(applied, max(stay, useful_from(g)));
 	int err;
@@ -284,6 +287,20 @@ static int take_empty(struct raft_group *g, bool full)
 	    (err == -EINVAL || err == -EIO || err == -ENODATA))
 		err = take_at(g, applied, stay, full);
 	return err;
+}
+
+/* Drop the older half of a service's log.  The last claim is in the newer half. */
+static int cut_service_log(struct raft_group *g, struct raft_service_log *log)
+{
+	u64 applied = raft_group_applied(g);
+	int ret = raft_service_log_scan(g, applied);
+
+	if (ret > 0)
+		ret = take_empty(g, applied, true);
+	if (!ret || ret == -EEXIST)
+		WRITE_ONCE(log->done, applied);
+	WRITE_ONCE(log->requested, false);
+	return ret;
 }
 
 /* Context: a worker, may sleep. */
@@ -315,7 +332,10 @@ static void policy_work(struct work_struct *work)
 		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
 	else if (raft_settings_retain(&now))
 		/* A cut since then has made the room: another would leave only a quarter. */
-		err = take_empty(g, full >= READ_ONCE(g->pub.st.first) || is_filled(&now, &wal));
+		err = take_empty(g, raft_group_applied(g),
+				 full >= READ_ONCE(g->pub.st.first) || is_filled(&now, &wal));
+	else if (READ_ONCE(policy->service.requested))
+		err = cut_service_log(g, &policy->service);
 	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))

@@ -17,6 +17,7 @@
 #include "group/owner.c"
 #include "group/publish.c"
 #include "group/reports.c"
+#include "group/service_log.c"
 #include "group/snapshot_events.c"
 #include "group/snapshot_pin.c"
 #include "group/snapshot_policy.c"

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * service_log.c - recognizes a log that holds only the commands of "raftctl lead".
+ *
+ * Each start of a service writes to the log, and such a group has no state machine to take
+ * snapshots.  The kernel compacts this log, because a voter need not run any program.  A single
+ * command of another kind prevents that.  tools/raftctl/lead/log.c defines the commands.
+ */
+#include <linux/string.h>
+
+#include "owner.h"
+#include "snapshot.h"
+
+#define SERVICE_COMMAND_MAX	160
+
+static bool command_starts(const struct raft_entry *e, const char *prefix)
+{
+	const struct raft_payload *payload = e->payload;
+
+	return e->len > strlen(prefix) && !memcmp(payload->data, prefix, strlen(prefix));
+}
+
+static bool is_service_command(const struct raft_entry *e)
+{
+	return e->payload && e->len <= SERVICE_COMMAND_MAX &&
+	       (command_starts(e, "lead here node=") || command_starts(e, "lead claim node=") ||
+		command_starts(e, "lead release line="));
+}
+
+/* In the owner thread: a snapshot is wanted.  Returns true if the worker should read the log. */
+bool raft_service_log_request(struct raft_group_priv *p)
+{
+	struct raft_service_log *log = &p->policy.service;
+
+	if (READ_ONCE(p->g->machine.known) || READ_ONCE(log->foreign) >= p->st.first ||
+	    READ_ONCE(log->done) == p->st.applied)
+		return false;
+	WRITE_ONCE(log->requested, true);
+	return true;
+}
+
+/*
+ * In a worker: returns 1 if the log has commands up to index @last, and all are a service's.
+ * Otherwise returns 0, or -ENOMEM.
+ */
+int raft_service_log_scan(struct raft_group *g, u64 last)
+{
+	struct raft_lookup *lookup = NULL;
+	bool found = false;
+	struct raft_entry e;
+	int err = 0;
+	u64 index;
+
+	for (index = READ_ONCE(g->floor); !err && index <= last; index++) {
+		err = must_stop(g) ?: raft_lookup(g, &lookup, index, &e);
+		if (err)
+			break;
+		found |= e.type == RAFT_ENTRY_COMMAND;
+		if (e.type == RAFT_ENTRY_COMMAND && !is_service_command(&e)) {
+			WRITE_ONCE(g->priv->policy.service.foreign, index);
+			err = -ENOTEMPTY;
+		}
+		raft_payload_put(e.payload);
+		cond_resched();
+	}
+	raft_lookup_free(lookup);
+	return err == -ENOMEM ? err : found && !err;
+}
