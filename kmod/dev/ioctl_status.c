@@ -343,6 +343,7 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	if (READ_ONCE(g->rejoined))
 		s.state |= RAFT_STATUS_REJOINED;
 	raft_status_snapshot(&s, g);
+	raft_gate_status(g, &s);
 	err = raft_status_peers(&s, g, pub, s.n_peers);
 	kfree(pub);
 	return err ?: raft_args_out(arg, &s, sizeof(s));

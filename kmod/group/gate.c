@@ -22,6 +22,17 @@
 /* Serializes the installation and removal of all gates. Taken before the RTNL and pub_lock. */
 static DEFINE_MUTEX(gate_mutex);
 
+/* No code runs when a lease expires, so a lapse is counted at the next look at the gate. */
+static void count_lapse(struct raft_group *g, u64 now)
+{
+	struct raft_gate *gate = g->gate;
+
+	if (!gate->leased || gate->lapsed || gate->open_until > now)
+		return;
+	gate->lapsed = true;
+	WRITE_ONCE(g->gate_stats.lapses, g->gate_stats.lapses + 1);
+}
+
 /* Called after each change of @g->pub, under pub_lock. */
 void raft_gate_follow(struct raft_group *g)
 {
@@ -30,15 +41,27 @@ void raft_gate_follow(struct raft_group *g)
 
 	if (!gate)
 		return;
+	now = raft_clock_ns();
+	count_lapse(g, now);
 	lease = raft_lease_end(g, gate->term);
 	if (lease) {
 		WRITE_ONCE(gate->open_until, lease);
 	} else if (gate->leased) {
 		/* A lease that has expired leaves no time to drain. */
-		now = raft_clock_ns();
 		WRITE_ONCE(gate->open_until, now < gate->open_until ? now + gate->drain_ns : 0);
 	}
 	gate->leased = lease;
+	gate->lapsed &= lease <= now;
+}
+
+void raft_gate_status(struct raft_group *g, struct raft_ioc_status *s)
+{
+	spin_lock(&g->pub_lock);
+	s->gate_lapses = g->gate_stats.lapses;
+	s->gate_dropped = g->gate_stats.dropped;
+	if (g->gate)
+		s->gate_dropped += atomic_long_read(&g->gate->dropped);
+	spin_unlock(&g->pub_lock);
 }
 
 static void fill_gate(struct raft_gate *gate, const struct raft_ioc_gate *ioc)
@@ -65,8 +88,11 @@ static void set_gate(struct raft_group *g, struct raft_gate *gate)
 {
 	lockdep_assert_held(&gate_mutex);
 	spin_lock(&g->pub_lock);
-	if (g->gate)
+	if (g->gate) {
+		count_lapse(g, raft_clock_ns());
 		WRITE_ONCE(g->gate->open_until, 0);
+		g->gate_stats.dropped += atomic_long_read(&g->gate->dropped);
+	}
 	g->gate = gate;
 	raft_gate_follow(g);
 	spin_unlock(&g->pub_lock);

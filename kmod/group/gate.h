@@ -5,6 +5,7 @@
 #ifndef _RAFT_GROUP_GATE_H
 #define _RAFT_GROUP_GATE_H
 
+#include <linux/atomic.h>
 #include <linux/errno.h>
 #include <linux/in6.h>
 #include <linux/list.h>
@@ -35,6 +36,8 @@ struct raft_gate_address {
  * struct raft_gate - the gate of a group
  * @open_until: [pub_lock; packets read it without] packets pass before this raft_clock_ns()
  * @leased: [pub_lock] the last publication had a lease in @term
+ * @lapsed: [pub_lock] the lease has expired, and this lapse has been counted
+ * @dropped: packets that this gate has dropped
  * @term: only leases of this term open the gate
  * @drain_ns: how long the gate stays open after a valid lease was given up
  * @holder: the open file that installed the gate
@@ -45,6 +48,8 @@ struct raft_gate_address {
 struct raft_gate {
 	u64 open_until;
 	bool leased;
+	bool lapsed;
+	atomic_long_t dropped;
 	u64 term;
 	u64 drain_ns;
 	const void *holder;
@@ -53,9 +58,20 @@ struct raft_gate {
 	struct raft_gate_address addresses[RAFT_GATE_ADDRESSES_MAX];
 };
 
+/**
+ * struct raft_gate_stats - counters over all gates that a group has had; protected by pub_lock
+ * @lapses: how often a gate has closed because the lease expired
+ * @dropped: packets that were dropped by gates that are removed
+ */
+struct raft_gate_stats {
+	u64 lapses;
+	u64 dropped;
+};
+
 /* gate.c */
 int raft_gate_install(struct raft_group *g, const void *holder, const struct raft_ioc_gate *ioc);
 void raft_gate_follow(struct raft_group *g);
+void raft_gate_status(struct raft_group *g, struct raft_ioc_status *s);
 void raft_gate_stop(struct raft_group *g);
 void raft_gate_release(struct raft_group *g, const void *holder);
 
@@ -64,7 +80,7 @@ int raft_gate_delete_addresses(const struct raft_gate *gate);
 
 /* gate_filter.c; the caller serializes these calls */
 #if defined(CONFIG_NETFILTER_INGRESS) && defined(CONFIG_NETFILTER_EGRESS)
-#define RAFT_GATE_FEATURES	RAFT_FEATURE_GATE
+#define RAFT_GATE_FEATURES	(RAFT_FEATURE_GATE | RAFT_FEATURE_GATE_STATS)
 
 int raft_gate_filter_add(struct raft_gate *gate);
 void raft_gate_filter_del(struct raft_gate *gate);

@@ -49,8 +49,8 @@ struct gate_hooks {
 static LIST_HEAD(filters);
 
 /* Called under RCU. */
-static const struct raft_gate *find_gate(const struct gate_filter *filter,
-					 const struct in6_addr *key, int ifindex)
+static struct raft_gate *find_gate(const struct gate_filter *filter,
+				   const struct in6_addr *key, int ifindex)
 {
 	const struct raft_gate_address *a;
 
@@ -86,7 +86,7 @@ static bool local_address(const struct sk_buff *skb, bool out, struct in6_addr *
 static unsigned int filter_packet(void *filter, struct sk_buff *skb,
 				  const struct nf_hook_state *state)
 {
-	const struct raft_gate *gate;
+	struct raft_gate *gate;
 	struct in6_addr key;
 
 	if (!local_address(skb, state->hook == NF_NETDEV_EGRESS, &key))
@@ -94,6 +94,7 @@ static unsigned int filter_packet(void *filter, struct sk_buff *skb,
 	gate = find_gate(filter, &key, skb->dev->ifindex);
 	if (!gate || raft_clock_ns() < READ_ONCE(gate->open_until))
 		return NF_ACCEPT;
+	atomic_long_inc(&gate->dropped);
 	return NF_DROP;
 }
 

@@ -58,6 +58,8 @@
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
  * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
+ * @lapses_told: the lapses of the gate that the operator has been told of
+ * @lapse_quiet_until: ktime ns before which no further lapse is logged
  * @spare: an extent of log for times without memory, or NULL; xchg() only
  * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
  * @refill: gets new spares, for @link, too
@@ -95,6 +97,8 @@ struct raft_group_priv {
 	u64 flows_at;
 	u64 seeded_at;
 	u64 slow_told_at;
+	u64 lapses_told;
+	u64 lapse_quiet_until;
 	struct raft_extent *spare;
 	struct raft_payload *spare_config;
 	struct work_struct refill;

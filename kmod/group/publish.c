@@ -23,9 +23,11 @@
 #include "trace.h"
 #include "net/raft_net.h"
 #include "snapshot/raft_snapshot.h"
+#include "transport/window.h"
 #include "wal/raft_wal.h"
 
 #define SLOW_PAUSE	(60 * NSEC_PER_SEC)	/* between two warnings of a slow disk */
+#define LAPSE_PAUSE	(10 * NSEC_PER_SEC)
 
 static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32 i)
 {
@@ -215,6 +217,37 @@ static void tell_peers_full(struct raft_group_priv *p,
 				    name_of(p), st->peers[i].id);
 }
 
+static u64 slowest_round_trip(const struct raft_group_priv *p)
+{
+	const struct raft_window *w;
+	u64 slowest = 0;
+	u32 i;
+
+	for (i = 0; i < p->st.n_peers; i++) {
+		w = raft_window_to(p->core, p->st.peers[i].id);
+		if (w)
+			slowest = max(slowest, w->path.latest);
+	}
+	return slowest;
+}
+
+/* A short lapse causes no election and stops no service, so nothing else would show it. */
+static void tell_lapse(struct raft_group_priv *p)
+{
+	u64 lapses = READ_ONCE(p->g->gate_stats.lapses);
+
+	if (lapses == p->lapses_told)
+		return;
+	p->lapses_told = lapses;
+	if (ktime_get_ns() < p->lapse_quiet_until)
+		return;
+	p->lapse_quiet_until = ktime_get_ns() + LAPSE_PAUSE;
+	raft_printk(&p->printk, LOGLEVEL_WARNING,
+		    "%s: the lease of node %u lapsed, which blocked its floating addresses: replies were late or lost. The last round trip took %llu ms, and ElectionTimeout is %u ms\n",
+		    name_of(p), id_of(p), div_u64(slowest_round_trip(p), NSEC_PER_MSEC),
+		    p->g->settings.election_timeout_ms);
+}
+
 /* A stopped group hears of no leader, and its node is none. */
 static void end_leadership(struct raft_status *st)
 {
@@ -297,6 +330,7 @@ void raft_publish_now(struct raft_group_priv *p)
 		WRITE_ONCE(g->pub.events, g->pub.events + 1);
 	}
 	spin_unlock(&g->pub_lock);
+	tell_lapse(p);
 	if (p->changed)
 		raft_queue_work(&g->notify);
 	p->dirty = false;

@@ -134,6 +134,7 @@ enum raft_group_state {
  * @fence: follows @pub; has locks of its own
  * @machine: [pub_lock] whether a state machine depends on the log
  * @gate: [pub_lock and the mutex of gate.c] follows @pub; NULL if there is none
+ * @gate_stats: [pub_lock] lapses and dropped packets
  * @fit: the fitness reports of open files
  * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
  * @sysfs: private to dev/sysfs.c
@@ -164,6 +165,7 @@ struct raft_group {
 	struct raft_published pub;
 	struct raft_fence fence;
 	struct raft_gate *gate;
+	struct raft_gate_stats gate_stats;
 	struct raft_fit_reports fit;
 	struct raft_state_machine machine;
 	struct work_struct notify;

@@ -119,6 +119,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The service of {{ $labels.group }} has moved or restarted more than three times in 15 minutes"
+      - alert: RaftServiceLeaseLapses
+        expr: increase(raft_gate_lapses_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The lease of node {{ $labels.node }} of {{ $labels.group }} lapsed and blocked the floating address: ElectionTimeout must exceed the round trip under load"
       - alert: RaftServiceNodeUnfit
         expr: raft_service_fit == 0
         for: 6m

@@ -134,6 +134,8 @@ static const struct field group_fields[] = {
 	ST(no_vote_ns, FIELD_U64),
 	ST(keys_replayed, FIELD_U64),
 	ST(stray_group, FIELD_HEX64),
+	ST(gate_lapses, FIELD_U64),
+	ST(gate_dropped, FIELD_U64),
 };
 
 static const struct field peer_fields[] = {

@@ -189,6 +189,9 @@ static void counters_print(const struct raft_ioc_status *st)
 	       (unsigned long long)st->msgs_out,
 	       (unsigned long long)st->msgs_bad,
 	       (unsigned long long)st->send_errors);
+	if (st->gate_lapses)
+		printf("  gate     lapses of the lease: %llu, dropped packets: %llu\n",
+		       (unsigned long long)st->gate_lapses, (unsigned long long)st->gate_dropped);
 	raft_duration_format(st->disk_last_ns, last, sizeof(last));
 	raft_duration_format(st->disk_max_ns, slowest, sizeof(slowest));
 	printf("  disk     %llu writes, %s; the last took %s, the slowest %s\n",
