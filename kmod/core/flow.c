@@ -58,12 +58,13 @@ static void rebase_if_idle(struct raft *r, struct raft_peer *p)
  */
 bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first)
 {
-	const struct raft_window_limits limits = {
-		.initial = INITIAL_TOTAL / (max(r->members.conf.n, 3U) - 1),
-		.ceiling = max(r->cfg.max_inflight_bytes, INITIAL_TOTAL),
-		.queue_ns = max_t(u64, div_u64(r->cfg.election_timeout, 10), QUEUE_MIN_NS),
-	};
 	struct raft_window *w = &p->flow.window;
+	u64 timeout = w->shared_timeout ?: r->cfg.election_timeout;
+	const struct raft_window_limits limits = {
+		.initial = INITIAL_TOTAL / (max(r->members.conf.n, 3U) - 1) / (w->other_groups + 1),
+		.ceiling = max(r->cfg.max_inflight_bytes, INITIAL_TOTAL),
+		.queue_ns = max_t(u64, div_u64(timeout, 10), QUEUE_MIN_NS),
+	};
 
 	raft_window_prepare(w, &limits, r->now);
 	if (first)

@@ -283,11 +283,16 @@ int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
 int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx);
 
+/* shared.c */
+void raft_shared_pass(struct raft_link *link, u64 now);
+void raft_shared_leave(struct raft_link *link);
+
 /* clone.c */
 bool raft_clone_suspected(struct raft_link *link, struct raft_net_peer *peer,
 			  const struct raft_net_rx *rx);
 
 /* moved.c */
+bool raft_same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 bool raft_same_place(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		      const struct raft_net_rx *rx);

@@ -110,6 +110,7 @@ void raft_link_attach(struct raft_link *link)
 void raft_link_detach(struct raft_link *link)
 {
 	hlist_del_init(&link->node);
+	raft_shared_leave(link);
 	/* No later message of the group would take the notices along. */
 	raft_commit_notify_flush(link);
 	raft_net_flush(link->ep);
@@ -182,6 +183,7 @@ void raft_link_pass(struct raft_link *link, u64 now)
 	raft_commit_notify_pass(link, now);
 	raft_send_long_pass(link, now);
 	raft_net_peer_rest(&link->peers, now);
+	raft_shared_pass(link, now);
 	look_for_sockets(link, now);
 }
 

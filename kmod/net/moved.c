@@ -22,7 +22,7 @@
 /* Answers wait for the disk, so many messages may come before the first one leaves. */
 #define OWED_MAX	256
 
-static bool same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
+bool raft_same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
 	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
 	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
@@ -40,7 +40,7 @@ bool raft_same_place(const struct sockaddr_storage *a, const struct sockaddr_sto
 
 	static_assert(offsetof(struct sockaddr_in, sin_port) ==
 		      offsetof(struct sockaddr_in6, sin6_port));
-	return same_host(a, b) && a4->sin_port == b4->sin_port;
+	return raft_same_host(a, b) && a4->sin_port == b4->sin_port;
 }
 
 /* Does the datagram of @rx come from the address of @peer, or from where it was last heard? */
@@ -55,8 +55,8 @@ void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
 		     const struct raft_net_rx *rx)
 {
 	/* Another port is not worth a word: a translator may have chosen it. */
-	if (peer->addr_len && !same_host(&rx->from, &peer->addr) &&
-	    !same_host(&rx->from, &peer->moved.addr))
+	if (peer->addr_len && !raft_same_host(&rx->from, &peer->addr) &&
+	    !raft_same_host(&rx->from, &peer->moved.addr))
 		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
 					"%s: node %u sends from %pISc, but is configured as %pISpc. If it has moved, see 'raftctl member address'\n",
 					link->name, peer->id, &rx->from, &peer->addr);

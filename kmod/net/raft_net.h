@@ -217,6 +217,8 @@ struct raft_links {
  * @core: has the entries of messages that are sent, and the congestion windows
  * @printk: lines for the operator
  * @peers: the other nodes
+ * @shared: the shared path to each slot of @peers, or NULL; see shared.c
+ * @shared_at: ktime ns of the next visit to @shared
  * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
  * @long_due: ktime ns when a long message next needs its timer; U64_MAX: none does
  * @dirty: a counter or a node changed since the last publication
@@ -260,6 +262,8 @@ struct raft_link {
 	struct raft *core;
 	struct raft_printk *printk;
 	struct raft_net_peers peers;
+	struct raft_shared *shared[RAFT_MAX_PEERS];
+	u64 shared_at;
 	u64 notify_due;
 	u64 long_due;
 	bool dirty;

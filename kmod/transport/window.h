@@ -52,6 +52,10 @@ struct raft_window {
 	u64 busy_until;
 	u64 receiving_at;	/* When a long message from the peer last made progress. */
 
+	/* Other groups may use the same path. The core's caller sets these two. */
+	u32 other_groups;
+	u64 shared_timeout;	/* The shortest election timeout on the path, or 0. */
+
 	u64 sent;		/* Total bytes sent, including @resent. */
 	u64 resent;		/* Total bytes retransmitted. */
 };

@@ -15,5 +15,6 @@
 #include "net/peer.c"
 #include "net/receive.c"
 #include "net/send.c"
+#include "net/shared.c"
 #include "net/socket.c"
 #include "net/stray.c"
