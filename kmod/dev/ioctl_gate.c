@@ -10,6 +10,7 @@
 #include <linux/string.h>
 
 #include "group/raft_group.h"
+#include "lib/address.h"
 #include "raft_dev.h"
 
 /* The size in version 6, which introduced this call. */
@@ -37,17 +38,35 @@ static bool gate_is_valid(const struct raft_ioc_gate *ioc)
 	return true;
 }
 
-/* Behind a gate, the node's own address could never renew the lease that opens the gate. */
-static bool has_own_address(const struct raft_group *g, const struct raft_ioc_gate *ioc)
+static bool gates_member(const struct raft_ioc_gate *ioc, const struct raft_ioc_member *m)
 {
-	const struct raft_ioc_member *own = &g->params.listen;
 	const struct raft_ioc_address *a;
 
 	for (a = ioc->addresses; a < ioc->addresses + ioc->n_addresses; a++)
-		if (a->family == own->family && !memcmp(a->addr, own->addr, sizeof(a->addr)) &&
-		    (!own->scope_id || own->scope_id == a->ifindex))
+		if (a->family == m->family && !memcmp(a->addr, m->addr, sizeof(a->addr)) &&
+		    (!m->scope_id || m->scope_id == a->ifindex))
 			return true;
 	return false;
+}
+
+/*
+ * Behind a gate, the node's own address could never renew the lease that opens the gate. Taking
+ * another member's address would cut that member off.
+ */
+static bool has_member_address(struct raft_group *g, const struct raft_ioc_gate *ioc)
+{
+	bool found;
+	u32 i;
+
+	spin_lock(&g->pub_lock);
+	found = gates_member(ioc, &g->params.listen);
+	for (i = 0; i < g->pub.conf.n; i++) {
+		struct raft_ioc_member m = { .id = g->pub.conf.m[i].id };
+
+		found |= !raft_address_decode(&m, g->pub.conf.m[i].addr) && gates_member(ioc, &m);
+	}
+	spin_unlock(&g->pub_lock);
+	return found;
 }
 
 long raft_ioctl_gate(struct file *file, void __user *arg)
@@ -67,5 +86,5 @@ long raft_ioctl_gate(struct file *file, void __user *arg)
 	g = raft_file_group(file);
 	if (IS_ERR(g))
 		return PTR_ERR(g);
-	return has_own_address(g, &ioc) ? -EADDRINUSE : raft_gate_install(g, file, &ioc);
+	return has_member_address(g, &ioc) ? -EADDRINUSE : raft_gate_install(g, file, &ioc);
 }

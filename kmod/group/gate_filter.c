@@ -21,6 +21,7 @@
 
 #include "gate.h"
 #include "lib/clock.h"
+#include "net/raft_net.h"
 
 #if RAFT_GATE_FEATURES
 
@@ -92,6 +93,9 @@ static unsigned int filter_packet(void *filter, struct sk_buff *skb,
 	if (!local_address(skb, state->hook == NF_NETDEV_EGRESS, &key))
 		return NF_ACCEPT;
 	gate = find_gate(filter, &key, skb->dev->ifindex);
+	/* A group must not depend on an address that moves, not even if the node has no other. */
+	if (gate && state->hook == NF_NETDEV_EGRESS && raft_net_is_sender(skb))
+		return NF_DROP;
 	if (!gate || raft_clock_ns() < READ_ONCE(gate->open_until))
 		return NF_ACCEPT;
 	atomic_long_inc(&gate->dropped);
@@ -202,6 +206,7 @@ int raft_gate_filter_add(struct raft_gate *gate)
 		return -EADDRINUSE;
 	for (a = gate->addresses; a < end; a++)
 		hash_add_rcu(filter->addresses, &a->node, ipv6_addr_hash(&a->key));
+	raft_net_count_floating(1);
 	return 0;
 }
 
@@ -216,6 +221,7 @@ void raft_gate_filter_del(struct raft_gate *gate)
 	synchronize_rcu_expedited();
 	for (i = 0; i < gate->n_addresses; i++)
 		hash_del_rcu(&gate->addresses[i].node);
+	raft_net_count_floating(-1);
 	unused = hash_empty(filter->addresses);
 	if (unused) {
 		list_del(&filter->node);

@@ -59,6 +59,7 @@ static void fill_link(struct raft_group_priv *p)
 	link->group_id = g->params.ioc.group_id;
 	link->node_id = g->params.ioc.node_id;
 	link->snapshots = g->params.ioc.flags & RAFT_START_SNAPSHOTS;
+	link->listen = &g->params.listen;
 	link->settings = &g->settings;
 	link->st = &p->st;
 	link->printk = &p->printk;

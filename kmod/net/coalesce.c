@@ -16,20 +16,18 @@
 
 #include "internal.h"
 
-static int send_bytes(struct raft_endpoint *ep, struct raft_coalesce_dest *dest, u8 *at,
-		      u32 len)
+static int send_bytes(struct raft_coalesce_dest *dest, u8 *at, u32 len)
 {
 	struct kvec vec = { .iov_base = at, .iov_len = len };
 
-	return raft_endpoint_send(ep, &dest->to, dest->to_len, &vec, 1, len,
-				  true);
+	return raft_endpoint_send(dest->of[0].link, &dest->to, dest->to_len, &vec, 1, len, true);
 }
 
 /*
  * Over a path that carries less than it must they go one by one, so that groups keep
  * their leaders there.
  */
-static void send_uncoalesced(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
+static void send_uncoalesced(struct raft_coalesce_dest *dest)
 {
 	struct raft_frag_packet *packet = &dest->packet;
 	struct raft_frag f;
@@ -39,14 +37,14 @@ static void send_uncoalesced(struct raft_endpoint *ep, struct raft_coalesce_dest
 	raft_send_warn_path(dest->of[0].link, dest->of[0].peer);
 	for (i = 0; i < packet->n; i++) {
 		raft_frag_parse(packet->buf + at, packet->len - at, &f);
-		err = send_bytes(ep, dest, packet->buf + at, f.size);
+		err = send_bytes(dest, packet->buf + at, f.size);
 		if (err)
 			raft_send_refused(dest->of[i].link, dest->of[i].peer, err);
 		at += f.size;
 	}
 }
 
-static void send_packet(struct raft_endpoint *ep, struct raft_coalesce_dest *dest)
+static void send_packet(struct raft_coalesce_dest *dest)
 {
 	struct raft_frag_packet *packet = &dest->packet;
 	u32 i;
@@ -54,9 +52,9 @@ static void send_packet(struct raft_endpoint *ep, struct raft_coalesce_dest *des
 
 	if (!packet->n)
 		return;
-	err = send_bytes(ep, dest, packet->buf, packet->len);
+	err = send_bytes(dest, packet->buf, packet->len);
 	if (err == -EMSGSIZE && packet->n > 1)
-		send_uncoalesced(ep, dest);
+		send_uncoalesced(dest);
 	else if (err)
 		for (i = 0; i < packet->n; i++)
 			raft_send_refused(dest->of[i].link, dest->of[i].peer, err);
@@ -74,7 +72,7 @@ void raft_net_flush(struct raft_endpoint *ep)
 	u32 i;
 
 	for (i = 0; i < coalesce->n; i++)
-		send_packet(ep, &coalesce->open[i]);
+		send_packet(&coalesce->open[i]);
 	coalesce->n = 0;
 }
 
@@ -126,7 +124,7 @@ void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
 	struct raft_coalesce_source *of;
 
 	if (!append_frag(link, dest, frag)) {
-		send_packet(link->ep, dest);
+		send_packet(dest);
 		append_frag(link, dest, frag);
 	}
 	of = &dest->of[dest->packet.n - 1];

@@ -277,7 +277,7 @@ struct raft_endpoint {
 	struct raft_gso gso;
 };
 
-int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
+int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
 		       bool control);
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);

@@ -26,6 +26,7 @@
 #include "lib/thread.h"
 
 struct net;
+struct sk_buff;
 struct raft_endpoint;
 struct raft_faults;
 struct raft_keys;
@@ -212,6 +213,7 @@ struct raft_links {
  * @node_id: this node
  * @incarnation: this boot; only the owner changes it
  * @snapshots: the group has files for snapshots
+ * @listen: this node's address
  * @settings: those in force
  * @st: what the core said of itself last
  * @core: has the entries of messages that are sent, and the congestion windows
@@ -257,6 +259,7 @@ struct raft_link {
 	u32 node_id;
 	u64 incarnation;
 	bool snapshots;
+	const struct raft_ioc_member *listen;
 	const struct raft_ioc_start *settings;
 	const struct raft_status *st;
 	struct raft *core;
@@ -347,6 +350,8 @@ struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 					struct raft_links *links);
 int raft_endpoint_open(struct raft_endpoint *ep, u32 families);
 void raft_endpoint_quiet(struct raft_endpoint *ep);
+void raft_net_count_floating(int change);
+bool raft_net_is_sender(const struct sk_buff *skb);
 void raft_endpoint_free(struct raft_endpoint *ep);
 /* any context */
 bool raft_endpoint_has(struct raft_endpoint *ep, u32 families);

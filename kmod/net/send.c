@@ -69,7 +69,7 @@ static int send_frag(struct raft_link *link, const struct raft_frag_out *frag,
 		vec[1].iov_len = frag->len[0];
 		len = sizeof(frag->h) + frag->len[0];
 	}
-	return raft_endpoint_send(link->ep, addr, addr_len, vec, ARRAY_SIZE(vec),
+	return raft_endpoint_send(link, addr, addr_len, vec, ARRAY_SIZE(vec),
 				  len, true);
 }
 

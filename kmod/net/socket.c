@@ -327,19 +327,52 @@ static void sock_set_class(struct raft_sock *s, struct sock *sk, bool control)
 #endif
 }
 
-/* The network cuts what is sent every RAFT_DATAGRAM_MAX bytes. */
-static void msg_set_segments(struct msghdr *msg, void *buf)
+static void msg_add_control(struct msghdr *msg, int level, int type, const void *data, size_t len)
 {
-	struct cmsghdr *cmsg = buf;
-	u16 bytes = RAFT_DATAGRAM_MAX;
+	struct cmsghdr *cmsg = msg->msg_control + msg->msg_controllen;
 
-	memset(buf, 0, CMSG_SPACE(sizeof(bytes)));
-	cmsg->cmsg_level = SOL_UDP;
-	cmsg->cmsg_type = UDP_SEGMENT;
-	cmsg->cmsg_len = CMSG_LEN(sizeof(bytes));
-	memcpy(CMSG_DATA(cmsg), &bytes, sizeof(bytes));
-	msg->msg_control = buf;
-	msg->msg_controllen = CMSG_SPACE(sizeof(bytes));
+	memset(cmsg, 0, CMSG_SPACE(len));
+	cmsg->cmsg_level = level;
+	cmsg->cmsg_type = type;
+	cmsg->cmsg_len = CMSG_LEN(len);
+	memcpy(CMSG_DATA(cmsg), data, len);
+	msg->msg_controllen += CMSG_SPACE(len);
+}
+
+/* The number of gates on this machine.  Floating addresses exist only behind a gate. */
+static atomic_t floating;
+
+/* A gate is installed (@change is 1) or removed (-1).  Any context. */
+void raft_net_count_floating(int change)
+{
+	atomic_add(change, &floating);
+}
+
+/* Has a group sent @skb?  Any context. */
+bool raft_net_is_sender(const struct sk_buff *skb)
+{
+	return skb->sk && sk_fullsock(skb->sk) &&
+	       READ_ONCE(skb->sk->sk_data_ready) == sock_data_ready;
+}
+
+/*
+ * IPv4 may choose a floating address as the source, which the peers' firewalls do not know.  So
+ * name the node's own address.  IPv6 avoids floating addresses, because they are deprecated.
+ */
+static int send_from_own(const struct raft_link *link, struct socket *sock, struct msghdr *msg,
+			 struct kvec *vec, size_t n, size_t len)
+{
+	struct in_pktinfo info = { };
+	struct msghdr pinned = *msg;
+	int ret;
+
+	memcpy(&info.ipi_spec_dst, link->listen->addr, sizeof(info.ipi_spec_dst));
+	msg_add_control(&pinned, SOL_IP, IP_PKTINFO, &info, sizeof(info));
+	ret = kernel_sendmsg(sock, &pinned, vec, n, len);
+	/* Behind NAT the machine does not have that address.  The gate drops a wrong source. */
+	if (ret == -ENETUNREACH || ret == -EINVAL)
+		ret = kernel_sendmsg(sock, msg, vec, n, len);
+	return ret;
 }
 
 /*
@@ -350,26 +383,32 @@ static void msg_set_segments(struct msghdr *msg, void *buf)
  * Returns 0, -EAFNOSUPPORT without a socket of that family, or what the network said: then
  * they are lost.  -EINVAL, -EIO and -EMSGSIZE tell that datagrams have to leave one by one.
  */
-int raft_endpoint_send(struct raft_endpoint *ep, struct sockaddr_storage *addr,
+int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
 		       bool control)
 {
+	u8 buf[CMSG_SPACE(sizeof(u16)) + CMSG_SPACE(sizeof(struct in_pktinfo))] __aligned(8);
 	enum raft_family family = raft_family(addr->ss_family);
+	struct raft_endpoint *ep = link->ep;
 	struct socket *sock = endpoint_sock(ep, family);
 	struct msghdr msg = {
 		.msg_name = addr,
 		.msg_namelen = addr_len,
+		.msg_control = buf,
 		.msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL,
 	};
-	u8 control_buf[CMSG_SPACE(sizeof(u16))] __aligned(8);
+	u16 segment = RAFT_DATAGRAM_MAX;
 	int ret;
 
 	if (!sock)
 		return -EAFNOSUPPORT;
 	if (len > RAFT_DATAGRAM_MAX)
-		msg_set_segments(&msg, control_buf);
+		msg_add_control(&msg, SOL_UDP, UDP_SEGMENT, &segment, sizeof(segment));
 	sock_set_class(&ep->socks[family], sock->sk, control);
-	ret = kernel_sendmsg(sock, &msg, vec, n, len);
+	if (atomic_read(&floating) && family == RAFT_FAMILY_IP4 && link->listen->family == AF_INET)
+		ret = send_from_own(link, sock, &msg, vec, n, len);
+	else
+		ret = kernel_sendmsg(sock, &msg, vec, n, len);
 	raft_softirq_nudge(&ep->nudge);
 	if (ret < 0)
 		return ret;
