@@ -17,13 +17,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 
 /* Renewed and announced again after pauses that grow: the first packets may get lost. */
 #define PAUSE_MS	200
 #define PAUSE_MS_MAX	10000
+/* A full queue or a lapse of the lease can make a few announcements fail. */
+#define FAILURES_MAX	4
 
 static bool is_unicast(const struct lead_address *a)
 {
@@ -75,13 +76,35 @@ int lead_address_parse(struct lead *l, const char *text)
 	return CTL_OK;
 }
 
-/* Refuse a missing interface, and an address of the machine itself.  Returns an exit code. */
+/* Returns the id of another member whose address has the same first @bits as @a, or 0. */
+static uint32_t member_within(const struct lead *l, const struct lead_address *a, unsigned int bits)
+{
+	unsigned int bytes = bits / 8, rest = bits % 8;
+	const struct raft_ioc_peer *p;
+
+	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+		if (!(p->flags & RAFT_PEER_SELF) && p->family == a->family &&
+		    (!p->scope_id || p->scope_id == if_nametoindex(a->interface)) &&
+		    !memcmp(p->addr, a->addr, bytes) &&
+		    (!rest || !((p->addr[bytes] ^ a->addr[bytes]) >> (8 - rest))))
+			return p->id;
+	return 0;
+}
+
+/* Refuse a missing interface, and an address of this machine or a member.  Returns an exit code. */
 int lead_address_check(const struct lead *l)
 {
 	const struct lead_address *a;
 	struct lead_survey survey;
 
 	lead_for_each_address(l, a) {
+		uint32_t id = member_within(l, a, 8 * lead_address_size(a));
+
+		if (id) {
+			ctl_warn("--address %s: it belongs to node %u; choose an unused one",
+				 a->text, id);
+			return CTL_USAGE;
+		}
 		if (!if_nametoindex(a->interface)) {
 			ctl_warn("--address: there is no interface \"%s\" here", a->interface);
 			return CTL_USAGE;
@@ -127,35 +150,6 @@ int lead_address_lock(struct lead *l)
 	return CTL_OK;
 }
 
-static const struct lead_address *find_no_carrier(const struct lead *l)
-{
-	const struct lead_address *a;
-	struct ifreq r = { };
-
-	lead_for_each_address(l, a) {
-		strcpy(r.ifr_name, a->interface);
-		if (ioctl(l->events_fd, SIOCGIFFLAGS, &r) || !(r.ifr_flags & IFF_RUNNING))
-			return a;
-	}
-	return NULL;
-}
-
-/* Begin to watch the interfaces.  Returns an exit code. */
-int lead_address_open(struct lead *l)
-{
-	if (!l->n_addresses)
-		return CTL_OK;
-	if (!(l->features & RAFT_FEATURE_GATE))
-		lead_tell(l, "the loaded module has no gate: a failover takes the full wait");
-	l->events_fd = lead_netlink_subscribe();
-	if (l->events_fd < 0) {
-		lead_tell(l, "cannot watch the interfaces: %s", strerror(-l->events_fd));
-		return CTL_FAILED;
-	}
-	l->no_carrier = find_no_carrier(l);
-	return CTL_OK;
-}
-
 static uint8_t added_prefix(const struct lead_address *a)
 {
 	return a->family == AF_INET ? 32 : a->prefix;
@@ -191,17 +185,40 @@ static int gate_install(struct lead *l)
 	return ret ? CTL_FAILED : CTL_OK;
 }
 
-/* Add and announce @a if it is missing or @due.  Returns CTL_FAILED if it stays missing. */
-static int address_ensure(struct lead *l, const struct lead_address *a, bool due)
+static bool step_failed(struct lead *l, const struct lead_address *a, const char *step, int error)
 {
+	if (error && a->failures < FAILURES_MAX)
+		lead_tell(l, "cannot %s %s: %s", step, a->text, strerror(-error));
+	return error;
+}
+
+/* Returns an address whose route or announcement keeps failing, or NULL. */
+const struct lead_address *lead_address_faulty(const struct lead *l)
+{
+	const struct lead_address *a;
+
+	lead_for_each_address(l, a)
+		if (a->failures >= FAILURES_MAX)
+			return a;
+	return NULL;
+}
+
+/* Add and announce @a if it is missing or @due.  Returns CTL_FAILED if it stays missing. */
+static int address_ensure(struct lead *l, struct lead_address *a, bool due)
+{
+	/* A network with a member has a route already, perhaps by a gateway that must be used. */
+	bool failed, route = !member_within(l, a, a->prefix);
 	struct lead_survey survey;
 	int ret = 0;
 
 	lead_netlink_survey(a, &survey);
+	/* After a restart of the network, go behind the machine's own address again. */
+	if (survey.ahead && survey.has_own && !lead_netlink_delete(a, survey.prefix))
+		survey.prefix = 0;
 	due |= !survey.prefix;
 	l->right->adding = true;
 	if (due && !l->right->lost)
-		ret = lead_netlink_add(a, added_prefix(a));
+		ret = lead_netlink_add(a, added_prefix(a), route);
 	l->right->adding = false;
 	if (l->right->lost)
 		return CTL_OK;
@@ -209,12 +226,15 @@ static int address_ensure(struct lead *l, const struct lead_address *a, bool due
 		lead_tell(l, "cannot add %s: %s", a->text, strerror(-ret));
 		return survey.prefix ? CTL_OK : CTL_FAILED;
 	}
-	ret = added_prefix(a) != a->prefix ? lead_netlink_route(a, !survey.routed) : 0;
-	if (ret)
-		lead_tell(l, "cannot set the route of %s: %s", a->text, strerror(-ret));
-	ret = due && a != l->no_carrier ? lead_announce(a) : 0;
-	if (ret)
-		lead_tell(l, "cannot announce %s: %s", a->text, strerror(-ret));
+	if (added_prefix(a) != a->prefix)
+		ret = lead_netlink_route(a, route && !survey.routed);
+	failed = step_failed(l, a, "set the route of", ret);
+	if (due) {
+		failed |= step_failed(l, a, "announce", lead_announce(a));
+		a->failures = failed ? a->failures + 1 : 0;
+	}
+	if (failed)
+		l->renew_pause_ms = PAUSE_MS;
 	return CTL_OK;
 }
 
@@ -231,8 +251,10 @@ int lead_address_add(struct lead *l)
 
 	if (lead_address_check(l))
 		return CTL_FAILED;
-	lead_for_each_address(l, a)
+	lead_for_each_address(l, a) {
 		a->ifindex = if_nametoindex(a->interface);
+		a->failures = 0;
+	}
 	renew_at_once(l);
 	return gate_install(l) ?: lead_address_watch(l, true);
 }
@@ -243,17 +265,11 @@ int lead_address_add(struct lead *l)
  */
 int lead_address_watch(struct lead *l, bool renew)
 {
-	const struct lead_address *a, *before = l->no_carrier;
-	bool due, changed = false;
+	bool due, announce, changed = lead_link_poll(l, &announce);
+	struct lead_address *a;
 
-	if (!l->n_addresses)
-		return CTL_OK;
-	while (recv(l->events_fd, NULL, 0, 0) >= 0 || errno == ENOBUFS)
-		changed = true;
-	if (changed)
-		l->no_carrier = find_no_carrier(l);
 	/* The neighbours may have missed announcements while the gate or the link was down. */
-	if (!renew || l->no_carrier != before)
+	if (!renew || announce)
 		renew_at_once(l);
 	due = raft_clock_ns() >= l->renew_at;
 	if (!renew || (!due && !changed))

@@ -13,23 +13,8 @@
 #include <linux/if_packet.h>
 #include <netinet/icmp6.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-/* Return: whether the interface has an Ethernet address. */
-static bool mac_get(const struct lead_address *a, uint8_t mac[ETH_ALEN])
-{
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq r = { };
-	int ret;
-
-	strcpy(r.ifr_name, a->interface);
-	ret = ioctl(fd, SIOCGIFHWADDR, &r);
-	close(fd);
-	memcpy(mac, r.ifr_hwaddr.sa_data, ETH_ALEN);
-	return !ret && r.ifr_hwaddr.sa_family == ARPHRD_ETHER;
-}
 
 static int arp_announce(const struct lead_address *a, const uint8_t mac[ETH_ALEN])
 {
@@ -104,6 +89,7 @@ static int neighbor_announce(const struct lead_address *a, const uint8_t mac[ETH
 	memcpy(&from.sin6_addr, a->addr, 16);
 	inet_pton(AF_INET6, "ff02::1", &all.sin6_addr);
 	if (fd < 0 || setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof(hops)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, a->interface, strlen(a->interface)) ||
 	    bind(fd, (void *)&from, sizeof(from)) ||
 	    sendto(fd, &na, sizeof(na), MSG_DONTWAIT, (void *)&all, sizeof(all)) < 0)
 		ret = -errno;
@@ -114,9 +100,9 @@ static int neighbor_announce(const struct lead_address *a, const uint8_t mac[ETH
 /* Returns 0 or a negative errno. */
 int lead_announce(const struct lead_address *a)
 {
-	uint8_t mac[ETH_ALEN];
+	const uint8_t *mac = a->link.mac;
 
-	if (!mac_get(a, mac))
+	if (!a->link.ethernet || !a->link.running)
 		return 0;
 	return a->family == AF_INET ? arp_announce(a, mac) : neighbor_announce(a, mac);
 }

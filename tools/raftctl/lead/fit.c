@@ -104,8 +104,8 @@ void lead_fit_update(struct lead *l)
 	char why[LEAD_TEXT_MAX] = "";
 	bool changed;
 
-	if (l->no_carrier)
-		snprintf(why, sizeof(why), "the link of %s is down", l->no_carrier->interface);
+	if (l->no_link)
+		snprintf(why, sizeof(why), "the link of %s is down", l->no_link);
 	else if (check_disqualifies(l))
 		strcpy(why, "the check has not passed");
 	else if (!l->right->term && lead_clock() < pause_end(&l->record))

@@ -23,6 +23,7 @@
 
 #define LEAD_RUN_DIR		"/run/raft"
 #define LEAD_TEXT_MAX		256
+#define LEAD_TRACKED_MAX	8
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
@@ -52,6 +53,28 @@ struct lead_right {
 };
 
 /**
+ * struct lead_link - an interface
+ * @ifindex: its index
+ * @lower: the interface on which it is stacked, as a VLAN is, or 0
+ * @table: the routing table of its VRF, or 0
+ * @kind: such as "bridge"; empty for hardware
+ * @mac: its Ethernet address, if @ethernet
+ * @ethernet: it is an Ethernet interface
+ * @running: it is up, and has a carrier
+ * @blocked: it is a bridge's port, and does not forward
+ */
+struct lead_link {
+	unsigned int ifindex;
+	unsigned int lower;
+	uint32_t table;
+	char kind[16];
+	uint8_t mac[6];
+	bool ethernet;
+	bool running;
+	bool blocked;
+};
+
+/**
  * struct lead_address - an address that moves along
  * @family: AF_INET or AF_INET6
  * @addr: in network byte order
@@ -60,6 +83,8 @@ struct lead_right {
  * @text: the option's argument, for messages
  * @ifindex: the interface for which the gate was installed
  * @lock: a locked file that keeps other services from using the address
+ * @link: the interface at the last look
+ * @failures: consecutive renewals at which the route or the announcement failed
  */
 struct lead_address {
 	int family;
@@ -69,6 +94,8 @@ struct lead_address {
 	const char *text;
 	unsigned int ifindex;
 	int lock;
+	struct lead_link link;
+	unsigned int failures;
 };
 
 static inline size_t lead_address_size(const struct lead_address *a)
@@ -81,11 +108,15 @@ static inline size_t lead_address_size(const struct lead_address *a)
  * @prefix: the prefix length with which a keeper has added the address; 0 if none has
  * @foreign: the machine has the address, and no keeper has added it
  * @routed: one of the interface's own addresses provides a route to the address's network
+ * @has_own: the interface has a global address of the machine itself
+ * @ahead: the address is listed before all of those, so IPv4 prefers it as a source
  */
 struct lead_survey {
 	uint8_t prefix;
 	bool foreign;
 	bool routed;
+	bool has_own;
+	bool ahead;
 };
 
 /**
@@ -186,7 +217,8 @@ struct lead_log {
  * @renew_at: when they are to be renewed, ns of CLOCK_MONOTONIC
  * @renew_pause_ms: the pause before that
  * @events_fd: a netlink socket that reports changes of links and addresses
- * @no_carrier: an address whose interface is down, or NULL
+ * @tracked: the interfaces of --track-interface, followed by NULL
+ * @no_link: an interface that the service needs and that is down, or NULL
  * @gate_fd: the open device that holds the gate, or 0; only the keeper has it
  * @fit_fd: the open device that holds the fitness report, or 0; only the keeper has it
  * @keeper: the keeper's process; 0 if its descendants cannot be found
@@ -217,7 +249,8 @@ struct lead {
 	uint64_t renew_at;
 	uint32_t renew_pause_ms;
 	int events_fd;
-	const struct lead_address *no_carrier;
+	const char *tracked[LEAD_TRACKED_MAX + 1];
+	const char *no_link;
 	int gate_fd;
 	int fit_fd;
 	pid_t keeper;
@@ -310,13 +343,21 @@ bool lead_cgroup_empty(const struct lead *l);
 int lead_address_parse(struct lead *l, const char *text);
 int lead_address_check(const struct lead *l);
 int lead_address_lock(struct lead *l);
-int lead_address_open(struct lead *l);
+const struct lead_address *lead_address_faulty(const struct lead *l);
 int lead_address_add(struct lead *l);
 int lead_address_watch(struct lead *l, bool renew);
 bool lead_address_remove(struct lead *l);
 
+/* link.c */
+int lead_link_open(struct lead *l);
+bool lead_link_poll(struct lead *l, bool *announce);
+
 /* netlink.c */
-int lead_netlink_add(const struct lead_address *a, uint8_t prefix);
+typedef void (*lead_link_fn)(const struct lead_link *link, void *arg);
+
+int lead_netlink_link(unsigned int ifindex, struct lead_link *link);
+int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg);
+int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route);
 int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
 int lead_netlink_route(const struct lead_address *a, bool add);
 int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);

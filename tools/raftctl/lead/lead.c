@@ -48,7 +48,7 @@ static int group_check(struct lead *l)
 			 l->name);
 		return CTL_FAILED;
 	}
-	return CTL_OK;
+	return lead_address_check(l);
 }
 
 /* A wrong word would come out only when this node is needed. */
@@ -125,7 +125,9 @@ static int keeper_begin(struct lead *l, const char *group)
 	lead_log_release_orphan(l);
 	lead_notify_open();
 	lead_process_init(l);
-	return lead_address_open(l) ?: lead_guard(l) ?: lead_fit_open(l);
+	if (l->n_addresses && !(l->features & RAFT_FEATURE_GATE))
+		lead_tell(l, "the loaded module has no gate: a failover takes the full wait");
+	return lead_link_open(l) ?: lead_guard(l) ?: lead_fit_open(l);
 }
 
 /* As the signal would have ended it: whoever sent it knows that. */

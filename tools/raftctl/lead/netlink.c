@@ -10,11 +10,15 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/if_addr.h>
+#include <linux/if_bridge.h>
 #include <linux/rtnetlink.h>
+#include <net/if_arp.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#define DUMP_TRIES	10
 #define LIFETIME_S	60
 /* The machine's own routes to the address's network stay separate, and take precedence. */
 #define ROUTE_METRIC	65535
@@ -24,8 +28,22 @@ struct request {
 	union {
 		struct ifaddrmsg addr;
 		struct rtmsg route;
+		struct ifinfomsg link;
 	};
 	char attributes[128];
+};
+
+typedef void (*reply_fn)(const struct nlmsghdr *h, void *arg);
+
+struct address_query {
+	const struct lead_address *address;
+	unsigned int ifindex;
+	struct lead_survey *survey;
+};
+
+struct link_query {
+	lead_link_fn fn;
+	void *arg;
 };
 
 static void attribute_add(struct request *r, unsigned short type, const void *data, size_t len)
@@ -46,12 +64,14 @@ static uint32_t network_of(const void *ipv4, unsigned int prefix)
 	return addr & htonl((uint32_t)(~0ULL << (32 - prefix)));
 }
 
-/* Add one address of a dump to the survey of @a. */
-static void survey_add(const struct nlmsghdr *h, const struct lead_address *a, unsigned int ifindex,
-		       struct lead_survey *survey)
+/* Add one address of a dump to a survey. */
+static void survey_add(const struct nlmsghdr *h, void *arg)
 {
+	const struct address_query *query = arg;
+	const struct lead_address *a = query->address;
+	struct lead_survey *survey = query->survey;
 	const struct ifaddrmsg *ifa = NLMSG_DATA(h);
-	bool here = ifa->ifa_index == ifindex, kept = false;
+	bool here = ifa->ifa_index == query->ifindex, kept = false;
 	const struct ifa_cacheinfo *life;
 	const struct rtattr *attr;
 	const void *local = NULL;
@@ -68,18 +88,22 @@ static void survey_add(const struct nlmsghdr *h, const struct lead_address *a, u
 	if (!local || ifa->ifa_family != a->family)
 		return;
 	if (!memcmp(local, a->addr, lead_address_size(a))) {
-		if (here && kept)
+		if (here && kept) {
 			survey->prefix = ifa->ifa_prefixlen;
+			survey->ahead = !survey->has_own;
+		}
 		survey->foreign |= !kept && (here || ifa->ifa_scope != RT_SCOPE_LINK);
-	} else if (a->family == AF_INET && here && !kept && ifa->ifa_prefixlen <= a->prefix) {
-		survey->routed |= network_of(local, ifa->ifa_prefixlen) ==
+	} else if (a->family == AF_INET && here && !kept) {
+		survey->has_own |= ifa->ifa_scope == RT_SCOPE_UNIVERSE &&
+				   !(ifa->ifa_flags & IFA_F_SECONDARY);
+		survey->routed |= ifa->ifa_prefixlen <= a->prefix &&
+				  network_of(local, ifa->ifa_prefixlen) ==
 				  network_of(a->addr, ifa->ifa_prefixlen);
 	}
 }
 
 /* Read up to the acknowledgment or the end of a dump.  -EAGAIN means an inconsistent dump. */
-static int replies_read(int fd, const struct request *r, const struct lead_address *a,
-			struct lead_survey *survey)
+static int replies_read(int fd, reply_fn fn, void *arg)
 {
 	static struct nlmsghdr buf[32768 / sizeof(struct nlmsghdr)];
 	const struct nlmsghdr *h;
@@ -91,22 +115,22 @@ static int replies_read(int fd, const struct request *r, const struct lead_addre
 				return -EAGAIN;
 			if (h->nlmsg_type == NLMSG_ERROR || h->nlmsg_type == NLMSG_DONE)
 				return *(const int *)NLMSG_DATA(h);
-			if (survey && h->nlmsg_type == RTM_NEWADDR)
-				survey_add(h, a, r->addr.ifa_index, survey);
+			if (fn)
+				fn(h, arg);
 		}
 	}
 	return -errno;
 }
 
-static int request_send(struct request *r, const struct lead_address *a, struct lead_survey *survey)
+static int request_send(struct request *r, reply_fn fn, void *arg)
 {
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
 	int ret;
 
 	if (fd < 0)
 		return -errno;
-	r->head.nlmsg_flags |= NLM_F_REQUEST | (survey ? NLM_F_DUMP : NLM_F_ACK);
-	ret = send(fd, r, r->head.nlmsg_len, 0) < 0 ? -errno : replies_read(fd, r, a, survey);
+	r->head.nlmsg_flags |= NLM_F_REQUEST | NLM_F_ACK;
+	ret = send(fd, r, r->head.nlmsg_len, 0) < 0 ? -errno : replies_read(fd, fn, arg);
 	close(fd);
 	return ret;
 }
@@ -129,28 +153,31 @@ static struct request address_request(const struct lead_address *a, int type, ui
 	return r;
 }
 
-/* Add the address or renew its lifetime, on the interface from which the gate will delete it. */
-int lead_netlink_add(const struct lead_address *a, uint8_t prefix)
+/*
+ * Add the address or renew its lifetime, on the interface from which the gate will delete it.  With
+ * @route, an IPv6 address brings a route to its network.
+ */
+int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route)
 {
 	struct request r = address_request(a, RTM_NEWADDR, prefix);
 	struct ifa_cacheinfo life = { .ifa_valid = LIFETIME_S };
-	uint32_t metric = ROUTE_METRIC;
+	uint32_t metric = ROUTE_METRIC, flags = IFA_F_NODAD | (route ? 0 : IFA_F_NOPREFIXROUTE);
 
 	if (r.addr.ifa_index != a->ifindex)
 		return -ENODEV;
 	r.head.nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
 	attribute_add(&r, IFA_CACHEINFO, &life, sizeof(life));
 	if (a->family == AF_INET6) {
-		r.addr.ifa_flags = IFA_F_NODAD;
+		attribute_add(&r, IFA_FLAGS, &flags, sizeof(flags));
 		attribute_add(&r, IFA_RT_PRIORITY, &metric, sizeof(metric));
 	}
-	return request_send(&r, a, NULL);
+	return request_send(&r, NULL, NULL);
 }
 
 int lead_netlink_delete(const struct lead_address *a, uint8_t prefix)
 {
 	struct request r = address_request(a, RTM_DELADDR, prefix);
-	int ret = request_send(&r, a, NULL);
+	int ret = request_send(&r, NULL, NULL);
 
 	return ret == -EADDRNOTAVAIL || ret == -ENODEV ? 0 : ret;
 }
@@ -176,23 +203,124 @@ int lead_netlink_route(const struct lead_address *a, bool add)
 	};
 	int ret;
 
+	if (a->link.table)
+		attribute_add(&r, RTA_TABLE, &a->link.table, sizeof(a->link.table));
 	attribute_add(&r, RTA_DST, &network, sizeof(network));
 	attribute_add(&r, RTA_PREFSRC, a->addr, lead_address_size(a));
 	attribute_add(&r, RTA_OIF, &a->ifindex, sizeof(a->ifindex));
 	attribute_add(&r, RTA_PRIORITY, &metric, sizeof(metric));
-	ret = request_send(&r, a, NULL);
+	ret = request_send(&r, NULL, NULL);
 	return ret == -EEXIST || ret == -ESRCH || ret == -ENETDOWN ? 0 : ret;
 }
 
 int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey)
 {
 	struct request r = address_request(a, RTM_GETADDR, 0);
-	int ret, tries = 10;
+	struct address_query query = { a, r.addr.ifa_index, survey };
+	int ret, tries = DUMP_TRIES;
 
+	r.head.nlmsg_flags = NLM_F_DUMP;
 	do {
 		memset(survey, 0, sizeof(*survey));
-		ret = request_send(&r, a, survey);
+		ret = request_send(&r, survey_add, &query);
 	} while (ret == -EAGAIN && --tries);
+	return ret;
+}
+
+static const struct rtattr *attribute_find(const struct rtattr *attr, int len, int type)
+{
+	for (; RTA_OK(attr, len); attr = RTA_NEXT(attr, len))
+		if ((attr->rta_type & NLA_TYPE_MASK) == type)
+			return attr;
+	return NULL;
+}
+
+static const struct rtattr *nested(const struct rtattr *outer, int type)
+{
+	return outer ? attribute_find(RTA_DATA(outer), RTA_PAYLOAD(outer), type) : NULL;
+}
+
+static void attribute_copy(void *to, size_t size, const struct rtattr *attr)
+{
+	if (attr)
+		memcpy(to, RTA_DATA(attr), MIN(size, RTA_PAYLOAD(attr)));
+}
+
+/* Read IFLA_LINKINFO: the interface's kind, and its place in a bridge or a VRF. */
+static void link_info_parse(struct lead_link *link, const struct rtattr *info)
+{
+	const struct rtattr *port = nested(info, IFLA_INFO_SLAVE_DATA), *table = NULL;
+	uint8_t state = BR_STATE_FORWARDING;
+	char master[sizeof(link->kind)] = "";
+
+	attribute_copy(link->kind, sizeof(link->kind) - 1, nested(info, IFLA_INFO_KIND));
+	attribute_copy(master, sizeof(master) - 1, nested(info, IFLA_INFO_SLAVE_KIND));
+	if (!strcmp(master, "bridge"))
+		attribute_copy(&state, sizeof(state), nested(port, IFLA_BRPORT_STATE));
+	else if (!strcmp(master, "vrf"))
+		table = nested(port, IFLA_VRF_PORT_TABLE);
+	else if (!strcmp(link->kind, "vrf"))
+		table = nested(nested(info, IFLA_INFO_DATA), IFLA_VRF_TABLE);
+	attribute_copy(&link->table, sizeof(link->table), table);
+	link->blocked = state != BR_STATE_FORWARDING;
+}
+
+static void link_parse(const struct nlmsghdr *h, void *arg)
+{
+	const struct ifinfomsg *ifi = NLMSG_DATA(h);
+	const struct rtattr *all = IFLA_RTA(ifi);
+	const struct link_query *query = arg;
+	struct lead_link link = {
+		.ifindex = ifi->ifi_index,
+		.ethernet = ifi->ifi_type == ARPHRD_ETHER,
+		.running = ifi->ifi_flags & IFF_RUNNING,
+	};
+	int n = IFLA_PAYLOAD(h);
+
+	link_info_parse(&link, attribute_find(all, n, IFLA_LINKINFO));
+	attribute_copy(link.mac, sizeof(link.mac), attribute_find(all, n, IFLA_ADDRESS));
+	if (strcmp(link.kind, "veth") && !attribute_find(all, n, IFLA_LINK_NETNSID))
+		attribute_copy(&link.lower, sizeof(link.lower), attribute_find(all, n, IFLA_LINK));
+	query->fn(&link, query->arg);
+}
+
+static struct request link_request(unsigned int ifindex)
+{
+	struct request r = {
+		.head = { .nlmsg_len = NLMSG_LENGTH(sizeof(r.link)), .nlmsg_type = RTM_GETLINK },
+		.link.ifi_index = ifindex,
+	};
+
+	return r;
+}
+
+static void link_store(const struct lead_link *link, void *to)
+{
+	memcpy(to, link, sizeof(*link));
+}
+
+/* After an error, @link is all zero. */
+int lead_netlink_link(unsigned int ifindex, struct lead_link *link)
+{
+	struct link_query query = { link_store, link };
+	struct request r = link_request(ifindex);
+
+	memset(link, 0, sizeof(*link));
+	return request_send(&r, link_parse, &query);
+}
+
+/* Call @fn at least once for each port of @bridge.  It must make no request of its own. */
+int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg)
+{
+	struct link_query query = { fn, arg };
+	struct request r = link_request(0);
+	int ret, tries = DUMP_TRIES;
+
+	r.head.nlmsg_flags = NLM_F_DUMP;
+	attribute_add(&r, IFLA_MASTER, &bridge, sizeof(bridge));
+	do
+		ret = request_send(&r, link_parse, &query);
+	while (ret == -EAGAIN && --tries);
 	return ret;
 }
 

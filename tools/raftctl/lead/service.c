@@ -141,7 +141,7 @@ static bool service_failed(const struct lead *l, int code)
 	if (lead_exit_signal)
 		return false;
 	if (code == LEAD_AGAIN)
-		return l->no_carrier || (!l->command && lead_check_failed(l));
+		return l->no_link || (!l->command && lead_check_failed(l));
 	return code || l->check.command;
 }
 

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * link.c - watches the interfaces over which clients reach the service.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define DEPTH_MAX	8	/* of stacked interfaces, as in the kernel */
+
+struct uplinks {
+	unsigned int bridge;
+	bool exist;
+	bool work;
+};
+
+/* A guest's port is a tap or a veth that was made after the bridge.  An older one is an uplink. */
+static void count_port(const struct lead_link *port, void *arg)
+{
+	bool virtual = !strcmp(port->kind, "tun") || !strcmp(port->kind, "veth");
+	struct uplinks *uplinks = arg;
+
+	if ((virtual && port->ifindex > uplinks->bridge) || !strcmp(port->kind, "dummy"))
+		return;
+	uplinks->exist = true;
+	uplinks->work |= port->running && !port->blocked;
+}
+
+/* Guests keep a bridge running without its uplink, and so also a VLAN on that bridge. */
+static bool link_works(struct lead_link link)
+{
+	struct uplinks uplinks = { };
+	int depth;
+
+	if (!link.running)
+		return false;
+	for (depth = 0; link.lower && depth < DEPTH_MAX; depth++)
+		lead_netlink_link(link.lower, &link);
+	uplinks.bridge = link.ifindex;
+	return strcmp(link.kind, "bridge") ||
+	       lead_netlink_ports(link.ifindex, count_port, &uplinks) ||
+	       !uplinks.exist || uplinks.work;
+}
+
+static struct lead_link look_at(struct lead *l, const char *interface)
+{
+	struct lead_link link;
+
+	lead_netlink_link(if_nametoindex(interface), &link);
+	if (!l->no_link && !link_works(link))
+		l->no_link = interface;
+	return link;
+}
+
+/* Returns true if the neighbours may have missed an announcement, or have an old MAC address. */
+static bool look_at_all(struct lead *l)
+{
+	const char *before = l->no_link, **name;
+	struct lead_address *a;
+	struct lead_link link;
+	bool changed = false;
+
+	l->no_link = NULL;
+	lead_for_each_address(l, a) {
+		link = look_at(l, a->interface);
+		changed |= link.running != a->link.running ||
+			   memcmp(link.mac, a->link.mac, sizeof(link.mac));
+		a->link = link;
+	}
+	for (name = l->tracked; *name; name++)
+		look_at(l, *name);
+	return changed || l->no_link != before;
+}
+
+/* Returns an exit code. */
+int lead_link_open(struct lead *l)
+{
+	if (!l->n_addresses && !*l->tracked)
+		return CTL_OK;
+	l->events_fd = lead_netlink_subscribe();
+	if (l->events_fd < 0) {
+		lead_tell(l, "cannot watch the interfaces: %s", strerror(-l->events_fd));
+		return CTL_FAILED;
+	}
+	look_at_all(l);
+	return CTL_OK;
+}
+
+/* Returns true if a link or an address of the machine has changed. */
+bool lead_link_poll(struct lead *l, bool *announce)
+{
+	bool changed = false;
+
+	while (l->events_fd && (recv(l->events_fd, NULL, 0, 0) >= 0 || errno == ENOBUFS))
+		changed = true;
+	/* A look that has failed for lack of memory is followed by no event. */
+	*announce = (changed || l->no_link) && look_at_all(l);
+	return changed;
+}
