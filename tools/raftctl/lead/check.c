@@ -13,20 +13,21 @@
 
 #define INTERVAL_S	1
 #define TIMEOUT_S	2
-#define FAILURES_MAX	3
+#define UNKILLABLE_S	6
 
 /* Begin anew.  A command gets time to start; a node without one is unfit until a check passes. */
 void lead_check_reset(struct lead *l)
 {
 	struct lead_check *c = &l->check;
 
-	c->failures = l->command ? 0 : FAILURES_MAX;
+	c->failing = !l->command;
+	c->streak = 0;
 	c->grace_until = l->command ? lead_clock() + c->start_ms * RAFT_NS_PER_MS : 0;
 }
 
 bool lead_check_failed(const struct lead *l)
 {
-	return l->check.command && l->check.failures == FAILURES_MAX;
+	return l->check.command && l->check.failing;
 }
 
 static void start_check(struct lead *l)
@@ -51,12 +52,20 @@ static void start_check(struct lead *l)
 	_exit(LEAD_NOT_FOUND);
 }
 
+static void update_verdict(struct lead_check *c, bool failed)
+{
+	if (failed != c->failing && ++c->streak < (failed ? c->fall : c->rise))
+		return;
+	c->failing = failed;
+	c->streak = 0;
+}
+
 static void count_result(struct lead *l)
 {
 	struct lead_check *c = &l->check;
 
 	if (!c->child.pid && !c->child.status) {
-		c->failures = 0;
+		update_verdict(c, false);
 		c->grace_until = 0;
 		return;
 	}
@@ -66,8 +75,8 @@ static void count_result(struct lead *l)
 		lead_tell(l, "the check exited with status %d", WEXITSTATUS(c->child.status));
 	else
 		lead_tell(l, "the check was killed by signal %d", WTERMSIG(c->child.status));
-	if (lead_clock() >= c->grace_until && c->failures < FAILURES_MAX)
-		c->failures++;
+	if (lead_clock() >= c->grace_until)
+		update_verdict(c, true);
 }
 
 /* Count a check that has finished or timed out, and start the next one when it is due. */
@@ -85,7 +94,7 @@ void lead_check_poll(struct lead *l)
 		count_result(l);
 		kill(-c->group, SIGKILL);
 		c->group = 0;
-	} else if (c->child.pid && age >= FAILURES_MAX * TIMEOUT_S * RAFT_NS_PER_S) {
+	} else if (c->child.pid && age >= UNKILLABLE_S * RAFT_NS_PER_S) {
 		/* A check that cannot be killed keeps failing.  More of them would only pile up. */
 		count_result(l);
 	}

@@ -30,6 +30,22 @@
 #define LEAD_NOT_FOUND		127	/* as in a shell */
 #define LEAD_KILLED		128	/* plus the signal */
 
+/* Nodes of different versions compare these numbers.  The gaps leave room for more. */
+enum lead_rank {
+	LEAD_NO_LINK = 2,
+	LEAD_BROKEN = 5,	/* a hook or an address fails, or a restart is not due yet */
+	LEAD_CHECK_FAILS = 8,
+	LEAD_PAUSING = 11,	/* could serve, but leaves the service to a node that works */
+	LEAD_FIT = 16,
+};
+
+/* Why a service has stopped. */
+enum lead_ending {
+	LEAD_ENDED,
+	LEAD_LEFT_UNFIT,	/* the keeper can see when the cause is gone */
+	LEAD_FAILED,		/* only another start shows whether the cause is gone */
+};
+
 /**
  * struct lead_right - the right of this node to run the service, in shared memory
  * @term: the service may run while this node leads in this term; 0: nothing runs
@@ -137,7 +153,10 @@ struct lead_child {
  * @group: the process group of a check whose result has not been counted yet, or 0
  * @started_at: when the last check began
  * @grace_until: the end of @start_ms
- * @failures: consecutive failures that count
+ * @rise: so many passes in a row end @failing
+ * @fall: so many failures in a row begin it
+ * @failing: the verdict
+ * @streak: consecutive results that contradict the verdict
  */
 struct lead_check {
 	const char *command;
@@ -146,7 +165,10 @@ struct lead_check {
 	pid_t group;
 	uint64_t started_at;
 	uint64_t grace_until;
-	unsigned int failures;
+	uint64_t rise;
+	uint64_t fall;
+	bool failing;
+	unsigned int streak;
 };
 
 /**
@@ -156,6 +178,7 @@ struct lead_check {
  * @failed_at: the time of the last failure
  * @token: the claim under which the service runs here, or 0; the log may have been compacted since
  * @term: the term of that claim
+ * @restart_ms: the least time from the last failure to the next start; older keepers lack it
  */
 struct lead_record {
 	uint64_t starts;
@@ -163,6 +186,7 @@ struct lead_record {
 	uint64_t failed_at;
 	uint64_t token;
 	uint64_t term;
+	uint64_t restart_ms;
 };
 
 /**
@@ -226,6 +250,9 @@ struct lead_log {
  * @service: the command's process
  * @check: the health check
  * @record: starts and failures
+ * @preempt_ms: for how long links and check must have been good until a standby is fit
+ * @good_since: since when they have been good
+ * @rank: this node's fitness
  * @unfit: why this node is not fit; empty if it is
  * @state: what the keeper is doing
  * @told: the last message
@@ -258,6 +285,9 @@ struct lead {
 	struct lead_child service;
 	struct lead_check check;
 	struct lead_record record;
+	uint32_t preempt_ms;
+	uint64_t good_since;
+	enum lead_rank rank;
 	char unfit[LEAD_TEXT_MAX];
 	char state[LEAD_TEXT_MAX];
 	char told[LEAD_TEXT_MAX];
@@ -294,7 +324,8 @@ int lead_fit_open(struct lead *l);
 void lead_fit_report(const struct lead *l, uint32_t extra_ms);
 void lead_fit_update(struct lead *l);
 void lead_fit_started(struct lead *l, uint64_t token);
-void lead_fit_stopped(struct lead *l, bool failed);
+void lead_fit_stopped(struct lead *l, enum lead_ending ending);
+uint64_t lead_fit_restart_at(const struct lead *l);
 
 /* check.c */
 void lead_check_reset(struct lead *l);

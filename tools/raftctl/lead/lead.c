@@ -245,7 +245,7 @@ static int ctl_lead(int argc, char **argv)
 	static struct lead l = {
 		.stop_ms = STOP_MS,
 		.end_signal = SIGTERM,
-		.check.start_ms = START_MS,
+		.check = { .start_ms = START_MS, .rise = 1, .fall = 3 },
 	};
 	struct lead_options opt = { };
 	int c, own = 1;

@@ -10,6 +10,8 @@
  * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
  * wait that is then enough.
  *
+ * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
+ *
  * "here" and "claim" count only if their record has the term that they name.  The kernel keeps a
  * proposal until some node leads, and late ones must mean nothing.  So in its term only the
  * leader can claim, and only the last claim matters: its node had waited for the ones before.

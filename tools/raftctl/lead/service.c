@@ -135,14 +135,16 @@ static int addresses_hold(struct lead *l)
 	return code;
 }
 
-/* Did the service end by a fault of this node?  @code is the result of running it. */
-static bool service_failed(const struct lead *l, int code)
+/* @code is the result of running the service. */
+static enum lead_ending service_ending(const struct lead *l, int code)
 {
 	if (lead_exit_signal)
-		return false;
-	if (code == LEAD_AGAIN)
-		return l->no_link || (!l->command && lead_check_failed(l));
-	return code || l->check.command;
+		return LEAD_ENDED;
+	if (code != LEAD_AGAIN)
+		return code || l->check.command ? LEAD_FAILED : LEAD_ENDED;
+	if (l->no_link || (!l->command && lead_check_failed(l)))
+		return LEAD_LEFT_UNFIT;
+	return lead_address_faulty(l) ? LEAD_FAILED : LEAD_ENDED;
 }
 
 /* Run the service under the claim @token.  Returns the keeper's exit code, or LEAD_AGAIN. */
@@ -167,7 +169,7 @@ int lead_service_run(struct lead *l, uint64_t token)
 		code = l->command ? command_run(l, token) : addresses_hold(l);
 	}
 	lead_end(l);
-	lead_fit_stopped(l, service_failed(l, code));
+	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");
 	lead_log_release(l);
 	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;

@@ -32,6 +32,18 @@ static void recall_claim(struct lead *l)
 	log->reports = true;
 }
 
+/* A release does not fit into a full log either, so there a claim may outlast its service. */
+static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader)
+{
+	struct lead_record record;
+
+	if (leader->flags & RAFT_PEER_SELF && lead_record_read(&l->snap.st, &record) &&
+	    !record.token)
+		return false;
+	return l->log.claim && !l->log.released && l->log.term == l->snap.st.term &&
+	       !(leader->flags & RAFT_PEER_UNFIT);
+}
+
 static struct verdict judge_service(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
@@ -43,6 +55,8 @@ static struct verdict judge_service(struct lead *l)
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
+	if (st->state & RAFT_STATUS_FULL && !holds_claim(l, leader))
+		return (struct verdict) { "nowhere", "the log is full: see raftctl status" };
 	if (!l->log.claim && !l->log.present && l->log.term == st->term)
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))

@@ -10,8 +10,6 @@
 /* For how long a leader may be without a keeper, a lease or fitness before the keeper acts. */
 #define PATIENCE_MS	3000
 #define PATIENCE_MS_MAX	300000
-/* The minimum time between a failure and the next start on the same node. */
-#define RESTART_NS	RAFT_NS_PER_S
 
 /**
  * struct turn - the wait for the service; times are ns of CLOCK_MONOTONIC
@@ -28,7 +26,7 @@ struct turn {
 };
 
 /*
- * The kernel moves the leadership only to a fit node, and older modules not at all.  So a follower
+ * Older modules move the leadership only to a fit node, or not at all.  So a follower
  * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
  * transfer, hands over to any node.
  */
@@ -80,7 +78,7 @@ static bool awaits_transfer(const struct lead *l, const struct turn *t)
 	if (!*l->unfit || raft_clock_ns() - t->here_at > patience_ms * RAFT_NS_PER_MS)
 		return false;
 	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
-		if (p->flags & RAFT_PEER_FIT &&
+		if ((p->flags & RAFT_PEER_FIT || p->flags >> RAFT_PEER_RANK_SHIFT > l->rank) &&
 		    !(p->flags & (RAFT_PEER_SELF | RAFT_MEMBER_LEARNER)))
 			return true;
 	return false;
@@ -100,11 +98,15 @@ static uint32_t claim_delay(struct lead *l, struct turn *t)
 		lead_log_note_leader(l);
 	}
 	if (awaits_transfer(l, t)) {
-		lead_state(l, "waits: this node leads, and hands over to a fit node");
+		lead_state(l, "waits: this node leads, and hands over to a fitter node");
+		return lead_tick(l);
+	}
+	if (lead_clock() < lead_fit_restart_at(l)) {
+		lead_state(l, "leads, and waits to restart the service");
 		return lead_tick(l);
 	}
 	/* The log can have a claim that is newer than the status. */
-	if (!l->log.superseded_at || lead_clock() < l->record.failed_at + RESTART_NS)
+	if (!l->log.superseded_at)
 		return lead_tick(l);
 	wait = lead_log_wait(l);
 	spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
