@@ -21,6 +21,7 @@
 
 #define CGROUPS		"/sys/fs/cgroup"
 #define CGROUP_MAX	2048	/* bytes of the path of the own one */
+#define HOOKS		"hook"	/* below the control group of the service */
 #define NAP_MS		10
 
 /* Write @text to a file of the control group.  Return: 0 or a negative errno. */
@@ -67,6 +68,31 @@ int lead_cgroup_join(const struct lead *l, pid_t pid)
 void lead_cgroup_kill(const struct lead *l)
 {
 	cgroup_write(l, "cgroup.kill", "1");
+}
+
+/* Move the caller from the control group into the one for hooks.  Returns 0 or a negative errno. */
+int lead_cgroup_join_hook(const struct lead *l)
+{
+	char path[PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/" HOOKS, l->cgroup);
+	mkdir(path, 0755);
+	return cgroup_write(l, HOOKS "/cgroup.procs", "0");
+}
+
+void lead_cgroup_kill_hook(const struct lead *l)
+{
+	if (lead_has_hooks(l))
+		cgroup_write(l, HOOKS "/cgroup.kill", "1");
+}
+
+void lead_cgroup_remove(const struct lead *l)
+{
+	char path[PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/" HOOKS, l->cgroup);
+	rmdir(path);
+	rmdir(l->cgroup);
 }
 
 /**

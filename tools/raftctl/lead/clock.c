@@ -30,5 +30,13 @@ uint64_t lead_clock(void)
  */
 int lead_tick(const struct lead *l)
 {
-	return MIN(l->stop_ms / 16, TICK_MS_MAX);
+	const struct raft_ioc_status *st = &l->snap.st;
+	uint64_t ms = MIN(l->stop_ms / 16, TICK_MS_MAX);
+
+	if (!lead_has_hooks(l))
+		return ms;
+	/* Hooks get no time to stop, so wake up when the lease ends. */
+	if (st->lease_left_ns)
+		ms = MIN(ms, st->lease_left_ns / RAFT_NS_PER_MS + 1);
+	return MIN(ms, st->election_timeout_ms / 2 + 1);
 }

@@ -9,17 +9,6 @@
 
 #include <errno.h>
 
-/* Without a key a stranger could depose the leader at the worst moment. */
-static bool has_key(const struct raft_ioc_status *st)
-{
-	uint32_t i;
-
-	for (i = 0; i < st->n_keys; i++)
-		if (!st->keys[i])
-			return false;
-	return st->n_keys;
-}
-
 /**
  * lead_fence_open() - disarm the fence of an earlier keeper, and see whether this one may arm it
  * @l: the service; nothing of it is left on this machine
@@ -35,12 +24,7 @@ int lead_fence_open(struct lead *l)
 	if (!l->fence && !raft_ioc_fence_token(l->fd))
 		return CTL_OK;
 	ret = raft_ioc_fence_disarm(l->fd, 0);
-	if (ret)
-		return ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL);
-	if (!l->fence || has_key(&l->snap.st))
-		return CTL_OK;
-	ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)", l->name);
-	return CTL_FAILED;
+	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL) : CTL_OK;
 }
 
 /**

@@ -114,6 +114,8 @@ void lead_fit_report(const struct lead *l, uint32_t extra_ms)
 {
 	uint32_t flags = l->rank == LEAD_FIT ? RAFT_FIT_YES : l->rank << RAFT_FIT_RANK_SHIFT;
 
+	if (l->hooks.down && (l->hooks.is_up || l->hooks.running))
+		flags |= RAFT_FIT_HOLD;
 	if (!(l->features & RAFT_FEATURE_FIT_RANK))
 		flags &= RAFT_FIT_YES;
 	if (l->fit_fd)
@@ -139,6 +141,10 @@ static enum lead_rank rank_node(const struct lead *l, char why[LEAD_TEXT_MAX])
 	if (l->no_link) {
 		snprintf(why, LEAD_TEXT_MAX, "the link of %s is down", l->no_link);
 		return LEAD_NO_LINK;
+	}
+	if (serves && l->hooks.failed) {
+		snprintf(why, LEAD_TEXT_MAX, "%s has failed", l->hooks.failed);
+		return LEAD_BROKEN;
 	}
 	if (serves && faulty) {
 		snprintf(why, LEAD_TEXT_MAX, "%s cannot be routed or announced", faulty->text);

@@ -24,6 +24,8 @@
 #define LEAD_RUN_DIR		"/run/raft"
 #define LEAD_TEXT_MAX		256
 #define LEAD_TRACKED_MAX	8
+#define LEAD_START_MS		60000	/* the default of --start */
+#define LEAD_FALL		3	/* the default of --fall */
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
@@ -172,6 +174,30 @@ struct lead_check {
 };
 
 /**
+ * struct lead_hooks - --post-up and --pre-down, see hook.c
+ * @up: for the shell, or NULL
+ * @down: likewise
+ * @timeout_ms: a hook that takes longer has failed
+ * @child: the process of the hook that is @running
+ * @running: the option whose result has not been taken yet, or NULL
+ * @failed: the option that has failed last under this claim, or NULL
+ * @is_up: @up was begun, and @down was not begun since
+ * @deadline: when the running hook times out
+ * @retry_at: when to repeat @up, or 0
+ */
+struct lead_hooks {
+	const char *up;
+	const char *down;
+	uint32_t timeout_ms;
+	struct lead_child child;
+	const char *running;
+	const char *failed;
+	bool is_up;
+	uint64_t deadline;
+	uint64_t retry_at;
+};
+
+/**
  * struct lead_record - the history of the service on this node; it outlives the keeper
  * @starts: how often the service was started here
  * @pause_ms: for how long the last failure made this node unfit
@@ -249,6 +275,7 @@ struct lead_log {
  * @guard: the guard's process
  * @service: the command's process
  * @check: the health check
+ * @hooks: the commands that run when the service comes and goes
  * @record: starts and failures
  * @preempt_ms: for how long links and check must have been good until a standby is fit
  * @good_since: since when they have been good
@@ -284,6 +311,7 @@ struct lead {
 	struct lead_child guard;
 	struct lead_child service;
 	struct lead_check check;
+	struct lead_hooks hooks;
 	struct lead_record record;
 	uint32_t preempt_ms;
 	uint64_t good_since;
@@ -306,8 +334,50 @@ static inline unsigned long long lead_token(const struct lead *l, uint64_t claim
 	return claim + (history & ~RAFT_HISTORY_RESTORED) * 1000;
 }
 
+enum lead_action {
+	LEAD_RUN,
+	LEAD_CLEANUP,
+	LEAD_STATUS,
+};
+
+/**
+ * struct lead_options - the command line, besides its effect on struct lead
+ * @group: the group's name, or NULL
+ * @action: chosen by an option
+ * @json: --json
+ * @dashes: the command line has a "--"
+ */
+struct lead_options {
+	const char *group;
+	enum lead_action action;
+	bool json;
+	bool dashes;
+};
+
+static inline bool lead_has_hooks(const struct lead *l)
+{
+	return l->hooks.up || l->hooks.down;
+}
+
+/* Did the last lead_look() find a lease in the term of the claim? */
+static inline bool lead_leased(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+
+	return st->role == RAFT_ROLE_LEADER && st->term == l->right->term && st->lease_left_ns &&
+	       !l->right->lost;
+}
+
 #define lead_for_each_address(l, a) \
 	for ((a) = (l)->addresses; (a) < (l)->addresses + (l)->n_addresses; (a)++)
+
+/* options.c */
+int lead_options_parse(struct lead *l, struct lead_options *opt, int argc, char **argv);
+
+/* validate.c */
+bool lead_command_find(const char *name, char file[PATH_MAX]);
+int lead_validate_service(const struct lead *l, const struct lead_options *opt);
+int lead_validate_group(const struct lead *l);
 
 /* turn.c */
 uint64_t lead_turn_wait(struct lead *l, int *code);
@@ -332,11 +402,15 @@ void lead_check_reset(struct lead *l);
 void lead_check_poll(struct lead *l);
 bool lead_check_failed(const struct lead *l);
 
+/* hook.c */
+void lead_hook_poll(struct lead *l, bool leaving);
+
 /* process.c */
 extern volatile sig_atomic_t lead_exit_signal;
 void lead_process_init(struct lead *l);
 void lead_process_forward_signals(const struct lead *l);
 pid_t lead_process_fork(struct lead *l);
+void lead_process_set_token(const struct lead *l);
 void lead_process_reap(struct lead *l);
 bool lead_process_gather(struct lead *l);
 
@@ -368,6 +442,9 @@ int lead_cgroup_open(struct lead *l);
 int lead_cgroup_join(const struct lead *l, pid_t pid);
 bool lead_cgroup_escaped(const struct lead *l, pid_t pid);
 void lead_cgroup_kill(const struct lead *l);
+int lead_cgroup_join_hook(const struct lead *l);
+void lead_cgroup_kill_hook(const struct lead *l);
+void lead_cgroup_remove(const struct lead *l);
 bool lead_cgroup_empty(const struct lead *l);
 
 /* address.c */

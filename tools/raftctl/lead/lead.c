@@ -4,7 +4,7 @@
  *
  * The keeper runs on every node.  It waits until its node leads (turn.c), claims the service
  * in the log (log.c), and runs it until the leadership is lost (service.c).  This file
- * has the options, the start-up checks and that loop.
+ * has the start-up and that loop.
  *
  * The keeper must never start anything without a claim of its own, nor release a claim before
  * the last process is gone.
@@ -16,58 +16,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
-
-#define STOP_MS		5000
-#define STOP_MS_MIN	RAFT_FENCE_STOP_MS_MIN
-#define START_MS	60000
-
-/* The options that are not settings of the service. */
-struct lead_options {
-	const char *group;
-	bool status;
-	bool json;
-	bool cleanup;
-};
-
-/* Return: CTL_OK, or the exit code of a failure that has been explained. */
-static int group_check(struct lead *l)
-{
-	const struct raft_ioc_status *st = &l->snap.st;
-	struct ctl_majority most;
-
-	ctl_majority(&l->snap, &most);
-	if (most.voters == 2)
-		ctl_warn("%s: the service stops if either of the two voters fails: add a third",
-			 l->name);
-	if (st->member_flags & RAFT_MEMBER_WITNESS) {
-		ctl_warn("%s: node %u is a witness, which never leads", l->name, st->node_id);
-		return CTL_FAILED;
-	}
-	if (st->start_flags & RAFT_START_NO_CHECK_QUORUM) {
-		ctl_warn("%s: CheckQuorum is off: a leader cannot know that it is the only one",
-			 l->name);
-		return CTL_FAILED;
-	}
-	return lead_address_check(l);
-}
-
-/* A wrong word would come out only when this node is needed. */
-static bool command_found(const char *name)
-{
-	const char *path = getenv("PATH"), *end;
-	char file[PATH_MAX];
-
-	if (strchr(name, '/') || !path)
-		return !access(name, X_OK);
-	for (;; path = end + 1) {
-		end = strchrnul(path, ':');
-		snprintf(file, sizeof(file), "%.*s/%s", (int)(end - path), path, name);
-		if (!access(file, X_OK))
-			return true;
-		if (!*end)
-			return false;
-	}
-}
 
 static int boot_read(struct lead *l)
 {
@@ -112,7 +60,7 @@ static int cleanup_run(struct lead *l, const char *group)
 
 static int keeper_begin(struct lead *l, const char *group)
 {
-	int code = node_clean(l, group) ?: group_check(l) ?: lead_log_open(l, l->name);
+	int code = node_clean(l, group) ?: lead_log_open(l, l->name) ?: lead_validate_group(l);
 
 	if (code)
 		return code;
@@ -141,18 +89,6 @@ static int signal_die(int code)
 	return code;
 }
 
-static int signal_parse(const char *name, int *sig)
-{
-	const char *known;
-
-	for (*sig = 1; *sig < NSIG; ++*sig) {
-		known = sigabbrev_np(*sig);
-		if (known && !strcmp(known, name))
-			return CTL_OK;
-	}
-	return ctl_usage("--signal is \"%s\", expected a name such as TERM, INT or QUIT", name);
-}
-
 static int keeper_run(struct lead *l, const char *group)
 {
 	int code = keeper_begin(l, group);
@@ -174,103 +110,23 @@ static int keeper_run(struct lead *l, const char *group)
 	return signal_die(code);
 }
 
-static int option_take(struct lead *l, struct lead_options *opt, int c)
-{
-	switch (c) {
-	case 'g':
-		opt->group = optarg;
-		return CTL_OK;
-	case 'S':
-		opt->status = true;
-		return CTL_OK;
-	case 'j':
-		opt->json = true;
-		return CTL_OK;
-	case 'C':
-		opt->cleanup = true;
-		return CTL_OK;
-	case 'f':
-		l->fence = true;
-		return CTL_OK;
-	case 'c':
-		if (l->check.command || !*optarg)
-			return ctl_usage("--check takes one shell command: join several with &&");
-		l->check.command = optarg;
-		return CTL_OK;
-	case 'a':
-		return lead_address_parse(l, optarg);
-	case 'k':
-		return signal_parse(optarg, &l->end_signal);
-	case 's':
-		return ctl_ms_parse("--stop", optarg, &l->stop_ms);
-	case 'b':
-		return ctl_ms_parse("--start", optarg, &l->check.start_ms);
-	default:
-		return CTL_USAGE;
-	}
-}
-
-/* @dashes: the command line has a "--". */
-static int service_check(const struct lead *l, bool dashes)
-{
-	if (!l->command && (dashes || !l->n_addresses))
-		return ctl_usage("lead: expected -- and a command, or only --address");
-	if (l->check.start_ms != START_MS && (!l->command || !l->check.command))
-		return ctl_usage("lead: --start needs --check and a command");
-	if (l->stop_ms < STOP_MS_MIN)
-		return ctl_usage("--stop is %u ms, expected at least 1s", l->stop_ms);
-	if (l->command && !command_found(*l->command)) {
-		ctl_warn("%s: there is no such command", *l->command);
-		return LEAD_NOT_FOUND;
-	}
-	return lead_address_check(l);
-}
-
 /* Return: an exit code; without --check, that of the command if it ended by itself. */
 static int ctl_lead(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "group", required_argument, NULL, 'g' },
-		{ "stop", required_argument, NULL, 's' },
-		{ "signal", required_argument, NULL, 'k' },
-		{ "address", required_argument, NULL, 'a' },
-		{ "check", required_argument, NULL, 'c' },
-		{ "start", required_argument, NULL, 'b' },
-		{ "fence", no_argument, NULL, 'f' },
-		{ "cleanup", no_argument, NULL, 'C' },
-		{ "status", no_argument, NULL, 'S' },
-		{ "json", no_argument, NULL, 'j' },
-		{ }
-	};
-	static struct lead l = {
-		.stop_ms = STOP_MS,
-		.end_signal = SIGTERM,
-		.check = { .start_ms = START_MS, .rise = 1, .fall = 3 },
-	};
-	struct lead_options opt = { };
-	int c, own = 1;
+	static struct lead_options opt;
+	static struct lead l;
+	int code = lead_options_parse(&l, &opt, argc, argv);
 
-	/* All words after "--" are the command's. */
-	while (own < argc && strcmp(argv[own], "--"))
-		own++;
-	if (own + 1 < argc)
-		l.command = argv + own + 1;
-	while ((c = getopt_long(own, argv, "g:j", options, NULL)) != -1)
-		if (option_take(&l, &opt, c))
-			return CTL_USAGE;
-	if (ctl_group_arg(own, argv, &opt.group))
-		return CTL_USAGE;
-	if (opt.json && !opt.status)
-		return ctl_usage("lead: --json needs --status");
-	if (opt.cleanup && (opt.status || l.command))
-		return ctl_usage("lead: --cleanup takes neither --status nor a command");
-	if (opt.status && l.command)
-		return ctl_usage("lead: --status and a command, expected one of them");
-	if (opt.cleanup)
+	if (code)
+		return code;
+	switch (opt.action) {
+	case LEAD_CLEANUP:
 		return cleanup_run(&l, opt.group);
-	if (opt.status)
+	case LEAD_STATUS:
 		return lead_status(&l, opt.group, opt.json);
-	return service_check(&l, own < argc) ?: keeper_run(&l, opt.group);
+	default:
+		return lead_validate_service(&l, &opt) ?: keeper_run(&l, opt.group);
+	}
 }
 
 const struct ctl_command ctl_lead_command = {
@@ -283,6 +139,13 @@ const struct ctl_command ctl_lead_command = {
 		"--address ADDRESS/LENGTH%INTERFACE\n"
 		"                    an IP address that moves along; once for each\n"
 		"--check COMMAND     a shell command that tests the service each second\n"
+		"--fall N, --rise N  failed checks until unfit (3), passed ones until fit (1)\n"
+		"--track-interface INTERFACE\n"
+		"                    unfit while this link is down, too; once for each\n"
+		"--preempt-delay T   be healthy for this long before taking the service back\n"
+		"--post-up COMMAND   a shell command to run after the addresses are taken\n"
+		"--pre-down COMMAND  and one to run before an orderly hand-over\n"
+		"--hook-timeout T    the time for each of those two, default 10s\n"
 		"--start T           time for the command to pass its check, default 60s\n"
 		"--stop T            the time to stop it where the lead is lost, default\n"
 		"                    5s; the same on all nodes\n"

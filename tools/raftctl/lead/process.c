@@ -116,6 +116,15 @@ pid_t lead_process_fork(struct lead *l)
 	return 0;
 }
 
+/* In a child: put the fencing token of the running service into the environment. */
+void lead_process_set_token(const struct lead *l)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%llu", lead_token(l, l->record.token));
+	setenv("RAFT_TOKEN", text, 1);
+}
+
 static int compare_pids(const void *a, const void *b)
 {
 	return ((const struct process *)a)->pid - ((const struct process *)b)->pid;
@@ -214,7 +223,9 @@ bool lead_process_gather(struct lead *l)
 /* Collect the status of all children that have exited, including adopted ones. */
 void lead_process_reap(struct lead *l)
 {
-	struct lead_child *known[] = { &l->guard, &l->service, &l->check.child, NULL }, **child;
+	struct lead_child *known[] = {
+		&l->guard, &l->service, &l->check.child, &l->hooks.child, NULL
+	}, **child;
 	struct process *inherited;
 	int status;
 	pid_t pid;

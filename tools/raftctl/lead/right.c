@@ -111,6 +111,8 @@ void lead_enforce(struct lead *l)
 	uint64_t until = l->right->until;
 	bool adding, gone;
 
+	if (l->right->term && !lead_leased(l))
+		lead_cgroup_kill_hook(l);
 	if (!l->right->term ||
 	    lead_clock() <= l->right->until + l->stop_ms / 2 * RAFT_NS_PER_MS)
 		return;
@@ -156,7 +158,7 @@ void lead_kill_all(struct lead *l)
 		fprintf(log, "<2>raftctl: %s: %s\n", l->name, l->told);
 		fclose(log);
 	}
-	rmdir(l->cgroup);
+	lead_cgroup_remove(l);
 }
 
 static void close_device(int *fd)

@@ -14,12 +14,9 @@
 /* Searching /proc is costly, and processes mostly leave the control group as they start. */
 #define GATHER_NS_MAX	(5 * RAFT_NS_PER_S)
 
-static void command_exec(struct lead *l, uint64_t token)
+static void command_exec(struct lead *l)
 {
-	char text[24];
-
-	snprintf(text, sizeof(text), "%llu", lead_token(l, token));
-	setenv("RAFT_TOKEN", text, 1);
+	lead_process_set_token(l);
 	/* The last moment: this process may have stood still since the claim. */
 	if (!lead_look(l) || l->snap.st.term != l->right->term || l->right->lost) {
 		l->right->lost = true;
@@ -52,10 +49,12 @@ static int service_verdict(struct lead *l)
 	}
 	if (lead_address_watch(l, l->snap.st.lease_left_ns))
 		return CTL_FAILED;
+	lead_hook_poll(l, l->snap.st.transferring);
 	/* A command that was asked to exit fails its check, and may take as long as it needs. */
 	if (lead_exit_signal)
 		return CTL_OK;
-	lead_check_poll(l);
+	if (!l->command || l->service.pid)
+		lead_check_poll(l);
 	lead_fit_update(l);
 	if (!l->command || !lead_check_failed(l))
 		return CTL_OK;
@@ -69,6 +68,35 @@ static void service_sleep(struct lead *l)
 	lead_fit_report(l, 0);
 	lead_sleep(l, lead_tick(l));
 	lead_guard(l);
+}
+
+/* The command may need whatever --post-up moves.  Returns CTL_OK if the command may start. */
+static int post_up_await(struct lead *l)
+{
+	int code;
+
+	if (!l->hooks.up)
+		return CTL_OK;
+	lead_check_reset(l);
+	while (!(code = service_verdict(l)) && !lead_exit_signal) {
+		if (l->hooks.is_up && !l->hooks.running && lead_leased(l))
+			return CTL_OK;
+		service_sleep(l);
+	}
+	return code ?: LEAD_AGAIN;
+}
+
+/* Run --pre-down if it is still due, and if the lease allows it.  Afterwards no hook runs. */
+static void pre_down_run(struct lead *l)
+{
+	while (lead_has_hooks(l)) {
+		lead_look(l);
+		lead_hook_poll(l, true);
+		if (!l->hooks.running)
+			break;
+		service_sleep(l);
+	}
+	l->hooks.is_up = false;
 }
 
 /* Ask the command to exit.  A failed one is killed after half of the time to stop. */
@@ -88,7 +116,7 @@ static void command_stop(struct lead *l, bool failed)
 }
 
 /* Returns the command's exit code, or the verdict that ended it. */
-static int command_run(struct lead *l, uint64_t token)
+static int command_run(struct lead *l)
 {
 	uint64_t now, start = lead_clock(), gather_at = start;
 	pid_t pid = lead_process_fork(l);
@@ -97,13 +125,14 @@ static int command_run(struct lead *l, uint64_t token)
 	if (pid < 0)
 		return CTL_FAILED;
 	if (!pid)
-		command_exec(l, token);
+		command_exec(l);
 	l->service.pid = pid;
 	lead_check_reset(l);
 	while (l->service.pid) {
 		lead_process_forward_signals(l);
 		code = service_verdict(l);
 		if (code) {
+			pre_down_run(l);
 			command_stop(l, code != LEAD_AGAIN);
 			return code;
 		}
@@ -116,7 +145,7 @@ static int command_run(struct lead *l, uint64_t token)
 	}
 	if (l->right->lost)
 		return LEAD_AGAIN;
-	if (!lead_exit_signal && !l->check.group && !lead_cgroup_empty(l))
+	if (!lead_exit_signal && !l->check.group && !l->hooks.running && !lead_cgroup_empty(l))
 		lead_tell(l, "the command must stay in the foreground: what it left is ended");
 	code = l->service.status;
 	code = WIFEXITED(code) ? WEXITSTATUS(code) : LEAD_KILLED + WTERMSIG(code);
@@ -138,6 +167,8 @@ static int addresses_hold(struct lead *l)
 /* @code is the result of running the service. */
 static enum lead_ending service_ending(const struct lead *l, int code)
 {
+	if (l->hooks.failed)
+		return LEAD_FAILED;
 	if (lead_exit_signal)
 		return LEAD_ENDED;
 	if (code != LEAD_AGAIN)
@@ -153,6 +184,7 @@ int lead_service_run(struct lead *l, uint64_t token)
 	int code = LEAD_AGAIN;
 
 	lead_process_forward_signals(l);
+	l->hooks.failed = NULL;
 	l->right->lost = false;
 	/* The guard looks at both as soon as there is a term. */
 	l->right->until = lead_clock();
@@ -166,8 +198,9 @@ int lead_service_run(struct lead *l, uint64_t token)
 	if (!code) {
 		lead_state(l, "the service runs on node %u, token %llu", l->snap.st.node_id,
 			   lead_token(l, token));
-		code = l->command ? command_run(l, token) : addresses_hold(l);
+		code = l->command ? post_up_await(l) ?: command_run(l) : addresses_hold(l);
 	}
+	pre_down_run(l);
 	lead_end(l);
 	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * options.c - the command line of "raftctl lead".
+ */
+#include "keeper.h"
+
+#include <string.h>
+
+#define STOP_MS			5000
+#define HOOK_TIMEOUT_MS		10000
+/* Less than the kernel holds a transfer, and than an address lasts without a renewal. */
+#define HOOK_TIMEOUT_MS_MAX	45000
+#define CHECKS_MAX		3600
+
+static const struct option options[] = {
+	{ "group", required_argument, NULL, 'g' },
+	{ "stop", required_argument, NULL, 's' },
+	{ "signal", required_argument, NULL, 'k' },
+	{ "address", required_argument, NULL, 'a' },
+	{ "check", required_argument, NULL, 'c' },
+	{ "start", required_argument, NULL, 'b' },
+	{ "fence", no_argument, NULL, 'f' },
+	{ "rise", required_argument, NULL, 'r' },
+	{ "fall", required_argument, NULL, 'l' },
+	{ "track-interface", required_argument, NULL, 'i' },
+	{ "preempt-delay", required_argument, NULL, 'p' },
+	{ "post-up", required_argument, NULL, 'u' },
+	{ "pre-down", required_argument, NULL, 'd' },
+	{ "hook-timeout", required_argument, NULL, 't' },
+	{ "cleanup", no_argument, NULL, LEAD_CLEANUP },
+	{ "status", no_argument, NULL, LEAD_STATUS },
+	{ "json", no_argument, NULL, 'j' },
+	/* Newer options have made these abbreviations ambiguous. */
+	{ "c", no_argument, NULL, LEAD_CLEANUP },
+	{ "f", no_argument, NULL, 'f' },
+	{ "sta", no_argument, NULL, LEAD_STATUS },
+	{ }
+};
+
+static const char *option_name(int c)
+{
+	const struct option *o = options;
+
+	while (o->val != c)
+		o++;
+	return o->name;
+}
+
+static int signal_parse(const char *name, int *sig)
+{
+	const char *known;
+
+	for (*sig = 1; *sig < NSIG; ++*sig) {
+		known = sigabbrev_np(*sig);
+		if (known && !strcmp(known, name))
+			return CTL_OK;
+	}
+	return ctl_usage("--signal is \"%s\", expected a name such as TERM, INT or QUIT", name);
+}
+
+static int shell_command_parse(const char *option, const char *text, const char **command)
+{
+	if (*command || !*text)
+		return ctl_usage("%s takes one shell command: join several with &&", option);
+	*command = text;
+	return CTL_OK;
+}
+
+static int tracked_parse(struct lead *l, const char *name)
+{
+	unsigned int n = 0;
+
+	while (l->tracked[n])
+		n++;
+	if (n == LEAD_TRACKED_MAX)
+		return ctl_usage("--track-interface \"%s\" is too much, expected %u at most", name,
+				 n);
+	l->tracked[n] = name;
+	return CTL_OK;
+}
+
+static int preempt_delay_parse(struct lead *l, const char *text)
+{
+	l->preempt_ms = 0;
+	if (!strcmp(text, "0") || !strcmp(text, "0s"))
+		return CTL_OK;
+	return ctl_ms_parse("--preempt-delay", text, &l->preempt_ms);
+}
+
+static int hook_timeout_parse(struct lead *l, const char *text)
+{
+	if (ctl_ms_parse("--hook-timeout", text, &l->hooks.timeout_ms))
+		return CTL_USAGE;
+	if (l->hooks.timeout_ms > HOOK_TIMEOUT_MS_MAX)
+		return ctl_usage("--hook-timeout is \"%s\", expected 45s at most", text);
+	return CTL_OK;
+}
+
+/* Take an option that describes the service.  For any other, fail without a message. */
+static int setting_parse(struct lead *l, int c, const char *text)
+{
+	switch (c) {
+	case 'f':
+		l->fence = true;
+		return CTL_OK;
+	case 'c':
+		return shell_command_parse("--check", text, &l->check.command);
+	case 'u':
+		return shell_command_parse("--post-up", text, &l->hooks.up);
+	case 'd':
+		return shell_command_parse("--pre-down", text, &l->hooks.down);
+	case 't':
+		return hook_timeout_parse(l, text);
+	case 'a':
+		return lead_address_parse(l, text);
+	case 'i':
+		return tracked_parse(l, text);
+	case 'p':
+		return preempt_delay_parse(l, text);
+	case 'r':
+		return ctl_u64_parse("--rise", text, 1, CHECKS_MAX, &l->check.rise);
+	case 'l':
+		return ctl_u64_parse("--fall", text, 1, CHECKS_MAX, &l->check.fall);
+	case 'k':
+		return signal_parse(text, &l->end_signal);
+	case 's':
+		return ctl_ms_parse("--stop", text, &l->stop_ms);
+	case 'b':
+		return ctl_ms_parse("--start", text, &l->check.start_ms);
+	default:
+		return CTL_USAGE;
+	}
+}
+
+static int option_take(struct lead *l, struct lead_options *opt, int c)
+{
+	switch (c) {
+	case 'g':
+		opt->group = optarg;
+		return CTL_OK;
+	case 'j':
+		opt->json = true;
+		return CTL_OK;
+	case LEAD_CLEANUP:
+	case LEAD_STATUS:
+		if (opt->action && (int)opt->action != c)
+			return ctl_usage("lead: --%s and --%s, expected one of them",
+					 option_name(opt->action), option_name(c));
+		opt->action = c;
+		return CTL_OK;
+	default:
+		return setting_parse(l, c, optarg);
+	}
+}
+
+static int combination_check(const struct lead *l, const struct lead_options *opt)
+{
+	if (opt->json && opt->action != LEAD_STATUS)
+		return ctl_usage("lead: --json needs --status");
+	if (opt->action == LEAD_CLEANUP && l->command)
+		return ctl_usage("lead: --cleanup takes neither --status nor a command");
+	if (opt->action == LEAD_STATUS && l->command)
+		return ctl_usage("lead: --status and a command, expected one of them");
+	return CTL_OK;
+}
+
+/* Fill in @l and @opt, which are all zero.  Returns an exit code. */
+int lead_options_parse(struct lead *l, struct lead_options *opt, int argc, char **argv)
+{
+	int c, own = 1;
+
+	l->stop_ms = STOP_MS;
+	l->end_signal = SIGTERM;
+	l->check = (struct lead_check) { .start_ms = LEAD_START_MS, .rise = 1, .fall = LEAD_FALL };
+	l->hooks.timeout_ms = HOOK_TIMEOUT_MS;
+	/* All words after "--" are the command's. */
+	while (own < argc && strcmp(argv[own], "--"))
+		own++;
+	opt->dashes = own < argc;
+	if (own + 1 < argc)
+		l->command = argv + own + 1;
+	while ((c = getopt_long(own, argv, "g:j", options, NULL)) != -1)
+		if (option_take(l, opt, c))
+			return CTL_USAGE;
+	return ctl_group_arg(own, argv, &opt->group) ?: combination_check(l, opt);
+}

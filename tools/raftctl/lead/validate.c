@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * validate.c - refuses a service that would fail only when this node is needed.
+ */
+#include "keeper.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Search as execvp(3) does. */
+bool lead_command_find(const char *name, char file[PATH_MAX])
+{
+	const char *path = getenv("PATH"), *end;
+
+	snprintf(file, PATH_MAX, "%s", name);
+	if (strchr(name, '/') || !path)
+		return !access(file, X_OK);
+	for (;; path = end + 1) {
+		end = strchrnul(path, ':');
+		snprintf(file, PATH_MAX, "%.*s/%s", (int)(end - path), path, name);
+		if (!access(file, X_OK))
+			return true;
+		if (!*end)
+			return false;
+	}
+}
+
+/* The checks that need no group.  Returns an exit code. */
+int lead_validate_service(const struct lead *l, const struct lead_options *opt)
+{
+	const char *const *name;
+	char file[PATH_MAX];
+
+	if (!l->command && (opt->dashes || (!l->n_addresses && !l->hooks.up)))
+		return ctl_usage("lead: expected -- and a command, or only --address or --post-up");
+	if (l->check.start_ms != LEAD_START_MS && (!l->command || !l->check.command))
+		return ctl_usage("lead: --start needs --check and a command");
+	if (l->check.fall != LEAD_FALL && !l->check.command)
+		return ctl_usage("lead: --fall needs --check");
+	if (l->check.rise > 1 && (!l->check.command || l->command))
+		return ctl_usage("lead: --rise needs --check, and a service without a command");
+	if (l->stop_ms < RAFT_FENCE_STOP_MS_MIN)
+		return ctl_usage("--stop is %u ms, expected at least 1s", l->stop_ms);
+	if (l->command && !lead_command_find(*l->command, file)) {
+		ctl_warn("%s: there is no such command", *l->command);
+		return LEAD_NOT_FOUND;
+	}
+	for (name = l->tracked; *name; name++)
+		if (!if_nametoindex(*name))
+			return ctl_usage("--track-interface: there is no interface \"%s\" here",
+					 *name);
+	return lead_address_check(l);
+}
+
+/* Without a key a stranger could depose the leader at the worst moment. */
+static bool has_key(const struct raft_ioc_status *st)
+{
+	uint32_t i;
+
+	for (i = 0; i < st->n_keys; i++)
+		if (!st->keys[i])
+			return false;
+	return st->n_keys;
+}
+
+/* Return: CTL_OK, or the exit code of a failure that has been explained. */
+int lead_validate_group(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->snap.st;
+	struct ctl_majority most;
+
+	ctl_majority(&l->snap, &most);
+	if (most.voters == 2)
+		ctl_warn("%s: the service stops if either of the two voters fails: add a third",
+			 l->name);
+	if (st->member_flags & RAFT_MEMBER_WITNESS) {
+		ctl_warn("%s: node %u is a witness, which never leads", l->name, st->node_id);
+		return CTL_FAILED;
+	}
+	if (st->start_flags & RAFT_START_NO_CHECK_QUORUM) {
+		ctl_warn("%s: CheckQuorum is off: a leader cannot know that it is the only one",
+			 l->name);
+		return CTL_FAILED;
+	}
+	if (l->fence && !has_key(st)) {
+		ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)", l->name);
+		return CTL_FAILED;
+	}
+	if (l->hooks.down && !(l->features & RAFT_FEATURE_FIT_RANK)) {
+		ctl_warn("%s: the loaded module is too old for --pre-down: upgrade it", l->name);
+		return CTL_FAILED;
+	}
+	return lead_address_check(l);
+}
