@@ -91,6 +91,7 @@ int lead_fit_open(struct lead *l)
 	int ret;
 
 	lead_record_read(&l->snap.st, &l->record);
+	l->record.traits = lead_traits_of(l);
 	lead_fit_stopped(l, LEAD_ENDED);
 	l->good_since = lead_clock();
 	lead_check_reset(l);

@@ -198,6 +198,18 @@ struct lead_hooks {
 };
 
 /**
+ * struct lead_traits - the settings that should be equal on all nodes, see traits.c
+ * @addresses: a hash of the addresses, without their interfaces
+ * @stop_ms: --stop; 0 if the traits are unknown
+ * @parts: a bit each for a command, a check, the two hooks and the fence
+ */
+struct lead_traits {
+	uint32_t addresses;
+	uint32_t stop_ms;
+	uint32_t parts;
+};
+
+/**
  * struct lead_record - the history of the service on this node; it outlives the keeper
  * @starts: how often the service was started here
  * @pause_ms: for how long the last failure made this node unfit
@@ -205,6 +217,7 @@ struct lead_hooks {
  * @token: the claim under which the service runs here, or 0; the log may have been compacted since
  * @term: the term of that claim
  * @restart_ms: the least time from the last failure to the next start; older keepers lack it
+ * @traits: of the last keeper; likewise
  */
 struct lead_record {
 	uint64_t starts;
@@ -213,6 +226,7 @@ struct lead_record {
 	uint64_t token;
 	uint64_t term;
 	uint64_t restart_ms;
+	struct lead_traits traits;
 };
 
 /**
@@ -230,6 +244,7 @@ struct lead_record {
  * @present: index of the last line of a leader that says that a keeper runs there, 0 if none
  * @present_term: its term
  * @reports: that keeper reports its fitness to the kernel
+ * @traits: of that keeper
  */
 struct lead_log {
 	int fd;
@@ -245,6 +260,7 @@ struct lead_log {
 	uint64_t present;
 	uint64_t present_term;
 	bool reports;
+	struct lead_traits traits;
 };
 
 /**
@@ -281,6 +297,7 @@ struct lead_log {
  * @good_since: since when they have been good
  * @rank: this node's fitness
  * @unfit: why this node is not fit; empty if it is
+ * @differs: how the settings differ from the leader's; empty if they do not
  * @state: what the keeper is doing
  * @told: the last message
  */
@@ -317,6 +334,7 @@ struct lead {
 	uint64_t good_since;
 	enum lead_rank rank;
 	char unfit[LEAD_TEXT_MAX];
+	char differs[LEAD_TEXT_MAX];
 	char state[LEAD_TEXT_MAX];
 	char told[LEAD_TEXT_MAX];
 };
@@ -396,6 +414,10 @@ void lead_fit_update(struct lead *l);
 void lead_fit_started(struct lead *l, uint64_t token);
 void lead_fit_stopped(struct lead *l, enum lead_ending ending);
 uint64_t lead_fit_restart_at(const struct lead *l);
+
+/* traits.c */
+struct lead_traits lead_traits_of(const struct lead *l);
+bool lead_traits_compare(struct lead *l);
 
 /* check.c */
 void lead_check_reset(struct lead *l);

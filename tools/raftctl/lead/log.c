@@ -8,7 +8,7 @@
  *
  * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
  * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
- * wait that is then enough.
+ * wait that is then enough.  "set=" has the three numbers of struct lead_traits.
  *
  * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
  *
@@ -43,6 +43,16 @@
  * The next leader relies on this if it does not know the election time-out of this node.
  */
 #define LEASE_MS_MAX	1000
+
+static struct lead_traits traits_parse(const char *text)
+{
+	const char *word = strstr(text, " set=");
+	struct lead_traits t;
+
+	if (word && sscanf(word, " set=%x,%u,%x", &t.addresses, &t.stop_ms, &t.parts) == 3)
+		return t;
+	return (struct lead_traits) { };
+}
 
 static bool record_take(const struct raft_record *r, const void *data, void *arg)
 {
@@ -88,6 +98,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 	log->present = r->index;
 	log->present_term = r->term;
 	log->reports = strstr(text, " fit=1");
+	log->traits = traits_parse(text);
 	return true;
 }
 
@@ -171,9 +182,16 @@ static uint64_t line_note(struct lead *l, uint64_t index)
 	return index;
 }
 
-static const char *fit_word(const struct lead *l)
+/* The words that describe this keeper.  The longest claim still fits into LINE_MAX_LEN. */
+static const char *own_words(const struct lead *l, const char *gate)
 {
-	return l->features & RAFT_FEATURE_FIT ? " fit=1" : "";
+	const struct lead_traits *t = &l->record.traits;
+	static char text[72];
+
+	snprintf(text, sizeof(text), "%s%s set=%x,%u,%x",
+		 l->features & RAFT_FEATURE_FIT ? " fit=1" : "", gate, t->addresses, t->stop_ms,
+		 t->parts);
+	return text;
 }
 
 /**
@@ -188,7 +206,7 @@ uint64_t lead_log_here(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->snap.st;
 	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu%s",
-				      st->node_id, (unsigned long long)st->term, fit_word(l));
+				      st->node_id, (unsigned long long)st->term, own_words(l, ""));
 
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
@@ -224,9 +242,9 @@ uint64_t lead_log_claim(struct lead *l)
 		snprintf(gate, sizeof(gate), " gate=%u", gate_wait(l));
 	l->right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
 	return line_note(l, line_propose(l, st->term,
-					 "lead claim node=%u term=%llu boot=%s wait=%u%s%s",
+					 "lead claim node=%u term=%llu boot=%s wait=%u%s",
 					 st->node_id, (unsigned long long)st->term, l->boot,
-					 own_wait(l, 0), fit_word(l), gate));
+					 own_wait(l, 0), own_words(l, gate)));
 }
 
 /**

@@ -94,6 +94,7 @@ static void print_json(const struct lead *l, struct verdict v)
 	raft_json_u64(&j, "node", l->log.claim ? l->log.node : 0);
 	raft_json_u64(&j, "token", lead_token(l, l->log.claim));
 	raft_json_bool(&j, "fence", fence_armed(&l->log));
+	raft_json_str(&j, "warning", l->differs);
 	raft_json_open(&j, "nodes", '[');
 	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++) {
 		raft_json_open(&j, NULL, '{');
@@ -132,11 +133,16 @@ static void print_text(const struct lead *l, struct verdict v)
 int lead_status(struct lead *l, const char *group, bool json)
 {
 	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->snap);
+	const struct raft_ioc_peer *self;
 	struct verdict v;
 
 	if (code)
 		return code;
 	v = judge_service(l);
+	self = ctl_peer(&l->snap, l->snap.st.node_id);
+	if (self && self->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT) &&
+	    lead_record_read(&l->snap.st, &l->record))
+		lead_traits_compare(l);
 	if (json)
 		print_json(l, v);
 	else

@@ -168,6 +168,8 @@ uint64_t lead_turn_wait(struct lead *l, int *code)
 		leased = lead_look(l);
 		leased &= !lead_log_read(l);
 		lead_log_note_leader(l);
+		if (lead_traits_compare(l))
+			lead_notify(l);
 		if (leased)
 			token = try_claim(l, &t);
 		else
