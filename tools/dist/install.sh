@@ -36,7 +36,7 @@ tools() {
 	for file in raftctl raftdump; do put 755 "$B/$file" "$SBINDIR/"; done
 	put 644 uapi/linux/raft.h "$PREFIX/include/linux/"
 	for file in tools/{raftctl,raftdump}/*.[458]; do put 644 "$file" "$MANDIR/man${file##*.}/"; done
-	for file in raft@.service raft-wait-leader@.service raft-leader@.target raft.target \
+	for file in raft@.service raft-lead@.service raft-wait-leader@.service raft-leader@.target raft.target \
 		raft-metrics.service raft-metrics.timer raft-backup@.service raft-backup@.timer; do
 		put 644 $dist/systemd/$file "$units/"
 	done

@@ -95,6 +95,10 @@ typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
 
 int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg);
 
+/* systemd.c */
+bool ctl_systemd_runs(void);
+bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
+
 /* alarm.c */
 const char *ctl_alarm_word(uint32_t kind);
 const char *ctl_alarm_cause(uint32_t kind);

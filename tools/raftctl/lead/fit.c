@@ -224,3 +224,13 @@ void lead_fit_stopped(struct lead *l, enum lead_ending ending)
 	l->record.token = 0;
 	record_write(l);
 }
+
+/* The service's settings have changed, and no keeper runs. */
+void lead_fit_forget_failures(struct lead *l)
+{
+	if (!lead_record_read(&l->snap.st, &l->record))
+		return;
+	l->record.pause_ms = 0;
+	l->record.restart_ms = 0;
+	record_write(l);
+}

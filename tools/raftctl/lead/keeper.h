@@ -356,6 +356,14 @@ enum lead_action {
 	LEAD_RUN,
 	LEAD_CLEANUP,
 	LEAD_STATUS,
+	LEAD_ENABLE,
+	LEAD_SHOW,
+	LEAD_DISABLE,
+};
+
+struct lead_setting {
+	const char *name;
+	const char *value;	/* NULL if the option takes none */
 };
 
 /**
@@ -364,12 +372,18 @@ enum lead_action {
  * @action: chosen by an option
  * @json: --json
  * @dashes: the command line has a "--"
+ * @saved: --saved
+ * @settings: the options that describe the service, as they were given
+ * @n_settings: how many
  */
 struct lead_options {
 	const char *group;
 	enum lead_action action;
 	bool json;
 	bool dashes;
+	bool saved;
+	struct lead_setting *settings;
+	unsigned int n_settings;
 };
 
 static inline bool lead_has_hooks(const struct lead *l)
@@ -389,8 +403,20 @@ static inline bool lead_leased(const struct lead *l)
 #define lead_for_each_address(l, a) \
 	for ((a) = (l)->addresses; (a) < (l)->addresses + (l)->n_addresses; (a)++)
 
+/* enable.c */
+int lead_enable(struct lead *l, const struct lead_options *opt);
+int lead_disable(const char *name);
+
+/* saved.c */
+const char *lead_saved_path(const char *name);
+int lead_saved_read(const char *name, char **text);
+int lead_saved_load(struct lead *l, struct lead_options *opt);
+int lead_saved_format(const struct lead *l, const struct lead_options *opt, char **text);
+int lead_saved_show(const struct lead *l, const struct lead_options *opt);
+
 /* options.c */
 int lead_options_parse(struct lead *l, struct lead_options *opt, int argc, char **argv);
+int lead_option_set(struct lead *l, struct lead_options *opt, const char *name, const char *value);
 
 /* validate.c */
 bool lead_command_find(const char *name, char file[PATH_MAX]);
@@ -413,6 +439,7 @@ void lead_fit_report(const struct lead *l, uint32_t extra_ms);
 void lead_fit_update(struct lead *l);
 void lead_fit_started(struct lead *l, uint64_t token);
 void lead_fit_stopped(struct lead *l, enum lead_ending ending);
+void lead_fit_forget_failures(struct lead *l);
 uint64_t lead_fit_restart_at(const struct lead *l);
 
 /* traits.c */

@@ -96,6 +96,8 @@ static int keeper_run(struct lead *l, const char *group)
 
 	if (code)
 		return code;
+	strcpy(l->state, "starting");
+	lead_notify(l);
 	do {
 		token = lead_turn_wait(l, &code);
 		if (token)
@@ -117,9 +119,17 @@ static int ctl_lead(int argc, char **argv)
 	static struct lead l;
 	int code = lead_options_parse(&l, &opt, argc, argv);
 
+	if (!code && (opt.saved || opt.action == LEAD_SHOW))
+		code = lead_saved_load(&l, &opt);
 	if (code)
 		return code;
 	switch (opt.action) {
+	case LEAD_ENABLE:
+		return lead_enable(&l, &opt);
+	case LEAD_SHOW:
+		return lead_saved_show(&l, &opt);
+	case LEAD_DISABLE:
+		return lead_disable(opt.group);
 	case LEAD_CLEANUP:
 		return cleanup_run(&l, opt.group);
 	case LEAD_STATUS:
@@ -151,6 +161,10 @@ const struct ctl_command ctl_lead_command = {
 		"                    5s; the same on all nodes\n"
 		"--signal NAME       what asks the command to end, default TERM\n"
 		"--fence             restart this machine if the command cannot be stopped\n"
+		"--enable            save these options, and have systemd run the service\n"
+		"--show              print the saved options as a command line\n"
+		"--disable           stop the service on this node, and delete its options\n"
+		"--saved             run with the saved options\n"
 		"--cleanup           run nothing, end what a killed raftctl lead has left\n"
 		"--status            run nothing, print where it runs; exit 1 if it does not\n"
 		"-j, --json          with --status: JSON, with each node's fitness\n",

@@ -4,6 +4,7 @@
  */
 #include "keeper.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define STOP_MS			5000
@@ -29,6 +30,10 @@ static const struct option options[] = {
 	{ "hook-timeout", required_argument, NULL, 't' },
 	{ "cleanup", no_argument, NULL, LEAD_CLEANUP },
 	{ "status", no_argument, NULL, LEAD_STATUS },
+	{ "enable", no_argument, NULL, LEAD_ENABLE },
+	{ "show", no_argument, NULL, LEAD_SHOW },
+	{ "disable", no_argument, NULL, LEAD_DISABLE },
+	{ "saved", no_argument, NULL, 'v' },
 	{ "json", no_argument, NULL, 'j' },
 	/* Newer options have made these abbreviations ambiguous. */
 	{ "c", no_argument, NULL, LEAD_CLEANUP },
@@ -132,6 +137,28 @@ static int setting_parse(struct lead *l, int c, const char *text)
 	}
 }
 
+static int setting_take(struct lead *l, struct lead_options *opt, int c, const char *text)
+{
+	if (setting_parse(l, c, text))
+		return CTL_USAGE;
+	opt->settings = reallocarray(opt->settings, opt->n_settings + 1, sizeof(*opt->settings));
+	if (!opt->settings)
+		return ctl_usage("out of memory");
+	opt->settings[opt->n_settings++] = (struct lead_setting) { option_name(c), text };
+	return CTL_OK;
+}
+
+/* Take a setting by its option's full name.  @value is borrowed.  Returns an exit code. */
+int lead_option_set(struct lead *l, struct lead_options *opt, const char *name, const char *value)
+{
+	const struct option *o;
+
+	for (o = options; o->name; o++)
+		if (!strcmp(o->name, name) && !o->has_arg == !value)
+			return setting_take(l, opt, o->val, value);
+	return CTL_USAGE;
+}
+
 static int option_take(struct lead *l, struct lead_options *opt, int c)
 {
 	switch (c) {
@@ -141,6 +168,12 @@ static int option_take(struct lead *l, struct lead_options *opt, int c)
 	case 'j':
 		opt->json = true;
 		return CTL_OK;
+	case 'v':
+		opt->saved = true;
+		return CTL_OK;
+	case LEAD_ENABLE:
+	case LEAD_SHOW:
+	case LEAD_DISABLE:
 	case LEAD_CLEANUP:
 	case LEAD_STATUS:
 		if (opt->action && (int)opt->action != c)
@@ -149,12 +182,19 @@ static int option_take(struct lead *l, struct lead_options *opt, int c)
 		opt->action = c;
 		return CTL_OK;
 	default:
-		return setting_parse(l, c, optarg);
+		return setting_take(l, opt, c, optarg);
 	}
 }
 
 static int combination_check(const struct lead *l, const struct lead_options *opt)
 {
+	bool by_file = opt->saved || opt->action == LEAD_SHOW || opt->action == LEAD_DISABLE;
+	const char *name = option_name(opt->saved || !opt->action ? 'v' : opt->action);
+
+	if (by_file && (opt->n_settings || opt->dashes || opt->action == LEAD_ENABLE))
+		return ctl_usage("lead: --%s takes no settings: give them all to --enable", name);
+	if (by_file && (!opt->group || !raft_name_valid(opt->group)))
+		return ctl_usage("lead: --%s needs the name of a group", name);
 	if (opt->json && opt->action != LEAD_STATUS)
 		return ctl_usage("lead: --json needs --status");
 	if (opt->action == LEAD_CLEANUP && l->command)

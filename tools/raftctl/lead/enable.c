@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * enable.c - --enable and --disable: the saved options and the unit raft-lead@NAME.
+ *
+ * The unit is stopped before its file changes.  So it cleans up with the options that it ran with,
+ * and repeating an interrupted command finishes the job.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "../disk/disk.h"
+
+static int unit(const char *verb, const char *name)
+{
+	return !ctl_systemd_runs() || ctl_systemctl(verb, "raft-lead", name) ? CTL_OK : CTL_FAILED;
+}
+
+/* Write the file, or delete it if @text is NULL. */
+static int store(const char *name, const char *text)
+{
+	const char *path = lead_saved_path(name);
+	int err;
+
+	if (text)
+		err = raft_logfile_dir_make(path) ?: replace_file(path, text, 0600, 0);
+	else
+		err = unlink(path) && errno != ENOENT ? -errno : 0;
+	if (err)
+		ctl_warn("%s: %s", path, strerror(-err));
+	return err ? CTL_FAILED : CTL_OK;
+}
+
+/* A keeper from another unit would keep this unit failing. */
+static int stop_keeper(struct lead *l)
+{
+	if (!ctl_systemd_runs())
+		return CTL_OK;
+	if (unit("stop", l->name) || lead_cgroup_lock(l))
+		return CTL_FAILED;
+	lead_fit_forget_failures(l);
+	close(l->lock);
+	return CTL_OK;
+}
+
+static int start_unit(const char *name)
+{
+	return unit("enable", name) ?: unit("start", name);
+}
+
+/* Go from the options @old, which may be NULL, to @text.  After a failure, go back. */
+static int switch_options(struct lead *l, const char *old, const char *text)
+{
+	if (old && !strcmp(old, text))
+		return start_unit(l->name);
+	if (!stop_keeper(l) && !store(l->name, text)) {
+		if (!start_unit(l->name))
+			return CTL_OK;
+		ctl_warn("%s: undoing the change; for the cause, see journalctl -u raft-lead@%s",
+			 l->name, l->name);
+		unit("stop", l->name);
+		store(l->name, old);
+		if (!old)
+			unit("disable", l->name);
+	}
+	if (old)
+		unit("start", l->name);
+	return CTL_FAILED;
+}
+
+int lead_enable(struct lead *l, const struct lead_options *opt)
+{
+	char *old = NULL, *text = NULL;
+	int code = lead_validate_service(l, opt) ?: lead_log_open(l, opt->group) ?:
+		   ctl_snapshot(l->log.fd, opt->group, &l->snap);
+
+	if (code)
+		return code;
+	strcpy(l->name, l->snap.st.name);
+	lead_saved_read(l->name, &old);
+	/* The operator may be logged in through the floating address. */
+	signal(SIGHUP, SIG_IGN);
+	code = lead_validate_group(l) ?: lead_saved_format(l, opt, &text) ?:
+	       switch_options(l, old, text);
+	free(old);
+	free(text);
+	if (code)
+		return code;
+	ctl_changed();
+	l->record.traits = lead_traits_of(l);
+	lead_traits_compare(l);
+	printf("Saved the service in %s.\n", lead_saved_path(l->name));
+	if (ctl_systemd_runs())
+		printf("raft-lead@%s is enabled and running.\n", l->name);
+	else
+		printf("No systemd runs here. Start or restart: raftctl lead %s --saved\n",
+		       l->name);
+	return CTL_OK;
+}
+
+int lead_disable(const char *name)
+{
+	bool saved = !access(lead_saved_path(name), F_OK);
+
+	if (unit("stop", name) || unit("disable", name) || store(name, NULL))
+		return CTL_FAILED;
+	ctl_changed();
+	printf("%s %s.\n", saved ? "Deleted" : "There is no", lead_saved_path(name));
+	if (saved && !ctl_systemd_runs())
+		puts("No systemd runs here. If raftctl lead is still running, stop it.");
+	return CTL_OK;
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * saved.c - /etc/raft/NAME.lead, the saved options of a service.
+ *
+ * A line is "OPTION = VALUE", or only "OPTION".  Each word of the command has a line "argument =
+ * WORD".  Values are shell commands and arguments, so they have neither quoting nor comments.
+ */
+#include "keeper.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define BOM	"\xef\xbb\xbf"
+#define PLAIN	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_"
+
+const char *lead_saved_path(const char *name)
+{
+	static char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), RAFT_CONF_DIR "/%s.lead", name);
+	return path;
+}
+
+/* Returns 0 with the allocated @text, or a negative errno with NULL. */
+int lead_saved_read(const char *name, char **text)
+{
+	FILE *f = fopen(lead_saved_path(name), "re");
+	size_t size = 0;
+	struct stat st;
+	int ret = 0;
+
+	*text = NULL;
+	if (!f)
+		return -errno;
+	/* Root runs the commands in this file. */
+	if (fstat(fileno(f), &st) || st.st_uid || st.st_mode & 022)
+		ret = -EPERM;
+	else if (getdelim(text, &size, '\0', f) <= 0 || (off_t)strlen(*text) != st.st_size)
+		ret = -EILSEQ;
+	fclose(f);
+	if (ret) {
+		free(*text);
+		*text = NULL;
+	}
+	return ret;
+}
+
+static int read_failed(const char *path, int error)
+{
+	const char *why = strerror(-error);
+
+	if (error == -ENOENT)
+		why = "no service is saved here: see raftctl lead --enable";
+	else if (error == -EPERM)
+		why = "others than root can change it: check it, then chown root and chmod 600";
+	else if (error == -EILSEQ)
+		why = "is empty, or not UTF-8 text: raftctl lead --enable writes it anew";
+	ctl_warn("%s: %s", path, why);
+	return error == -EPERM || error == -EILSEQ ? CTL_USAGE : CTL_FAILED;
+}
+
+static int argument_add(struct lead *l, char *word)
+{
+	size_t n = 0;
+
+	while (l->command && l->command[n])
+		n++;
+	l->command = reallocarray(l->command, n + 2, sizeof(*l->command));
+	if (!l->command)
+		return ctl_usage("out of memory");
+	l->command[n] = word;
+	l->command[n + 1] = NULL;
+	return CTL_OK;
+}
+
+static int line_parse(struct lead *l, struct lead_options *opt, char *line)
+{
+	char *name, *rest;
+
+	line[strcspn(line, "\r")] = '\0';
+	line += strspn(line, " \t");
+	if (!*line || *line == '#')
+		return CTL_OK;
+	name = strtok_r(strsep(&line, "="), " \t", &rest);
+	if (!name || strtok_r(NULL, " \t", &rest))
+		return CTL_USAGE;
+	if (line && *line == ' ')
+		line++;
+	if (line && !strcmp(name, "argument"))
+		return argument_add(l, line);
+	return lead_option_set(l, opt, name, line);
+}
+
+/* Take the options that are saved for @opt->group.  Returns an exit code. */
+int lead_saved_load(struct lead *l, struct lead_options *opt)
+{
+	const char *path = lead_saved_path(opt->group);
+	unsigned int number;
+	char *text;
+	int ret = lead_saved_read(opt->group, &text);
+
+	if (ret)
+		return read_failed(path, ret);
+	if (!strncmp(text, BOM, strlen(BOM)))
+		text += strlen(BOM);
+	for (number = 1; text; number++) {
+		if (line_parse(l, opt, strsep(&text, "\n"))) {
+			ctl_warn("%s:%u: expected OPTION = VALUE, as in raftctl help lead", path,
+				 number);
+			return CTL_USAGE;
+		}
+	}
+	return CTL_OK;
+}
+
+static int line_write(FILE *out, const char *name, const char *value)
+{
+	if (value && strpbrk(value, "\r\n"))
+		return ctl_usage("lead: cannot save a line break in the %s: use a script", name);
+	fprintf(out, "%s%s%s\n", name, value ? " = " : "", value ?: "");
+	return CTL_OK;
+}
+
+/* The unit has another PATH and another working directory, so save the command's full path. */
+static int command_write(FILE *out, char **command)
+{
+	char file[PATH_MAX];
+	int code;
+
+	if (!lead_command_find(*command, file) || *file != '/')
+		return ctl_usage("lead: --enable needs the full path of %s", *command);
+	code = line_write(out, "argument", file);
+	while (!code && *++command)
+		code = line_write(out, "argument", *command);
+	return code;
+}
+
+/* Make the allocated @text of the file.  Returns an exit code. */
+int lead_saved_format(const struct lead *l, const struct lead_options *opt, char **text)
+{
+	int code = CTL_OK;
+	unsigned int i;
+	size_t size;
+	FILE *out = open_memstream(text, &size);
+
+	if (!out)
+		return ctl_usage("out of memory");
+	fputs("# Written by raftctl lead --enable: see raftctl(8).\n", out);
+	for (i = 0; !code && i < opt->n_settings; i++)
+		code = line_write(out, opt->settings[i].name, opt->settings[i].value);
+	if (!code && l->command)
+		code = command_write(out, l->command);
+	return fclose(out) ? ctl_usage("out of memory") : code;
+}
+
+static void print_quoted(const char *word)
+{
+	const char *quote = *word && !word[strspn(word, PLAIN)] ? "" : "'";
+
+	printf(" %s", quote);
+	for (; *word; word++)
+		if (*word == '\'')
+			fputs("'\\''", stdout);
+		else
+			putchar(*word);
+	fputs(quote, stdout);
+}
+
+/* Print the shell command that saves these options. */
+int lead_saved_show(const struct lead *l, const struct lead_options *opt)
+{
+	unsigned int i;
+
+	printf("raftctl lead %s --enable", opt->group);
+	for (i = 0; i < opt->n_settings; i++) {
+		printf(" --%s", opt->settings[i].name);
+		if (opt->settings[i].value)
+			print_quoted(opt->settings[i].value);
+	}
+	if (l->command)
+		fputs(" --", stdout);
+	for (i = 0; l->command && l->command[i]; i++)
+		print_quoted(l->command[i]);
+	putchar('\n');
+	return CTL_OK;
+}
