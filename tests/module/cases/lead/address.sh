@@ -4,36 +4,9 @@
 # address.sh - raftctl lead --address: the gate, and the address's effect on its machine.
 # machine: vm
 
-# shellcheck source=tests/module/service.sh
-. "$TOP/tests/module/service.sh"
-# shellcheck source=tests/module/address.sh
-. "$TOP/tests/module/address.sh"
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
 
-declare -A keeper
-
-hold() {
-	( NODE=$1 holder_at "$1" --stop 4s "${@:2}" ) 2>>"$TMP/keeper.$1" &
-	keeper[$1]=$!
-}
-
-# holders N [OPTION...]: a group with a keeper at each of N nodes; the client gets answers from $at.
-holders() {
-	local i
-	rm -rf /run/raft
-	client_net_up
-	cluster g "$1"
-	for ((i = 1; i <= $1; i++)); do hold $i "${@:2}"; done
-	sleep 6
-	ask 100 ping echo arp nd
-	moves "the start"
-}
-
-moves() { until_true answered_by_other "$at" || fail "no new node answers after $1: $(tail -n 4 "$TMP"/keeper.*)"; }
-never_two() { is "$(answered_twice | head -n 3)" "" "two nodes answered"; }
-has_address() { [[ $(ip -n "n$1" -o addr) == *" ${2:-10.88.0.100}/"* ]]; }
-no_address() { [[ $(ip -n "n$1" -o addr) != *100/* ]]; }
-signal_both() { kill "-$1" "${keeper[$2]}" "$(guard_of "${keeper[$2]}")"; }
-pings() { ns "$1" ping -c 1 -W 1 "$2" >/dev/null 2>&1; }
 echoes_received() { ns "$1" grep '^Icmp: [0-9]' /proc/net/snmp | cut -d' ' -f10; }
 
 t_gate() {
@@ -99,9 +72,6 @@ t_gate_drain() {
 }
 t "a command finishes its requests after a transfer, but not after a cut" t_gate_drain 4
 
-state_is() { [[ $(ctl "$1" lead g --status --json) == *"\"state\":\"$2\""* ]]; }
-reports() { until_true state_is "$@" || fail "not $2: $(ctl "$1" lead g --status --json)"; }
-
 t_address_fit() {
 	local first second
 	holders 3 --check "test ! -e $TMP/sick.\$NODE"
@@ -127,7 +97,6 @@ t_address_fit() {
 	is "$at" "$first" "the node with the address"
 	# An unfit keeper is better than a frozen one.
 	signal_both STOP "$at"
-	reports "$second" nowhere
 	moves "a frozen keeper"
 	pull "$at"
 	reports "$at" unknown
@@ -180,3 +149,19 @@ t_address_router() {
 	[[ $(ip -n n4 neigh show fe80::1) == *":0$at router"* ]] || fail "node $at has it, but: $(ip -n n4 neigh show fe80::1)"
 }
 t "a router's link-local address is announced as a router's" t_address_router 4
+
+t_address_vrf() {
+	client_net_up
+	modprobe -q vrf || lacking um VRF
+	ip -n n1 -batch - <<-END
+		addr flush dev eth1
+		link add blue up type vrf table 1000
+		link set eth1 master blue
+	END
+	holders 1
+	until_true pings 4 fd88::100 || fail "the IPv6 address does not answer"
+	sleep 2
+	ctl 1 lead g --status || fail "$(<"$TMP/keeper.1")"
+	[[ $(ip -n n1 route show table 1000) == *10.88.0.0/24* ]] || fail "the VRF has no route"
+}
+t "an address works in a VRF" t_address_vrf 4

@@ -1,0 +1,46 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# log.sh - a failing service, and the log that its starts are written to.
+# machine: um
+
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
+
+failing_service() {
+	rm -rf /run/raft
+	cluster g "$1" -s 1M
+	ADDRESSES=()
+	SERVICE=(--stop 1s --check true -- sh -c "echo >>$TMP/starts; test -e $TMP/mended && exec sleep 1d")
+}
+# old_starts N: fills the log as a long series of starts would.
+old_starts() { seq -f 'lead release line=9%0130g' "$1" | propose g 1 -q --batch 50; }
+
+t_lead_log() {
+	local i
+	failing_service 3
+	for i in 1 2; do hold $i "${SERVICE[@]}"; done
+	for i in {1..12}; do old_starts 1000; sleep 2; done
+	keeper_says 1 'no restart for 16 s'
+	[ "$(wc -l <"$TMP/starts")" -le 12 ] || fail "restarts do not slow down"
+	for i in 1 2 3; do at_least $i first 6000 || fail "the log of node $i is not compacted"; done
+	touch "$TMP/mended"
+	reports 3 running
+}
+t "the log of a failing service is compacted, also on a voter without a keeper" t_lead_log
+
+t_lead_foreign_command() {
+	failing_service 1
+	ctl 1 propose -g g 'lead the way'
+	until shows_now 1 snapshot_wanted yes; do old_starts 200; done
+	hold 1 "${SERVICE[@]}"
+	sleep 25
+	keeper_says 1 'no restart for 32 s'
+	refused 1 'full' old_starts 5000
+	refused 1 'the log is full' ctl 1 lead g --status
+	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
+	touch "$TMP/mended"
+	ctl 1 set g RetainEntries=100
+	sleep 10
+	reports 1 running
+}
+t "another program's command is kept, and restarts slow down further instead" t_lead_foreign_command 1

@@ -1,0 +1,72 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# ranks.sh - raftctl lead: the service goes to the node that is closest to serving.
+# machine: um
+
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
+
+t_rank_check() {
+	holders 3 --check 'exit 1'
+	client_link "$at" down
+	moves "the loss of the link, while all checks fail"
+	never_two
+}
+t "a node with a failing check beats one without a link" t_rank_check 4
+
+t_rank_pause() {
+	local old
+	holders 3
+	move_to 1
+	kill "${keeper[3]}"
+	for _ in 1 2 3 4; do
+		old=$at
+		client_link "$old" down
+		moves "the loss of the link"
+		client_link "$old" up
+	done
+	keeper_says 2 'pausing for 20 s'
+	is "$(sed -n '/pausing for 10 s/,/service starts/p' "$TMP"/keeper.[12] | grep -c 'is fit')" 0 "pauses that were waited for"
+	ctl 2 set g Priority=5
+	stays 3 "while the preferred node pauses"
+	never_two
+}
+t "a pause never keeps the address on a node without a link" t_rank_pause 4
+
+# verdicts RESULT...: what the keeper says while its checks have these results, each named by its number.
+verdicts() {
+	printf '%s\n' "$@" | cat -n >"$TMP/results"
+	hold 1 --rise 2 --fall 2 --check 'read n result <&5; echo "check $n" >&2; exit $result' 5<"$TMP/results"
+	keeper_says 1 'check $'
+	sed -n 's/^check //p; s/.*node is fit/fit/p; s/.*not fit.*/unfit/p' "$TMP/keeper.1" | xargs
+}
+
+t_rise_fall() {
+	rm -rf /run/raft
+	client_net_up
+	cluster g 1
+	verdicts 0 1 0 0 1 0 1 1 >"$TMP/verdicts"
+	[[ $(<"$TMP/verdicts") == *" 2 3 4 fit 5 6 7 8 unfit" ]] || fail "the verdicts: $(<"$TMP/verdicts")"
+	refused 2 'rise needs --check' ctl 1 lead g --rise 2 -- true
+	refused 2 'from 1 to' ctl 1 lead g --fall 0 -- true
+}
+t "--rise and --fall count checks in a row" t_rise_fall 4
+
+t_track_preempt() {
+	local i
+	for i in 1 2 3; do ip -n n$i link add wan up type veth peer name far; ip -n n$i link set far up; done
+	holders 3 --track-interface wan --preempt-delay 16s
+	i=$at
+	ctl "$i" set g Priority=5
+	ip -n "n$i" link set far down
+	moves "the loss of a tracked link"
+	keeper_says "$i" 'the link of wan is down'
+	: >"$TMP/keeper.$i"
+	ip -n "n$i" link set far up
+	keeper_says "$i" 'pausing for --preempt-delay'
+	stays 2 "during the delay"
+	moves "the delay"
+	is "$at" "$i" "the holder"
+	refused 2 'no interface "lan"' ctl 1 lead g --track-interface lan -- true
+}
+t "a tracked link moves the address, which returns after --preempt-delay" t_track_preempt 4

@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# holders.sh - keepers of a floating address, for the cases in cases/lead. Source this file.
+
+# shellcheck source=tests/module/service.sh
+. "$TOP/tests/module/service.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
+
+declare -A keeper
+
+hold() {
+	( NODE=$1 holder_at "$1" --stop 4s "${@:2}" ) 2>>"$TMP/keeper.$1" &
+	keeper[$1]=$!
+}
+
+# holders N [OPTION...]: a group with a keeper at each of N nodes; the client gets answers from $at.
+holders() {
+	local i
+	rm -rf /run/raft
+	ip -n labbr link show br1 &>/dev/null || client_net_up
+	cluster g "$1"
+	for ((i = 1; i <= $1; i++)); do hold $i "${@:2}"; done
+	sleep 6
+	ask 100 ping echo arp nd
+	moves "the start"
+}
+
+moves() { until_true answered_by_other "$at" || fail "no new node answers after $1: $(tail -n 4 "$TMP"/keeper.*)"; }
+never_two() { is "$(answered_twice | head -n 3)" "" "two nodes answered"; }
+has_address() { [[ $(ip -n "n$1" -o addr) == *" ${2:-10.88.0.100}/"* ]]; }
+no_address() { [[ $(ip -n "n$1" -o addr) != *100/* ]]; }
+signal_both() { kill "-$1" "${keeper[$2]}" "$(guard_of "${keeper[$2]}")"; }
+pings() { ns "$1" ping -c 1 -W 1 "$2" >/dev/null 2>&1; }
+state_is() { [[ $(ctl "$1" lead g --status --json) == *"\"state\":\"$2\""* ]]; }
+reports() { until_true state_is "$@" || fail "not $2: $(ctl "$1" lead g --status --json)"; }
+keeper_says() { until_true grep -q -- "$2" "$TMP/keeper.$1" || fail "node $1 does not say '$2': $(tail "$TMP/keeper.$1")"; }
+client_link() { ip -n labbr link set "s$1" "$2"; }
+# move_to I: the address is on node I.
+move_to() { [ "$at" = "$1" ] || { ctl "$1" transfer g "$1" >/dev/null; moves "a transfer"; }; is "$at" "$1" "the holder"; }
+# stays SECONDS WHEN: the holder keeps the address.
+stays() {
+	local before=$at
+	sleep "$1"
+	answered_by_other 0 || fail "nobody answers $2"
+	is "$at" "$before" "the holder $2"
+}
