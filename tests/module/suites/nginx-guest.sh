@@ -39,11 +39,13 @@ switch_on() {
 	mount -t overlay -o "lowerdir=$SYSTEM,upperdir=$TMP/own$1/files,workdir=$TMP/own$1/work" none "$root"
 	cp -a "$STAGE/." "$root/"
 	echo "machine $1" >"$root/var/www/html/machine"
+	echo "10.77.0.1 node1" >>"$root/etc/hosts"
 	(
 		echo $BASHPID >"$group/cgroup.procs"
 		exec nsenter "--net=/run/netns/n$1" unshare --pid --fork --mount --uts --ipc --cgroup "$0" inside "$1"
 	) >"$TMP/console.$1" 2>&1 &
 	until_true runs "$1" || fail "no systemd: $(cat "$TMP/console.$1")"
+	[ ! -e "$root/raft-tools.deb" ] || on "$1" dpkg -i /raft-tools.deb
 }
 # on I CMD...: as root of machine I.
 on() {
@@ -54,13 +56,36 @@ runs() {
 	[ -s "$TMP/systemd.$1" ] && on "$1" systemctl is-system-running 2>&1 | grep -qE '^(running|degraded)'
 }
 
-# step N [FILE]: the Nth example of the page, on each machine; into a file there, or as commands.
-step() {
-	local i
-	example "$PAGE" "$SECTION" "$1" | sed 's/^   //' >"$TMP/example"
-	for i in $machines; do
-		if [ $# = 2 ]; then cp "$TMP/example" "$TMP/m$i$2"; else on "$i" sh -euc "$(cat "$TMP/example")"; fi
-	done
+# The page's commands, each on its machine. The joins get the token that create has printed.
+follow_page() {
+	local i command
+	example "$PAGE" "$SECTION" 1 | sed -E 's/^node(.)# /\1 /' >"$TMP/example"
+	: >"$TMP/token"
+	while read -r i command; do
+		on "$i" sh -euc "$command" <"$TMP/token" >"$TMP/out"
+		[ -s "$TMP/token" ] || on 1 raftctl token web >"$TMP/token"
+	done <"$TMP/example"
+	enable=$(example "$PAGE" "$SECTION" 2)
+	for i in 1 2 3; do on $i sh -euc "$enable"; done
+}
+
+keeper_of() { on "$1" systemctl show -P MainPID raft-lead@web; }
+
+# The options of the holder, machine I, are repeated, changed and removed.
+change_options() {
+	local before
+	before=$(keeper_of "$1")
+	on "$1" sh -c "$enable"
+	refused 2 'no interface' on "$1" sh -c "${enable/eth0/eht0}"
+	is "$(keeper_of "$1")" "$before" "the keeper after a repeated and a mistyped command"
+	# The keeper refuses to start with a fence in a container.
+	refused 1 'undoing the change' on "$1" sh -c "$enable --fence"
+	is "$(on "$1" raftctl lead web --show)" "$enable" "the options after a failed change"
+	isnt "$(keeper_of "$1")" 0 "the keeper after a failed change"
+	moved "a restart"
+	on "$1" raftctl lead web --disable
+	is "$(keeper_of "$1") $(on "$1" systemctl is-enabled raft-lead@web)" "0 disabled" "after --disable"
+	on "$1" sh -c "$enable --fall 2 --post-up true --pre-down true"
 }
 
 # served_by: what a machine beside the three gets at the address of the service.
@@ -69,29 +94,27 @@ served_by() { ns 4 curl -sf -m 1 http://10.77.0.10/machine; }
 moves_from() {
 	by=$(served_by) && [ -n "$by" ] && [ "$by" != "$1" ]
 }
-moved() { until_true moves_from "$by" || fail "$1: nobody serves it: $(for i in 1 2 3; do on "$i" systemctl status --no-pager web; done 2>&1)"; }
+moved() { until_true moves_from "$by" || fail "$1: nobody serves it: $(for i in 1 2 3; do on "$i" systemctl status --no-pager raft-lead@web; done 2>&1)"; }
 
 t_nginx() {
 	local i by=''
 	for i in 1 2 3; do switch_on $i; done
-	machines=1 step 1
-	for i in 2 3; do cp -p "$TMP/m1/etc/raft/web.key" "$TMP/m$i/etc/raft/"; done
-	machines='1 2 3'
-	step 2 /etc/raft/web.conf
-	step 3 /etc/systemd/system/web.service
-	step 4
+	follow_page
 	moved "the first start"
 	i=${by#machine }
-	on "$i" systemctl status --no-pager web | grep "Status: .the service runs on node $i" >&2 || fail "the status of web does not say where it is"
+	on "$i" systemctl status --no-pager raft-lead@web | grep "Status: .the service runs on node $i" >&2 || fail "the status of web does not say where it is"
 
 	on "$i" raftctl transfer web $((i % 3 + 1))
 	moved "raftctl transfer"
 	is "$by" "machine $((i % 3 + 1))" "it is served by"
 
 	i=${by#machine }
-	on "$i" systemctl stop web
+	on "$i" systemctl stop raft@web
 	moved "systemctl stop"
-	on "$i" systemctl start web
+	on "$i" systemctl start raft@web
+	until_true on "$i" systemctl -q is-active raft-lead@web || fail "the keeper does not start with its group"
+
+	change_options "${by#machine }"
 
 	i=${by#machine }
 	on "$i" systemctl kill --signal STOP nginx
@@ -99,7 +122,7 @@ t_nginx() {
 	on "$i" systemctl kill --signal CONT nginx
 
 	i=${by#machine }
-	on "$i" systemctl kill --signal KILL web
+	on "$i" systemctl kill --signal KILL raft-lead@web
 	moved "a unit that is killed"
 
 	# The machine is gone, with its network.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # nginx.sh - the first page of Documentation/use/failover.rst, done as it is written: nginx on
 # three systems of Debian with systemd, in containers of one user-mode machine. For check-long.
-# TAP on stdout; nginx-guest.sh tells the rest.
+# TAP on stdout; nginx-guest.sh tells the rest. An argument is a raft-tools package to install.
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"
@@ -25,6 +25,6 @@ stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 # The root of each machine gets this mode, and nginx does not run as root.
 chmod 755 "$stage"
-make -s tools-install DESTDIR="$stage" PREFIX=/usr
+if [ $# = 1 ]; then cp "$1" "$stage/raft-tools.deb"; else make -s tools-install DESTDIR="$stage" PREFIX=/usr; fi
 tools/lab/um.sh -m 1024 -t 1500 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "SYSTEM=$system" -e "STAGE=$stage" \
 	tests/module/suites/nginx-guest.sh
