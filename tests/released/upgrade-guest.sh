@@ -222,11 +222,22 @@ t_token() {
 	lead 1
 	refused 2 'choose an unused one with --node' with_token 4 10.77.0.2
 	refused 1 'node 1 runs a version without --replace' with_token 4 10.77.0.3 --replace 2
-	with_token 4 10.77.0.2 --node 4
+	refused 0 'does not tell its log size' ctl 4 join g 10.77.0.2 --node 4 --token-file "$TMP/token"
 	with_token 5 10.77.0.3 --witness
 	is "$(ctl 1 member list g | cut -f1,2 | xargs)" "1 voter 2 voter 3 voter 4 voter 5 witness" "the members"
 }
 t "machines join with a token under an old leader" t_token 5
+
+# The released leader never tells the node that it has given up.
+t_join_ends() {
+	installed 1 released
+	installed 2 today
+	ctl 1 create g --log-size 1M >"$TMP/token"
+	ns 2 ip addr add 192.168.1.2/32 dev lo
+	refused 1 'cannot reach this node at 192.168.1.2' with_token 2 10.77.0.1 --address 192.168.1.2
+	is "$(ctl 1 member list g | cut -f1,2 | xargs)" "1 voter" "the members"
+}
+t "a join that cannot succeed ends under an old leader" t_join_ends 2
 
 t_backup() {
 	start released

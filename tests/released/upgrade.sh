@@ -27,7 +27,7 @@ applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
 	t_token) [[ $2 == @(24b59c5|094d15e) ]] ;;
-	t_created | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
+	t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
 	t_etcd_retain) [ "$2" = 094d15e ] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac

@@ -35,6 +35,7 @@ struct creation {
 	char *text;
 	bool new_key;
 	bool resumed;		/* The storage is from an interrupted attempt. */
+	bool published;		/* NAME.conf exists, so the group may have grown since. */
 };
 
 /* Is the file missing, still without a header, or a snapshot of this group? */
@@ -116,18 +117,18 @@ static bool runs_other_group(const struct raft_conf *draft)
 static int draft_examine(struct creation *c)
 {
 	char text[TEXT_MAX], published[TEXT_MAX];
-	bool is_published = text_read(c->conf_path, published);
 	const char *name = c->opt->name;
 	struct raft_conf draft;
 	int code;
 
+	c->published = text_read(c->conf_path, published);
 	raft_conf_init(&draft, name);
-	if (!text_read(c->draft_path, text) || (is_published && strcmp(text, published)) ||
+	if (!text_read(c->draft_path, text) || (c->published && strcmp(text, published)) ||
 	    raft_conf_parse(&draft, c->draft_path, text, strlen(text), 0, stderr) ||
 	    runs_other_group(&draft))
 		return CTL_OK;
 	if (!log_is_of(c->storage.path[0], draft.group_id, draft.node)) {
-		if (!is_published && !ctl_group_runs(name))
+		if (!c->published && !ctl_group_runs(name))
 			draft_discard(&c->storage, &draft);
 		return CTL_OK;
 	}
@@ -205,6 +206,8 @@ static int members_commit(const struct creation *c, int fd)
 	uint64_t index;
 	int ret;
 
+	if (c->published)
+		return CTL_OK;
 	/* A leader accepts changes only after it has committed an entry of its own term. */
 	ret = raft_ioc_read(fd, 0, COMMIT_TIMEOUT_MS, &index) ?:
 	      raft_ioc_members(fd, &change, 1, false, COMMIT_TIMEOUT_MS, &result);

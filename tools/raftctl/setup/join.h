@@ -105,10 +105,12 @@ int join_contact(struct join *j, bool needs_leader);
 int join_discover(struct join *j);
 int join_replaced_check(const struct join *j);
 int join_remove(struct join *j, uint32_t id);
+int join_replace(struct join *j, const struct raft_ioc_member *self);
 
 /* join_wait.c */
 bool join_hears_leader(const char *name);
 int join_wait(struct join *j, bool may_change_id);
+int join_wait_leader(const struct join *j);
 
 /**
  * struct join_node - a node that is being set up

@@ -16,6 +16,7 @@
 struct rejoin {
 	struct join_node node;
 	bool was_running;
+	bool had_log;
 	bool blank;		/* It has never stored an entry. */
 };
 
@@ -46,6 +47,7 @@ static int node_examine(const struct join *j, struct rejoin *r)
 		return code;
 	raft_addr_resolve(&n->conf.listen, &n->self);
 	n->self.id = n->conf.node;
+	r->had_log = !access(log, F_OK);
 	r->was_running = ctl_group_runs(n->conf.name);
 	if (r->was_running)
 		return running_examine(r);
@@ -128,9 +130,10 @@ static int group_consult(struct join *j, const struct rejoin *r)
 
 	if (r->blank)
 		return j->managed ? join_discover(j) : CTL_OK;
-	if (r->was_running || host_is_self(j, &r->node))
+	/* Without keys, the start will fail and name the missing file. */
+	if (r->was_running || host_is_self(j, &r->node) || !j->token.ring.n)
 		return CTL_OK;
-	if (!join_probe(j) && j->managed)
+	if (!join_probe(j))
 		code = join_contact(j, false);
 	return code ?: address_check(j, &r->node);
 }
@@ -172,7 +175,7 @@ static int node_start(struct join *j, struct rejoin *r)
 	if (!code && (!r->blank || has_other_address(j, n)))
 		code = removal_check(j) ?: address_check(j, n);
 	if (!code && replaces(j))
-		code = join_replaced_check(j) ?: join_remove(j, j->args.replace);
+		code = join_replaced_check(j) ?: join_replace(j, &n->self);
 	return code;
 }
 
@@ -183,6 +186,9 @@ static void start_undo(const struct join *j, const struct rejoin *r)
 	/* Scripts expect the blank node of a hand-written file to stay up, ready for member add. */
 	if (!r->was_running && (j->managed || !r->blank))
 		join_node_stop(n);
+	if (!r->was_running && j->managed && !r->had_log && !has_snapshot(&n->storage) &&
+	    ctl_identity_is_empty(n->storage.path[0], n->conf.group_id, n->conf.node))
+		join_node_discard(n);
 	if (*n->new_keys)
 		unlink(n->new_keys);
 }
@@ -211,6 +217,8 @@ int join_as_configured_node(struct join *j)
 		j->args.role = join_role_of(listed);
 	n->enabled = j->managed && setup_unit("enable", n->conf.name);
 	code = join_wait(j, j->managed && !j->args.node);
+	if (!code && !r.blank)
+		code = join_wait_leader(j);
 	if (j->id_taken) {
 		ctl_warn("%s: another machine has become node %u", n->conf.name, n->conf.node);
 		return start_over(j, n);

@@ -259,3 +259,14 @@ int join_remove(struct join *j, uint32_t id)
 		 raft_ioc_join_error(error ? -error : ETIMEDOUT));
 	return CTL_TIMEOUT;
 }
+
+/* Remove the node of --replace, but only if the leader's answers reach the new node's address. */
+int join_replace(struct join *j, const struct raft_ioc_member *self)
+{
+	int code;
+
+	j->source = *self;
+	code = join_remove(j, j->args.replace);
+	j->source.family = 0;
+	return code;
+}

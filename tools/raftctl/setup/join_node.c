@@ -210,7 +210,7 @@ int join_node_report(const struct join *j, const struct join_node *n, int code)
 /*
  * Carry out --replace.  The removal comes before the addition: it frees the address, and the quorum
  * never grows while a voter is dead.  It cannot be undone, so the new node first proves that it can
- * start, and that the leader's answers reach its address.
+ * start.
  */
 static int node_make_way(struct join *j, const struct join_node *n, const struct ctl_up_options *up)
 {
@@ -226,10 +226,7 @@ static int node_make_way(struct join *j, const struct join_node *n, const struct
 		join_node_discard(n);
 	else
 		join_node_stop(n);
-	j->source = n->self;
-	code = join_remove(j, j->args.replace);
-	j->source.family = 0;
-	return code;
+	return join_replace(j, &n->self);
 }
 
 /* The quorum may depend on such a node, so its log must stay even after a failure. */

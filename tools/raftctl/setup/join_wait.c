@@ -225,8 +225,8 @@ bool join_hears_leader(const char *name)
 	return leader && ctl_heard(&snap, leader);
 }
 
-/* The kernel judges by the node's own log, which lists the node even if it is cut off. */
-static int leader_await(const struct join *j)
+/* join_wait() judges by the node's own log, which lists the node even if it is cut off. */
+int join_wait_leader(const struct join *j)
 {
 	uint64_t since = raft_clock_ns();
 
@@ -238,6 +238,7 @@ static int leader_await(const struct join *j)
 		ctl_why(j->conf.name);
 		return CTL_TIMEOUT;
 	}
+	progress_finish();
 	return CTL_OK;
 }
 
@@ -249,8 +250,6 @@ int join_wait(struct join *j, bool may_change_id)
 	if (code)
 		return code;
 	code = membership_await(fd, j, may_change_id);
-	if (!code && j->managed)
-		code = leader_await(j);
 	progress_finish();
 	close(fd);
 	return code;

@@ -16,6 +16,8 @@ t_join_after_restore() {
 	refused 2 'another group' on_machine 2 "{ sleep 1; cat $TMP/token; } | raftctl join g 10.77.0.2"
 	cksum "$TMP"/node2/*/* >"$TMP/before"
 	refused 5 'no answer' on 2 join g 10.77.0.1
+	sed 1d "$TMP/node2/etc/g.conf" >"$TMP/g.conf"
+	refused 5 'no answer' on 2 join "$TMP/g.conf" 10.77.0.1 --timeout 5s
 	cksum "$TMP"/node2/*/* | cmp - "$TMP/before"
 	# Here the old node must start in order to answer.
 	refused 5 'no leader' on 2 join g 10.77.0.2

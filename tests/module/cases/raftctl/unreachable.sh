@@ -52,6 +52,20 @@ t_join_aborted() {
 }
 t "member abort ends a join, even if the answer is lost" t_join_aborted 2
 
+t_join_leader_dies() {
+	local pid
+	three
+	queries_only 4
+	via=10.77.0.2 joins 4 &
+	pid=$!
+	until_true ctl 4 status g >/dev/null 2>&1
+	crash 1
+	ns 4 nft flush ruleset
+	wait $pid
+	members_are 4 "1 voter 2 voter 3 voter 4 voter"
+}
+t "a join turns to the next leader" t_join_leader_dies 4
+
 t_join_same_address() {
 	private_address 1
 	private_address 2
@@ -77,6 +91,10 @@ t_join_replace_fails() {
 	refused 5 'check --address' joins 4 --replace 3 --address $PRIVATE
 	untouched 4
 	members_are 1 "1 voter 2 witness 3 voter"
+	rm "$TMP"/node3/lib/*
+	refused 1 'no node 33' joins 3 --replace 33
+	stopped 3
+	[ ! -e "$TMP/node3/lib/g.log" ] || fail "the new log is left"
 	wipe 3
 	joins 3 --replace 3 --node 3
 	members_are 3 "1 voter 2 witness 3 voter"
