@@ -136,6 +136,18 @@ static void failure_explain(int fd, const struct join *j)
 			 name, own, st.listen.port);
 }
 
+/* The member that was asked is silent, so see whether the host knows another leader. */
+static void leader_follow(struct join *j)
+{
+	const struct raft_ioc_member via = j->via;
+	const struct join_group group = j->group;
+
+	if (join_probe(j))
+		return;
+	j->via = via;
+	j->group = group;
+}
+
 /* Returns CTL_OK if there is a new leader to ask. */
 static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *result)
 {
@@ -192,6 +204,10 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 			delay_explain(fd, j, &result);
 		if (!left)
 			return CTL_TIMEOUT;
+		if (j->managed && !result.node) {
+			leader_follow(j);
+			left = time_left(j);
+		}
 		idle_ms = has_advanced(fd, j, &result, &st) ? 0 : idle_ms + ms;
 		/* The leader would send a snapshot that does not fit again and again. */
 		if (idle_ms >= join_stall_ms(st.election_timeout_ms) ||

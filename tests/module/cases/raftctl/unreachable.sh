@@ -56,7 +56,7 @@ t_join_leader_dies() {
 	local pid
 	three
 	queries_only 4
-	via=10.77.0.2 joins 4 &
+	via=10.77.0.2 joins 4 --timeout 50s &
 	pid=$!
 	until_true ctl 4 status g >/dev/null 2>&1
 	crash 1
