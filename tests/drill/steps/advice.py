@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0
 """The remedies that messages and the status name, carried out as printed."""
-from plugin import advice, skip_unless
+from plugin import advice, require, skip_unless
 from steps.setup import join_through
 
 
 @advice(r"(/\S+)[^:\n]*: move it away( if you no longer need)?|was removed from the group.*away|"
-        r"(To leave the old group).*away")
+        r"(If it is the token's|If you do not need its data).*away")
 def move_files_away(d, m, match):
     skip_unless(not (match[2] or match[3]) or m not in d.nodes())
     if match[1]:
@@ -20,9 +20,13 @@ def start_node(d, m, match):
     d.command(m, match[1], m.runs, must=True)
 
 
-@advice(r"Listen differs from --address: change one")
-def edit_listen(d, m, match):
-    m.edit_listen()
+@advice(r"has a copy of node|(Only if this machine is a copy)")
+def join_as_new_node(d, m, match):
+    skip_unless(m.is_copy or not match[1])
+    require(m not in d.nodes(), 5, f"join takes {m} for a copy")
+    host = d.pick(d.servers())
+    d.wipe(m)
+    join_through(d, m, host)
 
 
 @advice(r"No space left|free space")

@@ -19,6 +19,8 @@ def join_through(d, m, host, options="", must=False, replaces=None):
     if len(d.tokens) > 1 and d.slip("old token"):
         token, must = d.pick(d.tokens[:-1]), False
     if m.is_copy and "--address" not in options:
+        if d.chance(0.5):
+            m.edit_listen()
         options += f" --address {m.address}"
 
     def joined():
