@@ -125,6 +125,7 @@ struct raft_follower_state {
 	/* Last index known to match the current leader's log (trap 9 in pitfalls.rst). */
 	u64 verified;
 	u64 leader_incarnation;	/* The incarnation of the leader that @verified refers to. */
+	u64 leader_heard_at;	/* Arrival of the last message from raft.leader. */
 	struct raft_reorder_buffer reorder;	/* Entries that arrived out of order. */
 	struct raft_heartbeat_reply last_reply;	/* The last heartbeat reply sent. */
 };
@@ -322,6 +323,7 @@ void raft_set_term(struct raft *r, u64 term, u32 vote);
 void raft_set_leader(struct raft *r, u32 leader);
 void raft_become_follower(struct raft *r, u64 term, u32 leader);
 void raft_leader_seen(struct raft *r, u32 leader, bool fresh);
+u64 raft_leader_expiry(const struct raft *r);
 void raft_fail(struct raft *r, enum raft_fail why, int error);
 
 /* append.c */

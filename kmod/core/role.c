@@ -65,6 +65,7 @@ void raft_set_leader(struct raft *r, u32 leader)
 {
 	struct raft_new_leader *new = &r->step.new_leader;
 
+	r->follower.leader_heard_at = r->now;
 	if (r->leader == leader)
 		return;
 	r->leader = leader;
@@ -113,6 +114,17 @@ void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
 	}
 	if (r->role == RAFT_FOLLOWER)
 		raft_set_leader(r, leader);
+}
+
+/*
+ * Return when a follower forgets its silent leader, or U64_MAX. A voter normally does so earlier,
+ * by campaigning. This limit is for nodes that cannot campaign, or that are waiting to.
+ */
+u64 raft_leader_expiry(const struct raft *r)
+{
+	if (r->role == RAFT_LEADER || !r->leader)
+		return U64_MAX;
+	return r->follower.leader_heard_at + 2 * r->cfg.election_timeout;
 }
 
 /*

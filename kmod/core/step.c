@@ -322,6 +322,8 @@ static void handle_tick(struct raft *r, const struct raft_event *ev)
 		r->step.heard_until = ev->unread_since;
 	raft_alarm_expire(r);
 	raft_bootstrap_tick(r);
+	if (r->step.heard_until >= raft_leader_expiry(r))
+		raft_set_leader(r, 0);
 	if (r->role == RAFT_LEADER)
 		raft_leader_tick(r);
 	else if (r->step.heard_until >= r->election.deadline)
@@ -525,6 +527,7 @@ static u64 next_deadline(const struct raft *r)
 	}
 	if (raft_may_campaign(r))
 		at = min(at, r->election.deadline);
+	at = min(at, raft_leader_expiry(r));
 	at = min(at, raft_bootstrap_deadline(r));
 	at = min(at, raft_reorder_deadline(r));
 	return min(at, raft_read_index_deadline(r));

@@ -313,6 +313,8 @@ static bool number_is(struct run *r, const struct scn_cond *c, char *got,
 		v = st.term;
 	else if (c->type == SCN_COND_VOTE)
 		v = st.vote;
+	else if (c->type == SCN_COND_FOLLOWS)
+		v = st.leader;
 	else if (c->type == SCN_COND_COMMIT)
 		v = st.commit;
 	else if (c->type == SCN_COND_LAST)
@@ -386,6 +388,7 @@ bool run_cond(struct run *r, const struct scn_cond *c, char *got, size_t size)
 	case SCN_COND_ROLE:
 	case SCN_COND_TERM:
 	case SCN_COND_VOTE:
+	case SCN_COND_FOLLOWS:
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
 		return number_is(r, c, got, size);

@@ -123,6 +123,8 @@ static bool cond_number(struct sim *s, const struct scn_cond *c,
 		value = n->st.term;
 	else if (c->type == SCN_COND_VOTE)
 		value = n->st.vote;
+	else if (c->type == SCN_COND_FOLLOWS)
+		value = n->st.leader;
 	else if (c->type == SCN_COND_COMMIT)
 		value = n->st.commit;
 	else if (c->type == SCN_COND_SENT)
@@ -350,6 +352,7 @@ bool sim_cond(struct sim *s, const struct scn_cond *c, char *got, size_t size)
 		return cond_alarm(s, c, &text);
 	case SCN_COND_TERM:
 	case SCN_COND_VOTE:
+	case SCN_COND_FOLLOWS:
 	case SCN_COND_COMMIT:
 	case SCN_COND_LAST:
 	case SCN_COND_SENT:

@@ -255,6 +255,7 @@ bool parse_cond(struct parse *p, struct scn_cond *c)
 		{ "alarm", SCN_COND_ALARM, cond_alarm },
 		{ "term", SCN_COND_TERM, cond_number },
 		{ "vote", SCN_COND_VOTE, cond_number },
+		{ "follows", SCN_COND_FOLLOWS, cond_number },
 		{ "commit", SCN_COND_COMMIT, cond_number },
 		{ "last", SCN_COND_LAST, cond_number },
 		{ "log", SCN_COND_LOG, cond_log },
