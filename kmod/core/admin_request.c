@@ -44,6 +44,7 @@ static void change_done(struct raft *r, struct raft_request *q, int result)
 	} else {
 		r->up->flags |= RAFT_UP_CHANGE;
 		r->up->change_result = result;
+		r->up->change_silent = r->role == RAFT_LEADER ? raft_live_quorum_silent(r) : 0;
 	}
 }
 
@@ -328,6 +329,10 @@ static void request_answer(struct raft *r, const struct raft_msg *m, int error)
 						   RAFT_MSG_TRANSFER));
 	out.serial = m->serial;
 	out.error = (u64)-error;
+	if (error == -EHOSTDOWN) {
+		out.silent_map = raft_live_quorum_silent(r);
+		out.silent_config = r->members.conf.index;
+	}
 	raft_outbox_send(r, &out);
 }
 
@@ -411,6 +416,8 @@ void raft_handle_refusal(struct raft *r, const struct raft_msg *m)
 			transfer_done(r, -(int)m->error);
 		else
 			change_done(r, q, -(int)m->error);
+		if (m->silent_config == r->members.conf.index)
+			r->up->change_silent = (u32)m->silent_map;
 	}
 }
 

@@ -360,6 +360,8 @@ static void advance_pending(struct raft *r)
 	int err = raft_pending_voters_ready(r);
 
 	if (!err)
+		err = raft_live_quorum_check(r, w);
+	if (!err)
 		err = append_config(r, &w->conf, w->origin, w->incarnation, w->serial);
 	/* If memory is short, retry in the next step. */
 	if (err != -EAGAIN && err != -ENOMEM)
@@ -377,6 +379,7 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 		.origin = origin,
 		.incarnation = incarnation,
 		.serial = serial,
+		.force = change->force,
 	};
 	bool aborts = change->item[0].op == RAFT_OP_ABORT;
 	int err;
@@ -395,6 +398,9 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 		return -ENOSPC;
 	if (change->joint && raft_pending_voters_await(r, &w))
 		return 0;
+	err = aborts ? 0 : raft_live_quorum_check(r, &w);
+	if (err)
+		return err;
 	err = append_config(r, &w.conf, origin, incarnation, serial);
 	if (aborts && !err)
 		end_pending(r, -ECANCELED);

@@ -27,6 +27,7 @@ struct raft_pending_voters {
 	u64 serial;		/* Number of the request on that node. */
 	u64 since;		/* When the wait began. */
 	u64 round;		/* The last heartbeat round sent before the wait began. */
+	bool force;		/* See struct raft_change. */
 };
 
 /* pending_voters.c */
@@ -35,6 +36,10 @@ void raft_pending_voters_heard(struct raft *r, struct raft_peer *p, const struct
 int raft_pending_voters_ready(const struct raft *r);
 u32 raft_pending_voters_missing(const struct raft *r);
 void raft_pending_voters_clear(struct raft *r);
+
+/* live_quorum.c */
+int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w);
+u32 raft_live_quorum_silent(struct raft *r);
 
 /* membership.c */
 void raft_membership_note_ids(struct raft *r, const struct raft_membership *c);

@@ -79,6 +79,18 @@ bool raft_peer_heard(const struct raft *r, const struct raft_peer *p)
 }
 
 /*
+ * Can this leader expect acknowledgments from @p? Being heard is not enough: a node that receives
+ * nothing still asks for votes, and a node that has lost its log replies but does not count.
+ */
+bool raft_peer_responds(const struct raft *r, const struct raft_peer *p)
+{
+	if (p == r->self)
+		return true;
+	return p->last_reply && r->now - p->last_reply < r->cfg.election_timeout &&
+	       !p->loss.reported;
+}
+
+/*
  * Does the leader send heartbeats and entries to @p? It replicates to all other members, and for a
  * while to removed nodes, which would otherwise never learn of their removal.
  */

@@ -63,6 +63,7 @@ struct raft_peer {
 	u64 incarnation;	/* Number of the peer's latest known start. */
 	u64 recv_seq;		/* Highest sequence number seen from that incarnation. */
 	u64 last_heard;		/* Arrival of the last message that was not duplicate or stale. */
+	u64 last_reply;		/* The same for replies of its current incarnation, or 0. */
 	struct raft_flow flow;	/* Congestion control. */
 
 	/* Leader election (thesis 3.4). */
@@ -181,6 +182,7 @@ struct raft_peer *raft_peer_member(struct raft *r, u32 id);
 struct raft_peer *raft_peer_get(struct raft *r, u32 id);
 bool raft_peer_votes(const struct raft_peer *p);
 bool raft_peer_heard(const struct raft *r, const struct raft_peer *p);
+bool raft_peer_responds(const struct raft *r, const struct raft_peer *p);
 bool raft_peer_is_replicated_to(const struct raft *r, const struct raft_peer *p);
 
 /* progress.c */

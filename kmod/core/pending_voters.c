@@ -33,7 +33,7 @@ static bool voter_ready(const struct raft *r, u32 id)
 
 	raft_for_each_peer(r, p)
 		if (p->id == id)
-			return p == r->self || p->joint.ready;
+			return p == r->self || (p->joint.ready && raft_peer_responds(r, p));
 	return false;
 }
 

@@ -4,7 +4,7 @@
  *
  * These functions read the peer table and change nothing. Learners and removed nodes never count. A
  * joint configuration needs a majority in both of its halves, C_old and C_new (Raft 6, trap 19 in
- * pitfalls.rst), and this is the only file that implements that rule.
+ * pitfalls.rst).
  */
 #include "raft_env.h"
 #include "internal.h"

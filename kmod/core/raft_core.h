@@ -34,6 +34,7 @@
  *   identity.c, divergence.c, alarm.c   refusing nodes whose logs have another history
  *   incarnation.c                       renewing a node's incarnation without a restart
  *   pending_voters.c                    a joint change waits for its new voters
+ *   live_quorum.c                       no change may depend on silent voters
  *   vote_lease.c                        leader stickiness that survives a restart
  *   commit_stall.c                      a leader that cannot commit steps down
  *   heartbeat.c                         separate heartbeats, with optional replies
@@ -349,6 +350,7 @@ struct raft_update {
 	 *   -EADDRINUSE  another member has the same address
 	 *   -EINVAL      the node has the wrong role for this operation
 	 *   -EDOM        no voter would remain, or more than half would be witnesses
+	 *   -EHOSTDOWN   the voters that respond would be no quorum; see @change_silent
 	 *   -E2BIG       there would be too many members
 	 *   -ENOSPC      the leader's log is full
 	 *   -ENOMEM      the leader is out of memory
@@ -397,6 +399,8 @@ struct raft_update {
 	} fetch;
 	u64 incarnation;	/* RAFT_UP_INCARNATION: replaces raft_config.incarnation. */
 	u32 full_len;		/* RAFT_UP_FULL: size of the smallest command that did not fit. */
+	/* With -EHOSTDOWN: bit i is set if member i of raft_membership() is known to be silent. */
+	u32 change_silent;
 	u64 deadline;		/* When to deliver the next RAFT_EV_TICK; U64_MAX for never. */
 	struct raft_msg msgs[RAFT_STEP_MSGS];	/* The messages to send now. */
 };

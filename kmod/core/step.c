@@ -37,6 +37,7 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 	if (m->from_inc > p->incarnation) {
 		p->incarnation = m->from_inc;
 		p->recv_seq = 0;
+		p->last_reply = 0;
 		/*
 		 * The peer has restarted. It has lost the messages in flight, no longer knows how
 		 * far its log matches the leader's, and may have lost its disk, so probe it again.
@@ -288,6 +289,8 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 		p = find_non_member(r, m);
 	if (!p || !note_sender(r, p, m, &fresh) || !raft_divergence_admits(r, p, m))
 		return;
+	if (fresh && raft_msg_is(m, RAFT_KIND_ANSWER))
+		p->last_reply = r->now;
 	if (r->reach == RAFT_REACH_NEW)
 		raft_bootstrap_heard(r, p, m);
 	/* Skip the term check: proposals stay valid across terms, and are deduplicated. */

@@ -23,7 +23,7 @@
 
 static int members_check(const struct raft_ioc_members *m)
 {
-	if (m->flags & ~RAFT_MEMBERS_JOINT)
+	if (m->flags & ~(RAFT_MEMBERS_JOINT | RAFT_MEMBERS_FORCE))
 		return raft_args_refuse("members", "flags: unknown flag");
 	if (!m->n_changes || m->n_changes > RAFT_NODES_MAX)
 		return raft_args_refuse("members", "n_changes: not in 1..16");
@@ -44,6 +44,7 @@ static int members_copy(struct raft_change *c, const struct raft_ioc_members *m)
 	u32 i;
 
 	c->joint = m->flags & RAFT_MEMBERS_JOINT;
+	c->force = m->flags & RAFT_MEMBERS_FORCE;
 	for (i = 0; i < m->n_changes; i++, from += m->change_size) {
 		err = copy_struct_from_user(&item, sizeof(item),
 					    u64_to_user_ptr(from),
@@ -84,6 +85,8 @@ static int members_request(struct file *file, struct raft_admin *req,
 	err = raft_admin_wait(g->requests, req, m->timeout_ms, &m->outcome);
 	if (m->outcome != RAFT_OUTCOME_UNKNOWN)
 		m->index = req->index;
+	if (err == -EHOSTDOWN)
+		memcpy(m->silent, req->silent, sizeof(m->silent));
 	raft_args_tell(oc->arg, m, sizeof(*m));
 	return err;
 }

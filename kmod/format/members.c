@@ -9,7 +9,7 @@
  *   0        1     2    3        4         8         16
  *   +--------+-----+----+--------+---------+---------+----------------------+
  *   |version | kind| n  | result | subject | 0       | 16 * { id 4, flags 4,|
- *   |        |     |    |or joint|         |         |        address 24 }  |
+ *   |        |     |    |or joint|or force |         |        address 24 }  |
  *   +--------+-----+----+--------+---------+---------+----------------------+
  *
  * All integers are little-endian.  Unused bytes are zero.
@@ -34,7 +34,7 @@ struct code {
 	u8 kind;
 	u8 n;
 	u8 result;		/* in a change: 1 for joint consensus */
-	__le32 subject;
+	__le32 subject;		/* in a change: 1 to force it.  Older versions ignore this */
 	u8 reserved[8];
 	struct code_member m[RAFT_MAX_NODES];
 };
@@ -200,7 +200,7 @@ void raft_change_encode(const struct raft_change *c, u8 *buf)
 {
 	u32 i;
 
-	put_head(buf, CODE_CHANGE, c->n, c->joint, 0);
+	put_head(buf, CODE_CHANGE, c->n, c->joint, c->force);
 	for (i = 0; i < c->n; i++)
 		put_member(buf, i, &c->item[i].m, c->item[i].op);
 }
@@ -241,6 +241,7 @@ int raft_change_decode(struct raft_change *c, const u8 *buf, u32 len)
 		return -EINVAL;
 	c->n = buf[offsetof(struct code, n)];
 	c->joint = buf[offsetof(struct code, result)];
+	c->force = buf[offsetof(struct code, subject)] & 1;
 	for (i = 0; i < c->n; i++)
 		c->item[i].op = get_member(buf, i, &c->item[i].m);
 	return raft_change_check(c);

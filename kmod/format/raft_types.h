@@ -268,6 +268,7 @@ struct raft_msg {
 		u64 wanted_index;
 		u64 fitness;		/* Any other HEARTBEAT_RESP: enum raft_fitness. */
 		u64 fitness_config;	/* HEARTBEAT: configuration index of @fitness_map. */
+		u64 silent_config;	/* FORWARD_RESP: configuration index of @silent_map. */
 	};
 	union {
 		/*
@@ -288,6 +289,8 @@ struct raft_msg {
 		/* HEARTBEAT_RESP: how long the sender will refuse to vote. May be 0. */
 		u64 vote_lease_ns;
 		u64 bytes_received;	/* SNAPSHOT_RESP: length of the received prefix. */
+		/* FORWARD_RESP with EHOSTDOWN: a bit for each silent member, in order of id. */
+		u64 silent_map;
 	};
 	union {
 		/*

@@ -320,7 +320,7 @@ static bool is_join(const struct raft_change *c, u32 id)
 {
 	u32 op = c->item[0].op;
 
-	if (c->n != 1 || c->joint)
+	if (c->n != 1 || c->joint || c->force)
 		return false;
 	if (c->item[0].m.id != id)
 		return op == RAFT_OP_REMOVE;

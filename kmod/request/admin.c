@@ -141,6 +141,21 @@ static void decide_admin(struct raft_requests *rq, enum raft_admin_op op,
 	}
 }
 
+static void name_silent(struct raft_requests *rq, u32 silent)
+{
+	const struct raft_membership *c = raft_membership(rq->core);
+	struct raft_waiter *w;
+	u32 i, n;
+
+	list_for_each_entry(w, &rq->admin_pending, node) {
+		struct raft_admin *req = raft_admin_of(w);
+
+		for (i = 0, n = 0; req->op == RAFT_ADMIN_CHANGE && i < c->n; i++)
+			if (silent & BIT(i))
+				req->silent[n++] = c->m[i].id;
+	}
+}
+
 /**
  * raft_admin_decided - after each step: answer the admin requests that the core has decided
  * @rq: the group
@@ -149,6 +164,8 @@ static void decide_admin(struct raft_requests *rq, enum raft_admin_op op,
 void raft_admin_decided(struct raft_requests *rq, const struct raft_update *up)
 {
 	if (up->flags & RAFT_UP_CHANGE) {
+		if (up->change_result == -EHOSTDOWN)
+			name_silent(rq, up->change_silent);
 		decide_admin(rq, RAFT_ADMIN_CHANGE, up->change_result);
 		raft_join_decided(rq, up->change_result);
 	}

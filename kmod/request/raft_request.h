@@ -319,6 +319,7 @@ enum raft_admin_op {
  * @outcome: RAFT_OUTCOME_*
  * @index: RAFT_ADMIN_CHANGE, _ABORT: index of the configuration that was in force when the
  *	request was decided
+ * @silent: RAFT_ADMIN_CHANGE: as in struct raft_ioc_members
  */
 struct raft_admin {
 	struct raft_waiter w;
@@ -334,6 +335,7 @@ struct raft_admin {
 	const char *why;
 	u32 outcome;
 	u64 index;
+	u32 silent[RAFT_NODES_MAX];
 };
 
 /* For processes: they ask, and wait killably. */

@@ -209,11 +209,12 @@ AT(raft_ioc_snapshot_open, bytes, 32);
 SIZE(raft_ioc_change, 40);
 AT(raft_ioc_change, member, 8);
 
-SIZE(raft_ioc_members, 40);
+SIZE(raft_ioc_members, 104);
 AT(raft_ioc_members, n_changes, 8);
 AT(raft_ioc_members, changes, 16);
 AT(raft_ioc_members, outcome, 28);
 AT(raft_ioc_members, index, 32);
+AT(raft_ioc_members, silent, 40);	/* version 7 */
 
 SIZE(raft_ioc_transfer, 24);
 AT(raft_ioc_transfer, target, 8);
@@ -251,7 +252,7 @@ NUMBER(RAFT_IOC_ATTACH, 0x4028bb03);
 NUMBER(RAFT_IOC_PROPOSE, 0xc050bb04);
 NUMBER(RAFT_IOC_WAIT, 0xc020bb05);
 NUMBER(RAFT_IOC_STATUS, 0xc288bb06);
-NUMBER(RAFT_IOC_MEMBERS, 0xc028bb07);
+NUMBER(RAFT_IOC_MEMBERS, 0xc068bb07);
 NUMBER(RAFT_IOC_TRANSFER, 0xc018bb08);
 NUMBER(RAFT_IOC_READ, 0xc018bb09);
 NUMBER(RAFT_IOC_SET, 0x4070bb0a);

@@ -318,19 +318,19 @@ int raft_ioc_status(int fd, struct raft_ioc_status *status,
  * @fd: the device, attached, open for writing
  * @changes: what shall happen to whom
  * @n: how many
- * @joint: all at once, by joint consensus
+ * @flags: RAFT_MEMBERS_JOINT, RAFT_MEMBERS_FORCE
  * @timeout_ms: ms, 0 for the propose timeout of the group, RAFT_WAIT_FOREVER
  * @result: outcome and index (out)
  *
  * Return: 0 or a negative errno, which means what @result->outcome says.
  */
 int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,
-		     bool joint, uint32_t timeout_ms,
+		     uint32_t flags, uint32_t timeout_ms,
 		     struct raft_ioc_members *result)
 {
 	memset(result, 0, sizeof(*result));
 	result->size = sizeof(*result);
-	result->flags = joint ? RAFT_MEMBERS_JOINT : 0;
+	result->flags = flags;
 	result->n_changes = n;
 	result->change_size = sizeof(*changes);
 	result->changes = (uintptr_t)changes;

@@ -67,7 +67,7 @@ int raft_ioc_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 int raft_ioc_status(int fd, struct raft_ioc_status *status,
 		    struct raft_ioc_peer peers[RAFT_NODES_MAX]);
 int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,
-		     bool joint, uint32_t timeout_ms,
+		     uint32_t flags, uint32_t timeout_ms,
 		     struct raft_ioc_members *result);
 int raft_ioc_transfer(int fd, uint32_t target, uint32_t timeout_ms,
 		      struct raft_ioc_transfer *result);

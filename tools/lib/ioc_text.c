@@ -199,6 +199,8 @@ static const char *members_refused(int error)
 		return "refused: no voter would be left, or more witnesses than half of the voters";
 	case -EEXIST:
 		return "refused: it is a member already";
+	case -EHOSTDOWN:
+		return "refused: the group would lose its quorum";
 	case -EINVAL:
 		return "refused: only a learner can be promoted, only a voter demoted, no witness";
 	case -ENOENT:

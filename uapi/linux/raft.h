@@ -94,6 +94,8 @@
  *           EDOM       no voter would be left, or more than     no
  *                      half of the voters would be witnesses
  *           EEXIST     the node is already a member             no
+ *           EHOSTDOWN  the voters that respond to the leader    later
+ *                      would be no quorum
  *           EINVAL     the node has the wrong role              no
  *           ENOENT     the node is not a member                 no
  *           ENOMEM     the leader is out of memory              yes
@@ -195,6 +197,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_FIT	0x10000	/* RAFT_IOC_FIT */
 #define RAFT_FEATURE_GATE	0x20000	/* RAFT_IOC_GATE */
 #define RAFT_FEATURE_CONGESTION	0x40000	/* raft_ioc_peer.rtt_ns and the fields after it */
+#define RAFT_FEATURE_LIVE_QUORUM 0x80000	/* RAFT_MEMBERS_FORCE, raft_ioc_peer.no_path_from */
 #define RAFT_FEATURE_OVERRIDE	0x100000	/* RAFT_IOC_OVERRIDE */
 #define RAFT_FEATURE_FIT_RANK	0x200000	/* RAFT_FIT_RANK, RAFT_FIT_HOLD */
 #define RAFT_FEATURE_GATE_STATS	0x400000	/* @gate_lapses, @gate_dropped */
@@ -608,11 +611,12 @@ struct raft_ioc_change {
 };
 
 #define RAFT_MEMBERS_JOINT	0x1	/* several at once, by joint consensus */
+#define RAFT_MEMBERS_FORCE	0x2	/* even if it costs the quorum; since version 7 */
 
 /**
  * struct raft_ioc_members - RAFT_IOC_MEMBERS: change the members of the group
  * @size: sizeof this structure
- * @flags: RAFT_MEMBERS_JOINT or 0
+ * @flags: RAFT_MEMBERS_JOINT, RAFT_MEMBERS_FORCE
  * @n_changes: number of @changes, from 1; more than 1 needs RAFT_MEMBERS_JOINT
  * @change_size: sizeof(struct raft_ioc_change)
  * @changes: user pointer to the changes, with distinct ids; RAFT_MEMBERS_ABORT must be alone
@@ -620,6 +624,9 @@ struct raft_ioc_change {
  *	continues if the caller stops waiting
  * @outcome: RAFT_OUTCOME_* (out)
  * @index: log index of the configuration in force when it was decided (out)
+ * @silent: with EHOSTDOWN: ids of the members that do not respond to the leader or have lost their
+ *	logs, then zeros.  A member that the change moves also counts as silent, but is not listed.
+ *	All zero if this node lacks the leader's configuration.  Since version 7 (out)
  *
  * Since version 2.  Works on any member, one change at a time.  Waits until the final configuration
  * is in force and any new voter votes.  Needs CAP_NET_ADMIN and write access.
@@ -636,6 +643,7 @@ struct raft_ioc_members {
 	__u32 timeout_ms;
 	__u32 outcome;
 	__u64 index;
+	__u32 silent[RAFT_NODES_MAX];
 };
 
 /**

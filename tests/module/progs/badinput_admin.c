@@ -39,7 +39,7 @@ static void members_init(struct members *ms)
 #define MEMBERS(field, val, err)	FIELD(struct members, field, val, err)
 
 static const struct field_case members_cases[] = {
-	MEMBERS(m.flags, 2, -EINVAL),
+	MEMBERS(m.flags, 4, -EINVAL),
 	MEMBERS(m.flags, 0x80000000, -EINVAL),
 	MEMBERS(m.n_changes, 0, -EINVAL),
 	MEMBERS(m.n_changes, 2, -EINVAL),	/* not joint */

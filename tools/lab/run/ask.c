@@ -58,7 +58,9 @@ static void change(struct run_ask *a)
 			run_address(&changes[i].member, item->m.id);
 		changes[i].member.id = item->m.id;
 	}
-	a->error = raft_ioc_members(a->fd, changes, c->n, c->joint,
+	a->error = raft_ioc_members(a->fd, changes, c->n,
+				    (c->joint ? RAFT_MEMBERS_JOINT : 0) |
+				    (c->force ? RAFT_MEMBERS_FORCE : 0),
 				    RAFT_WAIT_FOREVER, &out);
 	a->outcome = out.outcome;
 	a->index = out.index;

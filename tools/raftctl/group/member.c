@@ -17,6 +17,7 @@
  * @group: name of the group, or NULL
  * @timeout_ms: how long to wait, 0 for the propose timeout of the group
  * @json: list as JSON
+ * @force: even if the change costs the quorum
  * @n: how many @changes
  * @changes: what is asked
  */
@@ -24,6 +25,7 @@ struct member_args {
 	const char *group;
 	uint32_t timeout_ms;
 	bool json;
+	bool force;
 	uint32_t n;
 	struct raft_ioc_change changes[RAFT_NODES_MAX];
 };
@@ -141,6 +143,7 @@ static int options_read(int argc, char **argv, struct member_args *args)
 		{ "group", required_argument, NULL, 'g' },
 		{ "timeout", required_argument, NULL, 't' },
 		{ "json", no_argument, NULL, 'j' },
+		{ "force", no_argument, NULL, 'F' },
 		{ }
 	};
 	int c;
@@ -150,6 +153,8 @@ static int options_read(int argc, char **argv, struct member_args *args)
 			args->group = optarg;
 		else if (c == 'j')
 			args->json = true;
+		else if (c == 'F')
+			args->force = true;
 		else if (c != 't' ||
 			 ctl_ms_parse("--timeout", optarg, &args->timeout_ms))
 			return CTL_USAGE;
@@ -157,7 +162,33 @@ static int options_read(int argc, char **argv, struct member_args *args)
 	return CTL_OK;
 }
 
-static int changes_ask(const struct member_args *args, bool joint)
+/* An older module rejects the flag.  As a leader, it makes any change without being forced. */
+static bool can_force(int fd)
+{
+	struct raft_ioc_features f;
+
+	return !raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_LIVE_QUORUM;
+}
+
+static void silent_print(const struct member_args *args, const struct raft_ioc_members *result)
+{
+	const struct raft_ioc_change *c = &args->changes[0];
+	unsigned int i;
+
+	for (i = 0; i < RAFT_NODES_MAX && result->silent[i]; i++)
+		ctl_warn("node %u is silent, or has lost its log", result->silent[i]);
+	if (c->op == RAFT_MEMBERS_ADDRESS)
+		ctl_warn("node %u would move, so it counts as silent; to move a node that the quorum needs, see raftctl renumber",
+			 c->member.id);
+	else if (!i)
+		ctl_warn("raftctl top on the leader shows the silent nodes");
+	if (args->force)
+		ctl_warn("this node's module is too old for --force: run the command on the leader");
+	else if (i)
+		ctl_warn("nothing was changed: check the ids, or first repair or remove the silent nodes");
+}
+
+static int changes_ask(const struct member_args *args, uint32_t flags)
 {
 	enum raft_ioc_op op = args->changes[0].op == RAFT_MEMBERS_ABORT ?
 			      RAFT_OP_TAKE_BACK : RAFT_OP_MEMBERS;
@@ -167,11 +198,17 @@ static int changes_ask(const struct member_args *args, bool joint)
 	code = ctl_attach(args->group, O_RDWR, &fd);
 	if (code)
 		return code;
-	ret = raft_ioc_members(fd, args->changes, args->n, joint,
+	if (args->force && can_force(fd))
+		flags |= RAFT_MEMBERS_FORCE;
+	ret = raft_ioc_members(fd, args->changes, args->n, flags,
 			       args->timeout_ms, &result);
 	close(fd);
-	if (ret)
-		return ctl_outcome(op, result.outcome, ret, args->group);
+	if (ret) {
+		code = ctl_outcome(op, result.outcome, ret, args->group);
+		if (ret == -EHOSTDOWN)
+			silent_print(args, &result);
+		return code;
+	}
 	ctl_changed();
 	printf("%llu\n", (unsigned long long)result.index);
 	return CTL_OK;
@@ -189,7 +226,7 @@ static int change_run(int argc, char **argv, struct member_args *args)
 	}
 	if (!args->n)
 		return ctl_usage("member change: expected ITEMs, such as +4=10.0.0.4:7000 -1");
-	return changes_ask(args, true);
+	return changes_ask(args, RAFT_MEMBERS_JOINT);
 }
 
 static void member_print(const struct ctl_snapshot *snap,
@@ -282,7 +319,7 @@ static int one_run(const struct verb *v, int argc, char **argv,
 		return bad_item(text, ret, v->address ?
 				"ID=ADDRESS:PORT, such as 4=10.0.0.4:7000" :
 				"the id of a node");
-	return changes_ask(args, false);
+	return changes_ask(args, 0);
 }
 
 static int ctl_member(int argc, char **argv)
@@ -326,5 +363,6 @@ const struct ctl_command ctl_member_command = {
 		"       ID=voter  ID=learner\n"
 		"abort                       cancel the change in progress\n"
 		CTL_GROUP_OPTION
+		"    --force         even if the group loses its quorum\n"
 		"-t, --timeout T     default the propose timeout; the change goes on\n",
 };

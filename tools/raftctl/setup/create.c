@@ -210,7 +210,7 @@ static int members_commit(const struct creation *c, int fd)
 		return CTL_OK;
 	/* A leader accepts changes only after it has committed an entry of its own term. */
 	ret = raft_ioc_read(fd, 0, COMMIT_TIMEOUT_MS, &index) ?:
-	      raft_ioc_members(fd, &change, 1, false, COMMIT_TIMEOUT_MS, &result);
+	      raft_ioc_members(fd, &change, 1, 0, COMMIT_TIMEOUT_MS, &result);
 	if (!ret)
 		return CTL_OK;
 	ctl_warn("%s: cannot write the member list to %s: %s", c->conf.name, c->storage.path[0],

@@ -46,6 +46,7 @@ bool check_is_fate(const struct sim *s, const struct sim_prop *p);
 bool check_joint(const struct raft_membership *c);
 bool check_votes(const struct raft_member *m);
 const struct raft_member *check_member(const struct raft_membership *c, u32 id);
+void check_received(const struct sim *s, const struct sim_node *n, const struct raft_msg *m);
 void check_config_append(const struct sim *s, const struct sim_node *n, u64 index,
 			 const struct raft_status *old);
 void check_config_step(const struct sim *s, const struct sim_node *n);

@@ -144,6 +144,69 @@ static u64 last_config(const struct sim_node *n)
 	return n->seen->log.n ? n->seen->log.conf[n->seen->log.n - 1] : 0;
 }
 
+static const struct sim_prop *change_of(const struct sim *s, const struct raft_entry *e)
+{
+	const struct sim_node *n = e->origin <= SIM_MAX_ID ? s->by_id[e->origin] : NULL;
+	u32 i;
+
+	for (i = 0; n && i < n->n_changes; i++)
+		if (n->changes[i]->incarnation == e->incarnation &&
+		    n->changes[i]->serial == e->serial)
+			return n->changes[i];
+	return NULL;
+}
+
+/* Node @n is about to handle @m. */
+void check_received(const struct sim *s, const struct sim_node *n, const struct raft_msg *m)
+{
+	if (raft_msg_is(m, RAFT_KIND_ANSWER))
+		n->seen->replied[m->from] = sim_clock(s, n) - n->asleep;
+}
+
+static bool has_replied(const struct sim *s, const struct sim_node *n, u32 id)
+{
+	u64 timeout = n->has_opt & 1U << SCN_OPT_ELECTION_TIMEOUT ?
+		      n->opt[SCN_OPT_ELECTION_TIMEOUT] : s->cfg.election_timeout;
+	u64 at = n->seen->replied[id];
+
+	return id == n->id || (at && sim_clock(s, n) - n->asleep - at < timeout);
+}
+
+static bool half_replies(const struct sim *s, const struct sim_node *n,
+			 const struct raft_membership *c, enum half half)
+{
+	u32 voters = 0, replies = 0, moved = 0;
+	const struct raft_member *m, *was;
+
+	for (m = c->m; m < c->m + c->n; m++) {
+		voters += in_half(m, half);
+		if (!in_half(m, half) || !has_replied(s, n, m->id))
+			continue;
+		replies++;
+		was = check_member(&n->seen->conf, m->id);
+		moved += was && memcmp(was->addr, m->addr, sizeof(m->addr));
+	}
+	return voters < 2 ? replies == voters : 2 * (replies - moved) > voters;
+}
+
+/* The first entry of a change that is not forced must have a quorum that replies to leader @n. */
+static void check_live_quorum(const struct sim *s, const struct sim_node *n,
+			      const struct raft_membership *c)
+{
+	const struct sim_prop *p = change_of(s, sim_entry(n, c->index)) ?: s->asked;
+	const struct raft_membership *was = &n->seen->conf;
+	u32 i;
+
+	for (i = 0; i < was->n; i++)
+		if (was->m[i].flags & (RAFT_MEMBER_OLD | RAFT_MEMBER_PROMOTE))
+			return;
+	if (n->released || !p || !p->change || p->change->force)
+		return;
+	if (!half_replies(s, n, c, HALF_NEW) || !half_replies(s, n, c, HALF_OLD))
+		sim_fail(s, "leader %u changes members at %llu, and hears no quorum of them",
+			 n->id, (ull)c->index);
+}
+
 /**
  * check_config_append() - a configuration is appended to the log of a node
  * @s: simulation
@@ -168,6 +231,7 @@ void check_config_append(const struct sim *s, const struct sim_node *n, u64 inde
 		return;
 	if (c.result == RAFT_CHANGE_ABORTED)
 		return;
+	check_live_quorum(s, n, &c);
 	if (before > commit)
 		sim_fail(s, "leader %u changes members at %llu, %llu is not committed",
 			 n->id, (ull)index, (ull)before);
@@ -281,18 +345,6 @@ static bool may_be_given_up(const struct raft_change *c)
 
 	return !c->joint && (op == RAFT_OP_ADD_VOTER || op == RAFT_OP_JOIN ||
 			     op == RAFT_OP_ADD_WITNESS);
-}
-
-static const struct sim_prop *change_of(const struct sim *s, const struct raft_entry *e)
-{
-	const struct sim_node *n = e->origin <= SIM_MAX_ID ? s->by_id[e->origin] : NULL;
-	u32 i;
-
-	for (i = 0; n && i < n->n_changes; i++)
-		if (n->changes[i]->incarnation == e->incarnation &&
-		    n->changes[i]->serial == e->serial)
-			return n->changes[i];
-	return NULL;
 }
 
 /* The change that asked for a committed configuration must not have failed. */

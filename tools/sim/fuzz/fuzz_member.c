@@ -115,6 +115,7 @@ void fuzz_change(struct fuzz *f, struct sim_node *n)
 		if (c.item[0].op == RAFT_OP_ADD_VOTER && fuzz_percent(f, 50))
 			c.item[0].op = RAFT_OP_JOIN;
 	}
+	c.force = fuzz_percent(f, 50);
 	/* Operators mostly ask a node that can do it. */
 	if (fuzz_percent(f, 60))
 		for (i = 0; i < f->s->n_nodes; i++)

@@ -90,5 +90,6 @@ bool parse_dir_member(struct parse *p, struct scn_dir *d)
 	if (parse_is(p, "joint") ? !joint(p, d->change) :
 				   !single(p, d->change))
 		return false;
+	d->change->force = parse_is(p, "force");
 	return !parse_is(p, "as") || parse_name(p, &p->names, &d->name);
 }

@@ -213,6 +213,7 @@ struct chk_node {
 	struct chk_log log;
 	struct raft_membership conf;	/* in force, after the last step */
 	u64 raised[SIM_MAX_ID + 1];	/* boot whose answer raised a match index */
+	u64 replied[SIM_MAX_ID + 1];	/* last reply of each node, by the monotonic clock */
 };
 
 /* The checker's record of the committed configurations. */

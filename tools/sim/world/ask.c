@@ -116,7 +116,7 @@ const char *sim_ask_text(const struct sim_prop *p, char *buf, size_t size)
 	} else if (p->kind == SIM_TRANSFER) {
 		snprintf(buf, size, "transfer to %u", p->target);
 	} else {
-		at = (size_t)snprintf(buf, size, "%s",
+		at = (size_t)snprintf(buf, size, "%s%s", p->change->force ? "forced " : "",
 				      p->change->joint ? "joint" : "member");
 		for (i = 0; i < p->change->n && at < size; i++)
 			at += (size_t)snprintf(buf + at, size - at, " %s %u",

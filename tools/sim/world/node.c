@@ -311,6 +311,7 @@ void sim_item(struct sim *s, struct sim_node *n, const struct sim_item *item)
 	case RAFT_EV_MESSAGE:
 		ev.msg = &item->msg->m;
 		s->msg = ev.msg;
+		check_received(s, n, ev.msg);
 		break;
 	case RAFT_EV_PERSISTED:
 		ev.persisted.seq = item->seq;
@@ -658,6 +659,7 @@ void sim_boot(struct sim *s, struct sim_node *n, bool withhold)
 	n->suspended_at = 0;
 	n->asleep = 0;
 	memset(n->seen->raised, 0, sizeof(n->seen->raised));
+	memset(n->seen->replied, 0, sizeof(n->seen->replied));
 	memset(&n->st, 0, sizeof(n->st));
 	memset(&n->seen->conf, 0, sizeof(n->seen->conf));
 	n->why = load(s, n, withhold);
