@@ -107,7 +107,7 @@ AT(raft_ioc_wait, value, 8);
 AT(raft_ioc_wait, timeout_ms, 16);
 AT(raft_ioc_wait, events, 24);
 
-SIZE(raft_ioc_peer, 224);
+SIZE(raft_ioc_peer, 232);
 AT(raft_ioc_peer, addr, 16);
 AT(raft_ioc_peer, match, 32);
 AT(raft_ioc_peer, inflight, 48);
@@ -129,6 +129,7 @@ AT(raft_ioc_peer, cause, 148);
 AT(raft_ioc_peer, other_key, 152);
 AT(raft_ioc_peer, source, 156);
 AT(raft_ioc_peer, moving_to, 192);
+AT(raft_ioc_peer, no_path_from, 224);
 
 SIZE(raft_ioc_status, 648);
 AT(raft_ioc_status, group_id, 40);

@@ -1048,6 +1048,9 @@ struct raft_ioc_set {
  * @source: with a @cause: the address that it sends from; id and flags are 0
  * @reserved: 0
  * @moving_to: its address from RAFT_IOC_OVERRIDE, with RAFT_OVERRIDE_* as flags; or all zero
+ * @no_path_from: bit i: this follower receives nothing from the follower in element i of the array,
+ *	although both reach the leader.  A follower knows only its own value.  Since version 7
+ * @reserved2: 0
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -1078,6 +1081,8 @@ struct raft_ioc_peer {
 	struct raft_ioc_member source;
 	__u32 reserved;
 	struct raft_ioc_member moving_to;
+	__u32 no_path_from;
+	__u32 reserved2;
 };
 
 #define RAFT_OVERRIDE_ANSWERS	0x1	/* the member is reachable at its new address */
@@ -1101,6 +1106,8 @@ struct raft_ioc_peer {
 #define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
 #define RAFT_PEER_RANK		0xf0000000	/* leader only: the member's RAFT_FIT_RANK */
 #define RAFT_PEER_RANK_SHIFT	28
+/* Also known on followers, if the leader and both nodes have version 7: */
+#define RAFT_PEER_FOLLOWS	0x800000	/* has replied to the leader within its timeout */
 
 /* In the name of a history: the group was made from the data of an earlier group. */
 #define RAFT_HISTORY_RESTORED	0x40000000000ULL
