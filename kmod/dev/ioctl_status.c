@@ -269,6 +269,10 @@ static int raft_status_peers(struct raft_ioc_status *s, struct raft_group *g,
 	s->n_peers = n;
 	for (i = 0; i < n && i < room; i++, to += s->peer_size) {
 		raft_status_peer(&peer, g, pub, &pub->conf.m[i]);
+		if (pub->paths.followers & BIT(i)) {
+			peer.flags |= RAFT_PEER_FOLLOWS;
+			peer.no_path_from = pub->paths.missing[i] & pub->paths.followers;
+		}
 		if (copy_to_user(u64_to_user_ptr(to), &peer, len))
 			return -EFAULT;
 		/* What this kernel does not know is zero. */

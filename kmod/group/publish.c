@@ -69,6 +69,7 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		if (peer && raft_clone_runs(peer))
 			raise_duplicate(&pub->st, &pub->st.peers[i]);
 	}
+	raft_paths_status(&p->link, &pub->st, &pub->paths);
 	/* These are only statistics, which a busy group need not copy for each commit. */
 	if (!p->changed && time_before_eq64(get_jiffies_64(), p->flows_at))
 		return;

@@ -52,6 +52,7 @@ struct raft_snapshots;
  * @peer_incarnation: boot of st.peers[i], 0 if not known
  * @peer_foreign: group that st.peers[i] speaks of instead of this one, 0 if none
  * @peer_diagnosis: why st.peers[i] cannot take part
+ * @paths: which followers reach each other
  * @peer_flow: the transfers to each of them
  * @peer_log_needed: the LogSize that a snapshot transfer to each of them needs, or 0
  * @peer_key: id of the key that st.peers[i] spoke with last, 0 if none
@@ -75,6 +76,7 @@ struct raft_published {
 	u64 peer_incarnation[RAFT_MAX_NODES];
 	u64 peer_foreign[RAFT_MAX_NODES];
 	struct raft_diagnosis peer_diagnosis[RAFT_MAX_NODES];
+	struct raft_path_status paths;
 	struct raft_flow_status peer_flow[RAFT_MAX_NODES];
 	u64 peer_log_needed[RAFT_MAX_NODES];
 	u32 peer_key[RAFT_MAX_NODES];

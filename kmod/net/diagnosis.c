@@ -95,24 +95,28 @@ static bool has_fitness(const struct raft_msg *m)
 const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_net_peer *peer,
 					   const struct raft_msg *m, struct raft_msg *hinted)
 {
-	bool heartbeat = m->type == RAFT_MSG_HEARTBEAT && !(m->flags & RAFT_MSG_QUIET);
+	bool heartbeat = m->type == RAFT_MSG_HEARTBEAT, quiet = m->flags & RAFT_MSG_QUIET;
 	struct raft_evidence *e = &peer->evidence;
 	u64 now;
 
-	if (link->disk_full && has_fitness(m)) {
+	if (has_fitness(m)) {
 		*hinted = *m;
-		hinted->fitness |= HINT_DISK_FULL;
+		hinted->fitness |= raft_paths_reply_bits(link, m);
+		if (link->disk_full)
+			hinted->fitness |= HINT_DISK_FULL;
 		return hinted;
 	}
 	if (!heartbeat && m->type != RAFT_MSG_PREVOTE && m->type != RAFT_MSG_VOTE)
 		return m;
 	now = ktime_get_ns();
-	if (!e->unanswered++)
+	if (!quiet && !e->unanswered++)
 		e->asked_at = now;
-	if (!heartbeat || !ignores_requests(link, e, now))
+	if (!heartbeat)
 		return m;
 	*hinted = *m;
-	hinted->fitness_map |= HINT_UNHEARD;
+	hinted->fitness_map |= raft_paths_heartbeat_bits(link, m, now);
+	if (!quiet && ignores_requests(link, e, now))
+		hinted->fitness_map |= HINT_UNHEARD;
 	return hinted;
 }
 
@@ -147,10 +151,12 @@ void raft_diagnosis_received(struct raft_link *link, struct raft_net_peer *peer,
 		e->unheard_since = 0;
 		d->cause = RAFT_CAUSE_NONE;
 	}
-	if (has_fitness(m))
+	if (has_fitness(m)) {
 		d->disk_full = m->fitness & HINT_DISK_FULL;
-	else if (restarted)
+		raft_paths_note_reply(link, m, peer->heard);
+	} else if (restarted) {
 		d->disk_full = false;
+	}
 	if (raft_msg_is(m, RAFT_KIND_LEADER))
 		note_leader(link, peer, m);
 	else if (ignores_requests(link, e, peer->heard) && raft_msg_is(m, RAFT_KIND_BALLOT))

@@ -333,6 +333,7 @@ void raft_commit_notify_pass(struct raft_link *link, u64 now);
 void raft_commit_notify_flush(struct raft_link *link);
 void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc);
+void raft_send_beacons(struct raft_link *link, u16 members);
 void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 		     const struct raft_frag *ask, u64 now);
 void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
@@ -348,6 +349,13 @@ static inline u64 raft_link_timeout(const struct raft_link *link)
 {
 	return (u64)link->settings->election_timeout_ms * NSEC_PER_MSEC;
 }
+
+/* paths.c */
+u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, u64 now);
+u64 raft_paths_reply_bits(struct raft_link *link, const struct raft_msg *m);
+void raft_paths_note_reply(struct raft_link *link, const struct raft_msg *m, u64 now);
+u16 raft_paths_note_heartbeat(struct raft_link *link, const struct raft_msg *m, u64 now);
+bool raft_paths_take_beacon(struct raft_link *link, const struct raft_frag *f);
 
 /* diagnosis.c */
 void raft_diagnosis_unreached(struct raft_link *link, struct raft_net_peer *peer);

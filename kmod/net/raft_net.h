@@ -112,6 +112,22 @@ struct raft_stray {
 	struct raft_ioc_member sender;	/* All zeros until the traffic has lasted long enough. */
 };
 
+/* The paths between followers.  Bits and elements are positions in the configuration. */
+struct raft_path_status {
+	u16 followers;		/* The members that report to the leader; only these count. */
+	u16 missing[RAFT_MAX_NODES];	/* For each member, those whose beacons it lacks. */
+};
+
+/* The state of paths.c for one term and one configuration. */
+struct raft_paths {
+	u64 term;
+	u64 config;		/* Index of the configuration. */
+	u64 reported_at[RAFT_MAX_NODES];	/* Leader: ktime ns of each member's last report. */
+	u64 round;		/* Follower: the last round of beacons. */
+	u8 silent_rounds[RAFT_MAX_NODES];	/* Follower: rounds since each member's beacon. */
+	struct raft_path_status status;
+};
+
 /* The kernel log has named @key, and does not repeat it before @until (ktime ns). */
 struct raft_key_warning {
 	u64 until;
@@ -221,6 +237,7 @@ struct raft_links {
  * @peers: the other nodes
  * @shared: the shared path to each slot of @peers, or NULL; see shared.c
  * @shared_at: ktime ns of the next visit to @shared
+ * @paths: which followers reach each other
  * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
  * @long_due: ktime ns when a long message next needs its timer; U64_MAX: none does
  * @dirty: a counter or a node changed since the last publication
@@ -267,6 +284,7 @@ struct raft_link {
 	struct raft_net_peers peers;
 	struct raft_shared *shared[RAFT_MAX_PEERS];
 	u64 shared_at;
+	struct raft_paths paths;
 	u64 notify_due;
 	u64 long_due;
 	bool dirty;
@@ -411,6 +429,8 @@ u32 raft_keys_spoken(const struct raft_link *link,
 struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id);
 void raft_net_peer_configure(struct raft_net_peers *rs,
 			     const struct raft_membership *c);
+void raft_paths_status(const struct raft_link *link, const struct raft_status *st,
+		       struct raft_path_status *out);
 bool raft_clone_runs(const struct raft_net_peer *peer);
 u64 raft_group_mismatch_id(const struct raft_link *link, struct raft_net_peer *peer);
 

@@ -170,6 +170,8 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 	peer->heard = ktime_get_ns();
 	raft_group_mismatch_over(peer);
 	raft_diagnosis_received(link, peer, m);
+	if (m->type == RAFT_MSG_HEARTBEAT)
+		raft_send_beacons(link, raft_paths_note_heartbeat(link, m, peer->heard));
 	raft_moved_heard(link, peer, rx);
 	if (m->from_inc > peer->incarnation)
 		peer->incarnation = m->from_inc;
@@ -428,6 +430,8 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		refuse(link, RAFT_DROP_NODE, f->to);
 		return NULL;
 	}
+	if (raft_paths_take_beacon(link, f))
+		return NULL;
 	peer = f->from_inc <= RAFT_MAX_BOOT ? find_peer(rx, link) : NULL;
 	if (!peer || (f->from_inc > peer->incarnation && raft_clone_suspected(link, peer, rx))) {
 		refuse(link, RAFT_DROP_NODE, f->from);

@@ -271,6 +271,23 @@ void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		send_short(link, peer, m, enc);
 }
 
+/* A beacon (paths.c) is a heartbeat reply of term 0, which the core of every version ignores. */
+void raft_send_beacons(struct raft_link *link, u16 members)
+{
+	for (; members; members &= members - 1) {
+		const struct raft_msg m = {
+			.type = RAFT_MSG_HEARTBEAT_RESP,
+			.from = link->node_id,
+			.from_inc = link->incarnation,
+			.to = raft_membership(link->core)->m[__ffs(members)].id,
+		};
+		struct raft_encoded enc = { };
+
+		if (raft_encode(link, &m, &enc))
+			raft_send_encoded(link, &m, &enc);
+	}
+}
+
 /**
  * raft_net_send_to - send a message of the shell's own to an address
  * @link: the group

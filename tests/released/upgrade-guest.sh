@@ -652,5 +652,19 @@ t_keepers() {
 }
 t "old and new keepers take an address over from each other, and never share it" t_keepers 4
 
+t_live_quorum() {
+	local i
+	RAFT_ET=500ms start today today released
+	programs 3 today
+	for leader in 1 3; do
+		lead "$leader"
+		sleep 15
+		for i in 1 2 3; do ! ctl $i status g | grep 'NO PATH' || fail "a false alarm at node $i"; done
+	done
+	ctl 1 member demote g 2 --force
+	until_true ctl 3 member promote g 2 --force || fail "a released module refuses --force"
+}
+t "released nodes cause no NO PATH, and bear member --force" t_live_quorum
+
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done

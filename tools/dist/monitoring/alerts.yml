@@ -33,6 +33,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} is running, but cannot take part ({{ $labels.state }}): see raftctl top on node {{ $labels.node }}"
+      - alert: RaftNoPath
+        expr: raft_peer_no_path == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.group }} receives nothing from another follower, so an election may fail: see raftctl top on node {{ $labels.node }}"
       - alert: RaftDiskFull
         expr: raft_member_state{state="disk_full"} == 1
         for: 30s

@@ -282,6 +282,21 @@ static void unreachable(const struct ctl_snapshot *snap, const struct raft_ioc_p
 		trouble(h, "SILENT", "not heard for %s: %s", time, silence_guess(snap));
 }
 
+static void no_path(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+		    struct ctl_health *h)
+{
+	char ids[RAFT_NODES_MAX * sizeof(", 4294967295")] = "";
+	unsigned int i, n = 0, len = 0;
+
+	for (i = 0; i < snap->st.n_peers; i++)
+		if (p->no_path_from & 1U << i)
+			len += sprintf(ids + len, "%s%u", n++ ? ", " : "", snap->peers[i].id);
+	h->is_cause = true;
+	trouble(h, "NO PATH",
+		"it receives nothing from node%s %s, which matters once the leader fails: open its UDP port %u to all members",
+		n > 1 ? "s" : "", ids, p->port);
+}
+
 /**
  * ctl_health() - how a member is
  * @w: the group
@@ -323,6 +338,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");
 	else if (i < w->n_marks)
 		lag_health(w, i, h);
+	if (p->no_path_from && !*h->why)
+		no_path(&w->snap, p, h);
 }
 
 /* As ctl_health(), from a single look, which cannot show lag. */

@@ -119,6 +119,8 @@ static const struct metric peer_metrics[] = {
 	     heard_ns),
 	PEER("match_index", "Last entry that is on the disk of this member.", VALUE_U64, match),
 	PEER_FLAG("log_full", "1 if the log of this member takes no more.", RAFT_PEER_FULL),
+	PEER("no_path", "1 if this member receives nothing from some other follower.", VALUE_SET,
+	     no_path_from),
 	PEER_FLAG("gets_snapshot", "1 while this member gets a snapshot.", RAFT_PEER_SNAPSHOT),
 	PEER("rtt_seconds", "Smoothed round-trip time to this member.", VALUE_NS, rtt_ns),
 	PEER("window_bytes", "Congestion window towards this member.", VALUE_U64, window_bytes),

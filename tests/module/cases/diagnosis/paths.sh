@@ -1,0 +1,37 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# paths.sh - a firewall between two followers shows while the leader still works.
+# machine: um
+
+missing_paths() { ctl 1 metrics | sed -n 's/^raft_peer_no_path.*peer="\(.*\)"} 1/\1/p' | xargs; }
+paths_whole() { [ -z "$(missing_paths)" ]; }
+
+t_no_path() {
+	local before beacons
+	umask 077
+	ctl 1 genkey >"$TMP/key"
+	RAFT_ET=500ms raft_conf g 3 -s 1M "Keys=$TMP/key"
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	ns 2 nft 'add table ip wall; add chain ip wall c { type filter hook input priority 0; }
+		add rule ip wall c ip saddr 10.77.0.3 counter'
+	before=$(ctl 2 show g msgs_bad)
+	sleep 15
+	is "$(missing_paths)" "" "in a healthy group"
+	is "$(ctl 2 show g msgs_bad)" "$before" "refused datagrams"
+	beacons=$(ns 2 nft list table ip wall | grep -oP 'packets \K\d+')
+	((beacons > 0 && beacons < 15)) || fail "$beacons beacons in 30 election timeouts"
+	scrape 1
+	ns 2 nft add rule ip wall c ip saddr 10.77.0.3 drop
+	diagnosed 1 2 'NO PATH' 'receives nothing from node 3, .* UDP port 7000'
+	diagnosed 2 2 'NO PATH' 'receives nothing from node 3'
+	is "$(missing_paths)" 2 "with one direction blocked"
+	alert_fires 1 RaftNoPath peer=2
+	ns 2 nft delete table ip wall
+	until_true paths_whole || fail "the diagnosis outlasts the firewall"
+	raft_down g 3
+	sleep 15
+	is "$(missing_paths)" "" "while node 3 is down"
+	! status_has 2 'NO PATH' || fail "node 2 misses a node that is down"
+}
+t "a missing path between followers is reported, a stopped follower is not" t_no_path

@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# quorum.sh - a mistyped id does not cost the quorum.
+# machine: um
+
+t_wrong_id() {
+	local i
+	raft_conf g 3 -s 1M
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	raft_down g 3
+	top_says 1 3 'SILENT'
+	for i in 1 2; do
+		refused 1 'would lose its quorum' ctl $i member remove g 2
+		refused 1 'node 3 is silent' ctl $i member change g 2=learner
+		refused 1 'node 2 would move' ctl $i member address g 2=10.77.0.33:7000
+	done
+	ctl 2 propose -g g x
+	refused 3 UNKNOWN ctl 2 member demote g 2 --force --timeout 1s
+	raft_up g 3
+	until_true ctl 2 member promote g 2 || fail "the forced change does not complete"
+	raft_down g 3
+	until_true ctl 2 member remove g 3 || fail "the dead node cannot be removed"
+}
+t "a change that needs a dead node is refused and names it, unless it is forced" t_wrong_id
