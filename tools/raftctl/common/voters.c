@@ -78,6 +78,17 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 		*m = old;
 }
 
+/* A follower knows of the others only that the leader heard them about a timeout ago, or later. */
+static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+			 uint64_t ns)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(snap, snap->st.leader);
+
+	if (leader && snap->st.role != RAFT_ROLE_LEADER && p->flags & RAFT_PEER_FOLLOWS)
+		return leader->heard_ns + leader->election_timeout_ms * RAFT_NS_PER_MS * 5 / 4 < ns;
+	return ctl_heard(snap, p) && !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= ns;
+}
+
 static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t within_ns)
 {
 	const struct raft_ioc_peer *p, *self = ctl_peer(snap, snap->st.node_id);
@@ -88,8 +99,7 @@ static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t withi
 	    (!snap->st.leader && m.heard < m.needed))
 		return false;
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
-		others += p != self && votes(p, old) && ctl_heard(snap, p) &&
-			  !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= within_ns;
+		others += p != self && votes(p, old) && alive_within(snap, p, within_ns);
 	return others < m.needed;
 }
 
