@@ -318,7 +318,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		trouble(h, "OTHER HISTORY", "it has another history: see raftctl status");
 	else if (p->alarm)
 		trouble(h, "ALARM", "it %s: see raftctl status", ctl_alarm_cause(p->alarm));
-	else if (follows(st) && p->id != st->leader)
+	else if ((follows(st) || st->state & RAFT_STATUS_REMOVED) &&
+		 st->role != RAFT_ROLE_LEADER && p->id != st->leader)
 		h->word = "-";
 	else if (follows(st) && (ctl_heard(&w->snap, p) || is_deaf(st, p)))
 		return;

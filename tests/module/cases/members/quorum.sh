@@ -23,3 +23,17 @@ t_wrong_id() {
 	until_true ctl 2 member remove g 3 || fail "the dead node cannot be removed"
 }
 t "a change that needs a dead node is refused and names it, unless it is forced" t_wrong_id
+
+knows_no_leader() { [ "$(ctl "$1" show g leader)" = 0 ]; }
+
+t_removed_forgets() {
+	raft_conf g 3 -s 1M
+	raft_up g 1 2 3
+	until_true ctl 1 transfer g 1
+	until_true ctl 1 member remove g 3
+	until_true knows_no_leader 3 || fail "node 3 names a leader that it does not hear"
+	sleep 4
+	status_has 3 REMOVED
+	! status_has 3 SILENT || fail "node 3 takes the members for dead"
+}
+t "a removed node forgets the leader, and blames nobody for the silence" t_removed_forgets
