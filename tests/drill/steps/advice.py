@@ -9,7 +9,7 @@ from steps.setup import join_through
 def move_files_away(d, m, match):
     skip_unless(not (match[2] or match[3]) or m not in d.nodes())
     if match[1]:
-        m.run(f"rm {match[1]}")
+        m.run(f"rm -f {match[1]}")
     else:
         d.wipe(m)
 
