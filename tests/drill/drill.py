@@ -11,7 +11,7 @@ import plugin
 from machine import HUNG, Machine, read
 from plugin import Skip, Violation, require, skip_unless
 
-SLIP_RATE = 0.3         # of the steps that can slip
+SLIP_RATE = 0.35        # of the steps that can slip
 DETECTION = 3           # seconds: two election timeouts, and a margin
 ELECTION = 20           # seconds: enough for many split votes
 

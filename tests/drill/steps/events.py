@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """Events: the faults of machines, disks and the network."""
-from drill import is_quorum
-from plugin import exemption, require, skip_unless, step
+from drill import DETECTION, is_quorum
+from plugin import advice, exemption, require, skip_unless, step
+from steps.setup import join_through
 
 RUNNING_COPY = exemption("a copy of a node runs, with an alarm")
 
@@ -51,18 +52,35 @@ def partition(d):
               if (a in side) != (b in side)})
 
 
-@step(weight=2)
+@step(weight=3)
 def firewall(d):
     """A machine's port is closed to one machine, to all but the leader, or to all."""
     m, leader = d.pick(d.machines), d.leader()
     others = [x for x in d.machines if x is not m]
     senders = d.pick(([d.pick(others)], [x for x in others if x is not leader], others))
+    followers = [x for x in d.in_step().values() if x.show("role") == "follower"]
+    is_hidden = d.is_calm() and leader not in senders and m in followers
     block(d, {(x, m): "udp dport 7000" for x in senders} | d.blocked)
+    if is_hidden and set(senders) & set(followers):
+        d.script.sleep(6 * len(d.members()) + DETECTION)
+        text = leader.run("raftctl status demo").out
+        require("NO PATH" in text, 4, f"the status hides that a follower cannot reach {m}")
+        d.follow(leader, text, probability=0.5)
+
+
+@advice(r"node (\d+): .*(open its UDP port|is UDP port 7000 open there)")
+def open_port(d, m, match):
+    closed = [pair for pair in d.blocked if pair[1].node() == int(match[1])]
+    skip_unless(closed)
+    block(d, {pair: packets for pair, packets in d.blocked.items() if pair not in closed})
 
 
 @step(weight=1.5)
 def fill_disk(d):
-    d.pick(m for m in d.machines if not m.is_full).set_full(True)
+    m = d.pick(m for m in d.machines if not m.is_full)
+    m.set_full(True)
+    if m.is_blank() and d.leader() and d.chance(0.6):
+        join_through(d, m, d.leader())
 
 
 def events_undo(d):
@@ -79,16 +97,18 @@ def heal(d):
     events_undo(d)
 
 
-@step(weight=2)
+@step(weight=3)
 def clone(d):
     original = d.pick(d.in_step().values())
     m = d.pick(m for m in d.machines if m.is_blank() and not m.is_full)
     d.script.run(f"cp -a {original.etc} {original.lib} m{m.number}")
     m.is_copy = True
-    if d.is_calm() and original is not d.leader() and original.show("role") == "follower":
+    if d.is_calm() and original.show("role") == "follower":
         m.edit_listen()
-        if d.chance(0.6) and not d.command(m, "raftctl up demo", m.runs).status:
+        if d.chance(0.8) and not d.command(m, "raftctl up demo", m.runs).status:
             require(d.until(lambda: any(x.show("alarm") == "duplicate" for x in d.machines)), 1,
                     f"a copy of {original} runs without an alarm")
             d.count(RUNNING_COPY)
             d.stop(m)
+    if d.leader() and d.chance(0.5):
+        join_through(d, m, d.leader())

@@ -40,6 +40,13 @@ def start_blank(d):
     return node, f"{node}={m.address}:7000"
 
 
+@step(weight=1.5)
+def start_by_hand(d):
+    node, _ = start_blank(d)
+    m = next(m for m in d.running() if m.node() == node)
+    d.follow(m, m.run("raftctl status demo").out, probability=1)
+
+
 def add(d, verb, role):
     node, item = start_blank(d)
     starts = any(m.node() == node for m in d.running())
@@ -93,9 +100,12 @@ def member_change(d):
         change(d, "change", f"+{item} -{old}", {new: "voter", old: None})
 
 
-@step(weight=8, slips=SLIPS)
+@step(weight=1.5, slips=SLIPS)
 def member_abort(d):
-    skip_unless(d.leader() and (is_changing(d.leader()) or d.chance(0.1)))
+    skip_unless(d.leader())
+    if not is_changing(d.leader()):
+        node = d.highest_id = max(d.highest_id, *d.members()) + 10
+        change(d, "add", f"{node}=10.77.0.99:7000", {node: "voter"})
     d.command(d.where(d.servers()), "raftctl member abort demo --timeout 5s",
               lambda: not d.leader() or not is_changing(d.leader()), calls=4)
 
@@ -106,7 +116,7 @@ def move(d, node, address, must=False):
               must, calls=4)
 
 
-@step(weight=2, slips=INTERRUPTIONS + ("neighbouring id",) * 3)
+@step(weight=4, slips=INTERRUPTIONS + ("neighbouring id",) * 3)
 def member_address(d):
     """One machine gets a new address, while the others have a quorum."""
     skip_unless(d.is_calm())

@@ -29,8 +29,8 @@ def transfer(d):
 
 @step(weight=4)
 def status(d):
-    well = d.in_step().values()
-    m = d.pick(m for m in d.running() if m not in well)
+    skip_unless(not d.is_calm())
+    m = d.pick([m for m in d.running() if m not in d.in_step().values() or m is d.leader()])
     d.follow(m, m.run("raftctl status demo").out, probability=1)
 
 
@@ -41,7 +41,7 @@ def keys_install(d, files, machines, options="", **how):
             d.command(m, f"raftctl sync demo{options}", calls=4, **how)
 
 
-@step(weight=2, slips=INTERRUPTIONS + ("step left out",) * 2)
+@step(weight=3, slips=INTERRUPTIONS + ("step left out",) * 4)
 def rotate_key(d):
     skip_unless(d.is_calm())
     leader = d.leader()
