@@ -148,6 +148,7 @@ static int draft_examine(struct creation *c)
 static int name_claim(const struct creation *c)
 {
 	const char *name = c->conf.name;
+	char path[PATH_MAX];
 
 	if (c->resumed)
 		return CTL_OK;
@@ -159,6 +160,11 @@ static int name_claim(const struct creation *c)
 	if (ctl_group_runs(name)) {
 		ctl_warn("%s: already running: choose another name, or run raftctl down %s first",
 			 name, name);
+		return CTL_FAILED;
+	}
+	if (!c->opt->inherited && !access(setup_path(name, ".recovering", path), F_OK)) {
+		ctl_warn("%s: a recovery was interrupted: repeat raftctl recover %s --create.  If you do not need its data, " SETUP_MOVE_AWAY,
+			 name, name, name, name);
 		return CTL_FAILED;
 	}
 	return setup_storage_check(name, &c->storage) ?:

@@ -8,6 +8,8 @@
 
 RECOVER="raftctl recover g --create --yes-i-lost-the-majority"
 recovers() { on_machine "$1" "exec $RECOVER ${*:2}"; }
+# killed_at CALL I
+killed_at() { on_machine "$2" "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$1 exec $RECOVER --force"; }
 sums_at() { cksum "$TMP/node$1"/*/*; }
 
 t_recover_create() {
@@ -29,6 +31,8 @@ t_recover_create() {
 	refused 1 'No space' recovers 2 --log-size 1024G
 	is "$(sums_at 2)" "$sums" "the files after the failures"
 
+	killed_at 6 2 && fail "it was not killed"
+	refused 1 'a recovery was interrupted' on 2 create g
 	recovers 2 >"$TMP/token"
 	is "$(cksum <"$TMP"/node2/lib/g.log.old-*)" "$old" "the old log"
 	is "$(raft_get g 2 priority)" 7 "a setting"
@@ -53,7 +57,7 @@ t_recover_killed() {
 	ctl 1 propose late
 	crash 1
 	cp -a "$TMP/node1" "$TMP/before"
-	until on_machine 1 "LD_PRELOAD=$RAFT_TOOLS/drill-interrupt.so INTERRUPT=9:$((++call)) exec $RECOVER --force" >"$TMP/token"; do
+	until killed_at $((++call)) 1 >"$TMP/token"; do
 		# Once the token is printed, the job is done, and a repetition is refused.
 		recovers 1 --force || grep -q raft1- "$TMP/token" || fail "a kill at call $call is final"
 		has_log 1 late
