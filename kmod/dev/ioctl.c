@@ -42,6 +42,7 @@ static long raft_ioctl_features(void __user *arg)
 	f.features = RAFT_FEATURE_HISTORY |
 		     RAFT_FEATURE_MEMBERS | RAFT_FEATURE_TRANSFER |
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET | RAFT_FEATURE_LIVE_QUORUM |
+		     RAFT_FEATURE_PROGRESS |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
@@ -268,6 +269,8 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return raft_ioctl_set(file, p);
 	case _IOC_NR(RAFT_IOC_SESSION):
 		return raft_ioctl_session(file, p);
+	case _IOC_NR(RAFT_IOC_PROGRESS):
+		return raft_ioctl_progress(file, p);
 	case _IOC_NR(RAFT_IOC_APPLIED):
 		return raft_ioctl_applied(file, p);
 	case _IOC_NR(RAFT_IOC_JOIN):

@@ -97,6 +97,7 @@ long raft_ioctl_batch(struct file *file, void __user *arg);
 long raft_ioctl_session(struct file *file, void __user *arg);
 long raft_ioctl_cancel(struct file *file, void __user *arg);
 long raft_ioctl_applied(struct file *file, void __user *arg);
+long raft_ioctl_progress(struct file *file, void __user *arg);
 long raft_ioctl_snapshot(struct file *file, void __user *arg);
 long raft_ioctl_snapshot_open(struct file *file, void __user *arg);
 

@@ -37,6 +37,8 @@ int raft_state_machine_attach(struct raft_group *g, bool *attached)
 	if (raft_settings_retain(&g->settings)) {
 		err = -ENOTEMPTY;
 	} else if (!*attached) {
+		if (!g->machine.files)
+			raft_result_rewind(&g->requests->results);
 		WRITE_ONCE(*attached, true);
 		WRITE_ONCE(g->machine.files, g->machine.files + 1);
 		set_known(g, true);

@@ -348,6 +348,9 @@ int raft_admin_wait(struct raft_requests *rq, struct raft_admin *req,
 u32 raft_admin_outcome(int result);
 int raft_result_give(struct raft_results *rs, u64 index, u64 client,
 		     struct raft_payload *result);
+u64 raft_result_applied(struct raft_results *rs);
+bool raft_result_wait_applied(struct raft_results *rs, u64 index, long left);
+void raft_result_rewind(struct raft_results *rs);
 int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w);
 void raft_waiter_put(struct raft_waiter *w);
 long raft_waiter_time(const struct raft_requests *rq, u32 timeout_ms);

@@ -290,3 +290,33 @@ void raft_result_leave(struct raft_results *rs, struct raft_wanted *w)
 	raft_payload_put(w->result);
 	w->result = NULL;
 }
+
+u64 raft_result_applied(struct raft_results *rs)
+{
+	u64 applied;
+
+	spin_lock(&rs->lock);
+	applied = rs->applied;
+	spin_unlock(&rs->lock);
+	return applied;
+}
+
+/* Wait killably, up to @left jiffies.  Returns true once the state machine has reported @index. */
+bool raft_result_wait_applied(struct raft_results *rs, u64 index, long left)
+{
+	struct raft_wanted w;
+
+	raft_result_prepare(&w);
+	raft_result_want(rs, &w, index, 0);
+	raft_sleep_done(&w.done, left);
+	raft_result_leave(rs, &w);
+	return w.state == RAFT_RESULT_GIVEN || w.state == RAFT_RESULT_NONE;
+}
+
+/* A new state machine may start with an older state than its predecessor has reported. */
+void raft_result_rewind(struct raft_results *rs)
+{
+	spin_lock(&rs->lock);
+	rs->applied = 0;
+	spin_unlock(&rs->lock);
+}

@@ -95,6 +95,10 @@ AT(raft_ioc_applied, result, 16);
 AT(raft_ioc_applied, result_len, 24);
 AT(raft_ioc_applied, client, 32);
 
+SIZE(raft_ioc_progress, 32);
+AT(raft_ioc_progress, index, 16);
+AT(raft_ioc_progress, applied, 24);
+
 SIZE(raft_ioc_cancel, 16);
 AT(raft_ioc_cancel, count, 8);
 
@@ -267,4 +271,5 @@ NUMBER(RAFT_IOC_FENCE, 0xc020bb11);
 NUMBER(RAFT_IOC_FIT, 0x4010bb12);
 NUMBER(RAFT_IOC_GATE, 0x40d8bb13);
 NUMBER(RAFT_IOC_CANCEL, 0xc010bb15);
+NUMBER(RAFT_IOC_PROGRESS, 0xc020bb18);
 NUMBER(RAFT_IOC_OVERRIDE, 0x4210bb16);

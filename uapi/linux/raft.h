@@ -201,6 +201,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_OVERRIDE	0x100000	/* RAFT_IOC_OVERRIDE */
 #define RAFT_FEATURE_FIT_RANK	0x200000	/* RAFT_FIT_RANK, RAFT_FIT_HOLD */
 #define RAFT_FEATURE_GATE_STATS	0x400000	/* @gate_lapses, @gate_dropped */
+#define RAFT_FEATURE_PROGRESS	0x800000	/* RAFT_IOC_PROGRESS */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -532,6 +533,28 @@ struct raft_ioc_applied {
 	__u32 result_len;
 	__u32 reserved;
 	__u64 client;
+};
+
+/**
+ * struct raft_ioc_progress - RAFT_IOC_PROGRESS: wait for the local state machine
+ * @size: sizeof this structure
+ * @flags: 0
+ * @timeout_ms: time until ETIMEDOUT; 0 for the group's propose timeout
+ * @reserved: 0
+ * @index: wait until RAFT_IOC_APPLIED has covered all commands up to this index, which must be
+ *	applied here (EINVAL).  With 0, the call does not wait
+ * @applied: the state machine has all commands up to this index (out)
+ *
+ * Since version 7.  ENODATA: the node knows of no state machine, or is a witness.  The progress
+ * restarts from 0 when a file attaches with RAFT_ATTACH_STATE_MACHINE and is the only such file.
+ */
+struct raft_ioc_progress {
+	__u32 size;
+	__u32 flags;
+	__u32 timeout_ms;
+	__u32 reserved;
+	__u64 index;
+	__u64 applied;
 };
 
 /**
@@ -1355,5 +1378,6 @@ struct raft_ioc_status {
 #define RAFT_IOC_GATE		_IOW(RAFT_IOC_TYPE, 0x13, struct raft_ioc_gate)
 #define RAFT_IOC_CANCEL		_IOWR(RAFT_IOC_TYPE, 0x15, struct raft_ioc_cancel)
 #define RAFT_IOC_OVERRIDE	_IOW(RAFT_IOC_TYPE, 0x16, struct raft_ioc_override)
+#define RAFT_IOC_PROGRESS	_IOWR(RAFT_IOC_TYPE, 0x18, struct raft_ioc_progress)
 
 #endif /* _UAPI_LINUX_RAFT_H */

@@ -227,6 +227,7 @@ static const struct {
 	{ "FENCE", RAFT_IOC_FENCE, sizeof(struct raft_ioc_fence), -ENODEV },
 	{ "FIT", RAFT_IOC_FIT, sizeof(struct raft_ioc_fit), -ENODEV },
 	{ "GATE", RAFT_IOC_GATE, sizeof(struct raft_ioc_gate), -EINVAL },
+	{ "PROGRESS", RAFT_IOC_PROGRESS, sizeof(struct raft_ioc_progress), -ENODEV },
 	{ "CANCEL", RAFT_IOC_CANCEL, sizeof(struct raft_ioc_cancel), -ENODEV },
 };
 

@@ -68,6 +68,35 @@ static void propose_cases(int dev)
 	check(!memchr(room, 0, sizeof(room)), "the room for a result stays as it was after errors");
 }
 
+static int progress(int dev, struct raft_ioc_progress p)
+{
+	p.size = sizeof(p);
+	p.timeout_ms = 10;
+	return do_ioctl(dev, RAFT_IOC_PROGRESS, &p);
+}
+
+#define PROGRESS(want, why, ...) \
+	expect(progress(dev, (struct raft_ioc_progress){ __VA_ARGS__ }), want, "PROGRESS " why)
+
+/* The entry after @command has no record. */
+static void progress_cases(int dev, uint64_t command)
+{
+	struct raft_ioc_name attach = { sizeof(attach), RAFT_ATTACH_STATE_MACHINE, "io" };
+	struct raft_ioc_applied report = { .size = sizeof(report), .index = command - 1 };
+
+	PROGRESS(-EINVAL, "with a flag", .flags = 1);
+	PROGRESS(-EINVAL, "with a reserved field", .reserved = 1);
+	PROGRESS(-EINVAL, "beyond the log", .index = UINT64_MAX);
+	PROGRESS(-ENODATA, "without a state machine", .index = command);
+	expect(do_ioctl(dev, RAFT_IOC_APPLIED, &report), 0, "APPLIED before the command");
+	PROGRESS(-ETIMEDOUT, "before the command is reported", .index = command + 1);
+	report.index++;
+	expect(do_ioctl(dev, RAFT_IOC_APPLIED, &report), 0, "APPLIED of the command");
+	PROGRESS(0, "of an entry without a record", .index = command + 1);
+	expect(do_ioctl(dev, RAFT_IOC_ATTACH, &attach), 0, "ATTACH as a state machine");
+	PROGRESS(-ETIMEDOUT, "of a new state machine", .index = command);
+}
+
 void test_session(void)
 {
 	struct raft_ioc_session s = { .size = sizeof(s) };
@@ -113,6 +142,7 @@ void test_session(void)
 	expect(do_ioctl(dev, RAFT_IOC_PROPOSE, &p), 0,
 	       "PROPOSE of number 5 once more");
 	check(p.index == first, "it has the index of the first");
+	progress_cases(dev, first);
 	p.client_serial = 4;
 	expect(do_ioctl(dev, RAFT_IOC_PROPOSE, &p), -EKEYEXPIRED,
 	       "PROPOSE of number 4");
