@@ -155,6 +155,8 @@ int main(void)
 	setlinebuf(stdout);
 	test_requests();
 	test_storage();
+	test_batches();
+	test_owner();
 	printf("1..%d\n", n_tests);
 	return 0;
 }

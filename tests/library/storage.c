@@ -6,6 +6,7 @@
  */
 #include "fixture.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/wait.h>
 
@@ -201,6 +202,33 @@ static void a_failed_snapshot_is_fatal_or_reported(void)
 	CHECK(nodes[1].warnings == 1);
 }
 
+/* A large write bypasses the buffer, so no later flush repeats its error. */
+static int save_to_full_disk(void *state, FILE *out)
+{
+	static const char large[1 << 16];
+	int full = open("/dev/full", O_WRONLY);
+
+	CHECK(state && dup2(full, fileno(out)) >= 0 && !close(full));
+	fwrite(large, sizeof(large), 1, out);
+	return 0;
+}
+
+static int save_over_header(void *state, FILE *out)
+{
+	rewind(out);
+	return fprintf(out, "%p", state) < 0 ? -EIO : 0;
+}
+
+static void a_bad_save_names_its_cause(void)
+{
+	machine.save = save_to_full_disk;
+	raftko_snapshot(start(1));
+	CHECK(settle(nodes[1].r) == -ENOSPC);
+	machine.save = save_over_header;
+	raftko_snapshot(start(1));
+	CHECK(settle(nodes[1].r) == -ESPIPE && !group->group->nodes[1].snapshot);
+}
+
 static int resume(struct sum stored)
 {
 	struct raftko *r = start(1);
@@ -255,6 +283,7 @@ void test_storage(void)
 	RUN(a_command_may_look_packed);
 	RUN(commands_continue_while_a_child_saves);
 	RUN(a_failed_snapshot_is_fatal_or_reported);
+	RUN(a_bad_save_names_its_cause);
 	RUN(a_state_resumes_inside_a_packed_entry);
 	RUN(a_foreign_state_is_refused);
 }

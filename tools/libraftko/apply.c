@@ -6,18 +6,9 @@
 
 #include <stdio_ext.h>
 
-/**
- * struct entry - a log entry while it is applied
- * @serial: of its proposal if this incarnation of this node made it, else 0
- * @count: packed commands in it, or 0
- * @hash: of its results so far
- * @answered: a request of this replica got the last result
- */
-struct entry {
-	uint64_t serial, hash;
-	uint32_t count;
-	bool answered;
-};
+#define TURN_MS		50
+#define CLOCK_EVERY	16		/* commands, at most */
+#define HELD_MAX	(1 << 20)	/* bytes of results that end a batch */
 
 /* A result that is too long is dropped.  An error would stop every replica at the same entry. */
 static ssize_t result_write(void *cookie, const char *data, size_t len)
@@ -35,10 +26,11 @@ static ssize_t result_write(void *cookie, const char *data, size_t len)
 
 int rko_apply_init(struct raftko *r)
 {
-	r->buffer = malloc(RKO_BUFFER + 1);
+	r->buffer = malloc(RKO_BUFFER);
+	r->reading.records = malloc(RKO_BUFFER + 1);
 	r->result = malloc(RAFTKO_RESULT_MAX + 1);
 	r->result_stream = fopencookie(r, "w", (cookie_io_functions_t){ .write = result_write });
-	if (!r->buffer || !r->result || !r->result_stream)
+	if (!r->buffer || !r->reading.records || !r->result || !r->result_stream)
 		return rko_fail(r, -ENOMEM, "out of memory");
 	__fsetlocking(r->result_stream, FSETLOCKING_BYCALLER);
 	return 0;
@@ -52,91 +44,108 @@ static uint64_t hash_result(const struct raftko *r, uint64_t hash)
 	return hash;
 }
 
-static void apply_command(struct raftko *r, struct entry *entry, const struct raftko_command *c)
+/*
+ * Must the next command wait for another turn?  Reading the clock costs as much as a small command,
+ * so the readings become rarer while the commands prove to be fast.
+ */
+static bool turn_is_over(struct raftko *r)
+{
+	struct rko_reading *rd = &r->reading;
+
+	if (rd->count < rd->check_at)
+		return false;
+	rd->check_at += MIN(3 * rd->count, CLOCK_EVERY);
+	return r->held.len > HELD_MAX || rko_now() >= r->now + TURN_MS;
+}
+
+RKO_INLINE void apply_command(struct raftko *r, struct rko_applied *a,
+			      const struct raftko_command *c)
 {
 	char *end = (char *)c->data + c->len, next = *end;
-	bool is_last = c->part == entry->count;
 	int error;
 
 	/* Before the call, for raftko_position(). */
-	r->applied = is_last ? c->index : c->index - 1;
-	r->parts = is_last ? 0 : c->part;
+	r->applied = c->index - !a->ends_entry;
+	r->parts = a->ends_entry ? 0 : c->part;
 	r->result_len = 0;
+	r->reading.count++;
 	*end = '\0';
 	error = r->machine.apply(r->state, c, r->result_stream);
 	*end = next;
-	if (error)
+	if (error) {
+		r->applied = c->index - 1;
+		r->parts = c->part ? c->part - 1 : 0;
 		rko_fail(r, -abs(error), "the state machine failed at index %ju: %s",
 			 (uintmax_t)c->index, strerror(abs(error)));
+	}
 	if (__fpending(r->result_stream))
 		fflush(r->result_stream);
+	if (r->error)
+		return;
 	r->result[rko_result_bytes(r->result_len)] = '\0';
-	if (r->log->verify)
-		entry->hash = hash_result(r, entry->hash);
-	entry->answered = !r->error && entry->serial && rko_propose_applied(r, entry->serial, c);
+	if (r->reading.hash)
+		r->reading.hash = hash_result(r, r->reading.hash);
+	a->part = c->part;
+	a->len = r->result_len;
+	if (c->session)
+		a->digest = rko_session_digest(c->data, c->len);
+	if (r->machine.commit)
+		rko_outcome_hold(r, a, r->result);
+	else
+		rko_outcome_deliver(r, a, r->result);
 }
 
-/* A resumed state already includes the first @skip commands. */
-static void apply_packed(struct raftko *r, struct entry *entry, struct raftko_command c,
-			 uint64_t skip)
+/* An earlier turn, or a resumed state, may already include some of the commands. */
+static void apply_packed(struct raftko *r, struct rko_applied *a, struct raftko_command *c,
+			 uint32_t count)
 {
-	const char *at = c.data + RKO_PACK_HEADER;
+	const char *at = c->data + RKO_PACK_HEADER;
 
-	for (c.part = 1; c.part <= entry->count && !r->error; c.part++) {
-		c.len = rko_pack_len(at);
-		c.data = at + RKO_PACK_PREFIX;
-		at = c.data + c.len;
-		if (c.part > skip)
-			apply_command(r, entry, &c);
-	}
-}
-
-/* Keep the result for a retry, and pass it to other processes that may wait for it. */
-static void publish_result(struct raftko *r, const struct raft_record *record,
-			   const struct entry *entry)
-{
-	const struct raft_record_session *session = (const void *)(record + 1);
-	struct rko_result result = { .index = record->index, .len = r->result_len };
-	bool sessions_known = r->features & RAFT_FEATURE_RECORD_SESSIONS;
-
-	if (sessions_known && session->client) {
-		result.session = session->client;
-		result.number = session->client_serial;
-		rko_results_add(r, &result, r->result);
-	}
-	if (result.session || (!entry->answered && (entry->serial || !sessions_known)))
-		rko_results_report(r, &result, r->result);
+	for (c->part = 1; c->part <= r->parts; c->part++)
+		at += RKO_PACK_PREFIX + rko_pack_len(at);
+	do {
+		c->len = rko_pack_len(at);
+		c->data = at + RKO_PACK_PREFIX;
+		at = c->data + c->len;
+		a->ends_entry = c->part == count;
+		apply_command(r, a, c);
+	} while (c->part++ < count && !r->error && !turn_is_over(r));
 }
 
 static void apply_record(struct raftko *r, struct raft_record *record)
 {
+	const struct raft_record_session *session = (const void *)(record + 1);
 	struct raftko_command c = {
 		(char *)record + record->size, record->len, record->index, record->term };
+	struct rko_applied a = { c.index, .ends_entry = true };
 	int count = rko_pack_count(c.data, c.len);
-	struct entry entry = { .hash = 0xcbf29ce484222325, .count = count };
-	uint64_t skip = r->parts;
 
 	if (record->flags || count < 0)
 		rko_fail(r, -EPROTO, "entry %ju has a newer format: upgrade libraftko",
 			 (uintmax_t)c.index);
-	if (skip && (skip >= entry.count || c.index != r->applied + 1))
+	if (r->parts && (r->parts >= (uint32_t)count || c.index != r->applied + 1))
 		rko_fail(r, -ESTALE, "the position of the stored state does not match entry %ju",
 			 (uintmax_t)c.index);
-	if (record->origin == r->status.node_id &&
-	    record->incarnation == r->proposals.incarnation) {
-		entry.serial = record->serial;
-		rko_propose_unrecorded(r, entry.serial - 1);
+	if (r->features & RAFT_FEATURE_RECORD_SESSIONS && session->client) {
+		c.session = session->client;
+		c.number = session->client_serial;
+		a.session = c.session;
+		a.number = c.number;
 	}
+	if (record->origin == r->status.node_id && record->incarnation == r->proposals.incarnation)
+		a.serial = record->serial;
+	if (a.serial && !r->machine.commit)
+		rko_propose_unrecorded(r, a.serial - 1);
 	if (r->error)
 		return;
+	if (r->log->verify && !r->parts)
+		r->reading.hash = 0xcbf29ce484222325;
 	if (count)
-		apply_packed(r, &entry, c, skip);
+		apply_packed(r, &a, &c, count);
 	else
-		apply_command(r, &entry, &c);
-	if (r->log->verify && !skip && !r->error)
-		r->log->verify(r, c.index, entry.hash);
-	if (!r->error)
-		publish_result(r, record, &entry);
+		apply_command(r, &a, &c);
+	if (r->reading.hash && !r->parts && !r->error)
+		r->log->verify(r, c.index, r->reading.hash);
 }
 
 static void read_failed(struct raftko *r, int error)
@@ -154,34 +163,63 @@ static void read_failed(struct raftko *r, int error)
 		rko_fail(r, error, "cannot read the log: %s; see the kernel log", strerror(-error));
 }
 
-/* One buffer at a time, so that the program's other work gets its turn. */
-static void read_records(struct raftko *r)
+/* Returns false if the turn ends before the buffer does. */
+static bool apply_records(struct raftko *r)
 {
-	ssize_t len = r->log->read(r, r->buffer, RKO_BUFFER);
-	struct raft_record *record;
+	struct rko_reading *rd = &r->reading;
+	/* A snapshot can only begin between entries, so not every turn may end inside one. */
+	bool began_inside = r->parts;
 
-	if (len < 0)
-		read_failed(r, len);
-	for (ssize_t at = 0; at < len && !r->error; at += rko_record_bytes(record)) {
-		record = (void *)(r->buffer + at);
-		/* The snapshot may be newer than its record, so the rest of the buffer is void. */
+	rd->count = 0;
+	rd->check_at = 1;
+	while (rd->at < rd->len) {
+		struct raft_record *record = (void *)(rd->records + rd->at);
+
 		if (record->flags == RAFT_RECORD_SNAPSHOT) {
+			if (r->held.len)
+				return false;
+			/* The snapshot may be newer than its record, so later records are void. */
+			rd->len = 0;
 			rko_snapshot_load(r);
-			return;
+			return false;
 		}
+		if (turn_is_over(r) || (began_inside && rd->count))
+			return false;
 		apply_record(r, record);
+		if (r->parts || r->error)
+			return false;
+		rd->at += rko_record_bytes(record);
+	}
+	rd->len = 0;
+	return !r->error;
+}
+
+/* At most one buffer and about TURN_MS, so that the program's other work gets its turn. */
+static void apply_batch(struct raftko *r)
+{
+	struct rko_reading *rd = &r->reading;
+
+	if (!rd->len) {
+		ssize_t len = r->log->read(r, rd->records, RKO_BUFFER);
+
+		if (len < 0)
+			read_failed(r, len);
+		rd->at = 0;
+		rd->len = MAX(len, 0);
 	}
 	/* The cursor has also passed the entries without a record, which barriers wait for. */
-	if (!r->error)
+	if (apply_records(r))
 		r->applied = r->log->seek(r, 0) - 1;
+	if (r->held.len)
+		rko_outcome_commit(r);
 }
 
 void rko_apply_turn(struct raftko *r)
 {
 	struct raft_ioc_applied call = { sizeof(call) };
 
-	if (r->now >= r->load_at && (r->applied < r->status.applied || r->ended))
-		read_records(r);
+	if (r->now >= r->load_at && rko_is_behind(r))
+		apply_batch(r);
 	if (r->now < r->load_at)
 		rko_wake_at(r, r->load_at);
 	if (r->error)

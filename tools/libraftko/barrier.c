@@ -16,6 +16,11 @@ static void confirm(struct raftko *r, struct rko_job *job, int waiting, int aske
 
 	if (rko_job_ended(r, job)) {
 		while (!job->error && (q = rko_first(r, asked))) {
+			/* The state machine may have restarted since a client's last barrier. */
+			if (rko_is_client(r) && !rko_first(r, RKO_CONFIRMED)) {
+				rko_job_ended(r, &r->jobs[RKO_JOB_PROGRESS]);
+				r->reported = 0;
+			}
 			q->index = job->arg.read.index;
 			rko_request_move(r, q, RKO_CONFIRMED);
 		}
@@ -30,6 +35,23 @@ static void confirm(struct raftko *r, struct rko_job *job, int waiting, int aske
 	rko_job_start(r, job, RAFT_IOC_READ);
 }
 
+/* A client asks the kernel whether the node's state machine has applied @index. */
+static bool machine_has_applied(struct raftko *r, uint64_t index)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_PROGRESS];
+	struct raft_ioc_progress *call = &job->arg.progress;
+
+	if (!(r->features & RAFT_FEATURE_PROGRESS))
+		return true;
+	if (rko_job_ended(r, job) && (!job->error || job->error == -ENODATA))
+		r->reported = MAX(call->index, call->applied);
+	if (index > r->reported && rko_job_ready(r, job)) {
+		*call = (struct raft_ioc_progress){ sizeof(*call), 0, READ_TIMEOUT_MS, 0, index };
+		rko_job_start(r, job, RAFT_IOC_PROGRESS);
+	}
+	return index <= r->reported;
+}
+
 void rko_barrier_turn(struct raftko *r)
 {
 	struct rko_request *q;
@@ -37,7 +59,7 @@ void rko_barrier_turn(struct raftko *r)
 	confirm(r, &r->jobs[RKO_JOB_BARRIER], RKO_BARRIER, RKO_BARRIER_ASKED, 0);
 	confirm(r, &r->jobs[RKO_JOB_LEASE], RKO_LEASE, RKO_LEASE_ASKED, RAFT_READ_LEASE);
 	while (!r->error && !r->resuming && (q = rko_first(r, RKO_CONFIRMED))) {
-		if (q->index > r->applied && !rko_is_client(r)) {
+		if (rko_is_client(r) ? !machine_has_applied(r, q->index) : q->index > r->applied) {
 			/* An entry without a record causes no event while the log is full. */
 			rko_wake_at(r, r->now + RKO_RETRY_MS);
 			break;

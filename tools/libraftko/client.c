@@ -4,20 +4,21 @@
  *
  * The result comes through the kernel from the node's state machine, and only a sleeping ioctl can
  * receive it.  So a client has one command in flight.
+ *
+ * A replica acts as a client for a command that its session has rejected, if it lacks the original
+ * result, as after raftko_resume().  Only the kernel can tell such a retry from a closed session.
  */
 #include "internal.h"
 
-static void start(struct raftko *r, struct rko_job *job, struct rko_request *q)
+static int start(struct raftko *r, struct rko_job *job, struct rko_request *q)
 {
 	struct raft_ioc_propose *call = &job->arg.propose;
 	char *data, *end;
 
 	free(job->memory);
 	job->memory = calloc(1, RAFT_RESULT_MAX + 1 + RKO_PACK_HEADER + RKO_PACK_PREFIX + q->len);
-	if (!job->memory) {
-		rko_propose_refused(r, -ENOMEM);
-		return;
-	}
+	if (!job->memory)
+		return -ENOMEM;
 	data = job->memory + RAFT_RESULT_MAX + 1;
 	if (rko_pack_has_mark(q->data, q->len))
 		end = rko_pack_add(rko_pack_begin(data), q->data, q->len);
@@ -36,27 +37,15 @@ static void start(struct raftko *r, struct rko_job *job, struct rko_request *q)
 		call->result = (uintptr_t)job->memory;
 		call->result_len = RAFT_RESULT_MAX;
 	}
-	rko_request_move(r, q, RKO_SENT);
 	rko_job_start(r, job, RAFT_IOC_PROPOSE);
+	return 0;
 }
 
-static void finish(struct raftko *r, const struct rko_job *job, struct rko_request *q)
+static struct raftko_reply reply_of(const struct rko_job *job)
 {
 	const struct raft_ioc_propose *call = &job->arg.propose;
 	struct raftko_reply reply = { RAFTKO_DONE, 0, call->index };
 
-	if (job->error == -ETIMEDOUT || job->error == -ECANCELED || job->error == -EINTR) {
-		rko_request_abort(r, q, job->error);
-		return;
-	}
-	if (job->error) {
-		TAILQ_REMOVE(&r->requests[RKO_SENT], q, link);
-		TAILQ_INSERT_HEAD(&r->requests[RKO_QUEUED], q, link);
-		q->stage = RKO_QUEUED;
-		r->deadline = MIN(r->deadline, q->deadline);
-		rko_propose_refused(r, job->error);
-		return;
-	}
 	if (call->result_state == RAFT_RESULT_GIVEN) {
 		reply.result = job->memory;
 		reply.len = call->result_len;
@@ -64,17 +53,59 @@ static void finish(struct raftko *r, const struct rko_job *job, struct rko_reque
 		reply.outcome = RAFTKO_DONE_NO_RESULT;
 		reply.error = call->result_state == RAFT_RESULT_LATE ? -ETIMEDOUT : -ENODATA;
 	}
-	r->proposals.oversized_at = 0;
-	rko_request_end(r, q, reply);
+	return reply;
+}
+
+static void finish(struct raftko *r, const struct rko_job *job, struct rko_request *q)
+{
+	if (job->error == -ETIMEDOUT || job->error == -ECANCELED || job->error == -EINTR) {
+		rko_request_abort(r, q, job->error);
+	} else if (job->error) {
+		TAILQ_REMOVE(&r->requests[RKO_SENT], q, link);
+		TAILQ_INSERT_HEAD(&r->requests[RKO_QUEUED], q, link);
+		q->stage = RKO_QUEUED;
+		r->deadline = MIN(r->deadline, q->deadline);
+		rko_propose_refused(r, job->error);
+	} else {
+		r->proposals.oversized_at = 0;
+		rko_request_end(r, q, reply_of(job));
+	}
 }
 
 void rko_client_turn(struct raftko *r)
 {
-	struct rko_job *job = &r->jobs[RKO_JOB_CLIENT];
+	struct rko_job *job = &r->jobs[RKO_JOB_PROPOSE];
+	struct rko_request *q;
 
 	if (rko_job_ended(r, job))
 		finish(r, job, rko_first(r, RKO_SENT));
-	if (rko_first(r, RKO_QUEUED) && !job->request && !r->error && !r->proposals.refused &&
-	    rko_propose_has_leader(r))
-		start(r, job, rko_first(r, RKO_QUEUED));
+	q = rko_first(r, RKO_QUEUED);
+	if (!q || job->request || r->error || r->proposals.refused || !rko_propose_has_leader(r))
+		return;
+	if (start(r, job, q))
+		rko_propose_refused(r, -ENOMEM);
+	else
+		rko_request_move(r, q, RKO_SENT);
+}
+
+/* Propose the first rejected command again.  Its session rejects it again, but with a reason. */
+void rko_client_ask_rejected(struct raftko *r)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_PROPOSE];
+	const struct raft_ioc_propose *call = &job->arg.propose;
+	struct rko_request *q = rko_first(r, RKO_REJECTED);
+
+	/* The job may belong to a request that has timed out. */
+	if (rko_job_ended(r, job) && call->client == q->options.session &&
+	    call->client_serial == q->options.number) {
+		if (!job->error)
+			rko_request_end(r, q, reply_of(job));
+		else if (job->error == -EKEYEXPIRED && !q->maybe_hidden)
+			rko_request_end(r, q, (struct raftko_reply){ RAFTKO_NOT_DONE, job->error });
+		else if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))
+			rko_request_abort(r, q, job->error);
+	}
+	q = rko_first(r, RKO_REJECTED);
+	if (q && rko_job_ready(r, job) && start(r, job, q))
+		rko_request_abort(r, q, -ENOMEM);
 }

@@ -8,14 +8,13 @@
  */
 #include "internal.h"
 
-#define VALID_MS	30000
 #define RENEW_MS	5000
 
 void rko_fitness_turn(struct raftko *r)
 {
 	bool caught_up = r->fit || (r->applied && r->applied >= r->status.commit);
 	bool fit = caught_up && !r->saving.failing && !r->load_at;
-	struct raft_ioc_fit call = { sizeof(call), fit ? RAFT_FIT_YES : 0, fit ? VALID_MS : 0 };
+	struct raft_ioc_fit call = { sizeof(call), fit ? RAFT_FIT_YES : 0, fit ? RKO_FIT_MS : 0 };
 
 	if (!(r->features & RAFT_FEATURE_FIT) || (fit == r->fit && (!fit || r->now < r->renew_at)))
 		return;

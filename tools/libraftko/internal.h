@@ -9,6 +9,7 @@
 
 #define _FILE_OFFSET_BITS 64	/* an offset of /dev/raft is a log index */
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,7 @@
 
 #define RKO_BUFFER	(RAFT_COMMAND_MAX + 4096)	/* holds the largest record */
 #define RKO_RETRY_MS	50
+#define RKO_FIT_MS	30000		/* a report of fitness expires after this time */
 #define RKO_NEVER	UINT64_MAX
 #define RKO_TOO_LONG	UINT32_MAX	/* length of a result beyond RAFTKO_RESULT_MAX */
 
@@ -52,11 +54,14 @@ struct rko_log {
  * @serial: of its proposal, at RKO_SENT
  * @index: of a barrier, at RKO_CONFIRMED
  * @part: position in its packed entry, at RKO_SENT
+ * @maybe_hidden: a snapshot may include the command, at RKO_REJECTED
  */
 struct rko_request {
 	TAILQ_ENTRY(rko_request) link;
+	struct rko_request *next_undated;
 	struct raftko_request options;
-	int stage;
+	uint8_t stage;
+	bool maybe_hidden;
 	uint32_t part;
 	uint64_t deadline, serial, index;
 	size_t len;
@@ -72,6 +77,7 @@ enum rko_stage {
 	RKO_LEASE_ASKED,
 	RKO_CONFIRMED,		/* barriers that wait for the state machine */
 	RKO_OPENING,		/* requests for a session */
+	RKO_REJECTED,		/* commands that their session rejected, perhaps as retries */
 	RKO_STAGES
 };
 
@@ -80,6 +86,7 @@ union rko_ioctl {
 	struct raft_ioc_session session;
 	struct raft_ioc_snapshot snapshot;
 	struct raft_ioc_propose propose;
+	struct raft_ioc_progress progress;
 };
 
 /**
@@ -101,15 +108,15 @@ struct rko_job {
 };
 
 enum {
-	RKO_JOB_BARRIER, RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_CLIENT,
-	RKO_JOB_RESUME, RKO_JOBS
+	RKO_JOB_BARRIER, RKO_JOB_LEASE, RKO_JOB_SESSION, RKO_JOB_SNAPSHOT, RKO_JOB_PROPOSE,
+	RKO_JOB_RESUME, RKO_JOB_PROGRESS, RKO_JOBS
 };
 
-/* The last result of a session. */
+/* The last result of a session.  @digest identifies its command, and is 0 after a snapshot. */
 struct rko_result {
 	LIST_ENTRY(rko_result) bucket;
 	TAILQ_ENTRY(rko_result) age;
-	uint64_t session, number, index;
+	uint64_t session, number, index, digest;
 	uint32_t len;
 	char data[];
 };
@@ -147,17 +154,86 @@ struct rko_proposals {
  * @keep: entries that stay in the log
  * @due: take a snapshot once this index is applied, or 0
  * @inspected: index of the last snapshot that was checked for being empty
+ * @stuck_at: when the snapshot in progress counts as stuck, or 0
  * @done_fd: eventfd that raftko_saved() writes
  * @later: the state machine is still writing @file
+ * @has_header: @file is not raw
  * @requested: by raftko_snapshot()
  * @empty: the node's snapshot has no state
- * @failing: the last attempt failed
+ * @failing: the last attempt failed, or the current one is stuck
  */
 struct rko_saving {
 	FILE *file;
-	uint64_t index, keep, due, inspected;
+	uint64_t index, keep, due, inspected, stuck_at;
 	int done_fd;
-	bool later, requested, empty, failing;
+	bool later, has_header, requested, empty, failing;
+};
+
+/**
+ * struct rko_reading - state of apply.c
+ * @records: RKO_BUFFER bytes and a NUL.  The records from @at to @len are not applied yet
+ * @hash: of the results of the current entry, or 0 if this replica has missed some of them
+ * @count: commands that this turn has applied
+ * @check_at: the @count at which to read the clock
+ */
+struct rko_reading {
+	char *records;
+	size_t at, len;
+	uint64_t hash;
+	uint32_t count, check_at;
+};
+
+/**
+ * struct rko_applied - an applied command, for outcome.c
+ * @serial: of its proposal if this incarnation of this node made it, else 0
+ * @digest: of a command in a session
+ * @len: of its result
+ * @ends_entry: it is the last command of its entry
+ */
+struct rko_applied {
+	uint64_t index, serial, session, number, digest;
+	uint32_t part, len;
+	bool ends_entry;
+};
+
+/* The commands that wait for the state machine's commit: each struct rko_applied and its result. */
+struct rko_held {
+	char *data;
+	size_t len, room;
+};
+
+/* The last call of a thread that owner.c refused.  The address identifies the thread. */
+struct rko_thread {
+	const struct raftko *refused;
+	const char *why;
+};
+
+/**
+ * struct rko_owner - state of owner.c
+ * @thread: the thread that is inside a call, or NULL
+ * @forks: rko_forks in the process that may use the handle
+ * @claim: in memory that forks share; set by the first process that runs the handle
+ * @has_run: this process, or an ancestor before the fork, has set @claim
+ * @lock: the open lock file, or -1
+ * @link: in the list of all handles
+ */
+struct rko_owner {
+	struct rko_thread *_Atomic thread;
+	atomic_uint forks;
+	atomic_bool *claim;
+	atomic_bool has_run;
+	int lock;
+
+	LIST_ENTRY(raftko) link;
+};
+
+/* The reply to the last raftko_call() of one thread. */
+struct rko_call {
+	struct rko_call *next;
+	const struct rko_thread *thread;
+	struct raftko_reply reply;
+	char *result;
+	size_t pending;
 };
 
 /**
@@ -165,7 +241,7 @@ struct rko_saving {
  * @machine: all zero for a client
  * @ignored_flags: never set in @machine
  * @test: the node of a test log
- * @dev: /dev/raft, or an eventfd of the test log
+ * @dev: /dev/raft, or an eventfd of the test log; -1 in the child of a running replica
  * @epoll: raftko_fd(): watches @dev, @wake and @timer
  * @features: RAFT_FEATURE_*
  * @status: as of the last event of @dev or @timer
@@ -176,20 +252,23 @@ struct rko_saving {
  * @history: the history that the state belongs to, 0 if unknown
  * @applied: the state includes all entries up to this index
  * @parts: and so many commands of the next entry
- * @reported: the last index given to RAFT_IOC_APPLIED
+ * @reported: the last index given to RAFT_IOC_APPLIED; for a client, by the node's state machine
  * @load_at: the snapshot was unreadable: when to try again
  * @told_term: of the last call of leader_changed, as is @told_leader
  * @again: another turn is needed at once
  * @ended: the group has stopped or failed
  * @resuming: the position of raftko_resume() is not verified yet
  * @fit: as last reported to the kernel; the report is repeated at @renew_at
+ * @undated: a stack of the requests since the last turn, which have no deadline yet
+ * @posted: calls that another thread has left for the next turn, see loop.c
+ * @loading: the stream that the state machine is loading, or NULL.  It ends at @loading_index
  * @error: final
- * @buffer: RKO_BUFFER bytes and a NUL, for records that are read and entries that are packed
+ * @buffer: RKO_BUFFER bytes, for entries that are packed and snapshots that are verified
  * @spare: a stack of ended requests, for reuse
  * @result_stream: apply writes to it, and so to @result
- * @reply: of raftko_call(), with its bytes in @reply_data
  */
 struct raftko {
+	struct rko_owner owner;
 	struct raftko_machine machine;
 	uint64_t ignored_flags;
 	void *state;
@@ -206,29 +285,43 @@ struct raftko {
 	uint64_t history, applied, parts, reported, load_at, renew_at, told_term;
 	uint32_t told_leader;
 	bool in_turn, again, ended, resuming, fit;
+	atomic_uint posted;
 	int error;
 	char why[320];
 
 	TAILQ_HEAD(rko_requests, rko_request) requests[RKO_STAGES];
 	size_t pending_bytes;
-	struct rko_request *spare;
+	struct rko_request *spare, *undated;
 	size_t spare_bytes;
 	struct rko_job jobs[RKO_JOBS];
 	struct rko_proposals proposals;
 	struct rko_saving saving;
 	struct rko_results results;
+	struct rko_reading reading;
+	struct rko_held held;
+	FILE *loading;
+	uint64_t loading_index;
 
 	char *buffer;
 	FILE *result_stream;
 	char *result;
 	uint32_t result_len;
-	struct raftko_reply reply;
-	char *reply_data;
+	struct rko_call *calls;
 };
 
 static inline bool rko_is_client(const struct raftko *r)
 {
 	return !r->machine.apply;
+}
+
+static inline bool rko_is_paused(const struct raftko *r)
+{
+	return r->saving.later && r->machine.flags & RAFTKO_SAVE_PAUSES;
+}
+
+static inline bool rko_is_behind(const struct raftko *r)
+{
+	return r->applied < r->status.applied || r->reading.len || r->ended;
 }
 
 static inline struct rko_request *rko_first(const struct raftko *r, int stage)
@@ -246,9 +339,45 @@ static inline size_t rko_record_bytes(const struct raft_record *record)
 	return roundup(record->size + record->len, 8);
 }
 
+#define RKO_INLINE	static inline __attribute__((always_inline))	/* runs for each command */
 #define RKO_PRINTF(n)	__attribute__((format(printf, n, n + 1)))
 
+/* owner.c */
+extern __thread struct rko_thread rko_self;
+extern unsigned int rko_forks;
+
+int rko_owner_init(struct raftko *r);
+int rko_owner_lock(struct raftko *r, const char *path);
+int rko_owner_check(struct raftko *r);
+int rko_owner_claim(struct raftko *r);
+int rko_owner_busy(struct raftko *r);
+void rko_owner_free(struct raftko *r, bool inherited);
+
+#define RKO_NESTED	1
+
+/* Begin a public call.  Returns 0, RKO_NESTED inside another call of this thread, or an error. */
+static inline int rko_enter(struct raftko *r)
+{
+	struct rko_thread *inside = NULL;
+
+	rko_self.refused = NULL;
+	if ((r->owner.forks != rko_forks || !r->owner.has_run) && rko_owner_check(r))
+		return -ECHILD;
+	if (atomic_compare_exchange_strong(&r->owner.thread, &inside, &rko_self))
+		return 0;
+	return inside == &rko_self ? RKO_NESTED : rko_owner_busy(r);
+}
+
+/* End a public call, and return @result.  @entered is the value of rko_enter(). */
+static inline int rko_leave(struct raftko *r, int entered, int result)
+{
+	if (!entered)
+		atomic_store_explicit(&r->owner.thread, NULL, memory_order_release);
+	return result;
+}
+
 /* open.c */
+void rko_renew_client(struct raftko *r);
 int rko_create(struct raftko **r, const struct raftko_machine *m, void *state);
 int rko_start(struct raftko *r);
 int rko_copy_sized(void *to, size_t size, const void *from, size_t min_size);
@@ -265,12 +394,14 @@ void rko_wake_at(struct raftko *r, uint64_t time);
 int rko_status_refresh(struct raftko *r);
 void rko_status_notify(struct raftko *r);
 int rko_status_ended(struct raftko *r);
+int rko_status_check_history(struct raftko *r, uint64_t history);
 
 /* job.c */
 bool rko_job_ready(struct raftko *r, const struct rko_job *job);
 void rko_job_start(struct raftko *r, struct rko_job *job, unsigned long request);
 bool rko_job_ended(struct raftko *r, struct rko_job *job);
 void rko_job_free(struct rko_job *job);
+void rko_job_forget(struct rko_job *job);
 
 /* request.c */
 int rko_request_options(struct raftko *r, struct raftko_request *to,
@@ -279,19 +410,21 @@ void rko_request_move(struct raftko *r, struct rko_request *q, int stage);
 void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_reply reply);
 void rko_request_abort(struct raftko *r, struct rko_request *q, int error);
 void rko_requests_abort(struct raftko *r, int stage, int error);
-void rko_requests_free_spare(struct raftko *r);
+void rko_requests_free(struct raftko *r);
+void rko_requests_date(struct raftko *r);
 void rko_requests_expire(struct raftko *r);
 bool rko_is_transient(const struct raftko *r, int error);
 
 /* propose.c, client.c, barrier.c */
 void rko_propose_poll_decided(struct raftko *r);
 void rko_propose_unrecorded(struct raftko *r, uint64_t serial);
-bool rko_propose_applied(struct raftko *r, uint64_t serial, const struct raftko_command *c);
+bool rko_propose_applied(struct raftko *r, const struct rko_applied *a, const char *result);
 void rko_propose_snapshot_loaded(struct raftko *r);
 void rko_propose_refused(struct raftko *r, int error);
 bool rko_propose_has_leader(struct raftko *r);
 void rko_propose_turn(struct raftko *r);
 void rko_client_turn(struct raftko *r);
+void rko_client_ask_rejected(struct raftko *r);
 void rko_barrier_turn(struct raftko *r);
 
 /* pack.c */
@@ -309,7 +442,13 @@ void rko_apply_turn(struct raftko *r);
 void rko_resume_turn(struct raftko *r);
 void rko_fitness_turn(struct raftko *r);
 
+/* outcome.c */
+void rko_outcome_deliver(struct raftko *r, const struct rko_applied *a, const char *result);
+void rko_outcome_hold(struct raftko *r, const struct rko_applied *a, const char *result);
+void rko_outcome_commit(struct raftko *r);
+
 /* session.c */
+uint64_t rko_session_digest(const char *data, size_t len);
 void rko_session_turn(struct raftko *r);
 struct rko_result *rko_results_find(struct raftko *r, uint64_t session);
 void rko_results_add(struct raftko *r, const struct rko_result *result, const char *data);
@@ -318,6 +457,7 @@ void rko_results_clear(struct raftko *r);
 
 /* snapshot_header.c, snapshot_load.c, snapshot_save.c */
 void rko_header_write(struct raftko *r, FILE *out);
+bool rko_header_is_intact(const struct raftko *r, int fd);
 int rko_header_read(struct raftko *r, FILE *in);
 void rko_snapshot_load(struct raftko *r);
 void rko_snapshot_load_results(struct raftko *r);

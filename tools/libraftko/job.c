@@ -147,3 +147,11 @@ void rko_job_free(struct rko_job *job)
 	pthread_join(thread, NULL);
 	worker_free(w);
 }
+
+/* In a forked child, where the worker's thread does not exist. */
+void rko_job_forget(struct rko_job *job)
+{
+	if (job->worker)
+		worker_free(job->worker);
+	*job = (struct rko_job){};
+}

@@ -5,6 +5,7 @@
 #include "internal.h"
 
 #include <poll.h>
+#include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
@@ -13,6 +14,8 @@
 /* The device reports no events while it is not writable, and none for a new snapshot. */
 #define POLL_MS		500
 #define SOURCES		4
+
+enum { POST_STOP = 1, POST_SNAPSHOT = 2 };
 
 /* Milliseconds. */
 uint64_t rko_now(void)
@@ -68,7 +71,7 @@ static void receive(struct raftko *r)
 	if (rko_status_refresh(r))
 		return;
 	r->proposals.refused = 0;
-	if (!rko_is_client(r) && !r->resuming)
+	if (!rko_is_client(r) && !r->resuming && !rko_is_paused(r))
 		rko_apply_turn(r);
 	else if (r->ended)
 		rko_status_ended(r);
@@ -78,7 +81,7 @@ static void receive(struct raftko *r)
 static bool has_backlog(const struct raftko *r)
 {
 	return !rko_is_client(r) && !r->resuming && r->load_at <= r->now &&
-	       (r->applied < r->status.applied || r->ended);
+	       rko_is_behind(r) && !rko_is_paused(r);
 }
 
 static void turn(struct raftko *r)
@@ -86,6 +89,8 @@ static void turn(struct raftko *r)
 	bool changed = take_events(r);
 
 	r->wake_at = r->now + POLL_MS;
+	if (r->undated)
+		rko_requests_date(r);
 	if (changed || has_backlog(r))
 		receive(r);
 	/* The rest of this turn handles the requests that callbacks have made so far. */
@@ -96,6 +101,8 @@ static void turn(struct raftko *r)
 		rko_client_turn(r);
 	} else if (!r->resuming) {
 		rko_propose_turn(r);
+		if (rko_first(r, RKO_REJECTED))
+			rko_client_ask_rejected(r);
 		rko_snapshot_turn(r);
 		rko_fitness_turn(r);
 	}
@@ -110,50 +117,115 @@ static void turn(struct raftko *r)
 		eventfd_write(r->wake, 1);
 }
 
-static int refuse_nested(struct raftko *r)
+static void take_posted(struct raftko *r)
 {
-	return r->in_turn ? rko_refuse(r, -EDEADLK, "a callback must not run the loop") : 0;
+	unsigned int posted = atomic_exchange(&r->posted, 0);
+
+	if (posted & POST_STOP)
+		rko_fail(r, -ESHUTDOWN, "the program stopped its state machine");
+	if (posted & POST_SNAPSHOT)
+		r->saving.requested = true;
 }
 
-int raftko_process(struct raftko *r)
+/* A function without a result cannot be refused, so it also works while another thread runs. */
+static void post(struct raftko *r, unsigned int call)
 {
+	int entered = rko_enter(r);
+
+	if (entered == -ECHILD)
+		return;
+	r->posted |= call;
+	if (entered < 0) {
+		eventfd_write(r->wake, 1);
+		return;
+	}
+	take_posted(r);
+	rko_wake(r);
+	rko_leave(r, entered, 0);
+}
+
+void raftko_stop(struct raftko *r)
+{
+	post(r, POST_STOP);
+}
+
+void raftko_snapshot(struct raftko *r)
+{
+	post(r, POST_SNAPSHOT);
+}
+
+/* rko_enter() for the calls that run the loop. */
+static inline int enter_loop(struct raftko *r)
+{
+	int entered = rko_enter(r);
+
+	if (entered < 0)
+		return entered;
 	if (r->in_turn)
-		return refuse_nested(r);
+		return rko_refuse(r, -EDEADLK, "a callback must not run the loop");
+	if (!r->owner.has_run && rko_owner_claim(r))
+		return rko_leave(r, entered, -ECHILD);
+	return entered;
+}
+
+static int process(struct raftko *r)
+{
 	r->in_turn = true;
 	if (!r->error)
 		turn(r);
+	/* After the turn, which may have consumed the wake-up of the other thread. */
+	if (r->posted) {
+		take_posted(r);
+		eventfd_write(r->wake, 1);
+	}
 	for (int stage = 0; r->error && stage < RKO_STAGES; stage++)
 		rko_requests_abort(r, stage, r->error);
 	r->in_turn = false;
 	return r->error;
 }
 
-int raftko_fd(const struct raftko *r)
+int raftko_process(struct raftko *r)
 {
-	return r->epoll;
+	int entered = enter_loop(r);
+
+	return entered < 0 ? entered : rko_leave(r, entered, process(r));
 }
 
-void raftko_stop(struct raftko *r)
+int raftko_fd(const struct raftko *r)
 {
-	rko_fail(r, -ESHUTDOWN, "the program stopped its state machine");
-	rko_wake(r);
+	/* An inherited client must not wait on its parent's event loop. */
+	if (r->owner.forks != rko_forks)
+		rko_owner_check((struct raftko *)r);
+	return r->epoll;
 }
 
 static int run_while(struct raftko *r, const size_t *condition)
 {
 	struct pollfd readable = { r->epoll, POLLIN };
-	int error;
+	int error, entered = enter_loop(r);
 
-	while (!(error = raftko_process(r)) && *condition)
+	if (entered < 0)
+		return entered;
+	while (!(error = process(r)) && *condition)
 		poll(&readable, 1, -1);
-	return error;
+	return rko_leave(r, entered, error);
+}
+
+static void cancelled(void *r)
+{
+	rko_leave(r, 0, 0);
 }
 
 int raftko_run(struct raftko *r)
 {
 	const size_t always = 1;
+	int error;
 
-	return run_while(r, &always);
+	/* A program may cancel the thread of this endless call, and then close the handle. */
+	pthread_cleanup_push(cancelled, r);
+	error = run_while(r, &always);
+	pthread_cleanup_pop(false);
+	return error;
 }
 
 int raftko_wait(struct raftko *r)
@@ -161,46 +233,66 @@ int raftko_wait(struct raftko *r)
 	return run_while(r, &r->pending_bytes);
 }
 
-struct call {
-	struct raftko *r;
-	size_t pending;
-};
-
 static void call_done(void *arg, const struct raftko_reply *reply)
 {
-	struct call *call = arg;
-	struct raftko *r = call->r;
+	struct rko_call *call = arg;
 
 	call->pending = 0;
-	r->reply = *reply;
-	r->reply.result = "";
+	call->reply = *reply;
+	call->reply.result = "";
 	if (!reply->len)
 		return;
-	free(r->reply_data);
-	r->reply_data = malloc(reply->len + 1);
-	if (r->reply_data)
-		r->reply.result = memcpy(r->reply_data, reply->result, reply->len + 1);
+	free(call->result);
+	call->result = malloc(reply->len + 1);
+	if (call->result)
+		call->reply.result = memcpy(call->result, reply->result, reply->len + 1);
 	else
-		r->reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -ENOMEM, 0, "" };
+		call->reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -ENOMEM, 0, "" };
+}
+
+/* Each thread has its own reply, because the next thread may enter before the reply is read. */
+static struct rko_call *call_of_thread(struct raftko *r)
+{
+	struct rko_call *call;
+
+	for (call = r->calls; call; call = call->next)
+		if (call->thread == &rko_self)
+			return call;
+	call = malloc(sizeof(*call));
+	if (call) {
+		*call = (struct rko_call){ r->calls, &rko_self };
+		r->calls = call;
+	}
+	return call;
+}
+
+static void call_run(struct raftko *r, struct rko_call *call, const void *data, size_t len,
+		     const struct raftko_request *q)
+{
+	struct raftko_request options;
+	int error = rko_request_options(r, &options, q);
+
+	options.done = call_done;
+	options.arg = call;
+	call->pending = 1;
+	error = error ?: raftko_propose(r, data, len, &options);
+	if (error)
+		call->reply = (struct raftko_reply){ RAFTKO_NOT_DONE, error, 0, "" };
+	else
+		run_while(r, &call->pending);
 }
 
 const struct raftko_reply *raftko_call(struct raftko *r, const void *data, size_t len,
 				       const struct raftko_request *q)
 {
-	static const struct raftko_reply nested = { RAFTKO_NOT_DONE, -EDEADLK, 0, "" };
-	struct call call = { r, 1 };
-	struct raftko_request options;
-	int error = rko_request_options(r, &options, q);
+	static __thread struct raftko_reply refusal = { RAFTKO_NOT_DONE, 0, 0, "" };
+	int entered = enter_loop(r);
+	struct rko_call *call = entered < 0 ? NULL : call_of_thread(r);
 
-	/* r->reply may belong to an outer call. */
-	if (refuse_nested(r))
-		return &nested;
-	options.done = call_done;
-	options.arg = &call;
-	error = error ?: raftko_propose(r, data, len, &options);
-	if (error)
-		r->reply = (struct raftko_reply){ RAFTKO_NOT_DONE, error, 0, "" };
+	if (call)
+		call_run(r, call, data, len, q);
 	else
-		run_while(r, &call.pending);
-	return &r->reply;
+		refusal.error = entered < 0 ? entered : rko_refuse(r, -ENOMEM, "out of memory");
+	rko_leave(r, entered, 0);
+	return call ? &call->reply : &refusal;
 }

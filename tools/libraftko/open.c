@@ -4,7 +4,9 @@
  */
 #include "internal.h"
 
+#include <fcntl.h>
 #include <stdarg.h>
+#include <stdio_ext.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
@@ -30,6 +32,7 @@ int rko_refuse(struct raftko *r, int error, const char *format, ...)
 {
 	va_list args;
 
+	rko_self.refused = NULL;
 	va_start(args, format);
 	if (!r->error)
 		vsnprintf(r->why, sizeof(r->why), format, args);
@@ -51,7 +54,9 @@ void rko_warn(struct raftko *r, const char *format, ...)
 
 const char *raftko_why(const struct raftko *r)
 {
-	return r ? r->why : "out of memory";
+	if (!r)
+		return "out of memory";
+	return rko_self.refused == r ? rko_self.why : r->why;
 }
 
 /* Copy a structure that begins with its size, from an older or a newer program. */
@@ -69,14 +74,26 @@ int rko_copy_sized(void *to, size_t size, const void *from, size_t min_size)
 	return 0;
 }
 
-int raftko_set_flags(struct raftko *r, uint64_t flags)
+static int set_flags(struct raftko *r, uint64_t flags)
 {
-	if (flags & ~(uint64_t)(RAFTKO_PACK | RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW))
+	if (flags & ~(uint64_t)(RAFTKO_PACK | RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW |
+				RAFTKO_SAVE_PAUSES))
 		return rko_refuse(r, -EINVAL, "the state machine has an unknown flag");
 	if (flags & RAFTKO_SAVE_RAW && !(flags & RAFTKO_LOAD_RAW))
 		return rko_refuse(r, -EINVAL, "RAFTKO_SAVE_RAW needs RAFTKO_LOAD_RAW");
 	r->machine.flags = flags & ~r->ignored_flags;
 	return 0;
+}
+
+int raftko_set_flags(struct raftko *r, uint64_t flags)
+{
+	int entered;
+
+	/* Some programs set the flags for each command. */
+	if (flags == r->machine.flags)
+		return 0;
+	entered = rko_enter(r);
+	return entered < 0 ? entered : rko_leave(r, entered, set_flags(r, flags));
 }
 
 /* Find a wrong directory now, and not when the log is nearly full. */
@@ -106,9 +123,11 @@ static int set_machine(struct raftko *r, const struct raftko_machine *given)
 		return rko_fail(r, -EINVAL, "the state machine needs a name of 1 to %d bytes",
 				RAFTKO_NAME_MAX);
 	strcpy(r->name, m->name);
-	r->error = raftko_set_flags(r, m->flags);
+	r->error = set_flags(r, m->flags);
 	if (m->snapshot_dir)
 		set_snapshot_dir(r, m->snapshot_dir);
+	if (m->lock_file && !r->error)
+		rko_owner_lock(r, m->lock_file);
 	return r->error ?: rko_apply_init(r);
 }
 
@@ -122,23 +141,31 @@ static int watch(struct raftko *r, int fd, uint32_t events)
 	return fd;
 }
 
+static void create_loop(struct raftko *r)
+{
+	for (int stage = 0; stage < RKO_STAGES; stage++)
+		TAILQ_INIT(&r->requests[stage]);
+	r->deadline = RKO_NEVER;
+	r->epoll = epoll_create1(EPOLL_CLOEXEC);
+	r->wake = watch(r, eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK), EPOLLIN);
+	r->timer = watch(r, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), EPOLLIN);
+}
+
 /* The first half of opening.  The caller then connects the log, and calls rko_start(). */
 int rko_create(struct raftko **out, const struct raftko_machine *m, void *state)
 {
 	struct raftko *r = calloc(1, sizeof(*r));
 
-	*out = r;
-	if (!r)
+	*out = NULL;
+	if (!r || rko_owner_init(r)) {
+		free(r);
 		return -ENOMEM;
-	for (int stage = 0; stage < RKO_STAGES; stage++)
-		TAILQ_INIT(&r->requests[stage]);
+	}
+	*out = r;
 	TAILQ_INIT(&r->results.by_age);
 	r->state = state;
 	r->dev = -1;
-	r->deadline = RKO_NEVER;
-	r->epoll = epoll_create1(EPOLL_CLOEXEC);
-	r->wake = watch(r, eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK), EPOLLIN);
-	r->timer = watch(r, timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC), EPOLLIN);
+	create_loop(r);
 	r->saving.done_fd = watch(r, eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), EPOLLIN);
 	if (m && !r->error)
 		set_machine(r, m);
@@ -157,30 +184,84 @@ int rko_start(struct raftko *r)
 	return r->error ?: rko_status_refresh(r);
 }
 
-void raftko_close(struct raftko *r)
+/*
+ * Give an inherited client its own event loop.  It keeps the device, which a client never reads.
+ * The parent's requests are not freed, because another thread may have been changing them.
+ */
+void rko_renew_client(struct raftko *r)
 {
-	if (!r)
-		return;
-	rko_fail(r, -ECANCELED, "the node was closed");
-	raftko_process(r);
+	int known_fd = r->epoll;
+
 	for (int i = 0; i < RKO_JOBS; i++)
-		rko_job_free(&r->jobs[i]);
-	if (r->log && r->log->close)
-		r->log->close(r);
-	if (r->saving.file)
-		fclose(r->saving.file);
+		rko_job_forget(&r->jobs[i]);
+	close(r->wake);
+	close(r->timer);
+	create_loop(r);
+	if (dup3(r->epoll, known_fd, O_CLOEXEC) < 0)
+		rko_fail(r, -errno, "cannot set up the event loop: %m");
+	close(r->epoll);
+	r->epoll = known_fd;
+	r->pending_bytes = 0;
+	r->spare = NULL;
+	r->spare_bytes = 0;
+	r->calls = NULL;
+	r->undated = NULL;
+	r->timer_at = 0;
+	r->in_turn = false;
+	if (!r->error)
+		rko_start(r);
+}
+
+static void free_memory(struct raftko *r)
+{
 	if (r->result_stream)
 		fclose(r->result_stream);
+	rko_results_clear(r);
+	rko_requests_free(r);
+	for (struct rko_call *call; (call = r->calls); free(call)) {
+		r->calls = call->next;
+		free(call->result);
+	}
+	free(r->snapshot_dir);
+	free(r->reading.records);
+	free(r->held.data);
+	free(r->buffer);
+	free(r->result);
+	free(r);
+}
+
+void raftko_close(struct raftko *r)
+{
+	bool inherited;
+	int entered;
+
+	if (!r)
+		return;
+	entered = r->owner.forks == rko_forks ? rko_enter(r) : -ECHILD;
+	inherited = entered == -ECHILD;
+	if (entered == RKO_NESTED && r->in_turn)
+		entered = rko_refuse(r, -EDEADLK, "a callback must not close its node");
+	if (entered < 0 && !inherited)
+		return;
+	rko_fail(r, -ECANCELED, "the node was closed");
+	if (!inherited && r->pending_bytes)
+		raftko_process(r);
+	rko_owner_free(r, inherited);
+	for (int i = 0; i < RKO_JOBS; i++)
+		(inherited ? rko_job_forget : rko_job_free)(&r->jobs[i]);
+	if (r->log && r->log->close)
+		r->log->close(r);
+	if (r->saving.file) {
+		/* A child must not add its copy of the buffer to the parent's snapshot. */
+		__fpurge(r->saving.file);
+		fclose(r->saving.file);
+	}
 	close(r->dev);
 	close(r->epoll);
 	close(r->wake);
 	close(r->timer);
 	close(r->saving.done_fd);
-	rko_results_clear(r);
-	rko_requests_free_spare(r);
-	free(r->snapshot_dir);
-	free(r->buffer);
-	free(r->result);
-	free(r->reply_data);
-	free(r);
+	/* After a fork in the middle of a call, the lists may be inconsistent. */
+	if (!inherited || !r->owner.thread)
+		free_memory(r);
 }

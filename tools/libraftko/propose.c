@@ -34,8 +34,12 @@ static bool answer_retry(struct raftko *r, struct rko_request *q)
 
 	if (!kept || kept->number != q->options.number)
 		return false;
-	rko_request_end(r, q, (struct raftko_reply){
-		RAFTKO_DONE, 0, kept->index, kept->data, kept->len });
+	if (q->options.flags & RAFTKO_SAME_COMMAND && kept->digest &&
+	    kept->digest != rko_session_digest(q->data, q->len))
+		rko_request_end(r, q, (struct raftko_reply){ RAFTKO_NOT_DONE, -EEXIST });
+	else
+		rko_request_end(r, q, (struct raftko_reply){
+			RAFTKO_DONE, 0, kept->index, kept->data, kept->len });
 	return true;
 }
 
@@ -65,26 +69,26 @@ void rko_propose_unrecorded(struct raftko *r, uint64_t serial)
 	struct rko_request *q;
 
 	while (!r->error && (q = rko_first(r, RKO_SENT)) && q->serial <= serial) {
-		struct raftko_reply reply = { RAFTKO_NOT_DONE, -EKEYEXPIRED };
+		const struct raftko_reply no_result = { RAFTKO_DONE_NO_RESULT, -ENODATA };
 
-		if (!q->options.session)
-			reply = (struct raftko_reply){ RAFTKO_DONE_NO_RESULT, -ENODATA };
-		else if (q->serial <= r->proposals.skipped)
-			reply.outcome = RAFTKO_UNKNOWN;
-		if (!answer_retry(r, q))
-			rko_request_end(r, q, reply);
+		q->maybe_hidden = q->serial <= r->proposals.skipped;
+		/* Without a callback, the reason for a rejection is not worth another entry. */
+		if (!q->options.session || !q->options.done)
+			rko_request_end(r, q, no_result);
+		else if (!answer_retry(r, q))
+			rko_request_move(r, q, RKO_REJECTED);
 	}
 }
 
 /* A command from this node was applied.  Returns false if no request waits for it. */
-bool rko_propose_applied(struct raftko *r, uint64_t serial, const struct raftko_command *c)
+bool rko_propose_applied(struct raftko *r, const struct rko_applied *a, const char *result)
 {
 	struct rko_request *q = rko_first(r, RKO_SENT);
 
-	if (!q || q->serial != serial || q->part != c->part)
+	if (!q || q->serial != a->serial || q->part != a->part)
 		return false;
 	rko_request_end(r, q, (struct raftko_reply){
-		RAFTKO_DONE, 0, c->index, r->result, r->result_len, c->part });
+		RAFTKO_DONE, 0, a->index, result, a->len, a->part });
 	return true;
 }
 

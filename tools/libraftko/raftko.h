@@ -2,10 +2,12 @@
 /*
  * raftko.h - run a replicated state machine on a group of raft.ko.  See raftko(3).
  *
- * One thread at a time uses a struct raftko.  All callbacks run in that thread, inside
- * raftko_process().  They may make requests, but must not wait or call raftko_close().  Errors are
- * negative errnos, and raftko_why() explains them.  The library never prints, exits, forks or
- * handles a signal.
+ * Threads take turns with a struct raftko: an overlapping call returns -EBUSY.  A replica belongs
+ * to the first process that runs it: any other gets -ECHILD.  A client also works in a child.
+ *
+ * All callbacks run inside raftko_process().  They may make requests, but must not wait or call
+ * raftko_close().  Errors are negative errnos, and raftko_why() explains them.  The library never
+ * prints, exits, forks or handles a signal.
  *
  * A structure that begins with its size may grow.  Fields that you do not set must be zero.
  */
@@ -31,6 +33,7 @@ extern "C" {
 #define RAFTKO_RESTORE_TERMS	60000
 
 struct raftko;
+struct raftko_position;
 
 /* --- The state machine ---------------------------------------------------- */
 
@@ -41,6 +44,8 @@ struct raftko;
  * @index: of its log entry.  Packed commands share an index
  * @term: of its log entry
  * @part: position in a packed entry, from 1; 0 if the command is not packed
+ * @session: the id of its session, or 0
+ * @number: of the command in @session
  */
 struct raftko_command {
 	const char *data;
@@ -48,6 +53,8 @@ struct raftko_command {
 	uint64_t index;
 	uint64_t term;
 	uint32_t part;
+	uint64_t session;
+	uint64_t number;
 };
 
 /**
@@ -57,7 +64,8 @@ struct raftko_command {
  * @term: current term
  * @first: first index in the log
  * @last: last index in the log, which may not be committed
- * @applied: last index that this state machine has applied
+ * @applied: last index that the state machine has applied.  A client gets the index of the
+ *	kernel if its node knows of no state machine, or has an old module
  * @snapshot: last index in the node's snapshot, 0 if there is none
  * @node: id of this node
  * @leader: id of the leader, 0 if unknown
@@ -89,14 +97,18 @@ struct raftko_status {
  * @apply: applies a command deterministically, and writes its result to @result.  An invalid
  *	command gets a result, too: an error means that this replica cannot continue
  * @save: writes the whole state, or returns RAFTKO_SAVE_LATER.  The library checks the stream
- *	for errors
- * @load: replaces the whole state by one that @save wrote.  The checksum is already verified
+ *	for errors.  Return any other error as a negative errno, because 1 means "later"
+ * @load: replaces the whole state by one that @save wrote.  The checksum is already verified,
+ *	but the stream can break: after ferror(), the library calls @load again
  * @leader_changed: the leader or the term has changed
  * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
  * @snapshot_dir: for the temporary file of a snapshot.  Default: $TMPDIR, /var/tmp or /tmp
  * @pending_max: bytes of all unfinished requests, beyond which a request returns -EAGAIN.
  *	Default: 64 MiB
- * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW
+ * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW, RAFTKO_SAVE_PAUSES
+ * @commit: ends a batch of calls of @apply, or a successful @load.  It stores the changes together
+ *	with @position.  Results and barriers wait for it.  A batch that fails gets no @commit
+ * @lock_file: is created and locked by raftko_open(), which refuses a second holder with -EBUSY
  */
 struct raftko_machine {
 	size_t size;
@@ -109,11 +121,14 @@ struct raftko_machine {
 	const char *snapshot_dir;
 	size_t pending_max;
 	uint64_t flags;
+	int (*commit)(void *state, const struct raftko_position *position);
+	const char *lock_file;
 };
 
 #define RAFTKO_PACK		0x1	/* propose many small commands as one entry */
 #define RAFTKO_LOAD_RAW		0x2	/* also load snapshots without the library's header */
 #define RAFTKO_SAVE_RAW		0x4	/* write no header; needs RAFTKO_LOAD_RAW */
+#define RAFTKO_SAVE_PAUSES	0x8	/* apply nothing from RAFTKO_SAVE_LATER to raftko_saved() */
 
 /* A thread or a child process writes the state.  Call raftko_saved() when it has finished. */
 #define RAFTKO_SAVE_LATER	1
@@ -172,12 +187,13 @@ struct raftko_reply {
  * struct raftko_request - options of a request; NULL stands for the defaults
  * @size: sizeof this structure
  * @done: called exactly once, after the request has returned 0.  For a command, it runs directly
- *	after apply
+ *	after apply, or after commit if the state machine has that function
  * @arg: for @done
  * @timeout_ms: 0 for 30000
  * @session: from raftko_session(), or 0.  A retry on any node gets the original result
  * @number: of the command in @session, from 1.  A session has one command in flight
- * @flags: RAFTKO_LEASE, RAFTKO_NO_RESULT
+ * @flags: RAFTKO_LEASE, RAFTKO_NO_RESULT, RAFTKO_SAME_COMMAND
+ * @history: raftko_history() after @session was opened, or 0.  Another history returns -ESTALE
  */
 struct raftko_request {
 	size_t size;
@@ -187,17 +203,21 @@ struct raftko_request {
 	uint64_t session;
 	uint64_t number;
 	uint64_t flags;
+	uint64_t history;
 };
 
 #define RAFTKO_LEASE		0x1	/* a barrier may rely on the leader's lease */
 #define RAFTKO_NO_RESULT	0x2	/* a client does not wait for the state machine */
+#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this replica applied other bytes as @number */
 
 /* These three never wait.  Commands are copied, and keep their order. */
 int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q);
 /* In @done, the state includes every command that was acknowledged anywhere before this call. */
 int raftko_barrier(struct raftko *r, const struct raftko_request *q);
 int raftko_session(struct raftko *r, const struct raftko_request *q);
-/* Proposes, and runs the loop until the reply, which is valid until the next raftko_call(). */
+/* Names the group's log with 63 bits.  After a restore the name differs, but session ids repeat. */
+int raftko_history(struct raftko *r, uint64_t *history);
+/* Proposes, and runs the loop until the reply, which lasts until the thread's next such call. */
 const struct raftko_reply *raftko_call(struct raftko *r, const void *data, size_t len,
 				       const struct raftko_request *q);
 
@@ -220,7 +240,7 @@ void raftko_snapshot(struct raftko *r);
 /* Call once after RAFTKO_SAVE_LATER, from any thread or from the child.  Flushes the stream. */
 void raftko_saved(struct raftko *r, int error);
 
-/* Identifies the commands that a state includes.  Store it atomically with the state. */
+/* Identifies the commands that a state includes.  Store these 32 bytes atomically with it. */
 struct raftko_position {
 	uint64_t group_id;
 	uint64_t history;
@@ -228,7 +248,7 @@ struct raftko_position {
 	uint64_t parts;		/* plus this many packed commands of the next entry */
 };
 
-/* Inside apply and load, the position includes the current command or snapshot. */
+/* Inside apply and load, the position includes the current command or snapshot, unless it fails. */
 void raftko_position(const struct raftko *r, struct raftko_position *position);
 /* Resumes from a stored state at @position.  Call it directly after raftko_open(). */
 int raftko_resume(struct raftko *r, const struct raftko_position *position);

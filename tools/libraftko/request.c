@@ -16,7 +16,7 @@ static size_t request_size(size_t len)
 }
 
 /* With many small commands in flight, malloc() and free() would be the library's largest cost. */
-static struct rko_request *request_alloc(struct raftko *r, size_t len)
+static inline struct rko_request *request_alloc(struct raftko *r, size_t len)
 {
 	struct rko_request *q = r->spare;
 
@@ -41,14 +41,20 @@ static void request_free(struct raftko *r, struct rko_request *q)
 	r->spare = q;
 }
 
-void rko_requests_free_spare(struct raftko *r)
+/* An inherited handle still has the requests of its parent. */
+void rko_requests_free(struct raftko *r)
 {
+	for (int stage = 0; stage < RKO_STAGES; stage++)
+		for (struct rko_request *q = rko_first(r, stage), *next; q; q = next) {
+			next = TAILQ_NEXT(q, link);
+			free(q);
+		}
 	for (struct rko_request *q; (q = r->spare); free(q))
 		r->spare = TAILQ_NEXT(q, link);
 }
 
-int rko_request_options(struct raftko *r, struct raftko_request *to,
-			const struct raftko_request *from)
+inline int rko_request_options(struct raftko *r, struct raftko_request *to,
+			       const struct raftko_request *from)
 {
 	int error = 0;
 
@@ -59,16 +65,32 @@ int rko_request_options(struct raftko *r, struct raftko_request *to,
 	else
 		error = rko_copy_sized(to, sizeof(*to), from, offsetof(typeof(*to), flags));
 	to->size = sizeof(*to);
-	if (error || to->flags & ~(uint64_t)(RAFTKO_LEASE | RAFTKO_NO_RESULT))
+	/* Without a session, the history is a field that the library would ignore. */
+	if (!error && to->history && !to->session)
+		error = -E2BIG;
+	if (error || to->flags & ~(uint64_t)(RAFTKO_LEASE | RAFTKO_NO_RESULT | RAFTKO_SAME_COMMAND))
 		return rko_refuse(r, error ?: -EINVAL,
 				  "struct raftko_request has a wrong size, or an unknown field or flag");
 	if (!to->session != !to->number)
 		return rko_refuse(r, -EINVAL, "a session needs both its id and a number from 1");
-	return r->error;
+	return to->history && !r->error ? rko_status_check_history(r, to->history) : r->error;
 }
 
-static int add(struct raftko *r, int stage, const void *data, size_t len,
-	       const struct raftko_request *given)
+static void set_deadline(struct raftko *r, struct rko_request *q, uint64_t now)
+{
+	q->deadline = now + (q->options.timeout_ms ?: TIMEOUT_DEFAULT_MS);
+	r->deadline = MIN(r->deadline, q->deadline);
+}
+
+/* The requests that were made since the last turn share one reading of the clock. */
+void rko_requests_date(struct raftko *r)
+{
+	for (; r->undated; r->undated = r->undated->next_undated)
+		set_deadline(r, r->undated, r->now);
+}
+
+RKO_INLINE int add(struct raftko *r, int stage, const void *data, size_t len,
+		   const struct raftko_request *given)
 {
 	struct raftko_request options;
 	struct rko_request *q;
@@ -87,18 +109,22 @@ static int add(struct raftko *r, int stage, const void *data, size_t len,
 		return rko_refuse(r, -ENOMEM, "out of memory");
 	q->options = options;
 	q->stage = stage == RKO_BARRIER && options.flags & RAFTKO_LEASE ? RKO_LEASE : stage;
-	q->deadline = rko_now() + (options.timeout_ms ?: TIMEOUT_DEFAULT_MS);
 	q->serial = 0;
 	q->len = len;
 	memcpy(q->data, data, len);
 	TAILQ_INSERT_TAIL(&r->requests[q->stage], q, link);
 	r->pending_bytes += sizeof(*q) + len;
-	r->deadline = MIN(r->deadline, q->deadline);
+	if (r->in_turn) {
+		set_deadline(r, q, rko_now());
+	} else {
+		q->next_undated = r->undated;
+		r->undated = q;
+	}
 	rko_wake(r);
 	return 0;
 }
 
-int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q)
+static int propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q)
 {
 	size_t max = MIN(RAFTKO_COMMAND_MAX, r->status.log_size - LOG_RESERVE);
 
@@ -110,14 +136,25 @@ int raftko_propose(struct raftko *r, const void *data, size_t len, const struct 
 	return add(r, RKO_QUEUED, data, len, q);
 }
 
+int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q)
+{
+	int entered = rko_enter(r);
+
+	return entered < 0 ? entered : rko_leave(r, entered, propose(r, data, len, q));
+}
+
 int raftko_barrier(struct raftko *r, const struct raftko_request *q)
 {
-	return add(r, RKO_BARRIER, "", 0, q);
+	int entered = rko_enter(r);
+
+	return entered < 0 ? entered : rko_leave(r, entered, add(r, RKO_BARRIER, "", 0, q));
 }
 
 int raftko_session(struct raftko *r, const struct raftko_request *q)
 {
-	return add(r, RKO_OPENING, "", 0, q);
+	int entered = rko_enter(r);
+
+	return entered < 0 ? entered : rko_leave(r, entered, add(r, RKO_OPENING, "", 0, q));
 }
 
 void rko_request_move(struct raftko *r, struct rko_request *q, int stage)
@@ -143,7 +180,8 @@ void rko_request_end(struct raftko *r, struct rko_request *q, struct raftko_repl
 
 void rko_request_abort(struct raftko *r, struct rko_request *q, int error)
 {
-	enum raftko_outcome outcome = q->stage == RKO_SENT ? RAFTKO_UNKNOWN : RAFTKO_NOT_DONE;
+	bool sent = q->stage == RKO_SENT || q->stage == RKO_REJECTED;
+	enum raftko_outcome outcome = sent ? RAFTKO_UNKNOWN : RAFTKO_NOT_DONE;
 
 	rko_request_end(r, q, (struct raftko_reply){ outcome, error });
 }

@@ -14,9 +14,14 @@ void raftko_position(const struct raftko *r, struct raftko_position *position)
 {
 	*position = (struct raftko_position){
 		r->status.group_id, r->history, r->applied, r->parts };
+	/* After a read error, the old position makes a restart load the snapshot again. */
+	if (r->loading && !ferror(r->loading)) {
+		position->index = r->loading_index;
+		position->parts = 0;
+	}
 }
 
-int raftko_resume(struct raftko *r, const struct raftko_position *position)
+static int resume(struct raftko *r, const struct raftko_position *position)
 {
 	if (r->error || (!position->index && !position->parts))
 		return r->error;
@@ -31,6 +36,13 @@ int raftko_resume(struct raftko *r, const struct raftko_position *position)
 	r->parts = position->parts;
 	r->resuming = true;
 	return rko_status_refresh(r);
+}
+
+int raftko_resume(struct raftko *r, const struct raftko_position *position)
+{
+	int entered = rko_enter(r);
+
+	return entered < 0 ? entered : rko_leave(r, entered, resume(r, position));
 }
 
 void rko_resume_turn(struct raftko *r)

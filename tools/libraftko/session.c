@@ -28,6 +28,20 @@ void rko_session_turn(struct raftko *r)
 	rko_job_start(r, job, RAFT_IOC_SESSION);
 }
 
+/* A hash of a command, never 0.  It is not stored, so the byte order does not matter. */
+uint64_t rko_session_digest(const char *data, size_t len)
+{
+	uint64_t hash = len, word;
+
+	for (; len >= sizeof(word); data += sizeof(word), len -= sizeof(word)) {
+		memcpy(&word, data, sizeof(word));
+		hash = (hash ^ hash >> 32 ^ word) * 0x9e3779b97f4a7c15;
+	}
+	while (len--)
+		hash = (hash ^ (unsigned char)*data++) * 0x100000001b3;
+	return hash ?: 1;
+}
+
 struct rko_result *rko_results_find(struct raftko *r, uint64_t session)
 {
 	struct rko_result *result = LIST_FIRST(&r->results.buckets[session % RKO_BUCKETS]);

@@ -54,6 +54,15 @@ void rko_header_write(struct raftko *r, FILE *out)
 	}
 }
 
+bool rko_header_is_intact(const struct raftko *r, int fd)
+{
+	struct header header;
+
+	return pread(fd, &header, sizeof(header), 0) == sizeof(header) &&
+	       !memcmp(header.magic, MAGIC, sizeof(header.magic)) &&
+	       !memcmp(header.name, r->name, sizeof(header.name));
+}
+
 static bool read_result(struct raftko *r, FILE *in, bool keep)
 {
 	struct stored_result stored;

@@ -7,9 +7,14 @@
 #define RETRY_MS	1000
 #define LOAD_ATTEMPTS	3
 
-/* Only the last read reports damage, and the state machine must not parse damaged bytes. */
-static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, FILE **in)
+/*
+ * Only the last read reports damage, and the state machine must not parse damaged bytes.  With
+ * @private, *@in is a copy that no newer snapshot can replace, if there is room for a copy.
+ */
+static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, FILE **in,
+			 bool private)
 {
+	FILE *copy;
 	ssize_t len;
 	int error;
 
@@ -17,14 +22,21 @@ static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapsh
 	error = r->log->call(r, RAFT_IOC_SNAPSHOT_OPEN, snapshot);
 	if (error)
 		return error;
-	do
-		len = read(snapshot->fd, r->buffer, RKO_BUFFER);
-	while (len > 0);
-	*in = len || lseek(snapshot->fd, 0, SEEK_SET) ? NULL : fdopen(snapshot->fd, "r");
-	if (*in)
+	copy = private ? rko_snapshot_file(r) : NULL;
+	while ((len = read(snapshot->fd, r->buffer, RKO_BUFFER)) > 0)
+		if (copy)
+			fwrite(r->buffer, 1, len, copy);
+	if (!len && copy && !ferror(copy) && !fseek(copy, 0, SEEK_SET)) {
+		close(snapshot->fd);
+		*in = copy;
 		return 0;
-	error = -errno;
-	close(snapshot->fd);
+	}
+	*in = len || lseek(snapshot->fd, 0, SEEK_SET) ? NULL : fdopen(snapshot->fd, "r");
+	error = *in ? 0 : -errno;
+	if (error)
+		close(snapshot->fd);
+	if (copy)
+		fclose(copy);
 	return error;
 }
 
@@ -50,9 +62,15 @@ static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *sn
 	/* The history may have become known only with this snapshot. */
 	if (rko_status_refresh(r) || rko_header_read(r, in))
 		return false;
-	r->applied = snapshot->index;
-	r->parts = 0;
+	r->loading_index = snapshot->index;
+	r->loading = in;
 	error = r->machine.load(r->state, in);
+	r->loading = NULL;
+	if (!error && !ferror(in)) {
+		r->applied = snapshot->index;
+		r->parts = 0;
+		rko_outcome_commit(r);
+	}
 	if (error && !ferror(in))
 		rko_fail(r, -EBADMSG, "the state machine cannot load the snapshot of index %ju: %s",
 			 (uintmax_t)snapshot->index, strerror(abs(error)));
@@ -71,28 +89,36 @@ static void retry_later(struct raftko *r, int error)
 	r->log->seek(r, r->applied + 1);
 }
 
+/* The program must not see half a state, so a load that has begun is repeated in the same turn. */
 void rko_snapshot_load(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open snapshot;
 	bool loaded = false;
 	FILE *in = NULL;
+	int failures = 0, error = open_verified(r, &snapshot, &in, false);
 
-	/* A newer snapshot may replace this one while it is loaded. */
-	for (int attempt = 0; attempt < LOAD_ATTEMPTS && !loaded && !r->error; attempt++) {
-		int error = open_verified(r, &snapshot, &in);
-
-		if (error && !attempt) {
-			retry_later(r, error);
-			return;
-		}
-		if (error)
-			continue;
-		loaded = load_state(r, &snapshot, in);
-		fclose(in);
-	}
-	if (!loaded) {
-		rko_fail(r, -EIO, "the snapshot became unreadable while it was loaded");
+	if (error) {
+		retry_later(r, error);
 		return;
+	}
+	for (;; error = open_verified(r, &snapshot, &in, true)) {
+		if (!error) {
+			loaded = load_state(r, &snapshot, in);
+			if (!loaded)
+				error = pread(fileno(in), r->buffer, 1, 0) < 0 ? -errno : -EIO;
+			fclose(in);
+		}
+		if (loaded)
+			break;
+		if (error == -ECANCELED)
+			rko_status_ended(r);
+		if (error != -ESTALE && ++failures == LOAD_ATTEMPTS)
+			rko_fail(r, -EIO, "the snapshot became unreadable while it was loaded: %s",
+				 strerror(-error));
+		rko_warn(r, "the snapshot %s while it was loaded; retrying from a copy",
+			 error == -ESTALE ? "was replaced" : "became unreadable");
+		if (r->error)
+			return;
 	}
 	r->load_at = 0;
 	r->log->seek(r, r->applied + 1);
@@ -106,7 +132,7 @@ void rko_snapshot_load_results(struct raftko *r)
 	struct raft_ioc_snapshot_open snapshot;
 	FILE *in = NULL;
 
-	if (open_verified(r, &snapshot, &in))
+	if (open_verified(r, &snapshot, &in, false))
 		return;
 	if (snapshot.bytes && !rko_header_read(r, in))
 		report_results(r);

@@ -11,6 +11,7 @@
 #include <sys/eventfd.h>
 
 #define RETRY_MS	1000
+#define STUCK_MS	5000	/* that a save may keep the log full */
 
 /* /tmp is the last choice, because it is often in memory. */
 static const char *directory(const struct raftko *r)
@@ -34,7 +35,7 @@ FILE *rko_snapshot_file(const struct raftko *r)
 	if (fd < 0)
 		return NULL;
 	unlink(path);
-	file = fdopen(fd, "w");
+	file = fdopen(fd, "w+");
 	if (!file)
 		close(fd);
 	return file;
@@ -69,9 +70,18 @@ static void failed(struct raftko *r, const char *place, int error)
 
 static int flush(FILE *file)
 {
+	static const char block[4096];
+
 	if (fflush(file))
 		return -errno;
-	return ferror(file) ? -EIO : 0;
+	if (!ferror(file))
+		return 0;
+	/* stdio forgets why a write failed.  The file is useless now, so ask with more writes. */
+	lseek(fileno(file), 0, SEEK_END);
+	for (int i = 0; i < 32; i++)
+		if (write(fileno(file), block, sizeof(block)) < 0)
+			return -errno;
+	return -EIO;
 }
 
 /* The state machine has finished writing. */
@@ -83,6 +93,8 @@ static void written(struct raftko *r, int error)
 	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
 	if (!error && !lseek(fileno(s->file), 0, SEEK_END))
 		rko_fail(r, -ENODATA, "with RAFTKO_SAVE_RAW, save must write at least one byte");
+	if (!error && s->has_header && !rko_header_is_intact(r, fileno(s->file)))
+		rko_fail(r, -ESPIPE, "save has overwritten the header: seek relative to ftell()");
 	if (error || r->error) {
 		failed(r, directory(r), error);
 		return;
@@ -125,10 +137,12 @@ static bool is_full(const struct raftko *r)
 static void begin(struct raftko *r)
 {
 	struct rko_saving *s = &r->saving;
+	uint64_t began = rko_now();
 	int error;
 
 	s->index = r->applied;
 	s->due = 0;
+	s->stuck_at = 0;
 	s->requested = false;
 	/* A member that lags a little should not need the whole snapshot. */
 	s->keep = is_full(r) || s->index < r->status.first ? 0 : (s->index - r->status.first) / 4;
@@ -137,25 +151,41 @@ static void begin(struct raftko *r)
 		failed(r, directory(r), -errno);
 		return;
 	}
-	if (!(r->machine.flags & RAFTKO_SAVE_RAW))
+	s->has_header = !(r->machine.flags & RAFTKO_SAVE_RAW);
+	if (s->has_header)
 		rko_header_write(r, s->file);
 	/* Flush first, or both a forked child and its parent would write the header. */
 	error = flush(s->file) ?: r->machine.save(r->state, s->file);
 	s->later = error == RAFTKO_SAVE_LATER;
+	if (rko_now() - began > RKO_FIT_MS)
+		rko_warn(r, "save has blocked the loop for %ju s, so this node was unfit to lead",
+			 (uintmax_t)(rko_now() - began) / 1000);
 	if (!s->later)
-		written(r, error ?: flush(s->file));
+		written(r, flush(s->file) ?: error);
+}
+
+/* A leader with a full log stops the whole group, and a paused one stops its own clients. */
+static void watch_progress(struct raftko *r)
+{
+	struct rko_saving *s = &r->saving;
+
+	if (s->stuck_at == RKO_NEVER || !(is_full(r) || rko_is_paused(r)))
+		return;
+	s->stuck_at = MIN(s->stuck_at ?: RKO_NEVER, r->now + (is_full(r) ? STUCK_MS : RKO_FIT_MS));
+	if (r->now < s->stuck_at)
+		return;
+	s->stuck_at = RKO_NEVER;
+	s->failing = true;
+	rko_warn(r, "a save has not ended, and %s: this node is unfit to lead%s",
+		 is_full(r) ? "the log is full" : "commands wait for it",
+		 s->later && ferror_unlocked(s->file) ?
+		 ". Its stream has failed, but save returned 1, which is RAFTKO_SAVE_LATER" : "");
 }
 
 void raftko_saved(struct raftko *r, int error)
 {
 	if (r->saving.file)
-		eventfd_write(r->saving.done_fd, 1 + abs(error ?: flush(r->saving.file)));
-}
-
-void raftko_snapshot(struct raftko *r)
-{
-	r->saving.requested = true;
-	rko_wake(r);
+		eventfd_write(r->saving.done_fd, 1 + abs(flush(r->saving.file) ?: error));
 }
 
 /* After an empty snapshot, the state exists only in this process until a real one follows. */
@@ -212,6 +242,8 @@ void rko_snapshot_turn(struct raftko *r)
 	}
 	if (rko_job_ended(r, job))
 		stored(r, job->error);
-	if (!r->saving.file && !r->error && is_due(r) && rko_job_ready(r, job))
+	if (r->saving.file)
+		watch_progress(r);
+	else if (!r->error && is_due(r) && rko_job_ready(r, job))
 		begin(r);
 }

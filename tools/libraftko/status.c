@@ -11,6 +11,11 @@ static int fetch(struct raftko *r, struct raft_ioc_status *st, struct raft_ioc_p
 {
 	int error;
 
+	/* The child of a replica, as for a save, gets the status at the time of the fork. */
+	if (r->dev < 0 && !r->error) {
+		*st = r->status;
+		return peers ? rko_owner_check(r) : 0;
+	}
 	*st = (struct raft_ioc_status){
 		.size = sizeof(*st),
 		.n_peers = peers ? RAFT_NODES_MAX : 0,
@@ -54,6 +59,38 @@ int rko_status_ended(struct raftko *r)
 	return rko_fail(r, -ECANCELED, "the group %s was stopped", r->status.name);
 }
 
+/* A recovered group may differ only in its id, and a re-created one only in its history. */
+static uint64_t history_name(const struct raft_ioc_status *st)
+{
+	return ((st->group_id * 0x9e3779b97f4a7c15 + st->history) & INT64_MAX) ?: 1;
+}
+
+int raftko_history(struct raftko *r, uint64_t *history)
+{
+	struct raft_ioc_status st;
+	int error = fetch(r, &st, NULL);
+
+	if (error)
+		return error;
+	if (!st.history && !st.applied)
+		return rko_refuse(r, -EAGAIN, "this node has not received the log of %s yet",
+				  st.name);
+	*history = history_name(&st);
+	return 0;
+}
+
+int rko_status_check_history(struct raftko *r, uint64_t history)
+{
+	uint64_t current = history_name(&r->status);
+	int error = history == current && r->status.history ? 0 : raftko_history(r, &current);
+
+	if (error || history == current)
+		return error;
+	return rko_refuse(r, -ESTALE,
+			  "the session belongs to another history of %s, as before a restore: open a new one",
+			  r->status.name);
+}
+
 static uint32_t member_flags(uint32_t flags)
 {
 	return (flags & RAFT_MEMBER_LEARNER ? RAFTKO_LEARNER : 0) |
@@ -68,7 +105,8 @@ static struct raftko_status convert(const struct raftko *r, const struct raft_io
 		.term = st->term,
 		.first = st->first,
 		.last = st->last,
-		.applied = rko_is_client(r) ? st->applied : r->applied,
+		.applied = rko_is_client(r) ? st->applied :
+			   r->loading ? r->loading_index : r->applied,
 		.snapshot = st->snapshot,
 		.node = st->node_id,
 		.leader = st->leader,
@@ -92,6 +130,7 @@ void rko_status_notify(struct raftko *r)
 
 int raftko_status(struct raftko *r, struct raftko_status *status)
 {
+	struct raft_ioc_progress progress = { sizeof(progress) };
 	size_t size = status->size;
 	struct raft_ioc_status st;
 	int error;
@@ -104,6 +143,8 @@ int raftko_status(struct raftko *r, struct raftko_status *status)
 	memset(status, 0, size);
 	*status = convert(r, &st);
 	status->size = size;
+	if (rko_is_client(r) && !r->log->call(r, RAFT_IOC_PROGRESS, &progress))
+		status->applied = progress.applied;
 	return 0;
 }
 

@@ -100,6 +100,17 @@ static int propose_batch(struct rko_test_replica *t, const struct raft_ioc_propo
 	return error;
 }
 
+/* The library asks only about rejected commands.  Like a restarted kernel, this has no results. */
+static int find_original(const struct rko_test_group *g, struct raft_ioc_propose *call)
+{
+	call->result_state = RAFT_RESULT_NONE;
+	for (int i = 0; i < RAFT_SESSIONS_MAX; i++)
+		if (g->sessions[i].id == call->client &&
+		    g->sessions[i].number == call->client_serial)
+			return 0;
+	return -EKEYEXPIRED;
+}
+
 /* Like the kernel, this closes the least recently used session. */
 static int open_session(struct rko_test_replica *t, struct raft_ioc_session *call)
 {
@@ -152,6 +163,8 @@ static int call_locked(struct rko_test_replica *t, unsigned long request, void *
 		return get_status(t, arg);
 	case RAFT_IOC_PROPOSE_BATCH:
 		return propose_batch(t, arg);
+	case RAFT_IOC_PROPOSE:
+		return has_quorum ? find_original(t->group, arg) : -EINPROGRESS;
 	case RAFT_IOC_WAIT:
 		return is_decided(t, arg) ? 0 : -ETIMEDOUT;
 	case RAFT_IOC_READ:

@@ -31,10 +31,11 @@ int raftko_open_test(struct raftko **out, const struct raftko_machine *m, void *
 	r->machine.warn = NULL;
 	/* With packing, all commands of a short test could be in an entry that the twin misses. */
 	r->ignored_flags = RAFTKO_PACK;
-	raftko_set_flags(r, r->machine.flags);
+	r->machine.flags &= ~r->ignored_flags;
 	silent = r->machine;
 	silent.size = sizeof(silent);
 	silent.leader_changed = NULL;
+	silent.lock_file = NULL;
 	error = raftko_test_open(&r->test->twin, r->test->test, 1, &silent, twin);
 	if (error)
 		return rko_fail(r, error, "%s", raftko_why(r->test->twin));

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * outcome.c - passing on the results of commands, at once or after the state machine's commit.
+ */
+#include "internal.h"
+
+/* Keep the result for a retry, and pass it to other processes that may wait for it. */
+static void publish(struct raftko *r, const struct rko_applied *a, const char *data)
+{
+	const struct rko_result result = {
+		.session = a->session, .number = a->number, .index = a->index,
+		.digest = a->digest, .len = a->len,
+	};
+
+	if (a->session)
+		rko_results_add(r, &result, data);
+	rko_results_report(r, &result, data);
+}
+
+void rko_outcome_deliver(struct raftko *r, const struct rko_applied *a, const char *result)
+{
+	/* An old module does not tell which commands belong to a session. */
+	bool is_awaited = a->serial ? !rko_propose_applied(r, a, result) :
+			  !(r->features & RAFT_FEATURE_RECORD_SESSIONS);
+
+	if (a->ends_entry && (a->session || is_awaited) && !r->error)
+		publish(r, a, result);
+}
+
+static size_t held_size(const struct rko_applied *a)
+{
+	return sizeof(*a) + roundup(rko_result_bytes(a->len) + 1, 8);
+}
+
+/* Keep a copy of the result until rko_outcome_commit(). */
+void rko_outcome_hold(struct raftko *r, const struct rko_applied *a, const char *result)
+{
+	struct rko_held *held = &r->held;
+	size_t len = held->len + held_size(a);
+
+	if (len > held->room) {
+		char *data = realloc(held->data, 2 * len);
+
+		if (!data) {
+			rko_fail(r, -ENOMEM, "no memory for the results of a batch");
+			return;
+		}
+		held->data = data;
+		held->room = 2 * len;
+	}
+	memcpy(held->data + held->len, a, sizeof(*a));
+	memcpy(held->data + held->len + sizeof(*a), result, rko_result_bytes(a->len) + 1);
+	held->len = len;
+}
+
+/* End a batch or a load. */
+void rko_outcome_commit(struct raftko *r)
+{
+	struct raftko_position position;
+	const struct rko_applied *a;
+	int error;
+
+	if (r->error || !r->machine.commit)
+		return;
+	raftko_position(r, &position);
+	error = r->machine.commit(r->state, &position);
+	if (error)
+		rko_fail(r, -abs(error), "the state machine cannot commit index %ju: %s",
+			 (uintmax_t)position.index, strerror(abs(error)));
+	for (size_t at = 0; at < r->held.len && !r->error; at += held_size(a)) {
+		a = (const void *)(r->held.data + at);
+		if (a->serial)
+			rko_propose_unrecorded(r, a->serial - 1);
+		rko_outcome_deliver(r, a, (const char *)(a + 1));
+	}
+	r->held.len = 0;
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/*
+ * owner.c - which process and which thread may use a handle, and the lock file of a replica.
+ *
+ * A child shares the log's cursor and the event loop with its parent, but has none of the worker
+ * threads.  A handler counts forks, so that a call needs no getpid() to notice one.
+ */
+#include "internal.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+
+__thread struct rko_thread rko_self;
+unsigned int rko_forks;
+
+/* Protects the list, and a handle while it moves to this process. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static LIST_HEAD(, raftko) handles;
+static int atfork_error;
+
+static void lock_owners(void)
+{
+	pthread_mutex_lock(&mutex);
+}
+
+static void unlock_owners(void)
+{
+	pthread_mutex_unlock(&mutex);
+}
+
+/*
+ * A child may outlive a replica.  Its copy of the lock file would keep the next replica from
+ * starting, and its copies of the device would keep the node unfit with an expired report.
+ */
+static void forked(void)
+{
+	struct raftko *r;
+
+	rko_forks++;
+	LIST_FOREACH(r, &handles, owner.link) {
+		if (!r->owner.has_run || rko_is_client(r))
+			continue;
+		for (int i = 0; i < RKO_JOBS; i++)
+			rko_job_forget(&r->jobs[i]);
+		close(r->owner.lock);
+		close(r->dev);
+		r->owner.lock = -1;
+		r->dev = -1;
+	}
+	unlock_owners();
+}
+
+static void watch_forks(void)
+{
+	atfork_error = pthread_atfork(lock_owners, unlock_owners, forked);
+}
+
+int rko_owner_init(struct raftko *r)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, watch_forks);
+	if (atfork_error)
+		return -atfork_error;
+	r->owner.forks = rko_forks;
+	r->owner.lock = -1;
+	r->owner.claim = mmap(NULL, sizeof(*r->owner.claim), PROT_READ | PROT_WRITE,
+			      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (r->owner.claim == MAP_FAILED)
+		return -ENOMEM;
+	lock_owners();
+	LIST_INSERT_HEAD(&handles, r, owner.link);
+	unlock_owners();
+	return 0;
+}
+
+int rko_owner_lock(struct raftko *r, const char *path)
+{
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOCTTY, 0600);
+
+	if (fd < 0)
+		return rko_fail(r, -errno, "cannot open the lock file %s: %m", path);
+	if (flock(fd, LOCK_EX | LOCK_NB)) {
+		if (errno == EWOULDBLOCK)
+			rko_fail(r, -EBUSY,
+				 "another replica holds %s: stop it first, or open a client", path);
+		else
+			rko_fail(r, -errno, "cannot lock %s: %m", path);
+		close(fd);
+		return r->error;
+	}
+	r->owner.lock = fd;
+	return 0;
+}
+
+/* r->why belongs to the thread that is inside a call, so the reason is kept for each thread. */
+static int refuse(struct raftko *r, int error, const char *why)
+{
+	rko_self = (struct rko_thread){ r, why };
+	return error;
+}
+
+int rko_owner_busy(struct raftko *r)
+{
+	return refuse(r, -EBUSY, "another thread is using this node: make one call at a time");
+}
+
+static int refuse_process(struct raftko *r)
+{
+	return refuse(r, -ECHILD,
+		      "this node runs in another process since fork(): open a client in this one");
+}
+
+/* The slow path of rko_enter(): the handle was inherited, or has not run yet. */
+int rko_owner_check(struct raftko *r)
+{
+	struct rko_owner *owner = &r->owner;
+	bool is_ours = true;
+
+	lock_owners();
+	if (owner->forks == rko_forks) {
+		is_ours = owner->has_run || !*owner->claim;
+	} else if (rko_is_client(r) &&
+		   (owner->has_run || *owner->claim || owner->thread || !r->pending_bytes)) {
+		/* Only a client with unsent requests moves, as one process alone may send them. */
+		rko_renew_client(r);
+		owner->thread = NULL;
+		owner->has_run = true;
+	} else {
+		is_ours = !*owner->claim && !owner->thread;
+	}
+	if (is_ours)
+		owner->forks = rko_forks;
+	unlock_owners();
+	return is_ours ? 0 : refuse_process(r);
+}
+
+/* Before the first turn.  Of all processes with a copy of the handle, one succeeds. */
+int rko_owner_claim(struct raftko *r)
+{
+	lock_owners();
+	r->owner.has_run = !atomic_exchange(r->owner.claim, true);
+	unlock_owners();
+	return r->owner.has_run ? 0 : refuse_process(r);
+}
+
+void rko_owner_free(struct raftko *r, bool inherited)
+{
+	lock_owners();
+	LIST_REMOVE(r, owner.link);
+	/* A child that was forked before the first turn still has the file open. */
+	if (r->owner.has_run && !inherited)
+		flock(r->owner.lock, LOCK_UN);
+	close(r->owner.lock);
+	unlock_owners();
+	munmap(r->owner.claim, sizeof(*r->owner.claim));
+	rko_self.refused = NULL;
+}
