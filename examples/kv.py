@@ -5,12 +5,16 @@
 Each request is a line on the Unix socket:
 
     session                         opens a session, and answers with its id
+    history                         answers with the name of the group's log
     put SESSION NUMBER KEY VALUE    sets the key once, and answers with its previous value
     get KEY                         answers with the value
 
 An answer begins with "ok" or "error".  A client numbers its puts from 1.  After an error, or
-without an answer, it may send the same put again, to any node.
+without an answer, it may send the same put again, to any node.  SESSION is ID/HISTORY.  A bare ID
+works too, but after a restore it may name the session of another client.
 """
+
+from __future__ import annotations
 
 import asyncio
 import contextlib
@@ -42,15 +46,19 @@ class Store:
 
 
 async def answer(node: raftko.Node, store: Store, request: bytes) -> bytes:
-    match request.split(b" ", 3):
-        case [b"session"]:
-            return b"%d" % await node.session(timeout=5)
-        case [b"put", session, number, command]:
-            return await node.propose(command, session=int(session), number=int(number), timeout=5)
-        case [b"get", key]:
-            await node.barrier(timeout=5)
-            return store.get(key.decode("latin-1"))
-    raise ValueError("expected session, put or get")
+    verb, *args = request.split(b" ", 3)
+    if verb == b"session" and not args:
+        return b"%d" % await node.session(timeout=5)
+    if verb == b"history" and not args:
+        return b"%d" % node.history()
+    if verb == b"put" and len(args) == 3:
+        session, _, history = args[0].partition(b"/")
+        return await node.propose(args[2], session=int(session), history=int(history or 0),
+                                  number=int(args[1]), timeout=5)
+    if verb == b"get" and len(args) == 1:
+        await node.barrier(timeout=5)
+        return store.get(args[0].decode("latin-1"))
+    raise ValueError("expected session, history, put or get")
 
 
 async def main(path: str, group: str | None = None) -> None:

@@ -39,14 +39,20 @@ class Queue:
 
 
 async def repeat(node, journal, command, pause):
-    """Yields results.  A journal has the session's id, and then a line for each result."""
+    """Yields results.  A journal has a line for each result."""
+    def store(data):
+        stored.with_suffix(".new").write_bytes(data)
+        stored.with_suffix(".new").rename(stored)
+
+    stored = journal.with_name(f"session-{journal.name}.stored")
+    session = raftko.Session(node, store=store,
+                             resume=stored.read_bytes() if stored.exists() else None)
     with journal.open("ab", buffering=0) as out:
-        if not out.tell():
-            out.write(b"%d\n" % await node.session(timeout=600))
-        first, *results = journal.read_text().split()
-        session = raftko.Session(node, id=int(first), number=len(results))
         while True:
-            result = await session.propose(command(session.number), timeout=600)
+            if session.command and session.number > len(journal.read_text().split()):
+                result = await session.retry(timeout=600)
+            else:
+                result = await session.propose(command(session.number), timeout=600)
             out.write(result + b"\n")
             yield result
             await asyncio.sleep(pause)

@@ -9,19 +9,11 @@ import errno
 import os
 import pickle
 import signal
-import sys
-import traceback
-import unittest
 
 import kv
 import raftko
+from harness import blocking, main, raises, total_with
 from total import Total
-
-raises = unittest.TestCase().assertRaisesRegex
-
-
-def blocking(group, node, machine=None, **options):
-    return raftko.BlockingNode(machine or Total(), "total", group.node(node), **options)
 
 
 async def test_kv_example():
@@ -33,6 +25,10 @@ async def test_kv_example():
                 previous = await kv.answer(node, store, b"put %s %d k \xff %d" % (session, n, n))
                 assert previous == (b"\xff %d" % (n - 1) if n > 1 else b"")
         assert await kv.answer(node, store, b"get k") == b"\xff 19"
+        put = b"put %s/%s 20 k v" % (session, await kv.answer(node, store, b"history"))
+        assert await kv.answer(node, store, put) == b"\xff 19"
+        with raises(raftko.NotDone, "another history"):
+            await kv.answer(node, store, b"put %s/7 21 k v" % session)
 
 
 async def test_the_twin_finds_mistakes():
@@ -154,20 +150,28 @@ def test_misuse_is_refused():
         pass
 
 
-def main():
-    tests = [test for name, test in globals().items() if name.startswith("test_")]
-    failed = False
-    print(f"1..{len(tests)}")
-    for n, test in enumerate(tests, 1):
+def test_the_proposer_learns_why_apply_failed():
+    machine = total_with(apply=lambda *_: 1 / 0)
+    with raises(OSError, "ZeroDivision"), blocking(raftko.TestGroup(1), 1, machine) as node:
         try:
-            asyncio.run(test()) if asyncio.iscoroutinefunction(test) else test()
-            print(f"ok {n} - {test.__name__}", flush=True)
-        except Exception:
-            traceback.print_exc()
-            print(f"not ok {n} - {test.__name__}", flush=True)
-            failed = True
-    return failed
+            node.propose(b"1")
+        except raftko.Unknown as error:
+            seen = str(error), node.position().applied
+    assert "failed at index 2: ZeroDivisionError" in seen[0] and seen[1] == 1
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+async def test_async_callbacks_run_or_are_refused():
+    async def on_leader(status):
+        raise KeyError(await node.propose(b"%d" % status.leader))
+
+    group = raftko.TestGroup(1)
+    with raises(OSError, r"KeyError\(b'1"):
+        async with raftko.Node(Total(), "total", group.node(1), on_leader=on_leader) as node:
+            await node.wait_closed()
+    with raises(TypeError, "needs a Node"), blocking(group, 1, on_leader=on_leader):
+        pass
+    with raises(TypeError, "plain function"):
+        blocking(group, 1, total_with(save=on_leader))
+
+
+main(globals())

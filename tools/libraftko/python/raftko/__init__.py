@@ -13,7 +13,7 @@ argument and TestGroup test a state machine without the module.
 from ._node import BlockingNode, Node, run
 from ._session import BlockingSession, Session
 from ._testing import TestGroup, TestNode
-from ._types import Machine, Member, NoResult, NotDone, Position, Status, Unknown
+from ._types import Command, Machine, Member, NoResult, NotDone, Position, Status, Unknown
 
-__all__ = ["BlockingNode", "BlockingSession", "Machine", "Member", "NoResult", "Node", "NotDone",
-           "Position", "Session", "Status", "TestGroup", "TestNode", "Unknown", "run"]
+__all__ = ["BlockingNode", "BlockingSession", "Command", "Machine", "Member", "NoResult", "Node",
+           "NotDone", "Position", "Session", "Status", "TestGroup", "TestNode", "Unknown", "run"]

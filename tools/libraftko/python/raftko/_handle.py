@@ -1,22 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 """A struct raftko and its callbacks: the part of a node that needs no event loop."""
 
+from __future__ import annotations
+
 import errno
+import inspect
 import io
 import itertools
 import logging
 import os
 import sys
 import threading
-import traceback
-from collections.abc import Callable
-from ctypes import byref, c_size_t, c_void_p, sizeof, string_at
-from typing import Any, NamedTuple
+from collections.abc import Callable, Coroutine
+from ctypes import byref, c_size_t, c_uint64, c_void_p, sizeof, string_at
+from typing import Any, NamedTuple, Union
 
 from . import _native as native
+from ._fork import watch_forks
 from ._native import lib, libc
+from ._save import Save
+from ._streams import Reader
 from ._testing import TestNode
-from ._types import Machine, Member, NoResult, NotDone, Position, Status, Unknown
+from ._types import Command, Machine, Member, NoResult, NotDone, Position, Status, Unknown
 
 STATE, TWIN = 1, 2  # the values of the C callbacks' state pointer
 REASONS = {
@@ -26,7 +31,11 @@ REASONS = {
     errno.ETIMEDOUT: "timed out",
     errno.EKEYEXPIRED: "the session is closed, or has a later command",
     errno.ENODATA: "the result is not known on this node",
+    errno.EEXIST: "the session has applied another command under this number",
 }
+INHERITED = "this node runs in another process since fork(): open a client in this one"
+# The default of resume.  None means a state on disk that is still empty.
+IN_MEMORY = Position(0, 0, 0, 0)
 
 
 class Reply(NamedTuple):
@@ -34,10 +43,21 @@ class Reply(NamedTuple):
     result: bytes
 
 
-Done = Callable[[Reply | Exception], None]
+class Request(NamedTuple):
+    function: Any
+    timeout: float
+    flags: int = 0
+    command: bytes | None = None
+    session: int = 0
+    number: int = 0
+    history: int = 0
 
 
-def _bytes(data: Any, what: str) -> bytes:
+Outcome = Union[Reply, Exception]
+Stored = Union[Position, bytes, None]
+
+
+def as_bytes(data: Any, what: str) -> bytes:
     if not isinstance(data, (bytes, bytearray, memoryview)):
         raise TypeError(f"{what} must be bytes, not {type(data).__name__}")
     return bytes(data)
@@ -54,50 +74,80 @@ def _status(s: Any) -> Status:
                   s.election_timeout_ms / 1000, bool(s.flags & native.LOG_FULL))
 
 
+def _check_machine(state: object, batch: bool) -> None:
+    for name in ["apply", "save", "load"] + ["commit"] * batch:
+        method = getattr(state, name, None)
+        if isinstance(state, type) or not callable(method):
+            raise TypeError(f"a state machine is an object with {name}(), unlike {state!r}")
+        if inspect.iscoroutinefunction(method) or inspect.isgeneratorfunction(method):
+            raise TypeError(f"{name}() of a state machine must be a plain function")
+
+
 class Handle:
     def __init__(self, machine: Machine | None = None, name: str = "",
                  group: str | TestNode | None = None, *, twin: Machine | None = None,
                  on_leader: Callable[[Status], object] | None = None, pack: bool = False,
-                 resume: Position | None = None, save_in_child: bool = False,
+                 resume: Stored | Callable[[], Stored] = IN_MEMORY, save_in_child: bool = False,
                  snapshot_dir: str | os.PathLike[str] | None = None, pending_max: int = 0,
-                 load_raw: bool = False, save_raw: bool = False) -> None:
-        """One thread at a time may use a node.
+                 load_raw: bool = False, save_raw: bool = False, batch: bool = False,
+                 lock_file: str | os.PathLike[str] | None = None, threaded: bool = False) -> None:
+        """A client also works in a forked child.  A replica that has run refuses a child.
 
         machine        an empty state machine; None for a client of the node's state machine
         name           is stored in snapshots; a snapshot with another name is refused
         group          its name if several groups run here, or TestGroup.node()
         twin           a second empty state machine: test both, without the module
-        on_leader      is called when the leader or the term has changed
+        on_leader      is called when the leader or the term has changed; for Node it may be async
         pack           propose many small commands as one log entry
-        resume         the state machine is not empty, but at this position()
-        save_in_child  call save() in a forked process, so that it does not block the loop
+        resume         the position() of a state on disk, also as bytes, or None if it is empty;
+                       or a function that returns this once lock_file is locked
+        save_in_child  call save() in a forked process, so that it does not block the loop.  For a
+                       state on disk, commands wait until the child has ended
         snapshot_dir   for the temporary file of a snapshot; default $TMPDIR or /var/tmp
         pending_max    bytes of all unfinished requests; default 64 MiB
         load_raw       also load snapshots without the library's header
         save_raw       write snapshots without it
+        batch          call the state machine's commit(position) after each batch of commands
+        lock_file      is created and locked; a second replica that names it is refused
+        threaded       a BlockingNode gets its own thread, and takes calls from any thread
         """
         self._states = {k: m for k, m in ((STATE, machine), (TWIN, twin)) if m is not None}
-        for state, method in itertools.product(self._states.values(), ("apply", "save", "load")):
-            if isinstance(state, type) or not callable(getattr(state, method, None)):
-                raise TypeError(f"a state machine is an object with {method}(), unlike {state!r}")
-        if twin is not None and (twin is machine or resume or isinstance(group, TestNode)):
+        for state in self._states.values():
+            _check_machine(state, batch)
+        has_position = resume is not IN_MEMORY and resume is not None
+        if twin is not None and (twin is machine or has_position or isinstance(group, TestNode)):
             raise ValueError("twin must be a second object, and excludes resume and a TestGroup")
+        if machine is None and (batch or lock_file):
+            raise ValueError("batch and lock_file need a state machine")
+        if lock_file and resume is not IN_MEMORY and not callable(resume):
+            raise ValueError("with lock_file, resume must be a function that reads the position: "
+                             "the previous holder of the lock may still be changing it")
         self._group, self._resume, self._on_leader = group, resume, on_leader
+        self._threaded, self._save_in_child = threaded, save_in_child
+        self._on_disk = resume is not IN_MEMORY or batch
+        self._flags = pack * native.PACK | load_raw * native.LOAD_RAW | save_raw * native.SAVE_RAW
         self._pointer = c_void_p()
-        self._opened = self._processing = False
+        # Keeps the pointer valid for the calls that any thread may make.
+        self._pointer_lock = threading.RLock()
+        self._opened = self._in_child = self._position_lost = False
+        self._processing = 0  # the thread that is inside a turn
         self._failure: BaseException | None = None
         self._cause: BaseException | None = None
-        self._saver: threading.Thread | None = None
-        self._waiting: dict[int, Done] = {}
+        self._saving: Save | None = None
+        self._command: Any = None
+        self._waiting: dict[int, Callable[[Outcome], object]] = {}
         self._keys = itertools.count(1)
         self._done = native.Done(self._guard(self._answer))
         self._machine = None if machine is None else byref(native.Machine(
             sizeof(native.Machine), _text(name), native.Apply(self._guard(self._apply)),
-            native.Stream(self._guard(self._fork_save if save_in_child else self._save)),
+            native.Stream(self._guard(self._save)),
             native.Stream(self._guard(self._load)),
             native.LeaderChanged(self._guard(self._leader_changed)),
             native.Warn(self._guard(self._warn)), _text(snapshot_dir), pending_max,
-            pack * native.PACK | load_raw * native.LOAD_RAW | save_raw * native.SAVE_RAW))
+            self._flags, native.Commit(self._guard(self._commit)) if batch else native.Commit(0),
+            _text(lock_file)))
+        self._reset_loop()
+        watch_forks(self)
 
     @property
     def running(self) -> bool:
@@ -106,20 +156,60 @@ class Handle:
 
     def status(self) -> Status:
         status = native.Status(sizeof(native.Status))
-        self._check(lib.raftko_status(self._handle(), byref(status)))
+        self._query(lib.raftko_status, byref(status))
         return _status(status)
 
     def members(self) -> list[Member]:
         members = (native.Member * native.MEMBERS_MAX)()
-        count = self._check(lib.raftko_members(self._handle(), members, c_size_t(len(members))))
+        count = self._query(lib.raftko_members, members, c_size_t(len(members)))
         return [Member(m.id, os.fsdecode(m.address), bool(m.flags & native.LEARNER),
                        bool(m.flags & native.WITNESS)) for m in members[:count]]
 
     def position(self) -> Position:
         """For resume.  Inside apply() and load(), it includes the current command or snapshot."""
+        if self._position_lost:
+            raise OSError(errno.EINTR, "the position is unknown: a signal interrupted a callback")
+        # A program need not pass resume at its first start.
+        self._on_disk |= self._command is not None
+        return self._position()
+
+    def command(self) -> Command:
+        """Inside apply(): the command's place in the log, and its session."""
+        if (c := self._command) is None:
+            raise RuntimeError("command() is only valid inside apply()")
+        return Command(c.index, c.term, c.part, c.session, c.number)
+
+    def history(self) -> int:
+        """Names the group's log.  Keep it with a session's id, which can repeat after a restore."""
+        history = c_uint64()
+        self._query(lib.raftko_history, byref(history), kind=NotDone)
+        return history.value
+
+    def _position(self) -> Position:
         position = native.Position()
-        lib.raftko_position(self._handle(), position)
+        with self._pointer_lock:
+            lib.raftko_position(self._handle(), position)
         return Position(*position)
+
+    def _query(self, function: Any, *args: object, kind: type[OSError] = OSError) -> int:
+        with self._pointer_lock:
+            return self._check(function(self._handle(), *args), kind)
+
+    def _reset_loop(self) -> None:
+        """Creates the state of a subclass that a forked child must not share."""
+
+    def _forked(self) -> None:
+        self._pointer_lock = threading.RLock()
+        self._in_child, self._processing = self._opened, 0
+        if self._saving:
+            self._saving.forget()
+        self._saving = None
+        self._reset_loop()
+
+    def _refuse_child(self) -> None:
+        """For a replica with an event loop or a thread, which runs as soon as it is open."""
+        if self._in_child and self._states:
+            raise NotDone(errno.ECHILD, INHERITED)
 
     def _handle(self) -> c_void_p:
         if not self._pointer:
@@ -127,6 +217,8 @@ class Handle:
         return self._pointer
 
     def _why(self) -> str:
+        if isinstance(self._failure, OSError):
+            return str(self._failure.strerror)
         return os.fsdecode(lib.raftko_why(self._pointer))
 
     def _check(self, result: int, kind: type[OSError] = OSError) -> int:
@@ -147,8 +239,11 @@ class Handle:
             error = lib.raftko_open(out, _text(group), self._machine, state)
         try:
             self._check(error)
-            if self._resume:
-                self._check(lib.raftko_resume(self._pointer, native.Position(*self._resume)))
+            position = self._resume() if callable(self._resume) else self._resume
+            if isinstance(position, (bytes, bytearray, memoryview)):
+                position = Position.from_bytes(position)
+            if position:
+                self._check(lib.raftko_resume(self._pointer, native.Position(*position)))
         except BaseException:
             self._close()
             raise
@@ -156,10 +251,11 @@ class Handle:
         return int(lib.raftko_fd(self._pointer))
 
     def _close(self) -> None:
-        if self._saver:
-            self._saver.join()
-        lib.raftko_close(self._pointer)
-        self._pointer = c_void_p()
+        if self._saving:
+            self._saving.cancel()
+        with self._pointer_lock:
+            lib.raftko_close(self._pointer)
+            self._pointer = c_void_p()
         if self._failure:
             raise self._failure
 
@@ -171,6 +267,7 @@ class Handle:
         # would only report that, and the library would continue without the command.
         def hook(unraisable: Any) -> None:
             if "ctypes callback" in (unraisable.err_msg or ""):
+                self._position_lost = True
                 self._stop(unraisable.exc_value)
             else:
                 previous(unraisable)
@@ -178,39 +275,39 @@ class Handle:
         try:
             if threading.current_thread() is threading.main_thread():
                 sys.unraisablehook = hook
-            self._processing = True
+            self._processing = threading.get_ident()
             error = lib.raftko_process(self._handle())
         finally:
-            self._processing = False
+            self._processing = 0
             if sys.unraisablehook is hook:
                 sys.unraisablehook = previous
+        if error == -errno.ECHILD:
+            raise NotDone(-error, self._why())
         if error and not self._failure:
             self._failure = OSError(-error, self._why())
-            self._failure.__cause__ = self._cause
+            self._failure.__cause__ = self._saving.exception if self._saving else None
 
     def _stop(self, cause: BaseException) -> None:
-        lib.raftko_stop(self._pointer)
-        if self._failure:
-            return
-        self._failure = self._cause = cause
-        if isinstance(cause, Exception):
-            self._failure = OSError(errno.ENOTRECOVERABLE, "the state machine failed at index "
-                                    f"{self.position().applied}: {cause!r}")
-            self._failure.__cause__ = cause
+        try:
+            if self._failure:
+                return
+            failure = self._cause = cause
+            if isinstance(cause, Exception):
+                index = self._command.index if self._command else self._position().applied
+                failure = OSError(errno.ENOTRECOVERABLE,
+                                  f"the state machine failed at index {index}: {cause!r}")
+                failure.__cause__ = cause
+            self._failure = failure
+        finally:
+            lib.raftko_stop(self._pointer)
 
-    def _submit(self, function: Any, command: bytes | None, done: Done, timeout: float,
-                session: int = 0, number: int = 0, flags: int = 0) -> None:
-        if not (0 <= session < 2**64 and 0 <= number < 2**64):
-            raise ValueError("session and number are unsigned 64-bit numbers")
-        data: tuple[object, ...] = ()
-        if function is lib.raftko_propose:
-            command = _bytes(command, "a command")
-            data = command, c_size_t(len(command))
+    def _submit(self, r: Request, done: Callable[[Outcome], object]) -> None:
+        data = () if r.command is None else (r.command, c_size_t(len(r.command)))
         key = next(self._keys)
         request = native.Request(sizeof(native.Request), self._done, key,
-                                 int(min(max(timeout * 1000, 1), 2**32 - 1)),
-                                 session, number, flags)
-        self._check(function(self._handle(), *data, byref(request)), NotDone)
+                                 int(min(max(r.timeout * 1000, 1), 2**32 - 1)),
+                                 r.session, r.number, r.flags, r.history)
+        self._check(r.function(self._handle(), *data, byref(request)), NotDone)
         self._waiting[key] = done
 
     def _request_snapshot(self) -> int:
@@ -218,7 +315,7 @@ class Handle:
         if STATE not in self._states:
             raise NotDone(errno.EINVAL, "a client has no state to save")
         lib.raftko_snapshot(self._handle())
-        return self.position().applied
+        return self._position().applied
 
     # The library's callbacks.
 
@@ -231,48 +328,38 @@ class Handle:
                 return -errno.ENOTRECOVERABLE
         return guarded
 
-    def _apply(self, state: int, command: Any, stream: int) -> None:
-        result = self._states[state].apply(string_at(command[0].data, command[0].len))
-        if result is not None:
-            result = _bytes(result, "the result of apply()")
-            libc.fwrite(result, 1, len(result), stream)
-
-    def _save(self, state: int, stream: int) -> None:
-        with io.BufferedWriter(native.File(stream)) as out:
-            self._states[state].save(out)
-
-    def _fork_save(self, state: int, stream: int) -> int:
+    def _apply(self, state: int, pointer: Any, stream: int) -> int:
+        applied = False
         try:
-            child = os.fork()
-        except OSError as error:
-            return -(error.errno or errno.EAGAIN)
-        if not child:
-            try:
-                # The program's connections must not stay open in the child.
-                fd = libc.fileno(stream)
-                os.closerange(3, fd)
-                os.closerange(fd + 1, os.sysconf("SC_OPEN_MAX"))
-                with open(fd, "wb") as out:
-                    self._states[state].save(out)
-                os._exit(0)
-            except BaseException:
-                traceback.print_exc()
-            finally:
-                os._exit(1)
-        self._saver = threading.Thread(target=self._reap, args=[child])
-        self._saver.start()
-        return native.SAVE_LATER
+            self._command = command = pointer[0]
+            result = self._states[state].apply(string_at(command.data, command.len))
+            applied = True
+            if result is not None:
+                result = as_bytes(result, "the result of apply()")
+                libc.fwrite(result, 1, len(result), stream)
+        except BaseException as cause:
+            self._stop(cause)
+        finally:
+            self._command = None
+        # After an error, the library takes the command out of the position.
+        return 0 if applied else -errno.ENOTRECOVERABLE
 
-    def _reap(self, child: int) -> None:
-        try:
-            error = errno.EIO if os.waitpid(child, 0)[1] else 0
-        except ChildProcessError:
-            error = errno.ECHILD
-        lib.raftko_saved(self._pointer, -error)
+    def _commit(self, state: int, position: Any) -> None:
+        getattr(self._states[state], "commit")(Position(*position[0]))
+
+    def _save(self, state: int, stream: int) -> int:
+        self._saving = Save(self._states[state], stream,
+                            lambda error: lib.raftko_saved(self._pointer, -error))
+        if not self._save_in_child:
+            return self._saving.in_process()
+        # A fork freezes the memory, but not the disk.
+        if self._on_disk:
+            lib.raftko_set_flags(self._pointer, c_uint64(self._flags | native.SAVE_PAUSES))
+        return self._saving.in_child(self._on_disk)
 
     def _load(self, state: int, stream: int) -> None:
         try:
-            with io.BufferedReader(native.File(stream)) as source:
+            with io.BufferedReader(Reader(stream)) as source:
                 self._states[state].load(source)
         except Exception:
             # After a read error, the library loads the snapshot that has replaced this one.
@@ -280,10 +367,17 @@ class Handle:
                 raise
 
     def _leader_changed(self, _state: int, status: Any) -> None:
-        if self._on_leader:
-            self._on_leader(_status(status[0]))
+        if self._on_leader and inspect.iscoroutine(call := self._on_leader(_status(status[0]))):
+            self._spawn(call)
+
+    def _spawn(self, call: Coroutine[Any, Any, object]) -> None:
+        call.close()
+        raise TypeError("an async on_leader needs a Node")
 
     def _warn(self, _state: int, message: bytes) -> None:
+        # The thread of a save has passed its exception to the loop as a failed snapshot.
+        if self._saving and self._saving.exception:
+            raise self._saving.exception
         logging.getLogger("raftko").warning("%s", os.fsdecode(message))
 
     def _answer(self, key: int, pointer: Any) -> None:
@@ -295,5 +389,10 @@ class Handle:
             return
         kinds: dict[int, type[Exception]] = {
             native.DONE_NO_RESULT: NoResult, native.NOT_DONE: NotDone, native.UNKNOWN: Unknown}
-        done(kinds[reply.outcome](-reply.error,
-                                  REASONS.get(-reply.error) or os.strerror(-reply.error)))
+        reason = REASONS.get(-reply.error) or os.strerror(-reply.error)
+        status = native.Status(sizeof(native.Status))
+        if lib.raftko_status(self._pointer, byref(status)) == reply.error:
+            reason = self._why()
+        error = kinds[reply.outcome](-reply.error, reason)
+        error.__cause__ = self._cause
+        done(error)

@@ -2,8 +2,6 @@
 """raftko.h for ctypes."""
 
 import ctypes
-import errno
-import io
 from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
 from typing import Any
 
@@ -11,18 +9,22 @@ try:
     lib = ctypes.CDLL("libraftko.so.0")
 except OSError as error:
     raise ImportError(f"{error}: install libraftko0, or run make tools-install") from None
+if not hasattr(lib, "raftko_history"):
+    raise ImportError("libraftko.so.0 is older than this package: upgrade libraftko0")
 lib.raftko_why.restype = c_char_p
 
 libc = ctypes.CDLL(None)
 libc.fread.argtypes = libc.fwrite.argtypes = [c_void_p, c_size_t, c_size_t, c_void_p]
 libc.fread.restype = libc.fwrite.restype = c_size_t
-libc.ferror.argtypes = libc.fileno.argtypes = [c_void_p]
+libc.ferror.argtypes = libc.fileno.argtypes = libc.ftello.argtypes = [c_void_p]
+libc.ftello.restype = ctypes.c_long
+libc.fseeko.argtypes = [c_void_p, ctypes.c_long, c_int]
 
 DONE, DONE_NO_RESULT, NOT_DONE, UNKNOWN = range(4)
 TEST_CUT, TEST_DEAF, TEST_FULL, TEST_HEAL, TEST_LEAD = range(5)
-PACK, LOAD_RAW, SAVE_RAW = 1, 2, 4
+PACK, LOAD_RAW, SAVE_RAW, SAVE_PAUSES = 1, 2, 4, 8
 LEARNER, WITNESS, LOG_FULL = 1, 2, 4
-LEASE, NO_RESULT = 1, 2
+LEASE, NO_RESULT, SAME_COMMAND = 1, 2, 8
 SAVE_LATER = 1
 MEMBERS_MAX = 16
 
@@ -31,7 +33,8 @@ def _struct(**fields: Any) -> Any:
     return type("struct", (ctypes.Structure,), {"_fields_": list(fields.items())})
 
 
-Command = _struct(data=c_void_p, len=c_size_t)
+Command = _struct(data=c_void_p, len=c_size_t, index=c_uint64, term=c_uint64, part=c_uint32,
+                  session=c_uint64, number=c_uint64)
 Reply = _struct(outcome=c_int, error=c_int, index=c_uint64, result=c_void_p, len=c_size_t)
 Status = _struct(size=c_size_t, group_id=c_uint64, term=c_uint64, first=c_uint64, last=c_uint64,
                  applied=c_uint64, snapshot=c_uint64, node=c_uint32, leader=c_uint32,
@@ -41,36 +44,13 @@ Position = c_uint64 * 4
 
 Apply = CFUNCTYPE(c_int, c_void_p, POINTER(Command), c_void_p)
 Stream = CFUNCTYPE(c_int, c_void_p, c_void_p)
+Commit = CFUNCTYPE(c_int, c_void_p, POINTER(Position))
 LeaderChanged = CFUNCTYPE(None, c_void_p, POINTER(Status))
 Warn = CFUNCTYPE(None, c_void_p, c_char_p)
 Done = CFUNCTYPE(None, c_void_p, POINTER(Reply))
 
 Machine = _struct(size=c_size_t, name=c_char_p, apply=Apply, save=Stream, load=Stream,
                   leader_changed=LeaderChanged, warn=Warn, snapshot_dir=c_char_p,
-                  pending_max=c_size_t, flags=c_uint64)
+                  pending_max=c_size_t, flags=c_uint64, commit=Commit, lock_file=c_char_p)
 Request = _struct(size=c_size_t, done=Done, arg=c_void_p, timeout_ms=c_uint32, session=c_uint64,
-                  number=c_uint64, flags=c_uint64)
-
-
-class File(io.RawIOBase):
-    """A FILE * of the library, which checks for write errors itself."""
-
-    def __init__(self, stream: int) -> None:
-        self._stream = stream
-
-    def readable(self) -> bool:
-        return True
-
-    def writable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        memory = (ctypes.c_char * len(buffer)).from_buffer(buffer)
-        count: int = libc.fread(memory, 1, len(buffer), self._stream)
-        if libc.ferror(self._stream):
-            raise OSError(errno.EIO, "the snapshot became unreadable")
-        return count
-
-    def write(self, data: Any) -> int:
-        libc.fwrite(bytes(data), 1, len(data), self._stream)
-        return len(data)
+                  number=c_uint64, flags=c_uint64, history=c_uint64)

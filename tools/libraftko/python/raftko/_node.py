@@ -1,16 +1,39 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 """A replica or a client: Node for asyncio, BlockingNode and run() for plain scripts."""
 
+from __future__ import annotations
+
 import asyncio
+import contextlib
+import errno
+import inspect
 import math
 import select
+import threading
 import time
-from collections.abc import Callable
-from typing import Any, NoReturn, Self
+from collections.abc import Callable, Coroutine, Iterator
+from typing import TYPE_CHECKING, Any, NoReturn
 
-from ._handle import Handle, Reply
-from ._native import LEASE, NO_RESULT, lib
-from ._types import Machine
+from ._handle import Handle, Outcome, Reply, Request, as_bytes
+from ._native import LEASE, NO_RESULT, SAME_COMMAND, lib
+from ._thread import NodeThread
+from ._types import Machine, NotDone
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+POLL = 0.01
+
+
+def _proposal(command: bytes, session: int, number: int, history: int, timeout: float,
+              result: bool, same_command: bool) -> Request:
+    if not (0 <= session < 2**64 and 0 <= number < 2**64 and 0 <= history < 2**64):
+        raise ValueError("session, number and history are unsigned 64-bit numbers")
+    if history and not session:
+        raise ValueError("history needs a session")
+    flags = (0 if result else NO_RESULT) | same_command * SAME_COMMAND
+    return Request(lib.raftko_propose, timeout, flags, as_bytes(command, "a command"), session,
+                   number, history)
 
 
 class Node(Handle):
@@ -20,59 +43,99 @@ class Node(Handle):
     the with block raises the reason.  Timeouts are in seconds."""
 
     async def __aenter__(self) -> Self:
-        self._loop = asyncio.get_running_loop()
-        self._fd = self._open()
-        self._ended = asyncio.Event()
-        self._loop.add_reader(self._fd, self._turn)
+        if self._threaded:
+            raise ValueError("threaded=True needs a BlockingNode: a Node runs in its event loop")
+        self._open()
+        self._bind()
         return self
 
     async def __aexit__(self, *_: object) -> None:
         self._end()
+        for task in self._tasks:
+            task.cancel()
         self._close()
 
     async def propose(self, command: bytes, *, session: int = 0, number: int = 0,
-                      timeout: float = 30, result: bool = True) -> bytes:
+                      timeout: float = 30, result: bool = True, history: int = 0,
+                      same_command: bool = False) -> bytes:
         """Returns the command's result, or raises NotDone, Unknown or NoResult.
 
         The command of a cancelled task may still be applied.  With result=False, a client does
-        not wait for the node's state machine."""
-        return (await self._request(lib.raftko_propose, command, timeout, session, number,
-                                    0 if result else NO_RESULT)).result
+        not wait for the node's state machine.  With history, a session of another history() is
+        refused.  With same_command, so is a number under which this replica applied other bytes."""
+        request = _proposal(command, session, number, history, timeout, result, same_command)
+        return (await self._request(request)).result
 
     async def barrier(self, *, timeout: float = 30, lease: bool = False) -> None:
-        """Afterwards, the state has every command that was acknowledged anywhere before."""
-        await self._request(lib.raftko_barrier, None, timeout, 0, 0, lease * LEASE)
+        """Afterwards, the state has every command that was acknowledged anywhere before.
+
+        For a client, that is the state of the replica on its node, if the node knows of one."""
+        await self._request(Request(lib.raftko_barrier, timeout, lease * LEASE))
 
     async def session(self, *, timeout: float = 30) -> int:
         """Returns the id of a new session.  Session does this, and numbers the commands."""
-        return (await self._request(lib.raftko_session, None, timeout)).log_index
+        return (await self._request(Request(lib.raftko_session, timeout))).log_index
 
     async def snapshot(self, *, timeout: float = 30) -> None:
         """Takes a snapshot now, although the kernel has not asked for one."""
-        index = self._request_snapshot()
-        async with asyncio.timeout(timeout):
-            while self.status().snapshot < index:
-                await asyncio.sleep(0.01)
+        self._bind()
+        index, deadline = self._request_snapshot(), time.monotonic() + timeout
+        while self.status().snapshot < index:
+            if time.monotonic() >= deadline:
+                raise TimeoutError("the snapshot is not stored yet")
+            await asyncio.sleep(POLL)
 
     async def wait_closed(self) -> None:
         """Returns when the node has failed or is closed."""
-        await self._ended.wait()
+        if self.running:
+            self._bind()
+            await self._ended.wait()
+
+    def _reset_loop(self) -> None:
+        # A child shares the epoll of its parent's loop, so it must not even remove the reader.
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._tasks: set[asyncio.Task[object]] = set()
+
+    def _bind(self) -> asyncio.AbstractEventLoop:
+        """The node runs in the first event loop that uses it in this process."""
+        loop = asyncio.get_running_loop()
+        if loop is self._loop:
+            return loop
+        self._refuse_child()
+        self._fd = int(lib.raftko_fd(self._handle()))
+        if self._loop and not self._loop.is_closed():
+            raise NotDone(errno.EBUSY, "this node runs in the event loop of another thread: use "
+                          "asyncio.run_coroutine_threadsafe(), or BlockingNode(threaded=True)")
+        self._loop, self._ended = loop, asyncio.Event()
+        loop.add_reader(self._fd, self._turn)
+        return loop
 
     def _end(self) -> None:
-        self._loop.remove_reader(self._fd)
-        self._ended.set()
+        if self._loop:
+            self._loop.remove_reader(self._fd)
+            self._ended.set()
+
+    def _spawn(self, call: Coroutine[Any, Any, object]) -> None:
+        def ended(task: asyncio.Task[object]) -> None:
+            self._tasks.discard(task)
+            if not task.cancelled() and (error := task.exception()) and self.running:
+                self._stop(error)
+
+        task = asyncio.create_task(call)
+        task.add_done_callback(ended)
+        self._tasks.add(task)
 
     def _turn(self) -> None:
+        self._refuse_child()
         self._process()
         if self._failure:
             self._end()
         if isinstance(self._failure, (KeyboardInterrupt, SystemExit)):
             raise self._failure
 
-    async def _request(self, function: Any, command: bytes | None, *options: Any) -> Reply:
-        future: asyncio.Future[Reply | Exception] = asyncio.get_running_loop().create_future()
-        self._submit(function, command,
-                     lambda reply: None if future.done() else future.set_result(reply), *options)
+    async def _request(self, request: Request) -> Reply:
+        future: asyncio.Future[Outcome] = self._bind().create_future()
+        self._submit(request, lambda reply: None if future.done() else future.set_result(reply))
         return _unwrap(await future)
 
 
@@ -80,33 +143,48 @@ class BlockingNode(Handle):
     """with BlockingNode(machine, name) as node: ...
 
     Like Node, but commands are applied only while one of its methods waits.  So pause with run(),
-    and not with time.sleep()."""
+    and not with time.sleep().  A call that overlaps that of another thread raises NotDone.
+
+    With threaded=True, the node's own thread applies commands all the time, and any number of
+    threads may call.  They read a state in memory inside paused()."""
+
+    _pauser: int  # the thread that is inside paused()
 
     def __enter__(self) -> Self:
-        self._poll = select.poll()
-        self._poll.register(self._open(), select.POLLIN)
+        if inspect.iscoroutinefunction(self._on_leader):
+            raise TypeError("an async on_leader needs a Node")
+        self._open()
+        if self._threaded:
+            self._own_thread()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._close()
+        self._refuse_nested()
+        if self._thread:
+            self._thread.end()
+        if self._saving and self._threaded:
+            self._saving.cancel()
+        with self.paused():
+            self._close()
 
     def propose(self, command: bytes, *, session: int = 0, number: int = 0, timeout: float = 30,
-                result: bool = True) -> bytes:
+                result: bool = True, history: int = 0, same_command: bool = False) -> bytes:
         """See Node.propose()."""
-        return self._request(lib.raftko_propose, command, timeout, session, number,
-                             0 if result else NO_RESULT).result
+        request = _proposal(command, session, number, history, timeout, result, same_command)
+        return self._request(request).result
 
     def barrier(self, *, timeout: float = 30, lease: bool = False) -> None:
         """See Node.barrier()."""
-        self._request(lib.raftko_barrier, None, timeout, 0, 0, lease * LEASE)
+        self._request(Request(lib.raftko_barrier, timeout, lease * LEASE))
 
     def session(self, *, timeout: float = 30) -> int:
         """See Node.session()."""
-        return self._request(lib.raftko_session, None, timeout).log_index
+        return self._request(Request(lib.raftko_session, timeout)).log_index
 
     def snapshot(self, *, timeout: float = 30) -> None:
         """See Node.snapshot()."""
-        index = self._request_snapshot()
+        with self.paused():
+            index = self._request_snapshot()
         if not self.run(timeout, until=lambda: self.status().snapshot >= index):
             raise TimeoutError("the snapshot is not stored yet")
 
@@ -114,6 +192,54 @@ class BlockingNode(Handle):
         """Applies commands for so long, or returns True as soon as until() is true."""
         self._refuse_nested()
         deadline = time.monotonic() + seconds
+        if self._threaded:
+            return self._watch(deadline, until)
+        with self._exclusive():
+            return self._run(deadline, until)
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """with node.paused(): the state does not change.  Make no request inside the block."""
+        with self._exclusive():
+            previous, self._pauser = self._pauser, threading.get_ident()
+            try:
+                yield
+            finally:
+                self._pauser = previous
+
+    def _reset_loop(self) -> None:
+        self._turn_lock = threading.RLock()
+        self._thread: NodeThread | None = None
+        self._pauser = 0
+
+    @contextlib.contextmanager
+    def _exclusive(self) -> Iterator[None]:
+        lock = self._turn_lock
+        if not lock.acquire(blocking=self._threaded):
+            raise NotDone(errno.EBUSY, "another thread is using this node: pass threaded=True")
+        try:
+            yield
+        finally:
+            lock.release()
+
+    def _own_thread(self) -> NodeThread:
+        with self._pointer_lock:
+            self._handle()
+            self._refuse_child()
+            if not self._thread:
+                self._thread = NodeThread(self, self._turn_lock)
+                self._thread.start()
+            return self._thread
+
+    def _refuse_nested(self) -> None:
+        if self._processing == threading.get_ident():
+            raise RuntimeError("a state machine or on_leader must not wait for its own node")
+        if self._pauser == threading.get_ident():
+            raise RuntimeError("a thread must not wait for a node that it has paused")
+
+    def _run(self, deadline: float, until: Callable[[], object]) -> bool:
+        poll = select.poll()
+        poll.register(lib.raftko_fd(self._handle()), select.POLLIN)
         while True:
             self._process()
             if self._failure:
@@ -123,33 +249,49 @@ class BlockingNode(Handle):
             left = deadline - time.monotonic()
             if left <= 0:
                 return False
-            self._poll.poll(min(left, 3600) * 1000)
+            poll.poll(min(left, 3600) * 1000)
 
-    def _refuse_nested(self) -> None:
-        if self._processing:
-            raise RuntimeError("a state machine or on_leader must not wait for its own node")
+    def _watch(self, deadline: float, until: Callable[[], object]) -> bool:
+        while True:
+            ended = self._own_thread().ended
+            if self._failure:
+                raise self._failure
+            with self.paused():
+                if until():
+                    return True
+            left = deadline - time.monotonic()
+            if left <= 0:
+                return False
+            ended.wait(min(left, 3600 if until is bool else POLL))
 
-    def _request(self, function: Any, command: bytes | None, *options: Any) -> Reply:
-        replies: list[Reply | Exception] = []
+    def _request(self, request: Request) -> Reply:
         self._refuse_nested()
-        self._submit(function, command, replies.append, *options)
-        try:
-            self.run(until=lambda: replies)
-        except OSError as error:
-            # The caller needs the outcome.  The end of the with block raises the failure.
-            if error is not self._failure or not replies:
-                raise
+        if self._threaded:
+            return _unwrap(self._own_thread().request(request))
+        replies: list[Outcome] = []
+        with self._exclusive():
+            self._submit(request, replies.append)
+            try:
+                self._run(math.inf, lambda: replies)
+            except OSError as error:
+                # The caller needs the outcome.  The end of the with block raises the failure.
+                if error is not self._failure or not replies:
+                    raise
         return _unwrap(replies[0])
 
 
-def _unwrap(reply: Reply | Exception) -> Reply:
+def _unwrap(reply: Outcome) -> Reply:
     if isinstance(reply, Exception):
         raise reply
     return reply
 
 
-def run(machine: Machine, name: str, group: str | None = None, **options: Any) -> NoReturn:
-    """Runs a state machine until it fails with an OSError.  The options are those of Node."""
-    with BlockingNode(machine, name, group, **options) as node:
+def run(machine: Machine, name: str, group: str | None = None, *,
+        on_open: Callable[[BlockingNode], object] = bool, **options: Any) -> NoReturn:
+    """Runs a state machine until it fails with an OSError.  The options are those of Node.
+
+    on_open gets the node before the first command, for example for position()."""
+    with BlockingNode(machine, name, group, threaded=False, **options) as node:
+        on_open(node)
         while True:
             node.run()

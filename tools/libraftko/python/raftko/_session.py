@@ -1,110 +1,283 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 """Sessions that number their commands, and retry them until they are applied exactly once."""
 
-import asyncio
-import errno
-import time
-from typing import Generic, TypeVar
+from __future__ import annotations
 
-from ._handle import Handle
+import asyncio
+import contextlib
+import errno
+import functools
+import struct
+import threading
+import time
+import weakref
+import zlib
+from collections.abc import Callable, Coroutine
+from typing import Any, Generic, TypeVar
+
+from ._fork import Claim, watch_forks
+from ._handle import Handle, as_bytes
 from ._node import BlockingNode, Node
 from ._types import NoResult, NotDone, Unknown
 
 AnyNode = TypeVar("AnyNode", bound=Handle)
 PAUSE = 0.02
-PERMANENT = errno.EMSGSIZE, errno.EINVAL, errno.EOPNOTSUPP
+PERMANENT = errno.EMSGSIZE, errno.EINVAL, errno.EOPNOTSUPP, errno.EBUSY, errno.ECHILD
+CLOSED = errno.EKEYEXPIRED, errno.ESTALE, errno.EEXIST
+# A stored format: version, history, id and number.  The command and a CRC-32 of it all follow.
+STORED = struct.Struct("<B3Q")
+
+
+def _checksum(data: bytes) -> bytes:
+    return zlib.crc32(data).to_bytes(4, "little")
+
+
+def _caller() -> object:
+    with contextlib.suppress(RuntimeError):
+        if task := asyncio.current_task():
+            return task
+    return threading.current_thread()
+
+
+class Proposal:
+    def __init__(self, command: bytes, undecided: int = 0) -> None:
+        self.command = as_bytes(command, "a command")
+        self.undecided = undecided  # attempts that may have been applied
+        self.answered = False
+        self.number_is_guessed = False
+        self.lost = ""  # why a retry is impossible
 
 
 class BaseSession(Generic[AnyNode]):
     def __init__(self, node: AnyNode, *others: AnyNode, id: int = 0, number: int = 0,
-                 retry_after: float = 5) -> None:
+                 retry_after: float = 5, history: int = 0,
+                 store: Callable[[bytes], object] | None = None,
+                 resume: bytes | None = None) -> None:
         """Each attempt takes at most retry_after seconds.  With several nodes, they take turns.
 
-        To continue after a crash, pass the stored id, and the number of the last command whose
-        result was handled.  Proposing the next command again then returns its original result."""
+        To survive a crash, pass store.  It gets some bytes before each command is sent, and must
+        replace the previous ones durably.  After the restart, pass the last bytes as resume.  If
+        the attribute command is then set, retry() completes that command and returns its result.
+
+        id and history continue a session from node.session(); its next command is number + 1.
+        Without history, the id may name the session of another caller after a restore."""
         self.nodes = [node, *others]
-        self.id, self.number = id, number
-        self._retry_after = retry_after
-        self._command: bytes | None = None
+        self.id, self.number, self.history = id, number, history
+        self._retry_after, self._store, self._stored = retry_after, store, resume
         self._inherited = bool(id)
-        # Attempts of the current command that may have been applied.
-        self._undecided = 0
-        self._lock = asyncio.Lock()
+        # A forked child opens its own session, unless the program has tied this one to a record.
+        self._claim = Claim() if id or store or resume else None
+        self._current: Proposal | None = None
+        self._reset_callers()
+        if resume is not None:
+            self._resume(resume)
+        watch_forks(self)
 
-    def _begin(self, command: bytes) -> None:
-        self.number += 1
-        self._command = command
-        self._undecided, self._inherited = int(self._inherited), False
+    @property
+    def command(self) -> bytes | None:
+        """The last command, if it may have been applied."""
+        return self._current.command if self._current and self._current.undecided else None
 
-    def _attempt(self, deadline: float) -> tuple[AnyNode, bytes, float]:
-        if self._command is None:
+    def _resume(self, stored: bytes) -> None:
+        if self.id or self.number or self.history:
+            raise ValueError("resume excludes id, number and history")
+        if len(stored) < STORED.size + 4 or stored[0] != 1 or stored[-4:] != _checksum(stored[:-4]):
+            raise ValueError("resume is damaged: it must be the bytes that store has received")
+        _, self.history, self.id, self.number = STORED.unpack_from(stored)
+        if command := stored[STORED.size:-4]:
+            self._current = Proposal(command, undecided=1)
+
+    def _record(self, command: bytes) -> None:
+        if not self._store:
+            return
+        data = STORED.pack(1, self.history, self.id, self.number) + command
+        data += _checksum(data)
+        if data != self._stored:
+            if asyncio.iscoroutine(call := self._store(data)):
+                call.close()
+                raise TypeError("store must be a plain function")
+            self._stored = data
+
+    def _reset_callers(self) -> None:
+        self._last: weakref.WeakKeyDictionary[object, Proposal] = weakref.WeakKeyDictionary()
+        self._newest = self._current
+        self._shared = self._claimed = False
+
+    def _forked(self) -> None:
+        if not self._claim:
+            self.id, self._current = 0, None
+        self._reset_callers()
+
+    def _new(self, command: bytes) -> Proposal:
+        proposal, caller, newest = Proposal(command), _caller(), self._newest
+        if newest and not newest.answered and newest is not self._last.get(caller):
+            self._shared = True
+        self._last[caller] = self._newest = proposal
+        return proposal
+
+    def _to_retry(self) -> Proposal:
+        own, newest = self._last.get(_caller()), self._newest or self._current
+        if own and (self._shared or not own.answered or (newest and newest.answered)):
+            return own
+        # A caller may retry for its helper task, unless several commands could be meant.
+        if self._shared:
+            raise RuntimeError("several callers share this session: call retry() of the exception")
+        if not newest:
             raise RuntimeError("the session has no command to retry")
-        self._undecided += 1
-        return self.nodes[0], self._command, min(self._retry_after, deadline - time.monotonic())
+        return newest
 
-    def _failed(self, error: NotDone | Unknown | NoResult, deadline: float) -> None:
+    def _begin(self, p: Proposal) -> None:
+        """It is the turn of p."""
+        self._claimed = self._claimed or not self._claim or self._claim.take()
+        if not self._claimed:
+            raise NotDone(errno.ECHILD, "another process uses this session since fork()")
+        if p is not self._current and p.undecided:
+            p.lost = p.lost or "the session has moved on to a later command"
+        if p.lost:
+            raise RuntimeError(f"the command may be applied, but cannot be retried: {p.lost}")
+        if p is not self._current:
+            self._current = p
+            self.number += 1
+            p.undecided = p.number_is_guessed = self._inherited
+            self._inherited = False
+
+    def _timeout(self, deadline: float) -> float:
+        return min(self._retry_after, deadline - time.monotonic())
+
+    def _send(self, p: Proposal, deadline: float) -> dict[str, Any]:
+        """Returns the options for the node's propose()."""
+        self._record(p.command)
+        p.undecided += 1
+        return dict(session=self.id, number=self.number, history=self.history,
+                    timeout=self._timeout(deadline), same_command=p.number_is_guessed)
+
+    def _failed(self, p: Proposal, error: NotDone | Unknown | NoResult, sent: bool,
+                deadline: float) -> None:
         """Returns if the command is to be retried."""
         final = time.monotonic() + PAUSE >= deadline or not any(n.running for n in self.nodes)
         if isinstance(error, NoResult):
             if final or error.errno != errno.ETIMEDOUT:
-                raise error
+                raise self._retriable(p, error)
             return
-        if isinstance(error, NotDone):
-            self._undecided -= 1
-        if error.errno == errno.EKEYEXPIRED:
+        if sent and isinstance(error, NotDone):
+            p.undecided -= 1
+        if error.errno in CLOSED and self.nodes[0].running:
             # A new session cannot recognize a command that the old one has applied.
-            self.id = 0
-            if self._undecided:
-                self._command, final = None, True
+            self.id = self.history = 0
+            if p.undecided:
+                p.lost, final = str(error.strerror), True
         if final or error.errno in PERMANENT:
-            raise Unknown(*error.args) if self._undecided else error
+            if not p.undecided:
+                # NotDone must stay true after a restart.
+                self._record(b"")
+            raise self._retriable(p, Unknown(*error.args) if p.undecided else error)
         self.nodes.append(self.nodes.pop(0))
+
+    def _retriable(self, p: Proposal, error: NotDone | Unknown | NoResult) -> Exception:
+        error.retry = functools.partial(self._complete, p)
+        return error
+
+    def _missed_turn(self, p: Proposal) -> Exception:
+        args = errno.ETIMEDOUT, "timed out behind the other commands of the session"
+        return self._retriable(p, Unknown(*args) if p.undecided else NotDone(*args))
+
+    def _complete(self, p: Proposal, *, timeout: float = 30) -> object:
+        raise NotImplementedError
 
 
 class Session(BaseSession[Node]):
     """session = Session(node); result = await session.propose(command)
 
-    A session has one command in flight, so concurrent calls take turns."""
+    A session has one command in flight, so concurrent calls take turns, within their timeout."""
 
-    async def propose(self, command: bytes, *, timeout: float = 30) -> bytes:
-        """Returns the command's result.  After Unknown, retry() learns the outcome."""
-        async with self._lock:
-            self._begin(command)
-            return await self._complete(time.monotonic() + timeout)
+    # Not async: they must see the task that calls, and not one that asyncio.wait_for() creates.
 
-    async def retry(self, *, timeout: float = 30) -> bytes:
-        """Proposes the last command again.  It is still applied only once."""
-        async with self._lock:
-            return await self._complete(time.monotonic() + timeout)
+    def propose(self, command: bytes, *, timeout: float = 30) -> Coroutine[Any, Any, bytes]:
+        """Returns the command's result.  After Unknown, the exception's retry() learns it."""
+        return self._complete(self._new(command), timeout=timeout)
 
-    async def _complete(self, deadline: float) -> bytes:
-        while True:
-            node, command, timeout = self._attempt(deadline)
+    def retry(self, *, timeout: float = 30) -> Coroutine[Any, Any, bytes]:
+        """Proposes the caller's last command again.  It is still applied only once.
+
+        Raises RuntimeError if the session has moved on to another command, or is closed."""
+        return self._complete(self._to_retry(), timeout=timeout)
+
+    def _reset_callers(self) -> None:
+        super()._reset_callers()
+        # Python 3.9 can create a lock only in its event loop.
+        self._lock: asyncio.Lock | None = None
+        self._callers = 0
+
+    async def _complete(self, p: Proposal, *, timeout: float = 30) -> bytes:
+        deadline = time.monotonic() + timeout
+        if self.nodes[0].running:
+            self.nodes[0]._bind()
+        lock = self._lock = self._lock or asyncio.Lock()
+        self._callers += 1
+        try:
             try:
-                self.id = self.id or await node.session(timeout=timeout)
-                return await node.propose(command, session=self.id, number=self.number,
-                                          timeout=timeout)
+                await asyncio.wait_for(lock.acquire(), timeout if self._callers > 1 else None)
+            except asyncio.TimeoutError:
+                raise self._missed_turn(p) from None
+            try:
+                return await self._attempts(p, deadline)
+            finally:
+                lock.release()
+        finally:
+            self._callers -= 1
+
+    async def _attempts(self, p: Proposal, deadline: float) -> bytes:
+        self._begin(p)
+        while True:
+            node, options = self.nodes[0], None
+            try:
+                if not self.id:
+                    opened = await node.session(timeout=self._timeout(deadline))
+                    self.id, self.history = opened, node.history()
+                options = self._send(p, deadline)
+                result, p.answered = await node.propose(p.command, **options), True
+                return result
             except (NotDone, Unknown, NoResult) as error:
-                self._failed(error, deadline)
+                self._failed(p, error, bool(options), deadline)
             await asyncio.sleep(PAUSE)
 
 
 class BlockingSession(BaseSession[BlockingNode]):
-    """Session for a BlockingNode."""
+    """Session for a BlockingNode.  Threads take turns."""
 
     def propose(self, command: bytes, *, timeout: float = 30) -> bytes:
         """See Session.propose()."""
-        self._begin(command)
-        return self.retry(timeout=timeout)
+        return self._complete(self._new(command), timeout=timeout)
 
     def retry(self, *, timeout: float = 30) -> bytes:
         """See Session.retry()."""
+        return self._complete(self._to_retry(), timeout=timeout)
+
+    def _reset_callers(self) -> None:
+        super()._reset_callers()
+        self._lock = threading.Lock()
+
+    def _complete(self, p: Proposal, *, timeout: float = 30) -> bytes:
         deadline = time.monotonic() + timeout
+        self.nodes[0]._refuse_nested()
+        if not self._lock.acquire(timeout=min(max(timeout, 0), 2**22)):
+            raise self._missed_turn(p)
+        try:
+            return self._attempts(p, deadline)
+        finally:
+            self._lock.release()
+
+    def _attempts(self, p: Proposal, deadline: float) -> bytes:
+        self._begin(p)
         while True:
-            node, command, timeout = self._attempt(deadline)
+            node, options = self.nodes[0], None
             try:
-                self.id = self.id or node.session(timeout=timeout)
-                return node.propose(command, session=self.id, number=self.number, timeout=timeout)
+                if not self.id:
+                    opened = node.session(timeout=self._timeout(deadline))
+                    self.id, self.history = opened, node.history()
+                options = self._send(p, deadline)
+                result, p.answered = node.propose(p.command, **options), True
+                return result
             except (NotDone, Unknown, NoResult) as error:
-                self._failed(error, deadline)
+                self._failed(p, error, bool(options), deadline)
             time.sleep(PAUSE)

@@ -1,0 +1,110 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""concurrency_test.py - nodes among threads and forks."""
+
+import asyncio
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import raftko
+from harness import blocking, in_child, main, raises, total_with
+from total import Total
+
+
+def test_a_child_cannot_use_a_running_replica():
+    def child():
+        for call in (lambda: node.propose(b"8"), node.barrier, node.snapshot, node.run,
+                     lambda: raftko.BlockingSession(node).propose(b"8")):
+            with raises(raftko.NotDone, "another process"):
+                call()
+        node.__exit__()
+        with blocking(group, 2) as own:
+            own.propose(b"2")
+
+    for threaded in False, True:
+        group = raftko.TestGroup(2)
+        with blocking(group, 1, threaded=threaded) as node:
+            node.propose(b"1")
+            in_child(child)
+            assert node.propose(b"4") == b"7\n"
+
+
+async def test_a_child_leaves_the_event_loop_of_its_parent_alone():
+    async def child():
+        with raises(raftko.NotDone, "another process"):
+            await node.propose(b"2")
+        await node.__aexit__()
+
+    async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1)) as node:
+        in_child(lambda: asyncio.run(child()))
+        assert await asyncio.wait_for(node.propose(b"1"), 30) == b"1\n"
+
+
+def test_a_new_replica_moves_to_a_child():
+    with blocking(raftko.TestGroup(1), 1) as node:
+        in_child(lambda: node.propose(b"1"))
+        with raises(raftko.NotDone, "another process"):
+            node.propose(b"1")
+
+
+def test_an_overlapping_call_has_no_effect():
+    def overlap():
+        for call in lambda: node.propose(b"2"), node.run, node.snapshot, node.__exit__:
+            with raises(raftko.NotDone, "another thread"):
+                call()
+        return True
+
+    with blocking(raftko.TestGroup(1), 1) as node, ThreadPoolExecutor() as pool:
+        assert node.run(until=lambda: pool.submit(overlap).result())
+        assert pool.submit(node.propose, b"1").result() == b"1\n"
+
+
+async def test_another_event_loop_is_refused():
+    async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1)) as node:
+        with raises(raftko.NotDone, "another thread"):
+            await asyncio.to_thread(asyncio.run, node.propose(b"2"))
+        assert await node.propose(b"1") == b"1\n"
+
+
+def test_a_threaded_node_takes_calls_from_any_thread():
+    applied, commands = [], [b"%d" % n for n in range(400)]
+    machine = total_with(apply=lambda _, command: applied.append(command) or command)
+    with blocking(raftko.TestGroup(1), 1, machine, threaded=True) as node:
+        with ThreadPoolExecutor(8) as pool:
+            for propose in node.propose, raftko.BlockingSession(node).propose:
+                assert list(pool.map(propose, commands)) == commands
+        node.snapshot()
+        with node.paused(), raises(RuntimeError, "has paused"):
+            node.barrier()
+    assert sorted(applied) == sorted(commands * 2) and threading.active_count() == 1
+    with raises(raftko.NotDone, "not open"):
+        node.barrier()
+
+
+def test_a_threaded_node_applies_by_itself_and_keeps_timeouts():
+    def apply(self, command):
+        entered.set()
+        released.wait()
+        return Total.apply(self, command)
+
+    group, entered, released = raftko.TestGroup(2), threading.Event(), threading.Event()
+    with blocking(group, 1, total_with(apply=apply), threaded=True) as one:
+        with blocking(group, 2) as two:
+            two.propose(b"1")
+        assert entered.wait(30)
+        with raises(raftko.NotDone, "state machine is busy"):
+            one.propose(b"2", timeout=0)
+        released.set()
+        assert one.propose(b"4") == b"5\n"
+
+
+def test_a_threaded_node_fails_all_its_callers():
+    machine = total_with(apply=lambda *_: node.barrier())
+    with raises(OSError, "must not wait"), ThreadPoolExecutor(4) as pool:
+        with blocking(raftko.TestGroup(1), 1, machine, threaded=True) as node:
+            errors = [f.exception() for f in [pool.submit(node.propose, b"1") for _ in range(20)]]
+            node.run()
+    assert all("must not wait" in str(error) for error in errors)
+
+
+main(globals())

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Helpers for the tests of the package raftko, on the host and on the module."""
+
+import asyncio
+import contextlib
+import logging
+import os
+import sys
+import tempfile
+import traceback
+import unittest
+
+import raftko
+from total import Total
+
+raises = unittest.TestCase().assertRaisesRegex
+
+
+def blocking(group, node, machine=None, **options):
+    return raftko.BlockingNode(machine or Total(), "total", group.node(node), **options)
+
+
+def total_with(**methods):
+    return type("Changed", (Total,), methods)()
+
+
+def in_child(work):
+    if not (child := os.fork()):
+        try:
+            work()
+            os._exit(0)
+        except BaseException:
+            traceback.print_exc()
+            os._exit(1)
+    assert not os.waitpid(child, 0)[1]
+
+
+@contextlib.contextmanager
+def warnings():
+    """Yields the list of the library's warnings."""
+    messages, handler = [], logging.Handler()
+    handler.emit = lambda record: messages.append(record.getMessage())
+    logging.getLogger("raftko").addHandler(handler)
+    yield messages
+    logging.getLogger("raftko").removeHandler(handler)
+
+
+def main(names):
+    """Runs each test in an empty directory.  TAP on stdout."""
+    tests = [test for name, test in names.items() if name.startswith("test_")]
+    failed = False
+    print(f"1..{len(tests)}")
+    for n, test in enumerate(tests, 1):
+        try:
+            with tempfile.TemporaryDirectory() as folder:
+                os.chdir(folder)
+                asyncio.run(test()) if asyncio.iscoroutinefunction(test) else test()
+            print(f"ok {n} - {test.__name__}", flush=True)
+        except Exception:
+            traceback.print_exc()
+            print(f"not ok {n} - {test.__name__}", flush=True)
+            failed = True
+    sys.exit(failed)

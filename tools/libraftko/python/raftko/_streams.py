@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-2.0 OR MIT
+"""The streams of save() and load().  Offset 0 is the start of the state, after the header."""
+
+import ctypes
+import errno
+import io
+import os
+from typing import Any
+
+from ._native import libc
+
+
+class Stream(io.RawIOBase):
+    def __init__(self, stream: int) -> None:
+        self._stream, self._fd = stream, int(libc.fileno(stream))
+        self._start = self._move(0, os.SEEK_CUR)
+
+    def _move(self, offset: int, whence: int) -> int:
+        raise NotImplementedError
+
+    def seekable(self) -> bool:
+        return True
+
+    def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:
+        before = self._move(0, os.SEEK_CUR)
+        after = self._move(offset + (self._start if whence == os.SEEK_SET else 0), whence)
+        if after < self._start:
+            self._move(before, os.SEEK_SET)
+            raise OSError(errno.EINVAL, "cannot seek before the start of the state")
+        return after - self._start
+
+
+class Reader(Stream):
+    """Reads through the FILE, so that the library sees an error."""
+
+    def _move(self, offset: int, whence: int) -> int:
+        if libc.fseeko(self._stream, offset, whence):
+            raise OSError(errno.EINVAL, "cannot seek outside the snapshot")
+        return int(libc.ftello(self._stream))
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        memory = (ctypes.c_char * len(buffer)).from_buffer(buffer)
+        count: int = libc.fread(memory, 1, len(buffer), self._stream)
+        if libc.ferror(self._stream):
+            raise OSError(errno.EIO, "the snapshot became unreadable")
+        return count
+
+
+class Writer(Stream):
+    """Remembers the first error, because save() may catch it."""
+
+    error = 0
+
+    def _move(self, offset: int, whence: int) -> int:
+        return os.lseek(self._fd, offset, whence)
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        try:
+            if not self.error:
+                return os.write(self._fd, data)
+        except OSError as error:
+            self.error = error.errno or errno.EIO
+        raise OSError(self.error, os.strerror(self.error))
+
+    def truncate(self, size: Any = None) -> int:
+        length = self.tell() if size is None else max(int(size), 0)
+        os.ftruncate(self._fd, self._start + length)
+        return length
+
+
+class ChildWriter(Writer):
+    def fileno(self) -> int:
+        # Code that writes to the descriptor, as numpy does, takes tell() for the file's offset.
+        self._start = 0
+        return self._fd
