@@ -28,9 +28,16 @@ for static in '' --static; do
 	is "$rc" 0 "total.c builds with pkg-config $static"
 done
 tap_check "total.c has at most 60 lines" test "$(wc -l <total.c)" -le 60
+tap_check "notes.py has under 150 lines" test "$(wc -l <notes.py)" -lt 150
+
+cp -r "$top/tools/libraftko/python" package
+(cd package && /usr/bin/python3 -c 'from setuptools import build_meta; build_meta.build_wheel("..")') &>wheel.log || cat wheel.log
+/usr/bin/python3 -m zipfile -e raftko-*.whl unpacked
+tap_check "the wheel names its licence" grep -q '^License: .* OR MIT' unpacked/*.dist-info/METADATA
+tap_check "the wheel has the licence's text" grep -rq '^Copyright' unpacked --include=LICENSE
 
 user=()
 [ "$EUID" != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups env -u TMPDIR)
-tap_include python "${user[@]}" ./python_test.py
+for file in *_test.py; do tap_include "${file%_test.py}" "${user[@]}" "./$file"; done
 tap_check "a job queue passes its test" "${user[@]}" ./jobs.py --test
 tap_done
