@@ -4,6 +4,7 @@
 #
 #   cached.sh VERSION core             the sources, and core.o: core and formats for user space
 #   cached.sh VERSION programs         raftctl, history and, if the version has it, raft-etcd
+#   cached.sh VERSION library          libraftko, and its tests and examples, the C ones compiled
 #   cached.sh VERSION tests            the sources, and in build/ all that their module tests run
 #   cached.sh VERSION module KERNEL    raft.ko
 #   cached.sh VERSION twin KERNEL      raft_released.ko, which can be loaded beside raft.ko
@@ -13,7 +14,7 @@
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../tools/lab/lib.sh"
-[ $# -ge 2 ] || die "usage: cached.sh VERSION core|programs|tests|module KERNEL|twin KERNEL"
+[ $# -ge 2 ] || die "usage: cached.sh VERSION core|programs|library|tests|module KERNEL|twin KERNEL"
 version=$1 part=$2 KDIR='' ARCH=''
 
 unpack() { git -C "$LAB/../.." archive "$@" | tar -x; }
@@ -38,6 +39,15 @@ build_programs() {
 	[ "$version" != 24b59c5 ] || unpack 094d15e 'tests/module/history*.[ch]' 'tools/lincheck/*.[ch]'
 	make_programs "${programs[@]}"
 	mv "${programs[@]/#/build/}" ../out
+}
+
+build_library() {
+	local cc=(gcc -D_GNU_SOURCE -Iuapi -Itools/libraftko -Itests/unit)
+	make_programs libraftko.so
+	"${cc[@]}" -r -o ../out/raftko_test.o tests/library/*.c
+	"${cc[@]}" -o ../out/total examples/total.c -Lbuild -lraftko
+	cp -r --parents tests/library tests/golden/raftko.hex examples ../out
+	mv build/libraftko.so.0 tools/libraftko/python ../out
 }
 
 build_tests() {
@@ -93,7 +103,7 @@ build_twin() {
 
 case $part in
 core) helpers=() ;;
-programs | tests) helpers=(make_programs) ;;
+programs | library | tests) helpers=(make_programs) ;;
 module) helpers=(kbuild) ;;
 twin) helpers=(kbuild join_sources) ;;
 *) die "unknown part $part" ;;

@@ -50,6 +50,7 @@ test_sim() {
 	[ "$tier" = quick ] || [ "$version" = 24b59c5 ] ||
 		tap_include "$version as follower" tests/network.py "build/raft-sim-$version"
 	tap_check "$version: a log that both versions write in turn" log_in_turn
+	[[ $version == @(24b59c5|094d15e) ]] || tap_include "$version" tests/released/library.sh "$version"
 }
 
 test_module() {

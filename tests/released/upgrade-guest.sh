@@ -666,5 +666,47 @@ t_live_quorum() {
 }
 t "released nodes cause no NO PATH, and bear member --force" t_live_quorum
 
+# with_library VERSION <PYTHON: runs at node 1.
+with_library() {
+	local library=$RAFT_TOOLS package=$TOP/tools/libraftko
+	[ "$1" = today ] || library=$RELEASED_LIBRARY package=$RELEASED_LIBRARY
+	ns 1 env "LD_LIBRARY_PATH=$library" "PYTHONPATH=$package/python:$RELEASED_LIBRARY/examples" \
+		/usr/bin/python3 -Bc "import asyncio, raftko; from total import Total
+$(cat)"
+}
+
+t_library() {
+	local session
+	start released
+	session=$(ctl 1 session g)
+	with_library released <<-END
+		async def main():
+		    async with raftko.Node(Total(), "total", pack=True) as node:
+		        await node.propose(b"1", session=$session, number=1)
+		        await node.snapshot()
+		        await asyncio.gather(node.propose(b"2"), node.propose(b"4"))
+		asyncio.run(main())
+	END
+	# The released module cannot wait for the state machine, so this barrier passes without one.
+	with_library today <<-END
+		with raftko.BlockingNode() as client:
+		    client.propose(b"8", result=False)
+		    client.barrier()
+	END
+	ctl 1 down g
+	module 1 today
+	raft_up g 1
+	with_library today <<-END
+		with raftko.BlockingNode(Total(), "total") as node:
+		    assert node.propose(b"1", session=$session, number=1) == b"1\n"
+		    assert node.propose(b"16") == b"31\n"
+		    node.snapshot()
+	END
+	with_library released <<<'with raftko.BlockingNode(Total(), "total") as node: assert int(node.propose(b"0")) == 31'
+	ns 1 env "LD_LIBRARY_PATH=$RAFT_TOOLS" "$RELEASED_LIBRARY/total" &
+	is "$(ctl 1 propose -g g --result 32)" 63 "the total of the released program on today's library"
+}
+t "each libraftko loads the other's snapshot and log, and a released program runs on today's" t_library 1
+
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done

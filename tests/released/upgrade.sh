@@ -27,7 +27,7 @@ applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
 	t_token) [[ $2 == @(24b59c5|094d15e) ]] ;;
-	t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
+	t_library | t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
 	t_etcd_retain) [ "$2" = 094d15e ] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
@@ -35,15 +35,19 @@ applies() {
 
 # boot VERSION CASE...
 boot() {
-	local out=build/upgrade/$1 programs twin ko
+	local out=build/upgrade/$1 programs twin ko library=''
 	make -s build/{raftctl,raft-etcd,history,lincheck,module-asker}
 	programs=$(tests/released/cached.sh "$1" programs)
 	twin=$(tests/released/cached.sh "$1" twin um)
+	if [[ " $* " == *' t_library '* ]]; then
+		make -s library
+		library=$(tests/released/cached.sh "$1" library)
+	fi
 	ko=$(tools/lab/module.sh um --faults)
 	rm -rf "$out"
 	mkdir -p "$out"
 	tools/lab/um.sh --time-travel -m 768 -t 1500 -o "$out" \
-		-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" \
+		-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" -e "RELEASED_LIBRARY=$library" \
 		-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko" \
 		-e "RELEASED=$1" -e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "${@:2}"
 }
