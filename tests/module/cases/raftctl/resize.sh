@@ -44,10 +44,11 @@ t_resize_rolling() {
 	cluster g 3 -s 2M
 	lines early 5 | propose g 1 -q
 	load g 1
-	for i in "$leader" $(others 3 "$leader"); do
+	for i in $(others 3 "$leader") "$leader"; do
 		resize "$i" 16M
 		has_mib "$i" 16
 	done
+	isnt "$(raft_get g "$leader" leader)" "$leader" "the leader after its resize"
 	unload
 	same_logs g 1 2 3
 	once 5 early
@@ -65,6 +66,24 @@ t_resize_rolling() {
 	ctl "$b" propose two
 }
 t "nodes are resized in turn, and the quorum of three is guarded" t_resize_rolling
+
+t_resize_all_full() {
+	local i
+	cluster g 3 -s 1M
+	refused 1 'No space' large "$leader" propose g fill 1000 3900
+	for i in "$leader" $(others 3 "$leader"); do resize "$i" 4M; done
+	large 1 propose g more 20 3900
+	same_logs g 1 2 3
+}
+t "a group of three with full logs accepts commands after a resize" t_resize_all_full
+
+t_resize_progress() {
+	local slowly="strace -o /dev/null --inject=fsync:delay_exit=1s"
+	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
+	on_machine 1 "script -qec '$slowly raftctl resize g 2M' /dev/null" >"$TMP/screen"
+	grep 'copying the log: .*%.*verifying the new log: .*Resized' "$TMP/screen"
+}
+t "a resize shows its progress on a terminal" t_resize_progress 1
 
 t_resize_refusals() {
 	local start
