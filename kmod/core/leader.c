@@ -503,6 +503,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	if (fresh) {
 		raft_snapshot_note_wants(p, m);
 		raft_fitness_note_reply(r, p, m);
+		raft_live_quorum_note_reply(p, m);
 		raft_heartbeat_answered(r, p, m->round);
 		raft_flow_heartbeat_answered(r, p, m->round);
 	}

@@ -5,7 +5,8 @@
  * A configuration takes effect as soon as it is appended. If its quorum depends on a dead node, the
  * leader steps down, and no leader remains that could abort the change. One mistyped id is enough:
  * removing the live node 2 instead of the dead node 3. So the leader first counts the voters of the
- * new configuration that respond to it.
+ * new configuration that respond to it. A leader that gives up its vote also needs a successor,
+ * which a firewall between the followers can rule out.
  *
  * Raft's safety does not depend on this rule, and raft_change.force overrides it.
  */
@@ -42,11 +43,61 @@ static bool half_is_live(struct raft *r, const struct raft_membership *c, bool o
 	return !voters || 2 * live > voters;
 }
 
+/* Record the missing paths that @p reports in the heartbeat reply @m. */
+void raft_live_quorum_note_reply(struct raft_peer *p, const struct raft_msg *m)
+{
+	if (m->flags & RAFT_MSG_WANTS)
+		return;
+	p->no_path_from = (u16)(m->fitness >> RAFT_PATHS_MISSING_SHIFT);
+	p->paths_config = (u16)(m->fitness >> RAFT_PATHS_CONFIG_SHIFT);
+}
+
+/* A path counts as open unless its receiver is silent, or has reported the path as missing. */
+static bool path_is_open(struct raft *r, u32 from, u32 to)
+{
+	const struct raft_membership *c = &r->members.conf;
+	const struct raft_member *sender = raft_member_of(c, from);
+	const struct raft_peer *p = raft_peer_find(r, to);
+
+	if (!p || !raft_peer_responds(r, p))
+		return false;
+	return !sender || p->paths_config != (u16)c->index ||
+	       !(p->no_path_from & 1U << (sender - c->m));
+}
+
+static bool reaches_quorum(struct raft *r, const struct raft_membership *c, u32 id)
+{
+	const struct raft_member *m;
+	u32 voters = 0, reached = 0;
+
+	for (m = c->m; m < c->m + c->n; m++) {
+		if (!votes_in_half(m, false))
+			continue;
+		voters++;
+		reached += path_is_open(r, id, m->id) && path_is_open(r, m->id, id);
+	}
+	return 2 * reached > voters;
+}
+
+/* Does this leader remain a voter of @c, or could another voter win an election? */
+static bool keeps_a_leader(struct raft *r, const struct raft_membership *c)
+{
+	const struct raft_member *m;
+
+	for (m = c->m; m < c->m + c->n; m++)
+		if (votes_in_half(m, false) && !(m->flags & RAFT_MEMBER_WITNESS) &&
+		    (m->id == r->cfg.id || reaches_quorum(r, c, m->id)))
+			return true;
+	return false;
+}
+
 /* Return 0 if the leader may append the change @w, or -EHOSTDOWN. */
 int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w)
 {
 	if (w->force)
 		return 0;
+	if (!keeps_a_leader(r, &w->conf))
+		return -EHOSTDOWN;
 	return half_is_live(r, &w->conf, false) && half_is_live(r, &w->conf, true) ? 0 : -EHOSTDOWN;
 }
 

@@ -38,6 +38,7 @@ u32 raft_pending_voters_missing(const struct raft *r);
 void raft_pending_voters_clear(struct raft *r);
 
 /* live_quorum.c */
+void raft_live_quorum_note_reply(struct raft_peer *p, const struct raft_msg *m);
 int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w);
 u32 raft_live_quorum_silent(struct raft *r);
 

@@ -162,6 +162,9 @@ enum raft_fitness {
 #define RAFT_FITNESS_HOLD	0x8
 /* In raft_msg.fitness_map: a transfer is waiting for such a program. */
 #define RAFT_MAP_HELD		(1ULL << 49)
+/* Two 16-bit fields of raft_msg.fitness, in which net/paths.c reports missing paths. */
+#define RAFT_PATHS_MISSING_SHIFT	16	/* bit i: nothing arrives from member i */
+#define RAFT_PATHS_CONFIG_SHIFT		32	/* low bits of the configuration's index */
 
 static inline u8 raft_unfit(u32 rank)
 {

@@ -7,7 +7,7 @@
  * beacons in their heartbeat replies.  The leader's heartbeats list the followers that report.
  * Only those take part, so a node that is down or has an older version causes no alarm.
  *
- * Heartbeats trigger the beacons, so there is no timer.  The core ignores the bits used here and
+ * Heartbeats trigger the beacons, so there is no timer.  The core reads the reports too, but
  * never sees a beacon.  In every set of members, bit i stands for member i of the configuration.
  *
  * Context: the owner thread.
@@ -23,8 +23,8 @@
 /* In the fitness_map of a heartbeat. */
 #define PATHS_FOLLOWERS	GENMASK_ULL(47, 32)
 /* In the fitness of a heartbeat reply. */
-#define PATHS_MISSING	GENMASK_ULL(31, 16)
-#define PATHS_CONFIG	GENMASK_ULL(47, 32)	/* low bits of the configuration's index */
+#define PATHS_MISSING	(0xffffULL << RAFT_PATHS_MISSING_SHIFT)
+#define PATHS_CONFIG	(0xffffULL << RAFT_PATHS_CONFIG_SHIFT)
 #define PATHS_REPORTED	BIT_ULL(48)
 
 /* A path is missing after so many rounds without a beacon.  Single losses prove nothing. */

@@ -181,7 +181,7 @@ static void silent_print(const struct member_args *args, const struct raft_ioc_m
 		ctl_warn("node %u would move, so it counts as silent; to move a node that the quorum needs, see raftctl renumber",
 			 c->member.id);
 	else if (!i)
-		ctl_warn("raftctl top on the leader shows the silent nodes");
+		ctl_warn("raftctl top on the leader shows the silent nodes and missing paths");
 	if (args->force)
 		ctl_warn("this node's module is too old for --force: run the command on the leader");
 	else if (i)

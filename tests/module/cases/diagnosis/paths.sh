@@ -27,8 +27,13 @@ t_no_path() {
 	diagnosed 2 2 'NO PATH' 'receives nothing from node 3'
 	is "$(missing_paths)" 2 "with one direction blocked"
 	alert_fires 1 RaftNoPath peer=2
+	refused 1 'missing paths' ctl 1 member remove g 1
+	refused 1 'would lose its quorum' ctl 3 member change g 1=learner
 	ns 2 nft delete table ip wall
 	until_true paths_whole || fail "the diagnosis outlasts the firewall"
+	ctl 1 member demote g 1
+	until_true ctl 1 member promote g 1
+	until_true ctl 1 transfer g 1
 	raft_down g 3
 	sleep 15
 	is "$(missing_paths)" "" "while node 3 is down"
