@@ -14,6 +14,9 @@ from plugin import Skip, Violation, require, skip_unless
 SLIP_RATE = 0.35        # of the steps that can slip
 DETECTION = 3           # seconds: two election timeouts, and a margin
 ELECTION = 20           # seconds: enough for many split votes
+PATH_DETECTION = 6      # seconds for each member, until a missing path between followers shows
+
+STAYS_UP = plugin.exemption("the empty node of a hand-written file keeps running after a join")
 
 Ack = namedtuple("Ack", "value index")      # the value is in the log at or below this index
 
@@ -168,6 +171,9 @@ class Drill:
         if left > 0:
             self.script.sleep(left)
 
+    def settle_paths(self):
+        self.script.sleep(PATH_DETECTION * len(self.members()) + DETECTION)
+
     # Actions
 
     def stop(self, m, crash=False):
@@ -231,6 +237,7 @@ class Drill:
         result = self.attempt(m, prefix + line, done)
         repeated = is_unfinished(result)
         if repeated or self.slip("done twice"):
+            self.script.sleep(0.25)
             result = self.attempt(m, line, done, resumes=repeated)
         if must:
             require(self.until(done) if done else not result.status, 2 if repeated else 6,
@@ -249,6 +256,7 @@ class Drill:
         leader, before = self.leader(), traces(m)
         members = leader.members() if leader and not is_changing(leader) else None
         has_data = m.holds and members and m.node() in members
+        is_hand_written = before.get("/etc/raft/demo.conf", "").startswith("[Group]")
         result = m.run(line)
         self.disturb()
         what = f"`{line}` on {m}"
@@ -264,6 +272,9 @@ class Drill:
         # A repeated command may also clear away the remains of the first attempt.
         changed = [x for x in sorted(before | after)
                    if before.get(x) != after.get(x) and (after.get(x) or not resumes)]
+        if changed and is_hand_written and " join " in line and m.runs() and not m.holds:
+            self.count(STAYS_UP)
+            changed = [x for x in changed if x.endswith((".conf", ".key"))]
         require(not changed, 2, f"{what} failed, but changed {', '.join(changed)}")
         if members and not resumes:
             require(self.until(lambda: self.members() in (members, {}), DETECTION), 2,

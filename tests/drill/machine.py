@@ -179,8 +179,9 @@ class Machine:
     def members(self):
         """Return this node's member list, by id."""
         ids = sorted(map(int, os.listdir(f"{self.sysfs}/peers"))) if self.runs() else []
-        return {i: Member(self.show(f"peers/{i}/address").split(":")[0],
-                          self.show(f"peers/{i}/flags").split()) for i in ids}
+        # The folder of a removed member lingers for a moment, but its files cannot be read.
+        return {i: Member(self.show(f"peers/{i}/address").split(":")[0], flags)
+                for i in ids if (flags := self.show(f"peers/{i}/flags").split())}
 
     def setting(self, key):
         found = re.search(rf"^{key} = (.*)", read(f"{self.etc}/demo.conf"), re.M)

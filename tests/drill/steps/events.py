@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 """Events: the faults of machines, disks and the network."""
-from drill import DETECTION, is_quorum
+from drill import is_quorum
 from plugin import advice, exemption, require, skip_unless, step
 from steps.setup import join_through
 
@@ -62,7 +62,7 @@ def firewall(d):
     is_hidden = d.is_calm() and leader not in senders and m in followers
     block(d, {(x, m): "udp dport 7000" for x in senders} | d.blocked)
     if is_hidden and set(senders) & set(followers):
-        d.script.sleep(6 * len(d.members()) + DETECTION)
+        d.settle_paths()
         text = leader.run("raftctl status demo").out
         require("NO PATH" in text, 4, f"the status hides that a follower cannot reach {m}")
         d.follow(leader, text, probability=0.5)

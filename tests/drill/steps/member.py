@@ -2,6 +2,7 @@
 """Steps for raftctl member."""
 from drill import is_changing, is_quorum, voters
 from plugin import INTERRUPTIONS, skip_unless, step
+from steps.setup import join_through
 
 SLIPS = INTERRUPTIONS + ("wrong machine",)
 ID_SLIPS = SLIPS + ("neighbouring id",) * 4
@@ -16,6 +17,9 @@ def change(d, verb, items, roles, valid=False):
                                   for i, role in roles.items())
 
     m = d.where(d.servers() or d.machines)
+    nodes = d.in_step().values()
+    if any(a in nodes and b in nodes for a, b in d.blocked):
+        d.settle_paths()
     return d.command(m, f"raftctl member {verb} demo --timeout 5s {items}", done, calls=4,
                      must=valid and d.is_calm() and d.is_member(m))
 
@@ -40,11 +44,16 @@ def start_blank(d):
     return node, f"{node}={m.address}:7000"
 
 
-@step(weight=1.5)
+@step(weight=3, slips=("step left out",))
 def start_by_hand(d):
     node, _ = start_blank(d)
-    m = next(m for m in d.running() if m.node() == node)
-    d.follow(m, m.run("raftctl status demo").out, probability=1)
+    m = next(m for m in d.nodes() if m.node() == node)
+    if m.runs():
+        d.follow(m, m.run("raftctl status demo").out, probability=1)
+    else:
+        # The leader is alive, so this join must fail.
+        alive = d.leader().node()
+        join_through(d, m, d.leader(), f" --replace {alive}", replaces=alive)
 
 
 def add(d, verb, role):
