@@ -18,7 +18,7 @@ cd "$(dirname "$0")/.." || exit 2
 SETUP=(deps kernels programs)
 # These run side by side. The slowest come first, so that the CPUs finish together.
 PARALLEL=(targets:full cases-sim build cases-vm histories mutants:full logwrites:full poweroff:full etcd-nodes:full module-um
-	cases-real style models:full upgrade fence unit count:full newest:full formats fuzz
+	drill cases-real style models:full upgrade fence unit count:full newest:full formats fuzz
 	old-tests:full
 	preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms floors)
 # These need the whole machine.

@@ -30,7 +30,7 @@ programs() {
 	echo "compiling tools and tests: two minutes with an empty cache"
 	# -B, because only a file that is compiled can warn. ccache replays the warnings.
 	tap_check "tools and tests, no warning" make -s -B HOSTFLAGS_EXTRA=-Werror guest-programs unit-tests \
-		fuzzers build/{raft-sim,raft-sim-asan,raft-etcd-solo,standin.so} "${more[@]}"
+		fuzzers build/{raft-sim,raft-sim-asan,raft-etcd-solo,standin.so,drill-interrupt.so} "${more[@]}"
 	echo "compiling the module: a minute with an empty cache"
 	tap_check "module with fault hooks, no warning" $lab/module.sh um --faults --strict
 }
@@ -298,6 +298,7 @@ logwrites() {
 	$suites/logwrites.sh
 }
 
+drill() { GUESTS=1 tests/drill/run.py "1-$(by_tier 8 32 200)"; }
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }
