@@ -160,6 +160,8 @@ t_library_resume() {
 		with raftko.BlockingNode(machine, "total") as node:
 		    node.propose(b"5")
 		    position = node.position()
+		    session = raftko.BlockingSession(node)
+		    session.propose(b"0")
 		with raftko.BlockingNode(machine, "total", resume=position) as node:
 		    assert node.propose(b"1") == b"6\n"
 		assert not os.system("""set -e; PATH=$RAFT_TOOLS:$PATH; raftctl backup demo $TMP/backup
@@ -172,6 +174,8 @@ t_library_resume() {
 		fails(OSError, errno.ESTALE, raftko.run, machine, "total", resume=position)
 		with raftko.BlockingNode(Total(), "total") as node:
 		    assert node.propose(b"1") == b"7\n"
+		    fails(raftko.NotDone, errno.ESTALE, node.propose, b"1", session=session.id, number=2,
+		          history=session.history)
 	END
 }
 t "library: a stored state resumes, but not in a group that was created anew or restored" t_library_resume 1

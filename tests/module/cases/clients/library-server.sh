@@ -1,0 +1,114 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154,SC2034 # $leader is set by cluster, $program is for counter_at
+# library-server.sh - libraftko in a server with workers, slow disks and a state on disk.
+# machine: um
+
+# server I <PYTHON: runs at node I.
+server() {
+	use_python_package
+	PYTHONPATH+=:$TOP/tests/library
+	ns "$1" /usr/bin/python3 -c "import time
+from harness import *
+$(cat)"
+}
+
+t_library_workers() {
+	cluster demo 1
+	server 1 <<-'END'
+		def slow_apply(self, command):
+		    time.sleep(0.2)
+		    return Total.apply(self, command)
+		def worker():
+		    assert client.propose(b"1") and int(session.propose(b"10")) == machine.total + 11
+		    client.barrier()
+		    with raises(raftko.NotDone, "another process"): stored.propose(b"1000")
+		    with raises(raftko.NotDone, "another process"): replica.propose(b"1000")
+		    client.__exit__()
+		    assert "/dev/raft" not in [os.path.realpath(fd) for fd in os.scandir("/proc/self/fd")]
+		async def preload():
+		    async with raftko.Node() as node:
+		        await node.barrier()
+		        in_child(lambda: asyncio.run(node.barrier()))
+		        await node.barrier()
+		with raftko.BlockingNode() as client:
+		    client.propose(b"0", result=False)
+		    client.barrier()
+		machine, disk = total_with(apply=slow_apply), []
+		with raftko.BlockingNode(machine, "total", threaded=True) as replica:
+		    asyncio.run(preload())
+		    for threaded in False, True:
+		        with raftko.BlockingNode(threaded=threaded) as client:
+		            session = raftko.BlockingSession(client)
+		            stored = raftko.BlockingSession(client, store=disk.append)
+		            before = int(session.propose(b"0") and stored.propose(b"0"))
+		            client.barrier()
+		            in_child(worker)
+		            in_child(worker)
+		            client.propose(b"100", result=False)
+		            assert client.status().applied < client.status().last
+		            client.barrier(lease=threaded)
+		            assert machine.total == before + 122 == int(session.propose(b"0"))
+		    position = replica.position()
+		with raftko.BlockingNode() as client:
+		    client.propose(b"1", result=False)
+		    with raises(raftko.NotDone, "timed out"): client.barrier(timeout=3)
+		with raftko.BlockingNode(machine, "total", resume=position) as replica:
+		    assert int(raftko.BlockingSession(replica, resume=disk[-1]).retry()) == before
+	END
+}
+t "library: forked clients work, their barriers wait for the replica, and a resumed replica answers a retry" t_library_workers 1
+
+t_library_stuck_save() {
+	local program=("$RAFT_TOOLS/example-total")
+	cluster demo 3 -s 1M
+	server "$leader" <<-END &
+		machine = total_with(save=lambda *_: time.sleep(9999))
+		with warnings() as seen, raftko.BlockingNode(machine, "total", save_in_child=True) as node:
+		    node.barrier()
+		    open("$TMP/ready", "w")
+		    assert node.run(120, until=lambda: not node.status().is_leader)
+		    assert len(seen) == 1 and "a save has not ended, and the log is full" in seen[0], seen
+	END
+	local stuck=$! i
+	until_true test -e "$TMP/ready" || fail "the leader's replica does not start"
+	for i in $(others 3 "$leader"); do counter_at "$i"; done
+	server "$i" <<-'END'
+		with raftko.BlockingNode() as client:
+		    for _ in range(50): client.propose(bytes(30000), timeout=60)
+	END
+	wait $stuck || fail "the stuck replica kept the leadership, or gave no warning"
+	klog_gets 'log of node . is full'
+}
+t "library: a save that never ends costs the leadership, with a warning" t_library_stuck_save
+
+t_library_slow_disk() {
+	cluster demo 1 -s 1M
+	mkdir "$TMP/small"
+	mount -t tmpfs -o size=64k small "$TMP/small"
+	server 1 <<-END
+		def save(self, out): out.write(b"%300000d" % self.total)
+		def load(self, source):
+		    for _ in range(3):
+		        writer.propose(b"0")
+		        writer.snapshot()
+		    Total.load(self, source)
+		    loads.append(self.total)
+		loads = []
+		with warnings() as seen:
+		    with raftko.BlockingNode(total_with(save=save), "total", snapshot_dir="$TMP/small") as node:
+		        node.propose(b"5")
+		        with raises(TimeoutError, ""): node.snapshot(timeout=0.5)
+		    assert "No space left" in seen.pop()
+		    with raftko.BlockingNode(total_with(save=save), "total") as writer:
+		        writer.barrier()
+		        writer.snapshot()
+		        machine = total_with(load=lambda *args: (load if len(loads) < 4 else Total.load)(*args))
+		        with raftko.BlockingNode(machine, "total") as node:
+		            assert node.run(600, until=lambda: node.status().applied == node.status().last)
+		            assert node.propose(b"1") == b"6\n" and loads == [5] * 4, loads
+		    assert "was replaced while it was loaded" in seen[0], seen
+	END
+	umount "$TMP/small"
+}
+t "library: a full snapshot_dir is named, and a slow load outlasts newer snapshots" t_library_slow_disk 1
