@@ -132,7 +132,7 @@ def serve(database: Database, port: int) -> None:
     ThreadingHTTPServer.request_queue_size = 128
     with database.node as node:
         server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+        threading.Thread(target=server.serve_forever, args=[3600], daemon=True).start()
         node.run()
 
 
