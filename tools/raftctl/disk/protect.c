@@ -53,6 +53,8 @@ static const char *describe(int fd, const char *path, const char *start, bool fo
 		return "a configuration";
 	if (matches(start, KEY) || is_named(path, RAFT_CONF_DIR "/*.key"))
 		return "a key file";
+	if (!fnmatch("*.[0-9]*.overrides", path, 0))
+		return "a node's address overrides";
 	return matches(start, PLACE) ? "a node's record of its last start" : NULL;
 }
 

@@ -281,11 +281,12 @@ t_backup_keeps() {
 t "a backup keeps an older file that has other data" t_backup_keeps
 
 t_output_protects() {
-	local sum file command files=("$TMP"/node1/etc/g.{conf,key,place} "$TMP"/{saved,link})
+	local sum file command files=("$TMP"/node1/etc/g.{conf,key,place} "$TMP"/{saved,link,g.1.overrides})
 	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
 	take_state 100
 	backup_at 1
 	printf '\357\273\277# old\r\nnone\r\n%s\r\n' "$(<"${files[1]}")" >"$TMP/saved"
+	touch "$TMP/g.1.overrides"
 	ln -s "${files[0]}" "$TMP/link"
 	sum=$(cksum "${files[@]}" "$BACKUP")
 	# shellcheck disable=SC2086
