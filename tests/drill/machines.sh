@@ -36,3 +36,6 @@ crash() { echo crash >"/sys/kernel/debug/raft/$(stat -c %i "/run/netns/n$1")-dem
 
 # kill_daemons I
 kill_daemons() { ip netns pids "n$1" | xargs -r kill -KILL; }
+
+# signal_daemon I NAME SIGNAL
+signal_daemon() { ip netns pids "n$1" | grep -xF "$(pgrep -x "$2")" | xargs -r kill -s "$3"; }

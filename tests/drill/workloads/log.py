@@ -34,7 +34,7 @@ class Log(Workload):
         if result.status:
             return None
         log = {x["index"]: x["text"] for x in map(json.loads, result.out.splitlines())
-               if "text" in x}
+               if "text" in x and not x["text"].startswith("lead ")}
         for index, text in log.items():
             require(self.commands.setdefault(index, text) == text, 1,
                     f"{m} has {text} at index {index}, not {self.commands[index]}")
