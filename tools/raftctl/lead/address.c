@@ -76,19 +76,37 @@ int lead_address_parse(struct lead *l, const char *text)
 	return CTL_OK;
 }
 
-/* Returns the id of another member whose address has the same first @bits as @a, or 0. */
-static uint32_t member_within(const struct lead *l, const struct lead_address *a, unsigned int bits)
+/* Is @p another member, whose address has the same first @bits as @a? */
+static bool is_within(const struct raft_ioc_peer *p, const struct lead_address *a, size_t bits)
 {
-	unsigned int bytes = bits / 8, rest = bits % 8;
+	size_t bytes = bits / 8, rest = bits % 8;
+
+	return !(p->flags & RAFT_PEER_SELF) && p->family == a->family &&
+	       (!p->scope_id || p->scope_id == if_nametoindex(a->interface)) &&
+	       !memcmp(p->addr, a->addr, bytes) &&
+	       (!rest || !((p->addr[bytes] ^ a->addr[bytes]) >> (8 - rest)));
+}
+
+/* Returns the id of another member that has the address @a, or 0. */
+static uint32_t owner_of(const struct lead *l, const struct lead_address *a)
+{
 	const struct raft_ioc_peer *p;
 
 	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
-		if (!(p->flags & RAFT_PEER_SELF) && p->family == a->family &&
-		    (!p->scope_id || p->scope_id == if_nametoindex(a->interface)) &&
-		    !memcmp(p->addr, a->addr, bytes) &&
-		    (!rest || !((p->addr[bytes] ^ a->addr[bytes]) >> (8 - rest))))
+		if (is_within(p, a, 8 * lead_address_size(a)))
 			return p->id;
 	return 0;
+}
+
+/* Would a route to the network of @a take over the path to a member, as from a gateway? */
+static bool route_diverts(const struct lead *l, const struct lead_address *a)
+{
+	const struct raft_ioc_peer *p;
+
+	for (p = l->snap.peers; !a->link.table && p < l->snap.peers + l->snap.st.n_peers; p++)
+		if (is_within(p, a, a->prefix) && !lead_netlink_has_better_route(a, p->addr))
+			return true;
+	return false;
 }
 
 /* Refuse a missing interface, and an address of this machine or a member.  Returns an exit code. */
@@ -98,7 +116,7 @@ int lead_address_check(const struct lead *l)
 	struct lead_survey survey;
 
 	lead_for_each_address(l, a) {
-		uint32_t id = member_within(l, a, 8 * lead_address_size(a));
+		uint32_t id = owner_of(l, a);
 
 		if (id) {
 			ctl_warn("--address %s: it belongs to node %u; choose an unused one",
@@ -206,8 +224,7 @@ const struct lead_address *lead_address_faulty(const struct lead *l)
 /* Add and announce @a if it is missing or @due.  Returns CTL_FAILED if it stays missing. */
 static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 {
-	/* A network with a member has a route already, perhaps by a gateway that must be used. */
-	bool failed, route = !member_within(l, a, a->prefix);
+	bool failed, route = !route_diverts(l, a);
 	struct lead_survey survey;
 	int ret = 0;
 

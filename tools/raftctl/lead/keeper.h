@@ -518,6 +518,7 @@ int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route);
 int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
 int lead_netlink_route(const struct lead_address *a, bool add);
 int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);
+bool lead_netlink_has_better_route(const struct lead_address *a, const uint8_t *host);
 int lead_netlink_subscribe(void);
 
 /* announce.c */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * netlink.c - the keeper's rtnetlink requests.  All return 0 or a negative errno.
+ * netlink.c - the keeper's rtnetlink requests.  Errors are negative errnos.
  *
  * A keeper adds an address as deprecated and with a short lifetime.  That distinguishes it from the
  * machine's own addresses, and keeps IPv6 from choosing it as a source.
@@ -233,6 +233,29 @@ static const struct rtattr *attribute_find(const struct rtattr *attr, int len, i
 		if ((attr->rta_type & NLA_TYPE_MASK) == type)
 			return attr;
 	return NULL;
+}
+
+static void route_parse(const struct nlmsghdr *h, void *prefix)
+{
+	const struct rtmsg *rtm = NLMSG_DATA(h);
+	const struct rtattr *metric = attribute_find(RTM_RTA(rtm), RTM_PAYLOAD(h), RTA_PRIORITY);
+
+	if (!metric || *(const uint32_t *)RTA_DATA(metric) < ROUTE_METRIC)
+		*(uint8_t *)prefix = rtm->rtm_dst_len;
+}
+
+/* Does the machine have a route to @host that wins against the route to the network of @a? */
+bool lead_netlink_has_better_route(const struct lead_address *a, const uint8_t *host)
+{
+	struct request r = {
+		.head = { .nlmsg_len = NLMSG_LENGTH(sizeof(r.route)), .nlmsg_type = RTM_GETROUTE },
+		.route = { .rtm_family = a->family, .rtm_flags = RTM_F_FIB_MATCH },
+	};
+	uint8_t prefix = 0;
+
+	attribute_add(&r, RTA_DST, host, lead_address_size(a));
+	request_send(&r, route_parse, &prefix);
+	return prefix >= a->prefix;
 }
 
 static const struct rtattr *nested(const struct rtattr *outer, int type)

@@ -45,10 +45,15 @@ t_address_announce() {
 t "a new MAC address is announced at once, and a failing announcement is reported" t_address_announce 4
 
 t_address_of_member() {
-	cluster g 3
+	client_net_up
+	ip -n n1 -4 addr flush dev eth1
+	ADDRESSES=(--address 10.88.0.100/8%eth1)
+	holders 3
+	move_to 1
+	kill "${keeper[1]}"
 	refused 2 'it belongs to node 3' ctl 1 lead g --address 10.77.0.3/24%eth0
 }
-t "the address of another member is refused" t_address_of_member
+t "the address of another member is refused, but a network that contains it is not" t_address_of_member 4
 
 own_address() {
 	ip -n "n$1" -batch - <<-END
