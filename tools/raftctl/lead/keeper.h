@@ -245,6 +245,7 @@ struct lead_record {
  * @present_term: its term
  * @reports: that keeper reports its fitness to the kernel
  * @traits: of that keeper
+ * @foreign: the log has other commands than the keepers'
  */
 struct lead_log {
 	int fd;
@@ -261,6 +262,7 @@ struct lead_log {
 	uint64_t present_term;
 	bool reports;
 	struct lead_traits traits;
+	bool foreign;
 };
 
 /**

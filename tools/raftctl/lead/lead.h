@@ -12,12 +12,14 @@ extern const struct ctl_command ctl_lead_command;
 /**
  * struct ctl_service - the service that "raftctl lead" runs in a group
  * @exists: a keeper has run on this node since the machine booted
+ * @owns_log: the log has only the keepers' commands, so the kernel will compact it
  * @running: "raftctl lead --status" would succeed
  * @fit: this node is fit to run the service
  * @starts: how often the service was started on this node
  */
 struct ctl_service {
 	bool exists;
+	bool owns_log;
 	uint32_t running;
 	uint32_t fit;
 	uint64_t starts;

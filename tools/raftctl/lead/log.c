@@ -69,8 +69,10 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->present = 0;
 		return true;
 	}
-	if (r->len > LINE_MAX_LEN || r->len < 5 || memcmp(data, "lead ", 5))
+	if (r->len > LINE_MAX_LEN || r->len < 5 || memcmp(data, "lead ", 5)) {
+		log->foreign = true;
 		return true;
+	}
 	memcpy(text, data, r->len);
 	text[r->len] = '\0';
 	if (sscanf(text, "lead release line=%llu", &line) == 1) {

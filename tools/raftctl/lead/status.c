@@ -162,6 +162,7 @@ void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *servi
 	service->starts = l.record.starts;
 	service->fit = self && self->flags & RAFT_PEER_FIT;
 	service->running = !lead_log_open(&l, snap->st.name) && !judge_service(&l).reason;
+	service->owns_log = l.log.claim && !l.log.foreign && l.features & RAFT_FEATURE_FIT_RANK;
 	free(l.log.buf);
 	close(l.log.fd);
 }

@@ -86,6 +86,14 @@ static void snapshot_print(const struct raft_ioc_status *st)
 		       (unsigned long long)st->coming, has, total);
 }
 
+static bool is_service_log(const struct ctl_snapshot *snap)
+{
+	struct ctl_service service;
+
+	ctl_service_look(snap, &service);
+	return service.owns_log;
+}
+
 /* A log that is full takes nothing more, and one that nobody cuts will be full one day. */
 static void room_print(const struct ctl_snapshot *snap)
 {
@@ -102,7 +110,7 @@ static void room_print(const struct ctl_snapshot *snap)
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
-	    !(st->member_flags & RAFT_MEMBER_WITNESS))
+	    !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap))
 		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
 		     "           (RetainEntries only if no node runs a state machine)");
 }
