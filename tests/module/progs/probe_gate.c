@@ -34,6 +34,9 @@ static void wrong_gates(int fd, const struct raft_ioc_gate *good, const struct r
 	CHECK(raft_ioc_gate(fd, &bad[9]) == -ESTALE);
 	memcpy(bad[10].addresses[0].addr, st->listen.addr, 4);
 	CHECK(raft_ioc_gate(fd, &bad[10]) == -EADDRINUSE);
+	/* The next address belongs to a learner. */
+	bad[10].addresses[0].addr[3]++;
+	CHECK(raft_ioc_gate(fd, &bad[10]) == -EADDRINUSE);
 }
 
 /* gate GROUP OTHER: on the leader of both groups */

@@ -50,6 +50,7 @@ t_gate_calls() {
 	cluster g 1
 	cluster h 1
 	probe 1 fit g
+	member 1 add-learner "$(where 2)"
 	probe 1 gate g h
 }
 t "RAFT_IOC_FIT and RAFT_IOC_GATE answer as the header says" t_gate_calls 1
