@@ -161,7 +161,7 @@ enum raft_fitness {
 /* In RAFT_EV_FITNESS only: a program must prepare for a transfer, see core/transfer.c. */
 #define RAFT_FITNESS_HOLD	0x8
 /* In raft_msg.fitness_map: a transfer is waiting for such a program. */
-#define RAFT_MAP_HELD		(1ULL << 49)
+#define RAFT_MAP_HELD		0x2000000000000ULL
 /* Two 16-bit fields of raft_msg.fitness, in which net/paths.c reports missing paths. */
 #define RAFT_PATHS_MISSING_SHIFT	16	/* bit i: nothing arrives from member i */
 #define RAFT_PATHS_CONFIG_SHIFT		32	/* low bits of the configuration's index */

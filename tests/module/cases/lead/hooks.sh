@@ -71,8 +71,8 @@ t_hooks_fail() {
 t "a hook that fails or hangs makes its node unfit" t_hooks_fail 4
 
 t_hooks_alone() {
-	echo 'sleep 1; echo hook >>$TMP/order; exit 1' >"$TMP/up.1"
-	TMP=$TMP hooked 1 -- sh -c "echo command >>$TMP/order; exec sleep 600"
+	echo "sleep 1; echo hook >>$TMP/order; exit 1" >"$TMP/up.1"
+	hooked 1 -- sh -c "echo command >>$TMP/order; exec sleep 600"
 	reports 1 degraded
 	stays 1 "after a failed hook"
 	rm "$TMP/up.1"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
 # networks.sh - a floating address on bridges, routed networks and congested paths.
 # machine: um
 
