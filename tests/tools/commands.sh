@@ -224,6 +224,8 @@ is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "0 2" "join tells
 echo 'node_id 4' >"$STANDIN/status"
 STANDIN_ANSWER='join ETIMEDOUT 5' run ctl join "$tmp/new.conf" 127.0.0.1:7001 --timeout 8s
 is "$rc $(grep -c 'no answer from 127.0.0.1:7001' "$tmp/err")" "5 2" "... until its time is over"
+STANDIN_ANSWER='join ETIMEDOUT 5 99' run ctl join "$tmp/new.conf" 127.0.0.1:7001
+is "$rc $(grep -c 'given up' "$tmp/err")" "5 1" "... or, without --timeout, until it gives up"
 sed -i 's/^Id = 1/Id = 2/' "$tmp/new.conf"
 run ctl join "$tmp/new.conf" 127.0.0.1:7001
 is "$rc" 1 "join while the old group of that name runs"

@@ -226,5 +226,5 @@ int join_as_configured_node(struct join *j)
 	/* After a timeout, a node that is on its way into the group keeps running. */
 	if (code == CTL_FAILED || (code && !r.blank && !join_hears_leader(n->conf.name)))
 		start_undo(j, &r);
-	return j->managed ? join_node_report(j, n, code) : code;
+	return j->managed || code ? join_node_report(j, n, code) : CTL_OK;
 }

@@ -97,9 +97,9 @@ static bool has_advanced(int fd, const struct join *j, const struct raft_ioc_joi
 {
 	const struct raft_ioc_status before = *last;
 
-	/* With a hand-written file, a script may start the member after this node. */
+	/* With --timeout, a script may wait for a member that starts later. */
 	if (raft_ioc_status(fd, last, NULL) || result->error == EBUSY ||
-	    (!j->managed && (!result->node || result->error)))
+	    (j->args.timeout_ms && (!result->node || result->error)))
 		return true;
 	/* A complete snapshot is being verified. */
 	return last->last != before.last || last->coming_bytes != before.coming_bytes ||
@@ -159,7 +159,7 @@ static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *resul
 		return CTL_OK;
 	ctl_warn("%s: given up: %s", j->conf.name,
 		 result->error ? raft_ioc_join_error(result->error) : "the node makes no progress");
-	if (!result->error)
+	if (!result->error && (result->node || j->managed))
 		failure_explain(fd, j);
 	j->stalled = true;
 	return j->managed ? CTL_FAILED : CTL_TIMEOUT;
