@@ -81,6 +81,19 @@ t_guide_playbook() {
 }
 t "the manual: the script repairs reinstalled machines, and a group starts from scratch" t_guide_playbook
 
+t_guide_copy() {
+	step() { example Documentation/operate/backup.rst "Copy a whole node" "$1" | sed "s,/backup,$TMP,g"; }
+	on_machine 1 "raftctl create demo --log-size 1M"
+	echo state | ctl 1 snapshot demo --file - --index "$(ctl 1 propose early)" --keep 0
+	ctl 1 propose late
+	raft_down demo 1
+	on_machine 1 "$(step 1)"
+	on_machine 2 "$(step 2) --yes-i-lost-the-majority" >"$TMP/token"
+	on_machine 3 "raftctl join demo 10.77.0.2 <$TMP/token"
+	is "$(ctl 3 snapshot demo --save -) $(raft_log demo 3 | tail -n 1)" "state late" "the data"
+}
+t "the manual: a copy of a created node becomes a new group" t_guide_copy
+
 t_man_example() {
 	sed -n 's/^Keys.*/LogSize = 1M/; s/10\.0\.0\./10.77.0./; /^\[Group\]/,/^\.Ed/{/^\.Ed/!p}' \
 		"$TOP/tools/raftctl/raft.conf.5" >"$TMP/demo.conf"
