@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2119,SC2120 # the cases pass options
 # machines.sh - the group g, formed by create and join on machines with their own files. Source it.
 
 on() { on_machine "$1" "exec raftctl ${*:2}"; }

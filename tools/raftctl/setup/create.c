@@ -140,7 +140,7 @@ static int draft_examine(struct creation *c)
 		ctl_warn("%s: finishing an interrupted attempt", name);
 		return CTL_OK;
 	}
-	ctl_warn("%s: an interrupted command with other arguments has begun this group: see %s.  Repeat that command.  If you do not need its data, stop the node and " SETUP_MOVE_AWAY,
+	ctl_warn("%s: an interrupted command with other arguments has begun this group: see %s.  Repeat that command.  If you do not need its data, stop the node and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
 		 name, c->draft_path, name, name);
 	return CTL_FAILED;
 }
@@ -153,7 +153,7 @@ static int name_claim(const struct creation *c)
 	if (c->resumed)
 		return CTL_OK;
 	if (!access(c->conf_path, F_OK)) {
-		ctl_warn("%s: %s already exists, and raftctl token %s prints that group's token.  For a new group, choose another name.  To replace the group, stop all its nodes and " SETUP_MOVE_AWAY,
+		ctl_warn("%s: %s already exists, and raftctl token %s prints that group's token.  For a new group, choose another name.  To replace the group, stop all its nodes and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
 			 name, c->conf_path, name, name, name);
 		return CTL_FAILED;
 	}
@@ -163,7 +163,7 @@ static int name_claim(const struct creation *c)
 		return CTL_FAILED;
 	}
 	if (!c->opt->inherited && !access(setup_path(name, ".recovering", path), F_OK)) {
-		ctl_warn("%s: a recovery was interrupted: repeat raftctl recover %s --create.  If you do not need its data, " SETUP_MOVE_AWAY,
+		ctl_warn("%s: a recovery was interrupted: repeat raftctl recover %s --create.  If you do not need its data, move /etc/raft/%s.* and /var/lib/raft/%s.* away",
 			 name, name, name, name);
 		return CTL_FAILED;
 	}

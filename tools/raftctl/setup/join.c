@@ -121,7 +121,7 @@ static int token_check(struct join *j)
 	if (j->text && j->conf.group_id != j->token.group_id) {
 		ctl_warn("%s: the token is for another group than %s.  Which group has the data that you need?  Compare raftctl status on both sides",
 			 name, j->path);
-		ctl_warn("%s: if it is this machine's group, keep these files, and use a token of this group.  If it is the token's, as after a restore, stop this node and " SETUP_MOVE_AWAY,
+		ctl_warn("%s: if it is this machine's group, keep these files, and use a token of this group.  If it is the token's, as after a restore, stop this node and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
 			 name, name, name);
 		return CTL_USAGE;
 	}

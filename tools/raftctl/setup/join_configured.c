@@ -87,10 +87,10 @@ static int address_check(const struct join *j, const struct join_node *n)
 				 j->conf.listen_line) : CTL_OK;
 	ctl_address_text(listed, address);
 	if (join_node_answers(j, listed))
-		ctl_warn("%s: this machine has a copy of node %u, which runs at %s.  To join as a new node, stop the copy, " SETUP_MOVE_AWAY ", and repeat the command",
+		ctl_warn("%s: this machine has a copy of node %u, which runs at %s.  To join as a new node, stop the copy, move /etc/raft/%s.* and /var/lib/raft/%s.* away, and repeat the command",
 			 name, listed->id, address, name, name);
 	else
-		ctl_warn("%s: the group has node %u at %s, not on this machine.  If the node has moved here, use raftctl renumber.  Only if this machine is a copy: stop the copy, " SETUP_MOVE_AWAY ", and repeat the command",
+		ctl_warn("%s: the group has node %u at %s, not on this machine.  If the node has moved here, use raftctl renumber.  Only if this machine is a copy: stop the copy, move /etc/raft/%s.* and /var/lib/raft/%s.* away, and repeat the command",
 			 name, listed->id, address, name, name);
 	return CTL_FAILED;
 }
@@ -105,7 +105,7 @@ static int removal_check(const struct join *j)
 	if (code || !j->group.n || join_member(&j->group, j->conf.node) || snap.st.reach ||
 	    !(snap.st.state & (RAFT_STATUS_MEMBER | RAFT_STATUS_REMOVED)))
 		return code;
-	ctl_warn("%s: node %u was removed from the group.  To join again, stop the node, " SETUP_MOVE_AWAY ", and repeat the command",
+	ctl_warn("%s: node %u was removed from the group.  To join again, stop the node, move /etc/raft/%s.* and /var/lib/raft/%s.* away, and repeat the command",
 		 name, j->conf.node, name, name);
 	return CTL_FAILED;
 }

@@ -20,8 +20,6 @@ extern const struct ctl_command ctl_restore_command;
 extern const struct ctl_command ctl_recover_command;
 
 #define SETUP_PORT	7000
-/* Part of a format string, which takes the group's name twice. */
-#define SETUP_MOVE_AWAY	"move " RAFT_CONF_DIR "/%s.* and " RAFT_CONF_LOG_DIR "/%s.* away"
 
 /**
  * struct setup_token - the credentials for joining a group

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $count is set by lib.sh
 # unreachable.sh - a join that cannot succeed ends with the reason, and frees the group.
 # machine: um
 
