@@ -152,7 +152,8 @@ static void reach_lowest_revision(void)
 	if (now_ms < warn_at)
 		return;
 	warn_at = INT64_MAX;
-	warnx("requests wait, because --lowest-revision needs format 3: run this version of raft-etcd on all members, without --format");
+	warnx("requests wait, because --lowest-revision needs format 3");
+	warnx("run this version of raft-etcd on all members, without --format");
 }
 
 void chores_turn(void)
