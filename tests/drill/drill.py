@@ -234,11 +234,12 @@ class Drill:
             if self.slip(name):
                 prefix = (f"LD_PRELOAD={os.environ['RAFT_TOOLS']}/drill-interrupt.so "
                           f"INTERRUPT={number:d}:{self.random.randint(1, calls)} ")
+        original = traces(m)
         result = self.attempt(m, prefix + line, done)
         repeated = is_unfinished(result)
         if repeated or self.slip("done twice"):
             self.script.sleep(0.25)
-            result = self.attempt(m, line, done, resumes=repeated)
+            result = self.attempt(m, line, done, resumes=repeated and original)
         if must:
             require(self.until(done) if done else not result.status, 2 if repeated else 6,
                     f"{'repeating ' * repeated}`{line}` on {m} does not do its job")
@@ -253,6 +254,7 @@ class Drill:
         return result
 
     def attempt(self, m, line, done, resumes=False):
+        """If it repeats an unfinished attempt, resumes has the traces from before that."""
         leader, before = self.leader(), traces(m)
         members = leader.members() if leader and not is_changing(leader) else None
         has_data = m.holds and members and m.node() in members
@@ -269,9 +271,10 @@ class Drill:
             require(not done or self.until(done), 4, f"{what} reports a success that is not true")
             return result
         after = traces(m)
-        # A repeated command may also clear away the remains of the first attempt.
+        # A repeated command may also undo the first attempt.
         changed = [x for x in sorted(before | after)
-                   if before.get(x) != after.get(x) and (after.get(x) or not resumes)]
+                   if before.get(x) != after.get(x) and
+                   (not resumes or after.get(x) not in (None, False, resumes.get(x)))]
         if changed and is_hand_written and " join " in line and m.runs() and not m.holds:
             self.count(STAYS_UP)
             changed = [x for x in changed if x.endswith((".conf", ".key"))]
