@@ -14,9 +14,9 @@ def move_files_away(d, m, match):
         d.wipe(m)
 
 
-@advice(r"(?:To start that group|To begin with a new log): (raftctl up demo)")
+@advice(r"To begin with a new log: (raftctl up demo)")
 def start_node(d, m, match):
-    skip_unless(m in d.nodes() and not m.runs() and not m.is_full and "new log" in match[0])
+    skip_unless(m in d.nodes() and not m.runs() and not m.is_full)
     d.command(m, match[1], m.runs, must=True)
 
 
@@ -35,6 +35,8 @@ def free_space(d, m, match):
     m.set_full(False)
 
 
-@advice(r"BLANK .*raftctl join here")
+@advice(r"BLANK .*raftctl join here|to return to that group, use raftctl join")
 def join_here(d, m, match):
-    join_through(d, m, d.pick(d.servers()), must=d.is_calm())
+    result = join_through(d, m, d.pick(d.servers()), must=d.is_calm())
+    # An event can keep the join from working, and the advice is not to blame for that.
+    skip_unless(not result.status)

@@ -43,6 +43,8 @@ def lose_log(d):
     d.stop(m, crash=True)
     d.script.empty(m.lib, m.state)
     m.holds = 0
+    if d.chance(0.5):
+        d.command(m, "raftctl up demo --boot", m.runs)
 
 
 @step(weight=2)
@@ -75,11 +77,11 @@ def open_port(d, m, match):
     block(d, {pair: packets for pair, packets in d.blocked.items() if pair not in closed})
 
 
-@step(weight=1.5)
+@step(weight=2)
 def fill_disk(d):
-    m = d.pick(m for m in d.machines if not m.is_full)
+    m = d.pick(m for m in d.machines if not m.is_full and (m.is_blank() or d.chance(0.5)))
     m.set_full(True)
-    if m.is_blank() and d.leader() and d.chance(0.6):
+    if m.is_blank() and d.leader() and d.chance(0.9):
         join_through(d, m, d.leader())
 
 

@@ -96,6 +96,13 @@ def begin_beside(d, m, line):
     return True
 
 
+@step(weight=1.5)
+def create_again(d):
+    m = d.pick(outsiders(d))
+    if begin_beside(d, m, create_line(d)):
+        d.wipe(m)
+
+
 @step(weight=3)
 def playbook(d):
     """The whole playbook runs again, often because a machine was reinstalled."""
