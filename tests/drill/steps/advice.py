@@ -29,7 +29,7 @@ def join_as_new_node(d, m, match):
     join_through(d, m, host)
 
 
-@advice(r"No space left|free space")
+@advice(r"No space left|free space|no room for the log")
 def free_space(d, m, match):
     skip_unless(m.is_full)
     m.set_full(False)
