@@ -236,7 +236,8 @@ static int build_config(struct raft *r, const struct raft_change *change,
 		if (err)
 			return err;
 	}
-	for (i = 0; i < change->n; i++)
+	/* Two nodes that have swapped addresses share one of them until both changes are logged. */
+	for (i = 0; !change->verified && i < change->n; i++)
 		if (address_taken(c, &change->item[i]))
 			return -EADDRINUSE;
 	return has_voter(c) && raft_witnesses_fit(c->m, c->n) ? 0 : -EDOM;

@@ -206,6 +206,12 @@ const struct raft_membership *raft_membership(const struct raft *r)
 	return &r->members.conf;
 }
 
+/* Return the last applied configuration, which no truncation can undo. */
+const struct raft_membership *raft_applied_membership(const struct raft *r)
+{
+	return &r->members.applied;
+}
+
 /* Return true if raft_config_payload_refill() should be called before the next step. */
 bool raft_config_payload_needed(const struct raft *r)
 {

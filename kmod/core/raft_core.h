@@ -472,6 +472,7 @@ bool raft_msg_entry(const struct raft *r, const struct raft_msg *m, u32 i,
 bool raft_entry_is_bare(const struct raft_entry *e);
 struct raft_entry raft_msg_chunk(const struct raft_msg *m);
 const struct raft_membership *raft_membership(const struct raft *r);
+const struct raft_membership *raft_applied_membership(const struct raft *r);
 const struct raft_membership *raft_contacts(const struct raft *r);
 u32 raft_highest_id(const struct raft *r);
 bool raft_awaits_commit(const struct raft *r);

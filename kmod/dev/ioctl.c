@@ -42,7 +42,7 @@ static long raft_ioctl_features(void __user *arg)
 	f.features = RAFT_FEATURE_HISTORY |
 		     RAFT_FEATURE_MEMBERS | RAFT_FEATURE_TRANSFER |
 		     RAFT_FEATURE_READ | RAFT_FEATURE_SET | RAFT_FEATURE_LIVE_QUORUM |
-		     RAFT_FEATURE_PROGRESS |
+		     RAFT_FEATURE_PROGRESS | RAFT_FEATURE_OVERRIDE |
 		     RAFT_FEATURE_SESSION | RAFT_FEATURE_JOIN |
 		     RAFT_FEATURE_WITNESS | RAFT_FEATURE_SNAPSHOT |
 		     RAFT_FEATURE_BATCH | RAFT_FEATURE_KEYS | RAFT_FEATURE_FENCE |
@@ -261,6 +261,8 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 		return raft_ioctl_status(file, p);
 	case _IOC_NR(RAFT_IOC_MEMBERS):
 		return raft_ioctl_members(file, p);
+	case _IOC_NR(RAFT_IOC_OVERRIDE):
+		return raft_ioctl_override(file, p);
 	case _IOC_NR(RAFT_IOC_TRANSFER):
 		return raft_ioctl_transfer(file, p);
 	case _IOC_NR(RAFT_IOC_READ):

@@ -59,7 +59,7 @@ static bool has_member_address(struct raft_group *g, const struct raft_ioc_gate 
 	u32 i;
 
 	spin_lock(&g->pub_lock);
-	found = gates_member(ioc, &g->params.listen);
+	found = gates_member(ioc, &g->listen);
 	for (i = 0; i < g->pub.conf.n; i++) {
 		struct raft_ioc_member m = { .id = g->pub.conf.m[i].id };
 

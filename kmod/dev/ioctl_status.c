@@ -36,7 +36,7 @@ static void raft_status_numbers(struct raft_ioc_status *s, struct raft_group *g,
 	memcpy(s->name, g->params.ioc.name, sizeof(s->name));
 	s->group_id = g->params.ioc.group_id;
 	s->node_id = g->params.ioc.node_id;
-	s->listen = g->params.listen;
+	s->listen = raft_group_listen(g);
 	s->listen.flags = 0;
 	s->role = st->role;
 	s->term = st->term;
@@ -232,6 +232,7 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 			     const struct raft_published *pub,
 			     const struct raft_member *m)
 {
+	const struct raft_override *o = raft_override_find(&pub->overrides, m->id);
 	struct raft_ioc_member where = { .id = m->id };
 
 	/* All zero if nobody can be reached there. */
@@ -243,6 +244,11 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 	peer->port = where.port;
 	peer->scope_id = where.scope_id;
 	memcpy(peer->addr, where.addr, sizeof(peer->addr));
+	if (o && !raft_address_equal(o->to, m->addr)) {
+		peer->moving_to.id = o->id;
+		raft_address_decode(&peer->moving_to, o->to);
+		peer->moving_to.flags = o->answers ? RAFT_OVERRIDE_ANSWERS : 0;
+	}
 	if (m->id != g->params.ioc.node_id) {
 		raft_status_progress(peer, pub);
 		return;

@@ -86,6 +86,7 @@ long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
 long raft_ioctl_start(void __user *arg);
 long raft_ioctl_status(struct file *file, void __user *arg);
 long raft_ioctl_members(struct file *file, void __user *arg);
+long raft_ioctl_override(struct file *file, void __user *arg);
 long raft_ioctl_transfer(struct file *file, void __user *arg);
 long raft_ioctl_set(struct file *file, void __user *arg);
 long raft_ioctl_fence(struct file *file, void __user *arg);

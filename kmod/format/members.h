@@ -78,6 +78,7 @@ enum raft_change_op {
  * struct raft_change - a membership change that an operator requests
  * @joint: apply all operations at once, by joint consensus.  Otherwise @n must be 1
  * @force: make the change even if the voters that respond are no quorum afterwards
+ * @verified: the leader itself logs an address at which it reaches the node.  Never encoded
  * @n: number of operations
  * @item: the operations, at most one for each node.  @item.m.id names the node.  The ADD
  *	operations, JOIN and ADDRESS also use @item.m.addr
@@ -85,6 +86,7 @@ enum raft_change_op {
 struct raft_change {
 	bool joint;
 	bool force;
+	bool verified;
 	u32 n;
 	struct raft_change_item {
 		enum raft_change_op op;

@@ -59,7 +59,7 @@ static void fill_link(struct raft_group_priv *p)
 	link->group_id = g->params.ioc.group_id;
 	link->node_id = g->params.ioc.node_id;
 	link->snapshots = g->params.ioc.flags & RAFT_START_SNAPSHOTS;
-	link->listen = &g->params.listen;
+	link->listen = &g->listen;
 	link->settings = &g->settings;
 	link->st = &p->st;
 	link->printk = &p->printk;
@@ -74,7 +74,7 @@ static void fill_requests(struct raft_group_priv *p)
 
 	raft_requests_init(rq);
 	rq->link = &p->link;
-	rq->listen = &g->params.listen;
+	rq->listen = &g->listen;
 	rq->settings = &g->settings;
 	rq->published = &g->pub.applied_serial;
 	rq->lock = &g->pub_lock;
@@ -105,6 +105,7 @@ struct raft_group *raft_group_new(struct net *net,
 	init_waitqueue_head(&g->wait);
 	spin_lock_init(&g->pub_lock);
 	raft_fence_init(g);
+	raft_override_file_init(g);
 	g->net = net;
 	g->state = RAFT_GROUP_STARTING;
 	g->params = *params;
@@ -116,6 +117,7 @@ struct raft_group *raft_group_new(struct net *net,
 	g->floor = 1;
 	g->window = 1;
 	g->settings = params->ioc;
+	g->listen = params->listen;
 	g->priv = p;
 
 	p->g = g;
@@ -303,5 +305,6 @@ void raft_group_close(struct raft_group *g)
 	raft_fetch_stop(&g->priv->fetch);
 	raft_snapshot_policy_stop(&g->priv->policy);
 	raft_snapshots_close(g->snapshots);
+	raft_override_file_close(g);
 	group_close_log(g);
 }

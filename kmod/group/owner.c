@@ -251,12 +251,23 @@ static void step_group(struct raft_group_priv *p)
 	step_requests(p);
 }
 
+static void step_overrides(struct raft_group_priv *p)
+{
+	struct raft_event ev;
+
+	p->link.overrides.judged = false;
+	if (raft_override_next(p, &ev))
+		owner_step(p, &ev);
+}
+
 static void step_deadline(struct raft_group_priv *p)
 {
 	int budget = TICK_BUDGET;
 	u64 now = ktime_get_ns();
 
 	raft_link_pass(&p->link, now);
+	if (p->link.overrides.judged)
+		step_overrides(p);
 	if (now >= p->deadline) {
 		trace_raft_timer(name_of(p), id_of(p), now - p->deadline);
 		step_tick(p, p->owner->began);
@@ -273,6 +284,7 @@ static void finish_group(struct raft_group_priv *p)
 {
 	u64 due = min3(p->link.notify_due, p->link.long_due, p->g->fit.expires ?: U64_MAX);
 
+	due = min(due, p->link.overrides.due);
 	p->dirty |= raft_timer_handled(&p->timer, p->g->settings.election_timeout_ms);
 	raft_publish_pass(p);
 	raft_async_write_complete(&p->requests);

@@ -128,6 +128,7 @@ struct raft_group_priv {
  * @began: ktime ns before this pass read the sockets
  * @up: what the last step asked for
  * @msg: the message that is being handled
+ * @change: an address that is being logged
  * @entries: proposals that are being handed over
  */
 struct raft_owner {
@@ -147,6 +148,7 @@ struct raft_owner {
 	u64 began;
 	struct raft_update up;
 	const struct raft_msg *msg;
+	struct raft_change change;
 	struct raft_entry entries[RAFT_PROPOSE_BATCH];
 };
 

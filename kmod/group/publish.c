@@ -321,6 +321,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	if (p->link.stray)
 		g->pub.stray = *p->link.stray;
 	fill_peers(p, &g->pub);
+	raft_override_publish(p);
 	raft_fence_follow(g);
 	raft_gate_follow(g);
 	if (p->changed) {

@@ -10,6 +10,7 @@
  *   raft_netns.lock (mutex)      groups of a network namespace (dev/netns.c)
  *   raft_owners.lock (mutex)     their threads and sockets
  *   snapshots.fill, .sem         snapshot/raft_snapshot.h
+ *   group->override_file.mutex   the file with the address overrides (override.h)
  *   group->fence.mutex           arming and disarming (fence.h)
  *   gate_mutex, then the RTNL    installing and removing gates (gate.c)
  *   group->pub_lock (spinlock)   what is published, the pointer to the log
@@ -36,6 +37,7 @@
 #include "lib/payload.h"
 #include "lib/settings.h"
 #include "net/raft_net.h"
+#include "override.h"
 #include "request/raft_request.h"
 #include "state_machine.h"
 #include "wal/raft_wal.h"
@@ -48,6 +50,7 @@ struct raft_snapshots;
  * struct raft_published - what others may know without asking the owner
  * @st: status of the core
  * @conf: the configuration in force
+ * @overrides: new addresses that are not in @conf yet
  * @peer_heard: ktime ns of the last message from st.peers[i], 0 if never
  * @peer_incarnation: boot of st.peers[i], 0 if not known
  * @peer_foreign: group that st.peers[i] speaks of instead of this one, 0 if none
@@ -72,6 +75,7 @@ struct raft_snapshots;
 struct raft_published {
 	struct raft_status st;
 	struct raft_membership conf;
+	struct raft_override_table overrides;
 	u64 peer_heard[RAFT_MAX_NODES];
 	u64 peer_incarnation[RAFT_MAX_NODES];
 	u64 peer_foreign[RAFT_MAX_NODES];
@@ -123,6 +127,7 @@ enum raft_group_state {
  * @params: constant after creation (without files and keys)
  * @settings: [pub_lock; owner.c writes] @params.ioc with what RAFT_IOC_SET
  *	changed since: the settings in force
+ * @listen: [pub_lock; owner.c writes] this node's address, which RAFT_IOC_OVERRIDE may change
  * @rejoined: see RAFT_STATUS_REJOINED; READ_ONCE()
  * @incarnation: of this boot, or a later one as which it goes on; [owner.c writes] read
  *	with READ_ONCE() elsewhere
@@ -138,6 +143,7 @@ enum raft_group_state {
  * @gate: [pub_lock and the mutex of gate.c] follows @pub; NULL if there is none
  * @gate_stats: [pub_lock] lapses and dropped packets
  * @fit: the fitness reports of open files
+ * @override_file: follows @pub; has a lock of its own
  * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
  * @sysfs: private to dev/sysfs.c
  * @debugfs: private to dev/debugfs.c
@@ -158,6 +164,7 @@ struct raft_group {
 	struct net *net;
 	struct raft_group_params params;
 	struct raft_ioc_start settings;
+	struct raft_ioc_member listen;
 	bool rejoined;
 	u64 incarnation;
 	u64 applied;
@@ -170,6 +177,7 @@ struct raft_group {
 	struct raft_gate_stats gate_stats;
 	struct raft_fit_reports fit;
 	struct raft_state_machine machine;
+	struct raft_override_file override_file;
 	struct work_struct notify;
 	void *sysfs;
 	void *debugfs;
@@ -206,6 +214,7 @@ bool raft_group_can_propose(const struct raft_group *g);
 int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e);
 void raft_group_published(struct raft_group *g, struct raft_published *pub);
 void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now);
+struct raft_ioc_member raft_group_listen(struct raft_group *g);
 int raft_group_ended(const struct raft_group *g);
 
 /* snapshot_take.c */

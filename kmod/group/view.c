@@ -166,3 +166,14 @@ u64 raft_group_wal_before(struct raft_group *g, u64 bytes)
 	spin_unlock(&g->pub_lock);
 	return index;
 }
+
+/* Return this node's current address. */
+struct raft_ioc_member raft_group_listen(struct raft_group *g)
+{
+	struct raft_ioc_member listen;
+
+	spin_lock(&g->pub_lock);
+	listen = g->listen;
+	spin_unlock(&g->pub_lock);
+	return listen;
+}

@@ -151,6 +151,12 @@ int raft_address_decode(struct raft_ioc_member *m, const u8 *addr)
 	return -EINVAL;
 }
 
+/* Compare two encoded addresses. */
+bool raft_address_equal(const u8 *a, const u8 *b)
+{
+	return !memcmp(a, b, RAFT_ADDR_BYTES);
+}
+
 /**
  * raft_address_sockaddr() - what the network takes
  * @ss: filled in

@@ -14,6 +14,7 @@ struct raft_ioc_member;
 const char *raft_address_check(const struct raft_ioc_member *m);
 void raft_address_encode(u8 *addr, const struct raft_ioc_member *m);
 int raft_address_decode(struct raft_ioc_member *m, const u8 *addr);
+bool raft_address_equal(const u8 *a, const u8 *b);
 int raft_address_sockaddr(struct sockaddr_storage *ss,
 			  const struct raft_ioc_member *m);
 struct raft_ioc_member raft_address_from_sockaddr(const struct sockaddr_storage *ss);

@@ -303,6 +303,12 @@ bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m);
 bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len);
 
+/* override.c */
+void raft_override_route(struct raft_link *link);
+void raft_override_probed(struct raft_link *link, const struct raft_net_rx *rx);
+bool raft_override_take_answer(struct raft_link *link, const struct raft_frag *f);
+void raft_override_pass(struct raft_link *link, u64 now);
+
 /* encode.c */
 
 /**

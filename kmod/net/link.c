@@ -32,6 +32,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 	link->peers.frag_size = raft_keys_frag_size(link);
 	link->notify_due = U64_MAX;
 	link->long_due = U64_MAX;
+	link->overrides.due = U64_MAX;
 	return raft_fault_init(link);
 }
 
@@ -142,6 +143,7 @@ void raft_link_configure(struct raft_link *link, const struct raft_membership *c
 			raft_keys_forget(link, peer);
 	}
 	raft_net_peer_configure(&link->peers, c);
+	raft_override_route(link);
 	link->sockets_at = 0;
 	look_for_sockets(link, ktime_get_ns());
 }
@@ -184,6 +186,8 @@ void raft_link_pass(struct raft_link *link, u64 now)
 	raft_send_long_pass(link, now);
 	raft_net_peer_rest(&link->peers, now);
 	raft_shared_pass(link, now);
+	if (link->overrides.due != U64_MAX)
+		raft_override_pass(link, now);
 	look_for_sockets(link, now);
 }
 

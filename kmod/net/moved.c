@@ -58,7 +58,7 @@ void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
 	if (peer->addr_len && !raft_same_host(&rx->from, &peer->addr) &&
 	    !raft_same_host(&rx->from, &peer->moved.addr))
 		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
-					"%s: node %u sends from %pISc, but is configured as %pISpc. If it has moved, see 'raftctl member address'\n",
+					"%s: node %u sends from %pISc, but is configured as %pISpc. If it has moved, see 'raftctl renumber'\n",
 					link->name, peer->id, &rx->from, &peer->addr);
 }
 

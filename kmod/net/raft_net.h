@@ -208,6 +208,35 @@ struct raft_net_peers {
 	u64 rest_at;
 };
 
+/* A member's new address; see override.c. */
+struct raft_override {
+	u32 id;				/* 0 if the slot is free. */
+	u8 from[RAFT_ADDR_BYTES];	/* The configured address that it replaces. */
+	u8 to[RAFT_ADDR_BYTES];
+	bool in_use;	/* Messages go to @to. */
+	bool answers;	/* The last round verified @to. */
+	bool has_left;	/* In the last round, the member answered only at @to. */
+	u8 contested;	/* Recent rounds in which an incarnation answered, but not at @to. */
+	u8 clear;	/* Rounds since the last contested one. */
+	u64 at_old;	/* The incarnations that have answered in this round, or 0. */
+	u64 at_new;
+};
+
+struct raft_override_table {
+	struct raft_override slot[RAFT_MAX_NODES];
+};
+
+/* The group clears the three flags when it has acted on them. */
+struct raft_overrides {
+	u64 due;	/* ktime ns of the next round of probes; U64_MAX without overrides. */
+	u64 nonce;	/* Identifies the probes; 0 if there never were any. */
+	u64 since;	/* Index of the configuration at the installation of @table. */
+	bool judged;	/* A round has ended. */
+	bool changed;	/* @table must be published. */
+	bool unsaved;	/* It must also be stored. */
+	struct raft_override_table table;
+};
+
 /**
  * struct raft_links - the groups that a thread serves, by their ids
  * @head: struct raft_link.node, in the bucket of struct raft_wakeup
@@ -261,6 +290,7 @@ struct raft_links {
  * @stray: the record of the endpoint, NULL until it has had a stray group
  * @key_warning: about senders that are not at a member's address
  * @disk_full: RAFT_SNAPSHOT_NO_SPACE, to be reported to the leader; set by the group
+ * @overrides: new addresses of members
  * @faults: of debug builds, see fault.c
  *
  * Whoever makes a group fills in what the network is to know: @wakeup to @printk, @refill and
@@ -307,6 +337,7 @@ struct raft_link {
 	const struct raft_stray *stray;
 	struct raft_key_warning key_warning;
 	bool disk_full;
+	struct raft_overrides overrides;
 	struct raft_faults *faults;
 };
 
@@ -386,6 +417,10 @@ void raft_link_configure(struct raft_link *link, const struct raft_membership *c
 void raft_link_rekey(struct raft_link *link, struct raft_keys **keys);
 void raft_link_pass(struct raft_link *link, u64 now);
 u64 raft_link_bad(const struct raft_link *link);
+
+/* override.c */
+struct raft_override *raft_override_find(const struct raft_override_table *table, u32 id);
+void raft_override_install(struct raft_link *link, const struct raft_override_table *table);
 
 /* receive.c */
 bool raft_net_receive(struct raft_endpoint *ep, struct raft_net_in *in);

@@ -359,6 +359,7 @@ static bool take_join(struct raft_net_rx *rx, struct raft_link *link)
 		return false;
 	}
 	taken(link, &rx->msg);
+	raft_override_probed(link, rx);
 	rx->peer = NULL;
 	rx->whole = NULL;
 	return true;
@@ -422,6 +423,8 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		return NULL;
 	if (!f->to)
 		return take_join(rx, link) ? link : NULL;
+	if (raft_override_take_answer(link, f))
+		return NULL;
 	if (f->from == link->node_id && f->from_inc != link->incarnation) {
 		duplicate_id(link, f);
 		return NULL;

@@ -34,6 +34,7 @@ static void admin_free(struct raft_waiter *w)
 
 	raft_keys_free(req->keys);
 	kvfree(req->meta);
+	kfree(req->overrides);
 	kfree(req);
 }
 
@@ -244,6 +245,17 @@ static void change_settings(struct raft_requests *rq, struct raft_admin *req)
 	answer_admin(rq, req, err);
 }
 
+static void change_overrides(struct raft_requests *rq, struct raft_admin *req)
+{
+	if (req->listen.id) {
+		spin_lock(rq->lock);
+		*rq->listen = req->listen;
+		spin_unlock(rq->lock);
+	}
+	raft_override_install(rq->link, req->overrides);
+	answer_admin(rq, req, 0);
+}
+
 /* An older request to join ends: its caller has left, or tries again. */
 static void join_group(struct raft_requests *rq, struct raft_admin *req)
 {
@@ -287,6 +299,9 @@ static bool begin_admin(struct raft_requests *rq, struct raft_admin *req,
 	switch (req->op) {
 	case RAFT_ADMIN_SET:
 		change_settings(rq, req);
+		return false;
+	case RAFT_ADMIN_OVERRIDE:
+		change_overrides(rq, req);
 		return false;
 	case RAFT_ADMIN_JOIN:
 		join_group(rq, req);

@@ -158,7 +158,7 @@ struct raft_join_failure {
  * struct raft_requests - all requests to a group
  * @link: the group's messages, its name and ids
  * @core: its protocol; no file of this folder steps it
- * @listen: address of this node
+ * @listen: address of this node; RAFT_ADMIN_OVERRIDE changes it under @lock
  * @settings: the settings in force; RAFT_ADMIN_SET changes them under @lock
  * @published: serial of the last proposal whose outcome is published
  * @lock: protects @settings and @published
@@ -195,7 +195,7 @@ struct raft_join_failure {
 struct raft_requests {
 	struct raft_link *link;
 	struct raft *core;
-	const struct raft_ioc_member *listen;
+	struct raft_ioc_member *listen;
 	struct raft_ioc_start *settings;
 	const u64 *published;
 	spinlock_t *lock;	/* of @settings, @published */
@@ -296,10 +296,11 @@ enum raft_admin_op {
 	RAFT_ADMIN_TRANSFER,
 	RAFT_ADMIN_SET,
 	RAFT_ADMIN_JOIN,	/* ask a member once to let this node join */
-	/* Callers of the following hold the locks of snapshots. */
+	/* Callers of the following hold a lock: that of the snapshots, or of the overrides. */
 	RAFT_ADMIN_ENCODE,	/* make the image of a snapshot */
 	RAFT_ADMIN_TAKEN,	/* a snapshot is durable and current */
 	RAFT_ADMIN_COMPACT,	/* drop the log up to an index */
+	RAFT_ADMIN_OVERRIDE,	/* replace the address overrides */
 };
 
 /**
@@ -310,6 +311,8 @@ enum raft_admin_op {
  * @target: RAFT_ADMIN_TRANSFER: the next leader, 0 for the best node
  * @set: RAFT_ADMIN_SET: the settings
  * @keys: RAFT_ADMIN_SET: brings those of the group, and takes the old ones away
+ * @overrides: RAFT_ADMIN_OVERRIDE: all overrides, from kmalloc()
+ * @listen: RAFT_ADMIN_OVERRIDE: this node's new address, unless its id is 0
  * @join: RAFT_ADMIN_JOIN: the member to ask, and its answer
  * @snapshot: RAFT_ADMIN_ENCODE: has the index, 0 for a witness's own, and gets the term.
  *	RAFT_ADMIN_TAKEN: the snapshot.  RAFT_ADMIN_COMPACT: has the index
@@ -328,6 +331,8 @@ struct raft_admin {
 	u32 target;
 	struct raft_ioc_set set;
 	struct raft_keys *keys;
+	struct raft_override_table *overrides;
+	struct raft_ioc_member listen;
 	struct raft_join_ask join;
 	struct raft_snapshot snapshot;
 	u8 *meta;

@@ -256,6 +256,7 @@ void raft_snapshots_floor(struct raft_snapshots *s, u64 floor);
 
 /* slot_file.c: the caller holds fill, or sem for reading */
 const char *raft_slot_file_unfit(const struct file *file);
+int raft_file_io(struct file *file, u64 at, void *buf, size_t len, bool write);
 int raft_slot_file_cut(struct raft_slot_file *slot, u64 bytes);
 int raft_slot_file_write(struct raft_slot_file *slot, u64 offset, const void *buf,
 			 size_t len);

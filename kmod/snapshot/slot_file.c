@@ -74,7 +74,7 @@ void raft_slot_file_close(struct raft_slot_file *slot)
 }
 
 /* All of @len bytes, or an error. */
-static int file_io(struct file *file, u64 at, void *buf, size_t len, bool write)
+int raft_file_io(struct file *file, u64 at, void *buf, size_t len, bool write)
 {
 	const struct cred *old = override_creds(file->f_cred);
 	loff_t pos = at;
@@ -96,7 +96,7 @@ static int file_io(struct file *file, u64 at, void *buf, size_t len, bool write)
 
 static int file_read(struct file *file, u64 at, void *buf, size_t len)
 {
-	return file_io(file, at, buf, len, false);
+	return raft_file_io(file, at, buf, len, false);
 }
 
 static int note_no_space(struct raft_slot_file *slot, int err)
@@ -108,7 +108,7 @@ static int note_no_space(struct raft_slot_file *slot, int err)
 
 static int file_write(struct raft_slot_file *slot, u64 at, const void *buf, size_t len)
 {
-	return note_no_space(slot, file_io(slot->file, at, (void *)buf, len, true));
+	return note_no_space(slot, raft_file_io(slot->file, at, (void *)buf, len, true));
 }
 
 static int file_sync(struct raft_slot_file *slot, u64 bytes)

@@ -12,6 +12,7 @@
 #include "dev/ioctl_fit.c"
 #include "dev/ioctl_gate.c"
 #include "dev/ioctl_join.c"
+#include "dev/ioctl_override.c"
 #include "dev/ioctl_progress.c"
 #include "dev/ioctl_propose.c"
 #include "dev/ioctl_snapshot.c"

@@ -14,6 +14,8 @@
 #include "group/gate_filter.c"
 #include "group/lifecycle.c"
 #include "group/lookup.c"
+#include "group/override.c"
+#include "group/override_file.c"
 #include "group/owner.c"
 #include "group/publish.c"
 #include "group/reports.c"
