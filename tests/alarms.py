@@ -17,7 +17,8 @@ LEVEL = r"(?:pr_(?:warn|err|crit)\w*\(|LOGLEVEL_(?:WARNING|ERR|CRIT),|\btell\(p,
 KINDS = [
     ("alert_fires", "tools/dist/monitoring/alerts.yml", r"- alert: (\w+)",
      r"alert_fires \S+ (\w+)"),
-    ("status_says", "tools/raftctl/status/status*.c tools/raftctl/common/alarm.c",
+    ("status_says", "tools/raftctl/status/status*.c tools/raftctl/common/alarm.c "
+     "tools/raftctl/common/moved.c",
      r'"  (?!ALARM +node %u %s)([A-Z]{3,} [^"]*)"',
      r"status_says \S+ " + QUOTED),
     # The table that completes "ALARM node %u %s".

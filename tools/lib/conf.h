@@ -98,6 +98,7 @@ int raft_conf_snapshots(const struct raft_conf *conf, uint32_t node,
 			const char *log, int i, char *path, size_t size);
 int raft_conf_keys(const struct raft_conf *conf, uint32_t node, char *path,
 		   size_t size);
+bool raft_addr_is_local(const struct raft_ioc_member *m);
 unsigned int raft_conf_here(const struct raft_conf *conf, unsigned int i);
 int raft_conf_node(struct raft_conf *conf, FILE *err);
 int raft_conf_to_start(const struct raft_conf *conf,

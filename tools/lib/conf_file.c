@@ -264,13 +264,30 @@ static bool addr_is(const struct raft_ioc_member *m, const struct sockaddr *sa)
 	       (!m->scope_id || m->scope_id == in6->sin6_scope_id);
 }
 
+/* Asks the interfaces, because ip_nonlocal_bind lets a socket bind to any address. */
+static bool is_on_interface(const struct raft_ioc_member *m)
+{
+	struct ifaddrs *all, *a;
+	bool found = false;
+
+	if (getifaddrs(&all))
+		return false;
+	for (a = all; a; a = a->ifa_next)
+		found |= addr_is(m, a->ifa_addr);
+	freeifaddrs(all);
+	return found;
+}
+
+/* Does the caller's network namespace have the address of @m? */
+bool raft_addr_is_local(const struct raft_ioc_member *m)
+{
+	return (m->family == AF_INET && m->addr[0] == IN_LOOPBACKNET) || is_on_interface(m);
+}
+
 /**
  * raft_conf_here() - look for a [Peer] whose address this machine has
  * @conf: a good configuration
  * @i: where in @conf->peers to begin
- *
- * Asks the interfaces.  A socket could be bound to any address where
- * ip_nonlocal_bind is on.
  *
  * Context: the network namespace of the caller decides.
  * Return: its place in @conf->peers, @conf->n_peers if there is no more.
@@ -278,19 +295,10 @@ static bool addr_is(const struct raft_ioc_member *m, const struct sockaddr *sa)
 unsigned int raft_conf_here(const struct raft_conf *conf, unsigned int i)
 {
 	struct raft_ioc_member m = { };
-	struct ifaddrs *all, *a;
 
-	if (getifaddrs(&all))
-		return conf->n_peers;
-	for (; i < conf->n_peers; i++) {
-		if (raft_addr_resolve(&conf->peers[i].addr, &m))
-			continue;
-		for (a = all; a && !addr_is(&m, a->ifa_addr); a = a->ifa_next)
-			;
-		if (a)
+	for (; i < conf->n_peers; i++)
+		if (!raft_addr_resolve(&conf->peers[i].addr, &m) && is_on_interface(&m))
 			break;
-	}
-	freeifaddrs(all);
 	return i;
 }
 
@@ -317,7 +325,7 @@ int raft_conf_node(struct raft_conf *conf, FILE *err)
 	i = raft_conf_here(conf, 0);
 	if (i == conf->n_peers) {
 		fprintf(err,
-			"%s:%u: no [Peer] has an address of this machine: correct its Address, or join a running group with raftctl join NAME HOST\n",
+			"%s:%u: no [Peer] has an address of this machine: correct its Address, or join a running group with raftctl join NAME HOST.  For a node that has moved, use raftctl renumber\n",
 			conf->file, conf->node_line);
 		return -EINVAL;
 	}

@@ -420,6 +420,13 @@ int raft_ioc_fit(int fd, uint32_t flags, uint32_t valid_ms)
 	return call(fd, RAFT_IOC_FIT, &f);
 }
 
+/* Set or load address overrides.  Returns 0 or a negative errno. */
+int raft_ioc_override(int fd, struct raft_ioc_override *o)
+{
+	o->size = sizeof(*o);
+	return call(fd, RAFT_IOC_OVERRIDE, o);
+}
+
 /* Install a gate that lasts until @fd is closed.  Returns 0 or a negative errno. */
 int raft_ioc_gate(int fd, struct raft_ioc_gate *gate)
 {

@@ -64,6 +64,7 @@ int raft_ioc_gate(int fd, struct raft_ioc_gate *gate);
 int raft_ioc_applied(int fd, uint64_t index, const void *result, uint32_t len);
 int raft_ioc_wait(int fd, uint32_t what, uint64_t value, uint32_t timeout_ms,
 		  struct raft_ioc_wait *result);
+int raft_ioc_override(int fd, struct raft_ioc_override *o);
 int raft_ioc_status(int fd, struct raft_ioc_status *status,
 		    struct raft_ioc_peer peers[RAFT_NODES_MAX]);
 int raft_ioc_members(int fd, const struct raft_ioc_change *changes, uint32_t n,

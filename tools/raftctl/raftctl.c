@@ -33,6 +33,7 @@ static const struct ctl_command *const commands[] = {
 	&ctl_start_command,
 	&ctl_stop_command,
 	&ctl_member_command,
+	&ctl_renumber_command,
 	&ctl_transfer_command,
 	HEADING("Configure"),
 	&ctl_checkconf_command,

@@ -104,6 +104,12 @@ const char *ctl_alarm_word(uint32_t kind);
 const char *ctl_alarm_cause(uint32_t kind);
 void ctl_alarms_print(FILE *out, const struct ctl_snapshot *snap);
 
+/* moved.c */
+struct raft_ioc_member ctl_peer_address(const struct raft_ioc_peer *p);
+bool ctl_same_address(const struct raft_ioc_member *a, const struct raft_ioc_member *b);
+bool ctl_has_moved(const struct ctl_snapshot *snap);
+void ctl_moves_print(FILE *out, const struct ctl_snapshot *snap);
+
 /* voters.c */
 struct ctl_majority {
 	unsigned int voters;

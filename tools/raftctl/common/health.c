@@ -187,6 +187,8 @@ static void self_health(const struct ctl_snapshot *snap, struct ctl_health *h)
 			(ull)st->reach);
 	else if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
 		trouble(h, "DAMAGED", "its snapshot is damaged, and it waits for another one");
+	else if (!st->leader && ctl_has_moved(snap))
+		trouble(h, "MOVED", "it is not at its address in the log: see raftctl status");
 	else if (!st->leader && ctl_quorum(snap, voters, sizeof(voters)))
 		trouble(h, "NO LEADER", "it knows no leader: %s", voters);
 }
@@ -233,7 +235,7 @@ static void other_address(const struct raft_ioc_peer *p, struct ctl_health *h)
 	raft_addr_format(m->family, m->addr, m->scope_id, m->port, source, sizeof(source));
 	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
 	trouble(h, "OTHER ADDRESS",
-		"it sends from %s, but is configured as %s: correct [Peer], or use raftctl member address",
+		"it sends from %s, but is configured as %s: unless it is a copy, use raftctl renumber on each machine",
 		source, addr);
 }
 
@@ -362,6 +364,7 @@ void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap)
 		if (h.is_cause)
 			fprintf(out, "  %-7s  node %u: %s\n", h.word, snap->peers[i].id, h.why);
 	}
+	ctl_moves_print(out, snap);
 	ctl_alarms_print(out, snap);
 }
 

@@ -44,6 +44,11 @@ bool raft_logfile_is_slot(int fd);
 int raft_logfile_dir_make(const char *path);
 int raft_logfile_dir_sync(const char *path);
 
+/* members.c */
+int stored_members_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data);
+void stored_members_snapshot(struct raft_membership *last, const char *path, u64 log_id);
+int stored_members(const struct raft_conf *conf, const char *log, struct raft_membership *last);
+
 /* identity.c */
 bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
 bool ctl_identity_is_empty(const char *path, uint64_t group, uint32_t node);

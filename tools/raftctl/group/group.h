@@ -41,6 +41,7 @@ struct ctl_place {
 	uint64_t incarnation;
 };
 
+int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
 bool ctl_place_is_own_conf(const char *name, const char *file);
@@ -58,6 +59,10 @@ int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port);
 int ctl_own_address_check(const struct raft_conf *conf);
 bool ctl_own_address_missing(const struct raft_conf *conf);
 int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms);
+
+/* override.c */
+int ctl_overrides_set(const struct raft_conf *conf, struct raft_ioc_override *o);
+void ctl_overrides_load(int fd, const struct raft_conf *conf);
 
 /* version.c */
 #define CTL_VERSION_LEN	128
@@ -101,6 +106,8 @@ struct ctl_up_options {
 	uint32_t wait_ms;
 };
 
+void ctl_module_load(const char *path);
+int ctl_down(const char *group, bool transfer);
 int ctl_bootstrap_known(int fd, const struct raft_conf *conf);
 int ctl_down(const char *group, bool transfer);
 int ctl_up_conf(const struct raft_conf *conf,

@@ -357,7 +357,7 @@ const struct ctl_command ctl_member_command = {
 		"promote ID                  a learner to a voter\n"
 		"demote ID                   a voter to a learner\n"
 		"remove ID\n"
-		"address ID=ADDRESS:PORT     it has moved\n"
+		"address ID=ADDRESS:PORT     only in the log; see raftctl renumber\n"
 		"change ITEM...              several at once, each of\n"
 		"       +ID=ADDRESS:PORT[,learner|,witness]  -ID\n"
 		"       ID=voter  ID=learner\n"

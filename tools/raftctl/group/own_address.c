@@ -50,6 +50,12 @@ int ctl_own_address_probe(const struct raft_addr *addr, uint16_t port)
 	return ret;
 }
 
+static void renumber_advise(const struct raft_conf *conf)
+{
+	ctl_warn("%s: if the node has run before, and its address has changed: raftctl renumber %s ID=ADDRESS",
+		 conf->name, conf->name);
+}
+
 /* Return CTL_OK if this machine has the address of node @conf->node.  Otherwise explain. */
 int ctl_own_address_check(const struct raft_conf *conf)
 {
@@ -70,6 +76,7 @@ int ctl_own_address_check(const struct raft_conf *conf)
 	raft_addr_format(own->family, own->addr, m.scope_id, own->port, addr, sizeof(addr));
 	ctl_warn("%s: node %u has the address %s, which is not one of this network namespace%s",
 		 conf->name, conf->node, addr, hint);
+	renumber_advise(conf);
 	return CTL_FAILED;
 }
 
@@ -94,17 +101,18 @@ int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms)
 {
 	uint64_t end = raft_clock_ns() + timeout_ms * RAFT_NS_PER_MS;
 
-	if (!ctl_own_address_missing(conf) || ctl_group_runs(conf->name))
+	if (ctl_group_runs(conf->name))
 		return CTL_OK;
 	ctl_warn("%s: waiting for this machine to get its address in %s", conf->name, conf->file);
 	while (raft_clock_ns() < end) {
 		usleep(POLL_US);
-		if (!ctl_own_address_missing(conf))
+		if (!ctl_own_address_missing(conf) || ctl_group_runs(conf->name))
 			return CTL_OK;
 	}
 	if (conf->node)
 		return ctl_own_address_check(conf) ? CTL_TIMEOUT : CTL_OK;
 	ctl_warn("%s: this machine has none of the addresses in %s: compare them with ip address",
 		 conf->name, conf->file);
+	renumber_advise(conf);
 	return CTL_TIMEOUT;
 }

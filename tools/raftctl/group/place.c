@@ -35,6 +35,12 @@ static int path_in(enum copy copy, const char *name, const char *end, char path[
 	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
+/* Build the path of one of a group's files in /var/lib/raft.  Returns 0 or -ENAMETOOLONG. */
+int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX])
+{
+	return path_in(IN_STATE, name, suffix, path);
+}
+
 /* The first line is the path.  The second one may be missing. */
 static bool place_load(enum copy copy, const char *name, struct ctl_place *place)
 {

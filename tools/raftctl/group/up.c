@@ -80,7 +80,7 @@ static void needs_load(const char *path)
 }
 
 /* Load the module if its device is missing; a dynamic minor has no alias. */
-static void module_load(const char *path)
+void ctl_module_load(const char *path)
 {
 	if (!access(RAFT_DEVICE, F_OK))
 		return;
@@ -159,6 +159,7 @@ static int running(int fd, const struct raft_conf *conf, const char *log,
 	    st.group_id != conf->group_id || st.node_id != conf->node)
 		return ctl_fail(RAFT_OP_START, -EEXIST, conf->name, NULL);
 	ctl_warn("%s: already running", conf->name);
+	ctl_overrides_load(fd, conf);
 	if (ctl_place_is_in_use(&st, log))
 		ctl_place_write(conf->name, &st, log);
 	return CTL_OK;
@@ -292,7 +293,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	else if (raft_conf_log(conf, conf->node, path, sizeof(path)))
 		return ctl_usage("%s: the path of the log is too long: %s",
 				 conf->name, conf->log);
-	module_load(opt->module);
+	ctl_module_load(opt->module);
 	fd = raft_ioc_open(O_RDWR);
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
@@ -337,8 +338,10 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 	} else if (log.made) {
 		made_print(conf, path, &log);
 	}
-	if (!ret)
+	if (!ret) {
 		raft_logfile_started(path);
+		ctl_overrides_load(fd, conf);
+	}
 	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf, path)))
 		start_note(fd, conf, path);
 	close(log.fd);
@@ -379,8 +382,12 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	ret = raft_conf_load(&conf, path, node, stderr);
 	if (ret == -ENOENT)
 		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
-	if (!ret && opt->wait_ms && ctl_own_address_wait(&conf, opt->wait_ms))
-		return CTL_TIMEOUT;
+	if (!ret && opt->wait_ms && ctl_own_address_missing(&conf)) {
+		if (ctl_own_address_wait(&conf, opt->wait_ms))
+			return CTL_TIMEOUT;
+		/* raftctl renumber may have changed the file and started the node meanwhile. */
+		ret = raft_conf_load(&conf, path, node, stderr);
+	}
 	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);

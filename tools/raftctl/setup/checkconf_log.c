@@ -22,6 +22,7 @@ struct log_check {
 	struct raft_logfile file;
 	struct raft_disk_scan scan;
 	bool absent;		/* its folder or device is missing */
+	struct raft_membership members;
 	bool is_device;
 	bool has_members;	/* in an entry or a snapshot, so that [Peer] no longer counts */
 };
@@ -81,9 +82,8 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec, const u8 *d
 {
 	struct log_check *c = ctx;
 
-	(void)data;
 	c->has_members |= rec->type == RAFT_ENTRY_CONFIG;
-	return 0;
+	return stored_members_entry(&c->members, rec, data);
 }
 
 static int content_check(struct log_check *c)
@@ -126,6 +126,7 @@ static int snapshot_check(struct log_check *c, const char *path)
 	if (err)
 		return err == -ENODATA || err == -EILSEQ ? 0 : err;
 	c->has_members |= head.state == RAFT_SLOT_COMPLETE;
+	stored_members_snapshot(&c->members, path, c->scan.super.log_id);
 	return head.log_id == c->scan.super.log_id ? 0 : -ESTALE;
 }
 
@@ -187,6 +188,21 @@ static void boot_warn(const struct log_check *c)
 			 place.log);
 }
 
+/* Only a warning, because the two addresses also differ behind NAT. */
+static void address_warn(const struct log_check *c)
+{
+	const struct raft_member *self = raft_member_of(&c->members, c->conf->node);
+	char old[RAFT_ADDR_STRLEN], new[RAFT_ADDR_STRLEN];
+	struct raft_ioc_member logged = { }, own = { };
+
+	if (!self || raft_addr_unpack(&logged, self->addr) ||
+	    raft_addr_resolve(ctl_own_address(c->conf), &own) || ctl_same_address(&logged, &own))
+		return;
+	ctl_warn("%s: warning: the log has node %u at %s.  Unless this machine is a copy or behind NAT, run on each machine: raftctl renumber %s %u=%s",
+		 c->conf->file, self->id, ctl_address_text(&logged, old), c->conf->name, self->id,
+		 ctl_address_text(&own, new));
+}
+
 static int log_check(struct log_check *c)
 {
 	int err;
@@ -222,6 +238,8 @@ int ctl_check_log(const struct raft_conf *conf, const char *path, bool running, 
 
 	if (!code && !c.absent)
 		code = snapshots_check(&c) ?: peers_check(&c);
+	if (!code)
+		address_warn(&c);
 	if (c.file.fd >= 0)
 		close(c.file.fd);
 	return code;

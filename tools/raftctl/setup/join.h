@@ -84,6 +84,7 @@ struct join_reply {
 	int error;
 	uint64_t ticket;
 	uint64_t incarnation;
+	uint64_t seq;
 	struct join_group group;
 };
 

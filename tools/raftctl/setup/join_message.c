@@ -131,6 +131,7 @@ static bool reply_receive(int fd, const struct setup_token *token, const struct 
 		.error = -(int)m.error,
 		.ticket = m.ticket,
 		.incarnation = m.from_inc,
+		.seq = m.seq,
 		.group.sender = m.from,
 	};
 	return !m.n_entries || group_decode(f.data + command.offset, e.len, &reply->group);

@@ -14,6 +14,7 @@
 extern const struct ctl_command ctl_create_command;
 extern const struct ctl_command ctl_token_command;
 extern const struct ctl_command ctl_join_command;
+extern const struct ctl_command ctl_renumber_command;
 extern const struct ctl_command ctl_checkconf_command;
 extern const struct ctl_command ctl_resize_command;
 extern const struct ctl_command ctl_restore_command;

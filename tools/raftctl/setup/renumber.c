@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * renumber.c - raftctl renumber: tell this node the new addresses of members, without a quorum.
+ *
+ * After all checks, the command replaces the configuration file, starts the node if necessary, and
+ * sets the overrides.  A failure undoes these steps.  After a kill, a repetition completes them.
+ */
+#include "renumber.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static int move_parse(struct renumber *r, char *text)
+{
+	char *equals = strchr(text, '=');
+	uint64_t id;
+
+	if (!equals)
+		return ctl_usage("renumber: \"%s\", expected ID=ADDRESS[:PORT], such as 2=192.0.2.2",
+				 text);
+	*equals = '\0';
+	if (ctl_u64_parse("the node id", text, 1, UINT32_MAX, &id))
+		return CTL_USAGE;
+	if (renumber_move(r, id))
+		return ctl_usage("renumber: node %s is named twice", text);
+	if (r->n == RAFT_NODES_MAX)
+		return ctl_usage("renumber: more than %u nodes", RAFT_NODES_MAX);
+	r->moves[r->n++] = (struct move) { .address = equals + 1, .to.id = id };
+	return CTL_OK;
+}
+
+static int args_parse(struct renumber *r, int argc, char **argv, uint64_t *node)
+{
+	static const struct option options[] = {
+		{ "node", required_argument, NULL, 'n' },
+		{ "module", required_argument, NULL, 'm' },
+		{ }
+	};
+	int c;
+
+	while ((c = getopt_long(argc, argv, "n:", options, NULL)) != -1) {
+		if (c == 'm')
+			r->up.module = optarg;
+		else if (c != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, node))
+			return CTL_USAGE;
+	}
+	if (argc - optind < 2 || raft_conf_path(argv[optind], r->path, sizeof(r->path)))
+		return ctl_usage("renumber: expected NAME or FILE, and ID=ADDRESS[:PORT] for each node that has moved");
+	while (++optind < argc)
+		if (move_parse(r, argv[optind]))
+			return CTL_USAGE;
+	return CTL_OK;
+}
+
+static int module_check(const struct renumber *r)
+{
+	struct raft_ioc_features f;
+	int fd, err;
+
+	ctl_module_load(r->up.module);
+	fd = raft_ioc_open(O_RDWR);
+	if (fd < 0)
+		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
+	err = raft_ioc_features(fd, &f);
+	close(fd);
+	if (!err && f.features & RAFT_FEATURE_OVERRIDE)
+		return CTL_OK;
+	ctl_warn("%s: the loaded module is too old for renumber: load the new module on every node",
+		 r->conf.name);
+	return CTL_FAILED;
+}
+
+static int log_find(struct renumber *r)
+{
+	int err = raft_conf_log(&r->conf, r->conf.node, r->log, sizeof(r->log));
+
+	return err ? setup_error(r->conf.log, -err) : CTL_OK;
+}
+
+static int running_look(struct renumber *r)
+{
+	const struct raft_ioc_status *st = &r->snap.st;
+	int code = ctl_look(r->conf.name, &r->snap);
+
+	if (code)
+		return code;
+	r->conf.node = r->conf.node ?: st->node_id;
+	if (st->group_id == r->conf.group_id && st->node_id == r->conf.node)
+		return log_find(r);
+	ctl_warn("%s: its Id or Node is not that of the running group %s", r->path, st->name);
+	return CTL_FAILED;
+}
+
+static void member_add(struct ctl_snapshot *snap, uint32_t id, const struct raft_ioc_member *m)
+{
+	struct raft_ioc_peer *p = &snap->peers[snap->st.n_peers++];
+
+	*p = (struct raft_ioc_peer) {
+		.id = id, .family = m->family, .port = m->port, .scope_id = m->scope_id,
+	};
+	memcpy(p->addr, m->addr, sizeof(p->addr));
+}
+
+/* The node must not start before the checks, because this machine may be a copy. */
+static int stopped_look(struct renumber *r)
+{
+	int err, code = renumber_conf_node(r) ?: log_find(r);
+	const struct raft_conf *conf = &r->conf;
+	struct raft_membership stored;
+
+	if (code)
+		return code;
+	err = stored_members(conf, r->log, &stored);
+	if (err == -ENOENT)
+		ctl_warn("%s: node %u has no log in %s: is its file system mounted?  If the log is lost, correct the address in %s, and run raftctl up %s",
+			 conf->name, conf->node, r->log, r->path, conf->name);
+	else if (err == -ESTALE)
+		ctl_warn("%s: %s is not the log of node %u of this group: are the ids mixed up?",
+			 conf->name, r->log, conf->node);
+	else if (err)
+		ctl_fail(RAFT_OP_START, err, conf->name, r->log);
+	if (err)
+		return CTL_FAILED;
+	for (unsigned int i = 0; i < (stored.n ?: conf->n_peers); i++) {
+		struct raft_ioc_member m = { };
+
+		if (stored.n)
+			raft_addr_unpack(&m, stored.m[i].addr);
+		else
+			raft_addr_resolve(&conf->peers[i].addr, &m);
+		member_add(&r->snap, stored.n ? stored.m[i].id : conf->peers[i].id, &m);
+	}
+	raft_addr_resolve(ctl_own_address(conf), &r->snap.st.listen);
+	return CTL_OK;
+}
+
+/* A group belongs to the thread and the sockets of its port, so it must restart to change that. */
+static bool changes_port(const struct renumber *r)
+{
+	const struct move *own = renumber_move(r, r->conf.node);
+
+	return r->running && own && own->to.port != r->snap.st.listen.port;
+}
+
+static int stop_for_port(const struct renumber *r)
+{
+	int code;
+
+	if (!ctl_place_is_in_use(&r->snap.st, r->log)) {
+		ctl_warn("%s: a new port needs a restart, but the node's log is not %s: correct Log in %s",
+			 r->conf.name, r->log, r->path);
+		return CTL_FAILED;
+	}
+	code = ctl_down(r->conf.name, true);
+	if (!code)
+		ctl_warn("%s: restarting the node for its new port: restart the programs that use it",
+			 r->conf.name);
+	return code;
+}
+
+static int overrides_set(const struct renumber *r)
+{
+	struct raft_ioc_override o = { };
+
+	for (const struct move *m = r->moves; m < r->moves + r->n; m++)
+		if (m->to.id == r->conf.node || ctl_peer(&r->snap, m->to.id))
+			o.members[o.n_members++] = m->to;
+	return ctl_overrides_set(&r->conf, &o);
+}
+
+static int start_and_set(const struct renumber *r, const struct raft_conf *conf)
+{
+	int code = ctl_up_conf(conf, &r->up);
+
+	if (code)
+		return code;
+	code = overrides_set(r);
+	if (code)
+		ctl_down(conf->name, false);
+	return code;
+}
+
+static int conf_write(const struct renumber *r, const char *text)
+{
+	int err = replace_file(r->path, text, 0644, REPLACE_INHERIT);
+
+	return err ? setup_error(r->path, -err) : CTL_OK;
+}
+
+static int apply(const struct renumber *r, const struct raft_conf *conf, const char *text)
+{
+	bool edits = strcmp(text, r->text), stopped = !r->running;
+	int code = edits ? conf_write(r, text) : CTL_OK;
+
+	if (code)
+		return code;
+	if (changes_port(r)) {
+		code = stop_for_port(r);
+		stopped = !code;
+	}
+	if (!code)
+		code = stopped ? start_and_set(r, conf) : overrides_set(r);
+	if (code && edits)
+		conf_write(r, r->text);
+	if (code && r->running && stopped)
+		ctl_up_conf(&r->conf, &r->up);
+	return code;
+}
+
+static void report(const struct renumber *r)
+{
+	char address[RAFT_ADDR_STRLEN];
+
+	for (const struct move *m = r->moves; m < r->moves + r->n; m++) {
+		ctl_address_text(&m->to, address);
+		if (m->to.id == r->conf.node)
+			printf("Node %u, this one, runs at %s.\n", m->to.id, address);
+		else if (m->answers)
+			printf("Node %u answers at %s.\n", m->to.id, address);
+		else
+			printf("Node %u does not answer at %s yet.\n", m->to.id, address);
+	}
+	puts("Run the same command on each machine. The leader logs an address once it works.");
+}
+
+static int renumber(struct renumber *r)
+{
+	struct raft_conf conf;
+	char *text = NULL;
+	int code;
+
+	r->running = ctl_group_runs(r->conf.name);
+	/* As at boot, refuse a log that is older than the last one that ran. */
+	r->up.boot = ctl_place_is_own_conf(r->conf.name, r->path);
+	r->up.no_create = true;
+	code = r->running ? running_look(r) : stopped_look(r);
+	code = code ?: renumber_check(r) ?: renumber_conf_edit(r, &conf, &text) ?:
+	       apply(r, &conf, text);
+	free(text);
+	if (code)
+		return code;
+	ctl_changed();
+	if (!r->running && r->up.boot)
+		setup_unit("start", r->conf.name);
+	report(r);
+	return CTL_OK;
+}
+
+static int ctl_renumber(int argc, char **argv)
+{
+	struct renumber r = { };
+	uint64_t node = 0;
+	int code = args_parse(&r, argc, argv, &node);
+
+	if (!code && raft_conf_load_text(&r.conf, r.path, node, &r.text, stderr))
+		code = CTL_USAGE;
+	code = code ?: module_check(&r) ?: renumber(&r);
+	free(r.text);
+	return code;
+}
+
+const struct ctl_command ctl_renumber_command = {
+	.name = "renumber",
+	.run = ctl_renumber,
+	.args = "NAME|FILE ID=ADDRESS[:PORT]...",
+	.help = "on each machine: members have new addresses",
+	.options =
+		"-n, --node N        this node, instead of Node in the file\n"
+		"--module FILE       raft.ko, if modprobe does not find it\n",
+};
