@@ -708,5 +708,24 @@ t_library() {
 }
 t "each libraftko loads the other's snapshot and log, and a released program runs on today's" t_library 1
 
+t_renumber() {
+	local i renumber=(renumber "$RAFT_DIR/g.conf" '3=10.77.0.33')
+	export STATE_DIRECTORY=$TMP
+	start today released today
+	ctl 1 transfer -g g 1
+	ns 3 sh -c 'ip addr del 10.77.0.3/24 dev eth0; ip addr add 10.77.0.33/24 dev eth0'
+	cp "$RAFT_DIR/g.conf" "$TMP/before"
+	programs 2 today
+	refused 1 'the loaded module is too old for renumber' ctl 2 "${renumber[@]}"
+	cmp "$RAFT_DIR/g.conf" "$TMP/before"
+	refused 1 'node 2 still answers' ctl 1 renumber "$RAFT_DIR/g.conf" 2=10.77.0.22
+	for i in 1 3; do ctl $i "${renumber[@]}"; done
+	until_true lists_address 2 10.77.0.33 || fail "the address is not logged"
+	until_true ctl 1 transfer -g g 2
+	ctl 3 propose -g g moved
+}
+lists_address() { [[ $(ctl "$1" member list g) == *"$2:"* ]]; }
+t "a released module refuses renumber, and learns the new address from the log" t_renumber
+
 [ "$count" = $# ] || tap_fail "only $count of these cases exist: $*"
 tap_done

@@ -210,6 +210,7 @@ static const struct {
 	{ "STATUS", RAFT_IOC_STATUS, STATUS_V1, -ENODEV },
 	{ "MEMBERS", RAFT_IOC_MEMBERS, sizeof(struct raft_ioc_members),
 	  -EINVAL },
+	{ "OVERRIDE", RAFT_IOC_OVERRIDE, sizeof(struct raft_ioc_override), -ENODEV },
 	{ "TRANSFER", RAFT_IOC_TRANSFER, sizeof(struct raft_ioc_transfer),
 	  -ENODEV },
 	{ "READ", RAFT_IOC_READ, sizeof(struct raft_ioc_read), -ENODEV },
@@ -317,7 +318,7 @@ void test_generic(void)
 		test_sizes(dev, i);
 		test_pointers(dev, i);
 	}
-	for (i = _IOC_NR(RAFT_IOC_CANCEL) + 1; i < 256; i += 31)
+	for (i = _IOC_NR(RAFT_IOC_OVERRIDE) + 1; i < 256; i += 31)
 		expect(do_ioctl(dev, _IOWR(RAFT_IOC_TYPE, i, int), buf),
 		       -ENOTTY, "ioctl number %u", i);
 	expect(do_ioctl(dev, _IOWR(0xba, 0, int), buf), -ENOTTY,
@@ -346,6 +347,7 @@ int main(int argc, char **argv)
 	test_wait();
 	test_status();
 	test_members();
+	test_override();
 	test_transfer();
 	test_barrier();
 	test_join();

@@ -69,6 +69,7 @@ void test_propose(void);
 void test_wait(void);
 void test_status(void);
 void test_members(void);
+void test_override(void);
 void test_transfer(void);
 void test_barrier(void);
 void test_join(void);

@@ -59,10 +59,12 @@ void ctl_moves_print(FILE *out, const struct ctl_snapshot *snap)
 			continue;
 		ctl_address_text(&p->moving_to, new);
 		if (p->moving_to.flags & RAFT_OVERRIDE_ANSWERS)
-			fprintf(out, "  MOVING   node %u answers at %s; no leader has logged that yet\n",
+			fprintf(out,
+				"  MOVING   node %u answers at %s; no leader has logged that yet\n",
 				p->id, new);
 		else
-			fprintf(out, "  MOVING   node %u has not been reached at %s: check the address, and repeat the renumbering on each machine\n",
+			fprintf(out,
+				"  MOVING   node %u has not been reached at %s: check the address, and repeat the renumbering on each machine\n",
 				p->id, new);
 	}
 }

@@ -62,7 +62,7 @@ void ctl_overrides_load(int fd, const struct raft_conf *conf)
 	if (file_path(conf, path) || access(path, F_OK))
 		return;
 	err = raft_ioc_attach(fd, conf->name) ?: file_pass(fd, path, 0, &none);
-	/* An old module would not erase them when they end, so they could return after an upgrade. */
+	/* An old module would not erase them when they end, so an upgrade could revive them. */
 	if (err == -ENOTTY)
 		unlink(path);
 	else if (err)

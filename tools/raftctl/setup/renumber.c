@@ -19,7 +19,7 @@ static int move_parse(struct renumber *r, char *text)
 	uint64_t id;
 
 	if (!equals)
-		return ctl_usage("renumber: \"%s\", expected ID=ADDRESS[:PORT], such as 2=192.0.2.2",
+		return ctl_usage("renumber: \"%s\", expected ID=ADDRESS[:PORT], such as 2=10.0.0.2",
 				 text);
 	*equals = '\0';
 	if (ctl_u64_parse("the node id", text, 1, UINT32_MAX, &id))
@@ -48,7 +48,7 @@ static int args_parse(struct renumber *r, int argc, char **argv, uint64_t *node)
 			return CTL_USAGE;
 	}
 	if (argc - optind < 2 || raft_conf_path(argv[optind], r->path, sizeof(r->path)))
-		return ctl_usage("renumber: expected NAME or FILE, and ID=ADDRESS[:PORT] for each node that has moved");
+		return ctl_usage("renumber: expected NAME or FILE, and at least one ID=ADDRESS");
 	while (++optind < argc)
 		if (move_parse(r, argv[optind]))
 			return CTL_USAGE;

@@ -24,9 +24,11 @@ int renumber_conf_node(struct renumber *r)
 			if (moved.peers[i].id == m->to.id)
 				raft_addr_parse(address, &moved.peers[i].addr);
 	}
-	if (moved.n_peers && raft_conf_here(&moved, 0) == moved.n_peers)
-		return ctl_usage("%s: no node would have an address of this machine: compare the list with ip address",
-				 moved.name);
+	if (moved.n_peers && raft_conf_here(&moved, 0) == moved.n_peers) {
+		ctl_warn("%s: no node would have an address of this machine: compare the list with ip address",
+			 moved.name);
+		return CTL_USAGE;
+	}
 	if (raft_conf_node(&moved, stderr))
 		return CTL_USAGE;
 	r->conf.node = moved.node;
@@ -90,6 +92,7 @@ int renumber_conf_edit(const struct renumber *r, struct raft_conf *conf, char **
 	raft_conf_init(conf, r->conf.name);
 	if (!raft_conf_parse(conf, r->path, *text, strlen(*text), r->conf.node, stderr))
 		return CTL_OK;
-	return ctl_usage("%s: a former member's [Peer] has one of the new addresses: replace the list by Node and Listen",
-			 r->path);
+	ctl_warn("%s: a former member's [Peer] has one of the new addresses: replace the list by Node and Listen",
+		 r->path);
+	return CTL_USAGE;
 }

@@ -4,6 +4,9 @@
 # renumber.sh - raftctl renumber, and the address overrides of the kernel.
 # machine: um
 
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
 RENUMBERED='1=10.88.0.1 2=10.88.0.2 3=10.88.0.3'
 
 # readdress I ADDRESS...: replaces the IPv4 addresses of machine I.
@@ -48,12 +51,13 @@ t_renumber_all() {
 	boot 3
 	status_says 3 'is a copy of node 3, stop it'
 	status_says 3 'raftctl renumber g 3=10.88.0.3:7000'
-	crash 3
 	renumber "$RENUMBERED" 1
+	status_says 1 'MOVING +node 3 answers at 10.88.0.3:7000; no leader has logged that yet'
+	crash 3
 	crash 1
 	boot 1
 	status_says 1 'MOVING +node 2 has not been reached at 10.88.0.2:7000'
-	on 2 up --boot --wait-address 1h g &
+	on 2 up --boot --wait-address 20s g &
 	renumber "$RENUMBERED" 2
 	wait $!
 	# Node 3's override must outlast the entries for the others, their compaction, and a reboot.
@@ -79,7 +83,6 @@ t_renumber_peer_files() {
 	refused 2 'no node would have an address of this machine' renumber 2=10.88.0.2 1
 	refused 1 'are the ids mixed up' renumber '1=10.88.0.2 2=10.88.0.1' 1
 	renumber "$RENUMBERED" 1
-	status_says 1 'MOVING +node 3 answers at 10.88.0.3:7000; no leader has logged that yet'
 	is "$(grep -o '10\.[0-9.]*' "$TMP/node1/etc/g.conf" | xargs)" '10.88.0.1 10.77.0.2 10.88.0.3' "the file"
 	renumber "$RENUMBERED" 2 3
 	addresses_logged '10.88.0.1 10.88.0.2 10.88.0.3' 1 2 3
@@ -157,7 +160,7 @@ t_renumber_wrong() {
 	sleep 5
 	status_says 1 'node 2 has not been reached at 10.77.0.23'
 	is "$(raft_get g 1 config_index)" "$index" "the configuration"
-	renumber 2=10.77.0.22 1
+	renumber 2=10.77.0.22 1 3
 	addresses_logged '10.77.0.1 10.77.0.22 10.77.0.3' 1 2 3
 	# The leader names an address of its own that the others cannot reach.
 	ctl 1 transfer g 1
