@@ -318,7 +318,7 @@ void test_generic(void)
 		test_sizes(dev, i);
 		test_pointers(dev, i);
 	}
-	for (i = _IOC_NR(RAFT_IOC_OVERRIDE) + 1; i < 256; i += 31)
+	for (i = _IOC_NR(RAFT_IOC_PROGRESS) + 1; i < 256; i += 31)
 		expect(do_ioctl(dev, _IOWR(RAFT_IOC_TYPE, i, int), buf),
 		       -ENOTTY, "ioctl number %u", i);
 	expect(do_ioctl(dev, _IOWR(0xba, 0, int), buf), -ENOTTY,

@@ -207,6 +207,8 @@ static int changes_ask(const struct member_args *args, uint32_t flags)
 		code = ctl_outcome(op, result.outcome, ret, args->group);
 		if (ret == -EHOSTDOWN)
 			silent_print(args, &result);
+		if (ret == -ENOLINK && args->changes[0].op == RAFT_MEMBERS_ADDRESS)
+			ctl_warn("without a leader, use raftctl renumber on each machine");
 		return code;
 	}
 	ctl_changed();

@@ -76,16 +76,17 @@ static bool interface_find(const struct raft_ioc_member *m, char name[IF_NAMESIZ
 	return *name;
 }
 
-bool setup_address_is_local(const struct raft_ioc_member *m)
-{
-	char interface[IF_NAMESIZE];
-
-	return setup_address_is_loopback(m) || interface_find(m, interface);
-}
-
 static bool is_floating(const struct raft_ioc_member *m, char interface[IF_NAMESIZE])
 {
 	return interface_find(m, interface) && ctl_address_floats(m, interface);
+}
+
+/* Has raftctl lead added this address to the machine? */
+bool setup_address_floats(const struct raft_ioc_member *m)
+{
+	char interface[IF_NAMESIZE];
+
+	return is_floating(m, interface);
 }
 
 /* Parse ADDRESS[:PORT], where @port is the default.  Returns 0 or a negative errno. */

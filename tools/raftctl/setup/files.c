@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <sodium.h>
 #include <string.h>
 #include <sys/file.h>
@@ -41,6 +42,18 @@ int setup_lock(void)
 		return CTL_OK;
 	ctl_warn("waiting for another raftctl create, join or restore on this machine");
 	return flock(fd, LOCK_EX) ? setup_error(RAFT_CONF_DIR, errno) : CTL_OK;
+}
+
+/* For /etc/raft, this is the lock of setup_lock().  It lasts until the process exits. */
+void setup_lock_directory(const char *file)
+{
+	char copy[PATH_MAX];
+	int fd = open(dirname(strcpy(copy, file)), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || !flock(fd, LOCK_EX | LOCK_NB) || errno != EWOULDBLOCK)
+		return;
+	ctl_warn("waiting for another raftctl on this machine");
+	flock(fd, LOCK_EX);
 }
 
 /* Return the path of one of a group's files in /etc/raft. */

@@ -70,7 +70,7 @@ static bool has_other_address(const struct join *j, const struct join_node *n)
 
 static bool is_here(const struct raft_ioc_member *listed, const struct join_node *n)
 {
-	return listed->port == n->self.port && setup_address_is_local(listed);
+	return listed->port == n->self.port && raft_addr_is_local(listed);
 }
 
 /* Refuse a node that the group knows at the address of another machine. */
@@ -148,7 +148,7 @@ static bool is_outdated(const struct join *j, const struct join_node *n)
 		return false;
 	if (listed)
 		return !is_here(listed, n) && !join_hears_leader(n->conf.name);
-	return has_other_address(j, n) || !setup_address_is_local(&n->self) ||
+	return has_other_address(j, n) || !raft_addr_is_local(&n->self) ||
 	       (holder && holder->id != j->args.replace);
 }
 
@@ -156,7 +156,7 @@ static int start_over(struct join *j, const struct join_node *n)
 {
 	if (!has_snapshot(&n->storage))
 		join_node_discard(n);
-	if (!j->args.address && !setup_address_is_local(&j->listen))
+	if (!j->args.address && !raft_addr_is_local(&j->listen))
 		j->listen.family = 0;
 	return join_as_new_node(j);
 }

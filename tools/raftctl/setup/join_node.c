@@ -29,7 +29,7 @@ static int address_choose(const struct join *j, struct raft_ioc_member *self)
 			 j->conf.name, j->group.sender, text);
 		return CTL_FAILED;
 	}
-	if (setup_address_is_local(peer) && !setup_address_is_local(&j->via)) {
+	if (raft_addr_is_local(peer) && !raft_addr_is_local(&j->via)) {
 		ctl_warn("%s: node %u has the address %s, which is also this machine's.  On that node, run raftctl member address %s %u=%s, and set Listen to the same address",
 			 j->conf.name, peer->id, text, j->conf.name, peer->id,
 			 ctl_address_text(&j->via, via));

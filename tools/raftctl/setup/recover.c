@@ -186,7 +186,7 @@ static int write_beside(struct recovery *r, struct raft_conf *conf, const struct
 	if (code)
 		return code;
 	error = conf_print(&files);
-	if (!error && !setup_address_is_local(&r->self))
+	if (!error && !raft_addr_is_local(&r->self))
 		ctl_warn("%s: warning: this machine lacks the address in Listen", conf->name);
 	if (!error) {
 		ctl_warn("%s: made %s%s%s, index %ju is the new configuration; above is its raft.conf(5)",
@@ -244,7 +244,7 @@ static int group_create(struct recovery *r, bool in_place)
 		*inherited.snapshots = '\0';
 	if (r->to && path_set(inherited.log, r->to, ""))
 		return CTL_USAGE;
-	if (!opt.address && setup_address_is_local(&r->self))
+	if (!opt.address && raft_addr_is_local(&r->self))
 		opt.address = ctl_address_text(&r->self, address);
 	opt.name = r->conf.name;
 	opt.node = r->conf.node;

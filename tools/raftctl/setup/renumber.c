@@ -255,7 +255,10 @@ static int ctl_renumber(int argc, char **argv)
 	uint64_t node = 0;
 	int code = args_parse(&r, argc, argv, &node);
 
-	if (!code && raft_conf_load_text(&r.conf, r.path, node, &r.text, stderr))
+	if (code)
+		return code;
+	setup_lock_directory(r.path);
+	if (raft_conf_load_text(&r.conf, r.path, node, &r.text, stderr))
 		code = CTL_USAGE;
 	code = code ?: module_check(&r) ?: renumber(&r);
 	free(r.text);

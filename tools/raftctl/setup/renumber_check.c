@@ -57,6 +57,8 @@ static int move_check(const struct renumber *r, struct move *m)
 	}
 	if (renumber_resolve(m, old.port))
 		return CTL_USAGE;
+	if (setup_address_floats(&m->to))
+		return ctl_usage("%s moves with raftctl lead: name a fixed address", m->address);
 	if (setup_address_is_loopback(&m->to) && !setup_address_is_loopback(&old))
 		return ctl_usage("%s is a loopback address, which other machines cannot reach",
 				 m->address);

@@ -168,23 +168,11 @@ static int resize(struct resize *r)
 	return code;
 }
 
-/* For /etc/raft, this is the lock of setup_lock().  It lasts until the process exits. */
-static void lock_directory(const char *file)
-{
-	char copy[PATH_MAX];
-	int fd = open(dirname(strcpy(copy, file)), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0 || !flock(fd, LOCK_EX | LOCK_NB) || errno != EWOULDBLOCK)
-		return;
-	ctl_warn("waiting for another raftctl on this machine");
-	flock(fd, LOCK_EX);
-}
-
 static int find_node(struct resize *r, const char *file, uint32_t node, const char *log)
 {
 	struct raft_conf *conf = &r->conf;
 
-	lock_directory(file);
+	setup_lock_directory(file);
 	if (raft_conf_load(conf, file, node, stderr))
 		return CTL_USAGE;
 	r->ran = ctl_group_runs(conf->name);

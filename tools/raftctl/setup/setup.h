@@ -53,7 +53,7 @@ int setup_host_resolve(const char *text, uint16_t port, struct setup_host *host)
 int setup_address_detect(struct raft_ioc_member *m);
 bool setup_address_towards(const struct raft_ioc_member *to, struct raft_ioc_member *m);
 bool setup_address_is_loopback(const struct raft_ioc_member *m);
-bool setup_address_is_local(const struct raft_ioc_member *m);
+bool setup_address_floats(const struct raft_ioc_member *m);
 bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_member *b);
 struct raft_ioc_member setup_address_from(const struct sockaddr *sa, uint16_t port);
 socklen_t setup_sockaddr(const struct raft_ioc_member *m, struct sockaddr_storage *sa);
@@ -66,6 +66,7 @@ struct setup_storage {
 /* files.c */
 int setup_error(const char *path, int error);
 int setup_lock(void);
+void setup_lock_directory(const char *file);
 const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX]);
 int setup_file_write(const char *path, const char *text, mode_t mode);
 int setup_keys_write(const char *path, const struct raft_keyring *ring);

@@ -23,7 +23,6 @@ peer_files() {
 	ctl 1 propose before
 	ctl "$1" read g
 }
-clone_machine() { cp -a "$TMP/node$1" "$TMP/node$2"; }
 has_addresses() {
 	status_has "$1" . && ! grep -q '^  MOV' "$TMP/page" &&
 		[ "$(ctl "$1" member list g | cut -f3 | sed s/:7000// | xargs)" = "$2" ]
@@ -177,7 +176,7 @@ t_renumber_clone() {
 	local original
 	three
 	ctl 3 snapshot g --empty
-	clone_machine 3 4
+	cp -a "$TMP"/node{3,4}
 	refused 1 'node 3 still answers at 10.77.0.3:7000' renumber 3=10.77.0.4 4
 	cmp "$TMP"/node{3,4}/etc/g.conf
 	sed -i s/10.77.0.3/10.77.0.4/ "$TMP/node4/etc/g.conf"
@@ -228,6 +227,7 @@ t_renumber_fails() {
 	echo text >"$file"
 	refused 1 'the file is damaged' renumber 1=10.77.0.1:7001 1
 	is "$(ctl 1 show g listen)" 10.77.0.1:7000 "the address after a failure"
+	refused 1 'address overrides' on 1 backup g /var/lib/raft/g.1.overrides
 	crash 1
 	refused 1 'the file is damaged' renumber 1=10.77.0.1:7001 1
 	refused 4 . ctl 1 status g
