@@ -52,12 +52,12 @@ struct raft_window {
 	u64 busy_until;
 	u64 receiving_at;	/* When a long message from the peer last made progress. */
 
+	u64 sent;		/* Total bytes sent, including @resent. */
+	u64 resent;		/* Total bytes retransmitted. */
+
 	/* Other groups may use the same path. The core's caller sets these two. */
 	u32 other_groups;
 	u64 shared_timeout;	/* The shortest election timeout on the path, or 0. */
-
-	u64 sent;		/* Total bytes sent, including @resent. */
-	u64 resent;		/* Total bytes retransmitted. */
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
