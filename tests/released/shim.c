@@ -71,10 +71,12 @@ static bool is_released(const struct raft *r)
 void sim_released(struct raft *r, bool released)
 {
 	((u8 *)r)[mark_at()] = released;
+#ifdef VERSION_24b59c5
+	sim_released_is_24b59c5 = true;
+#endif
 }
 
 #ifdef VERSION_24b59c5
-bool sim_released_is_24b59c5 = true;
 #define SINCE_094D15E(...)
 #else
 #define SINCE_094D15E(...)	__VA_ARGS__

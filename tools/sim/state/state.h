@@ -120,6 +120,7 @@ struct sim_disk {
 	/* What survives a crash. */
 	struct raft_hard_state hs;
 	u64 incarnation;
+
 	OBSERVED struct raft_entry *e;
 	OBSERVED u64 *chain;
 	u32 n;				/* last index */

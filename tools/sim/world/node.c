@@ -11,7 +11,7 @@
 
 #define MAX_UPTIME	20000000000ULL	/* ns that a machine runs before its node boots */
 
-bool sim_released_is_24b59c5 __attribute__((weak));
+bool sim_released_is_24b59c5;
 
 /**
  * sim_node() - the node with an id, made if there is none
