@@ -71,7 +71,7 @@ t_address_source() {
 	ns 4 sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.{all,eth0}.send_redirects=0
 	ns 4 nft 'table inet t { chain in { type filter hook prerouting priority 0; udp dport 7000 ip saddr 10.77.0.100 counter drop; }; }'
 	for i in 1 2 3; do ip -n n$i -4 addr flush dev eth0; own_address $i; done
-	cluster g 3
+	RAFT_ET=1s cluster g 3
 	ADDRESSES=(--address 10.77.0.100/24%eth0)
 	hold "$leader"
 	reports "$leader" running
