@@ -30,7 +30,7 @@
 /* printk(): to standard output if kernel_talks. */
 extern bool kernel_talks;
 void kernel_print(const char *fmt, ...);
-#define pr_err(fmt, ...)		kernel_print(pr_fmt(fmt), ##__VA_ARGS__)
+#define pr_err(fmt, ...)		kernel_print("raft: " fmt, ##__VA_ARGS__)
 #define pr_warn				pr_err
 #define pr_info				pr_err
 #define pr_err_ratelimited		pr_err
