@@ -126,6 +126,71 @@ t_guide_restore() {
 }
 t "the manual: a backup is restored into a new group" t_guide_restore
 
+etcd_call() { ns "$1" curl -sSf -m 60 -d "$3" "http://127.0.0.1:2379/v3/$2"; }
+# etcd_up I...: like the unit, it starts a daemon again after its node has stopped.
+etcd_up() {
+	local i
+	sleep 1
+	for i; do ns "$i" curl -sf http://127.0.0.1:2379/livez || { ns "$i" "$RAFT_TOOLS/raft-etcd" & } done
+	for i; do until_true ns "$i" curl -sf http://127.0.0.1:2379/health || fail "daemon $i is not healthy"; done
+}
+# etcd_put I KEY: prints the revision. Any word of four letters is base64.
+etcd_put() { etcd_call "$1" kv/put '{"key":"'"$2"'"}' | grep -oP '"revision":"\K\d+'; }
+# etcd_has "KEY REVISION...": on all nodes.
+etcd_has() {
+	local i
+	for i in 1 2 3; do
+		is "$(etcd_call $i kv/range '{"key":"AA==","range_end":"AA=="}' |
+			grep -oP '"(key|mod_revision)":"\K\w+' | xargs)" "$1" "keys and revisions on machine $i"
+	done
+}
+
+t_guide_repairs() {
+	local i command jumped pages=Documentation/operate
+	on_machine 1 "raftctl create demo --log-size 1M" >"$TMP/token"
+	for i in 2 3; do on_machine $i "raftctl join demo 10.77.0.1 <$TMP/token"; done
+	etcd_up 1 2 3
+	etcd_put 1 key1
+
+	command=$(grep -om1 'raftctl resize demo 1G' "$TOP/$pages/snapshots.rst")
+	for i in 1 2 3; do
+		on_machine $i "${command/1G/4M}" 2>&1 | grep raft-etcd
+		is "$(raft_get demo $i log_size)" 4194304 "the log size of node $i"
+		etcd_up $i
+	done
+	etcd_put 2 key2
+	etcd_has "key1 2 key2 3"
+
+	command=$(example $pages/membership.rst "Change addresses" 1)
+	command=${command//198.51.100./10.77.0.10}
+	for i in 1 2; do ns $i sh -c "ip addr del 10.77.0.$i/24 dev eth0; ip addr add 10.77.0.10$i/24 dev eth0"; done
+	sleep 5
+	for i in 1 2 3; do on_machine $i "$command"; done
+	etcd_up 1 2 3
+	etcd_put 3 key3
+	etcd_has "key1 2 key2 3 key3 4"
+
+	raft_down demo 2
+	etcd_up 1
+	is "$(etcd_put 1 lost)" 5 "the revision that the survivor misses"
+	raft_down demo 1 3
+	example $pages/recovery.rst "Lost quorum" 1 | sed 's/10\.77\.0\./&10/' >"$TMP/shown"
+	on_machine 2 "echo demo | script -qec '$(sed -n 's/^node2# //p' "$TMP/shown")' /dev/null" >"$TMP/token"
+	grep -F "$(grep ^Created "$TMP/shown")" "$TMP/token"
+	etcd_up 2
+	for i in 1 3; do
+		command="$(sed -n "s/^node$i# //p" "$TMP/shown") <$TMP/token"
+		refused 1 'away' on_machine $i "$command"
+		on_machine $i "$(example $pages/recovery.rst "Start from scratch" 1); $command"
+		etcd_up $i
+	done
+	jumped=$(etcd_put 3 key4)
+	((jumped > 10 ** 9 && jumped < 10 ** 14)) || fail "the revision is $jumped"
+	etcd_has "key1 2 key2 3 key3 4 key4 $jumped"
+	etcd_call 1 watch '{"create_request":{"key":"lost","start_revision":6}}' | grep "compact_revision.:.$((jumped - 1))"
+}
+t "the manual: resize, new addresses and a lost quorum, with raft-etcd on the group" t_guide_repairs
+
 t_guide_full_log() {
 	local i
 	cluster demo 3 -s 4M
