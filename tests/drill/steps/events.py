@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 """Events: the faults of machines, disks and the network."""
-from drill import is_quorum
+from drill import DETECTION, is_quorum
 from plugin import advice, exemption, require, skip_unless, step
 from steps.setup import join_through
 
@@ -57,7 +57,7 @@ def partition(d):
 @step(weight=3)
 def firewall(d):
     """A machine's port is closed to one machine, to all but the leader, or to all."""
-    m, leader = d.pick(d.machines), d.leader()
+    m, leader = d.pick(d.machines + d.running()), d.leader()
     others = [x for x in d.machines if x is not m]
     senders = d.pick(([d.pick(others)], [x for x in others if x is not leader], others))
     followers = [x for x in d.in_step().values() if x.show("role") == "follower"]
@@ -68,6 +68,9 @@ def firewall(d):
         text = leader.run("raftctl status demo").out
         require("NO PATH" in text, 4, f"the status hides that a follower cannot reach {m}")
         d.follow(leader, text, probability=0.5)
+    elif m in followers:
+        d.script.sleep(2 * DETECTION)
+        d.follow(leader, leader.run("raftctl status demo").out, probability=0.5)
 
 
 @advice(r"node (\d+): .*(open its UDP port|is UDP port 7000 open there)")

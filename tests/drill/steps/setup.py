@@ -46,7 +46,7 @@ def outsiders(d):
     return [m for m in d.machines if not m.runs() or not m.value("member")]
 
 
-@step(weight=8, slips=JOIN_SLIPS + ("unreachable address",))
+@step(weight=8, slips=JOIN_SLIPS + ("unreachable address",) * 3)
 def join(d):
     host, m = d.pick(d.running()), d.where(outsiders(d))
     if m.is_blank() and d.slip("unreachable address"):
