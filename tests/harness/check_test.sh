@@ -19,7 +19,7 @@ rejects "check.sh: a step that does not exist" 'no step is called unti' check un
 steps 'echo "ok - $1"; [ "$1 $TIER" != "models full" ]'
 accepts "check.sh: the quick tier" check
 says 'left to make check-full: .*models'
-says ', [1-9] skipped$'
+says ', [1-9][0-9]* skipped$'
 rejects "check.sh: a failure in the full tier" 'models exited with 1' check --full
 steps '[ "$1" = kunit ] || echo "ok - $1"'
 rejects "check.sh: one that says nothing" 'kunit reported no test' check unit kunit

@@ -12,7 +12,7 @@ run make -s -C "$top" tools-install DESTDIR="$stage" SBINDIR=/usr/bin
 is "$rc" 0 "make tools-install"
 is "$(stat -c %a "$stage/etc/raft")" 750 "a folder that is there keeps its mode"
 units=$stage/usr/lib/systemd/system
-for program in $(sed -nE 's/^Exec[A-Za-z]+=(\/[^ ]+).*/\1/p' "$units"/raft*.service | sort -u); do
+for program in $(sed -nE 's/^Exec[A-Za-z]+=(\/[^ ]+).*/\1/p' "$units"/raft*.service | grep -vx /bin/sh | sort -u); do
 	run test -x "$stage$program"
 	is "$rc" 0 "the units call $program, and it is there"
 done

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import struct
 import subprocess
 import tempfile
@@ -186,6 +187,8 @@ def a_start_refuses_and_removes_a_leftover_copy_and_syncs_the_directory():
 def ctrl_c_ends_the_copy():
     fresh("1x600", "4M", "--block=4096", "--length=3900")
     before = files()
+    # A background job inherits an ignored SIGINT.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     # The third lock is that of the old log.
     result = ctl("resize", CONF, "8M", strace=["--inject=flock:signal=INT:when=3"])
     assert result.returncode == -2 and "not resized" in result.stderr and files() == before
