@@ -167,6 +167,8 @@ static int node_start(struct join *j, struct rejoin *r)
 	struct join_node *n = &r->node;
 	int code = join_node_keys(j, n);
 
+	/* As at boot, refuse a log that is older than the last one that ran. */
+	j->args.up.boot = j->args.up.named && !j->args.up.log && !r->blank;
 	if (!code && !r->was_running)
 		code = ctl_up_conf(&n->conf, &j->args.up);
 	j->via = j->host.address[0];

@@ -81,6 +81,18 @@ t_join_same_address() {
 }
 t "join does not take the id of a leader whose address every machine has" t_join_same_address 2
 
+t_join_old_log() {
+	three
+	crash 3
+	cp "$TMP/node3/lib/g.log" "$TMP/old"
+	boot 3
+	crash 3
+	cp "$TMP/old" "$TMP/node3/lib/g.log"
+	refused 1 'is an old log' joins 3
+	refused 4 . ctl 3 status g
+}
+t "join does not start a log that has forgotten votes and entries" t_join_old_log
+
 t_join_replace_fails() {
 	create
 	joins 2 --witness
