@@ -25,12 +25,12 @@ static int address_choose(const struct join *j, struct raft_ioc_member *self)
 
 	ctl_address_text(peer, text);
 	if (setup_address_is_loopback(peer) && !setup_address_is_loopback(&j->via)) {
-		ctl_warn("%s: node %u has the loopback address %s: change it with raftctl member address",
+		ctl_warn("%s: node %u has the loopback address %s: change it with raftctl renumber",
 			 j->conf.name, j->group.sender, text);
 		return CTL_FAILED;
 	}
 	if (raft_addr_is_local(peer) && !raft_addr_is_local(&j->via)) {
-		ctl_warn("%s: node %u has the address %s, which is also this machine's.  On that node, run raftctl member address %s %u=%s, and set Listen to the same address",
+		ctl_warn("%s: node %u has the address %s, which is also this machine's.  On each member, run raftctl renumber %s %u=%s",
 			 j->conf.name, peer->id, text, j->conf.name, peer->id,
 			 ctl_address_text(&j->via, via));
 		return CTL_FAILED;

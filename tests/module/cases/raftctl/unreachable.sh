@@ -72,9 +72,11 @@ t_join_same_address() {
 	private_address 2
 	create --address $PRIVATE
 	refused 1 "node 1 has the address $PRIVATE:7000, which is also this machine's" joins 2
-	refused 1 'raftctl member address g 1=10.77.0.1:7000' joins 2 --address 10.77.0.2
+	refused 1 'raftctl renumber g 1=10.77.0.1:7000' joins 2 --address 10.77.0.2
 	untouched 2
-	member 1 address 1=10.77.0.1:7000
+	on 1 renumber g 1=10.77.0.1:7000
+	until_true on 1 member list g "| grep 10.77.0.1"
+	[[ $(ctl 1 status g) != *MOVED* ]] || fail "the status advises moving back"
 	joins 2
 	joins 1 | grep 'node 1 .* at 10.77.0.1:7000'
 	refused 1 'already node 1' on 1 join other 10.77.0.1 "<$TMP/token"
