@@ -257,7 +257,8 @@ static int group_create(struct recovery *r, bool in_place)
 /* A node that still calls this one may have a quorum, or a longer log. */
 static int alone_check(const struct recovery *r, const struct retirement *t)
 {
-	if (t->resumed)
+	/* Until the new group exists, the old nodes may return between two attempts. */
+	if (t->resumed && ctl_group_runs(r->conf.name))
 		return CTL_OK;
 	if (stopped_check(r->conf.name))
 		return CTL_FAILED;

@@ -56,7 +56,8 @@ int retire_load(struct retirement *t, struct raft_conf *conf, const char *file, 
 		free(text);
 		if (ret || aside_path(t->conf, conf->group_id, t->conf_aside))
 			return CTL_USAGE;
-		t->resumed = !exists(t->conf) || exists(t->draft);
+		/* A stopped node with a configuration is recovered from its own, newer log. */
+		t->resumed = !exists(t->conf) || (exists(t->draft) && ctl_group_runs(name));
 		if (t->resumed)
 			return CTL_OK;
 		/* That attempt has created its group, and lacks only this step. */

@@ -24,7 +24,7 @@ t_recover_create() {
 	crash 2
 	sums=$(sums_at 2) old=$(cksum <"$TMP/node2/lib/g.log")
 	refused 1 'stop all its nodes' recovers 2
-	wipe 1 3
+	crash 1 3
 	refused 1 'no terminal' on 2 recover g --create
 	refused 2 'takes no --id' recovers 2 --id 5
 	refused 2 'need --create' on 2 recover g --force
@@ -32,6 +32,9 @@ t_recover_create() {
 	is "$(sums_at 2)" "$sums" "the files after the failures"
 
 	killed_at 6 2 && fail "it was not killed"
+	boot 1 3
+	refused 1 'stop all its nodes' recovers 2
+	wipe 1 3
 	refused 1 'a recovery was interrupted' on 2 create g
 	recovers 2 >"$TMP/token"
 	is "$(cksum <"$TMP"/node2/lib/g.log.old-*)" "$old" "the old log"
@@ -81,6 +84,10 @@ t_recover_paths() {
 	test -s "$TMP/node2/lib/g.log" -a -s "$RAFT_DIR/g.1.log"
 	crash 2
 	recovers 2 --to "$TMP/100%.log"
+	crash 2
+	# An undelivered token leaves the attempt unfinished, although its group works.
+	recovers 2 >/dev/full || :
+	on 2 resize g 9M
 	crash 2
 	recovers 2
 	crash 2
