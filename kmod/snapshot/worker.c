@@ -292,7 +292,7 @@ static int check_keeps_state(struct raft_snapshots *s, const struct raft_snapsho
 	if (!READ_ONCE(*s->stateful) || raft_snapshot_is_bare(of) || !raft_image_dropped(meta))
 		return 0;
 	if (s->refused != of->index)
-		pr_err_ratelimited("%s: node %u refuses the leader's empty snapshot, which would erase its state: transfer leadership to a node with a state machine, and remove RetainEntries and RetainBytes\n",
+		pr_err_ratelimited("%s: node %u refuses the leader's empty snapshot, which would erase its state: transfer leadership to a node with a state machine, let it take a snapshot, and remove any RetainEntries and RetainBytes\n",
 				   s->name, s->identity.node_id);
 	WRITE_ONCE(s->refused, of->index);
 	return -ENOTEMPTY;
