@@ -9,6 +9,8 @@
 #include <linux/types.h>
 #include <linux/workqueue.h>
 
+#include "wal/raft_wal.h"
+
 struct file;
 struct raft_event;
 struct raft_group;
@@ -19,6 +21,7 @@ struct raft_ioc_override;
 struct raft_override_file {
 	struct mutex mutex;		/* Protects @file and its content. */
 	struct file *file;		/* NULL before the first RAFT_IOC_OVERRIDE. */
+	struct raft_claim claims[2];	/* Of @file, and of a file that is about to replace it. */
 	u64 log_id;			/* The log that the overrides belong to. */
 	struct work_struct save;	/* Writes the published overrides to @file. */
 };

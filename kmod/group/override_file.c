@@ -119,6 +119,32 @@ static int override_merge(struct raft_group *g, struct raft_published *pub,
 	return 0;
 }
 
+/* An empty file may be a snapshot file, or another group's override file. */
+static int overrides_claim(struct raft_override_file *f, struct file *file)
+{
+	if (f->file && raft_file_host(f->file) == raft_file_host(file))
+		return 0;
+	return raft_claim_take(&f->claims[!!f->claims[0].host], file);
+}
+
+/* Drop all claims but that of the current file. */
+static void overrides_unclaim(struct raft_override_file *f)
+{
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(f->claims); i++)
+		if (!f->file || f->claims[i].host != raft_file_host(f->file))
+			raft_claim_drop(&f->claims[i]);
+}
+
+static void overrides_set_file(struct raft_override_file *f, struct file *file)
+{
+	swap(f->file, file);
+	overrides_unclaim(f);
+	if (file)
+		fput(file);
+}
+
 static int overrides_install(struct raft_group *g, struct file *file, struct override_buffer *b,
 			     const struct raft_ioc_override *ioc, struct raft_admin *req)
 {
@@ -129,6 +155,8 @@ static int overrides_install(struct raft_group *g, struct file *file, struct ove
 
 	if (size && size != sizeof(b->records))
 		return -EMEDIUMTYPE;
+	if (!err)
+		err = overrides_claim(f, file);
 	raft_group_published(g, &b->pub);
 	if (!err && size && !f->file)
 		err = overrides_read(g, file, b);
@@ -139,11 +167,11 @@ static int overrides_install(struct raft_group *g, struct file *file, struct ove
 	}
 	if (!err && ioc->n_members)
 		err = overrides_write(g, file, b);
-	if (err)
+	if (err) {
+		overrides_unclaim(f);
 		return err;
-	if (f->file)
-		fput(f->file);
-	f->file = get_file(file);
+	}
+	overrides_set_file(f, get_file(file));
 	*req->overrides = b->pub.overrides;
 	return raft_admin_wait(g->requests, req, 0, &outcome);
 }
@@ -178,8 +206,6 @@ void raft_override_file_close(struct raft_group *g)
 
 	flush_work(&f->save);
 	mutex_lock(&f->mutex);
-	if (f->file)
-		fput(f->file);
-	f->file = NULL;
+	overrides_set_file(f, NULL);
 	mutex_unlock(&f->mutex);
 }

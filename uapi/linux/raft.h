@@ -685,8 +685,8 @@ struct raft_ioc_members {
  * address, unless the same incarnation answers at both.
  *
  * This node's own new address also becomes @listen of the status, and must have the same port
- * (EINVAL).  ENOENT: another id is not a member's.  Needs write access, CAP_NET_ADMIN and
- * CAP_SYS_ADMIN.
+ * (EINVAL).  ENOENT: another id is not a member's.  EBUSY: a group uses the file for something else.
+ * Needs write access, CAP_NET_ADMIN and CAP_SYS_ADMIN.
  */
 struct raft_ioc_override {
 	__u32 size;

@@ -247,3 +247,15 @@ t_renumber_fails() {
 	klog_gets 'cannot erase an address override'
 }
 t "a renumbering that fails leaves the node and its file as they were" t_renumber_fails 1
+
+t_renumber_file_in_use() {
+	create --force
+	readdress 1 10.88.0.1
+	ln "$TMP"/node1/lib/g.{snap.1,1.overrides}
+	refused 1 busy renumber 1=10.88.0.1 1
+	test ! -s "$TMP/node1/lib/g.snap.1"
+	rm -f "$TMP/node1/lib/g.1.overrides"
+	renumber 1=10.88.0.1 1
+	addresses_logged 10.88.0.1 1
+}
+t "overrides are never written into an empty snapshot file" t_renumber_file_in_use 1
