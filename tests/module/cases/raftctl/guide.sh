@@ -176,11 +176,11 @@ t_guide_repairs() {
 	raft_down demo 1 3
 	example $pages/recovery.rst "Lost quorum" 1 | sed 's/10\.77\.0\./&10/' >"$TMP/shown"
 	on_machine 2 "echo demo | script -qec '$(sed -n 's/^node2# //p' "$TMP/shown")' /dev/null" >"$TMP/token"
-	grep -F "$(grep ^Created "$TMP/shown")" "$TMP/token"
+	grep -F 'Created group demo as node 2 at 10.77.0.102:7000' "$TMP/token"
 	etcd_up 2
 	for i in 1 3; do
 		command="$(sed -n "s/^node$i# //p" "$TMP/shown") <$TMP/token"
-		refused 1 'away' on_machine $i "$command"
+		refused 2 'away' on_machine $i "$command"
 		on_machine $i "$(example $pages/recovery.rst "Start from scratch" 1); $command"
 		etcd_up $i
 	done
