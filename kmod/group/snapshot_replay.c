@@ -15,6 +15,7 @@
 
 #include "lib/payload.h"
 #include "raft_group.h"
+#include "owner.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"

@@ -18,6 +18,7 @@
 #include <linux/slab.h>
 
 #include "raft_group.h"
+#include "owner.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 #include "trace.h"
