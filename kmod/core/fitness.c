@@ -69,6 +69,12 @@ void raft_fitness_note_reply(struct raft *r, struct raft_peer *p, const struct r
 	p->fitness = fitness;
 }
 
+/* Has the leader's program asked the transfer in progress to wait? */
+bool raft_fitness_holds_transfer(const struct raft *r)
+{
+	return r->fitness.hold && !r->lead.transfer.sent && r->now < r->lead.transfer.hold_until;
+}
+
 /* Add the members' fitness to the heartbeat @m, once this leader has shown that it can commit. */
 void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m)
 {
@@ -88,7 +94,7 @@ void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m)
 			fitness = p && raft_peer_heard(r, p) ? p->fitness : RAFT_UNATTENDED;
 		m->fitness_map |= (fitness & FITNESS_MASK) << FITNESS_BITS * i;
 	}
-	if (raft_transfer_is_held(r))
+	if (raft_fitness_holds_transfer(r))
 		m->fitness_map |= RAFT_MAP_HELD;
 }
 
@@ -119,6 +125,4 @@ void raft_fitness_note_heartbeat(struct raft *r, const struct raft_msg *m)
 		if (p->id == m->from && may_hand_back(r, p))
 			end_backoff(p);
 	}
-	if (m->fitness_map & RAFT_MAP_HELD)
-		raft_admin_request_prolong(r);
 }

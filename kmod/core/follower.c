@@ -214,6 +214,8 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 
 	if (fresh)
 		raft_fitness_note_heartbeat(r, m);
+	if (fresh && m->fitness_map & RAFT_MAP_HELD)
+		raft_admin_request_prolong(r);
 	if (p && fresh)
 		p->election_timeout = m->timeout_ns;
 	if (raft_data_loss_unproven(r)) {

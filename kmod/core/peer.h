@@ -218,6 +218,7 @@ bool raft_heartbeat_skip_reply(struct raft *r, const struct raft_msg *m, const s
 u8 raft_fitness_own(const struct raft *r);
 void raft_fitness_report(struct raft *r, u8 fitness);
 void raft_fitness_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+bool raft_fitness_holds_transfer(const struct raft *r);
 void raft_fitness_fill_heartbeat(struct raft *r, struct raft_msg *m);
 void raft_fitness_note_heartbeat(struct raft *r, const struct raft_msg *m);
 

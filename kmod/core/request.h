@@ -106,7 +106,6 @@ const struct raft_entry *raft_admin_request_entry(const struct raft *r, u64 seri
 int raft_transfer_begin(struct raft *r, u32 target);
 void raft_transfer_advance(struct raft *r);
 void raft_transfer_check(struct raft *r);
-bool raft_transfer_is_held(const struct raft *r);
 u64 raft_transfer_deadline(const struct raft *r);
 u32 raft_transfer_best(struct raft *r);
 void raft_transfer_offer(struct raft *r, bool damaged);

@@ -124,11 +124,6 @@ static void give_up_transfer(struct raft *r)
 	r->step.state_changed = true;
 }
 
-bool raft_transfer_is_held(const struct raft *r)
-{
-	return r->fitness.hold && !r->lead.transfer.sent && r->now < r->lead.transfer.hold_until;
-}
-
 /* Cancel the transfer if it has timed out or its target is no longer a voter. */
 void raft_transfer_check(struct raft *r)
 {
@@ -137,7 +132,7 @@ void raft_transfer_check(struct raft *r)
 
 	if (!t->target)
 		return;
-	if (raft_transfer_is_held(r)) {
+	if (raft_fitness_holds_transfer(r)) {
 		t->deadline = r->now + r->cfg.election_timeout;
 		raft_admin_request_prolong(r);
 	}
@@ -172,7 +167,7 @@ void raft_transfer_advance(struct raft *r)
 
 	if (!t->target || (t->sent && r->now < t->retry_at))
 		return;
-	if (raft_transfer_is_held(r))
+	if (raft_fitness_holds_transfer(r))
 		return;
 	if (!target_caught_up(r))
 		return;
