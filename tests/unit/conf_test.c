@@ -528,8 +528,8 @@ static void node_test(void)
 		{ "two fit", G HERE("5") ELSE HERE("6"), 0,
 		  "t:1: nodes 5 and 6 both have an address of this machine" NODE_OR },
 		{ "none fits", G ELSE, 0,
-		  "t:1: " NONE ", or join a running group with raftctl join NAME HOST"
-		  ".  For a node that has moved, use raftctl renumber\n" },
+		  "t:1: " NONE
+		  ", or join a running group with raftctl join NAME HOST.  For a node that has moved, use raftctl renumber\n" },
 		{ "no [Peer]", G "Listen = 127.0.0.1:7000\n", 0,
 		  "t:1: [Group] without Node" NODE_OR },
 	};

@@ -685,7 +685,7 @@ struct raft_ioc_members {
  * address, unless the same incarnation answers at both.
  *
  * This node's own new address also becomes @listen of the status, and must have the same port
- * (EINVAL).  ENOENT: another id is not a member's.  EBUSY: a group uses the file for something else.
+ * (EINVAL).  ENOENT: another id is not a member's.  EBUSY: a group already uses the file.
  * Needs write access, CAP_NET_ADMIN and CAP_SYS_ADMIN.
  */
 struct raft_ioc_override {
