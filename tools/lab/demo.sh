@@ -100,8 +100,8 @@ form_group() {
 
 up() { local i; for i; do typed "$i" "raftctl up demo"; done; }
 
-find_leader() { # a leader that is not node OLD, as the first live node sees it
-	learn "${live[0]}" "wait_other ${live[0]} ${1:-0}"
+find_leader() {
+	learn "${live[0]}" "wait_other ${live[0]} 0"
 	read -r leader term <<<"$REPLY"
 }
 
