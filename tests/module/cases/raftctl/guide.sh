@@ -48,8 +48,7 @@ t_quick_start() {
 
 	transcript $members "Add a node" 1
 	raft_down demo 3
-	transcript $members "Replace a dead machine" 1
-	transcript $members "Remove a node" 1
+	transcript $members "Replace or remove a node" 1
 	is "$(ctl 1 member list demo | cut -f1,2 | xargs)" "1 voter 2 voter 5 voter" "the members"
 }
 t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
