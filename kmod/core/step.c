@@ -584,6 +584,8 @@ static void follow_leader(struct raft *r)
 /* Do the work that depends only on the new state, regardless of the event. */
 static void finish_step(struct raft *r)
 {
+	if (raft_fitness_holds_transfer(r))
+		raft_admin_request_prolong(r);
 	raft_transfer_check(r);
 	if (r->role == RAFT_LEADER) {
 		raft_proposal_append_pending(r);

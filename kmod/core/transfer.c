@@ -132,10 +132,8 @@ void raft_transfer_check(struct raft *r)
 
 	if (!t->target)
 		return;
-	if (raft_fitness_holds_transfer(r)) {
+	if (raft_fitness_holds_transfer(r))
 		t->deadline = r->now + r->cfg.election_timeout;
-		raft_admin_request_prolong(r);
-	}
 	p = raft_peer_member(r, t->target);
 	if (r->role != RAFT_LEADER || !p || !raft_peer_votes(p) || r->now >= t->deadline)
 		give_up_transfer(r);
