@@ -512,6 +512,7 @@ static void start_test(void)
 /* 127.0.0.1 is an address of every machine, 198.51.100.0/24 is for documents only. */
 #define NODE_OR	", expected Node = NUMBER here, or --node NUMBER\n"
 #define NONE	"no [Peer] has an address of this machine: correct its Address"
+#define MOVED	".  For a node that has moved, use raftctl renumber\n"
 #define ELSE	"[Peer]\nId = 7\nAddress = 198.51.100.7:7000\n"
 #define HERE(id) "[Peer]\nId = " id "\nAddress = 127.0.0.1:700" id "\n"
 
@@ -528,8 +529,7 @@ static void node_test(void)
 		{ "two fit", G HERE("5") ELSE HERE("6"), 0,
 		  "t:1: nodes 5 and 6 both have an address of this machine" NODE_OR },
 		{ "none fits", G ELSE, 0,
-		  "t:1: " NONE
-		  ", or join a running group with raftctl join NAME HOST.  For a node that has moved, use raftctl renumber\n" },
+		  "t:1: " NONE ", or join a running group with raftctl join NAME HOST" MOVED },
 		{ "no [Peer]", G "Listen = 127.0.0.1:7000\n", 0,
 		  "t:1: [Group] without Node" NODE_OR },
 	};
