@@ -108,7 +108,13 @@ tools() {
 
 harness() {
 	local script
-	for script in tests/harness/*_test.sh; do suite "$script"; done
+	for script in tests/harness/*_test.sh; do
+		if [[ $TIER == quick && $script == */drill_test.sh ]]; then
+			tap_skip "the drill notices broken rules" "left to make check-full"
+		else
+			suite "$script"
+		fi
+	done
 }
 
 # raft-etcd compared with etcd.  The long tier adds its cost at scale, and Patroni.
@@ -298,7 +304,7 @@ logwrites() {
 	$suites/logwrites.sh
 }
 
-drill() { GUESTS=1 tests/drill/run.py "1-$(by_tier 8 32 200)"; }
+drill() { GUESTS=1 tests/drill/run.py "1-$(by_tier 4 32 200)"; }
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }

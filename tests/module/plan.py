@@ -21,7 +21,8 @@ from typing import NamedTuple
 
 TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
-QUICK_VM = {"cluster/teardown", "t_jobs", "t_readers_share", "t_hold"}
+QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_sigkill",
+            "t_jobs", "t_readers_share", "t_hold"}
 # Its only case on real time, unless a deliberate mistake needs another.
 QUICK_REAL = "t_window_live"
 
@@ -92,6 +93,8 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
             return "vm"
         if case.file in edited:
             return full_machine(case)
+        if any(c.name in finders for c in simulated):
+            return None
         return "sim" if case in simulated[:1] else None
 
     return [case for case in cases if machine_of(case) == machine]
