@@ -629,6 +629,8 @@ t_keepers() {
 	local i next keeper at=0 shells=() gated=node=2
 	client_net_up
 	RAFT_ET=300ms start released today released
+	# The last check reads all claims, which the kernel would compact.
+	ctl 2 set g SnapshotAt=100
 	programs 3 today
 	ctl 1 lead g "${ADDRESSES[@]}" --stop 4s -- sleep 600 &
 	shells[1]=$!
