@@ -155,7 +155,7 @@ checks() {
 
 # The three disks: of a kind that writes through its cache when asked to, or not.
 disks_find() {
-	local glob='/dev/*d[abc]' i
+	local glob='/dev/[uv]*d[abc]' i
 	if [ "$storage" = nvme ]; then
 		glob='/dev/nvme?n1'
 		modprobe nvme
