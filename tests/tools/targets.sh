@@ -51,6 +51,7 @@ named_targets() {
 
 installed() { find "$stage" ! -type d "$@" -printf '%f\n' | sort | xargs; }
 
+makes module
 makes all
 for target in tools-install install etcd-install; do makes $target "DESTDIR=$stage"; done
 is "$(installed -path '*/sbin/*') $(installed -name '*.ko')" "raft-etcd raftctl raftdump raft.ko" "programs and module"
@@ -80,6 +81,7 @@ for target in help tools sim compile_commands.json demo; do makes $target; done
 ! tap_needs_version 094d15e || makes build/raft-sim-094d15e
 echo build/raft-sim-094d15e >>"$tmp/tried"
 SHELL_COMMAND='raftctl propose hello' makes shell
+makes drill SEEDS=2
 for target in check check-full check-long; do starts '^== deps +1 passed' $target; done
 starts '^ok' style
 starts 'counting in QEMU' count
