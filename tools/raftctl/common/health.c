@@ -116,8 +116,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 {
 	if (is_disk_full(snap, p))
 		return "free space on its file system, for a snapshot";
-	return p ? "raftctl snapshot or resize there makes room" :
-		   "raftctl snapshot or resize makes room";
+	return p ? "raftctl snapshot there makes room, as does raftctl resize" :
+		   "raftctl snapshot makes room, as does raftctl resize";
 }
 
 static void disk_full(struct ctl_health *h)
