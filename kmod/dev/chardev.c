@@ -2,7 +2,7 @@
 /*
  * chardev.c - /dev/raft: the device, and how its files are read, written and polled.
  *
- * Owns the waiting: for records, and for room.  What belongs to one open file is in
+ * Owns the waiting for records.  What belongs to one open file is in
  * file.c.  Any process may enter, many at once on one file, and may sleep.  Never touches
  * a core: it proposes through raft_propose_wait().
  *
@@ -22,6 +22,21 @@
 #include "lib/payload.h"
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
+
+static int wait_applied(struct raft_group *g, u64 index)
+{
+	struct raft_watchers *ws = &g->watchers;
+	struct raft_watcher me;
+	int err;
+
+	raft_watcher_init(&me);
+	err = wait_event_interruptible(me.wait,
+				       raft_watch_until(ws, &me, RAFT_TOPIC_APPLIED, index,
+							raft_group_applied(g) >= index ||
+							raft_group_ended(g)));
+	raft_watcher_end(ws, &me);
+	return err;
+}
 
 /*
  * The state is read before the log: what was applied before the group ended is
@@ -50,9 +65,7 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 		/* Programs take EAGAIN for the end of the log, so the snapshot is waited for. */
 		if (ret == -EAGAIN && file->f_flags & O_NONBLOCK)
 			return ret;
-		if (wait_event_interruptible(g->wait,
-					     raft_group_applied(g) >= until ||
-					     raft_group_ended(g)))
+		if (wait_applied(g, until))
 			return -ERESTARTSYS;
 	}
 }
@@ -165,7 +178,7 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 
 	if (awaits_snapshot_request(wait))
 		raft_file_note_sign(file, RAFT_SIGN_POLLS);
-	poll_wait(file, &g->wait, wait);
+	raft_file_poll_wait(file, wait);
 	state = raft_group_ended(g);
 	if (state)
 		mask |= EPOLLERR;

@@ -11,13 +11,14 @@
  * and each look-up first asks whether the namespace lives.  The group itself is
  * referenced, so that its end can be reported, and what is left can be read.
  *
- * A file attaches once, for good.  poll() and epoll hold on to the group's wait queue as
+ * A file attaches once, for good.  poll() and epoll watch the group as
  * long as the file is open, so the group must not change under them.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/kobject_ns.h>
 #include <linux/mutex.h>
+#include <linux/poll.h>
 #include <linux/sched/signal.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
@@ -42,6 +43,7 @@
  * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
  *	first that they were overtaken
  * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
+ * @watcher: for all pollers of the file
  * @fit: the last RAFT_IOC_FIT on this file
  * @prefetch: fills @lookup for a reader that must not sleep
  * @prefetch_error: [lock] of @prefetch, for the next such read
@@ -59,6 +61,7 @@ struct raft_file {
 	u64 until;
 	bool jump;
 	struct raft_lookup *lookup;
+	struct raft_watcher watcher;
 	struct raft_fit_report fit;
 	struct work_struct prefetch;
 	int prefetch_error;
@@ -279,7 +282,7 @@ static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u6
 
 	lockdep_assert_held(&rf->lock);
 
-	for (; rf->cursor <= applied; rf->cursor++) {
+	while (rf->cursor <= applied) {
 		if (rf->cursor < READ_ONCE(g->floor))
 			return file_jump(rf, e, index);
 		if (nowait && !raft_lookup_is_cached(g, rf->lookup, rf->cursor))
@@ -300,6 +303,7 @@ static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u6
 			raft_payload_put(e->payload);
 		if (fatal_signal_pending(current))
 			return -EINTR;
+		WRITE_ONCE(rf->cursor, rf->cursor + 1);
 		cond_resched();
 	}
 	/* What comes after this is in memory. */
@@ -322,7 +326,7 @@ static void file_prefetch(struct work_struct *work)
 	mutex_unlock(&rf->lock);
 	if (!err)
 		raft_payload_put(e.payload);
-	wake_up_all(&rf->group->wait);
+	wake_up_all(&rf->watcher.wait);
 }
 
 /* Copies one record out: header, command, zeros up to a multiple of 8. */
@@ -376,7 +380,7 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowa
 			raft_payload_put(e.payload);
 		if (err)
 			break;
-		rf->cursor = index + 1;
+		WRITE_ONCE(rf->cursor, index + 1);
 		rf->jump = false;
 		done = room - iov_iter_count(to);
 		if (fatal_signal_pending(current))
@@ -450,6 +454,39 @@ bool raft_file_has_record(struct file *file)
 	return true;
 }
 
+/* poll_wait() for an attached file: watch the changes that concern the requested events. */
+void raft_file_poll_wait(struct file *file, poll_table *wait)
+{
+	__poll_t events = poll_requested_events(wait);
+	struct raft_file *rf = file->private_data;
+	struct raft_watchers *ws = &rf->group->watchers;
+
+	poll_wait(file, &rf->watcher.wait, wait);
+	/* Event loops rely on an EPOLLOUT edge for each commit and each new leader. */
+	if (events & (EPOLLOUT | EPOLLWRNORM)) {
+		raft_watch(ws, &rf->watcher, RAFT_TOPIC_ANY, 0);
+		return;
+	}
+	raft_watch(ws, &rf->watcher, events & EPOLLPRI ? RAFT_TOPIC_EVENT : RAFT_TOPIC_END, 0);
+	if (events & (EPOLLIN | EPOLLRDNORM))
+		raft_watch(ws, &rf->watcher, RAFT_TOPIC_APPLIED,
+			   max_t(u64, READ_ONCE(rf->cursor), raft_group_applied(rf->group) + 1));
+}
+
+static void file_move_cursor(struct raft_file *rf, u64 to)
+{
+	bool beyond_end = max(rf->cursor, to) > raft_group_applied(rf->group) + 1;
+	bool moves = to != rf->cursor;
+
+	WRITE_ONCE(rf->cursor, to);
+	rf->jump = true;
+	/* Pollers now wait for another index, so they must poll again. */
+	if (moves && beyond_end) {
+		raft_unwatch(&rf->group->watchers, &rf->watcher, RAFT_TOPIC_APPLIED);
+		__wake_up(&rf->watcher.wait, TASK_NORMAL, 0, poll_to_key(EPOLLIN | EPOLLRDNORM));
+	}
+}
+
 /**
  * raft_file_seek() - move the cursor
  * @file: an open /dev/raft that is attached
@@ -464,10 +501,8 @@ loff_t raft_file_seek(struct file *file, u64 to)
 
 	if (mutex_lock_killable(&rf->lock))
 		return -EINTR;
-	if (to) {
-		rf->cursor = to;
-		rf->jump = true;
-	}
+	if (to)
+		file_move_cursor(rf, to);
 	ret = rf->cursor;
 	mutex_unlock(&rf->lock);
 	return ret;
@@ -503,6 +538,7 @@ int raft_file_open(struct inode *inode, struct file *file)
 	if (!rf)
 		return -ENOMEM;
 	mutex_init(&rf->lock);
+	raft_watcher_init(&rf->watcher);
 	INIT_WORK(&rf->prefetch, file_prefetch);
 	rf->cursor = 1;
 	rf->jump = true;
@@ -545,6 +581,7 @@ int raft_file_release(struct inode *inode, struct file *file)
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);
 	if (rf->group) {
+		raft_watcher_end(&rf->group->watchers, &rf->watcher);
 		raft_gate_release(rf->group, file);
 		raft_fit_withdraw(rf->group, &rf->fit);
 		raft_group_put(rf->group);

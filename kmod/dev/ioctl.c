@@ -141,6 +141,27 @@ static bool wait_vain(const struct raft_group *g, const struct raft_ioc_wait *w,
 	return w->what == RAFT_WAIT_SERIAL && READ_ONCE(g->incarnation) != boot;
 }
 
+/* The sleep is freezable, because a suspend is no signal. */
+static long wait_sleep(struct raft_group *g, const struct raft_ioc_wait *w, u64 boot, long left)
+{
+	enum raft_topic topic = RAFT_TOPIC_EVENT;
+	struct raft_watchers *ws = &g->watchers;
+	struct raft_watcher me;
+
+	if (w->what == RAFT_WAIT_APPLIED)
+		topic = RAFT_TOPIC_APPLIED;
+	else if (w->what == RAFT_WAIT_SERIAL)
+		topic = RAFT_TOPIC_SERIAL;
+	raft_watcher_init(&me);
+	left = wait_event_freezable_timeout(me.wait,
+					    raft_watch_until(ws, &me, topic, w->value,
+							     wait_true(g, w) ||
+							     wait_vain(g, w, boot) ||
+							     raft_group_ended(g)), left);
+	raft_watcher_end(ws, &me);
+	return left;
+}
+
 /* What to say when the time was not enough. */
 static int wait_late(const struct raft_ioc_wait *w)
 {
@@ -163,12 +184,7 @@ static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w, u64 boo
 	int state;
 
 	if (left)
-		/* Freezable: a suspend is no signal. */
-		left = wait_event_freezable_timeout(g->wait,
-						    wait_true(g, w) ||
-						    wait_vain(g, w, boot) ||
-						    raft_group_ended(g),
-						    left);
+		left = wait_sleep(g, w, boot, left);
 	/* Restarted with the whole time-out it might never end. */
 	if (left == -ERESTARTSYS && !for_ever)
 		return -EINTR;

@@ -94,12 +94,17 @@ static bool join_final(int error)
 /* Returns what join_state() does, or -EINTR; 0 also if @req, if any, is decided. */
 static int join_wait(struct join_call *c, struct raft_admin *req, long *most)
 {
+	struct raft_watchers *ws = &c->g->watchers;
+	struct raft_watcher watcher;
 	int state = 0;
 	long left;
 
-	left = raft_sleep_event(c->g->wait,
-				(state = join_state(c)) ||
-				(req && completion_done(&req->w.done)), *most);
+	raft_watcher_init(&watcher);
+	left = raft_sleep_event(watcher.wait,
+				raft_watch_until(ws, &watcher, RAFT_TOPIC_ANY, 0,
+						 (state = join_state(c)) ||
+						 (req && completion_done(&req->w.done))), *most);
+	raft_watcher_end(ws, &watcher);
 	if (left < 0)
 		return -EINTR;
 	if (c->left != MAX_SCHEDULE_TIMEOUT)

@@ -45,7 +45,8 @@
  * @group: referenced while @dev is in sysfs
  * @peers: [creation, then the work of the group] peers/
  * @commit_work: tells about @commit and @applied
- * @wake: in the group's wait queue, queues @commit_work
+ * @watcher: of the applied index
+ * @wake: in the wait queue of @watcher; queues @commit_work
  * @told: [work of the group] what role, term, leader, failed were last told
  * @told_conf: [likewise] and the members
  * @told_wanted: that a snapshot is wanted
@@ -57,6 +58,7 @@ struct raft_sysfs {
 	struct raft_group *group;
 	struct raft_sysfs_peers peers;
 	struct delayed_work commit_work;
+	struct raft_watcher watcher;
 	wait_queue_entry_t wake;
 	struct {
 		u32 role;
@@ -507,7 +509,9 @@ int raft_sysfs_add(struct raft_group *g)
 	kref_get(&g->ref);
 	raft_sysfs_peers_add(&s->peers, g, &s->dev.kobj);
 	init_waitqueue_func_entry(&s->wake, raft_sysfs_wake);
-	add_wait_queue(&g->wait, &s->wake);
+	raft_watcher_init(&s->watcher);
+	add_wait_queue(&s->watcher.wait, &s->wake);
+	raft_watch(&g->watchers, &s->watcher, RAFT_TOPIC_APPLIED, 1);
 	g->sysfs = s;
 	INIT_WORK(&g->notify, sysfs_notify_work);
 	return 0;
@@ -528,7 +532,7 @@ void raft_sysfs_del(struct raft_group *g)
 
 	cancel_work_sync(&g->notify);
 	g->sysfs = NULL;
-	remove_wait_queue(&g->wait, &s->wake);
+	raft_watcher_end(&g->watchers, &s->watcher);
 	cancel_delayed_work_sync(&s->commit_work);
 	raft_sysfs_peers_del(&s->peers);
 	device_unregister(&s->dev);

@@ -27,6 +27,7 @@ static void group_release(struct kref *ref)
 	struct raft_group *g = container_of(ref, struct raft_group, ref);
 	struct raft_group_priv *p = g->priv;
 
+	raft_watchers_free(&g->watchers);
 	raft_boot_free(p);
 	raft_evict_free(&p->evict);
 	raft_snapshots_free(g->snapshots);
@@ -78,7 +79,6 @@ static void fill_requests(struct raft_group_priv *p)
 	rq->settings = &g->settings;
 	rq->published = &g->pub.applied_serial;
 	rq->lock = &g->pub_lock;
-	rq->wait = &g->wait;
 	g->requests = rq;
 }
 
@@ -102,7 +102,7 @@ struct raft_group *raft_group_new(struct net *net,
 	}
 	kref_init(&g->ref);
 	INIT_LIST_HEAD(&g->node);
-	init_waitqueue_head(&g->wait);
+	raft_watchers_init(&g->watchers);
 	spin_lock_init(&g->pub_lock);
 	raft_fence_init(g);
 	raft_override_file_init(g);
@@ -232,9 +232,7 @@ void raft_group_detach(struct raft_group *g)
 
 	raft_requests_close(&p->requests);
 	raft_wakeup_close(&p->wakeup);
-	wake_up_all(&g->wait);
 	raft_thread_call(p->wakeup.thread, raft_owner_detach, p);
-	wake_up_all(&g->wait);
 }
 
 /**

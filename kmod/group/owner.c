@@ -217,10 +217,11 @@ static void step_requests(struct raft_group_priv *p)
 	raft_requests_take(rq);
 	while (raft_read_index_next(rq, &ev))
 		raft_read_index_taken(rq, owner_step(p, &ev));
-	while (raft_propose_next(rq, p->owner->entries, &ev))
-		raft_propose_taken(rq, step_proposals(p, &ev));
+	/* Asynchronous writes go first, because only they are limited to a share of the room. */
 	while (raft_async_write_next(rq, p->owner->entries, &ev))
 		raft_async_write_taken(rq, step_proposals(p, &ev));
+	while (raft_propose_next(rq, p->owner->entries, &ev))
+		raft_propose_taken(rq, step_proposals(p, &ev));
 	while (raft_admin_next(rq, &ev))
 		raft_admin_taken(rq, owner_step(p, &ev));
 	p->again |= rq->tick;
@@ -620,6 +621,7 @@ int raft_owner_detach(void *priv)
 	/* Readers get all entries before they hear of the end: pairs with raft_group_ended(). */
 	smp_store_release(&p->g->stopping, true);
 	raft_requests_end(&p->requests);
+	raft_publish_wake(p, RAFT_TOPIC_END);
 	/* Open files may keep the group for long, but not its keys. */
 	raft_link_rekey(&p->link, &keys);
 	raft_keys_free(keys);

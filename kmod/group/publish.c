@@ -12,7 +12,6 @@
 #include <linux/ktime.h>
 #include <linux/math64.h>
 #include <linux/spinlock.h>
-#include <linux/wait.h>
 
 #include "compat.h"
 #include "lib/thread.h"
@@ -382,6 +381,13 @@ void raft_publish_end_alone(struct raft_group_priv *p)
 	raft_publish_end_lease(p);
 }
 
+/* Wake the watchers of the published state.  For @counter, see raft_watchers_wake(). */
+void raft_publish_wake(struct raft_group_priv *p, enum raft_topic counter)
+{
+	p->room_told = p->requests.room;
+	raft_watchers_wake(&p->g->watchers, counter, p->g->applied, p->g->pub.applied_serial);
+}
+
 /**
  * raft_publish_pass - once a pass, however many steps it had
  * @p: the group
@@ -393,14 +399,16 @@ void raft_publish_end_alone(struct raft_group_priv *p)
 void raft_publish_pass(struct raft_group_priv *p)
 {
 	u64 applied = p->g->applied, events = p->g->pub.events;
+	bool failed = p->g->pub.st.failed, admin;
 
 	if (!p->dirty && !p->link.dirty && !p->requests.dirty)
 		return;
 	raft_publish_now(p);
-	raft_requests_answer(&p->requests);
-	if (applied == p->g->applied && events == p->g->pub.events &&
-	    p->room_told == p->requests.room)
-		return;
-	p->room_told = p->requests.room;
-	wake_up_all(&p->g->wait);
+	admin = raft_requests_answer(&p->requests);
+	if (!failed && p->g->pub.st.failed)
+		raft_publish_wake(p, RAFT_TOPIC_END);
+	else if (events != p->g->pub.events)
+		raft_publish_wake(p, RAFT_TOPIC_EVENT);
+	else if (admin || applied != p->g->applied || p->room_told != p->requests.room)
+		raft_publish_wake(p, RAFT_TOPIC_ANY);
 }

@@ -26,7 +26,6 @@
 #include <linux/mutex.h>
 #include <linux/spinlock.h>
 #include <linux/types.h>
-#include <linux/wait.h>
 #include <linux/workqueue.h>
 
 #include "../uapi/linux/raft.h"
@@ -36,6 +35,7 @@
 #include "gate.h"
 #include "lib/payload.h"
 #include "lib/settings.h"
+#include "lib/watch.h"
 #include "net/raft_net.h"
 #include "override.h"
 #include "request/raft_request.h"
@@ -134,8 +134,7 @@ enum raft_group_state {
  * @applied: last applied index, read with smp_load_acquire(): every entry up to
  *	it is immutable and may be read with raft_group_entry()
  * @stopping: set after the last publication; waiters leave with -ECANCELED
- * @wait: woken when @applied or @pub.events move, when room for proposals comes
- *	back, and when the group stops or fails
+ * @watchers: readers, pollers and other waiters; woken after each publication that concerns them
  * @pub_lock: protects @pub, @settings and, against its removal, @wal
  * @pub: [pub_lock] what is published; publish.c writes
  * @fence: follows @pub; has locks of its own
@@ -169,7 +168,7 @@ struct raft_group {
 	u64 incarnation;
 	u64 applied;
 	bool stopping;
-	wait_queue_head_t wait;
+	struct raft_watchers watchers;
 	spinlock_t pub_lock;	/* protects @pub, @settings and @wal */
 	struct raft_published pub;
 	struct raft_fence fence;
@@ -196,7 +195,7 @@ struct raft_group {
  *	is on the disk only: raft_lookup() has that, too.
  * raft_payload_alloc(): NULL if out of memory.
  * pub.events, pub.st.failed and pub.st.leader are also read without @pub_lock,
- *	racily, by waiters on @wait: publish first, then wake.
+ *	racily, by @watchers: publish first, then wake.
  */
 
 /* lifecycle.c: may sleep, and are called in this order */

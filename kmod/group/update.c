@@ -72,6 +72,7 @@ static void take_incarnation(struct raft_group_priv *p,
 	spin_lock(&p->g->pub_lock);
 	WRITE_ONCE(p->g->pub.applied_serial, 0);
 	spin_unlock(&p->g->pub_lock);
+	raft_publish_wake(p, RAFT_TOPIC_END);
 	raft_propose_forgotten(&p->requests);
 }
 

@@ -17,7 +17,7 @@
  * raft_group_ended - does a group still serve?
  * @g: the group
  *
- * Without a lock: whoever waits on @g->wait is woken after a change.
+ * Without a lock: all of @g->watchers are woken after a change.
  *
  * Context: any.
  * Return: 0, -ECANCELED if it was stopped, -EIO if it failed.

@@ -241,6 +241,8 @@ static void change_settings(struct raft_requests *rq, struct raft_admin *req)
 			raft_link_rekey(rq->link, &req->keys);
 		/* The core sets its deadlines again, and tells the others its priority. */
 		rq->tick = true;
+		/* MaxUncommitted may have grown. */
+		raft_propose_room(rq);
 	}
 	answer_admin(rq, req, err);
 }

@@ -8,20 +8,12 @@
 #include "raft_request.h"
 
 #define RAFT_INBOX_MAX		4096	/* requests that the owner has not taken */
+/* Steps in one pass for a queue that can have any length: enough to fill the core. */
+#define RAFT_QUEUE_STEPS	(RAFT_MAX_PENDING / RAFT_PROPOSE_BATCH)
 #define RAFT_BATCH_HOLD_NS	(4000 * 1000)	/* longest time that a proposal is held */
 #define RAFT_BATCH_FULL		RAFT_PROPOSE_BATCH	/* a full batch waits for no more */
 #define RAFT_RESULTS_MAX	1024	/* one for each client session */
 #define RAFT_RESULTS_BYTES	(1024 * 1024)
-
-/*
- * Callers that wait for room are always woken, and poll once a second only as a precaution.
- * Builds with fault hooks do not poll, so that tests find a missing wake-up.
- */
-#ifdef RAFT_FAULTS
-#define RAFT_ROOM_POLL		MAX_SCHEDULE_TIMEOUT
-#else
-#define RAFT_ROOM_POLL		HZ
-#endif
 
 /**
  * struct raft_wanted - a caller that waits for the result of its command
@@ -58,6 +50,21 @@ void raft_waiter_cancel(struct raft_requests *rq);
 
 /* propose.c */
 void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up);
+
+/* backlog.c */
+void raft_backlog_init(struct raft_backlog *b);
+void raft_backlog_add(struct raft_backlog *b, struct raft_waiter *w, bool head);
+struct raft_waiter *raft_backlog_pop(struct raft_backlog *b);
+bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w);
+void raft_backlog_close(struct raft_backlog *b);
+void raft_backlog_refused(struct raft_backlog *b, u64 room);
+void raft_backlog_advanced(struct raft_backlog *b);
+bool raft_backlog_is_due(struct raft_backlog *b, u64 room);
+
+static inline bool raft_backlog_is_empty(const struct raft_backlog *b)
+{
+	return !READ_ONCE(b->n);
+}
 
 /* batch.c */
 void raft_batch_init(struct raft_batch *batch);

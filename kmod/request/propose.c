@@ -8,9 +8,9 @@
  * lost.  The caller wakes up after the last one.  If it cannot wait so long, the outcome is
  * unknown, and it is told so (trap 60).
  *
- * If the core has no room for a command, this command and all after it were not applied.  The
- * caller waits for room and posts them again.  It never has two proposals under way, so its
- * commands keep their order.
+ * A proposal for which the core has no room waits in the backlog (backlog.c).  If the core accepts
+ * only the first commands, the caller waits for them, and then posts the others again.  It never
+ * has two proposals under way, so its commands keep their order.
  */
 #include <linux/err.h>
 #include <linux/jiffies.h>
@@ -22,6 +22,8 @@
 #include "lib/payload.h"
 #include "lib/sleep.h"
 #include "net/raft_net.h"
+
+#define INBOX_RETRY	DIV_ROUND_UP(HZ, 100)
 
 /**
  * struct raft_proposal - commands that are proposed together
@@ -110,15 +112,15 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
  * raft_propose_room - there may be room for refused proposals
  * @rq: the group
  *
- * The owner wakes their callers in this pass, after the publication.
+ * The owner tries them again, and wakes pollers after the publication.
  *
  * Context: the owner thread.
  */
 void raft_propose_room(struct raft_requests *rq)
 {
-	/* Pairs with READ_ONCE() in wait_room() and raft_group_can_propose(). */
+	/* Pairs with READ_ONCE() in raft_group_can_propose(). */
 	WRITE_ONCE(rq->full, false);
-	WRITE_ONCE(rq->room, rq->room + 1);
+	rq->room++;
 	rq->dirty = true;
 }
 
@@ -131,6 +133,60 @@ static struct raft_entry entry_of(const struct raft_command *c)
 		.client = c->client,
 		.client_serial = c->client_serial,
 	};
+}
+
+static bool may_wait(const struct raft_proposal *pr)
+{
+	return !(pr->flags & RAFT_PROPOSE_NONBLOCK);
+}
+
+/* Add @pr to the @n entries of the next step.  Returns false if it does not fit. */
+static bool add_to_step(struct raft_requests *rq, struct raft_proposal *pr,
+			struct raft_entry *entries, u32 *n)
+{
+	u32 i, first = *n;
+
+	static_assert(RAFT_BATCH_MAX <= RAFT_PROPOSE_BATCH);
+	if (first + pr->n > RAFT_PROPOSE_BATCH)
+		return false;
+	for (i = 0; i < pr->n; i++)
+		entries[first + i] = entry_of(&pr->commands[i]);
+	*n += pr->n;
+	list_move_tail(&pr->w.node, &rq->asked);
+	return true;
+}
+
+static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entries)
+{
+	struct raft_backlog *backlog = &rq->backlog;
+	struct raft_waiter *w;
+	u32 n = 0;
+
+	if (!backlog->steps || !raft_backlog_is_due(backlog, rq->room))
+		return 0;
+	backlog->steps--;
+	do
+		w = raft_backlog_pop(backlog);
+	while (w && add_to_step(rq, proposal_of(w), entries, &n));
+	if (w)
+		raft_backlog_add(backlog, w, true);
+	return n;
+}
+
+/* A new proposal that may wait does not overtake the backlog. */
+static u32 pick_new(struct raft_requests *rq, struct raft_entry *entries)
+{
+	bool queue = !raft_backlog_is_empty(&rq->backlog);
+	struct raft_proposal *pr, *next;
+	u32 n = 0;
+
+	list_for_each_entry_safe(pr, next, &rq->proposals, w.node) {
+		if (queue && may_wait(pr))
+			raft_backlog_add(&rq->backlog, &pr->w, false);
+		else if (!add_to_step(rq, pr, entries, &n))
+			break;
+	}
+	return n;
 }
 
 /**
@@ -147,22 +203,18 @@ static struct raft_entry entry_of(const struct raft_command *c)
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 		       struct raft_event *ev)
 {
-	struct raft_proposal *pr, *next;
-	u32 i, n = 0;
+	u32 n = pick_from_backlog(rq, entries);
 
-	static_assert(RAFT_BATCH_MAX <= RAFT_PROPOSE_BATCH);
-	list_for_each_entry_safe(pr, next, &rq->proposals, w.node) {
-		if (n + pr->n > RAFT_PROPOSE_BATCH)
-			break;
-		for (i = 0; i < pr->n; i++)
-			entries[n++] = entry_of(&pr->commands[i]);
-		list_move_tail(&pr->w.node, &rq->asked);
-	}
+	rq->asked_backlog = n;
+	rq->asked_room = rq->room;
+	n = n ?: pick_new(rq, entries);
+	if (!n)
+		return false;
 	*ev = (struct raft_event) {
 		.type = RAFT_EV_PROPOSE,
 		.propose = { .entries = entries, .n = n },
 	};
-	return n;
+	return true;
 }
 
 /* The core accepted the first @n commands, and refused the others with @refused. */
@@ -192,6 +244,15 @@ void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_updat
 		WRITE_ONCE(rq->full, true);
 }
 
+/* The proposals that are left of this step are older than all others in the backlog. */
+static void return_to_backlog(struct raft_requests *rq)
+{
+	struct raft_waiter *w, *prev;
+
+	list_for_each_entry_safe_reverse(w, prev, &rq->asked, node)
+		raft_backlog_add(&rq->backlog, w, true);
+}
+
 /**
  * raft_propose_taken - note which of the last proposals the core accepted
  * @rq: the group
@@ -209,17 +270,25 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 
 	raft_propose_note_refusal(rq, up);
 	list_for_each_entry_safe(pr, next, &rq->asked, w.node) {
-		list_del_init(&pr->w.node);
 		n = min(left, pr->n);
 		left -= n;
+		if (!n && refused == -EAGAIN && may_wait(pr))
+			continue;
+		list_del_init(&pr->w.node);
 		if (refused == -EFBIG && n < pr->n) {
 			proposal_taken(rq, pr, n, serial, -ENOSPC);
-			list_splice_init(&rq->asked, &rq->proposals);
+			if (!rq->asked_backlog)
+				list_splice_init(&rq->asked, &rq->proposals);
 			break;
 		}
 		proposal_taken(rq, pr, n, serial, refused);
 		serial += n;
 	}
+	if (rq->asked_backlog && up->accepted)
+		raft_backlog_advanced(&rq->backlog);
+	if (refused == -EAGAIN && !list_empty(&rq->asked))
+		raft_backlog_refused(&rq->backlog, rq->asked_room);
+	return_to_backlog(rq);
 	/* The core failed in this step, so it will never apply these commands. */
 	if (up->flags & RAFT_UP_FAILED)
 		raft_waiter_cancel(rq);
@@ -371,9 +440,27 @@ static void refuse_all(struct raft_command *c, u32 n, int error)
 		c[n].error = error;
 }
 
+/* The owner empties the inbox in each pass, so a full inbox is rare and needs no wait queue. */
+static int post_proposal(struct raft_requests *rq, struct raft_proposal *pr, long *left)
+{
+	int err;
+
+	while ((err = raft_waiter_post(rq, &pr->w)) == -EAGAIN && may_wait(pr)) {
+		if (fatal_signal_pending(current) || *left <= INBOX_RETRY) {
+			*left = 0;
+			break;
+		}
+		if (*left != MAX_SCHEDULE_TIMEOUT)
+			*left -= INBOX_RETRY;
+		__set_current_state(TASK_KILLABLE | TASK_FREEZABLE);
+		schedule_timeout(INBOX_RETRY);
+	}
+	return err;
+}
+
 /*
  * Propose the commands from @first on, and add the accepted ones to @first.  Returns -EAGAIN if the
- * others can be proposed when there is room.
+ * others can be proposed again.
  */
 static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 			u32 *first, long *left)
@@ -381,15 +468,18 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	struct raft_command *c = &in->commands[*first];
 	u32 n = in->n - *first, taken;
 	struct raft_proposal *pr = proposal_new(in, *first);
-	int err = pr ? raft_waiter_post(rq, &pr->w) : -ENOMEM;
+	int err = pr ? post_proposal(rq, pr, left) : -ENOMEM;
 
 	if (err) {
 		refuse_all(c, n, err);
 		goto put;
 	}
 	err = raft_waiter_wait(&pr->w, left);
-	if (err)
+	if (err) {
 		*left = 0;
+		if (raft_backlog_withdraw(&rq->backlog, &pr->w))
+			err = 0;
+	}
 	taken = proposal_told(rq, pr, c, err);
 	if (taken && !*first)
 		in->boot = pr->boot;
@@ -406,19 +496,6 @@ put:
 	if (pr)
 		raft_waiter_put(&pr->w);
 	return err;
-}
-
-/* Wait until there may be room.  Returns false if the time is up. */
-static bool wait_room(struct raft_requests *rq, u64 room, long *left)
-{
-	long look = min_t(long, *left, RAFT_ROOM_POLL), ret;
-
-	ret = raft_sleep_event(*rq->wait, READ_ONCE(rq->room) != room ||
-			       READ_ONCE(rq->inbox.closed), look);
-	if (ret < 0)
-		return false;
-	*left -= look - ret;
-	return *left > 0;
 }
 
 /**
@@ -444,18 +521,14 @@ int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 {
 	long left = raft_waiter_time(rq, in->timeout_ms);
 	u32 first = 0, i;
-	u64 room;
 	int err;
 
 	in->result_state = RAFT_RESULT_NOT_ASKED;
 	in->result = NULL;
 	in->boot = 0;
-	do {
-		/* Read it before the attempt, so that no room that comes after it is missed. */
-		room = READ_ONCE(rq->room);
+	do
 		err = propose_once(rq, in, &first, &left);
-	} while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) &&
-		 wait_room(rq, room, &left));
+	while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) && left);
 	for (i = 0; i < in->n; i++)
 		if (in->commands[i].error)
 			return in->commands[i].error;

@@ -24,7 +24,6 @@
 #include <linux/socket.h>
 #include <linux/spinlock.h>
 #include <linux/types.h>
-#include <linux/wait.h>
 
 #include "../uapi/linux/raft.h"
 #include "async_write.h"
@@ -52,6 +51,8 @@ enum raft_waiter_kind {
  * @batchable: a request that may be held, to go with others: batch.c
  * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
  *	that the owner answers at once
+ * @in_backlog: [raft_backlog.lock] a proposal that waits for room
+ * @withdrawn: [raft_backlog.lock] the caller has given up, so the proposal must not wait for room
  * @free: frees the request, after the last reference
  * @done: @result is final
  * @result: 0, or a negative errno
@@ -63,6 +64,8 @@ struct raft_waiter {
 	enum raft_waiter_kind kind;
 	bool batchable;
 	bool locked;
+	bool in_backlog;
+	bool withdrawn;
 	void (*free)(struct raft_waiter *w);
 	struct completion done;
 	int result;
@@ -107,6 +110,30 @@ struct raft_batch {
 	u64 until;
 	bool on;
 	int need;
+};
+
+/**
+ * struct raft_backlog - proposals that wait for room: backlog.c
+ * @lock: a leaf
+ * @waiters: [lock] struct raft_waiter, oldest first
+ * @n: [lock] length of @waiters; the owner also reads it without the lock
+ * @closed: [lock] the group stops
+ * @steps: steps that are left for the backlog in this pass
+ * @room: raft_requests.room when @retry_at was set
+ * @retry_at: when the oldest proposal is tried again, ktime ns
+ * @turn_ends: new room from this time on begins a pause; 0 without progress since the last pause
+ * @pause_ends: until this time, new room is left to callers that must not wait
+ */
+struct raft_backlog {
+	spinlock_t lock;	/* see above */
+	struct list_head waiters;
+	u32 n;
+	bool closed;
+	u32 steps;
+	u64 room;
+	u64 retry_at;
+	u64 turn_ends;
+	u64 pause_ends;
 };
 
 /**
@@ -162,15 +189,17 @@ struct raft_join_failure {
  * @settings: the settings in force; RAFT_ADMIN_SET changes them under @lock
  * @published: serial of the last proposal whose outcome is published
  * @lock: protects @settings and @published
- * @wait: woken when there is room for proposals again, and when an admin request is decided
  * @inbox: requests that the owner has not taken
  * @batch: proposals that are held
  * @read_batch: read barriers that are held
  * @proposals: proposals for the next steps
+ * @backlog: proposals that wait for room
  * @barriers: read barriers for the next steps
  * @admin_queued: admin requests for the next steps
  * @asked: the requests of the present step, except an admin request that is in @admin_pending
  *	already
+ * @asked_backlog: the proposals in @asked come from @backlog
+ * @asked_room: @room before the step for the proposals in @asked
  * @admin_current: the admin request of the present step
  * @pending: proposals that @core accepted, by serial
  * @reads: read barriers that @core accepted, by number
@@ -182,14 +211,14 @@ struct raft_join_failure {
  * @join_seq: number of the last JOIN, or answer to one
  * @log_size: size of the log in bytes, which a joining machine adopts
  * @failed: @core has failed; the owner writes, anyone reads
- * @room: changes when a refused proposal is worth another try; anyone reads
+ * @room: changes when a refused proposal is worth another try
  * @full: the last proposal was refused for lack of room; anyone reads
  * @tick: the settings changed, so @core must look at its deadlines
  * @dirty: a caller is to be answered or woken after the next publication
  * @results: results of commands
  * @writes: writes from io_uring
  *
- * The creator of the group fills in @link to @wait.  The rest belongs to the owner thread, unless
+ * The creator of the group fills in @link to @lock.  The rest belongs to the owner thread, unless
  * said otherwise.
  */
 struct raft_requests {
@@ -199,14 +228,16 @@ struct raft_requests {
 	struct raft_ioc_start *settings;
 	const u64 *published;
 	spinlock_t *lock;	/* of @settings, @published */
-	wait_queue_head_t *wait;
 	struct raft_inbox inbox;
 	struct raft_batch batch;
 	struct raft_batch read_batch;
 	struct list_head proposals;
+	struct raft_backlog backlog;
 	struct list_head barriers;
 	struct list_head admin_queued;
 	struct list_head asked;
+	bool asked_backlog;
+	u64 asked_room;
 	struct raft_admin *admin_current;
 	struct list_head pending;
 	struct list_head reads;
@@ -367,7 +398,7 @@ void raft_requests_free(struct raft_requests *rq);
 
 /* For the owner thread: requests, one event after the other. */
 void raft_requests_take(struct raft_requests *rq);
-u64 raft_requests_deadline(const struct raft_requests *rq);
+u64 raft_requests_deadline(struct raft_requests *rq);
 bool raft_read_index_next(struct raft_requests *rq, struct raft_event *ev);
 void raft_read_index_taken(struct raft_requests *rq, const struct raft_update *up);
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
@@ -390,7 +421,7 @@ void raft_propose_room(struct raft_requests *rq);
 void raft_read_index_decided(struct raft_requests *rq, const struct raft_update *up);
 void raft_admin_decided(struct raft_requests *rq, const struct raft_update *up);
 void raft_requests_fail(struct raft_requests *rq);
-void raft_requests_answer(struct raft_requests *rq);
+bool raft_requests_answer(struct raft_requests *rq);
 void raft_requests_end(struct raft_requests *rq);
 
 #endif /* _RAFT_REQUEST_H */

@@ -37,11 +37,6 @@ void raft_inbox_init(struct raft_inbox *inbox, int max)
  */
 int raft_inbox_post(struct raft_inbox *inbox, struct llist_node *node)
 {
-	/*
-	 * A caller reads raft_requests.room before it posts.  Pairs with atomic_fetch_sub() in
-	 * raft_inbox_take(), after which the owner changes it.
-	 */
-	smp_rmb();
 	if (!atomic_add_unless(&inbox->n, 1, inbox->max))
 		return -EAGAIN;
 	llist_add(node, &inbox->head);
@@ -244,6 +239,7 @@ void raft_requests_init(struct raft_requests *rq)
 	raft_batch_init(&rq->batch);
 	raft_batch_init(&rq->read_batch);
 	INIT_LIST_HEAD(&rq->proposals);
+	raft_backlog_init(&rq->backlog);
 	INIT_LIST_HEAD(&rq->barriers);
 	INIT_LIST_HEAD(&rq->admin_queued);
 	INIT_LIST_HEAD(&rq->asked);
@@ -259,14 +255,14 @@ void raft_requests_init(struct raft_requests *rq)
  * raft_requests_close - the group stops: refuse further requests
  * @rq: the group
  *
- * The caller then wakes @rq->wait, for callers that wait for room.  The owner thread calls
- * raft_requests_end().
+ * The owner thread then calls raft_requests_end().
  *
- * Context: any.
+ * Context: may sleep.
  */
 void raft_requests_close(struct raft_requests *rq)
 {
 	raft_inbox_close(&rq->inbox);
+	raft_backlog_close(&rq->backlog);
 }
 
 /**
@@ -291,15 +287,23 @@ static void take_held(struct raft_batch *batch, bool in_flight, struct list_head
 }
 
 /**
- * raft_requests_deadline - when do held requests or asynchronous writes need another pass?
+ * raft_requests_deadline - when do the waiting requests need another pass?
  * @rq: the group
  *
- * Context: the owner thread.
+ * Schedules the next pass if the backlog needs it at once.
+ *
+ * Context: the owner thread, at the end of a pass.
  * Return: ktime ns, U64_MAX if there are none.
  */
-u64 raft_requests_deadline(const struct raft_requests *rq)
+u64 raft_requests_deadline(struct raft_requests *rq)
 {
-	return min3(rq->batch.until, rq->read_batch.until, rq->writes.deadline);
+	u64 deadline = min3(rq->batch.until, rq->read_batch.until, rq->writes.deadline);
+
+	if (raft_backlog_is_due(&rq->backlog, rq->room))
+		raft_wakeup_resched(rq->link->wakeup);
+	else if (!raft_backlog_is_empty(&rq->backlog))
+		deadline = min(deadline, rq->backlog.retry_at);
+	return deadline;
 }
 
 /**
@@ -318,6 +322,7 @@ void raft_requests_take(struct raft_requests *rq)
 	struct raft_waiter *w;
 	bool was_full;
 
+	rq->backlog.steps = RAFT_QUEUE_STEPS;
 	raft_batch_begin(&rq->batch);
 	raft_batch_begin(&rq->read_batch);
 	post = raft_inbox_take(&rq->inbox, &was_full);
@@ -342,8 +347,9 @@ void raft_requests_take(struct raft_requests *rq)
  * @rq: the group, whose new state is published
  *
  * Context: the owner thread.
+ * Return: true if an admin request was among them.
  */
-void raft_requests_answer(struct raft_requests *rq)
+bool raft_requests_answer(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *next;
 	bool admin = false;
@@ -353,9 +359,7 @@ void raft_requests_answer(struct raft_requests *rq)
 		list_del_init(&w->node);
 		raft_waiter_answer(w, w->result);
 	}
-	/* A caller that joins waits for its request, and for being a member. */
-	if (admin)
-		wake_up_all(rq->wait);
+	return admin;
 }
 
 /**

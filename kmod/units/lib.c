@@ -8,3 +8,4 @@
 #include "lib/printk.c"
 #include "lib/settings.c"
 #include "lib/thread.c"
+#include "lib/watch.c"

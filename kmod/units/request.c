@@ -4,6 +4,7 @@
  */
 #include "request/admin.c"
 #include "request/async_write.c"
+#include "request/backlog.c"
 #include "request/batch.c"
 #include "request/join.c"
 #include "request/propose.c"

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backlog.c - proposals that wait for room in the core, oldest first.
+ *
+ * Their callers stay asleep.  When there may be room, the owner thread proposes from the head of
+ * the backlog, so the cost of a commit does not depend on the number of waiting callers.
+ *
+ * A backlog that never empties would take all room from callers that must not wait.  So after each
+ * BACKLOG_TURN_NS of progress, it leaves new room to them for a moment.
+ *
+ * Context: the owner thread, unless said otherwise.
+ */
+#include <linux/ktime.h>
+
+#include "internal.h"
+
+#define BACKLOG_TURN_NS		(100 * NSEC_PER_MSEC)
+#define BACKLOG_PAUSE_NS	RAFT_BATCH_HOLD_NS
+
+/*
+ * New room is always announced, so this retry is only a precaution.  In builds with fault hooks it
+ * comes too late, so that tests find a missing announcement.
+ */
+#ifdef RAFT_FAULTS
+#define BACKLOG_RETRY_NS	(86400 * NSEC_PER_SEC)
+#else
+#define BACKLOG_RETRY_NS	NSEC_PER_SEC
+#endif
+
+/* @b is zeroed.  Any thread. */
+void raft_backlog_init(struct raft_backlog *b)
+{
+	spin_lock_init(&b->lock);
+	INIT_LIST_HEAD(&b->waiters);
+}
+
+static void backlog_del(struct raft_backlog *b, struct raft_waiter *w)
+{
+	list_del_init(&w->node);
+	w->in_backlog = false;
+	WRITE_ONCE(b->n, b->n - 1);
+}
+
+/* Move @w from its list to the tail, or back to the @head.  Answers @w if it cannot wait. */
+void raft_backlog_add(struct raft_backlog *b, struct raft_waiter *w, bool head)
+{
+	int err = 0;
+
+	list_del_init(&w->node);
+	spin_lock(&b->lock);
+	if (b->closed) {
+		err = -ECANCELED;
+	} else if (w->withdrawn) {
+		err = -EAGAIN;
+	} else {
+		list_add(&w->node, head ? &b->waiters : b->waiters.prev);
+		w->in_backlog = true;
+		WRITE_ONCE(b->n, b->n + 1);
+	}
+	spin_unlock(&b->lock);
+	if (err)
+		raft_waiter_answer(w, err);
+}
+
+/* Remove and return the oldest proposal, or NULL. */
+struct raft_waiter *raft_backlog_pop(struct raft_backlog *b)
+{
+	struct raft_waiter *w;
+
+	spin_lock(&b->lock);
+	w = list_first_entry_or_null(&b->waiters, struct raft_waiter, node);
+	if (w)
+		backlog_del(b, w);
+	spin_unlock(&b->lock);
+	return w;
+}
+
+/* The caller of @w gives up.  Returns true if @w was waiting: then it is answered with -EAGAIN. */
+bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w)
+{
+	bool waiting;
+
+	spin_lock(&b->lock);
+	w->withdrawn = true;
+	waiting = w->in_backlog;
+	if (waiting)
+		backlog_del(b, w);
+	spin_unlock(&b->lock);
+	if (waiting)
+		raft_waiter_answer(w, -EAGAIN);
+	return waiting;
+}
+
+/* The process that stops the group answers the backlog, because it can have any length. */
+void raft_backlog_close(struct raft_backlog *b)
+{
+	struct raft_waiter *w;
+
+	spin_lock(&b->lock);
+	b->closed = true;
+	spin_unlock(&b->lock);
+	while ((w = raft_backlog_pop(b))) {
+		raft_waiter_answer(w, -ECANCELED);
+		cond_resched();
+	}
+}
+
+/* The core has no room for the oldest proposal.  @room is raft_requests.room before that step. */
+void raft_backlog_refused(struct raft_backlog *b, u64 room)
+{
+	b->room = room;
+	b->retry_at = ktime_get_ns() + BACKLOG_RETRY_NS;
+}
+
+/* The core has accepted commands from the backlog. */
+void raft_backlog_advanced(struct raft_backlog *b)
+{
+	if (!b->turn_ends)
+		b->turn_ends = ktime_get_ns() + BACKLOG_TURN_NS;
+}
+
+/* Is the oldest proposal worth another attempt?  @room is raft_requests.room. */
+bool raft_backlog_is_due(struct raft_backlog *b, u64 room)
+{
+	u64 now;
+
+	if (raft_backlog_is_empty(b)) {
+		b->turn_ends = 0;
+		return false;
+	}
+	now = ktime_get_ns();
+	if (b->room != room) {
+		if (b->turn_ends && now >= b->turn_ends) {
+			b->turn_ends = 0;
+			b->pause_ends = now + BACKLOG_PAUSE_NS;
+		}
+		b->room = room;
+		b->retry_at = b->pause_ends;
+	}
+	return now >= b->retry_at;
+}
