@@ -9,6 +9,9 @@
  * Late is not dead: a thread that ran late must not take its own delay for a dead leader.  So it
  * acts on a deadline only after everything that has come was handled: see owner_pass().
  *
+ * A pass does bounded work, whatever programs do.  Each loop either works on a bounded list that
+ * was taken once, or has a budget and leaves the rest to the next pass.
+ *
  * Never here: waiting for a disk, memory that has to be reclaimed, a mutex,
  * uevents, printk().
  */
@@ -46,6 +49,7 @@
  */
 #define RX_REST		500
 #define TICK_BUDGET	16	/* RAFT_UP_AGAIN in one pass */
+#define SNAPSHOT_BUDGET	4	/* each reader of a damaged snapshot reports it again */
 #define REPORT_BUDGET	(2 * RAFT_REPORTS_MAX)
 
 /*
@@ -228,17 +232,28 @@ static void step_requests(struct raft_group_priv *p)
 	rq->tick = false;
 }
 
+/* A snapshot has been stored, has become current, or was found damaged. */
+static void step_snapshots(struct raft_group_priv *p)
+{
+	int budget = SNAPSHOT_BUDGET;
+	struct raft_event ev;
+
+	while (budget--) {
+		if (!raft_snapshot_next(p, &ev))
+			return;
+		owner_step(p, &ev);
+		raft_snapshot_stepped(p, &ev);
+	}
+	raft_wakeup_resched(&p->wakeup);
+}
+
 /* What was left for a group. */
 static void step_group(struct raft_group_priv *p)
 {
 	struct raft_event ev;
 
 	step_reports(p);
-	/* The worker of snapshots: what is stored, current or damaged. */
-	while (raft_snapshot_next(p, &ev)) {
-		owner_step(p, &ev);
-		raft_snapshot_stepped(p, &ev);
-	}
+	step_snapshots(p);
 	raft_snapshot_send_chunk(p);
 	/* Entries that were read back for a member that lags. */
 	if (raft_fetch_next(p, &ev)) {

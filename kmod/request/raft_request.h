@@ -24,6 +24,7 @@
 #include <linux/socket.h>
 #include <linux/spinlock.h>
 #include <linux/types.h>
+#include <linux/workqueue.h>
 
 #include "../uapi/linux/raft.h"
 #include "async_write.h"
@@ -146,6 +147,7 @@ struct raft_backlog {
  * @wanted: struct raft_wanted without an answer, by index
  * @applied: last index that the state machine has applied
  * @closed: no more results will come
+ * @close: answers the rest of @wanted after that
  */
 struct raft_results {
 	spinlock_t lock;	/* see above */
@@ -156,6 +158,7 @@ struct raft_results {
 	struct rb_root_cached wanted;
 	u64 applied;
 	bool closed;
+	struct work_struct close;
 };
 
 /**

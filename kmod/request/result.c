@@ -21,6 +21,9 @@
 #include "internal.h"
 #include "lib/payload.h"
 #include "lib/sleep.h"
+#include "lib/thread.h"
+
+#define CLOSE_BUDGET	64	/* callers that the owner thread wakes itself */
 
 static_assert(RAFT_RESULTS_MAX == RAFT_MAX_CLIENTS);
 
@@ -71,6 +74,11 @@ static bool wanted_less(struct rb_node *a, const struct rb_node *b)
 	       rb_entry(b, struct raft_wanted, node)->index;
 }
 
+static void close_work(struct work_struct *work)
+{
+	raft_result_close(container_of(work, struct raft_results, close));
+}
+
 void raft_result_init(struct raft_results *rs)
 {
 	spin_lock_init(&rs->lock);
@@ -81,6 +89,7 @@ void raft_result_init(struct raft_results *rs)
 	rs->wanted = RB_ROOT_CACHED;
 	rs->applied = 0;
 	rs->closed = false;
+	INIT_WORK(&rs->close, close_work);
 }
 
 static void answer_wanted(struct raft_wanted *w, u32 state, struct raft_payload *result)
@@ -94,6 +103,7 @@ static void answer_wanted(struct raft_wanted *w, u32 state, struct raft_payload 
 /* Answer callers that wait for results up to @index.  Only the one at @index gets @result. */
 static void answer_up_to(struct raft_results *rs, u64 index,
 			 struct raft_payload *result)
+	__must_hold(&rs->lock)
 {
 	struct raft_wanted *w;
 	struct rb_node *node;
@@ -109,24 +119,30 @@ static void answer_up_to(struct raft_results *rs, u64 index,
 			answer_wanted(w, RAFT_RESULT_GIVEN, result);
 		else
 			answer_wanted(w, RAFT_RESULT_NONE, NULL);
+		/* There can be any number of callers, and the owner thread needs the lock. */
+		spin_unlock(&rs->lock);
+		spin_lock(&rs->lock);
 	}
 }
 
 /* No more results will come: tell all callers that theirs is late.  May be called again. */
 void raft_result_close(struct raft_results *rs)
 {
+	int budget = CLOSE_BUDGET;
 	struct raft_wanted *w;
 	struct rb_node *node;
 
 	spin_lock(&rs->lock);
 	rs->closed = true;
-	while ((node = rb_first_cached(&rs->wanted))) {
+	while ((node = rb_first_cached(&rs->wanted)) && budget--) {
 		w = wanted_of(node);
 		rb_erase_cached(node, &rs->wanted);
 		w->queued = false;
 		answer_wanted(w, RAFT_RESULT_LATE, NULL);
 	}
 	spin_unlock(&rs->lock);
+	if (node)
+		raft_queue_work(&rs->close);
 }
 
 static void kept_free(struct kept *k)
@@ -154,6 +170,7 @@ static void free_list(struct list_head *list)
 /* After raft_result_close(), when the results have no users any more.  May sleep. */
 void raft_result_free(struct raft_results *rs)
 {
+	cancel_work_sync(&rs->close);
 	free_list(&rs->by_age);
 	raft_result_init(rs);
 }
@@ -213,9 +230,9 @@ int raft_result_give(struct raft_results *rs, u64 index, u64 client,
 	}
 	spin_lock(&rs->lock);
 	rs->applied = max(rs->applied, index);
-	answer_up_to(rs, index, result);
 	if (k)
 		keep_result(rs, k, &gone);
+	answer_up_to(rs, index, result);
 	spin_unlock(&rs->lock);
 	free_list(&gone);
 	return 0;
