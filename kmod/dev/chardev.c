@@ -76,12 +76,31 @@ static bool is_async(struct kiocb *iocb)
 	return !is_sync_kiocb(iocb) && !(iocb->ki_flags & IOCB_AIO_RW);
 }
 
+static int write_and_wait(struct raft_requests *rq, struct iov_iter *from, u32 flags)
+{
+	struct raft_command c = {};
+	struct raft_proposing in = { .commands = &c, .n = 1, .flags = flags };
+	u32 len = iov_iter_count(from);
+	int err;
+
+	err = raft_propose_begin(rq, &in, raft_payload_footprint(len), 0);
+	if (err)
+		return err;
+	c.payload = raft_payload_alloc(len, GFP_KERNEL);
+	if (!c.payload)
+		err = -ENOMEM;
+	else if (!copy_from_iter_full(c.payload->data, len, from))
+		err = -EFAULT;
+	else
+		err = raft_propose_wait(rq, &in);
+	raft_propose_end(rq, &in);
+	return err;
+}
+
 static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 {
 	struct file *file = iocb->ki_filp;
 	size_t len = iov_iter_count(from);
-	struct raft_command c = {};
-	struct raft_proposing in = { .commands = &c, .n = 1 };
 	struct raft_group *g;
 	int err;
 
@@ -97,24 +116,9 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 		return PTR_ERR(g);
 
 	if (is_async(iocb))
-		c.payload = raft_file_carve(file, len);
-	else
-		c.payload = raft_payload_alloc(len, GFP_KERNEL);
-	if (!c.payload)
-		return -ENOMEM;
-	err = -EFAULT;
-	if (!copy_from_iter_full(c.payload->data, len, from))
-		goto put_payload;
-
-	if (file->f_flags & O_NONBLOCK)
-		in.flags |= RAFT_PROPOSE_NONBLOCK;
-	if (is_async(iocb))
-		err = raft_async_write(g->requests, iocb, c.payload);
-	else
-		err = raft_propose_wait(g->requests, &in);
-
-put_payload:
-	raft_payload_put(c.payload);
+		return raft_async_write(g->requests, iocb, from);
+	err = write_and_wait(g->requests, from,
+			     file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0);
 	return err ?: len;
 }
 

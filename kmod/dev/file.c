@@ -49,7 +49,6 @@
  * @prefetch_error: [lock] of @prefetch, for the next such read
  * @sessions: without a lock: attached with RAFT_ATTACH_SESSIONS
  * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
- * @block: by xchg(): for raft_file_carve(), or NULL
  * @signs: the RAFT_SIGN_* that this file has shown
  */
 struct raft_file {
@@ -67,7 +66,6 @@ struct raft_file {
 	int prefetch_error;
 	bool sessions;
 	bool machine;
-	struct raft_payload *block;
 	atomic_t signs;
 };
 
@@ -129,19 +127,6 @@ int raft_file_attach(struct file *file, const char *name)
 	if (!g)
 		return -ENODEV;
 	return file_set(rf, g) == g ? 0 : -EBUSY;
-}
-
-/* Make the payload of an asynchronous write, which usually comes with others.  May return NULL. */
-struct raft_payload *raft_file_carve(struct file *file, u32 len)
-{
-	struct raft_file *rf = file->private_data;
-	struct raft_payload *block = xchg(&rf->block, NULL), *payload;
-	/* Blocks start small, or a file for each write would waste most of them. */
-	u32 count = block ? RAFT_BATCH_MAX : 2;
-
-	payload = raft_payload_carve(&block, len, count, GFP_KERNEL);
-	raft_payload_put(xchg(&rf->block, block));
-	return payload;
 }
 
 /* Handle RAFT_ATTACH_SESSIONS. */
@@ -577,7 +562,6 @@ int raft_file_release(struct inode *inode, struct file *file)
 
 	cancel_work_sync(&rf->prefetch);
 	raft_lookup_free(rf->lookup);
-	raft_payload_put(rf->block);
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);
 	if (rf->group) {

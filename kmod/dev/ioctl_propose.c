@@ -13,6 +13,7 @@
 #include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/printk.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/stddef.h>
 #include <linux/uaccess.h>
@@ -56,16 +57,12 @@ static bool propose_valid(const struct raft_ioc_propose *p)
 	return session_valid(p->client, p->client_serial) && p->len;
 }
 
-/* Fill a new payload from user space, or put it.  ERR_PTR: -ENOMEM if it is NULL, -EFAULT. */
-static struct raft_payload *payload_fill(struct raft_payload *payload, u64 from)
+/* Fill a new payload from user space.  Returns 0, -ENOMEM if it is NULL, or -EFAULT. */
+static int payload_fill(struct raft_payload *payload, u64 from)
 {
 	if (!payload)
-		return ERR_PTR(-ENOMEM);
-	if (copy_from_user(payload->data, u64_to_user_ptr(from), payload->len)) {
-		raft_payload_put(payload);
-		return ERR_PTR(-EFAULT);
-	}
-	return payload;
+		return -ENOMEM;
+	return copy_from_user(payload->data, u64_to_user_ptr(from), payload->len) ? -EFAULT : 0;
 }
 
 static u32 result_room(const struct raft_ioc_propose *p)
@@ -157,33 +154,29 @@ long raft_ioctl_propose(struct file *file, void __user *arg)
 		return -EINVAL;
 	if (p.len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
-	c.payload = payload_fill(raft_payload_alloc(p.len, GFP_KERNEL), p.data);
-	if (IS_ERR(c.payload))
-		return PTR_ERR(c.payload);
-	err = propose_before(&p, arg);
-	if (err)
-		goto put_payload;
-
 	g = raft_file_group(file);
-	err = PTR_ERR_OR_ZERO(g);
+	in.flags = p.flags | file_flags(file);
+	err = PTR_ERR_OR_ZERO(g) ?:
+	      raft_propose_begin(g->requests, &in, raft_payload_footprint(p.len), p.timeout_ms);
 	if (err)
-		goto put_payload;
-	/* No state machine here will ever say what it came to. */
+		return propose_before(&p, arg) ?: err;
+	c.payload = raft_payload_alloc(p.len, GFP_KERNEL);
+	err = payload_fill(c.payload, p.data) ?: propose_before(&p, arg);
+	if (err)
+		goto end;
+	/* A witness has no state machine that could give a result. */
 	if (p.flags & RAFT_PROPOSE_RESULT && is_witness(g)) {
 		err = -EOPNOTSUPP;
-		goto put_payload;
+		goto end;
 	}
-	in.flags = p.flags | file_flags(file);
-	in.timeout_ms = p.timeout_ms;
 	c.client = p.client;
 	c.client_serial = p.client_serial;
 	err = raft_propose_wait(g->requests, &in);
 	raft_file_note_boot(file, in.boot);
 	propose_after(&p, arg, &in);
 	raft_payload_put(in.result);
-
-put_payload:
-	raft_payload_put(c.payload);
+end:
+	raft_propose_end(g->requests, &in);
 	return err;
 }
 
@@ -201,41 +194,49 @@ static void __user *batch_at(const struct raft_ioc_propose_batch *b, u32 i)
 	return u64_to_user_ptr(b->commands + (u64)i * b->command_size);
 }
 
-static int command_copy(struct raft_command *c, void __user *from, size_t size,
-			u32 *room, struct raft_payload **block, u32 left)
+/* Where the bytes of a command are in user space. */
+struct command_source {
+	u64 data;
+	u32 len;
+};
+
+/* Check the commands, without their bytes.  Returns their footprint, or a negative errno. */
+static int batch_describe(const struct raft_ioc_propose_batch *b, struct raft_command *c,
+			  struct command_source *from)
 {
+	/* The last block of small commands may be nearly empty. */
+	u32 room = RAFT_BATCH_BYTES, footprint = SZ_4K, i;
 	struct raft_ioc_command ioc;
-	struct raft_payload *payload;
 	int err;
 
-	err = copy_struct_from_user(&ioc, sizeof(ioc), from, size);
-	if (err)
-		return err;
-	if (!ioc.len || ioc.reserved || ioc.reserved2 ||
-	    !session_valid(ioc.client, ioc.client_serial))
-		return -EINVAL;
-	if (ioc.len > RAFT_COMMAND_MAX || ioc.len > *room)
-		return -EMSGSIZE;
-	*room -= ioc.len;
-	payload = payload_fill(raft_payload_carve(block, ioc.len, left, GFP_KERNEL), ioc.data);
-	if (IS_ERR(payload))
-		return PTR_ERR(payload);
-	c->payload = payload;
-	c->client = ioc.client;
-	c->client_serial = ioc.client_serial;
-	return 0;
+	for (i = 0; i < b->n_commands; i++) {
+		err = copy_struct_from_user(&ioc, sizeof(ioc), batch_at(b, i), b->command_size);
+		if (err)
+			return err;
+		if (!ioc.len || ioc.reserved || ioc.reserved2 ||
+		    !session_valid(ioc.client, ioc.client_serial))
+			return -EINVAL;
+		if (ioc.len > RAFT_COMMAND_MAX || ioc.len > room)
+			return -EMSGSIZE;
+		room -= ioc.len;
+		footprint += raft_payload_footprint(ioc.len);
+		from[i] = (struct command_source) { ioc.data, ioc.len };
+		c[i].client = ioc.client;
+		c[i].client_serial = ioc.client_serial;
+	}
+	return footprint;
 }
 
-static int batch_copy(struct raft_command *c,
-		      const struct raft_ioc_propose_batch *b)
+static int batch_copy(struct raft_command *c, const struct command_source *from, u32 n)
 {
-	u32 room = RAFT_BATCH_BYTES, i;
 	struct raft_payload *block = NULL;
 	int err = 0;
+	u32 i;
 
-	for (i = 0; i < b->n_commands && !err; i++)
-		err = command_copy(&c[i], batch_at(b, i), b->command_size,
-				   &room, &block, b->n_commands - i);
+	for (i = 0; i < n && !err; i++) {
+		c[i].payload = raft_payload_carve(&block, from[i].len, n - i, GFP_KERNEL);
+		err = payload_fill(c[i].payload, from[i].data);
+	}
 	raft_payload_put(block);
 	return err;
 }
@@ -262,30 +263,41 @@ static int batch_tell(const struct raft_ioc_propose_batch *b,
 	return 0;
 }
 
-static int batch_propose(struct file *file, struct raft_proposing *in,
-			 const struct raft_ioc_propose_batch *b)
+static int batch_refuse(const struct raft_ioc_propose_batch *b, int error)
 {
-	struct raft_group *g;
-	int err;
+	batch_tell(b, NULL, error);
+	return error;
+}
 
-	err = batch_copy(in->commands, b);
+static int batch_propose(struct file *file, const struct raft_ioc_propose_batch *b,
+			 struct raft_command *c, struct command_source *from)
+{
+	struct raft_proposing in = {
+		.commands = c,
+		.n = b->n_commands,
+		.flags = b->flags | file_flags(file),
+	};
+	int err, footprint = batch_describe(b, c, from);
+	struct raft_group *g;
+
+	if (footprint < 0)
+		return batch_refuse(b, footprint);
+	g = raft_file_group(file);
+	err = PTR_ERR_OR_ZERO(g) ?: raft_propose_begin(g->requests, &in, footprint, b->timeout_ms);
+	if (err)
+		return batch_refuse(b, err);
 	/* Write "outcome unknown" first, in case the final copy to user space fails. */
-	if (!err)
-		err = batch_tell(b, NULL, -ETIMEDOUT);
-	g = err ? NULL : raft_file_group(file);
-	if (IS_ERR(g))
-		err = PTR_ERR(g);
+	err = batch_copy(c, from, in.n) ?: batch_tell(b, NULL, -ETIMEDOUT);
 	if (err) {
-		batch_tell(b, NULL, err);
-		return err;
+		batch_refuse(b, err);
+		goto end;
 	}
-	in->n = b->n_commands;
-	in->flags = b->flags | file_flags(file);
-	in->timeout_ms = b->timeout_ms;
-	err = raft_propose_wait(g->requests, in);
-	raft_file_note_boot(file, in->boot);
-	if (batch_tell(b, in->commands, 0))
+	err = raft_propose_wait(g->requests, &in);
+	raft_file_note_boot(file, in.boot);
+	if (batch_tell(b, c, 0))
 		pr_debug("propose: nowhere to put the outcomes\n");
+end:
+	raft_propose_end(g->requests, &in);
 	return err;
 }
 
@@ -299,8 +311,7 @@ static int batch_propose(struct file *file, struct raft_proposing *in,
 long raft_ioctl_batch(struct file *file, void __user *arg)
 {
 	struct raft_ioc_propose_batch b;
-	struct raft_proposing in = {};
-	u32 i;
+	struct raft_command *c;
 	int err;
 
 	if (!(file->f_mode & FMODE_WRITE))
@@ -310,16 +321,12 @@ long raft_ioctl_batch(struct file *file, void __user *arg)
 		err = batch_valid(&b);
 	if (err)
 		return err;
-	in.commands = kcalloc(b.n_commands, sizeof(*in.commands),
-			      GFP_KERNEL_ACCOUNT);
-	if (!in.commands) {
-		batch_tell(&b, NULL, -ENOMEM);
-		return -ENOMEM;
-	}
-	err = batch_propose(file, &in, &b);
-	for (i = 0; i < b.n_commands; i++)
-		raft_payload_put(in.commands[i].payload);
-	kfree(in.commands);
+	/* The sources follow the commands. */
+	c = kcalloc(b.n_commands, sizeof(*c) + sizeof(struct command_source), GFP_KERNEL_ACCOUNT);
+	if (!c)
+		return batch_refuse(&b, -ENOMEM);
+	err = batch_propose(file, &b, c, (struct command_source *)(c + b.n_commands));
+	kfree(c);
 	return err;
 }
 
@@ -381,7 +388,8 @@ long raft_ioctl_session(struct file *file, void __user *arg)
 	err = raft_args_out(arg, &s, sizeof(s));
 	if (err)
 		return err;
-	in.timeout_ms = s.timeout_ms;
+	/* Opening a session needs no payload, and so no reservation. */
+	in.left = raft_waiter_time(g->requests, s.timeout_ms);
 	err = raft_propose_wait(g->requests, &in);
 	s.client = c.index;
 	raft_args_tell(arg, &s, sizeof(s));
@@ -464,11 +472,11 @@ long raft_ioctl_applied(struct file *file, void __user *arg)
 	err = applied_check(&a);
 	if (err)
 		return err;
-	if (a.flags & RAFT_APPLIED_RESULT)
-		result = payload_fill(raft_payload_alloc(a.result_len, GFP_KERNEL), a.result);
-	if (IS_ERR(result))
-		return PTR_ERR(result);
-	g = raft_file_group(file);
+	if (a.flags & RAFT_APPLIED_RESULT) {
+		result = raft_payload_alloc(a.result_len, GFP_KERNEL);
+		err = payload_fill(result, a.result);
+	}
+	g = err ? ERR_PTR(err) : raft_file_group(file);
 	err = PTR_ERR_OR_ZERO(g);
 	if (!err)
 		err = raft_may_apply(g);

@@ -38,7 +38,6 @@ int raft_file_open(struct inode *inode, struct file *file);
 int raft_file_release(struct inode *inode, struct file *file);
 int raft_file_attach(struct file *file, const char *name);
 struct raft_group *raft_file_group(struct file *file);
-struct raft_payload *raft_file_carve(struct file *file, u32 len);
 void raft_file_show_sessions(struct file *file);
 int raft_file_flush(struct file *file, fl_owner_t files);
 int raft_file_declare_machine(struct file *file);

@@ -233,6 +233,7 @@ void raft_group_detach(struct raft_group *g)
 	raft_requests_close(&p->requests);
 	raft_wakeup_close(&p->wakeup);
 	raft_thread_call(p->wakeup.thread, raft_owner_detach, p);
+	raft_async_write_close(&p->requests);
 }
 
 /**

@@ -9,6 +9,7 @@
 #include <linux/log2.h>
 #include <linux/mm.h>
 #include <linux/overflow.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
@@ -33,6 +34,22 @@ static bool is_apart(u32 len)
 {
 	return len >= PAYLOAD_APART_MIN && len <= RAFT_PAYLOAD_APART_MAX &&
 	       roundup_pow_of_two(len) < sizeof(struct raft_payload) + len;
+}
+
+/* The memory that a process allocates for a payload of @len bytes, with the rounding. */
+u32 raft_payload_footprint(u32 len)
+{
+	u32 size = sizeof(struct raft_payload) + len;
+
+	/* A block can be half empty. */
+	if (len <= CARVE_MAX)
+		return 2 * size;
+	/* vmalloc() also keeps a table of the pages. */
+	if (size > PAYLOAD_LARGE)
+		return PAGE_ALIGN(size) + SZ_4K;
+	if (is_apart(len))
+		return sizeof(struct raft_payload) + roundup_pow_of_two(len);
+	return roundup_pow_of_two(size);
 }
 
 static struct raft_payload *alloc_apart(u32 len, gfp_t gfp)

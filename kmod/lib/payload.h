@@ -42,6 +42,7 @@ struct raft_payload {
 	u8 mem[];
 };
 
+u32 raft_payload_footprint(u32 len);
 struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp);
 struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 count, gfp_t gfp);
 int raft_payload_load(struct raft_entry *e, const void *data, gfp_t gfp);

@@ -12,18 +12,27 @@
 #include <linux/ktime.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
+#include <linux/uio.h>
 
 #include "internal.h"
 #include "lib/payload.h"
 #include "lib/thread.h"
 #include "net/raft_net.h"
 
-#define CHARGED_MAX	SZ_256M
-#define CHARGE_MIN	SZ_4K	/* also limits the number of writes */
+/* struct async_write, a submitter and an account, and the request in io_uring. */
+#define WRITE_OVERHEAD	640
+/* A small command can keep a whole block allocated. */
+#define WRITE_FOOTPRINT_MIN SZ_4K
+
+/* io_uring warns if a closed ring has requests in flight for five minutes. */
+#define WRITE_TIMEOUT_MAX_MS (4 * 60 * MSEC_PER_SEC)
+
+/* Completions in one pass. */
+#define COMPLETE_BUDGET	RAFT_MAX_PENDING
 
 /*
- * The queue takes new room before a sleeping caller can wake up, so it would starve such callers
- * without these limits.  Asynchronous writes get only half of max_uncommitted, too.
+ * Writes get new room before other proposals, and would starve them without this limit.  They also
+ * get only half of max_uncommitted.
  */
 #define ACCEPTED_MAX	(RAFT_MAX_PENDING - 2 * RAFT_BATCH_MAX)
 
@@ -31,24 +40,26 @@
  * struct async_write - one write
  * @node: in a list of struct raft_async_writes
  * @iocb: to be completed; it pins the file, and so the group
- * @files: the submitter's table of file descriptors; only compared
+ * @submitter: a reference
+ * @sibling: in the list of @submitter
+ * @memory: for this structure and @payload
  * @payload: the command, a reference
  * @deadline: ktime ns
  * @incarnation: the boot of this node that gave @serial
  * @serial: of its proposal, 0 while it is queued
  * @result: for the completion
- * @cancelled: the owner thread is to complete it at once
  */
 struct async_write {
 	struct list_head node;
 	struct kiocb *iocb;
-	const void *files;
+	struct raft_submitter *submitter;
+	struct list_head sibling;
+	struct raft_reservation memory;
 	struct raft_payload *payload;
 	u64 deadline;
 	u64 incarnation;
 	u64 serial;
 	int result;
-	bool cancelled;
 };
 
 /* Defers the wake-up of the owner thread until the end of a submission. */
@@ -62,12 +73,9 @@ void raft_async_write_init(struct raft_async_writes *aw)
 	spin_lock_init(&aw->lock);
 	INIT_LIST_HEAD(&aw->queued);
 	INIT_LIST_HEAD(&aw->accepted);
+	INIT_LIST_HEAD(&aw->to_check);
+	INIT_LIST_HEAD(&aw->cancelled);
 	aw->deadline = U64_MAX;
-}
-
-static u32 charge_of(const struct async_write *w)
-{
-	return max_t(u32, w->payload->len, CHARGE_MIN);
 }
 
 static void unplug(struct blk_plug_cb *cb, bool from_schedule)
@@ -94,21 +102,75 @@ static void wake_owner(struct raft_requests *rq, struct file *file)
 	}
 }
 
+static void write_free(struct raft_requests *rq, struct async_write *w)
+{
+	raft_payload_put(w->payload);
+	if (w->submitter)
+		raft_submitter_put(&rq->writes, w->submitter);
+	raft_quota_release(&rq->quota, &w->memory);
+	kfree(w);
+}
+
+/*
+ * One command in the log keeps its whole block allocated.  So blocks grow only with the number of
+ * commands that were really queued.
+ */
+static int copy_command(struct async_write *w, struct iov_iter *from)
+{
+	struct raft_submitter *s = w->submitter;
+	u32 len = iov_iter_count(from);
+
+	s->streak = min_t(u32, s->streak + 1, RAFT_BATCH_MAX);
+	w->payload = raft_payload_carve(&s->block, len, s->streak, GFP_KERNEL);
+	if (!w->payload)
+		return -ENOMEM;
+	if (!copy_from_iter_full(w->payload->data, len, from)) {
+		s->streak = 0;
+		return -EFAULT;
+	}
+	raft_payload_crc(w->payload);
+	return 0;
+}
+
 static int enqueue(struct raft_async_writes *aw, struct async_write *w)
 {
-	int err = 0;
+	struct raft_submitter *s = w->submitter;
+	int err = -ECANCELED;
 
 	spin_lock(&aw->lock);
-	if (aw->closed) {
-		err = aw->closed;
-	} else if (aw->charged + charge_of(w) > CHARGED_MAX) {
-		err = -EAGAIN;
-	} else {
-		WRITE_ONCE(aw->charged, aw->charged + charge_of(w));
-		raft_payload_get(w->payload);
+	if (!aw->closed && !s->cancelled) {
 		list_add_tail(&w->node, &aw->queued);
+		WRITE_ONCE(aw->n, aw->n + 1);
+		list_add_tail(&w->sibling, &s->writes);
+		s->n++;
+		err = 0;
 	}
 	spin_unlock(&aw->lock);
+	return err;
+}
+
+static int submit_write(struct raft_requests *rq, struct kiocb *iocb, struct iov_iter *from)
+{
+	u32 footprint = raft_payload_footprint(iov_iter_count(from)) + WRITE_OVERHEAD;
+	u64 timeout_ms = READ_ONCE(rq->settings->propose_timeout_ms);
+	struct async_write *w = kzalloc(sizeof(*w), GFP_KERNEL);
+	int err;
+
+	if (!w)
+		return -ENOMEM;
+	err = raft_quota_reserve(&rq->quota, &w->memory, max_t(u32, footprint, WRITE_FOOTPRINT_MIN),
+				 NULL);
+	if (err) {
+		kfree(w);
+		return err;
+	}
+	w->iocb = iocb;
+	w->deadline = ktime_get_ns() + min_t(u64, timeout_ms, WRITE_TIMEOUT_MAX_MS) * NSEC_PER_MSEC;
+	w->submitter = raft_submitter_get(&rq->writes, iocb->ki_filp);
+	err = w->submitter ? copy_command(w, from) : -ENOMEM;
+	err = err ?: enqueue(&rq->writes, w);
+	if (err)
+		write_free(rq, w);
 	return err;
 }
 
@@ -116,74 +178,24 @@ static int enqueue(struct raft_async_writes *aw, struct async_write *w)
  * raft_async_write - queue a write
  * @rq: the group
  * @iocb: is completed when the command is applied, or with an error
- * @payload: the command; the group takes a reference of its own
+ * @from: the command, of a valid length
  *
  * Context: a process.
- * Return: -EIOCBQUEUED, or -ENOMEM.
+ * Return: -EIOCBQUEUED, -EFAULT or -ENOMEM.
  */
-int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct raft_payload *payload)
+int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct iov_iter *from)
 {
-	struct async_write *w = kmalloc(sizeof(*w), GFP_KERNEL);
-	u64 timeout_ms = READ_ONCE(rq->settings->propose_timeout_ms);
 	struct file *file = iocb->ki_filp;
-	int err;
+	int err = submit_write(rq, iocb, from);
 
-	if (!w)
-		return -ENOMEM;
-	*w = (struct async_write) {
-		.iocb = iocb,
-		.files = current->files,
-		.payload = payload,
-		.deadline = ktime_get_ns() + timeout_ms * NSEC_PER_MSEC,
-	};
-	raft_payload_crc(payload);
-	err = enqueue(&rq->writes, w);
-	if (err) {
-		kfree(w);
-		/* io_uring would retry after a returned -EAGAIN, out of order. */
+	if (err == -EFAULT || err == -ENOMEM)
+		return err;
+	/* io_uring would retry after a returned -EAGAIN, out of order. */
+	if (err)
 		iocb->ki_complete(iocb, err);
-	} else {
+	else
 		wake_owner(rq, file);
-	}
 	return -EIOCBQUEUED;
-}
-
-static u32 mark_cancelled(struct list_head *list, const struct file *file, const void *files)
-{
-	struct async_write *w;
-	u32 n = 0;
-
-	list_for_each_entry(w, list, node) {
-		if (w->cancelled || w->iocb->ki_filp != file || (files && w->files != files))
-			continue;
-		w->cancelled = true;
-		n++;
-	}
-	return n;
-}
-
-/**
- * raft_async_write_cancel - complete the writes of a file soon, with -ECANCELED
- * @rq: the group
- * @file: an open /dev/raft
- * @files: only writes submitted with this table of file descriptors; NULL: all
- *
- * Context: a process.
- * Return: the number of writes.
- */
-u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, const void *files)
-{
-	struct raft_async_writes *aw = &rq->writes;
-	u32 n;
-
-	spin_lock(&aw->lock);
-	n = mark_cancelled(&aw->accepted, file, files) + mark_cancelled(&aw->queued, file, files);
-	if (n)
-		aw->cancelled = true;
-	spin_unlock(&aw->lock);
-	if (n)
-		raft_wakeup_signal(rq->link->wakeup);
-	return n;
 }
 
 static struct async_write *first_of(struct list_head *list)
@@ -202,19 +214,24 @@ static void retire(struct raft_async_writes *aw, struct async_write *w, int resu
 		aw->n_accepted--;
 		aw->accepted_bytes -= w->payload->len;
 	}
-	WRITE_ONCE(aw->charged, aw->charged - charge_of(w));
+	WRITE_ONCE(aw->n, aw->n - 1);
+	list_del(&w->sibling);
+	w->submitter->n--;
 	w->result = result;
 	list_move_tail(&w->node, done);
 }
 
-static void complete_list(struct list_head *done)
+/* The memory is released first, so that a program can submit a write for each completion. */
+static void complete_list(struct raft_requests *rq, struct list_head *done)
 {
 	struct async_write *w, *next;
 
 	list_for_each_entry_safe(w, next, done, node) {
-		w->iocb->ki_complete(w->iocb, w->result);
-		raft_payload_put(w->payload);
-		kfree(w);
+		struct kiocb *iocb = w->iocb;
+		int result = w->result;
+
+		write_free(rq, w);
+		iocb->ki_complete(iocb, result);
 	}
 }
 
@@ -224,7 +241,7 @@ static bool may_propose(const struct raft_requests *rq, const struct async_write
 {
 	const struct raft_async_writes *aw = &rq->writes;
 
-	if (w->cancelled || (aw->blocked && aw->room == rq->room))
+	if (w->submitter->cancelled || (aw->blocked && aw->room == rq->room))
 		return false;
 	n += aw->n_accepted;
 	bytes += aw->accepted_bytes + w->payload->len;
@@ -241,8 +258,12 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	u32 n = 0;
 
 	/* A write that arrives after this look wakes the owner again. */
-	if (!READ_ONCE(aw->charged))
+	if (!READ_ONCE(aw->n))
 		return false;
+	/* Programs can retry refused writes faster than they are refused. */
+	if (!aw->steps)
+		return false;
+	aw->steps--;
 	spin_lock(&aw->lock);
 	list_for_each_entry(w, &aw->queued, node) {
 		if (n == RAFT_PROPOSE_BATCH || !may_propose(rq, w, n, bytes))
@@ -298,7 +319,7 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 	if (i < aw->n_proposed && !aw->blocked)
 		refuse(aw, aw->n_proposed - i, up->refused ?: -EIO, &done);
 	spin_unlock(&aw->lock);
-	complete_list(&done);
+	complete_list(rq, &done);
 }
 
 /* The result of a write, or 0 while it has to wait. */
@@ -309,7 +330,7 @@ static int result_of(const struct raft_requests *rq, const struct async_write *w
 		return -ETIMEDOUT;
 	if (w->serial && w->serial <= *rq->published)
 		return w->payload->len;
-	if (w->cancelled || rq->writes.closed)
+	if (w->submitter->cancelled || rq->writes.closed)
 		return -ECANCELED;
 	if (rq->failed)
 		return w->serial ? -ECANCELED : -EIO;
@@ -318,53 +339,79 @@ static int result_of(const struct raft_requests *rq, const struct async_write *w
 	return 0;
 }
 
-/* Writes finish from the head of a list, unless they are cancelled. */
-static void retire_finished(struct raft_requests *rq, struct list_head *list,
-			    struct list_head *done)
+/* Returns the rest of @budget. */
+static u32 retire_cancelled(struct raft_requests *rq, u32 budget, struct list_head *done)
 {
 	struct raft_async_writes *aw = &rq->writes;
-	struct async_write *w, *next;
-	u64 now = ktime_get_ns();
+	struct raft_submitter *s;
+	struct async_write *w;
+
+	for (; budget && !list_empty(&aw->cancelled); budget--) {
+		s = list_first_entry(&aw->cancelled, struct raft_submitter, list);
+		w = list_first_entry_or_null(&s->writes, struct async_write, sibling);
+		if (w)
+			retire(aw, w, result_of(rq, w, 0), done);
+		else
+			list_del_init(&s->list);
+	}
+	return budget;
+}
+
+/* Other writes finish from the head of their list.  Returns the rest of @budget. */
+static u32 retire_finished(struct raft_requests *rq, struct list_head *list, u64 now, u32 budget,
+			   struct list_head *done)
+{
+	struct raft_async_writes *aw = &rq->writes;
+	struct async_write *w;
 	int result;
 
-	list_for_each_entry_safe(w, next, list, node) {
+	for (; budget && (w = first_of(list)); budget--) {
 		result = result_of(rq, w, now);
-		if (result)
-			retire(aw, w, result, done);
-		else if (!aw->cancelled)
+		if (!result) {
+			aw->deadline = min(aw->deadline, w->deadline);
 			break;
+		}
+		retire(aw, w, result, done);
 	}
-	w = first_of(list);
-	if (w)
-		aw->deadline = min(aw->deadline, w->deadline);
+	return budget;
+}
+
+/* Returns true if more writes can be completed or proposed at once. */
+static bool complete_some(struct raft_requests *rq)
+{
+	struct raft_async_writes *aw = &rq->writes;
+	u32 budget = COMPLETE_BUDGET;
+	u64 now = ktime_get_ns();
+	struct async_write *w;
+	LIST_HEAD(done);
+	bool more;
+
+	spin_lock(&aw->lock);
+	aw->deadline = raft_submitters_check(aw, now);
+	budget = retire_finished(rq, &aw->accepted, now, budget, &done);
+	budget = retire_cancelled(rq, budget, &done);
+	budget = retire_finished(rq, &aw->queued, now, budget, &done);
+	w = first_of(&aw->queued);
+	more = !budget || (w && may_propose(rq, w, 0, 0));
+	spin_unlock(&aw->lock);
+	complete_list(rq, &done);
+	return more;
 }
 
 /* Call at the end of each pass, after the publication, so that a writer can read its command. */
 void raft_async_write_complete(struct raft_requests *rq)
 {
-	struct raft_async_writes *aw = &rq->writes;
-	struct async_write *w;
-	LIST_HEAD(done);
-
-	aw->deadline = U64_MAX;
-	if (!READ_ONCE(aw->charged))
-		return;
-	spin_lock(&aw->lock);
-	retire_finished(rq, &aw->accepted, &done);
-	retire_finished(rq, &aw->queued, &done);
-	aw->cancelled = false;
-	w = first_of(&aw->queued);
-	if (w && may_propose(rq, w, 0, 0))
+	rq->writes.deadline = U64_MAX;
+	if (READ_ONCE(rq->writes.n) && complete_some(rq))
 		raft_wakeup_resched(rq->link->wakeup);
-	spin_unlock(&aw->lock);
-	complete_list(&done);
 }
 
-/* The group has stopped, and its last state is published. */
+/* The group has left the owner thread, and its last state is published.  May sleep. */
 void raft_async_write_close(struct raft_requests *rq)
 {
 	spin_lock(&rq->writes.lock);
-	rq->writes.closed = -ECANCELED;
+	rq->writes.closed = true;
 	spin_unlock(&rq->writes.lock);
-	raft_async_write_complete(rq);
+	while (complete_some(rq))
+		cond_resched();
 }

@@ -6,14 +6,15 @@
 #define _RAFT_ASYNC_WRITE_H
 
 #include <linux/list.h>
+#include <linux/rbtree.h>
 #include <linux/spinlock.h>
 #include <linux/types.h>
 
 struct file;
+struct iov_iter;
 struct kiocb;
 struct raft_entry;
 struct raft_event;
-struct raft_payload;
 struct raft_requests;
 struct raft_update;
 
@@ -22,26 +23,32 @@ struct raft_update;
  * @lock: a leaf
  * @queued: [lock] writes that the core has not accepted, in the order of submission
  * @accepted: [lock] writes that the core has accepted, by serial
- * @charged: [lock] the memory that all writes count for; not 0 while there is a write
- * @cancelled: [lock] some write is cancelled
- * @closed: [lock] the error for new writes, or 0
+ * @n: [lock] number of writes; the owner also reads it without the lock
+ * @closed: [lock] the group has stopped
+ * @submitters: [lock] struct raft_submitter that are not cancelled, by file and thread
+ * @to_check: [lock] the same, by the time of their next check
+ * @cancelled: [lock] submitters whose writes the owner thread must complete
+ * @steps: steps that are left for writes in this pass
  * @n_accepted: length of @accepted
  * @accepted_bytes: bytes of the commands in @accepted
  * @n_proposed: so many of @queued are in the current step
  * @room: raft_requests.room before the last step
  * @blocked: the last step had no room, so wait until raft_requests.room changes
- * @deadline: when the oldest write times out, ktime ns, or U64_MAX
+ * @deadline: the next timeout or check of a submitter, ktime ns, or U64_MAX
  *
- * Any process appends to @queued.  Only the owner thread removes writes, and uses the fields that
- * have no lock.
+ * Any process appends to @queued.  While the group runs, only the owner thread removes writes, and
+ * uses the fields that have no lock.
  */
 struct raft_async_writes {
 	spinlock_t lock;	/* see above */
 	struct list_head queued;
 	struct list_head accepted;
-	u64 charged;
-	bool cancelled;
-	int closed;
+	u32 n;
+	bool closed;
+	struct rb_root submitters;
+	struct list_head to_check;
+	struct list_head cancelled;
+	u32 steps;
 	u32 n_accepted;
 	u64 accepted_bytes;
 	u32 n_proposed;
@@ -51,8 +58,9 @@ struct raft_async_writes {
 };
 
 /* For processes. */
-int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct raft_payload *payload);
+int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct iov_iter *from);
 u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, const void *files);
+void raft_async_write_close(struct raft_requests *rq);
 
 /* For the owner thread. */
 void raft_async_write_init(struct raft_async_writes *aw);
@@ -60,6 +68,5 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 			   struct raft_event *ev);
 void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *up);
 void raft_async_write_complete(struct raft_requests *rq);
-void raft_async_write_close(struct raft_requests *rq);
 
 #endif /* _RAFT_ASYNC_WRITE_H */

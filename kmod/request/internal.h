@@ -35,6 +35,43 @@ struct raft_wanted {
 	struct completion done;
 };
 
+/**
+ * struct raft_submitter - a thread with asynchronous writes on one file: submitter.c
+ * @node: in raft_async_writes.submitters, unless @cancelled
+ * @list: in raft_async_writes.to_check, or in .cancelled while it has writes
+ * @file: only compared
+ * @task: a reference
+ * @files: the thread's table of file descriptors; only compared
+ * @ref: each write, and a submission in progress
+ * @writes: its writes, in order
+ * @n: length of @writes
+ * @check_at: when the owner thread next checks whether @task is dying, ktime ns
+ * @cancelled: its writes complete with -ECANCELED
+ * @block: for raft_payload_carve(); only @task uses it
+ * @streak: payloads made since the last failure; only @task uses it
+ *
+ * raft_async_writes.lock protects the other fields that change.
+ */
+struct raft_submitter {
+	struct rb_node node;
+	struct list_head list;
+	const struct file *file;
+	struct task_struct *task;
+	const void *files;
+	refcount_t ref;
+	struct list_head writes;
+	u32 n;
+	u64 check_at;
+	bool cancelled;
+	struct raft_payload *block;
+	u32 streak;
+};
+
+/* submitter.c */
+struct raft_submitter *raft_submitter_get(struct raft_async_writes *aw, const struct file *file);
+void raft_submitter_put(struct raft_async_writes *aw, struct raft_submitter *s);
+u64 raft_submitters_check(struct raft_async_writes *aw, u64 now);
+
 /* waiter.c */
 void raft_inbox_init(struct raft_inbox *inbox, int max);
 int raft_inbox_post(struct raft_inbox *inbox, struct llist_node *node);

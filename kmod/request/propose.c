@@ -499,6 +499,34 @@ put:
 }
 
 /**
+ * raft_propose_begin - reserve the memory for commands, before their payloads are allocated
+ * @rq: the group
+ * @in: has its flags
+ * @footprint: raft_payload_footprint() of all commands together
+ * @timeout_ms: for this call and raft_propose_wait() together, see raft_waiter_time()
+ *
+ * Context: a process; waits killably, unless @in has RAFT_PROPOSE_NONBLOCK.
+ * Return: 0: call raft_propose_end() later.  -EAGAIN: no room; -ENOMEM.
+ */
+int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 footprint,
+		       u32 timeout_ms)
+{
+	in->left = raft_waiter_time(rq, timeout_ms);
+	return raft_quota_reserve(&rq->quota, &in->memory, footprint,
+				  in->flags & RAFT_PROPOSE_NONBLOCK ? NULL : &in->left);
+}
+
+/* Put the payloads of the commands, and release their memory. */
+void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in)
+{
+	u32 i;
+
+	for (i = 0; i < in->n; i++)
+		raft_payload_put(in->commands[i].payload);
+	raft_quota_release(&rq->quota, &in->memory);
+}
+
+/**
  * raft_propose_wait - propose commands and wait until they are applied
  * @rq: the group
  * @in: the commands, and always their outcomes.  The group takes references of its own
@@ -519,7 +547,6 @@ put:
  */
 int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 {
-	long left = raft_waiter_time(rq, in->timeout_ms);
 	u32 first = 0, i;
 	int err;
 
@@ -527,8 +554,8 @@ int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 	in->result = NULL;
 	in->boot = 0;
 	do
-		err = propose_once(rq, in, &first, &left);
-	while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) && left);
+		err = propose_once(rq, in, &first, &in->left);
+	while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) && in->left);
 	for (i = 0; i < in->n; i++)
 		if (in->commands[i].error)
 			return in->commands[i].error;

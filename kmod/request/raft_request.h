@@ -29,6 +29,7 @@
 #include "../uapi/linux/raft.h"
 #include "async_write.h"
 #include "core/raft_core.h"
+#include "quota.h"
 
 struct raft_keys;
 struct raft_link;
@@ -220,6 +221,7 @@ struct raft_join_failure {
  * @dirty: a caller is to be answered or woken after the next publication
  * @results: results of commands
  * @writes: writes from io_uring
+ * @quota: the memory of proposals and writes; has its own lock
  *
  * The creator of the group fills in @link to @lock.  The rest belongs to the owner thread, unless
  * said otherwise.
@@ -258,6 +260,7 @@ struct raft_requests {
 	bool dirty;
 	struct raft_results results;
 	struct raft_async_writes writes;
+	struct raft_quota quota;
 };
 
 /**
@@ -285,7 +288,8 @@ struct raft_command {
  * @commands: in the order in which they are applied
  * @n: number of commands, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*; with RAFT_PROPOSE_RESULT there is one command
- * @timeout_ms: how long to wait in all, see raft_waiter_time()
+ * @left: jiffies that the caller still waits; set by raft_propose_begin()
+ * @memory: for the payloads; set by raft_propose_begin()
  * @result_state: RAFT_RESULT_* (out)
  * @result: with RAFT_RESULT_GIVEN, a reference that the caller puts (out)
  * @boot: the boot of this node that gave the first serial, 0 if none was given (out)
@@ -294,7 +298,8 @@ struct raft_proposing {
 	struct raft_command *commands;
 	u32 n;
 	u32 flags;
-	u32 timeout_ms;
+	long left;
+	struct raft_reservation memory;
 	u32 result_state;
 	struct raft_payload *result;
 	u64 boot;
@@ -378,7 +383,10 @@ struct raft_admin {
 };
 
 /* For processes: they ask, and wait killably. */
+int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 footprint,
+		       u32 timeout_ms);
 int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in);
+void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in);
 int raft_read_index_wait(struct raft_requests *rq, bool lease, u32 timeout_ms,
 			 u64 *index);
 struct raft_admin *raft_admin_new(enum raft_admin_op op);

@@ -249,6 +249,7 @@ void raft_requests_init(struct raft_requests *rq)
 	INIT_LIST_HEAD(&rq->decided);
 	raft_result_init(&rq->results);
 	raft_async_write_init(&rq->writes);
+	raft_quota_init(&rq->quota);
 }
 
 /**
@@ -273,6 +274,7 @@ void raft_requests_close(struct raft_requests *rq)
  */
 void raft_requests_free(struct raft_requests *rq)
 {
+	WARN_ON_ONCE(rq->quota.pool.bytes || rq->writes.n || rq->backlog.n);
 	raft_result_free(&rq->results);
 }
 
@@ -323,6 +325,7 @@ void raft_requests_take(struct raft_requests *rq)
 	bool was_full;
 
 	rq->backlog.steps = RAFT_QUEUE_STEPS;
+	rq->writes.steps = RAFT_QUEUE_STEPS;
 	raft_batch_begin(&rq->batch);
 	raft_batch_begin(&rq->read_batch);
 	post = raft_inbox_take(&rq->inbox, &was_full);
@@ -393,7 +396,6 @@ void raft_requests_end(struct raft_requests *rq)
 	raft_batch_init(&rq->batch);
 	raft_batch_init(&rq->read_batch);
 	drain_inbox(rq);
-	raft_async_write_close(rq);
 	/* No more commands will be applied. */
 	raft_result_close(&rq->results);
 }

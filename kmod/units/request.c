@@ -8,6 +8,8 @@
 #include "request/batch.c"
 #include "request/join.c"
 #include "request/propose.c"
+#include "request/quota.c"
 #include "request/read_index.c"
 #include "request/result.c"
+#include "request/submitter.c"
 #include "request/waiter.c"

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * submitter.c - the threads that have asynchronous writes in flight, and their cancellation.
+ *
+ * Writes are cancelled by submitter, so a cancellation never walks the queue under the lock that
+ * the owner thread needs.
+ *
+ * io_uring never tells a driver to cancel a write.  An SQPOLL thread that ends, and a thread in
+ * execve(), wait for their writes before any file is closed, and that wait cannot be killed.  So
+ * the owner thread checks each submitter periodically.
+ */
+#include <linux/ktime.h>
+#include <linux/sched/signal.h>
+#include <linux/sched/task.h>
+#include <linux/slab.h>
+
+#include "internal.h"
+#include "lib/payload.h"
+#include "lib/thread.h"
+#include "net/raft_net.h"
+
+#define CHECK_PERIOD_NS	(50 * NSEC_PER_MSEC)
+#define CHECK_BUDGET	256
+#define CHECK_PAUSE_NS	NSEC_PER_MSEC
+#define EXIT_SIGNAL_MASK 0x7f
+
+/* A key without a thread matches all threads with that table, and without a table the whole file. */
+struct submitter_key {
+	const void *file;
+	const void *files;
+	const void *task;
+};
+
+static struct raft_submitter *submitter_of(const struct rb_node *node)
+{
+	return rb_entry_safe(node, struct raft_submitter, node);
+}
+
+static int part_cmp(const void *key, const void *part)
+{
+	return key ? (key > part) - (key < part) : 0;
+}
+
+static int submitter_cmp(const void *key, const struct rb_node *node)
+{
+	const struct raft_submitter *s = submitter_of(node);
+	const struct submitter_key *k = key;
+
+	return part_cmp(k->file, s->file) ?: part_cmp(k->files, s->files) ?:
+	       part_cmp(k->task, s->task);
+}
+
+static bool submitter_less(struct rb_node *a, const struct rb_node *b)
+{
+	const struct raft_submitter *s = submitter_of(a);
+	const struct submitter_key key = { s->file, s->files, s->task };
+
+	return submitter_cmp(&key, b) < 0;
+}
+
+static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const struct file *file)
+{
+	struct raft_submitter *s = kzalloc(sizeof(*s), GFP_KERNEL);
+
+	if (!s)
+		return NULL;
+	s->file = file;
+	s->files = current->files;
+	s->task = get_task_struct(current);
+	s->check_at = ktime_get_ns() + CHECK_PERIOD_NS;
+	refcount_set(&s->ref, 1);
+	INIT_LIST_HEAD(&s->writes);
+	spin_lock(&aw->lock);
+	rb_add(&s->node, &aw->submitters, submitter_less);
+	list_add_tail(&s->list, &aw->to_check);
+	spin_unlock(&aw->lock);
+	return s;
+}
+
+/* Return a reference to the current thread's submitter for @file, or NULL without memory. */
+struct raft_submitter *raft_submitter_get(struct raft_async_writes *aw, const struct file *file)
+{
+	const struct submitter_key key = { file, current->files, current };
+	struct raft_submitter *s;
+
+	spin_lock(&aw->lock);
+	s = submitter_of(rb_find(&key, &aw->submitters, submitter_cmp));
+	if (s)
+		refcount_inc(&s->ref);
+	spin_unlock(&aw->lock);
+	return s ?: submitter_new(aw, file);
+}
+
+void raft_submitter_put(struct raft_async_writes *aw, struct raft_submitter *s)
+{
+	bool last;
+
+	if (refcount_dec_not_one(&s->ref))
+		return;
+	spin_lock(&aw->lock);
+	last = refcount_dec_and_test(&s->ref);
+	if (last) {
+		if (!s->cancelled)
+			rb_erase(&s->node, &aw->submitters);
+		list_del(&s->list);
+	}
+	spin_unlock(&aw->lock);
+	if (!last)
+		return;
+	raft_payload_put(s->block);
+	put_task_struct(s->task);
+	kfree(s);
+}
+
+/* Later writes of the same thread get a new submitter. */
+static void submitter_cancel(struct raft_async_writes *aw, struct raft_submitter *s)
+{
+	s->cancelled = true;
+	rb_erase(&s->node, &aw->submitters);
+	list_move_tail(&s->list, &aw->cancelled);
+}
+
+/**
+ * raft_async_write_cancel - complete the writes of a file soon, with -ECANCELED
+ * @rq: the group
+ * @file: an open /dev/raft
+ * @files: only writes submitted with this table of file descriptors; NULL: all
+ *
+ * Context: a process.
+ * Return: the number of writes.
+ */
+u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, const void *files)
+{
+	const struct submitter_key key = { file, files };
+	struct raft_async_writes *aw = &rq->writes;
+	struct raft_submitter *s;
+	u32 n = 0;
+
+	do {
+		spin_lock(&aw->lock);
+		s = submitter_of(rb_find(&key, &aw->submitters, submitter_cmp));
+		if (s) {
+			n += s->n;
+			submitter_cancel(aw, s);
+		}
+		spin_unlock(&aw->lock);
+		cond_resched();
+		/* Other threads can add submitters for ever, unless they have exited. */
+	} while (s && (files || !fatal_signal_pending(current)));
+	if (n)
+		raft_wakeup_signal(rq->link->wakeup);
+	return n;
+}
+
+/*
+ * Was the process killed, or do the writes keep @task from ending?  The writes of a thread that has
+ * ended normally go on.  A stale value only delays the answer until the next check.
+ */
+static bool is_dying(struct task_struct *task)
+{
+	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
+	unsigned int flags = data_race(task->flags);
+
+	if (flags & PF_EXITING)
+		return group_exit && data_race(task->signal->group_exit_code) & EXIT_SIGNAL_MASK;
+	if (group_exit || flags & PF_SIGNALED)
+		return true;
+	/* With a pending signal, execve() would spin until the writes have completed. */
+	return data_race(!!task->in_execve) && task_sigpending(task);
+}
+
+/* Cancel the writes of dying submitters.  Returns the time of the next check, after @now. */
+u64 raft_submitters_check(struct raft_async_writes *aw, u64 now)
+{
+	int budget = CHECK_BUDGET;
+	struct raft_submitter *s;
+
+	lockdep_assert_held(&aw->lock);
+	while ((s = list_first_entry_or_null(&aw->to_check, struct raft_submitter, list))) {
+		if (s->check_at > now || !budget--)
+			return max(s->check_at, now + CHECK_PAUSE_NS);
+		s->check_at = now + CHECK_PERIOD_NS;
+		if (is_dying(s->task))
+			submitter_cancel(aw, s);
+		else
+			list_move_tail(&s->list, &aw->to_check);
+	}
+	return U64_MAX;
+}
