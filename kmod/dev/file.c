@@ -17,8 +17,10 @@
 #include <linux/err.h>
 #include <linux/fs.h>
 #include <linux/kobject_ns.h>
+#include <linux/memcontrol.h>
 #include <linux/mutex.h>
 #include <linux/poll.h>
+#include <linux/sched/mm.h>
 #include <linux/sched/signal.h>
 #include <linux/seq_file.h>
 #include <linux/slab.h>
@@ -46,6 +48,7 @@
  * @watcher: for all pollers of the file
  * @fit: the last RAFT_IOC_FIT on this file
  * @prefetch: fills @lookup for a reader that must not sleep
+ * @memcg: the opener's cgroup, which is charged for the buffers of @prefetch
  * @prefetch_error: [lock] of @prefetch, for the next such read
  * @sessions: without a lock: attached with RAFT_ATTACH_SESSIONS
  * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
@@ -63,6 +66,7 @@ struct raft_file {
 	struct raft_watcher watcher;
 	struct raft_fit_report fit;
 	struct work_struct prefetch;
+	struct mem_cgroup *memcg;
 	int prefetch_error;
 	bool sessions;
 	bool machine;
@@ -301,6 +305,7 @@ static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u6
 static void file_prefetch(struct work_struct *work)
 {
 	struct raft_file *rf = container_of(work, struct raft_file, prefetch);
+	struct mem_cgroup *memcg = set_active_memcg(rf->memcg);
 	struct raft_entry e;
 	u64 index;
 	int err;
@@ -311,6 +316,7 @@ static void file_prefetch(struct work_struct *work)
 	mutex_unlock(&rf->lock);
 	if (!err)
 		raft_payload_put(e.payload);
+	set_active_memcg(memcg);
 	wake_up_all(&rf->watcher.wait);
 }
 
@@ -525,6 +531,7 @@ int raft_file_open(struct inode *inode, struct file *file)
 	mutex_init(&rf->lock);
 	raft_watcher_init(&rf->watcher);
 	INIT_WORK(&rf->prefetch, file_prefetch);
+	rf->memcg = get_mem_cgroup_from_mm(current->mm);
 	rf->cursor = 1;
 	rf->jump = true;
 	rf->net = raft_tag_to_net(kobj_ns_grab_current(KOBJ_NS_TYPE_NET));
@@ -561,6 +568,7 @@ int raft_file_release(struct inode *inode, struct file *file)
 	struct raft_file *rf = file->private_data;
 
 	cancel_work_sync(&rf->prefetch);
+	mem_cgroup_put(rf->memcg);
 	raft_lookup_free(rf->lookup);
 	if (rf->machine)
 		raft_state_machine_detach(rf->group);

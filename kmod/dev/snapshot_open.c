@@ -111,7 +111,7 @@ static ssize_t snapshot_read_iter(struct kiocb *iocb, struct iov_iter *to)
 	if (pos >= f->size || !n)
 		return 0;
 	n = min_t(u64, min_t(u64, n, RAFT_SNAPSHOT_BUF), f->size - pos);
-	buf = kvmalloc(n, GFP_KERNEL);
+	buf = kvmalloc(n, GFP_KERNEL_ACCOUNT);
 	if (!buf)
 		return -ENOMEM;
 	ret = read_chunk(f, pos, buf, n);
