@@ -20,7 +20,8 @@ static int send_bytes(struct raft_coalesce_dest *dest, u8 *at, u32 len)
 {
 	struct kvec vec = { .iov_base = at, .iov_len = len };
 
-	return raft_endpoint_send(dest->of[0].link, &dest->to, dest->to_len, &vec, 1, len, true);
+	return raft_endpoint_send(dest->of[0].link, &dest->to, dest->to_len, &vec, 1, len,
+				  RAFT_SEND_CONTROL);
 }
 
 /*

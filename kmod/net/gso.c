@@ -72,16 +72,16 @@ static u32 fill_frag(struct raft_link *link, u32 i, bool bulk)
 
 /* @n fragments from @first on, in one call. */
 static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
-		      u32 first, u32 n, bool control)
+		      u32 first, u32 n, u32 flags)
 {
 	struct raft_gso *gso = &link->ep->gso;
 	u32 i, len = 0;
 
 	for (i = first; i < first + n; i++)
-		len += fill_frag(link, i, !control);
+		len += fill_frag(link, i, !(flags & RAFT_SEND_CONTROL));
 	return raft_endpoint_send(link, &peer->addr, peer->addr_len,
 				  &gso->vec[first * RAFT_GSO_VECS],
-				  n * RAFT_GSO_VECS, len, control);
+				  n * RAFT_GSO_VECS, len, flags);
 }
 
 /* Does an error say that it cannot be done in one call? */
@@ -107,19 +107,19 @@ static void warn_narrow(struct raft_link *link, struct raft_net_peer *peer)
  * longer.  That the path is right again only a datagram can show.
  */
 static int send_singly(struct raft_link *link, struct raft_net_peer *peer, u32 n,
-		       bool control)
+		       u32 flags)
 {
 	bool narrow = false;
 	int err = 0;
 	u32 i;
 
 	for (i = 0; i < n && !err; i++) {
-		err = send_frags(link, peer, i, 1, control);
+		err = send_frags(link, peer, i, 1, flags);
 		if (err != -EMSGSIZE || narrow)
 			continue;
 		narrow = true;
 		raft_endpoint_forget_path(link->ep, true);
-		err = send_frags(link, peer, i, 1, control);
+		err = send_frags(link, peer, i, 1, flags);
 	}
 	if (narrow)
 		raft_endpoint_forget_path(link->ep, false);
@@ -129,7 +129,7 @@ static int send_singly(struct raft_link *link, struct raft_net_peer *peer, u32 n
 }
 
 static int send_all(struct raft_link *link, struct raft_net_peer *peer,
-		    bool control)
+		    u32 flags)
 {
 	struct raft_gso *gso = &link->ep->gso;
 	u32 n = gso->n;
@@ -139,13 +139,13 @@ static int send_all(struct raft_link *link, struct raft_net_peer *peer,
 	/* A member whose address nobody understands. */
 	if (!peer->addr_len)
 		return -EDESTADDRREQ;
-	if (n > 1 && ktime_get_ns() >= peer->singly_until) {
-		err = send_frags(link, peer, 0, n, control);
+	if (n > 1 && !(flags & RAFT_SEND_UNMERGED) && ktime_get_ns() >= peer->singly_until) {
+		err = send_frags(link, peer, 0, n, flags);
 		if (!is_refused(err))
 			return err;
 		peer->singly_until = ktime_get_ns() + SINGLY_NS;
 	}
-	return send_singly(link, peer, n, control);
+	return send_singly(link, peer, n, flags);
 }
 
 /* The last one that is wanted; there is one. */
@@ -167,22 +167,32 @@ void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		   const struct raft_frag_burst *b, bool control)
 {
 	struct raft_gso *gso = &link->ep->gso;
-	u32 i, copies = b->polls, last = last_of(b, link->peers.frag_size);
+	u32 i, n = 0, copies = b->polls, last = last_of(b, link->peers.frag_size);
+	u32 flags = control ? RAFT_SEND_CONTROL : 0;
 	int err = 0;
 
+	if (peer->offload.paused_until && ktime_get_ns() < peer->offload.paused_until)
+		flags |= RAFT_SEND_UNMERGED;
 	raft_net_flush(link->ep);
 	for (i = 0; i <= last && !err; i++) {
 		if (!(b->want[i / 64] >> i % 64 & 1))
 			continue;
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, i,
 			     i == last && b->polls);
+		n++;
 		if (i == last || gso->n == RAFT_GSO_MAX)
-			err = send_all(link, peer, control);
+			err = send_all(link, peer, flags);
+	}
+	/* A filter on this machine refuses a merged packet with -EPERM. */
+	if (n > 1 && !(flags & RAFT_SEND_UNMERGED) && (!err || err == -EPERM) &&
+	    raft_offload_wants_probe(link, peer, b, last)) {
+		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
+		send_all(link, peer, flags | RAFT_SEND_UNMERGED);
 	}
 	/* The answer to the last one tells of all, so it goes more than once. */
 	while (!err && copies > 1) {
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
-		err = send_all(link, peer, control);
+		err = send_all(link, peer, flags);
 		copies--;
 	}
 	/* The others are of no use, or will be missed and asked for. */

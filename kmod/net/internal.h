@@ -157,6 +157,12 @@ void raft_gso_cut(struct raft_frag_out *frag, const struct raft_link *link,
 void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		   const struct raft_frag_burst *b, bool control);
 
+/* offload.c */
+bool raft_offload_wants_probe(struct raft_link *link, struct raft_net_peer *peer,
+			      const struct raft_frag_burst *b, u32 last);
+void raft_offload_asked(struct raft_link *link, struct raft_net_peer *peer,
+			const struct raft_frag *ask, u64 now);
+
 /* socket.c */
 
 /**
@@ -247,6 +253,7 @@ struct raft_append_cache {
  * @bad_by: the same, by enum raft_wire_error
  * @mismatch_at: ktime ns before which no datagram of another group is looked at
  * @stray: see stray.c
+ * @unmerged: number of datagrams sent with RAFT_SEND_UNMERGED
  * @nudge: runs softirqs that would otherwise wait for ksoftirqd
  * @frag_pool: memory for messages of several fragments
  * @printk: what the operator is to know of groups that are not here
@@ -267,6 +274,7 @@ struct raft_endpoint {
 	u64 bad_by[RAFT_WIRE_ERRORS];
 	u64 mismatch_at;
 	struct raft_stray stray;
+	u32 unmerged;
 	struct raft_softirq_nudge nudge;
 	struct raft_frag_pool frag_pool;
 	struct raft_printk printk;
@@ -277,9 +285,13 @@ struct raft_endpoint {
 	struct raft_gso gso;
 };
 
+
+#define RAFT_SEND_CONTROL	BIT(0)	/* a small message that must not wait for bulk data */
+#define RAFT_SEND_UNMERGED	BIT(1)	/* one datagram, which the receiver must not merge */
+
 int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
-		       bool control);
+		       u32 flags);
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget);
 int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx);
 

@@ -142,6 +142,22 @@ struct raft_evidence {
 	struct raft_key_warning key_warning;
 };
 
+/* Whether merged packets reach a peer; see offload.c.  Times are ktime ns. */
+struct raft_offload {
+	u64 acks;		/* raft_window.acks at the last burst. */
+	u64 probe_at;		/* Without progress, a burst from this time on gets a probe. */
+	u32 losses;		/* Consecutive bursts of which only the probe has arrived. */
+	u32 backoff;
+	u64 paused_until;	/* Until this time, datagrams must not be merged. */
+
+	/* The burst that waits for an ASK, unless @tail is 0. */
+	u64 id;
+	u32 total;
+	u32 round;
+	u32 last;
+	u64 tail;		/* Bit n: the burst has fragment @last - n. */
+};
+
 /**
  * struct raft_net_peer - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
@@ -151,6 +167,7 @@ struct raft_evidence {
  * @addr_len: bytes of @addr in use, 0: the node is nowhere
  * @clone: a suspected copy of this member
  * @moved: of a member that speaks from another address
+ * @offload: whether merged packets reach it
  * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
  * @narrow_until: ktime ns until which the operator is not told again of a narrow path
  * @last_seen: ktime ns of the last datagram; of a non-member
@@ -175,6 +192,7 @@ struct raft_net_peer {
 	int addr_len;
 	struct raft_clone clone;
 	struct raft_moved moved;
+	struct raft_offload offload;
 	u64 singly_until;
 	u64 narrow_until;
 	u64 last_seen;

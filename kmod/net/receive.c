@@ -285,6 +285,7 @@ static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 		}
 		whole = add_frag(rx, link, peer);
 	} else if (peer->frags) {
+		raft_offload_asked(link, peer, f, rx->now);
 		raft_send_again(link, peer, f, rx->now);
 	}
 	if (!whole)

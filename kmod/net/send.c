@@ -70,7 +70,7 @@ static int send_frag(struct raft_link *link, const struct raft_frag_out *frag,
 		len = sizeof(frag->h) + frag->len[0];
 	}
 	return raft_endpoint_send(link, addr, addr_len, vec, ARRAY_SIZE(vec),
-				  len, true);
+				  len, RAFT_SEND_CONTROL);
 }
 
 /* Asks a node for the missing fragments of its message; @ask has @len bytes. */

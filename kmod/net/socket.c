@@ -375,19 +375,30 @@ static int send_from_own(const struct raft_link *link, struct socket *sock, stru
 	return ret;
 }
 
+/* The receiver's GRO merges only packets with the same hop limit. */
+static void msg_vary_hop_limit(struct raft_endpoint *ep, struct msghdr *msg,
+			       enum raft_family family)
+{
+	int hops = IPDEFTTL + 1 + ep->unmerged++ % 61;
+
+	if (family == RAFT_FAMILY_IP4)
+		msg_add_control(msg, SOL_IP, IP_TTL, &hops, sizeof(hops));
+	else
+		msg_add_control(msg, SOL_IPV6, IPV6_HOPLIMIT, &hops, sizeof(hops));
+}
+
 /*
  * Sends @len bytes, up to 64 KiB.  More than RAFT_DATAGRAM_MAX leave in datagrams of that
- * length, of which the last may be shorter.  With @control they are a small message that must
- * not wait for bulk data.
+ * length, of which the last may be shorter.  @flags are RAFT_SEND_*.
  *
  * Returns 0, -EAFNOSUPPORT without a socket of that family, or what the network said: then
  * they are lost.  -EINVAL, -EIO and -EMSGSIZE tell that datagrams have to leave one by one.
  */
 int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
-		       bool control)
+		       u32 flags)
 {
-	u8 buf[CMSG_SPACE(sizeof(u16)) + CMSG_SPACE(sizeof(struct in_pktinfo))] __aligned(8);
+	u8 buf[CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(struct in_pktinfo))] __aligned(8);
 	enum raft_family family = raft_family(addr->ss_family);
 	struct raft_endpoint *ep = link->ep;
 	struct socket *sock = endpoint_sock(ep, family);
@@ -404,7 +415,9 @@ int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *ad
 		return -EAFNOSUPPORT;
 	if (len > RAFT_DATAGRAM_MAX)
 		msg_add_control(&msg, SOL_UDP, UDP_SEGMENT, &segment, sizeof(segment));
-	sock_set_class(&ep->socks[family], sock->sk, control);
+	else if (flags & RAFT_SEND_UNMERGED)
+		msg_vary_hop_limit(ep, &msg, family);
+	sock_set_class(&ep->socks[family], sock->sk, flags & RAFT_SEND_CONTROL);
 	if (atomic_read(&floating) && family == RAFT_FAMILY_IP4 && link->listen->family == AF_INET)
 		ret = send_from_own(link, sock, &msg, vec, n, len);
 	else

@@ -255,6 +255,7 @@ void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
 /* Messages of @bytes in all have been acknowledged. */
 void raft_window_acked(struct raft_window *w, u64 bytes)
 {
+	w->acks++;
 	w->useful += bytes;
 	w->lossy -= (u32)min_t(u64, w->lossy, bytes);
 }

@@ -42,6 +42,7 @@ struct raft_window {
 	u64 rebase_at;		/* The first sample sent from this time on replaces @base, or 0. */
 	u64 idle_at;		/* When the sender last found all its queues empty. */
 
+	u64 acks;		/* Number of acknowledgments that showed progress. */
 	u64 useful;		/* Bytes acknowledged since the last go-back-N retransmission. */
 	u64 rewound_at;		/* When the last go-back-N retransmission began. */
 	u64 lost_at;		/* When a loss was last reported or suspected. */

@@ -12,6 +12,7 @@
 #include "net/keys.c"
 #include "net/link.c"
 #include "net/moved.c"
+#include "net/offload.c"
 #include "net/override.c"
 #include "net/paths.c"
 #include "net/peer.c"
