@@ -20,7 +20,7 @@ out=$(mktemp -d)
 trap 'rm -rf "$disk" "$nvme" "$out"' EXIT
 truncate -s 512M "$disk" "$nvme"
 env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_ET -e RAFT_PATIENCE -e RAFT_MUTANT -e TEST_LIMIT -e MEMORY_SECONDS -e TEST_LONG
-	-e TEST_FAULTS -e WINDOW_N)
+	-e TEST_FAULTS -e WINDOW_N -e STRESS_SEED -e STRESS_SECONDS)
 # Seconds for one boot. The long cases take most of them, and KASAN makes all of them slow.
 limit=3000
 [ -z "${TEST_LONG:-}" ] || limit=9000

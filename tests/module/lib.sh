@@ -293,6 +293,7 @@ t() {
 	[ ! -e "$TMP/missing" ] || { cat "$TMP/missing" >>"$LOG"; rc=1; }
 	# raftctl has an exit code 4 of its own, which set -e may hand on.
 	[ $rc != 4 ] || [ -e "$TMP/skip" ] || rc=1
+	[ ! -e "$TMP/remarks" ] || sed 's/^/# /' "$TMP/remarks"
 	judged=$((judged + 1))
 	case $rc in
 	0) tap_pass "$name # $((SECONDS - t0)) s" ;;

@@ -22,7 +22,7 @@ from typing import NamedTuple
 TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_sigkill",
-            "t_jobs", "t_readers_share", "t_hold"}
+            "t_jobs", "t_readers_share", "t_hold", "t_stress"}
 # Its only case on real time, unless a deliberate mistake needs another.
 QUICK_REAL = "t_window_live"
 

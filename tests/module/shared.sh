@@ -90,6 +90,19 @@ all_there() {
 	done
 }
 
+# --- Programs that strain the device ---------------------------------------
+
+# start_ready I COMMAND...: starts it at node I, as process $!, and waits until it says "ready".
+start_ready() {
+	: >"$TMP/ready"
+	nsenter "--net=/run/netns/n$1" "${@:2}" 2>"$TMP/ready" &
+	until_true grep -q . "$TMP/ready" && grep -qx ready "$TMP/ready" || fail "${*:2}: $(<"$TMP/ready")"
+}
+crowd() { start_ready "$1" "$RAFT_TOOLS/module-crowd" "${@:2}"; }
+
+# The KiB that kmalloc() and vmalloc() hold.
+kernel_memory() { awk '/^(SUnreclaim|VmallocUsed)/ { sum += $2 } END { print sum }' /proc/meminfo; }
+
 # --- Logs that are longer than their memory --------------------------------
 
 WINDOW=64K			# Memory of the nodes

@@ -12,4 +12,4 @@ ko=$(tools/lab/module.sh kcsan --faults)
 watch="kcsan.skip_watch=2000 kcsan.udelay_task=1500 kcsan.udelay_interrupt=200"
 tools/lab/vm.sh --kernel kcsan -smp 2 -m 2048 -t "${RACES_SECONDS:-3000}" --append "log_buf_len=16M $watch" \
 	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e TEST_FAULTS=1 -e RAFT_ET=3s -e RAFT_PATIENCE \
-	-e TEST_LIMIT=900 tests/module/suites/races-guest.sh "$@"
+	-e STRESS_SEED -e STRESS_SECONDS -e TEST_LIMIT=900 tests/module/suites/races-guest.sh "$@"

@@ -1,0 +1,74 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# stress.sh - random calls of many processes (progs/stress.c) do the host no harm.
+# STRESS_SEED chooses the calls. STRESS_SECONDS is the minimum time of all phases together.
+# machine: vm
+
+# stress_start I [COMMAND...]: at node I, with the next seed.
+stress_start() {
+	nsenter "--net=/run/netns/n$1" "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
+	stressors+=($!)
+	seed=$((seed + 1))
+}
+
+stress_ended() { ! pgrep -x module-stress >/dev/null; }
+stress_stop() {
+	kill "${stressors[@]}"
+	until_true stress_ended || fail "killed processes are left: $(ps -C module-stress -Lo pid,stat,wchan:30)"
+	all_succeed "${stressors[@]}"
+	stressors=()
+}
+
+# stress_phase RESULT...: lasts until calls have had these results, so that no phase tests nothing.
+stress_phase() {
+	local result
+	sleep $((${STRESS_SECONDS:-5} / 5))
+	for result; do until_true grep -qxE "$result" "$TMP/results" || fail "no call ends with: $result"; done
+}
+
+# same_term GROUP TERM
+same_term() { local i; for i in 1 2 3; do is "$(raft_get "$1" $i term)" "$2" "the term of $1 at node $i"; done; }
+memory_is_back() { [ "$(kernel_memory)" -le $((before + 16384)) ]; }
+
+t_stress() {
+	local seed=$((${STRESS_SEED:-1} * 10)) stressors=() before follower term other_term i
+	local nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups)
+	echo "STRESS_SEED=${STRESS_SEED:-1}"
+	cp "$RAFT_TOOLS/module-stress" "$TMP"
+	chmod 666 /dev/raft
+	before=$(kernel_memory)
+	# Two idle groups share the port, so that a file without a name never binds to one of them.
+	RAFT_ET=$STOCK_ET
+	cluster spectator 3 -s 1M
+	cluster bystander 3 -s 1M
+	other_term=$(raft_get bystander 1 term)
+	cluster g 3 -s 4M Memory=256K MaxUncommitted=256K ProposeTimeout=3600s
+	term=$(raft_get g 1 term) follower=$((leader % 3 + 1))
+
+	for i in "$leader" $follower; do stress_start "$i" "${nobody[@]}"; done
+	stress_phase {write,read,uring-write,uring-fixed-write,sqpoll,PROPOSE_BATCH,SNAPSHOT}' ok' 'write EFAULT'
+	# Without the right to take snapshots, the programs fill the log.
+	for i in 1 2 3; do ctl $i set -g g StateGroup=daemon; done
+	stress_phase '.* ENOSPC'
+	stress_stop
+	same_term g "$term"
+
+	for i in "$leader" $follower; do stress_start "$i"; done
+	stress_phase {SET,FIT}' ok'
+	for i in $(others 3 "$leader"); do ctl "$i" down g --no-transfer; done
+	stress_phase 'READ ETIMEDOUT' 'attach ENODEV'
+	stress_stop
+	stress_start "$leader"
+	stress_phase
+	ctl "$leader" down g --no-transfer
+	stress_stop
+	same_term bystander "$other_term"
+
+	for i in 1 2 3; do ctl $i down bystander --no-transfer; ctl $i down spectator --no-transfer; done
+	raft_unload
+	grep 'calls by' "$TMP/results" >"$TMP/remarks"
+	# KASAN keeps freed memory in quarantine. That kernel has kmemleak instead.
+	has_kasan || until_true memory_is_back || fail "$(($(kernel_memory) - before)) KiB are not freed"
+}
+realtime "random calls, forks and kills, with a full log, without a quorum, and at a stop" t_stress
