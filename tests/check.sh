@@ -20,7 +20,7 @@ SETUP=(deps kernels programs)
 PARALLEL=(targets:full cases-sim build cases-vm old-tests:full histories
 	mutants:full logwrites:full poweroff:full etcd-nodes:full module-um
 	drill cases-real style models:full upgrade fence unit count:full newest:full formats fuzz
-	preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms floors)
+	crowd:full preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms floors)
 # These need the whole machine.
 SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long
 	{machines,fence-vms,nginx,bench-hosts,demo}:long)

@@ -266,7 +266,7 @@ cases_real() { TEST_FAULTS=1 MEMORY_SECONDS=1 cases_on um real; }
 cases_vm() { TEST_LONG=$(by_tier '' '' 1) cases_on stock vm; }
 module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
-races() { $suites/races.sh t_replicate t_failover t_learner t_set t_snap_take; }
+races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_learner t_set t_snap_take; }
 
 newest() {
 	has_headers "the newest kernel" newest || return 0
@@ -309,6 +309,7 @@ poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }
 count() { tools/bench/count.sh --tap; }
+crowd() { $suites/crowd.sh; }
 module_mutants() { tests/module/mutants.sh; }
 fence() { $suites/fence.sh; }
 fence_vms() { $suites/fence-vms.sh; }

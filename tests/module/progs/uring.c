@@ -2,12 +2,22 @@
 /*
  * uring.c - /dev/raft through liburing.
  *
- *	module-uring write PREFIX COUNT BYTES [cancel|close]
+ *	module-uring write PREFIX COUNT BYTES [MODE]
  *	module-uring read COUNT
+ *	module-uring flood COUNT BYTES
+ *	module-uring retry SECONDS
+ *	module-uring prefetch FILES
  *
  * write submits the commands PREFIX-1 and so on, padded with dots, and says "submitted" on stderr.
- * It then prints "ok" or an errno for each write, in the order of submission.  read prints
- * commands.
+ * It then prints "ok" or an errno for each write, in the order of submission.  MODE joins any of:
+ *
+ *	sqpoll, fixed	submit with an SQPOLL thread, or through a registered file
+ *	cancel, close	then cancel the writes, or close the descriptor
+ *	exec, exit	then execute sleep, or close the ring and exit
+ *
+ * read prints commands.  flood submits writes, and exits without their results.  retry submits a
+ * write for each completion, and prints how many failed with ENOSPC.  prefetch reads the first
+ * record through each of many files, says "ready", and keeps the files open.
  */
 #include <err.h>
 #include <fcntl.h>
@@ -16,6 +26,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <time.h>
 #include <unistd.h>
 #include <linux/raft.h>
 
@@ -23,6 +34,8 @@
 
 static struct io_uring ring;
 static int dev;
+static const char *mode = "";
+static char dots[RAFT_COMMAND_MAX];
 
 /* Waits for a completion, and stores its result at its number in @results. */
 static void complete(int *results)
@@ -57,33 +70,45 @@ static void cancel(int fd, unsigned int expected)
 static void submit_writes(const char *prefix, int count, int bytes)
 {
 	static struct iovec parts[ENTRIES][2];
-	static char names[ENTRIES][32], dots[RAFT_COMMAND_MAX];
+	static char names[ENTRIES][32];
+	bool fixed = strstr(mode, "fixed");
 
 	memset(dots, '.', sizeof(dots));
+	if (fixed && io_uring_register_files(&ring, &dev, 1))
+		errx(1, "the file cannot be registered");
 	for (int i = 0; i < count; i++) {
 		struct io_uring_sqe *sqe = io_uring_get_sqe(&ring);
 		int len = snprintf(names[i], sizeof(names[i]), "%s-%d", prefix, i + 1);
 
 		parts[i][0] = (struct iovec){ names[i], len };
 		parts[i][1] = (struct iovec){ dots, bytes - len };
-		io_uring_prep_writev(sqe, dev, parts[i], 2, -1);
+		io_uring_prep_writev(sqe, fixed ? 0 : dev, parts[i], 2, -1);
+		sqe->flags = fixed ? IOSQE_FIXED_FILE : 0;
 		sqe->user_data = i;
 	}
 	if (io_uring_submit(&ring) != count)
 		errx(1, "not all writes were submitted");
+	while (io_uring_sq_ready(&ring))
+		usleep(10000);
 	fputs("submitted\n", stderr);
 }
 
-static void write_commands(const char *prefix, int count, int bytes, const char *then)
+static void write_commands(const char *prefix, int count, int bytes)
 {
 	static int results[ENTRIES];
 
 	submit_writes(prefix, count, bytes);
-	if (!strcmp(then, "cancel")) {
+	if (strstr(mode, "cancel")) {
 		cancel(open("/dev/raft", O_RDWR), 0);
 		cancel(dev, count);
-	} else if (!strcmp(then, "close")) {
+	} else if (strstr(mode, "close")) {
 		close(dev);
+	}
+	if (strstr(mode, "exec") && execlp("sleep", "sleep", "1000", NULL))
+		err(1, "sleep");
+	if (strstr(mode, "exit")) {
+		io_uring_queue_exit(&ring);
+		return;
 	}
 	for (int i = 0; i < count; i++)
 		complete(results);
@@ -112,16 +137,73 @@ static void read_commands(int count)
 	}
 }
 
+static void flood(int count, int bytes)
+{
+	while (count--) {
+		io_uring_prep_write(io_uring_get_sqe(&ring), dev, dots, bytes, -1);
+		if (count % 256)
+			continue;
+		io_uring_submit(&ring);
+		io_uring_cq_advance(&ring, io_uring_cq_ready(&ring));
+	}
+	io_uring_queue_exit(&ring);
+	close(dev);
+}
+
+/* Lengths fall, so that each write is refused on its own. */
+static void retry(int seconds)
+{
+	time_t end = time(NULL) + seconds;
+	int refused = 0, result = 0;
+
+	for (unsigned int i = 0; time(NULL) < end; i++) {
+		io_uring_prep_write(io_uring_get_sqe(&ring), dev, dots, 60000 - i % 1000, -1);
+		io_uring_submit(&ring);
+		if (i >= 8)
+			complete(&result);
+		refused += result == -ENOSPC;
+	}
+	printf("%d\n", refused);
+}
+
+static void prefetch(int files)
+{
+	int len;
+
+	while (files--) {
+		io_uring_prep_read(io_uring_get_sqe(&ring), open("/dev/raft", O_RDONLY), dots, 2000,
+				   -1);
+		io_uring_submit(&ring);
+		complete(&len);
+		if (len <= 0)
+			errx(1, "read: %s", strerror(-len));
+	}
+	fputs("ready\n", stderr);
+	pause();
+}
+
 int main(int argc, char **argv)
 {
-	dev = open("/dev/raft", O_RDWR);
+	struct io_uring_params params = { .sq_thread_idle = 1 };
+
+	if (argc > 5)
+		mode = argv[5];
+	if (strstr(mode, "sqpoll"))
+		params.flags = IORING_SETUP_SQPOLL;
+	dev = open("/dev/raft", O_RDWR | O_CLOEXEC);
 	if (dev < 0)
 		err(1, "/dev/raft");
-	errno = -io_uring_queue_init(ENTRIES, &ring, 0);
+	errno = -io_uring_queue_init_params(ENTRIES, &ring, &params);
 	if (errno)
 		err(1, "io_uring");
 	if (argc >= 5 && !strcmp(argv[1], "write") && atoi(argv[3]) <= ENTRIES)
-		write_commands(argv[2], atoi(argv[3]), atoi(argv[4]), argv[5] ?: "");
+		write_commands(argv[2], atoi(argv[3]), atoi(argv[4]));
+	else if (argc == 4 && !strcmp(argv[1], "flood"))
+		flood(atoi(argv[2]), atoi(argv[3]));
+	else if (argc == 3 && !strcmp(argv[1], "retry"))
+		retry(atoi(argv[2]));
+	else if (argc == 3 && !strcmp(argv[1], "prefetch"))
+		prefetch(atoi(argv[2]));
 	else if (argc == 3 && !strcmp(argv[1], "read"))
 		read_commands(atoi(argv[2]));
 	else

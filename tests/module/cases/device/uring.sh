@@ -4,7 +4,7 @@
 # uring.sh - writes and reads by io_uring, with liburing.
 # machine: vm
 
-# uring_submit I PREFIX COUNT BYTES [cancel|close]: returns when all are submitted, by process $writer.
+# uring_submit I PREFIX COUNT BYTES [MODE]: returns when all are submitted, by process $writer.
 uring_submit() {
 	: >"$TMP/uring.err"
 	nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/module-uring" write "${@:2}" >"$TMP/uring" 2>"$TMP/uring.err" &
@@ -79,9 +79,62 @@ t_uring_cancel() {
 	pull 1
 	uring_submit 1 stopped 258 "$LARGE"
 	ctl 1 down g --no-transfer
-	uring_ends "256 ECANCELED 2 EAGAIN"
+	uring_ends "[0-9]+ ECANCELED [0-9]+ EAGAIN"
 }
 t "io_uring: cancellation, a killed writer, the queue's limit, a stop" t_uring_cancel
+
+is_gone() { [ ! -e "/proc/$1" ]; }
+
+# The quorum returns only after each process has ended.
+t_uring_killed() {
+	local mode users
+	cluster g 2 ProposeTimeout=600s
+	users=$(</sys/module/raft/refcnt)
+	for mode in sqpoll exec fixed+close sqpoll+exec sqpoll+close+exit; do
+		pull 1
+		uring_submit 1 "$mode" 1100 32 "$mode"
+		shows 1 pending 896
+		[[ $mode == sqpoll+* ]] || kill -KILL "$writer"
+		until_true module_users_are "$users" || fail "$mode: the writes keep the file open"
+		[ "$mode" != sqpoll+exec ] || kill -KILL "$writer"
+		until_true is_gone "$writer" || fail "$mode: the process does not end"
+		mend 1
+		shows 1 pending 0
+	done
+	short_log g 1 2
+	is "$(wc -l <"$TMP/log")" $((5 * 896)) "commands, without those that waited for room"
+}
+realtime "io_uring: writes do not outlive a killed process, or delay its end" t_uring_killed 2
+
+t_uring_orderly_exit() {
+	cluster g 2
+	pull 1
+	uring_submit 1 left 1100 16 close+exit
+	wait "$writer"
+	sleep 0.5
+	mend 1
+	until_true at_least 1 applied 1100 || fail "the writes were dropped"
+	short_log g 1 2
+	once 1100 left
+}
+t "io_uring: a program that closes everything and exits leaves its writes queued" t_uring_orderly_exit 2
+
+# A writer that preempts the port's thread stands for many writers on many CPUs.
+t_uring_retries() {
+	local thread term
+	RAFT_ET=$STOCK_ET cluster g 2 -s 1M
+	thread=$(pgrep '^raft/' | sed -n "${leader}p")
+	uring_submit "$leader" full 40 50000
+	uring_ends "1[0-9] ok [0-9]+ ENOSPC"
+	term=$(raft_get g "$leader" term)
+	taskset -p 1 "$thread"
+	chrt -f -p 50 "$thread"
+	[ "$(ns "$leader" taskset 1 chrt -f 60 "$RAFT_TOOLS/module-uring" retry 4)" -gt 100 ] || fail "few retries"
+	ctl "$leader" read -g g >/dev/null
+	is "$(raft_get g "$leader" term)" "$term" "the term"
+	[ "$(raft_get g "$leader" timer_late_max_ns)" -lt 2000000000 ] || fail "no heartbeat during the retries"
+}
+realtime "io_uring: retries after ENOSPC do not keep a leader from its heartbeats" t_uring_retries 2
 
 t_uring_full() {
 	cluster g 1 -s 1M

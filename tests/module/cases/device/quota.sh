@@ -1,0 +1,79 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# quota.sh - the kernel memory that programs can hold through /dev/raft.
+# machine: vm
+
+# holds_share DIVISOR WHAT: the kernel has grown by about that share of the RAM, and no more.
+holds_share() {
+	local limit grown=$(($(kernel_memory) - before))
+	limit=$(awk -v divisor="$1" '/^MemTotal/ { print int($2 / divisor) }' /proc/meminfo)
+	echo "$2: $grown KiB of $limit"
+	[ $grown -ge $((limit / 2)) ] || fail "$2: far less than the limit"
+	# KASAN adds red zones to each allocation.
+	has_kasan || [ $grown -le $((limit + limit / 10)) ] || fail "$2: more than the limit"
+}
+
+# kmalloc() takes twice the size for these commands.
+t_quota_writes() {
+	local before
+	cluster g 2 ProposeTimeout=600s
+	pull 1
+	before=$(kernel_memory)
+	ns 1 "$RAFT_TOOLS/module-uring" flood 16384 4100
+	holds_share 16 "one process"
+	for _ in 1 2; do ns 1 "$RAFT_TOOLS/module-uring" flood 16384 4100; done
+	holds_share 8 "three processes"
+	cluster h 1
+	head -c "$LARGE" /dev/zero | ctl 1 propose -g h -q --stdin --timeout 60s
+}
+t "queued writes take a bounded share of the RAM, and other groups go on" t_quota_writes 2
+
+t_quota_threads() {
+	local before first
+	cluster g 2 -s 16M ProposeTimeout=600s MaxUncommitted=1M
+	pull 1
+	before=$(kernel_memory)
+	crowd 1 batch 50 "$LARGE"
+	first=$!
+	holds_share 16 "batches of one process"
+	for _ in 1 2; do crowd 1 write 140 "$LARGE"; done
+	holds_share 8 "three processes"
+	refused 1 'too much waits' ctl 1 propose -g g --timeout 500ms late
+	kill -KILL $first
+	wait $first || :
+	ctl 1 down g --no-transfer
+	wait $! && fail "a write without a quorum has succeeded"
+	grep -q 'Operation canceled' "$TMP/ready" || fail "$(<"$TMP/ready")"
+}
+t "blocked threads take a bounded share of the RAM, until a kill or a stop" t_quota_threads 2
+
+# cgroup_of BYTES: ${limited[@]} COMMAND runs in $cgroup, which has that much memory.
+cgroup_of() {
+	echo +memory >/sys/fs/cgroup/cgroup.subtree_control || lacking um "memory controller"
+	cgroup=$(mktemp -d -p /sys/fs/cgroup)
+	echo "$1" >"$cgroup/memory.max"
+	# shellcheck disable=SC2016
+	limited=(sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$cgroup")
+}
+
+# All threads write at once, and together they have more bytes than the machine.
+t_quota_cgroup() {
+	cgroup_of 64M
+	cluster g 1 -s 200M Memory=128M RetainBytes=80M ProposeTimeout=600s
+	ns 1 "${limited[@]}" "$RAFT_TOOLS/module-crowd" batch 256 "$LARGE"
+	at_least 1 applied 1024 || fail "less than 1 GiB is committed"
+	! klog_has 'oom-kill' || fail "the OOM killer has run"
+}
+realtime "a writer in a cgroup of 64 MiB commits 1 GiB" t_quota_cgroup 1
+
+t_quota_prefetch() {
+	cgroup_of 512M
+	window_cluster 1
+	window_text old 1000 | propose g 1 -q --batch 50
+	until_true window_moved 1 || fail "the entries stay in memory"
+	start_ready 1 "${limited[@]}" "$RAFT_TOOLS/module-uring" prefetch 100
+	[ "$(sed -n 's/^kernel //p' "$cgroup/memory.stat")" -ge $((100 * 60000)) ] ||
+		fail "the buffers are not charged: $(grep ^kernel "$cgroup/memory.stat")"
+}
+t "a reader's cgroup pays for the entries that a worker reads ahead" t_quota_prefetch 1
