@@ -285,7 +285,6 @@ struct raft_endpoint {
 	struct raft_gso gso;
 };
 
-
 #define RAFT_SEND_CONTROL	BIT(0)	/* a small message that must not wait for bulk data */
 #define RAFT_SEND_UNMERGED	BIT(1)	/* one datagram, which the receiver must not merge */
 

@@ -24,7 +24,7 @@
 #define CHECK_PAUSE_NS	NSEC_PER_MSEC
 #define EXIT_SIGNAL_MASK 0x7f
 
-/* A key without a thread matches all threads with that table, and without a table the whole file. */
+/* NULL matches anything, but only at the end of a key. */
 struct submitter_key {
 	const void *file;
 	const void *files;
@@ -154,15 +154,17 @@ u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, c
 
 /*
  * Was the process killed, or do the writes keep @task from ending?  The writes of a thread that has
- * ended normally go on.  A stale value only delays the answer until the next check.
+ * ended normally go on.
  */
 static bool is_dying(struct task_struct *task)
 {
+	/* These reads race with the task.  A stale value only delays the answer by one check. */
 	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
-	unsigned int flags = data_race(task->flags);
+	int code = data_race(task->signal->group_exit_code);	/* likewise */
+	unsigned int flags = data_race(task->flags);		/* likewise */
 
 	if (flags & PF_EXITING)
-		return group_exit && data_race(task->signal->group_exit_code) & EXIT_SIGNAL_MASK;
+		return group_exit && code & EXIT_SIGNAL_MASK;
 	if (group_exit || flags & PF_SIGNALED)
 		return true;
 	/* With a pending signal, execve() would spin until the writes have completed. */

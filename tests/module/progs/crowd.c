@@ -4,7 +4,7 @@
  *
  *	module-crowd wait THREADS INDEX	until INDEX is applied: by read(), poll(), epoll and ioctl
  *	module-crowd edges SETS COUNT	for COUNT edges in each of many epoll sets of one file
- *	module-crowd write THREADS BYTES	one command each: crowd-1 and so on, padded with dots
+ *	module-crowd write THREADS BYTES	one command each: crowd-1 and so on, with padding
  *	module-crowd batch THREADS BYTES	a batch of four commands each
  *
  * Each thread starts after the previous one has fallen asleep.  Then the program says "ready" on
@@ -117,7 +117,8 @@ static void run_in_turns(void)
 	cpu_set_t first = {};
 
 	CPU_SET(0, &first);
-	if (sched_setaffinity(0, sizeof(first), &first) || sched_setscheduler(0, SCHED_FIFO, &param))
+	if (sched_setaffinity(0, sizeof(first), &first) ||
+	    sched_setscheduler(0, SCHED_FIFO, &param))
 		err(1, "scheduler");
 }
 

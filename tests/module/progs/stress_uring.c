@@ -49,12 +49,13 @@ static const char *prepare(struct io_uring_sqe *sqe, int fd, bool fixed)
 
 void call_uring(int fd)
 {
+	int n = 1 + below(one_in(4) ? ENTRIES : 4);
 	struct io_uring_sqe *sqe;
 	struct io_uring_cqe *cqe;
 
 	if (ring_owner != getpid() && !ring_open())
 		return;
-	for (int n = 1 + below(one_in(4) ? ENTRIES : 4); n && (sqe = io_uring_get_sqe(&ring)); n--) {
+	while (n-- && (sqe = io_uring_get_sqe(&ring))) {
 		bool fixed = one_in(2);
 		const char *call = prepare(sqe, fixed ? (int)below(STRESS_FILES) : fd, fixed);
 

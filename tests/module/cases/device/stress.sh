@@ -39,7 +39,7 @@ t_stress() {
 	chmod 666 /dev/raft
 	before=$(kernel_memory)
 	# Two idle groups share the port, so that a file without a name never binds to one of them.
-	RAFT_ET=$STOCK_ET
+	export RAFT_ET=$STOCK_ET
 	cluster spectator 3 -s 1M
 	cluster bystander 3 -s 1M
 	other_term=$(raft_get bystander 1 term)
