@@ -1,4 +1,4 @@
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: GPL-2.0-or-later
 etcd_floors = $(sort $(wildcard $(1:%=tools/etcd/%/*.c)))
 # The store is pure: the same entries make the same state.
 ETCD_STORE := $(call etcd_floors,store codec base)

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * options.c - the command line.  An option that etcd also has accepts etcd's name and syntax.
  */

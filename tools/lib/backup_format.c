@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * backup_format.c - the header of a backup file, and a reader that verifies the whole file.
  *

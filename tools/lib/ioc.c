@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * ioc.c - one function per ioctl of /dev/raft.  ioc_text.c has its errors in words.
  */

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * text.c - durations, sizes, addresses and names as text, and text made safe for a terminal.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * chores.c - periodic proposals: compaction, the daemon's description, formats and jumps.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * download.c - Maintenance.Snapshot: sends a backup that "raftctl restore" accepts.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * health.c - /health, /livez and /readyz, with the checks and parameters of etcd 3.5.
  *

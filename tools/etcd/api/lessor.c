@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * lessor.c - the Lease service, this node's lease clock, and proposing expiries.
  */

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * metrics.c - /metrics for Prometheus, under the names that etcd's dashboard and alerts read.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * waiter.c - a wait queue for each lock, so that a write wakes only the waiters that it affects.
  */

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * watcher.c - the Watch service: creating, scheduling and canceling the watches of a stream.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * event.c - epoll and the clock.  This is the only place where the daemon's thread waits.
  */

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * tree.c - a treap.  Its shape differs between replicas, but the order of its items does not.
  */

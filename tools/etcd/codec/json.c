@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * json.c - the JSON of etcd's gateway.  64-bit integers are written as strings, and read in both
  * forms.  Bytes are base64.  Zero and empty fields are omitted.

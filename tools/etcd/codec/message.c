@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * message.c - the field tables.  Never reuse a field number of a command or a snapshot.
  */

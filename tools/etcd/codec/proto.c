@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * proto.c - protobuf: of gRPC, of commands in the log, and of snapshots.
  *

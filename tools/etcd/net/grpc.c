@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * grpc.c - gRPC: protobuf messages on HTTP/2 streams, by libnghttp2.
  *

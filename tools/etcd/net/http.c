@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * http.c - HTTP/1.1 with JSON, as etcd's gateway serves it.  A connection has one request in
  * progress; pipelined requests stay unparsed until it is answered.

@@ -1,4 +1,4 @@
-/* SPDX-License-Identifier: GPL-2.0 */
+/* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * parser.h - one interface to llhttp and to its predecessor http-parser, for systems without
  * llhttp.  Both have the same callbacks, and the fields data, method, http_major, http_minor and

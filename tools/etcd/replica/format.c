@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * format.c - agreeing on the format of commands and snapshots, for upgrades node by node.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * module.c - the module's calls that libraftko does not offer.  Tests replace this file.
  */

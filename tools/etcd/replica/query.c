@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * query.c - scheduling reads, so that none stalls the daemon or fills its memory.
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * member.c - the daemons' descriptions of themselves, and their alarms.  A description outlives
  * its member: only the module knows the current membership.

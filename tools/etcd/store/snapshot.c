@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * snapshot.c - the state as a sequence of messages, each preceded by its length; and its hash.
  *

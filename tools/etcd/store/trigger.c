@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * trigger.c - an interval tree of triggers, so that a write visits only those that cover its key.
  */
