@@ -38,6 +38,7 @@ built_hash() {
 	{
 		grep -hE '^(# )?CONFIG_' $(built_configs "$1")
 		cat "$LAB/kernels/um-amx.patch"
+		[ ! -e "$LAB/kernels/$1.patch" ] || cat "$LAB/kernels/$1.patch"
 	} | sha256sum | cut -c1-12
 }
 
@@ -86,6 +87,10 @@ source_tree() {
 	echo "$src"
 }
 
+patch_once() { # patch_once SRC PATCH
+	[ ! -e "$2" ] || patch -sfR --dry-run -p1 -d "$1" <"$2" >/dev/null || patch -sf -p1 -d "$1" <"$2" >&2
+}
+
 kbuild() { # kbuild NAME SRC OBJ TARGET...
 	make -C "$2" ARCH="$(arch_of "$1")" O="$3" "${@:4}"
 }
@@ -96,6 +101,7 @@ build() {
 	use_ccache
 	export KBUILD_BUILD_TIMESTAMP=1970-01-01 KBUILD_BUILD_USER=raft KBUILD_BUILD_HOST=raft
 	src=$(source_tree)
+	patch_once "$src" "$LAB/kernels/$name.patch"
 	say "building $name in $obj: about 10 minutes on two cores, 1 with a warm ccache"
 	mkdir -p "$obj"
 	configure "$name" "$src" "$obj"
