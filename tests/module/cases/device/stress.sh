@@ -5,9 +5,9 @@
 # STRESS_SEED chooses the calls. STRESS_SECONDS is the minimum time of all phases together.
 # machine: vm
 
-# stress_start I [COMMAND...]: at node I, with the next seed.
+# stress_start I [COMMAND...]: at node I, with the next seed. This script must still get CPU time.
 stress_start() {
-	nsenter "--net=/run/netns/n$1" "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
+	nsenter "--net=/run/netns/n$1" nice -n 15 "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
 	stressors+=($!)
 	seed=$((seed + 1))
 }
@@ -43,7 +43,8 @@ t_stress() {
 	cluster spectator 3 -s 1M
 	cluster bystander 3 -s 1M
 	other_term=$(raft_get bystander 1 term)
-	cluster g 3 -s 4M Memory=256K MaxUncommitted=256K ProposeTimeout=3600s
+	# On an overloaded machine, a follower that is slow to install a snapshot would depose the leader.
+	RAFT_ET=4s cluster g 3 -s 4M Memory=256K MaxUncommitted=256K ProposeTimeout=3600s
 	term=$(raft_get g 1 term) follower=$((leader % 3 + 1))
 
 	for i in "$leader" $follower; do stress_start "$i" "${nobody[@]}"; done
