@@ -268,10 +268,12 @@ module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
 races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_learner t_set t_snap_take; }
 
+# The crypto API differs between kernels, and t_cipher also elects a leader and commits.
 newest() {
+	tap_include 6.12 tests/module/host.sh stock-6.12 t_cipher
 	has_headers "the newest kernel" newest || return 0
 	if [ "$TIER" = long ]; then TEST_LONG=1 tests/module/host.sh stock-newest; else
-		tests/module/host.sh stock-newest t_elect
+		tests/module/host.sh stock-newest t_cipher
 	fi
 }
 

@@ -190,6 +190,7 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 		peer->incarnation = pub->peer_incarnation[i];
 		peer->other_group = pub->peer_foreign[i];
 		peer->key = pub->peer_key[i];
+		peer->cipher = pub->peer_cipher[i];
 		peer->flags |= fitness_flags(st->peers[i].fitness);
 		peer->log_size_needed = pub->peer_log_needed[i];
 		raft_status_flow(peer, &pub->peer_flow[i]);

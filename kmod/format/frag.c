@@ -165,9 +165,9 @@ enum raft_wire_error raft_frag_parse(const u8 *buf, size_t len,
 	memcpy(&h, buf, sizeof(h));
 	if (le32_to_cpu(h.magic) != RAFT_FRAG_MAGIC)
 		return RAFT_WIRE_MAGIC_BAD;
-	if (h.version != RAFT_WIRE_VERSION_1 && h.version != RAFT_WIRE_VERSION_2)
+	if (h.version < RAFT_WIRE_VERSION_1 || h.version > RAFT_WIRE_VERSION_3)
 		return RAFT_WIRE_VERSION;
-	sealed = h.version == RAFT_WIRE_VERSION_2;
+	sealed = h.version != RAFT_WIRE_VERSION_1;
 	f->len = le16_to_cpu(h.len);
 	f->data = buf + sizeof(h);
 	if (f->len > len - sizeof(h))

@@ -26,7 +26,7 @@
 /**
  * struct raft_wire_frag - the header of a datagram
  * @magic: RAFT_FRAG_MAGIC
- * @version: RAFT_WIRE_VERSION_1, or RAFT_WIRE_VERSION_2 if the datagram is sealed
+ * @version: RAFT_WIRE_VERSION_1, or RAFT_WIRE_VERSION_2 or _3 if the datagram is sealed
  * @flags: RAFT_FRAG_ASK, RAFT_FRAG_POLL or 0
  * @len: bytes after this header, including RAFT_SEAL_BYTES in a sealed datagram
  * @group: group id
@@ -69,7 +69,7 @@ static_assert(offsetof(struct raft_wire_frag, crc) == 52);
  * struct raft_wire_seal - the fields between the header and the data of a sealed datagram
  * @key: id of the key
  * @count: the sender's datagram counter; see seal.c
- * @random: keeps the nonce unique even if @count and the incarnation repeat
+ * @random: the salt, which keeps the nonce unique even if @count and the incarnation repeat
  *
  * An authentication tag of RAFT_SEAL_TAG bytes follows the data.
  */

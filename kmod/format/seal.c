@@ -11,7 +11,7 @@
  * The cipher is XChaCha20-Poly1305.  The nonce consists of @count, @random and the sender's
  * incarnation.  Each incarnation counts its datagrams, so nonces do not repeat.  But an incarnation
  * itself can repeat, if a log is copied or a virtual machine is rolled back.  @random keeps the
- * nonces unique in that case.
+ * nonces unique in that case.  Version 3 has the same layout, and another cipher: net/gcm.c.
  *
  * Bulk data has a separate counter.  Small messages overtake it in priority queues, so with a
  * shared counter it would fall out of the replay window.
@@ -21,9 +21,6 @@
  */
 #include "raft_cipher.h"
 #include "seal.h"
-
-#define AUTHENTIC \
-	(sizeof(struct raft_wire_frag) + sizeof(struct raft_wire_seal))
 
 static_assert(RAFT_SEAL_TAG == RAFT_CIPHER_TAG);
 static_assert(RAFT_KEY_SECRET == RAFT_CIPHER_KEY);
@@ -45,6 +42,48 @@ static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
 	       sizeof(__le64));
 }
 
+/* Lay out @frag in @buf, with plaintext and a salt of 0.  Returns its size, including the tag. */
+u32 raft_seal_frame(u8 *buf, const struct raft_frag_out *frag, u8 version, u32 key_id, u64 count)
+{
+	u32 len = frag->len[0] + frag->len[1];
+	struct raft_wire_frag h = frag->h;
+	__le64 word = cpu_to_le64(count);
+	struct raft_wire_seal s = { };
+	u8 *data = buf + RAFT_SEAL_HEAD;
+	int i;
+
+	h.version = version;
+	h.len = cpu_to_le16((u16)(len + RAFT_SEAL_BYTES));
+	h.crc = cpu_to_le32(raft_frag_crc(&h, NULL, 0));
+	for (i = 0; i < 4; i++)
+		s.key[i] = (u8)(key_id >> (24 - 8 * i));
+	memcpy(s.count, &word, sizeof(word));
+	memcpy(buf, &h, sizeof(h));
+	memcpy(buf + sizeof(h), &s, sizeof(s));
+	memcpy(data, frag->data[0], frag->len[0]);
+	if (frag->len[1])
+		memcpy(data + frag->len[0], frag->data[1], frag->len[1]);
+	return sizeof(h) + RAFT_SEAL_BYTES + len;
+}
+
+void raft_seal_salt(u8 *buf, u64 salt)
+{
+	__le64 word = cpu_to_le64(salt);
+
+	memcpy(buf + sizeof(struct raft_wire_frag) + offsetof(struct raft_wire_seal, random), &word,
+	       sizeof(word));
+}
+
+/* Encrypt a salted frame of version 2 in place, and add its tag. */
+void raft_seal_encrypt(u8 *buf, u32 size, const struct raft_key *key)
+{
+	u8 nonce[RAFT_CIPHER_NONCE], *data = buf + RAFT_SEAL_HEAD;
+
+	make_nonce(nonce, buf);
+	raft_cipher_seal(data, data, size - RAFT_SEAL_HEAD - RAFT_SEAL_TAG, buf, RAFT_SEAL_HEAD,
+			 nonce, key->secret);
+}
+
 /**
  * raft_seal - encrypt and authenticate a datagram
  * @buf: out: the sealed datagram, which is RAFT_SEAL_BYTES longer than @frag
@@ -58,30 +97,11 @@ static void make_nonce(u8 nonce[RAFT_CIPHER_NONCE], const u8 *buf)
 u32 raft_seal(u8 *buf, const struct raft_frag_out *frag,
 	      const struct raft_key *key, u64 count, u64 random)
 {
-	u32 len = frag->len[0] + frag->len[1];
-	struct raft_wire_frag h = frag->h;
-	struct raft_wire_seal s;
-	__le64 word;
-	u8 nonce[RAFT_CIPHER_NONCE], *data = buf + AUTHENTIC;
-	int i;
+	u32 size = raft_seal_frame(buf, frag, RAFT_WIRE_VERSION_2, key->id, count);
 
-	h.version = RAFT_WIRE_VERSION_2;
-	h.len = cpu_to_le16((u16)(len + RAFT_SEAL_BYTES));
-	h.crc = cpu_to_le32(raft_frag_crc(&h, NULL, 0));
-	for (i = 0; i < 4; i++)
-		s.key[i] = (u8)(key->id >> (24 - 8 * i));
-	word = cpu_to_le64(count);
-	memcpy(s.count, &word, sizeof(word));
-	word = cpu_to_le64(random);
-	memcpy(s.random, &word, sizeof(word));
-	memcpy(buf, &h, sizeof(h));
-	memcpy(buf + sizeof(h), &s, sizeof(s));
-	memcpy(data, frag->data[0], frag->len[0]);
-	if (frag->len[1])
-		memcpy(data + frag->len[0], frag->data[1], frag->len[1]);
-	make_nonce(nonce, buf);
-	raft_cipher_seal(data, data, len, buf, AUTHENTIC, nonce, key->secret);
-	return sizeof(h) + RAFT_SEAL_BYTES + len;
+	raft_seal_salt(buf, random);
+	raft_seal_encrypt(buf, size, key);
+	return size;
 }
 
 /* The key id in a sealed datagram. */
@@ -109,9 +129,9 @@ u64 raft_seal_count(const struct raft_frag *f)
 bool raft_seal_open(u8 *buf, const struct raft_frag *f,
 		    const struct raft_key *key)
 {
-	u8 nonce[RAFT_CIPHER_NONCE], *data = buf + AUTHENTIC;
+	u8 nonce[RAFT_CIPHER_NONCE], *data = buf + RAFT_SEAL_HEAD;
 
 	make_nonce(nonce, buf);
-	return raft_cipher_open(data, f->len + RAFT_SEAL_TAG, buf, AUTHENTIC,
+	return raft_cipher_open(data, f->len + RAFT_SEAL_TAG, buf, RAFT_SEAL_HEAD,
 				nonce, key->secret);
 }

@@ -14,7 +14,12 @@
 
 #define RAFT_KEY_SECRET		32	/* bytes */
 #define RAFT_SEAL_BULK		0x8000000000000000ULL	/* marks the counter for bulk data */
+#define RAFT_SEAL_OFFER		0x4000000000000000ULL	/* in a counter: the sender opens AES-GCM */
+#define RAFT_SEAL_EPOCH		0x10000000U	/* counter values that share an AES-GCM subkey */
 #define RAFT_REPLAY_WINDOW	2048	/* recent counter values that a receiver remembers */
+
+/* The bytes before the encrypted data, which are authenticated too. */
+#define RAFT_SEAL_HEAD		(sizeof(struct raft_wire_frag) + sizeof(struct raft_wire_seal))
 
 /**
  * struct raft_key - a key of a group
@@ -48,6 +53,9 @@ struct raft_replay_window {
 u32 raft_key_id(const u8 *secret);
 
 /* seal.c */
+u32 raft_seal_frame(u8 *buf, const struct raft_frag_out *frag, u8 version, u32 key_id, u64 count);
+void raft_seal_salt(u8 *buf, u64 salt);
+void raft_seal_encrypt(u8 *buf, u32 size, const struct raft_key *key);
 u32 raft_seal(u8 *buf, const struct raft_frag_out *frag,
 	      const struct raft_key *key, u64 count, u64 random);
 u32 raft_seal_key(const struct raft_frag *f);

@@ -15,7 +15,8 @@
 
 #define RAFT_WIRE_MAGIC		0x4d544652	/* "RFTM", little-endian */
 #define RAFT_WIRE_VERSION_1	1
-#define RAFT_WIRE_VERSION_2	2		/* marks a sealed datagram */
+#define RAFT_WIRE_VERSION_2	2		/* a datagram sealed with XChaCha20-Poly1305 */
+#define RAFT_WIRE_VERSION_3	3		/* the same with AES-256-GCM */
 #define RAFT_WIRE_AUTH		16		/* bytes reserved for a tag */
 
 /*

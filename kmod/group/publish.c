@@ -64,6 +64,7 @@ static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 		pub->peer_incarnation[i] = peer ? peer->incarnation : 0;
 		pub->peer_foreign[i] = peer ? raft_group_mismatch_id(&p->link, peer) : 0;
 		pub->peer_key[i] = peer ? raft_keys_spoken(&p->link, peer) : 0;
+		pub->peer_cipher[i] = peer ? raft_keys_cipher(&p->link, peer) : RAFT_CIPHER_NONE;
 		pub->peer_diagnosis[i] = peer ? peer->diagnosis : (struct raft_diagnosis) { };
 		if (peer && raft_clone_runs(peer))
 			raise_duplicate(&pub->st, &pub->st.peers[i]);

@@ -59,6 +59,7 @@ struct raft_snapshots;
  * @peer_flow: the transfers to each of them
  * @peer_log_needed: the LogSize that a snapshot transfer to each of them needs, or 0
  * @peer_key: id of the key that st.peers[i] spoke with last, 0 if none
+ * @peer_cipher: RAFT_CIPHER_* for st.peers[i]
  * @keys: those of the group
  * @stray: a group that sends to this port without running on it
  * @full: its log is full, and a snapshot has to make room
@@ -84,6 +85,7 @@ struct raft_published {
 	struct raft_flow_status peer_flow[RAFT_MAX_NODES];
 	u64 peer_log_needed[RAFT_MAX_NODES];
 	u32 peer_key[RAFT_MAX_NODES];
+	u8 peer_cipher[RAFT_MAX_NODES];
 	struct raft_keys_view keys;
 	struct raft_stray stray;
 	bool full;

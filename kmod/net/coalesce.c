@@ -102,16 +102,19 @@ static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
 
 /* Lays a datagram into a packet; false if that has no room. */
 static bool append_frag(struct raft_link *link, struct raft_coalesce_dest *dest,
-			const struct raft_frag_out *frag)
+			const struct raft_net_peer *peer, const struct raft_frag_out *frag)
 {
 	u32 len = sizeof(frag->h) + RAFT_SEAL_BYTES + frag->len[0] + frag->len[1];
+	struct raft_frame *frame = &link->ep->gso.sealed[0];
 	struct raft_frag_packet *packet = &dest->packet;
 
 	if (!dest->sealed)
 		return raft_frag_pack(packet, frag);
 	if (len > sizeof(packet->buf) - packet->len)
 		return false;
-	packet->len += raft_keys_seal(link, packet->buf + packet->len, frag, false);
+	raft_keys_seal(link, peer, frame, frag, false);
+	memcpy(packet->buf + packet->len, frame->bytes, len);
+	packet->len += len;
 	packet->n++;
 	return true;
 }
@@ -124,9 +127,9 @@ void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
 	struct raft_coalesce_dest *dest = dest_for(link->ep, peer, sealed);
 	struct raft_coalesce_source *of;
 
-	if (!append_frag(link, dest, frag)) {
+	if (!append_frag(link, dest, peer, frag)) {
 		send_packet(dest);
-		append_frag(link, dest, frag);
+		append_frag(link, dest, peer, frag);
 	}
 	of = &dest->of[dest->packet.n - 1];
 	of->link = link;

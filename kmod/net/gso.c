@@ -54,18 +54,18 @@ static void fill_vec(struct kvec *vec, struct raft_frag_out *frag)
 }
 
 /* Makes fragment @i ready to leave; returns its bytes. */
-static u32 fill_frag(struct raft_link *link, u32 i, bool bulk)
+static u32 fill_frag(struct raft_link *link, const struct raft_net_peer *peer, u32 i, bool bulk)
 {
 	struct raft_gso *gso = &link->ep->gso;
 	struct kvec *vec = &gso->vec[i * RAFT_GSO_VECS];
-	u32 len = raft_keys_seal(link, gso->sealed[i], &gso->frag[i], bulk);
+	u32 len = raft_keys_seal(link, peer, &gso->sealed[i], &gso->frag[i], bulk);
 
 	if (!len) {
 		fill_vec(vec, &gso->frag[i]);
 		return frag_len(&gso->frag[i]);
 	}
 	memset(vec, 0, RAFT_GSO_VECS * sizeof(*vec));
-	vec[0].iov_base = gso->sealed[i];
+	vec[0].iov_base = gso->sealed[i].bytes;
 	vec[0].iov_len = len;
 	return len;
 }
@@ -78,7 +78,7 @@ static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
 	u32 i, len = 0;
 
 	for (i = first; i < first + n; i++)
-		len += fill_frag(link, i, !(flags & RAFT_SEND_CONTROL));
+		len += fill_frag(link, peer, i, !(flags & RAFT_SEND_CONTROL));
 	return raft_endpoint_send(link, &peer->addr, peer->addr_len,
 				  &gso->vec[first * RAFT_GSO_VECS],
 				  n * RAFT_GSO_VECS, len, flags);

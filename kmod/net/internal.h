@@ -72,6 +72,33 @@ void raft_net_peer_rest(struct raft_net_peers *rs, u64 now);
 void raft_net_peer_recut(struct raft_net_peers *rs);
 void raft_net_peer_free(struct raft_net_peers *rs);
 
+/* salt.c */
+
+/* Room for one sealed datagram, which never crosses a page. */
+struct raft_frame {
+	union {
+		u8 bytes[RAFT_DATAGRAM_MAX];
+		u64 words[RAFT_DATAGRAM_MAX / sizeof(u64)];
+	};
+} __aligned(2048);
+
+struct raft_salt_key {
+	siphash_key_t sip;
+	u64 nh[RAFT_DATAGRAM_MAX / sizeof(u64)];
+};
+
+u64 raft_salt(const struct raft_salt_key *key, struct raft_frame *frame, u32 len);
+
+/* gcm.c */
+struct raft_gcm *raft_gcm_new(void);
+void raft_gcm_free(struct raft_gcm *g);
+void raft_gcm_refill(struct raft_gcm *g);
+void raft_gcm_wipe(struct raft_gcm *g);
+bool raft_gcm_seal(struct raft_gcm *g, struct raft_frame *frame, u32 size, u64 count,
+		   const struct raft_key *key);
+bool raft_gcm_open(struct raft_link *link, const struct raft_net_peer *peer, u8 *buf,
+		   struct raft_frag *f, const struct raft_key *key);
+
 /* keys.c */
 
 /**
@@ -79,18 +106,22 @@ void raft_net_peer_free(struct raft_net_peers *rs);
  * @n: how many there are
  * @key: the first seals what is sent, all are accepted
  * @windows: one replay window for each slot of struct raft_net_peers; NULL if no key has a secret
+ * @gcm: for a link that has none yet, or NULL
+ * @salt: random, and known only to this node
  */
 struct raft_keys {
 	u32 n;
 	struct raft_key key[RAFT_KEYS_MAX];
 	struct raft_replay_window *windows;
+	struct raft_gcm *gcm;
+	struct raft_salt_key salt;
 };
 
 u32 raft_keys_frag_size(const struct raft_link *link);
-u64 raft_keys_nonce(const struct raft_frag_out *frag, const siphash_key_t *entropy);
-u32 raft_keys_seal(struct raft_link *link, u8 *buf,
-		   const struct raft_frag_out *frag, bool bulk);
-enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, const struct raft_frag *f);
+void raft_keys_installed(struct raft_link *link);
+u32 raft_keys_seal(struct raft_link *link, const struct raft_net_peer *peer,
+		   struct raft_frame *frame, const struct raft_frag_out *frag, bool bulk);
+enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft_frag *f);
 void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer);
 void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f);
@@ -148,7 +179,7 @@ struct raft_gso {
 	u32 n;
 	struct raft_frag_out frag[RAFT_GSO_MAX];
 	struct kvec vec[RAFT_GSO_MAX * RAFT_GSO_VECS];
-	u8 sealed[RAFT_GSO_MAX][RAFT_DATAGRAM_MAX];
+	struct raft_frame sealed[RAFT_GSO_MAX];
 };
 
 void raft_gso_cut(struct raft_frag_out *frag, const struct raft_link *link,
@@ -262,6 +293,7 @@ struct raft_append_cache {
  * @tx: an encoded message that is not long
  * @coalesce: datagrams that leave with the next raft_net_flush()
  * @gso: fragments of a message that leave in one call
+ * @opened: the current datagram of @rx, if raft_gcm_open() had to move it
  */
 struct raft_endpoint {
 	struct net *net;
@@ -283,6 +315,7 @@ struct raft_endpoint {
 	u8 tx[RAFT_MSG_SHORT];
 	struct raft_coalesce coalesce;
 	struct raft_gso gso;
+	struct raft_frame opened;
 };
 
 #define RAFT_SEND_CONTROL	BIT(0)	/* a small message that must not wait for bulk data */
@@ -353,7 +386,8 @@ void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 void raft_send_beacons(struct raft_link *link, u16 members);
 void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 		     const struct raft_frag *ask, u64 now);
-void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
+void raft_send_ask(struct raft_link *link, const struct raft_net_peer *peer,
+		   struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len);
 void raft_send_long(struct raft_link *link, struct raft_net_peer *peer);
 void raft_send_long_pass(struct raft_link *link, u64 now);

@@ -71,8 +71,8 @@ static int fill_keys(struct raft_keys *ks, const struct raft_ioc_key *key, u32 n
 	ks->windows = kvcalloc(RAFT_MAX_PEERS, sizeof(*ks->windows), GFP_KERNEL_ACCOUNT);
 	if (!ks->windows)
 		return -ENOMEM;
-	/* Nonces need it; only right after a boot is it not ready. */
-	return wait_for_random_bytes();
+	ks->gcm = raft_gcm_new();
+	return get_random_bytes_wait(&ks->salt, sizeof(ks->salt));
 }
 
 /**
@@ -112,8 +112,10 @@ int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n
  */
 void raft_keys_free(struct raft_keys *keys)
 {
-	if (keys)
-		kvfree(keys->windows);
+	if (!keys)
+		return;
+	kvfree(keys->windows);
+	raft_gcm_free(keys->gcm);
 	kfree_sensitive(keys);
 }
 
@@ -129,45 +131,71 @@ u32 raft_keys_frag_size(const struct raft_link *link)
 	return is_sealing(link) ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
 }
 
-/* A message may end with its own CRC, which would make the CRC of all its bytes a constant. */
-static u64 checksum(const u8 *data, u32 len)
+/*
+ * @link->keys has changed.  The offer of AES-GCM is part of the counters, which must never fall.
+ * So a link keeps its transforms for good, whatever keys follow.
+ */
+void raft_keys_installed(struct raft_link *link)
 {
-	u32 tail = 0, head = len - min_t(u32, len, sizeof(tail));
+	if (link->gcm) {
+		raft_gcm_wipe(link->gcm);
+	} else if (link->keys && link->keys->gcm) {
+		/* Pairs with raft_link_refill(). */
+		smp_store_release(&link->gcm, link->keys->gcm);
+		link->keys->gcm = NULL;
+		link->sealed[false] |= RAFT_SEAL_OFFER;
+		link->sealed[true] |= RAFT_SEAL_OFFER;
+	}
+}
 
-	if (!len)
-		return 0;
-	memcpy(&tail, data + head, len - head);
-	return (u64)raft_command_crc(data, head) << 32 | tail;
+/* Both counters enter a new epoch together, so that one subkey at a time is enough. */
+static u64 next_count(struct raft_link *link, bool bulk)
+{
+	u64 count = ++link->sealed[bulk];
+
+	if (!(count % RAFT_SEAL_EPOCH))
+		link->sealed[!bulk] = count;
+	return count | (bulk ? RAFT_SEAL_BULK : 0);
+}
+
+/* A silent peer may have restarted with an older module, which must hear its leader in time. */
+static bool opens_gcm(const struct raft_link *link, const struct raft_net_peer *peer)
+{
+	return link->gcm && peer && peer->offers_gcm &&
+	       ktime_get_coarse_ns() < peer->key_at + raft_link_timeout(link) / 4;
+}
+
+static u32 salted_frame(const struct raft_keys *ks, struct raft_frame *frame,
+			const struct raft_frag_out *frag, u8 version, u64 count)
+{
+	u32 size = raft_seal_frame(frame->bytes, frag, version, ks->key[0].id, count);
+
+	raft_seal_salt(frame->bytes, raft_salt(&ks->salt, frame, size - RAFT_SEAL_TAG));
+	return size;
 }
 
 /*
- * Return the random part of a datagram's nonce.  A virtual machine that is resumed twice repeats
- * its counters, its random numbers and perhaps its clock, so the content is mixed in.  Checksums
- * stand in for the content, because hashing all of it would cost about as much as the cipher.
+ * Seal a datagram into @frame.  Returns its bytes, or 0 if the group sends plain datagrams.  @peer
+ * is NULL if the receiver may not be the member with that id.  @bulk: many others may overtake it.
  */
-u64 raft_keys_nonce(const struct raft_frag_out *frag, const siphash_key_t *entropy)
+u32 raft_keys_seal(struct raft_link *link, const struct raft_net_peer *peer,
+		   struct raft_frame *frame, const struct raft_frag_out *frag, bool bulk)
 {
-	return siphash_3u64(raft_command_crc(&frag->h, offsetof(struct raft_wire_frag, crc)),
-			    checksum(frag->data[0], frag->len[0]),
-			    checksum(frag->data[1], frag->len[1]), entropy);
-}
-
-/*
- * Seals a datagram into @buf, which has RAFT_DATAGRAM_MAX bytes.  Returns its bytes, 0 if the
- * group sends plain ones.  @bulk: it may be late by many others.
- */
-u32 raft_keys_seal(struct raft_link *link, u8 *buf,
-		   const struct raft_frag_out *frag, bool bulk)
-{
-	siphash_key_t entropy;
+	const struct raft_keys *ks = link->keys;
 	u64 count;
+	u32 size;
 
 	if (!is_sealing(link))
 		return 0;
-	count = ++link->sealed[bulk] | (bulk ? RAFT_SEAL_BULK : 0);
-	entropy.key[0] = get_random_u64();
-	entropy.key[1] = ktime_get_real_ns();
-	return raft_seal(buf, frag, &link->keys->key[0], count, raft_keys_nonce(frag, &entropy));
+	count = next_count(link, bulk);
+	if (opens_gcm(link, peer)) {
+		size = salted_frame(ks, frame, frag, RAFT_WIRE_VERSION_3, count);
+		if (raft_gcm_seal(link->gcm, frame, size, count, &ks->key[0]))
+			return size;
+	}
+	size = salted_frame(ks, frame, frag, RAFT_WIRE_VERSION_2, count);
+	raft_seal_encrypt(frame->bytes, size, &ks->key[0]);
+	return size;
 }
 
 static const struct raft_key *find_key(const struct raft_link *link, u32 id)
@@ -197,10 +225,10 @@ static enum raft_wire_error refuse_foreign(struct raft_link *link, u32 id)
 }
 
 /*
- * Opens a datagram for the group, in place at @buf.  Its sender is who it says, or another
+ * Opens the datagram at @buf; its data may move.  Its sender is who it says, or another
  * node with the key, if there is one.
  */
-enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, const struct raft_frag *f)
+enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft_frag *f)
 {
 	bool sealed = f->frag_size == RAFT_FRAG_SEALED;
 	const struct raft_net_peer *peer;
@@ -233,7 +261,11 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, const struc
 	peer = f->to ? raft_net_peer_find(&link->peers, f->from) : NULL;
 	if (peer && raft_replay_window_rejects(window_of(link, peer), f))
 		return RAFT_WIRE_COPY;
-	return raft_seal_open(buf, f, key) ? RAFT_WIRE_OK : RAFT_WIRE_TAG;
+	if (buf[offsetof(struct raft_wire_frag, version)] == RAFT_WIRE_VERSION_2)
+		return raft_seal_open(buf, f, key) ? RAFT_WIRE_OK : RAFT_WIRE_TAG;
+	if (!link->gcm)
+		return RAFT_WIRE_VERSION;
+	return raft_gcm_open(link, peer, buf, f, key) ? RAFT_WIRE_OK : RAFT_WIRE_TAG;
 }
 
 /*
@@ -254,6 +286,7 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		return;
 	raft_replay_window_mark(window_of(link, peer), f);
 	peer->key = raft_seal_key(f);
+	peer->offers_gcm = raft_seal_count(f) & RAFT_SEAL_OFFER;
 	peer->key_at = ktime_get_ns();
 }
 
@@ -271,6 +304,14 @@ u32 raft_keys_spoken(const struct raft_link *link,
 		     const struct raft_net_peer *peer)
 {
 	return peer->heard > peer->key_at + raft_link_timeout(link) ? 0 : peer->key;
+}
+
+/* Return the RAFT_CIPHER_* that is negotiated with @peer. */
+u32 raft_keys_cipher(const struct raft_link *link, const struct raft_net_peer *peer)
+{
+	if (!is_sealing(link) || !raft_keys_spoken(link, peer))
+		return RAFT_CIPHER_NONE;
+	return link->gcm && peer->offers_gcm ? RAFT_CIPHER_AES_GCM : RAFT_CIPHER_XCHACHA;
 }
 
 /**

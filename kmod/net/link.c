@@ -33,6 +33,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 	link->notify_due = U64_MAX;
 	link->long_due = U64_MAX;
 	link->overrides.due = U64_MAX;
+	raft_keys_installed(link);
 	return raft_fault_init(link);
 }
 
@@ -47,6 +48,7 @@ void raft_link_free(struct raft_link *link)
 	raft_fault_free(link);
 	raft_net_peer_free(&link->peers);
 	raft_keys_free(link->keys);
+	raft_gcm_free(link->gcm);
 	raft_payload_put(link->spare);
 	raft_payload_put(link->spare_long);
 }
@@ -91,6 +93,8 @@ void raft_link_refill(struct raft_link *link)
 	if (READ_ONCE(link->long_needed) && !READ_ONCE(link->spare_long))
 		xchg(&link->spare_long,
 		     raft_payload_alloc(READ_ONCE(link->long_needed), GFP_NOIO));
+	/* Pairs with raft_keys_installed(). */
+	raft_gcm_refill(smp_load_acquire(&link->gcm));
 	raft_link_open(link);
 }
 
@@ -165,6 +169,7 @@ void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
 	raft_net_flush(link->ep);
 	link->keys = *keys;
 	*keys = old;
+	raft_keys_installed(link);
 	if (old && old->windows && link->keys)
 		swap(old->windows, link->keys->windows);
 	link->peers.frag_size = raft_keys_frag_size(link);

@@ -29,6 +29,7 @@ struct net;
 struct sk_buff;
 struct raft_endpoint;
 struct raft_faults;
+struct raft_gcm;
 struct raft_keys;
 struct raft_frag_buf;
 struct raft_frag_pool;
@@ -174,6 +175,7 @@ struct raft_offload {
  * @heard: ktime ns of the last message, 0: never
  * @incarnation: its newest boot that was heard of, 0: none
  * @key: id of the key of its last sealed datagram, 0: none came
+ * @offers_gcm: that datagram said that it opens AES-GCM
  * @key_at: ktime ns when that came
  * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
  * @other_since: ktime ns when it was first heard to do so
@@ -199,6 +201,7 @@ struct raft_net_peer {
 	u64 heard;
 	u64 incarnation;
 	u32 key;
+	bool offers_gcm;
 	u64 key_at;
 	u64 other_group;
 	u64 other_since;
@@ -301,6 +304,7 @@ struct raft_links {
  * @send_errors: messages that the network layer refused
  * @dup_id_seen: datagrams of another node with this node's id
  * @keys: the keys of the group, see keys.c; NULL: datagrams have none
+ * @gcm: NULL unless this node offers AES-GCM; set once, with a release
  * @sealed: datagrams that this boot has sealed: small ones, and bulk data
  * @foreign_key: id of the last key that came and is not in @keys, 0: none did
  * @keys_refused: datagrams refused for their key, and copies
@@ -348,6 +352,7 @@ struct raft_link {
 	u64 send_errors;
 	u64 dup_id_seen;
 	struct raft_keys *keys;
+	struct raft_gcm *gcm;
 	u64 sealed[2];
 	u32 foreign_key;
 	u64 keys_refused;
@@ -475,6 +480,7 @@ int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n
 void raft_keys_free(struct raft_keys *keys);
 /* the owner */
 void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v);
+u32 raft_keys_cipher(const struct raft_link *link, const struct raft_net_peer *peer);
 u32 raft_keys_spoken(const struct raft_link *link,
 		     const struct raft_net_peer *peer);
 

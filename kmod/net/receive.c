@@ -257,9 +257,9 @@ static void go_on(struct raft_net_rx *rx, struct raft_link *link,
 	len = raft_frag_ask(&peer->frags->state, &rx->frag, rx->now,
 			    link->incarnation, &ask);
 	if (len && may_answer(peer, &rx->frag, len)) {
-		raft_send_ask(link, &peer->addr, peer->addr_len, &ask, len);
+		raft_send_ask(link, peer, &peer->addr, peer->addr_len, &ask, len);
 		if (raft_moved_asks_there(peer, rx, len))
-			raft_send_ask(link, &rx->from, rx->from_len, &ask, len);
+			raft_send_ask(link, peer, &rx->from, rx->from_len, &ask, len);
 	}
 	raft_send_long(link, peer);
 }
@@ -388,7 +388,7 @@ static struct raft_link *find_link(struct raft_links *links, u64 id)
  */
 static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 {
-	const struct raft_frag *f = &rx->frag;
+	struct raft_frag *f = &rx->frag;
 	enum raft_wire_error err;
 
 	err = raft_keys_open(link, rx->buf + rx->at - f->size, f);
@@ -396,7 +396,8 @@ static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 		return true;
 	if (err == RAFT_WIRE_TAG)
 		rx->at = rx->end;
-	link->keys_refused++;
+	/* After a restart without AES-GCM, peers use it for a moment.  Their key is right. */
+	link->keys_refused += err != RAFT_WIRE_VERSION;
 	link->keys_replayed += err == RAFT_WIRE_COPY;
 	refuse(link, RAFT_DROP_WIRE, err);
 	return false;

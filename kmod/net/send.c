@@ -55,12 +55,12 @@ void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 }
 
 /* One small datagram, at once.  Returns 0 or a negative errno. */
-static int send_frag(struct raft_link *link, const struct raft_frag_out *frag,
-		     struct sockaddr_storage *addr, int addr_len)
+static int send_frag(struct raft_link *link, const struct raft_net_peer *peer,
+		     const struct raft_frag_out *frag, struct sockaddr_storage *addr, int addr_len)
 {
-	u8 *buf = link->ep->gso.sealed[0];
-	u32 len = raft_keys_seal(link, buf, frag, false);
-	struct kvec vec[2] = { { .iov_base = buf, .iov_len = len } };
+	struct raft_frame *frame = &link->ep->gso.sealed[0];
+	u32 len = raft_keys_seal(link, peer, frame, frag, false);
+	struct kvec vec[2] = { { .iov_base = frame->bytes, .iov_len = len } };
 
 	if (!len) {
 		vec[0].iov_base = (void *)&frag->h;
@@ -74,7 +74,8 @@ static int send_frag(struct raft_link *link, const struct raft_frag_out *frag,
 }
 
 /* Asks a node for the missing fragments of its message; @ask has @len bytes. */
-void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int addr_len,
+void raft_send_ask(struct raft_link *link, const struct raft_net_peer *peer,
+		   struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len)
 {
 	const struct raft_frag_out frag = {
@@ -85,7 +86,7 @@ void raft_send_ask(struct raft_link *link, struct sockaddr_storage *addr, int ad
 	int err = -EDESTADDRREQ;
 
 	if (addr_len)
-		err = send_frag(link, &frag, addr, addr_len);
+		err = send_frag(link, peer, &frag, addr, addr_len);
 	if (err)
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
@@ -329,7 +330,7 @@ void raft_net_send_to(struct raft_link *link, struct raft_msg *m,
 		return;
 	}
 	raft_frag_cut(&frag, &whole, 0, 0, false);
-	err = send_frag(link, &frag, addr, addr_len);
+	err = send_frag(link, NULL, &frag, addr, addr_len);
 	if (err)
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 	else

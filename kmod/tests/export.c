@@ -127,7 +127,14 @@ EXPORT_SYMBOL_GPL(raft_timer_init);
 EXPORT_SYMBOL_GPL(raft_timer_arm);
 EXPORT_SYMBOL_GPL(raft_timer_handled);
 EXPORT_SYMBOL_GPL(raft_timer_stop);
-EXPORT_SYMBOL_GPL(raft_keys_nonce);
+EXPORT_SYMBOL_GPL(raft_salt);
+EXPORT_SYMBOL_GPL(raft_keys_new);
+EXPORT_SYMBOL_GPL(raft_keys_free);
+EXPORT_SYMBOL_GPL(raft_keys_installed);
+EXPORT_SYMBOL_GPL(raft_keys_seal);
+EXPORT_SYMBOL_GPL(raft_keys_open);
+EXPORT_SYMBOL_GPL(raft_gcm_free);
+EXPORT_SYMBOL_GPL(raft_gcm_seal);
 
 EXPORT_SYMBOL_GPL(raft_evict_init);
 EXPORT_SYMBOL_GPL(raft_evict_free);

@@ -1,57 +1,160 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * nonce_kunit.c - different datagrams get different nonces, even from the same entropy.
+ * nonce_kunit.c - different datagrams get different nonces, even from the same state.
  */
 #include <kunit/test.h>
+#include <linux/vmalloc.h>
 
 #include "net/internal.h"
 
-static const siphash_key_t entropy = { { 1, 2 } };
+struct sender {
+	struct raft_endpoint ep;
+	struct raft_frame frame;
+	struct raft_link link;
+	struct raft_ioc_start settings;
+	struct raft_net_peer peer;
+};
 
-static void expect_each_byte_counts(struct kunit *test, struct raft_frag_out *frag, u8 *p, u32 len)
+static int sender_init(struct kunit *test)
 {
-	u64 nonce = raft_keys_nonce(frag, &entropy);
+	const struct raft_ioc_key key = { .key = { 1 } };
+	struct sender *s = vzalloc(sizeof(*s));
 
-	while (len--) {
-		p[len] ^= 1;
-		KUNIT_EXPECT_NE(test, raft_keys_nonce(frag, &entropy), nonce);
-		p[len] ^= 1;
-	}
+	test->priv = s;
+	if (!s || raft_keys_new(&s->link.keys, &key, 1))
+		return -ENOMEM;
+	s->link.ep = &s->ep;
+	s->link.settings = &s->settings;
+	s->peer.offers_gcm = true;
+	s->peer.key_at = S64_MAX;
+	raft_keys_installed(&s->link);
+	return 0;
+}
+
+static void sender_exit(struct kunit *test)
+{
+	struct sender *s = test->priv;
+
+	if (!s)
+		return;
+	raft_keys_free(s->link.keys);
+	raft_gcm_free(s->link.gcm);
+	vfree(s);
+}
+
+static u32 seal(struct sender *s, const void *data, u32 len, bool bulk)
+{
+	const struct raft_frag_msg m = {
+		.group = 1, .from = 1, .to = 2, .from_inc = 1, .frag_size = RAFT_FRAG_SEALED,
+		.total = len, .head_len = len, .head = data,
+	};
+	struct raft_frag_out frag;
+
+	raft_frag_cut(&frag, &m, 0, 0, false);
+	return raft_keys_seal(&s->link, &s->peer, &s->frame, &frag, bulk);
+}
+
+/* The salt that a machine uses for @data each time that it is rolled back. */
+static u64 salt_after_rollback(struct sender *s, const void *data, u32 len)
+{
+	u64 salt;
+
+	seal(s, data, len, false);
+	s->link.sealed[false]--;
+	memcpy(&salt, s->frame.bytes + RAFT_SEAL_HEAD - sizeof(salt), sizeof(salt));
+	return salt;
+}
+
+static bool opens(struct sender *s, u32 size)
+{
+	struct raft_frag f;
+
+	return !raft_frag_parse(s->frame.bytes, size, &f) &&
+	       !raft_keys_open(&s->link, s->frame.bytes, &f);
 }
 
 static void raft_nonce_test_bytes(struct kunit *test)
 {
-	u8 data[40] = {};
-	struct raft_frag_out frag = { .data = { data, data + 30 }, .len = { 30, 10 } };
+	struct sender *s = test->priv;
+	u32 len, i;
+	u64 salt;
 
-	expect_each_byte_counts(test, &frag, data, sizeof(data));
-	expect_each_byte_counts(test, &frag, (u8 *)&frag.h, offsetof(struct raft_wire_frag, crc));
+	for (len = RAFT_DATAGRAM_MAX - 32; len <= RAFT_DATAGRAM_MAX - RAFT_SEAL_TAG; len++) {
+		salt = raft_salt(&s->link.keys->salt, &s->frame, len);
+		KUNIT_EXPECT_NE(test, raft_salt(&s->link.keys->salt, &s->frame, len - 1), salt);
+		for (i = 0; i < len; i++) {
+			s->frame.bytes[i] ^= 1;
+			KUNIT_ASSERT_NE(test, raft_salt(&s->link.keys->salt, &s->frame, len), salt);
+			s->frame.bytes[i] ^= 1;
+		}
+	}
 }
 
-/* A message without entries ends with its own CRC, so all such messages have the same CRC. */
-static void raft_nonce_test_trailing_crc(struct kunit *test)
+/* All records that are followed by their own CRC have the same CRC. */
+static void raft_nonce_test_equal_crcs(struct kunit *test)
 {
-	__le32 data[2];
-	struct raft_frag_out frag = { .data = { (u8 *)data }, .len = { sizeof(data) } };
-	u64 nonce[2];
+	__le32 data[40] = {};
+	u64 salt[2];
 	u32 i;
 
 	for (i = 0; i < 2; i++) {
 		data[0] = cpu_to_le32(i);
 		data[1] = cpu_to_le32(raft_command_crc(data, sizeof(data[0])));
-		nonce[i] = raft_keys_nonce(&frag, &entropy);
+		salt[i] = salt_after_rollback(test->priv, data, sizeof(data));
 	}
-	KUNIT_EXPECT_NE(test, nonce[0], nonce[1]);
+	KUNIT_EXPECT_NE(test, salt[0], salt[1]);
+}
+
+/* The GCM nonce has only 28 bits of the counter, so the next epoch needs another subkey. */
+static void raft_nonce_test_epoch(struct kunit *test)
+{
+	struct sender *s = test->priv;
+	const u8 data[160] = {};
+	u32 i, size;
+	u8 tag[2][RAFT_SEAL_TAG];
+
+	if (!s->link.gcm)
+		kunit_skip(test, "no AES-GCM");
+	s->link.sealed[true] += RAFT_SEAL_EPOCH - 2;
+	for (i = 0; i < 6; i++)
+		KUNIT_EXPECT_TRUE(test, opens(s, seal(s, data, sizeof(data), i % 2)));
+	KUNIT_EXPECT_EQ(test, s->link.sealed[false], RAFT_SEAL_OFFER + RAFT_SEAL_EPOCH + 1);
+	for (i = 0; i < 2; i++) {
+		size = RAFT_SEAL_HEAD + RAFT_SEAL_TAG;
+		KUNIT_EXPECT_TRUE(test, raft_gcm_seal(s->link.gcm, &s->frame, size,
+						      i * RAFT_SEAL_EPOCH, s->link.keys->key));
+		memcpy(tag[i], s->frame.bytes + RAFT_SEAL_HEAD, RAFT_SEAL_TAG);
+	}
+	KUNIT_EXPECT_NE(test, memcmp(tag[0], tag[1], RAFT_SEAL_TAG), 0);
+}
+
+static void raft_nonce_test_forgery(struct kunit *test)
+{
+	struct sender *s = test->priv;
+	const u8 data[160] = {};
+	u32 i, size;
+
+	/* A changed key id would be reported, which needs a whole group. */
+	for (i = RAFT_SEAL_HEAD - 16; i < RAFT_SEAL_HEAD + sizeof(data) + RAFT_SEAL_TAG; i++) {
+		size = seal(s, data, sizeof(data), false);
+		s->frame.bytes[i] ^= 0x10;
+		KUNIT_EXPECT_FALSE(test, opens(s, size));
+	}
+	KUNIT_EXPECT_TRUE(test, opens(s, seal(s, data, sizeof(data), false)));
 }
 
 static struct kunit_case raft_nonce_cases[] = {
 	KUNIT_CASE(raft_nonce_test_bytes),
-	KUNIT_CASE(raft_nonce_test_trailing_crc),
+	KUNIT_CASE(raft_nonce_test_equal_crcs),
+	KUNIT_CASE(raft_nonce_test_epoch),
+	KUNIT_CASE(raft_nonce_test_forgery),
 	{}
 };
 
 static struct kunit_suite raft_nonce_suite = {
 	.name = "raft_nonce",
+	.init = sender_init,
+	.exit = sender_exit,
 	.test_cases = raft_nonce_cases,
 };
 

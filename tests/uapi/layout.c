@@ -134,6 +134,7 @@ AT(raft_ioc_peer, other_key, 152);
 AT(raft_ioc_peer, source, 156);
 AT(raft_ioc_peer, moving_to, 192);
 AT(raft_ioc_peer, no_path_from, 224);
+AT(raft_ioc_peer, cipher, 228);
 
 SIZE(raft_ioc_status, 648);
 AT(raft_ioc_status, group_id, 40);

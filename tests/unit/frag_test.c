@@ -634,7 +634,7 @@ static void test_damage(void)
 		}
 	}
 	ok(good, "every flipped bit of a datagram's header is refused");
-	grams[1][4] = 3;
+	grams[1][4] = 4;
 	ok(raft_frag_parse(grams[1], gram_len[1], &f) == RAFT_WIRE_VERSION,
 	   "a datagram of another version is refused as such");
 }

@@ -1073,7 +1073,7 @@ struct raft_ioc_set {
  * @moving_to: its address from RAFT_IOC_OVERRIDE, with RAFT_OVERRIDE_* as flags; or all zero
  * @no_path_from: bit i: this follower receives nothing from the follower in element i of the array,
  *	although both reach the leader.  A follower knows only its own value.  Since version 7
- * @reserved2: 0
+ * @cipher: RAFT_CIPHER_* that this node has negotiated with it.  Since version 7
  */
 struct raft_ioc_peer {
 	__u32 id;
@@ -1105,8 +1105,12 @@ struct raft_ioc_peer {
 	__u32 reserved;
 	struct raft_ioc_member moving_to;
 	__u32 no_path_from;
-	__u32 reserved2;
+	__u32 cipher;
 };
+
+#define RAFT_CIPHER_NONE	0	/* no key, or no message from the peer */
+#define RAFT_CIPHER_XCHACHA	1	/* XChaCha20-Poly1305 */
+#define RAFT_CIPHER_AES_GCM	2	/* AES-256-GCM */
 
 #define RAFT_OVERRIDE_ANSWERS	0x1	/* the member is reachable at its new address */
 
