@@ -168,6 +168,7 @@ static const struct field peer_fields[] = {
 	PEER(alarm, FIELD_ALARM),
 	PEER_FLAG("awaited", RAFT_PEER_AWAITED),
 	{ "no_path", FIELD_FLAG, offsetof(struct raft_ioc_peer, no_path_from), UINT32_MAX },
+	{ "aes_gcm", FIELD_FLAG, offsetof(struct raft_ioc_peer, cipher), RAFT_CIPHER_AES_GCM },
 };
 
 #define N_GROUP_FIELDS	(sizeof(group_fields) / sizeof(group_fields[0]))

@@ -253,6 +253,22 @@ static void keys_print(const struct raft_ioc_status *st)
 	putchar('\n');
 }
 
+static void cipher_print(const struct ctl_snapshot *snap, uint32_t cipher, const char *name)
+{
+	uint32_t i, n = 0;
+
+	for (i = 0; i < snap->st.n_peers; i++) {
+		if (snap->peers[i].cipher != cipher)
+			continue;
+		if (!n++)
+			printf("  cipher   %s with node %u", name, snap->peers[i].id);
+		else
+			printf(", %u", snap->peers[i].id);
+	}
+	if (n)
+		putchar('\n');
+}
+
 /* A group without any has no column for them. */
 static bool has_keys(const struct raft_ioc_status *st)
 {
@@ -422,6 +438,8 @@ static void page_print(const struct ctl_snapshot *snap)
 	counters_print(&snap->st);
 	paths_print(snap);
 	keys_print(&snap->st);
+	cipher_print(snap, RAFT_CIPHER_AES_GCM, "AES-256-GCM");
+	cipher_print(snap, RAFT_CIPHER_XCHACHA, "XChaCha20-Poly1305");
 	timeouts_warn(snap);
 	groups_warn(snap);
 	stray_warn(snap);
