@@ -4,6 +4,8 @@
  *
  * The same state gives the same bytes on every node.  Saving and loading are streamed.
  */
+#include <endian.h>
+
 #include "store.h"
 
 #define ITEM_MAX	(16 << 20)
@@ -21,7 +23,7 @@ static void item_write(struct writer *w, struct saved item)
 
 	w->scratch.end = 0;
 	proto_write(&w->scratch, &saved_message, &item);
-	len = __builtin_bswap32(w->scratch.end);
+	len = htobe32(w->scratch.end);
 	fwrite(&len, sizeof(len), 1, w->out);
 	fwrite(w->scratch.data, 1, w->scratch.end, w->out);
 }
@@ -116,7 +118,7 @@ static const char *item_read(FILE *in, struct arena *a, struct saved **item)
 
 	if (!fread(&len, sizeof(len), 1, in))
 		return truncated;
-	len = __builtin_bswap32(len);
+	len = be32toh(len);
 	if (len > ITEM_MAX)
 		return foreign;
 	data = arena_get(a, len);
