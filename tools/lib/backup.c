@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "ioc.h"
+#include "retry.h"
 #include "text.h"
 
 #define BUFFER		(sizeof(struct raft_record) + RAFT_COMMAND_MAX)
@@ -169,7 +170,7 @@ static int copy_snapshot(struct copy *c, int fd)
 
 	for (uint64_t done = 0; !err && done < total; done += len) {
 		report(c, BACKUP_SNAPSHOT, done, total);
-		len = TEMP_FAILURE_RETRY(read(fd, c->buf, BUFFER));
+		len = RETRY_EINTR(read(fd, c->buf, BUFFER));
 		err = len > 0 ? write_buffer(c, len) : node_failed(c, len ? -errno : -EIO);
 	}
 	return err;

@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base.h"
@@ -75,7 +76,7 @@ pid_t fork_with(int fd)
 	if (child)
 		return child;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	close_range(3, fd - 1, 0);
-	close_range(fd + 1, ~0U, 0);
+	syscall(SYS_close_range, 3, fd - 1, 0);
+	syscall(SYS_close_range, fd + 1, ~0U, 0);
 	return 0;
 }

@@ -7,10 +7,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/mount.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define SYSFS_DIR	"/sys/class/raft"
@@ -307,11 +308,11 @@ static int sysfs_mount(void)
 {
 	int fs, mnt = -1;
 
-	fs = fsopen("sysfs", FSOPEN_CLOEXEC);
+	fs = syscall(SYS_fsopen, "sysfs", FSOPEN_CLOEXEC);
 	if (fs < 0)
 		return -1;
-	if (!fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
-		mnt = fsmount(fs, FSMOUNT_CLOEXEC, 0);
+	if (!syscall(SYS_fsconfig, fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		mnt = syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, 0);
 	close(fs);
 	return mnt;
 }
@@ -319,10 +320,12 @@ static int sysfs_mount(void)
 static int groups_scan(struct dirent ***list)
 {
 	int mnt, n = -1;
+	char path[64];
 
 	mnt = sysfs_mount();
 	if (mnt >= 0) {
-		n = scandirat(mnt, SYSFS_SUBDIR, list, visible, alphasort);
+		snprintf(path, sizeof(path), "/proc/self/fd/%d/" SYSFS_SUBDIR, mnt);
+		n = scandir(path, list, visible, alphasort);
 		close(mnt);
 	}
 	return n < 0 ? scandir(SYSFS_DIR, list, visible, alphasort) : n;

@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "retry.h"
+
 static struct replacement file = { .fd = -1 };
 
 static void remove_temp(int sig)
@@ -79,7 +81,7 @@ int output_write(const struct output *out, const void *buf, size_t len)
 	ssize_t n;
 
 	for (size_t done = 0; done < len; done += n) {
-		n = TEMP_FAILURE_RETRY(write(out->fd, (const char *)buf + done, len - done));
+		n = RETRY_EINTR(write(out->fd, (const char *)buf + done, len - done));
 		if (n < 0)
 			return fail(out, -errno);
 	}

@@ -18,6 +18,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "retry.h"
+
 #define DUMP_TRIES	10
 #define LIFETIME_S	60
 /* The machine's own routes to the address's network stay separate, and take precedence. */
@@ -109,7 +111,7 @@ static int replies_read(int fd, reply_fn fn, void *arg)
 	const struct nlmsghdr *h;
 	ssize_t n;
 
-	while ((n = TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), 0))) >= 0) {
+	while ((n = RETRY_EINTR(recv(fd, buf, sizeof(buf), 0))) >= 0) {
 		for (h = buf; NLMSG_OK(h, n); h = NLMSG_NEXT(h, n)) {
 			if (h->nlmsg_flags & NLM_F_DUMP_INTR)
 				return -EAGAIN;

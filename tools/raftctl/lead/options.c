@@ -51,12 +51,24 @@ static const char *option_name(int c)
 	return o->name;
 }
 
+#define SIGNAL(name) [SIG##name] = #name
+static const char *const signal_names[NSIG] = {
+	SIGNAL(HUP), SIGNAL(INT), SIGNAL(QUIT), SIGNAL(ILL), SIGNAL(TRAP), SIGNAL(ABRT),
+	SIGNAL(BUS), SIGNAL(FPE), SIGNAL(KILL), SIGNAL(USR1), SIGNAL(SEGV), SIGNAL(USR2),
+	SIGNAL(PIPE), SIGNAL(ALRM), SIGNAL(TERM), SIGNAL(CHLD), SIGNAL(CONT), SIGNAL(STOP),
+	SIGNAL(TSTP), SIGNAL(TTIN), SIGNAL(TTOU), SIGNAL(URG), SIGNAL(XCPU), SIGNAL(XFSZ),
+	SIGNAL(VTALRM), SIGNAL(PROF), SIGNAL(WINCH), SIGNAL(POLL), SIGNAL(PWR), SIGNAL(SYS),
+#ifdef SIGSTKFLT
+	SIGNAL(STKFLT),
+#endif
+};
+
 static int signal_parse(const char *name, int *sig)
 {
 	const char *known;
 
 	for (*sig = 1; *sig < NSIG; ++*sig) {
-		known = sigabbrev_np(*sig);
+		known = signal_names[*sig];
 		if (known && !strcmp(known, name))
 			return CTL_OK;
 	}

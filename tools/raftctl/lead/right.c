@@ -25,8 +25,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -205,7 +205,8 @@ static void guard_harden(void)
 	signal(SIGUSR2, SIG_IGN);
 	prctl(PR_SET_NAME, "raftctl-guard");
 	mlockall(MCL_CURRENT | MCL_FUTURE);
-	sched_setscheduler(0, SCHED_FIFO, &first);
+	/* musl's sched_setscheduler() always fails. */
+	syscall(SYS_sched_setscheduler, 0, SCHED_FIFO, &first);
 	fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	if (fd >= 0 && write(fd, "-1000", 5) != 5)
 		errno = 0;
@@ -251,7 +252,7 @@ int lead_guard(struct lead *l)
 	lead_process_reap(l);
 	if (l->guard.pid)
 		return CTL_OK;
-	keeper = pidfd_open(getpid(), 0);
+	keeper = syscall(SYS_pidfd_open, getpid(), 0);
 	guard = keeper < 0 ? -1 : fork();
 	if (!guard)
 		guard_run(l, keeper);

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "retry.h"
 #include "spool.h"
 
 #define BUFFER	(256u << 10)
@@ -37,7 +38,7 @@ static int spool(int from)
 	uint64_t pos = 0;
 	ssize_t n;
 
-	while (!err && (n = TEMP_FAILURE_RETRY(read(from, buf, sizeof(buf))))) {
+	while (!err && (n = RETRY_EINTR(read(from, buf, sizeof(buf))))) {
 		err = n < 0 ? -errno : raft_pwrite(fd, pos, buf, n);
 		pos += n;
 	}
