@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # libFuzzer targets for the decoders and parsers: build/fuzz/NAME_fuzz.
 
-$(call flavour,fuzz,clang $(HOSTFLAGS) -Wno-c2x-extensions $(SANITIZE) -fsanitize=fuzzer -Itools/etcd)
+$(call flavour,fuzz,clang $(HOSTFLAGS) $(SANITIZE) -fsanitize=fuzzer -Itools/etcd)
 fuzzer = $(call program,fuzz/$1_fuzz,fuzz,tests/fuzz/$1_fuzz.c $2,$3) $(eval fuzzers: $(B)/fuzz/$1_fuzz)
 .PHONY: fuzzers
 

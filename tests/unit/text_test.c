@@ -190,8 +190,8 @@ static void names_test(void)
 	ok(raft_name_valid("1234567890123456789012345678901") &&
 	   !raft_name_valid("12345678901234567890123456789012"),
 	   "name: length");
-	ok(!strcmp(raft_role_name(RAFT_ROLE_LEADER), "leader") &&
-	   !strcmp(raft_role_name(99), "unknown"), "role");
+	ok(!strcmp(raft_role_text(RAFT_ROLE_LEADER), "leader") &&
+	   !strcmp(raft_role_text(99), "unknown"), "role");
 	ok(!strcmp(raft_failed_name(RAFT_FAILED_DISK), "disk") &&
 	   !strcmp(raft_failed_name(99), "unknown"), "failure");
 	ok(!strcmp(raft_member_role(0, false), "voter") &&

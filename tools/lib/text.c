@@ -449,12 +449,12 @@ uint64_t raft_name_hash(const char *name)
 }
 
 /**
- * raft_role_name() - RAFT_ROLE_* as the word that sysfs uses
+ * raft_role_text() - RAFT_ROLE_* as the word that sysfs uses
  * @role: the role
  *
  * Return: the word, "unknown" for a role that this tool does not know.
  */
-const char *raft_role_name(uint32_t role)
+const char *raft_role_text(uint32_t role)
 {
 	static const char * const names[] = {
 		[RAFT_ROLE_FOLLOWER] = "follower",

@@ -65,7 +65,7 @@ int raft_addr_unpack(struct raft_ioc_member *member,
 bool raft_name_valid(const char *name);
 uint64_t raft_name_hash(const char *name);
 
-const char *raft_role_name(uint32_t role);
+const char *raft_role_text(uint32_t role);
 const char *raft_failed_name(uint32_t failed);
 const char *raft_given_up_word(uint32_t why);
 const char *raft_member_role(uint32_t flags, bool joint);

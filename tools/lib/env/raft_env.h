@@ -115,4 +115,10 @@ static inline u64 div64_u64(u64 a, u64 b)
 /* tools/lib/env/crc32c.c; no inversion at either end, as the kernel's. */
 u32 crc32c(u32 crc, const void *p, size_t len);
 
+/* As in the kernel, the message is optional.  clang would warn about that before C23. */
+#ifdef __clang__
+#undef static_assert
+#define static_assert(condition, ...) _Static_assert(condition, #condition " " __VA_ARGS__)
+#endif
+
 #endif /* _RAFT_ENV_H */

@@ -218,7 +218,7 @@ static void field_print(const struct ctl_snapshot *snap, const void *base,
 		printf("%" PRIu64, u64_at(base, f));
 		break;
 	case FIELD_ROLE:
-		fputs(raft_role_name(u32_at(base, f)), stdout);
+		fputs(raft_role_text(u32_at(base, f)), stdout);
 		break;
 	case FIELD_FAILED:
 		fputs(raft_failed_name(u32_at(base, f)), stdout);
@@ -292,7 +292,7 @@ static void field_json(struct raft_json *j, const struct ctl_snapshot *snap,
 		raft_json_u64(j, f->name, u64_at(base, f));
 		break;
 	case FIELD_ROLE:
-		raft_json_str(j, f->name, raft_role_name(u32_at(base, f)));
+		raft_json_str(j, f->name, raft_role_text(u32_at(base, f)));
 		break;
 	case FIELD_FAILED:
 		raft_json_str(j, f->name, raft_failed_name(u32_at(base, f)));

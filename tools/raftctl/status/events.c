@@ -103,7 +103,7 @@ static void group_line(const struct events_args *args, struct raft_json *j,
 	if (!old)
 		field_u64(j, "node", st->node_id);
 	if (!old || old->role != st->role)
-		field_str(j, "role", raft_role_name(st->role));
+		field_str(j, "role", raft_role_text(st->role));
 	if (!old || old->term != st->term)
 		field_u64(j, "term", st->term);
 	if (!old || old->leader != st->leader)

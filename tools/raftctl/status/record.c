@@ -373,7 +373,7 @@ static void begin_put(struct recording *r, const struct ctl_snapshot *snap)
 	const struct raft_ioc_peer *p;
 
 	n->told = true;
-	snprintf(n->role, sizeof(n->role), "%s", raft_role_name(st->role));
+	snprintf(n->role, sizeof(n->role), "%s", raft_role_text(st->role));
 	n->term = st->term;
 	n->leader = st->leader;
 	n->last = st->last;

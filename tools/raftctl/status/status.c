@@ -16,7 +16,7 @@ static void head_print(const struct raft_ioc_status *st)
 		       st->error ? ": " : "",
 		       st->error ? strerror(st->error) : "");
 	}
-	printf("%s in term %" PRIu64, raft_role_name(st->role),
+	printf("%s in term %" PRIu64, raft_role_text(st->role),
 	       (uint64_t)st->term);
 	if (st->role == RAFT_ROLE_LEADER)
 		putchar('\n');
@@ -289,7 +289,7 @@ const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer
 	if (p->id == snap->st.leader)
 		return "leader";
 	if (p->flags & RAFT_PEER_SELF && !strcmp(kind, "voter"))
-		return raft_role_name(snap->st.role);
+		return raft_role_text(snap->st.role);
 	return kind;
 }
 
