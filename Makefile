@@ -9,17 +9,19 @@ MANDIR	?= $(PREFIX)/share/man
 LIBDIR	?= $(PREFIX)/$(or $(filter lib64,$(notdir $(shell $(CC) -print-multi-os-directory))),lib)
 # By default, where the system's python3 looks for packages under PREFIX.
 PYTHONDIR ?=
+MODULEDIR ?= /lib/modules
 DESTDIR	?=
 KDIR	?= $(firstword $(wildcard /lib/modules/$(shell uname -r)/build) \
 	     $(lastword $(sort $(wildcard /usr/src/linux-headers-6.1.*-amd64))))
 B	:= build
 FAULTS	?=
 
+# CFLAGS, CPPFLAGS and LDFLAGS are the user's. They apply to the programs, not to the module.
 CC	?= gcc
 HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 	-Wno-missing-field-initializers -g
 # tools/lib/env comes before kmod: both have a raft_env.h.
-CPPFLAGS := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
+INCLUDES := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
 	dkms-install uninstall html deb deb-module clean distclean FORCE
@@ -45,7 +47,8 @@ module:
 		$(if $(FAULTS),FAULTS=1) $(if $(SEPARATE),SEPARATE=1)
 
 INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MANDIR="$(MANDIR)" \
-	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" VERSION="$(VERSION)" B=$(B) tools/dist/install.sh
+	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" MODULEDIR="$(MODULEDIR)" VERSION="$(VERSION)" \
+	B=$(B) tools/dist/install.sh
 
 # debian/rules installs each part into a package of its own, with PARTS=NAME.
 INSTALL_PARTS := $(if $(filter command,$(origin PARTS)),$(PARTS),tools library library_dev python_package)
@@ -55,7 +58,7 @@ MODULE_KVER = $$(PATH=$$PATH:/sbin modinfo -F vermagic $(B)/module/raft.ko | cut
 modules_install: module
 	@kver=$(MODULE_KVER); set -e; \
 	tools/dist/module-install.sh $(B)/module/raft.ko "$(KDIR)" \
-		"$(DESTDIR)/lib/modules/$${kver:?modinfo failed}/updates/raft.ko"; \
+		"$(DESTDIR)$(MODULEDIR)/$${kver:?modinfo failed}/updates/raft.ko"; \
 	[ -n "$(DESTDIR)" ] || PATH=$$PATH:/sbin depmod -a "$$kver"; \
 	echo "raft.ko is installed for Linux $$kver only. make dkms-install covers future kernels."
 tools-install: $(B)/raftctl $(B)/raftdump library

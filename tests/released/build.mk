@@ -30,7 +30,7 @@ $2/released.h: $(addprefix tests/released/,shim.sh cached.sh renamed.sed)
 
 $2/shim.o: $(addprefix tests/released/,shim.c layout.py build.mk) $2/released.h \
 		$(B)/released/today.o tools/sim/world/world.h tools/sim/state/state.h
-	$(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(CPPFLAGS) -Itools/sim -I$2 -DVERSION_$1 \
+	$(COMPILER_plain) $(HOSTFLAGS_EXTRA) $(INCLUDES) -Itools/sim -I$2 -DVERSION_$1 \
 		-Wno-missing-prototypes -fno-eliminate-unused-debug-types -c -o $2/unchecked.o $$<
 	tests/released/layout.py $2/unchecked.o $(SHIM_HANDLES_$1)
 	mv $2/unchecked.o $$@

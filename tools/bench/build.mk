@@ -9,7 +9,7 @@ $(call program,bench-libraft,plain,$(call bench_src,libraft_node.c),-lraft -luv)
 $(call program,bench-etcd,plain,$(call bench_src,etcd_client.c grpc.c),-lnghttp2)
 $(B)/bench-%.so: tools/bench/%.c
 	@mkdir -p $(@D)
-	$(COMPILER_plain) $(CPPFLAGS) -shared -fPIC -o $@ $<
+	$(COMPILER_plain) $(INCLUDES) -shared -fPIC -o $@ $<
 
 .PHONY: bench-peers bench count figures hold profile
 tools: $(B)/raft-bench

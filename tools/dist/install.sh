@@ -4,7 +4,8 @@
 #
 #   install.sh install|uninstall tools|library|library_dev|python_package|etcd|module...
 #
-# The Makefile sets DESTDIR, PREFIX, SBINDIR, MANDIR, LIBDIR, PYTHONDIR, VERSION, and B (the build folder).
+# The Makefile sets DESTDIR, PREFIX, SBINDIR, MANDIR, LIBDIR, PYTHONDIR, MODULEDIR, VERSION, and
+# B (the build folder).
 set -eu
 cd "$(dirname "$0")/../.."
 action=$1 dist=tools/dist units=$PREFIX/lib/systemd/system
@@ -106,7 +107,7 @@ etcd() {
 # Only for uninstalling: module-install.sh installs the module. Older versions may have compressed it.
 module() {
 	local file kernel
-	for file in "$DESTDIR"/lib/modules/*/updates/raft.ko{,.xz,.gz,.zst}; do
+	for file in "$DESTDIR$MODULEDIR"/*/updates/raft.ko{,.xz,.gz,.zst}; do
 		[ -e "$file" ] || continue
 		remove "$file"
 		kernel=${file%/updates/*}

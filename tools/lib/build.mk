@@ -12,7 +12,8 @@ define flavour_rules
 COMPILER_$1 := $2
 $(B)/obj/$1/%.o: %.c
 	@mkdir -p $$(@D)
-	$$(COMPILER_$1) $$(HOSTFLAGS_EXTRA) $$(CPPFLAGS) $$(FILE_FLAGS) -MMD -MP -c -o $$@ $$<
+	$$(COMPILER_$1) $$(HOSTFLAGS_EXTRA) $$(INCLUDES) $$(CPPFLAGS) $$(CFLAGS) $$(FILE_FLAGS) \
+		-MMD -MP -c -o $$@ $$<
 $(call objects,$1,tools/lib/page.c): tools/lib/page.html
 $(call objects,$1,$(VERSIONED_SRC)): $(B)/version
 $(call objects,$1,$(VERSIONED_SRC)): FILE_FLAGS := -DRAFT_VERSION='"$(VERSION)"'
@@ -21,7 +22,7 @@ endef
 define program_rules
 $(B)/$1: $(call objects,$2,$3)
 	@mkdir -p $$(@D)
-	$$(COMPILER_$2) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $4
+	$$(COMPILER_$2) $$(CFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) $4
 endef
 
 -include $(shell find $(B)/obj -name '*.d' 2>/dev/null)
