@@ -70,9 +70,6 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define IOCB_AIO_RW 0
 #endif
 
-/* MODULE_IMPORT_NS() takes a string from 6.13 on, a word before; both do this. */
-#define RAFT_IMPORT_NS(ns)	MODULE_INFO(import_ns, #ns)
-
 /*
  * kernel_bind() takes a struct sockaddr * or, from 6.19 on, a struct
  * sockaddr_unsized *; void * converts to both.

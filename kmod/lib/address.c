@@ -14,7 +14,6 @@
 #include <linux/string.h>
 #include <net/ipv6.h>
 
-#include <kunit/visibility.h>
 
 #include "address.h"
 #include "core/raft_core.h"
@@ -96,7 +95,6 @@ const char *raft_address_check(const struct raft_ioc_member *m)
 		return check_ipv6(m);
 	return "family: neither AF_INET nor AF_INET6";
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_address_check);
 
 /**
  * raft_address_encode() - from a member as users give it

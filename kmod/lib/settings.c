@@ -12,7 +12,6 @@
 #include <linux/string.h>
 #include <linux/time64.h>
 
-#include <kunit/visibility.h>
 
 #include "compat.h"
 #include "address.h"
@@ -73,7 +72,6 @@ bool raft_settings_name_ok(const char *name)
 	}
 	return true;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_settings_name_ok);
 
 /**
  * struct raft_setting - a line of settings_table.h
@@ -222,7 +220,6 @@ const char *raft_settings_check_start(struct raft_ioc_start *ioc)
 		return "snapshot_fd: not 0 without RAFT_START_SNAPSHOTS";
 	return NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_start);
 
 static bool raft_same_place(const struct raft_ioc_member *a,
 			    const struct raft_ioc_member *b)
@@ -306,7 +303,6 @@ const char *raft_settings_check_members(struct raft_group_params *p)
 	p->listen = *self;
 	return NULL;
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_members);
 
 /**
  * raft_settings_set() - check RAFT_IOC_SET against the settings in force
@@ -345,7 +341,6 @@ const char *raft_settings_set(struct raft_ioc_start *now,
 	now->flags = (now->flags & ~flags) | set->flags;
 	return settings_check(now);
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_settings_set);
 
 /**
  * raft_settings_check_change() - check one item of RAFT_IOC_MEMBERS and add it
@@ -392,7 +387,6 @@ const char *raft_settings_check_change(struct raft_change *c,
 		return "op: unknown";
 	}
 }
-EXPORT_SYMBOL_IF_KUNIT(raft_settings_check_change);
 
 /**
  * raft_settings_status() - what RAFT_IOC_STATUS says of the settings

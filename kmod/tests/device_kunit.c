@@ -558,6 +558,5 @@ static struct kunit_suite raft_device_suite = {
 
 kunit_test_suite(raft_device_suite);
 
-RAFT_IMPORT_NS(EXPORTED_FOR_KUNIT_TESTING);
 MODULE_DESCRIPTION("KUnit tests of raft.ko");
 MODULE_LICENSE("GPL");

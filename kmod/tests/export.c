@@ -21,6 +21,7 @@
 #include "net/internal.h"
 #include "request/internal.h"
 #include "lib/printk.h"
+#include "lib/settings.h"
 #include "lib/thread.h"
 #include "group/snapshot.h"
 #include "snapshot/internal.h"
@@ -167,6 +168,12 @@ EXPORT_SYMBOL_GPL(raft_payload_carve);
 EXPORT_SYMBOL_GPL(raft_payload_get);
 EXPORT_SYMBOL_GPL(raft_payload_put);
 
+EXPORT_SYMBOL_GPL(raft_address_check);
+EXPORT_SYMBOL_GPL(raft_settings_name_ok);
+EXPORT_SYMBOL_GPL(raft_settings_check_start);
+EXPORT_SYMBOL_GPL(raft_settings_check_members);
+EXPORT_SYMBOL_GPL(raft_settings_set);
+EXPORT_SYMBOL_GPL(raft_settings_check_change);
 EXPORT_SYMBOL_GPL(raft_address_encode);
 EXPORT_SYMBOL_GPL(raft_address_decode);
 EXPORT_SYMBOL_GPL(raft_address_sockaddr);
