@@ -7,7 +7,7 @@
 #		for production
 #   SEPARATE=1	compiles each file by itself, and not each floor as one unit
 
-RAFT_MODULE_VERSION ?= 0.1
+RAFT_MODULE_VERSION ?= $(or $(shell $(src)/tools/dist/version.sh 2>/dev/null),unknown)
 
 ccflags-y := -I$(src)/kmod -I$(src)/uapi -D'pr_fmt(fmt)="raft: " fmt'
 # Only there: another version compiles one file anew, not all.

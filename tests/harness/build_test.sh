@@ -8,7 +8,8 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-copy tools/lab/{module,lib,sparse}.sh tools/dist/module.sh
+copy tools/lab/{module,lib,sparse}.sh tools/dist/{module,version}.sh .gitattributes
+copy tools/libraftko/python/raftko/__init__.py
 stand_in tools/lab/kernel.sh "echo KDIR=$tmp/kernel"
 export RAFT_CACHE=$tmp/cache
 mkdir -p "$tmp"/{kernel,tree/kmod,tree/uapi}
@@ -57,27 +58,33 @@ mkdir "$tmp/my raft"
 rejects "module.sh: a folder that kbuild cannot build in" 'blank or colon in its path: .*/my raft$' \
 	"$tmp/tree/tools/dist/module.sh" "$tmp/tree" "$tmp/kernel" "$tmp/my raft"
 
-copy tools/dist/version.sh
 version() { "$tmp/tree/tools/dist/version.sh"; }
 history() { git -C "$tmp/tree" -c user.name=x -c user.email=x "$@"; }
 commit_at() { GIT_COMMITTER_DATE="$1" history commit -q --allow-empty -m x; }
 history init -q
-history add Kbuild
+history add Kbuild tools .gitattributes
 commit_at 2026-01-09T10:00:00Z
 versions=("$(version)")
 commit_at 2026-01-10T09:00:00Z
 versions+=("$(version)")
 echo >>"$tmp/tree/Kbuild"
 versions+=("$(version)")
-history tag v0.2
+history checkout -q Kbuild
 commit_at 2026-01-10T09:00:01Z
-history checkout -q v0.2 -- Kbuild
 versions+=("$(version)")
+ascending() { while [ $# -gt 1 ]; do dpkg --compare-versions "$1" lt "$2"; shift; done; }
+accepts "version.sh: later ones sort later, and above the released ones" \
+	ascending 0.1+20261230.235959 "${versions[@]}"
+
+# Both are unpacked inside a repository that has moved on.
+mkdir "$tmp"/tree/{archive,copy}
+history archive HEAD | tar -x -C "$tmp/tree/archive"
+cp -r "$tmp/tree/tools" "$tmp/tree/copy"
 commit_at 2026-01-11T09:00:00Z
-history tag v0.10
-versions+=("$(version)")
-printf '%s\n' "${versions[@]}" >"$tmp/versions"
-accepts "version.sh: later ones sort later" sh -c "sort -V -u -c $tmp/versions && cat $tmp/versions"
-accepts "version.sh: a tag is the version" test "${versions[-1]}" = 0.10
+accepts "version.sh: an archive has its commit's version" \
+	test "$("$tmp/tree/archive/tools/dist/version.sh")" = "${versions[-1]}"
+accepts "version.sh: a copy without git has the number" \
+	test "$("$tmp/tree/copy/tools/dist/version.sh")" = "${versions[0]%+*}"
+accepts "the README has the same number" grep -qF "Version ${versions[0]%+*}," README.md
 
 tap_done

@@ -33,6 +33,8 @@ tap_check "notes.py has under 150 lines" test "$(wc -l <notes.py)" -lt 150
 cp -r "$top/tools/libraftko/python" package
 (cd package && /usr/bin/python3 -c 'from setuptools import build_meta; build_meta.build_wheel("..")') &>wheel.log || cat wheel.log
 /usr/bin/python3 -m zipfile -e raftko-*.whl unpacked
+is "$(sed -n 's/^Version: //p' unpacked/*.dist-info/METADATA)" "$("$top/tools/dist/version.sh" --number)" \
+	"the wheel has the project's version"
 tap_check "the wheel names its licence" grep -q '^License: .* OR MIT' unpacked/*.dist-info/METADATA
 tap_check "the wheel has the licence's text" grep -rq '^Copyright' unpacked --include=LICENSE
 

@@ -1,14 +1,25 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0
-# version.sh - the version of this work tree, for tools, module and packages: that of the last
-# tag (v0.2 is 0.2), and after it the commit's time, so that later ones sort later also where
-# history is missing. The letters of a commit do not sort.
-cd "$(dirname "$0")" || exit
-tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' 2>/dev/null)
-version=${tag#v}
-version=${version:-0.1}
-changed=$(git status --porcelain --untracked-files=no 2>/dev/null)
-if [ -n "$changed" ] || ! git describe --tags --exact-match --match "${tag:-none}" >/dev/null 2>&1; then
-	version=$version$(TZ=UTC git log -1 --date=format-local:%Y%m%d.%H%M%S --format=+%cd.g%h 2>/dev/null)
+# version.sh [--number] - prints the version of tools, module and packages: NUMBER+DATE.TIME.gCOMMIT.
+#
+# The commit's time makes later builds sort later, even without the history. NUMBER is kept in the
+# Python package, because pip may copy that folder alone.
+cd "$(dirname "$0")/../.." || exit
+number=$(sed -n 's/^__version__ = "\(.*\)"$/\1/p' tools/libraftko/python/raftko/__init__.py)
+: "${number:?the Python package has no __version__}"
+
+# git archive fills this in: see export-subst in .gitattributes.
+commit='$Format:%ct %H$' changed=''
+if [ "${1:-}" = --number ]; then
+	commit=''
+elif [ -e .git ]; then
+	commit=$(git log -1 --no-show-signature --format='%ct %H' 2>/dev/null)
+	changed=$(git status --porcelain --untracked-files=no 2>/dev/null)
 fi
-echo "$version${changed:+.changed}"
+case $commit in
+[0-9]*)
+	printf '%s+%s.g%.8s%s\n' "$number" "$(date -u -d "@${commit% *}" +%Y%m%d.%H%M%S)" \
+		"${commit#* }" "${changed:+.changed}"
+	;;
+*) echo "$number" ;;
+esac

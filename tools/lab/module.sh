@@ -33,6 +33,8 @@ case $name in
 um | um-debug | kcsan) vars=$("$LAB/kernel.sh" "$name") ;;
 *) vars=$("$LAB/kernel.sh" headers "$name") ;;
 esac
+# Without the commit, or each commit would link the module again.
+args+=("RAFT_MODULE_VERSION=$("$top/tools/dist/version.sh" --number)")
 KDIR='' ARCH=''
 eval "$vars"
 name+=${faults:+-faults}${separate:+-separate}
