@@ -33,7 +33,7 @@
 #endif
 
 #ifndef ITER_SOURCE
-#error "raft.ko needs Linux 6.1.11 or later"
+#error "raft.ko needs Linux 6.1.11 or later, or the kernel of RHEL 9.6 or later"
 #endif
 
 /* 6.13 has hrtimer_setup(), 6.15 lost hrtimer_init().  Kbuild reads the header. */
@@ -65,10 +65,23 @@ raft_hrtimer_setup(struct hrtimer *timer,
 #define kthread_run_worker kthread_create_worker
 #endif
 
-/* Early 6.1 kernels cannot tell Linux AIO from io_uring. */
+/* 6.8 marks the requests of Linux AIO.  So does late 6.1, but not 6.4 or RHEL 9.6. */
 #ifndef IOCB_AIO_RW
 #define IOCB_AIO_RW 0
 #endif
+
+/*
+ * Is io_uring submitting @iocb?  Without IOCB_AIO_RW only the thread tells, so Linux AIO passes for
+ * io_uring in a thread that uses both.
+ */
+static inline bool raft_kiocb_is_uring(struct kiocb *iocb)
+{
+#ifdef CONFIG_IO_URING
+	if (current->io_uring || current->flags & PF_IO_WORKER)
+		return !is_sync_kiocb(iocb) && !(iocb->ki_flags & IOCB_AIO_RW);
+#endif
+	return false;
+}
 
 /*
  * kernel_bind() takes a struct sockaddr * or, from 6.19 on, a struct
@@ -110,6 +123,9 @@ static inline struct net *raft_tag_to_net(void *tag)
 }
 
 /* --- private and deprecated interfaces ---------------------------------- */
+
+/* ip6_sock_set_addr_preferences() takes a bool in early 6.1 and in 6.4, which inverts this flag. */
+#define raft_sk_prefer_public(sk)	(inet6_sk(sk)->srcprefs = IPV6_PREFER_SRC_PUBLIC)
 
 /* The test of udp_poll(), which would also verify the checksum of the first packet. */
 #define raft_udp_is_empty(sk) ({					\

@@ -73,7 +73,7 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 /* Linux AIO stays synchronous: a killed process would wait for its writes, uninterruptibly. */
 static bool is_async(struct kiocb *iocb)
 {
-	return !is_sync_kiocb(iocb) && !(iocb->ki_flags & IOCB_AIO_RW);
+	return raft_kiocb_is_uring(iocb);
 }
 
 static int write_and_wait(struct raft_requests *rq, struct iov_iter *from, u32 flags)

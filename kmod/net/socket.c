@@ -94,7 +94,7 @@ static void sock_set_public(struct sock *sk)
 {
 #if IS_ENABLED(CONFIG_IPV6)
 	if (sk->sk_family == AF_INET6)
-		ip6_sock_set_addr_preferences(sk, IPV6_PREFER_SRC_PUBLIC);
+		raft_sk_prefer_public(sk);
 #endif
 }
 

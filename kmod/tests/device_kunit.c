@@ -534,9 +534,22 @@ static void raft_device_test_bare(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, (int)c->item[2].op, (int)RAFT_OP_REMOVE);
 }
 
+static void aio_complete(struct kiocb *iocb, long result)
+{
+}
+
+/* Some kernels submit Linux AIO without IOCB_AIO_RW. */
+static void unmarked_aio_is_not_uring(struct kunit *test)
+{
+	struct kiocb iocb = { .ki_complete = aio_complete };
+
+	KUNIT_EXPECT_FALSE(test, raft_kiocb_is_uring(&iocb));
+}
+
 static struct kunit_case raft_device_cases[] = {
 	KUNIT_CASE_PARAM(raft_device_test_name, raft_name_gen_params),
 	KUNIT_CASE_PARAM(raft_device_test_start, raft_start_gen_params),
+	KUNIT_CASE(unmarked_aio_is_not_uring),
 	KUNIT_CASE(raft_device_test_defaults),
 	KUNIT_CASE_PARAM(raft_device_test_members, raft_members_gen_params),
 	KUNIT_CASE(raft_device_test_voters),
