@@ -123,6 +123,25 @@ rm "$STANDIN/device" "$STANDIN/group"
 PATH=/usr/bin:/bin run ctl up "$tmp/demo.conf"
 is "$rc $(calls)" "0 run modprobe raft start demo node 1 log $tmp/demo.log new" "up finds modprobe without sbin in PATH"
 
+# verdicts KERNEL: whether DKMS skips it, the exit code of up, and whether up blames it.
+verdicts() {
+	local admitted
+	admitted=$(sed -n 's/^BUILD_EXCLUSIVE_KERNEL="\(.*\)"/\1/p' "$top/tools/dist/dkms/dkms.conf")
+	STANDIN_KERNEL=$1 run ctl up "$tmp/demo.conf"
+	echo "$(grep -cvE "$admitted" <<<"$1") $rc $(grep -c "kernel ${1% *} .* not supported" "$tmp/err")"
+}
+fresh
+rm "$STANDIN/device" "$STANDIN/group"
+for kernel in 5.14.0-570.32.1.el9_6.x86_64 5.14.0-611.el9.aarch64+64k 6.1.0-59-amd64 6.1.{11,20,100,110} \
+	6.8.0-59-generic 6.10.1 6.12.0-55.el10_0.x86_64 '7.0.1 s390x' 10.0.0; do
+	is "$(verdicts "$kernel")" "0 4 0" "DKMS and up admit Linux $kernel"
+done
+for kernel in 4.18.0-553.el8_10.x86_64 5.14.0-1059-oem 5.15.0-185-generic 5.15.0-300.el9uek.x86_64 \
+	6.0.19 6.1.{1,9,10-v8}; do
+	is "$(verdicts "$kernel")" "1 4 1" "DKMS skips Linux $kernel, and up names it as the cause"
+done
+is "$(verdicts '6.12.1 armv7l')" "0 4 1" "up names a 32-bit kernel as the cause"
+
 # insmod does not load what a module needs.
 fresh
 rm "$STANDIN/device" "$STANDIN/group"

@@ -26,6 +26,7 @@
  * nothing, in each process so often, else always;
  * "snapshot-open SHORT" has a snapshot end before its end.  With $STANDIN_PLAIN the
  * device is a plain file; $STANDIN_COMMIT_MS is how long a command takes.
+ * $STANDIN_KERNEL is "RELEASE [MACHINE]" of a kernel on which modprobe fails.
  */
 #include <dirent.h>
 #include <dlfcn.h>
@@ -47,6 +48,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "../../uapi/linux/raft.h"
@@ -175,11 +177,23 @@ int posix_spawnp(pid_t *pid, const char *file,
 	snprintf(ssh, sizeof(ssh), "%s/ssh", getenv("STANDIN"));
 	if (!strcmp(file, "ssh"))
 		return REAL(posix_spawnp)(pid, ssh, actions, attr, argv, env);
+	if (getenv("STANDIN_KERNEL"))
+		return REAL(posix_spawnp)(pid, "false", actions, attr, argv, env);
 	if (found) {
 		called("run %s %s\n", file, argv[1]);
 		close(file_open("device", O_WRONLY | O_CREAT));
 	}
 	return found ? REAL(posix_spawnp)(pid, "true", actions, attr, argv, env) : ENOENT;
+}
+
+int uname(struct utsname *u)
+{
+	const char *kernel = getenv("STANDIN_KERNEL");
+	int ret = REAL(uname)(u);
+
+	if (kernel)
+		sscanf(kernel, "%64s %64s", u->release, u->machine);
+	return ret;
 }
 
 int fstat(int fd, struct stat *st)

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -79,6 +80,32 @@ static void needs_load(const char *path)
 		spawn_ok("modprobe", name);
 }
 
+/* The kernels that dkms.conf skips.  Debian calls every 6.1 "6.1.0". */
+static bool kernel_is_too_old(const char *release)
+{
+	unsigned int major, minor, patch = 0;
+
+	if (sscanf(release, "%u.%u.%u", &major, &minor, &patch) < 2)
+		return false;
+	if (major == 5 && minor == 14)
+		return !strstr(release, ".el9");
+	if (major == 6 && minor == 1)
+		return patch > 0 && patch < 11;
+	return major < 6 || (major == 6 && !minor);
+}
+
+static void unsupported_kernel_tell(void)
+{
+	struct utsname u;
+
+	if (uname(&u))
+		return;
+	if (kernel_is_too_old(u.release) ||
+	    !(strstr(u.machine, "64") || !strcmp(u.machine, "s390x")))
+		ctl_warn("the kernel %s (%s) is not supported: boot 64-bit Linux 6.1.11 or later, or RHEL 9.6 or later",
+			 u.release, u.machine);
+}
+
 /* Load the module if its device is missing; a dynamic minor has no alias. */
 void ctl_module_load(const char *path)
 {
@@ -91,6 +118,7 @@ void ctl_module_load(const char *path)
 		return;
 	ctl_warn("%s %s did not work", path ? "insmod" : "modprobe",
 		 path ? path : "raft");
+	unsupported_kernel_tell();
 }
 
 /* Return CTL_OK, or explain that the loaded module does not support the Bootstrap setting. */
