@@ -142,6 +142,10 @@ for kernel in 4.18.0-553.el8_10.x86_64 5.14.0-1059-oem 5.15.0-185-generic 5.15.0
 done
 is "$(verdicts '6.12.1 armv7l')" "0 4 1" "up names a 32-bit kernel as the cause"
 
+fresh
+STANDIN_FORBIDDEN=1 run ctl status
+has 'device policy forbids' "$tmp/err" "a container's device policy is not taken for file permissions"
+
 # insmod does not load what a module needs.
 fresh
 rm "$STANDIN/device" "$STANDIN/group"

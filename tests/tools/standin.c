@@ -27,6 +27,7 @@
  * "snapshot-open SHORT" has a snapshot end before its end.  With $STANDIN_PLAIN the
  * device is a plain file; $STANDIN_COMMIT_MS is how long a command takes.
  * $STANDIN_KERNEL is "RELEASE [MACHINE]" of a kernel on which modprobe fails.
+ * With $STANDIN_FORBIDDEN, a control group forbids the device.
  */
 #include <dirent.h>
 #include <dlfcn.h>
@@ -144,6 +145,10 @@ int open(const char *path, int flags, ...)
 		stall_if_asked();
 	if (strcmp(path, DEVICE))
 		return REAL(open)(path, flags, mode);
+	if (getenv("STANDIN_FORBIDDEN")) {
+		errno = EPERM;
+		return -1;
+	}
 	return file_open("device", flags | O_APPEND);
 }
 
@@ -161,7 +166,9 @@ int access(const char *path, int mode)
 	char device[512];
 
 	snprintf(device, sizeof(device), "%s/device", getenv("STANDIN"));
-	return REAL(access)(strcmp(path, DEVICE) ? path : device, mode);
+	if (!strcmp(path, DEVICE) || !strcmp(path, "/sys/module/raft"))
+		path = device;
+	return REAL(access)(path, mode);
 }
 
 /* No program is run: one that loads the module is noted, and the device is there. */

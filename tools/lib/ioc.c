@@ -21,15 +21,16 @@ static int call(int fd, unsigned long request, void *arg)
  * @flags: O_RDONLY or O_RDWR, and O_NONBLOCK if wanted
  *
  * Return: a file descriptor; -EMEDIUMTYPE: there is a file of that name which is no
- * device; or a negative errno of open(2).
+ * device; -ENXIO: the device node has no driver; or a negative errno of open(2).
  */
 int raft_ioc_open(int flags)
 {
 	int fd = open(RAFT_DEVICE, flags | O_CLOEXEC);
 	struct stat st;
 
+	/* Callers take -ENODEV for a missing group. */
 	if (fd < 0)
-		return -errno;
+		return errno == ENODEV ? -ENXIO : -errno;
 	if (!fstat(fd, &st) && S_ISCHR(st.st_mode))
 		return fd;
 	close(fd);

@@ -10,6 +10,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "container.h"
+
 /**
  * raft_ioc_unknown() - whether an error leaves open what happened
  * @op: what was attempted
@@ -361,6 +363,10 @@ static const char *state_machine_text(enum raft_ioc_op op)
 
 static const char *any_text(enum raft_ioc_op op, int error)
 {
+	const char *hint = op == RAFT_OP_OPEN ? rko_device_hint(error) : NULL;
+
+	if (hint)
+		return hint;
 	switch (error) {
 	case -ENODEV:
 		if (op == RAFT_OP_STOP || op == RAFT_OP_ATTACH)

@@ -7,6 +7,8 @@
 #include <fcntl.h>
 #include <sys/ioctl.h>
 
+#include "container.h"
+
 static int device_call(struct raftko *r, unsigned long request, void *arg)
 {
 	return ioctl(r->dev, request, arg) ? -errno : 0;
@@ -36,6 +38,27 @@ static const struct rko_log device_log = {
 	.blocks = true,
 };
 
+static int open_failed(struct raftko *r, int error)
+{
+	const char *hint = rko_device_hint(error);
+
+	if (hint)
+		return rko_fail(r, error, "%s", hint);
+	if (error == -ENOENT || error == -ENODEV)
+		hint = "; the module is not loaded: modprobe raft";
+	if (error == -EACCES)
+		hint = "; see the permissions in raft(4)";
+	return rko_fail(r, error, "/dev/raft: %s%s", strerror(-error), hint ?: "");
+}
+
+static int no_group(struct raftko *r, const char *group)
+{
+	return rko_fail(r, -ENODEV, "%s%s: see raftctl status%s", group,
+			*group ? ": no such group runs here" :
+				 "no group is named, and none or several run here",
+			rko_network_is_private() ? "; " RKO_NETWORK_HINT : "");
+}
+
 static int open_device(struct raftko *r)
 {
 	struct raft_ioc_features features = { sizeof(features) };
@@ -43,9 +66,7 @@ static int open_device(struct raftko *r)
 	r->log = &device_log;
 	r->dev = open("/dev/raft", O_RDWR | O_NONBLOCK | O_CLOEXEC);
 	if (r->dev < 0)
-		return rko_fail(r, -errno, "/dev/raft: %m%s",
-				errno == ENOENT ? "; the module is not loaded: modprobe raft" :
-				errno == EACCES ? "; see the permissions in raft(4)" : "");
+		return open_failed(r, -errno);
 	if (device_call(r, RAFT_IOC_FEATURES, &features))
 		return rko_fail(r, -ENOTTY,
 				"/dev/raft is not the device: move it away, and load the module again");
@@ -68,11 +89,7 @@ static int attach(struct raftko *r, const char *group, uint32_t flags)
 	case -EINVAL:
 		return rko_fail(r, error, "%s is not a valid name of a group", group);
 	case -ENODEV:
-		if (*group)
-			return rko_fail(r, error, "%s: no such group runs here: see raftctl status",
-					group);
-		return rko_fail(r, error,
-				"no group is named, and none or several run here: see raftctl status");
+		return no_group(r, group);
 	case -EPERM:
 		return rko_fail(r, error,
 				"this user may not run a state machine: see StateGroup in raft.conf(5)");

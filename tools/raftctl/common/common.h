@@ -78,6 +78,7 @@ const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
 int ctl_group_arg(int argc, char **argv, const char **group);
 bool ctl_group_runs(const char *group);
 int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
+void ctl_no_groups_print(void);
 int ctl_ms_parse(const char *option, const char *text, uint32_t *ms);
 int ctl_u64_parse(const char *option, const char *text, uint64_t min,
 		  uint64_t max, uint64_t *value);

@@ -14,6 +14,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "container.h"
+
 #define SYSFS_DIR	"/sys/class/raft"
 #define SYSFS_SUBDIR	"class/raft"
 
@@ -76,6 +78,30 @@ static void groups_tell(void)
 		fputs(": none does", stderr);
 }
 
+/* A private network namespace without any group is probably a container's. */
+static void namespace_tell(void)
+{
+	struct dirent **list;
+	bool any = false;
+	int n = rko_network_is_private() ? groups_scan(&list) : -1;
+
+	if (n < 0)
+		return;
+	while (n--) {
+		any = any || ctl_group_runs(list[n]->d_name);
+		free(list[n]);
+	}
+	free(list);
+	if (!any)
+		ctl_warn(RKO_NETWORK_HINT);
+}
+
+void ctl_no_groups_print(void)
+{
+	puts("no groups here");
+	namespace_tell();
+}
+
 /* ENOSPC has two causes.  The advice comes once, however many lines are refused. */
 static void room_tell(void)
 {
@@ -105,6 +131,8 @@ int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 	if (op == RAFT_OP_STATUS && error == -ENODEV && !group)
 		groups_tell();
 	putc('\n', stderr);
+	if (error == -ENODEV && op != RAFT_OP_START)
+		namespace_tell();
 	if (op == RAFT_OP_PROPOSE && error == -ENOSPC)
 		room_tell();
 	if (raft_ioc_unknown(op, error))

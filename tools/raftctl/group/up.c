@@ -19,6 +19,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "container.h"
+
 static bool spawn_ok(const char *program, const char *arg)
 {
 	char *argv[3] = { (char *)program, (char *)arg, NULL };
@@ -109,7 +111,7 @@ static void unsupported_kernel_tell(void)
 /* Load the module if its device is missing; a dynamic minor has no alias. */
 void ctl_module_load(const char *path)
 {
-	if (!access(RAFT_DEVICE, F_OK))
+	if (!access(RAFT_DEVICE, F_OK) || rko_module_is_loaded())
 		return;
 	sbin_find();
 	if (path)

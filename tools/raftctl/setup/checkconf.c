@@ -14,6 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "container.h"
+
 struct check {
 	struct raft_conf conf;
 	uint32_t stated_node;		/* by Node or --node, or 0 */
@@ -128,7 +130,7 @@ static int module_check(struct check *c)
 
 	if (fd == -ENOENT) {
 		/* Only a warning, because raftctl up --module can load one from anywhere. */
-		if (!ctl_module_installed(version))
+		if (!rko_module_is_loaded() && !ctl_module_installed(version))
 			ctl_warn("%s: warning: the module raft is not installed for this kernel",
 				 c->conf.file);
 		return CTL_OK;

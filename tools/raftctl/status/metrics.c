@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "container.h"
+
 enum value {
 	VALUE_U32,
 	VALUE_U64,
@@ -368,7 +370,7 @@ static int ctl_metrics(int argc, char **argv)
 		return ctl_usage("unexpected argument \"%s\": metrics covers all groups",
 				 argv[optind]);
 	fd = raft_ioc_open(O_RDONLY);
-	if (fd != -ENOENT && fd != -ENXIO)
+	if ((fd != -ENOENT && fd != -ENXIO) || rko_module_is_loaded())
 		code = ctl_each_group(group_add, &all);
 	if (fd >= 0)
 		close(fd);

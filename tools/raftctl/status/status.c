@@ -511,7 +511,7 @@ static int ctl_status(int argc, char **argv)
 		return group_status(group, &args);
 	code = ctl_each_group(group_status, &args);
 	if (!code && !args.printed && !args.json)
-		puts("no groups here");
+		ctl_no_groups_print();
 	return code;
 }
 

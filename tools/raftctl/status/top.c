@@ -403,7 +403,7 @@ static int ctl_top(int argc, char **argv)
 	if (code)
 		return code;
 	if (!t.n) {
-		puts("no groups here");
+		ctl_no_groups_print();
 		return CTL_OK;
 	}
 	t.live = isatty(STDOUT_FILENO) && term && *term && strcmp(term, "dumb");
