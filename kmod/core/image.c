@@ -55,7 +55,7 @@ struct image_head {
 	__le32 reserved1;
 	__le32 left[RAFT_MAX_NODES];
 	u8 conf[RAFT_CONFIG_BYTES];
-};
+} __packed;
 
 struct image_origin {
 	__le32 origin;
@@ -277,25 +277,24 @@ static bool clients_ok(const u8 *buf, u32 n, u64 index)
 int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 		      const u8 *buf, u64 len)
 {
+	const struct image_head *h = (const void *)buf;
 	struct raft_membership conf;
-	struct image_head h;
-	const u8 *origins = buf + sizeof(h), *clients;
+	const u8 *origins = buf + sizeof(*h), *clients;
 	u32 i, n_origins, n_clients;
 	u64 index;
 
-	if (len < sizeof(h))
+	if (len < sizeof(*h))
 		return -EINVAL;
-	memcpy(&h, buf, sizeof(h));
-	if (!head_ok(&h, buf, len) ||
-	    raft_membership_decode(&conf, h.conf, sizeof(h.conf)))
+	if (!head_ok(h, buf, len) ||
+	    raft_membership_decode(&conf, h->conf, sizeof(h->conf)))
 		return -EINVAL;
-	index = le64_to_cpu(h.index);
-	if (index != s->index || le64_to_cpu(h.term) != s->term ||
-	    le32_to_cpu(h.length) > s->total ||
-	    (raft_snapshot_is_bare(s) && le32_to_cpu(h.length) != s->total))
+	index = le64_to_cpu(h->index);
+	if (index != s->index || le64_to_cpu(h->term) != s->term ||
+	    le32_to_cpu(h->length) > s->total ||
+	    (raft_snapshot_is_bare(s) && le32_to_cpu(h->length) != s->total))
 		return -EINVAL;
-	n_origins = le32_to_cpu(h.n_origins);
-	n_clients = le32_to_cpu(h.n_clients);
+	n_origins = le32_to_cpu(h->n_origins);
+	n_clients = le32_to_cpu(h->n_clients);
 	clients = origins + n_origins * sizeof(struct image_origin);
 	if (!origins_ok(origins, n_origins, index) || !clients_ok(clients, n_clients, index))
 		return -EINVAL;
@@ -303,17 +302,17 @@ int raft_image_decode(struct raft_image *img, const struct raft_snapshot *s,
 		return 0;
 	memset(img, 0, sizeof(*img));
 	img->index = index;
-	img->term = le64_to_cpu(h.term);
+	img->term = le64_to_cpu(h->term);
 	img->conf = conf;
-	img->conf.index = le64_to_cpu(h.conf_index);
-	img->origin = le32_to_cpu(h.origin);
-	img->incarnation = le64_to_cpu(h.incarnation);
-	img->serial = le64_to_cpu(h.serial);
-	img->given_up.index = le64_to_cpu(h.given_up_index);
-	img->given_up.subject = le32_to_cpu(h.given_up);
-	img->given_up.result = h.given_up_result;
+	img->conf.index = le64_to_cpu(h->conf_index);
+	img->origin = le32_to_cpu(h->origin);
+	img->incarnation = le64_to_cpu(h->incarnation);
+	img->serial = le64_to_cpu(h->serial);
+	img->given_up.index = le64_to_cpu(h->given_up_index);
+	img->given_up.subject = le32_to_cpu(h->given_up);
+	img->given_up.result = h->given_up_result;
 	for (i = 0; i < RAFT_MAX_NODES; i++)
-		img->left[i] = le32_to_cpu(h.left[i]);
+		img->left[i] = le32_to_cpu(h->left[i]);
 	for (i = 0; i < n_origins; i++)
 		get_origin(origins, i, &img->tables.origins[i]);
 	for (i = 0; i < n_clients; i++)

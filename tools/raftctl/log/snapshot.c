@@ -135,8 +135,8 @@ static void tell_age(int fd, uint64_t index)
 
 	if (!raft_ioc_status(fd, &st, NULL) && st.commit > index)
 		ctl_warn("%llu later %s not in this copy; for all data, use: raftctl backup %s FILE",
-			 st.commit - index, st.commit - index == 1 ? "entry is" : "entries are",
-			 st.name);
+			 (unsigned long long)(st.commit - index),
+			 st.commit - index == 1 ? "entry is" : "entries are", st.name);
 }
 
 static int save(const struct snapshot_args *args)
