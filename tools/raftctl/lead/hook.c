@@ -36,7 +36,8 @@ static void start_hook(struct lead *l, const char *option, const char *command)
 	pid = lead_process_fork(l);
 	if (!pid)
 		exec_hook(l, command);
-	h->child = (struct lead_child) { pid > 0 ? pid : 0, W_EXITCODE(LEAD_NOT_FOUND, 0) };
+	/* In a wait status, the exit code is the second byte. */
+	h->child = (struct lead_child) { pid > 0 ? pid : 0, LEAD_NOT_FOUND << 8 };
 }
 
 static void note_failure(struct lead *l)
