@@ -277,6 +277,31 @@ struct part {
 	bool is_last;
 };
 
+#define IMPORT_METHOD	"/raftko.Import/Step"
+
+/* In the order of an import.  IMPORT_PROBE and IMPORT_VERIFY only read. */
+enum { IMPORT_PROBE, IMPORT_BEGIN, IMPORT_ADD, IMPORT_VERIFY, IMPORT_FINISH, IMPORT_CANCEL };
+
+/**
+ * struct import - a step of an import, as a request and as a command
+ * @id: random, and the same in all steps
+ * @revision: of the source, for IMPORT_BEGIN and IMPORT_FINISH
+ * @membership: set by the daemon; differs after any change of members
+ */
+struct import {
+	int64_t step, id, revision;
+	uint64_t membership;
+	struct list leases, kvs;		/* struct lease_answer, key_value */
+};
+
+/* IMPORT_PROBE gets the group's name and limits, and IMPORT_VERIFY the last two fields. */
+struct import_answer {
+	struct header *header;
+	struct bytes group;
+	int64_t quota, log_size, keys;
+	uint64_t hash;
+};
+
 /**
  * struct command - an entry of the log
  * @term: term of the last record that the proposer had applied; in a later one it is void
@@ -303,6 +328,7 @@ struct command {
 	struct part *part;
 	struct alarm *alarm;
 	int64_t lowest_revision;
+	struct import *import;
 };
 
 /* A snapshot is a sequence of these.  The last one has @end. */
@@ -319,6 +345,8 @@ struct saved {
 	int64_t date;
 	struct part *part;
 	struct alarm *alarm;
+	struct import *import;			/* the leases and keys after it are staged */
+	int64_t left_ms;			/* of a staged lease */
 };
 
 extern const struct message header_message, key_value_message, range_message,
@@ -332,7 +360,8 @@ extern const struct message header_message, key_value_message, range_message,
 	unlock_message, lock_answer_message, leader_key_message, campaign_message,
 	campaign_answer_message, proclaim_message, resign_message, leader_answer_message,
 	health_answer_message, nothing_message, lease_end_message, command_message, saved_message,
-	alarm_message, alarm_answer_message, token_answer_message;
+	alarm_message, alarm_answer_message, token_answer_message, import_message,
+	import_answer_message;
 
 /* A struct buffer with a message that is already encoded.  Writing it empties the buffer. */
 extern const struct message encoded_message;
@@ -354,9 +383,11 @@ enum grpc_code {
 	GRPC_INVALID_ARGUMENT = 3,
 	GRPC_RESOURCE_EXHAUSTED = 8,
 	GRPC_FAILED_PRECONDITION = 9,
+	GRPC_ABORTED = 10,
 	GRPC_UNIMPLEMENTED = 12,
 	GRPC_INTERNAL = 13,
 	GRPC_UNAVAILABLE = 14,
+	GRPC_UNAUTHENTICATED = 16,
 	GRPC_CODES = 17,
 };
 

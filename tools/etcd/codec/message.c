@@ -420,6 +420,28 @@ FIELDS(part) = {
 
 static TABLE(part, part);
 
+FIELDS(import) = {
+	{ FIELD(import, 1, INT, step) },
+	{ FIELD(import, 2, INT, id) },
+	{ FIELD(import, 3, INT, revision) },
+	{ FIELD(import, 4, UINT, membership) },
+	{ FIELD(import, 5, MESSAGE, leases), .message = &lease_answer_message, .many = true },
+	{ FIELD(import, 6, MESSAGE, kvs), .message = &key_value_message, .many = true },
+};
+
+TABLE(import, import);
+
+FIELDS(import_answer) = {
+	HEADER(import_answer),
+	{ FIELD(import_answer, 2, TEXT, group) },
+	{ FIELD(import_answer, 3, INT, quota) },
+	{ FIELD(import_answer, 4, INT, log_size) },
+	{ FIELD(import_answer, 5, INT, keys) },
+	{ FIELD(import_answer, 6, UINT32, hash) },
+};
+
+TABLE(import_answer, import_answer);
+
 FIELDS(command) = {
 	{ FIELD(command, 1, UINT, term) },
 	{ FIELD(command, 2, INT, time) },
@@ -438,6 +460,7 @@ FIELDS(command) = {
 	{ FIELD(command, 15, BOOL, bumps) },
 	{ FIELD(command, 16, UINT, restored) },
 	{ FIELD(command, 17, INT, lowest_revision) },
+	{ FIELD(command, 18, MESSAGE, import), .message = &import_message },
 };
 
 TABLE(command, command);
@@ -458,6 +481,8 @@ FIELDS(saved) = {
 	{ FIELD(saved, 13, INT, date) },
 	{ FIELD(saved, 14, MESSAGE, part), .message = &part_message },
 	{ FIELD(saved, 15, MESSAGE, alarm), .message = &alarm_message },
+	{ FIELD(saved, 16, MESSAGE, import), .message = &import_message },
+	{ FIELD(saved, 17, INT, left_ms) },
 };
 
 TABLE(saved, saved);

@@ -21,6 +21,7 @@ void store_init(struct store *s)
 
 void store_free(struct store *s)
 {
+	import_drop(s);
 	keys_free(s);
 	while (!TAILQ_EMPTY(&s->leases))
 		lease_free(s, TAILQ_FIRST(&s->leases));
@@ -61,6 +62,12 @@ static void format_set(struct store *s, uint64_t format, uint64_t index)
 {
 	if (format == store_format(s) && index >= s->format_index)
 		return;
+	if (format < FORMAT_IMPORT) {
+		/* An older daemon would serve the empty store of an unfinished import. */
+		if (store_is_importing(s))
+			return;
+		import_drop(s);
+	}
 	s->format = format;
 	s->format_index = index;
 	if (format != FORMAT_FIRST)
@@ -70,9 +77,13 @@ static void format_set(struct store *s, uint64_t format, uint64_t index)
 	history_drop_shadowed(s);
 }
 
-static const struct failure *alarm_check(const struct store *s, const struct command *c)
+static const struct failure *command_check(const struct store *s, const struct command *c)
 {
-	if (store_has_alarm(s, ALARM_CORRUPT) && (c->op || c->compaction || c->grant || c->revoke))
+	bool is_write = c->op || c->compaction || c->grant || c->revoke;
+
+	if (is_write && store_is_importing(s))
+		return &import_unfinished;
+	if (is_write && store_has_alarm(s, ALARM_CORRUPT))
 		return &corrupt;
 	return store_has_alarm(s, ALARM_NOSPACE) && command_needs_space(c) ? &no_space : NULL;
 }
@@ -80,7 +91,7 @@ static const struct failure *alarm_check(const struct store *s, const struct com
 static void command_run(struct store *s, const struct command *c, uint8_t format, uint64_t index,
 			struct arena *a, struct outcome *o)
 {
-	o->failure = alarm_check(s, c);
+	o->failure = command_check(s, c);
 	if (o->failure)
 		return;
 	if (c->op)
@@ -99,6 +110,8 @@ static void command_run(struct store *s, const struct command *c, uint8_t format
 		o->has_alarm = alarm_apply(s, c->alarm);
 	else if (c->lowest_revision && format >= FORMAT_JUMPS)
 		o->jumped |= revision_raise(s, MIN(c->lowest_revision, LIMIT_REVISION));
+	else if (c->import && MIN(format, store_format(s)) >= FORMAT_IMPORT)
+		import_apply(s, c, index, o);
 	for (size_t i = 0; i < c->renew.n; i++)
 		lease_renew(s, ((struct lease_request *)c->renew.at[i])->id, index, c->date);
 	for (size_t i = 0; i < c->expire.n; i++)

@@ -44,6 +44,12 @@ size_t history_from(const struct store *s, int64_t revision)
 	return low;
 }
 
+/* The share of the quota that a key takes if @kv is its only version. */
+size_t key_quota_bytes(const struct key_value *kv)
+{
+	return KEY_BYTES + kv->key.len + sizeof(struct version) + kv->value.len;
+}
+
 /* Finds or creates a key.  key_write() must follow. */
 struct key *key_need(struct store *s, struct bytes name)
 {

@@ -41,6 +41,13 @@ static void lease_start(struct store *s, struct lease *l, uint64_t index, int64_
 	tree_insert(&s->deadlines, l, tree_seek(&s->deadlines, l, expires_no_later));
 }
 
+void lease_set_deadline(struct store *s, struct lease *l, int64_t until)
+{
+	tree_remove(&s->deadlines, l);
+	l->until = until;
+	tree_insert(&s->deadlines, l, tree_seek(&s->deadlines, l, expires_no_later));
+}
+
 void lease_free(struct store *s, struct lease *l)
 {
 	tdelete(l, &s->lease_tree, id_compare);

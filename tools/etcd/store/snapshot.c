@@ -9,7 +9,6 @@
 #include "store.h"
 
 #define ITEM_MAX	(16 << 20)
-#define FNV_BASIS	2166136261
 #define FNV_PRIME	16777619
 
 struct writer {
@@ -48,12 +47,24 @@ static void keys_save(struct writer *w, const struct store *s)
 		version_save(w, s->history[i]);
 }
 
+static void leases_save(struct writer *w, const struct store *s, bool is_staged)
+{
+	const struct lease *l;
+
+	TAILQ_FOREACH(l, &s->leases, next)
+		item_write(w, (struct saved){
+			.lease = &(struct lease_request){ l->id, l->ttl },
+			.seen = l->seen,
+			.date = l->date,
+			.left_ms = is_staged ? l->until : 0,
+		});
+}
+
 /* The caller checks @out for errors. */
 void store_save(struct store *s, FILE *out)
 {
 	struct writer w = { out };
 	const struct partial *p;
-	const struct lease *l;
 
 	store_sweep(s, SIZE_MAX);
 	item_write(&w, (struct saved){
@@ -64,11 +75,7 @@ void store_save(struct store *s, FILE *out)
 		.format = s->format,
 		.format_index = s->format_index,
 	});
-	TAILQ_FOREACH(l, &s->leases, next) {
-		struct lease_request lease = { .id = l->id, .ttl = l->ttl };
-
-		item_write(&w, (struct saved){ .lease = &lease, .seen = l->seen, .date = l->date });
-	}
+	leases_save(&w, s, false);
 	for (size_t i = 0; i < s->members.n; i++)
 		item_write(&w, (struct saved){ .member = s->members.at[i] });
 	for (size_t i = 0; i < s->n_alarms; i++)
@@ -79,6 +86,12 @@ void store_save(struct store *s, FILE *out)
 		item_write(&w, (struct saved){ .part = &part, .clock = p->time });
 	}
 	keys_save(&w, s);
+	if (s->import.id)
+		item_write(&w, (struct saved){ .import = &s->import });
+	if (s->staged) {
+		leases_save(&w, s->staged, true);
+		keys_save(&w, s->staged);
+	}
 	item_write(&w, (struct saved){ .end = true });
 	buffer_free(&w.scratch);
 }
@@ -93,14 +106,17 @@ static void item_load(struct store *s, const struct saved *item)
 		s->format = item->format;
 		s->format_index = item->format_index;
 	}
-	if (item->lease)
-		lease_grant(s, item->lease, item->seen, item->date);
 	if (item->member)
 		member_set(s, item->member);
 	if (item->alarm)
 		alarm_apply(s, item->alarm);
 	if (item->part)
 		part_add(s, item->part, item->clock);
+	if (item->import)
+		import_set(s, item->import);
+	s = s->staged ?: s;
+	if (item->lease && !lease_grant(s, item->lease, item->seen, item->date) && item->left_ms)
+		lease_set_deadline(s, lease_find(s, item->lease->id), item->left_ms);
 	if (!item->kv)
 		return;
 	key_write(s, key_need(s, item->kv->key), item->kv, item->deleted);
@@ -150,12 +166,15 @@ const char *store_load(struct store *s, FILE *in)
 	return error || getc(in) == EOF ? error : "it has data after its end";
 }
 
-/* Adds the bytes of @b to an FNV-1a hash, and empties @b. */
-static uint32_t hash_add(uint32_t hash, struct buffer *b)
+/* Adds the encoding of a message to an FNV-1a hash. */
+uint32_t hash_add(uint32_t hash, const struct message *m, const void *from)
 {
-	for (size_t i = 0; i < b->end; i++)
-		hash = (hash ^ (unsigned char)b->data[i]) * FNV_PRIME;
-	b->end = 0;
+	static struct buffer b;
+
+	proto_write(&b, m, from);
+	for (size_t i = 0; i < b.end; i++)
+		hash = (hash ^ (unsigned char)b.data[i]) * FNV_PRIME;
+	buffer_take(&b, b.end);
 	return hash;
 }
 
@@ -163,21 +182,16 @@ static uint32_t hash_add(uint32_t hash, struct buffer *b)
 uint32_t store_hash(struct store *s, int64_t revision, bool with_leases)
 {
 	const struct lease *l = with_leases ? TAILQ_FIRST(&s->leases) : NULL;
-	uint32_t hash = FNV_BASIS;
-	struct buffer b = {};
+	uint32_t hash = HASH_EMPTY;
 
 	store_sweep(s, SIZE_MAX);
 	for (const struct key *k = tree_first(&s->keys); k; k = tree_next(k)) {
 		for (const struct version *v = k->newest; v; v = v->older) {
 			if (v->kv.mod_revision <= revision)
-				proto_write(&b, &key_value_message, &v->kv);
-			hash = hash_add(hash, &b);
+				hash = hash_add(hash, &key_value_message, &v->kv);
 		}
 	}
-	for (; l; l = TAILQ_NEXT(l, next)) {
-		proto_write(&b, &lease_message, &(struct lease_request){ l->id, l->ttl });
-		hash = hash_add(hash, &b);
-	}
-	buffer_free(&b);
+	for (; l; l = TAILQ_NEXT(l, next))
+		hash = hash_add(hash, &lease_message, &(struct lease_request){ l->id, l->ttl });
 	return hash;
 }

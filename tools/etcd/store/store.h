@@ -23,12 +23,16 @@
 /*
  * Formats of the log and of snapshots.  format.c decides which one is in force.  The second has
  * libraftko's snapshot header, packed commands, commands in parts, alarms, and etcd's rule for
- * duplicate keys.  The third has a smaller jump after a restore, and jumps to a given revision.
+ * duplicate keys.  The third has a smaller jump after a restore, jumps to a given revision, and
+ * imports.
  */
 #define FORMAT_FIRST	1
 #define FORMAT_LIBRARY	2
 #define FORMAT_JUMPS	3
+#define FORMAT_IMPORT	3
 #define FORMAT_MAX	FORMAT_JUMPS
+
+#define LIMIT_REQUEST	(3 << 19)	/* bytes, as in etcd */
 
 /* Work is estimated in keys read.  So many bytes count as one key. */
 #define BYTES_PER_COST	256
@@ -116,6 +120,8 @@ struct store_counters {
  * @format_index: log index of that command
  * @history: versions from @first to @last, in order of revision
  * @alarms: raised by clients
+ * @import: the step that began or finished the last import, if its id is not 0
+ * @staged: the keys and leases of an unfinished import, or NULL
  *
  * The following fields are local, and do not affect the result of a command:
  *
@@ -139,6 +145,8 @@ struct store {
 	struct partial_list partials;
 	struct alarm alarms[ALARMS_MAX];
 	size_t n_alarms;
+	struct import import;
+	struct store *staged;
 
 	size_t swept, used;
 	int64_t now;
@@ -150,6 +158,11 @@ struct store {
 static inline uint64_t store_format(const struct store *s)
 {
 	return s->format ?: FORMAT_FIRST;
+}
+
+static inline bool store_is_importing(const struct store *s)
+{
+	return s->staged;
 }
 
 static inline int int_compare(int64_t a, int64_t b)
@@ -200,6 +213,14 @@ void store_free(struct store *s);
 void command_encode(struct buffer *b, const struct command *c, uint8_t format);
 void store_apply(struct store *s, const struct record *r, struct arena *a, struct outcome *o);
 
+/* import.c */
+extern const struct failure import_unfinished;
+void import_drop(struct store *s);
+void import_set(struct store *s, const struct import *i);
+bool import_is_repeat(const struct store *s, const struct import *i);
+const struct failure *import_check(const struct store *s, const struct import *i);
+void import_apply(struct store *s, const struct command *c, uint64_t index, struct outcome *o);
+
 /* revision.c */
 bool store_is_restored_in(const struct store *s, uint64_t term);
 bool revision_raise(struct store *s, int64_t lowest);
@@ -226,6 +247,7 @@ int64_t range_cost(struct store *s, const struct range *r);
 struct range_answer *range_get(struct store *s, const struct range *r, struct arena *a);
 
 /* key.c */
+size_t key_quota_bytes(const struct key_value *kv);
 struct key *key_need(struct store *s, struct bytes name);
 void key_write(struct store *s, struct key *k, const struct key_value *kv, bool deleted);
 void key_delete(struct store *s, struct key *k);
@@ -243,6 +265,7 @@ const struct failure *lease_grant(struct store *s, const struct lease_request *r
 				  int64_t date);
 const struct failure *lease_revoke(struct store *s, int64_t id);
 void lease_renew(struct store *s, int64_t id, uint64_t index, int64_t date);
+void lease_set_deadline(struct store *s, struct lease *l, int64_t until);
 void lease_expire(struct store *s, const struct lease_end *end);
 void lease_free(struct store *s, struct lease *l);
 
@@ -266,8 +289,11 @@ bool store_has_alarm(const struct store *s, enum alarm_type type);
 bool alarm_apply(struct store *s, const struct alarm *request);
 
 /* snapshot.c */
+#define HASH_EMPTY	2166136261
+
 void store_save(struct store *s, FILE *out);
 const char *store_load(struct store *s, FILE *in);
+uint32_t hash_add(uint32_t hash, const struct message *m, const void *from);
 uint32_t store_hash(struct store *s, int64_t revision, bool with_leases);
 
 /* trigger.c: callbacks for changes in a key range, for watches and locks. */
