@@ -74,6 +74,8 @@ static void serve_status(struct call *c)
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (!a.leader)
 		text_add(&a.errors, &c->memory, no_leader.text);
+	if (store_is_importing(&etcd.store))
+		text_add(&a.errors, &c->memory, import_unfinished.text);
 	for (size_t i = 0; i < alarms.n; i++)
 		text_add(&a.errors, &c->memory, alarm_text(&c->memory, alarms.at[i]));
 	answer(c, &status_answer_message, &a);
@@ -141,6 +143,7 @@ static const struct route routes[] = {
 	{ "election/observe", ELECTION "Observe", &lock_message, serve_observe, true, true },
 	{ "election/resign", ELECTION "Resign", &resign_message, serve_leadership, false,
 	  true },
+	{ "", IMPORT_METHOD, &import_message, serve_import },
 	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health, .is_open = true },
 };
 

@@ -96,6 +96,9 @@ void metrics_write(struct buffer *b);
 void maintenance_init(void);
 const struct route *server_route(struct bytes name, bool is_grpc);
 
+/* import.c */
+void serve_import(struct call *c);
+
 /* download.c */
 void serve_snapshot(struct call *c);
 

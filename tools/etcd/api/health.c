@@ -44,7 +44,7 @@ static void barrier_done(struct call *c, const struct outcome *o)
 {
 	const struct probe *p = c->request;
 
-	p->respond(c->stream->client, p, o->failure);
+	p->respond(c->stream->client, p, call_is_barred(c) ? &import_unfinished : o->failure);
 	stream_end(c->stream, NULL);
 }
 

@@ -19,7 +19,7 @@
 #define RENEW_MAX	2000		/* leases in a command, which fits the smallest log */
 #define PART_BYTES	(128 << 10)
 /* etcd's limit on a request, and room for the other fields of a command. */
-#define COMMAND_MAX	((3 << 19) + 32)
+#define COMMAND_MAX	(LIMIT_REQUEST + 32)
 
 #define CALL_LIST(name)	struct call_list name = TAILQ_HEAD_INITIALIZER(name)
 
@@ -170,13 +170,44 @@ bool revision_is_behind(void)
 	return etcd.store.revision < etcd.lowest_revision || format_needs_bump();
 }
 
+/* During an import, and after one has failed, clients must not take the store for empty. */
+bool call_is_barred(const struct call *c)
+{
+	const struct route *r = c->stream->route;
+
+	return store_is_importing(&etcd.store) && !r->is_open && r->request != &import_message;
+}
+
+static void bar_recheck(struct call *c, const struct outcome *o)
+{
+	(void)o;
+	if (call_is_barred(c)) {
+		stream_end(c->stream, &import_unfinished);
+		return;
+	}
+	c->done = call_acknowledge;
+	call_move(c, &held);
+	has_work = true;
+}
+
+static void call_serve(struct call *c)
+{
+	if (!call_is_barred(c)) {
+		c->stream->route->serve(c);
+		return;
+	}
+	/* The import may just have finished through another node. */
+	c->done = bar_recheck;
+	call_read(c);
+}
+
 void call_dispatch(struct call *c)
 {
 	if (revision_is_behind() || !TAILQ_EMPTY(&held)) {
 		c->done = call_acknowledge;
 		call_move(c, &held);
 	} else {
-		c->stream->route->serve(c);
+		call_serve(c);
 	}
 }
 
@@ -327,6 +358,8 @@ static void parts_propose(struct call *c, struct bytes whole)
 
 static uint8_t call_format(const struct call *c)
 {
+	if (c->command.import)
+		return FORMAT_IMPORT;
 	if (c->command.lowest_revision)
 		return FORMAT_JUMPS;
 	return c->unsupported ? FORMAT_LIBRARY : FORMAT_FIRST;
@@ -345,7 +378,8 @@ static void call_propose(struct call *c)
 		c->command.date = date_ms();
 	b.end = 0;
 	command_encode(&b, &c->command, call_format(c));
-	if (b.end > COMMAND_MAX) {
+	/* The largest key of etcd must fit together with its revisions. */
+	if (b.end > (c->command.import ? MESSAGE_MAX : COMMAND_MAX)) {
 		call_fail(c, &too_large);
 		return;
 	}
@@ -384,7 +418,7 @@ void bump_turn(void)
 	}
 	while ((c = TAILQ_FIRST(&held)) && !revision_is_behind()) {
 		call_move(c, NULL);
-		c->stream->route->serve(c);
+		call_serve(c);
 	}
 }
 

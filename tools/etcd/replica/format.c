@@ -111,14 +111,20 @@ bool format_is_upgraded(void)
 	       stored_everywhere == etcd.store.format_index;
 }
 
-/* Whether it is worth waiting for step 4. */
-bool format_can_upgrade(void)
+/* Returns the id of a member whose daemon has not announced @format, or 0. */
+uint64_t format_member_below(uint64_t format)
 {
 	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
 		if (m->id != etcd.self.id && !(m->flags & RAFTKO_WITNESS) &&
-		    announcement_of(m->id).format < FORMAT_LIBRARY)
-			return false;
-	return etcd.format_max >= FORMAT_LIBRARY;
+		    announcement_of(m->id).format < format)
+			return m->id;
+	return etcd.format_max < format ? etcd.self.id : 0;
+}
+
+/* Whether it is worth waiting for step 4. */
+bool format_can_upgrade(void)
+{
+	return !format_member_below(FORMAT_LIBRARY);
 }
 
 /* Call whenever the store's format may have changed. */
@@ -172,6 +178,8 @@ uint64_t format_negotiate(void)
 			stored_everywhere = 0;
 	}
 	format_follow();
+	if (store_is_importing(&etcd.store))
+		lowest = MAX(lowest, FORMAT_IMPORT);
 	/* This daemon's own announcement is not in the store yet. */
 	if (lowest > etcd.format_max)
 		return 0;

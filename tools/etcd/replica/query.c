@@ -164,6 +164,10 @@ static void query_schedule(struct call *c, const struct outcome *o)
 		stream_end(c->stream, o->failure);
 		return;
 	}
+	if (call_is_barred(c)) {
+		stream_end(c->stream, &import_unfinished);
+		return;
+	}
 	if (stream_congested(c->stream)) {
 		call_move(c, &congested);
 		return;

@@ -19,6 +19,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	const struct record record = { c->index, c->term, { c->data, c->len }, c->part };
 	int64_t revision = etcd.store.revision;
 	uint64_t format = store_format(store), term = etcd.store.term;
+	bool was_importing = store_is_importing(store);
 
 	(void)result;
 	arena_free(&memory);
@@ -26,11 +27,16 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 	store_apply(store, &record, &memory, &etcd.outcome);
 	if (etcd.outcome.failure == &too_old)
 		errx(1, "entry %ju cannot be applied: %s", (uintmax_t)c->index, too_old.text);
+	if (!was_importing && store_is_importing(store))
+		warnx("an import has begun; clients are refused until it has finished");
 	if (etcd.outcome.jumped) {
-		bool restored = c->term != term;
+		const char *cause = "applied --lowest-revision";
 
-		warnx("%s at revision %jd; continuing at revision %jd",
-		      restored ? "restored from a backup" : "applied --lowest-revision",
+		if (was_importing && !store_is_importing(store))
+			cause = "finished an import";
+		else if (c->term != term)
+			cause = "restored from a backup";
+		warnx("%s at revision %jd; continuing at revision %jd", cause,
 		      (intmax_t)revision, (intmax_t)etcd.store.revision);
 		triggers_reset(revision);
 		/* A daemon of the first format that joins later must not replay this entry. */

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * import.c - the call that "raft-etcd import" makes for each of its steps.
+ */
+#include "api.h"
+
+static const struct failure upgrading = {
+	"the members have not all stored format 3 yet: check that raft-etcd runs on each",
+	GRPC_UNAVAILABLE
+};
+
+static struct raft_ioc_status group_status(void)
+{
+	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	struct raft_ioc_status status = {};
+
+	module_status(&status, peers);
+	return status;
+}
+
+/* The index of the configuration also reveals a member that came and went between two steps. */
+static uint64_t membership(void)
+{
+	return group_status().config_index * (RAFTKO_MEMBERS_MAX + 1) + etcd.n_members;
+}
+
+static int64_t report_cost(struct call *c)
+{
+	const struct import *i = c->request;
+	const struct store *staged = etcd.store.staged;
+
+	return staged && i->step == IMPORT_VERIFY ? staged->used / BYTES_PER_COST : 1;
+}
+
+static struct response report_run(struct call *c)
+{
+	struct import_answer *a = arena_get(&c->memory, sizeof(*a));
+	const struct import *i = c->request;
+	const struct failure *f = import_check(&etcd.store, i);
+
+	if (!f && i->step == IMPORT_VERIFY) {
+		a->hash = store_hash(etcd.store.staged, INT64_MAX, true);
+		a->keys = etcd.store.staged->count.keys;
+	} else if (!f) {
+		struct raft_ioc_status status = group_status();
+
+		a->group = arena_append(&c->memory, bytes_of(status.name), "");
+		a->log_size = status.log_size;
+		a->quota = etcd.quota;
+	}
+	return (struct response){ &import_answer_message, a, f };
+}
+
+/* An older daemon must never meet an import command in the log. */
+static const struct failure *format_check(struct arena *a)
+{
+	uint64_t id = format_member_below(FORMAT_IMPORT);
+	struct failure *f;
+
+	if (!id) {
+		bool is_settled = !format_negotiate() && format_is_upgraded();
+
+		return is_settled && store_format(&etcd.store) >= FORMAT_IMPORT ? NULL : &upgrading;
+	}
+	f = arena_get(a, sizeof(*f));
+	f->code = GRPC_FAILED_PRECONDITION;
+	f->text = arena_print(a, "member %ju has an older raft-etcd, or none: %s", (uintmax_t)id,
+			      "run this version there, without --format");
+	return f;
+}
+
+static const struct failure *step_check(struct call *c)
+{
+	const struct store *staged = etcd.store.staged;
+	const struct import *i = c->request;
+	const struct failure *f = import_check(&etcd.store, i);
+
+	/* An unfinished import holds the format, so it can be canceled whoever has joined. */
+	if (f || i->step == IMPORT_CANCEL)
+		return f;
+	if (i->step >= IMPORT_ADD && (int64_t)staged->used >= etcd.quota)
+		return &no_space;
+	return format_check(&c->memory);
+}
+
+static void step_run(struct call *c, const struct outcome *o)
+{
+	static const struct query report = { report_cost, report_run };
+	struct import *i = c->request;
+	const struct failure *f;
+
+	if (o->failure || import_is_repeat(&etcd.store, i) ||
+	    (i->step == IMPORT_CANCEL && !store_is_importing(&etcd.store))) {
+		call_acknowledge(c, o);
+		return;
+	}
+	replica_refresh_status();
+	replica_refresh_members();
+	i->membership = membership();
+	f = step_check(c);
+	if (f) {
+		stream_end(c->stream, f);
+	} else if (i->step == IMPORT_PROBE || i->step == IMPORT_VERIFY) {
+		query_begin(c, &report, false);
+	} else {
+		c->command.import = i;
+		c->command.date = date_ms();
+		c->done = call_acknowledge;
+		/* The importer retries, so that each proposal passes the checks above. */
+		c->wanted = false;
+		call_write(c);
+	}
+}
+
+/* The checks need the current store, so a barrier comes first. */
+void serve_import(struct call *c)
+{
+	c->done = step_run;
+	call_read(c);
+}
