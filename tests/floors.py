@@ -19,7 +19,7 @@ import sys
 FLOORS = {
     "kmod": ["", "dev", "group", "request", "net", "snapshot", "wal", "lib", "core", "transport",
              "format"],
-    "tools/etcd": ["", "api", "replica", "store", "net", "codec", "base"],
+    "tools/etcd": ["", "import", "api", "replica", "store", "net", "codec", "base"],
     "tools/raftctl": ["", "setup", "status", "lead", "log", "group", "disk", "common"],
     "tools/sim": ["", "fuzz", "run", "world", "check", "state", "scenario"],
 }

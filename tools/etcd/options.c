@@ -22,6 +22,7 @@ struct options options;
 static const char usage[] =
 	"Usage: raft-etcd [OPTION]...\n"
 	"Serve the etcd v3 API over gRPC and JSON from a raft.ko group on this node.\n"
+	"To copy a running etcd into the group, see raft-etcd import --help.\n"
 	"\n"
 	"  -g, --group NAME          the group, if there are several; it must be dedicated\n"
 	"  -l, --listen URL,...      [http[s]://]HOST:PORT for clients; default 127.0.0.1:2379\n"
@@ -131,7 +132,7 @@ static int64_t number_parse(const char *option, const char *text, uint64_t min, 
 }
 
 /* Go's syntax, such as 1h30m or 2.5s.  Returns milliseconds. */
-static int64_t duration_parse(const char *option, const char *text)
+int64_t duration_parse(const char *option, const char *text)
 {
 	static const struct {
 		const char *name;

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * import.h - "raft-etcd import": a gRPC client that copies etcd into a raft-etcd.
+ *
+ *   copy.c     the steps of an import
+ *   source.c   reading etcd at one revision, and noticing changes
+ *   remote.c   calls with a login, retries and a choice of endpoints
+ *   channel.c  one gRPC call at a time
+ *   dial.c     endpoints, TCP and TLS
+ *
+ * All of it blocks.  A function that cannot return an error prints it, and exits.
+ */
+#ifndef _RAFT_ETCD_IMPORT_H
+#define _RAFT_ETCD_IMPORT_H
+
+#include <openssl/ssl.h>
+
+#include "../store/store.h"
+
+struct endpoint {
+	const char *url, *authority, *host, *port;
+	bool uses_tls;
+};
+
+/**
+ * struct channel - a connection
+ * @token: from the login, or NULL
+ * @stream: id of the current call
+ * @out: the unsent part of its request
+ * @in: the unread part of its responses
+ * @code: its gRPC status, with the message @error
+ * @has_answered: some call has got a status, perhaps on an earlier connection
+ */
+struct channel {
+	const struct endpoint *endpoint;
+	BIO *bio;
+	struct nghttp2_session *session;
+	char *token;
+	int32_t stream;
+	struct buffer out, in;
+	bool has_ended, has_answered;
+	int code;
+	char error[512];
+};
+
+/**
+ * struct remote - the source or the destination, with etcdctl's options
+ * @role: its name in messages
+ * @prefix: of its options
+ * @wants_tls: for endpoints without a scheme
+ * @current: index in @endpoints
+ * @cluster_id: of its first response
+ */
+struct remote {
+	const char *role, *prefix;
+	const char *cacert, *cert, *key, *user, *password;
+	bool wants_tls, skips_verify;
+	int64_t dial_ms, command_ms;
+	struct arena memory;
+	struct list endpoints;
+	size_t current;
+	SSL_CTX *tls;
+	struct channel channel;
+	uint64_t cluster_id;
+};
+
+struct rpc {
+	const char *method;
+	const struct message *request, *response;
+	bool is_stream;
+};
+
+/**
+ * struct source_lease - a lease of etcd
+ * @ttl: as granted, or 0 once it has expired
+ * @deadline_ms: it cannot expire before this time of clock_ms()
+ * @has_lost_keys: one of its keys was deleted after the deadline
+ * @is_listed: source_check() has found it again
+ */
+struct source_lease {
+	int64_t id, ttl, deadline_ms;
+	bool has_lost_keys, is_listed;
+};
+
+/**
+ * struct source - etcd
+ * @revision: at which the keys are read
+ * @checked: the revisions after @revision, up to this one, were expiries of leases
+ * @leases: sorted by id
+ */
+struct source {
+	struct remote *remote;
+	int64_t revision, checked, n_keys;
+	struct source_lease *leases;
+	size_t n_leases;
+};
+
+/* copy.c */
+void import_run(struct remote *from, struct remote *to);
+void import_cancel(struct remote *to);
+
+/* source.c */
+int64_t clock_ms(void);
+void source_open(struct source *s, struct remote *r);
+void source_scan(struct source *s, void (*visit)(const struct list *kvs));
+void source_refresh_leases(struct source *s);
+void source_check(struct source *s);
+
+/* remote.c */
+_Noreturn void remote_fail(const struct remote *r);
+void *remote_try(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a);
+void *remote_call(struct remote *r, const struct rpc *rpc, const void *request, struct arena *a);
+
+/* channel.c */
+void channel_open(struct channel *c, BIO *bio);
+void channel_close(struct channel *c);
+void *channel_call(struct channel *c, const struct rpc *rpc, const void *request, struct arena *a);
+void *channel_next(struct channel *c, const struct rpc *rpc, struct arena *a);
+
+/* dial.c */
+void endpoints_parse(struct remote *r, const char *text);
+const char *io_error(void);
+BIO *dial(struct remote *r, const struct endpoint *e, const char **error);
+
+#endif /* _RAFT_ETCD_IMPORT_H */
