@@ -214,7 +214,7 @@ static void key_check(const struct source *s, const struct key_value *kv)
 		key_fail(kv->key, "exceeds raft-etcd's limit of 1.5 MiB: shrink or delete it");
 	if (kv->lease && (!l || !l->ttl))
 		key_fail(kv->key,
-			 "has an unknown lease: stop all clients; if they are, rewrite that key");
+			 "has an unknown lease: stop all clients; if this recurs, put the key again");
 }
 
 /* Passes all keys to @visit, in order and in pages. */
