@@ -316,6 +316,55 @@ static void jumps(void)
 	ok(o.is_void && s.revision == 100, "after a downgrade, the lowest revision is void");
 }
 
+static void import_step(struct import step)
+{
+	step.id = step.id ?: 1;
+	apply((struct command){ .import = &step });
+}
+
+/* The daemon checks each step, but another command may get into the log first. */
+static void imports(void)
+{
+	struct key_value kv = { bytes_of("a"), bytes_of("1"), 3, 5, 2, 7 };
+	struct lease_answer lease = { .id = 7, .ttl = 4, .granted_ttl = 10 };
+	struct import begin = { IMPORT_BEGIN, .revision = 5 }, add = { IMPORT_ADD };
+	size_t used;
+
+	start_at(2);
+	apply(put("a", "mine", 0));
+	import_step(begin);
+	ok(o.failure && has("a", "mine") && !s.staged, "an import does not begin after a put");
+	apply(delete("a"));
+	import_step(begin);
+	apply(put("b", "1", 0));
+	ok(o.failure == &import_unfinished, "a put fails after an import has begun");
+	apply((struct command){ .format = FORMAT_FIRST });
+	ok(s.format == FORMAT_IMPORT, "and the format stays");
+	list_add(&add.kvs, &memory, &kv);
+	import_step(add);
+	ok(o.failure && !s.staged->count.keys, "an imported key needs its lease");
+	list_add(&add.leases, &memory, &lease);
+	import_step(add);
+	import_step(add);
+	import_step(begin);
+	used = s.staged->used;
+	ok(used == key_quota_bytes(&kv) + sizeof(struct lease), "repeated steps change nothing");
+	reload();
+	import_step((struct import){ IMPORT_FINISH, .id = 2 });
+	import_step((struct import){ IMPORT_FINISH, .membership = 2 });
+	ok(s.staged && has("a", ""), "neither another import nor other members can finish it");
+	s.now = 50000;
+	import_step((struct import){ IMPORT_FINISH, .revision = 6 });
+	ok(has("a", "1") && s.used == used && lease_find(&s, 7)->until == 54000,
+	   "staged keys and remaining times survive a snapshot");
+	reload();
+	import_step((struct import){ IMPORT_FINISH, .revision = 6 });
+	ok(!o.failure && s.revision == 1000006 && s.compacted == s.revision, "it finishes once");
+	apply((struct command){ .format = FORMAT_FIRST });
+	reload();
+	ok(has("a", "1") && !s.import.id, "a downgrade keeps the keys, and drops the newer item");
+}
+
 /* Replays the records of a golden file, and compares the store with each snapshot in it. */
 static bool matches_golden(const char *path)
 {
@@ -645,6 +694,7 @@ int main(void)
 	downgrade();
 	restores();
 	jumps();
+	imports();
 	golden();
 	leases();
 	compaction();

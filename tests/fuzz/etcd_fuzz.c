@@ -20,7 +20,7 @@ static void apply(struct bytes command)
 	struct buffer b = {};
 	struct outcome o;
 
-	buffer_add(&b, STORE_MAGIC "\2", 3);
+	buffer_add(&b, STORE_MAGIC "\3", 3);
 	buffer_add(&b, command.data, command.len);
 	r.data = (struct bytes){ b.data, b.end };
 	store_apply(&s, &r, &a, &o);
@@ -57,6 +57,8 @@ int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size)
 	store_init(&s);
 	s.format = FORMAT_MAX;
 	at = 0;
+	if (*data == 'i')
+		import_set(&s, &(struct import){ IMPORT_BEGIN, 1, LIMIT_REVISION });
 	if (*data == '{')
 		request((struct bytes){ (const char *)data, size });
 	else

@@ -1,0 +1,360 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""importing.py RAFT-ETCD-SOLO ETCD [CASE...] - imports a real etcd into groups in memory.
+The case "size" runs only by name, and needs raft-etcd-plain.  TAP on stdout."""
+
+import contextlib
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from client import Client, b64, put
+from group import Group
+from harness import (Server, certificate, etcdctl, eventually, expect, expect_in, failures,
+                     free_port, running, theirs, wait_for)
+from relay import Relay, held
+
+PROGRAM, ETCD = map(os.path.abspath, sys.argv[1:3])
+ALL = {"key": b64("\0"), "range_end": b64("\0")}
+CASES = "copy refusals interruptions retries changes pages security".split()
+UNFINISHED = "an import has not finished"
+
+
+def url(server):
+    return "%s:%d" % server.address
+
+
+def start(*words, **variables):
+    inherited = {name: value for name, value in os.environ.items() if "ETCDCTL" not in name}
+    # An exit after an error frees nothing.
+    variables["ASAN_OPTIONS"] = "detect_leaks=0:exitcode=99"
+    return subprocess.Popen([PROGRAM, "import", *words], env=inherited | variables, text=True,
+                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+def importer(source, destination):
+    return start("--endpoints", url(source), url(destination))
+
+
+def ends(process, status, text, name):
+    output = process.communicate(timeout=300)[0]
+    expect((process.returncode, text if text in output else output[-500:]), (status, text), name)
+    return output
+
+
+def keys(server):
+    return server.call("kv/range", **ALL).get("kvs", [])
+
+
+def revision(server):
+    return int(server.call("maintenance/status")["header"]["revision"])
+
+
+def lease(server, number):
+    answer = server.call("lease/timetolive", ID=number, keys=True)
+    return int(answer.get("TTL", 0)), int(answer.get("grantedTTL", 0)), answer.get("keys")
+
+
+def fill(server, count, size, prefix="fill"):
+    for first in range(0, count, 100):
+        server.call("kv/txn", success=[put(f"{prefix}{n:06}", "x" * size)
+                                       for n in range(first, min(first + 100, count))])
+
+
+@contextlib.contextmanager
+def etcd(*options):
+    fast = ["--heartbeat-interval=10", "--election-timeout=100"]
+    with running(ETCD, lambda *words: [*theirs(*words), *fast, *options]) as port:
+        yield Client("127.0.0.1", port)
+
+
+@contextlib.contextmanager
+def daemons(count, options=""):
+    with Group(PROGRAM, count) as group:
+        for node in group:
+            group.start(node, options)
+        assert group.stores_format(3)
+        yield group
+
+
+def halfway(source, destination):
+    return held(destination, lambda relay: importer(source, relay))
+
+
+def restore(group):
+    for node in group:
+        group.stop(node)
+    group.command("restore 1")
+    for node in group:
+        group.start(node)
+
+
+def serves_nothing(server, name):
+    calls = [("kv/range", ALL), ("kv/range", ALL | {"serializable": True}), ("lease/leases", {}),
+             ("kv/put", {"key": b64("a")}), ("lease/grant", {"TTL": 9}), ("maintenance/status", {})]
+    answers = [server.request("/v3/" + path, body) for path, body in calls]
+    answers += [server.request(page, method="GET") for page in ("/health", "/readyz")]
+    answers.append(server.watch(**ALL).next())
+    expect([answer for answer in answers if UNFINISHED not in str(answer)], [], name)
+
+
+def copy():
+    with etcd() as source, daemons(3) as group:
+        for number in 7, 8:
+            source.call("lease/grant", ID=number, TTL=900 + number)
+        fill(source, 300, 1000)
+        for key in "\0", "\xff\xff", "twice", "twice", "twice\0", "gone":
+            source.put(key, "")
+        source.delete("gone")
+        source.put("leased", "\0\xff", lease=7)
+        group[1].put("twice", "a trial")
+        group[1].delete("twice")
+        watch, last = group[3].watch(key=b64("twice")), revision(source)
+        output = ends(importer(source, group[2]), 0, "Imported 305 keys and 2 leases", "an import")
+        expect_in("Copied 305 of 305 keys", output, "it shows its progress")
+        expect([keys(node) for node in group.values()], [keys(source)] * 3,
+               "all nodes have the values, revisions, versions and leases")
+        expect([lease(group[3], n)[1:] for n in (7, 8)], [(907, [b64("leased")]), (908, None)],
+               "leases keep their id and TTL, with or without keys")
+        expect_in("compacted", str(group[1].request("/v3/kv/range", ALL | {"revision": last})),
+                  "etcd's revisions are compacted")
+        for each in watch, group[1].watch(start_revision=last + 1, **ALL):
+            expect_in("compact_revision", str(each.events(1)), "a watcher must relist")
+        group[1].put("twice", "again")
+        new = group[3].call("kv/range", key=b64("twice"))["kvs"][0]
+        expect((new["version"], int(new["mod_revision"]) > last), ("3", True), "writes continue")
+        group[1].call("lease/revoke", ID=7)
+        expect(group[2].get("leased"), None, "a key ends with its lease")
+        before, last = keys(group[1]), revision(group[1])
+        ends(importer(source, group[1]), 1, "has already finished", "a second import is refused")
+        ends(start("--cancel", url(group[1])), 0, "no unfinished", "--cancel after an import")
+        group.restart(3, "--format 1")
+        assert group.stores_format(1)
+        group.restart(3)
+        expect(keys(group[3]), before, "the keys survive those two, format 1 and a restart")
+        restore(group)
+        expect((eventually(lambda: revision(group[1]) > last + 10**9), keys(group[1])),
+               (True, before), "a restore keeps them, and the revision goes forward")
+
+
+def refusals():
+    with etcd("--max-request-bytes=4000000") as source, daemons(2) as group:
+        fill(source, 300, 5000)
+        ends(importer(group[1], source), 1, "is etcd", "source and destination are swapped")
+        ends(importer(group[1], group[2]), 1, "are the same", "they are the same group")
+        group[1].call("lease/grant", ID=1, TTL=900)
+        ends(importer(source, group[1]), 1, "has keys or leases", "the group has a lease")
+        group[1].call("lease/revoke", ID=1)
+        group[1].put("mine", "")
+        ends(importer(source, group[1]), 1, "has keys or leases", "the group has a key")
+        expect(group[1].delete("mine")["deleted"], "1", "that key stays")
+        group.restart(2, "--format 2")
+        assert group.stores_format(2)
+        ends(importer(source, group[1]), 1, "member 2 has an older", "a member keeps format 2")
+        group.restart(2, "--memory 1M")
+        keys(group[2])
+        ends(importer(source, group[1]), 1, "--memory 4M", "a member's quota is too small")
+        group.restart(2, "--memory 4M")
+        source.put("huge\n", "x" * 1600000)
+        ends(importer(source, group[1]), 1, "huge\\x0a exceeds", "a value is too large")
+        expect((keys(group[1]), revision(group[1])), ([], 3), "no refusal has left anything")
+        source.put("huge\n", "x" * ((3 << 19) - 5))
+        ends(importer(source, group[1]), 0, "Imported", "the advice leads to an import")
+        expect(keys(group[2]), keys(source), "which has a key of exactly 1.5 MiB")
+        for words, text in ((["--endpoints=127.0.0.1"], "HOST:PORT"), (["extra"], "one dest"),
+                            (["--cacert=none"], "--cacert none: No such"), (["--x"], "--help"),
+                            (["--dest-cert=none"], "--dest-key"), (["--password=x"], "--user"),
+                            (["--dial-timeout=5"], "a duration")):
+            ends(start("--endpoints", url(source), *words, url(group[1])), 2, text, words[0])
+
+
+def interruptions():
+    with etcd() as source, daemons(3) as group:
+        fill(source, 200, 5000)
+        source.call("lease/grant", ID=7, TTL=900)
+        source.put("early", "", lease=7)
+        group.command("deaf 3")
+        with halfway(source, group[1]) as process, ThreadPoolExecutor() as pool:
+            serves_nothing(group[2], "during an import, the group serves nothing")
+            late = [pool.submit(group[3].request, "/v3/kv/" + path, {"key": b64("a")})
+                    for path in ("range", "put")]
+            time.sleep(0.3)
+            group.command("heal 3")
+            for request in late:
+                expect_in(UNFINISHED, str(request.result()), "nor does a node that lags")
+            process.terminate()
+        ends(process, -signal.SIGTERM, "until you repeat", "a signal ends it with advice")
+        restore(group)
+        wait_for(lambda: revision(group[3]) > 10**9)
+        group.restart(3, "--format 1")
+        serves_nothing(group[3], "a restore, a restart and --format 1 do not open the group")
+        last = revision(group[3])
+        ends(start("--cancel", url(group[1])), 0, "no unfinished", "--cancel")
+        expect((keys(group[3]), group.stores_format(1)), ([], True), "it leaves an empty store")
+        group.restart(3)
+        keys(group[3])
+        with halfway(source, group[1]) as process:
+            group.stop(3)
+            group.command("members 2")
+        ends(process, 1, "members have changed", "a change of members fails the import")
+        damage = Relay(group[1], lambda data: data.replace(b"xxxxxxxx", b"xxxxxxxy", 1))
+        ends(importer(source, damage), 1, "the copy differs", "so does a damaged value")
+        serves_nothing(group[2], "the damaged copy is not served")
+        source.delete("early")
+        with halfway(source, group[1]) as first, halfway(source, group[2]) as second:
+            group.command("lead 2")
+            group.restart(2)
+        ends(first, 1, "another import has replaced", "of two imports, the earlier one fails")
+        ends(second, 0, "Imported", "the later one outlasts an election and a restart")
+        expect((keys(group[1]), revision(group[1]) > last), (keys(source), True),
+               "nothing remains of earlier attempts, and the revision has not gone back")
+
+
+def retries():
+    """The single daemon changes its term, and reloads its store, every few entries."""
+    with etcd() as source, Server(PROGRAM) as solo:
+        source.call("lease/grant", ID=7, TTL=900)
+        source.put("early", "", lease=7)
+        fill(source, 400, 5000)
+        lost = []
+
+        def lose_last(data):
+            if lost or revision(solo) == 1:
+                return data
+            lost.append(data)
+
+        ends(importer(source, Relay(solo, response=lose_last)), 0, "Imported",
+             "an import through new terms and snapshots, whose last response is lost")
+        expect((len(lost), keys(solo), lease(solo, 7)[2]), (1, keys(source), [b64("early")]),
+               "it is complete")
+
+
+def changes():
+    with etcd() as source, daemons(1) as group:
+        fill(source, 200, 5000)
+        for number in 1, 2, 3:
+            source.call("lease/grant", ID=number, TTL=900)
+        source.put("leased", "", lease=1)
+
+        def compact():
+            source.call("kv/compaction", revision=revision(source), physical=True)
+
+        for name, text, change in (
+            ("a put", "key a was changed", lambda: source.put("a", "")),
+            ("a delete", "key a was changed", lambda: source.delete("a")),
+            ("a grant", "was granted", lambda: source.call("lease/grant", TTL=900)),
+            ("a revoke", "key leased was", lambda: source.call("lease/revoke", ID=1)),
+            ("a revoke without keys", "was revoked", lambda: source.call("lease/revoke", ID=2)),
+            ("a put and a compaction", "compacted", lambda: (source.put("a", ""), compact())),
+        ):
+            with halfway(source, group[1]) as process:
+                change()
+            ends(process, 1, text, f"{name} in the source fails the import")
+        serves_nothing(group[1], "then the group serves nothing")
+        for number, ttl in (4, 6), (5, 6), (6, 14):
+            source.call("lease/grant", ID=number, TTL=ttl)
+        for key, number in ("brief", 4), ("short", 4), ("longer", 6):
+            source.put(key, "", lease=number)
+        with halfway(source, group[1]) as process:
+            compact()
+            wait_for(lambda: not lease(source, 4)[1] and not lease(source, 5)[1])
+        ends(process, 0, "Imported", "expiries, and a compaction of older revisions, do not")
+        expect([group[1].get("brief"), group[1].get("short"), lease(group[1], 5)[1]],
+               [None, None, 0], "the copy lacks the expired leases and their keys")
+        ours, etcds = lease(group[1], 3)[0], lease(source, 3)[0]
+        expect(etcds <= ours < 897, True, "a lease keeps its remaining time")
+        group[1].call("lease/keepalive", ID=3)
+        expect(lease(group[1], 3)[0] > ours, True, "a renewal restores the granted time")
+        expect(eventually(lambda: group[1].get("longer") is None), True, "imported leases expire")
+
+
+def pages():
+    with etcd() as source, daemons(1) as group:
+        fill(source, 112, 1)
+        for n in range(25):
+            source.put(f"large{n}", "x" * 1500000)
+        ends(importer(source, group[1]), 0, "Imported 137", "a page of large values is split")
+    with etcd() as source, daemons(1) as group:
+        ends(importer(source, group[1]), 0, "Imported 0 keys", "an empty etcd")
+        for number in range(1, 2101):
+            source.call("lease/grant", ID=number, TTL=900)
+        ends(importer(source, group[1]), 0, "2100 leases", "more leases than fit one step")
+
+
+def security():
+    for name, issuer in ("ca", None), ("other", None), ("client", "ca"):
+        certificate(name, issuer)
+    certificate("server", "ca", "subjectAltName=IP:127.0.0.1")
+    Path("password").touch(0o600)
+    Path("password").write_text("admin:sixteen characters")
+    tls = "--cert-file server.crt --key-file server.key --trusted-ca-file ca.crt".split()
+    port = free_port()
+
+    def command(program, plain, directory):
+        return [*theirs(program, plain, directory), *tls, "--bcrypt-cost=4",
+                f"--listen-client-urls=http://127.0.0.1:{plain},https://127.0.0.1:{port}"]
+
+    with (running(ETCD, command) as plain, socket.socket() as closed,
+          Server(PROGRAM, *tls, "--password-file", "password") as solo):
+        for words in "put a b", "user add root:p:w", "user grant-role root root", "auth enable":
+            etcdctl(f"127.0.0.1:{plain}", *words.split())
+        closed.bind(("127.0.0.1", 0))
+        dead = "%s:%d" % closed.getsockname()
+        files = {"CACERT": "ca.crt", "CERT": "client.crt", "KEY": "client.key"}
+        variables = {f"ETCDCTL_{name}": file for name, file in files.items()} | {
+            "ETCDCTL_ENDPOINTS": f"{dead},127.0.0.1:{port}", "ETCDCTL_USER": "root:p:w",
+            "ETCDCTL_DEST_USER": Path("password").read_text()}
+        to = [f"--dest-{name.lower()}={file}" for name, file in files.items()] + [url(solo)]
+        for name, words, text in (
+            ("no endpoint answers", f"--endpoints={dead}", "refused"),
+            ("a foreign CA", "--cacert=other.crt", "check the address and --cacert"),
+            ("a wrong host name", f"--endpoints=localhost:{port}", "mismatch"),
+            ("no client certificate", "--cert= --key=", "check --cert and --key"),
+            ("no TLS", f"--endpoints=http://127.0.0.1:{port}", "write https://"),
+            ("a wrong password", "--user=root:no", "authentication failed"),
+            ("no user", "--user=", "give --user"),
+            ("no user of the destination", "--dest-user=", "give --dest-user"),
+        ):
+            ends(start(*words.split(), *to, **variables), 1, text, name)
+        ends(start(*to, **variables), 0, "Imported 1 key",
+             "TLS and passwords on both sides, from variables, past a dead endpoint")
+        with daemons(1) as group:
+            ends(start("--cacert=other.crt", "--insecure-skip-tls-verify", "--user=root",
+                       "--password=p:w", url(group[1]), **variables), 0,
+                 "users and roles are not copied", "--password and --insecure-skip-tls-verify")
+
+
+def peak_mib(pid):
+    found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+    return int(found[1]) >> 10 if found else 0
+
+
+def size():
+    """The log of a group in memory is shared memory, so only anonymous memory counts."""
+    with etcd() as source, daemons(1, "--memory 2G") as group:
+        fill(source, 100000, 5000)
+        process, began, own, daemon = importer(source, group[1]), time.monotonic(), 0, 0
+        while process.poll() is None:
+            own = max(own, peak_mib(process.pid))
+            status = Path(f"/proc/{group.pids[1]}/status").read_text()
+            daemon = max(daemon, int(re.search(r"RssAnon:\s*(\d+)", status)[1]) >> 10)
+            time.sleep(0.05)
+        ends(process, 0, "Imported 100000 keys", "100,000 keys of 5 KB")
+        store = int(group[1].call("maintenance/status")["dbSize"]) >> 20
+        print(f"# {time.monotonic() - began:.0f} s; MiB: importer {own}, daemon {daemon}, "
+              f"store {store}")
+        expect((0 < own < 32, daemon < store + 32), (True, True), "memory is flat")
+
+
+with tempfile.TemporaryDirectory() as scratch:
+    os.chdir(scratch)
+    for case in sys.argv[3:] or CASES:
+        globals()[case]()
+sys.exit(bool(failures))
