@@ -124,16 +124,20 @@ etcd() {
 	for name in same password connections formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
 	for name in protocols tls operations overload; do tap_include $name tests/etcd/$name.py build/raft-etcd-solo; done
 	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
+	# shellcheck disable=SC2046
+	tap_include import tests/etcd/same.sh --import build/raft-etcd-solo $(by_tier copy "" "")
 	[ "$TIER" = long ] || return 0
 	$lab/deps.sh bench
 	make -s build/raft-etcd-plain
 	suite tests/etcd/scale.py build/raft-etcd-plain
+	tap_include import tests/etcd/same.sh --import build/raft-etcd-plain size
 	suite tests/etcd/same.sh
 	suite tests/etcd/patroni.sh um
 }
 
 etcd_nodes() {
 	suite tests/etcd/machines.sh nodes_admin
+	suite tests/etcd/machines.sh nodes_import
 	suite tests/etcd/machines.sh kubernetes
 	! has_headers llhttp newest || tap_include llhttp tests/etcd/llhttp.sh
 }

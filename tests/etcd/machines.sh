@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# machines.sh nodes_admin|kubernetes - runs that test on three nodes of the module, in User-mode
-# Linux. TAP on stdout.
+# machines.sh nodes_admin|nodes_import|kubernetes - runs that test on three nodes of the module, in
+# User-mode Linux. TAP on stdout.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
@@ -18,9 +18,18 @@ if [ -n "${LAB_GUEST:-}" ]; then
 	exec nsenter --net=/run/netns/n4 /usr/bin/python3 -B "$top/tests/etcd/$1.py"
 fi
 if [ "$1" = kubernetes ] && ! command -v kube-apiserver >/dev/null; then
-	tap_skip Kubernetes "no kube-apiserver on PATH"
-	tap_done
+	prefix=$(tools/lab/conda.sh kubernetes-server) || {
+		[ $? = 4 ] || exit 1
+		tap_skip Kubernetes "no kube-apiserver on PATH, and none from micromamba"
+		tap_done
+	}
+	PATH=$PATH:$prefix/bin
 fi
+# shellcheck source=tools/lab/lib.sh
+. tools/lab/lib.sh
+# shellcheck source=tools/bench/etcd.sh
+. tools/bench/etcd.sh
+PATH=$PATH:$(unpack_etcd)
 make -s build/raftctl build/raft-etcd
 ko=$(tools/lab/module.sh um --faults)
 # Signals and page faults are slow in User-mode Linux, and Go's runtime causes many by default.
