@@ -23,6 +23,7 @@
 #include <linux/sched/mm.h>
 #include <linux/sched/signal.h>
 #include <linux/seq_file.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/uio.h>
 #include <net/net_namespace.h>
@@ -32,6 +33,11 @@
 #include "lib/payload.h"
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
+
+/* Small records reach user space in runs, because each copy has a high fixed cost. */
+#define RUN_BYTES	SZ_4K
+#define RUN_COMMAND_MAX	512
+#define RUN_RECORDS_MIN	8	/* Fewer do not pay for the buffer. */
 
 /**
  * struct raft_file - an open /dev/raft
@@ -320,14 +326,16 @@ static void file_prefetch(struct work_struct *work)
 	wake_up_all(&rf->watcher.wait);
 }
 
-/* Copies one record out: header, command, zeros up to a multiple of 8. */
-static int copy_record(u64 index, const struct raft_entry *e, bool sessions, struct iov_iter *to)
+struct record_head {
+	struct raft_record rec;
+	struct raft_record_session session;	/* Only with RAFT_ATTACH_SESSIONS. */
+};
+
+static inline void head_fill(struct record_head *h, u64 index, const struct raft_entry *e,
+			     bool sessions)
 {
-	struct raft_record_session session = { e->client, e->client_serial };
-	size_t extra = sessions ? sizeof(session) : 0;
-	const struct raft_payload *payload = e->payload;
-	struct raft_record rec = {
-		.size = sizeof(rec) + extra,
+	h->rec = (struct raft_record) {
+		.size = sessions ? sizeof(*h) : sizeof(h->rec),
 		.len = e->len,
 		.index = index,
 		.term = e->term,
@@ -336,19 +344,76 @@ static int copy_record(u64 index, const struct raft_entry *e, bool sessions, str
 		.serial = e->serial,
 		.flags = e->type == RAFT_ENTRY_CHUNK ? RAFT_RECORD_SNAPSHOT : 0,
 	};
-	size_t pad = ALIGN(e->len, 8) - e->len;
+	h->session = (struct raft_record_session) { e->client, e->client_serial };
+}
 
-	if (iov_iter_count(to) < rec.size + e->len + pad)
+/* Copies one record out: header, command, zeros up to a multiple of 8. */
+static int copy_record(u64 index, const struct raft_entry *e, bool sessions, struct iov_iter *to)
+{
+	const struct raft_payload *payload = e->payload;
+	size_t pad = ALIGN(e->len, 8) - e->len;
+	struct record_head h;
+
+	head_fill(&h, index, e, sessions);
+	if (iov_iter_count(to) < h.rec.size + e->len + pad)
 		return -EINVAL;
-	if (copy_to_iter(&rec, sizeof(rec), to) != sizeof(rec))
-		return -EFAULT;
-	if (extra && copy_to_iter(&session, extra, to) != extra)
+	if (copy_to_iter(&h, h.rec.size, to) != h.rec.size)
 		return -EFAULT;
 	if (e->len && copy_to_iter(payload->data, e->len, to) != e->len)
 		return -EFAULT;
-	if (iov_iter_zero(pad, to) != pad)
+	if (pad && iov_iter_zero(pad, to) != pad)
 		return -EFAULT;
 	return 0;
+}
+
+/* Fill @run with the small commands from *@index on that are in memory.  Returns the bytes. */
+static size_t run_fill(struct raft_file *rf, u64 *index, void *run, size_t room)
+{
+	u64 applied = raft_group_applied(rf->group);
+	bool sessions = READ_ONCE(rf->sessions);
+	size_t len = 0;
+
+	rcu_read_lock();
+	for (; *index <= applied; ++*index) {
+		const struct raft_entry *e = raft_group_entry_rcu(rf->group, *index);
+		const struct raft_payload *payload;
+		struct record_head *h = run + len;
+
+		if (!e || e->type != RAFT_ENTRY_COMMAND || !(e->flags & RAFT_ENTRY_APPLIED) ||
+		    !e->len || e->len > RUN_COMMAND_MAX ||
+		    len + sizeof(*h) + ALIGN(e->len, 8) > room)
+			break;
+		payload = e->payload;
+		head_fill(h, *index, e, sessions);
+		len += h->rec.size;
+		memset(run + len + ALIGN(e->len, 8) - 8, 0, 8);
+		memcpy(run + len, payload->data, e->len);
+		len += ALIGN(e->len, 8);
+	}
+	rcu_read_unlock();
+	return len;
+}
+
+/*
+ * Copy one run of records, through the buffer *@run, which the caller frees.  Any special case,
+ * including a bad address, is left to file_next() and copy_record().
+ */
+static void copy_run(struct raft_file *rf, void **run, struct iov_iter *to)
+{
+	u64 next = rf->cursor;
+	size_t len, copied;
+
+	if (!*run && next + RUN_RECORDS_MIN <= raft_group_applied(rf->group) &&
+	    iov_iter_count(to) >= RUN_BYTES / 2)
+		*run = kmalloc(RUN_BYTES, GFP_NOWAIT | __GFP_ACCOUNT | __GFP_NOWARN);
+	if (!*run)
+		return;
+	len = run_fill(rf, &next, *run, min_t(size_t, RUN_BYTES, iov_iter_count(to)));
+	copied = copy_to_iter(*run, len, to);
+	if (copied == len)
+		WRITE_ONCE(rf->cursor, next);
+	else
+		iov_iter_revert(to, copied);
 }
 
 /*
@@ -360,6 +425,7 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowa
 	size_t room = iov_iter_count(to);
 	struct raft_entry e;
 	ssize_t done = 0;
+	void *run = NULL;
 	u64 index;
 	int err;
 
@@ -373,11 +439,14 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowa
 			break;
 		WRITE_ONCE(rf->cursor, index + 1);
 		rf->jump = false;
+		if (e.len <= RUN_COMMAND_MAX)
+			copy_run(rf, &run, to);
 		done = room - iov_iter_count(to);
 		if (fatal_signal_pending(current))
 			break;
 		cond_resched();
 	}
+	kfree(run);
 	/* Told once, as /dev/kmsg does: the next read is of the snapshot. */
 	if (!done && err == -EPIPE)
 		rf->jump = true;

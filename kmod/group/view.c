@@ -33,6 +33,18 @@ int raft_group_ended(const struct raft_group *g)
 	return 0;
 }
 
+/*
+ * Return the applied entry at @index, or NULL if it has left the memory.  The entry and its payload
+ * are valid until rcu_read_unlock().
+ */
+const struct raft_entry *raft_group_entry_rcu(struct raft_group *g, u64 index)
+{
+	/* Pair with raft_snapshots_floor(), evict.c: nothing goes before we leave. */
+	if (index < READ_ONCE(g->floor) || index < READ_ONCE(g->window))
+		return NULL;
+	return raft_entry_at(g->priv->core, index);
+}
+
 /**
  * raft_group_entry - read an entry that is applied
  * @g: the group
@@ -49,23 +61,20 @@ int raft_group_ended(const struct raft_group *g)
  */
 int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 {
-	const struct raft_entry *found = NULL;
+	const struct raft_entry *found;
 	int err = -ENOENT;
 
 	/* raft_group_applied() pairs with publish.c. */
 	if (!index || index > raft_group_applied(g))
 		return -ENOENT;
 	rcu_read_lock();
-	/* Pair with raft_snapshots_floor(), evict.c: nothing goes before we leave. */
-	if (index >= READ_ONCE(g->floor)) {
-		err = -ENODATA;
-		if (index >= READ_ONCE(g->window))
-			found = raft_entry_at(g->priv->core, index);
-	}
+	found = raft_group_entry_rcu(g, index);
 	if (found) {
 		*e = *found;
 		raft_payload_get(e->payload);
 		err = 0;
+	} else if (index >= READ_ONCE(g->floor)) {
+		err = -ENODATA;
 	}
 	rcu_read_unlock();
 	return err;
