@@ -170,6 +170,29 @@ bool raft_awaits_commit(const struct raft *r)
 	return r->leader && r->proposals.count;
 }
 
+/*
+ * Return the last WAL batch whose RAFT_EV_PERSISTED can wait for the next message or tick, or 0.
+ * Until a follower has acknowledged a new entry, the leader's own copy commits nothing.
+ */
+u64 raft_persisted_can_wait(const struct raft *r)
+{
+	const struct raft_peer *p;
+	bool needs_ack = false;
+
+	if (r->role != RAFT_LEADER || r->durable == r->log.last || r->durable < r->commit ||
+	    r->disk.persisted_seq < r->disk.hs_seq || r->outbox.n_held)
+		return 0;
+	raft_for_each_peer(r, p) {
+		if (!raft_peer_is_replicated_to(r, p))
+			continue;
+		/* Witnesses and removed nodes are sent only entries that are durable here. */
+		if (p->match > r->commit || !p->member || p->flags & RAFT_MEMBER_WITNESS)
+			return 0;
+		needs_ack |= raft_peer_votes(p);
+	}
+	return needs_ack ? r->disk.submitted_seq : 0;
+}
+
 /* Fill @st with this node's view of the group. Unused elements of @st->peers are not written. */
 void raft_status(const struct raft *r, struct raft_status *st)
 {

@@ -20,6 +20,7 @@
 #include "compat.h"
 #include "format/disk.h"
 #include "owner.h"
+#include "trace.h"
 #include "fetch.h"
 #include "lib/settings.h"
 #include "lib/payload.h"
@@ -40,8 +41,11 @@ static void boot_done(void *ctx, u64 seq, u64 index, u64 term, int error)
 		.error = error,
 	};
 
-	raft_reports_put(&p->reports, &report);
-	raft_wakeup_signal(&p->wakeup);
+	trace_raft_persisted(name_of(p), id_of(p), seq, error);
+	if (raft_reports_put(&p->reports, &report))
+		raft_wakeup_signal(&p->wakeup);
+	else
+		raft_wakeup_mark(&p->wakeup);
 }
 
 static const struct raft_wal_ops boot_wal_ops = {

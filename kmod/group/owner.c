@@ -188,8 +188,6 @@ static void step_reports(struct raft_group_priv *p)
 			},
 		};
 
-		trace_raft_persisted(name_of(p), id_of(p), report.seq,
-				     report.error);
 		if (report.error) {
 			ev.type = RAFT_EV_DISK_FAILED;
 			ev.error = report.error;
@@ -306,6 +304,10 @@ static void finish_group(struct raft_group_priv *p)
 	raft_async_write_complete(&p->requests);
 	raft_evict_pass(p);
 	raft_fetch_start(p);
+	/* A completed write may free the room that proposals are waiting for. */
+	if (raft_reports_quiet(&p->reports,
+			       p->requests.full ? 0 : raft_persisted_can_wait(p->core)))
+		raft_wakeup_resched(&p->wakeup);
 	raft_timer_arm(&p->timer,
 		       p->again ? U64_MAX :
 		       min3(p->deadline, raft_requests_deadline(&p->requests), due));

@@ -18,6 +18,7 @@ void raft_reports_init(struct raft_reports *r)
 	spin_lock_init(&r->lock);
 	r->head = 0;
 	r->tail = 0;
+	r->quiet_seq = 0;
 }
 
 /* The newest report but @ago. */
@@ -50,17 +51,39 @@ static void report_replace(struct raft_reports *r, const struct raft_report *rep
  *
  * Context: any; disables interrupts for a moment.  Never fails: when the ring
  * is full, @report takes the place of an older one that it stands for.
+ * Return: true if the caller must wake the owner.
  */
-void raft_reports_put(struct raft_reports *r, const struct raft_report *report)
+bool raft_reports_put(struct raft_reports *r, const struct raft_report *report)
 {
 	unsigned long flags;
+	bool wake;
 
 	spin_lock_irqsave(&r->lock, flags);
 	if (r->head - r->tail < RAFT_REPORTS_MAX)
 		r->ring[r->head++ % RAFT_REPORTS_MAX] = *report;
 	else
 		report_replace(r, report);
+	wake = report->error || report->seq > r->quiet_seq;
 	spin_unlock_irqrestore(&r->lock, flags);
+	return wake;
+}
+
+/*
+ * The owner wants no wakeup for successful batches up to @seq.  Returns true if it must take a
+ * report before it sleeps, because that report may have arrived under a higher limit.
+ */
+bool raft_reports_quiet(struct raft_reports *r, u64 seq)
+{
+	unsigned long flags;
+	bool missed;
+
+	if (seq == r->quiet_seq)
+		return false;
+	spin_lock_irqsave(&r->lock, flags);
+	missed = seq < r->quiet_seq && r->head != r->tail;
+	r->quiet_seq = seq;
+	spin_unlock_irqrestore(&r->lock, flags);
+	return missed;
 }
 
 /**

@@ -29,17 +29,20 @@ struct raft_report {
  * @lock: protects the rest; taken in interrupts
  * @head: [lock] reports ever put
  * @tail: [lock] reports ever taken
+ * @quiet_seq: [lock] reports up to this batch need no wakeup; only the owner writes it
  * @ring: [lock] the reports from @tail to @head
  */
 struct raft_reports {
 	spinlock_t lock;	/* protects all below */
 	u32 head;
 	u32 tail;
+	u64 quiet_seq;
 	struct raft_report ring[RAFT_REPORTS_MAX];
 };
 
 void raft_reports_init(struct raft_reports *r);
-void raft_reports_put(struct raft_reports *r, const struct raft_report *report);
+bool raft_reports_quiet(struct raft_reports *r, u64 seq);
+bool raft_reports_put(struct raft_reports *r, const struct raft_report *report);
 bool raft_reports_take(struct raft_reports *r, struct raft_report *report);
 
 #endif /* _RAFT_GROUP_REPORTS_H */

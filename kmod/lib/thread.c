@@ -240,6 +240,15 @@ void raft_wakeup_signal(struct raft_wakeup *w)
 	rcu_read_unlock();
 }
 
+/* Like raft_wakeup_signal(), but the group waits until the thread wakes for another reason. */
+void raft_wakeup_mark(struct raft_wakeup *w)
+{
+	rcu_read_lock();
+	if (!READ_ONCE(w->closed))
+		mark_ready(w);
+	rcu_read_unlock();
+}
+
 /**
  * raft_wakeup_resched - have the next pass look at a group, and come at once
  * @w: the group

@@ -73,6 +73,7 @@ void raft_thread_sleep(struct raft_thread *t);
 void raft_thread_again(struct raft_thread *t);
 void raft_thread_answer(struct raft_thread *t);
 void raft_thread_take(struct raft_thread *t, unsigned long *buckets);
+void raft_wakeup_mark(struct raft_wakeup *w);
 void raft_wakeup_resched(struct raft_wakeup *w);
 bool raft_wakeup_take(struct raft_wakeup *w);
 

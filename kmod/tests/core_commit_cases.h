@@ -32,6 +32,29 @@ static inline void case_awaits_commit(struct raft_case_env *env)
 	CASE_EXPECT(c, !raft_awaits_commit(follower));
 }
 
+static inline void case_persisted_can_wait(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_node *n = c->nodes;
+
+	CASE_EXPECT(c, !raft_persisted_can_wait(n[0].r));
+	n[0].disk_stalls = true;
+	n[1].disk_stalls = true;
+	n[2].disk_stalls = true;
+	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
+	case_settle(c);
+	CASE_EXPECT(c, n[0].seq && raft_persisted_can_wait(n[0].r) == n[0].seq);
+	CASE_EXPECT(c, !raft_persisted_can_wait(n[1].r));
+	/* After one acknowledgment, the commit waits for the leader's disk. */
+	n[1].disk_stalls = false;
+	case_settle(c);
+	CASE_EXPECT(c, !raft_persisted_can_wait(n[0].r));
+	/* After both, only a snapshot might. */
+	n[2].disk_stalls = false;
+	case_settle(c);
+	CASE_EXPECT(c, !raft_awaits_commit(n[0].r) && !raft_persisted_can_wait(n[0].r));
+}
+
 /* What only tells of a commit may wait, unless the receiver proposed it. */
 static inline void case_lazy_notice(struct raft_case_env *env)
 {

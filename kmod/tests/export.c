@@ -68,6 +68,7 @@ EXPORT_SYMBOL_GPL(raft_membership);
 EXPORT_SYMBOL_GPL(raft_membership_encode);
 EXPORT_SYMBOL_GPL(raft_membership_decode);
 EXPORT_SYMBOL_GPL(raft_awaits_commit);
+EXPORT_SYMBOL_GPL(raft_persisted_can_wait);
 EXPORT_SYMBOL_GPL(raft_status);
 EXPORT_SYMBOL_GPL(raft_applied_serial);
 EXPORT_SYMBOL_GPL(raft_check);
@@ -109,6 +110,7 @@ EXPORT_SYMBOL_GPL(raft_inbox_take);
 EXPORT_SYMBOL_GPL(raft_inbox_close);
 EXPORT_SYMBOL_GPL(raft_reports_init);
 EXPORT_SYMBOL_GPL(raft_reports_put);
+EXPORT_SYMBOL_GPL(raft_reports_quiet);
 EXPORT_SYMBOL_GPL(raft_reports_take);
 
 EXPORT_SYMBOL_GPL(raft_batch_init);

@@ -136,7 +136,7 @@ static struct raft_reports *reports_new(struct kunit *test)
 	return r;
 }
 
-static void reports_put(struct raft_reports *r, u64 seq, u64 index, int error)
+static bool reports_put(struct raft_reports *r, u64 seq, u64 index, int error)
 {
 	struct raft_report report = {
 		.seq = seq,
@@ -145,7 +145,7 @@ static void reports_put(struct raft_reports *r, u64 seq, u64 index, int error)
 		.error = error,
 	};
 
-	raft_reports_put(r, &report);
+	return raft_reports_put(r, &report);
 }
 
 static void reports_expect(struct kunit *test, struct raft_reports *r, u64 seq,
@@ -174,6 +174,21 @@ static void raft_inbox_test_reports(struct kunit *test)
 		reports_expect(test, r, i, 100 + i);
 	reports_expect(test, r, RAFT_REPORTS_MAX + 8, RAFT_REPORTS_MAX + 108);
 	KUNIT_EXPECT_FALSE(test, raft_reports_take(r, &report));
+}
+
+static void raft_inbox_test_reports_quiet(struct kunit *test)
+{
+	struct raft_reports *r = reports_new(test);
+
+	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 2));
+	KUNIT_EXPECT_FALSE(test, reports_put(r, 1, 101, 0));
+	/* An acknowledgment has made the unread report urgent. */
+	KUNIT_EXPECT_TRUE(test, raft_reports_quiet(r, 0));
+	KUNIT_EXPECT_TRUE(test, reports_put(r, 2, 102, 0));
+	KUNIT_EXPECT_FALSE(test, raft_reports_quiet(r, 3));
+	KUNIT_EXPECT_FALSE(test, reports_put(r, 3, 103, 0));
+	KUNIT_EXPECT_TRUE(test, reports_put(r, 4, 104, 0));
+	KUNIT_EXPECT_TRUE(test, reports_put(r, 0, 0, -EIO));
 }
 
 /*
@@ -219,6 +234,7 @@ static struct kunit_case raft_inbox_cases[] = {
 	KUNIT_CASE(raft_inbox_test_close),
 	KUNIT_CASE(raft_inbox_test_race),
 	KUNIT_CASE(raft_inbox_test_reports),
+	KUNIT_CASE(raft_inbox_test_reports_quiet),
 	KUNIT_CASE(raft_inbox_test_reports_apart),
 	KUNIT_CASE(raft_inbox_test_reports_error),
 	{}
