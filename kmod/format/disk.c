@@ -223,6 +223,11 @@ void raft_disk_state_encode(const struct raft_disk_state *st, u64 log_id,
 	write_copies(slot, &le, sizeof(le));
 }
 
+/* Lets a header be encoded in place, at any address. */
+struct unaligned_record {
+	struct raft_disk_record_le le;
+} __packed;
+
 /**
  * raft_disk_record_encode() - encode an entry as a record
  * @sb: superblock of the log
@@ -237,34 +242,33 @@ u32 raft_disk_record_encode(const struct raft_disk_super *sb,
 			    const struct raft_disk_record *rec,
 			    const void *data, u8 *to)
 {
-	struct raft_disk_record_le le = {
-		.magic = cpu_to_le32(RAFT_DISK_RECORD_MAGIC),
-		.log_id = cpu_to_le64(sb->log_id),
-		.group_id = cpu_to_le64(sb->group_id),
-		.pos = cpu_to_le64(rec->pos),
-		.index = cpu_to_le64(rec->index),
-		.term = cpu_to_le64(rec->term),
-		.epoch = cpu_to_le64(rec->epoch),
-		.durable_before = cpu_to_le64(rec->durable_before),
-		.incarnation = cpu_to_le64(rec->incarnation),
-		.serial = cpu_to_le64(rec->serial),
-		.client = cpu_to_le64(rec->client),
-		.client_serial = cpu_to_le64(rec->client_serial),
-		.origin = cpu_to_le32(rec->origin),
-		.len = cpu_to_le32(rec->len),
-		.data_crc = cpu_to_le32(rec->data_crc),
-		.chain = cpu_to_le32(rec->chain),
-		.type = rec->type,
-		.lap = cpu_to_le64(rec->lap),
-	};
+	struct unaligned_record *out = (struct unaligned_record *)to;
 	u32 bytes = raft_disk_record_bytes(rec->len);
-	u32 used = sizeof(le) + rec->len;
-	u32 crc = raft_disk_crc((u8 *)&le + 8, sizeof(le) - 8);
+	u32 used = sizeof(*out) + rec->len, crc;
 
-	le.crc = cpu_to_le32(crc);
-	memcpy(to, &le, sizeof(le));
+	out->le.magic = cpu_to_le32(RAFT_DISK_RECORD_MAGIC);
+	out->le.log_id = cpu_to_le64(sb->log_id);
+	out->le.group_id = cpu_to_le64(sb->group_id);
+	out->le.pos = cpu_to_le64(rec->pos);
+	out->le.index = cpu_to_le64(rec->index);
+	out->le.term = cpu_to_le64(rec->term);
+	out->le.epoch = cpu_to_le64(rec->epoch);
+	out->le.durable_before = cpu_to_le64(rec->durable_before);
+	out->le.incarnation = cpu_to_le64(rec->incarnation);
+	out->le.serial = cpu_to_le64(rec->serial);
+	out->le.client = cpu_to_le64(rec->client);
+	out->le.client_serial = cpu_to_le64(rec->client_serial);
+	out->le.origin = cpu_to_le32(rec->origin);
+	out->le.len = cpu_to_le32(rec->len);
+	out->le.data_crc = cpu_to_le32(rec->data_crc);
+	out->le.chain = cpu_to_le32(rec->chain);
+	out->le.type = rec->type;
+	out->le.lap = cpu_to_le64(rec->lap);
+	memset(out->le.reserved, 0, sizeof(out->le.reserved));
+	crc = raft_disk_crc(to + 8, sizeof(*out) - 8);
+	out->le.crc = cpu_to_le32(crc);
 	if (rec->len)
-		memcpy(to + sizeof(le), data, rec->len);
+		memcpy(to + sizeof(*out), data, rec->len);
 	if (bytes > used)
 		memset(to + used, 0, bytes - used);
 	return crc;

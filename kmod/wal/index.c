@@ -120,10 +120,11 @@ void raft_wal_mark(struct raft_wal *wal, const struct raft_disk_point *at)
  */
 void raft_wal_mark_epoch(struct raft_wal *wal, const struct raft_disk_point *before, u64 epoch)
 {
-	struct raft_disk_point at = *before;
+	struct raft_disk_point at;
 
-	if (epoch == at.epoch)
+	if (epoch == before->epoch)
 		return;
+	at = *before;
 	at.epoch = epoch;
 	mark_add(wal, &at);
 }

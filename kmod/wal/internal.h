@@ -398,7 +398,7 @@ void raft_wal_fail(struct raft_wal *wal, int err);
 int raft_wal_queue_init(struct raft_wal *wal);
 void raft_wal_queue_destroy(struct raft_wal *wal);
 struct raft_wal_item *raft_wal_queue_peek(struct raft_wal_queue *q);
-void raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it);
+u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it);
 u64 raft_wal_free_bytes(const struct raft_wal *wal);
 void raft_wal_kick(struct raft_wal *wal);
 bool raft_wal_is_idle(const struct raft_wal *wal);

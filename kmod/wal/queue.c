@@ -6,7 +6,7 @@
  * written wait here, and make the next write set (writer.qp): that is the group commit.  The
  * owner must never wait for the disk here.
  */
-#include <linux/math64.h>
+#include <linux/bitops.h>
 #include <linux/slab.h>
 
 #include "lib/payload.h"
@@ -112,8 +112,8 @@ static struct raft_wal_qpage *qpage_get(struct raft_wal_queue *q)
 }
 
 /* Owner: a new item, not yet seen by the worker; there is memory for it. */
-static struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
-				       enum raft_wal_kind kind, u64 index)
+static inline struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
+					      enum raft_wal_kind kind, u64 index)
 {
 	struct raft_wal_item *it;
 
@@ -166,20 +166,21 @@ static u64 item_worst(const struct raft_wal *wal, u32 len)
  * @it: from raft_wal_queue_peek()
  *
  * Context: Worker.
+ * Return: the bytes that the item still counts for in @wal->pending.
  */
-void raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
+u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
 {
 	struct raft_wal_queue *q = &wal->queue;
+	u64 bytes = 0;
 
 	if (it->kind == RAFT_WAL_ENTRY) {
-		/* Release: whoever sees it sees the room that was taken. */
-		atomic64_sub_return_release(item_worst(wal, it->e.len),
-					    &wal->pending);
+		bytes = item_worst(wal, it->e.len);
 		if (it->e.payload)
 			raft_payload_put(it->e.payload);
 	}
 	q->head_n++;
 	WRITE_ONCE(q->taken, q->taken + 1);
+	return bytes;
 }
 
 /**
@@ -388,7 +389,7 @@ u64 raft_wal_free_bytes(const struct raft_wal *wal)
 
 	if (READ_ONCE(wal->error))
 		return 0;
-	/* In this order, or an entry that moves is counted in neither: raft_wal_queue_pop(). */
+	/* In this order, or an entry that moves is counted in neither: raft_wal_gather(). */
 	used = atomic64_read_acquire(&wal->pending) + RAFT_WAL_RESERVE;
 	free = READ_ONCE(wal->free);
 	return used < free ? free - used : 0;
@@ -404,8 +405,7 @@ static u64 room_in(const struct raft_wal *wal, u64 free)
 	 * each entry of a step.
 	 */
 	more *= RAFT_WAL_STEP_ITEMS;
-	return max(div_u64(free, wal->super.block / RAFT_DISK_BLOCK_MIN),
-		   free - min(free, more));
+	return max(free >> __ffs(wal->super.block / RAFT_DISK_BLOCK_MIN), free - min(free, more));
 }
 
 /**

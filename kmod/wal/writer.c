@@ -31,11 +31,6 @@
 #include "lib/thread.h"
 #include "internal.h"
 
-static void count_free(struct raft_wal *wal)
-{
-	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base, &wal->tail));
-}
-
 /**
  * raft_wal_count_room() - there is more or less room now
  * @wal: log
@@ -44,7 +39,7 @@ static void count_free(struct raft_wal *wal)
  */
 void raft_wal_count_room(struct raft_wal *wal)
 {
-	count_free(wal);
+	WRITE_ONCE(wal->free, raft_disk_room(&wal->super, &wal->durable.base, &wal->tail));
 	WRITE_ONCE(wal->free_if_cut, raft_disk_room(&wal->super, &wal->tail, &wal->tail));
 }
 
@@ -63,7 +58,9 @@ static void wset_durable(struct raft_wal *wal, bool records)
 					   msecs_to_jiffies(RAFT_WAL_NOTE_MS));
 	spin_lock(&wal->lock);
 	wal->durable = wal->state;
-	raft_wal_count_room(wal);
+	/* Only a hard state moves the base. */
+	if (!records)
+		raft_wal_count_room(wal);
 	spin_unlock(&wal->lock);
 }
 
@@ -171,7 +168,6 @@ static int wset_append(struct raft_wal *wal, const struct raft_wal_item *it)
 	ws->fill += raft_disk_record_bytes(it->e.len);
 	raft_wal_mark_epoch(wal, &wal->tail, rec.epoch);
 	wal->tail = raft_disk_point(&rec);
-	count_free(wal);
 	wset_note(wal, it);
 	return 0;
 }
@@ -320,6 +316,7 @@ bool raft_wal_gather(struct raft_wal *wal)
 {
 	struct raft_wal_write_set *ws = &wal->wset;
 	struct raft_wal_item *it;
+	u64 taken = 0;
 	int err = 0;
 
 	memset(ws, 0, sizeof(*ws));
@@ -344,9 +341,11 @@ bool raft_wal_gather(struct raft_wal *wal)
 			}
 			wal->open_index = 0;
 		}
-		raft_wal_queue_pop(wal, it);
+		taken += raft_wal_queue_pop(wal, it);
 	}
 	raft_wal_count_room(wal);
+	/* Release: whoever sees it sees the room that was taken. */
+	atomic64_sub_return_release(taken, &wal->pending);
 	/* A batch that changed nothing is reported, too, and in order. */
 	if (ws->seq && !ws->fill)
 		ws->state = true;

@@ -45,6 +45,9 @@ typedef int64_t s64;
 #define max(a, b) ({ __typeof__(a) _a = (a); __typeof__(b) _b = (b); \
 		     _a > _b ? _a : _b; })
 #define ARRAY_SIZE(a)		(sizeof(a) / sizeof((a)[0]))
+#define __packed		__attribute__((__packed__))
+/* Keeps a rare path, and the clearing of its large variables, out of a hot function. */
+#define noinline		__attribute__((__noinline__))
 #define fallthrough		__attribute__((__fallthrough__))
 
 static inline u16 raft_get_le16(const void *p)
