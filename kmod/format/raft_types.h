@@ -384,8 +384,12 @@ struct raft_hard_state {
 
 static inline bool raft_all_zero(const u8 *p, size_t n)
 {
-	u8 bits = 0;
+	u64 bits = 0, word;
 
+	for (; n >= sizeof(word); p += sizeof(word), n -= sizeof(word)) {
+		memcpy(&word, p, sizeof(word));
+		bits |= word;
+	}
 	while (n--)
 		bits |= *p++;
 	return !bits;

@@ -22,17 +22,37 @@ static __always_inline u64 add_word(u64 crc, const u8 *p)
 	return crc;
 }
 
-static u32 crc32c_sse42(u64 crc, const u8 *p, size_t len)
+static __always_inline u64 add_four_words(u64 crc, const u8 *p)
 {
-	for (; len >= 32; p += 32, len -= 32) {
-		crc = add_word(crc, p);
-		crc = add_word(crc, p + 8);
-		crc = add_word(crc, p + 16);
-		crc = add_word(crc, p + 24);
+	return add_word(add_word(add_word(add_word(crc, p), p + 8), p + 16), p + 24);
+}
+
+static __always_inline u32 crc32c_sse42(u64 crc, const u8 *p, size_t len)
+{
+	for (; len >= 64; p += 64, len -= 64)
+		crc = add_four_words(add_four_words(crc, p), p + 32);
+	if (!len)
+		return crc;
+	if (len & 32) {
+		crc = add_four_words(crc, p);
+		p += 32;
 	}
-	for (; len >= 8; p += 8, len -= 8)
+	if (len & 16) {
+		crc = add_word(add_word(crc, p), p + 8);
+		p += 16;
+	}
+	if (len & 8) {
 		crc = add_word(crc, p);
-	for (; len; p++, len--)
+		p += 8;
+	}
+	if (len & 4) {
+		u32 half;
+
+		memcpy(&half, p, sizeof(half));
+		asm("crc32l %1, %k0" : "+r" (crc) : "rm" (half));
+		p += 4;
+	}
+	for (len &= 3; len; p++, len--)
 		asm("crc32b %1, %k0" : "+r" (crc) : "qm" (*p));
 	return crc;
 }
