@@ -149,7 +149,7 @@ static void forward_request(struct raft *r, struct raft_request *q)
 {
 	bool transfer = q == transfer_of(r);
 
-	if (!q->active || q->logged || r->role == RAFT_LEADER || !r->leader ||
+	if (q->logged || r->role == RAFT_LEADER || !r->leader ||
 	    q->term != r->term || r->now < q->retry_at)
 		return;
 	raft_outbox_send(r, &(struct raft_msg) {
@@ -167,9 +167,11 @@ static void forward_request(struct raft *r, struct raft_request *q)
 /* At the end of a step, forward the requests that are due and time out an overdue transfer. */
 void raft_admin_request_advance(struct raft *r)
 {
-	forward_request(r, &r->admin.requests[RAFT_REQ_CHANGE]);
-	forward_request(r, &r->admin.requests[RAFT_REQ_ABORT]);
-	forward_request(r, transfer_of(r));
+	struct raft_request *q;
+
+	for (q = r->admin.requests; q < r->admin.requests + RAFT_REQ_KINDS; q++)
+		if (q->active)
+			forward_request(r, q);
 	if (transfer_of(r)->active && r->now >= transfer_of(r)->deadline)
 		transfer_done(r, -ETIMEDOUT);
 }

@@ -66,14 +66,11 @@ static struct raft_dedup_record *oldest_non_member(struct raft_tables *t,
 	return best;
 }
 
-static struct raft_dedup_record *record_get(struct raft_tables *t,
-					    const struct raft_membership *conf, u32 origin)
+static noinline struct raft_dedup_record *record_new(struct raft_tables *t,
+						     const struct raft_membership *conf, u32 origin)
 {
-	struct raft_dedup_record *s = raft_dedup_find(t, origin);
+	struct raft_dedup_record *s = raft_dedup_find(t, 0);
 
-	if (s)
-		return s;
-	s = raft_dedup_find(t, 0);
 	if (!s)
 		s = oldest_non_member(t, conf);
 	memset(s, 0, sizeof(*s));
@@ -88,8 +85,10 @@ static struct raft_dedup_record *record_get(struct raft_tables *t,
 bool raft_dedup_apply(struct raft_tables *t, const struct raft_membership *conf,
 		      const struct raft_entry *e, u64 index)
 {
-	struct raft_dedup_record *s = record_get(t, conf, e->origin);
+	struct raft_dedup_record *s = raft_dedup_find(t, e->origin);
 
+	if (!s)
+		s = record_new(t, conf, e->origin);
 	if (!raft_dedup_is_next(s->incarnation, s->serial, e))
 		return false;
 	s->incarnation = e->incarnation;

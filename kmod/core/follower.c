@@ -35,6 +35,13 @@ static void take_config(struct raft *r, const struct raft_entry *e)
 	raft_admin_request_logged(r, e);
 }
 
+static noinline bool config_is_valid(const struct raft_entry *e)
+{
+	struct raft_membership c;
+
+	return raft_membership_read(&c, e, 0);
+}
+
 /*
  * Validate an APPEND. Entry terms must not decrease or exceed the sender's term, and configurations
  * must decode. Entries without their commands are meant for a witness, a voter that stores no
@@ -43,7 +50,6 @@ static void take_config(struct raft *r, const struct raft_entry *e)
  */
 static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 {
-	struct raft_membership c;
 	u64 term = m->prev_term;
 	u32 i;
 
@@ -54,8 +60,7 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 		if (m->entries[i].term < term || m->entries[i].term > m->term ||
 		    !m->entries[i].term)
 			return false;
-		if (m->entries[i].type == RAFT_ENTRY_CONFIG &&
-		    !raft_membership_read(&c, &m->entries[i], 0))
+		if (m->entries[i].type == RAFT_ENTRY_CONFIG && !config_is_valid(&m->entries[i]))
 			return false;
 		if (raft_entry_is_bare(&m->entries[i]) &&
 		    m->to_inc != r->cfg.incarnation)

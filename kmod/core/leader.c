@@ -335,7 +335,7 @@ static void fetch_next(struct raft *r)
 	u32 i, slot = r->lead.fetch.turn;
 	u64 last;
 
-	if (!r->log.evicted || !raft_entry_cache_can_fetch(r))
+	if (r->log.evicted == r->log.base || !raft_entry_cache_can_fetch(r))
 		return;
 	for (i = 0; i < r->n_slots; i++) {
 		slot = (slot + 1) % r->n_slots;

@@ -29,11 +29,13 @@ u64 raft_log_term(const struct raft_log *log, u64 index)
 {
 	const struct raft_entry *e = raft_log_entry(log, index);
 
+	if (e)
+		return e->term;
 	if (index == log->base)
 		return log->base_term;
 	if (index > log->base && index <= log->evicted)
 		return raft_terms_at(&log->terms, index);
-	return e ? e->term : 0;
+	return 0;
 }
 
 /* Add an extent at the end of the log. Returns NULL if none is free or the table is full. */

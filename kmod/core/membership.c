@@ -136,6 +136,17 @@ void raft_membership_rollback(struct raft *r)
 	raft_membership_use(r, &c);
 }
 
+static noinline bool votes_in_previous_config(const struct raft *r)
+{
+	const struct raft_member *m;
+	struct raft_membership c;
+
+	config_up_to(r, r->members.conf.index - 1, &c);
+	m = raft_member_of(&c, r->cfg.id);
+	return m && (m->flags & RAFT_MEMBER_OLD ||
+		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
+}
+
 /*
  * May this node become leader?
  *
@@ -148,9 +159,6 @@ void raft_membership_rollback(struct raft *r)
  */
 bool raft_may_campaign(const struct raft *r)
 {
-	const struct raft_member *m;
-	struct raft_membership c;
-
 	if (raft_data_loss_recovering(r))
 		return false;
 	/* Without its snapshot, the node knows neither the members nor the applied state. */
@@ -162,10 +170,7 @@ bool raft_may_campaign(const struct raft *r)
 		return true;
 	if (r->members.conf.index <= r->commit)
 		return false;
-	config_up_to(r, r->members.conf.index - 1, &c);
-	m = raft_member_of(&c, r->cfg.id);
-	return m && (m->flags & RAFT_MEMBER_OLD ||
-		     !(m->flags & (RAFT_MEMBER_LEARNER | RAFT_MEMBER_GONE)));
+	return votes_in_previous_config(r);
 }
 
 /*

@@ -44,25 +44,22 @@ static bool half_counts(const struct raft *r, enum half which)
 }
 
 /* Return the highest value of @number() that a majority of one half has reached. */
-static u64 half_reached(const struct raft *r, enum half which,
-			u64 (*number)(const struct raft *r,
-				      const struct raft_peer *p))
+static inline u64 half_reached(const struct raft *r, enum half which,
+			       u64 (*number)(const struct raft *r, const struct raft_peer *p))
 {
-	u32 n, need = majority_of(r, which);
-	const struct raft_peer *p, *q;
-	u64 best = 0, x;
+	u64 sorted[RAFT_MAX_NODES], x;
+	const struct raft_peer *p;
+	u32 n = 0, i;
 
 	raft_for_each_peer(r, p) {
-		x = number(r, p);
-		if (!votes_in(p, which) || x <= best)
+		if (!votes_in(p, which))
 			continue;
-		n = 0;
-		raft_for_each_peer(r, q)
-			n += votes_in(q, which) && number(r, q) >= x;
-		if (n >= need)
-			best = x;
+		x = number(r, p);
+		for (i = n++; i && sorted[i - 1] < x; i--)
+			sorted[i] = sorted[i - 1];
+		sorted[i] = x;
 	}
-	return best;
+	return n ? sorted[majority_of(r, which) - 1] : 0;
 }
 
 /*

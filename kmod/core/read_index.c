@@ -204,7 +204,7 @@ void raft_read_index_advance(struct raft *r)
 		begin_read_round(r);
 		/* If the leader is the only voter, the new round is already complete. */
 		end_read_round(r);
-	} else {
+	} else if (r->reads.waiting || r->reads.in_flight) {
 		ask_read_index(r);
 	}
 	if (!nothing_to_read(r) && !raft_snapshot_lost(r))

@@ -152,9 +152,12 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	for (i = 0; i < r->members.conf.n; i++) {
 		if (r->members.conf.m[i].id == r->cfg.id)
 			continue;
-		raft_for_each_peer(r, p)
-			if (p->id == r->members.conf.m[i].id)
+		raft_for_each_peer(r, p) {
+			if (p->id == r->members.conf.m[i].id) {
 				status_peer(r, p, &st->peers[st->n_peers++]);
+				break;
+			}
+		}
 	}
 }
 

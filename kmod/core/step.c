@@ -604,7 +604,8 @@ static void finish_step(struct raft *r)
 	raft_outbox_release(r);
 	if (r->role == RAFT_LEADER) {
 		raft_leader_replicate(r);
-		raft_transfer_advance(r);
+		if (r->lead.transfer.target)
+			raft_transfer_advance(r);
 	} else {
 		raft_entry_cache_drop_fetched(r);
 		raft_progress_drop(r);

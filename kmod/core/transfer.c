@@ -151,8 +151,8 @@ static bool target_caught_up(const struct raft *r)
 }
 
 /*
- * At the end of a step, send TIMEOUT_NOW if the target has caught up. The message has no reply and
- * may be lost, so repeat it every heartbeat interval (trap 39).
+ * At the end of each step of a transfer, send TIMEOUT_NOW if the target has caught up. The message
+ * has no reply and may be lost, so repeat it every heartbeat interval (trap 39).
  */
 void raft_transfer_advance(struct raft *r)
 {
@@ -163,7 +163,7 @@ void raft_transfer_advance(struct raft *r)
 		.term = r->term,
 	};
 
-	if (!t->target || (t->sent && r->now < t->retry_at))
+	if (t->sent && r->now < t->retry_at)
 		return;
 	if (raft_fitness_holds_transfer(r))
 		return;
