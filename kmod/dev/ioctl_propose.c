@@ -210,7 +210,12 @@ static int batch_describe(const struct raft_ioc_propose_batch *b, struct raft_co
 	int err;
 
 	for (i = 0; i < b->n_commands; i++) {
-		err = copy_struct_from_user(&ioc, sizeof(ioc), batch_at(b, i), b->command_size);
+		/* A constant size is checked at compile time. */
+		if (b->command_size == sizeof(ioc))
+			err = copy_from_user(&ioc, batch_at(b, i), sizeof(ioc)) ? -EFAULT : 0;
+		else
+			err = copy_struct_from_user(&ioc, sizeof(ioc), batch_at(b, i),
+						    b->command_size);
 		if (err)
 			return err;
 		if (!ioc.len || ioc.reserved || ioc.reserved2 ||

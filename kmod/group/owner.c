@@ -251,8 +251,10 @@ static void step_group(struct raft_group_priv *p)
 	struct raft_event ev;
 
 	step_reports(p);
-	step_snapshots(p);
-	raft_snapshot_send_chunk(p);
+	if (p->g->snapshots && raft_snapshot_has_work(p->g->snapshots)) {
+		step_snapshots(p);
+		raft_snapshot_send_chunk(p);
+	}
 	/* Entries that were read back for a member that lags. */
 	if (raft_fetch_next(p, &ev)) {
 		owner_step(p, &ev);

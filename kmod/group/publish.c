@@ -177,16 +177,11 @@ static void tell_lost(struct raft_group_priv *p,
  * A disk that takes a quarter of an election timeout for a write is near to where a
  * leader steps down.  One that does not answer at all is told of while it is silent.
  */
-static void tell_disk(struct raft_group_priv *p)
+static void tell_disk(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
 	u64 limit = (u64)p->g->settings.election_timeout_ms * NSEC_PER_MSEC / 4;
-	u64 now, slow;
-	struct raft_wal_stat wal;
+	u64 now, slow = max(wal->last_ns, wal->busy_ns);
 
-	if (!p->attached || !p->g->wal)
-		return;
-	raft_wal_stat(p->g->wal, &wal);
-	slow = max(wal.last_ns, wal.busy_ns);
 	if (slow < limit)
 		return;
 	now = ktime_get_ns();
@@ -196,7 +191,7 @@ static void tell_disk(struct raft_group_priv *p)
 	raft_printk(&p->printk, LOGLEVEL_WARNING,
 		    "%s: the disk of node %u is slow: a write %s %llu ms\n",
 		    name_of(p), id_of(p),
-		    slow == wal.last_ns ? "took" : "has not completed after",
+		    slow == wal->last_ns ? "took" : "has not completed after",
 		    div_u64(slow, NSEC_PER_MSEC));
 }
 
@@ -292,11 +287,16 @@ void raft_publish_now(struct raft_group_priv *p)
 	trace_changes(p, last_published(g));
 	tell_lost(p, last_published(g));
 	raft_alarm_tell(p, last_published(g));
-	if (p->attached && g->wal)
-		raft_wal_hint_commit(g->wal, p->st.commit_hint);
-	tell_disk(p);
 	tell_peers_full(p, last_published(g));
-	raft_snapshot_policy_pass(p);
+	/* The log is gone with a group that stops. */
+	if (p->attached && g->wal) {
+		struct raft_wal_stat wal;
+
+		raft_wal_hint_commit(g->wal, p->st.commit_hint);
+		raft_wal_stat(g->wal, &wal);
+		tell_disk(p, &wal);
+		raft_snapshot_policy_pass(p, &wal);
+	}
 	p->link.disk_full = g->snapshots && raft_snapshots_no_space(g->snapshots);
 	spin_lock(&g->pub_lock);
 	/* Pairs with smp_load_acquire() in raft_group_entry(). */

@@ -77,7 +77,7 @@ int raft_snapshot_recheck(struct raft_group *g);
 /* snapshot_policy.c: the owner thread, but for the first and the last */
 void raft_snapshot_policy_init(struct raft_snapshot_policy *policy);
 bool raft_snapshot_policy_cuts(const struct raft_group_priv *p);
-void raft_snapshot_policy_pass(struct raft_group_priv *p);
+void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
 bool raft_snapshot_makes_room(struct raft_group_priv *p);
 void raft_snapshot_policy_retry(struct raft_group_priv *p);
 bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy);

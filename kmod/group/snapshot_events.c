@@ -57,8 +57,6 @@ void raft_snapshot_send_chunk(struct raft_group_priv *p)
 	struct raft_snapshot_chunk *chunk;
 	bool more;
 
-	if (!p->g->snapshots)
-		return;
 	chunk = raft_snapshot_ready(p->g->snapshots, &more);
 	if (!chunk)
 		return;
@@ -80,8 +78,7 @@ bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev)
 	struct raft_snapshot_done done;
 	struct raft_snapshot bad;
 
-	if (!p->g->snapshots ||
-	    !raft_snapshot_news(p->g->snapshots, &done, &bad))
+	if (!raft_snapshot_news(p->g->snapshots, &done, &bad))
 		return false;
 	memset(ev, 0, sizeof(*ev));
 	if (bad.index) {

@@ -39,7 +39,7 @@ bool raft_snapshot_pin_pass(struct raft_group_priv *p, const struct raft_wal_sta
 	struct raft_pin pin = { };
 
 	/* With large blocks, proposals are refused well before all free space is used. */
-	if (st->snapshot && !st->wants && st->asked <= st->snapshot &&
+	if (st->role == RAFT_LEADER && st->snapshot && !st->wants && st->asked <= st->snapshot &&
 	    raft_snapshot_can_wait(wal) && raft_wal_room(p->g->wal) >= MIN_RESERVE)
 		pin = raft_snapshot_pin(p->core);
 	WRITE_ONCE(p->policy.pin.index, pin.index);

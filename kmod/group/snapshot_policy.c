@@ -161,27 +161,25 @@ bool raft_snapshot_policy_cuts(const struct raft_group_priv *p)
 /**
  * raft_snapshot_policy_pass() - is it time for a snapshot?
  * @p: the group; @p->st is its status
+ * @wal: the state of its log
  *
  * Call it before the publication, which tells what is wanted.
  */
-void raft_snapshot_policy_pass(struct raft_group_priv *p)
+void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
 	const struct raft_ioc_start *now = &p->g->settings;
 	struct raft_snapshots *s = p->g->snapshots;
 	const struct raft_status *st = &p->st;
 	bool wanted = false, here = false, pinned;
-	struct raft_wal_stat wal;
 
-	/* The log is gone with a group that stops. */
-	if (!p->attached || !p->g->wal || st->failed)
+	if (st->failed)
 		return;
-	raft_wal_stat(p->g->wal, &wal);
-	tell_full(p, &wal);
+	tell_full(p, wal);
 	if (!s)
 		return;
 	raft_state_machine_pass(p);
-	pinned = raft_snapshot_pin_pass(p, &wal);
-	if (!pinned && is_filled(now, &wal))
+	pinned = raft_snapshot_pin_pass(p, wal);
+	if (!pinned && is_filled(now, wal))
 		wanted = is_worth(st);
 	/* A large command finds no room long before the log is full, and the log grows no more. */
 	if (now->snapshot_at < 100 && p->full.refused && would_make_room(s, st, p->full.applied)) {
@@ -194,12 +192,12 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p)
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;
-	if (is_out_of_room(st, &wal))
+	if (is_out_of_room(st, wal))
 		raft_snapshot_makes_room(p);
 	if (counts_as_witness(st))
 		here = wanted || READ_ONCE(p->policy.full);
 	else if (raft_settings_retain(now))
-		here = wanted || READ_ONCE(p->policy.full) || (!pinned && is_cut_due(p, &wal));
+		here = wanted || READ_ONCE(p->policy.full) || (!pinned && is_cut_due(p, wal));
 	else if (wanted)
 		here = raft_service_log_request(p);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))

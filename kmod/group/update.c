@@ -24,6 +24,8 @@ static void take_applied(struct raft_group_priv *p, const struct raft_update *up
 	u64 i;
 
 	for (i = up->applied_first; i <= up->applied_last; i++) {
+		if (list_empty(&p->requests.pending) && n == up->n_repeated)
+			break;
 		e = raft_entry_at(p->core, i);
 		if (!e)
 			continue;

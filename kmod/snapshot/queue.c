@@ -181,10 +181,6 @@ bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *don
 			struct raft_snapshot *bad)
 {
 	memset(done, 0, sizeof(*done));
-	bad->index = 0;
-	/* There is hardly ever any.  The worker wakes the owner after it has left some. */
-	if (!data_race(s->bad.index || s->done.stored || s->done.installed))
-		return false;
 	spin_lock(&s->lock);
 	*bad = s->bad;
 	s->bad.index = 0;
@@ -198,4 +194,14 @@ bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *don
 	}
 	spin_unlock(&s->lock);
 	return bad->index || done->stored || done->installed;
+}
+
+/*
+ * Might raft_snapshot_news() or raft_snapshot_ready() return something?  Needs no lock, because the
+ * worker wakes the owner after each change.
+ */
+bool raft_snapshot_has_work(const struct raft_snapshots *s)
+{
+	return data_race(s->bad.index || s->done.stored || s->done.installed ||
+			 !list_empty(&s->ready));
 }

@@ -270,6 +270,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot *of);
 bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m);
 struct raft_snapshot_chunk *raft_snapshot_ready(struct raft_snapshots *s, bool *more);
+bool raft_snapshot_has_work(const struct raft_snapshots *s);
 bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *done,
 			struct raft_snapshot *bad);
 void raft_snapshot_chunk_free(struct raft_snapshot_chunk *chunk);
