@@ -178,7 +178,8 @@ void raft_gcm_wipe(struct raft_gcm *g)
 		subkey_wipe(&g->peer[i]);
 }
 
-static struct subkey_name subkey_name(const u8 *buf, u64 count, const struct raft_key *key)
+static __always_inline struct subkey_name subkey_name(const u8 *buf, u64 count,
+						      const struct raft_key *key)
 {
 	struct raft_wire_frag h;
 

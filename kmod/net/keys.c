@@ -287,7 +287,7 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 	raft_replay_window_mark(window_of(link, peer), f);
 	peer->key = raft_seal_key(f);
 	peer->offers_gcm = raft_seal_count(f) & RAFT_SEAL_OFFER;
-	peer->key_at = ktime_get_ns();
+	peer->key_at = link->ep->rx.now;
 }
 
 /**

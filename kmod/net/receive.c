@@ -167,7 +167,7 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 		refuse(link, RAFT_DROP_NOMEM, len);
 		return false;
 	}
-	peer->heard = ktime_get_ns();
+	peer->heard = rx->now;
 	raft_group_mismatch_over(peer);
 	raft_diagnosis_received(link, peer, m);
 	if (m->type == RAFT_MSG_HEARTBEAT)
@@ -245,15 +245,12 @@ static bool may_answer(const struct raft_net_peer *peer,
 	return peer->member || len <= f->size;
 }
 
-/* After each datagram: ask for fragments that are missing, send more of a long message. */
-static void go_on(struct raft_net_rx *rx, struct raft_link *link,
-		  struct raft_net_peer *peer)
+static noinline void ask_for_missing(struct raft_net_rx *rx, struct raft_link *link,
+				     struct raft_net_peer *peer)
 {
 	struct raft_wire_ask ask;
 	u32 len;
 
-	if (!peer->frags)
-		return;
 	len = raft_frag_ask(&peer->frags->state, &rx->frag, rx->now,
 			    link->incarnation, &ask);
 	if (len && may_answer(peer, &rx->frag, len)) {
@@ -261,6 +258,15 @@ static void go_on(struct raft_net_rx *rx, struct raft_link *link,
 		if (raft_moved_asks_there(peer, rx, len))
 			raft_send_ask(link, peer, &rx->from, rx->from_len, &ask, len);
 	}
+}
+
+/* After each datagram: ask for fragments that are missing, send more of a long message. */
+static void go_on(struct raft_net_rx *rx, struct raft_link *link, struct raft_net_peer *peer)
+{
+	if (!peer->frags)
+		return;
+	if (rx->frag.poll || rx->now >= peer->frags->state.look_at)
+		ask_for_missing(rx, link, peer);
 	raft_send_long(link, peer);
 }
 
@@ -271,7 +277,6 @@ static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 	const struct raft_frag *f = &rx->frag;
 	bool whole = false;
 
-	rx->now = ktime_get_ns();
 	if (!f->ask && f->len == f->total) {
 		whole = take_message(rx, link, peer, f->data, f->total, NULL);
 	} else if (!f->ask) {
@@ -442,6 +447,7 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		refuse(link, RAFT_DROP_NODE, f->from);
 		return NULL;
 	}
+	rx->now = ktime_get_ns();
 	raft_keys_took(link, peer, f);
 	return take_frag(rx, link, peer) ? link : NULL;
 }

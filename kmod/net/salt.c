@@ -21,6 +21,7 @@ u64 raft_salt(const struct raft_salt_key *key, struct raft_frame *frame, u32 len
 
 	static_assert(RAFT_SEAL_TAG == 2 * sizeof(*word));
 	memset(frame->bytes + len, 0, RAFT_SEAL_TAG);
+#pragma GCC unroll 8
 	for (; word < end; word += 2, secret += 2)
 		sum += (__uint128_t)(word[0] + secret[0]) * (word[1] + secret[1]);
 	return siphash_3u64(sum, sum >> 64, len, &key->sip);

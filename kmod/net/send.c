@@ -91,8 +91,7 @@ void raft_send_ask(struct raft_link *link, const struct raft_net_peer *peer,
 		raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
 
-/* Continue with the long messages to a node: it spoke, one was queued, or their timer fired. */
-void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
+static noinline void continue_long(struct raft_link *link, struct raft_net_peer *peer)
 {
 	struct raft_frag_buf *frags = peer->frags;
 	struct raft_frag_burst burst;
@@ -100,8 +99,6 @@ void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
 	struct raft_window *w;
 	u64 now;
 
-	if (!frags || (!frags->state.queue.n && !frags->state.lent))
-		return;
 	w = raft_window_to(link->core, peer->id);
 	if (!w)
 		return;
@@ -113,6 +110,13 @@ void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
 			raft_payload_put(raft_frag_pop(&frags->state));
 	}
 	link->long_due = min(link->long_due, frags->state.queue.due);
+}
+
+/* Continue with the long messages to a node: it spoke, one was queued, or their timer fired. */
+void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
+{
+	if (peer->frags && (peer->frags->state.queue.n || peer->frags->state.lent))
+		continue_long(link, peer);
 }
 
 /* Run the pacing and retransmission timers of long messages. */
