@@ -95,6 +95,11 @@ u64 raft_applied_serial(const struct raft *r)
 	return r->proposals.first - 1;
 }
 
+u64 raft_durable(const struct raft *r)
+{
+	return r->durable;
+}
+
 static void status_peer(const struct raft *r, const struct raft_peer *p,
 			struct raft_peer_status *out)
 {

@@ -179,6 +179,7 @@ static void step_reports(struct raft_group_priv *p)
 	int budget = REPORT_BUDGET;
 
 	while (budget-- && raft_reports_take(&p->reports, &report)) {
+		bool published = !p->link.dirty;
 		struct raft_event ev = {
 			.type = RAFT_EV_PERSISTED,
 			.persisted = {
@@ -193,6 +194,8 @@ static void step_reports(struct raft_group_priv *p)
 			ev.error = report.error;
 		}
 		owner_step(p, &ev);
+		if (published && report.index)
+			raft_publish_acked(p);
 		/* The log may be shorter from now on. */
 		if (p->requests.full)
 			raft_propose_room(&p->requests);

@@ -341,6 +341,25 @@ void raft_publish_now(struct raft_group_priv *p)
 	p->changed = false;
 }
 
+/*
+ * The only event since the last publication is a completed write of entries.  If a follower has
+ * merely acknowledged them, three numbers have changed, and the pass needs no full publication.
+ */
+void raft_publish_acked(struct raft_group_priv *p)
+{
+	struct raft_group *g = p->g;
+
+	if (p->dirty || p->st.role != RAFT_FOLLOWER || p->st.commit_hint != p->st.commit)
+		return;
+	p->st.durable = raft_durable(p->core);
+	spin_lock(&g->pub_lock);
+	g->pub.st.durable = p->st.durable;
+	g->pub.msgs_out = p->link.msgs_out;
+	g->pub.send_errors = p->link.send_errors;
+	spin_unlock(&g->pub_lock);
+	p->link.dirty = false;
+}
+
 /**
  * raft_publish_end_lease - publish that the lease is given up, before the pass ends
  * @p: the group

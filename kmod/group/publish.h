@@ -10,6 +10,7 @@
 struct raft_group_priv;
 
 void raft_publish_now(struct raft_group_priv *p);
+void raft_publish_acked(struct raft_group_priv *p);
 void raft_publish_end_lease(struct raft_group_priv *p);
 void raft_publish_end_alone(struct raft_group_priv *p);
 void raft_publish_wake(struct raft_group_priv *p, enum raft_topic counter);
