@@ -236,6 +236,39 @@ void test_status(void)
 	close(dev);
 }
 
+/* Small records are copied in runs.  They must equal single records, also before a bad page. */
+static void read_runs(void)
+{
+	enum { RECORDS = 200, ROOM = 65536, USABLE = 6000 };
+	char *map = mmap(NULL, 2 * ROOM, PROT_READ | PROT_WRITE,
+			 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	int dev = fresh_group(O_RDWR);
+	static char singles[ROOM];
+	long total = 0, n;
+	char command[600];
+
+	if (map == MAP_FAILED || mprotect(map + ROOM, ROOM, PROT_NONE))
+		die("mmap");
+	for (int i = 1; i <= RECORDS; i++) {
+		memset(command, i, sizeof(command));
+		if (write(dev, command, i % 90 ? i : (int)sizeof(command)) < 0)
+			die("write");
+		total += read(dev, singles + total, ROOM - total);
+	}
+	lseek(dev, 0, SEEK_SET);
+	expect(res(read(dev, map, ROOM)), total, "read of many records");
+	check(!memcmp(map, singles, total), "they equal the single records");
+
+	lseek(dev, 0, SEEK_SET);
+	n = read(dev, map + ROOM - USABLE, ROOM);
+	check(n > USABLE - 256 && !memcmp(map + ROOM - USABLE, singles, n), "read to a bad page");
+	expect(res(read(dev, map, ROOM)), total - n, "read of the rest");
+	check(!memcmp(map, singles + n, total - n), "no record is lost");
+	expect(group_stop(dev, "io"), 0, "STOP io");
+	munmap(map, 2 * ROOM);
+	close(dev);
+}
+
 /* What three commands look like, and every buffer that is too small. */
 void test_read(void)
 {
@@ -292,6 +325,7 @@ void test_read(void)
 	close(nb);
 	close(wo);
 	close(dev);
+	read_runs();
 }
 
 static int poll_now(int fd)
