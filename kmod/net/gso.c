@@ -151,12 +151,11 @@ static int send_all(struct raft_link *link, struct raft_net_peer *peer,
 /* The last one that is wanted; there is one. */
 static u32 last_of(const struct raft_frag_burst *b, u32 frag_size)
 {
-	u32 i = raft_frag_count(b->total, frag_size);
+	u32 word = raft_frag_words(b->total, frag_size) - 1;
 
-	while (i-- > 1)
-		if (b->want[i / 64] >> i % 64 & 1)
-			return i;
-	return 0;
+	while (word && !b->want[word])
+		word--;
+	return word * 64 + fls64(b->want[word] | 1) - 1;
 }
 
 /*
@@ -175,6 +174,8 @@ void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		flags |= RAFT_SEND_UNMERGED;
 	raft_net_flush(link->ep);
 	for (i = 0; i <= last && !err; i++) {
+		if (!b->want[i / 64])
+			i |= 63;
 		if (!(b->want[i / 64] >> i % 64 & 1))
 			continue;
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, i,

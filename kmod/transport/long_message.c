@@ -37,6 +37,13 @@ static bool is_lost(const struct raft_frag_flight *fl, const struct raft_window 
 	       now - round_sent_at(fl, round) >= raft_rtt_timeout(&w->path);
 }
 
+/* Have the 64 fragments from @i on all arrived, and been taken out of the flight? */
+static bool word_is_settled(const struct raft_frag_flight *fl, u32 i)
+{
+	return i + 64 <= fl->n_sent && fl->got[i / 64] == U64_MAX &&
+	       raft_all_zero((const u8 *)&fl->flying[i], 64 * sizeof(fl->flying[i]));
+}
+
 /* Take the arrived and the lost fragments out of the flight, and report the losses. */
 static void judge_flight(struct raft_frag_flight *fl, struct raft_window *w, u32 seen, u64 now)
 {
@@ -44,7 +51,9 @@ static void judge_flight(struct raft_frag_flight *fl, struct raft_window *w, u32
 	u32 i, round;
 
 	fl->n_got = 0;
-	for (i = 0; i < fl->n_sent; i++) {
+	while (word_is_settled(fl, fl->n_got))
+		fl->n_got += 64;
+	for (i = fl->n_got; i < fl->n_sent; i++) {
 		fl->n_got += has_arrived(fl, i);
 		round = fl->flying[i] - 1U;
 		if (!fl->flying[i] || (!has_arrived(fl, i) && !is_lost(fl, w, round, seen, now)))
@@ -212,11 +221,13 @@ static void choose_burst(struct raft_frag_peer *p, struct raft_window *w, u32 n,
 			 struct raft_frag_burst *b)
 {
 	struct raft_frag_flight *fl = &p->queue.flight;
-	u32 i;
+	u32 i = 0;
 
 	fl->left -= n;
 	fl->n_flying += n;
-	for (i = 0; n && i < fl->n_frags; i++) {
+	while (word_is_settled(fl, i))
+		i += 64;
+	for (; n && i < fl->n_frags; i++) {
 		if (i < fl->n_sent && (fl->flying[i] || has_arrived(fl, i)))
 			continue;
 		if (i < fl->n_sent)
