@@ -158,6 +158,9 @@ void raft_thread_answer(struct raft_thread *t)
 	struct llist_node *node;
 	struct thread_call *call;
 
+	/* A later call wakes the thread again. */
+	if (llist_empty(&t->calls))
+		return;
 	node = llist_reverse_order(llist_del_all(&t->calls));
 	while (node) {
 		call = llist_entry(node, struct thread_call, node);

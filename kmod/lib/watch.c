@@ -113,7 +113,8 @@ static void wake_topics(struct raft_watchers *ws, bool in_worker)
 	bool done = true;
 
 	for (topic = 0; topic < RAFT_TOPICS; topic++)
-		done &= wake_topic(ws, topic, in_worker);
+		if (rb_first_cached(&ws->armed[topic]))
+			done &= wake_topic(ws, topic, in_worker);
 	if (!done)
 		queue_work(system_highpri_wq, &ws->work);
 }

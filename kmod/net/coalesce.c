@@ -72,6 +72,8 @@ void raft_net_flush(struct raft_endpoint *ep)
 	struct raft_coalesce *coalesce = &ep->coalesce;
 	u32 i;
 
+	if (!coalesce->n)
+		return;
 	for (i = 0; i < coalesce->n; i++)
 		send_packet(&coalesce->open[i]);
 	coalesce->n = 0;
