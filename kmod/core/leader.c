@@ -184,19 +184,20 @@ static u32 batch_size(const struct raft *r, const struct raft_peer *p, u64 last,
 static void send_append(struct raft *r, struct raft_peer *p, u32 n, u32 bytes,
 			bool lazy)
 {
+	const struct raft_entry *prev = raft_log_entry(&r->log, p->next - 1);
 	struct raft_msg m = {
 		.type = RAFT_MSG_APPEND,
 		.to = p->id,
 		.term = r->term,
 		.prev_index = p->next - 1,
-		.prev_term = raft_log_term(&r->log, p->next - 1),
+		.prev_term = prev ? prev->term : raft_log_term(&r->log, p->next - 1),
 		.commit = r->commit,
 		.commit_term = raft_log_term(&r->log, r->commit),
 		.n_entries = n,
 		.lazy = lazy,
 	};
 
-	m.prev_fingerprint = raft_divergence_fingerprint(raft_log_entry(&r->log, m.prev_index));
+	m.prev_fingerprint = raft_divergence_fingerprint(prev);
 	if (raft_data_loss_may_readmit(r, p))
 		m.flags = RAFT_MSG_LOST;
 	raft_outbox_send(r, &m);

@@ -26,7 +26,7 @@ static bool votes_in(const struct raft_peer *p, enum half which)
 }
 
 /* Return the size of a majority. With no voters this is 1, which can never be reached. */
-static u32 majority_of(const struct raft *r, enum half which)
+static inline u32 majority_of(const struct raft *r, enum half which)
 {
 	const struct raft_peer *p;
 	u32 n = 0;
