@@ -46,6 +46,7 @@ struct raft_wanted {
  * @writes: its writes, in order
  * @n: length of @writes
  * @check_at: when the owner thread next checks whether @task is dying, ktime ns
+ * @exit_checks: checks that have found @task at the start of its exit
  * @cancelled: its writes complete with -ECANCELED
  * @block: for raft_payload_carve(); only @task uses it
  * @streak: payloads made since the last failure; only @task uses it
@@ -62,6 +63,7 @@ struct raft_submitter {
 	struct list_head writes;
 	u32 n;
 	u64 check_at;
+	u32 exit_checks;
 	bool cancelled;
 	struct raft_payload *block;
 	u32 streak;

@@ -22,6 +22,7 @@
 #define CHECK_PERIOD_NS	(50 * NSEC_PER_MSEC)
 #define CHECK_BUDGET	256
 #define CHECK_PAUSE_NS	NSEC_PER_MSEC
+#define EXIT_CHECKS_MAX	20
 #define EXIT_SIGNAL_MASK 0x7f
 
 /* NULL matches anything, but only at the end of a key. */
@@ -153,20 +154,24 @@ u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, c
 }
 
 /*
- * Was the process killed, or do the writes keep @task from ending?  The writes of a thread that has
- * ended normally go on.
+ * Was the process killed, or do the writes keep the thread from ending?  The writes of a thread
+ * that has ended normally go on.
  */
-static bool is_dying(struct task_struct *task)
+static bool is_dying(struct raft_submitter *s)
 {
+	struct task_struct *task = s->task;
 	/* These reads race with the task.  A stale value only delays the answer by one check. */
 	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
 	int code = data_race(task->signal->group_exit_code);	/* likewise */
 	unsigned int flags = data_race(task->flags);		/* likewise */
 
-	if (flags & PF_EXITING)
-		return group_exit && code & EXIT_SIGNAL_MASK;
-	if (group_exit || flags & PF_SIGNALED)
+	if (group_exit && code & EXIT_SIGNAL_MASK)
 		return true;
+	if (flags & PF_EXITING)
+		return false;
+	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
+	if (group_exit || flags & PF_SIGNALED)
+		return flags & PF_IO_WORKER || ++s->exit_checks > EXIT_CHECKS_MAX;
 	/* With a pending signal, execve() would spin until the writes have completed. */
 	return data_race(!!task->in_execve) && task_sigpending(task);
 }
@@ -182,7 +187,7 @@ u64 raft_submitters_check(struct raft_async_writes *aw, u64 now)
 		if (s->check_at > now || !budget--)
 			return max(s->check_at, now + CHECK_PAUSE_NS);
 		s->check_at = now + CHECK_PERIOD_NS;
-		if (is_dying(s->task))
+		if (is_dying(s))
 			submitter_cancel(aw, s);
 		else
 			list_move_tail(&s->list, &aw->to_check);

@@ -22,9 +22,9 @@ from typing import NamedTuple
 TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_sigkill",
-            "t_jobs", "t_readers_share", "t_hold", "t_stress"}
-# Its only case on real time, unless a deliberate mistake needs another.
-QUICK_REAL = "t_window_live"
+            "t_jobs", "t_readers_share", "t_hold"}
+# Its only cases on real time, unless a deliberate mistake needs another.
+QUICK_REAL = {"t_window_live", "t_stress"}
 
 
 class Case(NamedTuple):
@@ -85,7 +85,7 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
 
     def machine_of(case: Case) -> str | None:
         simulated = [c for c in cases if c.file == case.file and c.clock() == "sim"]
-        if case.name in finders or case.name == QUICK_REAL:
+        if case.name in finders | QUICK_REAL:
             return case.clock()
         if case.declared == "long":
             return None

@@ -38,7 +38,7 @@ thread=$(pgrep '^raft/' | sed -n "${leader}p")
 cost 1 100 >/dev/null
 few=$(cost 1 1000)
 nsenter "--net=/run/netns/n$leader" /run/module-crowd wait 1000 1000000 2>/run/ready &
-until_true grep -q ready /run/ready
+until_true grep -qs ready /run/ready
 many=$(cost 1 1000)
 kill $!
 tap_check "1000 idle readers: $many instructions, at most 1.2 times $few" [ $((10 * many)) -le $((12 * few)) ]

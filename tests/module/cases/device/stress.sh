@@ -10,6 +10,7 @@ stress_start() {
 	nsenter "--net=/run/netns/n$1" nice -n 15 "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
 	stressors+=($!)
 	seed=$((seed + 1))
+	until_true pgrep -P $! >/dev/null || fail "no worker starts"
 }
 
 stress_ended() { ! pgrep -x module-stress >/dev/null; }
