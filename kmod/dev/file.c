@@ -540,10 +540,10 @@ static void file_move_cursor(struct raft_file *rf, u64 to)
 
 	WRITE_ONCE(rf->cursor, to);
 	rf->jump = true;
-	/* Pollers now wait for another index, so they must poll again. */
+	/* Pollers must poll again for the new index.  After a keyed wakeup, io_uring would not. */
 	if (moves && beyond_end) {
 		raft_unwatch(&rf->group->watchers, &rf->watcher, RAFT_TOPIC_APPLIED);
-		__wake_up(&rf->watcher.wait, TASK_NORMAL, 0, poll_to_key(EPOLLIN | EPOLLRDNORM));
+		wake_up_all(&rf->watcher.wait);
 	}
 }
 
