@@ -193,7 +193,7 @@ void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 	/* The answer to the last one tells of all, so it goes more than once. */
 	while (!err && copies > 1) {
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
-		err = send_all(link, peer, flags);
+		err = send_all(link, peer, flags | RAFT_SEND_UNMERGED);
 		copies--;
 	}
 	/* The others are of no use, or will be missed and asked for. */
