@@ -79,6 +79,7 @@ static void fill_requests(struct raft_group_priv *p)
 	rq->settings = &g->settings;
 	rq->published = &g->pub.applied_serial;
 	rq->lock = &g->pub_lock;
+	rq->quota.wakeup = &p->wakeup;
 	g->requests = rq;
 }
 

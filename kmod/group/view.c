@@ -89,7 +89,8 @@ int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 bool raft_group_can_propose(const struct raft_group *g)
 {
 	return !READ_ONCE(g->stopping) && !READ_ONCE(g->pub.st.failed) &&
-	       READ_ONCE(g->pub.st.member) && !READ_ONCE(g->requests->full);
+	       READ_ONCE(g->pub.st.member) && !READ_ONCE(g->requests->full) &&
+	       !raft_quota_is_full(&g->requests->quota);
 }
 
 /**

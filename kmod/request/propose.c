@@ -487,9 +487,13 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	if (!err && *first < in->n)
 		err = c[n - 1].error;
 	/* The command is committed, so a missing result is no error. */
-	if (in->flags & RAFT_PROPOSE_RESULT && !c->error)
+	if (in->flags & RAFT_PROPOSE_RESULT && !c->error) {
+		/* A slow state machine must not keep others from proposing. */
+		put_payloads(pr, 0);
+		raft_propose_end(rq, in);
 		in->result_state = raft_result_wait(&rq->results, &pr->wanted,
 						    *left, &in->result);
+	}
 put:
 	if (pr && in->flags & RAFT_PROPOSE_RESULT)
 		raft_result_leave(&rq->results, &pr->wanted);
@@ -506,24 +510,32 @@ put:
  * @timeout_ms: for this call and raft_propose_wait() together, see raft_waiter_time()
  *
  * Context: a process; waits killably, unless @in has RAFT_PROPOSE_NONBLOCK.
- * Return: 0: call raft_propose_end() later.  -EAGAIN: no room; -ENOMEM.
+ * Return: 0: call raft_propose_end() later.  Otherwise an error of raft_propose_wait().
  */
 int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 footprint,
 		       u32 timeout_ms)
 {
+	int err;
+
 	in->left = raft_waiter_time(rq, timeout_ms);
-	return raft_quota_reserve(&rq->quota, &in->memory, footprint,
-				  in->flags & RAFT_PROPOSE_NONBLOCK ? NULL : &in->left);
+	err = raft_quota_reserve(&rq->quota, &in->memory, footprint,
+				 in->flags & RAFT_PROPOSE_NONBLOCK ? NULL : &in->left);
+	if (err && READ_ONCE(rq->inbox.closed))
+		return -ECANCELED;
+	return err && READ_ONCE(rq->failed) ? -EIO : err;
 }
 
-/* Put the payloads of the commands, and release their memory. */
+/* Put the payloads of the commands, and release their memory.  May be called again. */
 void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in)
 {
 	u32 i;
 
+	if (!in->memory.account)
+		return;
 	for (i = 0; i < in->n; i++)
 		raft_payload_put(in->commands[i].payload);
 	raft_quota_release(&rq->quota, &in->memory);
+	in->memory.account = NULL;
 }
 
 /**

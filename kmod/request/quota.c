@@ -16,6 +16,7 @@
 #include <linux/slab.h>
 
 #include "lib/sleep.h"
+#include "lib/thread.h"
 #include "quota.h"
 
 #define QUOTA_PROCESS_MAX	SZ_256M
@@ -73,6 +74,12 @@ static void pool_release(struct raft_quota *q, struct raft_quota_pool *pool, u32
 	pool->bytes -= bytes;
 	if (pool == &q->pool)
 		atomic_long_sub(bytes, &machine_bytes);
+	if (pool->full) {
+		pool->full = false;
+		WRITE_ONCE(q->n_full, q->n_full - 1);
+		set_bit(0, &q->relieved);
+		raft_wakeup_signal(q->wakeup);
+	}
 	list_for_each_entry_safe(w, next, &pool->waiters, node) {
 		if (!budget-- || !pool_try_add(q, pool, w->bytes))
 			break;
@@ -103,8 +110,13 @@ static bool pool_wait(struct raft_quota *q, struct raft_quota_pool *pool, u32 by
 
 static bool pool_reserve(struct raft_quota *q, struct raft_quota_pool *pool, u32 bytes, long *left)
 {
-	return (list_empty(&pool->waiters) && pool_try_add(q, pool, bytes)) ||
-	       (left && pool_wait(q, pool, bytes, left));
+	if (list_empty(&pool->waiters) && pool_try_add(q, pool, bytes))
+		return true;
+	if (left)
+		return pool_wait(q, pool, bytes, left);
+	WRITE_ONCE(q->n_full, q->n_full + !pool->full);
+	pool->full = true;
+	return false;
 }
 
 static int account_cmp(const void *process, const struct rb_node *node)
@@ -191,4 +203,25 @@ void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r)
 	pool_release(q, &r->account->pool, r->bytes);
 	account_put(q, r->account);
 	spin_unlock(&q->lock);
+}
+
+/* For poll(): would the current process be refused again? */
+bool raft_quota_is_full(struct raft_quota *q)
+{
+	struct rb_node *node;
+	bool full;
+
+	if (!READ_ONCE(q->n_full))
+		return false;
+	spin_lock(&q->lock);
+	node = rb_find(&current->tgid, &q->accounts, account_cmp);
+	full = q->pool.full || (node && rb_entry(node, struct raft_account, node)->pool.full);
+	spin_unlock(&q->lock);
+	return full;
+}
+
+/* In the owner thread: has a full pool got room since the last call? */
+bool raft_quota_take_relief(struct raft_quota *q)
+{
+	return test_bit(0, &q->relieved) && test_and_clear_bit(0, &q->relieved);
 }

@@ -11,11 +11,13 @@
 #include <linux/types.h>
 
 struct raft_account;
+struct raft_wakeup;
 
 /* The reserved memory of a process or a group. */
 struct raft_quota_pool {
 	u64 bytes;
 	struct list_head waiters;	/* Oldest first. */
+	bool full;			/* A call was refused since the last release. */
 };
 
 /* The reservations in one group. */
@@ -23,6 +25,9 @@ struct raft_quota {
 	spinlock_t lock;		/* A leaf; also protects the accounts. */
 	struct rb_root accounts;	/* By process. */
 	struct raft_quota_pool pool;
+	u32 n_full;			/* Full pools; also read without the lock. */
+	unsigned long relieved;		/* Bit 0: the owner must tell pollers of new room. */
+	struct raft_wakeup *wakeup;
 };
 
 struct raft_reservation {
@@ -32,6 +37,8 @@ struct raft_reservation {
 
 void raft_quota_init(struct raft_quota *q);
 int raft_quota_reserve(struct raft_quota *q, struct raft_reservation *r, u32 bytes, long *left);
+bool raft_quota_is_full(struct raft_quota *q);
+bool raft_quota_take_relief(struct raft_quota *q);
 void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r);
 
 #endif /* _RAFT_QUOTA_H */

@@ -329,7 +329,7 @@ void raft_requests_take(struct raft_requests *rq)
 	raft_batch_begin(&rq->batch);
 	raft_batch_begin(&rq->read_batch);
 	post = raft_inbox_take(&rq->inbox, &was_full);
-	if (was_full)
+	if (raft_quota_take_relief(&rq->quota) || was_full)
 		raft_propose_room(rq);
 	while (post) {
 		w = llist_entry(post, struct raft_waiter, post);

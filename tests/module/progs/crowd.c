@@ -6,6 +6,7 @@
  *	module-crowd edges SETS COUNT	for COUNT edges in each of many epoll sets of one file
  *	module-crowd write THREADS BYTES	one command each: crowd-1 and so on, with padding
  *	module-crowd batch THREADS BYTES	a batch of four commands each
+ *	module-crowd result THREADS BYTES	one command each, and its result
  *
  * Each thread starts after the previous one has fallen asleep.  Then the program says "ready" on
  * stderr.  It succeeds when all calls have succeeded, and prints how often the threads slept.
@@ -98,6 +99,13 @@ static int call_batch(int number __attribute__((unused)))
 	return ioctl(dev, RAFT_IOC_PROPOSE_BATCH, &batch);
 }
 
+static int call_result(int number __attribute__((unused)))
+{
+	struct raft_ioc_propose p = { sizeof(p), RAFT_PROPOSE_RESULT, (uintptr_t)dots, amount };
+
+	return ioctl(dev, RAFT_IOC_PROPOSE, &p);
+}
+
 static void *run(void *number)
 {
 	struct rusage before, after;
@@ -132,7 +140,8 @@ int main(int argc, char **argv)
 	if (count < 1 || count > THREADS_MAX)
 		errx(2, "usage: see the top of crowd.c");
 	call = !strcmp(argv[1], "wait") ? call_wait : !strcmp(argv[1], "edges") ? call_edges :
-	       !strcmp(argv[1], "write") ? call_write : call_batch;
+	       !strcmp(argv[1], "write") ? call_write :
+	       !strcmp(argv[1], "batch") ? call_batch : call_result;
 	amount = atol(argv[3]);
 	memset(dots, '.', sizeof(dots));
 	dev = open("/dev/raft", O_RDWR);

@@ -29,6 +29,28 @@ t_quota_writes() {
 }
 t "queued writes take a bounded share of the RAM, and other groups go on" t_quota_writes 2
 
+# The core still has room here, and the quota is released by timeouts alone.
+t_quota_poll() {
+	cluster g 2 ProposeTimeout=20s
+	pull 1
+	for _ in 1 2 3; do ns 1 "$RAFT_TOOLS/module-uring" flood 140 "$LARGE"; done
+	ns 1 python3 -S - <<-'PYTHON'
+		import os, select
+		poller = select.epoll()
+		poller.register(os.open("/dev/raft", os.O_RDWR), select.EPOLLOUT)
+		assert not poller.poll(0), "writable at the limit"
+		assert poller.poll(60), "no wakeup after the release"
+	PYTHON
+}
+t "poll() reports no room while the quota is used up" t_quota_poll 2
+
+t_quota_results() {
+	cluster g 1 -s 160M ProposeTimeout=600s
+	crowd 1 result 135 "$LARGE"
+	until_true at_least 1 applied 136 || fail "applied commands keep their reservation"
+}
+t "callers that wait for a result hold no quota" t_quota_results 1
+
 t_quota_threads() {
 	local before first
 	cluster g 2 -s 16M ProposeTimeout=600s MaxUncommitted=1M
