@@ -81,7 +81,7 @@ void raft_net_flush(struct raft_endpoint *ep)
 
 /* The packet to an address; with too many of them, all leave. */
 static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
-					   const struct raft_net_peer *peer, bool sealed)
+					   const struct raft_net_peer *peer, u8 version)
 {
 	struct raft_coalesce *coalesce = &ep->coalesce;
 	struct raft_coalesce_dest *dest;
@@ -89,7 +89,7 @@ static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
 
 	for (i = 0; i < coalesce->n; i++) {
 		dest = &coalesce->open[i];
-		if (dest->sealed == sealed && dest->to_len == peer->addr_len &&
+		if (dest->version == version && dest->to_len == peer->addr_len &&
 		    !memcmp(&dest->to, &peer->addr, dest->to_len))
 			return dest;
 	}
@@ -98,23 +98,18 @@ static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
 	dest = &coalesce->open[coalesce->n++];
 	memcpy(&dest->to, &peer->addr, sizeof(dest->to));
 	dest->to_len = peer->addr_len;
-	dest->sealed = sealed;
+	dest->version = version;
 	return dest;
 }
 
-/* Lays a datagram into a packet; false if that has no room. */
-static bool append_frag(struct raft_link *link, struct raft_coalesce_dest *dest,
-			const struct raft_net_peer *peer, const struct raft_frag_out *frag)
+/* Add @frag, or its sealed @frame of @len bytes.  Returns false if the packet has no room. */
+static bool append_frag(struct raft_frag_packet *packet, const struct raft_frag_out *frag,
+			const struct raft_frame *frame, u32 len)
 {
-	u32 len = sizeof(frag->h) + RAFT_SEAL_BYTES + frag->len[0] + frag->len[1];
-	struct raft_frame *frame = &link->ep->gso.sealed[0];
-	struct raft_frag_packet *packet = &dest->packet;
-
-	if (!dest->sealed)
+	if (!len)
 		return raft_frag_pack(packet, frag);
 	if (len > sizeof(packet->buf) - packet->len)
 		return false;
-	raft_keys_seal(link, peer, frame, frag, false);
 	memcpy(packet->buf + packet->len, frame->bytes, len);
 	packet->len += len;
 	packet->n++;
@@ -125,13 +120,15 @@ static bool append_frag(struct raft_link *link, struct raft_coalesce_dest *dest,
 void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
 		       const struct raft_frag_out *frag)
 {
-	bool sealed = link->peers.frag_size == RAFT_FRAG_SEALED;
-	struct raft_coalesce_dest *dest = dest_for(link->ep, peer, sealed);
+	struct raft_frame *frame = &link->ep->gso.sealed[0];
+	u32 len = raft_keys_seal(link, peer, frame, frag, false);
+	u8 version = len ? frame->bytes[offsetof(struct raft_wire_frag, version)] : frag->h.version;
+	struct raft_coalesce_dest *dest = dest_for(link->ep, peer, version);
 	struct raft_coalesce_source *of;
 
-	if (!append_frag(link, dest, peer, frag)) {
+	if (!append_frag(&dest->packet, frag, frame, len)) {
 		send_packet(dest);
-		append_frag(link, dest, peer, frag);
+		append_frag(&dest->packet, frag, frame, len);
 	}
 	of = &dest->of[dest->packet.n - 1];
 	of->link = link;

@@ -14,6 +14,7 @@
 #include <linux/mm.h>
 #include <linux/moduleparam.h>
 #include <linux/scatterlist.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 
 #include "internal.h"
@@ -151,11 +152,14 @@ void raft_gcm_free(struct raft_gcm *g)
 	kfree(g);
 }
 
-/* Provide a transform for the next peer.  In the group's worker; may sleep. */
+/* Provide a transform for the next peer.  In the group's worker, which must wait for no disk. */
 void raft_gcm_refill(struct raft_gcm *g)
 {
+	unsigned int noio = memalloc_noio_save();
+
 	if (GCM_HERE && g && !READ_ONCE(g->spare))
 		xchg(&g->spare, transform_like(g->own.tfm));
+	memalloc_noio_restore(noio);
 }
 
 static void subkey_wipe(struct subkey *s)

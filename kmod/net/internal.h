@@ -134,14 +134,14 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
  * struct raft_coalesce_dest - a destination, and the packet that is being filled for it
  * @to: where it goes
  * @to_len: bytes of @to in use
- * @sealed: they are sealed: a module without keys drops all that follows one of them
+ * @version: of all its datagrams, because an older module drops all that follows an unknown version
  * @packet: the datagrams in it
  * @of: of each of them, whose it is
  */
 struct raft_coalesce_dest {
 	struct sockaddr_storage to;
 	int to_len;
-	bool sealed;
+	u8 version;
 	struct raft_frag_packet packet;
 	struct raft_coalesce_source {
 		struct raft_link *link;

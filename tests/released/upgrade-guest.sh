@@ -331,6 +331,7 @@ make_key() { (umask 077; "$1/raftctl" genkey >"$TMP/key"); }
 
 # Each version leads once and sends a snapshot to the other. Then the old clients get a new module.
 t_keyed() {
+	local term
 	make_key "$RELEASED_TOOLS"
 	settings=("Keys=$TMP/key")
 	start released today released
@@ -340,6 +341,11 @@ t_keyed() {
 	lead 2
 	lag 3
 	change 1 today
+	# Node 1 is then downgraded while its leader uses AES-GCM.
+	ctl 2 status g | grep '^  cipher  *AES-256-GCM with node 1$' || fail "$(ctl 2 status g)"
+	term=$(raft_get g 2 term)
+	change 1 released
+	is "$(raft_get g 1 term)" "$term" "the term after a downgrade"
 	judge keyed
 }
 t "a mixed group with a key, and an old program on today's module: linearizable" t_keyed
