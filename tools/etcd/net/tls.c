@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
@@ -107,6 +108,32 @@ static int revocation_check(int valid, X509_STORE_CTX *chain)
 	return valid;
 }
 
+/* Like etcd, judge the purpose by the extended key usage alone.  If absent, it has all bits. */
+static int certificate_check(int valid, X509_STORE_CTX *chain)
+{
+	X509 *cert = X509_STORE_CTX_get_current_cert(chain);
+
+	if (!valid && X509_STORE_CTX_get_error(chain) == X509_V_ERR_INVALID_PURPOSE &&
+	    X509_get_extended_key_usage(cert) & (XKU_SSL_CLIENT | XKU_ANYEKU)) {
+		X509_STORE_CTX_set_error(chain, X509_V_OK);
+		valid = 1;
+	}
+	return revocation_check(valid, chain);
+}
+
+/* Without key ids, only the signature tells two CAs of the same name apart. */
+static int issuer_check(X509_STORE_CTX *chain, X509 *cert, X509 *issuer)
+{
+	bool issued;
+
+	(void)chain;
+	ERR_set_mark();
+	issued = X509_check_issued(issuer, cert) == X509_V_OK &&
+		 X509_verify(cert, X509_get0_pubkey(issuer)) == 1;
+	ERR_pop_to_mark();
+	return issued;
+}
+
 static bool authority_add(SSL_CTX *context, X509 *cert)
 {
 	return X509_STORE_add_cert(SSL_CTX_get_cert_store(context), cert) &&
@@ -116,7 +143,8 @@ static bool authority_add(SSL_CTX *context, X509 *cert)
 static const char *authorities_load(struct config *config, BIO *in)
 {
 	SSL_CTX_set_verify(config->context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-			   revocation_check);
+			   certificate_check);
+	X509_STORE_set_check_issued(SSL_CTX_get_cert_store(config->context), issuer_check);
 	/* An intermediate CA can be trusted without its root, as in etcd. */
 	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(config->context), X509_V_FLAG_PARTIAL_CHAIN);
 	return certificates_load(config->context, in, authority_add);
