@@ -189,10 +189,10 @@ void api_serve(struct stream *s, struct bytes data)
 	c = call_new(NULL);
 	/* The client may send more before this is answered. */
 	data = arena_copy(&c->memory, data.data, data.len);
-	error = s->client->by->read(&c->memory, s->route->request, data, &c->request);
+	error = s->by->read(&c->memory, s->route->request, data, &c->request);
 	call_attach(c, s, data.len);
 	if (error)
-		call_refuse(c, &(struct failure){ error, s->client->by == &by_grpc ? 13 : 3 });
+		call_refuse(c, &(struct failure){ error, s->by == &by_grpc ? 13 : 3 });
 	else
 		call_dispatch(c);
 }

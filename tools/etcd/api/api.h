@@ -84,7 +84,7 @@ void serve_leader(struct call *c);
 void serve_observe(struct call *c);
 
 /* health.c */
-bool health_serve(struct client *c, struct bytes path, struct bytes query);
+bool health_serve(struct stream *s, struct bytes path, struct bytes query);
 
 /* metrics.c */
 void metrics_call_started(struct stream *s);

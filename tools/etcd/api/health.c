@@ -18,7 +18,7 @@ static const char *const check_names[CHECKS] = {
  * @checks: a bit for each enum check
  */
 struct probe {
-	void (*respond)(struct client *c, const struct probe *p, const struct failure *read);
+	void (*respond)(struct stream *s, const struct probe *p, const struct failure *read);
 	unsigned int checks;
 	bool verbose;
 };
@@ -44,73 +44,72 @@ static void barrier_done(struct call *c, const struct outcome *o)
 {
 	const struct probe *p = c->request;
 
-	p->respond(c->stream->client, p, call_is_barred(c) ? &import_unfinished : o->failure);
-	stream_end(c->stream, NULL);
+	p->respond(c->stream, p, call_is_barred(c) ? &import_unfinished : o->failure);
 }
 
-static void probe_run(struct client *c, const struct probe *p)
+static void probe_run(struct stream *s, const struct probe *p)
 {
 	static const struct failure behind = { "the revision has not been raised yet" };
 	static const struct route route;
 	struct call *call;
 
 	if (!(p->checks & 1 << CHECK_LINEARIZABLE)) {
-		p->respond(c, p, NULL);
+		p->respond(s, p, NULL);
 		return;
 	}
-	if (c->over_limit || !etcd.log.leader) {
-		p->respond(c, p, c->over_limit ? &too_many_connections : &no_leader);
+	if (s->client->over_limit || !etcd.log.leader) {
+		p->respond(s, p, s->client->over_limit ? &too_many_connections : &no_leader);
 		return;
 	}
 	if (revision_is_behind()) {
-		p->respond(c, p, &behind);
+		p->respond(s, p, &behind);
 		return;
 	}
 	call = call_new(barrier_done);
 	call->request = (void *)arena_copy(&call->memory, p, sizeof(*p)).data;
-	call_attach(call, stream_new(c), 0);
-	call->stream->route = &route;
+	call_attach(call, s, 0);
+	s->route = &route;
 	call_read(call);
 }
 
-static void health_fail(struct client *c, const char *reason, const char *detail)
+static void health_fail(struct stream *s, const char *reason, const char *detail)
 {
 	char body[256];
 
 	server_count.health_failures++;
 	snprintf(body, sizeof(body), "{\"health\":\"false\",\"reason\":\"%s%s\"}", reason, detail);
-	http_respond(c, 503, bytes_of(body));
+	http_respond(s, 503, bytes_of(body));
 }
 
-static void health_respond(struct client *c, const struct probe *p, const struct failure *read)
+static void health_respond(struct stream *s, const struct probe *p, const struct failure *read)
 {
 	(void)p;
 	if (read == &no_leader) {
-		health_fail(c, "RAFT NO LEADER", "");
+		health_fail(s, "RAFT NO LEADER", "");
 	} else if (read) {
-		health_fail(c, "RANGE ERROR:", read->text);
+		health_fail(s, "RANGE ERROR:", read->text);
 	} else {
 		server_count.health_successes++;
-		http_respond(c, 200, bytes_of("{\"health\":\"true\"}"));
+		http_respond(s, 200, bytes_of("{\"health\":\"true\"}"));
 	}
 }
 
-static void health_run(struct client *c, struct bytes query)
+static void health_run(struct stream *s, struct bytes query)
 {
 	struct probe p = { health_respond };
 
 	if (!query_has(query, "serializable", "true"))
 		p.checks = 1 << CHECK_LINEARIZABLE;
 	if (alarm_is_active(ALARM_NOSPACE) && !query_has(query, "exclude", "NOSPACE"))
-		health_fail(c, "ALARM ", "NOSPACE");
+		health_fail(s, "ALARM ", "NOSPACE");
 	else if (alarm_is_active(ALARM_CORRUPT) && !query_has(query, "exclude", "CORRUPT"))
-		health_fail(c, "ALARM ", "CORRUPT");
+		health_fail(s, "ALARM ", "CORRUPT");
 	else
-		probe_run(c, &p);
+		probe_run(s, &p);
 }
 
 /* The store is in memory and belongs to this thread, so a serializable read cannot fail. */
-static void checks_respond(struct client *c, const struct probe *p, const struct failure *read)
+static void checks_respond(struct stream *s, const struct probe *p, const struct failure *read)
 {
 	const char *errors[CHECKS] = { [CHECK_LINEARIZABLE] = read ? read->text : NULL };
 	struct buffer b = {};
@@ -129,20 +128,20 @@ static void checks_respond(struct client *c, const struct probe *p, const struct
 		failed = failed || errors[i];
 	}
 	buffer_print(&b, failed ? "\n" : "ok\n");
-	http_respond(c, failed ? 503 : 200,
+	http_respond(s, failed ? 503 : 200,
 		     failed || p->verbose ? buffer_bytes(&b) : bytes_of("ok\n"));
 	buffer_free(&b);
 }
 
 /* Responds now or later.  Returns false if @path is not a health endpoint. */
-bool health_serve(struct client *c, struct bytes path, struct bytes query)
+bool health_serve(struct stream *s, struct bytes path, struct bytes query)
 {
 	struct probe p = { checks_respond, .verbose = query_has(query, "verbose", NULL) };
 	bool liveness, found = false;
 	int i;
 
 	if (bytes_are(path, "/health")) {
-		health_run(c, query);
+		health_run(s, query);
 		return true;
 	}
 	liveness = bytes_start(&path, "/livez");
@@ -157,6 +156,6 @@ bool health_serve(struct client *c, struct bytes path, struct bytes query)
 			p.checks |= 1 << i;
 	}
 	if (found)
-		probe_run(c, &p);
+		probe_run(s, &p);
 	return found;
 }

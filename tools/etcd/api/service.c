@@ -23,7 +23,7 @@ static void header_fill(struct arena *a, struct header **h)
 		(*h)->revision = 0;
 }
 
-static bool monitoring_serve(struct client *c, struct bytes path, struct bytes query)
+static bool monitoring_serve(struct stream *s, struct bytes path, struct bytes query)
 {
 	struct buffer b = {};
 
@@ -33,8 +33,8 @@ static bool monitoring_serve(struct client *c, struct bytes path, struct bytes q
 	else if (bytes_are(path, "/metrics"))
 		metrics_write(&b);
 	else
-		return health_serve(c, path, query);
-	http_respond(c, 200, buffer_bytes(&b));
+		return health_serve(s, path, query);
+	http_respond(s, 200, buffer_bytes(&b));
 	buffer_free(&b);
 	return true;
 }

@@ -5,6 +5,8 @@
  * A response consists of headers, length-prefixed messages, and trailers with the status.  A struct
  * stream lives exactly as long as nghttp2's stream, until on_stream_close().
  *
+ * With TLS, curl and Prometheus also choose HTTP/2.  Their requests go to http_serve().
+ *
  * A web page cannot make these calls: browsers send gRPC's content type only after a preflight.
  */
 #include <arpa/inet.h>
@@ -20,6 +22,7 @@
 #define PREFIX		5		/* of a message: compression flag, 32-bit length */
 #define FRAME_HEAD	9		/* of HTTP/2: length in three bytes, type, flags, stream */
 #define FRAME_MAX	16384		/* after the head: the default of HTTP/2 */
+#define HEADER_MAX	4096		/* of a value that is kept for http_serve() */
 #define RESET_SIZE	4
 #define FLUSH_ENOUGH	262144
 #define WINDOW_STREAM	1048576
@@ -31,6 +34,10 @@
 	.name = (uint8_t *)(n), .namelen = strlen(n), \
 	.value = (uint8_t *)(v), .valuelen = strlen(v), \
 	}
+
+static const struct failure too_many_requests = {
+	"etcdserver: too many requests", GRPC_RESOURCE_EXHAUSTED
+};
 
 /* Aborts the connection if a call of nghttp2 has failed. */
 static void session_check(struct client *c, ssize_t result)
@@ -88,17 +95,45 @@ static ssize_t grpc_body(nghttp2_session *session, int32_t id, uint8_t *to, size
 		return n;
 	if (!s->ended)
 		return n ? (ssize_t)n : NGHTTP2_ERR_DEFERRED;
-	*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+	*flags |= NGHTTP2_DATA_FLAG_EOF;
+	if (!s->is_grpc)
+		return n;
+	*flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
 	return status_submit(session, id, s) ? NGHTTP2_ERR_CALLBACK_FAILURE : (ssize_t)n;
+}
+
+/* Sends the @len new bytes of @s->body, after the headers if they are the first. */
+static void body_submit(struct stream *s, const char *status, const char *type, size_t len)
+{
+	const nghttp2_nv head[] = { METADATA(":status", status), METADATA("content-type", type) };
+	nghttp2_data_provider body = { .source.ptr = s, .read_callback = grpc_body };
+
+	stream_backlog_add(s, len);
+	if (s->begun)
+		nghttp2_session_resume_data(s->client->session, s->id);
+	else
+		session_check(s->client,
+			      nghttp2_submit_response(s->client->session, s->id, head, 2, &body));
+	s->begun = true;
+}
+
+static void plain_respond(struct stream *s, int status, struct buffer *body)
+{
+	const char *type = http_content_type(buffer_bytes(body));
+
+	if (!s->head.is_head)
+		buffer_move(&s->body, body);
+	body_submit(s, arena_print(&s->memory, "%d", status), type, buffer_len(&s->body));
+}
+
+static void plain_chunk(struct stream *s, struct bytes chunk)
+{
+	buffer_add(&s->body, chunk.data, chunk.len);
+	body_submit(s, "200", "application/json", chunk.len);
 }
 
 static void grpc_send(struct stream *s, const struct message *m, const void *from)
 {
-	const nghttp2_nv head[] = {
-		METADATA(":status", "200"),
-		METADATA("content-type", "application/grpc"),
-	};
-	nghttp2_data_provider body = { .source.ptr = s, .read_callback = grpc_body };
 	size_t start = buffer_len(&s->body);
 	char prefix[PREFIX] = "";
 	uint32_t len;
@@ -110,12 +145,7 @@ static void grpc_send(struct stream *s, const struct message *m, const void *fro
 	start += s->body.start;
 	len = htonl(s->body.end - start - PREFIX);
 	memcpy(s->body.data + start + 1, &len, sizeof(len));
-	stream_backlog_add(s, s->body.end - start);
-	if (s->begun)
-		nghttp2_session_resume_data(s->client->session, s->id);
-	else
-		session_check(s->client,
-			      nghttp2_submit_response(s->client->session, s->id, head, 2, &body));
+	body_submit(s, "200", "application/grpc", s->body.end - start);
 }
 
 static void grpc_end(struct stream *s, const struct failure *f)
@@ -195,6 +225,21 @@ static void path_read(struct stream *s, struct bytes path)
 		};
 }
 
+/* The content type may come last, so these headers are kept until the request proves to be gRPC. */
+static void plain_header(struct http_head *h, struct bytes name, struct bytes value)
+{
+	if (value.len > HEADER_MAX)
+		value.len = HEADER_MAX;
+	if (bytes_are(name, ":method")) {
+		h->is_post = bytes_are(value, "POST");
+		h->is_head = bytes_are(value, "HEAD");
+	} else if (bytes_are(name, ":path") && !h->target.end) {
+		buffer_add(&h->target, value.data, value.len);
+	} else {
+		http_head_add(h, name, value);
+	}
+}
+
 static int on_metadata(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
 		       size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
 		       void *user)
@@ -218,6 +263,8 @@ static int on_metadata(nghttp2_session *session, const nghttp2_frame *frame, con
 		s->denied = service.check_token(v);
 	else if (bytes_are(n, "hasleader"))
 		s->needs_leader = bytes_are(v, "true");
+	if (s->client->tls && !s->route)
+		plain_header(&s->head, n, v);
 	return 0;
 }
 
@@ -226,6 +273,11 @@ static int request_begin(struct stream *s)
 {
 	const nghttp2_nv wrong_type[] = { METADATA(":status", "415") };
 
+	if (!s->is_grpc && s->head.target.end) {
+		s->by = &by_http;
+		s->needs_leader = false;
+		return 0;
+	}
 	if (!s->is_grpc) {
 		s->ended = true;
 		return nghttp2_submit_response(s->client->session, s->id, wrong_type, 1, NULL);
@@ -267,7 +319,7 @@ static bool message_take(struct stream *s)
 				     "grpc: Decompressor is not installed for grpc-encoding \"%s\"",
 				     s->encoding ? s->encoding : "");
 	} else if (s->client->waiting >= PENDING_MAX) {
-		f = (struct failure){ "etcdserver: too many requests", GRPC_RESOURCE_EXHAUSTED };
+		f = too_many_requests;
 	}
 	if (f.text) {
 		stream_end(s, &f);
@@ -295,12 +347,24 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
 		return 0;
 	c->partial -= buffer_len(&s->in);
 	buffer_add(&s->in, data, len);
-	while (message_take(s))
+	while (s->is_grpc && message_take(s))
 		;
+	if (!s->is_grpc && buffer_len(&s->in) > BODY_MAX)
+		stream_end(s, &too_large);
 	c->partial += buffer_len(&s->in);
 	if (c->partial > PARTIAL_MAX)
 		client_abort(c, "more than 64 MiB of incomplete requests");
 	return 0;
+}
+
+static void plain_serve(struct stream *s)
+{
+	if (s->client->waiting >= PENDING_MAX)
+		stream_end(s, &too_many_requests);
+	else
+		http_serve(s, &s->head, buffer_bytes(&s->in));
+	s->client->partial -= buffer_len(&s->in);
+	buffer_free(&s->in);
 }
 
 static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
@@ -317,7 +381,9 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 	if (!(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
 		return error;
 	s->is_whole = true;
-	if (!s->ended && !s->route->has_many && !s->has_request)
+	if (!s->ended && !s->is_grpc)
+		plain_serve(s);
+	else if (!s->ended && !s->route->has_many && !s->has_request)
 		stream_end(s, &none);
 	stream_wake(s);
 	return error;
@@ -487,5 +553,6 @@ static const char *grpc_read(struct arena *a, const struct message *m, struct by
 }
 
 const struct protocol by_grpc = {
-	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_drain, grpc_free, proto_write
+	grpc_receive, grpc_flush, grpc_read, grpc_send, grpc_end, grpc_drain, grpc_free,
+	proto_write, plain_respond, plain_chunk
 };

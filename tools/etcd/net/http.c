@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * http.c - HTTP/1.1 with JSON, as etcd's gateway serves it.  A connection has one request in
- * progress; pipelined requests stay unparsed until it is answered.
+ * progress; pipelined requests stay unparsed until it is answered.  grpc.c also passes the HTTP/2
+ * requests that are not gRPC to http_serve().
  *
  * Without a password any client may write, as with etcd, but a web page must not.  So a request
  * with an Origin is refused, and so is one for a foreign host name, against DNS rebinding.
@@ -27,10 +28,11 @@
  */
 struct request {
 	parser_t parser;
-	struct buffer target, name, value, host, token, body;
+	struct http_head head;
+	struct buffer name, value, body;
 	size_t size;
 	bool has_value, has_head, is_complete;
-	bool expects_continue, has_origin, needs_leader, is_last;
+	bool expects_continue, is_last;
 };
 
 /* --- Responses ------------------------------------------------------------ */
@@ -57,6 +59,8 @@ static const char *reason(int status)
 		return "Forbidden";
 	case 404:
 		return "Not Found";
+	case 405:
+		return "Method Not Allowed";
 	case 429:
 		return "Too Many Requests";
 	case 503:
@@ -67,32 +71,39 @@ static const char *reason(int status)
 }
 
 /* The first byte of the body tells JSON and metrics from plain text. */
-static void respond_head(struct client *c, int status, struct bytes body)
+const char *http_content_type(struct bytes body)
 {
-	const struct request *r = c->session;
-	const char *type = "text/plain";
-
 	if (body.len && *body.data == '{')
-		type = "application/json";
-	else if (body.len && *body.data == '#')
-		type = "text/plain; version=0.0.4; charset=utf-8";
-	buffer_print(&c->out, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s\r\n",
-		     status, reason(status), type, body.len,
-		     r->is_last ? "Connection: close\r\n" : "");
+		return "application/json";
+	if (body.len && *body.data == '#')
+		return "text/plain; version=0.0.4; charset=utf-8";
+	return "text/plain";
 }
 
-/* Sends a complete response. */
-void http_respond(struct client *c, int status, struct bytes body)
+static void respond_whole(struct stream *s, int status, struct buffer *body)
 {
-	const struct request *r = c->session;
+	const struct request *r = s->client->session;
 
-	respond_head(c, status, body);
+	buffer_print(s->out, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s\r\n",
+		     status, reason(status), http_content_type(buffer_bytes(body)),
+		     buffer_len(body), r->is_last ? "Connection: close\r\n" : "");
 	if (r->parser.method != HTTP_HEAD)
-		buffer_add(&c->out, body.data, body.len);
-	client_wake(c);
+		buffer_move(s->out, body);
 }
 
-static void respond_error(struct client *c, int status, const char *text, int code)
+/* Sends a complete response, which ends @s. */
+void http_respond(struct stream *s, int status, struct bytes body)
+{
+	struct buffer b = {};
+
+	buffer_add(&b, body.data, body.len);
+	s->client->by->respond(s, status, &b);
+	buffer_free(&b);
+	s->ended = true;
+	client_wake(s->client);
+}
+
+static void respond_error(struct stream *s, int status, const char *text, int code)
 {
 	struct buffer b = {};
 
@@ -101,19 +112,27 @@ static void respond_error(struct client *c, int status, const char *text, int co
 	buffer_print(&b, ",\"message\":");
 	json_text(&b, bytes_of(text));
 	buffer_print(&b, ",\"code\":%d}", code);
-	http_respond(c, status, buffer_bytes(&b));
+	http_respond(s, status, buffer_bytes(&b));
 	buffer_free(&b);
 }
 
-/* Responds with an error and closes the connection.  Returns a parser callback's error code. */
+/* Responds with an error, and closes an HTTP/1.1 connection. */
+static void stream_refuse(struct stream *s, int status, const char *text)
+{
+	struct client *c = s->client;
+
+	if (c->by->is_serial) {
+		((struct request *)c->session)->is_last = true;
+		c->closing = true;
+	}
+	respond_error(s, status, text, GRPC_INVALID_ARGUMENT);
+	client_log(c, text);
+}
+
+/* Refuses a request that is being parsed.  Returns a parser callback's error code. */
 static int refuse(struct client *c, int status, const char *text)
 {
-	struct request *r = c->session;
-
-	r->is_last = true;
-	c->closing = true;
-	respond_error(c, status, text, GRPC_INVALID_ARGUMENT);
-	client_log(c, text);
+	stream_refuse(stream_new(c), status, text);
 	return -1;
 }
 
@@ -144,11 +163,10 @@ static void http_send(struct stream *s, const struct message *m, const void *fro
 		buffer_print(&b, "{\"result\":");
 		json_write(&b, m, from);
 		buffer_print(&b, "}\n");
-		respond_chunk(s, buffer_bytes(&b));
+		s->client->by->chunk(s, buffer_bytes(&b));
 	} else {
 		json_write(&b, m, from);
-		respond_head(s->client, 200, buffer_bytes(&b));
-		buffer_move(&s->client->out, &b);
+		s->client->by->respond(s, 200, &b);
 	}
 	buffer_free(&b);
 	stream_backlog_add(s, 0);
@@ -160,7 +178,7 @@ static void http_end(struct stream *s, const struct failure *f)
 
 	service.ended(s, f ? f->code : 0);
 	if (f && !s->begun) {
-		respond_error(s->client, status_of(f->code), f->text, f->code);
+		respond_error(s, status_of(f->code), f->text, f->code);
 		return;
 	}
 	if (!s->route->has_many)
@@ -170,9 +188,9 @@ static void http_end(struct stream *s, const struct failure *f)
 			     f->code, status_of(f->code));
 		json_text(&b, bytes_of(f->text));
 		buffer_print(&b, ",\"http_status\":\"%s\"}}\n", reason(status_of(f->code)));
-		respond_chunk(s, buffer_bytes(&b));
+		s->client->by->chunk(s, buffer_bytes(&b));
 	}
-	respond_chunk(s, (struct bytes){});
+	s->client->by->chunk(s, (struct bytes){});
 	buffer_free(&b);
 }
 
@@ -227,42 +245,35 @@ static void body_serve(struct stream *s, struct bytes body)
 	} while (body.len && !s->ended);
 }
 
-static void call_serve(struct client *c, const struct route *route)
+static void call_serve(struct stream *s, const struct http_head *h, struct bytes body)
 {
-	const struct request *r = c->session;
-	struct stream *s = stream_new(c);
-
-	s->route = route;
-	s->denied = service.check_token(buffer_bytes(&r->token));
-	s->needs_leader = r->needs_leader;
+	s->denied = service.check_token(buffer_bytes(&h->token));
+	s->needs_leader = h->needs_leader;
 	s->is_whole = true;
 	service.started(s);
-	if (c->over_limit)
+	if (s->client->over_limit)
 		stream_end(s, &too_many_connections);
 	else if (s->needs_leader && !service.has_leader())
 		stream_end(s, &no_leader);
 	else
-		body_serve(s, r->body.data ? buffer_bytes(&r->body) : bytes_of(""));
+		body_serve(s, body.len ? body : bytes_of(""));
 	stream_wake(s);
 }
 
-static void gateway_serve(struct client *c, struct bytes host, struct bytes path)
+static void gateway_serve(struct stream *s, const struct http_head *h, struct bytes path,
+			  struct bytes body)
 {
-	const struct route *route = service.route(path, false);
 	const char *elsewhere = service.elsewhere(path, false);
-	const struct request *r = c->session;
 
-	/* A rebound name fails the TLS handshake, and a web page has no password. */
-	if (!c->tls && !service.check_token((struct bytes){}) && !host_is_own(host))
-		refuse(c, 403, "the request is for another host: name it in --advertise");
-	else if (route && r->parser.method == HTTP_POST)
-		call_serve(c, route);
-	else if (route)
-		http_respond(c, 405, bytes_of("Method Not Allowed\n"));
+	s->route = service.route(path, false);
+	if (s->route && h->is_post)
+		call_serve(s, h, body);
+	else if (s->route)
+		http_respond(s, 405, bytes_of("Method Not Allowed\n"));
 	else if (elsewhere)
-		respond_error(c, 501, elsewhere, GRPC_UNIMPLEMENTED);
+		respond_error(s, 501, elsewhere, GRPC_UNIMPLEMENTED);
 	else
-		http_respond(c, 404, bytes_of("Not Found\n"));
+		http_respond(s, 404, bytes_of("Not Found\n"));
 }
 
 /* Older clients use the last two. */
@@ -272,9 +283,10 @@ static bool api_prefix_take(struct bytes *path)
 	       bytes_start(path, "/v3alpha/");
 }
 
-static void request_serve(struct client *c, const struct request *r)
+void http_serve(struct stream *s, const struct http_head *h, struct bytes body)
 {
-	struct bytes host = buffer_bytes(&r->host), query = buffer_bytes(&r->target), path = query;
+	struct bytes host = buffer_bytes(&h->host), query = buffer_bytes(&h->target), path = query;
+	bool is_call;
 
 	if (!query.len || !bytes_take(&query, "?", &path))
 		query.len = 0;
@@ -282,12 +294,16 @@ static void request_serve(struct client *c, const struct request *r)
 	if ((bytes_start(&path, "http://") || bytes_start(&path, "https://")) &&
 	    bytes_take(&path, "/", &host))
 		path = (struct bytes){ path.data - 1, path.len + 1 };
-	if (r->has_origin)
-		refuse(c, 403, "no web page may use this: the request has an Origin");
-	else if (!c->metrics_only && api_prefix_take(&path))
-		gateway_serve(c, host, path);
-	else if (!service.serve_page(c, path, query))
-		http_respond(c, 404, bytes_of("404 page not found\n"));
+	is_call = !s->client->metrics_only && api_prefix_take(&path);
+	if (h->has_origin)
+		stream_refuse(s, 403, "no web page may use this: the request has an Origin");
+	/* A rebound name fails the TLS handshake, and a web page has no password. */
+	else if (is_call && !s->client->tls && !s->denied && !host_is_own(host))
+		stream_refuse(s, 403, "the request is for another host: name it in --advertise");
+	else if (is_call)
+		gateway_serve(s, h, path, body);
+	else if (!service.serve_page(s, path, query))
+		http_respond(s, 404, bytes_of("404 page not found\n"));
 }
 
 /* --- Parsing -------------------------------------------------------------- */
@@ -303,22 +319,26 @@ static void buffer_set(struct buffer *b, struct bytes value)
 	buffer_add(b, value.data, value.len);
 }
 
+void http_head_add(struct http_head *h, struct bytes name, struct bytes value)
+{
+	if (equals_nocase(name, "Host"))
+		buffer_set(&h->host, value);
+	else if (equals_nocase(name, "Authorization") || equals_nocase(name, "Grpc-Metadata-Token"))
+		buffer_set(&h->token, value);
+	else if (equals_nocase(name, "Origin"))
+		h->has_origin = true;
+	else if (equals_nocase(name, "Grpc-Metadata-Hasleader"))
+		h->needs_leader = bytes_are(value, "true");
+}
+
 static void header_finish(struct request *r)
 {
 	struct bytes name = buffer_bytes(&r->name), value = buffer_bytes(&r->value);
 
 	while (value.len && isspace((unsigned char)value.data[value.len - 1]))
 		value.len--;
-	if (equals_nocase(name, "Host"))
-		buffer_set(&r->host, value);
-	else if (equals_nocase(name, "Authorization") || equals_nocase(name, "Grpc-Metadata-Token"))
-		buffer_set(&r->token, value);
-	else if (equals_nocase(name, "Origin"))
-		r->has_origin = true;
-	else if (equals_nocase(name, "Expect"))
-		r->expects_continue = true;
-	else if (equals_nocase(name, "Grpc-Metadata-Hasleader"))
-		r->needs_leader = bytes_are(value, "true");
+	http_head_add(&r->head, name, value);
+	r->expects_continue |= equals_nocase(name, "Expect");
 	r->name.end = 0;
 	r->value.end = 0;
 	r->has_value = false;
@@ -326,7 +346,7 @@ static void header_finish(struct request *r)
 
 static int on_target(parser_t *p, const char *data, size_t len)
 {
-	buffer_add(&request_of(p)->target, data, len);
+	buffer_add(&request_of(p)->head.target, data, len);
 	return 0;
 }
 
@@ -359,6 +379,7 @@ static int on_head(parser_t *p)
 
 	header_finish(r);
 	r->has_head = true;
+	r->head.is_post = p->method == HTTP_POST;
 	r->is_last |= !p->http_minor || !parser_keeps_alive(p) || c->over_limit;
 	if (p->http_major != 1)
 		return refuse(c, 400, "malformed HTTP request: unsupported version");
@@ -399,11 +420,9 @@ static void request_release(struct client *c)
 {
 	struct request *r = c->session;
 
-	buffer_free(&r->target);
+	http_head_free(&r->head);
 	buffer_free(&r->name);
 	buffer_free(&r->value);
-	buffer_free(&r->host);
-	buffer_free(&r->token);
 	buffer_free(&r->body);
 	c->partial = 0;
 }
@@ -439,7 +458,7 @@ static void request_parse(struct client *c, struct request *r)
 	} else if (!r->has_head && r->size == HEAD_MAX) {
 		refuse(c, 431, "the request headers are too long: the limit is 64 KiB");
 	} else if (r->is_complete) {
-		request_serve(c, r);
+		http_serve(stream_new(c), &r->head, buffer_bytes(&r->body));
 	}
 	if (r->is_complete || c->closing)
 		request_release(c);
@@ -494,5 +513,5 @@ static void http_free(struct client *c)
 
 const struct protocol by_http = {
 	http_receive, http_flush, json_read, http_send, http_end, http_drain, http_free,
-	json_write, .is_serial = true
+	json_write, respond_whole, respond_chunk, .is_serial = true
 };

@@ -8,7 +8,7 @@
  *   listener.c  listening sockets, and the connection limit
  *   client.c    socket I/O, scheduling and backpressure
  *   tls.c       TLS by OpenSSL
- *   http.c      HTTP/1.1 with JSON
+ *   http.c      HTTP/1.1; JSON and pages, also for HTTP/2
  *   grpc.c      HTTP/2 with protobuf
  *   stream.c    the part of a stream that is independent of the protocol
  */
@@ -69,7 +69,7 @@ struct service {
 	const struct failure *(*check_token)(struct bytes token);
 	bool (*has_leader)(void);
 	void (*serve)(struct stream *s, struct bytes data);
-	bool (*serve_page)(struct client *c, struct bytes path, struct bytes query);
+	bool (*serve_page)(struct stream *s, struct bytes path, struct bytes query);
 	void (*fill_header)(struct arena *a, struct header **h);
 	void (*resume)(struct stream *s);
 	void (*leave)(struct call *c);
@@ -99,6 +99,8 @@ struct stream_ops {
  * @drain: accepts no further requests, and closes the connection after the current ones
  * @free: releases the client's @session
  * @write: encodes a message without sending it
+ * @respond: sends a whole HTTP response, and may empty @body
+ * @chunk: sends a part of a JSON stream.  An empty part is the last
  * @is_serial: a connection has one stream at a time
  */
 struct protocol {
@@ -111,7 +113,15 @@ struct protocol {
 	void (*drain)(struct client *c);
 	void (*free)(struct client *c);
 	void (*write)(struct buffer *b, const struct message *m, const void *from);
+	void (*respond)(struct stream *s, int status, struct buffer *body);
+	void (*chunk)(struct stream *s, struct bytes chunk);
 	bool is_serial;
+};
+
+/* The headers that matter in a request for JSON or a page. */
+struct http_head {
+	struct buffer target, host, token;
+	bool is_post, is_head, has_origin, needs_leader;
 };
 
 /**
@@ -167,6 +177,7 @@ struct client {
 /**
  * struct stream - an RPC
  * @queue: the client's @woken, a list of blocked streams, or NULL
+ * @by: encodes its messages.  JSON on HTTP/2 has by_http, unlike its client
  * @route: the method; NULL if it is unknown
  * @denied: why its token is refused, or NULL
  * @calls: requests that wait for the log
@@ -186,6 +197,7 @@ struct stream {
 	TAILQ_ENTRY(stream) next, next_queued;
 	struct stream_list *queue;
 	struct client *client;
+	const struct protocol *by;
 	const struct route *route;
 	const struct failure *denied;
 	struct stream_calls calls;
@@ -200,6 +212,7 @@ struct stream {
 
 	int32_t id;
 	struct buffer in, body;
+	struct http_head head;
 	struct failure refusal;
 	const char *encoding;
 	bool is_grpc, has_request;
@@ -242,6 +255,7 @@ void clients_drain(void);
 bool clients_drained(void);
 
 /* stream.c */
+void http_head_free(struct http_head *h);
 struct stream *stream_new(struct client *c);
 void stream_free(struct stream *s);
 void stream_answer(struct stream *s, struct arena *a, const struct message *m, void *message);
@@ -268,6 +282,9 @@ void tls_free(struct client *c);
 double tls_expiry(void);
 
 /* http.c */
-void http_respond(struct client *c, int status, struct bytes body);
+const char *http_content_type(struct bytes body);
+void http_head_add(struct http_head *h, struct bytes name, struct bytes value);
+void http_serve(struct stream *s, const struct http_head *h, struct bytes body);
+void http_respond(struct stream *s, int status, struct bytes body);
 
 #endif /* _RAFT_ETCD_NET_H */

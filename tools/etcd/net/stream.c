@@ -13,11 +13,19 @@ struct stream *stream_new(struct client *c)
 	struct stream *s = memory_need(sizeof(*s));
 
 	s->client = c;
+	s->by = c->by;
 	s->out = &c->out;
 	s->denied = service.check_token((struct bytes){});
 	LIST_INIT(&s->calls);
 	TAILQ_INSERT_TAIL(&c->streams, s, next);
 	return s;
+}
+
+void http_head_free(struct http_head *h)
+{
+	buffer_free(&h->target);
+	buffer_free(&h->host);
+	buffer_free(&h->token);
 }
 
 void stream_free(struct stream *s)
@@ -27,6 +35,7 @@ void stream_free(struct stream *s)
 	while (!LIST_EMPTY(&s->calls))
 		service.leave(LIST_FIRST(&s->calls));
 	TAILQ_REMOVE(&s->client->streams, s, next);
+	http_head_free(&s->head);
 	buffer_free(&s->in);
 	buffer_free(&s->body);
 	arena_free(&s->memory);
@@ -41,7 +50,7 @@ void stream_end(struct stream *s, const struct failure *f)
 	if (s->ended)
 		return;
 	s->ended = true;
-	s->client->by->end(s, f && s->route && s->route->has_no_codes ? &plain : f);
+	s->by->end(s, f && s->route && s->route->has_no_codes ? &plain : f);
 	client_wake(s->client);
 }
 
@@ -50,7 +59,7 @@ void stream_encode(const struct stream *s, struct arena *a, const struct message
 		   struct buffer *out)
 {
 	service.fill_header(a, message);
-	s->client->by->write(out, m, message);
+	s->by->write(out, m, message);
 }
 
 /* Completes the header and sends a response.  @a is needed only if the header is NULL. */
@@ -60,7 +69,7 @@ void stream_answer(struct stream *s, struct arena *a, const struct message *m, v
 		return;
 	if (m->n_fields && m->fields->message == &header_message)
 		service.fill_header(a, message);
-	s->client->by->send(s, m, message);
+	s->by->send(s, m, message);
 	s->begun = true;
 	client_wake(s->client);
 	if (!s->route->has_many)

@@ -174,11 +174,11 @@ static const struct {
 	[TLS_CRL] = { "--client-crl-file", crls_load },
 };
 
-/* gRPC clients offer only h2.  Those that offer both, such as curl, want JSON or metrics. */
+/* A proxy that offers both protocols needs h2 to pass gRPC on. */
 static int alpn_select(SSL *ssl, const unsigned char **out, unsigned char *out_len,
 		       const unsigned char *offered, unsigned int len, void *arg)
 {
-	static const unsigned char preferred[] = "\x08http/1.1\x02h2";
+	static const unsigned char preferred[] = "\x02h2\x08http/1.1";
 
 	(void)ssl;
 	(void)arg;
