@@ -11,13 +11,15 @@
 #include "options.h"
 #include "text.h"
 
-#define QUORUM_WAIT_MS	3000		/* at startup, before clients are accepted anyway */
+#define QUORUM_WAIT_MS	3000		/* at startup, before health checks are answered anyway */
 #define TICK_MS		1000
+#define EXIT_REMOVED	3
 #define DRAIN_MS	(REQUEST_MS + 1000)
 
 const char *const program_version = RAFT_VERSION;
 
 static _Atomic int stop_signal;
+static bool is_removed, barrier_in_flight;
 
 static void stop_request(int signo)
 {
@@ -36,22 +38,41 @@ static void stop_signal_catch(int signo)
 		sigaction(signo, &action, NULL);
 }
 
-static void serving_start(struct call *c, const struct outcome *o)
+static void serving_start(void)
 {
-	(void)c;
-	(void)o;
 	if (etcd.listening)
 		return;
-	/* The store stays empty until a damaged snapshot is replaced. */
-	replica_refresh_status();
-	if (etcd.log.applied < etcd.log.snapshot)
-		return;
-	calls_begin();
-	chores_introduce();
+	if (etcd.catching_up)
+		warnx("refusing requests until a quorum confirms that this node has caught up");
 	stop_signal_catch(SIGTERM);
 	stop_signal_catch(SIGINT);
 	listeners_start();
 	etcd.listening = true;
+}
+
+static void catch_up_done(struct call *c, const struct outcome *o)
+{
+	(void)c;
+	barrier_in_flight = false;
+	if (o->failure)
+		return;
+	if (etcd.listening)
+		warnx("this node has caught up");
+	etcd.catching_up = false;
+	replica_refresh_status();
+	replica_refresh_members();
+	calls_begin();
+	chores_introduce();
+	serving_start();
+}
+
+/* The store may be partial on a new node, and after a restart older than clients have seen it. */
+static void catch_up(void)
+{
+	if (!etcd.catching_up || barrier_in_flight)
+		return;
+	barrier_in_flight = true;
+	call_read(call_new(catch_up_done));
 }
 
 static void privileged_setup(void)
@@ -89,11 +110,20 @@ static void log_replay(void)
 static void tick(void)
 {
 	static int64_t leader_seen;
+	int64_t timeouts;
 
-	if (etcd.log.leader)
+	if (etcd.log.leader || !leader_seen)
 		leader_seen = now_ms;
+	timeouts = (now_ms - leader_seen) / etcd.log.election_timeout_ms;
+	/*
+	 * A node that hears a leader may be replaying an old removal.  And the next leader may
+	 * discard a removal that is not committed.
+	 */
+	if (etcd.log.flags & RAFTKO_REMOVED)
+		is_removed |= timeouts >= (etcd.log.applied < etcd.log.last ? 20 : 1);
+	catch_up();
 	listeners_resume();
-	clients_tick(now_ms - leader_seen > 3 * (int64_t)etcd.log.election_timeout_ms);
+	clients_tick(timeouts >= 3);
 	metrics_sample();
 }
 
@@ -143,14 +173,16 @@ int main(int argc, char **argv)
 	privileged_setup();
 	etcd.self.id = etcd.log.node;
 	log_replay();
-	/* After a restart the store may be older than one that clients have seen here. */
-	call_read(call_new(serving_start));
+	etcd.catching_up = true;
+	catch_up();
 	deadline = now_ms + QUORUM_WAIT_MS;
-	while (!stop_signal) {
+	while (!stop_signal && !is_removed) {
 		turn();
 		if (now_ms > deadline)
-			serving_start(NULL, NULL);
+			serving_start();
 	}
 	drain();
+	if (!stop_signal)
+		errx(EXIT_REMOVED, "node %u was removed from the group", etcd.log.node);
 	return raise(stop_signal);
 }

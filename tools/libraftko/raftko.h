@@ -70,7 +70,7 @@ struct raftko_command {
  * @node: id of this node
  * @leader: id of the leader, 0 if unknown
  * @election_timeout_ms: current setting
- * @flags: RAFTKO_LEARNER, RAFTKO_WITNESS, RAFTKO_LOG_FULL
+ * @flags: RAFTKO_LEARNER, RAFTKO_WITNESS, RAFTKO_LOG_FULL, RAFTKO_REMOVED
  */
 struct raftko_status {
 	size_t size;
@@ -89,6 +89,7 @@ struct raftko_status {
 #define RAFTKO_LEARNER		0x1
 #define RAFTKO_WITNESS		0x2
 #define RAFTKO_LOG_FULL		0x4
+#define RAFTKO_REMOVED		0x8	/* a former member, by the log that it has so far */
 
 /**
  * struct raftko_machine - your state machine; the fields after @load are optional

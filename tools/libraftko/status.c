@@ -112,6 +112,7 @@ static struct raftko_status convert(const struct raftko *r, const struct raft_io
 		.leader = st->leader,
 		.election_timeout_ms = st->election_timeout_ms,
 		.flags = member_flags(st->member_flags) |
+			 (st->state & RAFT_STATUS_REMOVED ? RAFTKO_REMOVED : 0) |
 			 (st->state & RAFT_STATUS_FULL ? RAFTKO_LOG_FULL : 0),
 	};
 }

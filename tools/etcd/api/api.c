@@ -6,6 +6,8 @@
  */
 #include "api.h"
 
+enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
+
 static void answer(struct call *c, const struct message *m, void *message)
 {
 	stream_answer(c->stream, &c->memory, m, message);
@@ -58,6 +60,7 @@ static const char *alarm_text(struct arena *a, const struct alarm *alarm)
 static void serve_status(struct call *c)
 {
 	struct list alarms = alarms_list(ALARM_NONE, &c->memory);
+	struct header none = { .revision = NO_REVISION };
 	/* It is never 0, because etcdctl divides by it. */
 	int64_t size = etcd.store.used ?: 1;
 	struct status_answer a = {
@@ -74,6 +77,10 @@ static void serve_status(struct call *c)
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (!a.leader)
 		text_add(&a.errors, &c->memory, no_leader.text);
+	if (replica_unavailable()) {
+		a.header = &none;
+		text_add(&a.errors, &c->memory, replica_unavailable()->text);
+	}
 	if (store_is_importing(&etcd.store))
 		text_add(&a.errors, &c->memory, import_unfinished.text);
 	for (size_t i = 0; i < alarms.n; i++)
@@ -84,7 +91,7 @@ static void serve_status(struct call *c)
 
 static void serve_health(struct call *c)
 {
-	struct health_answer serves = { .status = 1 };
+	struct health_answer serves = { replica_unavailable() ? NOT_SERVING : SERVING };
 
 	answer(c, &health_answer_message, &serves);
 	call_free(c);
@@ -193,6 +200,11 @@ void api_serve(struct stream *s, struct bytes data)
 	call_attach(c, s, data.len);
 	if (error)
 		call_refuse(c, &(struct failure){ error, s->by == &by_grpc ? 13 : 3 });
-	else
+	else if (!replica_unavailable())
 		call_dispatch(c);
+	else if (s->route->serve == serve_status || s->route->serve == serve_health ||
+		 s->route->serve == serve_snapshot)
+		s->route->serve(c);
+	else
+		call_refuse(c, replica_unavailable());
 }

@@ -163,7 +163,7 @@ void chores_turn(void)
 	next_round = now_ms + CHORES_MS;
 	replica_refresh_status();
 	replica_refresh_members();
-	if (!etcd.listening)
+	if (replica_unavailable())
 		return;
 	leases_expire();
 	auto_compact();

@@ -17,6 +17,7 @@
 #include "backup.h"
 
 #define DOWNLOADS_MAX	4		/* each occupies disk space */
+#define QUORUM_MS	4000		/* less than the timeout of etcdctl's commands */
 #define BLOB_SIZE	65536
 
 struct snapshot_part {
@@ -81,6 +82,11 @@ static void *writer_run(void *download)
 	struct download *d = download;
 
 	d->error = module_backup(&d->job);
+	/* As with etcd, the repair of a lost quorum can begin with a backup. */
+	if (d->error == -ETIMEDOUT) {
+		d->job.local = true;
+		d->error = module_backup(&d->job);
+	}
 	eventfd_write(d->finished.fd, 1);
 	return NULL;
 }
@@ -99,6 +105,8 @@ static void writer_finished(struct event_source *finished, unsigned int events)
 		/* etcd's client would silently retry a call that ends as unavailable. */
 		download_fail(d->stream, GRPC_FAILED_PRECONDITION, d->job.why);
 	} else {
+		if (d->job.local)
+			warnx("no quorum has confirmed this backup, so it may lack recent writes");
 		d->size = lseek(d->job.file, 0, SEEK_END);
 		stream_wake(d->stream);
 	}
@@ -156,6 +164,11 @@ void serve_snapshot(struct call *c)
 	call_free(c);
 	if (s->state)
 		return;
+	if (replica_unavailable()) {
+		download_fail(s, GRPC_FAILED_PRECONDITION,
+			      "this node is not up to date: use another, or raftctl backup --local");
+		return;
+	}
 	if (downloads == DOWNLOADS_MAX) {
 		download_fail(s, GRPC_RESOURCE_EXHAUSTED, "four others are in progress");
 		return;
@@ -174,6 +187,6 @@ void serve_snapshot(struct call *c)
 	*d = (struct download){
 		.finished = { .fd = -1, .ready = writer_finished },
 		.stream = s,
-		.job = { .file = file, .timeout_ms = REQUEST_MS },
+		.job = { .file = file, .timeout_ms = QUORUM_MS },
 	};
 }

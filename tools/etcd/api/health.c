@@ -61,8 +61,8 @@ static void probe_run(struct stream *s, const struct probe *p)
 		p->respond(s, p, s->client->over_limit ? &too_many_connections : &no_leader);
 		return;
 	}
-	if (revision_is_behind()) {
-		p->respond(s, p, &behind);
+	if (replica_unavailable() || revision_is_behind()) {
+		p->respond(s, p, replica_unavailable() ?: &behind);
 		return;
 	}
 	call = call_new(barrier_done);

@@ -412,7 +412,7 @@ void bump_turn(void)
 {
 	struct call *c;
 
-	if (!bump && etcd.listening && format_needs_bump()) {
+	if (!bump && etcd.listening && !etcd.catching_up && format_needs_bump()) {
 		bump = call_new(bump_done);
 		call_write(bump);
 	}

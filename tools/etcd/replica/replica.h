@@ -92,6 +92,7 @@ struct daemon_counters {
  * @doubtful_index: lease renewals up to here may have been applied late
  * @before_compaction: for the store
  * @budget: the rest of COST_PER_TURN
+ * @catching_up: no barrier has passed since the start
  */
 struct daemon {
 	struct store store;
@@ -108,7 +109,7 @@ struct daemon {
 	uint64_t smallest_member, doubtful_index;
 	void (*before_compaction)(void);
 	int64_t budget;
-	bool listening;
+	bool listening, catching_up;
 	struct daemon_counters count;
 };
 
@@ -153,6 +154,7 @@ void queries_turn(void);
 int replica_check(int result);
 void replica_refresh_status(void);
 void replica_refresh_members(void);
+const struct failure *replica_unavailable(void);
 void leases_doubt(void);
 
 /* replica.c */
