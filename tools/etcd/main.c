@@ -138,6 +138,7 @@ static void turn(void)
 	api_turn();
 	replica_turn();
 	chores_turn();
+	commits_turn();
 	if (etcd.listening && now_ms >= next_tick) {
 		next_tick = now_ms + TICK_MS;
 		tick();

@@ -77,6 +77,8 @@ static void serve_status(struct call *c)
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (!a.leader)
 		text_add(&a.errors, &c->memory, no_leader.text);
+	else if (etcd.stalled)
+		text_add(&a.errors, &c->memory, commits_stalled.text);
 	if (replica_unavailable()) {
 		a.header = &none;
 		text_add(&a.errors, &c->memory, replica_unavailable()->text);

@@ -2,7 +2,7 @@
 /*
  * health.c - /health, /livez and /readyz, with the checks and parameters of etcd 3.5.
  *
- * Knowing a leader does not prove that there is a quorum, so readiness takes a read barrier.
+ * Neither a leader nor a quorum proves that writes work, so readiness takes a commit.
  */
 #include "api.h"
 
@@ -14,7 +14,7 @@ static const char *const check_names[CHECKS] = {
 
 /**
  * struct probe - a request
- * @respond: gets the failure of the barrier, or NULL
+ * @respond: gets the failure of the commit, or NULL
  * @checks: a bit for each enum check
  */
 struct probe {
@@ -40,7 +40,7 @@ static bool query_has(struct bytes query, const char *name, const char *value)
 	return false;
 }
 
-static void barrier_done(struct call *c, const struct outcome *o)
+static void commit_done(struct call *c, const struct outcome *o)
 {
 	const struct probe *p = c->request;
 
@@ -65,11 +65,11 @@ static void probe_run(struct stream *s, const struct probe *p)
 		p->respond(s, p, replica_unavailable() ?: &behind);
 		return;
 	}
-	call = call_new(barrier_done);
+	call = call_new(commit_done);
 	call->request = (void *)arena_copy(&call->memory, p, sizeof(*p)).data;
 	call_attach(call, s, 0);
 	s->route = &route;
-	call_read(call);
+	commits_probe(call);
 }
 
 static void health_fail(struct stream *s, const char *reason, const char *detail)

@@ -9,6 +9,7 @@
 #define EXPIRE_MAX	100		/* leases per command, to be fair to other writes */
 #define STEP_MAX	500		/* ms that the lease clock advances in a turn */
 #define STAGGER_MS	500
+#define SILENCE_MIN	1000		/* ms without a commit before a probe */
 #define TTL_MIN		2
 
 static bool expiry_in_flight;
@@ -136,9 +137,9 @@ void serve_leases(struct call *c)
 /* --- Expiry --------------------------------------------------------------- */
 
 /*
- * The lease clock stops while no leader is known, and for an election timeout after each new one,
- * because clients cannot renew.  It also stops while this process does not run.  So a lease may
- * expire late, but never early.
+ * The lease clock stops while no leader is known or nothing is committed, and for an election
+ * timeout afterwards, because clients cannot renew.  It also stops while this process does not run.
+ * So a lease may expire late, but never early.
  */
 void lease_clock_turn(void)
 {
@@ -148,7 +149,10 @@ void lease_clock_turn(void)
 	bool runs;
 
 	last = now_ms;
-	if (etcd.log.leader != leader)
+	/* A stall may have begun directly after the last commit. */
+	if (etcd.stalled)
+		etcd.store.now = etcd.committed_at;
+	if (etcd.log.leader != leader || etcd.stalled)
 		held_until = now_ms + etcd.log.election_timeout_ms;
 	leader = etcd.log.leader;
 	runs = leader && now_ms >= held_until;
@@ -178,15 +182,23 @@ static void expiry_done(struct call *c, const struct outcome *o)
 		leases_expire();
 }
 
+/* Only the time up to the last commit counts, because renewals may have been stuck since. */
 void leases_expire(void)
 {
 	/* The clock's first step after a renewal may include time that passed before it. */
-	int64_t now = etcd.store.now - STEP_MAX - expiry_delay();
+	int64_t now = etcd.committed_at - STEP_MAX - expiry_delay();
+	int64_t silence = etcd.store.now - etcd.committed_at;
 	const struct lease *l = tree_first(&etcd.store.deadlines);
 	struct call *c;
 
-	if (expiry_in_flight || !l || l->until > now)
+	if (expiry_in_flight || !l)
 		return;
+	if (l->until > now) {
+		/* Notice a stall while the lease still has most of its time. */
+		if (silence >= MIN(l->until - now, MAX(SILENCE_MIN, (l->until - now) / 3)))
+			commits_probe(NULL);
+		return;
+	}
 	c = call_new(expiry_done);
 	for (; l && l->until <= now && c->command.expire.n < EXPIRE_MAX; l = tree_next(l)) {
 		struct lease_end *end = arena_get(&c->memory, sizeof(*end));

@@ -21,8 +21,6 @@
 /* etcd's limit on a request, and room for the other fields of a command. */
 #define COMMAND_MAX	(LIMIT_REQUEST + 32)
 
-#define CALL_LIST(name)	struct call_list name = TAILQ_HEAD_INITIALIZER(name)
-
 static CALL_LIST(held);			/* not served until the revision is bumped */
 static CALL_LIST(ready);		/* to be proposed */
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
@@ -211,7 +209,7 @@ void call_dispatch(struct call *c)
 	}
 }
 
-static void calls_end(struct call_list *list, const struct outcome *o)
+void calls_end(struct call_list *list, const struct outcome *o)
 {
 	while (!TAILQ_EMPTY(list))
 		call_end(TAILQ_FIRST(list), o);

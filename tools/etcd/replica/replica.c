@@ -48,6 +48,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 		triggers_fire(store, revision);
 	}
 	calls_learn_clock();
+	commits_note();
 	format_follow();
 	return 0;
 }
@@ -86,6 +87,7 @@ static int load(void *store, FILE *in)
 	s->count = count;
 	format_follow();
 	calls_learn_clock();
+	commits_note();
 	leases_doubt();
 	return 0;
 }

@@ -4,6 +4,7 @@
  *
  *   replica.c  the store as a state machine of libraftko
  *   query.c    scheduling of reads
+ *   commits.c  whether the group commits
  *   calls.c    requests that wait for the log
  *   format.c   the format that all daemons can read
  *   module.c   the module's calls that libraftko does not offer
@@ -73,6 +74,8 @@ struct call {
 
 TAILQ_HEAD(call_list, call);
 
+#define CALL_LIST(name)	struct call_list name = TAILQ_HEAD_INITIALIZER(name)
+
 /* For metrics.  The first three are gauges. */
 struct daemon_counters {
 	uint64_t watchers, slow_watchers, proposals_pending;
@@ -93,6 +96,8 @@ struct daemon_counters {
  * @before_compaction: for the store
  * @budget: the rest of COST_PER_TURN
  * @catching_up: no barrier has passed since the start
+ * @stalled: commands have waited in vain under a leader, and none was applied since
+ * @committed_at: the lease clock when the last command was applied
  */
 struct daemon {
 	struct store store;
@@ -109,7 +114,8 @@ struct daemon {
 	uint64_t smallest_member, doubtful_index;
 	void (*before_compaction)(void);
 	int64_t budget;
-	bool listening, catching_up;
+	bool listening, catching_up, stalled;
+	int64_t committed_at;
 	struct daemon_counters count;
 };
 
@@ -134,6 +140,7 @@ void call_acknowledge(struct call *c, const struct outcome *o);
 void call_refuse(struct call *c, const struct failure *f);
 void call_leave(struct call *c);
 void call_free(struct call *c);
+void calls_end(struct call_list *list, const struct outcome *o);
 void calls_wake(void);
 void calls_learn_clock(void);
 void calls_begin(void);
@@ -141,6 +148,12 @@ void calls_turn(void);
 void bump_turn(void);
 void calls_propose(void);
 bool calls_are_runnable(void);
+
+/* commits.c */
+extern const struct failure commits_stalled;
+void commits_note(void);
+void commits_probe(struct call *c);
+void commits_turn(void);
 
 /* query.c */
 void query_begin(struct call *c, const struct query *query, bool serializable);

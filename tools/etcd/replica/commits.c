@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * commits.c - finding out whether the group commits.
+ *
+ * A leader with a full log still confirms reads, and a log that calls itself full may still take
+ * small commands.  So only a commit is proof.  A probe is an empty command that provides one.
+ */
+#include <err.h>
+
+#include "replica.h"
+
+#define STALL_MS	2000		/* that commands wait under a leader, without a commit */
+#define PROBE_MS	100		/* between probes, because health checks need no password */
+
+const struct failure commits_stalled = {
+	"writes are not being committed: see raftctl status", GRPC_UNAVAILABLE
+};
+
+static CALL_LIST(waiting);		/* for the next probe */
+static CALL_LIST(probing);		/* for the probe in flight */
+static bool probe_wanted, probe_in_flight;
+static int64_t waiting_since;		/* for any commit, or 0 */
+
+/* A command or a snapshot has been applied. */
+void commits_note(void)
+{
+	if (etcd.stalled)
+		warnx("writes are committed again");
+	etcd.stalled = false;
+	etcd.committed_at = etcd.store.now;
+	waiting_since = 0;
+}
+
+/* Asks for a probe.  @c, unless NULL, ends with the probe's outcome. */
+void commits_probe(struct call *c)
+{
+	probe_wanted = true;
+	if (c)
+		call_move(c, &waiting);
+}
+
+static void probe_done(struct call *c, const struct outcome *o)
+{
+	(void)c;
+	probe_in_flight = false;
+	calls_end(&probing, o);
+}
+
+static void probe_start(void)
+{
+	static int64_t next;
+
+	if (!probe_wanted || probe_in_flight || now_ms < next)
+		return;
+	next = now_ms + PROBE_MS;
+	probe_wanted = false;
+	probe_in_flight = true;
+	while (!TAILQ_EMPTY(&waiting))
+		call_move(TAILQ_FIRST(&waiting), &probing);
+	call_write(call_new(probe_done));
+}
+
+/* Call after replica_turn(), so that a pause of this process does not look like a stall. */
+void commits_turn(void)
+{
+	const struct outcome failed = { .failure = etcd.stalled ? &commits_stalled : &no_leader };
+
+	if (etcd.stalled || !etcd.log.leader) {
+		calls_end(&waiting, &failed);
+		calls_end(&probing, &failed);
+	}
+	if (!etcd.log.leader) {
+		waiting_since = 0;
+		return;
+	}
+	if (etcd.count.proposals_pending)
+		waiting_since = waiting_since ?: now_ms;
+	else if (waiting_since || etcd.stalled)
+		probe_wanted = true;
+	if (!etcd.stalled && waiting_since && now_ms - waiting_since >= STALL_MS) {
+		warnx("%s", commits_stalled.text);
+		etcd.stalled = true;
+	}
+	probe_start();
+}
