@@ -6,12 +6,14 @@
  */
 #include <err.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "api.h"
 
 #define SAMPLES		10		/* of the revision in a retention period */
 #define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
 #define UPGRADE_MS	2000		/* a change of format usually takes less */
+#define POSTPONE_MS	30000		/* for the other daemons to start after a restore */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
@@ -134,25 +136,41 @@ static void format_change(void)
 	call_write(reformat);
 }
 
+/* A group with an older daemon cannot jump, but must work.  It jumps after its upgrade. */
+static void jump_postpone(void)
+{
+	static int64_t due;
+
+	due = due ?: now_ms + POSTPONE_MS;
+	if (etcd.jump_postponed || now_ms < due || !format_rules_out_jumps() ||
+	    etcd.store.revision < etcd.lowest_revision)
+		return;
+	etcd.jump_postponed = true;
+	warnx("an older format prevents the jump after the restore: restart all clients");
+}
+
 static void reach_lowest_revision(void)
 {
+	int64_t lowest = MAX(etcd.lowest_revision, format_restore_revision());
 	static int64_t warn_at;
 
-	if (jump || etcd.store.revision >= etcd.lowest_revision)
+	if (jump || etcd.store.revision >= lowest || format_needs_bump())
 		return;
 	if (store_format(&etcd.store) >= FORMAT_JUMPS && format_is_upgraded()) {
 		jump = call_new(chore_done);
 		/* The format may have changed before it could be proposed again. */
 		jump->wanted = false;
-		jump->command.lowest_revision = etcd.lowest_revision;
+		jump->command.lowest_revision = lowest;
 		call_write(jump);
 		return;
 	}
+	jump_postpone();
 	warn_at = warn_at ?: now_ms + UPGRADE_MS;
 	if (now_ms < warn_at)
 		return;
 	warn_at = INT64_MAX;
-	warnx("requests wait, because --lowest-revision needs format 3");
+	warnx("requests wait, because %s needs format 3",
+	      lowest == etcd.lowest_revision ? "--lowest-revision" : "the jump after a restore");
 	warnx("run this version of raft-etcd on all members, without --format");
 }
 

@@ -165,7 +165,8 @@ void call_refuse(struct call *c, const struct failure *f)
 /* After a restore, no client may see the backup's revision. */
 bool revision_is_behind(void)
 {
-	return etcd.store.revision < etcd.lowest_revision || format_needs_bump();
+	return etcd.store.revision < etcd.lowest_revision || format_needs_bump() ||
+	       (!etcd.jump_postponed && etcd.store.revision < format_restore_revision());
 }
 
 /* During an import, and after one has failed, clients must not take the store for empty. */

@@ -104,6 +104,29 @@ uint64_t format_restore_date(void)
 	return current_history() & ~RAFT_HISTORY_RESTORED ?: etcd.log.term - RAFTKO_RESTORE_TERMS;
 }
 
+/*
+ * The revision that a restore calls for, or 0.  The store is below it if the first command could
+ * not bump: the old log had no command, or a member might have had a daemon of FORMAT_FIRST.
+ */
+int64_t format_restore_revision(void)
+{
+	uint64_t history = current_history();
+
+	if (!(history & RAFT_HISTORY_RESTORED))
+		return 0;
+	return revision_of_date(history & ~RAFT_HISTORY_RESTORED);
+}
+
+/* Whether a member's last daemon lacked FORMAT_JUMPS.  A member without any daemon is no proof. */
+bool format_rules_out_jumps(void)
+{
+	for (const struct raftko_member *m = etcd.members; m < etcd.members + etcd.n_members; m++)
+		if (m->id != etcd.self.id && !(m->flags & RAFTKO_WITNESS) &&
+		    member_find(&etcd.store, m->id) && announcement_of(m->id).format < FORMAT_JUMPS)
+			return true;
+	return etcd.format_max < FORMAT_JUMPS;
+}
+
 /* Whether step 4 is reached, so that commands of the store's format may be proposed. */
 bool format_is_upgraded(void)
 {

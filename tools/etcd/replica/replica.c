@@ -34,7 +34,7 @@ static int apply(void *store, const struct raftko_command *c, FILE *result)
 
 		if (was_importing && !store_is_importing(store))
 			cause = "finished an import";
-		else if (c->term != term)
+		else if (c->term != term || revision < format_restore_revision())
 			cause = "restored from a backup";
 		warnx("%s at revision %jd; continuing at revision %jd", cause,
 		      (intmax_t)revision, (intmax_t)etcd.store.revision);

@@ -89,6 +89,7 @@ struct daemon_counters {
  * @log: updated when the leader changes, and five times a second
  * @format_max: the highest format that this daemon may use
  * @lowest_revision: no request is served while the revision is lower
+ * @jump_postponed: requests are served before a restore's jump, because of an older daemon
  * @self: this daemon's description for the log
  * @members: updated five times a second
  * @quota: the smallest --memory of @members, which is that of @smallest_member
@@ -107,6 +108,7 @@ struct daemon {
 	struct raftko_status log;
 	uint64_t format_max;
 	int64_t lowest_revision;
+	bool jump_postponed;
 	struct member self;
 	struct raftko_member members[RAFTKO_MEMBERS_MAX];
 	int n_members;
@@ -178,6 +180,8 @@ void replica_turn(void);
 /* format.c */
 bool format_needs_bump(void);
 uint64_t format_restore_date(void);
+int64_t format_restore_revision(void);
+bool format_rules_out_jumps(void);
 bool format_is_upgraded(void);
 uint64_t format_member_below(uint64_t format);
 bool format_can_upgrade(void);

@@ -40,9 +40,15 @@ static int64_t target_by_term(int64_t revision, uint64_t term)
 	return MAX(revision + STEP_MIN, (int64_t)MIN(term, LIMIT_REVISION / PER_TERM) * PER_TERM);
 }
 
+/* No jump after a restore at @date ends below this revision. */
+int64_t revision_of_date(uint64_t date)
+{
+	return STEP_MIN + MIN(MAX(date, EPOCH_MS) - EPOCH_MS, LUA_EXACT) * PER_MS;
+}
+
 static int64_t target_by_date(int64_t revision, uint64_t date)
 {
-	int64_t target = STEP_MIN + MIN(MAX(date, EPOCH_MS) - EPOCH_MS, LUA_EXACT) * PER_MS;
+	int64_t target = revision_of_date(date);
 
 	/* A store that is ahead of the clock must still get further with each later restore. */
 	return revision < target ? target : revision + target;

@@ -223,6 +223,7 @@ void import_apply(struct store *s, const struct command *c, uint64_t index, stru
 
 /* revision.c */
 bool store_is_restored_in(const struct store *s, uint64_t term);
+int64_t revision_of_date(uint64_t date);
 bool revision_raise(struct store *s, int64_t lowest);
 bool revision_bump(struct store *s, uint64_t term, uint64_t date);
 
