@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * chores.c - periodic proposals: compaction, the daemon's description, formats and jumps.
+ * Also the warning about a small log.
  *
  * A proposal may be applied twice, late or never, so each chore checks the store again.
  */
@@ -174,6 +175,25 @@ static void reach_lowest_revision(void)
 	warnx("run this version of raft-etcd on all members, without --format");
 }
 
+/* Each snapshot writes the store twice, and is due after 3/8 of the log. */
+static void log_size_check(void)
+{
+	static uint64_t next = 1 << 20;		/* the size of the store at the next check */
+	struct raft_ioc_status status;
+	uint64_t used = etcd.store.used;
+
+	if (used < next || !module_status(&status, NULL))
+		return;
+	next = status.log_size / LOG_PER_STORE_MIN;
+	if (used < next)
+		return;
+	next = 2 * used;
+	warnx("the store (%ju MiB) has outgrown the log (%ju MiB), so snapshots are too frequent",
+	      (uintmax_t)used >> 20, (uintmax_t)status.log_size >> 20);
+	warnx("run this on one node at a time: raftctl resize %s %juM", status.name,
+	      (uintmax_t)howmany(used, 1 << 20) * LOG_PER_STORE);
+}
+
 void chores_turn(void)
 {
 	if (now_ms < next_round)
@@ -183,6 +203,7 @@ void chores_turn(void)
 	replica_refresh_members();
 	if (replica_unavailable())
 		return;
+	log_size_check();
 	leases_expire();
 	auto_compact();
 	advance_clock();

@@ -34,6 +34,10 @@
 
 #define LIMIT_REQUEST	(3 << 19)	/* bytes, as in etcd */
 
+/* The advised size of the log, and the size that draws a warning, in sizes of the store. */
+#define LOG_PER_STORE		10
+#define LOG_PER_STORE_MIN	7
+
 /* Work is estimated in keys read.  So many bytes count as one key. */
 #define BYTES_PER_COST	256
 
