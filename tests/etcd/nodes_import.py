@@ -48,7 +48,7 @@ with migration.etcd() as port:
     wanted = source.call("kv/range", **ALL)["kvs"]
 
     refusal = start().communicate()[0]
-    expect_in("raftctl resize demo 18M", refusal, "a log that is too small is refused")
+    expect_in("raftctl resize demo 90M", refusal, "a log that is too small is refused")
     expect(list(read(first)), ["header"], "the group still serves its empty store")
     for machine in machines.MACHINES:
         stop(machine)

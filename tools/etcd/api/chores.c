@@ -178,7 +178,7 @@ static void reach_lowest_revision(void)
 /* Each snapshot writes the store twice, and is due after 3/8 of the log. */
 static void log_size_check(void)
 {
-	static uint64_t next = 1 << 20;		/* the size of the store at the next check */
+	static uint64_t next;		/* the size of the store at the next check */
 	struct raft_ioc_status status;
 	uint64_t used = etcd.store.used;
 

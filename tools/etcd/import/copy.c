@@ -122,7 +122,7 @@ static void room_check(const struct import_answer *limits)
 	if (exceeds_log)
 		warnx("the keys need %jd MiB, but the log has %jd MiB: %s raftctl resize %.*s %jdM",
 		      mib, (intmax_t)limits->log_size / MIB, "on one node after another, run",
-		      (int)limits->group.len, limits->group.data, 2 * mib);
+		      (int)limits->group.len, limits->group.data, LOG_PER_STORE * mib);
 	if (exceeds_log || total_bytes >= limits->quota)
 		exit(1);
 }
