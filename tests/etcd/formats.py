@@ -96,6 +96,26 @@ def too_old():
     group.pids.clear()
 
 
+def late_jump(name):
+    """All members have joined the restored group before its first daemon starts."""
+    group.command("restore 1")
+    group.start(1)
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(revision, 1)
+        assert group[1].request("/health", method="GET")[0] == 503
+        group.start(2)
+        ok(10**9 < first.result() == revision(2) < 10**14, f"revisions jump after {name}")
+
+
+with Group(sys.argv[1], 2) as group:
+    late_jump("the restore of a log without commands")
+with Group(sys.argv[1], 2) as group:
+    for node in group:
+        group.start(node, "--format 1")
+        group[node].put("a", "")
+    for node in group:
+        group.stop(node)
+    late_jump("the restore of format 1")
 with Group(sys.argv[1], 3) as group:
     formats()
     lowest_revision()

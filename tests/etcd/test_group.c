@@ -188,7 +188,8 @@ int __wrap_main(int argc, char **argv)
 	is_solo = argc != 3 || strcmp(argv[1], "--nodes");
 	if (raftko_test_create(&group, is_solo ? 1 : atoi(argv[2])))
 		errx(1, "cannot create a group in memory");
-	/* As in the module, the first term is a date. */
+	/* As in the module, the history and the first term are dates. */
+	group->group->history = date_ms();
 	jump(false);
 	if (is_solo)
 		return __real_main(argc, argv);

@@ -57,6 +57,65 @@ def revoke(name):
     openssl(f"{ca} -gencrl -crldays 1 -out crl.pem")
 
 
+def json_on_http2(url, credentials):
+    command = ["curl", "-sSN", "--noproxy", "*", "-w", " %{http_version} %{http_code}",
+               *credentials]
+    for path, options, body, status, text in (
+            ("readyz?verbose", [], None, 200, "linearizable_read ok"),
+            ("metrics", ["--head"], None, 200, "version=0.0.4"),
+            ("nothing", [], None, 404, "not found"),
+            ("v3/watch", [], None, 405, "Not Allowed"),
+            ("v3/kv/range", [], '{"key":"AA==","range_end":"AA=="}', 200, '"count":"7"'),
+            ("v3/lease/keepalive", [], '{"ID":1}{"ID":2}', 200, '"ID":"2"'),
+            ("v3/kv/put", [], "", 400, "key is not provided"),
+            ("v3/kv/put", [], " " * ((3 << 20) + 1), 400, "too large"),
+            ("v3/kv/put", ["-H", "Origin: null"], '{"key":"YQ=="}', 403, "web page")):
+        data = [] if body is None else ["-d", "@-"]
+        out = subprocess.run([*command, *options, *data, f"{url}/{path}"], input=body, text=True,
+                             stdout=subprocess.PIPE, timeout=60).stdout
+        expect((text in out, out[-6:]), (True, f" 2 {status}"), f"curl by HTTP/2: {path}, {text}")
+    request = '{"create_request":{"key":"YQ=="}}'
+    with subprocess.Popen([*command, "-m60", "-d", request, f"{url}/v3/watch"], text=True,
+                          stdout=subprocess.PIPE) as watch:
+        watch.stdout.readline()
+        etcdctl(url, *credentials, "del", "a")
+        expect_in("DELETE", watch.stdout.readline(), "curl watches by HTTP/2")
+        watch.terminate()
+
+
+def issue(name, issuer, extensions, days=1):
+    """Writes a certificate without key ids, followed by its issuer."""
+    Path("extensions").write_text(
+        f"authorityKeyIdentifier=none\nsubjectKeyIdentifier=none\n{extensions}\n")
+    certificate(name)
+    openssl(f"x509 -in {name}.crt -clrext -CA {issuer}.crt -CAkey {issuer}.key -days {days} "
+            "-extfile extensions -out leaf")
+    Path(f"{name}.crt").write_text(Path("leaf").read_text() + Path(f"{issuer}.crt").read_text())
+
+
+def certificate_rules():
+    for folder in "second", "foreign":
+        os.mkdir(folder)
+        with contextlib.chdir(folder):
+            certificate("ca")
+    Path("both.crt").write_text(Path("ca.crt").read_text() + Path("second/ca.crt").read_text())
+    issue("server-ca", "ca", "basicConstraints=CA:TRUE\nextendedKeyUsage=serverAuth")
+    usage, purpose = "keyUsage=keyEncipherment,dataEncipherment", "extendedKeyUsage="
+    with Server(PROGRAM, *PAIR.split(), "--trusted-ca-file=both.crt") as server:
+        for accepted, name, *arguments in (
+                (True, "no-signature-usage", "ca", f"{usage}\n{purpose}clientAuth"),
+                (True, "any-purpose", "ca", f"{purpose}anyExtendedKeyUsage"),
+                (True, "second-ca-of-a-name", "second/ca", f"{purpose}clientAuth"),
+                (False, "foreign-ca-of-that-name", "foreign/ca", usage),
+                (False, "expired", "ca", usage, -1),
+                (False, "only-for-servers", "ca", f"{usage}\n{purpose}serverAuth"),
+                (False, "ca-only-for-servers", "server-ca", usage),
+                (False, "issued-by-a-client", "any-purpose", usage)):
+            issue(name, *arguments)
+            expect(read(connect(server.address, name)) == 200, accepted,
+                   f"{'accepted' if accepted else 'refused'}: {name}")
+
+
 def clients(server, plain, metrics):
     url = f"https://{server.endpoint}"
     credentials = "--cacert ca.crt --cert client.crt --key client.key".split()
@@ -67,9 +126,7 @@ def clients(server, plain, metrics):
     expect(
         etcdctl(url, *credentials, "get", "--prefix", "large").count("x"), 5400000,
         "a large response arrives whole")
-    curl = subprocess.run(["curl", "-sS", "--noproxy", "*", *credentials, f"{url}/readyz"],
-                          text=True, capture_output=True)
-    expect(curl.stdout + curl.stderr, "ok\n", "curl works although it offers HTTP/2")
+    json_on_http2(url, credentials)
     expect(read(connect(server.address, version=ssl.TLSVersion.TLSv1_2)), 200, "TLS 1.2 works")
     for name, alert, logged in ((None, "CERTIFICATE_REQUIRED", "did not return a certificate"),
                                 ("stranger", "UNKNOWN_CA", "unable to get local issuer"),
@@ -168,6 +225,7 @@ with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
                 *([] if os.getuid() else ["--user=nobody"])) as daemon:
         clients(daemon, *(Client("127.0.0.1", port) for port in ports))
         rotation(daemon)
+    certificate_rules()
     protocol_options()
     mistakes()
 sys.exit(bool(failures))
