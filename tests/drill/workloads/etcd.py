@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: GPL-2.0
+"""raft-etcd with a writer, a lease, and a watcher that resumes on any node."""
+import base64
+import contextlib
+import json
+import os
+import socket
+import time
+
+from plugin import Workload, require, step
+
+ALL = {"key": "AA==", "range_end": "AA=="}
+TTL = 30
+REMOVED = 3     # the daemon's exit status
+
+
+def b64(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def revision(response):
+    return int(response["header"]["revision"])
+
+
+def revisions(response):
+    return {kv["key"]: int(kv["mod_revision"]) for kv in response.get("kvs", [])}
+
+
+def send(m, path, fields):
+    body = json.dumps(fields)
+    m.script.add(f"ip netns exec n{m.number} curl -sm{1 if 'watch' in path else 8} "
+                 f"127.0.0.1:2379/{path} -d '{body}'")
+    with m.inside():
+        client = socket.socket()
+    client.settimeout(8)
+    header = "Grpc-Metadata-Hasleader: true\r\n" * ("watch" in path)
+    with contextlib.suppress(OSError):
+        client.connect((b"127.0.0.1", 2379))
+        client.sendall(f"POST /{path} HTTP/1.0\r\n{header}"
+                       f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
+    return client
+
+
+def call(m, path, **fields):
+    """Return the response, or None after an error."""
+    reply = b""
+    with send(m, path, fields) as client, contextlib.suppress(OSError):
+        while data := client.recv(65536):
+            reply += data
+    head, _, body = reply.decode().partition("\r\n\r\n")
+    m.script.note(body[:200] or "no answer")
+    return json.loads(body) if " 200 " in head else None
+
+
+class Watcher:
+    """A cache of all keys.  Like an informer, it lists again only after a compaction."""
+
+    def __init__(self):
+        self.cache, self.revision = {}, 1
+        self.machine = self.client = None
+        self.may_relist = False
+
+    def close(self):
+        if self.client:
+            self.client.close()
+        self.client = None
+
+    def resume(self, m):
+        self.close()
+        self.machine, self.unread = m, b""
+        request = ALL | {"start_revision": self.revision + 1}
+        self.client = send(m, "v3/watch", {"create_request": request})
+        self.client.settimeout(0.05)
+
+    def poll(self):
+        """Apply the events so far, and return whether the watch is still open."""
+        try:
+            while self.client and (data := self.client.recv(65536)):
+                *lines, self.unread = (self.unread + data).split(b"\n")
+                for line in lines:
+                    if line.startswith(b'{"result"'):
+                        self.apply(json.loads(line)["result"])
+        except OSError as error:
+            if isinstance(error, TimeoutError):
+                return True
+        self.close()
+        return False
+
+    def apply(self, result):
+        for event in result.get("events", []):
+            key, at = event["kv"]["key"], int(event["kv"]["mod_revision"])
+            require(at == self.revision + 1, 7,
+                    f"a watch on {self.machine} got revision {at} after {self.revision}")
+            self.cache[key] = self.revision = at
+            if event.get("type") == "DELETE":
+                del self.cache[key]
+        if result.get("canceled"):
+            require(self.may_relist, 1, f"{self.machine} cancels a watch without a restore")
+            self.close()
+            if listed := call(self.machine, "v3/kv/range", **ALL):
+                self.cache, self.revision = revisions(listed), revision(listed)
+                self.may_relist = False
+
+
+class Etcd(Workload):
+    name = "etcd"
+    programs = ("build/raft-etcd",)
+
+    def __init__(self, d):
+        super().__init__(d)
+        self.watcher = Watcher()
+        self.floor = {}         # by machine: the highest revision when its daemon started
+
+    def new_group(self):
+        self.lease = None
+        self.watcher.close()
+        if self.d.founder.value("history") & 1 << 42:       # RAFT_HISTORY_RESTORED
+            self.watcher.may_relist = True
+        else:
+            self.watcher, self.highest = Watcher(), 0
+
+    def start(self, m):
+        if m.show("role") != "witness":
+            self.floor[m] = self.highest
+            m.spawn("raft-etcd --group demo --auto-compaction-retention 0")
+            self.d.script.sleep(0.25)
+
+    def supervise(self):
+        """Restart the daemons, as systemd would.  An operator starts that of a returned member."""
+        for m in self.d.served:
+            pid, status = os.waitpid(m.daemons[0], os.WNOHANG) if m.daemons else (0, 0)
+            if pid:
+                m.daemons.clear()
+                status = os.waitstatus_to_exitcode(status)
+                require(status == 1 or status == REMOVED and m.value("removed"), 6,
+                        f"the daemon on {m} has ended with status {status}")
+            if not m.daemons and m.value("member"):
+                self.start(m)
+
+    def learn(self, m, response, lowest):
+        found = revision(response)
+        require(lowest <= found < 10**14, 7,
+                f"{m} is at revision {found}, not between {lowest} and 10^14")
+        self.highest = max(self.highest, found)
+
+    def write(self, m, value, **fields):
+        self.supervise()
+        is_healthy = call(m, "health")
+        response = call(m, "v3/kv/put", key=b64(value), **fields)
+        require(response or not is_healthy, 4, f"{m} is healthy, but a put fails")
+        if response:
+            self.learn(m, response, self.highest + 1)
+        return bool(response)
+
+    def read(self, m):
+        self.supervise()
+        if not (response := call(m, "v3/kv/range", **ALL)):
+            return None
+        self.learn(m, response, self.highest)
+        self.compare(m, response)
+        return {base64.b64decode(key).decode() for key in revisions(response)}
+
+    def compare(self, m, listed):
+        """The watcher must reach this list.  It moves to m only when its node lets it go."""
+        watcher = self.watcher
+
+        def has_arrived():
+            if not watcher.poll():
+                watcher.resume(m)
+            return watcher.revision >= revision(listed)
+
+        # A node with a full disk can hear its leader, and yet stay behind.
+        if watcher.client and watcher.machine.is_full:
+            watcher.close()
+        require(self.d.until(has_arrived), 4, f"a watch on {watcher.machine} stays silent")
+        require(watcher.revision > revision(listed) or watcher.cache == revisions(listed), 1,
+                f"the watcher's keys differ from those of {m}")
+
+    def renew(self, m):
+        began = time.monotonic()
+        if not self.lease:
+            granted = call(m, "v3/lease/grant", TTL=TTL)
+            if granted and self.write(m, f"lease{granted['ID']}", lease=granted["ID"]):
+                self.lease, self.renewed = granted["ID"], began
+        elif response := call(m, "v3/lease/keepalive", ID=self.lease):
+            if "TTL" not in response["result"]:
+                require(time.monotonic() >= self.renewed + TTL, 1, "a lease has expired early")
+                self.lease = None
+            self.renewed = began
+
+    def check(self):
+        d = self.d
+        self.supervise()
+        for m in [m for m in d.served if m.daemons]:
+            if m.value("removed"):
+                require(d.until(lambda: self.supervise() or not m.daemons or m.value("member"), 40),
+                        4, f"the daemon of the removed {m} keeps running")
+            elif response := call(m, "v3/kv/range", key="AA==", serializable=True):
+                self.learn(m, response, self.floor[m])
+        if servers := d.servers():
+            self.renew(d.pick(servers))
+            if not self.watcher.poll() or d.chance(0.3):
+                self.watcher.resume(d.pick(servers))
+
+    def finish(self):
+        d = self.d
+        for m in d.servers():
+            require(d.until(lambda: call(m, "health")), 6, f"{m} is not healthy")
+        lease = call(m, "v3/lease/grant", TTL=2)
+        require(lease and self.write(m, "brief", lease=lease["ID"]), 6, "no lease is granted")
+        d.script.sleep(4)
+        require(d.until(lambda: "brief" not in (self.read(m) or ["brief"])), 6,
+                "a lease does not expire")
+
+
+@step(weight=4, workload="etcd")
+def etcd_kill(d):
+    m = d.pick(m for m in d.served if m.daemons)
+    m.kill_daemons()
+    d.disturb()
