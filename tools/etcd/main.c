@@ -115,12 +115,8 @@ static void tick(void)
 	if (etcd.log.leader || !leader_seen)
 		leader_seen = now_ms;
 	timeouts = (now_ms - leader_seen) / etcd.log.election_timeout_ms;
-	/*
-	 * A node that hears a leader may be replaying an old removal.  And the next leader may
-	 * discard a removal that is not committed.
-	 */
-	if (etcd.log.flags & RAFTKO_REMOVED)
-		is_removed |= timeouts >= (etcd.log.applied < etcd.log.last ? 20 : 1);
+	/* A node that hears a leader may be replaying an old removal. */
+	is_removed |= etcd.log.flags & RAFTKO_REMOVED && timeouts >= 5;
 	catch_up();
 	listeners_resume();
 	clients_tick(timeouts >= 3);
@@ -183,7 +179,10 @@ int main(int argc, char **argv)
 			serving_start();
 	}
 	drain();
-	if (!stop_signal)
-		errx(EXIT_REMOVED, "node %u was removed from the group", etcd.log.node);
-	return raise(stop_signal);
+	if (stop_signal)
+		return raise(stop_signal);
+	/* The next leader may discard such a removal, so the daemon must be restarted. */
+	if (etcd.log.applied < etcd.log.last)
+		errx(1, "node %u is being removed from the group", etcd.log.node);
+	errx(EXIT_REMOVED, "node %u was removed from the group", etcd.log.node);
 }

@@ -93,7 +93,8 @@ static void serve_status(struct call *c)
 
 static void serve_health(struct call *c)
 {
-	struct health_answer serves = { replica_unavailable() ? NOT_SERVING : SERVING };
+	bool refuses = replica_unavailable() || store_is_importing(&etcd.store);
+	struct health_answer serves = { refuses ? NOT_SERVING : SERVING };
 
 	answer(c, &health_answer_message, &serves);
 	call_free(c);

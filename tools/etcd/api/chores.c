@@ -15,6 +15,7 @@
 #define BY_REVISION_MS	300000		/* between compactions that keep a number of revisions */
 #define UPGRADE_MS	2000		/* a change of format usually takes less */
 #define POSTPONE_MS	30000		/* for the other daemons to start after a restore */
+#define RECENT_MS	3600000		/* after a restore; later, no daemon is waited for */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
@@ -140,9 +141,10 @@ static void format_change(void)
 /* A group with an older daemon cannot jump, but must work.  It jumps after its upgrade. */
 static void jump_postpone(void)
 {
+	bool is_recent = format_restore_revision() > revision_of_date(date_ms() - RECENT_MS);
 	static int64_t due;
 
-	due = due ?: now_ms + POSTPONE_MS;
+	due = due ?: now_ms + (is_recent ? POSTPONE_MS : 0);
 	if (etcd.jump_postponed || now_ms < due || !format_rules_out_jumps() ||
 	    etcd.store.revision < etcd.lowest_revision)
 		return;
@@ -167,12 +169,14 @@ static void reach_lowest_revision(void)
 	}
 	jump_postpone();
 	warn_at = warn_at ?: now_ms + UPGRADE_MS;
-	if (now_ms < warn_at)
+	if (now_ms < warn_at || etcd.jump_postponed)
 		return;
 	warn_at = INT64_MAX;
 	warnx("requests wait, because %s needs format 3",
 	      lowest == etcd.lowest_revision ? "--lowest-revision" : "the jump after a restore");
 	warnx("run this version of raft-etcd on all members, without --format");
+	if (format_member_below(FORMAT_JUMPS))
+		warnx("node %ju has no such daemon", (uintmax_t)format_member_below(FORMAT_JUMPS));
 }
 
 /* Each snapshot writes the store twice, and is due after 3/8 of the log. */
