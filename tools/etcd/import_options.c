@@ -33,14 +33,15 @@ static const char usage[] =
 	"      --cancel              discard an unfinished import, and serve an empty store\n"
 	"  -h, --help\n";
 
-/* Indices in long_options.  The first ones repeat from DEST on. */
+/* Indices in long_options.  An option of the destination follows that of the source. */
 enum {
-	CACERT, CERT, KEY, USER, PASSWORD, PLAINTEXT, SKIP_VERIFY, DEST,
-	ENDPOINTS = 2 * DEST, DISCOVERY, DIAL_TIMEOUT, COMMAND_TIMEOUT, CANCEL, HELP,
+	DEST = 1,
+	CACERT = 0, CERT = 2, KEY = 4, USER = 6, PASSWORD = 8, PLAINTEXT = 10, SKIP_VERIFY = 12,
+	ENDPOINTS = 14, DISCOVERY, DIAL_TIMEOUT, COMMAND_TIMEOUT, CANCEL, HELP,
 };
 
-#define OPTION(id, name, has)	[id] = { name, has##_argument, NULL, id }
-#define BOTH(id, name, has)	OPTION(id, name, has), OPTION(DEST + (id), "dest-" name, has)
+#define OPTION(id, name, has)	{ name, has##_argument, NULL, id }
+#define BOTH(id, name, has)	OPTION(id, name, has), OPTION((id) + DEST, "dest-" name, has)
 
 static const struct option long_options[] = {
 	BOTH(CACERT, "cacert", required),

@@ -218,7 +218,7 @@ void *channel_call(struct channel *c, const struct rpc *rpc, const void *request
 		nghttp2_submit_rst_stream(c->session, 0, c->stream, NGHTTP2_CANCEL);
 	buffer_free(&c->in);
 	buffer_free(&c->out);
-	buffer_add(&c->out, (char [PREFIX_BYTES]){}, PREFIX_BYTES);
+	buffer_add(&c->out, "\0\0\0\0", PREFIX_BYTES);
 	proto_write(&c->out, rpc->request, request);
 	len = htonl(c->out.end - PREFIX_BYTES);
 	memcpy(c->out.data + 1, &len, sizeof(len));

@@ -21,7 +21,7 @@
 #define MIB		(1 << 20)
 
 static const char unfinished[] =
-	"raft-etcd: the group serves nothing until you repeat the import, or run it with --cancel\n";
+	"raft-etcd: the group serves nothing until you repeat the import, or add --cancel to it\n";
 static const char unconfirmed[] =
 	"raft-etcd: repeat the import: it will tell you if this one has finished after all\n";
 
