@@ -402,6 +402,7 @@ static void golden(void)
 	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of 094d15e");
 	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
 	ok(matches_golden("tests/golden/etcd-3.hex"), "the golden log of the third format");
+	ok(matches_golden("tests/golden/etcd-3-import.hex"), "the golden log of an import");
 }
 
 static void foreign_records(void)
