@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
-"""kubernetes.py - kube-apiserver on three nodes, through a crash of the leader, a restore, and
-another crash. machines.sh runs it.  TAP on stdout."""
+"""kubernetes.py - kube-apiserver moves from etcd to three nodes, outlasts a crash of the leader, a
+restore and another crash, and returns to etcd. machines.sh runs it.  TAP on stdout."""
 
 import json
 import os
@@ -10,10 +10,14 @@ import threading
 from pathlib import Path
 
 import machines
-from harness import expect, failures, wait_for
+import migration
+from harness import eventually, expect, failures, wait_for
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
+EVENTS = "/api/v1/namespaces/default/events"
+ON_RAFT = machines.from_manual("etcd.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
+ON_ETCD = f"--etcd-servers {migration.URL} {ON_RAFT.split(maxsplit=2)[2]} --event-ttl 45s"
 STREAMING = "?watch=1&sendInitialEvents=1&allowWatchBookmarks=1&resourceVersionMatch=NotOlderThan"
 LARGE = os.urandom(1 << 19).hex()
 LABELS = {"app": "web"}
@@ -81,8 +85,7 @@ def streaming_list(path):
     return objects, (event["object"] for event in events if event["type"] != "BOOKMARK")
 
 
-def start_apiserver():
-    storage = machines.from_manual("etcd.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
+def start_apiserver(storage):
     process = subprocess.Popen(["kube-apiserver", *storage.split(), *OPTIONS.split()],
                                stderr=open("apiserver.log", "w"))
     wait_for(
@@ -121,12 +124,50 @@ def failover(phase, replicas):
     return set(after)
 
 
+def stop(apiserver):
+    apiserver.kill()
+    apiserver.wait()
+
+
+def move_in():
+    with migration.etcd():
+        apiserver = start_apiserver(ON_ETCD)
+        api("POST", DEPLOYMENTS, DEPLOYMENT)
+        create("large", LARGE)
+        create("old")
+        api("POST", EVENTS, {"metadata": {"name": "old"}, "involvedObject": {"name": "old"}})
+        before = api("GET", CONFIGMAPS)
+        stop(apiserver)
+        subprocess.run(migration.import_command(), check=True, stdout=sys.stderr)
+    stored = machines.leader().etcdctl("get", "--keys-only", "/registry/events/default/old")
+    expect(stored.strip(), "/registry/events/default/old", "imported: the event")
+    apiserver = start_apiserver(ON_RAFT)
+    expect(api("GET", CONFIGMAPS)["items"], before["items"],
+           "imported: objects keep their content and resource version")
+    stale = send("GET", f"{CONFIGMAPS}?watch=1&resourceVersion={version(before)}")
+    expect(json.loads(stale.readline())["object"]["code"], 410, "imported: informers must relist")
+    objects, events = streaming_list(CONFIGMAPS)
+    updated = api("PUT", CONFIGMAPS + "/old", objects["old"] | {"data": {"v": "2"}})
+    expect((next(events), version(updated) > version(before)), (updated, True),
+           "imported: an update with etcd's resource version succeeds, and a watch sees it")
+    return apiserver
+
+
+def move_back(names):
+    with migration.etcd():
+        migration.mirror_back()
+        apiserver = start_apiserver(ON_ETCD)
+        expect({item["metadata"]["name"] for item in api("GET", CONFIGMAPS)["items"]}, names,
+               "back on etcd: all objects are there")
+        stop(apiserver)
+
+
 def main():
     machines.create()
-    apiserver = start_apiserver()
-    api("POST", DEPLOYMENTS, DEPLOYMENT)
-    create("large", LARGE)
+    apiserver = move_in()
     saved = failover("original", 3)
+    expect(eventually(lambda: send("GET", EVENTS + "/old").status == 404, pause=1), True,
+           "imported: the event expires")
 
     assert "Snapshot saved" in machines.leader().etcdctl("snapshot", "save", "backup")
     create("lost")
@@ -139,8 +180,9 @@ def main():
             for item in listed["items"]}, saved, "restored: the caches return to the backup")
     expect(version(listed) > newest, True, "restored: resource versions do not go back")
     expect(api("GET", DEPLOYMENTS)["items"][0]["spec"]["replicas"], 3, "restored: the Deployment")
-    failover("restored", 5)
-    apiserver.kill()
+    names = failover("restored", 5)
+    stop(apiserver)
+    move_back(names)
     machines.destroy()
 
 
