@@ -610,6 +610,37 @@ t_etcd_new_jump() {
 }
 t "raft-etcd: a released daemon refuses the new jump, and continues after a downgrade" t_etcd_new_jump 2
 
+import_at() { ns "$1" "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.3:2379 127.0.0.1:2379; }
+
+# Machine 3 has another group, which stands in for etcd.
+t_etcd_import() {
+	local round=1 i
+	for i in 1 2 3; do installed $i today; done
+	ctl 3 create source --log-size 1M >/dev/null
+	daemon_up 3 --listen 10.77.0.3:2379
+	writes 3 1
+	ctl 1 create g --log-size 1M >"$TMP/token"
+	rejoin released
+	for i in 1 2; do daemon_up $i; done
+	refused 1 "member 2 has an older raft-etcd" import_at 1
+	refused 1 "or an older raft-etcd" import_at 2
+	is "$(revision 2)" 1 "the released daemon's revision after the refusals"
+	daemon_down 2
+	programs 2 today
+	daemon_up 2
+	stores_format 1 3
+	import_at 1
+	daemon_down 2
+	refused 1 "the snapshot cannot be used" ns 2 "$RELEASED_TOOLS/raft-etcd"
+	daemon_up 2 --format $released_format
+	stores_format 2 $released_format
+	daemon_down 2
+	programs 2 released
+	both_agree
+	all_keys 2 | grep '"key1","create_revision":"2".*"lease":"1"' || fail "an imported key is lost"
+}
+t "raft-etcd: no import beside a released daemon, which serves the keys after a downgrade" t_etcd_import 3
+
 # A released module accepts RetainEntries beside a state machine.
 t_etcd_retain() {
 	local before
