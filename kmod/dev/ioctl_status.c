@@ -265,8 +265,16 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 	peer->priority = READ_ONCE(g->settings.priority);
 }
 
-static int raft_status_peers(struct raft_ioc_status *s, struct raft_group *g,
-			     const struct raft_published *pub, u32 room)
+static noinline_for_stack void raft_status_settings(struct raft_ioc_status *s, struct raft_group *g)
+{
+	struct raft_ioc_start now;
+
+	raft_group_settings(g, &now);
+	raft_settings_status(s, &now);
+}
+
+static noinline_for_stack int raft_status_peers(struct raft_ioc_status *s, struct raft_group *g,
+						const struct raft_published *pub, u32 room)
 {
 	u32 n = pub->conf.n, i;
 	u64 to = s->peers;
@@ -324,7 +332,6 @@ static int raft_status_check(const struct raft_ioc_status *s)
 long raft_ioctl_status(struct file *file, void __user *arg)
 {
 	struct raft_published *pub;
-	struct raft_ioc_start now;
 	struct raft_ioc_status s;
 	struct raft_group *g;
 	int err;
@@ -346,8 +353,7 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	raft_status_clear(&s);
 	raft_status_numbers(&s, g, pub);
 	raft_status_keys(&s, &pub->keys);
-	raft_group_settings(g, &now);
-	raft_settings_status(&s, &now);
+	raft_status_settings(&s, g);
 	raft_status_members(&s, &pub->st);
 	if (pub->full)
 		s.state |= RAFT_STATUS_FULL;

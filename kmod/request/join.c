@@ -35,15 +35,22 @@
 
 #define JOIN_TICKET_NS	(10 * NSEC_PER_SEC)
 
+static noinline_for_stack void join_change_encode(struct raft_requests *rq, u32 op, u8 *bytes)
+{
+	struct raft_change c = {
+		.n = 1,
+		.item[0].op = op,
+		.item[0].m.id = rq->link->node_id,
+	};
+
+	raft_address_encode(c.item[0].m.addr, rq->listen);
+	raft_change_encode(&c, bytes);
+}
+
 /* Send JOIN to a member.  @a is part of an undecided request. */
 void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 {
 	u32 id = rq->link->node_id;
-	struct raft_change c = {
-		.n = 1,
-		.item[0].op = a->op,
-		.item[0].m.id = id,
-	};
 	struct raft_entry e = {
 		.type = RAFT_ENTRY_CHANGE,
 		.origin = id,
@@ -59,8 +66,7 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 	};
 	u8 bytes[RAFT_CONFIG_BYTES];
 
-	raft_address_encode(c.item[0].m.addr, rq->listen);
-	raft_change_encode(&c, bytes);
+	join_change_encode(rq, a->op, bytes);
 	a->seq = ++rq->join_seq;
 	m.seq = a->seq;
 	raft_net_send_to(rq->link, &m, &e, bytes, &a->to, a->to_len);
