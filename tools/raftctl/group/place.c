@@ -86,7 +86,8 @@ static int place_store(const char *path, const char *log, const struct raft_ioc_
 	char text[PATH_MAX + 100];
 
 	snprintf(text, sizeof(text), "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
-		 st->group_id, st->node_id, st->incarnation);
+		 (unsigned long long)st->group_id, st->node_id,
+		 (unsigned long long)st->incarnation);
 	return raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
 }
 

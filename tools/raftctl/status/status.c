@@ -417,7 +417,8 @@ static void paths_print(const struct ctl_snapshot *snap)
 			printf("  path     to node %u: %s\n", p->id, path);
 		if (p->log_size_needed)
 			printf("  WARNING  log too small for node %u: it needs LogSize = %lluM%s\n",
-			       p->id, p->log_size_needed >> 20, "; run raftctl resize here");
+			       p->id, (unsigned long long)p->log_size_needed >> 20,
+			       "; run raftctl resize here");
 	}
 }
 
