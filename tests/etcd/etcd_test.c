@@ -396,11 +396,35 @@ static bool matches_golden(const char *path)
 	return same;
 }
 
+/* Version 0.1 reversed the bytes of each length on big-endian machines. */
+static bool loads_reversed_lengths(void)
+{
+	struct buffer before = {}, b = {};
+	uint32_t len;
+	bool same;
+
+	save_bytes(&s, &before);
+	save_bytes(&s, &b);
+	for (size_t i = 0; i < b.end; i += sizeof(len) + le32toh(len)) {
+		memcpy(&len, b.data + i, sizeof(len));
+		len = htole32(be32toh(len));
+		memcpy(b.data + i, &len, sizeof(len));
+	}
+	start();
+	same = !load_bytes(&s, buffer_bytes(&b));
+	save_bytes(&s, &b);
+	same &= !bytes_compare(buffer_bytes(&b), buffer_bytes(&before));
+	buffer_free(&before);
+	buffer_free(&b);
+	return same;
+}
+
 /* These files never change, because users have stored such bytes. */
 static void golden(void)
 {
 	ok(matches_golden("tests/golden/etcd-1.hex"), "a log gives the snapshots of 094d15e");
 	ok(matches_golden("tests/golden/etcd-2.hex"), "the golden log of the second format");
+	ok(loads_reversed_lengths(), "a snapshot of 0.1 from a big-endian machine");
 	ok(matches_golden("tests/golden/etcd-3.hex"), "the golden log of the third format");
 	ok(matches_golden("tests/golden/etcd-3-import.hex"), "the golden log of an import");
 }

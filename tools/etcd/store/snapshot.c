@@ -124,7 +124,7 @@ static void item_load(struct store *s, const struct saved *item)
 		s->first = s->last;
 }
 
-static const char *item_read(FILE *in, struct arena *a, struct saved **item)
+static const char *item_read(FILE *in, bool little_endian, struct arena *a, struct saved **item)
 {
 	static const char foreign[] = "it is not raft-etcd's; does another program use the group?";
 	static const char truncated[] = "it is truncated";
@@ -134,7 +134,7 @@ static const char *item_read(FILE *in, struct arena *a, struct saved **item)
 
 	if (!fread(&len, sizeof(len), 1, in))
 		return truncated;
-	len = be32toh(len);
+	len = little_endian ? le32toh(len) : be32toh(len);
 	if (len > ITEM_MAX)
 		return foreign;
 	data = arena_get(a, len);
@@ -149,6 +149,11 @@ static const char *item_read(FILE *in, struct arena *a, struct saved **item)
 /* Fills @s, which is empty.  Returns NULL, or why the snapshot cannot be used. */
 const char *store_load(struct store *s, FILE *in)
 {
+	/*
+	 * On big-endian machines, version 0.1 wrote little-endian lengths.  Its first item is
+	 * shorter than 256 bytes, so only such a snapshot starts with a byte other than 0.
+	 */
+	bool little_endian = ungetc(getc(in), in) > 0;
 	const char *error = NULL;
 	bool end = false;
 
@@ -156,7 +161,7 @@ const char *store_load(struct store *s, FILE *in)
 		struct arena a = {};
 		struct saved *item;
 
-		error = item_read(in, &a, &item);
+		error = item_read(in, little_endian, &a, &item);
 		if (!error) {
 			item_load(s, item);
 			end = item->end;
