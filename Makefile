@@ -6,7 +6,9 @@ VERSION	:= $(shell tools/dist/version.sh)
 PREFIX	?= /usr
 SBINDIR	?= $(PREFIX)/sbin
 MANDIR	?= $(PREFIX)/share/man
-LIBDIR	?= $(PREFIX)/$(or $(filter lib64,$(notdir $(shell $(CC) -print-multi-os-directory))),lib)
+# lib64 where the C library is there, as on RHEL.
+LIBC	= $(realpath $(shell $(CC) -print-file-name=libc.so))
+LIBDIR	?= $(PREFIX)/$(if $(filter %/lib64/libc.so,$(LIBC)),lib64,lib)
 # By default, where the system's python3 looks for packages under PREFIX.
 PYTHONDIR ?=
 MODULEDIR ?= /lib/modules
@@ -24,7 +26,7 @@ HOSTFLAGS := -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Wmissing-prototypes \
 INCLUDES := -Itools/lib/env -Itools/lib -Itools/libraftko -Ikmod -Iuapi
 
 .PHONY: all module programs tools help install modules_install tools-install etcd-install \
-	dkms-install uninstall html deb deb-module clean distclean FORCE
+	dkms-install uninstall html deb deb-module rpm clean distclean FORCE
 all: module programs
 
 help::
@@ -34,6 +36,7 @@ help::
 	@echo "make html         the manual, with the man pages, in build/html"
 	@echo "make deb          Debian packages of module and tools, in build/deb"
 	@echo "make deb-module   the module built for one kernel; KVER=..."
+	@echo "make rpm          RPM packages of module and tools, in build/rpm"
 	@echo "make distclean    removes build/ and the tests' cache, $${RAFT_CACHE:-~/.cache/raft}"
 
 include $(patsubst %,tools/%/build.mk,lib libraftko raftctl raftdump etcd)
@@ -80,6 +83,8 @@ deb:
 # For machines without a compiler, in build/deb-module. KVER=...: for another kernel than this one's.
 deb-module:
 	+@tools/dist/deb.sh "$(VERSION)" "$(if $(KVER),/lib/modules/$(KVER)/build,$(KDIR))"
+rpm:
+	@tools/dist/rpm.sh "$(VERSION)"
 
 clean:
 	rm -rf $(B) tools/sim/raft-sim
