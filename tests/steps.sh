@@ -74,6 +74,7 @@ build_across() {
 	for kernel in arm64 ppc64el; do ! has_headers "module for $kernel" $kernel || builds_for $kernel; done
 }
 
+ports() { tests/ports/run.sh; }
 targets() { tests/tools/targets.sh; }
 
 deb() {
@@ -101,7 +102,7 @@ unit() {
 tools() {
 	local name
 	make -s tools build/standin.so build/module-ticker
-	for name in raftctl commands keys watch lead documents install; do tap_include $name tests/tools/$name.sh; done
+	for name in raftctl commands keys watch lead documents install licences; do tap_include $name tests/tools/$name.sh; done
 	tap_include resize tests/tools/resize.py
 	tap_include library tests/library/run.sh
 }

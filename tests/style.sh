@@ -58,6 +58,10 @@ fi
 tap_result $? "no fault hook in a production file"
 ! grep -rnE 'LINUX_VERSION_CODE|KERNEL_VERSION' kmod --include='*.[ch]'
 tap_result $? "names and types of the kernel are asked for, not its version"
+! grep -rn '<kunit/' kmod --exclude-dir=tests
+tap_result $? "only tests include KUnit's headers, some of which early 6.1 lacks"
+! grep -rnE 'bswap|\bswab[0-9]' kmod tools --include='*.[ch]'
+tap_result $? "no byte swap that ignores the machine's byte order"
 ! grep -rnE '\bBUG(_ON)?\(' kmod --include='*.[ch]'
 tap_result $? "no BUG()"
 ! grep -rnE '\b(TODO|FIXME|XXX|HACK)\b' kmod uapi tools --include='*.[ch]' --include='*.sh'

@@ -23,12 +23,12 @@ class Queue:
         self.jobs = collections.deque()
 
     def apply(self, command):
-        match command.decode("latin-1").split():
-            case ["put", job, *_]:
-                self.jobs.append(job)
-                return job.encode("latin-1")
-            case ["take"] if self.jobs:
-                return self.jobs.popleft().encode("latin-1")
+        words = command.decode("latin-1").split()
+        if len(words) > 1 and words[0] == "put":
+            self.jobs.append(words[1])
+            return words[1].encode("latin-1")
+        if words == ["take"] and self.jobs:
+            return self.jobs.popleft().encode("latin-1")
         return b"-"
 
     def save(self, out):

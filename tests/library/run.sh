@@ -2,11 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0
 # run.sh - libraftko and the Python package as `make tools-install` leaves them, without the
 # module, and not as root. TAP on stdout.
+#
+# PYTHON names another interpreter. It runs as the caller, because it may be in root's cache.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/../tools/lib.sh"
 stage=$tmp/stage
 lib=$stage/usr/lib
+python=${PYTHON:-/usr/bin/python3}
 
 run make -s -C "$top" tools-install "DESTDIR=$stage" LIBDIR=/usr/lib PYTHONDIR=/python
 is "$rc" 0 "make tools-install"
@@ -31,15 +34,15 @@ tap_check "total.c has at most 60 lines" test "$(wc -l <total.c)" -le 60
 tap_check "notes.py has under 150 lines" test "$(wc -l <notes.py)" -lt 150
 
 cp -r "$top/tools/libraftko/python" package
-(cd package && /usr/bin/python3 -c 'from setuptools import build_meta; build_meta.build_wheel("..")') &>wheel.log || cat wheel.log
-/usr/bin/python3 -m zipfile -e raftko-*.whl unpacked
+(cd package && "$python" -c 'from setuptools import build_meta; build_meta.build_wheel("..")') &>wheel.log || cat wheel.log
+"$python" -m zipfile -e raftko-*.whl unpacked
 is "$(sed -n 's/^Version: //p' unpacked/*.dist-info/METADATA)" "$("$top/tools/dist/version.sh" --number)" \
 	"the wheel has the project's version"
 tap_check "the wheel names its licence" grep -q '^License: .* OR MIT' unpacked/*.dist-info/METADATA
 tap_check "the wheel has the licence's text" grep -rq '^Copyright' unpacked --include=LICENSE
 
 user=()
-[ "$EUID" != 0 ] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups env -u TMPDIR)
-for file in *_test.py; do tap_include "${file%_test.py}" "${user[@]}" "./$file"; done
-tap_check "a job queue passes its test" "${user[@]}" ./jobs.py --test
+[[ $EUID != 0 || -n ${PYTHON:-} ]] || user=(setpriv --reuid=65534 --regid=65534 --clear-groups env -u TMPDIR)
+for file in *_test.py; do tap_include "${file%_test.py}" "${user[@]}" "$python" "$PWD/$file"; done
+tap_check "a job queue passes its test" "${user[@]}" "$python" jobs.py --test
 tap_done

@@ -66,11 +66,16 @@ is "$rc $(modinfo -F signer "$module")" "1 owner" "a wrong key leaves the instal
 touch "$stage/etc/raft/demo.key"
 makes uninstall "DESTDIR=$stage"
 is "$(installed ! -name 'modules.*')" demo.key "only the user's files are left"
+makes modules_install "DESTDIR=$stage" MODULEDIR=/usr/lib/modules
+is "$(installed -path '*/usr/lib/modules/*')" raft.ko "MODULEDIR moves the module"
 makes deb
 is "$(cd "$tree/build/deb" && printf '%s\n' *.deb | cut -d_ -f1 | xargs)" \
 	"libraftko-dev libraftko0 python3-raftko raft-dkms raft-etcd raft-tools" "packages"
 run dpkg-deb -c "$tree"/build/deb/raft-tools_*.deb
 has doc/raft-tools/html/man/raftctl.8.html "$tmp/out" "raft-tools has the manual"
+"$LAB/deps.sh" ports
+makes rpm
+tap_include packages "$top/tests/ports/packages.sh" "$tree/build"
 makes deb-module
 makes dkms-install "DESTDIR=$stage"
 is "$(ls "$stage"/usr/src/raft-*/kmod/units)" "$(ls "$top/kmod/units")" "DKMS gets the units"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - owns the list of Debian packages that building and testing need.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm check headers cross deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm check headers cross ports s390x deb bench, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs what is missing and is done in a moment if nothing is. Never installs a
@@ -26,6 +26,8 @@ group() {
 		etcd-client openssl python3-grpcio python3-protobuf ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
+	ports) echo musl-tools rpm cpio python3-pip ;;
+	s390x) echo gcc-12-s390x-linux-gnu libc6-dev-s390x-cross qemu-user ;;
 	deb) echo lintian mmdebstrap ;;
 	headers) echo linux-headers-amd64 ;;	# of Debian 12: 6.1, the newest
 	all) for g in build um vm check headers; do group "$g"; done ;;

@@ -1,0 +1,127 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# run.sh [PART...] - the product with the compilers, C libraries and Python of other distributions.
+# TAP on stdout. A part is one of the functions with_PART; only the long tier has s390x.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/../tools/lib.sh"
+# shellcheck source=tools/lab/lib.sh
+. "$top/tools/lab/lib.sh"
+cd "$top" || exit 2
+use_ccache
+out=build/ports multiarch=$(gcc -print-multiarch)
+
+# from_conda TEST PACKAGE...: sets $prefix, or skips TEST.
+from_conda() {
+	run "$LAB/conda.sh" "${@:2}"
+	case $rc in
+	0) prefix=$(<"$tmp/out"); return ;;
+	4) tap_skip "$1" "$(tail -n 1 "$tmp/err")" ;;
+	*) tap_fail "$1" "$tmp/err" ;;
+	esac
+	return 1
+}
+
+# borrow NAME: Debian's libraries, without its libc, in $out/NAME/include and $out/NAME/lib.
+borrow() {
+	mkdir -p "$out/$1"/{include/openssl,lib}
+	ln -sf /usr/include/{sodium,sodium.h,nghttp2,http_parser.h} "$out/$1/include"
+	ln -sf /usr/include/{.,"$multiarch"}/openssl/* "$out/$1/include/openssl"
+	ln -sf "/usr/lib/$multiarch"/lib{sodium,nghttp2,http_parser,ssl,crypto}.so* "$out/$1/lib"
+}
+
+# builds NAME COMPILER: installs the programs in $tmp/NAME. -B, because only a compiled file can warn.
+builds() {
+	run make -skB tools-install etcd-install "B=$out/$1" "CC=ccache $2" HOSTFLAGS_EXTRA=-Werror \
+		"DESTDIR=$tmp/$1"
+	is "$rc $(wc -l <"$tmp/err")" "0 0" "$1: the programs build without a warning"
+	return "$rc"
+}
+
+# module_compiles NAME COMPILER KERNEL [VARIABLE...]
+module_compiles() {
+	local KDIR='' work=$CACHE/module/ports-$1
+	eval "$("$LAB/kernel.sh" headers "$3")"
+	lab_lock "ports-$1"
+	rm -rf "$work"
+	run tools/dist/module.sh . "$KDIR" "$work" -sk "CC=ccache $2" W=1 KCFLAGS='-Werror -g0' "${@:4}"
+	lab_unlock
+	is "$rc" 0 "$1: the module builds without a warning"
+}
+
+# With a packager's flags, and a compiler that does not default to PIE, as on RHEL 9.
+with_gcc15() {
+	local cc program=$tmp/gcc15/usr/sbin/raftctl
+	from_conda "gcc 15 and glibc 2.34" gcc_impl_linux-64=15 sysroot_linux-64=2.34 || return
+	cc=$prefix/bin/x86_64-conda-linux-gnu-gcc
+	# Ubuntu has this limit on stack frames.
+	module_compiles gcc15 "$cc" 6.12 CONFIG_FRAME_WARN=1024
+	is "$("$cc" -E -P -include features.h - <<<'__GNUC__ __GLIBC__ __GLIBC_MINOR__' | xargs)" "15 2 34" \
+		"gcc15: its C library is glibc 2.34"
+	borrow gcc15
+	CPPFLAGS="-isystem $out/gcc15/include -D_FORTIFY_SOURCE=3" CFLAGS='-fPIE -fstack-protector-strong' \
+		LDFLAGS="-pie -L$out/gcc15/lib -Wl,-z,now,--allow-shlib-undefined" \
+		builds gcc15 "$cc -fno-pie -fno-stack-protector" || return
+	run readelf -Wd --dyn-syms "$program"
+	has __printf_chk "$tmp/out" "CPPFLAGS is honoured"
+	has __stack_chk_fail "$tmp/out" "CFLAGS is honoured"
+	has 'NOW PIE' "$tmp/out" "LDFLAGS is honoured"
+}
+
+# With the types of ppc64el: char is unsigned, and __u64 is a long.
+with_clang() {
+	mkdir -p $out/clang/include/asm
+	echo '#include <asm-generic/int-l64.h>' >$out/clang/include/asm/types.h
+	CPPFLAGS="-isystem $out/clang/include" CFLAGS=-funsigned-char builds clang clang
+	# Debian's kernel is configured for gcc.
+	module_compiles clang clang 6.1 CONFIG_CC_IS_GCC= CONFIG_GCC_VERSION=0 CONFIG_CC_IS_CLANG=y CONFIG_INIT_STACK_ALL_ZERO= \
+		CONFIG_CC_IMPLICIT_FALLTHROUGH=-Wimplicit-fallthrough CONFIG_SLS= CONFIG_RETHUNK= \
+		CONFIG_ZERO_CALL_USED_REGS= CONFIG_FTRACE_MCOUNT_USE_CC=
+}
+
+with_musl() {
+	local include=$out/musl/include lib=$top/$out/musl/lib
+	borrow musl
+	# Alpine has these in the packages linux-headers and bsd-compat-headers.
+	mkdir -p $include/sys
+	ln -sf /usr/include/{linux,asm-generic,"$multiarch/asm"} $include
+	ln -sf "/usr/include/$multiarch/sys/queue.h" $include/sys
+	musl-gcc -fno-builtin -shared -fPIC -o "$lib/libfortify.so" tests/ports/fortify.c
+	# libsodium names glibc's loader as a dependency.
+	ln -sf libfortify.so "$lib/ld-linux-x86-64.so.2"
+	CPPFLAGS="-isystem $include" \
+		LDFLAGS="-L$lib -Wl,-rpath,$tmp/musl/lib,--allow-shlib-undefined,--no-as-needed -lfortify" \
+		builds musl musl-gcc || return
+	musl-gcc -D_GNU_SOURCE -isystem $include -Itools/libraftko -Iuapi -o "$tmp/raftko_test" \
+		tests/library/*.c $out/musl/libraftko.a
+	tap_include "musl: libraftko" "$tmp/raftko_test"
+	cp -r "$lib" "$tmp/musl"
+	CC=musl-gcc tap_include musl tests/ports/smoke.sh "$tmp/musl"
+}
+
+with_python39() {
+	from_conda "Python 3.9" python=3.9 || return
+	PYTHONPYCACHEPREFIX=$tmp tap_check "Python 3.9: the examples and the manual's builder compile" \
+		"$prefix/bin/python3.9" -m compileall -q examples Documentation
+	PYTHON=$prefix/bin/python3.9 tap_include "Python 3.9" tests/library/run.sh
+}
+
+with_s390x() {
+	"$LAB/deps.sh" s390x
+	borrow s390x
+	tap_check "s390x: raft-etcd's store builds" s390x-linux-gnu-gcc-12 -D_GNU_SOURCE -static \
+		-ffunction-sections -Wl,--gc-sections -I{$out/s390x/include,uapi,tools/{etcd,lib,libraftko},tests/unit} \
+		-o "$tmp/golden" tests/ports/etcd_golden.c tools/etcd/{store,codec,base}/*.c
+	tap_include s390x qemu-s390x "$tmp/golden"
+}
+
+"$LAB/deps.sh" ports || exit
+if [ $# = 0 ]; then
+	set -- gcc15 clang musl python39
+	[ "${TIER:-}" != long ] || set -- "$@" s390x
+fi
+for part; do
+	declare -F "with_$part" >/dev/null || die "no part is called $part"
+	"with_$part"
+done
+tap_done
