@@ -85,8 +85,8 @@ make %{settings} DESTDIR=%{buildroot} tools-install etcd-install dkms-install
 # rpm looks for the provided soname only in executable files.
 chmod 755 %{buildroot}%{_libdir}/libraftko.so.0
 mkdir -p %{buildroot}%{_docdir}/raft-tools
+rm -f build/html/.buildinfo build/html/objects.inv
 cp -r build/html %{buildroot}%{_docdir}/raft-tools
-rm -f %{buildroot}%{_docdir}/raft-tools/html/{.buildinfo,objects.inv}
 
 # After the transaction, when an upgrade has removed the old module and new headers are in place.
 %posttrans dkms
