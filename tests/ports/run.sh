@@ -44,7 +44,8 @@ module_compiles() {
 	eval "$("$LAB/kernel.sh" headers "$3")"
 	lab_lock "ports-$1"
 	rm -rf "$work"
-	run tools/dist/module.sh . "$KDIR" "$work" -sk "CC=ccache $2" W=1 KCFLAGS='-Werror -g0' "${@:4}"
+	run tools/dist/module.sh . "$KDIR" "$work" -sk "CC=ccache $2" W=1 KCFLAGS='-Werror -g0' \
+		CONFIG_DEBUG_INFO_BTF_MODULES= "${@:4}"
 	lab_unlock
 	is "$rc" 0 "$1: the module builds without a warning"
 }
@@ -92,7 +93,7 @@ with_musl() {
 	CPPFLAGS="-isystem $include" \
 		LDFLAGS="-L$lib -Wl,-rpath,$tmp/musl/lib,--allow-shlib-undefined,--no-as-needed -lfortify" \
 		builds musl musl-gcc || return
-	musl-gcc -D_GNU_SOURCE -isystem $include -Itools/libraftko -Iuapi -o "$tmp/raftko_test" \
+	musl-gcc -D_GNU_SOURCE -isystem $include -I{tools/libraftko,tests/unit,uapi} -o "$tmp/raftko_test" \
 		tests/library/*.c $out/musl/libraftko.a
 	tap_include "musl: libraftko" "$tmp/raftko_test"
 	cp -r "$lib" "$tmp/musl"
