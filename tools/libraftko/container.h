@@ -32,7 +32,7 @@ static inline const char *rko_device_hint(int error)
 	if (!rko_module_is_loaded())
 		return NULL;
 	if (error == -ENOENT)
-		return "no /dev/raft, but the module is loaded: a container needs --device /dev/raft";
+		return "no device, but the module is loaded: a container needs --device /dev/raft";
 	if (error == -ENODEV || error == -ENXIO)
 		return "/dev/raft is stale: restart a container after the module was reloaded";
 	return NULL;

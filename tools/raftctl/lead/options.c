@@ -51,7 +51,8 @@ static const char *option_name(int c)
 	return o->name;
 }
 
-#define SIGNAL(name) [SIG##name] = #name
+#define SIGNAL(name) \
+	[SIG##name] = #name
 static const char *const signal_names[NSIG] = {
 	SIGNAL(HUP), SIGNAL(INT), SIGNAL(QUIT), SIGNAL(ILL), SIGNAL(TRAP), SIGNAL(ABRT),
 	SIGNAL(BUS), SIGNAL(FPE), SIGNAL(KILL), SIGNAL(USR1), SIGNAL(SEGV), SIGNAL(USR2),
