@@ -65,7 +65,7 @@ static struct raft_gate *find_gate(const struct gate_filter *filter,
 static bool local_address(const struct sk_buff *skb, bool out, struct in6_addr *key)
 {
 	int at = skb_network_offset(skb);
-	const __be32 *ip;
+	const void *ip;
 	__be32 copy;
 
 	if (skb->protocol == htons(ETH_P_IPV6)) {
@@ -79,9 +79,12 @@ static bool local_address(const struct sk_buff *skb, bool out, struct in6_addr *
 	else
 		return false;
 	ip = skb_header_pointer(skb, at, sizeof(copy), &copy);
-	if (ip)
-		ipv6_addr_set_v4mapped(*ip, key);
-	return ip;
+	if (!ip)
+		return false;
+	/* The address is not aligned in an ARP packet. */
+	ipv6_addr_set_v4mapped(0, key);
+	memcpy(&key->s6_addr32[3], ip, sizeof(copy));
+	return true;
 }
 
 static unsigned int filter_packet(void *filter, struct sk_buff *skb,
