@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
 . tests/harness/lib.sh
 
-make -s build/{raftctl,raftdump,drill-interrupt.so} && ko=$(tools/lab/module.sh um --faults) || exit 2
+make -s build/{raftctl,raft-etcd,raftdump,drill-interrupt.so} && ko=$(tools/lab/module.sh um --faults) || exit 2
 cp build/{raftdump,drill-interrupt.so} "$tmp"
 cp build/raftctl "$tmp/real"
 
@@ -29,6 +29,20 @@ rejects "drill: a repeated index" 'rule 7: index' \
 	broken 'propose*' '[ -e index ] || real "$@" >index; cat index'
 accepts "drill: a failure's script runs" tools/lab/um.sh --time-travel "$tmp/failed-3.sh"
 says '^Joined group demo as node 2'
+
+# broken_etcd STEP SCRIPT: a seed of that step, with SCRIPT in place of raft-etcd.
+broken_etcd() {
+	cp build/raftctl "$tmp"
+	cp build/raft-etcd "$tmp/real"
+	printf '#!/bin/sh\n%s\n' "$2" >"$tmp/raft-etcd"
+	chmod +x "$tmp/raft-etcd"
+	RAFT_TOOLS=$tmp RAFT_KO=$ko DRILL_OUT=$tmp WORKLOAD=etcd FAVOUR=$1=1e9 tests/drill/run.py 3
+}
+
+rejects "drill: a revision of 16 digits" 'rule 7: .* not between' broken_etcd recover 'exec real "$@" --format 2'
+rejects "drill: a removed daemon that stays" 'rule 4: .* keeps running' broken_etcd member_remove 'real "$@"; sleep 999'
+rejects "drill: a watch that loses its history" 'rule 1: .* cancels a watch' \
+	broken_etcd transfer 'exec real "$@" --lowest-revision 9'
 
 # long_run STATEMENT: judges a flawless long run, after this Python statement has changed it.
 long_run() {
