@@ -133,11 +133,13 @@ etcd() {
 	suite tests/etcd/scale.py build/raft-etcd-plain
 	tap_include import tests/etcd/same.sh --import build/raft-etcd-plain size
 	suite tests/etcd/same.sh
+	suite tests/etcd/size.sh 20000
 	suite tests/etcd/patroni.sh um
 }
 
 etcd_nodes() {
 	suite tests/etcd/machines.sh nodes_admin
+	suite tests/etcd/size.sh 2000
 	suite tests/etcd/machines.sh nodes_import
 	suite tests/etcd/machines.sh kubernetes
 	! has_headers llhttp newest || tap_include llhttp tests/etcd/llhttp.sh
