@@ -18,7 +18,7 @@ from pathlib import Path
 from client import Client, b64, put
 from group import Group
 from harness import (Server, certificate, etcdctl, eventually, expect, expect_in, failures,
-                     free_port, running, theirs, wait_for)
+                     free_port, parse_metrics, running, theirs, wait_for)
 from relay import Relay, held
 
 PROGRAM, ETCD = map(os.path.abspath, sys.argv[1:3])
@@ -144,6 +144,12 @@ def copy():
                (True, before), "a restore keeps them, and the revision goes forward")
 
 
+def quota_set(group, mib):
+    group.restart(2, f"--memory {mib}M")
+    wait_for(lambda: parse_metrics(group[1].request("/metrics", method="GET")[1])
+             ["etcd_server_quota_backend_bytes"] == mib << 20)
+
+
 def refusals():
     with etcd("--max-request-bytes=4000000") as source, daemons(2) as group:
         fill(source, 300, 5000)
@@ -158,14 +164,16 @@ def refusals():
         group.restart(2, "--format 2")
         assert group.stores_format(2)
         ends(importer(source, group[1]), 1, "member 2 has an older", "a member keeps format 2")
-        group.restart(2, "--memory 1M")
-        keys(group[2])
+        quota_set(group, 1)
         ends(importer(source, group[1]), 1, "--memory 4M", "a member's quota is too small")
-        group.restart(2, "--memory 4M")
+        expect((keys(group[1]), revision(group[1])), ([], 3), "no refusal has left anything")
         source.put("huge\n", "x" * 1600000)
         ends(importer(source, group[1]), 1, "huge\\x0a exceeds", "a value is too large")
-        expect((keys(group[1]), revision(group[1])), ([], 3), "no refusal has left anything")
+        serves_nothing(group[2], "a failure in the first pass closes the group")
         source.put("huge\n", "x" * ((3 << 19) - 5))
+        ends(importer(source, group[1]), 1, "--memory 6M", "the quota is still too small")
+        serves_nothing(group[2], "that refusal does not open the group")
+        quota_set(group, 6)
         ends(importer(source, group[1]), 0, "Imported", "the advice leads to an import")
         expect(keys(group[2]), keys(source), "which has a key of exactly 1.5 MiB")
         for words, text in ((["--endpoints=127.0.0.1"], "HOST:PORT"), (["extra"], "one dest"),

@@ -46,6 +46,7 @@ static struct response report_run(struct call *c)
 
 		a->group = arena_append(&c->memory, bytes_of(status.name), "");
 		a->log_size = status.log_size;
+		a->is_importing = store_is_importing(&etcd.store);
 		a->quota = etcd.quota;
 	}
 	return (struct response){ &import_answer_message, a, f };

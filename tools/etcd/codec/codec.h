@@ -285,7 +285,8 @@ enum { IMPORT_PROBE, IMPORT_BEGIN, IMPORT_ADD, IMPORT_VERIFY, IMPORT_FINISH, IMP
 /**
  * struct import - a step of an import, as a request and as a command
  * @id: random, and the same in all steps
- * @revision: of the source, for IMPORT_BEGIN and IMPORT_FINISH
+ * @revision: of the source, for IMPORT_BEGIN and IMPORT_FINISH.  With a revision, IMPORT_CANCEL
+ *	applies only to the import @id
  * @membership: set by the daemon; differs after any change of members
  */
 struct import {
@@ -294,10 +295,11 @@ struct import {
 	struct list leases, kvs;		/* struct lease_answer, key_value */
 };
 
-/* IMPORT_PROBE gets the group's name and limits, and IMPORT_VERIFY the last two fields. */
+/* IMPORT_PROBE gets the group's state and limits, and IMPORT_VERIFY the last two fields. */
 struct import_answer {
 	struct header *header;
 	struct bytes group;
+	bool is_importing;
 	int64_t quota, log_size, keys;
 	uint64_t hash;
 };

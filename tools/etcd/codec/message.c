@@ -438,6 +438,7 @@ FIELDS(import_answer) = {
 	{ FIELD(import_answer, 4, INT, log_size) },
 	{ FIELD(import_answer, 5, INT, keys) },
 	{ FIELD(import_answer, 6, UINT32, hash) },
+	{ FIELD(import_answer, 7, BOOL, is_importing) },
 };
 
 TABLE(import_answer, import_answer);

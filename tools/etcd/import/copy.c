@@ -2,7 +2,7 @@
 /*
  * copy.c - the steps of an import.
  *
- * The source is read twice.  The first pass yields its size and its hash, before anything is
+ * The source is read twice.  The first pass yields its size and its hash, before any key is
  * written.  The second pass sends the keys, and the destination's store must then have that hash.
  */
 #include <err.h>
@@ -110,7 +110,7 @@ static void leases_measure(void)
 	}
 }
 
-static void room_check(const struct import_answer *limits)
+static bool has_room(const struct import_answer *limits)
 {
 	bool exceeds_log = limits->log_size && total_bytes > limits->log_size;
 	intmax_t mib = howmany(total_bytes, MIB);
@@ -123,8 +123,7 @@ static void room_check(const struct import_answer *limits)
 		warnx("the keys need %jd MiB, but the log has %jd MiB: %s raftctl resize %.*s %jdM",
 		      mib, (intmax_t)limits->log_size / MIB, "on one node after another, run",
 		      (int)limits->group.len, limits->group.data, LOG_PER_STORE * mib);
-	if (exceeds_log || total_bytes >= limits->quota)
-		exit(1);
+	return !exceeds_log && total_bytes < limits->quota;
 }
 
 static void page_send(const struct list *kvs)
@@ -177,18 +176,27 @@ static void verify(void)
 	fputs("Verified the copy\n", stderr);
 }
 
-/* Everything that can be checked without writing to the destination. */
-static void prepare(struct remote *from)
+/* Closes the group to clients before the first pass, which may already be interrupted. */
+static void begin(struct remote *from)
 {
-	const struct import_answer *limits = step((struct import){ IMPORT_PROBE });
+	bool was_importing = step((struct import){ IMPORT_PROBE })->is_importing;
 
 	source_open(&source, from);
 	/* Two groups may share an id, but the destination is known to be empty. */
 	if (from->cluster_id == destination->cluster_id && !source.n_keys)
 		errx(1, "the source and the destination are the same: give etcd's --endpoints");
+	advice = unfinished;
+	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
 	source_scan(&source, page_measure);
 	leases_measure();
-	room_check(limits);
+	if (has_room(step((struct import){ IMPORT_PROBE })))
+		return;
+	/* A refusal leaves the group as it was. */
+	if (!was_importing) {
+		step((struct import){ IMPORT_CANCEL, .revision = source.revision });
+		advice = NULL;
+	}
+	exit(1);
 }
 
 void import_run(struct remote *from, struct remote *to)
@@ -196,12 +204,10 @@ void import_run(struct remote *from, struct remote *to)
 	const struct header *result;
 
 	destination = to;
-	prepare(from);
 	atexit(advice_print);
 	signal_catch(SIGINT);
 	signal_catch(SIGTERM);
-	advice = unfinished;
-	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
+	begin(from);
 	leases_send();
 	source_scan(&source, page_send);
 	verify();

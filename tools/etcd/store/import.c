@@ -24,7 +24,7 @@ static const struct failure not_empty = {
 };
 
 static const struct failure already_imported = {
-	"the group has keys or leases, because an import has already finished",
+	"an import has already finished here; if etcd was used since then, import into a new group",
 	GRPC_FAILED_PRECONDITION
 };
 
@@ -140,7 +140,7 @@ bool import_is_repeat(const struct store *s, const struct import *i)
 /* Returns why the store refuses the step @i, or NULL. */
 const struct failure *import_check(const struct store *s, const struct import *i)
 {
-	bool continues = i->step >= IMPORT_ADD && i->step <= IMPORT_FINISH;
+	bool continues = i->step >= IMPORT_ADD && (i->step != IMPORT_CANCEL || i->revision);
 
 	if (!i->id || i->step < 0 || i->step > IMPORT_CANCEL || i->revision > LIMIT_REVISION)
 		return &invalid_step;
