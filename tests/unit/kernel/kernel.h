@@ -19,6 +19,7 @@
 #define KERNEL_VERSION(a, b, c)	(((a) << 16) + ((b) << 8) + (c))
 #define LINUX_VERSION_CODE	KERNEL_VERSION(6, 14, 0)
 
+#define __ffs(word)		__builtin_ctzl(word)
 #define DIV_ROUND_UP(a, b)	(((a) + (b) - 1) / (b))
 #define clamp_t(type, v, lo, hi) min_t(type, max_t(type, v, lo), hi)
 #define container_of(p, type, member) \
