@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../.." || exit 2
 counts() {
 	local format='{"module":"'$1'","load":"%s","leader_ns":3000000,"done":1000,"failed":0,"unknown":0,"busy_ns":%s000}\n'
 	# shellcheck disable=SC2059
-	printf "$format" 'single, memory' "$2" io_uring "$2" 'batch, memory' "$3" 'batch, memory, key' "$4"
+	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4"
 }
 # judged TOOLCHAIN TODAY RELEASED [OPTION]: three figures for each module. EDIT spoils the run.
 # shellcheck disable=SC2086
@@ -27,7 +27,7 @@ rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged
 rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
 rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
 says "leader's thread  *3,000 .* met$"
-says '^io_uring / batch  *8.729 .* missed$'
+says '^one client on disks / .* 1.125 .* missed$'
 says '^raft-etcd.* not counted$'
 rejects "count: a page with other figures" 'differs' \
 	tools/bench/count_report.py "$tmp/record" --page Documentation/performance.rst

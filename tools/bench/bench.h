@@ -100,6 +100,9 @@ uint64_t bench_busy_ns(uint64_t idle_before_ns, uint64_t elapsed_ns);
 __attribute__((format(printf, 1, 2))) int bench_fail(const char *fmt, ...);
 void bench_report(const struct bench_args *args, const struct bench_result *r);
 
+/* reader.c */
+int bench_follow(const struct bench_args *args);
+
 /* modes.c, machine.c: what a commit rests on */
 int bench_fsync(const struct bench_args *args, struct bench_result *r);
 int bench_udp_server(const struct bench_args *args);

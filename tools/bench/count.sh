@@ -9,9 +9,9 @@
 #   count.sh --tap                 counts the guard, and prints TAP
 #
 #   guard     batches and single commands, with and without a key
-#   module    the guard, io_uring, libraftko, and no segmentation offload
-#   libraft   libraft, and raft.ko on disks
-#   etcd      raft-etcd and etcd
+#   module    the guard, io_uring, libraftko, large commands, and no segmentation offload
+#   libraft   libraft with and without WireGuard, and raft.ko on disks, read on every node
+#   etcd      raft-etcd and etcd, with and without encryption between the members
 #
 # The default is the last three. KO=FILE counts another build of the module.
 set -eu -o pipefail
@@ -33,7 +33,7 @@ esac
 for part; do
 	case $part in
 	guard) ;;
-	module) programs+=(build/bench-pipeline) ;;
+	module) programs+=(build/bench-pipeline) vm=(-m 1536) ;;
 	libraft) programs+=(build/{bench-libraft,bench-realtime.so}) packages+=(bench) vm=(-m 1536) ;;
 	etcd) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
 	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|libraft|etcd]..." ;;

@@ -22,11 +22,11 @@ BENCH_ETCD=$RAFT_TOOLS module=today thread=''
 client() { ns "$leader" ./chrt --idle 0 "./$1" "${@:2}" -g g --json; }
 propose() { client raft-bench propose "$@"; }
 
-# measure LOAD COMMAND...
+# [SIZE=BYTES] measure LOAD COMMAND...
 measure() {
 	local result before=0 after=0
 	[ -z "$thread" ] || read -r before _ <"/proc/$thread/schedstat"
-	result=$("${@:2}" -s 256)
+	result=$("${@:2}" -s "${SIZE:-256}")
 	[ -z "$thread" ] || read -r after _ <"/proc/$thread/schedstat"
 	echo "{\"module\":\"$module\",\"load\":\"$1\",\"leader_ns\":$((after - before)),${result#\{}" >>runs.jsonl
 }
@@ -58,15 +58,30 @@ disks_up() {
 	done
 }
 
-# ko_loads memory|disk ''|', key': starts a group. Its log is compacted at about 16,400 entries, then
-# after each 8,200. A load of 8,192 commands covers one such period, with the compaction in its
-# middle. The cost of a compaction varies, so shorter periods would not repeat.
+# Each node's reader fails unless it gets all COMMANDS.
+readers_up() { # readers_up COMMANDS
+	local i
+	for i in 1 2 3; do in_background $i timeout 600 ./chrt --idle 0 ./raft-bench follow -g g -n "$1"; done
+}
+
+readers_wait() {
+	local pid
+	for pid in "${pids[@]}"; do wait "$pid"; done
+	pids=()
+}
+
+# ko_loads memory|disk ''|', key': starts a group, which on disks is read on every node. Its log is
+# compacted at about 16,400 entries, then after each 8,200. A load of 8,192 commands covers one such
+# period, with the compaction in its middle. The cost of a compaction varies, so shorter periods
+# would not repeat.
 ko_loads() {
 	ko_up "/run/$1" 100 1000 ${2:+"Keys=$PWD/key"}
 	thread=$(pgrep '^raft/' | sed -n "${leader}p")
+	[ "$1" = memory ] || readers_up $((12288 + 8192 + 512))
 	measure warm-up propose -t 64 -b 64 -n 12288
 	measure "batch, $1$2" propose -t 64 -b 64 -n 8192
 	measure "single, $1$2" propose -n 512
+	readers_wait
 }
 
 part_guard() {
@@ -93,22 +108,24 @@ part_module() {
 		measure "packed, 64$key" client bench-pipeline packed -t 64 -n 4096
 		measure "library$key" client bench-pipeline library -t 64 -n 2048
 		stop ko
+		KO_LOG=64M ko_up /run/memory 100 1000 ${key:+"Keys=$PWD/key"}
+		SIZE=1M measure warm-up propose -n 8
+		SIZE=1M measure "large$key" propose -n 16
+		stop ko
 	done
 }
 
 # libraft's batches, too, cover one period between snapshots.
 part_libraft() {
-	local key storage
+	local key
 	disks_up
 	for key in '' ', key'; do
 		ko_loads disk "$key"
 		stop ko
-	done
-	for storage in memory disk; do
-		REALTIME=1 libraft_up /run/$storage 100
+		ENCRYPTED=$key REALTIME=1 libraft_up /run/disk 100
 		measure warm-up libraft_load propose -t 64 -b 64 -n 8192
-		measure "batch, $storage, peer" libraft_load propose -t 64 -b 64 -n 16384
-		measure "single, $storage, peer" libraft_load propose -n 512
+		measure "batch, disk, peer$key" libraft_load propose -t 64 -b 64 -n 16384
+		measure "single, disk, peer$key" libraft_load propose -n 512
 		stop libraft
 	done
 }
@@ -126,6 +143,7 @@ part_etcd() {
 	puts api put
 	puts api 'put, key' "Keys=$PWD/key"
 	puts etcd 'put, peer'
+	ENCRYPTED=1 puts etcd 'put, peer, key'
 }
 
 modinfo -F depends ./*.ko | tr , ' ' | xargs -r modprobe -a

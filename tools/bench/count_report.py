@@ -17,31 +17,35 @@ TODAY = "today"
 # The names of loads are those of count_guest.sh.
 BATCH = "batch, memory"
 JUDGED = (BATCH, f"{BATCH}, key")
-WITH_LEADER = (BATCH, "no offload")
-ROWS = {
+COMPARED = {
+    "batch, disk": "batch of 64",
+    "single, disk": "one client",
+    "put": "raft-etcd put, 64 clients",
+}
+IN_MEMORY = {
     BATCH: "batch of 64",
     f"leader of {BATCH}": "(in the leader's thread)",
     "no offload": "batch, no segmentation offload",
-    "leader of no offload": "(in the leader's thread)",
-    "batch, disk": "batch, on disks",
     "single, memory": "one client",
-    "single, disk": "one client, on disks",
+    "large": "one client, commands of 1 MiB",
     "io_uring": "io_uring, 64 in flight",
     "library": "libraftko, 64 in flight",
     "packed, 64": "libraftko, packed, 64 in flight",
     "packed": "libraftko, packed, 256 in flight",
-    "put": "raft-etcd put, 64 clients, on disks",
 }
+# A column's title, and the suffix of its loads.
+OWN = {"raft.ko": ", key", "unencrypted": ""}
+PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
 # Title, load, the load that it is divided by, limit.
 GOALS = (
-    ("batch", BATCH, "", 12000),
-    ("batch, in the leader's thread", f"leader of {BATCH}", "", 3000),
-    ("batch on disks / libraft", "batch, disk", "batch, disk, peer", 0.65),
-    ("batch, with a key", f"{BATCH}, key", "", 22000),
-    ("io_uring / batch", "io_uring", BATCH, 1.1),
-    ("packed, 256 in flight", "packed", "", 2700),
-    ("one client", "single, memory", "", 130000),
-    ("raft-etcd put / etcd put", "put", "put, peer", 0.1),
+    ("batch on disks / unencrypted libraft", "batch, disk, key", "batch, disk, peer", 0.85),
+    ("batch on disks / libraft over WireGuard", "batch, disk, key", "batch, disk, peer, key", 0.5),
+    ("one client on disks / unencrypted libraft", "single, disk, key", "single, disk, peer", 0.95),
+    ("raft-etcd put / etcd with TLS", "put, key", "put, peer, key", 0.15),
+    ("batch in memory", f"{BATCH}, key", "", 15500),
+    ("(in the leader's thread)", f"leader of {BATCH}, key", "", 6000),
+    ("one client in memory", "single, memory, key", "", 155000),
+    ("command of 1 MiB in memory", "large, key", "", 32000000),
 )
 
 Counts = dict[str, int]
@@ -68,7 +72,7 @@ def read_run(path: Path, toolchain: str) -> Run:
         counts = modules.setdefault(result["module"], {})
         if load != "warm-up":
             counts[load] = round(result["busy_ns"] / result["done"])
-        if load.removesuffix(", key") in WITH_LEADER:
+        if load in JUDGED:
             counts[f"leader of {load}"] = round(result["leader_ns"] / result["done"])
     run = Run(toolchain, modules.pop(TODAY))
     if modules:
@@ -98,17 +102,20 @@ def expectation(run: Run, record: Run) -> tuple[Counts, str]:
     return scaled, f"{origin}. It is scaled by the change in the counts of {record.reference}."
 
 
-def counts_table(run: Run) -> str:
+def counts_table(counts: Counts, title: str, loads: dict[str, str], columns: dict[str, str]) -> str:
+    """Empty if none of the loads was counted."""
     rows = []
-    for load, title in ROWS.items():
-        counts = [run.today.get(load + variant) for variant in ("", ", key", ", peer")]
-        if any(counts):
-            counts.append(run.released.get(load))
-            rows.append([title, *(f"{n:,}" if n else "" for n in counts)])
-    head = ["Instructions per command", "raft.ko", "with a key", "libraft, etcd", run.reference]
-    columns = len(head) - (not run.released)
-    text = table(head[:columns], [row[:columns] for row in rows])
-    return f"{text}\nCounted with {run.toolchain}.\n"
+    for load, name in loads.items():
+        cells = [counts.get(load + suffix) for suffix in columns.values()]
+        if any(cells):
+            rows.append([name, *(f"{n:,}" if n else "" for n in cells)])
+    return table([title, *columns], rows) + "\n" if rows else ""
+
+
+def counts_tables(run: Run) -> str:
+    return (counts_table(run.today, "On disks, read on every node", COMPARED, OWN | PEER)
+            + counts_table(run.today, "In memory, without readers", IN_MEMORY, OWN)
+            + f"Counted with {run.toolchain}.\n")
 
 
 def goals(counts: Counts) -> list[list[str]]:
@@ -124,7 +131,7 @@ def goals(counts: Counts) -> list[list[str]]:
 
 
 def with_tables(page: str, record: Run) -> str:
-    tables = {"counts": counts_table(record),
+    tables = {"counts": counts_tables(record),
               "goals": table(["Goal", "counted", "at most", "result"], goals(record.today))}
     for name, text in tables.items():
         page, found = re.subn(rf"(?s)(?<=The {name}, by count\.sh --record:\n\n).*?(?=\n\.\. End)",
@@ -154,13 +161,13 @@ def guard(run: Run, record: Run) -> bool:
 
 def report(run: Run, record: Run, tap: bool) -> bool:
     if tap:
-        print(re.sub(r"(?m)^", "# ", counts_table(run).rstrip()))
+        print(re.sub(r"(?m)^", "# ", counts_tables(run).rstrip()))
         return guard(run, record)
-    print(f"\n{counts_table(run)}")
+    print(f"\n{counts_tables(run)}")
     passed = BATCH not in run.today or guard(run, record)
     print()
     for title, value, limit, result in goals(run.today):
-        print(f"{title:30}{value:>8}   goal {limit:>7}   {result}")
+        print(f"{title:42}{value:>10}   goal {limit:>10}   {result}")
     return passed
 
 

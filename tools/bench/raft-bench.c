@@ -261,6 +261,7 @@ static int overview(FILE *out)
 	fputs("Usage: raft-bench MODE [OPTION...]\n\n"
 	      "  propose                    commands through /dev/raft, closed loop\n"
 	      "  read                       read barriers, likewise\n"
+	      "  follow                     read -n commands from the log, and print nothing\n"
 	      "  fsync DIR|NEWFILE          4 KiB O_DIRECT|O_DSYNC overwrites in place\n"
 	      "  udp-server ADDRESS:PORT    send each datagram back, until killed\n"
 	      "  udp ADDRESS:PORT           round trips to a udp-server, from user space\n"
@@ -319,6 +320,8 @@ int main(int argc, char **argv)
 		return overview(ret > 0 ? stdout : stderr);
 	if (!strcmp(args.mode, "udp-server") && args.target)
 		return bench_udp_server(&args);
+	if (!strcmp(args.mode, "follow") && !args.target)
+		return bench_follow(&args);
 	if (!strcmp(args.mode, "watch") && !args.target)
 		return bench_watch();
 	for (i = 0; i < sizeof(modes) / sizeof(modes[0]); i++)

@@ -15,7 +15,7 @@
 #
 # and system_name SYSTEM, as people know it. Further arguments of ko_up and api_up are settings of
 # raft.conf(5). etcd is in $BENCH_ETCD. With $REALTIME, the daemons run with raft.ko's priority and
-# with locked memory.
+# with locked memory. With $ENCRYPTED, libraft runs over WireGuard, and etcd's members use TLS.
 
 KO_LOG=${KO_LOG:-256M}
 LOAD_LIMIT=60		# seconds until a load has failed
@@ -98,16 +98,33 @@ ko_down() {
 
 # --- libraft ---------------------------------------------------------------
 
+# A full mesh of tunnels, in which node I is 10.78.0.I.
+wireguard_up() {
+	local i j peers
+	for i in 1 2 3; do (umask 077; wg genkey >/run/wg.$i); done
+	for i in 1 2 3; do
+		peers=()
+		for j in 1 2 3; do
+			[ $j = $i ] || peers+=(peer "$(wg pubkey </run/wg.$j)" endpoint "10.77.0.$j:51820" allowed-ips "10.78.0.$j")
+		done
+		ns $i ip link add wg0 up type wireguard
+		ns $i wg set wg0 private-key /run/wg.$i listen-port 51820 "${peers[@]}"
+		ns $i ip address add 10.78.0.$i/24 dev wg0
+	done
+}
+
 # Node I's stdin is the pipe at descriptor 10 + I, its stdout that at 20 + I.
 libraft_up() {
-	local i dir=$1
+	local i dir=$1 net=10.77.0
+	[ -z "${ENCRYPTED:-}" ] || net=10.78.0
+	[[ -z ${ENCRYPTED:-} || -e /run/wg.1 ]] || wireguard_up
 	for i in 1 2 3; do
 		mkdir "$dir/$i/libraft"
 		rm -f "/run/libraft.$i".*
 		mkfifo "/run/libraft.$i.in" "/run/libraft.$i.out"
 		eval "exec $((10 + i))<>/run/libraft.$i.in $((20 + i))<>/run/libraft.$i.out"
 		in_background "$i" "$RAFT_TOOLS/bench-libraft" "$i" "$dir/$i/libraft" "$2" "${3:-1000}" \
-			10.77.0.{1,2,3}:7000 <"/run/libraft.$i.in" >"/run/libraft.$i.out"
+			$net.{1,2,3}:7000 <"/run/libraft.$i.in" >"/run/libraft.$i.out"
 	done
 	libraft_find_leader && check_realtime
 }
@@ -146,13 +163,14 @@ libraft_down() {
 # --- etcd ------------------------------------------------------------------
 
 etcd_up() {
-	local i dir=$1 peers='' at
-	for i in 1 2 3; do peers+=${peers:+,}n$i=http://10.77.0.$i:2380; done
+	local i dir=$1 peers='' scheme=http${ENCRYPTED:+s} at
+	for i in 1 2 3; do peers+=${peers:+,}n$i=$scheme://10.77.0.$i:2380; done
 	for i in 1 2 3; do
-		at=http://10.77.0.$i
+		at=10.77.0.$i
 		in_background "$i" "$BENCH_ETCD/etcd" --name "n$i" --data-dir "$dir/$i/etcd" --initial-cluster "$peers" \
-			--listen-peer-urls "$at:2380" --initial-advertise-peer-urls "$at:2380" \
-			--listen-client-urls "$at:2379" --advertise-client-urls "$at:2379" \
+			--listen-peer-urls "$scheme://$at:2380" --initial-advertise-peer-urls "$scheme://$at:2380" \
+			--listen-client-urls "http://$at:2379" --advertise-client-urls "http://$at:2379" \
+			${ENCRYPTED:+--peer-auto-tls} \
 			--heartbeat-interval "$2" --election-timeout "${3:-1000}" --pre-vote \
 			--quota-backend-bytes 8000000000 --logger zap --log-level error \
 			>"/run/etcd.$i.log" 2>&1
