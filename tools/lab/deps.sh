@@ -2,19 +2,22 @@
 # SPDX-License-Identifier: GPL-2.0
 # deps.sh - owns the list of Debian packages that building and testing need.
 #
-#   deps.sh [-n] GROUP...     groups: build um vm check headers cross ports s390x deb bench, or all
+#   deps.sh [-n] GROUP...     groups: build um vm check headers cross arm64 s390x ports deb bench, or all
 #   deps.sh -u                only renews apt's lists
 #
 # Installs what is missing and is done in a moment if nothing is. Never installs a
 # kernel: an image has hooks that change how the machine boots (kernel.sh unpacks them,
 # and their headers, into the cache). -n only prints the names of what is missing.
+# Refuses any system but Debian 12 and 13.
 set -eu
 . "$(dirname "$0")/lib.sh"
+suite=$(debian_suite)
 
 group() {
 	case $1 in
 	# pahole: what 6.12's headers depend on, which are unpacked and not installed.
-	build) echo gcc make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
+	# gcc-12: the compiler of Debian 12's kernels, which the lab also uses on Debian 13.
+	build) echo gcc gcc-12 make libc6-dev libsodium-dev libnghttp2-dev libssl-dev libhttp-parser-dev \
 		kmod pkg-config bash pahole ccache liburing-dev ;;
 	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
@@ -24,12 +27,13 @@ group() {
 	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin strace udev \
 		etcd-client openssl python3-grpcio python3-protobuf ;;
-	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind ;;
+	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind wireguard-tools ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
+	arm64) echo gcc-12-aarch64-linux-gnu qemu-system-arm mmdebstrap ;;
+	s390x) echo gcc-12-s390x-linux-gnu mmdebstrap "qemu-system-$([ "$suite" = bookworm ] && echo misc || echo s390x)" ;;
 	ports) echo musl-tools rpm cpio python3-pip ;;
-	s390x) echo gcc-12-s390x-linux-gnu libc6-dev-s390x-cross qemu-user ;;
 	deb) echo lintian mmdebstrap ;;
-	headers) echo linux-headers-amd64 ;;	# of Debian 12: 6.1, the newest
+	headers) echo linux-headers-amd64 ;;
 	all) for g in build um vm check headers; do group "$g"; done ;;
 	*) die "no such group: $1" ;;
 	esac

@@ -8,11 +8,13 @@
 #   kernel.sh stock | stock-6.12        Debian's own image, unpacked, never installed
 #   kernel.sh stock-newest              that of the newest kernel that Debian has
 #   kernel.sh stock-rt                  Debian's 6.12 with PREEMPT_RT
-#   kernel.sh headers 6.1 | 6.12 | rt   Debian's headers, the same ABI as stock
+#   kernel.sh stock-arm64-16k           Debian's 6.12 for arm64, with pages of 16 KiB
+#   kernel.sh stock-s390x               Debian's 6.1 for s390x, which is big-endian
+#   kernel.sh headers 6.1 | X           the headers of stock, or of stock-X
 #   kernel.sh headers oldest            those of the oldest 6.1 in Debian's archive
-#   kernel.sh headers newest            those of the newest kernel that Debian has
 #   kernel.sh headers arm64 | ppc64el   6.1 for another machine, to compile across
 #
+# Except for the newest, the packages are those of Debian 12, also on Debian 13.
 # Exit status 4: the archive does not have it, or cannot be reached; stderr says which.
 # stdout: shell assignments for eval. KVER always; KDIR and ARCH to build modules with
 # (make -C $KDIR ARCH=$ARCH M=...); um: LINUX (the program); others: VMLINUZ; MODULES
@@ -164,23 +166,30 @@ collect() {
 
 none() { say "$*"; exit 4; }
 
-# lists SUITES LIKE ARCHITECTURE: from here on apt uses lists of its own, which leave the
-# machine's alone: of SUITES, from where the machine gets the suite LIKE.
+# mirror SUITE: where this machine gets its own suite of that kind, main or security.
+mirror() {
+	local own
+	own=$(debian_suite)
+	[[ $1 != *-security ]] || own+=-security
+	# shellcheck disable=SC2016
+	apt-get indextargets --format '$(CODENAME) $(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' |
+		sed -n "s/^$own //p" | sort -u | grep -m 1 . || none "apt's sources have no $own"
+}
+
+# lists SUITES ARCHITECTURE: from here on apt uses lists of its own, which leave the
+# machine's alone.
 LISTS=()
 lists() {
-	local dir=$CACHE/apt/${1// /+}-$3 uri suite
-	# shellcheck disable=SC2016
-	uri=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Created-By: Packages' |
-		sed -n "s/^$2 //p" | sort -u | head -n 1)
-	[ -n "$uri" ] || none "apt's sources have no $2"
+	local dir=$CACHE/apt/${1// /+}-$2 uri suite
 	lab_lock lists
 	mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
 	for suite in $1; do
+		uri=$(mirror "$suite")
 		echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $suite main"
 	done >"$dir/sources.list"
 	LISTS=(-o "Dir::Etc::SourceList=$dir/sources.list" -o Dir::Etc::SourceParts=/dev/null
 		-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache=$dir/cache"
-		-o "APT::Architectures::=$3" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
+		-o "APT::Architectures::=$2" -o APT::Architectures::=amd64 -o APT::Sandbox::User=root)
 	# Old ones serve as long as there are no others.
 	[ -n "$(find "$dir/lists" -name '*_Packages*' -mtime -7)" ] || update ||
 		[ -n "$(find "$dir/lists" -name '*_Packages*')" ] || none "cannot fetch the list of $1"
@@ -202,7 +211,7 @@ abi() {
 	6.1 | oldest) re="6[.]1[.]0-[0-9]+-${2:-amd64}" ;;
 	rt) re='6[.]12[.][0-9]+[+]deb12-rt-amd64' ;;
 	newest) re='[0-9.]+[+]deb[0-9]+-amd64' ;;
-	*) re="${1//./[.]}[.][0-9]+[+]deb12-amd64" ;;
+	*) re="${1//./[.]}[.][0-9]+[+]deb12-${2:-amd64}" ;;
 	esac
 	kver=$(available "$re" | $pick -n 1)
 	[ -n "$kver" ] || [ "$1" = oldest ] || kver=$(find "$CACHE/kernel" -maxdepth 1 -name 'stock-*' -printf '%f\n' |
@@ -264,12 +273,13 @@ fetch_stock() {
 fetch_headers() {
 	local common kbuild dir=$2/usr/src/linux-headers-$1
 	kbuild=$(apt-cache "${LISTS[@]}" show "linux-headers-$1" | grep -oE 'linux-kbuild-[^ ,]+' | head -n 1)
-	common=linux-headers-${1%-*}-common
-	unpack "$2" "linux-headers-$1" "${common/-rt-common/-common-rt}" "$kbuild:amd64"
+	common=$(apt-cache "${LISTS[@]}" show "linux-headers-$1" | grep -oE 'linux-headers-[^ ,]+-common[^ ,]*' | head -n 1)
+	unpack "$2" "linux-headers-$1" "$common" "$kbuild:amd64"
 	sed -i "s|/usr/src/|$3/usr/src/|" "$dir/Makefile"
 	case $1 in
 	*+deb12*-amd64 | 6.1.*-amd64) ;;
-	*-arm64) echo 'override CROSS_COMPILE = aarch64-linux-gnu-' >>"$dir/.kernelvariables" ;;
+	*-s390x) echo 'override CROSS_COMPILE = s390x-linux-gnu-' >>"$dir/.kernelvariables" ;;
+	*-arm64*) echo 'override CROSS_COMPILE = aarch64-linux-gnu-' >>"$dir/.kernelvariables" ;;
 	*-powerpc64le) echo 'override CROSS_COMPILE = powerpc64le-linux-gnu-' >>"$dir/.kernelvariables" ;;
 	*) newer "$2" "$3" "$dir" ;;
 	esac
@@ -296,33 +306,39 @@ newer() {
 	rm -f "$3/vmlinux"
 }
 
-headers() { # headers KVER [ARCH]
+headers() { # headers KVER ARCH
 	local dir kind=headers
 	[[ $1 != *+deb1[3-9]-amd64 ]] || kind=newer
 	dir=$(fetched $kind "$1")
 	assign KVER "$1"
-	assign ARCH "${2:-x86}"
+	assign ARCH "$2"
 	assign KDIR "$dir/usr/src/linux-headers-$1"
 }
 
+# Also sets $KVER.
 headers_of() {
+	local arch=x86
 	case $1 in
-	newest) lists "trixie trixie-backports" bookworm amd64 ;;
-	arm64 | ppc64el) lists bookworm-security bookworm-security "$1" ;;
+	newest) lists "trixie trixie-backports" amd64 ;;
+	arm64* | ppc64el | s390x) lists bookworm-security "${1%-16k}" ;;
+	*) [ "$(debian_suite)" = bookworm ] || lists "bookworm bookworm-security" amd64 ;;
 	esac
 	case $1 in
-	arm64) headers "$(abi 6.1 arm64)" arm64 ;;
-	ppc64el) headers "$(abi 6.1 powerpc64le)" powerpc ;;
-	*) headers "$(abi "$1")" ;;
+	arm64) KVER=$(abi 6.1 arm64) arch=arm64 ;;
+	arm64-16k) KVER=$(abi 6.12 arm64-16k) arch=arm64 ;;
+	ppc64el) KVER=$(abi 6.1 powerpc64le) arch=powerpc ;;
+	s390x) KVER=$(abi 6.1 s390x) arch=s390 ;;
+	*) KVER=$(abi "$1") ;;
 	esac
+	headers "$KVER" $arch
 }
 
 stock() {
 	local dir vmlinuz
-	headers "$1"
-	dir=$(fetched stock "$1")
-	vmlinuz=$dir/boot/vmlinuz-$1
-	[ -e "$vmlinuz" ] || vmlinuz=$dir/lib/modules/$1/vmlinuz
+	headers_of "$1"
+	dir=$(fetched stock "$KVER")
+	vmlinuz=$dir/boot/vmlinuz-$KVER
+	[ -e "$vmlinuz" ] || vmlinuz=$dir/lib/modules/$KVER/vmlinuz
 	assign VMLINUZ "$vmlinuz"
 	assign MODULES "$dir"
 }
@@ -331,14 +347,10 @@ main() {
 	mkdir -p "$CACHE"/{src,build,kernel}
 	case ${1:-} in
 	um | um-debug | kcsan) built "$1" ;;
-	stock) stock "$(abi 6.1)" ;;
-	stock-6.12 | stock-rt) stock "$(abi "${1#stock-}")" ;;
-	stock-newest)
-		lists "trixie trixie-backports" bookworm amd64
-		stock "$(abi newest)"
-		;;
+	stock) stock 6.1 ;;
+	stock-6.12 | stock-rt | stock-newest | stock-arm64-16k | stock-s390x) stock "${1#stock-}" ;;
 	headers) headers_of "${2:?which: oldest, 6.1, 6.12, rt, newest, arm64 or ppc64el}" ;;
-	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-6.12|stock-rt|stock-newest|headers VERSION" ;;
+	*) die "usage: kernel.sh um|um-debug|kcsan|stock|stock-NAME|headers NAME; see the top of this file" ;;
 	esac
 }
 

@@ -21,6 +21,18 @@ die() { say "$*"; exit 2; }
 # assign NAME VALUE: one line that the caller can eval.
 assign() { printf '%s=%q\n' "$1" "$2"; }
 
+# debian_suite: the codename of this system, or a refusal. The lab needs Debian's own kernel
+# packages, and User-mode Linux needs x86.
+debian_suite() {
+	local ID='' VERSION_CODENAME='' PRETTY_NAME='this system' file=${LAB_OS_RELEASE:-/etc/os-release}
+	[ ! -e "$file" ] || eval "$(grep -E '^(ID|VERSION_CODENAME|PRETTY_NAME)=' "$file")"
+	[[ "$ID $VERSION_CODENAME $(uname -m)" =~ ^debian\ (bookworm|trixie)\ x86_64$ ]] ||
+		die "the demo and the tests need Debian 12 or 13 on x86_64, not $PRETTY_NAME on $(uname -m)." \
+			"Nothing was installed. Run them in a container or VM of Debian." \
+			"To install raft.ko on this system, see Documentation/operate/install.rst."
+	echo "$VERSION_CODENAME"
+}
+
 # lab_lock NAME: held until this process ends; fd 9.
 lab_lock() {
 	mkdir -p "$CACHE"

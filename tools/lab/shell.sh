@@ -16,7 +16,8 @@ stock) run=("$LAB/vm.sh" -m 1024 -t 86400) ;;
 um) run=("$LAB/um.sh" -t 86400) ;;
 *) die "usage: shell.sh [um|stock]" ;;
 esac
-make -s tools
+"$LAB/deps.sh" build vm
+make -s -j"$(nproc)" tools
 ko=$("$LAB/module.sh" "$kernel")
 say "booting; ^D in the shell ends the machine"
 interactive=-i
