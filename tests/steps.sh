@@ -75,6 +75,8 @@ build_across() {
 }
 
 ports() { tests/ports/run.sh; }
+arm64() { tests/ports/foreign.sh arm64; }
+s390x() { tests/ports/foreign.sh s390x; }
 targets() { tests/tools/targets.sh; }
 
 deb() {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # run.sh [PART...] - the product with the compilers, C libraries and Python of other distributions.
-# TAP on stdout. A part is one of the functions with_PART; only the long tier has s390x.
+# TAP on stdout. A part is one of the functions with_PART.
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/../tools/lib.sh"
@@ -107,20 +107,8 @@ with_python39() {
 	PYTHON=$prefix/bin/python3.9 tap_include "Python 3.9" tests/library/run.sh
 }
 
-with_s390x() {
-	"$LAB/deps.sh" s390x
-	borrow s390x
-	tap_check "s390x: raft-etcd's store builds" s390x-linux-gnu-gcc-12 -D_GNU_SOURCE -static \
-		-ffunction-sections -Wl,--gc-sections -I{$out/s390x/include,uapi,tools/{etcd,lib,libraftko},tests/unit} \
-		-o "$tmp/golden" tests/ports/etcd_golden.c tools/etcd/{store,codec,base}/*.c
-	tap_include s390x qemu-s390x "$tmp/golden"
-}
-
 "$LAB/deps.sh" ports || exit
-if [ $# = 0 ]; then
-	set -- gcc15 clang musl python39
-	[ "${TIER:-}" != long ] || set -- "$@" s390x
-fi
+[ $# != 0 ] || set -- gcc15 clang musl python39
 for part; do
 	declare -F "with_$part" >/dev/null || die "no part is called $part"
 	"with_$part"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# initrd.sh KVER MODULES - owns the initramfs of the QEMU guest: busybox, vm-init and the
+# initrd.sh KVER MODULES [SYSROOT] - owns the initramfs of the QEMU guest: busybox, vm-init and the
 # modules that a run needs, from MODULES/lib/modules/KVER; prints its path in the cache,
 # where its name says what it was made of.
 set -eu
@@ -12,8 +12,8 @@ WANT=(virtio_pci virtio_blk virtio_net virtio_console virtio_rng 9pnet_virtio 9p
 	crc32c_generic crc32c_intel libcrc32c libchacha20poly1305 ext4
 	veth bridge ipv6 sch_netem nf_tables nft_numgen nft_limit)
 
-kver=${1:?} root=${2:?}
-hash=$({ echo "$kver ${WANT[*]}"; cat "$LAB/vm-init" "$0" /bin/busybox "$root/lib/modules/$kver/modules.dep"; } |
+kver=${1:?} root=${2:?} busybox=${3:-}/bin/busybox
+hash=$({ echo "$kver ${WANT[*]}"; cat "$LAB/vm-init" "$0" "$busybox" "$root/lib/modules/$kver/modules.dep"; } |
 	sha256sum | cut -c1-12)
 out=$CACHE/initrd/$kver-$hash.gz
 
@@ -27,8 +27,8 @@ paths() {
 
 build() {
 	local dir=$1 path name
-	mkdir -p "$dir"/{bin,dev,proc,host,mem,new,modules}
-	cp /bin/busybox "$dir/bin/"
+	mkdir -p "$dir"/{bin,dev,proc,host,sysroot,mem,new,modules}
+	cp "$busybox" "$dir/bin/"
 	install -m 755 "$LAB/vm-init" "$dir/init"
 	: >"$dir/modules/list"
 	for path in $(paths); do

@@ -3,7 +3,8 @@
 # vm.sh - owns one run of a script, as root, under a Debian kernel in QEMU.
 #
 #   vm.sh [options] SCRIPT [ARGS]
-#   --kernel NAME      stock (Debian 12's 6.1, default), stock-6.12, stock-rt or stock-newest
+#   --kernel NAME      stock (Debian 12's 6.1, default), or another stock-X of kernel.sh.
+#                      For arm64 and s390x, the programs of sysroot.sh hide those of the host
 #   -smp N             default 2          -m, --mem MIB      default 1024
 #   -t, --timeout S    default 600        -o, --out DIR      writable there as /mnt/out
 #   -e, --env N[=V]    a variable for the script (repeated)
@@ -56,13 +57,13 @@ add_nic() {
 	[ "$dir" != "$1" ] || die "--nic vde:DIR, not $1"
 	[ -S "$dir/sw/ctl" ] || die "no switch in $dir: vde.sh start $dir"
 	dev+=(-netdev "vde,id=n$nics,sock=$dir/sw" -device
-		"virtio-net-pci,netdev=n$nics,mac=52:54:00:$(printf '%02x:%02x:%02x' $((RANDOM % 256)) $((RANDOM % 256)) "$nics")")
+		"virtio-net,netdev=n$nics,mac=52:54:00:$(printf '%02x:%02x:%02x' $((RANDOM % 256)) $((RANDOM % 256)) "$nics")")
 	nics=$((nics + 1))
 }
 
 set_mac() {
 	[ "$nics" -gt 0 ] || die "--mac comes after its --nic"
-	dev[-1]="virtio-net-pci,netdev=n$((nics - 1)),mac=$1"
+	dev[-1]="virtio-net,netdev=n$((nics - 1)),mac=$1"
 }
 
 while [ $# -gt 0 ]; do
@@ -73,7 +74,7 @@ while [ $# -gt 0 ]; do
 	-t | --timeout) timeout=$2; shift ;;
 	-o | --out) out=$(readlink -f -- "$2"); shift ;;
 	-e | --env) ENVS+=("$2"); shift ;;
-	--disk) add_disk virtio-blk-pci "$2"; shift ;;
+	--disk) add_disk virtio-blk "$2"; shift ;;
 	--nvme) add_disk nvme "$2"; shift ;;
 	--nic) add_nic "$2"; shift ;;
 	--mac) set_mac "$2"; shift ;;
@@ -100,7 +101,9 @@ shift
 "$LAB/deps.sh" vm
 paths=$("$LAB/kernel.sh" "$kernel") || die "no kernel"
 eval "$paths"
-initrd=$("$LAB/initrd.sh" "$KVER" "$MODULES")
+sysroot=''
+[ "$ARCH" = x86 ] || sysroot=$("$LAB/sysroot.sh" "${ARCH/s390/s390x}")
+initrd=$("$LAB/initrd.sh" "$KVER" "$MODULES" "$sysroot")
 
 ctl=$(mktemp -d)
 pid='' tail=''
@@ -127,17 +130,23 @@ common_programs() {
 	printf '%s\n' "${programs[@]}" /etc/ld.so.cache
 	ldd "${programs[@]}" 2>/dev/null | sed -nE 's|^\s[^/]*(/.*) \(0x.*|\1|p' | sort -u
 }
-common_programs >"$ctl/common"
+{ [ -n "$sysroot" ] || common_programs; } >"$ctl/common"
 
 share() { # share TAG DIR RO: a directory of the host, for the guest to mount as TAG
 	dev+=(-fsdev "local,id=$1,path=${2//,/,,},security_model=none,readonly=$3,multidevs=remap"
-		-device "virtio-9p-pci,fsdev=$1,mount_tag=$1")
+		-device "virtio-9p,fsdev=$1,mount_tag=$1")
 }
 share host / on
 share ctl "$ctl" off
 share out "${out:-$ctl/out}" off
-accel=(-accel "tcg,thread=multi" -cpu "max$without")
-[ "${RAFT_KVM:-}" != 1 ] || accel=(-accel kvm -cpu host)
+[ -z "$sysroot" ] || share sysroot "$sysroot" on
+case $ARCH in
+x86) qemu=(qemu-system-x86_64 -device "isa-debug-exit,iobase=0xf4,iosize=0x04") cpu=max console=ttyS0 ;;
+arm64) qemu=(qemu-system-aarch64 -M virt) cpu=neoverse-n1 console=ttyAMA0 ;;
+s390) qemu=(qemu-system-s390x) cpu=max console=ttysclp0 ;;
+esac
+accel=(-accel "tcg,thread=multi" -cpu "$cpu$without")
+[ "${RAFT_KVM:-}$ARCH" != 1x86 ] || accel=(-accel kvm -cpu host)
 if [ -n "$count" ]; then
 	# With ERMS, a copy would count as one instruction for each byte instead of each word.
 	accel=(-accel tcg -cpu "max,-erms$without" -icount "shift=0,sleep=off" -rtc clock=vm)
@@ -152,10 +161,10 @@ fi
 # process at other addresses a page of a library has thousands of translations after a
 # while, and when it becomes something else each store to it looks for them: clearing such a
 # page has taken 7 s, in which that processor did nothing else.
-words="console=ttyS0 loglevel=5 panic=-1 oops=panic net.ifnames=0 nokaslr mitigations=off"
+words="console=$console loglevel=5 panic=-1 oops=panic net.ifnames=0 nokaslr mitigations=off"
 words+=" norandmaps no_timer_check tsc=reliable random.trust_cpu=on rcupdate.rcu_cpu_stall_timeout=60"
 words+=" watchdog_thresh=60 cryptomgr.notests sysrq_always_enabled lab_dir=$LAB lab_modules=$MODULES/lib/modules/$KVER"
-words+="${tty:+ lab_tty=1}$append"
+words+="${sysroot:+ lab_sysroot=1}${tty:+ lab_tty=1}$append"
 
 touch "$ctl/klog"
 if [ -n "$verbose" ]; then
@@ -173,14 +182,13 @@ fi
 # switch_on: QEMU in the background. Its first serial line takes the keys of explain.
 switch_on() {
 	t0=$SECONDS status=0
-	timeout ${tty:+--foreground} -k 5 "$timeout" qemu-system-x86_64 "${accel[@]}" -smp "$smp" -m "$mem" \
+	timeout ${tty:+--foreground} -k 5 "$timeout" "${qemu[@]}" "${accel[@]}" -smp "$smp" -m "$mem" \
 		-nodefaults -no-user-config -no-reboot -display none -pidfile "$pidfile" \
 		-kernel "$VMLINUZ" -initrd "$initrd" -append "$words" \
 		-monitor "unix:$ctl/monitor,server=on,wait=off" \
 		-chardev "socket,id=klog,path=$ctl/ttyS0,server=on,wait=off,logfile=$ctl/klog" -serial chardev:klog \
-		-chardev stdio,id=con,signal=off -device virtio-serial-pci -device virtconsole,chardev=con \
-		-device isa-debug-exit,iobase=0xf4,iosize=0x04 -device virtio-rng-pci \
-		"${dev[@]}" <&5 >&4 4>&- 5>&- &
+		-chardev stdio,id=con,signal=off -device virtio-serial -device virtconsole,chardev=con \
+		-device virtio-rng "${dev[@]}" <&5 >&4 4>&- 5>&- &
 	pid=$!
 }
 

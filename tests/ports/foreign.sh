@@ -1,0 +1,42 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# foreign.sh arm64|s390x - one disk goes from x86 to that architecture, and back. On each boot,
+# foreign-guest.sh opens the logs and the backup of the previous boot. TAP on stdout.
+set -u
+# shellcheck source=tests/tools/lib.sh
+. "$(dirname "$0")/../tools/lib.sh"
+# shellcheck source=tools/lab/lib.sh
+. "$top/tools/lab/lib.sh"
+cd "$top" || exit 2
+use_ccache
+
+arch=${1:-}
+case $arch in
+arm64) kernel=stock-arm64-16k machine=aarch64 page=16384 cipher=AES-256-GCM ;;
+s390x) kernel=stock-s390x machine=s390x page=4096 cipher=XChaCha20-Poly1305 ;;
+*) die "usage: foreign.sh arm64|s390x" ;;
+esac
+run "$LAB/kernel.sh" $kernel
+[ "$rc" != 4 ] || { tap_skip "$arch" "$(tail -n 1 "$tmp/err")"; tap_done; }
+sysroot=$("$LAB/sysroot.sh" "$arch") || exit
+out=build/ports/$arch
+
+run make -s "B=$out" "CC=$machine-linux-gnu-gcc-12 --sysroot=$sysroot" HOSTFLAGS_EXTRA=-Werror "$out"/{raftctl,raft-etcd}
+is "$rc" 0 "$arch: the programs build without a warning"
+ko=$("$LAB/module.sh" $kernel --strict) || exit
+make -s build/{raftctl,raft-etcd} || exit
+native_ko=$("$LAB/module.sh" um --faults) || exit
+
+truncate -s 128M "$tmp/disk"
+mkfs.ext4 -q -b 4096 "$tmp/disk" || exit
+
+# on_x86 BOOT
+on_x86() {
+	tap_include x86 "$LAB/um.sh" --disk "$tmp/disk" -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$native_ko" \
+		tests/ports/foreign-guest.sh /dev/ubda "$1" "x86_64 4096 AES-256-GCM"
+}
+on_x86 1
+tap_include "$arch" "$LAB/vm.sh" --kernel $kernel -t 1200 --disk "$tmp/disk" -e "RAFT_TOOLS=$top/$out" \
+	-e "RAFT_KO=$ko" tests/ports/foreign-guest.sh /dev/vda 2 "$machine $page $cipher"
+on_x86 3
+tap_done
