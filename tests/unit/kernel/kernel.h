@@ -158,6 +158,8 @@ struct page;
 
 extern u32 kernel_page_size;
 #define PAGE_SIZE		kernel_page_size
+#define PAGE_ALIGN(n)		ALIGN(n, PAGE_SIZE)
+#define SZ_4K			4096
 
 #define kmalloc(bytes, gfp)	malloc(bytes)
 #define kvmalloc(bytes, gfp)	malloc(bytes)
