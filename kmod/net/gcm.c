@@ -65,7 +65,8 @@ struct subkey {
 
 struct raft_gcm {
 	struct aead_request *req;
-	struct crypto_aead *spare;	/* From the group's worker; xchg() only. */
+	struct crypto_aead *spare;	/* From @refill; xchg() only. */
+	struct work_struct refill;
 	struct subkey own, trial, peer[RAFT_MAX_PEERS];
 };
 
@@ -78,7 +79,7 @@ static struct crypto_aead *transform_alloc(const char *name, u32 internal)
 {
 	struct crypto_aead *tfm;
 
-	tfm = crypto_alloc_aead(name, internal | CRYPTO_NOLOAD, internal | CRYPTO_ALG_ASYNC);
+	tfm = crypto_alloc_aead(name, internal, internal | CRYPTO_ALG_ASYNC | CRYPTO_NOLOAD);
 	return IS_ERR(tfm) ? NULL : tfm;
 }
 
@@ -115,6 +116,17 @@ static struct crypto_aead *transform_find(void)
 	return NULL;
 }
 
+/* Provide a transform for the next peer.  The shared workqueue must wait for no disk. */
+static void spare_refill(struct work_struct *work)
+{
+	struct raft_gcm *g = container_of(work, struct raft_gcm, refill);
+	unsigned int noio = memalloc_noio_save();
+
+	if (!READ_ONCE(g->spare))
+		xchg(&g->spare, transform_like(g->own.tfm));
+	memalloc_noio_restore(noio);
+}
+
 /* Returns NULL if this node cannot offer AES-GCM.  May sleep. */
 struct raft_gcm *raft_gcm_new(void)
 {
@@ -125,6 +137,7 @@ struct raft_gcm *raft_gcm_new(void)
 	g = kzalloc(sizeof(*g), GFP_KERNEL_ACCOUNT);
 	if (!g)
 		return NULL;
+	INIT_WORK(&g->refill, spare_refill);
 	g->own.tfm = transform_find();
 	if (g->own.tfm) {
 		g->trial.tfm = transform_like(g->own.tfm);
@@ -143,6 +156,7 @@ void raft_gcm_free(struct raft_gcm *g)
 
 	if (!g)
 		return;
+	cancel_work_sync(&g->refill);
 	aead_request_free(g->req);
 	transform_free(g->spare);
 	transform_free(g->own.tfm);
@@ -150,16 +164,6 @@ void raft_gcm_free(struct raft_gcm *g)
 	for (i = 0; i < RAFT_MAX_PEERS; i++)
 		transform_free(g->peer[i].tfm);
 	kfree(g);
-}
-
-/* Provide a transform for the next peer.  In the group's worker, which must wait for no disk. */
-void raft_gcm_refill(struct raft_gcm *g)
-{
-	unsigned int noio = memalloc_noio_save();
-
-	if (GCM_HERE && g && !READ_ONCE(g->spare))
-		xchg(&g->spare, transform_like(g->own.tfm));
-	memalloc_noio_restore(noio);
 }
 
 static void subkey_wipe(struct subkey *s)
@@ -248,15 +252,13 @@ bool raft_gcm_seal(struct raft_gcm *g, struct raft_frame *frame, u32 size, u64 c
 }
 
 /* Until the worker has provided a transform, the peer's datagrams go on using the trial one. */
-static void keep_trial(struct raft_link *link, struct subkey *s)
+static void keep_trial(struct raft_gcm *g, struct subkey *s)
 {
-	struct raft_gcm *g = link->gcm;
-
 	s->tfm = s->tfm ?: xchg(&g->spare, NULL);
 	if (s->tfm)
 		swap(*s, g->trial);
 	else
-		raft_queue_work(link->refill);
+		raft_queue_work(&g->refill);
 }
 
 /*
@@ -284,6 +286,6 @@ bool raft_gcm_open(struct raft_link *link, const struct raft_net_peer *peer, u8 
 	if (!gcm_crypt(g, &g->trial, buf, f->size, count, false))
 		return false;
 	if (s)
-		keep_trial(link, s);
+		keep_trial(g, s);
 	return true;
 }

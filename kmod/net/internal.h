@@ -92,7 +92,6 @@ u64 raft_salt(const struct raft_salt_key *key, struct raft_frame *frame, u32 len
 /* gcm.c */
 struct raft_gcm *raft_gcm_new(void);
 void raft_gcm_free(struct raft_gcm *g);
-void raft_gcm_refill(struct raft_gcm *g);
 void raft_gcm_wipe(struct raft_gcm *g);
 bool raft_gcm_seal(struct raft_gcm *g, struct raft_frame *frame, u32 size, u64 count,
 		   const struct raft_key *key);

@@ -140,8 +140,7 @@ void raft_keys_installed(struct raft_link *link)
 	if (link->gcm) {
 		raft_gcm_wipe(link->gcm);
 	} else if (link->keys && link->keys->gcm) {
-		/* Pairs with raft_link_refill(). */
-		smp_store_release(&link->gcm, link->keys->gcm);
+		link->gcm = link->keys->gcm;
 		link->keys->gcm = NULL;
 		link->sealed[false] |= RAFT_SEAL_OFFER;
 		link->sealed[true] |= RAFT_SEAL_OFFER;

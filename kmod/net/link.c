@@ -93,8 +93,6 @@ void raft_link_refill(struct raft_link *link)
 	if (READ_ONCE(link->long_needed) && !READ_ONCE(link->spare_long))
 		xchg(&link->spare_long,
 		     raft_payload_alloc(READ_ONCE(link->long_needed), GFP_NOIO));
-	/* Pairs with raft_keys_installed(). */
-	raft_gcm_refill(smp_load_acquire(&link->gcm));
 	raft_link_open(link);
 }
 

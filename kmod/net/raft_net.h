@@ -304,7 +304,7 @@ struct raft_links {
  * @send_errors: messages that the network layer refused
  * @dup_id_seen: datagrams of another node with this node's id
  * @keys: the keys of the group, see keys.c; NULL: datagrams have none
- * @gcm: NULL unless this node offers AES-GCM; set once, with a release
+ * @gcm: NULL unless this node offers AES-GCM; set once
  * @sealed: datagrams that this boot has sealed: small ones, and bulk data
  * @foreign_key: id of the last key that came and is not in @keys, 0: none did
  * @keys_refused: datagrams refused for their key, and copies
