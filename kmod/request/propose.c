@@ -477,8 +477,11 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	err = raft_waiter_wait(&pr->w, left);
 	if (err) {
 		*left = 0;
-		if (raft_backlog_withdraw(&rq->backlog, &pr->w))
+		if (raft_backlog_withdraw(&rq->backlog, &pr->w)) {
+			/* The next proposal in the backlog may need less room. */
+			raft_quota_announce(&rq->quota);
 			err = 0;
+		}
 	}
 	taken = proposal_told(rq, pr, c, err);
 	if (taken && !*first)

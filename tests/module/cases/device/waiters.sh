@@ -58,6 +58,21 @@ t_waiters_backlog() {
 }
 t "blocked proposers commit oldest first, and wake once" t_waiters_backlog 2
 
+t_waiters_withdrawn() {
+	cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
+	pull 1
+	sleep 5
+	crowd 1 write 1 3000 >/dev/null
+	shows 1 pending 1
+	ctl 1 propose -g g --timeout 5s "$(printf %03000d 0)" 2>/dev/null &
+	sleep 2
+	ctl 1 propose -g g -q small &
+	shows 1 pending 2
+	mend 1
+	all_succeed $!
+}
+t "a small proposal moves up when a large one before it times out" t_waiters_withdrawn 2
+
 t_waiters_nonblocking() {
 	cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
 	ns 1 tc qdisc add dev eth0 root netem delay 50ms
