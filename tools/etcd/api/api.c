@@ -77,7 +77,7 @@ static void serve_status(struct call *c)
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
 	if (!a.leader)
 		text_add(&a.errors, &c->memory, no_leader.text);
-	else if (etcd.stalled)
+	else if (etcd.stalled || etcd.log_is_full)
 		text_add(&a.errors, &c->memory, commits_stalled.text);
 	if (replica_unavailable()) {
 		a.header = &none;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * chores.c - periodic proposals: compaction, the daemon's description, formats and jumps.
- * Also the warning about a small log.
+ * Also the checks for a small or full log.
  *
  * A proposal may be applied twice, late or never, so each chore checks the store again.
  */
@@ -16,6 +16,8 @@
 #define UPGRADE_MS	2000		/* a change of format usually takes less */
 #define POSTPONE_MS	30000		/* for the other daemons to start after a restore */
 #define RECENT_MS	3600000		/* after a restore; later, no daemon is waited for */
+#define ROOM_MIN	(2 << 20)	/* that a large put needs on a disk with 4 KiB blocks */
+#define OVERDUE_MS	1000		/* for a snapshot of a nearly full log */
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
@@ -180,26 +182,38 @@ static void reach_lowest_revision(void)
 }
 
 /* Each snapshot writes the store twice, and is due after 3/8 of the log. */
-static void log_size_check(void)
+static void log_size_check(const struct raft_ioc_status *status)
 {
-	static uint64_t next;		/* the size of the store at the next check */
-	struct raft_ioc_status status;
+	static uint64_t next;		/* the size of the store at the next warning */
 	uint64_t used = etcd.store.used;
 
-	if (used < next || !module_status(&status, NULL))
-		return;
-	next = status.log_size / LOG_PER_STORE_MIN;
-	if (used < next)
+	if (used < next || used < status->log_size / LOG_PER_STORE_MIN)
 		return;
 	next = 2 * used;
 	warnx("the store (%ju MiB) has outgrown the log (%ju MiB), so snapshots are too frequent",
-	      (uintmax_t)used >> 20, (uintmax_t)status.log_size >> 20);
-	warnx("run this on one node at a time: raftctl resize %s %juM", status.name,
+	      (uintmax_t)used >> 20, (uintmax_t)status->log_size >> 20);
+	warnx("run this on one node at a time: raftctl resize %s %juM", status->name,
 	      (uintmax_t)howmany(used, 1 << 20) * LOG_PER_STORE);
+}
+
+/* Probes still fit into such a log, but a refused put blocks the renewals behind it. */
+static void log_room_check(const struct raft_ioc_status *status)
+{
+	bool is_short = status->state & RAFT_STATUS_FULL ||
+			status->log_room < MIN(ROOM_MIN, status->log_size / 2);
+	static int64_t since;
+
+	if (is_short && status->snapshot_flags & (RAFT_SNAPSHOT_WANTED | RAFT_SNAPSHOT_TAKING))
+		since = since ?: now_ms;
+	else
+		since = 0;
+	etcd.log_is_full = since && now_ms - since >= OVERDUE_MS;
 }
 
 void chores_turn(void)
 {
+	struct raft_ioc_status status;
+
 	if (now_ms < next_round)
 		return;
 	next_round = now_ms + CHORES_MS;
@@ -207,7 +221,10 @@ void chores_turn(void)
 	replica_refresh_members();
 	if (replica_unavailable())
 		return;
-	log_size_check();
+	if (module_status(&status, NULL)) {
+		log_size_check(&status);
+		log_room_check(&status);
+	}
 	leases_expire();
 	auto_compact();
 	advance_clock();

@@ -152,7 +152,7 @@ void lease_clock_turn(void)
 	/* A stall may have begun directly after the last commit. */
 	if (etcd.stalled)
 		etcd.store.now = etcd.committed_at;
-	if (etcd.log.leader != leader || etcd.stalled || revision_is_behind())
+	if (etcd.log.leader != leader || etcd.stalled || etcd.log_is_full || revision_is_behind())
 		held_until = now_ms + etcd.log.election_timeout_ms;
 	leader = etcd.log.leader;
 	runs = leader && now_ms >= held_until;

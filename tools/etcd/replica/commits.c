@@ -63,9 +63,10 @@ static void probe_start(void)
 /* Call after replica_turn(), so that a pause of this process does not look like a stall. */
 void commits_turn(void)
 {
-	const struct outcome failed = { .failure = etcd.stalled ? &commits_stalled : &no_leader };
+	bool stuck = etcd.stalled || etcd.log_is_full;
+	const struct outcome failed = { .failure = stuck ? &commits_stalled : &no_leader };
 
-	if (etcd.stalled || !etcd.log.leader) {
+	if (stuck || !etcd.log.leader) {
 		calls_end(&waiting, &failed);
 		calls_end(&probing, &failed);
 	}

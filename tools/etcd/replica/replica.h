@@ -98,6 +98,7 @@ struct daemon_counters {
  * @budget: the rest of COST_PER_TURN
  * @catching_up: no barrier has passed since the start
  * @stalled: commands have waited in vain under a leader, and none was applied since
+ * @log_is_full: a snapshot is overdue, and the log has no room for a large put
  * @committed_at: the lease clock when the last command was applied
  */
 struct daemon {
@@ -116,7 +117,7 @@ struct daemon {
 	uint64_t smallest_member, doubtful_index;
 	void (*before_compaction)(void);
 	int64_t budget;
-	bool listening, catching_up, stalled;
+	bool listening, catching_up, stalled, log_is_full;
 	int64_t committed_at;
 	struct daemon_counters count;
 };

@@ -102,3 +102,35 @@ t_etcd_stalled() {
 	said 1 'raftctl resize demo 10M'
 }
 t "raft-etcd: a full log fails the health checks, and pauses the leases" t_etcd_stalled
+
+# An empty command still commits, so an idle node sees no stall.
+t_etcd_nearly_full() {
+	local i
+	cluster demo 3 -s 1M
+	local writer=$((leader % 3 + 1))
+	mkdir "$TMP/spool"
+	TMPDIR=$TMP/spool daemons 1 2 3
+	rmdir "$TMP/spool"
+	page $writer 'v3/kv/put?[1-999]' -f --fail-early -o "$TMP/page" \
+		-d "{\"key\":\"key1\",\"value\":\"$(printf %0100000d 0)\"}" && fail "the log does not fill"
+	call "$leader" lease/grant '{"ID":7,"TTL":5}' -f
+	sleep 20
+	for i in 1 2 3; do is "$(checks $i)" "503 503 200 200 " "the checks of node $i"; done
+	! lease_is_gone || fail "the lease ran out while puts were refused"
+	mkdir "$TMP/spool"
+	for i in 1 2 3; do until_true page $i health -f || fail "node $i stays unhealthy"; done
+	until_true lease_is_gone || fail "the lease never expires"
+}
+t "raft-etcd: so does a log with room for small commands only" t_etcd_nearly_full
+
+t_etcd_patroni_recipe() {
+	local options
+	options=$(grep -A1 'add a private address' "$TOP/Documentation/use/etcd.rst" | xargs | cut -d'`' -f3)
+	cluster demo 1 -s 1M
+	# shellcheck disable=SC2086
+	ns 1 "$RAFT_TOOLS/raft-etcd" ${options//192.0.2./10.77.0.} &
+	until_true page 1 health -f || fail "nothing listens on localhost"
+	is "$(ns 2 curl -s http://10.77.0.1:2379/v3/cluster/member/list -d '{}' | grep -oP '"clientURLs":\K[^]]*]')" \
+		'["http://10.77.0.1:2379"]' "the address that Patroni learns"
+}
+t "raft-etcd: the manual's options for Patroni keep localhost open" t_etcd_patroni_recipe 2
