@@ -58,16 +58,18 @@ t_waiters_backlog() {
 }
 t "blocked proposers commit oldest first, and wake once" t_waiters_backlog 2
 
+# Each change of the node's role also retries the backlog, so elections are rare here.
 t_waiters_withdrawn() {
-	cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
+	local large
+	RAFT_ET=20s cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
 	pull 1
-	sleep 5
 	crowd 1 write 1 3000 >/dev/null
-	shows 1 pending 1
 	ctl 1 propose -g g --timeout 5s "$(printf %03000d 0)" 2>/dev/null &
+	large=$!
 	sleep 2
 	ctl 1 propose -g g -q small &
-	shows 1 pending 2
+	wait $large && fail "the large proposal succeeds"
+	RAFT_PATIENCE=5 shows 1 pending 2
 	mend 1
 	all_succeed $!
 }
