@@ -170,7 +170,7 @@ const struct route *route_find(struct bytes name, bool is_grpc)
 	const struct route *r;
 
 	for (r = routes; r < routes + sizeof(routes) / sizeof(*routes); r++)
-		if (name.len && !bytes_compare(name, bytes_of(is_grpc ? r->method : r->path)))
+		if (name.len && bytes_are(name, is_grpc ? r->method : r->path))
 			return r;
 	return NULL;
 }

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/types.h>
 
@@ -69,7 +70,7 @@ bool bytes_take(struct bytes *from, const char *end, struct bytes *part);
 
 static inline bool bytes_are(struct bytes b, const char *text)
 {
-	return !bytes_compare(b, bytes_of(text));
+	return b.len == strlen(text) && (!b.len || !memcmp(b.data, text, b.len));
 }
 
 /*

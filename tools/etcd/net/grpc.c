@@ -65,7 +65,7 @@ static char *text_escape(struct arena *a, const char *text)
 /* Sends the status in trailers, or in the headers if there was no message. */
 static int status_submit(nghttp2_session *session, int32_t id, struct stream *s)
 {
-	const char *code = arena_print(&s->memory, "%d", s->refusal.code);
+	const char *code = s->refusal.code ? arena_print(&s->memory, "%d", s->refusal.code) : "0";
 	const nghttp2_nv all[] = {
 		METADATA(":status", "200"),
 		METADATA("content-type", "application/grpc"),
@@ -213,14 +213,12 @@ static const char *path_unknown(struct arena *a, struct bytes path)
 
 static void path_read(struct stream *s, struct bytes path)
 {
-	const char *elsewhere = service.elsewhere(path, true);
-
 	if (s->route || s->refusal.text)
 		return;
 	s->route = service.route(path, true);
 	if (!s->route)
 		s->refusal = (struct failure){
-			elsewhere ? elsewhere : path_unknown(&s->memory, path),
+			service.elsewhere(path, true) ?: path_unknown(&s->memory, path),
 			GRPC_UNIMPLEMENTED
 		};
 }
