@@ -9,6 +9,8 @@
  * A watch stays armed for the next value as long as its wait queue has a waiter, because
  * edge-triggered epoll expects a wakeup for each change without asking again.
  */
+#include <linux/sched.h>
+
 #include "watch.h"
 
 #define WAKE_BUDGET	64

@@ -11,6 +11,7 @@
  * Context: the owner thread, unless said otherwise.
  */
 #include <linux/ktime.h>
+#include <linux/sched.h>
 
 #include "internal.h"
 
