@@ -14,7 +14,6 @@
 #include <linux/string.h>
 #include <net/ipv6.h>
 
-
 #include "address.h"
 #include "core/raft_core.h"
 #include "../uapi/linux/raft.h"

@@ -12,7 +12,6 @@
 #include <linux/string.h>
 #include <linux/time64.h>
 
-
 #include "compat.h"
 #include "address.h"
 #include "core/raft_core.h"

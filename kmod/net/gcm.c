@@ -27,18 +27,14 @@ static_assert(RAFT_MAX_BOOT < SUBKEY_DOMAIN);
 /* These bits of a counter are in neither the subkey nor the nonce, so their value is fixed. */
 #define COUNT_FIXED	GENMASK_ULL(62, 60)
 
-/* User-mode Linux has only the generic cipher, which is good enough for tests. */
-#if defined(CONFIG_UML) && defined(RAFT_FAULTS)
-#define GCM_USABLE	true
-#define GCM_MODULE	"gcm"
-#elif defined(CONFIG_X86)
+#if defined(CONFIG_X86) && !defined(CONFIG_UML)
 #define GCM_USABLE	(boot_cpu_has(X86_FEATURE_AES) && boot_cpu_has(X86_FEATURE_PCLMULQDQ))
 #define GCM_MODULE	"aesni-intel"
 #elif defined(CONFIG_ARM64)
 #define GCM_USABLE	cpu_have_named_feature(PMULL)
 #define GCM_MODULE	"ghash-ce"
 #else
-#define GCM_USABLE	false
+#define GCM_USABLE	RAFT_GCM_GENERIC
 #define GCM_MODULE	""
 #endif
 

@@ -424,11 +424,16 @@ void raft_group_mismatch_over(struct raft_net_peer *peer);
 
 /* fault.c */
 #ifdef RAFT_FAULTS
+/* User-mode Linux has only the generic AES-GCM, which is good enough for tests. */
+#define RAFT_GCM_GENERIC	IS_ENABLED(CONFIG_UML)
+
 int raft_fault_init(struct raft_link *link);
 void raft_fault_free(struct raft_link *link);
 bool raft_fault_lost(struct raft_link *link, const struct raft_msg *m,
 		     const struct raft_encoded *enc);
 #else
+#define RAFT_GCM_GENERIC	false
+
 static inline int raft_fault_init(struct raft_link *link)
 {
 	return 0;

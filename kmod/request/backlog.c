@@ -18,16 +18,6 @@
 #define BACKLOG_TURN_NS		(100 * NSEC_PER_MSEC)
 #define BACKLOG_PAUSE_NS	RAFT_BATCH_HOLD_NS
 
-/*
- * New room is always announced, so this retry is only a precaution.  In builds with fault hooks it
- * comes too late, so that tests find a missing announcement.
- */
-#ifdef RAFT_FAULTS
-#define BACKLOG_RETRY_NS	(86400 * NSEC_PER_SEC)
-#else
-#define BACKLOG_RETRY_NS	NSEC_PER_SEC
-#endif
-
 /* @b is zeroed.  Any thread. */
 void raft_backlog_init(struct raft_backlog *b)
 {
@@ -110,7 +100,7 @@ void raft_backlog_close(struct raft_backlog *b)
 void raft_backlog_refused(struct raft_backlog *b, u64 room)
 {
 	b->room = room;
-	b->retry_at = ktime_get_ns() + BACKLOG_RETRY_NS;
+	b->retry_at = ktime_get_ns() + RAFT_BACKLOG_RETRY_NS;
 }
 
 /* The core has accepted commands from the backlog. */

@@ -7,6 +7,16 @@
 
 #include "raft_request.h"
 
+/*
+ * New room is always announced, so the backlog's retry is only a precaution.  In builds with fault
+ * hooks it comes too late, so that tests find a missing announcement.
+ */
+#ifdef RAFT_FAULTS
+#define RAFT_BACKLOG_RETRY_NS	(86400 * NSEC_PER_SEC)
+#else
+#define RAFT_BACKLOG_RETRY_NS	NSEC_PER_SEC
+#endif
+
 #define RAFT_INBOX_MAX		4096	/* requests that the owner has not taken */
 /* Steps in one pass for a queue that can have any length: enough to fill the core. */
 #define RAFT_QUEUE_STEPS	(RAFT_MAX_PENDING / RAFT_PROPOSE_BATCH)

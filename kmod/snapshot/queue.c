@@ -196,12 +196,10 @@ bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *don
 	return bad->index || done->stored || done->installed;
 }
 
-/*
- * Might raft_snapshot_news() or raft_snapshot_ready() return something?  Needs no lock, because the
- * worker wakes the owner after each change.
- */
+/* Might raft_snapshot_news() or raft_snapshot_ready() return something? */
 bool raft_snapshot_has_work(const struct raft_snapshots *s)
 {
+	/* No lock is needed, because the worker wakes the owner after each change. */
 	return data_race(s->bad.index || s->done.stored || s->done.installed ||
 			 !list_empty(&s->ready));
 }

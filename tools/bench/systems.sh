@@ -100,15 +100,15 @@ ko_down() {
 
 # A full mesh of tunnels, in which node I is 10.78.0.I.
 wireguard_up() {
-	local i j peers
+	local i j others
 	for i in 1 2 3; do (umask 077; wg genkey >/run/wg.$i); done
 	for i in 1 2 3; do
-		peers=()
+		others=()
 		for j in 1 2 3; do
-			[ $j = $i ] || peers+=(peer "$(wg pubkey </run/wg.$j)" endpoint "10.77.0.$j:51820" allowed-ips "10.78.0.$j")
+			[ $j = $i ] || others+=(peer "$(wg pubkey </run/wg.$j)" endpoint "10.77.0.$j:51820" allowed-ips "10.78.0.$j")
 		done
 		ns $i ip link add wg0 up type wireguard
-		ns $i wg set wg0 private-key /run/wg.$i listen-port 51820 "${peers[@]}"
+		ns $i wg set wg0 private-key /run/wg.$i listen-port 51820 "${others[@]}"
 		ns $i ip address add 10.78.0.$i/24 dev wg0
 	done
 }
