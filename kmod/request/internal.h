@@ -96,6 +96,14 @@ void raft_waiter_answer(struct raft_waiter *w, int result);
 void raft_waiter_decide(struct raft_requests *rq, struct raft_waiter *w,
 			int result);
 void raft_waiter_cancel(struct raft_requests *rq);
+void raft_waiter_cancel_list(struct list_head *list);
+void raft_waiter_drain_inbox(struct raft_requests *rq);
+
+static inline struct raft_batch *raft_batch_of(struct raft_requests *rq,
+					       const struct raft_waiter *w)
+{
+	return w->kind == RAFT_WAITER_READ ? &rq->read_batch : &rq->batch;
+}
 
 /* propose.c */
 void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up);

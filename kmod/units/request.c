@@ -10,6 +10,7 @@
 #include "request/propose.c"
 #include "request/quota.c"
 #include "request/read_index.c"
+#include "request/requests.c"
 #include "request/result.c"
 #include "request/submitter.c"
 #include "request/waiter.c"
