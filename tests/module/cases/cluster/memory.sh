@@ -128,11 +128,12 @@ storm() {
 		: >"$TMP/acked.$i"
 		acked_load $i & pids+=($!)
 	done
+	trap faults_end EXIT
 	faults "$@"
 	acked=$(count_acked)
 	end=$((SECONDS + MEMORY_SECONDS))
 	while [ $SECONDS -lt $end ] || [ $turn -lt 9 ] || [ "$(injected "$1")" = 0 ] ||
-		{ ! acked_more && [ $SECONDS -lt $((end + RAFT_PATIENCE)) ]; }; do
+		{ ! { acked_more && [ $worked -gt $((turn / 8)) ]; } && [ $SECONDS -lt $((end + RAFT_PATIENCE)) ]; }; do
 		! meddle $((turn++)) || worked=$((worked + 1))
 		no_failure 1 2 3
 		sleep 0.2
