@@ -454,6 +454,8 @@ hand_over() {
 	programs 1 "$1"
 	module 1 "$1"
 	raft_up g 1
+	# Before the election, today's daemon refuses requests.
+	ctl 1 wait-leader g >/dev/null
 	daemon_up 1
 	is "$(store 1)" "$before" "the store as '$1' opens it"
 }
