@@ -133,3 +133,5 @@ def destroy():
         machine.daemon.wait()
     for machine in MACHINES:
         machine.raftctl("down demo")
+        # Datagrams that still wait for ARP would look like a running group to the next restore.
+        subprocess.run(["ip", "-n", f"n{machine.number}", "neigh", "flush", "all"], check=True)
