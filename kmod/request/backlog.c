@@ -66,7 +66,10 @@ struct raft_waiter *raft_backlog_pop(struct raft_backlog *b)
 	return w;
 }
 
-/* The caller of @w gives up.  Returns true if @w was waiting: then it is answered with -EAGAIN. */
+/*
+ * The caller of @w gives up.  Returns true if @w was waiting: then it is answered with -EAGAIN, and
+ * the caller must wake the owner.  Any thread.
+ */
 bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w)
 {
 	bool waiting;
@@ -77,6 +80,7 @@ bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w)
 	if (waiting)
 		backlog_del(b, w);
 	spin_unlock(&b->lock);
+	set_bit(0, &b->shortened);
 	if (waiting)
 		raft_waiter_answer(w, -EAGAIN);
 	return waiting;
@@ -128,5 +132,8 @@ bool raft_backlog_is_due(struct raft_backlog *b, u64 room)
 		b->room = room;
 		b->retry_at = b->pause_ends;
 	}
+	/* The new oldest proposal may need less room. */
+	if (test_bit(0, &b->shortened) && test_and_clear_bit(0, &b->shortened))
+		b->retry_at = min(b->retry_at, b->pause_ends);
 	return now >= b->retry_at;
 }

@@ -21,6 +21,7 @@
 #include "internal.h"
 #include "lib/payload.h"
 #include "lib/sleep.h"
+#include "lib/thread.h"
 #include "net/raft_net.h"
 
 #define INBOX_RETRY	DIV_ROUND_UP(HZ, 100)
@@ -478,8 +479,7 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	if (err) {
 		*left = 0;
 		if (raft_backlog_withdraw(&rq->backlog, &pr->w)) {
-			/* The next proposal in the backlog may need less room. */
-			raft_quota_announce(&rq->quota);
+			raft_wakeup_signal(rq->link->wakeup);
 			err = 0;
 		}
 	}

@@ -66,13 +66,6 @@ static bool pool_try_add(struct raft_quota *q, struct raft_quota_pool *pool, u32
 	return true;
 }
 
-/* Have the owner thread retry the backlog, and wake the pollers for room.  Any thread. */
-void raft_quota_announce(struct raft_quota *q)
-{
-	set_bit(0, &q->relieved);
-	raft_wakeup_signal(q->wakeup);
-}
-
 static void pool_release(struct raft_quota *q, struct raft_quota_pool *pool, u32 bytes)
 {
 	struct quota_waiter *w, *next;
@@ -84,7 +77,8 @@ static void pool_release(struct raft_quota *q, struct raft_quota_pool *pool, u32
 	if (pool->full) {
 		pool->full = false;
 		WRITE_ONCE(q->n_full, q->n_full - 1);
-		raft_quota_announce(q);
+		set_bit(0, &q->relieved);
+		raft_wakeup_signal(q->wakeup);
 	}
 	list_for_each_entry_safe(w, next, &pool->waiters, node) {
 		if (!budget-- || !pool_try_add(q, pool, w->bytes))

@@ -38,7 +38,6 @@ struct raft_reservation {
 void raft_quota_init(struct raft_quota *q);
 int raft_quota_reserve(struct raft_quota *q, struct raft_reservation *r, u32 bytes, long *left);
 bool raft_quota_is_full(struct raft_quota *q);
-void raft_quota_announce(struct raft_quota *q);
 bool raft_quota_take_relief(struct raft_quota *q);
 void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r);
 

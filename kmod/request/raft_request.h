@@ -125,6 +125,7 @@ struct raft_batch {
  * @retry_at: when the oldest proposal is tried again, ktime ns
  * @turn_ends: new room from this time on begins a pause; 0 without progress since the last pause
  * @pause_ends: until this time, new room is left to callers that must not wait
+ * @shortened: bit 0, set by any thread: a caller has given up
  */
 struct raft_backlog {
 	spinlock_t lock;	/* see above */
@@ -136,6 +137,7 @@ struct raft_backlog {
 	u64 retry_at;
 	u64 turn_ends;
 	u64 pause_ends;
+	unsigned long shortened;
 };
 
 /**
