@@ -42,7 +42,6 @@ struct raft_window {
 	u64 rebase_at;		/* The first sample sent from this time on replaces @base, or 0. */
 	u64 idle_at;		/* When the sender last found all its queues empty. */
 
-	u64 acks;		/* Number of acknowledgments that showed progress. */
 	u64 useful;		/* Bytes acknowledged since the last go-back-N retransmission. */
 	u64 rewound_at;		/* When the last go-back-N retransmission began. */
 	u64 lost_at;		/* When a loss was last reported or suspected. */
@@ -59,6 +58,8 @@ struct raft_window {
 	/* Other groups may use the same path. The core's caller sets these two. */
 	u32 other_groups;
 	u64 shared_timeout;	/* The shortest election timeout on the path, or 0. */
+
+	u64 acks;		/* Number of acknowledgments that showed progress. */
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
