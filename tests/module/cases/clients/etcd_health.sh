@@ -13,11 +13,11 @@ checks() {
 		'http://127.0.0.1:2379/{health,readyz,livez,health?serializable=true}'
 }
 daemon() { { ns "$1" "$RAFT_TOOLS/raft-etcd" || echo "exit $?"; } >"$TMP/said$1" 2>&1 & }
-said() { until_true grep -q "$2" "$TMP/said$1" || fail "daemon $1 does not say '$2': $(cat "$TMP/said$1")"; }
+daemon_says() { until_true grep -q "$2" "$TMP/said$1" || fail "daemon $1 does not say '$2': $(cat "$TMP/said$1")"; }
 daemons() {
 	local i
 	for i; do daemon "$i"; done
-	for i; do said "$i" 'stores format 3'; done
+	for i; do daemon_says "$i" 'stores format 3'; done
 }
 cable() { ip -n labbr link set "v$1" "$2"; }
 # watch_on I [OPTION...]
@@ -35,13 +35,13 @@ t_etcd_removed() {
 	ctl "$leader" member remove demo $removed
 	sleep 1
 	if call $removed kv/range '{"key":"key1","serializable":true}' -f; then fail "a removed node serves"; fi
-	said $removed 'exit 3'
-	said $removed "node $removed was removed"
+	daemon_says $removed 'exit 3'
+	daemon_says $removed "node $removed was removed"
 	until_true grep -q ended "$TMP/watch$removed" || fail "the removed node keeps its watch"
 	grep -x 'RestartPreventExitStatus=.*\b3' "$TOP/tools/dist/systemd/raft-etcd@.service"
 	daemon $removed
 	sleep 1
-	said $removed 'exit 3'
+	daemon_says $removed 'exit 3'
 
 	ctl "$leader" member demote demo $learner
 	sleep 1
@@ -72,7 +72,7 @@ t_etcd_behind() {
 	sleep 3
 	call $new maintenance/snapshot '{}' | grep -oP '"blob":"\K[^"]+' | base64 -d >"$TMP/backup"
 	"$RAFT_TOOLS/raftdump" --check "$TMP/backup" || fail "there is no backup without a quorum"
-	said $new 'may lack recent writes'
+	daemon_says $new 'may lack recent writes'
 }
 t "raft-etcd: serves nothing until it has caught up, and then a backup without a quorum" t_etcd_behind
 
@@ -99,7 +99,7 @@ t_etcd_stalled() {
 	call 2 lease/keepalive '{"ID":7}' | grep '"TTL":"30"' || fail "the lease ran out during the stall"
 	sleep 30
 	until_true lease_is_gone || fail "the lease never expires"
-	said 1 'raftctl resize demo 10M'
+	daemon_says 1 'raftctl resize demo 10M'
 }
 t "raft-etcd: a full log fails the health checks, and pauses the leases" t_etcd_stalled
 
