@@ -320,7 +320,8 @@ headers_of() {
 	local arch=x86
 	case $1 in
 	newest) lists "trixie trixie-backports" amd64 ;;
-	arm64* | ppc64el | s390x) lists bookworm-security "${1%-16k}" ;;
+	arm64* | ppc64el) lists bookworm-security "${1%-16k}" ;;
+	s390x) lists bookworm s390x ;;	# It gets no security updates any more.
 	*) [ "$(debian_suite)" = bookworm ] || lists "bookworm bookworm-security" amd64 ;;
 	esac
 	case $1 in
