@@ -21,9 +21,9 @@ group() {
 		kmod pkg-config bash pahole ccache liburing-dev ;;
 	um) echo linux-source-6.12 ccache busybox-static gcc make libc6-dev flex bison bc libelf-dev libssl-dev \
 		kmod cpio xz-utils patch iproute2 ethtool nftables procps \
-		dmsetup e2fsprogs util-linux python3 curl ;;
+		dmsetup e2fsprogs mount util-linux python3 curl ;;
 	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
-		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs util-linux python3 curl ;;
+		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs mount util-linux python3 curl ;;
 	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
 		gcc make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin strace udev \
 		etcd-client openssl python3-grpcio python3-protobuf ;;
