@@ -13,8 +13,8 @@ if [ -n "${LAB_GUEST:-}" ]; then
 	. tools/lab/netns.sh
 	insmod "$RAFT_KO"
 	lab_net_up 4
-	mkdir -p /etc/raft /var/lib/raft /srv/test
-	cd /srv/test
+	mkdir -p /etc/raft /var/lib/raft /lab/test
+	cd /lab/test
 	exec nsenter --net=/run/netns/n4 /usr/bin/python3 -B "$top/tests/etcd/$1.py"
 fi
 if [ "$1" = kubernetes ] && ! command -v kube-apiserver >/dev/null; then

@@ -39,7 +39,7 @@ run() {
 
 # In the guest: three nodes and their group, and a fourth one that looks on.
 guest() {
-	RAFT_DIR=/srv/raft
+	RAFT_DIR=/lab/raft
 	# shellcheck source=tools/lab/netns.sh
 	. "$top/tools/lab/netns.sh"
 	# shellcheck source=tools/lab/cluster.sh

@@ -6,7 +6,7 @@
 set -u
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 TMP=/run/t LOG=/run/t.log
-RAFT_DIR=/srv/raft
+RAFT_DIR=/lab/raft
 export TOP TMP
 # Files whose cases need the same election timeout on every kernel set RAFT_ET to this.
 export STOCK_ET=${RAFT_ET:-1s}

@@ -11,7 +11,7 @@ set -u
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 TMP=/run/t LOG=/run/t.log
 TEST_LIMIT=${TEST_LIMIT:-700}
-RAFT_DIR=/srv/raft
+RAFT_DIR=/lab/raft
 RAFT_ET=2s		# a leader has so long to hand over
 export TOP TMP
 # shellcheck source=tests/module/lib.sh

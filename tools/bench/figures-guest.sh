@@ -5,7 +5,7 @@
 # them if none is named.
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
-TMP=/run/t RAFT_DIR=/srv/mem
+TMP=/run/t RAFT_DIR=/lab/mem
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
@@ -34,7 +34,7 @@ udp() {
 
 disk() {
 	local json
-	json=$("$RAFT_TOOLS/raft-bench" fsync /srv/disk -T "$SECONDS_EACH" --json)
+	json=$("$RAFT_TOOLS/raft-bench" fsync /lab/disk -T "$SECONDS_EACH" --json)
 	echo "one synchronous 4 KiB write (O_DIRECT|O_DSYNC) of the disk: p50 $(us "$(field p50_ns <<<"$json")")p99 $(us "$(field p99_ns <<<"$json")")"
 }
 
@@ -65,14 +65,14 @@ end() { # the group's, and of its logs
 }
 
 commits() {
-	cluster_figures "memory-backed (tmpfs)" /srv/mem
-	cluster_figures "disk-backed (ext4)" /srv/disk/logs
+	cluster_figures "memory-backed (tmpfs)" /lab/mem
+	cluster_figures "disk-backed (ext4)" /lab/disk/logs
 }
 
 # Barriers and leases beside proposals, to a group with its logs on the disk.
 reads() {
 	local at threads count rounds
-	RAFT_DIR=/srv/disk/logs
+	RAFT_DIR=/lab/disk/logs
 	mkdir -p "$RAFT_DIR"
 	cluster g 3 -s 120M
 	at=$(others 3 "$leader")
@@ -95,7 +95,7 @@ reads() {
 # thousand of whom the last one came before the first was answered.
 readers() {
 	local at rounds msgs
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	cluster g 3
 	patient g
 	at=$(others 3 "$leader")
@@ -132,7 +132,7 @@ longest_wait() {
 # What a client sees who is at the node that leads neither before nor after.
 transfers() {
 	local k
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	: >"$TMP/with"
 	: >"$TMP/without"
 	for ((k = 0; k < TRANSFERS; k++)); do
@@ -154,7 +154,7 @@ transfers() {
 # What a client at another node sees while a node stops, and while it starts again.
 restarts() {
 	local what k node stop
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	for what in "a follower" "the leader" "the leader, --no-transfer,"; do
 		cluster g 3 -s 192M RetainEntries=20000
 		: >"$TMP/stop"
@@ -179,7 +179,7 @@ restarts() {
 # From "add" at the leader until the new node votes, by when it has all of the log.
 catchup() {
 	local t0
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	cluster g 3 -s 192M
 	ns "$leader" "$RAFT_TOOLS/raft-bench" propose -g g -t 100 -b 50 -s 16 -n "$ENTRIES" --json >/dev/null
 	mkdir "$RAFT_DIR/4"
@@ -199,7 +199,7 @@ catchup() {
 # proposal that the next one commits, as a client at a follower sees it.
 failovers() {
 	local k t0 i rest
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	cluster g 3 -s 16M
 	for ((k = 0; k < ROUNDS; k++)); do
 		leader=$(raft_wait_leader g 1 2 3)
@@ -288,8 +288,8 @@ snapshot_figures() { # snapshot_figures NAME DIR
 }
 
 snapshots() {
-	snapshot_figures "memory-backed (tmpfs)" /srv/mem
-	snapshot_figures "disk-backed (ext4)" /srv/disk/logs
+	snapshot_figures "memory-backed (tmpfs)" /lab/mem
+	snapshot_figures "disk-backed (ext4)" /lab/disk/logs
 }
 
 # gaps WHAT CMD...: between the heartbeats that came to each follower while CMD ran, from its
@@ -318,7 +318,7 @@ at_least_snapshot() { [ "$(raft_get g "$behind" snapshot)" -gt 0 ]; }
 
 # What bulk data on the way do to heartbeats (trap 52).
 heartbeats() {
-	RAFT_DIR=/srv/mem
+	RAFT_DIR=/lab/mem
 	cluster g 3 -s 192M
 	echo "a heartbeat every $(raft_get g "$leader" heartbeat_ms) ms"
 	echo 'type == 7 && out == 0' >$TRACING/events/raft/raft_msg/filter
@@ -336,7 +336,7 @@ kernel_kib() { awk '/^(SUnreclaim|VmallocUsed|Percpu):/ { kib += $2 } END { prin
 # What a node takes of the kernel's memory with a log of N commands of 64 bytes.
 memory() {
 	local n before t
-	RAFT_DIR=/srv/disk/logs
+	RAFT_DIR=/lab/disk/logs
 	mkdir -p "$RAFT_DIR"
 	for n in $MEMORY_ENTRIES; do
 		sleep 2
@@ -358,9 +358,9 @@ memory() {
 	done
 }
 
-mkdir -p "$TMP" /srv/mem /srv/disk
-mount -t tmpfs -o size=2000M tmpfs /srv/mem
-for dev in /dev/vda /dev/ubda; do [ ! -b $dev ] || mount -t ext4 $dev /srv/disk; done
+mkdir -p "$TMP" /lab/mem /lab/disk
+mount -t tmpfs -o size=2000M tmpfs /lab/mem
+for dev in /dev/vda /dev/ubda; do [ ! -b $dev ] || mount -t ext4 $dev /lab/disk; done
 lab_net_up 4
 echo mono >$TRACING/trace_clock
 raft_load

@@ -14,7 +14,7 @@
 # for the world outside.
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
-RAFT_DIR=/srv/none RAFT_PATIENCE=20 LEADER_LIMIT=20 KO_LOG=16M NODE_GROUPS=1
+RAFT_DIR=/lab/none RAFT_PATIENCE=20 LEADER_LIMIT=20 KO_LOG=16M NODE_GROUPS=1
 export RAFT_DIR
 # shellcheck source=tools/lab/netns.sh
 . "$TOP/tools/lab/netns.sh"
@@ -73,8 +73,8 @@ mark() { echo "hold-$1" >$tracing/trace_marker; }
 # --- One try ---------------------------------------------------------------
 
 begin() { # begin HEARTBEAT
-	rm -rf "/srv/$storage"/?/"$system"*
-	"${system}_up" "/srv/$storage" "$1" $((5 * $1))
+	rm -rf "/lab/$storage"/?/"$system"*
+	"${system}_up" "/lab/$storage" "$1" $((5 * $1))
 }
 
 # It may be another leader by then, and the trace is of one.
@@ -164,7 +164,7 @@ disks_find() {
 			[ "$(compgen -G "$glob" | wc -l)" != 3 ] || break
 			sleep 0.1
 		done
-		ln -s disk /srv/nvme
+		ln -s disk /lab/nvme
 	fi
 	disks=$(compgen -G "$glob")
 }
@@ -176,8 +176,8 @@ disks_up() {
 	disks_find
 	for dev in $disks; do
 		dmsetup create "hold$((i += 1))" --table "0 $(blockdev --getsz "$dev") linear $dev 0"
-		mkdir -p "/srv/disk/$i"
-		mount -t ext4 "/dev/mapper/hold$i" "/srv/disk/$i"
+		mkdir -p "/lab/disk/$i"
+		mount -t ext4 "/dev/mapper/hold$i" "/lab/disk/$i"
 	done
 	[ $i = 3 ]
 }
@@ -186,12 +186,12 @@ disks_up() {
 stable() {
 	local dev
 	for dev in $disks; do echo "write through" >"/sys/block/${dev##*/}/queue/write_cache"; done
-	ln -s disk /srv/stable
+	ln -s disk /lab/stable
 }
 
-mkdir -p /srv/mem
-mount -t tmpfs -o size=400M tmpfs /srv/mem
-mkdir -p /srv/mem/{1,2,3}
+mkdir -p /lab/mem
+mount -t tmpfs -o size=400M tmpfs /lab/mem
+mkdir -p /lab/mem/{1,2,3}
 disks_up
 [ "$storage" != stable ] || stable
 lab_net_up 3

@@ -67,8 +67,8 @@ stress_leadermem() {
 }
 
 fsync_on() { # fsync_on SECONDS NODE PROCESSES
-	mkdir -p "/srv/disk/$2/stress"
-	for_a_while "$1" stress-ng --temp-path "/srv/disk/$2/stress" --hdd "$3" --hdd-bytes 16m \
+	mkdir -p "/lab/disk/$2/stress"
+	for_a_while "$1" stress-ng --temp-path "/lab/disk/$2/stress" --hdd "$3" --hdd-bytes 16m \
 		--hdd-write-size 64k --hdd-opts wr-seq,fsync
 }
 
@@ -96,7 +96,7 @@ stress_run() {
 	stressors=()
 	"stress_$1" "$2"
 	for pid in ${stressors[@]+"${stressors[@]}"}; do wait "$pid" 2>/dev/null || :; done
-	rm -rf /srv/disk/?/stress
+	rm -rf /lab/disk/?/stress
 	swapoff -a
 	# Those of a killed stress-ng whose parent could not tell them.
 	killall -q -KILL stress-ng stress-ng-vm stress-ng-hdd stress-ng-fork 2>/dev/null || :

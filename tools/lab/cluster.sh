@@ -15,7 +15,7 @@
 #   raft_read NAME I FIELD   as raft_get, into $field, for loops that poll
 #   raft_log NAME I      the commands, a line each    raft_level NAME I...  all the same
 
-RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/srv/raft} RAFT_ET=${RAFT_ET:-1s}
+RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/lab/raft} RAFT_ET=${RAFT_ET:-1s}
 RAFT_PATIENCE=${RAFT_PATIENCE:-120}		# seconds until a wait is a failure
 
 raft_load() {

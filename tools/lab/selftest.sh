@@ -135,10 +135,10 @@ write_scripts() {
 		disk=/dev/vda
 		[ -e $disk ] || disk=/dev/ubda
 		[ "$1" = read ] || mkfs.ext4 -q $disk || exit 1
-		mount $disk /srv || exit 2
-		[ "$1" != read ] || exec grep -q hello /srv/file
-		echo hello >/srv/file
-		sync /srv/file
+		mount $disk /lab || exit 2
+		[ "$1" != read ] || exec grep -q hello /lab/file
+		echo hello >/lab/file
+		sync /lab/file
 		touch /mnt/out/written
 		sleep 3600
 	EOF

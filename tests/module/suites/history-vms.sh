@@ -199,7 +199,7 @@ heal() {
 # A group that has never lived before: a history begins with nothing.
 fresh() {
 	local i
-	for i in "${NODES[@]}"; do ask "$i" "raft_down demo $i; rm -f /srv/raft/demo.*.log"; done
+	for i in "${NODES[@]}"; do ask "$i" "raft_down demo $i; rm -f /lab/raft/demo.*.log"; done
 	for i in "${NODES[@]}"; do ask "$i" "raft_up demo $i"; done
 	: >"$tmp/seen"
 	: >"$tmp/nemesis"

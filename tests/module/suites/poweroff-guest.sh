@@ -11,7 +11,7 @@
 # of the group: together far below the time that poweroff.sh gives this machine.
 set -eu
 TOP=$(cd "$(dirname "$0")/../../.." && pwd)
-TMP=/run/t RAFT_DIR=/srv/raft
+TMP=/run/t RAFT_DIR=/lab/raft
 export TOP TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
@@ -22,9 +22,9 @@ STREAMS=6
 stage() { echo "stage: $*"; }
 
 start() {
-	mkdir -p "$TMP" /srv
+	mkdir -p "$TMP"
 	stage mount
-	mount -t ext4 /dev/vda /srv
+	mount -t ext4 /dev/vda /lab
 	mkdir -p "$RAFT_DIR"
 	stage network
 	lab_net_up 3

@@ -10,15 +10,14 @@
 set -u
 top=$(cd "$(dirname "$0")/../../.." && pwd)
 q=/mnt/out
-RAFT_DIR=/srv/raft TMP=/srv
+RAFT_DIR=/lab/raft TMP=/lab
 # shellcheck source=tools/lab/netns.sh
 . "$top/tools/lab/netns.sh"
 # shellcheck source=tools/lab/cluster.sh
 . "$top/tools/lab/cluster.sh"
 
 prepare() {
-	mkdir -p /srv
-	mount -t ext4 /dev/vda /srv || return
+	mount -t ext4 /dev/vda /lab || return
 	mkdir -p "$RAFT_DIR"
 	if [ $# = 1 ]; then
 		lab_node_up "$1" || return

@@ -4,13 +4,13 @@
 # the command in SHELL_COMMAND).
 set -eu
 top=$(cd "$(dirname "$0")/../../.." && pwd)
-RAFT_DIR=/srv/raft
+RAFT_DIR=/lab/raft
 # shellcheck source=tools/lab/netns.sh
 . "$top/tools/lab/netns.sh"
 # shellcheck source=tools/lab/cluster.sh
 . "$top/tools/lab/cluster.sh"
 
-mount -t tmpfs tmpfs /srv
+mount -t tmpfs tmpfs /lab
 lab_net_up 3
 raft_load
 raft_conf demo 3

@@ -74,24 +74,24 @@ nvme_ready() {
 hold_on() {
 	local term times dev=$1 HOGS=()
 	mkfs.ext4 -q -F "$dev"
-	mkdir -p /srv/nvme
-	mount "$dev" /srv/nvme
+	mkdir -p /lab/nvme
+	mount "$dev" /lab/nvme
 	# shellcheck disable=SC2034 # cluster uses it
-	RAFT_DIR=/srv/nvme
+	RAFT_DIR=/lab/nvme
 	RAFT_ET=500ms cluster g 3 -s 16M Heartbeat=50ms
-	times=$(stat -c '%n %y' /srv/nvme/g.*.log)
+	times=$(stat -c '%n %y' /lab/nvme/g.*.log)
 	term=$(raft_get g "$leader" term)
 	hogs 60
 	# They take a moment to come, and this shell does not run beside them.
 	above_ends "$leader" "sleep 2; $RAFT_TOOLS/raft-bench propose -g g -t 8 -r 50 -T 10 -j" >"$TMP/bench" ||
 		fail "those processes were gone before: $(cat "$TMP/bench")"
 	hogs_gone
-	is "$(stat -c '%n %y' /srv/nvme/g.*.log)" "$times" "times of the logs, which would be the journal's work"
+	is "$(stat -c '%n %y' /lab/nvme/g.*.log)" "$times" "times of the logs, which would be the journal's work"
 	# A leader that can make nothing durable for so long would have stepped down.
 	is "$(raft_get g "$leader" term)" "$term" "term ($(cat "$TMP/bench"))"
 	same_logs g 1 2 3
 	raft_down g 1 2 3
-	umount /srv/nvme
+	umount /lab/nvme
 }
 t_hold_disk() { nvme_ready; hold_on $NVME; }
 realtime "a SCHED_FIFO process on each processor: logs on a disk that knows FUA" t_hold_disk
