@@ -23,7 +23,7 @@ is "$rc $(grep ^Condition "$units/raft@.service")" "2 " "systemctl start of a gr
 # systemd refuses that to root.
 boots() {
 	chmod -R a+rX "$tmp"
-	SYSTEMD_UNIT_PATH=$stage/etc/systemd/system:$units: HOME=/nonexistent \
+	SYSTEMD_UNIT_PATH=$stage/etc/systemd/system:$units: HOME=/nonexistent LC_ALL=C \
 		setpriv --reuid=65534 --regid=65534 --clear-groups \
 		/lib/systemd/systemd --test --system --unit=multi-user.target >"$tmp/boot" 2>&1
 	grep -qF "Action: $1 -> start" "$tmp/boot" && echo yes
@@ -58,7 +58,8 @@ runs() {
 		mount --bind "$0" /sys && mount -t tmpfs none /run || exit
 		mkdir -p /run/systemd/system /run/udev/rules.d && cat >/run/udev/rules.d/60-raft.rules
 		udevadm test --action="$1" /sys/devices/virtual/raft/demo' "$sys" "$1" <"$rules" >"$tmp/event" 2>&1
-	sed -n "s/^run: '\(.*\)'/\1/p" "$tmp/event"
+	# The second form is that of Debian 13's udev.
+	sed -n "s/^run: '\(.*\)'/\1/p; s/^ *RUN{program} : //p" "$tmp/event"
 }
 if command -v udevadm >/dev/null; then
 	start="/usr/bin/systemctl --no-block start raft-leader@demo.target"
