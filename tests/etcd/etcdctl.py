@@ -60,6 +60,9 @@ MASKS = [(r"\b(cluster_id|member_id|raft_term|version)(\"?:)\d+", r"\1\2*"),
          (r"127\.0\.0\.1:\d+", "ADDRESS"),
          (r"took = \S+", "took = *"),
          (r"remaining\(\d+s\)", "remaining(*)"),
+         # etcdctl 3.5 spells these two fields differently from 3.4, whatever the server.
+         ('"response_range"', '"ResponseRange"'),
+         ('"response_delete_range"', '"ResponseDeleteRange"'),
          (r"^(ADDRESS), .*", r"\1, *"),
          (r"^\w+, started, .*", "MEMBER, started, *")]
 

@@ -107,7 +107,7 @@ def certificate_rules():
                 (True, "any-purpose", "ca", f"{purpose}anyExtendedKeyUsage"),
                 (True, "second-ca-of-a-name", "second/ca", f"{purpose}clientAuth"),
                 (False, "foreign-ca-of-that-name", "foreign/ca", usage),
-                (False, "expired", "ca", usage, -1),
+                (False, "expired", "ca", usage, 0),
                 (False, "only-for-servers", "ca", f"{usage}\n{purpose}serverAuth"),
                 (False, "ca-only-for-servers", "server-ca", usage),
                 (False, "issued-by-a-client", "any-purpose", usage)):
