@@ -11,6 +11,8 @@
  *
  * Entries are stored in 16 KiB blocks called extents (extent.c). Each entry holds one reference to
  * its payload. This file is only a container: its callers decide which entries to append or drop.
+ *
+ * Other threads read the two bounds in raft_entry_at(), so these change by WRITE_ONCE().
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -87,7 +89,7 @@ bool raft_log_append(struct raft_log *log, const struct raft_entry *e)
 	if (e->payload)
 		raft_payload_get(e->payload);
 	log->bytes += e->len;
-	log->last++;
+	WRITE_ONCE(log->last, index);
 	return true;
 }
 
@@ -107,7 +109,7 @@ void raft_log_truncate(struct raft_log *log, u64 from)
 {
 	while (log->last >= from) {
 		entry_drop(log, raft_log_entry(log, log->last));
-		log->last--;
+		WRITE_ONCE(log->last, log->last - 1);
 	}
 }
 
@@ -116,7 +118,7 @@ static void entries_drop(struct raft_log *log, u64 index)
 {
 	while (log->evicted < index) {
 		entry_drop(log, raft_log_entry(log, log->evicted + 1));
-		log->evicted++;
+		WRITE_ONCE(log->evicted, log->evicted + 1);
 	}
 	while (log->n_extents && log->first_extent < raft_extent_of(log->evicted + 1))
 		extent_drop(log);
@@ -162,8 +164,8 @@ void raft_log_reset(struct raft_log *log, u64 index, u64 term)
 	raft_terms_drop(log, log->evicted, log->evicted);
 	log->base = index;
 	log->base_term = term;
-	log->evicted = index;
-	log->last = index;
+	WRITE_ONCE(log->evicted, index);
+	WRITE_ONCE(log->last, index);
 }
 
 /*

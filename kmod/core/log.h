@@ -99,10 +99,7 @@ static inline struct raft_entry *raft_extent_entry(struct raft_extent *c, u64 in
 	return &c->entries[(index - 1) % RAFT_EXTENT_ENTRIES];
 }
 
-/*
- * Return the entry at @index, or NULL if it is not in memory. Other threads may look up an applied
- * entry, provided that it is not being evicted or compacted.
- */
+/* Return the entry at @index, or NULL if it is not in memory. Other threads use raft_entry_at(). */
 static inline struct raft_entry *raft_log_entry(const struct raft_log *log, u64 index)
 {
 	if (index <= log->evicted || index > log->last)

@@ -16,7 +16,12 @@
  */
 const struct raft_entry *raft_entry_at(const struct raft *r, u64 index)
 {
-	return raft_log_entry(&r->log, index);
+	const struct raft_log *log = &r->log;
+
+	/* The owner may move either bound meanwhile, but never past such an entry. */
+	if (index <= READ_ONCE(log->evicted) || index > READ_ONCE(log->last))
+		return NULL;
+	return raft_extent_entry(*raft_extent_slot(log, raft_extent_of(index)), index);
 }
 
 /*

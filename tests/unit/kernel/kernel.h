@@ -49,8 +49,6 @@ u64 get_random_u64(void);
 
 /* --- one thread: nothing is torn or reordered ----------------------------- */
 
-#define READ_ONCE(v)			(*(volatile __typeof__(v) *)&(v))
-#define WRITE_ONCE(v, to)		(*(volatile __typeof__(v) *)&(v) = (to))
 #define smp_load_acquire(p)		READ_ONCE(*(p))		/* no barrier */
 #define smp_store_release(p, to)	WRITE_ONCE(*(p), to)	/* no barrier */
 #define xchg(p, to) ({ __typeof__(*(p)) _old = *(p); *(p) = (to); _old; })

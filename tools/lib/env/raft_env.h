@@ -38,6 +38,8 @@ typedef int64_t s64;
 #define __force
 #endif
 
+#define READ_ONCE(v)		(*(volatile __typeof__(v) *)&(v))
+#define WRITE_ONCE(v, to)	(*(volatile __typeof__(v) *)&(v) = (to))
 #define min_t(type, a, b)	((type)(a) < (type)(b) ? (type)(a) : (type)(b))
 #define max_t(type, a, b)	((type)(a) > (type)(b) ? (type)(a) : (type)(b))
 #define min(a, b) ({ __typeof__(a) _a = (a); __typeof__(b) _b = (b); \
