@@ -4,7 +4,7 @@
 # stock-6.12, stock-newest, stock-rt, um or um-debug. A NAME is a function, or a file or folder of
 # cases/: t_elect, cluster/basics, cluster. TAP on stdout.
 #
-# um boots twice: on simulated time, and on real time for the cases that need it.
+# um and um-debug boot twice: on simulated time, and on real time for the cases that need it.
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$top"
@@ -35,14 +35,16 @@ status=0
 : "${names:?these are long cases: name their functions, or set TEST_LONG=1}"
 case $kernel in
 stock*) boot "$names" vm.sh --kernel "$kernel" -smp 2 -m 1024 -t $limit --disk "$disk" --nvme "$nvme" ;;
-um)
+um | um-debug)
+	options=(-m 1024) slowdown=1
+	[ "$kernel" = um ] || options=(-d -m 2048) slowdown=10
 	names=$(tests/module/plan.py named sim "$@")
 	# A busy loop stops simulated time, and with it TEST_LIMIT, so only this limit ends one.
-	boot "$names" um.sh --time-travel -m 1024 -t $((120 + 15 * $(wc -w <<<"$names")))
+	boot "$names" um.sh "${options[@]}" --time-travel -t $((slowdown * (120 + 15 * $(wc -w <<<"$names"))))
 	names=$(tests/module/plan.py named real "$@")
-	boot "$names" um.sh -m 768 -t $limit --disk "$disk"
+	[ "$kernel" != um ] || options=(-m 768)
+	boot "$names" um.sh "${options[@]}" -t $limit --disk "$disk"
 	;;
-um-debug) boot "$names" um.sh -d -m 2048 -t $((2 * limit)) --disk "$disk" ;;
 *) echo "host.sh: no such kernel: $kernel" >&2; exit 2 ;;
 esac
 tests/module/alerts.py "$out" || status=1
