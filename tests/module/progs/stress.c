@@ -22,6 +22,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -201,6 +202,8 @@ static pid_t start_worker(void)
 	setpgid(pid, pid);
 	if (!pid) {
 		seed = worker_seed;
+		/* The test's script and this supervisor must still get CPU time. */
+		setpriority(PRIO_PROCESS, 0, 15);
 		work();
 	}
 	return pid;

@@ -5,9 +5,9 @@
 # STRESS_SEED chooses the calls. STRESS_SECONDS is the minimum time of all phases together.
 # machine: vm
 
-# stress_start I [COMMAND...]: at node I, with the next seed. This script must still get CPU time.
+# stress_start I [COMMAND...]: at node I, with the next seed.
 stress_start() {
-	nsenter "--net=/run/netns/n$1" nice -n 15 "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
+	nsenter "--net=/run/netns/n$1" "${@:2}" "$TMP/module-stress" g "$seed" >>"$TMP/results" &
 	stressors+=($!)
 	seed=$((seed + 1))
 	until_true pgrep -P $! >/dev/null || fail "no worker starts"
@@ -16,6 +16,8 @@ stress_start() {
 stress_ended() { ! pgrep -x module-stress >/dev/null; }
 stress_stop() {
 	kill "${stressors[@]}"
+	# Under KCSAN, the workers would get too little CPU time to exit. Some are gone already.
+	ps -C module-stress -Lo lwp= | xargs -r renice --priority 0 -p &>/dev/null || :
 	until_true stress_ended || fail "killed processes are left: $(ps -C module-stress -Lo pid,stat,wchan:30)"
 	all_succeed "${stressors[@]}"
 	stressors=()
