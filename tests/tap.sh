@@ -8,19 +8,19 @@
 #   tap_result STATUS NAME [FILE...]    passes if STATUS is 0
 #   tap_check NAME COMMAND...           passes if COMMAND succeeds; set -e is off inside it
 #   tap_include PREFIX COMMAND...       relays the TAP of COMMAND, with PREFIX before each name
-#   tap_done                            exits, with status 1 if a test failed
+#   tap_done                            prints the plan, and exits, with status 1 if a test failed
 #
 # All but tap_done return 0, so a script with set -e goes on after a failure.
 
-tap_failures=0
+tap_count=0 tap_failures=0
 
-tap_pass() { echo "ok - $1"; }
-tap_skip() { echo "ok - $1 # SKIP $2"; }
+tap_pass() { echo "ok - $1"; tap_count=$((tap_count + 1)); }
+tap_skip() { tap_pass "$1 # SKIP $2"; }
 
 tap_fail() {
 	echo "not ok - $1"
 	[ $# = 1 ] || tail -q -n 80 "${@:2}" | sed 's/^/# /' || :
-	tap_failures=$((tap_failures + 1))
+	tap_count=$((tap_count + 1)) tap_failures=$((tap_failures + 1))
 }
 
 tap_result() { if [ "$1" = 0 ]; then tap_pass "$2"; else tap_fail "${@:2}"; fi; }
@@ -28,15 +28,14 @@ tap_check() { if "${@:2}"; then tap_pass "$1"; else tap_fail "$1"; fi; }
 
 # A command that crashes, or that reports no test, fails although it printed no "not ok".
 tap_include() {
-	local line status status_file tests=0 before=$tap_failures
+	local line status status_file first=$tap_count before=$tap_failures
 	# The exit status goes through a file: in bash 5.2, wait can return -1 for a process substitution.
 	status_file=$(mktemp)
 	# shellcheck disable=SC2064 # Expanded early, because set -e drops local variables before the trap runs.
 	while IFS= read -r line || [ -n "$line" ]; do
 		if [[ $line =~ ^(not )?ok(\ [0-9]+)?(\ -)?\ (.*) ]]; then
 			tap_result ${#BASH_REMATCH[1]} "${1:+$1: }${BASH_REMATCH[4]}"
-			tests=$((tests + 1))
-		else
+		elif [[ ! $line =~ ^1\.\.[0-9]+$ ]]; then
 			printf '%s\n' "$line"
 		fi
 	done < <(trap "echo \$? >${status_file@Q}" EXIT; ("${@:2}"))
@@ -45,9 +44,13 @@ tap_include() {
 	[ $tap_failures = "$before" ] || return 0
 	if [ "$status" != 0 ]; then
 		tap_fail "${1:-$2} exited with $status"
-	elif [ $tests = 0 ]; then
+	elif [ $tap_count = "$first" ]; then
 		tap_fail "${1:-$2} reported no test"
 	fi
 }
 
-tap_done() { exit $((tap_failures > 0)); }
+# A script that only hands over to another one leaves the plan to it.
+tap_done() {
+	[ $tap_count = 0 ] || echo "1..$tap_count"
+	exit $((tap_failures > 0))
+}

@@ -160,5 +160,5 @@ int main(void)
 	store_free(&s);
 	ok(!s.used, "all memory is accounted for");
 	arena_free(&memory);
-	return 0;
+	return tap_done();
 }

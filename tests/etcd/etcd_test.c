@@ -730,5 +730,5 @@ int main(void)
 	start();
 	store_free(&s);
 	arena_free(&memory);
-	return 0;
+	return tap_done();
 }

@@ -157,6 +157,5 @@ int main(void)
 	test_storage();
 	test_batches();
 	test_owner();
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

@@ -165,6 +165,5 @@ int main(void)
 	load_golden();
 	test_format();
 	test_restore();
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

@@ -10,14 +10,7 @@
 #include <unistd.h>
 
 #include "../../tools/lib/conf.h"
-
-static unsigned int tests, failures;
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
+#include "tap.h"
 
 struct bad {
 	const char *name;
@@ -722,6 +715,5 @@ int main(void)
 	edit_test();
 	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		bad_test(&bad[i]);
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

@@ -72,6 +72,5 @@ int main(int argc, char **argv)
 	ok(to.crc == FRAG_GOLDEN_CRC, text);
 	ok(!g.bad, "what is cut is taken again");
 	fclose(to.file);
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

@@ -1037,6 +1037,5 @@ int main(void)
 	test_late_ask();
 	test_repeated_ask();
 	test_rests();
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

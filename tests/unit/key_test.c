@@ -156,6 +156,5 @@ int main(void)
 	files_test();
 	kernel_test();
 	load_test();
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

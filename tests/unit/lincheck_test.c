@@ -7,20 +7,13 @@
 #include <string.h>
 
 #include "../lincheck/lincheck.h"
+#include "tap.h"
 
 #define SMALL		8		/* operations that every order is tried of */
 #define CASES		40000
 #define BIG		100000
 #define CLIENTS		16
 #define ARRAY_LEN(a)	(sizeof(a) / sizeof((a)[0]))
-
-static unsigned int tests, failures;
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
 
 struct text_case {
 	const char *name;
@@ -809,6 +802,5 @@ int main(void)
 	for (i = 0; i < ARRAY_LEN(big_cases); i++)
 		big_case(big_cases[i].name, big_cases[i].sim);
 	limit_test();
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

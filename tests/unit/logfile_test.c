@@ -13,16 +13,9 @@
 #include <unistd.h>
 
 #include "../../tools/raftctl/disk/disk.h"
+#include "tap.h"
 
 #define MIB	(1ull << 20)
-
-static unsigned int tests, failures;
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
 
 /* What another program does before the next flock(2) of this one. */
 static void (*meanwhile)(void);
@@ -165,6 +158,5 @@ int main(void)
 	unlink(path);
 	rmdir(sub);
 	rmdir(dir);
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

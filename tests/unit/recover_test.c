@@ -19,20 +19,14 @@
 #include "format/members.h"
 #include "offline.h"
 #include "raftko.h"
+#include "tap.h"
 
 #define OLD_GROUP	0xabc
 #define NEW_GROUP	0xdef
 #define MEMBERS		"1=10.0.0.1:7000,2=10.0.0.2:7000,3=10.0.0.3:7000"
 
-static unsigned int tests, failures;
 static char bin[512], dir[] = "/tmp/recover_test.XXXXXX";
 static char from[64], to[64], conf[64];
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
 
 /* Exit code of a shell command. */
 __attribute__((format(printf, 1, 2)))
@@ -390,6 +384,5 @@ int main(int argc, char **argv)
 	boot_test();
 	command_test();
 	run("rm -rf %s", dir);
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

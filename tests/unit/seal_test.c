@@ -213,5 +213,5 @@ int main(void)
 	test_order();
 	test_boots();
 	test_bulk();
-	return 0;
+	return tap_done();
 }

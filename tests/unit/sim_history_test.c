@@ -9,14 +9,7 @@
 
 #include "../lincheck/lincheck.h"
 #include "../../tools/sim/world/world.h"
-
-static unsigned int tests, failures;
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
+#include "tap.h"
 
 static struct sim *world(void)
 {
@@ -285,6 +278,5 @@ int main(void)
 	copies_test();
 	cas_test();
 	promise_test();
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

@@ -26,6 +26,5 @@ int main(void)
 	few.snapshots = 0;
 	ok(fuzz_lacks_subject(&enough, 1U << SIM_LIFE), "1000 seeds without a snapshot");
 	ok(!fuzz_lacks_subject(&few, 1U << SIM_LIFE), "fewer seeds may lack anything");
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * tap.h - one line for each thing that a test on the host looked at.  The first that
- * is not so ends it.
+ * tap.h - the TAP output of the tests on the host.
  */
 #ifndef _RAFT_TAP_H
 #define _RAFT_TAP_H
@@ -10,13 +9,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static int n_tests;
+static int n_tests, n_failures;
 
-static void ok(bool good, const char *name)
+static inline void ok(bool good, const char *name)
 {
 	printf("%sok %d - %s\n", good ? "" : "not ", ++n_tests, name);
-	if (!good)
-		exit(1);
+	/* The test may crash on what it has just found. */
+	fflush(stdout);
+	n_failures += !good;
+}
+
+/* Print the plan, and return the exit code. */
+static inline int tap_done(void)
+{
+	printf("1..%d\n", n_tests);
+	return !!n_failures;
 }
 
 #endif /* _RAFT_TAP_H */

@@ -8,14 +8,7 @@
 #include <string.h>
 
 #include "../../tools/lib/text.h"
-
-static unsigned int tests, failures;
-
-static void ok(bool good, const char *name)
-{
-	printf("%s %u - %s\n", good ? "ok" : "not ok", ++tests, name);
-	failures += !good;
-}
+#include "tap.h"
 
 static void numbers_test(void)
 {
@@ -216,6 +209,5 @@ int main(void)
 	text_test();
 	json_test();
 	names_test();
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

@@ -686,5 +686,5 @@ int main(int argc, char **argv)
 	covered(laps, "times round the ring");
 	covered(reads, "entries read meanwhile");
 	covered(waits, "steps for which an entry waited for room");
-	return 0;
+	return tap_done();
 }

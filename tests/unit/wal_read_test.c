@@ -371,5 +371,5 @@ int main(void)
 	test_readable_again(true);
 	test_still_unreadable();
 	raft_wal_exit();
-	return 0;
+	return tap_done();
 }

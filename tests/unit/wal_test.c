@@ -339,5 +339,5 @@ int main(void)
 	test_unread_in_page();
 	test_full();
 	test_slow();
-	return 0;
+	return tap_done();
 }

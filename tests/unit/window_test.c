@@ -138,6 +138,5 @@ int main(void)
 	test_noise();
 	test_delay();
 	test_pacing();
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }

@@ -621,6 +621,5 @@ int main(int argc, char **argv)
 	test_head();
 	test_parts();
 	test_golden(false);
-	printf("1..%d\n", n_tests);
-	return 0;
+	return tap_done();
 }
