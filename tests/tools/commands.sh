@@ -217,6 +217,20 @@ done
 run ctl down --all
 is "$rc $(calls | grep -o 'stop$')" "0 stop" "down --all"
 
+# An old module gets no setting that it lacks, whatever its status holds in that place.
+fresh
+printf '[Group]\nId = 1\nNode = 1\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
+printf '%s\n' 'group_id 1' 'state_gid 5' >"$STANDIN/status"
+STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
+is "$rc $(grep -c StateGroup "$tmp/out")" "0 0" "old module: sync skips a newer setting"
+STANDIN_OLD=1 run ctl showconf
+is "$(grep -cE '^(Join|StateGroup|Memory) ' "$tmp/out")" 1 "old module: showconf skips it"
+STANDIN_OLD=1 run ctl metrics
+is "$(grep -cE '^raft_(term|gate_lapses_total)\{' "$tmp/out")" 1 "old module: no sample of a newer metric"
+echo 'Join = off' >>"$tmp/demo.conf"
+STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
+has 'too old for Join' "$tmp/err" "old module: a newer setting in the file is named"
+
 # showconf is the file again, with the log that the group holds.
 fresh
 rm "$STANDIN/group"

@@ -28,6 +28,7 @@
  * device is a plain file; $STANDIN_COMMIT_MS is how long a command takes.
  * $STANDIN_KERNEL is "RELEASE [MACHINE]" of a kernel on which modprobe fails.
  * With $STANDIN_FORBIDDEN, a control group forbids the device.
+ * With $STANDIN_OLD, the module has no feature.
  */
 #include <dirent.h>
 #include <dlfcn.h>
@@ -424,7 +425,9 @@ static int features(void *arg)
 	struct raft_ioc_features *f = arg;
 
 	f->api_version = RAFT_API_VERSION;
-	f->features = RAFT_FEATURE_KEYS | RAFT_FEATURE_HISTORY;
+	if (!getenv("STANDIN_OLD"))
+		f->features = RAFT_FEATURE_KEYS | RAFT_FEATURE_HISTORY | RAFT_FEATURE_CONGESTION |
+			      RAFT_FEATURE_STATE_MACHINE | RAFT_FEATURE_GATE_STATS;
 	f->command_max = RAFT_COMMAND_MAX;
 	f->nodes_max = RAFT_NODES_MAX;
 	return 0;

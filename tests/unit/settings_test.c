@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "../../tools/lib/conf.h"
+#include "tap.h"
 
 #define MANUAL	"tools/raftctl/raft.conf.5"
 #define HEADER	"uapi/linux/raft.h"
@@ -25,21 +26,21 @@ struct setting {
 };
 
 #define FILE_ONLY(most)	0
-#define RAFT_SETTING(key, bit, field, sysfs, unit, initial, least, most, expected) \
+#define RAFT_SETTING(key, bit, feature, field, sysfs, unit, initial, least, most, expected) \
 	{ key, #field, offsetof(struct raft_ioc_start, field),			\
 	  sizeof(((struct raft_ioc_start *)0)->field), initial, most, expected },
-#define RAFT_SETTING_FLAG(key, bit, flag)	{ key },
+#define RAFT_SETTING_FLAG(key, bit, feature, flag)	{ key },
 
 static const struct setting settings[] = {
 #include "lib/settings_table.h"
 };
 
-static unsigned int tests, failures;
-
-static void ok(bool good, const struct setting *s, const char *what)
+static void setting_ok(bool good, const struct setting *s, const char *what)
 {
-	printf("%s %u - %s: %s\n", good ? "ok" : "not ok", ++tests, s->key, what);
-	failures += !good;
+	char name[256];
+
+	snprintf(name, sizeof(name), "%s: %s", s->key, what);
+	ok(good, name);
 }
 
 /* A file as one line, without the marks of mdoc(7) and of comments. */
@@ -137,20 +138,21 @@ static void setting_test(const struct setting *s, const char *manual, const char
 	text = part_of(manual, begin, ".It Cm ");
 	/* The default of a heartbeat is no number. */
 	if (strcmp(s->key, "Heartbeat"))
-		ok(has_value(s, text, "Default: ", s->field ? s->initial : 1), s,
-		   "its default in raft.conf(5)");
+		setting_ok(has_value(s, text, "Default: ", s->field ? s->initial : 1), s,
+			   "its default in raft.conf(5)");
 	else
-		ok(strstr(text, "Default: a tenth of it. "), s, "its default in raft.conf(5)");
+		setting_ok(strstr(text, "Default: a tenth of it. "), s,
+			   "its default in raft.conf(5)");
 	if (s->most) {
-		ok(has_value(s, text, " to ", s->most), s, "its limit in raft.conf(5)");
-		ok(has_value(s, s->expected, " to ", s->most), s, "its limit in raftctl");
+		setting_ok(has_value(s, text, " to ", s->most), s, "its limit in raft.conf(5)");
+		setting_ok(has_value(s, s->expected, " to ", s->most), s, "its limit in raftctl");
 	}
 	free(text);
 	if (!s->initial)
 		return;
 	snprintf(begin, sizeof(begin), "@%s: ", s->field);
 	text = part_of(header, begin, " @");
-	ok(header_default(text) == s->initial, s, "its default in linux/raft.h");
+	setting_ok(header_default(text) == s->initial, s, "its default in linux/raft.h");
 	free(text);
 }
 
@@ -165,6 +167,5 @@ int main(void)
 	free(manual);
 	free(header);
 	free(all);
-	printf("1..%u\n", tests);
-	return failures ? 1 : 0;
+	return tap_done();
 }

@@ -51,6 +51,14 @@ int raft_ioc_features(int fd, struct raft_ioc_features *features)
 	return call(fd, RAFT_IOC_FEATURES, features);
 }
 
+/* Return the module's RAFT_FEATURE_*, or 0 if it cannot be asked. */
+uint64_t raft_ioc_feature_bits(int fd)
+{
+	struct raft_ioc_features f;
+
+	return raft_ioc_features(fd, &f) ? 0 : f.features;
+}
+
 /**
  * raft_ioc_start() - start a node of a group
  * @fd: the device

@@ -44,6 +44,7 @@ enum raft_ioc_op {
 /* ioc.c */
 int raft_ioc_open(int flags);
 int raft_ioc_features(int fd, struct raft_ioc_features *features);
+uint64_t raft_ioc_feature_bits(int fd);
 int raft_ioc_start(int fd, struct raft_ioc_start *start);
 int raft_ioc_stop(int fd, const char *name);
 int raft_ioc_attach(int fd, const char *name);

@@ -55,11 +55,25 @@ struct ctl_command {
  * struct ctl_snapshot - a group at a moment
  * @st: status
  * @peers: members, @st.n_peers of them
+ * @features: the module's RAFT_FEATURE_*
  */
 struct ctl_snapshot {
 	struct raft_ioc_status st;
 	struct raft_ioc_peer peers[RAFT_NODES_MAX];
+	uint64_t features;
 };
+
+/*
+ * The last column of a table of members of the status, or of a peer: the RAFT_FEATURE_* without
+ * which a module leaves the member 0.  Only the members of the first release may go without one.
+ */
+#define CTL_FEATURE(type, first_new, member, ...) ((__VA_ARGS__ + 0) + 0 * sizeof(struct {	\
+	_Static_assert(offsetof(type, member) < offsetof(type, first_new) || (__VA_ARGS__ + 0),	\
+		       #member " needs a feature");						\
+	char unused;										\
+}))
+#define CTL_ST_FEATURE(...)	CTL_FEATURE(struct raft_ioc_status, state_gid, __VA_ARGS__)
+#define CTL_PEER_FEATURE(...)	CTL_FEATURE(struct raft_ioc_peer, key, __VA_ARGS__)
 
 /* ctl.c */
 __attribute__((format(printf, 1, 2))) void ctl_warn(const char *fmt, ...);

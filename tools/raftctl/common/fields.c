@@ -4,7 +4,7 @@
  *
  * One table says which there are, what they are called and how they are
  * written; show, dump and JSON follow it.  Names and order of columns are an
- * interface: new ones come last.
+ * interface: new ones come last, and those that the loaded module lacks stay, as 0.
  */
 #include "common.h"
 
@@ -36,15 +36,20 @@ struct field {
 	enum field_type type;
 	size_t offset;
 	uint32_t flag;
+	uint64_t feature;
 };
 
-#define ST(name, type)		{ #name, type, offsetof(struct raft_ioc_status, name), 0 }
-#define ST_AS(name, as, type)	{ as, type, offsetof(struct raft_ioc_status, name), 0 }
-#define ST_FLAG(name, field, flag) \
-	{ name, FIELD_FLAG, offsetof(struct raft_ioc_status, field), flag }
-#define PEER(name, type)	{ #name, type, offsetof(struct raft_ioc_peer, name), 0 }
-#define PEER_FLAG(name, flag) \
-	{ name, FIELD_FLAG, offsetof(struct raft_ioc_peer, flags), flag }
+#define ST_ROW(as, type, member, flag, ...) \
+	{ as, type, offsetof(struct raft_ioc_status, member), flag, \
+	  CTL_ST_FEATURE(member, __VA_ARGS__) }
+#define ST(name, type, ...)		ST_ROW(#name, type, name, 0, __VA_ARGS__)
+#define ST_AS(name, as, type, ...)	ST_ROW(as, type, name, 0, __VA_ARGS__)
+#define ST_FLAG(as, member, flag, ...)	ST_ROW(as, FIELD_FLAG, member, flag, __VA_ARGS__)
+#define PEER_ROW(as, type, member, flag, ...) \
+	{ as, type, offsetof(struct raft_ioc_peer, member), flag, \
+	  CTL_PEER_FEATURE(member, __VA_ARGS__) }
+#define PEER(name, type, ...)		PEER_ROW(#name, type, name, 0, __VA_ARGS__)
+#define PEER_FLAG(as, flag, ...)	PEER_ROW(as, FIELD_FLAG, flags, flag, __VA_ARGS__)
 
 static const struct field group_fields[] = {
 	ST(name, FIELD_STR),
@@ -116,26 +121,28 @@ static const struct field group_fields[] = {
 	ST(memory, FIELD_U64),
 	ST(memory_used, FIELD_U64),
 	ST(window, FIELD_U64),
-	ST(state_gid, FIELD_U32),
-	ST_FLAG("full", state, RAFT_STATUS_FULL),
-	ST(disk_last_ns, FIELD_U64),
-	ST(disk_max_ns, FIELD_U64),
-	ST(disk_busy_ns, FIELD_U64),
-	ST(keys, FIELD_KEYS),
-	ST(foreign_key, FIELD_KEY),
-	ST(keys_refused, FIELD_U64),
-	ST(timers_late, FIELD_U64),
-	ST_FLAG("state_machine", snapshot_flags, RAFT_SNAPSHOT_STATE_MACHINE),
-	ST_FLAG("snapshot_refused", snapshot_flags, RAFT_SNAPSHOT_REFUSED),
-	ST(history, FIELD_U64),
-	ST(alarm, FIELD_ALARM),
-	ST(alarm_node, FIELD_U32),
-	ST(alarm_detail, FIELD_U64),
-	ST(no_vote_ns, FIELD_U64),
-	ST(keys_replayed, FIELD_U64),
-	ST(stray_group, FIELD_HEX64),
-	ST(gate_lapses, FIELD_U64),
-	ST(gate_dropped, FIELD_U64),
+	ST(state_gid, FIELD_U32, RAFT_FEATURE_KEYS),
+	ST_FLAG("full", state, RAFT_STATUS_FULL, RAFT_FEATURE_KEYS),
+	ST(disk_last_ns, FIELD_U64, RAFT_FEATURE_KEYS),
+	ST(disk_max_ns, FIELD_U64, RAFT_FEATURE_KEYS),
+	ST(disk_busy_ns, FIELD_U64, RAFT_FEATURE_KEYS),
+	ST(keys, FIELD_KEYS, RAFT_FEATURE_KEYS),
+	ST(foreign_key, FIELD_KEY, RAFT_FEATURE_KEYS),
+	ST(keys_refused, FIELD_U64, RAFT_FEATURE_KEYS),
+	ST(timers_late, FIELD_U64, RAFT_FEATURE_HISTORY),
+	ST_FLAG("state_machine", snapshot_flags, RAFT_SNAPSHOT_STATE_MACHINE,
+		RAFT_FEATURE_STATE_MACHINE),
+	ST_FLAG("snapshot_refused", snapshot_flags, RAFT_SNAPSHOT_REFUSED,
+		RAFT_FEATURE_STATE_MACHINE),
+	ST(history, FIELD_U64, RAFT_FEATURE_HISTORY),
+	ST(alarm, FIELD_ALARM, RAFT_FEATURE_HISTORY),
+	ST(alarm_node, FIELD_U32, RAFT_FEATURE_HISTORY),
+	ST(alarm_detail, FIELD_U64, RAFT_FEATURE_HISTORY),
+	ST(no_vote_ns, FIELD_U64, RAFT_FEATURE_HISTORY),
+	ST(keys_replayed, FIELD_U64, RAFT_FEATURE_LIVE_QUORUM),
+	ST(stray_group, FIELD_HEX64, RAFT_FEATURE_LIVE_QUORUM),
+	ST(gate_lapses, FIELD_U64, RAFT_FEATURE_GATE_STATS),
+	ST(gate_dropped, FIELD_U64, RAFT_FEATURE_GATE_STATS),
 };
 
 static const struct field peer_fields[] = {
@@ -150,25 +157,25 @@ static const struct field peer_fields[] = {
 	PEER(inflight, FIELD_U32),
 	PEER(heard_ns, FIELD_NEVER64),
 	PEER(incarnation, FIELD_U64),
-	{ "kind", FIELD_KIND, offsetof(struct raft_ioc_peer, flags), 0 },
+	PEER_ROW("kind", FIELD_KIND, flags, 0),
 	PEER(priority, FIELD_U32),
 	PEER(election_timeout_ms, FIELD_U32),
 	PEER_FLAG("witness", RAFT_MEMBER_WITNESS),
 	PEER_FLAG("snapshot", RAFT_PEER_SNAPSHOT),
-	PEER(other_group, FIELD_HEX64),
-	PEER_FLAG("full", RAFT_PEER_FULL),
-	PEER(key, FIELD_KEY),
-	PEER(rtt_ns, FIELD_U64),
-	PEER(window_bytes, FIELD_U64),
-	PEER(sent_bytes, FIELD_U64),
-	PEER(resent_bytes, FIELD_U64),
-	PEER(snapshot_acked, FIELD_U64),
-	PEER(snapshot_total, FIELD_U64),
-	PEER(log_size_needed, FIELD_U64),
-	PEER(alarm, FIELD_ALARM),
-	PEER_FLAG("awaited", RAFT_PEER_AWAITED),
-	{ "no_path", FIELD_FLAG, offsetof(struct raft_ioc_peer, no_path_from), UINT32_MAX },
-	{ "aes_gcm", FIELD_FLAG, offsetof(struct raft_ioc_peer, cipher), RAFT_CIPHER_AES_GCM },
+	PEER(other_group, FIELD_HEX64, RAFT_FEATURE_KEYS),
+	PEER_FLAG("full", RAFT_PEER_FULL, RAFT_FEATURE_KEYS),
+	PEER(key, FIELD_KEY, RAFT_FEATURE_KEYS),
+	PEER(rtt_ns, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(window_bytes, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(sent_bytes, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(resent_bytes, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(snapshot_acked, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(snapshot_total, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(log_size_needed, FIELD_U64, RAFT_FEATURE_CONGESTION),
+	PEER(alarm, FIELD_ALARM, RAFT_FEATURE_HISTORY),
+	PEER_FLAG("awaited", RAFT_PEER_AWAITED, RAFT_FEATURE_HISTORY),
+	PEER_ROW("no_path", FIELD_FLAG, no_path_from, UINT32_MAX, RAFT_FEATURE_LIVE_QUORUM),
+	PEER_ROW("aes_gcm", FIELD_FLAG, cipher, RAFT_CIPHER_AES_GCM, RAFT_FEATURE_LIVE_QUORUM),
 };
 
 #define N_GROUP_FIELDS	(sizeof(group_fields) / sizeof(group_fields[0]))
@@ -384,7 +391,11 @@ bool ctl_field_exists(const char *name)
 /* Print the value of a field of the group.  The field must exist. */
 void ctl_field_show(const struct ctl_snapshot *snap, const char *name)
 {
-	field_print(snap, &snap->st, field_find(name));
+	const struct field *f = field_find(name);
+
+	if (f->feature & ~snap->features)
+		ctl_warn("the loaded module is too old to report %s", name);
+	field_print(snap, &snap->st, f);
 	putchar('\n');
 }
 

@@ -108,8 +108,10 @@ struct ctl_up_options {
 
 void ctl_module_load(const char *path);
 int ctl_down(const char *group, bool transfer);
-int ctl_bootstrap_known(int fd, const struct raft_conf *conf);
 int ctl_up_conf(const struct raft_conf *conf,
 		const struct ctl_up_options *opt);
+
+/* set.c */
+int ctl_conf_known(int fd, const struct raft_conf *conf);
 
 #endif /* _RAFTCTL_GROUP_H */

@@ -85,9 +85,7 @@ bool ctl_keys_plain(const struct raft_keyring *ring)
  */
 int ctl_keys_known(int fd, const char *group)
 {
-	struct raft_ioc_features f;
-
-	if (!raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_KEYS)
+	if (raft_ioc_feature_bits(fd) & RAFT_FEATURE_KEYS)
 		return CTL_OK;
 	ctl_warn("%s: this module has no keys: install the one of this raftctl", group);
 	return CTL_FAILED;

@@ -165,9 +165,7 @@ static int options_read(int argc, char **argv, struct member_args *args)
 /* An older module rejects the flag.  As a leader, it makes any change without being forced. */
 static bool can_force(int fd)
 {
-	struct raft_ioc_features f;
-
-	return !raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_LIVE_QUORUM;
+	return raft_ioc_feature_bits(fd) & RAFT_FEATURE_LIVE_QUORUM;
 }
 
 static void silent_print(const struct member_args *args, const struct raft_ioc_members *result)

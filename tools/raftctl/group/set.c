@@ -62,6 +62,32 @@ static int words_read(int argc, char **argv, struct raft_conf *conf)
 	return ret;
 }
 
+static int module_too_old(const struct raft_conf *conf, const char *setting)
+{
+	ctl_warn("%s: the loaded module is too old for %s: load the new module, or remove the line",
+		 conf->name, setting);
+	return CTL_FAILED;
+}
+
+/* A setting that the module lacks is an error only if @conf gives it a value. */
+static int settings_known(const struct raft_conf *conf, uint64_t features)
+{
+	static const struct raft_conf unset;
+	uint32_t unknown = raft_conf_differ(conf, &unset) & ~raft_conf_known(features);
+
+	return unknown ? module_too_old(conf, raft_conf_set_key(unknown & -unknown)) : CTL_OK;
+}
+
+/* Return CTL_OK, or name the line of @conf with which the loaded module cannot start a group. */
+int ctl_conf_known(int fd, const struct raft_conf *conf)
+{
+	uint64_t features = raft_ioc_feature_bits(fd);
+
+	if (conf->settings.flags & RAFT_START_BOOTSTRAP_ALL && !(features & RAFT_FEATURE_HISTORY))
+		return module_too_old(conf, "Bootstrap = all");
+	return settings_known(conf, features);
+}
+
 /* @ring counts with RAFT_SET_KEYS only. */
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 			uint32_t mask, const struct raft_keyring *ring)
@@ -111,10 +137,11 @@ static int ctl_set(int argc, char **argv)
 	code = ctl_snapshot(fd, group, &snap);
 	if (!code) {
 		raft_conf_from_status(&conf, &snap.st);
-		code = words_read(argc, argv, &conf);
+		code = words_read(argc, argv, &conf) ?: settings_known(&conf, snap.features);
 	}
 	if (!code)
-		code = settings_set(fd, group, &conf, conf.set, NULL);
+		code = settings_set(fd, group, &conf, conf.set & raft_conf_known(snap.features),
+				    NULL);
 	close(fd);
 	return code;
 }
@@ -216,7 +243,7 @@ static int file_sync(int fd, struct raft_conf *conf, const struct ctl_snapshot *
 	if (!code) {
 		raft_conf_defaults(conf);
 		raft_conf_from_status(&now, &snap->st);
-		mask = raft_conf_differ(conf, &now);
+		mask = raft_conf_differ(conf, &now) & raft_conf_known(snap->features);
 		if (ctl_keys_differ(&snap->st, &ring)) {
 			mask |= RAFT_SET_KEYS;
 			code = keys_check(fd, snap, &ring, force);
@@ -259,7 +286,7 @@ static int ctl_sync(int argc, char **argv)
 		return code;
 	code = ctl_snapshot(fd, conf.name, &snap);
 	if (!code)
-		code = rest_compare(path, &conf, &snap);
+		code = rest_compare(path, &conf, &snap) ?: settings_known(&conf, snap.features);
 	if (!code)
 		code = file_sync(fd, &conf, &snap, force);
 	close(fd);

@@ -123,19 +123,6 @@ void ctl_module_load(const char *path)
 	unsupported_kernel_tell();
 }
 
-/* Return CTL_OK, or explain that the loaded module does not support the Bootstrap setting. */
-int ctl_bootstrap_known(int fd, const struct raft_conf *conf)
-{
-	struct raft_ioc_features f;
-
-	if (!(conf->settings.flags & RAFT_START_BOOTSTRAP_ALL) ||
-	    (!raft_ioc_features(fd, &f) && f.features & RAFT_FEATURE_HISTORY))
-		return CTL_OK;
-	ctl_warn("%s: the loaded module is too old for Bootstrap = all: load the new module, or remove the line",
-		 conf->name);
-	return CTL_FAILED;
-}
-
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
@@ -332,7 +319,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		ret = running(fd, conf, path, opt);
 		goto close_device;
 	}
-	ret = ctl_own_address_check(conf) ?: ctl_bootstrap_known(fd, conf);
+	ret = ctl_own_address_check(conf) ?: ctl_conf_known(fd, conf);
 	if (!ret && !ctl_keys_plain(ring)) {
 		ret = ctl_keys_known(fd, conf->name);
 		start.keys = (uintptr_t)ring->key;

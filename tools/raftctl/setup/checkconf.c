@@ -137,7 +137,7 @@ static int module_check(struct check *c)
 	}
 	if (fd < 0)
 		return ctl_fail(RAFT_OP_OPEN, fd, NULL, NULL);
-	code = ctl_bootstrap_known(fd, &c->conf);
+	code = ctl_conf_known(fd, &c->conf);
 	if (!code && !c->plaintext)
 		code = ctl_keys_known(fd, c->conf.name);
 	close(fd);

@@ -4,8 +4,6 @@
  */
 #include "status.h"
 
-#define ALL_SETTINGS	UINT32_MAX
-
 /* In a path of the file '%' means something. */
 static void log_print(const char *path)
 {
@@ -38,7 +36,7 @@ static void keys_print(const struct raft_ioc_status *st)
 	       raft_keys_words(st->keys, st->n_keys, ", ", words));
 }
 
-static void group_print(const struct raft_ioc_status *st)
+static void group_print(const struct raft_ioc_status *st, uint64_t features)
 {
 	const struct raft_ioc_member *m = &st->listen;
 	char addr[RAFT_ADDR_STRLEN], log[PATH_MAX];
@@ -56,7 +54,7 @@ static void group_print(const struct raft_ioc_status *st)
 	if (st->start_flags & RAFT_START_BOOTSTRAP_ALL)
 		puts("Bootstrap = all");
 	keys_print(st);
-	raft_conf_write(stdout, &conf, ALL_SETTINGS);
+	raft_conf_write(stdout, &conf, raft_conf_known(features));
 	if (ctl_place_now(st, log))
 		log_print(log);
 	else
@@ -102,7 +100,7 @@ static int ctl_showconf(int argc, char **argv)
 	code = ctl_look(group, &snap);
 	if (code)
 		return code;
-	group_print(&snap.st);
+	group_print(&snap.st, snap.features);
 	peers_print(&snap);
 	return CTL_OK;
 }

@@ -10,7 +10,8 @@
 #include "world.h"
 
 enum {
-#define RAFT_SETTING(key, bit, field, sysfs, unit, initial, ...) DEFAULT_##bit = (initial),
+#define RAFT_SETTING(key, bit, feature, field, sysfs, unit, initial, ...) \
+	DEFAULT_##bit = (initial),
 #include "lib/settings_table.h"
 };
 
