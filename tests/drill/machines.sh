@@ -5,6 +5,7 @@
 # Machine I has the network namespace nI and the root /mnt/drill/mI. Its own folders are in
 # /run/drill/mI. All other files are shared.
 . tools/lab/netns.sh
+. tools/lab/machine.sh
 
 machines_up() {
 	local i root own
@@ -15,11 +16,10 @@ machines_up() {
 		root=/mnt/drill/m$i own=/run/drill/m$i
 		printf '%s,X-mount.mkdir\n' >/run/fstab \
 			"/ $root none bind" "/dev $root/dev none rbind" "proc $root/proc proc rw" \
-			"/run $root/run none rbind" "run $root/run/raft tmpfs rw" \
-			"sysfs $root/sys sysfs rw" "cgroup $root/sys/fs/cgroup cgroup2 rw" \
-			"etc $own/etc tmpfs mode=755" "$own/etc $root/etc/raft none bind" \
-			"lib $own/lib tmpfs mode=755,size=200M" "$own/lib $root/var/lib/raft none bind" \
+			"/run $root/run none rbind" "sysfs $root/sys sysfs rw" "cgroup $root/sys/fs/cgroup cgroup2 rw" \
+			"etc $own/etc tmpfs mode=755" "lib $own/lib tmpfs mode=755,size=200M" "run $own.run tmpfs rw" \
 			"state $own/state tmpfs mode=755" "$own/state $root/var/lib/state none bind"
+		machine_fstab "$own" "$root" >>/run/fstab
 		nsenter --net=/run/netns/n$i mount -n -a -T /run/fstab || return
 	done
 }

@@ -14,7 +14,8 @@ from pathlib import Path
 
 from harness import certificate, etcdctl, parse_metrics, wait_for
 
-MANUAL = Path(__file__).resolve().parents[2] / "Documentation/use"
+TOP = Path(__file__).resolve().parents[2]
+MANUAL = TOP / "Documentation/use"
 CREDENTIALS = "--cacert ca.crt --cert client.crt --key client.key".split()
 
 
@@ -38,11 +39,8 @@ class Machine:
         self.url = f"https://{self.host}:2379"
 
     def inside(self, command):
-        mounts = f"mount -B {self.root}/etc /etc/raft; mount -B {self.root}/lib /var/lib/raft"
-        return [
-            "nsenter", f"--net=/run/netns/n{self.number}", "unshare", "-m", "sh", "-ec",
-            f"{mounts}; exec {command}"
-        ]
+        return ["bash", "-c", f'. {TOP}/tools/lab/machine.sh; TMP=$PWD machine_exec "$@"', "bash",
+                str(self.number), f"exec {command}"]
 
     def raftctl(self, words):
         return subprocess.run(self.inside(f"raftctl {words}"), check=True, text=True,
@@ -67,7 +65,7 @@ class Machine:
     def link(self, state):
         subprocess.run(["ip", "-n", "labbr", "link", "set", f"v{self.number}", state], check=True)
 
-    def crash(self):
+    def vanish(self):
         """The link goes first, so that the node can neither hand over nor close a connection."""
         self.link("down")
         self.daemon.kill()

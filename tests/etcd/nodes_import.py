@@ -67,7 +67,7 @@ with migration.etcd() as port:
 replace(third)
 third.start()
 third.wait_until_ready()
-first.crash()
+first.vanish()
 first.boot()
 expect([read(machine)["kvs"] == wanted for machine in machines.MACHINES], [True] * 3,
        "the keys survive a later change of members, and a crash")

@@ -15,6 +15,8 @@
 #   raft_read NAME I FIELD   as raft_get, into $field, for loops that poll
 #   raft_log NAME I      the commands, a line each    raft_level NAME I...  all the same
 
+# shellcheck source=tools/lab/machine.sh
+. "${BASH_SOURCE[0]%/*}/machine.sh"
 RAFT_TOOLS=${RAFT_TOOLS:?} RAFT_KO=${RAFT_KO:?} RAFT_DIR=${RAFT_DIR:-/lab/raft} RAFT_ET=${RAFT_ET:-1s}
 RAFT_PATIENCE=${RAFT_PATIENCE:-120}		# seconds until a wait is a failure
 
@@ -72,13 +74,6 @@ ctl() {
 	local i=$1
 	shift
 	ns "$i" "$RAFT_TOOLS/raftctl" "$@"
-}
-
-# on_machine I COMMANDS: runs them in n<I>, with /etc/raft and /var/lib/raft kept in $TMP/node<I>.
-on_machine() {
-	[[ -d $TMP/node$1 && -d /etc/raft ]] || mkdir -p /etc/raft /var/lib/raft "$TMP/node$1"/{etc,lib}
-	PATH=$RAFT_TOOLS:$PATH ns "$1" unshare -m bash -euc "busybox mount --bind $TMP/node$1/etc /etc/raft
-		busybox mount --bind $TMP/node$1/lib /var/lib/raft; $2" </dev/null
 }
 
 raft_up() {
