@@ -16,7 +16,7 @@ untouched() {
 	is "$(find "$TMP/node$1" -type f)" "" "files on machine $1"
 	refused 4 . ctl "$1" status g
 }
-crash() { local i; for i; do ctl "$i" down g --no-transfer; done; }
+stop() { local i; for i; do ctl "$i" down g --no-transfer; done; }
 boot() { local i; for i; do on "$i" up --boot g; done; }
 has_log() { ctl "$1" read g >/dev/null; is "$(raft_log g "$1" | xargs)" "$2" "the log of machine $1"; }
 # queries_only I: the machine receives only the answers to raftctl's own queries, by their receiver.
@@ -25,4 +25,4 @@ queries_only() {
 		add rule inet t in udp dport 7000 @th,224,32 != 0xffffffff drop'
 }
 stopped() { refused 4 . ctl "$1" status g; }
-wipe() { local i; for i; do crash "$i" 2>/dev/null || :; rm -r "$TMP/node$i"; done; }
+wipe() { local i; for i; do stop "$i" 2>/dev/null || :; rm -r "$TMP/node$i"; done; }

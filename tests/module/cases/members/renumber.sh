@@ -39,7 +39,7 @@ addresses_logged() {
 t_renumber_all() {
 	three
 	ctl 1 propose before
-	crash 2 3
+	stop 2 3
 	new_subnet 1 2 3
 	status_says 1 'MOVED +node 1, this one, is not at its address in the log, 10.77.0.1:7000'
 	top_says 1 1 'MOVED'
@@ -52,8 +52,8 @@ t_renumber_all() {
 	status_says 3 'raftctl renumber g 3=10.88.0.3:7000'
 	renumber "$RENUMBERED" 1
 	status_says 1 'MOVING +node 3 answers at 10.88.0.3:7000; no leader has logged that yet'
-	crash 3
-	crash 1
+	stop 3
+	stop 1
 	boot 1
 	status_says 1 'MOVING +node 2 has not been reached at 10.88.0.2:7000'
 	on 2 up --boot --wait-address 20s g &
@@ -66,7 +66,7 @@ t_renumber_all() {
 		has_log $i before
 	done
 	for i in 1 2; do ctl $i snapshot g --empty; done
-	crash 1 2
+	stop 1 2
 	boot 1 2
 	status_says 1 '^  3 +10.77.0.3'
 	renumber "$RENUMBERED" 3
@@ -76,7 +76,7 @@ t "a created group gets a new subnet, with running and stopped nodes, and reboot
 
 t_renumber_peer_files() {
 	peer_files 3
-	crash 1 2
+	stop 1 2
 	new_subnet 1 2 3
 	refused 2 'raftctl renumber' boot 1
 	refused 2 'no node would have an address of this machine' renumber 2=10.88.0.2 1
@@ -88,7 +88,7 @@ t_renumber_peer_files() {
 	sed s/10.77/10.88/ "$RAFT_DIR/g.conf" | cmp - "$TMP/node3/etc/g.conf"
 	# With a new log, node 1 knows only the outdated [Peer] of the leader.
 	ctl 2 transfer g 2
-	crash 1
+	stop 1
 	rm "$TMP"/node1/lib/g.{log,snap.?}
 	on 1 up g
 	addresses_logged '10.88.0.1 10.88.0.2 10.88.0.3' 1
@@ -98,7 +98,7 @@ t "a group with [Peer] sections and no key gets a new subnet" t_renumber_peer_fi
 
 t_renumber_swap() {
 	peer_files 2
-	crash 2
+	stop 2
 	readdress 1 10.77.0.2
 	readdress 2 10.77.0.1
 	refused 1 'nodes 1 and 2 would both be at' renumber 1=10.77.0.2 1
@@ -109,7 +109,7 @@ t_renumber_swap() {
 	readdress 2 10.77.0.2
 	renumber '1=10.77.0.1 2=10.77.0.2' 1 2
 	addresses_logged '10.77.0.1 10.77.0.2' 1 2
-	crash 1 2
+	stop 1 2
 	boot 1 2
 	has_log 2 'before from-1 from-2 from-1 from-2'
 }
@@ -128,7 +128,7 @@ t_renumber_port_family() {
 	renumber 1=fd77::1 1
 	renumber '1=fd77::1 2=fd77::2' 2 1
 	addresses_logged '[fd77::1]:7001 [fd77::2]:7002' 1 2
-	crash 1 2
+	stop 1 2
 	for i in 1 2; do ip -4 -n n$i addr flush dev eth0; done
 	boot 1 2
 	ctl 2 propose last
@@ -145,7 +145,7 @@ t_renumber_wrong() {
 	refused 1 'does not have the address' renumber 1=10.77.0.9 1
 	refused 2 loopback renumber 1=127.0.0.1 1
 	# A mistyped id names a learner that is down. It never speaks unasked.
-	crash 3
+	stop 3
 	renumber 3=10.77.0.9 1
 	sleep 5
 	boot 3
@@ -203,7 +203,7 @@ t_renumber_ended() {
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.33' 1 2 3
 	ctl 1 member address g 3=10.77.0.3:7000
 	for i in 1 2; do ctl $i read g; ctl $i snapshot g --empty; done
-	crash 1 2 3
+	stop 1 2 3
 	boot 1 2
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.3' 1 2
 	# Another change ends an override, too, and so does a removal.
@@ -214,7 +214,7 @@ t_renumber_ended() {
 	renumber 3=10.77.0.9 1
 	ctl 1 member remove g 3
 	ctl 1 member add-learner g 3=10.77.0.3:7000
-	crash 1
+	stop 1
 	boot 1
 	addresses_logged '10.77.0.1 10.77.0.2 10.77.0.3' 1
 }
@@ -228,7 +228,7 @@ t_renumber_fails() {
 	refused 1 'the file is damaged' renumber 1=10.77.0.1:7001 1
 	is "$(ctl 1 show g listen)" 10.77.0.1:7000 "the address after a failure"
 	refused 1 'address overrides' on 1 backup g /var/lib/raft/g.1.overrides
-	crash 1
+	stop 1
 	refused 1 'the file is damaged' renumber 1=10.77.0.1:7001 1
 	refused 4 . ctl 1 status g
 	cmp "$TMP/before" "$TMP/node1/etc/g.conf"

@@ -10,14 +10,14 @@
 t_create_reboot() {
 	create
 	is "$(stat -c %a "$TMP/node1/etc/g.key")" 600 "the mode of the key file"
-	crash 1
+	stop 1
 	boot 1
 	ctl 1 propose one
 	on 1 token g >"$TMP/again"
 	grep -qFf "$TMP/again" "$TMP/token" || fail "token prints another token than create"
 	on 2 join g 10.77.0.1 "<$TMP/again"
 	via=10.77.0.2 joins 3
-	crash 1 2 3
+	stop 1 2 3
 	boot 1 2 3
 	ctl 3 propose two
 	has_log 2 "one two"
@@ -38,7 +38,7 @@ t_join_replace() {
 	via=10.77.0.2 joins 4 --replace 1
 	members_are 2 "2 voter 3 voter 4 voter"
 	# The replacement has the address of the dead machine.
-	crash 3
+	stop 3
 	rm -r "$TMP/node3"
 	via=10.77.0.4 joins 3 --replace 3
 	members_are 2 "2 voter 4 voter 5 voter"
@@ -54,18 +54,18 @@ t_join_wiped() {
 	local i
 	three
 	ctl 1 propose one
-	crash 1 2 3
+	stop 1 2 3
 	rm "$TMP"/node1/lib/*
 	on 1 up g
 	refused 5 . ctl 1 wait-leader g --timeout 20s
 	boot 2 3
 	on 1 join g 10.77.0.2
 	has_log 1 one
-	crash 3
+	stop 3
 	rm -r "$TMP/node3"
 	joins 3
 	members_are 3 "1 voter 2 voter 3 voter"
-	crash 1 2 3
+	stop 1 2 3
 	rm "$TMP"/node?/lib/*
 	for i in 1 2 3; do on $i up g; done
 	refused 1 'only raftctl restore or raftctl create' joins 2
@@ -86,7 +86,7 @@ t_join_roles() {
 		"LogSize = 1048576 ElectionTimeout = 2000ms RetainEntries = 500" "the inherited settings"
 	joins 4
 	refused 1 'has another role' joins 4 --witness
-	crash 2
+	stop 2
 	rm -r "$TMP/node2"
 	refused 1 'node 2 is a witness: add --witness' joins 2 --replace 2
 	joins 2 --replace 2 --witness
@@ -105,7 +105,7 @@ t_join_together() {
 	done
 	all_succeed "${pids[@]}"
 	grep -q 'another machine has just become node 2' "$TMP"/said.* || fail "there was no conflict"
-	crash 1 2 3 4
+	stop 1 2 3 4
 	boot 1 2 3 4
 	for i in 2 3 4; do members_are $i "1 voter 2 voter 3 voter 4 voter"; done
 }
@@ -120,7 +120,7 @@ t_join_new_id() {
 		ctl 1 member remove g $id
 		ctl 1 member address g 1=10.77.0.1:7000
 		[ $id = 2 ] || ctl 1 snapshot g --empty
-		crash 1 2
+		stop 1 2
 		rm -r "$TMP/node2"
 		boot 1
 	done
@@ -150,7 +150,7 @@ t_join_fails() {
 	members_are 1 "1 voter"
 	rm "$TMP/node2/lib/g.log"
 	joins 2
-	crash 2 3
+	stop 2 3
 	rm -r "$TMP/node3"
 	sleep 3
 	refused 5 'no leader' joins 3 --replace 2 --timeout 3s
@@ -162,7 +162,7 @@ t_join_repeated() {
 	create
 	queries_only 2
 	refused 5 'repeat the command' joins 2 --timeout 2s
-	crash 2
+	stop 2
 	joins 3
 	ns 2 nft flush ruleset
 	joins 2
@@ -180,7 +180,7 @@ killed() {
 t_create_killed() {
 	local n=1 reboot acknowledged written=0
 	while :; do
-		for reboot in : crash; do
+		for reboot in : stop; do
 			killed $n 1 create g --log-size 1M --force || break 2
 			acknowledged=
 			if ctl 1 propose -g g early 2>/dev/null; then
@@ -190,7 +190,7 @@ t_create_killed() {
 			create
 			grep -q raft1- "$TMP/token" || fail "no token after step $n"
 			[ ! -e "$TMP/node1/etc/g.creating" ] || fail "the draft is left after step $n"
-			crash 1
+			stop 1
 			boot 1
 			ctl 1 propose one
 			has_log 1 "${acknowledged}one"
@@ -210,7 +210,7 @@ t_join_killed() {
 		joins 2
 		members_are 2 "1 voter $((n + 1)) voter"
 		ctl 1 member remove g $((n + 1))
-		crash 2
+		stop 2
 		rm -r "$TMP/node2"
 		n=$((n + 1))
 	done
@@ -227,7 +227,7 @@ t_create_refused() {
 	refused 1 'g.conf already exists' create
 	mv "$TMP/node1/etc/g.conf" "$TMP/"
 	refused 1 'already running' create
-	crash 1
+	stop 1
 	refused 1 'g.log already exists' create
 	# The leftover of an interrupted create is no licence to delete another group's log.
 	sed 's/^Id = .*/Id = 7/' "$TMP/g.conf" >"$TMP/node1/etc/g.creating"
@@ -261,7 +261,7 @@ t_join_common_file() {
 	refused 1 'space|room' on 4 join g 10.77.0.2 --log-size 900G
 	cmp "$RAFT_DIR/g.conf" "$TMP/node4/etc/g.conf"
 	on 4 join g 10.77.0.2
-	crash 4
+	stop 4
 	boot 4
 	ctl 1 token "$RAFT_DIR/g.conf" >"$TMP/token"
 	joins 5
@@ -270,7 +270,7 @@ t_join_common_file() {
 	refused 0 'Delete it, and set Node = 1 and Listen = 10.77.0.1:7000' ctl 1 sync "$RAFT_DIR/g.conf"
 	sed '/^\[Peer/,$d; s/^\[Group.*/&\nNode = 1\nListen = 10.77.0.1:7000/' "$RAFT_DIR/g.conf" >"$TMP/g.conf"
 	is "$(ctl 1 sync "$TMP/g.conf" 2>&1)" "" "sync, after following the advice"
-	crash 1
+	stop 1
 	ctl 1 up "$TMP/g.conf"
 	ctl 1 propose one
 }
@@ -279,7 +279,7 @@ t "a hand-written group grows by its common file or by a token" t_join_common_fi
 t_join_recovered() {
 	three
 	ctl 2 propose one
-	crash 1 2 3
+	stop 1 2 3
 	on_machine 2 'raftctl recover g --yes-i-lost-the-majority >/etc/raft/new; mv /etc/raft/{new,g.conf}; raftctl up g'
 	on 2 token g >"$TMP/token"
 	rm -r "$TMP/node1"

@@ -9,7 +9,7 @@
 t_join_after_restore() {
 	three
 	ctl 1 backup g "$TMP/backup"
-	crash 2 3
+	stop 2 3
 	wipe 1
 	on 1 restore g "$TMP/backup" >"$TMP/token"
 	refused 2 'another group.*Which group has the data' on 2 join g 10.77.0.1 "<$TMP/token"
@@ -30,10 +30,10 @@ t "a join with the files of a replaced group does not restart that group" t_join
 
 t_join_member() {
 	create
-	crash 1
+	stop 1
 	joins 1
 	joins 2
-	crash 2
+	stop 2
 	sleep 5
 	# The group has no leader without this node.
 	joins 2
@@ -58,7 +58,7 @@ t_create_on_member() {
 	ctl 1 backup g "$TMP/backup"
 	# Neither a running nor a stopped group of this machine is in the way.
 	on 3 create second --log-size 1M
-	crash 3
+	stop 3
 	on 3 create third --log-size 1M
 	mv "$TMP/node3/etc/g.conf" "$TMP"
 	refused 1 'counts this machine as its node 3' on 3 create fourth --log-size 1M
@@ -71,7 +71,7 @@ t_create_on_member() {
 	create --force
 	status_says 1 "WARNING  group $id expects a node here"
 	klog_gets 'counts this machine as node 1 of group'
-	crash 2 3
+	stop 2 3
 	sleep 6
 	is "$(ctl 1 show g stray_group)" 0x0000000000000000 "the stray group, after it has stopped"
 }
@@ -98,7 +98,7 @@ use_keys() {
 t_join_old_key() {
 	local key=$TMP/node2/etc/g.key
 	three
-	crash 3
+	stop 3
 	cp "$key" "$TMP/old"
 	ctl 1 genkey >"$TMP/new"
 	use_keys old new
@@ -131,7 +131,7 @@ t_join_clone() {
 	shows_now 1 alarm none
 	boot 4
 	refused 1 'a copy of node 2' joins 4
-	crash 2 4
+	stop 2 4
 	refused 1 'If the node has moved here' joins 4
 	boot 2
 	refused 2 'Listen differs' joins 2 --address 10.77.0.2:7001

@@ -21,10 +21,10 @@ t_recover_create() {
 	echo state | ctl 2 snapshot g --file - --index "$(ctl 2 propose --session "$session" --serial 1 early)"
 	for old in "1 early" "2 once" "2 once"; do on 2 propose --session "$session" --serial "$old"; done
 	refused 1 'down first' recovers 2
-	crash 2
+	stop 2
 	sums=$(sums_at 2) old=$(cksum <"$TMP/node2/lib/g.log")
 	refused 1 'stop all its nodes' recovers 2
-	crash 1 3
+	stop 1 3
 	refused 1 'no terminal' on 2 recover g --create
 	refused 2 'takes no --id' recovers 2 --id 5
 	refused 2 'need --create' on 2 recover g --force
@@ -46,7 +46,7 @@ t_recover_create() {
 	is "$(ctl 1 snapshot g --save -)" state "the snapshot"
 
 	# Without its disk, the recovered node must not begin a second history.
-	crash 1 2
+	stop 1 2
 	rm "$TMP"/node2/lib/*
 	on 2 up g
 	refused 5 . ctl 2 wait-leader g --timeout 10s
@@ -58,7 +58,7 @@ t_recover_killed() {
 	create --force
 	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
 	ctl 1 propose late
-	crash 1
+	stop 1
 	cp -a "$TMP/node1" "$TMP/before"
 	until killed_at $((++call)) 1 >"$TMP/token"; do
 		# Once the token is printed, the job is done, and a repetition is refused.
@@ -82,15 +82,15 @@ t_recover_paths() {
 	on 2 recover "$RAFT_DIR/g.conf" --node 1 --create --yes-i-lost-the-majority | grep 'at 10.77.0.2:'
 	has_log 2 kept
 	test -s "$TMP/node2/lib/g.log" -a -s "$RAFT_DIR/g.1.log"
-	crash 2
+	stop 2
 	recovers 2 --to "$TMP/100%.log"
-	crash 2
+	stop 2
 	# An undelivered token leaves the attempt unfinished, although its group works.
 	recovers 2 >/dev/full || :
 	on 2 resize g 9M
-	crash 2
+	stop 2
 	recovers 2
-	crash 2
+	stop 2
 	boot 2
 	has_log 2 kept
 	test -s "$TMP/100%.log" -a ! -e "$TMP/node2/lib/g.log"
@@ -110,7 +110,7 @@ t_recover_tokens() {
 	create
 	joins 2 --learner
 	ctl 1 backup g "$TMP/backup"
-	crash 2
+	stop 2
 	lines lost 20 | propose g 1 -q
 	next_token 1
 	[ "$token" -le "$(raft_get g 1 last)" ] || fail "a created group's token is not an index"

@@ -60,7 +60,7 @@ t_join_leader_dies() {
 	via=10.77.0.2 joins 4 --timeout 50s &
 	pid=$!
 	until_true ctl 4 status g >/dev/null 2>&1
-	crash 1
+	stop 1
 	ns 4 nft flush ruleset
 	wait $pid
 	members_are 4 "1 voter 2 voter 3 voter 4 voter"
@@ -85,10 +85,10 @@ t "join does not take the id of a leader whose address every machine has" t_join
 
 t_join_old_log() {
 	three
-	crash 3
+	stop 3
 	cp "$TMP/node3/lib/g.log" "$TMP/old"
 	boot 3
-	crash 3
+	stop 3
 	cp "$TMP/old" "$TMP/node3/lib/g.log"
 	refused 1 'is an old log' joins 3
 	refused 4 . ctl 3 status g
@@ -99,7 +99,7 @@ t_join_replace_fails() {
 	create
 	joins 2 --witness
 	joins 3
-	crash 3
+	stop 3
 	private_address 4
 	refused 1 'space|room' joins 4 --replace 3 --log-size 900G
 	refused 1 'more witnesses' joins 4 --replace 3 --witness
