@@ -1,19 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# kunit.sh DIR [DISK] - runs in the guest: loads raft.ko and raft_kunit.ko from DIR and turns
-# the KTAP in the kernel log into TAP lines, one for each case. Once more with the
-# write-ahead log on the block device DISK, of 4 MiB, which is overwritten.
+# kunit.sh [um-debug] [CASE] - runs the KUnit cases of kmod/tests, or the named one, and turns the
+# KTAP in the kernel log into TAP. Without a name, they run once more with the log on a disk.
+# machine: um --faults -t 900 --blank 4M
 set -eu
-dir=$1
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../tools/lab/guest.sh"
 # shellcheck source=tests/tap.sh
-. "$(dirname "$0")/tap.sh"
-insmod "$dir/raft.ko" ${RAFT_MUTANT:+"mutant=$RAFT_MUTANT"}
+. tests/tap.sh
+raft_load
 
 cases() { # cases NAME [PARAMETER...]
 	name=$1
 	shift
 	dmesg -C
-	insmod "$dir/raft_kunit.ko" "$@"
+	insmod "${RAFT_KO%/*}/raft_kunit.ko" "$@"
 	dmesg | sed 's/^\[[^]]*\] //' >/run/ktap
 	rmmod raft_kunit
 	# Cases and their parameters are indented; suites are not.
@@ -28,7 +29,8 @@ cases() { # cases NAME [PARAMETER...]
 	grep -qE '^ +ok' /run/ktap && ! grep -qE '^ *not ok' /run/ktap
 }
 
+[ $# = 0 ] || echo "*.*$1*" >/sys/module/kunit/parameters/filter_glob
 tap_include '' cases kunit
-[ -z "${2:-}" ] || tap_include '' cases "kunit, log on a disk," "wal_file=$2"
+[ $# != 0 ] || tap_include '' cases "kunit, log on a disk," wal_file=/dev/ubda
 rmmod raft
 tap_done

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -BS
 # SPDX-License-Identifier: GPL-2.0
 """guest.py SEED:WORKLOAD... - runs seeds in a guest, and prints a line of JSON for each."""
+# machine: um-sim --faults -m 768 -e FAVOUR
 import json
 import os
 import random

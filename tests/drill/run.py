@@ -66,8 +66,7 @@ def seed_report(result, workload, seconds):
 
 
 def guest_run(plan, claims, results):
-    command = ["tools/lab/um.sh", "--time-travel", "-m", "768", "-t", str(120 + 60 * len(plan)),
-               "-o", claims, "-e", "RAFT_TOOLS", "-e", "RAFT_KO", "-e", "FAVOUR",
+    command = ["tools/lab/boot.sh", "-t", str(120 + 60 * len(plan)), "-o", claims,
                "tests/drill/guest.py", *(f"{seed}:{name}" for seed, name in plan.items())]
     since = time.monotonic()
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as guest:

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
 """history.py - clients of raft-etcd at each node of the lab write down what they see, for
-build/lincheck.  tests/module/suites/history-guest.sh has the nemesis.
+build/lincheck.  tests/module/suites/history.sh has the nemesis.
 
     history.py NODES SEED FILE [serializable]
 

@@ -5,6 +5,7 @@
 # module in a machine with that kernel. TAP on stdout.
 #
 # The packages are only unpacked, for they would start servers on this machine.
+# machine: um -m 2048 -t 3000
 set -eu
 top=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=tools/lab/lib.sh
@@ -39,11 +40,7 @@ run() {
 
 # In the guest: three nodes and their group, and a fourth one that looks on.
 guest() {
-	RAFT_DIR=/lab/raft
-	# shellcheck source=tools/lab/netns.sh
-	. "$top/tools/lab/netns.sh"
-	# shellcheck source=tools/lab/cluster.sh
-	. "$top/tools/lab/cluster.sh"
+	. tools/lab/guest.sh
 	raft_load
 	lab_net_up 4
 	raft_conf demo 3 -s 16M
@@ -65,10 +62,4 @@ if [ "$1" = solo ]; then
 	run build/raft-etcd-solo
 	exit
 fi
-make -s tools
-env=(-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$(tools/lab/module.sh "$1")" -e "PACKAGES=$packages")
-if [ "$1" = um ]; then
-	tools/lab/um.sh -m 1500 -t 3000 "${env[@]}" tests/etcd/patroni.sh guest
-else
-	tools/lab/vm.sh -smp 2 -m 2048 -t 3000 "${env[@]}" tests/etcd/patroni.sh guest
-fi
+tools/lab/boot.sh "$1" -e "PACKAGES=$packages" tests/etcd/patroni.sh guest

@@ -16,15 +16,13 @@ mistakes() { tests/mutants/mutants.py list module; }
 
 # try NAME TEST...: the tests run with the mistake NAME, '' for none.
 try() {
-	local ko name=${2#kunit:}
+	local name=${2#kunit:}
 	export RAFT_MUTANT=$1
 	case $2 in
 	kunit:*)
-		ko=$(tools/lab/module.sh um --faults)
 		# KUnit can select a case, but not one parameter of a case.
 		grep -qr "KUNIT_CASE.*$name" kmod/tests || name=''
-		tools/lab/um.sh -t 900 --append "kunit.filter_glob=*.*$name*" -e RAFT_MUTANT \
-			tests/kunit.sh "$(dirname "$ko")"
+		tests/kunit.sh "$name"
 		;;
 	fence | no-ipv6) "tests/module/suites/$2.sh" ;;
 	upgrade:*) tests/released/upgrade.sh "${2#upgrade:}" ;;

@@ -3,11 +3,11 @@
 # run.sh [FUNC...] - runs in the guest: the tests of cases/*/*.sh, all in one boot, or the
 # named functions.
 # TAP on stdout; host.sh on the host starts it and says where things are.
+# machine: um -e MEMORY_SECONDS -e WINDOW_N -e STRESS_SEED -e STRESS_SECONDS
 set -u
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
 TMP=/run/t LOG=/run/t.log
 RAFT_DIR=/lab/raft
-export TOP TMP
+export TMP
 # Files whose cases need the same election timeout on every kernel set RAFT_ET to this.
 export STOCK_ET=${RAFT_ET:-1s}
 [ "$LAB_GUEST" != um ] || RAFT_ET=${RAFT_ET:-300ms}
@@ -28,7 +28,7 @@ for cases in "${files[@]}"; do
 	: >"$LOG.count"
 	# Not before a ||, where set -e would mean nothing in the tests.
 	# shellcheck disable=SC1090
-	(. "$cases"; echo "$count $judged $tap_failures" >"$LOG.count")
-	read -r count judged tap_failures <"$LOG.count" || fail "${cases##*/} ended early"
+	(. "$cases"; echo "$count $judged $tap_count $tap_failures" >"$LOG.count")
+	read -r count judged tap_count tap_failures <"$LOG.count" || fail "${cases##*/} ended early"
 done
 tests_done

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # foreign-guest.sh DISK BOOT "MACHINE PAGE_SIZE CIPHER" - boot number BOOT of foreign.sh. It leaves
 # three nodes that run raft-etcd on DISK, with a backup, and does not stop them. TAP on stdout.
+# machine: um --faults -t 1200
 set -eu -o pipefail
 # shellcheck source=tests/tap.sh
 . tests/tap.sh

@@ -24,19 +24,16 @@ out=build/ports/$arch
 run make -s "B=$out" "CC=$machine-linux-gnu-gcc-12 --sysroot=$sysroot" HOSTFLAGS_EXTRA=-Werror "$out"/{raftctl,raft-etcd}
 is "$rc" 0 "$arch: the programs build without a warning"
 ko=$("$LAB/module.sh" $kernel --strict) || exit
-make -s build/{raftctl,raft-etcd} || exit
-native_ko=$("$LAB/module.sh" um --faults) || exit
 
 truncate -s 128M "$tmp/disk"
 mkfs.ext4 -q -b 4096 "$tmp/disk" || exit
 
 # on_x86 BOOT
 on_x86() {
-	tap_include x86 "$LAB/um.sh" --disk "$tmp/disk" -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$native_ko" \
-		tests/ports/foreign-guest.sh /dev/ubda "$1" "x86_64 4096 AES-256-GCM"
+	tap_include x86 "$LAB/boot.sh" --disk "$tmp/disk" tests/ports/foreign-guest.sh /dev/ubda "$1" "x86_64 4096 AES-256-GCM"
 }
 on_x86 1
-tap_include "$arch" "$LAB/vm.sh" --kernel $kernel -t 1200 --disk "$tmp/disk" -e "RAFT_TOOLS=$top/$out" \
-	-e "RAFT_KO=$ko" tests/ports/foreign-guest.sh /dev/vda 2 "$machine $page $cipher"
+RAFT_TOOLS=$top/$out RAFT_KO=$ko tap_include "$arch" "$LAB/boot.sh" $kernel --disk "$tmp/disk" \
+	tests/ports/foreign-guest.sh /dev/vda 2 "$machine $page $cipher"
 on_x86 3
 tap_done

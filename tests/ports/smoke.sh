@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # smoke.sh ROOT [PYTHONPATH...] - each program installed under ROOT does its main job on the module,
 # in a guest that hides the work tree. So does the Python package in each PYTHONPATH. TAP on stdout.
+# machine: um-sim --faults -t 120
 set -u
 # shellcheck source=tests/tools/lib.sh
 . "$(dirname "$0")/../tools/lib.sh"
@@ -11,8 +12,7 @@ lib=$(find "$root" -name libraftko.so.0 -printf %h)
 if [ -z "${LAB_GUEST:-}" ]; then
 	tap_check "the installed example builds" "${CC:-cc}" -o "$root/total" "-I$root/usr/include" \
 		"$root/usr/share/doc/libraftko-dev/examples/total.c" "-L$lib" -lraftko
-	ko=$("$top/tools/lab/module.sh" um --faults) || exit
-	tap_include '' "$top/tools/lab/um.sh" --time-travel -t 120 -e "RAFT_KO=$ko" "$0" "$@"
+	RAFT_TOOLS=$root/usr/sbin tap_include '' "$top/tools/lab/boot.sh" "$0" "$@"
 	tap_done
 fi
 

@@ -1,31 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# backup.sh [MB...] - the time and peak memory of backup, check and restore, by default with 100 MB
-# and 1000 MB. Half of the data is a snapshot, and half is commands of 10 kB. Runs one node in
-# User-mode Linux with 256 MiB of memory, on ext4, and fails unless the restored data is the same.
-# Needs GNU time.
+# backup.sh [MB] - the time and peak memory of backup, check and restore, by default with 100 MB.
+# Half of the data is a snapshot, and half is commands of 10 kB. Runs one node in User-mode Linux
+# with 256 MiB of memory, on ext4, and fails unless the restored data is the same. Needs GNU time.
+# machine: um -m 256 -t 3000 --ext4 8G
 set -euo pipefail
-cd "$(dirname "$0")/../.."
-[ $# -gt 0 ] || set -- 100 1000
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../lab/guest.sh"
 
-if [ -z "${LAB_GUEST:-}" ]; then
-	make -s build/{raftctl,raftdump}
-	ko=$(tools/lab/module.sh um ${TEST_FAULTS:+--faults})
-	disk=$(mktemp)
-	trap 'rm -f "$disk"' EXIT
-	for mb; do
-		truncate -s $((mb * 3 + 200))M "$disk"
-		mkfs.ext4 -qF "$disk"
-		tools/lab/um.sh -m 256 -t $((60 + mb)) --disk "$disk" -e "RAFT_KO=$ko" tools/bench/backup.sh "$mb"
-	done
-	exit
-fi
-
-mb=$1 PATH=$PWD/build:$PATH
+mb=${1:-100} PATH=$RAFT_TOOLS:$PATH
 measure() { command time -f "$mb MB, $1 $2: %e s, %M KiB" "$@" >/dev/null; }
 contents() { { raftctl snapshot --save - && raftctl tail --no-follow --raw; } 2>/dev/null | cksum; }
 
-insmod "$RAFT_KO"
+raft_load
 ip address add 192.0.2.1/24 dev lo
 ip link set lo up
 mkdir -p /var/lib/raft

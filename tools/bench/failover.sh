@@ -17,12 +17,9 @@ address) : "${ROUNDS:=9}" "${SYSTEMS:=lead lead-fast keepalived keepalived-fast}
 program) : "${ROUNDS:=3}" "${SYSTEMS:=lead keepalived etcdctl}" "${FAILURES:=killed cut still}" ;;
 *) echo "usage: failover.sh address|program" >&2; exit 2 ;;
 esac
-make -s build/raftctl build/module-asker build/module-ticker
-ko=$(tools/lab/module.sh um --faults)
-env=(-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" -e "BENCH_ETCD=$(unpack_etcd)" -e "KEEPALIVED=$(unpack_keepalived)"
-	-e "ROUNDS=$ROUNDS" -e "FAILURES=$FAILURES")
+env=(-e "BENCH_ETCD=$(unpack_etcd)" -e "KEEPALIVED=$(unpack_keepalived)" -e "ROUNDS=$ROUNDS" -e "FAILURES=$FAILURES")
 for system in $SYSTEMS; do
-	tools/lab/um.sh --time-travel -m 1024 -t 3000 "${env[@]}" tools/bench/failover_guest.sh "$1" "$system"
+	tools/lab/boot.sh "${env[@]}" tools/bench/failover_guest.sh "$1" "$system"
 done >"build/failover-$1.txt"
 
 # summary COLUMN TITLE

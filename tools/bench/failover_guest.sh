@@ -19,6 +19,7 @@
 #   check   its health check fails
 #   killed  the program is killed
 #   still   the whole node stands still, while its clocks go on
+# machine: um-sim --faults -m 1024 -t 3000
 set -eu
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 RAFT_DIR=/run/conf

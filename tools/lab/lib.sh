@@ -15,6 +15,9 @@ LAB_TIMEOUT=124    # -t ran out
 LAB_SPLAT=125      # the kernel died, or logged a BUG, WARNING, leak, stall ...
 export LAB_OFF LAB_TIMEOUT LAB_SPLAT
 
+# The kernels that boot.sh knows, as a pattern.
+export LAB_KERNELS='um|um-sim|um-debug|vm|stock|stock-*|kcsan'
+
 say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
 die() { say "$*"; exit 2; }
 

@@ -1,20 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # crowd.sh - counts the instructions of the leader's thread for a commit, with few and with many
-# waiting threads. TAP on stdout. KO=FILE counts another build of the module.
+# waiting threads. TAP on stdout.
+# machine: vm --count -t 900
 set -eu
-cd "$(dirname "$0")/../../.."
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../../../tools/lab/guest.sh"
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
-if [ -z "${LAB_GUEST:-}" ]; then
-	make -s guest-programs
-	ko=${KO:-$(tools/lab/module.sh stock)}
-	exec tools/lab/vm.sh --count -m 1024 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" tests/module/suites/crowd.sh
-fi
-# shellcheck source=tools/lab/netns.sh
-. tools/lab/netns.sh
-# shellcheck source=tools/lab/cluster.sh
-. tools/lab/cluster.sh
 
 # cost THREADS COMMITS: in this machine, a nanosecond is an instruction.
 cost() {

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # fence-guest.sh STORY - runs in the guest of fence.sh. Node 1 is in the first network namespace,
 # and runs its service with a fence. A story that must end in a panic leaves the file "doomed".
+# machine: um-sim --faults -t 600
 set -eu
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 TMP=/run/t
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"

@@ -4,14 +4,11 @@
 # the first one cannot be stopped. Each story of fence-guest.sh has a machine of its own. Its time
 # is simulated, so a busy host fences nobody. TAP on stdout.
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
-# shellcheck source=tests/module/service.sh
+cd "$(dirname "$0")/../../.."
 . tests/module/service.sh
-make -s tools build/module-probe build/module-ticker
-ko=$(tools/lab/module.sh um --faults)
-# shellcheck source=tests/tap.sh
 . tests/tap.sh
+RAFT_KO=$(tools/lab/module.sh um --faults)
+export RAFT_KO
 
 lives() { [ "$rc" = 0 ]; }
 panics() { [ -e "$out/doomed" ] && grep -q 'Kernel panic.*raft: g: fenced: node 1' "$out/log"; }
@@ -23,8 +20,7 @@ story() {
 	rm -rf "$out"
 	mkdir -p "$out"
 	touch "$TICKS"
-	tools/lab/um.sh --time-travel -t 600 -o "$out" -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_MUTANT \
-		tests/module/suites/fence-guest.sh "$1" >"$out/log" 2>&1 || rc=$?
+	tools/lab/boot.sh -o "$out" tests/module/suites/fence-guest.sh "$1" >"$out/log" 2>&1 || rc=$?
 	if "$2" && [ -z "$(two)" ]; then
 		tap_pass "fence: $3"
 	else

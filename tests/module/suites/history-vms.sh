@@ -77,6 +77,7 @@ clients() { # clients NODE...
 		run=$((run + 1))
 		ask "$i" "(nice -n 10 $top/build/history -g demo -i $i -r $run -s $SEED -j -C /mnt/out/clock ${OPTIONS[*]} $MODEL /mnt/out/history 2>/mnt/out/clients.err & echo \$! >/run/clients; rc=0; wait \$! || rc=\$?; echo \$rc >/mnt/out/clients.rc) >/dev/null 2>&1 &"
 		ask "$i" "until_true test -s /mnt/out/history"
+		ask "$i" "while :; do ctl $i events demo || sleep 0.2; done >>/mnt/out/events 2>/dev/null & echo \$! >/run/events"
 	done
 }
 
@@ -84,6 +85,7 @@ clients() { # clients NODE...
 keep() {
 	local file=$tmp/vm$1/history
 	if [ -n "$(tail -c 1 "$file")" ]; then sed '$d' "$file"; else cat "$file"; fi >>"$tmp/seen"
+	grep -w role:leader "$tmp/vm$1/events" | grep -oP "\bterm:\d+(?= )" | sed "s/$/ $1/" >>"$tmp/leaders"
 }
 
 done_ops() { grep -cE "^[0-9]+ [0-9]+ [0-9]+ $2" "$tmp/vm$1/history" || :; }
@@ -98,19 +100,21 @@ more_ops() { # more_ops N NODE REGEX
 
 clients_end() {
 	local i
-	for i in "${NODES[@]}"; do ask "$i" "kill \$(cat /run/clients)"; done
+	for i in "${NODES[@]}"; do ask "$i" "kill \$(cat /run/clients /run/events)"; done
 	for i in "${NODES[@]}"; do
 		ask "$i" "while [ ! -e /mnt/out/clients.rc ]; do sleep 0.1; done"
 		[ "$(cat "$tmp/vm$i/clients.rc")" = 0 ] || machine_trouble "clients: $(cat "$tmp/vm$i/clients.err")"
 		keep "$i"
-		rm "$tmp/vm$i/history" "$tmp/vm$i/clients.rc"
+		rm "$tmp/vm$i"/{history,clients.rc,events}
 	done
 }
 
 # judge NAME CODE [LEAST]: what judge.sh makes of it. A write that was noted, and of which
 # nothing is known but that, was on its way when its machine was switched off.
 judge() {
-	local rc=0
+	local rc=0 twice
+	twice=$(sort -u "$tmp/leaders" | cut -d' ' -f1 | uniq -d)
+	[ -s "$tmp/leaders" ] && [ -z "$twice" ] || machine_trouble "$1: no leader was seen, or two in $twice"
 	awk '
 		$1 == "model" { if (!seen++) print; next }
 		$1 == "#?" { value = $6; sub(/^#\? /, ""); noted[value] = $0; next }
@@ -202,6 +206,7 @@ fresh() {
 	for i in "${NODES[@]}"; do ask "$i" "raft_down demo $i; rm -f /lab/raft/demo.*.log"; done
 	for i in "${NODES[@]}"; do ask "$i" "raft_up demo $i"; done
 	: >"$tmp/seen"
+	: >"$tmp/leaders"
 	: >"$tmp/nemesis"
 	clients "${NODES[@]}"
 }

@@ -1,35 +1,653 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# history.sh stock|um|um-sim|um-debug [FUNC...] - clients that propose and read at nodes in
-# trouble; is what they saw linearizable? And a service of raftctl lead there; does it never run
-# twice? history-guest.sh tells the rest. TAP on stdout.
+# history.sh [KERNEL] [FUNC...] - clients of all nodes of a group (history.c) while a nemesis works
+# on the nodes, all in namespaces of one machine; build/lincheck judges what the clients saw. Instead
+# of clients, t_service has a service of raftctl lead, whose judge is in service.sh. t_etcd_* have
+# clients of raft-etcd. TAP on stdout, and the histories in build/histories.
 #
-#   [HISTORY_SECONDS=60] [SEED=N] [TROUBLES="cut pause"] history.sh stock
+#   HISTORY_SECONDS of trouble in each history      SEED of the nemesis and the clients
+#   TROUBLES of these kinds only, as "cut pause"
 #
-# um-sim has simulated time, which suits only t_address*: the other clients never rest.
-# The histories are in build/histories-KERNEL afterwards.
-set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
-kernel=${1:?usage: history.sh stock|um|um-sim|um-debug [FUNC...]}
-shift
+# The nemesis draws from SEED in advance which trouble comes when and for how long; what it
+# meets, such as who leads then, is decided by the run. What it did is in the history, as comments
+# between the operations. um-sim suits only t_address*: the other clients never rest.
+# machine: um --faults -m 2048 -t 20000 --ext4 2G -o build/histories -e HISTORY_SECONDS -e SEED -e TROUBLES
+set -u
 export HISTORY_SECONDS=${HISTORY_SECONDS:-60} SEED=${SEED:-$((RANDOM % 32768))}
+[ "${LAB_GUEST:-}" != um ] || RAFT_ET=${RAFT_ET:-300ms}
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../../../tools/lab/guest.sh"
 echo "# SEED=$SEED HISTORY_SECONDS=$HISTORY_SECONDS"
-make -s tools build/history build/module-ticker build/module-asker
-ko=$(tools/lab/module.sh "${kernel%-sim}" --faults)
-out=build/histories-$kernel
-mkdir -p "$out"
-rm -f "$out"/*
-disk=$(mktemp)
-trap 'rm -f "$disk"' EXIT
-truncate -s 2G "$disk"
-mkfs.ext4 -q -F "$disk"
-lab=(-t $((4 * HISTORY_SECONDS + 3000)) --disk "$disk" -o "$out"
-	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e HISTORY_SECONDS -e SEED -e TROUBLES -e RAFT_ET -e RAFT_PATIENCE)
-case $kernel in
-stock) tools/lab/vm.sh -smp 2 -m 1024 "${lab[@]}" tests/module/suites/history-guest.sh "$@" ;;
-um) tools/lab/um.sh -m 768 "${lab[@]}" tests/module/suites/history-guest.sh "$@" ;;
-um-sim) tools/lab/um.sh --time-travel -m 1024 -e IN_MEMORY=1 "${lab[@]}" tests/module/suites/history-guest.sh "$@" ;;
-um-debug) tools/lab/um.sh -d -m 2048 "${lab[@]}" tests/module/suites/history-guest.sh "$@" ;;
-*) echo "history.sh: stock, um, um-sim or um-debug, not $kernel" >&2; exit 2 ;;
-esac
+TMP=/run/t LOG=/run/t.log
+RAFT_DIR=/mnt/t
+LOG_SIZE=128M		# there is no compaction
+export TMP
+TEST_LIMIT=$((HISTORY_SECONDS + 900))
+# shellcheck source=tests/module/lib.sh
+. "$TOP/tests/module/lib.sh"
+# shellcheck source=tests/module/service.sh
+. "$TOP/tests/module/service.sh"
+# shellcheck source=tests/module/address.sh
+. "$TOP/tests/module/address.sh"
+set +e
+touch "$LAB_EXPECT"
+mkdir -p "$TMP"
+only=("$@")
+
+# --- The clients -----------------------------------------------------------
+
+HISTORY=''	# the file
+CLIENTS=''	# the process
+
+# On the clock of the history.
+note() {
+	local up
+	read -r up _ </proc/uptime
+	echo "# ${up/./}0000000 $*" >>"$TMP/nemesis"
+}
+
+clients_start() { # clients_start NODES MODEL [OPTION...]
+	local n=$1 model=$2
+	shift 2
+	HISTORY=$LAB_OUT/$model-$n.history
+	# They never rest. On one slow processor they would leave the nemesis no time.
+	nice -n 19 "$RAFT_TOOLS/history" -n "$n" -s "$SEED" "$@" "$model" "$HISTORY" 2>"$TMP/clients" &
+	CLIENTS=$!
+	until_true test -s "$HISTORY" || fail "no clients"
+}
+
+# Fails if a node does not answer any more.
+clients_end() {
+	kill "$CLIENTS" 2>/dev/null || :
+	wait "$CLIENTS" || fail "the clients: $(cat "$TMP/clients")"
+	[ ! -e "$TMP/nemesis" ] || cat "$TMP/nemesis" >>"$HISTORY"
+}
+
+# What is worth telling of the last test, too.
+tell() { [ ! -s "$TMP/told" ] || sed 's/^/# /' "$TMP/told"; rm -f "$TMP/told"; }
+
+# judge CODE [LEAST]: what judge.sh makes of it.
+judge() {
+	local rc=0
+	"$TOP/tests/module/suites/judge.sh" "$HISTORY" "${2:-5}" >"$TMP/verdict" || rc=$?
+	cat "$TMP/verdict"
+	sed "s|$LAB_OUT/||; 1q" "$TMP/verdict" >>"$TMP/told"
+	is $rc "$1" "verdict of judge.sh"
+}
+
+# ops NODE REGEX: how many of its clients are in the history, from the return on.
+ops() { grep -cE "^$1[0-9]{2} [0-9]+ $2" "$HISTORY" || :; }
+
+# more_ops N NODE REGEX: so many more.
+more_ops() {
+	local more=$1 before
+	shift
+	before=$(ops "$@")
+	ops_now() { [ $(($(ops "$@") - before)) -ge "$more" ]; }
+	until_true ops_now "$@" || fail "node $1: not $more operations in $RAFT_PATIENCE s"
+}
+
+# --- Nodes that come and go ------------------------------------------------
+
+addr() { echo "$1=10.77.0.$1:7000"; }
+
+# peek NODE: what debugfs tells of it is in P, its directory in $peeked. No process is
+# needed, which takes its time in QEMU.
+declare -A P=()
+peek() {
+	local text k v
+	for peeked in /sys/kernel/debug/raft/*-g; do
+		# All at once: it is another text each time it is read from the start.
+		text=''
+		{ IFS='' read -r -d '' text <"$peeked/progress"; } 2>/dev/null || :
+		P=()
+		while read -r k v; do [ -z "$k" ] || P[$k]=$v; done <<<"$text"
+		[ "${P[node]:-}:${P[stopping]:-}" != "$1:0" ] || return 0
+	done
+	return 1
+}
+
+# leading: $leader, who leads in the highest term, 0 if nobody does.
+leading() {
+	local i best=0
+	leader=0
+	for i in $nodes_all; do
+		peek "$i" && [ "${P[role]}" = leader ] && [ "${P[term]}" -gt $best ] || continue
+		leader=$i best=${P[term]}
+	done
+}
+
+# A node that once was blank is started blank again: its members are in its log.
+blank() {
+	mkdir -p "$RAFT_DIR/n$1"
+	cat >"$RAFT_DIR/n$1/g.conf" <<-CONF
+		[Group]
+		Node = $1
+		Listen = 10.77.0.$1:7000
+		Log = $RAFT_DIR/%g.%n.log
+		LogSize = $LOG_SIZE
+		ElectionTimeout = $RAFT_ET
+		CheckQuorum = $CHECK_QUORUM
+	CONF
+}
+
+up_once() {
+	local conf=$RAFT_DIR/n$1/g.conf
+	[ -e "$conf" ] || conf=$RAFT_DIR/g.conf
+	peek "$1" || ctl "$1" up "$conf" --node "$1" 2>"$TMP/up.$1"
+}
+up() { until_true up_once "$1" || fail "node $1 does not start: $(cat "$TMP/up.$1")"; }
+down() { ctl "$1" down g 2>/dev/null || :; }
+
+# inject NODE WORD...: to the fault hooks of a node, if it runs.
+inject() {
+	peek "$1" || return 0
+	tried "$2" inject_word "${@:2}" || :
+}
+inject_word() { echo "$*" >"$peeked/fault"; }
+
+# tried NAME CMD...: it may fail at a node in trouble, but not each time: see worked.
+tried() {
+	if "${@:2}"; then echo "$1" >>"$TMP/worked"; else
+		echo "$1" >>"$TMP/failed"
+		return 1
+	fi
+}
+# worked: nothing that was tried three times has always failed.
+worked() {
+	local never
+	touch "$TMP/worked" "$TMP/failed"
+	never=$(sort "$TMP/failed" | uniq -c | awk '$1 >= 3 { print $2 }' | grep -vxFf "$TMP/worked") || :
+	is "$never" "" "troubles that never came about"
+}
+
+# order WORD...: to the leader, or any node; with a limit, for it may be lost.
+order_limit=4
+order() { tried order order_now "$@"; }
+order_now() {
+	leading
+	timeout -s KILL "$order_limit" nsenter "--net=/run/netns/n$((leader ? leader : 1))" \
+		"$RAFT_TOOLS/raftctl" "$@" -g g >/dev/null 2>>"$TMP/orders"
+}
+
+# --- The troubles: T_on NODE OTHER, T_off NODE OTHER ------------------------
+
+down_on() { down "$1"; }
+down_off() { up "$1"; }
+
+crash_on() { inject "$1" crash; down "$1"; }
+crash_off() { up "$1"; }
+
+torn_on() { inject "$1" crash torn; down "$1"; }
+torn_off() { up "$1"; }
+
+# The power fails everywhere.
+black_on() { local i; for i in $nodes_all; do inject "$i" crash; done; for i in $nodes_all; do down "$i"; done; }
+black_off() { local i; for i in $nodes_all; do up "$i"; done; }
+
+# As with a machine, its processes are gone, too.
+netns_on() {
+	ip netns pids "n$1" | xargs -r kill -KILL || :
+	ip netns del "n$1"
+}
+netns_off() {
+	link_again() {
+		printf 'link add v%s type veth peer name eth0 netns n%s\nlink set v%s addrgenmode none master br0 up\n' "$1" "$1" "$1" |
+			ip -n labbr -batch - 2>/dev/null
+	}
+	ip netns add "n$1"
+	until_true link_again "$1" || fail "no network for node $1"
+	lab_node_up "$1" -n "n$1"
+	up "$1"
+}
+
+cut_on() { ip -n labbr link set "v$1" down; }
+cut_off() { ip -n labbr link set "v$1" up; }
+
+# It hears and does not speak; it speaks and does not hear.
+mute_on() { ns "$1" tc qdisc replace dev eth0 root netem loss 100%; }
+mute_off() { ns "$1" tc qdisc del dev eth0 root; }
+deaf_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem loss 100%; }
+deaf_off() { nsenter --net=/run/netns/labbr tc qdisc del dev "v$1" root; }
+
+slow_on() { ns "$1" tc qdisc replace dev eth0 root netem delay 60ms 50ms loss 15% duplicate 10% reorder 20%; }
+slow_off() { mute_off "$1"; }
+
+pause_on() { inject "$1" pause; }
+pause_off() { inject "$1" resume; }
+
+# It wakes up, and has yet to hear what happened meanwhile.
+swoon_on() { cut_on "$1"; inject "$1" pause; }
+swoon_off() { inject "$1" resume; nap 300; cut_off "$1"; }
+
+disk_on() { inject "$1" stall 1500000000; }
+disk_off() { inject "$1" disk-ok; }
+
+settings_on() { tried settings ctl "$1" set -g g ElectionTimeout=150ms Heartbeat=40ms LeaseDrift=50% 2>/dev/null || :; }
+settings_off() { ctl "$1" set -g g "ElectionTimeout=$RAFT_ET" Heartbeat=0 LeaseDrift=0 2>/dev/null || :; }
+
+lax_on() { tried settings ctl "$1" set -g g CheckQuorum=off PreVote=off 2>/dev/null || :; }
+lax_off() { ctl "$1" set -g g "CheckQuorum=$CHECK_QUORUM" PreVote=on 2>/dev/null || :; }
+
+transfer_on() { order transfer "$1" || :; }
+transfer_off() { order transfer || :; }
+
+demote_on() { order member demote "$1" || :; }
+demote_off() { order member promote "$1" || :; }
+
+# Its disk is lost, too. Only if the others surely do without it.
+replace_on() {
+	order member remove "$1" || return 0
+	note "node $1 is removed, and its log"
+	down "$1"
+	rm -f "$RAFT_DIR/g.$1".{log,snap.?}
+	blank "$1"
+	up "$1"
+}
+replace_off() { order member add "$(addr "$1")" || :; }
+
+# Two at once: a node that is not in takes this one's place, or two lose their votes.
+joint_on() {
+	local i spare=''
+	for i in $nodes_all; do
+		peek "$i" && [ "${P[member]}" = 0 ] && spare=$i
+	done
+	if [ -n "$spare" ] && [ "$spare" != "$1" ]; then
+		order member change "+$(addr "$spare")" "-$1" || :
+	else
+		order member change "$1=learner" "$2=learner" || :
+	fi
+}
+joint_off() {
+	order member change "+$(addr "$1")" "$2=learner" || order member change "$1=voter" "$2=voter" || :
+}
+
+# --- The nemesis -----------------------------------------------------------
+
+ALL='down down crash torn black netns cut cut cut cut mute deaf slow slow pause pause swoon
+	swoon disk settings lax transfer transfer demote replace replace joint joint'
+WANTED=${TROUBLES:-}
+kinds=()
+HOLD_MS=2500		# a trouble lasts so long at most, and 200 ms
+
+# kinds_are KIND...: if no others are wanted.
+kinds_are() { read -ra kinds -d '' <<<"${WANTED:-$*}" || :; }
+
+# draw_trouble: $drawn; none comes again before all others have come.
+DECK=()
+draw_trouble() {
+	local i
+	[ ${#DECK[@]} != 0 ] || DECK=("${kinds[@]}")
+	draw ${#DECK[@]}
+	i=$drawn drawn=${DECK[drawn]}
+	unset "DECK[i]"
+	DECK=("${DECK[@]}")
+}
+
+# draw N: $drawn is below it. RANDOM must be used here, and not in a subshell.
+draw() { drawn=$((RANDOM * 32768 + RANDOM)); drawn=$((drawn % $1)); }
+nap() { sleep "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))"; }
+
+# One step; everything is drawn before anything happens, so that SEED gives the schedule.
+trouble() {
+	local victim one two='' node other role single hold_ms gap_ms
+	draw_trouble; one=$drawn
+	draw "$n"; node=$((drawn + 1))
+	draw $((n - 1)); other=$(((node + drawn) % n + 1))
+	draw 2; role=$drawn
+	draw 3; single=$drawn
+	[ "$single" != 0 ] || { draw_trouble; two=$drawn; }
+	draw "$HOLD_MS"; hold_ms=$((drawn + 200))
+	draw 800; gap_ms=$((drawn + 50))
+	leading
+	victim=$((role && leader ? leader : node))
+	[ "$victim" != "$other" ] || other=$((victim % n + 1))
+	if [ "$single" = 0 ]; then
+		note "$one $victim, $two $other for $hold_ms ms"
+		"${two}_on" "$other" "$victim"
+	else
+		note "$one $victim for $hold_ms ms"
+	fi
+	"${one}_on" "$victim" "$other"
+	nap "$hold_ms"
+	note "end of $one $victim"
+	"${one}_off" "$victim" "$other"
+	[ "$single" != 0 ] || "${two}_off" "$other" "$victim"
+	nap "$gap_ms"
+}
+
+be_voter() {
+	peek "$1" && ((P[member] && !(P[member_flags] & 1))) && return
+	order member promote "$1" || order member add "$(addr "$1")"
+	return 1
+}
+
+# Tells why a group may be stuck. It looks twice: terms that grow mean that leaders come and go.
+tell_stuck() {
+	local i
+	tail -n 3 "$TMP/orders"
+	tail -n 6 "$TMP/nemesis"
+	for _ in 1 2; do
+		for i in $nodes_all; do
+			peek "$i" || continue
+			echo "node $i: ${P[role]} in term ${P[term]}, last term ${P[last_term]}, member ${P[member]}, flags ${P[member_flags]}"
+		done
+		sleep 3
+	done
+}
+
+# All nodes run, hear each other, and have a vote.
+heal() {
+	local i order_limit=$((RAFT_PATIENCE / 4))
+	note heal
+	for i in $nodes_all; do up "$i"; done
+	for i in $nodes_all; do
+		until_true be_voter "$i" || fail "node $i does not get a vote: $(tell_stuck)"
+	done
+}
+
+# start N BLANK: nodes 1 to N on the disk, of which the last BLANK are blank. Without
+# CheckQuorum there are no leases, and a leader that is cut off does not notice.
+CHECK_QUORUM=on
+start() {
+	local i blank=$2
+	n=$1 nodes_all=$(seq -s ' ' "$1")
+	modprobe sch_netem 2>/dev/null || :
+	# Simulated time would jump to the next timer while the host writes.
+	grep -q time-travel /proc/cmdline || mount -t ext4 "$(ls /dev/vda /dev/ubda 2>/dev/null)" "$RAFT_DIR"
+	rm -rf "${RAFT_DIR:?}"/*
+	raft_conf g $((n - blank)) -s $LOG_SIZE "CheckQuorum=$CHECK_QUORUM"
+	for ((i = n - blank + 1; i <= n; i++)); do blank "$i"; done
+	for i in $nodes_all; do up "$i"; done
+	# shellcheck disable=SC2046
+	leader=$(raft_wait_leader g $(seq $((n - blank))))
+}
+
+# storm CMD...: one trouble after the other, for a while and as long as CMD works.
+storm() {
+	local end=$((SECONDS + HISTORY_SECONDS))
+	steps=0
+	RANDOM=$SEED
+	while [ $SECONDS -lt $end ] && "$@"; do
+		trouble
+		steps=$((steps + 1))
+	done
+	heal
+}
+
+# history_of N MODEL [OPTION...]: trouble for a while at N nodes, one of which is blank at
+# first.
+history_of() {
+	kinds_are "$ALL"
+	start "$1" 1
+	clients_start "$@"
+	storm kill -0 "$CLIENTS"
+	clients_end
+	worked
+	echo "$steps troubles, $(raft_get g 1 applied) entries, $(raft_get g 1 log_room) bytes of the log are free" >"$TMP/told"
+	judge 0 100
+	# shellcheck disable=SC2086
+	same_logs g $nodes_all
+}
+
+t_register() { history_of 4 register; }
+t "register, some reads by lease: 4 nodes in trouble, linearizable" t_register 4
+tell
+
+t_list() { CHECK_QUORUM=off; history_of 5 list; }
+t "list, leaders that do not notice: 5 nodes in trouble, linearizable" t_list 5
+tell
+
+# cut_off_leader [OPTION...]: its clients read while the others write.
+cut_off_leader() {
+	CHECK_QUORUM=off
+	start 3 0
+	clients_start 3 register -k 1 -l 0 "$@"
+	# shellcheck disable=SC2046
+	set -- $(others 3 "$leader")
+	more_ops 5 "$leader" '[0-9]+ 0/write'
+	cut_on "$leader"
+	more_ops 10 "$1" '[0-9]+ 0/write'
+}
+
+t_no_barrier() {
+	cut_off_leader -b
+	more_ops 5 "$leader" '[0-9]+ 0/read'
+	cut_off "$leader"
+	clients_end
+	judge 1
+	grep -q 'not linearizable' "$TMP/verdict" || fail "no reason"
+}
+t "a leader that is cut off: a history with reads without a barrier is rejected" t_no_barrier
+tell
+
+t_barrier() {
+	cut_off_leader
+	more_ops 5 "$leader" '- 0/read fail'
+	cut_off "$leader"
+	clients_end
+	judge 0
+}
+t "a leader that is cut off: its readers wait, linearizable" t_barrier
+tell
+
+# --- Clients of raft-etcd ----------------------------------------------------
+
+# daemon_stays I PID: raft-etcd at node I starts again whenever it ends, while PID lives.
+daemon_stays() {
+	while kill -0 "$2" 2>/dev/null; do
+		ns "$1" "$RAFT_TOOLS/raft-etcd" --name "n$1" 2>>"$LAB_OUT/daemon.$1" || :
+		sleep 0.3
+	done
+}
+signal_daemon() { pkill "-$1" -f "raft-etcd --name n$2" || :; }
+
+daemon_killed_on() { signal_daemon KILL "$1"; }
+daemon_killed_off() { :; }
+
+daemon_stopped_on() { signal_daemon STOP "$1"; }
+daemon_stopped_off() { signal_daemon CONT "$1"; }
+
+# etcd_clients_start [serializable]: with a daemon at each node.
+etcd_clients_start() {
+	local i me=$BASHPID
+	for i in $nodes_all; do daemon_stays "$i" "$me" & done
+	HISTORY=$LAB_OUT/etcd-$count.history
+	/usr/bin/python3 -B "$TOP/tests/etcd/history.py" "$n" "$SEED" "$HISTORY" "$@" 2>"$TMP/clients" &
+	CLIENTS=$!
+	# After a failure they would write into the group of the next test.
+	trap 'kill -KILL "$CLIENTS" 2>/dev/null || :' EXIT
+	until_true test -s "$HISTORY" || fail "no clients: $(cat "$TMP/clients")"
+	more_ops 3 "$leader" '[0-9]+ [0-9]/write'
+}
+
+t_etcd_history() {
+	LOG_SIZE=2M
+	kinds_are "$ALL daemon_killed daemon_killed daemon_stopped daemon_stopped"
+	start 4 1
+	etcd_clients_start
+	storm kill -0 "$CLIENTS"
+	for i in $nodes_all; do more_ops 1 "$i" '[0-9]+ [0-9]/write'; done
+	clients_end
+	worked
+	echo "$steps troubles, $(raft_get g 1 applied) entries, the last snapshot at $(raft_get g 1 snapshot)" >"$TMP/told"
+	judge 0 100
+}
+long "raft-etcd: 4 nodes in trouble, linearizable, and all watches hear the same" t_etcd_history 4
+tell
+
+t_etcd_serializable() {
+	start 3 0
+	etcd_clients_start serializable
+	cut_on "$leader"
+	more_ops 5 $((leader % 3 + 1)) '[0-9]+ 0/write'
+	more_ops 2 "$leader" '[0-9]+ 0/read'
+	cut_off "$leader"
+	clients_end
+	judge 1
+}
+long "raft-etcd: serializable reads at a node that is cut off are rejected" t_etcd_serializable
+tell
+
+# The module takes a write after the daemon's call would have timed out.
+t_etcd_once() {
+	local round
+	start 1 0
+	ctl 1 set g ProposeTimeout=100ms
+	etcd_clients_start
+	for ((round = 0; round < 6; round++)); do
+		pause_on 1
+		nap 600
+		pause_off 1
+		more_ops 2 1 '[0-9]+ [0-9]/write'
+	done
+	clients_end
+	judge 0 1
+}
+t "raft-etcd: a write happens once though the module's thread stands still" t_etcd_once 1
+tell
+
+# --- A service of raftctl lead -----------------------------------------------
+
+TICKS=$TMP/ticks
+# The keeper or the guard of a node stands still, and its link is cut; or it is killed. Or both
+# stand still, and nobody is left to stop the service: there two may run.
+OF_KEEPERS='frozen unguarded killed helpless helpless'
+
+# service_stays I PID: the keeper of node I starts again whenever it ends, as systemd would have
+# it, while PID lives.
+service_stays() {
+	while kill -0 "$2" 2>/dev/null; do
+		( "${KEEPER:-service_at}" "$1" --stop 1s ) 2>>"$TMP/keeper.$1" &
+		echo $! >"$TMP/keeper_pid.$1"
+		wait $! || :
+		sleep 0.3
+	done
+}
+
+# halt I keeper|guard...: these processes of node I stand still until go.
+halt() {
+	local what pid
+	for what in "${@:2}"; do
+		pid=$(cat "$TMP/keeper_pid.$1")
+		[ "$what" = keeper ] || pid=$(guard_of "$pid") || continue
+		kill -STOP "$pid" 2>/dev/null || continue
+		echo "$pid" >>"$TMP/halted.$1"
+	done
+}
+go() {
+	[ ! -e "$TMP/halted.$1" ] || xargs kill -CONT <"$TMP/halted.$1" 2>/dev/null || :
+	rm -f "$TMP/halted.$1"
+}
+
+frozen_on() { halt "$1" keeper; cut_on "$1"; }
+frozen_off() { cut_off "$1"; go "$1"; }
+
+unguarded_on() { halt "$1" guard; cut_on "$1"; }
+unguarded_off() { frozen_off "$1"; }
+
+killed_on() { kill -KILL "$(cat "$TMP/keeper_pid.$1")" 2>/dev/null || :; }
+killed_off() { :; }
+
+helpless_on() {
+	stat -c %s "$TICKS" >"$TMP/since.$1"
+	halt "$1" keeper guard
+	cut_on "$1"
+}
+# What ran there since then is excused.
+helpless_off() {
+	tail -c "+$(($(cat "$TMP/since.$1") + 1))" "$TICKS" | awk -v node="$1" '$3 == node { print $2 }' | sort -u >>"$TMP/excused"
+	frozen_off "$1"
+}
+
+seen_two() { two | grep -q "^token $token "; }
+serves() { until_true started "$token" || fail "the service does not start: $(tail -n 3 "$TMP"/keeper.*)"; }
+
+t_service() {
+	local i me=$BASHPID
+	HOLD_MS=6000
+	kinds_are "$ALL $OF_KEEPERS"
+	: >"$TMP/excused"
+	start 3 1
+	for i in $nodes_all; do service_stays "$i" "$me" & done
+	serves
+	storm true
+	# Where it runs then, two must be seen.
+	serves
+	helpless_on "$at"
+	until_true seen_two || fail "the judge sees one service where two run"
+	helpless_off "$at"
+	worked
+	cp "$TICKS" "$TMP/nemesis" "$TMP/excused" "$TMP"/keeper.? "$LAB_OUT/"
+	two >"$TMP/two"
+	is "$(grep -vf <(sed 's/^/^token /' "$TMP/excused") "$TMP/two" | head -n 5)" "" "two at once"
+	awk -v steps="$steps" '$2 > last { starts++; last = $2 } NR > 1 && $1 - before > 100 { without += $1 - before } { before = $1 }
+		END { printf "%d troubles, %d starts; in %d s the service ran nowhere for %d s\n", steps, starts, ($1 - first) / 1000, without / 1000 }
+		NR == 1 { first = $1 }' <(sort -n "$TICKS") >"$TMP/told"
+	echo "two ran $(wc -l <"$TMP/two") times, each time where nobody was left to stop the first" >>"$TMP/told"
+}
+long "raftctl lead: 3 nodes in trouble, never two but where nobody is left to stop one" t_service
+tell
+
+# --- An address behind a gate -------------------------------------------------
+
+# Nothing runs on the node any more: no process, and not the module's thread.
+dead_on() { halt "$1" keeper guard; swoon_on "$1"; }
+dead_off() { go "$1"; swoon_off "$1"; }
+
+deposed_on() { halt "$1" keeper guard; transfer_on "$2"; }
+deposed_off() { go "$1"; }
+
+stopped_on() { halt "$1" keeper guard; down "$1"; }
+stopped_off() { up "$1"; go "$1"; }
+
+all_killed_on() {
+	halt "$1" keeper guard
+	[ ! -e "$TMP/halted.$1" ] || xargs kill -KILL <"$TMP/halted.$1" || :
+}
+all_killed_off() { go "$1"; }
+
+cable_on() { ip -n labbr link set "s$1" down; }
+cable_off() { ip -n labbr link set "s$1" up; }
+
+machine_on() { netns_on "$1"; }
+machine_off() { netns_off "$1"; until_true client_link_up "$1"; }
+
+# address_storm CMD...: troubles for as long as CMD works. Unlike in t_service, none is excused.
+address_storm() {
+	local i me=$BASHPID
+	KEEPER=holder_at RAFT_ET=100ms LOG_SIZE=8M
+	kinds_are "${ALL/netns/machine} frozen unguarded killed dead dead dead deposed deposed stopped all_killed cable"
+	rm -rf /run/raft
+	client_net_up
+	start 3 0
+	for i in $nodes_all; do service_stays "$i" "$me" & done
+	ask 20 ping echo arp nd
+	until_true answered_by_other 0 || fail "no answer: $(tail -n 3 "$TMP"/keeper.?)"
+	storm "$@"
+	cp $ANSWERS "$TMP/nemesis" "$TMP"/keeper.? "$LAB_OUT/"
+	until_true answered_by_other 0 || fail "no answer at the end: $(tail -n 3 "$TMP"/keeper.?)"
+	worked
+	moves=$(awk '$2 == "arp" && $3 != node { node = $3; n++ } END { print n - 1 }' $ANSWERS)
+	echo "$steps troubles, $moves moves, $(wc -l <$ANSWERS) answers, $(answered_twice | wc -l) of them second ones" >"$TMP/told"
+}
+
+t_address() {
+	address_storm true
+	is "$(answered_twice | head -n 5)" "" "two nodes answered"
+	[ "$moves" -gt $((steps / 20)) ] || fail "the address has hardly moved"
+}
+long "an address: 3 nodes in trouble, and never two that answer" t_address 4
+tell
+
+no_second_answer() { [ -z "$(answered_twice)" ]; }
+t_address_ungated() {
+	raft_unload
+	RAFT_MUTANT=gate-always-open raft_load
+	HISTORY_SECONDS=600 address_storm no_second_answer
+	is "$(answered_twice | cut -d' ' -f1 | sort -u | xargs)" "arp echo nd" "requests that two nodes answered"
+}
+long "an address: without the gate, the judge sees two nodes answer" t_address_ungated 4
+tell
+
+tests_done

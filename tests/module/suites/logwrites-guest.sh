@@ -16,8 +16,8 @@
 #
 # Node 3 is down while clients are told what is acknowledged: then both others have it, and
 # node 1 must keep it. It comes up to overrule node 1, which is cut off: a truncation.
+# machine: vm --faults -e ROUNDS -e SECONDS_OF_LOAD -e SEED
 set -eu
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 TMP=/run/t RAFT_DIR=/run/raft
 export TOP TMP
 # shellcheck source=tests/module/lib.sh

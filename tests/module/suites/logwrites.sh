@@ -12,15 +12,13 @@
 # tried for each write; fewer than LEAST states of a good recording are a failure. What was
 # recorded is in build/logwrites.out afterwards.
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
+cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 RECORDINGS=${RECORDINGS:-1} POINTS=${POINTS:-24} LEAST=${LEAST:-2000}
 export ROUNDS=${ROUNDS:-1} SECONDS_OF_LOAD=${SECONDS_OF_LOAD:-10} SEED=${SEED:-$((RANDOM + 1))}
 echo "# SEED=$SEED"
-make -s tools build/logwrites build/logwrites-load
-ko=$(tools/lab/module.sh stock --faults)
+make -s build/logwrites build/logwrites-load
 out=build/logwrites.out
 rm -rf $out
 mkdir -p $out
@@ -35,8 +33,7 @@ for i in "${!what[@]}"; do
 	disks+=(--disk "$out/$((i + 1)).disk" --disk "$out/$((i + 1)).log")
 done
 rc=0
-tools/lab/vm.sh -smp 2 -m 1024 -t $((600 + 180 * RECORDINGS * ROUNDS)) "${disks[@]}" -o $out \
-	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_PATIENCE -e ROUNDS -e SECONDS_OF_LOAD -e SEED \
+tools/lab/boot.sh -t $((600 + 180 * RECORDINGS * ROUNDS)) "${disks[@]}" -o $out \
 	tests/module/suites/logwrites-guest.sh "${what[@]}" >$out/guest 2>&1 || rc=$?
 if [ $rc != 0 ]; then
 	tap_fail "the recordings: exit code $rc" $out/guest
@@ -85,5 +82,4 @@ forged "two votes in a term" "0,/$granted/{/$granted/{p;s/ to=[0-9]+ / to=9 /}}"
 forged "an acknowledgment that is too early" "0,/: ack /{/: ack /i\\$last
 }" 'the log ends'
 forged "a vote that was not written" "0,/$granted/{/$granted/s/ term=([0-9]+)/ term=90\1/}" 'it spoke in'
-echo "1..$((${#what[@]} + 4))"
 tap_done

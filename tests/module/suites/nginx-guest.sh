@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: GPL-2.0
 # nginx-guest.sh - runs in the guest of nginx.sh: owns three containers with systemd. Each has
 # the files of $SYSTEM, which it does not change, and of $STAGE. The module is loaded already.
+# At the end, a network namespace can linger for two minutes, and keep the module in use.
+# machine: um-sim --faults -m 1024 -t 1500 -e RAFT_PATIENCE=300
 set -u
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 TMP=/run/t LOG=/run/t.log
 TEST_LIMIT=1200
-export TOP TMP
+export TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 only=(none)		# no test of this file runs, but example is needed

@@ -6,11 +6,8 @@
 set -eu
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../../../tools/lab/lib.sh"
-top=$(cd "$LAB/../.." && pwd)
-cd "$top"
+cd "$LAB/../.."
 
-make -s tools
-ko=$(tools/lab/module.sh um --faults | tail -n 1)
 system=$CACHE/nginx
 if [ ! -e "$system/usr/bin/curl" ]; then
 	tools/lab/deps.sh deb
@@ -26,6 +23,4 @@ trap 'rm -rf "$stage"' EXIT
 # The root of each machine gets this mode, and nginx does not run as root.
 chmod 755 "$stage"
 if [ $# = 1 ]; then cp "$1" "$stage/raft-tools.deb"; else make -s tools-install DESTDIR="$stage" PREFIX=/usr; fi
-# At the end, a network namespace can linger for two minutes, and keep the module in use.
-tools/lab/um.sh --time-travel -m 1024 -t 1500 -e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "SYSTEM=$system" -e "STAGE=$stage" \
-	-e RAFT_PATIENCE=300 tests/module/suites/nginx-guest.sh
+tools/lab/boot.sh -e "SYSTEM=$system" -e "STAGE=$stage" tests/module/suites/nginx-guest.sh

@@ -3,17 +3,10 @@
 # no-ipv6.sh - a group on a kernel without IPv6. Such a kernel calls modprobe for each IPv6 socket,
 # as one does whose module is not loaded yet. The start of a group must cause that call. A worker
 # that loaded IPv6 later could deadlock with the end of its namespace. TAP on stdout.
+# machine: um-sim --faults --append ipv6.disable=1
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
-if [ -z "${LAB_GUEST:-}" ]; then
-	make -s tools
-	ko=$(tools/lab/module.sh um --faults)
-	exec tools/lab/um.sh --time-travel --append ipv6.disable=1 \
-		-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e RAFT_MUTANT tests/module/suites/no-ipv6.sh
-fi
-# shellcheck source=tools/lab/cluster.sh
-. tools/lab/cluster.sh
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../../../tools/lab/guest.sh"
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 

@@ -9,8 +9,8 @@
 #
 # Every wait ends with an error after RAFT_PATIENCE (cluster.sh), a proposal after the 30 s
 # of the group: together far below the time that poweroff.sh gives this machine.
+# machine: vm -m 768 -t 1200
 set -eu
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 TMP=/run/t RAFT_DIR=/lab/raft
 export TOP TMP
 # shellcheck source=tests/module/lib.sh

@@ -8,8 +8,7 @@
 # The acknowledgements are on the host (what raftctl printed, through /mnt/out), where no
 # power fails; poweroff-guest.sh compares the log with them after the next boot.
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
+cd "$(dirname "$0")/../../.."
 # shellcheck source=tests/tap.sh
 . tests/tap.sh
 # shellcheck source=tools/lab/lib.sh
@@ -17,8 +16,6 @@ cd "$top"
 ROUNDS=${ROUNDS:-3}
 RANDOM=${SEED:=$$}
 echo "# SEED=$SEED"
-make -s tools
-ko=$(tools/lab/module.sh stock)
 tmp=$(mktemp -d)
 vm=''
 # QEMU first, so that nobody in the guest is told; then vm.sh, which could boot it again.
@@ -41,8 +38,7 @@ mkfs.ext4 -q -F "$tmp/disk.img"
 
 # boot ROUND LAST: until the guest has judged the rounds before, and proposes again.
 boot() {
-	tools/lab/vm.sh -smp 2 -m 768 -t 1200 --disk "$tmp/disk.img" -o "$tmp/out" --pidfile "$tmp/pid" \
-		-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "LAST=$2" \
+	tools/lab/boot.sh --disk "$tmp/disk.img" -o "$tmp/out" --pidfile "$tmp/pid" -e "LAST=$2" \
 		tests/module/suites/poweroff-guest.sh "$1" >"$tmp/log" 2>&1 &
 	vm=$!
 	until [ -e "$tmp/out/running.$1" ]; do
@@ -89,5 +85,4 @@ for ((round = 0; round <= ROUNDS; round++)); do
 	[ $tap_failures = 0 ] || break
 done
 [ $tap_failures != 0 ] || ends_with 0
-echo "1..$ROUNDS"
 tap_done

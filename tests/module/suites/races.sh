@@ -1,15 +1,38 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# races.sh [FUNC...] - tests of the real module under a kernel that finds data races (KCSAN),
-# on two processors. TAP on stdout: the tests, and whether there was a race of the module.
-set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
-make -s guest-programs
-ko=$(tools/lab/module.sh kcsan --faults)
-# KCSAN stops at one access in some thousands, and waits whether another processor touches the same.
-# An emulated processor needs longer for that than a real one.
-watch="kcsan.skip_watch=2000 kcsan.udelay_task=1500 kcsan.udelay_interrupt=200"
-tools/lab/vm.sh --kernel kcsan -smp 2 -m 2048 -t "${RACES_SECONDS:-3000}" --append "log_buf_len=16M $watch" \
-	-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e TEST_FAULTS=1 -e RAFT_ET=3s -e RAFT_PATIENCE \
-	-e STRESS_SEED -e STRESS_SECONDS -e TEST_LIMIT=900 tests/module/suites/races-guest.sh "$@"
+# races.sh [FUNC...] - the module's cases under KCSAN, on two CPUs. TAP on stdout. A race counts if
+# one of the two accesses is the module's own: the kernel has some of its own.
+#
+# KCSAN stops at one access in some thousands, and waits for another CPU to touch the same memory.
+# An emulated CPU needs longer for that than a real one.
+# machine: kcsan --faults -m 2048 -t 3000 -e STRESS_SEED -e STRESS_SECONDS --append log_buf_len=16M
+# machine: --append kcsan.skip_watch=2000 --append kcsan.udelay_task=1500 --append kcsan.udelay_interrupt=200
+set -u
+export TEST_FAULTS=1 TEST_LIMIT=900 RAFT_ET=3s
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../../../tools/lab/guest.sh"
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
+echo 'KCSAN: data-race' >>"$LAB_EXPECT"
+echo on >/sys/kernel/debug/kcsan
+# Somebody always looks: what is published is read while it is written.
+while sleep 0.02; do
+	cat /sys/kernel/debug/raft/*/* >/dev/null 2>&1
+	for i in 1 2 3; do nsenter "--net=/run/netns/n$i" "$RAFT_TOOLS/raftctl" show >/dev/null 2>&1; done
+done &
+looks=$!
+tap_include '' tests/module/run.sh "$@"
+kill $looks
+echo off >/sys/kernel/debug/kcsan
+# Without watchpoints it can find nothing.
+awk '/^(setup_watchpoints|data_races):/ { print "# KCSAN: " $0; if ($2) seen = 1 } END { exit !seen }' \
+	/sys/kernel/debug/kcsan || tap_fail "KCSAN looked at nothing"
+dmesg | sed 's/^\[[^]]*\] //' | awk '
+	/^BUG: KCSAN: data-race/ { text = ""; ours = 0; report = 1 }
+	report { text = text "# " $0 "\n" }
+	top && /\[raft\]/ { ours = 1 }
+	{ top = report && / by (task|interrupt)/ }
+	/^=+$/ && report { if (ours) { printf "%s", text; n++ }; report = 0 }
+	END { exit n > 0 }'
+tap_result $? "no data race of the module"
+tap_done

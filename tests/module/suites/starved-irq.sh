@@ -3,28 +3,21 @@
 # starved-irq.sh KERNEL - follows the manual's advice for a machine with busy real-time programs.
 # Each node has a network card, because over veth the sender would do the receiver's work. The logs
 # are on NVMe. TAP on stdout. With ADVICE=true the advice is left out, and the test should fail.
+# machine: vm -e ADVICE
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-cd "$top"
+cd "$(dirname "$0")/../../.."
 if [ -z "${LAB_GUEST:-}" ]; then
-	: "${ADVICE:=$(grep -rhE '^ +pgrep .*ksoftirqd.*chrt' Documentation)}"
-	make -s tools
-	ko=$(tools/lab/module.sh "$1" --strict)
 	dir=$(mktemp -d)
 	trap 'tools/lab/vde.sh stop "$dir"; rm -rf "$dir"' EXIT
 	tools/lab/vde.sh start "$dir"
 	truncate -s 64M "$dir/disk"
-	tools/lab/vm.sh --kernel "$1" --nic "vde:$dir" --nic "vde:$dir" --nic "vde:$dir" --nvme "$dir/disk" \
-		-e "RAFT_TOOLS=$top/build" -e "RAFT_KO=$ko" -e "ADVICE=${ADVICE:?is not in the manual}" \
+	tools/lab/boot.sh "$1" --nic "vde:$dir" --nic "vde:$dir" --nic "vde:$dir" --nvme "$dir/disk" \
 		tests/module/suites/starved-irq.sh "$1"
 	exit
 fi
-# shellcheck source=tools/lab/netns.sh
-. tools/lab/netns.sh
-# shellcheck source=tools/lab/cluster.sh
-. tools/lab/cluster.sh
-# shellcheck source=tests/tap.sh
+. tools/lab/guest.sh
 . tests/tap.sh
+: "${ADVICE:=$(grep -rhE '^ +pgrep .*ksoftirqd.*chrt' Documentation)}"
 
 [ "$1" != stock-rt ] || tap_check "the kernel has PREEMPT_RT" grep -w PREEMPT_RT /proc/version
 for i in 1 2 3; do
@@ -43,7 +36,7 @@ raft_conf g 3 -s 4M Keys=/run/key
 raft_up g 1 2 3
 leader=$(raft_wait_leader g 1 2 3)
 term=$(raft_get g "$leader" term)
-sh -c "$ADVICE"
+sh -c "${ADVICE:?is not in the manual}"
 pin=$(grep -rhE '^ +pgrep .*raft.*taskset' Documentation)
 tap_check "$1: the manual's command pins six threads" \
 	test "$(sh -c "$pin" | grep -c 'new.*: 0$')" = 6

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # guest.sh RUNNER FILE... - in the guest: namespaces, module, scenarios.
+# machine: um --time-travel --faults --no-leaks -m 1024
 . "$(dirname "$0")/../netns.sh"
 runner=$1
 shift

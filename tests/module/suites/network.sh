@@ -1,10 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# network-guest.sh - tests/scenarios/network on the module: loss, reordering, short queues and a
-# long path, the last two beside the kernel's TCP. Runs in a guest with simulated time, so the load
-# of the host does not count. TAP on stdout.
+# network.sh - tests/scenarios/network on the module: loss, reordering, short queues and a long
+# path, the last two beside the kernel's TCP. On simulated time, so the load of the host does not
+# count. TAP on stdout.
+# machine: um-sim --faults -m 1500 -t 900 -e TIER
 set -eu -o pipefail
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../../../tools/lab/guest.sh"
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 
@@ -114,7 +116,7 @@ done
 laggard=$((leader % 3 + 1))
 raft_level g 1 2 3
 catch_up 10ms 1gbit 100mbit 256k
-if [ "$TIER" != quick ]; then
+if [ "${TIER:-}" != quick ]; then
 	catch_up 50us 10gbit 1gbit 128k
 	superseded_snapshot
 fi

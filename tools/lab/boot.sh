@@ -1,0 +1,68 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# boot.sh [KERNEL] [OPTION...] SCRIPT [ARGS] - builds the programs and the module, and runs SCRIPT
+# in the machine that it declares, in one or more lines such as:
+#
+#   # machine: um-sim --faults -m 1024 -e SEED
+#
+# The command line replaces the kernel of that line, and adds to its options.
+#
+#   KERNEL         um, um-sim (on simulated time), um-debug; in QEMU: vm or stock, stock-X, kcsan
+#   --faults       the module has the fault hooks and the mutants
+#   --blank SIZE   a new disk;  --ext4 SIZE: with a file system
+#   others         go to um.sh or vm.sh
+#
+# The script gets TOP and all variables RAFT_* and TEST_*. RAFT_TOOLS and RAFT_KO are the programs
+# and the module; each is built only if the caller has not set its variable.
+set -eu
+. "$(dirname "$0")/lib.sh"
+export TOP=${LAB%/tools/lab}
+kernel='' faults='' options=()
+disks=$(mktemp -d)
+trap 'rm -rf "$disks"' EXIT
+
+# parse WORD...: leaves the words after the options in rest.
+parse() {
+	local disk
+	[[ ${1:-} != @($LAB_KERNELS) ]] || { kernel=$1; shift; }
+	while [[ ${1:-} == -* ]]; do
+		case $1 in
+		--faults) faults=$1 ;;
+		--time-travel | --count | --no-leaks | -v | -i) options+=("$1") ;;
+		-o) mkdir -p "$2"; options+=("$1" "$2"); shift ;;
+		--blank | --ext4)
+			disk=$(mktemp -p "$disks")
+			truncate -s "$2" "$disk"
+			[ "$1" = --blank ] || mkfs.ext4 -qF "$disk"
+			options+=(--disk "$disk")
+			shift
+			;;
+		*) options+=("$1" "$2"); shift ;;
+		esac
+		shift
+	done
+	rest=("$@")
+}
+
+parse "$@"
+[ -f "${rest[0]:-}" ] || die "which script? see the top of this file"
+chosen=$kernel given=("${options[@]}") command=("${rest[@]}") options=()
+read -ra line < <(sed -n 's/^# machine: //p' "${command[0]}" | xargs)
+parse "${line[@]}"
+kernel=${chosen:-$kernel} options+=("${given[@]}")
+
+case $kernel in
+'') die "${command[0]} has no line '# machine: KERNEL', and no kernel is named" ;;
+um) emulator=(um.sh) ;;
+um-sim) emulator=(um.sh --time-travel) kernel=um ;;
+um-debug) emulator=(um.sh -d) ;;
+*) kernel=${kernel/#vm/stock} emulator=(vm.sh --kernel "$kernel") ;;
+esac
+[ -n "${RAFT_TOOLS:-}" ] || make -s -C "$TOP" guest-programs >&2
+[ -n "${RAFT_KO:-}" ] || RAFT_KO=$("$LAB/module.sh" "$kernel" $faults)
+export RAFT_KO RAFT_TOOLS=${RAFT_TOOLS:-$TOP/build}
+for name in TOP "${!RAFT_@}" "${!TEST_@}"; do options+=(-e "$name"); done
+# In the background, so that a signal reaches the emulator at once.
+"$LAB/${emulator[0]}" "${emulator[@]:1}" "${options[@]}" "${command[@]}" <&0 &
+trap 'kill $!; wait $!; exit 143' INT TERM HUP
+wait $!
