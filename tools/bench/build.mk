@@ -11,7 +11,7 @@ $(B)/bench-%.so: tools/bench/%.c
 	@mkdir -p $(@D)
 	$(COMPILER_plain) $(INCLUDES) -shared -fPIC -o $@ $<
 
-.PHONY: bench-peers bench count figures hold profile
+.PHONY: bench-peers bench count hold profile
 tools: $(B)/raft-bench
 bench-peers: $(B)/bench-libraft $(B)/bench-etcd $(B)/bench-realtime.so
 profile:
@@ -19,5 +19,5 @@ profile:
 count:
 	@tools/bench/count.sh $(PARTS)
 bench: $(B)/raft-bench
-bench figures hold:
+bench hold:
 	@tools/bench/$@.sh
