@@ -11,8 +11,8 @@ tree=$(tests/released/cached.sh "$version" tests)
 # that a restart makes a node forget for how long it promised not to vote.
 outdated=t_badinput
 [ "$version" != 24b59c5 ] || outdated='t_badinput|t_ctl_down_transfers'
+# shellcheck disable=SC2046
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&
-	grep -hoP '^t ".*" \Kt_\w+' {27,40,50,70,72}-*.sh | grep -vxE "$outdated")
-ko=$(tools/lab/module.sh um --faults)
-tools/lab/um.sh -m 768 -t 3000 -e "RAFT_TOOLS=$tree/build" -e "RAFT_KO=$ko" -e TEST_FAULTS=1 \
+	grep -hoP '^t ".*" \Kt_\w+' $(find . -regex '\./\(\(27\|40\|50\|7[02]\)-\|\(device\|raftctl\)/\).*') | grep -vxE "$outdated")
+RAFT_TOOLS=$tree/build TEST_FAULTS=1 tools/lab/boot.sh um --faults -m 768 -t 3000 \
 	"$tree/tests/module/run.sh" "$@" ${functions[@]+"${functions[@]}"}

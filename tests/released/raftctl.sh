@@ -33,13 +33,10 @@ on_host() {
 }
 
 on_module() {
-	local ko
 	# shellcheck disable=SC2046
-	[ $# != 0 ] || set -- $(grep -rhoP '^t ".*" \Kt_\w+' "$tree/tests/module/cases" \
-		--include={'7[02]-*',29-backup.sh,47-checkconf.sh})
-	ko=$(tools/lab/module.sh um --faults)
-	tap_include '' tools/lab/um.sh --time-travel -m 1024 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" \
-		-e TEST_FAULTS=1 -e RAFT_PATIENCE "$tree/tests/module/run.sh" "$@"
+	[ $# != 0 ] || set -- $(find "$tree/tests/module/cases" -regex '.*/\(7[02]-\|29-backup\|47-checkconf\|raftctl/\).*' |
+		xargs grep -hoP '^t ".*" \Kt_\w+')
+	TEST_FAULTS=1 tap_include '' tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
 }
 
 make -s guest-programs build/standin.so

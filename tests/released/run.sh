@@ -18,7 +18,7 @@ cd "$(dirname "$0")/../.."
 where=$1 tier=$2
 
 seeds=300 cases=()
-[ "$tier" != quick ] || seeds=100 cases=(t_keyed t_created t_etcd_store)
+[ "$tier" != quick ] || seeds=100 cases=(t_sync t_keyed t_created t_etcd_store)
 
 scenarios() {
 	local files

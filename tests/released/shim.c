@@ -91,6 +91,12 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_6C57F27(...)	__VA_ARGS__
 #endif
 
+#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27)
+#define SINCE_18B4598D(...)
+#else
+#define SINCE_18B4598D(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -163,6 +169,7 @@ static void new_update(struct raft_update *to, const struct released_update *fro
 	to->deadline = from->deadline;
 	SINCE_094D15E(to->incarnation = from->incarnation);
 	SINCE_094D15E(to->full_len = from->full_len);
+	SINCE_18B4598D(to->change_silent = from->change_silent);
 	/* Today's message may have more members at its end. */
 	memset(to->msgs, 0, from->n_msgs * sizeof(to->msgs[0]));
 	for (i = 0; i < from->n_msgs; i++)

@@ -7,13 +7,13 @@
 #
 # Both modules are loaded. Each node has a mount namespace, where /dev/raft is that of its
 # version. The clients of node 1 are compiled against the released header.
+# machine: um-sim --faults -m 768 -t 1500 -e SEED
 set -u
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
 TMP=/run/t LOG=/run/t.log
 TEST_LIMIT=${TEST_LIMIT:-700}
 RAFT_DIR=/lab/raft
 RAFT_ET=2s		# a leader has so long to hand over
-export TOP TMP
+export TMP
 # shellcheck source=tests/module/lib.sh
 . "$TOP/tests/module/lib.sh"
 # shellcheck source=tests/module/address.sh
@@ -40,8 +40,7 @@ ns() { nsenter -t "${home[$1]}" -n -m -r -w "${@:2}"; }
 ctl() { ns "$1" "${tools[$1]}/raftctl" "${@:2}"; }
 
 machine() {
-	nsenter "--net=/run/netns/n$1" unshare -m sh -c \
-		'touch "$0" && exec sleep infinity' "$TMP/home.$1" &
+	machine_exec "$1" "touch $TMP/home.$1; exec sleep infinity" &
 	home[$1]=$!
 	until_true test -e "$TMP/home.$1" || fail "no namespaces for node $1"
 }
@@ -56,17 +55,13 @@ module() {
 		[ "$0" = today ] || mount --bind /dev/raft_released /dev/raft' "$2"
 }
 
-empty_folders() {
-	mkdir -p /etc/raft /var/lib/raft
-	ns "$1" sh -c 'mount -t tmpfs etc /etc/raft && mount -t tmpfs lib /var/lib/raft'
-}
+empty_folders() { rm -rf "$TMP/node$1"/{etc,lib}/*; }
 
 # installed I VERSION: a machine with that version, and no files.
 installed() {
 	machine "$1"
 	programs "$@"
 	module "$@"
-	empty_folders "$1"
 }
 
 # start VERSION...: a group of nodes 1, 2, ... with logs that are soon full.
@@ -239,6 +234,19 @@ t_join_ends() {
 }
 t "a join that cannot succeed ends under an old leader" t_join_ends 2
 
+# systemctl reload, between make install and rmmod.
+t_sync() {
+	start released
+	programs 1 today
+	is "$(ctl 1 sync "$RAFT_DIR/g.conf")" "" "the changes of an unchanged file"
+	raft_conf g 1 -s 1M SnapshotAt=7
+	is "$(ctl 1 sync "$RAFT_DIR/g.conf") $(raft_get g 1 snapshot_at)" "SnapshotAt = 7 7" "the change"
+	ctl 1 showconf g >"$TMP/g.conf"
+	is "$(ctl 1 sync "$TMP/g.conf")" "" "the changes of showconf's file"
+	ctl 1 metrics | grep ^raft_term
+}
+t "today's raftctl reloads the configuration of an old module" t_sync 1
+
 t_backup() {
 	start released
 	programs 1 today
@@ -377,8 +385,8 @@ t "an old node is named in a group with a key, and works on in a group without" 
 #
 # Keys and values are base64, as any word of four letters and digits is.
 
-daemons=() released_format=2
-[ "$RELEASED" != 094d15e ] || released_format=1
+daemons=()
+case $RELEASED in 094d15e) released_format=1 ;; 6c57f27) released_format=2 ;; *) released_format=3 ;; esac
 
 daemon_up() {
 	: >"$TMP/daemon.$1"
@@ -465,11 +473,13 @@ t_etcd_store() {
 	start released
 	daemon_up 1
 	hand_over today 1
-	stores_format 1 3
-	daemon_down 1
-	refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
-	daemon_up 1 --format $released_format
-	stores_format 1 $released_format
+	if [ $released_format != 3 ]; then
+		stores_format 1 3
+		daemon_down 1
+		refused 1 "the snapshot cannot be used" ns 1 "$RELEASED_TOOLS/raft-etcd"
+		daemon_up 1 --format $released_format
+		stores_format 1 $released_format
+	fi
 	hand_over released 3
 }
 t "raft-etcd: keys, revisions and leases survive an upgrade and the way back" t_etcd_store 1

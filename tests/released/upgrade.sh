@@ -22,34 +22,29 @@ versions=("${RELEASED_VERSIONS[@]}")
 [ $# -gt 0 ] || set -- $(grep -oP '^t ".*" \Kt_\w+' tests/released/upgrade-guest.sh)
 
 # applies CASE VERSION: 24b59c5 has no keys, no raftctl lead and no raft-etcd. 6c57f27 added create,
-# backup files, the gate, and the protection of state machines from retention.
+# backup files, the gate, and the protection of state machines from retention. 18b4598d added renumber
+# and raft-etcd's store 3.
 applies() {
 	case $1 in
 	t_beside_keys) [ "$2" = 24b59c5 ] ;;
 	t_token) [[ $2 == @(24b59c5|094d15e) ]] ;;
 	t_library | t_created | t_join_ends | t_backup_file) [[ $2 != @(24b59c5|094d15e) ]] ;;
 	t_etcd_retain) [ "$2" = 094d15e ] ;;
+	t_etcd_old_jump | t_etcd_new_jump | t_etcd_import) [[ $2 == @(094d15e|6c57f27) ]] ;;
+	t_renumber) [[ $2 == @(24b59c5|094d15e|6c57f27) ]] ;;
 	t_keyed | t_keepers | t_etcd_*) [ "$2" != 24b59c5 ] ;;
 	esac
 }
 
 # boot VERSION CASE...
 boot() {
-	local out=build/upgrade/$1 programs twin ko library=''
-	make -s build/{raftctl,raft-etcd,history,lincheck,module-asker}
+	local out=build/upgrade/$1 programs twin library=''
 	programs=$(tests/released/cached.sh "$1" programs)
 	twin=$(tests/released/cached.sh "$1" twin um)
-	if [[ " $* " == *' t_library '* ]]; then
-		make -s library
-		library=$(tests/released/cached.sh "$1" library)
-	fi
-	ko=$(tools/lab/module.sh um --faults)
+	[[ " $* " != *' t_library '* ]] || library=$(tests/released/cached.sh "$1" library)
 	rm -rf "$out"
-	mkdir -p "$out"
-	tools/lab/um.sh --time-travel -m 768 -t 1500 -o "$out" \
-		-e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" -e "RELEASED_LIBRARY=$library" \
-		-e "RELEASED_TOOLS=$programs" -e "RELEASED_KO=$twin/raft_released.ko" \
-		-e "RELEASED=$1" -e RAFT_MUTANT -e SEED -e TEST_LIMIT tests/released/upgrade-guest.sh "${@:2}"
+	tools/lab/boot.sh -o "$out" -e "RELEASED=$1" -e "RELEASED_TOOLS=$programs" -e "RELEASED_LIBRARY=$library" \
+		-e "RELEASED_KO=$twin/raft_released.ko" tests/released/upgrade-guest.sh "${@:2}"
 }
 
 export SEED=${SEED:-$RANDOM}
