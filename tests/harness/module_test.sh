@@ -155,7 +155,8 @@ planned() { local machine; for machine in sim real vm; do tests/module/plan.py "
 # runs_all TIER PATTERN FILE...: the tier has each case that PATTERN finds in the files.
 runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
 accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/*
-accepts "plan.py: the quick tier has the case of each mistake" runs_all quick '\(module \Kt_\w+' tests/mutants/*.txt
+accepts "plan.py: the quick tier has the case of each mistake" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'
+accepts "mutants.py: each mistake of the programs fits their sources" tests/mutants/mutants.py check
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
 copy tests/module/plan.py
 stand_in tests/module/cases/cluster/new.sh 't_forgotten() { :; }'

@@ -1,20 +1,23 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
 """Deliberate mistakes, each of which a test must find.  The sources have none of them: a list
-for each folder of kmod/ says what to change, and a test builds a copy with all changes.  One of
-the mistakes is made in a run: the one whose name is in raft_mutant.
+for each folder says what to change.  A copy of kmod/ gets all changes, and a run makes the mistake
+whose name is in raft_mutant.  A copy of tools/ gets one change at a time.
 
-    mutants.py put DIR     copies kmod/ into DIR with all mistakes; writes only what differs
-    mutants.py list HOW    name, arguments and words of all that HOW finds
-    mutants.py table       those that the simulator finds, for tools/sim/mutant.c
+    mutants.py put DIR        copies kmod/ into DIR with all mistakes; writes only what differs
+    mutants.py make NAME DIR  makes a mistake of tools/ in the tree DIR; prints the changed files
+    mutants.py check          fails if a mistake of tools/ no longer fits the sources
+    mutants.py list HOW       name, arguments and words of all that HOW finds, separated by tabs
+    mutants.py table          those that the simulator finds, for tools/sim/mutant.c
 
-An entry of tests/mutants/FOLDER.txt:
+tests/mutants/FOLDER.txt is about kmod/FOLDER, and tests/mutants/tools/PATH.txt about tools/PATH.
+An entry:
 
     frag-any-total (unit frag): a forged part may be of a longer message
     - s->total != f->total
     + s->total != f->total && !MISTAKE
 
-The old text must be in kmod/FOLDER exactly once.  White space in it stands for any other.
+The old text must be in that folder exactly once.  White space in it stands for any other.
 MISTAKE is true if this one is made.  In brackets stands what finds it:
 
     sim SEEDS [MODE] [clients]    a scenario, or the fuzzer within so many seeds; the seeds of
@@ -22,7 +25,9 @@ MISTAKE is true if this one is made.  In brackets stands what finds it:
     sim 0                         a scenario of tests/scenarios/network
     unit TEST                     tests/unit/TEST_test.c
     module TEST                   a test of tests/module/cases, kunit:CASE, upgrade:TEST, fence,
-                                  or no-ipv6"""
+                                  or no-ipv6
+    tools TEST                    for tools/: a test of tests/module/cases, or the command line of
+                                  a test that the quick tier runs on the host"""
 
 import dataclasses
 import os
@@ -31,7 +36,7 @@ import re
 import sys
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-HEAD = re.compile(r"([a-z0-9-]+) \((sim|unit|module) ([^)]+)\): (.+)")
+HEAD = re.compile(r"([a-z0-9-]+) \((sim|unit|module|tools) ([^)]+)\): (.+)")
 # All on the first line of a file: the others keep their numbers.
 DECLARED = ("extern char *raft_mutant; "
             '_Pragma("GCC diagnostic ignored \\"-Wmisleading-indentation\\"") ')
@@ -72,8 +77,10 @@ def read_list(path: pathlib.Path) -> list[Mistake]:
 
 
 def mistakes() -> dict[str, list[Mistake]]:
-    """Of each folder."""
-    lists = {p.stem: read_list(p) for p in sorted((TOP / "tests/mutants").glob("*.txt"))}
+    """Of each folder, by its path."""
+    here = TOP / "tests/mutants"
+    lists = {("kmod/" if p.parent == here else "") + str(p.relative_to(here).with_suffix("")):
+             read_list(p) for p in sorted(here.rglob("*.txt"))}
     seen: set[str] = set()
     for m in sum(lists.values(), []):
         if m.name in seen:
@@ -96,15 +103,17 @@ def split(old: str, new: str) -> tuple[re.Pattern[str], str]:
 
 def with_mistakes(folder: str, found: list[Mistake]) -> dict[pathlib.Path, str]:
     """The files of a folder that change."""
-    texts = {p: p.read_text() for p in sorted((TOP / "kmod" / folder).glob("*.[ch]"))}
+    texts = {p: p.read_text() for p in sorted((TOP / folder).rglob("*"))
+             if p.suffix in (".c", ".h", ".py")}
+    in_module = folder.startswith("kmod/")
     edits: dict[pathlib.Path, list[tuple[int, int, bool, str]]] = {}
     for m in found:
-        made = f'(raft_mutant && !__builtin_strcmp(raft_mutant, "{m.name}"))'
+        made = f'(raft_mutant && !__builtin_strcmp(raft_mutant, "{m.name}"))' if in_module else "1"
         for old, new in m.changes:
             search, text = split(old, new)
             hits = [(p, hit) for p in texts for hit in search.finditer(texts[p])]
             if len(hits) != 1:
-                fail(m.where, f"kmod/{folder} must have this text once, not {len(hits)} times: "
+                fail(m.where, f"{folder} must have this text once, not {len(hits)} times: "
                      + old + "".join(f"\n  {p.relative_to(TOP)}:"
                                      f"{texts[p].count(chr(10), 0, hit.start()) + 1}"
                                      for p, hit in hits))
@@ -114,7 +123,7 @@ def with_mistakes(folder: str, found: list[Mistake]) -> dict[pathlib.Path, str]:
             part = not text.rstrip().endswith((";", "}"))
             edits.setdefault(path, []).append((*hit.span(1), part, text))
     for path, places in edits.items():
-        text, out, at = texts[path], DECLARED, 0
+        text, out, at = texts[path], DECLARED if in_module else "", 0
         for start, end, _, new in sorted(places, key=lambda place: place[:3]):
             if start < at:
                 fail(f"{path.relative_to(TOP)}:{text.count(chr(10), 0, start) + 1}",
@@ -128,7 +137,8 @@ def with_mistakes(folder: str, found: list[Mistake]) -> dict[pathlib.Path, str]:
 def put(to: pathlib.Path) -> None:
     changed: dict[pathlib.Path, str] = {}
     for folder, found in mistakes().items():
-        changed |= with_mistakes(folder, found)
+        if folder.startswith("kmod/"):
+            changed |= with_mistakes(folder, found)
     copies = set()
     for path in (TOP / "kmod").rglob("*.[ch]"):
         copy = to / path.relative_to(TOP)
@@ -142,14 +152,27 @@ def put(to: pathlib.Path) -> None:
             copy.unlink()
 
 
+def of_tools() -> dict[str, tuple[str, list[Mistake]]]:
+    """The arguments of with_mistakes() for each mistake."""
+    return {m.name: (folder, [m]) for folder, found in mistakes().items() for m in found
+            if folder.startswith("tools/")}
+
+
 def main() -> None:
     match sys.argv[1:]:
         case ["put", to]:
             put(pathlib.Path(to))
+        case ["make", name, to]:
+            for path, text in with_mistakes(*of_tools()[name]).items():
+                (to / path.relative_to(TOP)).write_text(text)
+                print(path.relative_to(TOP))
+        case ["check"]:
+            for arguments in of_tools().values():
+                with_mistakes(*arguments)
         case ["list", how]:
             for m in sum(mistakes().values(), []):
                 if m.how == how:
-                    print(m.name, m.args, m.words)
+                    print(m.name, m.args, m.words, sep="\t")
         case ["table"]:
             for m in sum(mistakes().values(), []):
                 if m.how == "sim":

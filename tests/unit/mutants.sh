@@ -24,7 +24,7 @@ while read -r name test what; do
 	fi
 done < <(mistakes)
 [ $n -gt 0 ] || { tap_fail "no such mistake: $*"; exit 1; }
-for test in $(mistakes | cut -d' ' -f2 | sort -u); do
+for test in $(mistakes | cut -f2 | sort -u); do
 	status=0
 	"build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1 || status=$?
 	tap_result $status "${test}_test passes without a mistake" build/unit-mutants/out
