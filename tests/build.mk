@@ -8,13 +8,15 @@ $(call flavour,asan,$(CC) $(HOSTFLAGS) $(SANITIZE))
 -include $(addsuffix /build.mk,tests/lincheck tests/mutants tools/sim tools/lab/run tools/bench \
 	$(addprefix tests/,unit drill etcd library fuzz logwrites module released tools))
 
-.PHONY: check check-full check-long style demo shell compile_commands.json
+.PHONY: check check-full check-long check-installed style demo shell compile_commands.json
 check:
 	@tests/check.sh
 check-full:
 	@tests/check.sh --full
 check-long:
 	@tests/check.sh --long
+check-installed:
+	@tests/module/installed.sh $(CASES)
 style:
 	@tests/style.sh
 demo:
@@ -29,6 +31,7 @@ help::
 	@echo "make tools        the programs, and the developers' tools: tools/README"
 	@echo "make sim          the simulator, tools/sim/raft-sim"
 	@echo "make compile_commands.json    for clangd and other indexers"
+	@echo "make check-installed    tests the installed module on a throwaway machine; CASES=..."
 	@echo
 	@echo "As root, because they install Debian packages:"
 	@echo "make demo         a cluster in virtual machines; VMS=3: one for each node"
@@ -36,7 +39,6 @@ help::
 	@echo "make check        the quick tests; check-full: all tests; check-long: soak runs"
 	@echo "make drill        a random operator on the module: SEEDS=1-100, WORKLOAD=log"
 	@echo "make count        instructions for a commit, beside libraft and etcd"
-	@echo "make figures      latency, throughput, failover time"
 	@echo "make bench        latency and throughput on real machines: HOSTS='a b c'"
 	@echo "make hold         which heartbeat keeps a leader under stress; SHORT=1"
 	@echo "make profile      the instructions of make count, by function"

@@ -28,7 +28,7 @@ isnt() { [ -n "$1" ] && [ "$1" != "$2" ] || fail "$3: '$1'"; }
 skip() { echo "$*" >"$TMP/skip"; exit 4; }
 # lacking um|vm WHAT: machines of that kind do not have it.
 lacking() {
-	[ "$LAB_GUEST" != "$1" ] || skip "no $2 here"
+	[[ $LAB_GUEST != @($1|installed) ]] || skip "no $2 here"
 	fail "no $2"
 }
 has_kasan() { [[ $(uname -r) == *-raftdbg ]]; }
@@ -42,6 +42,12 @@ hooks() {
 		fail "no $file, though the module was built with it"
 	fi
 	echo "$file"
+}
+
+# The devices that a test creates are noted, so that cleanup removes no others.
+dmsetup() {
+	command dmsetup "$@" || return
+	[ "$1" != create ] || printf '%s\n' "${@:2}" | grep -vm 1 ^- >>"$TMP/mapped"
 }
 
 # klog_has REGEX: the kernel has said so since this test began.
@@ -203,8 +209,6 @@ prepare() {
 	for ((i = 1; i <= nodes; i++)); do raft_mount_sysfs $i; done
 }
 
-any_exists() { [ -e "$1" ]; }
-
 kill_in_namespaces() {
 	local process
 	for process in /proc/[0-9]*; do
@@ -228,12 +232,14 @@ cleanup() {
 	for file in /sys/kernel/debug/raft/*/fault; do [ ! -e "$file" ] || echo disk-ok >"$file"; done
 	kill_in_namespaces
 	ip -all netns del
-	raft_unload || return
+	if [ "$LAB_GUEST" = installed ]; then until_true grep -qx 0 /sys/module/raft/refcnt; else raft_unload; fi || return
 	unmount_all
 	# A recording that was killed leaves its instance.
-	any_exists /sys/kernel/tracing/instances/* && rmdir /sys/kernel/tracing/instances/* 2>/dev/null
-	any_exists /sys/block/dm-* && dmsetup remove_all -f >/dev/null 2>&1
-	any_exists /sys/block/loop*/loop && losetup -D 2>/dev/null
+	for file in /sys/kernel/tracing/instances/raftctl*; do [ ! -e "$file" ] || rmdir "$file"; done
+	[ ! -e "$TMP/mapped" ] || tac "$TMP/mapped" | xargs -n 1 dmsetup remove -f >/dev/null 2>&1
+	for file in /sys/block/loop*/loop; do
+		[[ ! -e $file || $(<"$file/backing_file") != @("$TMP"|"$RAFT_DIR")/* ]] || { file=${file%/loop}; losetup -d "/dev/${file##*/}"; }
+	done
 	:
 }
 

@@ -4,6 +4,7 @@
 
     plan.py quick|full|long MACHINE    the cases of a tier
     plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
+    plan.py installed [NAME...]        a line for each, with the reason if installed.sh must skip it
 
 MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (QEMU).
 
@@ -14,6 +15,7 @@ A line in each file of cases says where the full tier runs it:
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -23,8 +25,23 @@ TOP = Path(__file__).resolve().parents[2]
 # The quick tier boots QEMU only for these, which need two CPUs.
 QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_sigkill",
             "t_jobs", "t_readers_share", "t_hold"}
-# Its only cases on real time, unless a deliberate mistake needs another.
-QUICK_REAL = {"t_window_live", "t_stress"}
+# It runs these although no mutant names them.
+QUICK_UM = {"t_window_live", "t_stress", "t_lead_trouble"}
+
+# A case is left out of make check-installed if it, or a function that it calls, has such text.
+WHOLE_MACHINE = {
+    "sets the clock": r"date -s",
+    "uses SysRq": r"sysrq",
+    "kills processes by name": r"\b(pkill|killall)\b",
+    "unloads the module": r"\b(rmmod|insmod|raft_unload|RAFT_KO)\b",
+    "runs real-time programs": r"\bchrt\b",
+    "looks for kernel threads": r"pgrep.*(\^raft|ksoftirqd)",
+    "changes settings of the kernel": r"/proc/sys/(kernel|vm)|/sys/module/raft/param|fail(slab|_)"
+                                      r"|subtree_control|/sys/kernel/tracing|\bswapon\b",
+    "needs the lab's disk": r"\bNVME\b",
+}
+SHARED = "lib shared alarms service holders address machines".split()
+OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
 
 
 class Case(NamedTuple):
@@ -65,8 +82,8 @@ def all_cases() -> list[Case]:
 
 def mutant_finders() -> set[str]:
     """The cases that tests/mutants names as finding a deliberate mistake."""
-    listed = subprocess.check_output([TOP / "tests/mutants/mutants.py", "list", "module"])
-    return {line.split()[1] for line in listed.decode().splitlines()}
+    return {name for path in TOP.glob("tests/mutants/**/*.txt")
+            for name in re.findall(r"^\S+ \((?:module|tools) (t_\w+)\)", path.read_text(), re.M)}
 
 
 def edited_files() -> set[str]:
@@ -85,7 +102,7 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
 
     def machine_of(case: Case) -> str | None:
         simulated = [c for c in cases if c.file == case.file and c.clock() == "sim"]
-        if case.name in finders | QUICK_REAL:
+        if case.name in finders | QUICK_UM:
             return case.clock()
         if case.declared == "long":
             return None
@@ -113,6 +130,28 @@ def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
             and (c.declared != "long" or c.name in names or os.environ.get("TEST_LONG"))]
 
 
+def functions(*paths: Path) -> dict[str, str]:
+    text = re.sub(r"(?m)^\s*#.*", "", "".join(path.read_text() for path in paths))
+    return dict(re.findall(r"(?ms)^(\w+)\(\) ([{(] [^\n]*[})]$|.*?^[})])", text))
+
+
+def reason_to_skip(case: Case) -> str:
+    bodies = functions(*(TOP / f"tests/module/{name}.sh" for name in (*SHARED, f"cases/{case.file}")))
+    # The pkill in unload finds only the case's own load. The others belong to run.sh.
+    text, seen, pending = "", {"unload", "t", "long", "realtime", "cleanup"}, {case.name}
+    while pending:
+        seen |= pending
+        text += "\n".join(bodies[name] for name in pending)
+        without_messages = re.sub(r'"[\w ,.:\'-]*"|fail ".*"', "", text)
+        words = set(re.findall(r"(?<![$\w/-])\w+(?![\w=-])", without_messages))
+        pending = words & bodies.keys() - seen
+    for reason, pattern in WHOLE_MACHINE.items():
+        if re.search(pattern, text):
+            return f"it {reason}"
+    return next((f"{program} is not installed" for program in OPTIONAL_PROGRAMS
+                 if re.search(rf"\b{program}\b", text) and not shutil.which(program)), "")
+
+
 def main() -> None:
     cases = all_cases()
     match sys.argv[1:]:
@@ -124,6 +163,10 @@ def main() -> None:
             cases = full(cases, machine)
         case ["named", "sim" | "real" | "vm" as machine, *names]:
             cases = named(cases, machine, {short_name(name) for name in names})
+        case ["installed", *names]:
+            for case in named(cases, "vm", {short_name(name) for name in names}):
+                print(case.name, reason_to_skip(case))
+            return
         case _:
             sys.exit(__doc__)
     print(*(case.name for case in cases))

@@ -156,8 +156,8 @@ noted() {
 	grep -q " durable $(raft_get g "$1" last)\$" "$TMP/noted"
 }
 
-# later SECONDS: by the clock of this machine.
-later() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
+# move_clock SECONDS: forwards or backwards.
+move_clock() { date -s "@$(($(date +%s) + $1))" >/dev/null; }
 
 # alone_with_lease: of three nodes only $leader runs, and its lease lasts for minutes.
 alone_with_lease() {
@@ -177,7 +177,7 @@ boot_behind() {
 	raft_down g 3 2
 	ctl 1 down g --no-transfer
 	rm "$RAFT_DIR/g.3.log"
-	later -1000
+	move_clock -1000
 	raft_up g 3
 }
 

@@ -89,9 +89,9 @@ SHELL_COMMAND='raftctl propose hello' makes shell
 makes drill SEEDS=2
 for target in check check-full check-long; do starts '^== deps +1 passed' $target; done
 starts '^ok' style
+starts 'raftctl is not installed|throwaway' check-installed </dev/null
 starts 'counting in QEMU' count
 starts 'counting in QEMU' profile
-starts '^UDP round trip' figures
 makes hold SHORT=1 KERNEL=um STORAGES=mem STRESS=none TRIES=1 SECONDS_EACH=1
 # The long tier has three machines with ssh for it.
 starts 'a: no root shell over ssh' bench HOSTS='a b c' SSH=false

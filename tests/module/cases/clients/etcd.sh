@@ -17,7 +17,7 @@ t_etcd_boot() {
 	until_true grep -q serves "$TMP/daemon" || fail "it does not start: $(cat "$TMP/daemon")"
 	raft_up g 1 2
 	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
-	later 1000
+	move_clock 1000
 	until_true ns 3 curl -sf -d '{"key":"key1"}' http://127.0.0.1:2379/v3/kv/put || fail "no write is answered: $(cat "$TMP/daemon")"
 }
 t "raft-etcd: keeps serving when its node continues as a later boot" t_etcd_boot

@@ -156,7 +156,7 @@ t_uring_boot() {
 	uring_submit 3 early 900 16
 	raft_up g 1 2
 	klog_gets 'goes on as boot'
-	later 1000
+	move_clock 1000
 	uring_ends "896 ETIMEDOUT 4 ok"
 }
 t "io_uring: a later boot does not take its serials for those of older writes" t_uring_boot

@@ -204,9 +204,9 @@ t_history_future() {
 	local years=$((139 * 31557600))
 	cluster g 2 -s 1M
 	raft_down g 2
-	later $years
+	move_clock $years
 	raft_up g 2 || :
-	later -$years
+	move_clock -$years
 	klog_gets 'g: node 2: the clock shows a year after 2114'
 	ctl 2 propose -g g --timeout 20s early >/dev/null
 	raft_down g 2

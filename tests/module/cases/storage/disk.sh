@@ -134,7 +134,7 @@ t_boot_ends() {
 	until_true grep -q asked "$TMP/boot" || fail "node 3 takes no command"
 	raft_up g 1 2
 	until_true klog_has 'g: .* it goes on as boot' || fail "node 3 goes on as the boot that nobody hears"
-	later 1000
+	move_clock 1000
 	# It has the number of the one that is waited for.
 	echo second | propose g 3 -q
 	wait "$pid" || fail "a command of the boot before is said to be decided"
