@@ -6,6 +6,9 @@
 #
 # A step is a function of steps.sh, and prints TAP into build/check/STEP.log. It also fails if it
 # exits non-zero without a "not ok" line, or reports no test.
+#
+# The full and the long tier record each step that passes. Until a file of the tree changes, a
+# repeated call counts the recorded results, and runs only the other steps. Named steps always run.
 set -u
 cd "$(dirname "$0")/.." || exit 2
 # shellcheck source=tools/lab/lib.sh
@@ -19,12 +22,12 @@ SETUP=(deps kernels programs)
 # These run side by side. The slowest come first, so that the CPUs finish together.
 PARALLEL=(targets:full cases-sim build cases-vm old-tests:full ports:full histories
 	arm64:full s390x:long
-	mutants:full logwrites:full poweroff:full etcd-nodes:full module-um
+	mutants:full tool-mutants:full lab:full logwrites:full poweroff:full etcd-nodes:full module-um
 	drill cases-real style models:full upgrade fence unit count:full newest:full formats fuzz
 	crowd:full preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms floors)
 # These need the whole machine.
 SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long
-	{machines,fence-vms,nginx,bench-hosts,demo}:long)
+	{fence-vms,nginx,bench-hosts,demo}:long)
 
 TIER=quick only=() out=build/check lanes=$(nproc)
 for word; do
@@ -38,7 +41,7 @@ for word; do
 	esac
 done
 # Without the step programs, two steps could build the same file at once.
-[[ " ${only[*]:-programs} " == *" programs "* ]] || lanes=1
+[ ${#only[@]} -lt 2 ] || only+=(programs)
 # Replace the jobserver of `make check`.
 MAKEFLAGS=-j$(nproc)
 export TIER MAKEFLAGS HOSTFLAGS_EXTRA=-Werror LC_ALL=C PYTHONDONTWRITEBYTECODE=1
@@ -46,6 +49,21 @@ use_ccache
 mkdir -p $out
 passed=0 failed=0 skipped=0 failures='' left_to_full=()
 declare -A pid=() began=()
+
+# A hash of the names, modes and contents of all files, committed or not. Empty outside a git clone.
+tree_id() {
+	local files
+	mapfile -d '' files < <(git ls-files -zco --exclude-standard 2>/dev/null | sort -z)
+	[ ${#files[@]} = 0 ] || { stat -c '%a %n' "${files[@]}"; sha1sum "${files[@]}"; } 2>/dev/null | sha1sum | cut -c1-16
+}
+# The quick tier has no records, so .ci/run never reuses a result.
+tree=''
+[ "$TIER" = quick ] || tree=$(tree_id)
+records=$out/passed/$tree/$TIER
+if [ -n "$tree" ]; then
+	mkdir -p "$records"
+	find $out/passed -mindepth 1 -maxdepth 1 ! -name "$tree" -exec rm -r {} +
+fi
 
 # wanted STEP[:TIER]
 wanted() {
@@ -58,6 +76,7 @@ wanted() {
 
 # Each step has its own process group, so that an interrupt can end its virtual machines, too.
 start() {
+	rm -f "$records/$1"
 	set -m
 	tests/steps.sh "${1//-/_}" >"$out/$1.log" 2>&1 </dev/null &
 	set +m
@@ -67,9 +86,23 @@ trap 'kill -- "${pid[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
 
 indent() { cut -c1-200 | sed 's/^/      /'; }
 
+# count STEP PASSED FAILED SKIPPED TIME
+count() {
+	passed=$((passed + $2)) failed=$((failed + $3)) skipped=$((skipped + $4))
+	printf '== %-12s %s passed, %s failed, %s skipped, %s\n' "$@"
+}
+
+# recorded STEP: counts the record of a step, if there is one to use.
+recorded() {
+	local p s seconds
+	[[ ${#only[@]} = 0 && " ${SETUP[*]} " != *" $1 "* && -s $records/$1 ]] || return
+	read -r p s seconds <"$records/$1"
+	count "$1" "$p" 0 "$s" "$seconds s in an earlier call"
+}
+
 # report STEP STATUS
 report() {
-	local name=$1 log=$out/$1.log p f s
+	local name=$1 log=$out/$1.log p f s seconds=$((SECONDS - began[$1]))
 	if ! grep -aq '^not ok\b' "$log"; then
 		if [ "$2" != 0 ]; then
 			tap_fail "$name exited with $2" >>"$log"
@@ -80,10 +113,12 @@ report() {
 	f=$(grep -ac '^not ok\b' "$log")
 	s=$(grep -ac '^ok\b.*# *SKIP' "$log")
 	p=$(($(grep -ac '^ok\b' "$log") - s))
-	passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
-	printf '== %-12s %s passed, %s failed, %s skipped, %s s\n' "$name" "$p" "$f" "$s" $((SECONDS - began[$name]))
+	count "$name" "$p" "$f" "$s" "$seconds s"
 	sed -nE 's/^ok\b.*# *SKIP *(\S+\.scn:[0-9]+: )?/skipped: /p' "$log" | sort | uniq -c | sed 's/^ *//' | indent
-	[ "$f" != 0 ] || return 0
+	if [ "$f" = 0 ]; then
+		[ -z "$tree" ] || [ "$(tree_id)" != "$tree" ] || echo "$p $s $seconds" >"$records/$name"
+		return
+	fi
 	failures+="$(sed -nE "/^not ok\b/s/^/$name: /p" "$log" | head -20)"$'\n'
 	{
 		echo "--- around the failures in $log:"
@@ -114,7 +149,7 @@ wait_until_fewer() {
 run_steps() {
 	local step
 	for step in "${@:2}"; do
-		wanted "$step" || continue
+		wanted "$step" && ! recorded "${step%:*}" || continue
 		wait_until_fewer "$1"
 		start "${step%:*}"
 	done

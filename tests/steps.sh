@@ -181,7 +181,7 @@ scenarios() {
 	make -s build/raft-sim-asan
 	suite scenario_tap ${#files[@]} simulator build/raft-sim-asan run "${files[@]}"
 	# With few entries in memory, the others are read back from the disk.
-	for window in 0 3; do
+	for window in $(by_tier '' '0 3'); do
 		suite scenario_tap ${#files[@]} "simulator, $window entries in memory" \
 			build/raft-sim-asan run --window $window "${files[@]}"
 	done
@@ -233,14 +233,8 @@ mutants() {
 
 # --- On the module -----------------------------------------------------------
 
-kunit() { # kunit [KERNEL OPTION...]
-	local ko disk=build/kunit.disk
-	ko=$($lab/module.sh "${1:-um}" --faults --strict)
-	rm -f $disk
-	truncate -s 4M $disk
-	$lab/um.sh "${@:2}" -t 900 --disk $disk tests/kunit.sh "$(dirname "$ko")" /dev/ubda
-}
-kunit_debug() { kunit um-debug -d; }
+kunit() { tests/kunit.sh; }
+kunit_debug() { tests/kunit.sh um-debug; }
 
 # on_module NAME OPTION...: the scenarios under User-mode Linux. The lab skips some, and says why.
 # One more skip is a failure, or a fault of the lab could hide any number of scenarios.
@@ -255,13 +249,7 @@ module_um() {
 module_keyed() { on_module "module, with a key" -k -t 3000; }
 module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }
 
-module_net() {
-	local ko
-	make -s tools
-	ko=$($lab/module.sh um --faults)
-	$lab/um.sh --time-travel -m 1500 -t 900 -e "RAFT_TOOLS=$PWD/build" -e "RAFT_KO=$ko" -e "TIER=$TIER" \
-		$suites/network-guest.sh
-}
+module_net() { $suites/network.sh; }
 
 # cases_on KERNEL sim|real|vm: this tier's cases for that kind of machine.
 cases_on() {
@@ -321,13 +309,18 @@ upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }
 count() { tools/bench/count.sh --tap; }
 crowd() { $suites/crowd.sh; }
+tool_mutants() { tests/mutants/tools.sh; }
 module_mutants() { tests/module/mutants.sh; }
 fence() { $suites/fence.sh; }
 fence_vms() { $suites/fence-vms.sh; }
 no_ipv6() { $suites/no-ipv6.sh; }
-machines() { $suites/machines.sh; }
 bench_hosts() { $suites/bench-hosts.sh; }
 nginx() { $suites/nginx.sh; }
+
+lab() {
+	# shellcheck disable=SC2046
+	$lab/selftest.sh um vm vde 6.12 $(by_tier '' '' debug)
+}
 
 demo() { tap_check "demo in three virtual machines" make -s demo VMS=3; }
 

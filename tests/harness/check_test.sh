@@ -14,7 +14,7 @@ steps() { stand_in tests/steps.sh "$1"; }
 
 steps 'echo "ok - $1"'
 accepts "check.sh: steps that work" check unit kunit histories
-says '^3 passed, 0 failed, 0 skipped'
+says '^4 passed, 0 failed, 0 skipped'
 rejects "check.sh: a step that does not exist" 'no step is called unti' check unit unti
 steps 'echo "ok - $1"; [ "$1 $TIER" != "models full" ]'
 accepts "check.sh: the quick tier" check
@@ -31,12 +31,29 @@ rejects "check.sh: one that is killed" 'unit exited with 137' check unit
 steps 'mkdir "$1" || exit
 for _ in {1..600}; do [ -e purity ] || [ "$1" != style ] || sleep 0.1; done
 [ "$1" = style ] && [ ! -e purity ] || echo "ok - $1"'
-accepts "check.sh: two lanes share the queue" check programs style unit purity
+accepts "check.sh: two lanes share the queue" check style unit purity
 says '^4 passed, 0 failed, 0 skipped'
 
-included() { tap_failures=0; tap_include part sh -c "$1"; tap_done; }
+# Each step notes that it ran, and models fails while the file build/broken exists.
+steps 'echo "$1" >>build/ran; echo "ok - $1"; [ "$1" != models ] || [ ! -e build/broken ]'
+git -C "$tmp/tree" init -q
+echo build >"$tmp/tree/.gitignore"
+ran() { : >"$tmp/tree/build/ran"; check "${@:2}" || :; diff <(grep -xE 'unit|models' "$tmp/tree/build/ran" | sort | xargs) - <<<"$1"; }
+touch "$tmp/tree/build/broken"
+accepts "check.sh: the full tier with a failure" ran 'models unit' --full
+total=$(tail -n 1 "$tmp/said" | cut -d' ' -f1)
+rm "$tmp/tree/build/broken"
+accepts "check.sh: a second call runs only the failed step" ran models --full
+says "^$total passed, 0 failed"
+accepts "check.sh: a named step runs again" ran unit --full unit
+accepts "check.sh: the quick tier reuses nothing" ran unit
+touch "$tmp/tree/new.c"
+accepts "check.sh: a changed tree starts anew" ran 'models unit' --full
+
+included() { tap_count=0 tap_failures=0; tap_include part sh -c "$1"; tap_done; }
 accepts "tap_include: a test that passes" included 'echo ok 1 - a'
 says '^ok - part: a$'
+says '^1\.\.1$'
 rejects "tap_include: one that fails, without a newline" '^not ok - part: b' included 'printf "not ok 2 - b"'
 rejects "tap_include: a crash" 'part exited with 3' included 'echo ok - a; exit 3'
 rejects "tap_include: set -e stops a function" 'part exited with 1$' \
