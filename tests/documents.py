@@ -91,7 +91,7 @@ def other_files() -> Iterator[str]:
     group, peer, table = ((TOP / "kmod" / f).read_text(encoding="utf-8")
                           for f in ("dev/sysfs.c", "dev/sysfs_peer.c", "lib/settings_table.h"))
     there = set(re.findall(r"^(?:RAFT_ATTR(?:_PUB)?|static DEVICE_ATTR_RO)\(([a-z]\w*)", group, re.M))
-    there |= set(re.findall(r'^RAFT_SETTING\("\w+", \w+, (\w+), SHOWN', table, re.M))
+    there |= set(re.findall(r'^RAFT_SETTING\("\w+", \w+, \w+, (\w+), SHOWN', table, re.M))
     there |= {f"peers/<id>/{name}"
               for name in re.findall(r"^RAFT_PEER_(?:ATTR|NUMBER)\(([a-z]\w*)", peer, re.M)}
     page = (TOP / "Documentation/ABI/testing/sysfs-class-raft").read_text(encoding="utf-8")

@@ -77,7 +77,7 @@ run ctl dump --header
 is "$rc $(column group role) $(column peer addr | xargs)" "0 leader 192.0.2.1:7000 192.0.2.2:7000" \
 	"dump --header names the columns"
 missing=
-for field in $(sed -nE 's/^RAFT_SETTING\("[A-Za-z]+", [A-Z_]+, ([a-z_]+),.*/\1/p' "$top/kmod/lib/settings_table.h"); do
+for field in $(sed -nE 's/^RAFT_SETTING\("[A-Za-z]+", [A-Z_]+, \w+, ([a-z_]+),.*/\1/p' "$top/kmod/lib/settings_table.h"); do
 	grep '^#group' "$tmp/out" | tr '\t' '\n' | grep -qx "$field" || missing+=" $field"
 done
 is "${field:+some}$missing" some "each setting has a column"
@@ -217,20 +217,6 @@ done
 run ctl down --all
 is "$rc $(calls | grep -o 'stop$')" "0 stop" "down --all"
 
-# An old module gets no setting that it lacks, whatever its status holds in that place.
-fresh
-printf '[Group]\nId = 1\nNode = 1\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
-printf '%s\n' 'group_id 1' 'state_gid 5' >"$STANDIN/status"
-STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
-is "$rc $(grep -c StateGroup "$tmp/out")" "0 0" "old module: sync skips a newer setting"
-STANDIN_OLD=1 run ctl showconf
-is "$(grep -cE '^(Join|StateGroup|Memory) ' "$tmp/out")" 1 "old module: showconf skips it"
-STANDIN_OLD=1 run ctl metrics
-is "$(grep -cE '^raft_(term|gate_lapses_total)\{' "$tmp/out")" 1 "old module: no sample of a newer metric"
-echo 'Join = off' >>"$tmp/demo.conf"
-STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
-has 'too old for Join' "$tmp/err" "old module: a newer setting in the file is named"
-
 # showconf is the file again, with the log that the group holds.
 fresh
 rm "$STANDIN/group"
@@ -292,4 +278,18 @@ cp "$tmp/demo.conf" "$tmp/-demo.conf"
 run ctl checkconf "$tmp/-demo.conf"
 is "$rc" 0 "checkconf of a group -demo"
 has 'only behind --' "$tmp/err" "... says how commands take that name"
+
+# An old module gets no setting that it lacks, whatever its status holds in that place.
+fresh
+printf '[Group]\nId = 1\nNode = 1\nListen = 127.0.0.1:7000\n' >"$tmp/demo.conf"
+echo 'state_gid 5' >"$STANDIN/status"
+STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
+is "$rc $(grep -c StateGroup "$tmp/out")" "0 0" "old module: sync skips a newer setting"
+STANDIN_OLD=1 run ctl showconf
+is "$(grep -cE '^(Join|StateGroup|Memory) ' "$tmp/out")" 1 "old module: showconf skips it"
+STANDIN_OLD=1 run ctl metrics
+is "$(grep -cE '^raft_(term|gate_lapses_total)\{' "$tmp/out")" 1 "old module: no sample of a newer metric"
+echo 'Join = off' >>"$tmp/demo.conf"
+STANDIN_OLD=1 run ctl sync "$tmp/demo.conf"
+has 'too old for Join' "$tmp/err" "old module: a newer setting in the file is named"
 tap_done

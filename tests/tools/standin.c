@@ -223,7 +223,7 @@ static const struct {
 		       sizeof(((struct raft_ioc_status *)0)->_name) }
 	FIELD(role), FIELD(leader), FIELD(first), FIELD(last), FIELD(state),
 	FIELD(node_id), FIELD(snapshot), FIELD(retain_entries), FIELD(term), FIELD(commit),
-	FIELD(foreign_key), FIELD(keys_refused),
+	FIELD(foreign_key), FIELD(keys_refused), FIELD(state_gid),
 	FIELD(events), FIELD(lease_left_ns), FIELD(election_timeout_ms),
 	FIELD(failed), FIELD(log_size), FIELD(log_room), FIELD(disk_last_ns), FIELD(disk_busy_ns),
 #undef FIELD
