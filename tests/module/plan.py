@@ -130,13 +130,14 @@ def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
             and (c.declared != "long" or c.name in names or os.environ.get("TEST_LONG"))]
 
 
-def functions(*paths: Path) -> dict[str, str]:
-    text = re.sub(r"(?m)^\s*#.*", "", "".join(path.read_text() for path in paths))
+def functions(*files: str) -> dict[str, str]:
+    text = "".join((TOP / f"tests/module/{file}.sh").read_text() for file in files)
+    text = re.sub(r"(?m)^\s*#.*", "", text)
     return dict(re.findall(r"(?ms)^(\w+)\(\) ([{(] [^\n]*[})]$|.*?^[})])", text))
 
 
 def reason_to_skip(case: Case) -> str:
-    bodies = functions(*(TOP / f"tests/module/{name}.sh" for name in (*SHARED, f"cases/{case.file}")))
+    bodies = functions(*SHARED, f"cases/{case.file}")
     # The pkill in unload finds only the case's own load. The others belong to run.sh.
     text, seen, pending = "", {"unload", "t", "long", "realtime", "cleanup"}, {case.name}
     while pending:

@@ -32,7 +32,8 @@ t_lead_saved() {
 	is "$(lead_on 1 --saved)" "$(printf '[%s]' "${words[@]}")" "the command's arguments"
 	is "$(raft_log g 1 | grep -c 'printf\|10\.77')" 0 "settings in the log"
 	reports 1 nowhere
-	! status_has 1 'full one day' || fail "the status warns of a log that the kernel compacts"
+	on_machine 1 'raftctl status g' >"$TMP/page"
+	! grep 'full one day' "$TMP/page" || fail "the status warns of a log that the kernel compacts"
 	refused 1 'no raftctl lead' ctl 1 lead g --sta
 	ctl 1 lead g --c
 }
