@@ -242,7 +242,14 @@ LAB_SKIPS=81
 on_module() { scenario_tap $((${#SCENARIOS[@]} - LAB_SKIPS)) "$1" $lab/lab run "${@:2}" "${SCENARIOS[@]}"; }
 
 module_um() {
-	suite on_module module
+	local some
+	if [ "$TIER" = quick ]; then
+		# The simulator has run all of them. The lab skips about a sixth.
+		mapfile -t some < <(printf '%s\n' "${SCENARIOS[@]}" | sed -n '1~5p')
+		suite scenario_tap $((${#some[@]} * 2 / 3)) module $lab/lab run "${some[@]}"
+	else
+		suite on_module module
+	fi
 	# Once more with links that nftables cuts instead of the module's fault hook.
 	suite scenario_tap 1 "module, nftables" $lab/lab run -n tests/scenarios/election/{partition,trap34}-*.scn
 }
