@@ -90,6 +90,11 @@ build_twin() {
 	local dir
 	find kmod -name '*.[ch]' -exec sed -i '/^EXPORT_SYMBOL_IF_KUNIT/d; s/"raft"/"raft_released"/
 		s/^#define TRACE_SYSTEM raft$/&_released/' {} +
+	if [ -d kmod/units ]; then
+		sed -i -E 's/\braft(\.o|-y)\b/raft_released\1/; $a ccflags-y += -g0' Kbuild
+		kbuild
+		return
+	fi
 	[ "$version" != 24b59c5 ] || sed -i 's/\bin_use/wal_&/g' kmod/wal.c
 	sed -i '/^obj-m/,$d; s|^CFLAGS_kmod/main.o :=|ccflags-y +=|' Kbuild
 	printf '%s\n' 'ccflags-y += -w -g0' 'obj-m := raft_released.o' 'raft_released-y := kmod/trace.o' >>Kbuild
