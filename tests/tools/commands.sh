@@ -166,6 +166,35 @@ rm "$STANDIN/group"
 run ctl propose - -J 4 < <(printf 'a\nb\nc\nd\n')
 is "$rc $(wc -l <"$tmp/err")" "4 1" "lines without a group: one error for all jobs"
 
+# A group with a file in /etc/raft is stopped, not unknown.
+fresh
+rm "$STANDIN/group"
+mkdir "$STANDIN/etc"
+cp "$tmp/demo.conf" "$STANDIN/etc/"
+for command in 'status demo' 'tail demo' 'propose -g demo x'; do
+	# shellcheck disable=SC2086
+	run ctl $command
+	is "$rc $(cat "$tmp/out" "$tmp/err")" \
+		"4 raftctl: demo is stopped, so no such group runs here: start it with raftctl up demo" "stopped: $command"
+done
+run ctl down demo
+is "$rc $(cat "$tmp/err")" "4 raftctl: demo is stopped already, so no such group runs here" "stopped: down"
+run ctl status other
+is "$rc $(grep -c stopped "$tmp/err")" "4 0" "a group without a file is not called stopped"
+echo demo >"$STANDIN/group"
+cp "$tmp/demo.conf" "$STANDIN/etc/web.conf"
+run ctl status
+is "$rc $(cat "$tmp/err")" "0 raftctl: web is stopped: start it with raftctl up web" "stopped beside a running group"
+rm "$STANDIN/etc/web.conf"
+STANDIN_FORBIDDEN=1 run ctl status demo
+is "$rc $(grep -c stopped "$tmp/err")" "1 0" "without access to the device, no group is called stopped"
+rm "$STANDIN/group" "$STANDIN/device"
+for command in status 'status demo'; do
+	# shellcheck disable=SC2086
+	run ctl $command
+	is "$rc $(tail -n 1 "$tmp/err")" "4 raftctl: demo is stopped: start it with raftctl up demo" "no module: $command"
+done
+
 # Where the log was cut, as raftctl(8) has it.
 fresh
 ctl snapshot --empty >/dev/null

@@ -90,9 +90,6 @@ const char *ctl_kind(const struct ctl_snapshot *snap,
 const struct raft_ioc_peer *ctl_peer(const struct ctl_snapshot *snap,
 				     uint32_t id);
 int ctl_group_arg(int argc, char **argv, const char **group);
-bool ctl_group_runs(const char *group);
-int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
-void ctl_no_groups_print(void);
 int ctl_ms_parse(const char *option, const char *text, uint32_t *ms);
 int ctl_u64_parse(const char *option, const char *text, uint64_t min,
 		  uint64_t max, uint64_t *value);
@@ -109,6 +106,15 @@ typedef bool (*ctl_record_fn)(const struct raft_record *r, const void *data,
 			      void *arg);
 
 int ctl_records(const unsigned char *buf, size_t n, ctl_record_fn fn, void *arg);
+
+/* groups.c */
+struct dirent;
+bool ctl_group_runs(const char *group);
+int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg);
+int ctl_is_conf(const struct dirent *d);
+bool ctl_stopped_tell(const char *group);
+void ctl_no_groups_print(void);
+void ctl_no_group_explain(enum raft_ioc_op op, const char *group);
 
 /* systemd.c */
 bool ctl_systemd_runs(void);

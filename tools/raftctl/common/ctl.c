@@ -1,23 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ctl.c - attach, complain, list: what the subcommands share.
+ * ctl.c - messages, exit codes, arguments and attaching: shared by all subcommands.
  */
 #include "common.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/mount.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
-
-#include "container.h"
-
-#define SYSFS_DIR	"/sys/class/raft"
-#define SYSFS_SUBDIR	"class/raft"
 
 static void warn_va(const char *fmt, va_list ap)
 {
@@ -57,51 +49,6 @@ int ctl_usage(const char *fmt, ...)
 	return CTL_USAGE;
 }
 
-static int groups_scan(struct dirent ***list);
-
-/* Which groups there are, for those who named none. */
-static void groups_tell(void)
-{
-	struct dirent **list;
-	int i, n = groups_scan(&list), told = 0;
-
-	for (i = 0; i < n; i++) {
-		if (ctl_group_runs(list[i]->d_name))
-			fprintf(stderr, "%s%s", told++ ? ", " : ": ",
-				list[i]->d_name);
-		free(list[i]);
-	}
-	if (n < 0)
-		return;
-	free(list);
-	if (!told)
-		fputs(": none does", stderr);
-}
-
-/* A private network namespace without any group is probably a container's. */
-static void namespace_tell(void)
-{
-	struct dirent **list;
-	bool any = false;
-	int n = rko_network_is_private() ? groups_scan(&list) : -1;
-
-	if (n < 0)
-		return;
-	while (n--) {
-		any = any || ctl_group_runs(list[n]->d_name);
-		free(list[n]);
-	}
-	free(list);
-	if (!any)
-		ctl_warn(RKO_NETWORK_HINT);
-}
-
-void ctl_no_groups_print(void)
-{
-	puts("no groups here");
-	namespace_tell();
-}
-
 /* ENOSPC has two causes.  The advice comes once, however many lines are refused. */
 static void room_tell(void)
 {
@@ -126,13 +73,14 @@ int ctl_fail(enum raft_ioc_op op, int error, const char *group,
 {
 	progress_finish();
 	fflush(stdout);
+	if (error == -ENODEV &&
+	    (op == RAFT_OP_ATTACH || op == RAFT_OP_STOP || op == RAFT_OP_STATUS)) {
+		ctl_no_group_explain(op, group);
+		return CTL_NO_GROUP;
+	}
 	fputs("raftctl: ", stderr);
 	raft_ioc_explain(stderr, op, error, group, log);
-	if (op == RAFT_OP_STATUS && error == -ENODEV && !group)
-		groups_tell();
 	putc('\n', stderr);
-	if (error == -ENODEV && op != RAFT_OP_START)
-		namespace_tell();
 	if (op == RAFT_OP_PROPOSE && error == -ENOSPC)
 		room_tell();
 	if (raft_ioc_unknown(op, error))
@@ -185,8 +133,11 @@ int ctl_attach(const char *group, int flags, int *fd)
 	if (group && !raft_name_valid(group))
 		return ctl_usage("\"%s\" is not a valid group name", group);
 	ret = raft_ioc_open(flags);
-	if (ret < 0)
-		return ctl_fail(RAFT_OP_OPEN, ret, group, NULL);
+	if (ret < 0) {
+		ret = ctl_fail(RAFT_OP_OPEN, ret, group, NULL);
+		ctl_stopped_tell(group);
+		return ret;
+	}
 	*fd = ret;
 	ret = raft_ioc_attach(*fd, group);
 	if (!ret)
@@ -283,119 +234,6 @@ int ctl_group_arg(int argc, char **argv, const char **group)
 		return ctl_usage("unexpected argument \"%s\", expected one group at most",
 				 argv[optind]);
 	return CTL_OK;
-}
-
-static int visible(const struct dirent *d)
-{
-	return raft_name_valid(d->d_name);
-}
-
-/* The only group here, by the kernel's own view: 0 and its name. */
-static int only_group(char name[RAFT_NAME_LEN])
-{
-	struct raft_ioc_status st;
-	int fd, ret;
-
-	fd = raft_ioc_open(O_RDONLY);
-	if (fd < 0)
-		return fd;
-	ret = raft_ioc_attach(fd, NULL);
-	if (!ret)
-		ret = raft_ioc_status(fd, &st, NULL);
-	close(fd);
-	if (!ret)
-		memcpy(name, st.name, RAFT_NAME_LEN);
-	return ret;
-}
-
-/**
- * ctl_group_runs() - does a group run in this network namespace?
- * @group: any text; sysfs may show groups of another namespace, or that have ended
- *
- * Return: true if so.
- */
-bool ctl_group_runs(const char *group)
-{
-	int fd, ret;
-
-	if (!raft_name_valid(group))
-		return false;
-	fd = raft_ioc_open(O_RDONLY);
-	if (fd < 0)
-		return false;
-	ret = raft_ioc_attach(fd, group);
-	close(fd);
-	return !ret;
-}
-
-/*
- * A sysfs of this network namespace, mounted nowhere: what is at /sys shows the
- * groups of the namespace that mounted it, which nsenter(1) does not change.
- * Only root may; for others /sys has to do.
- */
-static int sysfs_mount(void)
-{
-	int fs, mnt = -1;
-
-	fs = syscall(SYS_fsopen, "sysfs", FSOPEN_CLOEXEC);
-	if (fs < 0)
-		return -1;
-	if (!syscall(SYS_fsconfig, fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
-		mnt = syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, 0);
-	close(fs);
-	return mnt;
-}
-
-static int groups_scan(struct dirent ***list)
-{
-	int mnt, n = -1;
-	char path[64];
-
-	mnt = sysfs_mount();
-	if (mnt >= 0) {
-		snprintf(path, sizeof(path), "/proc/self/fd/%d/" SYSFS_SUBDIR, mnt);
-		n = scandir(path, list, visible, alphasort);
-		close(mnt);
-	}
-	return n < 0 ? scandir(SYSFS_DIR, list, visible, alphasort) : n;
-}
-
-/**
- * ctl_each_group() - do something for each group of this network namespace
- * @fn: does it; returns an exit code
- * @arg: for @fn
- *
- * With several groups sysfs lists them; one that is of another namespace, or
- * stops meanwhile, is passed over.
- *
- * Return: CTL_OK, the last exit code of @fn that was not, or that of a failure
- * to list them, which has been explained.
- */
-int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
-{
-	char only[RAFT_NAME_LEN];
-	struct dirent **list;
-	int n, i, ret, code = CTL_OK;
-
-	ret = only_group(only);
-	if (!ret)
-		return fn(only, arg);
-	if (ret != -ENODEV)
-		return ctl_fail(RAFT_OP_OPEN, ret, NULL, NULL);
-	n = groups_scan(&list);
-	if (n < 0) {
-		ctl_warn("%s: %s", SYSFS_DIR, strerror(errno));
-		return CTL_FAILED;
-	}
-	for (i = 0; i < n; i++) {
-		ret = ctl_group_runs(list[i]->d_name) ?
-		      fn(list[i]->d_name, arg) : CTL_OK;
-		if (ret)
-			code = ret;
-		free(list[i]);
-	}
-	free(list);
-	return code;
 }
 
 /**

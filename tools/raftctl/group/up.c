@@ -411,15 +411,6 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	return ctl_up_conf(&conf, opt);
 }
 
-static int is_conf(const struct dirent *d)
-{
-	size_t len = strlen(d->d_name);
-	char name[RAFT_NAME_LEN];
-
-	return len > 5 && !strcmp(d->d_name + len - 5, ".conf") &&
-	       !raft_conf_name(d->d_name, name);
-}
-
 /* One that fails keeps no other from being started. */
 static int all_up(uint32_t node, struct ctl_up_options *opt)
 {
@@ -427,7 +418,7 @@ static int all_up(uint32_t node, struct ctl_up_options *opt)
 	char name[RAFT_NAME_LEN];
 	struct dirent **list;
 
-	n = scandir(RAFT_CONF_DIR, &list, is_conf, alphasort);
+	n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
 	if (n <= 0)
 		return ctl_usage("up: %s: %s", RAFT_CONF_DIR,
 				 n ? strerror(errno) : "no group has a file there");

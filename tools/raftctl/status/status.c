@@ -511,8 +511,12 @@ static int ctl_status(int argc, char **argv)
 	if (group)
 		return group_status(group, &args);
 	code = ctl_each_group(group_status, &args);
-	if (!code && !args.printed && !args.json)
+	if (args.json)
+		return code;
+	if (!code && !args.printed)
 		ctl_no_groups_print();
+	else
+		ctl_stopped_tell(NULL);
 	return code;
 }
 

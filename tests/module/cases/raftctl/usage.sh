@@ -21,7 +21,9 @@ t_lists() {
 	is "$(ctl 3 show role)" "$(ctl 3 show g role)" "a field without a name"
 	refused 2 'is no field' ctl 1 show g nonsense
 	refused 4 'not exactly one runs here: g, h$' ctl 1 show role
+	grep -q 'choose a group with -g NAME' "$TMP/err" || fail "no advice for two groups"
 	refused 4 'not exactly one runs here: none does$' ctl 4 show role
+	grep -q 'raftctl create NAME' "$TMP/err" || fail "no advice without a group"
 	ctl 2 down --all
 	is "$(ctl 2 status)" "no groups here" "n2 after down --all"
 	is "$(ctl 1 show | grep -c ^group:)" 2 "groups of n1 after that"

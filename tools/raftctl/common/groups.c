@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * groups.c - lists the groups that run here, and explains why a group does not.
+ */
+#include "common.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/mount.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "container.h"
+
+#define SYSFS_DIR	"/sys/class/raft"
+#define SYSFS_SUBDIR	"class/raft"
+#define ENABLED_UNIT	"/etc/systemd/system/multi-user.target.wants/raft@%s.service"
+
+static int visible(const struct dirent *d)
+{
+	return raft_name_valid(d->d_name);
+}
+
+/* The only group here, by the kernel's own view: 0 and its name. */
+static int only_group(char name[RAFT_NAME_LEN])
+{
+	struct raft_ioc_status st;
+	int fd, ret;
+
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd < 0)
+		return fd;
+	ret = raft_ioc_attach(fd, NULL);
+	if (!ret)
+		ret = raft_ioc_status(fd, &st, NULL);
+	close(fd);
+	if (!ret)
+		memcpy(name, st.name, RAFT_NAME_LEN);
+	return ret;
+}
+
+/**
+ * ctl_group_runs() - does a group run in this network namespace?
+ * @group: any text; sysfs may show groups of another namespace, or that have ended
+ *
+ * Return: true if so.
+ */
+bool ctl_group_runs(const char *group)
+{
+	int fd, ret;
+
+	if (!raft_name_valid(group))
+		return false;
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd < 0)
+		return false;
+	ret = raft_ioc_attach(fd, group);
+	close(fd);
+	return !ret;
+}
+
+/*
+ * A sysfs of this network namespace, mounted nowhere: what is at /sys shows the
+ * groups of the namespace that mounted it, which nsenter(1) does not change.
+ * Only root may; for others /sys has to do.
+ */
+static int sysfs_mount(void)
+{
+	int fs, mnt = -1;
+
+	fs = syscall(SYS_fsopen, "sysfs", FSOPEN_CLOEXEC);
+	if (fs < 0)
+		return -1;
+	if (!syscall(SYS_fsconfig, fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		mnt = syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, 0);
+	close(fs);
+	return mnt;
+}
+
+static int groups_scan(struct dirent ***list)
+{
+	int mnt, n = -1;
+	char path[64];
+
+	mnt = sysfs_mount();
+	if (mnt >= 0) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d/" SYSFS_SUBDIR, mnt);
+		n = scandir(path, list, visible, alphasort);
+		close(mnt);
+	}
+	return n < 0 ? scandir(SYSFS_DIR, list, visible, alphasort) : n;
+}
+
+/**
+ * ctl_each_group() - do something for each group of this network namespace
+ * @fn: does it; returns an exit code
+ * @arg: for @fn
+ *
+ * With several groups sysfs lists them; one that is of another namespace, or
+ * stops meanwhile, is passed over.
+ *
+ * Return: CTL_OK, the last exit code of @fn that was not, or that of a failure
+ * to list them, which has been explained.
+ */
+int ctl_each_group(int (*fn)(const char *group, void *arg), void *arg)
+{
+	char only[RAFT_NAME_LEN];
+	struct dirent **list;
+	int n, i, ret, code = CTL_OK;
+
+	ret = only_group(only);
+	if (!ret)
+		return fn(only, arg);
+	if (ret != -ENODEV)
+		return ctl_fail(RAFT_OP_OPEN, ret, NULL, NULL);
+	n = groups_scan(&list);
+	if (n < 0) {
+		ctl_warn("%s: %s", SYSFS_DIR, strerror(errno));
+		return CTL_FAILED;
+	}
+	for (i = 0; i < n; i++) {
+		ret = ctl_group_runs(list[i]->d_name) ?
+		      fn(list[i]->d_name, arg) : CTL_OK;
+		if (ret)
+			code = ret;
+		free(list[i]);
+	}
+	free(list);
+	return code;
+}
+
+/* Return how many groups run here, or -1 if that is unknown.  @out, if given, gets their names. */
+static int running_list(FILE *out)
+{
+	struct dirent **list;
+	int i, n = groups_scan(&list), running = 0;
+
+	if (n < 0)
+		return -1;
+	for (i = 0; i < n; i++) {
+		if (ctl_group_runs(list[i]->d_name)) {
+			if (out)
+				fprintf(out, "%s%s", running ? ", " : ": ", list[i]->d_name);
+			running++;
+		}
+		free(list[i]);
+	}
+	free(list);
+	return running;
+}
+
+/* A filter for scandir(3): is this a group's file in RAFT_CONF_DIR? */
+int ctl_is_conf(const struct dirent *d)
+{
+	size_t len = strlen(d->d_name);
+	char name[RAFT_NAME_LEN];
+
+	return len > 5 && !strcmp(d->d_name + len - 5, ".conf") &&
+	       !raft_conf_name(d->d_name, name);
+}
+
+static bool has_address_here(const char *path)
+{
+	FILE *quiet = fopen("/dev/null", "we");
+	struct raft_ioc_member own = { };
+	struct raft_conf conf;
+	bool loaded = quiet && !raft_conf_load(&conf, path, 0, quiet);
+
+	if (quiet)
+		fclose(quiet);
+	if (!loaded)
+		return false;
+	if (conf.listen_line)
+		return !raft_addr_resolve(&conf.listen, &own) && raft_addr_is_local(&own);
+	return raft_conf_here(&conf, 0) < conf.n_peers;
+}
+
+/* Is @group configured on this machine, and certainly not running? */
+static bool is_stopped(const char *group)
+{
+	char path[PATH_MAX];
+	int fd, ret;
+
+	if (raft_conf_path(group, path, sizeof(path)))
+		return false;
+	fd = open(path, O_PATH | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	close(fd);
+	/* A container may see the file of a group that runs in the host's network. */
+	if (rko_network_is_private() && !has_address_here(path))
+		return false;
+	fd = raft_ioc_open(O_RDONLY);
+	if (fd < 0)
+		return !rko_module_is_loaded();
+	ret = raft_ioc_attach(fd, group);
+	close(fd);
+	return ret == -ENODEV;
+}
+
+/* The unit may have refused a missing or outdated log, and raftctl up would override that. */
+static const char *start_command(const char *group)
+{
+	char unit[sizeof(ENABLED_UNIT) + RAFT_NAME_LEN];
+
+	snprintf(unit, sizeof(unit), ENABLED_UNIT, group);
+	if (ctl_systemd_runs() && !access(unit, F_OK))
+		return "systemctl restart raft@";
+	return *group == '-' ? "raftctl up -- " : "raftctl up ";
+}
+
+/* Say how to start @group if it is stopped, or with NULL each stopped group.  True if any is. */
+bool ctl_stopped_tell(const char *group)
+{
+	char name[RAFT_NAME_LEN];
+	struct dirent **list;
+	int i, n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
+	bool told = false;
+
+	if (n < 0)
+		return false;
+	for (i = 0; i < n; i++) {
+		raft_conf_name(list[i]->d_name, name);
+		free(list[i]);
+		if ((group && strcmp(group, name)) || !is_stopped(name))
+			continue;
+		ctl_warn("%s is stopped: start it with %s%s", name, start_command(name), name);
+		told = true;
+	}
+	free(list);
+	return told;
+}
+
+/* No group runs here.  A private network namespace without any is probably a container's. */
+static void none_advise(bool advise_create)
+{
+	if (ctl_stopped_tell(NULL))
+		return;
+	if (rko_network_is_private())
+		ctl_warn(RKO_NETWORK_HINT);
+	if (advise_create)
+		ctl_warn("make a group with raftctl create NAME, or join one with raftctl join NAME HOST");
+}
+
+/* Scripts compare the whole output, so only a terminal gets the advice to create a group. */
+void ctl_no_groups_print(void)
+{
+	puts("no groups here");
+	none_advise(isatty(STDERR_FILENO));
+}
+
+/* Explain ENODEV from @op.  @group is NULL if the user named none. */
+void ctl_no_group_explain(enum raft_ioc_op op, const char *group)
+{
+	int running;
+
+	/* Scripts look for the words "no such group". */
+	if (group && is_stopped(group)) {
+		if (op == RAFT_OP_STOP)
+			ctl_warn("%s is stopped already, so no such group runs here", group);
+		else
+			ctl_warn("%s is stopped, so no such group runs here: start it with %s%s",
+				 group, start_command(group), group);
+		return;
+	}
+	fputs("raftctl: ", stderr);
+	raft_ioc_explain(stderr, op, -ENODEV, group, NULL);
+	running = running_list(group ? NULL : stderr);
+	fputs(group || running ? "\n" : ": none does\n", stderr);
+	if (!running)
+		none_advise(!group);
+	else if (running > 1 && !group)
+		ctl_warn("choose a group with -g NAME");
+}
