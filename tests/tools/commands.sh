@@ -287,6 +287,31 @@ run ctl up nobody
 has 'raft.conf\(5\) has an example' "$tmp/err" "up of a group without a file says where to look"
 run ctl restart
 is "$rc $(wc -l <"$tmp/err")" "2 1" "a command that does not exist gets one line"
+while read -r typed meant; do
+	run ctl "$typed"
+	is "$rc $(cat "$tmp/out" "$tmp/err")" "2 raftctl: unknown command \"$typed\"; $meant" "mistyped: $typed"
+done <<END
+stauts did you mean raftctl status?
+Status did you mean raftctl status?
+--status did you mean raftctl status?
+prop did you mean raftctl propose?
+snapshoots did you mean raftctl snapshot?
+members did you mean raftctl member list?
+log did you mean raftctl tail?
+version did you mean raftctl --version?
+frobnicate see raftctl help
+$(printf %0100d 0) see raftctl help
+-g options come after the command: see raftctl help
+END
+run ctl status --jsno
+is "$rc $(cut -d: -f1,2 "$tmp/err")" "2 raftctl: status
+raftctl: did you mean --json?  raftctl help status lists the options" "a mistyped option"
+for args in 'member list -x' 'tail --from' 'up --frobnicate'; do
+	# shellcheck disable=SC2086
+	run ctl $args
+	is "$rc $(cut -d: -f1,2 "$tmp/err")" "2 raftctl: ${args%% *}
+raftctl: raftctl help ${args%% *} lists the options" "a wrong option: $args"
+done
 
 run ctl checkconf "$tmp/demo.conf"
 has ', 1 voter, 0 learners, node 1$' "$tmp/out" "checkconf counts in words"

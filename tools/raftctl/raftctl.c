@@ -81,6 +81,51 @@ static const struct ctl_command *command_find(const char *name)
 	return NULL;
 }
 
+/* Words from other tools, and the command that does the same here. */
+static const char * const synonyms[][2] = {
+	{ "add", "member add" },
+	{ "cat", "tail" },
+	{ "init", "create" },
+	{ "leader", "show leader" },
+	{ "list", "status" },
+	{ "log", "tail" },
+	{ "logs", "tail" },
+	{ "ls", "status" },
+	{ "members", "member list" },
+	{ "peers", "member list" },
+	{ "put", "propose" },
+	{ "remove", "member remove" },
+	{ "restart", "down, then raftctl up" },
+	{ "trace", "record" },
+	{ "version", "--version" },
+	{ "watch", "top" },
+	{ "write", "propose" },
+};
+
+static const char *command_guess(const char *typed)
+{
+	struct ctl_guess guess = { .typed = typed + strspn(typed, "-") };
+	size_t i;
+
+	for (i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++)
+		if (!strcmp(guess.typed, synonyms[i][0]))
+			return synonyms[i][1];
+	for (i = 0; i < N_COMMANDS; i++)
+		if (commands[i]->name)
+			ctl_guess_try(&guess, commands[i]->name);
+	return guess.best;
+}
+
+static int command_unknown(const char *typed)
+{
+	const char *meant = command_guess(typed);
+
+	if (meant)
+		return ctl_usage("unknown command \"%s\"; did you mean raftctl %s?", typed, meant);
+	return ctl_usage("unknown command \"%s\"; %ssee raftctl help", typed,
+			 *typed == '-' ? "options come after the command: " : "");
+}
+
 static void overview(void)
 {
 	size_t i;
@@ -106,8 +151,7 @@ static int help_run(int argc, char **argv)
 	}
 	c = command_find(argv[1]);
 	if (!c)
-		return ctl_usage("unknown command \"%s\"; see raftctl help",
-				 argv[1]);
+		return command_unknown(argv[1]);
 	return ctl_help(c);
 }
 
@@ -143,8 +187,8 @@ int main(int argc, char **argv)
 		return ctl_flush(help_run(1, argv));
 	c = command_find(argv[1]);
 	if (!c)
-		return ctl_usage("unknown command \"%s\"; see raftctl help",
-				 argv[1]);
+		return command_unknown(argv[1]);
+	ctl_command_name = c->name;
 	argc--;
 	argv++;
 	if (wants_help(argc, argv))

@@ -116,6 +116,26 @@ bool ctl_stopped_tell(const char *group);
 void ctl_no_groups_print(void);
 void ctl_no_group_explain(enum raft_ioc_op op, const char *group);
 
+/* typo.c */
+
+/**
+ * struct ctl_guess - the search for the word that a user meant
+ * @typed: the unknown word
+ * @best: the most similar candidate so far, or NULL if none is similar
+ * @distance: edits between the two
+ */
+struct ctl_guess {
+	const char *typed;
+	const char *best;
+	size_t distance;
+};
+
+/* The running subcommand, for messages.  main() sets it. */
+extern const char *ctl_command_name;
+
+void ctl_guess_try(struct ctl_guess *guess, const char *candidate);
+int ctl_getopt(int argc, char **argv, const char *brief, const struct option *options);
+
 /* systemd.c */
 bool ctl_systemd_runs(void);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);

@@ -22,7 +22,7 @@ static int ctl_genkey(int argc, char **argv)
 	uint8_t key[RAFT_KEY_BYTES];
 	struct stat st;
 
-	if (getopt_long(argc, argv, "", options, NULL) != -1)
+	if (ctl_getopt(argc, argv, "", options) != -1)
 		return CTL_USAGE;
 	if (optind != argc)
 		return ctl_usage("genkey: unexpected argument \"%s\"; the key goes to stdout",

@@ -148,7 +148,7 @@ static int options_read(int argc, char **argv, struct member_args *args)
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "g:t:j", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:t:j", options)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c == 'j')

@@ -119,7 +119,7 @@ static int ctl_set(int argc, char **argv)
 	struct raft_conf conf;
 	int c, fd, code;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c != 'g')
 			return CTL_USAGE;
 		group = optarg;
@@ -269,7 +269,7 @@ static int ctl_sync(int argc, char **argv)
 	bool force = false;
 	int c, fd, code;
 
-	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "", options)) != -1) {
 		if (c != 'f')
 			return CTL_USAGE;
 		force = true;

@@ -77,7 +77,7 @@ static int options_read(int argc, char **argv, struct ctl_up_options *opt,
 	int c;
 
 	fputs("[Group]\n", group);
-	while ((c = getopt_long(argc, argv, "n:l:p:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "n:l:p:", options)) != -1) {
 		if (c == 'n')
 			c = OPT_KEY;
 		if (c == '?')

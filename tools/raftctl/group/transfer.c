@@ -34,7 +34,7 @@ static int ctl_transfer(int argc, char **argv)
 	uint64_t target = 0;
 	int c, fd, code, ret;
 
-	while ((c = getopt_long(argc, argv, "g:t:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c != 't' ||

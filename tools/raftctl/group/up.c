@@ -453,7 +453,7 @@ static int ctl_up(int argc, char **argv)
 	uint64_t node = 0;
 	int c;
 
-	while ((c = getopt_long(argc, argv, "n:l:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "n:l:", options)) != -1) {
 		switch (c) {
 		case 'n':
 			if (ctl_u64_parse("--node", optarg, 1, UINT32_MAX,
@@ -546,7 +546,7 @@ static int ctl_stop(int argc, char **argv)
 	char name[RAFT_NAME_LEN];
 	int c;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == OPT_NO_TRANSFER)

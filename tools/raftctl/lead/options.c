@@ -232,7 +232,7 @@ int lead_options_parse(struct lead *l, struct lead_options *opt, int argc, char 
 	opt->dashes = own < argc;
 	if (own + 1 < argc)
 		l->command = argv + own + 1;
-	while ((c = getopt_long(own, argv, "g:j", options, NULL)) != -1)
+	while ((c = ctl_getopt(own, argv, "g:j", options)) != -1)
 		if (option_take(l, opt, c))
 			return CTL_USAGE;
 	return ctl_group_arg(own, argv, &opt->group) ?: combination_check(l, opt);

@@ -155,7 +155,7 @@ static int ctl_backup(int argc, char **argv)
 	struct backup_job job = { .timeout_ms = TIMEOUT_MS, .progress = show_progress };
 	int c;
 
-	while ((c = getopt_long(argc, argv, "t:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "t:", options)) != -1) {
 		if (c == 'L')
 			job.local = true;
 		else if (c != 't' || ctl_ms_parse("--timeout", optarg, &job.timeout_ms))

@@ -433,7 +433,7 @@ static const struct option long_options[] = {
 
 static int option_next(int argc, char **argv)
 {
-	return getopt_long(argc, argv, SHORT_OPTIONS, long_options, NULL);
+	return ctl_getopt(argc, argv, SHORT_OPTIONS, long_options);
 }
 
 /* Until the first word that is none. */

@@ -20,7 +20,7 @@ static int ctl_read(int argc, char **argv)
 	int c, fd, code, ret;
 	uint64_t index;
 
-	while ((c = getopt_long(argc, argv, "g:t:l", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:t:l", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'l')

@@ -22,7 +22,7 @@ static int ctl_session(int argc, char **argv)
 	int c, fd, code, ret;
 	uint64_t client;
 
-	while ((c = getopt_long(argc, argv, "g:t:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c != 't' ||
@@ -76,7 +76,7 @@ static int ctl_applied(int argc, char **argv)
 	uint64_t index;
 	size_t len = 0;
 
-	while ((c = getopt_long(argc, argv, "g:r:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:r:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'r')

@@ -184,7 +184,7 @@ static int options_read(int argc, char **argv, struct snapshot_args *args)
 	};
 	int c, bad = 0;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c == OPT_FILE)

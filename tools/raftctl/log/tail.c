@@ -249,7 +249,7 @@ static int options_read(int argc, char **argv, struct tail_args *args)
 	};
 	int c, bad = 0;
 
-	while ((c = getopt_long(argc, argv, "g:n:lj", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:n:lj", options)) != -1) {
 		switch (c) {
 		case 'g':
 			args->group = optarg;

@@ -210,7 +210,7 @@ static int ctl_checkconf(int argc, char **argv)
 	uint64_t node = 0;
 	int option, code;
 
-	while ((option = getopt_long(argc, argv, "n:", options, NULL)) != -1)
+	while ((option = ctl_getopt(argc, argv, "n:", options)) != -1)
 		if (option == 's')
 			c.strict = true;
 		else if (option != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &node))

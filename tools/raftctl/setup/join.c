@@ -231,7 +231,7 @@ static int args_parse(struct join_args *args, int argc, char **argv)
 			return CTL_USAGE;
 		}
 	}
-	while ((c = getopt_long(argc, argv, "n:l:t:", options, NULL)) != -1)
+	while ((c = ctl_getopt(argc, argv, "n:l:t:", options)) != -1)
 		if (option_parse(args, c))
 			return CTL_USAGE;
 	if (optind + 2 != argc) {

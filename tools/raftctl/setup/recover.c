@@ -316,7 +316,7 @@ static int ctl_recover(int argc, char **argv)
 	char path[PATH_MAX];
 	int c, bad = 0;
 
-	while ((c = getopt_long(argc, argv, "n:l:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "n:l:", options)) != -1) {
 		if (c == 'n')
 			bad = ctl_u64_parse("--node", optarg, 1, UINT32_MAX, &r.node);
 		else if (c == 'l')

@@ -41,7 +41,7 @@ static int args_parse(struct renumber *r, int argc, char **argv, uint64_t *node)
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "n:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "n:", options)) != -1) {
 		if (c == 'm')
 			r->up.module = optarg;
 		else if (c != 'n' || ctl_u64_parse("--node", optarg, 1, UINT32_MAX, node))

@@ -215,7 +215,7 @@ static int ctl_resize(int argc, char **argv)
 	uint64_t node = 0;
 	int c;
 
-	while ((c = getopt_long(argc, argv, "n:l:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "n:l:", options)) != -1) {
 		if (c == 'f')
 			r.force = true;
 		else if (c == 'l')

@@ -77,7 +77,7 @@ static int ctl_restore(int argc, char **argv)
 	struct create_options opt = { };
 	int c;
 
-	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "", options)) != -1) {
 		if (c == 'a')
 			opt.address = optarg;
 		else if (c == 'm')

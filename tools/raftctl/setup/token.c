@@ -301,7 +301,7 @@ static int ctl_token(int argc, char **argv)
 	char path[PATH_MAX];
 	int code;
 
-	if (getopt_long(argc, argv, "", options, NULL) != -1)
+	if (ctl_getopt(argc, argv, "", options) != -1)
 		return CTL_USAGE;
 	if (optind + 1 != argc || raft_conf_path(argv[optind], path, sizeof(path)))
 		return ctl_usage("token: expected one NAME or FILE");

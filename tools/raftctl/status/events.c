@@ -290,7 +290,7 @@ static int ctl_events(int argc, char **argv)
 	const char *group = NULL;
 	int c, code;
 
-	while ((c = getopt_long(argc, argv, "g:j", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:j", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'j')

@@ -371,7 +371,7 @@ static int ctl_metrics(int argc, char **argv)
 	struct groups all = { };
 	int c, fd, code = CTL_OK;
 
-	while ((c = getopt_long(argc, argv, "f:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "f:", options)) != -1) {
 		if (c != 'f')
 			return CTL_USAGE;
 		file = optarg;

@@ -486,7 +486,7 @@ static int ctl_record(int argc, char **argv)
 	uint32_t ms = 0;
 	int c, code;
 
-	while ((c = getopt_long(argc, argv, "g:f:t:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:f:t:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'f')

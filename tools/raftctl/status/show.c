@@ -37,7 +37,7 @@ static int group_option(int argc, char **argv, const char **group)
 	};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c != 'g')
 			return CTL_USAGE;
 		*group = optarg;
@@ -78,7 +78,7 @@ static int ctl_dump(int argc, char **argv)
 	bool header = false;
 	int c;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c == 'g')
 			group = optarg;
 		else if (c == 'H')

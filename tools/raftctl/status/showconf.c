@@ -90,7 +90,7 @@ static int ctl_showconf(int argc, char **argv)
 	struct ctl_snapshot snap;
 	int c, code;
 
-	while ((c = getopt_long(argc, argv, "g:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:", options)) != -1) {
 		if (c != 'g')
 			return CTL_USAGE;
 		group = optarg;

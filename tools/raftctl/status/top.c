@@ -379,7 +379,7 @@ static int options_read(int argc, char **argv, const char **group, struct top *t
 	uint32_t ms = 1000;
 	int c;
 
-	while ((c = getopt_long(argc, argv, "g:i:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:i:", options)) != -1) {
 		if (c == 'g')
 			*group = optarg;
 		else if (c != 'i' || ctl_ms_parse("--interval", optarg, &ms))

@@ -27,7 +27,7 @@ static int options_read(int argc, char **argv, struct wait_args *args)
 
 	args->group = NULL;
 	args->timeout_ms = RAFT_WAIT_FOREVER;
-	while ((c = getopt_long(argc, argv, "g:t:", options, NULL)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:t:", options)) != -1) {
 		if (c == 'g')
 			args->group = optarg;
 		else if (c != 't' ||
