@@ -121,6 +121,7 @@ struct parser {
 	bool stop;			/* no use to read on, which has been said */
 	unsigned int group_line;	/* of [Group], 0 before */
 	unsigned int times_line;	/* of Heartbeat, or what is instead of it */
+	char first_in[32];		/* the buffer of first_in() */
 	const struct section *section;
 	struct raft_conf_peer *peer;
 	void *target;
@@ -131,13 +132,29 @@ struct parser {
 	} scratch;
 };
 
+/* Begin a message about @line of @conf. */
+void raft_conf_locate(FILE *err, const struct raft_conf *conf, unsigned int line)
+{
+	if (conf->from_arguments)
+		fprintf(err, "%s: ", conf->file);
+	else
+		fprintf(err, "%s:%u: ", conf->file, line);
+}
+
+/* The end of a message about a repetition: where the first occurrence is. */
+static const char *first_in(struct parser *p, unsigned int line)
+{
+	snprintf(p->first_in, sizeof(p->first_in), ": it is in line %u", line);
+	return p->conf->from_arguments ? "" : p->first_in;
+}
+
 __attribute__((format(printf, 3, 4)))
 static void complain(struct parser *p, unsigned int line, const char *fmt, ...)
 {
 	va_list ap;
 
 	p->errors++;
-	fprintf(p->err, "%s:%u: ", p->file, line);
+	raft_conf_locate(p->err, p->conf, line);
 	va_start(ap, fmt);
 	vfprintf(p->err, fmt, ap);
 	va_end(ap);
@@ -361,8 +378,8 @@ static void key_parse(struct parser *p, const char *name, const char *value)
 	if (p->target == p->conf)
 		p->conf->set |= raft_conf_key_set(key->name);
 	if (p->seen[i])
-		complain(p, p->line, "%s again, expected it once: it is in line %u",
-			 key->name, p->seen[i]);
+		complain(p, p->line, "%s again, expected it once%s", key->name,
+			 first_in(p, p->seen[i]));
 	else
 		p->seen[i] = p->line;
 	if (!*value) {
@@ -548,12 +565,12 @@ static void peers_check(struct parser *p)
 		for (b = p->conf->peers; b < a; b++) {
 			if (a->id && a->id == b->id)
 				complain(p, a->line,
-					 "[Peer] with Id %u again, expected another: it is in line %u",
-					 a->id, b->line);
+					 "[Peer] with Id %u again, expected another%s",
+					 a->id, first_in(p, b->line));
 			if (addr_equal(&a->addr, &b->addr))
 				complain(p, a->addr_line,
-					 "Address of node %u again, expected another: it is in line %u",
-					 b->id, b->addr_line);
+					 "Address of node %u again, expected another%s",
+					 b->id, first_in(p, b->addr_line));
 		}
 	}
 	if (p->conf->n_peers && !voters)
@@ -579,9 +596,9 @@ static const struct raft_conf_peer *peer_find(const struct raft_conf *conf,
 /* Said, and not counted: the file does what it says. */
 static void listen_warn(struct parser *p)
 {
+	raft_conf_locate(p->err, p->conf, p->conf->listen_line);
 	fprintf(p->err,
-		"%s:%u: warning: Listen is for a node that joins a group, which needs no [Peer]; take them out, or a new log of this node may begin another group\n",
-		p->file, p->conf->listen_line);
+		"warning: Listen is for a node that joins a group, which needs no [Peer]; take them out, or a new log of this node may begin another group\n");
 }
 
 static void node_check(struct parser *p)

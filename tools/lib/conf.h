@@ -45,6 +45,7 @@ struct raft_conf_peer {
  * struct raft_conf - a group as its file describes it; 0 is the kernel's default
  * @name: of the group, from the name of the file
  * @file: name of the file in messages; lent
+ * @from_arguments: the text was made from a command line, so messages have no line numbers
  * @group_id: identity, never 0
  * @node: this node, 0 if the file does not say
  * @node_line: of Node, or of [Group] if the file does not say
@@ -64,6 +65,7 @@ struct raft_conf_peer {
 struct raft_conf {
 	char name[RAFT_NAME_LEN];
 	const char *file;
+	bool from_arguments;
 	uint64_t group_id;
 	uint32_t node;
 	unsigned int node_line;
@@ -84,6 +86,7 @@ void raft_conf_init(struct raft_conf *conf, const char *name);
 unsigned int raft_conf_parse(struct raft_conf *conf, const char *file,
 			     const char *text, size_t len, uint32_t node,
 			     FILE *err);
+void raft_conf_locate(FILE *err, const struct raft_conf *conf, unsigned int line);
 int raft_conf_load(struct raft_conf *conf, const char *file, uint32_t node,
 		   FILE *err);
 int raft_conf_load_text(struct raft_conf *conf, const char *file, uint32_t node, char **copy,

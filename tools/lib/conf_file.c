@@ -245,9 +245,9 @@ static int resolve(const struct raft_conf *conf, const struct raft_addr *addr,
 {
 	if (!raft_addr_resolve(addr, member))
 		return 0;
-	fprintf(err,
-		"%s:%u: interface \"%s\" does not exist, expected one of this network namespace\n",
-		conf->file, line, addr->scope);
+	raft_conf_locate(err, conf, line);
+	fprintf(err, "interface \"%s\" does not exist, expected one of this network namespace\n",
+		addr->scope);
 	return -ENODEV;
 }
 
@@ -317,24 +317,23 @@ int raft_conf_node(struct raft_conf *conf, FILE *err)
 	if (conf->node)
 		return 0;
 	if (conf->listen_line || !conf->n_peers) {
-		fprintf(err,
-			"%s:%u: [Group] without Node, expected Node = NUMBER here, or --node NUMBER\n",
-			conf->file, conf->node_line);
+		raft_conf_locate(err, conf, conf->node_line);
+		fputs("[Group] without Node, expected Node = NUMBER here, or --node NUMBER\n", err);
 		return -EINVAL;
 	}
 	i = raft_conf_here(conf, 0);
 	if (i == conf->n_peers) {
+		raft_conf_locate(err, conf, conf->node_line);
 		fprintf(err,
-			"%s:%u: no [Peer] has an address of this machine: correct its Address, or join a running group with raftctl join NAME HOST.  For a node that has moved, use raftctl renumber\n",
-			conf->file, conf->node_line);
+			"no [Peer] has an address of this machine: correct its Address, or join a running group with raftctl join NAME HOST.  For a node that has moved, use raftctl renumber\n");
 		return -EINVAL;
 	}
 	other = raft_conf_here(conf, i + 1);
 	if (other < conf->n_peers) {
+		raft_conf_locate(err, conf, conf->node_line);
 		fprintf(err,
-			"%s:%u: nodes %u and %u both have an address of this machine, expected Node = NUMBER here, or --node NUMBER\n",
-			conf->file, conf->node_line, conf->peers[i].id,
-			conf->peers[other].id);
+			"nodes %u and %u both have an address of this machine, expected Node = NUMBER here, or --node NUMBER\n",
+			conf->peers[i].id, conf->peers[other].id);
 		return -EINVAL;
 	}
 	conf->node = conf->peers[i].id;

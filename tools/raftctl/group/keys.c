@@ -61,8 +61,10 @@ int ctl_keys_read(const struct raft_conf *conf, uint32_t node, struct raft_keyri
 	if (!raft_conf_keys(conf, node, path, sizeof(path)) &&
 	    !raft_keyring_load(ring, path, stderr))
 		return CTL_OK;
-	return ctl_usage("%s:%u: cannot use the key file; nothing was started or changed",
-			 conf->file, conf->keys_line);
+	fputs(conf->from_arguments ? "" : "raftctl: ", stderr);
+	raft_conf_locate(stderr, conf, conf->keys_line);
+	fputs("cannot use the key file; nothing was started or changed\n", stderr);
+	return CTL_USAGE;
 }
 
 /**

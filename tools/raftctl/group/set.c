@@ -56,7 +56,8 @@ static int words_read(int argc, char **argv, struct raft_conf *conf)
 	/* A heartbeat that nobody asked for goes with the election timeout. */
 	if (conf->settings.heartbeat_ms == conf->settings.election_timeout_ms / 10)
 		conf->settings.heartbeat_ms = 0;
-	if (!ret && raft_conf_parse(conf, "(arguments)", text, len, 0, stderr))
+	conf->from_arguments = true;
+	if (!ret && raft_conf_parse(conf, "raftctl: set", text, len, 0, stderr))
 		ret = CTL_USAGE;
 	free(text);
 	return ret;

@@ -129,11 +129,14 @@ static int ctl_start(int argc, char **argv)
 	if (ret)
 		goto out;
 	raft_conf_init(&conf, argv[optind]);
-	if (raft_conf_parse(&conf, "(options)", text, len, 0, stderr) ||
-	    raft_conf_node(&conf, stderr))
+	conf.from_arguments = true;
+	if (raft_conf_parse(&conf, "raftctl: start", text, len, 0, stderr))
 		ret = CTL_USAGE;
+	else if (!conf.node && (conf.listen_line || !conf.n_peers))
+		ret = ctl_usage("start: expected --node N; for a group's file, use raftctl up %s",
+				conf.name);
 	else
-		ret = ctl_up_conf(&conf, &opt);
+		ret = raft_conf_node(&conf, stderr) ? CTL_USAGE : ctl_up_conf(&conf, &opt);
 out:
 	free(peers_text);
 	free(text);
