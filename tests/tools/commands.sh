@@ -58,10 +58,21 @@ for args in '-g demo demo hello' '-- demo hello' 'other hello' 'demo'; do
 	is "$rc $(cat "$tmp/err")" "0 " "nothing to tell: propose $args"
 done
 
+# on_terminal COLUMNS WORDS: runs raftctl there. Stdout and stderr are both in $tmp/out.
+on_terminal() {
+	# shellcheck disable=SC2016 # the shell that script(1) runs knows $top
+	top=$top TERM=${term:-dumb} run script -qec "stty cols $1 -onlcr; "'LD_PRELOAD=$top/build/standin.so "$top/build/raftctl" '"$2" /dev/null
+}
+fresh
+on_terminal 80 'propose demo'
+is "$rc $(calls)" "0 propose [demo]" "propose with only a group's name"
+has '"demo" is taken for the command itself' "$tmp/out" "... is told on a terminal"
+run ctl tail --no-follow -f --count 1
+is "$rc $(cat "$tmp/out")" "0 demo" "tail -f"
+
 # Alone it shows people the page for them, and gives scripts the values.
 fresh
-# shellcheck disable=SC2016 # the shell that script(1) runs knows $top
-top=$top run script -qec 'LD_PRELOAD=$top/build/standin.so "$top/build/raftctl"' /dev/null
+on_terminal 80 ''
 has '^group demo, node 1: leader in term 1' "$tmp/out" "raftctl alone on a terminal"
 run ctl
 has '^  role: leader$' "$tmp/out" "raftctl alone in a script"
@@ -116,6 +127,11 @@ is "$(completed set '')" "$(sed 's/.*one of //; s/,/=/g; s/$/=/' "$tmp/err" | xa
 is "$(completed lead demo -- raftctl-no-suc) $(completed lead demo -- cat "$top/READ")" " $top/README.md" "completion of the command of lead"
 is "$(completed show demo applied) $(completed member a)" "applied abort add add-learner add-witness address" \
 	"completion of fields and of verbs"
+printf 'peer 1 1 0\npeer 7 0 5\n' >"$STANDIN/status"
+for args in transfer 'transfer demo' 'member remove' 'member demote -g demo'; do
+	# shellcheck disable=SC2086
+	is "$(LD_PRELOAD=$top/build/standin.so completed $args '')" "1 7" "completion of node ids: $args"
+done
 
 # As cron(8) starts it, before the module is loaded.
 fresh
@@ -282,6 +298,19 @@ sed -i 's/^Id = 1/Id = 2/' "$tmp/new.conf"
 run ctl join "$tmp/new.conf" 127.0.0.1:7001
 is "$rc" 1 "join while the old group of that name runs"
 has 'another Id or Node .* raftctl down new first' "$tmp/err" "... says what to do"
+
+# Arguments have no line numbers.
+fresh
+while IFS='|' read -r args message; do
+	# shellcheck disable=SC2086
+	run ctl $args
+	has "^raftctl: $message" "$tmp/err" "refused: $args"
+done <<'END'
+set heartbeat=50|set: Heartbeat is "50", expected a duration
+set Priority=1 Priority=2|set: Priority again, expected it once$
+start demo|start: expected --node N.* raftctl up demo$
+start demo --node 1 --peer 1=127.0.0.1:1 --peer 1=127.0.0.1:2|start: .* Id 1 again, expected another$
+END
 
 run ctl up nobody
 has 'raft.conf\(5\) has an example' "$tmp/err" "up of a group without a file says where to look"

@@ -549,6 +549,10 @@ static int words_read(int argc, char **argv, struct propose_args *args)
 	if (end - first > 1 && !args->group && ctl_group_runs(argv[first]))
 		ctl_warn("\"%s\" is taken for a part of the command; the group is named by -g %s",
 			 argv[first], argv[first]);
+	/* A script may well propose the group's name, and expects silence. */
+	else if (!args->group && isatty(STDERR_FILENO) && ctl_group_runs(argv[first]))
+		ctl_warn("\"%s\" is taken for the command itself; the group is named by -g %s",
+			 argv[first], argv[first]);
 	return end - first;
 }
 

@@ -249,7 +249,7 @@ static int options_read(int argc, char **argv, struct tail_args *args)
 	};
 	int c, bad = 0;
 
-	while ((c = ctl_getopt(argc, argv, "g:n:lj", options)) != -1) {
+	while ((c = ctl_getopt(argc, argv, "g:n:flj", options)) != -1) {
 		switch (c) {
 		case 'g':
 			args->group = optarg;
@@ -268,8 +268,9 @@ static int options_read(int argc, char **argv, struct tail_args *args)
 			bad |= ctl_u64_parse("--count", optarg, 1, UINT64_MAX,
 					     &args->count);
 			break;
+		case 'f':
 		case OPT_NO_FOLLOW:
-			args->no_follow = true;
+			args->no_follow = c != 'f';
 			break;
 		case OPT_RAW:
 			args->raw = true;
@@ -313,6 +314,7 @@ const struct ctl_command ctl_tail_command = {
 		"--from INDEX        begin at this index, default the oldest\n"
 		"-n, --last N        begin with the last N commands\n"
 		"--count N           stop after N commands\n"
+		"-f                  wait for more commands, the default\n"
 		"--no-follow         stop at the end of the log\n"
 		"-l, --long          with index, term, origin and serial\n"
 		"--raw               bytes as they are, nothing added\n"
