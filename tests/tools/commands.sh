@@ -77,6 +77,23 @@ has '^group demo, node 1: leader in term 1' "$tmp/out" "raftctl alone on a termi
 run ctl
 has '^  role: leader$' "$tmp/out" "raftctl alone in a script"
 
+# On a terminal, the status has colours and fits the width. It says the same as for a script.
+fresh
+printf 'peer 1 1 0\npeer 2 0 5\ndisk_busy_ns 99000000000\n' >"$STANDIN/status"
+ctl status >"$tmp/plain"
+term=xterm on_terminal 72 status
+has $'^\033\\[1;31m  STUCK ' "$tmp/out" "status on a terminal: a problem is red"
+sed -i $'s/\033\\[[0-9;]*m//g' "$tmp/out"
+is "$(grep -c '.\{73\}' "$tmp/out") $(sed '/NODE/,$d' "$tmp/out" | tr -s ' \n' ' ')" \
+	"0 $(sed '/NODE/,$d' "$tmp/plain" | tr -s ' \n' ' ')" "... long lines are wrapped, and lose no word"
+is "$(tail -n 3 "$tmp/out" | awk '{ print $1, $NF }' | xargs)" "NODE NEXT 1 0 2 0" "... the table ends with a whole column"
+NO_COLOR=1 term=xterm on_terminal 72 status
+is "$(grep -c 31m "$tmp/out")" 0 "... NO_COLOR counts"
+printf 'role 0\nleader 3\npeer 1 0x400 0\npeer 2 0 5\n' >"$STANDIN/status"
+term=xterm on_terminal 80 status
+is "$(tail -n 2 "$tmp/out" | awk '{ print $3 }' | xargs)" "voter voter" "... voters have one name"
+is "$(ctl status | tail -n 2 | awk '{ print $3 }' | xargs)" "follower voter" "... but scripts get the released words"
+
 # column LINE NAME: what dump has there, by its header.
 column() {
 	awk -F'\t' -v line="$1" -v name="$2" '$1 == "#" line { for (i = 1; i <= NF; i++) at[$i] = i; n = NF }

@@ -5,50 +5,51 @@
 #include "status.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-static void head_print(const struct raft_ioc_status *st)
+static void head_print(FILE *out, const struct raft_ioc_status *st)
 {
-	printf("group %s, node %u: ", st->name, st->node_id);
+	fprintf(out, "group %s, node %u: ", st->name, st->node_id);
 	if (st->failed) {
-		printf("FAILED (%s%s%s), was ", raft_failed_name(st->failed),
-		       st->error ? ": " : "",
-		       st->error ? strerror(st->error) : "");
+		fprintf(out, "FAILED (%s%s%s), was ", raft_failed_name(st->failed),
+			st->error ? ": " : "",
+			st->error ? strerror(st->error) : "");
 	}
-	printf("%s in term %" PRIu64, raft_role_text(st->role),
-	       (uint64_t)st->term);
+	fprintf(out, "%s in term %" PRIu64, raft_role_text(st->role),
+		(uint64_t)st->term);
 	if (st->role == RAFT_ROLE_LEADER)
-		putchar('\n');
+		putc('\n', out);
 	else if (st->leader)
-		printf(", leader is node %u\n", st->leader);
+		fprintf(out, ", leader is node %u\n", st->leader);
 	else
-		printf(", no leader known\n");
+		fprintf(out, ", no leader known\n");
 }
 
-static void log_print(const struct raft_ioc_status *st)
+static void log_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char room[32], size[32];
 
 	raft_size_format(st->log_room, room, sizeof(room));
 	raft_size_format(st->log_size, size, sizeof(size));
-	printf("  log      ");
+	fprintf(out, "  log      ");
 	if (st->last && st->last < st->first)
-		printf("empty after %llu; ", (unsigned long long)st->last);
+		fprintf(out, "empty after %llu; ", (unsigned long long)st->last);
 	else if (st->last)
-		printf("%llu..%llu, durable %llu, committed %llu, applied %llu; ",
-		       (unsigned long long)st->first,
-		       (unsigned long long)st->last,
-		       (unsigned long long)st->durable,
-		       (unsigned long long)st->commit,
-		       (unsigned long long)st->applied);
+		fprintf(out, "%llu..%llu, durable %llu, committed %llu, applied %llu; ",
+			(unsigned long long)st->first,
+			(unsigned long long)st->last,
+			(unsigned long long)st->durable,
+			(unsigned long long)st->commit,
+			(unsigned long long)st->applied);
 	else
-		printf("empty; ");
-	printf("%s of %s free\n", room, size);
+		fprintf(out, "empty; ");
+	fprintf(out, "%s of %s free\n", room, size);
 }
 
 /* Said when some have left it. */
-static void memory_print(const struct raft_ioc_status *st)
+static void memory_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char used[32], max[32];
 
@@ -56,34 +57,36 @@ static void memory_print(const struct raft_ioc_status *st)
 		return;
 	raft_size_format(st->memory_used, used, sizeof(used));
 	raft_size_format(st->memory, max, sizeof(max));
-	printf("  memory   entries %llu and later, %s of %s; the others on disk only\n",
-	       (unsigned long long)st->window, used, max);
+	fprintf(out, "  memory   entries %llu and later, %s of %s; the others on disk only\n",
+		(unsigned long long)st->window, used, max);
 }
 
-static void snapshot_print(const struct raft_ioc_status *st)
+static void snapshot_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char has[32], total[32];
 
 	raft_size_format(st->snapshot_bytes, has, sizeof(has));
 	if (st->snapshot)
-		printf("  snapshot of %llu, %s\n",
-		       (unsigned long long)st->snapshot, has);
+		fprintf(out, "  snapshot of %llu, %s\n",
+			(unsigned long long)st->snapshot, has);
 	if (st->snapshot_flags & RAFT_SNAPSHOT_DAMAGED)
-		puts("  DAMAGED  the snapshot: it is not used any more; see the kernel log");
+		fputs("  DAMAGED  the snapshot: it is not used any more; see the kernel log\n",
+		      out);
 	if (st->snapshot_flags & RAFT_SNAPSHOT_REFUSED)
-		puts("  REFUSED  the leader's empty snapshot: the leader needs a state machine");
+		fputs("  REFUSED  the leader's empty snapshot: the leader needs a state machine\n",
+		      out);
 	if (st->snapshot_flags & RAFT_SNAPSHOT_WANTED)
-		puts("  WANTED   a snapshot: waiting for the state machine to take one");
+		fputs("  WANTED   a snapshot: waiting for the state machine to take one\n", out);
 	if (!st->coming)
 		return;
 	raft_size_format(st->coming_bytes, has, sizeof(has));
 	raft_size_format(st->coming_total, total, sizeof(total));
 	if (st->snapshot_flags & RAFT_SNAPSHOT_TAKING)
-		printf("  taking   a snapshot of %llu, %s so far\n",
-		       (unsigned long long)st->coming, has);
+		fprintf(out, "  taking   a snapshot of %llu, %s so far\n",
+			(unsigned long long)st->coming, has);
 	else
-		printf("  coming   a snapshot of %llu, %s of %s\n",
-		       (unsigned long long)st->coming, has, total);
+		fprintf(out, "  coming   a snapshot of %llu, %s of %s\n",
+			(unsigned long long)st->coming, has, total);
 }
 
 static bool is_service_log(const struct ctl_snapshot *snap)
@@ -95,88 +98,91 @@ static bool is_service_log(const struct ctl_snapshot *snap)
 }
 
 /* A log that is full takes nothing more, and one that nobody cuts will be full one day. */
-static void room_print(const struct ctl_snapshot *snap)
+static void room_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	unsigned int i;
 
 	if (st->state & RAFT_STATUS_FULL)
-		printf("  FULL     the log of node %u, this one: %s\n",
-		       st->node_id, ctl_full_remedy(snap, NULL));
+		fprintf(out, "  FULL     the log of node %u, this one: %s\n",
+			st->node_id, ctl_full_remedy(snap, NULL));
 	for (i = 0; i < st->n_peers; i++)
 		if (snap->peers[i].flags & RAFT_PEER_FULL)
-			printf("  FULL     the log of node %u: %s\n",
-			       snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
+			fprintf(out, "  FULL     the log of node %u: %s\n",
+				snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
 	    !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap))
-		puts("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
-		     "           (RetainEntries only if no node runs a state machine)");
+		fputs("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
+		      "           (RetainEntries only if no node runs a state machine)\n", out);
 }
 
 /* Who belongs to it, and what is under way. */
-static void members_print(const struct ctl_snapshot *snap)
+static void members_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 
 	if (st->state & RAFT_STATUS_REMOVED)
-		printf("  REMOVED  node %u is not a member any more; it keeps its log\n",
-		       st->node_id);
+		fprintf(out, "  REMOVED  node %u is not a member any more; it keeps its log\n",
+			st->node_id);
 	else if (!(st->state & RAFT_STATUS_MEMBER))
-		puts("  BLANK    not a member yet: raftctl join here, or member add at a member\n"
-		     "           if all nodes have lost their logs, restore or create the group anew");
+		fputs("  BLANK    not a member yet: raftctl join here, or member add at a member\n"
+		      "           if all nodes have lost their logs, restore or create the group anew\n",
+		      out);
 	if (st->state & RAFT_STATUS_LOST)
-		puts(st->last ?
-		     "  LOST     its term and vote: waiting for a leader to admit it" :
-		     "  LOST     its log: waiting for a leader to admit it");
+		fputs(st->last ?
+		      "  LOST     its term and vote: waiting for a leader to admit it\n" :
+		      "  LOST     its log: waiting for a leader to admit it\n", out);
 	else if (st->state & RAFT_STATUS_UNPROVEN)
-		puts("  NEW      its log is new: it waits for the first leader");
+		fputs("  NEW      its log is new: it waits for the first leader\n", out);
 	if (st->reach)
-		printf("  LACKS    entries %llu to %llu, fetched from a leader: cannot lead yet\n",
-		       (unsigned long long)st->last + 1,
-		       (unsigned long long)st->reach);
+		fprintf(out,
+			"  LACKS    entries %llu to %llu, fetched from a leader: cannot lead yet\n",
+			(unsigned long long)st->last + 1,
+			(unsigned long long)st->reach);
 	if (st->state & RAFT_STATUS_JOINT)
-		puts("  joint    two configurations are in force, a majority of each is needed");
+		fputs("  joint    two configurations are in force, a majority of each is needed\n",
+		      out);
 	if (st->catching_up && st->round)
-		printf("  joining  node %u catches up, round %u\n",
-		       st->catching_up, st->round);
+		fprintf(out, "  joining  node %u catches up, round %u\n",
+			st->catching_up, st->round);
 	else if (st->catching_up)
-		printf("  joining  several at once, which waits to hear of node %u\n",
-		       st->catching_up);
+		fprintf(out, "  joining  several at once, which waits to hear of node %u\n",
+			st->catching_up);
 	if (st->given_up)
-		printf("  given up node %u: %s (at %llu)\n", st->given_up,
-		       st->given_up_why == RAFT_GIVEN_UP_SLOW ?
-		       "too slow, it did not catch up in ten rounds" :
-		       "silent, nothing reached it for 50 election timeouts",
-		       (unsigned long long)st->given_up_index);
+		fprintf(out, "  given up node %u: %s (at %llu)\n", st->given_up,
+			st->given_up_why == RAFT_GIVEN_UP_SLOW ?
+			"too slow, it did not catch up in ten rounds" :
+			"silent, nothing reached it for 50 election timeouts",
+			(unsigned long long)st->given_up_index);
 	if (st->transferring)
-		printf("  transfer to node %u, proposals wait\n",
-		       st->transferring);
+		fprintf(out, "  transfer to node %u, proposals wait\n",
+			st->transferring);
 }
 
-static void voters_print(const struct ctl_snapshot *snap)
+static void voters_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	char text[CTL_VOTERS_LEN];
 
 	if (ctl_voters(snap, text, sizeof(text)))
-		printf("  voters   %s\n", text);
+		fprintf(out, "  voters   %s\n", text);
 }
 
-static void reads_print(const struct raft_ioc_status *st)
+static void reads_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char left[32];
 
 	if (st->role != RAFT_ROLE_LEADER)
 		return;
 	raft_duration_format(st->lease_left_ns, left, sizeof(left));
-	printf("  reads    %llu rounds for barriers, %s%s\n",
-	       (unsigned long long)st->read_rounds,
-	       st->lease_left_ns ? "lease for another " : "no lease",
-	       st->lease_left_ns ? left : "");
+	fprintf(out, "  reads    %llu rounds for barriers, %s%s\n",
+		(unsigned long long)st->read_rounds,
+		st->lease_left_ns ? "lease for another " : "no lease",
+		st->lease_left_ns ? left : "");
 }
 
-static void counters_print(const struct raft_ioc_status *st)
+static void counters_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char election[32], heartbeat[32], late[32], written[32];
 	char last[32], slowest[32];
@@ -187,40 +193,42 @@ static void counters_print(const struct raft_ioc_status *st)
 			     sizeof(heartbeat));
 	raft_duration_format(st->timer_late_max_ns, late, sizeof(late));
 	raft_size_format(st->disk_bytes, written, sizeof(written));
-	printf("  timers   election %s, heartbeat %s, at most %s late, priority %u%s%s\n",
-	       election, heartbeat, late, st->priority,
-	       st->start_flags & RAFT_START_NO_PREVOTE ? ", no PreVote" : "",
-	       st->start_flags & RAFT_START_NO_CHECK_QUORUM ?
-	       ", no CheckQuorum" : "");
-	printf("  network  %llu messages in, %llu out, %llu refused, %llu not sent\n",
-	       (unsigned long long)st->msgs_in,
-	       (unsigned long long)st->msgs_out,
-	       (unsigned long long)st->msgs_bad,
-	       (unsigned long long)st->send_errors);
+	fprintf(out, "  timers   election %s, heartbeat %s, at most %s late, priority %u%s%s\n",
+		election, heartbeat, late, st->priority,
+		st->start_flags & RAFT_START_NO_PREVOTE ? ", no PreVote" : "",
+		st->start_flags & RAFT_START_NO_CHECK_QUORUM ?
+		", no CheckQuorum" : "");
+	fprintf(out, "  network  %llu messages in, %llu out, %llu refused, %llu not sent\n",
+		(unsigned long long)st->msgs_in,
+		(unsigned long long)st->msgs_out,
+		(unsigned long long)st->msgs_bad,
+		(unsigned long long)st->send_errors);
 	if (st->gate_lapses)
-		printf("  gate     lapses of the lease: %llu, dropped packets: %llu\n",
-		       (unsigned long long)st->gate_lapses, (unsigned long long)st->gate_dropped);
+		fprintf(out, "  gate     lapses of the lease: %llu, dropped packets: %llu\n",
+			(unsigned long long)st->gate_lapses, (unsigned long long)st->gate_dropped);
 	raft_duration_format(st->disk_last_ns, last, sizeof(last));
 	raft_duration_format(st->disk_max_ns, slowest, sizeof(slowest));
-	printf("  disk     %llu writes, %s; the last took %s, the slowest %s\n",
-	       (unsigned long long)st->disk_writes, written, last, slowest);
+	fprintf(out, "  disk     %llu writes, %s; the last took %s, the slowest %s\n",
+		(unsigned long long)st->disk_writes, written, last, slowest);
 	/* From there on a leader steps down. */
 	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS) {
 		raft_duration_format(st->disk_busy_ns, last, sizeof(last));
-		printf("  STUCK    the disk: a write has not completed after %s\n", last);
+		fprintf(out, "  STUCK    the disk: a write has not completed after %s\n", last);
 	}
 	if (st->conflicts)
-		printf("  refused  %llu messages that contradict the committed log\n",
-		       (unsigned long long)st->conflicts);
+		fprintf(out, "  refused  %llu messages that contradict the committed log\n",
+			(unsigned long long)st->conflicts);
 	/* The counter outlasts its cause.  But an old module has no history name and no alarm. */
 	if (st->conflicts && (st->alarm || !st->history))
-		printf("  ALARM  %llu messages contradict the committed log: data lost or forged\n",
-		       (unsigned long long)st->conflicts);
+		fprintf(out,
+			"  ALARM  %llu messages contradict the committed log: data lost or forged\n",
+			(unsigned long long)st->conflicts);
 	if (st->dup_id_seen)
-		printf("  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
-		       st->node_id, (unsigned long long)st->dup_id_seen);
+		fprintf(out,
+			"  ALARM  another node has id %u too: stop one of them (%llu datagrams)\n",
+			st->node_id, (unsigned long long)st->dup_id_seen);
 	if (st->pending)
-		printf("  pending  %u proposals of this node\n", st->pending);
+		fprintf(out, "  pending  %u proposals of this node\n", st->pending);
 }
 
 /* Whoever has no key can do all that a member can, as long as none is accepted. */
@@ -235,25 +243,27 @@ static bool keys_plain(const struct raft_ioc_status *st)
 }
 
 /* What is said of refused datagrams their senders may have made up. */
-static void keys_print(const struct raft_ioc_status *st)
+static void keys_print(FILE *out, const struct raft_ioc_status *st)
 {
 	char words[RAFT_KEYS_WORDS], word[RAFT_KEY_WORD];
 
-	printf("  keys     %s%s\n", raft_keys_words(st->keys, st->n_keys, ", ", words),
-	       keys_plain(st) ? ": not protected" : "");
+	fprintf(out, "  keys     %s%s\n", raft_keys_words(st->keys, st->n_keys, ", ", words),
+		keys_plain(st) ? ": not protected" : "");
 	if (st->keys_replayed)
-		printf("  refused  %llu datagrams: repeated, late, or from an earlier start\n",
-		       (unsigned long long)st->keys_replayed);
+		fprintf(out,
+			"  refused  %llu datagrams: repeated, late, or from an earlier start\n",
+			(unsigned long long)st->keys_replayed);
 	if (st->keys_refused == st->keys_replayed)
 		return;
-	printf("  refused  %llu datagrams: wrong key",
-	       (unsigned long long)(st->keys_refused - st->keys_replayed));
+	fprintf(out, "  refused  %llu datagrams: wrong key",
+		(unsigned long long)(st->keys_refused - st->keys_replayed));
 	if (st->foreign_key)
-		printf("; last unknown key: %s", raft_key_word(st->foreign_key, word));
-	putchar('\n');
+		fprintf(out, "; last unknown key: %s", raft_key_word(st->foreign_key, word));
+	putc('\n', out);
 }
 
-static void cipher_print(const struct ctl_snapshot *snap, uint32_t cipher, const char *name)
+static void cipher_print(FILE *out, const struct ctl_snapshot *snap, uint32_t cipher,
+			 const char *name)
 {
 	uint32_t i, n = 0;
 
@@ -261,12 +271,12 @@ static void cipher_print(const struct ctl_snapshot *snap, uint32_t cipher, const
 		if (snap->peers[i].cipher != cipher)
 			continue;
 		if (!n++)
-			printf("  cipher   %s with node %u", name, snap->peers[i].id);
+			fprintf(out, "  cipher   %s with node %u", name, snap->peers[i].id);
 		else
-			printf(", %u", snap->peers[i].id);
+			fprintf(out, ", %u", snap->peers[i].id);
 	}
 	if (n)
-		putchar('\n');
+		putc('\n', out);
 }
 
 /* A group without any has no column for them. */
@@ -280,7 +290,8 @@ static bool has_keys(const struct raft_ioc_status *st)
  * @snap: the group
  * @p: one of @snap->peers
  *
- * Return: the role of this node and of the leader, of others the kind.
+ * Return: "leader", or the member's kind.  A voter that is this node gets its role instead.  On a
+ * terminal that excludes "follower", which scripts expect but which is true of other voters too.
  */
 const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p)
 {
@@ -288,6 +299,8 @@ const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer
 
 	if (p->id == snap->st.leader)
 		return "leader";
+	if (snap->st.role == RAFT_ROLE_FOLLOWER && ctl_terminal())
+		return kind;
 	if (p->flags & RAFT_PEER_SELF && !strcmp(kind, "voter"))
 		return raft_role_text(snap->st.role);
 	return kind;
@@ -319,7 +332,7 @@ static struct widths widths_of(const struct ctl_snapshot *snap)
  * What the leader knows of a peer.  A follower knows when it heard the leader; that the
  * others do not speak to it is no trouble.
  */
-static void peer_print(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
+static void peer_print(FILE *out, const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 		       struct widths w)
 {
 	const struct raft_ioc_status *st = &snap->st;
@@ -341,25 +354,25 @@ static void peer_print(const struct ctl_snapshot *snap, const struct raft_ioc_pe
 	}
 	if (self)
 		raft_key_word(st->keys[0], key);
-	printf("  %-4u %-*s %-*s", p->id, w.addr, addr, w.role, ctl_role(snap, p));
+	fprintf(out, "  %-4u %-*s %-*s", p->id, w.addr, addr, w.role, ctl_role(snap, p));
 	if (has_keys(st))
-		printf(" %-8s", key);
+		fprintf(out, " %-8s", key);
 	if (st->role != RAFT_ROLE_LEADER) {
-		printf(" %s\n", heard);
+		fprintf(out, " %s\n", heard);
 		return;
 	}
-	printf(" %-12s %-9s %*llu %*llu %8u %8u\n", heard,
-	       self ? "-" : p->flags & RAFT_PEER_LOST ? "lost log" :
-	       !ctl_heard(snap, p) ? (p->alarm ? "refused" : "silent") :
-	       p->flags & RAFT_PEER_FULL ? "full" :
-	       p->flags & RAFT_PEER_SNAPSHOT ? "snapshot" :
-	       p->flags & RAFT_PEER_REPLICATE ? "replicate" : "probe",
-	       w.index, (unsigned long long)p->match, w.index, (unsigned long long)p->next,
-	       p->inflight, self ? st->priority : p->priority);
+	fprintf(out, " %-12s %-9s %*llu %*llu %8u %8u\n", heard,
+		self ? "-" : p->flags & RAFT_PEER_LOST ? "lost log" :
+		!ctl_heard(snap, p) ? (p->alarm ? "refused" : "silent") :
+		p->flags & RAFT_PEER_FULL ? "full" :
+		p->flags & RAFT_PEER_SNAPSHOT ? "snapshot" :
+		p->flags & RAFT_PEER_REPLICATE ? "replicate" : "probe",
+		w.index, (unsigned long long)p->match, w.index, (unsigned long long)p->next,
+		p->inflight, self ? st->priority : p->priority);
 }
 
 /* Safe, but elections are held by the shortest, and leases are as short. */
-static void timeouts_warn(const struct ctl_snapshot *snap)
+static void timeouts_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	const struct raft_ioc_peer *p;
@@ -373,13 +386,13 @@ static void timeouts_warn(const struct ctl_snapshot *snap)
 			continue;
 		raft_duration_format(p->election_timeout_ms * RAFT_NS_PER_MS,
 				     other, sizeof(other));
-		printf("  WARNING  election timeouts differ: %s here, %s at node %u\n",
-		       own, other, p->id);
+		fprintf(out, "  WARNING  election timeouts differ: %s here, %s at node %u\n",
+			own, other, p->id);
 	}
 }
 
 /* The OTHER ID line says more, but scripts may look for this one. */
-static void groups_warn(const struct ctl_snapshot *snap)
+static void groups_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
 	char addr[RAFT_ADDR_STRLEN];
@@ -389,12 +402,13 @@ static void groups_warn(const struct ctl_snapshot *snap)
 			continue;
 		raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr,
 				 sizeof(addr));
-		printf("  WARNING  node %u, %s, speaks of another group, 0x%016llx: same Id?\n",
-		       p->id, addr, (unsigned long long)p->other_group);
+		fprintf(out,
+			"  WARNING  node %u, %s, speaks of another group, 0x%016llx: same Id?\n",
+			p->id, addr, (unsigned long long)p->other_group);
 	}
 }
 
-static void stray_warn(const struct ctl_snapshot *snap)
+static void stray_warn(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_status *st = &snap->st;
 	const struct raft_ioc_peer *p = ctl_peer(snap, st->stray_sender.id);
@@ -402,59 +416,77 @@ static void stray_warn(const struct ctl_snapshot *snap)
 
 	if (!st->stray_group || (p && p->other_group == st->stray_group))
 		return;
-	printf("  WARNING  group 0x%016llx expects a node here, but none runs\n"
-	       "           was this machine reinstalled? See the status at %s\n",
-	       (unsigned long long)st->stray_group, ctl_address_text(&st->stray_sender, addr));
+	fprintf(out, "  WARNING  group 0x%016llx expects a node here, but none runs\n"
+		"           was this machine reinstalled? See the status at %s\n",
+		(unsigned long long)st->stray_group, ctl_address_text(&st->stray_sender, addr));
 }
 
-static void paths_print(const struct ctl_snapshot *snap)
+static void paths_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
 	char path[CTL_PATH_LEN];
 
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
 		if (ctl_path(p, path))
-			printf("  path     to node %u: %s\n", p->id, path);
+			fprintf(out, "  path     to node %u: %s\n", p->id, path);
 		if (p->log_size_needed)
-			printf("  WARNING  log too small for node %u: it needs LogSize = %lluM%s\n",
-			       p->id, (unsigned long long)p->log_size_needed >> 20,
-			       "; run raftctl resize here");
+			fprintf(out,
+				"  WARNING  log too small for node %u: it needs LogSize = %lluM%s\n",
+				p->id, (unsigned long long)p->log_size_needed >> 20,
+				"; run raftctl resize here");
 	}
 }
 
-static void page_print(const struct ctl_snapshot *snap)
+static void page_print(FILE *out, const struct ctl_snapshot *snap)
 {
 	const char *key = has_keys(&snap->st) ? " KEY     " : "";
 	struct widths w = widths_of(snap);
 	unsigned int i;
 
-	head_print(&snap->st);
-	log_print(&snap->st);
-	memory_print(&snap->st);
-	snapshot_print(&snap->st);
-	room_print(snap);
-	members_print(snap);
-	ctl_causes_print(stdout, snap);
-	voters_print(snap);
-	counters_print(&snap->st);
-	paths_print(snap);
-	keys_print(&snap->st);
-	cipher_print(snap, RAFT_CIPHER_AES_GCM, "AES-256-GCM");
-	cipher_print(snap, RAFT_CIPHER_XCHACHA, "XChaCha20-Poly1305");
-	timeouts_warn(snap);
-	groups_warn(snap);
-	stray_warn(snap);
-	reads_print(&snap->st);
+	head_print(out, &snap->st);
+	log_print(out, &snap->st);
+	memory_print(out, &snap->st);
+	snapshot_print(out, &snap->st);
+	room_print(out, snap);
+	members_print(out, snap);
+	ctl_causes_print(out, snap);
+	voters_print(out, snap);
+	counters_print(out, &snap->st);
+	paths_print(out, snap);
+	keys_print(out, &snap->st);
+	cipher_print(out, snap, RAFT_CIPHER_AES_GCM, "AES-256-GCM");
+	cipher_print(out, snap, RAFT_CIPHER_XCHACHA, "XChaCha20-Poly1305");
+	timeouts_warn(out, snap);
+	groups_warn(out, snap);
+	stray_warn(out, snap);
+	reads_print(out, &snap->st);
 	if (!snap->st.n_peers)
 		return;
-	printf("  %-4s %-*s %-*s%s ", "NODE", w.addr, "ADDRESS", w.role, "ROLE", key);
+	fprintf(out, "  %-4s %-*s %-*s%s ", "NODE", w.addr, "ADDRESS", w.role, "ROLE", key);
 	if (snap->st.role == RAFT_ROLE_LEADER)
-		printf("%-12s %-9s %*s %*s INFLIGHT PRIORITY\n", "HEARD", "STATE", w.index, "MATCH",
-		       w.index, "NEXT");
+		fprintf(out, "%-12s %-9s %*s %*s INFLIGHT PRIORITY\n", "HEARD", "STATE",
+			w.index, "MATCH", w.index, "NEXT");
 	else
-		puts("HEARD");
+		fputs("HEARD\n", out);
 	for (i = 0; i < snap->st.n_peers; i++)
-		peer_print(snap, &snap->peers[i], w);
+		peer_print(out, snap, &snap->peers[i], w);
+}
+
+static int page_show(const struct ctl_snapshot *snap)
+{
+	char *page = NULL;
+	size_t len;
+	FILE *out = open_memstream(&page, &len);
+
+	if (out)
+		page_print(out, snap);
+	if (!out || fclose(out)) {
+		ctl_warn("out of memory");
+		return CTL_FAILED;
+	}
+	ctl_page_show(page);
+	free(page);
+	return CTL_OK;
 }
 
 struct status_args {
@@ -478,7 +510,10 @@ static int group_status(const char *group, void *arg)
 	} else {
 		if (args->printed)
 			putchar('\n');
-		page_print(&snap);
+		if (!ctl_terminal())
+			page_print(stdout, &snap);
+		else if (page_show(&snap))
+			return CTL_FAILED;
 	}
 	args->printed++;
 	return args->all ? ctl_others(&snap, args->json) : CTL_OK;

@@ -26,6 +26,20 @@ bool ctl_path(const struct raft_ioc_peer *p, char buf[CTL_PATH_LEN]);
 /* others.c */
 int ctl_others(const struct ctl_snapshot *snap, bool json);
 
+/* terminal.c */
+enum ctl_style {
+	CTL_PLAIN,
+	CTL_STRONG,
+	CTL_BAD,
+};
+
+#define CTL_STYLE_END	"\033[0m"
+
+bool ctl_terminal(void);
+const char *ctl_style(enum ctl_style style);
+int ctl_wrap(const char *text, int width);
+void ctl_page_show(char *page);
+
 /* status.c */
 const char *ctl_role(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 

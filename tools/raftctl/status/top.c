@@ -45,12 +45,6 @@ struct top {
 	unsigned int row;	/* lines so far */
 };
 
-enum style {
-	PLAIN,
-	STRONG,
-	BAD,
-};
-
 static volatile sig_atomic_t ended_by;
 
 static void signal_note(int sig)
@@ -60,9 +54,8 @@ static void signal_note(int sig)
 }
 
 __attribute__((format(printf, 3, 4)))
-static void put_line(struct top *t, enum style look, const char *fmt, ...)
+static void put_line(struct top *t, enum ctl_style look, const char *fmt, ...)
 {
-	static const char * const codes[] = { "", "\033[1m", "\033[1;31m" };
 	char text[LINE_LEN];
 	va_list ap;
 
@@ -76,9 +69,7 @@ static void put_line(struct top *t, enum style look, const char *fmt, ...)
 	/* The last line is for the keys. */
 	if (++t->row >= t->rows)
 		return;
-	if (look == BAD && getenv("NO_COLOR"))
-		look = STRONG;
-	printf("%s%.*s\033[0m\033[K\n", codes[look], (int)t->cols, text);
+	printf("%s%.*s" CTL_STYLE_END "\033[K\n", ctl_style(look), (int)t->cols, text);
 }
 
 static void head_put(struct top *t, const struct group *g)
@@ -89,17 +80,18 @@ static void head_put(struct top *t, const struct group *g)
 
 	if (st->leader)
 		snprintf(leader, sizeof(leader), "node %u leads", st->leader);
-	put_line(t, st->leader ? STRONG : BAD, "group %s: %s in term %llu; seen from node %u",
+	put_line(t, st->leader ? CTL_STRONG : CTL_BAD,
+		 "group %s: %s in term %llu; seen from node %u",
 		 g->name, leader, (unsigned long long)st->term, st->node_id);
 	ctl_quorum(&g->watch.snap, voters, sizeof(voters));
 	if (g->rate >= 0)
 		snprintf(rate, sizeof(rate), ", %.0f commits/s", g->rate);
-	put_line(t, PLAIN, "  commit index %" PRIu64 "%s; %s",
+	put_line(t, CTL_PLAIN, "  commit index %" PRIu64 "%s; %s",
 		 (uint64_t)st->commit, rate, voters);
 	raft_duration_format(st->disk_busy_ns > st->disk_last_ns ? st->disk_busy_ns :
 			     st->disk_last_ns, disk, sizeof(disk));
 	raft_duration_format(st->timer_late_max_ns, late, sizeof(late));
-	put_line(t, PLAIN, "  node %u: disk %s, timers up to %s late, %.0f %% of the log free",
+	put_line(t, CTL_PLAIN, "  node %u: disk %s, timers up to %s late, %.0f %% of the log free",
 		 st->node_id, disk, late,
 		 st->log_size ? st->log_room * 100.0 / st->log_size : 0);
 }
@@ -121,7 +113,7 @@ static void member_put(struct top *t, const struct group *g, const struct raft_i
 	else if (strcmp(h->word, "-"))
 		raft_duration_format(p->heard_ns, heard, sizeof(heard));
 	raft_addr_format(p->family, p->addr, p->scope_id, p->port, addr, sizeof(addr));
-	put_line(t, *h->why ? BAD : PLAIN, "  %4u  %-12s %8s %9s  %-13s  %s", p->id,
+	put_line(t, *h->why ? CTL_BAD : CTL_PLAIN, "  %4u  %-12s %8s %9s  %-13s  %s", p->id,
 		 ctl_role(&g->watch.snap, p), lag, heard, h->word, addr);
 }
 
@@ -130,15 +122,13 @@ static void why_put(struct top *t, uint32_t id, const char *why)
 {
 	char label[24];
 	int indent = snprintf(label, sizeof(label), "  node %u: ", id);
-	int room = (int)t->cols - indent;
-	const char *end;
+	int len;
 
-	while (room > 0 && (int)strlen(why) > room && (end = memrchr(why, ' ', room))) {
-		put_line(t, BAD, "%*s%.*s", indent, label, (int)(end - why), why);
-		why = end + 1;
+	for (; *why; why += len + !!why[len]) {
+		len = ctl_wrap(why, (int)t->cols - indent);
+		put_line(t, CTL_BAD, "%*s%.*s", indent, label, len, why);
 		*label = '\0';
 	}
-	put_line(t, BAD, "%*s%s", indent, label, why);
 }
 
 static void members_put(struct top *t, const struct group *g)
@@ -148,7 +138,7 @@ static void members_put(struct top *t, const struct group *g)
 	char path[CTL_PATH_LEN];
 	unsigned int i;
 
-	put_line(t, PLAIN, "  %4s  %-12s %8s %9s  %-13s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
+	put_line(t, CTL_PLAIN, "  %4s  %-12s %8s %9s  %-13s  %s", "NODE", "ROLE", "BEHIND", "HEARD",
 		 "STATE", "ADDRESS");
 	for (i = 0; i < snap->st.n_peers; i++) {
 		ctl_health(&g->watch, i, &health[i]);
@@ -159,9 +149,9 @@ static void members_put(struct top *t, const struct group *g)
 			why_put(t, snap->peers[i].id, health[i].why);
 	for (i = 0; i < snap->st.n_peers; i++)
 		if (ctl_path(&snap->peers[i], path))
-			put_line(t, PLAIN, "  to node %u: %s", snap->peers[i].id, path);
+			put_line(t, CTL_PLAIN, "  to node %u: %s", snap->peers[i].id, path);
 	if (snap->st.leader && snap->st.role != RAFT_ROLE_LEADER)
-		put_line(t, PLAIN,
+		put_line(t, CTL_PLAIN,
 			 "  For the health of the other members, run raftctl top on node %u.",
 			 snap->st.leader);
 }
@@ -171,7 +161,7 @@ static void group_put(struct top *t, struct group *g, uint64_t now)
 	const struct raft_ioc_status *st = &g->watch.snap.st;
 
 	if (g->fd < 0) {
-		put_line(t, BAD, "group %s does not run here any more", g->name);
+		put_line(t, CTL_BAD, "group %s does not run here any more", g->name);
 		return;
 	}
 	if (now - g->drawn >= LOOK_NS) {
@@ -184,7 +174,7 @@ static void group_put(struct top *t, struct group *g, uint64_t now)
 	if (st->n_peers)
 		members_put(t, g);
 	else
-		put_line(t, BAD,
+		put_line(t, CTL_BAD,
 			 "  not a member yet: raftctl join here, or member add at a member");
 }
 
@@ -235,7 +225,7 @@ static void page_put(struct top *t)
 	}
 	for (i = 0; i < t->n; i++) {
 		if (i)
-			put_line(t, PLAIN, "%s", "");
+			put_line(t, CTL_PLAIN, "%s", "");
 		group_put(t, &t->groups[i], raft_clock_ns());
 	}
 	if (!t->live)
@@ -392,7 +382,7 @@ static int options_read(int argc, char **argv, const char **group, struct top *t
 /* Without a terminal that can move the cursor the page is printed once. */
 static int ctl_top(int argc, char **argv)
 {
-	const char *group = NULL, *term = getenv("TERM");
+	const char *group = NULL;
 	struct top t = { };
 	unsigned int i;
 	int code;
@@ -406,7 +396,7 @@ static int ctl_top(int argc, char **argv)
 		ctl_no_groups_print();
 		return CTL_OK;
 	}
-	t.live = isatty(STDOUT_FILENO) && term && *term && strcmp(term, "dumb");
+	t.live = ctl_terminal();
 	if (t.live)
 		live_show(&t);
 	else
