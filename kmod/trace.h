@@ -217,10 +217,10 @@ TRACE_EVENT(raft_msg,
 		      raft_show_msg_flags(__entry->flags))
 );
 
-/* trace_raft_state(group, node, st): role, term, leader or failure changed. */
+/* trace_raft_state(group, node, st, stopped): role, term, leader or failure changed, or a stop. */
 TRACE_EVENT(raft_state,
-	    TP_PROTO(const char *group, u32 node, const struct raft_status *st),
-	    TP_ARGS(group, node, st),
+	    TP_PROTO(const char *group, u32 node, const struct raft_status *st, bool stopped),
+	    TP_ARGS(group, node, st, stopped),
 	    TP_STRUCT__entry(__array(char, group, RAFT_NAME_LEN)
 			     __field(u32, node)
 			     __field(u32, role)
@@ -231,7 +231,8 @@ TRACE_EVENT(raft_state,
 			     __field(u64, term)
 			     __field(u64, last)
 			     __field(u64, durable)
-			     __field(u64, commit)),
+			     __field(u64, commit)
+			     __field(bool, stopped)),
 	    TP_fast_assign(strscpy(__entry->group, group, RAFT_NAME_LEN);
 			   __entry->node = node;
 			   __entry->role = st->role;
@@ -242,12 +243,13 @@ TRACE_EVENT(raft_state,
 			   __entry->term = st->term;
 			   __entry->last = st->last;
 			   __entry->durable = st->durable;
-			   __entry->commit = st->commit;),
-	    TP_printk("group=%s node=%u role=%s term=%llu vote=%u leader=%u last=%llu durable=%llu commit=%llu failed=%s error=%d",
+			   __entry->commit = st->commit;
+			   __entry->stopped = stopped;),
+	    TP_printk("group=%s node=%u role=%s term=%llu vote=%u leader=%u last=%llu durable=%llu commit=%llu failed=%s error=%d stopped=%d",
 		      __entry->group, __entry->node, raft_show_role(__entry->role),
 		      __entry->term, __entry->vote, __entry->leader, __entry->last,
 		      __entry->durable, __entry->commit,
-		      raft_show_fail(__entry->failed), __entry->error)
+		      raft_show_fail(__entry->failed), __entry->error, __entry->stopped)
 );
 
 /* trace_raft_config(group, node, c): another configuration is in force. */

@@ -119,8 +119,8 @@ static void trace_changes(const struct raft_group_priv *p,
 		trace_raft_transfer(name_of(p), id_of(p), st->transferring);
 	if (trace_raft_snapshot_enabled())
 		trace_sends(p, old);
-	if (p->changed)
-		trace_raft_state(name_of(p), id_of(p), st);
+	if (p->changed || !p->attached)
+		trace_raft_state(name_of(p), id_of(p), st, !p->attached);
 }
 
 /*

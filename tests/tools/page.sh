@@ -41,6 +41,11 @@ if command -v node >/dev/null; then
 		"raftctl's diagnosis replaces the page's guess"
 	is "$(node tests/tools/page.js "$tmp/recorded.html" 'nodeOf(1).states.map((s) => short(s.term))' | xargs)" "0 1 2" \
 		"terms are counted from the first one"
+	sed -i 's/^0.000000 node 3: state.*/0.000000 node 3 ends\n50.000000 node 3: state SILENT: nothing arrives/' "$tmp/recorded.html"
+	is "$(node tests/tools/page.js "$tmp/recorded.html")" "node 3 is off" "no diagnosis hides that a node is down"
+	sed -i 's/node 3 ends/node 3 is leader, term 1, last 1, durable 1, committed 1/' "$tmp/recorded.html"
+	is "$(node tests/tools/page.js "$tmp/recorded.html" 'nodeOf(3).states.map((s) => s.up ? s.role : "down")' | xargs)" \
+		"down leader down" "a silent leader on another machine is drawn as down"
 else
 	tap_skip "the pages say who is in trouble" "no node.js"
 fi

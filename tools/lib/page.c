@@ -7,7 +7,7 @@
  *
  *   send|recv|cut|lose A -> B TYPE term T ...	a message; recv repeats the words of its send
  *   node N is ROLE, term T, last I, durable I, committed I[, terms T,T...]
- *   node N boots|crashes|stops itself: WHY|paused|resumed ...
+ *   node N boots|crashes|ends|stops itself: WHY|paused|resumed ...
  *   node N: state WORD[: SENTENCE]	the diagnosis of raftctl top; no sentence if healthy
  *   node N election timeout N us
  *   --- TEXT		somebody did something

@@ -32,7 +32,7 @@ typedef unsigned long long ull;
 /* A node of this kernel, as its events have it. */
 struct node {
 	uint32_t id;
-	char role[16];
+	char role[16];		/* empty if it is unknown, or if the node is down */
 	uint64_t term;
 	uint32_t leader;
 	uint64_t last;
@@ -49,7 +49,7 @@ struct node {
 
 struct recording {
 	FILE *page;
-	int fd;			/* the group, to ask for its status */
+	int fd;			/* the group, to ask for its status; -1 while it is stopped */
 	char group[RAFT_NAME_LEN];
 	uint64_t begin;		/* us, of the first event; 0: none yet */
 	struct node nodes[RAFT_NODES_MAX];
@@ -231,8 +231,26 @@ static void persisted_take(struct node *n, const char *event)
 			n->durable = n->batches[i].last;
 }
 
-static void state_take(struct node *n, const char *event)
+/* Without this line, the page would show a dead leader beside its successor. */
+static void down_put(struct recording *r, uint64_t us, struct node *n, const char *how)
 {
+	if (*n->role || !n->told)
+		put_line(r, us, "node %u %s", n->id, how);
+	*n->role = '\0';
+	n->told = true;
+}
+
+static void state_take(struct recording *r, uint64_t us, struct node *n, const char *event)
+{
+	if (number(event, " stopped=")) {
+		down_put(r, us, n, "ends");
+		return;
+	}
+	if (!strstr(event, " failed=none")) {
+		down_put(r, us, n, strstr(event, " failed=disk") ? "stops itself: its disk failed" :
+								   "stops itself: an internal error");
+		return;
+	}
 	n->told = true;
 	word(event, " role=", n->role, sizeof(n->role));
 	n->term = number(event, " term=");
@@ -273,7 +291,7 @@ static void event_take(struct recording *r, const char *line)
 		return;
 	}
 	if (!strncmp(event, "raft_state:", 11))
-		state_take(n, event);
+		state_take(r, us, n, event);
 	else if (!strncmp(event, "raft_commit:", 12))
 		n->commit = number(event, " commit=");
 	else if (!strncmp(event, "raft_persist:", 13))
@@ -285,6 +303,26 @@ static void event_take(struct recording *r, const char *line)
 	node_put(r, us, n);
 }
 
+/* The diagnosis ends when this node stops.  Attach again, in case the node has been restarted. */
+static void group_reopen(struct recording *r, uint64_t us)
+{
+	struct node *n;
+
+	for (n = r->nodes; n < r->nodes + r->n_nodes; n++) {
+		if (n->health)
+			put_line(r, us, "node %u: state unknown", n->id);
+		n->health = NULL;
+	}
+	memset(&r->watch, 0, sizeof(r->watch));
+	if (r->fd >= 0)
+		close(r->fd);
+	r->fd = raft_ioc_open(O_RDONLY);
+	if (r->fd >= 0 && raft_ioc_attach(r->fd, r->group)) {
+		close(r->fd);
+		r->fd = -1;
+	}
+}
+
 /* No event has the diagnosis, so poll for it. */
 static void health_look(struct recording *r)
 {
@@ -294,8 +332,10 @@ static void health_look(struct recording *r)
 	struct node *n;
 	unsigned int i;
 
-	if (raft_ioc_status(r->fd, &snap.st, snap.peers))
+	if (r->fd < 0 || raft_ioc_status(r->fd, &snap.st, snap.peers)) {
+		group_reopen(r, now / 1000);
 		return;
+	}
 	ctl_watch_look(&r->watch, &snap, now);
 	for (i = 0; i < snap.st.n_peers; i++) {
 		ctl_health(&r->watch, i, &h);
@@ -505,7 +545,8 @@ static int ctl_record(int argc, char **argv)
 	memcpy(r.group, snap.st.name, sizeof(r.group));
 	if (!code)
 		code = protect_check(file, false) ?: record(&r, file, &snap, ms * RAFT_NS_PER_MS);
-	close(r.fd);
+	if (r.fd >= 0)
+		close(r.fd);
 	return code;
 }
 

@@ -34,3 +34,45 @@ t_record_killed() {
 	[ "$(cat "$dir/buffer_size_kb")" -lt 100 ] || fail "$(cat "$dir/buffer_size_kb") KiB stay"
 }
 t "a recording that is killed traces no more, and frees its buffer" t_record_killed 1
+
+# recorded REGEX N: the page has at least N such lines.
+recorded() { [ "$(grep -cE "^[0-9.]+ $1" "$TMP/run.html")" -ge "$2" ]; }
+# last_state I: the last line about node I that the page takes its role from.
+last_state() { grep -oP "^[0-9.]+ node $1 \K(is \w+|ends|stops itself)" "$TMP/run.html" | tail -n 1; }
+has_state() { [ "$(last_state "$1")" = "$2" ]; }
+
+t_record_down() {
+	local pid next
+	cluster g 3 -s 1M
+	(exec nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
+	pid=$!
+	until_true has_state "$leader" "is leader" || fail "nothing is recorded"
+	ctl "$leader" down g --no-transfer
+	# shellcheck disable=SC2046
+	next=$(raft_wait_leader g $(others 3 "$leader"))
+	until_true has_state "$next" "is leader" || fail "the recording has no new leader"
+	is "$(last_state "$leader")" ends "the stopped leader"
+
+	raft_up g "$leader"
+	until_true has_state "$leader" "is follower" || fail "the restarted node stays down"
+	raft_down g "$next" "$((6 - leader - next))"
+	until_true recorded "node $leader: state NO LEADER" 1 || fail "no diagnosis after the restart"
+	kill $pid
+	wait $pid
+}
+t "record shows a stopped leader as down, until it is back" t_record_down
+
+t_record_failed() {
+	local pid hook
+	cluster g 1 -s 1M
+	hook=$(hooks 1)
+	(exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
+	pid=$!
+	until_true has_state 1 "is leader" || fail "nothing is recorded"
+	echo error >"$hook"
+	refused 3 . ctl 1 propose x
+	until_true has_state 1 "stops itself" || fail "a failed node is recorded as: $(last_state 1)"
+	kill $pid
+	wait $pid
+}
+t "record shows a node with a failed disk as down" t_record_failed 1
