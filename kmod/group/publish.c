@@ -134,6 +134,23 @@ static bool is_first_log(const struct raft_group_priv *p,
 	       (old->id != id || !old->match);
 }
 
+/* A flapping link can cause elections without end, hence the rate limit. */
+static void tell_leader(struct raft_group_priv *p, const struct raft_status *old)
+{
+	const struct raft_status *st = &p->st;
+
+	if (!p->attached || !st->leader || (st->leader == old->leader && st->term == old->term))
+		return;
+	if (st->role == RAFT_LEADER)
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_INFO,
+					"%s: node %u became the leader in term %llu\n",
+					name_of(p), id_of(p), st->term);
+	else
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_INFO,
+					"%s: node %u follows node %u, the leader in term %llu\n",
+					name_of(p), id_of(p), st->leader, st->term);
+}
+
 /* A log that may be lost is what an operator should hear of. */
 static void tell_lost(struct raft_group_priv *p,
 		      const struct raft_status *old)
@@ -285,6 +302,7 @@ void raft_publish_now(struct raft_group_priv *p)
 
 	raft_status(p->core, &p->st);
 	trace_changes(p, last_published(g));
+	tell_leader(p, last_published(g));
 	tell_lost(p, last_published(g));
 	raft_alarm_tell(p, last_published(g));
 	tell_peers_full(p, last_published(g));

@@ -74,3 +74,18 @@ t_full_followers() {
 }
 leads_1() { [ "$(raft_leader g 1 2 3)" = 1 ] || { ctl 2 transfer -g g 1 >/dev/null 2>&1 && false; }; }
 t "followers that are full are named" t_full_followers
+
+t_leader_logged() {
+	local i start=$SECONDS term lines
+	cluster g 2
+	term=$(raft_get g "$leader" term)
+	klog_gets "g: node $leader became the leader in term $term\$"
+	klog_gets "g: node $((3 - leader)) follows node $leader, the leader in term $term\$"
+	for ((i = 0; i < 30; i++)); do ctl 1 transfer g >/dev/null; done
+	klog_gets "g: node $((3 - leader)) became the leader in term $((term + 1))\$"
+	raft_down g 1 2
+	lines=$(klog_since "$count" | grep -c 'became the leader')
+	# Each node may print ten such lines in five seconds.
+	((lines <= 20 * ((SECONDS - start + 1) / 5 + 1))) || fail "$lines lines in $((SECONDS - start)) s"
+}
+t "the kernel log names each new leader, at a limited rate" t_leader_logged 2
