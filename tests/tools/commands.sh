@@ -246,6 +246,13 @@ echo state >"$STANDIN/snapshot"
 run ctl snapshot --save "$tmp/copy" --index 90
 is "$rc $(cat "$tmp/out")" "0 100" "snapshot --save copies what there is"
 has 'mean nothing with --save' "$tmp/err" "... also with --index, which is told"
+ctl genkey 2>/dev/null >"$tmp/key"
+printf 'RAFTBAK\0data' >"$tmp/backup"
+for file in key backup demo.conf; do
+	before=$(cksum <"$tmp/$file")
+	run ctl snapshot --save "$tmp/$file"
+	is "$rc $(cksum <"$tmp/$file")" "1 $before" "snapshot --save does not replace the file $file"
+done
 TMPDIR=$tmp/none run ctl snapshot --file - --index 90 < <(echo state)
 is "$rc $(calls)" "1 " "snapshot --file - without room for a copy"
 is "$(cat "$tmp/err")" "raftctl: a copy of stdin in $tmp/none: No such file or directory" "... names the folder"
