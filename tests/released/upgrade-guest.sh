@@ -314,8 +314,34 @@ t_backup_file() {
 		ctl $((i + 1)) read g
 		is "$(ctl $((i + 1)) snapshot g --save -) $(raft_log g $((i + 1)))" "state $(lines late $i)" "the restored data"
 	done
+	ctl 2 propose --session "$(ctl 2 session)" --serial 1 once
+	ctl 2 backup g "$TMP/sessions"
+	ctl 3 down g
+	empty_folders 3
+	refused 1 'has format 2, expected 1: upgrade raftctl' ctl 3 restore g "$TMP/sessions"
+	programs 3 today
+	refused 0 'warning: .*lacks the sessions' ctl 3 restore g "$TMP/backup.1"
 }
-t "each version restores the other's backup file" t_backup_file
+t "each version restores the other's backup file, or refuses one whose sessions it would lose" t_backup_file
+
+# The old module applies a command only if its session is open in the new log.
+t_recover_sessions() {
+	local session
+	start released
+	session=$(ctl 1 session g)
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose --session "$session" --serial 1 early)"
+	for _ in 1 2; do ctl 1 propose --session "$session" --serial 2 late-1; done
+	ctl 1 propose --session "$(ctl 1 session g)" --serial 7 late-2
+	raft_down g 1
+	programs 1 today
+	ctl 1 recover "$RAFT_DIR/g.conf" --node 1 --to "$TMP/new.log" --yes-i-lost-the-majority >"$TMP/g.conf"
+	"$RAFT_TOOLS/raftdump" --entries 1..20 "$TMP/new.log" | grep -z "session $session.2: late-1.*session [0-9]*.7: late-2"
+	ctl 1 up "$TMP/g.conf"
+	ctl 1 read g
+	is "$(raft_log g 1)" "$(lines late 2)" "the commands on the old module"
+	refused 3 session ctl 1 propose --session "$session" --serial 3 closed
+}
+t "recover keeps the sessions of an old log's commands, and an old module closes them" t_recover_sessions 1
 
 t_resize() {
 	local size

@@ -16,7 +16,7 @@ UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))
 UNIT_backup := tools/lib/backup_format.c tools/raftctl/disk/log_writer.c tools/raftctl/setup/restore_log.c \
-	kmod/core/image.c $(UNIT_logfile) $(OFFLINE_SRC)
+	tools/lib/backup_sessions.c kmod/core/client_session.c kmod/core/image.c $(UNIT_logfile) $(OFFLINE_SRC)
 UNIT_recover := $(OFFLINE_SRC) $(TEXT_SRC)
 $(B)/unit/recover_test: $(B)/raftmklog $(B)/raftctl $(B)/raftdump
 

@@ -8,6 +8,9 @@
  * A backup does not hold up compaction.  The next snapshot may drop the commands, but an open
  * snapshot lasts at least until the one after.  So the commands are copied first, then the
  * snapshot, and the slow checksum comes last.  A copy that is overtaken anyway starts again.
+ *
+ * A restore reads the file once, and needs the ids of the sessions before their commands.  So if
+ * the commands turn out to use sessions, a first pass only collects the ids.
  */
 #include "backup_format.h"
 
@@ -16,6 +19,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
@@ -24,7 +28,8 @@
 #include "retry.h"
 #include "text.h"
 
-#define BUFFER		(sizeof(struct raft_record) + RAFT_COMMAND_MAX)
+#define BUFFER		(sizeof(struct raft_record) + sizeof(struct raft_record_session) + \
+			 RAFT_COMMAND_MAX)
 #define ATTEMPTS	20
 #define POLL_MS		100
 #define OVERTAKEN	1	/* a result besides 0 and the negative errnos */
@@ -34,6 +39,9 @@ struct copy {
 	struct raft_ioc_status status;
 	uint8_t *buf;		/* BUFFER bytes */
 	uint64_t pos;		/* of the next write */
+	bool sees_sessions;	/* the module's records have them */
+	uint64_t *ids;		/* of the sessions so far, ascending */
+	size_t n_ids, ids_room;
 };
 
 static int fail(struct copy *c, int error, const char *why)
@@ -100,6 +108,18 @@ static int refresh_status(struct copy *c)
 	return err ? node_failed(c, err) : 0;
 }
 
+static int ask_for_sessions(struct copy *c)
+{
+	struct raft_ioc_name name = { sizeof(name), RAFT_ATTACH_SESSIONS };
+
+	c->sees_sessions = raft_ioc_feature_bits(c->job->device) & RAFT_FEATURE_RECORD_SESSIONS;
+	memcpy(name.name, c->status.name, sizeof(name.name));
+	if (!c->sees_sessions || !ioctl(c->job->device, RAFT_IOC_ATTACH, &name))
+		return 0;
+	/* Both errors mean that the name no longer leads to the attached group. */
+	return node_failed(c, errno == ENODEV || errno == EBUSY ? -ECANCELED : -errno);
+}
+
 static int find_last_index(struct copy *c)
 {
 	struct backup_job *job = c->job;
@@ -113,13 +133,42 @@ static int find_last_index(struct copy *c)
 	return err ? node_failed(c, err) : 0;
 }
 
+static int note_session(struct copy *c, uint64_t id)
+{
+	size_t low = 0, high = c->n_ids;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+
+		if (c->ids[middle] == id)
+			return 0;
+		if (c->ids[middle] < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (c->n_ids == c->ids_room) {
+		size_t room = 2 * c->ids_room + RAFT_SESSIONS_MAX;
+		uint64_t *ids = reallocarray(c->ids, room, sizeof(id));
+
+		if (!ids)
+			return fail(c, -ENOMEM, "out of memory");
+		c->ids = ids;
+		c->ids_room = room;
+	}
+	memmove(c->ids + low + 1, c->ids + low, (c->n_ids++ - low) * sizeof(id));
+	c->ids[low] = id;
+	return 0;
+}
+
 /* Convert @len bytes of records in place, as a command's header is shorter in the backup. */
 static int write_records(struct copy *c, size_t len)
 {
 	struct backup_info *info = &c->job->info;
+	size_t out = 0, size = backup_command_size(info);
+	struct raft_record_session s = {};
 	struct backup_command command;
 	struct raft_record r;
-	size_t out = 0;
 
 	for (size_t at = 0; at < len; at += roundup(r.size + r.len, 8)) {
 		memcpy(&r, c->buf + at, sizeof(r));
@@ -127,16 +176,22 @@ static int write_records(struct copy *c, size_t len)
 			return OVERTAKEN;
 		if (r.index > info->last)
 			break;
+		if (c->sees_sessions)
+			memcpy(&s, c->buf + at + sizeof(r), sizeof(s));
+		if (s.client && note_session(c, s.client))
+			return -ENOMEM;
 		command = (struct backup_command){
-			htole64(r.index), htole64(r.term), htole32(r.origin), htole32(r.len) };
-		memcpy(c->buf + out, &command, sizeof(command));
-		memmove(c->buf + out + sizeof(command), c->buf + at + r.size, r.len);
-		out += sizeof(command) + r.len;
+			htole64(r.index), htole64(r.term), htole32(r.origin), htole32(r.len),
+			htole64(s.client), htole64(s.client_serial) };
+		memcpy(c->buf + out, &command, size);
+		memmove(c->buf + out + size, c->buf + at + r.size, r.len);
+		out += size + r.len;
 		info->commands++;
 		info->command_bytes += r.len;
 		info->term = MAX(info->term, r.term);
 	}
-	return write_buffer(c, out);
+	/* With new sessions, a second pass overwrites this one. */
+	return c->n_ids > info->sessions ? 0 : write_buffer(c, out);
 }
 
 static int copy_commands(struct copy *c)
@@ -159,6 +214,25 @@ static int copy_commands(struct copy *c)
 		next = lseek(fd, 0, SEEK_CUR);
 	}
 	return next < 0 ? node_failed(c, -errno) : err;
+}
+
+/* The second pass. */
+static int copy_with_sessions(struct copy *c)
+{
+	struct backup_info *info = &c->job->info;
+	int err = 0;
+
+	info->sessions = c->n_ids;
+	info->commands = 0;
+	info->command_bytes = 0;
+	c->pos = BACKUP_BLOCK;
+	for (size_t i = 0, n; !err && i < c->n_ids; i += n) {
+		n = MIN(c->n_ids - i, BUFFER / sizeof(*c->ids));
+		for (size_t k = 0; k < n; k++)
+			((uint64_t *)c->buf)[k] = htole64(c->ids[i + k]);
+		err = write_buffer(c, n * sizeof(*c->ids));
+	}
+	return err ?: copy_commands(c);
 }
 
 /* The kernel verifies the content, and fails the last read if it is damaged. */
@@ -202,7 +276,7 @@ static void begin_header(struct copy *c, const struct raft_ioc_snapshot_open *sn
 	struct backup_info *info = &c->job->info;
 
 	*info = (struct backup_info){
-		.flags = c->job->local ? BACKUP_LOCAL : 0,
+		.flags = c->job->local * BACKUP_LOCAL | c->sees_sessions * BACKUP_SESSIONS,
 		.group_id = st->group_id,
 		.history = st->history,
 		.node_id = st->node_id,
@@ -232,6 +306,7 @@ static int copy_body(struct copy *c)
 	if (ftruncate(c->job->file, 0))
 		return file_failed(c, -errno);
 	c->pos = BACKUP_BLOCK;
+	c->n_ids = 0;
 	err = refresh_status(c);
 	if (err)
 		return err;
@@ -244,7 +319,8 @@ static int copy_body(struct copy *c)
 	else if (err)
 		return node_failed(c, err);
 	begin_header(c, &snapshot);
-	err = copy_commands(c) ?: copy_snapshot(c, snapshot.fd);
+	err = copy_commands(c) ?: (c->n_ids ? copy_with_sessions(c) : 0) ?:
+	      copy_snapshot(c, snapshot.fd);
 	if (snapshot.fd >= 0)
 		close(snapshot.fd);
 	return err;
@@ -286,12 +362,13 @@ int backup_take(struct backup_job *job)
 	if (!c.buf)
 		return fail(&c, -ENOMEM, "out of memory");
 	job->info.date_ms = time(NULL) * 1000ULL;
-	err = refresh_status(&c) ?: find_last_index(&c) ?: copy_body(&c);
+	err = refresh_status(&c) ?: ask_for_sessions(&c) ?: find_last_index(&c) ?: copy_body(&c);
 	for (int i = 1; err == OVERTAKEN && i < ATTEMPTS; i++)
 		err = copy_body(&c);
 	if (err == OVERTAKEN)
 		err = fail(&c, -EAGAIN, "compaction keeps overtaking the copy: use a faster disk");
 	err = err ?: seal(&c);
+	free(c.ids);
 	free(c.buf);
 	return err;
 }

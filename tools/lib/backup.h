@@ -3,7 +3,7 @@
  * backup.h - backups of a running group: a snapshot and the commands after it, in one file.
  *
  * Documentation/internals/disk.rst describes the format.  Nothing here prints or has global state,
- * so any thread may take a backup.  Memory use is constant.
+ * so any thread may take a backup.  Memory use grows only by 8 bytes for each client session.
  */
 #ifndef _RAFT_BACKUP_H
 #define _RAFT_BACKUP_H
@@ -16,6 +16,7 @@
 
 #define BACKUP_STATE_MACHINE	0x1	/* a state machine depends on the log */
 #define BACKUP_LOCAL		0x2	/* no quorum confirmed that the node was up to date */
+#define BACKUP_SESSIONS		0x4	/* each command of a session has its id and number */
 
 #define BACKUP_WHY_LEN		256
 
@@ -37,6 +38,7 @@ struct backup_info {
 	uint64_t log_size;		/* this and the next two: the node's settings */
 	uint64_t retain_entries;
 	uint64_t retain_bytes;
+	uint64_t sessions;		/* number of client sessions that the commands use */
 };
 
 enum backup_phase {
@@ -48,7 +50,7 @@ enum backup_phase {
 /**
  * struct backup_job - the arguments and results of backup_take()
  * @device: a /dev/raft that is attached to the group, opened with O_RDONLY | O_NONBLOCK.  Its
- *	position changes
+ *	position changes, and its records get sessions
  * @file: an empty regular file, open for reading and writing.  Its position does not change
  * @timeout_ms: how long to wait for a quorum
  * @local: do not ask a quorum, and copy the commands that this node has applied

@@ -19,7 +19,7 @@
 
 /* Low enough that no sum of sizes overflows, and that indexes and terms can still grow. */
 #define NUMBER_MAX	(1ULL << 54)
-#define NUMBERS		14
+#define NUMBERS		15
 
 #define FIELD(name)	offsetof(struct backup_info, name)
 
@@ -27,6 +27,7 @@ static const size_t fields[NUMBERS] = {
 	FIELD(group_id), FIELD(history), FIELD(node_id), FIELD(date_ms), FIELD(term), FIELD(last),
 	FIELD(snapshot_index), FIELD(snapshot_term), FIELD(snapshot_bytes), FIELD(commands),
 	FIELD(command_bytes), FIELD(log_size), FIELD(retain_entries), FIELD(retain_bytes),
+	FIELD(sessions),
 };
 
 struct header {
@@ -35,16 +36,17 @@ struct header {
 	uint32_t flags;
 	char name[RAFT_NAME_LEN];
 	uint64_t numbers[NUMBERS];
-	uint8_t reserved[320];
+	uint8_t reserved[312];
 	uint8_t hash[BACKUP_HASH];	/* of the bytes above, in every version */
 };
 
 static_assert(sizeof(struct header) == BACKUP_BLOCK, "a stored format");
-static_assert(sizeof(struct backup_command) == 24, "a stored format");
+static_assert(sizeof(struct backup_command) == 40, "a stored format");
 
 uint64_t backup_size(const struct backup_info *info)
 {
-	uint64_t body = info->commands * sizeof(struct backup_command) + info->command_bytes +
+	uint64_t body = info->sessions * sizeof(uint64_t) +
+			info->commands * backup_command_size(info) + info->command_bytes +
 			info->snapshot_bytes;
 
 	return BACKUP_BLOCK + roundup(body, BACKUP_BLOCK) + BACKUP_HASH;
@@ -52,7 +54,7 @@ uint64_t backup_size(const struct backup_info *info)
 
 void backup_header_encode(const struct backup_info *info, uint8_t block[BACKUP_BLOCK])
 {
-	struct header h = { BACKUP_MAGIC, htole32(BACKUP_VERSION), htole32(info->flags) };
+	struct header h = { BACKUP_MAGIC, htole32(info->sessions ? 2 : 1), htole32(info->flags) };
 
 	memcpy(h.name, info->name, strnlen(info->name, sizeof(h.name) - 1));
 	for (int i = 0; i < NUMBERS; i++)
@@ -97,7 +99,29 @@ static bool is_consistent(const struct backup_info *i)
 	if (i->snapshot_index ? !i->snapshot_term : i->snapshot_term || i->snapshot_bytes)
 		return false;
 	return i->term && i->last && i->snapshot_term <= i->term && i->snapshot_index <= i->last &&
-	       i->commands <= i->last - i->snapshot_index;
+	       i->commands <= i->last - i->snapshot_index && i->sessions <= i->commands;
+}
+
+static int read_sessions(struct backup_reader *r)
+{
+	uint64_t id, previous = 0;
+	int err;
+
+	r->sessions = reallocarray(NULL, r->info.sessions, sizeof(id));
+	if (!r->sessions)
+		return refuse(r, -ENOMEM, "out of memory");
+	for (uint64_t i = 0; i < r->info.sessions; i++) {
+		err = read_bytes(r, &id, sizeof(id));
+		if (err)
+			return err;
+		id = le64toh(id);
+		if (id <= previous || id >= r->info.last)
+			return refuse(r, -EILSEQ, "the backup is damaged: bad session at byte %ju",
+				      (uintmax_t)(r->pos - sizeof(id)));
+		r->sessions[i] = id;
+		previous = id;
+	}
+	return 0;
 }
 
 int backup_read_header(struct backup_reader *r)
@@ -116,35 +140,40 @@ int backup_read_header(struct backup_reader *r)
 	crypto_hash_sha256(hash, (const void *)&h, offsetof(struct header, hash));
 	if (memcmp(hash, h.hash, sizeof(hash)))
 		return refuse(r, -EILSEQ, "the backup is damaged: wrong checksum of the header");
-	if (le32toh(h.version) != BACKUP_VERSION)
+	if (!h.version || le32toh(h.version) > BACKUP_VERSION)
 		return refuse(r, -EPROTO, "the backup has format %u, expected %u: upgrade raftctl",
 			      le32toh(h.version), BACKUP_VERSION);
 	r->info.flags = le32toh(h.flags);
 	memcpy(r->info.name, h.name, sizeof(h.name));
 	for (int i = 0; i < NUMBERS; i++)
 		*(uint64_t *)((char *)&r->info + fields[i]) = le64toh(h.numbers[i]);
+	if (le32toh(h.version) == 1)
+		r->info.sessions = 0;
 	if (!is_consistent(&r->info))
 		return refuse(r, -EILSEQ, "the backup is damaged: its header is inconsistent");
-	return 0;
+	return r->info.sessions ? read_sessions(r) : 0;
 }
 
 static int read_commands(struct backup_reader *r, void *buf)
 {
-	struct backup_command c, previous = {
+	struct backup_command c = {}, previous = {
 		r->info.snapshot_index, MAX(r->info.snapshot_term, 1) };
+	size_t size = backup_command_size(&r->info);
 	uint64_t left = r->info.command_bytes;
 	int err;
 
 	for (uint64_t i = 0; i < r->info.commands; i++) {
-		err = read_bytes(r, &c, sizeof(c));
+		err = read_bytes(r, &c, size);
 		if (err)
 			return err;
 		c = (struct backup_command){
-			le64toh(c.index), le64toh(c.term), le32toh(c.origin), le32toh(c.len) };
+			le64toh(c.index), le64toh(c.term), le32toh(c.origin), le32toh(c.len),
+			le64toh(c.session), le64toh(c.number) };
 		if (c.index <= previous.index || c.index > r->info.last || c.term < previous.term ||
-		    c.term > r->info.term || !c.len || c.len > MIN(left, RAFT_COMMAND_MAX))
+		    c.term > r->info.term || !c.len || c.len > MIN(left, RAFT_COMMAND_MAX) ||
+		    c.session >= c.index || !c.session != !c.number)
 			return refuse(r, -EILSEQ, "the backup is damaged: bad command at byte %ju",
-				      (uintmax_t)(r->pos - sizeof(c)));
+				      (uintmax_t)(r->pos - size));
 		err = read_bytes(r, buf, c.len);
 		if (!err && r->command)
 			err = r->command(r->arg, &c, buf);

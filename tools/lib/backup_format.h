@@ -2,20 +2,22 @@
 /*
  * backup_format.h - the bytes of a backup file, and a reader that verifies them.
  *
- *   | header 512 | commands | snapshot | zeros to a multiple of 512 | SHA-256 |
+ *   | header 512 | session ids | commands | snapshot | zeros to a multiple of 512 | SHA-256 |
  *
- * "etcdctl snapshot save" requires the last two parts.
+ * "etcdctl snapshot save" requires the last two parts.  A backup without sessions has format 1,
+ * which older versions read.  They refuse format 2, whose sessions they would lose.
  */
 #ifndef _RAFT_BACKUP_FORMAT_H
 #define _RAFT_BACKUP_FORMAT_H
 
 #include <sodium.h>
+#include <stddef.h>
 #include <stdio.h>
 
 #include "backup.h"
 
 #define BACKUP_MAGIC	"RAFTBAK"	/* and its NUL */
-#define BACKUP_VERSION	1
+#define BACKUP_VERSION	2
 #define BACKUP_BLOCK	512
 #define BACKUP_HASH	crypto_hash_sha256_BYTES
 
@@ -25,7 +27,17 @@ struct backup_command {
 	uint64_t term;
 	uint32_t origin;
 	uint32_t len;
+	uint64_t session;	/* this and @number are only stored in format 2 */
+	uint64_t number;
 };
+
+static inline size_t backup_command_size(const struct backup_info *info)
+{
+	return info->sessions ? sizeof(struct backup_command) :
+	       offsetof(struct backup_command, session);
+}
+
+typedef int (*backup_command_fn)(void *arg, const struct backup_command *c, const void *data);
 
 /**
  * struct backup_reader - one pass over a backup, which may come from a pipe
@@ -34,16 +46,18 @@ struct backup_command {
  * @snapshot: optional; gets the snapshot in pieces, after the commands
  * @arg: for the callbacks
  * @info: the header (out)
+ * @sessions: the ascending ids of @info.sessions (out).  Free them, also after an error
  * @pos: bytes read so far (out)
  * @why: explains an error, unless a callback returned it (out)
  * @hash: private
  */
 struct backup_reader {
 	FILE *in;
-	int (*command)(void *arg, const struct backup_command *command, const void *data);
+	backup_command_fn command;
 	int (*snapshot)(void *arg, const void *data, size_t len);
 	void *arg;
 	struct backup_info info;
+	uint64_t *sessions;
 	uint64_t pos;
 	char why[BACKUP_WHY_LEN];
 	crypto_hash_sha256_state hash;

@@ -46,6 +46,8 @@ struct raftko_position;
  * @part: position in a packed entry, from 1; 0 if the command is not packed
  * @session: the id of its session, or 0
  * @number: of the command in @session
+ *
+ * A restore or a recovery keeps all fields.
  */
 struct raftko_command {
 	const char *data;

@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -30,14 +31,21 @@ static int print_command(void *arg, const struct backup_command *c, const void *
 		raft_json_u64(&d->j, "index", c->index);
 		raft_json_u64(&d->j, "term", c->term);
 		raft_json_u64(&d->j, "origin", c->origin);
+		if (c->session) {
+			raft_json_u64(&d->j, "client", c->session);
+			raft_json_u64(&d->j, "client_serial", c->number);
+		}
 		raft_json_data(&d->j, data, c->len);
 		raft_json_close(&d->j, '}');
 	} else if (d->raw) {
 		fwrite(data, 1, c->len, stdout);
 		putchar('\n');
 	} else {
-		printf("%" PRIu64 " term %" PRIu64 " command from %u: ", c->index, c->term,
+		printf("%" PRIu64 " term %" PRIu64 " command from %u", c->index, c->term,
 		       c->origin);
+		if (c->session)
+			printf(" session %" PRIu64 ".%" PRIu64, c->session, c->number);
+		fputs(": ", stdout);
 		raft_text_write(stdout, data, c->len);
 		putchar('\n');
 	}
@@ -107,6 +115,7 @@ int backup_dump(struct dump *d)
 		return EXIT_TROUBLE;
 	}
 	err = d->json ? dump_json(&r, &d->j) : dump_text(&r, d->raw ? stderr : stdout);
+	free(r.sessions);
 	if (fflush(stdout) || ferror(stdout)) {
 		perror("raftdump: stdout");
 		return EXIT_TROUBLE;

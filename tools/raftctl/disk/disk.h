@@ -92,7 +92,8 @@ void log_writer_set_base(struct log_writer *w, u64 index, u64 term);
 /* The record's place in the file is ignored.  -ENOSPC if the log is too small. */
 int log_writer_append(struct log_writer *w, const struct raft_disk_record *rec, const void *data);
 /* Append the configuration, and make the log valid.  -EILSEQ if it does not read back. */
-int log_writer_finish(struct log_writer *w);
+int log_writer_finish(struct log_writer *w, bool close_sessions);
+#define LOG_CLOSING_ENTRIES	(2 * RAFT_SESSIONS_MAX)	/* that @close_sessions adds */
 void log_writer_free(struct log_writer *w);
 
 /* Instead of the calls to begin and finish: keep the identity and the hard state of a log. */

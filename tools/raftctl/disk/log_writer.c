@@ -160,6 +160,23 @@ static int append_configuration(struct log_writer *w)
 	return log_writer_append(w, &rec, data);
 }
 
+/*
+ * Only eviction closes a session, so this fills the table with sessions that nobody is told about.
+ * No-ops come first, because a client may hold an id from just past the end of the old data.
+ */
+static int evict_sessions(struct log_writer *w)
+{
+	struct raft_disk_record rec = { .term = w->st.term };
+	int err = 0;
+
+	for (u32 left = LOG_CLOSING_ENTRIES; !err && left; left--) {
+		rec.index = w->st.durable + 1;
+		rec.type = left > RAFT_SESSIONS_MAX ? RAFT_ENTRY_NOOP : RAFT_ENTRY_OPEN;
+		err = log_writer_append(w, &rec, "");
+	}
+	return err;
+}
+
 static int sync_file(int fd)
 {
 	progress_start("waiting for the disk", PROGRESS_BYTES);
@@ -204,9 +221,10 @@ int log_writer_finish_copy(struct log_writer *w)
 	return err;
 }
 
-int log_writer_finish(struct log_writer *w)
+int log_writer_finish(struct log_writer *w, bool close_sessions)
 {
-	return append_configuration(w) ?: log_writer_finish_copy(w);
+	return append_configuration(w) ?: (close_sessions ? evict_sessions(w) : 0) ?:
+	       log_writer_finish_copy(w);
 }
 
 /* Zeros stay a hole, as in the kernel. */

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -102,6 +103,7 @@ static const char *reason_to_keep(const char *path, const struct backup_info *ne
 	struct backup_reader old = { .in = fopen(path, "re") };
 	int err = old.in ? backup_read_header(&old) : -errno;
 
+	free(old.sessions);
 	if (old.in)
 		fclose(old.in);
 	if (err)

@@ -11,6 +11,7 @@
 struct backup_source {
 	struct restore_source source;
 	struct backup_reader reader;
+	struct backup_sessions sessions;
 	void *restore;
 };
 
@@ -19,7 +20,7 @@ static int pass_command(void *arg, const struct backup_command *c, const void *d
 	struct backup_source *b = arg;
 
 	progress_update(b->reader.pos, backup_size(&b->reader.info));
-	return restore_command(b->restore, c, data);
+	return backup_sessions_pass(&b->sessions, c, data, restore_command, b->restore);
 }
 
 static int pass_state(void *arg, const void *data, size_t len)
@@ -33,10 +34,15 @@ static int pass_state(void *arg, const void *data, size_t len)
 static int read_backup(struct restore_source *source, void *restore)
 {
 	struct backup_source *b = (struct backup_source *)source;
+	int err;
 
 	b->restore = restore;
 	progress_start("reading the backup", PROGRESS_BYTES);
-	return backup_read_body(&b->reader);
+	err = backup_read_body(&b->reader);
+	if (!err && backup_sessions_lost(&b->sessions))
+		ctl_warn("warning: %s lacks the sessions of some commands (at most %ju), as backups of older versions do: a state machine gets session and number 0 for them",
+			 source->name, (uintmax_t)backup_sessions_lost(&b->sessions));
+	return err;
 }
 
 static int restore(const char *path, struct create_options opt)
@@ -58,6 +64,8 @@ static int restore(const char *path, struct create_options opt)
 	opt.retain_bytes = b.reader.info.retain_bytes;
 	b.source.info = b.reader.info;
 	b.source.drops_commands = opt.retain_entries || opt.retain_bytes;
+	backup_sessions_init(&b.sessions, &b.reader);
+	b.source.tables = &b.sessions.tables;
 	b.source.why = b.reader.why;
 	fputs("Backup of ", stdout);
 	backup_describe(stdout, &b.reader.info);

@@ -5,15 +5,16 @@
 #ifndef _RAFTCTL_RESTORE_H
 #define _RAFTCTL_RESTORE_H
 
-#include "backup_format.h"
+#include "backup_sessions.h"
 #include "setup.h"
 
 /**
  * struct restore_source - a snapshot, and the commands after it
  * @name: its path, for messages
  * @kind: "a backup" or "a node"
- * @info: its contents
+ * @info: its contents.  Of a node, @info.sessions only tells whether there are any
  * @drops_commands: the snapshot is from retention, and so has no state
+ * @tables: the sessions that are open in the snapshot; used only if @info has sessions
  * @read: passes the contents to restore_command() and restore_state(), with @restore as their first
  *	argument.  Returns 0 once all has been verified, or a negative errno
  * @highest_id: of the old nodes; set by @read if it is known
@@ -23,6 +24,7 @@ struct restore_source {
 	const char *name, *kind;
 	struct backup_info info;
 	bool drops_commands;
+	const struct raft_tables *tables;
 	int (*read)(struct restore_source *source, void *restore);
 	u32 highest_id;
 	const char *why;
@@ -34,8 +36,10 @@ struct restore_source {
  * @scan: the result of the first pass over @log
  * @snapshot: the snapshot that precedes the log, or -1
  * @head: its header
+ * @image: its image
  * @replaced: the snapshot has replaced the log, and a crash came before the log was emptied
  * @last_term: of the last entry
+ * @last_in_session: index of the last command that has a session
  * @commit: entries up to here are known to be committed
  */
 struct survivor {
@@ -44,8 +48,9 @@ struct survivor {
 	struct raft_disk_scan scan;
 	int snapshot;
 	struct raft_snapshot_head head;
+	struct raft_image image;
 	bool replaced;
-	u64 last_term, commit;
+	u64 last_term, last_in_session, commit;
 };
 
 /**
@@ -71,7 +76,7 @@ int retire_plan(struct retirement *t, const struct raft_conf *conf, struct setup
 int retire_begin(const struct retirement *t);
 int retire_end(const struct retirement *t, int code);
 
-/* restore_log.c.  These return 0 or a negative errno. */
+/* restore_log.c.  These return 0 or a negative errno.  An empty command opens a session. */
 int restore_command(void *restore, const struct backup_command *c, const void *data);
 int restore_state(void *restore, const void *data, size_t len);
 /*
@@ -81,6 +86,7 @@ int restore_state(void *restore, const void *data, size_t len);
 int restore_log(struct restore_source *source, struct log_writer *log, int snapshot);
 
 /* restore_group.c */
+u64 restore_log_size(const struct backup_info *info, u32 factor);
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log);
 int restore_group(struct restore_source *source, struct create_options opt);

@@ -80,14 +80,20 @@ static int fill_storage(const struct create_files *files, void *source)
 	return code;
 }
 
+/* The size of a log that holds the entries of @info @factor times. */
+u64 restore_log_size(const struct backup_info *info, u32 factor)
+{
+	u64 entries = info->last - info->snapshot_index + !!info->sessions * LOG_CLOSING_ENTRIES;
+
+	return log_writer_size(factor * entries, factor * info->command_bytes);
+}
+
 /* Like create_group(), with the data of @source. */
 int restore_group(struct restore_source *source, struct create_options opt)
 {
 	const struct backup_info *info = &source->info;
-	u64 entries = info->last - info->snapshot_index;
-	u64 needed = log_writer_size(entries, info->command_bytes);
 	/* Joining nodes inherit the size, and their smaller writes need more padding. */
-	u64 ample = log_writer_size(2 * entries, 2 * info->command_bytes);
+	u64 needed = restore_log_size(info, 1), ample = restore_log_size(info, 2);
 	char origin[80];
 
 	if (opt.log_size && opt.log_size < needed)

@@ -2,8 +2,8 @@
 /*
  * restore_log.c - converts old data into the log and the snapshot of a new group.
  *
- * Commands keep their index, term and origin.  All other entries become no-ops, so the new group
- * has none of the old members or sessions.
+ * Commands keep their index, term, origin, session and number.  The sessions are closed after the
+ * last command.  Configurations become no-ops, so the new group has none of the old members.
  */
 #include "restore.h"
 
@@ -11,7 +11,6 @@
 
 #include "offline.h"
 #include "raftko.h"
-#include "core/image.h"
 
 #define CLOCK_STEP_MS	1000
 
@@ -44,12 +43,14 @@ static int append_noops(struct log_writer *log, u64 last, u64 term)
 int restore_command(void *restore, const struct backup_command *c, const void *data)
 {
 	struct raft_disk_record rec = {
-		.type = RAFT_ENTRY_COMMAND,
+		.type = c->len ? RAFT_ENTRY_COMMAND : RAFT_ENTRY_OPEN,
 		.index = c->index,
 		.term = c->term,
 		.origin = c->origin,
-		.incarnation = c->index,
-		.serial = 1,
+		.incarnation = c->origin ? c->index : 0,
+		.serial = !!c->origin,
+		.client = c->session,
+		.client_serial = c->number,
 		.len = c->len,
 		.data_crc = raft_command_crc(data, c->len),
 	};
@@ -82,6 +83,9 @@ static int append_image(struct restore *r)
 	u32 len;
 
 	image.conf.index = image.index;
+	image.tables.n_clients = info->sessions ? r->source->tables->n_clients : 0;
+	for (u32 i = 0; i < image.tables.n_clients; i++)
+		image.tables.clients[i] = r->source->tables->clients[i];
 	len = raft_image_encode(&image, buf);
 	if (r->source->drops_commands)
 		raft_image_mark_dropped(buf);
@@ -154,5 +158,6 @@ int restore_log(struct restore_source *source, struct log_writer *log, int snaps
 	/* The kernel counts the subject of a change among the ids that join must not assign. */
 	if (source->highest_id > log->sb.node_id)
 		log->members.subject = source->highest_id;
-	return err ?: append_noops(log, info->last, info->term) ?: log_writer_finish(log);
+	return err ?: append_noops(log, info->last, info->term) ?:
+	       log_writer_finish(log, info->sessions);
 }

@@ -4,7 +4,7 @@
  *
  * It chooses between log and snapshots as the kernel does at a start, but refuses any damage, and
  * treats all entries as committed.  The disk does not mark the duplicates among them, so the core's
- * own tables find those again.
+ * own tables find those again.  The kernel finds the retries in a session when it applies them.
  */
 #include "restore.h"
 
@@ -13,7 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/image.h"
 #include "offline.h"
 
 /* @image is the state as of the current entry.  @error is that of the new files. */
@@ -63,14 +62,13 @@ static int scan_again(struct survivor *s, struct raft_disk_scan scan, const char
 	return scan_log(s, &scan, label) ?: scan.tail.index != s->scan.tail.index ? -EIO : 0;
 }
 
-/* Decode the snapshot's image into @image, or only check it if that is NULL. */
-static int read_image(struct survivor *s, struct raft_image *image)
+static int read_image(struct survivor *s)
 {
 	u32 len = min_t(u32, s->head.image, RAFT_SNAPSHOT_META);
 	u8 buf[RAFT_SNAPSHOT_META];
 	int err = raft_pread(s->snapshot, RAFT_SNAPSHOT_HEAD_BYTES, buf, len);
 
-	if (err || raft_image_decode(image, &s->head.of, buf, len))
+	if (err || raft_image_decode(&s->image, &s->head.of, buf, len))
 		return err ?: -EXDEV;
 	s->source.drops_commands = raft_image_dropped(buf);
 	return 0;
@@ -88,30 +86,25 @@ static int note_ids(struct replay *r)
 	return 0;
 }
 
-/* Makes the decision of raft_image_apply(), which would need the whole core. */
+/* Drops duplicates like raft_image_apply(), which would need the whole core. */
 static int replay_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
-	const struct backup_command command = { rec->index, rec->term, rec->origin, rec->len };
+	const struct backup_command command = {
+		rec->index, rec->term, rec->origin, rec->len, rec->client, rec->client_serial };
 	const struct raft_entry e = {
 		.type = rec->type, .term = rec->term, .origin = rec->origin,
 		.incarnation = rec->incarnation, .serial = rec->serial,
-		.client = rec->client, .client_serial = rec->client_serial,
 	};
 	struct replay *r = ctx;
-	struct raft_tables *tables = &r->image.tables;
-	struct raft_repeated repeated;
 
 	if (rec->index <= r->from->source.info.snapshot_index)
 		return 0;
 	if (e.type == RAFT_ENTRY_CONFIG)
 		return raft_membership_decode(&r->image.conf, data, rec->len) ?: note_ids(r);
 	if (!raft_entry_is_proposal(&e) ||
-	    (e.origin && !raft_dedup_apply(tables, &r->image.conf, &e, rec->index)) ||
-	    (e.client && !raft_client_session_apply(tables, &e, rec->index, &repeated)))
+	    (e.origin && !raft_dedup_apply(&r->image.tables, &r->image.conf, &e, rec->index)))
 		return 0;
-	if (e.type == RAFT_ENTRY_OPEN)
-		raft_client_session_open(tables, rec->index);
-	else
+	if (e.type == RAFT_ENTRY_COMMAND || r->from->source.info.sessions)
 		r->error = restore_command(r->restore, &command, data);
 	return r->error;
 }
@@ -128,12 +121,12 @@ static int replay_state(void *ctx, u64 offset, const void *data, size_t len)
 static int survivor_read(struct restore_source *source, void *restore)
 {
 	struct survivor *s = (struct survivor *)source;
-	struct replay r = { s, restore };
+	struct replay r = { s, restore, s->image };
 	int err = 0;
 
 	if (s->snapshot >= 0) {
 		progress_start("copying the snapshot", PROGRESS_BYTES);
-		err = read_image(s, &r.image) ?: note_ids(&r) ?:
+		err = note_ids(&r) ?:
 		      offline_snapshot_read(s->snapshot, &s->head, replay_state, &r,
 					    progress_update);
 	}
@@ -166,6 +159,7 @@ static int check_entry(void *ctx, const struct raft_disk_record *rec, const u8 *
 	if (rec->type != RAFT_ENTRY_COMMAND)
 		return 0;
 	s->source.info.command_bytes += rec->len;
+	s->last_in_session = rec->client ? rec->index : s->last_in_session;
 	return rec->len ? 0 : -EOPNOTSUPP;
 }
 
@@ -264,7 +258,7 @@ static int choose_snapshot(struct survivor *s, const struct setup_storage *files
 	err = scan_again(s, (struct raft_disk_scan){ .entry = compare_entry, .ctx = s },
 			 "comparing the log with the snapshot");
 	if (err || s->replaced || st->base.index)
-		return err ?: read_image(s, NULL);
+		return err ?: read_image(s);
 	/* The log still has all entries. */
 	drop_snapshot(s);
 	return 0;
@@ -289,6 +283,9 @@ static void describe(struct survivor *s)
 	info->snapshot_term = of->term;
 	info->snapshot_bytes = of->total - s->head.image;
 	info->log_size = s->log.size & ~(u64)(RAFT_DISK_SLOT - 1);
+	info->sessions = !s->replaced && s->last_in_session > of->index;
+	if (info->sessions)
+		info->log_size = max(info->log_size, restore_log_size(info, 1));
 }
 
 int survivor_open(struct survivor *s, const struct raft_conf *conf,
@@ -297,7 +294,8 @@ int survivor_open(struct survivor *s, const struct raft_conf *conf,
 	int err;
 
 	*s = (struct survivor){
-		.source = { files->path[0], "a node", .read = survivor_read },
+		.source = { files->path[0], "a node", .tables = &s->image.tables,
+			    .read = survivor_read },
 		.scan = { .entry = check_entry, .ctx = s,
 			  .group_id = conf->group_id, .node_id = conf->node },
 		.snapshot = -1,

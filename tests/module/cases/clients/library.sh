@@ -179,3 +179,18 @@ t_library_resume() {
 	END
 }
 t "library: a stored state resumes, but not in a group that was created anew or restored" t_library_resume 1
+
+# replay.py checks that apply sees the same commands as before, and then adds more.
+t_library_restore() {
+	local replay="/usr/bin/python3 $TOP/tests/library/replay.py $TMP/seen"
+	use_python_package
+	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 1M"
+	on_machine 1 "$replay && raftctl backup g $TMP/backup && raftctl down g"
+	"$RAFT_TOOLS/raftdump" "$TMP/backup" | grep -a ' session [0-9]*.9: '
+	on_machine 2 "raftctl restore g $TMP/backup --address 10.77.0.2" 2>"$TMP/err"
+	is "$(grep session "$TMP/err")" "" "the warning"
+	on_machine 2 "$replay && raftctl down g && raftctl recover g --create --yes-i-lost-the-majority"
+	on_machine 2 "raftctl token g" >"$TMP/token"
+	on_machine 3 "raftctl join g 10.77.0.2 --token-file $TMP/token && $replay"
+}
+t "library: after a restore and a recovery, apply sees each command as it did at first" t_library_restore
