@@ -43,12 +43,12 @@ static bool is_unicast(const struct lead_address *a)
 int lead_address_parse(struct lead *l, const char *text)
 {
 	const char *slash = strchr(text, '/'), *percent = strchr(text, '%');
-	struct lead_address *a = &l->addresses[l->n_addresses];
+	struct lead_address *a = &l->node.addresses[l->node.n_addresses];
 	char addr[INET6_ADDRSTRLEN] = "", len[8] = "";
 	const struct lead_address *other;
 	uint64_t prefix;
 
-	if (l->n_addresses == RAFT_GATE_ADDRESSES_MAX)
+	if (l->node.n_addresses == RAFT_GATE_ADDRESSES_MAX)
 		return ctl_usage("--address \"%s\" is too much, expected %u at most", text,
 				 RAFT_GATE_ADDRESSES_MAX);
 	memset(a, 0, sizeof(*a));
@@ -68,11 +68,11 @@ int lead_address_parse(struct lead *l, const char *text)
 	a->prefix = prefix;
 	strcpy(a->interface, percent + 1);
 	a->text = text;
-	lead_for_each_address(l, other)
+	lead_for_each_address(&l->node, other)
 		if (other->family == a->family && !memcmp(other->addr, a->addr, sizeof(a->addr)) &&
 		    !strcmp(other->interface, a->interface))
 			return CTL_OK;
-	l->n_addresses++;
+	l->node.n_addresses++;
 	return CTL_OK;
 }
 
@@ -92,7 +92,7 @@ static uint32_t owner_of(const struct lead *l, const struct lead_address *a)
 {
 	const struct raft_ioc_peer *p;
 
-	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
 		if (is_within(p, a, 8 * lead_address_size(a)))
 			return p->id;
 	return 0;
@@ -101,9 +101,10 @@ static uint32_t owner_of(const struct lead *l, const struct lead_address *a)
 /* Would a route to the network of @a take over the path to a member, as from a gateway? */
 static bool route_diverts(const struct lead *l, const struct lead_address *a)
 {
+	const struct ctl_snapshot *snap = &l->node.snap;
 	const struct raft_ioc_peer *p;
 
-	for (p = l->snap.peers; !a->link.table && p < l->snap.peers + l->snap.st.n_peers; p++)
+	for (p = snap->peers; !a->link.table && p < snap->peers + snap->st.n_peers; p++)
 		if (is_within(p, a, a->prefix) && !lead_netlink_has_better_route(a, p->addr))
 			return true;
 	return false;
@@ -115,7 +116,7 @@ int lead_address_check(const struct lead *l)
 	const struct lead_address *a;
 	struct lead_survey survey;
 
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		uint32_t id = owner_of(l, a);
 
 		if (id) {
@@ -155,11 +156,11 @@ int lead_address_lock(struct lead *l)
 	struct stat net = { };
 
 	stat("/proc/self/ns/net", &net);
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		inet_ntop(a->family, a->addr, addr, sizeof(addr));
 		snprintf(name, sizeof(name), "%s%%%s.%ju.address", addr, a->interface,
 			 (uintmax_t)net.st_ino);
-		a->lock = lead_lock(l, name);
+		a->lock = lead_lock(&l->node, name);
 		if (a->lock == -EBUSY)
 			ctl_warn("--address %s: another raftctl lead here uses it", a->text);
 		if (a->lock < 0)
@@ -177,15 +178,15 @@ static uint8_t added_prefix(const struct lead_address *a)
 static int gate_install(struct lead *l)
 {
 	struct raft_ioc_gate gate = {
-		.term = l->right->term,
-		.drain_ms = l->command ? l->stop_ms : 0,
+		.term = l->node.right->term,
+		.drain_ms = l->command ? l->node.stop_ms : 0,
 	};
 	const struct lead_address *a;
 	int ret;
 
-	if (!l->n_addresses || !(l->features & RAFT_FEATURE_GATE))
+	if (!l->node.n_addresses || !(l->features & RAFT_FEATURE_GATE))
 		return CTL_OK;
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		struct raft_ioc_address *to = &gate.addresses[gate.n_addresses++];
 
 		to->family = a->family;
@@ -193,20 +194,20 @@ static int gate_install(struct lead *l)
 		to->ifindex = a->ifindex;
 		memcpy(to->addr, a->addr, sizeof(to->addr));
 	}
-	if (ctl_attach(l->name, O_RDWR, &l->gate_fd))
+	if (ctl_attach(l->node.name, O_RDWR, &l->gate_fd))
 		return CTL_FAILED;
 	ret = raft_ioc_gate(l->gate_fd, &gate);
 	if (ret == -ESTALE || ret == -ECANCELED)
 		return LEAD_AGAIN;
 	if (ret)
-		lead_tell(l, "cannot install the gate: %s", strerror(-ret));
+		lead_tell("cannot install the gate: %s", strerror(-ret));
 	return ret ? CTL_FAILED : CTL_OK;
 }
 
-static bool step_failed(struct lead *l, const struct lead_address *a, const char *step, int error)
+static bool step_failed(const struct lead_address *a, const char *step, int error)
 {
 	if (error && a->failures < FAILURES_MAX)
-		lead_tell(l, "cannot %s %s: %s", step, a->text, strerror(-error));
+		lead_tell("cannot %s %s: %s", step, a->text, strerror(-error));
 	return error;
 }
 
@@ -215,7 +216,7 @@ const struct lead_address *lead_address_faulty(const struct lead *l)
 {
 	const struct lead_address *a;
 
-	lead_for_each_address(l, a)
+	lead_for_each_address(&l->node, a)
 		if (a->failures >= FAILURES_MAX)
 			return a;
 	return NULL;
@@ -233,21 +234,21 @@ static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 	if (survey.ahead && survey.has_own && !lead_netlink_delete(a, survey.prefix))
 		survey.prefix = 0;
 	due |= !survey.prefix;
-	l->right->adding = true;
-	if (due && !l->right->lost)
+	l->node.right->adding = true;
+	if (due && !l->node.right->lost)
 		ret = lead_netlink_add(a, added_prefix(a), route);
-	l->right->adding = false;
-	if (l->right->lost)
+	l->node.right->adding = false;
+	if (l->node.right->lost)
 		return CTL_OK;
 	if (ret) {
-		lead_tell(l, "cannot add %s: %s", a->text, strerror(-ret));
+		lead_tell("cannot add %s: %s", a->text, strerror(-ret));
 		return survey.prefix ? CTL_OK : CTL_FAILED;
 	}
 	if (added_prefix(a) != a->prefix)
 		ret = lead_netlink_route(a, route && !survey.routed);
-	failed = step_failed(l, a, "set the route of", ret);
+	failed = step_failed(a, "set the route of", ret);
 	if (due) {
-		failed |= step_failed(l, a, "announce", lead_announce(a));
+		failed |= step_failed(a, "announce", lead_announce(a));
 		a->failures = failed ? a->failures + 1 : 0;
 	}
 	if (failed)
@@ -268,7 +269,7 @@ int lead_address_add(struct lead *l)
 
 	if (lead_address_check(l))
 		return CTL_FAILED;
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		a->ifindex = if_nametoindex(a->interface);
 		a->failures = 0;
 	}
@@ -291,7 +292,7 @@ int lead_address_watch(struct lead *l, bool renew)
 	due = raft_clock_ns() >= l->renew_at;
 	if (!renew || (!due && !changed))
 		return CTL_OK;
-	lead_for_each_address(l, a)
+	lead_for_each_address(&l->node, a)
 		if (address_ensure(l, a, due))
 			return CTL_FAILED;
 	if (due) {
@@ -302,19 +303,19 @@ int lead_address_watch(struct lead *l, bool renew)
 }
 
 /* Delete the addresses that a keeper has added.  Returns false, with a message, if one may stay. */
-bool lead_address_remove(struct lead *l)
+bool lead_address_remove(const struct lead_node *node)
 {
 	const struct lead_address *a;
 	struct lead_survey survey;
 	bool gone = true;
 	int ret;
 
-	lead_for_each_address(l, a) {
+	lead_for_each_address(node, a) {
 		ret = lead_netlink_survey(a, &survey);
 		if (survey.prefix)
 			ret = lead_netlink_delete(a, survey.prefix);
 		if (ret)
-			lead_tell(l, "cannot delete %s: %s", a->text, strerror(-ret));
+			lead_tell("cannot delete %s: %s", a->text, strerror(-ret));
 		gone &= !ret;
 	}
 	return gone;

@@ -6,7 +6,7 @@
  * It lies below that of the keeper.  Its path is in a file in /run/raft, which the keeper has
  * locked: a later keeper of this node ends the processes that an earlier one has left.
  */
-#include "keeper.h"
+#include "node.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,13 +25,13 @@
 #define NAP_MS		10
 
 /* Write @text to a file of the control group.  Return: 0 or a negative errno. */
-static int cgroup_write(const struct lead *l, const char *file, const char *text)
+static int cgroup_write(const struct lead_node *node, const char *file, const char *text)
 {
 	char path[PATH_MAX + 32];
 	ssize_t n;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/%s", l->cgroup, file);
+	snprintf(path, sizeof(path), "%s/%s", node->cgroup, file);
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
@@ -41,73 +41,73 @@ static int cgroup_write(const struct lead *l, const char *file, const char *text
 	return n;
 }
 
-static int cgroup_make(const struct lead *l)
+static int cgroup_make(const struct lead_node *node)
 {
-	return mkdir(l->cgroup, 0755) && errno != EEXIST ? -errno : 0;
+	return mkdir(node->cgroup, 0755) && errno != EEXIST ? -errno : 0;
 }
 
 /**
  * lead_cgroup_join() - move a process into the control group
- * @l: the service
+ * @node: this node
  * @pid: the process, 0 for the caller
  *
  * Return: 0 or a negative errno.
  */
-int lead_cgroup_join(const struct lead *l, pid_t pid)
+int lead_cgroup_join(const struct lead_node *node, pid_t pid)
 {
 	char text[16];
 
 	snprintf(text, sizeof(text), "%d", pid);
-	return cgroup_make(l) ?: cgroup_write(l, "cgroup.procs", text);
+	return cgroup_make(node) ?: cgroup_write(node, "cgroup.procs", text);
 }
 
 /**
  * lead_cgroup_kill() - kill all that runs in the control group
- * @l: the service
+ * @node: this node
  */
-void lead_cgroup_kill(const struct lead *l)
+void lead_cgroup_kill(const struct lead_node *node)
 {
-	cgroup_write(l, "cgroup.kill", "1");
+	cgroup_write(node, "cgroup.kill", "1");
 }
 
 /* Move the caller from the control group into the one for hooks.  Returns 0 or a negative errno. */
-int lead_cgroup_join_hook(const struct lead *l)
+int lead_cgroup_join_hook(const struct lead_node *node)
 {
 	char path[PATH_MAX + 32];
 
-	snprintf(path, sizeof(path), "%s/" HOOKS, l->cgroup);
+	snprintf(path, sizeof(path), "%s/" HOOKS, node->cgroup);
 	mkdir(path, 0755);
-	return cgroup_write(l, HOOKS "/cgroup.procs", "0");
+	return cgroup_write(node, HOOKS "/cgroup.procs", "0");
 }
 
-void lead_cgroup_kill_hook(const struct lead *l)
+void lead_cgroup_kill_hook(const struct lead_node *node)
 {
-	if (lead_has_hooks(l))
-		cgroup_write(l, HOOKS "/cgroup.kill", "1");
+	if (node->has_hooks)
+		cgroup_write(node, HOOKS "/cgroup.kill", "1");
 }
 
-void lead_cgroup_remove(const struct lead *l)
+void lead_cgroup_remove(const struct lead_node *node)
 {
 	char path[PATH_MAX + 32];
 
-	snprintf(path, sizeof(path), "%s/" HOOKS, l->cgroup);
+	snprintf(path, sizeof(path), "%s/" HOOKS, node->cgroup);
 	rmdir(path);
-	rmdir(l->cgroup);
+	rmdir(node->cgroup);
 }
 
 /**
  * lead_cgroup_empty() - has the last process gone, with its files and mounts?
- * @l: the service
+ * @node: this node
  *
  * Return: true if so, or if there is no such control group.
  */
-bool lead_cgroup_empty(const struct lead *l)
+bool lead_cgroup_empty(const struct lead_node *node)
 {
 	char path[PATH_MAX + 32], text[128] = "";
 	ssize_t n;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/cgroup.events", l->cgroup);
+	snprintf(path, sizeof(path), "%s/cgroup.events", node->cgroup);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return errno == ENOENT;
@@ -139,23 +139,23 @@ static int read_cgroup(const char *file, char *path, size_t size)
 }
 
 /* Is the process @pid neither in the control group nor in one below it? */
-bool lead_cgroup_escaped(const struct lead *l, pid_t pid)
+bool lead_cgroup_escaped(const struct lead_node *node, pid_t pid)
 {
 	char file[32], path[CGROUP_MAX + sizeof(CGROUPS)];
-	size_t len = strlen(l->cgroup);
+	size_t len = strlen(node->cgroup);
 
 	snprintf(file, sizeof(file), "/proc/%d/cgroup", pid);
 	return !read_cgroup(file, path, sizeof(path)) &&
-	       (strncmp(path, l->cgroup, len) || (path[len] && path[len] != '/'));
+	       (strncmp(path, node->cgroup, len) || (path[len] && path[len] != '/'));
 }
 
 /*
  * Lock the file @name in LEAD_RUN_DIR, waiting for at most the time to stop.  Returns the open
  * file, -EBUSY, or -EIO after printing an error.
  */
-int lead_lock(const struct lead *l, const char *name)
+int lead_lock(const struct lead_node *node, const char *name)
 {
-	uint64_t end = raft_clock_ns() + l->stop_ms * RAFT_NS_PER_MS;
+	uint64_t end = raft_clock_ns() + node->stop_ms * RAFT_NS_PER_MS;
 	char path[PATH_MAX];
 	int fd;
 
@@ -177,31 +177,31 @@ int lead_lock(const struct lead *l, const char *name)
 }
 
 /*
- * Become this node's only keeper, and set @l->cgroup to the control group of the previous keeper,
- * if any.  Returns an exit code.
+ * Become this node's only keeper, and set @node->cgroup to the control group of the previous
+ * keeper, if any.  Returns an exit code.
  */
-int lead_cgroup_lock(struct lead *l)
+int lead_cgroup_lock(struct lead_node *node)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &node->snap.st;
 	char path[NAME_MAX];
 	ssize_t n;
 
 	/* A guard keeps the lock until it has ended the service of a dead keeper. */
-	snprintf(path, sizeof(path), "%s.%u.lead", l->name, st->node_id);
-	l->lock = lead_lock(l, path);
-	if (l->lock == -EBUSY)
-		ctl_warn("%s: another raftctl lead of node %u runs here", l->name, st->node_id);
-	if (l->lock < 0)
+	snprintf(path, sizeof(path), "%s.%u.lead", node->name, st->node_id);
+	node->lock = lead_lock(node, path);
+	if (node->lock == -EBUSY)
+		ctl_warn("%s: another raftctl lead of node %u runs here", node->name, st->node_id);
+	if (node->lock < 0)
 		return CTL_FAILED;
-	n = pread(l->lock, l->cgroup, sizeof(l->cgroup) - 1, 0);
-	l->cgroup[n < 0 ? 0 : n] = '\0';
+	n = pread(node->lock, node->cgroup, sizeof(node->cgroup) - 1, 0);
+	node->cgroup[n < 0 ? 0 : n] = '\0';
 	return CTL_OK;
 }
 
 /* Make this keeper's control group, and note it in the locked file.  Returns an exit code. */
-int lead_cgroup_open(struct lead *l)
+int lead_cgroup_open(struct lead_node *node)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &node->snap.st;
 	char path[CGROUP_MAX + sizeof(CGROUPS)];
 	ssize_t n;
 	int ret;
@@ -211,13 +211,14 @@ int lead_cgroup_open(struct lead *l)
 		ctl_warn("%s: control groups of version 2 are needed there", CGROUPS);
 		return CTL_FAILED;
 	}
-	n = snprintf(l->cgroup, sizeof(l->cgroup), "%s/lead.%s.%u", path, l->name, st->node_id);
-	ret = cgroup_make(l);
+	n = snprintf(node->cgroup, sizeof(node->cgroup), "%s/lead.%s.%u", path, node->name,
+		     st->node_id);
+	ret = cgroup_make(node);
 	if (ret) {
-		ctl_warn("%s: %s", l->cgroup, strerror(-ret));
+		ctl_warn("%s: %s", node->cgroup, strerror(-ret));
 		return CTL_FAILED;
 	}
-	if (ftruncate(l->lock, 0) || pwrite(l->lock, l->cgroup, n, 0) != n) {
+	if (ftruncate(node->lock, 0) || pwrite(node->lock, node->cgroup, n, 0) != n) {
 		ctl_warn("%s: %s", LEAD_RUN_DIR, strerror(errno));
 		return CTL_FAILED;
 	}

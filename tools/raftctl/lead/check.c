@@ -70,11 +70,11 @@ static void count_result(struct lead *l)
 		return;
 	}
 	if (c->child.pid)
-		lead_tell(l, "the check timed out after %d s", TIMEOUT_S);
+		lead_tell("the check timed out after %d s", TIMEOUT_S);
 	else if (WIFEXITED(c->child.status))
-		lead_tell(l, "the check exited with status %d", WEXITSTATUS(c->child.status));
+		lead_tell("the check exited with status %d", WEXITSTATUS(c->child.status));
 	else
-		lead_tell(l, "the check was killed by signal %d", WTERMSIG(c->child.status));
+		lead_tell("the check was killed by signal %d", WTERMSIG(c->child.status));
 	if (lead_clock() >= c->grace_until)
 		update_verdict(c, true);
 }

@@ -2,7 +2,7 @@
 /*
  * clock.c - the clock of the keeper and the guard, and their polling interval.
  */
-#include "keeper.h"
+#include "node.h"
 
 #include <sys/param.h>
 #include <time.h>
@@ -24,16 +24,16 @@ uint64_t lead_clock(void)
 
 /**
  * lead_tick() - how long to sleep between two looks
- * @l: the service
+ * @node: this node
  *
  * Return: ms, at most a sixteenth of the time to stop.
  */
-int lead_tick(const struct lead *l)
+int lead_tick(const struct lead_node *node)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
-	uint64_t ms = MIN(l->stop_ms / 16, TICK_MS_MAX);
+	const struct raft_ioc_status *st = &node->snap.st;
+	uint64_t ms = MIN(node->stop_ms / 16, TICK_MS_MAX);
 
-	if (!lead_has_hooks(l))
+	if (!node->has_hooks)
 		return ms;
 	/* Hooks get no time to stop, so wake up when the lease ends. */
 	if (st->lease_left_ns)

@@ -39,10 +39,10 @@ static int stop_keeper(struct lead *l)
 {
 	if (!ctl_systemd_runs())
 		return CTL_OK;
-	if (unit("stop", l->name) || lead_cgroup_lock(l))
+	if (unit("stop", l->node.name) || lead_cgroup_lock(&l->node))
 		return CTL_FAILED;
 	lead_fit_forget_failures(l);
-	close(l->lock);
+	close(l->node.lock);
 	return CTL_OK;
 }
 
@@ -55,19 +55,19 @@ static int start_unit(const char *name)
 static int switch_options(struct lead *l, const char *old, const char *text)
 {
 	if (old && !strcmp(old, text))
-		return start_unit(l->name);
-	if (!stop_keeper(l) && !store(l->name, text)) {
-		if (!start_unit(l->name))
+		return start_unit(l->node.name);
+	if (!stop_keeper(l) && !store(l->node.name, text)) {
+		if (!start_unit(l->node.name))
 			return CTL_OK;
 		ctl_warn("%s: undoing the change; for the cause, see journalctl -u raft-lead@%s",
-			 l->name, l->name);
-		unit("stop", l->name);
-		store(l->name, old);
+			 l->node.name, l->node.name);
+		unit("stop", l->node.name);
+		store(l->node.name, old);
 		if (!old)
-			unit("disable", l->name);
+			unit("disable", l->node.name);
 	}
 	if (old)
-		unit("start", l->name);
+		unit("start", l->node.name);
 	return CTL_FAILED;
 }
 
@@ -75,12 +75,12 @@ int lead_enable(struct lead *l, const struct lead_options *opt)
 {
 	char *old = NULL, *text = NULL;
 	int code = lead_validate_service(l, opt) ?: lead_log_open(l, opt->group) ?:
-		   ctl_snapshot(l->log.fd, opt->group, &l->snap);
+		   ctl_snapshot(l->log.fd, opt->group, &l->node.snap);
 
 	if (code)
 		return code;
-	strcpy(l->name, l->snap.st.name);
-	lead_saved_read(l->name, &old);
+	strcpy(l->node.name, l->node.snap.st.name);
+	lead_saved_read(l->node.name, &old);
 	/* The operator may be logged in through the floating address. */
 	signal(SIGHUP, SIG_IGN);
 	code = lead_validate_group(l) ?: lead_saved_format(l, opt, &text) ?:
@@ -92,12 +92,12 @@ int lead_enable(struct lead *l, const struct lead_options *opt)
 	ctl_changed();
 	l->record.traits = lead_traits_of(l);
 	lead_traits_compare(l);
-	printf("Saved the service in %s.\n", lead_saved_path(l->name));
+	printf("Saved the service in %s.\n", lead_saved_path(l->node.name));
 	if (ctl_systemd_runs())
-		printf("raft-lead@%s is enabled and running.\n", l->name);
+		printf("raft-lead@%s is enabled and running.\n", l->node.name);
 	else
 		printf("No systemd runs here. Start or restart: raftctl lead %s --saved\n",
-		       l->name);
+		       l->node.name);
 	return CTL_OK;
 }
 

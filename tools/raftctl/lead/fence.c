@@ -21,10 +21,10 @@ int lead_fence_open(struct lead *l)
 {
 	int ret;
 
-	if (!l->fence && !raft_ioc_fence_token(l->fd))
+	if (!l->fence && !raft_ioc_fence_token(l->node.fd))
 		return CTL_OK;
-	ret = raft_ioc_fence_disarm(l->fd, 0);
-	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL) : CTL_OK;
+	ret = raft_ioc_fence_disarm(l->node.fd, 0);
+	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->node.name, NULL) : CTL_OK;
 }
 
 /**
@@ -41,22 +41,23 @@ int lead_fence_arm(struct lead *l, uint64_t token)
 	if (!l->fence)
 		return CTL_OK;
 	/* First the token: the guard must find it if the keeper dies in the call. */
-	l->right->fence = token;
-	ret = raft_ioc_fence_arm(l->fd, token, l->right->term, l->right->lease_ms, l->stop_ms);
+	l->node.right->fence = token;
+	ret = raft_ioc_fence_arm(l->node.fd, token, l->node.right->term, l->node.right->lease_ms,
+				 l->node.stop_ms);
 	if (ret == -ESTALE)
 		return -1;
-	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->name, NULL) : CTL_OK;
+	return ret ? ctl_fail(RAFT_OP_FENCE, ret, l->node.name, NULL) : CTL_OK;
 }
 
 /**
  * lead_fence_disarm() - all that ran under a claim is gone
- * @l: the service
+ * @node: this node
  * @token: of that claim, 0 if it had no fence.  The fence of a later claim stays armed
  */
-void lead_fence_disarm(struct lead *l, uint64_t token)
+void lead_fence_disarm(const struct lead_node *node, uint64_t token)
 {
-	int ret = token ? raft_ioc_fence_disarm(l->fd, token) : 0;
+	int ret = token ? raft_ioc_fence_disarm(node->fd, token) : 0;
 
 	if (ret)
-		lead_explain(l, RAFT_OP_FENCE, ret);
+		lead_explain(RAFT_OP_FENCE, ret);
 }

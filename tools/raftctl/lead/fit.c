@@ -53,10 +53,10 @@ static void record_write(struct lead *l)
 	char path[PATH_MAX];
 	int fd;
 
-	record_path(&l->snap.st, path);
+	record_path(&l->node.snap.st, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 	if (fd < 0 || write(fd, r, sizeof(*r)) != sizeof(*r))
-		lead_tell(l, "%s: %s", path, strerror(errno));
+		ctl_warn("%s: %s", path, strerror(errno));
 	close(fd);
 }
 
@@ -80,7 +80,7 @@ static uint64_t longest_restart_ms(const struct raft_ioc_status *st)
 /* The earliest time of the next start on this node. */
 uint64_t lead_fit_restart_at(const struct lead *l)
 {
-	uint64_t ms = MIN(l->record.restart_ms, longest_restart_ms(&l->snap.st));
+	uint64_t ms = MIN(l->record.restart_ms, longest_restart_ms(&l->node.snap.st));
 
 	return l->record.failed_at + MAX(ms, FIRST_RESTART_MS) * RAFT_NS_PER_MS;
 }
@@ -90,21 +90,21 @@ int lead_fit_open(struct lead *l)
 {
 	int ret;
 
-	lead_record_read(&l->snap.st, &l->record);
+	lead_record_read(&l->node.snap.st, &l->record);
 	l->record.traits = lead_traits_of(l);
 	lead_fit_stopped(l, LEAD_ENDED);
 	l->good_since = lead_clock();
 	lead_check_reset(l);
 	if (!(l->features & RAFT_FEATURE_FIT)) {
-		lead_tell(l, "the loaded module is too old to move a service off an unfit node");
+		lead_tell("the loaded module is too old to move a service off an unfit node");
 		return CTL_OK;
 	}
-	ret = ctl_attach(l->name, O_RDWR, &l->fit_fd);
+	ret = ctl_attach(l->node.name, O_RDWR, &l->fit_fd);
 	if (ret)
 		return ret;
 	ret = raft_ioc_fit(l->fit_fd, 0, REPORT_VALID_MS);
 	if (ret) {
-		lead_tell(l, "cannot report this node's fitness: %s", strerror(-ret));
+		lead_tell("cannot report this node's fitness: %s", strerror(-ret));
 		l->features &= ~RAFT_FEATURE_FIT;
 	}
 	return CTL_OK;
@@ -129,14 +129,14 @@ void lead_fit_report(const struct lead *l, uint32_t extra_ms)
  */
 static bool check_disqualifies(const struct lead *l)
 {
-	return lead_check_failed(l) && (!l->command || (l->fence && l->right->term));
+	return lead_check_failed(l) && (!l->command || (l->fence && l->node.right->term));
 }
 
 /* Returns this node's rank.  Unless that is LEAD_FIT, @why gets the reason. */
 static enum lead_rank rank_node(const struct lead *l, char why[LEAD_TEXT_MAX])
 {
 	const struct lead_address *faulty = lead_address_faulty(l);
-	bool serves = l->right->term;
+	bool serves = l->node.right->term;
 	uint64_t now = lead_clock();
 
 	if (l->no_link) {
@@ -151,7 +151,7 @@ static enum lead_rank rank_node(const struct lead *l, char why[LEAD_TEXT_MAX])
 		snprintf(why, LEAD_TEXT_MAX, "%s cannot be routed or announced", faulty->text);
 		return LEAD_BROKEN;
 	}
-	if (!serves && l->snap.st.state & RAFT_STATUS_FULL) {
+	if (!serves && l->node.snap.st.state & RAFT_STATUS_FULL) {
 		strcpy(why, "the log is full");
 		return LEAD_BROKEN;
 	}
@@ -189,7 +189,7 @@ void lead_fit_update(struct lead *l)
 	lead_fit_report(l, 0);
 	if (!changed)
 		return;
-	lead_tell(l, "this node is %s%s", *why ? "not fit: " : "fit", why);
+	lead_tell("this node is %s%s", *why ? "not fit: " : "fit", why);
 	lead_notify(l);
 }
 
@@ -197,7 +197,7 @@ void lead_fit_started(struct lead *l, uint64_t token)
 {
 	l->record.starts++;
 	l->record.token = token;
-	l->record.term = l->right->term;
+	l->record.term = l->node.right->term;
 	record_write(l);
 }
 
@@ -213,7 +213,7 @@ static void pause_begin(struct lead *l, enum lead_ending ending)
 	}
 	r->pause_ms = MIN(MAX(2 * r->pause_ms, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
 	r->restart_ms = ending == LEAD_FAILED ? MAX(2 * r->restart_ms, FIRST_RESTART_MS) : 0;
-	r->restart_ms = MIN(r->restart_ms, longest_restart_ms(&l->snap.st));
+	r->restart_ms = MIN(r->restart_ms, longest_restart_ms(&l->node.snap.st));
 	r->failed_at = lead_clock();
 }
 
@@ -228,7 +228,7 @@ void lead_fit_stopped(struct lead *l, enum lead_ending ending)
 /* The service's settings have changed, and no keeper runs. */
 void lead_fit_forget_failures(struct lead *l)
 {
-	if (!lead_record_read(&l->snap.st, &l->record))
+	if (!lead_record_read(&l->node.snap.st, &l->record))
 		return;
 	l->record.pause_ms = 0;
 	l->record.restart_ms = 0;

@@ -20,7 +20,7 @@ static void exec_hook(struct lead *l, const char *command)
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	lead_process_set_token(l);
 	/* Join first: if the lease ends after this look, the kill cannot miss this process. */
-	if (!lead_cgroup_join_hook(l) && lead_look(l) && lead_leased(l))
+	if (!lead_cgroup_join_hook(&l->node) && lead_look(&l->node) && lead_leased(&l->node))
 		execl("/bin/sh", "sh", "-c", command, NULL);
 	_exit(LEAD_NOT_FOUND);
 }
@@ -45,11 +45,11 @@ static void note_failure(struct lead *l)
 	struct lead_hooks *h = &l->hooks;
 
 	if (h->child.pid)
-		lead_tell(l, "%s timed out after %u ms", h->running, h->timeout_ms);
+		lead_tell("%s timed out after %u ms", h->running, h->timeout_ms);
 	else if (WIFEXITED(h->child.status))
-		lead_tell(l, "%s exited with status %d", h->running, WEXITSTATUS(h->child.status));
+		lead_tell("%s exited with status %d", h->running, WEXITSTATUS(h->child.status));
 	else
-		lead_tell(l, "%s was killed by signal %d", h->running, WTERMSIG(h->child.status));
+		lead_tell("%s was killed by signal %d", h->running, WTERMSIG(h->child.status));
 	h->failed = h->running;
 	h->retry_at = lead_clock() + RETRY_NS;
 }
@@ -64,12 +64,12 @@ static void collect_hook(struct lead *l, bool cancelled)
 		return;
 	if (h->child.pid)
 		kill(h->child.pid, SIGKILL);
-	lead_cgroup_kill_hook(l);
+	lead_cgroup_kill_hook(&l->node);
 	if (!h->child.pid && !h->child.status) {
 		if (h->is_up)
 			h->failed = NULL;
 	} else if (cancelled) {
-		lead_tell(l, "%s was cancelled: this node is losing the service", h->running);
+		lead_tell("%s was cancelled: this node is losing the service", h->running);
 		h->retry_at = lead_clock();
 	} else {
 		note_failure(l);
@@ -83,8 +83,8 @@ void lead_hook_poll(struct lead *l, bool leaving)
 	struct lead_hooks *h = &l->hooks;
 
 	if (h->running)
-		collect_hook(l, !lead_leased(l) || (leaving && h->is_up));
-	if (h->running || !lead_leased(l))
+		collect_hook(l, !lead_leased(&l->node) || (leaving && h->is_up));
+	if (h->running || !lead_leased(&l->node))
 		return;
 	if (leaving) {
 		if (h->is_up && h->down)

@@ -1,28 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * keeper.h - shared by the files of "raftctl lead".
- *
- * Two processes watch over a service: the keeper, lead.c, which starts and stops it, and its
- * guard, right.c, which kills it when the keeper does not stop it in time.  Each asks the
- * kernel by itself.  They share only struct lead_right.
- *
- * Times in ns are of CLOCK_BOOTTIME, unless a comment says otherwise: a machine that slept has
- * lost its right.
+ * keeper.h - the state of the keeper, shared by the files of "raftctl lead".
  */
 #ifndef _RAFTCTL_KEEPER_H
 #define _RAFTCTL_KEEPER_H
 
-#include <limits.h>
-#include <net/if.h>
 #include <signal.h>
-#include <stdatomic.h>
-#include <stdbool.h>
-#include <stdint.h>
 
-#include "lead.h"
+#include "node.h"
 
-#define LEAD_RUN_DIR		"/run/raft"
-#define LEAD_TEXT_MAX		256
 #define LEAD_TRACKED_MAX	8
 #define LEAD_START_MS		60000	/* the default of --start */
 #define LEAD_FALL		3	/* the default of --fall */
@@ -46,105 +32,6 @@ enum lead_ending {
 	LEAD_ENDED,
 	LEAD_LEFT_UNFIT,	/* the keeper can see when the cause is gone */
 	LEAD_FAILED,		/* only another start shows whether the cause is gone */
-};
-
-/**
- * struct lead_right - the right of this node to run the service, in shared memory
- * @term: the service may run while this node leads in this term; 0: nothing runs
- * @until: no other node leads before then, as far as is known
- * @line: index of the last line of this node in the log that is to be released once nothing
- *	runs here, 0 if there is none
- * @lease_ms: the longest lease that counts: others wait as if each were so long
- * @lost: the right ended before the command, which was killed or not even started
- * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
- *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
- * @fence: token with which the fence was armed last, 0 without --fence
- */
-struct lead_right {
-	uint64_t term;
-	uint64_t until;
-	uint64_t line;
-	uint32_t lease_ms;
-	atomic_bool lost;
-	atomic_bool adding;
-	atomic_ullong fence;
-};
-
-/**
- * struct lead_link - an interface
- * @ifindex: its index
- * @lower: the interface on which it is stacked, as a VLAN is, or 0
- * @table: the routing table of its VRF, or 0
- * @kind: such as "bridge"; empty for hardware
- * @mac: its Ethernet address, if @ethernet
- * @ethernet: it is an Ethernet interface
- * @running: it is up, and has a carrier
- * @blocked: it is a bridge's port, and does not forward
- */
-struct lead_link {
-	unsigned int ifindex;
-	unsigned int lower;
-	uint32_t table;
-	char kind[16];
-	uint8_t mac[6];
-	bool ethernet;
-	bool running;
-	bool blocked;
-};
-
-/**
- * struct lead_address - an address that moves along
- * @family: AF_INET or AF_INET6
- * @addr: in network byte order
- * @prefix: bits of its network
- * @interface: where it is added
- * @text: the option's argument, for messages
- * @ifindex: the interface for which the gate was installed
- * @lock: a locked file that keeps other services from using the address
- * @link: the interface at the last look
- * @failures: consecutive renewals at which the route or the announcement failed
- */
-struct lead_address {
-	int family;
-	uint8_t addr[16];
-	uint8_t prefix;
-	char interface[IF_NAMESIZE];
-	const char *text;
-	unsigned int ifindex;
-	int lock;
-	struct lead_link link;
-	unsigned int failures;
-};
-
-static inline size_t lead_address_size(const struct lead_address *a)
-{
-	return a->family == AF_INET ? 4 : 16;
-}
-
-/**
- * struct lead_survey - how the machine's addresses relate to an address of the service
- * @prefix: the prefix length with which a keeper has added the address; 0 if none has
- * @foreign: the machine has the address, and no keeper has added it
- * @routed: one of the interface's own addresses provides a route to the address's network
- * @has_own: the interface has a global address of the machine itself
- * @ahead: the address is listed before all of those, so IPv4 prefers it as a source
- */
-struct lead_survey {
-	uint8_t prefix;
-	bool foreign;
-	bool routed;
-	bool has_own;
-	bool ahead;
-};
-
-/**
- * struct lead_child - a child process of the keeper
- * @pid: 0 if it has not been started or has been reaped
- * @status: its wait status, once it has been reaped
- */
-struct lead_child {
-	pid_t pid;
-	int status;
 };
 
 /**
@@ -267,30 +154,20 @@ struct lead_log {
 
 /**
  * struct lead - a service and its group
- * @name: of the group
- * @fd: the device, attached
+ * @node: the part of which the guard has a copy
  * @features: RAFT_FEATURE_* of the loaded module
  * @command: the service's program and its arguments; NULL if the service is only addresses
- * @snap: the group when it was last looked at
- * @stop_ms: within so long after the end of the right the service is gone
  * @end_signal: the signal that asks the command to end
  * @fence: the kernel restarts the machine if the service does not stop in time
  * @boot: this boot of the machine
- * @lock: file that only one keeper of this node has locked
- * @cgroup: folder of the control group in which the service runs
- * @right: shared with the guard
  * @log: the lines
- * @addresses: that the service has
- * @n_addresses: how many
  * @renew_at: when they are to be renewed, ns of CLOCK_MONOTONIC
  * @renew_pause_ms: the pause before that
  * @events_fd: a netlink socket that reports changes of links and addresses
  * @tracked: the interfaces of --track-interface, followed by NULL
  * @no_link: an interface that the service needs and that is down, or NULL
- * @gate_fd: the open device that holds the gate, or 0; only the keeper has it
- * @fit_fd: the open device that holds the fitness report, or 0; only the keeper has it
- * @keeper: the keeper's process; 0 if its descendants cannot be found
- * @guard: the guard's process
+ * @gate_fd: the open device that holds the gate, or 0
+ * @fit_fd: the open device that holds the fitness report, or 0
  * @service: the command's process
  * @check: the health check
  * @hooks: the commands that run when the service comes and goes
@@ -301,24 +178,15 @@ struct lead_log {
  * @unfit: why this node is not fit; empty if it is
  * @differs: how the settings differ from the leader's; empty if they do not
  * @state: what the keeper is doing
- * @told: the last message
  */
 struct lead {
-	char name[RAFT_NAME_LEN];
-	int fd;
+	struct lead_node node;
 	uint64_t features;
 	char **command;
-	struct ctl_snapshot snap;
-	uint32_t stop_ms;
 	int end_signal;
 	bool fence;
 	char boot[40];
-	int lock;
-	char cgroup[PATH_MAX];
-	struct lead_right *right;
 	struct lead_log log;
-	struct lead_address addresses[RAFT_GATE_ADDRESSES_MAX];
-	unsigned int n_addresses;
 	uint64_t renew_at;
 	uint32_t renew_pause_ms;
 	int events_fd;
@@ -326,8 +194,6 @@ struct lead {
 	const char *no_link;
 	int gate_fd;
 	int fit_fd;
-	pid_t keeper;
-	struct lead_child guard;
 	struct lead_child service;
 	struct lead_check check;
 	struct lead_hooks hooks;
@@ -338,7 +204,6 @@ struct lead {
 	char unfit[LEAD_TEXT_MAX];
 	char differs[LEAD_TEXT_MAX];
 	char state[LEAD_TEXT_MAX];
-	char told[LEAD_TEXT_MAX];
 };
 
 /*
@@ -347,7 +212,7 @@ struct lead {
  */
 static inline unsigned long long lead_token(const struct lead *l, uint64_t claim)
 {
-	uint64_t history = l->snap.st.history;
+	uint64_t history = l->node.snap.st.history;
 
 	if (!claim || !(history & RAFT_HISTORY_RESTORED))
 		return claim;
@@ -388,23 +253,6 @@ struct lead_options {
 	unsigned int n_settings;
 };
 
-static inline bool lead_has_hooks(const struct lead *l)
-{
-	return l->hooks.up || l->hooks.down;
-}
-
-/* Did the last lead_look() find a lease in the term of the claim? */
-static inline bool lead_leased(const struct lead *l)
-{
-	const struct raft_ioc_status *st = &l->snap.st;
-
-	return st->role == RAFT_ROLE_LEADER && st->term == l->right->term && st->lease_left_ns &&
-	       !l->right->lost;
-}
-
-#define lead_for_each_address(l, a) \
-	for ((a) = (l)->addresses; (a) < (l)->addresses + (l)->n_addresses; (a)++)
-
 /* enable.c */
 int lead_enable(struct lead *l, const struct lead_options *opt);
 int lead_disable(const char *name);
@@ -429,6 +277,7 @@ int lead_validate_group(const struct lead *l);
 uint64_t lead_turn_wait(struct lead *l, int *code);
 
 /* service.c */
+void lead_service_kill(struct lead *l);
 int lead_service_run(struct lead *l, uint64_t token);
 
 /* status.c */
@@ -463,40 +312,13 @@ void lead_process_forward_signals(const struct lead *l);
 pid_t lead_process_fork(struct lead *l);
 void lead_process_set_token(const struct lead *l);
 void lead_process_reap(struct lead *l);
-bool lead_process_gather(struct lead *l);
+int lead_process_guard(struct lead *l);
+void lead_process_unguard(struct lead *l);
 
 /* message.c */
 void lead_notify_open(void);
 void lead_notify(const struct lead *l);
 __attribute__((format(printf, 2, 3))) void lead_state(struct lead *l, const char *fmt, ...);
-__attribute__((format(printf, 2, 3))) void lead_tell(struct lead *l, const char *fmt, ...);
-void lead_explain(struct lead *l, enum raft_ioc_op op, int error);
-
-/* clock.c */
-uint64_t lead_clock(void);
-int lead_tick(const struct lead *l);
-
-/* right.c */
-int lead_sleep(struct lead *l, int ms);
-bool lead_has_lease(struct ctl_snapshot *snap);
-bool lead_look(struct lead *l);
-void lead_enforce(struct lead *l);
-void lead_kill_all(struct lead *l);
-void lead_end(struct lead *l);
-int lead_guard(struct lead *l);
-void lead_unguard(struct lead *l);
-
-/* cgroup.c */
-int lead_lock(const struct lead *l, const char *name);
-int lead_cgroup_lock(struct lead *l);
-int lead_cgroup_open(struct lead *l);
-int lead_cgroup_join(const struct lead *l, pid_t pid);
-bool lead_cgroup_escaped(const struct lead *l, pid_t pid);
-void lead_cgroup_kill(const struct lead *l);
-int lead_cgroup_join_hook(const struct lead *l);
-void lead_cgroup_kill_hook(const struct lead *l);
-void lead_cgroup_remove(const struct lead *l);
-bool lead_cgroup_empty(const struct lead *l);
 
 /* address.c */
 int lead_address_parse(struct lead *l, const char *text);
@@ -505,23 +327,10 @@ int lead_address_lock(struct lead *l);
 const struct lead_address *lead_address_faulty(const struct lead *l);
 int lead_address_add(struct lead *l);
 int lead_address_watch(struct lead *l, bool renew);
-bool lead_address_remove(struct lead *l);
 
 /* link.c */
 int lead_link_open(struct lead *l);
 bool lead_link_poll(struct lead *l, bool *announce);
-
-/* netlink.c */
-typedef void (*lead_link_fn)(const struct lead_link *link, void *arg);
-
-int lead_netlink_link(unsigned int ifindex, struct lead_link *link);
-int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg);
-int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route);
-int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
-int lead_netlink_route(const struct lead_address *a, bool add);
-int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);
-bool lead_netlink_has_better_route(const struct lead_address *a, const uint8_t *host);
-int lead_netlink_subscribe(void);
 
 /* announce.c */
 int lead_announce(const struct lead_address *a);
@@ -529,7 +338,6 @@ int lead_announce(const struct lead_address *a);
 /* fence.c */
 int lead_fence_open(struct lead *l);
 int lead_fence_arm(struct lead *l, uint64_t token);
-void lead_fence_disarm(struct lead *l, uint64_t token);
 
 /* log.c */
 int lead_log_open(struct lead *l, const char *group);

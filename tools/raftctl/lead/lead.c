@@ -33,18 +33,19 @@ static int boot_read(struct lead *l)
 /* End all that an earlier keeper of this node has left.  Return: an exit code. */
 static int node_clean(struct lead *l, const char *group)
 {
-	int code = ctl_attach(group, O_RDWR, &l->fd);
+	int code = ctl_attach(group, O_RDWR, &l->node.fd);
 
 	if (!code)
-		code = ctl_snapshot(l->fd, group, &l->snap);
+		code = ctl_snapshot(l->node.fd, group, &l->node.snap);
 	if (code)
 		return code;
-	strcpy(l->name, l->snap.st.name);
-	if (lead_cgroup_lock(l))
+	strcpy(l->node.name, l->node.snap.st.name);
+	lead_message_open(l->node.name);
+	if (lead_cgroup_lock(&l->node))
 		return CTL_FAILED;
-	if (*l->cgroup)
-		lead_kill_all(l);
-	if (lead_cgroup_open(l) || lead_address_lock(l) || !lead_address_remove(l))
+	if (*l->node.cgroup)
+		lead_service_kill(l);
+	if (lead_cgroup_open(&l->node) || lead_address_lock(l) || !lead_address_remove(&l->node))
 		return CTL_FAILED;
 	return lead_fence_open(l) ?: boot_read(l);
 }
@@ -53,29 +54,29 @@ static int cleanup_run(struct lead *l, const char *group)
 {
 	int code = node_clean(l, group);
 
-	if (!code && !lead_log_open(l, l->name))
+	if (!code && !lead_log_open(l, l->node.name))
 		lead_log_release_orphan(l);
 	return code;
 }
 
 static int keeper_begin(struct lead *l, const char *group)
 {
-	int code = node_clean(l, group) ?: lead_log_open(l, l->name) ?: lead_validate_group(l);
+	int code = node_clean(l, group) ?: lead_log_open(l, l->node.name) ?: lead_validate_group(l);
 
 	if (code)
 		return code;
-	l->right = mmap(NULL, sizeof(*l->right), PROT_READ | PROT_WRITE,
+	l->node.right = mmap(NULL, sizeof(*l->node.right), PROT_READ | PROT_WRITE,
 			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (l->right == MAP_FAILED) {
+	if (l->node.right == MAP_FAILED) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;
 	}
 	lead_log_release_orphan(l);
 	lead_notify_open();
 	lead_process_init(l);
-	if (l->n_addresses && !(l->features & RAFT_FEATURE_GATE))
-		lead_tell(l, "the loaded module has no gate: a failover takes the full wait");
-	return lead_link_open(l) ?: lead_guard(l) ?: lead_fit_open(l);
+	if (l->node.n_addresses && !(l->features & RAFT_FEATURE_GATE))
+		lead_tell("the loaded module has no gate: a failover takes the full wait");
+	return lead_link_open(l) ?: lead_process_guard(l) ?: lead_fit_open(l);
 }
 
 /* As the signal would have ended it: whoever sent it knows that. */
@@ -104,11 +105,11 @@ static int keeper_run(struct lead *l, const char *group)
 			code = lead_service_run(l, token);
 		/* A guard that has stalled in mid-kill would hit the service of the next claim. */
 		if (code == LEAD_AGAIN)
-			lead_unguard(l);
+			lead_process_unguard(l);
 	} while (code == LEAD_AGAIN);
 	lead_log_release(l);
-	lead_cgroup_kill(l);
-	lead_unguard(l);
+	lead_cgroup_kill(&l->node);
+	lead_process_unguard(l);
 	return signal_die(code);
 }
 
@@ -123,6 +124,8 @@ static int ctl_lead(int argc, char **argv)
 		code = lead_saved_load(&l, &opt);
 	if (code)
 		return code;
+	l.node.has_command = l.command;
+	l.node.has_hooks = l.hooks.up || l.hooks.down;
 	switch (opt.action) {
 	case LEAD_ENABLE:
 		return lead_enable(&l, &opt);

@@ -63,7 +63,7 @@ static bool look_at_all(struct lead *l)
 	bool changed = false;
 
 	l->no_link = NULL;
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		link = look_at(l, a->interface);
 		changed |= link.running != a->link.running ||
 			   memcmp(link.mac, a->link.mac, sizeof(link.mac));
@@ -77,11 +77,11 @@ static bool look_at_all(struct lead *l)
 /* Returns an exit code. */
 int lead_link_open(struct lead *l)
 {
-	if (!l->n_addresses && !*l->tracked)
+	if (!l->node.n_addresses && !*l->tracked)
 		return CTL_OK;
 	l->events_fd = lead_netlink_subscribe();
 	if (l->events_fd < 0) {
-		lead_tell(l, "cannot watch the interfaces: %s", strerror(-l->events_fd));
+		lead_tell("cannot watch the interfaces: %s", strerror(-l->events_fd));
 		return CTL_FAILED;
 	}
 	look_at_all(l);

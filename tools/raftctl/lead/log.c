@@ -19,20 +19,16 @@
  * A release is true for ever, so it may come late.  It is believed only for the last claim.  If
  * that is not known, as after a snapshot, another leader waits as if a service had just lost its
  * node.
- *
- * Runs in the keeper, and at its end in the guard.
  */
 #include "keeper.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-#define LINE_MAX_LEN	160
 #define RECORD_MAX	(sizeof(struct raft_record) + RAFT_COMMAND_MAX + 64)
 
 /* For slow processes and clocks of the old node: added to the time that it has to stop. */
@@ -57,7 +53,7 @@ static struct lead_traits traits_parse(const char *text)
 static bool record_take(const struct raft_record *r, const void *data, void *arg)
 {
 	struct lead_log *log = arg;
-	char text[LINE_MAX_LEN + 1], boot[sizeof(log->boot)];
+	char text[LEAD_LINE_MAX + 1], boot[sizeof(log->boot)];
 	unsigned long long term, line;
 	unsigned int node, wait_ms;
 	const char *gate;
@@ -69,7 +65,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->present = 0;
 		return true;
 	}
-	if (r->len > LINE_MAX_LEN || r->len < 5 || memcmp(data, "lead ", 5)) {
+	if (r->len > LEAD_LINE_MAX || r->len < 5 || memcmp(data, "lead ", 5)) {
 		log->foreign = true;
 		return true;
 	}
@@ -148,43 +144,21 @@ int lead_log_open(struct lead *l, const char *group)
 	return ret ? ctl_fail(RAFT_OP_READ, ret, group, NULL) : CTL_OK;
 }
 
-/* Long enough for an election, and no longer: the caller has to look around. */
-static uint32_t patience_ms(const struct lead *l)
+/* The keeper is about to wait for a commit, and its fitness report must not expire meanwhile. */
+static void extend_report(const struct lead *l)
 {
-	return 2 * l->snap.st.election_timeout_ms + 1000;
-}
-
-/* Propose a line.  Return: its index; 0 if it does not count. */
-__attribute__((format(printf, 3, 4)))
-static uint64_t line_propose(struct lead *l, uint64_t term, const char *fmt, ...)
-{
-	struct raft_ioc_propose result;
-	char text[LINE_MAX_LEN];
-	va_list ap;
-	int n, ret;
-
-	va_start(ap, fmt);
-	n = vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	lead_fit_report(l, patience_ms(l));
-	ret = raft_ioc_propose(l->fd, text, n, 0, patience_ms(l), &result);
-	if (ret) {
-		if (ret != -EINTR)
-			lead_explain(l, RAFT_OP_PROPOSE, ret);
-		return 0;
-	}
-	return term && result.term != term ? 0 : result.index;
+	lead_fit_report(l, lead_line_timeout_ms(&l->node));
 }
 
 /* A line that is to be released one day. */
 static uint64_t line_note(struct lead *l, uint64_t index)
 {
 	if (index)
-		l->right->line = index;
+		l->node.right->line = index;
 	return index;
 }
 
-/* The words that describe this keeper.  The longest claim still fits into LINE_MAX_LEN. */
+/* The words that describe this keeper.  The longest claim still fits into LEAD_LINE_MAX. */
 static const char *own_words(const struct lead *l, const char *gate)
 {
 	const struct lead_traits *t = &l->record.traits;
@@ -206,18 +180,20 @@ static const char *own_words(const struct lead *l, const char *gate)
  */
 uint64_t lead_log_here(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
-	uint64_t index = line_propose(l, st->term, "lead here node=%u term=%llu%s",
-				      st->node_id, (unsigned long long)st->term, own_words(l, ""));
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	uint64_t index;
 
+	extend_report(l);
+	index = lead_line_propose(&l->node, st->term, "lead here node=%u term=%llu%s", st->node_id,
+				  (unsigned long long)st->term, own_words(l, ""));
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
 
 /* How long others wait after a claim of this node, or of one with leases of @lease_ms. */
 static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 {
-	uint64_t ms = (uint64_t)MAX(l->snap.st.election_timeout_ms, lease_ms) + l->stop_ms +
-		      MARGIN_MS;
+	uint64_t ms = (uint64_t)MAX(l->node.snap.st.election_timeout_ms, lease_ms) +
+		      l->node.stop_ms + MARGIN_MS;
 
 	/* The kernel lets a clock run up to 10 % too fast while it is corrected. */
 	return ms + ms / 10;
@@ -226,7 +202,9 @@ static uint32_t own_wait(const struct lead *l, uint32_t lease_ms)
 /* The same for addresses behind a gate, which need no time to stop. */
 static uint32_t gate_wait(const struct lead *l)
 {
-	return l->snap.st.election_timeout_ms + howmany(l->snap.st.election_timeout_ms, 10);
+	uint32_t ms = l->node.snap.st.election_timeout_ms;
+
+	return ms + howmany(ms, 10);
 }
 
 /**
@@ -237,36 +215,32 @@ static uint32_t gate_wait(const struct lead *l)
  */
 uint64_t lead_log_claim(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	char gate[24] = "";
+	uint64_t index;
 
 	if (!l->command && l->features & RAFT_FEATURE_GATE)
 		snprintf(gate, sizeof(gate), " gate=%u", gate_wait(l));
-	l->right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
-	return line_note(l, line_propose(l, st->term,
-					 "lead claim node=%u term=%llu boot=%s wait=%u%s",
-					 st->node_id, (unsigned long long)st->term, l->boot,
-					 own_wait(l, 0), own_words(l, gate)));
+	l->node.right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
+	extend_report(l);
+	index = lead_line_propose(&l->node, st->term,
+				  "lead claim node=%u term=%llu boot=%s wait=%u%s", st->node_id,
+				  (unsigned long long)st->term, l->boot, own_wait(l, 0),
+				  own_words(l, gate));
+	return line_note(l, index);
 }
 
-/**
- * lead_log_release() - say that nothing runs here any more
- * @l: the service
- *
- * If it takes too long the kernel goes on trying, and others wait instead.
- */
 void lead_log_release(struct lead *l)
 {
-	uint64_t line = l->right->line;
-
-	l->right->line = 0;
-	if (line)
-		line_propose(l, 0, "lead release line=%llu", (unsigned long long)line);
+	if (l->node.right->line)
+		extend_report(l);
+	lead_release(&l->node);
 }
 
 static bool claimed_here(const struct lead *l)
 {
-	return l->log.claim && l->log.node == l->snap.st.node_id && !strcmp(l->log.boot, l->boot);
+	return l->log.claim && l->log.node == l->node.snap.st.node_id &&
+	       !strcmp(l->log.boot, l->boot);
 }
 
 /*
@@ -277,9 +251,9 @@ static bool claimed_here(const struct lead *l)
 void lead_log_release_orphan(struct lead *l)
 {
 	if (claimed_here(l) && !l->log.released && l->log.reports &&
-	    l->features & RAFT_FEATURE_GATE && lead_record_read(&l->snap.st, &l->record) &&
+	    l->features & RAFT_FEATURE_GATE && lead_record_read(&l->node.snap.st, &l->record) &&
 	    l->record.token == l->log.claim)
-		line_propose(l, 0, "lead release line=%llu", (unsigned long long)l->log.claim);
+		lead_line_release(&l->node, l->log.claim);
 }
 
 /*
@@ -288,7 +262,7 @@ void lead_log_release_orphan(struct lead *l)
  */
 void lead_log_note_leader(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	struct lead_log *log = &l->log;
 
 	if (!log->superseded_at && st->leader &&
@@ -299,9 +273,9 @@ void lead_log_note_leader(struct lead *l)
 /* Is a keeper working on the leader?  Of an older keeper, only its lines in the log are known. */
 bool lead_log_leader_attended(const struct lead *l)
 {
-	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, l->snap.st.leader);
+	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, l->node.snap.st.leader);
 
-	if (!l->log.present || l->log.present_term != l->snap.st.term)
+	if (!l->log.present || l->log.present_term != l->node.snap.st.term)
 		return false;
 	return !l->log.reports || !(l->features & RAFT_FEATURE_FIT) ||
 	       (leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT));

@@ -14,6 +14,14 @@
 
 static struct sockaddr_un manager = { .sun_family = AF_UNIX };
 static socklen_t manager_len;
+static const char *group_name;
+static char told[LEAD_TEXT_MAX];	/* the last message of lead_tell() */
+
+/* All messages begin with @group, which is borrowed. */
+void lead_message_open(const char *group)
+{
+	group_name = group;
+}
 
 /* Take over the service manager's socket, so that the command does not report for the unit. */
 void lead_notify_open(void)
@@ -45,8 +53,8 @@ void lead_notify(const struct lead *l)
 }
 
 /* Print a message unless it equals @last, and store it there.  Returns true if it was new. */
-__attribute__((format(printf, 3, 0)))
-static bool print_new(const struct lead *l, char *last, const char *fmt, va_list ap)
+__attribute__((format(printf, 2, 0)))
+static bool print_new(char *last, const char *fmt, va_list ap)
 {
 	char text[LEAD_TEXT_MAX];
 
@@ -54,7 +62,7 @@ static bool print_new(const struct lead *l, char *last, const char *fmt, va_list
 	if (!strcmp(text, last))
 		return false;
 	strcpy(last, text);
-	ctl_warn("%s: %s", l->name, text);
+	ctl_warn("%s: %s", group_name, text);
 	return true;
 }
 
@@ -64,37 +72,36 @@ void lead_state(struct lead *l, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (print_new(l, l->state, fmt, ap)) {
-		*l->told = '\0';
+	if (print_new(l->state, fmt, ap)) {
+		*told = '\0';
 		lead_notify(l);
 	}
 	va_end(ap);
 }
 
 /* Report an event or an error, but not twice in a row. */
-void lead_tell(struct lead *l, const char *fmt, ...)
+void lead_tell(const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	print_new(l, l->told, fmt, ap);
+	print_new(told, fmt, ap);
 	va_end(ap);
 }
 
 /**
  * lead_explain() - say why the kernel refused
- * @l: the service
  * @op: what was attempted
  * @error: negative errno
  */
-void lead_explain(struct lead *l, enum raft_ioc_op op, int error)
+void lead_explain(enum raft_ioc_op op, int error)
 {
-	char text[sizeof(l->told)] = "";
+	char text[sizeof(told)] = "";
 	FILE *f = fmemopen(text, sizeof(text), "w");
 
 	if (!f)
 		return;
 	raft_ioc_explain(f, op, error, NULL, NULL);
 	fclose(f);
-	lead_tell(l, "%s", text);
+	lead_tell("%s", text);
 }

@@ -5,7 +5,7 @@
  * A keeper adds an address as deprecated and with a short lifetime.  That distinguishes it from the
  * machine's own addresses, and keeps IPv6 from choosing it as a source.
  */
-#include "keeper.h"
+#include "node.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

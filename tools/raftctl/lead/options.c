@@ -142,7 +142,7 @@ static int setting_parse(struct lead *l, int c, const char *text)
 	case 'k':
 		return signal_parse(text, &l->end_signal);
 	case 's':
-		return ctl_ms_parse("--stop", text, &l->stop_ms);
+		return ctl_ms_parse("--stop", text, &l->node.stop_ms);
 	case 'b':
 		return ctl_ms_parse("--start", text, &l->check.start_ms);
 	default:
@@ -222,7 +222,7 @@ int lead_options_parse(struct lead *l, struct lead_options *opt, int argc, char 
 {
 	int c, own = 1;
 
-	l->stop_ms = STOP_MS;
+	l->node.stop_ms = STOP_MS;
 	l->end_signal = SIGTERM;
 	l->check = (struct lead_check) { .start_ms = LEAD_START_MS, .rise = 1, .fall = LEAD_FALL };
 	l->hooks.timeout_ms = HOOK_TIMEOUT_MS;

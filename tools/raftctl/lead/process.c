@@ -1,35 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * process.c - the keeper's signals, children and other descendants.
- *
- * A process can leave the service's control group: pam_systemd moves su(1) into a login session.
- * The keeper is a subreaper, so such a process is still its descendant.  The keeper moves it back,
- * and the service has stopped only when no descendant is left.
+ * process.c - the keeper's signals and children.
  */
 #include "keeper.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-struct process {
-	pid_t pid;
-	pid_t parent;
-	bool zombie;
-};
-
-/* Sorted by pid. */
-struct process_table {
-	struct process *all;
-	size_t n;
-};
-
-/* The processes from before the keeper began.  A shell may have left some as its children. */
-static struct process_table older;
 
 /* Which signals the keeper takes.  The command gets them, too. */
 static const int taken[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCHLD };
@@ -101,16 +82,16 @@ pid_t lead_process_fork(struct lead *l)
 		signals_leave();
 	sigprocmask(SIG_SETMASK, &mask, NULL);
 	if (pid < 0)
-		lead_tell(l, "fork: %s", strerror(errno));
+		lead_tell("fork: %s", strerror(errno));
 	if (pid)
 		return pid;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* The guard of a dead keeper has looked for processes already. */
 	if (getppid() != keeper)
 		_exit(CTL_FAILED);
-	ret = lead_cgroup_join(l, 0);
+	ret = lead_cgroup_join(&l->node, 0);
 	if (ret) {
-		ctl_warn("%s: %s", l->cgroup, strerror(-ret));
+		ctl_warn("%s: %s", l->node.cgroup, strerror(-ret));
 		_exit(CTL_FAILED);
 	}
 	return 0;
@@ -125,108 +106,12 @@ void lead_process_set_token(const struct lead *l)
 	setenv("RAFT_TOKEN", text, 1);
 }
 
-static int compare_pids(const void *a, const void *b)
-{
-	return ((const struct process *)a)->pid - ((const struct process *)b)->pid;
-}
-
-static struct process *find_process(const struct process_table *t, pid_t pid)
-{
-	struct process key = { .pid = pid };
-
-	return t->n ? bsearch(&key, t->all, t->n, sizeof(key), compare_pids) : NULL;
-}
-
-/* Unlike "stat", "status" does not block on a process that hangs in execve(2). */
-static bool read_process(struct process *p)
-{
-	char text[256];
-	FILE *f;
-
-	snprintf(text, sizeof(text), "/proc/%d/status", p->pid);
-	f = fopen(text, "re");
-	if (!f)
-		return errno != ENOMEM && errno != ENFILE && errno != EMFILE;
-	while (fgets(text, sizeof(text), f) && sscanf(text, "PPid: %d", &p->parent) != 1)
-		p->zombie |= !strncmp(text, "State:\tZ", 8);
-	fclose(f);
-	return true;
-}
-
-static int is_pid(const struct dirent *d)
-{
-	return atoi(d->d_name) > 0;
-}
-
-/* Returns false if the table is incomplete.  The caller frees @t->all in either case. */
-static bool read_processes(struct process_table *t)
-{
-	struct dirent **names = NULL;
-	int i, n = scandir("/proc", &names, is_pid, versionsort);
-	bool complete;
-
-	t->all = n > 0 ? calloc(n, sizeof(*t->all)) : NULL;
-	t->n = 0;
-	complete = t->all;
-	for (i = 0; i < n; i++) {
-		if (t->all) {
-			t->all[t->n].pid = atoi(names[i]->d_name);
-			complete &= read_process(&t->all[t->n++]);
-		}
-		free(names[i]);
-	}
-	free(names);
-	return complete;
-}
-
-static bool belongs_to_service(const struct lead *l, const struct process_table *t,
-			       const struct process *p)
-{
-	size_t depth;
-
-	/* The table is not read atomically, so reused pids could form a cycle. */
-	for (depth = 0; p && p->parent != l->keeper && depth < t->n; depth++)
-		p = find_process(t, p->parent);
-	if (!p || p->parent != l->keeper || p->pid == l->guard.pid)
-		return false;
-	p = find_process(&older, p->pid);
-	return !p || p->parent != l->keeper;
-}
-
-/*
- * Move the processes that have left the service's control group back into it, or else kill them.
- * Returns true if the service may still have a process.
- *
- * The keeper counts zombies, so it cannot miss a process that forks and exits during the search.
- * The guard does not, because a frozen keeper never reaps them.
- */
-bool lead_process_gather(struct lead *l)
-{
-	struct process_table t;
-	const struct process *p;
-	bool found;
-
-	if (!l->keeper || !l->command)
-		return false;
-	found = !read_processes(&t);
-	for (p = t.all; p < t.all + t.n; p++) {
-		if (!belongs_to_service(l, &t, p))
-			continue;
-		found |= !p->zombie || getpid() == l->keeper;
-		if (lead_cgroup_escaped(l, p->pid) && lead_cgroup_join(l, p->pid))
-			kill(p->pid, SIGKILL);
-	}
-	free(t.all);
-	return found;
-}
-
 /* Collect the status of all children that have exited, including adopted ones. */
 void lead_process_reap(struct lead *l)
 {
 	struct lead_child *known[] = {
-		&l->guard, &l->service, &l->check.child, &l->hooks.child, NULL
+		&l->node.guard, &l->service, &l->check.child, &l->hooks.child, NULL
 	}, **child;
-	struct process *inherited;
 	int status;
 	pid_t pid;
 
@@ -234,25 +119,54 @@ void lead_process_reap(struct lead *l)
 		for (child = known; *child; child++)
 			if ((*child)->pid == pid)
 				**child = (struct lead_child) { .status = status };
-		inherited = find_process(&older, pid);
-		if (inherited)
-			inherited->parent = 0;
+		lead_descendants_reaped(pid);
 	}
 }
 
 /* Make the calling process the keeper. */
 void lead_process_init(struct lead *l)
 {
-	char self[16] = "";
-
 	/* An ignored SIGCHLD would discard the children's status. */
 	signal(SIGCHLD, SIG_DFL);
 	signals_take();
-	if (!l->command)
+	if (l->command)
+		lead_descendants_adopt(&l->node);
+}
+
+/* Reap children, and start a guard unless one runs.  Returns an exit code. */
+int lead_process_guard(struct lead *l)
+{
+	int keeper_fd;
+	pid_t guard;
+
+	lead_process_reap(l);
+	if (l->node.guard.pid)
+		return CTL_OK;
+	keeper_fd = syscall(SYS_pidfd_open, getpid(), 0);
+	guard = keeper_fd < 0 ? -1 : fork();
+	if (!guard) {
+		/* The gate and the fitness report must end with the keeper. */
+		if (l->gate_fd > 0)
+			close(l->gate_fd);
+		if (l->fit_fd > 0)
+			close(l->fit_fd);
+		lead_guard_run(l->node, keeper_fd);
+	}
+	close(keeper_fd);
+	if (guard > 0) {
+		l->node.guard.pid = guard;
+		return CTL_OK;
+	}
+	lead_tell("cannot start a guard: %s", strerror(errno));
+	return CTL_FAILED;
+}
+
+/* End the guard, after the service has stopped. */
+void lead_process_unguard(struct lead *l)
+{
+	if (!l->node.guard.pid)
 		return;
-	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && atoi(self) == getpid() &&
-	    read_processes(&older) && !prctl(PR_SET_CHILD_SUBREAPER, 1))
-		l->keeper = getpid();
-	else
-		lead_tell(l, "/proc does not show this PID namespace: the command must not use su");
+	kill(l->node.guard.pid, SIGKILL);
+	waitpid(l->node.guard.pid, NULL, 0);
+	l->node.guard.pid = 0;
 }

@@ -14,12 +14,18 @@
 /* Searching /proc is costly, and processes mostly leave the control group as they start. */
 #define GATHER_NS_MAX	(5 * RAFT_NS_PER_S)
 
+/* Look again: does this node have a lease in the term of its claim? */
+static bool lease_holds(struct lead *l)
+{
+	return lead_look(&l->node) && l->node.snap.st.term == l->node.right->term;
+}
+
 static void command_exec(struct lead *l)
 {
 	lead_process_set_token(l);
 	/* The last moment: this process may have stood still since the claim. */
-	if (!lead_look(l) || l->snap.st.term != l->right->term || l->right->lost) {
-		l->right->lost = true;
+	if (!lease_holds(l) || l->node.right->lost) {
+		l->node.right->lost = true;
 		_exit(CTL_FAILED);
 	}
 	execvp(l->command[0], l->command);
@@ -30,14 +36,14 @@ static void command_exec(struct lead *l)
 /* Has this node lost the right?  Without a lease it may come back for a moment. */
 static bool right_lost(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 
-	if (l->right->lost)
+	if (l->node.right->lost)
 		return true;
-	if (lead_look(l) && st->term == l->right->term)
+	if (lease_holds(l))
 		return false;
-	return st->role != RAFT_ROLE_LEADER || st->term != l->right->term ||
-	       lead_clock() > l->right->until + l->stop_ms / 4 * RAFT_NS_PER_MS;
+	return st->role != RAFT_ROLE_LEADER || st->term != l->node.right->term ||
+	       lead_clock() > l->node.right->until + l->node.stop_ms / 4 * RAFT_NS_PER_MS;
 }
 
 /* Returns CTL_OK if the service may go on, else LEAD_AGAIN or CTL_FAILED. */
@@ -47,9 +53,9 @@ static int service_verdict(struct lead *l)
 		lead_state(l, "leads no more: the service stops");
 		return LEAD_AGAIN;
 	}
-	if (lead_address_watch(l, l->snap.st.lease_left_ns))
+	if (lead_address_watch(l, l->node.snap.st.lease_left_ns))
 		return CTL_FAILED;
-	lead_hook_poll(l, l->snap.st.transferring);
+	lead_hook_poll(l, l->node.snap.st.transferring);
 	/* A command that was asked to exit fails its check, and may take as long as it needs. */
 	if (lead_exit_signal)
 		return CTL_OK;
@@ -64,10 +70,10 @@ static int service_verdict(struct lead *l)
 
 static void service_sleep(struct lead *l)
 {
-	lead_enforce(l);
+	lead_enforce(&l->node);
 	lead_fit_report(l, 0);
-	lead_sleep(l, lead_tick(l));
-	lead_guard(l);
+	lead_sleep(&l->node, lead_tick(&l->node));
+	lead_process_guard(l);
 }
 
 /* The command may need whatever --post-up moves.  Returns CTL_OK if the command may start. */
@@ -79,7 +85,7 @@ static int post_up_await(struct lead *l)
 		return CTL_OK;
 	lead_check_reset(l);
 	while (!(code = service_verdict(l)) && !lead_exit_signal) {
-		if (l->hooks.is_up && !l->hooks.running && lead_leased(l))
+		if (l->hooks.is_up && !l->hooks.running && lead_leased(&l->node))
 			return CTL_OK;
 		service_sleep(l);
 	}
@@ -89,8 +95,8 @@ static int post_up_await(struct lead *l)
 /* Run --pre-down if it is still due, and if the lease allows it.  Afterwards no hook runs. */
 static void pre_down_run(struct lead *l)
 {
-	while (lead_has_hooks(l)) {
-		lead_look(l);
+	while (l->node.has_hooks) {
+		lead_look(&l->node);
 		lead_hook_poll(l, true);
 		if (!l->hooks.running)
 			break;
@@ -102,15 +108,15 @@ static void pre_down_run(struct lead *l)
 /* Ask the command to exit.  A failed one is killed after half of the time to stop. */
 static void command_stop(struct lead *l, bool failed)
 {
-	uint64_t kill_at = lead_clock() + l->stop_ms / 2 * RAFT_NS_PER_MS;
+	uint64_t kill_at = lead_clock() + l->node.stop_ms / 2 * RAFT_NS_PER_MS;
 
 	if (l->service.pid) {
 		kill(l->service.pid, l->end_signal);
 		kill(l->service.pid, SIGCONT);
 	}
-	while (l->service.pid && !l->right->lost && (!failed || lead_clock() < kill_at)) {
+	while (l->service.pid && !l->node.right->lost && (!failed || lead_clock() < kill_at)) {
 		lead_process_forward_signals(l);
-		lead_look(l);
+		lead_look(&l->node);
 		service_sleep(l);
 	}
 }
@@ -139,18 +145,19 @@ static int command_run(struct lead *l)
 		service_sleep(l);
 		now = lead_clock();
 		if (now >= gather_at) {
-			lead_process_gather(l);
+			lead_descendants_gather(&l->node);
 			gather_at = now + MIN(now - start, GATHER_NS_MAX);
 		}
 	}
-	if (l->right->lost)
+	if (l->node.right->lost)
 		return LEAD_AGAIN;
-	if (!lead_exit_signal && !l->check.group && !l->hooks.running && !lead_cgroup_empty(l))
-		lead_tell(l, "the command must stay in the foreground: what it left is ended");
+	if (!lead_exit_signal && !l->check.group && !l->hooks.running &&
+	    !lead_cgroup_empty(&l->node))
+		lead_tell("the command must stay in the foreground: what it left is ended");
 	code = l->service.status;
 	code = WIFEXITED(code) ? WEXITSTATUS(code) : LEAD_KILLED + WTERMSIG(code);
 	if (!lead_exit_signal && l->check.command)
-		lead_tell(l, "the command exited with status %d", code);
+		lead_tell("the command exited with status %d", code);
 	return code;
 }
 
@@ -162,6 +169,32 @@ static int addresses_hold(struct lead *l)
 	while (!(code = service_verdict(l)) && !lead_exit_signal)
 		service_sleep(l);
 	return code;
+}
+
+/* Kill the processes of the service, and wait until they are gone. */
+void lead_service_kill(struct lead *l)
+{
+	uint64_t since = lead_clock();
+
+	while (!lead_kill_step(&l->node, &since)) {
+		/* A slow unmount must not cost this node the leadership. */
+		lead_fit_report(l, 0);
+		lead_process_reap(l);
+	}
+}
+
+static void service_end(struct lead *l)
+{
+	/* Without a command there is only the check, which must not delay the failover. */
+	if (l->command) {
+		lead_service_kill(l);
+		lead_process_reap(l);
+		l->check.group = 0;
+	}
+	lead_end(&l->node);
+	if (l->gate_fd > 0)
+		close(l->gate_fd);
+	l->gate_fd = 0;
 }
 
 /* @code is the result of running the service. */
@@ -185,23 +218,23 @@ int lead_service_run(struct lead *l, uint64_t token)
 
 	lead_process_forward_signals(l);
 	l->hooks.failed = NULL;
-	l->right->lost = false;
+	l->node.right->lost = false;
 	/* The guard looks at both as soon as there is a term. */
-	l->right->until = lead_clock();
-	l->right->term = l->snap.st.term;
-	if (!lead_exit_signal && lead_look(l) && l->snap.st.term == l->right->term) {
-		lead_state(l, "the service starts on node %u, token %llu", l->snap.st.node_id,
+	l->node.right->until = lead_clock();
+	l->node.right->term = l->node.snap.st.term;
+	if (!lead_exit_signal && lease_holds(l)) {
+		lead_state(l, "the service starts on node %u, token %llu", l->node.snap.st.node_id,
 			   lead_token(l, token));
 		lead_fit_started(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
 	}
 	if (!code) {
-		lead_state(l, "the service runs on node %u, token %llu", l->snap.st.node_id,
+		lead_state(l, "the service runs on node %u, token %llu", l->node.snap.st.node_id,
 			   lead_token(l, token));
 		code = l->command ? post_up_await(l) ?: command_run(l) : addresses_hold(l);
 	}
 	pre_down_run(l);
-	lead_end(l);
+	service_end(l);
 	lead_fit_stopped(l, service_ending(l, code));
 	lead_state(l, "the service has stopped");
 	lead_log_release(l);

@@ -21,11 +21,11 @@ static void recall_claim(struct lead *l)
 {
 	struct lead_log *log = &l->log;
 
-	if (log->claim || !lead_record_read(&l->snap.st, &l->record) || !l->record.token ||
+	if (log->claim || !lead_record_read(&l->node.snap.st, &l->record) || !l->record.token ||
 	    l->record.term != log->term)
 		return;
 	log->claim = l->record.token;
-	log->node = l->snap.st.node_id;
+	log->node = l->node.snap.st.node_id;
 	log->released = false;
 	log->present = log->claim;
 	log->present_term = log->term;
@@ -37,23 +37,23 @@ static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader
 {
 	struct lead_record record;
 
-	if (leader->flags & RAFT_PEER_SELF && lead_record_read(&l->snap.st, &record) &&
+	if (leader->flags & RAFT_PEER_SELF && lead_record_read(&l->node.snap.st, &record) &&
 	    !record.token)
 		return false;
-	return l->log.claim && !l->log.released && l->log.term == l->snap.st.term &&
+	return l->log.claim && !l->log.released && l->log.term == l->node.snap.st.term &&
 	       !(leader->flags & RAFT_PEER_UNFIT);
 }
 
 static struct verdict judge_service(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
-	const struct raft_ioc_peer *leader = ctl_peer(&l->snap, st->leader);
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, st->leader);
 	bool leads = st->role == RAFT_ROLE_LEADER;
 
 	recall_claim(l);
-	if (!leader || (!leads && !ctl_heard(&l->snap, leader)))
+	if (!leader || (!leads && !ctl_heard(&l->node.snap, leader)))
 		return (struct verdict) { "unknown", "this node hears no leader" };
-	if (leads && !lead_has_lease(&l->snap))
+	if (leads && !lead_has_lease(&l->node.snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
 	if (st->state & RAFT_STATUS_FULL && !holds_claim(l, leader))
 		return (struct verdict) { "nowhere", "the log is full: see raftctl status" };
@@ -87,16 +87,16 @@ static void print_json(const struct lead *l, struct verdict v)
 
 	raft_json_init(&j, stdout);
 	raft_json_open(&j, NULL, '{');
-	raft_json_str(&j, "group", l->snap.st.name);
+	raft_json_str(&j, "group", l->node.snap.st.name);
 	raft_json_str(&j, "state", v.state);
 	raft_json_str(&j, "reason", v.reason ?: "");
-	raft_json_u64(&j, "leader", l->snap.st.leader);
+	raft_json_u64(&j, "leader", l->node.snap.st.leader);
 	raft_json_u64(&j, "node", l->log.claim ? l->log.node : 0);
 	raft_json_u64(&j, "token", lead_token(l, l->log.claim));
 	raft_json_bool(&j, "fence", fence_armed(&l->log));
 	raft_json_str(&j, "warning", l->differs);
 	raft_json_open(&j, "nodes", '[');
-	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++) {
+	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++) {
 		raft_json_open(&j, NULL, '{');
 		raft_json_u64(&j, "id", p->id);
 		raft_json_str(&j, "fitness", fitness_name(p));
@@ -123,25 +123,25 @@ static void print_text(const struct lead *l, struct verdict v)
 	if (!v.reason)
 		return;
 	fflush(stdout);
-	ctl_warn("%s: %s", l->snap.st.name, v.reason);
-	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+	ctl_warn("%s: %s", l->node.snap.st.name, v.reason);
+	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
 		fprintf(stderr, "  node %u: %s%s\n", p->id, fitness_name(p),
-			p->id == l->snap.st.leader ? ", leader" : "");
+			p->id == l->node.snap.st.leader ? ", leader" : "");
 }
 
 /* Returns CTL_OK only if the service runs on a fit node. */
 int lead_status(struct lead *l, const char *group, bool json)
 {
-	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->snap);
+	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->node.snap);
 	const struct raft_ioc_peer *self;
 	struct verdict v;
 
 	if (code)
 		return code;
 	v = judge_service(l);
-	self = ctl_peer(&l->snap, l->snap.st.node_id);
+	self = ctl_peer(&l->node.snap, l->node.snap.st.node_id);
 	if (self && self->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT) &&
-	    lead_record_read(&l->snap.st, &l->record))
+	    lead_record_read(&l->node.snap.st, &l->record))
 		lead_traits_compare(l);
 	if (json)
 		print_json(l, v);
@@ -154,7 +154,7 @@ int lead_status(struct lead *l, const char *group, bool json)
 void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service)
 {
 	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
-	struct lead l = { .snap = *snap };
+	struct lead l = { .node.snap = *snap };
 
 	*service = (struct ctl_service) { .exists = lead_record_read(&snap->st, &l.record) };
 	if (!service->exists)

@@ -18,14 +18,14 @@ static const char *const part_names[] = {
 struct lead_traits lead_traits_of(const struct lead *l)
 {
 	struct lead_traits traits = {
-		.stop_ms = l->stop_ms,
+		.stop_ms = l->node.stop_ms,
 		.parts = !!l->command << 0 | !!l->check.command << 1 | !!l->hooks.up << 2 |
 			 !!l->hooks.down << 3 | l->fence << 4,
 	};
 	char addr[INET6_ADDRSTRLEN], text[sizeof(addr) + 8];
 	const struct lead_address *a;
 
-	lead_for_each_address(l, a) {
+	lead_for_each_address(&l->node, a) {
 		inet_ntop(a->family, a->addr, addr, sizeof(addr));
 		snprintf(text, sizeof(text), "%s/%u", addr, a->prefix);
 		traits.addresses += raft_name_hash(text);
@@ -54,7 +54,7 @@ static bool describe(const struct lead_traits *own, const struct lead_traits *ot
 /* Update @l->differs from the record and the log, and warn once.  Returns true if it changed. */
 bool lead_traits_compare(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	char how[80], text[LEAD_TEXT_MAX] = "";
 
 	if (st->leader && st->leader != st->node_id && l->log.present &&

@@ -32,7 +32,7 @@ struct turn {
  */
 static void request_transfer(struct lead *l, struct turn *t)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	bool leads = st->role == RAFT_ROLE_LEADER;
 	uint32_t timeout_ms = 2 * st->election_timeout_ms;
 	struct raft_ioc_transfer result;
@@ -49,17 +49,17 @@ static void request_transfer(struct lead *l, struct turn *t)
 	    (!leads && st->role != RAFT_ROLE_FOLLOWER))
 		return;
 	if (!leads)
-		lead_tell(l, "node %u leads without a raftctl lead: this one asks for the lead",
+		lead_tell("node %u leads without a raftctl lead: this one asks for the lead",
 			  st->leader);
 	lead_fit_report(l, timeout_ms);
-	raft_ioc_transfer(l->fd, leads ? 0 : st->node_id, timeout_ms, &result);
+	raft_ioc_transfer(l->node.fd, leads ? 0 : st->node_id, timeout_ms, &result);
 	t->idle_since = raft_clock_ns();
 	t->patience_ms = MIN(2 * t->patience_ms, PATIENCE_MS_MAX);
 }
 
 static void waiting_tell(struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 
 	if (!st->leader)
 		lead_state(l, "waits: no leader is known");
@@ -72,12 +72,12 @@ static void waiting_tell(struct lead *l)
 /* An unfit leader waits for the kernel to hand over, but not for ever: the transfer may fail. */
 static bool awaits_transfer(const struct lead *l, const struct turn *t)
 {
-	uint64_t patience_ms = PATIENCE_MS + 2 * l->snap.st.election_timeout_ms;
+	uint64_t patience_ms = PATIENCE_MS + 2 * l->node.snap.st.election_timeout_ms;
 	const struct raft_ioc_peer *p;
 
 	if (!*l->unfit || raft_clock_ns() - t->here_at > patience_ms * RAFT_NS_PER_MS)
 		return false;
-	for (p = l->snap.peers; p < l->snap.peers + l->snap.st.n_peers; p++)
+	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
 		if ((p->flags & RAFT_PEER_FIT || p->flags >> RAFT_PEER_RANK_SHIFT > l->rank) &&
 		    !(p->flags & (RAFT_PEER_SELF | RAFT_MEMBER_LEARNER)))
 			return true;
@@ -90,24 +90,24 @@ static uint32_t claim_delay(struct lead *l, struct turn *t)
 	uint64_t spent;
 	uint32_t wait;
 
-	if (t->term != l->snap.st.term) {
+	if (t->term != l->node.snap.st.term) {
 		if (!lead_log_here(l))
-			return lead_tick(l);
-		t->term = l->snap.st.term;
+			return lead_tick(&l->node);
+		t->term = l->node.snap.st.term;
 		t->here_at = raft_clock_ns();
 		lead_log_note_leader(l);
 	}
 	if (awaits_transfer(l, t)) {
 		lead_state(l, "waits: this node leads, and hands over to a fitter node");
-		return lead_tick(l);
+		return lead_tick(&l->node);
 	}
 	if (lead_clock() < lead_fit_restart_at(l)) {
 		lead_state(l, "leads, and waits to restart the service");
-		return lead_tick(l);
+		return lead_tick(&l->node);
 	}
 	/* The log can have a claim that is newer than the status. */
 	if (!l->log.superseded_at)
-		return lead_tick(l);
+		return lead_tick(&l->node);
 	wait = lead_log_wait(l);
 	spent = (raft_clock_ns() - l->log.superseded_at) / RAFT_NS_PER_MS;
 	if (spent >= wait)
@@ -117,7 +117,7 @@ static uint32_t claim_delay(struct lead *l, struct turn *t)
 			   wait, l->log.node);
 	else
 		lead_state(l, "leads, and waits %u ms: the service may still run elsewhere", wait);
-	return MIN(wait - spent, (uint64_t)lead_tick(l));
+	return MIN(wait - spent, (uint64_t)lead_tick(&l->node));
 }
 
 /* Returns the token, or 0 after a wait that a release in the log cuts short. */
@@ -129,25 +129,25 @@ static uint64_t try_claim(struct lead *l, struct turn *t)
 
 	t->idle_since = 0;
 	if (!token)
-		poll(&p, 1, delay ?: lead_tick(l));
+		poll(&p, 1, delay ?: lead_tick(&l->node));
 	return token;
 }
 
 /* Returns CTL_OK, or an exit code if the group has ended. */
 static int await_lease(struct lead *l, struct turn *t)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
-	int ret, ms = lead_tick(l);
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	int ret, ms = lead_tick(&l->node);
 
 	/* A new leader gets its lease with the first heartbeat, and no event tells of that. */
 	if (st->role == RAFT_ROLE_LEADER)
 		ms = MIN(ms, (int)st->heartbeat_ms / 4 + 1);
 	else
-		l->right->line = 0;
+		l->node.right->line = 0;
 	waiting_tell(l);
 	request_transfer(l, t);
-	ret = lead_sleep(l, ms);
-	return ret ? ctl_fail(RAFT_OP_WAIT, ret, l->name, NULL) : CTL_OK;
+	ret = lead_sleep(&l->node, ms);
+	return ret ? ctl_fail(RAFT_OP_WAIT, ret, l->node.name, NULL) : CTL_OK;
 }
 
 /* Returns the token of this node's claim, or 0 if the keeper must exit with @code. */
@@ -158,14 +158,14 @@ uint64_t lead_turn_wait(struct lead *l, int *code)
 	bool leased;
 
 	do {
-		*code = lead_exit_signal ? LEAD_KILLED + lead_exit_signal : lead_guard(l);
+		*code = lead_exit_signal ? LEAD_KILLED + lead_exit_signal : lead_process_guard(l);
 		if (*code)
 			break;
 		lead_address_watch(l, false);
 		if (!l->command)
 			lead_check_poll(l);
 		lead_fit_update(l);
-		leased = lead_look(l);
+		leased = lead_look(&l->node);
 		leased &= !lead_log_read(l);
 		lead_log_note_leader(l);
 		if (lead_traits_compare(l))

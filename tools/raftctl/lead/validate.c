@@ -32,7 +32,7 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 	const char *const *name;
 	char file[PATH_MAX];
 
-	if (!l->command && (opt->dashes || (!l->n_addresses && !l->hooks.up)))
+	if (!l->command && (opt->dashes || (!l->node.n_addresses && !l->hooks.up)))
 		return ctl_usage("lead: expected -- and a command, or only --address or --post-up");
 	if (l->check.start_ms != LEAD_START_MS && (!l->command || !l->check.command))
 		return ctl_usage("lead: --start needs --check and a command");
@@ -40,8 +40,8 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 		return ctl_usage("lead: --fall needs --check");
 	if (l->check.rise > 1 && (!l->check.command || l->command))
 		return ctl_usage("lead: --rise needs --check, and a service without a command");
-	if (l->stop_ms < RAFT_FENCE_STOP_MS_MIN)
-		return ctl_usage("--stop is %u ms, expected at least 1s", l->stop_ms);
+	if (l->node.stop_ms < RAFT_FENCE_STOP_MS_MIN)
+		return ctl_usage("--stop is %u ms, expected at least 1s", l->node.stop_ms);
 	if (l->command && !lead_command_find(*l->command, file)) {
 		ctl_warn("%s: there is no such command", *l->command);
 		return LEAD_NOT_FOUND;
@@ -67,28 +67,30 @@ static bool has_key(const struct raft_ioc_status *st)
 /* Return: CTL_OK, or the exit code of a failure that has been explained. */
 int lead_validate_group(const struct lead *l)
 {
-	const struct raft_ioc_status *st = &l->snap.st;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	struct ctl_majority most;
 
-	ctl_majority(&l->snap, &most);
+	ctl_majority(&l->node.snap, &most);
 	if (most.voters == 2)
 		ctl_warn("%s: the service stops if either of the two voters fails: add a third",
-			 l->name);
+			 l->node.name);
 	if (st->member_flags & RAFT_MEMBER_WITNESS) {
-		ctl_warn("%s: node %u is a witness, which never leads", l->name, st->node_id);
+		ctl_warn("%s: node %u is a witness, which never leads", l->node.name, st->node_id);
 		return CTL_FAILED;
 	}
 	if (st->start_flags & RAFT_START_NO_CHECK_QUORUM) {
 		ctl_warn("%s: CheckQuorum is off: a leader cannot know that it is the only one",
-			 l->name);
+			 l->node.name);
 		return CTL_FAILED;
 	}
 	if (l->fence && !has_key(st)) {
-		ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)", l->name);
+		ctl_warn("%s: --fence needs a group with a key: see Keys in raft.conf(5)",
+			 l->node.name);
 		return CTL_FAILED;
 	}
 	if (l->hooks.down && !(l->features & RAFT_FEATURE_FIT_RANK)) {
-		ctl_warn("%s: the loaded module is too old for --pre-down: upgrade it", l->name);
+		ctl_warn("%s: the loaded module is too old for --pre-down: upgrade it",
+			 l->node.name);
 		return CTL_FAILED;
 	}
 	return lead_address_check(l);

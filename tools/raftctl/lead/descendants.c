@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * descendants.c - finds the processes of the service that have left its control group.
+ *
+ * A process can leave the service's control group: pam_systemd moves su(1) into a login session.
+ * The keeper is a subreaper, so such a process is still its descendant.  The keeper moves it back,
+ * and the service has stopped only when no descendant is left.
+ */
+#include "node.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+struct process {
+	pid_t pid;
+	pid_t parent;
+	bool zombie;
+};
+
+/* Sorted by pid. */
+struct process_table {
+	struct process *all;
+	size_t n;
+};
+
+/* The processes from before the keeper began.  A shell may have left some as its children. */
+static struct process_table older;
+
+static int compare_pids(const void *a, const void *b)
+{
+	return ((const struct process *)a)->pid - ((const struct process *)b)->pid;
+}
+
+static struct process *find_process(const struct process_table *t, pid_t pid)
+{
+	struct process key = { .pid = pid };
+
+	return t->n ? bsearch(&key, t->all, t->n, sizeof(key), compare_pids) : NULL;
+}
+
+/* Unlike "stat", "status" does not block on a process that hangs in execve(2). */
+static bool read_process(struct process *p)
+{
+	char text[256];
+	FILE *f;
+
+	snprintf(text, sizeof(text), "/proc/%d/status", p->pid);
+	f = fopen(text, "re");
+	if (!f)
+		return errno != ENOMEM && errno != ENFILE && errno != EMFILE;
+	while (fgets(text, sizeof(text), f) && sscanf(text, "PPid: %d", &p->parent) != 1)
+		p->zombie |= !strncmp(text, "State:\tZ", 8);
+	fclose(f);
+	return true;
+}
+
+static int is_pid(const struct dirent *d)
+{
+	return atoi(d->d_name) > 0;
+}
+
+/* Returns false if the table is incomplete.  The caller frees @t->all in either case. */
+static bool read_processes(struct process_table *t)
+{
+	struct dirent **names = NULL;
+	int i, n = scandir("/proc", &names, is_pid, versionsort);
+	bool complete;
+
+	t->all = n > 0 ? calloc(n, sizeof(*t->all)) : NULL;
+	t->n = 0;
+	complete = t->all;
+	for (i = 0; i < n; i++) {
+		if (t->all) {
+			t->all[t->n].pid = atoi(names[i]->d_name);
+			complete &= read_process(&t->all[t->n++]);
+		}
+		free(names[i]);
+	}
+	free(names);
+	return complete;
+}
+
+static bool belongs_to_service(const struct lead_node *node, const struct process_table *t,
+			       const struct process *p)
+{
+	size_t depth;
+
+	/* The table is not read atomically, so reused pids could form a cycle. */
+	for (depth = 0; p && p->parent != node->keeper && depth < t->n; depth++)
+		p = find_process(t, p->parent);
+	if (!p || p->parent != node->keeper || p->pid == node->guard.pid)
+		return false;
+	p = find_process(&older, p->pid);
+	return !p || p->parent != node->keeper;
+}
+
+/*
+ * Move the processes that have left the service's control group back into it, or else kill them.
+ * Returns true if the service may still have a process.
+ *
+ * The keeper counts zombies, so it cannot miss a process that forks and exits during the search.
+ * The guard does not, because a frozen keeper never reaps them.
+ */
+bool lead_descendants_gather(const struct lead_node *node)
+{
+	struct process_table t;
+	const struct process *p;
+	bool found;
+
+	if (!node->keeper || !node->has_command)
+		return false;
+	found = !read_processes(&t);
+	for (p = t.all; p < t.all + t.n; p++) {
+		if (!belongs_to_service(node, &t, p))
+			continue;
+		found |= !p->zombie || getpid() == node->keeper;
+		if (lead_cgroup_escaped(node, p->pid) && lead_cgroup_join(node, p->pid))
+			kill(p->pid, SIGKILL);
+	}
+	free(t.all);
+	return found;
+}
+
+/* The keeper has reaped @pid, which a process of the service may get next. */
+void lead_descendants_reaped(pid_t pid)
+{
+	struct process *inherited = find_process(&older, pid);
+
+	if (inherited)
+		inherited->parent = 0;
+}
+
+/* Make the calling process the subreaper of the service. */
+void lead_descendants_adopt(struct lead_node *node)
+{
+	char self[16] = "";
+
+	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && atoi(self) == getpid() &&
+	    read_processes(&older) && !prctl(PR_SET_CHILD_SUBREAPER, 1))
+		node->keeper = getpid();
+	else
+		lead_tell("/proc does not show this PID namespace: the command must not use su");
+}

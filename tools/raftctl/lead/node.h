@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * node.h - the state and the functions that are needed to end a service on this node.
+ *
+ * Two processes watch over a service: the keeper (lead.c) starts and stops it, and the guard
+ * (guard.c) kills it if the keeper is late.  Each has its own struct lead_node, and asks the kernel
+ * by itself.  They share only struct lead_right.  The guard uses nothing but this header.
+ *
+ * Times in ns are of CLOCK_BOOTTIME, unless a comment says otherwise: a machine that slept has
+ * lost its right.
+ */
+#ifndef _RAFTCTL_NODE_H
+#define _RAFTCTL_NODE_H
+
+#include <limits.h>
+#include <net/if.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lead.h"
+
+#define LEAD_RUN_DIR		"/run/raft"
+#define LEAD_TEXT_MAX		256
+#define LEAD_LINE_MAX		160	/* the kernel does not compact longer lines */
+
+/**
+ * struct lead_right - the right of this node to run the service, in shared memory
+ * @term: the service may run while this node leads in this term; 0: nothing runs
+ * @until: no other node leads before then, as far as is known
+ * @line: index of the last line of this node in the log that is to be released once nothing
+ *	runs here, 0 if there is none
+ * @lease_ms: the longest lease that counts: others wait as if each were so long
+ * @lost: the right ended before the command, which was killed or not even started
+ * @adding: the keeper adds the addresses.  It sets this before it reads @lost, and the guard sets
+ *	@lost before it reads this.  So no address comes after the guard has disarmed the fence
+ * @fence: token with which the fence was armed last, 0 without --fence
+ */
+struct lead_right {
+	uint64_t term;
+	uint64_t until;
+	uint64_t line;
+	uint32_t lease_ms;
+	atomic_bool lost;
+	atomic_bool adding;
+	atomic_ullong fence;
+};
+
+/**
+ * struct lead_link - an interface
+ * @ifindex: its index
+ * @lower: the interface on which it is stacked, as a VLAN is, or 0
+ * @table: the routing table of its VRF, or 0
+ * @kind: such as "bridge"; empty for hardware
+ * @mac: its Ethernet address, if @ethernet
+ * @ethernet: it is an Ethernet interface
+ * @running: it is up, and has a carrier
+ * @blocked: it is a bridge's port, and does not forward
+ */
+struct lead_link {
+	unsigned int ifindex;
+	unsigned int lower;
+	uint32_t table;
+	char kind[16];
+	uint8_t mac[6];
+	bool ethernet;
+	bool running;
+	bool blocked;
+};
+
+/**
+ * struct lead_address - an address that moves along
+ * @family: AF_INET or AF_INET6
+ * @addr: in network byte order
+ * @prefix: bits of its network
+ * @interface: where it is added
+ * @text: the option's argument, for messages
+ * @ifindex: the interface for which the gate was installed
+ * @lock: a locked file that keeps other services from using the address
+ * @link: the interface at the last look
+ * @failures: consecutive renewals at which the route or the announcement failed
+ */
+struct lead_address {
+	int family;
+	uint8_t addr[16];
+	uint8_t prefix;
+	char interface[IF_NAMESIZE];
+	const char *text;
+	unsigned int ifindex;
+	int lock;
+	struct lead_link link;
+	unsigned int failures;
+};
+
+static inline size_t lead_address_size(const struct lead_address *a)
+{
+	return a->family == AF_INET ? 4 : 16;
+}
+
+/**
+ * struct lead_survey - how the machine's addresses relate to an address of the service
+ * @prefix: the prefix length with which a keeper has added the address; 0 if none has
+ * @foreign: the machine has the address, and no keeper has added it
+ * @routed: one of the interface's own addresses provides a route to the address's network
+ * @has_own: the interface has a global address of the machine itself
+ * @ahead: the address is listed before all of those, so IPv4 prefers it as a source
+ */
+struct lead_survey {
+	uint8_t prefix;
+	bool foreign;
+	bool routed;
+	bool has_own;
+	bool ahead;
+};
+
+/**
+ * struct lead_child - a child process of the keeper
+ * @pid: 0 if it has not been started or has been reaped
+ * @status: its wait status, once it has been reaped
+ */
+struct lead_child {
+	pid_t pid;
+	int status;
+};
+
+/**
+ * struct lead_node - this node, and the resources that the service has on its machine
+ * @name: of the group
+ * @fd: the device, attached
+ * @snap: the group at the last lead_look()
+ * @right: shared by keeper and guard
+ * @stop_ms: the service is gone within this time after the right has ended
+ * @has_command: the service has a program
+ * @has_hooks: it has --post-up or --pre-down
+ * @lock: a locked file that excludes other keepers of this node
+ * @cgroup: folder of the control group in which the service runs
+ * @addresses: the floating addresses
+ * @n_addresses: how many
+ * @keeper: the keeper's process; 0 if its descendants cannot be found
+ * @guard: the guard's process
+ */
+struct lead_node {
+	char name[RAFT_NAME_LEN];
+	int fd;
+	struct ctl_snapshot snap;
+	struct lead_right *right;
+	uint32_t stop_ms;
+	bool has_command;
+	bool has_hooks;
+	int lock;
+	char cgroup[PATH_MAX];
+	struct lead_address addresses[RAFT_GATE_ADDRESSES_MAX];
+	unsigned int n_addresses;
+	pid_t keeper;
+	struct lead_child guard;
+};
+
+/* Did the last lead_look() find a lease in the term of the claim? */
+static inline bool lead_leased(const struct lead_node *node)
+{
+	const struct raft_ioc_status *st = &node->snap.st;
+
+	return st->role == RAFT_ROLE_LEADER && st->term == node->right->term &&
+	       st->lease_left_ns && !node->right->lost;
+}
+
+#define lead_for_each_address(node, a) \
+	for ((a) = (node)->addresses; (a) < (node)->addresses + (node)->n_addresses; (a)++)
+
+/* guard.c */
+__attribute__((noreturn)) void lead_guard_run(struct lead_node node, int keeper_fd);
+
+/* right.c */
+int lead_sleep(struct lead_node *node, int ms);
+bool lead_has_lease(struct ctl_snapshot *snap);
+bool lead_look(struct lead_node *node);
+void lead_enforce(struct lead_node *node);
+bool lead_kill_step(struct lead_node *node, uint64_t *since);
+void lead_end(struct lead_node *node);
+
+/* line.c */
+uint32_t lead_line_timeout_ms(const struct lead_node *node);
+__attribute__((format(printf, 3, 4)))
+uint64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...);
+void lead_line_release(const struct lead_node *node, uint64_t line);
+void lead_release(const struct lead_node *node);
+
+/* address.c */
+bool lead_address_remove(const struct lead_node *node);
+
+/* fence.c */
+void lead_fence_disarm(const struct lead_node *node, uint64_t token);
+
+/* descendants.c */
+void lead_descendants_adopt(struct lead_node *node);
+void lead_descendants_reaped(pid_t pid);
+bool lead_descendants_gather(const struct lead_node *node);
+
+/* cgroup.c */
+int lead_lock(const struct lead_node *node, const char *name);
+int lead_cgroup_lock(struct lead_node *node);
+int lead_cgroup_open(struct lead_node *node);
+int lead_cgroup_join(const struct lead_node *node, pid_t pid);
+bool lead_cgroup_escaped(const struct lead_node *node, pid_t pid);
+void lead_cgroup_kill(const struct lead_node *node);
+int lead_cgroup_join_hook(const struct lead_node *node);
+void lead_cgroup_kill_hook(const struct lead_node *node);
+void lead_cgroup_remove(const struct lead_node *node);
+bool lead_cgroup_empty(const struct lead_node *node);
+
+/* netlink.c */
+typedef void (*lead_link_fn)(const struct lead_link *link, void *arg);
+
+int lead_netlink_link(unsigned int ifindex, struct lead_link *link);
+int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg);
+int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route);
+int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
+int lead_netlink_route(const struct lead_address *a, bool add);
+int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);
+bool lead_netlink_has_better_route(const struct lead_address *a, const uint8_t *host);
+int lead_netlink_subscribe(void);
+
+/* message.c */
+void lead_message_open(const char *group);
+__attribute__((format(printf, 1, 2))) void lead_tell(const char *fmt, ...);
+void lead_explain(enum raft_ioc_op op, int error);
+
+/* clock.c */
+uint64_t lead_clock(void);
+int lead_tick(const struct lead_node *node);
+
+#endif /* _RAFTCTL_NODE_H */
