@@ -12,6 +12,7 @@ UNIT_settings := $(CONF_SRC)
 UNIT_text := $(TEXT_SRC)
 UNIT_logfile := tools/raftctl/disk/logfile.c tools/raftctl/common/progress.c $(TEXT_SRC)
 UNIT_key := tools/raftctl/common/key.c tools/raftctl/common/key_file.c kmod/format/key.c
+UNIT_rank := tools/raftctl/lead/rank.c $(PLAIN_CORE_SRC)
 UNIT_lincheck := $(LINCHECK_SRC) tests/lincheck/text.c $(TEXT_SRC)
 UNIT_sim_total := tools/sim/fuzz/fuzz_total.c $(PLAIN_CORE_SRC)
 UNIT_sim_history := $(filter-out %/main.c,$(SIM_SRC))

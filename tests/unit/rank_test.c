@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * rank_test.c - the rank of raftctl lead, together with the core's choice of a leader.  TAP.
+ *
+ * Three cores get their fitness from three modelled keepers, for every combination of faults.
+ */
+#include <string.h>
+
+#include "../../tools/raftctl/lead/rank.h"
+#include "tap.h"
+#include "tests/core_cluster.h"
+
+#define SECOND		(1000 * CASE_MS)
+#define OUTAGE_MAX	15	/* seconds: enough to try every node */
+#define SETTLED		200	/* seconds */
+#define START_BYTES	20480
+
+/* The faults of a node.  With a program, CHECK means that it fails soon after its start. */
+enum { LINK = 1, CHECK = 2, HOOK = 4, ABSENT = 8 };
+
+struct keeper {
+	unsigned int faults;
+	u32 priority;
+	struct lead_facts facts;
+	struct lead_history history;
+	u8 fitness;
+};
+
+static struct world {
+	struct case_cluster *cores;
+	struct keeper keepers[CASE_NODES];
+	struct keeper *leader;
+	struct keeper *last_holder;
+	bool has_command;
+	u64 now;		/* seconds */
+	u64 log_room;
+	unsigned int busy;	/* the cores run for so many more ticks */
+	unsigned int moves;
+	void *allocs[64];
+	unsigned int n_allocs;
+} w;
+
+#define for_each_keeper(k)	for ((k) = w.keepers; (k) < w.keepers + CASE_NODES; (k)++)
+
+static void *alloc(struct raft_case_env *env, size_t bytes)
+{
+	(void)env;
+	if (w.n_allocs == ARRAY_SIZE(w.allocs))
+		abort();
+	return w.allocs[w.n_allocs++] = calloc(1, bytes);
+}
+
+static void *payload(struct raft_case_env *env)
+{
+	return alloc(env, RAFT_CONFIG_BYTES);
+}
+
+static void expect(struct raft_case_env *env, bool good, const char *what, int line)
+{
+	(void)env;
+	if (good)
+		return;
+	printf("not ok - line %d of %s\n", line, what);
+	exit(1);
+}
+
+static void world_free(void)
+{
+	while (w.n_allocs)
+		free(w.allocs[--w.n_allocs]);
+}
+
+/* Node 1 leads.  A @slope of 1 or -1 gives the nodes rising or falling priorities. */
+static void world_new(bool has_command, int slope)
+{
+	static struct raft_case_env env = { alloc, payload, expect };
+	struct raft_config cfg;
+	int i;
+
+	world_free();
+	w = (struct world) { .has_command = has_command, .now = 1000, .log_room = UINT64_MAX };
+	w.cores = case_led_by_1(&env);
+	w.leader = w.keepers;
+	for (i = 0; i < CASE_NODES; i++) {
+		cfg = case_config(i + 1);
+		cfg.heartbeat = cfg.election_timeout / 2;
+		cfg.priority = 10 + slope * i;
+		CASE_EXPECT(w.cores, !raft_reconfigure(w.cores->nodes[i].r, &cfg));
+		w.keepers[i].priority = cfg.priority;
+	}
+}
+
+static enum lead_holder holder_state(void)
+{
+	if (!w.leader->facts.serves)
+		return LEAD_HOLDER_NONE;
+	if (w.leader->fitness != RAFT_FIT)
+		return LEAD_HOLDER_UNFIT;
+	return w.leader->faults ? LEAD_HOLDER_STARTING : LEAD_HOLDER_RUNNING;
+}
+
+static void service_start(struct keeper *k)
+{
+	k->facts.serves = true;
+	k->facts.claimed = true;
+	w.moves += w.last_holder && w.last_holder != k;
+	w.last_holder = k;
+	if (w.log_room != UINT64_MAX)
+		w.log_room -= min(w.log_room, (u64)START_BYTES);
+}
+
+static void service_stop(struct keeper *k, bool failed)
+{
+	struct lead_facts *f = &k->facts;
+	enum lead_ending orderly = f->no_link || f->sick ? LEAD_LEFT_UNFIT : LEAD_ENDED;
+
+	f->serves = false;
+	f->failing = false;
+	lead_history_stopped(&k->history, f, failed ? LEAD_FAILED : orderly);
+}
+
+/* A hook or a program fails one tick after the start. */
+static void keeper_tick(struct keeper *k)
+{
+	struct lead_facts *f = &k->facts;
+
+	f->now = w.now * SECOND;
+	f->has_command = w.has_command;
+	f->n_nodes = CASE_NODES;
+	f->no_link = k->faults & LINK;
+	f->sick = !w.has_command && k->faults & CHECK;
+	f->log_room = w.log_room;
+	f->holder = k == w.leader ? LEAD_HOLDER_NONE : holder_state();
+	f->claimed &= k == w.leader;
+	if (f->serves && k != w.leader)
+		service_stop(k, f->failing);
+	else if (f->serves && w.has_command && (k->faults & (CHECK | HOOK)) == CHECK)
+		service_stop(k, true);
+	else if (f->serves)
+		f->failing = k->faults & HOOK;
+	else if (k == w.leader && f->now >= lead_restart_at(&k->history, f))
+		service_start(k);
+	lead_history_observe(&k->history, f);
+}
+
+static void keeper_report(struct keeper *k)
+{
+	enum lead_rank rank = lead_rank(&k->history, &k->facts).rank;
+	struct raft_event ev = { .type = RAFT_EV_FITNESS };
+
+	ev.fitness = rank == LEAD_FIT ? RAFT_FIT : raft_unfit(rank);
+	if (ev.fitness == k->fitness)
+		return;
+	k->fitness = ev.fitness;
+	case_step(w.cores, &w.cores->nodes[k - w.keepers], &ev);
+	w.busy = 3;
+}
+
+static void cores_tick(void)
+{
+	struct case_cluster *c = w.cores;
+	struct raft_event ev = { .type = RAFT_EV_TICK };
+	int i;
+
+	c->now += 50 * CASE_MS;
+	for (i = 0; i < CASE_NODES; i++)
+		if (c->now >= c->nodes[i].up.deadline || c->nodes[i].up.flags & RAFT_UP_AGAIN)
+			case_step(c, &c->nodes[i], &ev);
+	case_settle(c);
+}
+
+/* Idle cores would take most of the test's time, so they run only while they may have work. */
+static bool cores_are_busy(void)
+{
+	const struct keeper *k, *l = w.leader;
+
+	for_each_keeper(k)
+		if (raft_rank(k->fitness) > raft_rank(l->fitness) ||
+		    (k->fitness == l->fitness && k->priority > l->priority))
+			w.busy = 3;
+	return w.busy;
+}
+
+/* Returns the seconds that have passed. */
+static unsigned int world_tick(void)
+{
+	unsigned int i, seconds = w.busy ? 1 : 10;
+	struct keeper *k;
+
+	w.now += seconds;
+	for_each_keeper(k) {
+		if (k->faults & ABSENT)
+			continue;
+		keeper_tick(k);
+		keeper_report(k);
+	}
+	if (!cores_are_busy())
+		return seconds;
+	w.busy--;
+	for (i = 0; i < 4; i++)
+		cores_tick();
+	w.leader = &w.keepers[(case_status(w.cores, 1)->leader ?: w.leader - w.keepers + 1) - 1];
+	return seconds;
+}
+
+static bool some_node_lacks(unsigned int faults)
+{
+	const struct keeper *k;
+
+	for_each_keeper(k)
+		if (!(k->faults & (faults | ABSENT)))
+			return true;
+	return false;
+}
+
+/* Run for @seconds.  Returns the longest time without a holder that is free of @faults. */
+static unsigned int longest_outage(unsigned int seconds, unsigned int faults)
+{
+	unsigned int outage = 0, longest = 0;
+	u64 end = w.now + seconds;
+
+	while (w.now < end) {
+		bool served = w.leader->facts.serves && !(w.leader->faults & faults);
+		unsigned int passed = world_tick();
+
+		outage = served ? 0 : outage + passed;
+		longest = max(longest, outage);
+	}
+	return longest;
+}
+
+enum { SERVES, CHECK_WINS, LINK_WINS, SETTLES, RECOVERS, PROPERTIES };
+
+static const char *const properties[] = {
+	"if a node can serve, one does",
+	"among nodes with working links, a passing check wins",
+	"an address is on a node with a working link",
+	"a fault on all nodes stops moving the service once each was tried",
+	"the service recovers when the faults end",
+};
+
+static unsigned int judged[PROPERTIES], broken[PROPERTIES];
+
+static void judge(int property, bool good)
+{
+	const struct keeper *k;
+
+	judged[property]++;
+	if (good || broken[property]++ > 2)
+		return;
+	printf("# %s: %s, %u moves;", properties[property], w.has_command ? "program" : "address",
+	       w.moves);
+	for_each_keeper(k)
+		printf(" faults %u priority %u rank %u;", k->faults, k->priority,
+		       raft_rank(k->fitness));
+	putchar('\n');
+}
+
+static void try_faults(void)
+{
+	struct keeper *k = w.keepers;
+	bool same = k[0].faults == k[1].faults && k[1].faults == k[2].faults;
+	bool can_pass = some_node_lacks(LINK | CHECK);
+	unsigned int moves, outage;
+
+	if (some_node_lacks(LINK | CHECK | HOOK)) {
+		judge(SERVES, longest_outage(SETTLED, LINK | CHECK | HOOK) <= OUTAGE_MAX);
+		return;
+	}
+	if (!some_node_lacks(0))
+		return;
+	outage = longest_outage(SETTLED, can_pass ? LINK | CHECK : LINK);
+	if (!w.has_command && some_node_lacks(LINK))
+		judge(can_pass ? CHECK_WINS : LINK_WINS, outage <= OUTAGE_MAX);
+	moves = w.moves;
+	/* Longer than the longest pause.  A program is tried elsewhere again after half an hour. */
+	longest_outage(320, 0);
+	judge(SETTLES, w.moves == moves && (!same || moves <= CASE_NODES));
+	for_each_keeper(k)
+		k->faults &= ABSENT;
+	longest_outage(60, 0);
+	judge(RECOVERS, holder_state() == LEAD_HOLDER_RUNNING);
+}
+
+static void test_combinations(void)
+{
+	const unsigned int states = ABSENT + 1;
+	unsigned int n, kind;
+	int slope;
+
+	for (kind = 0; kind < 2; kind++) {
+		for (slope = -1; slope <= 1; slope++) {
+			for (n = 0; n < states * states * states; n++) {
+				world_new(kind, slope);
+				w.keepers[0].faults = n % states;
+				w.keepers[1].faults = n / states % states;
+				w.keepers[2].faults = n / states / states;
+				try_faults();
+			}
+		}
+	}
+	for (n = 0; n < PROPERTIES; n++) {
+		printf("# %u combinations\n", judged[n]);
+		ok(judged[n] && !broken[n], properties[n]);
+	}
+}
+
+/* The hook has failed on all nodes.  Returns a standby. */
+static struct keeper *all_tried(bool has_command)
+{
+	struct keeper *k;
+
+	world_new(has_command, -1);
+	for_each_keeper(k)
+		k->faults = HOOK;
+	longest_outage(SETTLED, 0);
+	return w.keepers + (w.leader == w.keepers);
+}
+
+static void test_another_try(void)
+{
+	struct keeper *k = all_tried(true);
+
+	k->faults = 0;
+	longest_outage(1800, 0);
+	ok(w.leader == k, "a program reaches a standby that was repaired");
+	k = all_tried(false);
+	longest_outage(24 * 3600, 0);
+	ok(w.moves == 2, "an address stays for a day while its hook fails everywhere");
+	k->faults = LINK;
+	longest_outage(10, 0);
+	k->faults = 0;
+	longest_outage(OUTAGE_MAX, 0);
+	ok(w.leader == k, "a standby is tried again when its link returns");
+	all_tried(false);
+	for_each_keeper(k)
+		k->faults = 0;
+	longest_outage(SETTLED, 0);
+	ok(w.leader == w.keepers, "the preferred node gets the service back after the outage");
+}
+
+static void test_scarce_log(void)
+{
+	struct keeper *k;
+	int i;
+
+	world_new(false, -1);
+	w.log_room = 1 << 20;
+	for (i = 0; i < 500; i++) {
+		k = w.leader;
+		k->faults = LINK;
+		longest_outage(10, 0);
+		k->faults = 0;
+		longest_outage(10, 0);
+	}
+	ok(w.moves > 20 && w.log_room > 8 * START_BYTES, "flapping links leave room in the log");
+	w.leader->faults = LINK;
+	ok(longest_outage(SETTLED, LINK) < 100, "a lasting fault still moves the service");
+
+	world_new(false, 0);
+	w.log_room = 3 * START_BYTES;
+	longest_outage(10, 0);
+	w.leader->faults = LINK;
+	ok(longest_outage(SETTLED, LINK) <= OUTAGE_MAX, "the first failover is never delayed");
+}
+
+int main(void)
+{
+	test_combinations();
+	test_another_try();
+	test_scarce_log();
+	world_free();
+	return tap_done();
+}

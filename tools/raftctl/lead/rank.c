@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * rank.c - ranks this node by how close it is to serving.  The kernel chooses the holder.
+ *
+ * Only a start shows whether a hook or a program works.  So a node that has not been tried ranks
+ * above a failing holder, and a node that has been tried ranks below it.  A fault that all nodes
+ * have therefore moves the service once to each node, and then leaves it in place.
+ *
+ * Every move writes to the log, which the kernel does not compact if it has other commands than the
+ * keepers'.  Repeated moves and restarts then slow down, so that they never fill the log.
+ */
+#include "rank.h"
+
+#include <sys/param.h>
+
+#include "text.h"
+
+#define FIRST_PAUSE_MS		10000
+#define LONGEST_PAUSE_MS	300000
+#define FIRST_RESTART_MS	1000
+#define LONGEST_RESTART_MS	30000
+#define OUTAGE_OVER_MS		10000	/* a service that has run for so long works */
+#define TRY_AGAIN_MS		1800000
+#define WEEK_MS			(7 * 24 * 3600 * 1000ULL)
+#define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
+#define SCARCE_STARTS		16
+
+static bool within(const struct lead_facts *f, uint64_t since, uint64_t ms)
+{
+	return f->now < since + ms * RAFT_NS_PER_MS;
+}
+
+/*
+ * The least time between repeated writes to a nearly full log; 0 for any other log.  It doubles
+ * with each start's worth of room that is used, until it outlasts the fault that causes the writes.
+ */
+uint64_t lead_scarce_delay_ms(uint64_t log_room)
+{
+	uint64_t starts = log_room / LOG_BYTES_PER_START;
+
+	return starts < SCARCE_STARTS ? 1000ULL << (SCARCE_STARTS - starts) : 0;
+}
+
+/* The first fault is not delayed, however full the log is. */
+static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_facts *f)
+{
+	return h->failed_at > h->scarce_since ? lead_scarce_delay_ms(f->log_room) : 0;
+}
+
+/* Restarts slow down until the room that is left would last for a week. */
+static uint64_t longest_restart_ms(const struct lead_facts *f)
+{
+	return MAX(WEEK_MS * f->n_nodes / (f->log_room / LOG_BYTES_PER_START + 1),
+		   LONGEST_RESTART_MS);
+}
+
+/* The earliest time of the next start on this node. */
+uint64_t lead_restart_at(const struct lead_history *h, const struct lead_facts *f)
+{
+	uint64_t ms = MIN(h->restart_ms, longest_restart_ms(f));
+
+	return h->failed_at + MAX(ms, FIRST_RESTART_MS) * RAFT_NS_PER_MS;
+}
+
+static struct lead_standing standing(enum lead_rank rank, enum lead_cause cause)
+{
+	return (struct lead_standing) { rank, cause };
+}
+
+static struct lead_standing rank_health(const struct lead_history *h, const struct lead_facts *f)
+{
+	bool restarts = !f->serves && f->claimed && f->has_command && h->tried;
+	bool waits = !f->serves && h->restart_ms && f->now < lead_restart_at(h, f);
+
+	if (!f->serves && f->log_full)
+		return standing(LEAD_WAITING, LEAD_CAUSE_LOG_FULL);
+	if (waits && !restarts)
+		return standing(LEAD_WAITING, LEAD_CAUSE_RESTART);
+	if (f->no_link)
+		return standing(LEAD_NO_LINK, LEAD_CAUSE_LINK);
+	if (restarts)
+		return standing(LEAD_FAILING, LEAD_CAUSE_RESTART);
+	if (f->serves && f->failing)
+		return standing(f->sick ? LEAD_SICK_FAILING : LEAD_FAILING, LEAD_CAUSE_FAILING);
+	if (!f->serves && h->tried)
+		return standing(f->sick ? LEAD_SICK_TRIED : LEAD_TRIED, LEAD_CAUSE_TRIED);
+	if (f->sick)
+		return standing(LEAD_SICK, LEAD_CAUSE_CHECK);
+	if (!f->serves && within(f, h->failed_at, h->pause_ms))
+		return standing(LEAD_PAUSING, LEAD_CAUSE_PAUSE);
+	if (!f->serves && within(f, h->good_since, f->preempt_ms))
+		return standing(LEAD_PAUSING, LEAD_CAUSE_PREEMPT);
+	return standing(LEAD_FIT, LEAD_CAUSE_NONE);
+}
+
+/* With a nearly full log, a standby takes over only after the holder's fault has lasted a while. */
+static bool spares_log(const struct lead_history *h, const struct lead_facts *f)
+{
+	return f->holder != LEAD_HOLDER_NONE && within(f, h->unfit_since, repeat_delay_ms(h, f));
+}
+
+/* This node's rank, after lead_history_observe() of the same facts. */
+struct lead_standing lead_rank(const struct lead_history *h, const struct lead_facts *f)
+{
+	struct lead_standing s = rank_health(h, f);
+
+	if (f->log_full || !spares_log(h, f))
+		return s;
+	/* If the holder's keeper dies, the kernel must still pick a healthy standby. */
+	return s.rank >= LEAD_PAUSING ? standing(LEAD_WAITING, LEAD_CAUSE_LOG_SCARCE) :
+					standing(LEAD_LAST, s.cause);
+}
+
+static bool deserves_another_try(const struct lead_history *h, const struct lead_facts *f)
+{
+	/* The start may have failed only for lack of the link, or of the local server. */
+	if ((h->no_link && !f->no_link) || (h->sick && !f->sick))
+		return true;
+	/* A failing program runs nowhere, so a rare try on another node interrupts nothing. */
+	if (f->has_command && !within(f, h->failed_at, TRY_AGAIN_MS))
+		return true;
+	return !within(f, h->running_since, OUTAGE_OVER_MS);
+}
+
+void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
+{
+	if (f->no_link || f->sick)
+		h->good_since = f->now;
+	if (f->holder != LEAD_HOLDER_RUNNING)
+		h->running_since = f->now;
+	if (f->holder != LEAD_HOLDER_UNFIT)
+		h->unfit_since = f->now;
+	if (!lead_scarce_delay_ms(f->log_room))
+		h->scarce_since = f->now;
+	if (deserves_another_try(h, f))
+		h->tried = false;
+	if (h->no_link && !f->no_link)
+		h->restart_ms = 0;
+	h->no_link = f->no_link;
+	h->sick = f->sick;
+}
+
+/* After a fault both delays double, unless they have been over for LONGEST_PAUSE_MS. */
+void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
+			  enum lead_ending ending)
+{
+	uint64_t over = MAX(h->failed_at + h->pause_ms * RAFT_NS_PER_MS, lead_restart_at(h, f));
+	uint64_t least_ms = MAX(repeat_delay_ms(h, f), FIRST_RESTART_MS);
+
+	h->tried = ending == LEAD_FAILED;
+	h->running_since = f->now;
+	h->unfit_since = f->now;
+	if (ending == LEAD_ENDED)
+		return;
+	if (!within(f, over, LONGEST_PAUSE_MS)) {
+		h->pause_ms = 0;
+		h->restart_ms = 0;
+	}
+	h->pause_ms = MIN(MAX(2 * h->pause_ms, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+	h->restart_ms = h->tried ? MIN(MAX(2 * h->restart_ms, least_ms), longest_restart_ms(f)) : 0;
+	h->failed_at = f->now;
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * rank.h - the interface of rank.c, which is pure: it reads no clock and makes no system call.
+ */
+#ifndef _RAFTCTL_RANK_H
+#define _RAFTCTL_RANK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/*
+ * The kernel moves the leadership to a node of a higher rank, or of the same rank and a higher
+ * priority.  Nodes of different versions compare these numbers.  Older keepers report 5 while a
+ * hook fails or a restart is not due.
+ */
+enum lead_rank {
+	LEAD_LAST = 0,
+	LEAD_WAITING = 1,	/* it may not start the service */
+	LEAD_NO_LINK = 2,
+	LEAD_SICK_TRIED = 6,	/* as the three below, but the check fails too */
+	LEAD_SICK_FAILING = 7,
+	LEAD_SICK = 8,
+	LEAD_TRIED = 9,		/* a standby on which the service has failed during this outage */
+	LEAD_FAILING = 10,	/* the holder, which retries the service in place */
+	LEAD_PAUSING = 11,	/* it could serve, but leaves the service to a fit node */
+	LEAD_FIT = 16,
+};
+
+/* Why a node is not fit. */
+enum lead_cause {
+	LEAD_CAUSE_NONE,
+	LEAD_CAUSE_LOG_FULL,
+	LEAD_CAUSE_LOG_SCARCE,
+	LEAD_CAUSE_RESTART,
+	LEAD_CAUSE_LINK,
+	LEAD_CAUSE_CHECK,
+	LEAD_CAUSE_FAILING,
+	LEAD_CAUSE_TRIED,
+	LEAD_CAUSE_PAUSE,
+	LEAD_CAUSE_PREEMPT,
+};
+
+struct lead_standing {
+	enum lead_rank rank;
+	enum lead_cause cause;
+};
+
+/* The state of the service on the leader. */
+enum lead_holder {
+	LEAD_HOLDER_NONE,
+	LEAD_HOLDER_UNFIT,
+	LEAD_HOLDER_STARTING,
+	LEAD_HOLDER_RUNNING,
+};
+
+/* Why a service has stopped. */
+enum lead_ending {
+	LEAD_ENDED,
+	LEAD_LEFT_UNFIT,	/* the fault does not keep another start from succeeding */
+	LEAD_FAILED,		/* only another start shows whether the fault is gone */
+};
+
+/**
+ * struct lead_facts - a keeper's observations at one moment
+ * @now: the time in ns
+ * @has_command: the service has a program
+ * @preempt_ms: --preempt-delay
+ * @n_nodes: the number of members
+ * @serves: the service is on this node
+ * @claimed: this node leads, and has started the service in this term
+ * @no_link: a link that the service needs is down
+ * @sick: the check of a service without a program fails
+ * @failing: a hook, an address or the program of the service on this node fails
+ * @log_full: the log has no room for a claim
+ * @log_room: the free bytes of a log that is due for compaction, else UINT64_MAX
+ * @holder: the state of the service if another node leads
+ */
+struct lead_facts {
+	uint64_t now;
+	bool has_command;
+	uint32_t preempt_ms;
+	uint32_t n_nodes;
+	bool serves;
+	bool claimed;
+	bool no_link;
+	bool sick;
+	bool failing;
+	bool log_full;
+	uint64_t log_room;
+	enum lead_holder holder;
+};
+
+/**
+ * struct lead_history - a keeper's memory of earlier facts; times are in ns
+ * @failed_at: when this node last lost the service through a fault
+ * @pause_ms: for how long after @failed_at it leaves the service to a fit node
+ * @restart_ms: for how long after @failed_at it may not start the service
+ * @tried: the last start here has failed, and the service has not worked anywhere since
+ * @no_link: as in the previous facts
+ * @sick: likewise
+ * @good_since: since when the links and the check have been good
+ * @running_since: since when the service has been running on another node
+ * @unfit_since: since when the service has been on another node that is unfit
+ * @scarce_since: since when the log has been nearly full
+ */
+struct lead_history {
+	uint64_t failed_at;
+	uint64_t pause_ms;
+	uint64_t restart_ms;
+	bool tried;
+	bool no_link;
+	bool sick;
+	uint64_t good_since;
+	uint64_t running_since;
+	uint64_t unfit_since;
+	uint64_t scarce_since;
+};
+
+struct lead_standing lead_rank(const struct lead_history *h, const struct lead_facts *f);
+void lead_history_observe(struct lead_history *h, const struct lead_facts *f);
+void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
+			  enum lead_ending ending);
+uint64_t lead_restart_at(const struct lead_history *h, const struct lead_facts *f);
+uint64_t lead_scarce_delay_ms(uint64_t log_room);
+
+#endif /* _RAFTCTL_RANK_H */
