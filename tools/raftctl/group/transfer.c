@@ -12,6 +12,7 @@
 #define PATIENCE_MS_MAX	10000
 #define HEIR_MS		50
 #define HEIR_MS_MAX	1000
+#define HOLD_MS_MAX	60000	/* see RAFT_FIT_HOLD */
 
 /* The kernel gives up after one election timeout, which may be an hour. */
 static uint32_t patience_ms(const struct raft_ioc_status *st)
@@ -84,6 +85,26 @@ static int transfer_soon(int fd, uint32_t timeout_ms, struct raft_ioc_transfer *
 	return ret;
 }
 
+/* A leader keeps its lease while it holds a transfer, as it does for a service's --pre-down. */
+static bool is_held(const struct raft_ioc_status *st)
+{
+	return st->role == RAFT_ROLE_LEADER && st->transferring && st->lease_left_ns;
+}
+
+/* Wait until a held transfer has ended.  Returns true if this node no longer leads. */
+static bool held_transfer_succeeds(int fd)
+{
+	int tries = HOLD_MS_MAX / HEIR_MS;
+	struct ctl_snapshot snap;
+
+	if (raft_ioc_status(fd, &snap.st, snap.peers) || !is_held(&snap.st))
+		return false;
+	do
+		usleep(HEIR_MS * 1000);
+	while (!raft_ioc_status(fd, &snap.st, snap.peers) && snap.st.transferring && tries--);
+	return snap.st.role != RAFT_ROLE_LEADER;
+}
+
 /**
  * ctl_hand_over() - if this node leads, let the best of the others lead
  * @group: name of the group, NULL for the only one
@@ -108,6 +129,8 @@ void ctl_hand_over(const char *group)
 	    !has_heir(&snap))
 		goto out;
 	ret = transfer_soon(fd, patience_ms(&snap.st), &result);
+	if (ret == -ETIMEDOUT && held_transfer_succeeds(fd))
+		goto out;
 	text = ret ? raft_ioc_outcome(RAFT_OP_TRANSFER, result.outcome, ret) :
 		     NULL;
 	if (text)
