@@ -14,13 +14,18 @@ hold() {
 	keeper[$1]=$!
 }
 
-# holders N [OPTION...]: a group with a keeper at each of N nodes; the client gets answers from $at.
-holders() {
+# keepers_up N [OPTION...]: a group with a keeper at each of N nodes.
+keepers_up() {
 	local i
 	rm -rf /run/raft
 	ip -n labbr link show br1 &>/dev/null || client_net_up
 	cluster g "$1"
 	for ((i = 1; i <= $1; i++)); do hold $i "${@:2}"; done
+}
+
+# holders N [OPTION...]: likewise, and the client gets answers from $at.
+holders() {
+	keepers_up "$@"
 	sleep 6
 	ask 100 ping echo arp nd
 	moves "the start"
@@ -35,6 +40,7 @@ pings() { ns "$1" ping -c 1 -W 1 "$2" >/dev/null 2>&1; }
 state_is() { [[ $(ctl "$1" lead g --status --json) == *"\"state\":\"$2\""* ]]; }
 reports() { until_true state_is "$@" || fail "not $2: $(ctl "$1" lead g --status --json)"; }
 keeper_says() { until_true grep -q -- "$2" "$TMP/keeper.$1" || fail "node $1 does not say '$2': $(tail "$TMP/keeper.$1")"; }
+any_keeper_says() { until_true grep -rqs --include='keeper.*' -- "$1" "$TMP" || fail "no node says '$1'"; }
 client_link() { ip -n labbr link set "s$1" "$2"; }
 # move_to I: the address is on node I.
 move_to() { [ "$at" = "$1" ] || { ctl "$1" transfer g "$1" >/dev/null; moves "a transfer"; }; is "$at" "$1" "the holder"; }
@@ -45,3 +51,8 @@ stays() {
 	answered_by_other 0 || fail "nobody answers $2"
 	is "$at" "$before" "the holder $2"
 }
+# holder: the nodes that have the address, without a client.
+holder() { local i; for i in 1 2 3; do ! has_address $i || echo $i; done; }
+n_starts() { cat "$TMP"/keeper.* | grep -c 'the service starts'; }
+# metric I NAME: its value at node I.
+metric() { ctl "$1" metrics | sed -n "s/^$2{.*} //p"; }

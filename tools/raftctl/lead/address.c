@@ -79,12 +79,9 @@ int lead_address_parse(struct lead *l, const char *text)
 /* Is @p another member, whose address has the same first @bits as @a? */
 static bool is_within(const struct raft_ioc_peer *p, const struct lead_address *a, size_t bits)
 {
-	size_t bytes = bits / 8, rest = bits % 8;
-
 	return !(p->flags & RAFT_PEER_SELF) && p->family == a->family &&
 	       (!p->scope_id || p->scope_id == if_nametoindex(a->interface)) &&
-	       !memcmp(p->addr, a->addr, bytes) &&
-	       (!rest || !((p->addr[bytes] ^ a->addr[bytes]) >> (8 - rest)));
+	       lead_address_matches(a, p->addr, bits);
 }
 
 /* Returns the id of another member that has the address @a, or 0. */
@@ -135,6 +132,22 @@ int lead_address_check(const struct lead *l)
 		}
 	}
 	return CTL_OK;
+}
+
+/* Warn if the machine is in the network of an address, but only on another interface. */
+void lead_address_doubt(const struct lead *l)
+{
+	const struct lead_address *a;
+	struct lead_survey survey;
+	char other[IF_NAMESIZE];
+	struct lead_link link;
+
+	lead_for_each_address(&l->node, a)
+		if (!lead_netlink_link(if_nametoindex(a->interface), &link) && link.resolves &&
+		    !lead_netlink_survey(a, &survey) && !survey.in_network && survey.elsewhere &&
+		    if_indextoname(survey.elsewhere, other))
+			ctl_warn("--address %s: its network is on %s: is %s the right interface?",
+				 a->text, other, a->interface);
 }
 
 /* Has a keeper added the address @m to @interface? */
@@ -244,6 +257,7 @@ static int address_ensure(struct lead *l, struct lead_address *a, bool due)
 		lead_tell("cannot add %s: %s", a->text, strerror(-ret));
 		return survey.prefix ? CTL_OK : CTL_FAILED;
 	}
+	l->returned |= !survey.prefix;
 	if (added_prefix(a) != a->prefix)
 		ret = lead_netlink_route(a, route && !survey.routed);
 	failed = step_failed(a, "set the route of", ret);

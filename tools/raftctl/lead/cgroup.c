@@ -95,25 +95,30 @@ void lead_cgroup_remove(const struct lead_node *node)
 	rmdir(node->cgroup);
 }
 
-/**
- * lead_cgroup_empty() - has the last process gone, with its files and mounts?
- * @node: this node
- *
- * Return: true if so, or if there is no such control group.
- */
-bool lead_cgroup_empty(const struct lead_node *node)
+static bool is_empty(const struct lead_node *node, const char *events)
 {
 	char path[PATH_MAX + 32], text[128] = "";
 	ssize_t n;
 	int fd;
 
-	snprintf(path, sizeof(path), "%s/cgroup.events", node->cgroup);
+	snprintf(path, sizeof(path), "%s/%s", node->cgroup, events);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return errno == ENOENT;
 	n = read(fd, text, sizeof(text) - 1);
 	close(fd);
 	return n > 0 && strstr(text, "populated 0");
+}
+
+/* Has the last process gone, with its files and mounts?  True if there is no control group. */
+bool lead_cgroup_empty(const struct lead_node *node)
+{
+	return is_empty(node, "cgroup.events");
+}
+
+bool lead_cgroup_hook_empty(const struct lead_node *node)
+{
+	return is_empty(node, HOOKS "/cgroup.events");
 }
 
 /* The folder of the control group that @file, a /proc/PID/cgroup, names. */

@@ -21,6 +21,7 @@ void lead_check_reset(struct lead *l)
 	struct lead_check *c = &l->check;
 
 	c->failing = !l->command;
+	c->passed = false;
 	c->streak = 0;
 	c->grace_until = l->command ? lead_clock() + c->start_ms * RAFT_NS_PER_MS : 0;
 }
@@ -66,6 +67,7 @@ static void count_result(struct lead *l)
 
 	if (!c->child.pid && !c->child.status) {
 		update_verdict(c, false);
+		c->passed = true;
 		c->grace_until = 0;
 		return;
 	}

@@ -41,7 +41,7 @@ static int stop_keeper(struct lead *l)
 		return CTL_OK;
 	if (unit("stop", l->node.name) || lead_cgroup_lock(&l->node))
 		return CTL_FAILED;
-	lead_fit_forget_failures(l);
+	lead_record_forget_failures(&l->node.snap.st);
 	close(l->node.lock);
 	return CTL_OK;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fit.c - decides whether this node is fit to run the service, and tells the kernel.
+ * fit.c - gathers the facts for this node's rank (rank.c), and reports the rank to the kernel.
  *
  * The kernel moves the leadership to the node of the best rank.  Fitness is only a preference:
  * if no node is fit, the leader runs the service anyway.  Reports expire, so a frozen keeper loses
@@ -8,81 +8,48 @@
  */
 #include "keeper.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stddef.h>
 #include <string.h>
-#include <sys/param.h>
-#include <unistd.h>
 
 #define REPORT_VALID_MS		3000
-#define FIRST_PAUSE_MS		10000
-#define LONGEST_PAUSE_MS	300000
-#define FIRST_RESTART_MS	1000
-#define LONGEST_RESTART_MS	30000
-#define WEEK_MS			(7 * 24 * 3600 * 1000ULL)
-#define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
-
-static void record_path(const struct raft_ioc_status *st, char path[PATH_MAX])
-{
-	snprintf(path, PATH_MAX, LEAD_RUN_DIR "/%s.%u.service", st->name, st->node_id);
-}
-
-/* Returns false if no keeper has run for this node since the machine booted. */
-bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record)
-{
-	char path[PATH_MAX];
-	FILE *f;
-
-	record_path(st, path);
-	f = fopen(path, "re");
-	if (!f)
-		return false;
-	memset(record, 0, sizeof(*record));
-	if (fread(record, 1, sizeof(*record), f) < offsetof(struct lead_record, restart_ms))
-		memset(record, 0, sizeof(*record));
-	fclose(f);
-	return true;
-}
-
-/* The record has a fixed size, so the file need not be truncated and is never seen empty. */
-static void record_write(struct lead *l)
-{
-	const struct lead_record *r = &l->record;
-	char path[PATH_MAX];
-	int fd;
-
-	record_path(&l->node.snap.st, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-	if (fd < 0 || write(fd, r, sizeof(*r)) != sizeof(*r))
-		ctl_warn("%s: %s", path, strerror(errno));
-	close(fd);
-}
-
-static uint64_t pause_end(const struct lead_record *r)
-{
-	return r->failed_at + r->pause_ms * RAFT_NS_PER_MS;
-}
 
 /*
- * The kernel does not compact a log that has other commands than the keepers'.  Restarts then slow
- * down until the room that is left would last for a week, so that they never fill the log.
+ * A command that fails its check is stopped before the node hands over, because it might hang in a
+ * disk and write again later.  With a fence that is safe, and the node hands over at once.
  */
-static uint64_t longest_restart_ms(const struct raft_ioc_status *st)
+static bool is_failing(const struct lead *l)
 {
-	if (!(st->snapshot_flags & RAFT_SNAPSHOT_WANTED))
-		return LONGEST_RESTART_MS;
-	return MAX(WEEK_MS * st->n_peers / (st->log_room / LOG_BYTES_PER_START + 1),
-		   LONGEST_RESTART_MS);
+	return l->hooks.up_failed || l->hooks.down_failed || lead_address_faulty(l) ||
+	       (l->command && l->fence && lead_check_failed(l));
 }
 
-/* The earliest time of the next start on this node. */
-uint64_t lead_fit_restart_at(const struct lead *l)
+static struct lead_facts facts_of(const struct lead *l)
 {
-	uint64_t ms = MIN(l->record.restart_ms, longest_restart_ms(&l->node.snap.st));
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	bool leads = st->role == RAFT_ROLE_LEADER, serves = l->node.right->term;
 
-	return l->record.failed_at + MAX(ms, FIRST_RESTART_MS) * RAFT_NS_PER_MS;
+	return (struct lead_facts) {
+		.now = lead_clock(),
+		.has_command = l->command,
+		.preempt_ms = l->preempt_ms,
+		.n_nodes = st->n_peers,
+		.serves = serves,
+		.claimed = leads && l->record.term == st->term,
+		.no_link = l->no_link,
+		.sick = !l->command && lead_check_failed(l),
+		.failing = serves && is_failing(l),
+		.log_full = st->state & RAFT_STATUS_FULL,
+		.log_room = lead_log_room(l),
+		.holder = leads || serves ? LEAD_HOLDER_NONE : lead_log_holder(l),
+	};
+}
+
+bool lead_fit_may_start(const struct lead *l)
+{
+	struct lead_facts f = facts_of(l);
+
+	return f.now >= lead_restart_at(&l->history, &f);
 }
 
 /* Returns CTL_OK, or the exit code of a failure that has been explained. */
@@ -92,8 +59,13 @@ int lead_fit_open(struct lead *l)
 
 	lead_record_read(&l->node.snap.st, &l->record);
 	l->record.traits = lead_traits_of(l);
+	l->history = (struct lead_history) {
+		.failed_at = l->record.failed_at,
+		.pause_ms = l->record.pause_ms,
+		.restart_ms = l->record.restart_ms,
+		.good_since = lead_clock(),
+	};
 	lead_fit_stopped(l, LEAD_ENDED);
-	l->good_since = lead_clock();
 	lead_check_reset(l);
 	if (!(l->features & RAFT_FEATURE_FIT)) {
 		lead_tell("the loaded module is too old to move a service off an unfit node");
@@ -115,7 +87,7 @@ void lead_fit_report(const struct lead *l, uint32_t extra_ms)
 {
 	uint32_t flags = l->rank == LEAD_FIT ? RAFT_FIT_YES : l->rank << RAFT_FIT_RANK_SHIFT;
 
-	if (l->hooks.down && (l->hooks.is_up || l->hooks.running))
+	if (lead_awaits_pre_down(l))
 		flags |= RAFT_FIT_HOLD;
 	if (!(l->features & RAFT_FEATURE_FIT_RANK))
 		flags &= RAFT_FIT_YES;
@@ -123,114 +95,72 @@ void lead_fit_report(const struct lead *l, uint32_t extra_ms)
 		raft_ioc_fit(l->fit_fd, flags, REPORT_VALID_MS + extra_ms);
 }
 
-/*
- * A command that fails its check is stopped before the node hands over, because it might hang in a
- * disk and write again later.  With a fence that is safe, and the node hands over at once.
- */
-static bool check_disqualifies(const struct lead *l)
-{
-	return lead_check_failed(l) && (!l->command || (l->fence && l->node.right->term));
-}
-
-/* Returns this node's rank.  Unless that is LEAD_FIT, @why gets the reason. */
-static enum lead_rank rank_node(const struct lead *l, char why[LEAD_TEXT_MAX])
+static void describe_failure(const struct lead *l, char why[LEAD_TEXT_MAX])
 {
 	const struct lead_address *faulty = lead_address_faulty(l);
-	bool serves = l->node.right->term;
-	uint64_t now = lead_clock();
 
-	if (l->no_link) {
-		snprintf(why, LEAD_TEXT_MAX, "the link of %s is down", l->no_link);
-		return LEAD_NO_LINK;
-	}
-	if (serves && l->hooks.failed) {
-		snprintf(why, LEAD_TEXT_MAX, "%s has failed", l->hooks.failed);
-		return LEAD_BROKEN;
-	}
-	if (serves && faulty) {
+	if (l->hooks.up_failed || l->hooks.down_failed)
+		sprintf(why, "%s has failed", l->hooks.up_failed ? "--post-up" : "--pre-down");
+	else if (faulty)
 		snprintf(why, LEAD_TEXT_MAX, "%s cannot be routed or announced", faulty->text);
-		return LEAD_BROKEN;
-	}
-	if (!serves && l->node.snap.st.state & RAFT_STATUS_FULL) {
-		strcpy(why, "the log is full");
-		return LEAD_BROKEN;
-	}
-	if (!serves && l->record.restart_ms && now < lead_fit_restart_at(l)) {
-		snprintf(why, LEAD_TEXT_MAX, "the service has failed; no restart for %llu s",
-			 (lead_fit_restart_at(l) - l->record.failed_at) / RAFT_NS_PER_S);
-		return LEAD_BROKEN;
-	}
-	if (check_disqualifies(l)) {
+	else
 		strcpy(why, "the check has not passed");
-		return LEAD_CHECK_FAILS;
-	}
-	if (!serves && now < pause_end(&l->record))
-		snprintf(why, LEAD_TEXT_MAX, "pausing for %" PRIu64 " s after a failure",
-			 l->record.pause_ms / 1000);
-	else if (!serves && now < l->good_since + l->preempt_ms * RAFT_NS_PER_MS)
-		strcpy(why, "pausing for --preempt-delay");
-	return *why ? LEAD_PAUSING : LEAD_FIT;
 }
 
-/* Evaluate and report this node's fitness.  A pause does not move a service that runs well. */
+static void describe(const struct lead *l, const struct lead_facts *f, enum lead_cause cause,
+		     char why[LEAD_TEXT_MAX])
+{
+	static const char *const texts[] = {
+		[LEAD_CAUSE_NONE] = "",
+		[LEAD_CAUSE_LOG_FULL] = "the log is full: " LEAD_RETENTION_ADVICE,
+		[LEAD_CAUSE_LOG_SCARCE] = "the log is nearly full, which delays moves: "
+					  LEAD_RETENTION_ADVICE,
+		[LEAD_CAUSE_CHECK] = "the check has not passed",
+		[LEAD_CAUSE_TRIED] = "the service failed here, and has not worked anywhere since",
+		[LEAD_CAUSE_PREEMPT] = "pausing for --preempt-delay",
+	};
+	const struct lead_history *h = &l->history;
+
+	if (cause == LEAD_CAUSE_FAILING)
+		describe_failure(l, why);
+	else if (cause == LEAD_CAUSE_LINK)
+		snprintf(why, LEAD_TEXT_MAX, "the link of %s is down", l->no_link);
+	else if (cause == LEAD_CAUSE_RESTART)
+		sprintf(why, "the service has failed; no restart for %llu s",
+			(lead_restart_at(h, f) - h->failed_at) / RAFT_NS_PER_S);
+	else if (cause == LEAD_CAUSE_PAUSE)
+		sprintf(why, "pausing for %" PRIu64 " s after a failure", h->pause_ms / 1000);
+	else
+		strcpy(why, texts[cause]);
+}
+
+/* Evaluate and report this node's fitness. */
 void lead_fit_update(struct lead *l)
 {
-	char why[LEAD_TEXT_MAX] = "";
-	bool changed;
+	struct lead_facts f = facts_of(l);
+	struct lead_standing standing;
+	char why[LEAD_TEXT_MAX];
 
-	if (l->no_link || check_disqualifies(l))
-		l->good_since = lead_clock();
-	/* Starts may have failed only for lack of the link. */
-	if (l->rank == LEAD_NO_LINK && !l->no_link)
-		l->record.restart_ms = 0;
-	l->rank = rank_node(l, why);
-	changed = strcmp(why, l->unfit);
-	strcpy(l->unfit, why);
+	lead_history_observe(&l->history, &f);
+	standing = lead_rank(&l->history, &f);
+	l->rank = standing.rank;
 	lead_fit_report(l, 0);
-	if (!changed)
+	describe(l, &f, standing.cause, why);
+	if (!strcmp(why, l->unfit))
 		return;
+	strcpy(l->unfit, why);
 	lead_tell("this node is %s%s", *why ? "not fit: " : "fit", why);
 	lead_notify(l);
 }
 
-void lead_fit_started(struct lead *l, uint64_t token)
-{
-	l->record.starts++;
-	l->record.token = token;
-	l->record.term = l->node.right->term;
-	record_write(l);
-}
-
-/* Both delays double, unless they have been over for LONGEST_PAUSE_MS. */
-static void pause_begin(struct lead *l, enum lead_ending ending)
-{
-	struct lead_record *r = &l->record;
-	uint64_t over = MAX(pause_end(r), lead_fit_restart_at(l));
-
-	if (lead_clock() > over + LONGEST_PAUSE_MS * RAFT_NS_PER_MS) {
-		r->pause_ms = 0;
-		r->restart_ms = 0;
-	}
-	r->pause_ms = MIN(MAX(2 * r->pause_ms, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
-	r->restart_ms = ending == LEAD_FAILED ? MAX(2 * r->restart_ms, FIRST_RESTART_MS) : 0;
-	r->restart_ms = MIN(r->restart_ms, longest_restart_ms(&l->node.snap.st));
-	r->failed_at = lead_clock();
-}
-
 void lead_fit_stopped(struct lead *l, enum lead_ending ending)
 {
-	if (ending != LEAD_ENDED)
-		pause_begin(l, ending);
-	l->record.token = 0;
-	record_write(l);
-}
+	struct lead_facts f = facts_of(l);
 
-/* The service's settings have changed, and no keeper runs. */
-void lead_fit_forget_failures(struct lead *l)
-{
-	if (!lead_record_read(&l->node.snap.st, &l->record))
-		return;
-	l->record.pause_ms = 0;
-	l->record.restart_ms = 0;
-	record_write(l);
+	lead_history_stopped(&l->history, &f, ending);
+	l->record.failed_at = l->history.failed_at;
+	l->record.pause_ms = l->history.pause_ms;
+	l->record.restart_ms = l->history.restart_ms;
+	l->record.token = 0;
+	lead_record_write(&l->node.snap.st, &l->record);
 }

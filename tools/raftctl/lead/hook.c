@@ -9,20 +9,41 @@
 #include "keeper.h"
 
 #include <fcntl.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define RETRY_NS	(10 * RAFT_NS_PER_S)
+/* Less than the kernel holds a transfer, and than an address lasts without a renewal. */
+#define PRE_DOWN_MS_MAX	45000
+
+/* A unit has no HOME, where the tools of a cloud look for their credentials. */
+static void home_set(void)
+{
+	const struct passwd *user = getenv("HOME") ? NULL : getpwuid(getuid());
+
+	if (user)
+		setenv("HOME", user->pw_dir, 0);
+}
 
 static void exec_hook(struct lead *l, const char *command)
 {
 	setsid();
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+	home_set();
 	lead_process_set_token(l);
 	/* Join first: if the lease ends after this look, the kill cannot miss this process. */
 	if (!lead_cgroup_join_hook(&l->node) && lead_look(&l->node) && lead_leased(&l->node))
 		execl("/bin/sh", "sh", "-c", command, NULL);
 	_exit(LEAD_NOT_FOUND);
+}
+
+/* The time limit of the hook that runs. */
+static uint32_t timeout_ms(const struct lead_hooks *h)
+{
+	return h->is_up ? h->timeout_ms : MIN(h->timeout_ms, PRE_DOWN_MS_MAX);
 }
 
 static void start_hook(struct lead *l, const char *option, const char *command)
@@ -31,7 +52,8 @@ static void start_hook(struct lead *l, const char *option, const char *command)
 	pid_t pid;
 
 	h->running = option;
-	h->deadline = lead_clock() + h->timeout_ms * RAFT_NS_PER_MS;
+	h->succeeded = false;
+	h->deadline = lead_clock() + timeout_ms(h) * RAFT_NS_PER_MS;
 	lead_fit_report(l, 0);
 	pid = lead_process_fork(l);
 	if (!pid)
@@ -40,17 +62,25 @@ static void start_hook(struct lead *l, const char *option, const char *command)
 	h->child = (struct lead_child) { pid > 0 ? pid : 0, LEAD_NOT_FOUND << 8 };
 }
 
+static void note_up(struct lead_hooks *h)
+{
+	h->succeeded = true;
+	h->up_failed = false;
+	h->down_failed = false;
+}
+
 static void note_failure(struct lead *l)
 {
 	struct lead_hooks *h = &l->hooks;
 
 	if (h->child.pid)
-		lead_tell("%s timed out after %u ms", h->running, h->timeout_ms);
+		lead_tell("%s timed out after %u ms", h->running, timeout_ms(h));
 	else if (WIFEXITED(h->child.status))
 		lead_tell("%s exited with status %d", h->running, WEXITSTATUS(h->child.status));
 	else
 		lead_tell("%s was killed by signal %d", h->running, WTERMSIG(h->child.status));
-	h->failed = h->running;
+	h->up_failed |= h->is_up;
+	h->down_failed |= !h->is_up;
 	h->retry_at = lead_clock() + RETRY_NS;
 }
 
@@ -64,10 +94,12 @@ static void collect_hook(struct lead *l, bool cancelled)
 		return;
 	if (h->child.pid)
 		kill(h->child.pid, SIGKILL);
+	else if (!lead_cgroup_hook_empty(&l->node))
+		lead_tell("%s left processes in the background: they are killed", h->running);
 	lead_cgroup_kill_hook(&l->node);
 	if (!h->child.pid && !h->child.status) {
 		if (h->is_up)
-			h->failed = NULL;
+			note_up(h);
 	} else if (cancelled) {
 		lead_tell("%s was cancelled: this node is losing the service", h->running);
 		h->retry_at = lead_clock();
@@ -77,25 +109,47 @@ static void collect_hook(struct lead *l, bool cancelled)
 	h->running = NULL;
 }
 
+/* Forget the hooks of the previous claim. */
+void lead_hook_reset(struct lead *l)
+{
+	l->hooks.succeeded = false;
+	l->hooks.up_failed = false;
+	l->hooks.down_failed = false;
+}
+
+/* Routes vanish with an address or a link.  A hook that restarts the link itself must not spin. */
+static void repeat_after_return(struct lead *l)
+{
+	struct lead_hooks *h = &l->hooks;
+
+	if (l->returned && h->is_up && h->up) {
+		lead_tell("an address or a link is back: --post-up is repeated");
+		h->retry_at = lead_clock() + (h->running ? RETRY_NS : 0);
+	}
+	l->returned = false;
+}
+
 /* Advance the hooks after a lead_look().  @leaving: the service is about to be given up. */
 void lead_hook_poll(struct lead *l, bool leaving)
 {
 	struct lead_hooks *h = &l->hooks;
 
+	repeat_after_return(l);
 	if (h->running)
 		collect_hook(l, !lead_leased(&l->node) || (leaving && h->is_up));
 	if (h->running || !lead_leased(&l->node))
 		return;
-	if (leaving) {
-		if (h->is_up && h->down)
-			start_hook(l, "--pre-down", h->down);
+	if (leaving && h->is_up) {
 		h->is_up = false;
-	} else if (!h->is_up || (h->retry_at && lead_clock() >= h->retry_at)) {
+		h->succeeded = false;
+		if (h->down)
+			start_hook(l, "--pre-down", h->down);
+	} else if (!leaving && (!h->is_up || (h->retry_at && lead_clock() >= h->retry_at))) {
 		h->is_up = true;
 		h->retry_at = 0;
 		if (h->up)
 			start_hook(l, "--post-up", h->up);
 		else
-			h->failed = NULL;
+			note_up(h);
 	}
 }

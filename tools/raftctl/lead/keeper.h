@@ -8,31 +8,21 @@
 #include <signal.h>
 
 #include "node.h"
+#include "rank.h"
 
 #define LEAD_TRACKED_MAX	8
 #define LEAD_START_MS		60000	/* the default of --start */
 #define LEAD_FALL		3	/* the default of --fall */
+#define LEAD_CONFLICT_MAX	64	/* an IP address, a comma and a MAC address */
+#define LEAD_ANSWERS_MAX	4
+#define LEAD_PROBE_STEP_MS	1000	/* Linux delays a proxy's answer by up to 800 ms */
+
+#define LEAD_RETENTION_ADVICE	"if no program needs its old commands, set RetainEntries"
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
 #define LEAD_NOT_FOUND		127	/* as in a shell */
 #define LEAD_KILLED		128	/* plus the signal */
-
-/* Nodes of different versions compare these numbers.  The gaps leave room for more. */
-enum lead_rank {
-	LEAD_NO_LINK = 2,
-	LEAD_BROKEN = 5,	/* a hook or an address fails, or a restart is not due yet */
-	LEAD_CHECK_FAILS = 8,
-	LEAD_PAUSING = 11,	/* could serve, but leaves the service to a node that works */
-	LEAD_FIT = 16,
-};
-
-/* Why a service has stopped. */
-enum lead_ending {
-	LEAD_ENDED,
-	LEAD_LEFT_UNFIT,	/* the keeper can see when the cause is gone */
-	LEAD_FAILED,		/* only another start shows whether the cause is gone */
-};
 
 /**
  * struct lead_check - the health check, see check.c
@@ -45,6 +35,7 @@ enum lead_ending {
  * @rise: so many passes in a row end @failing
  * @fall: so many failures in a row begin it
  * @failing: the verdict
+ * @passed: a check has passed since lead_check_reset()
  * @streak: consecutive results that contradict the verdict
  */
 struct lead_check {
@@ -57,6 +48,7 @@ struct lead_check {
 	uint64_t rise;
 	uint64_t fall;
 	bool failing;
+	bool passed;
 	unsigned int streak;
 };
 
@@ -67,7 +59,9 @@ struct lead_check {
  * @timeout_ms: a hook that takes longer has failed
  * @child: the process of the hook that is @running
  * @running: the option whose result has not been taken yet, or NULL
- * @failed: the option that has failed last under this claim, or NULL
+ * @succeeded: the last hook was @up, and has succeeded
+ * @up_failed: @up has failed under this claim, and has not succeeded since
+ * @down_failed: @down has failed under this claim, and the service was not brought up again
  * @is_up: @up was begun, and @down was not begun since
  * @deadline: when the running hook times out
  * @retry_at: when to repeat @up, or 0
@@ -78,7 +72,9 @@ struct lead_hooks {
 	uint32_t timeout_ms;
 	struct lead_child child;
 	const char *running;
-	const char *failed;
+	bool succeeded;
+	bool up_failed;
+	bool down_failed;
 	bool is_up;
 	uint64_t deadline;
 	uint64_t retry_at;
@@ -97,14 +93,63 @@ struct lead_traits {
 };
 
 /**
+ * struct lead_report - the state of the service under one claim, see report.c
+ * @claim: index of the claim; 0 if it is released or unknown
+ * @term: its term
+ * @node: the holder
+ * @up: --post-up has succeeded and the check has passed once
+ * @conflict: "ADDRESS,MAC" of another machine that answers for an address, or ""
+ */
+struct lead_report {
+	uint64_t claim;
+	uint64_t term;
+	uint32_t node;
+	bool up;
+	char conflict[LEAD_CONFLICT_MAX];
+};
+
+/**
+ * struct lead_answers - the other machines that answer for one address
+ * @link: the interface of the address
+ * @asked: the interface can be probed
+ * @gateway: a machine that answers for every address was left out
+ * @n: the number of machines
+ * @mac: their MAC addresses
+ * @decoys: a bit for each decoy for which the machine has answered too
+ */
+struct lead_answers {
+	struct lead_link link;
+	bool asked;
+	bool gateway;
+	unsigned int n;
+	uint8_t mac[LEAD_ANSWERS_MAX][6];
+	uint8_t decoys[LEAD_ANSWERS_MAX];
+};
+
+/**
+ * struct lead_probe - the search for other holders, see probe.c and conflict.c
+ * @step: the steps taken; 0 between probes
+ * @answers: for each address
+ * @due: the time of the next step
+ * @streak: consecutive probes that contradict the report
+ */
+struct lead_probe {
+	unsigned int step;
+	struct lead_answers answers[RAFT_GATE_ADDRESSES_MAX];
+	uint64_t due;
+	unsigned int streak;
+};
+
+/**
  * struct lead_record - the history of the service on this node; it outlives the keeper
  * @starts: how often the service was started here
- * @pause_ms: for how long the last failure made this node unfit
- * @failed_at: the time of the last failure
+ * @pause_ms: as in struct lead_history
+ * @failed_at: likewise
  * @token: the claim under which the service runs here, or 0; the log may have been compacted since
  * @term: the term of that claim
- * @restart_ms: the least time from the last failure to the next start; older keepers lack it
+ * @restart_ms: as in struct lead_history; older keepers lack it
  * @traits: of the last keeper; likewise
+ * @report: valid if its claim is @token
  */
 struct lead_record {
 	uint64_t starts;
@@ -114,6 +159,7 @@ struct lead_record {
 	uint64_t term;
 	uint64_t restart_ms;
 	struct lead_traits traits;
+	struct lead_report report;
 };
 
 /**
@@ -132,6 +178,7 @@ struct lead_record {
  * @present_term: its term
  * @reports: that keeper reports its fitness to the kernel
  * @traits: of that keeper
+ * @report: of the last claim, even if that claim has been compacted
  * @foreign: the log has other commands than the keepers'
  */
 struct lead_log {
@@ -149,6 +196,7 @@ struct lead_log {
 	uint64_t present_term;
 	bool reports;
 	struct lead_traits traits;
+	struct lead_report report;
 	bool foreign;
 };
 
@@ -166,6 +214,7 @@ struct lead_log {
  * @events_fd: a netlink socket that reports changes of links and addresses
  * @tracked: the interfaces of --track-interface, followed by NULL
  * @no_link: an interface that the service needs and that is down, or NULL
+ * @returned: an address or a link is back, so --post-up is due again
  * @gate_fd: the open device that holds the gate, or 0
  * @fit_fd: the open device that holds the fitness report, or 0
  * @service: the command's process
@@ -173,10 +222,14 @@ struct lead_log {
  * @hooks: the commands that run when the service comes and goes
  * @record: starts and failures
  * @preempt_ms: for how long links and check must have been good until a standby is fit
- * @good_since: since when they have been good
+ * @history: the input of the rank that is not a present fact
+ * @probe: the search for other holders
+ * @reported: the last report that the kernel has accepted
+ * @report_at: the earliest time to report a change of the conflict
  * @rank: this node's fitness
  * @unfit: why this node is not fit; empty if it is
  * @differs: how the settings differ from the leader's; empty if they do not
+ * @conflict: the warning about another holder; empty if there is none
  * @state: what the keeper is doing
  */
 struct lead {
@@ -192,6 +245,7 @@ struct lead {
 	int events_fd;
 	const char *tracked[LEAD_TRACKED_MAX + 1];
 	const char *no_link;
+	bool returned;
 	int gate_fd;
 	int fit_fd;
 	struct lead_child service;
@@ -199,10 +253,14 @@ struct lead {
 	struct lead_hooks hooks;
 	struct lead_record record;
 	uint32_t preempt_ms;
-	uint64_t good_since;
+	struct lead_history history;
+	struct lead_probe probe;
+	struct lead_report reported;
+	uint64_t report_at;
 	enum lead_rank rank;
 	char unfit[LEAD_TEXT_MAX];
 	char differs[LEAD_TEXT_MAX];
+	char conflict[LEAD_TEXT_MAX];
 	char state[LEAD_TEXT_MAX];
 };
 
@@ -253,6 +311,12 @@ struct lead_options {
 	unsigned int n_settings;
 };
 
+/* Must the service stay as it is, because --pre-down has not finished? */
+static inline bool lead_awaits_pre_down(const struct lead *l)
+{
+	return l->hooks.down && (l->hooks.is_up || l->hooks.running);
+}
+
 /* enable.c */
 int lead_enable(struct lead *l, const struct lead_options *opt);
 int lead_disable(const char *name);
@@ -271,6 +335,7 @@ int lead_option_set(struct lead *l, struct lead_options *opt, const char *name, 
 /* validate.c */
 bool lead_command_find(const char *name, char file[PATH_MAX]);
 int lead_validate_service(const struct lead *l, const struct lead_options *opt);
+int lead_validate_paths(const struct lead *l);
 int lead_validate_group(const struct lead *l);
 
 /* turn.c */
@@ -283,15 +348,34 @@ int lead_service_run(struct lead *l, uint64_t token);
 /* status.c */
 int lead_status(struct lead *l, const char *group, bool json);
 
+/* report.c */
+bool lead_report_is_needed(const struct lead *l);
+void lead_report_begin(struct lead *l, uint64_t token);
+void lead_report_state(struct lead *l);
+void lead_report_poll(struct lead *l);
+
+/* conflict.c */
+bool lead_conflict_note(struct lead *l, const struct lead_report *report);
+void lead_conflict_reset(struct lead *l);
+bool lead_conflict_poll(struct lead *l);
+void lead_conflict_warn(struct lead *l);
+
+/* probe.c */
+bool lead_probe_step(const struct lead_node *node, struct lead_probe *p);
+
 /* fit.c */
-bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record);
 int lead_fit_open(struct lead *l);
 void lead_fit_report(const struct lead *l, uint32_t extra_ms);
 void lead_fit_update(struct lead *l);
-void lead_fit_started(struct lead *l, uint64_t token);
 void lead_fit_stopped(struct lead *l, enum lead_ending ending);
-void lead_fit_forget_failures(struct lead *l);
-uint64_t lead_fit_restart_at(const struct lead *l);
+bool lead_fit_may_start(const struct lead *l);
+
+/* record.c */
+bool lead_record_read(const struct raft_ioc_status *st, struct lead_record *record);
+void lead_record_write(const struct raft_ioc_status *st, const struct lead_record *record);
+void lead_record_forget_failures(const struct raft_ioc_status *st);
+void lead_record_delete(const char *name, uint32_t id);
+void lead_record_delete_unused(const char *name);
 
 /* traits.c */
 struct lead_traits lead_traits_of(const struct lead *l);
@@ -303,6 +387,7 @@ void lead_check_poll(struct lead *l);
 bool lead_check_failed(const struct lead *l);
 
 /* hook.c */
+void lead_hook_reset(struct lead *l);
 void lead_hook_poll(struct lead *l, bool leaving);
 
 /* process.c */
@@ -323,6 +408,7 @@ __attribute__((format(printf, 2, 3))) void lead_state(struct lead *l, const char
 /* address.c */
 int lead_address_parse(struct lead *l, const char *text);
 int lead_address_check(const struct lead *l);
+void lead_address_doubt(const struct lead *l);
 int lead_address_lock(struct lead *l);
 const struct lead_address *lead_address_faulty(const struct lead *l);
 int lead_address_add(struct lead *l);
@@ -343,11 +429,15 @@ int lead_fence_arm(struct lead *l, uint64_t token);
 int lead_log_open(struct lead *l, const char *group);
 int lead_log_read(struct lead *l);
 uint64_t lead_log_here(struct lead *l);
-uint64_t lead_log_claim(struct lead *l);
+uint64_t lead_log_claim(struct lead *l, bool up);
+bool lead_log_report(const struct lead *l, const struct lead_report *report);
 void lead_log_release(struct lead *l);
 void lead_log_release_orphan(struct lead *l);
 void lead_log_note_leader(struct lead *l);
 bool lead_log_leader_attended(const struct lead *l);
+enum lead_holder lead_log_holder(const struct lead *l);
+const struct lead_report *lead_log_current(const struct lead *l);
+uint64_t lead_log_room(const struct lead *l);
 uint32_t lead_log_wait(const struct lead *l);
 
 #endif /* _RAFTCTL_KEEPER_H */

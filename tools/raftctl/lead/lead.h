@@ -11,10 +11,11 @@ extern const struct ctl_command ctl_lead_command;
 
 /**
  * struct ctl_service - the service that "raftctl lead" runs in a group
- * @exists: a keeper has run on this node since the machine booted
+ * @exists: a service is saved on this node, or a keeper has run here since the boot
  * @owns_log: the log has only the keepers' commands, so the kernel will compact it
  * @running: "raftctl lead --status" would succeed
  * @fit: this node is fit to run the service
+ * @conflict: a machine other than the holder answers for an address
  * @starts: how often the service was started on this node
  */
 struct ctl_service {
@@ -22,6 +23,7 @@ struct ctl_service {
 	bool owns_log;
 	uint32_t running;
 	uint32_t fit;
+	uint32_t conflict;
 	uint64_t starts;
 };
 

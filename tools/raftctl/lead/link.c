@@ -4,9 +4,7 @@
  */
 #include "keeper.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #define DEPTH_MAX	8	/* of stacked interfaces, as in the kernel */
 
@@ -40,7 +38,7 @@ static bool link_works(struct lead_link link)
 		lead_netlink_link(link.lower, &link);
 	uplinks.bridge = link.ifindex;
 	return strcmp(link.kind, "bridge") ||
-	       lead_netlink_ports(link.ifindex, count_port, &uplinks) ||
+	       lead_netlink_links(link.ifindex, count_port, &uplinks) ||
 	       !uplinks.exist || uplinks.work;
 }
 
@@ -67,10 +65,12 @@ static bool look_at_all(struct lead *l)
 		link = look_at(l, a->interface);
 		changed |= link.running != a->link.running ||
 			   memcmp(link.mac, a->link.mac, sizeof(link.mac));
+		l->returned |= link.running && !a->link.running;
 		a->link = link;
 	}
 	for (name = l->tracked; *name; name++)
 		look_at(l, *name);
+	l->returned |= before && !l->no_link;
 	return changed || l->no_link != before;
 }
 
@@ -88,13 +88,28 @@ int lead_link_open(struct lead *l)
 	return CTL_OK;
 }
 
+/* A link may have gone down and up between two looks, and lost its routes. */
+static void note_down(const struct lead_link *link, void *arg)
+{
+	struct lead_address *a;
+	struct lead *l = arg;
+	const char **name;
+
+	if (link->running)
+		return;
+	lead_for_each_address(&l->node, a)
+		if (a->link.ifindex == link->ifindex)
+			a->link.running = false;
+	for (name = l->tracked; *name && !l->no_link; name++)
+		if (!strcmp(*name, link->name))
+			l->no_link = *name;
+}
+
 /* Returns true if a link or an address of the machine has changed. */
 bool lead_link_poll(struct lead *l, bool *announce)
 {
-	bool changed = false;
+	bool changed = l->events_fd && lead_netlink_events(l->events_fd, note_down, l);
 
-	while (l->events_fd && (recv(l->events_fd, NULL, 0, 0) >= 0 || errno == ENOBUFS))
-		changed = true;
 	/* A look that has failed for lack of memory is followed by no event. */
 	*announce = (changed || l->no_link) && look_at_all(l);
 	return changed;

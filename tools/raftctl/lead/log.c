@@ -4,15 +4,18 @@
  *
  *	lead here node=2 term=8				a keeper runs at the leader
  *	lead claim node=2 term=8 boot=3f0c.. wait=7700	it starts the service
+ *	lead here node=2 claim=4711 term=8 up=1		it reports on the service
  *	lead release line=4711				all that began by that line has ended
  *
  * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
  * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
- * wait that is then enough.  "set=" has the three numbers of struct lead_traits.
+ * wait that is then enough.  "set=" has the three numbers of struct lead_traits.  "up=0" says
+ * that the service is starting until a report says otherwise.  A report begins like a "here" line,
+ * so that every module compacts it, but older keepers cannot parse it and skip it.
  *
  * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
  *
- * "here" and "claim" count only if their record has the term that they name.  The kernel keeps a
+ * All but a release count only if their record has the term that they name.  The kernel keeps a
  * proposal until some node leads, and late ones must mean nothing.  So in its term only the
  * leader can claim, and only the last claim matters: its node had waited for the ones before.
  *
@@ -50,6 +53,32 @@ static struct lead_traits traits_parse(const char *text)
 	return (struct lead_traits) { };
 }
 
+/* Returns false if @text is no report. */
+static bool report_take(struct lead_log *log, const char *text, uint64_t record_term)
+{
+	struct lead_report report = { };
+	unsigned long long claim, term;
+	unsigned int up;
+
+	if (sscanf(text, "lead here node=%u claim=%llu term=%llu up=%u conflict=%63[0-9a-f:.,]",
+		   &report.node, &claim, &term, &up, report.conflict) < 4)
+		return false;
+	if (term != record_term || (log->claim && claim != log->claim))
+		return true;
+	report.claim = claim;
+	report.term = term;
+	report.up = up;
+	log->report = report;
+	/* The claim has been compacted, and the report is the only sign of its keeper. */
+	if (!log->claim && !log->present) {
+		log->present = claim;
+		log->present_term = term;
+		log->reports = true;
+		log->traits = (struct lead_traits) { };
+	}
+	return true;
+}
+
 static bool record_take(const struct raft_record *r, const void *data, void *arg)
 {
 	struct lead_log *log = arg;
@@ -63,6 +92,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->term = r->term;
 		log->superseded_at = 0;
 		log->present = 0;
+		log->report.claim = 0;
 		return true;
 	}
 	if (r->len > LEAD_LINE_MAX || r->len < 5 || memcmp(data, "lead ", 5)) {
@@ -75,8 +105,12 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->released |= line == log->claim;
 		if (line == log->present)
 			log->present = 0;
+		if (line == log->report.claim)
+			log->report.claim = 0;
 		return true;
 	}
+	if (report_take(log, text, r->term))
+		return true;
 	if (sscanf(text, "lead claim node=%u term=%llu boot=%39s wait=%u", &node, &term,
 		   boot, &wait_ms) == 4 && term == r->term) {
 		log->claim = r->index;
@@ -89,6 +123,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->term = term;
 		log->superseded_at = 0;
 		log->released = false;
+		log->report = (struct lead_report) { r->index, term, node, !strstr(text, " up=0") };
 	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) != 2 ||
 		   term != r->term) {
 		return true;
@@ -159,13 +194,13 @@ static uint64_t line_note(struct lead *l, uint64_t index)
 }
 
 /* The words that describe this keeper.  The longest claim still fits into LEAD_LINE_MAX. */
-static const char *own_words(const struct lead *l, const char *gate)
+static const char *own_words(const struct lead *l, const char *more)
 {
 	const struct lead_traits *t = &l->record.traits;
-	static char text[72];
+	static char text[80];
 
 	snprintf(text, sizeof(text), "%s%s set=%x,%u,%x",
-		 l->features & RAFT_FEATURE_FIT ? " fit=1" : "", gate, t->addresses, t->stop_ms,
+		 l->features & RAFT_FEATURE_FIT ? " fit=1" : "", more, t->addresses, t->stop_ms,
 		 t->parts);
 	return text;
 }
@@ -210,24 +245,42 @@ static uint32_t gate_wait(const struct lead *l)
 /**
  * lead_log_claim() - claim the service for this node
  * @l: the service; this node leads, and has waited
+ * @up: the service needs no report to count as running
  *
  * Return: index of the claim, which is the token; 0 if it does not count.
  */
-uint64_t lead_log_claim(struct lead *l)
+uint64_t lead_log_claim(struct lead *l, bool up)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
-	char gate[24] = "";
+	char more[32] = "";
 	uint64_t index;
 
 	if (!l->command && l->features & RAFT_FEATURE_GATE)
-		snprintf(gate, sizeof(gate), " gate=%u", gate_wait(l));
+		snprintf(more, sizeof(more), " gate=%u", gate_wait(l));
+	if (!up)
+		strcat(more, " up=0");
 	l->node.right->lease_ms = MIN(st->election_timeout_ms, LEASE_MS_MAX);
 	extend_report(l);
 	index = lead_line_propose(&l->node, st->term,
 				  "lead claim node=%u term=%llu boot=%s wait=%u%s", st->node_id,
 				  (unsigned long long)st->term, l->boot, own_wait(l, 0),
-				  own_words(l, gate));
+				  own_words(l, more));
 	return line_note(l, index);
+}
+
+/* Propose a report, but do not wait for its commit.  Returns true if the kernel has accepted it. */
+bool lead_log_report(const struct lead *l, const struct lead_report *report)
+{
+	struct raft_ioc_propose result;
+	char text[LEAD_LINE_MAX + 1];
+	int n;
+
+	n = snprintf(text, sizeof(text), "lead here node=%u claim=%llu term=%llu up=%d%s%s",
+		     report->node, (unsigned long long)report->claim,
+		     (unsigned long long)report->term, report->up,
+		     *report->conflict ? " conflict=" : "", report->conflict);
+	return !raft_ioc_propose(l->node.fd, text, n, RAFT_PROPOSE_NONBLOCK | RAFT_PROPOSE_NOWAIT,
+				 lead_tick(&l->node), &result);
 }
 
 void lead_log_release(struct lead *l)
@@ -279,6 +332,41 @@ bool lead_log_leader_attended(const struct lead *l)
 		return false;
 	return !l->log.reports || !(l->features & RAFT_FEATURE_FIT) ||
 	       (leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT));
+}
+
+/* The report of the leader's claim, or NULL if the leader is not known to have the service. */
+const struct lead_report *lead_log_current(const struct lead *l)
+{
+	const struct lead_report *report = &l->log.report;
+
+	if (!report->claim || report->term != l->node.snap.st.term || !lead_log_leader_attended(l))
+		return NULL;
+	return report;
+}
+
+enum lead_holder lead_log_holder(const struct lead *l)
+{
+	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, l->node.snap.st.leader);
+	const struct lead_report *report = lead_log_current(l);
+
+	if (!leader)
+		return LEAD_HOLDER_NONE;
+	/* If all lines of this term have been compacted, a fit leader has had time to start. */
+	if (!l->log.claim && !l->log.present && l->log.term == l->node.snap.st.term)
+		return leader->flags & RAFT_PEER_FIT ? LEAD_HOLDER_RUNNING : LEAD_HOLDER_NONE;
+	if (!report)
+		return LEAD_HOLDER_NONE;
+	if (leader->flags & RAFT_PEER_UNFIT)
+		return LEAD_HOLDER_UNFIT;
+	return report->up ? LEAD_HOLDER_RUNNING : LEAD_HOLDER_STARTING;
+}
+
+/* The free bytes of a log that is due for compaction, else UINT64_MAX. */
+uint64_t lead_log_room(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	return st->snapshot_flags & RAFT_SNAPSHOT_WANTED ? st->log_room : UINT64_MAX;
 }
 
 /**

@@ -40,13 +40,14 @@ void lead_notify_open(void)
 /* Send the state as sd_notify(3) would, except that a stuck manager cannot block the keeper. */
 void lead_notify(const struct lead *l)
 {
-	char text[4 * LEAD_TEXT_MAX];
+	char text[5 * LEAD_TEXT_MAX];
 	int fd, n;
 
 	if (!manager_len || !*l->state)
 		return;
-	n = snprintf(text, sizeof(text), "READY=1\nSTATUS=%s%s%s%s%s\n", l->state,
-		     *l->unfit ? "; not fit: " : "", l->unfit, *l->differs ? "; " : "", l->differs);
+	n = snprintf(text, sizeof(text), "READY=1\nSTATUS=%s%s%s%s%s%s%s\n", l->state,
+		     *l->unfit ? "; not fit: " : "", l->unfit, *l->differs ? "; " : "", l->differs,
+		     *l->conflict ? "; " : "", l->conflict);
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	sendto(fd, text, n, MSG_DONTWAIT, (void *)&manager, manager_len);
 	close(fd);

@@ -48,6 +48,8 @@ struct link_query {
 	void *arg;
 };
 
+static struct nlmsghdr buf[32768 / sizeof(struct nlmsghdr)];
+
 static void attribute_add(struct request *r, unsigned short type, const void *data, size_t len)
 {
 	struct rtattr head = { .rta_len = RTA_LENGTH(len), .rta_type = type };
@@ -73,7 +75,7 @@ static void survey_add(const struct nlmsghdr *h, void *arg)
 	const struct lead_address *a = query->address;
 	struct lead_survey *survey = query->survey;
 	const struct ifaddrmsg *ifa = NLMSG_DATA(h);
-	bool here = ifa->ifa_index == query->ifindex, kept = false;
+	bool here = ifa->ifa_index == query->ifindex, kept = false, contains;
 	const struct ifa_cacheinfo *life;
 	const struct rtattr *attr;
 	const void *local = NULL;
@@ -95,19 +97,22 @@ static void survey_add(const struct nlmsghdr *h, void *arg)
 			survey->ahead = !survey->has_own;
 		}
 		survey->foreign |= !kept && (here || ifa->ifa_scope != RT_SCOPE_LINK);
-	} else if (a->family == AF_INET && here && !kept) {
+		return;
+	}
+	contains = !kept && lead_address_matches(a, local, ifa->ifa_prefixlen);
+	survey->in_network |= contains && here;
+	if (contains && !here && ifa->ifa_scope == RT_SCOPE_UNIVERSE)
+		survey->elsewhere = ifa->ifa_index;
+	if (a->family == AF_INET && here && !kept) {
 		survey->has_own |= ifa->ifa_scope == RT_SCOPE_UNIVERSE &&
 				   !(ifa->ifa_flags & IFA_F_SECONDARY);
-		survey->routed |= ifa->ifa_prefixlen <= a->prefix &&
-				  network_of(local, ifa->ifa_prefixlen) ==
-				  network_of(a->addr, ifa->ifa_prefixlen);
+		survey->routed |= contains && ifa->ifa_prefixlen <= a->prefix;
 	}
 }
 
 /* Read up to the acknowledgment or the end of a dump.  -EAGAIN means an inconsistent dump. */
 static int replies_read(int fd, reply_fn fn, void *arg)
 {
-	static struct nlmsghdr buf[32768 / sizeof(struct nlmsghdr)];
 	const struct nlmsghdr *h;
 	ssize_t n;
 
@@ -298,11 +303,13 @@ static void link_parse(const struct nlmsghdr *h, void *arg)
 	struct lead_link link = {
 		.ifindex = ifi->ifi_index,
 		.ethernet = ifi->ifi_type == ARPHRD_ETHER,
+		.resolves = ifi->ifi_type == ARPHRD_ETHER && !(ifi->ifi_flags & IFF_NOARP),
 		.running = ifi->ifi_flags & IFF_RUNNING,
 	};
 	int n = IFLA_PAYLOAD(h);
 
 	link_info_parse(&link, attribute_find(all, n, IFLA_LINKINFO));
+	attribute_copy(link.name, sizeof(link.name) - 1, attribute_find(all, n, IFLA_IFNAME));
 	attribute_copy(link.mac, sizeof(link.mac), attribute_find(all, n, IFLA_ADDRESS));
 	if (strcmp(link.kind, "veth") && !attribute_find(all, n, IFLA_LINK_NETNSID))
 		attribute_copy(&link.lower, sizeof(link.lower), attribute_find(all, n, IFLA_LINK));
@@ -334,8 +341,8 @@ int lead_netlink_link(unsigned int ifindex, struct lead_link *link)
 	return request_send(&r, link_parse, &query);
 }
 
-/* Call @fn at least once for each port of @bridge.  It must make no request of its own. */
-int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg)
+/* Call @fn at least once for each port of @bridge, or each link if 0.  It must make no request. */
+int lead_netlink_links(unsigned int bridge, lead_link_fn fn, void *arg)
 {
 	struct link_query query = { fn, arg };
 	struct request r = link_request(0);
@@ -359,4 +366,24 @@ int lead_netlink_subscribe(void)
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 
 	return fd < 0 || bind(fd, (void *)&groups, sizeof(groups)) ? -errno : fd;
+}
+
+/*
+ * Read the pending events of lead_netlink_subscribe(), and call @fn for each state that a link has
+ * been in.  Returns true if there was any event.
+ */
+bool lead_netlink_events(int fd, lead_link_fn fn, void *arg)
+{
+	struct link_query query = { fn, arg };
+	const struct nlmsghdr *h;
+	bool any = false;
+	ssize_t n;
+
+	while ((n = recv(fd, buf, sizeof(buf), 0)) >= 0 || errno == ENOBUFS) {
+		any = true;
+		for (h = buf; n > 0 && NLMSG_OK(h, n); h = NLMSG_NEXT(h, n))
+			if (h->nlmsg_type == RTM_NEWLINK)
+				link_parse(h, &query);
+	}
+	return any;
 }

@@ -17,6 +17,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lead.h"
 
@@ -49,21 +50,25 @@ struct lead_right {
 /**
  * struct lead_link - an interface
  * @ifindex: its index
+ * @name: its name
  * @lower: the interface on which it is stacked, as a VLAN is, or 0
  * @table: the routing table of its VRF, or 0
  * @kind: such as "bridge"; empty for hardware
  * @mac: its Ethernet address, if @ethernet
  * @ethernet: it is an Ethernet interface
+ * @resolves: it is an Ethernet interface that uses ARP and neighbour discovery
  * @running: it is up, and has a carrier
  * @blocked: it is a bridge's port, and does not forward
  */
 struct lead_link {
 	unsigned int ifindex;
+	char name[IF_NAMESIZE];
 	unsigned int lower;
 	uint32_t table;
 	char kind[16];
 	uint8_t mac[6];
 	bool ethernet;
+	bool resolves;
 	bool running;
 	bool blocked;
 };
@@ -97,6 +102,16 @@ static inline size_t lead_address_size(const struct lead_address *a)
 	return a->family == AF_INET ? 4 : 16;
 }
 
+/* Are the first @bits of @addr those of @a? */
+static inline bool lead_address_matches(const struct lead_address *a, const uint8_t *addr,
+					size_t bits)
+{
+	size_t bytes = bits / 8, rest = bits % 8;
+
+	return !memcmp(addr, a->addr, bytes) &&
+	       (!rest || !((addr[bytes] ^ a->addr[bytes]) >> (8 - rest)));
+}
+
 /**
  * struct lead_survey - how the machine's addresses relate to an address of the service
  * @prefix: the prefix length with which a keeper has added the address; 0 if none has
@@ -104,6 +119,8 @@ static inline size_t lead_address_size(const struct lead_address *a)
  * @routed: one of the interface's own addresses provides a route to the address's network
  * @has_own: the interface has a global address of the machine itself
  * @ahead: the address is listed before all of those, so IPv4 prefers it as a source
+ * @in_network: the network of one of the interface's own addresses contains the address
+ * @elsewhere: another interface for which that is true, or 0
  */
 struct lead_survey {
 	uint8_t prefix;
@@ -111,6 +128,8 @@ struct lead_survey {
 	bool routed;
 	bool has_own;
 	bool ahead;
+	bool in_network;
+	unsigned int elsewhere;
 };
 
 /**
@@ -207,18 +226,20 @@ int lead_cgroup_join_hook(const struct lead_node *node);
 void lead_cgroup_kill_hook(const struct lead_node *node);
 void lead_cgroup_remove(const struct lead_node *node);
 bool lead_cgroup_empty(const struct lead_node *node);
+bool lead_cgroup_hook_empty(const struct lead_node *node);
 
 /* netlink.c */
 typedef void (*lead_link_fn)(const struct lead_link *link, void *arg);
 
 int lead_netlink_link(unsigned int ifindex, struct lead_link *link);
-int lead_netlink_ports(unsigned int bridge, lead_link_fn fn, void *arg);
+int lead_netlink_links(unsigned int bridge, lead_link_fn fn, void *arg);
 int lead_netlink_add(const struct lead_address *a, uint8_t prefix, bool route);
 int lead_netlink_delete(const struct lead_address *a, uint8_t prefix);
 int lead_netlink_route(const struct lead_address *a, bool add);
 int lead_netlink_survey(const struct lead_address *a, struct lead_survey *survey);
 bool lead_netlink_has_better_route(const struct lead_address *a, const uint8_t *host);
 int lead_netlink_subscribe(void);
+bool lead_netlink_events(int fd, lead_link_fn fn, void *arg);
 
 /* message.c */
 void lead_message_open(const char *group);

@@ -9,8 +9,7 @@
 
 #define STOP_MS			5000
 #define HOOK_TIMEOUT_MS		10000
-/* Less than the kernel holds a transfer, and than an address lasts without a renewal. */
-#define HOOK_TIMEOUT_MS_MAX	45000
+#define HOOK_TIMEOUT_MS_MAX	600000
 #define CHECKS_MAX		3600
 
 static const struct option options[] = {
@@ -110,7 +109,7 @@ static int hook_timeout_parse(struct lead *l, const char *text)
 	if (ctl_ms_parse("--hook-timeout", text, &l->hooks.timeout_ms))
 		return CTL_USAGE;
 	if (l->hooks.timeout_ms > HOOK_TIMEOUT_MS_MAX)
-		return ctl_usage("--hook-timeout is \"%s\", expected 45s at most", text);
+		return ctl_usage("--hook-timeout is \"%s\", expected 10m at most", text);
 	return CTL_OK;
 }
 

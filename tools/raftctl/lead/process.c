@@ -62,6 +62,11 @@ void lead_process_forward_signals(const struct lead *l)
 {
 	int sig, signals = __atomic_exchange_n(&passed, 0, __ATOMIC_RELAXED);
 
+	/* --pre-down comes before the signal that ends the command. */
+	if (lead_exit_signal && lead_awaits_pre_down(l)) {
+		__atomic_fetch_or(&passed, signals, __ATOMIC_RELAXED);
+		return;
+	}
 	for (sig = 1; l->service.pid && signals >> sig; sig++)
 		if (signals >> sig & 1)
 			kill(l->service.pid, sig == SIGTERM ? l->end_signal : sig);

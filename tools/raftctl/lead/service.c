@@ -55,13 +55,14 @@ static int service_verdict(struct lead *l)
 	}
 	if (lead_address_watch(l, l->node.snap.st.lease_left_ns))
 		return CTL_FAILED;
-	lead_hook_poll(l, l->node.snap.st.transferring);
+	lead_hook_poll(l, l->node.snap.st.transferring || lead_exit_signal);
 	/* A command that was asked to exit fails its check, and may take as long as it needs. */
 	if (lead_exit_signal)
 		return CTL_OK;
 	if (!l->command || l->service.pid)
 		lead_check_poll(l);
 	lead_fit_update(l);
+	lead_report_poll(l);
 	if (!l->command || !lead_check_failed(l))
 		return CTL_OK;
 	lead_state(l, "the check keeps failing: the service stops");
@@ -76,16 +77,15 @@ static void service_sleep(struct lead *l)
 	lead_process_guard(l);
 }
 
-/* The command may need whatever --post-up moves.  Returns CTL_OK if the command may start. */
+/* The command may need whatever --post-up moves.  Returns CTL_OK once the hook has succeeded. */
 static int post_up_await(struct lead *l)
 {
 	int code;
 
 	if (!l->hooks.up)
 		return CTL_OK;
-	lead_check_reset(l);
 	while (!(code = service_verdict(l)) && !lead_exit_signal) {
-		if (l->hooks.is_up && !l->hooks.running && lead_leased(&l->node))
+		if (l->hooks.succeeded && lead_leased(&l->node))
 			return CTL_OK;
 		service_sleep(l);
 	}
@@ -135,6 +135,8 @@ static int command_run(struct lead *l)
 	l->service.pid = pid;
 	lead_check_reset(l);
 	while (l->service.pid) {
+		if (lead_exit_signal)
+			pre_down_run(l);
 		lead_process_forward_signals(l);
 		code = service_verdict(l);
 		if (code) {
@@ -200,15 +202,17 @@ static void service_end(struct lead *l)
 /* @code is the result of running the service. */
 static enum lead_ending service_ending(const struct lead *l, int code)
 {
-	if (l->hooks.failed)
+	enum lead_ending orderly = l->hooks.down_failed ? LEAD_LEFT_UNFIT : LEAD_ENDED;
+
+	if (l->hooks.up_failed)
 		return LEAD_FAILED;
 	if (lead_exit_signal)
-		return LEAD_ENDED;
+		return orderly;
 	if (code != LEAD_AGAIN)
-		return code || l->check.command ? LEAD_FAILED : LEAD_ENDED;
+		return code || l->check.command ? LEAD_FAILED : orderly;
 	if (l->no_link || (!l->command && lead_check_failed(l)))
 		return LEAD_LEFT_UNFIT;
-	return lead_address_faulty(l) ? LEAD_FAILED : LEAD_ENDED;
+	return lead_address_faulty(l) || lead_check_failed(l) ? LEAD_FAILED : orderly;
 }
 
 /* Run the service under the claim @token.  Returns the keeper's exit code, or LEAD_AGAIN. */
@@ -217,7 +221,9 @@ int lead_service_run(struct lead *l, uint64_t token)
 	int code = LEAD_AGAIN;
 
 	lead_process_forward_signals(l);
-	l->hooks.failed = NULL;
+	lead_hook_reset(l);
+	if (l->command)
+		lead_check_reset(l);
 	l->node.right->lost = false;
 	/* The guard looks at both as soon as there is a term. */
 	l->node.right->until = lead_clock();
@@ -225,12 +231,11 @@ int lead_service_run(struct lead *l, uint64_t token)
 	if (!lead_exit_signal && lease_holds(l)) {
 		lead_state(l, "the service starts on node %u, token %llu", l->node.snap.st.node_id,
 			   lead_token(l, token));
-		lead_fit_started(l, token);
+		lead_report_begin(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
 	}
 	if (!code) {
-		lead_state(l, "the service runs on node %u, token %llu", l->node.snap.st.node_id,
-			   lead_token(l, token));
+		lead_report_state(l);
 		code = l->command ? post_up_await(l) ?: command_run(l) : addresses_hold(l);
 	}
 	pre_down_run(l);

@@ -16,20 +16,35 @@ struct verdict {
 	const char *reason;	/* NULL if the service runs */
 };
 
-/* If a snapshot has replaced the claim, the node that runs the service still has it on record. */
+/*
+ * A snapshot may have replaced the claim, and a full log may lack the last report.  The holder has
+ * both on record, and other nodes may still have a report.
+ */
 static void recall_claim(struct lead *l)
 {
+	struct lead_record *own = &l->record;
 	struct lead_log *log = &l->log;
 
-	if (log->claim || !lead_record_read(&l->node.snap.st, &l->record) || !l->record.token ||
-	    l->record.term != log->term)
+	if (lead_record_read(&l->node.snap.st, own) && own->token &&
+	    (log->claim ? own->token == log->claim : own->term == log->term)) {
+		if (own->report.claim != own->token)
+			own->report = (struct lead_report) {
+				own->token, own->term, l->node.snap.st.node_id, .up = true
+			};
+		if (!log->claim || !log->released)
+			log->report = own->report;
+	}
+	if (log->claim || !log->report.claim)
 		return;
-	log->claim = l->record.token;
-	log->node = l->node.snap.st.node_id;
+	log->claim = log->report.claim;
+	log->node = log->report.node;
+	log->term = log->report.term;
 	log->released = false;
-	log->present = log->claim;
-	log->present_term = log->term;
-	log->reports = true;
+	if (!log->present) {
+		log->present = log->claim;
+		log->present_term = log->term;
+		log->reports = true;
+	}
 }
 
 /* A release does not fit into a full log either, so there a claim may outlast its service. */
@@ -46,26 +61,33 @@ static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader
 
 static struct verdict judge_service(struct lead *l)
 {
+	static const struct verdict by_holder[] = {
+		[LEAD_HOLDER_NONE] = { "starting", "the leader waits until it may start" },
+		[LEAD_HOLDER_UNFIT] = { "degraded", "the service is on a node that is not fit" },
+		[LEAD_HOLDER_STARTING] = {
+			"starting",
+			"the service is starting: it waits for --post-up or its first check"
+		},
+		[LEAD_HOLDER_RUNNING] = { "running", NULL },
+	};
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, st->leader);
 	bool leads = st->role == RAFT_ROLE_LEADER;
 
 	recall_claim(l);
+	if (st->state & RAFT_STATUS_REMOVED)
+		return (struct verdict) { "unknown", "this node was removed: ask a member" };
 	if (!leader || (!leads && !ctl_heard(&l->node.snap, leader)))
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->node.snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
 	if (st->state & RAFT_STATUS_FULL && !holds_claim(l, leader))
-		return (struct verdict) { "nowhere", "the log is full: see raftctl status" };
+		return (struct verdict) { "nowhere", "the log is full: " LEAD_RETENTION_ADVICE };
 	if (!l->log.claim && !l->log.present && l->log.term == st->term)
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))
 		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };
-	if (!l->log.claim || l->log.released || l->log.term != st->term)
-		return (struct verdict) { "starting", "the leader waits until it may start" };
-	if (leader->flags & RAFT_PEER_UNFIT)
-		return (struct verdict) { "degraded", "the service is on a node that is not fit" };
-	return (struct verdict) { "running", NULL };
+	return by_holder[lead_log_holder(l)];
 }
 
 static const char *fitness_name(const struct raft_ioc_peer *p)
@@ -83,8 +105,11 @@ static bool fence_armed(const struct lead_log *log)
 static void print_json(const struct lead *l, struct verdict v)
 {
 	const struct raft_ioc_peer *p;
+	char warning[2 * LEAD_TEXT_MAX + 2];
 	struct raft_json j;
 
+	snprintf(warning, sizeof(warning), "%s%s%s", l->differs,
+		 *l->differs && *l->conflict ? "; " : "", l->conflict);
 	raft_json_init(&j, stdout);
 	raft_json_open(&j, NULL, '{');
 	raft_json_str(&j, "group", l->node.snap.st.name);
@@ -94,7 +119,7 @@ static void print_json(const struct lead *l, struct verdict v)
 	raft_json_u64(&j, "node", l->log.claim ? l->log.node : 0);
 	raft_json_u64(&j, "token", lead_token(l, l->log.claim));
 	raft_json_bool(&j, "fence", fence_armed(&l->log));
-	raft_json_str(&j, "warning", l->differs);
+	raft_json_str(&j, "warning", warning);
 	raft_json_open(&j, "nodes", '[');
 	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++) {
 		raft_json_open(&j, NULL, '{');
@@ -129,7 +154,7 @@ static void print_text(const struct lead *l, struct verdict v)
 			p->id == l->node.snap.st.leader ? ", leader" : "");
 }
 
-/* Returns CTL_OK only if the service runs on a fit node. */
+/* Returns CTL_OK only if the service is up on a fit node. */
 int lead_status(struct lead *l, const char *group, bool json)
 {
 	int code = lead_log_open(l, group) ?: ctl_snapshot(l->log.fd, group, &l->node.snap);
@@ -143,6 +168,7 @@ int lead_status(struct lead *l, const char *group, bool json)
 	if (self && self->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT) &&
 	    lead_record_read(&l->node.snap.st, &l->record))
 		lead_traits_compare(l);
+	lead_conflict_note(l, lead_log_current(l));
 	if (json)
 		print_json(l, v);
 	else
@@ -150,18 +176,22 @@ int lead_status(struct lead *l, const char *group, bool json)
 	return v.reason ? CTL_FAILED : CTL_OK;
 }
 
-/* Fill in the metrics of a group's service.  The log is read only if a keeper has run here. */
+/* Fill in the metrics of a group's service.  The log is read only if this node has a service. */
 void ctl_service_look(const struct ctl_snapshot *snap, struct ctl_service *service)
 {
 	const struct raft_ioc_peer *self = ctl_peer(snap, snap->st.node_id);
 	struct lead l = { .node.snap = *snap };
 
-	*service = (struct ctl_service) { .exists = lead_record_read(&snap->st, &l.record) };
+	*service = (struct ctl_service) {
+		.exists = lead_record_read(&snap->st, &l.record) ||
+			  !access(lead_saved_path(snap->st.name), F_OK),
+	};
 	if (!service->exists)
 		return;
 	service->starts = l.record.starts;
 	service->fit = self && self->flags & RAFT_PEER_FIT;
 	service->running = !lead_log_open(&l, snap->st.name) && !judge_service(&l).reason;
+	service->conflict = lead_log_current(&l) && *l.log.report.conflict;
 	service->owns_log = l.log.claim && !l.log.foreign && l.features & RAFT_FEATURE_FIT_RANK;
 	free(l.log.buf);
 	close(l.log.fd);

@@ -101,7 +101,7 @@ static uint32_t claim_delay(struct lead *l, struct turn *t)
 		lead_state(l, "waits: this node leads, and hands over to a fitter node");
 		return lead_tick(&l->node);
 	}
-	if (lead_clock() < lead_fit_restart_at(l)) {
+	if (!lead_fit_may_start(l)) {
 		lead_state(l, "leads, and waits to restart the service");
 		return lead_tick(&l->node);
 	}
@@ -125,7 +125,7 @@ static uint64_t try_claim(struct lead *l, struct turn *t)
 {
 	struct pollfd p = { .fd = l->log.fd, .events = POLLIN };
 	int delay = claim_delay(l, t);
-	uint64_t token = delay ? 0 : lead_log_claim(l);
+	uint64_t token = delay ? 0 : lead_log_claim(l, !lead_report_is_needed(l));
 
 	t->idle_since = 0;
 	if (!token)
@@ -164,11 +164,11 @@ uint64_t lead_turn_wait(struct lead *l, int *code)
 		lead_address_watch(l, false);
 		if (!l->command)
 			lead_check_poll(l);
-		lead_fit_update(l);
 		leased = lead_look(&l->node);
 		leased &= !lead_log_read(l);
 		lead_log_note_leader(l);
-		if (lead_traits_compare(l))
+		lead_fit_update(l);
+		if (lead_traits_compare(l) | lead_conflict_note(l, lead_log_current(l)))
 			lead_notify(l);
 		if (leased)
 			token = try_claim(l, &t);

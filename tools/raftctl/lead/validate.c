@@ -53,6 +53,40 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 	return lead_address_check(l);
 }
 
+/* Is @word a path that depends on the working directory?  @first: it names the program. */
+static bool is_relative(const char *word, bool first)
+{
+	if (first)
+		return strchr(word, '/') && !strchr("/$~`", *word);
+	return (!strncmp(word, "./", 2) || !strncmp(word, "../", 3)) && !access(word, F_OK);
+}
+
+static int shell_command_check(const char *option, const char *command)
+{
+	char *copy = strdup(command ?: ""), *word, *rest = copy;
+	bool first = true;
+	int code = CTL_OK;
+
+	while (!code && (word = strsep(&rest, " \t;&|()'\"")) && strcmp(word, "cd")) {
+		/* Variables may precede the program. */
+		if (!*word || (first && strchr(word, '=')))
+			continue;
+		if (is_relative(word, first))
+			code = ctl_usage("%s: --enable needs the full path of %s", option, word);
+		first = false;
+	}
+	free(copy);
+	return code;
+}
+
+/* For --enable: refuse a shell command that works only in this directory.  Returns an exit code. */
+int lead_validate_paths(const struct lead *l)
+{
+	return shell_command_check("--post-up", l->hooks.up) ?:
+	       shell_command_check("--pre-down", l->hooks.down) ?:
+	       shell_command_check("--check", l->check.command);
+}
+
 /* Without a key a stranger could depose the leader at the worst moment. */
 static bool has_key(const struct raft_ioc_status *st)
 {
@@ -93,5 +127,6 @@ int lead_validate_group(const struct lead *l)
 			 l->node.name);
 		return CTL_FAILED;
 	}
+	lead_address_doubt(l);
 	return lead_address_check(l);
 }

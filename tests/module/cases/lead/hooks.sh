@@ -66,17 +66,86 @@ t_hooks_fail() {
 	at=$next
 	moves "a failed hook"
 	! hook_hangs || fail "a hook outlives its timeout"
-	refused 2 '45s at most' ctl 1 lead g --post-up true --hook-timeout 1m
+	refused 2 '10m at most' ctl 1 lead g --post-up true --hook-timeout 11m
 }
 t "a hook that fails or hangs makes its node unfit" t_hooks_fail 4
 
 t_hooks_alone() {
-	echo "sleep 1; echo hook >>$TMP/order; exit 1" >"$TMP/up.1"
-	hooked 1 -- sh -c "echo command >>$TMP/order; exec sleep 600"
+	echo "sleep 1; echo failed >>$TMP/order; exit 1" >"$TMP/hook"
+	keepers_up 1 --stop 1s --post-up "sh $TMP/hook" -- sh -c "echo command >>$TMP/order; exec sleep 600"
+	keeper_says 1 'still starting'
+	state_is 1 starting || fail "the service is not starting while its hook runs"
 	reports 1 degraded
-	stays 1 "after a failed hook"
-	rm "$TMP/up.1"
+	echo "echo succeeded >>$TMP/order" >"$TMP/hook"
 	reports 1 running
-	is "$(xargs <"$TMP/order")" "hook command" "the order"
+	until_true grep -q command "$TMP/order"
+	is "$(xargs <"$TMP/order") $(n_starts)" "failed succeeded command 1" "the order, and the starts"
 }
-t "the command starts after --post-up, which is repeated if no node is better" t_hooks_alone 4
+t "the command starts after a successful --post-up, which is repeated if no node is better" t_hooks_alone 4
+
+t_hooks_everywhere() {
+	local i last
+	keepers_up 3 --post-up "test -e $TMP/mended"
+	for i in 1 2 3; do ctl $i set g Priority=$((4 - i)); done
+	for i in 1 2 3; do keeper_says $i '--post-up exited with status 1'; done
+	sleep 2
+	last=$(holder)
+	sleep 60
+	isnt "$(holder)" "" "the holder"
+	is "$(holder) $(n_starts)" "$last 3" "the holder and the starts"
+	state_is 1 degraded || fail "a failing hook is not reported"
+	touch "$TMP/mended"
+	until_true has_address 1 || fail "the preferred node does not get the address back"
+	reports 2 running
+}
+t "a hook that fails everywhere is tried once on each node, and then the address stays" t_hooks_everywhere 4
+
+t_hooks_slow() {
+	local first
+	keepers_up 3 --hook-timeout 10m --post-up 'sleep 70' --pre-down 'sleep 700'
+	any_keeper_says 'still starting'
+	first=$(holder)
+	sleep 60
+	state_is $((first % 3 + 1)) starting || fail "the service is not starting while its hook runs"
+	reports $((first % 3 + 1)) running
+	is "$(holder) $(n_starts)" "$first 1" "the holder and the starts"
+	ctl "$first" down g 2>"$TMP/err"
+	is "$(<"$TMP/err")" "" "the messages of raftctl down"
+	keeper_says "$first" '--pre-down timed out after 45000 ms'
+}
+t "--post-up may take minutes, --pre-down gets 45 s, and raftctl down waits for it" t_hooks_slow 4
+
+has_route() { [ -n "$(ip -n n1 route show default)" ]; }
+
+t_hooks_return() {
+	client_net_up
+	ip -n n1 addr flush dev eth1
+	ADDRESSES=(--address 10.88.0.100/24%eth1)
+	keepers_up 1 --post-up "ip route replace default via 10.88.0.4 && echo >>$TMP/hooks"
+	reports 1 running
+	ip -n n1 addr flush dev eth1
+	until_true has_route || fail "the route does not come back with the address"
+	# The keeper never sees the link down.
+	kill -STOP "${keeper[1]}"
+	printf 'link set eth1 %s\n' down up | ip -n n1 -batch -
+	sleep 1.5
+	! has_route || fail "the route has survived the restart of its link"
+	kill -CONT "${keeper[1]}"
+	until_true has_route || fail "the route does not come back with the link"
+	sleep 25
+	is "$(wc -l <"$TMP/hooks") $(n_starts)" "3 1" "the hooks and the starts"
+}
+t "--post-up runs again when the address or its link returns" t_hooks_return 4
+
+t_hooks_stop() {
+	unset HOME
+	keepers_up 1 --post-up "sleep 700 & echo \$HOME >$TMP/order" --pre-down "sleep 1; echo hook >>$TMP/order" -- \
+		sh -c "trap 'echo signal >>$TMP/order; exit' TERM; sleep 600 & wait"
+	reports 1 running
+	keeper_says 1 '--post-up left processes in the background'
+	! hook_hangs || fail "a hook's child is not killed"
+	kill "${keeper[1]}"
+	wait "${keeper[1]}" || :
+	is "$(xargs <"$TMP/order")" "/root hook signal" "a hook's HOME, and the order of a stop"
+}
+t "a hook's killed children are reported, and --pre-down comes before the signal of a stop" t_hooks_stop 4

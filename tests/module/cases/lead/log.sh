@@ -20,7 +20,7 @@ t_lead_log() {
 	failing_service 3
 	for i in 1 2; do hold $i "${SERVICE[@]}"; done
 	for i in {1..12}; do old_starts 1000; sleep 2; done
-	keeper_says 1 'no restart for 16 s'
+	any_keeper_says 'no restart for 16 s'
 	[ "$(wc -l <"$TMP/starts")" -le 12 ] || fail "restarts do not slow down"
 	for i in 1 2 3; do at_least $i first 6000 || fail "the log of node $i is not compacted"; done
 	touch "$TMP/mended"
@@ -36,7 +36,7 @@ t_lead_foreign_command() {
 	sleep 25
 	keeper_says 1 'no restart for 32 s'
 	refused 1 'full' old_starts 5000
-	refused 1 'the log is full' ctl 1 lead g --status
+	refused 1 'the log is full.*RetainEntries' ctl 1 lead g --status
 	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
 	touch "$TMP/mended"
 	ctl 1 set g RetainEntries=100
@@ -44,3 +44,27 @@ t_lead_foreign_command() {
 	reports 1 running
 }
 t "another program's command is kept, and restarts slow down further instead" t_lead_foreign_command 1
+
+t_lead_flaps() {
+	local i old
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3 -s 1M
+	ctl 1 propose -g g 'lead the way'
+	for i in 1 2 3; do hold $i; done
+	reports 1 running
+	for i in {1..70}; do
+		old=$(raft_wait_leader g 1 2 3)
+		client_link "$old" down
+		sleep 1
+		client_link "$old" up
+		sleep 0.3
+	done
+	reports 1 running
+	shows_now 1 full no || fail "the log is full"
+	keeper_says $((old % 3 + 1)) 'nearly full.*RetainEntries'
+	client_link "$old" down
+	until_true no_address "$old" || fail "a lasting fault does not move the address"
+	reports "$old" running
+}
+t "flapping links do not fill a log that has another program's command" t_lead_flaps 4

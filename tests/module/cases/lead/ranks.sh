@@ -14,6 +14,16 @@ t_rank_check() {
 }
 t "a node with a failing check beats one without a link" t_rank_check 4
 
+t_rank_hook() {
+	touch "$TMP/sick.1" "$TMP/sick.2"
+	keepers_up 3 --check "test ! -e $TMP/sick.\$NODE" --post-up false
+	ctl 1 set g Priority=5
+	keeper_says 3 '--post-up has failed'
+	sleep 15
+	is "$(holder) $(n_starts)" "3 1" "the holder and the starts"
+}
+t "a passing check beats a hook that has not failed yet" t_rank_hook 4
+
 t_rank_pause() {
 	local old
 	holders 3
