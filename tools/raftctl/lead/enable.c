@@ -51,10 +51,15 @@ static int start_unit(const char *name)
 	return unit("enable", name) ?: unit("start", name);
 }
 
-/* Go from the options @old, which may be NULL, to @text.  After a failure, go back. */
-static int switch_options(struct lead *l, const char *old, const char *text)
+/*
+ * Switch to the options @text.  @saved are those in the file, and @running those of the keeper.
+ * Each may be NULL.  After a failure, go back to options that have worked.
+ */
+static int switch_options(struct lead *l, const char *saved, const char *running, const char *text)
 {
-	if (old && !strcmp(old, text))
+	const char *old = running ?: saved;
+
+	if (saved && running && !strcmp(saved, text) && !strcmp(running, text))
 		return start_unit(l->node.name);
 	if (!stop_keeper(l) && !store(l->node.name, text)) {
 		if (!start_unit(l->node.name))
@@ -73,24 +78,30 @@ static int switch_options(struct lead *l, const char *old, const char *text)
 
 int lead_enable(struct lead *l, const struct lead_options *opt)
 {
-	char *old = NULL, *text = NULL;
-	int code = lead_validate_service(l, opt) ?: lead_log_open(l, opt->group) ?:
+	char *saved = NULL, *running = NULL, *text = NULL;
+	int code = lead_validate_service(l, opt) ?: lead_validate_paths(l) ?:
+		   lead_log_open(l, opt->group) ?:
 		   ctl_snapshot(l->log.fd, opt->group, &l->node.snap);
 
 	if (code)
 		return code;
 	strcpy(l->node.name, l->node.snap.st.name);
-	lead_saved_read(l->node.name, &old);
-	/* The operator may be logged in through the floating address. */
-	signal(SIGHUP, SIG_IGN);
-	code = lead_validate_group(l) ?: lead_saved_format(l, opt, &text) ?:
-	       switch_options(l, old, text);
-	free(old);
+	l->record.traits = lead_traits_of(l);
+	code = lead_validate_group(l) ?: lead_saved_format(l, opt, &text);
+	if (!code) {
+		lead_conflict_warn(l);
+		lead_saved_read(lead_saved_path(l->node.name), &saved);
+		lead_saved_read(lead_running_path(l->node.name), &running);
+		/* The operator may be logged in through the floating address. */
+		signal(SIGHUP, SIG_IGN);
+		code = switch_options(l, saved, running, text);
+	}
+	free(saved);
+	free(running);
 	free(text);
 	if (code)
 		return code;
 	ctl_changed();
-	l->record.traits = lead_traits_of(l);
 	lead_traits_compare(l);
 	printf("Saved the service in %s.\n", lead_saved_path(l->node.name));
 	if (ctl_systemd_runs())
@@ -107,6 +118,8 @@ int lead_disable(const char *name)
 
 	if (unit("stop", name) || unit("disable", name) || store(name, NULL))
 		return CTL_FAILED;
+	/* A record would keep the service in the metrics, as one that is down. */
+	lead_record_delete_unused(name);
 	ctl_changed();
 	printf("%s %s.\n", saved ? "Deleted" : "There is no", lead_saved_path(name));
 	if (saved && !ctl_systemd_runs())

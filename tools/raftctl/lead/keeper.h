@@ -300,6 +300,7 @@ struct lead_setting {
  * @saved: --saved
  * @settings: the options that describe the service, as they were given
  * @n_settings: how many
+ * @text: the saved file from which they were loaded, or NULL
  */
 struct lead_options {
 	const char *group;
@@ -309,6 +310,7 @@ struct lead_options {
 	bool saved;
 	struct lead_setting *settings;
 	unsigned int n_settings;
+	char *text;
 };
 
 /* Must the service stay as it is, because --pre-down has not finished? */
@@ -323,7 +325,9 @@ int lead_disable(const char *name);
 
 /* saved.c */
 const char *lead_saved_path(const char *name);
-int lead_saved_read(const char *name, char **text);
+const char *lead_running_path(const char *name);
+int lead_saved_read(const char *path, char **text);
+void lead_saved_note_running(const char *name, const char *text);
 int lead_saved_load(struct lead *l, struct lead_options *opt);
 int lead_saved_format(const struct lead *l, const struct lead_options *opt, char **text);
 int lead_saved_show(const struct lead *l, const struct lead_options *opt);

@@ -56,6 +56,8 @@ static int cleanup_run(struct lead *l, const char *group)
 
 	if (!code && !lead_log_open(l, l->node.name))
 		lead_log_release_orphan(l);
+	if (!code)
+		lead_saved_note_running(l->node.name, NULL);
 	return code;
 }
 
@@ -66,7 +68,7 @@ static int keeper_begin(struct lead *l, const char *group)
 	if (code)
 		return code;
 	l->node.right = mmap(NULL, sizeof(*l->node.right), PROT_READ | PROT_WRITE,
-			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (l->node.right == MAP_FAILED) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;
@@ -90,13 +92,14 @@ static int signal_die(int code)
 	return code;
 }
 
-static int keeper_run(struct lead *l, const char *group)
+static int keeper_run(struct lead *l, const struct lead_options *opt)
 {
-	int code = keeper_begin(l, group);
+	int code = keeper_begin(l, opt->group);
 	uint64_t token;
 
 	if (code)
 		return code;
+	lead_saved_note_running(l->node.name, opt->text);
 	strcpy(l->state, "starting");
 	lead_notify(l);
 	do {
@@ -110,6 +113,10 @@ static int keeper_run(struct lead *l, const char *group)
 	lead_log_release(l);
 	lead_cgroup_kill(&l->node);
 	lead_process_unguard(l);
+	lead_saved_note_running(l->node.name, NULL);
+	/* Without systemd, --disable comes before the keeper's end. */
+	if (opt->saved && access(lead_saved_path(l->node.name), F_OK))
+		lead_record_delete(l->node.name, l->node.snap.st.node_id);
 	return signal_die(code);
 }
 
@@ -138,7 +145,7 @@ static int ctl_lead(int argc, char **argv)
 	case LEAD_STATUS:
 		return lead_status(&l, opt.group, opt.json);
 	default:
-		return lead_validate_service(&l, &opt) ?: keeper_run(&l, opt.group);
+		return lead_validate_service(&l, &opt) ?: keeper_run(&l, &opt);
 	}
 }
 
@@ -158,7 +165,7 @@ const struct ctl_command ctl_lead_command = {
 		"--preempt-delay T   be healthy for this long before taking the service back\n"
 		"--post-up COMMAND   a shell command to run after the addresses are taken\n"
 		"--pre-down COMMAND  and one to run before an orderly hand-over\n"
-		"--hook-timeout T    the time for each of those two, default 10s\n"
+		"--hook-timeout T    the time for each, default 10s; --pre-down: 45s at most\n"
 		"--start T           time for the command to pass its check, default 60s\n"
 		"--stop T            the time to stop it where the lead is lost, default\n"
 		"                    5s; the same on all nodes\n"

@@ -4,6 +4,8 @@
  *
  * A line is "OPTION = VALUE", or only "OPTION".  Each word of the command has a line "argument =
  * WORD".  Values are shell commands and arguments, so they have neither quoting nor comments.
+ *
+ * A keeper reads the file only at its start, and keeps a copy in /run/raft while it runs.
  */
 #include "keeper.h"
 
@@ -11,6 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+#include "../disk/disk.h"
 
 #define BOM	"\xef\xbb\xbf"
 #define PLAIN	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789%+,-./:=@_"
@@ -23,10 +28,31 @@ const char *lead_saved_path(const char *name)
 	return path;
 }
 
-/* Returns 0 with the allocated @text, or a negative errno with NULL. */
-int lead_saved_read(const char *name, char **text)
+/* The unit's ExecReload knows this path too. */
+const char *lead_running_path(const char *name)
 {
-	FILE *f = fopen(lead_saved_path(name), "re");
+	static char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), LEAD_RUN_DIR "/%s.options", name);
+	return path;
+}
+
+/* Note that a keeper runs with the saved options @text, or with none if that is NULL. */
+void lead_saved_note_running(const char *name, const char *text)
+{
+	const char *path = lead_running_path(name);
+	int err;
+
+	unlink(path);
+	err = text ? replace_file(path, text, 0600, REPLACE_NO_SYNC) : 0;
+	if (err)
+		ctl_warn("%s: %s", path, strerror(-err));
+}
+
+/* Returns 0 with the allocated @text, or a negative errno with NULL. */
+int lead_saved_read(const char *path, char **text)
+{
+	FILE *f = fopen(path, "re");
 	size_t size = 0;
 	struct stat st;
 	int ret = 0;
@@ -99,10 +125,17 @@ int lead_saved_load(struct lead *l, struct lead_options *opt)
 	const char *path = lead_saved_path(opt->group);
 	unsigned int number;
 	char *text;
-	int ret = lead_saved_read(opt->group, &text);
+	int ret;
 
+	/* The file may have been edited since the keeper's start. */
+	if (opt->action == LEAD_CLEANUP && !access(lead_running_path(opt->group), F_OK))
+		path = lead_running_path(opt->group);
+	ret = lead_saved_read(path, &opt->text);
 	if (ret)
 		return read_failed(path, ret);
+	text = strdup(opt->text);
+	if (!text)
+		return ctl_usage("out of memory");
 	if (!strncmp(text, BOM, strlen(BOM)))
 		text += strlen(BOM);
 	for (number = 1; text; number++) {
@@ -172,7 +205,12 @@ static void print_quoted(const char *word)
 int lead_saved_show(const struct lead *l, const struct lead_options *opt)
 {
 	unsigned int i;
+	char *running;
 
+	if (!lead_saved_read(lead_running_path(opt->group), &running) && strcmp(running, opt->text))
+		ctl_warn("%s has changed since the service's start: this command applies it",
+			 lead_saved_path(opt->group));
+	free(running);
 	printf("raftctl lead %s --enable", opt->group);
 	for (i = 0; i < opt->n_settings; i++) {
 		printf(" --%s", opt->settings[i].name);

@@ -17,6 +17,8 @@ t_lead_saved() {
 	is "$(stat -c '%U %a' "$file")" "root 600" "the file"
 	shown=$(lead_on 1 --show)
 	refused 2 'no interface "eht0"' lead_on 1 --enable --address 10.77.0.100/24%eht0
+	refused 2 'full path of ./attach' lead_on 1 --enable --post-up 'A=/b ./attach now'
+	refused 2 'full path of bin/detach' lead_on 1 --enable --post-up true --pre-down bin/detach
 	refused 2 'line break' lead_on 1 --enable --post-up $'true\nfence'
 	refused 1 'needs a group with a key' lead_on 1 --enable --fence -- true
 	refused 2 'takes no settings' lead_on 1 --disable --check true
@@ -52,3 +54,50 @@ t_lead_differs() {
 	refused 0 'other addresses' lead_on 2 --enable --address 10.88.0.101/24%eth1
 }
 t "a node says so if its settings differ from the leader's" t_lead_differs 4
+
+# A stand-in for systemd, which runs the unit raft-lead@g of machine 1.
+mock_systemd() {
+	mkdir -p "$TMP/bin"
+	cat >"$TMP/bin/systemctl" <<-END
+		#!/bin/sh
+		case \$2 in
+		stop) [ ! -e $TMP/pid ] || { kill \$(cat $TMP/pid); rm $TMP/pid; flock /run/raft/g.1.lead true; } ;;
+		start)
+			! grep -q broken /etc/raft/g.lead || exit 1
+			[ -e $TMP/pid ] || { raftctl lead g --saved 2>>$TMP/keeper.1 & echo \$! >$TMP/pid; }
+			until [ -e /run/raft/g.options ]; do sleep 0.1; done ;;
+		esac
+	END
+	chmod +x "$TMP/bin/systemctl"
+}
+# under_systemd COMMANDS: without /proc/1, raftctl takes the machine's network for systemd's.
+under_systemd() {
+	on_machine 1 "mount -n -t tmpfs -o X-mount.mkdir none /run/systemd; mkdir /run/systemd/system
+		mount -n -t tmpfs none /proc/1; PATH=$TMP/bin:\$PATH; $1"
+}
+reload() { on_machine 1 "$(sed -n '/^ExecReload=.*options/{s/^[^=]*=//; s/%i/g/g; s/\$\$/$/g; p}' "$TOP/tools/dist/systemd/raft-lead@.service")"; }
+service_metric() { on_machine 1 'raftctl metrics' | sed -n 's/^raft_service_running.* //p'; }
+
+t_lead_edited() {
+	local enable='raftctl lead g --enable --stop 1s --address 10.77.0.100/24%eth0' first shown
+	cluster g 1
+	mock_systemd
+	under_systemd "$enable"
+	first=$(<"$TMP/pid")
+	under_systemd "$enable"
+	is "$(<"$TMP/pid")" "$first" "the keeper after a repeated command"
+	reload
+	echo 'address = 10.77.0.101/24%eth0' >>"$TMP/node1/etc/g.lead"
+	refused 1 'has changed: systemctl restart' reload
+	refused 0 'has changed' lead_on 1 --show
+	shown=$(<"$TMP/out")
+	under_systemd "$shown"
+	until_true has_address 1 10.77.0.101 || fail "the edited options are not applied"
+	refused 1 'undoing the change' under_systemd "$enable --check broken"
+	is "$(lead_on 1 --show 2>&1)" "$shown" "the options after a failed change"
+	under_systemd 'raftctl lead g --disable'
+	is "$(service_metric)" "" "the metric after --disable"
+	lead_on 1 --enable --post-up true
+	is "$(service_metric)" 0 "the metric of a saved service that has never run"
+}
+t "the saved options are the running ones" t_lead_edited 1
