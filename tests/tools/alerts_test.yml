@@ -80,3 +80,36 @@ tests:
           - exp_labels: {severity: critical, group: demo, node: 2}
             exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl snapshot or raftctl resize makes room'}
       - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}
+  - name: a group that stays stopped, beside a running one of the same name
+    interval: 1m
+    input_series:
+      - {series: 'raft_group_up{group="web",node="1",group_id="0xa",instance="a"}', values: '1x10 0x190'}
+      - {series: 'raft_member{group="web",node="1",instance="a"}', values: '1x10 stale'}
+      - {series: 'raft_groups{instance="a"}', values: '1x10 0x190'}
+      - {series: 'raft_configured_groups{instance="a"}', values: '1x200'}
+      - {series: 'raft_group_up{group="web",node="1",group_id="0xb",instance="b"}', values: '1x200'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 30m, exp_samples: [{labels: '{}', value: 2}]}
+      - expr: 'count by (alertname, instance, group_id) (ALERTS{alertstate="firing"})'
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{alertname="RaftGroupStopped",instance="a"}', value: 1}
+          - {labels: '{alertname="RaftGroupDown",group_id="0xa"}', value: 1}
+  - name: clusters that differ in their job, or only in their id, do not mask each other
+    interval: 1m
+    input_series:
+      - {series: 'raft_service_running{group="web",node="1",instance="a",job="production"}', values: '0x20'}
+      - {series: 'raft_service_running{group="web",node="1",instance="a",job="staging"}', values: '1x20'}
+      - {series: 'raft_service_running{group="web",node="2",instance="b",job="staging"}', values: '0x20'}
+      - {series: 'raft_service_starts_total{group="web",node="1",instance="a",job="production"}', values: '0x5 2x15'}
+      - {series: 'raft_service_starts_total{group="web",node="1",instance="a",job="staging"}', values: '0x5 2x15'}
+      - {series: 'raft_service_running{group="web",node="1",instance="c",job="node"}', values: '0x20'}
+      - {series: 'raft_group_up{group="web",node="1",instance="c",job="node",group_id="0xc"}', values: '1x20'}
+      - {series: 'raft_service_running{group="web",node="1",instance="d",job="node"}', values: '1x20'}
+      - {series: 'raft_group_up{group="web",node="1",instance="d",job="node",group_id="0xd"}', values: '1x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname, job, group_id) (ALERTS)'
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RaftServiceDown",job="production"}', value: 1}
+          - {labels: '{alertname="RaftServiceDown",job="node",group_id="0xc"}', value: 1}

@@ -151,6 +151,20 @@ run "$promtool" check metrics <"$tmp/metrics"
 is "$rc $(cat "$tmp/out" "$tmp/err")" "0 " "promtool check metrics"
 run "$promtool" test rules "$top/tests/tools/alerts_test.yml"
 is "$rc" 0 "each kind of trouble raises an alert that names the node"
+# Prometheus accepts every query of the dashboard, and the first shows an alert that has no group.
+python3 - "$dist" >"$tmp/dashboard.yml" <<'END'
+import json, sys
+queries = [panel["targets"][0]["expr"].replace("$group", "(demo)").replace("$__rate_interval", "4m")
+           for panel in json.load(open(sys.argv[1] + "/dashboard.json"))["panels"]]
+print(json.dumps({"rule_files": [sys.argv[1] + "/alerts.yml"], "tests": [{
+    "interval": "1m",
+    "input_series": [{"series": 'node_textfile_mtime_seconds{file="raft.prom"}', "values": "0x10"}],
+    "promql_expr_test": [{"expr": f"count({query})", "eval_time": "5m",
+                          "exp_samples": [] if i else [{"labels": "{}", "value": 1}]}
+                         for i, query in enumerate(queries)]}]}))
+END
+run "$promtool" test rules "$tmp/dashboard.yml"
+is "$rc" 0 "the dashboard shows an alert about old metrics"
 
 mkdir "$tmp/node-exporter"
 for name in first second; do
@@ -166,4 +180,11 @@ is "$rc" 2 "refused: metrics of one group"
 rm "$STANDIN/device" "$STANDIN/group"
 run ctl metrics
 is "$rc $(grep '^raft_groups' "$tmp/out")" "0 raft_groups 0" "metrics without the module: no groups"
+mkdir "$STANDIN/etc"
+printf '[Group]\nId = 0xabc\nNode = 2\nListen = 192.0.2.2:7000\n' >"$STANDIN/etc/web.conf"
+echo broken | tee "$STANDIN/etc/db.conf" >"$STANDIN/etc/web.key"
+run ctl metrics
+is "$rc $(cat "$tmp/err"; grep '^raft_group_up' "$tmp/out" | xargs)" \
+	"0 raft_group_up{group=db,node=0,group_id=0} 0 raft_group_up{group=web,node=2,group_id=0xabc} 0" \
+	"... but the configured groups, even with a faulty file"
 tap_done

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0
 # alerts.yml - alerts of Prometheus for what raftctl metrics writes; for rule_files.
 # "node" is the node that says it, "peer" the member that it speaks of.
+# Rules about a whole group keep all labels of the cluster, and take the group's id from
+# raft_group_up, so that a group of the same name in another cluster masks nothing.
 groups:
   - name: raft
     rules:
       - alert: RaftNoLeader
-        expr: raft_leader_node == 0 and on (instance, group) raft_member == 1
+        expr: raft_leader_node == 0 and raft_member == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -16,11 +18,26 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped after an error, most likely of its disk"
       - alert: RaftGroupStopped
-        expr: last_over_time(raft_member[1h]) == 1 unless raft_member
+        expr: >-
+          max without (group_id) (raft_group_up) == 0
+          or (last_over_time(raft_member[1h]) == 1 unless raft_member)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.node }} of {{ $labels.group }} has stopped reporting within the last hour: the group or its machine is down"
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} is not running: the group is stopped there, or the machine is down"
+      - alert: RaftGroupDown
+        expr: max without (instance, node) (raft_group_up{group_id!="0"}) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.group }} is configured, but runs on no machine: see systemctl status raft@{{ $labels.group }}"
+      # An older raftctl does not report the groups that are stopped.
+      - alert: RaftNoGroups
+        expr: raft_groups == 0 unless raft_configured_groups
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No Raft group runs on {{ $labels.instance }}"
       - alert: RaftMemberSilent
         expr: raft_peer_active == 0 unless ignoring (state) raft_member_state{state=~"deaf|other_.*"}
         for: 30s
@@ -47,8 +64,8 @@ groups:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} cannot store a snapshot: free space on its file system"
       - alert: RaftMemberLags
         expr: >-
-          raft_peer_match_index < on (instance, group, node) group_left ()
-          (raft_log_last_index offset 1m) and on (instance, group, peer) raft_peer_active == 1
+          raft_peer_match_index < ignoring (peer) group_left ()
+          (raft_log_last_index offset 1m) and raft_peer_active == 1
         for: 30s
         labels: {severity: warning}
         annotations:
@@ -115,16 +132,28 @@ groups:
         annotations:
           summary: "The machine of node {{ $labels.node }} of {{ $labels.group }} did not run its real-time threads for up to {{ $value | humanizeDuration }}"
       - alert: RaftServiceDown
-        expr: max by (group) (raft_service_running) == 0
+        expr: >-
+          max without (instance, node) (
+          raft_service_running * ignoring (group_id) group_left (group_id) raft_group_up
+          or ignoring (group_id) raft_service_running) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The service of {{ $labels.group }} is not running on any fit node: see raftctl lead --status"
+          summary: "The service of {{ $labels.group }} is down, unhealthy or still starting: see raftctl lead --status"
       - alert: RaftServiceFlapping
-        expr: sum by (group) (increase(raft_service_starts_total[15m])) > 3.5
+        expr: >-
+          sum without (instance, node) (
+          increase(raft_service_starts_total[15m]) * ignoring (group_id) group_left (group_id) raft_group_up
+          or ignoring (group_id) increase(raft_service_starts_total[15m])) > 3.5
         labels: {severity: warning}
         annotations:
           summary: "The service of {{ $labels.group }} has moved or restarted more than three times in 15 minutes"
+      - alert: RaftAddressConflict
+        expr: max without (instance, node) (raft_address_conflict) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Another machine answers for a floating address of {{ $labels.group }}: raftctl lead --status gives its MAC address"
       - alert: RaftServiceLeaseLapses
         expr: increase(raft_gate_lapses_total[15m]) > 0
         labels: {severity: warning}
@@ -140,4 +169,4 @@ groups:
         expr: time() - node_textfile_mtime_seconds{file=~".*raft.prom"} > 120
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} tells nothing of its Raft groups any more: see raft-metrics.service"
+          summary: "{{ $labels.instance }} has stopped updating its Raft metrics: see raft-metrics.service"

@@ -8,6 +8,7 @@
 #include "status.h"
 
 #include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -151,6 +152,8 @@ static const struct metric service_metrics[] = {
 	  VALUE_U32, offsetof(struct ctl_service, fit), 0 },
 	{ "raft_service_starts_total", "Starts of the service on this node.",
 	  VALUE_U64, offsetof(struct ctl_service, starts), 0 },
+	{ "raft_address_conflict", "1 if another machine answers for an address of the service.",
+	  VALUE_U32, offsetof(struct ctl_service, conflict), 0 },
 };
 
 /* All groups of this network namespace. */
@@ -280,6 +283,68 @@ static void services_print(FILE *out, const struct metric *m, const struct group
 	}
 }
 
+static int is_conf(const struct dirent *d)
+{
+	char name[RAFT_NAME_LEN];
+
+	return !raft_conf_name(d->d_name, name) && strcmp(name, d->d_name);
+}
+
+static bool group_runs(const struct groups *all, const char *name)
+{
+	unsigned int i;
+
+	for (i = 0; i < all->n; i++)
+		if (!strcmp(all->snap[i].st.name, name))
+			return true;
+	return false;
+}
+
+/* Two clusters may both have a group of one name.  The id lets alerts tell them apart. */
+static void up_print(FILE *out, const char *name, uint64_t group_id, uint32_t node, bool up)
+{
+	fprintf(out, "raft_group_up{group=\"%s\",node=\"%u\",group_id=\"%#" PRIx64 "\"} %d\n", name,
+		node, group_id, up);
+}
+
+/* A faulty file may be the reason why the group is stopped, so it counts too, with ids of 0. */
+static void stopped_print(FILE *out, const char *name)
+{
+	FILE *quiet = fopen("/dev/null", "we");
+	struct raft_conf conf;
+	char path[PATH_MAX];
+
+	if (raft_conf_path(name, path, sizeof(path)) ||
+	    raft_conf_load(&conf, path, 0, quiet ?: stderr))
+		up_print(out, name, 0, 0, false);
+	else
+		up_print(out, name, conf.group_id, conf.node, false);
+	if (quiet)
+		fclose(quiet);
+}
+
+/* A stopped group has no other metric, and their absence must not pass for health. */
+static void configured_print(FILE *out, const struct groups *all)
+{
+	const struct ctl_snapshot *snap;
+	char name[RAFT_NAME_LEN];
+	struct dirent **list = NULL;
+	int i, n = scandir(RAFT_CONF_DIR, &list, is_conf, alphasort);
+
+	head_print(out, "raft_configured_groups", "Groups that have a file in " RAFT_CONF_DIR ".");
+	fprintf(out, "raft_configured_groups %d\n", n > 0 ? n : 0);
+	head_print(out, "raft_group_up", "1 if the group runs here, 0 if it is only configured.");
+	for (snap = all->snap; snap < all->snap + all->n; snap++)
+		up_print(out, snap->st.name, snap->st.group_id, snap->st.node_id, true);
+	for (i = 0; i < n; i++) {
+		raft_conf_name(list[i]->d_name, name);
+		if (!group_runs(all, name))
+			stopped_print(out, name);
+		free(list[i]);
+	}
+	free(list);
+}
+
 static void metrics_print(FILE *out, const struct groups *all)
 {
 	const struct ctl_snapshot *snap, *end = all->snap + all->n;
@@ -288,6 +353,7 @@ static void metrics_print(FILE *out, const struct groups *all)
 
 	head_print(out, "raft_groups", "Groups that run in this network namespace.");
 	fprintf(out, "raft_groups %u\n", all->n);
+	configured_print(out, all);
 	for (i = 0; i < sizeof(group_metrics) / sizeof(*group_metrics); i++) {
 		m = &group_metrics[i];
 		head_print(out, m->name, m->help);
