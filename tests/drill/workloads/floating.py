@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0
-"""A floating address on a second network, where a client keeps asking which machines have it."""
+"""A floating address on a second network, where a client keeps asking which machines have it.
+
+Each seed draws its service: with or without priorities and a program, and one kind of --post-up.
+"""
 import os
+import random
 import re
 import signal
 from pathlib import Path
@@ -11,7 +15,14 @@ from plugin import require, skip_unless, step
 from workloads.log import Log
 
 FAILOVER = 13       # seconds: a frozen keeper's report, an election, and the longest wait
+RETRIES = 75        # seconds more if starts can fail: the longest restart delay, and a try of each
+HOOKS = ("works", "is slow", "fails on some", "fails on all")
 CLIENT = "nsenter --net=/run/netns/client module-asker 400 ping arp >answers"
+
+
+def noted(name):
+    """Return the tokens and machine numbers that a hook or a program has noted in a file."""
+    return [(int(a), int(b)) for a, b in re.findall(r"(\d+) (\d+)\n", Path(name).read_text())]
 
 
 class Floating(Log):
@@ -25,6 +36,7 @@ class Floating(Log):
         self.keepers = {}       # machine: pid
         self.unplugged, self.sick, self.frozen = set(), set(), set()
         self.checked = set()    # A check costs a process each second, so few keepers have one.
+        self.draw_service(random.Random(f"{d.seed} service"))
         links = ["netns add client", "link add br1 up type bridge mcast_snooping 0 forward_delay 0"]
         ends = {"client": 4} | {f"n{m.number}": 16 + m.number for m in d.machines}
         links += [f"link add s{name} up master br1 type veth peer name eth1 "
@@ -37,19 +49,39 @@ class Floating(Log):
         d.script.add(f"PATH=$RAFT_TOOLS:$PATH {CLIENT} &")
         start(CLIENT, 2, 2)
 
+    def draw_service(self, draw):
+        d = self.d
+        self.priorities = draw.choice(({}, {m: draw.randrange(3) for m in d.machines}))
+        self.has_program, self.hook = draw.random() < 0.5, draw.choice(HOOKS)
+        share = {"fails on some": 0.5, "fails on all": 1}.get(self.hook, 0)
+        self.broken = {m for m in d.machines if draw.random() < share}
+        for m in sorted(self.broken, key=str):
+            d.script.cat(["/dev/null"], f"broken.{m.number}")
+        d.count(f"service: {'a program' if self.has_program else 'an address'}")
+        d.count(f"service: {'priorities' if self.priorities else 'no priorities'}")
+        d.count(f"service: the hook {self.hook}")
+
     def new_group(self):
         super().new_group()
         # Tokens begin anew in a created group, but not after a restore or a recovery.
         if re.findall(r"^on .*raftctl (create|restore|recover)", "\n".join(self.d.script.lines),
                       re.M)[-1] == "create":
-            self.d.script.cat(["/dev/null"], "starts")
+            for name in "starts", "ready", "programs":
+                self.d.script.cat(["/dev/null"], name)
 
     def start(self, m):
         if m.show("role") == "witness":
             return
-        check = f" --check 'test ! -e sick.{m.number}'" if m in self.checked else ""
-        self.keepers[m] = m.spawn("exec raftctl lead demo --address 10.88.0.100/24%eth1 --pre-down "
-                                  f"true --post-up 'echo $RAFT_TOKEN {m.number} >>starts'{check}")
+        if self.priorities.get(m):
+            m.run(f"raftctl set demo Priority={self.priorities[m]}")
+        note = f"echo $RAFT_TOKEN {m.number} >>"
+        work = "sleep 4" if self.hook == "is slow" else f"test ! -e broken.{m.number}"
+        options = f"--pre-down true --post-up '{note}starts; {work} && {note}ready'"
+        if m in self.checked:
+            options += f" --check 'test ! -e sick.{m.number}'" + " --start 2s" * self.has_program
+        if self.has_program:
+            options += f" --stop 2s -- sh -c '{note}programs; exec sleep 1d'"
+        self.keepers[m] = m.spawn(f"exec raftctl lead demo --address 10.88.0.100/24%eth1 {options}")
 
     def stop(self, m):
         super().stop(m)
@@ -78,6 +110,9 @@ class Floating(Log):
             self.d.script.run(f"rm sick.{m.number}")
         if m in self.frozen:
             self.signal(m, signal.SIGCONT)
+        # A standby cannot see that its program is repaired, so the operator restarts its keeper.
+        if m in self.sick and self.has_program and m in self.keepers:
+            self.end_keeper(m, signal.SIGTERM)
         for faults in self.unplugged, self.sick, self.frozen, self.checked:
             faults.discard(m)
         if m in self.d.served and m not in self.keepers:
@@ -100,34 +135,71 @@ class Floating(Log):
                 m not in self.frozen | self.unplugged and d.is_member(m) and
                 is_quorum(members, [k for k, x in nodes.items()
                                     if not {(m, x), (x, m)} & d.blocked.keys()])]
-        return [m for m in able if m not in self.sick] or able
+        healthy = [m for m in able if m not in self.sick | self.broken]
+        if self.has_program:
+            return healthy
+        return healthy or [m for m in able if m not in self.sick] or able
 
     def is_served(self):
         holder, best = self.holder(), self.best()
-        return not best or holder and (holder not in self.sick or best[0] in self.sick)
+        if not best or not holder:
+            return not best
+        if best[0] in self.sick:
+            return True
+        if set(best) & self.broken:
+            return holder not in self.sick
+        up = noted("programs" if self.has_program else "ready")
+        return holder not in self.sick and noted("starts")[-1] in up
+
+    def is_running(self, m):
+        result = m.run("raftctl lead demo --status")
+        if not result.status:
+            token = int(re.search(r"token (\d+)", result.out)[1])
+            require(token in dict(noted("ready")), 4, "--status succeeds before --post-up has")
+        return not result.status
 
     def status_is_true(self):
-        return self.holder() or all(m.run("raftctl lead demo --status").status
-                                    for m in self.d.servers())
+        return self.holder() or not any(map(self.is_running, self.d.servers()))
+
+    def patience(self):
+        return FAILOVER + RETRIES * (self.has_program or self.hook != "works")
 
     def check(self):
+        for m in self.d.servers()[-1:]:
+            self.is_running(m)
         require(self.d.until(self.status_is_true, 1), 4, "--status succeeds, but nobody answers")
-        require(self.d.until(self.is_served, FAILOVER), 6, "a node could serve, but none does")
+        require(self.d.until(self.is_served, self.patience()), 6,
+                "a node could serve, but none does")
+        require(set(noted("programs")) <= set(noted("ready")), 4,
+                "the program has started without a successful --post-up")
         answers = {}
         for clock, kind, machine in re.findall(r"(\d+) (\w+) (\d+)\n", Path("answers").read_text()):
             require(answers.setdefault((clock, kind), machine) == machine, 1,
                     f"two machines answered the {kind} at {clock} ms")
-        starts = re.findall(r"(\d+) (\d+)\n", Path("starts").read_text())
+        starts = noted("starts")
         for before, after in zip(starts, starts[1:]):
-            require(int(after[0]) > int(before[0]) or after == before, 7,
+            require(after[0] > before[0] or after == before, 7,
                     f"token {after[0]} was given out after {before[0]}")
 
+    def stays(self):
+        """Does the service stay under one claim for longer than any restart delay?"""
+        before = noted("starts")[-1:]
+        self.d.script.sleep(35)
+        return noted("starts")[-1:] == before
+
     def finish(self):
-        for m in self.d.machines:
+        d = self.d
+        for m in d.machines:
             self.mend(m)
         self.check()
-        require(self.d.until(self.holder, FAILOVER), 6, "nobody has the address after the repair")
-        require(Path("starts").read_text().strip(), 7, "the address was taken without a token")
+        if self.hook == "fails on all":
+            require(d.until(self.stays, RETRIES), 6, "a hook that fails everywhere keeps moving it")
+        # The holder repeats its hook, or else a node that has not failed takes over.
+        d.script.run("rm -f broken.*")
+        self.broken.clear()
+        require(d.until(lambda: self.holder() and all(map(self.is_running, d.servers())),
+                        self.patience()), 6, "the service is not running after the repair")
+        require(noted("starts"), 7, "the address was taken without a token")
 
 
 @step(weight=12, workload="floating")
