@@ -215,6 +215,7 @@ struct rko_thread {
  * @claim: in memory that forks share; set by the first process that runs the handle
  * @has_run: this process, or an ancestor before the fork, has set @claim
  * @lock: the open lock file, or -1
+ * @input: the stream of a snapshot that is being read, or NULL
  * @link: in the list of all handles
  */
 struct rko_owner {
@@ -223,6 +224,7 @@ struct rko_owner {
 	atomic_bool *claim;
 	atomic_bool has_run;
 	int lock;
+	FILE *input;
 
 	LIST_ENTRY(raftko) link;
 };
@@ -352,6 +354,8 @@ int rko_owner_check(struct raftko *r);
 int rko_owner_claim(struct raftko *r);
 int rko_owner_busy(struct raftko *r);
 void rko_owner_free(struct raftko *r, bool inherited);
+void rko_stream_set(FILE **stream, FILE *file);
+void rko_stream_close(FILE **stream);
 
 #define RKO_NESTED	1
 

@@ -6,7 +6,6 @@
 
 #include <fcntl.h>
 #include <stdarg.h>
-#include <stdio_ext.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
@@ -251,11 +250,7 @@ void raftko_close(struct raftko *r)
 		(inherited ? rko_job_forget : rko_job_free)(&r->jobs[i]);
 	if (r->log && r->log->close)
 		r->log->close(r);
-	if (r->saving.file) {
-		/* A child must not add its copy of the buffer to the parent's snapshot. */
-		__fpurge(r->saving.file);
-		fclose(r->saving.file);
-	}
+	rko_stream_close(&r->saving.file);
 	close(r->dev);
 	close(r->epoll);
 	close(r->wake);

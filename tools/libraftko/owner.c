@@ -4,18 +4,23 @@
  *
  * A child shares the log's cursor and the event loop with its parent, but has none of the worker
  * threads.  A handler counts forks, so that a call needs no getpid() to notice one.
+ *
+ * A child also shares the offsets of the snapshot streams.  Its exit() would write its copy of one
+ * buffer, and seek back over the other.  The streams cannot be closed in the child, because any
+ * child may be the one that saves.  So a child begins with empty buffers.
  */
 #include "internal.h"
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdio_ext.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 
 __thread struct rko_thread rko_self;
 unsigned int rko_forks;
 
-/* Protects the list, and a handle while it moves to this process. */
+/* Protects the list, the pointers to snapshot streams, and a handle that moves to this process. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static LIST_HEAD(, raftko) handles;
 static int atfork_error;
@@ -30,6 +35,44 @@ static void unlock_owners(void)
 	pthread_mutex_unlock(&mutex);
 }
 
+/* Set saving.file or owner.input, which a fork in any thread may use. */
+void rko_stream_set(FILE **stream, FILE *file)
+{
+	lock_owners();
+	*stream = file;
+	unlock_owners();
+}
+
+void rko_stream_close(FILE **stream)
+{
+	FILE *file = *stream;
+
+	if (!file)
+		return;
+	rko_stream_set(stream, NULL);
+	fclose(file);
+}
+
+/* For a child that continues the stream.  If another thread holds it, that thread continues it. */
+static void flush_if_idle(FILE *file)
+{
+	if (!file || ftrylockfile(file))
+		return;
+	fflush(file);
+	funlockfile(file);
+}
+
+static void forking(void)
+{
+	struct raftko *r;
+
+	lock_owners();
+	LIST_FOREACH(r, &handles, owner.link) {
+		flush_if_idle(r->saving.file);
+		flush_if_idle(r->owner.input);
+	}
+}
+
 /*
  * A child may outlive a replica.  Its copy of the lock file would keep the next replica from
  * starting, and its copies of the device would keep the node unfit with an expired report.
@@ -42,6 +85,10 @@ static void forked(void)
 	LIST_FOREACH(r, &handles, owner.link) {
 		if (!r->owner.has_run || rko_is_client(r))
 			continue;
+		if (r->saving.file)
+			__fpurge(r->saving.file);
+		if (r->owner.input)
+			__fpurge(r->owner.input);
 		for (int i = 0; i < RKO_JOBS; i++)
 			rko_job_forget(&r->jobs[i]);
 		close(r->owner.lock);
@@ -54,7 +101,7 @@ static void forked(void)
 
 static void watch_forks(void)
 {
-	atfork_error = pthread_atfork(lock_owners, unlock_owners, forked);
+	atfork_error = pthread_atfork(forking, unlock_owners, forked);
 }
 
 int rko_owner_init(struct raftko *r)

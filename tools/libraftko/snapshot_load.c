@@ -9,12 +9,11 @@
 
 /*
  * Only the last read reports damage, and the state machine must not parse damaged bytes.  With
- * @private, *@in is a copy that no newer snapshot can replace, if there is room for a copy.
+ * @private, r->owner.input is a copy that no newer snapshot can replace, if there is room for one.
  */
-static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, FILE **in,
-			 bool private)
+static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapshot, bool private)
 {
-	FILE *copy;
+	FILE *copy, *in;
 	ssize_t len;
 	int error;
 
@@ -23,20 +22,20 @@ static int open_verified(struct raftko *r, struct raft_ioc_snapshot_open *snapsh
 	if (error)
 		return error;
 	copy = private ? rko_snapshot_file(r) : NULL;
+	rko_stream_set(&r->owner.input, copy);
 	while ((len = read(snapshot->fd, r->buffer, RKO_BUFFER)) > 0)
 		if (copy)
 			fwrite(r->buffer, 1, len, copy);
 	if (!len && copy && !ferror(copy) && !fseek(copy, 0, SEEK_SET)) {
 		close(snapshot->fd);
-		*in = copy;
 		return 0;
 	}
-	*in = len || lseek(snapshot->fd, 0, SEEK_SET) ? NULL : fdopen(snapshot->fd, "r");
-	error = *in ? 0 : -errno;
+	in = len || lseek(snapshot->fd, 0, SEEK_SET) ? NULL : fdopen(snapshot->fd, "r");
+	error = in ? 0 : -errno;
 	if (error)
 		close(snapshot->fd);
-	if (copy)
-		fclose(copy);
+	rko_stream_close(&r->owner.input);
+	rko_stream_set(&r->owner.input, in);
 	return error;
 }
 
@@ -94,19 +93,20 @@ void rko_snapshot_load(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open snapshot;
 	bool loaded = false;
-	FILE *in = NULL;
-	int failures = 0, error = open_verified(r, &snapshot, &in, false);
+	int failures = 0, error = open_verified(r, &snapshot, false);
 
 	if (error) {
 		retry_later(r, error);
 		return;
 	}
-	for (;; error = open_verified(r, &snapshot, &in, true)) {
+	for (;; error = open_verified(r, &snapshot, true)) {
 		if (!error) {
+			FILE *in = r->owner.input;
+
 			loaded = load_state(r, &snapshot, in);
 			if (!loaded)
 				error = pread(fileno(in), r->buffer, 1, 0) < 0 ? -errno : -EIO;
-			fclose(in);
+			rko_stream_close(&r->owner.input);
 		}
 		if (loaded)
 			break;
@@ -130,11 +130,10 @@ void rko_snapshot_load(struct raftko *r)
 void rko_snapshot_load_results(struct raftko *r)
 {
 	struct raft_ioc_snapshot_open snapshot;
-	FILE *in = NULL;
 
-	if (open_verified(r, &snapshot, &in, false))
+	if (open_verified(r, &snapshot, false))
 		return;
-	if (snapshot.bytes && !rko_header_read(r, in))
+	if (snapshot.bytes && !rko_header_read(r, r->owner.input))
 		report_results(r);
-	fclose(in);
+	rko_stream_close(&r->owner.input);
 }

@@ -41,16 +41,9 @@ FILE *rko_snapshot_file(const struct raftko *r)
 	return file;
 }
 
-static void discard(struct raftko *r)
-{
-	if (r->saving.file)
-		fclose(r->saving.file);
-	r->saving.file = NULL;
-}
-
 static void retry_later(struct raftko *r)
 {
-	discard(r);
+	rko_stream_close(&r->saving.file);
 	r->saving.requested = true;
 	r->jobs[RKO_JOB_SNAPSHOT].retry_at = rko_now() + RETRY_MS;
 }
@@ -111,7 +104,7 @@ static void written(struct raftko *r, int error)
 /* The kernel has finished copying. */
 static void stored(struct raftko *r, int error)
 {
-	discard(r);
+	rko_stream_close(&r->saving.file);
 	if (!error || error == -EEXIST)
 		r->saving.failing = false;
 	else if (error == -EPERM)
@@ -138,15 +131,18 @@ static void begin(struct raftko *r)
 {
 	struct rko_saving *s = &r->saving;
 	uint64_t began = rko_now();
+	eventfd_t stale;
 	int error;
 
+	/* A surplus raftko_saved() for the previous save must not end this one. */
+	eventfd_read(s->done_fd, &stale);
 	s->index = r->applied;
 	s->due = 0;
 	s->stuck_at = 0;
 	s->requested = false;
 	/* A member that lags a little should not need the whole snapshot. */
 	s->keep = is_full(r) || s->index < r->status.first ? 0 : (s->index - r->status.first) / 4;
-	s->file = rko_snapshot_file(r);
+	rko_stream_set(&s->file, rko_snapshot_file(r));
 	if (!s->file) {
 		failed(r, directory(r), -errno);
 		return;
@@ -154,7 +150,7 @@ static void begin(struct raftko *r)
 	s->has_header = !(r->machine.flags & RAFTKO_SAVE_RAW);
 	if (s->has_header)
 		rko_header_write(r, s->file);
-	/* Flush first, or both a forked child and its parent would write the header. */
+	/* Flush first, because save may write to the stream's descriptor. */
 	error = flush(s->file) ?: r->machine.save(r->state, s->file);
 	s->later = error == RAFTKO_SAVE_LATER;
 	if (rko_now() - began > RKO_FIT_MS)
