@@ -23,13 +23,16 @@ is "$(nm -D --defined-only "$lib/libraftko.so" | awk '$2 != "A" { print $3 }' | 
 	"$(sed 's/$/ versioned/' <<<"$declared")" "it exports exactly the functions of raftko.h, with versions"
 is "$(grep -oP '^\.It Fn \Kraftko_\w+' "$stage/usr/share/man/man3/raftko.3" | sort -u)" "$declared" "raftko(3) has them all"
 is "$(objdump -p "$lib/libraftko.so" | awk '/NEEDED|SONAME/ && !/ld-/ { print $2 }' | xargs)" "libc.so.6 libraftko.so.0" "it needs only libc"
-is "$(nm -g --defined-only "$lib/libraftko.a" | grep -E '^\w+ ' | grep -vE ' (raftko|rko)_')" "" "the static library keeps to its prefixes"
+is "$(nm -g --defined-only "$lib/libraftko.a" | grep -E '^\w+ ' | grep -vE ' (raftko_|rko_|DW\.ref\.)')" "" "the static library keeps to its prefixes"
 
 for static in '' --static; do
 	# shellcheck disable=SC2046
 	run cc -std=c99 -Wall -Wextra -Wpedantic -Werror $static total.c -o total $(pkg-config $static --cflags --libs raftko)
 	is "$rc" 0 "total.c builds with pkg-config $static"
 done
+# shellcheck disable=SC2046
+c++ "$top/tests/library/exception.cc" -o exception $(pkg-config --cflags --libs raftko)
+tap_check "a C++ exception fails the replica, and leaves its position true" ./exception
 tap_check "total.c has at most 60 lines" test "$(wc -l <total.c)" -le 60
 tap_check "notes.py has under 150 lines" test "$(wc -l <notes.py)" -lt 150
 

@@ -58,6 +58,14 @@ static bool turn_is_over(struct raftko *r)
 	return r->held.len > HELD_MAX || rko_now() >= r->now + TURN_MS;
 }
 
+/* Take the command that is being applied out of the position. */
+void rko_apply_undo(struct raftko *r)
+{
+	r->applied -= !r->parts;
+	r->parts = r->reading.applying - 1;
+	r->reading.applying = 0;
+}
+
 RKO_INLINE void apply_command(struct raftko *r, struct rko_applied *a,
 			      const struct raftko_command *c)
 {
@@ -69,15 +77,16 @@ RKO_INLINE void apply_command(struct raftko *r, struct rko_applied *a,
 	r->parts = a->ends_entry ? 0 : c->part;
 	r->result_len = 0;
 	r->reading.count++;
+	r->reading.applying = c->part ?: 1;
 	*end = '\0';
 	error = r->machine.apply(r->state, c, r->result_stream);
 	*end = next;
 	if (error) {
-		r->applied = c->index - 1;
-		r->parts = c->part ? c->part - 1 : 0;
+		rko_apply_undo(r);
 		rko_fail(r, -abs(error), "the state machine failed at index %ju: %s",
 			 (uintmax_t)c->index, strerror(abs(error)));
 	}
+	r->reading.applying = 0;
 	if (__fpending(r->result_stream))
 		fflush(r->result_stream);
 	if (r->error)

@@ -3,6 +3,7 @@
 RAFTKO_SRC := $(sort $(wildcard tools/libraftko/*.c))
 RAFTKO_DEVICE_SRC := $(filter-out tools/libraftko/test_%,$(RAFTKO_SRC))
 $(call objects,plain,$(RAFTKO_SRC)): FILE_FLAGS := -fPIC -fno-semantic-interposition
+$(call objects,plain,tools/libraftko/unwind.c): FILE_FLAGS += -fexceptions
 
 # nodelete, because a worker thread may outlive raftko_close().
 RAFTKO_LINK := -shared -pthread -Wl,-soname,libraftko.so.0,-z,defs,-z,nodelete \

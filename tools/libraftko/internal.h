@@ -175,12 +175,13 @@ struct rko_saving {
  * @hash: of the results of the current entry, or 0 if this replica has missed some of them
  * @count: commands that this turn has applied
  * @check_at: the @count at which to read the clock
+ * @applying: during apply, the command's position in its entry, from 1; otherwise 0
  */
 struct rko_reading {
 	char *records;
 	size_t at, len;
 	uint64_t hash;
-	uint32_t count, check_at;
+	uint32_t count, check_at, applying;
 };
 
 /**
@@ -394,6 +395,9 @@ uint64_t rko_now(void);
 void rko_wake(struct raftko *r);
 void rko_wake_at(struct raftko *r, uint64_t time);
 
+/* unwind.c */
+void rko_unwind_guard(struct raftko *r, void (*work)(struct raftko *r));
+
 /* status.c */
 int rko_status_refresh(struct raftko *r);
 void rko_status_notify(struct raftko *r);
@@ -442,6 +446,7 @@ size_t rko_pack_len(const char *prefix);
 
 /* apply.c, resume.c, fitness.c */
 int rko_apply_init(struct raftko *r);
+void rko_apply_undo(struct raftko *r);
 void rko_apply_turn(struct raftko *r);
 void rko_resume_turn(struct raftko *r);
 void rko_fitness_turn(struct raftko *r);

@@ -168,9 +168,8 @@ static inline int enter_loop(struct raftko *r)
 	return entered;
 }
 
-static int process(struct raftko *r)
+static void turn_or_abort(struct raftko *r)
 {
-	r->in_turn = true;
 	if (!r->error)
 		turn(r);
 	/* After the turn, which may have consumed the wake-up of the other thread. */
@@ -180,6 +179,12 @@ static int process(struct raftko *r)
 	}
 	for (int stage = 0; r->error && stage < RKO_STAGES; stage++)
 		rko_requests_abort(r, stage, r->error);
+}
+
+static int process(struct raftko *r)
+{
+	r->in_turn = true;
+	rko_unwind_guard(r, turn_or_abort);
 	r->in_turn = false;
 	return r->error;
 }
