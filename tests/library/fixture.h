@@ -14,7 +14,7 @@
 /* A command adds its number, and its result is the sum.  "long N" has a result of N bytes. */
 struct sum {
 	struct raftko *r;
-	long sum, applies, loads, warnings, leader;
+	long sum, view, applies, loads, warnings, leader;
 	size_t last_len;
 	struct raftko_position position;
 	FILE *out;

@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/wait.h>
 
 #define GOLDEN_HISTORY	0x0102030405060708
@@ -180,6 +181,133 @@ static void commands_continue_while_a_child_saves(void)
 	CHECK(!settle(start(1)) && nodes[1].sum == 6 && nodes[1].applies == 1);
 }
 
+static void a_child_continues_the_output_of_save(void)
+{
+	struct raftko *r;
+
+	machine.save = save_later;
+	r = start(1);
+	raftko_snapshot(r);
+	CHECK(!settle(r));
+	fputs("1", nodes[1].out);
+	if (!fork()) {
+		fputs("2", nodes[1].out);
+		_exit(fflush(nodes[1].out));
+	}
+	wait(NULL);
+	raftko_saved(r, 0);
+	CHECK(!settle(r) && !settle(start(1)) && nodes[1].sum == 12);
+}
+
+/* The child does to @stream what exit() would, without the sanitizer's checks at exit. */
+static void *fork_helper(void *stream)
+{
+	if (!fork())
+		_exit(fflush(stream));
+	wait(NULL);
+	return NULL;
+}
+
+/* Fork while @stream is idle, and while a thread is inside a call on it. */
+static void fork_helpers(FILE *stream, void (*use)(FILE *stream))
+{
+	pthread_t thread;
+
+	use(stream);
+	fork_helper(stream);
+	use(stream);
+	flockfile(stream);
+	CHECK(!pthread_create(&thread, NULL, fork_helper, stream));
+	pthread_join(thread, NULL);
+	funlockfile(stream);
+	use(stream);
+}
+
+static void write_digit(FILE *out)
+{
+	putc('7', out);
+}
+
+static void read_digit(FILE *in)
+{
+	CHECK(getc(in) == '7');
+}
+
+static int save_among_forks(void *state, FILE *out)
+{
+	CHECK(state);
+	fork_helpers(out, write_digit);
+	fputs("89", out);
+	return 0;
+}
+
+static int load_among_forks(void *state, FILE *in)
+{
+	fork_helpers(in, read_digit);
+	return fscanf(in, "%ld", &((struct sum *)state)->sum) == 1 ? 0 : -EBADMSG;
+}
+
+static void a_helper_process_leaves_both_streams_alone(void)
+{
+	machine.save = save_among_forks;
+	take_snapshot(start(1));
+	CHECK(!settle(start(1)) && nodes[1].sum == 77789);
+	machine.load = load_among_forks;
+	CHECK(!settle(start(1)) && nodes[1].sum == 89);
+}
+
+static void a_surplus_call_does_not_end_the_next_save(void)
+{
+	struct raftko *r;
+
+	machine.save = save_later;
+	r = start(1);
+	raftko_snapshot(r);
+	CHECK(!settle(r));
+	raftko_saved(r, 0);
+	CHECK(!raftko_process(r) && group->group->nodes[1].snapshot == 1);
+	eventfd_write(r->saving.done_fd, 1);	/* as if called while the kernel copies the file */
+	call(r, "1", 0, 0);
+	raftko_snapshot(r);
+	CHECK(!settle(r) && group->group->nodes[1].snapshot == 1);
+}
+
+static int save_pinned(void *state, FILE *out)
+{
+	save_later(state, out);
+	((struct sum *)state)->view = ((struct sum *)state)->sum;
+	return RAFTKO_SAVE_LATER;
+}
+
+/* Run a twin test whose background saves write *@source after the next command. */
+static int twin_test(const long *source)
+{
+	struct sum *s = &nodes[1];
+	int error;
+
+	raftko_close(s->r);
+	*s = (struct sum){};
+	nodes[2] = *s;
+	machine.save = save_pinned;
+	error = raftko_open_test(&s->r, &machine, s, &nodes[2]);
+	for (int n = 1; n < 20 && !error; n++) {
+		call(s->r, "1", 0, 0);
+		if (s->out) {
+			fprintf(s->out, "%ld", *source);
+			s->out = NULL;
+			raftko_saved(s->r, 0);
+		}
+		error = settle(s->r);
+	}
+	return error;
+}
+
+static void the_twin_finds_an_unpinned_save(void)
+{
+	CHECK(!twin_test(&nodes[1].view) && nodes[1].sum == 19 && nodes[2].loads > 2);
+	CHECK(twin_test(&nodes[1].sum) == -ENOTRECOVERABLE);
+}
+
 static int save_after_warning(void *state, FILE *out)
 {
 	fputs("0", out);
@@ -282,6 +410,10 @@ void test_storage(void)
 	RUN(the_packed_format_is_stable);
 	RUN(a_command_may_look_packed);
 	RUN(commands_continue_while_a_child_saves);
+	RUN(a_child_continues_the_output_of_save);
+	RUN(a_helper_process_leaves_both_streams_alone);
+	RUN(a_surplus_call_does_not_end_the_next_save);
+	RUN(the_twin_finds_an_unpinned_save);
 	RUN(a_failed_snapshot_is_fatal_or_reported);
 	RUN(a_bad_save_names_its_cause);
 	RUN(a_state_resumes_inside_a_packed_entry);

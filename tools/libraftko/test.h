@@ -65,6 +65,7 @@ struct raftko_test {
  * @limit: entries after this index are held back, for test_twin.c
  * @twin: of raftko_open_test(), or NULL
  * @round: of the twin's schedule
+ * @snapshot_at: index of this round's snapshot
  */
 struct rko_test_replica {
 	struct raftko_test *test;
@@ -72,7 +73,7 @@ struct rko_test_replica {
 	struct rko_test_node *node;
 	uint64_t cursor, limit;
 	struct raftko *twin;
-	uint64_t round;
+	uint64_t round, snapshot_at;
 };
 
 static inline bool rko_test_has(const struct rko_test_node *node, enum raftko_test_event fault)

@@ -240,7 +240,7 @@ static void test_verify(struct raftko *r, uint64_t index, uint64_t hash)
 		g->entries[index]->hash = hash;
 	if (g->entries[index]->hash != hash)
 		rko_fail(r, -ENOTRECOVERABLE,
-			 "the command at index %ju gave another result on another replica: apply is not deterministic, or save or load misses a part of the state",
+			 "the command at index %ju gave another result on another replica: apply is not deterministic, save or load misses a part of the state, or a background save has not pinned its view",
 			 (uintmax_t)index);
 	pthread_mutex_unlock(&g->lock);
 }

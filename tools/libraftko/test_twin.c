@@ -5,6 +5,9 @@
  * In round n the twin misses n entries, loads a snapshot instead, and applies the next 2n + 1
  * entries.  test_log.c compares the results.  The rounds grow, so that they cannot fall into step
  * with a loop in the test, and a long test needs few snapshots.
+ *
+ * One more entry is applied during a background save.  If the save has not pinned its view, the
+ * snapshot includes that entry, and the twin applies it twice.
  */
 #include "test.h"
 
@@ -43,7 +46,14 @@ int raftko_open_test(struct raftko **out, const struct raftko_machine *m, void *
 	r->test->round = 1;
 	r->test->twin->test->limit = 1;
 	r->test->limit = 2;
+	r->test->snapshot_at = 2;
 	return 0;
+}
+
+static void allow(struct rko_test_replica *t, uint64_t index)
+{
+	t->limit = index;
+	eventfd_write(t->node->event_fd, 1);
 }
 
 void rko_twin_turn(struct raftko *r)
@@ -53,16 +63,19 @@ void rko_twin_turn(struct raftko *r)
 
 	if (!twin)
 		return;
-	if (t->node->snapshot == t->limit) {
-		twin->test->limit = t->limit + 2 * t->round + 1;
-		t->limit = twin->test->limit + ++t->round;
-		eventfd_write(t->node->event_fd, 1);
+	if (t->node->snapshot >= t->snapshot_at) {
+		twin->test->limit = t->snapshot_at + 2 * t->round + 1;
+		t->snapshot_at = twin->test->limit + ++t->round;
+		allow(t, t->snapshot_at);
+	} else if (r->saving.later && r->saving.index == t->snapshot_at &&
+		   t->limit == t->snapshot_at) {
+		allow(t, t->snapshot_at + 1);
 	}
 	twin->machine.flags = r->machine.flags;
 	while (twin->applied < MIN(r->applied, twin->test->limit) && !raftko_process(twin))
 		;
 	if (twin->error)
 		rko_fail(r, twin->error, "%s", twin->why);
-	else if (r->applied == t->limit && !r->saving.file && !r->saving.requested)
+	else if (r->applied == t->snapshot_at && !r->saving.file && !r->saving.requested)
 		raftko_snapshot(r);
 }
