@@ -3,6 +3,8 @@
 """concurrency_test.py - nodes among threads and forks."""
 
 import asyncio
+import os
+import time
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -38,6 +40,18 @@ async def test_a_child_leaves_the_event_loop_of_its_parent_alone():
     async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1)) as node:
         in_child(lambda: asyncio.run(child()))
         assert await asyncio.wait_for(node.propose(b"1"), 30) == b"1\n"
+
+
+async def test_a_child_never_keeps_the_lock_of_a_node_with_a_loop():
+    def holds_no_lock():
+        assert not [fd for fd in os.scandir("/proc/self/fd")
+                    if os.path.realpath(fd) == os.path.realpath("lock")]
+
+    group = raftko.TestGroup(1)
+    async with raftko.Node(Total(), "total", group.node(1), lock_file="lock"):
+        in_child(holds_no_lock)
+    with blocking(group, 1, lock_file="lock", threaded=True):
+        in_child(holds_no_lock)
 
 
 def test_a_new_replica_moves_to_a_child():

@@ -250,6 +250,13 @@ class Handle:
         self._opened = True
         return int(lib.raftko_fd(self._pointer))
 
+    def _claim(self) -> None:
+        """For a node that refuses a child: from now on, a fork drops the lock and the device.
+
+        A turn would do that too, but apply() may need the name that "with ... as" has yet to bind.
+        This call enters the loop, and is refused for its empty command."""
+        lib.raftko_call(self._pointer, b"", c_size_t(0), None)
+
     def _close(self) -> None:
         if self._saving:
             self._saving.cancel()

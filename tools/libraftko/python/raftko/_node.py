@@ -46,6 +46,7 @@ class Node(Handle):
         if self._threaded:
             raise ValueError("threaded=True needs a BlockingNode: a Node runs in its event loop")
         self._open()
+        self._claim()
         self._bind()
         return self
 
@@ -155,6 +156,7 @@ class BlockingNode(Handle):
             raise TypeError("an async on_leader needs a Node")
         self._open()
         if self._threaded:
+            self._claim()
             self._own_thread()
         return self
 
