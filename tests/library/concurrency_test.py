@@ -9,7 +9,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import raftko
-from harness import blocking, in_child, main, raises, total_with
+from harness import blocking, in_child, main, raises, total_with, warnings
 from total import Total
 
 
@@ -119,6 +119,30 @@ def test_a_threaded_node_fails_all_its_callers():
             errors = [f.exception() for f in [pool.submit(node.propose, b"1") for _ in range(20)]]
             node.run()
     assert all("must not wait" in str(error) for error in errors)
+
+
+async def test_a_failure_in_the_background_is_logged_and_ends_the_leadership():
+    async def fail():
+        with blocking(group, 2) as other:
+            other.propose(b"1")
+        deadline = time.monotonic() + 10
+        while leads[-1:] != [False] and time.monotonic() < deadline:
+            await asyncio.sleep(0.01)
+
+    for threaded in False, True:
+        group, leads = raftko.TestGroup(2), []
+        arguments = total_with(apply=lambda *_: 1 / 0), "total", group.node(1)
+        options = {"on_leader": lambda status: leads.append(status.is_leader)}
+        with warnings() as seen, raises(OSError, "ZeroDivision"):
+            if threaded:
+                with raftko.BlockingNode(*arguments, threaded=True, **options) as node:
+                    node.barrier()
+                    await fail()
+            else:
+                async with raftko.Node(*arguments, **options) as node:
+                    await node.barrier()
+                    await fail()
+        assert leads == [True, False] and len(seen) == 1 and "ZeroDivision" in seen[0]
 
 
 main(globals())

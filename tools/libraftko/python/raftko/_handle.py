@@ -36,6 +36,7 @@ REASONS = {
 INHERITED = "this node runs in another process since fork(): open a client in this one"
 # The default of resume.  None means a state on disk that is still empty.
 IN_MEMORY = Position(0, 0, 0, 0)
+log = logging.getLogger("raftko")
 
 
 class Reply(NamedTuple):
@@ -97,7 +98,8 @@ class Handle:
         name           is stored in snapshots; a snapshot with another name is refused
         group          its name if several groups run here, or TestGroup.node()
         twin           a second empty state machine: test both, without the module
-        on_leader      is called when the leader or the term has changed; for Node it may be async
+        on_leader      is called when the leader or the term has changed, and with leader 0 when
+                       a Node or a threaded node fails; for Node it may be async
         pack           propose many small commands as one log entry
         resume         the position() of a state on disk, also as bytes, or None if it is empty;
                        or a function that returns this once lock_file is locked
@@ -125,6 +127,11 @@ class Handle:
         self._group, self._resume, self._on_leader = group, resume, on_leader
         self._threaded, self._save_in_child = threaded, save_in_child
         self._on_disk = resume is not IN_MEMORY or batch
+        # Without batch, apply() must store the position.  Until it does, batch may be forgotten.
+        self._may_lack_batch = (not batch and (self._on_disk or bool(lock_file)) and
+                                has_commit(machine))
+        self._lacks_batch = self._position_taken = False
+        self._told: Status | None = None
         self._flags = pack * native.PACK | load_raw * native.LOAD_RAW | save_raw * native.SAVE_RAW
         self._pointer = c_void_p()
         # Keeps the pointer valid for the calls that any thread may make.
@@ -294,6 +301,15 @@ class Handle:
             self._failure = OSError(-error, self._why())
             self._failure.__cause__ = self._saving.exception if self._saving else None
 
+    def _announce_failure(self) -> None:
+        """For a loop in the background, where the program may not be waiting for the failure."""
+        log.error("the node has ended: %s", self._failure)
+        if self._told and self._told.leader:
+            try:
+                self._tell(self._told._replace(leader=0))
+            except Exception:
+                log.exception("on_leader has failed")
+
     def _stop(self, cause: BaseException) -> None:
         try:
             if self._failure:
@@ -374,7 +390,11 @@ class Handle:
                 raise
 
     def _leader_changed(self, _state: int, status: Any) -> None:
-        if self._on_leader and inspect.iscoroutine(call := self._on_leader(_status(status[0]))):
+        self._tell(_status(status[0]))
+
+    def _tell(self, status: Status) -> None:
+        self._told = status
+        if self._on_leader and inspect.iscoroutine(call := self._on_leader(status)):
             self._spawn(call)
 
     def _spawn(self, call: Coroutine[Any, Any, object]) -> None:
@@ -385,7 +405,12 @@ class Handle:
         # The thread of a save has passed its exception to the loop as a failed snapshot.
         if self._saving and self._saving.exception:
             raise self._saving.exception
-        logging.getLogger("raftko").warning("%s", os.fsdecode(message))
+        text = os.fsdecode(message)
+        # The library would name snapshot_dir, but another disk may be the full one.
+        if self._saving and self._saving.shortage and text.startswith("cannot write a snapshot"):
+            text = f"save() lacks space: {self._saving.shortage}; retrying"
+            self._saving.shortage = ""
+        log.warning("%s", text)
 
     def _answer(self, key: int, pointer: Any) -> None:
         done, reply = self._waiting.pop(key, None), pointer[0]

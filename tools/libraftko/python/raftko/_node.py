@@ -39,8 +39,8 @@ def _proposal(command: bytes, session: int, number: int, history: int, timeout: 
 class Node(Handle):
     """async with Node(machine, name) as node: ...
 
-    Commands are applied in the event loop.  If the node fails, its requests fail, and the end of
-    the with block raises the reason.  Timeouts are in seconds."""
+    Commands are applied in the event loop.  If the node fails, it logs the reason, its requests
+    fail, and the end of the with block raises the reason.  Timeouts are in seconds."""
 
     async def __aenter__(self) -> Self:
         if self._threaded:
@@ -129,10 +129,14 @@ class Node(Handle):
     def _turn(self) -> None:
         self._refuse_child()
         self._process()
-        if self._failure:
+        if not self._failure:
+            return
+        try:
+            if isinstance(self._failure, (KeyboardInterrupt, SystemExit)):
+                raise self._failure
+            self._announce_failure()
+        finally:
             self._end()
-        if isinstance(self._failure, (KeyboardInterrupt, SystemExit)):
-            raise self._failure
 
     async def _request(self, request: Request) -> Reply:
         future: asyncio.Future[Outcome] = self._bind().create_future()
@@ -147,7 +151,8 @@ class BlockingNode(Handle):
     and not with time.sleep().  A call that overlaps that of another thread raises NotDone.
 
     With threaded=True, the node's own thread applies commands all the time, and any number of
-    threads may call.  They read a state in memory inside paused()."""
+    threads may call.  They read a state in memory inside paused().  If the node fails, its thread
+    logs the reason and ends.  So let the main thread wait in run(), which raises it."""
 
     _pauser: int  # the thread that is inside paused()
 

@@ -76,7 +76,12 @@ class NodeThread(threading.Thread):
             self._node._failure = self._node._failure or error
         self._ending = True
         self._refuse_calls()
-        self.ended.set()
+        try:
+            if self._node._failure:
+                with self._turn_lock:
+                    self._node._announce_failure()
+        finally:
+            self.ended.set()
 
     def _wake(self) -> None:
         with contextlib.suppress(BlockingIOError):
