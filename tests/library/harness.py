@@ -24,6 +24,21 @@ def total_with(**methods):
     return type("Changed", (Total,), methods)()
 
 
+def deferred(save):
+    return lambda self, out: lambda: save(self, out)
+
+
+def ways_to_save(save):
+    yield {"machine": total_with(save=save)}
+    yield {"machine": total_with(save=deferred(save))}
+    yield {"machine": total_with(save=save), "save_in_child": True}
+
+
+def begin_snapshot(node):
+    with raises(TimeoutError, ""):
+        node.snapshot(timeout=0)
+
+
 def in_child(work):
     if not (child := os.fork()):
         try:

@@ -44,6 +44,21 @@ async def test_the_twin_finds_mistakes():
                 await node.propose(b"1")
 
 
+def test_the_twin_finds_an_unpinned_save():
+    def count(save):
+        with raftko.BlockingNode(total_with(save=save), "total", twin=Total()) as node:
+            for n in range(1, 30):
+                assert node.propose(b"1") == b"%d\n" % n
+
+    def pinned(self, out):
+        view = self.total
+        return lambda: out.write(b"%d" % view)
+
+    count(pinned)
+    with raises(OSError, "has not pinned"):
+        count(lambda self, out: lambda: Total.save(self, out))
+
+
 async def test_packing_and_cancellation():
     async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1), pack=True) as node:
         tasks = [asyncio.create_task(node.propose(b"1")) for _ in range(100)]

@@ -16,6 +16,7 @@ from ctypes import byref, c_size_t, c_uint64, c_void_p, sizeof, string_at
 from typing import Any, NamedTuple, Union
 
 from . import _native as native
+from ._checks import check_machine, has_commit, require_finished
 from ._fork import watch_forks
 from ._native import lib, libc
 from ._save import Save
@@ -75,15 +76,6 @@ def _status(s: Any) -> Status:
                   s.election_timeout_ms / 1000, bool(s.flags & native.LOG_FULL))
 
 
-def _check_machine(state: object, batch: bool) -> None:
-    for name in ["apply", "save", "load"] + ["commit"] * batch:
-        method = getattr(state, name, None)
-        if isinstance(state, type) or not callable(method):
-            raise TypeError(f"a state machine is an object with {name}(), unlike {state!r}")
-        if inspect.iscoroutinefunction(method) or inspect.isgeneratorfunction(method):
-            raise TypeError(f"{name}() of a state machine must be a plain function")
-
-
 class Handle:
     def __init__(self, machine: Machine | None = None, name: str = "",
                  group: str | TestNode | None = None, *, twin: Machine | None = None,
@@ -115,7 +107,7 @@ class Handle:
         """
         self._states = {k: m for k, m in ((STATE, machine), (TWIN, twin)) if m is not None}
         for state in self._states.values():
-            _check_machine(state, batch)
+            check_machine(state, batch)
         has_position = resume is not IN_MEMORY and resume is not None
         if twin is not None and (twin is machine or has_position or isinstance(group, TestNode)):
             raise ValueError("twin must be a second object, and excludes resume and a TestGroup")
@@ -141,6 +133,7 @@ class Handle:
         self._failure: BaseException | None = None
         self._cause: BaseException | None = None
         self._saving: Save | None = None
+        self._saving_at = 0
         self._command: Any = None
         self._waiting: dict[int, Callable[[Outcome], object]] = {}
         self._keys = itertools.count(1)
@@ -176,8 +169,10 @@ class Handle:
         """For resume.  Inside apply() and load(), it includes the current command or snapshot."""
         if self._position_lost:
             raise OSError(errno.EINTR, "the position is unknown: a signal interrupted a callback")
+        self._position_taken = True
         # A program need not pass resume at its first start.
-        self._on_disk |= self._command is not None
+        if self._command is not None:
+            self._on_disk, self._may_lack_batch, self._lacks_batch = True, False, False
         return self._position()
 
     def command(self) -> Command:
@@ -208,8 +203,6 @@ class Handle:
     def _forked(self) -> None:
         self._pointer_lock = threading.RLock()
         self._in_child, self._processing = self._opened, 0
-        if self._saving:
-            self._saving.forget()
         self._saving = None
         self._reset_loop()
 
@@ -297,6 +290,8 @@ class Handle:
                 sys.unraisablehook = previous
         if error == -errno.ECHILD:
             raise NotDone(-error, self._why())
+        if TWIN in self._states and self._saving and self._position().applied > self._saving_at:
+            self._saving.release()
         if error and not self._failure:
             self._failure = OSError(-error, self._why())
             self._failure.__cause__ = self._saving.exception if self._saving else None
@@ -360,6 +355,8 @@ class Handle:
             if result is not None:
                 result = as_bytes(result, "the result of apply()")
                 libc.fwrite(result, 1, len(result), stream)
+            if self._may_lack_batch:
+                self._note_missing_batch()
         except BaseException as cause:
             self._stop(cause)
         finally:
@@ -368,22 +365,38 @@ class Handle:
         return 0 if applied else -errno.ENOTRECOVERABLE
 
     def _commit(self, state: int, position: Any) -> None:
-        getattr(self._states[state], "commit")(Position(*position[0]))
+        self._call_commit(state, Position(*position[0]))
+
+    def _note_missing_batch(self) -> None:
+        """The changes may be in an open transaction, which a save would not see."""
+        if not self._lacks_batch:
+            log.warning("the state has changed without its position: pass batch=True, "
+                        "or commit() is called only before a snapshot")
+        self._lacks_batch = True
+
+    def _call_commit(self, state: int, position: Position) -> None:
+        require_finished(getattr(self._states[state], "commit")(position), "commit()")
 
     def _save(self, state: int, stream: int) -> int:
+        if self._lacks_batch:
+            self._call_commit(state, self._position())
+        self._saving_at = self._position().applied
         self._saving = Save(self._states[state], stream,
                             lambda error: lib.raftko_saved(self._pointer, -error))
         if not self._save_in_child:
-            return self._saving.in_process()
+            return self._saving.in_process(hold=TWIN in self._states)
         # A fork freezes the memory, but not the disk.
         if self._on_disk:
             lib.raftko_set_flags(self._pointer, c_uint64(self._flags | native.SAVE_PAUSES))
         return self._saving.in_child(self._on_disk)
 
     def _load(self, state: int, stream: int) -> None:
+        self._position_taken = False
         try:
             with io.BufferedReader(Reader(stream)) as source:
-                self._states[state].load(source)
+                require_finished(getattr(self._states[state], "load")(source), "load()")
+            if self._may_lack_batch and not self._position_taken:
+                self._note_missing_batch()
         except Exception:
             # After a read error, the library loads the snapshot that has replaced this one.
             if not libc.ferror(stream):

@@ -6,19 +6,24 @@ from __future__ import annotations
 import contextlib
 import errno
 import fcntl
+import gc
 import io
 import mmap
 import os
 import signal
 import stat
+import sys
 import threading
 import traceback
 from collections.abc import Callable
 from typing import NoReturn
 
+from ._checks import require_finished, require_no_writer
 from ._native import SAVE_LATER, libc
 from ._streams import ChildWriter, Writer
 from ._types import Machine
+
+HOLD = 0.25  # seconds that a twin test waits for a command to apply during a save
 
 
 def _disarm_descriptors(keep: int, readable: bool) -> None:
@@ -47,24 +52,58 @@ def _disarm_descriptors(keep: int, readable: bool) -> None:
             os.close(substitute)
 
 
+def _close_wrappers(stream: object, inner: frozenset[int] = frozenset()) -> set[int]:
+    """Closes the open streams that write to this one, such as a TextIOWrapper, outermost first.
+
+    inner has the ids of the streams that this one writes to.  Returns those that own it in turn:
+    a GzipFile has such a buffer, and must close it itself."""
+    holders = gc.get_referrers(stream)
+    # A class that is written in Python may refer to the stream through its __dict__.
+    if attributes := [holder for holder in holders if isinstance(holder, dict)]:
+        holders += gc.get_referrers(*attributes)
+    inner |= {id(stream)}
+    owners = set(map(id, holders)) & inner
+    for holder in holders:
+        if isinstance(holder, io.IOBase) and id(holder) not in inner and not holder.closed:
+            if found := _close_wrappers(holder, inner):
+                owners |= found
+            else:
+                holder.close()
+    return owners - {id(stream)}
+
+
+def _lacks_space(error: BaseException) -> bool:
+    """Databases have exceptions of their own, so the text counts as well.  SQLite's is the last."""
+    texts = os.strerror(errno.ENOSPC), os.strerror(errno.EDQUOT), "database or disk is full"
+    return any(getattr(e, "errno", None) in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG) or
+               any(text in str(e) for text in texts) for e in (error, error.__cause__))
+
+
 class Save:
-    """One snapshot.  The library retries an error of the stream.  Any other exception is fatal.
+    """One snapshot.  The library retries an error of the stream, and a lack of space, which
+    shortage then describes.  Any other exception is fatal.
 
     After SAVE_LATER, a thread calls saved(errno), and may have set exception before."""
 
     def __init__(self, machine: Machine, stream: int, saved: Callable[[int], object]) -> None:
         self.exception: BaseException | None = None
+        self.shortage = ""
         self._machine, self._stream, self._saved = machine, stream, saved
         self._raw = Writer(stream)
+        self._function: Callable[[], object] | None = None
+        self._had_function = False
+        self._released = threading.Event()
         self._thread: threading.Thread | None = None
         self._child = 0
 
-    def in_process(self) -> int:
-        out = io.BufferedWriter(self._raw)
-        later = self._attempt(lambda: self._machine.save(out))
-        if callable(later):
-            return self._start(lambda: self._finish(out, later))
-        return -self._finish(out, None)
+    def in_process(self, hold: bool) -> int:
+        """With hold, the function that save() returns waits for release(), but only briefly."""
+        def later() -> int:
+            self._released.wait(HOLD * hold)
+            return self._finish()
+
+        self._attempt(self._begin)
+        return self._start(later) if self._function else -self._finish()
 
     def in_child(self, paused: bool) -> int:
         # The exit status is lost if the program ignores SIGCHLD, or reaps all its children.
@@ -77,64 +116,95 @@ class Save:
             self._run_child(verdict, paused)
         return self._start(lambda: self._reap(verdict))
 
+    def release(self) -> None:
+        self._released.set()
+
     def cancel(self) -> None:
         self._raw.error = errno.ECANCELED
+        self.release()
         if child := self._child:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(child, signal.SIGKILL)
         if self._thread:
             self._thread.join()
 
-    def forget(self) -> None:
-        """In a fork, whose copy of the buffer must not reach the parent's snapshot."""
-        self._raw.error = errno.ECHILD
-
-    def _attempt(self, step: Callable[[], object]) -> object:
+    def _attempt(self, step: Callable[[], None]) -> None:
         try:
-            return step()
+            step()
         except BaseException as error:
-            if self._raw.error and isinstance(error, Exception):
-                return None
-            # The traceback keeps the buffer alive for longer than the descriptor is valid.
-            self._raw.close()
-            raise
+            if isinstance(error, Exception) and not self._raw.error and _lacks_space(error):
+                self._raw.error, self.shortage = errno.ENOSPC, f"{error!a}"
+            if not (isinstance(error, Exception) and self._raw.error):
+                # The traceback keeps the buffer alive for longer than the descriptor is valid.
+                self._raw.close()
+                raise
 
-    def _finish(self, out: io.BufferedWriter, later: object) -> int:
-        if callable(later):
-            self._attempt(later)
-        self._attempt(out.close)
+    def _begin(self) -> None:
+        self._out = io.BufferedWriter(self._raw)
+        result = self._machine.save(self._out)
+        if callable(result):
+            self._function, self._had_function = result, True
+        else:
+            require_finished(result, "save()")
+
+    def _call_function(self) -> None:
+        # Dropping the function afterwards flushes the wrappers that only its closure holds.
+        function, self._function = self._function, None
+        if function:
+            require_finished(function(), "the function from save()")
+
+    def _close(self) -> None:
+        # Searching the heap is slow, and needless unless the state machine still has the stream.
+        if sys.getrefcount(self._out) > 2 and not self._out.closed:
+            _close_wrappers(self._out)
+            if not (self._out.closed or self._had_function or self._out.seek(0, os.SEEK_END)):
+                require_no_writer(self._out)
+        self._out.close()
+
+    def _finish(self) -> int:
+        self._attempt(self._call_function)
+        self._attempt(self._close)
+        self._raw.close()
         return self._raw.error
 
     def _start(self, work: Callable[[], int]) -> int:
         def main() -> None:
             try:
-                self._saved(work())
+                outcome = work()
             except BaseException as error:
-                self.exception = error
-                self._saved(errno.ENOTRECOVERABLE)
+                self.exception, outcome = error, errno.ENOTRECOVERABLE
+            # A fork of this thread also ends here, for example after sys.exit().
+            if os.getpid() != saver:
+                os._exit(0)
+            self._saved(outcome)
 
+        saver = os.getpid()
         thread = threading.Thread(target=main, name="raftko-save", daemon=True)
         thread.start()
         self._thread = thread
         return SAVE_LATER
 
     def _run_child(self, verdict: mmap.mmap, paused: bool) -> NoReturn:
+        saver, text = os.getpid(), ""
         try:
             _disarm_descriptors(libc.fileno(self._stream), paused)
             self._raw = ChildWriter(self._stream)
-            out = io.BufferedWriter(self._raw)
-            verdict.write(b"%d" % self._finish(out, self._attempt(lambda: self._machine.save(out))))
+            self._attempt(self._begin)
+            text = f"{self._finish()} {self.shortage}"
         except Exception as error:
-            verdict.write(f"save() raised {error!a} in its child".encode()[:len(verdict)])
+            text = f"save() raised {error!a} in its child"
             traceback.print_exc()
         finally:
+            if os.getpid() == saver:
+                verdict.write(text.encode()[:len(verdict)])
             os._exit(0)
 
     def _reap(self, verdict: mmap.mmap) -> int:
         with contextlib.suppress(ChildProcessError):
             os.waitpid(self._child, 0)
         self._child = 0
-        text = verdict.read().rstrip(b"\0").decode()
-        if text and not text.isdigit():
+        text = verdict.read().rstrip(b"\0").decode() or str(errno.EINTR)
+        if not text[0].isdigit():
             raise RuntimeError(text)
-        return int(text or errno.EINTR)
+        error, _, self.shortage = text.partition(" ")
+        return int(error)

@@ -7,6 +7,7 @@ import io
 import os
 from typing import Any
 
+from ._fork import watch_forks
 from ._native import libc
 
 
@@ -54,23 +55,36 @@ class Writer(Stream):
 
     error = 0
 
+    def __init__(self, stream: int) -> None:
+        super().__init__(stream)
+        watch_forks(self)
+
+    def _forked(self) -> None:
+        """The child's copies of the buffers must not reach the parent's snapshot."""
+        self.error = errno.ECHILD
+
+    def _descriptor(self) -> int:
+        if self.error:
+            raise OSError(self.error, os.strerror(self.error))
+        return self._fd
+
     def _move(self, offset: int, whence: int) -> int:
-        return os.lseek(self._fd, offset, whence)
+        return os.lseek(self._descriptor(), offset, whence)
 
     def writable(self) -> bool:
         return True
 
     def write(self, data: Any) -> int:
         try:
-            if not self.error:
-                return os.write(self._fd, data)
-        except OSError as error:
-            self.error = error.errno or errno.EIO
-        raise OSError(self.error, os.strerror(self.error))
+            return os.write(self._descriptor(), data)
+        except BaseException as error:
+            # Also for KeyboardInterrupt, which the finalizer of a buffer would swallow.
+            self.error = getattr(error, "errno", None) or errno.EIO
+            raise
 
     def truncate(self, size: Any = None) -> int:
         length = self.tell() if size is None else max(int(size), 0)
-        os.ftruncate(self._fd, self._start + length)
+        os.ftruncate(self._descriptor(), self._start + length)
         return length
 
 

@@ -9,7 +9,8 @@ from typing import Any, BinaryIO, NamedTuple, Protocol
 
 
 class Machine(Protocol):
-    """A state machine.  An exception in one of its methods ends the node.
+    """A state machine.  An exception in one of its methods ends the node, except that a save()
+    which lacks space is retried.  No method may return an awaitable or a future.
 
     With batch=True it also has commit(position), which follows each batch of apply() calls and
     each load().  It stores the changes together with the position."""
@@ -18,8 +19,8 @@ class Machine(Protocol):
         """Applies a command deterministically.  An invalid command needs a result, too."""
 
     def save(self, out: BinaryIO, /) -> Callable[[], object] | None:
-        """Writes the whole state.  Or it pins a view of the state and returns a function, which
-        writes that view to out in another thread, while commands continue."""
+        """Writes the whole state.  Or it pins a view of the state and returns a plain function,
+        which writes that view to out in another thread, while apply() and load() continue."""
 
     def load(self, source: BinaryIO, /) -> None:
         """Replaces the whole state by one that save() wrote."""
