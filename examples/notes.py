@@ -8,6 +8,7 @@
 Reads are linearizable.  After status 503, or without an answer, send a write again to any node:
 it is applied once for its key, and gets the original answer."""
 
+import errno
 import functools
 import hashlib
 import json
@@ -29,8 +30,8 @@ CREATE TABLE IF NOT EXISTS notes(id INTEGER PRIMARY KEY AUTOINCREMENT, text TEXT
 CREATE TABLE IF NOT EXISTS answers(n INTEGER PRIMARY KEY, key TEXT UNIQUE, digest, answer);
 CREATE TABLE IF NOT EXISTS raft AS SELECT NULL AS position;"""
 # Writes must be deterministic: no random(), and no 'now'.
-WRITES = {"/add": "INSERT INTO notes(text) VALUES(:text) RETURNING id",
-          "/delete": "DELETE FROM notes WHERE id = :id RETURNING text"}
+WRITES = {"/add": "INSERT INTO notes(text) VALUES(:text); SELECT last_insert_rowid()",
+          "/delete": "SELECT text FROM notes WHERE id = :id; DELETE FROM notes WHERE id = :id"}
 READS = {"/list": "SELECT id, text FROM notes WHERE id > :after ORDER BY id LIMIT 1000"}
 KEYS_KEPT = 1_000_000
 connect = functools.partial(sqlite3.connect, check_same_thread=False)
@@ -38,9 +39,9 @@ connect = functools.partial(sqlite3.connect, check_same_thread=False)
 
 def execute(db: sqlite3.Connection, statements: dict[str, str], url: str) -> bytes:
     """Returns the HTTP status and JSON.  A fault of the disk raises, and so ends a replica."""
-    path, _, query = url.partition("?")
+    path, values = url.partition("?")[0], dict(parse_qsl(url.partition("?")[2], True))
     try:
-        rows = db.execute(statements[path], dict(parse_qsl(query, True))).fetchall()
+        rows = [row for sql in statements[path].split("; ") for row in db.execute(sql, values)]
         return b"200 " + json.dumps(rows).encode()
     except (KeyError, sqlite3.IntegrityError, sqlite3.ProgrammingError) as error:
         return b"400 " + json.dumps(repr(error)).encode()
@@ -78,7 +79,10 @@ class Database:
         return self.path.with_name(f"{name}.tmp")
 
     def save(self, out: BinaryIO) -> Callable[[], None]:
-        view, file = connect(self.path), self.scratch("save")
+        file, used = self.scratch("save"), sum(f.stat().st_size for f in self.path.parent.iterdir())
+        if shutil.disk_usage(file.parent).free < used:  # filling the disk would fail apply()
+            raise OSError(errno.ENOSPC, f"{file.parent} has no room for a copy of the database")
+        view = connect(self.path)
         view.executescript("BEGIN; SELECT * FROM raft")  # a read transaction pins the view
 
         def write() -> None:
@@ -115,7 +119,7 @@ def serve(database: Database, port: int) -> None:
             if not (key and key.isprintable() and size.isdecimal() and int(size) <= 100_000):
                 self.send_error(400, "a write needs an Idempotency-Key, and at most 100 kB")
             elif len(form := self.rfile.read(int(size))) == int(size):
-                command = f"{key}\0{self.path}?".encode() + form
+                command = f"{key}\0{self.path}{'&' if '?' in self.path else '?'}".encode() + form
                 self.answer(lambda: database.node.propose(command, timeout=5))
 
         def answer(self, request: Callable[[], bytes]) -> None:

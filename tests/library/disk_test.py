@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0
 """disk_test.py - a state on disk, the ways to save it, and examples/notes.py."""
 
+import http.client
 import io
 import json
 import os
 import resource
 import signal
+import socket
 import sqlite3
 import tarfile
 import threading
@@ -16,23 +18,9 @@ from pathlib import Path
 
 import notes
 import raftko
-from harness import blocking, in_child, main, raises, total_with, warnings
+from harness import (begin_snapshot, blocking, in_child, main, raises, total_with, warnings,
+                     ways_to_save)
 from total import Total
-
-
-def deferred(save):
-    return lambda self, out: lambda: save(self, out)
-
-
-def ways_to_save(save):
-    yield {"machine": total_with(save=save)}
-    yield {"machine": total_with(save=deferred(save))}
-    yield {"machine": total_with(save=save), "save_in_child": True}
-
-
-def begin_snapshot(node):
-    with raises(TimeoutError, ""):
-        node.snapshot(timeout=0)
 
 
 def test_archives_can_seek():
@@ -149,6 +137,79 @@ def test_the_position_is_read_under_the_lock():
         blocking(group, 1, lock_file="lock", resume=lambda: 1 / 0).__enter__()
     with raises(ValueError, "must be a function"):
         blocking(group, 1, lock_file="lock", resume=None)
+
+
+class Rows:
+    """Leaves its transaction open for commit(), and saves through another connection."""
+
+    def __init__(self, path):
+        self.path, self.db = path, sqlite3.connect(path)
+        self.db.execute("CREATE TABLE t(n)")
+
+    def apply(self, _):
+        self.db.execute("INSERT INTO t VALUES(1)")
+
+    def commit(self, position):
+        assert isinstance(position, raftko.Position)
+        self.db.commit()
+
+    def save(self, out):
+        out.write(b"%d" % sqlite3.connect(self.path).execute("SELECT count(*) FROM t").fetchone())
+
+    def load(self, source):
+        self.db.executemany("INSERT INTO t VALUES(1)", [()] * int(source.read()))
+
+
+def test_a_commit_without_batch_loses_no_rows():
+    group = raftko.TestGroup(1)
+    for path, commands in ("applied", 3), ("loaded", 0):
+        with warnings() as seen, blocking(group, 1, Rows(path), resume=None) as node:
+            node.session()
+            for _ in range(commands):
+                node.propose(b"row")
+            node.barrier()
+            node.snapshot()
+        assert len(seen) == 1 and "pass batch=True" in seen[0]
+        with blocking(group, 1, saved := Total()) as node:
+            node.barrier()
+        assert saved.total == 3
+
+
+def test_a_commit_that_is_not_the_hook_is_left_alone():
+    def apply(self, command):
+        node.position()
+        return Total.apply(self, command)
+
+    for methods, options in ({"apply": apply}, {"resume": None}), ({}, {}):
+        machine = total_with(commit=lambda *_: 1 / 0, **methods)
+        with warnings() as seen, blocking(raftko.TestGroup(1), 1, machine, **options) as node:
+            node.propose(b"1")
+            node.snapshot()
+        assert not seen
+
+
+def test_the_notes_example_over_http():
+    def post(key, url, form=""):
+        client.request("POST", url, form, {"Idempotency-Key": key})
+        return json.load(client.getresponse())
+
+    def child():
+        threading.Thread(target=notes.serve, args=(database, port), daemon=True).start()
+        while not client.sock:
+            try:
+                client.connect()
+            except ConnectionRefusedError:
+                time.sleep(0.01)
+        assert post("a", "/add?text=query") == [[1]] and post("b", "/add", "text=form") == [[2]]
+        assert post("c", "/delete", "id=1") == [["query"]] and post("d", "/delete?id=1") == []
+        assert post("e", "/delete?id=2") == [["form"]]
+
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    client = http.client.HTTPConnection("127.0.0.1", port)
+    database = notes.Database(Path("notes"), raftko.TestGroup(1).node(1))
+    in_child(child)
+    assert "RETURNING" not in str(notes.WRITES), "it needs SQLite 3.35"
 
 
 def test_the_notes_example():

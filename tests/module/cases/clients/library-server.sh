@@ -112,3 +112,39 @@ t_library_slow_disk() {
 	umount "$TMP/small"
 }
 t "library: a full snapshot_dir is named, and a slow load outlasts newer snapshots" t_library_slow_disk 1
+
+t_library_half_full() {
+	cluster demo 1 -s 8M
+	mkdir "$TMP/disk"
+	mount -t tmpfs -o size=3M disk "$TMP/disk"
+	server 1 <<-END
+		import notes, pathlib
+		database = notes.Database(pathlib.Path("$TMP/disk/notes"))
+		with warnings() as seen, database.node as node:
+		    for n in range(16): node.propose(b"%d\0/add?text=" % n + b"x" * 90000)
+		    begin_snapshot(node)
+		    assert node.run(60, until=lambda: len(seen) > 1) and "no room for a copy" in seen[-1], seen
+		    assert node.propose(b"last\0/add?text=x") == b"200 [[17]]"
+		    assert not os.system("mount -o remount,size=9M $TMP/disk")
+		    node.snapshot()
+	END
+	umount "$TMP/disk"
+}
+t "library: notes.py keeps running on a half-full disk, and saves once there is room" t_library_half_full 1
+
+t_library_stopped() {
+	cluster demo 1
+	server 1 <<-END
+		leads = []
+		with warnings() as seen, raises(OSError, "was stopped"):
+		    with raftko.BlockingNode(Total(), "total", threaded=True,
+		                             on_leader=lambda s: leads.append(s.is_leader)) as node:
+		        with raftko.BlockingNode(threaded=True) as client:
+		            client.propose(b"1")
+		            assert not os.system("$RAFT_TOOLS/raftctl down demo")
+		            time.sleep(5)
+		assert leads == [True, False], leads
+		assert len(seen) == 2 and all("demo was stopped" in line for line in seen), seen
+	END
+}
+t "library: when the group stops, threaded nodes log it, and tell on_leader" t_library_stopped 1
