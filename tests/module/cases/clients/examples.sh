@@ -68,6 +68,26 @@ t_total_refused() {
 }
 t "the examples never continue from the kernel's empty snapshot" t_total_refused 1
 
+has_lines() { [ "$(wc -l <"$1")" = "$2" ]; }
+
+t_tickets() {
+	local i last=0
+	cluster demo 2 -s 1M SnapshotAt=5
+	# The second run resumes, and the third catches up with an empty file.
+	for i in 1 1 2; do
+		: >"$TMP/drawn"
+		nsenter --net=/run/netns/n$i "$RAFT_TOOLS/example-tickets" "$TMP/state.$i" < <(seq 400) >"$TMP/drawn" &
+		until_true has_lines "$TMP/drawn" 400 || fail "the tickets: $(tail -1 "$TMP/drawn")"
+		seq $((last + 1)) $((last + 400)) | diff - "$TMP/drawn"
+		last=$((last + 400))
+		refused 1 'another replica holds' ns $i "$RAFT_TOOLS/example-tickets" "$TMP/state.$i"
+		until_true has_snapshot $i 0 || fail "node $i has no snapshot"
+		kill $!
+		wait $! || :
+	done
+}
+t "examples/tickets.c: an event loop, and a state on disk" t_tickets 2
+
 kv() { echo "${*:2}" | socat -t 60 - "UNIX-CONNECT:$TMP/kv.$1"; }
 
 t_kv() {
