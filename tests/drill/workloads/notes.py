@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
-"""examples/notes.py: SQLite on libraftko.  No row may be lost, doubled or different."""
+"""examples/notes.py: SQLite on libraftko.  No row may be lost, doubled or different.
+
+A row has a stamp: the session and number of its command, which a restore must not change."""
 import contextlib
 import errno
 import gc
@@ -14,7 +16,7 @@ from drill import Ack
 from plugin import Workload, require, step
 
 # The functions in which a server dies, and the most lines that it runs there first.
-DEATHS = {"apply": 40, "commit": 6, "_answer": 12, "answer": 30, "save": 5, "write": 20, "load": 10}
+DEATHS = {"apply": 40, "commit": 6, "_answer": 12, "answer": 30, "save": 8, "write": 20, "load": 10}
 
 
 class Notes(Workload):
@@ -25,6 +27,7 @@ class Notes(Workload):
         super().__init__(d)
         self.server = importlib.import_module("notes_server")
         self.served_group = {}      # by machine: the group in which it last answered
+        self.stamps = {}            # by text: as first acknowledged, in any group
         gc.freeze()                 # or each forked server copies all pages
 
     def new_group(self):
@@ -89,7 +92,11 @@ class Notes(Workload):
         return json.loads(body)
 
     def learn(self, m, rows):
-        for row, text in rows:
+        acked = {ack.value for ack in self.d.acked}
+        for row, text, stamp in rows:
+            require(bool(stamp) == self.server.uses_session(text.encode()) and
+                    (text not in acked or stamp == self.stamps[text]), 7,
+                    f"{m} has applied {text} in session {stamp}, not {self.stamps.get(text)}")
             require(self.rows.setdefault(row, text) == text, 1,
                     f"{m} has {text} in row {row}, not {self.rows[row]}")
         require(len(set(self.rows.values())) == len(self.rows), 7, f"{m} has added a row twice")
@@ -105,7 +112,9 @@ class Notes(Workload):
                                         f"Content-Length: {len(form)}\r\n\r\n{form}"))
         for value, client in zip(values, clients):
             if answer := self.receive(m, client):
-                self.learn(m, [(answer[0][0], value)])
+                (row, stamp), = answer
+                self.stamps.setdefault(value, stamp)
+                self.learn(m, [(row, value, stamp)])
             (acked if answer else self.unanswered).append(value)
         return acked
 
@@ -121,7 +130,8 @@ class Notes(Workload):
         if rows is None:
             return None
         self.learn(m, rows)
-        require(dict(rows) == self.rows, 1, f"{m} lacks rows: {self.rows.keys() - dict(rows)}")
+        lacking = self.rows.keys() - {row[0] for row in rows}
+        require(not lacking, 1, f"{m} lacks rows: {lacking}")
         return set(self.rows.values())
 
     def snapshot(self, m):
