@@ -764,11 +764,11 @@ t_library() {
 		        await asyncio.gather(node.propose(b"2"), node.propose(b"4"))
 		asyncio.run(main())
 	END
-	# The released module cannot wait for the state machine, so this barrier passes without one.
+	# The module of 6c57f27 cannot wait for the state machine, so its barrier passes without one.
 	with_library today <<-END
 		with raftko.BlockingNode() as client:
 		    client.propose(b"8", result=False)
-		    client.barrier()
+		    if "$RELEASED" == "6c57f27": client.barrier()
 	END
 	ctl 1 down g
 	module 1 today
