@@ -27,7 +27,9 @@ own_root() {
 	mount -o bind,ro "$TOP" "$root$TOP"
 	for path in etc var/lib; do mount -t tmpfs -o mode=755 raft "$root/$path/raft"; done
 	chmod 1777 "$root"/{tmp,dev/shm}
-	cp -a /dev/{null,zero,full,random,urandom,tty,kmsg,fd,stdin,stdout,stderr,raft} "$root/dev"
+	cp -a /dev/{null,zero,full,random,urandom,tty,kmsg,raft} "$root/dev"
+	ln -s /proc/self/fd "$root/dev/fd"
+	for path in 0:stdin 1:stdout 2:stderr; do ln -s "fd/${path%:*}" "$root/dev/${path#*:}"; done
 	mknod "$root/dev/loop-control" c 10 237
 	for minor in {0..63}; do mknod "$root/dev/loop$minor" b 7 "$minor"; done
 	ln -s pts/ptmx "$root/dev/ptmx"
