@@ -128,7 +128,7 @@ etcd() {
 	for name in protocols tls operations overload; do tap_include $name tests/etcd/$name.py build/raft-etcd-solo; done
 	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
 	# shellcheck disable=SC2046
-	tap_include import tests/etcd/same.sh --import build/raft-etcd-solo $(by_tier copy "" "")
+	tap_include import tests/etcd/same.sh --import build/raft-etcd-solo $(by_tier "copy guard" "" "")
 	[ "$TIER" = long ] || return 0
 	$lab/deps.sh bench
 	make -s build/raft-etcd-plain

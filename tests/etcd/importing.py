@@ -23,7 +23,8 @@ from relay import Relay, held
 
 PROGRAM, ETCD = map(os.path.abspath, sys.argv[1:3])
 ALL = {"key": b64("\0"), "range_end": b64("\0")}
-CASES = "copy refusals interruptions retries changes pages security".split()
+CASES = """copy guard refusals interruptions retries changes compactions elections pages
+           security""".split()
 UNFINISHED = "an import has not finished"
 
 
@@ -35,12 +36,24 @@ def start(*words, **variables):
     inherited = {name: value for name, value in os.environ.items() if "ETCDCTL" not in name}
     # An exit after an error frees nothing.
     variables["ASAN_OPTIONS"] = "detect_leaks=0:exitcode=99"
+    variables.setdefault("TEST_OBSERVATION_MS", "0")
     return subprocess.Popen([PROGRAM, "import", *words], env=inherited | variables, text=True,
                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
 
-def importer(source, destination):
-    return start("--endpoints", url(source), url(destination))
+def importer(source, destination, seconds=0):
+    return start("--endpoints", url(source), url(destination),
+                 TEST_OBSERVATION_MS=str(1000 * seconds))
+
+
+@contextlib.contextmanager
+def observing(source, destination, seconds):
+    """Yields an import that has copied all keys, and is stopped until the block ends."""
+    process = importer(source, destination, seconds)
+    assert any("Watching" in line for line in process.stdout), "the import does not observe"
+    process.send_signal(signal.SIGSTOP)
+    yield process
+    process.send_signal(signal.SIGCONT)
 
 
 def ends(process, status, text, name):
@@ -60,6 +73,10 @@ def revision(server):
 def lease(server, number):
     answer = server.call("lease/timetolive", ID=number, keys=True)
     return int(answer.get("TTL", 0)), int(answer.get("grantedTTL", 0)), answer.get("keys")
+
+
+def compact(server):
+    server.call("kv/compaction", revision=revision(server), physical=True)
 
 
 def fill(server, count, size, prefix="fill"):
@@ -144,6 +161,18 @@ def copy():
                (True, before), "a restore keeps them, and the revision goes forward")
 
 
+def guard():
+    with etcd() as source, daemons(1) as group:
+        source.call("lease/grant", ID=7, TTL=900)
+        source.put("lock", "", lease=7)
+        process = importer(source, group[1], 15)
+        while process.poll() is None:
+            source.call("lease/keepalive", ID=7)
+            time.sleep(0.2)
+        ends(process, 1, "lease 0000000000000007 was renewed", "a renewal fails the import")
+        serves_nothing(group[1], "then the group serves nothing")
+
+
 def quota_set(group, mib):
     group.restart(2, f"--memory {mib}M")
     wait_for(lambda: parse_metrics(group[1].request("/metrics", method="GET")[1])
@@ -174,7 +203,8 @@ def refusals():
         ends(importer(source, group[1]), 1, "--memory 6M", "the quota is still too small")
         serves_nothing(group[2], "that refusal does not open the group")
         quota_set(group, 6)
-        ends(importer(source, group[1]), 0, "Imported", "the advice leads to an import")
+        output = ends(importer(source, group[1]), 0, "Imported", "the advice leads to an import")
+        expect("quota" in output, False, "without a warning")
         expect(keys(group[2]), keys(source), "which has a key of exactly 1.5 MiB")
         for words, text in ((["--endpoints=127.0.0.1"], "HOST:PORT"), (["extra"], "one dest"),
                             (["--cacert=none"], "--cacert none: No such"), (["--x"], "--help"),
@@ -251,16 +281,14 @@ def changes():
             source.call("lease/grant", ID=number, TTL=900)
         source.put("leased", "", lease=1)
 
-        def compact():
-            source.call("kv/compaction", revision=revision(source), physical=True)
-
         for name, text, change in (
             ("a put", "key a was changed", lambda: source.put("a", "")),
             ("a delete", "key a was changed", lambda: source.delete("a")),
             ("a grant", "was granted", lambda: source.call("lease/grant", TTL=900)),
             ("a revoke", "key leased was", lambda: source.call("lease/revoke", ID=1)),
             ("a revoke without keys", "was revoked", lambda: source.call("lease/revoke", ID=2)),
-            ("a put and a compaction", "compacted", lambda: (source.put("a", ""), compact())),
+            ("a put and a compaction", "compacted",
+             lambda: (source.put("a", ""), compact(source))),
         ):
             with halfway(source, group[1]) as process:
                 change()
@@ -271,7 +299,7 @@ def changes():
         for key, number in ("brief", 4), ("short", 4), ("longer", 6):
             source.put(key, "", lease=number)
         with halfway(source, group[1]) as process:
-            compact()
+            compact(source)
             wait_for(lambda: not lease(source, 4)[1] and not lease(source, 5)[1])
         ends(process, 0, "Imported", "expiries, and a compaction of older revisions, do not")
         expect([group[1].get("brief"), group[1].get("short"), lease(group[1], 5)[1]],
@@ -283,21 +311,96 @@ def changes():
         expect(eventually(lambda: group[1].get("longer") is None), True, "imported leases expire")
 
 
-def pages():
+def compactions():
+    def expire(number):
+        wait_for(lambda: not lease(source, number)[1])
+
+    def leased(number, key):
+        source.call("lease/grant", ID=number, TTL=3)
+        source.put(key, "", lease=number)
+
     with etcd() as source, daemons(1) as group:
+        fill(source, 200, 5000)
+        for name, text, change in (
+            ("a put", "changed and compacted", lambda: source.put("a", "")),
+            ("a delete", "changed and compacted", lambda: source.delete("a")),
+            ("a put in the place of an expiry", "key brief was changed",
+             lambda: source.put("brief", "")),
+        ):
+            leased(1, "brief")
+            with observing(source, group[1], 1) as process:
+                change()
+                expire(1)
+                compact(source)
+            ends(process, 1, text, f"an expiry and a compaction do not hide {name}")
+        leased(1, "brief")
+        with halfway(source, group[1]) as process:
+            expire(1)
+            compact(source)
+        ends(process, 0, "copying again", "an expiry and a compaction during the copy")
+        expect(keys(group[1]), keys(source), "the copy is exact")
+    with etcd() as source, daemons(1) as group:
+        source.put("kept", "")
+        leased(1, "brief")
+        with observing(source, group[1], 1) as process:
+            expire(1)
+            compact(source)
+        ends(process, 0, "Imported 1 key", "an expiry and a compaction after the copy")
+        expect(keys(group[1]), keys(source), "the copy is exact")
+
+
+def elections():
+    """A restart of etcd's only member is an election, which renews all leases."""
+    port, peer = free_port(), f"http://127.0.0.1:{free_port()}"
+    source = Client("127.0.0.1", port)
+    command = [*theirs(ETCD, port, "data"), "--heartbeat-interval=10", "--election-timeout=100",
+               f"--listen-peer-urls={peer}"]
+
+    @contextlib.contextmanager
+    def restarted():
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as server:
+            try:
+                wait_for(lambda: source.request("/health", method="GET")[0] == 200)
+                yield
+            finally:
+                server.kill()
+
+    with daemons(1) as group, contextlib.ExitStack() as member:
+        member.enter_context(restarted())
+        source.call("lease/grant", ID=7, TTL=900)
+        source.put("lock", "", lease=7)
+        for renews in True, False:
+            time.sleep(3)
+            with observing(source, group[1], 4) as process:
+                member.close()
+                member.enter_context(restarted())
+            while renews and process.poll() is None:
+                source.call("lease/keepalive", ID=7)
+                time.sleep(0.2)
+            if renews:
+                ends(process, 1, "was renewed", "an election in etcd does not hide a client")
+        ends(process, 0, "Imported 1 key", "nor does it fail the import")
+
+
+def pages():
+    with etcd() as source, daemons(1, "--memory 40M") as group:
         fill(source, 112, 1)
         for n in range(25):
             source.put(f"large{n}", "x" * 1500000)
-        ends(importer(source, group[1]), 0, "Imported 137", "a page of large values is split")
+        output = ends(importer(source, group[1]), 0, "Imported 137",
+                      "a page of large values is split")
+        expect_in("fill 89% of the quota", output, "a nearly full quota draws a warning")
+        expect("users" in output, False, "an etcd without users draws none")
     with etcd() as source, daemons(1) as group:
-        ends(importer(source, group[1]), 0, "Imported 0 keys", "an empty etcd")
+        output = ends(importer(source, group[1]), 0, "Imported 0 keys", "an empty etcd")
+        expect_in("v2 API are not copied", output, "its keys may be those of version 2")
         for number in range(1, 2101):
             source.call("lease/grant", ID=number, TTL=900)
         ends(importer(source, group[1]), 0, "2100 leases", "more leases than fit one step")
 
 
 def security():
-    for name, issuer in ("ca", None), ("other", None), ("client", "ca"):
+    for name, issuer in ("ca", None), ("other", None), ("client", "ca"), ("root", "ca"):
         certificate(name, issuer)
     certificate("server", "ca", "subjectAltName=IP:127.0.0.1")
     Path("password").touch(0o600)
@@ -306,7 +409,7 @@ def security():
     port = free_port()
 
     def command(program, plain, directory):
-        return [*theirs(program, plain, directory), *tls, "--bcrypt-cost=4",
+        return [*theirs(program, plain, directory), *tls, "--bcrypt-cost=4", "--client-cert-auth",
                 f"--listen-client-urls=http://127.0.0.1:{plain},https://127.0.0.1:{port}"]
 
     with (running(ETCD, command) as plain, socket.socket() as closed,
@@ -337,6 +440,9 @@ def security():
             ends(start("--cacert=other.crt", "--insecure-skip-tls-verify", "--user=root",
                        "--password=p:w", url(group[1]), **variables), 0,
                  "users and roles are not copied", "--password and --insecure-skip-tls-verify")
+        with daemons(1) as group:
+            ends(start("--cert=root.crt", "--key=root.key", "--user=", url(group[1]), **variables),
+                 0, "users and roles are not copied", "a user who is known by a certificate")
 
 
 def peak_mib(pid):

@@ -14,6 +14,8 @@
  *
  * The single daemon gets no easy log.  Every few entries a new term makes the commands in flight
  * void, and the store goes through a snapshot.
+ *
+ * $TEST_OBSERVATION_MS replaces the time for which an import observes its source.
  */
 #include <err.h>
 #include <signal.h>
@@ -23,6 +25,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "import/import.h"
 #include "replica/replica.h"
 #include "snapshot_bytes.h"
 #include "test.h"
@@ -185,6 +188,8 @@ int __wrap_main(int argc, char **argv)
 {
 	char line[1024];
 
+	if (getenv("TEST_OBSERVATION_MS"))
+		observation_ms = atoi(getenv("TEST_OBSERVATION_MS"));
 	is_solo = argc != 3 || strcmp(argv[1], "--nodes");
 	if (raftko_test_create(&group, is_solo ? 1 : atoi(argv[2])))
 		errx(1, "cannot create a group in memory");

@@ -15,6 +15,7 @@
 static const char usage[] =
 	"Usage: raft-etcd import [OPTION]... DESTINATION\n"
 	"Copy a running etcd, with revisions and leases, into an empty group. Stop its clients first.\n"
+	"The import watches etcd for at least 25 seconds, and fails if a client still runs.\n"
 	"DESTINATION is the client URL of any raft-etcd of the group.\n"
 	"\n"
 	"The source, as for etcdctl; variables such as ETCDCTL_ENDPOINTS work, too:\n"

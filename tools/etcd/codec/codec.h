@@ -383,6 +383,7 @@ void proto_write(struct buffer *b, const struct message *m, const void *from);
 enum grpc_code {
 	GRPC_CANCELED = 1,
 	GRPC_INVALID_ARGUMENT = 3,
+	GRPC_PERMISSION_DENIED = 7,
 	GRPC_RESOURCE_EXHAUSTED = 8,
 	GRPC_FAILED_PRECONDITION = 9,
 	GRPC_ABORTED = 10,

@@ -4,6 +4,7 @@
  *
  * The source is read twice.  The first pass yields its size and its hash, before any key is
  * written.  The second pass sends the keys, and the destination's store must then have that hash.
+ * If etcd compacts the revision that is being read, both passes start again.
  */
 #include <err.h>
 #include <signal.h>
@@ -28,8 +29,12 @@ static const char unconfirmed[] =
 static struct source source;
 static struct remote *destination;
 static const char *_Atomic advice;	/* for an exit at this point, or NULL */
-static int64_t total_bytes;
-static uint32_t hash = HASH_EMPTY;
+
+/* One attempt, at one revision of the source.  @bytes and @hash come from the first pass. */
+static struct attempt {
+	int64_t id, measured, sent, bytes;
+	uint32_t hash;
+} attempt;
 
 static void advice_print(void)
 {
@@ -59,10 +64,9 @@ static const struct import_answer *step(struct import request)
 	const struct channel *c = &destination->channel;
 	const struct import_answer *answer;
 	static struct arena memory;
-	static int64_t id;
 
-	id = id ?: random_id();
-	request.id = id;
+	attempt.id = attempt.id ?: random_id();
+	request.id = attempt.id;
 	arena_free(&memory);
 	answer = remote_try(destination, &rpc, &request, &memory);
 	if (answer)
@@ -90,14 +94,12 @@ static void progress(const char *verb, int64_t keys)
 
 static void page_measure(const struct list *kvs)
 {
-	static int64_t keys;
-
 	for (size_t i = 0; i < kvs->n; i++) {
-		total_bytes += key_quota_bytes(kvs->at[i]);
-		hash = hash_add(hash, &key_value_message, kvs->at[i]);
+		attempt.bytes += key_quota_bytes(kvs->at[i]);
+		attempt.hash = hash_add(attempt.hash, &key_value_message, kvs->at[i]);
 	}
-	keys += kvs->n;
-	progress("Measured", keys);
+	attempt.measured += kvs->n;
+	progress("Measured", attempt.measured);
 }
 
 static void leases_measure(void)
@@ -105,31 +107,34 @@ static void leases_measure(void)
 	for (struct source_lease *l = source.leases; l < source.leases + source.n_leases; l++) {
 		if (!l->ttl)
 			continue;
-		total_bytes += sizeof(struct lease);
-		hash = hash_add(hash, &lease_message, &(struct lease_request){ l->id, l->ttl });
+		attempt.bytes += sizeof(struct lease);
+		attempt.hash = hash_add(attempt.hash, &lease_message,
+					&(struct lease_request){ l->id, l->ttl });
 	}
 }
 
 static bool has_room(const struct import_answer *limits)
 {
-	bool exceeds_log = limits->log_size && total_bytes > limits->log_size;
-	intmax_t mib = howmany(total_bytes, MIB);
+	bool exceeds_log = limits->log_size && attempt.bytes > limits->log_size;
+	intmax_t mib = howmany(attempt.bytes, MIB);
 
-	if (total_bytes >= limits->quota)
+	if (attempt.bytes >= limits->quota)
 		warnx("the keys need %jd MiB, but the quota is %jd MiB: %s --memory %jdM", mib,
 		      (intmax_t)limits->quota / MIB, "restart each raft-etcd with at least",
 		      2 * mib);
+	else if (attempt.bytes > limits->quota / 4 * 3)
+		warnx("warning: the keys fill %jd%% of the quota: %s --memory %jdM",
+		      (intmax_t)(100 * attempt.bytes / limits->quota),
+		      "after the import, restart each raft-etcd with", 2 * mib);
 	if (exceeds_log)
 		warnx("the keys need %jd MiB, but the log has %jd MiB: %s raftctl resize %.*s %jdM",
 		      mib, (intmax_t)limits->log_size / MIB, "on one node after another, run",
 		      (int)limits->group.len, limits->group.data, LOG_PER_STORE * mib);
-	return !exceeds_log && total_bytes < limits->quota;
+	return !exceeds_log && attempt.bytes < limits->quota;
 }
 
 static void page_send(const struct list *kvs)
 {
-	static int64_t keys;
-
 	for (size_t sent = 0; sent < kvs->n;) {
 		struct list batch = { kvs->at + sent };
 
@@ -140,8 +145,8 @@ static void page_send(const struct list *kvs)
 		}
 		step((struct import){ IMPORT_ADD, .kvs = batch });
 	}
-	keys += kvs->n;
-	progress("Copied", keys);
+	attempt.sent += kvs->n;
+	progress("Copied", attempt.sent);
 }
 
 static void leases_send(void)
@@ -170,28 +175,16 @@ static void verify(void)
 {
 	const struct import_answer *copy = step((struct import){ IMPORT_VERIFY });
 
-	if (copy->keys != source.n_keys || copy->hash != hash)
+	if (copy->keys != source.n_keys || copy->hash != attempt.hash)
 		errx(1, "the copy differs: it has %jd keys with hash %08jx, not %jd with hash %08x",
-		     (intmax_t)copy->keys, (uintmax_t)copy->hash, (intmax_t)source.n_keys, hash);
+		     (intmax_t)copy->keys, (uintmax_t)copy->hash, (intmax_t)source.n_keys,
+		     attempt.hash);
 	fputs("Verified the copy\n", stderr);
 }
 
-/* Closes the group to clients before the first pass, which may already be interrupted. */
-static void begin(struct remote *from)
+/* A refusal leaves the group as it was. */
+static _Noreturn void refuse(bool was_importing)
 {
-	bool was_importing = step((struct import){ IMPORT_PROBE })->is_importing;
-
-	source_open(&source, from);
-	/* Two groups may share an id, but the destination is known to be empty. */
-	if (from->cluster_id == destination->cluster_id && !source.n_keys)
-		errx(1, "the source and the destination are the same: give etcd's --endpoints");
-	advice = unfinished;
-	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
-	source_scan(&source, page_measure);
-	leases_measure();
-	if (has_room(step((struct import){ IMPORT_PROBE })))
-		return;
-	/* A refusal leaves the group as it was. */
 	if (!was_importing) {
 		step((struct import){ IMPORT_CANCEL, .revision = source.revision });
 		advice = NULL;
@@ -199,29 +192,58 @@ static void begin(struct remote *from)
 	exit(1);
 }
 
+/* Returns false if a compaction has cut it short. */
+static bool copy(bool was_importing)
+{
+	attempt = (struct attempt){ .hash = HASH_EMPTY };
+	/* Close the group to clients before the first pass, which may already be interrupted. */
+	advice = unfinished;
+	step((struct import){ IMPORT_BEGIN, .revision = source.revision });
+	if (!source_scan(&source, page_measure))
+		return false;
+	leases_measure();
+	if (!has_room(step((struct import){ IMPORT_PROBE })))
+		refuse(was_importing);
+	leases_send();
+	if (!source_scan(&source, page_send))
+		return false;
+	verify();
+	return changes_observe(&source);
+}
+
 void import_run(struct remote *from, struct remote *to)
 {
+	bool was_importing, has_users;
 	const struct header *result;
 
+	source.remote = from;
 	destination = to;
 	atexit(advice_print);
 	signal_catch(SIGINT);
 	signal_catch(SIGTERM);
-	begin(from);
+	was_importing = step((struct import){ IMPORT_PROBE })->is_importing;
+	changes_begin(&source);
+	/* Two groups may share an id, but the destination is known to be empty. */
+	if (from->cluster_id == to->cluster_id && !source.n_keys)
+		errx(1, "the source and the destination are the same: give etcd's --endpoints");
+	has_users = source_has_users(&source);
+	while (!copy(was_importing)) {
+		changes_resume(&source);
+		/* The next attempt must not replace an import that has replaced this one. */
+		step((struct import){ IMPORT_ADD });
+		fputs("Leases have expired, and the source was compacted: copying again\n", stderr);
+	}
+	/* Leases have run down or expired meanwhile. */
 	leases_send();
-	source_scan(&source, page_send);
-	verify();
-	/* Leases have run down, expired or been renewed meanwhile. */
-	source_refresh_leases(&source);
-	leases_send();
-	source_check(&source);
 	advice = unconfirmed;
 	result = step((struct import){ IMPORT_FINISH, .revision = source.checked })->header;
 	advice = NULL;
 	printf("Imported %jd keys and %zu leases at revision %jd. The group is at revision %jd.\n",
 	       (intmax_t)source.n_keys, source.n_leases, (intmax_t)source.revision,
 	       (intmax_t)result->revision);
-	if (from->channel.token && !to->channel.token)
+	if (!source.n_keys)
+		warnx("the source has no keys in the v3 API; keys of the v2 API are not copied");
+	if (has_users && !to->channel.token)
 		warnx("users and roles are not copied: see --password-file in raft-etcd(8)");
 }
 

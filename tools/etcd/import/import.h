@@ -3,7 +3,8 @@
  * import.h - "raft-etcd import": a gRPC client that copies etcd into a raft-etcd.
  *
  *   copy.c     the steps of an import
- *   source.c   reading etcd at one revision, and noticing changes
+ *   changes.c  noticing a client of etcd
+ *   source.c   reading etcd at one revision
  *   remote.c   calls with a login, retries and a choice of endpoints
  *   channel.c  one gRPC call at a time
  *   dial.c     endpoints, TCP and TLS
@@ -16,6 +17,8 @@
 #include <openssl/ssl.h>
 
 #include "../store/store.h"
+
+#define STOP_CLIENTS	"during the import: stop all clients of the source"
 
 struct endpoint {
 	const char *url, *authority, *host, *port;
@@ -74,37 +77,61 @@ struct rpc {
  * struct source_lease - a lease of etcd
  * @ttl: as granted, or 0 once it has expired
  * @deadline_ms: it cannot expire before this time of clock_ms()
+ * @latest_ms: it expires before this time, unless a client or an election renews it
+ * @has_keys: a scan has found one
  * @has_lost_keys: one of its keys was deleted after the deadline
- * @is_listed: source_check() has found it again
  */
 struct source_lease {
-	int64_t id, ttl, deadline_ms;
-	bool has_lost_keys, is_listed;
+	int64_t id, ttl, deadline_ms, latest_ms;
+	bool has_keys, has_lost_keys;
 };
 
 /**
  * struct source - etcd
- * @revision: at which the keys are read
- * @checked: the revisions after @revision, up to this one, were expiries of leases
+ * @origin: its revision when the import began
+ * @revision: at which the keys are read; @origin, unless that was compacted
+ * @checked: the revisions after @origin, up to this one, were expiries of leases
  * @leases: sorted by id
+ * @is_scanned: a scan has been completed
+ * @term: etcd's Raft term, which was read before each lease's @latest_ms
+ * @is_new_term: @until_ms does not allow for that term yet
+ * @extensions: how often the term has changed
+ * @began_ms: start of the observation
+ * @until_ms: its earliest end
  */
 struct source {
 	struct remote *remote;
-	int64_t revision, checked, n_keys;
+	int64_t origin, revision, checked, n_keys;
 	struct source_lease *leases;
 	size_t n_leases;
+	bool is_scanned, is_new_term;
+	uint64_t term;
+	unsigned int extensions;
+	int64_t began_ms, until_ms;
 };
 
 /* copy.c */
 void import_run(struct remote *from, struct remote *to);
 void import_cancel(struct remote *to);
 
+/* changes.c */
+extern int64_t observation_ms;
+void changes_begin(struct source *s);
+bool changes_check(struct source *s, int64_t newest);
+bool changes_observe(struct source *s);
+void changes_resume(struct source *s);
+
 /* source.c */
+extern const struct bytes key_nul;
 int64_t clock_ms(void);
-void source_open(struct source *s, struct remote *r);
-void source_scan(struct source *s, void (*visit)(const struct list *kvs));
-void source_refresh_leases(struct source *s);
-void source_check(struct source *s);
+_Noreturn void key_fail(struct bytes key, const char *problem);
+struct source_lease *source_lease(const struct source *s, int64_t id);
+void source_set_leases(struct source *s, const struct list *ids);
+struct header source_header(struct source *s);
+bool source_is_compacted(struct source *s, int64_t revision);
+void source_pin(struct source *s);
+bool source_scan(struct source *s, void (*visit)(const struct list *kvs));
+bool source_has_users(struct source *s);
 
 /* remote.c */
 _Noreturn void remote_fail(const struct remote *r);
