@@ -13,7 +13,7 @@ static void answer(struct call *c, const struct message *m, void *message)
 	stream_answer(c->stream, &c->memory, m, message);
 }
 
-static void text_add(struct list *l, struct arena *a, const char *text)
+void text_add(struct list *l, struct arena *a, const char *text)
 {
 	struct bytes *item = arena_get(a, sizeof(*item));
 
@@ -22,34 +22,6 @@ static void text_add(struct list *l, struct arena *a, const char *text)
 }
 
 /* --- The cluster ---------------------------------------------------------- */
-
-static void serve_members(struct call *c)
-{
-	struct header none = { .revision = NO_REVISION };
-	struct member_answer a = { .header = &none };
-	const struct raftko_member *peers = etcd.members;
-
-	replica_refresh_members();
-	for (int i = 0; i < etcd.n_members; i++) {
-		const struct member *known = member_find(&etcd.store, peers[i].id);
-		struct member *m = arena_get(&c->memory, sizeof(*m));
-		const char *url = arena_print(&c->memory, "udp://%s", peers[i].address);
-
-		m->id = peers[i].id;
-		m->is_learner = peers[i].flags & RAFTKO_LEARNER;
-		text_add(&m->peer_urls, &c->memory, url);
-		list_add(&a.members, &c->memory, m);
-		/* Clients look for endpoints here, also before the log has this daemon's. */
-		if (m->id == etcd.self.id)
-			known = &etcd.self;
-		if (known) {
-			m->name = known->name;
-			m->client_urls = known->client_urls;
-		}
-	}
-	answer(c, &member_answer_message, &a);
-	call_free(c);
-}
 
 static const char *alarm_text(struct arena *a, const struct alarm *alarm)
 {

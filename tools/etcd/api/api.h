@@ -44,7 +44,11 @@ void chores_turn(void);
 /* api.c */
 const struct route *route_find(struct bytes name, bool is_grpc);
 const char *route_elsewhere(struct bytes name, bool is_grpc);
+void text_add(struct list *l, struct arena *a, const char *text);
 void api_serve(struct stream *s, struct bytes data);
+
+/* members.c */
+void serve_members(struct call *c);
 
 /* kv.c */
 void api_write(struct call *c);

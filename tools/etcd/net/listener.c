@@ -178,6 +178,14 @@ static in_port_t port_of(const struct listener *l)
 	return ((const struct sockaddr_in *)l->address->ai_addr)->sin_port;
 }
 
+bool listeners_have_port(int port)
+{
+	for (const struct listener *l = listeners; l < listeners_end; l++)
+		if (ntohs(port_of(l)) == port)
+			return true;
+	return false;
+}
+
 /* [::] also takes IPv4 connections, which would collide with an IPv4 listener on its port. */
 static bool needs_v6only(const struct listener *v6)
 {

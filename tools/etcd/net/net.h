@@ -266,6 +266,7 @@ void stream_encode(const struct stream *s, struct arena *a, const struct message
 
 /* listener.c */
 void listener_add(const char *url, bool metrics_only);
+bool listeners_have_port(int port);
 void listeners_bind(void);
 void listeners_start(void);
 void listeners_resume(void);

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * members.c - the member list.
+ *
+ * Clients take their endpoints from this list, as "etcdctl --cluster" does.  But by default a
+ * daemon advertises the addresses that it listens at, and a wildcard or loopback address leads each
+ * client to its own machine.  So the list has no URL that may lead to another member.
+ */
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+
+#include "api.h"
+
+enum reach { REACH_GLOBAL, REACH_LOOPBACK, REACH_WILDCARD };
+
+/**
+ * struct url - a client URL of a member
+ * @home: the host of that member's Raft address
+ * @host: with brackets around an IPv6 address, as is @home
+ */
+struct url {
+	struct member *member;
+	struct bytes text;
+	const char *home, *host;
+	int port;
+};
+
+/* Returns the host of "HOST:PORT", and sets @port, to 0 if there is none. */
+static char *host_split(struct arena *a, const char *address, int *port)
+{
+	char *host = arena_print(a, "%.*s", (int)strcspn(address, "/"), address);
+	char *colon = strrchr(host, ':');
+
+	*port = 0;
+	if (colon && !strchr(colon, ']')) {
+		*port = atoi(colon + 1);
+		*colon = '\0';
+	}
+	return host;
+}
+
+static enum reach reach_of(const char *host)
+{
+	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST | AI_V4MAPPED,
+					.ai_family = AF_INET6 };
+	char bare[INET6_ADDRSTRLEN];
+	struct addrinfo *found;
+	struct in6_addr ip;
+	bool is_v4;
+
+	if (!strcasecmp(host, "localhost"))
+		return REACH_LOOPBACK;
+	host += *host == '[';
+	snprintf(bare, sizeof(bare), "%.*s", (int)strcspn(host, "]"), host);
+	if (getaddrinfo(bare, NULL, &hints, &found))
+		return REACH_GLOBAL;
+	ip = ((struct sockaddr_in6 *)found->ai_addr)->sin6_addr;
+	freeaddrinfo(found);
+	is_v4 = IN6_IS_ADDR_V4MAPPED(&ip);
+	if (is_v4 ? ip.s6_addr[12] == IN_LOOPBACKNET : IN6_IS_ADDR_LOOPBACK(&ip))
+		return REACH_LOOPBACK;
+	if (is_v4 ? !ip.s6_addr32[3] : IN6_IS_ADDR_UNSPECIFIED(&ip))
+		return REACH_WILDCARD;
+	return REACH_GLOBAL;
+}
+
+/* A daemon that listens at a wildcard address can be reached at the host of its Raft address. */
+static struct url *url_new(struct arena *a, struct member *m, const char *home, struct bytes text)
+{
+	const char *whole = arena_print(a, "%.*s", (int)text.len, text.data);
+	const char *address = strstr(whole, "://") ? strstr(whole, "://") + 3 : whole;
+	struct url *u = arena_get(a, sizeof(*u));
+
+	*u = (struct url){ m, text, home };
+	u->host = host_split(a, address, &u->port);
+	if (reach_of(u->host) == REACH_WILDCARD) {
+		u->text = bytes_of(arena_print(a, "%.*s%s%s", (int)(address - whole), whole, home,
+					       address + strlen(u->host)));
+		u->host = home;
+	}
+	return u;
+}
+
+static bool is_at_home(const struct url *u)
+{
+	return !strcmp(u->host, u->home);
+}
+
+/* Another machine's loopback URL can be true with a port of its own, as for a container. */
+static bool port_is_shared(const struct url *u, const struct list *urls)
+{
+	for (size_t i = 0; i < urls->n; i++) {
+		const struct url *other = urls->at[i];
+
+		if (other->member != u->member && other->port == u->port)
+			return true;
+	}
+	return u->member->id != etcd.self.id && listeners_have_port(u->port);
+}
+
+/* A URL that several members advertise, as after copying a file, is listed for one of them. */
+static bool belongs_to_another(const struct url *u, const struct list *urls)
+{
+	for (size_t i = 0; i < urls->n; i++) {
+		const struct url *other = urls->at[i];
+
+		if (other->member == u->member || bytes_compare(other->text, u->text))
+			continue;
+		if (is_at_home(other) != is_at_home(u) ? is_at_home(other) :
+							 other->member->id < u->member->id)
+			return true;
+	}
+	return false;
+}
+
+/* @client is the host that the client connects from, and @own_home the @home of this node. */
+static bool may_mislead(const struct url *u, const struct list *urls, const char *client,
+			const char *own_home)
+{
+	if (reach_of(u->host) != REACH_LOOPBACK)
+		return belongs_to_another(u, urls);
+	if (reach_of(client) == REACH_LOOPBACK)
+		client = own_home;
+	if (!strcmp(client, u->home) || reach_of(u->home) == REACH_LOOPBACK)
+		return false;
+	return port_is_shared(u, urls);
+}
+
+void serve_members(struct call *c)
+{
+	struct header none = { .revision = NO_REVISION };
+	struct member_answer answer = { .header = &none };
+	const char *own_home = "", *client;
+	struct arena *a = &c->memory;
+	struct list urls = {};
+	int port;
+
+	replica_refresh_members();
+	for (const struct raftko_member *p = etcd.members; p < etcd.members + etcd.n_members; p++) {
+		const struct member *known = member_find(&etcd.store, p->id);
+		const char *home = host_split(a, p->address, &port);
+		struct member *m = arena_get(a, sizeof(*m));
+
+		m->id = p->id;
+		m->is_learner = p->flags & RAFTKO_LEARNER;
+		text_add(&m->peer_urls, a, arena_print(a, "udp://%s", p->address));
+		list_add(&answer.members, a, m);
+		/* Clients look for endpoints here, also before the log has this daemon's. */
+		if (m->id == etcd.self.id) {
+			known = &etcd.self;
+			own_home = home;
+		}
+		if (!known)
+			continue;
+		m->name = known->name;
+		for (size_t i = 0; i < known->client_urls.n; i++)
+			list_add(&urls, a,
+				 url_new(a, m, home, *(struct bytes *)known->client_urls.at[i]));
+	}
+	client = host_split(a, c->stream->client->peer, &port);
+	for (size_t i = 0; i < urls.n; i++) {
+		struct url *u = urls.at[i];
+
+		if (!may_mislead(u, &urls, client, own_home))
+			list_add(&u->member->client_urls, a, &u->text);
+	}
+	stream_answer(c->stream, a, &member_answer_message, &answer);
+	call_free(c);
+}
