@@ -66,7 +66,8 @@ void serve_alarm(struct call *c)
 		c->unsupported = &needs_format;
 		call_write(c);
 	} else if (etcd.log.leader) {
-		call_read(c);
+		/* As in etcd, the list takes a commit, which "etcdctl endpoint health" checks. */
+		health_check(c);
 	} else {
 		call_end(c, &(struct outcome){});
 	}

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * api.c - the routes of etcd's API, the member list and the status.
+ * api.c - the routes of etcd's API, the admission of calls, and the status.
  *
  * Errors must have etcd's texts and codes, because clients compare them.
  */
 #include "api.h"
 
-enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
+#define SMALL_WRITE	4096		/* bytes that may still fit into a nearly full log */
 
 static void answer(struct call *c, const struct message *m, void *message)
 {
@@ -21,7 +21,7 @@ void text_add(struct list *l, struct arena *a, const char *text)
 	list_add(l, a, item);
 }
 
-/* --- The cluster ---------------------------------------------------------- */
+/* --- The status ----------------------------------------------------------- */
 
 static const char *alarm_text(struct arena *a, const struct alarm *alarm)
 {
@@ -47,28 +47,20 @@ static void serve_status(struct call *c)
 	a.raft_term = etcd.log.term;
 	a.raft_applied_index = etcd.log.applied;
 	a.is_learner = etcd.log.flags & RAFTKO_LEARNER;
-	if (!a.leader)
-		text_add(&a.errors, &c->memory, no_leader.text);
-	else if (etcd.stalled || etcd.log_is_full)
-		text_add(&a.errors, &c->memory, commits_stalled.text);
-	if (replica_unavailable()) {
+	if (serving_refusal(NEED_STORE))
 		a.header = &none;
-		text_add(&a.errors, &c->memory, replica_unavailable()->text);
+	/* Each need may fail for a reason of its own. */
+	for (enum need need = NEED_HEALTH; need > NEED_NOTHING; need--) {
+		const struct failure *f = serving_refusal(need);
+
+		if (f && f != serving_refusal(need - 1))
+			text_add(&a.errors, &c->memory, f->text);
 	}
-	if (store_is_importing(&etcd.store))
+	if (store_is_importing(&etcd.store) && serving_refusal(NEED_HEALTH) != &import_unfinished)
 		text_add(&a.errors, &c->memory, import_unfinished.text);
 	for (size_t i = 0; i < alarms.n; i++)
 		text_add(&a.errors, &c->memory, alarm_text(&c->memory, alarms.at[i]));
 	answer(c, &status_answer_message, &a);
-	call_free(c);
-}
-
-static void serve_health(struct call *c)
-{
-	bool refuses = replica_unavailable() || store_is_importing(&etcd.store);
-	struct health_answer serves = { refuses ? NOT_SERVING : SERVING };
-
-	answer(c, &health_answer_message, &serves);
 	call_free(c);
 }
 
@@ -89,44 +81,51 @@ static void serve_nothing(struct call *c)
 #define ELECTION	"/v3electionpb.Election/"
 
 static const struct route routes[] = {
-	{ "kv/range", KV "Range", &range_message, serve_range },
-	{ "kv/put", KV "Put", &put_message, serve_put },
-	{ "kv/deleterange", KV "DeleteRange", &delete_range_message, serve_delete },
-	{ "kv/txn", KV "Txn", &txn_message, serve_txn },
-	{ "kv/compaction", KV "Compact", &compaction_message, serve_compaction },
-	{ "watch", "/etcdserverpb.Watch/Watch", &watch_request_message, serve_watch, true },
-	{ "lease/grant", LEASE "LeaseGrant", &lease_grant_message, serve_grant },
-	{ "lease/revoke", LEASE "LeaseRevoke", &lease_request_message, serve_revoke },
+	{ "kv/range", KV "Range", &range_message, serve_range, NEED_READS },
+	{ "kv/put", KV "Put", &put_message, serve_put, NEED_WRITES },
+	{ "kv/deleterange", KV "DeleteRange", &delete_range_message, serve_delete, NEED_WRITES },
+	{ "kv/txn", KV "Txn", &txn_message, serve_txn, NEED_WRITES },
+	{ "kv/compaction", KV "Compact", &compaction_message, serve_compaction, NEED_WRITES },
+	{ "watch", "/etcdserverpb.Watch/Watch", &watch_request_message, serve_watch, NEED_EVENTS,
+	  .has_many = true },
+	{ "lease/grant", LEASE "LeaseGrant", &lease_grant_message, serve_grant, NEED_WRITES },
+	{ "lease/revoke", LEASE "LeaseRevoke", &lease_request_message, serve_revoke, NEED_WRITES },
 	{ "lease/keepalive", LEASE "LeaseKeepAlive", &lease_request_message, serve_keepalive,
-	  true },
-	{ "lease/timetolive", LEASE "LeaseTimeToLive", &lease_request_message,
-	  serve_time_to_live },
-	{ "lease/leases", LEASE "LeaseLeases", &nothing_message, serve_leases },
-	{ "kv/lease/revoke", "", &lease_request_message, serve_revoke },
-	{ "kv/lease/timetolive", "", &lease_request_message, serve_time_to_live },
-	{ "kv/lease/leases", "", &nothing_message, serve_leases },
-	{ "cluster/member/list", CLUSTER "MemberList", &nothing_message, serve_members,
+	  NEED_WRITES, .has_many = true },
+	{ "lease/timetolive", LEASE "LeaseTimeToLive", &lease_request_message, serve_time_to_live,
+	  NEED_READS },
+	{ "lease/leases", LEASE "LeaseLeases", &nothing_message, serve_leases, NEED_READS },
+	{ "kv/lease/revoke", "", &lease_request_message, serve_revoke, NEED_WRITES },
+	{ "kv/lease/timetolive", "", &lease_request_message, serve_time_to_live, NEED_READS },
+	{ "kv/lease/leases", "", &nothing_message, serve_leases, NEED_READS },
+	{ "cluster/member/list", CLUSTER "MemberList", &nothing_message, serve_members, NEED_STORE,
 	  .is_open = true },
-	{ "maintenance/status", MAINTENANCE "Status", &nothing_message, serve_status,
+	{ "maintenance/status", MAINTENANCE "Status", &nothing_message, serve_status, NEED_NOTHING,
 	  .is_open = true },
-	{ "maintenance/hash", MAINTENANCE "Hash", &nothing_message, serve_hash },
-	{ "maintenance/hashkv", MAINTENANCE "HashKV", &hash_request_message, serve_hash },
-	{ "maintenance/alarm", MAINTENANCE "Alarm", &alarm_message, serve_alarm },
-	{ "maintenance/defragment", MAINTENANCE "Defragment", &nothing_message, serve_nothing },
+	{ "maintenance/hash", MAINTENANCE "Hash", &nothing_message, serve_hash, NEED_READS },
+	{ "maintenance/hashkv", MAINTENANCE "HashKV", &hash_request_message, serve_hash,
+	  NEED_READS },
+	{ "maintenance/alarm", MAINTENANCE "Alarm", &alarm_message, serve_alarm, NEED_READS },
+	{ "maintenance/defragment", MAINTENANCE "Defragment", &nothing_message, serve_nothing,
+	  NEED_STORE },
 	{ "auth/authenticate", "/etcdserverpb.Auth/Authenticate", &credentials_message,
-	  serve_authenticate, .is_open = true },
-	{ "lock/lock", LOCK "Lock", &lock_message, serve_lock, false, true },
-	{ "lock/unlock", LOCK "Unlock", &unlock_message, serve_unlock, false, true },
-	{ "election/campaign", ELECTION "Campaign", &campaign_message, serve_lock, false,
-	  true },
+	  serve_authenticate, NEED_STORE, .is_open = true },
+	{ "lock/lock", LOCK "Lock", &lock_message, serve_lock, NEED_WRITES, .has_no_codes = true },
+	{ "lock/unlock", LOCK "Unlock", &unlock_message, serve_unlock, NEED_WRITES,
+	  .has_no_codes = true },
+	{ "election/campaign", ELECTION "Campaign", &campaign_message, serve_lock, NEED_WRITES,
+	  .has_no_codes = true },
 	{ "election/proclaim", ELECTION "Proclaim", &proclaim_message, serve_leadership,
-	  false, true },
-	{ "election/leader", ELECTION "Leader", &lock_message, serve_leader, false, true },
-	{ "election/observe", ELECTION "Observe", &lock_message, serve_observe, true, true },
-	{ "election/resign", ELECTION "Resign", &resign_message, serve_leadership, false,
-	  true },
-	{ "", IMPORT_METHOD, &import_message, serve_import },
-	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health, .is_open = true },
+	  NEED_WRITES, .has_no_codes = true },
+	{ "election/leader", ELECTION "Leader", &lock_message, serve_leader, NEED_READS,
+	  .has_no_codes = true },
+	{ "election/observe", ELECTION "Observe", &lock_message, serve_observe, NEED_READS,
+	  .has_many = true, .has_no_codes = true },
+	{ "election/resign", ELECTION "Resign", &resign_message, serve_leadership, NEED_WRITES,
+	  .has_no_codes = true },
+	{ "", IMPORT_METHOD, &import_message, serve_import, NEED_READS },
+	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health, NEED_NOTHING,
+	  .is_open = true },
 };
 
 /* Unsupported parts of etcd's API, with the alternative. */
@@ -158,9 +157,46 @@ const char *route_elsewhere(struct bytes name, bool is_grpc)
 	return NULL;
 }
 
+/* --- Admission ------------------------------------------------------------ */
+
+/*
+ * For a request that has had no effect yet.  etcd's Go client spreads its calls over all endpoints,
+ * and repeats a write on the next one only after an error with this very text.
+ */
+static const struct failure *refusal(const struct stream *s, enum need need)
+{
+	static const struct failure try_next = {
+		"there is no connection available", GRPC_UNAVAILABLE
+	};
+	const struct failure *f = serving_refusal(need);
+	const struct route *r = s->route;
+
+	if (f == &cannot_apply && s->by == &by_grpc && r && r->need == NEED_WRITES &&
+	    !strncmp(r->method, KV, strlen(KV)))
+		return &try_next;
+	return f;
+}
+
+const struct failure *api_admit(const struct stream *s)
+{
+	return refusal(s, NEED_LEADER);
+}
+
+/* Other calls end by their timeout.  A waiter keeps its place while the store is current. */
+const struct failure *api_dismiss(const struct stream *s)
+{
+	if (s->needs_leader)
+		return serving_refusal(NEED_LEADER);
+	if (s->route && s->route->has_many)
+		return serving_refusal(s->route->need);
+	return s->ops && s->ops->resumes_elsewhere ? serving_refusal(NEED_READS) : NULL;
+}
+
 /* Serves one request message. */
 void api_serve(struct stream *s, struct bytes data)
 {
+	bool is_large = s->route->need == NEED_WRITES && data.len > SMALL_WRITE;
+	const struct failure *f;
 	const char *error;
 	struct call *c;
 
@@ -173,13 +209,13 @@ void api_serve(struct stream *s, struct bytes data)
 	data = arena_copy(&c->memory, data.data, data.len);
 	error = s->by->read(&c->memory, s->route->request, data, &c->request);
 	call_attach(c, s, data.len);
+	f = refusal(s, is_large ? NEED_EVENTS : s->route->need);
 	if (error)
 		call_refuse(c, &(struct failure){ error, s->by == &by_grpc ? 13 : 3 });
-	else if (!replica_unavailable())
-		call_dispatch(c);
-	else if (s->route->serve == serve_status || s->route->serve == serve_health ||
-		 s->route->serve == serve_snapshot)
+	else if (f)
+		call_refuse(c, f);
+	else if (s->route->serve == serve_health || serving_refusal(NEED_STORE))
 		s->route->serve(c);
 	else
-		call_refuse(c, replica_unavailable());
+		call_dispatch(c);
 }

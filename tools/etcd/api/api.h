@@ -45,6 +45,8 @@ void chores_turn(void);
 const struct route *route_find(struct bytes name, bool is_grpc);
 const char *route_elsewhere(struct bytes name, bool is_grpc);
 void text_add(struct list *l, struct arena *a, const char *text);
+const struct failure *api_admit(const struct stream *s);
+const struct failure *api_dismiss(const struct stream *s);
 void api_serve(struct stream *s, struct bytes data);
 
 /* members.c */
@@ -88,6 +90,8 @@ void serve_leader(struct call *c);
 void serve_observe(struct call *c);
 
 /* health.c */
+void health_check(struct call *c);
+void serve_health(struct call *c);
 bool health_serve(struct stream *s, struct bytes path, struct bytes query);
 
 /* metrics.c */

@@ -212,19 +212,20 @@ static void log_room_check(const struct raft_ioc_status *status)
 
 void chores_turn(void)
 {
-	struct raft_ioc_status status;
+	struct raft_ioc_status status = {};
 
 	if (now_ms < next_round)
 		return;
 	next_round = now_ms + CHORES_MS;
 	replica_refresh_status();
 	replica_refresh_members();
-	if (replica_unavailable())
+	if (serving_refusal(NEED_STORE))
 		return;
 	if (module_status(&status, NULL)) {
 		log_size_check(&status);
 		log_room_check(&status);
 	}
+	serving_update(&status);
 	leases_expire();
 	auto_compact();
 	advance_clock();

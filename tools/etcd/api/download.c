@@ -164,7 +164,7 @@ void serve_snapshot(struct call *c)
 	call_free(c);
 	if (s->state)
 		return;
-	if (replica_unavailable()) {
+	if (serving_refusal(NEED_STORE)) {
 		download_fail(s, GRPC_FAILED_PRECONDITION,
 			      "this node is not up to date: use another, or raftctl backup --local");
 		return;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * health.c - /health, /livez and /readyz, with the checks and parameters of etcd 3.5.
+ * health.c - /health, /livez and /readyz as in etcd 3.5, and gRPC's health service.
  *
  * Neither a leader nor a quorum proves that writes work, so readiness takes a commit.
  */
 #include "api.h"
 
+enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
 enum check { CHECK_CORRUPTION, CHECK_SERIALIZABLE, CHECK_LINEARIZABLE, CHECKS };
 
 static const char *const check_names[CHECKS] = {
@@ -22,6 +23,32 @@ struct probe {
 	unsigned int checks;
 	bool verbose;
 };
+
+/* Ends @c without a failure if this node can serve, and an empty write commits. */
+void health_check(struct call *c)
+{
+	const struct outcome refused = { .failure = serving_refusal(NEED_HEALTH) };
+
+	if (refused.failure)
+		call_end(c, &refused);
+	else
+		commits_probe(c);
+}
+
+static void service_checked(struct call *c, const struct outcome *o)
+{
+	struct health_answer answer = { o->failure ? NOT_SERVING : SERVING };
+
+	call_respond(c, (struct response){ &health_answer_message, &answer });
+}
+
+void serve_health(struct call *c)
+{
+	c->done = service_checked;
+	health_check(c);
+}
+
+/* --- Pages ---------------------------------------------------------------- */
 
 /* Whether @query has the parameter @name with @value, or with any value if that is NULL. */
 static bool query_has(struct bytes query, const char *name, const char *value)
@@ -44,12 +71,11 @@ static void commit_done(struct call *c, const struct outcome *o)
 {
 	const struct probe *p = c->request;
 
-	p->respond(c->stream, p, call_is_barred(c) ? &import_unfinished : o->failure);
+	p->respond(c->stream, p, o->failure);
 }
 
 static void probe_run(struct stream *s, const struct probe *p)
 {
-	static const struct failure behind = { "the revision has not been raised yet" };
 	static const struct route route;
 	struct call *call;
 
@@ -57,19 +83,15 @@ static void probe_run(struct stream *s, const struct probe *p)
 		p->respond(s, p, NULL);
 		return;
 	}
-	if (s->client->over_limit || !etcd.log.leader) {
-		p->respond(s, p, s->client->over_limit ? &too_many_connections : &no_leader);
-		return;
-	}
-	if (replica_unavailable() || revision_is_behind()) {
-		p->respond(s, p, replica_unavailable() ?: &behind);
+	if (s->client->over_limit) {
+		p->respond(s, p, &too_many_connections);
 		return;
 	}
 	call = call_new(commit_done);
 	call->request = (void *)arena_copy(&call->memory, p, sizeof(*p)).data;
 	call_attach(call, s, 0);
 	s->route = &route;
-	commits_probe(call);
+	health_check(call);
 }
 
 static void health_fail(struct stream *s, const char *reason, const char *detail)

@@ -73,6 +73,8 @@ static struct response read_run(struct call *c)
 	return f ? (struct response){ .failure = f } : op_response(&answer, &response_too_large);
 }
 
+static const struct query read_query = { read_cost, read_run };
+
 static void op_written(struct call *c, const struct outcome *o)
 {
 	if (o->failure)
@@ -103,7 +105,6 @@ void api_write(struct call *c)
 
 static void serve_op(struct call *c, struct op op)
 {
-	static const struct query read = { read_cost, read_run };
 	const struct failure *f;
 
 	c->command.op = arena_get(&c->memory, sizeof(op));
@@ -119,12 +120,36 @@ static void serve_op(struct call *c, struct op op)
 	if (f)
 		call_refuse(c, f);
 	else
-		query_begin(c, &read, op.range && op.range->serializable);
+		query_begin(c, &read_query, op.range && op.range->serializable);
+}
+
+/* "etcdctl endpoint health" reads this key, and before version 3.5 checks nothing else. */
+static bool is_health_check(const struct call *c)
+{
+	const struct range *r = c->request;
+
+	return bytes_are(r->key, "health") && !r->range_end.len && !r->serializable &&
+	       c->stream->by == &by_grpc && etcd.log.leader && !key_find(&etcd.store, r->key);
+}
+
+static void health_checked(struct call *c, const struct outcome *o)
+{
+	if (o->failure)
+		stream_end(c->stream, o->failure);
+	else
+		query_begin(c, &read_query, false);
 }
 
 void serve_range(struct call *c)
 {
-	serve_op(c, (struct op){ .range = c->request });
+	if (!is_health_check(c)) {
+		serve_op(c, (struct op){ .range = c->request });
+		return;
+	}
+	c->command.op = arena_get(&c->memory, sizeof(struct op));
+	c->command.op->range = c->request;
+	c->done = health_checked;
+	health_check(c);
 }
 
 void serve_put(struct call *c)

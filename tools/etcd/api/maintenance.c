@@ -125,10 +125,11 @@ static void serve_auth_status(struct call *c)
 
 static const struct route routes[] = {
 	{ "maintenance/transfer-leadership", "/etcdserverpb.Maintenance/MoveLeader",
-	  &move_leader_message, serve_move_leader },
+	  &move_leader_message, serve_move_leader, NEED_STORE },
 	{ "maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot", &nothing_message,
-	  serve_snapshot, .has_many = true },
-	{ "auth/status", "/etcdserverpb.Auth/AuthStatus", &nothing_message, serve_auth_status },
+	  serve_snapshot, NEED_NOTHING, .has_many = true },
+	{ "auth/status", "/etcdserverpb.Auth/AuthStatus", &nothing_message, serve_auth_status,
+	  NEED_STORE },
 };
 
 /* Finds a call of the store or of this file, by its gRPC method or its JSON path. */

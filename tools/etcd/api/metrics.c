@@ -171,7 +171,8 @@ static void server_write(struct buffer *b)
 		     family(b, "etcd_server_version", "gauge", "Version of the API."));
 	buffer_print(b, "%s{server_id=\"%x\"} 1\n",
 		     family(b, "etcd_server_id", "gauge", "Node id, in hex."), etcd.log.node);
-	gauge(b, "etcd_server_has_leader", !!etcd.log.leader, "1 if a leader is known.");
+	gauge(b, "etcd_server_has_leader", !serving_refusal(NEED_LEADER),
+	      "1 if a leader is known, and this node can follow it.");
 	gauge(b, "etcd_server_is_leader", etcd.log.leader == etcd.log.node, "1 on the leader.");
 	gauge(b, "etcd_server_is_learner", !!(etcd.log.flags & RAFTKO_LEARNER), "1 on a learner.");
 	counter(b, "etcd_server_leader_changes_seen_total", etcd.count.leader_changes,

@@ -39,11 +39,6 @@ static bool monitoring_serve(struct stream *s, struct bytes path, struct bytes q
 	return true;
 }
 
-static bool has_leader(void)
-{
-	return etcd.log.leader;
-}
-
 void api_init(void)
 {
 	etcd.before_compaction = watches_flush;
@@ -51,7 +46,8 @@ void api_init(void)
 		.route = server_route,
 		.elsewhere = route_elsewhere,
 		.check_token = password_check,
-		.has_leader = has_leader,
+		.admit = api_admit,
+		.dismiss = api_dismiss,
 		.serve = api_serve,
 		.serve_page = monitoring_serve,
 		.fill_header = header_fill,

@@ -377,7 +377,10 @@ bool clients_turn(void)
 	return !TAILQ_EMPTY(&run_queue);
 }
 
-/* Once a second: timeouts, and a turn for each stream's timers. */
+/*
+ * Once a second: timeouts, and a turn for each stream's timers.  Streams outlast an election, so
+ * the lack of a leader counts only once the node is @leaderless for longer.
+ */
 void clients_tick(bool leaderless)
 {
 	struct client *c;
@@ -390,8 +393,10 @@ void clients_tick(bool leaderless)
 			client_abort(c, is_logged ? NULL : "TLS: handshake timeout");
 		client_shed(c);
 		TAILQ_FOREACH(s, &c->streams, next) {
-			if (leaderless && s->needs_leader)
-				stream_end(s, &no_leader);
+			const struct failure *f = service.dismiss(s);
+
+			if (f && (f != &no_leader || leaderless))
+				stream_end(s, f);
 			if (!s->queue)
 				stream_wake(s);
 		}

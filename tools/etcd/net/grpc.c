@@ -286,8 +286,8 @@ static int request_begin(struct stream *s)
 		s->refusal = too_many_connections;
 	if (s->route)
 		service.started(s);
-	if (s->needs_leader && !service.has_leader())
-		stream_end(s, &no_leader);
+	if (s->needs_leader && service.admit(s))
+		stream_end(s, service.admit(s));
 	/* A CONNECT request has no path. */
 	if (!s->route && !s->refusal.text)
 		s->refusal = (struct failure){ "malformed method name", GRPC_UNIMPLEMENTED };

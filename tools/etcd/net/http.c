@@ -253,8 +253,8 @@ static void call_serve(struct stream *s, const struct http_head *h, struct bytes
 	service.started(s);
 	if (s->client->over_limit)
 		stream_end(s, &too_many_connections);
-	else if (s->needs_leader && !service.has_leader())
-		stream_end(s, &no_leader);
+	else if (s->needs_leader && service.admit(s))
+		stream_end(s, service.admit(s));
 	else
 		body_serve(s, body.len ? body : bytes_of(""));
 	stream_wake(s);

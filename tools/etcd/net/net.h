@@ -34,10 +34,22 @@ struct stream;
 LIST_HEAD(stream_calls, call);
 TAILQ_HEAD(stream_list, stream);
 
+/* What a client needs of this node.  Each value includes those before it. */
+enum need {
+	NEED_NOTHING,
+	NEED_STORE,		/* a member's store that has once been current */
+	NEED_READS,		/* it follows the log */
+	NEED_WRITES,		/* small writes commit */
+	NEED_EVENTS,		/* all writes commit, so watches are of use */
+	NEED_LEADER,		/* for a client that asks for one */
+	NEED_HEALTH,		/* not even a brief stall */
+};
+
 /**
  * struct route - a call of etcd's API
  * @path: its name by JSON, after the version; empty if it has none there
  * @method: its name by gRPC
+ * @need: it is refused if the node cannot meet this need
  * @has_many: it may have several requests, and several answers to each
  * @has_no_codes: all its failures have the code 2, as in etcd
  * @is_open: it needs no password: clients ask for it before they have a token
@@ -46,6 +58,7 @@ struct route {
 	const char *path, *method;
 	const struct message *request;
 	void (*serve)(struct call *c);
+	enum need need;
 	bool has_many, has_no_codes, is_open;
 };
 
@@ -54,7 +67,8 @@ struct route {
  * @route: finds a call by its gRPC method or JSON path, or returns NULL
  * @elsewhere: returns the alternative to an unsupported call, or NULL
  * @check_token: returns NULL if the token grants access, or the error for the client
- * @has_leader: whether the group has a leader
+ * @admit: returns why a new stream that needs a leader is refused, or NULL
+ * @dismiss: returns why an open stream should continue on another node, or NULL
  * @serve: serves one request message
  * @serve_page: responds to an HTTP request outside the API.  Returns false for an unknown path
  * @fill_header: completes the header of a response
@@ -67,7 +81,8 @@ struct service {
 	const struct route *(*route)(struct bytes name, bool is_grpc);
 	const char *(*elsewhere)(struct bytes name, bool is_grpc);
 	const struct failure *(*check_token)(struct bytes token);
-	bool (*has_leader)(void);
+	const struct failure *(*admit)(const struct stream *s);
+	const struct failure *(*dismiss)(const struct stream *s);
 	void (*serve)(struct stream *s, struct bytes data);
 	bool (*serve_page)(struct stream *s, struct bytes path, struct bytes query);
 	void (*fill_header)(struct arena *a, struct header **h);
@@ -189,7 +204,7 @@ struct client {
  * @begun: a response was sent
  * @is_whole: the client has sent its last request
  * @ended: the server has sent its status
- * @needs_leader: it ends if the group stays without a leader
+ * @needs_leader: the client has asked for NEED_LEADER
  * @memory: is freed with the stream
  * @id: this field and the following ones belong to grpc.c
  */

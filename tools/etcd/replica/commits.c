@@ -41,9 +41,12 @@ void commits_probe(struct call *c)
 
 static void probe_done(struct call *c, const struct outcome *o)
 {
+	/* The probe may have brought news, such as the start of an import. */
+	const struct outcome result = { .failure = serving_refusal(NEED_HEALTH) ?: o->failure };
+
 	(void)c;
 	probe_in_flight = false;
-	calls_end(&probing, o);
+	calls_end(&probing, &result);
 }
 
 static void probe_start(void)
@@ -63,10 +66,9 @@ static void probe_start(void)
 /* Call after replica_turn(), so that a pause of this process does not look like a stall. */
 void commits_turn(void)
 {
-	bool stuck = etcd.stalled || etcd.log_is_full;
-	const struct outcome failed = { .failure = stuck ? &commits_stalled : &no_leader };
+	const struct outcome failed = { .failure = serving_refusal(NEED_HEALTH) };
 
-	if (stuck || !etcd.log.leader) {
+	if (failed.failure) {
 		calls_end(&waiting, &failed);
 		calls_end(&probing, &failed);
 	}

@@ -6,12 +6,14 @@
  */
 #include <err.h>
 #include <errno.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "replica.h"
 
 static pid_t saver;	/* the child that writes a snapshot, or 0 */
+static int saver_file;
 
 static int apply(void *store, const struct raftko_command *c, FILE *result)
 {
@@ -60,6 +62,7 @@ static int save(void *store, FILE *out)
 	if (child < 0)
 		return -errno;
 	saver = child;
+	saver_file = fileno(out);
 	if (child)
 		return RAFTKO_SAVE_LATER;
 	store_save(store, out);
@@ -126,6 +129,14 @@ const struct raftko_machine replica_machine = {
 bool replica_is_saving(void)
 {
 	return saver;
+}
+
+/* How much of its snapshot the child has written, or 0 if there is no child. */
+uint64_t replica_saved_bytes(void)
+{
+	struct stat file;
+
+	return saver && !fstat(saver_file, &file) ? file.st_size : 0;
 }
 
 void replica_turn(void)

@@ -3,6 +3,7 @@
  * replica.h - the store on the replicated log, and the requests that wait for either.
  *
  *   replica.c  the store as a state machine of libraftko
+ *   serving.c  whether this node can serve
  *   query.c    scheduling of reads
  *   commits.c  whether the group commits
  *   calls.c    requests that wait for the log
@@ -158,6 +159,11 @@ void commits_note(void);
 void commits_probe(struct call *c);
 void commits_turn(void);
 
+/* serving.c */
+extern const struct failure cannot_apply;
+const struct failure *serving_refusal(enum need need);
+void serving_update(const struct raft_ioc_status *status);
+
 /* query.c */
 void query_begin(struct call *c, const struct query *query, bool serializable);
 void query_respond(struct call *c, struct response r);
@@ -170,12 +176,12 @@ void queries_turn(void);
 int replica_check(int result);
 void replica_refresh_status(void);
 void replica_refresh_members(void);
-const struct failure *replica_unavailable(void);
 void leases_doubt(void);
 
 /* replica.c */
 extern const struct raftko_machine replica_machine;
 bool replica_is_saving(void);
+uint64_t replica_saved_bytes(void);
 void replica_turn(void);
 
 /* format.c */

@@ -48,21 +48,6 @@ void replica_refresh_members(void)
 	quota_update();
 }
 
-/* Returns why clients must not see this node's store, or NULL. */
-const struct failure *replica_unavailable(void)
-{
-	static const struct failure removed = {
-		"this node was removed from the group: use another node", GRPC_UNAVAILABLE
-	};
-	static const struct failure behind = {
-		"this node has not caught up with a quorum yet: use another node", GRPC_UNAVAILABLE
-	};
-
-	if (etcd.log.flags & RAFTKO_REMOVED)
-		return &removed;
-	return etcd.catching_up ? &behind : NULL;
-}
-
 /* The deadlines of all renewals that this node has received so far may be too late. */
 void leases_doubt(void)
 {
