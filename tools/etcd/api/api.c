@@ -39,6 +39,7 @@ static void serve_status(struct call *c)
 		.version = bytes_of(VERSION_SAID),
 		.db_size = size,
 		.db_size_in_use = size,
+		.db_size_quota = takes_newer_fields(c->stream) ? etcd.quota : 0,
 	};
 
 	replica_refresh_status();

@@ -26,6 +26,12 @@ struct settings {
 
 extern struct settings settings;
 
+/* gRPC clients skip a field that is newer than VERSION_SAID, but a JSON parser may reject it. */
+static inline bool takes_newer_fields(const struct stream *s)
+{
+	return s->by == &by_grpc;
+}
+
 /* service.c */
 void api_init(void);
 void api_turn(void);

@@ -200,6 +200,8 @@ static struct response hash_run(struct call *c)
 	if (!f)
 		a->hash = store_hash(&etcd.store, at.revision ?: INT64_MAX, !is_kv);
 	a->compact_revision = is_kv ? etcd.store.compacted : 0;
+	if (is_kv && takes_newer_fields(c->stream))
+		a->hash_revision = at.revision > 0 ? at.revision : etcd.store.revision;
 	return (struct response){ &hash_answer_message, a, f };
 }
 

@@ -189,7 +189,9 @@ static void watch_create(struct watch_stream *ws, struct watch_create c)
 	/* As in etcd, no key means the smallest key. */
 	if (!c.key.len)
 		c.key = (struct bytes){ "", 1 };
-	if (!range_contains(c.key, c.range_end, c.key))
+	if (c.start_revision < 0)
+		error = compacted.text;
+	else if (!range_contains(c.key, c.range_end, c.key))
 		error = "mvcc: watcher range is empty";
 	else if (c.watch_id && watcher_find(ws, c.watch_id))
 		error = "mvcc: duplicate watch ID provided on the WatchStream";

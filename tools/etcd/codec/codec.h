@@ -135,7 +135,7 @@ struct compaction {
 struct hash_answer {
 	struct header *header;
 	uint64_t hash;
-	int64_t compact_revision;
+	int64_t compact_revision, hash_revision;
 };
 
 struct lease_request {
@@ -199,7 +199,7 @@ struct member_answer {
 struct status_answer {
 	struct header *header;
 	struct bytes version;
-	int64_t db_size, db_size_in_use;
+	int64_t db_size, db_size_in_use, db_size_quota;
 	uint64_t leader, raft_index, raft_term, raft_applied_index;
 	struct list errors;
 	bool is_learner;

@@ -162,6 +162,7 @@ FIELDS(hash_answer) = {
 	HEADER(hash_answer),
 	{ FIELD(hash_answer, 2, UINT32, hash) },
 	{ FIELD(hash_answer, 3, INT, compact_revision) },
+	{ FIELD(hash_answer, 4, INT, hash_revision) },
 };
 
 TABLE(hash_answer, hash_answer);
@@ -286,6 +287,7 @@ FIELDS(status_answer) = {
 	{ FIELD(status_answer, 8, TEXT, errors), .many = true },
 	{ NAMED(status_answer, 9, INT, db_size_in_use, "dbSizeInUse") },
 	{ NAMED(status_answer, 10, BOOL, is_learner, "isLearner") },
+	{ NAMED(status_answer, 12, INT, db_size_quota, "dbSizeQuota") },
 };
 
 TABLE(status_answer, status_answer);
