@@ -429,7 +429,8 @@ static void paths_print(FILE *out, const struct ctl_snapshot *snap)
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
 		if (ctl_path(p, path))
 			fprintf(out, "  path     to node %u: %s\n", p->id, path);
-		if (p->log_size_needed)
+		/* A member with a full disk cannot catch up from a log of any size. */
+		if (p->log_size_needed && !(p->flags & RAFT_PEER_DISK_FULL))
 			fprintf(out,
 				"  WARNING  log too small for node %u: it needs LogSize = %lluM%s\n",
 				p->id, (unsigned long long)p->log_size_needed >> 20,
