@@ -5,6 +5,7 @@ TAP on stdout."""
 
 import hashlib
 import os
+import re
 import socket
 import struct
 import subprocess
@@ -12,11 +13,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-from client import b64
+from client import b64, put
 from harness import DATA, GOAWAY, Http2, Server, etcdctl, expect, expect_in, failures, wait_for
 
 PROGRAM = sys.argv[1]
-PROMTOOL = Path(__file__).resolve().parents[2] / "tools/lab/promtool.sh"
+TOP = Path(__file__).resolve().parents[2]
+PROMTOOL = TOP / "tools/lab/promtool.sh"
 
 
 def health(server):
@@ -41,7 +43,7 @@ def metrics(server):
     server.call("kv/lease/leases")
     watch = server.watch(key=b64("a"))
     watch.next()
-    put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}'
+    unary = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}'
     stream = 'grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}'
     wanted = {
         "etcd_server_has_leader": 1,
@@ -49,9 +51,9 @@ def metrics(server):
         "etcd_mvcc_put_total": 1,
         "etcd_debugging_mvcc_keys_total": 1,
         "etcd_debugging_mvcc_watcher_total": 1,
-        "grpc_server_started_total{" + put: 2,
-        "grpc_server_handling_seconds_count{" + put: 2,
-        'grpc_server_handled_total{grpc_code="InvalidArgument",' + put: 1,
+        "grpc_server_started_total{" + unary: 2,
+        "grpc_server_handling_seconds_count{" + unary: 2,
+        'grpc_server_handled_total{grpc_code="InvalidArgument",' + unary: 1,
         "grpc_server_started_total{" + stream: 1
     }
     found = server.metrics()
@@ -66,6 +68,25 @@ def metrics(server):
     # Exit code 3 is for style: some of etcd's names break the convention for "_total".
     expect((lint.returncode, [line for line in lint.stderr.splitlines() if '"_total"' not in line]),
            (3, []), "promtool parses the metrics")
+
+
+def limits(server):
+    manual = (TOP / "Documentation/use/etcd.rst").read_text()
+    most = int(re.search(r"^Transaction +(\d+) ", manual, re.M)[1])
+    expect([server.request("/v3/kv/txn", {"success": [put(str(n), "") for n in range(count)]})[0]
+            for count in (most, most + 1)], [200, 400], "a transaction has the manual's limit")
+    expect_in("compacted", server.watch(key=b64("a"), start_revision=-1).next()["result"]
+              .get("cancel_reason", ""), "a watch from a negative revision is canceled")
+
+
+def newer_fields(server):
+    """Each is the last field of its response."""
+    with Http2(server.address) as connection:
+        for method, request, field in (("Status", b"", b"\x60\x80\x80\x40"),
+                                       ("HashKV", b"\x08\x02", b"\x20\x02")):
+            connection.sendall(connection.call(f"Maintenance/{method}", request))
+            expect(bytes(connection.response()[-len(field):]), field,
+                   f"{method} has the field that etcdctl 3.6 shows")
 
 
 def alarms(server):
@@ -142,5 +163,7 @@ with tempfile.TemporaryDirectory() as directory:
 with Server(PROGRAM, "--quota-backend-bytes=1048576") as daemon:
     health(daemon)
     metrics(daemon)
+    limits(daemon)
+    newer_fields(daemon)
     alarms(daemon)
 sys.exit(bool(failures))

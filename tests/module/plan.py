@@ -40,7 +40,7 @@ WHOLE_MACHINE = {
                                       r"|subtree_control|/sys/kernel/tracing|\bswapon\b",
     "needs the lab's disk": r"\bNVME\b",
 }
-SHARED = "lib shared alarms service holders address machines".split()
+SHARED = "lib shared alarms service holders address machines etcd".split()
 OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
 
 

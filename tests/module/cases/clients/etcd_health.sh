@@ -1,37 +1,55 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck disable=SC2154 # $leader is set by cluster
-# etcd_health.sh - a raft-etcd that cannot serve says so, and lets its clients go.
+# etcd_health.sh - raft-etcd tells the truth about its node, the other members, and an import.
 # machine: um
 
-# page I PATH [OPTION...], call I PATH JSON [OPTION...]. Any word of four letters is base64.
-page() { ns "$1" curl -s -m 600 "http://127.0.0.1:2379/$2" "${@:3}"; }
-call() { page "$1" "v3/$2" -d "${@:3}"; }
+# shellcheck source=tests/module/etcd.sh
+. "$TOP/tests/module/etcd.sh"
+
 # checks I: the statuses of two readiness checks and two liveness checks.
 checks() {
 	ns "$1" curl -s -o "$TMP/page" -w '%{http_code} ' \
 		'http://127.0.0.1:2379/{health,readyz,livez,health?serializable=true}'
 }
-daemon() { { ns "$1" "$RAFT_TOOLS/raft-etcd" || echo "exit $?"; } >"$TMP/said$1" 2>&1 & }
-daemon_says() { until_true grep -q "$2" "$TMP/said$1" || fail "daemon $1 does not say '$2': $(cat "$TMP/said$1")"; }
-daemons() {
+
+# urls I [HOST]: the client URLs that a client on node I learns.
+urls() { ns "$1" curl -s "http://${2:-127.0.0.1}:2379/v3/cluster/member/list" -d '{}' | grep -oP 'http://[^"]+' | xargs; }
+# lists URLS OPTIONS: node 1 lists these, if each daemon has the options, with its node for %.
+lists() {
 	local i
-	for i; do daemon "$i"; done
-	for i; do daemon_says "$i" 'stores format 3'; done
+	for i in 1 2 3; do
+		[ ! -e "$TMP/pid$i" ] || kill_daemon $i
+		# shellcheck disable=SC2086
+		daemon $i ${2//%/$i}
+	done
+	sleep 2
+	is "$(urls 1)" "$1" "the URLs with '$2'"
 }
-cable() { ip -n labbr link set "v$1" "$2"; }
-# watch_on I [OPTION...]
-watch_on() {
-	{ call "$1" watch '{"create_request":{"key":"key1"}}' -N "${@:2}" || :; echo ended; } >"$TMP/watch$1" &
-	until_true grep -q created "$TMP/watch$1"
+
+t_etcd_members() {
+	cluster demo 3 -s 1M
+	lists "http://127.0.0.1:2379" ""
+	lists "http://10.77.0.1:2379 http://localhost:2379 http://10.77.0.2:2379 http://10.77.0.3:2379" \
+		"--listen 10.77.0.%:2379,localhost:2379"
+	is "$(urls 2 10.77.0.1)" "http://10.77.0.1:2379 http://10.77.0.2:2379 http://localhost:2379 http://10.77.0.3:2379" \
+		"the URLs for a client on node 2"
+	lists "http://127.0.0.1:23791 http://127.0.0.1:23792 http://127.0.0.1:23793" "--advertise http://127.0.0.1:2379%"
+	lists "http://10.77.0.2:2379" "--advertise http://10.77.0.2:2379"
+	call 1 cluster/member/list '{}' | grep '10.77.0.2:7000"\],"clientURLs'
+	lists "http://10.77.0.1:2379 http://10.77.0.2:2379 http://10.77.0.3:2379" "--listen 0.0.0.0:2379"
+	kill_daemon 3
+	refused 1 '10.77.0.3:2379 is unhealthy' etcdctl_on 1 endpoint health --cluster --command-timeout 1s
+	is "$(cat "$TMP/out" "$TMP/err" | grep -c 'is healthy')" 2 "healthy members"
 }
+t "raft-etcd: no URL in the member list leads to another member" t_etcd_members
 
 t_etcd_removed() {
 	cluster demo 3 -s 1M
 	local removed=$((leader % 3 + 1)) learner=$(((leader + 1) % 3 + 1))
 	daemons 1 2 3
-	watch_on $removed
-	watch_on $learner -H 'Grpc-Metadata-Hasleader: true'
+	watch_as watch$removed $removed
+	watch_as watch$learner $learner -H "$NEEDS_LEADER"
 	ctl "$leader" member remove demo $removed
 	sleep 1
 	if call $removed kv/range '{"key":"key1","serializable":true}' -f; then fail "a removed node serves"; fi
@@ -45,7 +63,7 @@ t_etcd_removed() {
 
 	ctl "$leader" member demote demo $learner
 	sleep 1
-	cable $learner down
+	pull $learner
 	until_true grep -q 'no leader' "$TMP/watch$learner" || fail "a cut-off learner keeps its watch"
 	page $learner metrics | grep -x 'etcd_server_has_leader 0'
 }
@@ -54,7 +72,7 @@ t "raft-etcd: a removed member exits, and a cut-off learner ends its watches" t_
 t_etcd_behind() {
 	cluster demo 3 -s 1M
 	local new=$((leader % 3 + 1))
-	cable $new down
+	pull $new
 	daemon "$leader"
 	until_true call "$leader" kv/put '{"key":"key1"}' -f
 	daemon $new
@@ -64,11 +82,11 @@ t_etcd_behind() {
 	call $new watch '{"create_request":{"key":"key1"}}' | grep 'not caught up'
 	call $new maintenance/status '{}' | grep 'not caught up' | grep -v revision
 	call $new maintenance/snapshot '{}' | grep 'raftctl backup --local'
-	cable $new up
+	mend $new
 	until_true call $new kv/range '{"key":"key1","serializable":true}' -f -o "$TMP/first"
 	grep key1 "$TMP/first" || fail "the first answer lacks the key"
 
-	cable $new down
+	pull $new
 	sleep 3
 	call $new maintenance/snapshot '{}' | grep -oP '"blob":"\K[^"]+' | base64 -d >"$TMP/backup"
 	"$RAFT_TOOLS/raftdump" --check "$TMP/backup" || fail "there is no backup without a quorum"
@@ -86,7 +104,7 @@ t_etcd_stalled() {
 	rmdir "$TMP/spool"
 	call 1 lease/grant '{"ID":7,"TTL":30}' -f
 	for size in 40000 4; do
-		call 1 lease/keepalive '{"ID":7}'
+		until_true call 1 lease/keepalive '{"ID":7}' -f
 		page 1 'v3/kv/put?[1-999]' -f --fail-early -o "$TMP/page" \
 			-d "{\"key\":\"key1\",\"value\":\"$(printf "%0${size}d" 0)\"}" && fail "the log does not fill"
 	done
@@ -134,3 +152,25 @@ t_etcd_patroni_recipe() {
 		'["http://10.77.0.1:2379"]' "the address that Patroni learns"
 }
 t "raft-etcd: the manual's options for Patroni keep localhost open" t_etcd_patroni_recipe 2
+
+import_from_2() { ns 1 "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.2:2379 127.0.0.1:2379; }
+
+# Another group stands in for etcd. The client renews as rarely as a session of etcd's Go client.
+t_etcd_import_guard() {
+	local i renewer
+	for i in 1 2; do on_machine $i "raftctl create demo --address 10.77.0.$i --log-size 1M" >/dev/null; done
+	daemon 1
+	daemon 2 --listen 0.0.0.0:2379
+	for i in 1 2; do daemon_says $i 'stores format 3'; done
+	call 2 lease/grant '{"ID":7,"TTL":600}' -f
+	call 2 kv/put '{"key":"lock","lease":7}' -f
+	while sleep 20; do call 2 lease/keepalive '{"ID":7}'; done &
+	renewer=$!
+	refused 1 'lease 0000000000000007 was renewed' import_from_2
+	call 1 kv/range '{"key":"lock"}' | grep 'import has not finished'
+	kill $renewer
+	{ sleep 24; call 2 kv/put '{"key":"late"}'; } &
+	refused 1 'key .* was changed' import_from_2
+	import_from_2 | grep 'Imported 2 keys and 1 lease'
+}
+t "raft-etcd: an import notices a client that is silent for most of 25 seconds" t_etcd_import_guard 2

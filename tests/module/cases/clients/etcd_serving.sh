@@ -1,0 +1,160 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# etcd_serving.sh - a raft-etcd that cannot serve lets its clients go, and one that is slow does not.
+# machine: um
+
+# shellcheck source=tests/module/etcd.sh
+. "$TOP/tests/module/etcd.sh"
+
+# on_own_disks LOG_SIZE: three nodes and daemons, each with the file system /mnt/tI for all its files.
+on_own_disks() {
+	local i
+	for i in 1 2 3; do mount -t tmpfs -o size=24M,X-mount.mkdir tmpfs /mnt/t$i; done
+	RAFT_LOG=/mnt/t%n/log cluster g 3 -s "$1"
+	for i in 1 2 3; do TMPDIR=/mnt/t$i daemon $i; done
+	for i in 1 2 3; do daemon_says $i 'stores format 3'; done
+	follower=$((leader % 3 + 1))
+}
+fill_disk() { ! cat /dev/zero >"/mnt/t$1/filler" 2>/dev/null || fail "the disk does not fill"; }
+# puts I COUNT [OPTION...]: of 40 KB each, up to the first failure.
+puts() { page "$1" "v3/kv/put?[1-$2]" -f --fail-early -o "$TMP/page" "${@:3}" -d "{\"key\":\"load\",\"value\":\"$(printf %040000d 0)\"}"; }
+
+t_etcd_full_leader() {
+	on_own_disks 1M
+	fill_disk "$leader"
+	watch_as watch "$leader"
+	puts $follower 80 || fail "the other nodes do not take over"
+	sleep 7
+	grep 'code":14' "$TMP/watch" || fail "the full node keeps its watch: $(cat "$TMP/said$leader")"
+}
+t "raft-etcd: a leader with a full disk hands over, and lets its clients go" t_etcd_full_leader
+
+# watches_on I: a plain watch, and one that requires a leader.
+watches_on() {
+	watch_as watch "$1"
+	watch_as leader-watch "$1" -H "$NEEDS_LEADER"
+}
+
+# try NAME COMMAND...: prints NAME if it succeeds, and NAME:waits if it is not even refused.
+try() {
+	local status=0
+	"${@:2}" >/dev/null 2>&1 || status=$?
+	case $status in 0) echo "$1" ;; 28) echo "$1:waits" ;; esac
+}
+grpc_serves() {
+	[ "$(printf '\0\0\0\0\0' | page "$1" grpc.health.v1.Health/Check --http2-prior-knowledge \
+		-H 'content-type: application/grpc' --data-binary @- | od -An -j6 -tu1)" -eq 1 ]
+}
+has_leader() { page "$1" metrics | grep -x 'etcd_server_has_leader 1'; }
+
+# working I: the interfaces that work on node I.
+working() {
+	local name quick=(-f -m 0.5)
+	try livez page "$1" livez "${quick[@]}"
+	try serializable page "$1" 'health?serializable=true' "${quick[@]}"
+	try status call "$1" maintenance/status '{}' "${quick[@]}"
+	try health page "$1" health "${quick[@]}"
+	try readyz page "$1" readyz "${quick[@]}"
+	try grpc grpc_serves "$1"
+	try etcdctl etcdctl_on "$1" endpoint health --command-timeout 0.3s
+	try alarms call "$1" maintenance/alarm '{}' "${quick[@]}"
+	try metric has_leader "$1"
+	try leader-read call "$1" kv/range '{"key":"key1"}' -H "$NEEDS_LEADER" "${quick[@]}"
+	try read call "$1" kv/range '{"key":"key1"}' "${quick[@]}"
+	try stale-read call "$1" kv/range '{"key":"key1","serializable":true}' "${quick[@]}"
+	for name in watch leader-watch; do
+		if ! grep -q ended "$TMP/$name"; then echo $name; else grep -q 'code":14' "$TMP/$name" || echo "$name:fatal"; fi
+	done
+}
+
+# only CAUSE INTERFACE...: these work on the follower, beside those that always do.
+only() { is "$(working $follower | xargs)" "$(xargs <<<"livez serializable status ${*:2}")" "$1"; }
+# recovers CAUSE: without a restart.
+recovers() {
+	until_true page $follower health -f -o /dev/null || fail "no recovery after $1: $(cat "$TMP/said$follower")"
+	sleep 1
+	watches_on $follower
+	only "after $1" health readyz grpc etcdctl alarms metric leader-read read stale-read watch leader-watch
+}
+refuses_puts() { is "$(try put call $follower kv/put '{"key":"key1"}' -f -m 0.5)" "" "a put with $1"; }
+
+t_etcd_serving() {
+	local i
+	on_own_disks 1M
+	watches_on $follower
+
+	fill_disk $follower
+	puts "$leader" 100
+	sleep 10
+	only "a full disk"
+	refuses_puts "a full disk"
+	call $follower maintenance/status '{}' | grep 'cannot apply the log'
+	call $follower cluster/member/list '{}' -f
+	ctl "$leader" status g >"$TMP/page" || :
+	! grep 'needs LogSize' "$TMP/page" || fail "a larger log does not free a disk"
+	rm /mnt/t$follower/filler
+	recovers "a full disk"
+
+	echo 'stall 0' >"$(hooks $follower)"
+	puts "$leader" 10
+	until_true grep -q ended "$TMP/watch" || fail "a hung disk ends no watch"
+	only "a hung disk"
+	refuses_puts "a hung disk"
+	echo disk-ok >"$(hooks $follower)"
+	recovers "a hung disk"
+
+	for i in 1 2 3; do fill_disk $i; done
+	! puts $follower 40 || fail "the log does not fill"
+	sleep 10
+	only "a full log" read stale-read
+	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
+	rm /mnt/t?/filler
+	recovers "a full log"
+
+	pull $follower
+	sleep 10
+	only "no leader" alarms read:waits stale-read watch
+	kill_daemon $follower
+	daemon $follower
+	daemon_says $follower 'refusing requests'
+	watches_on $follower
+	only "catching up"
+	mend $follower
+	recovers "catching up"
+
+	ctl $follower member remove g $follower
+	sleep 1.5
+	only "a removal"
+}
+t "raft-etcd: each cause that keeps a node from serving, on each interface" t_etcd_serving
+
+# hears VALUE: both watches get this put, and have never ended.
+hears() {
+	local name
+	call "$leader" kv/put "{\"key\":\"key1\",\"value\":\"$1\"}" -f
+	for name in "${@:2}"; do until_true grep -q -e "$1" -e ended "$TMP/$name"; done
+	for name in "${@:2}"; do ! grep ended "$TMP/$name" || fail "the $name has ended: $(cat "$TMP/said$follower")"; done
+}
+lags_for() {
+	sleep "$1"
+	[ "$(raft_get g $follower applied)" -lt "$(raft_get g "$leader" commit)" ] || fail "the follower has kept up"
+}
+
+t_etcd_slow() {
+	on_own_disks 4M
+	watches_on $follower
+	modprobe sch_tbf 2>/dev/null || :
+	tc -n labbr qdisc add dev "v$follower" root tbf rate 300kbit burst 4k limit 16k
+	puts "$leader" 30
+	lags_for 20
+	hears load watch leader-watch
+
+	pull $follower
+	puts "$leader" 60
+	mend $follower
+	until_true at_least $follower coming_bytes 1 || fail "the follower needs no snapshot"
+	lags_for 40
+	hears snap watch
+}
+t "raft-etcd: a heavy load and a long snapshot end no watch" t_etcd_slow
