@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 """kubernetes.py - kube-apiserver moves from etcd to three nodes, outlasts a crash of the leader, a
-restore and another crash, and returns to etcd. machines.sh runs it.  TAP on stdout."""
+full disk, a restore and another crash, and returns to etcd. machines.sh runs it.
+TAP on stdout."""
 
 import json
 import os
@@ -13,11 +14,13 @@ import machines
 import migration
 from harness import eventually, expect, failures, wait_for
 
-CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
+CORE = "/api/v1/namespaces/default"
+CONFIGMAPS = CORE + "/configmaps"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
-EVENTS = "/api/v1/namespaces/default/events"
+EVENTS = CORE + "/events"
+KINDS = "configmaps secrets serviceaccounts endpoints limitranges resourcequotas".split()
 ON_RAFT = machines.from_manual("etcd.rst", r"kube-apiserver (--etcd-servers.*?) \.\.\.")
-ON_ETCD = f"--etcd-servers {migration.URL} {ON_RAFT.split(maxsplit=2)[2]} --event-ttl 45s"
+ON_ETCD = f"--etcd-servers {migration.URL} {ON_RAFT.split(maxsplit=2)[2]} --event-ttl 90s"
 STREAMING = "?watch=1&sendInitialEvents=1&allowWatchBookmarks=1&resourceVersionMatch=NotOlderThan"
 LARGE = os.urandom(1 << 19).hex()
 LABELS = {"app": "web"}
@@ -102,7 +105,7 @@ def failover(phase, replicas):
     expect((before["large"]["data"]["v"] == LARGE, list(deployments)), (True, ["web"]),
            f"{phase}: streaming lists have the ConfigMap of 1 MiB and the Deployment")
     victim, names = machines.leader(), []
-    crash = threading.Thread(target=victim.crash)
+    crash = threading.Thread(target=victim.vanish)
     while len(names) < 10 or crash.is_alive():
         names.append(f"{phase}-{len(names)}")
         create(names[-1])
@@ -122,6 +125,33 @@ def failover(phase, replicas):
            f"{phase}: a new streaming list has every acknowledged write")
     victim.boot()
     return set(after)
+
+
+def full_disk():
+    """The API server has one watch for each resource type, and spreads them over all nodes."""
+    def create_once(kind, name):
+        return send("POST", f"{CORE}/{kind}", {"metadata": {"name": name}}).status
+
+    def cached(kind):
+        return [item["metadata"]["name"]
+                for item in json.load(send("GET", f"{CORE}/{kind}?resourceVersion=0"))["items"]]
+
+    leader = machines.leader()
+    victim = max((machine for machine in machines.MACHINES if machine is not leader),
+                 key=lambda machine: machine.metrics()["etcd_debugging_mvcc_watcher_total"])
+    with victim.full_disk():
+        for _ in range(12):
+            machines.https(leader.host, 2379, "POST", "/v3/kv/put",
+                           {"key": "load", "value": LARGE}).read()
+        expect(eventually(lambda: not victim.metrics()["etcd_debugging_mvcc_watcher_total"], 60),
+               True, "a full disk: the node ends its watches")
+        expect([create_once(kind, name) for name in ("full-1", "full-2") for kind in KINDS],
+               [201] * 2 * len(KINDS), "a full disk: no create fails")
+        expect([kind for kind in KINDS if not eventually(lambda: "full-2" in cached(kind), 20)], [],
+               "a full disk: no cache is stale")
+        expect(victim.page("/readyz")[0], 503, "a full disk: the node was stuck all that time")
+    victim.wait_until_ready()
+    return {"full-1", "full-2"}
 
 
 def stop(apiserver):
@@ -165,7 +195,7 @@ def move_back(names):
 def main():
     machines.create()
     apiserver = move_in()
-    saved = failover("original", 3)
+    saved = failover("original", 3) | full_disk()
     expect(eventually(lambda: send("GET", EVENTS + "/old").status == 404, pause=1), True,
            "imported: the event expires")
 

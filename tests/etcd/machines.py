@@ -3,6 +3,7 @@
 lab.  Each has its own /etc/raft and /var/lib/raft below the current directory.  The options are
 taken from the manual."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -16,6 +17,9 @@ from harness import certificate, etcdctl, parse_metrics, wait_for
 
 TOP = Path(__file__).resolve().parents[2]
 MANUAL = TOP / "Documentation/use"
+UNIT = (TOP / "tools/dist/systemd/raft-etcd@.service").read_text()
+CAPABILITIES = ",".join("+" + name.lower() for name in re.findall(
+    r"CAP_(\w+)", re.search("CapabilityBoundingSet=(.*)", UNIT)[1]))
 CREDENTIALS = "--cacert ca.crt --cert client.crt --key client.key".split()
 
 
@@ -47,11 +51,26 @@ class Machine:
                               stdout=subprocess.PIPE).stdout
 
     def install(self):
+        if os.path.ismount(self.root / "lib"):
+            subprocess.run(["umount", "--lazy", self.root / "lib"], check=True)
         shutil.rmtree(self.root, ignore_errors=True)
         for folder in ("etc", "lib"):
             (self.root / folder).mkdir(mode=0o700, parents=True)
         for file in ("ca.crt", "server.crt", "server.key"):
             shutil.copy(file, self.root / "etc")
+        # After a migration, the key still belongs to etcd's user.
+        shutil.chown(self.root / "etc/server.key", "daemon")
+        self.mount("size=300M,mode=700")
+
+    def mount(self, options):
+        subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", self.root / "lib"],
+                       check=True)
+
+    @contextlib.contextmanager
+    def full_disk(self):
+        self.mount(f"remount,size={shutil.disk_usage(self.root / 'lib').used}")
+        yield
+        self.mount("remount,size=300M")
 
     def start(self):
         options = from_manual("etcd-operate.rst",
@@ -59,7 +78,7 @@ class Machine:
         options += " " + from_manual("etcd.rst", r"``(--auto-compaction-retention .*?)``")
         # The command and the capabilities of raft-etcd@.service.
         self.daemon = subprocess.Popen(
-            self.inside("setpriv --bounding-set -all,+setuid,+setgid,+net_admin "
+            self.inside(f"setpriv --bounding-set -all,{CAPABILITIES} "
                         f"raft-etcd --group demo --wait --user nobody {options}"))
 
     def link(self, state):
