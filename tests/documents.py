@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """documents.py - whether README and Documentation/ speak of what there is: each link leads
 somewhere, each file, function and constant exists, programs are shown as they are, each pitfall
-that a comment cites is on its page, raft(4) has the errors of raft.h, and the files in sysfs are
-described. TAP on stdout."""
+that a comment cites is on its page, the paper's rules have their code, raft(4) has the errors of
+raft.h, and the files in sysfs are described. TAP on stdout."""
 
 import re
 import subprocess
@@ -69,6 +69,21 @@ def other_pitfalls() -> Iterator[str]:
             yield name
 
 
+def other_rules() -> Iterator[str]:
+    """Functions and scenarios on the page about the paper that are not where the page says."""
+    rules, properties = (TOP / "Documentation/internals/paper.rst").read_text(encoding="utf-8").split("\nFigure 3")
+    for text, sources in (rules, "kmod/core/*.c"), (properties, "tools/sim/check/check.c"):
+        code = "".join(path.read_text(encoding="utf-8") for path in TOP.glob(sources))
+        rows = re.findall(r"``(\w+)\(\)`` +``([\w-]+)``$", text, re.M)
+        if not rows or len(rows) != text.count("()``"):
+            yield f"a row about {sources} lacks its scenario"
+        for function, scenario in rows:
+            if not re.search(rf"^\w[^(\n]*\b{function}\(", code, re.M):
+                yield function
+            if not any(TOP.glob(f"tests/scenarios/*/{scenario}.scn")):
+                yield scenario
+
+
 def other_errors() -> Iterator[str]:
     """Errors that only one of raft.h and raft(4) has, or that leave the outcome unknown in only one."""
     header = (TOP / "uapi/linux/raft.h").read_text(encoding="utf-8")
@@ -119,6 +134,7 @@ def main() -> None:
                         ("files, functions and constants in the documents exist", unknown_names()),
                         ("programs in the documents are as they are", other_programs()),
                         ("the page of pitfalls has what comments cite", other_pitfalls()),
+                        ("the functions and scenarios for the paper's rules exist", other_rules()),
                         ("pages that the sources cite exist", missing_pages()),
                         ("the troubleshooting page has every state of status and top", unexplained_states()),
                         ("raft(4) has the errors of raft.h", other_errors()),

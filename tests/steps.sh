@@ -229,6 +229,7 @@ mutants() {
 	tap_check "a scenario that fails without a mistake is an error" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn
 	tap_include unit tests/unit/mutants.sh
+	tap_include paper tests/mutants/paper.sh
 }
 
 # --- On the module -----------------------------------------------------------
