@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# count.sh - `make count`: counts the instructions for a commit in QEMU, says which goals are met,
-# and fails if a batch needs more than the record allows. Documentation/performance.rst has the method.
+# count.sh - `make count`: counts the instructions for a commit in QEMU, and fails if a batch
+# needs more than the record allows. Documentation/performance.rst has the method.
 #
 #   count.sh [PART...]             prints the tables
 #   count.sh --record [PART...]    also updates the record, and its tables in performance.rst

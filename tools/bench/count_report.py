@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0
-"""Compares the instructions that count.sh has counted with the record and the goals."""
+"""Compares the instructions that count.sh has counted with the record."""
 
 import argparse
 import dataclasses
@@ -36,17 +36,6 @@ IN_MEMORY = {
 # A column's title, and the suffix of its loads.
 OWN = {"raft.ko": ", key", "unencrypted": ""}
 PEER = {"peer": ", peer, key", "peer, unencrypted": ", peer"}
-# Title, load, the load that it is divided by, limit.
-GOALS = (
-    ("batch on disks / unencrypted libraft", "batch, disk, key", "batch, disk, peer", 0.85),
-    ("batch on disks / libraft over WireGuard", "batch, disk, key", "batch, disk, peer, key", 0.5),
-    ("one client on disks / unencrypted libraft", "single, disk, key", "single, disk, peer", 0.95),
-    ("raft-etcd put / etcd with TLS", "put, key", "put, peer, key", 0.15),
-    ("batch in memory", f"{BATCH}, key", "", 15500),
-    ("(in the leader's thread)", f"leader of {BATCH}, key", "", 6000),
-    ("one client in memory", "single, memory, key", "", 155000),
-    ("command of 1 MiB in memory", "large, key", "", 32000000),
-)
 
 Counts = dict[str, int]
 
@@ -118,26 +107,11 @@ def counts_tables(run: Run) -> str:
             + f"Counted with {run.toolchain}.\n")
 
 
-def goals(counts: Counts) -> list[list[str]]:
-    rows = []
-    for title, load, divisor, limit in GOALS:
-        if load not in counts or (divisor and divisor not in counts):
-            rows.append([title, "", f"{limit:,}", "not counted"])
-            continue
-        value = counts[load] / counts.get(divisor, 1)
-        rows.append([title, f"{value:,.{3 if divisor else 0}f}", f"{limit:,}",
-                     "met" if value <= limit else "missed"])
-    return rows
-
-
 def with_tables(page: str, record: Run) -> str:
-    tables = {"counts": counts_tables(record),
-              "goals": table(["Goal", "counted", "at most", "result"], goals(record.today))}
-    for name, text in tables.items():
-        page, found = re.subn(rf"(?s)(?<=The {name}, by count\.sh --record:\n\n).*?(?=\n\.\. End)",
-                              text, page)
-        if found != 1:
-            sys.exit(f"the page has no place for the {name}")
+    page, found = re.subn(r"(?s)(?<=The counts, by count\.sh --record:\n\n).*?(?=\n\.\. End)",
+                          counts_tables(record), page)
+    if found != 1:
+        sys.exit("the page has no place for the counts")
     return page
 
 
@@ -164,11 +138,7 @@ def report(run: Run, record: Run, tap: bool) -> bool:
         print(re.sub(r"(?m)^", "# ", counts_tables(run).rstrip()))
         return guard(run, record)
     print(f"\n{counts_tables(run)}")
-    passed = BATCH not in run.today or guard(run, record)
-    print()
-    for title, value, limit, result in goals(run.today):
-        print(f"{title:42}{value:>10}   goal {limit:>10}   {result}")
-    return passed
+    return BATCH not in run.today or guard(run, record)
 
 
 def main() -> None:
