@@ -368,6 +368,8 @@ done
 
 run ctl checkconf "$tmp/demo.conf"
 has ', 1 voter, 0 learners, node 1$' "$tmp/out" "checkconf counts in words"
+on_terminal 80 "checkconf $tmp/new.conf"
+has 'good: group new, id 0x0+2, node 4$' "$tmp/out" "checkconf shows a person no count of 0 voters"
 two_voters() {
 	printf '[Group]\n%s\n' "$1"
 	printf '[Peer]\nId = %s\nAddress = 192.0.2.%s:7000\n' 1 1 2 2

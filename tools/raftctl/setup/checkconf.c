@@ -182,8 +182,11 @@ static void result_print(const struct check *c)
 	for (i = 0; i < conf->n_peers; i++)
 		learners += conf->peers[i].learner;
 	voters = conf->n_peers - learners;
-	printf("%s: good: group %s, id 0x%016llx, %u voter%s, %u learner%s", conf->file, conf->name,
-	       id, voters, voters == 1 ? "" : "s", learners, learners == 1 ? "" : "s");
+	printf("%s: good: group %s, id 0x%016llx", conf->file, conf->name, id);
+	/* A person would take "0 voters" for the size of the group. */
+	if (conf->n_peers || !isatty(STDOUT_FILENO))
+		printf(", %u voter%s, %u learner%s", voters, voters == 1 ? "" : "s", learners,
+		       learners == 1 ? "" : "s");
 	if (c->stated_node)
 		printf(", node %u\n", c->stated_node);
 	else
