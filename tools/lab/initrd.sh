@@ -6,10 +6,10 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-# Needed to get at the host's files; then what nearly every test uses. Whatever else
-# (dm_flakey, loop, ...) modprobe finds in the guest, through the host's files.
-WANT=(virtio_pci virtio_blk virtio_net virtio_console virtio_rng 9pnet_virtio 9p overlay
-	crc32c_generic crc32c_intel libcrc32c libchacha20poly1305 ext4
+# NEED gets at the host's files, and WANT adds what nearly every test uses. With lab_bare=1 on the
+# kernel's command line, only NEED is loaded. modprobe finds any other module in the guest.
+NEED=(virtio_pci virtio_blk virtio_net virtio_console virtio_rng 9pnet_virtio 9p overlay)
+WANT=("${NEED[@]}" crc32c_generic crc32c_intel libcrc32c libchacha20poly1305 ext4
 	veth bridge ipv6 sch_netem nf_tables nft_numgen nft_limit)
 
 kver=${1:?} root=${2:?} busybox=${3:-}/bin/busybox
@@ -17,10 +17,10 @@ hash=$({ echo "$kver ${WANT[*]}"; cat "$LAB/vm-init" "$0" "$busybox" "$root/lib/
 	sha256sum | cut -c1-12)
 out=$CACHE/initrd/$kver-$hash.gz
 
-# Paths of the modules in the order of loading; those built in have none.
+# paths MODULE...: their paths in the order of loading; those built in have none.
 paths() {
 	local m
-	for m in "${WANT[@]}"; do
+	for m; do
 		modprobe -d "$root" -S "$kver" --show-depends "$m" 2>/dev/null || :
 	done | awk '$1 == "insmod" && !seen[$2]++ { print $2 }'
 }
@@ -31,7 +31,7 @@ build() {
 	cp "$busybox" "$dir/bin/"
 	install -m 755 "$LAB/vm-init" "$dir/init"
 	: >"$dir/modules/list"
-	for path in $(paths); do
+	for path in $(paths "${WANT[@]}"); do
 		name=$(basename "$path")
 		case $name in
 		*.xz) name=${name%.xz} && xz -dc "$path" >"$dir/modules/$name" ;;
@@ -39,6 +39,7 @@ build() {
 		esac
 		echo "$name" >>"$dir/modules/list"
 	done
+	head -n "$(paths "${NEED[@]}" | wc -l)" "$dir/modules/list" >"$dir/modules/list-bare"
 	(cd "$dir" && find . | cpio -o -H newc --quiet | gzip -1)
 }
 
