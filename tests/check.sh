@@ -21,7 +21,7 @@ cd "$(dirname "$0")/.." || exit 2
 SETUP=(deps kernels programs)
 # These run side by side. The slowest come first, so that the CPUs finish together.
 PARALLEL=(targets:full cases-sim build cases-vm old-tests:full ports:full histories
-	arm64:full s390x:long
+	arm64:full s390x:long readme:full
 	mutants:full tool-mutants:full lab:full logwrites:full poweroff:full etcd-nodes:full module-um
 	drill cases-real style models:full upgrade fence unit count:full newest:full formats fuzz
 	crowd:full preempt-rt:full kunit tools etcd harness scenarios module-net purity released network no-ipv6 alarms floors)

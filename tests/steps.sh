@@ -330,6 +330,11 @@ lab() {
 	$lab/selftest.sh um vm vde 6.12 $(by_tier '' '' debug)
 }
 
+readme() {
+	tap_include README $suites/readme.sh
+	tap_include "make shell" $suites/shell.sh
+}
+
 demo() { tap_check "demo in three virtual machines" make -s demo VMS=3; }
 
 "$@"

@@ -92,7 +92,8 @@ class Picture:
         for node in list(self.leads):
             self.end_lead(node)
         width, height = self.x + 24, self.lane(self.nodes) + 52
-        print(f'<svg xmlns="http://www.w3.org/2000/svg" width="{width:.0f}" height="{height}" fill="none" '
+        print(f'<svg xmlns="http://www.w3.org/2000/svg" width="{width:.0f}" height="{height}" '
+              f'viewBox="0 0 {width:.0f} {height}" fill="none" '
               'font-family="sans-serif" font-size="12">\n'
               '<marker id="to" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto">'
               '<path d="M0 1L7 4L0 7z" fill="#555"/></marker>\n'

@@ -35,8 +35,7 @@ transcript() {
 }
 
 t_readme() {
-	transcript README.md "## Run it on three machines" 2
-	transcript README.md "$(head -1 "$TOP/README.md")" 1
+	transcript README.md "## On three machines" 1
 }
 t "README: a cluster on three machines" t_readme
 

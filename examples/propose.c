@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0 OR MIT
+/* propose.c TEXT - proposes TEXT to the only group on this machine, and waits for the commit. */
+#include <err.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <linux/raft.h>
+
+int main(int argc, char **argv)
+{
+	struct raft_ioc_propose p = { .size = sizeof(p) };
+	int fd;
+
+	if (argc != 2)
+		errx(2, "usage: propose TEXT");
+	p.data = (uintptr_t)argv[1];
+	p.len = strlen(argv[1]);
+	fd = open("/dev/raft", O_RDWR);
+	/* After ETIMEDOUT, EINTR or ECANCELED, the command may still commit. */
+	if (fd < 0 || ioctl(fd, RAFT_IOC_PROPOSE, &p))
+		err(1, "/dev/raft");
+	printf("committed at index %llu\n", (unsigned long long)p.index);
+	return 0;
+}
