@@ -8,6 +8,12 @@
 #include "raft_env.h"
 #include "internal.h"
 
+/* Return the log space that an entry of @len bytes takes if it is written alone. */
+u32 raft_append_cost(const struct raft *r, u32 len)
+{
+	return ((raft_entry_disk_bytes(len) - 1) | ((r->step.log_block ?: 1) - 1)) + 1;
+}
+
 /*
  * Append @e to the local log. Returns false if the disk is full or memory is short, or if the log
  * has reached RAFT_MAX_INDEX. The caller keeps its payload reference. After appending a
@@ -15,7 +21,7 @@
  */
 bool raft_append_local(struct raft *r, const struct raft_entry *e)
 {
-	u32 bytes = raft_entry_disk_bytes(e->len);
+	u32 bytes = raft_append_cost(r, e->len);
 
 	/* No-ops use reserved disk space, so that a leader with a full log can start its term. */
 	r->disk.was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->step.log_room;

@@ -394,8 +394,7 @@ int raft_change_execute(struct raft *r, const struct raft_change *change,
 	}
 	if (err)
 		return err;
-	if (CHANGE_ENTRIES * raft_entry_disk_bytes(RAFT_CONFIG_BYTES) >
-	    r->step.log_room)
+	if (CHANGE_ENTRIES * raft_append_cost(r, RAFT_CONFIG_BYTES) > r->step.log_room)
 		return -ENOSPC;
 	if (change->joint && raft_pending_voters_await(r, &w))
 		return 0;

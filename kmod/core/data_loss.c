@@ -154,7 +154,7 @@ void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 	p->loss.reported = true;
 	/* The peer has lost the record of its vote lease along with its log. */
 	p->heartbeat.lease_until = 0;
-	if (!p->loss.noop_index && r->step.log_room >= 2 * raft_entry_disk_bytes(0) &&
+	if (!p->loss.noop_index && r->step.log_room >= 2 * raft_append_cost(r, 0) &&
 	    raft_append_local(r, &noop))
 		p->loss.noop_index = r->log.last;
 	if (again)

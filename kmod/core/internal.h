@@ -244,6 +244,7 @@ struct raft_admin_state {
 struct raft_step_state {
 	u64 heard_until;	/* All input that arrived before this time has been handled. */
 	u64 log_room;		/* Free bytes in the WAL, after this step's appends. */
+	u32 log_block;		/* See struct raft_event. */
 	u64 wake_at;		/* Earliest deadline for pacing or retransmission. */
 	u64 truncate_from;	/* First index that this step truncated, or 0. */
 	u64 append_first;	/* First index that this step appended, or 0. */
@@ -327,6 +328,7 @@ u64 raft_leader_expiry(const struct raft *r);
 void raft_fail(struct raft *r, enum raft_fail why, int error);
 
 /* append.c */
+u32 raft_append_cost(const struct raft *r, u32 len);
 bool raft_append_local(struct raft *r, const struct raft_entry *e);
 void raft_commit_to(struct raft *r, u64 commit);
 u8 raft_bare_up_to(const struct raft *r, u64 index);

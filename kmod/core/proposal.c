@@ -78,7 +78,7 @@ static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 	if (!e->client != !e->client_serial ||
 	    (e->client && e->type == RAFT_ENTRY_OPEN))
 		return -EINVAL;
-	if (raft_entry_disk_bytes(e->len) > r->step.log_room)
+	if (raft_append_cost(r, e->len) > r->step.log_room)
 		return -ENOSPC;
 	if (r->proposals.count == RAFT_MAX_PENDING)
 		return -EAGAIN;

@@ -170,7 +170,7 @@ struct raft_event {
 	u64 random;		/* Entropy for the core's generator, or 0. */
 	/*
 	 * Free space in the WAL after all submitted batches. Each new entry uses up
-	 * raft_entry_disk_bytes() of this space.
+	 * raft_entry_disk_bytes() of this space, rounded up to @log_block.
 	 */
 	u64 log_room;
 	union {
@@ -237,6 +237,7 @@ struct raft_event {
 	 * queued. Election and CheckQuorum timeouts after this time are left for a later tick.
 	 */
 	u64 unread_since;
+	u32 log_block;		/* The WAL's block size, which is a power of two, or 0. */
 };
 
 #define RAFT_UP_PERSIST		0x01	/* .persist */

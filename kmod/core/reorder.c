@@ -80,7 +80,7 @@ static struct raft_entry *room_for(struct raft *r, u64 index, u32 len)
 	struct raft_extent **extent = extent_slot(&r->follower.reorder, index);
 	u32 i;
 
-	if (raft_entry_disk_bytes(len) > r->step.log_room)
+	if (raft_append_cost(r, len) > r->step.log_room)
 		return NULL;
 	if (!*extent) {
 		if (r->log.spare->n <= RAFT_LOG_SPARE)

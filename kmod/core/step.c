@@ -434,7 +434,7 @@ static bool hard_state_changed(const struct raft *r)
  */
 static bool hint_is_needed(const struct raft *r)
 {
-	bool full = r->up->flags & RAFT_UP_FULL || r->step.log_room < raft_entry_disk_bytes(0);
+	bool full = r->up->flags & RAFT_UP_FULL || r->step.log_room < raft_append_cost(r, 0);
 	bool joins = r->step.append_first && r->step.append_first <= r->members.conf.index &&
 		     raft_is_joint(&r->members.conf);
 
@@ -557,6 +557,7 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 		r->election.first_step_at = r->boot_now;
 	r->random ^= ev->random;
 	r->step.log_room = ev->log_room;
+	r->step.log_block = ev->log_block;
 	r->step.wake_at = U64_MAX;
 	r->step.truncate_from = 0;
 	r->step.append_first = 0;

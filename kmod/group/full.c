@@ -4,6 +4,7 @@
  *
  * Runs in the owner thread.  The log's own thread may make room at any time between the calls.
  */
+#include <linux/limits.h>
 #include <linux/math64.h>
 
 #include "full.h"
@@ -15,6 +16,7 @@
  */
 void raft_full_refused(struct raft_full *f, u64 room)
 {
+	f->last = U64_MAX;
 	if (f->refused)
 		return;
 	f->refused = true;
@@ -26,14 +28,17 @@ void raft_full_refused(struct raft_full *f, u64 room)
  * @f: the state; @f->told is then what it is from now on
  * @room: bytes that there are
  * @size: of the whole log
+ * @last: its last index
  *
  * Return: true if so: the operator is to know.
  */
-bool raft_full_turned(struct raft_full *f, u64 room, u64 size)
+bool raft_full_turned(struct raft_full *f, u64 room, u64 size, u64 last)
 {
 	bool told = f->told;
 
 	f->refused = f->refused && room <= f->room + div_u64(size, 20);
-	f->told = f->refused;
+	if (f->last == U64_MAX)
+		f->last = last;
+	f->told = f->refused && (last == f->last || room < RAFT_FULL_LOW);
 	return f->told != told;
 }

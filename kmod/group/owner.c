@@ -115,6 +115,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	ev->random = entropy(p);
 	/* Without memory to hand entries to the log there is no room for any. */
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
+	ev->log_block = raft_wal_block(p->g->wal);
 	p->step_room = ev->log_room;
 	raft_step(p->core, ev, up);
 	raft_fault_check_core(p, ev);

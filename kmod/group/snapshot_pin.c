@@ -38,9 +38,8 @@ bool raft_snapshot_pin_pass(struct raft_group_priv *p, const struct raft_wal_sta
 	const struct raft_status *st = &p->st;
 	struct raft_pin pin = { };
 
-	/* With large blocks, proposals are refused well before all free space is used. */
 	if (st->role == RAFT_LEADER && st->snapshot && !st->wants && st->asked <= st->snapshot &&
-	    raft_snapshot_can_wait(wal) && raft_wal_room(p->g->wal) >= MIN_RESERVE)
+	    raft_snapshot_can_wait(wal))
 		pin = raft_snapshot_pin(p->core);
 	WRITE_ONCE(p->policy.pin.index, pin.index);
 	WRITE_ONCE(p->policy.pin.previous, pin.previous);

@@ -135,16 +135,16 @@ static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
 {
 	const char *name = p->g->params.ioc.name;
 
-	if (!raft_full_turned(&p->full, raft_wal_room(p->g->wal), st->size))
+	if (!raft_full_turned(&p->full, raft_wal_room(p->g->wal), st->size, p->st.last))
 		return;
 	if (p->full.told)
-		raft_printk(&p->printk, LOGLEVEL_WARNING,
-			    "%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
-			    name, p->g->params.ioc.node_id);
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+					"%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
+					name, p->g->params.ioc.node_id);
 	else
-		raft_printk(&p->printk, LOGLEVEL_INFO,
-			    "%s: the log of node %u has room again\n", name,
-			    p->g->params.ioc.node_id);
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_INFO,
+					"%s: the log of node %u has room again\n", name,
+					p->g->params.ioc.node_id);
 }
 
 /**

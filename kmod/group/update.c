@@ -93,7 +93,7 @@ static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
 {
 	if (!raft_snapshot_policy_cuts(p) ||
-	    raft_entry_disk_bytes(len) <= raft_wal_room_if_cut(p->g->wal))
+	    raft_wal_cost(p->g->wal, len) <= raft_wal_room_if_cut(p->g->wal))
 		return false;
 	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
 				"%s: a command of %u bytes is too large for the log of node %u: enlarge it with raftctl resize\n",
@@ -108,11 +108,13 @@ static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
  *
  * It need not be a proposal of this node: a node that only follows fills up, too.
  *
- * Return: -EAGAIN if the kernel cuts the log by itself, soon; -EFBIG if such a cut would not help;
- * else -ENOSPC.
+ * Return: -EAGAIN if the entry may fit once the queued entries are written, or if the kernel cuts
+ * the log by itself, soon; -EFBIG if such a cut would not help; else -ENOSPC.
  */
 int raft_update_full(struct raft_group_priv *p, u32 len)
 {
+	if (raft_wal_cost(p->g->wal, len) + RAFT_FULL_LOW <= raft_wal_room_if_idle(p->g->wal))
+		return -EAGAIN;
 	if (cuts_in_vain(p, len))
 		return -EFBIG;
 	p->dirty = true;

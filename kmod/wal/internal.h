@@ -229,6 +229,7 @@ struct raft_wal_reader {
  * @queue: see there
  * @pending: bytes that queued entries may take on the disk; owner adds, worker
  *	subtracts with release after it wrote @free, raft_wal_room() acquires
+ * @counted: [worker writes] so many items have left @pending
  * @free: [worker writes] bytes of records that there is room for behind @tail
  * @free_if_cut: as @free, if all entries were dropped
  * @blocked: [worker writes] the oldest item waits until the base moves, and there is
@@ -291,6 +292,7 @@ struct raft_wal {
 
 	struct raft_wal_queue queue;
 	atomic64_t pending;
+	u64 counted;
 	u64 free;
 	u64 free_if_cut;
 	u64 blocked;
@@ -399,7 +401,6 @@ int raft_wal_queue_init(struct raft_wal *wal);
 void raft_wal_queue_destroy(struct raft_wal *wal);
 struct raft_wal_item *raft_wal_queue_peek(struct raft_wal_queue *q);
 u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it);
-u64 raft_wal_free_bytes(const struct raft_wal *wal);
 void raft_wal_kick(struct raft_wal *wal);
 bool raft_wal_is_idle(const struct raft_wal *wal);
 

@@ -555,7 +555,8 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	st->base = wal->durable.base.index;
 	spin_unlock(&wal->lock);
 	/* After the base, so the room has all that was freed up to there. */
-	st->room = raft_wal_free_bytes(wal);
+	st->room = raft_wal_room(wal);
+	st->used = READ_ONCE(wal->used);
 	st->full = READ_ONCE(wal->blocked);
 	st->writes = READ_ONCE(wal->writes);
 	st->bytes = READ_ONCE(wal->bytes);

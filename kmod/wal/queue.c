@@ -154,10 +154,9 @@ struct raft_wal_item *raft_wal_queue_peek(struct raft_wal_queue *q)
 }
 
 /* Bytes that an entry takes on the disk if it is alone in its write. */
-static u64 item_worst(const struct raft_wal *wal, u32 len)
+u64 raft_wal_cost(const struct raft_wal *wal, u32 len)
 {
-	return raft_disk_round_up(raft_disk_record_bytes(len),
-				  wal->super.block);
+	return raft_disk_round_up(raft_disk_record_bytes(len), wal->super.block);
 }
 
 /**
@@ -174,7 +173,7 @@ u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
 	u64 bytes = 0;
 
 	if (it->kind == RAFT_WAL_ENTRY) {
-		bytes = item_worst(wal, it->e.len);
+		bytes = raft_wal_cost(wal, it->e.len);
 		if (it->e.payload)
 			raft_payload_put(it->e.payload);
 	}
@@ -362,7 +361,7 @@ void raft_wal_submit(struct raft_wal *wal, const struct raft *core,
 			it->e = *raft_entry_at(core, index);
 			if (it->e.payload)
 				raft_payload_get(it->e.payload);
-			bytes += item_worst(wal, it->e.len);
+			bytes += raft_wal_cost(wal, it->e.len);
 		}
 	}
 	if (!it) {	/* an empty batch is reported in order, too */
@@ -376,36 +375,10 @@ void raft_wal_submit(struct raft_wal *wal, const struct raft *core,
 	raft_wal_kick(wal);
 }
 
-/**
- * raft_wal_free_bytes() - bytes that neither hold nor await entries
- * @wal: log
- *
- * Context: Any.
- * Return: bytes, not counting the reserve; 0 if the log failed.
- */
-u64 raft_wal_free_bytes(const struct raft_wal *wal)
+static u64 room_in(const struct raft_wal *wal, u64 free, u64 used)
 {
-	u64 used, free;
-
-	if (READ_ONCE(wal->error))
-		return 0;
-	/* In this order, or an entry that moves is counted in neither: raft_wal_gather(). */
-	used = atomic64_read_acquire(&wal->pending) + RAFT_WAL_RESERVE;
-	free = READ_ONCE(wal->free);
-	return used < free ? free - used : 0;
-}
-
-static u64 room_in(const struct raft_wal *wal, u64 free)
-{
-	u64 more = wal->super.block - RAFT_DISK_BLOCK_MIN;
-
-	/*
-	 * The caller counts in units of 512 bytes, but an entry that is written alone takes
-	 * whole blocks.  So either divide by that factor, or set aside the difference for
-	 * each entry of a step.
-	 */
-	more *= RAFT_WAL_STEP_ITEMS;
-	return max(free >> __ffs(wal->super.block / RAFT_DISK_BLOCK_MIN), free - min(free, more));
+	used += RAFT_WAL_RESERVE;
+	return used < free && !READ_ONCE(wal->error) ? free - used : 0;
 }
 
 /**
@@ -413,26 +386,36 @@ static u64 room_in(const struct raft_wal *wal, u64 free)
  * @wal: log
  *
  * Context: Any.
- * Return: bytes by the measure of raft_entry_disk_bytes(), not counting what
- * was submitted nor a reserve for the no-ops of new leaders; 0 if it failed.
+ * Return: bytes by the measure of raft_wal_cost(), not counting what was submitted nor a reserve
+ * for the no-ops of new leaders; 0 if it failed.
  */
 u64 raft_wal_room(const struct raft_wal *wal)
 {
-	return room_in(wal, raft_wal_free_bytes(wal));
+	/* In this order, or an entry that moves is counted in neither: raft_wal_gather(). */
+	u64 used = atomic64_read_acquire(&wal->pending);
+
+	return room_in(wal, READ_ONCE(wal->free), used);
 }
 
-/**
- * raft_wal_room_if_cut() - how much could be appended if all entries were dropped
- * @wal: log
- *
- * Context: Any.
- * Return: bytes, as of raft_wal_room().
- */
+/* The most room that is left once the queue is written: an entry may save almost a block. */
+u64 raft_wal_room_if_idle(const struct raft_wal *wal)
+{
+	/* Pairs with the release in raft_wal_gather(), so that @pending has no other items. */
+	u64 items = READ_ONCE(wal->queue.submitted) - smp_load_acquire(&wal->counted);
+	u64 used = atomic64_read_acquire(&wal->pending);
+
+	return room_in(wal, READ_ONCE(wal->free), used - min(used, items * wal->super.block));
+}
+
+/* The same if all entries were dropped. */
 u64 raft_wal_room_if_cut(const struct raft_wal *wal)
 {
-	u64 free = READ_ONCE(wal->free_if_cut);
+	return room_in(wal, READ_ONCE(wal->free_if_cut), 0);
+}
 
-	return room_in(wal, free - min_t(u64, free, RAFT_WAL_RESERVE));
+u32 raft_wal_block(const struct raft_wal *wal)
+{
+	return wal->super.block;
 }
 
 /**

@@ -346,6 +346,8 @@ bool raft_wal_gather(struct raft_wal *wal)
 	raft_wal_count_room(wal);
 	/* Release: whoever sees it sees the room that was taken. */
 	atomic64_sub_return_release(taken, &wal->pending);
+	/* Pairs with the acquire in raft_wal_room_if_idle(). */
+	smp_store_release(&wal->counted, wal->queue.taken);
 	/* A batch that changed nothing is reported, too, and in order. */
 	if (ws->seq && !ws->fill)
 		ws->state = true;

@@ -305,7 +305,7 @@ static void node_appends(void)
 		node_sees_term(newest_term + 1);
 	while (n--) {
 		e = next_entry();
-		bytes = raft_entry_disk_bytes(length(e));
+		bytes = raft_wal_cost(wal, length(e));
 		/* No-ops of new leaders come all the same. */
 		if (command(e) && bytes > room) {
 			if (!full || node.last < n_committed)

@@ -130,3 +130,18 @@ t_batch_stop() {
 	if wait $pid; then fail "who was killed says that it worked"; fi
 }
 t "a batch whose group stops, or whose caller is killed" t_batch_stop
+
+# On tmpfs the log has blocks of 4096 bytes, so an entry that is written alone takes one at least.
+t_small_log() {
+	local RAFT_DIR=/mnt/t
+	mount -m -t tmpfs tmpfs $RAFT_DIR
+	cluster g 1 -s 1M
+	seq 2000 | propose g 1 -q --batch 64 -J 8
+	seq -f %0250000g 1 | propose g 1 -q
+	! klog_has 'is full' || fail "a log with room was called full"
+	seq -f %0500000g 1 | refused 1 'log is full' propose g 1 -q
+	shows 1 full yes
+	ctl 1 propose small
+	shows 1 full no
+}
+t "a small log takes whatever fits, and is not called full while it commits" t_small_log 1
