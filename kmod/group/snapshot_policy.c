@@ -40,10 +40,17 @@ static u64 log_percent(const struct raft_wal_stat *st)
 			   div64_u64(st->room, div64_u64(st->size, 100)));
 }
 
-/* Is the log so full that "snapshot_at" asks for a snapshot? */
+/*
+ * Is the log so full that "snapshot_at" asks for a snapshot?  With retention that drops commands,
+ * so only their own bytes count, and not the MiB that the end of the ring may waste.
+ */
 static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_stat *wal)
 {
-	return now->snapshot_at < 100 && log_percent(wal) >= now->snapshot_at;
+	if (now->snapshot_at >= 100)
+		return false;
+	if (raft_settings_retain(now))
+		return wal->used >= div_u64(wal->size, 100) * now->snapshot_at;
+	return log_percent(wal) >= now->snapshot_at;
 }
 
 /* Would a new snapshot have enough that the last one has not? */

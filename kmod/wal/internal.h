@@ -232,6 +232,7 @@ struct raft_wal_reader {
  * @counted: [worker writes] so many items have left @pending
  * @free: [worker writes] bytes of records that there is room for behind @tail
  * @free_if_cut: as @free, if all entries were dropped
+ * @used: [worker writes] bytes from the base to @tail
  * @blocked: [worker writes] the oldest item waits until the base moves, and there is
  *	none among so many items ever submitted; 0: it does not wait
  * @error: 0 or what ended the log; set once by cmpxchg()
@@ -295,6 +296,7 @@ struct raft_wal {
 	u64 counted;
 	u64 free;
 	u64 free_if_cut;
+	u64 used;
 	u64 blocked;
 	int error;
 

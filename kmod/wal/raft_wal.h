@@ -86,6 +86,8 @@ struct raft_wal_boot {
  * struct raft_wal_stat - counters, racy reads are fine
  * @size: bytes of the log
  * @room: bytes that are free, not counting a reserve for no-ops
+ * @used: bytes that the written entries take.  The rest may be more than @room, which assumes the
+ *	largest gap at the end of the ring
  * @base: the log on the disk begins after this index
  * @full: an entry waits for room, and so do all later ones
  * @writes: writes done
@@ -98,6 +100,7 @@ struct raft_wal_boot {
 struct raft_wal_stat {
 	u64 size;
 	u64 room;
+	u64 used;
 	u64 base;
 	bool full;
 	u64 writes;

@@ -802,6 +802,17 @@ t_snap_retain_full() {
 }
 t "a log that fills up faster than it is cut has room again" t_snap_retain_full 1
 
+t_snap_retain_wraps() {
+	local round
+	cluster g 1 -s 2M RetainEntries=100
+	for round in {1..12}; do
+		seq -f %02000g 120 | propose g 1 -q --batch 30
+		sleep 0.5
+		[ "$(raft_log g 1 | wc -l)" -ge 100 ] || fail "retained commands are gone in round $round"
+	done
+}
+t "a small log keeps the retained commands, wherever they are in the ring" t_snap_retain_wraps 1
+
 # All is proposed at a node that follows, so the leader refuses nobody, and each log fills up.
 t_snap_retain_forwarded() {
 	cluster g 3 -s 2M RetainEntries=100000 SnapshotAt=100 ProposeTimeout=60s
