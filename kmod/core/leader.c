@@ -87,6 +87,7 @@ void raft_leader_tick(struct raft *r)
 			raft_become_follower(r, r->term, 0);
 			return;
 		}
+		raft_live_quorum_sample(r);
 		raft_for_each_peer(r, p)
 			p->active = false;
 		r->lead.quorum_deadline = r->now + r->cfg.election_timeout;

@@ -8,10 +8,54 @@
  * new configuration that respond to it. A leader that gives up its vote also needs a successor,
  * which a firewall between the followers can rule out.
  *
+ * A reply does not show that a voter can acknowledge entries. A voter is stalled, and counts as
+ * silent, if its log is full, or if it lacks entries and has stored nothing for a while.
+ *
  * Raft's safety does not depend on this rule, and raft_change.force overrides it.
  */
 #include "raft_env.h"
 #include "internal.h"
+
+/* A peer is stalled after this many samples without progress, one per election timeout. */
+#define STALL_SAMPLES	4
+
+/* Installing a complete snapshot may take long. Storing the same bytes again is no progress. */
+static bool has_advanced(const struct raft_peer *p)
+{
+	return p->match != p->stall.match ||
+	       (p->state == RAFT_SNAPSHOT &&
+		(p->snap.acked > p->stall.snapshot_bytes || p->snap.acked == p->snap.of.total));
+}
+
+/* A leader calls this once per election timeout. A peer that was away gets the full time again. */
+void raft_live_quorum_sample(struct raft *r)
+{
+	struct raft_peer *p;
+
+	raft_for_each_peer(r, p) {
+		bool is_due = raft_peer_is_replicated_to(r, p) && raft_peer_responds(r, p) &&
+			      p->match < r->log.last;
+
+		if (!is_due || has_advanced(p)) {
+			p->stall.match = p->match;
+			p->stall.snapshot_bytes = p->snap.acked;
+			p->stall.samples = 0;
+		} else if (p->stall.samples < STALL_SAMPLES) {
+			p->stall.samples++;
+		}
+	}
+}
+
+bool raft_live_quorum_is_stalled(const struct raft_peer *p)
+{
+	return p->probe.no_room == RAFT_NO_ROOM ||
+	       (p->stall.samples == STALL_SAMPLES && !has_advanced(p));
+}
+
+static bool can_acknowledge(const struct raft *r, const struct raft_peer *p)
+{
+	return p && raft_peer_responds(r, p) && !raft_live_quorum_is_stalled(p);
+}
 
 /* A new address may be wrong. That is harmless only for a sole voter, which needs no network. */
 static bool counts_as_silent(struct raft *r, const struct raft_member *m, u32 voters)
@@ -21,7 +65,7 @@ static bool counts_as_silent(struct raft *r, const struct raft_member *m, u32 vo
 
 	if (old && memcmp(old->addr, m->addr, RAFT_ADDR_BYTES) && voters > 1)
 		return true;
-	return !p || !raft_peer_responds(r, p);
+	return !can_acknowledge(r, p);
 }
 
 static bool votes_in_half(const struct raft_member *m, bool old)
@@ -59,7 +103,7 @@ static bool path_is_open(struct raft *r, u32 from, u32 to)
 	const struct raft_member *sender = raft_member_of(c, from);
 	const struct raft_peer *p = raft_peer_find(r, to);
 
-	if (!p || !raft_peer_responds(r, p))
+	if (!can_acknowledge(r, p))
 		return false;
 	return !sender || p->paths_config != (u16)c->index ||
 	       !(p->no_path_from & 1U << (sender - c->m));
@@ -101,14 +145,14 @@ int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w)
 	return half_is_live(r, &w->conf, false) && half_is_live(r, &w->conf, true) ? 0 : -EHOSTDOWN;
 }
 
-/* Return the members that do not respond to this leader: bit i for member i, in order of id. */
+/* Return the members that are silent or stalled: bit i for member i, in order of id. */
 u32 raft_live_quorum_silent(struct raft *r)
 {
 	const struct raft_membership *c = &r->members.conf;
 	u32 i, silent = 0;
 
 	for (i = 0; i < c->n; i++)
-		if (!raft_peer_responds(r, raft_peer_find(r, c->m[i].id)))
+		if (!can_acknowledge(r, raft_peer_find(r, c->m[i].id)))
 			silent |= 1U << i;
 	return silent;
 }

@@ -39,6 +39,8 @@ void raft_pending_voters_clear(struct raft *r);
 
 /* live_quorum.c */
 void raft_live_quorum_note_reply(struct raft_peer *p, const struct raft_msg *m);
+void raft_live_quorum_sample(struct raft *r);
+bool raft_live_quorum_is_stalled(const struct raft_peer *p);
 int raft_live_quorum_check(struct raft *r, const struct raft_pending_voters *w);
 u32 raft_live_quorum_silent(struct raft *r);
 

@@ -99,6 +99,12 @@ struct raft_peer {
 		u64 bytes;		/* Payload bytes in flight. */
 		u64 encoded;		/* Size of the encoded APPENDs in flight. */
 	} inflight;
+	/* The peer's progress, sampled once per election timeout (live_quorum.c). */
+	struct {
+		u64 match;		/* The match index at the last sample. */
+		u64 snapshot_bytes;	/* The most bytes of a snapshot stored at that index. */
+		u32 samples;		/* Consecutive samples without progress. */
+	} stall;
 
 	/* Leadership offers (thesis 3.10, transfer.c); leader only. */
 	struct {

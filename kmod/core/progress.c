@@ -35,6 +35,7 @@ void raft_progress_reset(struct raft *r, struct raft_peer *p, u64 next)
 	p->probe.no_room = 0;
 	p->commit_sent = 0;
 	memset(&p->rejoin, 0, sizeof(p->rejoin));
+	memset(&p->stall, 0, sizeof(p->stall));
 	p->active = false;
 	p->loss.reported = false;
 	p->joint.ready = false;

@@ -34,7 +34,7 @@
  *   identity.c, divergence.c, alarm.c   refusing nodes whose logs have another history
  *   incarnation.c                       renewing a node's incarnation without a restart
  *   pending_voters.c                    a joint change waits for its new voters
- *   live_quorum.c                       no change may depend on silent voters
+ *   live_quorum.c                       no change may depend on silent or stalled voters
  *   vote_lease.c                        leader stickiness that survives a restart
  *   commit_stall.c                      a leader that cannot commit steps down
  *   heartbeat.c                         separate heartbeats, with optional replies

@@ -87,6 +87,7 @@ struct raft_peer_status {
 	bool active;
 	bool lost;		/* The peer may have lost its log, and does not count yet. */
 	bool full;		/* The peer replies, but lacks disk space or memory for entries. */
+	bool stalled;		/* The peer is @full, or has stored nothing for a while. */
 	u8 fitness;		/* enum raft_fitness; followers learn it from the leader. */
 	/* When the last message that was not duplicate or stale arrived, or 0. */
 	u64 last_heard;

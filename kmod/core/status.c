@@ -122,6 +122,7 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->active = raft_peer_heard(r, p) && !p->loss.reported && !a;
 	out->lost = p->loss.reported;
 	out->full = p->probe.no_room == RAFT_NO_ROOM;
+	out->stalled = r->role == RAFT_LEADER && raft_live_quorum_is_stalled(p);
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
 	if (r->role == RAFT_LEADER ? out->active : r->leader)

@@ -215,6 +215,8 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 			peer->flags |= RAFT_PEER_ACTIVE;
 		if (st->peers[i].full)
 			peer->flags |= RAFT_PEER_FULL;
+		if (st->peers[i].stalled)
+			peer->flags |= RAFT_PEER_STALLED;
 		if (pub->peer_diagnosis[i].disk_full)
 			peer->flags |= RAFT_PEER_DISK_FULL;
 		if (st->peers[i].lost)

@@ -55,6 +55,21 @@ static int position_of(const struct raft_link *link, u32 id)
 	return m ? m - c->m : -1;
 }
 
+/* The followers must not count on a stalled member, so it is left out of the list. */
+static u16 stalled_members(const struct raft_link *link)
+{
+	const struct raft_status *st = link->st;
+	u16 members = 0;
+	int at;
+
+	for (u32 i = 0; i < st->n_peers; i++) {
+		at = st->peers[i].stalled ? position_of(link, st->peers[i].id) : -1;
+		if (at >= 0)
+			members |= BIT(at);
+	}
+	return members;
+}
+
 /* Return the bits to add to the fitness_map of the outgoing heartbeat @m. */
 u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, u64 now)
 {
@@ -66,7 +81,7 @@ u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, 
 			paths->status.followers &= ~BIT(i);
 	if (m->fitness_config != paths->config)
 		return 0;
-	return FIELD_PREP(PATHS_FOLLOWERS, paths->status.followers);
+	return FIELD_PREP(PATHS_FOLLOWERS, paths->status.followers & ~stalled_members(link));
 }
 
 /* Return the bits to add to the fitness of the outgoing heartbeat reply @m. */

@@ -95,7 +95,7 @@
  *                      half of the voters would be witnesses
  *           EEXIST     the node is already a member             no
  *           EHOSTDOWN  the voters that respond to the leader    later
- *                      would be no quorum
+ *                      and store entries would be no quorum
  *           EINVAL     the node has the wrong role              no
  *           ENOENT     the node is not a member                 no
  *           ENOMEM     the leader is out of memory              yes
@@ -202,6 +202,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_FIT_RANK	0x200000	/* RAFT_FIT_RANK, RAFT_FIT_HOLD */
 #define RAFT_FEATURE_GATE_STATS	0x400000	/* @gate_lapses, @gate_dropped */
 #define RAFT_FEATURE_PROGRESS	0x800000	/* RAFT_IOC_PROGRESS */
+#define RAFT_FEATURE_STALLED	0x1000000	/* RAFT_PEER_STALLED */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
@@ -647,7 +648,7 @@ struct raft_ioc_change {
  *	continues if the caller stops waiting
  * @outcome: RAFT_OUTCOME_* (out)
  * @index: log index of the configuration in force when it was decided (out)
- * @silent: with EHOSTDOWN: ids of the members that do not respond to the leader or have lost their
+ * @silent: with EHOSTDOWN: ids of the members that do not respond, are stalled or have lost their
  *	logs, then zeros.  A member that the change moves also counts as silent, but is not listed.
  *	All zero if this node lacks the leader's configuration.  Since version 7 (out)
  *
@@ -1131,9 +1132,11 @@ struct raft_ioc_peer {
 #define RAFT_PEER_FIT		0x40000	/* fit to lead, see struct raft_ioc_fit */
 #define RAFT_PEER_UNFIT		0x80000	/* a program reports there, but it is not fit */
 #define RAFT_PEER_DISK_FULL	0x100000	/* leader only: see RAFT_SNAPSHOT_NO_SPACE */
+/* Leader only: the member is full, or has stored nothing for four election timeouts. */
+#define RAFT_PEER_STALLED	0x1000000
 #define RAFT_PEER_RANK		0xf0000000	/* leader only: the member's RAFT_FIT_RANK */
 #define RAFT_PEER_RANK_SHIFT	28
-/* Also known on followers, if the leader and both nodes have version 7: */
+/* Also on followers, except for stalled members, if the leader and both nodes have version 7: */
 #define RAFT_PEER_FOLLOWS	0x800000	/* has replied to the leader within its timeout */
 
 /* In the name of a history: the group was made from the data of an earlier group. */
