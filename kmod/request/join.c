@@ -180,6 +180,20 @@ static int consider_removal(struct raft_requests *rq, u32 id)
 	return rq->joiner.id || raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE) ? -EBUSY : 1;
 }
 
+/* Is a member being renumbered to @addr?  Then the machine there is that member, reinstalled. */
+static bool is_awaited_at(struct raft_requests *rq, const u8 *addr)
+{
+	const struct raft_membership *conf = raft_membership(rq->core);
+	const struct raft_override *o;
+
+	for (u32 i = 0; i < conf->n; i++) {
+		o = raft_override_find(&rq->link->overrides.table, conf->m[i].id);
+		if (o && raft_address_equal(o->to, addr))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns 1 if a change is to begin, 0 if it is under way or not needed, or why not.
  *
@@ -215,6 +229,8 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		return -EINVAL;
 	if (pending)
 		return 0;
+	if (is_awaited_at(rq, c->item[0].m.addr))
+		return -EADDRINUSE;
 	/* Only a new command may try again, or the node would block other changes for ever. */
 	if (failure->id == joiner->id && failure->incarnation == joiner->incarnation) {
 		if (repeat)

@@ -169,8 +169,11 @@ static int verdict_explain(int fd, const struct join *j, uint32_t outcome, int e
 {
 	int code;
 
-	if (error == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd)) {
-		ctl_warn("%s: this node has another role: remove it before it joins as a witness",
+	if (error == -EEXIST && j->args.role == RAFT_JOIN_WITNESS && !is_blank(fd))
+		return join_role_refuse(j);
+	code = ctl_outcome(RAFT_OP_JOIN_GROUP, outcome, error, j->conf.name);
+	if (error == -EADDRINUSE)
+		ctl_warn("%s: if this machine was that member, add --replace with its id",
 			 j->conf.name);
 		return CTL_FAILED;
 	}

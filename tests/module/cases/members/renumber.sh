@@ -259,3 +259,15 @@ t_renumber_file_in_use() {
 	addresses_logged 10.88.0.1 1
 }
 t "overrides are never written into an empty snapshot file" t_renumber_file_in_use 1
+
+t_renumber_reinstalled() {
+	three
+	wipe 3
+	readdress 3 10.77.0.33
+	renumber 3=10.77.0.33 1 2
+	refused 1 'add --replace' joins 3
+	untouched 3
+	joins 3 --replace 3
+	members_are 3 "1 voter 2 voter 4 voter"
+}
+t "a machine that is reinstalled during a renumbering does not become a fourth voter" t_renumber_reinstalled
