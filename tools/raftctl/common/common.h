@@ -180,6 +180,8 @@ void ctl_json_peers(struct raft_json *j, const struct ctl_snapshot *snap);
 /* health.c */
 
 #define CTL_WHY_LEN	224
+#define CTL_NO_SNAPSHOT_FILES \
+	"the node has no snapshot files, so it cannot compact its log: restart it with Snapshots = PATH or RAFT_START_SNAPSHOTS"
 
 /**
  * struct ctl_mark - how long entries take until they are on a member's disk

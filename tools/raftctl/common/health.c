@@ -116,6 +116,8 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 {
 	if (is_disk_full(snap, p))
 		return "free space on its file system, for a snapshot";
+	if (!p && !(snap->st.snapshot_flags & RAFT_SNAPSHOT_FILES))
+		return CTL_NO_SNAPSHOT_FILES;
 	return p ? "raftctl snapshot there makes room, as does raftctl resize" :
 		   "raftctl snapshot makes room, as does raftctl resize";
 }

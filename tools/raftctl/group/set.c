@@ -93,6 +93,7 @@ int ctl_conf_known(int fd, const struct raft_conf *conf)
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 			uint32_t mask, const struct raft_keyring *ring)
 {
+	struct raft_ioc_status st;
 	struct raft_ioc_set set;
 	int ret;
 
@@ -103,6 +104,11 @@ static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 		set.key_size = sizeof(ring->key[0]);
 	}
 	ret = raft_ioc_set(fd, &set);
+	if (ret == -EINVAL && (conf->settings.retain_entries || conf->settings.retain_bytes) &&
+	    !raft_ioc_status(fd, &st, NULL) && !(st.snapshot_flags & RAFT_SNAPSHOT_FILES)) {
+		ctl_warn("%s: " CTL_NO_SNAPSHOT_FILES, st.name);
+		return CTL_FAILED;
+	}
 	if (ret)
 		return ctl_fail(RAFT_OP_SET, ret, group, NULL);
 	ctl_changed();

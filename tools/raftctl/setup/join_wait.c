@@ -122,6 +122,8 @@ static void failure_explain(int fd, const struct join *j)
 	ctl_address_text(&st.listen, own);
 	if (st.snapshot_flags & RAFT_SNAPSHOT_NO_SPACE)
 		ctl_warn("%s: this machine has no space for the group's snapshot", name);
+	else if (!(st.snapshot_flags & RAFT_SNAPSHOT_FILES))
+		ctl_warn("%s: " CTL_NO_SNAPSHOT_FILES, name);
 	else if (st.state & RAFT_STATUS_FULL)
 		ctl_warn("%s: this node's log is full: it should be as large as the leader's",
 			 name);
