@@ -163,7 +163,7 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m);
 bool ctl_heard(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 bool ctl_voters(const struct ctl_snapshot *snap, char *buf, size_t size);
 bool ctl_quorum(const struct ctl_snapshot *snap, char *buf, size_t size);
-bool ctl_quorum_rests_here(const struct ctl_snapshot *snap, uint64_t within_ns);
+int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy);
 
 /* programs.c */
 void ctl_programs_print(FILE *out, const char *group);

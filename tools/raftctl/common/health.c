@@ -129,6 +129,13 @@ static void disk_full(struct ctl_health *h)
 		"its last snapshot failed with no space left on device: free space there");
 }
 
+static void stalled(struct ctl_health *h)
+{
+	h->is_cause = true;
+	trouble(h, "LAGS",
+		"it replies, but stores nothing, so it is no part of a quorum: check its disk, and that large packets reach it");
+}
+
 /* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
 static bool is_deaf(const struct raft_ioc_status *st, const struct raft_ioc_peer *p)
 {
@@ -339,6 +346,8 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 		trouble(h, "LAGS",
 			"to catch up, it needs LogSize = %lluM on the leader: raftctl resize",
 			(ull)p->log_size_needed >> 20);
+	else if (p->flags & RAFT_PEER_STALLED)
+		stalled(h);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");
 	else if (i < w->n_marks)

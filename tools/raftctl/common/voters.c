@@ -9,9 +9,14 @@
 #include "common.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 /* Who looks for a leader asks the others at least once in two election timeouts. */
 #define ASKS_WITHIN	3
+
+#define POLL_US		50000
+#define LISTEN_TIMEOUTS	4
+#define LISTEN_MS_MAX	30000
 
 /* Whether a member votes in the configuration that is to be, or in the old one. */
 static bool votes(const struct raft_ioc_peer *p, bool old)
@@ -78,7 +83,10 @@ void ctl_majority(const struct ctl_snapshot *snap, struct ctl_majority *m)
 		*m = old;
 }
 
-/* A follower knows of the others only that the leader heard them about a timeout ago, or later. */
+/*
+ * A follower knows of the others only that the leader heard them about a timeout ago, or later, and
+ * that they are not stalled.
+ */
 static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p,
 			 uint64_t ns)
 {
@@ -89,27 +97,55 @@ static bool alive_within(const struct ctl_snapshot *snap, const struct raft_ioc_
 	return ctl_heard(snap, p) && !(p->flags & RAFT_PEER_LOST) && p->heard_ns <= ns;
 }
 
+/* Would stopping this node take the quorum from three or more voters? */
 static bool rests_here(const struct ctl_snapshot *snap, bool old, uint64_t within_ns)
 {
 	const struct raft_ioc_peer *p, *self = ctl_peer(snap, snap->st.node_id);
+	bool is_full = snap->st.state & RAFT_STATUS_FULL;
 	struct ctl_majority m = count(snap, old);
 	unsigned int others = 0;
 
 	if (m.voters < 3 || !self || !votes(self, old) || !ctl_heard(snap, self) ||
 	    (!snap->st.leader && m.heard < m.needed))
 		return false;
+	/* A stalled follower is no part of any quorum.  A full leader commits nothing anyway. */
+	if (is_full && snap->st.role != RAFT_ROLE_LEADER && !(self->flags & RAFT_PEER_FOLLOWS))
+		return false;
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
-		others += p != self && votes(p, old) && alive_within(snap, p, within_ns);
+		others += p != self && votes(p, old) && alive_within(snap, p, within_ns) &&
+			  (is_full || !(p->flags & RAFT_PEER_STALLED));
 	return others < m.needed;
 }
 
-/*
- * Would stopping this node take the quorum from three or more voters?  Only voters that were heard
- * in the last @within_ns count.
+/**
+ * ctl_stop_check() - may a command restart this node, as far as the quorum is concerned?
+ * @fd: attached to the group
+ * @snap: the group, which is looked at again
+ * @remedy: how to go on all the same, for the refusal
+ *
+ * A voter counts only if it is heard from now on, because it may have stopped a moment ago.  As for
+ * a membership change, a stalled voter does not count.
+ *
+ * Return: an exit code.
  */
-bool ctl_quorum_rests_here(const struct ctl_snapshot *snap, uint64_t within_ns)
+int ctl_stop_check(int fd, struct ctl_snapshot *snap, const char *remedy)
 {
-	return rests_here(snap, false, within_ns) || rests_here(snap, true, within_ns);
+	uint64_t ms = LISTEN_TIMEOUTS * (uint64_t)snap->st.election_timeout_ms;
+	uint64_t began = raft_clock_ns(), waited;
+
+	do {
+		waited = raft_clock_ns() - began;
+		if (ctl_snapshot(fd, NULL, snap))
+			return CTL_FAILED;
+		if (!rests_here(snap, false, waited) && !rests_here(snap, true, waited))
+			return CTL_OK;
+		usleep(POLL_US);
+	} while (waited < (ms < LISTEN_MS_MAX ? ms : LISTEN_MS_MAX) * RAFT_NS_PER_MS);
+	ctl_warn("%s: without this node, too few voters respond and store entries for a quorum: see raftctl status on the leader.  Repair the others, or %s",
+		 snap->st.name, remedy);
+	if (snap->st.role == RAFT_ROLE_FOLLOWER)
+		ctl_warn("%s: with older modules, only the leader hears all nodes", snap->st.name);
+	return CTL_FAILED;
 }
 
 static void count_print(const struct ctl_snapshot *snap, bool old, char *buf, size_t size)

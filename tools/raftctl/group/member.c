@@ -174,7 +174,8 @@ static void silent_print(const struct member_args *args, const struct raft_ioc_m
 	unsigned int i;
 
 	for (i = 0; i < RAFT_NODES_MAX && result->silent[i]; i++)
-		ctl_warn("node %u is silent, or has lost its log", result->silent[i]);
+		ctl_warn("node %u is silent, has lost its log, or cannot store entries",
+			 result->silent[i]);
 	if (c->op == RAFT_MEMBERS_ADDRESS)
 		ctl_warn("node %u would move, so it counts as silent; to move a node that the quorum needs, see raftctl renumber",
 			 c->member.id);
@@ -183,7 +184,7 @@ static void silent_print(const struct member_args *args, const struct raft_ioc_m
 	if (args->force)
 		ctl_warn("this node's module is too old for --force: run the command on the leader");
 	else if (i)
-		ctl_warn("nothing was changed: check the ids, or first repair or remove the silent nodes");
+		ctl_warn("nothing was changed: check the ids, or first repair or remove those nodes");
 }
 
 static int changes_ask(const struct member_args *args, uint32_t flags)
@@ -205,6 +206,8 @@ static int changes_ask(const struct member_args *args, uint32_t flags)
 		code = ctl_outcome(op, result.outcome, ret, args->group);
 		if (ret == -EHOSTDOWN)
 			silent_print(args, &result);
+		if (ret == -ETIMEDOUT && op == RAFT_OP_MEMBERS && code == CTL_UNKNOWN)
+			ctl_warn("raftctl member abort cancels a change that cannot complete");
 		if (ret == -ENOLINK && args->changes[0].op == RAFT_MEMBERS_ADDRESS)
 			ctl_warn("without a leader, use raftctl renumber on each machine");
 		return code;

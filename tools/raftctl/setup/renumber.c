@@ -145,16 +145,29 @@ static bool changes_port(const struct renumber *r)
 	return r->running && own && own->to.port != r->snap.st.listen.port;
 }
 
-static int stop_for_port(const struct renumber *r)
+static int restart_check(struct renumber *r)
 {
-	int code;
+	int fd, code;
 
+	if (!changes_port(r))
+		return CTL_OK;
 	if (!ctl_place_is_in_use(&r->snap.st, r->log)) {
 		ctl_warn("%s: a new port needs a restart, but the node's log is not %s: correct Log in %s",
 			 r->conf.name, r->log, r->path);
 		return CTL_FAILED;
 	}
-	code = ctl_down(r->conf.name, true);
+	code = ctl_attach(r->conf.name, O_RDONLY, &fd);
+	if (code)
+		return code;
+	code = ctl_stop_check(fd, &r->snap, "check the new port, and stop this node first");
+	close(fd);
+	return code;
+}
+
+static int stop_for_port(const struct renumber *r)
+{
+	int code = ctl_down(r->conf.name, true);
+
 	if (!code)
 		ctl_warn("%s: restarting the node for its new port: restart the programs that use it",
 			 r->conf.name);
@@ -237,8 +250,8 @@ static int renumber(struct renumber *r)
 	r->up.boot = ctl_place_is_own_conf(r->conf.name, r->path);
 	r->up.no_create = true;
 	code = r->running ? running_look(r) : stopped_look(r);
-	code = code ?: renumber_check(r) ?: renumber_conf_edit(r, &conf, &text) ?:
-	       apply(r, &conf, text);
+	code = code ?: renumber_check(r) ?: restart_check(r) ?:
+	       renumber_conf_edit(r, &conf, &text) ?: apply(r, &conf, text);
 	free(text);
 	if (code)
 		return code;

@@ -16,6 +16,7 @@ struct resize {
 	bool ran;			/* the node ran when the command began */
 	bool stopped;			/* this command has stopped it */
 	struct ctl_snapshot snap;	/* its last status; all zero if it did not run */
+	struct raft_conf current;	/* the settings in that status */
 	struct log_copy copy;
 	struct replacement file;	/* the new log */
 };

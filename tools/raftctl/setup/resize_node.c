@@ -13,36 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define POLL_US		50000
-#define PATIENCE_MS_MAX	30000
+#define LEADER_TIMEOUTS	20
+#define LEADER_MS_MAX	30000
 #define MARKER_LEN	(PATH_MAX + sizeof(RESIZE_MARKER))
-
-static uint32_t patience_ms(const struct resize *r, unsigned int election_timeouts)
-{
-	return min_t(u64, (u64)election_timeouts * r->snap.st.election_timeout_ms, PATIENCE_MS_MAX);
-}
-
-/* A voter counts only if it is heard from now on, because it may have stopped a moment ago. */
-static int quorum_check(struct resize *r, int fd)
-{
-	uint64_t began = raft_clock_ns(), waited;
-	const char *name = r->conf.name;
-
-	do {
-		waited = raft_clock_ns() - began;
-		if (ctl_snapshot(fd, name, &r->snap))
-			return CTL_FAILED;
-		if (r->force || !ctl_quorum_rests_here(&r->snap, waited))
-			return CTL_OK;
-		usleep(POLL_US);
-	} while (waited < patience_ms(r, 4) * RAFT_NS_PER_MS);
-	ctl_warn("%s: this node hears too few voters for a quorum without it.  Bring the others back, or use --force, which pauses the group during the copy",
-		 name);
-	if (r->snap.st.role == RAFT_ROLE_FOLLOWER)
-		ctl_warn("%s: with older modules, only the leader hears all nodes: see its status",
-			 name);
-	return CTL_FAILED;
-}
 
 static int stop_check(struct resize *r)
 {
@@ -50,7 +23,8 @@ static int stop_check(struct resize *r)
 
 	if (code)
 		return code;
-	code = quorum_check(r, fd);
+	code = r->force ? ctl_snapshot(fd, r->conf.name, &r->snap) :
+	       ctl_stop_check(fd, &r->snap, "use --force, which pauses the group during the copy");
 	if (!code && raft_ioc_fence_token(fd))
 		code = ctl_fail(RAFT_OP_STOP, -EBUSY, r->conf.name, NULL);
 	close(fd);
@@ -109,11 +83,9 @@ int resize_node_stop(struct resize *r)
 /* The changes of "raftctl set" are not in the file. */
 static void keep_settings(struct resize *r)
 {
-	struct raft_conf before;
-
-	raft_conf_from_status(&before, &r->snap.st);
-	before.settings.flags |= r->conf.settings.flags & RAFT_START_BOOTSTRAP_ALL;
-	r->conf.settings = before.settings;
+	raft_conf_from_status(&r->current, &r->snap.st);
+	r->current.settings.flags |= r->conf.settings.flags & RAFT_START_BOOTSTRAP_ALL;
+	r->conf.settings = r->current.settings;
 }
 
 int resize_node_start(struct resize *r)
@@ -150,12 +122,13 @@ int resize_node_start(struct resize *r)
 
 void resize_node_wait(const struct resize *r)
 {
+	u64 ms = min_t(u64, (u64)LEADER_TIMEOUTS * r->snap.st.election_timeout_ms, LEADER_MS_MAX);
 	struct raft_ioc_wait result;
 	int fd;
 
 	if (!r->snap.st.leader || ctl_attach(r->conf.name, O_RDONLY, &fd))
 		return;
-	if (raft_ioc_wait(fd, RAFT_WAIT_LEADER, 0, patience_ms(r, 20), &result))
+	if (raft_ioc_wait(fd, RAFT_WAIT_LEADER, 0, ms, &result))
 		ctl_warn("%s: the node has no leader yet: see raftctl status", r->conf.name);
 	close(fd);
 }

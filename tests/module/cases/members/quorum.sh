@@ -37,3 +37,18 @@ t_removed_forgets() {
 	! status_has 3 SILENT || fail "node 3 takes the members for dead"
 }
 t "a removed node forgets the leader, and blames nobody for the silence" t_removed_forgets
+
+t_stalled_voter() {
+	cluster g 3 -s 1M
+	until_true ctl 1 transfer g 1
+	ns 3 nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }
+		add rule inet t in udp length > 1200 drop'
+	seq -f %04000g 1 | propose g 1
+	status_says 1 'LAGS +node 3: it replies, but stores nothing'
+	refused 1 'node 3 .*cannot store entries' ctl 1 member remove g 2
+	refused 1 'too few voters' ctl 2 resize "$RAFT_DIR/g.conf" 2M
+	refused 3 'member abort' ctl 1 member remove g 2 --force --timeout 1s
+	ctl 1 member abort g
+	ctl 1 member remove g 3
+}
+t "a voter that large packets do not reach does not count, but can be removed" t_stalled_voter
