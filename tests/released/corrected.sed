@@ -13,3 +13,6 @@ s/refused 1 'run raftctl backup first' //
 
 # A restart made a node forget for how long it had promised not to vote.
 /^t_ctl_down_transfers\(\)/,/^}/s|raft_up g 1 2 3|for i in 1 2 3; do ctl $i up "$RAFT_DIR/g.conf" --node $i --fresh; done|
+
+# A refused repetition of recover --create left the node without its files.
+/^t_recover_create\(\)/,/^}/{/a recovery was interrupted/d}

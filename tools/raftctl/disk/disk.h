@@ -44,13 +44,40 @@ bool raft_logfile_is_slot(int fd);
 int raft_logfile_dir_make(const char *path);
 int raft_logfile_dir_sync(const char *path);
 
+/* device.c */
+#define DEVICE_ERASE	"blkdiscard --zeroout %s"
+
+bool device_is_at(const char *path);
+bool device_is_written(const char *path);
+bool device_snapshots_default(struct raft_conf *conf, const char *log);
+int log_erase(const struct raft_logfile *log, u64 group_id);
+void device_discard(const char *path, u64 group_id, u32 node);
+
+/* storage.c - these print their errors, and return an exit code. */
+
+struct node_storage {
+	char path[3][PATH_MAX];	/* of a node's log, and of its two snapshot files */
+	uint64_t group_id;
+	uint32_t node;
+	bool is_inherited;	/* the log is a device that had this node's data before */
+};
+
+int storage_find(const struct raft_conf *conf, struct node_storage *storage);
+/* May a new node write there?  If it fails later, storage_remove() leaves all as it was. */
+int storage_check(const char *name, struct node_storage *storage);
+void storage_remove(const struct node_storage *storage);
+
 /* members.c */
 int stored_members_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data);
 void stored_members_snapshot(struct raft_membership *last, const char *path, u64 log_id);
 int stored_members(const struct raft_conf *conf, const char *log, struct raft_membership *last);
+unsigned int stored_members_list(const struct raft_conf *conf, const struct raft_membership *stored,
+				 struct raft_ioc_member members[RAFT_NODES_MAX]);
 
 /* identity.c */
 bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
+bool ctl_identity_at(const char *path, uint64_t group, uint32_t node);
+bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node);
 bool ctl_identity_is_empty(const char *path, uint64_t group, uint32_t node);
 bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
 			   uint64_t incarnation);
@@ -58,8 +85,11 @@ bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint3
 /*
  * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.
  *
- * All functions return 0 or a negative errno.
+ * All functions return 0 or a negative errno: -EINTR if a blocked SIGINT or SIGTERM is pending.
  */
+
+/* The generation of a new log's hard state.  Each start raises it. */
+#define LOG_WRITER_GENERATION	3
 
 /**
  * struct log_writer - a log that is being written
@@ -87,6 +117,8 @@ struct log_writer {
 /* @file must be blank.  Call log_writer_free() after an error, too. */
 int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 group_id,
 		     const struct raft_ioc_member *self);
+/* Replace the superblock by an invalid one that has @group_id and node 0. */
+int log_writer_mark_unfinished(int fd, u64 group_id);
 /* Before the first append: the log starts after this entry, which a snapshot must cover. */
 void log_writer_set_base(struct log_writer *w, u64 index, u64 term);
 /* The record's place in the file is ignored.  -ENOSPC if the log is too small. */
@@ -113,12 +145,17 @@ int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_s
 
 struct log_copy {
 	struct raft_disk_scan scan;	/* of the old log; the caller sets the expected ids */
+	const struct raft_ioc_start *settings;	/* of the node; set by the caller */
 	u64 needed;			/* the smallest size for the copy */
+	bool for_retention;		/* the entries would fit in less, but not stay */
 };
+
+/* The smallest log that holds these entries, and keeps them under the retention of @settings. */
+u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings);
 
 /* Only check the log, and set @c->needed.  @running: the node may be writing the log. */
 int log_copy_measure(struct log_copy *c, int from, bool running);
-/* @to must be blank.  -E2BIG if it is too small; -EINTR for a blocked SIGINT or SIGTERM. */
+/* @to must be blank.  -E2BIG if it is too small. */
 int log_copy_write(struct log_copy *c, int from, const struct raft_logfile *to);
 
 /* replace.c - creates or replaces a file atomically.  Errors are negative errnos. */

@@ -26,6 +26,17 @@ bool ctl_identity_is(int fd, uint64_t group, uint32_t node)
 	       le64_to_cpu(super.group_id) == group && le32_to_cpu(super.node_id) == node;
 }
 
+/* The same for the file or device at @path. */
+bool ctl_identity_at(const char *path, uint64_t group, uint32_t node)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	bool found = fd >= 0 && ctl_identity_is(fd, group, node);
+
+	if (fd >= 0)
+		close(fd);
+	return found;
+}
+
 /* The hard state is read before the first entry. */
 static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
@@ -53,6 +64,20 @@ bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint3
 	int err = offline_log_scan(log->fd, &scan, NULL);
 
 	return (!err || err == -ECANCELED) && !scan.forgot && scan.state.incarnation < incarnation;
+}
+
+/* Is the log at @path one of this node that raftctl has written, and that was never started? */
+bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node)
+{
+	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
+	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		return false;
+	err = offline_log_scan(fd, &scan, NULL);
+	close(fd);
+	return err == -ECANCELED && !scan.forgot && scan.state.flags & RAFT_DISK_CLEAN &&
+	       scan.state.generation == LOG_WRITER_GENERATION;
 }
 
 /* Is the log at @path missing, unformatted, or an intact log of this node without any entry? */

@@ -8,7 +8,9 @@
 #include "disk.h"
 
 #include <errno.h>
-#include <signal.h>
+
+/* The headers and the reserve for no-ops, which the kernel counts as used. */
+#define OVERHEAD_BYTES	(80u << 10)
 
 struct pass {
 	struct log_copy *copy;
@@ -17,30 +19,45 @@ struct pass {
 	u64 bytes;			/* of the records so far */
 };
 
+/* Above SnapshotAt, a node with a retention limit drops half of its entries, whatever the limit. */
+u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings)
+{
+	struct raft_conf conf = { .settings = *settings };
+	u32 percent;
+
+	if (!settings->retain_entries && !settings->retain_bytes)
+		return log_writer_size(entries, bytes);
+	raft_conf_defaults(&conf);
+	percent = conf.settings.snapshot_at;
+	return log_writer_size(entries * 100 / percent, (bytes + OVERHEAD_BYTES) * 100 / percent);
+}
+
+/* A copy that is no smaller than the log makes the node drop nothing that it would have kept. */
+static void size_choose(struct log_copy *c, u64 bytes)
+{
+	u64 to_fit = log_writer_size(0, bytes);
+	u64 to_keep = min_t(u64, log_size_needed(0, bytes, c->settings), c->scan.super.data_end);
+
+	/* The kernel ignores retention if a state machine has used the log. */
+	c->for_retention = to_keep > to_fit && !(c->scan.state.flags & RAFT_DISK_STATEFUL);
+	c->needed = c->for_retention ? to_keep : to_fit;
+}
+
 /* The scan has read the superblock and the hard state by its first entry, if there is one. */
 static int begin_once(struct pass *p)
 {
 	return p->writer.buf ? 0 : log_writer_begin_copy(&p->writer, p->to, &p->copy->scan);
 }
 
-static bool is_interrupted(void)
-{
-	sigset_t set;
-
-	return !sigpending(&set) && (sigismember(&set, SIGINT) || sigismember(&set, SIGTERM));
-}
-
 static int copy_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
 	struct pass *p = ctx;
-	u64 pos = p->writer.pos;
 
 	p->bytes += raft_disk_record_bytes(rec->len);
 	/* Once the entries do not fit, only count them for the message. */
 	if (!p->to || log_writer_size(0, p->bytes) > p->to->size)
 		return 0;
-	return begin_once(p) ?: log_writer_append(&p->writer, rec, data) ?:
-	       p->writer.pos != pos && is_interrupted() ? -EINTR : 0;
+	return begin_once(p) ?: log_writer_append(&p->writer, rec, data);
 }
 
 static int scan(struct pass *p, int fd)
@@ -53,7 +70,7 @@ static int scan(struct pass *p, int fd)
 	err = offline_log_scan(fd, &p->copy->scan, progress_update);
 	progress_finish();
 	p->copy->scan.ctx = NULL;
-	p->copy->needed = log_writer_size(0, p->bytes);
+	size_choose(p->copy, p->bytes);
 	return err;
 }
 

@@ -7,6 +7,7 @@
 #include "disk.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -46,6 +47,16 @@ static u32 block_size(int fd)
 	return size == RAFT_DISK_BLOCK_MIN ? size : RAFT_DISK_BLOCK_MAX;
 }
 
+/* A device cannot be deleted, so the next attempt must recognize its content as unfinished. */
+int log_writer_mark_unfinished(int fd, u64 group_id)
+{
+	const struct raft_disk_super_le mark = { .group_id = cpu_to_le64(group_id) };
+	u8 slot[RAFT_DISK_SLOT] = { };
+
+	memcpy(slot, &mark, sizeof(mark));
+	return raft_pwrite(fd, 0, slot, sizeof(slot));
+}
+
 int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 group_id,
 		     const struct raft_ioc_member *self)
 {
@@ -67,7 +78,7 @@ int log_writer_begin(struct log_writer *w, const struct raft_logfile *file, u64 
 	w->members.n = 1;
 	w->members.m[0].id = self->id;
 	raft_addr_pack(self, w->members.m[0].addr);
-	return 0;
+	return log_writer_mark_unfinished(file->fd, group_id);
 }
 
 int log_writer_begin_copy(struct log_writer *w, const struct raft_logfile *file,
@@ -107,11 +118,20 @@ u64 log_writer_size(u64 entries, u64 bytes)
 				  RAFT_LOG_MIN);
 }
 
+static bool is_interrupted(void)
+{
+	sigset_t set;
+
+	return !sigpending(&set) && (sigismember(&set, SIGINT) || sigismember(&set, SIGTERM));
+}
+
 static int flush(struct log_writer *w)
 {
 	u32 bytes = raft_disk_round_up(w->len, w->sb.block);
 	int err;
 
+	if (is_interrupted())
+		return -EINTR;
 	memset(w->buf + w->len, 0, bytes - w->len);
 	err = raft_pwrite(w->file.fd, w->pos, w->buf, bytes);
 	w->pos += bytes;
@@ -192,7 +212,8 @@ static int write_headers(struct log_writer *w)
 	w->st.stale_from = w->st.durable + 1;
 	w->st.flags |= RAFT_DISK_CLEAN;
 	/* Both slots must be valid. */
-	for (w->st.generation = 2; !err && w->st.generation < 4; w->st.generation++) {
+	for (int older = 1; !err && older >= 0; older--) {
+		w->st.generation = LOG_WRITER_GENERATION - older;
 		raft_disk_state_encode(&w->st, w->sb.log_id, slot);
 		err = raft_pwrite(fd, raft_disk_state_pos(w->st.generation), slot, sizeof(slot));
 	}
@@ -232,6 +253,8 @@ int snapshot_file_write(int fd, u64 offset, const void *data, size_t len)
 {
 	const u8 *p = data;
 
+	if (is_interrupted())
+		return -EINTR;
 	if (!*p && !memcmp(p, p + 1, len - 1))
 		return 0;
 	return raft_pwrite(fd, RAFT_SNAPSHOT_HEAD_BYTES + offset, data, len);

@@ -42,6 +42,23 @@ void stored_members_snapshot(struct raft_membership *last, const char *path, u64
 	close(fd);
 }
 
+/* Fill @members from @stored or, if that is empty, from the [Peer] sections.  Returns how many. */
+unsigned int stored_members_list(const struct raft_conf *conf, const struct raft_membership *stored,
+				 struct raft_ioc_member members[RAFT_NODES_MAX])
+{
+	unsigned int n = stored->n ?: conf->n_peers;
+
+	for (unsigned int i = 0; i < n; i++) {
+		members[i] = (struct raft_ioc_member) { };
+		if (stored->n)
+			raft_addr_unpack(&members[i], stored->m[i].addr);
+		else
+			raft_addr_resolve(&conf->peers[i].addr, &members[i]);
+		members[i].id = stored->n ? stored->m[i].id : conf->peers[i].id;
+	}
+	return n;
+}
+
 /*
  * Read the last configuration of node @conf->node from its @log and snapshots.  It is empty if only
  * the [Peer] sections name the members.  Returns 0 or a negative errno.

@@ -44,6 +44,7 @@ struct ctl_place {
 int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
+bool ctl_is_same_file(const char *a, const char *b);
 bool ctl_place_is_own_conf(const char *name, const char *file);
 bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
 			 const char *log);
@@ -51,7 +52,33 @@ bool ctl_place_is_noted(const struct raft_conf *conf, const char *log);
 bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
 			const struct raft_logfile *log);
 bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
+bool ctl_place_is_idle(const struct ctl_place *place);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
+
+/* last_log.c */
+
+/* Where the log is with which a node last ran. */
+enum last_log {
+	LAST_LOG_SAME,		/* It is this log, or nothing tells otherwise. */
+	LAST_LOG_OTHER_NODE,	/* The machine ran with another node id. */
+	LAST_LOG_ELSEWHERE,	/* It has another path. */
+	LAST_LOG_MISSING,	/* There is no log at all. */
+	LAST_LOG_NEWER,		/* This log is an older copy of it. */
+};
+
+enum last_log_use {
+	LAST_LOG_START,		/* a start, as at boot */
+	LAST_LOG_BY_HAND,	/* a plain up, by which the operator accepts any log of this node */
+	LAST_LOG_READ,		/* a copy, by a command that has --log */
+};
+
+enum last_log last_log_compare(const struct raft_conf *conf, const char *log,
+			       struct ctl_place *place);
+int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use);
+
+/* discard.c */
+void ctl_discard_advise(const char *name, const char *file);
+int ctl_recovery_check(const char *name);
 
 /* own_address.c */
 const struct raft_addr *ctl_own_address(const struct raft_conf *conf);
@@ -61,6 +88,7 @@ bool ctl_own_address_missing(const struct raft_conf *conf);
 int ctl_own_address_wait(const struct raft_conf *conf, uint32_t timeout_ms);
 
 /* override.c */
+int ctl_overrides_path(const struct raft_conf *conf, char path[PATH_MAX]);
 int ctl_overrides_set(const struct raft_conf *conf, struct raft_ioc_override *o);
 void ctl_overrides_load(int fd, const struct raft_conf *conf);
 
@@ -89,6 +117,7 @@ bool ctl_keys_needed(const struct ctl_snapshot *snap, const struct raft_keyring 
  * @boot: as at each boot: a log is made the first time only, and a group that runs
  *	already does no harm
  * @named: it is a group of /etc/raft, for which that is noted
+ * @by_address: this machine's address has chosen the node
  * @all: all groups of /etc/raft; those that run already are fine
  * @fresh: this node was off for longer than any lease
  * @lost_nothing: a new log of it replaces none that was lost
@@ -100,6 +129,7 @@ struct ctl_up_options {
 	bool no_create;
 	bool boot;
 	bool named;
+	bool by_address;
 	bool all;
 	bool fresh;
 	bool lost_nothing;

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int file_path(const struct raft_conf *conf, char path[PATH_MAX])
+int ctl_overrides_path(const struct raft_conf *conf, char path[PATH_MAX])
 {
 	char suffix[32];
 
@@ -44,7 +44,7 @@ int ctl_overrides_set(const struct raft_conf *conf, struct raft_ioc_override *o)
 
 	if (code)
 		return code;
-	err = file_path(conf, path) ?: raft_logfile_dir_make(path) ?:
+	err = ctl_overrides_path(conf, path) ?: raft_logfile_dir_make(path) ?:
 	      file_pass(fd, path, O_CREAT, o);
 	close(fd);
 	if (err)
@@ -59,7 +59,7 @@ void ctl_overrides_load(int fd, const struct raft_conf *conf)
 	char path[PATH_MAX];
 	int err;
 
-	if (file_path(conf, path) || access(path, F_OK))
+	if (ctl_overrides_path(conf, path) || access(path, F_OK))
 		return;
 	err = raft_ioc_attach(fd, conf->name) ?: file_pass(fd, path, 0, &none);
 	/* An old module would not erase them when they end, so an upgrade could revive them. */

@@ -117,7 +117,7 @@ void ctl_place_write(const char *name, const struct raft_ioc_status *st, const c
 	}
 }
 
-static bool is_same_file(const char *a, const char *b)
+bool ctl_is_same_file(const char *a, const char *b)
 {
 	struct stat sa, sb;
 
@@ -135,7 +135,7 @@ bool ctl_place_is_own_conf(const char *name, const char *file)
 {
 	char path[PATH_MAX];
 
-	return !path_in(IN_CONF, name, ".conf", path) && is_same_file(path, file);
+	return !path_in(IN_CONF, name, ".conf", path) && ctl_is_same_file(path, file);
 }
 
 static bool is_of_node(const struct ctl_place *place, const struct raft_conf *conf)
@@ -156,19 +156,10 @@ static bool is_of_node(const struct ctl_place *place, const struct raft_conf *co
 bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
 			 const char *log)
 {
-	struct stat last;
-	bool found;
-	int fd;
-
-	if (access(log, F_OK) || stat(place->log, &last) || !S_ISREG(last.st_mode) ||
-	    is_same_file(place->log, log))
-		return false;
-	fd = open(place->log, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	found = ctl_identity_is(fd, conf->group_id, conf->node);
-	close(fd);
-	return found;
+	/* One device can have several paths. */
+	return !access(log, F_OK) && !device_is_at(place->log) &&
+	       !ctl_is_same_file(place->log, log) &&
+	       ctl_identity_at(place->log, conf->group_id, conf->node);
 }
 
 /**
@@ -219,6 +210,15 @@ bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log)
 		flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK;
 	close(fd);
 	return found;
+}
+
+/* Is the noted log still there, with no node running on it? */
+bool ctl_place_is_idle(const struct ctl_place *place)
+{
+	const struct raft_ioc_status st = { .group_id = place->group_id, .node_id = place->node };
+
+	return ctl_identity_at(place->log, st.group_id, st.node_id) &&
+	       !ctl_place_is_in_use(&st, place->log);
 }
 
 /**

@@ -126,25 +126,12 @@ void ctl_module_load(const char *path)
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
-	struct ctl_place place;
-	bool had = opt->boot && ctl_place_read_own(conf, &place);
 	int ret;
 
-	/* The log at @path may be an older one, which has forgotten votes and entries. */
-	if (had && ctl_place_has_other(&place, conf, path)) {
-		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the first, change Log.  To use the second: raftctl up %s",
-			 conf->name, place.log, path, conf->name);
+	if ((opt->boot || (opt->named && opt->by_address && !opt->log)) &&
+	    last_log_check(conf, path, opt->boot ? LAST_LOG_START : LAST_LOG_BY_HAND))
 		return CTL_FAILED;
-	}
-	ret = raft_logfile_open(log, path, opt->no_create || had ? 0 :
-						conf->log_size);
-	if (had && (ret == -ENOENT || (!ret && log->blank))) {
-		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?  To begin with a new log: raftctl up %s",
-			 conf->name, place.log, conf->name);
-		if (!ret)
-			close(log->fd);
-		return CTL_FAILED;
-	}
+	ret = raft_logfile_open(log, path, opt->no_create ? 0 : conf->log_size);
 	if (ret == -EUCLEAN) {
 		ctl_warn("%s: %s is left over from an interrupted resize: use the log without that suffix",
 			 conf->name, path);
@@ -152,12 +139,6 @@ static int log_open(const struct raft_conf *conf, const char *path,
 	}
 	if (ret) {
 		ctl_fail(RAFT_OP_LOG, ret, conf->name, path);
-		return CTL_FAILED;
-	}
-	if (had && ctl_place_is_newer(&place, conf, log)) {
-		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s.  Is the right file system mounted?  Compare the two with raftdump.  If the newer one is lost, move the old one and its snapshots away, then: raftctl up %s",
-			 conf->name, path, place.log, conf->name);
-		close(log->fd);
 		return CTL_FAILED;
 	}
 	if (raft_logfile_is_copy_on_write(log->fd))
@@ -257,9 +238,14 @@ static int start_fail(int error, const struct raft_conf *conf, const char *path,
 		      const struct raft_logfile *log,
 		      const struct snapshot_files *f, uint16_t port)
 {
+	bool retains = conf->settings.retain_entries || conf->settings.retain_bytes;
+
 	if (error == -EADDRINUSE)
 		ctl_warn("%s: UDP port %u is in use by another socket; ss -ulpn lists them",
 			 conf->name, port);
+	else if (f->fd[0] < 0 && (error == -ENODATA || (error == -EINVAL && retains)))
+		ctl_warn("%s: a compacted log on a device needs Snapshots = PATH in %s", conf->name,
+			 conf->file);
 	else if (error == -ESTALE && log->blank && !(f->made[0] && f->made[1]))
 		ctl_warn("%s: the log is new, but there are snapshots of another log: move %s and %s away",
 			 conf->name, f->path[0], f->path[1]);
@@ -285,6 +271,8 @@ static void start_note(int fd, const struct raft_conf *conf, const char *log)
 {
 	struct raft_ioc_status st;
 
+	/* Beside a second group, the status needs a name. */
+	raft_ioc_attach(fd, conf->name);
 	if (raft_ioc_status(fd, &st, NULL))
 		st.incarnation = 0;
 	st.group_id = conf->group_id;
@@ -397,6 +385,8 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 		return ctl_usage("up: \"%s\" is neither a group name nor a path",
 				 file);
 	ret = raft_conf_load(&conf, path, node, stderr);
+	if (ret == -ENOENT && raft_name_valid(file) && ctl_recovery_check(file))
+		return CTL_USAGE;
 	if (ret == -ENOENT)
 		return ctl_usage("up: that file describes the group; raft.conf(5) has an example");
 	if (!ret && opt->wait_ms && ctl_own_address_missing(&conf)) {
@@ -405,6 +395,7 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 		/* raftctl renumber may have changed the file and started the node meanwhile. */
 		ret = raft_conf_load(&conf, path, node, stderr);
 	}
+	opt->by_address = !ret && !conf.node;
 	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);

@@ -137,11 +137,11 @@ static int snapshots_check(struct log_check *c)
 	int i, err;
 
 	if (c->is_device && !*conf->snapshots) {
-		if (!c->scan.state.base.index && !conf->settings.retain_entries &&
-		    !conf->settings.retain_bytes)
-			return CTL_OK;
-		ctl_warn("%s: a compacted log on a device needs Snapshots = PATH", conf->name);
-		return CTL_FAILED;
+		err = c->scan.state.base.index || conf->settings.retain_entries ||
+		      conf->settings.retain_bytes;
+		ctl_warn("%s: %s log on a device needs Snapshots = PATH", conf->name,
+			 err ? "a compacted" : "warning: to be compacted, a");
+		return err ? CTL_FAILED : CTL_OK;
 	}
 	for (i = 0; i < 2; i++) {
 		err = raft_conf_snapshots(conf, conf->node, c->path, i, path, sizeof(path)) ?:
@@ -178,11 +178,9 @@ static void boot_warn(const struct log_check *c)
 {
 	const struct raft_conf *conf = c->conf;
 	struct ctl_place place;
+	enum last_log found = last_log_compare(conf, c->path, &place);
 
-	if (!ctl_place_read_own(conf, &place))
-		return;
-	if (c->file.blank || ctl_place_has_other(&place, conf, c->path) ||
-	    (!c->running && ctl_place_is_newer(&place, conf, &c->file)))
+	if (found != LAST_LOG_SAME && !(c->running && found == LAST_LOG_NEWER))
 		ctl_warn("%s: warning: the unit will not start, because %s is %s: the node last ran with %s",
 			 conf->file, c->path, c->file.blank ? "missing or empty" : "outdated",
 			 place.log);

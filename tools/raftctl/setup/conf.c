@@ -121,12 +121,14 @@ bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, c
  */
 static int duplicate_check(const struct raft_conf *conf)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], name[RAFT_NAME_LEN];
 
 	if (!setup_conf_find_other(conf->name, conf->group_id, conf->node, path))
 		return CTL_OK;
-	ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or stop that node and move its configuration, log and snapshots away",
+	ctl_warn("%s: this machine is already node %u of that group, in %s.  Use that name, or discard that node",
 		 conf->name, conf->node, path);
+	if (!raft_conf_name(path, name))
+		ctl_discard_advise(name, path);
 	return CTL_FAILED;
 }
 
@@ -137,7 +139,7 @@ static int duplicate_check(const struct raft_conf *conf)
 int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_conf *conf,
 		     char **text)
 {
-	char keys[PATH_MAX];
+	char keys[PATH_MAX], log[PATH_MAX], *edited;
 	size_t len;
 	FILE *out;
 
@@ -165,12 +167,19 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 	raft_conf_init(conf, c->name);
 	if (raft_conf_parse(conf, path, *text, len, 0, stderr))
 		return CTL_USAGE;
-	return duplicate_check(conf);
+	if (!raft_conf_log(conf, conf->node, log, PATH_MAX) &&
+	    device_snapshots_default(conf, log)) {
+		edited = raft_conf_edit(*text, NULL, "Snapshots", conf->snapshots);
+		free(*text);
+		*text = edited;
+	}
+	return *text ? duplicate_check(conf) : setup_error(path, ENOMEM);
 }
 
 int setup_log_size_parse(const char *text, uint64_t *bytes)
 {
-	if (raft_size_parse(text, bytes) || *bytes < RAFT_LOG_MIN || *bytes % 4096) {
+	if (raft_size_parse(text, bytes) || *bytes < RAFT_LOG_MIN || *bytes > 1ull << 50 ||
+	    *bytes % 4096) {
 		ctl_warn("--log-size is \"%s\", expected a multiple of 4K from 1M up, such as 64M",
 			 text);
 		return CTL_USAGE;

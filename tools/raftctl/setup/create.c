@@ -12,7 +12,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +29,7 @@ struct creation {
 	char draft_path[PATH_MAX];
 	struct raft_conf conf;
 	struct raft_ioc_member self;
-	struct setup_storage storage;
+	struct node_storage storage;
 	struct setup_token token;
 	char *text;
 	bool new_key;
@@ -52,26 +51,17 @@ static bool snapshot_is_of(const char *path, uint64_t group_id)
 	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
 }
 
-static bool log_is_of(const char *path, uint64_t group_id, uint32_t node)
+/* Remove the storage of an attempt whose group never ran, unless another group has used it. */
+static void draft_discard(const struct node_storage *s)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	bool found = fd >= 0 && ctl_identity_is(fd, group_id, node);
-
-	if (fd >= 0)
-		close(fd);
-	return found;
-}
-
-/* Remove the storage of an attempt that never had a valid log, unless another group has used it. */
-static void draft_discard(const struct setup_storage *s, const struct raft_conf *draft)
-{
+	const char *log = s->path[0];
 	struct stat st;
 
-	if ((stat(s->path[0], &st) ? errno == ENOENT :
-	     !st.st_size || log_is_of(s->path[0], 0, 0)) &&
-	    snapshot_is_of(s->path[1], draft->group_id) &&
-	    snapshot_is_of(s->path[2], draft->group_id))
-		setup_storage_remove(s);
+	if ((stat(log, &st) ? errno == ENOENT :
+	     !st.st_size || ctl_identity_at(log, 0, 0) || ctl_identity_at(log, s->group_id, 0) ||
+	     ctl_identity_at(log, s->group_id, s->node)) &&
+	    snapshot_is_of(s->path[1], s->group_id) && snapshot_is_of(s->path[2], s->group_id))
+		storage_remove(s);
 }
 
 static bool text_read(const char *path, char text[TEXT_MAX])
@@ -102,7 +92,7 @@ static int conf_plan(struct creation *c, uint64_t group_id)
 	c->token.group_id = group_id;
 	free(c->text);
 	return setup_conf_build(&contents, c->conf_path, &c->conf, &c->text) ?:
-	       setup_storage_find(&c->conf, &c->storage);
+	       storage_find(&c->conf, &c->storage);
 }
 
 static bool runs_other_group(const struct raft_conf *draft)
@@ -113,23 +103,51 @@ static bool runs_other_group(const struct raft_conf *draft)
 	       (ctl_look(draft->name, &snap) || snap.st.group_id != draft->group_id);
 }
 
+static bool draft_read(const char *name, char text[TEXT_MAX], struct raft_conf *draft,
+		       struct node_storage *storage)
+{
+	char path[PATH_MAX];
+
+	raft_conf_init(draft, name);
+	return text_read(setup_path(name, ".creating", path), text) &&
+	       !raft_conf_parse(draft, path, text, strlen(text), 0, stderr) &&
+	       !storage_find(draft, storage);
+}
+
+/* Remove all that an interrupted restore has written.  Returns false if its group has run. */
+bool create_abandon(const char *name)
+{
+	char text[TEXT_MAX], path[PATH_MAX];
+	struct node_storage s;
+	struct raft_conf draft;
+
+	unlink(setup_path(name, ".creating" REPLACE_SUFFIX, path));
+	if (!draft_read(name, text, &draft, &s))
+		return true;
+	if (ctl_group_runs(name) || (ctl_identity_at(s.path[0], s.group_id, s.node) &&
+				     !ctl_identity_is_unused(s.path[0], s.group_id, s.node)))
+		return false;
+	draft_discard(&s);
+	unlink(setup_path(name, ".creating", path));
+	return true;
+}
+
 /* Resume or discard an interrupted attempt, if there is one. */
 static int draft_examine(struct creation *c)
 {
 	char text[TEXT_MAX], published[TEXT_MAX];
 	const char *name = c->opt->name;
+	struct node_storage storage;
 	struct raft_conf draft;
 	int code;
 
 	c->published = text_read(c->conf_path, published);
-	raft_conf_init(&draft, name);
-	if (!text_read(c->draft_path, text) || (c->published && strcmp(text, published)) ||
-	    raft_conf_parse(&draft, c->draft_path, text, strlen(text), 0, stderr) ||
-	    runs_other_group(&draft))
+	if (!draft_read(name, text, &draft, &storage) || runs_other_group(&draft) ||
+	    (c->published && strcmp(text, published)))
 		return CTL_OK;
-	if (!log_is_of(c->storage.path[0], draft.group_id, draft.node)) {
+	if (!ctl_identity_at(storage.path[0], draft.group_id, draft.node)) {
 		if (!c->published && !ctl_group_runs(name))
-			draft_discard(&c->storage, &draft);
+			draft_discard(&storage);
 		return CTL_OK;
 	}
 	code = conf_plan(c, draft.group_id);
@@ -140,21 +158,22 @@ static int draft_examine(struct creation *c)
 		ctl_warn("%s: finishing an interrupted attempt", name);
 		return CTL_OK;
 	}
-	ctl_warn("%s: an interrupted command with other arguments has begun this group: see %s.  Repeat that command.  If you do not need its data, stop the node and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
-		 name, c->draft_path, name, name);
+	ctl_warn("%s: an interrupted command with other arguments has begun this group: see %s.  Repeat that command.  If you do not need its data, discard its node",
+		 name, c->draft_path);
+	ctl_discard_advise(name, c->draft_path);
 	return CTL_FAILED;
 }
 
-static int name_claim(const struct creation *c)
+static int name_claim(struct creation *c)
 {
 	const char *name = c->conf.name;
-	char path[PATH_MAX];
 
 	if (c->resumed)
 		return CTL_OK;
 	if (!access(c->conf_path, F_OK)) {
-		ctl_warn("%s: %s already exists, and raftctl token %s prints that group's token.  For a new group, choose another name.  To replace the group, stop all its nodes and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
-			 name, c->conf_path, name, name, name);
+		ctl_warn("%s: %s already exists, and raftctl token %s prints that group's token.  For a new group, choose another name.  To replace the group, stop all its nodes, and discard each",
+			 name, c->conf_path, name);
+		ctl_discard_advise(name, c->conf_path);
 		return CTL_FAILED;
 	}
 	if (ctl_group_runs(name)) {
@@ -162,13 +181,9 @@ static int name_claim(const struct creation *c)
 			 name, name);
 		return CTL_FAILED;
 	}
-	if (!c->opt->inherited && !access(setup_path(name, ".recovering", path), F_OK)) {
-		ctl_warn("%s: a recovery was interrupted: repeat raftctl recover %s --create.  If you do not need its data, move /etc/raft/%s.* and /var/lib/raft/%s.* away",
-			 name, name, name, name);
-		return CTL_FAILED;
-	}
-	return setup_storage_check(name, &c->storage) ?:
-	       c->opt->force ? CTL_OK : setup_vacancy_check(name, c->self.port);
+	return (c->opt->inherited ? CTL_OK : ctl_recovery_check(name)) ?:
+	       storage_check(name, &c->storage) ?:
+	       c->opt->force ? CTL_OK : setup_vacancy_check(&c->conf, c->self.port, NULL);
 }
 
 /* An existing key file is from an interrupted attempt, or the operator has provided it. */
@@ -269,22 +284,21 @@ static void instructions_print(const struct creation *c, bool enabled)
 
 static int group_create(struct creation *c)
 {
-	sigset_t all, before;
 	bool enabled = false;
+	sigset_t before;
 	int code;
 
 	code = setup_file_write(c->draft_path, c->text, 0644) ?: key_provide(c);
 	if (!code && c->opt->fill && !c->resumed)
 		code = storage_fill(c);
 	/* An interruption from here on would leave a running group that no reboot brings back. */
-	sigfillset(&all);
-	sigprocmask(SIG_BLOCK, &all, &before);
+	before = setup_signals_block();
 	code = code ?: group_begin(c);
 	if (!code) {
 		enabled = setup_unit("enable", c->conf.name);
 	} else if (!c->resumed && !ctl_group_runs(c->conf.name)) {
 		unlink(c->conf_path);
-		setup_storage_remove(&c->storage);
+		storage_remove(&c->storage);
 		if (c->new_key)
 			unlink(c->conf.keys);
 		unlink(c->draft_path);
@@ -328,8 +342,8 @@ int create_group(const struct create_options *opt)
 	return code;
 }
 
-/* raftctl create NAME [OPTION...] */
-static int ctl_create(int argc, char **argv)
+/* The options of create and restore. */
+int create_options_parse(int argc, char **argv, struct create_options *opt)
 {
 	static const struct option options[] = {
 		{ "address", required_argument, NULL, 'a' },
@@ -338,19 +352,28 @@ static int ctl_create(int argc, char **argv)
 		{ "force", no_argument, NULL, 'f' },
 		{ }
 	};
-	struct create_options opt = { };
 	int c;
 
 	while ((c = ctl_getopt(argc, argv, "", options)) != -1) {
 		if (c == 'a')
-			opt.address = optarg;
+			opt->address = optarg;
 		else if (c == 'm')
-			opt.module = optarg;
+			opt->module = optarg;
 		else if (c == 'f')
-			opt.force = true;
-		else if (c != 's' || setup_log_size_parse(optarg, &opt.log_size))
+			opt->force = true;
+		else if (c != 's' || setup_log_size_parse(optarg, &opt->log_size))
 			return CTL_USAGE;
 	}
+	return CTL_OK;
+}
+
+/* raftctl create NAME [OPTION...] */
+static int ctl_create(int argc, char **argv)
+{
+	struct create_options opt = { };
+
+	if (create_options_parse(argc, argv, &opt))
+		return CTL_USAGE;
 	if (optind + 1 != argc)
 		return ctl_usage("create: expected one NAME");
 	opt.name = argv[optind];

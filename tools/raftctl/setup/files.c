@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * files.c - write and remove the files of a new node.
+ * files.c - write the files of a new node in /etc/raft.
  */
 #include "setup.h"
 
@@ -10,7 +10,6 @@
 #include <sodium.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define KEY_TEXT	sodium_base64_ENCODED_LEN(RAFT_KEY_BYTES, sodium_base64_VARIANT_ORIGINAL)
@@ -56,6 +55,16 @@ void setup_lock_directory(const char *file)
 	flock(fd, LOCK_EX);
 }
 
+/* Block all signals, and return the mask to restore. */
+sigset_t setup_signals_block(void)
+{
+	sigset_t all, before;
+
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, &before);
+	return before;
+}
+
 /* Return the path of one of a group's files in /etc/raft. */
 const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX])
 {
@@ -88,41 +97,4 @@ int setup_keys_write(const char *path, const struct raft_keyring *ring)
 	code = setup_file_write(path, text, 0600);
 	sodium_memzero(text, sizeof(text));
 	return code;
-}
-
-int setup_storage_find(const struct raft_conf *conf, struct setup_storage *s)
-{
-	if (raft_conf_log(conf, conf->node, s->path[0], PATH_MAX) ||
-	    raft_conf_snapshots(conf, conf->node, s->path[0], 0, s->path[1], PATH_MAX) ||
-	    raft_conf_snapshots(conf, conf->node, s->path[0], 1, s->path[2], PATH_MAX))
-		return ctl_usage("%s: the path of the log or of the snapshots is too long",
-				 conf->name);
-	return CTL_OK;
-}
-
-/* Refuse existing data.  A block device is left to the kernel, which formats only a blank one. */
-int setup_storage_check(const char *name, const struct setup_storage *s)
-{
-	int i, code = CTL_OK;
-	struct stat st;
-
-	for (i = 0; i < 3; i++) {
-		if (stat(s->path[i], &st) || !S_ISREG(st.st_mode) || !st.st_size)
-			continue;
-		ctl_warn("%s: %s already exists: move it away if you no longer need its data",
-			 name, s->path[i]);
-		code = CTL_FAILED;
-	}
-	return code;
-}
-
-void setup_storage_remove(const struct setup_storage *s)
-{
-	struct stat st;
-	int i;
-
-	/* The log goes last, because it identifies the other files. */
-	for (i = 2; i >= 0; i--)
-		if (!lstat(s->path[i], &st) && S_ISREG(st.st_mode) && !unlink(s->path[i]))
-			raft_logfile_dir_sync(s->path[i]);
 }

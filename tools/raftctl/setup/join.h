@@ -127,7 +127,7 @@ struct join_node {
 	struct raft_conf conf;
 	struct raft_ioc_member self;
 	char path[PATH_MAX];
-	struct setup_storage storage;
+	struct node_storage storage;
 	char new_keys[PATH_MAX];
 	bool enabled;
 	bool reclaimed;

@@ -40,7 +40,7 @@ static int running_examine(struct rejoin *r)
 static int node_examine(const struct join *j, struct rejoin *r)
 {
 	struct join_node *n = &r->node;
-	int code = setup_storage_find(&n->conf, &n->storage);
+	int code = storage_find(&n->conf, &n->storage);
 	const char *log = j->args.up.log ?: n->storage.path[0];
 
 	if (code)
@@ -56,7 +56,7 @@ static int node_examine(const struct join *j, struct rejoin *r)
 }
 
 /* Snapshots that have outlived their log may be the last copy of the data. */
-static bool has_snapshot(const struct setup_storage *s)
+static bool has_snapshot(const struct node_storage *s)
 {
 	struct stat st;
 

@@ -123,8 +123,8 @@ static int node_plan(struct join *j, struct join_node *n, char **text)
 	contents.log_size = log_size_choose(j);
 	setup_path(j->conf.name, ".conf", n->path);
 	return setup_conf_build(&contents, n->path, &n->conf, text) ?:
-	       setup_storage_find(&n->conf, &n->storage) ?:
-	       setup_storage_check(n->conf.name, &n->storage);
+	       storage_find(&n->conf, &n->storage) ?:
+	       storage_check(n->conf.name, &n->storage);
 }
 
 /* Write the key file if it is missing. */
@@ -156,7 +156,7 @@ bool join_node_discard(const struct join_node *n)
 {
 	if (!join_node_stop(n))
 		return false;
-	setup_storage_remove(&n->storage);
+	storage_remove(&n->storage);
 	return true;
 }
 
@@ -310,8 +310,15 @@ int join_as_new_node(struct join *j)
 	if (ctl_group_runs(j->conf.name)) {
 		ctl_warn("%s: already running on this machine: see raftctl status %s",
 			 j->conf.name, j->conf.name);
+		if (j->text && !join_probe(j) && !j->group.sender) {
+			ctl_warn("%s: %s does not answer for this group.  If a recovery or a restore there has replaced the group, discard this node",
+				 j->conf.name, j->args.host);
+			ctl_discard_advise(j->conf.name, j->path);
+		}
 		return CTL_FAILED;
 	}
+	if (!j->text && ctl_recovery_check(j->conf.name))
+		return CTL_FAILED;
 	do {
 		code = attempt(j);
 	} while (j->id_taken && ++attempts < ATTEMPTS_MAX);

@@ -12,7 +12,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 /**
@@ -20,19 +19,23 @@
  * @log: --log, or NULL
  * @to: --to, or NULL
  * @id: of the new group, or 0
+ * @listens: a node that still calls this one stands in the way
+ * @asks: a leader of the old group stands in the way
  * @opt: the options that create has too
  * @conf: the old configuration
  * @self: this node's id and address
  * @old: the paths of the old files
+ * @foreign_snapshots: --log names a copy, but @old has the snapshots of the original
  */
 struct recovery {
 	const char *log, *to;
 	uint64_t node, id;
-	bool create, consent;
+	bool create, consent, listens, asks;
 	struct create_options opt;
 	struct raft_conf conf;
 	struct raft_ioc_member self;
-	struct setup_storage old;
+	struct node_storage old;
+	bool foreign_snapshots;
 	struct survivor survivor;
 };
 
@@ -54,8 +57,9 @@ static void warning_print(const struct recovery *r)
 		"  KEPT     entries above index %llu were perhaps never acknowledged; from now\n"
 		"           on they are committed.\n"
 		"  FENCED   other members of the old group do not belong to the new one.  Stop\n"
-		"           those that live; they come back as new nodes with empty logs.\n"
-		"Of several survivors take the one whose last entry has the highest term, then\n"
+		"           those that live, and discard their configurations and logs.\n"
+		"Recover only ONE survivor, and join the other machines: each recovery makes\n"
+		"another group.  Take the survivor whose last entry has the highest term, then\n"
 		"the one with most entries: raftdump --check shows both.\n",
 		r->conf.name, r->conf.node, s->source.name,
 		(unsigned long long)s->source.info.last, (unsigned long long)s->last_term,
@@ -88,17 +92,29 @@ static bool consent_ask(const char *name)
 	return false;
 }
 
-static int consent_get(const struct recovery *r)
+/* A node that still calls this one may have a quorum, or a longer log. */
+static int alone_check(const struct recovery *r)
 {
-	warning_print(r);
-	return r->consent || consent_ask(r->conf.name) ? CTL_OK : CTL_FAILED;
+	return setup_vacancy_check(&r->conf, r->listens ? r->self.port : 0,
+				   r->asks ? &r->survivor.members : NULL);
 }
 
-static int stopped_check(const char *name)
+/* Open the old files.  The old nodes may return while the operator reads the warning. */
+static int consent_get(struct recovery *r)
 {
-	if (!ctl_group_runs(name))
+	if (survivor_open(&r->survivor, &r->conf, &r->old, r->foreign_snapshots) || alone_check(r))
+		return CTL_FAILED;
+	warning_print(r);
+	if (r->consent)
 		return CTL_OK;
-	ctl_warn("%s: runs here: raftctl down first", name);
+	return consent_ask(r->conf.name) ? alone_check(r) : CTL_FAILED;
+}
+
+static int source_check(const struct recovery *r)
+{
+	if (!ctl_group_runs(r->conf.name))
+		return r->log ? CTL_OK : last_log_check(&r->conf, r->old.path[0], LAST_LOG_READ);
+	ctl_warn("%s: runs here: raftctl down first", r->conf.name);
 	return CTL_FAILED;
 }
 
@@ -122,13 +138,35 @@ static int path_set(char value[PATH_MAX], const char *path, const char *suffix)
 	return CTL_OK;
 }
 
+/* The snapshots of a copy are beside it, under the name in Snapshots or under the default name. */
+static int copy_find(struct recovery *r)
+{
+	char path[2 * PATH_MAX], own[PATH_MAX], *name = strrchr(r->conf.snapshots, '/');
+	struct raft_conf copy = r->conf;
+	struct node_storage beside;
+
+	strcpy(own, r->old.path[0]);
+	if (path_set(copy.log, r->log, "") || storage_find(&copy, &r->old))
+		return CTL_USAGE;
+	r->foreign_snapshots = name && !ctl_is_same_file(own, r->log);
+	for (int i = 0; r->foreign_snapshots && i < 2; i++) {
+		snprintf(path, sizeof(path), "%.*s%s", (int)(strrchr(copy.log, '/') - copy.log),
+			 copy.log, name);
+		snprintf(copy.snapshots, PATH_MAX, "%.*s", i ? 0 : PATH_MAX - 1, path);
+		if (storage_find(&copy, &beside) ||
+		    (access(beside.path[1], F_OK) && access(beside.path[2], F_OK)))
+			continue;
+		r->foreign_snapshots = ctl_is_same_file(beside.path[1], r->old.path[1]);
+		r->old = beside;
+	}
+	return CTL_OK;
+}
+
 /* Find the address and the files of the node in the old configuration. */
 static int node_find(struct recovery *r)
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 	struct raft_ioc_start start;
-	struct raft_conf source;
-	struct stat st;
 
 	if (raft_conf_node(&r->conf, stderr) ||
 	    raft_conf_to_start(&r->conf, &start, members, stderr))
@@ -139,10 +177,9 @@ static int node_find(struct recovery *r)
 			r->self = members[i];
 	r->self.id = r->conf.node;
 	r->self.flags = 0;
-	source = r->conf;
-	if ((r->log && path_set(source.log, r->log, "")) || setup_storage_find(&source, &r->old))
+	if (storage_find(&r->conf, &r->old) || (r->log && copy_find(r)))
 		return CTL_USAGE;
-	if (!r->to && !stat(r->old.path[0], &st) && S_ISBLK(st.st_mode))
+	if (!r->to && device_is_at(r->old.path[0]))
 		return ctl_usage("recover: %s is a device, expected --to PATH for the new log",
 				 r->old.path[0]);
 	return CTL_OK;
@@ -169,20 +206,20 @@ static int conf_print(const struct create_files *files)
 	return 0;
 }
 
-static int write_beside(struct recovery *r, struct raft_conf *conf, const struct setup_storage *to)
+static int write_beside(struct recovery *r, struct raft_conf *conf, const struct node_storage *to)
 {
 	const struct create_files files = { conf, r->self, to->path[0], { to->path[1] } };
 	struct restore_source *source = &r->survivor.source;
+	u64 size = max(source->info.log_size, restore_size_needed(source));
 	bool has_snapshot = source->info.snapshot_index;
 	struct raft_logfile log;
 	int code, error;
 
-	error = raft_logfile_open(&log, files.log, r->opt.log_size ?: source->info.log_size);
+	error = raft_logfile_open(&log, files.log, r->opt.log_size ?: size);
 	if (error)
 		return ctl_fail(RAFT_OP_LOG, error, NULL, files.log);
 	conf->log_size = log.size;
 	code = restore_files(source, &files, &log);
-	close(log.fd);
 	if (code)
 		return code;
 	error = conf_print(&files);
@@ -198,15 +235,16 @@ static int write_beside(struct recovery *r, struct raft_conf *conf, const struct
 		unlink(files.snapshot[0]);
 	if (log.made)
 		unlink(files.log);
-	ctl_warn("the configuration cannot be written: stdout: %s; %s%s", strerror(error),
-		 log.made ? "nothing was made" : "the new log cannot be used, zero it: ",
-		 log.made ? "" : files.log);
+	else
+		log_erase(&log, conf->group_id);
+	ctl_warn("the configuration cannot be written: stdout: %s; nothing was made",
+		 strerror(error));
 	return CTL_FAILED;
 }
 
 static int recover_beside(struct recovery *r, const char *file)
 {
-	struct setup_storage to;
+	struct node_storage to;
 	struct raft_conf conf;
 	char base[PATH_MAX];
 
@@ -220,11 +258,13 @@ static int recover_beside(struct recovery *r, const char *file)
 		randombytes_buf(&r->id, sizeof(r->id));
 	conf = r->conf;
 	conf.group_id = r->id;
+	r->asks = !r->log && ctl_place_is_own_conf(conf.name, file);
 	*strrchr(strcpy(base, r->old.path[1]), '.') = '\0';
+	if (r->to && device_snapshots_default(&conf, r->to))
+		snprintf(base, sizeof(base), RAFT_CONF_LOG_DIR "/%s.snap", conf.name);
 	return path_set(conf.log, r->to ?: r->old.path[0], r->to ? "" : ".recovered") ?:
 	       (*conf.snapshots ? path_set(conf.snapshots, base, ".recovered") : CTL_OK) ?:
-	       setup_storage_find(&conf, &to) ?: stopped_check(conf.name) ?:
-	       survivor_open(&r->survivor, &r->conf, &r->old) ?: consent_get(r) ?:
+	       storage_find(&conf, &to) ?: source_check(r) ?: consent_get(r) ?:
 	       write_beside(r, &conf, &to);
 }
 
@@ -254,38 +294,31 @@ static int group_create(struct recovery *r, bool in_place)
 	return restore_group(&r->survivor.source, opt);
 }
 
-/* A node that still calls this one may have a quorum, or a longer log. */
-static int alone_check(const struct recovery *r, const struct retirement *t)
-{
-	/* Until the new group exists, the old nodes may return between two attempts. */
-	if (t->resumed && ctl_group_runs(r->conf.name))
-		return CTL_OK;
-	if (stopped_check(r->conf.name))
-		return CTL_FAILED;
-	return r->opt.force || !t->in_place ? CTL_OK :
-	       setup_vacancy_check(r->conf.name, r->self.port);
-}
-
 static int recover_create(struct recovery *r, const char *file)
 {
 	struct retirement t;
+	sigset_t before;
+	int code = setup_lock() ?: retire_load(&t, &r->conf, file, r->node) ?: node_find(r);
 
-	return setup_lock() ?: retire_load(&t, &r->conf, file, r->node) ?: node_find(r) ?:
-	       alone_check(r, &t) ?: retire_plan(&t, &r->conf, &r->old) ?:
-	       survivor_open(&r->survivor, &r->conf, &r->old) ?: consent_get(r) ?:
-	       retire_end(&t, retire_begin(&t) ?: group_create(r, t.in_place));
+	if (code)
+		return code;
+	/* Until the new group runs, the old nodes may return between two attempts. */
+	r->listens = t.in_place && !r->opt.force && !(t.resumed && ctl_group_runs(r->conf.name));
+	r->asks = r->listens;
+	/* A node that an interrupted attempt has started is left to create_group(). */
+	if (t.in_place ? !t.resumed : access(t.draft, F_OK))
+		code = source_check(r);
+	code = code ?: retire_plan(&t, &r->old) ?: consent_get(r);
+	if (code || !t.in_place)
+		return code ?: group_create(r, false);
+	/* Ctrl-C ends the copy, and takes effect once the old files are back. */
+	before = setup_signals_block();
+	code = retire_end(&t, retire_begin(&t) ?: group_create(r, true));
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return code;
 }
 
 /* --- The command line ----------------------------------------------------- */
-
-static int size_option(const char *text, uint64_t *size)
-{
-	if (raft_size_parse(text, size) || *size < RAFT_LOG_MIN ||
-	    *size > 1ull << 50 || *size % 4096)
-		return ctl_usage("--log-size is \"%s\", expected a multiple of 4K from 1M up",
-				 text);
-	return CTL_OK;
-}
 
 /* Not by an abbreviation, which getopt(3) takes. */
 static int consent_option(const char *word)
@@ -326,7 +359,7 @@ static int ctl_recover(int argc, char **argv)
 		else if (c == OPT_ID)
 			bad = ctl_u64_parse("--id", optarg, 1, UINT64_MAX, &r.id);
 		else if (c == OPT_LOG_SIZE)
-			bad = size_option(optarg, &r.opt.log_size);
+			bad = setup_log_size_parse(optarg, &r.opt.log_size);
 		else if (c == OPT_YES)
 			bad = consent_option(argv[optind - 1]);
 		else if (c == 'c')

@@ -94,12 +94,12 @@ static int running_look(struct renumber *r)
 	return CTL_FAILED;
 }
 
-static void member_add(struct ctl_snapshot *snap, uint32_t id, const struct raft_ioc_member *m)
+static void member_add(struct ctl_snapshot *snap, const struct raft_ioc_member *m)
 {
 	struct raft_ioc_peer *p = &snap->peers[snap->st.n_peers++];
 
 	*p = (struct raft_ioc_peer) {
-		.id = id, .family = m->family, .port = m->port, .scope_id = m->scope_id,
+		.id = m->id, .family = m->family, .port = m->port, .scope_id = m->scope_id,
 	};
 	memcpy(p->addr, m->addr, sizeof(p->addr));
 }
@@ -108,6 +108,7 @@ static void member_add(struct ctl_snapshot *snap, uint32_t id, const struct raft
 static int stopped_look(struct renumber *r)
 {
 	int err, code = renumber_conf_node(r) ?: log_find(r);
+	struct raft_ioc_member members[RAFT_NODES_MAX];
 	const struct raft_conf *conf = &r->conf;
 	struct raft_membership stored;
 
@@ -124,15 +125,8 @@ static int stopped_look(struct renumber *r)
 		ctl_fail(RAFT_OP_START, err, conf->name, r->log);
 	if (err)
 		return CTL_FAILED;
-	for (unsigned int i = 0; i < (stored.n ?: conf->n_peers); i++) {
-		struct raft_ioc_member m = { };
-
-		if (stored.n)
-			raft_addr_unpack(&m, stored.m[i].addr);
-		else
-			raft_addr_resolve(&conf->peers[i].addr, &m);
-		member_add(&r->snap, stored.n ? stored.m[i].id : conf->peers[i].id, &m);
-	}
+	for (unsigned int i = 0, n = stored_members_list(conf, &stored, members); i < n; i++)
+		member_add(&r->snap, &members[i]);
 	raft_addr_resolve(ctl_own_address(conf), &r->snap.st.listen);
 	return CTL_OK;
 }

@@ -10,7 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -34,6 +33,9 @@ static int fail(const struct resize *r, int error)
 	if (error == -EILSEQ)
 		ctl_warn("%s: %s is damaged at index %ju (%s), and was not resized.  Take a backup; raftdump --check tells whether a restart repairs the log",
 			 name, r->log, (uintmax_t)bad->index, raft_disk_reason_name(bad->reason));
+	else if (error == -E2BIG && r->copy.for_retention)
+		ctl_warn("%s: the entries need a log of at least %juM, or the node would drop retained ones: choose that size, or first lower the retention limit with raftctl set",
+			 name, (uintmax_t)raft_disk_round_up(r->copy.needed, 1 << 20) >> 20);
 	else if (error == -E2BIG)
 		ctl_warn("%s: the entries need a log of at least %juM: choose that size, or take a snapshot first",
 			 name, (uintmax_t)r->copy.needed >> 20);
@@ -53,10 +55,12 @@ static int log_check(struct resize *r, bool *resized)
 	struct stat st;
 	int fd, err;
 
+	if (!r->ran && !r->named_log && last_log_check(&r->conf, r->log, LAST_LOG_READ))
+		return CTL_FAILED;
 	if (stat(r->log, &st) || access(r->log, W_OK))
 		return setup_error(r->log, errno);
 	if (S_ISBLK(st.st_mode))
-		return refuse(r, "is a block device, and only a file can be resized");
+		return refuse(r, "is a block device, which has a fixed size: compact or replace it");
 	if (!S_ISREG(st.st_mode))
 		return refuse(r, "is not a regular file");
 	if (st.st_nlink > 1)
@@ -68,6 +72,10 @@ static int log_check(struct resize *r, bool *resized)
 		return setup_error(r->log, errno);
 	r->copy.scan.group_id = r->conf.group_id;
 	r->copy.scan.node_id = r->conf.node;
+	/* The node restarts with its current limits, and the next boot takes those of the file. */
+	raft_conf_from_status(&r->current, &r->snap.st);
+	r->copy.settings = r->snap.st.retain_entries || r->snap.st.retain_bytes ?
+			   &r->current.settings : &r->conf.settings;
 	err = log_copy_measure(&r->copy, fd, r->ran);
 	close(fd);
 	*resized = r->copy.scan.super.data_end == r->size && (u64)st.st_size == r->size;
@@ -143,14 +151,13 @@ static int finish(const struct resize *r)
 static int resize(struct resize *r)
 {
 	bool resized = false;
-	sigset_t all, before;
+	sigset_t before;
 	int code = log_check(r, &resized);
 
 	if (!code && !resized)
 		code = conf_check(r) ?: (r->ran ? resize_node_check(r) : CTL_OK) ?: allocate(r);
 	/* Neither Ctrl-C nor a lost terminal may leave the node stopped. */
-	sigfillset(&all);
-	sigprocmask(SIG_BLOCK, &all, &before);
+	before = setup_signals_block();
 	if (!code && !resized)
 		code = (r->ran ? resize_node_stop(r) : CTL_OK) ?: replace_log(r);
 	replace_end(&r->file);
@@ -175,6 +182,7 @@ static int find_node(struct resize *r, const char *file, uint32_t node, const ch
 	setup_lock_directory(file);
 	if (raft_conf_load(conf, file, node, stderr))
 		return CTL_USAGE;
+	r->named_log = log;
 	r->ran = ctl_group_runs(conf->name);
 	if (r->ran && ctl_look(conf->name, &r->snap))
 		return CTL_FAILED;

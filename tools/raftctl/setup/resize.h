@@ -13,6 +13,7 @@ struct resize {
 	uint64_t size;
 	char size_text[32];		/* the new value of LogSize */
 	bool force;
+	bool named_log;			/* by --log */
 	bool ran;			/* the node ran when the command began */
 	bool stopped;			/* this command has stopped it */
 	struct ctl_snapshot snap;	/* its last status; all zero if it did not run */

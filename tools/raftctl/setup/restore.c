@@ -63,6 +63,8 @@ static int restore(const char *path, struct create_options opt)
 	opt.retain_entries = b.reader.info.retain_entries;
 	opt.retain_bytes = b.reader.info.retain_bytes;
 	b.source.info = b.reader.info;
+	b.source.settings.retain_entries = opt.retain_entries;
+	b.source.settings.retain_bytes = opt.retain_bytes;
 	b.source.drops_commands = opt.retain_entries || opt.retain_bytes;
 	backup_sessions_init(&b.sessions, &b.reader);
 	b.source.tables = &b.sessions.tables;
@@ -75,26 +77,10 @@ static int restore(const char *path, struct create_options opt)
 
 static int ctl_restore(int argc, char **argv)
 {
-	static const struct option options[] = {
-		{ "address", required_argument, NULL, 'a' },
-		{ "log-size", required_argument, NULL, 's' },
-		{ "module", required_argument, NULL, 'm' },
-		{ "force", no_argument, NULL, 'f' },
-		{ }
-	};
 	struct create_options opt = { };
-	int c;
 
-	while ((c = ctl_getopt(argc, argv, "", options)) != -1) {
-		if (c == 'a')
-			opt.address = optarg;
-		else if (c == 'm')
-			opt.module = optarg;
-		else if (c == 'f')
-			opt.force = true;
-		else if (c != 's' || setup_log_size_parse(optarg, &opt.log_size))
-			return CTL_USAGE;
-	}
+	if (create_options_parse(argc, argv, &opt))
+		return CTL_USAGE;
 	if (argc - optind != 2)
 		return ctl_usage("restore: expected NAME and FILE");
 	opt.name = argv[optind];

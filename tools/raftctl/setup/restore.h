@@ -13,6 +13,7 @@
  * @name: its path, for messages
  * @kind: "a backup" or "a node"
  * @info: its contents.  Of a node, @info.sessions only tells whether there are any
+ * @settings: the new node's retention limits, if they take effect, and its SnapshotAt
  * @drops_commands: the snapshot is from retention, and so has no state
  * @tables: the sessions that are open in the snapshot; used only if @info has sessions
  * @read: passes the contents to restore_command() and restore_state(), with @restore as their first
@@ -23,6 +24,7 @@
 struct restore_source {
 	const char *name, *kind;
 	struct backup_info info;
+	struct raft_ioc_start settings;
 	bool drops_commands;
 	const struct raft_tables *tables;
 	int (*read)(struct restore_source *source, void *restore);
@@ -40,6 +42,7 @@ struct restore_source {
  * @replaced: the snapshot has replaced the log, and a crash came before the log was emptied
  * @last_term: of the last entry
  * @last_in_session: index of the last command that has a session
+ * @members: the last configuration; empty if only the [Peer] sections name the members
  * @commit: entries up to here are known to be committed
  */
 struct survivor {
@@ -50,13 +53,14 @@ struct survivor {
 	struct raft_snapshot_head head;
 	struct raft_image image;
 	bool replaced;
+	struct raft_membership members;
 	u64 last_term, last_in_session, commit;
 };
 
 /**
  * struct retirement - the files of the node that recover --create replaces
  * @in_place: the configuration is this machine's own.  Otherwise there is nothing to retire
- * @resumed: an interrupted attempt has begun to move the files
+ * @resumed: an interrupted attempt has moved the files, and has started the new group
  * @conf: path of NAME.conf
  * @marker: path of the old configuration during the recovery
  * @draft: path of the draft of create_group()
@@ -67,12 +71,12 @@ struct survivor {
 struct retirement {
 	bool in_place, resumed;
 	char conf[PATH_MAX], marker[PATH_MAX], draft[PATH_MAX], conf_aside[PATH_MAX];
-	struct setup_storage files, aside;
+	struct node_storage files, aside;
 };
 
 /* retire.c */
 int retire_load(struct retirement *t, struct raft_conf *conf, const char *file, uint32_t node);
-int retire_plan(struct retirement *t, const struct raft_conf *conf, struct setup_storage *source);
+int retire_plan(const struct retirement *t, struct node_storage *source);
 int retire_begin(const struct retirement *t);
 int retire_end(const struct retirement *t, int code);
 
@@ -86,13 +90,13 @@ int restore_state(void *restore, const void *data, size_t len);
 int restore_log(struct restore_source *source, struct log_writer *log, int snapshot);
 
 /* restore_group.c */
-u64 restore_log_size(const struct backup_info *info, u32 factor);
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log);
+u64 restore_size_needed(const struct restore_source *source);
 int restore_group(struct restore_source *source, struct create_options opt);
 
 /* survivor.c.  The files stay open and locked until the process exits. */
 int survivor_open(struct survivor *s, const struct raft_conf *conf,
-		  const struct setup_storage *files);
+		  const struct node_storage *files, bool foreign_snapshots);
 
 #endif /* _RAFTCTL_RESTORE_H */

@@ -32,7 +32,33 @@ static int explain(const struct restore_source *source, const struct create_file
 	return CTL_FAILED;
 }
 
-/* Fill the open @log, and create the snapshot.  A failure removes the files that were created. */
+static u64 entries_of(const struct backup_info *info)
+{
+	return info->last - info->snapshot_index + !!info->sessions * LOG_CLOSING_ENTRIES;
+}
+
+u64 restore_size_needed(const struct restore_source *source)
+{
+	return log_size_needed(entries_of(&source->info), source->info.command_bytes,
+			       &source->settings);
+}
+
+static bool retains(const struct restore_source *source)
+{
+	return source->settings.retain_entries || source->settings.retain_bytes;
+}
+
+static bool is_too_small(const struct restore_source *source, const char *log, u64 size)
+{
+	if (size >= restore_size_needed(source))
+		return false;
+	ctl_warn("%s is too small for %s%s, expected at least %juM", log,
+		 retains(source) ? "the retained entries of " : "", source->name,
+		 (uintmax_t)restore_size_needed(source) >> 20);
+	return true;
+}
+
+/* Fill the open @log, and create the snapshot.  A failure leaves both as they were. */
 int restore_files(struct restore_source *source, const struct create_files *files,
 		  const struct raft_logfile *log)
 {
@@ -44,10 +70,13 @@ int restore_files(struct restore_source *source, const struct create_files *file
 		ctl_warn("%s: holds something already; nothing was written to it", files->log);
 		return CTL_FAILED;
 	}
+	/* Without retention, the copy itself shows whether the entries fit. */
+	if (retains(source) && is_too_small(source, files->log, log->size))
+		err = -ECANCELED;
 	if (source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S)
 		ctl_warn("warning: %s is newer than this machine's clock, so fencing tokens and revisions may repeat",
 			 source->name);
-	if (source->info.snapshot_index) {
+	if (!err && source->info.snapshot_index) {
 		snapshot = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		err = snapshot < 0 ? -errno : raft_logfile_dir_sync(path);
 	}
@@ -65,7 +94,9 @@ int restore_files(struct restore_source *source, const struct create_files *file
 		unlink(files->snapshot[0]);
 	if (log->made)
 		unlink(files->log);
-	return explain(source, files, path, err);
+	else
+		log_erase(log, files->conf->group_id);
+	return err == -ECANCELED ? CTL_FAILED : explain(source, files, path, err);
 }
 
 static int fill_storage(const struct create_files *files, void *source)
@@ -80,25 +111,17 @@ static int fill_storage(const struct create_files *files, void *source)
 	return code;
 }
 
-/* The size of a log that holds the entries of @info @factor times. */
-u64 restore_log_size(const struct backup_info *info, u32 factor)
-{
-	u64 entries = info->last - info->snapshot_index + !!info->sessions * LOG_CLOSING_ENTRIES;
-
-	return log_writer_size(factor * entries, factor * info->command_bytes);
-}
-
 /* Like create_group(), with the data of @source. */
 int restore_group(struct restore_source *source, struct create_options opt)
 {
 	const struct backup_info *info = &source->info;
 	/* Joining nodes inherit the size, and their smaller writes need more padding. */
-	u64 needed = restore_log_size(info, 1), ample = restore_log_size(info, 2);
+	u64 ample = log_writer_size(2 * entries_of(info), 2 * info->command_bytes);
 	char origin[80];
 
-	if (opt.log_size && opt.log_size < needed)
-		return ctl_usage("--log-size is too small for %s, expected at least %juM",
-				 source->name, (uintmax_t)needed >> 20);
+	if (opt.log_size && is_too_small(source, "--log-size", opt.log_size))
+		return CTL_USAGE;
+	ample = max(ample, restore_size_needed(source));
 	if (!opt.log_size)
 		opt.log_size = max(ample, raft_disk_round_up(info->log_size, RAFT_DISK_SLOT));
 	snprintf(origin, sizeof(origin), "%s of group 0x%016jx up to index %ju", source->kind,

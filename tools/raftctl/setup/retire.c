@@ -4,7 +4,8 @@
  *
  * The configuration goes first, to NAME.recovering.  So the old node never starts without its log,
  * and the next attempt finds the files of an interrupted one.  In the end, each file has the old
- * group's id as a suffix.  A failure moves them all back.
+ * group's id as a suffix.  A failure moves them all back.  So does the next attempt, before
+ * anything else, unless the new group has run: its clients may have written to it.
  */
 #include "restore.h"
 
@@ -37,10 +38,63 @@ static int aside_path(const char *path, uint64_t group_id, char aside[PATH_MAX])
 	return CTL_OK;
 }
 
+static int paths_find(struct retirement *t, const struct raft_conf *conf)
+{
+	int code = storage_find(conf, &t->files);
+
+	for (int i = 0; !code && i < 3; i++) {
+		if (device_is_at(t->files.path[i]))
+			*t->files.path[i] = *t->aside.path[i] = '\0';
+		else
+			code = aside_path(t->files.path[i], conf->group_id, t->aside.path[i]);
+	}
+	return code ?: aside_path(t->conf, conf->group_id, t->conf_aside);
+}
+
+static int move_back(const struct retirement *t)
+{
+	for (int i = 0; i < 3; i++)
+		if (exists(t->aside.path[i]) && move(t->aside.path[i], t->files.path[i]))
+			return CTL_FAILED;
+	return move(t->marker, t->conf);
+}
+
+static bool runs_alone(const char *name)
+{
+	struct ctl_snapshot snap;
+
+	return ctl_group_runs(name) && !ctl_look(name, &snap) && snap.st.n_peers == 1;
+}
+
+/* Undo or finish the attempt that has left the marker, or decide to resume it. */
+static int attempt_examine(struct retirement *t, const char *name)
+{
+	if (!exists(t->conf)) {
+		t->resumed = !create_abandon(name);
+		if (!t->resumed)
+			ctl_warn("%s: putting back the files of an interrupted attempt", name);
+		return t->resumed ? CTL_OK : move_back(t);
+	}
+	/* The token may be undelivered.  A group that has grown or stopped is recovered anew. */
+	t->resumed = exists(t->draft) && runs_alone(name);
+	return t->resumed ? CTL_OK : move(t->marker, t->conf_aside);
+}
+
+static int conf_load(struct retirement *t, struct raft_conf *conf, const char *name,
+		     const char *file, uint32_t node)
+{
+	char *text;
+	int ret = raft_conf_load_as(conf, name, file, node, &text, stderr);
+
+	free(text);
+	return ret || raft_conf_node(conf, stderr) ? CTL_USAGE : paths_find(t, conf);
+}
+
 /* Load the old configuration from @file, or from where an interrupted attempt has left it. */
 int retire_load(struct retirement *t, struct raft_conf *conf, const char *file, uint32_t node)
 {
 	char name[RAFT_NAME_LEN];
+	int code = CTL_OK;
 
 	*t = (struct retirement){ };
 	if (!raft_conf_name(file, name)) {
@@ -49,24 +103,11 @@ int retire_load(struct retirement *t, struct raft_conf *conf, const char *file, 
 		setup_path(name, ".creating", t->draft);
 		t->in_place = !strcmp(file, t->conf) || ctl_place_is_own_conf(name, file);
 	}
-	if (t->in_place && exists(t->marker)) {
-		char *text;
-		int ret = raft_conf_load_as(conf, name, t->marker, node, &text, stderr);
-
-		free(text);
-		if (ret || aside_path(t->conf, conf->group_id, t->conf_aside))
-			return CTL_USAGE;
-		/* A stopped node with a configuration is recovered from its own, newer log. */
-		t->resumed = !exists(t->conf) || (exists(t->draft) && ctl_group_runs(name));
-		if (t->resumed)
-			return CTL_OK;
-		/* That attempt has created its group, and lacks only this step. */
-		if (move(t->marker, t->conf_aside))
-			return CTL_FAILED;
-	}
-	if (raft_conf_load(conf, file, node, stderr))
-		return CTL_USAGE;
-	return aside_path(t->conf, conf->group_id, t->conf_aside);
+	if (!t->in_place)
+		return raft_conf_load(conf, file, node, stderr) ? CTL_USAGE : CTL_OK;
+	if (exists(t->marker))
+		code = conf_load(t, conf, name, t->marker, node) ?: attempt_examine(t, name);
+	return code || t->resumed ? code : conf_load(t, conf, name, file, node);
 }
 
 static int unused_check(const char *aside)
@@ -77,53 +118,33 @@ static int unused_check(const char *aside)
 	return CTL_FAILED;
 }
 
-/* Find the files to move.  Redirect the paths in @source whose files have been moved already. */
-int retire_plan(struct retirement *t, const struct raft_conf *conf, struct setup_storage *source)
+/* Check that the files can be moved.  Redirect the paths in @source if they have been moved. */
+int retire_plan(const struct retirement *t, struct node_storage *source)
 {
-	struct stat st;
-
 	if (!t->in_place)
 		return CTL_OK;
-	if (setup_storage_find(conf, &t->files) || unused_check(t->conf_aside))
-		return CTL_FAILED;
 	for (int i = 0; i < 3; i++) {
-		char *path = t->files.path[i], *aside = t->aside.path[i];
-
-		if (!stat(path, &st) && !S_ISREG(st.st_mode))
-			*path = '\0';
-		else if (aside_path(path, conf->group_id, aside) ||
-			 (!t->resumed && unused_check(aside)))
+		if (!t->resumed && unused_check(t->aside.path[i]))
 			return CTL_FAILED;
-		if (exists(aside) && !strcmp(source->path[i], path))
-			strcpy(source->path[i], aside);
+		if (exists(t->aside.path[i]) && !strcmp(source->path[i], t->files.path[i]))
+			strcpy(source->path[i], t->aside.path[i]);
 	}
-	return CTL_OK;
+	return unused_check(t->conf_aside);
 }
 
 int retire_begin(const struct retirement *t)
 {
-	int code = CTL_OK;
+	int code;
 
-	/* Once there is a draft, the paths belong to the new group. */
-	if (!t->in_place || (t->resumed && exists(t->draft)))
+	if (!t->in_place || t->resumed)
 		return CTL_OK;
-	if (!t->resumed) {
-		/* An interrupted create may have left the old group's draft. */
-		unlink(t->draft);
-		code = move(t->conf, t->marker);
-	}
+	/* An interrupted create may have left the old group's draft. */
+	unlink(t->draft);
+	code = move(t->conf, t->marker);
 	for (int i = 0; !code && i < 3; i++)
 		if (exists(t->files.path[i]))
 			code = move(t->files.path[i], t->aside.path[i]);
 	return code;
-}
-
-static int move_back(const struct retirement *t)
-{
-	for (int i = 0; i < 3; i++)
-		if (exists(t->aside.path[i]) && move(t->aside.path[i], t->files.path[i]))
-			return CTL_FAILED;
-	return move(t->marker, t->conf);
 }
 
 /* @code tells whether the new group was created, and is returned. */

@@ -7,6 +7,7 @@
 #ifndef _RAFTCTL_SETUP_H
 #define _RAFTCTL_SETUP_H
 
+#include <signal.h>
 #include <sys/socket.h>
 
 #include "../group/group.h"
@@ -58,21 +59,14 @@ bool setup_same_host(const struct raft_ioc_member *a, const struct raft_ioc_memb
 struct raft_ioc_member setup_address_from(const struct sockaddr *sa, uint16_t port);
 socklen_t setup_sockaddr(const struct raft_ioc_member *m, struct sockaddr_storage *sa);
 
-/* The paths of a node's log and of its two snapshot files. */
-struct setup_storage {
-	char path[3][PATH_MAX];
-};
-
 /* files.c */
 int setup_error(const char *path, int error);
 int setup_lock(void);
+sigset_t setup_signals_block(void);
 void setup_lock_directory(const char *file);
 const char *setup_path(const char *name, const char *suffix, char path[PATH_MAX]);
 int setup_file_write(const char *path, const char *text, mode_t mode);
 int setup_keys_write(const char *path, const struct raft_keyring *ring);
-int setup_storage_find(const struct raft_conf *conf, struct setup_storage *storage);
-int setup_storage_check(const char *name, const struct setup_storage *storage);
-void setup_storage_remove(const struct setup_storage *storage);
 
 /**
  * struct setup_conf - the contents of a generated configuration
@@ -106,7 +100,8 @@ bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, c
 int setup_log_size_parse(const char *text, uint64_t *bytes);
 
 /* vacancy.c */
-int setup_vacancy_check(const char *name, uint16_t port);
+int setup_vacancy_check(const struct raft_conf *conf, uint16_t port,
+			const struct raft_membership *old);
 
 /* unit.c */
 bool setup_unit(const char *verb, const char *name);
@@ -169,6 +164,8 @@ struct create_options {
  * how to join it.  Never overwrites another group's data.  Returns an exit code.
  */
 int create_group(const struct create_options *opt);
+int create_options_parse(int argc, char **argv, struct create_options *opt);
+bool create_abandon(const char *name);
 
 /* No part of checkconf creates, changes or locks a file. */
 

@@ -157,7 +157,7 @@ static int check_entry(void *ctx, const struct raft_disk_record *rec, const u8 *
 	if (rec->type == RAFT_ENTRY_CONFIG && raft_membership_decode(&members, data, rec->len))
 		return damaged(s, rec->index, rec->pos, "configuration illegible");
 	if (rec->type != RAFT_ENTRY_COMMAND)
-		return 0;
+		return stored_members_entry(&s->members, rec, data);
 	s->source.info.command_bytes += rec->len;
 	s->last_in_session = rec->client ? rec->index : s->last_in_session;
 	return rec->len ? 0 : -EOPNOTSUPP;
@@ -223,6 +223,7 @@ static void consider_snapshot(struct survivor *s, const char *path)
 		drop_snapshot(s);
 		s->snapshot = fd;
 		s->head = head;
+		stored_members_snapshot(&s->members, path, head.log_id);
 		return;
 	}
 	if (fd >= 0)
@@ -242,7 +243,7 @@ static int compare_entry(void *ctx, const struct raft_disk_record *rec, const u8
 	return 0;
 }
 
-static int choose_snapshot(struct survivor *s, const struct setup_storage *files)
+static int choose_snapshot(struct survivor *s, const struct node_storage *files, bool foreign)
 {
 	const struct raft_disk_state *st = &s->scan.state;
 	const struct raft_snapshot *of = &s->head.of;
@@ -257,6 +258,10 @@ static int choose_snapshot(struct survivor *s, const struct setup_storage *files
 	s->replaced = of->index != st->base.index || of->term != st->base.term;
 	err = scan_again(s, (struct raft_disk_scan){ .entry = compare_entry, .ctx = s },
 			 "comparing the log with the snapshot");
+	if (s->replaced && foreign) {
+		s->replaced = false;
+		err = err ?: st->base.index ? -EXDEV : 0;
+	}
 	if (err || s->replaced || st->base.index)
 		return err ?: read_image(s);
 	/* The log still has all entries. */
@@ -284,12 +289,11 @@ static void describe(struct survivor *s)
 	info->snapshot_bytes = of->total - s->head.image;
 	info->log_size = s->log.size & ~(u64)(RAFT_DISK_SLOT - 1);
 	info->sessions = !s->replaced && s->last_in_session > of->index;
-	if (info->sessions)
-		info->log_size = max(info->log_size, restore_log_size(info, 1));
 }
 
+/* @foreign_snapshots are those of the node of which the log is a copy, so they may be newer. */
 int survivor_open(struct survivor *s, const struct raft_conf *conf,
-		  const struct setup_storage *files)
+		  const struct node_storage *files, bool foreign_snapshots)
 {
 	int err;
 
@@ -301,7 +305,9 @@ int survivor_open(struct survivor *s, const struct raft_conf *conf,
 		.snapshot = -1,
 	};
 	err = raft_logfile_read(&s->log, files->path[0]) ?: check_log(s) ?:
-	      choose_snapshot(s, files);
+	      choose_snapshot(s, files, foreign_snapshots);
+	if (!(s->scan.state.flags & RAFT_DISK_STATEFUL))
+		s->source.settings = conf->settings;
 	if (!err)
 		describe(s);
 	else if (err != -ECANCELED)

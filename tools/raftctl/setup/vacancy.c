@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * vacancy.c - before a group is created, check that no other group expects a node on its port.
+ * vacancy.c - before a new history begins, check that no running group counts on this machine.
  *
  * A reinstalled member has no file that names its group, but the other members still send to it.
  * Raw sockets see those datagrams even if the module has the port open for another group.
  */
-#include "setup.h"
+#include "join.h"
 
 #include <errno.h>
 #include <linux/filter.h>
@@ -115,7 +115,7 @@ static int packet_check(struct listener *l, int fd)
 }
 
 /* Fail if a group calls @port that neither runs here nor is configured under another @name. */
-int setup_vacancy_check(const char *name, uint16_t port)
+static int calls_check(const char *name, uint16_t port)
 {
 	struct listener l = { .name = name, .port = port };
 	struct pollfd p[2] = { { .events = POLLIN }, { .events = POLLIN } };
@@ -139,4 +139,35 @@ int setup_vacancy_check(const char *name, uint16_t port)
 	if (p[1].fd >= 0)
 		close(p[1].fd);
 	return code;
+}
+
+/* Nobody calls a node that has moved or was removed, but the leader still answers it. */
+static int leader_check(const struct raft_conf *conf, const struct raft_membership *old)
+{
+	struct raft_ioc_member members[RAFT_NODES_MAX], *m = members;
+	struct join j = { .listen.port = ctl_own_address(conf)->port };
+	unsigned int n = stored_members_list(conf, old, members);
+	char address[RAFT_ADDR_STRLEN];
+	struct join_reply reply = { };
+
+	if (setup_token_from_conf(conf, &j.token))
+		return CTL_OK;
+	for (; m < members + n && !reply.group.leader; m++)
+		if (m->id != conf->node)
+			join_send_query(&j, m, &reply);
+	raft_keyring_wipe(&j.token.ring);
+	if (!reply.group.leader)
+		return CTL_OK;
+	ctl_warn("%s: the old group has a quorum: node %u at %s says that node %u leads.  To replace that group, first stop all its nodes",
+		 conf->name, reply.group.sender, ctl_address_text(m - 1, address),
+		 reply.group.leader);
+	return CTL_FAILED;
+}
+
+/* Listen on @port, unless it is 0.  Ask the @old members of the group of @conf, unless NULL. */
+int setup_vacancy_check(const struct raft_conf *conf, uint16_t port,
+			const struct raft_membership *old)
+{
+	return (port ? calls_check(conf->name, port) : CTL_OK) ?:
+	       old ? leader_check(conf, old) : CTL_OK;
 }

@@ -145,3 +145,18 @@ t_small_log() {
 	shows 1 full no
 }
 t "a small log takes whatever fits, and is not called full while it commits" t_small_log 1
+
+t_no_snapshot_files() {
+	local disk
+	truncate -s 1M "$TMP/small"
+	disk=$(losetup --find --show "$TMP/small")
+	RAFT_LOG=$disk cluster g 1
+	refused 0 'needs Snapshots = PATH' ctl 1 checkconf "$RAFT_DIR/g.conf"
+	seq -f %04000g 300 | refused 1 'log is full' propose g 1 -q
+	status_says 1 'FULL .*no snapshot files.*restart it with Snapshots = PATH'
+	refused 1 'no snapshot files' ctl 1 set g RetainEntries=10
+	raft_down g 1
+	RAFT_LOG=$disk cluster g 1 "Snapshots=$TMP/snap" RetainEntries=10
+	until_true ctl 1 propose works || fail "the advice does not help"
+}
+t "a full log without snapshot files names that cause, and a remedy that works" t_no_snapshot_files 1

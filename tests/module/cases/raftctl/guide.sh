@@ -52,6 +52,8 @@ t_quick_start() {
 }
 t "the manual: the quick start; nodes are added, replaced and removed" t_quick_start 5
 
+discard() { on_machine "$1" "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; }
+
 # playbook: the manual's script for three machines.
 playbook() {
 	grep -q node3 /etc/hosts || printf '10.77.0.%s\n' '1 node1' '2 node2' '3 node3' >>/etc/hosts
@@ -72,12 +74,47 @@ t_guide_playbook() {
 		is "$(raft_log demo $i)" old "the log of the reinstalled machine $i"
 	done
 	raft_down demo 1 2 3
-	for i in 1 2 3; do on_machine $i "$(example Documentation/operate/recovery.rst "Start from scratch" 1)"; done
+	for i in 1 2 3; do discard $i; done
 	playbook
 	ctl 2 propose new
 	is "$(raft_log demo 2)" new "the log of the new group"
 }
 t "the manual: the script repairs reinstalled machines, and a group starts from scratch" t_guide_playbook
+
+t_guide_discard() {
+	local etc=$TMP/node1/etc
+	on_machine 1 "raftctl create demo --log-size 1M; raftctl create demo.eu --log-size 1M
+		raftctl lead demo --enable -- sleep 1000; echo secret >/etc/raft/demo.password
+		raftctl backup demo $TMP/backup; raftctl down demo"
+	refused 1 'already exists' on_machine 1 "raftctl restore demo $TMP/backup"
+	is "$(sed -n 's/.*files away: //p' "$TMP/err")" \
+		"$(echo /etc/raft/demo.{conf,key,place} /var/lib/raft/demo.{log,snap.0,snap.1,place})" "the advice"
+	discard 1
+	on_machine 1 "raftctl restore demo $TMP/backup; raftctl lead demo --show
+		raftctl down --all; raftctl up --boot demo.eu"
+	is "$(<"$etc/demo.password")" secret "the password"
+}
+t "the manual: a restore keeps the saved service, the password and a second group" t_guide_discard 1
+
+t_guide_recover_peers() {
+	local i
+	RAFT_LOG=/var/lib/raft/%g.log raft_conf demo 3 -s 1M
+	for i in 1 2 3; do on_machine $i "cp $RAFT_DIR/demo.conf /etc/raft; raftctl up demo"; done
+	ctl 1 propose kept
+	raft_level demo 1 2 3
+	raft_down demo 1 2 3
+	on_machine 2 "raftctl recover demo --create --yes-i-lost-the-majority" >"$TMP/token"
+	# The slip: the configuration stays.
+	on_machine 1 "rm /var/lib/raft/demo.*; raftctl up demo"
+	refused 1 'files away: /etc/raft/demo.conf' on_machine 1 "raftctl join demo 10.77.0.2"
+	raft_down demo 1
+	for i in 1 3; do
+		discard $i || :
+		on_machine $i "raftctl join demo 10.77.0.2 <$TMP/token"
+		is "$(raft_log demo $i)" kept "the log of machine $i"
+	done
+}
+t "the manual: a group with a hand-written list is recovered as one group" t_guide_recover_peers
 
 t_guide_copy() {
 	step() { example Documentation/operate/backup.rst "Copy a whole node" "$1" | sed "s,/backup,$TMP,g"; }

@@ -32,10 +32,10 @@ t_recover_create() {
 	is "$(sums_at 2)" "$sums" "the files after the failures"
 
 	killed_at 6 2 && fail "it was not killed"
+	refused 1 'a recovery was interrupted' on 2 create g
 	boot 1 3
 	refused 1 'stop all its nodes' recovers 2
 	wipe 1 3
-	refused 1 'a recovery was interrupted' on 2 create g
 	recovers 2 >"$TMP/token"
 	is "$(cksum <"$TMP"/node2/lib/g.log.old-*)" "$old" "the old log"
 	is "$(raft_get g 2 priority)" 7 "a setting"
@@ -96,6 +96,47 @@ t_recover_paths() {
 	test -s "$TMP/100%.log" -a ! -e "$TMP/node2/lib/g.log"
 }
 t "recover --create: from a copy on another machine, and with a log at its own path" t_recover_paths 2
+
+t_recover_device() {
+	local call=0 disk
+	truncate -s 1M "$TMP/disk"
+	disk=$(losetup --find --show "$TMP/disk")
+	create --force
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose early)"
+	stop 1
+	cp -a "$TMP/node1" "$TMP/before"
+	until RECOVER="$RECOVER --to $disk" killed_at $((call += 2)) 1 >"$TMP/token"; do
+		recovers 1 --force --to "$disk" || grep -q raft1- "$TMP/token" || fail "a kill at call $call is final"
+		is "$(ctl 1 snapshot g --save -)" state "the snapshot after a kill at call $call"
+		wipe 1
+		until_true blkdiscard --zeroout "$disk"
+		cp -a "$TMP/before" "$TMP/node1"
+	done
+	wipe 1
+	until_true blkdiscard --zeroout "$disk"
+	cp -a "$TMP/before" "$TMP/node1"
+	on 1 recover g --to "$disk" --yes-i-lost-the-majority >"$TMP/g.conf"
+	on 1 up "$TMP/g.conf"
+	is "$(ctl 1 snapshot g --save -)" state "the snapshot of the printed configuration"
+	stop 1
+	sed -i /^Snapshots/d "$TMP/g.conf"
+	refused 1 'needs Snapshots = PATH' on 1 up "$TMP/g.conf"
+}
+t "recover to a device: killed and repeated, and with a printed configuration" t_recover_device 1
+
+t_recover_undelivered() {
+	create --force
+	stop 1
+	recovers 1 --force >/dev/full || :
+	on 1 token g >"$TMP/token"
+	joins 2
+	stop 2
+	refused 1 'down first' recovers 1
+	stop 1
+	recovers 1
+	members_are 1 "1 voter"
+}
+t "an undelivered token does not turn a later recovery into a repetition" t_recover_undelivered 2
 
 # next_token I: runs a service once. Its token must exceed $token, and replaces it.
 next_token() {

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * storage.c - a node's log and snapshots as a whole: find them, claim them, and remove them.
+ */
+#include "disk.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+int storage_find(const struct raft_conf *conf, struct node_storage *s)
+{
+	*s = (struct node_storage){ .group_id = conf->group_id, .node = conf->node };
+	if (raft_conf_log(conf, conf->node, s->path[0], PATH_MAX) ||
+	    raft_conf_snapshots(conf, conf->node, s->path[0], 0, s->path[1], PATH_MAX) ||
+	    raft_conf_snapshots(conf, conf->node, s->path[0], 1, s->path[2], PATH_MAX))
+		return ctl_usage("%s: the path of the log or of the snapshots is too long",
+				 conf->name);
+	return CTL_OK;
+}
+
+/* Refuse existing data, except the node's own log on a device, which outlives a reinstallation. */
+int storage_check(const char *name, struct node_storage *s)
+{
+	int i, code = CTL_OK;
+	struct stat st;
+
+	s->is_inherited = device_is_written(s->path[0]);
+	if (s->is_inherited && !ctl_identity_at(s->path[0], s->group_id, s->node)) {
+		ctl_warn("%s: %s is not blank.  If you no longer need its data: " DEVICE_ERASE,
+			 name, s->path[0], s->path[0]);
+		code = CTL_FAILED;
+	}
+	for (i = 0; i < 3; i++) {
+		if (stat(s->path[i], &st) || !S_ISREG(st.st_mode) || !st.st_size)
+			continue;
+		ctl_warn("%s: %s already exists: move it away if you no longer need its data",
+			 name, s->path[i]);
+		code = CTL_FAILED;
+	}
+	return code;
+}
+
+void storage_remove(const struct node_storage *s)
+{
+	struct stat st;
+	int i;
+
+	/* The log goes last, because it identifies the other files. */
+	for (i = 2; i >= 0; i--)
+		if (!lstat(s->path[i], &st) && S_ISREG(st.st_mode) && !unlink(s->path[i]))
+			raft_logfile_dir_sync(s->path[i]);
+	if (!s->is_inherited)
+		device_discard(s->path[0], s->group_id, s->node);
+}
