@@ -20,12 +20,6 @@ static bool is_missing(const char *path)
 	return false;
 }
 
-/* Does the file describe one node, as opposed to the group that its [Peer] sections list? */
-static bool describes_node(const struct raft_conf *conf)
-{
-	return conf->node && conf->listen_line && !conf->n_peers;
-}
-
 /* The next boot follows the file, so an override would leave the node with two logs or two ids. */
 static int overrides_check(const struct join *j)
 {
@@ -39,12 +33,12 @@ static int overrides_check(const struct join *j)
 	return CTL_OK;
 }
 
-static int conf_read(struct join *j)
+static int conf_read(struct join *j, bool is_own)
 {
 	free(j->text);
 	if (raft_conf_load_text(&j->conf, j->path, 0, &j->text, stderr))
 		return CTL_USAGE;
-	if (j->managed && describes_node(&j->conf) && overrides_check(j))
+	if (is_own && join_describes_node(&j->conf) && overrides_check(j))
 		return CTL_USAGE;
 	j->conf.node = j->args.node ?: j->conf.node;
 	return CTL_OK;
@@ -58,7 +52,7 @@ static int own_conf_read(struct join *j, const char *own)
 	if (is_missing(own))
 		return CTL_OK;
 	snprintf(j->path, sizeof(j->path), "%s", own);
-	if (conf_read(j))
+	if (conf_read(j, true))
 		return CTL_USAGE;
 	if (wanted && wanted != j->conf.group_id)
 		return ctl_usage("%s belongs to another group: give FILE another name", own);
@@ -75,12 +69,12 @@ static int conf_find(struct join *j, const char *arg)
 	by_name = strcmp(arg, j->path);
 	raft_conf_init(&j->conf, name);
 	setup_path(name, ".key", j->conf.keys);
-	if ((!by_name || !is_missing(j->path)) && conf_read(j))
+	if ((!by_name || !is_missing(j->path)) && conf_read(j, false))
 		return CTL_USAGE;
 	j->args.up.named = by_name || ctl_place_is_own_conf(name, j->path);
-	j->managed = !describes_node(&j->conf) ||
-		     (j->args.up.named && setup_conf_is_generated(j->text));
-	if (!j->managed)
+	j->hand_written = join_describes_node(&j->conf) &&
+			  !(j->args.up.named && setup_conf_is_generated(j->text));
+	if (j->hand_written)
 		return CTL_OK;
 	return setup_lock() ?: own_conf_read(j, setup_path(name, ".conf", own));
 }
@@ -121,8 +115,9 @@ static int token_check(struct join *j)
 	if (j->text && j->conf.group_id != j->token.group_id) {
 		ctl_warn("%s: the token is for another group than %s.  Which group has the data that you need?  Compare raftctl status on both sides",
 			 name, j->path);
-		ctl_warn("%s: if it is this machine's group, keep these files, and use a token of this group.  If it is the token's, as after a restore, stop this node and move /etc/raft/%s.* and /var/lib/raft/%s.* away",
-			 name, name, name);
+		ctl_warn("%s: if it is this machine's group, keep these files, and use a token of this group.  If it is the token's, as after a restore, discard this node",
+			 name);
+		ctl_discard_advise(name, j->path);
 		return CTL_USAGE;
 	}
 	if (lacks_key_file(&j->conf))
@@ -141,7 +136,7 @@ static int token_check(struct join *j)
 static int credentials_read(struct join *j)
 {
 	bool lacks_keys = lacks_key_file(&j->conf);
-	bool required = !j->text || j->args.token_file || (j->managed && lacks_keys);
+	bool required = !j->text || j->args.token_file || (!j->hand_written && lacks_keys);
 	int code = required ? setup_token_read(j->args.token_file, &j->token) :
 			      setup_token_peek(&j->token);
 
@@ -255,7 +250,7 @@ static int ctl_join(int argc, char **argv)
 	if (!code) {
 		j.conf.log_size = j.args.log_size ?: j.conf.log_size;
 		j.started_ns = raft_clock_ns();
-		code = describes_node(&j.conf) ? join_as_configured_node(&j) : join_as_new_node(&j);
+		code = join_machine(&j);
 	}
 	raft_keyring_wipe(&j.token.ring);
 	free(j.text);

@@ -44,6 +44,22 @@ struct join_group {
 };
 
 /**
+ * struct join_plan - what join does with a machine in one state: see join_machine.c
+ * @managed: raftctl writes the configuration and enables the unit, or did so earlier
+ * @has_entries: the node has stored entries, so it is or was a member
+ * @consult: what to ask the group before the start
+ * @start: how to start the node
+ * @undo: how to take that back after a failure
+ */
+struct join_plan {
+	bool managed;
+	bool has_entries;
+	enum { ASK_NOTHING, ASK_FOR_ID, ASK_FOR_ADDRESS } consult;
+	enum { START_NOTHING, START_ANY_LOG, START_LAST_LOG } start;
+	enum { UNDO_NOTHING, UNDO_STOP, UNDO_DISCARD } undo;
+};
+
+/**
  * struct join - one run of raftctl join
  * @args: the command line
  * @path: path of the configuration that was looked for
@@ -56,7 +72,8 @@ struct join_group {
  * @source: the address to send from; all zeros to leave that to the route
  * @group: the last description of the group
  * @started_ns: when the command began to contact the group
- * @managed: raftctl writes the configuration and enables the unit, or did so earlier
+ * @plan: for the state of this machine, once the token has been read
+ * @hand_written: @text is an operator's own file for this one node
  * @has_token: @token is from a token
  * @id_taken: the last request failed because another machine has this node's id
  * @stalled: the wait has failed for lack of progress, so the group may still list this node
@@ -73,7 +90,8 @@ struct join {
 	struct raft_ioc_member source;
 	struct join_group group;
 	uint64_t started_ns;
-	bool managed;
+	const struct join_plan *plan;
+	bool hand_written;
 	bool has_token;
 	bool id_taken;
 	bool stalled;
@@ -98,6 +116,7 @@ int join_send_removal(const struct join *j, uint32_t id, const struct join_reply
 const struct raft_ioc_member *join_member(const struct join_group *g, uint32_t id);
 uint32_t join_role_of(const struct raft_ioc_member *m);
 const char *join_role_name(uint32_t role);
+int join_role_refuse(const struct join *j);
 const struct raft_ioc_member *join_member_at(const struct join_group *g,
 					     const struct raft_ioc_member *address);
 bool join_retry(const struct join *j, uint64_t since, const char *phase);
@@ -140,7 +159,8 @@ bool join_node_discard(const struct join_node *n);
 int join_node_report(const struct join *j, const struct join_node *n, int code);
 int join_as_new_node(struct join *j);
 
-/* join_configured.c */
-int join_as_configured_node(struct join *j);
+/* join_machine.c */
+bool join_describes_node(const struct raft_conf *conf);
+int join_machine(struct join *j);
 
 #endif /* _RAFT_JOIN_H */

@@ -49,6 +49,13 @@ const char *join_role_name(uint32_t role)
 	return role == RAFT_JOIN_WITNESS ? "witness" : role ? "learner" : "voter";
 }
 
+int join_role_refuse(const struct join *j)
+{
+	ctl_warn("%s: this node has another role: remove it before it joins as a witness",
+		 j->conf.name);
+	return CTL_FAILED;
+}
+
 static uint64_t ms_since(uint64_t ns)
 {
 	return (raft_clock_ns() - ns) / RAFT_NS_PER_MS;

@@ -84,7 +84,7 @@ static bool is_blank(int fd)
 /* With a hand-written file, the timeout does not include the start of the node. */
 static uint32_t time_left(const struct join *j)
 {
-	uint64_t spent = j->managed ? (raft_clock_ns() - j->started_ns) / RAFT_NS_PER_MS : 0;
+	uint64_t spent = j->plan->managed ? (raft_clock_ns() - j->started_ns) / RAFT_NS_PER_MS : 0;
 
 	if (!j->args.timeout_ms)
 		return RAFT_WAIT_FOREVER;
@@ -155,16 +155,16 @@ static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *resul
 {
 	uint32_t asked = j->group.sender;
 
-	if (j->managed && join_discover(j))
+	if (j->plan->managed && join_discover(j))
 		return CTL_TIMEOUT;
 	if (j->group.sender != asked)
 		return CTL_OK;
 	ctl_warn("%s: given up: %s", j->conf.name,
 		 result->error ? raft_ioc_join_error(result->error) : "the node makes no progress");
-	if (!result->error && (result->node || j->managed))
+	if (!result->error && (result->node || j->plan->managed))
 		failure_explain(fd, j);
 	j->stalled = true;
-	return j->managed ? CTL_FAILED : CTL_TIMEOUT;
+	return j->plan->managed ? CTL_FAILED : CTL_TIMEOUT;
 }
 
 static int verdict_explain(int fd, const struct join *j, uint32_t outcome, int error)
@@ -177,9 +177,6 @@ static int verdict_explain(int fd, const struct join *j, uint32_t outcome, int e
 	if (error == -EADDRINUSE)
 		ctl_warn("%s: if this machine was that member, add --replace with its id",
 			 j->conf.name);
-		return CTL_FAILED;
-	}
-	code = ctl_outcome(RAFT_OP_JOIN_GROUP, outcome, error, j->conf.name);
 	if (outcome == RAFT_OUTCOME_GIVEN_UP)
 		failure_explain(fd, j);
 	return code;
@@ -209,7 +206,7 @@ static int membership_await(int fd, struct join *j, bool may_change_id)
 			delay_explain(fd, j, &result);
 		if (!left)
 			return CTL_TIMEOUT;
-		if (j->managed && !result.node) {
+		if (j->plan->managed && !result.node) {
 			leader_follow(j);
 			left = time_left(j);
 		}

@@ -86,6 +86,11 @@ t_join_roles() {
 		"LogSize = 1048576 ElectionTimeout = 2000ms RetainEntries = 500" "the inherited settings"
 	joins 4
 	refused 1 'has another role' joins 4 --witness
+	stop 4
+	rm "$TMP"/node4/lib/*
+	refused 1 'has another role' joins 4 --witness
+	[ ! -e "$TMP/node4/lib/g.log" ] || fail "the refused join has left a log"
+	joins 4
 	stop 2
 	rm -r "$TMP/node2"
 	refused 1 'node 2 is a witness: add --witness' joins 2 --replace 2
