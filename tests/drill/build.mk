@@ -5,5 +5,5 @@ $(B)/drill-interrupt.so: tests/drill/interrupt.c
 
 .PHONY: drill
 drill:
-	+@WORKLOAD="$(WORKLOAD)" tests/drill/run.py $(or $(SEEDS),1-10)
+	+@WORKLOAD="$(WORKLOAD)" SETUP="$(SETUP)" tests/drill/run.py $(or $(SEEDS),1-10)
 guest-programs: $(B)/drill-interrupt.so

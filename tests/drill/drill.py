@@ -13,6 +13,7 @@ from plugin import Skip, Violation, require, skip_unless
 
 SLIP_RATE = 0.35        # of the steps that can slip
 DETECTION = 3           # seconds: two election timeouts, and a margin
+STALL_DETECTION = 8     # seconds, until a node that stores nothing counts as stalled
 ELECTION = 20           # seconds: enough for many split votes
 PATH_DETECTION = 6      # seconds for each member, until a missing path between followers shows
 
@@ -44,17 +45,17 @@ def is_unfinished(result):
 
 def traces(m):
     """Return all that a failed command must leave as it was.  A .place file counts starts."""
-    found = {f"/var/lib/raft/{name}": True for name in os.listdir(m.lib)}
-    found |= {f"/etc/raft/{name}": name.endswith(".place") or read(f"{m.etc}/{name}")
-              for name in os.listdir(m.etc)}
-    return found | {"whether the node runs": m.runs()}
+    found = {path.replace(m.lib, "/var/lib/raft"): True for path in m.files(m.lib)}
+    found |= {path.replace(m.etc, "/etc/raft"): path.endswith(".place") or read(path)
+              for path in m.files(m.etc)}
+    return found | {"whether the node runs": m.runs(), "the device": m.is_device_written()}
 
 
 class Drill:
-    def __init__(self, seed, script, machines):
-        self.seed, self.script = seed, script
+    def __init__(self, seed, script, machines, setup):
+        self.seed, self.script, self.setup = seed, script, setup
         self.random = random.Random(seed)
-        self.machines = [Machine(i + 1, script) for i in range(machines)]
+        self.machines = [Machine(i + 1, script, setup.network) for i in range(machines)]
         self.counts = Counter()
         self.workload = None
         self.group = 0          # the id of the group that the operator means
@@ -64,6 +65,7 @@ class Drill:
         self.tokens = []        # the files of all tokens, the valid one last
         self.backups = {}       # file: (group, acked)
         self.blocked = {}       # (sender, receiver): the packets that nftables drops
+        self.narrow = set()     # the machines that large packets do not reach
         self.served = {}        # machine: the start of its node for which the daemons run
         self.highest_id = 0
         self.serial = 0
@@ -149,8 +151,14 @@ class Drill:
         """Is the group whole and idle, with no event in force?"""
         self.settle()
         leader = self.leader()
-        return bool(leader and not self.blocked and not any(m.is_full for m in self.machines) and
+        return bool(leader and not self.blocked and not self.narrow and
+                    not any(m.is_full or m.is_log_full() for m in self.machines) and
                     not is_changing(leader) and self.in_step().keys() == leader.members().keys())
+
+    def commits(self):
+        """Is there a leader that has committed all its entries?"""
+        leader = self.leader()
+        return bool(leader) and leader.value("last") <= leader.value("commit")
 
     # Time
 
@@ -162,9 +170,9 @@ class Drill:
             pause = min(2 * pause, 2)
         return value
 
-    def disturb(self):
+    def disturb(self, seconds=DETECTION):
         """Note an event.  Rules 3 and 4 apply again once the nodes have had time to detect it."""
-        self.settled_at = time.monotonic() + DETECTION
+        self.settled_at = max(self.settled_at, time.monotonic() + seconds)
 
     def settle(self):
         left = round(self.settled_at - time.monotonic(), 2)
@@ -188,7 +196,9 @@ class Drill:
 
     def wipe(self, m):
         self.stop(m)
-        self.script.empty(m.etc, m.lib, m.state)
+        self.script.remove(m.files())
+        self.script.empty(m.state)
+        m.erase_device()
         m.is_copy, m.holds = False, 0
 
     def save_token(self, m):
@@ -220,6 +230,11 @@ class Drill:
                 self.served[m] = start
                 self.workload.start(m)
 
+    def interruption(self, number, calls):
+        """Return the prefix of a command that gets this signal within so many calls."""
+        return (f"LD_PRELOAD={os.environ['RAFT_TOOLS']}/drill-interrupt.so "
+                f"INTERRUPT={number:d}:{self.random.randint(1, calls)} ")
+
     def command(self, m, line, done=None, must=False, stops=False, calls=25):
         """Run an operator's command, check rules 1 to 4, and return its last Result.
 
@@ -228,12 +243,12 @@ class Drill:
         comes within the given number of calls: see interrupt.c.
         """
         self.settle()
-        had_quorum = not stops and self.leader()
+        has_quorum = self.commits if self.commits() else self.leader
+        had_quorum = not stops and has_quorum()
         prefix = ""
         for name, number in ("SIGKILL", signal.SIGKILL), ("Ctrl-C", signal.SIGINT):
             if self.slip(name):
-                prefix = (f"LD_PRELOAD={os.environ['RAFT_TOOLS']}/drill-interrupt.so "
-                          f"INTERRUPT={number:d}:{self.random.randint(1, calls)} ")
+                prefix = self.interruption(number, calls)
         original = traces(m)
         result = self.attempt(m, prefix + line, done)
         repeated = is_unfinished(result)
@@ -245,7 +260,7 @@ class Drill:
                     f"{'repeating ' * repeated}`{line}` on {m} does not do its job")
         if had_quorum:
             self.settle()
-            require(self.until(self.leader), 3, f"`{line}` on {m} took the quorum")
+            require(self.until(has_quorum), 3, f"`{line}` on {m} took the quorum")
         if result.status and not (done and done()) and self.follow(m, result.text):
             with_advice = self.as_advised(self.command, m, line, done, stops=stops)
             require(with_advice.text != result.text, 5, f"the advice of `{line}` leads nowhere")
@@ -330,7 +345,7 @@ class Drill:
         if values is None:
             return False
         lost = [ack.value for ack in self.acked if ack.value not in values]
-        require(not lost, 1, f"{m} lacks the acknowledged {' '.join(lost)}")
+        require(not lost, 1, f"{m} lacks the acknowledged {' '.join(lost[:20])}")
         return True
 
     def hears_leader(self, m):
@@ -354,6 +369,8 @@ class Drill:
             self.write(self.pick(servers))
             if self.chance(0.25):
                 self.verify(self.pick(servers))
+        for function in plugin.INVARIANTS:
+            function(self)
         self.workload.check()
 
     def take(self, step):

@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -BS
 # SPDX-License-Identifier: GPL-2.0
 """guest.py SEED:WORKLOAD... - runs seeds in a guest, and prints a line of JSON for each."""
-# machine: um-sim --faults -m 768 -e FAVOUR
+# machine: um-sim --faults -m 768 -e FAVOUR -e SETUP
 import json
 import os
 import random
@@ -11,15 +11,18 @@ import traceback
 import plugin
 from drill import Drill
 from machine import SHARED, Script, libc, read, start, wait
+from setups import Setup
 from steps.repair import finish
 from steps.setup import found
 
-STEPS = 20
+STEPS = 18
 CLONE_NEWNS, CLONE_NEWPID = 0x20000, 0x20000000
 
 
 def play(d, workload):
     d.count(f"workload: {workload}")
+    for name in d.setup.names:
+        d.count(f"set-up: {name}")
     d.workload = plugin.WORKLOADS[workload](d)
     d.take(plugin.Step("create", found, 0, plugin.INTERRUPTIONS, None))
     steps = [s for s in plugin.STEPS if s.workload in (None, workload)]
@@ -40,12 +43,14 @@ def run(seed, workload):
     libc("mount", b"proc", b"/proc", b"proc", 0, None)
     libc("mount", b"run", b"/run", b"tmpfs", 0, None)
     script, machines, failure = Script(), 4 + seed % 3, None
-    setup = f". tests/drill/machines.sh; machines_up {machines}"
-    assert not wait(start(f"exec bash -c '{setup}'", 1, 2), 60)
+    setup = Setup(seed, plugin.WORKLOADS[workload])
+    lab = f". tests/drill/machines.sh; machines_up {machines}"
+    lab += f" && devices_up {machines} {setup.mib}M" * setup.has_devices
+    assert not wait(start(f"exec bash -c '{lab}'", 1, 2), 60)
     script.add(f"export RAFT_TOOLS={os.environ['RAFT_TOOLS']} RAFT_KO={os.environ['RAFT_KO']}")
-    script.add(f"{setup}; cd {SHARED}")
+    script.add(f"{lab}; cd {SHARED}")
     os.chdir(SHARED)
-    d = Drill(seed, script, machines)
+    d = Drill(seed, script, machines, setup)
     try:
         play(d, workload)
     except plugin.Violation as violation:
@@ -59,6 +64,8 @@ def run(seed, workload):
             if m.runs():
                 m.run("raftctl status demo")
             script.note("\n".join(read(f"daemons.{m.number}").splitlines()[-20:]))
+    for m in d.machines:
+        m.release_device()
     print(json.dumps({"seed": seed, "failure": failure, "counts": d.counts,
                       "script": script.lines}), flush=True)
 

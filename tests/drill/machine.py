@@ -5,6 +5,7 @@ A process costs 20 ms in the guest, so the drill reads sysfs and handles files b
 """
 import contextlib
 import ctypes
+import fcntl
 import os
 import re
 import select
@@ -14,8 +15,13 @@ import signal
 import time
 from collections import namedtuple
 
+from setups import DEVICE, endpoint
+
 SHARED = "/run/drill"       # the working directory, on all machines
 HUNG = 124                  # the status of a command that ran out of time, as from timeout(1)
+BYSTANDERS = ("demo.eu.", "demo.password")      # files that are no part of the node
+FULL_LOG = 32768            # bytes of room
+LOOP_CLR_FD = 0x4c01
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 Result = namedtuple("Result", "status out text")    # text is stdout and stderr
@@ -85,7 +91,10 @@ class Script:
 
     def capture(self, line, seconds, quiet=False):
         files = os.memfd_create("out"), os.memfd_create("err")
-        status = wait(start(line, *files), seconds)
+        return self.collect(start(line, *files), files, seconds, quiet)
+
+    def collect(self, pid, files, seconds, quiet=False):
+        status = wait(pid, seconds)
         out, err = (os.pread(fd, os.fstat(fd).st_size, 0).decode(errors="replace") for fd in files)
         for fd in files:
             os.close(fd)
@@ -103,6 +112,26 @@ class Script:
         with open(target, "w") as file:
             file.writelines(read(path) + "\n" for path in sources)
 
+    def write(self, target, lines):
+        self.add(f"printf '%s\\n' {shlex.join(lines)} >{target}")
+        with open(target, "w") as file:
+            file.writelines(line + "\n" for line in lines)
+
+    def mkdir(self, *folders):
+        self.add(f"mkdir {' '.join(folders)}")
+        for folder in folders:
+            os.mkdir(folder)
+
+    def copy(self, source, target):
+        self.add(f"cp -p {source} {target}")
+        shutil.copy2(source, target)
+
+    def remove(self, paths):
+        if paths:
+            self.add(f"rm {' '.join(paths)}")
+        for path in paths:
+            os.unlink(path)
+
     def empty(self, *folders):
         self.add("rm -rf " + " ".join(f"{folder}/*" for folder in folders))
         for entry in [entry for folder in folders for entry in os.scandir(folder)]:
@@ -110,12 +139,13 @@ class Script:
 
 
 class Machine:
-    def __init__(self, number, script):
-        self.number, self.script = number, script
-        self.address = f"10.77.0.{number}"
+    def __init__(self, number, script, network):
+        self.number, self.script, self.network = number, script, network
+        self.address = network.address(number)
         self.root = f"/mnt/drill/m{number}"
         self.etc, self.lib, self.state = (f"{SHARED}/m{number}/{x}"
                                           for x in ("etc", "lib", "state"))
+        self.device = os.path.exists(self.root + DEVICE) and os.readlink(self.root + DEVICE)
         self.sysfs = f"{self.root}/sys/class/raft/demo"
         self.own = [os.open(x, os.O_RDONLY) for x in (f"/run/netns/n{number}", self.root)]
         self.outside = [os.open(x, os.O_RDONLY) for x in ("/proc/self/ns/net", "/")]
@@ -152,6 +182,18 @@ class Machine:
                 f"timeout -s KILL {seconds} sh -c {shlex.quote(line)}")
         return result
 
+    def begin(self, line):
+        """Start a command line, and return the function that waits for its Result."""
+        def finish():
+            self.script.add(f"wait $job{self.number}")
+            return self.script.collect(pid, files, 200)
+
+        self.script.add(f"on {self.number} {shlex.quote(line)} & job{self.number}=$!")
+        files = os.memfd_create("out"), os.memfd_create("err")
+        with self.inside():
+            pid = start(line, *files)
+        return finish
+
     def spawn(self, line):
         """Start a daemon, and return its pid.  A failure's script ends with the daemons' output."""
         self.script.add(f"on {self.number} {shlex.quote(line)} &")
@@ -176,11 +218,14 @@ class Machine:
     def value(self, name):
         return int(self.show(name) or "0", 0)
 
+    def is_log_full(self):
+        return int(self.show("log_room") or FULL_LOG) < FULL_LOG
+
     def members(self):
         """Return this node's member list, by id."""
         ids = sorted(map(int, os.listdir(f"{self.sysfs}/peers"))) if self.runs() else []
         # The folder of a removed member lingers for a moment, but its files cannot be read.
-        return {i: Member(self.show(f"peers/{i}/address").split(":")[0], flags)
+        return {i: Member(self.show(f"peers/{i}/address").rpartition(":")[0].strip("[]"), flags)
                 for i in ids if (flags := self.show(f"peers/{i}/flags").split())}
 
     def setting(self, key):
@@ -191,23 +236,71 @@ class Machine:
         """Return the group id in the machine's configuration, or 0."""
         return int(self.setting("Id") or "0", 0)
 
+    def peers(self):
+        """Return the endpoints in the [Peer] sections of the configuration, by node id."""
+        found = re.findall(r"^\[Peer]\nId = (\d+)\nAddress = (.*)", read(f"{self.etc}/demo.conf"),
+                           re.M)
+        return {int(node): address for node, address in found}
+
     def node(self):
         """Return the node id in the machine's configuration, or 0."""
-        return int(self.setting("Node") or "0")
+        if (node := self.setting("Node")) or not self.peers():
+            return int(node or "0")
+        # The address would name another node while two machines trade their addresses.
+        last = re.search(r" node (\d+) ", read(f"{self.etc}/demo.place"))
+        return int(last[1]) if last else self.number
+
+    def own_endpoint(self):
+        """Return the node's own address and port, as its configuration has them."""
+        return self.setting("Listen") or self.peers().get(self.node())
 
     def log(self):
-        return self.setting("Log") or "/var/lib/raft/demo.log"
+        log = self.setting("Log") or "/var/lib/raft/%g.log"
+        return log.replace("%g", "demo").replace("%n", str(self.node()))
+
+    def files(self, *folders):
+        """Return the node's files in these folders, by default in all, as paths from outside."""
+        return [path for folder in folders or (self.etc, self.lib)
+                for name in sorted(os.listdir(folder)) if not name.startswith(BYSTANDERS)
+                for path in (self.files(f"{folder}/{name}") if name == "snapshots"
+                             else [f"{folder}/{name}"])]
+
+    def is_device_written(self):
+        if not self.device:
+            return False
+        with open(self.device, "rb", 0) as device:
+            return bool(device.read(20480).strip(b"\0"))
+
+    def erase_device(self):
+        if self.is_device_written():
+            self.script.run(f"blkdiscard -fz {self.root}{DEVICE}")
+
+    def release_device(self):
+        """Have the loop device end with its last user."""
+        if self.device:
+            with open(self.device, "rb", 0) as device:
+                fcntl.ioctl(device, LOOP_CLR_FD)
 
     def is_blank(self):
-        return not os.listdir(self.etc) and not os.listdir(self.lib)
+        return not self.files() and not self.is_device_written()
+
+    def copy_to(self, other):
+        for path in self.files():
+            self.script.copy(path, path.replace(f"/m{self.number}/", f"/m{other.number}/"))
+        other.is_copy = True
 
     def set_address(self, address):
         """Renumber the machine, but leave its configuration alone."""
-        self.run(f"ip addr del {self.address}/24 dev eth0; ip addr add {address}/24 dev eth0")
+        prefix = self.network.prefix
+        self.run(f"ip addr del {self.address}/{prefix} dev eth0; "
+                 f"ip addr add {address}/{prefix} dev eth0{self.network.options}")
         self.address = address
 
-    def edit_listen(self):
-        self.run(f"sed -i 's/^Listen = .*/Listen = {self.address}:7000/' /etc/raft/demo.conf")
+    def edit_address(self):
+        """Put the machine's address into its configuration."""
+        if old := self.own_endpoint():
+            text = read(f"{self.etc}/demo.conf").replace(old, endpoint(self.address))
+            self.script.write(f"{self.etc}/demo.conf", text.splitlines())
 
     def set_full(self, full):
         space = os.statvfs(self.lib)

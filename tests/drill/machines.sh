@@ -24,6 +24,15 @@ machines_up() {
 	done
 }
 
+# devices_up N SIZE: each machine gets a block device, which it knows as /run/raft/disk.
+devices_up() {
+	local i
+	for ((i = 1; i <= $1; i++)); do
+		truncate -s "$2" "/run/drill/m$i/disk" &&
+			ln -s "$(losetup -f --show "/run/drill/m$i/disk")" "/run/drill/m$i.run/disk" || return
+	done
+}
+
 # on I COMMAND
 on() {
 	echo "node$1# $2"

@@ -8,14 +8,16 @@ A step gets the Drill (drill.py) as d, and acts on its Machines (machine.py):
         m = d.where(m for m in d.nodes() if not m.runs())     # skips the step if there is none
         d.command(m, "raftctl up demo", done=m.runs)           # checks rules 1 to 4
 
-Take every random choice from d.random.
+Take every random choice from d.random.  d.setup describes the seed's group: see setups.py.
 """
 import importlib
 import os
 from collections import namedtuple
 
+import setups
+
 Step = namedtuple("Step", "name run weight slips workload")
-STEPS, REPAIRS, ADVICE, EXEMPTIONS, WORKLOADS = [], [], [], [], {}
+STEPS, INVARIANTS, REPAIRS, ADVICE, EXEMPTIONS, WORKLOADS = [], [], [], [], [], {}
 
 # Drill.command() makes these slips by itself.
 INTERRUPTIONS = ("SIGKILL", "Ctrl-C", "done twice")
@@ -47,6 +49,12 @@ def step(weight, slips=(), workload=None):
     return register
 
 
+def invariant(function):
+    """Declare a check that runs after each step."""
+    INVARIANTS.append(function)
+    return function
+
+
 def repair(function):
     """Declare a part of the repair.  It runs after the nodes' start, before a leader is due."""
     REPAIRS.append(function)
@@ -76,7 +84,7 @@ class Workload:
     name = None
     weight = 1          # its share of the seeds
     programs = ()       # targets for make
-    log_size = "1M"
+    log_size = "1M"     # at least
 
     def __init_subclass__(cls):
         WORKLOADS[cls.name] = cls
@@ -125,4 +133,4 @@ def countable(workloads):
     steps = [s for s in STEPS if s.workload in (None, *workloads)]
     return {*(f"step: {s.name}" for s in steps), *(f"slip: {x}" for s in steps for x in s.slips),
             *(f"advice: {function.__name__}" for _, function in ADVICE), *EXEMPTIONS,
-            *(f"workload: {name}" for name in workloads)}
+            *(f"workload: {name}" for name in workloads), *setups.names()}

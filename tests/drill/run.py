@@ -6,6 +6,7 @@ SEEDS is a list such as 1-100 or 3,7,20-25.  Variables:
 
     WORKLOAD=NAME           use this workload for all seeds
     FAVOUR="STEP=N ..."     take a step N times as often, or never with 0
+    SETUP="ASPECT=CHOICE ..."   fix these choices of setups.py; the word "plain" fixes all others
     GUESTS=N                the number of guests
     DRILL_OUT=FOLDER        for the scripts of the seeds, instead of build/drill
     RAFT_TOOLS, RAFT_KO     test these programs and this module, and build nothing
@@ -22,6 +23,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import plugin
+import setups
 
 LONG_RUN = 100      # seeds
 OUT = Path(os.environ.get("DRILL_OUT", "build/drill"))
@@ -61,7 +63,8 @@ def seed_report(result, workload, seconds):
              *result["script"]]
     path.write_text("\n".join(lines) + "\n")
     path.chmod(0o755)
-    tap(f"seed {seed} ({workload}, {seconds:.1f} s)", failure,
+    setup = " ".join(x.split()[1] for x in result["counts"] if x.startswith("set-up: "))
+    tap(f"seed {seed} ({workload}, {setup}, {seconds:.1f} s)", failure,
         [line for line in "\n".join(lines).splitlines() if line and not line.startswith("#  ")])
 
 
@@ -81,6 +84,14 @@ def guest_run(plan, claims, results):
     return guest.returncode
 
 
+def never_met(plan, results):
+    """Return for each choice of the set-up the steps that no seed with that choice has taken."""
+    steps = {x for x in plugin.countable(set(plan.values())) if x.startswith("step: ")}
+    counts = [result["counts"] for result in results.values()]
+    return {choice: sorted(steps.difference(*(x for x in counts if choice in x)))
+            for choice in sorted(setups.names())}
+
+
 def summary(plan, results, statuses):
     """Print the counts, and return whether the run has passed."""
     counts = sum((Counter(result["counts"]) for result in results.values()), Counter())
@@ -89,7 +100,9 @@ def summary(plan, results, statuses):
         print(f"# {counts[name]:6} {name}")
     good = tap("every seed has ended", " ".join(str(seed) for seed in plan if seed not in results))
     good &= tap("the kernels stayed healthy", any(statuses) and f"um.sh exited with {statuses}")
-    if len(plan) >= LONG_RUN and not os.environ.get("WORKLOAD"):
+    if len(plan) >= LONG_RUN and not (os.environ.get("WORKLOAD") or os.environ.get("SETUP")):
+        for choice, steps in never_met(plan, results).items():
+            print(f"# {choice} never met:", *(x.removeprefix("step: ") for x in steps))
         good &= tap("everything has occurred", ", ".join(x for x in names if not counts[x]))
     return good and not any(result["failure"] for result in results.values())
 
@@ -98,6 +111,7 @@ def main():
     os.chdir(Path(__file__).resolve().parents[2])
     plugin.load()
     try:
+        setups.wanted()
         plan = plan_parse(",".join(sys.argv[1:]))
     except (KeyError, ValueError):
         plan = None

@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.." || exit 2
 make -s build/{raftctl,raft-etcd,raftdump,drill-interrupt.so} && ko=$(tools/lab/module.sh um --faults) || exit 2
 cp build/{raftdump,drill-interrupt.so} "$tmp"
 cp build/raftctl "$tmp/real"
+export SETUP=plain
 
 # broken PATTERN SCRIPT: a seed of transfers, with a raftctl that runs SCRIPT for these arguments.
 broken() {
@@ -46,7 +47,7 @@ rejects "drill: a watch that loses its history" 'rule 1: .* cancels a watch' \
 
 # long_run STATEMENT: judges a flawless long run, after this Python statement has changed it.
 long_run() {
-	WORKLOAD='' PYTHONPATH=tests/drill python3 -B - <<-EOF
+	WORKLOAD='' SETUP='' PYTHONPATH=tests/drill python3 -B - <<-EOF
 		import plugin, run
 		plugin.load()
 		plan, statuses = run.plan_parse("1-100"), [0]

@@ -1,22 +1,33 @@
 # SPDX-License-Identifier: GPL-2.0
 """The remedies that messages and the status name, carried out as printed."""
+import re
+
 from plugin import advice, require, skip_unless
 from steps.setup import join_through
 
 
-@advice(r"(/\S+)[^:\n]*: move it away( if you no longer need)?|was removed from the group.*away|"
-        r"(If it is the token's|If you do not need its data).*away")
-def move_files_away(d, m, match):
-    skip_unless(not (match[2] or match[3]) or m not in d.nodes())
-    if match[1]:
-        m.run(f"rm -f {match[1]}")
-    else:
-        d.wipe(m)
+@advice(r"(/\S+)[^:\n]*: move it away( if you no longer need)?")
+def move_file_away(d, m, match):
+    skip_unless(not match[2] or m not in d.nodes())
+    m.run(f"rm -f {match[1]}")
 
 
-@advice(r"To begin with a new log: (raftctl up demo)")
+@advice(r"(?s)(was removed from the group|If it is the token's|If you do not need its data)"
+        r".*?(?:files away:|move) (/etc/[^\n]*)")
+def discard_node(d, m, match):
+    skip_unless("removed" in match[1] or m not in d.nodes())
+    d.stop(m)
+    m.run("rm -f " + " ".join(re.findall(r"/[^\s,]+", match[2])))
+    if erase := re.search(r"blkdiscard [^\n]*", match.string):
+        m.run(erase[0])
+    d.script.empty(m.state)
+    m.is_copy, m.holds = False, 0
+
+
+@advice(r"[Tt]o begin with a new log: (raftctl up demo)")
 def start_node(d, m, match):
     skip_unless(m in d.nodes() and not m.runs() and not m.is_full)
+    require(not m.holds, 5, f"{m} has its log, but is told to begin a new one")
     d.command(m, match[1], m.runs, must=True)
 
 

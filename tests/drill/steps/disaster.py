@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 from plugin import INTERRUPTIONS, exemption, require, skip_unless, step
+from setups import DEVICE
 from steps.setup import begin_beside, has_new_group, join_through
 
 RECOVER = "raftctl recover demo --create --yes-i-lost-the-majority"
@@ -49,23 +50,33 @@ def regroup(d, first, acked):
         join_through(d, m, first, must=not keeps_files and d.is_calm())
 
 
+def restore_line(d, m, name):
+    return f"raftctl restore demo {name}{d.setup.address_option(m)}"
+
+
+def small_size(d):
+    return " --log-size 1M" * (d.workload.name == "log" and d.slip("size too small"))
+
+
 def restore_on(d, m, name):
     stop_all(d)
     d.wipe(m)
-    line = f"raftctl restore demo {name}"
+    line = restore_line(d, m, name)
+    if (size := small_size(d)) or m.is_full:
+        d.command(m, line + size, lambda: has_new_group(d, m))
     if m.is_full:
-        d.command(m, line, lambda: has_new_group(d, m))
         m.set_full(False)
     d.command(m, line, lambda: has_new_group(d, m), must=True, calls=35)
     regroup(d, m, d.backups[name][1])
 
 
-@step(weight=3, slips=INTERRUPTIONS + ("step left out",) * 3 + ("old token", "wrong machine"))
+@step(weight=3, slips=INTERRUPTIONS + ("step left out",) * 3 +
+      ("old token", "wrong machine", "size too small"))
 def restore(d):
     m, name = d.pick(d.machines), d.pick(d.backups)
     if not d.slip("wrong machine"):
         restore_on(d, m, name)
-    elif begin_beside(d, m, f"raftctl restore demo {name}"):
+    elif begin_beside(d, m, restore_line(d, m, name)):
         d.wipe(m)
 
 
@@ -81,9 +92,17 @@ def held_by(d, m):
     return [ack for ack in d.acked if ack.index <= m.holds]
 
 
-def recover_on(d, m):
+def target(d, m):
+    """Return the option with which recover moves the log from a device, or to a blank one."""
+    if m.log() == DEVICE:
+        return f" --to /var/lib/raft/demo-{d.unique()}.log"
+    return f" --to {DEVICE}" * bool(m.device and not m.is_device_written() and d.chance(0.7))
+
+
+def recover_on(d, m, line=None):
     """Return whether the stopped node on m has become a new group."""
-    d.command(m, RECOVER, lambda: has_new_group(d, m), calls=55)
+    line = line or RECOVER + target(d, m) + small_size(d)
+    d.command(m, line, lambda: has_new_group(d, m), calls=55)
     require(m.group(), 2, f"recover has left {m} without a configuration")
     if not has_new_group(d, m):
         return False
@@ -93,8 +112,8 @@ def recover_on(d, m):
 
 def recover_by_file_on(d, m):
     """The same by the form that only prints a configuration."""
-    line = f"raftctl recover demo --node {m.node()} --yes-i-lost-the-majority >demo.new"
-    if d.command(m, line, calls=8).status:
+    line = f"raftctl recover demo --node {m.node()} --yes-i-lost-the-majority{target(d, m)}"
+    if d.command(m, line + " >demo.new", calls=8).status:
         return False
     d.script.cat(["demo.new"], f"{m.etc}/demo.conf")
     d.command(m, "raftctl up demo", m.runs, must=True)
@@ -112,13 +131,15 @@ def lose_quorum(d):
     return order
 
 
-@step(weight=6, slips=INTERRUPTIONS + ("step left out", "old token", "wrong machine"))
+@step(weight=6, slips=INTERRUPTIONS + ("step left out", "old token", "wrong machine",
+                                       "size too small"))
 def recover(d):
     if d.is_calm() and len(d.servers()) > 2 and d.slip("step left out"):
         m = d.pick(x for x in d.servers() if x is not d.leader())
         d.stop(m)
         if d.until(d.leader):
-            require(d.attempt(m, RECOVER, None).status, 1, "recover ignores the running group")
+            require(d.attempt(m, RECOVER + target(d, m), None).status, 1,
+                    "recover ignores the running group")
         return
     any(recover_on(d, m) for m in lose_quorum(d))
 
@@ -126,3 +147,22 @@ def recover(d):
 @step(weight=2, slips=("step left out", "old token", "wrong machine"))
 def recover_by_file(d):
     any(recover_by_file_on(d, m) for m in lose_quorum(d))
+
+
+@step(weight=1.5, slips=INTERRUPTIONS)
+def recover_from_copy(d):
+    """The manual's "Copy a whole node", and a new group from that copy on a blank machine."""
+    skip_unless(d.is_calm())
+    original = d.pick(m for m in d.servers() if m.holds and m.log() != DEVICE)
+    m, folder = d.pick(d.machines), f"copy.{d.unique()}"
+    node, log = original.node(), Path(original.log()).name
+    stop_all(d)
+    d.script.mkdir(folder)
+    for path in original.files():
+        d.script.copy(path, folder)
+    acked = held_by(d, original)
+    d.wipe(m)
+    d.command(m, f"raftctl recover {folder}/demo.conf --log {folder}/{log} --node {node} --create "
+                 f"--yes-i-lost-the-majority --address {m.address}",
+              lambda: has_new_group(d, m), must=True, calls=35)
+    regroup(d, m, acked)

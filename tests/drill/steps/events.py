@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0
 """Events: the faults of machines, disks and the network."""
 from drill import DETECTION, is_quorum
+from machine import read
 from plugin import advice, exemption, require, skip_unless, step
+from setups import DEVICE, endpoint
 from steps.setup import join_through
 
 RUNNING_COPY = exemption("a copy of a node runs, with an alarm")
 
 
 def block(d, blocked):
-    """Replace the network's faults: see Drill.blocked."""
+    """Replace the network's faults: see Drill.blocked and Drill.narrow."""
     d.blocked = blocked
     rules = "".join(f"iifname v{a.number} oifname v{b.number} {packets} drop; "
                     for (a, b), packets in blocked.items())
+    rules += "".join(f"oifname v{m.number} udp length gt 1200 drop; " for m in d.narrow)
     d.script.run("nsenter --net=/run/netns/labbr nft 'add table bridge drill; "
                  "delete table bridge drill; table bridge drill { chain faults { "
                  f"type filter hook forward priority 0; {rules}}}; }}'")
@@ -37,20 +40,37 @@ def wipe(d):
     d.wipe(victim(d))
 
 
+def drop_peers(d, m):
+    """Replace the [Peer] list by Node and Listen."""
+    lines = read(f"{m.etc}/demo.conf").partition("[Peer]")[0].splitlines()
+    d.script.write(f"{m.etc}/demo.conf",
+                   [*lines, f"Node = {m.node()}", f"Listen = {m.own_endpoint()}"])
+
+
 @step(weight=2)
 def lose_log(d):
     m = victim(d)
+    # The manual keeps only a current list, and only while the others have a quorum.
+    keeps_peers = d.is_calm() and len(m.peers()) > 2 and m.peers() == {
+        i: endpoint(x.address) for i, x in d.members().items() if x.flags == ["voter"]}
     d.stop(m, crash=True)
-    d.script.empty(m.lib, m.state)
+    d.script.remove(m.files(m.lib))
+    d.script.empty(m.state)
+    m.erase_device()
     m.holds = 0
-    if d.chance(0.5):
+    if m.peers() and not keeps_peers:
+        drop_peers(d, m)
+    if keeps_peers:
+        d.command(m, "raftctl up demo", m.runs, must=True)
+        require(d.until(d.is_calm), 6, f"{m} is not readmitted")
+    elif d.chance(0.5):
         d.command(m, "raftctl up demo --boot", m.runs)
 
 
 @step(weight=2)
 def partition(d):
     side = victim(d), d.pick(d.machines)
-    block(d, {(a, b): "ether type ip" for a in d.machines for b in d.machines
+    block(d, {(a, b): "meta l4proto udp" for a in d.machines for b in d.machines
               if (a in side) != (b in side)})
 
 
@@ -89,7 +109,8 @@ def fill_disk(d):
 
 
 def events_undo(d):
-    if d.blocked:
+    if d.blocked or d.narrow:
+        d.narrow.clear()
         block(d, {})
     for m in d.machines:
         if m.is_full:
@@ -98,18 +119,17 @@ def events_undo(d):
 
 @step(weight=6)
 def heal(d):
-    skip_unless(d.blocked or any(m.is_full for m in d.machines))
+    skip_unless(d.blocked or d.narrow or any(m.is_full for m in d.machines))
     events_undo(d)
 
 
 @step(weight=3)
 def clone(d):
-    original = d.pick(d.in_step().values())
+    original = d.pick(m for m in d.in_step().values() if m.log() != DEVICE)
     m = d.pick(m for m in d.machines if m.is_blank() and not m.is_full)
-    d.script.run(f"cp -a {original.etc} {original.lib} m{m.number}")
-    m.is_copy = True
+    original.copy_to(m)
     if d.is_calm() and original.show("role") == "follower":
-        m.edit_listen()
+        m.edit_address()
         if d.chance(0.8) and not d.command(m, "raftctl up demo", m.runs).status:
             require(d.until(lambda: any(x.show("alarm") == "duplicate" for x in d.machines)), 1,
                     f"a copy of {original} runs without an alarm")

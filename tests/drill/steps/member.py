@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0
 """Steps for raftctl member."""
-from drill import is_changing, is_quorum, voters
+import shlex
+
+from drill import STALL_DETECTION, is_changing, is_quorum, voters
 from plugin import INTERRUPTIONS, skip_unless, step
-from steps.setup import join_through
+from setups import endpoint
+from steps.setup import hand_written, join_through
 
 SLIPS = INTERRUPTIONS + ("wrong machine",)
 ID_SLIPS = SLIPS + ("neighbouring id",) * 4
@@ -20,6 +23,8 @@ def change(d, verb, items, roles, valid=False):
     nodes = d.in_step().values()
     if any(a in nodes and b in nodes for a, b in d.blocked):
         d.settle_paths()
+    elif d.narrow or any(x.is_log_full() for x in d.running()):
+        d.disturb(STALL_DETECTION)
     return d.command(m, f"raftctl member {verb} demo --timeout 5s {items}", done, calls=4,
                      must=valid and d.is_calm() and d.is_member(m))
 
@@ -36,12 +41,12 @@ def start_blank(d):
     # The gap keeps this id apart from those that join assigns in the meantime.
     node = d.highest_id = max(d.highest_id, *d.members()) + 10
     d.script.cat([f"{leader.etc}/demo.key"], f"{m.etc}/demo.key")
-    d.script.run(f'read id <{leader.sysfs}/group_id; printf "%s\\n" "[Group]" "Id = $id" '
-                 f'"Keys = /etc/raft/demo.key" "Node = {node}" "Listen = {m.address}:7000" '
-                 f'"LogSize = {d.workload.log_size}" >{m.etc}/demo.conf')
+    d.script.run(f'read id <{leader.sysfs}/group_id; printf "%s\\n" "[Group]" "Id = $id" ' +
+                 shlex.join([*hand_written(d), f"Node = {node}", f"Listen = {endpoint(m.address)}"])
+                 + f" >{m.etc}/demo.conf")
     if not d.slip("step left out"):
         d.command(m, "raftctl up demo", m.runs, must=True)
-    return node, f"{node}={m.address}:7000"
+    return node, f"{node}={endpoint(m.address)}"
 
 
 @step(weight=3, slips=("step left out",))
@@ -93,7 +98,8 @@ def member_demote(d):
 @step(weight=4, slips=ID_SLIPS)
 def member_remove(d):
     members = d.members()
-    node = d.typed(d.pick(sorted(members.keys() - d.in_step().keys()) or members))
+    absent = sorted(members.keys() - d.in_step().keys())
+    node = d.typed(d.pick(absent if absent and d.chance(0.7) else members))
     change(d, "remove", node, {node: None},
            valid=len(with_role(d, "voter")) > 1 and not with_role(d, "witness"))
 
@@ -114,14 +120,14 @@ def member_abort(d):
     skip_unless(d.leader())
     if not is_changing(d.leader()):
         node = d.highest_id = max(d.highest_id, *d.members()) + 10
-        change(d, "add", f"{node}=10.77.0.99:7000", {node: "voter"})
+        change(d, "add", f"{node}={endpoint(d.setup.network.address(99))}", {node: "voter"})
     d.command(d.where(d.servers()), "raftctl member abort demo --timeout 5s",
               lambda: not d.leader() or not is_changing(d.leader()), calls=4)
 
 
 def move(d, node, address, must=False):
-    d.command(d.leader(), f"raftctl member address demo --timeout 5s {node}={address}:7000",
-              lambda: d.leader() and d.leader().show(f"peers/{node}/address") == f"{address}:7000",
+    d.command(d.leader(), f"raftctl member address demo --timeout 5s {node}={endpoint(address)}",
+              lambda: d.leader() and d.leader().show(f"peers/{node}/address") == endpoint(address),
               must, calls=4)
 
 
@@ -135,9 +141,8 @@ def member_address(d):
     d.command(m, "raftctl down demo", lambda: not m.runs(), must=True, stops=True)
     d.settle()
     if d.until(d.leader):
-        subnet, host = m.address.rsplit(".", 1)
-        m.set_address(f"{subnet}.{int(host) ^ 32}")
-        m.edit_listen()
+        m.set_address(m.network.address(m.network.host(m.address) ^ 32))
+        m.edit_address()
         if typed != node:
             move(d, typed, m.address)
             if d.members() != members:

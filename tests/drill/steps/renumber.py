@@ -3,9 +3,10 @@
 import re
 
 from plugin import INTERRUPTIONS, repair, require, skip_unless, step
+from setups import DEVICE, endpoint
 
 SLIPS = INTERRUPTIONS + ("SIGKILL", "wrong address", "neighbouring id", "step left out")
-UNUSED = "10.77.0.222"
+UNUSED = 222        # a host
 
 
 def line_for(addresses):
@@ -14,12 +15,11 @@ def line_for(addresses):
 
 def renumber_on(d, m, addresses):
     d.command(m, line_for(addresses),
-              lambda: m.runs() and m.setting("Listen") == f"{m.address}:7000", must=True)
+              lambda: m.runs() and m.own_endpoint() == endpoint(m.address), must=True)
 
 
 def other_address(m):
-    subnet, host = m.address.rsplit(".", 1)
-    return f"{subnet}.{int(host) ^ 128}"
+    return m.network.address(m.network.host(m.address) ^ 128)
 
 
 def whole_group(d):
@@ -37,14 +37,20 @@ def move(d, nodes, new):
             d.workload.stop(m)
         m.set_address(address)
     d.disturb()
+    for m in new:
+        # With a [Peer] list, the new address may be that of another node.
+        if m.peers() and not m.runs():
+            d.command(m, "raftctl up demo --boot", m.runs)
     d.random.shuffle(nodes)
     forgotten = nodes.pop() if d.slip("step left out") else None
-    node = d.pick(addresses)
-    typo = {d.typed(node): UNUSED if d.slip("wrong address") else addresses[node]}
+    node, unused = d.pick(addresses), d.setup.network.address(UNUSED)
+    typo = {d.typed(node): unused if d.slip("wrong address") else addresses[node]}
     if typo != {node: addresses[node]}:
         for m in nodes:
             d.command(m, line_for(addresses | typo))
-        require(all(x.address != UNUSED for m in nodes for x in m.members().values()), 4,
+        # If nodes trade addresses, a [Peer] list gets all of them unchecked: see raftctl(8).
+        require(any(m.peers() for m in nodes) or
+                all(x.address != unused for m in nodes for x in m.members().values()), 4,
                 "a wrong address was logged")
     for m in nodes:
         renumber_on(d, m, addresses)
@@ -74,7 +80,7 @@ def renumber_one(d):
 @step(weight=2, slips=SLIPS)
 def renumber_all(d):
     nodes = whole_group(d)
-    if len(nodes) > 1 and d.chance(0.3):
+    if len(nodes) > 1 and d.chance(0.7 if nodes[0].peers() else 0.3):
         move(d, nodes, {m: nodes[i - 1].address for i, m in enumerate(nodes)})
     else:
         move(d, nodes, {m: other_address(m) for m in nodes})
@@ -83,10 +89,9 @@ def renumber_all(d):
 @step(weight=1)
 def renumber_copy(d):
     """The operator takes a clone for a machine that has moved."""
-    original = d.pick(whole_group(d))
+    original = d.pick(m for m in whole_group(d) if m.log() != DEVICE)
     copy = d.pick(m for m in d.machines if m.is_blank())
-    d.script.run(f"cp -a {original.etc} {original.lib} m{copy.number}")
-    copy.is_copy = True
+    original.copy_to(copy)
     for m in copy, d.leader():
         require(d.command(m, line_for({original.node(): copy.address})).status, 1,
                 f"{m} lets a copy take over from {original}")

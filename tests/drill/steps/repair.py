@@ -7,7 +7,9 @@ from drill import is_changing, is_quorum, voters
 from plugin import exemption, require, skip_unless, step
 from steps.disaster import recover_on, regroup, restore_on, stop_all, survivors
 from steps.events import events_undo
+from steps.logs import make_room
 from steps.member import move
+from steps.neighbour import neighbour_finish
 from steps.setup import create_line, has_new_group, join_through
 
 LOST_QUORUM = exemption("no quorum of intact disks has the log")
@@ -40,11 +42,24 @@ def rebuild(d):
         restore_on(d, m, d.pick(d.backups))
     else:
         d.wipe(m)
-        d.command(m, create_line(d), lambda: has_new_group(d, m), must=True)
+        d.command(m, create_line(d, m), lambda: has_new_group(d, m), must=True)
         regroup(d, m, [])
 
 
+def logs_repair(d):
+    """A node that catches up from the log may fill up again."""
+    for _ in range(5):
+        d.settle()
+        full = [m for m in d.running() if m.is_log_full()]
+        for m in full:
+            make_room(d, m)
+        if not full:
+            break
+        d.disturb()
+
+
 def members_repair(d):
+    logs_repair(d)
     if not d.until(lambda: d.leader() and not is_changing(d.leader()), 5):
         d.command(d.leader(), "raftctl member abort demo")
     d.until(lambda: all(m in d.in_step().values() for m in d.nodes() if d.is_member(m)), 5)
@@ -111,5 +126,8 @@ def finish(d):
     for m in d.servers():
         require(d.until(lambda: d.verify(m)), 6, f"{m} answers no read")
     d.workload.finish()
+    neighbour_finish(d)
+    if d.setup.has_state_machine:
+        d.workload.snapshot(d.leader())
     require(d.until(lambda: d.leader() and not problems(d.leader())), 6,
             "the leader's status still reports a problem")

@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0
 """Steps that set machines up: create, join, and the playbook that runs both."""
+from machine import read
 from plugin import INTERRUPTIONS, exemption, require, skip_unless, step
+from setups import DEVICE, endpoint
+from steps.neighbour import neighbour_start
 
 UNSEEN_GROUP = exemption("a second group begins on a machine that no leader calls")
 JOIN_SLIPS = INTERRUPTIONS + ("wrong machine", "old token")
 
 
-def create_line(d):
-    return f"raftctl create demo --log-size {d.workload.log_size}"
+def create_line(d, m):
+    return f"raftctl create demo --log-size {d.setup.mib}M{d.setup.address_option(m)}"
+
+
+def hand_written(d, mib=None):
+    """Return the lines of a hand-written [Group] that follow its Id."""
+    return ["Keys = /etc/raft/demo.key", f"LogSize = {mib or d.setup.mib}M", *d.setup.settings()]
 
 
 def has_new_group(d, m):
@@ -20,8 +28,10 @@ def join_through(d, m, host, options="", must=False, replaces=None):
         token, must = d.pick(d.tokens[:-1]), False
     if m.is_copy and "--address" not in options:
         if d.chance(0.5):
-            m.edit_listen()
+            m.edit_address()
         options += f" --address {m.address}"
+    if m.device and m.is_blank():
+        options += f" --log {DEVICE}"
 
     def joined():
         # Without a leader, the node's own list is the only evidence.
@@ -31,15 +41,46 @@ def join_through(d, m, host, options="", must=False, replaces=None):
                 "promote" not in member.flags and (replaces == m.node() or replaces not in members))
 
     source = d.pick(("<", "--token-file "))
-    return d.command(m, f"raftctl join demo {host.address}{options} {source}{token}", joined, must)
+    line = f"raftctl join demo {host.address}{options} {source}{token}"
+    result = d.command(m, line, joined, must)
+    # With %n in Log, a copy becomes a new node beside its original's files.
+    m.is_copy &= not joined()
+    return result
+
+
+def found_by_create(d, sizes):
+    first, *others = sizes
+    d.command(first, create_line(d, first), lambda: has_new_group(d, first), must=True)
+    if settings := d.setup.settings(with_log=False):
+        d.stop(first)
+        path = f"{first.etc}/demo.conf"
+        d.script.write(path, read(path).splitlines() + settings)
+        d.command(first, "raftctl up demo --boot", first.runs, must=True)
+    d.adopt(first, [])
+    for m in others:
+        join_through(d, m, first, f" --log-size {sizes[m]}M" * (sizes[m] != sizes[first]), True)
+
+
+def found_by_file(d, sizes):
+    peers = [line for m in sizes
+             for line in ("[Peer]", f"Id = {m.number}", f"Address = {endpoint(m.address)}")]
+    d.machines[0].run("raftctl genkey >key")
+    for m, mib in sizes.items():
+        d.script.cat(["key"], f"{m.etc}/demo.key")
+        d.script.write(f"{m.etc}/demo.conf", ["[Group]", "Id = 7", *hand_written(d, mib), *peers])
+        d.command(m, "raftctl up demo", m.runs, must=True)
+    d.adopt(d.machines[0], [])
+    require(d.until(d.is_calm), 6, "the nodes of a shared file form no group")
 
 
 def found(d):
-    first = d.machines[0]
-    d.command(first, create_line(d), lambda: has_new_group(d, first), must=True)
-    d.adopt(first, [])
-    for m in d.machines[1:d.pick((2, 3, 3, 3, 4))]:
-        join_through(d, m, first, must=True)
+    if "/snapshots/" in (d.setup.snapshots or ""):
+        d.script.mkdir(*(f"{m.lib}/snapshots" for m in d.machines))
+    neighbour_start(d)
+    sizes = dict.fromkeys(d.machines[:d.pick((2, 3, 3, 3, 4))], d.setup.mib)
+    if d.setup.has_small_log:
+        sizes[d.machines[len(sizes) - 1]] = int(d.workload.log_size[:-1])
+    (found_by_file if d.setup.has_peers else found_by_create)(d, sizes)
 
 
 def outsiders(d):
@@ -50,10 +91,11 @@ def outsiders(d):
 def join(d):
     host, m = d.pick(d.running()), d.where(outsiders(d))
     if m.is_blank() and d.slip("unreachable address"):
-        m.run(f"ip addr replace 192.168.1.{m.number}/32 dev lo")
-        join_through(d, m, host, f" --address 192.168.1.{m.number}")
+        address = m.network.unreachable.format(m.number)
+        m.run(f"ip addr replace {address} dev lo{m.network.options}")
+        join_through(d, m, host, f" --address {address}")
         d.wipe(m)
-        m.run(f"ip addr del 192.168.1.{m.number}/32 dev lo")
+        m.run(f"ip addr flush dev lo to {address}")
     else:
         join_through(d, m, host, d.pick(("", "", " --timeout 10s")),
                      must=m.is_blank() and d.is_calm() and d.is_member(host))
@@ -99,7 +141,7 @@ def begin_beside(d, m, line):
 @step(weight=1.5)
 def create_again(d):
     m = d.pick(outsiders(d))
-    if begin_beside(d, m, create_line(d)):
+    if begin_beside(d, m, create_line(d, m)):
         d.wipe(m)
 
 
@@ -111,7 +153,7 @@ def playbook(d):
     if d.is_calm() and len(d.members()) > 2:
         d.wipe(d.pick((first, d.pick(d.machines))))
     others = [m for m in d.machines if m is not first][:3]
-    if not begin_beside(d, first, create_line(d)):
+    if not begin_beside(d, first, create_line(d, first)):
         for m in others:
             join_through(d, m, first, " --timeout 5s")
         return

@@ -64,8 +64,7 @@ class Floating(Log):
     def new_group(self):
         super().new_group()
         # Tokens begin anew in a created group, but not after a restore or a recovery.
-        if re.findall(r"^on .*raftctl (create|restore|recover)", "\n".join(self.d.script.lines),
-                      re.M)[-1] == "create":
+        if not self.d.founder.value("history") & 1 << 42:       # RAFT_HISTORY_RESTORED
             for name in "starts", "ready", "programs":
                 self.d.script.cat(["/dev/null"], name)
 
