@@ -60,7 +60,7 @@ static int log_check(struct resize *r, bool *resized)
 	if (stat(r->log, &st) || access(r->log, W_OK))
 		return setup_error(r->log, errno);
 	if (S_ISBLK(st.st_mode))
-		return refuse(r, "is a block device, which has a fixed size: compact or replace it");
+		return refuse(r, "is a block device of fixed size: compact it, or replace it");
 	if (!S_ISREG(st.st_mode))
 		return refuse(r, "is not a regular file");
 	if (st.st_nlink > 1)
