@@ -38,6 +38,7 @@ WHOLE_MACHINE = {
     "looks for kernel threads": r"pgrep.*(\^raft|ksoftirqd)",
     "changes settings of the kernel": r"/proc/sys/(kernel|vm)|/sys/module/raft/param|fail(slab|_)"
                                       r"|subtree_control|/sys/kernel/tracing|\bswapon\b",
+    "needs the host's network namespace": r"host's network",
     "needs the lab's disk": r"\bNVME\b",
 }
 SHARED = "lib shared alarms service holders address machines etcd".split()
