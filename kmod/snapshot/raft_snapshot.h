@@ -148,6 +148,7 @@ struct raft_snapshot_params {
  * @meta: RAFT_SNAPSHOT_META bytes until the core is loaded
  * @head_buf: [fill] RAFT_SNAPSHOT_HEAD_BYTES bytes
  * @headed: [fill] bytes that the head on disk says are stored
+ * @paused_until: [fill] jiffies; no snapshot from the leader is accepted before then
  * @wq: its own, so that a disk that hangs blocks no other group
  * @work: the worker
  * @verify: reads all of the current snapshot, after the start and after a read error
@@ -196,6 +197,7 @@ struct raft_snapshots {
 	u8 *meta;
 	u8 *head_buf;
 	u64 headed;
+	u64 paused_until;
 	struct workqueue_struct *wq;
 	struct work_struct work;
 	struct work_struct verify;

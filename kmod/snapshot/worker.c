@@ -10,6 +10,7 @@
  * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
  */
 #include <linux/delay.h>
+#include <linux/jiffies.h>
 #include <linux/mm.h>
 #include <linux/sched.h>
 #include <linux/slab.h>
@@ -20,6 +21,7 @@
 #include "trace.h"
 
 #define HEAD_EVERY	(1024 * 1024)	/* bytes between heads */
+#define STORE_PAUSE	HZ		/* after a chunk could not be stored */
 
 /**
  * raft_snapshot_trace() - trace what happens to a snapshot
@@ -124,6 +126,9 @@ static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 	/* A later one was taken here meanwhile, and the log may be cut after this one. */
 	if (now && !READ_ONCE(now->damaged) && now->head.of.index > of->index)
 		return -ESTALE;
+	/* A stored chunk resets the leader's backoff, so it would refill a full disk nonstop. */
+	if (time_before64(get_jiffies_64(), s->paused_until))
+		return -ESTALE;
 	err = raft_snapshots_begin(s, slot);
 	if (err)
 		return err;
@@ -213,10 +218,12 @@ static void store_chunks(struct raft_snapshots *s)
 	slot = raft_snapshots_other(s);
 	err = store_list(s, slot, &chunks);
 	raft_snapshot_chunks_free(&chunks);
-	if (err && err != -ESTALE)
+	if (err && err != -ESTALE) {
+		s->paused_until = get_jiffies_64() + STORE_PAUSE;
 		pr_warn_ratelimited("%s: node %u: a snapshot from the leader cannot be stored (error %d)%s\n",
 				    s->name, s->identity.node_id, err,
 				    err == -ENOSPC ? ": no space left on device" : "");
+	}
 	if (err)
 		raft_snapshot_refuse(s, err);
 	else

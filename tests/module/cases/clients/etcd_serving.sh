@@ -158,3 +158,25 @@ t_etcd_slow() {
 	hears snap watch
 }
 t "raft-etcd: a heavy load and a long snapshot end no watch" t_etcd_slow
+
+# The first part of the leader's snapshot fits, and is discarded when the rest does not.
+t_etcd_nearly_full_disk() {
+	local before sent
+	on_own_disks 1M
+	fill_disk $follower
+	truncate -s -400K /mnt/t$follower/filler
+	pull $follower
+	puts "$leader" 60
+	before=$(raft_get g "$leader" peers/$follower/sent_bytes)
+	mend $follower
+	for _ in {1..100}; do
+		read -r -t 0.05 -u "$RAFT_SILENT_PIPE" _ || :
+		raft_read g "$leader" peers/$follower/sent_bytes
+		sent=$(((field - before) >> 20))
+		[ $sent -lt 20 ] || fail "the leader has sent $sent MiB of a snapshot that does not fit"
+	done
+	klog_has 'a snapshot from the leader cannot be stored'
+	rm /mnt/t$follower/filler
+	raft_level g 1 2 3
+}
+t "raft-etcd: a snapshot that does not fit is retried after a pause" t_etcd_nearly_full_disk
