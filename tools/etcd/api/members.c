@@ -65,7 +65,14 @@ static enum reach reach_of(const char *host)
 	return REACH_GLOBAL;
 }
 
-/* A daemon that listens at a wildcard address can be reached at the host of its Raft address. */
+/* 0.0.0.0 takes no IPv6 connections, and a link-local address has a zone only on this machine. */
+static bool listens_at_home(const struct url *u)
+{
+	return reach_of(u->host) == REACH_WILDCARD && (*u->host == '[' || *u->home != '[') &&
+	       !strchr(u->home, '%');
+}
+
+/* A wildcard address is replaced by the host of the member's Raft address, if that is possible. */
 static struct url *url_new(struct arena *a, struct member *m, const char *home, struct bytes text)
 {
 	const char *whole = arena_print(a, "%.*s", (int)text.len, text.data);
@@ -74,7 +81,7 @@ static struct url *url_new(struct arena *a, struct member *m, const char *home, 
 
 	*u = (struct url){ m, text, home };
 	u->host = host_split(a, address, &u->port);
-	if (reach_of(u->host) == REACH_WILDCARD) {
+	if (listens_at_home(u)) {
 		u->text = bytes_of(arena_print(a, "%.*s%s%s", (int)(address - whole), whole, home,
 					       address + strlen(u->host)));
 		u->host = home;
@@ -118,7 +125,7 @@ static bool belongs_to_another(const struct url *u, const struct list *urls)
 static bool may_mislead(const struct url *u, const struct list *urls, const char *client,
 			const char *own_home)
 {
-	if (reach_of(u->host) != REACH_LOOPBACK)
+	if (reach_of(u->host) == REACH_GLOBAL)
 		return belongs_to_another(u, urls);
 	if (reach_of(client) == REACH_LOOPBACK)
 		client = own_home;

@@ -44,6 +44,13 @@ t_etcd_members() {
 }
 t "raft-etcd: no URL in the member list leads to another member" t_etcd_members
 
+t_etcd_members_ipv6() {
+	cluster demo 3 -6 -s 1M
+	lists "http://[fd77::1]:2379 http://[fd77::2]:2379 http://[fd77::3]:2379" "--listen=[::]:2379"
+	lists "http://0.0.0.0:2379" "--listen 0.0.0.0:2379"
+}
+t "raft-etcd: nor to an IPv6 address at which no daemon listens" t_etcd_members_ipv6
+
 t_etcd_removed() {
 	cluster demo 3 -s 1M
 	local removed=$((leader % 3 + 1)) learner=$(((leader + 1) % 3 + 1))
