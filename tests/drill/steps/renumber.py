@@ -14,8 +14,9 @@ def line_for(addresses):
 
 
 def renumber_on(d, m, addresses):
-    d.command(m, line_for(addresses),
-              lambda: m.runs() and m.own_endpoint() == endpoint(m.address), must=True)
+    # If several machines have moved, a leader may last only as long as its neighbour cache.
+    d.command(m, line_for(addresses), lambda: m.runs() and m.own_endpoint() == endpoint(m.address),
+              must=True, stops=len(addresses) > 1)
 
 
 def other_address(m):
@@ -47,7 +48,7 @@ def move(d, nodes, new):
     typo = {d.typed(node): unused if d.slip("wrong address") else addresses[node]}
     if typo != {node: addresses[node]}:
         for m in nodes:
-            d.command(m, line_for(addresses | typo))
+            d.command(m, line_for(addresses | typo), stops=len(new) > 1)
         # If nodes trade addresses, a [Peer] list gets all of them unchecked: see raftctl(8).
         require(any(m.peers() for m in nodes) or
                 all(x.address != unused for m in nodes for x in m.members().values()), 4,

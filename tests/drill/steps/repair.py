@@ -50,7 +50,8 @@ def logs_repair(d):
     """A node that catches up from the log may fill up again."""
     for _ in range(5):
         d.settle()
-        full = [m for m in d.running() if m.is_log_full()]
+        full = [m for m in d.running()
+                if m.is_log_full() or d.workload.name == "log" and m.value("snapshot_wanted")]
         for m in full:
             make_room(d, m)
         if not full:
