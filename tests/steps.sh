@@ -311,7 +311,7 @@ logwrites() {
 	$suites/logwrites.sh
 }
 
-drill() { GUESTS=1 tests/drill/run.py "1-$(by_tier 4 32 200)"; }
+drill() { GUESTS=1 STEPS=$(by_tier 12 18 18) tests/drill/run.py "1-$(by_tier 4 32 200)"; }
 poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }

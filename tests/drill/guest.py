@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -BS
 # SPDX-License-Identifier: GPL-2.0
 """guest.py SEED:WORKLOAD... - runs seeds in a guest, and prints a line of JSON for each."""
-# machine: um-sim --faults -m 768 -e FAVOUR -e SETUP
+# machine: um-sim --faults -m 768 -e FAVOUR -e SETUP -e STEPS
 import json
 import os
 import random
@@ -15,7 +15,7 @@ from setups import Setup
 from steps.repair import finish
 from steps.setup import found
 
-STEPS = 18
+STEPS = int(os.environ.get("STEPS") or 18)
 CLONE_NEWNS, CLONE_NEWPID = 0x20000, 0x20000000
 
 

@@ -7,6 +7,7 @@ SEEDS is a list such as 1-100 or 3,7,20-25.  Variables:
     WORKLOAD=NAME           use this workload for all seeds
     FAVOUR="STEP=N ..."     take a step N times as often, or never with 0
     SETUP="ASPECT=CHOICE ..."   fix these choices of setups.py; the word "plain" fixes all others
+    STEPS=N                 the number of steps in each seed, instead of 18
     GUESTS=N                the number of guests
     DRILL_OUT=FOLDER        for the scripts of the seeds, instead of build/drill
     RAFT_TOOLS, RAFT_KO     test these programs and this module, and build nothing
