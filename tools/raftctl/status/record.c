@@ -16,6 +16,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -242,6 +243,9 @@ static void down_put(struct recording *r, uint64_t us, struct node *n, const cha
 
 static void state_take(struct recording *r, uint64_t us, struct node *n, const char *event)
 {
+	/* The log's thread can report a write before the core has heard of it. */
+	uint64_t written = *n->role ? n->durable : 0;
+
 	if (number(event, " stopped=")) {
 		down_put(r, us, n, "ends");
 		return;
@@ -256,7 +260,7 @@ static void state_take(struct recording *r, uint64_t us, struct node *n, const c
 	n->term = number(event, " term=");
 	n->leader = number(event, " leader=");
 	n->last = number(event, " last=");
-	n->durable = number(event, " durable=");
+	n->durable = MAX(number(event, " durable="), MIN(written, n->last));
 	n->commit = number(event, " commit=");
 }
 
