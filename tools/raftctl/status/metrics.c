@@ -283,13 +283,6 @@ static void services_print(FILE *out, const struct metric *m, const struct group
 	}
 }
 
-static int is_conf(const struct dirent *d)
-{
-	char name[RAFT_NAME_LEN];
-
-	return !raft_conf_name(d->d_name, name) && strcmp(name, d->d_name);
-}
-
 static bool group_runs(const struct groups *all, const char *name)
 {
 	unsigned int i;
@@ -329,7 +322,7 @@ static void configured_print(FILE *out, const struct groups *all)
 	const struct ctl_snapshot *snap;
 	char name[RAFT_NAME_LEN];
 	struct dirent **list = NULL;
-	int i, n = scandir(RAFT_CONF_DIR, &list, is_conf, alphasort);
+	int i, n = scandir(RAFT_CONF_DIR, &list, ctl_is_conf, alphasort);
 
 	head_print(out, "raft_configured_groups", "Groups that have a file in " RAFT_CONF_DIR ".");
 	fprintf(out, "raft_configured_groups %d\n", n > 0 ? n : 0);
