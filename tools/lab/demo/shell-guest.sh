@@ -27,6 +27,7 @@ machine_up() {
 	until_true test -s "$TMP/node$1.pid"
 }
 
+echo "creating a group on three nodes"
 mount -t tmpfs tmpfs /lab
 lab_net_up 3
 raft_load
