@@ -105,7 +105,7 @@ struct raft_setting {
 /* settings_check() limits the heartbeat.  The module takes any amount of memory. */
 #define FILE_ONLY(_most)	0
 
-#define RAFT_SETTING(_key, _bit, _feature, _field, _sysfs, _unit, _initial, _least, _most, ...) {	\
+#define RAFT_SETTING(_key, _bit, _feature, _field, _sysfs, _unit, _initial, _least, _most, ...) { \
 	.bit = RAFT_SET_##_bit,									\
 	.name = #_field,									\
 	.start = offsetof(struct raft_ioc_start, _field),					\

@@ -34,8 +34,8 @@ on_host() {
 
 on_module() {
 	# shellcheck disable=SC2046
-	[ $# != 0 ] || set -- $(find "$tree/tests/module/cases" -regex '.*/\(7[02]-\|29-backup\|47-checkconf\|raftctl/\).*' |
-		xargs grep -hoP '^t ".*" \Kt_\w+')
+	[ $# != 0 ] || set -- $(find "$tree/tests/module/cases" -regex '.*/\(7[02]-\|29-backup\|47-checkconf\|raftctl/\).*' \
+		-exec grep -hoP '^t ".*" \Kt_\w+' {} +)
 	TEST_FAULTS=1 tap_include '' tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
 }
 
