@@ -705,7 +705,7 @@ t_keepers() {
 	client_net_up
 	RAFT_ET=300ms start released today released
 	# The last check reads all claims, which the kernel would compact.
-	ctl 2 set g SnapshotAt=100
+	for i in 1 2 3; do ctl $i set -g g SnapshotAt=100; done
 	programs 3 today
 	ctl 1 lead g "${ADDRESSES[@]}" --stop 4s -- sleep 600 &
 	shells[1]=$!
