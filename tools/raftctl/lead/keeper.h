@@ -17,8 +17,6 @@
 #define LEAD_ANSWERS_MAX	4
 #define LEAD_PROBE_STEP_MS	1000	/* Linux delays a proxy's answer by up to 800 ms */
 
-#define LEAD_RETENTION_ADVICE	"if no program needs its old commands, set RetainEntries"
-
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
 #define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
 #define LEAD_NOT_FOUND		127	/* as in a shell */

@@ -7,6 +7,8 @@
 
 #include "../common/common.h"
 
+#define LEAD_RETENTION_ADVICE	"if no program needs its old commands, set RetainEntries"
+
 extern const struct ctl_command ctl_lead_command;
 
 /**

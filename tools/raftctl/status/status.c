@@ -89,6 +89,16 @@ static void snapshot_print(FILE *out, const struct raft_ioc_status *st)
 			(unsigned long long)st->coming, has, total);
 }
 
+/* The log of a service has no state machine that could take a snapshot. */
+static bool needs_retention(const struct ctl_snapshot *snap)
+{
+	struct ctl_service service;
+
+	ctl_service_look(snap, &service);
+	return service.exists && snap->st.snapshot_flags & RAFT_SNAPSHOT_WANTED &&
+	       !(snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE);
+}
+
 static bool is_service_log(const struct ctl_snapshot *snap)
 {
 	struct ctl_service service;
@@ -106,6 +116,8 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 	if (st->state & RAFT_STATUS_FULL)
 		fprintf(out, "  FULL     the log of node %u, this one: %s\n",
 			st->node_id, ctl_full_remedy(snap, NULL));
+	if (st->state & RAFT_STATUS_FULL && needs_retention(snap))
+		fputs("           the service cannot move: " LEAD_RETENTION_ADVICE "\n", out);
 	for (i = 0; i < st->n_peers; i++)
 		if (snap->peers[i].flags & RAFT_PEER_FULL)
 			fprintf(out, "  FULL     the log of node %u: %s\n",

@@ -37,6 +37,7 @@ t_lead_foreign_command() {
 	keeper_says 1 'no restart for 32 s'
 	refused 1 'full' old_starts 5000
 	refused 1 'the log is full.*RetainEntries' ctl 1 lead g --status
+	status_says 1 'the service cannot move.*RetainEntries'
 	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
 	touch "$TMP/mended"
 	ctl 1 set g RetainEntries=100
