@@ -36,6 +36,8 @@ t_lead_foreign_command() {
 	sleep 25
 	keeper_says 1 'no restart for 32 s'
 	refused 1 'full' old_starts 5000
+	# A refused batch leaves room for single commands.
+	while old_starts 1 2>/dev/null; do :; done
 	refused 1 'the log is full.*RetainEntries' ctl 1 lead g --status
 	status_says 1 'the service cannot move.*RetainEntries'
 	is "$(raft_log g 1 | sed -n 1p)" 'lead the way' "the first command"
