@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0
-"""raft-etcd with a writer, a lease, and a watcher that resumes on any node."""
+"""raft-etcd with a writer, a lease, and a watcher on each node."""
 import base64
 import contextlib
+import copy
 import json
 import os
 import socket
 import time
 
-from plugin import Workload, require, step
+from plugin import Workload, require, skip_unless, step
 
 ALL = {"key": "AA==", "range_end": "AA=="}
 TTL = 30
-REMOVED = 3     # the daemon's exit status
+LETTING_GO = 60  # seconds until a node that cannot apply has ended its watches
+REMOVED = 3      # the daemon's exit status
 
 
 def b64(text):
@@ -53,7 +55,8 @@ def call(m, path, **fields):
 
 
 class Watcher:
-    """A cache of all keys.  Like an informer, it lists again only after a compaction."""
+    """A cache of all keys.  Like an informer, it moves only when its watch ends, and lists again
+    only after a compaction."""
 
     def __init__(self):
         self.cache, self.revision = {}, 1
@@ -64,6 +67,11 @@ class Watcher:
         if self.client:
             self.client.close()
         self.client = None
+
+    def twin(self):
+        twin = copy.copy(self)
+        twin.cache, twin.client = dict(self.cache), None
+        return twin
 
     def resume(self, m):
         self.close()
@@ -108,16 +116,16 @@ class Etcd(Workload):
 
     def __init__(self, d):
         super().__init__(d)
-        self.watcher = Watcher()
+        self.watchers = []
         self.floor = {}         # by machine: the highest revision when its daemon started
 
     def new_group(self):
         self.lease = None
-        self.watcher.close()
-        if self.d.founder.value("history") & 1 << 42:       # RAFT_HISTORY_RESTORED
-            self.watcher.may_relist = True
-        else:
-            self.watcher, self.highest = Watcher(), 0
+        for watcher in self.watchers:
+            watcher.close()
+            watcher.may_relist = True
+        if not self.d.founder.value("history") & 1 << 42:       # RAFT_HISTORY_RESTORED
+            self.watchers, self.highest = [Watcher()], 0
 
     def start(self, m):
         if m.show("role") != "witness":
@@ -161,20 +169,34 @@ class Etcd(Workload):
         return {base64.b64decode(key).decode() for key in revisions(response)}
 
     def compare(self, m, listed):
-        """The watcher must reach this list.  It moves to m only when its node lets it go."""
-        watcher = self.watcher
-
+        """Each watcher must reach this list.  It moves to m only when its node lets it go."""
         def has_arrived():
             if not watcher.poll():
+                # With a full log, m answers reads but refuses watches.
+                if watcher.machine is m and not call(m, "health"):
+                    return True
                 watcher.resume(m)
             return watcher.revision >= revision(listed)
 
-        # A node with a full disk can hear its leader, and yet stay behind.
-        if watcher.client and watcher.machine.is_full:
-            watcher.close()
-        require(self.d.until(has_arrived), 4, f"a watch on {watcher.machine} stays silent")
-        require(watcher.revision > revision(listed) or watcher.cache == revisions(listed), 1,
-                f"the watcher's keys differ from those of {m}")
+        for watcher in self.watchers:
+            require(self.d.until(has_arrived, LETTING_GO), 4,
+                    f"a watch on {watcher.machine} stays silent")
+            require(watcher.revision != revision(listed) or watcher.cache == revisions(listed), 1,
+                    f"the keys of the watcher on {watcher.machine} differ from those of {m}")
+        # Watchers that have met are alike from now on, so one of them is enough.
+        for watcher in list(self.watchers):
+            if any(x is not watcher and x.machine is watcher.machine for x in self.watchers):
+                watcher.close()
+                self.watchers.remove(watcher)
+
+    def spread_watchers(self, servers):
+        """Each server without a watcher gets one that has lost its node, or else a new one."""
+        homeless = [watcher for watcher in self.watchers if not watcher.poll()]
+        for m in servers:
+            if not any(watcher.client and watcher.machine is m for watcher in self.watchers):
+                if not homeless:
+                    self.watchers.append(self.d.pick(self.watchers).twin())
+                (homeless.pop() if homeless else self.watchers[-1]).resume(m)
 
     def renew(self, m):
         began = time.monotonic()
@@ -199,8 +221,7 @@ class Etcd(Workload):
                 self.learn(m, response, self.floor[m])
         if servers := d.servers():
             self.renew(d.pick(servers))
-            if not self.watcher.poll() or d.chance(0.3):
-                self.watcher.resume(d.pick(servers))
+            self.spread_watchers(servers)
 
     def finish(self):
         d = self.d
@@ -218,3 +239,23 @@ def etcd_kill(d):
     m = d.pick(m for m in d.served if m.daemons)
     m.kill_daemons()
     d.disturb()
+
+
+@step(weight=4, workload="etcd")
+def etcd_fill_log(d):
+    """A node's disk is full while more is logged than fits.  The transactions change no key."""
+    skip_unless(d.is_calm())
+    m, full = d.pick(d.servers()), d.pick(d.servers())
+    full.set_full(True)
+    d.workload.supervise()
+    d.script.run("""printf '{"failure":[{"request_put":{"key":"AA==","value":"%0120000d"}}]}' 0 """
+                 "| cat >ballast")
+    count = max(x.value("log_size") for x in d.running()) // 70000
+    m.run(f"curl -sf --fail-early -d @ballast '127.0.0.1:2379/v3/kv/txn?[1-{count}]'", quiet=True)
+    d.disturb()
+    for x in d.servers():
+        if d.write(x) and d.verify(x):
+            break
+    full.set_full(False)
+    require(d.until(lambda: d.is_calm() and call(full, "health"), LETTING_GO), 6,
+            f"{full} does not serve again")
