@@ -63,7 +63,8 @@ cleanup() {
 }
 trap cleanup EXIT
 trap 'exit 130' INT
-trap 'exit 143' TERM HUP
+# A signal to the process group arrives twice, because boot.sh forwards it.
+trap 'trap "" TERM HUP; exit 143' TERM HUP
 mkdir "$ctl/out"
 command_file "$ctl" "$script" "$@"
 

@@ -114,7 +114,8 @@ cleanup() {
 }
 trap cleanup EXIT
 trap 'exit 130' INT
-trap 'exit 143' TERM HUP
+# A signal to the process group arrives twice, because boot.sh forwards it.
+trap 'trap "" TERM HUP; exit 143' TERM HUP
 mkdir "$ctl/out"
 pidfile=${pidfile:-$ctl/pid}
 [ -z "$tty" ] || ENVS=("TERM=${TERM:-linux}" ${ENVS[@]+"${ENVS[@]}"})
