@@ -84,6 +84,18 @@ t_etcd_serving() {
 	on_own_disks 1M
 	watches_on $follower
 
+	# First, because later the logs differ in their free room, and one fills before the others.
+	for i in 1 2 3; do fill_disk $i; done
+	! puts $follower 40 || fail "the log does not fill"
+	sleep 10
+	only "a full log" read stale-read
+	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
+	rm /mnt/t?/filler
+	recovers "a full log"
+	leader=$(raft_wait_leader g 1 2 3)
+	follower=$((leader % 3 + 1))
+	watches_on $follower
+
 	fill_disk $follower
 	puts "$leader" 100
 	sleep 10
@@ -103,14 +115,6 @@ t_etcd_serving() {
 	refuses_puts "a hung disk"
 	echo disk-ok >"$(hooks $follower)"
 	recovers "a hung disk"
-
-	for i in 1 2 3; do fill_disk $i; done
-	! puts $follower 40 || fail "the log does not fill"
-	sleep 10
-	only "a full log" read stale-read
-	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
-	rm /mnt/t?/filler
-	recovers "a full log"
 
 	pull $follower
 	sleep 10
