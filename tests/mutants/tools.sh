@@ -22,7 +22,7 @@ mutants=$(tests/mutants/mutants.py list tools | awk -F '\t' -v names=" $* " 'nam
 # shellcheck disable=SC2046
 build() { make -s guest-programs build/standin.so $(grep -oE 'build/\S+' <<<"$1"); }
 # shellcheck disable=SC2086
-try() { if [[ $1 == t_* ]]; then tests/module/host.sh um $1; else $1; fi </dev/null; }
+try() { if [[ $1 == t_* ]]; then tests/module/host.sh um $1; else timeout 300 $1; fi </dev/null; }
 
 build "$mutants"
 tar -c --format=posix --exclude=./{.git,'build/module-*/*',build/{check,released,fuzz,style}} . | tar -x -C "$tree"
