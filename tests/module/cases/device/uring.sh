@@ -121,8 +121,11 @@ t "io_uring: a program that closes everything and exits leaves its writes queued
 
 # A writer that preempts the port's thread stands for many writers on many CPUs.
 t_uring_retries() {
-	local thread term
-	RAFT_ET=$STOCK_ET cluster g 2 -s 1M
+	local size thread term
+	# Of two equal logs, the follower's may fill up first. The last write would then time out.
+	for size in 1 2; do RAFT_ET=$STOCK_ET raft_conf g 2 -s ${size}M; raft_up g $size; done
+	[ "$(raft_wait_leader g 1 2)" = 1 ] || until_true ctl 2 transfer -g g 1
+	leader=1
 	thread=$(pgrep '^raft/' | sed -n "${leader}p")
 	uring_submit "$leader" full 40 50000
 	uring_ends "1[0-9] ok [0-9]+ ENOSPC"
