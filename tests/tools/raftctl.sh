@@ -190,7 +190,7 @@ has "its log was in $tmp/disk/boot.log and is not there" "$tmp/err" "... and say
 rm -r "$tmp/places"
 boot
 is "$rc $(ls "$tmp/disk")" "1 " "... nor if /var/lib/raft is lost, too"
-STATE_DIRECTORY=$tmp/places run ctl up "$tmp/boot.conf"
+STATE_DIRECTORY=$tmp/lost run ctl up "$tmp/boot.conf"
 is "$rc $(tail -n 1 "$STANDIN/calls")" "0 start boot node 1 log $tmp/disk/boot.log new" "up by hand does"
 rm "$STANDIN/group"
 "$top/build/raftmklog" --group 1 --node 1 --size 1M "$tmp/last.log"
