@@ -138,7 +138,7 @@ static const char *snapshot_text(int error)
 	case -ENOSPC:
 		return "no room for the snapshot on its file system";
 	case -EOPNOTSUPP:
-		return "this node is a witness, or was started without files for snapshots: see Snapshots in raft.conf(5)";
+		return "this node is a witness, or was started without files for snapshots";
 	case -EPERM:
 		return NOT_STATE_GROUP;
 	case -ESTALE:
