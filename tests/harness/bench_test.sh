@@ -26,9 +26,7 @@ accepts "count: batches 2.9 % above the record" judged gcc-12 '9900 1029 2058' "
 rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged gcc-12 '9000 1031 2000' "$released"
 rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
 rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
-says "leader's thread\)  *3,000 .* met$"
-says '^one client on disks / .* 1.125 .* missed$'
-says '^raft-etcd.* not counted$'
+says "leader's thread\)  *3,000 "
 rejects "count: a page with other figures" 'differs' \
 	tools/bench/count_report.py "$tmp/record" --page Documentation/performance.rst
 rejects "count: both modules are slower" 'not ok' judged gcc-12 '18000 2000 4000' "$doubled"

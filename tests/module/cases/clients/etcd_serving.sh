@@ -70,8 +70,8 @@ working() {
 
 # only CAUSE INTERFACE...: these work on the follower, beside those that always do.
 only() { is "$(working $follower | xargs)" "$(xargs <<<"livez serializable status ${*:2}")" "$1"; }
-# recovers CAUSE: without a restart.
-recovers() {
+# serves_again CAUSE: without a restart.
+serves_again() {
 	until_true page $follower health -f -o /dev/null || fail "no recovery after $1: $(cat "$TMP/said$follower")"
 	sleep 1
 	watches_on $follower
@@ -91,7 +91,7 @@ t_etcd_serving() {
 	only "a full log" read stale-read
 	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
 	rm /mnt/t?/filler
-	recovers "a full log"
+	serves_again "a full log"
 	leader=$(raft_wait_leader g 1 2 3)
 	follower=$((leader % 3 + 1))
 	watches_on $follower
@@ -106,7 +106,7 @@ t_etcd_serving() {
 	ctl "$leader" status g >"$TMP/page" || :
 	! grep 'needs LogSize' "$TMP/page" || fail "a larger log does not free a disk"
 	rm /mnt/t$follower/filler
-	recovers "a full disk"
+	serves_again "a full disk"
 
 	echo 'stall 0' >"$(hooks $follower)"
 	puts "$leader" 10
@@ -114,7 +114,7 @@ t_etcd_serving() {
 	only "a hung disk"
 	refuses_puts "a hung disk"
 	echo disk-ok >"$(hooks $follower)"
-	recovers "a hung disk"
+	serves_again "a hung disk"
 
 	pull $follower
 	sleep 10
@@ -125,7 +125,7 @@ t_etcd_serving() {
 	watches_on $follower
 	only "catching up"
 	mend $follower
-	recovers "catching up"
+	serves_again "catching up"
 
 	ctl $follower member remove g $follower
 	sleep 1.5

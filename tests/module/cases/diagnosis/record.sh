@@ -39,22 +39,22 @@ t "a recording that is killed traces no more, and frees its buffer" t_record_kil
 recorded() { [ "$(grep -cE "^[0-9.]+ $1" "$TMP/run.html")" -ge "$2" ]; }
 # last_state I: the last line about node I that the page takes its role from.
 last_state() { grep -oP "^[0-9.]+ node $1 \K(is \w+|ends|stops itself)" "$TMP/run.html" | tail -n 1; }
-has_state() { [ "$(last_state "$1")" = "$2" ]; }
+recorded_as() { [ "$(last_state "$1")" = "$2" ]; }
 
 t_record_down() {
 	local pid next
 	cluster g 3 -s 1M
 	(exec nsenter "--net=/run/netns/n$leader" "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
 	pid=$!
-	until_true has_state "$leader" "is leader" || fail "nothing is recorded"
+	until_true recorded_as "$leader" "is leader" || fail "nothing is recorded"
 	ctl "$leader" down g --no-transfer
 	# shellcheck disable=SC2046
 	next=$(raft_wait_leader g $(others 3 "$leader"))
-	until_true has_state "$next" "is leader" || fail "the recording has no new leader"
+	until_true recorded_as "$next" "is leader" || fail "the recording has no new leader"
 	is "$(last_state "$leader")" ends "the stopped leader"
 
 	raft_up g "$leader"
-	until_true has_state "$leader" "is follower" || fail "the restarted node stays down"
+	until_true recorded_as "$leader" "is follower" || fail "the restarted node stays down"
 	raft_down g "$next" "$((6 - leader - next))"
 	until_true recorded "node $leader: state NO LEADER" 1 || fail "no diagnosis after the restart"
 	kill $pid
@@ -68,10 +68,10 @@ t_record_failed() {
 	hook=$(hooks 1)
 	(exec nsenter --net=/run/netns/n1 "$RAFT_TOOLS/raftctl" record g --file "$TMP/run.html") &
 	pid=$!
-	until_true has_state 1 "is leader" || fail "nothing is recorded"
+	until_true recorded_as 1 "is leader" || fail "nothing is recorded"
 	echo error >"$hook"
 	refused 3 . ctl 1 propose x
-	until_true has_state 1 "stops itself" || fail "a failed node is recorded as: $(last_state 1)"
+	until_true recorded_as 1 "stops itself" || fail "a failed node is recorded as: $(last_state 1)"
 	kill $pid
 	wait $pid
 }

@@ -8,17 +8,17 @@
 
 RECOVER="recover g --yes-i-lost-the-majority"
 
-# state_of I: the start of the running node, or else the content of its files; and their names.
-state_of() {
+# machine_state I: the start of the running node, or else the content of its files; and their names.
+machine_state() {
 	raft_get g "$1" incarnation 2>/dev/null || cksum "$TMP/node$1"/*/g.* 2>/dev/null || :
 	echo "$TMP/node$1"/*/*
 }
 # all_refuse I CODE REGEX COMMAND...: each command fails like this on machine I, and changes nothing.
 all_refuse() {
 	local command before
-	before=$(state_of "$1")
+	before=$(machine_state "$1")
 	for command in "${@:4}"; do refused "$2" "$3" on "$1" "$command"; done
-	is "$(state_of "$1")" "$before" "machine $1 after the refusals"
+	is "$(machine_state "$1")" "$before" "machine $1 after the refusals"
 }
 device() { truncate -s "$2" "$TMP/$1"; losetup --find --show "$TMP/$1"; }
 is_blank() { cmp -n $(($2 << 20)) "$1" /dev/zero || fail "$1 is not blank"; }
@@ -163,15 +163,15 @@ t_guard_abandon() {
 	ctl 1 propose kept
 	joins 2
 	stop 1 2
-	files=$(state_of 1)
+	files=$(machine_state 1)
 	interrupted TERM
-	is "$(state_of 1)" "$files" "the files after SIGTERM"
+	is "$(machine_state 1)" "$files" "the files after SIGTERM"
 	interrupted KILL
 	boot 2
 	refused 2 'a recovery was interrupted' boot 1
 	via=10.77.0.2 refused 1 'a recovery was interrupted' joins 1
 	refused 1 'stop all its nodes' on 1 "$RECOVER" --create
-	is "$(state_of 1)" "$files" "the files after the refused repetition"
+	is "$(machine_state 1)" "$files" "the files after the refused repetition"
 	boot 1
 	has_log 1 kept
 }
