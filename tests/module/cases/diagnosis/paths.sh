@@ -34,6 +34,8 @@ t_no_path() {
 	ctl 1 member demote g 1
 	until_true ctl 1 member promote g 1
 	until_true ctl 1 transfer g 1
+	# The new leader lists node 3 only after a report.
+	sleep 2
 	raft_down g 3
 	sleep 15
 	is "$(missing_paths)" "" "while node 3 is down"
