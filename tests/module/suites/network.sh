@@ -3,7 +3,7 @@
 # network.sh - tests/scenarios/network on the module: loss, reordering, short queues and a long
 # path, the last two beside the kernel's TCP. On simulated time, so the load of the host does not
 # count. TAP on stdout.
-# machine: um-sim --faults -m 1500 -t 900 -e TIER
+# machine: um-sim --faults -m 1500 -t 900
 set -eu -o pipefail
 # shellcheck source=tools/lab/guest.sh
 . "$(dirname "$0")/../../../tools/lab/guest.sh"
@@ -116,8 +116,6 @@ done
 laggard=$((leader % 3 + 1))
 raft_level g 1 2 3
 catch_up 10ms 1gbit 100mbit 256k
-if [ "${TIER:-}" != quick ]; then
-	catch_up 50us 10gbit 1gbit 128k
-	superseded_snapshot
-fi
+catch_up 50us 10gbit 1gbit 128k
+superseded_snapshot
 tap_done
