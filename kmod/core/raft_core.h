@@ -476,7 +476,6 @@ const struct raft_membership *raft_membership(const struct raft *r);
 const struct raft_membership *raft_applied_membership(const struct raft *r);
 const struct raft_membership *raft_contacts(const struct raft *r);
 u32 raft_highest_id(const struct raft *r);
-bool raft_awaits_commit(const struct raft *r);
 u64 raft_durable(const struct raft *r);
 u64 raft_persisted_can_wait(const struct raft *r);
 void raft_status(const struct raft *r, struct raft_status *st);

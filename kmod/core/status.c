@@ -173,18 +173,6 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 }
 
 /*
- * Return true if this node is a leader with uncommitted entries, or if it follows a known leader
- * and has local proposals that are not applied yet. The caller may then hold new proposals back,
- * and submit them as one batch when the wait is over.
- */
-bool raft_awaits_commit(const struct raft *r)
-{
-	if (r->role == RAFT_LEADER)
-		return r->commit < r->log.last;
-	return r->leader && r->proposals.count;
-}
-
-/*
  * Return the last WAL batch whose RAFT_EV_PERSISTED can wait for the next message or tick, or 0.
  * Until a follower has acknowledged a new entry, the leader's own copy commits nothing.
  */

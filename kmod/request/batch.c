@@ -3,15 +3,13 @@
  * batch.c - group commit: which proposals and read barriers are held, and for how long.
  *
  * The owner thread is real-time, so it runs as soon as it is woken.  With many clients it would
- * find one proposal at a time, and send messages and write to the disk for each.  So a proposal is
- * held
+ * find one proposal at a time, and send messages and write to the disk for each.  But clients that
+ * are answered together usually propose again together.  So the first of them to return are held
+ * until the others have returned, or until a quarter of their last latency has passed.
  *
- *   while others are in flight		their commit brings the owner back anyway
- *   while the last clients may return	clients that are answered together propose together
- *   never longer than RAFT_BATCH_HOLD_NS	a peer may be far away, or down
- *
- * The first proposal that is held arms the timer.  Those after it need not wake the owner.  A
- * single client has none in flight when it proposes, so it never waits.
+ * No proposal waits for the commit of another, so a single client, or one that comes at another
+ * time, is not held.  The first proposal that is held arms the timer.  Those after it need not wake
+ * the owner.
  *
  * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
  * That is safe because a later round is as true an answer.
@@ -34,7 +32,6 @@ void raft_batch_init(struct raft_batch *batch)
 	memset(batch, 0, sizeof(*batch));
 	INIT_LIST_HEAD(&batch->held);
 	batch->until = U64_MAX;
-	batch->took = RAFT_BATCH_HOLD_NS;
 }
 
 /*
@@ -49,7 +46,7 @@ void raft_batch_init(struct raft_batch *batch)
 bool raft_batch_needs_wake(const struct raft_batch *batch,
 			   const struct raft_waiter *w, int waiting)
 {
-	/* Pairs with smp_store_release() in hold_back(). */
+	/* Pairs with smp_store_release() in raft_batch_end(). */
 	return !w->batchable || !smp_load_acquire(&batch->on) ||
 	       waiting >= READ_ONCE(batch->need);
 }
@@ -63,55 +60,45 @@ void raft_batch_begin(struct raft_batch *batch)
 	smp_mb(); /* pairs with that of raft_inbox_post() */
 }
 
-/* Hold a proposal that was taken from the inbox. */
-void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w)
+/* Hold a proposal that was taken from the inbox at @now, ktime ns. */
+void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 {
 	list_add_tail(&w->node, &batch->held);
+	w->taken_at = now;
 	batch->n++;
 	batch->urgent |= !w->batchable;
+	if (w->batchable && batch->expected)
+		batch->expected--;
 }
 
 /*
- * Returning clients are waited for as long as the last commit took.  Proposals in flight may take
- * twice as long, because they may be more.
+ * The batchable @w is being answered, so its client may return.  The time allowed for that is a
+ * share of the latency, because no constant suits both fast and slow machines.
  */
-static u64 hold_time(const struct raft_batch *batch, bool in_flight)
+void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, u64 now)
 {
-	return min_t(u64, in_flight ? 2 * batch->took : batch->took, RAFT_BATCH_HOLD_NS);
-}
-
-/* Hold the proposals until there are @enough, or it is @until. */
-static void hold_back(struct raft_batch *batch, u32 enough, u64 until)
-{
-	batch->until = min(batch->until, until);
-	WRITE_ONCE(batch->need, enough - batch->n);
-	/* Pairs with smp_load_acquire() in raft_batch_needs_wake(). */
-	smp_store_release(&batch->on, true);
+	if (!batch->expected || now >= batch->expected_until) {
+		batch->expected = 0;
+		batch->expected_until = now + min_t(u64, (now - w->taken_at) / 4, RAFT_BATCH_HOLD_NS);
+	}
+	batch->expected++;
 }
 
 /*
- * Are the held proposals to be handed over?  Then the caller takes all of @batch->held.  Else there
- * are none, or the owner must ask again by @batch->until.
- *
- * @in_flight: an entry is not committed, and its commit brings the owner back.  @now is ktime ns.
- * While @batch->since is not 0, each pass calls this, also without proposals.
+ * Are the held proposals to be handed over?  Then the caller takes all of @batch->held.  Else the
+ * owner must ask again by @batch->until.  At least one proposal is held.
  */
-bool raft_batch_end(struct raft_batch *batch, bool in_flight, u64 now)
+bool raft_batch_end(struct raft_batch *batch, u64 now)
 {
-	u32 enough = in_flight ? RAFT_BATCH_FULL : batch->last;
+	u64 until = min(batch->until, batch->expected_until);
 
-	if (!in_flight && batch->since) {
-		batch->took = now - batch->since;
-		batch->since = 0;
-	}
-	if (!batch->n)
-		return false;
-	if (!batch->urgent && batch->n < enough && now < batch->until) {
-		hold_back(batch, enough, now + hold_time(batch, in_flight));
+	if (!batch->urgent && batch->expected && batch->n < RAFT_BATCH_FULL && now < until) {
+		batch->until = until;
+		WRITE_ONCE(batch->need, min_t(u32, batch->expected, RAFT_BATCH_FULL - batch->n));
+		/* Pairs with smp_load_acquire() in raft_batch_needs_wake(). */
+		smp_store_release(&batch->on, true);
 		return false;
 	}
-	batch->last = batch->urgent ? 0 : batch->n;
-	batch->since = now;
 	batch->n = 0;
 	batch->urgent = false;
 	batch->until = U64_MAX;

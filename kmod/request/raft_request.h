@@ -50,6 +50,7 @@ enum raft_waiter_kind {
  * @node: in a list of the owner
  * @ref: the caller's reference and, once posted, the owner's
  * @kind: the kind of request that this is a part of
+ * @taken_at: when the owner took it into a batch, ktime ns
  * @batchable: a request that may be held, to go with others: batch.c
  * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
  *	that the owner answers at once
@@ -64,6 +65,7 @@ struct raft_waiter {
 	struct list_head node;
 	refcount_t ref;
 	enum raft_waiter_kind kind;
+	u64 taken_at;
 	bool batchable;
 	bool locked;
 	bool in_backlog;
@@ -94,9 +96,8 @@ struct raft_inbox {
  * @held: struct raft_waiter, in order
  * @n: number of requests in @held
  * @urgent: one of them must not be held
- * @last: size of the last batch, whose callers may ask again; 0 if one was urgent
- * @since: when the last batch was handed over, ns; 0 once it is decided
- * @took: how long the last batch took, ns
+ * @expected: clients that were answered and have not returned
+ * @expected_until: when they are no longer expected, ns
  * @until: when the held requests are handed over in any case, ns; U64_MAX if there are none
  * @on: the owner comes back by @until, so a batchable request need not wake it.  The owner
  *	writes, anyone reads
@@ -106,9 +107,8 @@ struct raft_batch {
 	struct list_head held;
 	u32 n;
 	bool urgent;
-	u32 last;
-	u64 since;
-	u64 took;
+	u32 expected;
+	u64 expected_until;
 	u64 until;
 	bool on;
 	int need;

@@ -62,12 +62,9 @@ void raft_requests_free(struct raft_requests *rq)
 }
 
 /* Hand over the held requests if it is time: batch.c. */
-static void take_held(struct raft_batch *batch, bool in_flight, struct list_head *to)
+static void take_held(struct raft_batch *batch, struct list_head *to, u64 now)
 {
-	/* No request is held, and no batch is in flight whose time is still to be measured. */
-	if (!batch->n && !batch->since)
-		return;
-	if (raft_batch_end(batch, in_flight, ktime_get_ns()))
+	if (batch->n && raft_batch_end(batch, now))
 		list_splice_tail_init(&batch->held, to);
 }
 
@@ -106,6 +103,7 @@ void raft_requests_take(struct raft_requests *rq)
 	struct llist_node *post;
 	struct raft_waiter *w;
 	bool was_full;
+	u64 now;
 
 	rq->backlog.steps = RAFT_QUEUE_STEPS;
 	rq->writes.steps = RAFT_QUEUE_STEPS;
@@ -114,18 +112,21 @@ void raft_requests_take(struct raft_requests *rq)
 	post = raft_inbox_take(&rq->inbox, &was_full);
 	if (raft_quota_take_relief(&rq->quota) || was_full)
 		raft_propose_room(rq);
+	if (!post && !rq->batch.n && !rq->read_batch.n)
+		return;
+	now = ktime_get_ns();
 	while (post) {
 		w = llist_entry(post, struct raft_waiter, post);
 		post = post->next;
 		if (w->kind == RAFT_WAITER_PROPOSAL || w->batchable)
-			raft_batch_add(raft_batch_of(rq, w), w);
+			raft_batch_add(raft_batch_of(rq, w), w, now);
 		else if (w->kind == RAFT_WAITER_READ)
 			list_add_tail(&w->node, &rq->barriers);
 		else
 			list_add_tail(&w->node, &rq->admin_queued);
 	}
-	take_held(&rq->batch, raft_awaits_commit(rq->core), &rq->proposals);
-	take_held(&rq->read_batch, rq->n_reads, &rq->barriers);
+	take_held(&rq->batch, &rq->proposals, now);
+	take_held(&rq->read_batch, &rq->barriers, now);
 }
 
 /**
@@ -137,11 +138,14 @@ void raft_requests_take(struct raft_requests *rq)
  */
 bool raft_requests_answer(struct raft_requests *rq)
 {
+	u64 now = list_empty(&rq->decided) ? 0 : ktime_get_ns();
 	struct raft_waiter *w, *next;
 	bool admin = false;
 
 	list_for_each_entry_safe(w, next, &rq->decided, node) {
 		admin |= w->kind == RAFT_WAITER_ADMIN;
+		if (w->batchable)
+			raft_batch_answered(raft_batch_of(rq, w), w, now);
 		list_del_init(&w->node);
 		raft_waiter_answer(w, w->result);
 	}

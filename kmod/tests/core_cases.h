@@ -31,7 +31,6 @@ static const struct raft_case raft_cases[] = {
 	{ "trap17_persisted_aba", case_persisted_aba },
 	{ "forwards_and_completes", case_forwards_and_completes },
 	{ "trap60_forward_twice", case_forward_twice },
-	{ "awaits_commit", case_awaits_commit },
 	{ "persisted_can_wait", case_persisted_can_wait },
 	{ "lazy_notice", case_lazy_notice },
 	{ "forward_probe", case_forward_probe },

@@ -7,31 +7,6 @@
 
 #include "format/wire.h"
 
-/* A shell may gather proposals while something is on its way, and only then. */
-static inline void case_awaits_commit(struct raft_case_env *env)
-{
-	struct case_cluster *c = case_led_by_1(env);
-	struct raft *leader = c->nodes[0].r, *follower = c->nodes[1].r;
-
-	CASE_EXPECT(c, !raft_awaits_commit(leader));
-	CASE_EXPECT(c, !raft_awaits_commit(follower));
-	CASE_EXPECT(c, case_propose(c, 1, 10) == 1);
-	CASE_EXPECT(c, raft_awaits_commit(leader));
-	CASE_EXPECT(c, !raft_awaits_commit(follower));
-	case_settle(c);
-	CASE_EXPECT(c, !raft_awaits_commit(leader));
-	/* The follower has passed it on, and hears of it when it is applied. */
-	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
-	CASE_EXPECT(c, raft_awaits_commit(follower));
-	CASE_EXPECT(c, !raft_awaits_commit(leader));
-	case_settle(c);
-	CASE_EXPECT(c, !raft_awaits_commit(follower));
-	/* Without a leader nothing is. */
-	case_campaign(c, 2);
-	CASE_EXPECT(c, case_propose(c, 2, 10) == 1);
-	CASE_EXPECT(c, !raft_awaits_commit(follower));
-}
-
 static inline void case_persisted_can_wait(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -52,7 +27,7 @@ static inline void case_persisted_can_wait(struct raft_case_env *env)
 	/* After both, only a snapshot might. */
 	n[2].disk_stalls = false;
 	case_settle(c);
-	CASE_EXPECT(c, !raft_awaits_commit(n[0].r) && !raft_persisted_can_wait(n[0].r));
+	CASE_EXPECT(c, case_status(c, 1)->commit == 2 && !raft_persisted_can_wait(n[0].r));
 }
 
 /* What only tells of a commit may wait, unless the receiver proposed it. */
