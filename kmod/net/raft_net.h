@@ -60,10 +60,14 @@ enum raft_family {
  * struct raft_commit_notify - a commit notification that is deferred for a moment, see send.c
  * @m: the message; its type is 0 if none is kept
  * @due: ktime ns when it leaves at the latest
+ * @commit_at: ktime ns of the last notification, or 0 if entries were sent after it
+ * @busy: the last entries followed a notification closely, so the next ones are expected to
  */
 struct raft_commit_notify {
 	struct raft_msg m;
 	u64 due;
+	u64 commit_at;
+	bool busy;
 };
 
 /**

@@ -7,10 +7,10 @@
  * sends again.
  *
  * A leader tells the others of each commit.  Under load the next entries do that as well, a
- * moment later.  So a message that only tells of a commit is a commit notification: it is deferred
- * for up to NOTIFY_DELAY_NS, and left out if another one with that commit index goes to the same
- * node.  The core says which message is one (raft_msg.lazy).  To all others it is as if the network
- * had delayed it, or lost it.  Every deferred notification has a deadline.
+ * moment later.  So while entries follow commits closely, a message that only tells of a commit (a
+ * commit notification) is deferred for up to NOTIFY_DELAY_NS, and left out if another one with that
+ * commit index goes to the same node.  The core says which message is one (raft_msg.lazy).  To all
+ * others it is as if the network had delayed it, or lost it.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -23,6 +23,7 @@
 #include "trace.h"
 
 #define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
+#define NOTIFY_CLOSE_NS	(NOTIFY_DELAY_NS / 4)	/* entries this soon after a commit mean load */
 
 /**
  * raft_net_lost - count a message that is not sent
@@ -386,6 +387,10 @@ void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *
 
 	if (n->m.type && m->term >= n->m.term && tells(m, &n->m))
 		n->m.type = 0;
+	if (n->commit_at && m->type == RAFT_MSG_APPEND && m->n_entries) {
+		n->busy = ktime_get_ns() - n->commit_at < NOTIFY_CLOSE_NS;
+		n->commit_at = 0;
+	}
 }
 
 /* The core was not stepped since it made the message, unless that has no entries. */
@@ -414,27 +419,6 @@ static void send_msg(struct raft_link *link, const struct raft_msg *m)
 	}
 }
 
-/*
- * Replace the commit notification that is deferred for this peer.  The time of the older one
- * stands, so that none waits for ever.
- */
-static void defer_notify(struct raft_link *link, const struct raft_msg *m)
-{
-	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
-	u64 wait = min_t(u64, NOTIFY_DELAY_NS,
-			 (u64)raft_settings_heartbeat(link->settings) *
-			 NSEC_PER_MSEC / 4);
-	struct raft_commit_notify *n;
-
-	if (!peer)
-		return;
-	n = &peer->notify;
-	if (!n->m.type)
-		n->due = ktime_get_ns() + wait;
-	n->m = *m;
-	link->notify_due = min(link->notify_due, n->due);
-}
-
 static void send_notify(struct raft_link *link, struct raft_net_peer *peer)
 {
 	struct raft_msg m = peer->notify.m;
@@ -443,6 +427,30 @@ static void send_notify(struct raft_link *link, struct raft_net_peer *peer)
 		return;
 	peer->notify.m.type = 0;
 	send_msg(link, &m);
+}
+
+/*
+ * Send a commit notification, or defer it if more entries are expected.  It then replaces an older
+ * one, whose deadline stands, so that none waits for ever.
+ */
+static void notify_commit(struct raft_link *link, const struct raft_msg *m)
+{
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
+	u64 wait = min_t(u64, NOTIFY_DELAY_NS,
+			 (u64)raft_settings_heartbeat(link->settings) * NSEC_PER_MSEC / 4);
+	struct raft_commit_notify *n;
+
+	if (!peer)
+		return;
+	n = &peer->notify;
+	n->commit_at = ktime_get_ns();
+	if (!n->m.type)
+		n->due = n->commit_at + wait;
+	n->m = *m;
+	if (n->busy)
+		link->notify_due = min(link->notify_due, n->due);
+	else
+		send_notify(link, peer);
 }
 
 /* Sends all notices. */
@@ -515,7 +523,7 @@ void raft_net_send(struct raft_link *link, const struct raft_update *up)
 		return;
 	for (i = 0; i < up->n_msgs; i++)
 		if (up->msgs[i].lazy)
-			defer_notify(link, &up->msgs[i]);
+			notify_commit(link, &up->msgs[i]);
 		else if (!up->msgs[i].n_entries)
 			send_msg(link, &up->msgs[i]);
 		else
