@@ -36,7 +36,7 @@ struct raft_wakeup;
 
 #define RAFT_SLOTS		2
 #define RAFT_SNAPSHOT_BUF	(256 * 1024)	/* bytes copied at a time */
-#define RAFT_SNAPSHOT_SYNC	(4 * 1024 * 1024)	/* dirty bytes, at most */
+#define RAFT_SNAPSHOT_SYNC	(512 * 1024)	/* dirty bytes, at most */
 
 /**
  * struct raft_slot_file - one slot
