@@ -25,6 +25,8 @@
 /* Less than Reno's step, so that TCP keeps its share even if it suffers most of the drops. */
 #define GROWTH_MIN	(RAFT_DATAGRAM_MAX / 4)
 #define IDLE_PERIOD	(100 * MS)	/* an unused window halves this often, at most */
+/* A paced window cannot leave as a burst, and takes long to grow again, so it is kept longer. */
+#define PACED_IDLE	(5000 * MS)
 #define PATH_LIFE	(5000 * MS)	/* an older sample of the path is discarded */
 #define RECOVERY	8		/* round trips */
 #define REORDER_MEMORY	16		/* timeouts */
@@ -46,13 +48,14 @@ static void resize(struct raft_window *w, u32 size, u64 now)
 /* Call this before sending. An unused window decays, because the path may change (RFC 7661). */
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now)
 {
-	u64 periods, idle = now - min(now, w->used_at);
+	u64 period, periods, idle = now - min(now, w->used_at);
 	u32 size;
 
 	w->limits = *limits;
 	if (w->size && idle < IDLE_PERIOD)
 		return;
-	periods = div64_u64(idle, max_t(u64, IDLE_PERIOD, 2 * raft_rtt_timeout(&w->ack)));
+	period = raft_window_is_paced(w) ? PACED_IDLE : IDLE_PERIOD;
+	periods = div64_u64(idle, max_t(u64, period, 2 * raft_rtt_timeout(&w->ack)));
 	if (w->size && !periods)
 		return;
 	size = w->size >> min_t(u64, periods, 31);

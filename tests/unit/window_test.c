@@ -49,7 +49,14 @@ static void test_growth(void)
 	exchange(w.size, RTT);
 	ok(w.size == limits.ceiling, "growth ends at the ceiling");
 	raft_window_prepare(&w, &limits, now + 2000 * MS);
+	ok(w.size == limits.ceiling, "a paced window outlasts a pause of seconds");
+	raft_window_prepare(&w, &limits, now + 60000 * MS);
 	ok(w.size == INITIAL, "an idle window returns to its initial size");
+
+	begin();
+	exchange(1000, MS);
+	raft_window_prepare(&w, &limits, now + 2000 * MS);
+	ok(w.size == INITIAL, "without pacing it does so quickly, since it could leave as a burst");
 }
 
 static void test_loss(void)
