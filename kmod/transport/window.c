@@ -73,6 +73,7 @@ void raft_window_forget_path(struct raft_window *w)
 	memset(&w->ack, 0, sizeof(w->ack));
 	w->size = min_t(u32, w->size, max(w->limits.initial, RAFT_WINDOW_MIN));
 	w->threshold = U32_MAX;
+	w->away = true;
 }
 
 /* Either sample may be too high: the path's can be stale, and an acknowledgment can be held up. */
@@ -231,6 +232,7 @@ static void grow(struct raft_window *w, u64 sent_at, u64 now)
 		step = w->size / 128 * w->calm_rounds;
 	}
 	resize(w, w->size + max_t(u32, step, GROWTH_MIN), now);
+	w->away = false;
 }
 
 /* Data that was sent at @sent_at has been acknowledged. */
@@ -293,10 +295,15 @@ void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
 	bool wasteful = wasted > w->useful &&
 			!(raft_window_is_noisy(w) && w->size < NOISY_SIZE * 4 / 3);
 
-	if (wasted >= w->size / 4 && (wasteful || shows_queue(w, round_trip(w))))
-		reduce(w, now - age, now);
 	if (wasted > RAFT_WINDOW_BURST)
 		w->rewound_at = now;
 	w->useful = 0;
+	/* Data that was lost in an outage says nothing about the path. */
+	if (w->away) {
+		w->away = false;
+		return;
+	}
+	if (wasted >= w->size / 4 && (wasteful || shows_queue(w, round_trip(w))))
+		reduce(w, now - age, now);
 	w->lossy = LOSS_MEMORY;
 }

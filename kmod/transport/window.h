@@ -30,6 +30,7 @@ struct raft_window {
 	u32 threshold;		/* Slow start ends at this size. */
 	u32 calm_rounds;	/* Consecutive round trips without a queue or congestion. */
 	bool filled;		/* The window has limited the sender since @resized_at. */
+	bool away;		/* The peer was silent, and the window has not grown since. */
 	u64 resized_at;		/* When the size last changed. */
 	u64 reduced_at;		/* When congestion last reduced the size. */
 	u64 used_at;		/* When a substantial part of the window was last in use. */

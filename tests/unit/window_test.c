@@ -92,6 +92,15 @@ static void test_rewind(void)
 	ok(w.size == LARGE, "a rare go-back-N does not reduce the window");
 	raft_window_rewound(&w, LARGE / 2, now + RTT);
 	ok(w.size == LARGE / 2, "one that wastes more than was delivered does");
+
+	begin();
+	raft_window_forget_path(&w);
+	raft_window_rewound(&w, 2 * LARGE, now);
+	raft_window_forget_path(&w);
+	raft_window_rewound(&w, 2 * LARGE, now);
+	ok(w.size == INITIAL && w.threshold > LARGE, "the losses of an outage do not end slow start");
+	raft_window_rewound(&w, INITIAL, now + RTT);
+	ok(w.size < INITIAL, "the next losses do");
 }
 
 static void test_noise(void)
