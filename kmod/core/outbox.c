@@ -7,8 +7,7 @@
  * holds them back until the write-ahead log (WAL) has made that state durable.
  *
  * A held message is dropped when the term changes, because it is then obsolete. If the queue of
- * held messages is full, the oldest message is dropped, as if the network had lost it.
- * Acknowledgments are cumulative, so a newer one makes up for the loss.
+ * held messages is full, one message is dropped, as if the network had lost it.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -84,6 +83,28 @@ static bool is_durable(const struct raft *r, const struct raft_held *h)
 }
 
 /*
+ * Choose the message to drop from a full queue. Acknowledgments are cumulative, so the next one
+ * makes up for the loss. Drop one where they are densest, because the oldest are the next to become
+ * durable. Without such an acknowledgment, drop the oldest message.
+ */
+static u32 least_missed(const struct raft_held *held)
+{
+	u64 least = U64_MAX;
+	u32 i, drop = 0;
+
+	for (i = 1; i < RAFT_MAX_HELD - 1; i++) {
+		u64 before = held[i - 1].need_index, after = held[i + 1].need_index;
+
+		if (held[i].need_index && before <= held[i].need_index &&
+		    held[i].need_index <= after && after - before <= least) {
+			least = after - before;
+			drop = i;
+		}
+	}
+	return drop;
+}
+
+/*
  * Send a copy of @m once the current hard state and the log up to @need_index are durable. Pass 0
  * for @need_index if the message acknowledges no entries.
  */
@@ -92,9 +113,10 @@ void raft_outbox_send_after_persist(struct raft *r, const struct raft_msg *m, u6
 	struct raft_held *h;
 
 	if (r->outbox.n_held == RAFT_MAX_HELD) {
-		memmove(&r->outbox.held[0], &r->outbox.held[1],
-			(RAFT_MAX_HELD - 1) * sizeof(r->outbox.held[0]));
-		r->outbox.n_held--;
+		u32 drop = least_missed(r->outbox.held);
+
+		h = &r->outbox.held[drop];
+		memmove(h, h + 1, (--r->outbox.n_held - drop) * sizeof(*h));
 	}
 	h = &r->outbox.held[r->outbox.n_held++];
 	h->msg = *m;

@@ -32,6 +32,7 @@ static const struct raft_case raft_cases[] = {
 	{ "forwards_and_completes", case_forwards_and_completes },
 	{ "trap60_forward_twice", case_forward_twice },
 	{ "persisted_can_wait", case_persisted_can_wait },
+	{ "acks_thinned", case_acks_thinned },
 	{ "lazy_notice", case_lazy_notice },
 	{ "forward_probe", case_forward_probe },
 	{ "trap51_packing", case_packing },

@@ -30,6 +30,34 @@ static inline void case_persisted_can_wait(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 2 && !raft_persisted_can_wait(n[0].r));
 }
 
+/* A follower with more writes in flight than it can hold replies for acknowledges the first ones. */
+static inline void case_acks_thinned(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_node *follower = &c->nodes[1];
+	struct raft_config cfg = case_config(1);
+	u64 seq = 0, index = 0;
+	u32 i;
+
+	cfg.max_inflight = 2 * RAFT_MAX_HELD;
+	CASE_EXPECT(c, !raft_reconfigure(c->nodes[0].r, &cfg));
+	follower->disk_stalls = true;
+	c->nodes[2].disk_stalls = true;
+	for (i = 0; i < 2 * RAFT_MAX_HELD; i++) {
+		CASE_EXPECT(c, case_propose(c, 1, 1) == 1);
+		case_settle(c);
+		if (i == RAFT_MAX_HELD / 2) {
+			seq = follower->seq;
+			index = follower->index;
+		}
+	}
+	follower->seq = seq;
+	follower->index = index;
+	case_persist(c, follower);
+	case_settle(c);
+	CASE_EXPECT(c, case_status(c, 1)->commit <= index && case_status(c, 1)->commit + 3 >= index);
+}
+
 /* What only tells of a commit may wait, unless the receiver proposed it. */
 static inline void case_lazy_notice(struct raft_case_env *env)
 {
