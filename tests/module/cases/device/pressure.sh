@@ -96,8 +96,7 @@ t_stream() {
 }
 t "one file, commands that do not wait, leaders that change: all there in order" t_stream
 
-# Those who propose while something is in flight go together: alone each would cost two
-# messages, and two more that tell of its commit.
+# Under load, commands cost at most two messages each: the next ones announce their commit.
 t_pressure_gathers() {
 	local before
 	! has_kasan || skip "this kernel takes longer for one command than others are waited for"
