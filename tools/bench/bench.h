@@ -23,15 +23,18 @@
 /**
  * struct bench_args - the command line
  * @mode: first word
- * @target: second word: of fsync, udp and etcd; or NULL
+ * @target: second word: a file, an address or a namespace; or NULL
  * @group: -g, or NULL
  * @threads: -t, clients
  * @batch: -b, of propose: clients that share a thread and a call; divides @threads
  * @size: -s, bytes of a command or datagram
  * @count: -n, in calls of @batch; 0: for @seconds
+ * @warm_up: --warm-up, in calls of @batch; they precede @count or @seconds
  * @seconds: -T
  * @rate: -r, per second; 0: closed loop
  * @timeout_ms: of a proposal, 0 for the group's
+ * @random: --random
+ * @gather: --gather, of bench-libraft
  * @read: mode read
  * @lease: --lease
  * @session: --session
@@ -45,9 +48,12 @@ struct bench_args {
 	unsigned int batch;
 	uint32_t size;
 	uint64_t count;
+	uint64_t warm_up;
 	uint64_t seconds;
 	uint64_t rate;
 	uint32_t timeout_ms;
+	bool random;
+	bool gather;
 	bool read;
 	bool lease;
 	bool session;
@@ -78,12 +84,16 @@ struct bench_result {
  * @begin_ns: when the first one was
  * @idle_ns: bench_idle_ns() at that time
  * @next: number of the next one
+ * @measure_from_ns: end of the warm-up; UINT64_MAX until it is known
+ * @arrival_ns: due time of the latest random arrival
  */
 struct bench_pace {
 	const struct bench_args *args;
 	uint64_t begin_ns;
 	uint64_t idle_ns;
 	atomic_uint_fast64_t next;
+	atomic_uint_fast64_t measure_from_ns;
+	atomic_uint_fast64_t arrival_ns;
 };
 
 /* options.c */
@@ -92,6 +102,8 @@ int bench_options_read(int argc, char **argv, struct bench_args *args);
 /* pace.c */
 void bench_pace_start(struct bench_pace *pace, const struct bench_args *args);
 bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns);
+uint64_t bench_pace_wait(struct bench_pace *pace);
+void bench_pace_done(const struct bench_pace *pace, struct raft_hist *hist, uint64_t began_ns);
 void bench_pace_end(const struct bench_pace *pace, struct bench_result *r);
 uint64_t bench_idle_ns(void);
 uint64_t bench_busy_ns(uint64_t idle_before_ns, uint64_t elapsed_ns);
@@ -102,6 +114,8 @@ void bench_report(const struct bench_args *args, const struct bench_result *r);
 
 /* reader.c */
 int bench_follow(const struct bench_args *args);
+int bench_visible(const struct bench_args *args, struct bench_result *r);
+int bench_read_after_write(const struct bench_args *args, struct bench_result *r);
 
 /* modes.c, machine.c: what a commit rests on */
 int bench_fsync(const struct bench_args *args, struct bench_result *r);

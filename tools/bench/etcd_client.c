@@ -107,7 +107,7 @@ static void client_done(struct grpc_call *call)
 		active--;
 		return;
 	}
-	raft_hist_add(&result.hist, raft_clock_ns() - c->begin_ns);
+	bench_pace_done(&pace, &result.hist, c->begin_ns);
 	client_next(c);
 }
 
@@ -157,7 +157,7 @@ int main(int argc, char **argv)
 	unsigned int i;
 	int ret;
 
-	if (bench_options_read(argc, argv, &args) || !args.target ||
+	if (bench_options_read(argc, argv, &args) || !args.target || args.batch > 1 ||
 	    (strcmp(args.mode, "propose") && !args.read)) {
 		bench_fail("usage: bench-etcd propose|read [OPTION...] ADDRESS:PORT");
 		return 2;

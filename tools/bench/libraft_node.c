@@ -13,6 +13,9 @@
  * The clients are in this process: no system call and no switch lies between
  * them and the library, in its favour.  A read is raft_barrier(), which is an
  * entry in the log: the library knows nothing cheaper.
+ *
+ * libraft has no group commit.  With --gather, this program adds one: commands wait
+ * while a raft_apply() is in flight, and then share the next one.
  */
 #include "bench.h"
 
@@ -24,7 +27,7 @@
 #include <unistd.h>
 
 #define LINE_MAX_BYTES	256u
-#define ARGS_MAX	16
+#define ARGS_MAX	24
 #define SNAPSHOT_EVERY	16384	/* entries; the default of 1024 makes libraft stall */
 
 struct client {
@@ -34,6 +37,7 @@ struct client {
 	uint64_t begin_ns;	/* latency counts from here */
 	int timer;		/* timerfd; open loop only */
 	uv_poll_t poll;
+	struct client *next;	/* that shares its raft_apply() */
 };
 
 struct load {
@@ -42,6 +46,8 @@ struct load {
 	struct bench_pace pace;
 	struct bench_result result;
 	unsigned int active;	/* clients that have not come to the end */
+	struct client *gathered;	/* clients that wait for the next raft_apply() */
+	bool gathering;		/* a raft_apply() is in flight, or more clients are about to come */
 	struct client clients[BENCH_CLIENTS_MAX];
 };
 
@@ -59,6 +65,7 @@ struct node {
 };
 
 static void client_next(struct client *c);
+static void gathered_propose(struct load *load);
 
 /* The state machine counts. */
 
@@ -134,23 +141,21 @@ static void load_end(struct load *load)
 	free(load);
 }
 
-static void client_end(struct client *c)
+static void load_put(struct load *load)
 {
-	if (!--c->load->active)
-		load_end(c->load);
+	if (!--load->active)
+		load_end(load);
 }
 
 static void client_done(struct client *c, int status)
 {
-	uint64_t took = raft_clock_ns() - c->begin_ns;
-
 	if (status) {
 		if (!c->load->result.failed++)
 			bench_fail("libraft: %s", raft_strerror(status));
-		client_end(c);
+		load_put(c->load);
 		return;
 	}
-	raft_hist_add_many(&c->load->result.hist, took, c->load->args.batch);
+	bench_pace_done(&c->load->pace, &c->load->result.hist, c->begin_ns);
 	client_next(c);
 }
 
@@ -166,32 +171,70 @@ static void barrier_done(struct raft_barrier *req, int status)
 }
 
 /* libraft calls back for the first command only, but replicates and commits a batch as one. */
-static int client_propose(struct client *c)
+static int client_propose(struct client *c, unsigned int commands, raft_apply_cb callback)
 {
 	const struct bench_args *args = &c->load->args;
-	struct raft_buffer bufs[RAFT_BATCH_MAX];
+	struct raft_buffer bufs[BENCH_CLIENTS_MAX];
 	int ret = RAFT_NOMEM;
 	unsigned int n;
 
-	for (n = 0; n < args->batch; n++) {
+	for (n = 0; n < commands; n++) {
 		bufs[n] = (struct raft_buffer){ raft_malloc(args->size), args->size };
 		if (!bufs[n].base)
 			break;
 		memset(bufs[n].base, '.', args->size);
 	}
-	if (n && n == args->batch)
-		ret = raft_apply(&c->load->node->raft, &c->apply, bufs, n, applied);
+	if (n && n == commands)
+		ret = raft_apply(&c->load->node->raft, &c->apply, bufs, n, callback);
 	while (ret && n--)
 		raft_free(bufs[n].base);
 	return ret;
 }
 
+static void gathered_applied(struct raft_apply *req, int status, void *result)
+{
+	struct client *c = req->data, *next;
+	struct load *load = c->load;
+
+	(void)result;
+	load->active++;		/* the last client must not free the load yet */
+	for (; c; c = next) {
+		next = c->next;
+		client_done(c, status);
+	}
+	gathered_propose(load);
+	load_put(load);
+}
+
+static void gathered_propose(struct load *load)
+{
+	struct client *first = load->gathered;
+	unsigned int n = 0;
+	int ret;
+
+	load->gathered = NULL;
+	load->gathering = first;
+	for (struct client *c = first; c; c = c->next)
+		n++;
+	ret = n ? client_propose(first, n, gathered_applied) : 0;
+	if (ret)
+		gathered_applied(&first->apply, ret, NULL);
+}
+
 static void client_request(struct client *c)
 {
 	struct load *load = c->load;
-	int ret = load->args.read ? raft_barrier(&load->node->raft, &c->barrier, barrier_done) :
-				    client_propose(c);
+	int ret;
 
+	if (load->args.gather) {
+		c->next = load->gathered;
+		load->gathered = c;
+		if (!load->gathering)
+			gathered_propose(load);
+		return;
+	}
+	ret = load->args.read ? raft_barrier(&load->node->raft, &c->barrier, barrier_done) :
+				client_propose(c, load->args.batch, applied);
 	if (ret)
 		client_done(c, ret);
 }
@@ -212,7 +255,7 @@ static void client_next(struct client *c)
 	uint64_t due;
 
 	if (!bench_pace_take(&c->load->pace, &due)) {
-		client_end(c);
+		load_put(c->load);
 		return;
 	}
 	c->begin_ns = due ? due : raft_clock_ns();
@@ -252,7 +295,8 @@ static void load_start(struct node *node, const struct bench_args *args)
 	node->load = load;
 	load->node = node;
 	load->args = *args;
-	load->active = args->threads / args->batch;
+	load->active = args->threads / args->batch + 1;	/* one is for this function */
+	load->gathering = true;
 	for (i = 0; i < args->threads; i++) {
 		if (!client_init(&load->clients[i], load))
 			continue;
@@ -262,6 +306,8 @@ static void load_start(struct node *node, const struct bench_args *args)
 	bench_pace_start(&load->pace, &load->args);
 	for (i = 0; i < args->threads / args->batch; i++)
 		client_next(&load->clients[i]);
+	gathered_propose(load);
+	load_put(load);
 }
 
 /* What is asked for on stdin. */

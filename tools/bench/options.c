@@ -15,6 +15,9 @@ static const struct option options[] = {
 	{ "count", required_argument, NULL, 'n' },
 	{ "seconds", required_argument, NULL, 'T' },
 	{ "rate", required_argument, NULL, 'r' },
+	{ "random", no_argument, NULL, 'R' },
+	{ "warm-up", required_argument, NULL, 'W' },
+	{ "gather", no_argument, NULL, 'G' },
 	{ "timeout", required_argument, NULL, 'w' },
 	{ "lease", no_argument, NULL, 'l' },
 	{ "session", no_argument, NULL, 'c' },
@@ -44,6 +47,12 @@ static void option_set(struct bench_args *args, int c, char *text, uint64_t v)
 		args->seconds = v;
 	else if (c == 'r')
 		args->rate = at_most(v, RAFT_NS_PER_S);
+	else if (c == 'R')
+		args->random = true;
+	else if (c == 'W')
+		args->warm_up = v;
+	else if (c == 'G')
+		args->gather = true;
 	else if (c == 'w')
 		args->timeout_ms = (v + RAFT_NS_PER_MS - 1) / RAFT_NS_PER_MS;
 	else if (c == 'l')
@@ -74,7 +83,7 @@ int bench_options_read(int argc, char **argv, struct bench_args *args)
 			return 1;
 		if (c == '?' || (c == 'w' && raft_duration_parse(optarg, &v)) ||
 		    (c == 's' && raft_size_parse(optarg, &v)) ||
-		    (strchr("tbnTr", c) && raft_u64_parse(optarg, &v)) ||
+		    (strchr("tbnTrW", c) && raft_u64_parse(optarg, &v)) ||
 		    (strchr("tbsnTrw", c) && !v))
 			return -1;
 		option_set(args, c, optarg, v);
@@ -88,10 +97,15 @@ int bench_options_read(int argc, char **argv, struct bench_args *args)
 		args->batch = 1;
 	if (args->batch > 1 && (strcmp(args->mode, "propose") || args->rate ||
 				args->threads % args->batch ||
-				args->count % args->batch))
+				args->count % args->batch || args->warm_up % args->batch))
 		return -1;
 	if (args->session && (strcmp(args->mode, "propose") || args->batch > 1))
 		return -1;
+	if (args->gather && (strcmp(args->mode, "propose") || args->batch > 1))
+		return -1;
+	if (args->random && !args->rate)
+		return -1;
 	args->count /= args->batch;
+	args->warm_up /= args->batch;
 	return args->lease && !args->read ? -1 : 0;
 }

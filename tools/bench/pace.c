@@ -3,14 +3,16 @@
  * pace.c - when a load's next request is due, and how busy the machine was.
  *
  * Closed loop: at once, when the client's last one is answered.  Open loop: at
- * fixed times whatever became of those before; latency counts from that time,
- * so that a stall is felt by all who would have come during it (no coordinated
- * omission).
+ * fixed or random times whatever became of those before; latency counts from
+ * that time, so that a stall is felt by all who would have come during it (no
+ * coordinated omission).
  */
 #include "bench.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifdef __x86_64__
@@ -31,6 +33,29 @@ void bench_pace_start(struct bench_pace *pace, const struct bench_args *args)
 	mark(BENCH_MARK_START);
 	pace->begin_ns = raft_clock_ns();
 	atomic_init(&pace->next, 0);
+	atomic_init(&pace->measure_from_ns, args->warm_up ? UINT64_MAX : pace->begin_ns);
+	atomic_init(&pace->arrival_ns, pace->begin_ns);
+}
+
+/* The exponentially distributed gap before arrival @n.  It is the same in every run. */
+static uint64_t random_gap_ns(uint64_t n, uint64_t rate)
+{
+	uint64_t x = (n + 1) * 0x9e3779b97f4a7c15;	/* SplitMix64 */
+
+	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
+	x = (x ^ x >> 27) * 0x94d049bb133111eb;
+	x ^= x >> 31;
+	return -log(((x >> 11) + 1) * 0x1p-53) * RAFT_NS_PER_S / rate;
+}
+
+static uint64_t arrival_ns(struct bench_pace *pace, uint64_t n)
+{
+	uint64_t gap;
+
+	if (!pace->args->random)
+		return pace->begin_ns + n * RAFT_NS_PER_S / pace->args->rate;
+	gap = random_gap_ns(n, pace->args->rate);
+	return atomic_fetch_add(&pace->arrival_ns, gap) + gap;
 }
 
 /**
@@ -43,23 +68,51 @@ void bench_pace_start(struct bench_pace *pace, const struct bench_args *args)
 bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns)
 {
 	const struct bench_args *args = pace->args;
-	uint64_t n = atomic_fetch_add(&pace->next, 1);
-	uint64_t end = pace->begin_ns + args->seconds * RAFT_NS_PER_S;
+	uint64_t n = atomic_fetch_add(&pace->next, 1), from, at;
 
-	*due_ns = 0;
-	if (args->rate)
-		*due_ns = pace->begin_ns + n * RAFT_NS_PER_S / args->rate;
+	*due_ns = args->rate ? arrival_ns(pace, n) : 0;
+	if (n && n == args->warm_up)
+		pace->measure_from_ns = *due_ns ?: raft_clock_ns();
 	if (args->count)
-		return n < args->count;
-	return (args->rate ? *due_ns : raft_clock_ns()) < end;
+		return n < args->warm_up + args->count;
+	from = pace->measure_from_ns;
+	at = *due_ns ?: raft_clock_ns();
+	return at < from || at - from < args->seconds * RAFT_NS_PER_S;
 }
 
-/* The load has ended: fill in its elapsed and busy time. */
+/* Take the next request, and sleep until it is due.  Returns that time, or 0 after the last one. */
+uint64_t bench_pace_wait(struct bench_pace *pace)
+{
+	struct timespec ts;
+	uint64_t due;
+
+	if (!bench_pace_take(pace, &due))
+		return 0;
+	if (!due)
+		return raft_clock_ns();
+	ts.tv_sec = due / RAFT_NS_PER_S;
+	ts.tv_nsec = due % RAFT_NS_PER_S;
+	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &ts, NULL))
+		;
+	return due;
+}
+
+/* A call has succeeded: add its latency to @hist, unless it belongs to the warm-up. */
+void bench_pace_done(const struct bench_pace *pace, struct raft_hist *hist, uint64_t began_ns)
+{
+	if (began_ns >= pace->measure_from_ns)
+		raft_hist_add_many(hist, raft_clock_ns() - began_ns, pace->args->batch);
+}
+
+/* The load has ended: fill in its elapsed time, and its busy time unless it had a warm-up. */
 void bench_pace_end(const struct bench_pace *pace, struct bench_result *r)
 {
-	r->elapsed_ns = raft_clock_ns() - pace->begin_ns;
+	uint64_t now = raft_clock_ns(), from = pace->measure_from_ns;
+
 	mark(BENCH_MARK_END);
-	r->busy_ns = bench_busy_ns(pace->idle_ns, r->elapsed_ns);
+	r->elapsed_ns = now > from ? now - from : 0;
+	if (!pace->args->warm_up)
+		r->busy_ns = bench_busy_ns(pace->idle_ns, r->elapsed_ns);
 }
 
 /* Returns 0 unless the caller is root.  Only the figures of a running CPU are up to date. */

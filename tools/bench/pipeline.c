@@ -76,8 +76,8 @@ int main(int argc, char **argv)
 	struct bench_pace pace;
 	uint64_t due;
 
-	if (bench_options_read(argc, argv, &args) || args.count % args.threads)
-		errx(2, "usage: see the top of pipeline.c; -t must divide -n");
+	if (bench_options_read(argc, argv, &args) || args.count % args.threads || args.warm_up)
+		errx(2, "usage: see the top of pipeline.c; -t must divide -n; no --warm-up");
 	bytes = args.size;
 	in_flight = args.threads;
 	args.count /= args.threads;

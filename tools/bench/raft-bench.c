@@ -18,7 +18,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "../lib/ioc.h"
@@ -46,23 +45,6 @@ struct client {
 	uint64_t n;
 	uint64_t session;		/* 0 without --session */
 };
-
-/* The time from which the latency of the next request counts; 0: it is over. */
-static uint64_t client_next(struct client *c)
-{
-	struct timespec ts;
-	uint64_t due;
-
-	if (!bench_pace_take(&c->loop->pace, &due))
-		return 0;
-	if (!due)
-		return raft_clock_ns();
-	ts.tv_sec = due / RAFT_NS_PER_S;
-	ts.tv_nsec = due % RAFT_NS_PER_S;
-	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &ts, NULL))
-		;
-	return due;
-}
 
 static void client_error(struct client *c, int error)
 {
@@ -136,20 +118,19 @@ static int client_once(const struct client *c)
 /* Those of a batch that is not whole do not count. */
 static int client_loop(struct client *c, struct raft_hist *hist)
 {
-	uint64_t before, took;
+	uint64_t before;
 	int ret;
 
 	for (;;) {
 		if (!c->loop->args->read)
 			commands_next(c);
-		before = client_next(c);
+		before = bench_pace_wait(&c->loop->pace);
 		if (!before)
 			return 0;
 		ret = client_once(c);
 		if (ret)
 			return ret;
-		took = raft_clock_ns() - before;
-		raft_hist_add_many(hist, took, c->loop->args->batch);
+		bench_pace_done(&c->loop->pace, hist, before);
 	}
 }
 
@@ -262,6 +243,9 @@ static int overview(FILE *out)
 	      "  propose                    commands through /dev/raft, closed loop\n"
 	      "  read                       read barriers, likewise\n"
 	      "  follow                     read -n commands from the log, and print nothing\n"
+	      "  visible NETNS              from a proposal in that network namespace, until\n"
+	      "                             a reader in this one has the command\n"
+	      "  read-after-write NETNS     a read barrier here, right after a commit there\n"
 	      "  fsync DIR|NEWFILE          4 KiB O_DIRECT|O_DSYNC overwrites in place\n"
 	      "  udp-server ADDRESS:PORT    send each datagram back, until killed\n"
 	      "  udp ADDRESS:PORT           round trips to a udp-server, from user space\n"
@@ -280,6 +264,8 @@ static int overview(FILE *out)
 	      "  -T, --seconds N      for so long, default 5\n"
 	      "  -r, --rate N         propose, read: open loop, so many each second; latency\n"
 	      "                       counts from when each was due\n"
+	      "  --random             with -r: Poisson arrivals, the same in every run\n"
+	      "  --warm-up N          propose, read: first so many that are not measured\n"
 	      "  --timeout T          propose, read: give up after this\n"
 	      "  -j, --json           one object\n\n"
 	      "Exit codes: 0 all done, 1 failed, 2 usage, 3 outcome of a proposal unknown,\n"
@@ -303,6 +289,8 @@ int main(int argc, char **argv)
 	} modes[] = {
 		{ "propose", bench_device, false },
 		{ "read", bench_device, false },
+		{ "visible", bench_visible, true },
+		{ "read-after-write", bench_read_after_write, true },
 		{ "fsync", bench_fsync, true },
 		{ "udp", bench_udp, true },
 		{ "switch", bench_switch, false },
@@ -316,7 +304,7 @@ int main(int argc, char **argv)
 	raft_stdio_open();
 	setvbuf(stderr, NULL, _IOLBF, BUFSIZ);
 	ret = bench_options_read(argc, argv, &args);
-	if (ret)
+	if (ret || args.gather)
 		return overview(ret > 0 ? stdout : stderr);
 	if (!strcmp(args.mode, "udp-server") && args.target)
 		return bench_udp_server(&args);
