@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # bench_test.sh - feeds bad runs to the judges of tools/bench: count_report.py must notice a slower
-# module, and hold_trace.py a leader that falls silent. TAP on stdout.
+# module, latency_report.py a missed goal, and hold_trace.py a leader that falls silent. TAP on stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/harness/lib.sh
@@ -38,6 +38,35 @@ rejects "count: a record without a released module" 'released' judged gcc-13 "$t
 EDIT=4d rejects "count: a load is missing" 'not counted' judged gcc-12 "$today" "$released"
 EDIT=d rejects "count: nothing was counted" 'not counted' judged gcc-12 "$today" "$released"
 EDIT='3s/"failed":0/"failed":1/' rejects "count: a proposal fails" 'proposals failed' judged gcc-12 "$today" "$released"
+
+# timed MEAN_US [OPTION...]: the report on a writer in the cloud. EDIT spoils the run, and with REASON
+# its goal is a known miss.
+timed() {
+	echo 'cloud ko writers-1' >"$tmp/plan"
+	sed "${EDIT:-}" >"$tmp/runs.jsonl" <<-EOF
+		{"network":"cloud","system":"ko","load":"writers-1","round_trip_us":1000,"durable_us":1000,"mode":"propose",\
+		"done":499,"failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":499,"mean_ns":${1}000,"p99_ns":${1}000}
+	EOF
+	PYTHONPATH=tools/bench python3 -Bc "import latency_plan as plan, latency_report as report
+plan.KNOWN_MISSES = {'cloud *': '${REASON:-}'}
+report.main()" "$tmp/latencies" "$tmp/counts" --run "$tmp" "${@:2}"
+}
+echo '{"today": {"single, disk, key": 6000000}}' >"$tmp/counts"
+accepts "latency: a writer at the limit" timed 2004
+says '1.00 +2.00 +499$'
+says ' met$'
+accepts "latency: a slow writer is recorded" timed 3000 --record
+says ' missed$'
+rejects "latency: a miss without a reason" 'not ok - 1 writer' timed 3000 --tap
+REASON=physics accepts "latency: a known miss near its record" timed 3100 --tap
+REASON=physics rejects "latency: a known miss gets worse" 'not ok .*physics' timed 3200 --tap
+EDIT='s/"failed":0/"failed":1/' rejects "latency: a proposal fails" 'not ok .*failed' timed 2000 --tap
+EDIT=d rejects "latency: a load gives no figure" '1.00 +failed$' timed 2000
+EDIT='s/:499/:501/g' accepts "latency: a rate that needs over 3 GHz" timed 2000
+says 'CPU-bound'
+EDIT='s/:1000000000/:999999999/' accepts "latency: no rate for less than a second" timed 2000
+says '1.00 +2.00$'
+rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: heartbeats of node 1, one each 20 ms, in a trace of 5 s.
 trace() {

@@ -11,13 +11,15 @@ $(B)/bench-%.so: tools/bench/%.c
 	@mkdir -p $(@D)
 	$(COMPILER_plain) $(INCLUDES) -shared -fPIC -o $@ $<
 
-.PHONY: bench-peers bench count hold profile
+.PHONY: bench-peers bench count hold latency profile
 tools: $(B)/raft-bench
 bench-peers: $(B)/bench-libraft $(B)/bench-etcd $(B)/bench-realtime.so
 profile:
 	@tools/bench/count.sh --profile $(PARTS)
 count:
 	@tools/bench/count.sh $(PARTS)
+latency:
+	@PEERS="$(PEERS)" tools/bench/latency.sh $(ROWS)
 bench: $(B)/raft-bench
 bench hold:
 	@tools/bench/$@.sh

@@ -213,6 +213,7 @@ api_up() {
 		until_true grep -q serves "/run/etcd.$i.log" || return
 	done
 }
+api_find_leader() { ko_find_leader; }
 api_load() { etcd_load "$@"; }
 api_term() { ko_term; }
 api_down() { end_processes; ko_down; }

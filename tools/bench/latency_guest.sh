@@ -1,0 +1,158 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# latency_guest.sh NETWORK SYSTEM LOAD... - runs in the guest of latency.sh, and adds a line for
+# each load to $LAB_OUT/runs.jsonl. latency_plan.py describes the loads.
+# machine: um-sim -m 1536 -t 900 -e BENCH_ETCD
+set -u
+# shellcheck source=tools/lab/guest.sh
+. "$(dirname "$0")/../lab/guest.sh"
+# shellcheck source=tools/bench/systems.sh
+. tools/bench/systems.sh
+network=$1 system=$2 KO_LOG=64M KO_RETAIN=0
+
+# Times are in microseconds. $arrivals is the rate of the random loads.
+case $network in
+lan) round_trip=200 link=10gbit durable=100 iops=0 mb_per_s=2000 fua=1 arrivals=5000 ;;
+cloud) round_trip=1000 link=10gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
+wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
+esac
+
+nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
+
+disks() { # disks DURABLE_US IOPS MB_PER_S
+	local dir=/sys/module/model/parameters
+	echo "$1" >$dir/durable_us && echo "$2" >$dir/iops && echo "$3" >$dir/mb_per_s
+}
+
+node_up() {
+	mkfs.ext4 -q -b 4096 -N 1024 -J size=32 -E lazy_itable_init=0,lazy_journal_init=1 "/dev/model$1" &&
+		mkdir -p "/lab/$1" "$RAFT_SYSFS/$1" && mount "/dev/model$1" "/lab/$1" && raft_mount_sysfs "$1" &&
+		ns "$1" tc qdisc add dev eth0 root netem limit 100000 delay $((round_trip / 2))us rate $link &&
+		# The peers use TCP, which would otherwise restart slow start after each pause.
+		ns "$1" sysctl -qw net.ipv4.tcp_slow_start_after_idle=0
+}
+
+machine_up() {
+	echo 1 >/proc/self/timerslack_ns &&
+		insmod "$LAB_OUT/model.ko" fua=$fua \
+			"time_address=0x$(awk '$3 == "time_travel_time" { print $1; exit }' /proc/kallsyms)" &&
+		lab_net_up 3 && node_up 1 && node_up 2 && node_up 3 && raft_load &&
+		(umask 077; "$RAFT_TOOLS/raftctl" genkey >/run/key)
+}
+
+# The disks are infinitely fast until the nodes have made their files. The leadership can move while
+# the daemons of raft-etcd start.
+cluster_up() {
+	disks 0 0 0
+	"${system}_up" /lab 100 1000 Keys=/run/key || return
+	nap 2
+	sync
+	"${system}_find_leader"
+}
+
+cluster_down() {
+	disks 0 0 0
+	"${system}_down"
+	rm -rf /lab/?/*
+	leader=''
+}
+
+# on NODE MODE OPTION...: the system's client, on that node.
+on() { leader=$1 "${system}_load" "$2" -s 256 "${@:3}"; }
+
+# A rate needs a whole second. On a fast network, that is too expensive to simulate for many writers.
+writers() {
+	local length=(-n $(($1 * 40)))
+	case $network:$1 in lan:1 | cloud:? | cloud:32 | wan:*) length=(-T 1) ;; esac
+	on "$leader" propose -t "$1" --warm-up $(($1 * 8)) "${length[@]}" "${@:2}"
+}
+
+# at_random NODE MODE OPTION...: with enough clients for five times the limit.
+at_random() {
+	on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 200 "${@:3}"
+}
+
+# The result counts only if every node has taken a snapshot. etcd writes its database all the time.
+during_snapshots() {
+	local i result
+	result=$(on "$leader" propose -t 128 -s 16K -r 400 --random -n 2600) || return
+	for i in 1 2 3; do
+		[[ $system == etcd || $(raft_get g $i snapshot) -gt 0 ]] ||
+			{ say "node $i has taken no snapshot"; return 1; }
+	done
+	echo "$result"
+}
+
+# A follower misses 25 MB. The time runs from the end of the partition, while writes go on.
+catch_up() {
+	local commit field began ended writes
+	ip -n labbr link set "v$follower" nomaster
+	on "$leader" propose -t 256 -b 64 -s 4096 -n 6144 >/dev/null || return
+	nap 3
+	commit=$(raft_get g "$leader" commit)
+	ip -n labbr link set "v$follower" master br0
+	began=${EPOCHREALTIME/./}
+	at_random "$leader" propose -n 1000 >/dev/null &
+	writes=$!
+	until raft_read g $follower applied && [ "$field" -ge "$commit" ]; do
+		[ $((${EPOCHREALTIME/./} - began)) -lt $((LOAD_LIMIT * 1000000)) ] || return
+		nap 0.005
+	done
+	ended=${EPOCHREALTIME/./}
+	wait $writes && echo "{\"done\":1,\"failed\":0,\"unknown\":0,\"mean_ns\":$((ended - began))000}"
+}
+
+udp_round_trip() {
+	in_background $follower "$RAFT_TOOLS/raft-bench" udp-server "10.77.0.$follower:9000"
+	nap 0.1
+	on "$leader" udp "10.77.0.$follower:9000" -n 20
+	end_processes
+}
+
+# run_load LOAD [OPTION]: prints the client's JSON.
+run_load() {
+	case $1 in
+	round-trip) udp_round_trip ;;
+	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
+	writers-*) writers "${1#*-}" "${@:2}" ;;
+	follower-writer) on $follower propose --warm-up 5 -n 50 ;;
+	random) at_random "$leader" propose -n 1500 "${@:2}" ;;
+	read) on "$leader" read --warm-up 5 -n 30 ;;
+	follower-read) on $follower read --warm-up 5 -n 30 ;;
+	read-after-write) on $follower read-after-write "/run/netns/n$leader" --warm-up 5 -n 50 ;;
+	random-reads) at_random "$leader" read -n 1200 ;;
+	follower-random-reads) at_random $follower read -n 1200 ;;
+	visible) on $follower visible "/run/netns/n$leader" -r 7 --warm-up 2 -n 20 ;;
+	large) on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
+	snapshots) during_snapshots ;;
+	slow-disks) on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
+	catch-up) catch_up ;;
+	*) die "no such load: $1" ;;
+	esac
+}
+
+# measure LOAD [OPTION]: the result counts only if the leader has stayed the same.
+measure() {
+	local result before=$leader durable=$durable
+	[ "$1" != slow-disks ] || durable=10000
+	say "$network $system $*"
+	disks $durable $iops $mb_per_s
+	nap 0.2
+	result=$(run_load "$@") && "${system}_find_leader" || result=''
+	[ "$leader" = "$before" ] || { say "the leader has changed"; result=''; }
+	[[ $result == '{'* ]] || result='{"done":0}'
+	echo "{\"network\":\"$network\",\"system\":\"$system\",\"load\":\"$1\"," \
+		"\"round_trip_us\":$round_trip,\"durable_us\":$durable,${result#\{}" >>"$LAB_OUT/runs.jsonl"
+}
+
+machine_up || die "cannot set up the machine"
+for load in "${@:3}"; do
+	# These depend on the contents of the log, or on the history of the congestion window.
+	[[ -z $leader || $load != @(large|snapshots|slow-disks|catch-up) ]] || cluster_down
+	[ -n "$leader" ] || cluster_up || die "cannot start $system"
+	follower=$((leader % 3 + 1))
+	measure "$load"
+	# The report takes the better of the two ways to drive libraft.
+	[[ $system != libraft || $load != @(writers-*|random) ]] || measure "$load" --gather
+done
+cluster_down

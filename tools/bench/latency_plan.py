@@ -1,0 +1,130 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""The loads of latency.sh and their goals.  Prints a line for each boot: NETWORK SYSTEM LOAD..."""
+
+import argparse
+import dataclasses
+import sys
+from fnmatch import fnmatchcase
+
+NETWORKS = {"lan": "LAN", "cloud": "cloud", "wan": "WAN"}
+SYSTEMS = {"ko": "raft.ko", "libraft": "libraft", "api": "raft-etcd", "etcd": "etcd"}
+PEER_OF = {"ko": "libraft", "api": "etcd"}
+ALL = tuple(SYSTEMS)
+NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
+
+
+@dataclasses.dataclass(frozen=True)
+class Load:
+    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms or p99_ms."""
+
+    title: str
+    goal: float | None = None
+    judged: str = "ratio"
+    goal_on: tuple[str, ...] = ("lan", "cloud")
+    networks: tuple[str, ...] = tuple(NETWORKS)
+    systems: tuple[str, ...] = ("ko",)
+    # The physical limit, in round trips and durable writes.
+    limit: tuple[float, int] = (1, 1)
+
+
+def writers(n: int, goal: float | None, systems: tuple[str, ...] = ("ko",)) -> dict[str, Load]:
+    return {f"writers-{n}": Load(f"{n} writer{'s' * (n > 1)}", goal, systems=systems)}
+
+
+def only_on(network: str, title: str, goal_ms: float, systems: tuple[str, ...],
+            judged: str = "mean_ms") -> Load:
+    return Load(title, goal_ms, judged, (network,), (network,), systems)
+
+
+READ = (1, 0)
+# latency_guest.sh runs them.  The first two check the model itself.
+LOADS = {
+    "round-trip": Load("UDP round trip", 1.01, goal_on=tuple(NETWORKS), limit=READ),
+    "durable-write": Load("durable write", 1.01, goal_on=tuple(NETWORKS), limit=(0, 1)),
+    **writers(1, 1.00, ALL),
+    **writers(2, 1.05, ALL),
+    **writers(3, 1.25),
+    **writers(4, 1.25),
+    **writers(8, 1.25, ALL),
+    **writers(32, 1.25, ALL),
+    **writers(64, None),
+    **writers(65, 1.25),
+    **writers(100, 1.25),
+    **writers(128, 1.25),
+    **writers(200, 1.25),
+    "random": Load("random arrivals", 1.25, systems=ALL),
+    "follower-writer": Load("1 writer on a follower", systems=NO_LIBRAFT),
+    "read": Load("a read on the leader", systems=ALL, limit=READ),
+    "follower-read": Load("a read on a follower", 1.05, systems=NO_LIBRAFT, limit=READ),
+    "read-after-write": Load("a follower's read right after a write", 1.05, limit=READ),
+    "random-reads": Load("random reads on the leader", 1.45, systems=ALL, limit=READ),
+    "follower-random-reads": Load("random reads on a follower", 1.45, systems=NO_LIBRAFT,
+                                  limit=READ),
+    "visible": Load("a follower's reader sees a lone command", 0.5, "mean_ms", ("lan",),
+                    limit=(1.5, 1)),
+    "large": only_on("wan", "256 KiB once a second", 85, ("ko", "libraft")),
+    "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ("api", "etcd"), "p99_ms"),
+    "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ("api", "etcd")),
+    "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
+}
+
+# The reason for each goal that is knowingly missed, by "NETWORK LOAD" or a shell pattern of it.
+# The guard holds these loads to their recorded figures.
+KNOWN_MISSES: dict[str, str] = {
+}
+
+
+def has_goal(network: str, system: str, name: str) -> bool:
+    load = LOADS[name]
+    return load.goal is not None and network in load.goal_on and system == load.systems[0]
+
+
+def reason_for_miss(network: str, name: str) -> str:
+    """Empty if the goal must be met."""
+    return next((reason for pattern, reason in KNOWN_MISSES.items()
+                 if fnmatchcase(f"{network} {name}", pattern)), "")
+
+
+def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
+    """Exits if a word is unknown, or if the words together select nothing."""
+    networks = [n for n in NETWORKS if n in words] or list(NETWORKS)
+    systems = [s for s in SYSTEMS if s in words] or list(SYSTEMS if peers else PEER_OF)
+    patterns = [word for word in words if word not in NETWORKS | SYSTEMS]
+    for pattern in patterns:
+        if not any(fnmatchcase(name, pattern) for name in LOADS):
+            sys.exit(f"latency.sh: no network, system or load is called {pattern}; see --help")
+    names = [name for name in LOADS if any(fnmatchcase(name, p) for p in patterns or ["*"])]
+    boots = []
+    for network in networks:
+        for system in systems:
+            # raft-etcd is expensive to simulate.  Elsewhere it matters only beside etcd.
+            if system == "api" and network != "cloud" and not peers and "api" not in words:
+                continue
+            loads = [name for name in names
+                     if network in LOADS[name].networks and system in LOADS[name].systems
+                     and (not goals or has_goal(network, system, name))]
+            if loads:
+                boots.append([network, system, *loads])
+    if not boots:
+        sys.exit("latency.sh: these loads do not run on these networks and systems; see --help")
+    return boots
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("words", nargs="*", help="networks, systems, and patterns of loads")
+    parser.add_argument("--peers", action="store_true", help="add libraft and etcd")
+    parser.add_argument("--goals", action="store_true", help="only the loads that have a goal")
+    parser.add_argument("--list", action="store_true", help="describe the loads")
+    args = parser.parse_args()
+    if args.list:
+        for name, load in LOADS.items():
+            print(f"  {name:23}{load.title:41}{' '.join(load.networks):15}{' '.join(load.systems)}")
+    else:
+        for boot in plan(args.words, args.peers, args.goals):
+            print(*boot)
+
+
+if __name__ == "__main__":
+    main()
