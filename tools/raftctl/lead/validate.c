@@ -4,6 +4,7 @@
  */
 #include "keeper.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -61,6 +62,16 @@ static bool is_relative(const char *word, bool first)
 	return (!strncmp(word, "./", 2) || !strncmp(word, "../", 3)) && !access(word, F_OK);
 }
 
+/* Only a warning, because the program may be installed later. */
+static void warn_unless_executable(const char *option, const char *command)
+{
+	char file[PATH_MAX];
+
+	snprintf(file, sizeof(file), "%.*s", (int)strcspn(command, " \t;&|<>"), command);
+	if (*file == '/' && !strpbrk(file, "$`*?[\\'\"") && access(file, X_OK))
+		ctl_warn("%s: %s: %s: this node will not be fit", option, file, strerror(errno));
+}
+
 static int shell_command_check(const char *option, const char *command)
 {
 	char *copy = strdup(command ?: ""), *word, *rest = copy;
@@ -76,6 +87,8 @@ static int shell_command_check(const char *option, const char *command)
 		first = false;
 	}
 	free(copy);
+	if (command)
+		warn_unless_executable(option, command);
 	return code;
 }
 

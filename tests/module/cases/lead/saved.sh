@@ -13,6 +13,9 @@ t_lead_saved() {
 	rm -rf /run/raft
 	cluster g 1
 	refused 1 'no service is saved' lead_on 1 --show
+	refused 0 'check: /nowhere/check: No such file' lead_on 1 --enable --post-up true --check '/nowhere/check -q'
+	refused 0 'post-up: /etc/passwd: Permission denied' lead_on 1 --enable --post-up '/etc/passwd>/dev/null'
+	is "$(lead_on 1 --enable --post-up '/bin/tru?' --pre-down /bin/true 2>&1 >/dev/null)" "" "warnings about hooks that work"
 	lead_on 1 --enable --stop 1s --addr 10.77.0.100/24%eth0 -- printf '[%s]' "${words[@]}"
 	is "$(stat -c '%U %a' "$file")" "root 600" "the file"
 	shown=$(lead_on 1 --show)
