@@ -436,6 +436,7 @@ bool lead_log_report(const struct lead *l, const struct lead_report *report);
 void lead_log_release(struct lead *l);
 void lead_log_release_orphan(struct lead *l);
 void lead_log_note_leader(struct lead *l);
+bool lead_log_term_compacted(const struct lead *l);
 bool lead_log_leader_attended(const struct lead *l);
 enum lead_holder lead_log_holder(const struct lead *l);
 const struct lead_report *lead_log_current(const struct lead *l);

@@ -323,6 +323,12 @@ void lead_log_note_leader(struct lead *l)
 		log->superseded_at = raft_clock_ns();
 }
 
+/* Have all lines of the leader's term been compacted, if there were any? */
+bool lead_log_term_compacted(const struct lead *l)
+{
+	return !l->log.claim && !l->log.present && l->log.term == l->node.snap.st.term;
+}
+
 /* Is a keeper working on the leader?  Of an older keeper, only its lines in the log are known. */
 bool lead_log_leader_attended(const struct lead *l)
 {
@@ -352,7 +358,7 @@ enum lead_holder lead_log_holder(const struct lead *l)
 	if (!leader)
 		return LEAD_HOLDER_NONE;
 	/* If all lines of this term have been compacted, a fit leader has had time to start. */
-	if (!l->log.claim && !l->log.present && l->log.term == l->node.snap.st.term)
+	if (lead_log_term_compacted(l))
 		return leader->flags & RAFT_PEER_FIT ? LEAD_HOLDER_RUNNING : LEAD_HOLDER_NONE;
 	if (!report)
 		return LEAD_HOLDER_NONE;

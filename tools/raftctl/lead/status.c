@@ -83,7 +83,7 @@ static struct verdict judge_service(struct lead *l)
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
 	if (st->state & RAFT_STATUS_FULL && !holds_claim(l, leader))
 		return (struct verdict) { "nowhere", "the log is full: " LEAD_RETENTION_ADVICE };
-	if (!l->log.claim && !l->log.present && l->log.term == st->term)
+	if (lead_log_term_compacted(l))
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))
 		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };

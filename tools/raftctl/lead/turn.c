@@ -25,6 +25,17 @@ struct turn {
 	uint32_t patience_ms;
 };
 
+/* After a compaction only the leader's fitness shows its keeper, unless a state machine reports. */
+static bool leader_has_keeper(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, st->leader);
+
+	if (lead_log_term_compacted(l) && !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE))
+		return leader && leader->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT);
+	return lead_log_leader_attended(l);
+}
+
 /*
  * Older modules move the leadership only to a fit node, or not at all.  So a follower
  * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
@@ -38,7 +49,7 @@ static void request_transfer(struct lead *l, struct turn *t)
 	struct raft_ioc_transfer result;
 	uint64_t now = raft_clock_ns();
 
-	if (!st->leader || (!leads && lead_log_leader_attended(l))) {
+	if (!st->leader || (!leads && leader_has_keeper(l))) {
 		t->idle_since = 0;
 		t->patience_ms = PATIENCE_MS;
 		return;

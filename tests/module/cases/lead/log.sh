@@ -71,3 +71,21 @@ t_lead_flaps() {
 	reports "$old" running
 }
 t "flapping links do not fill a log that has another program's command" t_lead_flaps 4
+
+t_lead_retention() {
+	local first standby
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3 RetainEntries=10
+	hold "$leader" --stop 1s
+	reports "$leader" running
+	first=$leader standby=$((leader % 3 + 1))
+	lines other 300 | propose g "$first" -q --batch 50
+	reports $standby unknown
+	hold $standby --stop 1s
+	sleep 8
+	is "$(holder) $(n_starts)" "$first 1" "the holder and the starts"
+	kill "${keeper[$first]}"
+	until_true has_address $standby || fail "the standby does not take over"
+}
+t "a standby leaves the service alone after retention has dropped the claim" t_lead_retention 4
