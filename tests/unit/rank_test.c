@@ -21,6 +21,8 @@ enum { LINK = 1, CHECK = 2, HOOK = 4, ABSENT = 8 };
 struct keeper {
 	unsigned int faults;
 	u32 priority;
+	unsigned int start_takes;	/* seconds until a start succeeds or fails */
+	u64 started_at;
 	struct lead_facts facts;
 	struct lead_history history;
 	u8 fitness;
@@ -32,6 +34,7 @@ static struct world {
 	struct keeper *leader;
 	struct keeper *last_holder;
 	bool has_command;
+	bool hooks_only;
 	u64 now;		/* seconds */
 	u64 log_room;
 	unsigned int busy;	/* the cores run for so many more ticks */
@@ -96,13 +99,16 @@ static enum lead_holder holder_state(void)
 		return LEAD_HOLDER_NONE;
 	if (w.leader->fitness != RAFT_FIT)
 		return LEAD_HOLDER_UNFIT;
-	return w.leader->faults ? LEAD_HOLDER_STARTING : LEAD_HOLDER_RUNNING;
+	return w.leader->faults || w.leader->facts.starting ? LEAD_HOLDER_STARTING :
+							      LEAD_HOLDER_RUNNING;
 }
 
 static void service_start(struct keeper *k)
 {
 	k->facts.serves = true;
 	k->facts.claimed = true;
+	k->facts.starting = true;
+	k->started_at = w.now;
 	w.moves += w.last_holder && w.last_holder != k;
 	w.last_holder = k;
 	if (w.log_room != UINT64_MAX)
@@ -116,16 +122,30 @@ static void service_stop(struct keeper *k, bool failed)
 
 	f->serves = false;
 	f->failing = false;
+	f->starting = false;
 	lead_history_stopped(&k->history, f, failed ? LEAD_FAILED : orderly);
 }
 
-/* A hook or a program fails one tick after the start. */
+/* A hook or a program fails one tick after the start, unless the start takes longer. */
+static void service_run(struct keeper *k)
+{
+	if (w.now < k->started_at + k->start_takes)
+		return;
+	if (w.has_command && (k->faults & (CHECK | HOOK)) == CHECK) {
+		service_stop(k, true);
+		return;
+	}
+	k->facts.failing = k->faults & HOOK;
+	k->facts.starting &= k->facts.failing;
+}
+
 static void keeper_tick(struct keeper *k)
 {
 	struct lead_facts *f = &k->facts;
 
 	f->now = w.now * SECOND;
 	f->has_command = w.has_command;
+	f->has_address = !w.hooks_only;
 	f->n_nodes = CASE_NODES;
 	f->no_link = k->faults & LINK;
 	f->sick = !w.has_command && k->faults & CHECK;
@@ -134,10 +154,8 @@ static void keeper_tick(struct keeper *k)
 	f->claimed &= k == w.leader;
 	if (f->serves && k != w.leader)
 		service_stop(k, f->failing);
-	else if (f->serves && w.has_command && (k->faults & (CHECK | HOOK)) == CHECK)
-		service_stop(k, true);
 	else if (f->serves)
-		f->failing = k->faults & HOOK;
+		service_run(k);
 	else if (k == w.leader && f->now >= lead_restart_at(&k->history, f))
 		service_start(k);
 	lead_history_observe(&k->history, f);
@@ -235,7 +253,7 @@ static const char *const properties[] = {
 	"if a node can serve, one does",
 	"among nodes with working links, a passing check wins",
 	"an address is on a node with a working link",
-	"a fault on all nodes stops moving the service once each was tried",
+	"after each node was tried, an address stays, and a program moves rarely",
 	"the service recovers when the faults end",
 };
 
@@ -261,7 +279,7 @@ static void try_faults(void)
 	struct keeper *k = w.keepers;
 	bool same = k[0].faults == k[1].faults && k[1].faults == k[2].faults;
 	bool can_pass = some_node_lacks(LINK | CHECK);
-	unsigned int moves, outage;
+	unsigned int i, moves, outage;
 
 	if (some_node_lacks(LINK | CHECK | HOOK)) {
 		judge(SERVES, longest_outage(SETTLED, LINK | CHECK | HOOK) <= OUTAGE_MAX);
@@ -273,12 +291,16 @@ static void try_faults(void)
 	if (!w.has_command && some_node_lacks(LINK))
 		judge(can_pass ? CHECK_WINS : LINK_WINS, outage <= OUTAGE_MAX);
 	moves = w.moves;
-	/* Longer than the longest pause.  A program is tried elsewhere again after half an hour. */
+	/* Longer than the longest pause. */
 	longest_outage(320, 0);
-	judge(SETTLES, w.moves == moves && (!same || moves <= CASE_NODES));
+	judge(SETTLES, w.has_command ? w.moves <= moves + 2 * CASE_NODES :
+				       w.moves == moves && (!same || moves <= CASE_NODES));
 	for_each_keeper(k)
 		k->faults &= ABSENT;
 	longest_outage(60, 0);
+	/* A pause may just have ended, so that a preferred node is taking the service back. */
+	for (i = 0; i < 3 && w.busy; i++)
+		world_tick();
 	judge(RECOVERS, holder_state() == LEAD_HOLDER_RUNNING);
 }
 
@@ -322,7 +344,7 @@ static void test_another_try(void)
 	struct keeper *k = all_tried(true);
 
 	k->faults = 0;
-	longest_outage(1800, 0);
+	longest_outage(320, 0);
 	ok(w.leader == k, "a program reaches a standby that was repaired");
 	k = all_tried(false);
 	longest_outage(24 * 3600, 0);
@@ -337,6 +359,72 @@ static void test_another_try(void)
 		k->faults = 0;
 	longest_outage(SETTLED, 0);
 	ok(w.leader == w.keepers, "the preferred node gets the service back after the outage");
+}
+
+/* Node 1 has @fault for a moment, and its standbys always.  Returns the outage. */
+static unsigned int outage_with_broken_standbys(unsigned int fault)
+{
+	struct keeper *k;
+
+	for_each_keeper(k)
+		k->faults = fault;
+	while (w.leader == w.keepers)
+		world_tick();
+	world_tick();
+	w.keepers[0].faults = 0;
+	return longest_outage(SETTLED, fault);
+}
+
+static void test_broken_standbys(void)
+{
+	world_new(true, 0);
+	ok(outage_with_broken_standbys(CHECK) < 60, "a program returns from broken standbys");
+	world_new(false, 0);
+	w.hooks_only = true;
+	ok(outage_with_broken_standbys(HOOK) < 60, "a service of hooks alone returns");
+	world_new(false, 0);
+	longest_outage(60, 0);
+	ok(outage_with_broken_standbys(HOOK) < 60, "an address returns if its hook has worked");
+
+	world_new(true, -1);
+	w.keepers[0].faults = CHECK;
+	w.keepers[1].start_takes = 500;
+	longest_outage(490, 0);
+	ok(w.moves == 1, "another try does not interrupt a slow start");
+}
+
+/* The preferred node has @fault, which shows after @start_takes.  Returns its starts in a day. */
+static unsigned int starts_of_broken_favorite(bool has_command, unsigned int fault,
+					      unsigned int start_takes)
+{
+	world_new(has_command, -1);
+	w.keepers[0].faults = fault;
+	w.keepers[0].start_takes = start_takes;
+	longest_outage(24 * 3600, 0);
+	return (w.moves + 1) / 2;
+}
+
+static void test_broken_favorite(void)
+{
+	struct keeper *k = w.keepers;
+
+	ok(starts_of_broken_favorite(false, HOOK, 0) < 16,
+	   "a preferred node with a failing hook rarely takes a working address");
+	ok(starts_of_broken_favorite(true, CHECK, 0) < 16,
+	   "a preferred node with a failing program rarely takes a working service");
+	ok(starts_of_broken_favorite(true, CHECK, 600) < 6,
+	   "it does so more rarely if its start takes long to fail");
+	k->faults = 0;
+	k->start_takes = 0;
+	k[1].faults = LINK;
+	k[2].faults = LINK;
+	ok(longest_outage(400, LINK) <= OUTAGE_MAX, "a long pause does not delay a failover");
+	k[1].faults = 0;
+	k->faults = CHECK;
+	longest_outage(20, 0);
+	k->faults = 0;
+	longest_outage(60, 0);
+	ok(w.leader == k, "a node on which the service has worked starts with a short pause again");
 }
 
 static void test_scarce_log(void)
@@ -368,6 +456,8 @@ int main(void)
 {
 	test_combinations();
 	test_another_try();
+	test_broken_standbys();
+	test_broken_favorite();
 	test_scarce_log();
 	world_free();
 	return tap_done();

@@ -32,6 +32,7 @@ static struct lead_facts facts_of(const struct lead *l)
 	return (struct lead_facts) {
 		.now = lead_clock(),
 		.has_command = l->command,
+		.has_address = l->node.n_addresses,
 		.preempt_ms = l->preempt_ms,
 		.n_nodes = st->n_peers,
 		.serves = serves,
@@ -39,6 +40,7 @@ static struct lead_facts facts_of(const struct lead *l)
 		.no_link = l->no_link,
 		.sick = !l->command && lead_check_failed(l),
 		.failing = serves && is_failing(l),
+		.starting = serves && !l->record.report.up,
 		.log_full = st->state & RAFT_STATUS_FULL,
 		.log_room = lead_log_room(l),
 		.holder = leads || serves ? LEAD_HOLDER_NONE : lead_log_holder(l),

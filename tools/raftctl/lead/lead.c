@@ -114,6 +114,8 @@ static int keeper_run(struct lead *l, const struct lead_options *opt)
 	lead_cgroup_kill(&l->node);
 	lead_process_unguard(l);
 	lead_saved_note_running(l->node.name, NULL);
+	if (lead_exit_signal)
+		lead_record_forget_failures(&l->node.snap.st);
 	/* Without systemd, --disable comes before the keeper's end. */
 	if (opt->saved && access(lead_saved_path(l->node.name), F_OK))
 		lead_record_delete(l->node.name, l->node.snap.st.node_id);

@@ -4,7 +4,7 @@
  *
  * Only a start shows whether a hook or a program works.  So a node that has not been tried ranks
  * above a failing holder, and a node that has been tried ranks below it.  A fault that all nodes
- * have therefore moves the service once to each node, and then leaves it in place.
+ * have therefore moves the service once to each node.  Further tries come ever more rarely.
  *
  * Every move writes to the log, which the kernel does not compact if it has other commands than the
  * keepers'.  Repeated moves and restarts then slow down, so that they never fill the log.
@@ -17,10 +17,12 @@
 
 #define FIRST_PAUSE_MS		10000
 #define LONGEST_PAUSE_MS	300000
+#define BROKEN_PAUSE_MS		(24 * 3600 * 1000ULL)
+#define PAUSE_PER_START		10	/* the least ratio of a pause to the failed start */
 #define FIRST_RESTART_MS	1000
 #define LONGEST_RESTART_MS	30000
 #define OUTAGE_OVER_MS		10000	/* a service that has run for so long works */
-#define TRY_AGAIN_MS		1800000
+#define RESTARTS_PER_TRY	10	/* a standby waits this many times as long as the holder */
 #define WEEK_MS			(7 * 24 * 3600 * 1000ULL)
 #define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
 #define SCARCE_STARTS		16
@@ -111,19 +113,48 @@ struct lead_standing lead_rank(const struct lead_history *h, const struct lead_f
 					standing(LEAD_LAST, s.cause);
 }
 
+/* The fault of a standby may have passed, while the holder's is permanent. */
+static bool retry_is_due(const struct lead_history *h, const struct lead_facts *f)
+{
+	/* The address may answer although its hook has always had a wrong exit status. */
+	if (f->has_address && !f->has_command && !h->has_worked)
+		return false;
+	/* A preferred node would interrupt a start that may yet succeed. */
+	if (f->holder == LEAD_HOLDER_STARTING || f->holder == LEAD_HOLDER_RUNNING)
+		return false;
+	return f->now >= lead_restart_at(h, f) &&
+	       !within(f, h->failed_at, MIN(RESTARTS_PER_TRY * h->restart_ms, LONGEST_PAUSE_MS));
+}
+
 static bool deserves_another_try(const struct lead_history *h, const struct lead_facts *f)
 {
 	/* The start may have failed only for lack of the link, or of the local server. */
 	if ((h->no_link && !f->no_link) || (h->sick && !f->sick))
 		return true;
-	/* A failing program runs nowhere, so a rare try on another node interrupts nothing. */
-	if (f->has_command && !within(f, h->failed_at, TRY_AGAIN_MS))
-		return true;
-	return !within(f, h->running_since, OUTAGE_OVER_MS);
+	return retry_is_due(h, f) || !within(f, h->running_since, OUTAGE_OVER_MS);
+}
+
+static void observe_service(struct lead_history *h, const struct lead_facts *f)
+{
+	bool works = f->serves && !f->starting && !f->failing;
+
+	h->ran_elsewhere |= f->holder == LEAD_HOLDER_RUNNING;
+	h->has_worked |= works || h->ran_elsewhere;
+	if (!f->serves)
+		h->serves_since = f->now;
+	if (!f->starting)
+		h->start_ms = 0;
+	else if (!f->failing)
+		h->start_ms = (f->now - h->serves_since) / RAFT_NS_PER_MS;
+	if (!works)
+		h->works_since = f->now;
+	if (!within(f, h->works_since, LONGEST_PAUSE_MS))
+		h->pause_ms = 0;
 }
 
 void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 {
+	observe_service(h, f);
 	if (f->no_link || f->sick)
 		h->good_since = f->now;
 	if (f->holder != LEAD_HOLDER_RUNNING)
@@ -140,23 +171,38 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 	h->sick = f->sick;
 }
 
-/* After a fault both delays double, unless they have been over for LONGEST_PAUSE_MS. */
+/*
+ * A preferred node takes the service back after its pause.  If the service cannot start there, each
+ * try interrupts a working service, so that pause grows much further.
+ */
+static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
+{
+	uint64_t ms = MAX(2 * h->pause_ms, FIRST_PAUSE_MS);
+
+	if (h->tried)
+		ms = MAX(ms, PAUSE_PER_START * h->start_ms);
+	return MIN(ms, h->tried && interrupted ? BROKEN_PAUSE_MS : LONGEST_PAUSE_MS);
+}
+
+/* After a fault both delays double, unless they have long been over.  A failed start is no rest. */
 void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 			  enum lead_ending ending)
 {
 	uint64_t over = MAX(h->failed_at + h->pause_ms * RAFT_NS_PER_MS, lead_restart_at(h, f));
 	uint64_t least_ms = MAX(repeat_delay_ms(h, f), FIRST_RESTART_MS);
+	bool interrupted = h->ran_elsewhere;
 
 	h->tried = ending == LEAD_FAILED;
+	h->ran_elsewhere = false;
 	h->running_since = f->now;
 	h->unfit_since = f->now;
 	if (ending == LEAD_ENDED)
 		return;
-	if (!within(f, over, LONGEST_PAUSE_MS)) {
+	if (!within(f, over, MAX(h->pause_ms, LONGEST_PAUSE_MS) + h->start_ms)) {
 		h->pause_ms = 0;
 		h->restart_ms = 0;
 	}
-	h->pause_ms = MIN(MAX(2 * h->pause_ms, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+	h->pause_ms = next_pause_ms(h, interrupted);
 	h->restart_ms = h->tried ? MIN(MAX(2 * h->restart_ms, least_ms), longest_restart_ms(f)) : 0;
 	h->failed_at = f->now;
 }

@@ -64,6 +64,7 @@ enum lead_ending {
  * struct lead_facts - a keeper's observations at one moment
  * @now: the time in ns
  * @has_command: the service has a program
+ * @has_address: the service has a floating address
  * @preempt_ms: --preempt-delay
  * @n_nodes: the number of members
  * @serves: the service is on this node
@@ -71,6 +72,7 @@ enum lead_ending {
  * @no_link: a link that the service needs is down
  * @sick: the check of a service without a program fails
  * @failing: a hook, an address or the program of the service on this node fails
+ * @starting: the service on this node waits for --post-up or for its first check
  * @log_full: the log has no room for a claim
  * @log_room: the free bytes of a log that is due for compaction, else UINT64_MAX
  * @holder: the state of the service if another node leads
@@ -78,6 +80,7 @@ enum lead_ending {
 struct lead_facts {
 	uint64_t now;
 	bool has_command;
+	bool has_address;
 	uint32_t preempt_ms;
 	uint32_t n_nodes;
 	bool serves;
@@ -85,6 +88,7 @@ struct lead_facts {
 	bool no_link;
 	bool sick;
 	bool failing;
+	bool starting;
 	bool log_full;
 	uint64_t log_room;
 	enum lead_holder holder;
@@ -96,6 +100,11 @@ struct lead_facts {
  * @pause_ms: for how long after @failed_at it leaves the service to a fit node
  * @restart_ms: for how long after @failed_at it may not start the service
  * @tried: the last start here has failed, and the service has not worked anywhere since
+ * @has_worked: the service has worked on some node
+ * @ran_elsewhere: it has worked on another node since it last stopped here
+ * @start_ms: for how long the last start here was pending; 0 if it has succeeded
+ * @serves_since: since when the service has been on this node
+ * @works_since: since when it has been working here
  * @no_link: as in the previous facts
  * @sick: likewise
  * @good_since: since when the links and the check have been good
@@ -108,6 +117,11 @@ struct lead_history {
 	uint64_t pause_ms;
 	uint64_t restart_ms;
 	bool tried;
+	bool has_worked;
+	bool ran_elsewhere;
+	uint64_t start_ms;
+	uint64_t serves_since;
+	uint64_t works_since;
 	bool no_link;
 	bool sick;
 	uint64_t good_since;

@@ -47,7 +47,7 @@ void lead_record_write(const struct raft_ioc_status *st, const struct lead_recor
 	close(fd);
 }
 
-/* The service's settings have changed, and no keeper runs. */
+/* An operator has stopped the keeper or changed its settings, and may have repaired the node. */
 void lead_record_forget_failures(const struct raft_ioc_status *st)
 {
 	struct lead_record record;

@@ -43,6 +43,37 @@ t_rank_pause() {
 }
 t "a pause never keeps the address on a node without a link" t_rank_pause 4
 
+t_rank_broken_standby() {
+	rm -rf /run/raft
+	ADDRESSES=()
+	cluster g 3
+	hold 1 --stop 1s --post-up "test -e $TMP/once || ! touch $TMP/once"
+	keeper_says 1 '--post-up has failed'
+	hold 2 --stop 1s --post-up false
+	keeper_says 2 '--post-up has failed'
+	reports 3 running
+}
+t "a service returns from a broken standby to a node whose hook has failed once" t_rank_broken_standby
+
+t_rank_broken_favorite() {
+	rm -rf /run/raft
+	ADDRESSES=()
+	cluster g 3
+	hold 2 --stop 1s --post-up true
+	reports 3 running
+	ctl 1 set g Priority=5
+	hold 1 --stop 1s --hook-timeout 4s --post-up 'sleep 700'
+	keeper_says 1 'pausing for'
+	grep -q 'pausing for [345]. s' "$TMP/keeper.1" || fail "after a start of 4 s: $(grep pausing "$TMP/keeper.1")"
+	kill "${keeper[1]}"
+	wait "${keeper[1]}" || :
+	: >"$TMP/keeper.1"
+	hold 1 --stop 1s --post-up true
+	keeper_says 1 'the service starts'
+	! grep pausing "$TMP/keeper.1" || fail "a restart does not end the pause"
+}
+t "a slow failed start lengthens the pause, and a restart ends it" t_rank_broken_favorite
+
 # verdicts RESULT...: what the keeper says while its checks have these results, each named by its number.
 verdicts() {
 	printf '%s\n' "$@" | cat -n >"$TMP/results"
