@@ -68,7 +68,8 @@ enum last_log {
 
 enum last_log_use {
 	LAST_LOG_START,		/* a start, as at boot */
-	LAST_LOG_BY_HAND,	/* a plain up, by which the operator accepts any log of this node */
+	LAST_LOG_BY_HAND,	/* a plain up, which accepts a new or a moved log */
+	LAST_LOG_AS_NODE,	/* the same, but the operator has chosen the node id */
 	LAST_LOG_READ,		/* a copy, by a command that has --log */
 };
 

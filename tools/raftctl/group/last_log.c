@@ -30,16 +30,16 @@ enum last_log last_log_compare(const struct raft_conf *conf, const char *log,
 		return LAST_LOG_SAME;
 	if (ran_as_other_node(place, conf, log))
 		return LAST_LOG_OTHER_NODE;
-	if (ctl_place_has_other(place, conf, log))
-		return LAST_LOG_ELSEWHERE;
 	file.fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (file.fd < 0)
 		return errno == ENOENT ? LAST_LOG_MISSING : LAST_LOG_SAME;
 	raft_logfile_is_blank(file.fd, lseek(file.fd, 0, SEEK_END), &file.blank);
-	if (file.blank)
-		found = LAST_LOG_MISSING;
-	else if (ctl_place_is_newer(place, conf, &file))
+	if (!file.blank && ctl_place_is_newer(place, conf, &file))
 		found = LAST_LOG_NEWER;
+	else if (ctl_place_has_other(place, conf, log))
+		found = LAST_LOG_ELSEWHERE;
+	else if (file.blank)
+		found = LAST_LOG_MISSING;
 	close(file.fd);
 	return found;
 }
@@ -81,13 +81,20 @@ static void override_print(enum last_log found, const char *name, const char *lo
 			 name, name);
 }
 
+static bool is_acceptable(enum last_log found, enum last_log_use use)
+{
+	if (found == LAST_LOG_SAME || found == LAST_LOG_NEWER)
+		return found == LAST_LOG_SAME;
+	return use == LAST_LOG_AS_NODE || (use == LAST_LOG_BY_HAND && found != LAST_LOG_OTHER_NODE);
+}
+
 /* Returns CTL_OK, or explains why @log is not for this @use. */
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use)
 {
 	struct ctl_place place;
 	enum last_log found = last_log_compare(conf, log, &place);
 
-	if (found == LAST_LOG_SAME || (use == LAST_LOG_BY_HAND && found != LAST_LOG_OTHER_NODE))
+	if (is_acceptable(found, use))
 		return CTL_OK;
 	finding_print(found, conf, log, &place);
 	override_print(found, conf->name, log, use);

@@ -123,13 +123,19 @@ void ctl_module_load(const char *path)
 	unsupported_kernel_tell();
 }
 
+static enum last_log_use start_kind(const struct ctl_up_options *opt)
+{
+	if (opt->boot)
+		return LAST_LOG_START;
+	return opt->named && opt->by_address ? LAST_LOG_BY_HAND : LAST_LOG_AS_NODE;
+}
+
 static int log_open(const struct raft_conf *conf, const char *path,
 		    const struct ctl_up_options *opt, struct raft_logfile *log)
 {
 	int ret;
 
-	if ((opt->boot || (opt->named && opt->by_address && !opt->log)) &&
-	    last_log_check(conf, path, opt->boot ? LAST_LOG_START : LAST_LOG_BY_HAND))
+	if ((opt->boot || !opt->log) && last_log_check(conf, path, start_kind(opt)))
 		return CTL_FAILED;
 	ret = raft_logfile_open(log, path, opt->no_create ? 0 : conf->log_size);
 	if (ret == -EUCLEAN) {

@@ -173,7 +173,7 @@ static int peers_check(const struct log_check *c)
 	return refuse(c, RAFT_OP_START, -EXDEV, c->path);
 }
 
-/* Only a warning, because a start by hand accepts such a log. */
+/* Only a warning, because a start by hand can accept such a log. */
 static void boot_warn(const struct log_check *c)
 {
 	const struct raft_conf *conf = c->conf;

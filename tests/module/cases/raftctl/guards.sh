@@ -26,7 +26,7 @@ is_blank() { cmp -n $(($2 << 20)) "$1" /dev/zero || fail "$1 is not blank"; }
 t_guard_last_log() {
 	local lib=$TMP/node2/lib
 	local -a readers=("resize g 2M" "$RECOVER" "$RECOVER --create")
-	local -a starters=("up --boot g" "join g 10.77.0.1" "renumber g 2=10.77.0.2")
+	local -a starters=("up --boot g" "up g" "up --all" "join g 10.77.0.1" "renumber g 2=10.77.0.2")
 	create --force
 	joins 2 --learner
 	# A second group must not keep a start from being noted.
@@ -42,6 +42,12 @@ t_guard_last_log() {
 	grep 'add --log /var/lib/raft/g.log' "$TMP/err"
 	on 2 "$RECOVER" --log /var/lib/raft/g.log
 	on 2 resize g 2M --log /var/lib/raft/g.log
+	# The newer log is still at its path, but Log names the old one.
+	mv "$lib/g.log" "$TMP/old"
+	mv "$TMP/new" "$lib/g.log"
+	echo "Log = $TMP/old" >>"$TMP/node2/etc/g.conf"
+	all_refuse 2 1 'is an old log' "up g"
+	on 2 up g --log "$TMP/old"
 }
 t "an existing log is opened only if the node last ran with it, or with --log" t_guard_last_log 2
 
