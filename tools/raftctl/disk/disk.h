@@ -66,6 +66,8 @@ int storage_find(const struct raft_conf *conf, struct node_storage *storage);
 /* May a new node write there?  If it fails later, storage_remove() leaves all as it was. */
 int storage_check(const char *name, struct node_storage *storage);
 void storage_remove(const struct node_storage *storage);
+void storage_remove_unused(const struct node_storage *s);
+bool storage_has_snapshot(const struct node_storage *s);
 
 /* members.c */
 int stored_members_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data);

@@ -4,8 +4,12 @@
  */
 #include "disk.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "format/snapshot_head.h"
 
 int storage_find(const struct raft_conf *conf, struct node_storage *s)
 {
@@ -40,6 +44,14 @@ int storage_check(const char *name, struct node_storage *s)
 	return code;
 }
 
+/* Snapshots that have outlived their log may be the last copy of the data. */
+bool storage_has_snapshot(const struct node_storage *s)
+{
+	struct stat st;
+
+	return (!stat(s->path[1], &st) && st.st_size) || (!stat(s->path[2], &st) && st.st_size);
+}
+
 void storage_remove(const struct node_storage *s)
 {
 	struct stat st;
@@ -51,4 +63,31 @@ void storage_remove(const struct node_storage *s)
 			raft_logfile_dir_sync(s->path[i]);
 	if (!s->is_inherited)
 		device_discard(s->path[0], s->group_id, s->node);
+}
+
+/* Is the file missing, still without a header, or a snapshot of this group? */
+static bool snapshot_is_of(const char *path, uint64_t group_id)
+{
+	struct raft_snapshot_head_le head = { };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t len;
+
+	if (fd < 0)
+		return errno == ENOENT;
+	len = read(fd, &head, sizeof(head));
+	close(fd);
+	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
+}
+
+/* Remove the storage of an attempt whose group never ran, unless another group has used it. */
+void storage_remove_unused(const struct node_storage *s)
+{
+	const char *log = s->path[0];
+	struct stat st;
+
+	if ((stat(log, &st) ? errno == ENOENT :
+	     !st.st_size || ctl_identity_at(log, 0, 0) || ctl_identity_at(log, s->group_id, 0) ||
+	     ctl_identity_at(log, s->group_id, s->node)) &&
+	    snapshot_is_of(s->path[1], s->group_id) && snapshot_is_of(s->path[2], s->group_id))
+		storage_remove(s);
 }

@@ -15,10 +15,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include "format/snapshot_head.h"
 
 #define COMMIT_TIMEOUT_MS	120000
 #define TEXT_MAX		16384
@@ -36,33 +33,6 @@ struct creation {
 	bool resumed;		/* The storage is from an interrupted attempt. */
 	bool published;		/* NAME.conf exists, so the group may have grown since. */
 };
-
-/* Is the file missing, still without a header, or a snapshot of this group? */
-static bool snapshot_is_of(const char *path, uint64_t group_id)
-{
-	struct raft_snapshot_head_le head = { };
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t len;
-
-	if (fd < 0)
-		return errno == ENOENT;
-	len = read(fd, &head, sizeof(head));
-	close(fd);
-	return len >= 0 && (!head.group_id || le64_to_cpu(head.group_id) == group_id);
-}
-
-/* Remove the storage of an attempt whose group never ran, unless another group has used it. */
-static void draft_discard(const struct node_storage *s)
-{
-	const char *log = s->path[0];
-	struct stat st;
-
-	if ((stat(log, &st) ? errno == ENOENT :
-	     !st.st_size || ctl_identity_at(log, 0, 0) || ctl_identity_at(log, s->group_id, 0) ||
-	     ctl_identity_at(log, s->group_id, s->node)) &&
-	    snapshot_is_of(s->path[1], s->group_id) && snapshot_is_of(s->path[2], s->group_id))
-		storage_remove(s);
-}
 
 static bool text_read(const char *path, char text[TEXT_MAX])
 {
@@ -127,7 +97,7 @@ bool create_abandon(const char *name)
 	if (ctl_group_runs(name) || (ctl_identity_at(s.path[0], s.group_id, s.node) &&
 				     !ctl_identity_is_unused(s.path[0], s.group_id, s.node)))
 		return false;
-	draft_discard(&s);
+	storage_remove_unused(&s);
 	unlink(setup_path(name, ".creating", path));
 	return true;
 }
@@ -147,7 +117,7 @@ static int draft_examine(struct creation *c)
 		return CTL_OK;
 	if (!ctl_identity_at(storage.path[0], draft.group_id, draft.node)) {
 		if (!c->published && !ctl_group_runs(name))
-			draft_discard(&storage);
+			storage_remove_unused(&storage);
 		return CTL_OK;
 	}
 	code = conf_plan(c, draft.group_id);

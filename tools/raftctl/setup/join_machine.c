@@ -9,7 +9,6 @@
  */
 #include "join.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 /* The machine before this command.  An empty node has never stored an entry. */
@@ -73,14 +72,6 @@ static int classify(const struct join *j, const struct join_node *n, enum join_s
 	ctl_warn("%s: runs with another Id or Node than its file has: raftctl down %s first",
 		 conf->name, conf->name);
 	return CTL_FAILED;
-}
-
-/* Snapshots that have outlived their log may be the last copy of the data. */
-static bool has_snapshot(const struct node_storage *s)
-{
-	struct stat st;
-
-	return (!stat(s->path[1], &st) && st.st_size) || (!stat(s->path[2], &st) && st.st_size);
 }
 
 static bool has_other_address(const struct join *j, const struct join_node *n)
@@ -172,7 +163,7 @@ static bool is_outdated(const struct join *j, const struct join_node *n)
 
 static int start_over(struct join *j, const struct join_node *n)
 {
-	if (!has_snapshot(&n->storage))
+	if (!storage_has_snapshot(&n->storage))
 		join_node_discard(n);
 	if (!j->args.address && !raft_addr_is_local(&j->listen))
 		j->listen.family = 0;
@@ -203,7 +194,7 @@ static void start_undo(const struct join *j, const struct join_node *n)
 {
 	if (j->plan->undo != UNDO_NOTHING)
 		join_node_stop(n);
-	if (j->plan->undo == UNDO_DISCARD && !has_snapshot(&n->storage) &&
+	if (j->plan->undo == UNDO_DISCARD && !storage_has_snapshot(&n->storage) &&
 	    ctl_identity_is_empty(n->storage.path[0], n->conf.group_id, n->conf.node))
 		join_node_discard(n);
 	if (*n->new_keys)
