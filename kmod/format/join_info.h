@@ -24,6 +24,7 @@
  * @retain_bytes: the sender's setting
  * @members: the current configuration, see raft_membership_encode()
  * @source: the address that the query came from; absent before interface version 7
+ * @log_used: bytes of the sender's entries, at most its snapshot_at threshold; absent up to 0.2
  *
  * A receiver ignores further bytes, so later versions can add fields.
  */
@@ -37,8 +38,9 @@ struct raft_join_info {
 	__le64 retain_bytes;
 	u8 members[RAFT_CONFIG_BYTES];
 	u8 source[RAFT_ADDR_BYTES];
+	__le64 log_used;
 };
 
-static_assert(sizeof(struct raft_join_info) == 64 + RAFT_CONFIG_BYTES);
+static_assert(sizeof(struct raft_join_info) == 72 + RAFT_CONFIG_BYTES);
 
 #endif /* _RAFT_FORMAT_JOIN_INFO_H */

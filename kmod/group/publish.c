@@ -312,6 +312,7 @@ void raft_publish_now(struct raft_group_priv *p)
 
 		raft_wal_hint_commit(g->wal, p->st.commit_hint);
 		raft_wal_stat(g->wal, &wal);
+		p->requests.log_used = wal.used;
 		tell_disk(p, &wal);
 		raft_snapshot_policy_pass(p, &wal);
 	}

@@ -216,6 +216,7 @@ struct raft_join_failure {
  * @join_failure: kept in case the answer is lost
  * @join_seq: number of the last JOIN, or answer to one
  * @log_size: size of the log in bytes, which a joining machine adopts
+ * @log_used: bytes of the entries in the log, as of the last publication
  * @failed: @core has failed; the owner writes, anyone reads
  * @room: changes when a refused proposal is worth another try
  * @full: the last proposal was refused for lack of room; anyone reads
@@ -255,6 +256,7 @@ struct raft_requests {
 	struct raft_join_failure join_failure;
 	u64 join_seq;
 	u64 log_size;
+	u64 log_used;
 	bool failed;
 	u64 room;
 	bool full;

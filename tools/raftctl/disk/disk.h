@@ -143,6 +143,27 @@ int snapshot_file_write(int fd, u64 offset, const void *data, size_t len);
 int snapshot_file_finish(int fd, const struct log_writer *w, const struct raft_snapshot *of,
 			 u32 image);
 
+/* log_size.c - how large a new log must be. */
+
+struct leader_log {
+	u64 size;
+	u64 used;	/* bytes; older modules do not report it */
+	u64 retain_entries, retain_bytes;
+};
+
+#define LEADER_LOG_UNKNOWN	UINT64_MAX
+
+/* Parse the value of --log-size.  Returns an exit code. */
+int log_size_parse(const char *text, uint64_t *bytes);
+bool log_retains(const struct raft_ioc_start *settings);
+/* The smallest log that holds these entries, and keeps them under the retention of @settings. */
+u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings);
+/* The smallest log in which a node with @settings retains the leader's entries, or 0 for any. */
+u64 log_size_to_join(const struct leader_log *leader, const struct raft_ioc_start *settings);
+/* Returns CTL_OK, or explains why @log is too small for the new node of @conf. */
+int log_size_join_check(const struct leader_log *leader, const struct raft_conf *conf,
+			const char *log);
+
 /* log_copy.c - copies a log into a file of another size.  Errors are as of offline_log_scan(). */
 
 struct log_copy {
@@ -151,9 +172,6 @@ struct log_copy {
 	u64 needed;			/* the smallest size for the copy */
 	bool for_retention;		/* the entries would fit in less, but not stay */
 };
-
-/* The smallest log that holds these entries, and keeps them under the retention of @settings. */
-u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings);
 
 /* Only check the log, and set @c->needed.  @running: the node may be writing the log. */
 int log_copy_measure(struct log_copy *c, int from, bool running);

@@ -9,28 +9,12 @@
 
 #include <errno.h>
 
-/* The headers and the reserve for no-ops, which the kernel counts as used. */
-#define OVERHEAD_BYTES	(80u << 10)
-
 struct pass {
 	struct log_copy *copy;
 	const struct raft_logfile *to;	/* NULL: only measure */
 	struct log_writer writer;
 	u64 bytes;			/* of the records so far */
 };
-
-/* Above SnapshotAt, a node with a retention limit drops half of its entries, whatever the limit. */
-u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings)
-{
-	struct raft_conf conf = { .settings = *settings };
-	u32 percent;
-
-	if (!settings->retain_entries && !settings->retain_bytes)
-		return log_writer_size(entries, bytes);
-	raft_conf_defaults(&conf);
-	percent = conf.settings.snapshot_at;
-	return log_writer_size(entries * 100 / percent, (bytes + OVERHEAD_BYTES) * 100 / percent);
-}
 
 /* A copy that is no smaller than the log makes the node drop nothing that it would have kept. */
 static void size_choose(struct log_copy *c, u64 bytes)

@@ -175,14 +175,3 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 	}
 	return *text ? duplicate_check(conf) : setup_error(path, ENOMEM);
 }
-
-int setup_log_size_parse(const char *text, uint64_t *bytes)
-{
-	if (raft_size_parse(text, bytes) || *bytes < RAFT_LOG_MIN || *bytes > 1ull << 50 ||
-	    *bytes % 4096) {
-		ctl_warn("--log-size is \"%s\", expected a multiple of 4K from 1M up, such as 64M",
-			 text);
-		return CTL_USAGE;
-	}
-	return CTL_OK;
-}

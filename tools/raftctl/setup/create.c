@@ -331,7 +331,7 @@ int create_options_parse(int argc, char **argv, struct create_options *opt)
 			opt->module = optarg;
 		else if (c == 'f')
 			opt->force = true;
-		else if (c != 's' || setup_log_size_parse(optarg, &opt->log_size))
+		else if (c != 's' || log_size_parse(optarg, &opt->log_size))
 			return CTL_USAGE;
 	}
 	return CTL_OK;

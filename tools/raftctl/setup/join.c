@@ -175,7 +175,7 @@ static int option_parse(struct join_args *args, int c)
 	case 't':
 		return ctl_ms_parse("--timeout", optarg, &args->timeout_ms);
 	case 's':
-		return setup_log_size_parse(optarg, &args->log_size);
+		return log_size_parse(optarg, &args->log_size);
 	case 'l':
 		args->up.log = optarg;
 		return CTL_OK;

@@ -36,7 +36,7 @@ struct join_group {
 	uint32_t sender;
 	uint32_t leader;
 	uint32_t highest_id;
-	uint64_t log_size;
+	struct leader_log log;
 	struct raft_ioc_start settings;
 	struct raft_ioc_member seen_as;	/* The source of the query, if the member has told it. */
 	unsigned int n;
@@ -153,6 +153,7 @@ struct join_node {
 };
 
 /* join_node.c */
+int join_node_size_check(const struct join *j, const struct join_node *n);
 int join_node_keys(const struct join *j, struct join_node *n);
 bool join_node_stop(const struct join_node *n);
 bool join_node_discard(const struct join_node *n);

@@ -141,6 +141,9 @@ static int group_consult(struct join *j, const struct join_node *n)
 {
 	if (j->plan->consult == ASK_FOR_ID)
 		return join_discover(j);
+	/* For the size of the leader's log. */
+	if (j->plan->start == START_ANY_LOG && log_retains(&n->conf.settings))
+		join_probe(j);
 	/* Without keys, the start will fail and name the missing file. */
 	if (j->plan->consult == ASK_NOTHING || host_is_self(j, n) || !j->token.ring.n)
 		return CTL_OK;
@@ -218,6 +221,8 @@ static int node_join(struct join *j, struct join_node *n)
 	/* Once started, the node would receive entries, and its new log would have to stay. */
 	if (listed && j->args.role == RAFT_JOIN_WITNESS && join_role_of(listed) != j->args.role)
 		return join_role_refuse(j);
+	if (plan->start == START_ANY_LOG && join_node_size_check(j, n))
+		return CTL_FAILED;
 	code = node_start(j, n);
 	if (code) {
 		start_undo(j, n);

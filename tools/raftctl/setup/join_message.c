@@ -86,7 +86,7 @@ static bool datagram_open(const struct raft_keyring *ring, u8 *buf, const struct
 static bool group_decode(const u8 *command, u32 len, struct join_group *g)
 {
 	struct raft_membership conf;
-	struct raft_join_info info = { };
+	struct raft_join_info info = { .log_used = cpu_to_le64(LEADER_LOG_UNKNOWN) };
 
 	if (len < offsetof(struct raft_join_info, source))
 		return false;
@@ -97,11 +97,12 @@ static bool group_decode(const u8 *command, u32 len, struct join_group *g)
 		return false;
 	g->leader = le32_to_cpu(info.leader);
 	g->highest_id = le32_to_cpu(info.highest_id);
-	g->log_size = le64_to_cpu(info.log_size);
 	g->settings.election_timeout_ms = le32_to_cpu(info.election_timeout_ms);
 	g->settings.heartbeat_ms = le32_to_cpu(info.heartbeat_ms);
 	g->settings.retain_entries = le64_to_cpu(info.retain_entries);
 	g->settings.retain_bytes = le64_to_cpu(info.retain_bytes);
+	g->log = (struct leader_log){ le64_to_cpu(info.log_size), le64_to_cpu(info.log_used),
+				      g->settings.retain_entries, g->settings.retain_bytes };
 	for (g->n = 0; g->n < conf.n; g->n++) {
 		if (raft_addr_unpack(&g->members[g->n], conf.m[g->n].addr))
 			return false;

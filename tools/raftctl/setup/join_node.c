@@ -92,16 +92,27 @@ static int id_choose(struct join *j, struct raft_ioc_member *self)
 /* A smaller log than the leader's might not hold its entries.  A witness stores no commands. */
 static uint64_t log_size_choose(const struct join *j)
 {
-	uint64_t size = j->group.log_size & ~4095ull;
+	uint64_t size = j->group.log.size & ~4095ull;
 
 	if (j->args.log_size || j->text)
 		return j->args.log_size;
 	if (!j->group.n)
 		ctl_warn("%s: warning: node %u runs a version that does not tell its log size.  This node gets the default: if the members' logs are larger, use raftctl resize",
 			 j->conf.name, j->group.sender);
-	if (j->args.role == RAFT_JOIN_WITNESS && size > RAFT_CONF_LOG_SIZE)
-		return 0;
+	if (j->args.role == RAFT_JOIN_WITNESS)
+		size = min_t(u64, size, RAFT_CONF_LOG_SIZE);
+	else
+		size = max_t(u64, size, log_size_to_join(&j->group.log, &j->group.settings));
 	return size == RAFT_CONF_LOG_SIZE ? 0 : size;
+}
+
+int join_node_size_check(const struct join *j, const struct join_node *n)
+{
+	const struct raft_ioc_member *listed = join_member(&j->group, n->self.id);
+
+	if ((listed && !j->args.role ? join_role_of(listed) : j->args.role) == RAFT_JOIN_WITNESS)
+		return CTL_OK;
+	return log_size_join_check(&j->group.log, &n->conf, j->args.up.log ?: n->storage.path[0]);
 }
 
 /* Decide on the node's configuration, without changing anything.  The caller frees @text. */
@@ -123,8 +134,8 @@ static int node_plan(struct join *j, struct join_node *n, char **text)
 	contents.log_size = log_size_choose(j);
 	setup_path(j->conf.name, ".conf", n->path);
 	return setup_conf_build(&contents, n->path, &n->conf, text) ?:
-	       storage_find(&n->conf, &n->storage) ?:
-	       storage_check(n->conf.name, &n->storage);
+	       storage_find(&n->conf, &n->storage) ?: storage_check(n->conf.name, &n->storage) ?:
+	       join_node_size_check(j, n);
 }
 
 /* Write the key file if it is missing. */

@@ -359,7 +359,7 @@ static int ctl_recover(int argc, char **argv)
 		else if (c == OPT_ID)
 			bad = ctl_u64_parse("--id", optarg, 1, UINT64_MAX, &r.id);
 		else if (c == OPT_LOG_SIZE)
-			bad = setup_log_size_parse(optarg, &r.opt.log_size);
+			bad = log_size_parse(optarg, &r.opt.log_size);
 		else if (c == OPT_YES)
 			bad = consent_option(argv[optind - 1]);
 		else if (c == 'c')

@@ -97,7 +97,6 @@ int setup_conf_build(const struct setup_conf *c, const char *path, struct raft_c
 		     char **text);
 bool setup_conf_is_generated(const char *text);
 bool setup_conf_find_other(const char *name, uint64_t group_id, uint32_t node, char path[PATH_MAX]);
-int setup_log_size_parse(const char *text, uint64_t *bytes);
 
 /* vacancy.c */
 int setup_vacancy_check(const struct raft_conf *conf, uint16_t port,
