@@ -53,6 +53,21 @@ int backup_sessions_pass(struct backup_sessions *s, const struct backup_command 
 	return err ?: append(arg, &command, data);
 }
 
+bool backup_sessions_strip(struct raft_tables *tables, struct backup_command *c)
+{
+	const struct raft_entry e = {
+		.term = c->term, .client = c->session, .client_serial = c->number };
+	struct raft_repeated repeated;
+
+	if (!c->len) {
+		raft_client_session_open(tables, c->index);
+		return false;
+	}
+	c->session = 0;
+	c->number = 0;
+	return !e.client || raft_client_session_apply(tables, &e, c->index, &repeated);
+}
+
 u64 backup_sessions_lost(const struct backup_sessions *s)
 {
 	const struct backup_info *info = &s->reader->info;

@@ -27,6 +27,11 @@ void backup_sessions_init(struct backup_sessions *s, const struct backup_reader 
 /* Pass @c to @append, after an empty command for each entry that must open a session before it. */
 int backup_sessions_pass(struct backup_sessions *s, const struct backup_command *c,
 			 const void *data, backup_command_fn append, void *arg);
+/*
+ * For a log that keeps no sessions: apply @c to @tables, and clear its session and number.  Returns
+ * false if @c is to be omitted, because it opens a session, is a retry, or has a closed session.
+ */
+bool backup_sessions_strip(struct raft_tables *tables, struct backup_command *c);
 /* After the last command: the number of commands that may have lost their session. */
 u64 backup_sessions_lost(const struct backup_sessions *s);
 

@@ -17,9 +17,12 @@ struct backup_source {
 
 static int pass_command(void *arg, const struct backup_command *c, const void *data)
 {
+	const struct backup_command plain = { c->index, c->term, c->origin, c->len };
 	struct backup_source *b = arg;
 
 	progress_update(b->reader.pos, backup_size(&b->reader.info));
+	if (!b->source.info.sessions)
+		return restore_command(b->restore, &plain, data);
 	return backup_sessions_pass(&b->sessions, c, data, restore_command, b->restore);
 }
 
@@ -66,6 +69,7 @@ static int restore(const char *path, struct create_options opt)
 	b.source.settings.retain_entries = opt.retain_entries;
 	b.source.settings.retain_bytes = opt.retain_bytes;
 	b.source.drops_commands = opt.retain_entries || opt.retain_bytes;
+	restore_sessions_choose(&b.source);
 	backup_sessions_init(&b.sessions, &b.reader);
 	b.source.tables = &b.sessions.tables;
 	b.source.why = b.reader.why;

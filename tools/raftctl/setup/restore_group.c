@@ -43,9 +43,13 @@ u64 restore_size_needed(const struct restore_source *source)
 			       &source->settings);
 }
 
-static bool retains(const struct restore_source *source)
+/* Retention would count the entries that close the sessions, and drop the commands instead. */
+void restore_sessions_choose(struct restore_source *source)
 {
-	return source->settings.retain_entries || source->settings.retain_bytes;
+	if (!source->info.sessions || !(log_retains(&source->settings) || source->drops_commands))
+		return;
+	ctl_warn("warning: with retention, the restored commands have session and number 0");
+	source->info.sessions = 0;
 }
 
 static bool is_too_small(const struct restore_source *source, const char *log, u64 size)
@@ -53,7 +57,7 @@ static bool is_too_small(const struct restore_source *source, const char *log, u
 	if (size >= restore_size_needed(source))
 		return false;
 	ctl_warn("%s is too small for %s%s, expected at least %juM", log,
-		 retains(source) ? "the retained entries of " : "", source->name,
+		 log_retains(&source->settings) ? "the retained entries of " : "", source->name,
 		 (uintmax_t)restore_size_needed(source) >> 20);
 	return true;
 }
@@ -71,7 +75,7 @@ int restore_files(struct restore_source *source, const struct create_files *file
 		return CTL_FAILED;
 	}
 	/* Without retention, the copy itself shows whether the entries fit. */
-	if (retains(source) && is_too_small(source, files->log, log->size))
+	if (log_retains(&source->settings) && is_too_small(source, files->log, log->size))
 		err = -ECANCELED;
 	if (source->info.date_ms / 1000 > (u64)time(NULL) + CLOCK_SKEW_S)
 		ctl_warn("warning: %s is newer than this machine's clock, so fencing tokens and revisions may repeat",

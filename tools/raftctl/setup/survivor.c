@@ -89,7 +89,7 @@ static int note_ids(struct replay *r)
 /* Drops duplicates like raft_image_apply(), which would need the whole core. */
 static int replay_entry(void *ctx, const struct raft_disk_record *rec, const u8 *data)
 {
-	const struct backup_command command = {
+	struct backup_command command = {
 		rec->index, rec->term, rec->origin, rec->len, rec->client, rec->client_serial };
 	const struct raft_entry e = {
 		.type = rec->type, .term = rec->term, .origin = rec->origin,
@@ -104,7 +104,7 @@ static int replay_entry(void *ctx, const struct raft_disk_record *rec, const u8 
 	if (!raft_entry_is_proposal(&e) ||
 	    (e.origin && !raft_dedup_apply(&r->image.tables, &r->image.conf, &e, rec->index)))
 		return 0;
-	if (e.type == RAFT_ENTRY_COMMAND || r->from->source.info.sessions)
+	if (r->from->source.info.sessions || backup_sessions_strip(&r->image.tables, &command))
 		r->error = restore_command(r->restore, &command, data);
 	return r->error;
 }
@@ -289,6 +289,7 @@ static void describe(struct survivor *s)
 	info->snapshot_bytes = of->total - s->head.image;
 	info->log_size = s->log.size & ~(u64)(RAFT_DISK_SLOT - 1);
 	info->sessions = !s->replaced && s->last_in_session > of->index;
+	restore_sessions_choose(&s->source);
 }
 
 /* @foreign_snapshots are those of the node of which the log is a copy, so they may be newer. */

@@ -113,6 +113,26 @@ t_guard_join_size() {
 }
 t "no node joins with a log that would drop retained commands" t_guard_join_size
 
+t_guard_sessions() {
+	local session i
+	create --force
+	echo "RetainEntries = 100" >>"$TMP/node1/etc/g.conf"
+	on 1 sync g
+	session=$(ctl 1 session g)
+	ctl 1 propose plain
+	for i in 1 1 2; do ctl 1 propose --session "$session" --serial $i number-$i; done
+	ctl 1 backup g "$TMP/backup"
+	stop 1
+	on 1 "$RECOVER" --create --force
+	on 2 restore g "$TMP/backup" --force
+	sleep 3
+	for i in 1 2; do
+		has_log $i "plain number-1 number-2"
+		refused 3 'session' ctl $i propose --session "$session" --serial 3 late
+	done
+}
+t "closing the old sessions does not make retention drop the restored commands" t_guard_sessions 2
+
 t_guard_device() {
 	local one two
 	one=$(device one 2M) two=$(device two 2M)
