@@ -91,6 +91,18 @@ static uint32_t time_left(const struct join *j)
 	return spent < j->args.timeout_ms ? j->args.timeout_ms - spent : 1;
 }
 
+/* Another node's catch-up may rightly take long.  Any other long change cannot commit. */
+static bool is_other_joining(const struct join *j)
+{
+	struct join_reply reply;
+
+	join_send_query(j, &j->via, &reply);
+	for (unsigned int i = 0; i < reply.group.n; i++)
+		if (reply.group.members[i].flags & RAFT_MEMBER_PROMOTE)
+			return true;
+	return !reply.group.n;
+}
+
 /* Did the node receive data since the status @last, or does it have a good reason to wait? */
 static bool has_advanced(int fd, const struct join *j, const struct raft_ioc_join *result,
 			 struct raft_ioc_status *last)
@@ -98,7 +110,7 @@ static bool has_advanced(int fd, const struct join *j, const struct raft_ioc_joi
 	const struct raft_ioc_status before = *last;
 
 	/* With --timeout, a script may wait for a member that starts later. */
-	if (raft_ioc_status(fd, last, NULL) || result->error == EBUSY ||
+	if (raft_ioc_status(fd, last, NULL) || (result->error == EBUSY && is_other_joining(j)) ||
 	    (j->args.timeout_ms && (!result->node || result->error)))
 		return true;
 	/* A complete snapshot is being verified. */
@@ -161,6 +173,9 @@ static int stall_judge(int fd, struct join *j, const struct raft_ioc_join *resul
 		return CTL_OK;
 	ctl_warn("%s: given up: %s", j->conf.name,
 		 result->error ? raft_ioc_join_error(result->error) : "the node makes no progress");
+	if (result->error == EBUSY)
+		ctl_warn("%s: see raftctl status on the leader; raftctl member abort cancels a change that cannot complete",
+			 j->conf.name);
 	if (!result->error && (result->node || j->plan->managed))
 		failure_explain(fd, j);
 	j->stalled = true;

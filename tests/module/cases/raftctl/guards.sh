@@ -195,12 +195,17 @@ t_guard_voter() {
 	all_refuse 1 1 'too few voters' "resize g 5M"
 	all_refuse 2 1 'too few voters' "resize g 5M" "renumber g 2=10.77.0.2:7001"
 	ctl 2 propose works
+	# A join waits for another change only while that can end.
+	refused 3 UNKNOWN ctl 1 member remove g 2 --force --timeout 1s
+	refused 1 'raftctl member abort' joins 4
+	untouched 4
+	ctl 1 member abort g
 	# The stalled voter itself may go, even if another one is down.
 	stop 2
 	on 3 resize g 4M
 	until_true ctl 1 member remove g 2 || fail "the resized voter does not count"
 }
-t "no voter is taken away while another one cannot store entries" t_guard_voter
+t "no voter is taken away while another one cannot store entries" t_guard_voter 4
 
 # interrupted SIGNAL: a recovery of machine 1, after it has moved the old files away.
 interrupted() {
