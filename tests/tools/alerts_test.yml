@@ -78,7 +78,7 @@ tests:
         alertname: RaftLogFull
         exp_alerts:
           - exp_labels: {severity: critical, group: demo, node: 2}
-            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl snapshot or raftctl resize makes room'}
+            exp_annotations: {summary: 'The log of node 2 of demo is full: raftctl status there names the remedy'}
       - {eval_time: 5m, alertname: RaftLogFills, exp_alerts: []}
   - name: a group that stays stopped, beside a running one of the same name
     interval: 1m

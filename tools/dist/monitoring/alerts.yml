@@ -87,7 +87,7 @@ groups:
         expr: raft_log_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl snapshot or raftctl resize makes room"
+          summary: "The log of node {{ $labels.node }} of {{ $labels.group }} is full: raftctl status there names the remedy"
       # A small log can refuse large commands while more than a tenth is free.
       - alert: RaftLogFills
         expr: >-

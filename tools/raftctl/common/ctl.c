@@ -55,7 +55,7 @@ static void room_tell(void)
 	static bool told;
 
 	if (!told)
-		ctl_warn("raftctl snapshot makes room; a very large command may need a larger LogSize: raftctl resize");
+		ctl_warn("a snapshot by the state machine, or retention, makes room; a very large command may need a larger LogSize: raftctl resize");
 	told = true;
 }
 

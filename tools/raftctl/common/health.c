@@ -118,6 +118,9 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 		return "free space on its file system, for a snapshot";
 	if (!p && !(snap->st.snapshot_flags & RAFT_SNAPSHOT_FILES))
 		return CTL_NO_SNAPSHOT_FILES;
+	/* Without a file that has the state, raftctl snapshot can only erase it. */
+	if (snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
+		return "start its state machine for a snapshot, or use raftctl resize";
 	return p ? "raftctl snapshot there makes room, as does raftctl resize" :
 		   "raftctl snapshot makes room, as does raftctl resize";
 }

@@ -206,6 +206,8 @@ static int changes_ask(const struct member_args *args, uint32_t flags)
 		code = ctl_outcome(op, result.outcome, ret, args->group);
 		if (ret == -EHOSTDOWN)
 			silent_print(args, &result);
+		if (ret == -ENOSPC)
+			ctl_why(args->group);
 		if (ret == -ETIMEDOUT && op == RAFT_OP_MEMBERS && code == CTL_UNKNOWN)
 			ctl_warn("raftctl member abort cancels a change that cannot complete");
 		if (ret == -ENOLINK && args->changes[0].op == RAFT_MEMBERS_ADDRESS)

@@ -107,6 +107,9 @@ static int take(const struct snapshot_args *args)
 		return ctl_fail(RAFT_OP_SNAPSHOT, ret, args->group, NULL);
 	ctl_changed();
 	printf("%" PRIu64 "\n", index);
+	if (args->empty && st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
+		ctl_warn("%s: warning: the state machine's state is discarded on this node.  If that was a mistake, take a backup on another node now, and give this node a new log",
+			 st.name);
 	return CTL_OK;
 }
 
@@ -216,8 +219,10 @@ static int ctl_snap(int argc, char **argv)
 	if (options_read(argc, argv, &args) ||
 	    ctl_group_arg(argc, argv, &args.group))
 		return CTL_USAGE;
-	if (!!args.file + args.empty + !!args.save != 1)
-		return ctl_usage("snapshot: expected one of --file, --empty and --save");
+	if (!!args.file + args.empty + !!args.save != 1) {
+		ctl_warn("snapshot: expected one of --file, --empty and --save; --empty discards the commands and any state");
+		return CTL_USAGE;
+	}
 	/* More may be applied here by now, and would be in no snapshot and no log. */
 	if (args.file && !args.index)
 		return ctl_usage("snapshot: --file needs --index N, the last in that state");

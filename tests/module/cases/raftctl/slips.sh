@@ -72,3 +72,16 @@ t_slip_stderr() {
 	"$RAFT_TOOLS/raftdump" --check "$TMP/backup"
 }
 t "a backup is valid although stderr goes to the same file" t_slip_stderr 1
+
+t_slip_empty_snapshot() {
+	first_node
+	echo state | ctl 1 snapshot g --file - --index "$(ctl 1 propose one)"
+	seq -f %04000g 300 | refused 1 'log is full' propose g 1 -q --batch 50
+	! grep 'raftctl snapshot' "$TMP/err" || fail "propose recommends a command that erases the state"
+	seq 1000 | refused 1 'log is full' propose g 1 -q
+	status_says 1 'FULL .*start its state machine'
+	refused 1 'start its state machine' ctl 1 member add-learner g 2=10.77.0.2:7000
+	refused 2 'empty.* discards' ctl 1 snapshot g
+	refused 0 "state machine's state is discarded" ctl 1 snapshot g --empty
+}
+t "the advice for a full log does not lead to erasing a state machine's state" t_slip_empty_snapshot 1
