@@ -37,7 +37,8 @@ static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32
 	if (flow->log_shortfall == before)
 		return;
 	pub->peer_log_needed[i] = raft_snapshot_log_needed(p, flow->log_shortfall);
-	if (pub->peer_log_needed[i])
+	/* A member with a full disk cannot catch up from a log of any size. */
+	if (pub->peer_log_needed[i] && !pub->peer_diagnosis[i].disk_full)
 		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
 					"%s: the log filled up before node %u had caught up from a snapshot, so the transfer restarts. At this write rate, LogSize must be %lluM: use raftctl resize\n",
 					name_of(p), pub->st.peers[i].id,
