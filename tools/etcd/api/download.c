@@ -49,6 +49,9 @@ struct download {
 	off_t size, sent;
 };
 
+static const char outdated[] =
+	"this node is not up to date: use another, or raftctl backup --local";
+
 static struct download *writing;	/* the one whose thread runs, or NULL */
 static unsigned int downloads;
 
@@ -104,6 +107,9 @@ static void writer_finished(struct event_source *finished, unsigned int events)
 	} else if (d->error) {
 		/* etcd's client would silently retry a call that ends as unavailable. */
 		download_fail(d->stream, GRPC_FAILED_PRECONDITION, d->job.why);
+	} else if (d->job.local && etcd.log.leader) {
+		/* The quorum is not lost, so other nodes have the writes that this one lacks. */
+		download_fail(d->stream, GRPC_FAILED_PRECONDITION, outdated);
 	} else {
 		if (d->job.local)
 			warnx("no quorum has confirmed this backup, so it may lack recent writes");
@@ -165,8 +171,7 @@ void serve_snapshot(struct call *c)
 	if (s->state)
 		return;
 	if (serving_refusal(NEED_STORE)) {
-		download_fail(s, GRPC_FAILED_PRECONDITION,
-			      "this node is not up to date: use another, or raftctl backup --local");
+		download_fail(s, GRPC_FAILED_PRECONDITION, outdated);
 		return;
 	}
 	if (downloads == DOWNLOADS_MAX) {

@@ -184,3 +184,21 @@ t_etcd_nearly_full_disk() {
 	raft_level g 1 2 3
 }
 t "raft-etcd: a snapshot that does not fit is retried after a pause" t_etcd_nearly_full_disk
+
+# The follower's daemon has its temporary files on another disk, so a backup finds room.
+t_etcd_stale_backup() {
+	on_own_disks 1M
+	kill_daemon $follower
+	daemon $follower
+	until_true page $follower health -f
+	fill_disk $follower
+	puts "$leader" 40
+	! etcdctl_on $follower snapshot save "$TMP/backup" 2>"$TMP/page" ||
+		fail "it has saved a $("$RAFT_TOOLS/raftdump" --check "$TMP/backup"), but the group is at $(raft_get g "$leader" commit)"
+	grep 'not up to date' "$TMP/page"
+	[ ! -e "$TMP/backup" ] || fail "the failed backup has left a file"
+	rm /mnt/t$follower/filler
+	until_true page $follower health -f
+	etcdctl_on $follower snapshot save "$TMP/backup"
+}
+t "raft-etcd: a node that lags behind its leader refuses a backup" t_etcd_stale_backup
