@@ -7,9 +7,12 @@
  * are answered together usually propose again together.  So the first of them to return are held
  * until the others have returned, or until a quarter of their last latency has passed.
  *
- * No proposal waits for the commit of another, so a single client, or one that comes at another
- * time, is not held.  The first proposal that is held arms the timer.  Those after it need not wake
- * the owner.
+ * A client that comes at another time is not held.  But clients in a loop then stay apart, and each
+ * batch waits for the disk write of the one before.  So once all clients have returned promptly a
+ * few times in a row, one batch also waits for the clients in flight, which merges the batches.
+ * More clients than a batch holds cannot be merged, so this is tried ever more rarely.
+ *
+ * The first proposal that is held arms the timer.  Those after it need not wake the owner.
  *
  * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
  * That is safe because a later round is as true an answer.
@@ -20,11 +23,16 @@
  */
 #include <linux/compiler.h>
 #include <linux/limits.h>
+#include <linux/log2.h>
 #include <linux/minmax.h>
 #include <linux/string.h>
 #include <asm/barrier.h>
 
 #include "internal.h"
+
+#define MERGE_STREAK	4	/* prompt returns before the first merge; a power of two */
+/* A longer latency is due to the network, where batches do not wait for each other. */
+#define MERGE_LATENCY	(25 * NSEC_PER_MSEC)
 
 /* Any thread. */
 void raft_batch_init(struct raft_batch *batch)
@@ -60,6 +68,14 @@ void raft_batch_begin(struct raft_batch *batch)
 	smp_mb(); /* pairs with that of raft_inbox_post() */
 }
 
+static void forget_late_clients(struct raft_batch *batch, u64 now)
+{
+	if (batch->expected && now >= batch->expected_until) {
+		batch->expected = 0;
+		batch->streak = 0;
+	}
+}
+
 /* Hold a proposal that was taken from the inbox at @now, ktime ns. */
 void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 {
@@ -67,8 +83,16 @@ void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 	w->taken_at = now;
 	batch->n++;
 	batch->urgent |= !w->batchable;
-	if (w->batchable && batch->expected)
-		batch->expected--;
+	forget_late_clients(batch, now);
+	if (!w->batchable || !batch->expected) {
+		batch->streak = 0;
+		batch->merging = false;
+	} else if (!--batch->expected && ++batch->streak >= MERGE_STREAK &&
+		   is_power_of_2(batch->streak) && batch->latency <= MERGE_LATENCY &&
+		   !batch->merging) {
+		batch->merging = true;
+		batch->until = now + 2 * batch->latency;
+	}
 }
 
 /*
@@ -77,23 +101,26 @@ void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
  */
 void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, u64 now)
 {
-	if (!batch->expected || now >= batch->expected_until) {
-		batch->expected = 0;
-		batch->expected_until = now + min_t(u64, (now - w->taken_at) / 4, RAFT_BATCH_HOLD_NS);
-	}
-	batch->expected++;
+	forget_late_clients(batch, now);
+	if (batch->expected++)
+		return;
+	batch->latency = now - w->taken_at;
+	batch->expected_until = now + min_t(u64, batch->latency / 4, RAFT_BATCH_HOLD_NS);
 }
 
 /*
  * Are the held proposals to be handed over?  Then the caller takes all of @batch->held.  Else the
  * owner must ask again by @batch->until.  At least one proposal is held.
+ *
+ * @in_flight: an earlier proposal has not been answered.
  */
-bool raft_batch_end(struct raft_batch *batch, u64 now)
+bool raft_batch_end(struct raft_batch *batch, bool in_flight, u64 now)
 {
-	u64 until = min(batch->until, batch->expected_until);
-
-	if (!batch->urgent && batch->expected && batch->n < RAFT_BATCH_FULL && now < until) {
-		batch->until = until;
+	forget_late_clients(batch, now);
+	if (!batch->merging)
+		batch->until = min(batch->until, batch->expected_until);
+	if (!batch->urgent && batch->n < RAFT_BATCH_FULL && now < batch->until &&
+	    (batch->expected || (batch->merging && in_flight))) {
 		WRITE_ONCE(batch->need, min_t(u32, batch->expected, RAFT_BATCH_FULL - batch->n));
 		/* Pairs with smp_load_acquire() in raft_batch_needs_wake(). */
 		smp_store_release(&batch->on, true);
@@ -101,6 +128,7 @@ bool raft_batch_end(struct raft_batch *batch, u64 now)
 	}
 	batch->n = 0;
 	batch->urgent = false;
+	batch->merging = false;
 	batch->until = U64_MAX;
 	return true;
 }

@@ -130,7 +130,7 @@ bool raft_batch_needs_wake(const struct raft_batch *batch,
 void raft_batch_begin(struct raft_batch *batch);
 void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now);
 void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, u64 now);
-bool raft_batch_end(struct raft_batch *batch, u64 now);
+bool raft_batch_end(struct raft_batch *batch, bool in_flight, u64 now);
 
 /* admin.c, join.c */
 struct raft_admin *raft_admin_of(struct raft_waiter *w);

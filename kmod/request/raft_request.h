@@ -98,6 +98,9 @@ struct raft_inbox {
  * @urgent: one of them must not be held
  * @expected: clients that were answered and have not returned
  * @expected_until: when they are no longer expected, ns
+ * @latency: of the first of these clients, ns
+ * @streak: how often in a row all expected clients have returned in time, and no other has come
+ * @merging: the held requests also wait for the clients in flight
  * @until: when the held requests are handed over in any case, ns; U64_MAX if there are none
  * @on: the owner comes back by @until, so a batchable request need not wake it.  The owner
  *	writes, anyone reads
@@ -109,6 +112,9 @@ struct raft_batch {
 	bool urgent;
 	u32 expected;
 	u64 expected_until;
+	u64 latency;
+	u32 streak;
+	bool merging;
 	u64 until;
 	bool on;
 	int need;

@@ -62,9 +62,9 @@ void raft_requests_free(struct raft_requests *rq)
 }
 
 /* Hand over the held requests if it is time: batch.c. */
-static void take_held(struct raft_batch *batch, struct list_head *to, u64 now)
+static void take_held(struct raft_batch *batch, bool in_flight, struct list_head *to, u64 now)
 {
-	if (batch->n && raft_batch_end(batch, now))
+	if (batch->n && raft_batch_end(batch, in_flight, now))
 		list_splice_tail_init(&batch->held, to);
 }
 
@@ -125,8 +125,10 @@ void raft_requests_take(struct raft_requests *rq)
 		else
 			list_add_tail(&w->node, &rq->admin_queued);
 	}
-	take_held(&rq->batch, &rq->proposals, now);
-	take_held(&rq->read_batch, &rq->barriers, now);
+	take_held(&rq->batch, !list_empty(&rq->pending) || !list_empty(&rq->decided),
+		  &rq->proposals, now);
+	/* Reads write nothing, so they do not wait for each other. */
+	take_held(&rq->read_batch, false, &rq->barriers, now);
 }
 
 /**

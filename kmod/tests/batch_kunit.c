@@ -31,14 +31,14 @@ static void answer(struct raft_batch *batch, int n, u64 latency, u64 now)
 		raft_batch_answered(batch, &w, now);
 }
 
-/* One pass of the owner, which finds @n proposals.  Returns how many it hands over. */
+/* A pass of the owner that finds @n proposals, with others in flight.  Returns how many leave. */
 static int pass(struct raft_batch *batch, int n, u64 now)
 {
 	raft_batch_begin(batch);
 	while (n--)
 		raft_batch_add(batch, waiter(batch->n, true), now);
 	n = batch->n;
-	if (!raft_batch_end(batch, now))
+	if (!raft_batch_end(batch, true, now))
 		return 0;
 	INIT_LIST_HEAD(&batch->held);
 	return n;
@@ -135,6 +135,53 @@ static void raft_batch_test_full(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, pass(&batch, 1, T0), 2);
 }
 
+/* @times a client is answered and returns at once.  Returns how often it is held. */
+static int loop(struct raft_batch *batch, int times, u64 latency)
+{
+	int held = 0;
+
+	while (times--) {
+		answer(batch, 1, latency, T0 + latency);
+		held += !pass(batch, 1, T0 + latency) && pass(batch, 0, T0 + 3 * latency);
+	}
+	return held;
+}
+
+/* Two clients in a loop end up in one batch. */
+static void raft_batch_test_merge(struct kunit *test)
+{
+	u64 now = T0 + LATENCY;
+	struct raft_batch batch;
+
+	raft_batch_init(&batch);
+	KUNIT_EXPECT_EQ(test, loop(&batch, 3, LATENCY), 0);
+	answer(&batch, 1, LATENCY, now);
+	KUNIT_EXPECT_EQ(test, pass(&batch, 1, now), 0);
+	KUNIT_EXPECT_TRUE(test, raft_batch_needs_wake(&batch, &waiters[0], 1));
+	now += LATENCY / 2;
+	answer(&batch, 1, LATENCY, now);
+	KUNIT_EXPECT_FALSE(test, raft_batch_end(&batch, false, now));
+	raft_batch_add(&batch, waiter(1, true), now);
+	KUNIT_EXPECT_TRUE(test, raft_batch_end(&batch, false, now));
+}
+
+/* Merges that fail become rare.  There is none on a long path, or beside other clients. */
+static void raft_batch_test_no_merge(struct kunit *test)
+{
+	struct raft_batch batch;
+	int i;
+
+	raft_batch_init(&batch);
+	KUNIT_EXPECT_EQ(test, loop(&batch, 100, LATENCY), 5);
+	raft_batch_init(&batch);
+	KUNIT_EXPECT_EQ(test, loop(&batch, 100, 40 * NSEC_PER_MSEC), 0);
+	raft_batch_init(&batch);
+	for (i = 0; i < 10; i++) {
+		KUNIT_EXPECT_EQ(test, loop(&batch, 3, LATENCY), 0);
+		KUNIT_EXPECT_EQ(test, pass(&batch, 1, T0 + LATENCY), 1);
+	}
+}
+
 /* A caller whose request is held would wait for its whole time-out. */
 static void raft_batch_test_stop(struct kunit *test)
 {
@@ -160,6 +207,8 @@ static struct kunit_case raft_batch_cases[] = {
 	KUNIT_CASE(raft_batch_test_slow),
 	KUNIT_CASE(raft_batch_test_urgent),
 	KUNIT_CASE(raft_batch_test_full),
+	KUNIT_CASE(raft_batch_test_merge),
+	KUNIT_CASE(raft_batch_test_no_merge),
 	KUNIT_CASE(raft_batch_test_stop),
 	{}
 };
