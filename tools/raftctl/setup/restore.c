@@ -55,6 +55,7 @@ static int restore(const char *path, struct create_options opt)
 		.source = { is_stdin ? "stdin" : path, "a backup", .read = read_backup },
 		.reader = { .command = pass_command, .snapshot = pass_state, .arg = &b },
 	};
+	int code;
 
 	if (is_stdin && isatty(STDIN_FILENO))
 		return ctl_usage("restore: stdin is a terminal, expected a file or a pipe");
@@ -76,7 +77,11 @@ static int restore(const char *path, struct create_options opt)
 	fputs("Backup of ", stdout);
 	backup_describe(stdout, &b.reader.info);
 	puts(".");
-	return restore_group(&b.source, opt);
+	code = restore_group(&b.source, opt);
+	/* With etcd, every member restores the backup. */
+	if (!code)
+		ctl_warn("warning: other machines must join; a restore there would start a separate group");
+	return code;
 }
 
 static int ctl_restore(int argc, char **argv)

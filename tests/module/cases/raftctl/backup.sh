@@ -78,7 +78,8 @@ t_backup_snapshot() {
 	grep '"after-3".*"whole"' "$TMP/json"
 	is $(($(stat -c %s "$BACKUP") % 512)) 32 "the size that etcdctl expects"
 	is "$(head -c -32 "$BACKUP" | sha256sum | cut -c -64)" "$(tail -c 32 "$BACKUP" | od -vAn -tx1 | tr -d ' \n')" "the SHA-256"
-	on_machine 2 "cat $BACKUP | raftctl restore g - --address 10.77.0.2"
+	on_machine 2 "cat $BACKUP | raftctl restore g - --address 10.77.0.2" 2>"$TMP/err"
+	grep 'a restore there would start a separate group' "$TMP/err"
 	join_restored 3 2
 	has_state 3
 	is "$(commands_at 3 --from 3)" "$(commands_at 1 --from 3)" "the commands"
