@@ -4,9 +4,10 @@
 
 import asyncio
 import pickle
+from concurrent.futures import Future
 
 import raftko
-from harness import blocking, main, raises, total_with
+from harness import blocking, in_child, main, raises, total_with, warnings
 from total import Total
 
 
@@ -85,6 +86,44 @@ def test_a_stored_session_survives_each_outcome():
         with raises(ZeroDivisionError, ""):
             raftko.BlockingSession(node, store=lambda _: 1 / 0).propose(b"32")
         assert node.propose(b"0") == b"27\n"
+
+
+def test_two_callers_with_one_store_get_their_own_results():
+    def second():
+        with blocking(group, 2) as node, warnings() as seen:
+            session = restart(node, disk[:2])
+            assert [session.propose(b"1"), session.propose(b"1")] == [b"3\n", b"4\n"]
+        assert len(seen) == 1 and "its own store" in seen[0]
+
+    for opened_by_first in True, False:
+        group, disk = raftko.TestGroup(3), [None]
+        with blocking(group, 1) as node:
+            (first := restart(node, disk)).propose(b"1")
+            if not opened_by_first:
+                session_id, first = first.id, None
+                first = restart(node, disk)
+            assert first.propose(b"1") == b"2\n" and (opened_by_first or first.id == session_id)
+            in_child(second)
+            assert first.propose(b"1") == b"5\n"
+
+
+def test_stale_stored_bytes_skip_no_command():
+    with blocking(raftko.TestGroup(1), 1) as node:
+        restart(node, disk := [None]).propose(b"1")
+        assert restart(node, disk[:]).propose(b"2") == b"3\n"
+        assert restart(node, disk[:]).propose(b"2") == b"3\n", "the same bytes are a retry"
+        assert restart(node, disk[:]).propose(b"4") == b"7\n"
+
+
+def test_store_must_finish_before_the_command_is_sent():
+    def generator(_):
+        yield
+
+    with blocking(raftko.TestGroup(1), 1) as node:
+        for store in lambda _: Future(), generator, asyncio.sleep:
+            with raises(TypeError, "must finish"):
+                raftko.BlockingSession(node, store=store).propose(b"1")
+        assert node.propose(b"0") == b"0\n"
 
 
 def test_a_session_of_another_history_is_refused():

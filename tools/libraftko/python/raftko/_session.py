@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import errno
 import functools
+import socket
 import struct
 import threading
 import time
@@ -15,8 +16,9 @@ import zlib
 from collections.abc import Callable, Coroutine
 from typing import Any, Generic, TypeVar
 
+from ._checks import require_finished
 from ._fork import Claim, watch_forks
-from ._handle import Handle, as_bytes
+from ._handle import Handle, as_bytes, log
 from ._node import BlockingNode, Node
 from ._types import NoResult, NotDone, Unknown
 
@@ -39,12 +41,28 @@ def _caller() -> object:
     return threading.current_thread()
 
 
+class Reservation:
+    """Marks a stored session as in use on this node, until this object or its process ends.
+
+    Two callers with one session would use the same numbers, and get each other's results.  The
+    lock is an abstract socket address, because the library does not know the caller's file."""
+
+    def __init__(self, history: int, id: int) -> None:
+        self.refused = False
+        try:
+            lock = socket.socket(socket.AF_UNIX)
+            weakref.finalize(self, lock.close)
+            lock.bind(f"\0raftko-session-{history}-{id}")
+        except OSError as error:
+            # A sandbox may forbid sockets, which must not keep a session from working.
+            self.refused = error.errno == errno.EADDRINUSE
+
+
 class Proposal:
     def __init__(self, command: bytes, undecided: int = 0) -> None:
         self.command = as_bytes(command, "a command")
         self.undecided = undecided  # attempts that may have been applied
         self.answered = False
-        self.number_is_guessed = False
         self.lost = ""  # why a retry is impossible
 
 
@@ -58,6 +76,7 @@ class BaseSession(Generic[AnyNode]):
         To survive a crash, pass store.  It gets some bytes before each command is sent, and must
         replace the previous ones durably.  After the restart, pass the last bytes as resume.  If
         the attribute command is then set, retry() completes that command and returns its result.
+        Each caller needs its own bytes: if they are in use, new commands get a new session.
 
         id and history continue a session from node.session(); its next command is number + 1.
         Without history, the id may name the session of another caller after a restore."""
@@ -68,6 +87,7 @@ class BaseSession(Generic[AnyNode]):
         # A forked child opens its own session, unless the program has tied this one to a record.
         self._claim = Claim() if id or store or resume else None
         self._current: Proposal | None = None
+        self._reservation: Reservation | None = None
         self._reset_callers()
         if resume is not None:
             self._resume(resume)
@@ -86,6 +106,12 @@ class BaseSession(Generic[AnyNode]):
         _, self.history, self.id, self.number = STORED.unpack_from(stored)
         if command := stored[STORED.size:-4]:
             self._current = Proposal(command, undecided=1)
+        if self.id:
+            self._reservation = Reservation(self.history, self.id)
+
+    def _opened(self, id: int, history: int) -> None:
+        self.id, self.history = id, history
+        self._reservation = Reservation(history, id) if self._store else None
 
     def _record(self, command: bytes) -> None:
         if not self._store:
@@ -93,9 +119,7 @@ class BaseSession(Generic[AnyNode]):
         data = STORED.pack(1, self.history, self.id, self.number) + command
         data += _checksum(data)
         if data != self._stored:
-            if asyncio.iscoroutine(call := self._store(data)):
-                call.close()
-                raise TypeError("store must be a plain function")
+            require_finished(self._store(data), "store()")
             self._stored = data
 
     def _reset_callers(self) -> None:
@@ -136,9 +160,13 @@ class BaseSession(Generic[AnyNode]):
         if p.lost:
             raise RuntimeError(f"the command may be applied, but cannot be retried: {p.lost}")
         if p is not self._current:
+            if self._reservation and self._reservation.refused:
+                log.warning("another caller uses the stored session %d, so this one opens a new "
+                            "session: give each caller its own store", self.id)
+                self.id, self.history, self._reservation = 0, 0, None
             self._current = p
             self.number += 1
-            p.undecided = p.number_is_guessed = self._inherited
+            p.undecided = self._inherited
             self._inherited = False
 
     def _timeout(self, deadline: float) -> float:
@@ -148,8 +176,9 @@ class BaseSession(Generic[AnyNode]):
         """Returns the options for the node's propose()."""
         self._record(p.command)
         p.undecided += 1
+        # A number from the program's own record may be stale.
         return dict(session=self.id, number=self.number, history=self.history,
-                    timeout=self._timeout(deadline), same_command=p.number_is_guessed)
+                    timeout=self._timeout(deadline), same_command=bool(self._claim))
 
     def _failed(self, p: Proposal, error: NotDone | Unknown | NoResult, sent: bool,
                 deadline: float) -> None:
@@ -233,7 +262,7 @@ class Session(BaseSession[Node]):
             try:
                 if not self.id:
                     opened = await node.session(timeout=self._timeout(deadline))
-                    self.id, self.history = opened, node.history()
+                    self._opened(opened, node.history())
                 options = self._send(p, deadline)
                 result, p.answered = await node.propose(p.command, **options), True
                 return result
@@ -274,7 +303,7 @@ class BlockingSession(BaseSession[BlockingNode]):
             try:
                 if not self.id:
                     opened = node.session(timeout=self._timeout(deadline))
-                    self.id, self.history = opened, node.history()
+                    self._opened(opened, node.history())
                 options = self._send(p, deadline)
                 result, p.answered = node.propose(p.command, **options), True
                 return result
