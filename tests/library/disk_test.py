@@ -175,6 +175,16 @@ def test_a_commit_without_batch_loses_no_rows():
         assert saved.total == 3
 
 
+def test_batch_without_resume_warns():
+    def machine():
+        return total_with(commit=lambda *_: None)
+
+    for options, count in ({}, 1), ({"resume": None}, 0), ({"twin": machine()}, 0):
+        with warnings() as seen:
+            raftko.BlockingNode(machine(), "total", batch=True, **options)
+        assert len(seen) == count and all("without resume" in text for text in seen)
+
+
 def test_a_commit_that_is_not_the_hook_is_left_alone():
     def apply(self, command):
         node.position()

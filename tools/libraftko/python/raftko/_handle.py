@@ -116,6 +116,9 @@ class Handle:
         if lock_file and resume is not IN_MEMORY and not callable(resume):
             raise ValueError("with lock_file, resume must be a function that reads the position: "
                              "the previous holder of the lock may still be changing it")
+        if batch and resume is IN_MEMORY and twin is None:
+            log.warning("batch without resume: a restart applies the stored commands again; "
+                        "pass the position that commit() has stored, or None at the first start")
         self._group, self._resume, self._on_leader = group, resume, on_leader
         self._threaded, self._save_in_child = threaded, save_in_child
         self._on_disk = resume is not IN_MEMORY or batch
