@@ -68,7 +68,9 @@ async def main(path: str, group: str | None = None) -> None:
                 ConnectionError, asyncio.IncompleteReadError, asyncio.LimitOverrunError):
             while request := await reader.readuntil():
                 try:
-                    writer.write(b"ok %s\n" % await answer(node, store, request[:-1]))
+                    # A value from another proposer, such as echo, may contain a newline.
+                    value = await answer(node, store, request[:-1])
+                    writer.write(b"ok %s\n" % value.replace(b"\n", b"\\n"))
                 except (OSError, ValueError, raftko.NoResult) as error:
                     writer.write(f"error {error!r}\n".encode())
                 await writer.drain()

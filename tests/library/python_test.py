@@ -31,6 +31,20 @@ async def test_kv_example():
             await kv.answer(node, store, b"put %s/7 21 k v" % session)
 
 
+async def test_kv_answers_each_request_with_one_line():
+    group = raftko.TestGroup(3)
+    async with raftko.Node(kv.Store(), "kv", group.node(2)) as other:
+        await other.propose(b"k 1\n")
+    server = asyncio.create_task(kv.main("socket", group.node(1)))
+    while not (server.done() or os.path.exists("socket")):
+        await asyncio.sleep(0.01)
+    reader, writer = await asyncio.open_unix_connection("socket")
+    writer.write(b"get k\nget other\n")
+    writer.write_eof()
+    assert await reader.read() == b"ok 1\\n\nok \n"
+    writer.close()
+
+
 async def test_the_twin_finds_mistakes():
     for methods, why in (({"load": lambda *_: None}, "another result"),
                          ({"apply": lambda *_: os.urandom(8)}, "another result"),
