@@ -37,6 +37,12 @@ static u64 recount(struct raft *r)
 	return before - min(before, f->bytes);
 }
 
+static void restart_timer(struct raft *r)
+{
+	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
+	r->forward.log_last = r->log.last;
+}
+
 /*
  * Forward all pending proposals again, since a new leader may have none of them. The leader drops
  * any duplicates.
@@ -48,7 +54,7 @@ void raft_proposal_forward_restart(struct raft *r)
 	r->forward.requested = 0;
 	r->forward.probing = false;
 	r->forward.progress = r->proposals.first + r->proposals.last_logged;
-	r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
+	restart_timer(r);
 	recount(r);
 }
 
@@ -91,6 +97,17 @@ static void send_forward(struct raft *r, u64 serial, u32 n)
 }
 
 /*
+ * A long proposal can take a long time to go to the leader, and to come back. But a steady stream
+ * of other long entries must not postpone a retransmission for ever.
+ */
+static bool may_be_arriving(const struct raft *r, const struct raft_window *w)
+{
+	return r->now < w->receiving_at + 2 * r->cfg.heartbeat &&
+	       (r->log.last == r->forward.log_last ||
+		r->now < r->forward.deadline + 2 * r->cfg.election_timeout);
+}
+
+/*
  * Run the retransmission timer, and return true if all proposals in flight must be given up. Before
  * that, only the newest proposal is sent again, which makes the leader report any gap.
  */
@@ -99,8 +116,7 @@ static bool bulk_timed_out(struct raft *r, struct raft_peer *leader)
 	struct raft_window *w = &leader->flow.window;
 	u64 newest = r->forward.next - 1;
 
-	/* A long proposal can take a long time to go to the leader, and to come back. */
-	if (!raft_flow_timed_out(r, leader) || r->now < w->receiving_at + 2 * r->cfg.heartbeat)
+	if (!raft_flow_timed_out(r, leader) || may_be_arriving(r, w))
 		return false;
 	if (is_long(r, newest))
 		return r->now >= max(r->forward.deadline, w->busy_until + 2 * r->cfg.heartbeat);
@@ -124,13 +140,13 @@ static void forward_retry(struct raft *r, struct raft_peer *leader)
 	if (r->forward.progress != mark) {
 		r->forward.probing = false;
 		r->forward.progress = mark;
-		r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
+		restart_timer(r);
 	}
 	if (bulk ? bulk_timed_out(r, leader) : r->now >= r->forward.deadline) {
 		r->forward.probing |= r->forward.next > first_unlogged(r);
 		go_back(r, leader, first_unlogged(r));
 		r->forward.requested = 0;
-		r->forward.deadline = r->now + 2 * r->cfg.heartbeat;
+		restart_timer(r);
 		raft_incarnation_check(r);
 	}
 	if (r->now < r->forward.deadline)

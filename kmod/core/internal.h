@@ -232,6 +232,7 @@ struct raft_forward_state {
 	bool probing;		/* A timeout occurred: send one message until there is progress. */
 	u64 progress;		/* proposals.first + proposals.last_logged at the last check. */
 	u64 deadline;		/* When to retransmit if there is no progress. */
+	u64 log_last;		/* The last log index when @deadline was set. */
 };
 
 /* Membership changes and leadership transfers requested on this node: admin_request.c. */
