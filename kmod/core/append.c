@@ -47,17 +47,31 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	return true;
 }
 
+/* On a leader, the entries up to @commit no longer count towards max_uncommitted. */
+static void release_uncommitted(struct raft *r, u64 commit)
+{
+	const struct raft_entry *e;
+	struct raft_peer *p;
+	u64 i;
+
+	for (i = r->commit + 1; i <= commit; i++) {
+		e = raft_log_entry(&r->log, i);
+		r->lead.uncommitted_bytes -= min_t(u64, r->lead.uncommitted_bytes, e->len);
+		p = e->origin == r->cfg.id ? r->self : raft_peer_find(r, e->origin);
+		if (p)
+			p->appended.uncommitted_bytes -=
+				min_t(u64, p->appended.uncommitted_bytes, e->len);
+	}
+}
+
 /* Raise the commit index to @commit, which must not be past the end of the log. */
 void raft_commit_to(struct raft *r, u64 commit)
 {
-	u64 i;
-
 	if (commit <= r->commit)
 		return;
-	for (i = r->commit + 1; r->role == RAFT_LEADER && i <= commit; i++)
-		r->lead.uncommitted_bytes -= min_t(u64, r->lead.uncommitted_bytes,
-						   raft_log_entry(&r->log, i)->len);
-	if (r->role != RAFT_LEADER)
+	if (r->role == RAFT_LEADER)
+		release_uncommitted(r, commit);
+	else
 		memset(&r->election.stall, 0, sizeof(r->election.stall));
 	r->commit = commit;
 	r->identity.conflict = 0;

@@ -162,6 +162,7 @@ struct raft_peer {
 	struct {
 		u64 incarnation;	/* Incarnation of the peer's last proposal in the log. */
 		u64 serial;		/* Serial of the peer's last proposal in the log. */
+		u64 uncommitted_bytes;	/* Payload size of its proposals above the commit index. */
 	} appended;
 
 	/*

@@ -12,6 +12,10 @@
  * The leader checks this before appending, and every replica checks it before applying. It is
  * therefore enough to remember each origin's last applied proposal, in its dedup record, and each
  * origin's commands stay in order (trap 60 in pitfalls.rst).
+ *
+ * max_uncommitted applies to each origin: to its pending proposals, and to its uncommitted entries
+ * on the leader. The leader has no queue for forwarded proposals, so under a common limit its own
+ * would take all new room. As it is, it appends all proposals in the order of their arrival.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -82,8 +86,6 @@ static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 		return -ENOSPC;
 	if (r->proposals.count == RAFT_MAX_PENDING)
 		return -EAGAIN;
-	if (r->role == RAFT_LEADER)
-		waiting = max(waiting, r->lead.uncommitted_bytes);
 	if (waiting && waiting + e->len > r->cfg.max_uncommitted)
 		return -EAGAIN;
 	return 0;
@@ -129,12 +131,13 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 	}
 }
 
-static bool leader_has_room(const struct raft *r, const struct raft_entry *e)
+static bool leader_has_room(const struct raft *r, const struct raft_peer *origin,
+			    const struct raft_entry *e)
 {
+	u64 used = origin->appended.uncommitted_bytes;
+
 	/* Proposals wait during a leadership transfer (trap 38). */
-	return !r->lead.transfer.target &&
-	       (!r->lead.uncommitted_bytes ||
-		r->lead.uncommitted_bytes + e->len <= r->cfg.max_uncommitted);
+	return !r->lead.transfer.target && (!used || used + e->len <= r->cfg.max_uncommitted);
 }
 
 /* Append a proposal if it has its origin's next serial and fits. Returns true on success. */
@@ -143,7 +146,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 {
 	struct raft_entry e = *in;
 
-	if (!leader_has_room(r, in))
+	if (!leader_has_room(r, origin, in))
 		return false;
 	if (!raft_dedup_is_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
@@ -151,6 +154,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 	if (!raft_append_local(r, &e))
 		return false;
 	r->lead.uncommitted_bytes += e.len;
+	origin->appended.uncommitted_bytes += e.len;
 	origin->appended.incarnation = e.incarnation;
 	origin->appended.serial = e.serial;
 	return true;
@@ -184,13 +188,17 @@ void raft_proposal_lead(struct raft *r)
 	u64 i;
 
 	r->lead.uncommitted_bytes = 0;
-	raft_for_each_peer(r, p)
+	raft_for_each_peer(r, p) {
 		raft_dedup_init_peer(r, p);
+		p->appended.uncommitted_bytes = 0;
+	}
 	for (i = r->applied + 1; i <= r->log.last; i++) {
 		e = raft_log_entry(&r->log, i);
 		if (i > r->commit)
 			r->lead.uncommitted_bytes += e->len;
 		p = e->origin ? raft_peer_find(r, e->origin) : NULL;
+		if (p && i > r->commit)
+			p->appended.uncommitted_bytes += e->len;
 		if (p)
 			raft_dedup_logged(p, e);
 	}
@@ -220,7 +228,7 @@ static void ask_for_missing(struct raft *r, const struct raft_peer *origin,
 	out.serial = e->incarnation == origin->appended.incarnation ?
 		     origin->appended.serial + 1 : 1;
 	if (e->incarnation >= origin->appended.incarnation && e->serial > out.serial &&
-	    leader_has_room(r, e))
+	    leader_has_room(r, origin, e))
 		raft_outbox_send(r, &out);
 }
 

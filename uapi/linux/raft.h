@@ -263,7 +263,7 @@ struct raft_ioc_member {
  * @max_inflight_bytes: ceiling of the congestion window, 0 for the default of 3 MiB
  * @max_batch: entries in a message, 0 for the default of 64
  * @propose_timeout_ms: timeout of write(2), 0 for the default of 30000
- * @max_uncommitted: bytes of commands that may wait for commit at this node, 0 for the
+ * @max_uncommitted: bytes of commands from one node that may wait for commit, 0 for the
  *	default of 4 MiB
  * @priority: the leader transfers leadership to an up-to-date voter with a higher priority
  * @lease_drift_ppm: maximum clock drift between members, by which leases are shortened.  At most
