@@ -68,6 +68,18 @@ u64 raft_proposal_end(const struct raft *r)
 	return r->proposals.first + r->proposals.count;
 }
 
+/*
+ * Return the bytes of the pending proposals, and their number in @n. Both are 0 on a node that
+ * refuses all proposals, because waiting for room would be in vain.
+ */
+u64 raft_pending_bytes(const struct raft *r, u32 *n)
+{
+	bool accepts = !r->failed && r->self->member;
+
+	*n = accepts ? r->proposals.count : 0;
+	return accepts ? r->proposals.bytes : 0;
+}
+
 static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 {
 	u64 waiting = r->proposals.bytes;
@@ -101,6 +113,10 @@ void raft_propose(struct raft *r, const struct raft_event *ev)
 	u32 i;
 
 	r->up->first_serial = raft_proposal_end(r);
+	if (ev->propose.no_room) {
+		r->up->refused = proposal_refusal(r, ev->propose.entries) ?: -EAGAIN;
+		return;
+	}
 	for (i = 0; i < ev->propose.n; i++) {
 		const struct raft_entry *in = &ev->propose.entries[i];
 

@@ -179,11 +179,13 @@ struct raft_event {
 		/*
 		 * Local proposals, in order. The core reads only payload, len, client and
 		 * client_serial, and whether the type is RAFT_ENTRY_OPEN. It accepts a prefix of
-		 * the proposals; see raft_update.accepted.
+		 * the proposals; see raft_update.accepted. With @no_room, the shell keeps the room
+		 * for others. The core then accepts none, with -EAGAIN unless it has another error.
 		 */
 		struct {
 			const struct raft_entry *entries;
 			u32 n;
+			bool no_room;
 		} propose;
 		/*
 		 * All batches up to @seq are durable. The last entry written is (@index, @term), or
@@ -476,6 +478,7 @@ const struct raft_membership *raft_membership(const struct raft *r);
 const struct raft_membership *raft_applied_membership(const struct raft *r);
 const struct raft_membership *raft_contacts(const struct raft *r);
 u32 raft_highest_id(const struct raft *r);
+u64 raft_pending_bytes(const struct raft *r, u32 *n);
 u64 raft_durable(const struct raft *r);
 u64 raft_persisted_can_wait(const struct raft *r);
 void raft_status(const struct raft *r, struct raft_status *st);

@@ -76,10 +76,15 @@ static bool is_async(struct kiocb *iocb)
 	return raft_kiocb_is_uring(iocb);
 }
 
-static int write_and_wait(struct raft_requests *rq, struct iov_iter *from, u32 flags)
+static int write_and_wait(struct raft_requests *rq, struct file *file, struct iov_iter *from)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = { .commands = &c, .n = 1, .flags = flags };
+	struct raft_proposing in = {
+		.commands = &c,
+		.n = 1,
+		.flags = file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0,
+		.ticket = raft_file_ticket(file),
+	};
 	u32 len = iov_iter_count(from);
 	int err;
 
@@ -117,8 +122,7 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 
 	if (is_async(iocb))
 		return raft_async_write(g->requests, iocb, from);
-	err = write_and_wait(g->requests, from,
-			     file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0);
+	err = write_and_wait(g->requests, file, from);
 	return err ?: len;
 }
 
@@ -170,6 +174,14 @@ static bool awaits_snapshot_request(const poll_table *wait)
 	       EPOLLPRI;
 }
 
+/* The file's ticket, if this poll is for a write. */
+static struct raft_ticket *ticket_for_poll(struct file *file, const poll_table *wait)
+{
+	bool asks = poll_requested_events(wait) & (EPOLLOUT | EPOLLWRNORM);
+
+	return asks && file->f_mode & FMODE_WRITE ? raft_file_ticket(file) : NULL;
+}
+
 static __poll_t chardev_poll(struct file *file, poll_table *wait)
 {
 	struct raft_group *g = raft_file_group(file);
@@ -188,7 +200,7 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 		mask |= EPOLLERR;
 	if (state == -ECANCELED)
 		mask |= EPOLLHUP;
-	if (!state && raft_group_can_propose(g))
+	if (!state && raft_group_can_propose(g, ticket_for_poll(file, wait)))
 		mask |= EPOLLOUT | EPOLLWRNORM;
 
 	if (!state && g->snapshots && READ_ONCE(g->snapshots->wanted))

@@ -53,6 +53,7 @@
  * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
  * @watcher: for all pollers of the file
  * @fit: the last RAFT_IOC_FIT on this file
+ * @ticket: its place in the queue for room, for calls that must not block
  * @prefetch: fills @lookup for a reader that must not sleep
  * @memcg: the opener's cgroup, which is charged for the buffers of @prefetch
  * @prefetch_error: [lock] of @prefetch, for the next such read
@@ -71,6 +72,7 @@ struct raft_file {
 	struct raft_lookup *lookup;
 	struct raft_watcher watcher;
 	struct raft_fit_report fit;
+	struct raft_ticket ticket;
 	struct work_struct prefetch;
 	struct mem_cgroup *memcg;
 	int prefetch_error;
@@ -210,6 +212,13 @@ struct raft_fit_report *raft_file_fit_report(struct file *file)
 	struct raft_file *rf = file->private_data;
 
 	return &rf->fit;
+}
+
+struct raft_ticket *raft_file_ticket(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return &rf->ticket;
 }
 
 /**
@@ -645,6 +654,7 @@ int raft_file_release(struct inode *inode, struct file *file)
 		raft_watcher_end(&rf->group->watchers, &rf->watcher);
 		raft_gate_release(rf->group, file);
 		raft_fit_withdraw(rf->group, &rf->fit);
+		raft_ticket_return(rf->group->requests, &rf->ticket);
 		raft_group_put(rf->group);
 	}
 	kobj_ns_drop(KOBJ_NS_TYPE_NET, raft_net_to_tag(rf->net));

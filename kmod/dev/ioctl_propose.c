@@ -156,6 +156,7 @@ long raft_ioctl_propose(struct file *file, void __user *arg)
 		return -EMSGSIZE;
 	g = raft_file_group(file);
 	in.flags = p.flags | file_flags(file);
+	in.ticket = raft_file_ticket(file);
 	err = PTR_ERR_OR_ZERO(g) ?:
 	      raft_propose_begin(g->requests, &in, raft_payload_footprint(p.len), p.timeout_ms);
 	if (err)
@@ -281,6 +282,7 @@ static int batch_propose(struct file *file, const struct raft_ioc_propose_batch 
 		.commands = c,
 		.n = b->n_commands,
 		.flags = b->flags | file_flags(file),
+		.ticket = raft_file_ticket(file),
 	};
 	int err, footprint = batch_describe(b, c, from);
 	struct raft_group *g;

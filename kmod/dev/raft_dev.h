@@ -46,6 +46,7 @@ void raft_file_note_sign(struct file *file, u32 sign);
 void raft_file_note_boot(struct file *file, u64 boot);
 u64 raft_file_boot(struct file *file);
 struct raft_fit_report *raft_file_fit_report(struct file *file);
+struct raft_ticket *raft_file_ticket(struct file *file);
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e);
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until);
 void raft_file_poll_wait(struct file *file, struct poll_table_struct *wait);

@@ -223,7 +223,6 @@ static void step_requests(struct raft_group_priv *p)
 	raft_requests_take(rq);
 	while (raft_read_index_next(rq, &ev))
 		raft_read_index_taken(rq, owner_step(p, &ev));
-	/* Asynchronous writes go first, because only they are limited to a share of the room. */
 	while (raft_async_write_next(rq, p->owner->entries, &ev))
 		raft_async_write_taken(rq, step_proposals(p, &ev));
 	while (raft_propose_next(rq, p->owner->entries, &ev))

@@ -211,7 +211,7 @@ void raft_group_leave(struct raft_group *g);
 void raft_group_close(struct raft_group *g);
 void raft_group_put(struct raft_group *g);
 
-bool raft_group_can_propose(const struct raft_group *g);
+bool raft_group_can_propose(const struct raft_group *g, struct raft_ticket *ticket);
 const struct raft_entry *raft_group_entry_rcu(struct raft_group *g, u64 index);
 int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e);
 void raft_group_published(struct raft_group *g, struct raft_published *pub);

@@ -83,13 +83,14 @@ int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 /**
  * raft_group_can_propose - would a proposal be taken now?
  * @g: the group
+ * @ticket: as for raft_ticket_poll()
  *
  * Return: true if so, as far as one can tell without asking.
  */
-bool raft_group_can_propose(const struct raft_group *g)
+bool raft_group_can_propose(const struct raft_group *g, struct raft_ticket *ticket)
 {
 	return !READ_ONCE(g->stopping) && !READ_ONCE(g->pub.st.failed) &&
-	       READ_ONCE(g->pub.st.member) && !READ_ONCE(g->requests->full) &&
+	       READ_ONCE(g->pub.st.member) && raft_ticket_poll(g->requests, ticket) &&
 	       !raft_quota_is_full(&g->requests->quota);
 }
 

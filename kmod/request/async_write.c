@@ -3,8 +3,9 @@
  * async_write.c - writes from io_uring, for which no thread waits.
  *
  * Writes wait in one queue per group, and the owner thread proposes from its head whenever the core
- * has room.  So they reach the log in the order of submission.  A write has no session, so it has
- * succeeded once its serial is published as applied.  The errors are those of write(2).
+ * has room and it is their turn (turn.c).  So they reach the log in the order of submission.  A
+ * write has no session, so it has succeeded once its serial is published as applied.  The errors
+ * are those of write(2).
  */
 #include <linux/blkdev.h>
 #include <linux/file.h>
@@ -31,8 +32,8 @@
 #define COMPLETE_BUDGET	RAFT_MAX_PENDING
 
 /*
- * Writes get new room before other proposals, and would starve them without this limit.  They also
- * get only half of max_uncommitted.
+ * Writes leave some room, so that other callers rarely wait behind them.  They also get only half
+ * of max_uncommitted.
  */
 #define ACCEPTED_MAX	(RAFT_MAX_PENDING - 2 * RAFT_BATCH_MAX)
 
@@ -235,17 +236,42 @@ static void complete_list(struct raft_requests *rq, struct list_head *done)
 	}
 }
 
-/* May @w be proposed, in addition to @n writes of @bytes in this step? */
+/* Is @w within the share of the writes, in addition to @n writes of @bytes in this step? */
 static bool may_propose(const struct raft_requests *rq, const struct async_write *w, u32 n,
 			u64 bytes)
 {
 	const struct raft_async_writes *aw = &rq->writes;
 
-	if (w->submitter->cancelled || (aw->blocked && aw->room == rq->room))
+	if (w->submitter->cancelled)
 		return false;
 	n += aw->n_accepted;
 	bytes += aw->accepted_bytes + w->payload->len;
 	return !n || (n < ACCEPTED_MAX && bytes <= rq->settings->max_uncommitted / 2);
+}
+
+/* Is the first queued write worth an attempt now?  Also notes whether it has to wait. */
+static bool first_is_due(struct raft_requests *rq)
+{
+	struct raft_async_writes *aw = &rq->writes;
+	struct async_write *w = first_of(&aw->queued);
+	bool ready = w && may_propose(rq, w, 0, 0);
+	bool due = ready && !(aw->blocked && aw->room == rq->room) &&
+		   (!raft_turn_is_contended(rq) || raft_turn_is_of(rq, RAFT_QUEUE_ASYNC));
+
+	/* A write that has waited keeps others back until its step. */
+	WRITE_ONCE(aw->waiting, ready && (!due || aw->waiting));
+	return due;
+}
+
+/* How many of the first @n @entries fit beside the room that is in use or kept? */
+static u32 count_fitting(const struct raft_requests *rq, const struct raft_entry *entries, u32 n)
+{
+	struct raft_room used = raft_turn_used(rq);
+	u32 i = 0;
+
+	while (i < n && raft_turn_fit(rq, &used, (struct raft_room) { 1, entries[i].len }))
+		i++;
+	return i;
 }
 
 /* Like raft_propose_next().  The writes stay queued until raft_async_write_taken(). */
@@ -254,8 +280,8 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 {
 	struct raft_async_writes *aw = &rq->writes;
 	struct async_write *w;
+	u32 n = 0, most, fitting;
 	u64 bytes = 0;
-	u32 n = 0;
 
 	/* A write that arrives after this look wakes the owner again. */
 	if (!READ_ONCE(aw->n))
@@ -265,8 +291,9 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 		return false;
 	aw->steps--;
 	spin_lock(&aw->lock);
+	most = first_is_due(rq) ? RAFT_PROPOSE_BATCH : 0;
 	list_for_each_entry(w, &aw->queued, node) {
-		if (n == RAFT_PROPOSE_BATCH || !may_propose(rq, w, n, bytes))
+		if (n == most || !may_propose(rq, w, n, bytes))
 			break;
 		bytes += w->payload->len;
 		entries[n++] = (struct raft_entry) {
@@ -278,11 +305,12 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	spin_unlock(&aw->lock);
 	if (!n)
 		return false;
-	aw->n_proposed = n;
+	fitting = raft_turn_is_contended(rq) ? count_fitting(rq, entries, n) : n;
+	aw->n_proposed = fitting ?: 1;
 	aw->room = rq->room;
 	*ev = (struct raft_event) {
 		.type = RAFT_EV_PROPOSE,
-		.propose = { .entries = entries, .n = n },
+		.propose = { .entries = entries, .n = aw->n_proposed, .no_room = !fitting },
 	};
 	return true;
 }
@@ -300,6 +328,7 @@ static void refuse(struct raft_async_writes *aw, u32 n, int error, struct list_h
 void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *up)
 {
 	struct raft_async_writes *aw = &rq->writes;
+	u64 before = aw->accepted_bytes;
 	struct async_write *w;
 	LIST_HEAD(done);
 	u32 i;
@@ -314,8 +343,12 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 		aw->accepted_bytes += w->payload->len;
 		list_move_tail(&w->node, &aw->accepted);
 	}
+	if (raft_turn_is_contended(rq))
+		raft_turn_charge(rq, RAFT_QUEUE_ASYNC,
+				 (struct raft_room) { i, aw->accepted_bytes - before });
 	/* The log's free space is underestimated while entries are in flight. */
 	aw->blocked = up->refused == -EAGAIN || (up->refused == -ENOSPC && aw->n_accepted);
+	WRITE_ONCE(aw->waiting, aw->blocked);
 	if (i < aw->n_proposed && !aw->blocked)
 		refuse(aw, aw->n_proposed - i, up->refused ?: -EIO, &done);
 	spin_unlock(&aw->lock);
@@ -382,7 +415,6 @@ static bool complete_some(struct raft_requests *rq)
 	struct raft_async_writes *aw = &rq->writes;
 	u32 budget = COMPLETE_BUDGET;
 	u64 now = ktime_get_ns();
-	struct async_write *w;
 	LIST_HEAD(done);
 	bool more;
 
@@ -391,8 +423,7 @@ static bool complete_some(struct raft_requests *rq)
 	budget = retire_finished(rq, &aw->accepted, now, budget, &done);
 	budget = retire_cancelled(rq, budget, &done);
 	budget = retire_finished(rq, &aw->queued, now, budget, &done);
-	w = first_of(&aw->queued);
-	more = !budget || (w && may_propose(rq, w, 0, 0));
+	more = first_is_due(rq) || !budget;
 	spin_unlock(&aw->lock);
 	complete_list(rq, &done);
 	return more;

@@ -34,6 +34,7 @@ struct raft_update;
  * @n_proposed: so many of @queued are in the current step
  * @room: raft_requests.room before the last step
  * @blocked: the last step had no room, so wait until raft_requests.room changes
+ * @waiting: the first of @queued waits for room or for its turn; anyone reads
  * @deadline: the next timeout or check of a submitter, ktime ns, or U64_MAX
  *
  * Any process appends to @queued.  While the group runs, only the owner thread removes writes, and
@@ -54,6 +55,7 @@ struct raft_async_writes {
 	u32 n_proposed;
 	u64 room;
 	bool blocked;
+	bool waiting;
 	u64 deadline;
 };
 

@@ -5,18 +5,12 @@
  * Their callers stay asleep.  When there may be room, the owner thread proposes from the head of
  * the backlog, so the cost of a commit does not depend on the number of waiting callers.
  *
- * A backlog that never empties would take all room from callers that must not wait.  So after each
- * BACKLOG_TURN_NS of progress, it leaves new room to them for a moment.
- *
  * Context: the owner thread, unless said otherwise.
  */
 #include <linux/ktime.h>
 #include <linux/sched.h>
 
 #include "internal.h"
-
-#define BACKLOG_TURN_NS		(100 * NSEC_PER_MSEC)
-#define BACKLOG_PAUSE_NS	RAFT_BATCH_HOLD_NS
 
 /* @b is zeroed.  Any thread. */
 void raft_backlog_init(struct raft_backlog *b)
@@ -107,33 +101,11 @@ void raft_backlog_refused(struct raft_backlog *b, u64 room)
 	b->retry_at = ktime_get_ns() + RAFT_BACKLOG_RETRY_NS;
 }
 
-/* The core has accepted commands from the backlog. */
-void raft_backlog_advanced(struct raft_backlog *b)
-{
-	if (!b->turn_ends)
-		b->turn_ends = ktime_get_ns() + BACKLOG_TURN_NS;
-}
-
 /* Is the oldest proposal worth another attempt?  @room is raft_requests.room. */
 bool raft_backlog_is_due(struct raft_backlog *b, u64 room)
 {
-	u64 now;
-
-	if (raft_backlog_is_empty(b)) {
-		b->turn_ends = 0;
-		return false;
-	}
-	now = ktime_get_ns();
-	if (b->room != room) {
-		if (b->turn_ends && now >= b->turn_ends) {
-			b->turn_ends = 0;
-			b->pause_ends = now + BACKLOG_PAUSE_NS;
-		}
-		b->room = room;
-		b->retry_at = b->pause_ends;
-	}
-	/* The new oldest proposal may need less room. */
-	if (test_bit(0, &b->shortened) && test_and_clear_bit(0, &b->shortened))
-		b->retry_at = min(b->retry_at, b->pause_ends);
-	return now >= b->retry_at;
+	/* After a withdrawal, the new oldest proposal may need less room. */
+	if (b->room != room || (test_bit(0, &b->shortened) && test_and_clear_bit(0, &b->shortened)))
+		b->retry_at = 0;
+	return !b->retry_at || ktime_get_ns() >= b->retry_at;
 }

@@ -107,6 +107,7 @@ static inline struct raft_batch *raft_batch_of(struct raft_requests *rq,
 
 /* propose.c */
 void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up);
+u64 raft_propose_deadline(struct raft_requests *rq);
 
 /* backlog.c */
 void raft_backlog_init(struct raft_backlog *b);
@@ -115,13 +116,34 @@ struct raft_waiter *raft_backlog_pop(struct raft_backlog *b);
 bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w);
 void raft_backlog_close(struct raft_backlog *b);
 void raft_backlog_refused(struct raft_backlog *b, u64 room);
-void raft_backlog_advanced(struct raft_backlog *b);
 bool raft_backlog_is_due(struct raft_backlog *b, u64 room);
 
 static inline bool raft_backlog_is_empty(const struct raft_backlog *b)
 {
 	return !READ_ONCE(b->n);
 }
+
+/* turn.c */
+bool raft_turn_has_waiters(const struct raft_requests *rq);
+bool raft_turn_is_of(const struct raft_requests *rq, enum raft_queue queue);
+void raft_turn_charge(struct raft_requests *rq, enum raft_queue queue, struct raft_room room);
+struct raft_room raft_turn_used(const struct raft_requests *rq);
+bool raft_turn_fit(const struct raft_requests *rq, struct raft_room *used, struct raft_room need);
+
+/* Does anybody wait for room, or is room kept for a ticket? */
+static inline bool raft_turn_is_contended(const struct raft_requests *rq)
+{
+	return READ_ONCE(rq->backlog.n) || READ_ONCE(rq->tickets.active) || rq->writes.waiting;
+}
+
+/* ticket.c */
+void raft_tickets_init(struct raft_tickets *ts);
+void raft_ticket_take(struct raft_requests *rq, const struct raft_waiter *w, struct raft_ticket *t,
+		      struct raft_room room, bool first);
+bool raft_ticket_redeem(struct raft_requests *rq, const struct raft_waiter *w,
+			struct raft_ticket *t, struct raft_room *room);
+void raft_tickets_serve(struct raft_requests *rq);
+u64 raft_tickets_deadline(struct raft_requests *rq);
 
 /* batch.c */
 void raft_batch_init(struct raft_batch *batch);

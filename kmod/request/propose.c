@@ -8,9 +8,10 @@
  * lost.  The caller wakes up after the last one.  If it cannot wait so long, the outcome is
  * unknown, and it is told so (trap 60).
  *
- * A proposal for which the core has no room waits in the backlog (backlog.c).  If the core accepts
- * only the first commands, the caller waits for them, and then posts the others again.  It never
- * has two proposals under way, so its commands keep their order.
+ * A proposal for which the core has no room waits in the backlog (backlog.c), or is refused and
+ * leaves a ticket (ticket.c).  If the core accepts only the first commands, the caller waits for
+ * them, and then posts the others again.  It never has two proposals under way, so its commands
+ * keep their order.
  */
 #include <linux/err.h>
 #include <linux/jiffies.h>
@@ -30,6 +31,8 @@
  * struct raft_proposal - commands that are proposed together
  * @w: the caller; the owner's list is sorted by @serial
  * @flags: RAFT_PROPOSE_*
+ * @ticket: of the caller's file, with RAFT_PROPOSE_NONBLOCK; gone once @w is withdrawn
+ * @had_turn: @ticket was granted
  * @n: number of @commands
  * @taken: the core accepted the first @taken commands
  * @decided: the first @decided commands are decided
@@ -45,6 +48,8 @@
 struct raft_proposal {
 	struct raft_waiter w;
 	u32 flags;
+	struct raft_ticket *ticket;
+	bool had_turn;
 	u32 n;
 	u32 taken;
 	u32 decided;
@@ -96,6 +101,7 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 	 */
 	pr->w.batchable = n == 1 && !(in->flags & RAFT_PROPOSE_NOWAIT);
 	pr->flags = in->flags;
+	pr->ticket = in->ticket;
 	pr->n = n;
 	memcpy(pr->commands, &in->commands[first], n * sizeof(*pr->commands));
 	for (i = 0; i < n; i++) {
@@ -119,7 +125,7 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
  */
 void raft_propose_room(struct raft_requests *rq)
 {
-	/* Pairs with READ_ONCE() in raft_group_can_propose(). */
+	/* Pairs with READ_ONCE() in raft_ticket_poll(). */
 	WRITE_ONCE(rq->full, false);
 	rq->room++;
 	rq->dirty = true;
@@ -157,36 +163,98 @@ static bool add_to_step(struct raft_requests *rq, struct raft_proposal *pr,
 	return true;
 }
 
-static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entries)
+/* The room that the first @n commands need. */
+static struct raft_room room_for(const struct raft_proposal *pr, u32 n)
+{
+	struct raft_room room = { .n = n };
+
+	while (n--)
+		room.bytes += entry_of(&pr->commands[n]).len;
+	return room;
+}
+
+static bool backlog_has_turn(struct raft_requests *rq)
+{
+	return !raft_backlog_is_empty(&rq->backlog) && raft_turn_is_of(rq, RAFT_QUEUE_BACKLOG);
+}
+
+/*
+ * A batch waits until all of it fits, or it would go back to the tail after each command.  If the
+ * oldest proposal does not fit, the core may still have another error for it.
+ */
+static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entries, bool *no_room)
 {
 	struct raft_backlog *backlog = &rq->backlog;
+	struct raft_proposal *pr;
+	struct raft_room used;
 	struct raft_waiter *w;
 	u32 n = 0;
+	bool fits;
 
-	if (!backlog->steps || !raft_backlog_is_due(backlog, rq->room))
+	if (!backlog->steps || !backlog_has_turn(rq) || !raft_backlog_is_due(backlog, rq->room))
 		return 0;
 	backlog->steps--;
-	do
-		w = raft_backlog_pop(backlog);
-	while (w && add_to_step(rq, proposal_of(w), entries, &n));
-	if (w)
-		raft_backlog_add(backlog, w, true);
+	used = raft_turn_used(rq);
+	while (!*no_room && (w = raft_backlog_pop(backlog))) {
+		pr = proposal_of(w);
+		fits = raft_turn_fit(rq, &used, room_for(pr, pr->n));
+		*no_room = !fits && !n;
+		if ((!fits && n) || !add_to_step(rq, pr, entries, &n)) {
+			raft_backlog_add(backlog, w, true);
+			break;
+		}
+	}
 	return n;
 }
 
-/* A new proposal that may wait does not overtake the backlog. */
-static u32 pick_new(struct raft_requests *rq, struct raft_entry *entries)
+/* May the non-blocking @pr have room, although others wait?  Then count the room as served. */
+static bool admit_nonblocking(struct raft_requests *rq, struct raft_proposal *pr)
 {
-	bool queue = !raft_backlog_is_empty(&rq->backlog);
+	struct raft_room need = room_for(pr, pr->n), granted = {}, used;
+
+	pr->had_turn = raft_ticket_redeem(rq, &pr->w, pr->ticket, &granted);
+	if (!raft_turn_is_contended(rq))
+		return true;
+	if (!pr->had_turn &&
+	    (READ_ONCE(rq->tickets.n_waiting) || !raft_turn_is_of(rq, RAFT_QUEUE_TICKETS)))
+		return false;
+	used = raft_turn_used(rq);
+	if (!raft_turn_fit(rq, &used, need))
+		return false;
+	/* The grant was counted already. */
+	need.n -= min(need.n, granted.n);
+	need.bytes -= min(need.bytes, granted.bytes);
+	raft_turn_charge(rq, RAFT_QUEUE_TICKETS, need);
+	return true;
+}
+
+/* New proposals do not overtake the waiting ones.  Each non-blocking one has a step of its own. */
+static u32 pick_contended(struct raft_requests *rq, struct raft_entry *entries, bool *no_room)
+{
 	struct raft_proposal *pr, *next;
 	u32 n = 0;
 
 	list_for_each_entry_safe(pr, next, &rq->proposals, w.node) {
-		if (queue && may_wait(pr))
-			raft_backlog_add(&rq->backlog, &pr->w, false);
-		else if (!add_to_step(rq, pr, entries, &n))
-			break;
+		if (!may_wait(pr)) {
+			*no_room = !admit_nonblocking(rq, pr);
+			add_to_step(rq, pr, entries, &n);
+			return n;
+		}
+		raft_backlog_add(&rq->backlog, &pr->w, false);
 	}
+	n = pick_from_backlog(rq, entries, no_room);
+	rq->asked_backlog = n;
+	return n;
+}
+
+static u32 pick_new(struct raft_requests *rq, struct raft_entry *entries)
+{
+	struct raft_proposal *pr, *next;
+	u32 n = 0;
+
+	list_for_each_entry_safe(pr, next, &rq->proposals, w.node)
+		if (!add_to_step(rq, pr, entries, &n))
+			break;
 	return n;
 }
 
@@ -204,18 +272,35 @@ static u32 pick_new(struct raft_requests *rq, struct raft_entry *entries)
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 		       struct raft_event *ev)
 {
-	u32 n = pick_from_backlog(rq, entries);
+	bool no_room = false;
+	u32 n;
 
-	rq->asked_backlog = n;
-	rq->asked_room = rq->room;
-	n = n ?: pick_new(rq, entries);
+	rq->asked_backlog = false;
+	n = raft_turn_is_contended(rq) ? pick_contended(rq, entries, &no_room) :
+					 pick_new(rq, entries);
 	if (!n)
 		return false;
+	rq->asked_room = rq->room;
+	rq->asked_no_room = no_room;
 	*ev = (struct raft_event) {
 		.type = RAFT_EV_PROPOSE,
-		.propose = { .entries = entries, .n = n },
+		.propose = { .entries = entries, .n = n, .no_room = no_room },
 	};
 	return true;
+}
+
+/* When waiting proposals and tickets need a pass, ktime ns.  Schedules a pass that is due. */
+u64 raft_propose_deadline(struct raft_requests *rq)
+{
+	u64 deadline = READ_ONCE(rq->tickets.active) ? raft_tickets_deadline(rq) : U64_MAX;
+
+	if (backlog_has_turn(rq))
+		deadline = raft_backlog_is_due(&rq->backlog, rq->room) ? 0 :
+			   min(deadline, rq->backlog.retry_at);
+	if (deadline > ktime_get_ns())
+		return deadline;
+	raft_wakeup_resched(rq->link->wakeup);
+	return U64_MAX;
 }
 
 /* The core accepted the first @n commands, and refused the others with @refused. */
@@ -243,6 +328,15 @@ void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_updat
 	/* Entries that this step applied have made room since, and may have been the last ones. */
 	if ((up->refused == -ENOSPC || up->refused == -EAGAIN) && !(up->flags & RAFT_UP_APPLIED))
 		WRITE_ONCE(rq->full, true);
+}
+
+/* The non-blocking @pr has found no room, so its file queues for the next attempt. */
+static void leave_ticket(struct raft_requests *rq, struct raft_proposal *pr)
+{
+	/* The core also refuses while the log is being cut, which raft_turn_fit() cannot see. */
+	if (!rq->asked_no_room)
+		rq->tickets.retry_room = rq->asked_room + 1;
+	raft_ticket_take(rq, &pr->w, pr->ticket, room_for(pr, pr->n), pr->had_turn);
 }
 
 /* The proposals that are left of this step are older than all others in the backlog. */
@@ -273,8 +367,13 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 	list_for_each_entry_safe(pr, next, &rq->asked, w.node) {
 		n = min(left, pr->n);
 		left -= n;
-		if (!n && refused == -EAGAIN && may_wait(pr))
-			continue;
+		if (!n && refused == -EAGAIN) {
+			if (may_wait(pr))
+				continue;
+			leave_ticket(rq, pr);
+		}
+		if (rq->asked_backlog)
+			raft_turn_charge(rq, RAFT_QUEUE_BACKLOG, room_for(pr, n));
 		list_del_init(&pr->w.node);
 		if (refused == -EFBIG && n < pr->n) {
 			proposal_taken(rq, pr, n, serial, -ENOSPC);
@@ -285,8 +384,6 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 		proposal_taken(rq, pr, n, serial, refused);
 		serial += n;
 	}
-	if (rq->asked_backlog && up->accepted)
-		raft_backlog_advanced(&rq->backlog);
 	if (refused == -EAGAIN && !list_empty(&rq->asked))
 		raft_backlog_refused(&rq->backlog, rq->asked_room);
 	return_to_backlog(rq);

@@ -30,6 +30,7 @@
 #include "async_write.h"
 #include "core/raft_core.h"
 #include "quota.h"
+#include "turn.h"
 
 struct raft_keys;
 struct raft_link;
@@ -129,8 +130,6 @@ struct raft_batch {
  * @steps: steps that are left for the backlog in this pass
  * @room: raft_requests.room when @retry_at was set
  * @retry_at: when the oldest proposal is tried again, ktime ns
- * @turn_ends: new room from this time on begins a pause; 0 without progress since the last pause
- * @pause_ends: until this time, new room is left to callers that must not wait
  * @shortened: bit 0, set by any thread: a caller has given up
  */
 struct raft_backlog {
@@ -141,8 +140,6 @@ struct raft_backlog {
 	u32 steps;
 	u64 room;
 	u64 retry_at;
-	u64 turn_ends;
-	u64 pause_ends;
 	unsigned long shortened;
 };
 
@@ -206,11 +203,14 @@ struct raft_join_failure {
  * @read_batch: read barriers that are held
  * @proposals: proposals for the next steps
  * @backlog: proposals that wait for room
+ * @tickets: files that wait for room
+ * @served: bytes that each queue has had while others waited: turn.c
  * @barriers: read barriers for the next steps
  * @admin_queued: admin requests for the next steps
  * @asked: the requests of the present step, except an admin request that is in @admin_pending
  *	already
  * @asked_backlog: the proposals in @asked come from @backlog
+ * @asked_no_room: they are refused because of other writers, see raft_event.propose
  * @asked_room: @room before the step for the proposals in @asked
  * @admin_current: the admin request of the present step
  * @pending: proposals that @core accepted, by serial
@@ -247,10 +247,13 @@ struct raft_requests {
 	struct raft_batch read_batch;
 	struct list_head proposals;
 	struct raft_backlog backlog;
+	struct raft_tickets tickets;
+	u64 served[RAFT_QUEUES];
 	struct list_head barriers;
 	struct list_head admin_queued;
 	struct list_head asked;
 	bool asked_backlog;
+	bool asked_no_room;
 	u64 asked_room;
 	struct raft_admin *admin_current;
 	struct list_head pending;
@@ -298,6 +301,7 @@ struct raft_command {
  * @commands: in the order in which they are applied
  * @n: number of commands, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*; with RAFT_PROPOSE_RESULT there is one command
+ * @ticket: of the caller's file; needed with RAFT_PROPOSE_NONBLOCK
  * @left: jiffies that the caller still waits; set by raft_propose_begin()
  * @memory: for the payloads; set by raft_propose_begin()
  * @result_state: RAFT_RESULT_* (out)
@@ -308,6 +312,7 @@ struct raft_proposing {
 	struct raft_command *commands;
 	u32 n;
 	u32 flags;
+	struct raft_ticket *ticket;
 	long left;
 	struct raft_reservation memory;
 	u32 result_state;

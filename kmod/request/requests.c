@@ -23,6 +23,7 @@ void raft_requests_init(struct raft_requests *rq)
 	raft_batch_init(&rq->read_batch);
 	INIT_LIST_HEAD(&rq->proposals);
 	raft_backlog_init(&rq->backlog);
+	raft_tickets_init(&rq->tickets);
 	INIT_LIST_HEAD(&rq->barriers);
 	INIT_LIST_HEAD(&rq->admin_queued);
 	INIT_LIST_HEAD(&rq->asked);
@@ -72,7 +73,7 @@ static void take_held(struct raft_batch *batch, bool in_flight, struct list_head
  * raft_requests_deadline - when do the waiting requests need another pass?
  * @rq: the group
  *
- * Schedules the next pass if the backlog needs it at once.
+ * Schedules the next pass if waiting proposals need it at once.
  *
  * Context: the owner thread, at the end of a pass.
  * Return: ktime ns, U64_MAX if there are none.
@@ -81,11 +82,7 @@ u64 raft_requests_deadline(struct raft_requests *rq)
 {
 	u64 deadline = min3(rq->batch.until, rq->read_batch.until, rq->writes.deadline);
 
-	if (raft_backlog_is_due(&rq->backlog, rq->room))
-		raft_wakeup_resched(rq->link->wakeup);
-	else if (!raft_backlog_is_empty(&rq->backlog))
-		deadline = min(deadline, rq->backlog.retry_at);
-	return deadline;
+	return raft_turn_is_contended(rq) ? min(deadline, raft_propose_deadline(rq)) : deadline;
 }
 
 /**
@@ -112,6 +109,8 @@ void raft_requests_take(struct raft_requests *rq)
 	post = raft_inbox_take(&rq->inbox, &was_full);
 	if (raft_quota_take_relief(&rq->quota) || was_full)
 		raft_propose_room(rq);
+	if (READ_ONCE(rq->tickets.active))
+		raft_tickets_serve(rq);
 	if (!post && !rq->batch.n && !rq->read_batch.n)
 		return;
 	now = ktime_get_ns();

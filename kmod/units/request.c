@@ -13,4 +13,6 @@
 #include "request/requests.c"
 #include "request/result.c"
 #include "request/submitter.c"
+#include "request/ticket.c"
+#include "request/turn.c"
 #include "request/waiter.c"

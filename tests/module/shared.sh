@@ -100,6 +100,18 @@ start_ready() {
 }
 crowd() { start_ready "$1" "$RAFT_TOOLS/module-crowd" "${@:2}"; }
 
+# narrow_cluster N: a group g with little room for proposals, and links that keep that room full.
+narrow_cluster() {
+	local i
+	for ((i = 1; i <= $1; i++)); do ns $i tc qdisc add dev eth0 root netem delay 1ms rate 10mbit; done
+	cluster g "$1" -s 32M MaxUncommitted=32K
+}
+# rivals LIMIT NODE:KIND:COUNT:BYTES...: no writer waits while more than LIMIT bytes commit.
+rivals() {
+	"$RAFT_TOOLS/module-rivals" "$@" >"$TMP/rivals" 2>&1 || fail "a writer starves: $(<"$TMP/rivals")"
+	cat "$TMP/rivals" >>"$TMP/remarks"
+}
+
 # The KiB that kmalloc() and vmalloc() hold.
 kernel_memory() { awk '/^(SUnreclaim|VmallocUsed)/ { sum += $2 } END { print sum }' /proc/meminfo; }
 

@@ -76,3 +76,23 @@ t_stress() {
 	has_kasan || until_true memory_is_back || fail "$(($(kernel_memory) - before)) KiB are not freed"
 }
 realtime "random calls, forks and kills, with a full log, without a quorum, and at a stop" t_stress
+
+# Each team has at most 32 KiB outstanding.  A batch that is accepted in parts waits once for each.
+t_stress_fairness() {
+	local kinds=(write batch poll retry uring) teams kind count bytes round i
+	echo "STRESS_SEED=${STRESS_SEED:-1}"
+	RANDOM=${STRESS_SEED:-1}
+	RAFT_ET=$STOCK_ET narrow_cluster 2
+	for i in 1 2; do ctl $i set -g g RetainBytes=4M; done
+	for ((round = 0; round < ${STRESS_SECONDS:-5} / 5; round++)); do
+		teams=()
+		for kind in "${kinds[@]}" "${kinds[@]}"; do
+			bytes=$((128 << RANDOM % 9))
+			count=$((1 + RANDOM % 16 * 2048 / (bytes + 2048)))
+			[ "$kind" != batch ] || bytes=$((bytes / 16))
+			teams+=("$((1 + RANDOM % 2)):$kind:$count:$bytes")
+		done
+		rivals 2000000 "${teams[@]}"
+	done
+}
+realtime "no writer starves in a random mix of nodes, sizes and kinds of writes" t_stress_fairness 2

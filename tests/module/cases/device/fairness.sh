@@ -1,0 +1,60 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# fairness.sh - when the room for proposals is used up, no writer starves.
+# machine: um
+
+t_fair_large() {
+	narrow_cluster 2
+	rivals 400000 "$leader":{uring:8:1000,write:1:32768,write:1:10}
+	rivals 400000 "$leader":{poll:40:2000,write:1:32768,write:1:100}
+}
+t "a large blocking write commits amid io_uring writes, and amid non-blocking ones" t_fair_large 2
+
+t_fair_backlog() {
+	narrow_cluster 2
+	rivals 400000 "$leader":{write:40:2000,uring:1:32768}
+	rivals 400000 "$leader":{write:40:2000,poll:1:32768,retry:1:100}
+	rivals 400000 "$leader":{write:40:2000,batch:1:2000}
+}
+t "io_uring writes, non-blocking writes and batches commit amid blocking writes" t_fair_backlog 2
+
+t_fair_nonblocking() {
+	narrow_cluster 2
+	rivals 400000 "$leader":{poll:40:2000,retry:1:32768}
+}
+t "a large non-blocking write commits amid small ones" t_fair_nonblocking 2
+
+# With a third node, the group could commit without the follower, which would then lag.
+t_fair_nodes() {
+	local follower
+	narrow_cluster 2
+	follower=$((3 - leader))
+	rivals 400000 "$leader:write:40:2000" $follower:{write:1:20000,write:1:10,uring:4:2000}
+	rivals 400000 "$follower:write:40:2000" "$leader":write:1:{32768,10}
+	rivals 800000 {1,2}:write:30:2000
+}
+t "busy writers on one node do not shut out those on another" t_fair_nodes 2
+
+# The second write is refused, and its file stays open.
+t_fair_abandoned() {
+	RAFT_ET=20s cluster g 2 MaxUncommitted=4K
+	pull 1
+	start_ready 1 python3 -S -c 'if True:
+		import os, signal, sys, threading, time
+		fd = os.open("/dev/raft", os.O_WRONLY | os.O_NONBLOCK)
+		threading.Thread(target=os.write, args=(fd, bytes(100))).start()
+		time.sleep(1)
+		try:
+			os.write(fd, bytes(4096))
+		except BlockingIOError:
+			print("ready", file=sys.stderr, flush=True)
+		signal.pause()'
+	# The two queues are level, so one proposal may still go first.
+	ctl 1 propose -g g --timeout 500ms first 2>/dev/null || :
+	refused 1 'too much waits' ctl 1 propose -g g --timeout 500ms overtakes
+	mend 1
+	ctl 1 propose -g g -q --timeout 60s next
+	kill $!
+}
+t "a non-blocking writer keeps its place, but loses it if it does not come back" t_fair_abandoned 2
