@@ -59,6 +59,37 @@ static bool submitter_less(struct rb_node *a, const struct rb_node *b)
 	return submitter_cmp(&key, b) < 0;
 }
 
+/* Later writes of the same thread get a new submitter. */
+static void submitter_cancel(struct raft_async_writes *aw, struct raft_submitter *s)
+{
+	s->cancelled = true;
+	rb_erase(&s->node, &aw->submitters);
+	list_move_tail(&s->list, &aw->cancelled);
+}
+
+/*
+ * Was the process killed, or do the writes keep the thread from ending?  The writes of a thread
+ * that has ended normally go on.
+ */
+static bool is_dying(struct raft_submitter *s)
+{
+	struct task_struct *task = s->task;
+	/* These reads race with the task.  A stale value only delays the answer by one check. */
+	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
+	int code = data_race(task->signal->group_exit_code);	/* likewise */
+	unsigned int flags = data_race(task->flags);		/* likewise */
+
+	if (group_exit && code & EXIT_SIGNAL_MASK)
+		return true;
+	if (flags & PF_EXITING)
+		return false;
+	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
+	if (group_exit || flags & PF_SIGNALED)
+		return flags & PF_IO_WORKER || ++s->exit_checks > EXIT_CHECKS_MAX;
+	/* With a pending signal, execve() would spin until the writes have completed. */
+	return data_race(!!task->in_execve) && task_sigpending(task);
+}
+
 static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const struct file *file)
 {
 	struct raft_submitter *s = kzalloc(sizeof(*s), GFP_KERNEL);
@@ -74,6 +105,9 @@ static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const 
 	spin_lock(&aw->lock);
 	rb_add(&s->node, &aw->submitters, submitter_less);
 	list_add_tail(&s->list, &aw->to_check);
+	/* Each linked write has a new submitter, which may end before its first check. */
+	if (is_dying(s))
+		submitter_cancel(aw, s);
 	spin_unlock(&aw->lock);
 	return s;
 }
@@ -113,14 +147,6 @@ void raft_submitter_put(struct raft_async_writes *aw, struct raft_submitter *s)
 	kfree(s);
 }
 
-/* Later writes of the same thread get a new submitter. */
-static void submitter_cancel(struct raft_async_writes *aw, struct raft_submitter *s)
-{
-	s->cancelled = true;
-	rb_erase(&s->node, &aw->submitters);
-	list_move_tail(&s->list, &aw->cancelled);
-}
-
 /**
  * raft_async_write_cancel - complete the writes of a file soon, with -ECANCELED
  * @rq: the group
@@ -151,29 +177,6 @@ u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, c
 	if (n)
 		raft_wakeup_signal(rq->link->wakeup);
 	return n;
-}
-
-/*
- * Was the process killed, or do the writes keep the thread from ending?  The writes of a thread
- * that has ended normally go on.
- */
-static bool is_dying(struct raft_submitter *s)
-{
-	struct task_struct *task = s->task;
-	/* These reads race with the task.  A stale value only delays the answer by one check. */
-	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
-	int code = data_race(task->signal->group_exit_code);	/* likewise */
-	unsigned int flags = data_race(task->flags);		/* likewise */
-
-	if (group_exit && code & EXIT_SIGNAL_MASK)
-		return true;
-	if (flags & PF_EXITING)
-		return false;
-	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
-	if (group_exit || flags & PF_SIGNALED)
-		return flags & PF_IO_WORKER || ++s->exit_checks > EXIT_CHECKS_MAX;
-	/* With a pending signal, execve() would spin until the writes have completed. */
-	return data_race(!!task->in_execve) && task_sigpending(task);
 }
 
 /* Cancel the writes of dying submitters.  Returns the time of the next check, after @now. */

@@ -12,6 +12,7 @@
  * It then prints "ok" or an errno for each write, in the order of submission.  MODE joins any of:
  *
  *	sqpoll, fixed	submit with an SQPOLL thread, or through a registered file
+ *	link, hardlink	chain the writes with IOSQE_IO_LINK or IOSQE_IO_HARDLINK
  *	cancel, close	then cancel the writes, or close the descriptor
  *	exec, exit	then execute sleep, or close the ring and exit
  *
@@ -84,6 +85,8 @@ static void submit_writes(const char *prefix, int count, int bytes)
 		parts[i][1] = (struct iovec){ dots, bytes - len };
 		io_uring_prep_writev(sqe, fixed ? 0 : dev, parts[i], 2, -1);
 		sqe->flags = fixed ? IOSQE_FIXED_FILE : 0;
+		if (strstr(mode, "link") && i < count - 1)
+			sqe->flags |= strstr(mode, "hardlink") ? IOSQE_IO_HARDLINK : IOSQE_IO_LINK;
 		sqe->user_data = i;
 	}
 	if (io_uring_submit(&ring) != count)

@@ -106,6 +106,25 @@ t_uring_killed() {
 }
 realtime "io_uring: writes do not outlive a killed process, or delay its end" t_uring_killed 2
 
+# Each write of a chain commits before the periodic check for dying submitters would see it.
+t_uring_killed_chain() {
+	local mode before
+	ns 1 tc qdisc add dev eth0 root netem delay 10ms
+	cluster g 2
+	for mode in {link,hardlink}{,+sqpoll,+exec}; do
+		before=$(raft_get g 1 applied)
+		uring_submit 1 chain 1000 32 "$mode"
+		until_true at_least 1 applied $((before + 3)) || fail "$mode: the chain does not start"
+		kill -KILL "$writer"
+		before=$(raft_get g 1 applied)
+		wait "$writer" || :
+		shows 1 pending 0
+		! at_least 1 applied $((before + 10)) ||
+			fail "$mode: $(($(raft_get g 1 applied) - before)) writes commit after the kill"
+	done
+}
+realtime "io_uring: a chain of linked writes ends when its process is killed" t_uring_killed_chain 2
+
 t_uring_orderly_exit() {
 	cluster g 2
 	pull 1
