@@ -8,6 +8,9 @@
  *
  * Each group may use QUOTA_GROUP_MIN in any case, so that a group without a quorum cannot stop the
  * others.  It follows that a caller only ever waits for a release in its own group.
+ *
+ * A caller that cannot wait would find no memory while other processes keep the machine at its
+ * limit.  So each group has QUOTA_SPARE, for one such call from each process.
  */
 #include <linux/atomic.h>
 #include <linux/mm.h>
@@ -21,6 +24,7 @@
 
 #define QUOTA_PROCESS_MAX	SZ_256M
 #define QUOTA_GROUP_MIN		SZ_8M
+#define QUOTA_SPARE		SZ_8M
 /* The owner thread releases memory too.  Each woken caller wakes more with its own release. */
 #define QUOTA_WAKE_BUDGET	4
 
@@ -161,13 +165,21 @@ static void account_put(struct raft_quota *q, struct raft_account *a)
 	kfree(a);
 }
 
+static bool spare_reserve(struct raft_quota *q, struct raft_reservation *r)
+{
+	r->spare = r->account->pool.bytes == r->bytes && q->spare_bytes + r->bytes <= QUOTA_SPARE;
+	if (r->spare)
+		q->spare_bytes += r->bytes;
+	return r->spare;
+}
+
 static int reserve_locked(struct raft_quota *q, struct raft_reservation *r, long *left)
 {
 	r->account = account_get(q);
 	if (!r->account)
 		return -ENOMEM;
 	if (pool_reserve(q, &r->account->pool, r->bytes, left)) {
-		if (pool_reserve(q, &q->pool, r->bytes, left))
+		if (pool_reserve(q, &q->pool, r->bytes, left) || (!left && spare_reserve(q, r)))
 			return 0;
 		pool_release(q, &r->account->pool, r->bytes);
 	}
@@ -189,6 +201,7 @@ int raft_quota_reserve(struct raft_quota *q, struct raft_reservation *r, u32 byt
 	int err;
 
 	r->bytes = bytes;
+	r->spare = false;
 	spin_lock(&q->lock);
 	err = reserve_locked(q, r, left);
 	spin_unlock(&q->lock);
@@ -199,7 +212,9 @@ int raft_quota_reserve(struct raft_quota *q, struct raft_reservation *r, u32 byt
 void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r)
 {
 	spin_lock(&q->lock);
-	pool_release(q, &q->pool, r->bytes);
+	if (r->spare)
+		q->spare_bytes -= r->bytes;
+	pool_release(q, &q->pool, r->spare ? 0 : r->bytes);
 	pool_release(q, &r->account->pool, r->bytes);
 	account_put(q, r->account);
 	spin_unlock(&q->lock);

@@ -25,6 +25,7 @@ struct raft_quota {
 	spinlock_t lock;		/* A leaf; also protects the accounts. */
 	struct rb_root accounts;	/* By process. */
 	struct raft_quota_pool pool;
+	u32 spare_bytes;		/* Reserved beside @pool. */
 	u32 n_full;			/* Full pools; also read without the lock. */
 	unsigned long relieved;		/* Bit 0: the owner must tell pollers of new room. */
 	struct raft_wakeup *wakeup;
@@ -33,6 +34,7 @@ struct raft_quota {
 struct raft_reservation {
 	struct raft_account *account;
 	u32 bytes;
+	bool spare;
 };
 
 void raft_quota_init(struct raft_quota *q);

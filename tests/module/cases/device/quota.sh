@@ -31,8 +31,8 @@ t "queued writes take a bounded share of the RAM, and other groups go on" t_quot
 
 # The core still has room here, and the quota is released by timeouts alone.
 t_quota_poll() {
-	cluster g 2 ProposeTimeout=20s
-	pull 1
+	raft_conf g 2 ProposeTimeout=20s MaxUncommitted=1G
+	raft_up g 1
 	for _ in 1 2 3; do ns 1 "$RAFT_TOOLS/module-uring" flood 140 "$LARGE"; done
 	ns 1 python3 -S - <<-'PYTHON'
 		import os, select
@@ -43,6 +43,20 @@ t_quota_poll() {
 	PYTHON
 }
 t "poll() reports no room while the quota is used up" t_quota_poll 2
+
+t_quota_spare() {
+	cluster g 2 ProposeTimeout=3s
+	pull 1
+	for _ in 1 2 3; do ns 1 "$RAFT_TOOLS/module-uring" flood 140 "$LARGE"; done
+	ns 1 python3 -S - <<-'PYTHON'
+		import errno, os
+		try:
+		    os.write(os.open("/dev/raft", os.O_WRONLY | os.O_NONBLOCK), bytes(1 << 20))
+		except OSError as e:
+		    assert e.errno == errno.ETIMEDOUT, e
+	PYTHON
+}
+t "a non-blocking write is accepted while other processes use up the quota" t_quota_spare 2
 
 t_quota_results() {
 	cluster g 1 -s 160M ProposeTimeout=600s
