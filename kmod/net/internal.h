@@ -122,6 +122,7 @@ u32 raft_keys_seal(struct raft_link *link, const struct raft_net_peer *peer,
 		   struct raft_frame *frame, const struct raft_frag_out *frag, bool bulk);
 enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft_frag *f);
 void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer);
+bool raft_keys_took_probe(struct raft_link *link, const struct raft_frag *f);
 void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f);
 
@@ -349,7 +350,8 @@ bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_n
 /* override.c */
 void raft_override_route(struct raft_link *link);
 void raft_override_probed(struct raft_link *link, const struct raft_net_rx *rx);
-bool raft_override_take_answer(struct raft_link *link, const struct raft_frag *f);
+bool raft_override_is_answer(const struct raft_link *link, const struct raft_frag *f);
+void raft_override_take_answer(struct raft_link *link, const struct raft_frag *f);
 void raft_override_pass(struct raft_link *link, u64 now);
 
 /* encode.c */
@@ -405,7 +407,8 @@ u64 raft_paths_heartbeat_bits(struct raft_link *link, const struct raft_msg *m, 
 u64 raft_paths_reply_bits(struct raft_link *link, const struct raft_msg *m);
 void raft_paths_note_reply(struct raft_link *link, const struct raft_msg *m, u64 now);
 u16 raft_paths_note_heartbeat(struct raft_link *link, const struct raft_msg *m, u64 now);
-bool raft_paths_take_beacon(struct raft_link *link, const struct raft_frag *f);
+bool raft_paths_is_beacon(const struct raft_link *link, const struct raft_frag *f);
+void raft_paths_take_beacon(struct raft_link *link, const struct raft_frag *f);
 
 /* diagnosis.c */
 void raft_diagnosis_unreached(struct raft_link *link, struct raft_net_peer *peer);

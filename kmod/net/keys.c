@@ -289,6 +289,37 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 	peer->key_at = link->ep->rx.now;
 }
 
+/*
+ * Like raft_keys_took(), for a beacon or the answer to a probe.  Returns false for a replay.
+ *
+ * These datagrams may come from a clone, whose later boot would shut the original out of the replay
+ * window.  So each boot has its own counters.  Two of them suffice, as at most two such datagrams
+ * are in flight together.
+ */
+bool raft_keys_took_probe(struct raft_link *link, const struct raft_frag *f)
+{
+	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, f->from);
+	struct raft_probe_counts seen = { .boot = f->from_inc };
+	u32 i = 0;
+	u64 count;
+
+	if (f->frag_size != RAFT_FRAG_SEALED || !peer)
+		return true;
+	count = raft_seal_count(f);
+	while (i < RAFT_PROBE_BOOTS - 1 && peer->probes[i].boot != seen.boot)
+		i++;
+	if (peer->probes[i].boot == seen.boot) {
+		seen = peer->probes[i];
+		if (count <= seen.second || count == seen.highest)
+			return false;
+	}
+	seen.second = min(seen.highest, count);
+	seen.highest = max(seen.highest, count);
+	memmove(&peer->probes[1], &peer->probes[0], i * sizeof(seen));
+	peer->probes[0] = seen;
+	return true;
+}
+
 /**
  * raft_keys_spoken - with which key does a node speak?
  * @link: the group

@@ -124,28 +124,34 @@ void raft_override_probed(struct raft_link *link, const struct raft_net_rx *rx)
 		o->at_new = link->incarnation;
 }
 
-/*
- * Consume @f if it answers a probe, even one of an override that has ended.  As an ordinary
- * message, the answer of a copy would shut the original out (clone.c).
- */
-bool raft_override_take_answer(struct raft_link *link, const struct raft_frag *f)
+static u64 answered_seq(const struct raft_frag *f)
 {
-	struct raft_wire_header h;
-	struct raft_override *o;
-	u64 seq;
+	__le64 seq;
 
-	if (!link->overrides.nonce || f->ask || f->offset || f->len < sizeof(h))
-		return false;
-	memcpy(&h, f->data, sizeof(h));
-	seq = le64_to_cpu(h.ack_seq);
-	if (h.type != RAFT_MSG_JOIN_RESP || !(seq & PROBE_MARK))
-		return false;
-	o = raft_override_find(&link->overrides.table, f->from);
-	if (o && seq == probe_seq(link, o->id, true))
+	memcpy(&seq, f->data + offsetof(struct raft_wire_header, ack_seq), sizeof(seq));
+	return le64_to_cpu(seq);
+}
+
+/*
+ * Does @f answer a probe, even one of an override that has ended?  As an ordinary message, the
+ * answer of a copy would shut the original out (clone.c).
+ */
+bool raft_override_is_answer(const struct raft_link *link, const struct raft_frag *f)
+{
+	return link->overrides.nonce && !f->ask && !f->offset &&
+	       f->len >= sizeof(struct raft_wire_header) &&
+	       f->data[offsetof(struct raft_wire_header, type)] == RAFT_MSG_JOIN_RESP &&
+	       answered_seq(f) & PROBE_MARK;
+}
+
+void raft_override_take_answer(struct raft_link *link, const struct raft_frag *f)
+{
+	struct raft_override *o = raft_override_find(&link->overrides.table, f->from);
+
+	if (o && answered_seq(f) == probe_seq(link, o->id, true))
 		o->at_new = f->from_inc;
-	else if (o && seq == probe_seq(link, o->id, false))
+	else if (o && answered_seq(f) == probe_seq(link, o->id, false))
 		o->at_old = f->from_inc;
-	return true;
 }
 
 /* Judge the answers of the last round, and begin the next round. */

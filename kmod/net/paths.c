@@ -157,21 +157,23 @@ u16 raft_paths_note_heartbeat(struct raft_link *link, const struct raft_msg *m, 
  * Return true if the datagram @f is a beacon.  It leaves the sender's incarnation and address as
  * they are, so it need not pass the test for clones, which a follower behind NAT would fail.
  */
-bool raft_paths_take_beacon(struct raft_link *link, const struct raft_frag *f)
+bool raft_paths_is_beacon(const struct raft_link *link, const struct raft_frag *f)
 {
 	struct raft_msg m;
-	int from;
 
-	if (f->ask || f->len != f->total || f->len != sizeof(struct raft_wire_header) ||
-	    f->data[offsetof(struct raft_wire_header, type)] != RAFT_MSG_HEARTBEAT_RESP ||
-	    !raft_all_zero(f->data + offsetof(struct raft_wire_header, term), sizeof(m.term)) ||
-	    raft_wire_decode(f->data, f->len, link->group_id, link->node_id, &m, NULL, NULL, 0))
-		return false;
-	from = position_of(link, f->from);
+	return !f->ask && f->len == f->total && f->len == sizeof(struct raft_wire_header) &&
+	       f->data[offsetof(struct raft_wire_header, type)] == RAFT_MSG_HEARTBEAT_RESP &&
+	       raft_all_zero(f->data + offsetof(struct raft_wire_header, term), sizeof(m.term)) &&
+	       !raft_wire_decode(f->data, f->len, link->group_id, link->node_id, &m, NULL, NULL, 0);
+}
+
+void raft_paths_take_beacon(struct raft_link *link, const struct raft_frag *f)
+{
+	int from = position_of(link, f->from);
+
 	if (from >= 0)
 		link->paths.silent_rounds[from] = 0;
 	link->msgs_in++;
-	return true;
 }
 
 /* Fill in @out for the group status @st. */

@@ -163,6 +163,15 @@ struct raft_offload {
 	u64 tail;		/* Bit n: the burst has fragment @last - n. */
 };
 
+/* The two highest counters of the beacons and probe answers from one boot of a node: keys.c. */
+struct raft_probe_counts {
+	u64 boot;
+	u64 highest;
+	u64 second;
+};
+
+#define RAFT_PROBE_BOOTS	4
+
 /**
  * struct raft_net_peer - another node: how to reach it, and what came from it
  * @id: node id, 0 if the slot is free
@@ -181,6 +190,7 @@ struct raft_offload {
  * @key: id of the key of its last sealed datagram, 0: none came
  * @offers_gcm: that datagram said that it opens AES-GCM
  * @key_at: ktime ns when that came
+ * @probes: for the boots that were heard last, the latest first
  * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
  * @other_since: ktime ns when it was first heard to do so
  * @evidence: for @diagnosis
@@ -207,6 +217,7 @@ struct raft_net_peer {
 	u32 key;
 	bool offers_gcm;
 	u64 key_at;
+	struct raft_probe_counts probes[RAFT_PROBE_BOOTS];
 	u64 other_group;
 	u64 other_since;
 	struct raft_evidence evidence;

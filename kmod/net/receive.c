@@ -387,6 +387,14 @@ static struct raft_link *find_link(struct raft_links *links, u64 id)
 	return NULL;
 }
 
+static void refuse_sealed(struct raft_link *link, enum raft_wire_error err)
+{
+	/* After a restart without AES-GCM, peers use it for a moment.  Their key is right. */
+	link->keys_refused += err != RAFT_WIRE_VERSION;
+	link->keys_replayed += err == RAFT_WIRE_COPY;
+	refuse(link, RAFT_DROP_WIRE, err);
+}
+
 /*
  * Nothing is done for a datagram that is not authentic.  No honest packet has one with a
  * wrong tag, so the rest of such a packet is dropped: it costs its sender more than us.
@@ -401,10 +409,16 @@ static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 		return true;
 	if (err == RAFT_WIRE_TAG)
 		rx->at = rx->end;
-	/* After a restart without AES-GCM, peers use it for a moment.  Their key is right. */
-	link->keys_refused += err != RAFT_WIRE_VERSION;
-	link->keys_replayed += err == RAFT_WIRE_COPY;
-	refuse(link, RAFT_DROP_WIRE, err);
+	refuse_sealed(link, err);
+	return false;
+}
+
+/* Beacons and answers to probes bypass the replay window, and have a check of their own. */
+static noinline bool probe_is_fresh(struct raft_link *link, const struct raft_frag *f)
+{
+	if (raft_keys_took_probe(link, f))
+		return true;
+	refuse_sealed(link, RAFT_WIRE_COPY);
 	return false;
 }
 
@@ -430,8 +444,11 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		return NULL;
 	if (!f->to)
 		return take_join(rx, link) ? link : NULL;
-	if (raft_override_take_answer(link, f))
+	if (raft_override_is_answer(link, f)) {
+		if (probe_is_fresh(link, f))
+			raft_override_take_answer(link, f);
 		return NULL;
+	}
 	if (f->from == link->node_id && f->from_inc != link->incarnation) {
 		duplicate_id(link, f);
 		return NULL;
@@ -440,8 +457,11 @@ static struct raft_link *take_datagram(struct raft_endpoint *ep)
 		refuse(link, RAFT_DROP_NODE, f->to);
 		return NULL;
 	}
-	if (raft_paths_take_beacon(link, f))
+	if (raft_paths_is_beacon(link, f)) {
+		if (probe_is_fresh(link, f))
+			raft_paths_take_beacon(link, f);
 		return NULL;
+	}
 	peer = f->from_inc <= RAFT_MAX_BOOT ? find_peer(rx, link) : NULL;
 	if (!peer || (f->from_inc > peer->incarnation && raft_clone_suspected(link, peer, rx))) {
 		refuse(link, RAFT_DROP_NODE, f->from);

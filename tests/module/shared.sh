@@ -61,6 +61,22 @@ mend() { local i; for i; do ip -n labbr link set "v$i" up; done; }
 # sniffs I: node I has a packet socket that is bound to all protocols.
 sniffs() { ns "$1" grep -q ' 0003 ' /proc/net/packet; }
 
+# copies_refused I: node I refuses a copy of each datagram that it gets in 20 seconds.
+# Machine 4 sends the copies.
+copies_refused() {
+	local refused
+	rm -f "$TMP/record"
+	nsenter "--net=/run/netns/n$1" "$RAFT_TOOLS/module-outsider" record eth0 7000 "$TMP/record" >"$TMP/n" &
+	sleep 20
+	kill $!
+	wait $!
+	[ -s "$TMP/record" ] || fail "nothing was recorded"
+	refused=$(raft_get g "$1" keys_refused)
+	ns 4 "$RAFT_TOOLS/module-outsider" play "$TMP/record" "10.77.0.$1" 7000 >/dev/null
+	until_true at_least "$1" keys_refused $((refused + $(<"$TMP/n"))) ||
+		fail "node $1 refuses $(($(raft_get g "$1" keys_refused) - refused)) of $(<"$TMP/n") copies"
+}
+
 set_mtu() {
 	local i
 	for i in 1 2 3; do

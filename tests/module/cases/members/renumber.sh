@@ -220,6 +220,17 @@ t_renumber_ended() {
 }
 t "an override that has ended stays ended when the node moves back" t_renumber_ended
 
+# Node 3 never moves, so its old address answers each round of probes.
+t_renumber_replayed() {
+	three
+	until_true ctl 1 transfer g 1
+	stop 3
+	renumber 3=10.77.0.9 1
+	boot 3
+	copies_refused 1
+}
+t "an answer to a probe that is sent again counts once" t_renumber_replayed 4
+
 t_renumber_fails() {
 	local file=$TMP/node1/lib/g.1.overrides
 	create

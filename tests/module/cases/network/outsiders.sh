@@ -81,3 +81,9 @@ t_outsider_repeats() {
 	once 5 more
 }
 t "a group with a key: datagrams that are sent again count once" t_outsider_repeats 4
+
+t_outsider_beacons() {
+	keyed 3
+	copies_refused $((leader % 3 + 1))
+}
+t "a group with a key: beacons that are sent again count once" t_outsider_beacons 4
