@@ -237,10 +237,13 @@ static int batch_copy(struct raft_command *c, const struct command_source *from,
 {
 	struct raft_payload *block = NULL;
 	int err = 0;
-	u32 i;
+	u32 i, rest = 0;
 
+	for (i = 0; i < n; i++)
+		rest += raft_payload_carved(from[i].len);
 	for (i = 0; i < n && !err; i++) {
-		c[i].payload = raft_payload_carve(&block, from[i].len, n - i, GFP_KERNEL);
+		c[i].payload = raft_payload_carve(&block, from[i].len, rest, GFP_KERNEL);
+		rest -= raft_payload_carved(from[i].len);
 		err = payload_fill(c[i].payload, from[i].data);
 	}
 	raft_payload_put(block);

@@ -23,7 +23,6 @@
 #define PAYLOAD_APART_MIN	1024
 
 /* One payload keeps its whole block allocated, so both are small. */
-#define CARVE_MAX	512
 #define BLOCK_BYTES	(4096 - sizeof(struct raft_payload))
 
 /*
@@ -42,7 +41,7 @@ u32 raft_payload_footprint(u32 len)
 	u32 size = sizeof(struct raft_payload) + len;
 
 	/* A block can be half empty. */
-	if (len <= CARVE_MAX)
+	if (len <= RAFT_PAYLOAD_CARVE_MAX)
 		return 2 * size;
 	/* vmalloc() also keeps a table of the pages. */
 	if (size > PAYLOAD_LARGE)
@@ -111,7 +110,7 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
  * raft_payload_carve - make a payload that shares an allocation with its neighbors in the log
  * @block: the current block, initially NULL; the caller puts it after the last call
  * @len: bytes, as for raft_payload_alloc()
- * @count: number of payloads still to be made, including this one
+ * @rest: raft_payload_carved() of all payloads that are still to be made, including this one
  * @gfp: how to allocate
  *
  * Allocating and freeing a small command costs more than copying it.  A block is itself a payload,
@@ -120,17 +119,16 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
  * Context: may sleep if @gfp allows it.
  * Return: as raft_payload_alloc().
  */
-struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 count, gfp_t gfp)
+struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 rest, gfp_t gfp)
 {
 	struct raft_payload *p, *b = *block;
-	u32 size = ALIGN(sizeof(*p) + len, __alignof__(*p));
+	u32 size = raft_payload_carved(len);
 
-	if (len > CARVE_MAX)
+	if (!size)
 		return raft_payload_alloc(len, gfp);
 	if (!b || b->len < size) {
-		size_t bytes = min((size_t)count * size, BLOCK_BYTES);
-
-		b = count > 1 ? alloc(bytes, false, gfp | __GFP_NOWARN) : NULL;
+		b = rest > size ? alloc(min_t(u32, rest, BLOCK_BYTES), false, gfp | __GFP_NOWARN) :
+				  NULL;
 		if (!b)
 			return raft_payload_alloc(len, gfp);
 		raft_payload_put(*block);

@@ -8,6 +8,7 @@
 #ifndef _RAFT_LIB_PAYLOAD_H
 #define _RAFT_LIB_PAYLOAD_H
 
+#include <linux/align.h>
 #include <linux/gfp_types.h>
 #include <linux/refcount.h>
 #include <linux/types.h>
@@ -16,6 +17,8 @@ struct raft_entry;
 
 /* More bytes than these are always in raft_payload.mem, whatever the size of a page. */
 #define RAFT_PAYLOAD_APART_MAX	16384
+/* Longer payloads are not carved from a block. */
+#define RAFT_PAYLOAD_CARVE_MAX	512
 
 /**
  * struct raft_payload - the bytes of one command
@@ -42,9 +45,16 @@ struct raft_payload {
 	u8 mem[];
 };
 
+/* The bytes that raft_payload_carve() takes from a block for a payload of @len bytes. */
+static inline u32 raft_payload_carved(u32 len)
+{
+	return len > RAFT_PAYLOAD_CARVE_MAX ? 0 :
+	       ALIGN(sizeof(struct raft_payload) + len, __alignof__(struct raft_payload));
+}
+
 u32 raft_payload_footprint(u32 len);
 struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp);
-struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 count, gfp_t gfp);
+struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u32 rest, gfp_t gfp);
 int raft_payload_load(struct raft_entry *e, const void *data, gfp_t gfp);
 u32 raft_payload_crc(struct raft_payload *p);
 

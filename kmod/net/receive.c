@@ -54,11 +54,11 @@ static void duplicate_id(struct raft_link *link, const struct raft_frag *f)
  * time.
  */
 static struct raft_payload *payload_alloc(struct raft_link *link, struct raft_payload **block,
-					  u32 len, u32 count)
+					  u32 len, u32 rest)
 {
 	struct raft_payload *payload;
 
-	payload = raft_payload_carve(block, len, count, GFP_NOWAIT | __GFP_NOWARN);
+	payload = raft_payload_carve(block, len, rest, GFP_NOWAIT | __GFP_NOWARN);
 	if (payload || struct_size(payload, mem, len) <= PAGE_SIZE)
 		return payload;
 	if (len > RAFT_MSG_SHORT)
@@ -103,7 +103,7 @@ static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 			 const u8 *buf, struct raft_payload *whole)
 {
 	struct raft_payload *payload, *block = NULL;
-	u32 i, n = rx->msg.n_entries;
+	u32 i, n = rx->msg.n_entries, rest = 0;
 
 	if (whole && n == 1 && rx->entries[0].len) {
 		raft_payload_get(whole);
@@ -114,10 +114,14 @@ static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 		rx->entries[0].payload = whole;
 		return true;
 	}
+	for (i = 0; i < n; i++)
+		if (rx->entries[i].len)
+			rest += raft_payload_carved(rx->entries[i].len);
 	for (i = 0; i < n; i++) {
 		if (!rx->entries[i].len)
 			continue;
-		payload = payload_alloc(link, &block, rx->entries[i].len, n - i);
+		payload = payload_alloc(link, &block, rx->entries[i].len, rest);
+		rest -= raft_payload_carved(rx->entries[i].len);
 		/* With one spare all of them might never fit.  So the rest counts as lost. */
 		if (!payload) {
 			rx->msg.n_entries = i;

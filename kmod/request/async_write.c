@@ -113,16 +113,16 @@ static void write_free(struct raft_requests *rq, struct async_write *w)
 }
 
 /*
- * One command in the log keeps its whole block allocated.  So blocks grow only with the number of
- * commands that were really queued.
+ * One command in the log keeps its whole block allocated.  So blocks grow only with the bytes of
+ * the commands that were really queued.
  */
 static int copy_command(struct async_write *w, struct iov_iter *from)
 {
 	struct raft_submitter *s = w->submitter;
 	u32 len = iov_iter_count(from);
 
-	s->streak = min_t(u32, s->streak + 1, RAFT_BATCH_MAX);
 	w->payload = raft_payload_carve(&s->block, len, s->streak, GFP_KERNEL);
+	s->streak = min_t(u32, s->streak + raft_payload_carved(len), WRITE_FOOTPRINT_MIN);
 	if (!w->payload)
 		return -ENOMEM;
 	if (!copy_from_iter_full(w->payload->data, len, from)) {

@@ -59,7 +59,7 @@ struct raft_wanted {
  * @exit_checks: checks that have found @task at the start of its exit
  * @cancelled: its writes complete with -ECANCELED
  * @block: for raft_payload_carve(); only @task uses it
- * @streak: payloads made since the last failure; only @task uses it
+ * @streak: bytes of small payloads made since the last failure; only @task uses it
  *
  * raft_async_writes.lock protects the other fields that change.
  */

@@ -47,7 +47,7 @@ static void raft_payload_test_carve(struct kunit *test)
 	u32 i, n = ARRAY_SIZE(p);
 
 	for (i = 0; i < n; i++) {
-		p[i] = raft_payload_carve(&block, 1 + i * 37 % 600, n - i, GFP_KERNEL);
+		p[i] = raft_payload_carve(&block, 1 + i * 37 % 600, (n - i) * 100, GFP_KERNEL);
 		KUNIT_ASSERT_NOT_NULL(test, p[i]);
 		memset(p[i]->data, i, p[i]->len);
 	}
@@ -62,11 +62,12 @@ static void raft_payload_test_carve(struct kunit *test)
 static void raft_payload_test_block(struct kunit *test)
 {
 	struct raft_payload *a, *b, *block = NULL;
+	u32 small = raft_payload_carved(16);
 
-	raft_payload_put(raft_payload_carve(&block, 16, 1, GFP_KERNEL));
+	raft_payload_put(raft_payload_carve(&block, 16, small, GFP_KERNEL));
 	KUNIT_EXPECT_NULL(test, block);
-	a = raft_payload_carve(&block, 16, 2, GFP_KERNEL);
-	b = raft_payload_carve(&block, 16, 1, GFP_KERNEL);
+	a = raft_payload_carve(&block, 512, raft_payload_carved(512) + small, GFP_KERNEL);
+	b = raft_payload_carve(&block, 16, small, GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, block);
 	KUNIT_EXPECT_EQ(test, block->len, 0);
 	KUNIT_EXPECT_EQ(test, refcount_read(&block->ref), 3);

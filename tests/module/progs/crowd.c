@@ -6,6 +6,7 @@
  *	module-crowd edges SETS COUNT	for COUNT edges in each of many epoll sets of one file
  *	module-crowd write THREADS BYTES	one command each: crowd-1 and so on, with padding
  *	module-crowd batch THREADS BYTES	a batch of four commands each
+ *	module-crowd mixed THREADS COUNT	COUNT batches each, of 512, 8, 8 and 8 bytes
  *	module-crowd result THREADS BYTES	one command each, and its result
  *
  * Each thread starts after the previous one has fallen asleep.  Then the program says "ready" on
@@ -85,18 +86,32 @@ static int call_write(int number)
 	return writev(dev, parts, 2);
 }
 
-static int call_batch(int number __attribute__((unused)))
+static int propose_four(uint32_t first_len, uint32_t other_len)
 {
-	struct raft_ioc_command one = { .data = (uintptr_t)dots, .len = amount };
-	struct raft_ioc_command commands[] = { one, one, one, one };
+	struct raft_ioc_command first = { .data = (uintptr_t)dots, .len = first_len };
+	struct raft_ioc_command other = { .data = (uintptr_t)dots, .len = other_len };
+	struct raft_ioc_command commands[] = { first, other, other, other };
 	struct raft_ioc_propose_batch batch = {
 		.size = sizeof(batch),
 		.commands = (uintptr_t)commands,
 		.n_commands = 4,
-		.command_size = sizeof(one),
+		.command_size = sizeof(first),
 	};
 
 	return ioctl(dev, RAFT_IOC_PROPOSE_BATCH, &batch);
+}
+
+static int call_batch(int number __attribute__((unused)))
+{
+	return propose_four(amount, amount);
+}
+
+static int call_mixed(int number __attribute__((unused)))
+{
+	for (long i = 0; i < amount; i++)
+		if (propose_four(512, 8))
+			return -1;
+	return 0;
 }
 
 static int call_result(int number __attribute__((unused)))
@@ -140,7 +155,7 @@ int main(int argc, char **argv)
 	if (count < 1 || count > THREADS_MAX)
 		errx(2, "usage: see the top of crowd.c");
 	call = !strcmp(argv[1], "wait") ? call_wait : !strcmp(argv[1], "edges") ? call_edges :
-	       !strcmp(argv[1], "write") ? call_write :
+	       !strcmp(argv[1], "write") ? call_write : !strcmp(argv[1], "mixed") ? call_mixed :
 	       !strcmp(argv[1], "batch") ? call_batch : call_result;
 	amount = atol(argv[3]);
 	memset(dots, '.', sizeof(dots));

@@ -225,3 +225,16 @@ t_window_readers() {
 	lines a "$WINDOW_N" | sort | cmp - <(sort "$TMP/tail.1")
 }
 realtime "readers at the end of a log that stays nowhere but on the disk" t_window_readers 1
+
+# Small commands share an allocation, on the proposing node and on its follower.
+t_window_mixed_sizes() {
+	local before grown
+	! has_kasan || skip "KASAN keeps freed memory"
+	cluster g 2 -s 32M
+	before=$(window_slab)
+	ns "$leader" "$RAFT_TOOLS/module-crowd" mixed 1 3000 >/dev/null 2>&1
+	grown=$((($(window_slab) - before) * 1024 / 2))
+	[ $grown -le $((2 * $(raft_get g 1 memory_used))) ] ||
+		fail "each node has $grown bytes of slab for $(raft_get g 1 memory_used) bytes of entries"
+}
+t "batches of mixed sizes take at most twice the memory that is counted" t_window_mixed_sizes 2
