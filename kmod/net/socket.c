@@ -375,7 +375,10 @@ static int send_from_own(const struct raft_link *link, struct socket *sock, stru
 	return ret;
 }
 
-/* The receiver's GRO merges only packets with the same hop limit. */
+/*
+ * The receiver's GRO merges only packets with the same hop limit.  For UDP, that needs Linux commit
+ * 5babae777c61 of April 2024.  A receiver without it may still merge these datagrams.
+ */
 static void msg_vary_hop_limit(struct raft_endpoint *ep, struct msghdr *msg,
 			       enum raft_family family)
 {
