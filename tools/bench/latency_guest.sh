@@ -16,6 +16,9 @@ lan) round_trip=200 link=10gbit durable=100 iops=0 mb_per_s=2000 fua=1 arrivals=
 cloud) round_trip=1000 link=10gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 wan) round_trip=40000 link=1gbit durable=1000 iops=3000 mb_per_s=125 fua=0 arrivals=1000 ;;
 esac
+# A request to etcd takes 20 ms to simulate, forty times as long as one to the module.
+samples=1500
+[ "$system" != etcd ] || samples=400
 
 nap() { read -r -t "$1" -u "$RAFT_SILENT_PIPE" _ || :; }
 
@@ -43,9 +46,16 @@ machine_up() {
 # The disks are infinitely fast until the nodes have made their files. The leadership can move while
 # the daemons of raft-etcd start.
 cluster_up() {
+	local i
 	disks 0 0 0
-	"${system}_up" /lab 100 1000 Keys=/run/key || return
-	nap 2
+	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
+	# need not wait for that poll after a blocking system call.
+	[ "$system" != etcd ] || echo 50000 >/proc/self/timerslack_ns
+	GOMAXPROCS=4 "${system}_up" /lab 100 1000 Keys=/run/key || return
+	echo 1 >/proc/self/timerslack_ns
+	nap 1.5
+	# raft.ko does not compact its log under these loads either.
+	[ "$system" != libraft ] || for i in 1 2 3; do libraft_ask $i low-latency >/dev/null || return; done
 	sync
 	"${system}_find_leader"
 }
@@ -60,16 +70,18 @@ cluster_down() {
 # on NODE MODE OPTION...: the system's client, on that node.
 on() { leader=$1 "${system}_load" "$2" -s 256 "${@:3}"; }
 
-# A rate needs a whole second. On a fast network, that is too expensive to simulate for many writers.
+# A rate needs a whole second, which is too expensive to simulate for the faster loads.
 writers() {
 	local length=(-n $(($1 * 40)))
-	case $network:$1 in lan:1 | cloud:? | cloud:32 | wan:*) length=(-T 1) ;; esac
+	case $network:$system:$1 in
+	cloud:*:1 | cloud:*:32 | wan:* | lan:ko:1 | lan:libraft:1 | cloud:ko:? | cloud:libraft:?) length=(-T 1) ;;
+	esac
 	on "$leader" propose -t "$1" --warm-up $(($1 * 8)) "${length[@]}" "${@:2}"
 }
 
 # at_random NODE MODE OPTION...: with enough clients for five times the limit.
 at_random() {
-	on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 200 "${@:3}"
+	on "$1" "$2" -t $((32 + arrivals * round_trip / 200000)) -r $arrivals --random --warm-up 100 "${@:3}"
 }
 
 # The result counts only if every node has taken a snapshot. etcd writes its database all the time.
@@ -116,12 +128,12 @@ run_load() {
 	durable-write) on "$leader" fsync "/lab/$leader" -n 200 ;;
 	writers-*) writers "${1#*-}" "${@:2}" ;;
 	follower-writer) on $follower propose --warm-up 5 -n 50 ;;
-	random) at_random "$leader" propose -n 1500 "${@:2}" ;;
+	random) at_random "$leader" propose -n $samples "${@:2}" ;;
 	read) on "$leader" read --warm-up 5 -n 30 ;;
 	follower-read) on $follower read --warm-up 5 -n 30 ;;
 	read-after-write) on $follower read-after-write "/run/netns/n$leader" --warm-up 5 -n 50 ;;
-	random-reads) at_random "$leader" read -n 1200 ;;
-	follower-random-reads) at_random $follower read -n 1200 ;;
+	random-reads) at_random "$leader" read -n $samples ;;
+	follower-random-reads) at_random $follower read -n $samples ;;
 	visible) on $follower visible "/run/netns/n$leader" -r 7 --warm-up 2 -n 20 ;;
 	large) on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
 	snapshots) during_snapshots ;;

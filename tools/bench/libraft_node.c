@@ -7,7 +7,8 @@
  *   bench-libraft ID DIR HEARTBEAT_MS ELECTION_MS ADDRESS:PORT...   of node 1, 2, ...
  *
  * Lines on stdin ask for something, a line on stdout answers: "leader" prints
- * the id of the leader or 0, "term" the term; "propose" and "read" with options as of raft-bench
+ * the id of the leader or 0, "term" the term; "low-latency" turns off snapshots, and
+ * Nagle's algorithm on the open connections; "propose" and "read" with options as of raft-bench
  * run a load at the leader, and print its result.
  *
  * The clients are in this process: no system call and no switch lies between
@@ -19,6 +20,7 @@
  */
 #include "bench.h"
 
+#include <limits.h>
 #include <raft.h>
 #include <raft/uv.h>
 #include <stdlib.h>
@@ -312,6 +314,13 @@ static void load_start(struct node *node, const struct bench_args *args)
 
 /* What is asked for on stdin. */
 
+static void disable_nagle(uv_handle_t *handle, void *arg)
+{
+	(void)arg;
+	if (handle->type == UV_TCP && !uv_is_closing(handle))
+		uv_tcp_nodelay((uv_tcp_t *)handle, 1);
+}
+
 static void line_do(struct node *node, char *line)
 {
 	struct bench_args args = { .threads = 1, .size = 64, .seconds = 5 };
@@ -333,6 +342,10 @@ static void line_do(struct node *node, char *line)
 		printf("%llu\n", leader);
 	} else if (!strcmp(args.mode, "term")) {
 		printf("%llu\n", node->raft.current_term);
+	} else if (!strcmp(args.mode, "low-latency")) {
+		uv_walk(&node->loop, disable_nagle, NULL);
+		raft_set_snapshot_threshold(&node->raft, UINT_MAX);
+		puts("ok");
 	} else if (strcmp(args.mode, "propose") && !args.read) {
 		puts("{\"error\":\"no such request\"}");
 	} else if (node->load || raft_state(&node->raft) != RAFT_LEADER) {

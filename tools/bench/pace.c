@@ -45,7 +45,7 @@ static uint64_t random_gap_ns(uint64_t n, uint64_t rate)
 	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
 	x = (x ^ x >> 27) * 0x94d049bb133111eb;
 	x ^= x >> 31;
-	return -log(((x >> 11) + 1) * 0x1p-53) * RAFT_NS_PER_S / rate;
+	return -log(ldexp((x >> 11) + 1, -53)) * RAFT_NS_PER_S / rate;
 }
 
 static uint64_t arrival_ns(struct bench_pace *pace, uint64_t n)
