@@ -78,7 +78,9 @@ tap_result $? "every file says its licence"
 cat $dir/spdx
 
 tap_include '' tests/documents.py
-tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null
+tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
+	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
+		--pages Documentation/performance.rst README.md >/dev/null
 tap_result $? "figures in the documents are those on record"
 
 installed() { command -v "$1" >/dev/null || { tap_skip "$1" "not installed"; false; }; }

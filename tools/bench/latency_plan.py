@@ -46,7 +46,7 @@ LOADS = {
     **writers(2, 1.05, ALL),
     **writers(3, 1.25),
     **writers(4, 1.25),
-    **writers(8, 1.25, ALL),
+    **writers(8, 1.25, ("ko", "libraft")),
     **writers(32, 1.25, ALL),
     **writers(64, None),
     **writers(65, 1.25),
@@ -69,10 +69,25 @@ LOADS = {
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
 }
 
+# etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
+LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
+
+TWO_ROUND_TRIPS = "a follower asks the leader, which then needs a round of heartbeats"
+MANY_WRITERS = "group commit is not tuned for more than 100 writers"
 # The reason for each goal that is knowingly missed, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
-KNOWN_MISSES: dict[str, str] = {
+KNOWN_MISSES = {
+    "* follower-*read*": TWO_ROUND_TRIPS,
+    "* read-after-write": TWO_ROUND_TRIPS,
+    "* writers-128": MANY_WRITERS,
+    "cloud writers-200": MANY_WRITERS,
 }
+
+
+def runs_on(network: str, system: str, name: str) -> bool:
+    if system in ("api", "etcd") and network != "cloud" and name not in LIGHT:
+        return False
+    return network in LOADS[name].networks and system in LOADS[name].systems
 
 
 def has_goal(network: str, system: str, name: str) -> bool:
@@ -98,11 +113,7 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
     boots = []
     for network in networks:
         for system in systems:
-            # raft-etcd is expensive to simulate.  Elsewhere it matters only beside etcd.
-            if system == "api" and network != "cloud" and not peers and "api" not in words:
-                continue
-            loads = [name for name in names
-                     if network in LOADS[name].networks and system in LOADS[name].systems
+            loads = [name for name in names if runs_on(network, system, name)
                      and (not goals or has_goal(network, system, name))]
             if loads:
                 boots.append([network, system, *loads])

@@ -22,12 +22,13 @@ TOLERANCE_PERCENT = 5
 TIE_PERCENT = 1
 # One core, at an instruction per cycle, for all three nodes and the client.
 INSTRUCTIONS_PER_S = 3_000_000_000
-# The loads of count_guest.sh that give a commit's instructions: with one writer, and with more.
+# The loads of count_guest.sh that give a commit's instructions, with one writer and with more. Of
+# several loads, the most expensive one on record applies.
 COUNTED_AS = {
-    "ko": ("single, disk, key", "eight, disk, key"),
-    "libraft": ("single, disk, peer", "batch, disk, peer"),
-    "api": ("put, key", "put, key"),
-    "etcd": ("put, peer", "put, peer"),
+    "ko": (["single, disk, key"], ["batch, disk, key", "eight, disk, key"]),
+    "libraft": (["single, disk, peer"], ["batch, disk, peer"]),
+    "api": (["put, key"], ["put, key"]),
+    "etcd": (["put, peer"], ["put, peer"]),
 }
 # The documents show these loads on this network, and so many of the peers' wins.
 SHOWN_NETWORK, SHOWN_LOADS, SHOWN_WINS = "cloud", ("writers-1", "writers-32"), 3
@@ -106,7 +107,8 @@ def rate(row: Row, figures: Figures, counts: Counts) -> str:
     """Withholds a rate that the instruction counts rule out, or cannot vouch for."""
     if figures.per_second is None:
         return ""
-    instructions = counts.get(COUNTED_AS[row.system][row.load != "writers-1"])
+    loads = COUNTED_AS[row.system][row.load != "writers-1"]
+    instructions = max(counts.get(load, 0) for load in loads)
     if not instructions:
         return "not counted"
     if figures.per_second * instructions > INSTRUCTIONS_PER_S:
