@@ -316,6 +316,7 @@ poweroff() { ROUNDS=$(by_tier 3 3 20) $suites/poweroff.sh; }
 upgrade() { tests/released/run.sh module "$TIER"; }
 old_tests() { tests/released/run.sh raftctl "$TIER"; }
 count() { tools/bench/count.sh --tap; }
+latency() { tools/bench/latency.sh --tap; }
 crowd() { $suites/crowd.sh; }
 tool_mutants() { tests/mutants/tools.sh; }
 module_mutants() { tests/module/mutants.sh; }
