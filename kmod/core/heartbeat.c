@@ -29,7 +29,7 @@ static bool answers_awaited(const struct raft *r)
 {
 	const struct raft_reads *rd = &r->reads;
 
-	if (rd->in_flight || rd->waiting)
+	if (raft_reads_in_flight(rd) || rd->waiting)
 		return true;
 	if (r->commit != r->log.last)
 		return true;

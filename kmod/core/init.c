@@ -107,6 +107,7 @@ int raft_init(struct raft *r, const struct raft_config *cfg, u64 now, u64 random
 	r->log.table_size = table_size;
 	r->log.spare = &r->log.own;
 	r->proposals.first = 1;
+	r->reads.head = 1;
 	r->reads.tail = 1;
 	init_members(r);
 	return 0;

@@ -19,6 +19,8 @@
 #define RAFT_NO_ROOM		3
 /* Number of recent heartbeat rounds whose send times are kept for computing leases. */
 #define RAFT_ROUNDS		16
+/* Maximum number of a node's read batches in flight. A power of two. */
+#define RAFT_READS_IN_FLIGHT	4
 
 enum raft_request_kind {
 	RAFT_REQ_CHANGE = 0,
@@ -157,7 +159,8 @@ struct raft_peer {
 	} heartbeat;
 	struct {
 		u64 waiting;		/* The peer's read batch for the next round, or 0. */
-		u64 in_flight;		/* The peer's read batch in the current round, or 0. */
+		/* The peer's read batch, or 0, for each round in raft_reads.in_flight. */
+		u64 in_flight[RAFT_READS_IN_FLIGHT];
 	} read;
 	struct {
 		u64 incarnation;	/* Incarnation of the peer's last proposal in the log. */

@@ -7,10 +7,10 @@
  * index. It then confirms with a round of heartbeats that it is still leader. Rounds are numbered,
  * so that replies to an earlier round do not count (trap 42).
  *
- * Reads are batched. While one round is in flight, new reads collect in the next batch, so a
- * thousand concurrent reads cost two rounds. A follower asks the leader for one read index per
- * batch, and retries if it gets no reply. A late or duplicate reply is still valid, because all
- * reads in the batch began before the first request was sent.
+ * Reads are batched. A batch is closed before its round or request is sent, so a confirmation is
+ * valid for that batch and all earlier ones, however late it arrives. A few batches may be in
+ * flight, so that a read need not wait for the round trip of an earlier read. A follower asks the
+ * leader for one read index per batch, and repeats its newest request if it gets no reply.
  *
  * A leader that holds a lease can skip the round of heartbeats (lease.c).
  */
@@ -52,11 +52,19 @@ void raft_read_index_request(struct raft *r, bool lease)
 		return;
 	}
 	r->up->read_id = rd->tail;
-	rd->waiting_lease = lease && (!rd->waiting || rd->waiting_lease);
 	rd->waiting = true;
+	if (!lease)
+		rd->last_without_lease = rd->tail;
 }
 
-static void confirm_reads(struct raft *r, u64 index)
+/* Return the position of batch @id in the arrays of batches in flight. */
+static u32 slot_of(u64 id)
+{
+	return id & (RAFT_READS_IN_FLIGHT - 1);
+}
+
+/* Confirm the batches up to @id, which is in flight. */
+static void confirm_reads(struct raft *r, u64 id, u64 index)
 {
 	struct raft_reads *rd = &r->reads;
 	u32 last = rd->n_confirmed;
@@ -66,10 +74,11 @@ static void confirm_reads(struct raft *r, u64 index)
 		last--;
 	else
 		rd->n_confirmed++;
-	rd->confirmed[last].id = rd->in_flight;
+	rd->confirmed[last].id = id;
 	rd->confirmed[last].index = index;
-	rd->in_flight = 0;
-	rd->round = 0;
+	rd->last_confirmed = id;
+	rd->head = id + 1;
+	rd->round_trip = r->now - rd->in_flight[slot_of(id)].sent_at;
 }
 
 static void answer_reads(struct raft *r, struct raft_peer *p, u64 batch, u64 index)
@@ -85,55 +94,74 @@ static void answer_reads(struct raft *r, struct raft_peer *p, u64 batch, u64 ind
 	raft_outbox_send(r, &m);
 }
 
-static void start_read_batch(struct raft_reads *rd)
+/*
+ * Close the waiting batch and return true, unless it must wait for the batches in flight.
+ *
+ * Batches are spread evenly over the round trip. Otherwise a burst of reads would fill all slots at
+ * once, and the reads after it would wait for a whole round trip.
+ */
+static bool start_read_batch(struct raft *r)
 {
-	rd->in_flight = rd->tail++;
-	rd->in_flight_lease = rd->waiting_lease;
+	struct raft_reads *rd = &r->reads;
+	u64 due;
+
+	if (raft_reads_in_flight(rd)) {
+		if (raft_reads_in_flight(rd) == RAFT_READS_IN_FLIGHT || !rd->round_trip)
+			return false;
+		due = rd->in_flight[slot_of(rd->tail - 1)].sent_at +
+		      rd->round_trip / RAFT_READS_IN_FLIGHT;
+		if (r->now < due) {
+			raft_wake_at(r, due);
+			return false;
+		}
+	}
+	rd->in_flight[slot_of(rd->tail)].sent_at = r->now;
+	rd->in_flight[slot_of(rd->tail)].commit = r->commit;
+	rd->tail++;
 	rd->waiting = false;
-	rd->waiting_lease = false;
-	rd->retry_at = 0;
+	return true;
 }
 
 /* On a leader, start one heartbeat round for all waiting reads, both local and remote. */
 static void begin_read_round(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
-	bool others = false;
+	u32 slot = slot_of(rd->tail);
+	bool waiting = rd->waiting;
 	struct raft_peer *p;
 
-	if (rd->round)
-		return;
 	raft_for_each_peer(r, p)
-		others |= p->read.waiting;
-	if ((!rd->in_flight && !rd->waiting && !others) || !raft_leader_confirmed(r))
+		waiting |= p->read.waiting;
+	if (!waiting || !raft_leader_confirmed(r) || !start_read_batch(r))
 		return;
-	if (!rd->in_flight)
-		start_read_batch(rd);
 	raft_for_each_peer(r, p) {
-		p->read.in_flight = p->read.waiting;
+		p->read.in_flight[slot] = p->read.waiting;
 		p->read.waiting = 0;
 	}
-	rd->index = r->commit;
 	raft_heartbeat_broadcast(r);
-	rd->round = r->lead.round;
+	rd->in_flight[slot].round = r->lead.round;
 	rd->rounds++;
 }
 
-static void end_read_round(struct raft *r)
+static void end_read_rounds(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
 	struct raft_peer *p;
 
-	if (!rd->round || raft_quorum_round(r) < rd->round)
-		return;
-	raft_for_each_peer(r, p) {
-		if (p->read.in_flight)
-			answer_reads(r, p, p->read.in_flight, rd->index);
-		p->read.in_flight = 0;
+	while (raft_reads_in_flight(rd)) {
+		u32 slot = slot_of(rd->head);
+		u64 index = rd->in_flight[slot].commit;
+
+		if (raft_quorum_round(r) < rd->in_flight[slot].round)
+			return;
+		raft_for_each_peer(r, p)
+			if (p->read.in_flight[slot])
+				answer_reads(r, p, p->read.in_flight[slot], index);
+		confirm_reads(r, rd->head, index);
 	}
-	confirm_reads(r, rd->index);
 }
 
+/* On a follower, request a read index for the waiting batch, or repeat the newest request. */
 static void ask_read_index(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
@@ -143,12 +171,14 @@ static void ask_read_index(struct raft *r)
 		.term = r->term,
 	};
 
-	if (!rd->in_flight && rd->waiting)
-		start_read_batch(rd);
-	if (!rd->in_flight || !r->leader || r->now < rd->retry_at)
+	if (!r->leader)
 		return;
-	m.read_batch = rd->in_flight;
-	m.flags = rd->in_flight_lease ? RAFT_MSG_LEASE : 0;
+	if (!(rd->waiting && start_read_batch(r)) && r->now < rd->retry_at)
+		return;
+	m.read_batch = rd->tail - 1;
+	/* The reply will confirm the earlier batches too, so all of them must allow a lease. */
+	if (rd->last_without_lease <= rd->last_confirmed)
+		m.flags = RAFT_MSG_LEASE;
 	raft_outbox_send(r, &m);
 	rd->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
@@ -187,11 +217,10 @@ static void give_up_reads(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;
 
-	if (!rd->in_flight && !rd->waiting && !rd->n_confirmed)
+	if (!raft_reads_in_flight(rd) && !rd->waiting && !rd->n_confirmed)
 		return;
-	rd->in_flight = 0;
+	rd->head = rd->tail;
 	rd->waiting = false;
-	rd->waiting_lease = false;
 	rd->n_confirmed = 0;
 	r->up->flags |= RAFT_UP_READ_LOST;
 }
@@ -200,11 +229,11 @@ static void give_up_reads(struct raft *r)
 void raft_read_index_advance(struct raft *r)
 {
 	if (r->role == RAFT_LEADER) {
-		end_read_round(r);
+		end_read_rounds(r);
 		begin_read_round(r);
 		/* If the leader is the only voter, the new round is already complete. */
-		end_read_round(r);
-	} else if (r->reads.waiting || r->reads.in_flight) {
+		end_read_rounds(r);
+	} else if (r->reads.waiting || raft_reads_in_flight(&r->reads)) {
 		ask_read_index(r);
 	}
 	if (!nothing_to_read(r) && !raft_snapshot_lost(r))
@@ -219,20 +248,23 @@ void raft_read_index_advance(struct raft *r)
  */
 void raft_read_index_restart(struct raft *r)
 {
+	struct raft_reads *rd = &r->reads;
 	struct raft_peer *p;
 
-	r->reads.round = 0;
-	r->reads.retry_at = 0;
-	raft_for_each_peer(r, p) {
-		p->read.waiting = 0;
-		p->read.in_flight = 0;
+	/* A new leader's batches have no rounds yet, so they join the waiting batch. */
+	if (r->role == RAFT_LEADER && raft_reads_in_flight(rd)) {
+		rd->head = rd->tail;
+		rd->waiting = true;
 	}
+	rd->retry_at = 0;
+	raft_for_each_peer(r, p)
+		memset(&p->read, 0, sizeof(p->read));
 }
 
 /* Return when to resend READ_INDEX to the leader, or U64_MAX for never. */
 u64 raft_read_index_deadline(const struct raft *r)
 {
-	if (r->role == RAFT_LEADER || !r->leader || !r->reads.in_flight)
+	if (r->role == RAFT_LEADER || !r->leader || !raft_reads_in_flight(&r->reads))
 		return U64_MAX;
 	return r->reads.retry_at;
 }
@@ -255,6 +287,8 @@ void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 	/* Until the logs are compared, the applied entries may have diverged from the leader's. */
 	if (r->follower.verified < min(m->read_index, r->commit))
 		return;
-	if (r->role != RAFT_LEADER && m->read_batch == r->reads.in_flight && m->read_batch)
-		confirm_reads(r, m->read_index);
+	if (r->role == RAFT_LEADER || m->read_batch < r->reads.head ||
+	    m->read_batch >= r->reads.tail)
+		return;
+	confirm_reads(r, m->read_batch, m->read_index);
 }

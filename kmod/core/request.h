@@ -40,13 +40,18 @@ struct raft_transfer {
 
 /* Batches of local reads. A batch is first waiting, then in flight, then confirmed. */
 struct raft_reads {
+	u64 head;		/* Id of the oldest batch in flight; @tail if there is none. */
 	u64 tail;		/* Id of the waiting batch, which new reads join. */
 	bool waiting;		/* The waiting batch is not empty. */
-	bool waiting_lease;	/* All reads in the waiting batch allow the use of a lease. */
-	u64 in_flight;		/* Id of the batch that is being confirmed, or 0. */
-	bool in_flight_lease;	/* All reads in the in-flight batch allow the use of a lease. */
-	u64 round;		/* Leader: the heartbeat round in flight for reads, or 0. */
-	u64 index;		/* Leader: the read index that @round will confirm. */
+	u64 last_without_lease;	/* Id of the last batch with a read that allows no lease. */
+	u64 last_confirmed;	/* Id of the last batch that was confirmed. */
+	/* The batches in flight, by id modulo the size of the array. */
+	struct {
+		u64 sent_at;	/* When the first request or the round was sent. */
+		u64 commit;	/* The commit index then. On a leader, this is the read index. */
+		u64 round;	/* Leader: the heartbeat round that confirms the batch. */
+	} in_flight[RAFT_READS_IN_FLIGHT];
+	u64 round_trip;		/* How long the last confirmation took; 0 if unknown. */
 	u64 retry_at;		/* Follower: when to resend READ_INDEX. */
 	/* Batches waiting for their read index to be applied, oldest first. */
 	struct {
@@ -56,6 +61,11 @@ struct raft_reads {
 	u32 n_confirmed;	/* Number of confirmed batches. */
 	u64 rounds;		/* Number of heartbeat rounds started for reads. */
 };
+
+static inline u64 raft_reads_in_flight(const struct raft_reads *rd)
+{
+	return rd->tail - rd->head;
+}
 
 /* proposal.c */
 struct raft_entry *raft_proposal_entry(const struct raft *r, u64 serial);

@@ -54,8 +54,7 @@ static bool note_sender(struct raft *r, struct raft_peer *p,
 		p->offer.count = 0;
 		p->offer.supported = false;
 		p->offer.next_at = 0;
-		p->read.waiting = 0;
-		p->read.in_flight = 0;
+		memset(&p->read, 0, sizeof(p->read));
 		raft_progress_probe(r, p, p->next);
 	}
 	raft_incarnation_heard(r, m);

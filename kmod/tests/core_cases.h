@@ -61,6 +61,7 @@ static const struct raft_case raft_cases[] = {
 	{ "trap22_change_is_rolled_back", case_change_is_rolled_back },
 	{ "trap38_transfer", case_transfer },
 	{ "trap42_readers_share_rounds", case_readers_share_rounds },
+	{ "read_batches_are_paced", case_read_batches_are_paced },
 	{ "trap43_lease_ends", case_lease_ends },
 	{ "short_sleep", case_short_sleep },
 	{ "sent_before", case_sent_before },

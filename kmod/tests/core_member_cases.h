@@ -300,6 +300,40 @@ static inline void case_readers_share_rounds(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->read_rounds <= 2);
 }
 
+/* Without replies, node @id sends four batches, a quarter of a round trip apart. */
+static inline void case_pace_reads(struct case_cluster *c, u32 id)
+{
+	const u64 round_trip = 4000;
+	struct raft_event tick = { .type = RAFT_EV_TICK };
+	struct case_node *n = &c->nodes[id - 1];
+	u64 last;
+	u32 i;
+
+	case_read(c, id, false);
+	c->now += round_trip;
+	case_settle(c);
+	case_read(c, id, false);
+	CASE_EXPECT(c, n->up.n_msgs);
+	for (i = 1; i < 8; i++) {
+		last = case_read(c, id, false);
+		CASE_EXPECT(c, !n->up.n_msgs);
+		c->now += round_trip / 4;
+		CASE_EXPECT(c, (n->up.deadline == c->now) == (i < 4));
+		case_step(c, n, &tick);
+		CASE_EXPECT(c, !!n->up.n_msgs == (i < 4));
+	}
+	case_settle(c);
+	CASE_EXPECT(c, n->up.read_done == last);
+}
+
+static inline void case_read_batches_are_paced(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+
+	case_pace_reads(c, 1);
+	case_pace_reads(c, 2);
+}
+
 /* Trap 43: a lease answers at once, and not after it has ended. */
 static inline void case_lease_ends(struct raft_case_env *env)
 {
