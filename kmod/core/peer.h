@@ -212,6 +212,7 @@ u64 raft_quorum_reached(const struct raft *r,
 			u64 (*number)(const struct raft *r, const struct raft_peer *p));
 u64 raft_quorum_match(const struct raft *r);
 u64 raft_quorum_round(const struct raft *r);
+bool raft_quorum_with(const struct raft *r, const struct raft_peer *p);
 u64 raft_quorum_lease(const struct raft *r);
 int raft_quorum_vote(const struct raft *r);
 bool raft_quorum_active(const struct raft *r);

@@ -102,6 +102,18 @@ u64 raft_quorum_round(const struct raft *r)
 	return raft_quorum_reached(r, round_of);
 }
 
+static bool half_with(const struct raft *r, enum half which, const struct raft_peer *p)
+{
+	return (u32)votes_in(r->self, which) + votes_in(p, which) >= majority_of(r, which);
+}
+
+/* Are this node and @p, which is another node, a quorum by themselves? */
+bool raft_quorum_with(const struct raft *r, const struct raft_peer *p)
+{
+	return half_with(r, HALF_NEW, p) &&
+	       (!half_counts(r, HALF_OLD) || half_with(r, HALF_OLD, p));
+}
+
 static u64 lease_of(const struct raft *r, const struct raft_peer *p)
 {
 	return p == r->self ? r->boot_now + r->cfg.election_timeout :

@@ -12,7 +12,8 @@
  * flight, so that a read need not wait for the round trip of an earlier read. A follower asks the
  * leader for one read index per batch, and repeats its newest request if it gets no reply.
  *
- * A leader that holds a lease can skip the round of heartbeats (lease.c).
+ * The leader skips the round if it holds a lease (lease.c), or if a follower's request is proof
+ * enough: see request_confirms_leader().
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -269,13 +270,31 @@ u64 raft_read_index_deadline(const struct raft *r)
 	return r->reads.retry_at;
 }
 
-/* Handle READ_INDEX: reply from the lease if allowed, or queue the batch for the next round. */
+/*
+ * Does a READ_INDEX of the current term from @p make a round unnecessary (tests/models/read.pml)?
+ *
+ * A round shows that a quorum was still in this term after the reads began, so that no later leader
+ * had been elected. The request shows the same about @p, because it was sent after its batch was
+ * closed. That is enough if @p and this leader are a quorum. The request may be old, so it says
+ * nothing about other reads, and renews no lease.
+ *
+ * However, a wiped node may have voted in a later term and forgotten it. Such a node acknowledges
+ * no entries until it is readmitted, which a deposed leader cannot do (data_loss.c). So require a
+ * match index, which is reset for each term and for each incarnation of @p. As everywhere, no two
+ * starts of a node may share an incarnation, and a disk must not be restored from an older copy.
+ */
+static bool request_confirms_leader(const struct raft *r, const struct raft_peer *p)
+{
+	return raft_leader_confirmed(r) && raft_quorum_with(r, p) && p->match;
+}
+
+/* Handle READ_INDEX: reply at once if possible, or queue the batch for the next round. */
 void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 			    const struct raft_msg *m)
 {
 	if (r->role != RAFT_LEADER || !m->read_batch)
 		return;
-	if (m->flags & RAFT_MSG_LEASE && has_lease(r))
+	if (request_confirms_leader(r, p) || (m->flags & RAFT_MSG_LEASE && has_lease(r)))
 		answer_reads(r, p, m->read_batch, r->commit);
 	else
 		p->read.waiting = max(p->read.waiting, m->read_batch);
@@ -284,11 +303,18 @@ void raft_handle_read_index(struct raft *r, struct raft_peer *p,
 /* Handle READ_INDEX_RESP: the leader has confirmed a batch of reads. */
 void raft_handle_read_index_resp(struct raft *r, const struct raft_msg *m)
 {
+	const struct raft_reads *rd = &r->reads;
+
+	if (r->role == RAFT_LEADER || m->read_batch < rd->head || m->read_batch >= rd->tail)
+		return;
 	/* Until the logs are compared, the applied entries may have diverged from the leader's. */
 	if (r->follower.verified < min(m->read_index, r->commit))
 		return;
-	if (r->role == RAFT_LEADER || m->read_batch < r->reads.head ||
-	    m->read_batch >= r->reads.tail)
+	/* A leader whose VM was rolled back has forgotten commits, but not its match indexes. */
+	if (m->read_index < rd->in_flight[slot_of(m->read_batch)].commit)
 		return;
+	/* The read index is committed. Without a round, no heartbeat brings that news. */
+	if (m->from == r->leader && m->from_inc == r->follower.leader_incarnation)
+		raft_commit_to(r, min(m->read_index, r->follower.verified));
 	confirm_reads(r, m->read_batch, m->read_index);
 }

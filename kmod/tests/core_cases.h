@@ -62,6 +62,7 @@ static const struct raft_case raft_cases[] = {
 	{ "trap38_transfer", case_transfer },
 	{ "trap42_readers_share_rounds", case_readers_share_rounds },
 	{ "read_batches_are_paced", case_read_batches_are_paced },
+	{ "read_reply_is_checked", case_read_reply_is_checked },
 	{ "trap43_lease_ends", case_lease_ends },
 	{ "short_sleep", case_short_sleep },
 	{ "sent_before", case_sent_before },

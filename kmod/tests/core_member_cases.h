@@ -334,6 +334,33 @@ static inline void case_read_batches_are_paced(struct raft_case_env *env)
 	case_pace_reads(c, 2);
 }
 
+/* Replies of a leader that was rolled back, and of a second leader of the term. */
+static inline void case_read_reply_is_checked(struct raft_case_env *env)
+{
+	struct case_cluster *c = case_led_by_1(env);
+	struct case_msg msg;
+
+	case_propose(c, 1, 4);
+	case_settle(c);
+	case_propose(c, 1, 4);
+	msg = c->ring[c->head];
+	CASE_EXPECT(c, msg.m.to == 2);
+	case_deliver(c, &msg);
+	case_read(c, 2, false);
+	msg.m = c->nodes[1].up.msgs[0];
+	case_deliver(c, &msg);
+	msg.m = c->nodes[0].up.msgs[0];
+	CASE_EXPECT(c, msg.m.type == RAFT_MSG_READ_INDEX_RESP && msg.m.read_index == 2);
+
+	msg.m.read_index = 1;
+	case_deliver(c, &msg);
+	CASE_EXPECT(c, !(c->nodes[1].up.flags & RAFT_UP_READ));
+	msg.m.read_index = 3;
+	msg.m.from_inc++;
+	case_deliver(c, &msg);
+	CASE_EXPECT(c, case_status(c, 2)->last == 3 && case_status(c, 2)->commit == 2);
+}
+
 /* Trap 43: a lease answers at once, and not after it has ended. */
 static inline void case_lease_ends(struct raft_case_env *env)
 {

@@ -51,7 +51,7 @@ static inline void case_idle_answers(struct raft_case_env *env)
 	CASE_EXPECT(c, c->status.lease_until >= c->now + 70 * CASE_MS);
 }
 
-/* Whoever waits for a round has it at once. */
+/* The leader's read gets its round at once. The follower's read needs none. */
 static inline void case_read_at_rest(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_at_rest(env);
@@ -61,7 +61,7 @@ static inline void case_read_at_rest(struct raft_case_env *env)
 	for (id = 1; id <= 2; id++) {
 		read = case_read(c, id, false);
 		case_settle(c);
-		CASE_EXPECT(c, case_answers(c) == before + 2 * id);
+		CASE_EXPECT(c, case_answers(c) == before + 2);
 		CASE_EXPECT(c, c->nodes[id - 1].up.read_done == read);
 	}
 }

@@ -190,12 +190,11 @@ t_barrier() {
 }
 t "the read barrier from every node, 200 readers at once at each" t_barrier
 
-# What one reader costs, or a few, and not what a thousand do.
+# batch NODE MIN MAX: a thousand readers cost MIN to MAX rounds, and few messages.
 batch() {
 	readers_together g "$1" 1000
 	echo "1000 readers at node $1: $rounds rounds, it sent $msgs messages"
-	[ "$rounds" -ge 1 ] || fail "no round was counted"
-	[ "$rounds" -le 5 ] || fail "$rounds rounds"
+	((rounds >= $2 && rounds <= $3)) || fail "$rounds rounds"
 	[ "$msgs" -le 500 ] || fail "$msgs messages"
 }
 
@@ -204,13 +203,13 @@ t_barrier_batch() {
 	cluster g 3
 	patient g
 	term=$(raft_get g "$leader" term)
-	batch "$leader"
+	batch "$leader" 1 5
 	# shellcheck disable=SC2046
 	set -- $(others 3 "$leader")
-	batch "$1"
+	batch "$1" 0 0
 	is "$(raft_get g "$leader" term)" "$term" "term"
 }
-t "a thousand readers who wait together cost a round or two" t_barrier_batch
+t "a thousand readers who wait together cost a few rounds at most" t_barrier_batch
 
 t_barrier_removed() {
 	local i pids=()
