@@ -437,6 +437,41 @@ static void late_answers(struct fuzz *f, const struct sim_node *old)
 }
 
 /*
+ * The leader stands still while the others elect a leader and write. Then node @n reads through the
+ * old leader. Either @n was cut off too, or it has lost its disk and with it the new term.
+ */
+static void act_read_through_old(struct fuzz *f, struct sim_node *n)
+{
+	struct sim *s = f->s;
+	struct sim_node *old = leads(f, n);
+	bool wipe = s->cfg.unproven && fuzz_percent(f, 70);
+
+	if (!f->reads || old == n || !sim_alive(old))
+		return;
+	if (fuzz_percent(f, 50))
+		act_heal(f, n);
+	act_isolate(f, old);
+	sim_pause(s, old);
+	if (!wipe)
+		act_isolate(f, n);
+	sim_run(s, s->now + 3 * s->cfg.election_timeout);
+	if (s->failed[0])
+		return;
+	sim_propose(s, any(f), NULL, "p", 0, 1);
+	pass(f, s->cfg.election_timeout);
+	sim_isolate(s, n->id);
+	pass(f, 4 * s->net.delay_max);
+	if (wipe && !s->failed[0])
+		act_wipe(f, n);
+	sim_link(s, old->id, n->id, true);
+	sim_link(s, n->id, old->id, true);
+	if (old->paused && !s->failed[0])
+		sim_resume(s, old);
+	act_read(f, n);
+	pass(f, s->cfg.election_timeout);
+}
+
+/*
  * If reads are ever stale, it is here.  A leader is cut off or stands still, maybe just after it
  * told another node to campaign.  The others elect a leader and write.  The old leader does not
  * know it, and gets a read.
@@ -651,7 +686,7 @@ static void action(struct fuzz *f)
 		{ 6, act_wait }, { 12, act_change }, { 5, act_transfer },
 		{ 14, act_read }, { 3, act_read_old }, { 12, act_client },
 		{ 6, act_wipe }, { 16, act_snapshot }, { 8, act_damage },
-		{ 10, act_evict },
+		{ 10, act_evict }, { 3, act_read_through_old },
 	};
 	u64 dice;
 	size_t i;

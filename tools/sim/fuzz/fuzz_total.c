@@ -63,6 +63,7 @@ static const struct total totals[] = {
 	LINE_ENDS,
 	TOTAL("reads", reads, ALL),
 	TOTAL("by lease", lease_reads, LIFE),
+	TOTAL("requests answered without a round", direct_reads, LIFE),
 	TOTAL("operations of clients judged", ops, ALL),
 	LINE_ENDS,
 	TOTAL("changes", changes, LIFE),

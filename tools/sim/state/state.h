@@ -409,6 +409,7 @@ struct sim_count {
 	u64 repeated;		/* of clients, with the answer of the first */
 	u64 reads;
 	u64 lease_reads;
+	u64 direct_reads;	/* requests answered without a round or a lease */
 	u64 ops;		/* of clients, judged */
 	u64 changes;
 	u64 joint;

@@ -129,6 +129,15 @@ void sim_skew(struct sim *s, struct sim_node *n, s32 skew)
 		arm(n);
 }
 
+/* Does @out answer the request of this step, with neither a lease nor a round? */
+static bool is_direct_read(const struct sim *s, const struct sim_node *n,
+			   const struct raft_status *old, const struct raft_msg *out)
+{
+	return out->type == RAFT_MSG_READ_INDEX_RESP && s->msg &&
+	       s->msg->type == RAFT_MSG_READ_INDEX && !(s->msg->flags & RAFT_MSG_LEASE) &&
+	       n->st.read_rounds == old->read_rounds;
+}
+
 static void apply_update(struct sim *s, struct sim_node *n)
 {
 	struct raft_update *up = &s->up;
@@ -148,6 +157,7 @@ static void apply_update(struct sim *s, struct sim_node *n)
 	for (i = 0; i < up->n_msgs; i++) {
 		check_sent(s, n, &up->msgs[i]);
 		sim_send(s, n, &up->msgs[i]);
+		s->count->direct_reads += is_direct_read(s, n, &old, &up->msgs[i]);
 	}
 	serial = n->serial;
 	n->serial = raft_applied_serial(n->r);
