@@ -73,6 +73,7 @@ void raft_window_forget_path(struct raft_window *w)
 	memset(&w->ack, 0, sizeof(w->ack));
 	w->size = min_t(u32, w->size, max(w->limits.initial, RAFT_WINDOW_MIN));
 	w->threshold = U32_MAX;
+	w->lowest = 0;
 	w->away = true;
 }
 
@@ -84,9 +85,29 @@ static u64 round_trip(const struct raft_window *w)
 	return min(w->path.latest, w->ack.latest);
 }
 
+static bool exceeds(u64 sample, u64 base)
+{
+	return sample > base + max_t(u64, base / 4, QUEUE_NOISE);
+}
+
 static bool shows_queue(const struct raft_window *w, u64 sample)
 {
-	return sample > w->base + max_t(u64, w->base / 4, QUEUE_NOISE);
+	return exceeds(sample, w->base);
+}
+
+/* Has the path ever been faster? The base may have been measured behind another peer's data. */
+bool raft_window_is_delayed(const struct raft_window *w)
+{
+	return exceeds(round_trip(w), w->lowest);
+}
+
+/* Do two paths seem to wait in the same queue? Their round trips then differ by under a quarter. */
+bool raft_window_shares_queue(const struct raft_window *a, const struct raft_window *b)
+{
+	u64 shorter = min(round_trip(a), round_trip(b)), longer = max(round_trip(a), round_trip(b));
+
+	return raft_window_is_delayed(a) && raft_window_is_delayed(b) &&
+	       longer - shorter < shorter / 4;
 }
 
 bool raft_window_is_paced(const struct raft_window *w)
@@ -176,6 +197,8 @@ static void update_base(struct raft_window *w, u64 sample, u64 sent_at)
 	}
 	if (!w->base || sample < w->base)
 		w->base = sample;
+	if (!w->lowest || sample < w->lowest)
+		w->lowest = sample;
 }
 
 static void limit_queue(struct raft_window *w, u64 sent_at, u64 now)

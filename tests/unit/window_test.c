@@ -137,6 +137,22 @@ static void test_delay(void)
 	ok(w.base == 10 * RTT && w.size == LARGE, "so does a delay while the sender is idle");
 }
 
+static void test_shared_queue(void)
+{
+	struct raft_window other;
+
+	begin();
+	other = w;
+	ok(!raft_window_shares_queue(&w, &other), "empty paths share no queue");
+	exchange(1000, 2 * RTT);
+	other = w;
+	raft_window_idle(&w, now);
+	exchange(1000, 2 * RTT + MS);
+	ok(raft_window_shares_queue(&w, &other), "equally delayed paths do, whatever their bases");
+	exchange(1000, 3 * RTT);
+	ok(!raft_window_shares_queue(&w, &other), "a peer on a slower link does not slow the others");
+}
+
 static void test_pacing(void)
 {
 	begin();
@@ -153,6 +169,7 @@ int main(void)
 	test_rewind();
 	test_noise();
 	test_delay();
+	test_shared_queue();
 	test_pacing();
 	return tap_done();
 }
