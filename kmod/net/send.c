@@ -23,7 +23,8 @@
 #include "trace.h"
 
 #define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
-#define NOTIFY_CLOSE_NS	(NOTIFY_DELAY_NS / 4)	/* entries this soon after a commit mean load */
+/* If entries follow a commit within this time, they are expected after the next commit, too. */
+#define NOTIFY_CLOSE_NS	(NOTIFY_DELAY_NS / 4)
 
 /**
  * raft_net_lost - count a message that is not sent

@@ -30,7 +30,7 @@ static inline void case_persisted_can_wait(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->commit == 2 && !raft_persisted_can_wait(n[0].r));
 }
 
-/* A follower with more writes in flight than it can hold replies for acknowledges the first ones. */
+/* A follower with more writes in flight than held replies still acknowledges the first ones. */
 static inline void case_acks_thinned(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -55,7 +55,8 @@ static inline void case_acks_thinned(struct raft_case_env *env)
 	follower->index = index;
 	case_persist(c, follower);
 	case_settle(c);
-	CASE_EXPECT(c, case_status(c, 1)->commit <= index && case_status(c, 1)->commit + 3 >= index);
+	CASE_EXPECT(c, case_status(c, 1)->commit <= index);
+	CASE_EXPECT(c, case_status(c, 1)->commit + 3 >= index);
 }
 
 /* What only tells of a commit may wait, unless the receiver proposed it. */

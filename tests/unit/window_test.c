@@ -98,9 +98,9 @@ static void test_rewind(void)
 	raft_window_rewound(&w, 2 * LARGE, now);
 	raft_window_forget_path(&w);
 	raft_window_rewound(&w, 2 * LARGE, now);
-	ok(w.size == INITIAL && w.threshold > LARGE, "the losses of an outage do not end slow start");
+	ok(w.size == INITIAL && w.threshold > LARGE, "an outage does not end slow start");
 	raft_window_rewound(&w, INITIAL, now + RTT);
-	ok(w.size < INITIAL, "the next losses do");
+	ok(w.size < INITIAL, "a later loss does");
 }
 
 static void test_noise(void)
@@ -150,7 +150,7 @@ static void test_shared_queue(void)
 	exchange(1000, 2 * RTT + MS);
 	ok(raft_window_shares_queue(&w, &other), "equally delayed paths do, whatever their bases");
 	exchange(1000, 3 * RTT);
-	ok(!raft_window_shares_queue(&w, &other), "a peer on a slower link does not slow the others");
+	ok(!raft_window_shares_queue(&w, &other), "a slower link is not a shared one");
 }
 
 static void test_pacing(void)
