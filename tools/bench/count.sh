@@ -11,9 +11,10 @@
 #   guard     batches and single commands, with and without a key
 #   module    the guard, io_uring, libraftko, large commands, and no segmentation offload
 #   libraft   libraft with and without WireGuard, and raft.ko on disks, read on every node
+#   eight     eight blocking writers: in memory, and on disks beside libraft
 #   etcd      raft-etcd and etcd, with and without encryption between the members
 #
-# The default is the last three. KO=FILE counts another build of the module.
+# The default is the last four, which take about seven minutes. KO=FILE counts another module.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
@@ -29,14 +30,17 @@ case ${1:-} in
 --tap) mode=$1; set -- guard ;;
 --record | --profile) mode=$1; shift ;;
 esac
-[ $# != 0 ] || set -- module libraft etcd
+[ $# != 0 ] || set -- module libraft eight etcd
 for part; do
 	case $part in
 	guard) ;;
 	module) programs+=(build/bench-pipeline) vm=(-m 1536) ;;
-	libraft) programs+=(build/{bench-libraft,bench-realtime.so}) packages+=(bench) vm=(-m 1536) ;;
+	libraft | eight)
+		[[ ${programs[*]} == *libraft* ]] || programs+=(build/{bench-libraft,bench-realtime.so})
+		packages+=(bench) vm=(-m 1536)
+		;;
 	etcd) programs+=(build/{bench-etcd,raft-etcd} "$(unpack_etcd)"/{etcd,etcdctl}) vm=(-m 1536) ;;
-	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|libraft|etcd]..." ;;
+	*) die "usage: count.sh [--tap|--record|--profile] [guard|module|libraft|eight|etcd]..." ;;
 	esac
 done
 if [ "$mode" = --profile ]; then

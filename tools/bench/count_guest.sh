@@ -130,6 +130,26 @@ part_libraft() {
 	done
 }
 
+# Each of libraft's eight clients makes its own raft_apply(). These loads end before a compaction.
+part_eight() {
+	local key storage
+	disks_up
+	for key in '' ', key'; do
+		for storage in memory disk; do
+			ko_up /run/$storage 100 1000 ${key:+"Keys=$PWD/key"}
+			[ $storage = memory ] || readers_up $((256 + 1024))
+			measure warm-up propose -t 8 -n 256
+			measure "eight, $storage$key" propose -t 8 -n 1024
+			readers_wait
+			stop ko
+		done
+		ENCRYPTED=$key REALTIME=1 libraft_up /run/disk 100
+		measure warm-up libraft_load propose -t 8 -n 256
+		measure "eight, disk, peer$key" libraft_load propose -t 8 -n 1024
+		stop libraft
+	done
+}
+
 # puts SYSTEM LOAD [SETTING]
 puts() {
 	"$1_up" /run/disk 100 1000 "${@:3}"

@@ -20,6 +20,7 @@ JUDGED = (BATCH, f"{BATCH}, key")
 COMPARED = {
     "batch, disk": "batch of 64",
     "single, disk": "one client",
+    "eight, disk": "eight clients",
     "put": "raft-etcd put, 64 clients",
 }
 IN_MEMORY = {
@@ -27,6 +28,7 @@ IN_MEMORY = {
     f"leader of {BATCH}": "(in the leader's thread)",
     "no offload": "batch, no segmentation offload",
     "single, memory": "one client",
+    "eight, memory": "eight clients",
     "large": "one client, commands of 1 MiB",
     "io_uring": "io_uring, 64 in flight",
     "library": "libraftko, 64 in flight",
