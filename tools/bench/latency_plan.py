@@ -72,16 +72,9 @@ LOADS = {
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
 LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
 
-TWO_ROUND_TRIPS = "a follower asks the leader, which then needs a round of heartbeats"
-MANY_WRITERS = "group commit is not tuned for more than 100 writers"
 # The reason for each goal that is knowingly missed, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
-KNOWN_MISSES = {
-    "* follower-*read*": TWO_ROUND_TRIPS,
-    "* read-after-write": TWO_ROUND_TRIPS,
-    "* writers-128": MANY_WRITERS,
-    "cloud writers-200": MANY_WRITERS,
-}
+KNOWN_MISSES: dict[str, str] = {}
 
 
 def runs_on(network: str, system: str, name: str) -> bool:
