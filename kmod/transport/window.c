@@ -197,8 +197,6 @@ static void update_base(struct raft_window *w, u64 sample, u64 sent_at)
 	}
 	if (!w->base || sample < w->base)
 		w->base = sample;
-	if (!w->lowest || sample < w->lowest)
-		w->lowest = sample;
 }
 
 static void limit_queue(struct raft_window *w, u64 sent_at, u64 now)
@@ -284,6 +282,8 @@ void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
 void raft_window_acked(struct raft_window *w, u64 bytes)
 {
 	w->acks++;
+	if (!w->lowest || w->base < w->lowest)
+		w->lowest = w->base;
 	w->useful += bytes;
 	w->lossy -= (u32)min_t(u64, w->lossy, bytes);
 }

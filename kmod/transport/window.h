@@ -61,7 +61,7 @@ struct raft_window {
 	u64 shared_timeout;	/* The shortest election timeout on the path, or 0. */
 
 	u64 acks;		/* Number of acknowledgments that showed progress. */
-	u64 lowest;		/* Lowest round trip since the peer was last away, or 0. */
+	u64 lowest;		/* Lowest @base since the peer was last away, or 0. */
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
