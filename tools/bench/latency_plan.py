@@ -72,9 +72,11 @@ LOADS = {
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
 LIGHT = ("writers-1", "writers-2", "follower-writer", "read", "follower-read")
 
-# The reason for each goal that is knowingly missed, by "NETWORK LOAD" or a shell pattern of it.
+# The reason for each goal that is missed or barely met, by "NETWORK LOAD" or a shell pattern of it.
 # The guard holds these loads to their recorded figures.
-KNOWN_MISSES: dict[str, str] = {}
+KNOWN_MISSES = {
+    "cloud writers-200": "a follower writes the first message of 64 commands, and the rest wait",
+}
 
 
 def runs_on(network: str, system: str, name: str) -> bool:

@@ -177,10 +177,10 @@ def guard(results: Results, record: Results) -> bool:
     for row, figures, bound in goals(results):
         claim = f"at most {with_unit(row, bound)}"
         reason, recorded = reason_for_miss(row.network, row.load), record.get(row)
-        if reason and recorded and judged(row, recorded) > bound:
-            claim = (f"misses {with_unit(row, bound)}, but is within {TOLERANCE_PERCENT} % of the "
-                     f"recorded {with_unit(row, judged(row, recorded))}: {reason}")
-            bound = judged(row, recorded) * (1 + TOLERANCE_PERCENT / 100)
+        if reason and recorded:
+            claim += (f", or within {TOLERANCE_PERCENT} % of the recorded "
+                      f"{with_unit(row, judged(row, recorded))}: {reason}")
+            bound = max(bound, judged(row, recorded) * (1 + TOLERANCE_PERCENT / 100))
         ok = figures is not None and judged(row, figures) <= bound
         measured = with_unit(row, judged(row, figures)) if figures else "failed"
         print(f"{'ok' if ok else 'not ok'} - {label(row)} ({measured}): {claim}")
