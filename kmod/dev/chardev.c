@@ -79,12 +79,7 @@ static bool is_async(struct kiocb *iocb)
 static int write_and_wait(struct raft_requests *rq, struct file *file, struct iov_iter *from)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = {
-		.commands = &c,
-		.n = 1,
-		.flags = file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0,
-		.ticket = raft_file_ticket(file),
-	};
+	struct raft_proposing in = raft_file_proposing(file, &c, 1);
 	u32 len = iov_iter_count(from);
 	int err;
 

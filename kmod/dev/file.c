@@ -221,6 +221,17 @@ struct raft_ticket *raft_file_ticket(struct file *file)
 	return &rf->ticket;
 }
 
+/* Describe a call that proposes @n @commands on @file.  The caller may add flags. */
+struct raft_proposing raft_file_proposing(struct file *file, struct raft_command *commands, u32 n)
+{
+	return (struct raft_proposing) {
+		.commands = commands,
+		.n = n,
+		.flags = file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0,
+		.ticket = raft_file_ticket(file),
+	};
+}
+
 /**
  * raft_file_entry() - an applied entry, likely one that was read just now
  * @file: an open /dev/raft that is attached

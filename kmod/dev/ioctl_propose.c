@@ -118,12 +118,6 @@ static void propose_after(struct raft_ioc_propose *p, void __user *arg,
 	raft_args_tell(arg, p, sizeof(*p));
 }
 
-/* A file that does not wait for room, see open(2). */
-static u32 file_flags(const struct file *file)
-{
-	return file->f_flags & O_NONBLOCK ? RAFT_PROPOSE_NONBLOCK : 0;
-}
-
 /* Racily: it may become one, or cease to be one, at any time. */
 static bool is_witness(const struct raft_group *g)
 {
@@ -140,7 +134,7 @@ static bool is_witness(const struct raft_group *g)
 long raft_ioctl_propose(struct file *file, void __user *arg)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = { .commands = &c, .n = 1 };
+	struct raft_proposing in = raft_file_proposing(file, &c, 1);
 	struct raft_ioc_propose p;
 	struct raft_group *g;
 	int err;
@@ -155,8 +149,7 @@ long raft_ioctl_propose(struct file *file, void __user *arg)
 	if (p.len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
 	g = raft_file_group(file);
-	in.flags = p.flags | file_flags(file);
-	in.ticket = raft_file_ticket(file);
+	in.flags |= p.flags;
 	err = PTR_ERR_OR_ZERO(g) ?:
 	      raft_propose_begin(g->requests, &in, raft_payload_footprint(p.len), p.timeout_ms);
 	if (err)
@@ -281,15 +274,11 @@ static int batch_refuse(const struct raft_ioc_propose_batch *b, int error)
 static int batch_propose(struct file *file, const struct raft_ioc_propose_batch *b,
 			 struct raft_command *c, struct command_source *from)
 {
-	struct raft_proposing in = {
-		.commands = c,
-		.n = b->n_commands,
-		.flags = b->flags | file_flags(file),
-		.ticket = raft_file_ticket(file),
-	};
+	struct raft_proposing in = raft_file_proposing(file, c, b->n_commands);
 	int err, footprint = batch_describe(b, c, from);
 	struct raft_group *g;
 
+	in.flags |= b->flags;
 	if (footprint < 0)
 		return batch_refuse(b, footprint);
 	g = raft_file_group(file);
@@ -375,11 +364,7 @@ long raft_ioctl_cancel(struct file *file, void __user *arg)
 long raft_ioctl_session(struct file *file, void __user *arg)
 {
 	struct raft_command c = {};
-	struct raft_proposing in = {
-		.commands = &c,
-		.n = 1,
-		.flags = file_flags(file),
-	};
+	struct raft_proposing in = raft_file_proposing(file, &c, 1);
 	struct raft_ioc_session s;
 	struct raft_group *g;
 	int err;

@@ -301,7 +301,7 @@ struct raft_command {
  * @commands: in the order in which they are applied
  * @n: number of commands, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*; with RAFT_PROPOSE_RESULT there is one command
- * @ticket: of the caller's file; needed with RAFT_PROPOSE_NONBLOCK
+ * @ticket: of the caller's file
  * @left: jiffies that the caller still waits; set by raft_propose_begin()
  * @memory: for the payloads; set by raft_propose_begin()
  * @result_state: RAFT_RESULT_* (out)

@@ -57,3 +57,23 @@ t_fair_abandoned() {
 	kill $!
 }
 t "a non-blocking writer keeps its place, but loses it if it does not come back" t_fair_abandoned 2
+
+t_fair_session() {
+	RAFT_ET=20s cluster g 2 MaxUncommitted=4K ProposeTimeout=2s
+	pull 1
+	ns 1 python3 -S - <<-'PYTHON'
+		import errno, fcntl, os, struct
+		RAFT_IOC_SESSION = 0xc018bb0b
+
+		def error_of(call, *args):
+		    try:
+		        call(os.open("/dev/raft", os.O_WRONLY | os.O_NONBLOCK), *args)
+		    except OSError as e:
+		        return e.errno
+		assert error_of(os.write, bytes(100)) == errno.ETIMEDOUT
+		assert error_of(os.write, bytes(4096)) == errno.EAGAIN
+		session = bytearray(struct.pack("4IQ", 24, 0, 0, 0, 0))
+		assert error_of(fcntl.ioctl, RAFT_IOC_SESSION, session) == errno.EAGAIN
+	PYTHON
+}
+t "opening a session without blocking queues behind a waiting writer" t_fair_session 2
