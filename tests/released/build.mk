@@ -7,7 +7,7 @@ RELEASED_VERSIONS := $(shell bash -c '. tests/released/versions.sh; echo $${RELE
 
 # What shim.c converts, and new members that the released core does without: see layout.py.
 SHIM_HANDLES_18b4598d := config hard_state persist update status peer_status event.log_block \
-	window.away window.lowest
+	event.no_room window.away window.lowest
 SHIM_HANDLES_094d15e := $(SHIM_HANDLES_18b4598d) change.force change.verified
 SHIM_HANDLES_6c57f27 := $(SHIM_HANDLES_094d15e) window.other_groups window.shared_timeout window.acks
 SHIM_HANDLES_24b59c5 := $(SHIM_HANDLES_094d15e) event.unread_since
