@@ -92,6 +92,7 @@ starts '^ok' style
 starts 'raftctl is not installed|throwaway' check-installed </dev/null
 starts 'counting in QEMU' count
 starts 'counting in QEMU' profile
+starts 'lan ko round-trip' latency
 makes hold SHORT=1 KERNEL=um STORAGES=mem STRESS=none TRIES=1 SECONDS_EACH=1
 # The long tier has three machines with ssh for it.
 starts 'a: no root shell over ssh' bench HOSTS='a b c' SSH=false
