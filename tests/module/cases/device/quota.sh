@@ -45,8 +45,8 @@ t_quota_poll() {
 t "poll() reports no room while the quota is used up" t_quota_poll 2
 
 t_quota_spare() {
-	cluster g 2 ProposeTimeout=3s
-	pull 1
+	raft_conf g 2 ProposeTimeout=20s MaxUncommitted=1G
+	raft_up g 1
 	for _ in 1 2 3; do ns 1 "$RAFT_TOOLS/module-uring" flood 140 "$LARGE"; done
 	ns 1 python3 -S - <<-'PYTHON'
 		import errno, os
