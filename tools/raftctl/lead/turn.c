@@ -166,7 +166,7 @@ uint64_t lead_turn_wait(struct lead *l, int *code)
 {
 	struct turn t = { .patience_ms = PATIENCE_MS };
 	uint64_t token = 0;
-	bool leased;
+	bool leased, changed;
 
 	do {
 		*code = lead_exit_signal ? LEAD_KILLED + lead_exit_signal : lead_process_guard(l);
@@ -179,7 +179,9 @@ uint64_t lead_turn_wait(struct lead *l, int *code)
 		leased &= !lead_log_read(l);
 		lead_log_note_leader(l);
 		lead_fit_update(l);
-		if (lead_traits_compare(l) | lead_conflict_note(l, lead_log_current(l)))
+		changed = lead_traits_compare(l);
+		changed |= lead_conflict_note(l, lead_log_current(l));
+		if (changed)
 			lead_notify(l);
 		if (leased)
 			token = try_claim(l, &t);
