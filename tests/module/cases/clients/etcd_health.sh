@@ -111,7 +111,8 @@ t_etcd_stalled() {
 	rmdir "$TMP/spool"
 	call 1 lease/grant '{"ID":7,"TTL":30}' -f
 	for size in 40000 4; do
-		until_true call 1 lease/keepalive '{"ID":7}' -f
+		# The large puts may leave no room for a renewal.
+		call 1 lease/keepalive '{"ID":7}'
 		page 1 'v3/kv/put?[1-999]' -f --fail-early -o "$TMP/page" \
 			-d "{\"key\":\"key1\",\"value\":\"$(printf "%0${size}d" 0)\"}" && fail "the log does not fill"
 	done
