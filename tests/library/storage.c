@@ -208,18 +208,28 @@ static void *fork_helper(void *stream)
 	return NULL;
 }
 
-/* Fork while @stream is idle, and while a thread is inside a call on it. */
-static void fork_helpers(FILE *stream, void (*use)(FILE *stream))
+/* Only glibc unlocks streams in a child.  With musl, the helper would wait for the lock forever. */
+static void fork_helper_amid_call(FILE *stream)
 {
+#ifdef __GLIBC__
 	pthread_t thread;
 
-	use(stream);
-	fork_helper(stream);
-	use(stream);
 	flockfile(stream);
 	CHECK(!pthread_create(&thread, NULL, fork_helper, stream));
 	pthread_join(thread, NULL);
 	funlockfile(stream);
+#else
+	fork_helper(stream);
+#endif
+}
+
+/* Fork while @stream is idle, and while a thread is inside a call on it. */
+static void fork_helpers(FILE *stream, void (*use)(FILE *stream))
+{
+	use(stream);
+	fork_helper(stream);
+	use(stream);
+	fork_helper_amid_call(stream);
 	use(stream);
 }
 

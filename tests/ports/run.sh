@@ -95,7 +95,7 @@ with_musl() {
 		builds musl musl-gcc || return
 	musl-gcc -D_GNU_SOURCE -isystem $include -I{tools/libraftko,tests/unit,uapi} -o "$tmp/raftko_test" \
 		tests/library/*.c $out/musl/libraftko.a
-	tap_include "musl: libraftko" "$tmp/raftko_test"
+	tap_include "musl: libraftko" timeout 300 "$tmp/raftko_test"
 	cp -r "$lib" "$tmp/musl"
 	CC=musl-gcc tap_include musl tests/ports/smoke.sh "$tmp/musl"
 }
