@@ -164,7 +164,8 @@ fi
 # page has taken 7 s, in which that processor did nothing else.
 words="console=$console loglevel=5 panic=-1 oops=panic net.ifnames=0 nokaslr mitigations=off"
 words+=" norandmaps no_timer_check tsc=reliable random.trust_cpu=on rcupdate.rcu_cpu_stall_timeout=60"
-words+=" watchdog_thresh=60 cryptomgr.notests sysrq_always_enabled lab_dir=$LAB lab_modules=$MODULES/lib/modules/$KVER"
+words+=" watchdog_thresh=60 softlockup_panic=1 cryptomgr.notests sysrq_always_enabled"
+words+=" lab_dir=$LAB lab_modules=$MODULES/lib/modules/$KVER"
 words+="${sysroot:+ lab_sysroot=1}${tty:+ lab_tty=1}$append"
 
 touch "$ctl/klog"
