@@ -53,22 +53,20 @@ static void rebase_if_idle(struct raft *r, struct raft_peer *p)
 }
 
 /*
- * Must @p leave the link to a peer that lags behind it? Peers behind one queue do not get equal
+ * Make @p leave the link to a peer that lags behind it. Peers behind one queue do not get equal
  * windows, because each has its own idea of the empty path. The faster peer is enough to commit, so
  * the other would fall ever further behind, and its writers and readers would starve.
  */
-static bool yields_to_laggard(const struct raft *r, const struct raft_peer *p)
+static void yield_to_laggard(const struct raft *r, struct raft_peer *p)
 {
 	const struct raft_peer *other;
 
 	if (r->role != RAFT_LEADER || !raft_window_is_delayed(&p->flow.window))
-		return false;
+		return;
 	raft_for_each_peer(r, other)
 		if (other->inflight.count && other->next <= p->match && raft_peer_heard(r, other) &&
-		    raft_window_shares_queue(&p->flow.window, &other->flow.window) &&
-		    in_flight(r, p) >= other->flow.window.size / 2)
-			return true;
-	return false;
+		    raft_window_shares_queue(&p->flow.window, &other->flow.window))
+			raft_window_cap(&p->flow.window, other->flow.window.size / 2, r->now);
 }
 
 /*
@@ -86,9 +84,10 @@ bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first)
 	};
 
 	raft_window_prepare(w, &limits, r->now);
+	yield_to_laggard(r, p);
 	if (first)
 		return true;
-	if (in_flight(r, p) >= w->size || yields_to_laggard(r, p))
+	if (in_flight(r, p) >= w->size)
 		return false;
 	if (r->now >= w->send_at || in_flight(r, p) < RAFT_WINDOW_BURST)
 		return true;

@@ -95,6 +95,12 @@ static bool shows_queue(const struct raft_window *w, u64 sample)
 	return exceeds(sample, w->base);
 }
 
+/* A queue swings within a round trip, so single samples of two paths cannot be compared. */
+static u64 mean_round_trip(const struct raft_window *w)
+{
+	return w->path.smoothed ?: w->ack.smoothed;
+}
+
 /* Has the path ever been faster? The base may have been measured behind another peer's data. */
 bool raft_window_is_delayed(const struct raft_window *w)
 {
@@ -104,10 +110,20 @@ bool raft_window_is_delayed(const struct raft_window *w)
 /* Do two paths seem to wait in the same queue? Their round trips then differ by under a quarter. */
 bool raft_window_shares_queue(const struct raft_window *a, const struct raft_window *b)
 {
-	u64 shorter = min(round_trip(a), round_trip(b)), longer = max(round_trip(a), round_trip(b));
+	u64 shorter = min(mean_round_trip(a), mean_round_trip(b));
+	u64 longer = max(mean_round_trip(a), mean_round_trip(b));
 
 	return raft_window_is_delayed(a) && raft_window_is_delayed(b) &&
 	       longer - shorter < shorter / 4;
+}
+
+/* Shrink the window to @size for another peer's sake. Slow start then restores it. */
+void raft_window_cap(struct raft_window *w, u32 size, u64 now)
+{
+	if (w->size <= max(size, RAFT_WINDOW_MIN))
+		return;
+	w->threshold = max(w->threshold, w->size);
+	resize(w, size, now);
 }
 
 bool raft_window_is_paced(const struct raft_window *w)

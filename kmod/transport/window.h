@@ -68,6 +68,7 @@ void raft_window_prepare(struct raft_window *w, const struct raft_window_limits 
 void raft_window_forget_path(struct raft_window *w);
 bool raft_window_is_delayed(const struct raft_window *w);
 bool raft_window_shares_queue(const struct raft_window *a, const struct raft_window *b);
+void raft_window_cap(struct raft_window *w, u32 size, u64 now);
 bool raft_window_is_paced(const struct raft_window *w);
 bool raft_window_is_noisy(const struct raft_window *w);
 u32 raft_window_quantum(const struct raft_window *w);
