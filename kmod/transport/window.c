@@ -337,8 +337,8 @@ void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
 	if (wasted > RAFT_WINDOW_BURST)
 		w->rewound_at = now;
 	w->useful = 0;
-	/* Data that was lost in an outage says nothing about the path. */
-	if (w->away) {
+	/* An outage says nothing about the path. On a lossy one, the silence may be congestion. */
+	if (w->away && !w->lossy) {
 		w->away = false;
 		return;
 	}

@@ -101,6 +101,12 @@ static void test_rewind(void)
 	ok(w.size == INITIAL && w.threshold > LARGE, "an outage does not end slow start");
 	raft_window_rewound(&w, INITIAL, now + RTT);
 	ok(w.size < INITIAL, "a later loss does");
+
+	begin();
+	raft_window_lost(&w, false, now - RTT, now);
+	raft_window_forget_path(&w);
+	raft_window_rewound(&w, 2 * LARGE, now);
+	ok(w.size < INITIAL, "so does a silence on a path that was losing data");
 }
 
 static void test_noise(void)
