@@ -35,6 +35,10 @@ t_guard_last_log() {
 	cp "$lib/g.log" "$TMP/old"
 	boot 2
 	stop 2
+	cp "$lib/g.log" "$TMP/copy"
+	echo "Log = $TMP/copy" >>"$TMP/node2/etc/g.conf"
+	all_refuse 2 1 'has two logs' "up --boot g" "join g 10.77.0.1"
+	sed -i '$d' "$TMP/node2/etc/g.conf"
 	mv "$lib/g.log" "$TMP/new"
 	all_refuse 2 1 'is the file system mounted' "up --boot g" "${readers[@]}"
 	mv "$TMP/old" "$lib/g.log"
