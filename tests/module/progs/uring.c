@@ -153,14 +153,17 @@ static void flood(int count, int bytes)
 	close(dev);
 }
 
-/* Lengths fall, so that each write is refused on its own. */
+/*
+ * Lengths fall, so that each write is refused on its own.  They are too short for vmalloc(): this
+ * loop starves the worker that unmaps freed areas, and User-mode Linux would run out of mappings.
+ */
 static void retry(int seconds)
 {
 	time_t end = time(NULL) + seconds;
 	int refused = 0, result = 0;
 
 	for (unsigned int i = 0; time(NULL) < end; i++) {
-		io_uring_prep_write(io_uring_get_sqe(&ring), dev, dots, 60000 - i % 1000, -1);
+		io_uring_prep_write(io_uring_get_sqe(&ring), dev, dots, 30000 - i % 1000, -1);
 		io_uring_submit(&ring);
 		if (i >= 8)
 			complete(&result);
