@@ -29,7 +29,7 @@ cases() { # cases NAME [PARAMETER...]
 	grep -qE '^ +ok' /run/ktap && ! grep -qE '^ *not ok' /run/ktap
 }
 
-[ $# = 0 ] || echo "*.*$1*" >/sys/module/kunit/parameters/filter_glob
+[ $# = 0 ] || printf %s "*.*$1*" >/sys/module/kunit/parameters/filter_glob
 tap_include '' cases kunit
 [[ $# != 0 || ${TIER:-} = quick ]] || tap_include '' cases "kunit, log on a disk," wal_file=/dev/ubda
 rmmod raft
