@@ -37,7 +37,7 @@ t "busy writers on one node do not shut out those on another" t_fair_nodes 3
 
 # The second write is refused, and its file stays open.
 t_fair_abandoned() {
-	RAFT_ET=20s cluster g 2 MaxUncommitted=4K
+	RAFT_ET=20s RAFT_PATIENCE=120 cluster g 2 MaxUncommitted=4K
 	pull 1
 	start_ready 1 python3 -S -c 'if True:
 		import os, signal, sys, threading, time

@@ -61,7 +61,7 @@ t "blocked proposers commit oldest first, and wake once" t_waiters_backlog 2
 # Each change of the node's role also retries the backlog, so elections are rare here.
 t_waiters_withdrawn() {
 	local large
-	RAFT_ET=20s cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
+	RAFT_ET=20s RAFT_PATIENCE=120 cluster g 2 MaxUncommitted=4K ProposeTimeout=600s
 	pull 1
 	crowd 1 write 1 3000 >/dev/null
 	ctl 1 propose -g g --timeout 5s "$(printf %03000d 0)" 2>/dev/null &
