@@ -93,6 +93,11 @@ static void raft_batch_test_gone(struct kunit *test)
 
 	answer(&batch, 2, LATENCY, 2 * T0);
 	KUNIT_EXPECT_EQ(test, pass(&batch, 1, 2 * T0 + LATENCY / 4), 1);
+
+	/* The missing client does not keep later ones from going together. */
+	answer(&batch, 2, LATENCY, 3 * T0);
+	KUNIT_EXPECT_EQ(test, pass(&batch, 1, 3 * T0), 0);
+	KUNIT_EXPECT_EQ(test, pass(&batch, 1, 3 * T0), 2);
 }
 
 static void raft_batch_test_slow(struct kunit *test)
