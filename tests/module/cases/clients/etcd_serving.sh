@@ -146,14 +146,11 @@ lags_for() {
 }
 
 t_etcd_slow() {
-	on_own_disks 4M
-	modprobe sch_tbf 2>/dev/null || :
-	tc -n labbr qdisc add dev "v$follower" root tbf rate 300kbit burst 4k limit 16k
-	# Until the congestion window has adapted, nothing may arrive for seconds.
-	puts "$leader" 4
-	raft_level g 1 2 3
-	until_true page $follower health -f
+	RAFT_ET=$STOCK_ET on_own_disks 4M
 	watches_on $follower
+	modprobe sch_tbf 2>/dev/null || :
+	# With a shorter queue, losses can stop the follower for over three seconds, which is a stall.
+	tc -n labbr qdisc add dev "v$follower" root tbf rate 300kbit burst 4k limit 64k
 	puts "$leader" 30
 	lags_for 20
 	hears load watch leader-watch
