@@ -61,7 +61,7 @@ t_trouble() {
 	head -c 30000 /dev/zero | tr '\0' x >"$TMP/x"
 	yes "$(cat "$TMP/x")" | head -n 60 | propose g 1 -q
 	names 1 "3 LOG FULL"
-	until_true grep -q 'node 3: its log is full' "$TMP/run.html" || fail "the recording does not tell of a full log"
+	until_true grep -q 'node 3: state LOG FULL: its log is full' "$TMP/run.html" || fail "the recording does not tell of a full log"
 
 	kill $pid
 	wait $pid || fail "record exits with $?"
