@@ -117,7 +117,7 @@ bool raft_window_shares_queue(const struct raft_window *a, const struct raft_win
 	       longer - shorter < shorter / 4;
 }
 
-/* Shrink the window to @size for another peer's sake. Slow start then restores it. */
+/* Shrink the window to @size, to leave bandwidth to another peer. Slow start restores it. */
 void raft_window_cap(struct raft_window *w, u32 size, u64 now)
 {
 	if (w->size <= max(size, RAFT_WINDOW_MIN))
@@ -337,7 +337,7 @@ void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
 	if (wasted > RAFT_WINDOW_BURST)
 		w->rewound_at = now;
 	w->useful = 0;
-	/* An outage says nothing about the path. On a lossy one, the silence may be congestion. */
+	/* Losses in an outage are no congestion, unless the path was already losing data. */
 	if (w->away && !w->lossy) {
 		w->away = false;
 		return;
