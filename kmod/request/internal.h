@@ -56,7 +56,7 @@ struct raft_wanted {
  * @writes: its writes, in order
  * @n: length of @writes
  * @check_at: when the owner thread next checks whether @task is dying, ktime ns
- * @exit_checks: checks that have found @task at the start of its exit
+ * @exit_checks: checks that have found an unfinished exit of @task, or of a worker's process
  * @cancelled: its writes complete with -ECANCELED
  * @block: for raft_payload_carve(); only @task uses it
  * @streak: bytes of small payloads made since the last failure; only @task uses it

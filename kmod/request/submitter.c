@@ -10,6 +10,7 @@
  * the owner thread checks each submitter periodically.
  */
 #include <linux/ktime.h>
+#include <linux/rculist.h>
 #include <linux/sched/signal.h>
 #include <linux/sched/task.h>
 #include <linux/slab.h>
@@ -67,6 +68,34 @@ static void submitter_cancel(struct raft_async_writes *aw, struct raft_submitter
 	list_move_tail(&s->list, &aw->cancelled);
 }
 
+/* With a pending signal, execve() would spin until the writes have completed. */
+static bool spins_in_exec(struct task_struct *task)
+{
+	return data_race(!!task->in_execve) && task_sigpending(task);	/* see is_dying() */
+}
+
+/*
+ * An io-wq worker writes on behalf of another thread, and ends without waiting for the writes.  The
+ * other thread is unknown, so the whole process is checked.
+ */
+static bool worker_blocks_process(struct raft_submitter *s, bool group_exit)
+{
+	struct signal_struct *process = s->task->signal;
+	bool in_exec = data_race(process->group_exec_task);	/* see is_dying() */
+	struct task_struct *first;
+	bool spins;
+
+	/* exit() and execve() wait for all other threads, which normally takes a moment. */
+	if (group_exit ? atomic_read(&process->live) : in_exec)
+		return ++s->exit_checks > EXIT_CHECKS_MAX;
+	/* After that wait, the thread in execve() is the only one. */
+	rcu_read_lock();
+	first = list_first_or_null_rcu(&process->thread_head, struct task_struct, thread_node);
+	spins = first && spins_in_exec(first);
+	rcu_read_unlock();
+	return spins;
+}
+
 /*
  * Was the process killed, or do the writes keep the thread from ending?  The writes of a thread
  * that has ended normally go on.
@@ -82,12 +111,11 @@ static bool is_dying(struct raft_submitter *s)
 	if (group_exit && code & EXIT_SIGNAL_MASK)
 		return true;
 	if (flags & PF_EXITING)
-		return false;
+		return flags & PF_IO_WORKER && worker_blocks_process(s, group_exit);
 	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
 	if (group_exit || flags & PF_SIGNALED)
 		return flags & PF_IO_WORKER || ++s->exit_checks > EXIT_CHECKS_MAX;
-	/* With a pending signal, execve() would spin until the writes have completed. */
-	return data_race(!!task->in_execve) && task_sigpending(task);
+	return spins_in_exec(task);
 }
 
 static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const struct file *file)

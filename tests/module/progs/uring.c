@@ -12,8 +12,10 @@
  * It then prints "ok" or an errno for each write, in the order of submission.  MODE joins any of:
  *
  *	sqpoll, fixed	submit with an SQPOLL thread, or through a registered file
+ *	async		submit through io_uring's worker threads, with IOSQE_ASYNC
  *	link, hardlink	chain the writes with IOSQE_IO_LINK or IOSQE_IO_HARDLINK
  *	cancel, close	then cancel the writes, or close the descriptor
+ *	alarm		then catch SIGALRM, every 50 ms
  *	exec, exit	then execute sleep, or close the ring and exit
  *
  * read prints commands.  flood submits writes, and exits without their results.  retry submits a
@@ -23,6 +25,7 @@
 #include <err.h>
 #include <fcntl.h>
 #include <liburing.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,11 +71,29 @@ static void cancel(int fd, unsigned int expected)
 		errx(1, "%u writes were cancelled, not %u", call.count, expected);
 }
 
+/* The workers take writes in order, and an empty write fails at once. */
+static void await_workers(void)
+{
+	struct io_uring_sqe *sqe = io_uring_get_sqe(&ring);
+	int result;
+
+	io_uring_prep_write(sqe, dev, dots, 0, -1);
+	sqe->flags = IOSQE_ASYNC;
+	sqe->user_data = 0;
+	io_uring_submit(&ring);
+	complete(&result);
+}
+
+static void on_alarm(int number)
+{
+	(void)number;
+}
+
 static void submit_writes(const char *prefix, int count, int bytes)
 {
 	static struct iovec parts[ENTRIES][2];
 	static char names[ENTRIES][32];
-	bool fixed = strstr(mode, "fixed");
+	bool fixed = strstr(mode, "fixed"), async = strstr(mode, "async");
 
 	memset(dots, '.', sizeof(dots));
 	if (fixed && io_uring_register_files(&ring, &dev, 1))
@@ -84,7 +105,7 @@ static void submit_writes(const char *prefix, int count, int bytes)
 		parts[i][0] = (struct iovec){ names[i], len };
 		parts[i][1] = (struct iovec){ dots, bytes - len };
 		io_uring_prep_writev(sqe, fixed ? 0 : dev, parts[i], 2, -1);
-		sqe->flags = fixed ? IOSQE_FIXED_FILE : 0;
+		sqe->flags = (fixed ? IOSQE_FIXED_FILE : 0) | (async ? IOSQE_ASYNC : 0);
 		if (strstr(mode, "link") && i < count - 1)
 			sqe->flags |= strstr(mode, "hardlink") ? IOSQE_IO_HARDLINK : IOSQE_IO_LINK;
 		sqe->user_data = i;
@@ -93,6 +114,8 @@ static void submit_writes(const char *prefix, int count, int bytes)
 		errx(1, "not all writes were submitted");
 	while (io_uring_sq_ready(&ring))
 		usleep(10000);
+	if (async)
+		await_workers();
 	fputs("submitted\n", stderr);
 }
 
@@ -106,6 +129,10 @@ static void write_commands(const char *prefix, int count, int bytes)
 		cancel(dev, count);
 	} else if (strstr(mode, "close")) {
 		close(dev);
+	}
+	if (strstr(mode, "alarm")) {
+		sigaction(SIGALRM, &(struct sigaction){ .sa_handler = on_alarm }, NULL);
+		ualarm(50000, 50000);
 	}
 	if (strstr(mode, "exec") && execlp("sleep", "sleep", "1000", NULL))
 		err(1, "sleep");

@@ -18,7 +18,9 @@ stress_stop() {
 	kill "${stressors[@]}"
 	# Under KCSAN, the workers would get too little CPU time to exit. Some are gone already.
 	ps -C module-stress -Lo lwp= | xargs -r renice --priority 0 -p &>/dev/null || :
-	until_true stress_ended || fail "killed processes are left: $(ps -C module-stress -Lo pid,stat,wchan:30)"
+	# io_uring's threads have names of their own, so the processes are selected by their IDs.
+	until_true stress_ended ||
+		fail "killed processes are left: $(ps -p "$(pgrep -d, -x module-stress)" -Lo pid,stat,comm)"
 	all_succeed "${stressors[@]}"
 	stressors=()
 }

@@ -106,6 +106,24 @@ t_uring_killed() {
 }
 realtime "io_uring: writes do not outlive a killed process, or delay its end" t_uring_killed 2
 
+# An io-wq worker ends at once, but the thread on whose behalf it wrote still waits for the writes.
+# A process that is already in exit() cannot be killed.
+t_uring_stuck() {
+	local mode users
+	cluster g 2 ProposeTimeout=600s
+	users=$(</sys/module/raft/refcnt)
+	for mode in async+sqpoll+{exit,exec} {async+,}alarm+exec; do
+		pull 1
+		uring_submit 1 "$mode" 1100 32 "$mode"
+		until_true module_users_are "$users" || fail "$mode: the writes keep the file open"
+		[ "$mode" != async+sqpoll+exec ] || kill -KILL "$writer"
+		until_true is_gone "$writer" || fail "$mode: the process does not end"
+		mend 1
+		shows 1 pending 0
+	done
+}
+realtime "io_uring: writes do not block exit() or make execve() spin, also from a worker thread" t_uring_stuck 2
+
 # Each write of a chain commits before the periodic check for dying submitters would see it.
 t_uring_killed_chain() {
 	local mode before
