@@ -60,7 +60,7 @@ void call_uring(int fd)
 		const char *call = prepare(sqe, fixed ? (int)below(STRESS_FILES) : fd, fixed);
 
 		io_uring_sqe_set_data(sqe, (void *)call);
-		sqe->flags = (fixed ? IOSQE_FIXED_FILE : 0) | (one_in(50) ? IOSQE_ASYNC : 0) |
+		sqe->flags = (fixed ? IOSQE_FIXED_FILE : 0) | (one_in(3) ? IOSQE_ASYNC : 0) |
 			     (one_in(20) ? IOSQE_IO_LINK : 0);
 	}
 	io_uring_submit_and_get_events(&ring);
