@@ -10,6 +10,7 @@
 # A word selects a network (lan, cloud, wan), a system (ko, api for raft-etcd, libraft, etcd) or
 # loads, as in: latency.sh cloud ko 'writers-*' random. --help lists the loads.
 # PEERS=1 adds libraft and etcd. RAFT_KO=FILE measures another build of the module.
+# A busy loop in etcd can stop simulated time. The guest then fails at its time limit: run it again.
 set -eu -o pipefail
 # shellcheck source=tools/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
