@@ -57,6 +57,7 @@ struct raft_wanted {
  * @n: length of @writes
  * @check_at: when the owner thread next checks whether @task is dying, ktime ns
  * @exit_checks: checks that have found an unfinished exit of @task, or of a worker's process
+ * @io_thread: @task had PF_IO_WORKER, which Linux 6.1 clears when a worker exits
  * @cancelled: its writes complete with -ECANCELED
  * @block: for raft_payload_carve(); only @task uses it
  * @streak: bytes of small payloads made since the last failure; only @task uses it
@@ -74,6 +75,7 @@ struct raft_submitter {
 	u32 n;
 	u64 check_at;
 	u32 exit_checks;
+	bool io_thread;
 	bool cancelled;
 	struct raft_payload *block;
 	u32 streak;

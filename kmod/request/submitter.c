@@ -111,10 +111,10 @@ static bool is_dying(struct raft_submitter *s)
 	if (group_exit && code & EXIT_SIGNAL_MASK)
 		return true;
 	if (flags & PF_EXITING)
-		return flags & PF_IO_WORKER && worker_blocks_process(s, group_exit);
+		return s->io_thread && worker_blocks_process(s, group_exit);
 	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
 	if (group_exit || flags & PF_SIGNALED)
-		return flags & PF_IO_WORKER || ++s->exit_checks > EXIT_CHECKS_MAX;
+		return s->io_thread || ++s->exit_checks > EXIT_CHECKS_MAX;
 	return spins_in_exec(task);
 }
 
@@ -127,6 +127,7 @@ static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const 
 	s->file = file;
 	s->files = current->files;
 	s->task = get_task_struct(current);
+	s->io_thread = current->flags & PF_IO_WORKER;
 	s->check_at = ktime_get_ns() + CHECK_PERIOD_NS;
 	refcount_set(&s->ref, 1);
 	INIT_LIST_HEAD(&s->writes);
