@@ -97,6 +97,13 @@ void sim_released(struct raft *r, bool released)
 #define SINCE_18B4598D(...)	__VA_ARGS__
 #endif
 
+#if defined(VERSION_24b59c5) || defined(VERSION_094d15e) || defined(VERSION_6c57f27) || \
+	defined(VERSION_18b4598d)
+#define SINCE_556D589B(...)
+#else
+#define SINCE_556D589B(...)	__VA_ARGS__
+#endif
+
 #define COPY(field)	.field = from->field
 
 static struct released_config old_config(const struct raft_config *from)
@@ -221,6 +228,7 @@ static struct raft_peer_status new_peer_status(const struct released_peer_status
 		COPY(active), COPY(lost), COPY(last_heard), COPY(priority), COPY(election_timeout),
 		SINCE_094D15E(COPY(full))
 		SINCE_6C57F27(, COPY(alarm), COPY(poll), COPY(fitness))
+		SINCE_556D589B(, COPY(stalled))
 	};
 }
 

@@ -319,6 +319,10 @@ t_backup_file() {
 	ctl 2 backup g "$TMP/sessions"
 	ctl 3 down g
 	empty_folders 3
+	if [[ $RELEASED != @(6c57f27|18b4598d) ]]; then
+		ctl 3 restore g "$TMP/sessions" >/dev/null
+		return
+	fi
 	refused 1 'has format 2, expected 1: upgrade raftctl' ctl 3 restore g "$TMP/sessions"
 	programs 3 today
 	refused 0 'warning: .*lacks the sessions' ctl 3 restore g "$TMP/backup.1"
