@@ -225,8 +225,8 @@ mutants() {
 		TIER=quick tap_check "the quick tier's seeds, with tests/scenarios/seeds.txt, find $name" \
 			fails tests/steps.sh random_runs build/raft-sim-mutants --mutant "$name"
 	done
-	tap_check "an unknown mistake is an error" fails build/raft-sim-mutants hunt nobody --
-	tap_check "a scenario that fails without a mistake is an error" \
+	tap_check "an unknown mutant is an error" fails build/raft-sim-mutants hunt nobody --
+	tap_check "a scenario that fails without a mutant is an error" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn
 	tap_include unit tests/unit/mutants.sh
 	tap_include paper tests/mutants/paper.sh

@@ -37,11 +37,11 @@
 #include "snapshot/raft_snapshot.h"
 #include "net/raft_net.h"
 
-/* Name of the deliberate mistake of tests/mutants that is switched on, or NULL. */
+/* Name of the mutant of tests/mutants that is switched on, or NULL. */
 char *raft_mutant;
-EXPORT_SYMBOL_GPL(raft_mutant);	/* KUnit cases include headers with mistakes */
+EXPORT_SYMBOL_GPL(raft_mutant);	/* KUnit cases include headers with mutants */
 module_param_named(mutant, raft_mutant, charp, 0444);
-MODULE_PARM_DESC(mutant, "a deliberate mistake, to show that tests find it");
+MODULE_PARM_DESC(mutant, "a mutant, to show that tests find it");
 
 /* A parsed line, for the owner thread. */
 struct fault_line {

@@ -104,9 +104,9 @@ accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
 rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
 
 copy tests/mutants/mutants.py
-mistakes() { printf '%s\n' "$@" >"$tmp/tree/tests/mutants/core.txt" && "$tmp/tree/tests/mutants/mutants.py" list sim; }
-accepts "mutants.py: a mistake with its test" mistakes 'one (sim 1): words' '- a' '+ MISTAKE'
-rejects "mutants.py: one that names no test" 'core.txt:1: neither' mistakes 'one: words' '- a' '+ MISTAKE'
-rejects "mutants.py: one that is always made" 'does not say MISTAKE' mistakes 'one (sim 1): words' '- a' '+ b'
+mutants() { printf '%s\n' "$@" >"$tmp/tree/tests/mutants/core.txt" && "$tmp/tree/tests/mutants/mutants.py" list sim; }
+accepts "mutants.py: a mutant with its test" mutants 'one (sim 1): words' '- a' '+ MISTAKE'
+rejects "mutants.py: one that names no test" 'core.txt:1: neither' mutants 'one: words' '- a' '+ MISTAKE'
+rejects "mutants.py: one that is always made" 'does not say MISTAKE' mutants 'one (sim 1): words' '- a' '+ b'
 
 tap_done

@@ -155,8 +155,8 @@ planned() { local machine; for machine in sim real vm; do tests/module/plan.py "
 # runs_all TIER PATTERN FILE...: the tier has each case that PATTERN finds in the files.
 runs_all() { grep -hoP "${@:2}" >"$tmp/names" && ! grep -vxFf <(planned "$1") "$tmp/names"; }
 accepts "plan.py: the full tier has all but the long cases" runs_all full '^(t|realtime) .*" \Kt_\w+' tests/module/cases/*/*
-accepts "plan.py: the quick tier has the case of each mistake" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'
-accepts "mutants.py: each mistake of the programs fits their sources" tests/mutants/mutants.py check
+accepts "plan.py: the quick tier has the case of each mutant" runs_all quick '\((module|tools) \Kt_\w+' -r tests/mutants --include='*.txt'
+accepts "mutants.py: each mutant of the programs fits their sources" tests/mutants/mutants.py check
 rejects "plan.py: a misspelt name" 'called t_elct' tests/module/plan.py named sim t_elect t_elct
 copy tests/module/plan.py
 stand_in tests/module/cases/cluster/new.sh 't_forgotten() { :; }'
@@ -166,16 +166,16 @@ rejects "plan.py: a file that names no machine" 'cluster/new.sh needs' "$tmp/tre
 mv "$tmp"/tree/tests/module/cases/{cluster/,}new.sh
 rejects "plan.py: a file outside the folders" 'folder of its subject' "$tmp/tree/tests/module/plan.py" full vm
 
-# --- Deliberate mistakes of the module -------------------------------------------
+# --- Mutants of the module -------------------------------------------
 
 mutants() { "$tmp/tree/tests/module/mutants.sh" "$@"; }
 stand_in tests/module/host.sh 'echo "not ok 1 - insmod: out of memory"; exit 1'
-rejects "mutants.sh: a test that always fails" 'without a mistake, too' mutants shell-evict-never
+rejects "mutants.sh: a test that always fails" 'without a mutant, too' mutants shell-evict-never
 # shellcheck disable=SC2016
 stand_in tests/module/host.sh '[ -z "$RAFT_MUTANT" ] || { echo "not ok 1 - found"; exit 1; }'
-accepts "mutants.sh: a test that finds the mistake" mutants shell-evict-never
+accepts "mutants.sh: a test that finds the mutant" mutants shell-evict-never
 stand_in tests/module/host.sh 'echo "ok 1 - nothing"'
 rejects "mutants.sh: a test that does not" 'not found by t_window_bounded' mutants shell-evict-never
-rejects "mutants.sh: a mistake that does not exist" 'no such mistake' mutants shell-evict
+rejects "mutants.sh: a mutant that does not exist" 'no such mutant' mutants shell-evict
 
 tap_done

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# mutants.sh [NAME...] - deliberate mistakes that tests of the module find, in a build with fault
-# hooks: the named test must fail, and must not without the mistake, in as little time. TAP on
+# mutants.sh [NAME...] - mutants that tests of the module find, in a build with fault
+# hooks: the named test must fail, and must not without the mutant, in as little time. TAP on
 # stdout.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
@@ -12,9 +12,9 @@ out=build/module-mutants
 mkdir -p $out
 
 # name; the test, as mutants.py says; in words
-mistakes() { tests/mutants/mutants.py list module; }
+mutants() { tests/mutants/mutants.py list module; }
 
-# try NAME TEST...: the tests run with the mistake NAME, '' for none.
+# try NAME TEST...: the tests run with the mutant NAME, '' for none.
 try() {
 	local name=${2#kunit:}
 	export RAFT_MUTANT=$1
@@ -30,13 +30,13 @@ try() {
 	esac
 }
 
-# in_order TEST...: without a mistake.
+# in_order TEST...: without a mutant.
 in_order() {
 	n=$((n + 1))
 	if (try '' "$@") >$out/none 2>&1 </dev/null; then
-		tap_pass "without a mistake: $*"
+		tap_pass "without a mutant: $*"
 	else
-		tap_fail "without a mistake, too: $(grep -m 3 '^not ok' $out/none | paste -sd ' '), see $out/none"
+		tap_fail "without a mutant, too: $(grep -m 3 '^not ok' $out/none | paste -sd ' '), see $out/none"
 		exit 1
 	fi
 }
@@ -44,14 +44,14 @@ in_order() {
 n=0
 # Tests of what is asked for, a line for each boot.
 boots() {
-	mistakes | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
+	mutants | awk -v "some= $* " 'some != "  " && !index(some, " " $1 " ") { next }
 		$2 ~ /^kunit:/ { kunit = "kunit:\n"; next }
 		$2 ~ /^(fence|no-ipv6|upgrade:)/ { if (!seen[$2]++) print $2; next }
 		!seen[$2]++ { tests = tests $2 " " }
 		END { if (tests) print tests; printf "%s", kunit }'
 }
 while read -ra boot; do in_order "${boot[@]}"; done < <(boots "$@")
-[ $n != 0 ] || { tap_fail "no such mistake: $*"; exit 1; }
+[ $n != 0 ] || { tap_fail "no such mutant: $*"; exit 1; }
 while read -r name test what; do
 	[ $# = 0 ] || [[ " $* " == *" $name "* ]] || continue
 	n=$((n + 1))
@@ -63,5 +63,5 @@ while read -r name test what; do
 	else
 		tap_fail "$name: $what: not found by $test, see $out/$name"
 	fi
-done < <(mistakes)
+done < <(mutants)
 tap_done

@@ -82,7 +82,7 @@ def all_cases() -> list[Case]:
 
 
 def mutant_finders() -> set[str]:
-    """The cases that tests/mutants names as finding a deliberate mistake."""
+    """The cases that tests/mutants names as finding a mutant."""
     return {name for path in TOP.glob("tests/mutants/**/*.txt")
             for name in re.findall(r"^\S+ \((?:module|tools) (t_\w+)\)", path.read_text(), re.M)}
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# A copy of kmod/ with the deliberate mistakes, and the flavour that compiles against it.
+# A copy of kmod/ with the mutants, and the flavour that compiles against it.
 
 MUTANT_FLAGS := -O1 -DRAFT_MUTANTS -Itools/lib/env -I$(B)/mutants/kmod -I$(B)/mutants
 $(call flavour,mutant,$(CC) $(HOSTFLAGS) $(MUTANT_FLAGS))

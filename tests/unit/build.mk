@@ -4,7 +4,7 @@
 
 UNITS := $(patsubst tests/unit/%_test.c,%,$(wildcard tests/unit/*_test.c))
 WAL_UNITS := wal wal_crash wal_read
-# These are built once more with the deliberate mistakes, for mutants.sh.
+# These are built once more with the mutants, for mutants.sh.
 MUTANT_UNITS := core disk disk_sweep frag seal slot window wire $(WAL_UNITS)
 
 UNIT_conf := $(CONF_SRC)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mutant.c - the deliberate mistake that a unit test is run with: $RAFT_MUTANT.
+ * mutant.c - the mutant that a unit test is run with: $RAFT_MUTANT.
  */
 #include <stdlib.h>
 

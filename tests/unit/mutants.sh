@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# mutants.sh [NAME...] - deliberate mistakes in what the simulator does without: formats,
+# mutants.sh [NAME...] - mutants in what the simulator does without: formats,
 # recovery, fragments. Each must make its unit test fail. TAP on stdout.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 make -s unit-mutants
 
 # name, test, in words
-mistakes() { tests/mutants/mutants.py list unit; }
+mutants() { tests/mutants/mutants.py list unit; }
 
 n=0
 while read -r name test what; do
@@ -22,11 +22,11 @@ while read -r name test what; do
 	else
 		tap_fail "$name: $what: not found by ${test}_test"
 	fi
-done < <(mistakes)
-[ $n -gt 0 ] || { tap_fail "no such mistake: $*"; exit 1; }
-for test in $(mistakes | cut -f2 | sort -u); do
+done < <(mutants)
+[ $n -gt 0 ] || { tap_fail "no such mutant: $*"; exit 1; }
+for test in $(mutants | cut -f2 | sort -u); do
 	status=0
 	"build/unit-mutants/${test}_test" >build/unit-mutants/out 2>&1 || status=$?
-	tap_result $status "${test}_test passes without a mistake" build/unit-mutants/out
+	tap_result $status "${test}_test passes without a mutant" build/unit-mutants/out
 done
 tap_done

@@ -6,7 +6,7 @@
 #
 #   KERNEL     as in kernel.sh: um, um-debug, kcsan, oldest, 6.1, 6.12, rt, newest, arm64, ppc64el,
 #              arm64-16k, s390x; stock is 6.1, and stock-X is X
-#   --faults   adds the fault hooks, and the deliberate mistakes of tests/mutants
+#   --faults   adds the fault hooks, and the mutants of tests/mutants
 #   --separate compiles file by file, and not each floor as one unit
 #   --sparse   runs sparse on each file whose object changed since sparse last accepted it
 #   --strict   fails on a warning, also on one that an earlier build has shown

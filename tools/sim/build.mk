@@ -2,7 +2,7 @@
 # The simulator, in three builds.  tests/released/build.mk adds those with a released core.
 #   raft-sim          optimised, for random runs
 #   raft-sim-asan     with ASan and UBSan, for scenarios
-#   raft-sim-mutants  with the deliberate mistakes of tests/mutants
+#   raft-sim-mutants  with the mutants of tests/mutants
 
 SCENARIO_SRC := $(sort $(wildcard tools/sim/scenario/*.c))
 SIM_SRC := tools/sim/main.c $(sort $(wildcard tools/sim/*/*.c)) \

@@ -28,7 +28,7 @@ static const struct {
 #ifdef RAFT_MUTANTS
 	{ "hunt", sim_hunt_command,
 	  "hunt [NAME...] [-- FILE...]\n"
-	  "        find the deliberate mistakes" },
+	  "        find the mutants" },
 #endif
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mutant.c - the deliberate mistakes, and the hunt for them.
+ * mutant.c - the mutants, and the hunt for them.
  *
  * A simulator that finds nothing proves nothing.  Only raft-sim-mutants has this file, and the
- * mistakes of tests/mutants/ in its core.  One of them can be switched on.  The invariants, a
+ * mutants of tests/mutants/ in its core.  One of them can be switched on.  The invariants, a
  * scenario or the liveness phase of the fuzzer must find it.
  */
 #include <glob.h>
@@ -16,7 +16,7 @@
 char *raft_mutant;
 
 /**
- * struct mutant - one mistake that the simulator finds
+ * struct mutant - one mutant that the simulator finds
  * @name: as in its list
  * @seeds: fuzz seeds within which it is found, if no scenario finds it
  * @mode: the mode of the fuzzer whose seeds must find it, or SIM_ANY
@@ -37,7 +37,7 @@ static const struct mutant mutants[] = {
 };
 
 /**
- * sim_mutant_set() - switch one mistake on
+ * sim_mutant_set() - switch one mutant on
  * @name: its name, NULL for none
  *
  * Return: false if there is none of that name.
@@ -56,7 +56,7 @@ bool sim_mutant_set(const char *name)
 }
 
 /*
- * Find the first scenario that fails with the mistake: first with all entries in memory, then with
+ * Find the first scenario that fails with the mutant: first with all entries in memory, then with
  * none.  Returns "" if all pass.
  */
 static void hunt_scenarios(const glob_t *files, char *by, size_t size)
@@ -77,7 +77,7 @@ static void hunt_scenarios(const glob_t *files, char *by, size_t size)
 static void hunt_network(char *by, size_t size)
 {
 	struct sim_how how = { .window = U64_MAX, .quiet = true };
-	char *mistake = raft_mutant;
+	char *enabled = raft_mutant;
 	glob_t files = { 0 };
 	size_t i;
 
@@ -89,22 +89,22 @@ static void hunt_network(char *by, size_t size)
 		raft_mutant = NULL;
 		if (!sim_run_file(files.gl_pathv[i], &how))
 			snprintf(by, size, "%s", files.gl_pathv[i]);
-		raft_mutant = mistake;
+		raft_mutant = enabled;
 	}
 	globfree(&files);
 }
 
-/* A seed that always fails finds no mistake. */
+/* A seed that always fails finds no mutant. */
 static bool holds_without(u32 seed, const struct sim_life *life)
 {
-	char *mistake = raft_mutant;
+	char *enabled = raft_mutant;
 	struct sim_count count = { 0 };
 	char why[512];
 	bool holds;
 
 	raft_mutant = NULL;
 	holds = sim_fuzz_seed(seed, life, why, sizeof(why), &count);
-	raft_mutant = mistake;
+	raft_mutant = enabled;
 	return holds;
 }
 
@@ -162,11 +162,11 @@ static bool hunt(const struct mutant *m, const glob_t *files, u32 n)
 /**
  * sim_hunt_command() - raft-sim-mutants hunt [NAME...] [-- FILE...]
  * @argc: number of words after "hunt"
- * @argv: names of mistakes (all if none), "--", scenarios
+ * @argv: names of mutants (all if none), "--", scenarios
  *
- * Prints TAP.  A scenario that fails without any mistake is left out, and is a failure of its own.
+ * Prints TAP.  A scenario that fails without any mutant is left out, and is a failure of its own.
  *
- * Return: 0 if every mistake is found, else 1; 2 for wrong usage.
+ * Return: 0 if every mutant is found, else 1; 2 for wrong usage.
  */
 int sim_hunt_command(int argc, char **argv)
 {
@@ -183,7 +183,7 @@ int sim_hunt_command(int argc, char **argv)
 	for (i = first; i < argc; i++) {
 		if (sim_run_file(argv[i], &how) ||
 		    sim_run_file(argv[i], &bare)) {
-			printf("not ok - %s fails without any mistake\n",
+			printf("not ok - %s fails without any mutant\n",
 			       argv[i]);
 			bad = 1;
 			continue;
@@ -201,7 +201,7 @@ int sim_hunt_command(int argc, char **argv)
 			bad |= !hunt(&mutants[k], &files, ++n);
 	}
 	if (names && n < (u32)names) {
-		printf("not ok - %d of %d names are of no mistake\n",
+		printf("not ok - %d of %d names are of no mutant\n",
 		       names - n, names);
 		bad = 1;
 	}

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0
-# Every deliberate mistake must be found by a scenario or the fuzzer.  Prints TAP
+# Every mutant must be found by a scenario or the fuzzer.  Prints TAP
 # and fails if one is not.  usage: mutants.sh [NAME...]
 set -e
 cd "$(dirname "$0")/../.."

@@ -26,7 +26,7 @@ story() {
 	else
 		tap_fail "fence: $3"
 		{ echo "the machine ended with $rc"; two; tail -n 25 "$out/log"; } | sed 's/^/# /'
-		# One failure is enough to find a deliberate mistake.
+		# One failure is enough to find a mutant.
 		[ -z "${RAFT_MUTANT:-}" ] || tap_done
 	fi
 }
