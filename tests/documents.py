@@ -62,7 +62,7 @@ def other_pitfalls() -> Iterator[str]:
     """Numbers that comments cite and the page lacks, and tests there that do not exist."""
     page = (TOP / "Documentation/internals/pitfalls.rst").read_text(encoding="utf-8")
     there = {int(n) for n in re.findall(r"^ ?(\d+)  ", page, re.M)}
-    for line in git("grep", "-hoiE", r"\btraps? [0-9]+((, | to | and )[0-9]+)*", "--", "kmod", "tests", "tools").split("\n"):
+    for line in git("grep", "-hoiE", r"\bpitfalls? [0-9]+((, | to | and )[0-9]+)*", "--", "kmod", "tests", "tools").split("\n"):
         yield from (line for n in re.findall(r"\d+", line) if int(n) not in there)
     for name in re.findall(r"  ``([\w.-]+)``$", page, re.M):
         if not any(TOP.glob(f"tests/scenarios/*/{name}.scn")) and not git("grep", "-lw", name, "--", "tests", "kmod/tests"):

@@ -252,7 +252,7 @@ module_um() {
 		suite on_module module
 	fi
 	# Once more with links that nftables cuts instead of the module's fault hook.
-	suite scenario_tap 1 "module, nftables" $lab/lab run -n tests/scenarios/election/{partition,trap34}-*.scn
+	suite scenario_tap 1 "module, nftables" $lab/lab run -n tests/scenarios/election/{partition,pitfall34}-*.scn
 }
 module_keyed() { on_module "module, with a key" -k -t 3000; }
 module_windowed() { on_module "module, one byte of memory" -w 1 -t 3000; }

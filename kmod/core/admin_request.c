@@ -10,7 +10,7 @@
  * The leader replies only to refuse a request. Otherwise the origin reads the outcome of a change
  * from its own log, where each configuration entry identifies the request that caused it. If the
  * origin applies an entry of a later term without having seen its change, the change was lost
- * (trap 60 in pitfalls.rst). A removed node no longer receives the log, so the leader refuses its
+ * (pitfall 60). A removed node no longer receives the log, so the leader refuses its
  * requests explicitly. The outcome of a transfer is known once the next leader is known.
  *
  * A node has at most one active request of each kind, in raft.admin.

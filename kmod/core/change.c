@@ -3,11 +3,11 @@
  * change.c - membership changes on the leader (Raft 6, thesis 4).
  *
  * A leader makes one change at a time, and only after it has committed an entry of its own term
- * (dissertation errata, traps 20, 21 in pitfalls.rst). A single entry can add, remove, promote or
+ * (dissertation errata, pitfalls 20, 21). A single entry can add, remove, promote or
  * demote one node, because every old majority then overlaps every new majority (thesis 4.1). A
  * change to several nodes goes through a joint configuration, which the leader leaves automatically
- * once it is committed (thesis 4.3, trap 26). A new voter starts as a learner until it has caught
- * up (thesis 4.2.1, trap 29).
+ * once it is committed (thesis 4.3, pitfall 26). A new voter starts as a learner until it has
+ * caught up (thesis 4.2.1, pitfall 29).
  *
  * A leader can abort an uncommitted change of its own term by appending the previous configuration
  * again, even if it cannot reach a majority of the new configuration. This is safe because a leader
@@ -486,7 +486,7 @@ static void catch_up(struct raft *r)
 		cu->match = p->match;
 		cu->progress = r->now;
 	}
-	/* Receiving a snapshot also counts as progress, since it can take long (trap 47). */
+	/* Receiving a snapshot also counts as progress, since it can take long (pitfall 47). */
 	cu->progress = max(cu->progress, p->snap.progress_at);
 	if (p->match < cu->target) {
 		if (r->now - cu->progress >
@@ -503,7 +503,7 @@ static void catch_up(struct raft *r)
 
 /*
  * Step down, because the committed configuration no longer has this leader as a voter
- * (thesis 4.2.2, trap 23). TIMEOUT_NOW saves the best successor from waiting for its election
+ * (thesis 4.2.2, pitfall 23). TIMEOUT_NOW saves the best successor from waiting for its election
  * timeout.
  */
 static void step_down(struct raft *r)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * data_loss.c - recovery after a node may have lost some or all entries (trap 27 in pitfalls.rst).
+ * data_loss.c - recovery after a node may have lost some or all entries (pitfall 27).
  *
  * A node with an empty disk cannot tell whether it is new or has lost its term, its vote and
  * entries that it acknowledged. Such a node is "unproven": it stores no entries, acknowledges

@@ -3,7 +3,7 @@
  * election.c - campaigning and voting (Raft 5.2, 5.4.1; thesis 4.2.3, 9.6).
  *
  * Vote requests and replies are held back (outbox.c) until the term and vote are on disk. A
- * candidate likewise counts its own vote only when it is durable (trap 3 in pitfalls.rst). This
+ * candidate likewise counts its own vote only when it is durable (pitfall 3). This
  * file does not make the winner a leader: raft_step() does that, by checking raft_election_won()
  * after each event.
  */
@@ -33,9 +33,9 @@ static u64 max_plausible_term(const struct raft *r)
  * the term must be ignored.
  *
  * A group that reaches RAFT_MAX_TERM can hold no more elections, so a single bad message must not
- * take it there (trap 56). But if the group's term really has jumped, a new or returning node must
- * be able to follow. A node therefore approaches such a term in bounded jumps, one per minute. At
- * that rate it takes 45 days to get from TERM_DATES to RAFT_MAX_TERM.
+ * take it there (pitfall 56). But if the group's term really has jumped, a new or returning node
+ * must be able to follow. A node therefore approaches such a term in bounded jumps, one per minute.
+ * At that rate it takes 45 days to get from TERM_DATES to RAFT_MAX_TERM.
  */
 bool raft_election_term_implausible(struct raft *r, u64 term)
 {
@@ -53,9 +53,9 @@ bool raft_election_term_implausible(struct raft *r, u64 term)
  * log?
  *
  * A follower that hears from a leader promises not to vote for a time, called its vote lease. The
- * follower refuses until that lease ends, even if it has crashed in between (trap 40). A leader
- * refuses until CheckQuorum makes it step down (traps 34, 43). The target of a leadership transfer
- * is exempt (trap 38).
+ * follower refuses until that lease ends, even if it has crashed in between (pitfall 40). A leader
+ * refuses until CheckQuorum makes it step down (pitfalls 34, 43). The target of a leadership
+ * transfer is exempt (pitfall 38).
  */
 bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *m)
 {
@@ -68,7 +68,7 @@ bool raft_election_protects_leader(const struct raft *r, const struct raft_msg *
 /*
  * The election restriction (Raft 5.4.1): is a log that ends at (@last, @last_term) up to date
  * enough for this node's vote? Entries that this node may have lost count as part of its own log
- * (data_loss.c, trap 27).
+ * (data_loss.c, pitfall 27).
  */
 bool raft_election_log_suffices(const struct raft *r, u64 last, u64 last_term)
 {
@@ -159,7 +159,7 @@ static void become_precandidate(struct raft *r)
 	r->role = RAFT_PRECANDIDATE;
 	r->step.state_changed = true;
 	raft_clear_votes(r);
-	/* Forget the leader, or this node would keep refusing other candidates (trap 32). */
+	/* Forget the leader, or this node would keep refusing other candidates (pitfall 32). */
 	raft_set_leader(r, 0);
 	raft_reset_election_timer(r);
 	/* A pre-vote need not be durable, so this node's own pre-vote counts immediately. */
@@ -170,7 +170,7 @@ static void become_precandidate(struct raft *r)
 }
 
 /*
- * Start an election (Raft 5.2), unless this node is already leader or is not eligible (traps 24,
+ * Start an election (Raft 5.2), unless this node is already leader or is not eligible (pitfalls 24,
  * 25). A node with a stalled disk does not campaign either, because it could commit nothing as
  * leader.
  */
@@ -204,7 +204,7 @@ void raft_election_due(struct raft *r)
 
 /*
  * Handle TIMEOUT_NOW from the current leader: campaign immediately, without a pre-vote.
- * RAFT_MSG_TRANSFER tells the voters to disregard their vote leases (thesis 3.10, trap 38).
+ * RAFT_MSG_TRANSFER tells the voters to disregard their vote leases (thesis 3.10, pitfall 38).
  */
 void raft_handle_timeout_now(struct raft *r)
 {
@@ -264,8 +264,8 @@ static void refuse_candidate(struct raft *r, const struct raft_msg *m, struct ra
  * Handle PREVOTE: would this node vote for the sender in m->term (thesis 9.6)?
  *
  * Granting a pre-vote changes no local state. A grant carries the proposed term. A rejection
- * carries this node's term, so that a sender with an older term catches up (trap 30). Learners
- * reply too, because they may have been promoted without knowing it (trap 24).
+ * carries this node's term, so that a sender with an older term catches up (pitfall 30). Learners
+ * reply too, because they may have been promoted without knowing it (pitfall 24).
  */
 void raft_handle_prevote(struct raft *r, const struct raft_msg *m)
 {
@@ -291,7 +291,8 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 
 	/*
 	 * 1. Reply false if term < currentTerm.
-	 * 2. Grant the vote if votedFor is null or the candidate (trap 7), and the candidate's log
+	 * 2. Grant the vote if votedFor is null or the candidate (pitfall 7), and the candidate's
+	 * log
 	 *    is at least as up to date.
 	 *
 	 * In addition, cast no new vote if the term already has a leader. A node that may have lost
@@ -315,7 +316,7 @@ void raft_handle_vote(struct raft *r, const struct raft_msg *m)
 
 /*
  * Handle VOTE_RESP or PREVOTE_RESP. The message has the current term, except that a granted
- * pre-vote has the proposed term. Pre-votes and votes are never mixed in one tally (trap 8).
+ * pre-vote has the proposed term. Pre-votes and votes are never mixed in one tally (pitfall 8).
  */
 void raft_handle_vote_resp(struct raft *r, struct raft_peer *p,
 			   const struct raft_msg *m)

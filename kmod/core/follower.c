@@ -3,8 +3,8 @@
  * follower.c - the receiving side of AppendEntries (Raft 5.3, figure 2).
  *
  * Messages are untrusted: an invalid message is ignored and never trips an assertion. The log is
- * truncated only at a real conflict, and never at or below the commit index (traps 11, 12 in
- * pitfalls.rst). Numbered comments are the receiver's steps in figure 2.
+ * truncated only at a real conflict, and never at or below the commit index (pitfalls 11, 12).
+ * Numbered comments are the receiver's steps in figure 2.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -71,8 +71,8 @@ static bool entries_plausible(const struct raft *r, const struct raft_msg *m)
 }
 
 /*
- * Store the entries of @m, but never overwrite a committed entry (trap 12). Returns the last index
- * now known to match the leader's log.
+ * Store the entries of @m, but never overwrite a committed entry (pitfall 12). Returns the last
+ * index now known to match the leader's log.
  */
 static u64 take_entries(struct raft *r, const struct raft_msg *m)
 {
@@ -137,7 +137,7 @@ static void append_matching(struct raft *r, const struct raft_msg *m)
 	 */
 	if (m->n_entries && !raft_snapshot_needed(r))
 		r->snap.incoming.from_term = 0;
-	/* 5. commitIndex = min(leaderCommit, index of last new entry) (trap 9). */
+	/* 5. commitIndex = min(leaderCommit, index of last new entry) (pitfall 9). */
 	raft_commit_to(r, min(m->commit, verified));
 	/* If buffered entries follow, reply after appending them, to avoid a retransmission. */
 	if (raft_reorder_has(r, verified + 1))
@@ -164,9 +164,10 @@ void raft_follower_advance(struct raft *r)
 }
 
 /*
- * Acknowledge an APPEND that begins below the commit index (trap 13). Committed entries match every
- * leader's log unless the logs have diverged, and divergence.c has compared only the entries in @m.
- * So acknowledge no more than those, unless they are compacted here and could not be compared.
+ * Acknowledge an APPEND that begins below the commit index (pitfall 13). Committed entries match
+ * every leader's log unless the logs have diverged, and divergence.c has compared only the entries
+ * in @m. So acknowledge no more than those, unless they are compacted here and could not be
+ * compared.
  */
 static void append_committed(struct raft *r, const struct raft_msg *m)
 {
@@ -207,7 +208,7 @@ void raft_handle_append(struct raft *r, const struct raft_msg *m)
  * one election timeout has passed.
  *
  * The reply does not wait for pending log writes. It reports the last index verified to match the
- * leader's log, so that the leader notices lost APPENDs (traps 45, 46), and the durable index,
+ * leader's log, so that the leader notices lost APPENDs (pitfalls 45, 46), and the durable index,
  * which makes up for lost acknowledgments. It also carries the round number and the vote lease, on
  * which reads rely (read_index.c). If the leader allows it, the follower skips a reply that would
  * repeat its previous reply (heartbeat.c).
@@ -229,7 +230,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	}
 	/*
 	 * Commit only entries known to match this leader's log. A wiped or restarted node has
-	 * verified no entries yet (trap 10).
+	 * verified no entries yet (pitfall 10).
 	 */
 	raft_commit_to(r, min(m->commit, r->follower.verified));
 	/*

@@ -129,8 +129,9 @@ static bool bulk_timed_out(struct raft *r, struct raft_peer *leader)
 }
 
 /*
- * Retransmit after at least two heartbeat intervals without progress (compare trap 39). The earlier
- * messages may just be queued on a slow link, so send only one message until progress resumes.
+ * Retransmit after at least two heartbeat intervals without progress (compare pitfall 39). The
+ * earlier messages may just be queued on a slow link, so send only one message until progress
+ * resumes.
  */
 static void forward_retry(struct raft *r, struct raft_peer *leader)
 {

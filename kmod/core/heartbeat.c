@@ -3,8 +3,8 @@
  * heartbeat.c - sending heartbeats, and suppressing redundant replies.
  *
  * In an idle group, all heartbeat replies are the same. The leader still needs some of them: for
- * CheckQuorum, to renew its lease (trap 43 in pitfalls.rst), and to notice a node that restarted
- * with fewer entries (traps 45, 46). The leader makes the reply optional, by setting
+ * CheckQuorum, to renew its lease (pitfall 43), and to notice a node that restarted
+ * with fewer entries (pitfalls 45, 46). The leader makes the reply optional, by setting
  * RAFT_MSG_QUIET, when all of the following hold:
  *
  * - The peer has the whole log, and no operation is waiting for replies.
@@ -151,7 +151,9 @@ void raft_heartbeat_broadcast(struct raft *r)
 					  (!due && !awaited && !helps_readers(p, heard))))
 			continue;
 		m.to = p->id;
-		/* Cap the commit index at the entries the follower is known to have (trap 10). */
+		/*
+		 * Cap the commit index at the entries the follower is known to have (pitfall 10).
+		 */
 		m.commit = min(p->match, r->commit);
 		m.flags = raft_heartbeat_is_quiet(r, p) ? RAFT_MSG_QUIET : 0;
 		if (due && !(m.flags & RAFT_MSG_QUIET))

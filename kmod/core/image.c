@@ -3,7 +3,7 @@
  * image.c - the image: the core's own metadata at the start of every snapshot.
  *
  * Besides the state machine, a snapshot must preserve the configuration, each node's last applied
- * proposal (dedup.c) and the client sessions (trap 49 in pitfalls.rst). This file encodes and
+ * proposal (dedup.c) and the client sessions (pitfall 49). This file encodes and
  * decodes that state. raftctl links it too, so it must not call the rest of the core.
  *
  *    0       4    5         8        12           16          20       24

@@ -122,7 +122,7 @@ struct raft_election_state {
 
 /* Log replication, on a follower (thesis 3.5). */
 struct raft_follower_state {
-	/* Last index known to match the current leader's log (trap 9 in pitfalls.rst). */
+	/* Last index known to match the current leader's log (pitfall 9). */
 	u64 verified;
 	u64 leader_incarnation;	/* The incarnation of the leader that @verified refers to. */
 	u64 leader_heard_at;	/* Arrival of the last message from raft.leader. */

@@ -20,7 +20,7 @@
 /*
  * Take office after winning an election (Raft 5.2). The term starts with a no-op, because entries
  * of earlier terms can only be committed together with an entry of the current term (Raft 5.4.2, 8;
- * traps 1, 2 in pitfalls.rst).
+ * pitfalls 1, 2).
  */
 void raft_become_leader(struct raft *r)
 {
@@ -68,8 +68,8 @@ void raft_become_leader(struct raft *r)
  * Run the leader's timers. Heartbeats never wait for the disk.
  *
  * Once per election timeout, the leader steps down if its disk has stalled, if a majority has not
- * replied (thesis 6.2, traps 34, 35), or if it cannot commit (commit_stall.c). At the same time it
- * checks whether to offer leadership to a voter that is fitter or has a higher priority.
+ * replied (thesis 6.2, pitfalls 34, 35), or if it cannot commit (commit_stall.c). At the same time
+ * it checks whether to offer leadership to a voter that is fitter or has a higher priority.
  */
 void raft_leader_tick(struct raft *r)
 {
@@ -373,8 +373,8 @@ void raft_leader_replicate(struct raft *r)
 
 /*
  * Advance the commit index (Raft 5.4.2). Only entries of the current term are committed by counting
- * replicas; earlier entries are committed along with them (trap 1). The leader's own copy counts
- * only once it is durable (trap 17).
+ * replicas; earlier entries are committed along with them (pitfall 1). The leader's own copy counts
+ * only once it is durable (pitfall 17).
  */
 void raft_leader_commit(struct raft *r)
 {
@@ -417,7 +417,7 @@ static void handle_reject(struct raft *r, struct raft_peer *p,
 {
 	u64 hint;
 
-	/* Ignore stale rejections (traps 14, 15). */
+	/* Ignore stale rejections (pitfalls 14, 15). */
 	if (m->reject_index <= p->match)
 		return;
 	if (p->state == RAFT_SNAPSHOT ||
@@ -525,8 +525,8 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	}
 	/*
 	 * The peer has not received all the entries sent to it; they are either in flight or lost.
-	 * Send an empty APPEND, even if the in-flight limit is reached (trap 45). If entries were
-	 * lost, the peer will reject it.
+	 * Send an empty APPEND, even if the in-flight limit is reached (pitfall 45). If entries
+	 * were lost, the peer will reject it.
 	 */
 	if (m->verified_index < p->next - 1)
 		send_append(r, p, 0, 0, false);

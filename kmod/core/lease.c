@@ -15,8 +15,8 @@
 
 /*
  * Return the end of the leader lease on the lease clock, or 0 if there is no lease. A leader has no
- * lease without CheckQuorum, before it has committed an entry of its term (trap 41 in
- * pitfalls.rst), or after it has sent TIMEOUT_NOW (trap 43).
+ * lease without CheckQuorum, before it has committed an entry of its term (pitfall 41),
+ * or after it has sent TIMEOUT_NOW (pitfall 43).
  */
 u64 raft_lease_until(const struct raft *r)
 {
@@ -42,7 +42,7 @@ u64 raft_lease_length(const struct raft *r, u64 vote_lease_ns)
 
 /*
  * Record the vote lease that @p granted in its reply to heartbeat @round, if any. The lease is
- * counted from when the heartbeat was sent, not from when the reply arrived (trap 43).
+ * counted from when the heartbeat was sent, not from when the reply arrived (pitfall 43).
  */
 void raft_lease_renew(struct raft *r, struct raft_peer *p, u64 round,
 		      u64 vote_lease_ns)

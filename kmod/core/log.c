@@ -103,7 +103,7 @@ static void entry_drop(struct raft_log *log, struct raft_entry *e)
 
 /*
  * Remove the entries from @from onwards, none of which may be evicted. They are removed last to
- * first, as on disk (trap 18 in pitfalls.rst).
+ * first, as on disk (pitfall 18).
  */
 void raft_log_truncate(struct raft_log *log, u64 from)
 {
@@ -196,7 +196,7 @@ u64 raft_log_find_by_term(const struct raft_log *log, u64 index, u64 term)
 
 /*
  * Is a candidate's log, which ends at (@last, @last_term), at least as up to date as @log? Compare
- * the last terms first, then the lengths (Raft 5.4.1, trap 6).
+ * the last terms first, then the lengths (Raft 5.4.1, pitfall 6).
  */
 bool raft_log_up_to_date(const struct raft_log *log, u64 last, u64 last_term)
 {

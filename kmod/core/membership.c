@@ -3,8 +3,8 @@
  * membership.c - tracking the current configuration (Raft 6, thesis 4).
  *
  * On every node, a configuration takes effect when it is appended, not when it is applied
- * (thesis 4.1, trap 22 in pitfalls.rst). The leader of a two-node group can therefore remove a dead
- * peer (trap 28), and a restarting node knows the voters without knowing the commit index.
+ * (thesis 4.1, pitfall 22). The leader of a two-node group can therefore remove a dead
+ * peer (pitfall 28), and a restarting node knows the voters without knowing the commit index.
  *
  * If a configuration entry is truncated, the previous configuration takes effect again. That is the
  * last configuration among the unapplied entries or, if they contain none, the saved copy of the
@@ -153,7 +153,7 @@ static noinline bool votes_in_previous_config(const struct raft *r)
  * A voter may. So may a voter that was removed or demoted, until that change is committed, because
  * the group may still need it as leader (thesis 4.2.2); its own vote does not count.
  *
- * However, no node may lead while it is recovering from data loss (trap 27) or has lost its
+ * However, no node may lead while it is recovering from data loss (pitfall 27) or has lost its
  * snapshot. Nor may a witness, or a former witness that still has entries without their commands,
  * because it could not replicate those commands.
  */

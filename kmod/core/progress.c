@@ -5,12 +5,12 @@
  * A peer is in one of three states:
  *
  * - PROBE: the leader sends one APPEND at a time until the peer accepts one. A heartbeat reply
- *   allows another attempt (traps 45, 46 in pitfalls.rst), even if the peer's log was full.
+ *   allows another attempt (pitfalls 45, 46), even if the peer's log was full.
  * - REPLICATE: the leader pipelines APPENDs, up to the in-flight limits.
  * - SNAPSHOT: the peer needs compacted entries, so the leader sends a snapshot first.
  *
  * Acknowledgments never lower the match index, and the next index is always above the match index
- * (trap 14). This file only does the bookkeeping; leader.c decides which messages to send.
+ * (pitfall 14). This file only does the bookkeeping; leader.c decides which messages to send.
  */
 #include "raft_env.h"
 #include "internal.h"

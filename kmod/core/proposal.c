@@ -11,7 +11,7 @@
  * Duplicates are harmless, because only an origin's next serial is accepted (raft_dedup_is_next()).
  * The leader checks this before appending, and every replica checks it before applying. It is
  * therefore enough to remember each origin's last applied proposal, in its dedup record, and each
- * origin's commands stay in order (trap 60 in pitfalls.rst).
+ * origin's commands stay in order (pitfall 60).
  *
  * max_uncommitted applies to each origin: to its pending proposals, and to its uncommitted entries
  * on the leader. The leader has no queue for forwarded proposals, so under a common limit its own
@@ -152,7 +152,7 @@ static bool leader_has_room(const struct raft *r, const struct raft_peer *origin
 {
 	u64 used = origin->appended.uncommitted_bytes;
 
-	/* Proposals wait during a leadership transfer (trap 38). */
+	/* Proposals wait during a leadership transfer (pitfall 38). */
 	return !r->lead.transfer.target && (!used || used + e->len <= r->cfg.max_uncommitted);
 }
 

@@ -3,8 +3,7 @@
  * quorum.c - majority calculations for commits, votes, reads and leases.
  *
  * These functions read the peer table and change nothing. Learners and removed nodes never count. A
- * joint configuration needs a majority in both of its halves, C_old and C_new (Raft 6, trap 19 in
- * pitfalls.rst).
+ * joint configuration needs a majority in both of its halves, C_old and C_new (Raft 6, pitfall 19).
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -17,7 +16,7 @@ enum half {
 
 static bool votes_in(const struct raft_peer *p, enum half which)
 {
-	/* Non-members never count, not even a leader removing itself (thesis 4.2.2, trap 23). */
+	/* Non-members never count, not even a leader removing itself (thesis 4.2.2, pitfall 23). */
 	if (!p->member)
 		return false;
 	if (which == HALF_OLD)
@@ -149,7 +148,7 @@ static int half_vote(const struct raft *r, enum half which)
 
 /*
  * Tally an election or pre-vote: 1 if won, -1 if lost, 0 if undecided. Each voter counts once, even
- * if its reply is duplicated (trap 7).
+ * if its reply is duplicated (pitfall 7).
  */
 int raft_quorum_vote(const struct raft *r)
 {

@@ -72,8 +72,8 @@
  * 9. Arm a timer for up->deadline. With RAFT_UP_AGAIN, deliver a RAFT_EV_TICK without waiting, but
  *    after the events already queued, because a tick checks for timeouts.
  *
- * "Raft n.m" cites the extended Raft paper, "thesis n.m" cites Ongaro's dissertation, and "trap n"
- * cites item n of Documentation/internals/pitfalls.rst.
+ * "Raft n.m" cites the extended Raft paper, "thesis n.m" cites Ongaro's dissertation, and
+ * "pitfall n" cites item n of Documentation/internals/pitfalls.rst.
  */
 #ifndef _RAFT_CORE_H
 #define _RAFT_CORE_H
@@ -163,7 +163,7 @@ struct raft_event {
 	enum raft_event_type type;
 	u64 now;		/* CLOCK_MONOTONIC in nanoseconds. */
 	/*
-	 * The lease clock in nanoseconds. This clock includes suspend (trap 59) and is never
+	 * The lease clock in nanoseconds. This clock includes suspend (pitfall 59) and is never
 	 * adjusted. The shell must read it after dequeuing the event.
 	 */
 	u64 boot_now;
@@ -190,7 +190,7 @@ struct raft_event {
 		/*
 		 * All batches up to @seq are durable. The last entry written is (@index, @term), or
 		 * (0, 0) if there is none. The index alone would be ambiguous after a truncation
-		 * (trap 17).
+		 * (pitfall 17).
 		 */
 		struct {
 			u64 seq;

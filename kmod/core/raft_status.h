@@ -142,7 +142,7 @@ struct raft_status {
 	u64 uncommitted_bytes;	/* Leader: total payload size of the uncommitted entries. */
 	/*
 	 * Number of messages that contradicted a committed entry. Any such message means that a
-	 * node has lost data or that messages are being forged (trap 12 in pitfalls.rst).
+	 * node has lost data or that messages are being forged (pitfall 12).
 	 */
 	u64 conflicts;
 	struct raft_alarm alarm;	/* The oldest alarm in force. */

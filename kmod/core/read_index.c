@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * read_index.c - linearizable reads with ReadIndex (thesis 6.4, traps 41 to 44 in pitfalls.rst).
+ * read_index.c - linearizable reads with ReadIndex (thesis 6.4, pitfalls 41 to 44).
  *
  * A read completes when this node has applied every entry that was acknowledged before the read
  * began. Once the leader has committed an entry of its term, it uses its commit index as the read
  * index. It then confirms with a round of heartbeats that it is still leader. Rounds are numbered,
- * so that replies to an earlier round do not count (trap 42).
+ * so that replies to an earlier round do not count (pitfall 42).
  *
  * Reads are batched. A batch is closed before its round or request is sent, so a confirmation is
  * valid for that batch and all earlier ones, however late it arrives. A few batches may be in
@@ -184,7 +184,7 @@ static void ask_read_index(struct raft *r)
 	rd->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
-/* Complete the confirmed batches whose read index has been applied locally (trap 44). */
+/* Complete the confirmed batches whose read index has been applied locally (pitfall 44). */
 static void finish_reads(struct raft *r)
 {
 	struct raft_reads *rd = &r->reads;

@@ -33,7 +33,7 @@ void raft_reset_election_timer(struct raft *r)
 			       jitter;
 }
 
-/* Clear the tally, so that no vote counts in the next election (trap 32 in pitfalls.rst). */
+/* Clear the tally, so that no vote counts in the next election (pitfall 32). */
 void raft_clear_votes(struct raft *r)
 {
 	struct raft_peer *p;
@@ -79,10 +79,10 @@ void raft_set_leader(struct raft *r, u32 leader)
 
 /*
  * Become a follower in @term, which must be at least the current term (Raft 5.1). @leader is 0 if
- * unknown. The vote is kept unless the term changes (trap 5).
+ * unknown. The vote is kept unless the term changes (pitfall 5).
  *
  * A node that steps down restarts its election timer. A follower that merely learns of a newer term
- * leaves its timer running (trap 35).
+ * leaves its timer running (pitfall 35).
  */
 void raft_become_follower(struct raft *r, u64 term, u32 leader)
 {
@@ -101,8 +101,8 @@ void raft_become_follower(struct raft *r, u64 term, u32 leader)
 
 /*
  * Note a message from the leader of the current term. Only a @fresh message, one that is neither a
- * duplicate nor delayed, proves that the leader is alive (trap 36). A fresh message also turns a
- * candidate back into a follower (Raft 5.2, trap 37).
+ * duplicate nor delayed, proves that the leader is alive (pitfall 36). A fresh message also turns a
+ * candidate back into a follower (Raft 5.2, pitfall 37).
  */
 void raft_leader_seen(struct raft *r, u32 leader, bool fresh)
 {

@@ -8,10 +8,10 @@
  * the core loads its state from that image. Local snapshots are begun in snapshot_take.c, and sent
  * in snapshot_send.c.
  *
- * A follower accepts chunks in order, for one snapshot at a time (trap 50), and never rolls its
- * state back. If it has already committed the snapshot's last index, it reports success (trap 13).
- * If its log contains the snapshot's last entry, it just commits up to that entry (trap 48).
- * Otherwise the snapshot replaces the log, once it is durable and installed.
+ * A follower accepts chunks in order, for one snapshot at a time (pitfall 50), and never rolls its
+ * state back. If it has already committed the snapshot's last index, it reports success (pitfall
+ * 13). If its log contains the snapshot's last entry, it just commits up to that entry (pitfall
+ * 48). Otherwise the snapshot replaces the log, once it is durable and installed.
  *
  * A witness is a voter without a state machine, so the leader sends it only the image. Such a
  * snapshot is called bare.
@@ -125,7 +125,7 @@ void raft_compact(struct raft *r, u64 index)
 	if (index <= r->log.base)
 		return;
 	/*
-	 * Discard only entries that a durable snapshot covers (trap 18). If the snapshot is
+	 * Discard only entries that a durable snapshot covers (pitfall 18). If the snapshot is
 	 * damaged, the log may be the only remaining copy.
 	 */
 	if (r->snap.damaged || index > min(r->snap.latest.index, r->applied)) {
@@ -236,9 +236,10 @@ static void receive_chunk(struct raft *r, const struct raft_msg *m, const struct
 
 	if (!raft_snapshot_same(s, &in->of)) {
 		/*
-		 * Switch to a different snapshot only at its first chunk (trap 49). Within a term,
-		 * a chunk of an older snapshot is a delayed message. A different snapshot with the
-		 * same index is valid: this node has become a witness, or ceased to be one.
+		 * Switch to a different snapshot only at its first chunk (pitfall 49). Within a
+		 * term, a chunk of an older snapshot is a delayed message. A different snapshot
+		 * with the same index is valid: this node has become a witness, or ceased to be
+		 * one.
 		 */
 		if (!len || in->installing ||
 		    (m->term == in->from_term && s->index < in->of.index))

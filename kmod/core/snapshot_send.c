@@ -6,8 +6,8 @@
  * progress query, an empty chunk that asks how many bytes the peer has, because the peer may have
  * part of the snapshot from before a crash or from another leader. The leader then sends chunks in
  * order, within the congestion window. If replies stop, the leader repeats the query indefinitely
- * (trap 47 in pitfalls.rst). Sending ends as soon as the peer's match index reaches the leader's
- * log base, the last compacted index. Heartbeats continue throughout (trap 52).
+ * (pitfall 47). Sending ends as soon as the peer's match index reaches the leader's
+ * log base, the last compacted index. Heartbeats continue throughout (pitfall 52).
  *
  * A transfer that is making progress is finished even if a newer snapshot is taken, because a slow
  * transfer would otherwise never end. raft_snapshot_pin() tells the core's caller to keep the old

@@ -18,7 +18,7 @@ static bool is_request(const struct raft_msg *m)
 }
 
 /*
- * Track the sender's incarnation and sequence number (traps 16, 27, 36 in pitfalls.rst). An
+ * Track the sender's incarnation and sequence number (pitfalls 16, 27, 36). An
  * incarnation is a number that identifies one start of a node. Returns false if @m comes from an
  * old incarnation of the sender, or is a reply to another incarnation of this node. Sets *fresh if
  * @m is the newest message from the sender and is addressed to this incarnation.
@@ -84,7 +84,7 @@ static void refuse_leader(struct raft *r, const struct raft_msg *m)
 	raft_outbox_send_after_persist(r, &out, 0);
 }
 
-/* Reject a request with a stale term, so that its sender learns the new term (traps 30, 31). */
+/* Reject a request with a stale term, so that its sender learns the new term (pitfalls 30, 31). */
 static void handle_old_term(struct raft *r, const struct raft_msg *m)
 {
 	switch (m->type) {
@@ -243,7 +243,7 @@ static void handle_by_type(struct raft *r, struct raft_peer *p,
  * message.
  *
  * Such a leader or candidate may be legitimate, because it may have a newer configuration
- * (thesis 4.2.2, traps 24, 25). But a candidate with an out-of-date log cannot have been added
+ * (thesis 4.2.2, pitfalls 24, 25). But a candidate with an out-of-date log cannot have been added
  * recently. It was removed without learning of it, and must not disrupt the group.
  */
 static struct raft_peer *find_non_member(struct raft *r, const struct raft_msg *m)
@@ -277,7 +277,7 @@ static void handle_message(struct raft *r, const struct raft_msg *m)
 
 	/*
 	 * Drop impossible values. A forged term near the maximum would leave no term for later
-	 * elections (trap 56).
+	 * elections (pitfall 56).
 	 */
 	if (!m->from || m->from == r->cfg.id || m->term > RAFT_MAX_TERM ||
 	    !m->term || m->n_entries > RAFT_MAX_BATCH)
@@ -341,9 +341,9 @@ static void handle_persisted(struct raft *r, const struct raft_event *ev)
 	r->disk.persisted_seq = seq;
 	r->disk.progress_at = r->now;
 	/*
-	 * The entry may have been overwritten since this batch was submitted (trap 17). Comparing
-	 * terms is not enough, because a truncated entry can be restored by a later leader (the ABA
-	 * problem). So also check for a truncation after this batch.
+	 * The entry may have been overwritten since this batch was submitted (pitfall 17).
+	 * Comparing terms is not enough, because a truncated entry can be restored by a later
+	 * leader (the ABA problem). So also check for a truncation after this batch.
 	 */
 	if (index > r->durable && index <= r->log.last &&
 	    (raft_log_term(&r->log, index) == ev->persisted.term &&

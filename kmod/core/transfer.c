@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * transfer.c - leadership transfer (thesis 3.10, traps 38, 39, 43 in pitfalls.rst).
+ * transfer.c - leadership transfer (thesis 3.10, pitfalls 38, 39, 43).
  *
  * The leader stops appending proposals, brings the target up to date, and then sends TIMEOUT_NOW
  * repeatedly until the target campaigns. If the transfer has not succeeded after one election
@@ -152,7 +152,7 @@ static bool target_caught_up(const struct raft *r)
 
 /*
  * At the end of each step of a transfer, send TIMEOUT_NOW if the target has caught up. The message
- * has no reply and may be lost, so repeat it every heartbeat interval (trap 39).
+ * has no reply and may be lost, so repeat it every heartbeat interval (pitfall 39).
  */
 void raft_transfer_advance(struct raft *r)
 {

@@ -3,8 +3,8 @@
  * frag.h - the format of datagrams, and of packets of several datagrams.
  *
  * A datagram carries one fragment of a message, or an ASK: a list of the received fragments, which
- * asks for the rest.  IP fragmentation is never used (trap 53).  transport/ decides which datagrams
- * to send, and when.
+ * asks for the rest.  IP fragmentation is never used (pitfall 53).  transport/ decides which
+ * datagrams to send, and when.
  *
  * A datagram is either plain (version 1) or sealed with a key (version 2, seal.c).  A sealed
  * datagram holds less data, so there are two fragment sizes.  A sender uses one size for all its

@@ -26,7 +26,7 @@
 #define RAFT_CHUNK_BYTES	(RAFT_MAX_CHUNK / 2)
 /* If more chunks than this wait for a node's disk, the node drops the whole snapshot. */
 #define RAFT_MAX_CHUNKS		32
-/* A higher index or term is invalid (trap 56 in pitfalls.rst). */
+/* A higher index or term is invalid (pitfall 56). */
 #define RAFT_MAX_INDEX		0xffffffffffffffULL
 #define RAFT_MAX_TERM		0xffffffffffffffULL
 #define RAFT_MAX_HISTORY	0x7ffffffffffULL	/* highest name of a history: 43 bits */
@@ -49,7 +49,7 @@ static inline u64 raft_incarnation_at(u64 lowest, u64 wall_clock)
 }
 
 enum raft_entry_type {
-	RAFT_ENTRY_NOOP = 1,	/* a new leader's first entry (trap 2) */
+	RAFT_ENTRY_NOOP = 1,	/* a new leader's first entry (pitfall 2) */
 	RAFT_ENTRY_COMMAND = 2,
 	RAFT_ENTRY_CONFIG = 3,	/* a configuration, RAFT_CONFIG_BYTES long */
 	RAFT_ENTRY_CHANGE = 4,	/* a change request; in FORWARD and JOIN, never in a log */
@@ -229,11 +229,11 @@ struct raft_msg {
 	u8 flags;		/* RAFT_MSG_* */
 	u32 from;		/* Node id of the sender. */
 	u32 to;			/* Node id of the receiver. */
-	/* The sender's term. A PREVOTE and its grant carry the proposed term (trap 30). */
+	/* The sender's term. A PREVOTE and its grant carry the proposed term (pitfall 30). */
 	u64 term;
 	/*
 	 * Sequence number, increasing within an incarnation of the sender. Duplicate and reordered
-	 * messages do not prove that the sender is alive (trap 36).
+	 * messages do not prove that the sender is alive (pitfall 36).
 	 */
 	u64 seq;
 	union {
@@ -243,7 +243,7 @@ struct raft_msg {
 	u64 from_inc;		/* The sender's incarnation. */
 	/*
 	 * The receiver's incarnation as known to the sender, or 0. Replies addressed to an earlier
-	 * incarnation are dropped (traps 16, 27).
+	 * incarnation are dropped (pitfalls 16, 27).
 	 */
 	u64 to_inc;
 	union {
@@ -276,7 +276,7 @@ struct raft_msg {
 	union {
 		/*
 		 * APPEND, SNAPSHOT, HEARTBEAT, PREVOTE, VOTE and vote replies: the sender's commit
-		 * index. A HEARTBEAT caps it at the receiver's match index (trap 10).
+		 * index. A HEARTBEAT caps it at the receiver's match index (pitfall 10).
 		 */
 		u64 commit;
 		u64 durable_index;	/* HEARTBEAT_RESP: last matched index that is on disk. */
@@ -285,7 +285,7 @@ struct raft_msg {
 		u64 first_unapplied;
 	};
 	union {
-		/* APPEND_RESP, rejection: @prev_index of the rejected APPEND (trap 15). */
+		/* APPEND_RESP, rejection: @prev_index of the rejected APPEND (pitfall 15). */
 		u64 reject_index;
 		u64 commit_term;	/* APPEND, SNAPSHOT, (PRE)VOTE: term at @commit, or 0. */
 		u64 timeout_ns;		/* HEARTBEAT: the leader's election timeout. */

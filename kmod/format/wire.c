@@ -24,7 +24,7 @@
  * header holds the CRC of its command, computed by the node that proposed it.  So each byte is
  * checksummed only once, and fragments of two messages cannot combine into a valid one.  The
  * receiver verifies the length and the checksums, and still validates every field, because a
- * checksum detects corruption but not forgery (trap 53, 54).
+ * checksum detects corruption but not forgery (pitfall 53, 54).
  *
  * Runs in any thread, unless a function says otherwise.
  */
@@ -273,7 +273,7 @@ static bool joins_ok(const struct raft_wire_header *h)
 	return !h->term || (!join && h->type != RAFT_MSG_JOIN_RESP);
 }
 
-/* Check that the message is for this group and node, and its fields are valid (trap 27, 56). */
+/* Check that the message is for this group and node, and its fields are valid (pitfall 27, 56). */
 static enum raft_wire_error check_fields(const struct raft_wire_header *h,
 					 u64 group, u32 node)
 {

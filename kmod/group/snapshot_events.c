@@ -50,7 +50,7 @@ void raft_snapshot_update(struct raft_group_priv *p,
  * @p: the group
  *
  * One chunk in a pass: messages that come, and deadlines, must not wait for more than its
- * datagrams (trap 52).
+ * datagrams (pitfall 52).
  */
 void raft_snapshot_send_chunk(struct raft_group_priv *p)
 {

@@ -7,7 +7,7 @@
  * continues to the deadline by itself and wakes nobody.
  *
  * The callback runs in hard interrupt context, so that a busy softirq does not delay it.  It
- * takes no lock but the timer's own, sends nothing and allocates nothing (trap 55).
+ * takes no lock but the timer's own, sends nothing and allocates nothing (pitfall 55).
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -93,7 +93,7 @@ bool raft_timer_handled(struct raft_timer *t, u32 election_timeout_ms)
 	return true;
 }
 
-/* May sleep.  No callback runs after this (trap 58), if the owner no longer arms the timer. */
+/* May sleep.  No callback runs after this (pitfall 58), if the owner no longer arms the timer. */
 void raft_timer_stop(struct raft_timer *t)
 {
 	hrtimer_cancel(&t->hrtimer);

@@ -201,8 +201,8 @@ static bool is_awaited_at(struct raft_requests *rq, const u8 *addr)
  * Returns 1 if a change is to begin, 0 if it is under way or not needed, or why not.
  *
  * A member with the same address has joined before, and needs nothing.  With another address, two
- * nodes have one id, or the node has moved (trap 27).  As with changes of an operator, only one is
- * under way at a time.
+ * nodes have one id, or the node has moved (pitfall 27).  As with changes of an operator, only one
+ * is under way at a time.
  */
 static int consider_joiner(struct raft_requests *rq, const struct raft_change *c,
 			   const struct raft_joiner *joiner, bool repeat)

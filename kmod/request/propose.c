@@ -6,7 +6,7 @@
  * the commands to the core in one step, which gives them consecutive serials.  A command is
  * decided when the entry with its serial is applied in this node's own log.  So no answer can get
  * lost.  The caller wakes up after the last one.  If it cannot wait so long, the outcome is
- * unknown, and it is told so (trap 60).
+ * unknown, and it is told so (pitfall 60).
  *
  * A proposal for which the core has no room waits in the backlog (backlog.c), or is refused and
  * leaves a ticket (ticket.c).  If the core accepts only the first commands, the caller waits for

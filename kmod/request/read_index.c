@@ -9,7 +9,7 @@
  *
  * The answer of a lease is valid until the lease ends.  The caller looks at the clock itself, as
  * the last thing, because it or its whole machine may have slept.  If it is too late, it asks
- * again without the lease (trap 43, 59).
+ * again without the lease (pitfall 43, 59).
  *
  * Context: the owner thread, unless said otherwise.
  */

@@ -50,7 +50,7 @@ static inline void case_elects_and_commits_noop(struct raft_case_env *env)
 	}
 }
 
-/* Trap 3: no RequestVote, vote or count before the vote is on disk. */
+/* Pitfall 3: no RequestVote, vote or count before the vote is on disk. */
 static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_cluster_new(env);
@@ -74,7 +74,7 @@ static inline void case_vote_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->role == RAFT_LEADER);
 }
 
-/* Traps 17, 18: nobody's entry counts before its own disk has it. */
+/* Pitfalls 17, 18: nobody's entry counts before its own disk has it. */
 static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -96,7 +96,7 @@ static inline void case_ack_waits_for_disk(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->durable == 1);
 }
 
-/* Trap 17: PERSISTED for an index whose entry has been replaced. */
+/* Pitfall 17: PERSISTED for an index whose entry has been replaced. */
 static inline void case_persisted_aba(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -255,7 +255,7 @@ static inline void case_full_tells_shortest(struct raft_case_env *env)
 	CASE_EXPECT(c, up->flags & RAFT_UP_FULL && up->full_len == 900);
 }
 
-/* Trap 36: a copy of a heartbeat does not keep a dead leader alive. */
+/* Pitfall 36: a copy of a heartbeat does not keep a dead leader alive. */
 static inline void case_replayed_heartbeat(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -275,7 +275,7 @@ static inline void case_replayed_heartbeat(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->leader == 1);
 }
 
-/* Trap 11: a late, shorter append does not cut what came after it. */
+/* Pitfall 11: a late, shorter append does not cut what came after it. */
 static inline void case_late_short_append(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -292,7 +292,7 @@ static inline void case_late_short_append(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, late.m.to)->last == 4);
 }
 
-/* Trap 12: what is committed is not cut, whatever a leader says. */
+/* Pitfall 12: what is committed is not cut, whatever a leader says. */
 static inline void case_contradiction_is_refused(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -327,7 +327,7 @@ static inline void case_contradiction_is_refused(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->commit == 2);
 }
 
-/* Trap 9: only what the message has verified is committed by its word. */
+/* Pitfall 9: only what the message has verified is committed by its word. */
 static inline void case_commit_only_verified(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -359,7 +359,7 @@ static inline void case_commit_only_verified(struct raft_case_env *env)
 	case_deliver(c, &m);
 	CASE_EXPECT(c, case_status(c, 2)->leader == 3);
 	CASE_EXPECT(c, case_status(c, 2)->commit == 1);
-	/* Nor by a heartbeat, whatever it says (trap 10). */
+	/* Nor by a heartbeat, whatever it says (pitfall 10). */
 	m.m.type = RAFT_MSG_HEARTBEAT;
 	m.m.seq++;
 	case_deliver(c, &m);
@@ -379,7 +379,7 @@ static inline void case_absurd_messages(struct raft_case_env *env)
 	bad.m.from = 3;
 	case_deliver(c, &bad);
 	CASE_EXPECT(c, case_status(c, 2)->term == 1);
-	/* Strangers and oneself are not believed (trap 27). */
+	/* Strangers and oneself are not believed (pitfall 27). */
 	bad.m.term = 50;
 	bad.m.from = 9;
 	case_deliver(c, &bad);
@@ -513,7 +513,7 @@ static inline void case_written(struct case_cluster *c, u64 seq, u64 index,
 }
 
 /*
- * Trap 17: index 2 is of term 1, then of term 2, then of term 1 again; the
+ * Pitfall 17: index 2 is of term 1, then of term 2, then of term 1 again; the
  * report of the first write comes last, and the second write cuts it.
  */
 static inline void case_aba_of_the_same_term(struct raft_case_env *env)

@@ -157,7 +157,7 @@ static inline u64 case_packed(struct case_cluster *c, const struct case_msg *m, 
 	return has + i;
 }
 
-/* Trap 51: large and small entries are packed as they come, and none is left out. */
+/* Pitfall 51: large and small entries are packed as they come, and none is left out. */
 static inline void case_packing(struct raft_case_env *env)
 {
 	static const u32 len[] = { 10, 32000, 10, 20000, 20000, 60000, 10, 10, 3000 };

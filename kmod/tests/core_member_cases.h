@@ -189,7 +189,7 @@ static inline void case_timeouts_are_told(struct raft_case_env *env)
 	CASE_EXPECT(c, !c->status.peers[1].election_timeout);
 }
 
-/* Traps 19, 26: joint, and left without being asked. */
+/* Pitfalls 19, 26: joint, and left without being asked. */
 static inline void case_joint_is_left(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -238,7 +238,7 @@ static inline void case_witness(struct raft_case_env *env)
 	CASE_EXPECT(c, c->nodes[0].up.change_result == -EINVAL);
 }
 
-/* Trap 22: what is cut from the log is not in force any more. */
+/* Pitfall 22: what is cut from the log is not in force any more. */
 static inline void case_change_is_rolled_back(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -258,7 +258,7 @@ static inline void case_change_is_rolled_back(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 1)->config_index == 0);
 }
 
-/* Thesis 3.10, trap 38: asked at a follower, despite vote leases. */
+/* Thesis 3.10, pitfall 38: asked at a follower, despite vote leases. */
 static inline void case_transfer(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -283,7 +283,7 @@ static inline u64 case_read(struct case_cluster *c, u32 id, bool lease)
 	return c->nodes[id - 1].up.read_id;
 }
 
-/* Traps 42, 44: many readers cost a round or two of heartbeats. */
+/* Pitfalls 42, 44: many readers cost a round or two of heartbeats. */
 static inline void case_readers_share_rounds(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);
@@ -361,7 +361,7 @@ static inline void case_read_reply_is_checked(struct raft_case_env *env)
 	CASE_EXPECT(c, case_status(c, 2)->last == 3 && case_status(c, 2)->commit == 2);
 }
 
-/* Trap 43: a lease answers at once, and not after it has ended. */
+/* Pitfall 43: a lease answers at once, and not after it has ended. */
 static inline void case_lease_ends(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);

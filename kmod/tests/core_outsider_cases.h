@@ -7,7 +7,7 @@
 #ifndef _RAFT_CORE_OUTSIDER_CASES_H
 #define _RAFT_CORE_OUTSIDER_CASES_H
 
-/* Trap 56: a stranger leads in the last term that there is, as it says. */
+/* Pitfall 56: a stranger leads in the last term that there is, as it says. */
 static inline void case_last_term(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env);

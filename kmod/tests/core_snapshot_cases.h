@@ -389,7 +389,7 @@ static inline void case_taken_meanwhile(struct raft_case_env *env)
 	CASE_EXPECT(c, raft_snapshot_encode(r, 1, meta, &len, &term) == -EBUSY);
 }
 
-/* Traps 48 to 50: parts in order, one snapshot at a time, adopted when current. */
+/* Pitfalls 48 to 50: parts in order, one snapshot at a time, adopted when current. */
 static inline void case_parts_in_order(struct raft_case_env *env)
 {
 	struct case_cluster *c = case_led_by_1(env), *d = case_cluster_new(env);

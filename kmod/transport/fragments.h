@@ -7,7 +7,7 @@
  *
  * The caller provides all memory, so an attacker can at most evict incomplete messages.  A message
  * that fits in one datagram needs no reassembly slot, so bulk data cannot displace a vote or a
- * heartbeat (trap 52).
+ * heartbeat (pitfall 52).
  *
  * The functions run in any context.  The caller serializes all access to a struct raft_frag_peer.
  */

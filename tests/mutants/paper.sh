@@ -10,22 +10,22 @@ make -s build/raft-sim-mutants
 
 # The scenario, the mutant, and the property that it violates.
 table=$(cat <<END
-trap03-vote-waits-for-disk vote-before-durable
+pitfall03-vote-waits-for-disk vote-before-durable
 stale-append-to-follower append-of-old-term
 fig7f append-any-prev-term
 fig7c conflict-kept
-trap11-delayed-short-append-uncommitted truncate-always
+pitfall11-delayed-short-append-uncommitted truncate-always
 crash-before-replication commit-own-last
 stale-candidate-is-refused vote-in-old-term
-trap04-vote-survives-restart vote-twice
-trap06-last-term-first vote-by-term-only
+pitfall04-vote-survives-restart vote-twice
+pitfall06-last-term-first vote-by-term-only
 replicate-order never-applies
 step-down-on-higher-term leader-ignores-term
 elect-three vote-unanswered
 elect-by-timeout follower-never-campaigns
 elect-second-higher-term campaign-in-same-term
 elect-four-is-three quorum-minus-one
-trap37-candidate-falls-back candidate-ignores-append
+pitfall37-candidate-falls-back candidate-ignores-append
 prevote-off-isolated-node-raises-term candidate-never-retries
 elect-stays-with-heartbeats no-heartbeats
 replicate-one command-not-appended

@@ -542,7 +542,7 @@ static void test_long_slot(void)
 	ok(near_end.evicted == 1, "which is counted");
 	cut_all(500, 100);
 	ok(add(0, &msg) == RAFT_FRAG_DONE,
-	   "a single datagram needs no slot (trap 52)");
+	   "a single datagram needs no slot (pitfall 52)");
 	end();
 }
 

@@ -247,7 +247,7 @@ static void test_damage(void)
 
 	for (i = 0; i < len; i++)
 		good &= decode(buf, i, &out) != RAFT_WIRE_OK;
-	ok(good, "every truncation is refused (trap 53)");
+	ok(good, "every truncation is refused (pitfall 53)");
 	good = true;
 	for (i = 0; i < len; i++) {
 		for (bit = 0; bit < 8; bit++) {
@@ -306,14 +306,14 @@ static const struct field fields[] = {
 	{ "2^32-1 entries", H(n_entries), 4, U32_MAX, RAFT_WIRE_LIMIT },
 	{ "no entries but bytes", H(n_entries), 4, 0, RAFT_WIRE_LENGTH },
 	{ "entries in a vote", H(type), 1, RAFT_MSG_VOTE, RAFT_WIRE_FIELD },
-	{ "group (trap 27)", H(group), 8, 5, RAFT_WIRE_GROUP },
+	{ "group (pitfall 27)", H(group), 8, 5, RAFT_WIRE_GROUP },
 	{ "from 0", H(from), 4, 0, RAFT_WIRE_NODE },
 	{ "from ourselves", H(from), 4, SELF, RAFT_WIRE_NODE },
-	{ "to another node (trap 27)", H(to), 4, 3, RAFT_WIRE_NODE },
+	{ "to another node (pitfall 27)", H(to), 4, 3, RAFT_WIRE_NODE },
 	{ "no boot", H(from_inc), 8, 0, RAFT_WIRE_FIELD },
 	{ "absurd boot", H(from_inc), 8, RAFT_MAX_BOOT + 1, RAFT_WIRE_LIMIT },
 	{ "to an absurd boot", H(to_inc), 8, RAFT_MAX_BOOT + 1, RAFT_WIRE_LIMIT },
-	{ "absurd term (trap 56)", H(term), 8, U64_MAX, RAFT_WIRE_LIMIT },
+	{ "absurd term (pitfall 56)", H(term), 8, U64_MAX, RAFT_WIRE_LIMIT },
 	{ "absurd index", H(index), 8, RAFT_MAX_INDEX + 1, RAFT_WIRE_LIMIT },
 	{ "absurd log term", H(log_term), 8, U64_MAX, RAFT_WIRE_LIMIT },
 	{ "absurd commit", H(commit), 8, U64_MAX, RAFT_WIRE_LIMIT },
@@ -363,7 +363,7 @@ static void test_fields(void)
 #define C(f)	(sizeof(struct raft_wire_header) + \
 		 offsetof(struct raft_wire_entry, f))
 
-/* Of a part of 10 bytes at 1000 of a snapshot of 5000 (trap 49). */
+/* Of a part of 10 bytes at 1000 of a snapshot of 5000 (pitfall 49). */
 static const struct field part_fields[] = {
 	{ "no part", H(n_entries), 4, 0, RAFT_WIRE_FIELD },
 	{ "two parts", H(n_entries), 4, 2, RAFT_WIRE_LIMIT },

@@ -572,7 +572,7 @@ static void check_leader(const struct sim *s, const struct sim_node *n)
 			 n->id, (ull)term, (ull)i, (ull)c->term[i]);
 }
 
-/* Trap 14.  A match index goes back only after a restart of the peer. */
+/* Pitfall 14.  A match index goes back only after a restart of the peer. */
 static void check_match_grows(const struct sim *s, const struct sim_node *n,
 			      const struct raft_peer_status *was,
 			      const struct raft_peer_status *is)

@@ -4,7 +4,7 @@
  *
  * Follows the configuration of each node by the entries of its log, and compares it with the one
  * that the core uses.  A configuration is in force as soon as it is in the log (Raft 6).  So the
- * last one in the log counts, and after a truncation the one before it (trap 22).
+ * last one in the log counts, and after a truncation the one before it (pitfall 22).
  */
 #include "check.h"
 
@@ -214,8 +214,8 @@ static void check_live_quorum(const struct sim *s, const struct sim_node *n,
  * @index: of the entry
  * @old: the node's status before the step
  *
- * A leader changes the members only after it has committed an entry in its term (trap 20).  It has
- * one uncommitted change at a time (trap 21), unless it takes that one back.
+ * A leader changes the members only after it has committed an entry in its term (pitfall 20).  It
+ * has one uncommitted change at a time (pitfall 21), unless it takes that one back.
  */
 void check_config_append(const struct sim *s, const struct sim_node *n, u64 index,
 			 const struct raft_status *old)
@@ -260,9 +260,9 @@ static void initial(const struct sim *s, const struct sim_node *n,
  * @s: simulation
  * @n: node
  *
- * The node must vote in its own configuration (trap 25), or in an earlier one that may still be in
- * force.  In the second case it may be the only node with the entry that takes its vote away, and
- * then no other node can be elected (thesis 4.2.2).
+ * The node must vote in its own configuration (pitfall 25), or in an earlier one that may still be
+ * in force.  In the second case it may be the only node with the entry that takes its vote away,
+ * and then no other node can be elected (thesis 4.2.2).
  */
 void check_campaign(const struct sim *s, const struct sim_node *n)
 {
@@ -486,7 +486,7 @@ void check_majority(const struct sim *s, const struct sim_node *n, u64 index, u6
  * @n: node that answers
  * @p: the read, with its index
  *
- * The node must have applied every command that was acknowledged before the read began (traps 41
+ * The node must have applied every command that was acknowledged before the read began (pitfalls 41
  * to 44).
  */
 void check_read(const struct sim *s, const struct sim_node *n, const struct sim_prop *p)

@@ -239,7 +239,7 @@ bool fuzz_may_lose(const struct sim *s, const struct sim_node *n)
 
 /*
  * Is a node a member, or about to be one?  A member that does not know yet that it was removed may
- * still ask the node for its vote, and must not get it (trap 27).
+ * still ask the node for its vote, and must not get it (pitfall 27).
  */
 static bool wanted(const struct sim *s, u32 id)
 {
