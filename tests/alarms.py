@@ -58,9 +58,8 @@ def main() -> None:
         alarms = found_in(sources, alarm_regex)
         tested = {alarm for pattern in found_in("tests/module/*/**/*.sh", test_regex)
                   for alarm in singled_out(pattern, alarms)}
-        if tested:
-            print(f"ok - {assertion}: {len(tested)} of {len(alarms)} alarms have a test")
-        else:
+        print(f"ok - {assertion}: {len(tested)} of {len(alarms)} alarms have a test")
+        if not tested:
             problems.append(f"no tested alarm was found in {sources}")
         for alarm in sorted(alarms - tested):
             if excuses := {text for text in exempt if text in alarm}:
@@ -70,6 +69,7 @@ def main() -> None:
     problems += [f"remove from tests/alarms-exempt.txt: {text}" for text in sorted(unused)]
     for problem in problems:
         print("not ok -", problem)
+    print(f"1..{len(KINDS) + len(problems)}")
     sys.exit(bool(problems))
 
 

@@ -5,10 +5,11 @@
 #   check.sh [--full | --long] [STEP...]      all steps of the tier, or the named ones
 #
 # A step is a function of steps.sh, and prints TAP into build/check/STEP.log. It also fails if it
-# exits non-zero without a "not ok" line, or reports no test.
+# exits non-zero without a "not ok" line, reports no test, or does not report as many as its plan says.
 #
 # The full and the long tier record each step that passes. Until a file of the tree changes, a
 # repeated call counts the recorded results, and runs only the other steps. Named steps always run.
+# It also names the steps that failed in earlier calls, because a second try can hide a rare bug.
 set -u
 cd "$(dirname "$0")/.." || exit 2
 # shellcheck source=tools/lab/lib.sh
@@ -47,7 +48,7 @@ MAKEFLAGS=-j$(nproc)
 export TIER MAKEFLAGS HOSTFLAGS_EXTRA=-Werror LC_ALL=C PYTHONDONTWRITEBYTECODE=1
 use_ccache
 mkdir -p $out
-passed=0 failed=0 skipped=0 failures='' left_to_full=()
+passed=0 failed=0 skipped=0 failures='' left_to_full=() failed_before=()
 declare -A pid=() began=()
 
 # A hash of the names, modes and contents of all files, committed or not. Empty outside a git clone.
@@ -63,6 +64,7 @@ records=$out/passed/$tree/$TIER
 if [ -n "$tree" ]; then
 	mkdir -p "$records"
 	find $out/passed -mindepth 1 -maxdepth 1 ! -name "$tree" -exec rm -r {} +
+	mapfile -t failed_before < <(compgen -G "$records/*.failed")
 fi
 
 # wanted STEP[:TIER]
@@ -102,13 +104,10 @@ recorded() {
 
 # report STEP STATUS
 report() {
-	local name=$1 log=$out/$1.log p f s seconds=$((SECONDS - began[$1]))
+	local name=$1 log=$out/$1.log problem p f s seconds=$((SECONDS - began[$1]))
 	if ! grep -aq '^not ok\b' "$log"; then
-		if [ "$2" != 0 ]; then
-			tap_fail "$name exited with $2" >>"$log"
-		elif ! grep -aq '^ok\b' "$log"; then
-			tap_fail "$name reported no test" >>"$log"
-		fi
+		problem=$(tap_problem "$2" "$(grep -ac '^ok\b' "$log")" "$(grep -axE '1\.\.[0-9]+' "$log" | xargs)")
+		[ -z "$problem" ] || tap_fail "$name $problem" >>"$log"
 	fi
 	f=$(grep -ac '^not ok\b' "$log")
 	s=$(grep -ac '^ok\b.*# *SKIP' "$log")
@@ -119,6 +118,7 @@ report() {
 		[ -z "$tree" ] || [ "$(tree_id)" != "$tree" ] || echo "$p $s $seconds" >"$records/$name"
 		return
 	fi
+	[ -z "$tree" ] || cp "$log" "$records/$name.failed"
 	failures+="$(sed -nE "/^not ok\b/s/^/$name: /p" "$log" | head -20)"$'\n'
 	{
 		echo "--- around the failures in $log:"
@@ -168,6 +168,9 @@ if [ ${#left_to_full[@]} != 0 ]; then
 	echo "It also has all cases of the module, more kernels and seeds, and all released versions."
 	skipped=$((skipped + ${#left_to_full[@]}))
 fi
+for log in "${failed_before[@]}"; do
+	echo "$(basename "$log" .failed) failed in an earlier call on this tree: see $log"
+done
 printf '%s' "$failures"
 printf 'took %s s; logs are in %s\n' $SECONDS "$out"
 printf '%s passed, %s failed, %s skipped\n' $passed $failed $skipped

@@ -26,6 +26,7 @@ cases() { # cases NAME [PARAMETER...]
 		tap_fail "$name: the log has not all of its ${suites:-} suites"
 		return 1
 	fi
+	echo "1..$(grep -cE '^ +(not )?ok [0-9]' /run/ktap)"
 	grep -qE '^ +ok' /run/ktap && ! grep -qE '^ *not ok' /run/ktap
 }
 

@@ -57,14 +57,14 @@ build() {
 	done
 	[ "$TIER" = quick ] || builds_for oldest
 	builds_for 6.1 --separate --sparse
-	suite tests/floors.py kmod build/module-6.1-separate
+	suite tap_at_least 4 tests/floors.py kmod build/module-6.1-separate
 }
 
 floors() {
 	make -s programs build/raft-sim
-	suite tests/floors.py tools/etcd build/obj/plain
-	suite tests/floors.py tools/raftctl build/obj/plain
-	suite tests/floors.py tools/sim build/obj/plain
+	suite tap_at_least 4 tests/floors.py tools/etcd build/obj/plain
+	suite tap_at_least 4 tests/floors.py tools/raftctl build/obj/plain
+	suite tap_at_least 4 tests/floors.py tools/sim build/obj/plain
 }
 
 # Other architectures differ in the page size and in the sign of char.
@@ -124,7 +124,8 @@ harness() {
 etcd() {
 	local name
 	make -s build/raft-etcd-solo
-	for name in same password connections formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
+	for name in same password connections; do suite tests/etcd/planned.sh $name build/raft-etcd-solo; done
+	for name in formats services; do suite tests/etcd/$name.py build/raft-etcd-solo; done
 	for name in protocols tls operations overload; do tap_include $name tests/etcd/$name.py build/raft-etcd-solo; done
 	suite tests/etcd/same.sh --random "$(by_tier 1 10 200)"
 	# shellcheck disable=SC2046
@@ -136,7 +137,7 @@ etcd() {
 	tap_include import tests/etcd/same.sh --import build/raft-etcd-plain size
 	suite tests/etcd/same.sh
 	suite tests/etcd/size.sh 20000
-	suite tests/etcd/patroni.sh um
+	suite tap_at_least 8 tests/etcd/patroni.sh um
 }
 
 etcd_nodes() {
@@ -266,8 +267,27 @@ cases_on() {
 	# shellcheck disable=SC2086
 	tests/module/host.sh "$1" ${names:?}
 }
-cases_sim() { TEST_FAULTS=1 cases_on um sim; }
-cases_real() { TEST_FAULTS=1 MEMORY_SECONDS=1 cases_on um real; }
+
+# without_hooks sim|real FILE: the cases that ask for a fault hook go into FILE instead of the TAP.
+without_hooks() {
+	TEST_FAULTS='' cases_on um "$1" | awk -v file="$2" '
+		/^ok .*# SKIP a module without fault hooks$/ { sub(":", "", $3); print $3 >>file; left++; next }
+		/^1\.\.[0-9]+$/ { $0 = "1.." (substr($0, 4) - left) }
+		{ print; fflush() }'
+}
+
+# The full tier tests the production module. Only the cases that need a fault hook or catch a mutant
+# then run on the build with hooks. The other tiers use that build alone.
+cases_in_um() {
+	local file=build/cases-with-hooks.$1
+	[ "$TIER" = full ] || { TEST_FAULTS=1 cases_on um "$1"; return; }
+	tests/module/plan.py hooks "$1" >"$file"
+	suite without_hooks "$1" "$file"
+	# shellcheck disable=SC2046
+	TEST_FAULTS=1 tap_include "with hooks" tests/module/host.sh um $(<"$file")
+}
+cases_sim() { cases_in_um sim; }
+cases_real() { MEMORY_SECONDS=1 cases_in_um real; }
 cases_vm() { TEST_LONG=$(by_tier '' '' 1) cases_on stock vm; }
 module_debug() { TEST_LONG=1 TEST_FAULTS=1 tests/module/host.sh um-debug; }
 memory() { MEMORY_SECONDS=300 TEST_LIMIT=1200 tests/module/host.sh um-debug t_memory_{direct,atomic,pages}; }
@@ -277,8 +297,8 @@ races() { STRESS_SECONDS=300 $suites/races.sh t_stress t_replicate t_failover t_
 newest() {
 	tap_include 6.12 tests/module/host.sh stock-6.12 t_cipher
 	has_headers "the newest kernel" newest || return 0
-	if [ "$TIER" = long ]; then TEST_LONG=1 tests/module/host.sh stock-newest; else
-		tests/module/host.sh stock-newest t_cipher
+	if [ "$TIER" = long ]; then TEST_LONG=1 suite tests/module/host.sh stock-newest; else
+		suite tests/module/host.sh stock-newest t_cipher
 	fi
 }
 

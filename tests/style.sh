@@ -77,7 +77,7 @@ git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$d
 tap_result $? "every file says its licence"
 cat $dir/spdx
 
-tap_include '' tests/documents.py
+tap_include '' tap_at_least 9 tests/documents.py
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
 	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
 		--pages Documentation/performance.rst README.md >/dev/null

@@ -8,9 +8,10 @@
 #   tap_result STATUS NAME [FILE...]    passes if STATUS is 0
 #   tap_check NAME COMMAND...           passes if COMMAND succeeds; set -e is off inside it
 #   tap_include PREFIX COMMAND...       relays the TAP of COMMAND, with PREFIX before each name
+#   tap_at_least N COMMAND...           adds a plan to the TAP of an old program that prints none
 #   tap_done                            prints the plan, and exits, with status 1 if a test failed
 #
-# All but tap_done return 0, so a script with set -e goes on after a failure.
+# All but the last two return 0, so a script with set -e goes on after a failure.
 
 tap_count=0 tap_failures=0
 
@@ -26,27 +27,42 @@ tap_fail() {
 tap_result() { if [ "$1" = 0 ]; then tap_pass "$2"; else tap_fail "${@:2}"; fi; }
 tap_check() { if "${@:2}"; then tap_pass "$1"; else tap_fail "$1"; fi; }
 
-# A command that crashes, or that reports no test, fails although it printed no "not ok".
+# tap_problem STATUS TESTS PLAN: prints why a program has failed although it printed no "not ok".
+tap_problem() {
+	if [ "$1" != 0 ]; then
+		echo "exited with $1"
+	elif [ "$2" = 0 ]; then
+		echo "reported no test"
+	elif [ -z "$3" ]; then
+		echo "printed no plan, so it may have ended early"
+	elif [ "$3" != "1..$2" ]; then
+		echo "reported $2 tests, but its plan is $3"
+	fi
+}
+
 tap_include() {
-	local line status status_file first=$tap_count before=$tap_failures
+	local line problem plan='' status_file first=$tap_count before=$tap_failures
 	# The exit status goes through a file: in bash 5.2, wait can return -1 for a process substitution.
 	status_file=$(mktemp)
 	# shellcheck disable=SC2064 # Expanded early, because set -e drops local variables before the trap runs.
 	while IFS= read -r line || [ -n "$line" ]; do
 		if [[ $line =~ ^(not )?ok(\ [0-9]+)?(\ -)?\ (.*) ]]; then
 			tap_result ${#BASH_REMATCH[1]} "${1:+$1: }${BASH_REMATCH[4]}"
-		elif [[ ! $line =~ ^1\.\.[0-9]+$ ]]; then
+		elif [[ $line =~ ^1\.\.[0-9]+$ ]]; then
+			plan+=${plan:+ }$line
+		else
 			printf '%s\n' "$line"
 		fi
 	done < <(trap "echo \$? >${status_file@Q}" EXIT; ("${@:2}"))
-	status=$(<"$status_file")
+	problem=$(tap_problem "$(<"$status_file")" $((tap_count - first)) "$plan")
 	rm -f "$status_file"
-	[ $tap_failures = "$before" ] || return 0
-	if [ "$status" != 0 ]; then
-		tap_fail "${1:-$2} exited with $status"
-	elif [ $tap_count = "$first" ]; then
-		tap_fail "${1:-$2} reported no test"
-	fi
+	[[ $tap_failures != "$before" || -z $problem ]] || tap_fail "${1:-$2} $problem"
+}
+
+tap_at_least() {
+	"${@:2}" | awk -v least="$1" '!/^1\.\./ { print; fflush() } /^(not )?ok / { n++ }
+		END { print "1.." (n > least ? n : least) }'
+	return "${PIPESTATUS[0]}"
 }
 
 # A script that only hands over to another one leaves the plan to it.

@@ -101,10 +101,12 @@ def summary(plan, results, statuses):
         print(f"# {counts[name]:6} {name}")
     good = tap("every seed has ended", " ".join(str(seed) for seed in plan if seed not in results))
     good &= tap("the kernels stayed healthy", any(statuses) and f"um.sh exited with {statuses}")
-    if len(plan) >= LONG_RUN and not (os.environ.get("WORKLOAD") or os.environ.get("SETUP")):
+    free = len(plan) >= LONG_RUN and not (os.environ.get("WORKLOAD") or os.environ.get("SETUP"))
+    if free:
         for choice, steps in never_met(plan, results).items():
             print(f"# {choice} never met:", *(x.removeprefix("step: ") for x in steps))
         good &= tap("everything has occurred", ", ".join(x for x in names if not counts[x]))
+    print(f"1..{len(plan) + 2 + free}")
     return good and not any(result["failure"] for result in results.values())
 
 

@@ -190,6 +190,7 @@ def with_quota(*args):
 
 def main(solo, etcd, seeds=1, first=1):
     failed = False
+    print(f"1..{4 * int(seeds)}")
     for seed in range(int(first), int(first) + int(seeds)):
         with (running(solo + " --memory 1M", ours) as our_port,
               running(etcd, with_quota) as their_port):

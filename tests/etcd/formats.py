@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from client import b64, delete, put
 from group import Group
-from harness import eventually, ok
+from harness import eventually, finish, ok
 
 WRITERS = 20
 LARGE = "0123456789" * 157000
@@ -121,3 +121,4 @@ with Group(sys.argv[1], 3) as group:
     lowest_revision()
     cut_off()
     too_old()
+finish()

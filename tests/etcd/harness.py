@@ -16,11 +16,12 @@ from client import Client
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
 END_STREAM, END_HEADERS = 1, 4
-failures = []
+reported, failures = [], []
 
 
 def expect(found, wanted, name):
     print(f"{'' if found == wanted else 'not '}ok - {name}", flush=True)
+    reported.append(name)
     if found != wanted:
         failures.append(name)
         print(f"# {found!r:.600}, not {wanted!r:.600}")
@@ -35,6 +36,12 @@ def ok(good, name):
     expect(bool(good), True, name)
     if not good:
         sys.exit(1)
+
+
+def finish():
+    """Prints the plan, which shows that the test has reached its end, and exits."""
+    print(f"1..{len(reported)}")
+    sys.exit(bool(failures))
 
 
 def eventually(condition, seconds=120, pause=0.05):

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from client import Client, b64, put
 from group import Group
-from harness import (Server, certificate, etcdctl, eventually, expect, expect_in, failures,
+from harness import (Server, certificate, etcdctl, eventually, expect, expect_in, finish,
                      free_port, parse_metrics, running, theirs, wait_for)
 from relay import Relay, held
 
@@ -471,4 +471,4 @@ with tempfile.TemporaryDirectory() as scratch:
     os.chdir(scratch)
     for case in sys.argv[3:] or CASES:
         globals()[case]()
-sys.exit(bool(failures))
+finish()

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import machines
 import migration
-from harness import eventually, expect, failures, wait_for
+from harness import eventually, expect, finish, wait_for
 
 CORE = "/api/v1/namespaces/default"
 CONFIGMAPS = CORE + "/configmaps"
@@ -224,4 +224,4 @@ except Exception:
     print(*(f"# {line:.300}" for line in Path("apiserver.log").read_text().splitlines()[-30:]),
           sep="\n")
     raise
-sys.exit(bool(failures))
+finish()

@@ -5,6 +5,8 @@ set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 dir=$CACHE/llhttp
 
 if [ ! -e "$dir/usr/include/llhttp.h" ]; then
@@ -23,4 +25,6 @@ cp -au build/obj/asan build/llhttp/obj/
 rm build/llhttp/obj/asan/tools/etcd/net/http.o
 CPATH=$dir/usr/include LIBRARY_PATH=$dir/usr/lib/x86_64-linux-gnu make -s B=build/llhttp build/llhttp/raft-etcd-solo
 nm build/llhttp/raft-etcd-solo | grep llhttp_execute >/dev/null || die "the build did not choose llhttp"
-for name in protocols connections; do tests/etcd/$name.py build/llhttp/raft-etcd-solo; done
+tap_include '' tests/etcd/protocols.py build/llhttp/raft-etcd-solo
+tap_include '' tests/etcd/planned.sh connections build/llhttp/raft-etcd-solo
+tap_done

@@ -3,10 +3,9 @@
 stdout."""
 
 import json
-import sys
 
 import machines
-from harness import expect, expect_in, failures, wait_for
+from harness import expect, expect_in, finish, wait_for
 from machines import MACHINES
 
 
@@ -53,4 +52,4 @@ machines.form_group("restore demo backup")
 expect(third.etcdctl("get", "key"), "key\nsaved\n", "raftctl restore accepts the file")
 expect(put(third, "new") > newest, True, "revisions do not go back")
 machines.destroy()
-sys.exit(bool(failures))
+finish()

@@ -5,12 +5,11 @@ of members during and after the import. machines.sh runs it.  TAP on stdout."""
 import json
 import re
 import subprocess
-import sys
 
 import machines
 import migration
 from client import Client, b64
-from harness import expect, expect_in, failures, wait_for
+from harness import expect, expect_in, finish, wait_for
 from relay import held
 
 ALL = {"key": b64("\0"), "range_end": b64("\0")}
@@ -74,4 +73,4 @@ expect([read(machine)["kvs"] == wanted for machine in machines.MACHINES], [True]
 third.etcdctl("lease", "revoke", "7")
 expect(read(first)["kvs"], [kv for kv in wanted if "lease" not in kv], "so does their lease")
 machines.destroy()
-sys.exit(bool(failures))
+finish()

@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 
 from client import b64, put
-from harness import DATA, GOAWAY, Http2, Server, etcdctl, expect, expect_in, failures, wait_for
+from harness import DATA, GOAWAY, Http2, Server, etcdctl, expect, expect_in, finish, wait_for
 
 PROGRAM = sys.argv[1]
 TOP = Path(__file__).resolve().parents[2]
@@ -166,4 +166,4 @@ with Server(PROGRAM, "--quota-backend-bytes=1048576") as daemon:
     limits(daemon)
     newer_fields(daemon)
     alarms(daemon)
-sys.exit(bool(failures))
+finish()

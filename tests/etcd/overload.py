@@ -10,7 +10,7 @@ import sys
 
 from grpc_client import GrpcClient
 from harness import SETTINGS, WINDOW_UPDATE, Http2, Server, frame
-from harness import expect, expect_in, failures, wait_for
+from harness import expect, expect_in, finish, wait_for
 
 MIB = 1 << 20
 VALUE = 1000000
@@ -115,4 +115,4 @@ with with_files(300, 300) as daemon:
     connection_limit(daemon)
 with Server(sys.argv[1]) as daemon:
     unread_responses(daemon)
-sys.exit(bool(failures))
+finish()

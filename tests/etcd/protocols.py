@@ -9,7 +9,7 @@ import sys
 import time
 
 from client import Client, b64
-from harness import END_STREAM, GOAWAY, PING, Http2, Server, expect, expect_in, failures, frame
+from harness import END_STREAM, GOAWAY, PING, Http2, Server, expect, expect_in, finish, frame
 from harness import running, theirs
 
 PUT = '{"key":"YQ==","value":"MQ=="}'
@@ -150,4 +150,4 @@ if sys.argv[2:]:
     with running(sys.argv[2], theirs) as port:
         for part in (http1, gateway, http2):
             part(Client("127.0.0.1", port), "etcd")
-sys.exit(bool(failures))
+finish()

@@ -7,14 +7,23 @@ set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tools/lab/lib.sh
 . tools/lab/lib.sh
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 # shellcheck source=tools/bench/etcd.sh
 . tools/bench/etcd.sh
 etcd=$(unpack_etcd)/etcd
 [ -x "$etcd" ] || die "etcd cannot be fetched"
-[ "${1:-}" != --record ] || exec tests/etcd/same.py --record "$etcd"
+if [ "${1:-}" = --record ]; then
+	tests/etcd/same.py --record "$etcd"
+	# One line for each response, so that a diff shows which ones have changed.
+	exec python3 -c 'import json, pathlib
+record = pathlib.Path("tests/etcd/same.json")
+lines = [json.dumps(dict([item]))[1:-1] for item in json.loads(record.read_text()).items()]
+record.write_text("{\n" + ",\n".join(lines) + "\n}\n")'
+fi
 [ "${1:-}" != --import ] || exec tests/etcd/importing.py "$2" "$etcd" "${@:3}"
 make -s build/raft-etcd-solo
 [ "${1:-}" != --random ] || exec tests/etcd/differential.py build/raft-etcd-solo "$etcd" "$2"
-tests/etcd/same.py build/raft-etcd-solo "$etcd"
-tests/etcd/password.py build/raft-etcd-solo "$etcd"
-tests/etcd/protocols.py build/raft-etcd-solo "$etcd"
+for name in same password; do tap_include '' tests/etcd/planned.sh $name build/raft-etcd-solo "$etcd"; done
+tap_include '' tests/etcd/protocols.py build/raft-etcd-solo "$etcd"
+tap_done

@@ -17,7 +17,7 @@ from pathlib import Path
 from client import b64
 from group import Group
 from grpc_client import GrpcClient
-from harness import eventually, ok
+from harness import eventually, finish, ok
 
 KEYS = {"key": b64("k"), "range_end": b64("l")}
 
@@ -210,3 +210,4 @@ def million_keys():
 for case in (idle_clients, paging, leases, million_keys):
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         case()
+finish()

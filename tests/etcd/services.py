@@ -11,7 +11,7 @@ import time
 from client import b64, delete, get, put
 from group import Group
 from grpc_client import GrpcClient
-from harness import eventually, ok
+from harness import eventually, finish, ok
 
 
 def revision(response):
@@ -279,3 +279,4 @@ with Group(sys.argv[1], 3) as group:
                  retention, quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
             case(group)
+finish()

@@ -100,6 +100,7 @@ def main() -> None:
           f"{ratio:.2f} bytes for each byte put, longest put {pause * 1000:.0f} ms, "
           f"restart {time.monotonic() - began:.1f} s")
     daemon.stop()
+    print("1..1")
     sys.exit(ratio > 3)
 
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from client import Client
 from grpc_client import GrpcClient
-from harness import Server, certificate, etcdctl, expect, expect_in, failures, openssl, wait_for
+from harness import Server, certificate, etcdctl, expect, expect_in, finish, openssl, wait_for
 from harness import free_port
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -228,4 +228,4 @@ with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
     certificate_rules()
     protocol_options()
     mistakes()
-sys.exit(bool(failures))
+finish()

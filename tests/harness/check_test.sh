@@ -10,7 +10,7 @@ copy tests/{check,tap}.sh tools/lab/lib.sh
 # nproc obeys this variable.
 check() { OMP_NUM_THREADS=2 "$tmp/tree/tests/check.sh" "$@"; }
 # steps SCRIPT: what each step does; its name is in $1.
-steps() { stand_in tests/steps.sh "$1"; }
+steps() { stand_in tests/steps.sh "echo 1..1; $1"; }
 
 steps 'echo "ok - $1"'
 accepts "check.sh: steps that work" check unit kunit histories
@@ -23,6 +23,10 @@ says ', [1-9][0-9]* skipped$'
 rejects "check.sh: a failure in the full tier" 'models exited with 1' check --full
 steps '[ "$1" = kunit ] || echo "ok - $1"'
 rejects "check.sh: one that says nothing" 'kunit reported no test' check unit kunit
+stand_in tests/steps.sh 'echo "ok - $1"'
+rejects "check.sh: one without a plan" 'unit printed no plan' check unit
+stand_in tests/steps.sh 'echo 1..2; echo "ok - $1"'
+rejects "check.sh: one that ends early" 'unit reported 1 tests, but its plan is 1..2' check unit
 steps 'echo "not ok - $1"'
 rejects "check.sh: the setup fails, although it exits with 0" 'no test has run' check
 steps 'echo "ok - $1"; kill -KILL $$'
@@ -45,13 +49,14 @@ total=$(tail -n 1 "$tmp/said" | cut -d' ' -f1)
 rm "$tmp/tree/build/broken"
 accepts "check.sh: a second call runs only the failed step" ran models --full
 says "^$total passed, 0 failed"
+says '^models failed in an earlier call'
 accepts "check.sh: a named step runs again" ran unit --full unit
 accepts "check.sh: the quick tier reuses nothing" ran unit
 touch "$tmp/tree/new.c"
 accepts "check.sh: a changed tree starts anew" ran 'models unit' --full
 
 included() { tap_count=0 tap_failures=0; tap_include part sh -c "$1"; tap_done; }
-accepts "tap_include: a test that passes" included 'echo ok 1 - a'
+accepts "tap_include: a test that passes" included 'echo ok 1 - a; echo 1..1'
 says '^ok - part: a$'
 says '^1\.\.1$'
 rejects "tap_include: one that fails, without a newline" '^not ok - part: b' included 'printf "not ok 2 - b"'
@@ -59,6 +64,12 @@ rejects "tap_include: a crash" 'part exited with 3' included 'echo ok - a; exit 
 rejects "tap_include: set -e stops a function" 'part exited with 1$' \
 	bash -ec '. tests/tap.sh; part() { false; echo ok - a; }; tap_include part part; tap_done'
 rejects "tap_include: silence" 'reported no test' included true
+rejects "tap_include: an exit with 0 before the plan" 'no plan' included 'echo ok - a'
+rejects "tap_include: fewer tests than planned" 'its plan is 1..3' included 'echo 1..3; echo ok - a'
+rejects "tap_include: a forked child reports, too" 'plan is 1..1 1..1' included 'echo 1..1; echo 1..1; echo ok - a'
+at_least() { included "bash -c '. tests/tap.sh; tap_at_least $1 echo ok - a'"; }
+accepts "tap_at_least: all tests" at_least 1
+rejects "tap_at_least: one is missing" 'its plan is 1..2' at_least 2
 
 # linted VERSION: a checker that rejects the word "bad" in a.sh, and in the file that a.sh sources.
 linted() {
@@ -102,6 +113,23 @@ stand_in tools/lab/lab 'for f in "${@:2}"; do [ $((SKIPS--)) -gt 0 ] && echo "sk
 on_module() { SKIPS=$1 "$tmp/tree/tests/steps.sh" on_module module; }
 accepts "steps.sh: the lab skips what it is known to skip" on_module "$may"
 rejects "steps.sh: it skips one more" 'only 299 scenarios passed' on_module $((may + 1))
+
+# Of three cases, t_b asks for a fault hook, and t_c catches a mutant.
+stand_in tests/module/plan.py '[ "$1" = hooks ] && echo t_c || echo t_a t_b t_c'
+stand_in tests/module/host.sh 'for t in "${@:2}"; do
+[ "$t$TEST_FAULTS" = t_b ] && echo "ok - $t: # SKIP a module without fault hooks" || echo "ok - $t"
+done; echo 1..$(($# - 1))'
+builds() { TIER=full "$tmp/tree/tests/steps.sh" cases_sim | sed 's/^ok - //' | paste -sd,; }
+accepts "steps.sh: the full tier runs the cases on the production module" builds
+says '^t_a,t_c,with hooks: t_c,with hooks: t_b,1..4$'
+
+# A program in build/ may be stale, but the steps of check.sh build what they run.
+checklists() { sed -n '/^Checklists/,$p' Documentation/internals/contributing.rst | paste -sd ' '; }
+runs_no_binary() { checklists | grep -v '``build/' | grep -q tests/check.sh; }
+accepts "the checklists run no program that they do not build" runs_no_binary
+steps 'echo "ok - $1"'
+# shellcheck disable=SC2046
+accepts "the checklists name steps that exist" check $(checklists | grep -oP '``tests/check.sh \K[^`]+')
 
 copy tests/mutants/mutants.py
 mutants() { printf '%s\n' "$@" >"$tmp/tree/tests/mutants/core.txt" && "$tmp/tree/tests/mutants/mutants.py" list sim; }

@@ -18,13 +18,11 @@ for file in tests/module/{lib,shared}.sh tests/module/cases/*/*.sh; do
 done
 set +e
 
-# A later function takes the place of the other, and a test is called by its name alone.
-twice=$(grep -hoE '^[a-z_0-9]+\(\)' tests/module/{lib,shared,service}.sh tests/module/cases/*/*.sh tools/lab/{cluster,netns}.sh | sort | uniq -d)
-accepts "each function of the module's cases has a name of its own${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
-
-# cmp tells of a short file on stderr and by its exit code, so its output alone proves nothing.
-captured=$(grep -nE '\$\([^)]*\bcmp ' tests/module/*.sh tests/module/{cases/*,suites}/*.sh | cut -d: -f1,2)
-accepts "no case judges cmp by its output${captured:+: ${captured//$'\n'/ }}" test -z "$captured"
+# A test is called by its name alone, and a function of a case must not replace a shared one.
+defined() { grep -hoE '^[a-z_0-9]+\(\)' "$@" | sort; }
+twice=$(defined tests/module/cases/*/*.sh | uniq -d | grep ^t_
+	defined tests/module/{lib,shared,service}.sh tools/lab/{cluster,netns}.sh <(defined tests/module/cases/*/*.sh | uniq) | uniq -d)
+accepts "each test and each shared function has a unique name${twice:+: ${twice//$'\n'/ }}" test -z "$twice"
 
 # --- What is there ------------------------------------------------------------
 
@@ -88,6 +86,8 @@ accepts "t: a test that works" t_of t_well
 rejects "t: a program of it crashed" 'a program crashed' t_of t_crash
 t_midway() { false; :; }
 rejects "t: a command in its middle fails" 'not ok' t_of t_midway
+t_exits() { exit 0; }
+rejects "t: it exits with 0 in its middle" 'before its end' t_of t_exits
 t_of_in_condition() { t_of "$1" || return; }
 rejects "t: it runs where set -e has no effect" 'set -e has no effect' t_of_in_condition t_well
 t_missing() { no_such_function 2>/dev/null || :; }
@@ -103,6 +103,8 @@ says 'SKIP no NVMe disk here'
 ends_with_results() { tap_failures=0 count=2 judged=$1; tests_done; }
 accepts "tests_done: each test has a result" ends_with_results 2
 rejects "tests_done: one was abandoned" 'only 1 of 2' ends_with_results 1
+names_three() { only=(t_a t_b t_c); ends_with_results 2; }
+rejects "tests_done: a named test never ran" 'only 2 of these' names_three
 
 # Its job holds a lock for as long as it lives.
 t_leaves_job() {

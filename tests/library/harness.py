@@ -64,7 +64,7 @@ def main(names):
     """Runs each test in an empty directory.  TAP on stdout."""
     tests = [test for name, test in names.items() if name.startswith("test_")]
     failed = False
-    print(f"1..{len(tests)}")
+    print(f"1..{len(tests)}", flush=True)
     for n, test in enumerate(tests, 1):
         try:
             with tempfile.TemporaryDirectory() as folder:

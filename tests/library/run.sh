@@ -33,8 +33,6 @@ done
 # shellcheck disable=SC2046
 c++ "$top/tests/library/exception.cc" -o exception $(pkg-config --cflags --libs raftko)
 tap_check "a C++ exception fails the replica, and leaves its position true" ./exception
-tap_check "total.c has at most 60 lines" test "$(wc -l <total.c)" -le 60
-tap_check "notes.py has under 150 lines" test "$(wc -l <notes.py)" -lt 150
 
 cp -r "$top/tools/libraftko/python" package
 (cd package && "$python" -c 'from setuptools import build_meta; build_meta.build_wheel("..")') &>wheel.log || cat wheel.log

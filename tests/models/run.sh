@@ -69,5 +69,6 @@ for model; do
 		grep -qE "^ \* $kind: " "$model" || { tap_fail "$model says nothing that $kind"; exit 1; }
 	done
 done
+echo "1..$(cat "$@" | grep -cE "^ \* ($kinds): ")"
 sed -snE "/^ \* ($kinds): +(.*)/{F;s//\1\n\2/p}" "$@" |
 	xargs -d '\n' -n 3 -P "$(nproc)" ./run.sh --one

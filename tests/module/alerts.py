@@ -51,4 +51,5 @@ def judge(record: Path) -> bool:
 
 if __name__ == "__main__":
     results = [judge(record) for record in Path(sys.argv[1]).glob("alert.*")]
+    print(f"1..{len(results)}")
     sys.exit(not all(results))

@@ -251,6 +251,7 @@ klog_since() { dmesg | awk -v mark="raft-test $1 begins" 'index($0, mark) { n = 
 # The group ends with the test: else the load of a test that failed would hit all later ones.
 run_limited() {
 	local pid watch rc=0
+	echo "$1" >"$LOG.running"
 	set -m
 	(
 		set +e
@@ -260,6 +261,7 @@ run_limited() {
 		prepare
 		"$1"
 		unload
+		: >"$LOG.running"
 	) </dev/null &
 	pid=$!
 	(
@@ -272,6 +274,7 @@ run_limited() {
 	wait $pid || rc=$?
 	kill -KILL -- -$pid -$watch 2>/dev/null || :
 	wait $watch 2>/dev/null || :
+	[[ $rc != 0 || ! -s $LOG.running ]] || { echo "$1 exited with 0 before its end" >&2; rc=1; }
 	return $rc
 }
 
@@ -319,7 +322,7 @@ realtime() { t "$@"; }
 long() { [ -z "${TEST_LONG:-}" ] && [ ${#only[@]} = 0 ] || t "$@"; }
 
 tests_done() {
-	[ $count != 0 ] || tap_fail "no such test: ${only[*]}"
+	[[ $count != 0 && $count -ge ${#only[@]} ]] || tap_fail "only $count of these tests have run: ${only[*]}"
 	# After an error in an expansion, bash abandons t and goes on with the next line of the script.
 	[ $judged = $count ] || tap_fail "only $judged of $count tests have a result"
 	tap_done

@@ -3,6 +3,7 @@
 """plan.py - prints the cases of the module that run on one kind of machine.
 
     plan.py quick|full|long MACHINE    the cases of a tier
+    plan.py hooks sim|real             the cases that catch a mutant, or do more with fault hooks
     plan.py named MACHINE [NAME...]    these functions, files or folders of cases/; default: all
     plan.py installed [NAME...]        a line for each, with the reason if installed.sh must skip it
 
@@ -10,8 +11,8 @@ MACHINE is sim (User-mode Linux on simulated time), real (on real time) or vm (Q
 
 A line in each file of cases says where the full tier runs it:
 
-    # machine: um      User-mode Linux, which is faster, with the module's fault hooks
-    # machine: vm      Debian's kernel, with two CPUs and the production module"""
+    # machine: um      User-mode Linux, which is faster, and has fault hooks for the cases that ask
+    # machine: vm      Debian's kernel, with two CPUs"""
 
 import os
 import re
@@ -27,6 +28,8 @@ QUICK_VM = {"t_netns_gone", "t_rmmod_busy", "t_rmmod_load", "t_down_wakes", "t_s
             "t_jobs", "t_readers_share", "t_hold"}
 # It runs these although no mutant names them.
 QUICK_UM = {"t_window_live", "t_stress", "t_lead_trouble"}
+# These pass without fault hooks, but test more with them.
+OPTIONAL_HOOKS = {"t_gate", "t_lead_trouble"}
 
 # A case is left out of make check-installed if it, or a function that it calls, has such text.
 WHOLE_MACHINE = {
@@ -118,12 +121,6 @@ def quick(cases: list[Case], machine: str) -> list[Case]:
     return [case for case in cases if machine_of(case) == machine]
 
 
-def full(cases: list[Case], machine: str) -> list[Case]:
-    finders = mutant_finders()
-    return [c for c in cases if (c.declared != "long" and full_machine(c) == machine)
-            or (c.name in finders and c.clock() == machine)]
-
-
 def named(cases: list[Case], machine: str, names: set[str]) -> list[Case]:
     if unknown := names - {name for c in cases for name in c.names()}:
         sys.exit(f"tests/module/cases has no function or file called {', '.join(sorted(unknown))}")
@@ -161,8 +158,12 @@ def main() -> None:
             cases = quick(cases, machine)
         case ["long", "vm"]:
             pass
-        case ["full" | "long", "sim" | "real" | "vm" as machine]:
-            cases = full(cases, machine)
+        case ["long", "sim" | "real" as machine]:
+            cases = [c for c in cases if c.clock() == machine]
+        case ["full", "sim" | "real" | "vm" as machine]:
+            cases = [c for c in cases if c.declared != "long" and full_machine(c) == machine]
+        case ["hooks", "sim" | "real" as machine]:
+            cases = named(cases, machine, mutant_finders() | OPTIONAL_HOOKS)
         case ["named", "sim" | "real" | "vm" as machine, *names]:
             cases = named(cases, machine, {short_name(name) for name in names})
         case ["installed", *names]:

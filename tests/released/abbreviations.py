@@ -37,10 +37,11 @@ def main():
     commands = [("raftctl", name) for name in re.findall(r"^  ([a-z-]+) ", overview, re.M)]
     if (released / "raft-etcd").exists():
         commands.append(("raft-etcd",))
-    for command in commands:
-        if old := options(released, *command):
-            lost = list(broken(old, options(BUILD, *command)))
-            print("not ok" if lost else "ok", "- options of", *command, ", ".join(lost))
+    tables = {command: old for command in commands if (old := options(released, *command))}
+    print(f"1..{len(tables)}")
+    for command, old in tables.items():
+        lost = list(broken(old, options(BUILD, *command)))
+        print("not ok" if lost else "ok", "- options of", *command, ", ".join(lost))
 
 
 if __name__ == "__main__":

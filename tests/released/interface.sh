@@ -4,15 +4,17 @@
 # see, with its own programs, on today's module. TAP on stdout.
 set -eu
 cd "$(dirname "$0")/../.."
+# shellcheck source=tests/tap.sh
+. tests/tap.sh
 version=${1:?usage: interface.sh VERSION [FUNC...]}
 shift
 tree=$(tests/released/cached.sh "$version" tests)
 # t_badinput expects that flags are refused which have a meaning now. t_ctl_down_transfers expects
 # that a restart makes a node forget for how long it promised not to vote.
-outdated=t_badinput
+outdated=t_badinput functions=()
 [ "$version" != 24b59c5 ] || outdated='t_badinput|t_ctl_down_transfers'
 # shellcheck disable=SC2046
 [ $# -gt 0 ] || mapfile -t functions < <(cd "$tree/tests/module/cases" &&
 	grep -hoP '^t ".*" \Kt_\w+' $(find . -regex '\./\(\(27\|40\|50\|7[02]\)-\|\(device\|raftctl\)/\).*') | grep -vxE "$outdated")
-RAFT_TOOLS=$tree/build TEST_FAULTS=1 tools/lab/boot.sh um --faults -m 768 -t 3000 \
-	"$tree/tests/module/run.sh" "$@" ${functions[@]+"${functions[@]}"}
+RAFT_TOOLS=$tree/build TEST_FAULTS=1 tap_at_least $(($# + ${#functions[@]})) tools/lab/boot.sh um --faults -m 768 -t 3000 \
+	"$tree/tests/module/run.sh" "$@" "${functions[@]}"

@@ -25,18 +25,24 @@ unpack() {
 	find "$tree/tests" -name '*.sh' -exec sed -i -E --file=tests/released/{reworded,corrected}.sed {} +
 }
 
+# Before 0.3, the scripts printed no plan. Each gets one when it reaches its last line, which exits.
+with_plan() {
+	sed -i '$i echo "# the end"' "$1"
+	"$1" | awk '/^(not )?ok / { n++ } /^# the end$/ { print "1.." n; next } !/^1\.\./'
+}
+
 on_host() {
 	local name
 	# 24b59c5 tests raftctl only on the module.
 	[ "$version" != 24b59c5 ] || return 0
-	for name in raftctl commands keys watch lead; do tap_include $name "$tree/tests/tools/$name.sh"; done
+	for name in raftctl commands keys watch lead; do tap_include $name with_plan "$tree/tests/tools/$name.sh"; done
 }
 
 on_module() {
 	# shellcheck disable=SC2046
 	[ $# != 0 ] || set -- $(find "$tree/tests/module/cases" -regex '.*/\(7[02]-\|29-backup\|47-checkconf\|raftctl/\).*' \
 		-exec grep -hoP '^t ".*" \Kt_\w+' {} +)
-	TEST_FAULTS=1 tap_include '' tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
+	TEST_FAULTS=1 tap_include '' tap_at_least $# tools/lab/boot.sh um-sim --faults -m 1024 -t 900 "$tree/tests/module/run.sh" "$@"
 }
 
 make -s guest-programs build/standin.so

@@ -29,8 +29,9 @@ in_chroot() {
 }
 
 if [ -n "${DEB_SYSTEM_TAP:-}" ]; then
-	in_chroot "$2" >>"$DEB_SYSTEM_TAP"
-	exit
+	exec >>"$DEB_SYSTEM_TAP"
+	in_chroot "$2"
+	tap_done
 fi
 
 new=$tmp/$suite
@@ -55,7 +56,7 @@ words="root=/dev/ubda rootfstype=ext4 rw init=/sbin/init lab_top=$top"
 # The console is the lab's, and nobody has time for housekeeping.
 for unit in getty.target timers.target e2scrub_reap.service; do words+=" systemd.mask=$unit"; done
 for boot in first second; do
-	tools/lab/um.sh -m 768 -t 900 --disk "$tmp/disk" --append "$words" tests/tools/deb-guest.sh "$suite" $boot ||
-		exit 1
+	tap_include '' tools/lab/um.sh -m 768 -t 900 --disk "$tmp/disk" --append "$words" tests/tools/deb-guest.sh "$suite" $boot
+	[ "$tap_failures" = 0 ] || break
 done
 tap_done

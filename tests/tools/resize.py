@@ -104,8 +104,12 @@ def spoil(text):
     LOG.write_bytes(LOG.read_bytes().replace(text, b"x" * len(text)))
 
 
+passed = []
+
+
 def test(function):
     function()
+    passed.append(function)
     print("ok -", function.__name__.replace("_", " "), flush=True)
 
 
@@ -220,3 +224,6 @@ def a_kill_or_a_full_disk_at_any_call_leaves_one_whole_log():
                 codes[survive(f"{call}:{fault}:when={seen[call]}")] += 1
     print("# exit codes:", dict(codes))
     assert codes.keys() == {-9, 0, 1, 2, 3}
+
+
+print(f"1..{len(passed)}")

@@ -120,7 +120,7 @@ def with_tables(page: str, record: Run) -> str:
 def guard(run: Run, record: Run) -> bool:
     """Prints TAP.  False if a batch needs too many instructions."""
     expected, reason = expectation(run, record)
-    print(f"# {reason}")
+    print(f"# {reason}\n1..{len(JUDGED)}")
     passed = True
     for load in JUDGED:
         claim = f"{load}: at most {TOLERANCE_PERCENT} % more instructions than the record"

@@ -173,6 +173,7 @@ def print_tables(results: Results, counts: Counts) -> None:
 
 def guard(results: Results, record: Results) -> bool:
     """Prints TAP.  A known miss may stay as it is on record; all other goals must be met."""
+    print(f"1..{len(list(goals(results)))}")
     passed = True
     for row, figures, bound in goals(results):
         claim = f"at most {with_unit(row, bound)}"

@@ -52,3 +52,4 @@ timeout 120 tail --pid "${pids[first]}" -f /dev/null || machine_trouble "machine
 grep -aq 'Kernel panic.*raft: demo: fenced' "$tmp/vm$first.log" || machine_trouble "machine $first was not fenced"
 [ "$(stat -c %s "$tmp/vm$first/ticks")" = "$written" ] || machine_trouble "two ran at once"
 tap_pass "fence: the machine restarts, and only then another one starts the service"
+tap_done

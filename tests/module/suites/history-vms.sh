@@ -300,3 +300,4 @@ ticker=$!
 machines_new
 boot "${NODES[@]}"
 for t in ${ONLY:-t_stop t_freeze t_stop_pulled t_freeze_pulled t_stop_lease t_random_stop t_random_lease}; do "$t"; done
+tap_done

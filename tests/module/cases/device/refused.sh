@@ -175,8 +175,19 @@ t_conf() {
 t "configurations that make no sense name file, line and what was expected" t_conf
 
 t_badinput() {
-	ns 1 "$RAFT_TOOLS/badinput" "$RAFT_DIR" >"$TMP/badinput" && return
+	ns 1 "$RAFT_TOOLS/badinput" "$RAFT_DIR" >"$TMP/badinput" && grep -q '^1\.\.' "$TMP/badinput" && return
 	grep -A2 '^not ok' "$TMP/badinput" | head -n 20
 	fail "it ended with: $(tail -n 1 "$TMP/badinput")"
 }
 t "bad input to every ioctl" t_badinput
+
+# Without its bit, raftctl silently omits a feature. Only the fault hooks depend on our build.
+t_features() {
+	local name bit announced
+	announced=$(ns 1 "$RAFT_TOOLS/raftctl" --version | grep -oP 'features \K0x\w+')
+	grep -oP '^#define RAFT_FEATURE_\K\w+\s+0x\w+' "$TOP/uapi/linux/raft.h" >"$TMP/features"
+	while read -r name bit; do
+		[ "$name" = FAULTS ] || ((announced & bit)) || fail "the mask in kmod/dev/ioctl.c lacks RAFT_FEATURE_$name"
+	done <"$TMP/features"
+}
+t "the module announces each feature of raft.h" t_features 1

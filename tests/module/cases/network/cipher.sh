@@ -5,7 +5,8 @@
 # machine: vm
 
 cipher_cluster() {
-	[ "$LAB_GUEST" != um ] || [ -n "${TEST_FAULTS:-}" ] || skip "no AES instructions here"
+	# User-mode Linux has no AES instructions, so only the build with hooks chooses AES-GCM there.
+	[ "$LAB_GUEST" != um ] || [ -n "${TEST_FAULTS:-}" ] || skip "a module without fault hooks"
 	(umask 077; "$RAFT_TOOLS/raftctl" genkey >"$TMP/key")
 	RAFT_ET=4s cluster g "$1" "Keys=$TMP/key"
 }

@@ -1,0 +1,9 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# planned.sh same|password|connections ARGUMENT... - runs that test, and adds the TAP plan that it lacks.
+set -eu
+here=$(dirname "$0")
+# shellcheck source=tests/tap.sh
+. "$here/../tap.sh"
+declare -A tests=([same]=$(grep -c '^"' "$here/same.json") [password]=1 [connections]=1)
+tap_at_least "${tests[$1]}" "$here/$1.py" "${@:2}"
