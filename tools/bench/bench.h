@@ -117,12 +117,9 @@ int bench_follow(const struct bench_args *args);
 int bench_visible(const struct bench_args *args, struct bench_result *r);
 int bench_read_after_write(const struct bench_args *args, struct bench_result *r);
 
-/* modes.c, machine.c: what a commit rests on */
+/* modes.c: what a commit rests on */
 int bench_fsync(const struct bench_args *args, struct bench_result *r);
 int bench_udp_server(const struct bench_args *args);
 int bench_udp(const struct bench_args *args, struct bench_result *r);
-int bench_switch(const struct bench_args *args, struct bench_result *r);
-int bench_idle(const struct bench_args *args, struct bench_result *r);
-int bench_watch(void);
 
 #endif /* _RAFT_BENCH_H */

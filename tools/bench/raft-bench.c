@@ -248,11 +248,7 @@ static int overview(FILE *out)
 	      "  read-after-write NETNS     a read barrier here, right after a commit there\n"
 	      "  fsync DIR|NEWFILE          4 KiB O_DIRECT|O_DSYNC overwrites in place\n"
 	      "  udp-server ADDRESS:PORT    send each datagram back, until killed\n"
-	      "  udp ADDRESS:PORT           round trips to a udp-server, from user space\n"
-	      "  switch                     a process switch: a byte through a pipe\n"
-	      "  idle                       how busy the machine is for -T\n"
-	      "  watch                      a line for each time the machine stood still,\n"
-	      "                             until killed\n\n"
+	      "  udp ADDRESS:PORT           round trips to a udp-server, from user space\n\n"
 	      "  -g, --group NAME     propose, read: the group; needed if there are several\n"
 	      "  -t, --threads N      propose, read: clients, default 1\n"
 	      "  -b, --batch N        propose: so many clients share a thread and a call; of 64\n"
@@ -293,8 +289,6 @@ int main(int argc, char **argv)
 		{ "read-after-write", bench_read_after_write, true },
 		{ "fsync", bench_fsync, true },
 		{ "udp", bench_udp, true },
-		{ "switch", bench_switch, false },
-		{ "idle", bench_idle, false },
 	};
 	struct bench_args args = { .threads = 1, .batch = 1, .size = 64, .seconds = 5 };
 	static struct bench_result r;
@@ -310,8 +304,6 @@ int main(int argc, char **argv)
 		return bench_udp_server(&args);
 	if (!strcmp(args.mode, "follow") && !args.target)
 		return bench_follow(&args);
-	if (!strcmp(args.mode, "watch") && !args.target)
-		return bench_watch();
 	for (i = 0; i < sizeof(modes) / sizeof(modes[0]); i++)
 		if (!strcmp(args.mode, modes[i].mode))
 			break;
