@@ -77,6 +77,8 @@ git ls-files '*.c' '*.h' '*.sh' | xargs -r grep -L 'SPDX-License-Identifier' >$d
 tap_result $? "every file says its licence"
 cat $dir/spdx
 
+tap_check "tests/README has a line for each folder" \
+	diff <(grep -oP '^  \K\w+(?=/)' tests/README) <(files 'tests/*/*' | cut -d/ -f2 | sort -u)
 tap_include '' tap_at_least 9 tests/documents.py
 tools/bench/count_report.py Documentation/performance/count.json --page Documentation/performance.rst >/dev/null &&
 	tools/bench/latency_report.py Documentation/performance/{latency,count}.json \
