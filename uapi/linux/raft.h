@@ -203,6 +203,7 @@ struct raft_ioc_features {
 #define RAFT_FEATURE_GATE_STATS	0x400000	/* @gate_lapses, @gate_dropped */
 #define RAFT_FEATURE_PROGRESS	0x800000	/* RAFT_IOC_PROGRESS */
 #define RAFT_FEATURE_STALLED	0x1000000	/* RAFT_PEER_STALLED */
+#define RAFT_FEATURE_LOG_RESERVE 0x2000000	/* a full log refuses only commands */
 
 /*
  * A member without flags is a voter.  If any member has RAFT_MEMBER_OLD, the configuration is
