@@ -31,6 +31,24 @@ holders() {
 	moves "the start"
 }
 
+# preferred_holder [OPTION...]: three keepers; the service has started once, on node 1, which has a priority.
+preferred_holder() {
+	local i
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3
+	ctl 1 set g Priority=5
+	for i in 1 2 3; do hold $i "$@"; done
+	sleep 4
+	reports 2 running
+	is "$(holder) $(n_starts)" "1 1" "the first holder and the starts"
+}
+
+# forks PID fail|work: in the deadline class, fork() fails with EAGAIN, as it does at TasksMax.
+forks() {
+	if [ "$2" = work ]; then chrt -o -p 0 "$1"; else chrt -d -T 1000000 -P 10000000 -p 0 "$1"; fi
+}
+
 moves() { until_true answered_by_other "$at" || fail "no new node answers after $1: $(tail -n 4 "$TMP"/keeper.*)"; }
 never_two() { is "$(answered_twice | head -n 3)" "" "two nodes answered"; }
 has_address() { [[ $(ip -n "n$1" -o addr) == *" ${2:-10.88.0.100}/"* ]]; }

@@ -8,7 +8,6 @@
 #include "keeper.h"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define INTERVAL_S	1
@@ -31,20 +30,20 @@ bool lead_check_failed(const struct lead *l)
 	return l->check.command && l->check.failing;
 }
 
-static void start_check(struct lead *l)
+/* Returns false if the check cannot be started. */
+static bool start_check(struct lead *l)
 {
 	struct lead_check *c = &l->check;
 	pid_t pid;
 	int null;
 
 	c->started_at = lead_clock();
-	pid = lead_process_fork(l);
-	if (pid > 0) {
-		c->child.pid = pid;
-		c->group = pid;
+	pid = lead_process_fork(l, "the check");
+	if (pid) {
+		c->group = pid > 0 ? pid : 0;
+		c->child = (struct lead_child) { c->group, LEAD_NOT_STARTED };
+		return pid > 0;
 	}
-	if (pid)
-		return;
 	setsid();
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	dup2(null, STDIN_FILENO);
@@ -73,12 +72,34 @@ static void count_result(struct lead *l)
 	}
 	if (c->child.pid)
 		lead_tell("the check timed out after %d s", TIMEOUT_S);
-	else if (WIFEXITED(c->child.status))
-		lead_tell("the check exited with status %d", WEXITSTATUS(c->child.status));
 	else
-		lead_tell("the check was killed by signal %d", WTERMSIG(c->child.status));
+		lead_process_tell_failure("the check", c->child.status);
 	if (lead_clock() >= c->grace_until)
 		update_verdict(c, true);
+}
+
+static void discard_check(struct lead_check *c)
+{
+	if (c->group)
+		kill(-c->group, SIGKILL);
+	c->group = 0;
+}
+
+/*
+ * If the keeper has stood still for as long as the check may take to fail, the node is unfit until
+ * a new check passes.  A command is not stopped for that: the keeper's silence has moved it already
+ * if another node could take it.
+ */
+static void expire_verdict(struct lead *l)
+{
+	struct lead_check *c = &l->check;
+	uint64_t now = lead_clock(), valid_s = c->fall * TIMEOUT_S + INTERVAL_S;
+
+	if (!l->command && now - c->polled_at > valid_s * RAFT_NS_PER_S) {
+		lead_check_reset(l);
+		discard_check(c);
+	}
+	c->polled_at = now;
 }
 
 /* Count a check that has finished or timed out, and start the next one when it is due. */
@@ -89,17 +110,17 @@ void lead_check_poll(struct lead *l)
 
 	if (!c->command)
 		return;
+	expire_verdict(l);
 	lead_process_reap(l);
 	if (c->child.pid && age < TIMEOUT_S * RAFT_NS_PER_S)
 		return;
 	if (c->group) {
 		count_result(l);
-		kill(-c->group, SIGKILL);
-		c->group = 0;
+		discard_check(c);
 	} else if (c->child.pid && age >= UNKILLABLE_S * RAFT_NS_PER_S) {
 		/* A check that cannot be killed keeps failing.  More of them would only pile up. */
 		count_result(l);
 	}
-	if (!c->child.pid && age >= INTERVAL_S * RAFT_NS_PER_S)
-		start_check(l);
+	if (!c->child.pid && age >= INTERVAL_S * RAFT_NS_PER_S && !start_check(l))
+		count_result(l);
 }

@@ -41,6 +41,7 @@ static struct lead_facts facts_of(const struct lead *l)
 		.sick = !l->command && lead_check_failed(l),
 		.failing = serves && is_failing(l),
 		.starting = serves && !l->record.report.up,
+		.obstructed = l->obstacle,
 		.log_full = st->state & RAFT_STATUS_FULL,
 		.log_room = lead_log_room(l),
 		.holder = leads || serves ? LEAD_HOLDER_NONE : lead_log_holder(l),
@@ -125,6 +126,8 @@ static void describe(const struct lead *l, const struct lead_facts *f, enum lead
 
 	if (cause == LEAD_CAUSE_FAILING)
 		describe_failure(l, why);
+	else if (cause == LEAD_CAUSE_OBSTACLE)
+		strcpy(why, l->obstacle);
 	else if (cause == LEAD_CAUSE_LINK)
 		snprintf(why, LEAD_TEXT_MAX, "the link of %s is down", l->no_link);
 	else if (cause == LEAD_CAUSE_RESTART)
@@ -136,6 +139,17 @@ static void describe(const struct lead *l, const struct lead_facts *f, enum lead
 		strcpy(why, texts[cause]);
 }
 
+static void set_rank(struct lead *l, enum lead_rank rank, const char *why)
+{
+	l->rank = rank;
+	lead_fit_report(l, 0);
+	if (!strcmp(why, l->unfit))
+		return;
+	strcpy(l->unfit, why);
+	lead_tell("this node is %s%s", *why ? "not fit: " : "fit", why);
+	lead_notify(l);
+}
+
 /* Evaluate and report this node's fitness. */
 void lead_fit_update(struct lead *l)
 {
@@ -145,14 +159,21 @@ void lead_fit_update(struct lead *l)
 
 	lead_history_observe(&l->history, &f);
 	standing = lead_rank(&l->history, &f);
-	l->rank = standing.rank;
-	lead_fit_report(l, 0);
 	describe(l, &f, standing.cause, why);
-	if (!strcmp(why, l->unfit))
-		return;
-	strcpy(l->unfit, why);
-	lead_tell("this node is %s%s", *why ? "not fit: " : "fit", why);
-	lead_notify(l);
+	set_rank(l, standing.rank, why);
+}
+
+/*
+ * Report the fitness while the service stops.  The leader keeps its rank, however long that takes:
+ * after a hand-over, a shared disk could be mounted twice.  In a later term the node ranks lowest,
+ * because it could not start the service.
+ */
+void lead_fit_stopping(struct lead *l)
+{
+	if (l->node.snap.st.term > l->node.right->term)
+		set_rank(l, LEAD_LAST, "the service has not stopped yet");
+	else
+		lead_fit_report(l, 0);
 }
 
 void lead_fit_stopped(struct lead *l, enum lead_ending ending)

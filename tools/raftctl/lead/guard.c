@@ -45,13 +45,12 @@ static void guard_harden(void)
 /* The keeper is dead.  The next keeper waits for the locks. */
 static void guard_clean(struct lead_node *node)
 {
-	uint64_t since = lead_clock();
 	const struct lead_address *a;
 
 	node->keeper = 0;
 	lead_cgroup_kill(node);
-	while (node->has_command && !lead_kill_step(node, &since))
-		;
+	if (node->has_command)
+		lead_kill_orphans(node);
 	lead_end(node);
 	close(node->lock);
 	lead_for_each_address(node, a)

@@ -12,7 +12,6 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define RETRY_NS	(10 * RAFT_NS_PER_S)
@@ -55,11 +54,10 @@ static void start_hook(struct lead *l, const char *option, const char *command)
 	h->succeeded = false;
 	h->deadline = lead_clock() + timeout_ms(h) * RAFT_NS_PER_MS;
 	lead_fit_report(l, 0);
-	pid = lead_process_fork(l);
+	pid = lead_process_fork(l, option);
 	if (!pid)
 		exec_hook(l, command);
-	/* In a wait status, the exit code is the second byte. */
-	h->child = (struct lead_child) { pid > 0 ? pid : 0, LEAD_NOT_FOUND << 8 };
+	h->child = (struct lead_child) { pid > 0 ? pid : 0, LEAD_NOT_STARTED };
 }
 
 static void note_up(struct lead_hooks *h)
@@ -75,10 +73,8 @@ static void note_failure(struct lead *l)
 
 	if (h->child.pid)
 		lead_tell("%s timed out after %u ms", h->running, timeout_ms(h));
-	else if (WIFEXITED(h->child.status))
-		lead_tell("%s exited with status %d", h->running, WEXITSTATUS(h->child.status));
 	else
-		lead_tell("%s was killed by signal %d", h->running, WTERMSIG(h->child.status));
+		lead_process_tell_failure(h->running, h->child.status);
 	h->up_failed |= h->is_up;
 	h->down_failed |= !h->is_up;
 	h->retry_at = lead_clock() + RETRY_NS;

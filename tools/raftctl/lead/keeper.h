@@ -18,7 +18,7 @@
 #define LEAD_PROBE_STEP_MS	1000	/* Linux delays a proxy's answer by up to 800 ms */
 
 /* Results of running the service, besides the exit codes of raftctl and of the command. */
-#define LEAD_AGAIN		(-1)	/* the leadership was lost: wait for the next turn */
+#define LEAD_AGAIN		(-1)	/* the keeper goes on, as after a loss of leadership */
 #define LEAD_NOT_FOUND		127	/* as in a shell */
 #define LEAD_KILLED		128	/* plus the signal */
 
@@ -29,6 +29,7 @@
  * @child: the check's process
  * @group: the process group of a check whose result has not been counted yet, or 0
  * @started_at: when the last check began
+ * @polled_at: when the keeper last attended to the check
  * @grace_until: the end of @start_ms
  * @rise: so many passes in a row end @failing
  * @fall: so many failures in a row begin it
@@ -42,6 +43,7 @@ struct lead_check {
 	struct lead_child child;
 	pid_t group;
 	uint64_t started_at;
+	uint64_t polled_at;
 	uint64_t grace_until;
 	uint64_t rise;
 	uint64_t fall;
@@ -97,6 +99,7 @@ struct lead_traits {
  * @node: the holder
  * @up: --post-up has succeeded and the check has passed once
  * @conflict: "ADDRESS,MAC" of another machine that answers for an address, or ""
+ * @stopping: a stop has begun; this is the last report of the claim
  */
 struct lead_report {
 	uint64_t claim;
@@ -104,6 +107,7 @@ struct lead_report {
 	uint32_t node;
 	bool up;
 	char conflict[LEAD_CONFLICT_MAX];
+	bool stopping;
 };
 
 /**
@@ -199,6 +203,47 @@ struct lead_log {
 };
 
 /**
+ * struct lead_turn - the wait for the service; times are ns of CLOCK_MONOTONIC
+ * @term: the last term in which this keeper has committed a "here" line
+ * @here_at: when it did so
+ * @idle_since: since when the leader has been unable to run the service; 0 if it is able
+ * @patience_ms: after this time, the keeper asks for another leader; 0 until the wait begins
+ */
+struct lead_turn {
+	uint64_t term;
+	uint64_t here_at;
+	uint64_t idle_since;
+	uint32_t patience_ms;
+};
+
+/* The states of the keeper's loop.  The last three stop the service. */
+enum lead_phase {
+	LEAD_PHASE_STANDBY,	/* this node has no claim */
+	LEAD_PHASE_POST_UP,	/* the command waits for --post-up */
+	LEAD_PHASE_SERVING,
+	LEAD_PHASE_PRE_DOWN,
+	LEAD_PHASE_EXITING,	/* the command has been asked to exit */
+	LEAD_PHASE_KILLING,	/* until the last process is gone, which may be never */
+};
+
+/**
+ * struct lead_run - the progress of the service under one claim, see service.c
+ * @phase: the state
+ * @code: why the service stops: LEAD_AGAIN, CTL_FAILED or the command's exit code.  CTL_OK while
+ *	the command follows the keeper's exit signal
+ * @since: when LEAD_PHASE_EXITING or LEAD_PHASE_KILLING began
+ * @command_since: when the command was started; 0 before, and once @code has its exit code
+ * @gather_at: the time of the next search for escaped processes
+ */
+struct lead_run {
+	enum lead_phase phase;
+	int code;
+	uint64_t since;
+	uint64_t command_since;
+	uint64_t gather_at;
+};
+
+/**
  * struct lead - a service and its group
  * @node: the part of which the guard has a copy
  * @features: RAFT_FEATURE_* of the loaded module
@@ -212,9 +257,12 @@ struct lead_log {
  * @events_fd: a netlink socket that reports changes of links and addresses
  * @tracked: the interfaces of --track-interface, followed by NULL
  * @no_link: an interface that the service needs and that is down, or NULL
+ * @links_unknown: the last look at the interfaces has failed
+ * @obstacle: why this keeper cannot claim the service, or NULL
  * @returned: an address or a link is back, so --post-up is due again
  * @gate_fd: the open device that holds the gate, or 0
  * @fit_fd: the open device that holds the fitness report, or 0
+ * @run: the state of the service on this node
  * @service: the command's process
  * @check: the health check
  * @hooks: the commands that run when the service comes and goes
@@ -243,9 +291,12 @@ struct lead {
 	int events_fd;
 	const char *tracked[LEAD_TRACKED_MAX + 1];
 	const char *no_link;
+	bool links_unknown;
+	const char *obstacle;
 	bool returned;
 	int gate_fd;
 	int fit_fd;
+	struct lead_run run;
 	struct lead_child service;
 	struct lead_check check;
 	struct lead_hooks hooks;
@@ -317,6 +368,11 @@ static inline bool lead_awaits_pre_down(const struct lead *l)
 	return l->hooks.down && (l->hooks.is_up || l->hooks.running);
 }
 
+static inline bool lead_is_stopping(const struct lead *l)
+{
+	return l->run.phase >= LEAD_PHASE_PRE_DOWN;
+}
+
 /* enable.c */
 int lead_enable(struct lead *l, const struct lead_options *opt);
 int lead_disable(const char *name);
@@ -341,11 +397,11 @@ int lead_validate_paths(const struct lead *l);
 int lead_validate_group(const struct lead *l);
 
 /* turn.c */
-uint64_t lead_turn_wait(struct lead *l, int *code);
+int lead_turn_step(struct lead *l, struct lead_turn *t);
 
 /* service.c */
-void lead_service_kill(struct lead *l);
-int lead_service_run(struct lead *l, uint64_t token);
+void lead_service_start(struct lead *l, uint64_t token);
+int lead_service_step(struct lead *l);
 
 /* status.c */
 int lead_status(struct lead *l, const char *group, bool json);
@@ -369,6 +425,7 @@ bool lead_probe_step(const struct lead_node *node, struct lead_probe *p);
 int lead_fit_open(struct lead *l);
 void lead_fit_report(const struct lead *l, uint32_t extra_ms);
 void lead_fit_update(struct lead *l);
+void lead_fit_stopping(struct lead *l);
 void lead_fit_stopped(struct lead *l, enum lead_ending ending);
 bool lead_fit_may_start(const struct lead *l);
 
@@ -396,7 +453,8 @@ void lead_hook_poll(struct lead *l, bool leaving);
 extern volatile sig_atomic_t lead_exit_signal;
 void lead_process_init(struct lead *l);
 void lead_process_forward_signals(const struct lead *l);
-pid_t lead_process_fork(struct lead *l);
+pid_t lead_process_fork(struct lead *l, const char *name);
+void lead_process_tell_failure(const char *name, int status);
 void lead_process_set_token(const struct lead *l);
 void lead_process_reap(struct lead *l);
 int lead_process_guard(struct lead *l);

@@ -3,8 +3,8 @@
  * lead.c - a service that runs on the node that leads, and on no other: the keeper.
  *
  * The keeper runs on every node.  It waits until its node leads (turn.c), claims the service
- * in the log (log.c), and runs it until the leadership is lost (service.c).  This file
- * has the start-up and that loop.
+ * in the log (log.c), and runs it until the leadership is lost (service.c).  This file has the
+ * start-up and the keeper's only loop.
  *
  * The keeper must never start anything without a claim of its own, nor release a claim before
  * the last process is gone.
@@ -44,7 +44,7 @@ static int node_clean(struct lead *l, const char *group)
 	if (lead_cgroup_lock(&l->node))
 		return CTL_FAILED;
 	if (*l->node.cgroup)
-		lead_service_kill(l);
+		lead_kill_orphans(&l->node);
 	if (lead_cgroup_open(&l->node) || lead_address_lock(l) || !lead_address_remove(&l->node))
 		return CTL_FAILED;
 	return lead_fence_open(l) ?: boot_read(l);
@@ -95,7 +95,7 @@ static int signal_die(int code)
 static int keeper_run(struct lead *l, const struct lead_options *opt)
 {
 	int code = keeper_begin(l, opt->group);
-	uint64_t token;
+	struct lead_turn turn = { };
 
 	if (code)
 		return code;
@@ -103,12 +103,11 @@ static int keeper_run(struct lead *l, const struct lead_options *opt)
 	strcpy(l->state, "starting");
 	lead_notify(l);
 	do {
-		token = lead_turn_wait(l, &code);
-		if (token)
-			code = lead_service_run(l, token);
-		/* A guard that has stalled in mid-kill would hit the service of the next claim. */
-		if (code == LEAD_AGAIN)
-			lead_process_unguard(l);
+		lead_process_guard(l);
+		if (l->run.phase == LEAD_PHASE_STANDBY)
+			code = lead_turn_step(l, &turn);
+		else
+			code = lead_service_step(l);
 	} while (code == LEAD_AGAIN);
 	lead_log_release(l);
 	lead_cgroup_kill(&l->node);

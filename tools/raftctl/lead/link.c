@@ -27,7 +27,7 @@ static void count_port(const struct lead_link *port, void *arg)
 }
 
 /* Guests keep a bridge running without its uplink, and so also a VLAN on that bridge. */
-static bool link_works(struct lead_link link)
+static bool link_works(struct lead *l, struct lead_link link)
 {
 	struct uplinks uplinks = { };
 	int depth;
@@ -35,11 +35,14 @@ static bool link_works(struct lead_link link)
 	if (!link.running)
 		return false;
 	for (depth = 0; link.lower && depth < DEPTH_MAX; depth++)
-		lead_netlink_link(link.lower, &link);
+		l->links_unknown |= lead_netlink_link(link.lower, &link) < 0;
+	if (strcmp(link.kind, "bridge"))
+		return true;
 	uplinks.bridge = link.ifindex;
-	return strcmp(link.kind, "bridge") ||
-	       lead_netlink_links(link.ifindex, count_port, &uplinks) ||
-	       !uplinks.exist || uplinks.work;
+	if (!lead_netlink_links(link.ifindex, count_port, &uplinks))
+		return !uplinks.exist || uplinks.work;
+	l->links_unknown = true;
+	return true;
 }
 
 static struct lead_link look_at(struct lead *l, const char *interface)
@@ -47,7 +50,7 @@ static struct lead_link look_at(struct lead *l, const char *interface)
 	struct lead_link link;
 
 	lead_netlink_link(if_nametoindex(interface), &link);
-	if (!l->no_link && !link_works(link))
+	if (!l->no_link && !link_works(l, link))
 		l->no_link = interface;
 	return link;
 }
@@ -61,6 +64,7 @@ static bool look_at_all(struct lead *l)
 	bool changed = false;
 
 	l->no_link = NULL;
+	l->links_unknown = false;
 	lead_for_each_address(&l->node, a) {
 		link = look_at(l, a->interface);
 		changed |= link.running != a->link.running ||
@@ -111,6 +115,6 @@ bool lead_link_poll(struct lead *l, bool *announce)
 	bool changed = l->events_fd && lead_netlink_events(l->events_fd, note_down, l);
 
 	/* A look that has failed for lack of memory is followed by no event. */
-	*announce = (changed || l->no_link) && look_at_all(l);
+	*announce = (changed || l->no_link || l->links_unknown) && look_at_all(l);
 	return changed;
 }

@@ -10,8 +10,9 @@
  * Older keepers ignore further words.  "fit=1" says that the keeper reports its fitness to the
  * kernel.  "gate=110" says that the service is only addresses behind a gate, and gives the shorter
  * wait that is then enough.  "set=" has the three numbers of struct lead_traits.  "up=0" says
- * that the service is starting until a report says otherwise.  A report begins like a "here" line,
- * so that every module compacts it, but older keepers cannot parse it and skip it.
+ * that the service is starting until a report says otherwise, or with "stopping=1" that its stop
+ * has begun.  A report begins like a "here" line, so that every module compacts it, but older
+ * keepers cannot parse it and skip it.
  *
  * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
  *
@@ -68,6 +69,7 @@ static bool report_take(struct lead_log *log, const char *text, uint64_t record_
 	report.claim = claim;
 	report.term = term;
 	report.up = up;
+	report.stopping = strstr(text, " stopping=1");
 	log->report = report;
 	/* The claim has been compacted, and the report is the only sign of its keeper. */
 	if (!log->claim && !log->present) {
@@ -275,10 +277,11 @@ bool lead_log_report(const struct lead *l, const struct lead_report *report)
 	char text[LEAD_LINE_MAX + 1];
 	int n;
 
-	n = snprintf(text, sizeof(text), "lead here node=%u claim=%llu term=%llu up=%d%s%s",
+	n = snprintf(text, sizeof(text), "lead here node=%u claim=%llu term=%llu up=%d%s%s%s",
 		     report->node, (unsigned long long)report->claim,
 		     (unsigned long long)report->term, report->up,
-		     *report->conflict ? " conflict=" : "", report->conflict);
+		     *report->conflict ? " conflict=" : "", report->conflict,
+		     report->stopping ? " stopping=1" : "");
 	return !raft_ioc_propose(l->node.fd, text, n, RAFT_PROPOSE_NONBLOCK | RAFT_PROPOSE_NOWAIT,
 				 lead_tick(&l->node), &result);
 }

@@ -24,6 +24,7 @@
 #define LEAD_RUN_DIR		"/run/raft"
 #define LEAD_TEXT_MAX		256
 #define LEAD_LINE_MAX		160	/* the kernel does not compact longer lines */
+#define LEAD_NOT_STARTED	(-1)	/* in place of a wait status: fork() has failed */
 
 /**
  * struct lead_right - the right of this node to run the service, in shared memory
@@ -135,7 +136,7 @@ struct lead_survey {
 /**
  * struct lead_child - a child process of the keeper
  * @pid: 0 if it has not been started or has been reaped
- * @status: its wait status, once it has been reaped
+ * @status: its wait status, once it has been reaped, or LEAD_NOT_STARTED
  */
 struct lead_child {
 	pid_t pid;
@@ -194,7 +195,8 @@ int lead_sleep(struct lead_node *node, int ms);
 bool lead_has_lease(struct ctl_snapshot *snap);
 bool lead_look(struct lead_node *node);
 void lead_enforce(struct lead_node *node);
-bool lead_kill_step(struct lead_node *node, uint64_t *since);
+int lead_kill_step(struct lead_node *node, uint64_t *since);
+void lead_kill_orphans(struct lead_node *node);
 void lead_end(struct lead_node *node);
 
 /* line.c */

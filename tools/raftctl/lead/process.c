@@ -73,7 +73,7 @@ void lead_process_forward_signals(const struct lead *l)
 }
 
 /* As fork(2), but the child is in the service's control group and dies with the keeper. */
-pid_t lead_process_fork(struct lead *l)
+pid_t lead_process_fork(struct lead *l, const char *name)
 {
 	pid_t pid, keeper = getpid();
 	sigset_t all, mask;
@@ -87,7 +87,7 @@ pid_t lead_process_fork(struct lead *l)
 		signals_leave();
 	sigprocmask(SIG_SETMASK, &mask, NULL);
 	if (pid < 0)
-		lead_tell("fork: %s", strerror(errno));
+		lead_tell("cannot start %s: fork: %s", name, strerror(errno));
 	if (pid)
 		return pid;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -100,6 +100,17 @@ pid_t lead_process_fork(struct lead *l)
 		_exit(CTL_FAILED);
 	}
 	return 0;
+}
+
+/* Say how the child @name has failed.  lead_process_fork() has already reported a failed start. */
+void lead_process_tell_failure(const char *name, int status)
+{
+	if (status == LEAD_NOT_STARTED)
+		return;
+	if (WIFEXITED(status))
+		lead_tell("%s exited with status %d", name, WEXITSTATUS(status));
+	else
+		lead_tell("%s was killed by signal %d", name, WTERMSIG(status));
 }
 
 /* In a child: put the fencing token of the running service into the environment. */
@@ -157,12 +168,15 @@ int lead_process_guard(struct lead *l)
 			close(l->fit_fd);
 		lead_guard_run(l->node, keeper_fd);
 	}
-	close(keeper_fd);
+	if (keeper_fd >= 0)
+		close(keeper_fd);
 	if (guard > 0) {
-		l->node.guard.pid = guard;
+		l->node.guard = (struct lead_child) { guard };
 		return CTL_OK;
 	}
-	lead_tell("cannot start a guard: %s", strerror(errno));
+	if (l->node.guard.status != LEAD_NOT_STARTED)
+		lead_tell("cannot start a guard: %s", strerror(errno));
+	l->node.guard.status = LEAD_NOT_STARTED;
 	return CTL_FAILED;
 }
 

@@ -74,6 +74,8 @@ static struct lead_standing rank_health(const struct lead_history *h, const stru
 	bool restarts = !f->serves && f->claimed && f->has_command && h->tried;
 	bool waits = !f->serves && h->restart_ms && f->now < lead_restart_at(h, f);
 
+	if (f->obstructed)
+		return standing(LEAD_WAITING, LEAD_CAUSE_OBSTACLE);
 	if (!f->serves && f->log_full)
 		return standing(LEAD_WAITING, LEAD_CAUSE_LOG_FULL);
 	if (waits && !restarts)

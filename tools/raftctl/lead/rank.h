@@ -29,6 +29,7 @@ enum lead_rank {
 /* Why a node is not fit. */
 enum lead_cause {
 	LEAD_CAUSE_NONE,
+	LEAD_CAUSE_OBSTACLE,
 	LEAD_CAUSE_LOG_FULL,
 	LEAD_CAUSE_LOG_SCARCE,
 	LEAD_CAUSE_RESTART,
@@ -49,7 +50,7 @@ struct lead_standing {
 enum lead_holder {
 	LEAD_HOLDER_NONE,
 	LEAD_HOLDER_UNFIT,
-	LEAD_HOLDER_STARTING,
+	LEAD_HOLDER_STARTING,	/* or stopping */
 	LEAD_HOLDER_RUNNING,
 };
 
@@ -73,6 +74,7 @@ enum lead_ending {
  * @sick: the check of a service without a program fails
  * @failing: a hook, an address or the program of the service on this node fails
  * @starting: the service on this node waits for --post-up or for its first check
+ * @obstructed: the keeper cannot claim the service
  * @log_full: the log has no room for a claim
  * @log_room: the free bytes of a log that is due for compaction, else UINT64_MAX
  * @holder: the state of the service if another node leads
@@ -89,6 +91,7 @@ struct lead_facts {
 	bool sick;
 	bool failing;
 	bool starting;
+	bool obstructed;
 	bool log_full;
 	uint64_t log_room;
 	enum lead_holder holder;

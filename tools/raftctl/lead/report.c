@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * report.c - the holder tells all nodes whether its service is up, and of an address conflict.
+ * report.c - the holder tells all nodes the state of its service, and of an address conflict.
  *
  * A report is a line in the log.  It serves only the status, so the keeper does not wait for it.
  */
@@ -50,9 +50,13 @@ static bool has_come_up(const struct lead *l)
 static void report_send(struct lead *l)
 {
 	const struct lead_report *report = &l->record.report;
+	const struct raft_ioc_status *st = &l->node.snap.st;
 	uint64_t pause_ms = RETRY_MS;
 
-	if (report->up == l->reported.up &&
+	/* A report counts only in the term of its claim, and a transfer holds proposals back. */
+	if (st->role != RAFT_ROLE_LEADER || st->term != report->term || st->transferring)
+		return;
+	if (report->up == l->reported.up && report->stopping == l->reported.stopping &&
 	    (!strcmp(report->conflict, l->reported.conflict) || lead_clock() < l->report_at))
 		return;
 	if (lead_log_report(l, report)) {
@@ -63,8 +67,8 @@ static void report_send(struct lead *l)
 	l->report_at = lead_clock() + pause_ms * RAFT_NS_PER_MS;
 }
 
-/* Note the progress of the service, and report any change. */
-void lead_report_poll(struct lead *l)
+/* Returns true if the report has changed. */
+static bool note_progress(struct lead *l)
 {
 	bool changed = lead_conflict_poll(l);
 
@@ -73,7 +77,27 @@ void lead_report_poll(struct lead *l)
 		lead_report_state(l);
 		changed = true;
 	}
-	if (changed)
+	return changed;
+}
+
+/* Returns true if the report has changed.  A stopping holder no longer probes for conflicts. */
+static bool note_stop(struct lead_report *report)
+{
+	if (report->stopping)
+		return false;
+	report->stopping = true;
+	report->up = false;
+	*report->conflict = '\0';
+	return true;
+}
+
+/* Note the state of the service, and report any change. */
+void lead_report_poll(struct lead *l)
+{
+	/* The right may have ended before the start. */
+	if (!l->record.token)
+		return;
+	if (lead_is_stopping(l) ? note_stop(&l->record.report) : note_progress(l))
 		lead_record_write(&l->node.snap.st, &l->record);
 	report_send(l);
 }

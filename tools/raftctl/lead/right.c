@@ -129,23 +129,33 @@ static void report_unkillable(const struct lead_node *node)
 }
 
 /*
- * Kill the processes of the service, and wait a moment.  Returns true once they are gone.  A
- * process that hangs in the kernel cannot be killed.  @since is the time of the first call.
+ * Kill the processes of the service.  Returns 0 once they are gone, else the ms until the next try.
+ * A process that hangs in the kernel cannot be killed.  @since is the time of the first call, and
+ * is set to 0 when such a process has been reported.
  */
-bool lead_kill_step(struct lead_node *node, uint64_t *since)
+int lead_kill_step(struct lead_node *node, uint64_t *since)
 {
 	lead_cgroup_kill(node);
 	if (!lead_descendants_gather(node) && lead_cgroup_empty(node)) {
 		lead_cgroup_remove(node);
-		return true;
+		return 0;
 	}
 	lead_cgroup_kill(node);
-	poll(NULL, 0, *since ? NAP_MS : lead_tick(node));
 	if (*since && lead_clock() >= *since + node->stop_ms / 2 * RAFT_NS_PER_MS) {
 		*since = 0;
 		report_unkillable(node);
 	}
-	return false;
+	return *since ? NAP_MS : lead_tick(node);
+}
+
+/* Kill the processes of a dead keeper, and wait until they are gone.  No fitness is reported. */
+void lead_kill_orphans(struct lead_node *node)
+{
+	uint64_t since = lead_clock();
+	int ms;
+
+	while ((ms = lead_kill_step(node, &since)))
+		poll(NULL, 0, ms);
 }
 
 /* Remove the addresses and give up the right, after the last process of the program has gone. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * service.c - runs the service under one claim: starts it, watches it and stops it.
+ *
+ * No function here waits for a process.  Each turn of the keeper's loop advances the service as far
+ * as it can (enum lead_phase), and then reports the present state and rank.
  */
 #include "keeper.h"
 
@@ -38,165 +41,155 @@ static bool right_lost(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 
-	if (l->node.right->lost)
-		return true;
-	if (lease_holds(l))
-		return false;
+	if (lease_holds(l) || l->node.right->lost)
+		return l->node.right->lost;
 	return st->role != RAFT_ROLE_LEADER || st->term != l->node.right->term ||
 	       lead_clock() > l->node.right->until + l->node.stop_ms / 4 * RAFT_NS_PER_MS;
 }
 
-/* Returns CTL_OK if the service may go on, else LEAD_AGAIN or CTL_FAILED. */
-static int service_verdict(struct lead *l)
+/* Begin to stop the service.  @code is the reason, see struct lead_run. */
+static void stop_begin(struct lead *l, int code)
 {
-	if (right_lost(l)) {
-		lead_state(l, "leads no more: the service stops");
-		return LEAD_AGAIN;
-	}
-	if (lead_address_watch(l, l->node.snap.st.lease_left_ns))
-		return CTL_FAILED;
-	lead_hook_poll(l, l->node.snap.st.transferring || lead_exit_signal);
-	/* A command that was asked to exit fails its check, and may take as long as it needs. */
+	l->run.code = code;
+	l->run.phase = LEAD_PHASE_PRE_DOWN;
+}
+
+static void command_start(struct lead *l)
+{
+	pid_t pid;
+
+	/* Drop earlier signals: a reload would kill a command that has no handler yet. */
+	lead_process_forward_signals(l);
 	if (lead_exit_signal)
-		return CTL_OK;
-	if (!l->command || l->service.pid)
-		lead_check_poll(l);
-	lead_fit_update(l);
-	lead_report_poll(l);
-	if (!l->command || !lead_check_failed(l))
-		return CTL_OK;
-	lead_state(l, "the check keeps failing: the service stops");
-	return CTL_FAILED;
-}
-
-static void service_sleep(struct lead *l)
-{
-	lead_enforce(&l->node);
-	lead_fit_report(l, 0);
-	lead_sleep(&l->node, lead_tick(&l->node));
-	lead_process_guard(l);
-}
-
-/* The command may need whatever --post-up moves.  Returns CTL_OK once the hook has succeeded. */
-static int post_up_await(struct lead *l)
-{
-	int code;
-
-	if (!l->hooks.up)
-		return CTL_OK;
-	while (!(code = service_verdict(l)) && !lead_exit_signal) {
-		if (l->hooks.succeeded && lead_leased(&l->node))
-			return CTL_OK;
-		service_sleep(l);
+		return;
+	pid = lead_process_fork(l, "the command");
+	if (pid < 0) {
+		stop_begin(l, CTL_FAILED);
+		return;
 	}
-	return code ?: LEAD_AGAIN;
-}
-
-/* Run --pre-down if it is still due, and if the lease allows it.  Afterwards no hook runs. */
-static void pre_down_run(struct lead *l)
-{
-	while (l->node.has_hooks) {
-		lead_look(&l->node);
-		lead_hook_poll(l, true);
-		if (!l->hooks.running)
-			break;
-		service_sleep(l);
-	}
-	l->hooks.is_up = false;
-}
-
-/* Ask the command to exit.  A failed one is killed after half of the time to stop. */
-static void command_stop(struct lead *l, bool failed)
-{
-	uint64_t kill_at = lead_clock() + l->node.stop_ms / 2 * RAFT_NS_PER_MS;
-
-	if (l->service.pid) {
-		kill(l->service.pid, l->end_signal);
-		kill(l->service.pid, SIGCONT);
-	}
-	while (l->service.pid && !l->node.right->lost && (!failed || lead_clock() < kill_at)) {
-		lead_process_forward_signals(l);
-		lead_look(&l->node);
-		service_sleep(l);
-	}
-}
-
-/* Returns the command's exit code, or the verdict that ended it. */
-static int command_run(struct lead *l)
-{
-	uint64_t now, start = lead_clock(), gather_at = start;
-	pid_t pid = lead_process_fork(l);
-	int code;
-
-	if (pid < 0)
-		return CTL_FAILED;
 	if (!pid)
 		command_exec(l);
 	l->service.pid = pid;
+	l->run.phase = LEAD_PHASE_SERVING;
+	l->run.command_since = lead_clock();
 	lead_check_reset(l);
-	while (l->service.pid) {
-		if (lead_exit_signal)
-			pre_down_run(l);
-		lead_process_forward_signals(l);
-		code = service_verdict(l);
-		if (code) {
-			pre_down_run(l);
-			command_stop(l, code != LEAD_AGAIN);
-			return code;
-		}
-		service_sleep(l);
-		now = lead_clock();
-		if (now >= gather_at) {
-			lead_descendants_gather(&l->node);
-			gather_at = now + MIN(now - start, GATHER_NS_MAX);
-		}
-	}
+}
+
+/* The command has exited.  Returns its exit code, or LEAD_AGAIN if it was killed with the right. */
+static int command_result(struct lead *l)
+{
+	int code = l->service.status;
+
 	if (l->node.right->lost)
 		return LEAD_AGAIN;
 	if (!lead_exit_signal && !l->check.group && !l->hooks.running &&
 	    !lead_cgroup_empty(&l->node))
 		lead_tell("the command must stay in the foreground: what it left is ended");
-	code = l->service.status;
 	code = WIFEXITED(code) ? WEXITSTATUS(code) : LEAD_KILLED + WTERMSIG(code);
 	if (!lead_exit_signal && l->check.command)
 		lead_tell("the command exited with status %d", code);
 	return code;
 }
 
-/* Without a command, keep the addresses for as long as this node leads, even if it is unfit. */
-static int addresses_hold(struct lead *l)
+static void command_watch(struct lead *l)
 {
-	int code;
+	struct lead_run *run = &l->run;
+	uint64_t now = lead_clock();
 
-	while (!(code = service_verdict(l)) && !lead_exit_signal)
-		service_sleep(l);
-	return code;
-}
-
-/* Kill the processes of the service, and wait until they are gone. */
-void lead_service_kill(struct lead *l)
-{
-	uint64_t since = lead_clock();
-
-	while (!lead_kill_step(&l->node, &since)) {
-		/* A slow unmount must not cost this node the leadership. */
-		lead_fit_report(l, 0);
-		lead_process_reap(l);
+	if (!run->command_since || run->code)
+		return;
+	if (!l->service.pid) {
+		run->command_since = 0;
+		stop_begin(l, command_result(l));
+	} else if (now >= run->gather_at) {
+		lead_descendants_gather(&l->node);
+		run->gather_at = now + MIN(now - run->command_since, GATHER_NS_MAX);
 	}
 }
 
-static void service_end(struct lead *l)
+/* A command that the operator has asked to exit keeps its addresses, and still needs the right. */
+static void right_watch(struct lead *l)
 {
+	bool lost = right_lost(l);
+
+	if (l->run.code || (lead_is_stopping(l) && !l->service.pid)) {
+		lead_address_watch(l, false);
+	} else if (lost) {
+		lead_state(l, "leads no more: the service stops");
+		stop_begin(l, LEAD_AGAIN);
+	} else if (lead_address_watch(l, l->node.snap.st.lease_left_ns)) {
+		stop_begin(l, CTL_FAILED);
+	}
+}
+
+/* Without a command, the addresses stay for as long as this node leads, even if it is unfit. */
+static void serve(struct lead *l)
+{
+	lead_hook_poll(l, l->node.snap.st.transferring || lead_exit_signal);
+	/* The command may need whatever --post-up moves. */
+	if (l->run.phase == LEAD_PHASE_POST_UP && (!l->hooks.up || l->hooks.succeeded) &&
+	    lead_leased(&l->node))
+		command_start(l);
+	if (lead_exit_signal) {
+		lead_state(l, "was asked to exit: the service stops");
+		stop_begin(l, l->run.command_since ? CTL_OK : LEAD_AGAIN);
+		return;
+	}
+	if (!l->command || l->service.pid)
+		lead_check_poll(l);
+	lead_fit_update(l);
+	if (l->command && lead_check_failed(l)) {
+		lead_state(l, "the check keeps failing: the service stops");
+		stop_begin(l, CTL_FAILED);
+	}
+}
+
+/* Run --pre-down if it is still due, and if the lease allows it.  Then ask the command to exit. */
+static void await_pre_down(struct lead *l)
+{
+	lead_hook_poll(l, true);
+	if (l->hooks.running)
+		return;
+	l->hooks.is_up = false;
+	/* Without a code, the command gets the keeper's own exit signal. */
+	if (l->service.pid && l->run.code) {
+		kill(l->service.pid, l->end_signal);
+		kill(l->service.pid, SIGCONT);
+	}
+	l->run.phase = LEAD_PHASE_EXITING;
+	l->run.since = lead_clock();
+}
+
+/* A failed command is killed after half of the time to stop, and any other with the right. */
+static void await_exit(struct lead *l)
+{
+	struct lead_run *run = &l->run;
+	bool overdue = run->code == CTL_FAILED &&
+		       lead_clock() >= run->since + l->node.stop_ms / 2 * RAFT_NS_PER_MS;
+
+	/* command_watch() has yet to take the exit code. */
+	if (!run->code && run->command_since)
+		return;
+	if (l->service.pid && !l->node.right->lost && !overdue)
+		return;
+	run->phase = LEAD_PHASE_KILLING;
+	run->since = lead_clock();
+}
+
+/* Returns 0 once the last process is gone, else the ms until the next try. */
+static int await_kill(struct lead *l)
+{
+	int ms;
+
 	/* Without a command there is only the check, which must not delay the failover. */
-	if (l->command) {
-		lead_service_kill(l);
-		lead_process_reap(l);
-		l->check.group = 0;
-	}
-	lead_end(&l->node);
-	if (l->gate_fd > 0)
-		close(l->gate_fd);
-	l->gate_fd = 0;
+	if (!l->command)
+		return 0;
+	ms = lead_kill_step(&l->node, &l->run.since);
+	if (!l->run.since)
+		lead_state(l, "the service does not end: if its disk hangs, repair that or reset this machine");
+	lead_process_reap(l);
+	l->check.group = 0;
+	return ms;
 }
 
 /* @code is the result of running the service. */
@@ -215,12 +208,29 @@ static enum lead_ending service_ending(const struct lead *l, int code)
 	return lead_address_faulty(l) || lead_check_failed(l) ? LEAD_FAILED : orderly;
 }
 
-/* Run the service under the claim @token.  Returns the keeper's exit code, or LEAD_AGAIN. */
-int lead_service_run(struct lead *l, uint64_t token)
+static int service_end(struct lead *l)
+{
+	int code = l->run.code;
+
+	lead_end(&l->node);
+	if (l->gate_fd > 0)
+		close(l->gate_fd);
+	l->gate_fd = 0;
+	l->run.phase = LEAD_PHASE_STANDBY;
+	lead_fit_stopped(l, service_ending(l, code));
+	lead_state(l, "the service has stopped");
+	lead_log_release(l);
+	/* A guard that has stalled in mid-kill would hit the service of the next claim. */
+	lead_process_unguard(l);
+	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;
+}
+
+/* Start the service under the claim @token. */
+void lead_service_start(struct lead *l, uint64_t token)
 {
 	int code = LEAD_AGAIN;
 
-	lead_process_forward_signals(l);
+	l->run = (struct lead_run) { l->command ? LEAD_PHASE_POST_UP : LEAD_PHASE_SERVING };
 	lead_hook_reset(l);
 	if (l->command)
 		lead_check_reset(l);
@@ -234,14 +244,43 @@ int lead_service_run(struct lead *l, uint64_t token)
 		lead_report_begin(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
 	}
-	if (!code) {
+	if (code)
+		stop_begin(l, code);
+	else
 		lead_report_state(l);
-		code = l->command ? post_up_await(l) ?: command_run(l) : addresses_hold(l);
-	}
-	pre_down_run(l);
-	service_end(l);
-	lead_fit_stopped(l, service_ending(l, code));
-	lead_state(l, "the service has stopped");
-	lead_log_release(l);
-	return l->command && (!l->check.command || lead_exit_signal) ? code : LEAD_AGAIN;
+}
+
+/* If the command has exited during this turn, no SIGCHLD would end the sleep. */
+static void service_sleep(struct lead *l, int ms)
+{
+	bool watches = l->run.phase == LEAD_PHASE_SERVING || l->run.phase == LEAD_PHASE_EXITING;
+
+	lead_process_reap(l);
+	if (!l->command || l->service.pid || !watches)
+		lead_sleep(&l->node, ms);
+}
+
+/* One turn of the keeper's loop under a claim.  Returns the keeper's exit code, or LEAD_AGAIN. */
+int lead_service_step(struct lead *l)
+{
+	int ms;
+
+	command_watch(l);
+	right_watch(l);
+	if (!lead_is_stopping(l))
+		serve(l);
+	if (l->run.phase == LEAD_PHASE_PRE_DOWN)
+		await_pre_down(l);
+	lead_process_forward_signals(l);
+	if (l->run.phase == LEAD_PHASE_EXITING)
+		await_exit(l);
+	ms = l->run.phase == LEAD_PHASE_KILLING ? await_kill(l) : lead_tick(&l->node);
+	if (!ms)
+		return service_end(l);
+	lead_report_poll(l);
+	if (lead_is_stopping(l))
+		lead_fit_stopping(l);
+	lead_enforce(&l->node);
+	service_sleep(l, ms);
+	return LEAD_AGAIN;
 }

@@ -31,6 +31,9 @@ static void recall_claim(struct lead *l)
 			own->report = (struct lead_report) {
 				own->token, own->term, l->node.snap.st.node_id, .up = true
 			};
+		/* The record is the older of the two if the keeper has failed to write it. */
+		if (log->report.claim == own->token && log->report.stopping)
+			own->report = log->report;
 		if (!log->claim || !log->released)
 			log->report = own->report;
 	}
@@ -87,6 +90,13 @@ static struct verdict judge_service(struct lead *l)
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
 	if (!lead_log_leader_attended(l))
 		return (struct verdict) { "nowhere", "no raftctl lead is working on the leader" };
+	if (lead_log_current(l) && (l->log.report.stopping || st->transferring))
+		return (struct verdict) {
+			"stopping",
+			"the service is stopping: if that lasts, see raftctl lead's journal on the leader"
+		};
+	if (!leads && st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS)
+		return (struct verdict) { "unknown", "this node's disk hangs: ask the leader" };
 	return by_holder[lead_log_holder(l)];
 }
 

@@ -11,20 +11,6 @@
 #define PATIENCE_MS	3000
 #define PATIENCE_MS_MAX	300000
 
-/**
- * struct turn - the wait for the service; times are ns of CLOCK_MONOTONIC
- * @term: the last term in which this keeper has committed a "here" line
- * @here_at: when it did so
- * @idle_since: since when the leader has been unable to run the service; 0 if it is able
- * @patience_ms: after this time, the keeper asks for another leader
- */
-struct turn {
-	uint64_t term;
-	uint64_t here_at;
-	uint64_t idle_since;
-	uint32_t patience_ms;
-};
-
 /* After a compaction only the leader's fitness shows its keeper, unless a state machine reports. */
 static bool leader_has_keeper(const struct lead *l)
 {
@@ -41,7 +27,7 @@ static bool leader_has_keeper(const struct lead *l)
  * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
  * transfer, hands over to any node.
  */
-static void request_transfer(struct lead *l, struct turn *t)
+static void request_transfer(struct lead *l, struct lead_turn *t)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	bool leads = st->role == RAFT_ROLE_LEADER;
@@ -49,11 +35,12 @@ static void request_transfer(struct lead *l, struct turn *t)
 	struct raft_ioc_transfer result;
 	uint64_t now = raft_clock_ns();
 
-	if (!st->leader || (!leads && leader_has_keeper(l))) {
+	if (!st->leader || (!leads && (leader_has_keeper(l) || l->obstacle))) {
 		t->idle_since = 0;
-		t->patience_ms = PATIENCE_MS;
+		t->patience_ms = 0;
 		return;
 	}
+	t->patience_ms = t->patience_ms ?: PATIENCE_MS;
 	if (!t->idle_since)
 		t->idle_since = now;
 	if (now - t->idle_since < t->patience_ms * RAFT_NS_PER_MS ||
@@ -80,8 +67,19 @@ static void waiting_tell(struct lead *l)
 		lead_state(l, "waits: node %u leads", st->leader);
 }
 
+/* The previous holder ranks lowest until its command has stopped, and may then be fit again. */
+static bool may_be_fitter(const struct lead *l, const struct raft_ioc_peer *p)
+{
+	uint32_t rank = p->flags >> RAFT_PEER_RANK_SHIFT;
+
+	if (p->flags & RAFT_PEER_FIT || rank > l->rank)
+		return true;
+	return l->command && l->features & RAFT_FEATURE_FIT_RANK && p->id == l->log.node &&
+	       p->flags & RAFT_PEER_UNFIT && rank == LEAD_LAST;
+}
+
 /* An unfit leader waits for the kernel to hand over, but not for ever: the transfer may fail. */
-static bool awaits_transfer(const struct lead *l, const struct turn *t)
+static bool awaits_transfer(const struct lead *l, const struct lead_turn *t)
 {
 	uint64_t patience_ms = PATIENCE_MS + 2 * l->node.snap.st.election_timeout_ms;
 	const struct raft_ioc_peer *p;
@@ -89,18 +87,21 @@ static bool awaits_transfer(const struct lead *l, const struct turn *t)
 	if (!*l->unfit || raft_clock_ns() - t->here_at > patience_ms * RAFT_NS_PER_MS)
 		return false;
 	for (p = l->node.snap.peers; p < l->node.snap.peers + l->node.snap.st.n_peers; p++)
-		if ((p->flags & RAFT_PEER_FIT || p->flags >> RAFT_PEER_RANK_SHIFT > l->rank) &&
-		    !(p->flags & (RAFT_PEER_SELF | RAFT_MEMBER_LEARNER)))
+		if (may_be_fitter(l, p) && !(p->flags & (RAFT_PEER_SELF | RAFT_MEMBER_LEARNER)))
 			return true;
 	return false;
 }
 
 /* On a leader with a lease: return 0 if it may claim the service, else the ms to wait. */
-static uint32_t claim_delay(struct lead *l, struct turn *t)
+static uint32_t claim_delay(struct lead *l, struct lead_turn *t)
 {
 	uint64_t spent;
 	uint32_t wait;
 
+	if (l->obstacle) {
+		lead_state(l, "leads, but cannot start the service");
+		return lead_tick(&l->node);
+	}
 	if (t->term != l->node.snap.st.term) {
 		if (!lead_log_here(l))
 			return lead_tick(&l->node);
@@ -131,21 +132,24 @@ static uint32_t claim_delay(struct lead *l, struct turn *t)
 	return MIN(wait - spent, (uint64_t)lead_tick(&l->node));
 }
 
-/* Returns the token, or 0 after a wait that a release in the log cuts short. */
-static uint64_t try_claim(struct lead *l, struct turn *t)
+/* Claim and start the service, or else wait.  A release in the log cuts the wait short. */
+static void try_claim(struct lead *l, struct lead_turn *t)
 {
 	struct pollfd p = { .fd = l->log.fd, .events = POLLIN };
 	int delay = claim_delay(l, t);
 	uint64_t token = delay ? 0 : lead_log_claim(l, !lead_report_is_needed(l));
 
 	t->idle_since = 0;
-	if (!token)
+	if (!token) {
 		poll(&p, 1, delay ?: lead_tick(&l->node));
-	return token;
+		return;
+	}
+	*t = (struct lead_turn) { };
+	lead_service_start(l, token);
 }
 
 /* Returns CTL_OK, or an exit code if the group has ended. */
-static int await_lease(struct lead *l, struct turn *t)
+static int await_lease(struct lead *l, struct lead_turn *t)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	int ret, ms = lead_tick(&l->node);
@@ -161,32 +165,35 @@ static int await_lease(struct lead *l, struct turn *t)
 	return ret ? ctl_fail(RAFT_OP_WAIT, ret, l->node.name, NULL) : CTL_OK;
 }
 
-/* Returns the token of this node's claim, or 0 if the keeper must exit with @code. */
-uint64_t lead_turn_wait(struct lead *l, int *code)
+static const char *find_obstacle(const struct lead *l, int read_error)
 {
-	struct turn t = { .patience_ms = PATIENCE_MS };
-	uint64_t token = 0;
-	bool leased, changed;
+	if (read_error)
+		return "the log cannot be read";
+	return l->node.guard.pid ? NULL : "no guard can be started";
+}
 
-	do {
-		*code = lead_exit_signal ? LEAD_KILLED + lead_exit_signal : lead_process_guard(l);
-		if (*code)
-			break;
-		lead_address_watch(l, false);
-		if (!l->command)
-			lead_check_poll(l);
-		leased = lead_look(&l->node);
-		leased &= !lead_log_read(l);
-		lead_log_note_leader(l);
-		lead_fit_update(l);
-		changed = lead_traits_compare(l);
-		changed |= lead_conflict_note(l, lead_log_current(l));
-		if (changed)
-			lead_notify(l);
-		if (leased)
-			token = try_claim(l, &t);
-		else
-			*code = await_lease(l, &t);
-	} while (!token && !*code);
-	return token;
+/* One turn of the keeper's loop without a claim.  Returns the keeper's exit code, or LEAD_AGAIN. */
+int lead_turn_step(struct lead *l, struct lead_turn *t)
+{
+	bool leased, changed;
+	int read_error;
+
+	if (lead_exit_signal)
+		return LEAD_KILLED + lead_exit_signal;
+	lead_address_watch(l, false);
+	if (!l->command)
+		lead_check_poll(l);
+	leased = lead_look(&l->node);
+	read_error = lead_log_read(l);
+	l->obstacle = find_obstacle(l, read_error);
+	lead_log_note_leader(l);
+	lead_fit_update(l);
+	changed = lead_traits_compare(l);
+	changed |= lead_conflict_note(l, lead_log_current(l));
+	if (changed)
+		lead_notify(l);
+	if (!leased || read_error)
+		return await_lease(l, t) ?: LEAD_AGAIN;
+	try_claim(l, t);
+	return LEAD_AGAIN;
 }

@@ -149,3 +149,14 @@ t_hooks_stop() {
 	is "$(xargs <"$TMP/order")" "/root hook signal" "a hook's HOME, and the order of a stop"
 }
 t "a hook's killed children are reported, and --pre-down comes before the signal of a stop" t_hooks_stop 4
+
+t_hooks_reload() {
+	keepers_up 1 --stop 1s --post-up 'sleep 2' -- sh -c "trap 'echo reloaded >&2' HUP; while :; do sleep 1d & wait; done"
+	keeper_says 1 'still starting'
+	kill -HUP "${keeper[1]}"
+	sleep 4
+	state_is 1 running && ! grep reloaded "$TMP/keeper.1" || fail "the program got an old signal: $(<"$TMP/keeper.1")"
+	kill -HUP "${keeper[1]}"
+	keeper_says 1 reloaded
+}
+t "a reload during --post-up is dropped, and a later one reaches the program" t_hooks_reload 4

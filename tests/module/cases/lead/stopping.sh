@@ -1,0 +1,96 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# stopping.sh - raftctl lead: the status and the rank of a node whose service is slow to stop.
+# machine: um
+
+# shellcheck source=tests/module/holders.sh
+. "$TOP/tests/module/holders.sh"
+
+# stuck_program: the preferred node 1 has the service, and a process of it hangs on its disk.
+stuck_program() {
+	part db 0 1
+	trap 'dmsetup resume db' EXIT
+	mkfifo "$TMP/read"
+	preferred_holder --stop 1s --check "test ! -e $TMP/hung.\$NODE" -- sh -c \
+		"read _ <$TMP/read; exec dd if=/dev/mapper/db of=/dev/null count=1 bs=4k iflag=direct"
+	scrape 2
+	dmsetup suspend --noflush --nolockfs db
+	echo >"$TMP/read"
+}
+
+all_say_stopping() {
+	local i
+	for i in 1 2 3; do
+		state_is $i stopping || fail "node $i says $(ctl $i lead g --status --json)"
+		is "$(metric $i raft_service_running)" 0 "the metric of node $i"
+	done
+}
+
+# keeps_the_lead I SECONDS
+keeps_the_lead() {
+	local term
+	term=$(raft_get g "$1" term)
+	sleep "$2"
+	is "$(raft_get g "$1" leader) $(raft_get g "$1" term)" "$1 $term" "the leader and its term"
+}
+
+t_stuck_program() {
+	stuck_program
+	touch "$TMP/hung.1"
+	keeps_the_lead 1 10
+	keeper_says 1 'does not end.*reset this machine'
+	all_say_stopping
+	alert_fires 2 RaftServiceDown group=g
+	ctl 1 transfer g 2
+	keeps_the_lead 2 7
+	reports 1 running
+	is "$(holder) $(n_starts) $(metric 1 raft_service_fit)" "2 2 0" "the holder, the starts and node 1's fitness"
+	dmsetup resume db
+	keeper_says 1 'the service has stopped'
+}
+t "a program that cannot be killed is not running, stays, and never draws the service back" t_stuck_program 4
+
+t_stuck_more_faults() {
+	stuck_program
+	forks "${keeper[1]}" fail
+	keeps_the_lead 1 10
+	all_say_stopping
+	client_link 1 down
+	kill "${keeper[1]}"
+	keeps_the_lead 1 70
+	all_say_stopping
+	is "$(n_starts)" 1 "the starts"
+	dmsetup resume db
+	reports 1 running
+}
+t "neither a failing fork, a lost link nor SIGTERM moves a program that cannot be killed" t_stuck_more_faults 4
+
+t_slow_stop() {
+	local rc=0
+	mkfifo "$TMP/hook" "$TMP/exit"
+	preferred_holder --pre-down "read _ <$TMP/hook" -- sh -c "trap 'read _ <$TMP/exit; exit 9' TERM; sleep 1d & wait"
+	kill "${keeper[1]}"
+	sleep 1
+	all_say_stopping
+	echo >"$TMP/hook"
+	keeps_the_lead 1 70
+	refused 1 'is stopping' ctl 2 lead g --status
+	pings 4 10.88.0.100 || fail "a program that is finishing its requests has lost the address"
+	echo >"$TMP/exit"
+	wait "${keeper[1]}" || rc=$?
+	is $rc 9 "the keeper's exit code"
+	reports 1 running
+}
+t "a slow shutdown is not running, and keeps its address for as long as it needs" t_slow_stop 4
+
+t_stop_hands_back() {
+	preferred_holder -- sh -c "trap 'sleep 1; exit' TERM; sleep 1d & wait"
+	kill "${keeper[3]}"
+	client_link 2 down
+	keeper_says 2 'link of eth1 is down'
+	ctl 1 transfer g 2
+	keeper_says 1 'the service has stopped'
+	reports 1 running
+	is "$(holder) $(n_starts)" "1 2" "the holder and the starts"
+}
+t "an unfit node waits for the old holder's stop, and hands back without a start" t_stop_hands_back 4
