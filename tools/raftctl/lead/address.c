@@ -26,6 +26,9 @@
 /* A full queue or a lapse of the lease can make a few announcements fail. */
 #define FAILURES_MAX	4
 
+#define ARP_IGNORE_OTHER_SUBNETS	2
+#define ARP_IGNORE_ALL			8
+
 static bool is_unicast(const struct lead_address *a)
 {
 	if (a->family == AF_INET)
@@ -134,7 +137,33 @@ int lead_address_check(const struct lead *l)
 	return CTL_OK;
 }
 
-/* Warn if the machine is in the network of an address, but only on another interface. */
+static int arp_ignore_of(const char *interface)
+{
+	char path[64 + IF_NAMESIZE];
+	int value;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/arp_ignore", interface);
+	f = fopen(path, "re");
+	if (!f)
+		return 0;
+	if (fscanf(f, "%d", &value) != 1)
+		value = 0;
+	fclose(f);
+	return value;
+}
+
+/* With arp_ignore=2, a /32 answers only within the network of another address of its interface. */
+static void arp_ignore_warn(const struct lead_address *a, const struct lead_survey *survey)
+{
+	int all = arp_ignore_of("all"), own = arp_ignore_of(a->interface), value = MAX(all, own);
+
+	if (value == ARP_IGNORE_ALL || (value == ARP_IGNORE_OTHER_SUBNETS && !survey->in_network))
+		ctl_warn("--address %s: it will not answer ARP, because arp_ignore is %d: set net.ipv4.conf.all.arp_ignore and that of %s to 0 or 1",
+			 a->text, value, a->interface);
+}
+
+/* Warn of an address that its neighbours may not reach. */
 void lead_address_doubt(const struct lead *l)
 {
 	const struct lead_address *a;
@@ -142,12 +171,16 @@ void lead_address_doubt(const struct lead *l)
 	char other[IF_NAMESIZE];
 	struct lead_link link;
 
-	lead_for_each_address(&l->node, a)
-		if (!lead_netlink_link(if_nametoindex(a->interface), &link) && link.resolves &&
-		    !lead_netlink_survey(a, &survey) && !survey.in_network && survey.elsewhere &&
-		    if_indextoname(survey.elsewhere, other))
+	lead_for_each_address(&l->node, a) {
+		if (lead_netlink_link(if_nametoindex(a->interface), &link) || !link.resolves ||
+		    lead_netlink_survey(a, &survey))
+			continue;
+		if (!survey.in_network && if_indextoname(survey.elsewhere, other))
 			ctl_warn("--address %s: its network is on %s: is %s the right interface?",
 				 a->text, other, a->interface);
+		if (a->family == AF_INET)
+			arp_ignore_warn(a, &survey);
+	}
 }
 
 /* Has a keeper added the address @m to @interface? */

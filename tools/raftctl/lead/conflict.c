@@ -40,6 +40,22 @@ static void first_answer(const struct lead_node *node, const struct lead_probe *
 				   sizeof(addr)), mac_text(p->answers[i].mac[0], mac));
 }
 
+/* No probe finds a program on the holder's own machine, such as keepalived, that has an address. */
+static void note_own_machine(const struct lead_node *node, struct lead_probe *p)
+{
+	const struct lead_address *a;
+	struct lead_answers *found;
+	struct lead_survey survey;
+
+	lead_for_each_address(node, a) {
+		found = &p->answers[a - node->addresses];
+		if (found->n || lead_netlink_survey(a, &survey) || !survey.foreign)
+			continue;
+		memcpy(found->mac[found->n++], found->link.mac, sizeof(found->link.mac));
+		lead_tell("another program on this machine has added %s too", a->text);
+	}
+}
+
 /* Update @l->conflict from the holder's @report, and warn once.  Returns true if it changed. */
 bool lead_conflict_note(struct lead *l, const struct lead_report *report)
 {
@@ -78,6 +94,7 @@ bool lead_conflict_poll(struct lead *l)
 	p->due = lead_clock() + LEAD_PROBE_STEP_MS * RAFT_NS_PER_MS;
 	if (!lead_probe_step(&l->node, p))
 		return false;
+	note_own_machine(&l->node, p);
 	first_answer(&l->node, p, found);
 	p->streak = strcmp(found, report->conflict) ? p->streak + 1 : 0;
 	if (!p->streak || *report->conflict)

@@ -39,10 +39,15 @@ static void exec_hook(struct lead *l, const char *command)
 	_exit(LEAD_NOT_FOUND);
 }
 
-/* The time limit of the hook that runs. */
-static uint32_t timeout_ms(const struct lead_hooks *h)
+/* The time limit of the hook that runs.  Without a link, clients are waiting for the hand-over. */
+static uint32_t timeout_ms(const struct lead *l)
 {
-	return h->is_up ? h->timeout_ms : MIN(h->timeout_ms, PRE_DOWN_MS_MAX);
+	uint32_t ms = l->hooks.timeout_ms;
+
+	if (l->hooks.is_up)
+		return ms;
+	ms = MIN(ms, PRE_DOWN_MS_MAX);
+	return l->no_link ? MIN(ms, l->node.stop_ms) : ms;
 }
 
 static void start_hook(struct lead *l, const char *option, const char *command)
@@ -52,7 +57,7 @@ static void start_hook(struct lead *l, const char *option, const char *command)
 
 	h->running = option;
 	h->succeeded = false;
-	h->deadline = lead_clock() + timeout_ms(h) * RAFT_NS_PER_MS;
+	h->started_at = lead_clock();
 	lead_fit_report(l, 0);
 	pid = lead_process_fork(l, option);
 	if (!pid)
@@ -72,7 +77,7 @@ static void note_failure(struct lead *l)
 	struct lead_hooks *h = &l->hooks;
 
 	if (h->child.pid)
-		lead_tell("%s timed out after %u ms", h->running, timeout_ms(h));
+		lead_tell("%s timed out after %u ms", h->running, timeout_ms(l));
 	else
 		lead_process_tell_failure(h->running, h->child.status);
 	h->up_failed |= h->is_up;
@@ -86,7 +91,8 @@ static void collect_hook(struct lead *l, bool cancelled)
 	struct lead_hooks *h = &l->hooks;
 
 	lead_process_reap(l);
-	if (h->child.pid && !cancelled && lead_clock() < h->deadline)
+	if (h->child.pid && !cancelled &&
+	    lead_clock() < h->started_at + timeout_ms(l) * RAFT_NS_PER_MS)
 		return;
 	if (h->child.pid)
 		kill(h->child.pid, SIGKILL);

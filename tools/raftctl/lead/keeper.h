@@ -63,7 +63,7 @@ struct lead_check {
  * @up_failed: @up has failed under this claim, and has not succeeded since
  * @down_failed: @down has failed under this claim, and the service was not brought up again
  * @is_up: @up was begun, and @down was not begun since
- * @deadline: when the running hook times out
+ * @started_at: when the running hook began
  * @retry_at: when to repeat @up, or 0
  */
 struct lead_hooks {
@@ -76,7 +76,7 @@ struct lead_hooks {
 	bool up_failed;
 	bool down_failed;
 	bool is_up;
-	uint64_t deadline;
+	uint64_t started_at;
 	uint64_t retry_at;
 };
 

@@ -47,7 +47,8 @@ int lead_validate_service(const struct lead *l, const struct lead_options *opt)
 		ctl_warn("%s: there is no such command", *l->command);
 		return LEAD_NOT_FOUND;
 	}
-	for (name = l->tracked; *name; name++)
+	/* A saved name is no typo, and its interface may appear later, as a tunnel does. */
+	for (name = l->tracked; *name && !opt->saved; name++)
 		if (!if_nametoindex(*name))
 			return ctl_usage("--track-interface: there is no interface \"%s\" here",
 					 *name);

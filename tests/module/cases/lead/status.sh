@@ -74,6 +74,53 @@ t_conflict_enable() {
 }
 t "--enable warns of another holder, and of a wrong interface" t_conflict_enable 4
 
+t_conflict_own_machine() {
+	preferred_holder
+	ip -n n1 addr add 10.88.0.100/24 dev eth1
+	keeper_says 1 'another program on this machine'
+	keeper_says 2 'conflict.*02:00:00:00:00:01 answers for 10.88.0.100'
+	ip -n n1 addr del 10.88.0.100/24 dev eth1
+	keeper_says 1 'no other machine answers'
+	is "$(holder) $(n_starts)" "1 1" "the holder and the starts"
+}
+t "a second copy on the holder's own machine is a conflict" t_conflict_own_machine 4
+
+answers_arp() { ip -n n4 neigh flush all; pings 4 "$1"; }
+
+t_arp_ignore() {
+	local apart=(--address 10.99.0.100/24%eth1)
+	client_net_up
+	ip -n n4 addr add 10.99.0.4/24 dev eth1
+	ns 1 sysctl -qw net.ipv4.conf.all.arp_ignore=2
+	keepers_up 1 "${apart[@]}"
+	reports 1 running
+	refused 0 '10.99.0.100.*arp_ignore is 2' enable_on 1 "${ADDRESSES[@]}" "${apart[@]}"
+	is "$(grep -c arp_ignore "$TMP/err")" 1 "the addresses with a warning"
+	answers_arp 10.88.0.100 || fail "an address without a warning is silent"
+	ns 1 sysctl -qw net.ipv4.conf.all.arp_ignore=1
+	answers_arp 10.99.0.100 || fail "the advice does not help"
+	is "$(enable_on 1 "${apart[@]}" 2>&1 >/dev/null)" "" "the warnings after the advice"
+	ns 1 sysctl -qw net.ipv4.conf.eth1.arp_ignore=8
+	refused 0 '10.88.0.100.*arp_ignore is 8' enable_on 1 "${ADDRESSES[@]}"
+}
+t "--enable warns of exactly the addresses that arp_ignore silences" t_arp_ignore 4
+
+wan_up() { ip -n n1 link add wan up type veth peer name far; ip -n n1 link set far up; }
+
+t_track_missing() {
+	rm -rf /run/raft
+	cluster g 1
+	refused 2 'no interface "wan"' enable_on 1 --track-interface wan --post-up true
+	wan_up
+	enable_on 1 --track-interface wan --post-up true
+	ip -n n1 link del wan
+	on_machine 1 'exec raftctl lead g --saved' 2>"$TMP/keeper.1" &
+	keeper_says 1 'the link of wan is down'
+	wan_up
+	reports 1 running
+}
+t "a saved service waits for a tracked interface that is missing" t_track_missing 1
+
 t_starting() {
 	local i first
 	keepers_up 3 --check "test ! -e $TMP/slow" --start 600s -- sleep 1d
