@@ -13,6 +13,7 @@
 #define SECOND		(1000 * CASE_MS)
 #define OUTAGE_MAX	15	/* seconds: enough to try every node */
 #define SETTLED		200	/* seconds */
+#define DAY		(24 * 3600)
 #define START_BYTES	20480
 
 /* The faults of a node.  With a program, CHECK means that it fails soon after its start. */
@@ -22,6 +23,7 @@ struct keeper {
 	unsigned int faults;
 	u32 priority;
 	unsigned int start_takes;	/* seconds until a start succeeds or fails */
+	unsigned int lasts;		/* with CHECK: seconds for which the program then runs */
 	u64 started_at;
 	struct lead_facts facts;
 	struct lead_history history;
@@ -39,6 +41,8 @@ static struct world {
 	u64 log_room;
 	unsigned int busy;	/* the cores run for so many more ticks */
 	unsigned int moves;
+	u64 claim;
+	bool given_up;
 	void *allocs[64];
 	unsigned int n_allocs;
 } w;
@@ -99,8 +103,7 @@ static enum lead_holder holder_state(void)
 		return LEAD_HOLDER_NONE;
 	if (w.leader->fitness != RAFT_FIT)
 		return LEAD_HOLDER_UNFIT;
-	return w.leader->faults || w.leader->facts.starting ? LEAD_HOLDER_STARTING :
-							      LEAD_HOLDER_RUNNING;
+	return w.leader->facts.starting ? LEAD_HOLDER_STARTING : LEAD_HOLDER_RUNNING;
 }
 
 static void service_start(struct keeper *k)
@@ -111,6 +114,8 @@ static void service_start(struct keeper *k)
 	k->started_at = w.now;
 	w.moves += w.last_holder && w.last_holder != k;
 	w.last_holder = k;
+	w.claim++;
+	w.given_up = false;
 	if (w.log_room != UINT64_MAX)
 		w.log_room -= min(w.log_room, (u64)START_BYTES);
 }
@@ -120,6 +125,7 @@ static void service_stop(struct keeper *k, bool failed)
 	struct lead_facts *f = &k->facts;
 	enum lead_ending orderly = f->no_link || f->sick ? LEAD_LEFT_UNFIT : LEAD_ENDED;
 
+	w.given_up = k == w.leader;
 	f->serves = false;
 	f->failing = false;
 	f->starting = false;
@@ -131,7 +137,8 @@ static void service_run(struct keeper *k)
 {
 	if (w.now < k->started_at + k->start_takes)
 		return;
-	if (w.has_command && (k->faults & (CHECK | HOOK)) == CHECK) {
+	if (w.has_command && (k->faults & (CHECK | HOOK)) == CHECK &&
+	    w.now >= k->started_at + k->start_takes + k->lasts) {
 		service_stop(k, true);
 		return;
 	}
@@ -142,11 +149,17 @@ static void service_run(struct keeper *k)
 static void keeper_tick(struct keeper *k)
 {
 	struct lead_facts *f = &k->facts;
+	const struct keeper *other;
 
 	f->now = w.now * SECOND;
 	f->has_command = w.has_command;
 	f->has_address = !w.hooks_only;
 	f->n_nodes = CASE_NODES;
+	f->n_keepers = 0;
+	for_each_keeper(other)
+		f->n_keepers += !(other->faults & ABSENT);
+	f->given_up = w.given_up;
+	f->leader_saw_work = w.leader->history.has_worked;
 	f->no_link = k->faults & LINK;
 	f->sick = !w.has_command && k->faults & CHECK;
 	f->log_room = w.log_room;
@@ -158,6 +171,7 @@ static void keeper_tick(struct keeper *k)
 		service_run(k);
 	else if (k == w.leader && f->now >= lead_restart_at(&k->history, f))
 		service_start(k);
+	f->claim = w.claim;
 	lead_history_observe(&k->history, f);
 }
 
@@ -253,7 +267,7 @@ static const char *const properties[] = {
 	"if a node can serve, one does",
 	"among nodes with working links, a passing check wins",
 	"an address is on a node with a working link",
-	"after each node was tried, an address stays, and a program moves rarely",
+	"after each node was tried, the service moves rarely",
 	"the service recovers when the faults end",
 };
 
@@ -294,7 +308,8 @@ static void try_faults(void)
 	/* Longer than the longest pause. */
 	longest_outage(320, 0);
 	judge(SETTLES, w.has_command ? w.moves <= moves + 2 * CASE_NODES :
-				       w.moves == moves && (!same || moves <= CASE_NODES));
+				       w.moves <= moves + CASE_NODES &&
+				       (!same || moves <= CASE_NODES));
 	for_each_keeper(k)
 		k->faults &= ABSENT;
 	longest_outage(60, 0);
@@ -347,8 +362,22 @@ static void test_another_try(void)
 	longest_outage(320, 0);
 	ok(w.leader == k, "a program reaches a standby that was repaired");
 	k = all_tried(false);
-	longest_outage(24 * 3600, 0);
-	ok(w.moves == 2, "an address stays for a day while its hook fails everywhere");
+	k->faults = 0;
+	longest_outage(300 - SETTLED, 0);
+	ok(w.leader == k, "so does an address within 5 minutes, although its hook has never worked");
+	all_tried(false);
+	longest_outage(3600, 0);
+	ok(w.moves <= 8, "a hook that fails everywhere moves an address a few times in an hour");
+	longest_outage(DAY, 0);
+	w.moves = 0;
+	longest_outage(DAY, 0);
+	ok(w.moves && w.moves <= CASE_NODES, "later it tries each node once a day");
+	k = w.keepers + (w.leader == w.keepers);
+	k->faults = 0;
+	w.leader->history.has_worked = true;
+	longest_outage(320, 0);
+	ok(w.leader == k, "retries are frequent if any keeper has seen the service work");
+	k = all_tried(false);
 	k->faults = LINK;
 	longest_outage(10, 0);
 	k->faults = 0;
@@ -400,7 +429,7 @@ static unsigned int starts_of_broken_favorite(bool has_command, unsigned int fau
 	world_new(has_command, -1);
 	w.keepers[0].faults = fault;
 	w.keepers[0].start_takes = start_takes;
-	longest_outage(24 * 3600, 0);
+	longest_outage(DAY, 0);
 	return (w.moves + 1) / 2;
 }
 
@@ -425,6 +454,77 @@ static void test_broken_favorite(void)
 	k->faults = 0;
 	longest_outage(60, 0);
 	ok(w.leader == k, "a node on which the service has worked starts with a short pause again");
+
+	world_new(true, -1);
+	k->faults = CHECK;
+	k->lasts = 30;
+	longest_outage(DAY, 0);
+	ok(w.moves < 32, "a preferred node whose program soon dies rarely takes a working service");
+}
+
+static void set_all_faults(unsigned int faults)
+{
+	struct keeper *k;
+
+	for_each_keeper(k)
+		k->faults = faults;
+}
+
+/* All programs fail for @seconds, three times.  Are all nodes fit 5 minutes after the last time? */
+static bool fit_after_outages(int slope, unsigned int start_takes, unsigned int lasts,
+			      unsigned int seconds)
+{
+	struct keeper *k;
+	int i;
+
+	world_new(true, slope);
+	for_each_keeper(k) {
+		k->start_takes = start_takes;
+		k->lasts = lasts;
+	}
+	for (i = 0; i < 3; i++) {
+		longest_outage(start_takes + 400, 0);
+		set_all_faults(CHECK);
+		longest_outage(seconds, 0);
+		set_all_faults(0);
+	}
+	longest_outage(300, 0);
+	for_each_keeper(k) {
+		if (k->fitness == RAFT_FIT)
+			continue;
+		printf("# slope %d, start %u s, run %u s, outage %u s: a pause of %llu s\n", slope,
+		       start_takes, lasts, seconds, k->history.pause_ms / 1000ULL);
+		return false;
+	}
+	return true;
+}
+
+static void test_shared_outage(void)
+{
+	bool glimpse = true, brief = true, slow = true;
+	unsigned int seconds;
+	struct keeper *k;
+	int slope;
+
+	for (slope = -1; slope <= 1; slope++) {
+		for (seconds = 20; seconds < 6000; seconds *= 2) {
+			glimpse &= fit_after_outages(slope, 0, 2, seconds);
+			brief &= fit_after_outages(slope, 0, 30, seconds);
+			slow &= fit_after_outages(slope, 60, 0, seconds);
+		}
+	}
+	ok(glimpse, "all nodes are fit within 5 minutes of a shared outage");
+	ok(brief, "also if each program ran for half a minute");
+	ok(slow, "also if each start took a minute to fail");
+
+	world_new(true, -1);
+	set_all_faults(CHECK);
+	for_each_keeper(k)
+		k->start_takes = 600;
+	longest_outage(3600, 0);
+	w.keepers[2].faults = 0;
+	longest_outage(3 * 620, 0);
+	ok(w.keepers[2].history.has_worked, "two broken preferred nodes leave the third its turn");
 }
 
 static void test_scarce_log(void)
@@ -458,6 +558,7 @@ int main(void)
 	test_another_try();
 	test_broken_standbys();
 	test_broken_favorite();
+	test_shared_outage();
 	test_scarce_log();
 	world_free();
 	return tap_done();

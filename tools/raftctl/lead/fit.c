@@ -24,6 +24,17 @@ static bool is_failing(const struct lead *l)
 	       (l->command && l->fence && lead_check_failed(l));
 }
 
+static uint32_t count_keepers(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_peer *p;
+	uint32_t n = 0;
+
+	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++)
+		n += p->flags & (RAFT_PEER_FIT | RAFT_PEER_UNFIT) &&
+		     !(p->flags & RAFT_MEMBER_LEARNER);
+	return n;
+}
+
 static struct lead_facts facts_of(const struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
@@ -35,6 +46,7 @@ static struct lead_facts facts_of(const struct lead *l)
 		.has_address = l->node.n_addresses,
 		.preempt_ms = l->preempt_ms,
 		.n_nodes = st->n_peers,
+		.n_keepers = count_keepers(&l->node.snap),
 		.serves = serves,
 		.claimed = leads && l->record.term == st->term,
 		.no_link = l->no_link,
@@ -45,6 +57,9 @@ static struct lead_facts facts_of(const struct lead *l)
 		.log_full = st->state & RAFT_STATUS_FULL,
 		.log_room = lead_log_room(l),
 		.holder = leads || serves ? LEAD_HOLDER_NONE : lead_log_holder(l),
+		.claim = serves ? l->record.token : l->log.claim,
+		.given_up = l->log.given_up,
+		.leader_saw_work = l->log.saw_work && lead_log_leader_attended(l),
 	};
 }
 

@@ -176,9 +176,11 @@ struct lead_record {
  * @gate_ms: the shorter wait if the service is only an address behind a gate, else 0
  * @superseded_at: when a later leader was first seen, ns of CLOCK_MONOTONIC; 0 if none was
  * @released: the service has stopped since
+ * @given_up: its stop began in the term of the claim, so no hand-over was the cause
  * @present: index of the last line of a leader that says that a keeper runs there, 0 if none
  * @present_term: its term
  * @reports: that keeper reports its fitness to the kernel
+ * @saw_work: that keeper has seen the service work
  * @traits: of that keeper
  * @report: of the last claim, even if that claim has been compacted
  * @foreign: the log has other commands than the keepers'
@@ -194,9 +196,11 @@ struct lead_log {
 	uint32_t gate_ms;
 	uint64_t superseded_at;
 	bool released;
+	bool given_up;
 	uint64_t present;
 	uint64_t present_term;
 	bool reports;
+	bool saw_work;
 	struct lead_traits traits;
 	struct lead_report report;
 	bool foreign;

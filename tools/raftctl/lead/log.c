@@ -12,7 +12,7 @@
  * wait that is then enough.  "set=" has the three numbers of struct lead_traits.  "up=0" says
  * that the service is starting until a report says otherwise, or with "stopping=1" that its stop
  * has begun.  A report begins like a "here" line, so that every module compacts it, but older
- * keepers cannot parse it and skip it.
+ * keepers cannot parse it and skip it.  "worked=1" says that the keeper has seen the service work.
  *
  * The kernel knows how these lines begin, and compacts them: kmod/group/service_log.c.
  *
@@ -71,6 +71,7 @@ static bool report_take(struct lead_log *log, const char *text, uint64_t record_
 	report.up = up;
 	report.stopping = strstr(text, " stopping=1");
 	log->report = report;
+	log->given_up = report.stopping;
 	/* The claim has been compacted, and the report is the only sign of its keeper. */
 	if (!log->claim && !log->present) {
 		log->present = claim;
@@ -105,6 +106,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 	text[r->len] = '\0';
 	if (sscanf(text, "lead release line=%llu", &line) == 1) {
 		log->released |= line == log->claim;
+		log->given_up |= line == log->claim && r->term == log->term;
 		if (line == log->present)
 			log->present = 0;
 		if (line == log->report.claim)
@@ -125,9 +127,12 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		log->term = term;
 		log->superseded_at = 0;
 		log->released = false;
+		log->given_up = false;
 		log->report = (struct lead_report) { r->index, term, node, !strstr(text, " up=0") };
-	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) != 2 ||
-		   term != r->term) {
+	} else if (sscanf(text, "lead here node=%u term=%llu", &node, &term) == 2 &&
+		   term == r->term) {
+		log->saw_work = strstr(text, " worked=1");
+	} else {
 		return true;
 	}
 	log->present = r->index;
@@ -222,7 +227,8 @@ uint64_t lead_log_here(struct lead *l)
 
 	extend_report(l);
 	index = lead_line_propose(&l->node, st->term, "lead here node=%u term=%llu%s", st->node_id,
-				  (unsigned long long)st->term, own_words(l, ""));
+				  (unsigned long long)st->term,
+				  own_words(l, l->history.has_worked ? " worked=1" : ""));
 	return line_note(l, lead_log_read(l) ? 0 : index);
 }
 

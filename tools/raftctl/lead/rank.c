@@ -17,13 +17,16 @@
 
 #define FIRST_PAUSE_MS		10000
 #define LONGEST_PAUSE_MS	300000
-#define BROKEN_PAUSE_MS		(24 * 3600 * 1000ULL)
+#define DAY_MS			(24 * 3600 * 1000ULL)
 #define PAUSE_PER_START		10	/* the least ratio of a pause to the failed start */
 #define FIRST_RESTART_MS	1000
 #define LONGEST_RESTART_MS	30000
-#define OUTAGE_OVER_MS		10000	/* a service that has run for so long works */
+#define WORKED_MS		10000	/* a service that has run for so long has worked */
+#define YIELD_MS		10000	/* for a standby that has waited longer to take its turn */
+#define FIRST_UNPROVEN_MS	240000
+#define UNPROVEN_GROWTH		4
 #define RESTARTS_PER_TRY	10	/* a standby waits this many times as long as the holder */
-#define WEEK_MS			(7 * 24 * 3600 * 1000ULL)
+#define WEEK_MS			(7 * DAY_MS)
 #define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
 #define SCARCE_STARTS		16
 
@@ -115,17 +118,42 @@ struct lead_standing lead_rank(const struct lead_history *h, const struct lead_f
 					standing(LEAD_LAST, s.cause);
 }
 
+static bool is_busy_elsewhere(const struct lead_facts *f)
+{
+	return f->holder == LEAD_HOLDER_STARTING || f->holder == LEAD_HOLDER_RUNNING;
+}
+
+/* Does the status say "running"? */
+static bool is_running(const struct lead_facts *f)
+{
+	if (f->serves)
+		return !f->starting && !f->failing && !f->sick && !f->no_link;
+	return f->holder == LEAD_HOLDER_RUNNING;
+}
+
+static bool works(const struct lead_history *h, const struct lead_facts *f)
+{
+	return !within(f, h->running_since, WORKED_MS);
+}
+
+/* An address may answer although its hook has always had a wrong exit status. */
+static uint64_t retry_ms(const struct lead_history *h, const struct lead_facts *f)
+{
+	if (f->has_address && !f->has_command && !h->has_worked && !f->leader_saw_work)
+		return h->unproven_ms;
+	return MIN(RESTARTS_PER_TRY * h->restart_ms, LONGEST_PAUSE_MS);
+}
+
 /* The fault of a standby may have passed, while the holder's is permanent. */
 static bool retry_is_due(const struct lead_history *h, const struct lead_facts *f)
 {
-	/* The address may answer although its hook has always had a wrong exit status. */
-	if (f->has_address && !f->has_command && !h->has_worked)
-		return false;
 	/* A preferred node would interrupt a start that may yet succeed. */
-	if (f->holder == LEAD_HOLDER_STARTING || f->holder == LEAD_HOLDER_RUNNING)
+	if (is_busy_elsewhere(f))
 		return false;
-	return f->now >= lead_restart_at(h, f) &&
-	       !within(f, h->failed_at, MIN(RESTARTS_PER_TRY * h->restart_ms, LONGEST_PAUSE_MS));
+	/* Two preferred nodes whose starts fail slowly would take turns for ever. */
+	if (!h->others_tried && within(f, h->idle_since, YIELD_MS))
+		return false;
+	return f->now >= lead_restart_at(h, f) && !within(f, h->failed_at, retry_ms(h, f));
 }
 
 static bool deserves_another_try(const struct lead_history *h, const struct lead_facts *f)
@@ -133,34 +161,52 @@ static bool deserves_another_try(const struct lead_history *h, const struct lead
 	/* The start may have failed only for lack of the link, or of the local server. */
 	if ((h->no_link && !f->no_link) || (h->sick && !f->sick))
 		return true;
-	return retry_is_due(h, f) || !within(f, h->running_since, OUTAGE_OVER_MS);
+	return retry_is_due(h, f) || works(h, f);
 }
 
-static void observe_service(struct lead_history *h, const struct lead_facts *f)
+static void observe_run(struct lead_history *h, const struct lead_facts *f)
 {
-	bool works = f->serves && !f->starting && !f->failing;
+	bool elsewhere = f->holder != LEAD_HOLDER_NONE;
 
-	h->ran_elsewhere |= f->holder == LEAD_HOLDER_RUNNING;
-	h->has_worked |= works || h->ran_elsewhere;
+	if ((f->serves || elsewhere) && f->claim != h->claim) {
+		h->claim = f->claim;
+		h->running_since = f->now;
+		h->run_ms = 0;
+		h->starts_elsewhere += elsewhere;
+	}
+	if (is_running(f))
+		h->run_ms = (f->now - h->running_since) / RAFT_NS_PER_MS;
+	else
+		h->running_since = f->now;
+	h->has_worked |= works(h, f);
+	if (elsewhere) {
+		h->others_tried = h->starts_elsewhere + 1 >= f->n_keepers;
+		h->interrupted_ms = works(h, f) ? h->run_ms : 0;
+	}
+	if (f->given_up)
+		h->interrupted_ms = 0;
+}
+
+static void observe_own_service(struct lead_history *h, const struct lead_facts *f)
+{
 	if (!f->serves)
 		h->serves_since = f->now;
 	if (!f->starting)
 		h->start_ms = 0;
 	else if (!f->failing)
 		h->start_ms = (f->now - h->serves_since) / RAFT_NS_PER_MS;
-	if (!works)
-		h->works_since = f->now;
-	if (!within(f, h->works_since, LONGEST_PAUSE_MS))
+	if (f->serves && h->run_ms >= LONGEST_PAUSE_MS)
 		h->pause_ms = 0;
 }
 
 void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 {
-	observe_service(h, f);
+	observe_run(h, f);
+	observe_own_service(h, f);
 	if (f->no_link || f->sick)
 		h->good_since = f->now;
-	if (f->holder != LEAD_HOLDER_RUNNING)
-		h->running_since = f->now;
+	if (is_busy_elsewhere(f))
+		h->idle_since = f->now;
 	if (f->holder != LEAD_HOLDER_UNFIT)
 		h->unfit_since = f->now;
 	if (!lead_scarce_delay_ms(f->log_room))
@@ -175,7 +221,8 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 
 /*
  * A preferred node takes the service back after its pause.  If the service cannot start there, each
- * try interrupts a working service, so that pause grows much further.
+ * try interrupts a working service, so that pause grows much further.  A fault that all nodes share
+ * is different: the previous holder has failed too, or its service had not run much longer.
  */
 static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 {
@@ -183,7 +230,7 @@ static uint64_t next_pause_ms(const struct lead_history *h, bool interrupted)
 
 	if (h->tried)
 		ms = MAX(ms, PAUSE_PER_START * h->start_ms);
-	return MIN(ms, h->tried && interrupted ? BROKEN_PAUSE_MS : LONGEST_PAUSE_MS);
+	return MIN(ms, h->tried && h->pause_ms && interrupted ? DAY_MS : LONGEST_PAUSE_MS);
 }
 
 /* After a fault both delays double, unless they have long been over.  A failed start is no rest. */
@@ -192,10 +239,12 @@ void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 {
 	uint64_t over = MAX(h->failed_at + h->pause_ms * RAFT_NS_PER_MS, lead_restart_at(h, f));
 	uint64_t least_ms = MAX(repeat_delay_ms(h, f), FIRST_RESTART_MS);
-	bool interrupted = h->ran_elsewhere;
+	bool interrupted = h->interrupted_ms > 2 * h->run_ms;
 
 	h->tried = ending == LEAD_FAILED;
-	h->ran_elsewhere = false;
+	h->interrupted_ms = 0;
+	h->starts_elsewhere = 0;
+	h->others_tried = false;
 	h->running_since = f->now;
 	h->unfit_since = f->now;
 	if (ending == LEAD_ENDED)
@@ -206,5 +255,7 @@ void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 	}
 	h->pause_ms = next_pause_ms(h, interrupted);
 	h->restart_ms = h->tried ? MIN(MAX(2 * h->restart_ms, least_ms), longest_restart_ms(f)) : 0;
+	if (h->tried)
+		h->unproven_ms = MIN(UNPROVEN_GROWTH * h->unproven_ms, DAY_MS) ?: FIRST_UNPROVEN_MS;
 	h->failed_at = f->now;
 }

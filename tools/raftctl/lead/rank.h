@@ -68,6 +68,7 @@ enum lead_ending {
  * @has_address: the service has a floating address
  * @preempt_ms: --preempt-delay
  * @n_nodes: the number of members
+ * @n_keepers: the number of members with a keeper
  * @serves: the service is on this node
  * @claimed: this node leads, and has started the service in this term
  * @no_link: a link that the service needs is down
@@ -78,6 +79,9 @@ enum lead_ending {
  * @log_full: the log has no room for a claim
  * @log_room: the free bytes of a log that is due for compaction, else UINT64_MAX
  * @holder: the state of the service if another node leads
+ * @claim: the last known claim of any node
+ * @given_up: the service of @claim was stopped while its node still led
+ * @leader_saw_work: the leader's keeper has seen the service work
  */
 struct lead_facts {
 	uint64_t now;
@@ -85,6 +89,7 @@ struct lead_facts {
 	bool has_address;
 	uint32_t preempt_ms;
 	uint32_t n_nodes;
+	uint32_t n_keepers;
 	bool serves;
 	bool claimed;
 	bool no_link;
@@ -95,6 +100,9 @@ struct lead_facts {
 	bool log_full;
 	uint64_t log_room;
 	enum lead_holder holder;
+	uint64_t claim;
+	bool given_up;
+	bool leader_saw_work;
 };
 
 /**
@@ -103,15 +111,20 @@ struct lead_facts {
  * @pause_ms: for how long after @failed_at it leaves the service to a fit node
  * @restart_ms: for how long after @failed_at it may not start the service
  * @tried: the last start here has failed, and the service has not worked anywhere since
- * @has_worked: the service has worked on some node
- * @ran_elsewhere: it has worked on another node since it last stopped here
+ * @has_worked: this keeper has seen the service work on some node
+ * @unproven_ms: the wait for another try of an address whose hook has not been seen to work
+ * @claim: the last claim that was seen in force
+ * @starts_elsewhere: the starts on other nodes since the service last stopped here
+ * @others_tried: those are as many as there are other keepers
+ * @run_ms: the length of the last unbroken run under @claim
+ * @interrupted_ms: @run_ms of the last other holder; 0 if its service ended through a fault
  * @start_ms: for how long the last start here was pending; 0 if it has succeeded
  * @serves_since: since when the service has been on this node
- * @works_since: since when it has been working here
  * @no_link: as in the previous facts
  * @sick: likewise
  * @good_since: since when the links and the check have been good
- * @running_since: since when the service has been running on another node
+ * @running_since: since when the service has been running, on any node
+ * @idle_since: since when no other node has been starting or running it
  * @unfit_since: since when the service has been on another node that is unfit
  * @scarce_since: since when the log has been nearly full
  */
@@ -121,14 +134,19 @@ struct lead_history {
 	uint64_t restart_ms;
 	bool tried;
 	bool has_worked;
-	bool ran_elsewhere;
+	uint64_t unproven_ms;
+	uint64_t claim;
+	uint32_t starts_elsewhere;
+	bool others_tried;
+	uint64_t run_ms;
+	uint64_t interrupted_ms;
 	uint64_t start_ms;
 	uint64_t serves_since;
-	uint64_t works_since;
 	bool no_link;
 	bool sick;
 	uint64_t good_since;
 	uint64_t running_since;
+	uint64_t idle_since;
 	uint64_t unfit_since;
 	uint64_t scarce_since;
 };

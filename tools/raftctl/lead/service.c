@@ -243,6 +243,7 @@ void lead_service_start(struct lead *l, uint64_t token)
 			   lead_token(l, token));
 		lead_report_begin(l, token);
 		code = lead_fence_arm(l, token) ?: lead_address_add(l);
+		lead_fit_update(l);
 	}
 	if (code)
 		stop_begin(l, code);

@@ -45,7 +45,7 @@ t "a keeper that was frozen is unfit until a new check passes" t_old_check 4
 
 t_status_hung_log() {
 	preferred_holder
-	echo disk-hang >"$(hooks 2)"
+	echo stall >"$(hooks 2)"
 	ctl 1 propose -g g 'a write'
 	reports 2 unknown
 	state_is 3 running || fail "a healthy standby says $(ctl 3 lead g --status --json)"

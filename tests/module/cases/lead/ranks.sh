@@ -74,6 +74,59 @@ t_rank_broken_favorite() {
 }
 t "a slow failed start lengthens the pause, and a restart ends it" t_rank_broken_favorite
 
+t_rank_shared_outage() {
+	local i
+	rm -rf /run/raft
+	ADDRESSES=()
+	cluster g 3
+	# As the unit does, restart a keeper that has exited.
+	for i in 1 2 3; do
+		while [ ! -e "$TMP/over" ]; do
+			hold $i -- sh -c "test -e $TMP/mended && exec sleep 1d; sleep 1; exit 1"
+			wait $! || sleep 1
+		done &
+	done
+	trap 'touch "$TMP/over"' EXIT
+	sleep 150
+	touch "$TMP/mended"
+	sleep 40
+	reports 1 running
+	is "$(cat "$TMP"/keeper.* | grep -oP 'pausing for \K\d+' | sort -n | tail -n 1)" 300 "the longest pause"
+}
+t "a program that exits everywhere makes no node pause for more than 5 minutes" t_rank_shared_outage
+
+# only_standbys_mended: the hook has failed on all nodes, and now fails only on the holder.
+only_standbys_mended() {
+	local i
+	for i in 1 2 3; do keeper_says $i '--post-up exited with status 1'; done
+	sleep 2
+	for i in 1 2 3; do has_address $i || touch "$TMP/works.$i"; done
+}
+
+t_rank_never_worked() {
+	keepers_up 3 --post-up "test -e $TMP/works.\$NODE"
+	only_standbys_mended
+	sleep 240
+	reports 1 running
+}
+t "standbys are tried again although no keeper has seen the hook work" t_rank_never_worked 4
+
+t_rank_holder_saw_work() {
+	touch "$TMP/works.1"
+	preferred_holder --post-up "test -e $TMP/works.\$NODE"
+	sleep 11
+	kill "${keeper[2]}" "${keeper[3]}"
+	wait "${keeper[2]}" "${keeper[3]}" || :
+	rm "$TMP/works.1"
+	ip -n n1 addr del 10.88.0.100/32 dev eth1
+	keeper_says 1 '--post-up has failed'
+	hold 2 --post-up "test -e $TMP/works.2"
+	keeper_says 2 'has not worked anywhere'
+	touch "$TMP/works.2"
+	reports 1 running
+}
+t "a restarted standby is soon tried again if the holder has seen the hook work" t_rank_holder_saw_work 4
+
 # verdicts RESULT...: what the keeper says while its checks have these results, each named by its number.
 verdicts() {
 	printf '%s\n' "$@" | cat -n >"$TMP/results"
