@@ -64,6 +64,8 @@ def run(seed, workload):
             if m.runs():
                 m.run("raftctl status demo")
             script.note("\n".join(read(f"daemons.{m.number}").splitlines()[-20:]))
+    if d.workload:
+        d.workload.close()
     for m in d.machines:
         m.release_device()
     print(json.dumps({"seed": seed, "failure": failure, "counts": d.counts,

@@ -120,6 +120,9 @@ class Workload:
     def finish(self):
         """Check rule 6 on the repaired group, beyond write() and read()."""
 
+    def close(self):
+        """The seed has passed or failed.  End any fault that would outlast its namespaces."""
+
 
 def load():
     for folder in "steps", "workloads":

@@ -7,15 +7,19 @@ import os
 import random
 import re
 import signal
+import socket
 from pathlib import Path
 
 from drill import is_changing, is_quorum, voters
-from machine import start, wait
+from machine import libc, start, wait
 from plugin import require, skip_unless, step
 from workloads.log import Log
 
 FAILOVER = 13       # seconds: a frozen keeper's report, an election, and the longest wait
 RETRIES = 75        # seconds more if starts can fail: the longest restart delay, and a try of each
+BACKOFF = 300       # seconds, until the retries of restarted keepers are minutes apart
+CHECK_FAILS = 8     # seconds: three checks that time out, and a margin
+SERVER = ("10.88.0.100", 7777)      # see server.c
 HOOKS = ("works", "is slow", "fails on some", "fails on all")
 CLIENT = "nsenter --net=/run/netns/client module-asker 400 ping arp >answers"
 
@@ -25,16 +29,37 @@ def noted(name):
     return [(int(a), int(b)) for a, b in re.findall(r"(\d+) (\d+)\n", Path(name).read_text())]
 
 
+def client_socket():
+    with open("/proc/self/ns/net") as outside, open("/run/netns/client") as client:
+        libc("setns", client.fileno(), 0)
+        try:
+            return socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        finally:
+            libc("setns", outside.fileno(), 0)
+
+
+def program_answers():
+    with client_socket() as client:
+        client.settimeout(0.5)
+        client.sendto(b"?", SERVER)
+        try:
+            return bool(client.recv(1))
+        except TimeoutError:
+            return False
+
+
 class Floating(Log):
     name = "floating"
     weight = 1
-    programs = ("build/module-asker",)
+    programs = ("build/module-asker", "build/drill-server")
     log_size = "4M"
 
     def __init__(self, d):
         super().__init__(d)
         self.keepers = {}       # machine: pid
         self.unplugged, self.sick, self.frozen = set(), set(), set()
+        self.forkless = set()   # These machines are sick too, which no check can find.
+        self.hung = {}          # machine: the suspended device under its program
         self.checked = set()    # A check costs a process each second, so few keepers have one.
         self.draw_service(random.Random(f"{d.seed} service"))
         links = ["netns add client", "link add br1 up type bridge mcast_snooping 0 forward_delay 0"]
@@ -77,15 +102,34 @@ class Floating(Log):
         work = "sleep 4" if self.hook == "is slow" else f"test ! -e broken.{m.number}"
         options = f"--pre-down true --post-up '{note}starts; {work} && {note}ready'"
         if m in self.checked:
-            options += f" --check 'test ! -e sick.{m.number}'" + " --start 2s" * self.has_program
+            probe = " && exec drill-server" * self.has_program
+            options += f" --check 'test ! -e sick.{m.number}{probe}'"
+            options += " --start 2s" * self.has_program
         if self.has_program:
-            options += f" --stop 2s -- sh -c '{note}programs; exec sleep 1d'"
+            options += f" --stop 2s -- sh -c '{note}programs; exec drill-server disk.{m.number}'"
         self.keepers[m] = m.spawn(f"exec raftctl lead demo --address 10.88.0.100/24%eth1 {options}")
 
     def stop(self, m):
+        self.resume_disk(m)
         super().stop(m)
+        self.forkless.discard(m)
         self.keepers.pop(m, None)
         self.frozen.discard(m)
+
+    def resume_disk(self, m):
+        if name := self.hung.pop(m, None):
+            self.d.script.run(f"rm disk.{m.number} && dmsetup resume {name} && "
+                              f"dmsetup remove --deferred {name}")
+
+    def close(self):
+        for m in list(self.hung):
+            self.resume_disk(m)
+
+    def set_scheduler(self, m, options):
+        self.d.script.add(f"chrt {options} -p 0 $(ip netns pids n{m.number} | "
+                          'grep -xF "$(pgrep -x raftctl)")')
+        result = self.d.script.capture(f"chrt {options} -p 0 {self.keepers[m]}", 60)
+        assert not result.status, result.text
 
     def signal(self, m, number):
         self.d.script.add(f"signal_daemon {m.number} raftctl {number.name}")
@@ -95,14 +139,37 @@ class Floating(Log):
         self.signal(m, number)
         m.daemons.remove(self.keepers[m])
         wait(self.keepers.pop(m), 20)
+        self.forkless.discard(m)
 
     def victim(self):
         """Pick a machine with a working keeper, mostly the holder."""
-        working = [m for m in self.keepers if m not in self.frozen]
+        working = [m for m in self.keepers if m not in self.frozen and m not in self.hung]
         leader = self.d.leader()
         return leader if leader in working and self.d.chance(0.7) else self.d.pick(working)
 
+    def checked_victim(self):
+        """Restart a victim's keeper with a check.  A holder gets the service back."""
+        m = self.victim()
+        skip_unless(m not in self.checked)
+        leads = m is self.d.leader()
+        self.checked.add(m)
+        self.end_keeper(m, signal.SIGTERM)
+        self.start(m)
+        self.d.script.sleep(1)
+        if leads:
+            m.run(f"raftctl transfer demo {m.node()}")
+            self.d.until(lambda: self.is_running(m), self.d.pick((0, 6, 6)))
+        return m
+
+    def sicken(self, m):
+        self.d.script.cat(["/dev/null"], f"sick.{m.number}")
+        self.sick.add(m)
+        self.d.disturb(CHECK_FAILS)
+
     def mend(self, m):
+        self.resume_disk(m)
+        if m in self.forkless:
+            self.set_scheduler(m, "--other")
         if m in self.unplugged:
             self.d.script.run(f"ip -n labbr link set sn{m.number} up")
         if m in self.sick:
@@ -110,9 +177,9 @@ class Floating(Log):
         if m in self.frozen:
             self.signal(m, signal.SIGCONT)
         # A standby cannot see that its program is repaired, so the operator restarts its keeper.
-        if m in self.sick and self.has_program and m in self.keepers:
+        if m in self.checked and self.has_program and m in self.keepers:
             self.end_keeper(m, signal.SIGTERM)
-        for faults in self.unplugged, self.sick, self.frozen, self.checked:
+        for faults in self.unplugged, self.sick, self.frozen, self.checked, self.forkless:
             faults.discard(m)
         if m in self.d.served and m not in self.keepers:
             self.start(m)
@@ -130,11 +197,14 @@ class Floating(Log):
         leader, members, nodes = d.leader(), d.members(), d.in_step()
         if not leader or is_changing(leader):
             return []
+        # Without a fence, a program that cannot be killed stays on the leader.
+        if leader in self.hung and leader.number in dict(noted("programs")[-1:]).values():
+            return []
         able = [m for i, m in nodes.items() if i in voters(members) and m in self.keepers and
-                m not in self.frozen | self.unplugged and d.is_member(m) and
+                m not in self.frozen | self.unplugged | self.forkless and d.is_member(m) and
                 is_quorum(members, [k for k, x in nodes.items()
                                     if not {(m, x), (x, m)} & d.blocked.keys()])]
-        healthy = [m for m in able if m not in self.sick | self.broken]
+        healthy = [m for m in able if m not in self.sick | self.broken and m not in self.hung]
         if self.has_program:
             return healthy
         return healthy or [m for m in able if m not in self.sick] or able
@@ -158,7 +228,11 @@ class Floating(Log):
         return not result.status
 
     def status_is_true(self):
-        return self.holder() or not any(map(self.is_running, self.d.servers()))
+        """Does the client get an answer if any node says "running"?  A sick server gives none."""
+        holder = self.holder()
+        if holder and holder not in self.sick and (not self.has_program or program_answers()):
+            return True
+        return not any(map(self.is_running, self.d.servers()))
 
     def patience(self):
         return FAILOVER + RETRIES * (self.has_program or self.hook != "works")
@@ -192,7 +266,7 @@ class Floating(Log):
             self.mend(m)
         self.check()
         if self.hook == "fails on all":
-            require(d.until(self.stays, RETRIES), 6, "a hook that fails everywhere keeps moving it")
+            require(d.until(self.stays, BACKOFF), 6, "a hook that fails everywhere keeps moving it")
         # The holder repeats its hook, or else a node that has not failed takes over.
         d.script.run("rm -f broken.*")
         self.broken.clear()
@@ -211,18 +285,29 @@ def unplug(d):
 
 @step(weight=8, workload="floating")
 def fail_check(d):
-    w, m = d.workload, d.workload.victim()
-    skip_unless(m not in w.checked)
-    leads = m is d.leader()
-    w.checked.add(m)
-    w.end_keeper(m, signal.SIGTERM)
-    w.start(m)
-    if leads:
-        d.script.sleep(1)
-        m.run(f"raftctl transfer demo {m.node()}")
-    d.script.cat(["/dev/null"], f"sick.{m.number}")
-    w.sick.add(m)
-    d.disturb()
+    d.workload.sicken(d.workload.checked_victim())
+
+
+@step(weight=6, workload="floating")
+def fail_fork(d):
+    w, m = d.workload, d.workload.checked_victim()
+    # In the deadline class, fork() fails with EAGAIN, as it does at TasksMax.
+    w.set_scheduler(m, "--deadline -T 1000000 -P 10000000")
+    w.forkless.add(m)
+    w.sicken(m)
+
+
+@step(weight=12, workload="floating")
+def hang_program_disk(d):
+    skip_unless(d.workload.has_program)
+    w, m = d.workload, d.workload.checked_victim()
+    must_stay = not w.priorities and d.is_calm() and m is d.leader() and w.is_running(m)
+    name = f"drill.{d.seed}.{d.unique()}"
+    d.script.run(f"dmsetup create {name} --table '0 8 error' && dmsetup suspend {name} && "
+                 f"ln -s /dev/mapper/{name} disk.{m.number}")
+    w.hung[m] = name
+    d.script.sleep(CHECK_FAILS + 2)
+    require(not must_stay or m is d.leader(), 1, "a leader handed over while its program hung")
 
 
 @step(weight=12, workload="floating")
@@ -240,6 +325,6 @@ def fail_keeper(d):
 @step(weight=20, workload="floating")
 def mend_service(d):
     w = d.workload
-    faulty = w.unplugged | w.sick | w.frozen | (d.served.keys() - w.keepers.keys())
+    faulty = w.unplugged | w.checked | w.frozen | (d.served.keys() - w.keepers.keys())
     w.mend(d.pick(m for m in d.machines if m in faulty))
     d.disturb()
