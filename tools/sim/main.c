@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "fuzz/fuzz.h"
+#include "fuzz/trial.h"
 #include "mutant.h"
 #include "run/run.h"
 
@@ -22,6 +23,9 @@ static const struct {
 	  "fuzz --seeds A..B [--jobs N] [--max-actions N] [--trace]\n"
 	  "     [--history FILE] [--history-alone]\n"
 	  "        random clusters and faults, one for each seed" },
+	{ "cliffs", sim_cliffs_command,
+	  "cliffs A..B [--trace]\n"
+	  "        for each seed, compare the performance of two similar runs" },
 	{ "links", sim_links_command,
 	  "links [NETWORK...]\n"
 	  "        throughput on various networks, beside a model of TCP" },

@@ -269,21 +269,22 @@ static int run_jobs(struct board *board, const struct options *o, double start)
 	return bad;
 }
 
-static bool parse_seeds(const char *text, struct options *o)
+/* Parse "A..B" or "A". */
+bool fuzz_parse_seeds(const char *text, u64 *from, u64 *to)
 {
 	char *end;
 
-	o->from = strtoull(text, &end, 10);
-	o->to = o->from;
+	*from = strtoull(text, &end, 10);
+	*to = *from;
 	if (end == text)
 		return false;
 	if (!strncmp(end, "..", 2)) {
 		text = end + 2;
-		o->to = strtoull(text, &end, 10);
+		*to = strtoull(text, &end, 10);
 		if (end == text)
 			return false;
 	}
-	return !*end && o->from <= o->to;
+	return !*end && *from <= *to;
 }
 
 static bool parse_mode(const char *name, struct options *o)
@@ -318,7 +319,7 @@ static bool parse_options(int argc, char **argv, struct options *o)
 		}
 		i++;
 		if (!strcmp(argv[i - 1], "--seeds"))
-			seeds = parse_seeds(value, o);
+			seeds = fuzz_parse_seeds(value, &o->from, &o->to);
 		else if (!strcmp(argv[i - 1], "--jobs"))
 			o->jobs = (u32)strtoul(value, NULL, 10);
 		else if (!strcmp(argv[i - 1], "--max-actions"))

@@ -83,6 +83,7 @@ struct fuzz {
 };
 
 /* fuzz.c */
+bool fuzz_parse_seeds(const char *text, u64 *from, u64 *to);
 int sim_fuzz_command(int argc, char **argv);
 bool sim_fuzz_seed(u64 seed, const struct sim_life *life, char *why,
 		   size_t size, struct sim_count *count);

@@ -142,6 +142,7 @@ struct sim_disk {
 	u64 read_token;			/* names that read */
 	u64 room;			/* bytes for entries, U64_MAX: plenty */
 	/* Faults. */
+	u64 extra_delay;		/* of each write */
 	u64 stall_until;		/* 0 if not */
 	int error;			/* errno of the next write, 0 if none */
 	bool corrupt;
@@ -332,6 +333,8 @@ struct sim_rule {
 struct sim_line {
 	u64 rate;		/* bit/s, 0: the node has no line */
 	u64 queue;		/* bytes, in each direction */
+	u32 loss;		/* of datagrams, in millionths; also without a rate */
+	u64 delay;		/* added to each datagram; also without a rate */
 	u64 busy_out;		/* when the queue from the node is empty */
 	u64 busy_in;		/* when the queue to the node is empty */
 };
@@ -367,6 +370,7 @@ struct sim_net {
 	bool sealed;		/* and the group has a key */
 	u64 busy[SIM_MAX_ID + 1];	/* until then a node sends its last datagram */
 	u64 timer;		/* when sim_datagram_timers() is due */
+	u64 lost_datagram;	/* the datagram with this count is lost; 0: none */
 	u64 interface_rate;	/* bit/s, 0: about 1 Gbit/s */
 	u64 sent[SIM_MAX_ID + 1];	/* bytes of datagrams, with their headers */
 	struct sim_line line[SIM_MAX_ID + 1];

@@ -104,6 +104,7 @@ static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg, u6
 	const struct sim_net *net = &s->net;
 
 	ev.time = leaves + sim_range(s, net->delay_min, net->delay_max);
+	ev.time += net->line[g->from].delay + net->line[g->to].delay;
 	/* Those behind it overtake it. */
 	if (sim_chance(s, net->reorder))
 		ev.time += sim_range(s, 1, 4 * net->delay_max + 1000000);
@@ -112,6 +113,18 @@ static void fly(struct sim *s, const struct sim_gram *g, struct sim_msg *msg, u6
 	if (msg)
 		msg->refs++;
 	sim_schedule(s, &ev);
+}
+
+static bool is_lost(struct sim *s, const struct sim_gram *g)
+{
+	const struct sim_net *net = &s->net;
+
+	if (s->count->datagrams == net->lost_datagram) {
+		sim_trace(s, "a datagram from node %u to node %u is lost", g->from, g->to);
+		return true;
+	}
+	return net->cut[g->from][g->to] ||
+	       sim_chance(s, net->loss + net->line[g->from].loss + net->line[g->to].loss);
 }
 
 /* @msg: of which it is a part, NULL if it asks for some. */
@@ -123,7 +136,7 @@ static void put(struct sim *s, const struct sim_gram *g, struct sim_msg *msg)
 	s->net.sent[g->from] += g->len + SIM_HEADER_BYTES;
 	if (!sim_line_send(s, g->from, g->len, &leaves))
 		return;
-	if (s->net.cut[g->from][g->to] || sim_chance(s, s->net.loss)) {
+	if (is_lost(s, g)) {
 		s->count->lost++;
 		return;
 	}

@@ -150,7 +150,7 @@ void sim_disk_start(struct sim *s, struct sim_node *n)
 {
 	struct sim_disk *d = &n->disk;
 	struct sim_event ev = {
-		.time = s->now + s->disk_delay,
+		.time = s->now + s->disk_delay + d->extra_delay,
 		.kind = SIM_DISK,
 		.node = n->id,
 	};
