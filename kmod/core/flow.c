@@ -53,23 +53,6 @@ static void rebase_if_idle(struct raft *r, struct raft_peer *p)
 }
 
 /*
- * Make @p leave the link to a peer that lags behind it. Peers behind one queue do not get equal
- * windows, because each has its own idea of the empty path. The faster peer is enough to commit, so
- * the other would fall ever further behind, and its writers and readers would starve.
- */
-static void yield_to_laggard(const struct raft *r, struct raft_peer *p)
-{
-	const struct raft_peer *other;
-
-	if (r->role != RAFT_LEADER || !raft_window_is_delayed(&p->flow.window))
-		return;
-	raft_for_each_peer(r, other)
-		if (other->inflight.count && other->next <= p->match && raft_peer_heard(r, other) &&
-		    raft_window_shares_queue(&p->flow.window, &other->flow.window))
-			raft_window_cap(&p->flow.window, other->flow.window.size / 2, r->now);
-}
-
-/*
  * May a message with data be sent to @p now? @first means that no message of its kind is in flight.
  * Such a message is always allowed, so that entries and a snapshot cannot starve each other.
  */
@@ -84,7 +67,6 @@ bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first)
 	};
 
 	raft_window_prepare(w, &limits, r->now);
-	yield_to_laggard(r, p);
 	if (first)
 		return true;
 	if (in_flight(r, p) >= w->size)

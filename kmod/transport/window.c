@@ -73,7 +73,6 @@ void raft_window_forget_path(struct raft_window *w)
 	memset(&w->ack, 0, sizeof(w->ack));
 	w->size = min_t(u32, w->size, max(w->limits.initial, RAFT_WINDOW_MIN));
 	w->threshold = U32_MAX;
-	w->lowest = 0;
 	w->away = true;
 }
 
@@ -85,45 +84,9 @@ static u64 round_trip(const struct raft_window *w)
 	return min(w->path.latest, w->ack.latest);
 }
 
-static bool exceeds(u64 sample, u64 base)
-{
-	return sample > base + max_t(u64, base / 4, QUEUE_NOISE);
-}
-
 static bool shows_queue(const struct raft_window *w, u64 sample)
 {
-	return exceeds(sample, w->base);
-}
-
-/* A queue swings within a round trip, so single samples of two paths cannot be compared. */
-static u64 mean_round_trip(const struct raft_window *w)
-{
-	return w->path.smoothed ?: w->ack.smoothed;
-}
-
-/* Has the path ever been faster? The base may have been measured behind another peer's data. */
-bool raft_window_is_delayed(const struct raft_window *w)
-{
-	return exceeds(round_trip(w), w->lowest);
-}
-
-/* Do two paths seem to wait in the same queue? Their round trips then differ by under a quarter. */
-bool raft_window_shares_queue(const struct raft_window *a, const struct raft_window *b)
-{
-	u64 shorter = min(mean_round_trip(a), mean_round_trip(b));
-	u64 longer = max(mean_round_trip(a), mean_round_trip(b));
-
-	return raft_window_is_delayed(a) && raft_window_is_delayed(b) &&
-	       longer - shorter < shorter / 4;
-}
-
-/* Shrink the window to @size, to leave bandwidth to another peer. Slow start restores it. */
-void raft_window_cap(struct raft_window *w, u32 size, u64 now)
-{
-	if (w->size <= max(size, RAFT_WINDOW_MIN))
-		return;
-	w->threshold = max(w->threshold, w->size);
-	resize(w, size, now);
+	return sample > w->base + max_t(u64, w->base / 4, QUEUE_NOISE);
 }
 
 bool raft_window_is_paced(const struct raft_window *w)
@@ -298,8 +261,6 @@ void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
 void raft_window_acked(struct raft_window *w, u64 bytes)
 {
 	w->acks++;
-	if (!w->lowest || w->base < w->lowest)
-		w->lowest = w->base;
 	w->useful += bytes;
 	w->lossy -= (u32)min_t(u64, w->lossy, bytes);
 }

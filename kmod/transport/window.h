@@ -61,14 +61,10 @@ struct raft_window {
 	u64 shared_timeout;	/* The shortest election timeout on the path, or 0. */
 
 	u64 acks;		/* Number of acknowledgments that showed progress. */
-	u64 lowest;		/* Lowest @base since the peer was last away, or 0. */
 };
 
 void raft_window_prepare(struct raft_window *w, const struct raft_window_limits *limits, u64 now);
 void raft_window_forget_path(struct raft_window *w);
-bool raft_window_is_delayed(const struct raft_window *w);
-bool raft_window_shares_queue(const struct raft_window *a, const struct raft_window *b);
-void raft_window_cap(struct raft_window *w, u32 size, u64 now);
 bool raft_window_is_paced(const struct raft_window *w);
 bool raft_window_is_noisy(const struct raft_window *w);
 u32 raft_window_quantum(const struct raft_window *w);

@@ -143,40 +143,6 @@ static void test_delay(void)
 	ok(w.base == 10 * RTT && w.size == LARGE, "so does a delay while the sender is idle");
 }
 
-static void test_shared_queue(void)
-{
-	struct raft_window other;
-	int i;
-
-	begin();
-	other = w;
-	ok(!raft_window_shares_queue(&w, &other), "empty paths share no queue");
-	for (i = 0; i < 16; i++)
-		exchange(1000, 2 * RTT);
-	other = w;
-	raft_window_idle(&w, now);
-	exchange(1000, 2 * RTT + MS);
-	ok(raft_window_shares_queue(&w, &other), "equally delayed paths do, whatever their bases");
-	exchange(1000, 3 * RTT);
-	ok(raft_window_shares_queue(&w, &other), "one longer round trip does not change that");
-	for (i = 0; i < 16; i++)
-		exchange(1000, 3 * RTT);
-	ok(!raft_window_shares_queue(&w, &other), "a slower link is not a shared one");
-}
-
-static void test_cap(void)
-{
-	begin();
-	w.threshold = INITIAL;
-	raft_window_cap(&w, 2 * LARGE, now);
-	ok(w.size == LARGE, "a cap does not enlarge the window");
-	raft_window_cap(&w, LARGE / 4, now);
-	ok(w.size == LARGE / 4, "it shrinks a larger one");
-	exchange(w.size, RTT);
-	exchange(w.size, RTT);
-	ok(w.size == LARGE, "slow start then restores it");
-}
-
 static void test_pacing(void)
 {
 	begin();
@@ -193,8 +159,6 @@ int main(void)
 	test_rewind();
 	test_noise();
 	test_delay();
-	test_shared_queue();
-	test_cap();
 	test_pacing();
 	return tap_done();
 }
