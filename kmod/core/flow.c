@@ -126,9 +126,8 @@ void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
 		if (bytes > RAFT_DATAGRAM_MAX && !again)
 			rebase_if_idle(r, p);
 	}
-	/* A message of several bursts is timed by the polls that end them. */
-	if (!flow->timed_bytes &&
-	    (is_long ? raft_window_streams(w, bytes) : bytes <= max(w->size, RAFT_WINDOW_BURST))) {
+	/* A long message that waits for its turn is timed by the polls that end its bursts. */
+	if (!flow->timed_bytes && (!is_long || raft_window_streams(w, bytes))) {
 		flow->timed_at = r->now;
 		flow->timed_bytes = before + bytes;
 	}

@@ -8,7 +8,7 @@
  * fragment of that round or an earlier one has either arrived or is lost. If no ASK comes, a timer
  * with exponential backoff sends a single fragment as a new poll.
  *
- * The next message starts when the current one is acknowledged. On a long path without loss, it
+ * The next message starts when the current one is acknowledged. On a path without loss, it
  * starts as soon as the current one has been sent (raft_window_streams()).
  *
  * A message is abandoned after RAFT_FRAG_LIFE without an ASK, when a message with a later term is

@@ -121,7 +121,7 @@ bool raft_window_streams(const struct raft_window *w, u32 bytes)
 {
 	bool clean = !w->lossy || LOSS_MEMORY - w->lossy >= 8 * bytes;
 
-	return clean && bytes <= w->size / 2 && raft_window_is_paced(w);
+	return clean && bytes <= w->size / 2;
 }
 
 /* @bytes were sent, and are included in @in_flight. Pacing spreads a window over a round trip. */
