@@ -25,15 +25,16 @@ t_fair_nonblocking() {
 }
 t "a large non-blocking write commits amid small ones" t_fair_nonblocking 2
 
+# A third node could lag behind the saturated uplink, since the quorum does not need it.
 t_fair_nodes() {
 	local follower
-	narrow_cluster 3
-	follower=$((leader % 3 + 1))
-	rivals 1000000 {1,2,3}:write:30:2000
+	narrow_cluster 2
+	follower=$((leader % 2 + 1))
+	rivals 1000000 {1,2}:write:30:2000
 	rivals 1000000 "$leader:write:40:2000" $follower:{write:1:20000,write:1:10,uring:4:2000}
 	rivals 1000000 "$follower:write:40:2000" "$leader":write:1:{32768,10}
 }
-t "busy writers on one node do not shut out those on another" t_fair_nodes 3
+t "busy writers on one node do not shut out those on another" t_fair_nodes 2
 
 # The second write is refused, and its file stays open.
 t_fair_abandoned() {

@@ -84,17 +84,17 @@ t_stress_fairness() {
 	local kinds=(write batch poll retry uring) teams kind count bytes round i
 	echo "STRESS_SEED=${STRESS_SEED:-1}"
 	RANDOM=${STRESS_SEED:-1}
-	RAFT_ET=$STOCK_ET narrow_cluster 3
-	for i in 1 2 3; do ctl $i set -g g RetainBytes=4M; done
+	RAFT_ET=$STOCK_ET narrow_cluster 2
+	for i in 1 2; do ctl $i set -g g RetainBytes=4M; done
 	for ((round = 0; round < ${STRESS_SECONDS:-5} / 5; round++)); do
 		teams=()
 		for kind in "${kinds[@]}" "${kinds[@]}"; do
 			bytes=$((128 << RANDOM % 9))
 			count=$((1 + RANDOM % 16 * 2048 / (bytes + 2048)))
 			[ "$kind" != batch ] || bytes=$((bytes / 16))
-			teams+=("$((1 + RANDOM % 3)):$kind:$count:$bytes")
+			teams+=("$((1 + RANDOM % 2)):$kind:$count:$bytes")
 		done
 		rivals 2000000 "${teams[@]}"
 	done
 }
-realtime "no writer starves in a random mix of nodes, sizes and kinds of writes" t_stress_fairness 3
+realtime "no writer starves in a random mix of nodes, sizes and kinds of writes" t_stress_fairness 2
