@@ -90,14 +90,6 @@ u32 raft_flow_batch_bytes(const struct raft *r, const struct raft_peer *p)
 	return bytes;
 }
 
-/* Do @bytes in flight to @p need the timer? Just after a loss, even a few bytes do. */
-bool raft_flow_is_bulk(const struct raft *r, const struct raft_peer *p, u64 bytes)
-{
-	u64 lost_at = p->flow.window.lost_at;
-
-	return bytes > RAFT_FLOW_BULK || (bytes && lost_at && r->now < lost_at + r->cfg.heartbeat);
-}
-
 static u64 timeout_at(const struct raft *r, const struct raft_flow *flow)
 {
 	const struct raft_window *w = &flow->window;
@@ -137,10 +129,8 @@ void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again)
 		w->sent += bytes;
 	/* The fragments of a long message are paced when they leave. */
 	raft_window_sent(w, is_long ? 0 : bytes, before + bytes, r->now);
-	if (raft_flow_is_bulk(r, p, before + bytes) && !raft_flow_is_bulk(r, p, before)) {
-		flow->timer_from = r->now;
+	if (!before)
 		raft_wake_at(r, timeout_at(r, flow));
-	}
 }
 
 /* @p has acknowledged the oldest @bytes in flight. */

@@ -8,10 +8,7 @@
 #include "raft_env.h"
 #include "transport/window.h"
 
-/*
- * More bytes in flight than this are bulk data, which has a retransmission timer. Less data is
- * simply retransmitted at the pace of the heartbeats.
- */
+/* More bytes in flight than this are bulk data. Less fills no queue, and is cheap to resend. */
 #define RAFT_FLOW_BULK		(2 * RAFT_DATAGRAM_MAX)
 
 struct raft;
@@ -31,7 +28,6 @@ struct raft_flow {
 void raft_wake_at(struct raft *r, u64 time);
 bool raft_flow_open(struct raft *r, struct raft_peer *p, bool first);
 u32 raft_flow_batch_bytes(const struct raft *r, const struct raft_peer *p);
-bool raft_flow_is_bulk(const struct raft *r, const struct raft_peer *p, u64 bytes);
 void raft_flow_send(struct raft *r, struct raft_peer *p, u32 bytes, bool again);
 void raft_flow_acked(struct raft *r, struct raft_peer *p, u64 bytes);
 void raft_flow_rewind(struct raft *r, struct raft_peer *p, u64 bytes);

@@ -3,7 +3,8 @@
  * forward.c - sending a follower's proposals to the leader (thesis 6.2).
  *
  * A proposal is in flight until it comes back in the leader's log. The leader accepts proposals
- * only in order (proposal.c), so retransmission is go-back-N.
+ * only in order (proposal.c), so retransmission is go-back-N. If the news of the commit is overdue,
+ * an empty FORWARD makes the leader repeat it. Released leaders ignore that message.
  */
 #include "raft_env.h"
 #include "internal.h"
@@ -111,11 +112,16 @@ static bool may_be_arriving(const struct raft *r, const struct raft_window *w)
  * Run the retransmission timer, and return true if all proposals in flight must be given up. Before
  * that, only the newest proposal is sent again, which makes the leader report any gap.
  */
-static bool bulk_timed_out(struct raft *r, struct raft_peer *leader)
+static bool timed_out(struct raft *r, struct raft_peer *leader)
 {
 	struct raft_window *w = &leader->flow.window;
 	u64 newest = r->forward.next - 1;
 
+	if (!r->forward.bytes || r->renewal.in_doubt)
+		return r->now >= r->forward.deadline;
+	/* A few bytes do not wait for a timer that has backed off. */
+	if (r->forward.bytes <= RAFT_FLOW_BULK && r->now >= r->forward.deadline)
+		return true;
 	if (!raft_flow_timed_out(r, leader) || may_be_arriving(r, w))
 		return false;
 	if (is_long(r, newest))
@@ -135,7 +141,6 @@ static bool bulk_timed_out(struct raft *r, struct raft_peer *leader)
  */
 static void forward_retry(struct raft *r, struct raft_peer *leader)
 {
-	bool bulk = raft_flow_is_bulk(r, leader, r->forward.bytes) && !r->renewal.in_doubt;
 	u64 mark = r->proposals.first + r->proposals.last_logged;
 
 	if (r->forward.progress != mark) {
@@ -143,7 +148,7 @@ static void forward_retry(struct raft *r, struct raft_peer *leader)
 		r->forward.progress = mark;
 		restart_timer(r);
 	}
-	if (bulk ? bulk_timed_out(r, leader) : r->now >= r->forward.deadline) {
+	if (timed_out(r, leader)) {
 		r->forward.probing |= r->forward.next > first_unlogged(r);
 		go_back(r, leader, first_unlogged(r));
 		r->forward.requested = 0;
@@ -152,6 +157,27 @@ static void forward_retry(struct raft *r, struct raft_peer *leader)
 	}
 	if (r->now < r->forward.deadline)
 		raft_wake_at(r, r->forward.deadline);
+}
+
+/* Time the oldest pending proposal, from its arrival in the local log until it is committed. */
+static void await_commit(struct raft *r)
+{
+	struct raft_forward_state *f = &r->forward;
+
+	if (f->awaited_since && f->awaited != r->proposals.first) {
+		raft_retry_answered(&f->commit, r->now - f->awaited_since);
+		f->awaited_since = 0;
+	}
+	if (r->proposals.last_logged < r->proposals.first)
+		return;
+	if (!f->awaited_since) {
+		f->awaited = r->proposals.first;
+		f->awaited_since = r->now;
+		raft_retry_arm(&f->commit, r->now, r->cfg.heartbeat);
+	} else if (raft_retry_due(&f->commit, r->now, r->cfg.heartbeat)) {
+		send_forward(r, f->awaited, 0);
+	}
+	raft_wake_at(r, f->commit.at);
 }
 
 static bool may_forward(struct raft *r, struct raft_peer *leader)
@@ -189,8 +215,9 @@ void raft_proposal_forward(struct raft *r)
 	struct raft_peer *leader;
 	bool logged;
 
-	if (!r->leader || (!r->proposals.count && !f->bytes))
+	if (!r->leader || (!r->proposals.count && !f->bytes && !f->awaited_since))
 		return;
+	await_commit(r);
 	leader = raft_peer_get(r, r->leader);
 	if (f->oldest != first_unlogged(r)) {
 		f->next = max(f->next, first_unlogged(r));

@@ -233,6 +233,9 @@ struct raft_forward_state {
 	u64 progress;		/* proposals.first + proposals.last_logged at the last check. */
 	u64 deadline;		/* When to retransmit if there is no progress. */
 	u64 log_last;		/* The last log index when @deadline was set. */
+	u64 awaited;		/* The last logged proposal that had to wait for its commit. */
+	u64 awaited_since;	/* When that wait began, or 0 once it is over. */
+	struct raft_retry commit;	/* Asks the leader for the commit index meanwhile. */
 };
 
 /* Membership changes and leadership transfers requested on this node: admin_request.c. */

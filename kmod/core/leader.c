@@ -14,7 +14,7 @@
 
 /* Limit the APPENDs of one step, to leave room in struct raft_update for other messages. */
 #define APPEND_MSGS	(RAFT_STEP_MSGS - 2 * RAFT_MAX_NODES)
-/* Timeouts that resend a large probe. After that, only heartbeat replies do. */
+/* Timeouts that resend a probe with entries. After that, only heartbeat replies do. */
 #define PROBE_RETRIES	3
 
 /*
@@ -254,14 +254,13 @@ static bool has_room(struct raft *r, struct raft_peer *p)
 static void check_timeout(struct raft *r, struct raft_peer *p)
 {
 	if (p->state == RAFT_PROBE) {
-		if (p->probe.sent && raft_flow_is_bulk(r, p, p->probe.encoded) &&
+		if (p->probe.sent && p->probe.last >= p->next &&
 		    p->probe.encoded <= RAFT_MSG_SHORT && !p->probe.no_room &&
 		    p->flow.backoff < PROBE_RETRIES && raft_flow_timed_out(r, p))
 			p->probe.sent = false;
 		return;
 	}
-	if ((!p->missing && !raft_flow_is_bulk(r, p, p->inflight.encoded)) ||
-	    !raft_flow_timed_out(r, p))
+	if ((!p->missing && !p->inflight.count) || !raft_flow_timed_out(r, p))
 		return;
 	if (p->missing)
 		raft_progress_rewind(r, p, p->missing);

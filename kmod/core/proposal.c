@@ -273,6 +273,9 @@ void raft_handle_forward(struct raft *r, struct raft_peer *p,
 
 	if (r->role != RAFT_LEADER || may_be_duplicate(r, p, m))
 		return;
+	/* The origin is waiting for a commit index that may have been lost (forward.c). */
+	if (!m->n_entries)
+		p->commit_sent = 0;
 	for (i = 0; i < m->n_entries; i++) {
 		const struct raft_entry *e = &m->entries[i];
 

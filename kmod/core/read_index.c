@@ -80,6 +80,7 @@ static void confirm_reads(struct raft *r, u64 id, u64 index)
 	rd->last_confirmed = id;
 	rd->head = id + 1;
 	rd->round_trip = r->now - rd->in_flight[slot_of(id)].sent_at;
+	raft_retry_answered(&rd->retry, rd->round_trip);
 }
 
 static void answer_reads(struct raft *r, struct raft_peer *p, u64 batch, u64 index)
@@ -118,6 +119,7 @@ static bool start_read_batch(struct raft *r)
 	}
 	rd->in_flight[slot_of(rd->tail)].sent_at = r->now;
 	rd->in_flight[slot_of(rd->tail)].commit = r->commit;
+	raft_retry_arm(&rd->retry, r->now, r->cfg.heartbeat);
 	rd->tail++;
 	rd->waiting = false;
 	return true;
@@ -162,6 +164,16 @@ static void end_read_rounds(struct raft *r)
 	}
 }
 
+/* A heartbeat or its reply may be lost. Any later round confirms the batches in flight, too. */
+static void repeat_read_round(struct raft *r)
+{
+	if (!raft_reads_in_flight(&r->reads))
+		return;
+	if (raft_retry_due(&r->reads.retry, r->now, r->cfg.heartbeat))
+		raft_heartbeat_broadcast(r);
+	raft_wake_at(r, r->reads.retry.at);
+}
+
 /* On a follower, request a read index for the waiting batch, or repeat the newest request. */
 static void ask_read_index(struct raft *r)
 {
@@ -174,14 +186,14 @@ static void ask_read_index(struct raft *r)
 
 	if (!r->leader)
 		return;
-	if (!(rd->waiting && start_read_batch(r)) && r->now < rd->retry_at)
+	if (!(rd->waiting && start_read_batch(r)) &&
+	    !raft_retry_due(&rd->retry, r->now, r->cfg.heartbeat))
 		return;
 	m.read_batch = rd->tail - 1;
 	/* The reply will confirm the earlier batches too, so all of them must allow a lease. */
 	if (rd->last_without_lease <= rd->last_confirmed)
 		m.flags = RAFT_MSG_LEASE;
 	raft_outbox_send(r, &m);
-	rd->retry_at = r->now + 2 * r->cfg.heartbeat;
 }
 
 /* Complete the confirmed batches whose read index has been applied locally (pitfall 44). */
@@ -234,6 +246,7 @@ void raft_read_index_advance(struct raft *r)
 		begin_read_round(r);
 		/* If the leader is the only voter, the new round is already complete. */
 		end_read_rounds(r);
+		repeat_read_round(r);
 	} else if (r->reads.waiting || raft_reads_in_flight(&r->reads)) {
 		ask_read_index(r);
 	}
@@ -257,7 +270,8 @@ void raft_read_index_restart(struct raft *r)
 		rd->head = rd->tail;
 		rd->waiting = true;
 	}
-	rd->retry_at = 0;
+	rd->retry.at = 0;
+	rd->retry.backoff = 0;
 	raft_for_each_peer(r, p)
 		memset(&p->read, 0, sizeof(p->read));
 }
@@ -267,7 +281,7 @@ u64 raft_read_index_deadline(const struct raft *r)
 {
 	if (r->role == RAFT_LEADER || !r->leader || !raft_reads_in_flight(&r->reads))
 		return U64_MAX;
-	return r->reads.retry_at;
+	return r->reads.retry.at;
 }
 
 /*

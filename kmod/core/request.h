@@ -7,6 +7,7 @@
 
 #include "raft_env.h"
 #include "peer.h"
+#include "retry.h"
 
 /* Maximum number of confirmed read batches that wait for their read index to be applied. */
 #define RAFT_READS_CONFIRMED	8
@@ -52,7 +53,7 @@ struct raft_reads {
 		u64 round;	/* Leader: the heartbeat round that confirms the batch. */
 	} in_flight[RAFT_READS_IN_FLIGHT];
 	u64 round_trip;		/* How long the last confirmation took; 0 if unknown. */
-	u64 retry_at;		/* Follower: when to resend READ_INDEX. */
+	struct raft_retry retry;	/* Repeats the newest READ_INDEX or heartbeat round. */
 	/* Batches waiting for their read index to be applied, oldest first. */
 	struct {
 		u64 id;

@@ -179,7 +179,7 @@ static u32 next_chunk(const struct raft *r, struct raft_peer *p)
 static void query_if_due(struct raft *r, struct raft_peer *p)
 {
 	struct raft_outgoing_snapshot *s = &p->snap;
-	bool timed = p->state == RAFT_SNAPSHOT && raft_flow_is_bulk(r, p, s->sent - s->acked);
+	bool timed = p->state == RAFT_SNAPSHOT && s->sent > s->acked;
 
 	if (!(timed && raft_flow_timed_out(r, p)) &&
 	    ((timed && !s->query_seq) || r->now < s->retry_at))

@@ -242,9 +242,13 @@ void raft_window_delivered(struct raft_window *w, u64 sent_at, u64 now)
 
 	if (now > w->path_sent_at + PATH_LIFE)
 		memset(&w->path, 0, sizeof(w->path));
-	/* The wait for a retransmission must not lengthen the next timeout (Karn). */
+	/*
+	 * The wait for a retransmission must not lengthen the next timeout (Karn). But without
+	 * heartbeats, only these samples can show that the path has become slower.
+	 */
 	if (w->lost_at > sent_at && w->ack.latest)
-		sample = min(sample, max(w->ack.smoothed, w->path.latest));
+		sample = min(sample, w->path.latest ? max(w->ack.smoothed, w->path.latest) :
+						      raft_rtt_timeout(&w->ack));
 	/* An acknowledgment that beats a recent heartbeat belongs to an earlier copy. */
 	if (now < w->path_sent_at + 2 * (w->path.latest + w->limits.queue_ns))
 		sample = max(sample, min_t(u64, w->base, w->path.latest));
