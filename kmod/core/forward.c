@@ -80,6 +80,9 @@ void raft_proposal_forward_again(struct raft *r, struct raft_peer *leader, u64 s
 	    serial >= r->forward.next || raft_flow_just_rewound(r, leader))
 		return;
 	r->forward.requested = serial;
+	/* The leader answers, so the timer need not back off, unless nothing gets through. */
+	if (r->now < r->forward.deadline)
+		leader->flow.backoff = 0;
 	go_back(r, leader, serial);
 }
 
@@ -103,7 +106,7 @@ static void send_forward(struct raft *r, u64 serial, u32 n)
  */
 static bool may_be_arriving(const struct raft *r, const struct raft_window *w)
 {
-	return r->now < w->receiving_at + 2 * r->cfg.heartbeat &&
+	return w->receiving_at && r->now < w->receiving_at + 2 * r->cfg.heartbeat &&
 	       (r->log.last == r->forward.log_last ||
 		r->now < r->forward.deadline + 2 * r->cfg.election_timeout);
 }

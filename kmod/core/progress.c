@@ -68,8 +68,11 @@ void raft_progress_probe(struct raft *r, struct raft_peer *p, u64 next)
 /* The entry at @next did not arrive, so give up the APPENDs in flight and probe from there. */
 void raft_progress_rewind(struct raft *r, struct raft_peer *p, u64 next)
 {
-	if (p->inflight.count)
+	if (p->inflight.count) {
 		raft_flow_rewind(r, p, p->inflight.encoded);
+		/* The peer has answered, so the probe gets a fresh timer. */
+		p->flow.backoff = 0;
+	}
 	raft_progress_probe(r, p, next);
 	p->probe.hinted = true;
 }
