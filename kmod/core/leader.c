@@ -341,8 +341,8 @@ static void fetch_next(struct raft *r)
 	for (i = 0; i < r->n_slots; i++) {
 		slot = (slot + 1) % r->n_slots;
 		if (needs_fetch(r, &r->peers[slot], &last)) {
-			raft_entry_cache_fetch(r, r->peers[slot].next, last);
 			r->lead.fetch.turn = slot;
+			raft_entry_cache_fetch(r, r->peers[slot].next, last);
 			break;
 		}
 	}

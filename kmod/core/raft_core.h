@@ -399,6 +399,7 @@ struct raft_update {
 		u64 first;
 		u32 n;
 		u32 bytes;
+		u32 stream;	/* Below RAFT_MAX_PEERS. The fetches of a stream are sequential. */
 	} fetch;
 	u64 incarnation;	/* RAFT_UP_INCARNATION: replaces raft_config.incarnation. */
 	u32 full_len;		/* RAFT_UP_FULL: size of the smallest command that did not fit. */

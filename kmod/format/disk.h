@@ -398,7 +398,6 @@ struct raft_disk_bad {
  * @reach: out: if @mends is set, the last index that the log had before the damage.
  *	RAFT_REACH_LOST if that index or the latest hard state is unknown
  * @reach_term: out: term of the entry at @reach
- * @ahead: bytes to read at once, or 0 for RAFT_DISK_AHEAD
  * @win_pos: private: byte position of @buf[0]
  * @win_len: private: valid bytes in @buf
  * @win_checked: private: position of a record whose command in @buf has been verified, or 0
@@ -433,7 +432,6 @@ struct raft_disk_scan {
 	u64 reach;
 	u64 reach_term;
 
-	u32 ahead;
 	u64 win_pos;
 	u32 win_len;
 	u64 win_checked;

@@ -50,6 +50,18 @@ static bool window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
 	return false;
 }
 
+/* If the next window, @n bytes from @start, begins inside the present one, reuse those bytes. */
+static u32 keep_overlap(struct raft_disk_scan *s, u64 start, u32 n)
+{
+	u64 end = s->win_pos + s->win_len;
+	u32 kept = (u32)(end - start);
+
+	if (start < s->win_pos || start >= end || kept >= n || window_unread(s, start, kept))
+		return 0;
+	memmove(s->buf, s->buf + (start - s->win_pos), kept);
+	return kept;
+}
+
 /**
  * raft_disk_window() - bring a range of the file into the buffer, reading ahead
  * @s: a recovery or a walk in progress
@@ -66,7 +78,7 @@ static bool window_unread(const struct raft_disk_scan *s, u64 pos, u32 len)
 int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 {
 	u64 start = pos & ~((u64)RAFT_DISK_BLOCK_MAX - 1);
-	u32 n = s->ahead ? s->ahead : RAFT_DISK_AHEAD;
+	u32 kept, n = RAFT_DISK_AHEAD;
 	int err;
 
 	if (pos < s->win_pos || pos + len > s->win_pos + s->win_len) {
@@ -74,10 +86,11 @@ int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 		n = max_t(u32, n, (u32)raft_disk_round_up(len, RAFT_DISK_BLOCK_MAX));
 		if (n > s->size - start)
 			n = (u32)(s->size - start);
+		kept = keep_overlap(s, start, n);
 		s->win_len = 0;
 		s->win_checked = 0;
 		memset(s->win_bad, 0, sizeof(s->win_bad));
-		err = s->read(s->ctx, start, s->buf, n);
+		err = s->read(s->ctx, start + kept, s->buf + kept, n - kept);
 		if (is_unread(err))
 			err = read_pieces(s, start, n);
 		if (err)

@@ -9,6 +9,7 @@
  *
  * Context: the owner thread, unless said otherwise.
  */
+#include <linux/jiffies.h>
 #include <linux/slab.h>
 
 #include "fetch.h"
@@ -16,6 +17,8 @@
 #include "lib/payload.h"
 #include "net/raft_net.h"
 #include "wal/raft_wal.h"
+
+#define READER_IDLE	(10 * HZ)
 
 /* Add one entry to the answer.  Returns 1 if it is full. */
 static int fetch_entry(void *ctx, u64 index, const struct raft_entry *e,
@@ -35,17 +38,37 @@ static int fetch_entry(void *ctx, u64 index, const struct raft_entry *e,
 	return 0;
 }
 
+static void free_reader(struct raft_fetch *f, u32 stream)
+{
+	raft_wal_reader_free(f->readers[stream]);
+	f->readers[stream] = NULL;
+}
+
+/* A reader takes a megabyte, so those of peers that have stopped fetching are freed. */
+static struct raft_wal_reader *get_reader(struct raft_fetch *f)
+{
+	u32 i;
+
+	f->used_at[f->stream] = jiffies;
+	for (i = 0; i < RAFT_MAX_PEERS; i++)
+		if (time_is_before_jiffies(f->used_at[i] + READER_IDLE))
+			free_reader(f, i);
+	if (!f->readers[f->stream])
+		f->readers[f->stream] = raft_wal_reader_new();
+	return f->readers[f->stream];
+}
+
 static int fetch_read(struct raft_fetch *f, struct raft_wal *wal)
 {
+	struct raft_wal_reader *rd = get_reader(f);
+
 	if (!f->entries)
 		f->entries = kcalloc(RAFT_MAX_BATCH, sizeof(*f->entries),
 				     GFP_KERNEL);
-	if (!f->rd)
-		f->rd = raft_wal_reader_new();
-	if (!f->entries || !f->rd)
+	if (!f->entries || !rd)
 		return -ENOMEM;
 	/* The limit of the reader counts whole records, @bytes counts commands. */
-	return raft_wal_read(wal, f->rd, f->first, f->n,
+	return raft_wal_read(wal, rd, f->first, f->n,
 			     raft_entry_disk_bytes(f->bytes) +
 			     f->n * raft_entry_disk_bytes(0), fetch_entry, f);
 }
@@ -90,13 +113,15 @@ static void put_entries(struct raft_fetch *f)
 /* After the owner has given up the group.  Sleeps until the disk has answered. */
 void raft_fetch_stop(struct raft_fetch *f)
 {
+	u32 i;
+
 	cancel_work_sync(&f->work);
 	if (f->wq)
 		destroy_workqueue(f->wq);
 	f->wq = NULL;
 	put_entries(f);
-	raft_wal_reader_free(f->rd);
-	f->rd = NULL;
+	for (i = 0; i < RAFT_MAX_PEERS; i++)
+		free_reader(f, i);
 	kfree(f->entries);
 	f->entries = NULL;
 }
@@ -110,6 +135,7 @@ void raft_fetch_update(struct raft_group_priv *p, const struct raft_update *up)
 	f->first = up->fetch.first;
 	f->n = up->fetch.n;
 	f->bytes = up->fetch.bytes;
+	f->stream = up->fetch.stream;
 	f->wanted = true;
 }
 

@@ -23,9 +23,11 @@ struct raft_wal_reader;
  * @first: index of the first entry
  * @n: number of entries wanted
  * @bytes: bytes of commands wanted, at most
+ * @stream: position of the peer in @readers
  * @got: number of @entries, each with a reference to its payload
  * @got_bytes: bytes of their commands
- * @rd: [work] the reader, made at its first use
+ * @readers: [work] one for each lagging peer, so that each keeps its read-ahead
+ * @used_at: [work] when each reader was last used, in jiffies
  * @wq: runs @work
  * @work: reads the entries
  * @entries: the answer
@@ -41,9 +43,11 @@ struct raft_fetch {
 	u64 first;
 	u32 n;
 	u32 bytes;
+	u32 stream;
 	u32 got;
 	u32 got_bytes;
-	struct raft_wal_reader *rd;
+	struct raft_wal_reader *readers[RAFT_MAX_PEERS];
+	unsigned long used_at[RAFT_MAX_PEERS];
 	struct workqueue_struct *wq;
 	struct work_struct work;
 	struct raft_entry *entries;

@@ -267,23 +267,19 @@ void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 }
 
 /**
- * raft_wal_walk_to() - walk to the end of a record
- * @w: walk; w->scan.tail is that end afterwards
- * @st: hard state of the log
- * @from: the end of this record, or of an earlier one
- * @index: of the record
+ * raft_wal_walk_to() - walk forward to the end of a record
+ * @w: a walk set up by raft_disk_walk(); w->scan.tail is that end afterwards
+ * @index: index of the record
  *
  * Context: May sleep for the disk.
- * Return: 0, -EILSEQ (w->scan.bad tells what is damaged), or an I/O error.
+ * Return: 0, -EILSEQ (w->scan.bad describes the damage), or an I/O error.
  */
-int raft_wal_walk_to(struct raft_wal_walk *w, const struct raft_disk_state *st,
-		     const struct raft_disk_point *from, u64 index)
+int raft_wal_walk_to(struct raft_wal_walk *w, u64 index)
 {
 	struct raft_disk_record rec;
 	const u8 *data;
 	int err;
 
-	raft_disk_walk(&w->scan, &w->wal->super, st, from);
 	while (w->scan.tail.index < index) {
 		err = raft_disk_next(&w->scan, &rec, &data);
 		if (err)
@@ -318,7 +314,8 @@ int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at)
 	spin_unlock(&wal->lock);
 	do {
 		raft_wal_walk_init(w, wal, wal->area);
-		err = raft_wal_walk_to(w, &wal->state, &from, index);
+		raft_disk_walk(&w->scan, &wal->super, &wal->state, &from);
+		err = raft_wal_walk_to(w, index);
 	} while (raft_wal_again(err, &tries));
 	if (err == -EILSEQ)
 		pr_err("%s: node %u: the log is damaged at entry %llu, byte %llu: %s\n",

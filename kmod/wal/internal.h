@@ -205,6 +205,7 @@ struct raft_wal_walk {
  * @epoch: of the log then; a truncation, which may have dropped @at, raises it
  * @end: last index that this call may read
  * @log_id: 0: nowhere yet
+ * @resumed: this call uses bytes that an earlier call has read ahead
  */
 struct raft_wal_reader {
 	struct raft_wal_walk walk;
@@ -213,6 +214,7 @@ struct raft_wal_reader {
 	u64 epoch;
 	u64 end;
 	u64 log_id;
+	bool resumed;
 };
 
 /**
@@ -388,8 +390,7 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 					    u64 index);
 void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 			struct raft_wal_area *area);
-int raft_wal_walk_to(struct raft_wal_walk *w, const struct raft_disk_state *st,
-		     const struct raft_disk_point *from, u64 index);
+int raft_wal_walk_to(struct raft_wal_walk *w, u64 index);
 int raft_wal_seek(struct raft_wal *wal, u64 index, struct raft_disk_point *at);
 
 /* reader.c */

@@ -119,6 +119,26 @@ static int reader_astray(struct raft_wal_reader *rd)
 	return -EILSEQ;
 }
 
+/*
+ * Begin a walk at @from, to read the record after @index.  The bytes that earlier calls have read
+ * ahead stay valid for the records that were durable then, unless records were dropped since.
+ */
+static void reader_begin(struct raft_wal_reader *rd, struct raft_wal *wal,
+			 const struct raft_disk_state *st, const struct raft_disk_point *from,
+			 u64 index)
+{
+	struct raft_disk_scan *s = &rd->walk.scan;
+
+	rd->resumed = rd->log_id == wal->super.log_id && index < s->state.durable &&
+		      s->state.epoch == st->epoch && s->state.base.index == st->base.index;
+	if (!rd->resumed) {
+		raft_disk_walk(s, &wal->super, st, from);
+		return;
+	}
+	s->tail = *from;
+	rd->end = min(rd->end, s->state.durable);
+}
+
 /* The reader goes to the end of record @index; -EAGAIN: the log has moved. */
 static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 		       struct raft_disk_state *st, u64 index)
@@ -142,8 +162,8 @@ static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 		near = false;
 	}
 	rd->epoch = st->epoch;
-	rd->walk.scan.ahead = 0;
-	err = raft_wal_walk_to(&rd->walk, st, near ? &rd->at : &from, index);
+	reader_begin(rd, wal, st, near ? &rd->at : &from, index);
+	err = raft_wal_walk_to(&rd->walk, index);
 	if (err == -EILSEQ && has_moved(wal, st))
 		err = -EAGAIN;
 	return err;
@@ -183,9 +203,6 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 	u32 done = 0;
 	int err;
 
-	s->ahead = min_t(u32, RAFT_DISK_AHEAD,
-			 raft_disk_round_up(min_t(u32, max_bytes, RAFT_DISK_AHEAD),
-					    RAFT_DISK_BLOCK_MAX));
 	while (done < n && s->tail.index < rd->end) {
 		rd->at = s->tail;
 		err = reader_next(s, &rec, &data);
@@ -210,7 +227,7 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
  * @wal: log, held: raft_wal_hold()
  * @rd: reader; one call at a time
  * @first: index of the first entry
- * @n: number of entries, at most; a call also ends where a later epoch begins
+ * @n: number of entries, at most; a call may end earlier
  * @max_bytes: their bytes, at most, as raft_entry_disk_bytes() counts them.  One entry is always
  *	read, however large
  * @fn: called for each entry in index order, until it does not return 0.  The entry has no payload:
@@ -234,7 +251,9 @@ int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 
 	if (rd->walk.wal != wal)
 		raft_wal_walk_init(&rd->walk, wal, &rd->area);
+	/* A block that was unreadable in an earlier call gets another try. */
 	do {
+		rd->resumed = false;
 		ret = first ? reader_seek(rd, wal, &st, first - 1) : -ENODATA;
 		if (!ret) {
 			rd->log_id = wal->super.log_id;
@@ -242,7 +261,7 @@ int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		}
 		if (ret < 0)
 			rd->log_id = 0;
-	} while (ret == -EAGAIN);
+	} while (ret == -EAGAIN || (ret == -EILSEQ && rd->resumed));
 	memalloc_noio_restore(noio);
 	if (ret == -ENOENT)
 		return 0;

@@ -356,6 +356,49 @@ static void test_still_unreadable(void)
 	end();
 }
 
+/* --- read-ahead ---------------------------------------------------------- */
+
+static void test_read_once(u32 bytes, const char *name)
+{
+	begin(bytes);
+	wrong = 0;
+	refused = 0;
+	while (last < 900000 / bytes)
+		log_write(last + 1, 1, 1);
+	log_cut(1);
+	disk.bytes_read = 0;
+	log_read(2);
+	/* The look at the start of the ring costs two more windows, once. */
+	ok(!wrong && !refused && disk.bytes_read <= DISK_BYTES + (256 << 10), name);
+	end();
+}
+
+static bool reads(struct raft_wal_reader *rd, u64 index)
+{
+	return raft_wal_read(wal, rd, index, 1, 0, judge, NULL) == 1 && !wrong;
+}
+
+static void test_stale_read_ahead(void)
+{
+	struct raft_wal_reader *rd = raft_wal_reader_new();
+	bool good;
+
+	begin(64);
+	wrong = 0;
+	while (last < 5)
+		log_write(last + 1, 1, 1);
+	unreadable(RING + 2 * BLOCK, RING + 3 * BLOCK);
+	good = reads(rd, 1);
+	unreadable(0, 0);
+	ok(good && reads(rd, 2) && reads(rd, 3), "a read error in the read-ahead is not kept");
+	log_write(4, 2, 2);
+	ok(reads(rd, 4), "nor is a truncated entry");
+	log_write(6, 1, 2);
+	ok(reads(rd, 5) && reads(rd, 6), "nor the empty space after the last entry");
+	raft_wal_reader_free(rd);
+	end();
+}
+
 int main(void)
 {
 	raft_wal_init();
@@ -370,6 +413,9 @@ int main(void)
 	test_readable_again(false);
 	test_readable_again(true);
 	test_still_unreadable();
+	test_read_once(3900, "a compacted log is read once");
+	test_read_once(66000, "... also if its records straddle the read-ahead");
+	test_stale_read_ahead();
 	raft_wal_exit();
 	return tap_done();
 }

@@ -86,6 +86,7 @@ static ssize_t mem_read_iter(struct kiocb *iocb, struct iov_iter *to)
 	if (pos >= d->size)
 		return 0;
 	len = min(to->count, d->size - pos);
+	d->bytes_read += len;
 	if (d->off || (direct && d->away))
 		return -EIO;
 	/* The page cache reads whole pages. */

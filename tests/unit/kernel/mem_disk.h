@@ -44,6 +44,7 @@
  * @during: called in each write, for what happens meanwhile; or NULL
  * @before_read: the same before each read
  * @writes: how many were begun
+ * @bytes_read: total length of all reads
  */
 struct mem_disk {
 	u8 *medium;
@@ -75,6 +76,7 @@ struct mem_disk {
 	void (*during)(void);
 	void (*before_read)(void);
 	u64 writes;
+	u64 bytes_read;
 };
 
 /* A disk that is all zero, on which writes of @block bytes are not torn apart. */
