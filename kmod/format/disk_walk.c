@@ -77,7 +77,9 @@ static u32 keep_overlap(struct raft_disk_scan *s, u64 start, u32 n)
  */
 int raft_disk_window(struct raft_disk_scan *s, u64 pos, u32 len, const u8 **p)
 {
-	u64 start = pos & ~((u64)RAFT_DISK_BLOCK_MAX - 1);
+	/* A reader may return to the tail, so a window just after the tail includes it. */
+	u64 from = pos - s->tail.pos < RAFT_DISK_BLOCK_MAX ? s->tail.pos : pos;
+	u64 start = from & ~((u64)RAFT_DISK_BLOCK_MAX - 1);
 	u32 kept, n = RAFT_DISK_AHEAD;
 	int err;
 
