@@ -11,7 +11,8 @@ cd "$(dirname "$0")/../.." || exit 2
 counts() {
 	local format='{"module":"'$1'","load":"%s","leader_ns":3000000,"done":1000,"failed":0,"unknown":0,"busy_ns":%s000}\n'
 	# shellcheck disable=SC2059
-	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4"
+	printf "$format" 'single, disk, key' "$2" 'single, disk, peer' 8000 'batch, memory' "$3" 'batch, memory, key' "$4" \
+		'single, memory' "$2" 'single, memory, key' "$2"
 }
 # judged TOOLCHAIN TODAY RELEASED [OPTION]: three figures for each module. EDIT spoils the run.
 # shellcheck disable=SC2086
@@ -22,7 +23,8 @@ judged() {
 
 today='9000 1000 2000' released='9000 1100 2200' doubled='18000 2200 4400'
 accepts "count: a record is written" judged gcc-12 "$today" "$released" --record
-accepts "count: batches 2.9 % above the record" judged gcc-12 '9900 1029 2058' "$released"
+accepts "count: 2.9 % above the record" judged gcc-12 '9260 1029 2058' "$released"
+rejects "count: one client 3.1 % above the record" 'not ok - single, memory:' judged gcc-12 '9280 1000 2000' "$released"
 rejects "count: a batch 3.1 % above the record" 'not ok - batch, memory:' judged gcc-12 '9000 1031 2000' "$released"
 rejects "count: the same with a key" 'not ok - batch, memory, key:' judged gcc-12 '9000 1000 2062' "$released"
 rejects "count: the same in the table" 'not ok' judged gcc-12 '9000 1031 2000' '' ''
@@ -66,6 +68,17 @@ EDIT='s/:499/:501/g' accepts "latency: a rate that needs over 3 GHz" timed 2000
 says 'CPU-bound'
 EDIT='s/:1000000000/:999999999/' accepts "latency: no rate for less than a second" timed 2000
 says '1.00 +2.00$'
+# shared RATE: the guard for a lossy follower, if the group commits 1000 a second without that node.
+shared() {
+	local run='{"network":"cloud","system":"ko","load":"sick-follower-%s","round_trip_us":1,"durable_us":1,"done":9,'
+	run+='"mode":"propose","failed":0,"unknown":0,"elapsed_ns":1000000000,"per_second":%s,"mean_ns":1}\n'
+	tools/bench/latency_plan.py sick-follower-lossy >"$tmp/plan"
+	# shellcheck disable=SC2059
+	printf "$run" dead 1000 lossy "$1" >"$tmp/runs.jsonl"
+	tools/bench/latency_report.py "$tmp/latencies" "$tmp/counts" --run "$tmp" --tap
+}
+accepts "latency: a sick follower costs 5 %" shared 950
+rejects "latency: it costs 6 %" 'not ok .*0.94.*at least 0.95' shared 940
 rejects "latency: an unknown load" 'is called writer-1' tools/bench/latency_plan.py writer-1
 
 # trace BEGIN END: heartbeats of node 1, one each 20 ms, in a trace of 5 s.

@@ -32,6 +32,7 @@
  * @warm_up: --warm-up, in calls of @batch; they precede @count or @seconds
  * @seconds: -T
  * @rate: -r, per second; 0: closed loop
+ * @pause_ns: --pause, the mean time between an answer and the next request of a closed loop
  * @timeout_ms: of a proposal, 0 for the group's
  * @random: --random
  * @gather: --gather, of bench-libraft
@@ -51,6 +52,7 @@ struct bench_args {
 	uint64_t warm_up;
 	uint64_t seconds;
 	uint64_t rate;
+	uint64_t pause_ns;
 	uint32_t timeout_ms;
 	bool random;
 	bool gather;

@@ -16,7 +16,7 @@ TOLERANCE_PERCENT = 3
 TODAY = "today"
 # The names of loads are those of count_guest.sh.
 BATCH = "batch, memory"
-JUDGED = (BATCH, f"{BATCH}, key")
+JUDGED = (BATCH, f"{BATCH}, key", "single, memory", "single, memory, key")
 COMPARED = {
     "batch, disk": "batch of 64",
     "single, disk": "one client",
@@ -118,7 +118,7 @@ def with_tables(page: str, record: Run) -> str:
 
 
 def guard(run: Run, record: Run) -> bool:
-    """Prints TAP.  False if a batch needs too many instructions."""
+    """Prints TAP.  False if a commit needs too many instructions."""
     expected, reason = expectation(run, record)
     print(f"# {reason}\n1..{len(JUDGED)}")
     passed = True

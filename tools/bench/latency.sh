@@ -29,7 +29,7 @@ esac
 plan=$(tools/bench/latency_plan.py "${select[@]}" -- "$@")
 
 [[ $plan != *@(api|etcd)* ]] || programs+=(build/{bench-etcd,raft-etcd})
-[[ $plan != *libraft* ]] || programs+=(build/bench-libraft) packages+=(bench)
+[[ $plan != *libraft* ]] || programs+=(build/bench-{libraft,zeroed.so}) packages+=(bench)
 tools/lab/deps.sh "${packages[@]}" >&2
 if [[ $plan == *libraft* ]]; then
 	versions+=("libraft=$(dpkg-query -Wf '${source:Upstream-Version}' libraft-dev)")

@@ -8,6 +8,8 @@ set -u
 . "$(dirname "$0")/../lab/guest.sh"
 # shellcheck source=tools/bench/systems.sh
 . tools/bench/systems.sh
+# shellcheck source=tools/bench/latency_faults.sh
+. tools/bench/latency_faults.sh
 network=$1 system=$2 KO_LOG=64M KO_RETAIN=0
 
 # Times are in microseconds. $arrivals is the rate of the random loads.
@@ -27,10 +29,17 @@ disks() { # disks DURABLE_US IOPS MB_PER_S
 	echo "$1" >$dir/durable_us && echo "$2" >$dir/iops && echo "$3" >$dir/mb_per_s
 }
 
+# uplink NODE DELAY_US [NETEM_OPTION...]
+uplink() {
+	tc -n "n$1" qdisc del dev eth0 root 2>/dev/null
+	# shellcheck disable=SC2046
+	tc -n "n$1" qdisc add dev eth0 root netem limit 100000 delay "$2us" "${@:3}" $([[ $* == *rate* ]] || echo rate $link)
+}
+
 node_up() {
 	mkfs.ext4 -q -b 4096 -N 1024 -J size=32 -E lazy_itable_init=0,lazy_journal_init=1 "/dev/model$1" &&
 		mkdir -p "/lab/$1" "$RAFT_SYSFS/$1" && mount "/dev/model$1" "/lab/$1" && raft_mount_sysfs "$1" &&
-		ns "$1" tc qdisc add dev eth0 root netem limit 100000 delay $((round_trip / 2))us rate $link &&
+		uplink "$1" $((round_trip / 2)) &&
 		# The peers use TCP, which would otherwise restart slow start after each pause.
 		ns "$1" sysctl -qw net.ipv4.tcp_slow_start_after_idle=0
 }
@@ -46,12 +55,16 @@ machine_up() {
 # The disks are infinitely fast until the nodes have made their files. The leadership can move while
 # the daemons of raft-etcd start.
 cluster_up() {
-	local i
+	local i settings=(Keys=/run/key) KO_LOG=$KO_LOG preload=''
+	case $1 in
+	disk-catch-up) KO_LOG=160M settings+=(Memory=2M) ;;
+	zeroed) preload=$RAFT_TOOLS/bench-zeroed.so ;;
+	esac
 	disks 0 0 0
 	# Go's runtime polls every 20 us, so etcd keeps the default timer slack. With several threads, it
 	# need not wait for that poll after a blocking system call.
 	[ "$system" != etcd ] || echo 50000 >/proc/self/timerslack_ns
-	GOMAXPROCS=4 "${system}_up" /lab 100 1000 Keys=/run/key || return
+	LD_PRELOAD=$preload GOMAXPROCS=4 "${system}_up" /lab 100 1000 "${settings[@]}" || return
 	echo 1 >/proc/self/timerslack_ns
 	nap 1.5
 	# raft.ko does not compact its log under these loads either.
@@ -95,23 +108,31 @@ during_snapshots() {
 	echo "$result"
 }
 
-# A follower misses 25 MB. The time runs from the end of the partition, while writes go on.
+# After a snapshot, the log no longer begins at the start of its file.
+compact() {
+	on "$leader" propose -t 64 -b 64 -s 4096 -n 512 >/dev/null && echo state >/run/state &&
+		ctl "$leader" snapshot g --file /run/state --index "$(raft_get g "$leader" applied)" >/dev/null && nap 2
+}
+
+# catch_up COUNT COMMAND...: a follower misses so many entries of 4 KiB. The time runs from the end of
+# the partition, while the command runs.
 catch_up() {
 	local commit field began ended writes
 	ip -n labbr link set "v$follower" nomaster
-	on "$leader" propose -t 256 -b 64 -s 4096 -n 6144 >/dev/null || return
+	on "$leader" propose -t 256 -b 64 -s 4096 -n "$1" >/dev/null || return
 	nap 3
 	commit=$(raft_get g "$leader" commit)
 	ip -n labbr link set "v$follower" master br0
 	began=${EPOCHREALTIME/./}
-	at_random "$leader" propose -n 1000 >/dev/null &
+	"${@:2}" >/dev/null &
 	writes=$!
 	until raft_read g $follower applied && [ "$field" -ge "$commit" ]; do
 		[ $((${EPOCHREALTIME/./} - began)) -lt $((LOAD_LIMIT * 1000000)) ] || return
 		nap 0.005
 	done
 	ended=${EPOCHREALTIME/./}
-	wait $writes && echo "{\"done\":1,\"failed\":0,\"unknown\":0,\"mean_ns\":$((ended - began))000}"
+	wait $writes && echo "{\"done\":$1,\"size\":4096,\"failed\":0,\"unknown\":0," \
+		"\"mean_ns\":$((ended - began))000,\"elapsed_ns\":$((ended - began))000}"
 }
 
 udp_round_trip() {
@@ -138,19 +159,28 @@ run_load() {
 	large) on "$leader" propose -s 256K -r 1 --warm-up 4 -n 5 ;;
 	snapshots) during_snapshots ;;
 	slow-disks) on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
-	catch-up) catch_up ;;
+	catch-up) catch_up 6144 at_random "$leader" propose -n 1000 ;;
+	disk-catch-up) compact && catch_up 24576 : ;;
+	pausing) on "$leader" propose -t 32 --pause 1ms --warm-up 256 -n $samples "${@:2}" ;;
+	zeroed) writers 32 "${@:2}" ;;
+	bulk-*) on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
+	loss-*) under_loss "${1#*-}" ;;
+	sick-*) beside_sick_node "${1#*-}" "${@:2}" ;;
 	*) die "no such load: $1" ;;
 	esac
 }
 
 # measure LOAD [OPTION]: the result counts only if the leader has stayed the same.
 measure() {
-	local result before=$leader durable=$durable
+	local result before=$leader durable=$durable iops=$iops mb_per_s=$mb_per_s
 	[ "$1" != slow-disks ] || durable=10000
+	[[ $1 != bulk-* ]] || iops=16000 mb_per_s=1000
 	say "$network $system $*"
 	disks $durable $iops $mb_per_s
 	nap 0.2
-	result=$(run_load "$@") && "${system}_find_leader" || result=''
+	result=$(run_load "$@") || result=''
+	[[ $1 != @(sick|loss)-* ]] || heal
+	"${system}_find_leader" || result=''
 	[ "$leader" = "$before" ] || { say "the leader has changed"; result=''; }
 	[[ $result == '{'* ]] || result='{"done":0}'
 	echo "{\"network\":\"$network\",\"system\":\"$system\",\"load\":\"$1\"," \
@@ -160,11 +190,11 @@ measure() {
 machine_up || die "cannot set up the machine"
 for load in "${@:3}"; do
 	# These depend on the contents of the log, or on the history of the congestion window.
-	[[ -z $leader || $load != @(large|snapshots|slow-disks|catch-up) ]] || cluster_down
-	[ -n "$leader" ] || cluster_up || die "cannot start $system"
+	[[ -z $leader || $load != @(large|snapshots|slow-disks|*catch-up|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
+	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 	follower=$((leader % 3 + 1))
 	measure "$load"
 	# The report takes the better of the two ways to drive libraft.
-	[[ $system != libraft || $load != @(writers-*|random) ]] || measure "$load" --gather
+	[[ $system != libraft || $load != @(writers-*|random|pausing|zeroed|bulk-*|sick-*) ]] || measure "$load" --gather
 done
 cluster_down

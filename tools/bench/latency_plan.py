@@ -16,7 +16,8 @@ NO_LIBRAFT = ("ko", "api", "etcd")  # It serves clients only on the leader.
 
 @dataclasses.dataclass(frozen=True)
 class Load:
-    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms or p99_ms."""
+    """The goal is for the first system.  It bounds `judged`: ratio, mean_ms or p99_ms from
+    above, or mb_per_s or share from below."""
 
     title: str
     goal: float | None = None
@@ -26,15 +27,28 @@ class Load:
     systems: tuple[str, ...] = ("ko",)
     # The physical limit, in round trips and durable writes.
     limit: tuple[float, int] = (1, 1)
+    # The share is the rate over that of this other load.
+    baseline: str = ""
 
 
 def writers(n: int, goal: float | None, systems: tuple[str, ...] = ("ko",)) -> dict[str, Load]:
     return {f"writers-{n}": Load(f"{n} writer{'s' * (n > 1)}", goal, systems=systems)}
 
 
-def only_on(network: str, title: str, goal_ms: float, systems: tuple[str, ...],
+def only_on(network: str, title: str, goal: float | None, systems: tuple[str, ...],
             judged: str = "mean_ms") -> Load:
-    return Load(title, goal_ms, judged, (network,), (network,), systems)
+    return Load(title, goal, judged, (network,), (network,), systems)
+
+
+def sick(role: str, systems: tuple[str, ...],
+         **faults: tuple[str, float | None]) -> dict[str, Load]:
+    """A load for each fault, with its title and goal, and one with that node dead."""
+    dead = f"sick-{role}-dead"
+    loads = {dead: only_on("cloud", f"a dead node, for sick-{role}-*", None, systems)}
+    for fault, (title, goal) in faults.items():
+        loads[f"sick-{role}-{fault}"] = dataclasses.replace(
+            loads[dead], title=title, goal=goal, judged="share", baseline=dead)
+    return loads
 
 
 READ = (1, 0)
@@ -54,6 +68,7 @@ LOADS = {
     **writers(128, 1.25),
     **writers(200, 1.25),
     "random": Load("random arrivals", 1.25, systems=ALL),
+    "pausing": only_on("cloud", "32 writers that pause for 1 ms", None, ALL),
     "follower-writer": Load("1 writer on a follower", systems=NO_LIBRAFT),
     "read": Load("a read on the leader", systems=ALL, limit=READ),
     "follower-read": Load("a read on a follower", 1.05, systems=NO_LIBRAFT, limit=READ),
@@ -67,6 +82,18 @@ LOADS = {
     "snapshots": only_on("cloud", "16 KiB puts during snapshots", 6, ("api", "etcd"), "p99_ms"),
     "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ("api", "etcd")),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
+    "disk-catch-up": only_on("cloud", "catch-up of 100 MB from disk", 85, ("ko",), "mb_per_s"),
+    "zeroed": only_on("cloud", "32 writers on zeroed files", None, ("ko", "libraft")),
+    "bulk-32K": only_on("cloud", "16 writers of 32 KiB", 150, ("ko", "libraft"), "mb_per_s"),
+    "bulk-64K": only_on("cloud", "16 writers of 64 KiB", 250, ("ko", "libraft"), "mb_per_s"),
+    "loss-propose": only_on("cloud", "a follower's write at 1 % loss", 15, NO_LIBRAFT, "p99_ms"),
+    "loss-read": only_on("cloud", "a follower's read at 1 % loss", 15, NO_LIBRAFT, "p99_ms"),
+    **sick("follower", ("ko", "libraft", "etcd"),
+           lossy=("a follower loses 10 %", 0.95), narrow=("a follower has 2 Mbit/s", 0.95),
+           far=("a follower is 100 ms away", 0.95), disk=("a follower has a 50 ms disk", 0.95)),
+    **sick("rerouted", ("ko", "libraft", "etcd"), lossy=("a lossy follower, a longer route", 0.95)),
+    **sick("leader", ("ko", "etcd"),
+           lossy=("the leader loses 10 %", 0.35), narrow=("the leader has 2 Mbit/s", None)),
 }
 
 # etcd is expensive to simulate, so outside the cloud, it and raft-etcd get only these loads.
@@ -110,8 +137,9 @@ def plan(words: list[str], peers: bool, goals: bool) -> list[list[str]]:
         for system in systems:
             loads = [name for name in names if runs_on(network, system, name)
                      and (not goals or has_goal(network, system, name))]
+            needed = {*loads, *(LOADS[name].baseline for name in loads)}
             if loads:
-                boots.append([network, system, *loads])
+                boots.append([network, system, *(name for name in LOADS if name in needed)])
     if not boots:
         sys.exit("latency.sh: these loads do not run on these networks and systems; see --help")
     return boots

@@ -44,8 +44,10 @@ class Row(NamedTuple):
 class Figures:
     mean_ms: float
     ratio: float
-    p99_ms: float | None
-    per_second: int | None
+    p99_ms: float | None = None
+    per_second: int | None = None
+    mb_per_s: float | None = None
+    share: float | None = None
 
 
 # A load that has failed has no figures.
@@ -60,9 +62,22 @@ def figures_of(result: dict[str, Any]) -> Figures | None:
     round_trips, writes = LOADS[result["load"]].limit
     limit_us = round_trips * result["round_trip_us"] + writes * result["durable_us"]
     has_rate = result.get("mode") == "propose" and result["elapsed_ns"] >= 1e9
+    is_bulk = LOADS[result["load"]].judged == "mb_per_s"
     return Figures(round(result["mean_ns"] / 1e6, 3), round(result["mean_ns"] / 1e3 / limit_us, 2),
                    round(result["p99_ns"] / 1e6, 3) if "p99_ns" in result else None,
-                   result["per_second"] if has_rate else None)
+                   result["per_second"] if has_rate else None,
+                   round(result["done"] * result["size"] * 1e3 / result["elapsed_ns"])
+                   if is_bulk else None)
+
+
+def with_share(row: Row, results: Results) -> Figures | None:
+    figures, baseline = results[row], LOADS[row.load].baseline
+    if not figures or not baseline:
+        return figures
+    dead = results[row._replace(load=baseline)]
+    if not dead or not dead.per_second or figures.per_second is None:
+        return None
+    return dataclasses.replace(figures, share=round(figures.per_second / dead.per_second, 2))
 
 
 def read_run(directory: Path) -> Results:
@@ -74,8 +89,9 @@ def read_run(directory: Path) -> Results:
     for line in (directory / "runs.jsonl").read_text(encoding="utf-8").splitlines():
         result = json.loads(line)
         found[Row(result["network"], result["system"], result["load"])].append(figures_of(result))
-    return {row: min(filter(None, tries), key=lambda f: f.mean_ms) if tries and all(tries) else None
+    best = {row: min(filter(None, tries), key=lambda f: f.mean_ms) if tries and all(tries) else None
             for row, tries in found.items()}
+    return {row: with_share(row, best) for row in best}
 
 
 def read_record(path: Path) -> tuple[dict[str, str], Results]:
@@ -84,8 +100,12 @@ def read_record(path: Path) -> tuple[dict[str, str], Results]:
                                 for key, figures in record["rows"].items()}
 
 
+def known(figures: Figures) -> dict[str, float]:
+    return {name: value for name, value in dataclasses.asdict(figures).items() if value is not None}
+
+
 def write_record(path: Path, versions: dict[str, str], record: Results) -> None:
-    rows = ",\n".join(f'    "{" ".join(row)}": {json.dumps(dataclasses.asdict(figures))}'
+    rows = ",\n".join(f'    "{" ".join(row)}": {json.dumps(known(figures))}'
                       for row, figures in in_order(record) if figures)
     path.write_text(f'{{\n  "versions": {json.dumps(versions)},\n  "rows": {{\n{rows}\n  }}\n}}\n',
                     encoding="utf-8")
@@ -122,7 +142,18 @@ def judged(row: Row, figures: Figures) -> float:
 
 
 def with_unit(row: Row, value: float) -> str:
-    return f"{value:.2f}" if LOADS[row.load].judged == "ratio" else f"{ms(value)} ms"
+    unit = LOADS[row.load].judged
+    if unit == "mb_per_s":
+        return f"{value:.0f} MB/s"
+    return f"{ms(value)} ms" if unit.endswith("_ms") else f"{value:.2f}"
+
+
+def more_is_better(row: Row) -> bool:
+    return LOADS[row.load].judged in ("mb_per_s", "share")
+
+
+def meets(row: Row, figures: Figures, bound: float) -> bool:
+    return judged(row, figures) >= bound if more_is_better(row) else judged(row, figures) <= bound
 
 
 def label(row: Row) -> str:
@@ -153,6 +184,16 @@ def peer_wins(results: Results) -> Table:
     return [cells for _, cells in sorted(wins)]
 
 
+def sick_table(results: Results) -> str:
+    """The rate beside a sick node, over the rate with that node dead."""
+    shares = {(row.load, row.system): f"{f.share:.2f}"
+              for row, f in in_order(results) if f and f.share is not None}
+    systems = [s for s in SYSTEMS if any(s == system for _, system in shares)]
+    rows = [[LOADS[load].title, *(shares.get((load, s), "") for s in systems)]
+            for load in dict.fromkeys(load for load, _ in shares)]
+    return table(["Sick over dead", *(SYSTEMS[s] for s in systems)], rows) if rows else ""
+
+
 def print_tables(results: Results, counts: Counts) -> None:
     for network, name in NETWORKS.items():
         rows = [[row.load, SYSTEMS[row.system],
@@ -161,13 +202,15 @@ def print_tables(results: Results, counts: Counts) -> None:
                 for row, f in in_order(results) if row.network == network]
         if rows:
             print(table([name, "system", "mean, ms", "/ limit", "p99, ms", "commits/s"], rows))
+    if shares := sick_table(results):
+        print(shares)
     if wins := peer_wins(results):
         print(table(["A peer wins, in ms", "peer", "ours"], wins))
     rows = [[label(row), with_unit(row, judged(row, f)) if f else "", with_unit(row, goal),
-             "failed" if not f else "met" if judged(row, f) <= goal else "missed"]
+             "failed" if not f else "met" if meets(row, f, goal) else "missed"]
             for row, f, goal in goals(results)]
     if rows:
-        print(title("Goals: the mean latency over its limit, or a time").lstrip()
+        print(title("Goals: the mean latency over its limit, a time, a rate, or its share").lstrip()
               + table(["load", "measured", "goal", "result"], rows))
 
 
@@ -176,13 +219,14 @@ def guard(results: Results, record: Results) -> bool:
     print(f"1..{len(list(goals(results)))}")
     passed = True
     for row, figures, bound in goals(results):
-        claim = f"at most {with_unit(row, bound)}"
+        claim = f"at {'least' if more_is_better(row) else 'most'} {with_unit(row, bound)}"
         reason, recorded = reason_for_miss(row.network, row.load), record.get(row)
         if reason and recorded:
             claim += (f", or within {TOLERANCE_PERCENT} % of the recorded "
                       f"{with_unit(row, judged(row, recorded))}: {reason}")
-            bound = max(bound, judged(row, recorded) * (1 + TOLERANCE_PERCENT / 100))
-        ok = figures is not None and judged(row, figures) <= bound
+            was, slack = judged(row, recorded), 1 + TOLERANCE_PERCENT / 100
+            bound = min(bound, was / slack) if more_is_better(row) else max(bound, was * slack)
+        ok = figures is not None and meets(row, figures, bound)
         measured = with_unit(row, judged(row, figures)) if figures else "failed"
         print(f"{'ok' if ok else 'not ok'} - {label(row)} ({measured}): {claim}")
         passed &= ok
@@ -204,16 +248,18 @@ def summary(versions: dict[str, str], record: Results, counts: Counts) -> tuple[
     return head, rows
 
 
-def with_tables(page: Path, head: list[str], rows: Table, wins: Table) -> str:
+def with_tables(page: Path, head: list[str], rows: Table, record: Results) -> str:
     """The text of the page, with its tables replaced.  Each is found by its first cell."""
     if page.suffix == ".md":
         first, *rest = (f"|{'|'.join(cells)}|\n" for cells in (head, *rows))
         text = "".join([first, "|---" + "|--:" * (len(head) - 1) + "|\n", *rest])
         tables = {rf"^\|{head[0]}\|.*\n(.+\n)+": text}
     else:
+        wins = peer_wins(record)
         lost = table(["A peer wins, ms", "peer", "ours"], wins[:SHOWN_WINS] or [["never", "", ""]])
         tables = {rf"^=[= ]+\n{start} .*\n(.+\n)+": text
-                  for start, text in ((head[0], table(head, rows)), ("A peer wins,", lost))}
+                  for start, text in ((head[0], table(head, rows)), ("A peer wins,", lost),
+                                      ("Sick", sick_table(record)))}
     contents = page.read_text(encoding="utf-8")
     for pattern, text in tables.items():
         contents, found = re.subn(pattern, text, contents, flags=re.M)
@@ -249,7 +295,7 @@ def main() -> None:
         record = record | results
         write_record(args.record, versions, record)
     for page in args.pages:
-        text = with_tables(page, *summary(versions, record, counts), peer_wins(record))
+        text = with_tables(page, *summary(versions, record, counts), record)
         if args.write:
             page.write_text(text, encoding="utf-8")
         elif text != page.read_text(encoding="utf-8"):

@@ -16,6 +16,7 @@ static const struct option options[] = {
 	{ "seconds", required_argument, NULL, 'T' },
 	{ "rate", required_argument, NULL, 'r' },
 	{ "random", no_argument, NULL, 'R' },
+	{ "pause", required_argument, NULL, 'p' },
 	{ "warm-up", required_argument, NULL, 'W' },
 	{ "gather", no_argument, NULL, 'G' },
 	{ "timeout", required_argument, NULL, 'w' },
@@ -49,6 +50,8 @@ static void option_set(struct bench_args *args, int c, char *text, uint64_t v)
 		args->rate = at_most(v, RAFT_NS_PER_S);
 	else if (c == 'R')
 		args->random = true;
+	else if (c == 'p')
+		args->pause_ns = v;
 	else if (c == 'W')
 		args->warm_up = v;
 	else if (c == 'G')
@@ -81,7 +84,7 @@ int bench_options_read(int argc, char **argv, struct bench_args *args)
 				NULL)) != -1) {
 		if (c == 'h')
 			return 1;
-		if (c == '?' || (c == 'w' && raft_duration_parse(optarg, &v)) ||
+		if (c == '?' || (strchr("wp", c) && raft_duration_parse(optarg, &v)) ||
 		    (c == 's' && raft_size_parse(optarg, &v)) ||
 		    (strchr("tbnTrW", c) && raft_u64_parse(optarg, &v)) ||
 		    (strchr("tbsnTrw", c) && !v))
@@ -103,7 +106,7 @@ int bench_options_read(int argc, char **argv, struct bench_args *args)
 		return -1;
 	if (args->gather && (strcmp(args->mode, "propose") || args->batch > 1))
 		return -1;
-	if (args->random && !args->rate)
+	if (args->rate ? args->pause_ns : args->random)
 		return -1;
 	args->count /= args->batch;
 	args->warm_up /= args->batch;

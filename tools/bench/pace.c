@@ -38,14 +38,14 @@ void bench_pace_start(struct bench_pace *pace, const struct bench_args *args)
 }
 
 /* The exponentially distributed gap before arrival @n.  It is the same in every run. */
-static uint64_t random_gap_ns(uint64_t n, uint64_t rate)
+static uint64_t random_gap_ns(uint64_t n, double mean_ns)
 {
 	uint64_t x = (n + 1) * 0x9e3779b97f4a7c15;	/* SplitMix64 */
 
 	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
 	x = (x ^ x >> 27) * 0x94d049bb133111eb;
 	x ^= x >> 31;
-	return -log(ldexp((x >> 11) + 1, -53)) * RAFT_NS_PER_S / rate;
+	return -log(ldexp((x >> 11) + 1, -53)) * mean_ns;
 }
 
 static uint64_t arrival_ns(struct bench_pace *pace, uint64_t n)
@@ -54,7 +54,7 @@ static uint64_t arrival_ns(struct bench_pace *pace, uint64_t n)
 
 	if (!pace->args->random)
 		return pace->begin_ns + n * RAFT_NS_PER_S / pace->args->rate;
-	gap = random_gap_ns(n, pace->args->rate);
+	gap = random_gap_ns(n, (double)RAFT_NS_PER_S / pace->args->rate);
 	return atomic_fetch_add(&pace->arrival_ns, gap) + gap;
 }
 
@@ -71,6 +71,8 @@ bool bench_pace_take(struct bench_pace *pace, uint64_t *due_ns)
 	uint64_t n = atomic_fetch_add(&pace->next, 1), from, at;
 
 	*due_ns = args->rate ? arrival_ns(pace, n) : 0;
+	if (args->pause_ns)
+		*due_ns = raft_clock_ns() + random_gap_ns(n, args->pause_ns);
 	if (n && n == args->warm_up)
 		pace->measure_from_ns = *due_ns ?: raft_clock_ns();
 	if (args->count)

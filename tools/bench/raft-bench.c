@@ -261,6 +261,7 @@ static int overview(FILE *out)
 	      "  -r, --rate N         propose, read: open loop, so many each second; latency\n"
 	      "                       counts from when each was due\n"
 	      "  --random             with -r: Poisson arrivals, the same in every run\n"
+	      "  --pause T            without -r: a random pause with this mean before each\n"
 	      "  --warm-up N          propose, read: first so many that are not measured\n"
 	      "  --timeout T          propose, read: give up after this\n"
 	      "  -j, --json           one object\n\n"

@@ -20,7 +20,7 @@
 #define QUEUE_DEPTH	32
 #define BURST_NS	(5 * NSEC_PER_MSEC)	/* an idle disk saves up this much of its limits */
 
-static unsigned int durable_us, iops, mb_per_s;
+static unsigned int durable_us, iops, mb_per_s, slow_disk;
 static unsigned long time_address;
 static bool fua;
 
@@ -30,6 +30,8 @@ module_param(iops, uint, 0644);
 MODULE_PARM_DESC(iops, "requests per second, including flushes; 0: no limit");
 module_param(mb_per_s, uint, 0644);
 MODULE_PARM_DESC(mb_per_s, "bandwidth; 0: no limit");
+module_param(slow_disk, uint, 0644);
+MODULE_PARM_DESC(slow_disk, "number of a disk whose requests take 50 times as long; 0: none");
 module_param(fua, bool, 0444);
 MODULE_PARM_DESC(fua, "one request can write and flush");
 module_param(time_address, ulong, 0444);
@@ -37,12 +39,14 @@ MODULE_PARM_DESC(time_address, "address of time_travel_time, which the kernel do
 
 /**
  * struct model_disk - one disk
+ * @number: as in its name
  * @tags: its queue
  * @pages: its contents; a missing page is all zeros
  * @iops_used_ns: the time up to which the limit on IOPS is used up
  * @bandwidth_used_ns: the same for the bandwidth
  */
 struct model_disk {
+	int number;
 	struct blk_mq_tag_set tags;
 	struct xarray pages;
 	s64 iops_used_ns;
@@ -93,6 +97,8 @@ static s64 completion_time(struct model_disk *disk, struct request *rq, s64 now)
 {
 	s64 durable_ns = durable_us * NSEC_PER_USEC, start = now;
 
+	if (disk->number == slow_disk)
+		durable_ns *= 50;
 	if (iops)
 		start = throttle(&disk->iops_used_ns, now, NSEC_PER_SEC / iops);
 	if (mb_per_s)
@@ -139,6 +145,7 @@ static int disk_add(struct model_disk *disk, int number)
 	struct gendisk *gendisk;
 	int err;
 
+	disk->number = number;
 	xa_init(&disk->pages);
 	disk->tags = (struct blk_mq_tag_set){
 		.ops = &mq_ops,
