@@ -5,8 +5,9 @@
  * The leader pipelines AppendEntries messages. The network may reorder them, or delay one while a
  * lost datagram of that message is retransmitted. If the follower rejected the messages after the
  * gap, the leader would have to resend them all, so the follower buffers their entries instead. If
- * the gap is not filled within RAFT_REORDER_NS, the follower reports where its log ends. The leader
- * then resends the missing message and continues after the buffered entries.
+ * the gap is not filled within RAFT_REORDER_NS, or if the leader asks, the follower reports where
+ * its log ends. The leader then resends the missing message and continues after the buffered
+ * entries.
  *
  * A leader never overwrites its own log, so buffered entries stay valid until the term ends. The
  * buffer uses spare extents (16 KiB blocks of memory), and accepts no more messages once it holds
@@ -132,6 +133,9 @@ bool raft_reorder_add(struct raft *r, const struct raft_msg *m)
 		buf->bytes += to->len;
 		buf->last = max(buf->last, index);
 	}
+	/* Without any news, the leader is asking because its acknowledgment is overdue. */
+	if (!m->n_entries && m->commit <= buf->commit)
+		buf->report_at = r->now;
 	buf->commit = max(buf->commit, m->commit);
 	buf->prev_index = m->prev_index;
 	buf->seq = m->seq;

@@ -241,13 +241,15 @@ static inline void case_witness(struct raft_case_env *env)
 /* Pitfall 22: what is cut from the log is not in force any more. */
 static inline void case_change_is_rolled_back(struct raft_case_env *env)
 {
+	struct raft_event tick = { .type = RAFT_EV_TICK };
 	struct case_cluster *c = case_led_by_1(env);
 
 	case_change(c, 1, RAFT_OP_REMOVE, 3, false);
 	CASE_EXPECT(c, case_flags(c, 1, 3) == U32_MAX);
-	case_drop_all(c);
-	/* Two others, who have not heard of it, elect one of them. */
+	/* The entry and its retransmission are lost, and the two others elect one of them. */
 	c->now += 200 * CASE_MS;
+	case_step(c, &c->nodes[0], &tick);
+	case_drop_all(c);
 	c->nodes[0].disk_stalls = true;
 	case_campaign(c, 2);
 	case_settle(c);

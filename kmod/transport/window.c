@@ -296,7 +296,8 @@ void raft_window_rewound(struct raft_window *w, u64 wasted, u64 now)
 {
 	/* One overflow leaves several gaps, which come to light one after the other. */
 	u64 age = min(now, RECOVERY * max_t(u64, w->path.latest, w->ack.latest));
-	bool wasteful = wasted > w->useful &&
+	/* A message or two are lost by chance, and a smaller window would only split them. */
+	bool wasteful = wasted > max_t(u64, w->useful, 2 * RAFT_WINDOW_BURST) &&
 			!(raft_window_is_noisy(w) && w->size < NOISY_SIZE * 4 / 3);
 
 	if (wasted > RAFT_WINDOW_BURST)

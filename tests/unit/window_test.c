@@ -94,6 +94,12 @@ static void test_rewind(void)
 	ok(w.size == LARGE / 2, "one that wastes more than was delivered does");
 
 	begin();
+	w.size = 4 * RAFT_WINDOW_BURST;
+	raft_window_rewound(&w, RAFT_WINDOW_BURST, now);
+	raft_window_rewound(&w, RAFT_WINDOW_BURST, now + RTT);
+	ok(w.size == 4 * RAFT_WINDOW_BURST, "... unless it is only one small message");
+
+	begin();
 	raft_window_forget_path(&w);
 	raft_window_rewound(&w, 2 * LARGE, now);
 	raft_window_forget_path(&w);
