@@ -23,6 +23,7 @@ alert_fires() {
 	cp "$TMP/metrics.$1" "$dir/before"
 	ctl "$1" metrics >"$dir/after"
 }
+alert_quiet() { alert_fires "$1" "!$2" "${@:3}"; }
 
 # diagnosed I NODE 'WORD' 'REGEX': once top at node I shows WORD for NODE, every later look gives this
 # diagnosis: top, status, the metrics, and a recording of five election timeouts.

@@ -3,7 +3,8 @@
 """alerts.py DIR - evaluates alerts.yml on the metrics that alert_fires (alarms.sh) left in DIR.
 
 Prometheus sees the scrape before the fault for ten minutes, then the scrape after the fault for ten
-minutes. The alert must fire only in the second period. TAP on stdout."""
+minutes, in which counters of bytes keep their rate. The alert must fire only in the second period,
+or never if its name begins with "!". TAP on stdout."""
 
 import json
 import re
@@ -19,11 +20,16 @@ def samples(path: Path) -> dict[str, str]:
     return dict(re.findall(r"^(\w\S*) (\S+)$", path.read_text(), re.M))
 
 
+def values(name: str, before: dict[str, str], after: dict[str, str]) -> str:
+    if "_bytes_total" in name and name in before and name in after:
+        step = max(int(after[name]) - int(before[name]), 0)
+        return f"{before[name]}+0x{MINUTES - 1} {after[name]}+{step}x{MINUTES - 1}"
+    return " ".join(s.get(name, "stale") for s in (before, after) for _ in range(MINUTES))
+
+
 def input_series(record: Path) -> list[dict[str, str]]:
     scrapes = samples(record / "before"), samples(record / "after")
-    return [{"series": name,
-             "values": " ".join(s.get(name, "stale") for s in scrapes for _ in range(MINUTES))}
-            for name in scrapes[0] | scrapes[1]]
+    return [{"series": name, "values": values(name, *scrapes)} for name in scrapes[0] | scrapes[1]]
 
 
 def expectation(alert: str, minute: int, fired: bool) -> dict[str, object]:
@@ -36,14 +42,15 @@ def expectation(alert: str, minute: int, fired: bool) -> dict[str, object]:
 
 def judge(record: Path) -> bool:
     alert = (record / "alert").read_text().strip()
+    fires, alert = not alert.startswith("!"), alert.lstrip("!")
     (record / "test.yml").write_text(json.dumps({
         "rule_files": [str(TOP / "tools/dist/monitoring/alerts.yml")],
         "tests": [{"interval": "1m", "input_series": input_series(record),
                    "promql_expr_test": [expectation(alert, MINUTES - 1, False),
-                                        expectation(alert, 2 * MINUTES - 1, True)]}]}))
+                                        expectation(alert, 2 * MINUTES - 1, fires)]}]}))
     run = subprocess.run([TOP / "tools/lab/promtool.sh", "test", "rules", record / "test.yml"],
                          capture_output=True, text=True, check=False)
-    print("not ok" if run.returncode else "ok", f"- alert {alert} fires")
+    print("not ok" if run.returncode else "ok", f"- alert {alert}", "fires" if fires else "is quiet")
     if run.returncode:
         print(re.sub(r"(?m)^", "# ", run.stdout + run.stderr))
     return not run.returncode

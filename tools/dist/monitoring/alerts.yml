@@ -62,6 +62,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Node {{ $labels.peer }} of {{ $labels.group }} cannot store a snapshot: free space on its file system"
+      # A saturated link retransmits up to 5 % of the entries, and more of a snapshot.
+      - alert: RaftPathLossy
+        expr: >-
+          rate(raft_peer_resent_bytes_total[3m]) > 0.07 * rate(raft_peer_sent_bytes_total[3m])
+          and raft_peer_active == 1 and raft_peer_gets_snapshot == 0 and raft_peer_log_full == 0
+          and ignoring (peer) raft_leader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.group }} keeps retransmitting to node {{ $labels.peer }}: check both links, and run raftctl transfer if all its paths are lossy"
       - alert: RaftMemberLags
         expr: >-
           raft_peer_match_index < ignoring (peer) group_left ()

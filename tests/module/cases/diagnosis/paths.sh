@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0
-# paths.sh - a firewall between two followers shows while the leader still works.
+# shellcheck disable=SC2154 # $leader is set by cluster
+# paths.sh - a blocked or lossy path shows while the group still works.
 # machine: um
 
 missing_paths() { ctl 1 metrics | sed -n 's/^raft_peer_no_path.*peer="\(.*\)"} 1/\1/p' | xargs; }
@@ -42,3 +43,27 @@ t_no_path() {
 	! status_has 2 'NO PATH' || fail "node 2 misses a node that is down"
 }
 t "a missing path between followers is reported, a stopped follower is not" t_no_path
+
+write_on() { ns "$1" "$RAFT_TOOLS/raft-bench" propose -g g "${@:2}" >/dev/null; }
+
+t_lossy_path() {
+	local i follower other
+	for i in 1 2 3; do tc -n n$i qdisc add dev eth0 root netem delay 500us; done
+	RAFT_ET=$STOCK_ET cluster g 3 -s 16M
+	follower=$((leader % 3 + 1)) other=$(((leader + 1) % 3 + 1))
+	# These writers keep overflowing the queue of the leader's uplink.
+	tc -n "n$leader" qdisc replace dev eth0 root tbf rate 20mbit burst 8k limit 64k
+	write_on "$leader" -t 64 -s 4096 -n 256
+	scrape "$leader"
+	write_on "$leader" -t 64 -s 4096 -n 768
+	alert_quiet "$leader" RaftPathLossy
+
+	tc -n "n$leader" qdisc replace dev eth0 root netem delay 500us
+	raft_level g 1 2 3
+	tc -n labbr qdisc add dev "v$follower" root netem loss 15%
+	scrape "$leader"
+	write_on "$leader" -t 2 -s 500 -n 1000
+	alert_fires "$leader" RaftPathLossy "peer=$follower"
+	alert_quiet "$leader" RaftPathLossy "peer=$other"
+}
+t "a lossy path raises an alert, and a saturated one does not" t_lossy_path
