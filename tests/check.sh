@@ -24,7 +24,7 @@ SETUP=(deps kernels programs)
 PARALLEL=(targets:full cases-sim build cases-vm old-tests:full ports:full histories
 	arm64:full s390x:long readme:full
 	mutants:full tool-mutants:full lab:full logwrites:full poweroff:full etcd-nodes:full module-um
-	drill cases-real style models:full upgrade fence unit count:full latency:full newest:full formats fuzz
+	drill cases-real style models:full upgrade fence unit count:full latency:full newest:full formats fuzz cliffs
 	crowd:full preempt-rt:full kunit tools etcd harness scenarios module-net:full purity released network no-ipv6 alarms floors)
 # These need the whole machine.
 SERIAL=({build-across,deb,kunit-debug,memory,module-{mutants,windowed,keyed,debug},races}:long

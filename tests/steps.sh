@@ -213,6 +213,11 @@ fuzz() {
 	random_runs build/raft-sim
 }
 
+cliffs() {
+	make -s build/raft-sim
+	tap_check "no cliff" build/raft-sim cliffs "1..$(by_tier 100 400 20000)"
+}
+
 released() { tests/released/run.sh sim "$TIER"; }
 
 hunt_in_simulator() { tools/sim/mutants.sh | tee build/mutants/found; }
