@@ -102,6 +102,11 @@ static bool size(struct pair *p)
 /* A shorter round trip. */
 static bool round_trip(struct pair *p)
 {
+	/* Pacing begins at 2 ms. A slow disk would hide its effect. */
+	if (draw(p, 0, 1)) {
+		p->usual.round_trip = draw(p, 2 * MS, 2200 * US);
+		p->usual.disk /= 4;
+	}
 	p->changed = p->usual;
 	p->changed.round_trip = p->usual.round_trip * draw(p, 50, 95) / 100;
 	return keeps_half_the_rate(p);
