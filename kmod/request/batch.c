@@ -4,22 +4,24 @@
  *
  * The owner thread is real-time, so it runs as soon as it is woken.  With many clients it would
  * find one proposal at a time, and send messages and write to the disk for each.  But clients that
- * are answered together usually propose again together.  So the first of them to return are held
- * until the others have returned, or until a quarter of their last latency has passed.
+ * are answered together usually propose again together.  Their new proposals are therefore held
+ * until all of these clients have proposed again, or until a quarter of their last latency has
+ * passed.
  *
- * A client that comes at another time is not held.  But clients in a loop then stay apart, and each
- * batch waits for the disk write of the one before.  So once all clients have returned promptly a
- * few times in a row, one batch also waits for the clients in flight, which merges the batches.
- * More clients than a batch holds cannot be merged, so this is tried ever more rarely.
+ * A proposal that arrives at any other time is not held.  Clients that propose in a loop can thus
+ * settle into separate batches, each waiting for the previous batch's disk write.  So once all
+ * expected clients have arrived promptly a few times in a row, one batch also waits for the clients
+ * in flight, which merges the batches.  Merging fails if there are more clients than fit into a
+ * batch, so the attempts back off exponentially.
  *
- * The first proposal that is held arms the timer.  Those after it need not wake the owner.
+ * The first held proposal arms the timer, so later proposals need not wake the owner thread.
  *
  * Read barriers are held in the same way, in a list of their own, to share a round of heartbeats.
- * That is safe because a later round is as true an answer.
+ * That is safe because a later round confirms a read just as well.
  *
- * Owns the lists of held requests, and the flag that saves wake-ups.  Never looks at the core.
+ * This file manages the held requests and the suppression of wakeups.  It never accesses the core.
  *
- * Context: the owner thread, unless said otherwise.
+ * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/compiler.h>
 #include <linux/limits.h>
@@ -30,11 +32,11 @@
 
 #include "internal.h"
 
-#define MERGE_STREAK	4	/* prompt returns before the first merge; a power of two */
-/* A longer latency is due to the network, where batches do not wait for each other. */
+#define MERGE_STREAK	4	/* raft_batch.streak at the first merge; a power of two */
+/* Do not merge above this latency: the network dominates, and batches cross it in parallel. */
 #define MERGE_LATENCY	(25 * NSEC_PER_MSEC)
 
-/* Any thread. */
+/* May be called from any thread. */
 void raft_batch_init(struct raft_batch *batch)
 {
 	memset(batch, 0, sizeof(*batch));
@@ -43,13 +45,13 @@ void raft_batch_init(struct raft_batch *batch)
 }
 
 /*
- * Must the owner be woken for @w?  Any thread, after it has posted @w.  @waiting counts the posts
- * in the inbox.
+ * Must the owner thread be woken for @w?  Called by the thread that has just posted @w.  @waiting
+ * is the number of requests in the inbox.
  *
- * Pairs with raft_batch_begin().  Here the post comes first, then the barrier of
- * raft_inbox_post(), then the read of @on.  There @on is cleared first, then comes a barrier, then
- * the posts are taken.  So either the owner sees the post, or the proposer sees that it must wake
- * the owner.  While @on is set, the owner has armed the timer, or does so before it sleeps.
+ * Pairs with raft_batch_begin().  The caller posts @w, passes the barrier in raft_inbox_post(), and
+ * reads @on.  The owner clears @on, passes a barrier, and empties the inbox.  So either the owner
+ * sees @w, or the caller sees that it must wake the owner.  While @on is set, the owner has armed
+ * the timer, or will arm it before sleeping.
  */
 bool raft_batch_needs_wake(const struct raft_batch *batch,
 			   const struct raft_waiter *w, int waiting)
@@ -59,13 +61,13 @@ bool raft_batch_needs_wake(const struct raft_batch *batch,
 	       waiting >= READ_ONCE(batch->need);
 }
 
-/* Before the owner takes the posts from the inbox. */
+/* Re-enable wakeups.  Call this before emptying the inbox. */
 void raft_batch_begin(struct raft_batch *batch)
 {
 	if (!batch->on)
 		return;
 	WRITE_ONCE(batch->on, false);
-	smp_mb(); /* pairs with that of raft_inbox_post() */
+	smp_mb(); /* pairs with smp_mb() in raft_inbox_post() */
 }
 
 static void forget_late_clients(struct raft_batch *batch, u64 now)
@@ -96,8 +98,8 @@ void raft_batch_add(struct raft_batch *batch, struct raft_waiter *w, u64 now)
 }
 
 /*
- * The batchable @w is being answered, so its client may return.  The time allowed for that is a
- * share of the latency, because no constant suits both fast and slow machines.
+ * The batchable @w is being answered, so expect another request from its client.  The wait for that
+ * request is a fraction of the latency, because no constant suits both fast and slow machines.
  */
 void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, u64 now)
 {
@@ -109,8 +111,8 @@ void raft_batch_answered(struct raft_batch *batch, const struct raft_waiter *w, 
 }
 
 /*
- * Are the held proposals to be handed over?  Then the caller takes all of @batch->held.  Else the
- * owner must ask again by @batch->until.  At least one proposal is held.
+ * Decide whether to release the batch, which must not be empty.  On true, the caller must take all
+ * of @batch->held.  On false, it must call again no later than @batch->until.
  *
  * @in_flight: an earlier proposal has not been answered.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - shared by the files of this folder, and by no other folder.
+ * internal.h - declarations private to kmod/request.
  */
 #ifndef _RAFT_REQUEST_INTERNAL_H
 #define _RAFT_REQUEST_INTERNAL_H
@@ -8,8 +8,8 @@
 #include "raft_request.h"
 
 /*
- * New room is always announced, so the backlog's retry is only a precaution.  In builds with fault
- * hooks it comes too late, so that tests find a missing announcement.
+ * raft_propose_room() signals all new room, so the backlog's retry timer is only a precaution.
+ * Builds with fault hooks effectively disable the timer, so that tests detect a missing signal.
  */
 #ifdef RAFT_FAULTS
 #define RAFT_BACKLOG_RETRY_NS	(86400 * NSEC_PER_SEC)
@@ -17,23 +17,23 @@
 #define RAFT_BACKLOG_RETRY_NS	NSEC_PER_SEC
 #endif
 
-#define RAFT_INBOX_MAX		4096	/* requests that the owner has not taken */
-/* Steps in one pass for a queue that can have any length: enough to fill the core. */
+#define RAFT_INBOX_MAX		4096	/* limit on requests waiting in the inbox */
+/* Core steps that an unbounded queue may use per pass: enough to reach RAFT_MAX_PENDING. */
 #define RAFT_QUEUE_STEPS	(RAFT_MAX_PENDING / RAFT_PROPOSE_BATCH)
 #define RAFT_BATCH_HOLD_NS	(4000 * 1000)	/* longest time that a proposal is held */
-#define RAFT_BATCH_FULL		RAFT_PROPOSE_BATCH	/* a full batch waits for no more */
+#define RAFT_BATCH_FULL		RAFT_PROPOSE_BATCH	/* release a batch at this size */
 #define RAFT_RESULTS_MAX	1024	/* one for each client session */
 #define RAFT_RESULTS_BYTES	(1024 * 1024)
 
 /**
  * struct raft_wanted - a caller that waits for the result of its command
  * @node: [lock] in raft_results.wanted
- * @index: [lock] of the command
+ * @index: [lock] log index of the command
  * @queued: [lock] @node is in the tree
  * @left: [lock] the caller no longer waits
  * @state: [lock, until @done] RAFT_RESULT_*
- * @result: [lock, until @done] with RAFT_RESULT_GIVEN, a reference
- * @done: @state and @result are final
+ * @result: [lock, until @done] a reference to the result, if @state is RAFT_RESULT_GIVEN
+ * @done: completed once @state and @result are final
  */
 struct raft_wanted {
 	struct rb_node node;
@@ -48,19 +48,21 @@ struct raft_wanted {
 /**
  * struct raft_submitter - a thread with asynchronous writes on one file: submitter.c
  * @node: in raft_async_writes.submitters, unless @cancelled
- * @list: in raft_async_writes.to_check, or in .cancelled while it has writes
- * @file: only compared
- * @task: a reference
- * @files: the thread's table of file descriptors; only compared
- * @ref: each write, and a submission in progress
- * @writes: its writes, in order
+ * @list: link in raft_async_writes.to_check.  After cancellation, in raft_async_writes.cancelled
+ *	until all writes have completed
+ * @file: the file being written; a lookup key that is never dereferenced
+ * @task: the submitting thread; holds a reference
+ * @files: the thread's file descriptor table; a lookup key that is never dereferenced
+ * @ref: one reference for each write, including a write that is still being submitted
+ * @writes: the outstanding writes, in order of submission
  * @n: length of @writes
  * @check_at: when the owner thread next checks whether @task is dying, ktime ns
- * @exit_checks: checks that have found an unfinished exit of @task, or of a worker's process
+ * @exit_checks: number of checks that found @task, or an io-wq worker's process, still exiting
  * @io_thread: @task had PF_IO_WORKER, which Linux 6.1 clears when a worker exits
- * @cancelled: its writes complete with -ECANCELED
- * @block: for raft_payload_carve(); only @task uses it
- * @streak: bytes of small payloads made since the last failure; only @task uses it
+ * @cancelled: the outstanding writes are to complete with -ECANCELED
+ * @block: the block from which raft_payload_carve() allocates small payloads; only @task uses it
+ * @streak: bytes of small payloads allocated since the last failed copy.  This determines the size
+ *	of the next @block.  Only @task uses it
  *
  * raft_async_writes.lock protects the other fields that change.
  */
@@ -132,7 +134,7 @@ void raft_turn_charge(struct raft_requests *rq, enum raft_queue queue, struct ra
 struct raft_room raft_turn_used(const struct raft_requests *rq);
 bool raft_turn_fit(const struct raft_requests *rq, struct raft_room *used, struct raft_room need);
 
-/* Does anybody wait for room, or is room kept for a ticket? */
+/* Is any writer waiting for room, or is room reserved for a ticket? */
 static inline bool raft_turn_is_contended(const struct raft_requests *rq)
 {
 	return READ_ONCE(rq->backlog.n) || READ_ONCE(rq->tickets.active) || rq->writes.waiting;

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_request.h - requests to a group, whose callers wait for the answer.
+ * raft_request.h - requests that callers submit to a group and then wait for.
  *
- * A caller posts a proposal, a read barrier or an admin request, and sleeps.  The owner thread
- * takes the posts, and asks each kind for its next event:
+ * A caller posts a proposal, a read barrier or an admin request to the group's inbox, and sleeps.
+ * The owner thread empties the inbox, and turns each kind of request into events for the core:
  *
  *	while (raft_propose_next(rq, entries, &ev))
  *		raft_propose_taken(rq, step(&ev));
  *
- * Caller and owner each hold a reference.  So a caller that is killed or runs out of time can
- * leave before the owner has answered.
+ * The caller and the owner thread each hold a reference to the request.  A caller that is killed or
+ * times out can therefore return before its request is answered.
  */
 #ifndef _RAFT_REQUEST_H
 #define _RAFT_REQUEST_H
@@ -37,7 +37,7 @@ struct raft_link;
 struct raft_net_in;
 struct raft_payload;
 
-#define RAFT_PROPOSE_BATCH	64	/* commands in one step */
+#define RAFT_PROPOSE_BATCH	64	/* maximum commands in one step of the core */
 
 enum raft_waiter_kind {
 	RAFT_WAITER_READ,
@@ -46,19 +46,19 @@ enum raft_waiter_kind {
 };
 
 /**
- * struct raft_waiter - first member of each request
- * @post: in the inbox
- * @node: in a list of the owner
- * @ref: the caller's reference and, once posted, the owner's
- * @kind: the kind of request that this is a part of
- * @taken_at: when the owner took it into a batch, ktime ns
- * @batchable: a request that may be held, to go with others: batch.c
+ * struct raft_waiter - common header of all requests
+ * @post: link in raft_inbox.head
+ * @node: link in one of the owner thread's lists
+ * @ref: one reference for the caller and, once posted, one for the owner thread
+ * @kind: type of the enclosing request
+ * @taken_at: when the owner thread added the request to a batch, ktime ns
+ * @batchable: the request may be delayed in order to batch it with others (batch.c)
  * @locked: the caller may hold locks, so it is not frozen while it waits.  Only for requests
  *	that the owner answers at once
- * @in_backlog: [raft_backlog.lock] a proposal that waits for room
+ * @in_backlog: [raft_backlog.lock] the proposal is in the backlog, waiting for room
  * @withdrawn: [raft_backlog.lock] the caller has given up, so the proposal must not wait for room
- * @free: frees the request, after the last reference
- * @done: @result is final
+ * @free: frees the request when the last reference is dropped
+ * @done: completed once @result is final
  * @result: 0, or a negative errno
  */
 struct raft_waiter {
@@ -77,13 +77,13 @@ struct raft_waiter {
 };
 
 /**
- * struct raft_inbox - requests that were posted and that the owner has not taken
- * @head: raft_waiter.post, newest first
- * @n: posts in @head
- * @max: limit of @n
- * @closed: the owner takes no more; set once, before the last take
+ * struct raft_inbox - posted requests that the owner thread has not collected yet
+ * @head: list of raft_waiter.post, newest first
+ * @n: number of requests in @head
+ * @max: upper limit for @n
+ * @closed: new requests are refused.  Set once, before the owner thread's last raft_inbox_take()
  *
- * Each caller writes it, so it shares no cache line with what callers only read.
+ * Every caller writes to the inbox, so it must not share a cache line with read-mostly data.
  */
 struct raft_inbox {
 	struct llist_head head;
@@ -93,19 +93,20 @@ struct raft_inbox {
 } ____cacheline_aligned_in_smp;
 
 /**
- * struct raft_batch - requests that were taken from the inbox and are held: batch.c
- * @held: struct raft_waiter, in order
+ * struct raft_batch - requests that are held back to form a batch (batch.c)
+ * @held: list of struct raft_waiter, in order of arrival
  * @n: number of requests in @held
- * @urgent: one of them must not be held
- * @expected: clients that were answered and have not returned
- * @expected_until: when they are no longer expected, ns
- * @latency: of the first of these clients, ns
- * @streak: how often in a row all expected clients have returned in time, and no other has come
- * @merging: the held requests also wait for the clients in flight
- * @until: when the held requests are handed over in any case, ns; U64_MAX if there are none
- * @on: the owner comes back by @until, so a batchable request need not wake it.  The owner
- *	writes, anyone reads
- * @need: with @on, this many posts in the inbox wake the owner.  The owner writes, anyone reads
+ * @urgent: @held contains a request that must not be delayed
+ * @expected: number of recently answered clients that have not sent their next request yet
+ * @expected_until: when to stop waiting for the @expected clients, ktime ns
+ * @latency: latency of the first expected client's previous request, ns
+ * @streak: consecutive batches in which all expected clients, and no others, arrived in time
+ * @merging: the batch also waits for the clients whose requests are still in flight
+ * @until: deadline for releasing the batch, ktime ns; U64_MAX if @held is empty
+ * @on: the owner thread will run by @until, so a batchable request need not wake it.  Written by
+ *	the owner thread, read by any thread
+ * @need: while @on is set, wake the owner thread once the inbox has this many requests.  Written by
+ *	the owner thread, read by any thread
  */
 struct raft_batch {
 	struct list_head held;
@@ -123,14 +124,14 @@ struct raft_batch {
 
 /**
  * struct raft_backlog - proposals that wait for room: backlog.c
- * @lock: a leaf
+ * @lock: leaf lock for the fields marked [lock]
  * @waiters: [lock] struct raft_waiter, oldest first
  * @n: [lock] length of @waiters; the owner also reads it without the lock
- * @closed: [lock] the group stops
- * @steps: steps that are left for the backlog in this pass
- * @room: raft_requests.room when @retry_at was set
+ * @closed: [lock] the group is stopping
+ * @steps: core steps that the backlog may still use in this pass of the owner thread
+ * @room: value of raft_requests.room when @retry_at was set
  * @retry_at: when the oldest proposal is tried again, ktime ns
- * @shortened: bit 0, set by any thread: a caller has given up
+ * @shortened: any thread sets bit 0 when it withdraws a proposal
  */
 struct raft_backlog {
 	spinlock_t lock;	/* see above */
@@ -145,15 +146,15 @@ struct raft_backlog {
 
 /**
  * struct raft_results - results of commands, from the state machine: result.c
- * @lock: protects all below.  A leaf, which the owner thread takes, too
- * @kept: struct kept (result.c), by client
- * @by_age: the same, oldest result first
- * @n: number of kept results
- * @bytes: their bytes
- * @wanted: struct raft_wanted without an answer, by index
+ * @lock: protects all other fields.  A leaf lock, which the owner thread also takes
+ * @kept: cached results (struct kept in result.c), sorted by client session
+ * @by_age: the cached results, oldest first
+ * @n: number of cached results
+ * @bytes: total size of the cached results
+ * @wanted: callers that wait for a result (struct raft_wanted), sorted by log index
  * @applied: last index that the state machine has applied
  * @closed: no more results will come
- * @close: answers the rest of @wanted after that
+ * @close: work item that wakes the callers still in @wanted after @closed is set
  */
 struct raft_results {
 	spinlock_t lock;	/* see above */
@@ -169,10 +170,10 @@ struct raft_results {
 
 /**
  * struct raft_joiner - a node that asked this member to let it join
- * @id: its node id, 0 if there is no joiner
- * @incarnation: its boot.  Without a joiner, the boot of the last one
- * @seq: number of its last JOIN
- * @from: source address of that JOIN, where the answer goes
+ * @id: the joiner's node id, 0 if there is no joiner
+ * @incarnation: the joiner's incarnation.  If @id is 0, the previous joiner's incarnation
+ * @seq: sequence number of the joiner's last JOIN
+ * @from: source address of that JOIN, to which the reply is sent
  * @from_len: bytes of @from in use
  */
 struct raft_joiner {
@@ -183,7 +184,7 @@ struct raft_joiner {
 	int from_len;
 };
 
-/* The last join through this member that the leader gave up or an operator aborted. */
+/* The last join via this member that the leader abandoned or an operator aborted. */
 struct raft_join_failure {
 	u64 incarnation;
 	u32 id;
@@ -192,48 +193,49 @@ struct raft_join_failure {
 
 /**
  * struct raft_requests - all requests to a group
- * @link: the group's messages, its name and ids
- * @core: its protocol; no file of this folder steps it
+ * @link: the group's network link, which also holds its name and ids
+ * @core: the group's protocol state.  Code in this directory never steps the core
  * @listen: address of this node; RAFT_ADMIN_OVERRIDE changes it under @lock
  * @settings: the settings in force; RAFT_ADMIN_SET changes them under @lock
  * @published: serial of the last proposal whose outcome is published
- * @lock: protects @settings and @published
- * @inbox: requests that the owner has not taken
- * @batch: proposals that are held
- * @read_batch: read barriers that are held
- * @proposals: proposals for the next steps
+ * @lock: protects @listen, @settings and @published
+ * @inbox: requests that the owner thread has not collected yet
+ * @batch: proposals held back for batching
+ * @read_batch: read barriers held back for batching
+ * @proposals: proposals that are ready to be passed to @core
  * @backlog: proposals that wait for room
- * @tickets: files that wait for room
- * @served: bytes that each queue has had while others waited: turn.c
- * @barriers: read barriers for the next steps
- * @admin_queued: admin requests for the next steps
- * @asked: the requests of the present step, except an admin request that is in @admin_pending
- *	already
+ * @tickets: open files that wait for room for a non-blocking proposal
+ * @served: bytes charged to each queue under contention, for fair queueing (turn.c)
+ * @barriers: read barriers that are ready to be passed to @core
+ * @admin_queued: admin requests that have not been started yet
+ * @asked: the requests passed to @core in the current step, except for an admin request that is
+ *	already in @admin_pending
  * @asked_backlog: the proposals in @asked come from @backlog
- * @asked_no_room: they are refused because of other writers, see raft_event.propose
- * @asked_room: @room before the step for the proposals in @asked
- * @admin_current: the admin request of the present step
+ * @asked_no_room: @core must refuse the proposals in @asked, because other writers have the room.
+ *	See raft_event.propose
+ * @asked_room: value of @room before the proposals in @asked were passed to @core
+ * @admin_current: the admin request of the current step
  * @pending: proposals that @core accepted, by serial
- * @reads: read barriers that @core accepted, by number
+ * @reads: read barriers that @core accepted, sorted by read id
  * @n_reads: number of @reads
  * @admin_pending: admin requests that @core has not decided
- * @decided: struct raft_waiter to be answered after the publication
- * @joiner: a node that wants to join through this member; its change is under way
- * @join_failure: kept in case the answer is lost
- * @join_seq: number of the last JOIN, or answer to one
+ * @decided: decided requests, to be answered once the group's new state is published
+ * @joiner: the node that is currently joining the group through this member
+ * @join_failure: the last failed join, kept in case the reply to the joiner is lost
+ * @join_seq: sequence number of the last JOIN or JOIN_RESP that this node sent
  * @log_size: size of the log in bytes, which a joining machine adopts
  * @log_used: bytes of the entries in the log, as of the last publication
- * @failed: @core has failed; the owner writes, anyone reads
- * @room: changes when a refused proposal is worth another try
- * @full: the last proposal was refused for lack of room; anyone reads
- * @tick: the settings changed, so @core must look at its deadlines
- * @dirty: a caller is to be answered or woken after the next publication
+ * @failed: @core has failed.  Written by the owner thread, read by any thread
+ * @room: generation counter, incremented whenever there may be new room for proposals
+ * @full: the last proposal was refused for lack of room.  Any thread may read this flag
+ * @tick: the settings changed, so @core needs a tick to recompute its deadlines
+ * @dirty: the group's state must be published, so that callers can be answered or woken
  * @results: results of commands
  * @writes: writes from io_uring
- * @quota: the memory of proposals and writes; has its own lock
+ * @quota: memory accounting for proposals and writes; has its own lock
  *
- * The creator of the group fills in @link to @lock.  The rest belongs to the owner thread, unless
- * said otherwise.
+ * The creator of the group sets the fields from @link to @lock.  The other fields belong to the
+ * owner thread, unless noted otherwise.
  */
 struct raft_requests {
 	struct raft_link *link;
@@ -241,7 +243,7 @@ struct raft_requests {
 	struct raft_ioc_member *listen;
 	struct raft_ioc_start *settings;
 	const u64 *published;
-	spinlock_t *lock;	/* of @settings, @published */
+	spinlock_t *lock;	/* see above */
 	struct raft_inbox inbox;
 	struct raft_batch batch;
 	struct raft_batch read_batch;
@@ -278,12 +280,12 @@ struct raft_requests {
 
 /**
  * struct raft_command - one command, and its outcome
- * @payload: its bytes; NULL opens a client session
+ * @payload: the command's data, or NULL to open a client session
  * @client: session of the command, 0 if none
- * @client_serial: number of the command in its session, 0 without @client
+ * @client_serial: sequence number of the command in its session, 0 if @client is 0
  * @index: index of the entry that was applied (out)
  * @term: term of that entry (out)
- * @serial: number of the proposal at this boot, 0 unless it was accepted (out)
+ * @serial: the proposal's number within this node's incarnation, 0 if not accepted (out)
  * @error: 0, or a negative errno: see raft_propose_wait() (out)
  */
 struct raft_command {
@@ -298,15 +300,15 @@ struct raft_command {
 
 /**
  * struct raft_proposing - commands that are proposed together, and their outcome
- * @commands: in the order in which they are applied
+ * @commands: the commands, in the order in which they are to be applied
  * @n: number of commands, 1 to RAFT_BATCH_MAX
  * @flags: RAFT_PROPOSE_*; with RAFT_PROPOSE_RESULT there is one command
- * @ticket: of the caller's file
- * @left: jiffies that the caller still waits; set by raft_propose_begin()
- * @memory: for the payloads; set by raft_propose_begin()
+ * @ticket: the ticket of the caller's open file (ticket.c)
+ * @left: remaining timeout in jiffies; set by raft_propose_begin()
+ * @memory: quota reservation for the payloads; set by raft_propose_begin()
  * @result_state: RAFT_RESULT_* (out)
- * @result: with RAFT_RESULT_GIVEN, a reference that the caller puts (out)
- * @boot: the boot of this node that gave the first serial, 0 if none was given (out)
+ * @result: the result, if @result_state is RAFT_RESULT_GIVEN.  The caller must put it (out)
+ * @boot: this node's incarnation when the first command was accepted, 0 if none was (out)
  */
 struct raft_proposing {
 	struct raft_command *commands;
@@ -321,15 +323,15 @@ struct raft_proposing {
 };
 
 /**
- * struct raft_join_ask - this node asks a member to let it join
+ * struct raft_join_ask - this node's request to join a group through one of its members
  * @to: address of the member
  * @to_len: bytes of @to in use
  * @op: RAFT_OP_JOIN, RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS
- * @repeat: see RAFT_JOIN_REPEAT
- * @seq: number of the last JOIN
- * @ticket: number from the member, which proves that this node gets its answers.  0: none yet
- * @to_inc: boot of the member that gave @ticket
- * @by: the member that answered, 0 if none has
+ * @repeat: the member has already confirmed that the join is in progress (RAFT_JOIN_REPEAT)
+ * @seq: sequence number of the last JOIN sent
+ * @ticket: cookie from the member, echoed to prove that its replies arrive here; 0 if none yet
+ * @to_inc: incarnation of the member that issued @ticket
+ * @by: id of the member that replied, 0 if there is no reply yet
  *
  * Part of a struct raft_admin.
  */
@@ -346,12 +348,12 @@ struct raft_join_ask {
 
 enum raft_admin_op {
 	RAFT_ADMIN_CHANGE,
-	RAFT_ADMIN_ABORT,	/* take a change back */
+	RAFT_ADMIN_ABORT,	/* abort a membership change */
 	RAFT_ADMIN_TRANSFER,
 	RAFT_ADMIN_SET,
 	RAFT_ADMIN_JOIN,	/* ask a member once to let this node join */
-	/* Callers of the following hold a lock: that of the snapshots, or of the overrides. */
-	RAFT_ADMIN_ENCODE,	/* make the image of a snapshot */
+	/* Callers of the following operations hold the snapshot lock or the override lock. */
+	RAFT_ADMIN_ENCODE,	/* encode Raft's own part of a snapshot (the image) */
 	RAFT_ADMIN_TAKEN,	/* a snapshot is durable and current */
 	RAFT_ADMIN_COMPACT,	/* drop the log up to an index */
 	RAFT_ADMIN_OVERRIDE,	/* replace the address overrides */
@@ -359,24 +361,25 @@ enum raft_admin_op {
 
 /**
  * struct raft_admin - an admin request from an operator, or from a worker that takes a snapshot
- * @w: the caller
+ * @w: common request header
  * @op: enum raft_admin_op
- * @change: RAFT_ADMIN_CHANGE, _ABORT: the change, checked
+ * @change: RAFT_ADMIN_CHANGE, _ABORT: the validated membership change
  * @target: RAFT_ADMIN_TRANSFER: the next leader, 0 for the best node
  * @set: RAFT_ADMIN_SET: the settings
- * @keys: RAFT_ADMIN_SET: brings those of the group, and takes the old ones away
+ * @keys: RAFT_ADMIN_SET: the group's new keys.  On success they are swapped with the old keys
  * @overrides: RAFT_ADMIN_OVERRIDE: all overrides, from kmalloc()
  * @listen: RAFT_ADMIN_OVERRIDE: this node's new address, unless its id is 0
  * @join: RAFT_ADMIN_JOIN: the member to ask, and its answer
- * @snapshot: RAFT_ADMIN_ENCODE: has the index, 0 for a witness's own, and gets the term.
- *	RAFT_ADMIN_TAKEN: the snapshot.  RAFT_ADMIN_COMPACT: has the index
+ * @snapshot: RAFT_ADMIN_ENCODE: the index is an input (0 on a witness), and the term is an output.
+ *	RAFT_ADMIN_TAKEN: the new snapshot.  RAFT_ADMIN_COMPACT: only the index is used
  * @meta: RAFT_ADMIN_ENCODE: RAFT_SNAPSHOT_META bytes from kvmalloc(), for the image
- * @meta_len: bytes of the image.  If not 0 before, the image was replayed and is in @meta
- * @why: RAFT_ADMIN_SET: why it was refused, or NULL
+ * @meta_len: length of the image.  If nonzero on entry, @meta already holds an image that was
+ *	rebuilt by replaying the log
+ * @why: RAFT_ADMIN_SET: the reason why the settings were refused, or NULL
  * @outcome: RAFT_OUTCOME_*
  * @index: RAFT_ADMIN_CHANGE, _ABORT: index of the configuration that was in force when the
  *	request was decided
- * @silent: RAFT_ADMIN_CHANGE: as in struct raft_ioc_members
+ * @silent: RAFT_ADMIN_CHANGE: ids of unresponsive members, see struct raft_ioc_members
  */
 struct raft_admin {
 	struct raft_waiter w;
@@ -397,7 +400,7 @@ struct raft_admin {
 	u32 silent[RAFT_NODES_MAX];
 };
 
-/* For processes: they ask, and wait killably. */
+/* For processes that submit requests.  All waits are killable. */
 int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 footprint,
 		       u32 timeout_ms);
 int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in);
@@ -422,7 +425,7 @@ void raft_requests_init(struct raft_requests *rq);
 void raft_requests_close(struct raft_requests *rq);
 void raft_requests_free(struct raft_requests *rq);
 
-/* For the owner thread: requests, one event after the other. */
+/* For the owner thread: turn requests into events for the core, one at a time. */
 void raft_requests_take(struct raft_requests *rq);
 u64 raft_requests_deadline(struct raft_requests *rq);
 bool raft_read_index_next(struct raft_requests *rq, struct raft_event *ev);
@@ -437,7 +440,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 void raft_join_taken(struct raft_requests *rq, const struct raft_update *up);
 void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m);
 
-/* For the owner thread: decisions of the core, after each step. */
+/* For the owner thread: process the core's decisions after each step. */
 void raft_propose_applied(struct raft_requests *rq, u64 index,
 			  const struct raft_entry *e,
 			  const struct raft_repeated *copy);

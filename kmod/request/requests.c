@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * requests.c - all requests of a group: their start, each pass of the owner thread, and their end.
+ * requests.c - setup, dispatch and teardown of a group's request queues.
  *
- * Here requests are only sorted by kind; other files handle them.
+ * This file only sorts requests by kind.  Each kind is handled in its own file.
  */
 #include <linux/ktime.h>
 
@@ -11,8 +11,8 @@
 #include "net/raft_net.h"
 
 /**
- * raft_requests_init - begin without requests
- * @rq: zeroed
+ * raft_requests_init - initialize the request queues of a group
+ * @rq: the group's requests, zeroed by the caller
  *
  * Context: any.
  */
@@ -37,8 +37,8 @@ void raft_requests_init(struct raft_requests *rq)
 }
 
 /**
- * raft_requests_close - the group stops: refuse further requests
- * @rq: the group
+ * raft_requests_close - refuse further requests, because the group is stopping
+ * @rq: the group's requests
  *
  * The owner thread then calls raft_requests_end().
  *
@@ -51,8 +51,8 @@ void raft_requests_close(struct raft_requests *rq)
 }
 
 /**
- * raft_requests_free - free the results that are kept
- * @rq: without any users
+ * raft_requests_free - free the cached command results
+ * @rq: the group's requests, which must have no users left
  *
  * Context: may sleep.
  */
@@ -62,7 +62,7 @@ void raft_requests_free(struct raft_requests *rq)
 	raft_result_free(&rq->results);
 }
 
-/* Hand over the held requests if it is time: batch.c. */
+/* Move the requests of @batch to the list @to, if the batch is due (batch.c). */
 static void take_held(struct raft_batch *batch, bool in_flight, struct list_head *to, u64 now)
 {
 	if (batch->n && raft_batch_end(batch, in_flight, now))
@@ -70,13 +70,13 @@ static void take_held(struct raft_batch *batch, bool in_flight, struct list_head
 }
 
 /**
- * raft_requests_deadline - when do the waiting requests need another pass?
- * @rq: the group
+ * raft_requests_deadline - compute when waiting requests next need the owner thread
+ * @rq: the group's requests
  *
- * Schedules the next pass if waiting proposals need it at once.
+ * If waiting proposals can be retried now, this also schedules an immediate pass.
  *
  * Context: the owner thread, at the end of a pass.
- * Return: ktime ns, U64_MAX if there are none.
+ * Return: the deadline in ktime ns, or U64_MAX if there is none.
  */
 u64 raft_requests_deadline(struct raft_requests *rq)
 {
@@ -86,12 +86,12 @@ u64 raft_requests_deadline(struct raft_requests *rq)
 }
 
 /**
- * raft_requests_take - take the requests since the last pass
- * @rq: the group
+ * raft_requests_take - collect the requests that were posted since the last pass
+ * @rq: the group's requests
  *
  * Afterwards call raft_read_index_next(), raft_propose_next() and raft_admin_next().  Proposals
- * keep their order, and so do admin requests.  Other requests need none, because their callers wait
- * at the same time.
+ * keep their order, and so do admin requests.  No other ordering is needed, because the calls are
+ * concurrent.
  *
  * Context: the owner thread.
  */
@@ -126,16 +126,16 @@ void raft_requests_take(struct raft_requests *rq)
 	}
 	take_held(&rq->batch, !list_empty(&rq->pending) || !list_empty(&rq->decided),
 		  &rq->proposals, now);
-	/* Reads write nothing, so they do not wait for each other. */
+	/* Reads cause no disk write, so a batch of reads never waits for reads in flight. */
 	take_held(&rq->read_batch, false, &rq->barriers, now);
 }
 
 /**
  * raft_requests_answer - answer the requests that are decided
- * @rq: the group, whose new state is published
+ * @rq: the group's requests.  The group's new state must already be published
  *
  * Context: the owner thread.
- * Return: true if an admin request was among them.
+ * Return: true if an admin request was answered.
  */
 bool raft_requests_answer(struct raft_requests *rq)
 {
@@ -154,10 +154,10 @@ bool raft_requests_answer(struct raft_requests *rq)
 }
 
 /**
- * raft_requests_fail - the core has failed
- * @rq: the group
+ * raft_requests_fail - cancel the outstanding requests after the core has failed
+ * @rq: the group's requests
  *
- * Proposals under way may be committed by other nodes, so their outcome is unknown.
+ * Other nodes may still commit the proposals in flight, so their outcome is unknown.
  *
  * Context: the owner thread.
  */
@@ -171,7 +171,7 @@ void raft_requests_fail(struct raft_requests *rq)
 
 /**
  * raft_requests_end - answer all requests that are left
- * @rq: the group, closed; its last state is published
+ * @rq: the group's requests, already closed.  The group's final state must be published
  *
  * Context: the owner thread.
  */

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * waiter.c - the way of a request to the owner thread and back.
+ * waiter.c - passing requests to the owner thread, and results back to the callers.
  *
- * Owns the inbox, the wait and the answer.
- *
- * Any thread posts, without a lock.  Only the owner thread takes posts, until the inbox is closed.
- * Only raft_waiter_wait() waits.
+ * Any thread may post a request to the lockless inbox.  Until the inbox is closed, only the owner
+ * thread removes requests from it.  raft_waiter_wait() is the only function here that sleeps.
  */
 #include <linux/err.h>
 #include <linux/jiffies.h>
@@ -16,7 +14,7 @@
 #include "lib/thread.h"
 #include "net/raft_net.h"
 
-/* At most @max posts may wait. */
+/* Initialize an inbox that holds at most @max requests. */
 void raft_inbox_init(struct raft_inbox *inbox, int max)
 {
 	init_llist_head(&inbox->head);
@@ -26,10 +24,10 @@ void raft_inbox_init(struct raft_inbox *inbox, int max)
 }
 
 /*
- * Hand @node to the owner.  Any thread.  Returns
+ * Add @node to the inbox.  May be called from any thread.  Returns:
  *
- *   0
- *   -EAGAIN	  too many posts wait.  Nothing was posted, and the next raft_inbox_take() tells
+ *   0		  success
+ *   -EAGAIN	  the inbox is full.  Nothing was posted, and the next raft_inbox_take() tells
  *		  the owner that a caller was refused
  *   -ECANCELED	  the inbox was closed.  @node is in it, and the caller must empty it
  */
@@ -39,16 +37,17 @@ int raft_inbox_post(struct raft_inbox *inbox, struct llist_node *node)
 		return -EAGAIN;
 	llist_add(node, &inbox->head);
 	/*
-	 * Pairs with smp_mb() in raft_inbox_close().  Either the last take sees the node, or this
-	 * thread sees that the inbox is closed.
+	 * Pairs with smp_mb() in raft_inbox_close().  Either the final raft_inbox_take() sees the
+	 * node, or this thread sees that the inbox is closed.
 	 */
 	smp_mb();
 	return READ_ONCE(inbox->closed) ? -ECANCELED : 0;
 }
 
 /*
- * Take all posts, oldest first.  In the owner thread; after raft_inbox_close() in any thread.  If
- * @was_full is set, a caller may have been refused, and there is room now.
+ * Remove and return all requests, oldest first.  Only the owner thread may call this until the
+ * inbox is closed.  *@was_full is set if the inbox was full, so that a caller may have been
+ * refused.
  */
 struct llist_node *raft_inbox_take(struct raft_inbox *inbox, bool *was_full)
 {
@@ -58,14 +57,14 @@ struct llist_node *raft_inbox_take(struct raft_inbox *inbox, bool *was_full)
 	first = llist_reverse_order(llist_del_all(&inbox->head));
 	for (node = first; node; node = node->next)
 		n++;
-	/* Look last: the inbox could still fill up after an earlier look. */
+	/* Test and subtract atomically: the inbox could fill up after a separate, earlier test. */
 	*was_full = n && atomic_fetch_sub(n, &inbox->n) == inbox->max;
 	return first;
 }
 
 /*
- * After this the caller empties the inbox a last time.  A thread that posts later empties it
- * itself.
+ * Close the inbox, which must then be drained one last time.  A thread that posts later drains the
+ * inbox itself.
  */
 void raft_inbox_close(struct raft_inbox *inbox)
 {
@@ -74,7 +73,7 @@ void raft_inbox_close(struct raft_inbox *inbox)
 	smp_mb();
 }
 
-/* @w is zeroed, and the caller has its only reference.  @free frees the request around it. */
+/* Initialize the zeroed @w with one reference for the caller.  @free frees the whole request. */
 void raft_waiter_init(struct raft_waiter *w, enum raft_waiter_kind kind,
 		      void (*free)(struct raft_waiter *w))
 {
@@ -86,7 +85,7 @@ void raft_waiter_init(struct raft_waiter *w, enum raft_waiter_kind kind,
 }
 
 /**
- * raft_waiter_put - give a reference back
+ * raft_waiter_put - drop a reference to a request
  * @w: the waiter
  *
  * Context: any that may free memory.
@@ -97,7 +96,7 @@ void raft_waiter_put(struct raft_waiter *w)
 		w->free(w);
 }
 
-/* Answer all posts of a closed inbox.  Several threads may do so at the same time. */
+/* Cancel all requests in a closed inbox.  Several threads may call this concurrently. */
 void raft_waiter_drain_inbox(struct raft_requests *rq)
 {
 	struct llist_node *post;
@@ -114,12 +113,12 @@ void raft_waiter_drain_inbox(struct raft_requests *rq)
 
 /**
  * raft_waiter_post - hand a request to the owner
- * @rq: the group
- * @w: the waiter, not posted before; takes a reference for the owner
+ * @rq: the group's requests
+ * @w: a request that has not been posted before.  A reference is taken for the owner thread
  *
  * Context: a process.
- * Return: 0: an answer will come.  Otherwise the request was not made: -ECANCELED: the group has
- *	stopped; -EIO: it has failed; -EAGAIN: too many requests wait.
+ * Return: 0 if the request was posted and will be answered; -ECANCELED if the group has stopped;
+ *	-EIO if the group has failed; -EAGAIN if the inbox is full.
  */
 int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w)
 {
@@ -144,8 +143,8 @@ int raft_waiter_post(struct raft_requests *rq, struct raft_waiter *w)
 }
 
 /*
- * Wait killably for the answer, in @w->result.  @left is how many jiffies to wait, and gets those
- * that are left.  Returns 0, -EINTR if the caller is killed, or -ETIMEDOUT.
+ * Wait killably until @w->result is set.  *@left is the timeout in jiffies, and is updated to the
+ * time left on success.  Returns 0, -EINTR if the caller is killed, or -ETIMEDOUT.
  */
 int raft_waiter_wait(struct raft_waiter *w, long *left)
 {
@@ -162,12 +161,12 @@ int raft_waiter_wait(struct raft_waiter *w, long *left)
 }
 
 /**
- * raft_waiter_time - how long to wait
- * @rq: the group
- * @timeout_ms: as users give it: 0 for the group's default, all ones for ever
+ * raft_waiter_time - convert a timeout from user space to jiffies
+ * @rq: the group's requests
+ * @timeout_ms: the timeout; 0 selects the group's default, and U32_MAX means no timeout
  *
  * Context: any.
- * Return: jiffies.
+ * Return: the timeout in jiffies.
  */
 long raft_waiter_time(const struct raft_requests *rq, u32 timeout_ms)
 {
@@ -178,8 +177,8 @@ long raft_waiter_time(const struct raft_requests *rq, u32 timeout_ms)
 }
 
 /*
- * Answer now, and give the owner's reference back.  @w is in no list any more.  In the owner
- * thread, or in one that empties a closed inbox.
+ * Wake the caller with @result, and drop the owner thread's reference.  @w must not be on a list.
+ * Called by the owner thread, or by a thread that removed @w from the backlog or a closed inbox.
  */
 void raft_waiter_answer(struct raft_waiter *w, int result)
 {
@@ -188,7 +187,7 @@ void raft_waiter_answer(struct raft_waiter *w, int result)
 	raft_waiter_put(w);
 }
 
-/* Answer after the next publication, so that the caller then sees the state that it waited for. */
+/* Answer @w once the new state is published, so that the caller sees the effect of its request. */
 void raft_waiter_decide(struct raft_requests *rq, struct raft_waiter *w,
 			int result)
 {
@@ -208,12 +207,12 @@ void raft_waiter_cancel_list(struct list_head *list)
 	}
 }
 
-/* The core decides nothing any more: answer all requests that wait for it. */
+/* Cancel all requests that wait for the core, because the core has stopped or failed. */
 void raft_waiter_cancel(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *next;
 
-	/* The first commands of a batch may be applied, and not yet published. */
+	/* Defer these answers: part of a batch may be applied but not yet published. */
 	list_for_each_entry_safe(w, next, &rq->pending, node)
 		raft_waiter_decide(rq, w, -ECANCELED);
 	raft_waiter_cancel_list(&rq->reads);
