@@ -3,9 +3,9 @@
  * async_write.c - writes from io_uring, for which no thread waits.
  *
  * Writes wait in one queue per group, and the owner thread proposes from its head whenever the core
- * has room and it is their turn (turn.c).  So they reach the log in the order of submission.  A
- * write has no session, so it has succeeded once its serial is published as applied.  The errors
- * are those of write(2).
+ * has room and it is this queue's turn (turn.c).  Writes therefore reach the log in the order of
+ * submission.  A write has no session, so it has succeeded once its serial is published as applied.
+ * The errors are those of write(2).
  */
 #include <linux/blkdev.h>
 #include <linux/file.h>
@@ -20,7 +20,7 @@
 #include "lib/thread.h"
 #include "net/raft_net.h"
 
-/* struct async_write, a submitter and an account, and the request in io_uring. */
+/* Estimated bytes per write for its async_write, submitter, quota account and io_uring request. */
 #define WRITE_OVERHEAD	640
 /* A small command can keep a whole block allocated. */
 #define WRITE_FOOTPRINT_MIN SZ_4K
@@ -28,27 +28,27 @@
 /* io_uring warns if a closed ring has requests in flight for five minutes. */
 #define WRITE_TIMEOUT_MAX_MS (4 * 60 * MSEC_PER_SEC)
 
-/* Completions in one pass. */
+/* Maximum number of writes to complete in one pass of the owner thread. */
 #define COMPLETE_BUDGET	RAFT_MAX_PENDING
 
 /*
- * Writes leave some room, so that other callers rarely wait behind them.  They also get only half
- * of max_uncommitted.
+ * Asynchronous writes may not use all slots for pending proposals, so that other callers rarely
+ * wait behind them.  These writes are also limited to half of max_uncommitted.
  */
 #define ACCEPTED_MAX	(RAFT_MAX_PENDING - 2 * RAFT_BATCH_MAX)
 
 /**
  * struct async_write - one write
  * @node: in a list of struct raft_async_writes
- * @iocb: to be completed; it pins the file, and so the group
- * @submitter: a reference
- * @sibling: in the list of @submitter
- * @memory: for this structure and @payload
- * @payload: the command, a reference
- * @deadline: ktime ns
- * @incarnation: the boot of this node that gave @serial
- * @serial: of its proposal, 0 while it is queued
- * @result: for the completion
+ * @iocb: the I/O request to complete.  It pins the file, and therefore the group
+ * @submitter: the submitting thread; holds a reference
+ * @sibling: link in raft_submitter.writes
+ * @memory: quota reservation for this structure and @payload
+ * @payload: the command; holds a reference
+ * @deadline: when the write times out, ktime ns
+ * @incarnation: this node's incarnation when @serial was assigned
+ * @serial: serial of the write's proposal, 0 until the core accepts it
+ * @result: byte count or negative errno with which to complete @iocb
  */
 struct async_write {
 	struct list_head node;
@@ -88,7 +88,7 @@ static void unplug(struct blk_plug_cb *cb, bool from_schedule)
 	kfree(plug);
 }
 
-/* The owner thread is real-time.  If each write woke it, each would be a batch of its own. */
+/* Defer the wakeup if possible, or the real-time owner thread would take writes one by one. */
 static void wake_owner(struct raft_requests *rq, struct file *file)
 {
 	struct blk_plug_cb *cb = blk_check_plugged(unplug, file, sizeof(struct async_plug));
@@ -113,8 +113,8 @@ static void write_free(struct raft_requests *rq, struct async_write *w)
 }
 
 /*
- * One command in the log keeps its whole block allocated.  So blocks grow only with the bytes of
- * the commands that were really queued.
+ * Copy the command from user space.  Small commands share a block, and a single command in the log
+ * pins the whole block.  The block size therefore grows only with the bytes actually queued.
  */
 static int copy_command(struct async_write *w, struct iov_iter *from)
 {
@@ -177,9 +177,9 @@ static int submit_write(struct raft_requests *rq, struct kiocb *iocb, struct iov
 
 /**
  * raft_async_write - queue a write
- * @rq: the group
- * @iocb: is completed when the command is applied, or with an error
- * @from: the command, of a valid length
+ * @rq: the group's requests
+ * @iocb: the I/O request; completed when the command is applied or has failed
+ * @from: the command; the caller has validated its length
  *
  * Context: a process.
  * Return: -EIOCBQUEUED, -EFAULT or -ENOMEM.
@@ -191,7 +191,7 @@ int raft_async_write(struct raft_requests *rq, struct kiocb *iocb, struct iov_it
 
 	if (err == -EFAULT || err == -ENOMEM)
 		return err;
-	/* io_uring would retry after a returned -EAGAIN, out of order. */
+	/* Complete with the error: if we returned -EAGAIN, io_uring would retry out of order. */
 	if (err)
 		iocb->ki_complete(iocb, err);
 	else
@@ -210,7 +210,7 @@ static void retire(struct raft_async_writes *aw, struct async_write *w, int resu
 {
 	lockdep_assert_held(&aw->lock);
 	if (w->serial) {
-		/* Its room may have been announced before the refusal that set the flag. */
+		/* Retry now: this write's room may have been signalled before @blocked was set. */
 		aw->blocked = false;
 		aw->n_accepted--;
 		aw->accepted_bytes -= w->payload->len;
@@ -222,7 +222,7 @@ static void retire(struct raft_async_writes *aw, struct async_write *w, int resu
 	list_move_tail(&w->node, done);
 }
 
-/* The memory is released first, so that a program can submit a write for each completion. */
+/* Release each write's quota before completing it, so that the program can resubmit at once. */
 static void complete_list(struct raft_requests *rq, struct list_head *done)
 {
 	struct async_write *w, *next;
@@ -236,7 +236,7 @@ static void complete_list(struct raft_requests *rq, struct list_head *done)
 	}
 }
 
-/* Is @w within the share of the writes, in addition to @n writes of @bytes in this step? */
+/* Does @w fit the limits for asynchronous writes, if this step already has @n writes of @bytes? */
 static bool may_propose(const struct raft_requests *rq, const struct async_write *w, u32 n,
 			u64 bytes)
 {
@@ -249,7 +249,7 @@ static bool may_propose(const struct raft_requests *rq, const struct async_write
 	return !n || (n < ACCEPTED_MAX && bytes <= rq->settings->max_uncommitted / 2);
 }
 
-/* Is the first queued write worth an attempt now?  Also notes whether it has to wait. */
+/* Should the first queued write be proposed now?  Also updates raft_async_writes.waiting. */
 static bool first_is_due(struct raft_requests *rq)
 {
 	struct raft_async_writes *aw = &rq->writes;
@@ -258,12 +258,12 @@ static bool first_is_due(struct raft_requests *rq)
 	bool due = ready && !(aw->blocked && aw->room == rq->room) &&
 		   (!raft_turn_is_contended(rq) || raft_turn_is_of(rq, RAFT_QUEUE_ASYNC));
 
-	/* A write that has waited keeps others back until its step. */
+	/* A waiting write stays marked until it is proposed, so that it is not overtaken. */
 	WRITE_ONCE(aw->waiting, ready && (!due || aw->waiting));
 	return due;
 }
 
-/* How many of the first @n @entries fit beside the room that is in use or kept? */
+/* Return how many of the first @n @entries fit into the room that is neither used nor reserved. */
 static u32 count_fitting(const struct raft_requests *rq, const struct raft_entry *entries, u32 n)
 {
 	struct raft_room used = raft_turn_used(rq);
@@ -283,10 +283,10 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	u32 n = 0, most, fitting;
 	u64 bytes = 0;
 
-	/* A write that arrives after this look wakes the owner again. */
+	/* No lock is needed: a write queued after this check wakes the owner thread again. */
 	if (!READ_ONCE(aw->n))
 		return false;
-	/* Programs can retry refused writes faster than they are refused. */
+	/* Bound the work per pass: programs can resubmit writes faster than we refuse them. */
 	if (!aw->steps)
 		return false;
 	aw->steps--;
@@ -315,7 +315,7 @@ bool raft_async_write_next(struct raft_requests *rq, struct raft_entry *entries,
 	return true;
 }
 
-/* Fail up to @n queued writes.  One that is smaller than the first gets its own chance. */
+/* Fail up to @n queued writes.  Stop at a write smaller than the first, because it may fit. */
 static void refuse(struct raft_async_writes *aw, u32 n, int error, struct list_head *done)
 {
 	u32 len = first_of(&aw->queued)->payload->len;
@@ -346,7 +346,7 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 	if (raft_turn_is_contended(rq))
 		raft_turn_charge(rq, RAFT_QUEUE_ASYNC,
 				 (struct raft_room) { i, aw->accepted_bytes - before });
-	/* The log's free space is underestimated while entries are in flight. */
+	/* With entries in flight, the log's free space is underestimated, so retry on -ENOSPC. */
 	aw->blocked = up->refused == -EAGAIN || (up->refused == -ENOSPC && aw->n_accepted);
 	WRITE_ONCE(aw->waiting, aw->blocked);
 	if (i < aw->n_proposed && !aw->blocked)
@@ -355,7 +355,7 @@ void raft_async_write_taken(struct raft_requests *rq, const struct raft_update *
 	complete_list(rq, &done);
 }
 
-/* The result of a write, or 0 while it has to wait. */
+/* Return the completion result of @w, or 0 if @w must keep waiting. */
 static int result_of(const struct raft_requests *rq, const struct async_write *w, u64 now)
 {
 	/* A later incarnation never decides the proposals of an earlier one. */
@@ -372,7 +372,7 @@ static int result_of(const struct raft_requests *rq, const struct async_write *w
 	return 0;
 }
 
-/* Returns the rest of @budget. */
+/* Move the writes of cancelled submitters to @done.  Returns the unused part of @budget. */
 static u32 retire_cancelled(struct raft_requests *rq, u32 budget, struct list_head *done)
 {
 	struct raft_async_writes *aw = &rq->writes;
@@ -390,7 +390,7 @@ static u32 retire_cancelled(struct raft_requests *rq, u32 budget, struct list_he
 	return budget;
 }
 
-/* Other writes finish from the head of their list.  Returns the rest of @budget. */
+/* Move finished writes from the head of @list to @done.  Returns the unused part of @budget. */
 static u32 retire_finished(struct raft_requests *rq, struct list_head *list, u64 now, u32 budget,
 			   struct list_head *done)
 {
@@ -409,7 +409,7 @@ static u32 retire_finished(struct raft_requests *rq, struct list_head *list, u64
 	return budget;
 }
 
-/* Returns true if more writes can be completed or proposed at once. */
+/* Complete a bounded number of writes.  Returns true if more can be completed or proposed now. */
 static bool complete_some(struct raft_requests *rq)
 {
 	struct raft_async_writes *aw = &rq->writes;
@@ -429,7 +429,7 @@ static bool complete_some(struct raft_requests *rq)
 	return more;
 }
 
-/* Call at the end of each pass, after the publication, so that a writer can read its command. */
+/* Call at the end of each pass, after publishing, so that a writer can read back its command. */
 void raft_async_write_complete(struct raft_requests *rq)
 {
 	rq->writes.deadline = U64_MAX;
@@ -437,7 +437,10 @@ void raft_async_write_complete(struct raft_requests *rq)
 		raft_wakeup_resched(rq->link->wakeup);
 }
 
-/* The group has left the owner thread, and its last state is published.  May sleep. */
+/*
+ * Complete all remaining writes.  The group must be detached from the owner thread, and its final
+ * state must be published.  May sleep.
+ */
 void raft_async_write_close(struct raft_requests *rq)
 {
 	spin_lock(&rq->writes.lock);

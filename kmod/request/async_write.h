@@ -20,25 +20,25 @@ struct raft_update;
 
 /**
  * struct raft_async_writes - the asynchronous writes of a group
- * @lock: a leaf
+ * @lock: leaf lock for the fields marked [lock]
  * @queued: [lock] writes that the core has not accepted, in the order of submission
  * @accepted: [lock] writes that the core has accepted, by serial
  * @n: [lock] number of writes; the owner also reads it without the lock
  * @closed: [lock] the group has stopped
  * @submitters: [lock] struct raft_submitter that are not cancelled, by file and thread
- * @to_check: [lock] the same, by the time of their next check
- * @cancelled: [lock] submitters whose writes the owner thread must complete
- * @steps: steps that are left for writes in this pass
+ * @to_check: [lock] the members of @submitters, sorted by the time of their next check for exit
+ * @cancelled: [lock] cancelled submitters, whose writes the owner thread must complete
+ * @steps: core steps that writes may still use in this pass of the owner thread
  * @n_accepted: length of @accepted
  * @accepted_bytes: bytes of the commands in @accepted
- * @n_proposed: so many of @queued are in the current step
- * @room: raft_requests.room before the last step
+ * @n_proposed: number of writes at the head of @queued that the current step proposes
+ * @room: value of raft_requests.room before the last step
  * @blocked: the last step had no room, so wait until raft_requests.room changes
- * @waiting: the first of @queued waits for room or for its turn; anyone reads
- * @deadline: the next timeout or check of a submitter, ktime ns, or U64_MAX
+ * @waiting: the head of @queued is waiting for room or for its turn; read by any thread
+ * @deadline: time of the next write timeout or submitter check, ktime ns, or U64_MAX
  *
- * Any process appends to @queued.  While the group runs, only the owner thread removes writes, and
- * uses the fields that have no lock.
+ * Any process may append to @queued.  While the group runs, only the owner thread removes writes or
+ * uses the fields not marked [lock].
  */
 struct raft_async_writes {
 	spinlock_t lock;	/* see above */

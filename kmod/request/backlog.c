@@ -5,14 +5,14 @@
  * Their callers stay asleep.  When there may be room, the owner thread proposes from the head of
  * the backlog, so the cost of a commit does not depend on the number of waiting callers.
  *
- * Context: the owner thread, unless said otherwise.
+ * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/ktime.h>
 #include <linux/sched.h>
 
 #include "internal.h"
 
-/* @b is zeroed.  Any thread. */
+/* The caller must have zeroed @b.  Any thread. */
 void raft_backlog_init(struct raft_backlog *b)
 {
 	spin_lock_init(&b->lock);
@@ -26,7 +26,10 @@ static void backlog_del(struct raft_backlog *b, struct raft_waiter *w)
 	WRITE_ONCE(b->n, b->n - 1);
 }
 
-/* Move @w from its list to the tail, or back to the @head.  Answers @w if it cannot wait. */
+/*
+ * Move @w to the tail of the backlog, or to the front if @head is set.  If the backlog is closed or
+ * @w was withdrawn, fail @w instead.
+ */
 void raft_backlog_add(struct raft_backlog *b, struct raft_waiter *w, bool head)
 {
 	int err = 0;
@@ -61,8 +64,8 @@ struct raft_waiter *raft_backlog_pop(struct raft_backlog *b)
 }
 
 /*
- * The caller of @w gives up.  Returns true if @w was waiting: then it is answered with -EAGAIN, and
- * the caller must wake the owner.  Any thread.
+ * Withdraw @w because its caller has stopped waiting.  Returns true if @w was in the backlog.  In
+ * that case @w is answered with -EAGAIN, and the caller must wake the owner thread.  Any thread.
  */
 bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w)
 {
@@ -80,7 +83,10 @@ bool raft_backlog_withdraw(struct raft_backlog *b, struct raft_waiter *w)
 	return waiting;
 }
 
-/* The process that stops the group answers the backlog, because it can have any length. */
+/*
+ * Cancel all waiting proposals.  The backlog is unbounded, so this runs in the process that stops
+ * the group rather than in the owner thread.
+ */
 void raft_backlog_close(struct raft_backlog *b)
 {
 	struct raft_waiter *w;
@@ -94,7 +100,7 @@ void raft_backlog_close(struct raft_backlog *b)
 	}
 }
 
-/* The core has no room for the oldest proposal.  @room is raft_requests.room before that step. */
+/* Record that the oldest proposal did not fit.  @room is raft_requests.room before the attempt. */
 void raft_backlog_refused(struct raft_backlog *b, u64 room)
 {
 	b->room = room;

@@ -3,14 +3,14 @@
  * quota.c - limits the kernel memory of commands that are not applied yet.
  *
  * A command's memory becomes a log entry, which outlives the call.  Charging it to the caller's
- * cgroup would fill that cgroup for good.  So a caller reserves the memory before it allocates it:
- * first within the limit of its process, then within the limit of the machine.
+ * cgroup would fill that cgroup permanently.  So a caller reserves the memory before it allocates
+ * it: first within the limit of its process, then within the limit of the machine.
  *
- * Each group may use QUOTA_GROUP_MIN in any case, so that a group without a quorum cannot stop the
- * others.  It follows that a caller only ever waits for a release in its own group.
+ * Each group may always use QUOTA_GROUP_MIN, so that a group without a quorum cannot starve other
+ * groups.  A caller therefore only ever waits for a release in its own group.
  *
- * A caller that cannot wait would find no memory while other processes keep the machine at its
- * limit.  So each group has QUOTA_SPARE, for one such call from each process.
+ * Non-blocking callers would starve while other processes keep the machine at its limit.  Each
+ * group therefore has an extra QUOTA_SPARE bytes, which serve one non-blocking call per process.
  */
 #include <linux/atomic.h>
 #include <linux/mm.h>
@@ -25,10 +25,13 @@
 #define QUOTA_PROCESS_MAX	SZ_256M
 #define QUOTA_GROUP_MIN		SZ_8M
 #define QUOTA_SPARE		SZ_8M
-/* The owner thread releases memory too.  Each woken caller wakes more with its own release. */
+/*
+ * Wakeups per release, limited because the owner thread also releases memory.  Each woken caller
+ * wakes further waiters when it releases its own reservation.
+ */
 #define QUOTA_WAKE_BUDGET	4
 
-/* One process in one group.  It exists while it has @users: reservations and waiters. */
+/* One process's usage in one group.  Freed when it has no @users (reservations and waiters). */
 struct raft_account {
 	struct rb_node node;
 	pid_t process;
@@ -42,17 +45,17 @@ struct quota_waiter {
 	struct completion granted;
 };
 
-/* Groups check and add without a common lock, so each can exceed the limit by one call. */
+/* Total of all groups.  They share no lock, so each may overshoot the limit by one reservation. */
 static atomic_long_t machine_bytes;
 
-/* @q is zeroed. */
+/* The caller must have zeroed @q. */
 void raft_quota_init(struct raft_quota *q)
 {
 	spin_lock_init(&q->lock);
 	INIT_LIST_HEAD(&q->pool.waiters);
 }
 
-/* An empty pool takes any call, so that the largest batch works on the smallest machine. */
+/* An empty pool accepts any size, so that the largest batch works on the smallest machine. */
 static bool pool_try_add(struct raft_quota *q, struct raft_quota_pool *pool, u32 bytes)
 {
 	u64 ram = (u64)totalram_pages() << PAGE_SHIFT, sum = pool->bytes + bytes;
@@ -107,7 +110,7 @@ static bool pool_wait(struct raft_quota *q, struct raft_quota_pool *pool, u32 by
 	list_del(&w.node);
 	if (*left > 0)
 		return true;
-	/* The next waiter may need less. */
+	/* Release even if nothing was granted: the next waiter may need fewer bytes. */
 	pool_release(q, pool, granted ? bytes : 0);
 	return false;
 }
@@ -190,9 +193,9 @@ static int reserve_locked(struct raft_quota *q, struct raft_reservation *r, long
 /**
  * raft_quota_reserve - reserve memory for the current process
  * @q: the group's quota
- * @r: filled in, for raft_quota_release()
+ * @r: receives the reservation, to be passed to raft_quota_release()
  * @bytes: the size of the allocations, as the allocator rounds them
- * @left: jiffies to wait, killably; gets the remaining time.  NULL: do not wait
+ * @left: timeout of the killable wait in jiffies, updated to the time left; NULL to not wait
  *
  * Return: 0; -EAGAIN: a limit is reached; -ENOMEM.
  */
@@ -208,7 +211,7 @@ int raft_quota_reserve(struct raft_quota *q, struct raft_reservation *r, u32 byt
 	return err;
 }
 
-/* Any thread; never sleeps. */
+/* Release reservation @r.  May be called from any thread, and never sleeps. */
 void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r)
 {
 	spin_lock(&q->lock);
@@ -220,7 +223,7 @@ void raft_quota_release(struct raft_quota *q, const struct raft_reservation *r)
 	spin_unlock(&q->lock);
 }
 
-/* For poll(): would the current process be refused again? */
+/* For poll(): is the group's quota, or the current process's quota, still exhausted? */
 bool raft_quota_is_full(struct raft_quota *q)
 {
 	struct rb_node *node;
@@ -235,7 +238,7 @@ bool raft_quota_is_full(struct raft_quota *q)
 	return full;
 }
 
-/* In the owner thread: has a full pool got room since the last call? */
+/* Has memory been released from a full pool since the last call?  Owner thread only. */
 bool raft_quota_take_relief(struct raft_quota *q)
 {
 	return test_bit(0, &q->relieved) && test_and_clear_bit(0, &q->relieved);

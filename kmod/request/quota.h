@@ -17,17 +17,17 @@ struct raft_wakeup;
 struct raft_quota_pool {
 	u64 bytes;
 	struct list_head waiters;	/* Oldest first. */
-	bool full;			/* A call was refused since the last release. */
+	bool full;			/* A reservation failed since the last release. */
 };
 
 /* The reservations in one group. */
 struct raft_quota {
-	spinlock_t lock;		/* A leaf; also protects the accounts. */
-	struct rb_root accounts;	/* By process. */
+	spinlock_t lock;		/* Leaf lock; also protects the accounts. */
+	struct rb_root accounts;	/* One struct raft_account per process. */
 	struct raft_quota_pool pool;
-	u32 spare_bytes;		/* Reserved beside @pool. */
-	u32 n_full;			/* Full pools; also read without the lock. */
-	unsigned long relieved;		/* Bit 0: the owner must tell pollers of new room. */
+	u32 spare_bytes;		/* Reserved from QUOTA_SPARE, not counted in @pool. */
+	u32 n_full;			/* Number of full pools; also read locklessly. */
+	unsigned long relieved;		/* Bit 0: a full pool has room again, so wake pollers. */
 	struct raft_wakeup *wakeup;
 };
 

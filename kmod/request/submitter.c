@@ -2,10 +2,10 @@
 /*
  * submitter.c - the threads that have asynchronous writes in flight, and their cancellation.
  *
- * Writes are cancelled by submitter, so a cancellation never walks the queue under the lock that
- * the owner thread needs.
+ * Cancellation marks a submitter instead of its individual writes.  This avoids walking the write
+ * queue under a lock that the owner thread needs.
  *
- * io_uring never tells a driver to cancel a write.  An SQPOLL thread that ends, and a thread in
+ * io_uring never tells a driver to cancel a write.  An exiting SQPOLL thread, and a thread in
  * execve(), wait for their writes before any file is closed, and that wait cannot be killed.  So
  * the owner thread checks each submitter periodically.
  */
@@ -26,7 +26,7 @@
 #define EXIT_CHECKS_MAX	20
 #define EXIT_SIGNAL_MASK 0x7f
 
-/* NULL matches anything, but only at the end of a key. */
+/* Lookup key for submitters.  Trailing fields may be NULL, and then match any value. */
 struct submitter_key {
 	const void *file;
 	const void *files;
@@ -75,8 +75,8 @@ static bool spins_in_exec(struct task_struct *task)
 }
 
 /*
- * An io-wq worker writes on behalf of another thread, and ends without waiting for the writes.  The
- * other thread is unknown, so the whole process is checked.
+ * An io-wq worker writes on behalf of another thread, and exits without waiting for the writes.
+ * That thread is unknown, so check whether the writes block the process's exit() or execve().
  */
 static bool worker_blocks_process(struct raft_submitter *s, bool group_exit)
 {
@@ -88,7 +88,7 @@ static bool worker_blocks_process(struct raft_submitter *s, bool group_exit)
 	/* exit() and execve() wait for all other threads, which normally takes a moment. */
 	if (group_exit ? atomic_read(&process->live) : in_exec)
 		return ++s->exit_checks > EXIT_CHECKS_MAX;
-	/* After that wait, the thread in execve() is the only one. */
+	/* Once the other threads have exited, the thread in execve() is first in the list. */
 	rcu_read_lock();
 	first = list_first_or_null_rcu(&process->thread_head, struct task_struct, thread_node);
 	spins = first && spins_in_exec(first);
@@ -97,13 +97,13 @@ static bool worker_blocks_process(struct raft_submitter *s, bool group_exit)
 }
 
 /*
- * Was the process killed, or do the writes keep the thread from ending?  The writes of a thread
- * that has ended normally go on.
+ * Was the process killed, or do the writes prevent the thread from exiting?  The writes of a thread
+ * that has already exited normally are not cancelled.
  */
 static bool is_dying(struct raft_submitter *s)
 {
 	struct task_struct *task = s->task;
-	/* These reads race with the task.  A stale value only delays the answer by one check. */
+	/* These reads race with the task.  A stale value only delays cancellation by one check. */
 	bool group_exit = data_race(task->signal->flags) & SIGNAL_GROUP_EXIT;
 	int code = data_race(task->signal->group_exit_code);	/* likewise */
 	unsigned int flags = data_race(task->flags);		/* likewise */
@@ -112,7 +112,7 @@ static bool is_dying(struct raft_submitter *s)
 		return true;
 	if (flags & PF_EXITING)
 		return s->io_thread && worker_blocks_process(s, group_exit);
-	/* Any thread is in this state for a moment while it exits, but an SQPOLL thread stays. */
+	/* Every exiting thread passes through this state, but an SQPOLL thread gets stuck in it. */
 	if (group_exit || flags & PF_SIGNALED)
 		return s->io_thread || ++s->exit_checks > EXIT_CHECKS_MAX;
 	return spins_in_exec(task);
@@ -134,14 +134,17 @@ static struct raft_submitter *submitter_new(struct raft_async_writes *aw, const 
 	spin_lock(&aw->lock);
 	rb_add(&s->node, &aw->submitters, submitter_less);
 	list_add_tail(&s->list, &aw->to_check);
-	/* Each linked write has a new submitter, which may end before its first check. */
+	/*
+	 * Check now: each linked io_uring write gets a new submitter, which may be freed before its
+	 * first periodic check.
+	 */
 	if (is_dying(s))
 		submitter_cancel(aw, s);
 	spin_unlock(&aw->lock);
 	return s;
 }
 
-/* Return a reference to the current thread's submitter for @file, or NULL without memory. */
+/* Find or create the current thread's submitter for @file.  Returns a reference, or NULL on OOM. */
 struct raft_submitter *raft_submitter_get(struct raft_async_writes *aw, const struct file *file)
 {
 	const struct submitter_key key = { file, current->files, current };
@@ -177,13 +180,13 @@ void raft_submitter_put(struct raft_async_writes *aw, struct raft_submitter *s)
 }
 
 /**
- * raft_async_write_cancel - complete the writes of a file soon, with -ECANCELED
- * @rq: the group
+ * raft_async_write_cancel - make the owner thread complete a file's writes with -ECANCELED
+ * @rq: the group's requests
  * @file: an open /dev/raft
- * @files: only writes submitted with this table of file descriptors; NULL: all
+ * @files: cancel only writes submitted with this file descriptor table; NULL cancels all
  *
  * Context: a process.
- * Return: the number of writes.
+ * Return: the number of cancelled writes.
  */
 u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, const void *files)
 {
@@ -201,7 +204,7 @@ u32 raft_async_write_cancel(struct raft_requests *rq, const struct file *file, c
 		}
 		spin_unlock(&aw->lock);
 		cond_resched();
-		/* Other threads can add submitters for ever, unless they have exited. */
+		/* Stay killable: threads that are still running can keep adding submitters. */
 	} while (s && (files || !fatal_signal_pending(current)));
 	if (n)
 		raft_wakeup_signal(rq->link->wakeup);

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ticket.c - a place in the queue for callers that must not wait for room.
+ * ticket.c - reserving room for non-blocking proposals.
  *
- * Such a caller would never find room while others wait for it.  So a refused call leaves the
- * ticket of its open file in a queue.  When it is the ticket's turn (turn.c), the ticket is
- * granted: its room is kept for the file's next non-blocking call, and poll() reports the file
- * writable.  Other writers go on in the remaining room.  A program may never call again, so a grant
- * expires.
+ * Non-blocking callers would starve while other writers queue for room.  A refused call therefore
+ * queues a ticket for its open file.  When its turn comes (turn.c), the ticket is granted: room is
+ * reserved for the file's next non-blocking call, and poll() reports the file as writable.  Other
+ * writers can use the remaining room.  A grant expires, because the program may never retry.
  *
- * The lock is that of the backlog.  A caller takes that lock before it abandons a proposal, so the
- * file of a proposal that is not withdrawn is still open.
+ * raft_backlog.lock protects the tickets.  A caller takes that lock to withdraw a proposal.  Under
+ * the lock, a proposal that is not withdrawn therefore still has an open file and a valid ticket.
  *
- * Context: the owner thread, unless said otherwise.
+ * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/ktime.h>
 
@@ -20,10 +19,10 @@
 #include "net/raft_net.h"
 
 #define TICKET_GRANT_NS	(100 * NSEC_PER_MSEC)
-/* Grants, and expiries, in one call. */
+/* Limit on the grants, and on the expiries, in one call of raft_tickets_serve(). */
 #define TICKET_BUDGET	RAFT_PROPOSE_BATCH
 
-/* @ts is zeroed.  Any thread. */
+/* The caller must have zeroed @ts.  Any thread. */
 void raft_tickets_init(struct raft_tickets *ts)
 {
 	INIT_LIST_HEAD(&ts->waiting);
@@ -57,7 +56,7 @@ static void ticket_remove(struct raft_tickets *ts, struct raft_ticket *t)
 	WRITE_ONCE(t->state, RAFT_TICKET_UNUSED);
 }
 
-/* Unlock, after the owner thread has caught up with the changes to the tickets. */
+/* Signal any released room, update the owner thread's view of the tickets, and unlock. */
 static void tickets_unlock(struct raft_requests *rq)
 	__releases(&rq->backlog.lock)
 {
@@ -71,7 +70,10 @@ static void tickets_unlock(struct raft_requests *rq)
 	spin_unlock(&rq->backlog.lock);
 }
 
-/* The non-blocking proposal @w has found no @room.  A file that has had its turn stays @first. */
+/*
+ * Queue ticket @t for @room, after the non-blocking proposal @w was refused.  @first puts the
+ * ticket at the front, for a file that was refused despite a grant.
+ */
 void raft_ticket_take(struct raft_requests *rq, const struct raft_waiter *w, struct raft_ticket *t,
 		      struct raft_room room, bool first)
 {
@@ -85,7 +87,7 @@ void raft_ticket_take(struct raft_requests *rq, const struct raft_waiter *w, str
 	spin_unlock(&rq->backlog.lock);
 }
 
-/* If the ticket of the proposal @w is granted, end it, and return true and the @room it had. */
+/* If @t, the ticket of @w, is granted: consume it, store its room in @room, and return true. */
 bool raft_ticket_redeem(struct raft_requests *rq, const struct raft_waiter *w,
 			struct raft_ticket *t, struct raft_room *room)
 {
@@ -145,7 +147,7 @@ void raft_tickets_serve(struct raft_requests *rq)
 	tickets_unlock(rq);
 }
 
-/* When raft_tickets_serve() has work again, ktime ns: 0 for now, U64_MAX for never. */
+/* Return when raft_tickets_serve() must next run, in ktime ns: 0 for now, U64_MAX for never. */
 u64 raft_tickets_deadline(struct raft_requests *rq)
 {
 	struct raft_ticket *t;
@@ -159,14 +161,14 @@ u64 raft_tickets_deadline(struct raft_requests *rq)
 }
 
 /**
- * raft_ticket_poll - is there room for a non-blocking call on a file?
- * @rq: the group
- * @t: the file's ticket, or NULL if the caller does not mean to write
+ * raft_ticket_poll - check whether there is room for a non-blocking proposal on a file
+ * @rq: the group's requests
+ * @t: the file's ticket, or NULL if the caller is not polling for a write
  *
- * A program may poll before it has tried to write.  If others wait, the file then joins the queue.
+ * A program may poll before its first write.  If other writers are waiting, this queues the ticket.
  *
  * Context: a process.
- * Return: true if so, as far as one can tell without asking.
+ * Return: true if there appears to be room.  The core may still refuse the proposal.
  */
 bool raft_ticket_poll(struct raft_requests *rq, struct raft_ticket *t)
 {
@@ -188,8 +190,8 @@ bool raft_ticket_poll(struct raft_requests *rq, struct raft_ticket *t)
 }
 
 /**
- * raft_ticket_return - the file of a ticket is closed
- * @rq: the group
+ * raft_ticket_return - release the ticket of a file that is being closed
+ * @rq: the group's requests
  * @t: the ticket
  *
  * Context: a process.

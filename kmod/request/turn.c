@@ -2,13 +2,13 @@
 /*
  * turn.c - fair queueing: which queue gets the next room for pending proposals.
  *
- * Blocking calls (backlog.c), writes from io_uring (async_write.c) and files that must not block
- * (ticket.c) wait in a queue each, oldest first.  It is the turn of the waiting queue that has been
- * served the fewest bytes.  Nothing else is proposed until its head fits, so small commands cannot
- * starve a large one.  With a single queue, a flood from io_uring would delay every other caller by
- * its whole length.
+ * Blocking calls (backlog.c), writes from io_uring (async_write.c) and non-blocking files
+ * (ticket.c) each have a FIFO queue.  The waiting queue that has been served the fewest bytes goes
+ * next.  Nothing else is proposed until the head of that queue fits, so small commands cannot
+ * starve a large one.  With a single queue, every other caller would have to wait behind a flood of
+ * writes from io_uring.
  *
- * While nobody waits, proposals go straight to the core, and nothing is counted.
+ * Without contention, proposals go straight to the core, and no queue is charged.
  *
  * Context: the owner thread.
  */
@@ -47,23 +47,23 @@ bool raft_turn_is_of(const struct raft_requests *rq, enum raft_queue queue)
 	return true;
 }
 
-/* Count @room as served to @queue. */
+/* Charge @queue for using @room. */
 void raft_turn_charge(struct raft_requests *rq, enum raft_queue queue, struct raft_room room)
 {
 	u64 limit = rq->settings->max_uncommitted;
-	/* Small commands use up the number of pending proposals instead of their bytes. */
+	/* The number of pending proposals is limited too, so each command has a minimum cost. */
 	u64 cost = max(room.bytes, room.n * DIV_ROUND_UP_ULL(limit, RAFT_MAX_PENDING));
 	u64 credit = max(cost, limit / 4);
 	enum raft_queue other;
 
 	rq->served[queue] += cost;
-	/* An idle queue must not save up for a long run of turns. */
+	/* Cap the credit of idle queues, so that they cannot monopolize the room later. */
 	for (other = 0; other < RAFT_QUEUES; other++)
 		if (rq->served[other] + credit < rq->served[queue])
 			rq->served[other] = rq->served[queue] - credit;
 }
 
-/* The room that is pending in the core, or kept for granted tickets. */
+/* Return the room that pending proposals use, plus the room reserved for granted tickets. */
 struct raft_room raft_turn_used(const struct raft_requests *rq)
 {
 	struct raft_room used;

@@ -18,7 +18,7 @@ enum raft_queue {
 	RAFT_QUEUES
 };
 
-/* An amount of room: a number of commands, and their bytes. */
+/* An amount of room for pending proposals: a number of commands and their total size. */
 struct raft_room {
 	u32 n;
 	u64 bytes;
@@ -33,9 +33,9 @@ enum raft_ticket_state {
 /**
  * struct raft_ticket - the place of an open file in the queue for room: ticket.c
  * @node: in raft_tickets.waiting or .granted, unless unused
- * @state: also read without the lock
- * @room: for the call that was refused; none if the file was only polled
- * @expires: when a granted ticket loses its room, ktime ns
+ * @state: unused, waiting or granted; also read without the lock
+ * @room: the room that the refused call needed; zero if the file was only polled
+ * @expires: when a granted ticket's reservation expires, ktime ns
  *
  * raft_backlog.lock protects all fields.  A zeroed ticket is unused.
  */
@@ -48,14 +48,14 @@ struct raft_ticket {
 
 /**
  * struct raft_tickets - the tickets of a group
- * @waiting: oldest first
- * @granted: by the time of their expiry
+ * @waiting: tickets that wait for room, oldest first
+ * @granted: tickets with reserved room, sorted by expiry time
  * @n_waiting: length of @waiting; also read without the lock
- * @active: the owner thread has tickets to look after; also read without the lock
- * @released: a granted ticket has ended, and its room is not announced yet
- * @kept: the room of all tickets in @granted
- * @kept_seen: owner thread: its copy of @kept
- * @retry_room: owner thread: no ticket is granted before raft_requests.room reaches this value
+ * @active: the owner thread must call raft_tickets_serve(); also read without the lock
+ * @released: a granted ticket has released its room, and raft_propose_room() must still be called
+ * @kept: total room reserved for the tickets in @granted
+ * @kept_seen: the owner thread's private copy of @kept
+ * @retry_room: grant no ticket until raft_requests.room reaches this value; owner thread only
  *
  * raft_backlog.lock protects the fields that do not belong to the owner thread.
  */
