@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * admin.c - admin requests: changes of members, transfers of the leadership, settings, requests to
- * join, and the steps of taking a snapshot.
+ * admin.c - admin requests: membership changes, leadership transfers, settings, joins, and the
+ * steps of taking a snapshot.
  *
- * The caller posts the request and sleeps, killably.  The owner hands it to the core, and answers
- * when the core has decided.  The answer comes after the publication, so that the caller then
- * sees the new members.  A caller that leaves does not take its request back.
+ * The caller posts the request and sleeps killably.  The owner thread passes the request to the
+ * core, and answers once the core's decision is published, so that the caller sees the new
+ * configuration.  A request stays in effect even if its caller stops waiting.
  *
- * The outcome tells what an error means.  Only a decision of the core sets it.  It stays
- * RAFT_OUTCOME_UNKNOWN if the caller leaves earlier, if the group ends, if the core loses track of
- * a change, or if a transfer takes too long.
+ * Besides an errno, the caller gets an outcome, which says whether the request took effect.  The
+ * outcome stays RAFT_OUTCOME_UNKNOWN if the caller stops waiting before the decision, if the group
+ * stops, if the core loses track of a change, or if a transfer times out.
  *
- * Context: the owner thread, unless said otherwise.
+ * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/bits.h>
 #include <linux/err.h>
@@ -22,7 +22,7 @@
 #include "lib/settings.h"
 #include "net/raft_net.h"
 
-/* The request that @w is a part of. */
+/* Return the admin request that contains @w. */
 struct raft_admin *raft_admin_of(struct raft_waiter *w)
 {
 	return container_of(w, struct raft_admin, w);
@@ -39,12 +39,11 @@ static void admin_free(struct raft_waiter *w)
 }
 
 /**
- * raft_admin_new - make an admin request
- * @op: its kind; the caller fills in the fields for it
+ * raft_admin_new - allocate an admin request
+ * @op: the operation; the caller fills in the fields that this operation uses
  *
  * Context: process, may sleep.
- * Return: the request, to be given back with raft_waiter_put(); NULL without
- *	memory.
+ * Return: the request, to be released with raft_waiter_put(), or NULL if out of memory.
  */
 struct raft_admin *raft_admin_new(enum raft_admin_op op)
 {
@@ -60,14 +59,15 @@ struct raft_admin *raft_admin_new(enum raft_admin_op op)
 
 /**
  * raft_admin_wait - post an admin request and wait until it is decided
- * @rq: the group
+ * @rq: the group's requests
  * @req: the request; its results are valid unless the outcome is unknown
  * @timeout_ms: how long to wait, see raft_waiter_time()
  * @outcome: set to RAFT_OUTCOME_*
  *
  * Context: a process; waits killably.
- * Return: 0: done.  With -ETIMEDOUT, -EINTR (killed) and -ECANCELED (the group stopped or
- *	failed) the outcome is unknown.  For others see struct raft_update in core/raft_core.h.
+ * Return: 0 on success.  With -ETIMEDOUT, -EINTR (killed) and -ECANCELED (the group stopped or
+ *	failed) the outcome is unknown.  For other errors see struct raft_update in
+ *	core/raft_core.h.
  */
 int raft_admin_wait(struct raft_requests *rq, struct raft_admin *req,
 		    u32 timeout_ms, u32 *outcome)
@@ -89,7 +89,7 @@ int raft_admin_wait(struct raft_requests *rq, struct raft_admin *req,
 }
 
 /**
- * raft_admin_outcome - the outcome that belongs to a decision
+ * raft_admin_outcome - map the result of a decided request to its outcome
  * @result: 0, or a negative errno
  *
  * Context: any.
@@ -110,9 +110,9 @@ u32 raft_admin_outcome(int result)
 }
 
 /*
- * Is the outcome unknown after this decision?  With -ESTALE a snapshot has replaced the entries
- * that would tell it.  And a node that was told to campaign may still do so after the leader has
- * given up the transfer.
+ * Does @result leave the outcome unknown?  -ESTALE means that the core lost track of the request,
+ * for example because a snapshot replaced its entries.  After a transfer times out, its target may
+ * still start an election.
  */
 static bool is_open(enum raft_admin_op op, int result)
 {
@@ -120,7 +120,7 @@ static bool is_open(enum raft_admin_op op, int result)
 	       (op == RAFT_ADMIN_TRANSFER && result == -ETIMEDOUT);
 }
 
-/* Decide all admin requests of one kind: the core has one of each kind at a time. */
+/* Decide all pending requests of type @op.  The core runs only one of each type at a time. */
 static void decide_admin(struct raft_requests *rq, enum raft_admin_op op,
 			 int result)
 {
@@ -158,9 +158,9 @@ static void name_silent(struct raft_requests *rq, u32 silent)
 }
 
 /**
- * raft_admin_decided - after each step: answer the admin requests that the core has decided
- * @rq: the group
- * @up: its update
+ * raft_admin_decided - answer the admin requests that the core decided in the last step
+ * @rq: the group's requests
+ * @up: the core's output from the step
  */
 void raft_admin_decided(struct raft_requests *rq, const struct raft_update *up)
 {
@@ -188,7 +188,7 @@ bool raft_admin_is_pending(const struct raft_requests *rq,
 	return false;
 }
 
-/* The core has refused the request at once, so nothing can come of it. */
+/* Fail a request that was refused before it started, and therefore has no effect. */
 static void refuse_admin(struct raft_admin *req, int error)
 {
 	req->outcome = RAFT_OUTCOME_NONE;
@@ -196,7 +196,7 @@ static void refuse_admin(struct raft_admin *req, int error)
 	raft_waiter_answer(&req->w, error);
 }
 
-/* The request goes into the list before the step, because the step may decide it. */
+/* Add @req to the pending list before the core's step, because that step may already decide it. */
 static bool ask_core(struct raft_requests *rq, struct raft_admin *req,
 		     struct raft_event *ev)
 {
@@ -239,7 +239,7 @@ static void change_settings(struct raft_requests *rq, struct raft_admin *req)
 		spin_unlock(rq->lock);
 		if (req->set.mask & RAFT_SET_KEYS)
 			raft_link_rekey(rq->link, &req->keys);
-		/* The core sets its deadlines again, and tells the others its priority. */
+		/* Make the core recompute its deadlines and send its priority to the peers. */
 		rq->tick = true;
 		/* MaxUncommitted may have grown. */
 		raft_propose_room(rq);
@@ -258,7 +258,7 @@ static void change_overrides(struct raft_requests *rq, struct raft_admin *req)
 	answer_admin(rq, req, 0);
 }
 
-/* An older request to join ends: its caller has left, or tries again. */
+/* Send a JOIN.  It supersedes any earlier join request, whose caller gave up or is retrying. */
 static void join_group(struct raft_requests *rq, struct raft_admin *req)
 {
 	int family = raft_family(req->join.to.ss_family);
@@ -272,7 +272,7 @@ static void join_group(struct raft_requests *rq, struct raft_admin *req)
 	raft_join_ask(rq, &req->join);
 }
 
-/* A witness has no state machine, so its snapshot has all that is applied. */
+/* A witness has no state machine to wait for, so its snapshot covers all applied entries. */
 static int encode_bare(struct raft *core, struct raft_admin *req)
 {
 	int err = raft_snapshot_encode_bare(core, req->meta, &req->snapshot);
@@ -294,7 +294,7 @@ static int encode_image(struct raft *core, struct raft_admin *req)
 				    &req->meta_len, &req->snapshot.term);
 }
 
-/* Returns true if the core is to be stepped.  Else the request is answered, or waits. */
+/* Start @req.  Returns true if the core must be stepped with @ev, false if no step is needed. */
 static bool begin_admin(struct raft_requests *rq, struct raft_admin *req,
 			struct raft_event *ev)
 {
@@ -327,11 +327,11 @@ static bool begin_admin(struct raft_requests *rq, struct raft_admin *req,
 }
 
 /**
- * raft_admin_next - after raft_requests_take(): the next step for admin requests
- * @rq: the group
- * @ev: filled in
+ * raft_admin_next - build the next event for the admin requests from raft_requests_take()
+ * @rq: the group's requests
+ * @ev: receives the event for the core
  *
- * Return: false if there is none.
+ * Return: false if no queued admin request needs a step of the core.
  */
 bool raft_admin_next(struct raft_requests *rq, struct raft_event *ev)
 {
@@ -348,9 +348,9 @@ bool raft_admin_next(struct raft_requests *rq, struct raft_event *ev)
 }
 
 /**
- * raft_admin_taken - after the step for raft_admin_next(): answer the request, or refuse it
- * @rq: the group
- * @up: the update
+ * raft_admin_taken - process the result of the step for raft_admin_next()
+ * @rq: the group's requests
+ * @up: the core's output from the step
  */
 void raft_admin_taken(struct raft_requests *rq, const struct raft_update *up)
 {
@@ -360,7 +360,7 @@ void raft_admin_taken(struct raft_requests *rq, const struct raft_update *up)
 
 	if (w)
 		answer_admin(rq, raft_admin_of(w), failed ? -EIO : up->refused);
-	/* If the core failed in this step, the request is answered and may be freed. */
+	/* If the core failed in this step, the request was cancelled and may already be freed. */
 	else if (!failed && up->refused)
 		refuse_admin(rq->admin_current, up->refused);
 }

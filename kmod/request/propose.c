@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * propose.c - proposals: commands on their way into the log.
+ * propose.c - proposing commands, and reporting their outcomes.
  *
- * The caller posts a proposal of one or several commands and sleeps, killably.  The owner hands
- * the commands to the core in one step, which gives them consecutive serials.  A command is
- * decided when the entry with its serial is applied in this node's own log.  So no answer can get
- * lost.  The caller wakes up after the last one.  If it cannot wait so long, the outcome is
- * unknown, and it is told so (pitfall 60).
+ * The caller posts a proposal of one or more commands and sleeps killably.  The owner thread passes
+ * the commands to the core in one step, which assigns them consecutive serials.  A command is
+ * decided when this node applies the entry with its serial, so the outcome does not depend on a
+ * reply that could be lost.  The caller wakes up when the last command is decided.  If the caller
+ * stops waiting earlier, the outcome is reported as unknown (pitfall 60).
  *
- * A proposal for which the core has no room waits in the backlog (backlog.c), or is refused and
- * leaves a ticket (ticket.c).  If the core accepts only the first commands, the caller waits for
- * them, and then posts the others again.  It never has two proposals under way, so its commands
- * keep their order.
+ * If the core has no room, a blocking proposal waits in the backlog (backlog.c).  A non-blocking
+ * proposal is refused, and its file is queued for room (ticket.c).  If the core accepts only the
+ * first commands, the caller waits for those and then posts the rest again.  A caller never has two
+ * proposals in flight, so its commands stay in order.
  */
 #include <linux/err.h>
 #include <linux/jiffies.h>
@@ -29,21 +29,21 @@
 
 /**
  * struct raft_proposal - commands that are proposed together
- * @w: the caller; the owner's list is sorted by @serial
+ * @w: common request header.  raft_requests.pending is sorted by @serial
  * @flags: RAFT_PROPOSE_*
- * @ticket: of the caller's file, with RAFT_PROPOSE_NONBLOCK; gone once @w is withdrawn
+ * @ticket: the file's ticket, for RAFT_PROPOSE_NONBLOCK.  May be freed once @w is withdrawn
  * @had_turn: @ticket was granted
  * @n: number of @commands
  * @taken: the core accepted the first @taken commands
  * @decided: the first @decided commands are decided
- * @refused: why the others were not accepted
- * @serial: of the first command
- * @boot: the boot of this node that gave @serial
- * @wanted: the result, with RAFT_PROPOSE_RESULT
+ * @refused: negative errno for the commands that were not accepted
+ * @serial: serial of the first command
+ * @boot: this node's incarnation when @serial was assigned
+ * @wanted: used to wait for the state machine's result, with RAFT_PROPOSE_RESULT
  * @commands: the commands, with references to their payloads, and their outcomes
  *
- * The owner writes @refused, @serial and @boot before it releases @taken, and an outcome before it
- * releases @decided.  The caller acquires both.
+ * The owner thread writes @refused, @serial and @boot before a store-release of @taken, and each
+ * outcome before a store-release of @decided.  The caller reads both counters with load-acquire.
  */
 struct raft_proposal {
 	struct raft_waiter w;
@@ -83,7 +83,7 @@ static void proposal_free(struct raft_waiter *w)
 	kfree(pr);
 }
 
-/* Make a proposal of the commands from @first on. */
+/* Allocate a proposal for the commands of @in, starting at index @first. */
 static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 					  u32 first)
 {
@@ -96,8 +96,8 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 	memset(pr, 0, sizeof(*pr));
 	raft_waiter_init(&pr->w, RAFT_WAITER_PROPOSAL, proposal_free);
 	/*
-	 * Only a single command is held.  Several are a batch already, and a caller that does not
-	 * wait for its own commit must not wait for others.
+	 * Hold back only single commands for batching.  Several commands already form a batch, and
+	 * a caller that does not wait for its own commit must not wait for other callers.
 	 */
 	pr->w.batchable = n == 1 && !(in->flags & RAFT_PROPOSE_NOWAIT);
 	pr->flags = in->flags;
@@ -106,7 +106,7 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 	memcpy(pr->commands, &in->commands[first], n * sizeof(*pr->commands));
 	for (i = 0; i < n; i++) {
 		raft_payload_get(pr->commands[i].payload);
-		/* The checksum is made here, to save the owner's time. */
+		/* Compute the checksum here, to offload the owner thread. */
 		if (pr->commands[i].payload)
 			raft_payload_crc(pr->commands[i].payload);
 	}
@@ -116,10 +116,10 @@ static struct raft_proposal *proposal_new(const struct raft_proposing *in,
 }
 
 /**
- * raft_propose_room - there may be room for refused proposals
- * @rq: the group
+ * raft_propose_room - signal that there may be new room for proposals
+ * @rq: the group's requests
  *
- * The owner tries them again, and wakes pollers after the publication.
+ * The owner thread then retries waiting proposals, and wakes pollers after publishing its state.
  *
  * Context: the owner thread.
  */
@@ -163,7 +163,7 @@ static bool add_to_step(struct raft_requests *rq, struct raft_proposal *pr,
 	return true;
 }
 
-/* The room that the first @n commands need. */
+/* Return the room that the first @n commands of @pr need. */
 static struct raft_room room_for(const struct raft_proposal *pr, u32 n)
 {
 	struct raft_room room = { .n = n };
@@ -179,8 +179,9 @@ static bool backlog_has_turn(struct raft_requests *rq)
 }
 
 /*
- * A batch waits until all of it fits, or it would go back to the tail after each command.  If the
- * oldest proposal does not fit, the core may still have another error for it.
+ * Fill @entries from the backlog.  A proposal waits until all its commands fit, or it would be
+ * requeued at the tail after each command.  If even the oldest proposal does not fit, pass it to
+ * the core with *@no_room set, because the core may have a different error to report.
  */
 static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entries, bool *no_room)
 {
@@ -207,7 +208,7 @@ static u32 pick_from_backlog(struct raft_requests *rq, struct raft_entry *entrie
 	return n;
 }
 
-/* May the non-blocking @pr have room, although others wait?  Then count the room as served. */
+/* May the non-blocking @pr proceed despite contention?  If so, charge the ticket queue for it. */
 static bool admit_nonblocking(struct raft_requests *rq, struct raft_proposal *pr)
 {
 	struct raft_room need = room_for(pr, pr->n), granted = {}, used;
@@ -221,14 +222,17 @@ static bool admit_nonblocking(struct raft_requests *rq, struct raft_proposal *pr
 	used = raft_turn_used(rq);
 	if (!raft_turn_fit(rq, &used, need))
 		return false;
-	/* The grant was counted already. */
+	/* The granted room was already charged by ticket_grant(). */
 	need.n -= min(need.n, granted.n);
 	need.bytes -= min(need.bytes, granted.bytes);
 	raft_turn_charge(rq, RAFT_QUEUE_TICKETS, need);
 	return true;
 }
 
-/* New proposals do not overtake the waiting ones.  Each non-blocking one has a step of its own. */
+/*
+ * Fill @entries under contention.  New blocking proposals join the backlog, so that they do not
+ * overtake older proposals.  Each non-blocking proposal gets a step of its own.
+ */
 static u32 pick_contended(struct raft_requests *rq, struct raft_entry *entries, bool *no_room)
 {
 	struct raft_proposal *pr, *next;
@@ -259,15 +263,15 @@ static u32 pick_new(struct raft_requests *rq, struct raft_entry *entries)
 }
 
 /**
- * raft_propose_next - the next step for proposals
- * @rq: the group
- * @entries: room for RAFT_PROPOSE_BATCH of them, until raft_propose_taken()
- * @ev: filled in
+ * raft_propose_next - build the next proposal event for the core
+ * @rq: the group's requests
+ * @entries: array of RAFT_PROPOSE_BATCH entries, which must stay valid until raft_propose_taken()
+ * @ev: receives the event for the core
  *
- * As many proposals as fit go together.  The commands of one proposal are never separated.
+ * The event combines as many proposals as fit.  A proposal is never split between events.
  *
  * Context: the owner thread, after raft_requests_take().
- * Return: false if there is none.
+ * Return: false if no proposal is ready.
  */
 bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 		       struct raft_event *ev)
@@ -289,7 +293,10 @@ bool raft_propose_next(struct raft_requests *rq, struct raft_entry *entries,
 	return true;
 }
 
-/* When waiting proposals and tickets need a pass, ktime ns.  Schedules a pass that is due. */
+/*
+ * Return when the backlog or the tickets next need the owner thread, in ktime ns.  If they need it
+ * now, schedule a pass and return U64_MAX.
+ */
 u64 raft_propose_deadline(struct raft_requests *rq)
 {
 	u64 deadline = READ_ONCE(rq->tickets.active) ? raft_tickets_deadline(rq) : U64_MAX;
@@ -307,7 +314,7 @@ u64 raft_propose_deadline(struct raft_requests *rq)
 static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 			   u32 n, u64 serial, int refused)
 {
-	/* The proposal may outlive its caller, and only accepted bytes count towards a limit. */
+	/* Drop the refused payloads: @pr may outlive its caller, and then no limit covers them. */
 	put_payloads(pr, n);
 	pr->serial = serial;
 	pr->boot = rq->link->incarnation;
@@ -322,24 +329,27 @@ static void proposal_taken(struct raft_requests *rq, struct raft_proposal *pr,
 		list_add_tail(&pr->w.node, &rq->pending);
 }
 
-/* Remember if the step of @up had no room for a proposal. */
+/* Mark the group as full if the step that produced @up refused a proposal for lack of room. */
 void raft_propose_note_refusal(struct raft_requests *rq, const struct raft_update *up)
 {
-	/* Entries that this step applied have made room since, and may have been the last ones. */
+	/*
+	 * If the step also applied entries, there is room again, and there might be no later step
+	 * to clear the flag.
+	 */
 	if ((up->refused == -ENOSPC || up->refused == -EAGAIN) && !(up->flags & RAFT_UP_APPLIED))
 		WRITE_ONCE(rq->full, true);
 }
 
-/* The non-blocking @pr has found no room, so its file queues for the next attempt. */
+/* The non-blocking @pr did not fit.  Queue its file's ticket, to reserve room for a retry. */
 static void leave_ticket(struct raft_requests *rq, struct raft_proposal *pr)
 {
-	/* The core also refuses while the log is being cut, which raft_turn_fit() cannot see. */
+	/* The core also refuses proposals during compaction, which raft_turn_fit() cannot see. */
 	if (!rq->asked_no_room)
 		rq->tickets.retry_room = rq->asked_room + 1;
 	raft_ticket_take(rq, &pr->w, pr->ticket, room_for(pr, pr->n), pr->had_turn);
 }
 
-/* The proposals that are left of this step are older than all others in the backlog. */
+/* Put this step's remaining proposals at the front of the backlog, because they are the oldest. */
 static void return_to_backlog(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *prev;
@@ -350,9 +360,9 @@ static void return_to_backlog(struct raft_requests *rq)
 
 /**
  * raft_propose_taken - note which of the last proposals the core accepted
- * @rq: the group
- * @up: the update; @up->refused is -EAGAIN instead of -ENOSPC if the log is cut soon.  It is
- *	-EFBIG if one command can never fit: only its proposal gets -ENOSPC
+ * @rq: the group's requests
+ * @up: the core's output.  @up->refused is -EAGAIN instead of -ENOSPC if the log will soon be
+ *	compacted.  -EFBIG means that one command can never fit; only its proposal gets -ENOSPC
  *
  * Context: the owner thread, after the step for raft_propose_next().
  */
@@ -404,11 +414,12 @@ static void decide_next(struct raft_requests *rq, struct raft_proposal *pr,
 }
 
 /**
- * raft_propose_applied - an entry was applied: answer the proposal that it belongs to
- * @rq: the group
+ * raft_propose_applied - record the outcome of the local command, if any, in an applied entry
+ * @rq: the group's requests
  * @index: index of the entry
  * @e: the entry
- * @copy: the earlier command that a client's command repeats, whose answer it gets; or NULL
+ * @copy: NULL unless the client session rejected @e.  For a duplicate, it identifies the original
+ *	command, whose outcome is reported instead
  *
  * Context: the owner thread, in the order of the log.
  */
@@ -442,11 +453,12 @@ void raft_propose_applied(struct raft_requests *rq, u64 index,
 }
 
 /**
- * raft_propose_installed - a snapshot has replaced entries with proposals of this node
- * @rq: the group
+ * raft_propose_installed - decide the local proposals that an installed snapshot covers
+ * @rq: the group's requests
  *
- * They are committed, at an unknown index.  A client's command may have been a copy, or too old.
- * So its outcome is unknown, and the client must repeat it.
+ * These proposals are committed, but their indexes are unknown.  A command in a client session may
+ * have been dropped as a duplicate or as stale, so its outcome is unknown and the client must
+ * retry.
  *
  * Context: the owner thread.
  */
@@ -474,10 +486,11 @@ void raft_propose_installed(struct raft_requests *rq)
 }
 
 /**
- * raft_propose_forgotten - proposals of the last boot will never be decided here
- * @rq: the group, which goes on as a later boot
+ * raft_propose_forgotten - fail the pending proposals when the node takes a new incarnation
+ * @rq: the group's requests
  *
- * The error is not -ECANCELED, as after a stop, because the callers may go on here.
+ * This node will never learn their outcomes.  The error is -ETIMEDOUT rather than -ECANCELED,
+ * because the group has not stopped and the callers can keep using it.
  *
  * Context: the owner thread.
  */
@@ -490,7 +503,10 @@ void raft_propose_forgotten(struct raft_requests *rq)
 	raft_propose_room(rq);
 }
 
-/* A caller must be able to read what it wrote.  So only published outcomes count. */
+/*
+ * Return how many of the first @decided commands are published.  Only those may be reported,
+ * because a caller must be able to read back its own writes.
+ */
 static u32 count_published(struct raft_requests *rq, const struct raft_proposal *pr, u32 decided)
 {
 	u64 end;
@@ -502,8 +518,8 @@ static u32 count_published(struct raft_requests *rq, const struct raft_proposal 
 }
 
 /*
- * Copy the outcome of each command to @to.  @error is 0 if the owner has answered.  Without an
- * answer, the first commands may be decided, and the last ones refused.  Returns the number of
+ * Copy the outcome of each command to @to.  @error is 0 if the owner has answered.  Otherwise it is
+ * reported for each command that is neither decided nor refused yet.  Returns the number of
  * accepted commands.
  */
 static u32 proposal_told(struct raft_requests *rq, struct raft_proposal *pr,
@@ -604,13 +620,14 @@ put:
 
 /**
  * raft_propose_begin - reserve the memory for commands, before their payloads are allocated
- * @rq: the group
- * @in: has its flags
- * @footprint: raft_payload_footprint() of all commands together
- * @timeout_ms: for this call and raft_propose_wait() together, see raft_waiter_time()
+ * @rq: the group's requests
+ * @in: the proposal; the caller must have set @in->flags
+ * @footprint: sum of raft_payload_footprint() over all commands
+ * @timeout_ms: total timeout for this call and raft_propose_wait(), see raft_waiter_time()
  *
  * Context: a process; waits killably, unless @in has RAFT_PROPOSE_NONBLOCK.
- * Return: 0: call raft_propose_end() later.  Otherwise an error of raft_propose_wait().
+ * Return: 0, after which the caller must call raft_propose_end(), or one of the errors listed for
+ *	raft_propose_wait().
  */
 int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 footprint,
 		       u32 timeout_ms)
@@ -625,7 +642,7 @@ int raft_propose_begin(struct raft_requests *rq, struct raft_proposing *in, u32 
 	return err && READ_ONCE(rq->failed) ? -EIO : err;
 }
 
-/* Put the payloads of the commands, and release their memory.  May be called again. */
+/* Put the payloads of the commands, and release their quota.  Safe to call more than once. */
 void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in)
 {
 	u32 i;
@@ -640,12 +657,13 @@ void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in)
 
 /**
  * raft_propose_wait - propose commands and wait until they are applied
- * @rq: the group
- * @in: the commands, and always their outcomes.  The group takes references of its own
+ * @rq: the group's requests
+ * @in: the commands.  Their outcomes are set even on error.  The group takes its own references to
+ *	the payloads
  *
- * With RAFT_PROPOSE_NONBLOCK it does not wait for room, and with RAFT_PROPOSE_NOWAIT not for the
- * commit.  With RAFT_PROPOSE_RESULT it also waits for the state machine.  An accepted command has
- * its serial, even if its outcome is unknown.
+ * RAFT_PROPOSE_NONBLOCK skips the wait for room, and RAFT_PROPOSE_NOWAIT skips the wait for the
+ * commit.  RAFT_PROPOSE_RESULT adds a wait for the state machine's result.  An accepted command
+ * always gets a serial, even if its outcome is unknown.
  *
  * Context: a process; waits killably.
  * Return: the first error of a command, or 0.
@@ -655,7 +673,7 @@ void raft_propose_end(struct raft_requests *rq, struct raft_proposing *in)
  *	-EMSGSIZE, -EINVAL, -ENOMEM, -ENOTCONN (not a member), -EIO (the group had failed): this
  *	command and all after it are never applied.
  *	-EKEYEXPIRED: not applied by this call.  The session is closed, or has a later command.
- *	-ETIMEDOUT, -EINTR (killed), -ECANCELED (the group stopped or failed): unknown.
+ *	-ETIMEDOUT, -EINTR (killed), -ECANCELED (the group stopped or failed): outcome unknown.
  */
 int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 {

@@ -2,16 +2,16 @@
 /*
  * read_index.c - read barriers.
  *
- * Barriers that batch.c hands over together become one event for the core.  Those that accept
- * a lease become another.  The core lets them share a round of heartbeats, also with those of
- * other nodes (thesis 6.4).  A read is answered after the publication, so that it can read the
- * entries that it waited for.
+ * Each batch of barriers from batch.c becomes one event for the core.  Barriers that allow a lease
+ * read become a separate event.  The core confirms many reads, including those of other nodes, with
+ * one round of heartbeats (thesis 6.4).  A barrier is answered only after the new state is
+ * published, so that the caller can read the entries that it waited for.
  *
- * The answer of a lease is valid until the lease ends.  The caller looks at the clock itself, as
- * the last thing, because it or its whole machine may have slept.  If it is too late, it asks
- * again without the lease (pitfall 43, 59).
+ * A lease read is valid only until the lease expires.  The calling thread checks the clock just
+ * before it returns, because the thread may have been delayed or the machine suspended.  If the
+ * lease has expired, the thread retries without the lease (pitfalls 43, 59).
  *
- * Context: the owner thread, unless said otherwise.
+ * Context: the owner thread, unless noted otherwise.
  */
 #include <linux/err.h>
 #include <linux/slab.h>
@@ -21,15 +21,15 @@
 #include "net/raft_net.h"
 #include "trace.h"
 
-#define READS_MAX	4096	/* barriers that wait for the core */
+#define READS_MAX	4096	/* limit on barriers that wait for the core */
 
 /**
  * struct raft_read_barrier - one read barrier
- * @w: the caller; the owner's list is sorted by @id
- * @lease: the answer of a lease is accepted
- * @id: number of the core's read that decides it
+ * @w: common request header.  raft_requests.reads is sorted by @id
+ * @lease: the caller allows a lease read
+ * @id: id that the core assigned to the read
  * @index: the read index
- * @lease_until: @index is valid until then, ns by raft_clock_ns(); 0: for ever
+ * @lease_until: when @index stops being valid, in raft_clock_ns() time; 0 if no lease was used
  */
 struct raft_read_barrier {
 	struct raft_waiter w;
@@ -87,9 +87,9 @@ static void refuse_reads(struct raft_requests *rq)
 }
 
 /**
- * raft_read_index_decided - after each step: answer the reads that the core has decided
- * @rq: the group
- * @up: its update
+ * raft_read_index_decided - answer the reads that the core decided in the last step
+ * @rq: the group's requests
+ * @up: the core's output from the step
  */
 void raft_read_index_decided(struct raft_requests *rq, const struct raft_update *up)
 {
@@ -99,7 +99,7 @@ void raft_read_index_decided(struct raft_requests *rq, const struct raft_update 
 		refuse_reads(rq);
 }
 
-/* Drop reads whose callers have left: the owner has their only reference. */
+/* Drop reads whose callers have given up, which leaves only the owner thread's reference. */
 static void drop_left(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *next;
@@ -113,7 +113,7 @@ static void drop_left(struct raft_requests *rq)
 	}
 }
 
-/* Refuse the reads above READS_MAX. */
+/* Refuse the new reads that would exceed READS_MAX. */
 static void refuse_surplus(struct raft_requests *rq)
 {
 	struct raft_waiter *w, *next;
@@ -132,7 +132,7 @@ static void refuse_surplus(struct raft_requests *rq)
 	}
 }
 
-/* Choose the barriers with or without a lease.  Returns false if there are none. */
+/* Move the barriers whose lease flag equals @lease to @rq->asked.  Returns false if none do. */
 static bool pick_barriers(struct raft_requests *rq, bool lease)
 {
 	struct raft_waiter *w, *next;
@@ -144,11 +144,11 @@ static bool pick_barriers(struct raft_requests *rq, bool lease)
 }
 
 /**
- * raft_read_index_next - after raft_requests_take(): the next step for read barriers
- * @rq: the group
- * @ev: filled in
+ * raft_read_index_next - build the next event for the barriers from raft_requests_take()
+ * @rq: the group's requests
+ * @ev: receives the event for the core
  *
- * Return: false if there is none.
+ * Return: false if no barrier is ready.
  */
 bool raft_read_index_next(struct raft_requests *rq, struct raft_event *ev)
 {
@@ -163,10 +163,9 @@ bool raft_read_index_next(struct raft_requests *rq, struct raft_event *ev)
 }
 
 /**
- * raft_read_index_taken - after the step for raft_read_index_next(): answer the reads, or let them
- *	wait
- * @rq: the group
- * @up: the update
+ * raft_read_index_taken - answer or queue the reads after the step for raft_read_index_next()
+ * @rq: the group's requests
+ * @up: the core's output from the step
  */
 void raft_read_index_taken(struct raft_requests *rq, const struct raft_update *up)
 {
@@ -186,7 +185,7 @@ void raft_read_index_taken(struct raft_requests *rq, const struct raft_update *u
 			rq->n_reads++;
 		}
 	}
-	/* This step may have decided them before they were in the list. */
+	/* This step may have decided the reads before they were in the list. */
 	raft_read_index_decided(rq, up);
 	if (up->flags & RAFT_UP_FAILED)
 		raft_waiter_cancel(rq);
@@ -201,7 +200,7 @@ static int read_once(struct raft_requests *rq, bool lease, long *left, u64 *inde
 		return -ENOMEM;
 	raft_waiter_init(&rd->w, RAFT_WAITER_READ, barrier_free);
 	rd->lease = lease;
-	/* A lease answers without a round of heartbeats, so there is nothing to share. */
+	/* A lease read needs no round of heartbeats, so batching would gain nothing. */
 	rd->w.batchable = !lease;
 	err = raft_waiter_post(rq, &rd->w);
 	if (!err)
@@ -218,10 +217,10 @@ static int read_once(struct raft_requests *rq, bool lease, long *left, u64 *inde
 }
 
 /**
- * raft_read_index_wait - read barrier
- * @rq: the group
- * @lease: accept the answer of a lease
- * @timeout_ms: how long to wait in all, see raft_waiter_time()
+ * raft_read_index_wait - issue a read barrier and wait for it
+ * @rq: the group's requests
+ * @lease: allow a lease read
+ * @timeout_ms: total timeout, see raft_waiter_time()
  * @index: set to the read index
  *
  * Context: a process; waits killably.

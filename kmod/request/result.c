@@ -4,12 +4,12 @@
  *
  * The state machine applies the log in order, and reports each index with or without a result.  A
  * caller that wants a result is registered before its command is published, so the state machine
- * cannot be faster.  If the state machine passes its index without a result, the caller learns
- * that there is none.
+ * cannot report the result too early.  If the state machine passes the command's index without a
+ * result, the caller learns that there is none.
  *
- * The newest result of each client session is kept, because a repeated command needs it.  The
- * oldest ones are dropped if there are too many, or too many bytes.  Results are not replicated:
- * the state machine of each node gives its own.
+ * The newest result of each client session is cached, in case the client retries the command.  The
+ * oldest results are dropped when the cache exceeds its count or size limit.  Results are not
+ * replicated: each node's state machine supplies its own.
  *
  * The owner thread never waits here for the state machine.  No memory is allocated or freed under
  * the lock.
@@ -23,7 +23,7 @@
 #include "lib/sleep.h"
 #include "lib/thread.h"
 
-#define CLOSE_BUDGET	64	/* callers that the owner thread wakes itself */
+#define CLOSE_BUDGET	64	/* wakeups per raft_result_close(); a worker does the rest */
 
 static_assert(RAFT_RESULTS_MAX == RAFT_MAX_CLIENTS);
 
@@ -32,8 +32,8 @@ static_assert(RAFT_RESULTS_MAX == RAFT_MAX_CLIENTS);
  * @node: in raft_results.kept
  * @by_age: in raft_results.by_age
  * @client: the session
- * @index: of the command
- * @result: a reference
+ * @index: log index of the command
+ * @result: the result; holds a reference
  */
 struct kept {
 	struct rb_node node;
@@ -119,13 +119,13 @@ static void answer_up_to(struct raft_results *rs, u64 index,
 			answer_wanted(w, RAFT_RESULT_GIVEN, result);
 		else
 			answer_wanted(w, RAFT_RESULT_NONE, NULL);
-		/* There can be any number of callers, and the owner thread needs the lock. */
+		/* The loop is unbounded, so let the owner thread take the lock in between. */
 		spin_unlock(&rs->lock);
 		spin_lock(&rs->lock);
 	}
 }
 
-/* No more results will come: tell all callers that theirs is late.  May be called again. */
+/* Wake all waiters with RAFT_RESULT_LATE, as no more results will come.  Safe to call again. */
 void raft_result_close(struct raft_results *rs)
 {
 	int budget = CLOSE_BUDGET;
@@ -167,7 +167,7 @@ static void free_list(struct list_head *list)
 		kept_free(k);
 }
 
-/* After raft_result_close(), when the results have no users any more.  May sleep. */
+/* Free the cached results.  Call after raft_result_close(), once @rs has no users.  May sleep. */
 void raft_result_free(struct raft_results *rs)
 {
 	cancel_work_sync(&rs->close);
@@ -175,7 +175,7 @@ void raft_result_free(struct raft_results *rs)
 	raft_result_init(rs);
 }
 
-/* Keep @k as the newest result of its session.  @gone gets those that are to be freed. */
+/* Cache @k as its session's newest result.  Dropped results go on @gone for the caller to free. */
 static void keep_result(struct raft_results *rs, struct kept *k, struct list_head *gone)
 {
 	struct rb_node *node = rb_find_add(&k->node, &rs->kept, kept_cmp);
@@ -184,7 +184,7 @@ static void keep_result(struct raft_results *rs, struct kept *k, struct list_hea
 	lockdep_assert_held(&rs->lock);
 	if (node) {
 		old = kept_of(node);
-		/* A state machine that starts again repeats its results: the newest one stays. */
+		/* A restarted state machine reports old results again.  Keep the newest. */
 		if (old->index >= k->index) {
 			list_add(&k->by_age, gone);
 			return;
@@ -204,14 +204,14 @@ static void keep_result(struct raft_results *rs, struct kept *k, struct list_hea
 }
 
 /**
- * raft_result_give - the state machine has applied an index
+ * raft_result_give - record that the state machine has applied a command, and wake waiters
  * @rs: the results
  * @index: index of a command
- * @client: its session, or 0.  Without a session the result is not kept
- * @result: its result, or NULL.  The caller keeps its reference
+ * @client: the command's session, or 0.  Without a session the result is not cached
+ * @result: the command's result, or NULL.  The caller keeps its reference
  *
  * Context: a process, may sleep.
- * Return: 0; -ENOMEM: nothing has changed.
+ * Return: 0, or -ENOMEM, in which case nothing has changed.
  */
 int raft_result_give(struct raft_results *rs, u64 index, u64 client,
 		     struct raft_payload *result)
@@ -238,7 +238,7 @@ int raft_result_give(struct raft_results *rs, u64 index, u64 client,
 	return 0;
 }
 
-/* Before a command is proposed whose result is wanted.  Always call raft_result_leave() later. */
+/* Initialize @w before proposing its command.  Must be paired with raft_result_leave(). */
 void raft_result_prepare(struct raft_wanted *w)
 {
 	memset(w, 0, sizeof(*w));
@@ -246,9 +246,9 @@ void raft_result_prepare(struct raft_wanted *w)
 }
 
 /*
- * The command of @w is applied at @index, so its result can be looked up there.  In the owner
- * thread, before @index is published.  A repeated command has the @index of the first one.  @client
- * is its session, or 0.  The caller may have left.
+ * Register @w for the result of the command at @index, unless its caller has stopped waiting.  For
+ * a proposal, the owner thread calls this before it publishes @index.  For a duplicate, @index is
+ * the index of the original command.  @client is the command's session, or 0.
  */
 void raft_result_want(struct raft_results *rs, struct raft_wanted *w, u64 index,
 		      u64 client)
@@ -284,7 +284,7 @@ u32 raft_result_wait(struct raft_results *rs, struct raft_wanted *w, long left,
 	u32 state = RAFT_RESULT_LATE;
 
 	*result = NULL;
-	/* The result may be there even if the time is up, or the caller is killed. */
+	/* Ignore the return value: the result may have arrived despite a timeout or a kill. */
 	raft_sleep_done(&w->done, left);
 	spin_lock(&rs->lock);
 	if (w->state != RAFT_RESULT_NOT_ASKED) {
@@ -295,7 +295,7 @@ u32 raft_result_wait(struct raft_results *rs, struct raft_wanted *w, long left,
 	return state;
 }
 
-/* The caller no longer waits.  @w can be freed once the owner has no reference to it. */
+/* Stop waiting for a result.  @w can be freed once the owner thread has no reference to it. */
 void raft_result_leave(struct raft_results *rs, struct raft_wanted *w)
 {
 	spin_lock(&rs->lock);
@@ -330,7 +330,7 @@ bool raft_result_wait_applied(struct raft_results *rs, u64 index, long left)
 	return w.state == RAFT_RESULT_GIVEN || w.state == RAFT_RESULT_NONE;
 }
 
-/* A new state machine may start with an older state than its predecessor has reported. */
+/* Reset the applied index, because a new state machine may start from an older state. */
 void raft_result_rewind(struct raft_results *rs)
 {
 	spin_lock(&rs->lock);
