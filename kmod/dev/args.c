@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * args.c - arguments of ioctls: they are copied in and out, and permissions are checked.
+ * args.c - copying ioctl arguments from and to user space, and checking permissions.
  *
- * Owns the way between user space and the kernel.  A structure begins with its size, so
- * that it may grow (uapi/linux/raft.h).  Each byte is read once, and none is trusted.
- * Any process may enter, and may sleep.  Knows no ioctl.
+ * Each structure begins with its size, so that later versions can extend it (uapi/linux/raft.h).
+ * User memory is untrusted, so a value is never fetched again for use after it was checked.  These
+ * helpers are not specific to any ioctl.  They run in process context and may sleep.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -22,19 +22,19 @@
 #include "net/raft_net.h"
 #include "raft_dev.h"
 
-/* The structure of version 5, which brought it: a smaller size was never valid. */
+/* Minimum valid size: the size in API version 5, which introduced the structure. */
 #define RAFT_KEY_V5	offsetofend(struct raft_ioc_key, key)
 
 /**
- * raft_args_in() - copy a structure in
- * @dst: where to; its first field is its size as it was checked, whatever the
- *	user writes there meanwhile
- * @size: bytes of @dst
- * @min: bytes of the structure in the version that brought it: less was never valid
+ * raft_args_in() - copy an extensible structure from user space
+ * @dst: destination.  Its first field is set to the validated size, even if user space changes the
+ *	size during the copy
+ * @size: size of @dst
+ * @min: minimum valid size, which is the size of the structure's first version
  * @arg: user pointer to a structure that begins with its size
  *
- * Return: 0; -EFAULT; -EINVAL: below @min; -E2BIG: has what this kernel does not
- * know.
+ * Return: 0; -EFAULT; -EINVAL if the size is below @min; -E2BIG if the structure exceeds a page or
+ *	has nonzero fields that this module does not know.
  */
 int raft_args_in(void *dst, size_t size, size_t min, void __user *arg)
 {
@@ -55,10 +55,10 @@ int raft_args_in(void *dst, size_t size, size_t min, void __user *arg)
 }
 
 /**
- * raft_args_out() - copy a structure out, as much of it as the user knows
+ * raft_args_out() - copy a structure to user space, truncated to the caller's size
  * @arg: user pointer
- * @src: the structure; its first field is the size that the user knows
- * @size: bytes of @src
+ * @src: the structure; its first field is the size that user space passed in
+ * @size: size of @src
  *
  * Return: 0, -EFAULT.
  */
@@ -72,13 +72,13 @@ int raft_args_out(void __user *arg, const void *src, size_t size)
 }
 
 /**
- * raft_args_tell() - raft_args_out() for what has happened already
+ * raft_args_tell() - copy out the results of a finished operation, ignoring faults
  * @arg: user pointer
  * @src: the structure
- * @size: bytes of @src
+ * @size: size of @src
  *
- * -EFAULT would say that nothing happened.  So a caller that has unmapped its structure
- * meanwhile is told nothing.
+ * Returning -EFAULT would imply that the operation had no effect.  If the caller has unmapped its
+ * structure in the meantime, the results are therefore dropped silently.
  */
 void raft_args_tell(void __user *arg, const void *src, size_t size)
 {
@@ -87,9 +87,9 @@ void raft_args_tell(void __user *arg, const void *src, size_t size)
 }
 
 /**
- * raft_args_refuse() - tell the operator what was wrong: -EINVAL says too little
- * @what: what was asked for
- * @why: what is wrong
+ * raft_args_refuse() - log why an argument is invalid, because -EINVAL alone does not say
+ * @what: name of the operation
+ * @why: description of the invalid argument
  *
  * Return: -EINVAL.
  */
@@ -111,15 +111,15 @@ static int keys_copy(struct raft_ioc_key *key, u64 from, u32 n, u32 size)
 }
 
 /**
- * raft_args_keys() - copy the keys of a group in
- * @keys: they, for raft_keys_free(); NULL if there are none
- * @what: what was asked for
- * @from: user pointer to structs raft_ioc_key
- * @n: how many
- * @size: bytes of each
+ * raft_args_keys() - copy a group's keys from user space
+ * @keys: receives the keys, or NULL if @n is 0.  Free them with raft_keys_free()
+ * @what: name of the operation, for error messages
+ * @from: user pointer to an array of struct raft_ioc_key
+ * @n: number of keys
+ * @size: size of each array element
  *
- * Context: process, may sleep until the kernel has random numbers.
- * Return: 0; -EFAULT, -EINVAL, -E2BIG; and what raft_keys_new() says.
+ * Context: process.  May sleep until the kernel's random number generator is seeded.
+ * Return: 0, -EFAULT, -EINVAL, -E2BIG, or an error from raft_keys_new().
  */
 int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
 		   u32 size)
@@ -147,11 +147,11 @@ int raft_args_keys(struct raft_keys **keys, const char *what, u64 from, u32 n,
 }
 
 /**
- * raft_outcome_take() - copy arguments in, and clear what the last call left there
- * @oc: with all fields set
+ * raft_outcome_take() - copy the arguments in, and clear their output fields in user space
+ * @oc: describes the arguments; all fields must be set
  * @min: see raft_args_in()
  *
- * Return: 0, or what raft_args_in() says.
+ * Return: 0, or an error from raft_args_in().
  */
 int raft_outcome_take(const struct raft_outcome *oc, size_t min)
 {
@@ -165,11 +165,11 @@ int raft_outcome_take(const struct raft_outcome *oc, size_t min)
 }
 
 /**
- * raft_outcome_begin() - write what will be true if nothing can be written later
- * @oc: taken and checked; *@oc->outcome is RAFT_OUTCOME_UNKNOWN after this
+ * raft_outcome_begin() - write "outcome unknown" to user space, in case the final copy fails
+ * @oc: the validated arguments; *@oc->outcome is set to RAFT_OUTCOME_UNKNOWN
  * @file: an open /dev/raft
  *
- * Return: the group that is to be asked; ERR_PTR(): -ENODEV, -EFAULT.
+ * Return: the file's group, or an ERR_PTR() of -ENODEV or -EFAULT.
  */
 struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
 				      struct file *file)
@@ -185,13 +185,14 @@ struct raft_group *raft_outcome_begin(const struct raft_outcome *oc,
 }
 
 /**
- * raft_may_start() - may the caller start and stop groups here?
+ * raft_may_start() - check whether the caller may start and stop groups in a namespace
  * @net: network namespace
  *
- * The kernel does I/O on the log in its own name.  So the caller needs CAP_SYS_ADMIN in
- * the first user namespace, besides CAP_NET_ADMIN in that of @net.
+ * The kernel does I/O on the log with its own credentials.  The caller therefore needs
+ * CAP_SYS_ADMIN in the initial user namespace, as well as CAP_NET_ADMIN in the user namespace that
+ * owns @net.
  *
- * Return: true if so.
+ * Return: true if the caller has both capabilities.
  */
 bool raft_may_start(const struct net *net)
 {
@@ -200,14 +201,14 @@ bool raft_may_start(const struct net *net)
 }
 
 /**
- * raft_may_admin() - may the caller change the members?
+ * raft_may_admin() - check whether the caller may reconfigure the group
  * @file: an open /dev/raft
  *
- * An open file is a right to propose or read, and a process may pass it on.  To change the members
- * needs CAP_NET_ADMIN as well.  It is checked in the first user namespace, because the namespace
- * of the group may have ended.
+ * An open file grants the right to propose or read, and can be passed to other processes.
+ * Reconfiguring also requires CAP_NET_ADMIN.  The capability is checked in the initial user
+ * namespace, because the group's namespace may no longer exist.
  *
- * Return: 0, -EBADF: not opened for writing, -EPERM.
+ * Return: 0; -EBADF if @file is not open for writing; -EPERM.
  */
 int raft_may_admin(const struct file *file)
 {
@@ -217,8 +218,8 @@ int raft_may_admin(const struct file *file)
 }
 
 /**
- * raft_may_apply() - may the caller speak for the state machine?
- * @g: the group, whose setting "state_gid" says so
+ * raft_may_apply() - check whether the caller may act as the group's state machine
+ * @g: the group; its state_gid setting names the permitted gid
  *
  * Return: 0, -EPERM.
  */
@@ -226,7 +227,7 @@ int raft_may_apply(const struct raft_group *g)
 {
 	u32 gid = READ_ONCE(g->settings.state_gid);
 
-	/* Nobody is in the group of all ones. */
+	/* No process has gid -1, so that setting admits only CAP_NET_ADMIN. */
 	if (!gid || in_group_p(make_kgid(&init_user_ns, gid)) ||
 	    capable(CAP_NET_ADMIN))
 		return 0;

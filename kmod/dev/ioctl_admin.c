@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_admin.c - RAFT_IOC_MEMBERS, RAFT_IOC_TRANSFER, RAFT_IOC_SET: changes of a running group.
+ * ioctl_admin.c - RAFT_IOC_MEMBERS, RAFT_IOC_TRANSFER, RAFT_IOC_SET: reconfigure a running group.
  *
- * Owns the way of their arguments in and of their outcome out.  Any process may enter,
- * many at once on one file, and waits killably.  lib/settings.c knows what fields may be,
- * request/admin.c what becomes of an admin request.
+ * This file copies the arguments in and the outcomes out.  lib/settings.c validates the field
+ * values, and request/admin.c executes the requests.  The code runs in process context and waits
+ * killably.  Several threads may use one file concurrently.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -15,7 +15,7 @@
 #include "lib/settings.h"
 #include "raft_dev.h"
 
-/* Structures of version 2, which brought them: a smaller size was never valid. */
+/* Minimum valid sizes: the sizes in API version 2, which introduced these structures. */
 #define RAFT_MEMBERS_V2		offsetofend(struct raft_ioc_members, index)
 #define RAFT_CHANGE_V2		offsetofend(struct raft_ioc_change, member)
 #define RAFT_TRANSFER_V2	offsetofend(struct raft_ioc_transfer, leader)
@@ -67,7 +67,7 @@ static int members_prepare(struct raft_admin *req, struct raft_ioc_members *m)
 
 	if (!err)
 		err = members_copy(&req->change, m);
-	/* What it takes back may be under way here. */
+	/* An abort has its own request type, as the change to abort may be pending on this node. */
 	if (!err && req->change.item[0].op == RAFT_OP_ABORT)
 		req->op = RAFT_ADMIN_ABORT;
 	return err;
@@ -92,11 +92,11 @@ static int members_request(struct file *file, struct raft_admin *req,
 }
 
 /**
- * raft_ioctl_members() - RAFT_IOC_MEMBERS
+ * raft_ioctl_members() - handle RAFT_IOC_MEMBERS
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_members
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_members(struct file *file, void __user *arg)
 {
@@ -137,11 +137,11 @@ static int transfer_request(struct file *file, struct raft_admin *req,
 }
 
 /**
- * raft_ioctl_transfer() - RAFT_IOC_TRANSFER
+ * raft_ioctl_transfer() - handle RAFT_IOC_TRANSFER
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_transfer
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_transfer(struct file *file, void __user *arg)
 {
@@ -172,11 +172,11 @@ static bool sets_retention(const struct raft_ioc_set *set)
 }
 
 /**
- * raft_ioctl_set() - RAFT_IOC_SET
+ * raft_ioctl_set() - handle RAFT_IOC_SET
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_set
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_set(struct file *file, void __user *arg)
 {

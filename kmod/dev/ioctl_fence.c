@@ -13,7 +13,7 @@
 #include "group/raft_group.h"
 #include "raft_dev.h"
 
-/* Size in version 5, which brought this call: a smaller one was never valid. */
+/* Minimum valid size: the size in API version 5, which introduced this ioctl. */
 #define RAFT_FENCE_V5	offsetofend(struct raft_ioc_fence, stop_ms)
 
 static bool is_valid(const struct raft_ioc_fence *f)
@@ -23,7 +23,10 @@ static bool is_valid(const struct raft_ioc_fence *f)
 	return !(f->flags & ~RAFT_FENCE_DISARM) && !f->term && !f->lease_ms && !f->stop_ms;
 }
 
-/* A container must not restart its host, and a namespace must not end with an armed fence. */
+/*
+ * Host only: a container must not reboot the machine, and a network namespace must not be destroyed
+ * while its fence is armed.
+ */
 static int may_fence(const struct file *file, const struct raft_group *g)
 {
 	bool on_host = net_eq(g->net, &init_net) && task_active_pid_ns(current) == &init_pid_ns;
@@ -32,12 +35,12 @@ static int may_fence(const struct file *file, const struct raft_group *g)
 }
 
 /**
- * raft_ioctl_fence() - RAFT_IOC_FENCE
+ * raft_ioctl_fence() - handle RAFT_IOC_FENCE
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_fence
  *
  * Context: process, may sleep.
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_fence(struct file *file, void __user *arg)
 {

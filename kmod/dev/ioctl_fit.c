@@ -9,7 +9,7 @@
 #include "group/raft_group.h"
 #include "raft_dev.h"
 
-/* The size in version 6, which introduced this call. */
+/* Minimum valid size: the size in API version 6, which introduced this ioctl. */
 #define RAFT_FIT_V6	offsetofend(struct raft_ioc_fit, reserved)
 
 long raft_ioctl_fit(struct file *file, void __user *arg)

@@ -13,7 +13,7 @@
 #include "lib/address.h"
 #include "raft_dev.h"
 
-/* The size in version 6, which introduced this call. */
+/* Minimum valid size: the size in API version 6, which introduced this ioctl. */
 #define RAFT_GATE_V6	offsetofend(struct raft_ioc_gate, addresses)
 
 static bool address_is_valid(const struct raft_ioc_address *a)
@@ -50,8 +50,8 @@ static bool gates_member(const struct raft_ioc_gate *ioc, const struct raft_ioc_
 }
 
 /*
- * Behind a gate, the node's own address could never renew the lease that opens the gate. Taking
- * another member's address would cut that member off.
+ * Does @ioc list a member's address?  Gating this node's own address would block the messages that
+ * renew the lease and open the gate.  Taking another member's address would cut that member off.
  */
 static bool has_member_address(struct raft_group *g, const struct raft_ioc_gate *ioc)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_join.c - RAFT_IOC_JOIN: ask a member until this node is one.
+ * ioctl_join.c - RAFT_IOC_JOIN: send join requests until this node is a member.
  *
- * Owns the repetition and its end.  Each try is an admin request of its own for the owner
- * (request/join.c), good until the next one.  Meanwhile the caller waits until the log here
- * says that this node is a member.  Any process may enter, and waits killably.
+ * This file implements the retry loop.  Each attempt is a separate admin request (request/join.c),
+ * which the next attempt supersedes.  Between attempts, the caller waits for the local log to show
+ * this node as a member.  Runs in process context, and waits killably.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -22,21 +22,21 @@
 
 #define RAFT_JOIN_V2	offsetofend(struct raft_ioc_join, error)
 
-/* From one try to the next, at first and at last. */
+/* Initial and maximum interval between attempts. */
 #define JOIN_AGAIN_MS	200
 #define JOIN_AGAIN_MAX_MS 2000
 
 /**
- * struct join_call - one caller
+ * struct join_call - state of one RAFT_IOC_JOIN call
  * @g: the group
- * @ioc: what was asked for, checked
- * @to: where the member listens
+ * @ioc: the validated ioctl arguments
+ * @to: address of the member to contact
  * @to_len: bytes of @to in use
- * @left: jiffies that the caller still waits
- * @again_ms: for how long the next try is good
- * @dups: datagrams of another node with this node's id, at the beginning
- * @begun: a member has said that it is under way
- * @pub: room for what is published
+ * @left: remaining timeout in jiffies
+ * @again_ms: how long to wait after the next attempt before retrying
+ * @dups: count of datagrams from another node with this node's id, at the start of the call
+ * @begun: a member has confirmed that the join is in progress
+ * @pub: buffer for a copy of the group's published state
  */
 struct join_call {
 	struct raft_group *g;
@@ -51,9 +51,8 @@ struct join_call {
 };
 
 /*
- * 1: it is a member, as it wanted; 0: not yet; or why it will not be.  While it
- * receives what was committed before it came, configurations pass by that are
- * long gone.
+ * Returns 1 if this node has joined as requested, 0 if not yet, or a negative errno if it cannot
+ * join.  While the node catches up, it passes through old configurations that no longer apply.
  */
 static int join_state(struct join_call *c)
 {
@@ -75,7 +74,7 @@ static int join_state(struct join_call *c)
 	return !st->joint && st->commit >= st->config_index;
 }
 
-/* Is it the end, or only for now?  The caller's time is the limit. */
+/* Is @error permanent?  Other errors are retried until the caller's timeout. */
 static bool join_final(int error)
 {
 	switch (error) {
@@ -91,7 +90,10 @@ static bool join_final(int error)
 	}
 }
 
-/* Returns what join_state() does, or -EINTR; 0 also if @req, if any, is decided. */
+/*
+ * Wait up to *@most jiffies until the join finishes or @req, which may be NULL, is answered.
+ * Returns the result of join_state(), or -EINTR.
+ */
 static int join_wait(struct join_call *c, struct raft_admin *req, long *most)
 {
 	struct raft_watchers *ws = &c->g->watchers;
@@ -113,7 +115,7 @@ static int join_wait(struct join_call *c, struct raft_admin *req, long *most)
 	return state;
 }
 
-/* What became of a try.  Returns 0 if it is worth another one. */
+/* Evaluate the attempt @req.  Returns 0 to retry, or a permanent error. */
 static int join_judge(struct join_call *c, struct raft_admin *req)
 {
 	u32 by = READ_ONCE(req->join.by);
@@ -121,7 +123,7 @@ static int join_judge(struct join_call *c, struct raft_admin *req)
 
 	if (completion_done(&req->w.done))
 		err = req->w.result;
-	/* It does not know what became of it, as members of older versions say it. */
+	/* Members that run an older version report an unknown outcome as -ESTALE. */
 	if (err == -ESTALE)
 		err = -EAGAIN;
 	if (by) {
@@ -133,18 +135,18 @@ static int join_judge(struct join_call *c, struct raft_admin *req)
 		c->ioc->outcome = RAFT_OUTCOME_NONE;
 		return err;
 	} else if (err == -ECANCELED) {
-		/* The group here stopped. */
+		/* The group was stopped on this node. */
 		return err;
 	}
 	if (!join_final(err))
 		return 0;
-	/* That member is out of it, but has passed on what was asked before. */
+	/* If the member failed or was removed after starting the change, the outcome is unknown. */
 	if (!c->begun || (err != -EIO && err != -ENOTCONN))
 		c->ioc->outcome = raft_admin_outcome(err);
 	return err;
 }
 
-/* Ask once, and wait a while.  Returns what join_state() does, or an error. */
+/* Send one JOIN and wait up to one retry interval.  Returns the same values as join_state(). */
 static int join_try(struct join_call *c)
 {
 	long most = min_t(long, c->left, msecs_to_jiffies(c->again_ms));
@@ -165,7 +167,7 @@ static int join_try(struct join_call *c)
 		err = 0;
 	if (!err)
 		err = join_judge(c, req);
-	/* Refused for now: not again at once. */
+	/* After a temporary refusal, wait for the rest of the retry interval. */
 	if (!err && most)
 		err = join_wait(c, NULL, &most);
 	raft_waiter_put(&req->w);
@@ -173,7 +175,7 @@ static int join_try(struct join_call *c)
 	return err;
 }
 
-/* Sets the outcome, too. */
+/* Retry until the join succeeds, fails or times out.  Also sets @c->ioc->outcome. */
 static int join_run(struct join_call *c)
 {
 	int err = join_state(c);
@@ -188,13 +190,13 @@ static int join_run(struct join_call *c)
 		c->ioc->outcome = RAFT_OUTCOME_DONE;
 		return 0;
 	}
-	/* Seen here: another node has this id, or this one is no voter. */
+	/* Detected locally: the id is in use, or this node has another role or was removed. */
 	if (err == -EEXIST || err == -ESTALE)
 		c->ioc->outcome = RAFT_OUTCOME_REFUSED;
 	return err ?: -ETIMEDOUT;
 }
 
-/* Why not, or NULL. */
+/* Validate the arguments and set @c->to.  Returns an error message, or NULL if they are valid. */
 static const char *join_check(struct join_call *c)
 {
 	struct raft_ioc_member m = c->ioc->via;
@@ -206,7 +208,7 @@ static const char *join_check(struct join_call *c)
 		return "flags: both learner and witness";
 	if (m.id || m.flags)
 		return "via: its id or its flags are not 0";
-	/* Whoever it is. */
+	/* The member's id is unknown, but raft_address_check() needs a nonzero id. */
 	m.id = 1;
 	why = raft_address_check(&m);
 	c->to_len = raft_address_sockaddr(&c->to, &m);
@@ -233,11 +235,11 @@ static int join_call(struct file *file, struct join_call *c,
 }
 
 /**
- * raft_ioctl_join() - RAFT_IOC_JOIN
+ * raft_ioctl_join() - handle RAFT_IOC_JOIN
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_join
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_join(struct file *file, void __user *arg)
 {

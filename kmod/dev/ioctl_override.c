@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_override.c - RAFT_IOC_OVERRIDE: checks the new addresses and their file.
+ * ioctl_override.c - RAFT_IOC_OVERRIDE: validate address overrides and the file that stores them.
  */
 #include <linux/capability.h>
 #include <linux/err.h>
@@ -46,7 +46,7 @@ long raft_ioctl_override(struct file *file, void __user *arg)
 	err = raft_may_admin(file) ?: raft_args_in(&ioc, sizeof(ioc), RAFT_OVERRIDE_V7, arg);
 	if (err)
 		return err;
-	/* As with the log, the kernel writes the file in its own name. */
+	/* As with the log, the kernel writes this file with its own credentials. */
 	if (!capable(CAP_SYS_ADMIN))
 		return -EPERM;
 	g = raft_file_group(file);

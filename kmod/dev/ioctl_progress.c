@@ -11,10 +11,13 @@
 #include "lib/payload.h"
 #include "raft_dev.h"
 
-/* The size in version 7, which introduced this call. */
+/* Minimum valid size: the size in API version 7, which introduced this ioctl. */
 #define RAFT_PROGRESS_V7	offsetofend(struct raft_ioc_progress, applied)
 
-/* Step back from @index over entries without a record, which a state machine need not report. */
+/*
+ * Search backwards from @index to @reported for the last applied command.  read() skips all other
+ * entries, so a state machine need not report them.
+ */
 static u64 last_record(struct file *file, u64 index, u64 reported)
 {
 	struct raft_entry e;

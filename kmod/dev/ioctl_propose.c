@@ -2,13 +2,14 @@
 /*
  * ioctl_propose.c - the ioctls PROPOSE, PROPOSE_BATCH, CANCEL, SESSION and APPLIED.
  *
- * Owns the way of their arguments in and of what came of them out.  What becomes of a
- * proposal is in request/propose.c, of a result in request/result.c.  Any process may
- * enter, many at once on one file, and waits killably.
+ * This file copies the arguments in and the outcomes out.  request/propose.c handles the proposals,
+ * and request/result.c the results.  The code runs in process context and waits killably.  Several
+ * threads may use one file concurrently.
  *
- * -EFAULT promises that a command is never applied, so it must not come after a proposal.
- * The answer is written once before.  If the caller unmaps its memory meanwhile, the
- * answer cannot be written afterwards, and that is no error.
+ * -EFAULT guarantees that a command is never applied, so it must not be returned once the command
+ * has been proposed.  The output fields are therefore written once before proposing, to detect a
+ * bad address.  If the caller unmaps its memory after that, the failure of the final copy is
+ * ignored.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -24,16 +25,13 @@
 
 static_assert(RAFT_SESSIONS_MAX == RAFT_MAX_CLIENTS);
 
-/* Structures of version 1: a smaller size was never valid. */
+/* Minimum valid sizes.  Each is the structure's size in the API version that its name ends with. */
 #define RAFT_PROPOSE_V1		offsetofend(struct raft_ioc_propose, serial)
-/* Of version 2. */
 #define RAFT_PROPOSE_V2		offsetofend(struct raft_ioc_propose, result_state)
 #define RAFT_SESSION_V2		offsetofend(struct raft_ioc_session, client)
 #define RAFT_APPLIED_V2		offsetofend(struct raft_ioc_applied, reserved)
-/* Of version 4. */
 #define RAFT_BATCH_V4		offsetofend(struct raft_ioc_propose_batch, reserved)
 #define RAFT_COMMAND_V4		offsetofend(struct raft_ioc_command, reserved2)
-/* Of version 6. */
 #define RAFT_CANCEL_V6		offsetofend(struct raft_ioc_cancel, reserved)
 
 static bool session_valid(u64 client, u64 client_serial)
@@ -48,7 +46,7 @@ static bool propose_valid(const struct raft_ioc_propose *p)
 	if (p->flags & ~(RAFT_PROPOSE_NONBLOCK | RAFT_PROPOSE_NOWAIT |
 			 RAFT_PROPOSE_RESULT))
 		return false;
-	/* A caller without a place for the result cannot learn whether there was one. */
+	/* A result needs the result_state field of version 2, and a caller that waits. */
 	if (result && (p->size < RAFT_PROPOSE_V2 ||
 		       p->flags & RAFT_PROPOSE_NOWAIT))
 		return false;
@@ -57,7 +55,7 @@ static bool propose_valid(const struct raft_ioc_propose *p)
 	return session_valid(p->client, p->client_serial) && p->len;
 }
 
-/* Fill a new payload from user space.  Returns 0, -ENOMEM if it is NULL, or -EFAULT. */
+/* Fill a new payload from user space.  Returns 0, -ENOMEM if @payload is NULL, or -EFAULT. */
 static int payload_fill(struct raft_payload *payload, u64 from)
 {
 	if (!payload)
@@ -71,8 +69,8 @@ static u32 result_room(const struct raft_ioc_propose *p)
 }
 
 /*
- * The room for the result keeps its bytes: they may be the command, which is proposed again after
- * an error.  It spans two pages at most.
+ * Check that the result buffer is writable, without changing it: it may also hold the command,
+ * which the caller proposes again after an error.  The buffer spans at most two pages.
  */
 static bool result_is_writable(const struct raft_ioc_propose *p)
 {
@@ -84,7 +82,7 @@ static bool result_is_writable(const struct raft_ioc_propose *p)
 				    get_user(byte, last) || put_user(byte, last));
 }
 
-/* What will be true if nothing can be written later. */
+/* Clear the output fields in user space before proposing, in case the final copy fails. */
 static int propose_before(struct raft_ioc_propose *p, void __user *arg)
 {
 	p->index = 0;
@@ -118,18 +116,18 @@ static void propose_after(struct raft_ioc_propose *p, void __user *arg,
 	raft_args_tell(arg, p, sizeof(*p));
 }
 
-/* Racily: it may become one, or cease to be one, at any time. */
+/* This check is racy: the node may become or stop being a witness at any time. */
 static bool is_witness(const struct raft_group *g)
 {
 	return READ_ONCE(g->pub.st.flags) & RAFT_MEMBER_WITNESS;
 }
 
 /**
- * raft_ioctl_propose() - RAFT_IOC_PROPOSE
+ * raft_ioctl_propose() - handle RAFT_IOC_PROPOSE
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_propose
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_propose(struct file *file, void __user *arg)
 {
@@ -188,23 +186,28 @@ static void __user *batch_at(const struct raft_ioc_propose_batch *b, u32 i)
 	return u64_to_user_ptr(b->commands + (u64)i * b->command_size);
 }
 
-/* Where the bytes of a command are in user space. */
+/* Location of a command's data in user space. */
 struct command_source {
 	u64 data;
 	u32 len;
 };
 
-/* Check the commands, without their bytes.  Returns their footprint, or a negative errno. */
+/*
+ * Copy in and validate the command descriptors, but not the data.  Returns the memory that the
+ * payloads will need, or a negative errno.
+ */
 static int batch_describe(const struct raft_ioc_propose_batch *b, struct raft_command *c,
 			  struct command_source *from)
 {
-	/* The last block of small commands may be nearly empty. */
+	/* Count one extra block: small commands share blocks, and the last may be nearly empty. */
 	u32 room = RAFT_BATCH_BYTES, footprint = SZ_4K, i;
 	struct raft_ioc_command ioc;
 	int err;
 
 	for (i = 0; i < b->n_commands; i++) {
-		/* A constant size is checked at compile time. */
+		/*
+		 * Fast path: with a constant size, the copy's bounds check is done at compile time.
+		 */
 		if (b->command_size == sizeof(ioc))
 			err = copy_from_user(&ioc, batch_at(b, i), sizeof(ioc)) ? -EFAULT : 0;
 		else
@@ -301,11 +304,11 @@ end:
 }
 
 /**
- * raft_ioctl_batch() - RAFT_IOC_PROPOSE_BATCH
+ * raft_ioctl_batch() - handle RAFT_IOC_PROPOSE_BATCH
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_propose_batch
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_batch(struct file *file, void __user *arg)
 {
@@ -320,7 +323,7 @@ long raft_ioctl_batch(struct file *file, void __user *arg)
 		err = batch_valid(&b);
 	if (err)
 		return err;
-	/* The sources follow the commands. */
+	/* One allocation holds the commands, followed by an array of struct command_source. */
 	c = kcalloc(b.n_commands, sizeof(*c) + sizeof(struct command_source), GFP_KERNEL_ACCOUNT);
 	if (!c)
 		return batch_refuse(&b, -ENOMEM);
@@ -330,11 +333,11 @@ long raft_ioctl_batch(struct file *file, void __user *arg)
 }
 
 /**
- * raft_ioctl_cancel() - RAFT_IOC_CANCEL
+ * raft_ioctl_cancel() - handle RAFT_IOC_CANCEL
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_cancel
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_cancel(struct file *file, void __user *arg)
 {
@@ -355,11 +358,11 @@ long raft_ioctl_cancel(struct file *file, void __user *arg)
 }
 
 /**
- * raft_ioctl_session() - RAFT_IOC_SESSION
+ * raft_ioctl_session() - handle RAFT_IOC_SESSION
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_session
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_session(struct file *file, void __user *arg)
 {
@@ -404,8 +407,8 @@ static int applied_check(const struct raft_ioc_applied *a)
 }
 
 /*
- * Whoever has loaded a snapshot has applied what is in it.  Nobody knows any more whose
- * command an entry was, so the result reaches only callers that wait for it.
+ * Handle a report for a compacted @index, as from a state machine that has loaded a snapshot.  The
+ * entry's session is no longer known, so @result goes only to current waiters and is not cached.
  */
 static int applied_snapshot(struct raft_group *g, u64 index,
 			    struct raft_payload *result)
@@ -416,7 +419,7 @@ static int applied_snapshot(struct raft_group *g, u64 index,
 	       raft_result_give(&g->requests->results, index, 0, result);
 }
 
-/* @result may be NULL. */
+/* Record that the state machine has applied @index.  @result may be NULL. */
 static int applied_give(struct file *file, struct raft_group *g, u64 index, u64 client,
 			struct raft_payload *result)
 {
@@ -435,7 +438,7 @@ static int applied_give(struct file *file, struct raft_group *g, u64 index, u64 
 	if (err)
 		return err;
 	raft_payload_put(e.payload);
-	/* Nobody can have read it here. */
+	/* The entry is stored without its command, so no local program can have applied it. */
 	if (raft_entry_is_bare(&e))
 		return -EOPNOTSUPP;
 	command = e.type == RAFT_ENTRY_COMMAND && e.flags & RAFT_ENTRY_APPLIED;
@@ -446,11 +449,11 @@ static int applied_give(struct file *file, struct raft_group *g, u64 index, u64 
 }
 
 /**
- * raft_ioctl_applied() - RAFT_IOC_APPLIED
+ * raft_ioctl_applied() - handle RAFT_IOC_APPLIED
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_applied
  *
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_applied(struct file *file, void __user *arg)
 {

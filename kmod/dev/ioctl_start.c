@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_start.c - RAFT_IOC_START: from what the user gave to checked parameters.
+ * ioctl_start.c - RAFT_IOC_START: copy in and validate the parameters of a group.
  *
- * Owns the way of the arguments in: structure, members, address, keys, files.  lib/settings.c
- * knows what fields may be.  Here is what needs the world: user memory, the caller's files
- * and privileges, the addresses of the network namespace.
+ * The parameters include the members, the local address, the keys and the files.  lib/settings.c
+ * validates the field values.  This file does the checks that depend on the environment: user
+ * memory, the caller's files and privileges, and the addresses in the network namespace.
  *
- * Any process may enter, and may sleep.  What is refused leaves nothing behind.
+ * Runs in process context and may sleep.  A refused call leaves nothing behind.
  */
 #include <linux/err.h>
 #include <linux/file.h>
@@ -30,7 +30,7 @@
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
-/* Structures of version 1: a smaller size was never valid. */
+/* Minimum valid sizes: the sizes in API version 1. */
 #define RAFT_START_V1	offsetofend(struct raft_ioc_start, reserved)
 #define RAFT_MEMBER_V1	offsetofend(struct raft_ioc_member, addr)
 
@@ -85,7 +85,7 @@ static void start_put_files(struct raft_group_params *p)
 		fput(p->log);
 }
 
-/* After an error start_put_files() gives back what was taken. */
+/* Get the snapshot files.  The caller must call start_put_files() even after an error. */
 static int start_get_snapshots(struct raft_group_params *p)
 {
 	const char *why;
@@ -105,9 +105,9 @@ static int start_get_snapshots(struct raft_group_params *p)
 }
 
 /*
- * Is the address one of this namespace?  The kernel says so by letting a socket
- * bind to it; the endpoint's own sockets are not bound to an address.
- * -EADDRNOTAVAIL, -EAFNOSUPPORT, or what else the network says.
+ * Check that the address of @m is local to @net, by binding a temporary socket to it.  The
+ * endpoint's own sockets bind to the wildcard address, and would not notice.  Returns 0,
+ * -EADDRNOTAVAIL, -EAFNOSUPPORT, or another socket error.
  */
 static int try_address(struct net *net, const struct raft_ioc_member *m)
 {
@@ -130,24 +130,24 @@ static int try_address(struct net *net, const struct raft_ioc_member *m)
 		err = raft_kernel_bind(sock, &in6, sizeof(in6));
 	}
 	sock_release(sock);
-	/* No such interface, so not here; -ENODEV is for groups. */
+	/* Here -ENODEV means "no such interface", but our API uses it for "no such group". */
 	return err == -ENODEV ? -EADDRNOTAVAIL : err;
 }
 
 /*
- * IPv6 may be a module, which the first socket loads.  That must not be one for a new
- * member: the end of the namespace waits for the worker who opens it, the worker for the
- * module, and the module for the end of the namespace.  A process may wait.
+ * Load the IPv6 module now, by creating a socket in the calling process.  Loading it later, when a
+ * worker opens a socket for a new member, could deadlock: namespace cleanup waits for the worker,
+ * the worker for the module, and the module for namespace cleanup.
  */
 static void start_load_ipv6(struct net *net)
 {
 	const struct raft_ioc_member any = { .family = AF_INET6 };
 
-	/* Without IPv6 its members are out of reach, no more. */
+	/* Ignore errors: without IPv6, only members with IPv6 addresses are unreachable. */
 	try_address(net, &any);
 }
 
-/* Copy in and check everything; files are referenced and keys there, after an error too. */
+/* Copy in and validate all parameters.  The caller must release files and keys, even on error. */
 static int start_prepare(struct net *net, struct raft_group_params *p,
 			 void __user *arg)
 {
@@ -178,11 +178,11 @@ static int start_prepare(struct net *net, struct raft_group_params *p,
 }
 
 /**
- * raft_ioctl_start() - RAFT_IOC_START
+ * raft_ioctl_start() - handle RAFT_IOC_START
  * @arg: user pointer to a struct raft_ioc_start
  *
- * Context: process, may sleep as long as the recovery of the log takes.
- * Return: 0; see uapi/linux/raft.h.
+ * Context: process.  Sleeps until the log is recovered.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_start(void __user *arg)
 {
@@ -200,7 +200,7 @@ long raft_ioctl_start(void __user *arg)
 		start_load_ipv6(net);
 		err = raft_netns_start(net, p);
 	}
-	/* The group has taken its own. */
+	/* A started group holds its own references to the files. */
 	start_put_files(p);
 	raft_keys_free(p->keys);
 	kfree(p);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_open.c - RAFT_IOC_SNAPSHOT_OPEN: the files by which processes read one.
+ * snapshot_open.c - RAFT_IOC_SNAPSHOT_OPEN: file descriptors for reading a snapshot.
  *
- * Owns such a file: it shows the bytes of the state machine, as long as the slot has them
- * and they are what was written.  Any process may enter, many at once on one file, and may
- * sleep.
+ * Such a file exposes the state machine's data.  Reads fail once the snapshot's slot is reused, or
+ * if the data is found to be corrupt.  The code runs in process context and may sleep.  Several
+ * threads may use one file concurrently.
  */
 #include <linux/anon_inodes.h>
 #include <linux/err.h>
@@ -20,20 +20,20 @@
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
-/* That of version 3, which brought it: a smaller size was never valid. */
+/* Minimum valid size: the size in API version 3, which introduced this ioctl. */
 #define RAFT_SNAPSHOT_OPEN_V3	offsetofend(struct raft_ioc_snapshot_open, bytes)
 
 /**
  * struct snapshot_file - an open snapshot
- * @g: the group, referenced
- * @slot: where it is
- * @content: raft_slot_file.content: with another one it is gone
- * @image: bytes to skip
- * @size: bytes of the state machine
- * @of: the snapshot
+ * @g: the group; holds a reference
+ * @slot: the slot that stores the snapshot
+ * @content: raft_slot_file.content at open time.  A different value means that the slot was reused
+ * @image: size of Raft's own metadata, which precedes the state machine's data and is skipped
+ * @size: size of the state machine's data
+ * @of: the snapshot's index, term, id and total size
  * @lock: protects @sum and @latest
- * @sum: of what was read in order, until the end is reached
- * @latest: the same since the last read at the start
+ * @sum: running checksum of the data read sequentially; restarts only after reaching the end
+ * @latest: like @sum, but restarts at every read from offset 0
  */
 struct snapshot_file {
 	struct raft_group *g;
@@ -65,7 +65,7 @@ static int read_chunk(struct snapshot_file *f, u64 pos, void *buf, size_t len)
 	return err;
 }
 
-/* The image was checked when the group started, or when it was made. */
+/* Start the checksum after the image, which was verified on creation or when the group started. */
 static void sum_begin(const struct snapshot_file *f, struct raft_snapshot_sum *sum)
 {
 	sum->at = f->image;
@@ -73,8 +73,8 @@ static void sum_begin(const struct snapshot_file *f, struct raft_snapshot_sum *s
 }
 
 /*
- * A reader that goes from the start to the end is told of other bytes than were written.  A read at
- * the start may begin it all again, or be only a look back.  So there is a sum for each case.
+ * A sequential reader gets -EILSEQ if the checksum is wrong.  After rereading offset 0, a reader
+ * may either start over or resume at its previous position, so keep one checksum for each case.
  */
 static int check_chunk(struct snapshot_file *f, u64 pos, const void *buf,
 		       size_t len)
@@ -136,7 +136,7 @@ static loff_t snapshot_llseek(struct file *file, loff_t off, int whence)
 static void snapshot_close(struct snapshot_file *f)
 {
 	down_write(&f->g->snapshots->sem);
-	/* Nobody waits for readers of what is gone. */
+	/* If the slot was reused, its open count was reset and no longer includes this file. */
 	if (f->slot->content == f->content)
 		f->slot->opens--;
 	up_write(&f->g->snapshots->sem);
@@ -157,7 +157,7 @@ static const struct file_operations snapshot_fops = {
 	.llseek = snapshot_llseek,
 };
 
-/* What is current, counted as open. */
+/* Point @f at the current snapshot, and increment the open count of its slot. */
 static int open_current(struct snapshot_file *f,
 			struct raft_ioc_snapshot_open *ioc)
 {
@@ -221,12 +221,12 @@ static struct file *open_file(struct raft_group *g,
 }
 
 /**
- * raft_ioctl_snapshot_open() - RAFT_IOC_SNAPSHOT_OPEN
+ * raft_ioctl_snapshot_open() - handle RAFT_IOC_SNAPSHOT_OPEN
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_snapshot_open
  *
  * Context: process, may sleep.
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_snapshot_open(struct file *file, void __user *arg)
 {
