@@ -2,9 +2,9 @@
 /*
  * chardev.c - /dev/raft: the device, and how its files are read, written and polled.
  *
- * Owns the waiting for records.  What belongs to one open file is in
- * file.c.  Any process may enter, many at once on one file, and may sleep.  Never touches
- * a core: it proposes through raft_propose_wait().
+ * This file implements the blocking in read(); the state of each open file is in file.c.  The code
+ * runs in process context and may sleep.  Several threads may use one file concurrently.  It never
+ * accesses the core directly, but proposes through raft_propose_wait().
  *
  * uapi/linux/raft.h says what each call does.
  */
@@ -39,8 +39,8 @@ static int wait_applied(struct raft_group *g, u64 index)
 }
 
 /*
- * The state is read before the log: what was applied before the group ended is
- * still seen, only then the reader learns about the end.
+ * Sample the group's state before reading the log, so that a reader gets all applied entries before
+ * it learns that the group has stopped or failed.
  */
 static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 {
@@ -62,7 +62,10 @@ static ssize_t chardev_read(struct kiocb *iocb, struct iov_iter *to)
 			return ret;
 		if (state || iocb->ki_flags & IOCB_NOWAIT)
 			return state ?: -EAGAIN;
-		/* Programs take EAGAIN for the end of the log, so the snapshot is waited for. */
+		/*
+		 * Even with O_NONBLOCK, wait for a snapshot that is about to be published.
+		 * Programs treat EAGAIN as the end of the log.
+		 */
 		if (ret == -EAGAIN && file->f_flags & O_NONBLOCK)
 			return ret;
 		if (wait_applied(g, until))
@@ -108,7 +111,7 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 		return -EINVAL;
 	if (len > RAFT_COMMAND_MAX)
 		return -EMSGSIZE;
-	/* Any other write waits for its commit. */
+	/* Only io_uring writes can honor IOCB_NOWAIT.  All others block until the commit. */
 	if (iocb->ki_flags & IOCB_NOWAIT && !is_async(iocb))
 		return -EOPNOTSUPP;
 	g = raft_file_group(file);
@@ -121,7 +124,7 @@ static ssize_t chardev_write(struct kiocb *iocb, struct iov_iter *from)
 	return err ?: len;
 }
 
-/* The index that a seek leads to; 0: stay.  -EINVAL. */
+/* Set *@to to the target index of a seek, or to 0 to keep the cursor.  Returns 0 or -EINVAL. */
 static int seek_index(struct raft_group *g, loff_t off, int whence, u64 *to)
 {
 	/* An index that is not applied yet is fine: read() waits for it. */
@@ -160,8 +163,8 @@ static loff_t chardev_llseek(struct file *file, loff_t off, int whence)
 }
 
 /*
- * Does the program itself ask for POLLPRI?  select() and io_uring add it to every request, together
- * with one of the other bits.
+ * Did the program explicitly ask for POLLPRI?  select() and io_uring add POLLPRI to every request,
+ * but always together with one of the other bits tested here.
  */
 static bool awaits_snapshot_request(const poll_table *wait)
 {
@@ -169,7 +172,7 @@ static bool awaits_snapshot_request(const poll_table *wait)
 	       EPOLLPRI;
 }
 
-/* The file's ticket, if this poll is for a write. */
+/* Return the file's ticket if the caller polls for writing, or NULL. */
 static struct raft_ticket *ticket_for_poll(struct file *file, const poll_table *wait)
 {
 	bool asks = poll_requested_events(wait) & (EPOLLOUT | EPOLLWRNORM);
@@ -183,7 +186,7 @@ static __poll_t chardev_poll(struct file *file, poll_table *wait)
 	__poll_t mask = 0;
 	int state;
 
-	/* Nothing would wake it, and read() and write() fail at once too. */
+	/* Without a group, nothing would wake the poller.  read() and write() also fail at once. */
 	if (IS_ERR(g))
 		return EPOLLERR;
 
@@ -230,15 +233,15 @@ static struct miscdevice chardev_misc = {
 };
 
 /*
- * A shell that writes to /dev/raft before the device exists makes a plain file, and the
- * node of the device is not made over it.  All later writes to that file are lost.
+ * Warn if /dev/raft is not this device.  A shell redirection before the module is loaded creates a
+ * regular file, which the device node does not replace.  Commands written to that file are lost.
  */
 static void check_node(void)
 {
 	const struct inode *inode;
 	struct path path;
 
-	/* None is fine: it may be made later, or elsewhere. */
+	/* A missing device node is fine: it may be created later, or under another path. */
 	if (kern_path("/dev/raft", LOOKUP_FOLLOW, &path))
 		return;
 	inode = d_backing_inode(path.dentry);
@@ -249,12 +252,12 @@ static void check_node(void)
 }
 
 /**
- * raft_chardev_init() - make /dev/raft
+ * raft_chardev_init() - register /dev/raft
  *
- * Users may come before it returns: everything else must be ready.
+ * The device can be opened before this returns, so the rest of the module must be ready.
  *
  * Context: module init.
- * Return: 0 or what misc_register() says.
+ * Return: 0, or an error from misc_register().
  */
 int raft_chardev_init(void)
 {
@@ -268,7 +271,7 @@ int raft_chardev_init(void)
 /**
  * raft_chardev_exit() - remove /dev/raft
  *
- * No file is open: each pins the module.
+ * No file can be open at this point, because an open file pins the module.
  *
  * Context: module exit.
  */

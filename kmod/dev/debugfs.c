@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * debugfs.c - /sys/kernel/debug/raft/: what is only for debugging, never ABI.
+ * debugfs.c - /sys/kernel/debug/raft/: debugging information, which is not a stable ABI.
  *
- * Owns a directory per group, <inode of the network namespace>-<name>:
+ * Each group has a directory named <inode of the network namespace>-<name>:
  *
- *   progress  what neither sysfs nor RAFT_IOC_STATUS tells, one "key value" a line;
- *             and which node it is
- *   snapshots what is in the files for snapshots, and what was done with them
- *   log       the applied entries, one a line: index term type origin
- *             incarnation serial length flags; no commands, they are secret
+ *   progress  the node's identity, and state that sysfs and RAFT_IOC_STATUS omit;
+ *             one "key value" pair per line
+ *   snapshots the headers of the snapshot files, and snapshot statistics
+ *   log       the applied entries, one per line: index term type origin
+ *             incarnation serial length flags; commands are omitted as confidential
  *
  * and in a build with RAFT_FAULTS:
  *
- *   fault     write a line to inject a fault, read what is injected (fault.c)
- *   core      the owner's own view, undecided entries too (fault.c)
+ *   fault     write a line to inject a fault, read to list the active faults (fault.c)
+ *   core      the core's view of the log, including uncommitted entries (fault.c)
  *
- * Processes enter, never the owner thread.  Shows what is published, and entries that are
- * applied, which never change.  Errors are ignored, as debugfs wants it: the group works
- * without.
+ * This code runs in processes, never in the owner thread.  It shows published state and applied
+ * entries, which are immutable.  As usual with debugfs, errors in creating the files are ignored,
+ * because the group works without them.
  */
 #include <linux/debugfs.h>
 #include <linux/module.h>
@@ -34,7 +34,7 @@
 
 static struct dentry *raft_debugfs_root;
 
-/* Which node, and what it is: sysfs shows that in the node's own namespace only. */
+/* Show the node's id and role, which sysfs shows only inside the node's network namespace. */
 static void show_node(struct seq_file *m, const struct raft_group *g,
 		      const struct raft_status *st)
 {
@@ -95,7 +95,7 @@ static int raft_slots_show(struct seq_file *m, void *unused)
 
 	if (!s)
 		return 0;
-	/* The end of a namespace waits for this reader, so it must not wait for a disk. */
+	/* Namespace cleanup waits for this reader, so do not block behind disk I/O. */
 	if (down_read_trylock(&s->sem)) {
 		for (i = 0; i < RAFT_SLOTS; i++)
 			raft_show_slot(m, &s->slot[i], i);
@@ -117,7 +117,7 @@ static int raft_slots_show(struct seq_file *m, void *unused)
 }
 DEFINE_SHOW_ATTRIBUTE(raft_slots);
 
-/* The position of the sequence is the index less one. */
+/* The seq_file position is the log index minus one. */
 static void *raft_log_seq_start(struct seq_file *m, loff_t *pos)
 {
 	struct raft_group *g = m->private;
@@ -167,8 +167,8 @@ static const struct seq_operations raft_log_sops = {
 DEFINE_SEQ_ATTRIBUTE(raft_log);
 
 /**
- * raft_debugfs_add() - make the directory of a group
- * @g: the group, started
+ * raft_debugfs_add() - create the debugfs directory of a group
+ * @g: a started group
  *
  * Context: process, may sleep.
  */
@@ -189,9 +189,9 @@ void raft_debugfs_add(struct raft_group *g)
 
 /**
  * raft_debugfs_del() - remove the directory of a group
- * @g: the group; safe if it has none
+ * @g: the group, which need not have a directory
  *
- * Waits for those who read or write a file.
+ * Waits for reads and writes in progress on the directory's files.
  *
  * Context: process, may sleep; not the owner thread.
  */
@@ -202,7 +202,7 @@ void raft_debugfs_del(struct raft_group *g)
 }
 
 /**
- * raft_debugfs_init() - make /sys/kernel/debug/raft
+ * raft_debugfs_init() - create /sys/kernel/debug/raft
  *
  * Context: module init.
  */
@@ -214,7 +214,7 @@ void raft_debugfs_init(void)
 /**
  * raft_debugfs_exit() - remove /sys/kernel/debug/raft
  *
- * Context: module exit; all groups are gone from it.
+ * Context: module exit, after the directories of all groups were removed.
  */
 void raft_debugfs_exit(void)
 {

@@ -1,28 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fault.c - the debugfs file "fault" of debug builds: faults on demand.
+ * fault.c - fault injection through the debugfs file "fault", in debug builds.
  *
- * Takes the commands of the scenario language.  The process that writes a line parses it.  A line
- * about the owner thread or its messages (net/fault.c) runs in that thread, by raft_thread_call().
+ * The file accepts commands of the simulator's scenario language.  The writing process parses each
+ * line.  Commands that affect the owner thread or its messages (net/fault.c) then run in that
+ * thread, through raft_thread_call().
  *
- *   drop TYPE TO COUNT       lose the next messages; COUNT 0: all, TO 0: to all nodes
- *   undrop                   end all drops
+ *   drop TYPE TO COUNT       drop the next messages; COUNT 0: all, TO 0: to all nodes
+ *   undrop                   remove all drop rules
  *   hold NAME TYPE TO COUNT  hold messages
  *   release NAME             send the held messages, and hold no more
  *   replay NAME              send copies of the held messages
  *   link TO up|down          a link that is down loses messages before any rule sees them.
  *			      TO need not be a member yet
- *   pause, resume            the thread stops while its clock goes on
- *   late MS                  the thread stops for so long, after it has read the sockets
- *   late-applied MS          the same after the next step that applies entries or a snapshot
- *   elect                    the election time-out is over now
- *   crash [torn]             end without flushing; after that only "stop" works
+ *   pause, resume            suspend or resume the thread; its clock keeps running
+ *   late MS                  stall the thread for MS ms after it has read the sockets
+ *   late-applied MS          stall it after the next step that applies entries or a snapshot
+ *   elect                    expire the election timeout now
+ *   crash [torn]             halt without flushing; after that only "stop" works
  *   compact INDEX            drop the log up to INDEX
  *   snapshot-crash STEP      stop at this step of making a snapshot current: 1 before its
- *			      bytes are synced, 2 before its head is written, 3 before that is
+ *			      data is synced, 2 before its header is written, 3 before that is
  *			      synced, 4 before the core is told, 5 before the log is compacted
  *   stall NS | error | full | sync | unread | corrupt N | nosync | unordered | disk-ok
- *			      faults of the disk: raft_wal_fault()
+ *			      disk faults, see raft_wal_fault()
  */
 #include <linux/debugfs.h>
 #include <linux/kernel.h>
@@ -37,7 +38,7 @@
 #include "snapshot/raft_snapshot.h"
 #include "net/raft_net.h"
 
-/* Name of the mutant of tests/mutants that is switched on, or NULL. */
+/* Name of the enabled mutant (see tests/mutants), or NULL. */
 char *raft_mutant;
 EXPORT_SYMBOL_GPL(raft_mutant);	/* KUnit cases include headers with mutants */
 module_param_named(mutant, raft_mutant, charp, 0444);
@@ -51,7 +52,7 @@ struct fault_line {
 	int n;
 };
 
-/* Returns 0 for any type, and a negative errno for an unknown one. */
+/* Return the message type named @word, 0 for "any", or -EINVAL. */
 static int parse_type(const char *word)
 {
 	int type;
@@ -64,7 +65,7 @@ static int parse_type(const char *word)
 	return -EINVAL;
 }
 
-/* Lose messages, or hold them under @name. */
+/* Add a rule that drops messages, or that holds them if @name is not empty. */
 static int drop(struct raft_link *link, const char *name, char (*arg)[RAFT_FAULT_NAME])
 {
 	int type = parse_type(arg[0]);
@@ -86,7 +87,7 @@ static int set_link(struct raft_link *link, const char *to, const char *how)
 	return raft_net_cut(link, id, down);
 }
 
-/* In the owner thread. */
+/* Execute a parsed command in the owner thread. */
 static int run_line(void *arg)
 {
 	struct fault_line *l = arg;
@@ -124,7 +125,7 @@ static int run_line(void *arg)
 	return 0;
 }
 
-/* As if the machine were switched off: writes that have not begun are lost. */
+/* Simulate a power failure: writes that have not started are lost. */
 static int crash(struct raft_group *g, const struct fault_line *l)
 {
 	struct raft_wal *wal;
@@ -139,7 +140,7 @@ static int crash(struct raft_group *g, const struct fault_line *l)
 	return 0;
 }
 
-/* In the scenario language this is a step of its own, after the snapshot. */
+/* Compact the log.  Scenarios take a snapshot and compact in two separate commands. */
 static int compact(struct raft_group *g, const struct fault_line *l)
 {
 	u64 to;
@@ -160,8 +161,8 @@ static int snapshot_crash(struct raft_group *g, const struct fault_line *l)
 }
 
 /*
- * The log exists as long as this file: raft_group_close() closes it only after the debugfs file is
- * removed.  Tests never write "crash" at the same time.
+ * Inject a disk fault.  @g->wal stays valid, because raft_group_close() runs only after the debugfs
+ * file is removed, and tests never write "crash" concurrently.
  */
 static int disk(struct raft_group *g, const struct fault_line *l)
 {
@@ -196,12 +197,12 @@ static bool is_disk(const char *word)
 /**
  * raft_fault_command - carry out one line of the file "fault"
  * @g: the group
- * @line: the line; changed
+ * @line: the command line; modified during parsing
  *
  * Context: a process, may sleep.
  * Return: 0; -EINVAL: unknown command or argument; -ENOENT: no such name, node or record;
- *	-ESHUTDOWN: the node has crashed or stops; -ENOSPC: too many rules; -ENOMEM; an I/O
- *	error of "corrupt".
+ *	-ESHUTDOWN: the node has crashed or is stopping; -ENOSPC: too many rules; -ENOMEM; an I/O
+ *	error from "corrupt".
  */
 static int raft_fault_command(struct raft_group *g, char *line)
 {

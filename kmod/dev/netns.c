@@ -2,20 +2,21 @@
 /*
  * netns.c - the groups of a network namespace: start, find, stop.
  *
- * Owns the list of groups, and the order in which the parts of a group begin and end.  Processes
- * enter, and the worker that ends namespaces.  Never touches a core.
+ * This file keeps the list of groups, and orders the setup and teardown of a group's parts.  It
+ * runs in system calls and in the namespace cleanup worker, and never accesses the core.
  *
- * A group that runs pins the module.  RAFT_IOC_STOP ends it, or the end of its namespace:
- *   raft_group_detach()    refuses requests, wakes callers, steps the core no more
- *   raft_gate_stop()       deletes the addresses of a service
+ * A running group pins the module.  RAFT_IOC_STOP or namespace cleanup stops it in this order:
+ *   raft_group_detach()    refuses requests, wakes callers, stops stepping the core
+ *   raft_gate_stop()       deletes the floating IP addresses
  *   debugfs, sysfs         are removed
- *   raft_group_leave()     the last group of a thread ends the thread and its sockets
+ *   raft_group_leave()     stops the owner thread and its sockets, if no other group uses them
  *   raft_group_close()     waits for disks: the snapshots, then the log
- *   name, module           both are free
- *   raft_group_put()       open files may read applied entries up to here
+ *   name, module           the name becomes reusable, and the module is unpinned
+ *   raft_group_put()       open files may read applied entries until the last reference is dropped
  *
- * A namespace that ends frees the name before the files are closed.  The kernel ends one namespace
- * after the other, and makes none meanwhile.  So a worker waits for the disks.
+ * Namespace cleanup releases the name first, and leaves closing the files to a separate worker.  It
+ * must not wait for a disk, because that would hold up the cleanup and creation of other
+ * namespaces.
  */
 #include <linux/module.h>
 #include <linux/mutex.h>
@@ -27,9 +28,9 @@
 #include "raft_dev.h"
 
 /**
- * struct raft_netns - a network namespace
+ * struct raft_netns - the module's state in one network namespace
  * @lock: protects @groups and the state of the groups in it; taken before any other lock
- * @groups: struct raft_group.node
+ * @groups: list of the groups, linked by raft_group.node
  * @owners: the threads that these groups share; has a lock of its own
  */
 struct raft_netns {
@@ -39,14 +40,14 @@ struct raft_netns {
 };
 
 static unsigned int netns_id __read_mostly;
-static struct workqueue_struct *netns_wq;	/* waits for disks, however long */
+static struct workqueue_struct *netns_wq;	/* closes groups; may block on disk I/O */
 
 static struct raft_netns *netns_of(const struct net *net)
 {
 	return net_generic(net, netns_id);
 }
 
-/* Name and id are unique in a namespace, also of a group that starts or stops. */
+/* Add @g to @ns.  Its name and id must be unique, even among starting and stopping groups. */
 static int netns_link(struct raft_netns *ns, struct raft_group *g)
 {
 	const struct raft_ioc_start *ioc = &g->params.ioc;
@@ -91,7 +92,7 @@ static int group_begin(struct raft_netns *ns, struct raft_group *g,
 	return 0;
 }
 
-/* After this the group uses nothing of the namespace. */
+/* Release all of the group's resources that belong to the network namespace. */
 static void group_leave(struct raft_group *g)
 {
 	raft_group_detach(g);
@@ -101,7 +102,7 @@ static void group_leave(struct raft_group *g)
 	raft_group_leave(g);
 }
 
-/* Takes as long as the disks do. */
+/* Close the snapshots and the log.  This waits for disk I/O without a time limit. */
 static void group_close(struct raft_group *g)
 {
 	raft_group_close(g);
@@ -112,11 +113,12 @@ static void group_close(struct raft_group *g)
 /**
  * raft_netns_start - start a node of a group in a network namespace
  * @net: the namespace, which the caller keeps alive
- * @params: checked, defaults filled in; the group takes references of its own on the files,
- *	and the keys
+ * @params: validated parameters, with defaults filled in.  The group takes its own references to
+ *	the files, and takes ownership of the keys
  *
- * Context: a process, may sleep as long as the recovery of the log takes.
- * Return: 0; -EEXIST a group of this name or id is here; and what raft_group_open() says.
+ * Context: a process.  Sleeps until the log is recovered.
+ * Return: 0; -EEXIST if @net has a group with this name or id; -ENOMEM; or an error from
+ *	raft_group_open().
  */
 int raft_netns_start(struct net *net, struct raft_group_params *params)
 {
@@ -133,7 +135,7 @@ int raft_netns_start(struct net *net, struct raft_group_params *params)
 	err = group_begin(ns, g, params);
 	if (err)
 		goto err_unlink;
-	/* We are in a call of an open /dev/raft, so this cannot fail. */
+	/* The caller's open /dev/raft already pins the module, so this cannot fail. */
 	__module_get(THIS_MODULE);
 	mutex_lock(&ns->lock);
 	g->state = RAFT_GROUP_RUNNING;
@@ -147,7 +149,7 @@ err_put:
 	return err;
 }
 
-/* The one of that name, or the only one. */
+/* Find the running group called @name.  Without a name, find the only running group. */
 static struct raft_group *netns_lookup(struct raft_netns *ns, const char *name)
 {
 	struct raft_group *g, *found = NULL;
@@ -169,11 +171,11 @@ static struct raft_group *netns_lookup(struct raft_netns *ns, const char *name)
 /**
  * raft_netns_find - look for a group
  * @net: network namespace, which the caller keeps alive
- * @name: its name; NULL or "" for the only one
+ * @name: name of the group; NULL or "" selects the only group
  *
  * Context: may sleep.
- * Return: the group, referenced, or NULL if there is none, or more than one and
- *	no name.
+ * Return: a reference to the group.  NULL if no group matches, or if several do because no name was
+ *	given.
  */
 struct raft_group *raft_netns_find(struct net *net, const char *name)
 {
@@ -188,7 +190,10 @@ struct raft_group *raft_netns_find(struct net *net, const char *name)
 	return g;
 }
 
-/* Takes a group out of RUNNING; the caller ends it.  Or ERR_PTR(), as raft_netns_stop() says. */
+/*
+ * Mark a running group as stopping, and return it for the caller to stop.  On failure, return an
+ * ERR_PTR() with one of the errors listed for raft_netns_stop().
+ */
 static struct raft_group *netns_claim(struct raft_netns *ns, const char *name)
 {
 	struct raft_group *g;
@@ -203,7 +208,10 @@ static struct raft_group *netns_claim(struct raft_netns *ns, const char *name)
 	return err ? ERR_PTR(err) : g;
 }
 
-/* The same for the last group of a namespace that ends, where no fence is armed.  Or NULL. */
+/*
+ * Mark the last running group of a dying namespace as stopping, and return it, or NULL if there is
+ * none.  No fence can be armed in such a namespace.
+ */
 static struct raft_group *netns_claim_last(struct raft_netns *ns)
 {
 	struct raft_group *g = NULL, *it;
@@ -221,12 +229,12 @@ static struct raft_group *netns_claim_last(struct raft_netns *ns)
 /**
  * raft_netns_stop - stop a group
  * @net: network namespace, which the caller keeps alive
- * @name: its name; NULL or "" for the only one
+ * @name: name of the group; NULL or "" selects the only group
  *
  * Callers that wait for an answer get -ECANCELED.  When this returns the log is closed
  * and the name and the port are free.
  *
- * Context: may sleep as long as a write in flight takes.
+ * Context: sleeps until disk writes in flight have finished.
  * Return: 0; -ENODEV: no such group, or somebody else is stopping it; -EBUSY: its fence is armed.
  */
 int raft_netns_stop(struct net *net, const char *name)
@@ -255,7 +263,7 @@ static int __net_init netns_init(struct net *net)
 	return 0;
 }
 
-/* The namespace is gone.  raft_netns_exit() waits until this has returned. */
+/* Finish stopping a group of a destroyed namespace.  raft_netns_exit() waits for this work. */
 static void end_work(struct work_struct *work)
 {
 	struct raft_group *g = container_of(work, struct raft_group, end);
@@ -266,7 +274,7 @@ static void end_work(struct work_struct *work)
 }
 
 /*
- * No process is left in the namespace, so no group can be started there.  Our sockets do not hold
+ * No process is left in the namespace, so no group can be started there.  Our sockets do not pin
  * the namespace, and must be closed before its devices are removed.
  */
 static void __net_exit netns_pre_exit(struct net *net)
@@ -298,7 +306,7 @@ static struct pernet_operations netns_ops = {
 };
 
 /**
- * raft_netns_init - make the lists of all namespaces
+ * raft_netns_init - register the per-namespace state
  *
  * Context: module init.
  * Return: 0 or -ENOMEM.
@@ -319,7 +327,7 @@ int raft_netns_init(void)
 /**
  * raft_netns_exit - undo raft_netns_init()
  *
- * Context: module exit; no group runs, for a group pins the module.
+ * Context: module exit.  No group is running, because a running group pins the module.
  */
 void raft_netns_exit(void)
 {

@@ -2,7 +2,8 @@
 /*
  * sysfs_peer.c - /sys/class/raft/<group>/peers/<id>/: a directory for each member.
  *
- * Shows what is published, like sysfs.c, which makes and removes all this.
+ * The attributes show the group's published state.  sysfs.c triggers the creation and removal of
+ * the directories.
  */
 #include <linux/errno.h>
 #include <linux/kobject.h>
@@ -19,7 +20,7 @@
 /**
  * struct raft_sysfs_peer - peers/<id>/
  * @kobj: the directory
- * @group: valid while @kobj is in sysfs
+ * @group: the group; valid while @kobj is in sysfs
  * @id: node id, constant
  */
 struct raft_sysfs_peer {
@@ -29,15 +30,15 @@ struct raft_sysfs_peer {
 };
 
 /**
- * struct raft_peer_view - what is published of a member
- * @pub: all that is
+ * struct raft_peer_view - the published state of one member
+ * @pub: the published state of the whole group
  * @m: the member in the configuration
- * @st: its progress, NULL for this node itself
- * @heard: ktime ns when it was heard, 0 if never
- * @foreign: group that it speaks of instead of this one, 0 if none
- * @key: id of the key that it spoke with last, 0 if none
- * @flow: the transfers to it
- * @log_needed: the LogSize that its snapshot transfer needs, or 0
+ * @st: the member's replication progress, or NULL if the member is this node
+ * @heard: when the member's last message arrived, ktime ns; 0 if none has
+ * @foreign: the wrong group id that the member sends, or 0
+ * @key: id of the key that the member last used, 0 if none
+ * @flow: congestion control state and transfer statistics for the member
+ * @log_needed: the LogSize that would have let the member catch up after a snapshot, or 0
  */
 struct raft_peer_view {
 	const struct raft_published *pub;
@@ -51,9 +52,9 @@ struct raft_peer_view {
 };
 
 /**
- * struct raft_peer_attr - a file of a peer
+ * struct raft_peer_attr - a sysfs attribute of a peer
  * @attr: name and mode
- * @show: print
+ * @show: prints the attribute's value
  */
 struct raft_peer_attr {
 	struct attribute attr;
@@ -86,7 +87,7 @@ static bool raft_peer_led(const struct raft_peer_view *v)
 	return v->pub->st.role == RAFT_LEADER;
 }
 
-/* A leader knows; the others show 0.  Its own disk counts like a peer's. */
+/* Only a leader knows match indexes; other nodes show 0.  Its own match is its durable index. */
 static ssize_t raft_peer_match(const struct raft_peer_view *v, char *buf)
 {
 	u64 match = 0;
@@ -156,7 +157,7 @@ static ssize_t raft_peer_flags(const struct raft_peer_view *v, char *buf)
 }
 RAFT_PEER_ATTR(flags);
 
-/* Told to the leader only; one's own is a setting of the group's. */
+/* Only the leader learns its peers' priorities.  This node's own is among the group's settings. */
 static ssize_t raft_peer_priority(const struct raft_peer_view *v, char *buf)
 {
 	u32 priority = 0;
@@ -167,7 +168,7 @@ static ssize_t raft_peer_priority(const struct raft_peer_view *v, char *buf)
 }
 RAFT_PEER_ATTR(priority);
 
-/* 0: it did not say. */
+/* Shows 0 if the peer has not reported its election timeout. */
 static ssize_t raft_peer_election_timeout_ms(const struct raft_peer_view *v,
 					     char *buf)
 {
@@ -237,7 +238,7 @@ static struct attribute *raft_peer_attrs[] = {
 };
 ATTRIBUTE_GROUPS(raft_peer);
 
-/* False if it is not a member: its directory is about to go. */
+/* Fill in @v for node @id.  Returns false for an ex-member whose directory is not removed yet. */
 static bool raft_peer_find(struct raft_peer_view *v, u32 id)
 {
 	const struct raft_published *pub = v->pub;
@@ -334,7 +335,7 @@ static bool raft_peer_is_member(const struct raft_membership *c, u32 id)
 	return false;
 }
 
-/* Where the directory of @id is; 0: a free place. */
+/* Return the slot that holds the directory of node @id, or NULL.  An @id of 0 finds a free slot. */
 static struct raft_sysfs_peer **raft_peer_place(struct raft_sysfs_peers *ps,
 						u32 id)
 {
@@ -347,13 +348,13 @@ static struct raft_sysfs_peer **raft_peer_place(struct raft_sysfs_peers *ps,
 }
 
 /**
- * raft_sysfs_peers_follow() - make the directories agree with the members
- * @ps: peers/
- * @c: the members
+ * raft_sysfs_peers_follow() - add and remove directories to match a configuration
+ * @ps: the peers/ directory
+ * @c: the configuration
  *
  * Waits for processes that read a file of a removed member.
  *
- * Context: the group's @notify work or before there is one: may sleep.
+ * Context: the group's notify work, or setup before that work can run.  May sleep.
  */
 void raft_sysfs_peers_follow(struct raft_sysfs_peers *ps,
 			     const struct raft_membership *c)
@@ -368,15 +369,15 @@ void raft_sysfs_peers_follow(struct raft_sysfs_peers *ps,
 		if (!raft_peer_place(ps, c->m[i].id))
 			err = raft_peer_add(ps, raft_peer_place(ps, 0),
 					    c->m[i].id);
-	/* The group works without; raftctl asks by ioctl. */
+	/* Not fatal: the group does not need these directories, and raftctl uses ioctls. */
 	if (err)
 		pr_warn("%s: sysfs does not show all members (error %d); raftctl status does\n",
 			ps->group->params.ioc.name, err);
 }
 
 /**
- * raft_sysfs_peers_add() - make peers/ with the members that are published
- * @ps: filled in
+ * raft_sysfs_peers_add() - create peers/, with a directory for each current member
+ * @ps: the structure to initialize
  * @g: the group
  * @parent: the directory of the group
  *
@@ -392,7 +393,7 @@ void raft_sysfs_peers_add(struct raft_sysfs_peers *ps, struct raft_group *g,
 
 /**
  * raft_sysfs_peers_del() - remove peers/
- * @ps: peers/; nobody follows members with it any more
+ * @ps: the peers/ directory; raft_sysfs_peers_follow() must no longer be called on it
  *
  * Context: process, may sleep.
  */
