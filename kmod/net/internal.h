@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - what the files of the network share, and no other folder sees.
+ * internal.h - declarations private to kmod/net.
  *
- * Context: the owner thread, unless a function says something else.
+ * Context: the owner thread, unless noted otherwise.
  */
 #ifndef _RAFT_NET_INTERNAL_H
 #define _RAFT_NET_INTERNAL_H
@@ -28,15 +28,15 @@ struct socket;
 
 /* frag_pool.c */
 
-#define RAFT_FRAG_POOL_SPARE	2	/* kept by an endpoint: one for each peer of three */
+#define RAFT_FRAG_POOL_SPARE	2	/* per endpoint; enough for a group of three */
 
 /**
- * struct raft_frag_buf - messages of several fragments, from and to another node
+ * struct raft_frag_buf - buffer for the fragmented messages to and from one peer
  * @state: reassembly and retransmission state
- * @mem: where its bytes are
- * @split_seq: the last short message of one command that needed several bursts
- * @split_head: that message up to its command, since the entry may be evicted meanwhile
- * @node: in struct raft_frag_pool.unused
+ * @mem: backing memory for @state
+ * @split_seq: sequence number of the last short, single-command message that needed several bursts
+ * @split_head: encoded headers of that message, saved because its entry may be evicted meanwhile
+ * @node: entry in raft_frag_pool.unused
  */
 struct raft_frag_buf {
 	struct raft_frag_peer state;
@@ -48,8 +48,8 @@ struct raft_frag_buf {
 
 /**
  * struct raft_frag_pool - fragment buffers that no peer uses
- * @spare: to be taken; xchg() and cmpxchg() only
- * @unused: more than is kept
+ * @spare: buffers ready for use; xchg() and cmpxchg() only
+ * @unused: surplus buffers, waiting to be freed
  * @work: frees @unused and fills @spare
  */
 struct raft_frag_pool {
@@ -102,11 +102,11 @@ bool raft_gcm_open(struct raft_link *link, const struct raft_net_peer *peer, u8 
 
 /**
  * struct raft_keys - the keys of a group
- * @n: how many there are
- * @key: the first seals what is sent, all are accepted
+ * @n: number of keys
+ * @key: the first key seals outgoing datagrams; incoming datagrams may use any key
  * @windows: one replay window for each slot of struct raft_net_peers; NULL if no key has a secret
- * @gcm: for a link that has none yet, or NULL
- * @salt: random, and known only to this node
+ * @gcm: AES-GCM transforms, which the link takes over if it has none yet; may be NULL
+ * @salt: random key for raft_salt(), known only to this node
  */
 struct raft_keys {
 	u32 n;
@@ -128,15 +128,15 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 
 /* coalesce.c */
 
-#define RAFT_COALESCE_DESTS	RAFT_MAX_NODES	/* addresses: those of the largest group */
+#define RAFT_COALESCE_DESTS	RAFT_MAX_NODES	/* enough for the largest group */
 
 /**
  * struct raft_coalesce_dest - a destination, and the packet that is being filled for it
- * @to: where it goes
+ * @to: destination address
  * @to_len: bytes of @to in use
- * @version: of all its datagrams, because an older module drops all that follows an unknown version
- * @packet: the datagrams in it
- * @of: of each of them, whose it is
+ * @version: wire version of all datagrams in @packet; older modules stop at an unknown version
+ * @packet: the queued datagrams
+ * @of: the group and peer of each datagram, for reporting send errors
  */
 struct raft_coalesce_dest {
 	struct sockaddr_storage to;
@@ -152,7 +152,7 @@ struct raft_coalesce_dest {
 /**
  * struct raft_coalesce - the packets that an endpoint is filling
  * @n: how many of @open are in use
- * @open: one for each address
+ * @open: one packet for each destination address and wire version
  */
 struct raft_coalesce {
 	u32 n;
@@ -164,16 +164,16 @@ void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
 
 /* gso.c */
 
-/* In one call of the network, which takes 64 KiB with its headers. */
+/* Maximum datagrams per sendmsg() call, which is limited to 64 KiB including headers. */
 #define RAFT_GSO_MAX	(65000 / RAFT_DATAGRAM_MAX)
-#define RAFT_GSO_VECS	3	/* of a fragment: header, two pieces of data */
+#define RAFT_GSO_VECS	3	/* kvecs per fragment: the header and two pieces of data */
 
 /**
- * struct raft_gso - fragments of a message that leave in one call
- * @n: how many
+ * struct raft_gso - a batch of fragments for one sendmsg() call
+ * @n: number of fragments
  * @frag: the fragments
- * @vec: RAFT_GSO_VECS of each
- * @sealed: the fragments of a group with a key
+ * @vec: RAFT_GSO_VECS elements for each fragment
+ * @sealed: the encrypted fragments, if the group has a key
  */
 struct raft_gso {
 	u32 n;
@@ -200,8 +200,8 @@ void raft_offload_asked(struct raft_link *link, struct raft_net_peer *peer,
  * struct raft_sock - one UDP socket of an endpoint
  * @sock: the socket, NULL if no group needs the family.  Published with
  *	smp_store_release(), read by the owner with smp_load_acquire()
- * @data_ready: the callback that was there before ours
- * @control: the socket is set up for small messages; the owner's
+ * @data_ready: the socket's original sk_data_ready callback
+ * @control: the socket currently has the priority of control messages; owner thread only
  */
 struct raft_sock {
 	struct socket *sock;
@@ -211,24 +211,24 @@ struct raft_sock {
 
 /**
  * struct raft_net_rx - the state of raft_net_receive() between calls
- * @family: the socket that is read
- * @taken: datagrams of it
- * @bytes: what they took of its buffer
- * @at: the next datagram in @buf
- * @end: where the packet of that datagram ends
+ * @family: index of the socket being read
+ * @taken: number of datagrams read from that socket
+ * @bytes: estimated receive buffer space that those datagrams used
+ * @at: offset of the next datagram in @buf
+ * @end: offset of the end of the current packet in @buf
  * @len: bytes in @buf
  * @segment: bytes of each packet in @buf, of which the last may be shorter
- * @buf: one packet, or several that the network has merged
- * @from: where they came from
+ * @buf: one packet, or several merged by GRO
+ * @from: source address of the packets in @buf
  * @from_len: bytes of @from in use
- * @now: ktime ns when @frag was looked at
- * @frag: the datagram that made a message whole
- * @peer: its sender; NULL of a JOIN, and if no message was handed over
- * @msg: the message
- * @entries: its entries
- * @commands: where those of @entries are in the message
- * @change: of a JOIN
- * @whole: memory of a long message
+ * @now: ktime ns when @frag was accepted
+ * @frag: the current datagram
+ * @peer: sender of @msg, or NULL for a JOIN
+ * @msg: the decoded message
+ * @entries: the entries of @msg
+ * @commands: location of each entry's command in the encoded message
+ * @change: for a JOIN, the requested membership change
+ * @whole: reassembly buffer of @msg if it is a long message, else NULL
  */
 struct raft_net_rx {
 	int family;
@@ -261,9 +261,9 @@ struct raft_cached_append {
 /**
  * struct raft_append_cache - the first APPENDs of an update, encoded
  * @n: number of @msgs
- * @used: bytes of @buf that are unavailable
+ * @used: bytes of @buf in use; set to the size of @buf once a message did not fit
  * @msgs: the messages
- * @buf: their bytes, back to back
+ * @buf: the encoded messages, back to back
  */
 struct raft_append_cache {
 	u32 n;
@@ -273,26 +273,26 @@ struct raft_append_cache {
 };
 
 /**
- * struct raft_endpoint - where the groups of a namespace meet the network
- * @net: its namespace; not referenced: its exit stops the groups
+ * struct raft_endpoint - a UDP port that groups of one network namespace share
+ * @net: the namespace; no reference is held, because its exit stops the groups
  * @port: UDP port in host byte order
- * @thread: the owner of the groups, woken by what comes
+ * @thread: the owner thread, woken when a packet arrives
  * @links: the groups
  * @lock: taken to open a socket
- * @socks: by enum raft_family
+ * @socks: the sockets, indexed by enum raft_family
  * @bad: datagrams that belong to no group here
- * @bad_by: the same, by enum raft_wire_error
- * @mismatch_at: ktime ns before which no datagram of another group is looked at
+ * @bad_by: @bad, broken down by enum raft_wire_error
+ * @mismatch_at: ktime ns before which datagrams of unknown groups are not diagnosed
  * @stray: see stray.c
  * @unmerged: number of datagrams sent with RAFT_SEND_UNMERGED
  * @nudge: runs softirqs that would otherwise wait for ksoftirqd
- * @frag_pool: memory for messages of several fragments
- * @printk: what the operator is to know of groups that are not here
- * @rx: for raft_net_receive()
+ * @frag_pool: buffers for fragmented messages
+ * @printk: queue of kernel log messages about unknown groups
+ * @rx: state of raft_net_receive()
  * @appends: encoded messages, for reuse with the next follower
- * @tx: an encoded message that is not long
- * @coalesce: datagrams that leave with the next raft_net_flush()
- * @gso: fragments of a message that leave in one call
+ * @tx: buffer for encoding an outgoing message
+ * @coalesce: datagrams queued for the next raft_net_flush()
+ * @gso: the batch of fragments being sent
  * @opened: the current datagram of @rx, if raft_gcm_open() had to move it
  */
 struct raft_endpoint {
@@ -358,11 +358,11 @@ void raft_override_pass(struct raft_link *link, u64 now);
 
 /**
  * struct raft_encoded - an encoded message
- * @head: all of it, or all but the command of the only entry
+ * @head: the encoded bytes, except for @command
  * @head_len: bytes of @head
  * @total: bytes of the message
- * @command: what follows @head, NULL if nothing does
- * @chunk: the chunk of a snapshot that is in the message, else NULL
+ * @command: the command of a single-entry message, if it was not copied into @head; else NULL
+ * @chunk: the snapshot chunk that the message carries, or NULL
  */
 struct raft_encoded {
 	const u8 *head;

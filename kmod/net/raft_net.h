@@ -2,17 +2,17 @@
 /*
  * raft_net.h - messages to and from other nodes, over UDP.
  *
- * An endpoint is a UDP port of a network namespace.  Groups share it, and each has a link to
- * it.  The thread that owns these groups takes one whole message after the other:
+ * An endpoint is a UDP port in a network namespace.  Several groups can share an endpoint, each
+ * through its own link.  The owner thread of these groups receives one complete message at a time:
  *
  *	while (raft_net_receive(ep, &in))
  *		step the core of in.link with in.msg
  *
- * The network calls nobody above it.  Datagrams may be lost, copied, reordered, delayed and
- * forged: one that the network refuses counts as lost, and one that comes is checked by
- * format/frag.c and format/wire.c.
+ * This layer never calls the layers above it.  Datagrams may be lost, duplicated, reordered,
+ * delayed or forged.  A datagram that cannot be sent counts as lost.  Incoming datagrams are
+ * validated by format/frag.c and format/wire.c.
  *
- * Context: the owner thread, unless a function says something else.
+ * Context: the owner thread, unless noted otherwise.
  */
 #ifndef _RAFT_NET_H
 #define _RAFT_NET_H
@@ -39,11 +39,11 @@ struct seq_file;
 struct work_struct;
 
 /*
- * Of each socket, in bytes as the kernel counts them, about twice those on the
- * wire.  A burst of each other member, all at once, can be received.
+ * Socket buffer sizes.  The kernel charges about twice the bytes on the wire.  The receive buffer
+ * can hold simultaneous bursts from all other members.
  *
- * All peers share the send buffer, and a datagram counts until it leaves its device.  So the buffer
- * is larger than the queue of a device: one that stalls must not silence the paths over others.
+ * All peers share the send buffer, and a datagram is charged to it until the device has sent it.
+ * So the buffer is larger than a device's queue: a stalled device must not block the other devices.
  */
 #define RAFT_RCVBUF	(4 << 20)
 #define RAFT_SNDBUF	(256 << 20)
@@ -58,10 +58,10 @@ enum raft_family {
 
 /**
  * struct raft_commit_notify - a commit notification that is deferred for a moment, see send.c
- * @m: the message; its type is 0 if none is kept
- * @due: ktime ns when it leaves at the latest
+ * @m: the deferred message; its type is 0 if there is none
+ * @due: deadline for sending @m, in ktime ns
  * @commit_at: ktime ns of the last notification, or 0 if entries were sent after it
- * @busy: the last entries followed a notification closely, so the next ones are expected to
+ * @busy: entries closely followed the previous notification, so the next one is worth deferring
  */
 struct raft_commit_notify {
 	struct raft_msg m;
@@ -71,13 +71,13 @@ struct raft_commit_notify {
 };
 
 /**
- * struct raft_moved - where a member speaks from, if not from its address; see moved.c
- * @addr: the last such place, of family 0 if there was none
+ * struct raft_moved - state of a member that sends from an unexpected address; see moved.c
+ * @addr: the last unexpected source address; its family is 0 if there was none
  * @addr_len: bytes of @addr in use
- * @owed: copies of answers that may go there
- * @term: the latest one in a message of the node
- * @ahead: the highest index that the node has called committed since, or probed in vain
- * @has_more: it asked for a vote from there, with a last entry that this node lacks
+ * @owed: number of replies that may still be copied to @addr
+ * @term: highest term seen in the member's messages
+ * @ahead: highest commit index that the member sent in @term, or highest index rejected here
+ * @has_more: the member's last vote request from @addr named a last entry that this node lacks
  */
 struct raft_moved {
 	struct sockaddr_storage addr;
@@ -91,8 +91,8 @@ struct raft_moved {
 /**
  * struct raft_clone - a suspected copy of a member; see clone.c
  * @incarnation: the incarnation that is ignored
- * @since: when it was first heard
- * @alarm_until: end of the alarm; 0 unless the original was heard meanwhile
+ * @since: ktime ns when @incarnation was first seen
+ * @alarm_until: ktime ns at which the alarm ends; 0 unless the original is also sending
  */
 struct raft_clone {
 	u64 incarnation;
@@ -120,7 +120,7 @@ struct raft_stray {
 /* The paths between followers.  Bits and elements are positions in the configuration. */
 struct raft_path_status {
 	u16 followers;		/* The members that report to the leader; only these count. */
-	u16 missing[RAFT_MAX_NODES];	/* For each member, those whose beacons it lacks. */
+	u16 missing[RAFT_MAX_NODES];	/* Per member: whose beacons it does not receive. */
 };
 
 /* The state of paths.c for one term and one configuration. */
@@ -133,7 +133,7 @@ struct raft_paths {
 	struct raft_path_status status;
 };
 
-/* The kernel log has named @key, and does not repeat it before @until (ktime ns). */
+/* Suppresses repeated warnings about @key until @until (ktime ns). */
 struct raft_key_warning {
 	u64 until;
 	u32 key;
@@ -141,21 +141,21 @@ struct raft_key_warning {
 
 /* The observations that lead to a diagnosis.  Times are ktime ns. */
 struct raft_evidence {
-	u64 unanswered;		/* Heartbeats and ballots sent since the member's last reply. */
-	u64 asked_at;		/* When the first of them was sent. */
-	u64 unheard_since;	/* Since when its heartbeats report missing replies, or 0. */
+	u64 unanswered;		/* Heartbeats and vote requests since the last reply. */
+	u64 asked_at;		/* When the first unanswered request was sent. */
+	u64 unheard_since;	/* When the leader began to report missing replies, or 0. */
 	struct raft_key_warning key_warning;
 };
 
 /* Whether merged packets reach a peer; see offload.c.  Times are ktime ns. */
 struct raft_offload {
 	u64 acks;		/* raft_window.acks at the last burst. */
-	u64 probe_at;		/* Without progress, a burst from this time on gets a probe. */
+	u64 probe_at;		/* Send a probe if there is no progress by this time. */
 	u32 losses;		/* Consecutive bursts of which only the probe has arrived. */
 	u32 backoff;
 	u64 paused_until;	/* Until this time, datagrams must not be merged. */
 
-	/* The burst that waits for an ASK, unless @tail is 0. */
+	/* The probed burst, whose fragment report (ASK) is pending.  Valid unless @tail is 0. */
 	u64 id;
 	u32 total;
 	u32 round;
@@ -163,7 +163,7 @@ struct raft_offload {
 	u64 tail;		/* Bit n: the burst has fragment @last - n. */
 };
 
-/* The two highest counters of the beacons and probe answers from one boot of a node: keys.c. */
+/* Replay state for one incarnation's beacons and probe replies; see raft_keys_took_probe(). */
 struct raft_probe_counts {
 	u64 boot;
 	u64 highest;
@@ -173,33 +173,31 @@ struct raft_probe_counts {
 #define RAFT_PROBE_BOOTS	4
 
 /**
- * struct raft_net_peer - another node: how to reach it, and what came from it
+ * struct raft_net_peer - the network state of another node
  * @id: node id, 0 if the slot is free
- * @member: in the configuration in force
- * @addr: of a member as the configuration says, of a non-member where its last datagram
- *	came from
- * @addr_len: bytes of @addr in use, 0: the node is nowhere
+ * @member: the peer is in the current configuration
+ * @addr: destination address; for a non-member, the source of its last datagram
+ * @addr_len: bytes of @addr in use, or 0 if the peer has no usable address
  * @clone: a suspected copy of this member
- * @moved: of a member that speaks from another address
- * @offload: whether merged packets reach it
- * @singly_until: ktime ns until which each datagram to it is a call, see gso.c
- * @narrow_until: ktime ns until which the operator is not told again of a narrow path
- * @last_seen: ktime ns of the last datagram; of a non-member
- * @heard: ktime ns of the last message, 0: never
- * @incarnation: its newest boot that was heard of, 0: none
- * @key: id of the key of its last sealed datagram, 0: none came
- * @offers_gcm: that datagram said that it opens AES-GCM
- * @key_at: ktime ns when that came
- * @probes: for the boots that were heard last, the latest first
- * @other_group: a group that it speaks of instead of ours, 0: none; see group_mismatch.c
- * @other_since: ktime ns when it was first heard to do so
- * @evidence: for @diagnosis
- * @diagnosis: why it cannot take part
+ * @moved: state for a member that sends from an unexpected address
+ * @offload: tracks whether merged (GSO or GRO) packets reach the peer
+ * @singly_until: ktime ns until which datagrams are sent without GSO; see gso.c
+ * @narrow_until: ktime ns until which the warning about a small path MTU is suppressed
+ * @last_seen: ktime ns of the last datagram received; only for non-members
+ * @heard: ktime ns of the last message received, or 0
+ * @incarnation: the peer's highest known incarnation, or 0
+ * @key: key id of the last sealed datagram received, or 0
+ * @offers_gcm: the last sealed datagram announced support for AES-GCM
+ * @key_at: ktime ns of the last sealed datagram received
+ * @probes: replay state for beacons and probe replies, by incarnation, most recently seen first
+ * @other_group: the group id that the peer uses instead of ours, or 0; see group_mismatch.c
+ * @other_since: ktime ns of the first datagram with a mismatched group id
+ * @evidence: the observations behind @diagnosis
+ * @diagnosis: why the peer cannot take part in the group
  * @notify: the deferred commit notification for this peer
- * @frags: messages of several fragments, from it and to it; NULL if there are none, or no
- *	memory for them: then such messages are lost
+ * @frags: buffer for fragmented messages in both directions; NULL while idle or out of memory
  *
- * The protocol's side of the same node is the core's raft_peer.
+ * The core keeps the protocol state of the same node in struct raft_peer.
  */
 struct raft_net_peer {
 	u32 id;
@@ -228,12 +226,12 @@ struct raft_net_peer {
 
 /**
  * struct raft_net_peers - the other nodes of a group
- * @slot: in no order
- * @self: this node, which is none of them
- * @families: bit n: a member has an address of enum raft_family n
- * @frag_size: bytes of a message in a datagram to them: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
- * @pool: where memory for @slot.frags comes from
- * @rest_at: ktime ns before which no such memory is given back; U64_MAX: there is none
+ * @slot: the peers, unordered
+ * @self: id of this node, which has no slot
+ * @families: bitmask of the members' address families, by enum raft_family
+ * @frag_size: message bytes per outgoing datagram: RAFT_FRAG_DATA or RAFT_FRAG_SEALED
+ * @pool: supplies the peers' fragment buffers
+ * @rest_at: ktime ns of the next check for idle fragment buffers; U64_MAX if no peer has a buffer
  */
 struct raft_net_peers {
 	struct raft_net_peer slot[RAFT_MAX_PEERS];
@@ -275,8 +273,8 @@ struct raft_overrides {
 
 /**
  * struct raft_links - the groups that a thread serves, by their ids
- * @head: struct raft_link.node, in the bucket of struct raft_wakeup
- * @now: buckets with a group that this pass of the thread looks at
+ * @head: hash table of links, indexed by raft_wakeup.bucket
+ * @now: the buckets to visit in the thread's current pass
  */
 struct raft_links {
 	struct hlist_head head[RAFT_THREAD_BUCKETS];
@@ -284,54 +282,53 @@ struct raft_links {
 };
 
 /**
- * struct raft_link - a group, as far as the network has to do with it
- * @node: in struct raft_links
- * @now: this pass of the owner looks at the group; a datagram for it sets this, too
+ * struct raft_link - the network state of a group
+ * @node: entry in raft_links.head
+ * @now: the owner visits the group in its current pass; also set when a datagram arrives
  * @wakeup: how the owner is woken for the group
- * @ep: its endpoint
- * @name: of the group
- * @group_id: of the group
- * @node_id: this node
- * @incarnation: this boot; only the owner changes it
+ * @ep: the group's endpoint
+ * @name: group name
+ * @group_id: group id
+ * @node_id: id of this node
+ * @incarnation: this node's incarnation; only the owner changes it
  * @snapshots: the group has files for snapshots
  * @listen: this node's address
- * @settings: those in force
- * @st: what the core said of itself last
- * @core: has the entries of messages that are sent, and the congestion windows
- * @printk: lines for the operator
+ * @settings: the current settings
+ * @st: the core's latest status
+ * @core: supplies the entries of outgoing messages, and the congestion windows
+ * @printk: queue of kernel log messages
  * @peers: the other nodes
  * @shared: the shared path to each slot of @peers, or NULL; see shared.c
- * @shared_at: ktime ns of the next visit to @shared
+ * @shared_at: ktime ns of the next update of @shared
  * @paths: which followers reach each other
- * @notify_due: ktime ns when the first message that is kept leaves; U64_MAX: none is kept
- * @long_due: ktime ns when a long message next needs its timer; U64_MAX: none does
- * @dirty: a counter or a node changed since the last publication
- * @refill: work of the group that calls raft_link_refill()
- * @spare: a payload for a command of some pages, RAFT_MSG_SHORT bytes, for times without
- *	memory; xchg() only
- * @spare_long: the same for a long message
- * @long_needed: bytes that such a message had when there was no memory
- * @sockets_at: ktime ns before which no missing socket is tried again
- * @sockets_err: why one could not be opened, as was said last; the worker's
- * @msgs_in: messages taken
+ * @notify_due: ktime ns at which the next deferred commit notification is due, or U64_MAX
+ * @long_due: ktime ns of the next pacing or retransmission timer of a long message, or U64_MAX
+ * @dirty: a counter or a peer has changed since the status was last published
+ * @refill: the group's work item that calls raft_link_refill()
+ * @spare: reserve payload of RAFT_MSG_SHORT bytes, used if a multi-page allocation fails; xchg()
+ *	only
+ * @spare_long: like @spare, for a long message (one above RAFT_MSG_SHORT bytes)
+ * @long_needed: size of the last long message whose allocation failed
+ * @sockets_at: ktime ns of the next attempt to open missing sockets
+ * @sockets_err: last logged error from opening a socket, or 0; private to raft_link_open()
+ * @msgs_in: messages accepted
  * @msgs_out: messages sent
  * @msgs_bad: datagrams refused
  * @send_errors: messages that the network layer refused
- * @dup_id_seen: datagrams of another node with this node's id
- * @keys: the keys of the group, see keys.c; NULL: datagrams have none
+ * @dup_id_seen: datagrams received from another node that uses this node's id
+ * @keys: the group's keys, or NULL if it uses plaintext; see keys.c
  * @gcm: NULL unless this node offers AES-GCM; set once
- * @sealed: datagrams that this boot has sealed: small ones, and bulk data
- * @foreign_key: id of the last key that came and is not in @keys, 0: none did
- * @keys_refused: datagrams refused for their key, and copies
- * @keys_replayed: the copies among them
- * @stray: the record of the endpoint, NULL until it has had a stray group
- * @key_warning: about senders that are not at a member's address
+ * @sealed: this incarnation's counters of sealed datagrams: [0] for control, [1] for bulk data
+ * @foreign_key: the last received key id that is not in @keys, or 0
+ * @keys_refused: datagrams that failed authentication or were replays
+ * @keys_replayed: the replays among @keys_refused
+ * @stray: points to raft_endpoint.stray once a stray group has been detected, else NULL
+ * @key_warning: limits wrong-key warnings about senders that are not at a member's address
  * @disk_full: RAFT_SNAPSHOT_NO_SPACE, to be reported to the leader; set by the group
  * @overrides: new addresses of members
- * @faults: of debug builds, see fault.c
+ * @faults: fault injection state, in debug builds; see fault.c
  *
- * Whoever makes a group fills in what the network is to know: @wakeup to @printk, @refill and
- * @keys.
+ * The creator of the group initializes the fields from @wakeup to @printk, @refill and @keys.
  */
 struct raft_link {
 	struct hlist_node node;
@@ -380,18 +377,17 @@ struct raft_link {
 };
 
 /**
- * struct raft_net_in - messages that come, one after the other
- * @budget: datagrams to take of each socket, and the rest of the last packet; the caller's
+ * struct raft_net_in - iterator over incoming messages
+ * @budget: datagrams to read per socket, set by the caller; the last packet is always read in full
  * @link: the group that @msg is for
- * @msg: the message; its entries have payloads until the next call
- * @change: of a JOIN: what its sender asks for
+ * @msg: the message; its payloads are valid until the next raft_net_receive()
+ * @change: for a JOIN, the requested membership change
  * @from: where the message came from
  * @from_len: bytes of @from in use
  * @more: there may be more datagrams than @budget
- * @bytes: what the datagrams took of the buffer of their socket, or less; of the socket
- *	with most
+ * @bytes: lower bound on the receive buffer space that the datagrams used, on the busiest socket
  *
- * @more and @bytes are there when no further message is.
+ * @more and @bytes are valid once raft_net_receive() has returned false.
  */
 struct raft_net_in {
 	u32 budget;
@@ -404,27 +400,21 @@ struct raft_net_in {
 	u32 bytes;
 };
 
-/**
- * raft_family - which socket an address needs
- * @family: AF_INET or AF_INET6
- *
- * Context: any.
- * Return: enum raft_family.
- */
+/* Convert AF_INET or AF_INET6 to an index into an endpoint's sockets.  Any context. */
 static inline enum raft_family raft_family(int family)
 {
 	return family == AF_INET6 ? RAFT_FAMILY_IP6 : RAFT_FAMILY_IP4;
 }
 
 /**
- * raft_net_is_chunk - does a message have bytes of a snapshot?
- * @m: the message, out of an update
+ * raft_net_is_chunk - check whether a message must go through the snapshot worker
+ * @m: an outgoing message from the core
  *
- * They are on a disk: whoever has read them calls raft_net_send_chunk().  A progress query in the
- * middle of a transfer counts, too: if it overtook chunks, they would seem to be lost.
+ * A chunk must be read from disk before raft_net_send_chunk() can send it.  A progress query during
+ * a transfer takes the same route: if it overtook the chunks, they would appear to be lost.
  *
  * Context: any.
- * Return: true if so.
+ * Return: true for a snapshot chunk, or a progress query during a transfer.
  */
 static inline bool raft_net_is_chunk(const struct raft_msg *m)
 {
@@ -448,7 +438,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep);
 void raft_link_free(struct raft_link *link);
 void raft_link_refill(struct raft_link *link);
 void raft_link_open(struct raft_link *link);
-/* the owner */
+/* owner thread only */
 void raft_link_attach(struct raft_link *link);
 void raft_link_detach(struct raft_link *link);
 void raft_link_configure(struct raft_link *link, const struct raft_membership *c);
@@ -474,11 +464,11 @@ void raft_net_lost(struct raft_link *link, u32 why, u32 detail);
 void raft_net_flush(struct raft_endpoint *ep);
 
 /**
- * struct raft_keys_view - what everybody may know of the keys of a group
- * @n: how many; 0 is the same as one that is none
- * @id: their ids, the one to send with first; 0: none
- * @foreign: id of the last key that came and is not here, 0 if none did
- * @refused: datagrams refused for their key
+ * struct raft_keys_view - the non-secret information about a group's keys
+ * @n: number of keys; 0 is equivalent to a single key "none"
+ * @id: the key ids, starting with the key used for sending; 0 stands for the key "none" (plaintext)
+ * @foreign: the last received key id that this node does not have, or 0
+ * @refused: datagrams that failed authentication or were replays
  * @replayed: the part of @refused that the replay protection rejected
  */
 struct raft_keys_view {
@@ -491,9 +481,8 @@ struct raft_keys_view {
 
 /* keys.c: may sleep */
 int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n);
-/* any context but interrupts */
 void raft_keys_free(struct raft_keys *keys);
-/* the owner */
+/* owner thread only */
 void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v);
 u32 raft_keys_cipher(const struct raft_link *link, const struct raft_net_peer *peer);
 u32 raft_keys_spoken(const struct raft_link *link,
