@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * coalesce.c - datagrams of many groups to one node leave in one UDP packet.
+ * coalesce.c - packing the small datagrams of many groups into one UDP packet per destination.
  *
- * Owns a packet for each of a few addresses.  The owner thread fills them while it goes from
- * group to group.  It sends them at the end of each phase of its pass, before anything large
- * leaves, and before a step hands something to the log.  So no datagram waits for more than the
- * steps of the same phase.  Never allocates or waits.
+ * The owner thread fills the packets as it steps its groups.  It flushes them at the end of each
+ * phase of its pass, before it sends bulk data, and before a step submits a log write.  A datagram
+ * therefore waits only for the steps of the same phase.  Nothing here allocates or sleeps.
  *
- * A packet has no datagram of a group that is not served any more: raft_link_detach() sends
- * first.
+ * A pending packet never refers to a detached group, because raft_link_detach() flushes.
  */
 #include <linux/errno.h>
 #include <linux/string.h>
@@ -24,10 +22,7 @@ static int send_bytes(struct raft_coalesce_dest *dest, u8 *at, u32 len)
 				  RAFT_SEND_CONTROL);
 }
 
-/*
- * Over a path that carries less than it must they go one by one, so that groups keep
- * their leaders there.
- */
+/* The path MTU is too small.  Send the datagrams separately, so that groups keep their leaders. */
 static void send_uncoalesced(struct raft_coalesce_dest *dest)
 {
 	struct raft_frag_packet *packet = &dest->packet;
@@ -64,7 +59,7 @@ static void send_packet(struct raft_coalesce_dest *dest)
 }
 
 /**
- * raft_net_flush - send the datagrams that wait for others
+ * raft_net_flush - send all datagrams that are queued for coalescing
  * @ep: the endpoint
  */
 void raft_net_flush(struct raft_endpoint *ep)
@@ -79,7 +74,7 @@ void raft_net_flush(struct raft_endpoint *ep)
 	coalesce->n = 0;
 }
 
-/* The packet to an address; with too many of them, all leave. */
+/* Find or start the packet for the address of @peer.  If the table is full, flush it first. */
 static struct raft_coalesce_dest *dest_for(struct raft_endpoint *ep,
 					   const struct raft_net_peer *peer, u8 version)
 {
@@ -116,7 +111,7 @@ static bool append_frag(struct raft_frag_packet *packet, const struct raft_frag_
 	return true;
 }
 
-/* Copies a small datagram, to be sent at the end of this phase; @peer has an address. */
+/* Queue a copy of a small datagram until the next flush.  @peer must have an address. */
 void raft_coalesce_add(struct raft_link *link, struct raft_net_peer *peer,
 		       const struct raft_frag_out *frag)
 {

@@ -8,7 +8,7 @@
 #include "lib/payload.h"
 #include "internal.h"
 
-/* The only command of a message is not copied: its fragments are cut from the payload. */
+/* Encode only the headers of a single-entry message.  The command is sent from its payload. */
 static bool encode_head(struct raft_link *link, const struct raft_msg *m,
 			const struct raft_entry *e, u8 *buf, struct raft_encoded *enc)
 {
@@ -71,7 +71,10 @@ void raft_encode_chunk(struct raft_link *link, const struct raft_msg *m,
 	enc->chunk = payload;
 }
 
-/* A witness gets the same entries without commands, so the first must prove that it is none. */
+/*
+ * Can the encoded entries of @m be reused for other followers?  A witness gets entries without
+ * their commands.  A command in the first entry proves that the receiver is not a witness.
+ */
 static bool is_shareable(const struct raft_link *link, const struct raft_msg *m)
 {
 	struct raft_entry e;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * frag_pool.c - memory for messages of several fragments, which the groups of an endpoint share.
+ * frag_pool.c - a pool of buffers for fragmented messages, shared by the groups of an endpoint.
  *
- * Owns memory for the next node that sends or gets such a message, and gives back what is too
- * much.  Half a megabyte for each other node of each group would be most of the memory of a
- * group, which has no use for it while it is idle.  Never allocates in the owner thread: a
- * worker does, and a message that comes meanwhile is lost.
+ * A buffer takes half a megabyte, so a permanent buffer per peer would dominate the memory use of
+ * an idle group.  The pool keeps a few spare buffers and frees the surplus.  A worker allocates
+ * them, never the owner thread.  A message that arrives while the pool is empty is dropped.
  */
 #include <linux/mm.h>
 #include <linux/vmalloc.h>
@@ -20,7 +19,7 @@ static void fill(struct raft_frag_pool *pool, gfp_t gfp)
 	for (i = 0; i < RAFT_FRAG_POOL_SPARE; i++) {
 		if (READ_ONCE(pool->spare[i]))
 			continue;
-		/* Not from pages in a row, of which it would take twice as much. */
+		/* kmalloc() would round the size up to about twice as much. */
 		frags = __vmalloc(sizeof(*frags), gfp);
 		if (frags)
 			raft_frag_pool_put(pool, frags);
@@ -46,8 +45,8 @@ static void pool_work(struct work_struct *work)
 }
 
 /*
- * Fills a zeroed pool, so that not even the first message is lost.  May sleep.  After -ENOMEM
- * nothing is to be undone.
+ * Initialize and fill a zeroed pool, so that the first message finds a buffer.  Needs no cleanup
+ * after -ENOMEM.  May sleep.
  */
 int raft_frag_pool_init(struct raft_frag_pool *pool)
 {
@@ -65,7 +64,7 @@ int raft_frag_pool_init(struct raft_frag_pool *pool)
 	return 0;
 }
 
-/* Nobody takes from the pool or gives to it any more.  May sleep. */
+/* Free the buffers of a pool that is no longer in use.  May sleep. */
 void raft_frag_pool_exit(struct raft_frag_pool *pool)
 {
 	int i;
@@ -77,8 +76,8 @@ void raft_frag_pool_exit(struct raft_frag_pool *pool)
 }
 
 /*
- * Memory for another node, to which messages are cut to @frag_size bytes; NULL if there is none
- * now.  A worker fetches more.
+ * Take a buffer, and initialize it for outgoing fragments of @frag_size bytes.  Returns NULL if the
+ * pool is empty.  A worker refills the pool.
  */
 struct raft_frag_buf *raft_frag_pool_get(struct raft_frag_pool *pool, u32 frag_size)
 {
@@ -93,7 +92,7 @@ struct raft_frag_buf *raft_frag_pool_get(struct raft_frag_pool *pool, u32 frag_s
 	return frags;
 }
 
-/* Gives memory back, which has no handles.  Any context. */
+/* Return @frags to the pool.  It must hold no payload references.  Any context. */
 void raft_frag_pool_put(struct raft_frag_pool *pool, struct raft_frag_buf *frags)
 {
 	int i;
@@ -105,7 +104,10 @@ void raft_frag_pool_put(struct raft_frag_pool *pool, struct raft_frag_buf *frags
 	raft_queue_work(&pool->work);
 }
 
-/* Frees memory whose pool may be gone; @frags has no handles, or is NULL.  May sleep. */
+/*
+ * Free @frags directly, because its pool may be gone.  @frags must be NULL or hold no payload
+ * references.  May sleep.
+ */
 void raft_frag_pool_free(struct raft_frag_buf *frags)
 {
 	vfree(frags);

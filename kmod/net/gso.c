@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gso.c - fragments of a message leave in few calls.
+ * gso.c - sending the fragments of a message with UDP segmentation offload (GSO).
  *
- * Owns the fragments that leave next.  Those of one length, of which the last may be shorter, are
- * one call of the network, which cuts them apart as late as it can (UDP_SEGMENT).  Where it
- * cannot (a device that does not sum, IPsec, a path that carries less) they go one by one, for
- * a while.  Those of a group with a key are sealed into a buffer first.  Runs in the owner
- * thread, and never allocates or waits.
+ * A batch of fragments is passed to one sendmsg() call, and the network stack splits it as late as
+ * possible (UDP_SEGMENT).  All fragments but the last must have the same size.  Where GSO fails (no
+ * checksum offload, IPsec, a small path MTU), fragments are sent individually for a while.  If the
+ * group has a key, the fragments are first sealed into a buffer.
+ *
+ * Runs in the owner thread, and never allocates or sleeps.
  */
 #include <linux/errno.h>
 #include <linux/ktime.h>
@@ -14,10 +15,10 @@
 
 #include "internal.h"
 
-#define SINGLY_NS	(10 * NSEC_PER_SEC)	/* until it is tried again */
-#define NARROW_NS	(600 * NSEC_PER_SEC)	/* until it is said again */
+#define SINGLY_NS	(10 * NSEC_PER_SEC)	/* delay before GSO is tried again */
+#define NARROW_NS	(600 * NSEC_PER_SEC)	/* between warnings about the path MTU */
 
-/* Makes fragment @i of the message of @b; with @poll this node waits for an answer. */
+/* Build fragment @i of the message in @b.  @poll asks the peer to report what it has received. */
 void raft_gso_cut(struct raft_frag_out *frag, const struct raft_link *link,
 		  const struct raft_net_peer *peer,
 		  const struct raft_frag_burst *b, u32 i, bool poll)
@@ -53,7 +54,7 @@ static void fill_vec(struct kvec *vec, struct raft_frag_out *frag)
 	vec[2].iov_len = frag->len[1];
 }
 
-/* Makes fragment @i ready to leave; returns its bytes. */
+/* Set up the kvecs of fragment @i, sealing it if necessary.  Returns the datagram's length. */
 static u32 fill_frag(struct raft_link *link, const struct raft_net_peer *peer, u32 i, bool bulk)
 {
 	struct raft_gso *gso = &link->ep->gso;
@@ -70,7 +71,7 @@ static u32 fill_frag(struct raft_link *link, const struct raft_net_peer *peer, u
 	return len;
 }
 
-/* @n fragments from @first on, in one call. */
+/* Send @n fragments, starting at @first, with one sendmsg() call. */
 static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
 		      u32 first, u32 n, u32 flags)
 {
@@ -84,7 +85,7 @@ static int send_frags(struct raft_link *link, struct raft_net_peer *peer,
 				  n * RAFT_GSO_VECS, len, flags);
 }
 
-/* Does an error say that it cannot be done in one call? */
+/* Does @err mean that GSO is unavailable on this path? */
 static bool is_refused(int err)
 {
 	return err == -EINVAL || err == -EIO || err == -EMSGSIZE;
@@ -103,8 +104,8 @@ static void warn_narrow(struct raft_link *link, struct raft_net_peer *peer)
 }
 
 /*
- * The kernel remembers for ten minutes that an IPv4 path was narrow, and refuses what is
- * longer.  That the path is right again only a datagram can show.
+ * Send @n fragments without GSO.  The kernel caches a reduced IPv4 path MTU for ten minutes, even
+ * if the path recovers sooner.  So after -EMSGSIZE, retry while ignoring the cached MTU.
  */
 static int send_singly(struct raft_link *link, struct raft_net_peer *peer, u32 n,
 		       u32 flags)
@@ -136,7 +137,7 @@ static int send_all(struct raft_link *link, struct raft_net_peer *peer,
 	int err;
 
 	gso->n = 0;
-	/* A member whose address nobody understands. */
+	/* The member's configured address is invalid. */
 	if (!peer->addr_len)
 		return -EDESTADDRREQ;
 	if (n > 1 && !(flags & RAFT_SEND_UNMERGED) && ktime_get_ns() >= peer->singly_until) {
@@ -148,7 +149,7 @@ static int send_all(struct raft_link *link, struct raft_net_peer *peer,
 	return send_singly(link, peer, n, flags);
 }
 
-/* The last one that is wanted; there is one. */
+/* Return the number of the last fragment in @b, which must not be empty. */
 static u32 last_of(const struct raft_frag_burst *b, u32 frag_size)
 {
 	u32 word = raft_frag_words(b->total, frag_size) - 1;
@@ -159,8 +160,8 @@ static u32 last_of(const struct raft_frag_burst *b, u32 frag_size)
 }
 
 /*
- * Sends the fragments of a message that @b wants; @b->polls is 0 if it has only one.  With
- * @control it is small, and must not wait for bulk data.  Packets that wait go before.
+ * Send the fragments selected by @b->want, after flushing the coalesced packets.  @b->polls is 0
+ * for an unfragmented message.  @control gives a small message priority over bulk data.
  */
 void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		   const struct raft_frag_burst *b, bool control)
@@ -190,13 +191,13 @@ void raft_gso_send(struct raft_link *link, struct raft_net_peer *peer,
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
 		send_all(link, peer, flags | RAFT_SEND_UNMERGED);
 	}
-	/* The answer to the last one tells of all, so it goes more than once. */
+	/* Repeat the last fragment, because it triggers the peer's report on the whole burst. */
 	while (!err && copies > 1) {
 		raft_gso_cut(&gso->frag[gso->n++], link, peer, b, last, true);
 		err = send_all(link, peer, flags | RAFT_SEND_UNMERGED);
 		copies--;
 	}
-	/* The others are of no use, or will be missed and asked for. */
+	/* After an error, the remaining fragments are skipped.  The peer can request them. */
 	if (err)
 		raft_send_refused(link, peer, err);
 }

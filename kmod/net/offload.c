@@ -25,7 +25,7 @@
 #define OFFLOAD_PAUSE_MINUTES	10U
 #define OFFLOAD_BACKOFF_MAX	10U
 
-/* The last 64 fragments of the burst, from @last down. */
+/* Return a bitmap of the burst's last fragments: bit n stands for fragment @last - n. */
 static u64 burst_tail(const struct raft_frag_burst *b, u32 last)
 {
 	u64 tail = 0;
@@ -49,7 +49,7 @@ bool raft_offload_wants_probe(struct raft_link *link, struct raft_net_peer *peer
 		return false;
 	if (o->acks != w->acks || !o->probe_at) {
 		o->acks = w->acks;
-		/* A short message that arrives whole draws no ASK. */
+		/* The peer sends no ASK for a short message that arrives complete. */
 		if (o->tail)
 			o->losses = 0;
 		o->tail = 0;

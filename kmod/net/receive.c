@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * receive.c - datagrams that arrive: each is refused, or becomes a message.
+ * receive.c - validating incoming datagrams, and assembling them into messages.
  *
- * Owns the packet that is being read.  Runs in the owner thread, and never waits, not even
- * for memory.
+ * Runs in the owner thread, and never sleeps, not even to allocate memory.
  *
- * Every datagram is refused until proven good.  A refusal is counted and traced, and the
- * operator is told if it shows a mistake of his.  The source address of a member matters
- * only to clone.c: behind NAT it is not the configured one, and an attacker who can forge
- * a node id can forge an address.  A non-member is answered where its datagrams come from.
+ * Datagrams are untrusted.  A rejected datagram is counted and traced, and also logged if it points
+ * to a misconfiguration.  Only clone.c rejects a member's datagram for its source address: NAT
+ * changes addresses, and an attacker who can forge a node id can also forge an address.  Replies to
+ * a non-member go to the source address of its datagrams.
  */
 #include <linux/gfp.h>
 #include <linux/ktime.h>
@@ -48,10 +47,9 @@ static void duplicate_id(struct raft_link *link, const struct raft_frag *f)
 }
 
 /*
- * Nothing here waits for memory: a heartbeat may be next.  A message that gets none is lost,
- * and its sender sends it again.  A large command needs pages in a row, of which there may be
- * none for ever.  So a worker that may wait puts one together by scattered pages for the next
- * time.
+ * Allocate a payload without sleeping, because the next message may be a heartbeat.  On failure,
+ * the sender must retransmit.  A large command needs contiguous pages, which may never become
+ * available.  So fall back on a reserve payload, which a worker allocates with vmalloc().
  */
 static struct raft_payload *payload_alloc(struct raft_link *link, struct raft_payload **block,
 					  u32 len, u32 rest)
@@ -71,8 +69,9 @@ static struct raft_payload *payload_alloc(struct raft_link *link, struct raft_pa
 }
 
 /*
- * A long message becomes the payload of its command where it was put together.  Without memory
- * for it the sender sends the fragment again, and the worker knows how much it was.
+ * Allocate the reassembly buffer of a long message.  The buffer later becomes the command's
+ * payload.  On failure, a worker allocates a reserve of @total bytes for the sender's
+ * retransmission.
  */
 static struct raft_payload *long_alloc(struct raft_link *link, u32 total)
 {
@@ -98,7 +97,10 @@ static void put_payloads(struct raft_entry *entries, u32 n)
 		raft_payload_put(entries[n].payload);
 }
 
-/* @whole: the memory of @buf if that is a long message, given to its entry. */
+/*
+ * Attach payloads to the entries decoded from @buf.  For a long message, @whole is the payload that
+ * contains @buf, and the entry uses it without a copy.
+ */
 static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 			 const u8 *buf, struct raft_payload *whole)
 {
@@ -122,7 +124,7 @@ static bool get_payloads(struct raft_net_rx *rx, struct raft_link *link,
 			continue;
 		payload = payload_alloc(link, &block, rx->entries[i].len, rest);
 		rest -= raft_payload_carved(rx->entries[i].len);
-		/* With one spare all of them might never fit.  So the rest counts as lost. */
+		/* Keep the entries so far.  With only one reserve, all of them may never fit. */
 		if (!payload) {
 			rx->msg.n_entries = i;
 			break;
@@ -144,7 +146,10 @@ static void taken(struct raft_link *link, const struct raft_msg *m)
 	trace_raft_msg(link->name, link->node_id, false, m);
 }
 
-/* True if it is to be handed over; then @whole is kept until the next call. */
+/*
+ * Decode a complete message.  Returns true if it is to be delivered.  In that case, @rx takes over
+ * the reference to @whole until end_message().
+ */
 static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 			 struct raft_net_peer *peer, const u8 *buf, u32 len,
 			 struct raft_payload *whole)
@@ -156,7 +161,7 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 			       rx->entries, rx->commands, RAFT_MAX_BATCH);
 	if (!err && m->from != peer->id)
 		err = RAFT_WIRE_NODE;
-	/* It would get nowhere: there are no files for it. */
+	/* Without snapshot files, this node cannot store a snapshot. */
 	if (!err && m->type == RAFT_MSG_SNAPSHOT && !link->snapshots) {
 		raft_printk_ratelimited(link->printk, LOGLEVEL_WARNING,
 					"%s: node %u needs a snapshot, but was started without snapshot files: start it again with them\n",
@@ -185,7 +190,7 @@ static bool take_message(struct raft_net_rx *rx, struct raft_link *link,
 	return true;
 }
 
-/* The first fragment of a long message that has come; false if there is no memory. */
+/* Provide a reassembly buffer for a new long message.  Returns false if out of memory. */
 static bool lend(struct raft_link *link, struct raft_net_peer *peer,
 		 const struct raft_frag *f, u64 now)
 {
@@ -202,7 +207,7 @@ static bool lend(struct raft_link *link, struct raft_net_peer *peer,
 	return true;
 }
 
-/* True if the message is whole, and to be handed over. */
+/* Add the current fragment to its message.  Returns true if the message is ready for delivery. */
 static bool add_frag(struct raft_net_rx *rx, struct raft_link *link,
 		     struct raft_net_peer *peer)
 {
@@ -228,8 +233,8 @@ static bool add_frag(struct raft_net_rx *rx, struct raft_link *link,
 }
 
 /*
- * Fragments take memory until the message is whole.  The leader of this node may be a non-member,
- * for its configuration may be old, and so may any node be to one that hears no leader.
+ * Reassembly ties up memory, so accept fragments only from members and the leader.  The leader may
+ * be missing from an outdated local configuration.  While no leader is known, it could be any node.
  */
 static bool may_send_frags(const struct raft_link *link,
 			   const struct raft_net_peer *peer)
@@ -239,9 +244,9 @@ static bool may_send_frags(const struct raft_link *link,
 }
 
 /*
- * A non-member is answered where its datagram says that it came from.  That may be another
- * machine, which must not get more than was spent on it.  A node that sends fragments tries again
- * with one that is long enough.
+ * Prevent traffic amplification.  A non-member's source address may be forged, so the reply must
+ * not be larger than the datagram @f.  A genuine sender retries with a fragment that is long
+ * enough.
  */
 static bool may_answer(const struct raft_net_peer *peer,
 		       const struct raft_frag *f, u32 len)
@@ -274,7 +279,7 @@ static void go_on(struct raft_net_rx *rx, struct raft_link *link, struct raft_ne
 	raft_send_long(link, peer);
 }
 
-/* One fragment of a message, or a request for fragments of ours; true if a message is whole. */
+/* Handle a fragment or a retransmission request.  Returns true if a message is ready. */
 static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 		      struct raft_net_peer *peer)
 {
@@ -303,9 +308,9 @@ static bool take_frag(struct raft_net_rx *rx, struct raft_link *link,
 }
 
 /*
- * A node that speaks of our group is heard, member or not.  To a blank node the leader is a
- * non-member, and to a node that was away one that came meanwhile.  What it may do is for the
- * core to say.
+ * Find or create the peer for the sender.  Non-members are accepted, because a blank node does not
+ * know its leader, and a node that was offline does not know new members.  The core decides what a
+ * non-member may do.
  */
 static struct raft_net_peer *find_peer(const struct raft_net_rx *rx,
 				       struct raft_link *link)
@@ -327,7 +332,7 @@ static struct raft_net_peer *find_peer(const struct raft_net_rx *rx,
 	return peer;
 }
 
-/* A single change that adds the sender, or that removes the node which the sender replaces. */
+/* A valid JOIN has a single change, which adds the sender or removes the node it replaces. */
 static bool is_join(const struct raft_change *c, u32 id)
 {
 	u32 op = c->item[0].op;
@@ -359,7 +364,7 @@ static enum raft_wire_error decode_join(struct raft_net_rx *rx,
 	return RAFT_WIRE_OK;
 }
 
-/* It is for the node at this address, whatever its id, and its sender is unknown here. */
+/* Handle a JOIN.  It has no receiver id, and its sender need not be a known peer. */
 static bool take_join(struct raft_net_rx *rx, struct raft_link *link)
 {
 	enum raft_wire_error err = decode_join(rx, link);
@@ -375,7 +380,7 @@ static bool take_join(struct raft_net_rx *rx, struct raft_link *link)
 	return true;
 }
 
-/* The owner looks at the group in this pass, if only to publish its counters. */
+/* Find group @id, and mark it for the owner's current pass, if only to publish its counters. */
 static struct raft_link *find_link(struct raft_links *links, u64 id)
 {
 	u32 bucket = raft_thread_bucket(id);
@@ -393,15 +398,18 @@ static struct raft_link *find_link(struct raft_links *links, u64 id)
 
 static void refuse_sealed(struct raft_link *link, enum raft_wire_error err)
 {
-	/* After a restart without AES-GCM, peers use it for a moment.  Their key is right. */
+	/*
+	 * RAFT_WIRE_VERSION is not a key error: if this node restarts without AES-GCM, its peers
+	 * briefly continue to use that cipher.
+	 */
 	link->keys_refused += err != RAFT_WIRE_VERSION;
 	link->keys_replayed += err == RAFT_WIRE_COPY;
 	refuse(link, RAFT_DROP_WIRE, err);
 }
 
 /*
- * Nothing is done for a datagram that is not authentic.  No honest packet has one with a
- * wrong tag, so the rest of such a packet is dropped: it costs its sender more than us.
+ * Authenticate the current datagram before acting on it.  A genuine packet never contains a bad
+ * tag, so a bad tag discards the rest of the packet.  This limits the work that a forger can cause.
  */
 static bool open_datagram(struct raft_net_rx *rx, struct raft_link *link)
 {
@@ -426,7 +434,7 @@ static noinline bool probe_is_fresh(struct raft_link *link, const struct raft_fr
 	return false;
 }
 
-/* The group for which a message is whole, else NULL. */
+/* Process the current datagram.  Returns its group if a message is ready, else NULL. */
 static struct raft_link *take_datagram(struct raft_endpoint *ep)
 {
 	struct raft_net_rx *rx = &ep->rx;
@@ -485,7 +493,7 @@ static void end_sock(struct raft_net_rx *rx, struct raft_net_in *in, bool more)
 	rx->family++;
 }
 
-/* False if no socket has one, or each has given its budget. */
+/* Refill the receive buffer.  Returns false once every socket is empty or has used its budget. */
 static bool next_packets(struct raft_endpoint *ep, struct raft_net_in *in)
 {
 	struct raft_net_rx *rx = &ep->rx;
@@ -516,8 +524,8 @@ static bool next_packets(struct raft_endpoint *ep, struct raft_net_in *in)
 }
 
 /*
- * A packet has RAFT_FRAG_PACKED datagrams at most, one after the other, but for what is too
- * short to be one.  An empty packet counts as a bad one.
+ * Parse the next datagram into @ep->rx.frag, skipping malformed ones.  A packet holds up to
+ * RAFT_FRAG_PACKED datagrams back to back.  An empty packet counts as a malformed datagram.
  */
 static bool next_datagram(struct raft_endpoint *ep, struct raft_net_in *in)
 {
@@ -539,7 +547,7 @@ static bool next_datagram(struct raft_endpoint *ep, struct raft_net_in *in)
 	return true;
 }
 
-/* The owner has handled the last message. */
+/* Release the previous message, which the owner has now handled. */
 static void end_message(struct raft_net_rx *rx, struct raft_link *link)
 {
 	put_payloads(rx->entries, rx->msg.n_entries);
@@ -549,14 +557,14 @@ static void end_message(struct raft_net_rx *rx, struct raft_link *link)
 }
 
 /**
- * raft_net_receive - take the next message that has come
+ * raft_net_receive - get the next incoming message
  * @ep: the endpoint
- * @in: zeroed but for its budget before the first message, and not changed until there is
- *	no further one
+ * @in: the iterator.  Zero it and set its budget before the first call, then leave it unchanged
+ *	until this function returns false
  *
- * Also answers nodes that ask for fragments of a message, or wait to be asked.
+ * Also answers the peers' retransmission requests and polls.
  *
- * Return: true with a message; false if no socket has a further one, or the budget is spent.
+ * Return: true if @in holds a message; false once every socket is empty or has used its budget.
  */
 bool raft_net_receive(struct raft_endpoint *ep, struct raft_net_in *in)
 {

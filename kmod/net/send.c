@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * send.c - from messages of a core to datagrams.
+ * send.c - sending the core's messages as datagrams.
  *
- * Runs in the owner thread with buffers made beforehand: it allocates nothing and waits for
- * nothing.  A message that cannot be sent is lost, as if the network had lost it; the core
- * sends again.
+ * Runs in the owner thread with preallocated buffers, and never allocates or sleeps.  A message
+ * that cannot be sent is dropped, and the core retransmits as after any packet loss.
  *
- * A leader tells the others of each commit.  Under load the next entries do that as well, a
- * moment later.  So while entries follow commits closely, a message that only tells of a commit (a
- * commit notification) is deferred for up to NOTIFY_DELAY_NS, and left out if another one with that
- * commit index goes to the same node.  The core says which message is one (raft_msg.lazy).  To all
- * others it is as if the network had delayed it, or lost it.
+ * A leader announces each commit to its followers.  Under load, the next APPEND carries the same
+ * commit index a moment later.  So while entries closely follow commits, a message that only
+ * announces a commit (a commit notification) is deferred for up to NOTIFY_DELAY_NS.  It is dropped
+ * if another message takes that commit index to the peer first.  The core marks such messages with
+ * raft_msg.lazy.  To the protocol, this looks like ordinary network delay or loss.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -22,7 +21,7 @@
 #include "internal.h"
 #include "trace.h"
 
-#define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* and no more than a quarter heartbeat */
+#define NOTIFY_DELAY_NS	(2 * NSEC_PER_MSEC)	/* capped at 1/4 of the heartbeat interval */
 /* If entries follow a commit within this time, they are expected after the next commit, too. */
 #define NOTIFY_CLOSE_NS	(NOTIFY_DELAY_NS / 4)
 
@@ -30,7 +29,7 @@
  * raft_net_lost - count a message that is not sent
  * @link: the group
  * @why: enum raft_drop
- * @detail: as @why has it
+ * @detail: value for the tracepoint; its meaning depends on @why
  */
 void raft_net_lost(struct raft_link *link, u32 why, u32 detail)
 {
@@ -38,7 +37,7 @@ void raft_net_lost(struct raft_link *link, u32 why, u32 detail)
 	trace_raft_drop(link->name, link->node_id, why, detail);
 }
 
-/* The path to a node is not as it must be. */
+/* Warn that the path MTU to @peer is too small. */
 void raft_send_warn_path(struct raft_link *link,
 			 const struct raft_net_peer *peer)
 {
@@ -47,7 +46,7 @@ void raft_send_warn_path(struct raft_link *link,
 				link->name, peer->id, RAFT_DATAGRAM_MAX);
 }
 
-/* A datagram did not leave; @err is a negative errno. */
+/* Record that sending a datagram failed with the negative errno @err. */
 void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 		       int err)
 {
@@ -56,7 +55,7 @@ void raft_send_refused(struct raft_link *link, const struct raft_net_peer *peer,
 	raft_net_lost(link, RAFT_DROP_SEND, -err);
 }
 
-/* One small datagram, at once.  Returns 0 or a negative errno. */
+/* Send one control datagram immediately, without coalescing.  Returns 0 or a negative errno. */
 static int send_frag(struct raft_link *link, const struct raft_net_peer *peer,
 		     const struct raft_frag_out *frag, struct sockaddr_storage *addr, int addr_len)
 {
@@ -75,7 +74,7 @@ static int send_frag(struct raft_link *link, const struct raft_net_peer *peer,
 				  len, RAFT_SEND_CONTROL);
 }
 
-/* Asks a node for the missing fragments of its message; @ask has @len bytes. */
+/* Ask @peer to retransmit the missing fragments of its message.  @ask has @len bytes. */
 void raft_send_ask(struct raft_link *link, const struct raft_net_peer *peer,
 		   struct sockaddr_storage *addr, int addr_len,
 		   const struct raft_wire_ask *ask, u32 len)
@@ -114,7 +113,10 @@ static noinline void continue_long(struct raft_link *link, struct raft_net_peer 
 	link->long_due = min(link->long_due, frags->state.queue.due);
 }
 
-/* Continue with the long messages to a node: it spoke, one was queued, or their timer fired. */
+/*
+ * Continue sending the long messages queued for @peer.  Called when a datagram arrives from the
+ * peer, a message is queued, or the timer expires.
+ */
 void raft_send_long(struct raft_link *link, struct raft_net_peer *peer)
 {
 	if (peer->frags && (peer->frags->state.queue.n || peer->frags->state.lent))
@@ -163,7 +165,7 @@ static void queue_long(struct raft_link *link, struct raft_net_peer *peer,
 	raft_send_long(link, peer);
 }
 
-/* With what other groups have for the same node: a heartbeat, a vote, an answer. */
+/* Queue a control message, to share a packet with other groups' messages to the same address. */
 static void dest(struct raft_link *link, struct raft_net_peer *peer,
 		 const struct raft_frag_burst *b)
 {
@@ -178,8 +180,8 @@ static void dest(struct raft_link *link, struct raft_net_peer *peer,
 }
 
 /*
- * An empty APPEND must not overtake the entries that it follows.  The peer would refuse it, and
- * the leader would send them all again, into a queue that is long already.
+ * May @m overtake bulk data?  An empty APPEND must not overtake earlier entries: the peer would
+ * reject it, and the leader would resend all those entries into an already long queue.
  */
 static bool is_control(const struct raft_msg *m)
 {
@@ -194,8 +196,8 @@ static void point_at(struct raft_frag_burst *b, const struct raft_encoded *enc)
 }
 
 /*
- * Remember a message of several fragments, and limit @b to its first burst.  Without memory the
- * message is sent all the same, but lost fragments cannot be retransmitted.
+ * Keep a fragmented message for retransmission, and limit @b to its first burst.  Without a buffer,
+ * the message is still sent, but lost fragments cannot be retransmitted.
  */
 static void keep_short(struct raft_link *link, struct raft_net_peer *peer, const struct raft_msg *m,
 		       const struct raft_encoded *enc, struct raft_frag_burst *b)
@@ -236,8 +238,8 @@ static void send_short(struct raft_link *link, struct raft_net_peer *peer,
 }
 
 /*
- * Answer an @ask with the missing fragments of a short message.  If its entries have left the
- * memory, or are not those that this node sent as a leader, nothing is sent: the core retransmits.
+ * Retransmit the fragments of a short message that @ask reports missing.  If the message's entries
+ * have since been evicted or replaced, send nothing and leave the retransmission to the core.
  */
 void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 		     const struct raft_frag *ask, u64 now)
@@ -264,7 +266,7 @@ void raft_send_again(struct raft_link *link, struct raft_net_peer *peer,
 	raft_gso_send(link, peer, &b, false);
 }
 
-/* Of @m only its receiver and its number are read, not its entries. */
+/* Send @enc, the encoded form of @m.  The entries of @m are not accessed. */
 void raft_send_encoded(struct raft_link *link, const struct raft_msg *m,
 		       const struct raft_encoded *enc)
 {
@@ -296,15 +298,16 @@ void raft_send_beacons(struct raft_link *link, u16 members)
 }
 
 /**
- * raft_net_send_to - send a message of the shell's own to an address
+ * raft_net_send_to - send a message to an explicit address
  * @link: the group
  * @m: the message; its sender is filled in
- * @e: its only entry, or NULL
- * @command: bytes of @e
- * @addr: where to
+ * @e: the message's only entry, or NULL
+ * @command: the data of @e
+ * @addr: destination address
  * @addr_len: bytes of @addr
  *
- * For what is said before the nodes know each other.  It fits into a datagram.
+ * Used for joins, address probes and members that have moved.  The message must fit into one
+ * datagram.
  */
 void raft_net_send_to(struct raft_link *link, struct raft_msg *m,
 		      const struct raft_entry *e, const void *command,
@@ -357,8 +360,8 @@ static void send_or_lose(struct raft_link *link, const struct raft_msg *m,
 /**
  * raft_net_send_chunk - send a SNAPSHOT message
  * @link: the group
- * @m: the message, perhaps of an earlier update
- * @payload: its chunk of the snapshot, NULL if it only asks
+ * @m: the message, which may come from an earlier step of the core
+ * @payload: the snapshot chunk, or NULL for a progress query
  */
 void raft_net_send_chunk(struct raft_link *link, const struct raft_msg *m,
 			 struct raft_payload *payload)
@@ -394,7 +397,7 @@ void raft_commit_notify_told(struct raft_net_peer *peer, const struct raft_msg *
 	}
 }
 
-/* The core was not stepped since it made the message, unless that has no entries. */
+/* If @m has entries, the core must not have been stepped since it produced @m. */
 static void send_msg(struct raft_link *link, const struct raft_msg *m)
 {
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, m->to);
@@ -431,8 +434,8 @@ static void send_notify(struct raft_link *link, struct raft_net_peer *peer)
 }
 
 /*
- * Send a commit notification, or defer it if more entries are expected.  It then replaces an older
- * one, whose deadline stands, so that none waits for ever.
+ * Send a commit notification, or defer it if more entries are expected.  A notification that
+ * replaces a deferred one inherits its deadline, which bounds the delay.
  */
 static void notify_commit(struct raft_link *link, const struct raft_msg *m)
 {
@@ -454,7 +457,7 @@ static void notify_commit(struct raft_link *link, const struct raft_msg *m)
 		send_notify(link, peer);
 }
 
-/* Sends all notices. */
+/* Send all deferred commit notifications. */
 void raft_commit_notify_flush(struct raft_link *link)
 {
 	u32 i;
@@ -464,7 +467,7 @@ void raft_commit_notify_flush(struct raft_link *link)
 	link->notify_due = U64_MAX;
 }
 
-/* Sends the notices that have waited long enough. */
+/* Send the deferred commit notifications that are due. */
 void raft_commit_notify_pass(struct raft_link *link, u64 now)
 {
 	u32 i;
@@ -485,7 +488,7 @@ void raft_commit_notify_pass(struct raft_link *link, u64 now)
 	}
 }
 
-/* A reader there waits until what he may read is known to be committed. */
+/* A reader on node @id waits for its read index to commit, so stop deferring the notification. */
 static void tell_reader(struct raft_link *link, u32 id)
 {
 	struct raft_net_peer *peer = raft_net_peer_find(&link->peers, id);
@@ -507,13 +510,13 @@ static void send_entries(struct raft_link *link, const struct raft_update *up)
 /**
  * raft_net_send - send the messages of an update
  * @link: the group
- * @up: what the last step asked for; the core was not stepped since
+ * @up: the output of the core's most recent step
  *
- * Votes, heartbeats and answers go before messages with entries: what is urgent must not wait
- * for what is long.  Any network may reorder messages, so the core bears it.
- * An empty APPEND overtakes nothing here: no update has one after entries for the same peer.
+ * Votes, heartbeats and replies are urgent, so they are sent before messages with entries.  The
+ * core tolerates reordering.  An empty APPEND cannot overtake entries here, because it never
+ * follows entries for the same peer within an update.
  *
- * Chunks of a snapshot are left out: their bytes are on a disk, see raft_net_send_chunk().
+ * Snapshot chunks are skipped, as they must first be read from disk; see raft_net_send_chunk().
  */
 void raft_net_send(struct raft_link *link, const struct raft_update *up)
 {

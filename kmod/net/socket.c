@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * socket.c - UDP sockets in the kernel, and the endpoints made of them.
+ * socket.c - endpoints and their kernel UDP sockets.
  *
- * Owns the sockets of an endpoint.  They are ordinary ones, whose sk_data_ready wakes the owner
- * thread, which drains them (sunrpc's svcsock.c is the model).  That gives a bounded queue and
- * checksums for free, and the interface has been the same for years.  A kernel socket does not
- * hold its namespace: the exit of the namespace stops the groups, and with the last of them
- * goes the endpoint.
+ * These are ordinary sockets, as in sunrpc's svcsock.c: sk_data_ready wakes the owner thread, which
+ * drains them.  That provides a bounded queue and checksums through a stable interface.  A kernel
+ * socket holds no reference to its namespace.  Instead, the namespace's exit stops its groups, and
+ * the endpoint is freed with the last group.
  *
- * Only the owner thread sends and receives, and it never waits there.  Sockets are opened by
+ * Only the owner thread sends and receives, always without blocking.  Sockets are opened by
  * processes and workers.
  */
 #include <linux/in.h>
@@ -44,7 +43,7 @@ static void sock_data_ready(struct sock *sk)
 	read_unlock_bh(&sk->sk_callback_lock);
 }
 
-/* The wildcard: the port identifies us, the address may come and go. */
+/* Bind to the wildcard address, because local addresses may come and go. */
 static int sock_bind(struct socket *sock, enum raft_family family, u16 port)
 {
 	struct sockaddr_in6 in6 = {
@@ -64,7 +63,7 @@ static int sock_bind(struct socket *sock, enum raft_family family, u16 port)
 	return raft_kernel_bind(sock, &in6, sizeof(in6));
 }
 
-/* There is no setter for the kernel's own sockets (svcsock.c does it so too). */
+/* The kernel has no helper for SO_SNDBUF, so set the fields directly, as svcsock.c does. */
 static void sock_set_sndbuf(struct sock *sk)
 {
 	lock_sock(sk);
@@ -74,8 +73,8 @@ static void sock_set_sndbuf(struct sock *sk)
 }
 
 /*
- * What does not fit the path is refused with EMSGSIZE, here or, by what an ICMP
- * message taught the route, later.  IP never cuts it: with one fragment all would be lost.
+ * Disable IP fragmentation, where one lost fragment loses the whole packet.  Sending fails with
+ * EMSGSIZE if a packet exceeds the device's MTU, or a path MTU learned from ICMP.
  */
 static void sock_set_no_fragments(struct sock *sk)
 {
@@ -87,8 +86,8 @@ static void sock_set_no_fragments(struct sock *sk)
 }
 
 /*
- * Not a temporary address, which is another one each day: firewalls may know members by
- * their addresses.
+ * Avoid temporary IPv6 source addresses.  They change daily, and firewalls may identify members by
+ * address.
  */
 static void sock_set_public(struct sock *sk)
 {
@@ -98,7 +97,7 @@ static void sock_set_public(struct sock *sk)
 #endif
 }
 
-/* Packets of one sender that come in a row are taken in one call.  Without it all works, too. */
+/* Receive a sender's consecutive packets in one call.  GRO is optional, so ignore errors. */
 static void sock_set_gro(struct socket *sock)
 {
 	int on = 1;
@@ -122,9 +121,9 @@ static void sock_create_work(struct work_struct *work)
 }
 
 /*
- * A socket stays in the control group of the thread that makes it, whose filters
- * and limits are for raftctl, not for the group.  A kernel thread is in none.
- * What else is done to a socket needs the rights of the caller: bind() does.
+ * Create the socket in a kernel thread.  A socket inherits its creator's cgroup, and the filters
+ * and limits of raftctl's cgroup must not apply to the group.  The remaining setup stays in the
+ * calling process, so that bind() checks the caller's privileges.
  */
 static int sock_create_outside(struct net *net, int family,
 			       struct socket **sock)
@@ -158,7 +157,7 @@ static int sock_open(struct raft_endpoint *ep, enum raft_family family)
 	/* The owner must not wait for memory to be reclaimed. */
 	sk->sk_allocation = GFP_ATOMIC;
 	raft_sk_no_task_frag(sk);
-	sock_set_rcvbuf(sk, RAFT_RCVBUF / 2);	/* which doubles it */
+	sock_set_rcvbuf(sk, RAFT_RCVBUF / 2);	/* the kernel doubles the value */
 	sock_set_sndbuf(sk);
 	sock_set_no_fragments(sk);
 	sock_set_public(sk);
@@ -176,12 +175,12 @@ static int sock_open(struct raft_endpoint *ep, enum raft_family family)
 	write_unlock_bh(&sk->sk_callback_lock);
 	/* Pairs with smp_load_acquire() in endpoint_sock(). */
 	smp_store_release(&s->sock, sock);
-	/* What came before the callback was ours. */
+	/* Packets may have arrived before the callback was installed. */
 	raft_thread_wake(ep->thread);
 	return 0;
 }
 
-/* No callback runs, and none comes, after this. */
+/* Remove the callback.  On return, the socket can no longer wake the owner. */
 static void sock_quiet(struct raft_sock *s)
 {
 	struct sock *sk;
@@ -197,14 +196,14 @@ static void sock_quiet(struct raft_sock *s)
 }
 
 /**
- * raft_endpoint_new - make an endpoint without sockets
+ * raft_endpoint_new - allocate an endpoint, without opening its sockets
  * @net: network namespace
  * @port: UDP port in host byte order
- * @thread: woken when something comes
- * @links: the groups that it serves
+ * @thread: the thread to wake when a packet arrives
+ * @links: the groups that @thread serves
  *
  * Context: may sleep.
- * Return: the endpoint, NULL without memory.
+ * Return: the endpoint, or NULL if out of memory.
  */
 struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 					struct raft_thread *thread,
@@ -229,9 +228,9 @@ struct raft_endpoint *raft_endpoint_new(struct net *net, u16 port,
 }
 
 /**
- * raft_endpoint_open - open the sockets that are needed and not there
- * @ep: the endpoint, whose thread runs
- * @families: bit n: a socket of enum raft_family n is needed
+ * raft_endpoint_open - open any missing sockets
+ * @ep: the endpoint; its thread must be running
+ * @families: bitmask of the required sockets, by enum raft_family
  *
  * Context: may sleep.
  * Return: 0; -EADDRINUSE if another program has the port; -EAFNOSUPPORT without IPv6; other
@@ -250,10 +249,10 @@ int raft_endpoint_open(struct raft_endpoint *ep, u32 families)
 }
 
 /**
- * raft_endpoint_quiet - wake the thread no more
- * @ep: the endpoint; nobody opens a socket of it any more
+ * raft_endpoint_quiet - stop the sockets from waking the owner thread
+ * @ep: the endpoint; raft_endpoint_open() must not be called any more
  *
- * Context: may sleep; before the thread ends.
+ * Context: may sleep.  Call before stopping the thread.
  */
 void raft_endpoint_quiet(struct raft_endpoint *ep)
 {
@@ -265,7 +264,7 @@ void raft_endpoint_quiet(struct raft_endpoint *ep)
 
 /**
  * raft_endpoint_free - close the sockets and free an endpoint
- * @ep: the endpoint, quiet; its thread has ended
+ * @ep: the endpoint, after raft_endpoint_quiet(); its thread must have exited
  *
  * Context: may sleep.
  */
@@ -289,14 +288,7 @@ static struct socket *endpoint_sock(struct raft_endpoint *ep,
 	return smp_load_acquire(&ep->socks[family].sock);
 }
 
-/**
- * raft_endpoint_has - are the sockets there?
- * @ep: the endpoint
- * @families: bit n: that of enum raft_family n
- *
- * Context: any.
- * Return: true if so.
- */
+/* Is a socket open for each enum raft_family in the bitmask @families?  Any context. */
 bool raft_endpoint_has(struct raft_endpoint *ep, u32 families)
 {
 	int i;
@@ -308,8 +300,8 @@ bool raft_endpoint_has(struct raft_endpoint *ep, u32 families)
 }
 
 /*
- * Small messages go ahead of bulk data in queues on the way: a heartbeat that waits there costs
- * an election.  Only the owner sends, so the socket may be set up for the next datagram.
+ * Give control messages priority over bulk data in network queues, because a delayed heartbeat can
+ * cause an election.  Only the owner sends, so it can safely change the socket for each datagram.
  */
 static void sock_set_class(struct raft_sock *s, struct sock *sk, bool control)
 {
@@ -339,16 +331,19 @@ static void msg_add_control(struct msghdr *msg, int level, int type, const void 
 	msg->msg_controllen += CMSG_SPACE(len);
 }
 
-/* The number of gates on this machine.  Floating addresses exist only behind a gate. */
+/*
+ * The number of gates (packet filters for floating IP addresses) on this machine.  Without a gate,
+ * there is no floating address.
+ */
 static atomic_t floating;
 
-/* A gate is installed (@change is 1) or removed (-1).  Any context. */
+/* Count a gate that was installed (@change is 1) or removed (-1).  Any context. */
 void raft_net_count_floating(int change)
 {
 	atomic_add(change, &floating);
 }
 
-/* Has a group sent @skb?  Any context. */
+/* Was @skb sent from one of this module's sockets?  Any context. */
 bool raft_net_is_sender(const struct sk_buff *skb)
 {
 	return skb->sk && sk_fullsock(skb->sk) &&
@@ -356,8 +351,8 @@ bool raft_net_is_sender(const struct sk_buff *skb)
 }
 
 /*
- * IPv4 may choose a floating address as the source, which the peers' firewalls do not know.  So
- * name the node's own address.  IPv6 avoids floating addresses, because they are deprecated.
+ * Send from the node's configured address.  IPv4 might otherwise choose a floating address, which
+ * the peers' firewalls do not know.  IPv6 avoids floating addresses, as they are marked deprecated.
  */
 static int send_from_own(const struct raft_link *link, struct socket *sock, struct msghdr *msg,
 			 struct kvec *vec, size_t n, size_t len)
@@ -369,7 +364,10 @@ static int send_from_own(const struct raft_link *link, struct socket *sock, stru
 	memcpy(&info.ipi_spec_dst, link->listen->addr, sizeof(info.ipi_spec_dst));
 	msg_add_control(&pinned, SOL_IP, IP_PKTINFO, &info, sizeof(info));
 	ret = kernel_sendmsg(sock, &pinned, vec, n, len);
-	/* Behind NAT the machine does not have that address.  The gate drops a wrong source. */
+	/*
+	 * Behind NAT, the configured address is not local, so let routing choose the source.  The
+	 * gate drops the packet if the choice is wrong.
+	 */
 	if (ret == -ENETUNREACH || ret == -EINVAL)
 		ret = kernel_sendmsg(sock, msg, vec, n, len);
 	return ret;
@@ -391,11 +389,11 @@ static void msg_vary_hop_limit(struct raft_endpoint *ep, struct msghdr *msg,
 }
 
 /*
- * Sends @len bytes, up to 64 KiB.  More than RAFT_DATAGRAM_MAX leave in datagrams of that
- * length, of which the last may be shorter.  @flags are RAFT_SEND_*.
+ * Send @len bytes, at most 64 KiB.  GSO splits more than RAFT_DATAGRAM_MAX bytes into datagrams of
+ * that size and a remainder.  @flags are RAFT_SEND_*.
  *
- * Returns 0, -EAFNOSUPPORT without a socket of that family, or what the network said: then
- * they are lost.  -EINVAL, -EIO and -EMSGSIZE tell that datagrams have to leave one by one.
+ * Returns 0, -EAFNOSUPPORT if the address family has no socket, or the error of sendmsg().  After
+ * -EINVAL, -EIO or -EMSGSIZE, the caller should retry without GSO.
  */
 int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *addr,
 		       int addr_len, struct kvec *vec, size_t n, size_t len,
@@ -432,8 +430,8 @@ int raft_endpoint_send(const struct raft_link *link, struct sockaddr_storage *ad
 }
 
 /*
- * With @forget only the device limits the length of datagrams, not what the route remembers.
- * They are not cut in any case.  Of IPv6 a path always carries what is sent here.
+ * While @forget is set, ignore the cached path MTU, so that only the device's MTU applies.  IP
+ * fragmentation stays off.  IPv6 needs none of this, because the datagrams fit its minimum MTU.
  */
 void raft_endpoint_forget_path(struct raft_endpoint *ep, bool forget)
 {
@@ -467,15 +465,15 @@ static int sock_recv(struct socket *sock, struct raft_net_rx *rx)
 }
 
 /*
- * Takes one packet, or several that the network has merged, from the socket of @rx->family.  Fills
- * @rx->buf, @rx->segment and the sender.  Returns the bytes, or -EAGAIN if there is no packet or
- * no such socket.  Other errors concern one packet, and the next may be taken.
+ * Receive one packet, or several merged by GRO, from the socket of @rx->family.  Fills in @rx->buf,
+ * @rx->segment and @rx->from.  Returns the length, or -EAGAIN if the socket is empty or not open.
+ * Any other error affects only one packet, so the caller can continue.
  */
 int raft_endpoint_recv(struct raft_endpoint *ep, struct raft_net_rx *rx)
 {
 	struct socket *sock = endpoint_sock(ep, rx->family);
 
-	/* Each pass ends at an empty socket.  A packet that arrives now wakes the owner again. */
+	/* Fast path for an empty socket.  A packet that races with it wakes the owner again. */
 	if (!sock || raft_udp_is_empty(sock->sk))
 		return -EAGAIN;
 	return sock_recv(sock, rx);
