@@ -44,7 +44,10 @@ static bool may_be_needed(struct raft_link *link, const struct raft_net_peer *pe
 	       !heard_within(peer, now, 2 * timeout);
 }
 
-/* A member that has moved falls silent at its old address.  If it does not, there are two. */
+/*
+ * Raise an alarm if the original keeps sending too.  A member that has merely moved falls silent at
+ * its old address.
+ */
 static void note_sender(struct raft_link *link, struct raft_net_peer *peer,
 			const struct raft_net_rx *rx, u64 now)
 {

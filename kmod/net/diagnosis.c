@@ -3,8 +3,9 @@
  * diagnosis.c - finding out why a member that is running cannot take part.
  *
  * To the protocol, a wrong key, a wrong address and a one-way firewall all look like a dead node.
- * The datagrams that still arrive tell them apart.  Two more facts are known only at the other end,
- * and travel as hints in spare bits of heartbeats and their replies, which the core ignores.
+ * The datagrams that still arrive tell these cases apart.  Only the peer knows that it gets no
+ * replies, or that its disk is full.  These two hints travel in spare bits of heartbeats and their
+ * replies, which the core ignores.
  *
  * The result is only shown to the operator, and never affects the protocol.
  *
@@ -84,7 +85,7 @@ static bool ignores_requests(const struct raft_link *link, const struct raft_evi
 	return e->unanswered > 1 && now - e->asked_at > raft_link_timeout(link) / 2;
 }
 
-/* With these flags, a heartbeat reply uses the field for something else. */
+/* Does @m have a fitness field?  RAFT_MSG_WANTS and RAFT_MSG_REJECT reuse its space. */
 static bool has_fitness(const struct raft_msg *m)
 {
 	return m->type == RAFT_MSG_HEARTBEAT_RESP &&
@@ -120,7 +121,10 @@ const struct raft_msg *raft_diagnosis_sent(struct raft_link *link, struct raft_n
 	return hinted;
 }
 
-/* The first heartbeats after an outage also have the hint, until a reply has reached the leader. */
+/*
+ * Diagnose a leader that gets no replies from this node.  HINT_UNHEARD must persist for a while,
+ * because the first heartbeats after any outage also carry it.
+ */
 static void note_leader(struct raft_link *link, struct raft_net_peer *peer,
 			const struct raft_msg *m)
 {

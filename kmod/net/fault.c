@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fault.c - a network that loses, keeps back and copies messages: debug builds only.
+ * fault.c - dropping, delaying and duplicating messages, in debug builds only.
  *
- * Owns the rules of a group.  A rule acts at the sender, before there is a datagram.  Rules are
- * looked at in the order in which they were given, and the first that matches wins.  Runs in
- * the owner thread.  dev/fault.c has the words for it.
+ * Each group has a list of rules, which apply at the sender before fragmentation.  The oldest
+ * matching rule wins.  Runs in the owner thread.  dev/fault.c parses the commands.
  */
 #include <linux/list.h>
 #include <linux/mm.h>
@@ -19,11 +18,11 @@
 #define FAULT_RULES	64
 
 /**
- * struct fault_msg - a message that is kept back
- * @node: in the order of sending
+ * struct fault_msg - a message that a rule holds back
+ * @node: entry in fault_rule.held, in sending order
  * @m: the message without its entries
- * @enc: encoded, its head at @data, its payloads referenced
- * @data: see @enc
+ * @enc: the encoded message; holds references to its payloads
+ * @data: storage for @enc.head
  */
 struct fault_msg {
 	struct list_head node;
@@ -33,14 +32,14 @@ struct fault_msg {
 };
 
 /**
- * struct fault_rule - drop or hold
- * @node: in the order of the commands
- * @name: of a hold, "" for a drop
+ * struct fault_rule - a rule that drops or holds matching messages
+ * @node: entry in raft_faults.rules, oldest first
+ * @name: name of a hold rule, or "" for a drop rule
  * @type: enum raft_msg_type, 0 for any
  * @to: node id, 0 for any
- * @left: messages to match yet, U32_MAX for ever
- * @over: released: matches nothing any more
- * @held: messages that a hold has kept
+ * @left: number of messages still to match, or U32_MAX for no limit
+ * @over: the rule was released, and no longer matches
+ * @held: the messages held back
  */
 struct fault_rule {
 	struct list_head node;
@@ -54,10 +53,10 @@ struct fault_rule {
 
 /**
  * struct raft_faults - the faults of a group
- * @rules: struct fault_rule
- * @n_rules: how many
- * @down: nodes to which the link is down, 0 for a free place
- * @paused: the owner does nothing for the group
+ * @rules: list of struct fault_rule
+ * @n_rules: length of @rules
+ * @down: ids of the nodes to which all messages are dropped; 0 marks a free slot
+ * @paused: the group's owner thread is paused
  */
 struct raft_faults {
 	struct list_head rules;
@@ -66,7 +65,7 @@ struct raft_faults {
 	bool paused;
 };
 
-/* No faults.  May sleep. */
+/* Allocate an empty set of faults.  May sleep. */
 int raft_fault_init(struct raft_link *link)
 {
 	link->faults = kzalloc(sizeof(*link->faults), GFP_KERNEL);
@@ -90,7 +89,7 @@ static void rule_free(struct raft_faults *f, struct fault_rule *rule)
 	f->n_rules--;
 }
 
-/* Nobody uses the link any more.  May sleep. */
+/* Free the faults of a link that is no longer in use.  May sleep. */
 void raft_fault_free(struct raft_link *link)
 {
 	struct fault_rule *rule, *next;
@@ -103,7 +102,7 @@ void raft_fault_free(struct raft_link *link)
 	link->faults = NULL;
 }
 
-/* Where @id is among the links that are down; 0: a free place. */
+/* Return the slot of @id in @f->down, or NULL.  An @id of 0 finds a free slot. */
 static u32 *down_find(struct raft_faults *f, u32 id)
 {
 	u32 i;
@@ -121,7 +120,7 @@ static void keep_back(struct fault_rule *rule, const struct raft_msg *m,
 					 GFP_NOIO);
 
 	if (!msg)
-		return;		/* lost; a test that has no memory fails */
+		return;		/* the message is lost, so the test will fail */
 	msg->m = *m;
 	msg->enc = *enc;
 	memcpy(msg->data, enc->head, enc->head_len);
@@ -136,7 +135,7 @@ static void trace_dropped(const struct raft_link *link, const struct raft_msg *m
 	trace_raft_drop(link->name, link->node_id, RAFT_DROP_FAULT, m->type);
 }
 
-/* True if a message that leaves is lost or kept back. */
+/* Apply the rules to an outgoing message.  Returns true if it is dropped or held. */
 bool raft_fault_lost(struct raft_link *link, const struct raft_msg *m,
 		     const struct raft_encoded *enc)
 {
@@ -164,12 +163,12 @@ bool raft_fault_lost(struct raft_link *link, const struct raft_msg *m,
 }
 
 /**
- * raft_net_drop - lose the next messages, or keep them back
+ * raft_net_drop - add a rule that drops or holds outgoing messages
  * @link: the group
- * @name: to find those that are kept back, or "" to lose them
+ * @name: name under which to hold the messages, or "" to drop them
  * @type: enum raft_msg_type, 0 for any
  * @to: node id of the receiver, 0 for any
- * @count: how many, 0 for all
+ * @count: number of messages to match, or 0 for no limit
  *
  * Return: 0, -ENOSPC with too many rules, -ENOMEM.
  */
@@ -195,7 +194,7 @@ int raft_net_drop(struct raft_link *link, const char *name, u8 type, u32 to,
 }
 
 /**
- * raft_net_undrop - lose no more messages
+ * raft_net_undrop - remove all drop rules
  * @link: the group
  */
 void raft_net_undrop(struct raft_link *link)
@@ -208,14 +207,14 @@ void raft_net_undrop(struct raft_link *link)
 }
 
 /**
- * raft_net_release - send what was kept back
+ * raft_net_release - send the messages that a rule has held
  * @link: the group
- * @name: of the messages
- * @release: true: and keep no more back; false: again, after their release
+ * @name: name of the hold rule
+ * @release: true to end an active rule; false to resend the messages of a released rule
  *
- * Also over links that are down; rules do not see the messages a second time.
+ * The messages bypass all rules, and raft_net_cut().
  *
- * Return: 0, or -ENOENT without such messages.
+ * Return: 0, or -ENOENT if there is no such rule.
  */
 int raft_net_release(struct raft_link *link, const char *name, bool release)
 {
@@ -235,10 +234,10 @@ int raft_net_release(struct raft_link *link, const char *name, bool release)
 }
 
 /**
- * raft_net_cut - lose all messages to a node, before a rule sees them
+ * raft_net_cut - drop all messages to a node, before any rule applies
  * @link: the group
  * @id: node id, not 0; the node need not be a member yet
- * @cut: false: no more
+ * @cut: true to start dropping, false to stop
  *
  * Return: 0, or -ENOSPC with too many such nodes.
  */
@@ -253,32 +252,18 @@ int raft_net_cut(struct raft_link *link, u32 id, bool cut)
 	return place || !cut ? 0 : -ENOSPC;
 }
 
-/**
- * raft_net_pause - stop the thread of a group, or let it go on
- * @link: the group
- * @pause: true to stop it; its clock runs on
- */
+/* Pause or resume the group's owner thread.  The group's clock keeps running. */
 void raft_net_pause(struct raft_link *link, bool pause)
 {
 	link->faults->paused = pause;
 }
 
-/**
- * raft_net_paused - must the owner leave a group alone?
- * @link: the group
- *
- * Return: true if so.
- */
 bool raft_net_paused(const struct raft_link *link)
 {
 	return link->faults->paused;
 }
 
-/**
- * raft_net_show_faults - list the faults in force
- * @link: the group
- * @m: where to
- */
+/* Print the group's active faults to @m. */
 void raft_net_show_faults(struct raft_link *link, struct seq_file *m)
 {
 	struct raft_faults *f = link->faults;

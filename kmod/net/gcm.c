@@ -67,9 +67,9 @@ struct raft_gcm {
 };
 
 /*
- * Only synchronous transforms, so that the owner never waits for a crypto worker.  In older
+ * Allocate a synchronous transform, so that the owner never waits for a crypto worker.  In older
  * kernels, x86 wraps its driver in an asynchronous one for callers that cannot use SIMD.  A thread
- * always can, so it takes the internal driver.
+ * can always use SIMD, so @internal selects the unwrapped driver.
  */
 static struct crypto_aead *transform_alloc(const char *name, u32 internal)
 {
@@ -112,7 +112,7 @@ static struct crypto_aead *transform_find(void)
 	return NULL;
 }
 
-/* Provide a transform for the next peer.  The shared workqueue must wait for no disk. */
+/* Allocate a transform for the next peer.  Work on the shared workqueue must not wait for I/O. */
 static void spare_refill(struct work_struct *work)
 {
 	struct raft_gcm *g = container_of(work, struct raft_gcm, refill);
@@ -247,7 +247,10 @@ bool raft_gcm_seal(struct raft_gcm *g, struct raft_frame *frame, u32 size, u64 c
 	       gcm_crypt(g, &g->own, frame->bytes, size, count, true);
 }
 
-/* Until the worker has provided a transform, the peer's datagrams go on using the trial one. */
+/*
+ * Move the verified trial subkey to the peer's slot @s.  That needs a spare transform.  Until the
+ * worker provides one, the peer's datagrams keep using the trial transform.
+ */
 static void keep_trial(struct raft_gcm *g, struct subkey *s)
 {
 	s->tfm = s->tfm ?: xchg(&g->spare, NULL);

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * group_mismatch.c - a member that speaks of a group which is not here.
+ * group_mismatch.c - detecting a member that uses a different group id.
  *
- * Two files of one group with different identities make two groups that never find a majority,
- * and each of them refuses what comes from the other.  The operator is told of a member that
- * does so for some time and is not heard otherwise: as a question, for that member may have
- * another group as well.
+ * If the configuration files of two nodes disagree on the group id, each node drops the other's
+ * datagrams, and the group may never reach a quorum.  So warn about a member that keeps sending an
+ * unknown group id and is otherwise silent.  This is only a hint, because the member's machine may
+ * really run a second group.
  *
- * Owns what is known of that in each struct raft_net_peer.  Runs in the owner thread.  Looks at
- * all groups of the endpoint, so not at each datagram.
+ * Runs in the owner thread.  The check walks all groups of the endpoint, so it is rate-limited.
  */
 #include <linux/ktime.h>
 #include <linux/string.h>
 
 #include "internal.h"
 
-#define LOOK_NS		(50 * NSEC_PER_MSEC)	/* between two looks */
-#define TIMEOUTS	3	/* election timeouts that it has to last */
+#define LOOK_NS		(50 * NSEC_PER_MSEC)	/* minimum time between two checks */
+#define TIMEOUTS	3	/* election timeouts that a mismatch must last */
 
-/* A follower hears its leader only, and misses nobody. */
+/* Does this node expect messages from all members?  A follower hears only from its leader. */
 static bool hears_all(const struct raft_link *link)
 {
 	return !link->st->leader || link->st->role == RAFT_LEADER;
@@ -55,7 +54,7 @@ static void note_group(struct raft_link *link, u32 from, u64 group, u64 now)
 				link->group_id);
 }
 
-/* The datagram in @ep->rx is of node @from and of a group that is not here. */
+/* Handle the datagram in @ep->rx, which node @from has sent to the unknown group @group. */
 void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
 {
 	struct raft_link *link;
@@ -71,7 +70,7 @@ void raft_group_mismatch_came(struct raft_endpoint *ep, u32 from, u64 group)
 			note_group(link, from, group, now);
 }
 
-/* The member speaks of our group. */
+/* Forget any group id mismatch recorded for @peer. */
 void raft_group_mismatch_over(struct raft_net_peer *peer)
 {
 	peer->other_group = 0;
@@ -79,15 +78,15 @@ void raft_group_mismatch_over(struct raft_net_peer *peer)
 }
 
 /**
- * raft_group_mismatch_id - the group that a member speaks of instead of ours
+ * raft_group_mismatch_id - get the group id that a member uses instead of ours
  * @link: the group; @link->st is its status
  * @peer: the member
  *
- * Return: the identity of that group, 0 if there is none.
+ * Return: the member's group id, or 0 if there is no mismatch.
  */
 u64 raft_group_mismatch_id(const struct raft_link *link, struct raft_net_peer *peer)
 {
-	/* While this node follows nothing would tell that the mismatch has ended. */
+	/* A follower would never notice that the mismatch has ended. */
 	if (!hears_all(link))
 		raft_group_mismatch_over(peer);
 	return peer->other_group;

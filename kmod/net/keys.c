@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * keys.c - the keys of a group, and the datagrams that they seal.
+ * keys.c - a group's keys, and sealing (encrypting) and opening (decrypting) datagrams.
  *
- * Owns the secrets, the counts of what was sealed and what is known of copies.  The first
- * key seals what this node sends, and each is accepted.  A group without keys sends plain
- * datagrams and takes no others.  The owner thread seals and opens, so there is no lock.
+ * This file manages the secrets, the send counters and the replay windows.  The first key seals
+ * outgoing datagrams, and incoming datagrams may use any key.  A group without keys sends and
+ * accepts only plaintext.  Only the owner thread seals and opens, so no lock is needed.
  *
- * Before the tag of a datagram is right, nothing is allocated, sent or remembered for it but
- * counters and the id of its key: anybody can send one.
+ * Anyone can send a datagram.  Until its authentication tag is verified, it therefore causes no
+ * allocation and no reply, and affects only statistics and diagnostics.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -30,7 +30,7 @@ static bool is_known(const struct raft_keys *ks, u32 id)
 	return false;
 }
 
-/* -EINVAL: it cannot be a key, or is there already. */
+/* Append a key to @ks.  Returns -EINVAL if the key is malformed or a duplicate. */
 static int add_key(struct raft_keys *ks, const struct raft_ioc_key *from)
 {
 	bool none = from->flags & RAFT_KEY_NONE;
@@ -76,14 +76,14 @@ static int fill_keys(struct raft_keys *ks, const struct raft_ioc_key *key, u32 n
 }
 
 /**
- * raft_keys_new - make the keys of a group
- * @keys: set to them; NULL after an error, and with @n 0: the group has none
- * @key: from user space; the caller wipes them
- * @n: at most RAFT_KEYS_MAX
+ * raft_keys_new - validate keys from user space, and build a key set from them
+ * @keys: out: the key set; NULL on error, or if @n is 0
+ * @key: array of keys; the caller must wipe it
+ * @n: number of keys, at most RAFT_KEYS_MAX
  *
  * Context: process, may sleep.
- * Return: 0; -EINVAL: one is no key, or comes twice; -EOPNOTSUPP: this kernel has no cipher
- *	for them; -ENOMEM; -ERESTARTSYS.
+ * Return: 0; -EINVAL if a key is malformed or a duplicate; -EOPNOTSUPP if the kernel lacks the
+ *	cipher; -ENOMEM; -ERESTARTSYS.
  */
 int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n)
 {
@@ -106,7 +106,7 @@ int raft_keys_new(struct raft_keys **keys, const struct raft_ioc_key *key, u32 n
 
 /**
  * raft_keys_free - wipe keys and free them
- * @keys: nobody uses them any more; may be NULL
+ * @keys: a key set that is no longer in use, or NULL
  *
  * Context: may sleep.
  */
@@ -125,15 +125,16 @@ static bool is_sealing(const struct raft_link *link)
 	return link->keys && link->keys->key[0].id;
 }
 
-/* Bytes of a message that a datagram of this node has. */
+/* Return how many bytes of a message fit into one outgoing datagram. */
 u32 raft_keys_frag_size(const struct raft_link *link)
 {
 	return is_sealing(link) ? RAFT_FRAG_SEALED : RAFT_FRAG_DATA;
 }
 
 /*
- * @link->keys has changed.  The offer of AES-GCM is part of the counters, which must never fall.
- * So a link keeps its transforms for good, whatever keys follow.
+ * Call after changing @link->keys.  AES-GCM support is announced by a high bit of the send
+ * counters, which must never decrease.  A link therefore keeps its transforms across all later key
+ * changes.
  */
 void raft_keys_installed(struct raft_link *link)
 {
@@ -157,7 +158,10 @@ static u64 next_count(struct raft_link *link, bool bulk)
 	return count | (bulk ? RAFT_SEAL_BULK : 0);
 }
 
-/* A silent peer may have restarted with an older module, which must hear its leader in time. */
+/*
+ * Is it safe to send AES-GCM to @peer?  Its offer expires quickly: a silent peer may have restarted
+ * with an older module, and must be able to decrypt a heartbeat before its election timeout.
+ */
 static bool opens_gcm(const struct raft_link *link, const struct raft_net_peer *peer)
 {
 	return link->gcm && peer && peer->offers_gcm &&
@@ -174,8 +178,9 @@ static u32 salted_frame(const struct raft_keys *ks, struct raft_frame *frame,
 }
 
 /*
- * Seal a datagram into @frame.  Returns its bytes, or 0 if the group sends plain datagrams.  @peer
- * is NULL if the receiver may not be the member with that id.  @bulk: many others may overtake it.
+ * Seal @frag into @frame.  Returns the sealed length, or 0 if the group sends plaintext.  Pass a
+ * NULL @peer if the receiver's identity is uncertain.  @bulk selects a separate counter for bulk
+ * data, which many control messages may overtake.
  */
 u32 raft_keys_seal(struct raft_link *link, const struct raft_net_peer *peer,
 		   struct raft_frame *frame, const struct raft_frag_out *frag, bool bulk)
@@ -224,8 +229,8 @@ static enum raft_wire_error refuse_foreign(struct raft_link *link, u32 id)
 }
 
 /*
- * Opens the datagram at @buf; its data may move.  Its sender is who it says, or another
- * node with the key, if there is one.
+ * Authenticate and decrypt the datagram @f at @buf.  @f->data may move.  For a sealed datagram,
+ * success proves that the sender has the key, but not which node it is.
  */
 enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft_frag *f)
 {
@@ -234,7 +239,7 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft
 	const struct raft_key *key;
 	u32 id = 0;
 
-	/* Most groups: no key here, and none there. */
+	/* The common case: neither side uses a key. */
 	if (!sealed && !link->keys)
 		return RAFT_WIRE_OK;
 	if (sealed)
@@ -246,16 +251,16 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft
 	if (!sealed)
 		return RAFT_WIRE_OK;
 	/*
-	 * What this node said itself, and somebody recorded, is no other node with its id.  Only
-	 * another one answers this id.
+	 * A replay of this node's own datagram must not look like a second node with the same id.
+	 * The exception is a datagram addressed to this id, which only such a second node sends.
 	 */
 	if (f->from == link->node_id && f->from_inc <= link->incarnation &&
 	    f->to != link->node_id)
 		return RAFT_WIRE_COPY;
 	/*
-	 * A node that asks to join (JOIN, without a receiver) may have a clock that is behind,
-	 * or by mistake the id of a member.  So nothing is learned from its boot.  An old JOIN has
-	 * no valid ticket, and does nothing.
+	 * A JOIN, which has no receiver id, bypasses the replay window.  Its incarnation is
+	 * unreliable: the sender's clock may be behind, or it may use a member's id by mistake.  A
+	 * replayed old JOIN is harmless, because it has no valid ticket.
 	 */
 	peer = f->to ? raft_net_peer_find(&link->peers, f->from) : NULL;
 	if (peer && raft_replay_window_rejects(window_of(link, peer), f))
@@ -268,8 +273,9 @@ enum raft_wire_error raft_keys_open(struct raft_link *link, u8 *buf, struct raft
 }
 
 /*
- * A non-member becomes a member.  It may have a new log, and a boot below the one that was heard.
- * The core tells it of later boots, but has not seen all that a non-member sent.
+ * Reset the replay window of a peer that becomes a member.  With a new log, its incarnation may be
+ * lower than the one recorded here.  The core normally informs a peer of its higher incarnations,
+ * but does not see all datagrams from non-members.
  */
 void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer)
 {
@@ -277,7 +283,7 @@ void raft_keys_forget(struct raft_link *link, const struct raft_net_peer *peer)
 		memset(window_of(link, peer), 0, sizeof(struct raft_replay_window));
 }
 
-/* A datagram of a node was opened: it counts once, and tells which key the node has. */
+/* Record the accepted datagram @f in the replay window, and note the key that @peer uses. */
 void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 		    const struct raft_frag *f)
 {
@@ -292,9 +298,9 @@ void raft_keys_took(struct raft_link *link, struct raft_net_peer *peer,
 /*
  * Like raft_keys_took(), for a beacon or the answer to a probe.  Returns false for a replay.
  *
- * These datagrams may come from a clone, whose later boot would shut the original out of the replay
- * window.  So each boot has its own counters.  Two of them suffice, as at most two such datagrams
- * are in flight together.
+ * These datagrams may come from a clone, whose higher incarnation would lock the original out of
+ * the replay window.  So each incarnation is tracked separately.  Its two highest counters suffice,
+ * because at most two such datagrams are in flight at once.
  */
 bool raft_keys_took_probe(struct raft_link *link, const struct raft_frag *f)
 {
@@ -321,14 +327,13 @@ bool raft_keys_took_probe(struct raft_link *link, const struct raft_frag *f)
 }
 
 /**
- * raft_keys_spoken - with which key does a node speak?
+ * raft_keys_spoken - get the id of the key that a peer sends with
  * @link: the group
  * @peer: the node
  *
- * Plain datagrams count only if no sealed one came for an election time-out: anybody can
- * send them.
+ * Anyone can forge plaintext, so it counts only after an election timeout without sealed datagrams.
  *
- * Return: the id of the key, 0: without one.
+ * Return: the key id, or 0 if the peer sends plaintext.
  */
 u32 raft_keys_spoken(const struct raft_link *link,
 		     const struct raft_net_peer *peer)
@@ -344,11 +349,7 @@ u32 raft_keys_cipher(const struct raft_link *link, const struct raft_net_peer *p
 	return link->gcm && peer->offers_gcm ? RAFT_CIPHER_AES_GCM : RAFT_CIPHER_XCHACHA;
 }
 
-/**
- * raft_keys_status - what may be known of the keys
- * @link: the group
- * @v: filled in
- */
+/* Fill in @v with the group's key ids and counters.  It contains no secrets. */
 void raft_keys_status(const struct raft_link *link, struct raft_keys_view *v)
 {
 	const struct raft_keys *ks = link->keys;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * link.c - a group, as far as the network has to do with it.
+ * link.c - the life cycle of struct raft_link, the network state of a group.
  *
- * Owns the life of a struct raft_link, and what is kept ready for times in which the owner
- * thread gets no memory or no socket.  That thread never waits for either: work of the group
- * fetches them, and calls raft_link_refill().
+ * The owner thread must not sleep to allocate memory or to open a socket.  It queues a work item
+ * instead, which calls raft_link_refill() to provide reserve payloads and missing sockets.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -14,12 +13,12 @@
 #include "lib/payload.h"
 #include "internal.h"
 
-#define SOCKETS_NS	(5 * NSEC_PER_SEC)	/* until one is tried again */
+#define SOCKETS_NS	(5 * NSEC_PER_SEC)	/* between attempts to open a socket */
 
 /**
- * raft_link_init - make a link ready
- * @link: zeroed, but for what its group fills in
- * @ep: the endpoint; it lives until the group is detached and its work has ended
+ * raft_link_init - initialize a link
+ * @link: the link; zeroed, except for the fields that the group's creator sets
+ * @ep: the endpoint; must stay valid until the link is detached and its work item has finished
  *
  * Context: may sleep.
  * Return: 0 or -ENOMEM.
@@ -37,12 +36,7 @@ int raft_link_init(struct raft_link *link, struct raft_endpoint *ep)
 	return raft_fault_init(link);
 }
 
-/**
- * raft_link_free - free what a link holds
- * @link: nobody uses it any more; its endpoint may be gone
- *
- * Context: may sleep.
- */
+/* Free the resources of a link that is no longer in use.  Its endpoint may be gone.  May sleep. */
 void raft_link_free(struct raft_link *link)
 {
 	raft_fault_free(link);
@@ -57,10 +51,10 @@ void raft_link_free(struct raft_link *link)
  * raft_link_open - open the sockets that members need
  * @link: the group
  *
- * A family that is not here makes its members unreachable, no more.  The owner has it tried
- * again, for ever: so only a change is told.
+ * A failure only makes the members of that address family unreachable.  The owner schedules retries
+ * indefinitely, so the result is logged only when it changes.
  *
- * Context: may sleep; not twice at once for a group.
+ * Context: may sleep.  Calls for the same group must not overlap.
  */
 void raft_link_open(struct raft_link *link)
 {
@@ -80,14 +74,14 @@ void raft_link_open(struct raft_link *link)
 }
 
 /**
- * raft_link_refill - fetch what the owner had no memory or no socket for
+ * raft_link_refill - allocate the reserve payloads, and open missing sockets
  * @link: the group
  *
- * Context: work of the group, may sleep.
+ * Context: the group's work item; may sleep.
  */
 void raft_link_refill(struct raft_link *link)
 {
-	/* The owner only takes, and this work does not run twice at once. */
+	/* No race: the owner only clears these pointers, and this work item is not reentrant. */
 	if (!READ_ONCE(link->spare))
 		xchg(&link->spare, raft_payload_alloc(RAFT_MSG_SHORT, GFP_NOIO));
 	if (READ_ONCE(link->long_needed) && !READ_ONCE(link->spare_long))
@@ -97,7 +91,7 @@ void raft_link_refill(struct raft_link *link)
 }
 
 /**
- * raft_link_attach - begin to take messages for a group
+ * raft_link_attach - start receiving messages for a group
  * @link: the group
  */
 void raft_link_attach(struct raft_link *link)
@@ -107,19 +101,19 @@ void raft_link_attach(struct raft_link *link)
 }
 
 /**
- * raft_link_detach - take no more messages for a group, and send what waits
+ * raft_link_detach - stop receiving messages for a group, and flush its queued datagrams
  * @link: the group; may have been detached before, or never attached
  */
 void raft_link_detach(struct raft_link *link)
 {
 	hlist_del_init(&link->node);
 	raft_shared_leave(link);
-	/* No later message of the group would take the notices along. */
+	/* No later message will carry the commit index, so send the deferred notifications. */
 	raft_commit_notify_flush(link);
 	raft_net_flush(link->ep);
 }
 
-/* What kept a socket from being opened may be over: memory is short, the port is taken. */
+/* Retry missing sockets now and then.  A memory shortage or a port conflict may have ended. */
 static void look_for_sockets(struct raft_link *link, u64 now)
 {
 	if (now < link->sockets_at ||
@@ -130,9 +124,9 @@ static void look_for_sockets(struct raft_link *link, u64 now)
 }
 
 /**
- * raft_link_configure - another configuration is in force
+ * raft_link_configure - apply a new configuration
  * @link: the group
- * @c: the nodes that it may speak to
+ * @c: the nodes that the group must be able to reach
  */
 void raft_link_configure(struct raft_link *link, const struct raft_membership *c)
 {
@@ -151,12 +145,12 @@ void raft_link_configure(struct raft_link *link, const struct raft_membership *c
 }
 
 /**
- * raft_link_rekey - other keys are in force
+ * raft_link_rekey - replace the keys of a group
  * @link: the group
- * @keys: the keys, NULL: none; set to those that were in force, for raft_keys_free()
+ * @keys: in: the new keys, or NULL for none; out: the old keys, for raft_keys_free()
  *
- * What is known of copies stays.  A message of several fragments that is on its way is lost if
- * fragments have another size now.
+ * The replay windows are preserved.  If the fragment size changes, fragmented messages in flight
+ * are lost.
  */
 void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
 {
@@ -177,11 +171,12 @@ void raft_link_rekey(struct raft_link *link, struct raft_keys **keys)
 }
 
 /**
- * raft_link_pass - do what is due
+ * raft_link_pass - run the timers of a link
  * @link: the group
- * @now: ktime ns
+ * @now: current time, in ktime ns
  *
- * Sends the notifications and bursts that are due, gives memory back, has missing sockets opened.
+ * Sends the notifications and bursts that are due, releases idle fragment buffers, and schedules
+ * the opening of missing sockets.
  */
 void raft_link_pass(struct raft_link *link, u64 now)
 {
@@ -194,12 +189,7 @@ void raft_link_pass(struct raft_link *link, u64 now)
 	look_for_sockets(link, now);
 }
 
-/**
- * raft_link_bad - datagrams that were refused
- * @link: the group
- *
- * Return: those of the group, and those at its port that belong to no group.
- */
+/* Return the number of rejected datagrams, including those on this port that match no group. */
 u64 raft_link_bad(const struct raft_link *link)
 {
 	return link->msgs_bad + link->ep->bad;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * moved.c - a member that speaks from another address than the configuration names.
+ * moved.c - handling a member that sends from an address other than its configured one.
  *
- * Messages always go to the configured address, so a datagram cannot divert them.  But the
- * configuration of this node may be old, and the leader may have moved since.  Without answers
- * that leader would never send the entry with its new address.  So while this node lacks entries
- * of such a member, a copy of each answer also goes to where that member spoke from.
+ * Messages always go to the configured address, so a forged datagram cannot divert them.  But the
+ * local configuration may be outdated, and the leader may have moved since.  Without replies, that
+ * leader would never send the entry with its new address.  So while this node lacks entries that
+ * such a member has, each reply is also copied to the member's source address.
  *
- * A leader that has moved unknown to the group gets no copies from nodes that have its log.  So it
- * still loses its majority, as it must: proposals would not reach it.
+ * If a leader moves without a configuration change, up-to-date nodes send it no copies.  It
+ * therefore loses its quorum, as it must, because forwarded proposals would not reach it.
  *
- * Owns raft_net_peer.moved, and sends nothing itself.  Runs in the owner thread.
+ * This file maintains raft_net_peer.moved, and sends nothing itself.  Runs in the owner thread.
  */
 #include <linux/in.h>
 #include <linux/in6.h>
@@ -19,7 +19,7 @@
 
 #include "internal.h"
 
-/* Answers wait for the disk, so many messages may come before the first one leaves. */
+/* Replies wait for the disk, so many messages may arrive before the first reply is sent. */
 #define OWED_MAX	256
 
 bool raft_same_host(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
@@ -54,7 +54,7 @@ bool raft_moved_is_known(const struct raft_net_peer *peer, const struct raft_net
 void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
 		     const struct raft_net_rx *rx)
 {
-	/* Another port is not worth a word: a translator may have chosen it. */
+	/* Ignore a different port, which NAT may have chosen. */
 	if (peer->addr_len && !raft_same_host(&rx->from, &peer->addr) &&
 	    !raft_same_host(&rx->from, &peer->moved.addr))
 		raft_printk_ratelimited(link->printk, LOGLEVEL_NOTICE,
@@ -62,19 +62,22 @@ void raft_moved_tell(struct raft_link *link, const struct raft_net_peer *peer,
 					link->name, peer->id, &rx->from, &peer->addr);
 }
 
-/* The message of @rx has come.  A non-member may be a member by the time it is answered. */
+/*
+ * Track the source of the message in @rx.  Non-members are tracked too, because the sender may be a
+ * member by the time of the reply.
+ */
 void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		      const struct raft_net_rx *rx)
 {
 	struct raft_moved *v = &peer->moved;
 	const struct raft_msg *m = &rx->msg;
 
-	/* Entries of an earlier term may have been overruled. */
+	/* Entries of an earlier term may have been overwritten. */
 	if (m->term > v->term) {
 		v->term = m->term;
 		v->ahead = 0;
 	}
-	/* Not the entries themselves: under load more are always on their way. */
+	/* Use the commit index, not the last index: under load, entries are always in flight. */
 	if (m->type == RAFT_MSG_APPEND || m->type == RAFT_MSG_SNAPSHOT)
 		v->ahead = max(v->ahead, m->commit);
 	if (raft_same_place(&rx->from, &peer->addr)) {
@@ -82,7 +85,7 @@ void raft_moved_heard(struct raft_link *link, struct raft_net_peer *peer,
 		return;
 	}
 	raft_moved_tell(link, peer, rx);
-	/* One copy for each message from there, or a forged one could flood somebody else. */
+	/* Allow one copy per message received, so that a forged source cannot cause a flood. */
 	v->owed = raft_same_place(&rx->from, &v->addr) ? min_t(u32, v->owed + 1, OWED_MAX) : 1;
 	v->addr = rx->from;
 	v->addr_len = rx->from_len;
@@ -99,14 +102,14 @@ static bool is_from_laggard(const struct raft_moved *v, const struct raft_msg *m
 		return m->flags & RAFT_MSG_REJECT || !m->index || m->index < v->ahead;
 	case RAFT_MSG_PREVOTE_RESP:
 	case RAFT_MSG_VOTE_RESP:
-		/* A refusal, too: it may tell of a later term. */
+		/* Copy rejections too, because they may carry a higher term. */
 		return v->has_more;
 	default:
 		return m->type == RAFT_MSG_SNAPSHOT_RESP;
 	}
 }
 
-/* @m goes to a member.  True if a copy is to go to @v->addr; it is counted then. */
+/* Should the outgoing message @m be copied to @v->addr?  If so, deduct the copy from @v->owed. */
 bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m)
 {
 	if (!v->owed || !is_from_laggard(v, m))
@@ -118,8 +121,9 @@ bool raft_moved_take_copy(struct raft_moved *v, const struct raft_msg *m)
 }
 
 /*
- * The datagram of @rx is answered by a request for fragments, of @len bytes.  True if a copy is to
- * go where that came from.  It is no sign of life to the core, so only its length matters.
+ * Should a retransmission request of @len bytes be copied to the source of the datagram in @rx?
+ * The peer's core does not count it as a sign of life, so the only concern is traffic
+ * amplification.
  */
 bool raft_moved_asks_there(const struct raft_net_peer *peer, const struct raft_net_rx *rx,
 			   u32 len)

@@ -103,7 +103,7 @@ static noinline_for_stack void send_probe(struct raft_link *link, u32 id, const 
 	u8 bytes[RAFT_CONFIG_BYTES];
 	int len = unpack_sockaddr(&sa, id, addr);
 
-	/* After a swap, the member's old address is this node's own. */
+	/* If two nodes have swapped addresses, @addr may be this node's own. */
 	raft_address_encode(bytes, link->listen);
 	if (!len || raft_address_equal(bytes, addr))
 		return;
@@ -133,8 +133,8 @@ static u64 answered_seq(const struct raft_frag *f)
 }
 
 /*
- * Does @f answer a probe, even one of an override that has ended?  As an ordinary message, the
- * answer of a copy would shut the original out (clone.c).
+ * Does @f answer a probe, possibly for an override that has ended?  Such a reply may come from a
+ * clone.  If it were handled as an ordinary message, it would lock out the original (clone.c).
  */
 bool raft_override_is_answer(const struct raft_link *link, const struct raft_frag *f)
 {
@@ -182,13 +182,13 @@ static void next_round(struct raft_link *link, struct raft_override *o, const u8
 	send_probe(link, o->id, o->to, true);
 }
 
-/* End @o if the committed configuration has overtaken it.  @m is the member there, or NULL. */
+/* End @o if the committed configuration supersedes it.  @m is the committed member, or NULL. */
 static void follow_log(struct raft_link *link, struct raft_override *o, const struct raft_member *m)
 {
 	if (!m || raft_address_equal(m->addr, o->to)) {
 		end_override(link, o);
 	} else if (raft_address_equal(o->from, o->to)) {
-		/* This node started with the new address as an initial one.  The leader did not. */
+		/* This node's initial members had the new address, but the leader's did not. */
 		memcpy(o->from, m->addr, RAFT_ADDR_BYTES);
 		link->overrides.unsaved = true;
 		overrides_changed(link);
@@ -208,7 +208,7 @@ void raft_override_pass(struct raft_link *link, u64 now)
 	struct raft_override *o;
 	bool any = false;
 
-	/* A truncation may have removed that configuration. */
+	/* A log truncation may have removed the configuration at @all->since. */
 	all->since = min(all->since, conf->index);
 	for (o = all->table.slot; o < all->table.slot + RAFT_MAX_NODES; o++) {
 		/* The initial addresses are local, and may differ from node to node. */

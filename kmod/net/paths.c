@@ -27,12 +27,12 @@
 #define PATHS_CONFIG	(0xffffULL << RAFT_PATHS_CONFIG_SHIFT)
 #define PATHS_REPORTED	BIT_ULL(48)
 
-/* A path is missing after so many rounds without a beacon.  Single losses prove nothing. */
+/* A path counts as broken after this many rounds without a beacon.  One loss proves nothing. */
 #define PATHS_ROUNDS	6
 
 static_assert(RAFT_MAX_NODES <= 16);
 
-/* Another configuration renumbers the members, and another leader has other followers. */
+/* Return the path state.  A new term or configuration invalidates the member sets, so reset it. */
 static struct raft_paths *paths_of(struct raft_link *link, u64 term)
 {
 	u64 config = raft_membership(link->core)->index;
@@ -154,8 +154,8 @@ u16 raft_paths_note_heartbeat(struct raft_link *link, const struct raft_msg *m, 
 }
 
 /*
- * Return true if the datagram @f is a beacon.  It leaves the sender's incarnation and address as
- * they are, so it need not pass the test for clones, which a follower behind NAT would fail.
+ * Return true if the datagram @f is a beacon.  A beacon updates neither the sender's incarnation
+ * nor its address.  It can therefore skip the clone check, which a follower behind NAT would fail.
  */
 bool raft_paths_is_beacon(const struct raft_link *link, const struct raft_frag *f)
 {

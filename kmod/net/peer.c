@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * peer.c - other nodes, as the network knows them: where they are, what came.
+ * peer.c - the table of a group's peers, with their addresses and network state.
  *
- * Members of the configuration, and non-members: nodes that left and have to be told, and nodes
- * that speak of our group and are not in our configuration.  A blank node hears a leader that
- * it does not know; a member that was away hears one that came meanwhile.
+ * The table also holds non-members: removed nodes that must learn of their removal, and senders
+ * that are not in the local configuration.  For example, a blank node does not know its leader, and
+ * a node that was offline does not know new members.
  *
- * Owns a table of bounded size.  A datagram can push non-members out of it, never a member, and
- * makes this node spend memory for RAFT_NONMEMBERS at most.  Runs in the owner thread and
- * allocates nothing: memory for messages of several fragments comes from frag_pool.c, and goes back
- * when no such message was seen for a while.
+ * The table has a fixed size.  Incoming datagrams add at most RAFT_NONMEMBERS non-members, and
+ * never displace a member.  Runs in the owner thread and allocates nothing: fragment buffers come
+ * from frag_pool.c, and are returned when they have been idle for a while.
  */
 #include <linux/bitops.h>
 #include <linux/ktime.h>
@@ -21,13 +20,7 @@
 #include "lib/payload.h"
 #include "internal.h"
 
-/**
- * raft_net_peer_find - another node as the network knows it
- * @rs: the table
- * @id: node id
- *
- * Return: the node, NULL if it is not known.
- */
+/* Return the peer with node id @id, or NULL. */
 struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id)
 {
 	u32 i;
@@ -38,7 +31,7 @@ struct raft_net_peer *raft_net_peer_find(struct raft_net_peers *rs, u32 id)
 	return NULL;
 }
 
-/* The memory of a node, without the payloads of messages to it and from it. */
+/* Detach and return the fragment buffer of @peer, after dropping its payload references. */
 static struct raft_frag_buf *take_frags(struct raft_net_peer *peer)
 {
 	struct raft_frag_buf *frags = peer->frags;
@@ -55,7 +48,7 @@ static struct raft_frag_buf *take_frags(struct raft_net_peer *peer)
 	return frags;
 }
 
-/* A slot begins anew for another node; its memory stays. */
+/* Reuse a slot for node @id.  The slot keeps its fragment buffer. */
 static void reset_slot(struct raft_net_peers *rs, struct raft_net_peer *peer, u32 id)
 {
 	struct raft_frag_buf *frags = take_frags(peer);
@@ -77,7 +70,7 @@ static struct raft_net_peer *free_slot(struct raft_net_peers *rs)
 	return NULL;
 }
 
-/* The non-member that was heard least recently; how many there are. */
+/* Return the least recently seen non-member, and set @n to the number of non-members. */
 static struct raft_net_peer *oldest_nonmember(struct raft_net_peers *rs, u32 *n)
 {
 	struct raft_net_peer *oldest = NULL;
@@ -97,8 +90,8 @@ static struct raft_net_peer *oldest_nonmember(struct raft_net_peers *rs, u32 *n)
 }
 
 /*
- * A place for a node that is not in the table, without an address.  Pushes out the non-member
- * that was heard least recently if there are RAFT_NONMEMBERS already.
+ * Add node @id to the table, without an address.  If there are already RAFT_NONMEMBERS non-members,
+ * replace the least recently seen one.
  */
 struct raft_net_peer *raft_net_peer_add_nonmember(struct raft_net_peers *rs, u32 id,
 						  u64 now)
@@ -115,7 +108,10 @@ struct raft_net_peer *raft_net_peer_add_nonmember(struct raft_net_peers *rs, u32
 	return peer;
 }
 
-/* The bit of the family; none if it is nowhere, and what is sent there is lost. */
+/*
+ * Set the address of @peer.  Returns the bit of its address family, or 0 if the address is invalid.
+ * In that case, messages to the peer are dropped.
+ */
 static u32 set_address(struct raft_net_peer *peer, const struct raft_member *m)
 {
 	struct raft_ioc_member where = { .id = m->id };
@@ -128,14 +124,14 @@ static u32 set_address(struct raft_net_peer *peer, const struct raft_member *m)
 }
 
 /**
- * raft_net_peer_configure - another configuration is in force
+ * raft_net_peer_configure - update the table for a new configuration
  * @rs: the table; @rs->self is set
  * @c: the configuration
  *
- * A node that is not in it any more becomes a non-member and keeps its address, for the core
- * still tells it that it was removed.
+ * A removed node becomes a non-member.  It keeps its address, because the core must still notify it
+ * of the removal.
  *
- * Context: the owner thread, or before it knows the group.
+ * Context: the owner thread, or any thread before the group is attached.
  */
 void raft_net_peer_configure(struct raft_net_peers *rs,
 			     const struct raft_membership *c)
@@ -165,7 +161,7 @@ void raft_net_peer_configure(struct raft_net_peers *rs,
 	WRITE_ONCE(rs->families, families);
 }
 
-/* Is there memory for messages of several fragments?  If not there may be some soon. */
+/* Ensure that @peer has a fragment buffer.  Returns false if the pool is empty at the moment. */
 bool raft_net_peer_get_frags(struct raft_net_peers *rs, struct raft_net_peer *peer)
 {
 	if (!peer->frags) {
@@ -175,7 +171,7 @@ bool raft_net_peer_get_frags(struct raft_net_peers *rs, struct raft_net_peer *pe
 	return peer->frags;
 }
 
-/* Messages are cut to another size: those that are on their way are lost. */
+/* The fragment size has changed.  Release all buffers, which drops the messages in flight. */
 void raft_net_peer_recut(struct raft_net_peers *rs)
 {
 	struct raft_frag_buf *frags;
@@ -188,7 +184,7 @@ void raft_net_peer_recut(struct raft_net_peers *rs)
 	}
 }
 
-/* Gives memory back that no message needs any more. */
+/* Return idle fragment buffers to the pool. */
 void raft_net_peer_rest(struct raft_net_peers *rs, u64 now)
 {
 	struct raft_net_peer *peer;
@@ -209,7 +205,7 @@ void raft_net_peer_rest(struct raft_net_peers *rs, u64 now)
 	rs->rest_at = busy ? now + RAFT_FRAG_LIFE : U64_MAX;
 }
 
-/* Frees what the table holds; nobody uses it any more.  May sleep. */
+/* Free the fragment buffers of a table that is no longer in use.  May sleep. */
 void raft_net_peer_free(struct raft_net_peers *rs)
 {
 	u32 i;

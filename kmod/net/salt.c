@@ -12,7 +12,7 @@
 
 #include "internal.h"
 
-/* Return the salt for the first @len bytes of @frame.  Overwrites the room of the tag. */
+/* Return the salt for the first @len bytes of @frame.  Zeroes the space reserved for the tag. */
 u64 raft_salt(const struct raft_salt_key *key, struct raft_frame *frame, u32 len)
 {
 	const u64 *word = frame->words, *end = word + DIV_ROUND_UP(len, sizeof(*word));

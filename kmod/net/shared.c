@@ -2,9 +2,9 @@
 /*
  * shared.c - the limits that all groups with the same peer host share.
  *
- * A group keeps the queue on a path well below its own election timeout.  But the heartbeats of
- * other groups wait in the same queue, so the shortest of their timeouts must count.  The groups
- * also divide one initial window, because they may all start to send at once.
+ * A group keeps the queueing delay on a path well below its own election timeout.  But the
+ * heartbeats of other groups wait in the same queue, so the shortest of their timeouts must apply.
+ * The groups also split one initial congestion window, because they may all start to send at once.
  *
  * Groups on different ports have different owner threads, so the table has a lock.  Each group
  * visits it a few times a second, and copies the limits into its congestion windows.
@@ -20,12 +20,12 @@
 
 /**
  * struct raft_shared - the path from a network namespace to a host; protected by paths_lock
- * @node: in the table
+ * @node: entry in the hash table
  * @net: the namespace; not referenced
- * @host: the host's address; the port means nothing
- * @users: the members of all groups that are on this host
+ * @host: the host's address; the port is ignored
+ * @users: number of peers at @host, summed over all groups
  * @timeout: the shortest election timeout of these groups, in ns
- * @expires: ktime ns at which @timeout is forgotten, unless a group still has it
+ * @expires: ktime ns at which @timeout expires, unless a group with that timeout renews it
  */
 struct raft_shared {
 	struct hlist_node node;
@@ -46,7 +46,7 @@ static u32 path_hash(const struct sockaddr_storage *host)
 	return ipv6_addr_hash(&((const struct sockaddr_in6 *)host)->sin6_addr);
 }
 
-/* Returns NULL without memory.  The next visit tries again. */
+/* Find or create the path to @host.  Returns NULL if out of memory; the next visit retries. */
 static struct raft_shared *join_path(const struct net *net, const struct sockaddr_storage *host)
 {
 	struct raft_shared *path;
@@ -90,7 +90,7 @@ static void share_limits(struct raft_link *link, u32 id, struct raft_shared *pat
 	w->other_groups = path->users - 1;
 }
 
-/* Follow changes of the members, their addresses, and the other groups. */
+/* Periodically update the shared limits, because members, addresses and other groups change. */
 void raft_shared_pass(struct raft_link *link, u64 now)
 {
 	u32 i;
