@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * address.c - the address of a member, for users, for the log and for the network.
+ * address.c - validating and converting member addresses.
  *
- * Owns the meaning of the RAFT_ADDR_BYTES that the core carries for each member.  They
- * come over the network or from a disk, so they are checked like those of a user.
- * Any thread may call it.  It takes no lock and changes only its arguments.
+ * Defines the format of the RAFT_ADDR_BYTES opaque bytes that the core stores for each member.
+ * They come from the network or the disk, so they are validated like user input.  The functions
+ * take no lock and modify only their arguments, so any thread can call them.
  */
 #include <linux/errno.h>
 #include <linux/in.h>
@@ -73,10 +73,10 @@ static const char *check_ipv6(const struct raft_ioc_member *m)
 }
 
 /**
- * raft_address_check() - check one member by itself
- * @m: what the user gave
+ * raft_address_check() - validate the id, flags and address of one member
+ * @m: the untrusted member
  *
- * Return: NULL, or what is wrong.
+ * Return: NULL, or an error message.
  */
 const char *raft_address_check(const struct raft_ioc_member *m)
 {
@@ -96,9 +96,9 @@ const char *raft_address_check(const struct raft_ioc_member *m)
 }
 
 /**
- * raft_address_encode() - from a member as users give it
- * @addr: filled in, RAFT_ADDR_BYTES
- * @m: the member, checked
+ * raft_address_encode() - encode a member's address for a configuration entry
+ * @addr: output buffer of RAFT_ADDR_BYTES
+ * @m: a validated member
  */
 void raft_address_encode(u8 *addr, const struct raft_ioc_member *m)
 {
@@ -114,11 +114,11 @@ void raft_address_encode(u8 *addr, const struct raft_ioc_member *m)
 }
 
 /**
- * raft_address_decode() - to a member as users see it
- * @m: @m->id is set; the address is filled in, all zero if it is not usable
- * @addr: RAFT_ADDR_BYTES of a configuration
+ * raft_address_decode() - decode an address from a configuration entry
+ * @m: receives the address, or zeros if it is invalid; the caller must have set @m->id
+ * @addr: the encoded address, RAFT_ADDR_BYTES long
  *
- * Return: 0, or -EINVAL: nobody can be reached there.
+ * Return: 0, or -EINVAL if the address is invalid.
  */
 int raft_address_decode(struct raft_ioc_member *m, const u8 *addr)
 {
@@ -155,8 +155,8 @@ bool raft_address_equal(const u8 *a, const u8 *b)
 }
 
 /**
- * raft_address_sockaddr() - what the network takes
- * @ss: filled in
+ * raft_address_sockaddr() - convert a member's address to a socket address
+ * @ss: out: the socket address
  * @m: a member with an address
  *
  * Return: bytes of @ss in use, 0 if @m has no usable address.

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * address.h - the address of a member: as users give it, as the log keeps it, as
- * the network takes it.
+ * address.h - converting member addresses between their UAPI, log and socket formats.
  */
 #ifndef _RAFT_LIB_ADDRESS_H
 #define _RAFT_LIB_ADDRESS_H

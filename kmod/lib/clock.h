@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * clock.h - the clock that leases and promises are counted on.
+ * clock.h - the lease clock, which times leader leases and vote leases.
  *
- * CLOCK_BOOTTIME counts the time in which the machine was suspended, but runs faster
- * or slower while a time service corrects the time of day: chronyd by up to 8.3 %.
- * CLOCK_MONOTONIC_RAW is left alone, and stands still in a suspend.  This one has the
- * best of both: two machines differ by what their oscillators do.
+ * CLOCK_BOOTTIME includes time in suspend, but NTP slews it: chronyd by up to 8.3 %.
+ * CLOCK_MONOTONIC_RAW is never slewed, but stops during suspend.  The lease clock is the raw clock
+ * plus the time in suspend, so its rate differs between machines only by oscillator drift.
  */
 #ifndef _RAFT_LIB_CLOCK_H
 #define _RAFT_LIB_CLOCK_H
@@ -14,12 +13,12 @@
 #include <linux/timekeeping.h>
 
 /**
- * raft_clock_ns - the time by this clock
+ * raft_clock_ns - read the lease clock
  *
- * A suspend between both looks is counted: the second one is that of its length.
+ * The time in suspend is read last, so that a suspend between the two reads is included.
  *
  * Context: any.
- * Return: ns, never falling.
+ * Return: monotonic time in ns.
  */
 static inline u64 raft_clock_ns(void)
 {

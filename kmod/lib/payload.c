@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * payload.c - the bytes of one command, which the last reference frees.
+ * payload.c - reference-counted buffers for commands.
  *
- * The core holds payloads as opaque handles.  It calls raft_payload_get() and
- * raft_payload_put() for the references that it keeps.  A configuration it writes itself,
- * through raft_payload_bytes().  Nobody changes a byte after the payload was shared.
+ * The core treats payloads as opaque handles, and calls raft_payload_get() and raft_payload_put()
+ * for the references that it keeps.  It writes configuration entries through raft_payload_bytes().
+ * A payload is immutable once it is shared.
  */
 #include <linux/log2.h>
 #include <linux/mm.h>
@@ -16,18 +16,18 @@
 #include "core/raft_core.h"
 #include "payload.h"
 
-/* Above this, a power of two of pages in a row is much to ask for. */
+/* Above this size, contiguous pages are costly to allocate. */
 #define PAYLOAD_LARGE	((size_t)PAGE_SIZE << PAGE_ALLOC_COSTLY_ORDER)
 
-/* Below this, a second allocation gains nothing. */
+/* Below this size, allocating the data separately from the header gains nothing. */
 #define PAYLOAD_APART_MIN	1024
 
-/* One payload keeps its whole block allocated, so both are small. */
+/* Size of a block for raft_payload_carve().  Small, because one payload pins its whole block. */
 #define BLOCK_BYTES	(4096 - sizeof(struct raft_payload))
 
 /*
- * Commands often have a power of two of bytes.  With the header kmalloc() would take twice as
- * many, and Debian's kernel would clear them all.
+ * Should the data be allocated separately from the header?  Command sizes are often powers of two.
+ * Adding the header would double the kmalloc() size, all of which Debian's kernel zeroes.
  */
 static bool is_apart(u32 len)
 {
@@ -35,7 +35,7 @@ static bool is_apart(u32 len)
 	       roundup_pow_of_two(len) < sizeof(struct raft_payload) + len;
 }
 
-/* The memory that a process allocates for a payload of @len bytes, with the rounding. */
+/* Estimate the memory use of a @len-byte payload that a process allocates, including rounding. */
 u32 raft_payload_footprint(u32 len)
 {
 	u32 size = sizeof(struct raft_payload) + len;
@@ -92,14 +92,13 @@ static struct raft_payload *alloc(u32 len, bool apart, gfp_t gfp)
 }
 
 /**
- * raft_payload_alloc - make a payload
- * @len: bytes, at most RAFT_MAX_MSG_BYTES
- * @gfp: how to allocate; the bytes are scattered in physical memory if there are
- *	many and @gfp allows it to sleep, else they are pages in a row
+ * raft_payload_alloc - allocate a payload
+ * @len: data length, at most RAFT_MAX_MSG_BYTES
+ * @gfp: allocation flags.  A large payload uses vmalloc() if they allow sleeping, and contiguous
+ *	pages otherwise
  *
  * Context: may sleep if @gfp allows it.
- * Return: a payload with one reference and bytes that the caller must fill in,
- *	NULL if out of memory.
+ * Return: a payload with one reference and uninitialized data, or NULL if out of memory.
  */
 struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
 {
@@ -109,9 +108,9 @@ struct raft_payload *raft_payload_alloc(u32 len, gfp_t gfp)
 /**
  * raft_payload_carve - make a payload that shares an allocation with its neighbors in the log
  * @block: the current block, initially NULL; the caller puts it after the last call
- * @len: bytes, as for raft_payload_alloc()
- * @rest: raft_payload_carved() of all payloads that are still to be made, including this one
- * @gfp: how to allocate
+ * @len: data length, as for raft_payload_alloc()
+ * @rest: sum of raft_payload_carved() over the remaining payloads, including this one
+ * @gfp: allocation flags
  *
  * Allocating and freeing a small command costs more than copying it.  A block is itself a payload,
  * whose data and length describe its unused part.  Each payload in it holds a reference to it.
@@ -148,10 +147,10 @@ struct raft_payload *raft_payload_carve(struct raft_payload **block, u32 len, u3
 }
 
 /**
- * raft_payload_load - give an entry its command
- * @e: the entry; its payload is set: a reference, NULL without a command
- * @data: @e->len bytes, copied
- * @gfp: how to allocate
+ * raft_payload_load - copy a command into a new payload for an entry
+ * @e: the entry; @e->payload receives the reference, or NULL if @e->len is 0
+ * @data: the command, @e->len bytes long
+ * @gfp: allocation flags
  *
  * Context: may sleep if @gfp allows it.
  * Return: 0 or -ENOMEM.
@@ -184,13 +183,7 @@ void raft_payload_get(void *payload)
 		refcount_inc(&p->ref);
 }
 
-/**
- * raft_payload_bytes - the bytes of a payload
- * @payload: a struct raft_payload
- *
- * Context: any.  A caller that writes them must have the only reference.
- * Return: the bytes.
- */
+/* Return the data of @payload.  Writing to it requires the only reference.  Any context. */
 void *raft_payload_bytes(void *payload)
 {
 	struct raft_payload *p = payload;
@@ -199,31 +192,31 @@ void *raft_payload_bytes(void *payload)
 }
 
 /**
- * raft_payload_crc - the checksum of the bytes, for the wire and the disk
- * @p: the payload; its bytes do not change any more
+ * raft_payload_crc - get the checksum of a payload, for the wire and disk formats
+ * @p: the payload; its data must be final
  *
- * The first caller makes it, which is the process that proposes and not the owner thread.  A
- * payload from a peer has it already.
+ * The first call computes and caches the checksum.  The proposing process makes that call, to spare
+ * the owner thread.  A payload received from a peer already has its checksum.
  *
- * Context: any; several may ask at the same time.
- * Return: raft_command_crc().
+ * Context: any; concurrent calls are safe.
+ * Return: raft_command_crc() of the data.
  */
 u32 raft_payload_crc(struct raft_payload *p)
 {
-	/* Pairs with the release below: @crc is there. */
+	/* Pairs with the release below: if @summed is set, @crc is valid. */
 	if (!smp_load_acquire(&p->summed)) {
 		WRITE_ONCE(p->crc, raft_command_crc(p->data, p->len));
-		/* Pairs with the load above: first @crc. */
+		/* Publish @crc.  Pairs with the acquire above. */
 		smp_store_release(&p->summed, true);
 	}
 	return READ_ONCE(p->crc);
 }
 
 /**
- * raft_payload_put - give a reference back
+ * raft_payload_put - drop a reference
  * @payload: a struct raft_payload, or NULL
  *
- * Context: any but NMI; without spinlocks, for the last reference frees.
+ * Context: any but NMI.  No spinlock may be held, because the last put frees the payload.
  */
 void raft_payload_put(void *payload)
 {

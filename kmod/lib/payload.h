@@ -15,7 +15,7 @@
 
 struct raft_entry;
 
-/* More bytes than these are always in raft_payload.mem, whatever the size of a page. */
+/* Longer data is always stored inline in raft_payload.mem, regardless of the page size. */
 #define RAFT_PAYLOAD_APART_MAX	16384
 /* Longer payloads are not carved from a block. */
 #define RAFT_PAYLOAD_CARVE_MAX	512
@@ -24,14 +24,13 @@ struct raft_entry;
  * struct raft_payload - the bytes of one command
  * @ref: references: log slot, pending proposal, WAL batch, reader, long message
  * @len: bytes in @data
- * @crc: raft_command_crc() of them, once @summed
- * @summed: @crc is known: read and written in raft_payload_crc() and by who
- *	makes the payload
+ * @crc: raft_command_crc() of @data; valid if @summed is set
+ * @summed: @crc is valid; accessed only by raft_payload_crc() and the payload's creator
  * @apart: @data is an allocation of its own, and @mem is empty
- * @offset: distance from the block that it was carved from, or 0
- * @exact: bytes that alloc_pages_exact() gave for all of it, 0: kvmalloc()
- * @data: the command, mostly in @mem
- * @mem: what was asked for: the command, or a whole message that it came in
+ * @offset: offset of this payload in its block (see raft_payload_carve()), or 0 without a block
+ * @exact: size passed to alloc_pages_exact(), or 0 if another allocator was used
+ * @data: the command; points into @mem unless @apart is set
+ * @mem: inline storage for the command, or for the whole message that carried it
  */
 struct raft_payload {
 	refcount_t ref;

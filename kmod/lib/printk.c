@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * printk.c - messages of the owner thread in the kernel log, which a worker prints.
+ * printk.c - deferred printk(): the owner thread queues messages, and a worker prints them.
  *
- * Owns the lines and how often a sentence is repeated: each group has limits of its own, so
- * that noise in one hides nothing of another.
+ * Each group has its own queue and rate limits, so that a noisy group cannot suppress the messages
+ * of another.
  */
 #include <linux/kernel.h>
 #include <linux/printk.h>
@@ -31,7 +31,7 @@ static void print_line(int level, const char *text)
 
 static void print(struct raft_printk *s)
 {
-	/* Pairs with smp_store_release() in add(): first the line. */
+	/* Pairs with smp_store_release() in add(), which publishes the line. */
 	u32 i = s->printed, queued = smp_load_acquire(&s->queued);
 	int lost = atomic_xchg(&s->lost, 0);
 
@@ -50,12 +50,7 @@ static void printk_work(struct work_struct *work)
 	print(container_of(work, struct raft_printk, work));
 }
 
-/**
- * raft_printk_init - set up an empty queue of lines
- * @s: zeroed
- *
- * Context: any.
- */
+/* @s must be zeroed.  Any context. */
 void raft_printk_init(struct raft_printk *s)
 {
 	INIT_WORK(&s->work, printk_work);
@@ -64,7 +59,7 @@ void raft_printk_init(struct raft_printk *s)
 
 /**
  * raft_printk_flush - print the remaining messages
- * @s: gets no more messages
+ * @s: the queue; no more messages may be added
  *
  * Context: may sleep.
  */
@@ -95,7 +90,7 @@ static __printf(3, 0) void add(struct raft_printk *s, int level, const char *fmt
  * raft_printk - queue a line for the kernel log
  * @s: the queue of a group or an endpoint
  * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
- * @fmt: as of printk()
+ * @fmt: printk() format string
  *
  * Context: the owner thread.
  */
@@ -108,7 +103,7 @@ void raft_printk(struct raft_printk *s, int level, const char *fmt, ...)
 	va_end(args);
 }
 
-/* Sentences that find no place of their own share the last one. */
+/* Apply the rate limit of @fmt.  Once the table is full, new formats share its last slot. */
 static bool is_due(struct raft_printk *s, const char *fmt)
 {
 	int i;
@@ -125,16 +120,15 @@ static bool is_due(struct raft_printk *s, const char *fmt)
 }
 
 /**
- * raft_printk_ratelimited - print a message, unless the same one was printed often in the last
- *	seconds
- * @s: messages of the group
+ * raft_printk_ratelimited - queue a line for the kernel log, subject to a rate limit
+ * @s: the queue of a group or an endpoint
  * @level: LOGLEVEL_ERR to LOGLEVEL_INFO
- * @fmt: as of printk(); its address stands for the sentence
+ * @fmt: printk() format string; its address selects the rate limit
  *
  * For messages that another node can cause again and again.
  *
  * Context: the owner thread.
- * Return: true if it is printed.
+ * Return: false if the rate limit suppressed the message.
  */
 bool raft_printk_ratelimited(struct raft_printk *s, int level, const char *fmt, ...)
 {

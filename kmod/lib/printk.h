@@ -2,9 +2,9 @@
 /*
  * printk.h - deferred printk() for the owner thread.
  *
- * printk() writes out all that waits, of others, too.  On a serial console a kilobyte takes
- * 90 ms, in which no heartbeat would leave.  So the owner leaves lines here, and a worker
- * prints them.
+ * printk() may flush the whole console backlog, including unrelated messages.  A serial console
+ * takes 90 ms per kilobyte, during which no heartbeat would be sent.  So the owner queues its lines
+ * here, and a worker prints them.
  */
 #ifndef _RAFT_LIB_PRINTK_H
 #define _RAFT_LIB_PRINTK_H
@@ -19,13 +19,13 @@
 #define RAFT_PRINTK_TOPICS	16
 
 /**
- * struct raft_printk - lines of a group, or of an endpoint, that are to be printed
- * @work: prints them
- * @queued: lines queued so far; the owner's, with release
- * @printed: lines printed so far; the worker's, with release
- * @lost: lines for which there was no room; the owner adds, the worker takes
- * @line: the last ones, each with its level
- * @topic: one rate limit for each format string; the owner's
+ * struct raft_printk - the queued kernel log lines of a group or an endpoint
+ * @work: prints the lines
+ * @queued: number of lines queued so far; written by the owner with release semantics
+ * @printed: number of lines printed so far; written by the worker with release semantics
+ * @lost: lines dropped because the ring was full; the owner increments it, the worker resets it
+ * @line: ring buffer of lines, each with its log level
+ * @topic: one rate limit for each format string; owner thread only
  */
 struct raft_printk {
 	struct work_struct work;

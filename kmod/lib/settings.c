@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * settings.c - the settings of a group, and the checks of what users ask for.
+ * settings.c - the settings of a group, and validation of ioctl arguments.
  *
- * Owns the limits and defaults of RAFT_IOC_START, _SET and _MEMBERS, and what the core
- * gets of them.  Any thread may call it.  It takes no lock, prints nothing and changes
- * only its arguments, so that KUnit can try it all.
+ * Applies the limits and defaults of RAFT_IOC_START, _SET and _MEMBERS, and converts the settings
+ * for the core.  The functions take no lock, print nothing and modify only their arguments, so any
+ * thread can call them and KUnit can test them.
  */
 #include <linux/build_bug.h>
 #include <linux/ctype.h>
@@ -54,8 +54,8 @@ static_assert(RAFT_FAILED_INVARIANT == RAFT_FAIL_INVARIANT);
  *
  * The name becomes a directory in sysfs and debugfs and a word in uevents.
  *
- * Return: true if it is terminated, not empty, of letters, digits, '-', '_' and
- * '.', and does not begin with '.'.
+ * Return: true if the name is NUL-terminated, is not empty, contains only letters, digits, '-', '_'
+ *	and '.', and does not begin with '.'.
  */
 bool raft_settings_name_ok(const char *name)
 {
@@ -75,17 +75,17 @@ bool raft_settings_name_ok(const char *name)
 /**
  * struct raft_setting - a line of settings_table.h
  * @bit: RAFT_SET_*
- * @flag: RAFT_START_* that switches it off, 0 if it is a number
- * @name: of its field, which is the same in three structures
+ * @flag: the RAFT_START_* flag that disables a boolean setting; 0 for a numeric setting
+ * @name: field name, which is the same in the three structures below
  * @start: offset of the field in struct raft_ioc_start
  * @set: offset in struct raft_ioc_set
  * @status: offset in struct raft_ioc_status
  * @size: bytes of the field, 4 or 8
- * @initial: what 0 means
- * @least: lowest value but for 0
+ * @initial: default, used if the field is 0
+ * @least: lowest nonzero value
  * @most: highest value, 0 for no limit
- * @range: what is wrong beyond these
- * @idle: what is wrong if RAFT_IOC_SET has the field without its bit
+ * @range: error message for a value out of range
+ * @idle: error message for a nonzero field whose bit is not in the mask of RAFT_IOC_SET
  */
 struct raft_setting {
 	u32 bit;
@@ -102,7 +102,10 @@ struct raft_setting {
 	const char *idle;
 };
 
-/* settings_check() limits the heartbeat.  The module takes any amount of memory. */
+/*
+ * These limits apply only to raft.conf.  In the module, settings_check() limits Heartbeat, and
+ * Memory has no limit.
+ */
 #define FILE_ONLY(_most)	0
 
 #define RAFT_SETTING(_key, _bit, _feature, _field, _sysfs, _unit, _initial, _least, _most, ...) { \
@@ -167,7 +170,7 @@ static const char *settings_range(struct raft_ioc_start *ioc)
 	return NULL;
 }
 
-/* Check all that RAFT_IOC_SET can change later. */
+/* Validate the settings that RAFT_IOC_SET can change later. */
 static const char *settings_check(struct raft_ioc_start *ioc)
 {
 	const char *why = settings_range(ioc);
@@ -187,10 +190,10 @@ static const char *settings_check(struct raft_ioc_start *ioc)
 }
 
 /**
- * raft_settings_check_start() - check all of RAFT_IOC_START but members and log
- * @ioc: what the user gave; defaults are filled in, the name's tail cleared
+ * raft_settings_check_start() - validate RAFT_IOC_START, except for the members and the log
+ * @ioc: the user's arguments; on return, defaults are filled in and the name is zero-padded
  *
- * Return: NULL, or what is wrong.
+ * Return: NULL, or an error message.
  */
 const char *raft_settings_check_start(struct raft_ioc_start *ioc)
 {
@@ -200,7 +203,7 @@ const char *raft_settings_check_start(struct raft_ioc_start *ioc)
 		return "flags: unknown flag";
 	if (!raft_settings_name_ok(ioc->name))
 		return "name: want 1 to 31 of letters, digits, '-', '_', '.', not first '.'";
-	/* strncpy() pads with zeros */
+	/* Pad the name with zeros. */
 	memset(ioc->name + strlen(ioc->name), 0,
 	       RAFT_NAME_LEN - strlen(ioc->name));
 	if (!ioc->group_id)
@@ -228,7 +231,7 @@ static bool raft_same_place(const struct raft_ioc_member *a,
 	       !memcmp(a->addr, b->addr, sizeof(a->addr));
 }
 
-/* The address of a node that is not among the members. */
+/* Validate the listen address of a node that is not among the initial members. */
 static const char *check_listen(struct raft_group_params *p)
 {
 	struct raft_ioc_member *m = &p->ioc.listen;
@@ -257,11 +260,11 @@ static const char *check_pair(const struct raft_group_params *p, u32 i)
 }
 
 /**
- * raft_settings_check_members() - check the members together, and find this node
- * @p: @p->ioc is checked; the first @p->ioc.n_members of @p->members are what
- *	the user gave; @p->listen is filled in
+ * raft_settings_check_members() - validate the member list, and find this node's address
+ * @p: the parameters, with @p->ioc already validated and @p->members copied from user space;
+ *	@p->listen is filled in
  *
- * Return: NULL, or what is wrong.
+ * Return: NULL, or an error message.
  */
 const char *raft_settings_check_members(struct raft_group_params *p)
 {
@@ -304,11 +307,11 @@ const char *raft_settings_check_members(struct raft_group_params *p)
 }
 
 /**
- * raft_settings_set() - check RAFT_IOC_SET against the settings in force
- * @now: the settings in force; those after it on success, else undefined
- * @set: what the user gave
+ * raft_settings_set() - validate RAFT_IOC_SET, and apply it to @now
+ * @now: in: the current settings; out: the new settings, or undefined on failure
+ * @set: the user's arguments
  *
- * Return: NULL, or what is wrong.
+ * Return: NULL, or an error message.
  */
 const char *raft_settings_set(struct raft_ioc_start *now,
 			      const struct raft_ioc_set *set)
@@ -342,11 +345,11 @@ const char *raft_settings_set(struct raft_ioc_start *now,
 }
 
 /**
- * raft_settings_check_change() - check one item of RAFT_IOC_MEMBERS and add it
+ * raft_settings_check_change() - validate one item of RAFT_IOC_MEMBERS, and append it to @c
  * @c: the change so far, with room for one more item
- * @ioc: what the user gave
+ * @ioc: the item from user space
  *
- * Return: NULL, or what is wrong.
+ * Return: NULL, or an error message.
  */
 const char *raft_settings_check_change(struct raft_change *c,
 				       const struct raft_ioc_change *ioc)
@@ -387,11 +390,7 @@ const char *raft_settings_check_change(struct raft_change *c,
 	}
 }
 
-/**
- * raft_settings_status() - what RAFT_IOC_STATUS says of the settings
- * @status: filled in
- * @now: the settings in force
- */
+/* Copy the current settings @now into the result of RAFT_IOC_STATUS. */
 void raft_settings_status(struct raft_ioc_status *status, const struct raft_ioc_start *now)
 {
 	const struct raft_setting *s;
@@ -403,11 +402,11 @@ void raft_settings_status(struct raft_ioc_status *status, const struct raft_ioc_
 }
 
 /**
- * raft_settings_value() - a setting by the name of its field
- * @now: the settings in force
- * @name: of a field that settings_table.h has
+ * raft_settings_value() - look up a numeric setting by name
+ * @now: the current settings
+ * @name: a field name from settings_table.h
  *
- * Return: its value; 0 if there is no such setting.
+ * Return: the value, or 0 if there is no such setting.
  */
 u64 raft_settings_value(const struct raft_ioc_start *now, const char *name)
 {
@@ -420,9 +419,9 @@ u64 raft_settings_value(const struct raft_ioc_start *now, const char *name)
 }
 
 /**
- * raft_settings_core() - the settings of a core
- * @cfg: filled in, but for identity and members
- * @ioc: checked, defaults filled in
+ * raft_settings_core() - convert the settings for the core
+ * @cfg: out: the core's settings; the identity and the members are left unchanged
+ * @ioc: validated settings, with defaults filled in
  */
 void raft_settings_core(struct raft_config *cfg,
 			const struct raft_ioc_start *ioc)
@@ -441,11 +440,7 @@ void raft_settings_core(struct raft_config *cfg,
 	cfg->lease_drift = ioc->lease_drift_ppm;
 }
 
-/**
- * raft_settings_members() - the initial members, for a core
- * @cfg: filled in, but for all else
- * @params: checked
- */
+/* Copy the initial members from the validated @params into @cfg. */
 void raft_settings_members(struct raft_config *cfg,
 			   const struct raft_group_params *params)
 {

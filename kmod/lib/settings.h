@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * settings.h - the settings of a group, and the checks of what users ask for.
+ * settings.h - the settings of a group, and validation of ioctl arguments.
  *
  * raft_settings_check_*() and raft_settings_set() check the arguments of ioctls.  They return NULL,
  * or a reason that names the field.  The caller then prints the reason and returns -EINVAL.
@@ -20,14 +20,14 @@ struct raft_config;
 struct raft_keys;
 
 /**
- * struct raft_group_params - a checked RAFT_IOC_START
+ * struct raft_group_params - the validated arguments of RAFT_IOC_START
  * @ioc: the arguments, defaults filled in, every field validated
- * @members: copied in and validated, @ioc.n_members of them
+ * @members: the @ioc.n_members initial members
  * @listen: where this node listens
- * @log: the file, referenced
- * @snapshot: with RAFT_START_SNAPSHOTS the two files for snapshots, likewise
- * @keys: of the group, until that takes them; NULL: none
- * @outdated: the log began with other members than @members
+ * @log: the log file; holds a reference
+ * @snapshot: the two snapshot files, if RAFT_START_SNAPSHOTS is set; holds references
+ * @keys: the keys, until the group takes ownership of them; may be NULL
+ * @outdated: the log was created with initial members that differ from @members
  */
 struct raft_group_params {
 	struct raft_ioc_start ioc;
@@ -39,12 +39,9 @@ struct raft_group_params {
 	bool outdated;
 };
 
-/**
- * raft_settings_heartbeat - the interval of heartbeats
- * @ioc: checked settings.  A default heartbeat is 0 there, so that it follows the election
- *	timeout when RAFT_IOC_SET changes only that
- *
- * Return: ms.
+/*
+ * Return the heartbeat interval in ms.  The default is stored as 0 and computed here, so that it
+ * follows later changes of the election timeout.
  */
 static inline u32 raft_settings_heartbeat(const struct raft_ioc_start *ioc)
 {
@@ -53,12 +50,7 @@ static inline u32 raft_settings_heartbeat(const struct raft_ioc_start *ioc)
 	return ms ? ms : max(READ_ONCE(ioc->election_timeout_ms) / 10, 1U);
 }
 
-/**
- * raft_settings_retain - does the kernel drop old entries by itself?
- * @now: the settings in force
- *
- * Return: true if so.
- */
+/* Is a retention limit set, so that the module compacts the log by itself? */
 static inline bool raft_settings_retain(const struct raft_ioc_start *now)
 {
 	return now->retain_entries || now->retain_bytes;

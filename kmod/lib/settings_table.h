@@ -2,26 +2,27 @@
 /*
  * settings_table.h - the settings of a group: their names, defaults and limits.
  *
- * Owns nothing but the table.  It is included several times, each time with another
- * meaning of its macros, so it has no guard.  lib/settings.c makes the checks and the
- * defaults of it, dev/ what RAFT_IOC_STATUS and sysfs show, tools/lib/conf*.c the keys of
- * raft.conf(5).  tests/unit/conf_test.c compares the manual with it.
+ * This file is included several times with different macro definitions, so it has no include guard.
+ * It generates the checks and defaults in lib/settings.c, the output of RAFT_IOC_STATUS and sysfs,
+ * and the raft.conf(5) keys in tools/lib/conf*.c.  tests/unit/settings_test.c compares the manual
+ * with this table.
  *
  * RAFT_SETTING(key, bit, feature, field, sysfs, unit, default, least, most, expected)
- *   key       in raft.conf(5)
+ *   key       name in raft.conf(5)
  *   bit       RAFT_SET_<bit> in the mask of RAFT_IOC_SET
- *   feature   a RAFT_FEATURE_* of all modules that have the setting, and of no others.  0: all
- *   field     in struct raft_ioc_start, raft_ioc_set and raft_ioc_status
- *   sysfs     SHOWN: a file of /sys/class/raft/<group>/ has the name of the field.  HIDDEN
- *   unit      how raft.conf(5) writes it: MS, NUMBER, BYTES, PPM or USERS
- *   default   what 0 means, in the unit of the field.  0: 0 is a value, or has a rule
- *   least     of values that are not the default
- *   most      0: no limit.  FILE_ONLY(most): of raft.conf(5), the module has another rule
- *   expected  what raftctl says of a value that is wrong
+ *   feature   the RAFT_FEATURE_* that exactly the modules with this setting have; 0 if all have it
+ *   field     field name in struct raft_ioc_start, raft_ioc_set and raft_ioc_status
+ *   sysfs     SHOWN if /sys/class/raft/<group>/<field> exists, otherwise HIDDEN
+ *   unit      syntax of the value in raft.conf(5): MS, NUMBER, BYTES, PPM or USERS
+ *   default   replaces a value of 0, in the field's unit; 0 if zero is valid or handled specially
+ *   least     minimum of an explicit value
+ *   most      maximum, or 0 for no limit.  FILE_ONLY(most) applies only to raft.conf(5)
+ *   expected  description of the valid values, for raftctl's error message
  *
- * RAFT_SETTING_FLAG(key, bit, feature, flag): on or off, on unless the RAFT_START_* @flag is set
+ * RAFT_SETTING_FLAG(key, bit, feature, flag) defines a boolean setting, which is on unless the
+ * RAFT_START_* @flag is set.
  *
- * Limits are written as plain numbers: messages of the module quote them.
+ * Limits must be plain numbers, because the module's error messages quote them.
  */
 #ifndef RAFT_SETTING_FLAG
 #define RAFT_SETTING_FLAG(...)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * sleep.h - how processes wait for a group: killably, and so that they can be frozen.
+ * sleep.h - killable and freezable waits, for processes that wait for a group.
  *
- * All processes are frozen before a machine is suspended.  One that waits for a commit
- * while there is no leader, and could only be killed, would keep the machine awake.
+ * Suspend must freeze all processes.  Without TASK_FREEZABLE, a process that waits for a commit in
+ * a leaderless group would block the suspend.
  */
 #ifndef _RAFT_LIB_SLEEP_H
 #define _RAFT_LIB_SLEEP_H
@@ -14,17 +14,17 @@
 
 #include "compat.h"
 
-/* wait_event_killable_timeout(), and freezable: the caller holds no lock. */
+/* A freezable wait_event_killable_timeout().  The caller must hold no lock. */
 #define raft_sleep_event(wq, condition, timeout) \
 	raft_wait_event_state_timeout(wq, condition, TASK_KILLABLE | TASK_FREEZABLE, timeout)
 
 /**
- * raft_sleep_done - wait_for_completion_killable_timeout(), and freezable
- * @done: what is waited for
- * @timeout: jiffies
+ * raft_sleep_done - wait for a completion in a killable, freezable sleep
+ * @done: the completion
+ * @timeout: timeout in jiffies
  *
  * Context: a process that holds no lock.
- * Return: jiffies that are left, at least 1; 0: too late; -ERESTARTSYS: killed.
+ * Return: the remaining jiffies (at least 1), 0 on timeout, or -ERESTARTSYS if killed.
  */
 static inline long raft_sleep_done(struct completion *done, long timeout)
 {

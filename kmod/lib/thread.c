@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * thread.c - real-time threads: how urgent they are, how they sleep and are woken.
+ * thread.c - priority, sleep and wakeup of the real-time threads.
  *
- * Owns the bits by which a thread learns that there is something to do, and the workqueue for
- * what it must not wait for.  Knows nothing of what a group has to do.
+ * This file manages the bits that signal pending work to a thread, and the workqueue for jobs that
+ * may sleep.  It does not know what the work is.
  *
- * The order in which the bits are set and cleared is all that keeps a thread from sleeping
- * while there is something to do: tests/models/wake.pml.
+ * Only the order in which the bits are set and cleared prevents lost wakeups.  That order is
+ * modeled in tests/models/wake.pml.
  */
 #include <linux/completion.h>
 #include <linux/errno.h>
@@ -24,12 +24,12 @@
 #define THREAD_WORK	0	/* bit of raft_thread.flags */
 
 /**
- * struct thread_call - a function that somebody waits for
- * @node: in the thread's list
+ * struct thread_call - a pending raft_thread_call()
+ * @node: entry in raft_thread.calls
  * @fn: the function
- * @arg: its argument
- * @ret: what it returned
- * @done: it has
+ * @arg: argument for @fn
+ * @ret: return value of @fn
+ * @done: completed when @fn has returned
  */
 struct thread_call {
 	struct llist_node node;
@@ -60,9 +60,9 @@ MODULE_PARM_DESC(priority, "SCHED_FIFO priority of the module's threads, 1 to 99
  * raft_thread_set_realtime - run a thread at the module's SCHED_FIFO priority
  * @task: the thread
  *
- * A thread of a low priority waits for every real-time process that never sleeps, and a leader
- * that is silent for so long has no place.  So the default is the highest priority.  A flood
- * cannot make the owner take a processor for ever: it rests (RX_REST in group/owner.c).
+ * The default is the highest priority.  Otherwise, a busy real-time process could starve the
+ * thread, and a leader would lose its leadership.  A packet flood cannot make the owner monopolize
+ * a CPU, because the owner pauses under load (RX_REST in group/owner.c).
  *
  * Context: may sleep.
  */
@@ -74,27 +74,27 @@ void raft_thread_set_realtime(struct task_struct *task)
 		.sched_priority = priority,
 	};
 
-	/* Fails only if the priority is none. */
+	/* Fails only for an invalid priority. */
 	WARN_ON_ONCE(sched_setattr_nocheck(task, &attr));
 }
 
 /**
- * raft_thread_wake - make a thread look at its sockets and calls
+ * raft_thread_wake - wake a thread to check its sockets and pending calls
  * @t: the thread
  *
- * For what belongs to a group see raft_wakeup_signal().
+ * To signal work for a specific group, use raft_wakeup_signal().
  *
  * Context: any, hard interrupts included.
  */
 void raft_thread_wake(struct raft_thread *t)
 {
 	/*
-	 * What there is to do, then the bit: pairs with the barrier of
-	 * raft_thread_sleep().  The bit, then wake: pairs with the test there.
+	 * Publish the work before setting the bit; pairs with the barrier in raft_thread_sleep().
+	 * Set the bit before the wakeup; pairs with test_bit() in the same function.
 	 */
 	smp_mb__before_atomic();
 	set_bit(THREAD_WORK, &t->flags);
-	smp_mb__after_atomic(); /* the bit before the look at the task's state */
+	smp_mb__after_atomic(); /* set the bit before reading the task's state */
 	wake_up_process(t->task);
 }
 
@@ -102,18 +102,18 @@ void raft_thread_wake(struct raft_thread *t)
  * raft_thread_sleep - wait until there is something to do
  * @t: the thread
  *
- * Context: the thread itself, before it looks at anything.
+ * Context: the thread itself, before it checks for work.
  */
 void raft_thread_sleep(struct raft_thread *t)
 {
-	/* Pairs with raft_thread_wake(): state first, then the test. */
+	/* Set the state before testing the bit.  Pairs with raft_thread_wake(). */
 	set_current_state(TASK_IDLE);
 	if (!test_bit(THREAD_WORK, &t->flags) && !kthread_should_stop())
 		schedule();
 	__set_current_state(TASK_RUNNING);
-	/* Before the queues are looked at; the bit may be set again at once. */
+	/* Clear the bit before checking the queues, so that new work sets it again. */
 	clear_bit(THREAD_WORK, &t->flags);
-	smp_mb__after_atomic(); /* pairs with that of raft_thread_wake() */
+	smp_mb__after_atomic(); /* pairs with the first barrier in raft_thread_wake() */
 }
 
 /**
@@ -128,10 +128,10 @@ void raft_thread_again(struct raft_thread *t)
 }
 
 /**
- * raft_thread_call - have a function called by a thread
+ * raft_thread_call - run a function in a thread, and wait for the result
  * @t: the thread; must not stop meanwhile
- * @fn: must not sleep long
- * @arg: for @fn
+ * @fn: the function; must not sleep for long
+ * @arg: argument for @fn
  *
  * Context: may sleep; not the thread itself.
  * Return: what @fn returned.
@@ -148,7 +148,7 @@ int raft_thread_call(struct raft_thread *t, int (*fn)(void *arg), void *arg)
 }
 
 /**
- * raft_thread_answer - run what others have called
+ * raft_thread_answer - run the functions queued by raft_thread_call()
  * @t: the thread
  *
  * Context: the thread itself.
@@ -171,12 +171,11 @@ void raft_thread_answer(struct raft_thread *t)
 }
 
 /**
- * raft_thread_take - which buckets have a group that was marked?
+ * raft_thread_take - collect and clear the marks of the buckets with pending work
  * @t: the thread
- * @buckets: bitmap of RAFT_THREAD_BUCKETS; they are added
+ * @buckets: bitmap of RAFT_THREAD_BUCKETS bits, into which the marks are ORed
  *
- * Call raft_wakeup_take() for the groups in them afterwards, and look at what a group has to do
- * only after that.
+ * Next, call raft_wakeup_take() for each group in these buckets.  Only then check the group's work.
  *
  * Context: the thread itself.
  */
@@ -189,47 +188,34 @@ void raft_thread_take(struct raft_thread *t, unsigned long *buckets)
 			buckets[i] |= xchg(&t->ready[i], 0);
 }
 
-/**
- * raft_thread_bucket - where a group is hashed to
- * @id: of the group
- *
- * Context: any.
- * Return: less than RAFT_THREAD_BUCKETS.
- */
+/* Hash the group id @id to a bucket below RAFT_THREAD_BUCKETS.  Any context. */
 u32 raft_thread_bucket(u64 id)
 {
 	return hash_64(id, RAFT_THREAD_BITS);
 }
 
-/**
- * raft_wakeup_init - a group gets its thread
- * @w: zeroed
- * @t: the thread
- * @id: of the group
- *
- * Context: any.
- */
+/* Assign the group @id to the thread @t.  @w must be zeroed.  Any context. */
 void raft_wakeup_init(struct raft_wakeup *w, struct raft_thread *t, u64 id)
 {
 	w->thread = t;
 	w->bucket = raft_thread_bucket(id);
 }
 
-/* set_bit() orders nothing: each step must be seen before the next (wake.pml). */
+/* set_bit() implies no barrier, but each step must be visible before the next (wake.pml). */
 static void mark_ready(struct raft_wakeup *w)
 {
-	smp_mb__before_atomic(); /* what there is for the group, then its bit */
+	smp_mb__before_atomic(); /* publish the work before setting the group's bit */
 	set_bit(0, &w->ready);
 	smp_mb__after_atomic(); /* pairs with xchg() in raft_thread_take() */
 	set_bit(w->bucket, w->thread->ready);
 }
 
 /**
- * raft_wakeup_signal - make the thread look at a group
+ * raft_wakeup_signal - mark a group as having work, and wake its thread
  * @w: the group
  *
- * The thread may go as soon as the group stopped.  Whoever stops the group calls
- * raft_wakeup_close() and waits for a grace period before that.
+ * The thread may exit once the group has stopped.  Stopping a group therefore requires
+ * raft_wakeup_close(), followed by an RCU grace period.
  *
  * Context: any, hard interrupts included.
  */
@@ -253,7 +239,7 @@ void raft_wakeup_mark(struct raft_wakeup *w)
 }
 
 /**
- * raft_wakeup_resched - have the next pass look at a group, and come at once
+ * raft_wakeup_resched - mark a group for the next pass, and run that pass without sleeping
  * @w: the group
  *
  * Context: the thread itself.
@@ -265,11 +251,11 @@ void raft_wakeup_resched(struct raft_wakeup *w)
 }
 
 /**
- * raft_wakeup_take - was a group marked?
- * @w: the group, in a bucket that raft_thread_take() told of
+ * raft_wakeup_take - test and clear the mark of a group
+ * @w: a group in a bucket reported by raft_thread_take()
  *
- * Context: the thread itself, before it looks at what the group has to do.
- * Return: true if so; the mark is gone.
+ * Context: the thread itself, before it checks the group's work.
+ * Return: true if the group was marked.
  */
 bool raft_wakeup_take(struct raft_wakeup *w)
 {
@@ -277,20 +263,21 @@ bool raft_wakeup_take(struct raft_wakeup *w)
 }
 
 /**
- * raft_wakeup_close - wake the thread for this group no more
+ * raft_wakeup_close - disable wakeups for a group
  * @w: the group
  *
  * Context: any; may be called again.
  */
 void raft_wakeup_close(struct raft_wakeup *w)
 {
-	/* Pairs with READ_ONCE() in raft_wakeup_signal(); the grace period does the rest. */
+	/* Pairs with READ_ONCE() in raft_wakeup_signal().  RCU covers calls in progress. */
 	WRITE_ONCE(w->closed, true);
 }
 
 /**
- * raft_queue_work - run what may wait
- * @work: may sleep, but not for a disk; whoever stops its group cancels it
+ * raft_queue_work - queue a work item on the module's shared workqueue
+ * @work: the work item.  It may sleep, but must not wait for disk I/O.  It must be canceled when
+ *	its group stops
  *
  * Context: any.
  */
@@ -300,7 +287,7 @@ void raft_queue_work(struct work_struct *work)
 }
 
 /**
- * raft_thread_init - make the workqueue
+ * raft_thread_init - create the shared workqueue
  *
  * Context: module init.
  * Return: 0 or -ENOMEM.
@@ -315,7 +302,7 @@ int raft_thread_init(void)
 /**
  * raft_thread_exit - undo raft_thread_init()
  *
- * Context: module exit; nobody queues any work.
+ * Context: module exit, when no more work can be queued.
  */
 void raft_thread_exit(void)
 {

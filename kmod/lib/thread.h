@@ -2,11 +2,11 @@
 /*
  * thread.h - a real-time thread that serves many groups, and how it is woken.
  *
- * Groups are hashed by their ids into buckets.  Whoever has something for a group marks
- * the group, then its bucket, then wakes the thread.  So a pass of the thread costs what
- * there is to do, not what there is.
+ * Groups are hashed into buckets by id.  To signal work, a caller marks the group, then marks its
+ * bucket, then wakes the thread.  The cost of a pass thus depends on the number of active groups,
+ * not on the total number.
  *
- * The thread never waits.  What has to wait is work: raft_queue_work().
+ * The thread must not block.  It hands jobs that may sleep to raft_queue_work().
  */
 #ifndef _RAFT_LIB_THREAD_H
 #define _RAFT_LIB_THREAD_H
@@ -22,7 +22,7 @@ struct work_struct;
 #define RAFT_THREAD_BITS	8
 #define RAFT_THREAD_BUCKETS	BIT(RAFT_THREAD_BITS)
 
-/* max_active of the shared workqueue; 0 is the default.  With few, a test can block them all. */
+/* max_active of the shared workqueue; 0 is the default.  A low limit lets tests exhaust it. */
 #ifdef RAFT_FAULTS
 #define RAFT_WORKERS		4
 #else
@@ -30,10 +30,10 @@ struct work_struct;
 #endif
 
 /**
- * struct raft_thread - how a thread is woken; all processors write its cache line
+ * struct raft_thread - the wakeup state of a thread; cache-aligned, because all CPUs write it
  * @task: the thread
  * @flags: bit 0: there is something to do; set by anyone
- * @calls: functions that others want to have run in the thread
+ * @calls: pending raft_thread_call() requests
  * @ready: buckets with a group that has something to do, set by anyone
  */
 struct raft_thread {
@@ -46,11 +46,11 @@ struct raft_thread {
 /**
  * struct raft_wakeup - the state by which a group wakes its thread
  * @thread: the thread; it lives until a grace period after raft_wakeup_close()
- * @ready: bit 0: the group has something to do; set by anyone before that of its bucket
- * @bucket: where the group is hashed to
- * @closed: nobody wakes the thread for it any more; set once
+ * @ready: bit 0: the group has pending work; set by any thread, before the bucket's bit
+ * @bucket: the group's hash bucket
+ * @closed: wakeups for the group are disabled; set once
  *
- * Each wake-up writes it, so it shares no cache line with what the thread works on.
+ * Every wakeup writes this structure, so it has a cache line of its own.
  */
 struct raft_wakeup {
 	struct raft_thread *thread;

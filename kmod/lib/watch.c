@@ -73,7 +73,7 @@ static u32 count_waiters(struct raft_watcher *w)
 	return n;
 }
 
-/* The publisher must not wait for the lock during such a long wakeup. */
+/* Wake a long wait queue with the lock dropped, so that the publisher is not held up. */
 static void wake_crowd(struct raft_watchers *ws, struct raft_watcher *w)
 	__must_hold(&ws->lock)
 {
@@ -131,8 +131,8 @@ static void wake_work(struct work_struct *work)
 }
 
 /*
- * Wake the watchers of a change, after it has been published.  @counter is the first counter that
- * moves: an end is also an event, and an event is also a change.
+ * Wake the watchers after a change has been published.  @counter and all counter topics after it
+ * are incremented: RAFT_TOPIC_END implies RAFT_TOPIC_EVENT, which implies RAFT_TOPIC_ANY.
  */
 void raft_watchers_wake(struct raft_watchers *ws, enum raft_topic counter, u64 applied, u64 serial)
 {
@@ -145,7 +145,7 @@ void raft_watchers_wake(struct raft_watchers *ws, enum raft_topic counter, u64 a
 	spin_unlock(&ws->lock);
 }
 
-/* @ws is zeroed. */
+/* @ws must be zeroed. */
 void raft_watchers_init(struct raft_watchers *ws)
 {
 	spin_lock_init(&ws->lock);
@@ -187,7 +187,7 @@ void raft_unwatch(struct raft_watchers *ws, struct raft_watcher *w, enum raft_to
 	spin_unlock(&ws->lock);
 }
 
-/* Afterwards @w can be freed.  May sleep. */
+/* Disarm all watches of @w, so that it can be freed.  May sleep. */
 void raft_watcher_end(struct raft_watchers *ws, struct raft_watcher *w)
 {
 	enum raft_topic topic;

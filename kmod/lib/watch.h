@@ -14,7 +14,7 @@
 /* Each topic is a number.  A watcher waits until the number has reached its target. */
 enum raft_topic {
 	/* The target of these counters is always their next value. */
-	RAFT_TOPIC_END,		/* the group stops, fails, or continues as a later boot */
+	RAFT_TOPIC_END,		/* the group stops, fails, or changes its incarnation */
 	RAFT_TOPIC_EVENT,	/* raft_published.events */
 	RAFT_TOPIC_ANY,		/* an event, a commit, room for proposals, an admin decision */
 	/* The watcher chooses the target. */
