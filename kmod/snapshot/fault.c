@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fault.c - what tests break in the snapshots of a group (RAFT_FAULTS only).
+ * fault.c - fault injection for snapshots (RAFT_FAULTS only).
  *
- * Owns the disk that hangs, and the crash in the middle of a switch.  Must never be part
- * of a normal build.
+ * Simulates a hung disk, or a crash during the switch to a new snapshot.  Must never be part of a
+ * normal build.
  */
 #include <linux/ktime.h>
 #include <linux/limits.h>
@@ -11,9 +11,9 @@
 #include "internal.h"
 
 /**
- * raft_snapshot_stall() - let the disk hang
+ * raft_snapshot_stall() - simulate a hung disk
  * @s: the snapshots
- * @ns: for so long; U64_MAX: until told otherwise; 0: it hangs no more
+ * @ns: duration of the stall; U64_MAX stalls indefinitely, and 0 ends a stall
  *
  * Context: any.
  */
@@ -22,25 +22,19 @@ void raft_snapshot_stall(struct raft_snapshots *s, u64 ns)
 	WRITE_ONCE(s->stall_until, ns == U64_MAX ? ns : ktime_get_ns() + ns);
 }
 
-/**
- * raft_snapshot_stalled() - does the disk hang?
- * @s: the snapshots
- *
- * Context: process or worker.
- * Return: true if so, and the group has not stopped.
- */
+/* Is a simulated disk stall in effect?  Stopping the group ends the stall. */
 bool raft_snapshot_stalled(const struct raft_snapshots *s)
 {
 	return READ_ONCE(s->stall_until) > ktime_get_ns() && !READ_ONCE(s->closed);
 }
 
 /**
- * raft_snapshot_crash() - does a switch end here as in a crash?
+ * raft_snapshot_crash() - check for a simulated crash during the switch to a new snapshot
  * @s: the snapshots
- * @step: what would be done next, see dev/fault.c; 0: what a crash leaves undone
+ * @step: the next step, as numbered in dev/fault.c; 0 for cleanup that any crash would skip
  *
  * Context: process or worker.
- * Return: true if so.
+ * Return: true if the caller must skip @step.
  */
 bool raft_snapshot_crash(const struct raft_snapshots *s, u32 step)
 {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * internal.h - shared by the files of the snapshots, and by no other folder.
+ * internal.h - declarations private to kmod/snapshot.
  *
- * open.c       their life: open, give to a new core, close
- * slots.c      which slot has which snapshot
- * slot_file.c  one slot: bytes to and from its file
- * queue.c      from the owner thread to the worker, and back
- * worker.c     the worker: stores chunks from the leader, reads those for other nodes
- * verify.c     checks that the bytes are still those that were written
- * fault.c      faults for tests (RAFT_FAULTS)
+ * open.c       opening the files, loading the core, closing
+ * slots.c      tracking which slot holds which snapshot
+ * slot_file.c  file I/O for one slot
+ * queue.c      the queues between the owner thread and the worker
+ * worker.c     storing incoming chunks, and reading outgoing chunks
+ * verify.c     detecting corruption
+ * fault.c      fault injection (RAFT_FAULTS)
  */
 #ifndef _RAFT_SNAPSHOT_INTERNAL_H
 #define _RAFT_SNAPSHOT_INTERNAL_H
@@ -17,8 +17,8 @@
 
 enum raft_snapshot_act;
 
-#define RAFT_SNAPSHOT_TRIES	10	/* to read bytes, until they count as damaged */
-#define RAFT_SNAPSHOT_DELAY_MS	1000	/* between two tries */
+#define RAFT_SNAPSHOT_TRIES	10	/* read retries before a snapshot counts as damaged */
+#define RAFT_SNAPSHOT_DELAY_MS	1000	/* delay between retries */
 
 /* slots.c */
 bool raft_snapshots_same(const struct raft_snapshot *a,

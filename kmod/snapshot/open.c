@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * open.c - the life of a group's snapshots: open, give to a new core, close.
+ * open.c - opening a group's snapshot files, loading the core from them, and closing them.
  *
- * Owns the files from raft_snapshots_open() to raft_snapshots_close().  At the start of a
- * group the heads and the image of the current snapshot are checked.  All its bytes are
- * checked later, for that may take long (verify.c).
+ * Only the headers and the image (Raft's own part of a snapshot) are checked when a group starts.
+ * Verifying the whole snapshot can take long, so verify.c does that in the background.
  *
  * Context: the process that starts or stops the group.  Never the owner thread.
  */
@@ -17,7 +16,7 @@
 #include "trace.h"
 #include "wal/raft_wal.h"
 
-/* A slot of another group, node or log is an error.  A damaged one is as good as empty. */
+/* A slot of another group, node or log is an error.  A damaged slot is treated as empty. */
 static int slot_check(struct raft_snapshots *s, struct raft_slot_file *slot,
 		      int err)
 {
@@ -56,8 +55,8 @@ static int slot_check(struct raft_snapshots *s, struct raft_slot_file *slot,
 }
 
 /*
- * The disk may be away for a moment, as with the log.  A slot that cannot be read after
- * that is as good as empty: nothing is written there before another snapshot comes.
+ * Load and check a slot.  I/O errors may be transient, so retry, as the WAL does.  A slot that
+ * stays unreadable is treated as empty, but its file is left untouched until the next snapshot.
  */
 static int slot_look(struct raft_snapshots *s, struct raft_slot_file *slot)
 {
@@ -111,10 +110,10 @@ static struct raft_snapshots *snapshots_alloc(void)
 }
 
 /**
- * raft_snapshots_open - open the two slots, and check what is in them
- * @sp: set: the snapshots, also after most errors; NULL without memory
- * @params: group, node and log that they must belong to
- * @file: RAFT_SLOTS of them; references are taken
+ * raft_snapshots_open - open the two slots, and check their contents
+ * @sp: out: the snapshots; set even on error, and NULL only if they could not be allocated
+ * @params: parameters, including the group, node and log that the files must belong to
+ * @file: array of RAFT_SLOTS files; references are taken
  *
  * On error call raft_snapshots_close() and raft_snapshots_free().
  *
@@ -145,8 +144,8 @@ int raft_snapshots_open(struct raft_snapshots **sp,
 }
 
 /*
- * The log begins after entry @base, and no snapshot reaches there.  A leader has to send
- * one.  An older one is of no use, so its slot is free.
+ * The log was compacted up to @base, but no snapshot covers that index, so the leader must send
+ * one.  Older snapshots are useless, so mark their slots as empty.
  */
 static void slots_lost(struct raft_snapshots *s, u64 base)
 {
@@ -163,11 +162,11 @@ static void slots_lost(struct raft_snapshots *s, u64 base)
 /**
  * raft_snapshots_load - load a core from the current snapshot
  * @s: the snapshots, or NULL
- * @core: after raft_init()
+ * @core: the core, after raft_init()
  * @base: the log begins after this index
  *
- * Context: process, may sleep; the owner thread does not know the group yet.
- * Return: 0; -EINVAL: the core does not take it; errors of the file system.
+ * Context: process, before the group is attached to its owner thread; may sleep.
+ * Return: 0, -EINVAL if the core rejects the snapshot, or a file system error.
  */
 int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 {
@@ -198,7 +197,7 @@ int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 	slot = raft_snapshots_other(s);
 	if (slot->head.state != RAFT_SLOT_PARTIAL)
 		return 0;
-	/* Bytes after those that are known to be stored come again from the leader. */
+	/* Discard any data beyond the length in the header.  The leader will resend it. */
 	err = raft_slot_file_cut(slot, slot->head.stored);
 	if (err)
 		return err;
@@ -211,8 +210,8 @@ int raft_snapshots_load(struct raft_snapshots *s, struct raft *core, u64 base)
 }
 
 /**
- * raft_snapshots_close - stop reading and writing, and give the files back
- * @s: the snapshots of a group that its owner does not know any more, or NULL
+ * raft_snapshots_close - stop all snapshot I/O, and release the files
+ * @s: the snapshots of a group that is detached from its owner thread, or NULL
  *
  * Waits for the chunk that is being copied.
  *
@@ -229,7 +228,7 @@ void raft_snapshots_close(struct raft_snapshots *s)
 	up_write(&s->sem);
 	cancel_work_sync(&s->work);
 	cancel_work_sync(&s->verify);
-	/* A process that takes a snapshot asks whether the group stops each time it gets fill. */
+	/* A process that takes a snapshot checks for a stop whenever it acquires @s->fill. */
 	mutex_lock(&s->fill);
 	raft_snapshot_drop(s);
 	for (i = 0; i < RAFT_SLOTS; i++)
@@ -237,12 +236,7 @@ void raft_snapshots_close(struct raft_snapshots *s)
 	mutex_unlock(&s->fill);
 }
 
-/**
- * raft_snapshots_free - give the memory back
- * @s: closed, and of no use to anybody any more; or NULL
- *
- * Context: process, may sleep.
- */
+/* Free @s, which must be NULL, or closed and no longer in use.  May sleep. */
 void raft_snapshots_free(struct raft_snapshots *s)
 {
 	if (!s)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * queue.c - from the owner thread to the worker of snapshots, and back.
+ * queue.c - the queues between the owner thread and the snapshot worker.
  *
- * Owns the chunks on their way.  A chunk for which there is no memory, or no place in the
- * queue, is dropped.  The leader then sends the whole snapshot again.
+ * A chunk is dropped if memory is short or its queue is full.  After an incoming chunk is dropped,
+ * the leader must send the whole snapshot again.
  *
- * Context: the owner thread, unless said otherwise.  Nothing here waits.
+ * Context: the owner thread, unless noted otherwise.  Nothing here sleeps.
  */
 #include <linux/slab.h>
 
@@ -18,8 +18,8 @@ static void worker_wake(struct raft_snapshots *s)
 }
 
 /**
- * raft_snapshot_chunk_free() - free a chunk and its bytes
- * @chunk: in no list
+ * raft_snapshot_chunk_free() - free a chunk, and put its payload
+ * @chunk: the chunk; must not be on a list
  *
  * Context: any but interrupts.
  */
@@ -45,8 +45,9 @@ void raft_snapshot_chunks_free(struct list_head *chunks)
 }
 
 /*
- * The core receives @of.  Returns false if it is about to hear a refusal of that snapshot: it will
- * forget it, and would ignore an install.  The refusal of another snapshot is outdated.
+ * Record that the core is receiving @of.  Returns false if a refusal of @of is pending, because the
+ * core will then forget the snapshot and ignore its installation.  A pending refusal of any other
+ * snapshot is outdated, and is cleared.
  */
 static bool note_incoming(struct raft_snapshots *s, const struct raft_snapshot *of)
 {
@@ -63,12 +64,12 @@ static bool note_incoming(struct raft_snapshots *s, const struct raft_snapshot *
 /**
  * raft_snapshot_store() - queue a chunk to be stored
  * @s: the snapshots
- * @of: the snapshot that it belongs to
- * @offset: of the chunk in it
- * @payload: its bytes; a reference is taken
+ * @of: the snapshot that the chunk belongs to
+ * @offset: offset of the chunk in the snapshot
+ * @payload: the chunk's data; a reference is taken
  *
- * If there is no memory, the worker tells the core that the chunk is lost.  Only the worker knows
- * which chunks are stored.
+ * If the chunk cannot be queued, the worker reports the loss to the core, because only the worker
+ * knows which chunks are stored.
  */
 void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *of,
 			 u64 offset, struct raft_payload *payload)
@@ -101,7 +102,7 @@ void raft_snapshot_store(struct raft_snapshots *s, const struct raft_snapshot *o
 }
 
 /**
- * raft_snapshot_install() - have a snapshot made current
+ * raft_snapshot_install() - ask the worker to make a received snapshot current
  * @s: the snapshots
  * @of: the snapshot, all chunks of which are stored
  */
@@ -114,11 +115,11 @@ void raft_snapshot_install(struct raft_snapshots *s, const struct raft_snapshot 
 }
 
 /**
- * raft_snapshot_post() - have a chunk read that is to be sent
+ * raft_snapshot_post() - ask the worker to read an outgoing chunk from disk
  * @s: the snapshots, or NULL
- * @m: a SNAPSHOT message out of an update, for which raft_net_is_chunk() is true
+ * @m: a SNAPSHOT message from the core, for which raft_net_is_chunk() is true
  *
- * Return: false if the message is lost.
+ * Return: false if the message was dropped.
  */
 bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 {
@@ -146,9 +147,9 @@ bool raft_snapshot_post(struct raft_snapshots *s, const struct raft_msg *m)
 }
 
 /**
- * raft_snapshot_ready() - take a chunk that was read and is to be sent
+ * raft_snapshot_ready() - dequeue a chunk that is ready to be sent
  * @s: the snapshots
- * @more: set: there are others
+ * @more: out: whether more chunks are ready
  *
  * Return: the chunk, for raft_snapshot_chunk_free(); NULL if there is none.
  */
@@ -169,13 +170,13 @@ struct raft_snapshot_chunk *raft_snapshot_ready(struct raft_snapshots *s, bool *
 }
 
 /**
- * raft_snapshot_news() - take one thing that the worker has to tell
+ * raft_snapshot_news() - collect one result from the worker
  * @s: the snapshots
- * @done: set: with @stored or else @installed, what was stored or installed; its @meta is
- *	the caller's to free
- * @bad: set: a snapshot that is damaged, and then @done is nothing; index 0: none
+ * @done: out: a store result if @done->stored is set, otherwise an install result if
+ *	@done->installed is set.  For an install result, the caller must free @done->meta
+ * @bad: out: a damaged snapshot, in which case @done is empty; its index is 0 if there is none
  *
- * Return: false if there is nothing.
+ * Return: false if no result is pending.
  */
 bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *done,
 			struct raft_snapshot *bad)
@@ -186,7 +187,7 @@ bool raft_snapshot_news(struct raft_snapshots *s, struct raft_snapshot_done *don
 	s->bad.index = 0;
 	if (!bad->index) {
 		*done = s->done;
-		/* Both in one: it was stored first. */
+		/* If both results are pending, leave the install result for the next call. */
 		if (done->stored)
 			s->done.stored = false;
 		else

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_snapshot.h - the snapshots of a group at this node, as files.
+ * raft_snapshot.h - the snapshot files of a group.
  *
- * There are two files, the slots (format/snapshot_head.h).  One has the current snapshot.
- * The other one is filled with a snapshot that is taken here (group/snapshot_take.c), or
- * with the chunks that a leader sends.
+ * There are two files, called slots (format/snapshot_head.h).  One holds the current snapshot.  The
+ * other receives the next snapshot, which is either taken locally (group/snapshot_take.c) or sent
+ * by the leader in chunks.
  *
- * The owner thread never waits for a disk: it queues, and picks up what the worker has done.
+ * The owner thread never waits for the disk.  It queues jobs for a worker, and collects the
+ * results.
  *
  * Locks, outermost first:
- *   fill (mutex)    held by the thread that fills the other slot: a process that takes a
- *                   snapshot, or the worker.  With @taking the slot stays the process's
- *                   while it reads its file and releases fill
- *   sem (rwsem)     the heads in memory, and reading of content; written for moments
- *   lock (spinlock) the queues between owner and worker, and what the status tells
+ *   fill (mutex)    held while filling the non-current slot, by the worker or by a process that
+ *                   takes a snapshot.  The process drops the mutex to read its input file, and
+ *                   @taking keeps the slot reserved meanwhile
+ *   sem (rwsem)     protects the in-memory headers and reads of the content; write-locked briefly
+ *   lock (spinlock) protects the queues between owner and worker, and the status fields
  */
 #ifndef _RAFT_SNAPSHOT_H
 #define _RAFT_SNAPSHOT_H
@@ -36,19 +37,18 @@ struct raft_wakeup;
 
 #define RAFT_SLOTS		2
 #define RAFT_SNAPSHOT_BUF	(256 * 1024)	/* bytes copied at a time */
-#define RAFT_SNAPSHOT_SYNC	(512 * 1024)	/* dirty bytes, at most */
+#define RAFT_SNAPSHOT_SYNC	(512 * 1024)	/* maximum bytes written between syncs */
 
 /**
- * struct raft_slot_file - one slot
- * @file: referenced; NULL once closed
- * @host: its inode
+ * struct raft_slot_file - one of the two snapshot files
+ * @file: the file, with a reference held; NULL once closed
+ * @host: inode of @file
  * @claim: keeps other writers away from @host
- * @head: [sem; written with fill too] what is in it.  While it is filled
- *	@head.state is not RAFT_SLOT_COMPLETE
- * @opens: [sem] descriptors of this content, given out by RAFT_IOC_SNAPSHOT_OPEN
- * @content: [sem] counts contents, so that a descriptor of an earlier one is
- *	told so
- * @damaged: [sem] the content is not what was written
+ * @head: [sem; writers also hold fill] the file header, which describes the content.  While the
+ *	slot is being filled, @head.state is not RAFT_SLOT_COMPLETE
+ * @opens: [sem] number of RAFT_IOC_SNAPSHOT_OPEN descriptors for the current content
+ * @content: [sem] incremented whenever the slot is reused, to detect stale descriptors
+ * @damaged: [sem] the content is corrupt or unreadable
  * @no_space: a write found the file system full, and no snapshot has been completed since;
  *	READ_ONCE()
  */
@@ -64,11 +64,11 @@ struct raft_slot_file {
 };
 
 /**
- * struct raft_snapshot_chunk - a chunk on its way
+ * struct raft_snapshot_chunk - a chunk that is queued to be stored or sent
  * @node: in a list of struct raft_snapshots
  * @of: the snapshot
- * @offset: of the chunk in it
- * @payload: its bytes; a chunk to be sent has none before they are read
+ * @offset: offset of the chunk in the snapshot
+ * @payload: the data; NULL for an outgoing chunk that has not been read yet
  * @m: the SNAPSHOT message of a chunk to be sent
  */
 struct raft_snapshot_chunk {
@@ -80,12 +80,12 @@ struct raft_snapshot_chunk {
 };
 
 /**
- * struct raft_snapshot_sent - what was read for a peer
- * @peer: node id, 0: unused
+ * struct raft_snapshot_sent - the running checksum of a snapshot that is being sent to a peer
+ * @peer: node id, or 0 if this record is unused
  * @of: the snapshot
- * @slot: where that was read
- * @content: raft_slot_file.content then; a repaired snapshot may have the same name
- * @sum: of its chunks so far
+ * @slot: the slot that the snapshot is read from
+ * @content: @slot->content at the start of the transfer; a repaired snapshot may have the same @of
+ * @sum: checksum of the chunks read so far
  */
 struct raft_snapshot_sent {
 	u32 peer;
@@ -96,12 +96,12 @@ struct raft_snapshot_sent {
 };
 
 /**
- * struct raft_snapshot_done - what the worker tells the owner
- * @stored: @of and @bytes are those of a RAFT_EV_STORED
- * @installed: @of is current, @meta are its first @len bytes
+ * struct raft_snapshot_done - a result that the worker reports to the owner
+ * @stored: the owner must pass @of and @bytes to the core as RAFT_EV_STORED
+ * @installed: @of has become the current snapshot, and @meta is valid
  * @of: the snapshot
- * @bytes: of it that are durable, 0: dropped
- * @meta: from kvmalloc(), the owner frees them
+ * @bytes: number of durable bytes, or 0 if the snapshot was refused
+ * @meta: the first @len bytes of the snapshot; the owner must kvfree() them
  * @len: bytes of @meta
  */
 struct raft_snapshot_done {
@@ -114,12 +114,12 @@ struct raft_snapshot_done {
 };
 
 /**
- * struct raft_snapshot_params - whose snapshots they are
- * @name: of the group, for messages; stays valid as long as the snapshots do
- * @group_id: that the heads must have
- * @node_id: that the heads must have
- * @log_id: that the heads must have: of the log, which is recovered
- * @wakeup: the owner is woken by it when the worker has something for it
+ * struct raft_snapshot_params - the arguments of raft_snapshots_open()
+ * @name: group name for log messages; must outlive the snapshots
+ * @group_id: group id expected in the file headers
+ * @node_id: node id expected in the file headers
+ * @log_id: id of the recovered log, expected in the file headers
+ * @wakeup: wakes the owner when the worker has a result
  * @floor: first index of the log that may be read: raft_snapshots_floor() raises it
  * @stateful: a state machine depends on the log; READ_ONCE()
  */
@@ -136,53 +136,53 @@ struct raft_snapshot_params {
 /**
  * struct raft_snapshots - the snapshots of a group
  * @name: see struct raft_snapshot_params
- * @identity: of the heads: group, node and log
+ * @identity: template for file headers, with the group, node and log ids
  * @wakeup: see struct raft_snapshot_params
  * @floor: [lock] see struct raft_snapshot_params
  * @stateful: see struct raft_snapshot_params
- * @fill: see the top
- * @sem: see the top
+ * @fill: serializes filling the non-current slot; see the top of this file
+ * @sem: protects the in-memory headers and reads of the content
  * @slot: the two slots
- * @closed: [sem written; READ_ONCE() without it] the group has stopped, and the files are
- *	about to go
- * @meta: RAFT_SNAPSHOT_META bytes until the core is loaded
- * @head_buf: [fill] RAFT_SNAPSHOT_HEAD_BYTES bytes
- * @headed: [fill] bytes that the head on disk says are stored
+ * @closed: [written under sem; READ_ONCE() without it] the group has stopped, and the files are
+ *	being closed
+ * @meta: scratch buffer of RAFT_SNAPSHOT_META bytes, freed once the core is loaded
+ * @head_buf: [fill] scratch buffer of RAFT_SNAPSHOT_HEAD_BYTES bytes
+ * @headed: [fill] number of stored bytes according to the last header written
  * @paused_until: [fill] jiffies; no snapshot from the leader is accepted before then
- * @wq: its own, so that a disk that hangs blocks no other group
+ * @wq: per-group workqueue, so that a hung disk blocks no other group
  * @work: the worker
- * @verify: reads all of the current snapshot, after the start and after a read error
- * @sent: [worker] what was read for each peer
- * @damaged: the current snapshot is damaged, or it is gone and the log begins after it;
+ * @verify: verifies the whole current snapshot, at startup and after a read error
+ * @sent: [worker] running checksum of the transfer to each peer
+ * @damaged: the current snapshot is damaged, or is missing although the log was compacted;
  *	READ_ONCE()
- * @wanted: the state machine is asked for a snapshot; group/snapshot_policy.c writes
- * @has_content: the current snapshot has bytes of a state machine; READ_ONCE()
- * @refused: index of the leader's last snapshot that was refused because it drops commands;
- *	READ_ONCE()
- * @cut_at: the log was cut as the state machine wished for the snapshot of this index;
- *	READ_ONCE()
+ * @wanted: a snapshot is requested from the state machine; written by group/snapshot_policy.c
+ * @has_content: the current snapshot contains state machine data; READ_ONCE()
+ * @refused: index of the last snapshot from the leader that was refused because it would erase the
+ *	state machine's data; READ_ONCE()
+ * @cut_at: index of the last snapshot for which the log was compacted as far as the state machine
+ *	requested; READ_ONCE()
  * @lock: protects all below, and *@floor
  * @chunks: struct raft_snapshot_chunk to be stored, in order
- * @n_chunks: how many
- * @lost: there was no memory for one of them
+ * @n_chunks: length of @chunks
+ * @lost: an incoming chunk was dropped, for lack of memory or queue space
  * @sends: chunks to be read and sent
  * @ready: chunks that were read, to be sent by the owner
- * @n_sends: in @sends and @ready
- * @install: @incoming is complete, and to become current
- * @incoming: the snapshot of which the core took a chunk last, the only one that the core
- *	waits for
- * @bad: this snapshot is damaged, and the owner does not know yet; index 0: none
- * @done: news that the owner has not picked up.  The last word counts, so only the worker
- *	and the holder of fill write news.  The owner withdraws a refusal that is outdated
- * @current_of: the current snapshot; index 0: none
+ * @n_sends: number of chunks in @sends and @ready
+ * @install: @incoming is complete, and the worker must make it current
+ * @incoming: the snapshot of the last chunk that the core accepted; the core waits for no other
+ * @bad: a damaged snapshot not yet reported to the owner; its index is 0 if there is none
+ * @done: the result that the owner has yet to collect.  A new result overwrites the previous one,
+ *	so only the worker and the holder of @fill post results.  The owner clears an outdated
+ *	refusal
+ * @current_of: the current snapshot; its index is 0 if there is none
  * @progress: bytes of @progress_of that are durable, for the status
- * @progress_of: the snapshot that comes, or is being taken; index 0: none
- * @taking: [changed with fill, too] @progress_of is being taken here: the slot is that
- *	process's; also READ_ONCE()
- * @taken: snapshots taken here since the start
- * @received: snapshots that came and became current since the start
- * @crash_at: faults: step of a switch at which it ends as in a crash, 0: none
- * @stall_until: faults: ktime ns, the disk hangs until then
+ * @progress_of: the snapshot being received or taken; its index is 0 if there is none
+ * @taking: [writers also hold fill] a local process is taking @progress_of, and has reserved the
+ *	non-current slot; also read with READ_ONCE()
+ * @taken: number of snapshots taken locally since the group started
+ * @received: number of snapshots received and installed since the group started
+ * @crash_at: fault injection: the step of a snapshot switch at which to simulate a crash, or 0
+ * @stall_until: fault injection: ktime ns until which the disk appears to hang
  */
 struct raft_snapshots {
 	const char *name;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slot_file.c - one slot: bytes to and from its file.
+ * slot_file.c - file I/O for one snapshot slot.
  *
- * Owns the talk with the file system, through the page cache, with the privileges of the
- * process that opened the file.  Decides nothing: slots.c knows which slot has what.
+ * I/O goes through the page cache, with the credentials of the process that opened the file.
+ * slots.c decides which slot holds which snapshot.
  *
  * Zeros are not written: a hole is left in their place, so a sparse snapshot stays sparse.
  *
- * Context: a process or a worker; sleeps as long as the disk likes.  Never the owner
- * thread.
+ * Context: a process or a worker, never the owner thread.  May block on disk I/O indefinitely.
  */
 #include <linux/cred.h>
 #include <linux/file.h>
@@ -18,14 +17,14 @@
 #include "internal.h"
 #include "wal/raft_wal.h"
 
-#define WRITE_ONCE_BYTES	65536	/* looked at for zeros */
+#define WRITE_ONCE_BYTES	65536	/* granularity of hole detection */
 
 /**
- * raft_slot_file_unfit() - why can an open file not be a slot?
- * @file: what one of snapshot_fd names
+ * raft_slot_file_unfit() - check whether an open file can serve as a slot
+ * @file: a file passed in snapshot_fd
  *
  * Context: any.
- * Return: NULL: it can; or the reason, in words.
+ * Return: NULL if the file is suitable, or an error message.
  */
 const char *raft_slot_file_unfit(const struct file *file)
 {
@@ -43,9 +42,9 @@ const char *raft_slot_file_unfit(const struct file *file)
 }
 
 /**
- * raft_slot_file_open() - take a file for a slot
- * @slot: zeroed
- * @file: fit for it; the slot takes a reference of its own
+ * raft_slot_file_open() - claim a file for a slot
+ * @slot: a zeroed slot
+ * @file: a file that raft_slot_file_unfit() accepts; the slot takes its own reference
  *
  * Return: 0; -EBUSY: see raft_claim_take().
  */
@@ -60,10 +59,7 @@ int raft_slot_file_open(struct raft_slot_file *slot, struct file *file)
 	return 0;
 }
 
-/**
- * raft_slot_file_close() - give the file back
- * @slot: open or not; nobody uses its file any more
- */
+/* Release the file of @slot, if it has one.  The file must no longer be in use. */
 void raft_slot_file_close(struct raft_slot_file *slot)
 {
 	if (!slot->file)
@@ -73,7 +69,7 @@ void raft_slot_file_close(struct raft_slot_file *slot)
 	slot->file = NULL;
 }
 
-/* All of @len bytes, or an error. */
+/* Read or write exactly @len bytes at offset @at.  Returns 0 or a negative errno. */
 int raft_file_io(struct file *file, u64 at, void *buf, size_t len, bool write)
 {
 	const struct cred *old = override_creds(file->f_cred);
@@ -91,7 +87,7 @@ int raft_file_io(struct file *file, u64 at, void *buf, size_t len, bool write)
 	revert_creds(old);
 	if (!len)
 		return 0;
-	return n < 0 ? (int)n : -EIO;	/* 0 of a read: the file became shorter */
+	return n < 0 ? (int)n : -EIO;	/* EOF means that the file was truncated */
 }
 
 static int file_read(struct file *file, u64 at, void *buf, size_t len)
@@ -118,12 +114,11 @@ static int file_sync(struct raft_slot_file *slot, u64 bytes)
 }
 
 /**
- * raft_slot_file_load() - read the head of a slot
- * @slot: open; its head is filled in, empty if there is none
- * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes to work in
+ * raft_slot_file_load() - read the header of a slot into @slot->head
+ * @slot: an open slot; it is marked empty if the file has no header
+ * @buf: scratch buffer of RAFT_SNAPSHOT_HEAD_BYTES bytes
  *
- * Return: 0, what raft_snapshot_head_decode() says but -ENODATA, or an error of the file
- * system.
+ * Return: 0, a file system error, or an error of raft_snapshot_head_decode() other than -ENODATA.
  */
 int raft_slot_file_load(struct raft_slot_file *slot, u8 *buf)
 {
@@ -132,7 +127,7 @@ int raft_slot_file_load(struct raft_slot_file *slot, u8 *buf)
 
 	memset(buf, 0, RAFT_SNAPSHOT_HEAD_BYTES);
 	memset(&slot->head, 0, sizeof(slot->head));
-	/* The log was cut because the snapshot has the rest: trust the disk, not a dirty page. */
+	/* Log compaction relies on a durable snapshot, so read the disk, not cached pages. */
 	err = raft_file_settle(slot->file);
 	if (!err)
 		err = file_read(slot->file, 0, buf,
@@ -143,9 +138,9 @@ int raft_slot_file_load(struct raft_slot_file *slot, u8 *buf)
 }
 
 /**
- * raft_slot_file_cut() - cut a slot
- * @slot: not current
- * @bytes: of content that stay; 0: nothing, not even the head
+ * raft_slot_file_cut() - set the size of a slot's file
+ * @slot: the non-current slot
+ * @bytes: new length of the content; 0 also removes the header
  *
  * Return: 0 or an error of the file system.
  */
@@ -161,11 +156,11 @@ int raft_slot_file_cut(struct raft_slot_file *slot, u64 bytes)
 }
 
 /**
- * raft_slot_file_write() - write content, all zeros as a hole
- * @slot: cut at @offset, or before
- * @offset: in the content
- * @buf: bytes
- * @len: how many
+ * raft_slot_file_write() - append content, leaving holes for blocks of zeros
+ * @slot: the slot; its content must end at or before @offset
+ * @offset: offset in the content, which starts after the header
+ * @buf: the data
+ * @len: length of @buf
  *
  * Return: 0 or an error of the file system.
  */
@@ -186,15 +181,7 @@ int raft_slot_file_write(struct raft_slot_file *slot, u64 offset, const void *bu
 	return 0;
 }
 
-/**
- * raft_slot_file_read() - read content
- * @slot: the slot
- * @offset: in the content
- * @buf: filled
- * @len: bytes, all of which the slot has
- *
- * Return: 0 or an error of the file system.
- */
+/* Read exactly @len bytes at @offset in the slot's content.  Returns 0 or a file system error. */
 int raft_slot_file_read(struct raft_slot_file *slot, u64 offset, void *buf,
 			size_t len)
 {
@@ -202,15 +189,15 @@ int raft_slot_file_read(struct raft_slot_file *slot, u64 offset, void *buf,
 }
 
 /**
- * raft_slot_file_sync() - make the head and content durable
+ * raft_slot_file_sync() - make the header and the content durable
  * @slot: the slot
- * @to: so many bytes of the content; those that are durable already cost nothing
+ * @to: length of the content to sync; bytes that are already durable cost nothing
  *
  * Return: 0 or an error of the file system.
  */
 int raft_slot_file_sync(struct raft_slot_file *slot, u64 to)
 {
-	/* A hole at the end needs the size of the file. */
+	/* If the content ends in a hole, extend the file to cover it. */
 	if (i_size_read(slot->host) < RAFT_SNAPSHOT_HEAD_BYTES + to) {
 		int err = raft_slot_file_cut(slot, to);
 
@@ -221,11 +208,11 @@ int raft_slot_file_sync(struct raft_slot_file *slot, u64 to)
 }
 
 /**
- * raft_slot_file_put_head() - write the head of a slot
- * @slot: the slot; its head in memory stays as it is
- * @head: what to write
- * @buf: RAFT_SNAPSHOT_HEAD_BYTES bytes to work in
- * @sync: make it durable; else the next sync does
+ * raft_slot_file_put_head() - write the header of a slot
+ * @slot: the slot; @slot->head is not updated
+ * @head: the header to write
+ * @buf: scratch buffer of RAFT_SNAPSHOT_HEAD_BYTES bytes
+ * @sync: make the header durable now, rather than with the next sync
  *
  * Return: 0 or an error of the file system.
  */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * slots.c - which slot has which snapshot.
+ * slots.c - tracking which slot holds which snapshot.
  *
- * Owns the heads in memory.  The current snapshot is never touched: a new one goes to the
- * other slot, is synced, and becomes current by the write of that slot's head.  A crash in
- * between leaves a slot that is not complete, or not newer.
+ * This file manages the in-memory headers.  The current snapshot is never modified.  A new snapshot
+ * is written to the other slot and synced, and becomes current when that slot's header is written.
+ * After a crash before that point, the other slot is either incomplete or older.
  *
  * Context: processes and workers; everything may sleep unless said otherwise.  Never the
  * owner thread.
@@ -15,14 +15,7 @@
 
 #include "internal.h"
 
-/**
- * raft_snapshots_same - do two names mean the same snapshot?
- * @a: one
- * @b: the other
- *
- * Context: any.
- * Return: true if so.
- */
+/* Do @a and @b identify the same snapshot?  Any context. */
 bool raft_snapshots_same(const struct raft_snapshot *a,
 			 const struct raft_snapshot *b)
 {
@@ -30,7 +23,7 @@ bool raft_snapshots_same(const struct raft_snapshot *a,
 	       a->total == b->total;
 }
 
-/* Of two complete slots, is @a current?  With one index the later repairs the earlier. */
+/* Is @a newer than @b?  At equal indexes the later generation wins, as it is a repair. */
 static bool is_later(const struct raft_snapshot_head *a, const struct raft_snapshot_head *b)
 {
 	return a->of.index != b->of.index ? a->of.index > b->of.index :
@@ -38,10 +31,10 @@ static bool is_later(const struct raft_snapshot_head *a, const struct raft_snaps
 }
 
 /**
- * raft_snapshots_slot - the slot of the current snapshot
+ * raft_snapshots_slot - get the slot of the current snapshot
  * @s: the snapshots
  *
- * Context: holds fill, or sem.
+ * Context: the caller holds @s->fill or @s->sem.
  * Return: the slot, NULL if there is no snapshot.
  */
 struct raft_slot_file *raft_snapshots_slot(struct raft_snapshots *s)
@@ -59,11 +52,11 @@ struct raft_slot_file *raft_snapshots_slot(struct raft_snapshots *s)
 }
 
 /**
- * raft_snapshots_other - the slot that may be filled
+ * raft_snapshots_other - get the non-current slot, which may be filled
  * @s: the snapshots
  *
- * Context: holds fill, or sem.
- * Return: the slot; one that has chunks of a snapshot, if there is.
+ * Context: the caller holds @s->fill or @s->sem.
+ * Return: the slot.  If neither slot is current, a partly received snapshot's slot is preferred.
  */
 struct raft_slot_file *raft_snapshots_other(struct raft_snapshots *s)
 {
@@ -87,12 +80,12 @@ static bool slot_has(const struct raft_snapshot_head *head, const struct raft_sn
 }
 
 /**
- * raft_snapshots_find - the slot with a snapshot that is complete
+ * raft_snapshots_find - find the slot that holds a given complete snapshot
  * @s: the snapshots
- * @of: which; a bare one may be the start of another
+ * @of: the snapshot; a bare snapshot (for a witness) also matches the image of a full one
  *
- * Context: holds fill, or sem.
- * Return: the slot, NULL if it is not there any more.
+ * Context: the caller holds @s->fill or @s->sem.
+ * Return: the slot, or NULL if the snapshot no longer exists.
  */
 struct raft_slot_file *raft_snapshots_find(struct raft_snapshots *s,
 					   const struct raft_snapshot *of)
@@ -105,28 +98,21 @@ struct raft_slot_file *raft_snapshots_find(struct raft_snapshots *s,
 	return slot_has(&slot->head, of) ? slot : NULL;
 }
 
-/**
- * raft_snapshots_generation - that of the next head
- * @s: the snapshots
- *
- * Context: holds fill.
- * Return: more than any head here has.
- */
+/* Return the generation for the next header to be written.  The caller holds @s->fill. */
 u64 raft_snapshots_generation(const struct raft_snapshots *s)
 {
 	return max(s->slot[0].head.generation, s->slot[1].head.generation) + 1;
 }
 
 /**
- * raft_snapshots_current - which snapshot is current?
+ * raft_snapshots_current - get the identity of the current snapshot
  * @s: the snapshots, or NULL; the group may have stopped
- * @of: set if there is one
+ * @of: out: the current snapshot, if there is one
  *
- * Takes no sem, for that may wait for a disk that hangs, and then an operator asks for the
- * status.
+ * Avoids @s->sem, which is held across I/O: the status must stay available while the disk hangs.
  *
  * Context: process; does not wait.
- * Return: false if there is none.
+ * Return: false if there is no snapshot.
  */
 bool raft_snapshots_current(struct raft_snapshots *s, struct raft_snapshot *of)
 {
@@ -143,10 +129,10 @@ bool raft_snapshots_current(struct raft_snapshots *s, struct raft_snapshot *of)
 }
 
 /**
- * raft_snapshots_note - tell the status which snapshot is current
- * @s: the snapshots, whose heads have changed
+ * raft_snapshots_note - publish the current snapshot for status queries
+ * @s: the snapshots, after a header has changed
  *
- * Context: holds sem, or has the only reference to @s.
+ * Context: the caller holds @s->sem, or has the only reference to @s.
  */
 void raft_snapshots_note(struct raft_snapshots *s)
 {
@@ -161,10 +147,11 @@ void raft_snapshots_note(struct raft_snapshots *s)
 /**
  * raft_snapshots_floor - wait until no thread reads entries below an index
  * @s: the snapshots
- * @floor: the first index that may be read from now on, unless that is higher already
+ * @floor: the first index that may be read from now on; the floor is never lowered
  *
- * When this returns, entries below may be dropped from the log.  So it waits even if the floor is
- * high enough: the thread that raised it may still wait for a reader.
+ * On return, entries below @floor may be dropped from the log.  The wait is needed even if the
+ * floor was already high enough, because the thread that raised it may still be waiting for a
+ * reader.
  *
  * Context: process or worker, sleeps for a grace period.
  */
@@ -179,12 +166,11 @@ void raft_snapshots_floor(struct raft_snapshots *s, u64 floor)
 }
 
 /**
- * raft_snapshots_progress - tell the status how far a snapshot is
+ * raft_snapshots_progress - publish the progress of a snapshot for status queries
  * @s: the snapshots
- * @of: which, NULL: none is under way
- * @bytes: of it that are here
- * @taking: a process takes it here, or ends that; until then chunks from a leader do not
- *	count
+ * @of: the snapshot being received or taken, or NULL when that has ended
+ * @bytes: number of bytes stored so far
+ * @taking: the call concerns a local snapshot.  While one is being taken, other calls are ignored
  *
  * Context: process or worker.
  */
@@ -202,11 +188,11 @@ void raft_snapshots_progress(struct raft_snapshots *s,
 }
 
 /**
- * raft_snapshots_begin - begin to fill a slot, whose old content is lost
+ * raft_snapshots_begin - discard the content of a slot, to prepare it for a new snapshot
  * @s: the snapshots
- * @slot: not the current one
+ * @slot: the non-current slot
  *
- * Context: holds fill; may sleep.
+ * Context: the caller holds @s->fill; may sleep.
  * Return: 0 or an error of the file system.
  */
 int raft_snapshots_begin(struct raft_snapshots *s, struct raft_slot_file *slot)
@@ -226,12 +212,12 @@ int raft_snapshots_begin(struct raft_snapshots *s, struct raft_slot_file *slot)
 /**
  * raft_snapshots_switch - make a filled slot the current one
  * @s: the snapshots
- * @slot: the slot, with all of @of
+ * @slot: the slot, to which all of @of has been written
  * @of: the snapshot
- * @image: bytes of its image
+ * @image: length of the snapshot's image
  *
- * Context: holds fill; may sleep.
- * Return: 0 or an error of the file system: then the old one is still current.
+ * Context: the caller holds @s->fill; may sleep.
+ * Return: 0, or a file system error, in which case the old snapshot stays current.
  */
 int raft_snapshots_switch(struct raft_snapshots *s, struct raft_slot_file *slot,
 			  const struct raft_snapshot *of, u32 image)
@@ -244,7 +230,7 @@ int raft_snapshots_switch(struct raft_snapshots *s, struct raft_slot_file *slot,
 	head.of = *of;
 	head.stored = of->total;
 	head.image = image;
-	/* All but the head is durable before the head is written. */
+	/* The content must be durable before the header is written. */
 	err = raft_snapshot_crash(s, 1) ? -EIO :
 	      raft_slot_file_sync(slot, of->total);
 	if (!err)

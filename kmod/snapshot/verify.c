@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * verify.c - checks that the bytes of a snapshot are still those that were written.
+ * verify.c - detecting corrupt snapshots.
  *
- * A disk may change bytes by itself.  The heads and the image of a snapshot are checked at each
- * start, because the group needs them.  A node that gets a snapshot over the network checks all of
- * it.  The rest is checked here: all bytes after each start, in the background, and bytes that are
- * read in order, by a process or to be sent.  If a snapshot turns out to be damaged, its reader
- * does not get the last bytes.  A read error has all bytes checked again, as after a start.
+ * A disk may corrupt data silently.  open.c checks the headers and the image (Raft's own part of a
+ * snapshot) at startup, and worker.c checks a received snapshot in full.  This file verifies the
+ * whole current snapshot in the background, after startup and after a read error.  Sequential reads
+ * for a process or a peer are verified too: the last read of a damaged snapshot fails.
  *
- * A damaged snapshot is neither sent nor opened any more.  Another one is requested from the state
- * machine, as if the log were full.  The leader is asked, too, because the state machine may have
- * nothing to begin with (core/snapshot_lost.c).  The node goes on, because the image is in memory
- * and the log after it is intact.
+ * A damaged snapshot can no longer be sent or opened.  A replacement is requested from the state
+ * machine, as if the log were full.  The leader is also asked, because the state machine may not
+ * have loaded its state yet (core/snapshot_lost.c).  The node keeps running, because the image is
+ * in memory and the log after the snapshot is intact.
  *
- * Context: a worker, unless said otherwise; it sleeps as long as the disk likes.
+ * Context: a worker, unless noted otherwise.  May block on disk I/O indefinitely.
  */
 #include <linux/delay.h>
 #include <linux/mm.h>
@@ -26,12 +25,12 @@
 #include "trace.h"
 
 /**
- * raft_snapshots_damaged() - the bytes of a snapshot are not those that were written
+ * raft_snapshots_damaged() - mark a snapshot as damaged, and report it
  * @s: the snapshots
- * @slot: where it is
- * @content: raft_slot_file.content when it was read: nothing happens if that is gone
+ * @slot: the slot that holds the snapshot
+ * @content: @slot->content at the time of the read; if the slot was reused since, nothing happens
  *
- * Context: process or worker; not with sem held.
+ * Context: process or worker; not with @s->sem held.
  */
 void raft_snapshots_damaged(struct raft_snapshots *s,
 			    struct raft_slot_file *slot, u64 content)
@@ -59,7 +58,7 @@ void raft_snapshots_damaged(struct raft_snapshots *s,
 	       s->name, s->identity.node_id, of.index, slot - s->slot);
 }
 
-/* The sum of the chunks sent to @peer.  Without a free place the first one is replaced. */
+/* Find or create the checksum record for @peer.  If the table is full, reuse its first record. */
 static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
 {
 	struct raft_snapshot_sent *sent = &s->sent[0];
@@ -77,14 +76,14 @@ static struct raft_snapshot_sent *sent_of(struct raft_snapshots *s, u32 peer)
 }
 
 /**
- * raft_snapshot_check_sent() - is a snapshot good up to the chunk that is to be sent?
+ * raft_snapshot_check_sent() - add an outgoing chunk to the running checksum of its transfer
  * @s: the snapshots
- * @chunk: with its bytes
- * @slot: where they were read
+ * @chunk: the chunk, with its payload
+ * @slot: the slot that the chunk was read from
  *
- * Does not see the chunks that a peer had from another leader; the peer checks all of them.
+ * A transfer that another leader began cannot be checked here, but the peer verifies it in full.
  *
- * Context: the worker; holds sem.
+ * Context: the worker; holds @s->sem.
  * Return: false if this is the last chunk, and the snapshot is damaged.
  */
 bool raft_snapshot_check_sent(struct raft_snapshots *s,
@@ -106,7 +105,7 @@ bool raft_snapshot_check_sent(struct raft_snapshots *s,
 	if (!raft_snapshot_sum_add(&sent->sum, &chunk->of, chunk->offset,
 				   chunk->payload->data, chunk->payload->len))
 		return false;
-	/* A witness gets only the image, whose sum is one half of the id. */
+	/* A witness gets only the image, whose checksum is the upper half of the snapshot id. */
 	return !raft_snapshot_is_bare(&chunk->of) || !id || sent->sum.at != chunk->of.total ||
 	       sent->sum.crc == id >> 32;
 }
@@ -114,14 +113,14 @@ bool raft_snapshot_check_sent(struct raft_snapshots *s,
 /**
  * raft_snapshots_read() - read bytes of a complete snapshot, for a process or a peer
  * @s: the snapshots, not closed
- * @slot: where it is
- * @offset: of the bytes in it
- * @buf: filled
- * @len: how many
+ * @slot: the slot that holds the snapshot
+ * @offset: offset in the snapshot
+ * @buf: output buffer
+ * @len: number of bytes to read
  *
- * A read error may pass.  The worker finds out whether it does, so the caller need not wait.
+ * A read error may be transient.  A worker retries in the background, so the caller need not wait.
  *
- * Context: holds sem.
+ * Context: the caller holds @s->sem.
  * Return: 0; -EILSEQ: the snapshot is damaged; or an error of the file system.
  */
 int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u64 offset,
@@ -134,7 +133,10 @@ int raft_snapshots_read(struct raft_snapshots *s, struct raft_slot_file *slot, u
 	return err;
 }
 
-/* Check the next bytes.  The first call sets @of and @content; another may have come since. */
+/*
+ * Verify the next piece of the snapshot.  The first call sets @of and @content.  Later calls return
+ * -ESTALE if the slot has been reused.
+ */
 static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 			struct raft_snapshot *of, u64 *content,
 			struct raft_snapshot_sum *sum, u8 *buf)
@@ -158,7 +160,7 @@ static int verify_chunk(struct raft_snapshots *s, struct raft_slot_file *slot,
 }
 
 /**
- * raft_snapshot_verify_work() - read all of the current snapshot
+ * raft_snapshot_verify_work() - verify the checksum of the whole current snapshot
  * @work: raft_snapshots.verify
  */
 void raft_snapshot_verify_work(struct work_struct *work)
@@ -182,7 +184,7 @@ void raft_snapshot_verify_work(struct work_struct *work)
 		if (!err)
 			err = verify_chunk(s, slot, &of, &content, &sum, buf);
 		cond_resched();
-		/* The disk may be away for a moment, as with the log. */
+		/* The I/O error may be transient, so retry, as the WAL does. */
 		if (err == -EIO && tries++ < RAFT_SNAPSHOT_TRIES) {
 			msleep(RAFT_SNAPSHOT_DELAY_MS);
 			err = 0;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * worker.c - stores the chunks of a snapshot from the leader, and reads those for other nodes.
+ * worker.c - storing snapshot chunks from the leader, and reading chunks for other nodes.
  *
- * Chunks arrive in order, one snapshot at a time.  When all are there, the snapshot becomes the
- * current one.  If a chunk does not fit or cannot be stored, the answer is "nothing is here", and
- * the leader begins again.  The head on disk says how much of a snapshot is stored, or a little
- * less, and the next start continues from there.
+ * Chunks arrive in order, one snapshot at a time.  Once complete, the snapshot becomes current.  If
+ * a chunk is out of sequence or cannot be stored, the worker reports 0 stored bytes, and the leader
+ * starts over.  The header on disk records a lower bound on the stored bytes, from which the
+ * transfer resumes after a restart.
  *
- * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
+ * Context: the worker, unless noted otherwise.  May block on disk I/O indefinitely.
  */
 #include <linux/delay.h>
 #include <linux/jiffies.h>
@@ -20,16 +20,16 @@
 #include "lib/thread.h"
 #include "trace.h"
 
-#define HEAD_EVERY	(1024 * 1024)	/* bytes between heads */
-#define STORE_PAUSE	HZ		/* after a chunk could not be stored */
+#define HEAD_EVERY	(1024 * 1024)	/* bytes stored between header updates */
+#define STORE_PAUSE	HZ		/* pause after failing to store a chunk */
 
 /**
- * raft_snapshot_trace() - trace what happens to a snapshot
+ * raft_snapshot_trace() - emit the trace event for a snapshot
  * @s: the snapshots
- * @act: what happens
+ * @act: the kind of event
  * @of: the snapshot
- * @peer: node that it is sent to, 0: none
- * @bytes: how far it is
+ * @peer: id of the node that the snapshot is sent to, or 0
+ * @bytes: progress in bytes
  * @error: negative errno, or 0
  *
  * Context: process or worker.
@@ -42,10 +42,10 @@ void raft_snapshot_trace(const struct raft_snapshots *s, enum raft_snapshot_act 
 }
 
 /**
- * raft_snapshot_drop() - drop all chunks on their way
+ * raft_snapshot_drop() - free all queued chunks
  * @s: the snapshots, closed; the worker has ended
  *
- * Context: process, holds fill.
+ * Context: process, holds @s->fill.
  */
 void raft_snapshot_drop(struct raft_snapshots *s)
 {
@@ -73,14 +73,14 @@ static void tell_stored(struct raft_snapshots *s, const struct raft_snapshot *of
 }
 
 /**
- * raft_snapshot_refuse() - drop a snapshot from the leader, and all its chunks that wait
+ * raft_snapshot_refuse() - refuse the incoming snapshot, and drop its queued chunks
  * @s: the snapshots
- * @error: negative errno: why
+ * @error: the reason, as a negative errno
  *
- * Chunks of a later snapshot may have arrived, and are dropped, too.  The core has forgotten the
- * earlier one, so it is told about the later one.
+ * Any queued chunks of a newer snapshot are dropped too.  The refusal then names the newer
+ * snapshot, because the core has already forgotten the older one.
  *
- * Context: process or worker; holds fill, or another thread takes a snapshot.
+ * Context: process or worker; holds @s->fill, unless another thread is taking a snapshot.
  */
 void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 {
@@ -93,7 +93,7 @@ void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 	s->n_chunks = 0;
 	s->lost = false;
 	s->install = false;
-	/* Under the same lock, so that the owner queues no more of it: queue.c. */
+	/* Post the refusal before unlocking, so that note_incoming() rejects further chunks. */
 	note_stored(s, &of, 0);
 	spin_unlock(&s->lock);
 	raft_snapshot_chunks_free(&drop);
@@ -102,7 +102,7 @@ void raft_snapshot_refuse(struct raft_snapshots *s, int error)
 	raft_wakeup_signal(s->wakeup);
 }
 
-/* Take all chunks that wait; they are in order. */
+/* Move all queued incoming chunks to @chunks, in order.  Returns their number. */
 static u32 take_chunks(struct raft_snapshots *s, struct list_head *chunks)
 {
 	u32 n;
@@ -115,7 +115,7 @@ static u32 take_chunks(struct raft_snapshots *s, struct list_head *chunks)
 	return n;
 }
 
-/* The first chunk has come: the slot belongs to this snapshot. */
+/* Prepare @slot for the snapshot @of, whose first chunk has arrived. */
 static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 		      const struct raft_snapshot *of)
 {
@@ -123,10 +123,13 @@ static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 	struct raft_snapshot_head head = s->identity;
 	int err;
 
-	/* A later one was taken here meanwhile, and the log may be cut after this one. */
+	/* A newer local snapshot exists, so the log may already be compacted beyond @of. */
 	if (now && !READ_ONCE(now->damaged) && now->head.of.index > of->index)
 		return -ESTALE;
-	/* A stored chunk resets the leader's backoff, so it would refill a full disk nonstop. */
+	/*
+	 * Pause after a write error.  Each stored chunk resets the leader's backoff, so the leader
+	 * would otherwise refill a full disk nonstop.
+	 */
 	if (time_before64(get_jiffies_64(), s->paused_until))
 		return -ESTALE;
 	err = raft_snapshots_begin(s, slot);
@@ -142,7 +145,7 @@ static int slot_begin(struct raft_snapshots *s, struct raft_slot_file *slot,
 	return 0;
 }
 
-/* Note how far the snapshot has come.  The next sync takes the head to the disk. */
+/* Record the progress in the header now and then.  The next sync makes the header durable. */
 static int put_head(struct raft_snapshots *s, struct raft_slot_file *slot)
 {
 	if (slot->head.stored < s->headed + HEAD_EVERY &&
@@ -186,7 +189,7 @@ static int store_list(struct raft_snapshots *s, struct raft_slot_file *slot,
 	return put_head(s, slot);
 }
 
-/* A leader may have begun again, or with another snapshot: only the chunks since then count. */
+/* If the leader has started a new transfer, drop the chunks queued before that start. */
 static void keep_last(struct list_head *chunks)
 {
 	struct raft_snapshot_chunk *chunk, *next, *first = NULL;
@@ -230,7 +233,7 @@ static void store_chunks(struct raft_snapshots *s)
 		tell_stored(s, &of, slot->head.stored);
 }
 
-/* Sum up all bytes. */
+/* Compute the checksum of the slot's whole content. */
 static int slot_sum(struct raft_snapshots *s, struct raft_slot_file *slot,
 		    u32 *crc)
 {
@@ -251,7 +254,7 @@ static int slot_sum(struct raft_snapshots *s, struct raft_slot_file *slot,
 	return err;
 }
 
-/* Is every byte as it was sent?  The id of a snapshot has a checksum. */
+/* Verify a received snapshot against the checksums that make up its id. */
 static int slot_verify(struct raft_snapshots *s, struct raft_slot_file *slot,
 		       u8 *meta, u64 len, u32 *image)
 {
@@ -292,7 +295,10 @@ static void tell_installed(struct raft_snapshots *s,
 	raft_wakeup_signal(s->wakeup);
 }
 
-/* A leader without a state machine may have compacted its log by retention. */
+/*
+ * Refuse a snapshot that would erase the local state machine's data.  A leader without a state
+ * machine creates such empty snapshots when a retention limit compacts its log.
+ */
 static int check_keeps_state(struct raft_snapshots *s, const struct raft_snapshot *of,
 			     const u8 *meta)
 {
@@ -335,7 +341,7 @@ static void install_snapshot(struct raft_snapshots *s, const struct raft_snapsho
 		return;
 	}
 	raft_snapshot_trace(s, RAFT_SNAP_INSTALLED, of, 0, of->total, 0);
-	/* Before the core hears of it, and drops its log. */
+	/* Wait for log readers first, because the core drops its log on installation. */
 	raft_snapshots_floor(s, of->index + 1);
 	tell_installed(s, of, meta, len);
 }
@@ -346,7 +352,7 @@ static void install_if_asked(struct raft_snapshots *s)
 	bool asked;
 
 	spin_lock(&s->lock);
-	/* A chunk that came after the others were taken has to be stored first. */
+	/* Chunks that were queued since store_chunks() must be stored first. */
 	asked = s->install && !s->lost && list_empty(&s->chunks);
 	if (asked)
 		s->install = false;
@@ -367,8 +373,9 @@ static bool something_came(struct raft_snapshots *s)
 }
 
 /*
- * A process that holds fill may still be refused: so wait.  If it does take a snapshot,
- * the leader has to send its chunks again.
+ * Acquire @s->fill, unless a process is taking a local snapshot.  In that case, refuse the incoming
+ * snapshot, which the leader must resend.  While a process holds the mutex but has not set
+ * @s->taking, its request may still fail, so wait.
  */
 static bool may_fill(struct raft_snapshots *s)
 {
@@ -379,14 +386,14 @@ static bool may_fill(struct raft_snapshots *s)
 	}
 	if (!s->taking)
 		return true;
-	/* The process releases fill while it reads its file. */
+	/* The process has dropped the mutex only to read its input file. */
 	mutex_unlock(&s->fill);
 refuse:
 	raft_snapshot_refuse(s, -EBUSY);
 	return false;
 }
 
-/* --- chunks that go --------------------------------------------------------- */
+/* --- outgoing chunks -------------------------------------------------------- */
 
 static struct raft_snapshot_chunk *next_send(struct raft_snapshots *s)
 {
@@ -401,7 +408,7 @@ static struct raft_snapshot_chunk *next_send(struct raft_snapshots *s)
 	return chunk;
 }
 
-/* Nothing is sent of a snapshot that is gone or damaged. */
+/* Read an outgoing chunk.  Returns false on error, or if its snapshot is gone or damaged. */
 static bool read_chunk(struct raft_snapshots *s, struct raft_snapshot_chunk *chunk)
 {
 	struct raft_slot_file *slot;
@@ -457,7 +464,7 @@ static void read_sends(struct raft_snapshots *s)
 }
 
 /**
- * raft_snapshot_worker() - do all that is queued
+ * raft_snapshot_worker() - process the queued reads, writes and installation
  * @work: raft_snapshots.work
  */
 void raft_snapshot_worker(struct work_struct *work)
