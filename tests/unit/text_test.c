@@ -29,7 +29,12 @@ static void numbers_test(void)
 	   "duration: m");
 	ok(!raft_duration_parse("0", &v) && !v, "duration: 0");
 	ok(raft_duration_parse("1h", &v) == -EINVAL &&
-	   raft_duration_parse("1.5s", &v) == -EINVAL, "duration: garbage");
+	   raft_duration_parse("1.s", &v) == -EINVAL &&
+	   raft_duration_parse("1.5", &v) == -EINVAL &&
+	   raft_duration_parse("1.5ns", &v) == -EINVAL, "duration: garbage");
+	ok(!raft_duration_parse("1.5s", &v) && v == 1500 * RAFT_NS_PER_MS &&
+	   !raft_duration_parse("0.050 m", &v) && v == 3 * RAFT_NS_PER_S, "duration: a fraction");
+	ok(raft_duration_parse("18446744073.8s", &v) == -ERANGE, "duration: too long by a fraction");
 	ok(raft_duration_parse("18446744073710s", &v) == -ERANGE,
 	   "duration: too long");
 	ok(!raft_size_parse("60KiB", &v) && v == 61440, "size: KiB");

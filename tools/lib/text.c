@@ -41,26 +41,38 @@ static int digits_parse(const char *text, const char **end, uint64_t *value)
 	return 0;
 }
 
+/* A number, perhaps with a fraction, and its unit.  The product must be whole. */
 static int unit_parse(const char *text, const struct unit *units, size_t n,
 		      uint64_t *value)
 {
-	const char *end;
-	size_t i;
+	const char *end, *fraction;
+	size_t i, digits = 0;
+	uint64_t part = 0;
 	int ret;
 
 	ret = digits_parse(text, &end, value);
 	if (ret)
 		return ret;
-	while (*end == ' ')
-		end++;
-	for (i = 0; i < n; i++) {
-		if (strcmp(end, units[i].name))
-			continue;
-		if (__builtin_mul_overflow(*value, units[i].factor, value))
-			return -ERANGE;
-		return 0;
+	fraction = end + 1;
+	if (*end == '.')
+		digits = strspn(fraction, "0123456789");
+	if (digits)
+		end = fraction + digits;
+	end += strspn(end, " ");
+	for (i = 0; i < n && strcmp(end, units[i].name); i++)
+		;
+	if (i == n)
+		return -EINVAL;
+	while (digits--) {
+		part += (fraction[digits] - '0') * units[i].factor;
+		if (part % 10)
+			return -EINVAL;
+		part /= 10;
 	}
-	return -EINVAL;
+	if (__builtin_mul_overflow(*value, units[i].factor, value) ||
+	    __builtin_add_overflow(*value, part, value))
+		return -ERANGE;
+	return 0;
 }
 
 /**
@@ -92,7 +104,7 @@ int raft_u64_parse(const char *text, uint64_t *value)
 }
 
 /**
- * raft_duration_parse() - a duration: digits and one of ns us ms s m
+ * raft_duration_parse() - a duration: a decimal number and one of ns us ms s m
  * @text: the whole text is the duration; only 0 may go without a unit
  * @ns: nanoseconds (out)
  *
@@ -131,7 +143,7 @@ int raft_size_parse(const char *text, uint64_t *bytes)
 		{ "G", 1ull << 30 }, { "GiB", 1ull << 30 },
 	};
 
-	return unit_parse(text, units, ARRAY_LEN(units), bytes);
+	return strchr(text, '.') ? -EINVAL : unit_parse(text, units, ARRAY_LEN(units), bytes);
 }
 
 /**
