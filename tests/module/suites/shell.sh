@@ -21,7 +21,8 @@ quick_start() {
 		sed 's|raftctl create.*|& >/run/token \&\& cat /run/token|; s|raftctl join.*|& </run/token|'
 }
 
-{ hints; quick_start; } | checked >/run/typed
+# The hints move the shell, but a reader of the quick start is still at the first prompt.
+{ hints; echo node 1; quick_start; } | checked >/run/typed
 $guest </run/typed >/run/out 2>/run/err || :
 
 printed() { tap_check "$1" grep -qE "$2" /run/out; }
