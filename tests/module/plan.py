@@ -42,9 +42,10 @@ WHOLE_MACHINE = {
     "changes settings of the kernel": r"/proc/sys/(kernel|vm)|/sys/module/raft/param|fail(slab|_)"
                                       r"|subtree_control|/sys/kernel/tracing|\bswapon\b",
     "needs the host's network namespace": r"host's network",
+    "boots a systemd of its own": r"\bsystemd_boot\b",
     "needs the lab's disk": r"\bNVME\b",
 }
-SHARED = "lib shared alarms service holders address machines etcd".split()
+SHARED = "lib shared alarms service holders address machines etcd units".split()
 OPTIONAL_PROGRAMS = "raft-etcd etcdctl curl nft tc dmsetup ping socat script mkfs.btrfs".split()
 
 

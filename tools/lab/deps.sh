@@ -25,7 +25,7 @@ group() {
 	vm) echo qemu-system-x86 busybox-static kmod cpio gzip xz-utils iproute2 ethtool nftables procps \
 		btrfs-progs iputils-ping socat vde2 dmsetup e2fsprogs mount util-linux python3 curl ;;
 	check) echo python3-sphinx shellcheck sparse clang libclang-rt-dev flake8 mypy git \
-		gcc g++ make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin strace udev \
+		gcc g++ make mandoc man-db nodejs python3 python3-setuptools python3-wheel spin strace systemd udev \
 		etcd-client openssl python3-grpcio python3-protobuf ;;
 	bench) echo libraft-dev libuv1-dev libnghttp2-dev python3 stress-ng psmisc valgrind wireguard-tools ;;
 	cross) echo gcc-12-aarch64-linux-gnu gcc-12-powerpc64le-linux-gnu ;;
