@@ -87,12 +87,35 @@ static int read_failed(const char *path, int error)
 	return error == -EPERM || error == -EILSEQ ? CTL_USAGE : CTL_FAILED;
 }
 
+/* Drop the blanks that an editor has left, but not one that is escaped for the shell. */
+static void trim_end(char *value)
+{
+	size_t len = strlen(value);
+
+	while (len > 1 && strchr(" \t", value[len - 1]) && value[len - 2] != '\\')
+		value[--len] = '\0';
+}
+
+/* As strsep(), for lines that end with LF, CRLF or CR. */
+static char *line_take(char **text)
+{
+	bool crlf = !strncmp(*text + strcspn(*text, "\r\n"), "\r\n", 2);
+	char *line = strsep(text, "\r\n");
+
+	if (crlf)
+		++*text;
+	return line;
+}
+
 static int argument_add(struct lead *l, char *word)
 {
 	size_t n = 0;
 
 	while (l->command && l->command[n])
 		n++;
+	/* Later words may end with a blank on purpose. */
+	if (!n && access(word, F_OK))
+		trim_end(word);
 	l->command = reallocarray(l->command, n + 2, sizeof(*l->command));
 	if (!l->command)
 		return ctl_usage("out of memory");
@@ -105,7 +128,6 @@ static int line_parse(struct lead *l, struct lead_options *opt, char *line)
 {
 	char *name, *rest;
 
-	line[strcspn(line, "\r")] = '\0';
 	line += strspn(line, " \t");
 	if (!*line || *line == '#')
 		return CTL_OK;
@@ -116,6 +138,8 @@ static int line_parse(struct lead *l, struct lead_options *opt, char *line)
 		line++;
 	if (line && !strcmp(name, "argument"))
 		return argument_add(l, line);
+	if (line)
+		trim_end(line);
 	return lead_option_set(l, opt, name, line);
 }
 
@@ -139,7 +163,7 @@ int lead_saved_load(struct lead *l, struct lead_options *opt)
 	if (!strncmp(text, BOM, strlen(BOM)))
 		text += strlen(BOM);
 	for (number = 1; text; number++) {
-		if (line_parse(l, opt, strsep(&text, "\n"))) {
+		if (line_parse(l, opt, line_take(&text))) {
 			ctl_warn("%s:%u: expected OPTION = VALUE, as in raftctl help lead", path,
 				 number);
 			return CTL_USAGE;

@@ -9,7 +9,7 @@
 lead_on() { on_machine "$1" "exec raftctl lead g $(printf '%q ' "${@:2}")"; }
 
 t_lead_saved() {
-	local file=$TMP/node1/etc/g.lead words=('' " it's #1 = \$x \\" --enable) shown
+	local file=$TMP/node1/etc/g.lead words=('' " it's #1 = \$x \\" '--enable ') shown
 	rm -rf /run/raft
 	cluster g 1
 	refused 1 'no service is saved' lead_on 1 --show
@@ -27,6 +27,9 @@ t_lead_saved() {
 	refused 2 'takes no settings' lead_on 1 --disable --check true
 	sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' "$file"
 	is "$(lead_on 1 --show)" "$shown" "the options after refused changes, and with CRLF"
+	sed -i -E '/= 1s|printf/s/\r/ \t\r/' "$file"
+	sed -i -z 's/\n//g' "$file"
+	is "$(lead_on 1 --show)" "$shown" "the options with trailing blanks, and with CR"
 	echo 'chek = true' >>"$file"
 	refused 2 'g.lead:9: expected' lead_on 1 --saved
 	chmod 666 "$file"
