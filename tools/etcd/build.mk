@@ -4,7 +4,8 @@ etcd_floors = $(sort $(wildcard $(1:%=tools/etcd/%/*.c)))
 ETCD_STORE := $(call etcd_floors,store codec base)
 # Tests replace module.c.
 ETCD_SERVICES := $(filter-out %/module.c,$(call etcd_floors,api replica net)) $(BACKUP_SRC)
-ETCD_DAEMON := $(sort $(wildcard tools/etcd/*.c)) $(call etcd_floors,import) $(ETCD_SERVICES)
+ETCD_DAEMON := $(sort $(wildcard tools/etcd/*.c)) $(call etcd_floors,import) $(ETCD_SERVICES) \
+	tools/lib/notify.c
 
 # llhttp, or http_parser on a system without it.
 ifndef HTTP_PARSER

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "notify.h"
 #include "options.h"
 #include "text.h"
 
@@ -83,8 +84,12 @@ static void privileged_setup(void)
 	maintenance_init();
 	if (net_options.tls_files[TLS_CERT])
 		tls_init();
+	/* The options are valid.  The unit's start must not wait for the group, or for a quorum. */
+	notify_open();
+	notify_ready("waiting for the group %s, which is not running", etcd.group);
 	if (options.wait)
 		module_wait();
+	notify_ready("using the group %s", etcd.group);
 	replica_check(raftko_open(&etcd.replica, etcd.group, &replica_machine, &etcd.store));
 	replica_refresh_status();
 	module_open();

@@ -465,7 +465,6 @@ int lead_process_guard(struct lead *l);
 void lead_process_unguard(struct lead *l);
 
 /* message.c */
-void lead_notify_open(void);
 void lead_notify(const struct lead *l);
 __attribute__((format(printf, 2, 3))) void lead_state(struct lead *l, const char *fmt, ...);
 

@@ -17,6 +17,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "notify.h"
+
 static int boot_read(struct lead *l)
 {
 	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
@@ -74,7 +76,7 @@ static int keeper_begin(struct lead *l, const char *group)
 		return CTL_FAILED;
 	}
 	lead_log_release_orphan(l);
-	lead_notify_open();
+	notify_open();
 	lead_process_init(l);
 	if (l->node.n_addresses && !(l->features & RAFT_FEATURE_GATE))
 		lead_tell("the loaded module has no gate: a failover takes the full wait");

@@ -5,15 +5,10 @@
 #include "keeper.h"
 
 #include <stdarg.h>
-#include <stddef.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
-static struct sockaddr_un manager = { .sun_family = AF_UNIX };
-static socklen_t manager_len;
+#include "notify.h"
+
 static const char *group_name;
 static char told[LEAD_TEXT_MAX];	/* the last message of lead_tell() */
 
@@ -23,34 +18,12 @@ void lead_message_open(const char *group)
 	group_name = group;
 }
 
-/* Take over the service manager's socket, so that the command does not report for the unit. */
-void lead_notify_open(void)
-{
-	const char *path = getenv("NOTIFY_SOCKET");
-
-	if (!path || (*path != '/' && *path != '@') || strlen(path) >= sizeof(manager.sun_path))
-		return;
-	strcpy(manager.sun_path, path);
-	if (*path == '@')
-		manager.sun_path[0] = '\0';
-	manager_len = offsetof(struct sockaddr_un, sun_path) + strlen(path);
-	unsetenv("NOTIFY_SOCKET");
-}
-
-/* Send the state as sd_notify(3) would, except that a stuck manager cannot block the keeper. */
 void lead_notify(const struct lead *l)
 {
-	char text[5 * LEAD_TEXT_MAX];
-	int fd, n;
-
-	if (!manager_len || !*l->state)
-		return;
-	n = snprintf(text, sizeof(text), "READY=1\nSTATUS=%s%s%s%s%s%s%s\n", l->state,
-		     *l->unfit ? "; not fit: " : "", l->unfit, *l->differs ? "; " : "", l->differs,
-		     *l->conflict ? "; " : "", l->conflict);
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	sendto(fd, text, n, MSG_DONTWAIT, (void *)&manager, manager_len);
-	close(fd);
+	if (*l->state)
+		notify_ready("%s%s%s%s%s%s%s", l->state, *l->unfit ? "; not fit: " : "", l->unfit,
+			     *l->differs ? "; " : "", l->differs, *l->conflict ? "; " : "",
+			     l->conflict);
 }
 
 /* Print a message unless it equals @last, and store it there.  Returns true if it was new. */
