@@ -103,6 +103,10 @@ done
 dkms remove raft/%{version} --all || :
 
 %post tools
+# Up to 0.3, enabling a group did not make raft.target start it.
+for link in /etc/systemd/system/multi-user.target.wants/raft@*.service; do
+	[ ! -e "$link" ] || systemctl --quiet --no-reload enable "${link##*/}" || :
+done
 %{reload}
 
 # Without the tools nobody could stop the groups. An upgrade stops nothing.

@@ -31,7 +31,7 @@ boots() {
 if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
 	is "$(boots raft@demo.service)" "" "no group starts at boot unasked"
 	run systemctl --root="$stage" enable raft@demo
-	is "$rc $(cd "$stage/etc/systemd/system" && echo ./*.wants/*)" "0 ./multi-user.target.wants/raft@demo.service" \
+	is "$rc $(cd "$stage/etc/systemd/system" && echo ./*.wants/*)" "0 ./multi-user.target.wants/raft@demo.service ./raft.target.wants/raft@demo.service" \
 		"systemctl enable raft@demo"
 	# Such a link leads to a file that only the stage has.
 	ln -sfn "$units/raft@.service" "$stage/etc/systemd/system/multi-user.target.wants/raft@demo.service"
@@ -39,6 +39,7 @@ if [ -x /lib/systemd/systemd ] && command -v systemctl >/dev/null; then
 	unit=$(sed -n '/-> Unit raft@demo.service:/,/-> Unit /p' "$tmp/boot")
 	is "$(grep -cE 'After: (local|remote)-fs.target|RequiresMountsFor: /var/lib/raft( |$)' <<<"$unit")" 3 \
 		"... after the file systems that may hold its log"
+	rm -r "$stage/etc/systemd/system/raft.target.wants"
 	mv "$stage/etc/systemd/system/"{multi-user,raft}.target.wants
 	is "$(boots raft@demo.service)" yes "a group that raft.target wants starts at boot, too"
 else

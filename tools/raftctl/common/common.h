@@ -139,6 +139,9 @@ int ctl_getopt(int argc, char **argv, const char *brief, const struct option *op
 /* systemd.c */
 bool ctl_systemd_runs(void);
 bool ctl_systemctl(const char *verb, const char *prefix, const char *name);
+bool ctl_unit_is_enabled(const char *name);
+void ctl_unit_start(const char *name);
+void ctl_unit_adopt(const char *name);
 
 /* alarm.c */
 const char *ctl_alarm_word(uint32_t kind);

@@ -17,7 +17,6 @@
 
 #define SYSFS_DIR	"/sys/class/raft"
 #define SYSFS_SUBDIR	"class/raft"
-#define ENABLED_UNIT	"/etc/systemd/system/multi-user.target.wants/raft@%s.service"
 
 static int visible(const struct dirent *d)
 {
@@ -201,13 +200,10 @@ static bool is_stopped(const char *group)
 	return ret == -ENODEV;
 }
 
-/* The unit may have refused a missing or outdated log, and raftctl up would override that. */
+/* The unit may have refused a missing log, and raftctl up would create a new one. */
 static const char *start_command(const char *group)
 {
-	char unit[sizeof(ENABLED_UNIT) + RAFT_NAME_LEN];
-
-	snprintf(unit, sizeof(unit), ENABLED_UNIT, group);
-	if (ctl_systemd_runs() && !access(unit, F_OK))
+	if (ctl_unit_is_enabled(group))
 		return "systemctl restart raft@";
 	return *group == '-' ? "raftctl up -- " : "raftctl up ";
 }

@@ -251,7 +251,7 @@ static int renumber(struct renumber *r)
 		return code;
 	ctl_changed();
 	if (!r->running && r->up.boot)
-		setup_unit("start", r->conf.name);
+		ctl_unit_start(r->conf.name);
 	report(r);
 	return CTL_OK;
 }

@@ -13,7 +13,7 @@ bool setup_unit(const char *verb, const char *name)
 void setup_unit_finish(const char *name, bool enabled)
 {
 	if (enabled)
-		setup_unit("start", name);
+		ctl_unit_start(name);
 	else
 		printf("To start it after a reboot, run: raftctl up %s\n", name);
 }
