@@ -50,7 +50,7 @@ static const char *start_text(int error)
 	case -EIO:
 		return "the log cannot be read or written; see dmesg";
 	case -EMEDIUMTYPE:
-		return "not a raft log or snapshot, and not empty; move it away, or zero it";
+		return "not a raft log or snapshot, and not empty; check the path, and only if you no longer need its data, move it away, or zero it";
 	case -ENOSPC:
 	case -EFBIG:
 		return "the log is too small, at least 1 MiB is needed";
@@ -342,6 +342,8 @@ static const char *log_text(int error)
 		return "the log is neither a regular file nor a block device";
 	case -ENOLINK:
 		return "the log is a link to a file that is not there: is its file system mounted?";
+	case -EUCLEAN:
+		return "is left over from an interrupted resize: use the log without that suffix";
 	case -ENODEV:
 		return "no such device, and no log is made as a file in /dev: name another path";
 	case -ENOSPC:

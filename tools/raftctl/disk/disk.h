@@ -40,6 +40,7 @@ void raft_logfile_started(const char *path);
 bool raft_logfile_is_copy_on_write(int fd);
 bool raft_logfile_names_device(const char *path);
 int raft_logfile_is_blank(int fd, uint64_t size, bool *blank);
+bool raft_logfile_is_leftover(const char *path);
 bool raft_logfile_is_slot(int fd);
 int raft_logfile_dir_make(const char *path);
 int raft_logfile_dir_sync(const char *path);
@@ -81,8 +82,8 @@ bool ctl_identity_is(int fd, uint64_t group, uint32_t node);
 bool ctl_identity_at(const char *path, uint64_t group, uint32_t node);
 bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node);
 bool ctl_identity_is_empty(const char *path, uint64_t group, uint32_t node);
-bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
-			   uint64_t incarnation);
+bool ctl_identity_is_unadmitted(const char *path, uint64_t group, uint32_t node);
+bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint64_t incarnation);
 
 /*
  * log_writer.c - writes the log and the snapshot of a new group of one, or the copy of a log.

@@ -46,38 +46,47 @@ static int scan_end(void *ctx, const struct raft_disk_record *rec, const u8 *dat
 	return -ECANCELED;
 }
 
-/**
- * ctl_identity_is_older() - was a log last started before an incarnation?
- * @log: the log, which no group uses
- * @group: identity of its group
- * @node: id of its node
- * @incarnation: of a start of that node
- *
- * Each start raises the incarnation in a log, at least to the time of day.
- *
- * Return: true if so.  False, too, for a log that cannot tell: the kernel judges damage.
- */
-bool ctl_identity_is_older(const struct raft_logfile *log, uint64_t group, uint32_t node,
-			   uint64_t incarnation)
+/* Returns 0 for a log without entries, -ECANCELED for one with entries, or another errno. */
+static int state_read(const char *path, uint64_t group, uint32_t node, struct raft_disk_state *st)
 {
 	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
-	int err = offline_log_scan(log->fd, &scan, NULL);
+	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 
-	return (!err || err == -ECANCELED) && !scan.forgot && scan.state.incarnation < incarnation;
+	err = fd < 0 ? -errno : offline_log_scan(fd, &scan, NULL);
+	if (fd >= 0)
+		close(fd);
+	*st = scan.state;
+	return scan.forgot ? -EILSEQ : err;
+}
+
+/*
+ * Was the log at @path last started before @incarnation?  Each start raises the incarnation, at
+ * least to the time of day.  False for a log that cannot tell: the kernel judges damage.
+ */
+bool ctl_identity_is_older(const char *path, uint64_t group, uint32_t node, uint64_t incarnation)
+{
+	struct raft_disk_state st;
+	int err = state_read(path, group, node, &st);
+
+	return (!err || err == -ECANCELED) && st.incarnation < incarnation;
 }
 
 /* Is the log at @path one of this node that raftctl has written, and that was never started? */
 bool ctl_identity_is_unused(const char *path, uint64_t group, uint32_t node)
 {
-	struct raft_disk_scan scan = { .entry = scan_end, .group_id = group, .node_id = node };
-	int err, fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	struct raft_disk_state st;
 
-	if (fd < 0)
-		return false;
-	err = offline_log_scan(fd, &scan, NULL);
-	close(fd);
-	return err == -ECANCELED && !scan.forgot && scan.state.flags & RAFT_DISK_CLEAN &&
-	       scan.state.generation == LOG_WRITER_GENERATION;
+	return state_read(path, group, node, &st) == -ECANCELED && st.flags & RAFT_DISK_CLEAN &&
+	       st.generation == LOG_WRITER_GENERATION;
+}
+
+/* Is the log at @path empty, unadmitted and without a vote?  Then no other node relies on it. */
+bool ctl_identity_is_unadmitted(const char *path, uint64_t group, uint32_t node)
+{
+	struct raft_disk_state st;
+
+	return !state_read(path, group, node, &st) && !st.base.index && !st.vote &&
+	       st.reach >= RAFT_REACH_NEW;
 }
 
 /* Is the log at @path missing, unformatted, or an intact log of this node without any entry? */

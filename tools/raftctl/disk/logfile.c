@@ -234,6 +234,14 @@ static void remove_beside(const char *path, const char *suffix)
 		unlink(name);
 }
 
+/* Is @path the unfinished copy of a resize? */
+bool raft_logfile_is_leftover(const char *path)
+{
+	char full[PATH_MAX];
+
+	return realpath(path, full) && !fnmatch("*" REPLACE_SUFFIX, full, 0);
+}
+
 /*
  * A resize that was killed before its rename may have left a copy, which this start would outdate.
  * If it was killed just after the rename, a power cut could still bring the old log back.
@@ -245,7 +253,7 @@ static int settle_resize(const char *path)
 
 	if (!realpath(path, full))
 		return 0;
-	if (!fnmatch("*" REPLACE_SUFFIX, full, 0))
+	if (raft_logfile_is_leftover(full))
 		return -EUCLEAN;
 	remove_beside(full, REPLACE_SUFFIX);
 	ret = raft_logfile_dir_sync(full);

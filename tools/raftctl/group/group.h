@@ -43,38 +43,25 @@ struct ctl_place {
 
 int ctl_state_path(const char *name, const char *suffix, char path[PATH_MAX]);
 bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place);
+void ctl_place_store(const char *name, const struct ctl_place *place);
 void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log);
 bool ctl_is_same_file(const char *a, const char *b);
 bool ctl_place_is_own_conf(const char *name, const char *file);
-bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
-			 const char *log);
-bool ctl_place_is_noted(const struct raft_conf *conf, const char *log);
-bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
-			const struct raft_logfile *log);
+bool ctl_place_is_of(const struct ctl_place *place, const struct raft_conf *conf);
+bool ctl_place_is_noted(const struct raft_conf *conf);
 bool ctl_place_is_in_use(const struct raft_ioc_status *st, const char *log);
 bool ctl_place_is_idle(const struct ctl_place *place);
 bool ctl_place_now(const struct raft_ioc_status *st, char log[PATH_MAX]);
 
 /* last_log.c */
 
-/* Where the log is with which a node last ran. */
-enum last_log {
-	LAST_LOG_SAME,		/* It is this log, or nothing tells otherwise. */
-	LAST_LOG_OTHER_NODE,	/* The machine ran with another node id. */
-	LAST_LOG_ELSEWHERE,	/* It has another path. */
-	LAST_LOG_MISSING,	/* There is no log at all. */
-	LAST_LOG_NEWER,		/* This log is an older copy of it. */
-};
-
 enum last_log_use {
 	LAST_LOG_START,		/* a start, as at boot */
-	LAST_LOG_BY_HAND,	/* a plain up, which accepts a new or a moved log */
+	LAST_LOG_BY_HAND,	/* a plain up, which may create a new log */
 	LAST_LOG_AS_NODE,	/* the same, but the operator has chosen the node id */
 	LAST_LOG_READ,		/* a copy, by a command that has --log */
 };
 
-enum last_log last_log_compare(const struct raft_conf *conf, const char *log,
-			       struct ctl_place *place);
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use);
 
 /* discard.c */
@@ -137,6 +124,7 @@ struct ctl_up_options {
 	uint32_t wait_ms;
 };
 
+enum last_log_use ctl_up_log_use(const struct ctl_up_options *opt);
 void ctl_module_load(const char *path);
 int ctl_down(const char *group, bool transfer);
 int ctl_up_conf(const struct raft_conf *conf,

@@ -1,15 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * last_log.c - checks that a stopped node's log is the one with which it last ran.
+ * last_log.c - decides whether a log is the one that a stopped node may use.
  *
- * Any other log has forgotten votes and entries.  The usual cause is a missing mount.  Every
- * command that opens an existing log checks this, unless the operator names the log with --log.
+ * An older log has forgotten votes and entries.  The usual causes are a missing mount, and a copy
+ * that was made while the node ran.  Every command that opens a log checks this, unless the
+ * operator names the log with --log.  The note of the last start only says where to look: it
+ * decides by itself only if the noted log cannot be read.
  */
 #include "group.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
+
+enum finding {
+	CURRENT,	/* The log lacks nothing, as far as this machine can tell. */
+	OTHER_NODE,	/* The machine ran with another node id. */
+	MISSING,	/* There is no log, and no noted log with entries either. */
+	LEFT_BEHIND,	/* There is no log, but the noted log has entries. */
+	BEHIND,		/* The log lacks some of the noted log's contents. */
+	SUPERSEDED,	/* The node last ran with another log, which cannot be read. */
+};
 
 /* Without Node, the id follows from the address, and two machines may have traded theirs. */
 static bool ran_as_other_node(const struct ctl_place *place, const struct raft_conf *conf,
@@ -19,84 +30,161 @@ static bool ran_as_other_node(const struct ctl_place *place, const struct raft_c
 	       ctl_place_is_idle(place) && !ctl_identity_at(log, conf->group_id, conf->node);
 }
 
-/* Compare @log with the note of the node's last start, which is returned in @place. */
-enum last_log last_log_compare(const struct raft_conf *conf, const char *log,
-			       struct ctl_place *place)
+static bool is_missing(const char *log)
 {
-	struct raft_logfile file = { };
-	enum last_log found = LAST_LOG_SAME;
+	int fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	bool blank;
 
-	if (!ctl_place_read_own(conf, place))
-		return LAST_LOG_SAME;
-	if (ran_as_other_node(place, conf, log))
-		return LAST_LOG_OTHER_NODE;
-	file.fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	if (file.fd < 0)
-		return errno == ENOENT ? LAST_LOG_MISSING : LAST_LOG_SAME;
-	raft_logfile_is_blank(file.fd, lseek(file.fd, 0, SEEK_END), &file.blank);
-	if (!file.blank && ctl_place_is_newer(place, conf, &file))
-		found = LAST_LOG_NEWER;
-	else if (ctl_place_has_other(place, conf, log))
-		found = LAST_LOG_ELSEWHERE;
-	else if (file.blank)
-		found = LAST_LOG_MISSING;
-	close(file.fd);
-	return found;
+	if (fd < 0)
+		return errno == ENOENT;
+	raft_logfile_is_blank(fd, lseek(fd, 0, SEEK_END), &blank);
+	close(fd);
+	return blank;
 }
 
-static void finding_print(enum last_log found, const struct raft_conf *conf, const char *log,
+/* Returns false if the log is too damaged for a start. */
+static bool contents_read(const struct raft_conf *conf, const char *log, struct raft_disk_scan *s)
+{
+	int err, fd = open(log, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+
+	if (fd < 0)
+		return false;
+	*s = (struct raft_disk_scan){ .group_id = conf->group_id, .node_id = conf->node };
+	progress_start("comparing the logs", PROGRESS_BYTES);
+	err = offline_log_scan(fd, s, progress_update);
+	progress_finish();
+	close(fd);
+	return !err || (err == -EILSEQ && s->mends);
+}
+
+/* The scan of a damaged log ends before the last entry. */
+static u64 last_index(const struct raft_disk_scan *s)
+{
+	return max(s->tail.index, s->state.durable);
+}
+
+static bool is_behind(const struct raft_disk_scan *log, const struct raft_disk_scan *noted)
+{
+	const struct raft_disk_state *own = &log->state, *other = &noted->state;
+
+	if (own->incarnation < other->incarnation || own->term < other->term)
+		return true;
+	if (own->term == other->term && other->vote && own->vote != other->vote)
+		return true;
+	if (log->tail.term > noted->tail.term && !noted->mends)
+		return false;
+	return log->tail.term < noted->tail.term || last_index(log) < last_index(noted);
+}
+
+/* Was @log last started before the noted start? */
+static bool predates(const struct ctl_place *place, const struct raft_conf *conf, const char *log)
+{
+	return ctl_place_is_of(place, conf) &&
+	       ctl_identity_is_older(log, conf->group_id, conf->node, place->incarnation);
+}
+
+/* The note of the node's last start is returned in @place. */
+static enum finding compare(const struct raft_conf *conf, const char *log, struct ctl_place *place)
+{
+	struct raft_disk_scan own, noted;
+	bool has_second;
+
+	if (!ctl_place_read_own(conf, place))
+		return CURRENT;
+	if (ran_as_other_node(place, conf, log))
+		return OTHER_NODE;
+	/* A missing mount can uncover an earlier log at the noted path. */
+	has_second = !ctl_is_same_file(place->log, log) &&
+		     ctl_identity_at(place->log, conf->group_id, conf->node) &&
+		     !predates(place, conf, place->log);
+	if (is_missing(log))
+		return has_second && contents_read(conf, place->log, &noted) && last_index(&noted) ?
+		       LEFT_BEHIND : MISSING;
+	if (!has_second)
+		return predates(place, conf, log) ? SUPERSEDED : CURRENT;
+	if (ctl_identity_is_unadmitted(place->log, conf->group_id, conf->node))
+		return CURRENT;
+	/* The kernel refuses a foreign or ruined log, and names the cause. */
+	if (!contents_read(conf, log, &own))
+		return CURRENT;
+	if (!contents_read(conf, place->log, &noted))
+		return SUPERSEDED;
+	return is_behind(&own, &noted) ? BEHIND : CURRENT;
+}
+
+static void finding_print(enum finding found, const struct raft_conf *conf, const char *log,
 			  const struct ctl_place *place)
 {
 	const char *name = conf->name;
 
-	if (found == LAST_LOG_OTHER_NODE)
+	if (found == OTHER_NODE)
 		ctl_warn("%s: this machine last ran as node %u, with %s, but would now be node %u.  If addresses have changed, run raftctl renumber %s ID=ADDRESS... on each machine, with this one as node %u",
 			 name, place->node, place->log, conf->node, name, place->node);
-	else if (found == LAST_LOG_ELSEWHERE)
-		ctl_warn("%s: this node has two logs: %s was started last, but Log names %s.  Never start the older one: compare them with raftdump.  To use the first, change Log",
-			 name, place->log, log);
-	else if (found == LAST_LOG_MISSING)
+	else if (found == MISSING)
 		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?",
 			 name, place->log);
+	else if (found == LEFT_BEHIND)
+		ctl_warn("%s: its log is %s, but Log names %s, which is missing or empty.  Correct Log, or copy the log and its snapshots there while the node is stopped",
+			 name, place->log, log);
+	else if (found == BEHIND)
+		ctl_warn("%s: %s is an old log: this node has two logs, and %s is ahead.  Name that one in Log, or copy it and its snapshots while the node is stopped",
+			 name, log, place->log);
 	else
-		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s.  Is the right file system mounted?  Compare the two with raftdump",
+		ctl_warn("%s: %s is an old log: this node has run since, with a log in %s that cannot be read now.  Is the right file system mounted?",
 			 name, log, place->log);
 }
 
-static void override_print(enum last_log found, const char *name, const char *log,
+static void override_print(enum finding found, const char *name, const char *log,
 			   enum last_log_use use)
 {
-	if (found == LAST_LOG_OTHER_NODE)
-		return;
-	if (use == LAST_LOG_READ && found != LAST_LOG_MISSING)
-		ctl_warn("%s: to use that log all the same, add --log %s", name, log);
-	else if (use == LAST_LOG_READ)
-		return;
-	else if (found == LAST_LOG_ELSEWHERE)
-		ctl_warn("%s: to use the second: raftctl up %s", name, name);
-	else if (found == LAST_LOG_MISSING)
-		ctl_warn("%s: to begin with a new log: raftctl up %s", name, name);
-	else
-		ctl_warn("%s: if the newer one is lost, move the old one and its snapshots away, then: raftctl up %s",
+	if (use == LAST_LOG_READ) {
+		if (found == BEHIND || found == SUPERSEDED)
+			ctl_warn("%s: to use that log all the same, add --log %s", name, log);
+	} else if (found == MISSING) {
+		ctl_warn("%s: if it is lost for good, the node has to begin with a new log: raftctl up %s",
 			 name, name);
+	} else if (found == LEFT_BEHIND) {
+		ctl_warn("%s: only while the other nodes have a leader can a new log catch up instead: raftctl up %s --log %s",
+			 name, name, log);
+	} else if (found == SUPERSEDED) {
+		ctl_warn("%s: if the later log stayed empty, start the old one: raftctl up %s --log %s",
+			 name, name, log);
+		ctl_warn("%s: if the later log had entries and is lost, keep the old one.  Once the other nodes have a leader, set Log to a new path, and run raftctl up %s",
+			 name, name);
+	}
 }
 
-static bool is_acceptable(enum last_log found, enum last_log_use use)
+static bool is_acceptable(enum finding found, const struct raft_conf *conf, enum last_log_use use)
 {
-	if (found == LAST_LOG_SAME || found == LAST_LOG_NEWER)
-		return found == LAST_LOG_SAME;
-	return use == LAST_LOG_AS_NODE || (use == LAST_LOG_BY_HAND && found != LAST_LOG_OTHER_NODE);
+	bool may_create = use == LAST_LOG_BY_HAND || use == LAST_LOG_AS_NODE;
+
+	switch (found) {
+	case OTHER_NODE:
+		return use == LAST_LOG_AS_NODE;
+	case MISSING:
+		return may_create;
+	case LEFT_BEHIND:
+		/* With a [Peer] list, new logs on a majority would begin a second group. */
+		return may_create && !conf->n_peers;
+	default:
+		return found == CURRENT;
+	}
 }
 
 /* Returns CTL_OK, or explains why @log is not for this @use. */
 int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_use use)
 {
 	struct ctl_place place;
-	enum last_log found = last_log_compare(conf, log, &place);
+	enum finding found = compare(conf, log, &place);
 
-	if (is_acceptable(found, use))
-		return CTL_OK;
-	finding_print(found, conf, log, &place);
-	override_print(found, conf->name, log, use);
-	return CTL_FAILED;
+	if (!is_acceptable(found, conf, use)) {
+		finding_print(found, conf, log, &place);
+		override_print(found, conf->name, log, use);
+		return CTL_FAILED;
+	}
+	if (found != CURRENT && ctl_place_is_of(&place, conf))
+		ctl_warn("%s: warning: a new log replaces %s, which %s", conf->name, place.log,
+			 found == MISSING ? "is missing or empty: is its file system mounted?" :
+					    "has entries: is Log right?");
+	return CTL_OK;
 }

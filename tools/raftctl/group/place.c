@@ -80,41 +80,34 @@ bool ctl_place_read_own(const struct raft_conf *conf, struct ctl_place *place)
 	return place_read(conf->name, conf->node, place);
 }
 
-/* Returns 0 or a negative errno. */
-static int place_store(const char *path, const char *log, const struct raft_ioc_status *st)
+/* Write both copies of the note.  A failure is only a warning, because a node runs without them. */
+void ctl_place_store(const char *name, const struct ctl_place *place)
 {
-	char text[PATH_MAX + 100];
-
-	snprintf(text, sizeof(text), "%s\ngroup 0x%016llx node %u incarnation %llu\n", log,
-		 (unsigned long long)st->group_id, st->node_id,
-		 (unsigned long long)st->incarnation);
-	return raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
-}
-
-/**
- * ctl_place_write() - the group runs with this log
- * @name: of the group
- * @st: its status
- * @log: path of the log
- *
- * A failure is only a warning, because the group runs.
- */
-void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
-{
-	char path[PATH_MAX], full[PATH_MAX];
+	char path[PATH_MAX], text[PATH_MAX + 100];
 	enum copy copy;
 	int ret;
 
-	if (!realpath(log, full))
-		return;
+	snprintf(text, sizeof(text), "%s\ngroup 0x%016jx node %u incarnation %ju\n", place->log,
+		 (uintmax_t)place->group_id, place->node, (uintmax_t)place->incarnation);
 	for (copy = IN_STATE; copy < COPIES; copy++) {
 		if (path_in(copy, name, ".place", path))
 			continue;
-		ret = place_store(path, full, st);
+		ret = raft_logfile_dir_make(path) ?: replace_file(path, text, 0666, 0);
 		if (ret && (copy == IN_STATE || ret != -EROFS))
 			ctl_warn("%s: %s.  Without this file, a start at boot may make a new log if the old one is missing",
 				 path, strerror(-ret));
 	}
+}
+
+/* Note that the group @name, whose status is @st, runs with @log. */
+void ctl_place_write(const char *name, const struct raft_ioc_status *st, const char *log)
+{
+	struct ctl_place place = {
+		.group_id = st->group_id, .node = st->node_id, .incarnation = st->incarnation,
+	};
+
+	if (realpath(log, place.log))
+		ctl_place_store(name, &place);
 }
 
 bool ctl_is_same_file(const char *a, const char *b)
@@ -138,58 +131,19 @@ bool ctl_place_is_own_conf(const char *name, const char *file)
 	return !path_in(IN_CONF, name, ".conf", path) && ctl_is_same_file(path, file);
 }
 
-static bool is_of_node(const struct ctl_place *place, const struct raft_conf *conf)
+bool ctl_place_is_of(const struct ctl_place *place, const struct raft_conf *conf)
 {
 	return place->group_id == conf->group_id && place->node == conf->node;
 }
 
-/**
- * ctl_place_has_other() - was this node last started with another log file, which still exists?
- * @place: how it was last started
- * @conf: the group and the node
- * @log: path of the log that is meant now
- *
- * The log at @log may be a copy that was made while the node ran.  Its incarnation does not tell.
- *
- * Return: true if so.
- */
-bool ctl_place_has_other(const struct ctl_place *place, const struct raft_conf *conf,
-			 const char *log)
-{
-	/* One device can have several paths. */
-	return !access(log, F_OK) && !device_is_at(place->log) &&
-	       !ctl_is_same_file(place->log, log) &&
-	       ctl_identity_at(place->log, conf->group_id, conf->node);
-}
-
-/**
- * ctl_place_is_noted() - is there a note of this node, which a start makes out of date?
- * @conf: the group and the node
- * @log: path of the log that was started
- *
- * Return: true if so.
- */
-bool ctl_place_is_noted(const struct raft_conf *conf, const char *log)
+/* Is there a note of this node, which a start makes out of date?  An old note has only a path. */
+bool ctl_place_is_noted(const struct raft_conf *conf)
 {
 	struct ctl_place place;
 
 	return ctl_place_read_own(conf, &place) &&
-	       (is_of_node(&place, conf) || ctl_place_has_other(&place, conf, log));
-}
-
-/**
- * ctl_place_is_newer() - has this node run since a log was last started?
- * @place: how the node was last started
- * @conf: the group and the node
- * @log: the log, which no group uses
- *
- * Return: true if so, and if @log can tell.
- */
-bool ctl_place_is_newer(const struct ctl_place *place, const struct raft_conf *conf,
-			const struct raft_logfile *log)
-{
-	return is_of_node(place, conf) &&
-	       ctl_identity_is_older(log, conf->group_id, conf->node, place->incarnation);
+	       (ctl_place_is_of(&place, conf) ||
+		ctl_identity_at(place.log, conf->group_id, conf->node));
 }
 
 /**

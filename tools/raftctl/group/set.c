@@ -190,13 +190,13 @@ static int rest_compare(const char *path, const struct raft_conf *conf,
 	unsigned int i;
 
 	if (conf->group_id != st->group_id) {
-		ctl_warn("%s: is for group 0x%016llx, but 0x%016llx runs: down, move its log away, and up",
+		ctl_warn("%s: is for group 0x%016llx, but 0x%016llx runs: leave the node running, and undo the change of Id",
 			 path, (unsigned long long)conf->group_id,
 			 (unsigned long long)st->group_id);
 		return CTL_FAILED;
 	}
 	if (conf->node && conf->node != st->node_id) {
-		ctl_warn("%s: is for node %u, but node %u runs; down and up are needed",
+		ctl_warn("%s: is for node %u, but node %u runs: leave the node running, and restore its own Node and Listen",
 			 path, conf->node, st->node_id);
 		return CTL_FAILED;
 	}

@@ -123,7 +123,7 @@ void ctl_module_load(const char *path)
 	unsupported_kernel_tell();
 }
 
-static enum last_log_use start_kind(const struct ctl_up_options *opt)
+enum last_log_use ctl_up_log_use(const struct ctl_up_options *opt)
 {
 	if (opt->boot)
 		return LAST_LOG_START;
@@ -135,14 +135,9 @@ static int log_open(const struct raft_conf *conf, const char *path,
 {
 	int ret;
 
-	if ((opt->boot || !opt->log) && last_log_check(conf, path, start_kind(opt)))
+	if ((opt->boot || !opt->log) && last_log_check(conf, path, ctl_up_log_use(opt)))
 		return CTL_FAILED;
 	ret = raft_logfile_open(log, path, opt->no_create ? 0 : conf->log_size);
-	if (ret == -EUCLEAN) {
-		ctl_warn("%s: %s is left over from an interrupted resize: use the log without that suffix",
-			 conf->name, path);
-		return CTL_FAILED;
-	}
 	if (ret) {
 		ctl_fail(RAFT_OP_LOG, ret, conf->name, path);
 		return CTL_FAILED;
@@ -253,10 +248,10 @@ static int start_fail(int error, const struct raft_conf *conf, const char *path,
 		ctl_warn("%s: a compacted log on a device needs Snapshots = PATH in %s", conf->name,
 			 conf->file);
 	else if (error == -ESTALE && log->blank && !(f->made[0] && f->made[1]))
-		ctl_warn("%s: the log is new, but there are snapshots of another log: move %s and %s away",
+		ctl_warn("%s: the log is new, but there are snapshots of another log: move %s and %s away only if that log is lost.  Is its file system mounted?",
 			 conf->name, f->path[0], f->path[1]);
 	else if (error == -ESTALE)
-		ctl_warn("%s: %s belongs to another group or node, or its snapshots to another log: has Id or Node changed?  To begin anew, move the log and its snapshots away",
+		ctl_warn("%s: %s belongs to another group or node, or its snapshots to another log: has Id or Node changed?  Then undo that.  Only if you no longer need its data, move the log and its snapshots away",
 			 conf->name, path);
 	else
 		return ctl_fail(RAFT_OP_START, error, conf->name, path);
@@ -353,7 +348,7 @@ static int group_start(const struct raft_conf *conf, const struct ctl_up_options
 		raft_logfile_started(path);
 		ctl_overrides_load(fd, conf);
 	}
-	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf, path)))
+	if (!ret && (opt->named || opt->boot || ctl_place_is_noted(conf)))
 		start_note(fd, conf, path);
 	close(log.fd);
 close_device:
@@ -405,7 +400,11 @@ static int file_up(const char *file, uint32_t node, struct ctl_up_options *opt)
 	if (ret || raft_conf_node(&conf, stderr))
 		return CTL_USAGE;
 	opt->named = strcmp(file, path) || ctl_place_is_own_conf(conf.name, path);
-	return ctl_up_conf(&conf, opt);
+	ret = ctl_up_conf(&conf, opt);
+	/* The unit itself passes --boot, and it would not know the node of --node. */
+	if (!ret && opt->named && !opt->boot && !node)
+		ctl_unit_adopt(conf.name);
+	return ret;
 }
 
 /* One that fails keeps no other from being started. */

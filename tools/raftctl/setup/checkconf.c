@@ -157,6 +157,34 @@ static int port_check(const struct check *c)
 	return CTL_FAILED;
 }
 
+/* --strict takes the verdict of raftctl up.  The unit also refuses to replace a missing log. */
+static int last_start_check(const struct check *c)
+{
+	const struct ctl_up_options up = { .named = c->installed, .by_address = !c->stated_node };
+	const struct raft_ioc_status st = { .group_id = c->conf.group_id, .node_id = c->conf.node };
+
+	if (ctl_place_is_in_use(&st, c->log))
+		return c->strict && !c->running ?
+		       ctl_fail(RAFT_OP_LOG, -EBUSY, c->conf.name, c->log) : CTL_OK;
+	if (c->strict && last_log_check(&c->conf, c->log, ctl_up_log_use(&up)))
+		return CTL_FAILED;
+	if (last_log_check(&c->conf, c->log, LAST_LOG_START))
+		ctl_warn("%s: warning: the unit will not start with %s", c->conf.file, c->log);
+	return CTL_OK;
+}
+
+/* This holds on every machine, whether or not the folder exists yet. */
+static int log_path_check(const struct raft_conf *conf)
+{
+	const char *slash = strrchr(conf->log, '/');
+
+	if ((!slash || slash[1]) && strcmp(conf->log, RAFT_CONF_LOG_DIR))
+		return CTL_OK;
+	ctl_warn("%s: Log is the folder %s, expected a file or a block device", conf->file,
+		 conf->log);
+	return CTL_FAILED;
+}
+
 static int machine_check(struct check *c)
 {
 	struct raft_ioc_member members[RAFT_NODES_MAX];
@@ -169,7 +197,8 @@ static int machine_check(struct check *c)
 		return ctl_usage("%s: the path of the log is too long", conf->name);
 	ctl_warn_of_kernel(conf, c->plaintext);
 	return module_check(c) ?: (address_may_come(c) ? CTL_OK : ctl_own_address_check(conf)) ?:
-	       port_check(c) ?: ctl_check_log(conf, c->log, c->running, c->strict);
+	       port_check(c) ?: ctl_check_log(conf, c->log, c->running, c->strict) ?:
+	       last_start_check(c);
 }
 
 /* Scripts may read the first line. */
@@ -228,7 +257,7 @@ static int ctl_checkconf(int argc, char **argv)
 	c.stated_node = c.conf.node;
 	c.installed = strcmp(argv[optind], path) || ctl_place_is_own_conf(c.conf.name, path);
 	c.as_if = node;
-	code = node_check(&c) ?: keys_check(&c);
+	code = node_check(&c) ?: keys_check(&c) ?: log_path_check(&c.conf);
 	if (code)
 		return code;
 	ctl_warn_of_settings(&c.conf, c.plaintext);
@@ -245,5 +274,5 @@ const struct ctl_command ctl_checkconf_command = {
 	.help = "check whether a group could start, without starting it",
 	.options =
 		"-n, --node N        as if on this node\n"
-		"--strict            fail if the key file, address or log folder is missing\n",
+		"--strict            fail unless raftctl up would work on this machine now\n",
 };

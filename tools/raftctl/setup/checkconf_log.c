@@ -73,6 +73,10 @@ static int file_check(struct log_check *c)
 	c->is_device = S_ISBLK(st.st_mode);
 	if (!c->is_device && !S_ISREG(st.st_mode))
 		return -ENXIO;
+	if (c->strict && raft_logfile_is_leftover(c->path))
+		return -EUCLEAN;
+	if (c->strict && raft_logfile_is_slot(c->file.fd))
+		return -EBUSY;
 	c->file.size = lseek(c->file.fd, 0, SEEK_END);
 	return raft_logfile_is_blank(c->file.fd, c->file.size, &c->file.blank) ?:
 	       c->file.size < RAFT_LOG_MIN && (c->is_device || !c->file.blank) ? -EFBIG : 0;
@@ -173,19 +177,6 @@ static int peers_check(const struct log_check *c)
 	return refuse(c, RAFT_OP_START, -EXDEV, c->path);
 }
 
-/* Only a warning, because a start by hand can accept such a log. */
-static void boot_warn(const struct log_check *c)
-{
-	const struct raft_conf *conf = c->conf;
-	struct ctl_place place;
-	enum last_log found = last_log_compare(conf, c->path, &place);
-
-	if (found != LAST_LOG_SAME && !(c->running && found == LAST_LOG_NEWER))
-		ctl_warn("%s: warning: the unit will not start, because %s is %s: the node last ran with %s",
-			 conf->file, c->path, c->file.blank ? "missing or empty" : "outdated",
-			 place.log);
-}
-
 /* Only a warning, because the two addresses also differ behind NAT. */
 static void address_warn(const struct log_check *c)
 {
@@ -222,7 +213,6 @@ static int log_check(struct log_check *c)
 		return refuse(c, RAFT_OP_START, err, c->path);
 	if (c->file.fd >= 0)
 		ctl_warn_of_storage(c->conf, c->path, c->scan.super.block);
-	boot_warn(c);
 	return CTL_OK;
 }
 

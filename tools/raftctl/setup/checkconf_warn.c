@@ -34,6 +34,12 @@ static bool is_loopback(const struct raft_addr *a)
 	return !memcmp(a->addr, &in6addr_loopback, sizeof(a->addr));
 }
 
+static void comment_warn(const struct raft_conf *conf, const char *path)
+{
+	if (strchr(path, ';') || strstr(path, " //"))
+		warning(conf, "all of \"%s\" is a path: only # begins a comment", path);
+}
+
 void ctl_warn_of_settings(const struct raft_conf *conf, bool plaintext)
 {
 	unsigned int i, voters = 0, loopback = 0, ipv4 = 0;
@@ -43,6 +49,9 @@ void ctl_warn_of_settings(const struct raft_conf *conf, bool plaintext)
 		loopback += is_loopback(&conf->peers[i].addr);
 		ipv4 += conf->peers[i].addr.family == AF_INET;
 	}
+	comment_warn(conf, conf->log);
+	comment_warn(conf, conf->snapshots);
+	comment_warn(conf, conf->keys);
 	if (plaintext)
 		warning(conf, "no key is required: anyone who reaches the port controls the group");
 	if (loopback && loopback < conf->n_peers)

@@ -39,6 +39,7 @@ struct join_group {
 	struct leader_log log;
 	struct raft_ioc_start settings;
 	struct raft_ioc_member seen_as;	/* The source of the query, if the member has told it. */
+	char name[RAFT_NAME_LEN];	/* The sender's name for it, if it has told one. */
 	unsigned int n;
 	struct raft_ioc_member members[RAFT_NODES_MAX];
 };
@@ -138,6 +139,7 @@ int join_wait_leader(const struct join *j);
  * @self: its id and address
  * @path: path of the configuration in /etc/raft
  * @storage: its log and snapshots
+ * @place: the note of its last start before this run, if any
  * @new_keys: path of the key file if this run has created it, or empty
  * @enabled: its unit is enabled
  * @reclaimed: the group already had this member, which has lost its disk
@@ -147,6 +149,7 @@ struct join_node {
 	struct raft_ioc_member self;
 	char path[PATH_MAX];
 	struct node_storage storage;
+	struct ctl_place place;
 	char new_keys[PATH_MAX];
 	bool enabled;
 	bool reclaimed;

@@ -180,6 +180,7 @@ static int node_start(struct join *j, struct join_node *n)
 	bool needs_list = replaces(j) || (!plan->has_entries && j->args.role == RAFT_JOIN_WITNESS);
 	int code = join_node_keys(j, n);
 
+	ctl_place_read_own(&n->conf, &n->place);
 	j->args.up.boot = plan->start == START_LAST_LOG && j->args.up.named && !j->args.up.log;
 	if (!code && plan->start != START_NOTHING)
 		code = ctl_up_conf(&n->conf, &j->args.up);
@@ -195,11 +196,18 @@ static int node_start(struct join *j, struct join_node *n)
 
 static void start_undo(const struct join *j, const struct join_node *n)
 {
+	const char *log = n->storage.path[0];
+
 	if (j->plan->undo != UNDO_NOTHING)
 		join_node_stop(n);
 	if (j->plan->undo == UNDO_DISCARD && !storage_has_snapshot(&n->storage) &&
-	    ctl_identity_is_empty(n->storage.path[0], n->conf.group_id, n->conf.node))
-		join_node_discard(n);
+	    ctl_identity_is_empty(log, n->conf.group_id, n->conf.node)) {
+		bool unadmitted = ctl_identity_is_unadmitted(log, n->conf.group_id, n->conf.node);
+
+		/* The real log may be on a disk that is not mounted, and is still current. */
+		if (join_node_discard(n) && unadmitted && *n->place.log)
+			ctl_place_store(n->conf.name, &n->place);
+	}
 	if (*n->new_keys)
 		unlink(n->new_keys);
 }
@@ -242,6 +250,8 @@ static int node_join(struct join *j, struct join_node *n)
 	/* After a timeout, a node that is on its way into the group keeps running. */
 	if (code == CTL_FAILED || (code && plan->has_entries && !join_hears_leader(n->conf.name)))
 		start_undo(j, n);
+	if (!code && !plan->managed && j->args.up.named && !j->args.node)
+		ctl_unit_adopt(n->conf.name);
 	return plan->managed || code ? join_node_report(j, n, code) : CTL_OK;
 }
 

@@ -26,7 +26,8 @@ is_blank() { cmp -n $(($2 << 20)) "$1" /dev/zero || fail "$1 is not blank"; }
 t_guard_last_log() {
 	local lib=$TMP/node2/lib
 	local -a readers=("resize g 2M" "$RECOVER" "$RECOVER --create")
-	local -a starters=("up --boot g" "up g" "up --all" "join g 10.77.0.1" "renumber g 2=10.77.0.2")
+	local -a starters=("up --boot g" "up g" "up --all" "join g 10.77.0.1" "renumber g 2=10.77.0.2"
+		"checkconf g --strict")
 	create --force
 	joins 2 --learner
 	# A second group must not keep a start from being noted.
@@ -35,9 +36,9 @@ t_guard_last_log() {
 	cp "$lib/g.log" "$TMP/old"
 	boot 2
 	stop 2
-	cp "$lib/g.log" "$TMP/copy"
+	cp "$TMP/old" "$TMP/copy"
 	echo "Log = $TMP/copy" >>"$TMP/node2/etc/g.conf"
-	all_refuse 2 1 'has two logs' "up --boot g" "join g 10.77.0.1"
+	all_refuse 2 1 'has two logs' "${starters[@]}" "${readers[@]}"
 	sed -i '$d' "$TMP/node2/etc/g.conf"
 	mv "$lib/g.log" "$TMP/new"
 	all_refuse 2 1 'is the file system mounted' "up --boot g" "${readers[@]}"

@@ -1,0 +1,139 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# logs.sh - which log is the node's, after a copy, a changed Log or a missing mount.
+# machine: um
+
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+# log_at PATH: in the configuration of machine 1.
+log_at() { sed -i "/^Log =/d; /^\[Group/a Log = $1" "$TMP/node1/etc/g.conf"; }
+none_starts() {
+	local command
+	for command in "checkconf g --strict" "up --boot g" "up g"; do refused 1 "$1" on 1 "$command"; done
+	! grep away "$TMP/err" || fail "the advice is to move a log away"
+}
+unmount_disk() { mv "$TMP/node$1/lib" "$TMP/disk$1"; }
+mount_disk() { mv "$TMP/node$1/lib" "$TMP/hidden$1"; mv "$TMP/disk$1" "$TMP/node$1/lib"; }
+
+t_log_copied() {
+	create --force
+	ctl 1 propose early
+	cp "$TMP/node1/lib/g.log" "$TMP/early.log"
+	ctl 1 propose late
+	cp "$TMP/node1/lib/g.log" "$TMP/whole.log"
+	stop 1
+	log_at "$TMP/early.log"
+	none_starts '/var/lib/raft/g.log is ahead'
+	log_at "$TMP/whole.log"
+	on 1 checkconf g --strict
+	boot 1
+	stop 1
+	log_at "$TMP/typo.log"
+	refused 0 'whole.log, which has entries' on 1 up g
+	stop 1
+	log_at "$TMP/whole.log"
+	boot 1
+	has_log 1 "early late"
+}
+t "an early copy is refused, a whole one starts, and an empty log outranks neither" t_log_copied 1
+
+t_log_left_behind() {
+	RAFT_LOG=/var/lib/raft/g.log raft_conf g 1 -s 1M
+	on_machine 1 "cp $RAFT_DIR/g.conf /etc/raft; exec raftctl up g"
+	ctl 1 propose kept
+	stop 1
+	log_at "$TMP/new.log"
+	none_starts 'Correct Log, or copy'
+	[ ! -e "$TMP/new.log" ] || fail "the refusal has left a log"
+	mv "$TMP/node1/lib/g.log" "$TMP/new.log"
+	boot 1
+	has_log 1 kept
+	stop 1
+	on 1 up g --log "$TMP/wanted.log"
+}
+t "with a [Peer] list, only --log makes a new log beside the real one" t_log_left_behind 1
+
+t_log_on_device() {
+	local disk
+	create --force
+	stop 1
+	mv "$TMP/node1/lib/g.log" "$TMP/disk"
+	disk=$(losetup --find --show "$TMP/disk")
+	log_at "$disk"
+	boot 1
+	ctl 1 propose early
+	cp "$disk" "$TMP/early.log"
+	ctl 1 propose late
+	stop 1
+	log_at "$TMP/early.log"
+	none_starts "$disk is ahead"
+	log_at "$(losetup --find --show "$TMP/disk")"
+	boot 1
+	has_log 1 "early late"
+}
+t "a device outranks its early copy, and starts by a second path" t_log_on_device 1
+
+t_log_damaged_original() {
+	local log=$TMP/node1/lib/g.log
+	create --force
+	ctl 1 propose early
+	cp "$log" "$TMP/early.log"
+	ctl 1 propose late
+	stop 1
+	cp "$log" "$TMP/whole.log"
+	cp "$log" "$TMP/g.log.raft-tmp"
+	log_at "$TMP/g.log.raft-tmp"
+	none_starts 'interrupted resize'
+	spoil "$log" "$(offset_in early "$log")"
+	log_at "$TMP/early.log"
+	none_starts 'is ahead'
+	log_at "$TMP/whole.log"
+	boot 1
+	has_log 1 "early late"
+}
+t "a damaged log still outranks an early copy, but not a whole one" t_log_damaged_original 1
+
+t_log_unmounted() {
+	local i
+	three
+	ctl 1 propose kept
+	stop 1 2 3
+	for i in 1 2 3; do
+		unmount_disk $i
+		refused 0 'the unit will not start' on $i checkconf g --strict
+		refused 0 'warning: .*is its file system mounted' on $i up g
+	done
+	sleep 5
+	stop 1 2 3
+	for i in 1 2 3; do mount_disk $i; done
+	none_starts 'stayed empty, start the old one'
+	for i in 1 2 3; do on_machine $i "$(grep -o 'raftctl up g --log.*' "$TMP/err")"; done
+	has_log 1 kept
+	# This time, the others admit the new log.
+	stop 1
+	rm -r "$TMP/hidden1"
+	unmount_disk 1
+	on 1 up g
+	raft_level g 1 2 3
+	has_log 1 kept
+	stop 1
+	mount_disk 1
+	none_starts 'had entries and is lost.*set Log to a new path'
+	log_at /var/lib/raft/new.log
+	on 1 up g
+	raft_level g 1 2 3
+	has_log 1 kept
+}
+t "after a start without the data disk, the advice brings all data back" t_log_unmounted
+
+t_log_failed_join() {
+	three
+	stop 3
+	unmount_disk 3
+	queries_only 3
+	refused 1 'made a new log' joins 3 --replace 2
+	mount_disk 3
+	boot 3
+}
+t "a failed join without the data disk does not outdate the real log" t_log_failed_join

@@ -1,0 +1,94 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# units.sh - raftctl and systemd agree about a node.
+# machine: um
+
+# shellcheck source=tests/module/units.sh
+. "$TOP/tests/module/units.sh"
+
+t_unit_up() {
+	demo 2
+	at 1 'raftctl propose kept; systemctl stop raft@demo; raftctl up demo'
+	unit_is 1 active raft@demo
+	raft_wait_leader demo 1 2
+	ctl 1 transfer demo 1
+	systemd_shutdown 1
+	# Without node 1, node 2 could not have won an election.
+	is "$(raft_get demo 2 role)" leader "node 2 after the leader's shutdown"
+	systemd_boot 1
+	unit_gets 1 active raft@demo
+	at 1 'raftctl read demo; raftctl tail --no-follow | grep -x kept; raftctl down demo; systemctl stop raft@demo'
+	unit_is 1 inactive raft@demo
+}
+t "after raftctl up, a shutdown hands over and unmounts, and the boot starts the node" t_unit_up 2
+
+t_unit_left_alone() {
+	local command
+	demo 1
+	at 1 'systemctl stop raft@demo'
+	mkdir "$TMP/draft"
+	cp "$TMP/node1/etc/demo.conf" "$TMP/draft"
+	for command in 'demo --boot' 'demo --node 1' "$TMP/draft/demo.conf"; do
+		at 1 "raftctl up $command; raftctl down demo"
+		unit_is 1 inactive raft@demo
+	done
+	at 1 'systemctl disable raft@demo; raftctl up demo; raftctl down demo; systemctl enable raft@demo'
+	unit_is 1 inactive raft@demo
+	# The unit of the first release.
+	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStart= 'ExecStart=raftctl up %i'
+	at 1 'timeout 20 systemctl start raft@demo; systemctl stop raft@demo'
+	unit_file 1 raft@demo.service.d/own.conf '[Service]' ExecStartPre=false Restart=no
+	refused 0 'the node runs, but systemctl start' at 1 'raftctl up demo; raftctl down demo'
+	unit_file 1 raft@demo.service.d/own.conf ''
+	at 1 'raftctl up --all; raftctl down demo; sleep 5'
+	unit_is 1 active raft@demo
+	refused 4 . ctl 1 status demo
+}
+t "up starts no unit that is disabled or might wait for it, and survives one that fails" t_unit_left_alone 1
+
+t_unit_keeper() {
+	demo 1
+	at 1 'raftctl lead demo --enable -- /bin/sleep infinity; systemctl stop raft@demo; raftctl up demo'
+	unit_gets 1 active raft-lead@demo
+	at 1 'systemctl stop raft-lead@demo; raftctl down demo; raftctl up demo; raftctl join demo 10.77.0.1; sleep 3'
+	unit_is 1 inactive raft-lead@demo
+	at 1 'systemctl stop raft@demo; raftctl up demo; sleep 3'
+	unit_is 1 active raft@demo
+	unit_is 1 inactive raft-lead@demo
+	at 1 'systemctl start raft-lead@demo; raftctl down demo; sleep 3; systemctl stop raft@demo; raftctl up demo'
+	unit_gets 1 active raft-lead@demo
+}
+t "up brings back a keeper that stopped with its group, but none in maintenance" t_unit_keeper 1
+
+t_unit_no_module() {
+	demo 1
+	at 1 'raftctl lead demo --enable -- /bin/sleep infinity'
+	systemd_shutdown 1
+	raft_unload
+	systemd_boot 1
+	sleep 30
+	unit_is 1 failed raft@demo
+	is "$(at 1 'systemctl show -P NRestarts raft-lead@demo')" 0 "the keeper's restarts"
+	journal 1 | grep 'not loaded: see systemctl status raft@demo'
+	refused 4 'not loaded' ctl 1 propose -g demo lost
+	trap '[ ! -f /dev/raft ] || rm /dev/raft' EXIT
+	echo lost >/dev/raft
+	for command in 'propose -g demo lost' 'up demo' status 'checkconf demo --strict'; do
+		refused 1 'is a plain file' systemd_on 1 "raftctl $command"
+	done
+	rm /dev/raft
+	raft_load
+	at 1 'systemctl restart raft@demo'
+	unit_gets 1 active raft-lead@demo
+}
+t "a boot without the module names the cause once, and one restart repairs it" t_unit_no_module 1
+
+t_unit_etcd_slips() {
+	demo 1
+	unit_file 1 raft-etcd@demo.service.d/own.conf '[Service]' Environment=OPTIONS=--lisen
+	refused 1 'raft-etcd@demo.service failed' systemd_on 1 'systemctl restart raft-etcd@demo'
+	at 1 'systemctl start raft-etcd@later; sleep 2; systemctl status -n 0 raft-etcd@later | grep "waiting for .*later"'
+	at 1 'raftctl create later --force --log-size 16M; sleep 5; systemctl status -n 0 raft-etcd@later' >"$TMP/status"
+	! grep waiting "$TMP/status" || fail "the status is stale"
+}
+t "raft-etcd@ fails with a mistyped option, and shows that it waits for its group" t_unit_etcd_slips 1
