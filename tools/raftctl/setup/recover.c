@@ -67,6 +67,9 @@ static void warning_print(const struct recovery *r)
 		s->scan.torn ? ";\n  its last write was torn, it was never acknowledged" : "",
 		s->snapshot < 0 ? "nothing" : "is in its snapshot, which is taken over",
 		id, (unsigned long long)s->commit);
+	if (s->members.n && !raft_member_of(&s->members, r->conf.node))
+		ctl_warn("%s: warning: node %u was removed from the group, or had not finished joining, and lacks all later commands: prefer a member or a backup",
+			 r->conf.name, r->conf.node);
 }
 
 /* On the terminal, not on stdin, which may be a script's. */
