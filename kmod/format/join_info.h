@@ -25,6 +25,7 @@
  * @members: the current configuration, see raft_membership_encode()
  * @source: the address that the query came from; absent before interface version 7
  * @log_used: bytes of the sender's entries, at most its snapshot_at threshold; absent up to 0.2
+ * @name: the sender's name for the group, padded with NULs; absent up to 0.3
  *
  * A receiver ignores further bytes, so later versions can add fields.
  */
@@ -39,8 +40,9 @@ struct raft_join_info {
 	u8 members[RAFT_CONFIG_BYTES];
 	u8 source[RAFT_ADDR_BYTES];
 	__le64 log_used;
+	char name[32];
 };
 
-static_assert(sizeof(struct raft_join_info) == 72 + RAFT_CONFIG_BYTES);
+static_assert(sizeof(struct raft_join_info) == 104 + RAFT_CONFIG_BYTES);
 
 #endif /* _RAFT_FORMAT_JOIN_INFO_H */

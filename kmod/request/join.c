@@ -27,6 +27,7 @@
 #include <linux/err.h>
 #include <linux/ktime.h>
 #include <linux/math64.h>
+#include <linux/string.h>
 
 #include "format/join_info.h"
 #include "internal.h"
@@ -137,7 +138,7 @@ static int check_open(struct raft_requests *rq)
 	return rq->settings->flags & RAFT_START_NO_JOIN ? -EACCES : 0;
 }
 
-/* The answer is only 72 bytes longer than the query, so it is useless for amplification. */
+/* The answer is only 104 bytes longer than the query, so it is useless for amplification. */
 static noinline_for_stack void answer_query(struct raft_requests *rq, struct raft_joiner *joiner)
 {
 	u64 threshold = div_u64(rq->log_size, 100) * rq->settings->snapshot_at;
@@ -160,6 +161,7 @@ static noinline_for_stack void answer_query(struct raft_requests *rq, struct raf
 	}
 	raft_membership_encode(raft_membership(rq->core), info.members);
 	raft_address_encode(info.source, &source);
+	strscpy_pad(info.name, rq->link->name, sizeof(info.name));
 	send_answer(rq, joiner, -EAGAIN, &info);
 }
 

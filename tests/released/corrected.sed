@@ -16,3 +16,9 @@ s/refused 1 'run raftctl backup first' //
 
 # A refused repetition of recover --create left the node without its files.
 /^t_recover_create\(\)/,/^}/{/a recovery was interrupted/d}
+
+# The unit refused a complete copy of the log, although up took any copy.
+/^t_guard_last_log\(\)/,/^}/s|cp "\$lib/g.log" "\$TMP/copy"|cp "$TMP/old" "$TMP/copy"|
+
+# join NAME joined a group of another name. An alias needs a file.
+s,^\tjoin_as typo --learner,sed -E "/^(Node|Listen|#)/d; s/g.key/typo.key/" $TMP/node1/etc/g.conf >$TMP/typo.conf; join_as $TMP/typo.conf --learner,

@@ -95,6 +95,8 @@ static bool group_decode(const u8 *command, u32 len, struct join_group *g)
 		g->seen_as.family = 0;
 	if (raft_membership_decode(&conf, info.members, sizeof(info.members)))
 		return false;
+	if (!info.name[sizeof(info.name) - 1] && raft_name_valid(info.name))
+		snprintf(g->name, sizeof(g->name), "%s", info.name);
 	g->leader = le32_to_cpu(info.leader);
 	g->highest_id = le32_to_cpu(info.highest_id);
 	g->settings.election_timeout_ms = le32_to_cpu(info.election_timeout_ms);

@@ -293,6 +293,33 @@ static int node_add(struct join *j, struct join_node *n, const char *text)
 	return code;
 }
 
+/* Names are local, so the leader may have an alias, and the host on the command line the name. */
+static bool host_has_name(const struct join *j)
+{
+	struct join_reply reply = { };
+
+	for (unsigned int i = 0; i < j->host.n && !reply.group.sender; i++)
+		join_send_query(j, &j->host.address[i], &reply);
+	return !strcmp(reply.group.name, j->conf.name);
+}
+
+/* Without a configuration, only the name can show that the token is another group's. */
+static int name_check(const struct join *j, const struct raft_conf *planned)
+{
+	const char *name = j->conf.name;
+
+	if (j->text || !*j->group.name || !strcmp(j->group.name, name) || host_has_name(j))
+		return CTL_OK;
+	ctl_warn("%s: the token is for the group %s: correct the name, or use the token of %s",
+		 name, j->group.name, name);
+	ctl_warn("%s: for an alias, use raftctl join FILE, with these lines in ./%s.conf:", name,
+		 name);
+	fprintf(stderr, "[Group]\nId = 0x%016jx\nKeys = %s\nLogSize = %ju\n",
+		(uintmax_t)planned->group_id, planned->keys, (uintmax_t)planned->log_size);
+	raft_conf_write(stderr, planned, planned->set);
+	return CTL_FAILED;
+}
+
 static int attempt(struct join *j)
 {
 	struct join_node n = { };
@@ -300,7 +327,7 @@ static int attempt(struct join *j)
 	int code;
 
 	j->id_taken = false;
-	code = join_discover(j) ?: node_plan(j, &n, &text);
+	code = join_discover(j) ?: node_plan(j, &n, &text) ?: name_check(j, &n.conf);
 	if (!code && j->args.replace)
 		code = join_replaced_check(j);
 	code = code ?: node_add(j, &n, text);

@@ -3,12 +3,16 @@
 # slips.sh - an operator's slips with create, join and backup lose no data and show no token.
 # machine: um
 
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
 first_node() { on_machine 1 "raftctl create g --log-size 1M" >"$TMP/token"; }
 join_as() { on_machine 2 "raftctl join $1 10.77.0.1 --token-file $TMP/token ${*:2}"; }
 
 t_slip_name() {
 	first_node
-	join_as typo --learner
+	grep '^.Group\|^Id\|^Keys\|^LogSize' "$TMP/node1/etc/g.conf" | sed s/g.key/typo.key/ >"$TMP/typo.conf"
+	join_as "$TMP/typo.conf" --learner
 	ctl 2 down typo
 	refused 1 'already node 2 .*/typo.conf' join_as g
 	is "$(find "$TMP/node2" -name 'g.*')" "" "files of the second name"
@@ -85,3 +89,41 @@ t_slip_empty_snapshot() {
 	refused 0 "state machine's state is discarded" ctl 1 snapshot g --empty
 }
 t "the advice for a full log does not lead to erasing a state machine's state" t_slip_empty_snapshot 1
+
+t_join_other_name() {
+	create --force
+	ctl 1 set g RetainEntries=500
+	refused 1 'the token is for the group g' on 2 join orders 10.77.0.1 "<$TMP/token"
+	untouched 2
+	members_are 1 "1 voter"
+	grep 'raftctl join FILE' "$TMP/err"
+	sed -n '/^.Group/,$p' "$TMP/err" >"$TMP/orders.conf"
+	on 2 join "$TMP/orders.conf" 10.77.0.1 "<$TMP/token"
+	on 2 join orders 10.77.0.1 "<$TMP/token"
+	ctl 2 showconf orders | grep -x 'RetainEntries = 500'
+	ctl 1 transfer g 2
+	joins 3
+	members_are 1 "1 voter 2 voter 3 voter"
+}
+t "join refuses a group of another name; an alias works, even on the leader" t_join_other_name
+
+t_sync_foreign_file() {
+	create --force
+	sed -i 's/^Node.*/Node = 2/' "$TMP/node1/etc/g.conf"
+	refused 1 'leave the node running, and restore its own Node' on 1 sync g
+	sed -i 's/^Id.*/Id = 7/' "$TMP/node1/etc/g.conf"
+	refused 1 'leave the node running, and undo' on 1 sync g
+}
+t "sync with another node's file advises no stop" t_sync_foreign_file 1
+
+t_recover_removed() {
+	create --force
+	joins 2
+	ctl 1 member remove g 2
+	shows 2 removed yes
+	stop 1 2
+	refused 0 'node 2 was removed' on 2 recover g --yes-i-lost-the-majority
+	on 1 recover g --yes-i-lost-the-majority 2>"$TMP/err"
+	! grep removed "$TMP/err" || fail "a member is called removed"
+}
+t "recover warns if the survivor was removed" t_recover_removed 2
