@@ -48,6 +48,8 @@ tools: programs
 module:
 	+@tools/dist/module.sh . "$(KDIR)" $(B)/module RAFT_MODULE_VERSION="$(VERSION)" \
 		$(if $(FAULTS),FAULTS=1) $(if $(SEPARATE),SEPARATE=1)
+	@kver=$(MODULE_KVER); [ "$${kver:-$$(uname -r)}" = "$$(uname -r)" ] || \
+		echo "raft.ko is built for Linux $$kver, but this machine runs $$(uname -r). To load it here, build with that kernel's headers."
 
 INSTALL_FILES = DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" SBINDIR="$(SBINDIR)" MANDIR="$(MANDIR)" \
 	LIBDIR="$(LIBDIR)" PYTHONDIR="$(PYTHONDIR)" MODULEDIR="$(MODULEDIR)" VERSION="$(VERSION)" \

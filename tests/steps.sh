@@ -358,6 +358,7 @@ lab() {
 
 readme() {
 	tap_include README $suites/readme.sh
+	! has_headers "README, newest kernel" newest || tap_include "README, newest kernel" $suites/readme.sh stock-newest
 	tap_include "make shell" $suites/shell.sh
 }
 

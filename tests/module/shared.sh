@@ -209,6 +209,17 @@ boot_behind() {
 	raft_up g 3
 }
 
+# --- The manual ------------------------------------------------------------
+
+# example FILE SECTION N: the Nth example in that section of a document, for the lab's addresses.
+example() {
+	awk -v section="$2" -v n="$3" '
+		$0 == section { there = NR }
+		there && NR > there + 1 && /^[=-]+$/ { exit }
+		there && /^    / { if (!inside) k++; inside = 1; if (k == n) print substr($0, 5); next }
+		/./ { inside = 0 }' "$TOP/$1" | sed 's/192\.0\.2\./10.77.0./g' | grep . || fail "$1 has no example $3 in $2"
+}
+
 # --- The programs in examples/ ---------------------------------------------
 
 counters=()

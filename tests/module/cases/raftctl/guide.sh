@@ -4,14 +4,6 @@
 # guide.sh - the examples in README.md and the manual do what they say.
 # machine: um
 
-# example FILE SECTION N: the Nth example in that section of a document, for the lab's addresses.
-example() {
-	awk -v section="$2" -v n="$3" '
-		$0 == section { there = NR }
-		there && NR > there + 1 && /^[=-]+$/ { exit }
-		there && /^    / { if (!inside) k++; inside = 1; if (k == n) print substr($0, 5); next }
-		/./ { inside = 0 }' "$TOP/$1" | sed 's/192\.0\.2\./10.77.0./g' | grep . || fail "$1 has no example $3 in $2"
-}
 # guide I PAGE SECTION N: runs an example from Documentation/operate on node I.
 guide() {
 	example "Documentation/operate/$2.rst" "$3" "$4" >"$TMP/guide"
@@ -35,7 +27,7 @@ transcript() {
 }
 
 t_readme() {
-	transcript README.md "## On three machines" 1
+	transcript README.md "## On three machines" 2
 }
 t "README: a cluster on three machines" t_readme
 
