@@ -1,0 +1,186 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# recipes.sh - the manual's recipes for systemd and udev, as printed.
+# machine: um
+
+# shellcheck source=tests/module/units.sh
+. "$TOP/tests/module/units.sh"
+
+IDLE=('[Service]' 'ExecStart=/bin/sleep infinity')
+
+# printed PAGE START: the first command of the page that begins so, in its text or in an example.
+printed() {
+	grep -ozP "\`\`\K$2[^\`]*|\n +\K$2.*" "$TOP/Documentation/$1.rst" | head -zn 1 | tr '\n\0' ' \n' | grep . ||
+		echo "echo '$1 has no $2'; false"
+}
+# follow I PAGE START
+follow() { at "$1" "$(printed "$2" "$3")"; }
+waiting_app() { unit_file 1 app.service "$(example Documentation/operate/start-stop.rst systemd 1)" "${IDLE[@]}"; }
+
+t_recipe_target() {
+	demo 1
+	at 1 'systemctl stop raft.target'
+	refused 4 . ctl 1 status demo
+	at 1 'systemctl start raft.target; raftctl propose -g demo x'
+	echo 'Heartbeat = 70ms' >>"$TMP/node1/etc/demo.conf"
+	follow 1 operate/tuning 'systemctl reload'
+	ctl 1 showconf demo | grep 'Heartbeat = 70ms'
+	follow 1 operate/membership 'systemctl disable'
+	at 1 'systemctl restart raft.target'
+	refused 4 . ctl 1 status demo
+	follow 1 operate/start-stop 'systemctl enable'
+	ctl 1 read demo
+}
+t "raft.target starts the groups that it stops; reload, disable and enable" t_recipe_target 1
+
+t_recipe_late_address() {
+	demo 1
+	waiting_app
+	at 1 'systemctl add-wants multi-user.target app'
+	ip -n n1 address del 10.77.0.1/24 dev eth0
+	restart_machine 1
+	sleep 200
+	unit_is 1 inactive app
+	ip -n n1 address add 10.77.0.1/24 dev eth0
+	unit_gets 1 active app
+	at 1 'systemctl restart raft@demo'
+	unit_gets 1 active app
+	at 1 'systemctl stop raft@demo'
+	unit_is 1 inactive app
+}
+t "a service that waits for the leader starts, however late the address comes" t_recipe_late_address 1
+
+t_recipe_lost_log() {
+	demo 3
+	waiting_app
+	ctl 1 propose kept
+	systemd_shutdown 1
+	rm "$TMP"/node1/lib/*
+	systemd_boot 1
+	unit_gets 1 failed raft@demo
+	refused 1 'dependency job' systemd_on 1 'timeout 60 systemctl start app'
+	follow 1 operate/recovery 'raftctl up demo'
+	unit_is 1 active raft@demo
+	at 1 'systemctl start app; raftctl read demo; raftctl tail --no-follow | grep -x kept'
+	systemd_shutdown 1
+}
+t "a lost log fails the unit and its waiters, and up brings the unit back" t_recipe_lost_log
+
+t_recipe_mount() {
+	demo 1
+	mkdir -p "$TMP/disk" /lab/data
+	at 1 "raftctl propose kept; systemctl stop raft@demo; cp -p /var/lib/raft/demo.{log,snap.?} $TMP/disk"
+	echo 'Log = /lab/data/demo.log' >>"$TMP/node1/etc/demo.conf"
+	unit_file 1 lab-data.mount '[Mount]' "What=$TMP/disk" Where=/lab/data Options=bind
+	unit_file 1 raft@demo.service.d/override.conf '[Unit]' RequiresMountsFor=/lab/data/demo.log
+	restart_machine 1
+	unit_gets 1 active raft@demo
+	at 1 'raftctl read demo; raftctl tail --no-follow | grep -x kept'
+}
+t "a log that was moved to another file system starts at boot" t_recipe_mount 1
+
+t_recipe_timers() {
+	local unit folder=/home/lab-operator metrics=/var/lib/prometheus/node-exporter/raft.prom
+	demo 1
+	at 1 'raftctl set demo StateGroup=4711; raftctl lead demo --enable -- /bin/sleep infinity; sleep 10'
+	follow 1 operate/backup 'systemctl enable'
+	follow 1 operate/monitoring 'systemctl enable'
+	at 1 'systemctl start raft-backup@demo; raftdump --check /var/backups/raft/demo.???.backup; sleep 5'
+	# The sandbox must hide nothing.
+	at 1 "diff <(raftctl metrics | cut -d' ' -f1) <(cut -d' ' -f1 $metrics); grep 'running.* 1\$' $metrics"
+	install -d -o nobody -m 700 $folder
+	unit_file 1 raft-backup@demo.service.d/override.conf '[Service]' Environment=DIRECTORY=$folder
+	unit_file 1 raft-metrics.service.d/override.conf '[Service]' ExecStart= "ExecStart=raftctl metrics --file $folder/raft.prom"
+	for _ in new replaced; do
+		at 1 "systemctl start raft-backup@demo raft-metrics; chown nobody $folder/{raft.prom,demo.???.backup}"
+	done
+	for unit in backup@demo metrics wait-leader@demo; do
+		at 1 "systemd-analyze security --threshold=60 raft-$unit.service >$TMP/score; tail -n 1 $TMP/score" >>"$TMP/remarks"
+	done
+}
+t "the confined units take backups and metrics, also into a user's directory" t_recipe_timers 1
+
+t_recipe_leader_target() {
+	local i
+	demo 2
+	for i in 1 2; do
+		at $i 'systemctl start udev; udevadm trigger --settle -s raft'
+		unit_file $i app.service "$(sed -n 's/^    //p' "$TOP/Documentation/use/leader-target.rst")" "${IDLE[@]}"
+	done
+	at 1 'systemctl enable --now app'
+	refused 1 'dependency job' systemd_on 2 'systemctl enable --now app'
+	at 1 'systemctl default; sleep 2'
+	unit_is 1 active app
+	ctl 1 transfer demo 2
+	unit_gets 2 active app
+	unit_gets 1 inactive app
+	unit_file 2 rescue.target '[Unit]' AllowIsolate=yes Wants=sysinit.target
+	at 2 'systemctl isolate rescue.target'
+	unit_gets 2 inactive app
+}
+t "a service follows raft-leader@, and survives systemctl default" t_recipe_leader_target 2
+
+t_recipe_access() {
+	local rules=$TOP/tools/dist/udev/60-raft.rules user='setpriv --reuid nobody --regid raft --clear-groups'
+	local -a steps
+	mapfile -t steps < <(grep -oP '^#.* "\K(groupadd|udevadm)[^"]*' "$rules")
+	demo 1
+	at 1 "getent group raft || ${steps[0]}; systemctl start udev; udevadm trigger --settle /dev/raft"
+	refused 1 'for root only' systemd_on 1 "$user raftctl propose -g demo x"
+	sed -n 's/^#  *KERNEL/KERNEL/p' "$rules" | at 1 "cat >$(grep -o '/etc/udev/[^,]*' "$rules")"
+	at 1 "${steps[1]}; ${steps[2]}; udevadm settle; $user raftctl propose -g demo x"
+	chmod 600 /dev/raft
+	at 1 "cd /etc/udev/rules.d; mv *.rules 50-early.rules; ${steps[1]}; ${steps[2]}; udevadm settle"
+	is "$(stat -c '%G %a' /dev/raft)" "raft 660" "the device, with a rule that comes before the product's"
+}
+t "a udev rule gives a Unix group access" t_recipe_access 1
+
+t_recipe_failover() {
+	local i
+	systemd_boot 1 2
+	at 1 'raftctl create web --log-size 1M --force' >"$TMP/token"
+	at 2 'raftctl join web 10.77.0.1' <"$TMP/token"
+	for i in 1 2; do
+		at $i "$(printed use/failover 'raftctl lead web --enable' | sed "s/192.0.2/10.77.0/; s/'curl.*'/true/")"
+	done
+	sleep 15
+	follow 1 use/failover 'raftctl lead web --status' | grep 'node 1'
+	follow 1 use/failover 'systemctl status'
+	follow 1 use/failover 'systemctl stop raft-lead'
+	sleep 15
+	ip -n n2 address | grep -F 10.77.0.10/
+	follow 2 use/failover 'journalctl' | grep web:
+	follow 2 use/failover 'raftctl lead web --disable'
+	is "$(ip -n n2 address show to 10.77.0.10)" "" "the address of the removed service"
+}
+t "a floating address moves for maintenance" t_recipe_failover 2
+
+etcd_answers() { at 1 "sleep 8; curl -s http://127.0.0.1:2379/v3/kv/range -d '{\"key\":\"Zm9v\"}' | grep '$1'"; }
+t_recipe_etcd_upgrade() {
+	demo 1
+	at 1 'raftctl resize demo 16M; mount -t tmpfs none /etc/default'
+	follow 1 use/etcd 'systemctl enable'
+	etcd_answers revision
+	follow 1 use/etcd-operate '\(umask'
+	printed use/etcd-operate 'OPTIONS="--password' | at 1 'cat >/etc/default/raft-etcd'
+	follow 1 use/etcd-operate 'systemctl restart'
+	etcd_answers 'user name is empty'
+	# The lab's module is not installed, so modprobe would not find it.
+	example Documentation/releases.rst 'Rolling upgrade' 1 >"$TMP/upgrade"
+	at 1 "$(sed "/^make/d; /^rmmod/a insmod $RAFT_KO" "$TMP/upgrade")"
+	etcd_answers 'user name is empty'
+}
+t "raft-etcd@ gets a password, and returns after the rolling upgrade" t_recipe_etcd_upgrade 1
+
+t_recipe_state_machine() {
+	demo 1
+	unit_file 1 total.service "$(sed -n '/^   \[Unit]/,/WantedBy/s/^   //p' "$TOP/Documentation/use/state-machine.rst")"
+	use_python_package
+	install <(echo '#!/bin/bash'; declare -p LD_LIBRARY_PATH PYTHONPATH; echo "exec python3 $TOP/examples/total.py \$1") \
+		"$SYSTEMD_STAGE/usr/local/sbin/total"
+	at 1 'systemctl enable --now total; sleep 3'
+	is "$(total 1 2)" 2 "the total"
+	at 1 'systemctl restart raft@demo; sleep 5'
+	is "$(total 1 3)" 5 "the total after the group's restart"
+}
+t "a state machine's unit returns with its group" t_recipe_state_machine 1
