@@ -16,7 +16,8 @@
 enum finding {
 	CURRENT,	/* The log lacks nothing, as far as this machine can tell. */
 	OTHER_NODE,	/* The machine ran with another node id. */
-	MISSING,	/* There is no log, and no noted log with entries either. */
+	MISSING,	/* There is no log, and no noted log either. */
+	BESIDE_EMPTY,	/* There is no log, and the noted log has no readable entries. */
 	LEFT_BEHIND,	/* There is no log, but the noted log has entries. */
 	BEHIND,		/* The log lacks some of the noted log's contents. */
 	SUPERSEDED,	/* The node last ran with another log, which cannot be read. */
@@ -97,9 +98,12 @@ static enum finding compare(const struct raft_conf *conf, const char *log, struc
 	has_second = !ctl_is_same_file(place->log, log) &&
 		     ctl_identity_at(place->log, conf->group_id, conf->node) &&
 		     !predates(place, conf, place->log);
-	if (is_missing(log))
-		return has_second && contents_read(conf, place->log, &noted) && last_index(&noted) ?
-		       LEFT_BEHIND : MISSING;
+	if (is_missing(log)) {
+		if (!has_second)
+			return MISSING;
+		return contents_read(conf, place->log, &noted) && last_index(&noted) ?
+		       LEFT_BEHIND : BESIDE_EMPTY;
+	}
 	if (!has_second)
 		return predates(place, conf, log) ? SUPERSEDED : CURRENT;
 	if (ctl_identity_is_unadmitted(place->log, conf->group_id, conf->node))
@@ -123,8 +127,8 @@ static void finding_print(enum finding found, const struct raft_conf *conf, cons
 	else if (found == MISSING)
 		ctl_warn("%s: its log was in %s and is not there: is the file system mounted?",
 			 name, place->log);
-	else if (found == LEFT_BEHIND)
-		ctl_warn("%s: its log is %s, but Log names %s, which is missing or empty.  Correct Log, or copy the log and its snapshots there while the node is stopped",
+	else if (found == LEFT_BEHIND || found == BESIDE_EMPTY)
+		ctl_warn("%s: %s was started last, but Log names %s, which is missing or empty.  Correct Log, or copy the log and its snapshots there while the node is stopped",
 			 name, place->log, log);
 	else if (found == BEHIND)
 		ctl_warn("%s: %s is an old log: this node has two logs, and %s is ahead.  Name that one in Log, or copy it and its snapshots while the node is stopped",
@@ -143,7 +147,7 @@ static void override_print(enum finding found, const char *name, const char *log
 	} else if (found == MISSING) {
 		ctl_warn("%s: if it is lost for good, the node has to begin with a new log: raftctl up %s",
 			 name, name);
-	} else if (found == LEFT_BEHIND) {
+	} else if (found == LEFT_BEHIND || found == BESIDE_EMPTY) {
 		ctl_warn("%s: only while the other nodes have a leader can a new log catch up instead: raftctl up %s --log %s",
 			 name, name, log);
 	} else if (found == SUPERSEDED) {
@@ -162,6 +166,7 @@ static bool is_acceptable(enum finding found, const struct raft_conf *conf, enum
 	case OTHER_NODE:
 		return use == LAST_LOG_AS_NODE;
 	case MISSING:
+	case BESIDE_EMPTY:
 		return may_create;
 	case LEFT_BEHIND:
 		/* With a [Peer] list, new logs on a majority would begin a second group. */
@@ -182,7 +187,7 @@ int last_log_check(const struct raft_conf *conf, const char *log, enum last_log_
 		override_print(found, conf->name, log, use);
 		return CTL_FAILED;
 	}
-	if (found != CURRENT && ctl_place_is_of(&place, conf))
+	if ((found == MISSING || found == LEFT_BEHIND) && ctl_place_is_of(&place, conf))
 		ctl_warn("%s: warning: a new log replaces %s, which %s", conf->name, place.log,
 			 found == MISSING ? "is missing or empty: is its file system mounted?" :
 					    "has entries: is Log right?");

@@ -94,10 +94,10 @@ t_join_other_name() {
 	create --force
 	ctl 1 set g RetainEntries=500
 	refused 1 'the token is for the group g' on 2 join orders 10.77.0.1 "<$TMP/token"
-	untouched 2
-	members_are 1 "1 voter"
 	grep 'raftctl join FILE' "$TMP/err"
 	sed -n '/^.Group/,$p' "$TMP/err" >"$TMP/orders.conf"
+	untouched 2
+	members_are 1 "1 voter"
 	on 2 join "$TMP/orders.conf" 10.77.0.1 "<$TMP/token"
 	on 2 join orders 10.77.0.1 "<$TMP/token"
 	ctl 2 showconf orders | grep -x 'RetainEntries = 500'
