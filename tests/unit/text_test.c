@@ -34,7 +34,7 @@ static void numbers_test(void)
 	   raft_duration_parse("1.5ns", &v) == -EINVAL, "duration: garbage");
 	ok(!raft_duration_parse("1.5s", &v) && v == 1500 * RAFT_NS_PER_MS &&
 	   !raft_duration_parse("0.050 m", &v) && v == 3 * RAFT_NS_PER_S, "duration: a fraction");
-	ok(raft_duration_parse("18446744073.8s", &v) == -ERANGE, "duration: too long by a fraction");
+	ok(raft_duration_parse("18446744073.8s", &v) == -ERANGE, "duration: just too long");
 	ok(raft_duration_parse("18446744073710s", &v) == -ERANGE,
 	   "duration: too long");
 	ok(!raft_size_parse("60KiB", &v) && v == 61440, "size: KiB");
