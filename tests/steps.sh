@@ -231,6 +231,10 @@ mutants() {
 		TIER=quick tap_check "the quick tier's seeds, with tests/scenarios/seeds.txt, find $name" \
 			fails tests/steps.sh random_runs build/raft-sim-mutants --mutant "$name"
 	done
+	for name in flow-untimed-above-window:97 long-streams-only-paced:22 retry-by-heartbeat:87; do
+		tap_check "a seed of the comparisons finds the cliff $name" \
+			fails build/raft-sim-mutants --mutant "${name%:*}" cliffs "${name#*:}"
+	done
 	tap_check "an unknown mutant is an error" fails build/raft-sim-mutants hunt nobody --
 	tap_check "a scenario that fails without a mutant is an error" \
 		fails build/raft-sim-mutants hunt quorum-minus-one -- tests/scenarios/refused/*.scn
