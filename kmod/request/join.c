@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * join.c - a node joins a group, and knows only the address of one member.
+ * join.c - joining a group, given only the address of one member.
  *
- * Has the messages of both sides: the node that wants to join, and the member that it asks.
- * JOIN carries no term, and its receiver is whichever node has the address.  The core never sees
- * it.  The member makes a change of it, as if its own operator had asked for one: RAFT_OP_JOIN,
- * RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS.  The core passes that to the leader.  None of them
- * changes a node that is a member already.
+ * This file implements both sides: the joining node, and the member that it contacts.  A JOIN has
+ * no term, is accepted by whichever node has the destination address, and never reaches the core.
+ * The member converts it into a membership change, as if a local operator had requested
+ * RAFT_OP_JOIN, RAFT_OP_ADD_LEARNER or RAFT_OP_ADD_WITNESS.  The core forwards the change to the
+ * leader.  None of these operations affects an existing member.
  *
  *	the node                     the member
  *	JOIN                   ->
  *	                       <-    refused, with a ticket
- *	JOIN with the ticket   ->    begins a change, if the node is no member
- *	                       <-    under way, or why not
- *	                       <-    why not, if the change fails later
+ *	JOIN with the ticket   ->    starts a change, unless the node is a member
+ *	                       <-    "in progress", or an error
+ *	                       <-    an error, if the change fails later
  *
- * The ticket is the time at the member, and is valid for JOIN_TICKET_NS and one boot.  So an old
- * JOIN does nothing, and the node gets answers at the address that it sends from.  If a message is
- * lost, the node asks again (dev/ioctl_join.c).  It sees in its own log that it has joined.
+ * The ticket is a timestamp from the member, valid for JOIN_TICKET_NS within the same incarnation.
+ * It makes an old JOIN harmless, and shows that the node receives replies at its source address.
+ * If a message is lost, the node retries (dev/ioctl_join.c).  The node learns from its own log that
+ * it has joined.
  *
- * Before its node exists, raftctl sends two kinds of JOIN itself: a query (format/join_info.h), and
- * a RAFT_OP_REMOVE for the dead node that it replaces.
+ * Before it starts the new node, raftctl sends two kinds of JOIN from user space: a query
+ * (format/join_info.h), and a RAFT_OP_REMOVE for a dead node that is being replaced.
  *
  * Context: the owner thread.  Allocates nothing.
  */
@@ -49,7 +50,7 @@ static noinline_for_stack void join_change_encode(struct raft_requests *rq, u32 
 	raft_change_encode(&c, bytes);
 }
 
-/* Send JOIN to a member.  @a is part of an undecided request. */
+/* Send JOIN to a member.  @a belongs to a pending admin request. */
 void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 {
 	u32 id = rq->link->node_id;
@@ -75,8 +76,8 @@ void raft_join_ask(struct raft_requests *rq, struct raft_join_ask *a)
 }
 
 /**
- * raft_join_answered - JOIN_RESP: a member has answered
- * @rq: the group
+ * raft_join_answered - handle a JOIN_RESP from a member
+ * @rq: the group's requests
  * @m: the message
  */
 void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
@@ -97,7 +98,7 @@ void raft_join_answered(struct raft_requests *rq, const struct raft_msg *m)
 			raft_join_ask(rq, &req->join);
 			continue;
 		}
-		/* The caller reads it while the request is under way. */
+		/* join_judge() reads this field while the request is still pending. */
 		WRITE_ONCE(req->join.by, m->from);
 		if (result)
 			raft_waiter_decide(rq, w, result);
@@ -128,7 +129,7 @@ static void answer_joiner(struct raft_requests *rq, struct raft_joiner *joiner, 
 	send_answer(rq, joiner, error, NULL);
 }
 
-/* Returns 0 if this node serves machines that have no node yet, or the reason why not. */
+/* May this node serve raftctl's join queries and removals?  Returns 0 or a negative errno. */
 static int check_open(struct raft_requests *rq)
 {
 	if (rq->failed)
@@ -166,8 +167,8 @@ static noinline_for_stack void answer_query(struct raft_requests *rq, struct raf
 }
 
 /*
- * Returns 1 if the removal of node @id is to begin, or why not.  A mistyped id must not cost the
- * group a running node, and only the leader hears from all nodes.
+ * Returns 1 if the removal of node @id should start, or a negative errno.  A mistyped id must not
+ * remove a running node.  Only the leader can check that, because only it hears from all nodes.
  */
 static int consider_removal(struct raft_requests *rq, u32 id)
 {
@@ -185,7 +186,7 @@ static int consider_removal(struct raft_requests *rq, u32 id)
 	return rq->joiner.id || raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE) ? -EBUSY : 1;
 }
 
-/* Is a member being renumbered to @addr?  Then the machine there is that member, reinstalled. */
+/* Is a member moving to @addr?  If so, a joiner at @addr is that member's reinstalled machine. */
 static bool is_awaited_at(struct raft_requests *rq, const u8 *addr)
 {
 	const struct raft_membership *conf = raft_membership(rq->core);
@@ -200,11 +201,12 @@ static bool is_awaited_at(struct raft_requests *rq, const u8 *addr)
 }
 
 /*
- * Returns 1 if a change is to begin, 0 if it is under way or not needed, or why not.
+ * Returns 1 if a membership change should start, 0 if the change is in progress or unnecessary, or
+ * a negative errno.
  *
- * A member with the same address has joined before, and needs nothing.  With another address, two
- * nodes have one id, or the node has moved (pitfall 27).  As with changes of an operator, only one
- * is under way at a time.
+ * If a member has the joiner's id and address, the node has already joined.  If only the id
+ * matches, two nodes share an id, or the node has moved (pitfall 27).  Only one change runs at a
+ * time, whether a joiner or an operator requested it.
  */
 static int consider_joiner(struct raft_requests *rq, const struct raft_change *c,
 			   const struct raft_joiner *joiner, bool repeat)
@@ -236,7 +238,7 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		return 0;
 	if (is_awaited_at(rq, c->item[0].m.addr))
 		return -EADDRINUSE;
-	/* Only a new command may try again, or the node would block other changes for ever. */
+	/* After a failure, refuse automatic retries: they would block other changes forever. */
 	if (failure->id == joiner->id && failure->incarnation == joiner->incarnation) {
 		if (repeat)
 			return failure->error;
@@ -247,12 +249,12 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 }
 
 /**
- * raft_join_asked - JOIN: a node wants to join
- * @rq: the group
+ * raft_join_asked - handle a JOIN from a node that wants to become a member
+ * @rq: the group's requests
  * @in: the message
- * @ev: filled in
+ * @ev: receives the event for the core
  *
- * Return: true if the core is to be stepped with @ev; else the node is answered.
+ * Return: true if the core must be stepped with @ev, false if the reply has already been sent.
  */
 bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		     struct raft_event *ev)
@@ -272,7 +274,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		answer_query(rq, &joiner);
 		return false;
 	}
-	/* A node without a valid ticket only gets one. */
+	/* A JOIN without a valid ticket is refused, and the reply carries a new ticket. */
 	if (m->to_inc == rq->link->incarnation &&
 	    ktime_get_ns() - m->ack_seq < JOIN_TICKET_NS)
 		result = item->op == RAFT_OP_REMOVE ? consider_removal(rq, item->m.id) :
@@ -281,7 +283,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		answer_joiner(rq, &joiner, result);
 		return false;
 	}
-	/* Log it once for each boot of the node, however often it asks. */
+	/* Log the request only once per incarnation of the joiner, however often it retries. */
 	if (rq->joiner.incarnation != joiner.incarnation && item->op == RAFT_OP_REMOVE)
 		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
 					"%s: %pISc asks to replace node %u\n",
@@ -296,13 +298,13 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 }
 
 /**
- * raft_join_taken - after the step for raft_join_asked(): tell the node whether it is under way
- * @rq: the group
- * @up: the update
+ * raft_join_taken - reply to the joiner after the step for raft_join_asked()
+ * @rq: the group's requests
+ * @up: the core's output from the step
  */
 void raft_join_taken(struct raft_requests *rq, const struct raft_update *up)
 {
-	/* If this step has decided the change, the node is answered already. */
+	/* If this step decided the change, raft_join_decided() has already replied. */
 	if (!rq->joiner.id)
 		return;
 	answer_joiner(rq, &rq->joiner, up->refused);
@@ -310,15 +312,15 @@ void raft_join_taken(struct raft_requests *rq, const struct raft_update *up)
 		rq->joiner.id = 0;
 }
 
-/* A change is decided.  If a node asked for it, answer that node. */
+/* Report the result of a membership change to the joiner that requested it, if any. */
 void raft_join_decided(struct raft_requests *rq, int result)
 {
 	if (!rq->joiner.id)
 		return;
-	/* A snapshot has the outcome.  When the node asks again, this member knows it. */
+	/* A snapshot hid the outcome.  The joiner's retry is checked against the new members. */
 	if (result == -ESTALE)
 		result = -EAGAIN;
-	/* Nobody aborted the change: it was lost with its leader, and the next one can make it. */
+	/* Unless aborted, the change was lost in a leader change.  The joiner can retry. */
 	if (result == -ECANCELED && raft_membership(rq->core)->result != RAFT_CHANGE_ABORTED)
 		result = -EAGAIN;
 	if (result == -ECANCELED || result == -ETIMEDOUT)
@@ -329,7 +331,10 @@ void raft_join_decided(struct raft_requests *rq, int result)
 		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
 					"%s: node %u was not let in (error %d)\n",
 					rq->link->name, rq->joiner.id, result);
-	/* The leader knows the node as a member.  When the node asks again, so does this one. */
+	/*
+	 * The leader already lists the joiner as a member.  Ask for a retry, by which time this
+	 * node will have that configuration too.
+	 */
 	if (result == -EEXIST)
 		result = -EAGAIN;
 	answer_joiner(rq, &rq->joiner, result);
