@@ -162,8 +162,9 @@ class Rows:
 
 def test_a_commit_without_batch_loses_no_rows():
     group = raftko.TestGroup(1)
-    for path, commands in ("applied", 3), ("loaded", 0):
-        with warnings() as seen, blocking(group, 1, Rows(path), resume=None) as node:
+    locked = {"lock_file": "lock", "resume": lambda: None}
+    for path, commands, options in ("applied", 3, locked), ("loaded", 0, {"resume": None}):
+        with warnings() as seen, blocking(group, 1, Rows(path), **options) as node:
             node.session()
             for _ in range(commands):
                 node.propose(b"row")
@@ -190,7 +191,8 @@ def test_a_commit_that_is_not_the_hook_is_left_alone():
         node.position()
         return Total.apply(self, command)
 
-    for methods, options in ({"apply": apply}, {"resume": None}), ({}, {}):
+    for methods, options in (({"apply": apply}, {"resume": None}), ({}, {}),
+                             ({}, {"lock_file": "lock"})):
         machine = total_with(commit=lambda *_: 1 / 0, **methods)
         with warnings() as seen, blocking(raftko.TestGroup(1), 1, machine, **options) as node:
             node.propose(b"1")

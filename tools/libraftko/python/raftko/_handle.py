@@ -123,8 +123,7 @@ class Handle:
         self._threaded, self._save_in_child = threaded, save_in_child
         self._on_disk = resume is not IN_MEMORY or batch
         # Without batch, apply() must store the position.  Until it does, batch may be forgotten.
-        self._may_lack_batch = (not batch and (self._on_disk or bool(lock_file)) and
-                                has_commit(machine))
+        self._may_lack_batch = not batch and self._on_disk and has_commit(machine)
         self._lacks_batch = self._position_taken = False
         self._told: Status | None = None
         self._flags = pack * native.PACK | load_raw * native.LOAD_RAW | save_raw * native.SAVE_RAW
