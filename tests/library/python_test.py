@@ -73,6 +73,17 @@ def test_the_twin_finds_an_unpinned_save():
         count(lambda self, out: lambda: Total.save(self, out))
 
 
+async def test_the_twin_packs_commands():
+    def machine():
+        return total_with(apply=lambda *_: pickle.dumps(node.command()))
+
+    for pack in False, True:
+        async with raftko.Node(machine(), "total", twin=machine(), pack=pack) as node:
+            results = await asyncio.gather(*(node.propose(b"1") for _ in range(50)))
+        places = {(command.log_index, command.part) for command in map(pickle.loads, results)}
+        assert len(places) == 50 and (len(dict(places)) < 50) == pack
+
+
 async def test_packing_and_cancellation():
     async with raftko.Node(Total(), "total", raftko.TestGroup(1).node(1), pack=True) as node:
         tasks = [asyncio.create_task(node.propose(b"1")) for _ in range(100)]

@@ -252,6 +252,9 @@ static void the_twin_finds_mistakes(void)
 	const struct raftko_machine good = machine;
 
 	CHECK(!with_twin(500));
+	machine.flags = RAFTKO_PACK;
+	CHECK(!with_twin(500));
+	machine = good;
 	machine.load = load_nothing;
 	CHECK(with_twin(2) == -ENOTRECOVERABLE);
 	machine.flags = RAFTKO_PACK;

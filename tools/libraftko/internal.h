@@ -242,7 +242,7 @@ struct rko_call {
 /**
  * struct raftko - a replica, or a client
  * @machine: all zero for a client
- * @ignored_flags: never set in @machine
+ * @has_twin: it was opened by raftko_open_test()
  * @test: the node of a test log
  * @dev: /dev/raft, or an eventfd of the test log; -1 in the child of a running replica
  * @epoll: raftko_fd(): watches @dev, @wake and @timer
@@ -273,7 +273,7 @@ struct rko_call {
 struct raftko {
 	struct rko_owner owner;
 	struct raftko_machine machine;
-	uint64_t ignored_flags;
+	bool has_twin;
 	void *state;
 	char name[RAFTKO_NAME_MAX + 1];
 	char *snapshot_dir;

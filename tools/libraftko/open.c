@@ -80,7 +80,7 @@ static int set_flags(struct raftko *r, uint64_t flags)
 		return rko_refuse(r, -EINVAL, "the state machine has an unknown flag");
 	if (flags & RAFTKO_SAVE_RAW && !(flags & RAFTKO_LOAD_RAW))
 		return rko_refuse(r, -EINVAL, "RAFTKO_SAVE_RAW needs RAFTKO_LOAD_RAW");
-	r->machine.flags = flags & ~r->ignored_flags;
+	r->machine.flags = flags;
 	return 0;
 }
 

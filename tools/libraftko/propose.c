@@ -143,19 +143,24 @@ static bool is_packable(const struct raftko *r, const struct rko_request *q)
 	       q->len <= PACK_COMMAND_MAX;
 }
 
-/* Pack @q and as many successors as fit.  Returns the end of the entry. */
-static char *pack(const struct raftko *r, struct rko_request **q, char *start, uint32_t *count)
+/* A twin skips whole entries.  So they begin small, or it could skip all of a short test. */
+static uint32_t pack_limit(const struct raftko *r, const struct batch *b)
 {
-	bool alone = !is_packable(r, *q);
+	return r->has_twin ? r->status.last + b->n : UINT32_MAX;
+}
+
+/* Pack @q and as many successors as fit into the next entry of @b.  Returns the entry's end. */
+static char *pack(const struct raftko *r, struct rko_request **q, char *start, struct batch *b)
+{
+	uint32_t count = 0, limit = is_packable(r, *q) ? pack_limit(r, b) : 1;
 	char *end = rko_pack_begin(start);
 
-	*count = 0;
 	do {
 		end = rko_pack_add(end, (*q)->data, (*q)->len);
 		*q = TAILQ_NEXT(*q, link);
-		++*count;
-	} while (!alone && is_packable(r, *q) &&
+	} while (++count < limit && is_packable(r, *q) &&
 		 end - start + RKO_PACK_PREFIX + (*q)->len <= PACK_BYTES);
+	b->counts[b->n] = count;
 	return end;
 }
 
@@ -176,7 +181,7 @@ static void batch_fill(struct raftko *r, struct batch *b, uint32_t max)
 		if (rko_pack_has_mark(q->data, q->len) ||
 		    (is_packable(r, q) && is_packable(r, TAILQ_NEXT(q, link)))) {
 			entry->data = (uintptr_t)start;
-			entry->len = pack(r, &q, start, &b->counts[b->n]) - start;
+			entry->len = pack(r, &q, start, b) - start;
 		} else {
 			b->counts[b->n] = 1;
 			q = TAILQ_NEXT(q, link);

@@ -32,9 +32,7 @@ int raftko_open_test(struct raftko **out, const struct raftko_machine *m, void *
 		return rko_fail(r, -EINVAL, "a test needs a second state");
 	/* A snapshot that fails must fail the test. */
 	r->machine.warn = NULL;
-	/* With packing, all commands of a short test could be in an entry that the twin misses. */
-	r->ignored_flags = RAFTKO_PACK;
-	r->machine.flags &= ~r->ignored_flags;
+	r->has_twin = true;
 	silent = r->machine;
 	silent.size = sizeof(silent);
 	silent.leader_changed = NULL;

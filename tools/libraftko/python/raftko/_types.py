@@ -82,7 +82,9 @@ class Member(NamedTuple):
 
 
 class Command(NamedTuple):
-    """The command that is being applied.  Outside a session, session and number are 0."""
+    """The command that is being applied.  Outside a session, session and number are 0.
+
+    Packed commands share a log_index, and part counts them from 1.  Only the pair is unique."""
 
     log_index: int
     term: int
