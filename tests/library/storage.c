@@ -367,6 +367,61 @@ static void a_bad_save_names_its_cause(void)
 	CHECK(settle(nodes[1].r) == -ESPIPE && !group->group->nodes[1].snapshot);
 }
 
+static int load_descriptor(void *state, FILE *in)
+{
+	char text[32] = "";
+
+	if (read(fileno(in), text, sizeof(text) - 1) < 0)
+		return -errno;
+	((struct sum *)state)->sum = atol(text);
+	return 0;
+}
+
+/* The first descriptor breaks, as if a newer snapshot had replaced its file. */
+static int load_broken_descriptor(void *state, FILE *in)
+{
+	if (!((struct sum *)state)->loads++) {
+		int fd = open("/dev/null", O_WRONLY);
+
+		CHECK(dup2(fd, fileno(in)) >= 0 && !close(fd));
+	}
+	return load_descriptor(state, in);
+}
+
+static void load_may_read_the_descriptor(void)
+{
+	call(start(1), "123", 0, 0);
+	take_snapshot(nodes[1].r);
+	machine.load = load_descriptor;
+	CHECK(!settle(start(1)) && nodes[1].sum == 123);
+	machine.load = load_broken_descriptor;
+	CHECK(!settle(start(1)) && nodes[1].sum == 123 && nodes[1].loads == 2);
+	machine.load = load_descriptor;
+	machine.flags = RAFTKO_LOAD_RAW;
+	CHECK(!start_with("45", 2) && nodes[1].sum == 45);
+}
+
+static int close_stream(void *state, FILE *stream)
+{
+	CHECK(state);
+	return fclose(stream);
+}
+
+static void a_closed_stream_is_named(void)
+{
+	take_snapshot(start(1));
+	machine.load = close_stream;
+	CHECK(settle(start(1)) == -EBADF && strstr(raftko_why(nodes[1].r), "load has closed"));
+	machine.save = close_stream;
+	raftko_snapshot(start(2));
+	CHECK(settle(nodes[2].r) == -EBADF && strstr(raftko_why(nodes[2].r), "save has closed"));
+	machine.save = save_later;
+	raftko_snapshot(start(2));
+	CHECK(!settle(nodes[2].r));
+	raftko_saved(nodes[2].r, fclose(nodes[2].out));
+	CHECK(settle(nodes[2].r) == -EBADF && !group->group->nodes[2].snapshot);
+}
+
 static int resume(struct sum stored)
 {
 	struct raftko *r = start(1);
@@ -426,6 +481,8 @@ void test_storage(void)
 	RUN(the_twin_finds_an_unpinned_save);
 	RUN(a_failed_snapshot_is_fatal_or_reported);
 	RUN(a_bad_save_names_its_cause);
+	RUN(load_may_read_the_descriptor);
+	RUN(a_closed_stream_is_named);
 	RUN(a_state_resumes_inside_a_packed_entry);
 	RUN(a_foreign_state_is_refused);
 }

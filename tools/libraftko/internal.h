@@ -156,6 +156,7 @@ struct rko_proposals {
  * @inspected: index of the last snapshot that was checked for being empty
  * @stuck_at: when the snapshot in progress counts as stuck, or 0
  * @done_fd: eventfd that raftko_saved() writes
+ * @fd: of @file
  * @later: the state machine is still writing @file
  * @has_header: @file is not raw
  * @requested: by raftko_snapshot()
@@ -165,7 +166,7 @@ struct rko_proposals {
 struct rko_saving {
 	FILE *file;
 	uint64_t index, keep, due, inspected, stuck_at;
-	int done_fd;
+	int done_fd, fd;
 	bool later, has_header, requested, empty, failing;
 };
 
@@ -357,6 +358,7 @@ int rko_owner_busy(struct raftko *r);
 void rko_owner_free(struct raftko *r, bool inherited);
 void rko_stream_set(FILE **stream, FILE *file);
 void rko_stream_close(FILE **stream);
+int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *callback);
 
 #define RKO_NESTED	1
 

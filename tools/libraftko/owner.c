@@ -53,6 +53,15 @@ void rko_stream_close(FILE **stream)
 	fclose(file);
 }
 
+/* Fail if @callback has closed the stream, whose descriptor was @fd.  Avoid a double free. */
+int rko_stream_check_open(struct raftko *r, FILE **stream, int fd, const char *callback)
+{
+	if (fcntl(fd, F_GETFD) >= 0)
+		return 0;
+	rko_stream_set(stream, NULL);
+	return rko_fail(r, -EBADF, "%s has closed its stream: leave that to the library", callback);
+}
+
 /* For a child that continues the stream.  If another thread holds it, that thread continues it. */
 static void flush_if_idle(FILE *file)
 {

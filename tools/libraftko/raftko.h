@@ -102,7 +102,8 @@ struct raftko_status {
  * @save: writes the whole state, or returns RAFTKO_SAVE_LATER.  The library checks the stream
  *	for errors.  Return any other error as a negative errno, because 1 means "later"
  * @load: replaces the whole state by one that @save wrote.  The checksum is already verified,
- *	but the stream can break: after ferror(), the library calls @load again
+ *	but the stream can break: after ferror(), the library calls @load again.  Both @save and
+ *	@load may use fileno() instead of the stream, but must close neither
  * @leader_changed: the leader or the term has changed
  * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
  * @snapshot_dir: for the temporary file of a snapshot.  Default: $TMPDIR, /var/tmp or /tmp

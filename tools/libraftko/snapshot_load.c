@@ -49,10 +49,22 @@ static void report_results(struct raftko *r)
 			rko_results_report(r, result, result->data);
 }
 
+/* A load may also read the descriptor, and then ferror() does not know of a failure. */
+static bool has_broken(FILE *in, off_t size, int load_error)
+{
+	char byte;
+
+	if (ferror(in))
+		return true;
+	if (!load_error && lseek(fileno(in), 0, SEEK_CUR) == size)
+		return false;
+	return pread(fileno(in), &byte, 1, 0) < 0;
+}
+
 /* Returns false after a read error, which leaves the state undefined. */
 static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *snapshot, FILE *in)
 {
-	int error;
+	int error, fd = fileno(in);
 
 	if (!snapshot->bytes)
 		rko_fail(r, -ENODATA,
@@ -61,19 +73,25 @@ static bool load_state(struct raftko *r, const struct raft_ioc_snapshot_open *sn
 	/* The history may have become known only with this snapshot. */
 	if (rko_status_refresh(r) || rko_header_read(r, in))
 		return false;
+	/* Move the descriptor back from the end of stdio's read-ahead to the start of the state. */
+	if (fflush(in))
+		return false;
 	r->loading_index = snapshot->index;
 	r->loading = in;
 	error = r->machine.load(r->state, in);
 	r->loading = NULL;
-	if (!error && !ferror(in)) {
+	if (rko_stream_check_open(r, &r->owner.input, fd, "load") ||
+	    has_broken(in, snapshot->bytes, error))
+		return false;
+	if (!error) {
 		r->applied = snapshot->index;
 		r->parts = 0;
 		rko_outcome_commit(r);
 	}
-	if (error && !ferror(in))
+	if (error)
 		rko_fail(r, -EBADMSG, "the state machine cannot load the snapshot of index %ju: %s",
 			 (uintmax_t)snapshot->index, strerror(abs(error)));
-	return !ferror(in) && !r->error;
+	return !r->error;
 }
 
 /* The state is intact.  The kernel replaces a damaged snapshot by that of another node. */
@@ -104,7 +122,7 @@ void rko_snapshot_load(struct raftko *r)
 			FILE *in = r->owner.input;
 
 			loaded = load_state(r, &snapshot, in);
-			if (!loaded)
+			if (!loaded && !r->error)
 				error = pread(fileno(in), r->buffer, 1, 0) < 0 ? -errno : -EIO;
 			rko_stream_close(&r->owner.input);
 		}

@@ -84,9 +84,9 @@ static void written(struct raftko *r, int error)
 	struct rko_saving *s = &r->saving;
 
 	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
-	if (!error && !lseek(fileno(s->file), 0, SEEK_END))
+	if (!error && !lseek(s->fd, 0, SEEK_END))
 		rko_fail(r, -ENODATA, "with RAFTKO_SAVE_RAW, save must write at least one byte");
-	if (!error && s->has_header && !rko_header_is_intact(r, fileno(s->file)))
+	if (!error && s->has_header && !rko_header_is_intact(r, s->fd))
 		rko_fail(r, -ESPIPE, "save has overwritten the header: seek relative to ftell()");
 	if (error || r->error) {
 		failed(r, directory(r), error);
@@ -94,7 +94,7 @@ static void written(struct raftko *r, int error)
 	}
 	job->arg.snapshot = (struct raft_ioc_snapshot){
 		.size = sizeof(job->arg.snapshot),
-		.fd = fileno(s->file),
+		.fd = s->fd,
 		.index = s->index,
 		.keep = s->keep,
 	};
@@ -147,11 +147,14 @@ static void begin(struct raftko *r)
 		failed(r, directory(r), -errno);
 		return;
 	}
+	s->fd = fileno(s->file);
 	s->has_header = !(r->machine.flags & RAFTKO_SAVE_RAW);
 	if (s->has_header)
 		rko_header_write(r, s->file);
 	/* Flush first, because save may write to the stream's descriptor. */
 	error = flush(s->file) ?: r->machine.save(r->state, s->file);
+	if (rko_stream_check_open(r, &s->file, s->fd, "save"))
+		return;
 	s->later = error == RAFTKO_SAVE_LATER;
 	if (rko_now() - began > RKO_FIT_MS)
 		rko_warn(r, "save has blocked the loop for %ju s, so this node was unfit to lead",
@@ -180,8 +183,12 @@ static void watch_progress(struct raftko *r)
 
 void raftko_saved(struct raftko *r, int error)
 {
-	if (r->saving.file)
-		eventfd_write(r->saving.done_fd, 1 + abs(flush(r->saving.file) ?: error));
+	struct rko_saving *s = &r->saving;
+
+	if (!s->file)
+		return;
+	error = fcntl(s->fd, F_GETFD) < 0 ? -EBADF : flush(s->file) ?: error;
+	eventfd_write(s->done_fd, 1 + abs(error));
 }
 
 /* After an empty snapshot, the state exists only in this process until a real one follows. */
@@ -234,7 +241,8 @@ void rko_snapshot_turn(struct raftko *r)
 
 	if (r->saving.later && !eventfd_read(r->saving.done_fd, &outcome)) {
 		r->saving.later = false;
-		written(r, 1 - (int)outcome);
+		if (!rko_stream_check_open(r, &r->saving.file, r->saving.fd, "save"))
+			written(r, 1 - (int)outcome);
 	}
 	if (rko_job_ended(r, job))
 		stored(r, job->error);
