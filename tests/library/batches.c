@@ -65,6 +65,23 @@ static void a_failed_batch_reports_nothing(void)
 	CHECK(is(&answers[0].reply, RAFTKO_UNKNOWN, -ENOSPC));
 }
 
+static void count_warning(void *state, const char *message)
+{
+	CHECK(strstr(message, "without raftko_resume()"));
+	((struct sum *)state)->warnings++;
+}
+
+static void a_replay_without_resume_warns(void)
+{
+	use_commit(0);
+	machine.warn = count_warning;
+	CHECK(!settle(start_batch("2")) && !nodes[1].warnings);
+	answers[0].calls = 0;
+	CHECK(!settle(start(1)) && call(nodes[1].r, "1", 0, 0) == 8 && nodes[1].warnings == 1);
+	CHECK(!raftko_resume(start(2), &(struct raftko_position){}));
+	CHECK(!settle(nodes[2].r) && nodes[2].sum == 8 && !nodes[2].warnings);
+}
+
 static bool is_at(struct raftko *r, uint64_t index, uint64_t parts)
 {
 	struct raftko_position position;
@@ -136,6 +153,7 @@ void test_batches(void)
 {
 	RUN(results_follow_one_commit);
 	RUN(a_failed_batch_reports_nothing);
+	RUN(a_replay_without_resume_warns);
 	RUN(a_failed_command_is_not_committed);
 	RUN(the_position_excludes_a_failed_packed_command);
 	RUN(a_slow_command_ends_the_turn);

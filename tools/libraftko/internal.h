@@ -270,6 +270,7 @@ struct rko_call {
  * @buffer: RKO_BUFFER bytes, for entries that are packed and snapshots that are verified
  * @spare: a stack of ended requests, for reuse
  * @result_stream: apply writes to it, and so to @result
+ * @replay_end: the last index of the log at the start; 0 after raftko_resume() or the first commit
  */
 struct raftko {
 	struct rko_owner owner;
@@ -311,6 +312,7 @@ struct raftko {
 	char *result;
 	uint32_t result_len;
 	struct rko_call *calls;
+	uint64_t replay_end;
 };
 
 static inline bool rko_is_client(const struct raftko *r)

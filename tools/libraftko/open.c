@@ -180,7 +180,9 @@ int rko_start(struct raftko *r)
 	 * includes a new leader, and a proposal that is decided without a record.
 	 */
 	watch(r, r->dev, rko_is_client(r) ? EPOLLOUT : EPOLLIN | EPOLLOUT | EPOLLPRI);
-	return r->error ?: rko_status_refresh(r);
+	if (!r->error && !rko_status_refresh(r))
+		r->replay_end = r->status.last;
+	return r->error;
 }
 
 /*

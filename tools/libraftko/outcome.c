@@ -53,6 +53,16 @@ void rko_outcome_hold(struct raftko *r, const struct rko_applied *a, const char 
 	held->len = len;
 }
 
+/* A replay doubles the commands of a stored state, unless a load has replaced that state first. */
+static void warn_of_replay(struct raftko *r)
+{
+	const struct rko_applied *first = (const void *)r->held.data;
+
+	if (r->held.len && first->index <= r->replay_end)
+		rko_warn(r, "commit without raftko_resume(): the log is applied from its start; pass the stored position, or zeros for an empty state");
+	r->replay_end = 0;
+}
+
 /* End a batch or a load. */
 void rko_outcome_commit(struct raftko *r)
 {
@@ -60,6 +70,8 @@ void rko_outcome_commit(struct raftko *r)
 	const struct rko_applied *a;
 	int error;
 
+	if (r->replay_end)
+		warn_of_replay(r);
 	if (r->error || !r->machine.commit)
 		return;
 	raftko_position(r, &position);

@@ -111,7 +111,8 @@ struct raftko_status {
  *	Default: 64 MiB
  * @flags: RAFTKO_PACK, RAFTKO_LOAD_RAW, RAFTKO_SAVE_RAW, RAFTKO_SAVE_PAUSES
  * @commit: ends a batch of calls of @apply, or a successful @load.  It stores the changes together
- *	with @position.  Results and barriers wait for it.  A batch that fails gets no @commit
+ *	with @position.  Results and barriers wait for it.  A batch that fails gets no @commit.
+ *	Pass the stored position to raftko_resume(), or a restart applies the commands again
  * @lock_file: is created and locked by raftko_open(), which refuses a second holder with -EBUSY
  */
 struct raftko_machine {

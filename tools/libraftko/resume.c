@@ -23,6 +23,7 @@ void raftko_position(const struct raftko *r, struct raftko_position *position)
 
 static int resume(struct raftko *r, const struct raftko_position *position)
 {
+	r->replay_end = 0;
 	if (r->error || (!position->index && !position->parts))
 		return r->error;
 	if (rko_is_client(r) || r->now)

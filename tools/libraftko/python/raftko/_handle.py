@@ -244,8 +244,7 @@ class Handle:
             position = self._resume() if callable(self._resume) else self._resume
             if isinstance(position, (bytes, bytearray, memoryview)):
                 position = Position.from_bytes(position)
-            if position:
-                self._check(lib.raftko_resume(self._pointer, native.Position(*position)))
+            self._check(lib.raftko_resume(self._pointer, native.Position(*(position or ()))))
         except BaseException:
             self._close()
             raise
