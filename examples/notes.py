@@ -12,6 +12,7 @@ import errno
 import functools
 import hashlib
 import json
+import os
 import shutil
 import sqlite3
 import sys
@@ -80,6 +81,9 @@ class Database:
 
     def save(self, out: BinaryIO) -> Callable[[], None]:
         file, used = self.scratch("save"), sum(f.stat().st_size for f in self.path.parent.iterdir())
+        temporary = Path(os.getenv("TMPDIR") or "/var/tmp")  # has the library's copy
+        if temporary.exists() and temporary.stat().st_dev == file.parent.stat().st_dev:
+            used *= 2
         if shutil.disk_usage(file.parent).free < used:  # filling the disk would fail apply()
             raise OSError(errno.ENOSPC, f"{file.parent} has no room for a copy of the database")
         view = connect(self.path)

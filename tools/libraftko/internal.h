@@ -157,6 +157,10 @@ struct rko_proposals {
  * @stuck_at: when the snapshot in progress counts as stuck, or 0
  * @done_fd: eventfd that raftko_saved() writes
  * @fd: of @file
+ * @refusals: how often the kernel was too busy for @file
+ * @lacking_room: free bytes of the temporary file's disk, which the last save has filled
+ * @probe_at: until this time, a save needs more room than @lacking_room
+ * @probe_ms: the last such pause, or 0
  * @later: the state machine is still writing @file
  * @has_header: @file is not raw
  * @requested: by raftko_snapshot()
@@ -167,6 +171,7 @@ struct rko_saving {
 	FILE *file;
 	uint64_t index, keep, due, inspected, stuck_at;
 	int done_fd, fd;
+	uint64_t refusals, lacking_room, probe_at, probe_ms;
 	bool later, has_header, requested, empty, failing;
 };
 

@@ -9,9 +9,15 @@
 
 #include <fcntl.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #define RETRY_MS	1000
 #define STUCK_MS	5000	/* that a save may keep the log full */
+#define BUSY_WARN_AT	5	/* refusals */
+#define PROBE_MIN_MS	30000
+#define PROBE_MAX_MS	600000
+#define FULL_BYTES	(1 << 20)	/* a full disk may still report some room */
 
 /* /tmp is the last choice, because it is often in memory. */
 static const char *directory(const struct raftko *r)
@@ -77,10 +83,60 @@ static int flush(FILE *file)
 	return -EIO;
 }
 
+static uint64_t free_bytes(const struct raftko *r)
+{
+	struct statvfs disk;
+
+	if (statvfs(directory(r), &disk) || !disk.f_blocks)
+		return UINT64_MAX;
+	return (uint64_t)disk.f_bavail * disk.f_frsize;
+}
+
+/*
+ * A save that fills the disk makes the writes of other programs fail.  So the next one waits for
+ * more room.  It also tries after a growing pause, because the state may have shrunk.
+ */
+static void note_full_disk(struct raftko *r)
+{
+	struct rko_saving *s = &r->saving;
+	uint64_t left = free_bytes(r);
+	struct stat file;
+
+	if (left >= FULL_BYTES || fstat(s->fd, &file))
+		return;
+	s->lacking_room = left + file.st_size;
+	s->probe_ms = MIN(2 * s->probe_ms ?: PROBE_MIN_MS, PROBE_MAX_MS);
+	s->probe_at = rko_now() + s->probe_ms;
+}
+
+static bool would_fill_disk(const struct raftko *r)
+{
+	const struct rko_saving *s = &r->saving;
+
+	return r->now < s->probe_at && free_bytes(r) <= s->lacking_room + s->lacking_room / 16;
+}
+
+static bool is_full(const struct raftko *r)
+{
+	return r->status.state & RAFT_STATUS_FULL || r->proposals.refused == -ENOSPC;
+}
+
+static void hand_to_kernel(struct raftko *r)
+{
+	struct rko_job *job = &r->jobs[RKO_JOB_SNAPSHOT];
+
+	job->arg.snapshot = (struct raft_ioc_snapshot){
+		.size = sizeof(job->arg.snapshot),
+		.fd = r->saving.fd,
+		.index = r->saving.index,
+		.keep = r->saving.keep,
+	};
+	rko_job_start(r, job, RAFT_IOC_SNAPSHOT);
+}
+
 /* The state machine has finished writing. */
 static void written(struct raftko *r, int error)
 {
-	struct rko_job *job = &r->jobs[RKO_JOB_SNAPSHOT];
 	struct rko_saving *s = &r->saving;
 
 	/* Without a header, an empty state looks like the snapshot of RetainEntries. */
@@ -88,22 +144,34 @@ static void written(struct raftko *r, int error)
 		rko_fail(r, -ENODATA, "with RAFTKO_SAVE_RAW, save must write at least one byte");
 	if (!error && s->has_header && !rko_header_is_intact(r, s->fd))
 		rko_fail(r, -ESPIPE, "save has overwritten the header: seek relative to ftell()");
+	if (abs(error) == ENOSPC)
+		note_full_disk(r);
 	if (error || r->error) {
 		failed(r, directory(r), error);
 		return;
 	}
-	job->arg.snapshot = (struct raft_ioc_snapshot){
-		.size = sizeof(job->arg.snapshot),
-		.fd = s->fd,
-		.index = s->index,
-		.keep = s->keep,
-	};
-	rko_job_start(r, job, RAFT_IOC_SNAPSHOT);
+	s->probe_at = 0;
+	s->probe_ms = 0;
+	s->refusals = 0;
+	hand_to_kernel(r);
+}
+
+/* The kernel has no free snapshot file yet.  Keep the temporary file, because a save is costly. */
+static void refused(struct raftko *r)
+{
+	if (++r->saving.refusals == BUSY_WARN_AT)
+		rko_warn(r, "the snapshot waits until another one is no longer transferred or read");
+	r->saving.stuck_at = 0;
+	r->jobs[RKO_JOB_SNAPSHOT].retry_at = r->now + RETRY_MS;
 }
 
 /* The kernel has finished copying. */
 static void stored(struct raftko *r, int error)
 {
+	if (error == -EBUSY) {
+		refused(r);
+		return;
+	}
 	rko_stream_close(&r->saving.file);
 	if (!error || error == -EEXIST)
 		r->saving.failing = false;
@@ -122,11 +190,6 @@ static void stored(struct raftko *r, int error)
 	rko_status_refresh(r);
 }
 
-static bool is_full(const struct raftko *r)
-{
-	return r->status.state & RAFT_STATUS_FULL || r->proposals.refused == -ENOSPC;
-}
-
 static void begin(struct raftko *r)
 {
 	struct rko_saving *s = &r->saving;
@@ -134,6 +197,10 @@ static void begin(struct raftko *r)
 	eventfd_t stale;
 	int error;
 
+	if (would_fill_disk(r)) {
+		failed(r, directory(r), -ENOSPC);
+		return;
+	}
 	/* A surplus raftko_saved() for the previous save must not end this one. */
 	eventfd_read(s->done_fd, &stale);
 	s->index = r->applied;
@@ -246,6 +313,8 @@ void rko_snapshot_turn(struct raftko *r)
 	}
 	if (rko_job_ended(r, job))
 		stored(r, job->error);
+	if (r->saving.file && !r->saving.later && rko_job_ready(r, job))
+		hand_to_kernel(r);
 	if (r->saving.file)
 		watch_progress(r);
 	else if (!r->error && is_due(r) && rko_job_ready(r, job))

@@ -113,6 +113,45 @@ t_library_slow_disk() {
 }
 t "library: a full snapshot_dir is named, and a slow load outlasts newer snapshots" t_library_slow_disk 1
 
+t_library_futile_saves() {
+	cluster demo 1 -s 8M
+	mkdir "$TMP/tight"
+	mount -t tmpfs -o size=64k tight "$TMP/tight"
+	server 1 <<-END
+		import threading
+		def save(self, out):
+		    saves.append(self.total)
+		    out.write(bytes(self.total))
+		def saves_of_failed_snapshot(command):
+		    node.propose(command)
+		    saves.clear()
+		    with raises(TimeoutError, ""): node.snapshot(timeout=10)
+		    return len(saves)
+		def gets_stored(seconds):
+		    return node.run(seconds, until=lambda: node.status().snapshot == node.status().last)
+		saves = []
+		node = raftko.BlockingNode(total_with(save=save), "total", snapshot_dir="$TMP/tight")
+		with warnings() as seen, node:
+		    assert saves_of_failed_snapshot(b"300000") == 1 and "No space left" in seen[-1]
+		    assert not os.system("mount -o remount,size=1M $TMP/tight") and gets_stored(5)
+		    assert saves_of_failed_snapshot(b"2000000") == 1
+		    assert node.propose(b"-1500000") and gets_stored(60), "a smaller state"
+		    # A slow load keeps the snapshot open.
+		    gate = threading.Barrier(2, timeout=60)
+		    reader = total_with(load=lambda *_: gate.wait() + gate.wait())
+		    with raftko.BlockingNode(reader, "total", threaded=True):
+		        gate.wait()
+		        node.propose(b"1")
+		        node.snapshot()
+		        seen.clear()
+		        assert saves_of_failed_snapshot(b"1") == 1 and len(seen) == 1 and "waits" in seen[0], seen
+		        gate.wait()
+		    assert gets_stored(5) and len(saves) == 1
+	END
+	umount "$TMP/tight"
+}
+t "library: a save is not repeated while its disk lacks room, or the kernel is busy" t_library_futile_saves 1
+
 t_library_half_full() {
 	cluster demo 1 -s 8M
 	mkdir "$TMP/disk"
@@ -125,6 +164,12 @@ t_library_half_full() {
 		    begin_snapshot(node)
 		    assert node.run(60, until=lambda: len(seen) > 1) and "no room for a copy" in seen[-1], seen
 		    assert node.propose(b"last\0/add?text=x") == b"200 [[17]]"
+		    # Now the example's copy fits, but the library's copy would fill the same disk.
+		    os.environ["TMPDIR"] = "$TMP/disk"
+		    used = notes.shutil.disk_usage("$TMP/disk").used
+		    assert not os.system(f"mount -o remount,size={used * 9 // 4} $TMP/disk")
+		    node.run(5)
+		    assert all("no room for a copy" in text for text in seen), seen
 		    assert not os.system("mount -o remount,size=9M $TMP/disk")
 		    node.snapshot()
 	END
