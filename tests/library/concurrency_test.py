@@ -4,6 +4,8 @@
 
 import asyncio
 import os
+import queue
+import sys
 import time
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -143,6 +145,24 @@ async def test_a_failure_in_the_background_is_logged_and_ends_the_leadership():
                     await node.barrier()
                     await fail()
         assert leads == [True, False] and len(seen) == 1 and "ZeroDivision" in seen[0]
+
+
+def test_a_threaded_node_is_bound_before_it_applies():
+    def apply(self, command):
+        seen.put(node.command().log_index)
+        return Total.apply(self, command)
+
+    def preempt(frame, event, _):
+        if event == "return" and frame.f_code is raftko.BlockingNode.__enter__.__code__:
+            time.sleep(0.1)
+
+    group, seen = raftko.TestGroup(1), queue.SimpleQueue()
+    with blocking(group, 1) as first:
+        first.propose(b"1")
+    sys.setprofile(preempt)
+    with blocking(group, 1, total_with(apply=apply), threaded=True) as node:
+        sys.setprofile(None)
+        assert seen.get(timeout=10) == 2
 
 
 main(globals())

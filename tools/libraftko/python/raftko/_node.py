@@ -9,9 +9,11 @@ import errno
 import inspect
 import math
 import select
+import sys
 import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator
+from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from ._handle import Handle, Outcome, Reply, Request, as_bytes
@@ -162,7 +164,7 @@ class BlockingNode(Handle):
         self._open()
         if self._threaded:
             self._claim()
-            self._own_thread()
+            self._own_thread(sys._getframe().f_back)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -229,12 +231,12 @@ class BlockingNode(Handle):
         finally:
             lock.release()
 
-    def _own_thread(self) -> NodeThread:
+    def _own_thread(self, opener: FrameType | None = None) -> NodeThread:
         with self._pointer_lock:
             self._handle()
             self._refuse_child()
             if not self._thread:
-                self._thread = NodeThread(self, self._turn_lock)
+                self._thread = NodeThread(self, self._turn_lock, opener)
                 self._thread.start()
             return self._thread
 

@@ -11,12 +11,14 @@ import select
 import socket
 import threading
 import time
+from types import FrameType
 
 from ._handle import Handle, Outcome, Request
 from ._native import lib
 from ._types import NotDone, Unknown
 
 GRACE = 1  # seconds after a timeout in which the library can give the exact outcome
+START_MS = 20
 
 
 class Call:
@@ -26,13 +28,15 @@ class Call:
 
 
 class NodeThread(threading.Thread):
-    def __init__(self, node: Handle, turn_lock: threading.RLock) -> None:
+    def __init__(self, node: Handle, turn_lock: threading.RLock, opener: FrameType | None) -> None:
+        """opener is the frame that is executing the node's with statement."""
         super().__init__(name="raftko", daemon=True)
         self._node, self._turn_lock = node, turn_lock
         self._calls: collections.deque[Call] = collections.deque()
         self._waker, self._woken = socket.socketpair()
         self._waker.setblocking(False)
         self._ending = False
+        self._opener, self._opened_at = opener, opener.f_lasti if opener else 0
         self.ended = threading.Event()
 
     def request(self, request: Request) -> Outcome:
@@ -63,8 +67,9 @@ class NodeThread(threading.Thread):
 
     def run(self) -> None:
         poll = select.poll()
-        poll.register(lib.raftko_fd(self._node._handle()), select.POLLIN)
         poll.register(self._woken, select.POLLIN)
+        self._await_opener(poll)
+        poll.register(lib.raftko_fd(self._node._handle()), select.POLLIN)
         try:
             while self._node.running and not self._ending:
                 if self._woken.fileno() in dict(poll.poll()):
@@ -82,6 +87,13 @@ class NodeThread(threading.Thread):
                     self._node._announce_failure()
         finally:
             self.ended.set()
+
+    def _await_opener(self, poll: select.poll) -> None:
+        """Callbacks may need the name that "with ... as" has yet to bind.  So wait for the first
+        request, or until the opener has moved on.  The pause is for a helper such as ExitStack."""
+        while self._opener and not poll.poll(START_MS) and self._opener.f_lasti == self._opened_at:
+            pass
+        self._opener = None
 
     def _wake(self) -> None:
         with contextlib.suppress(BlockingIOError):
