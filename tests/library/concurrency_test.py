@@ -165,4 +165,33 @@ def test_a_threaded_node_is_bound_before_it_applies():
         assert seen.get(timeout=10) == 2
 
 
+async def test_an_async_on_leader_finishes_after_a_failure():
+    async def on_leader(status):
+        async with lock:
+            await asyncio.sleep(600 if status.is_leader else 0.01)
+            finished.append(status.leader)
+
+    lock, finished = asyncio.Lock(), []
+    machine, place = total_with(apply=lambda *_: 1 / 0), raftko.TestGroup(1).node(1)
+    with warnings(), raises(OSError, "ZeroDivision"):
+        async with raftko.Node(machine, "total", place, on_leader=on_leader) as node:
+            await node.propose(b"1")
+    assert finished == [0]
+
+
+async def test_a_new_leader_has_the_whole_state_after_a_barrier():
+    async def on_leader(_):
+        before = machine.total
+        await node.barrier()
+        await totals.put((before, machine.total))
+
+    group, totals = raftko.TestGroup(1), asyncio.Queue()
+    with blocking(group, 1) as first:
+        for command in [bytes(1 << 20), b"1"] * 4:
+            first.propose(command)
+    async with raftko.Node(machine := Total(), "total", group.node(1), on_leader=on_leader) as node:
+        before, after = await totals.get()
+    assert before < after == 4
+
+
 main(globals())

@@ -104,7 +104,8 @@ struct raftko_status {
  * @load: replaces the whole state by one that @save wrote.  The checksum is already verified,
  *	but the stream can break: after ferror(), the library calls @load again.  Both @save and
  *	@load may use fileno() instead of the stream, but must close neither
- * @leader_changed: the leader or the term has changed
+ * @leader_changed: the leader or the term has changed.  A new leader's state may lag, so pass a
+ *	barrier before you trust it
  * @warn: reports a problem that the library retries.  Without it, a failed snapshot is fatal
  * @snapshot_dir: for the temporary file of a snapshot.  Default: $TMPDIR, /var/tmp or /tmp
  * @pending_max: bytes of all unfinished requests, beyond which a request returns -EAGAIN.

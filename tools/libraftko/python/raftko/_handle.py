@@ -91,7 +91,8 @@ class Handle:
         group          its name if several groups run here, or TestGroup.node()
         twin           a second empty state machine: test both, without the module
         on_leader      is called when the leader or the term has changed, and with leader 0 when
-                       a Node or a threaded node fails; for Node it may be async
+                       a Node or a threaded node fails; for Node it may be async, and then has 5
+                       seconds after a failure.  A new leader's state may lag until a barrier()
         pack           propose many small commands as one log entry
         resume         the position() of a state on disk, also as bytes, or None if it is empty;
                        or a function that returns this once lock_file is locked

@@ -16,7 +16,7 @@ from collections.abc import Callable, Coroutine, Iterator
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from ._handle import Handle, Outcome, Reply, Request, as_bytes
+from ._handle import Handle, Outcome, Reply, Request, as_bytes, log
 from ._native import LEASE, NO_RESULT, SAME_COMMAND, lib
 from ._thread import NodeThread
 from ._types import Machine, NotDone
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from typing_extensions import Self
 
 POLL = 0.01
+STEP_DOWN = 5  # seconds for an async on_leader that is told of a failure
 
 
 def _proposal(command: bytes, session: int, number: int, history: int, timeout: float,
@@ -54,9 +55,15 @@ class Node(Handle):
 
     async def __aexit__(self, *_: object) -> None:
         self._end()
-        for task in self._tasks:
+        for task in self._tasks - self._stepping_down:
             task.cancel()
-        self._close()
+        try:
+            if self._stepping_down:
+                await asyncio.wait(self._stepping_down, timeout=STEP_DOWN)
+        finally:
+            for task in self._stepping_down:
+                task.cancel()
+            self._close()
 
     async def propose(self, command: bytes, *, session: int = 0, number: int = 0,
                       timeout: float = 30, result: bool = True, history: int = 0,
@@ -98,6 +105,7 @@ class Node(Handle):
         # A child shares the epoll of its parent's loop, so it must not even remove the reader.
         self._loop: asyncio.AbstractEventLoop | None = None
         self._tasks: set[asyncio.Task[object]] = set()
+        self._stepping_down: set[asyncio.Task[object]] = set()
 
     def _bind(self) -> asyncio.AbstractEventLoop:
         """The node runs in the first event loop that uses it in this process."""
@@ -121,12 +129,18 @@ class Node(Handle):
     def _spawn(self, call: Coroutine[Any, Any, object]) -> None:
         def ended(task: asyncio.Task[object]) -> None:
             self._tasks.discard(task)
-            if not task.cancelled() and (error := task.exception()) and self.running:
+            if task.cancelled() or not (error := task.exception()):
+                return
+            if self.running:
                 self._stop(error)
+            elif task in self._stepping_down:
+                log.error("on_leader has failed", exc_info=error)
 
         task = asyncio.create_task(call)
         task.add_done_callback(ended)
         self._tasks.add(task)
+        if self._failure:
+            self._stepping_down.add(task)
 
     def _turn(self) -> None:
         self._refuse_child()
