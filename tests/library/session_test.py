@@ -3,10 +3,12 @@
 """session_test.py - sessions with several callers, and across crashes, expiry and restores."""
 
 import asyncio
+import os
 import pickle
 from concurrent.futures import Future
 
 import raftko
+import receipts
 from harness import blocking, in_child, main, raises, total_with, warnings
 from total import Total
 
@@ -67,7 +69,7 @@ def test_a_stored_session_survives_each_outcome():
         assert restart(node, disk).propose(b"1") == restart(node, disk).retry() == b"1\n"
         group.deafen(1)
         with raises(raftko.Unknown, ""):
-            restart(node, disk).propose(b"2", timeout=0.01)
+            restart(node, disk).propose(b"2", timeout=0.2)
         after_unknown = disk[:]
         group.cut(1)
         with raises(raftko.NotDone, ""):
@@ -107,12 +109,81 @@ def test_two_callers_with_one_store_get_their_own_results():
             assert first.propose(b"1") == b"5\n"
 
 
-def test_stale_stored_bytes_skip_no_command():
+def test_a_retry_is_refused_while_another_caller_has_the_session():
+    def refused():
+        with blocking(group, 2) as other, raises(RuntimeError, "its own store"):
+            restart(other, disk).retry()
+
+    def accepted():
+        with blocking(group, 2) as other:
+            assert restart(other, disk).retry() == b"1\n"
+
+    group, disk = raftko.TestGroup(2), [None]
+    with blocking(group, 1) as node:
+        (session := restart(node, disk)).propose(b"1")
+        refused()
+        in_child(refused)
+        session.cycle = session
+        session = restart(node, disk)
+        assert session.retry() == b"1\n"
+        in_child(refused)
+    in_child(accepted)
+    accepted()
+
+
+def test_stored_sessions_share_one_descriptor():
     with blocking(raftko.TestGroup(1), 1) as node:
+        before = len(os.listdir("/proc/self/fd"))
+        for session in (sessions := [restart(node, [None]) for _ in range(50)]):
+            session.propose(b"1")
+        assert len(os.listdir("/proc/self/fd")) <= before + 1 < len(sessions)
+
+
+def test_stale_stored_bytes_skip_no_command():
+    with warnings() as seen, blocking(raftko.TestGroup(1), 1) as node:
         restart(node, disk := [None]).propose(b"1")
-        assert restart(node, disk[:]).propose(b"2") == b"3\n"
-        assert restart(node, disk[:]).propose(b"2") == b"3\n", "the same bytes are a retry"
-        assert restart(node, disk[:]).propose(b"4") == b"7\n"
+        for command, result in (b"2", b"3\n"), (b"2", b"5\n"), (b"4", b"9\n"):
+            assert restart(node, disk[:]).propose(command) == result
+    assert len(seen) == 2 and "store must be durable" in seen[0]
+
+
+def test_a_retry_after_a_lost_store_gets_no_result_from_a_snapshot():
+    group, disk = raftko.TestGroup(3), [None]
+    with warnings(), blocking(group, 1) as one, blocking(group, 2) as two:
+        restart(one, disk).propose(b"1")
+        group.deafen(1)
+        restart(two, disk[:]).propose(b"2")
+        with raises(raftko.Unknown, "timed out"):
+            restart(one, disk).propose(b"4", timeout=0.2)
+        two.snapshot()
+        group.heal(1)
+        with raises(raftko.Unknown, "another command"):
+            restart(one, disk).retry()
+
+
+def test_a_number_that_is_taken_at_the_last_moment_is_noticed():
+    def store(data):
+        if not raced:
+            raced.append(node.propose(b"1", session=session.id, number=session.number))
+
+    with warnings(), blocking(raftko.TestGroup(1), 1) as node:
+        session, raced = raftko.BlockingSession(node, store=store), []
+        assert session.propose(b"1") == b"2\n" and raced == [b"1\n"]
+
+
+def test_frequent_restarts_keep_the_session_and_the_stored_format():
+    disk, ids = [None], set()
+    with warnings() as seen, blocking(raftko.TestGroup(1), 1) as node:
+        for n in range(1, 20):
+            session = restart(node, disk)
+            assert int(session.propose(b"1")) == int(session.retry()) == session.number == n
+            assert disk[-1][0] == 1
+            ids.add(session.id)
+    assert len(ids) == 1 and not seen
+
+
+def test_every_result_belongs_to_its_command():
+    receipts.check(receipts.InMemory, range(int(os.getenv("SEEDS", 12))))
 
 
 def test_store_must_finish_before_the_command_is_sent():

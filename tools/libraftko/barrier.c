@@ -16,12 +16,16 @@ static void confirm(struct raftko *r, struct rko_job *job, int waiting, int aske
 
 	if (rko_job_ended(r, job)) {
 		while (!job->error && (q = rko_first(r, asked))) {
+			q->index = job->arg.read.index;
+			if (q->options.flags & RKO_INDEX_ONLY) {
+				rko_request_end(r, q, (struct raftko_reply){ .index = q->index });
+				continue;
+			}
 			/* The state machine may have restarted since a client's last barrier. */
 			if (rko_is_client(r) && !rko_first(r, RKO_CONFIRMED)) {
 				rko_job_ended(r, &r->jobs[RKO_JOB_PROGRESS]);
 				r->reported = 0;
 			}
-			q->index = job->arg.read.index;
 			rko_request_move(r, q, RKO_CONFIRMED);
 		}
 		if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))

@@ -10,6 +10,8 @@
  */
 #include "internal.h"
 
+#define READ_ATTEMPTS	8
+
 static int start(struct raftko *r, struct rko_job *job, struct rko_request *q)
 {
 	struct raft_ioc_propose *call = &job->arg.propose;
@@ -41,11 +43,61 @@ static int start(struct raftko *r, struct rko_job *job, struct rko_request *q)
 	return 0;
 }
 
-static struct raftko_reply reply_of(const struct rko_job *job)
+/* Returns NULL if the log no longer has the entry. */
+static const struct raft_record *read_record(struct raftko *r, uint64_t index)
+{
+	const struct raft_record *record;
+	uint64_t cursor = r->log->seek(r, 0);
+	bool found = false;
+
+	r->buffer = r->buffer ?: malloc(RKO_BUFFER);
+	record = (const void *)r->buffer;
+	/* Forked clients share the cursor, and may move it between the two calls. */
+	for (int i = 0; record && !found && i < READ_ATTEMPTS; i++) {
+		r->log->seek(r, index);
+		found = r->log->read(r, r->buffer, RKO_BUFFER) > 0 && !record->flags &&
+			record->index == index;
+	}
+	if (!rko_is_client(r))
+		r->log->seek(r, cursor);
+	return found ? record : NULL;
+}
+
+static bool record_has(const struct raft_record *record, const struct rko_request *q)
+{
+	size_t skip = rko_pack_has_mark(q->data, q->len) ? RKO_PACK_HEADER + RKO_PACK_PREFIX : 0;
+
+	return record->len == skip + q->len &&
+	       !memcmp((const char *)record + record->size + skip, q->data, q->len);
+}
+
+/* The kernel takes any command with a used number for a retry.  The log shows if it is one. */
+static bool number_was_taken(struct raftko *r, const struct raft_ioc_propose *call,
+			     const struct rko_request *q)
+{
+	const struct raft_record *record;
+
+	if (!call->client || !(q->options.flags & (RAFTKO_SAME_COMMAND | RKO_FIRST_ATTEMPT)))
+		return false;
+	if (!rko_is_client(r) && rko_propose_is_new(q))
+		return true;
+	record = call->index ? read_record(r, call->index) : NULL;
+	if (!record)
+		return false;
+	if (rko_is_client(r) && q->options.flags & RKO_FIRST_ATTEMPT &&
+	    (record->origin != r->status.node_id || record->serial != call->serial))
+		return true;
+	return !record_has(record, q);
+}
+
+static struct raftko_reply reply_of(struct raftko *r, const struct rko_job *job,
+				    const struct rko_request *q)
 {
 	const struct raft_ioc_propose *call = &job->arg.propose;
 	struct raftko_reply reply = { RAFTKO_DONE, 0, call->index };
 
+	if (number_was_taken(r, call, q))
+		return (struct raftko_reply){ RAFTKO_NOT_DONE, -EEXIST };
 	if (call->result_state == RAFT_RESULT_GIVEN) {
 		reply.result = job->memory;
 		reply.len = call->result_len;
@@ -68,7 +120,7 @@ static void finish(struct raftko *r, const struct rko_job *job, struct rko_reque
 		rko_propose_refused(r, job->error);
 	} else {
 		r->proposals.oversized_at = 0;
-		rko_request_end(r, q, reply_of(job));
+		rko_request_end(r, q, reply_of(r, job, q));
 	}
 }
 
@@ -99,7 +151,7 @@ void rko_client_ask_rejected(struct raftko *r)
 	if (rko_job_ended(r, job) && call->client == q->options.session &&
 	    call->client_serial == q->options.number) {
 		if (!job->error)
-			rko_request_end(r, q, reply_of(job));
+			rko_request_end(r, q, reply_of(r, job, q));
 		else if (job->error == -EKEYEXPIRED && !q->maybe_hidden)
 			rko_request_end(r, q, (struct raftko_reply){ RAFTKO_NOT_DONE, job->error });
 		else if (job->error != -ETIMEDOUT && !rko_is_transient(r, job->error))

@@ -26,6 +26,10 @@
 #define RKO_NEVER	UINT64_MAX
 #define RKO_TOO_LONG	UINT32_MAX	/* length of a result beyond RAFTKO_RESULT_MAX */
 
+/* Request flags for the stored sessions of the Python package. */
+#define RKO_FIRST_ATTEMPT	0x10000	/* -EEXIST if another proposal has used the number */
+#define RKO_INDEX_ONLY		0x20000	/* a barrier does not wait for the state machine */
+
 /**
  * struct rko_log - the replicated log: /dev/raft, or the imitation in test_log.c
  * @call: like ioctl(), but returns a negative errno
@@ -272,7 +276,7 @@ struct rko_call {
  * @posted: calls that another thread has left for the next turn, see loop.c
  * @loading: the stream that the state machine is loading, or NULL.  It ends at @loading_index
  * @error: final
- * @buffer: RKO_BUFFER bytes, for entries that are packed and snapshots that are verified
+ * @buffer: RKO_BUFFER bytes, for entries that are packed or compared, and snapshots
  * @spare: a stack of ended requests, for reuse
  * @result_stream: apply writes to it, and so to @result
  * @replay_end: the last index of the log at the start; 0 after raftko_resume() or the first commit
@@ -437,6 +441,7 @@ void rko_propose_poll_decided(struct raftko *r);
 void rko_propose_unrecorded(struct raftko *r, uint64_t serial);
 bool rko_propose_applied(struct raftko *r, const struct rko_applied *a, const char *result);
 void rko_propose_snapshot_loaded(struct raftko *r);
+bool rko_propose_is_new(const struct rko_request *q);
 void rko_propose_refused(struct raftko *r, int error);
 bool rko_propose_has_leader(struct raftko *r);
 void rko_propose_turn(struct raftko *r);

@@ -186,7 +186,7 @@ int rko_start(struct raftko *r)
 }
 
 /*
- * Give an inherited client its own event loop.  It keeps the device, which a client never reads.
+ * Give an inherited client its own event loop.  It keeps the device, and shares its cursor.
  * The parent's requests are not freed, because another thread may have been changing them.
  */
 void rko_renew_client(struct raftko *r)

@@ -27,6 +27,12 @@ static uint64_t last_serial(struct raftko *r)
 	return q ? q->serial : 0;
 }
 
+/* For a replica's command that is queued or got no record: was it certainly never applied? */
+bool rko_propose_is_new(const struct rko_request *q)
+{
+	return q->options.flags & RKO_FIRST_ATTEMPT && (q->stage == RKO_QUEUED || !q->maybe_hidden);
+}
+
 /* Answer a retry with the original result, whichever node proposed the original. */
 static bool answer_retry(struct raftko *r, struct rko_request *q)
 {
@@ -34,8 +40,8 @@ static bool answer_retry(struct raftko *r, struct rko_request *q)
 
 	if (!kept || kept->number != q->options.number)
 		return false;
-	if (q->options.flags & RAFTKO_SAME_COMMAND && kept->digest &&
-	    kept->digest != rko_session_digest(q->data, q->len))
+	if (rko_propose_is_new(q) || (q->options.flags & RAFTKO_SAME_COMMAND && kept->digest &&
+				      kept->digest != rko_session_digest(q->data, q->len)))
 		rko_request_end(r, q, (struct raftko_reply){ RAFTKO_NOT_DONE, -EEXIST });
 	else
 		rko_request_end(r, q, (struct raftko_reply){

@@ -214,7 +214,7 @@ struct raftko_request {
 
 #define RAFTKO_LEASE		0x1	/* a barrier may rely on the leader's lease */
 #define RAFTKO_NO_RESULT	0x2	/* a client does not wait for the state machine */
-#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this replica applied other bytes as @number */
+#define RAFTKO_SAME_COMMAND	0x8	/* -EEXIST if this node knows of other bytes as @number */
 
 /* These three never wait.  Commands are copied, and keep their order. */
 int raftko_propose(struct raftko *r, const void *data, size_t len, const struct raftko_request *q);

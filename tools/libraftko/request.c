@@ -8,6 +8,8 @@
 #define EXPIRE_EVERY_MS		10		/* limits the scans of all requests */
 #define LOG_RESERVE		(64 << 10)	/* bytes of a log that commands never get */
 #define SPARE_BYTES		(256 << 10)	/* of ended requests that are kept for reuse */
+#define KNOWN_FLAGS		(RAFTKO_LEASE | RAFTKO_NO_RESULT | RAFTKO_SAME_COMMAND | \
+				 RKO_FIRST_ATTEMPT | RKO_INDEX_ONLY)
 
 /* Sizes are rounded, so that a request can be reused for a command of a similar length. */
 static size_t request_size(size_t len)
@@ -68,7 +70,7 @@ inline int rko_request_options(struct raftko *r, struct raftko_request *to,
 	/* Without a session, the history is a field that the library would ignore. */
 	if (!error && to->history && !to->session)
 		error = -E2BIG;
-	if (error || to->flags & ~(uint64_t)(RAFTKO_LEASE | RAFTKO_NO_RESULT | RAFTKO_SAME_COMMAND))
+	if (error || to->flags & ~(uint64_t)KNOWN_FLAGS)
 		return rko_refuse(r, error ?: -EINVAL,
 				  "struct raftko_request has a wrong size, or an unknown field or flag");
 	if (!to->session != !to->number)

@@ -104,6 +104,12 @@ static int propose_batch(struct rko_test_replica *t, const struct raft_ioc_propo
 static int find_original(const struct rko_test_group *g, struct raft_ioc_propose *call)
 {
 	call->result_state = RAFT_RESULT_NONE;
+	for (call->index = g->last; call->index; call->index--) {
+		const struct rko_test_entry *entry = g->entries[call->index];
+
+		if (entry->record.len && entry->session.client == call->client)
+			break;
+	}
 	for (int i = 0; i < RAFT_SESSIONS_MAX; i++)
 		if (g->sessions[i].id == call->client &&
 		    g->sessions[i].number == call->client_serial)
@@ -153,8 +159,20 @@ static bool is_decided(const struct rko_test_replica *t, const struct raft_ioc_w
 	return wait->value <= t->node->decided && visible(t) == t->node->applied;
 }
 
-static int call_locked(struct rko_test_replica *t, unsigned long request, void *arg)
+/* The commands of a deaf node must be committed, so it hears the barrier that prepares one. */
+static bool prepares_command(const struct raftko *r, const struct raft_ioc_read *call)
 {
+	const struct rko_request *q;
+
+	TAILQ_FOREACH(q, &r->requests[RKO_BARRIER_ASKED], link)
+		if (!(q->options.flags & RKO_INDEX_ONLY))
+			return false;
+	return !call->flags && r->test->node->leader;
+}
+
+static int call_locked(struct raftko *r, unsigned long request, void *arg)
+{
+	struct rko_test_replica *t = r->test;
 	bool has_quorum = t->node->leader && rko_test_is_connected(t->node);
 	union rko_ioctl *job = arg;
 
@@ -169,7 +187,7 @@ static int call_locked(struct rko_test_replica *t, unsigned long request, void *
 		return is_decided(t, arg) ? 0 : -ETIMEDOUT;
 	case RAFT_IOC_READ:
 		job->read.index = t->group->last;
-		return has_quorum ? 0 : -EINPROGRESS;
+		return has_quorum || prepares_command(r, arg) ? 0 : -EINPROGRESS;
 	case RAFT_IOC_SESSION:
 		return has_quorum ? open_session(t, arg) : -EINPROGRESS;
 	case RAFT_IOC_SNAPSHOT:
@@ -188,7 +206,7 @@ static int test_call(struct raftko *r, unsigned long request, void *arg)
 	int error;
 
 	rko_test_lock(r->test->group);
-	error = call_locked(r->test, request, arg);
+	error = call_locked(r, request, arg);
 	pthread_mutex_unlock(&r->test->group->lock);
 	return error;
 }

@@ -59,6 +59,32 @@ t_library_workers() {
 }
 t "library: forked clients work, their barriers wait for the replica, and a resumed replica answers a retry" t_library_workers 1
 
+t_library_receipts() {
+	cluster demo 1
+	server 1 <<-'END'
+		import receipts
+		receipts.check(receipts.OnModule, range(4))
+		def store(data):
+		    disk.append(data)
+		    if len(disk) == 1: client.propose(b"take", session=session.id, number=1)
+		disk, ledger = [], receipts.Ledger()
+		with warnings(), raftko.BlockingNode() as client:
+		    with raftko.BlockingNode(ledger, "ledger", threaded=True):
+		        client.propose(b"start")
+		        session = raftko.BlockingSession(client, store=store)
+		        session.propose(b"take")
+		        assert ledger.lines[-3:] == ["start", "take", "take"], "a rival with equal bytes"
+		        assert session.propose(b"\xbbrkpack\x01") == session.retry()
+		        with raises(raftko.Unknown, "another command"):
+		            raftko.BlockingSession(client, id=session.id, number=1).propose(b"other")
+		    # A resumed session commits its command although the replica is down.
+		    client.propose(b"unapplied", result=False)
+		    session = raftko.BlockingSession(client, resume=disk[-1])
+		    with raises(raftko.NoResult, "timed out"): session.propose(b"late", timeout=1)
+	END
+}
+t "library: with lost and shared stores, a client and a replica get only their own results" t_library_receipts 1
+
 t_library_stuck_save() {
 	local program=("$RAFT_TOOLS/example-total")
 	cluster demo 3 -s 1M

@@ -19,6 +19,7 @@ from . import _native as native
 from ._checks import check_machine, has_commit, require_finished
 from ._fork import watch_forks
 from ._native import lib, libc
+from ._reservation import reservations
 from ._save import Save
 from ._streams import Reader
 from ._testing import TestNode
@@ -53,6 +54,7 @@ class Request(NamedTuple):
     session: int = 0
     number: int = 0
     history: int = 0
+    floor: int = 0  # an answer up to this index belongs to an older command with the same number
 
 
 Outcome = Union[Reply, Exception]
@@ -138,7 +140,7 @@ class Handle:
         self._saving: Save | None = None
         self._saving_at = 0
         self._command: Any = None
-        self._waiting: dict[int, Callable[[Outcome], object]] = {}
+        self._waiting: dict[int, tuple[Callable[[Outcome], object], int]] = {}
         self._keys = itertools.count(1)
         self._done = native.Done(self._guard(self._answer))
         self._machine = None if machine is None else byref(native.Machine(
@@ -195,6 +197,12 @@ class Handle:
         with self._pointer_lock:
             lib.raftko_position(self._handle(), position)
         return Position(*position)
+
+    def _known_committed(self) -> int:
+        """Any command that is proposed from now on gets a higher index than this."""
+        status = native.Status(sizeof(native.Status))
+        self._query(lib.raftko_status, byref(status), kind=NotDone)
+        return int(max(status.applied, status.snapshot))
 
     def _query(self, function: Any, *args: object, kind: type[OSError] = OSError) -> int:
         with self._pointer_lock:
@@ -265,6 +273,7 @@ class Handle:
         with self._pointer_lock:
             lib.raftko_close(self._pointer)
             self._pointer = c_void_p()
+        reservations.release_idle()
         if self._failure:
             raise self._failure
 
@@ -327,8 +336,13 @@ class Handle:
         request = native.Request(sizeof(native.Request), self._done, key,
                                  int(min(max(r.timeout * 1000, 1), 2**32 - 1)),
                                  r.session, r.number, r.flags, r.history)
-        self._check(r.function(self._handle(), *data, byref(request)), NotDone)
-        self._waiting[key] = done
+        error = r.function(self._handle(), *data, byref(request))
+        if error == -errno.EINVAL:
+            # pip may have installed this package beside an older library, which lacks these flags.
+            request.flags &= ~(native.FIRST_ATTEMPT | native.INDEX_ONLY)
+            error = r.function(self._handle(), *data, byref(request))
+        self._check(error, NotDone)
+        self._waiting[key] = done, r.floor
 
     def _request_snapshot(self) -> int:
         """Returns the index that the snapshot will reach."""
@@ -428,8 +442,11 @@ class Handle:
         log.warning("%s", text)
 
     def _answer(self, key: int, pointer: Any) -> None:
-        done, reply = self._waiting.pop(key, None), pointer[0]
-        if not done:  # _submit() was interrupted
+        if key not in self._waiting:  # _submit() was interrupted
+            return
+        (done, floor), reply = self._waiting.pop(key), pointer[0]
+        if floor and 0 < reply.index <= floor:
+            done(NotDone(errno.EEXIST, REASONS[errno.EEXIST]))
             return
         if reply.outcome == native.DONE:
             done(Reply(reply.index, string_at(reply.result, reply.len)))

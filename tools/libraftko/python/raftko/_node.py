@@ -14,10 +14,10 @@ import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator
 from types import FrameType
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
 from ._handle import Handle, Outcome, Reply, Request, as_bytes, log
-from ._native import LEASE, NO_RESULT, SAME_COMMAND, lib
+from ._native import FIRST_ATTEMPT, LEASE, NO_RESULT, SAME_COMMAND, lib
 from ._thread import NodeThread
 from ._types import Machine, NotDone
 
@@ -28,15 +28,23 @@ POLL = 0.01
 STEP_DOWN = 5  # seconds for an async on_leader that is told of a failure
 
 
+class Attempt(NamedTuple):
+    """A stored session passes this as same_command, for the stricter checks in _session.py."""
+
+    is_first: bool
+    floor: int
+
+
 def _proposal(command: bytes, session: int, number: int, history: int, timeout: float,
-              result: bool, same_command: bool) -> Request:
+              result: bool, same_command: bool | Attempt) -> Request:
     if not (0 <= session < 2**64 and 0 <= number < 2**64 and 0 <= history < 2**64):
         raise ValueError("session, number and history are unsigned 64-bit numbers")
     if history and not session:
         raise ValueError("history needs a session")
-    flags = (0 if result else NO_RESULT) | same_command * SAME_COMMAND
+    is_first, floor = same_command if isinstance(same_command, Attempt) else (False, 0)
+    flags = (not result) * NO_RESULT | bool(same_command) * SAME_COMMAND | is_first * FIRST_ATTEMPT
     return Request(lib.raftko_propose, timeout, flags, as_bytes(command, "a command"), session,
-                   number, history)
+                   number, history, floor)
 
 
 class Node(Handle):
@@ -72,7 +80,7 @@ class Node(Handle):
 
         The command of a cancelled task may still be applied.  With result=False, a client does
         not wait for the node's state machine.  With history, a session of another history() is
-        refused.  With same_command, so is a number under which this replica applied other bytes."""
+        refused.  With same_command, so is a number under which this node knows other bytes."""
         request = _proposal(command, session, number, history, timeout, result, same_command)
         return (await self._request(request)).result
 

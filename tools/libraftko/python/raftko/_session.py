@@ -1,5 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
-"""Sessions that number their commands, and retry them until they are applied exactly once."""
+"""Sessions that number their commands, and retry them until they are applied exactly once.
+
+The kernel takes any command with a used number for a retry, and answers with the old result.  The
+next number of a stored session may be used, because the stored bytes can be stale or shared.  The
+library refuses such an answer to a first attempt, or to other bytes.  That cannot cover a retry, or
+an entry in a snapshot.  So each command also has a floor: an index that was committed before the
+command was first sent.  An answer at or below the floor belongs to another command."""
 
 from __future__ import annotations
 
@@ -7,7 +13,6 @@ import asyncio
 import contextlib
 import errno
 import functools
-import socket
 import struct
 import threading
 import time
@@ -18,8 +23,10 @@ from typing import Any, Generic, TypeVar
 
 from ._checks import require_finished
 from ._fork import Claim, watch_forks
-from ._handle import Handle, as_bytes, log
-from ._node import BlockingNode, Node
+from ._handle import Handle, Request, as_bytes, log
+from ._native import INDEX_ONLY, lib
+from ._node import Attempt, BlockingNode, Node
+from ._reservation import reservations
 from ._types import NoResult, NotDone, Unknown
 
 AnyNode = TypeVar("AnyNode", bound=Handle)
@@ -27,7 +34,9 @@ PAUSE = 0.02
 PERMANENT = errno.EMSGSIZE, errno.EINVAL, errno.EOPNOTSUPP, errno.EBUSY, errno.ECHILD
 CLOSED = errno.EKEYEXPIRED, errno.ESTALE, errno.EEXIST
 # A stored format: version, history, id and number.  The command and a CRC-32 of it all follow.
-STORED = struct.Struct("<B3Q")
+# Version 2 adds the floor.  It is in use only while the number of a resumed session is unproven.
+STORED = {1: struct.Struct("<B3Q"), 2: struct.Struct("<B4Q")}
+SHARED = "another caller uses the stored session %d: give each caller its own store"
 
 
 def _checksum(data: bytes) -> bytes:
@@ -41,27 +50,11 @@ def _caller() -> object:
     return threading.current_thread()
 
 
-class Reservation:
-    """Marks a stored session as in use on this node, until this object or its process ends.
-
-    Two callers with one session would use the same numbers, and get each other's results.  The
-    lock is an abstract socket address, because the library does not know the caller's file."""
-
-    def __init__(self, history: int, id: int) -> None:
-        self.refused = False
-        try:
-            lock = socket.socket(socket.AF_UNIX)
-            weakref.finalize(self, lock.close)
-            lock.bind(f"\0raftko-session-{history}-{id}")
-        except OSError as error:
-            # A sandbox may forbid sockets, which must not keep a session from working.
-            self.refused = error.errno == errno.EADDRINUSE
-
-
 class Proposal:
-    def __init__(self, command: bytes, undecided: int = 0) -> None:
+    def __init__(self, command: bytes, undecided: int = 0, floor: int | None = None) -> None:
         self.command = as_bytes(command, "a command")
         self.undecided = undecided  # attempts that may have been applied
+        self.floor = floor
         self.answered = False
         self.lost = ""  # why a retry is impossible
 
@@ -76,7 +69,8 @@ class BaseSession(Generic[AnyNode]):
         To survive a crash, pass store.  It gets some bytes before each command is sent, and must
         replace the previous ones durably.  After the restart, pass the last bytes as resume.  If
         the attribute command is then set, retry() completes that command and returns its result.
-        Each caller needs its own bytes: if they are in use, new commands get a new session.
+        Each caller needs its own bytes: if they are stale or in use, new commands get a new
+        session.  retry() raises RuntimeError while another caller on this node uses them.
 
         id and history continue a session from node.session(); its next command is number + 1.
         Without history, the id may name the session of another caller after a restore."""
@@ -87,7 +81,10 @@ class BaseSession(Generic[AnyNode]):
         # A forked child opens its own session, unless the program has tied this one to a record.
         self._claim = Claim() if id or store or resume else None
         self._current: Proposal | None = None
-        self._reservation: Reservation | None = None
+        self._resumed: Proposal | None = None
+        # With id, the program owns the numbers, and may repeat a command on purpose.
+        self._guarded = not id and bool(store or resume)
+        self._unproven = False  # no new command has been answered since resume
         self._reset_callers()
         if resume is not None:
             self._resume(resume)
@@ -101,22 +98,35 @@ class BaseSession(Generic[AnyNode]):
     def _resume(self, stored: bytes) -> None:
         if self.id or self.number or self.history:
             raise ValueError("resume excludes id, number and history")
-        if len(stored) < STORED.size + 4 or stored[0] != 1 or stored[-4:] != _checksum(stored[:-4]):
+        head = STORED.get(stored[0]) if stored else None
+        if not head or len(stored) < head.size + 4 or stored[-4:] != _checksum(stored[:-4]):
             raise ValueError("resume is damaged: it must be the bytes that store has received")
-        _, self.history, self.id, self.number = STORED.unpack_from(stored)
-        if command := stored[STORED.size:-4]:
-            self._current = Proposal(command, undecided=1)
-        if self.id:
-            self._reservation = Reservation(self.history, self.id)
+        _, self.history, self.id, self.number, *floor = head.unpack_from(stored)
+        if command := stored[head.size:-4]:
+            self._current = Proposal(command, undecided=1, floor=floor[0] if floor else 0)
+        self._resumed, self._unproven = self._current, bool(self.id)
+
+    def _is_running(self) -> bool:
+        return any(node.running for node in self.nodes)
+
+    def _reserve(self) -> bool:
+        return not (self._guarded and self.id) or reservations.reserve(self, self.history, self.id)
 
     def _opened(self, id: int, history: int) -> None:
         self.id, self.history = id, history
-        self._reservation = Reservation(history, id) if self._store else None
+        self._reserve()
 
-    def _record(self, command: bytes) -> None:
+    def _abandon(self, p: Proposal) -> None:
+        """The next attempt opens a new session."""
+        reservations.release(self, self.history, self.id)
+        self.id, self.history, self._unproven, p.floor = 0, 0, False, None
+
+    def _record(self, command: bytes, floor: int | None = None) -> None:
         if not self._store:
             return
-        data = STORED.pack(1, self.history, self.id, self.number) + command
+        fields = self.history, self.id, self.number
+        data = STORED[2].pack(2, *fields, floor) if floor else STORED[1].pack(1, *fields)
+        data += command
         data += _checksum(data)
         if data != self._stored:
             require_finished(self._store(data), "store()")
@@ -159,11 +169,13 @@ class BaseSession(Generic[AnyNode]):
             p.lost = p.lost or "the session has moved on to a later command"
         if p.lost:
             raise RuntimeError(f"the command may be applied, but cannot be retried: {p.lost}")
+        if not self._reserve():
+            if p.undecided:
+                raise RuntimeError(f"the command cannot be retried here, as {SHARED % self.id}")
+            log.warning("opening a new session, as " + SHARED, self.id)
+            self._abandon(p)
         if p is not self._current:
-            if self._reservation and self._reservation.refused:
-                log.warning("another caller uses the stored session %d, so this one opens a new "
-                            "session: give each caller its own store", self.id)
-                self.id, self.history, self._reservation = 0, 0, None
+            p.floor = None
             self._current = p
             self.number += 1
             p.undecided = self._inherited
@@ -172,18 +184,35 @@ class BaseSession(Generic[AnyNode]):
     def _timeout(self, deadline: float) -> float:
         return min(self._retry_after, deadline - time.monotonic())
 
+    def _barrier(self, deadline: float) -> Request:
+        """Its index is the floor after resume, when this node may still lack earlier commands."""
+        return Request(lib.raftko_barrier, self._timeout(deadline), INDEX_ONLY)
+
     def _send(self, p: Proposal, deadline: float) -> dict[str, Any]:
         """Returns the options for the node's propose()."""
-        self._record(p.command)
+        if p.floor is None:
+            p.floor = self.nodes[0]._known_committed() if self._guarded else 0
+        self._record(p.command, p.floor if self._unproven and not p.answered else None)
+        same_command = Attempt(not p.undecided, p.floor) if self._guarded else bool(self._claim)
         p.undecided += 1
-        # A number from the program's own record may be stale.
         return dict(session=self.id, number=self.number, history=self.history,
-                    timeout=self._timeout(deadline), same_command=bool(self._claim))
+                    timeout=self._timeout(deadline), same_command=same_command)
+
+    def _answered(self, p: Proposal, result: bytes) -> bytes:
+        p.answered = True
+        if self._unproven:
+            self._unproven = p is self._resumed
+            # Return to version 1, which older packages read.  A failure must not cost the result.
+            try:
+                self._record(p.command)
+            except Exception:
+                log.exception("store has failed after a command was applied")
+        return result
 
     def _failed(self, p: Proposal, error: NotDone | Unknown | NoResult, sent: bool,
                 deadline: float) -> None:
         """Returns if the command is to be retried."""
-        final = time.monotonic() + PAUSE >= deadline or not any(n.running for n in self.nodes)
+        final = time.monotonic() + PAUSE >= deadline or not self._is_running()
         if isinstance(error, NoResult):
             if final or error.errno != errno.ETIMEDOUT:
                 raise self._retriable(p, error)
@@ -191,8 +220,11 @@ class BaseSession(Generic[AnyNode]):
         if sent and isinstance(error, NotDone):
             p.undecided -= 1
         if error.errno in CLOSED and self.nodes[0].running:
+            if error.errno == errno.EEXIST and self._guarded:
+                log.warning("another command has number %d of the stored session %d: store must be "
+                            "durable, and each caller needs its own store", self.number, self.id)
+            self._abandon(p)
             # A new session cannot recognize a command that the old one has applied.
-            self.id = self.history = 0
             if p.undecided:
                 p.lost, final = str(error.strerror), True
         if final or error.errno in PERMANENT:
@@ -263,9 +295,10 @@ class Session(BaseSession[Node]):
                 if not self.id:
                     opened = await node.session(timeout=self._timeout(deadline))
                     self._opened(opened, node.history())
+                if self._unproven and p.floor is None:
+                    p.floor = (await node._request(self._barrier(deadline))).log_index
                 options = self._send(p, deadline)
-                result, p.answered = await node.propose(p.command, **options), True
-                return result
+                return self._answered(p, await node.propose(p.command, **options))
             except (NotDone, Unknown, NoResult) as error:
                 self._failed(p, error, bool(options), deadline)
             await asyncio.sleep(PAUSE)
@@ -304,9 +337,10 @@ class BlockingSession(BaseSession[BlockingNode]):
                 if not self.id:
                     opened = node.session(timeout=self._timeout(deadline))
                     self._opened(opened, node.history())
+                if self._unproven and p.floor is None:
+                    p.floor = node._request(self._barrier(deadline)).log_index
                 options = self._send(p, deadline)
-                result, p.answered = node.propose(p.command, **options), True
-                return result
+                return self._answered(p, node.propose(p.command, **options))
             except (NotDone, Unknown, NoResult) as error:
                 self._failed(p, error, bool(options), deadline)
             time.sleep(PAUSE)
