@@ -10,11 +10,14 @@ import os
 import sqlite3
 import sys
 import threading
+import time
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 import raftko
-from harness import begin_snapshot, blocking, main, raises, total_with, warnings, ways_to_save
+from harness import (begin_snapshot, blocking, in_child, main, raises, total_with, warnings,
+                     ways_to_save)
 from total import Total
 
 
@@ -57,10 +60,10 @@ async def test_unfinished_work_is_refused():
     slips += [lambda *_, f=f: f for f in (coroutine, generator, Future, lambda: generator)]
     slips += [started, forgotten]
     try:
-        for save, in_child in [(slip, False) for slip in slips] + [(slips[0], True)]:
+        for save, forked in [(slip, False) for slip in slips] + [(slips[0], True)]:
             group = raftko.TestGroup(1)
             with raises(OSError, "must finish its work"):
-                with blocking(group, 1, total_with(save=save), save_in_child=in_child) as node:
+                with blocking(group, 1, total_with(save=save), save_in_child=forked) as node:
                     node.propose(b"5")
                     node.snapshot()
             assert total_after_restart(group) == 5
@@ -152,6 +155,41 @@ def test_a_save_that_lacks_space_is_retried():
                 assert node.run(30, until=lambda: node.status().snapshot)
                 Path("room").unlink()
         assert total_after_restart(group) == 6
+
+
+@mock.patch("raftko._watchdog.PATIENCE", 0.2)
+def test_a_child_that_hangs_is_killed_and_retried():
+    def save(self, out):
+        with lock:
+            Total.save(self, out)
+
+    group, lock = raftko.TestGroup(1), threading.Lock()
+    with warnings() as seen, blocking(group, 1, total_with(save=save), save_in_child=True) as node:
+        node.propose(b"5")
+        with lock:
+            begin_snapshot(node)
+        assert node.run(30, until=lambda: node.status().snapshot)
+    assert len(seen) == 1 and "must take no lock" in seen[0] and total_after_restart(group) == 5
+
+
+@mock.patch("raftko._watchdog.PATIENCE", 0.2)
+def test_a_slow_child_is_left_alone():
+    def compute():
+        deadline = time.monotonic() + 0.4
+        while time.monotonic() < deadline:
+            pass
+
+    def save(self, out):
+        compute()
+        in_child(compute)
+        for _ in range(40):
+            time.sleep(0.01)
+            out.write(b"0")
+        Total.save(self, out)
+
+    with warnings() as seen:
+        group = save_five(machine=total_with(save=save), save_in_child=True)
+    assert not seen and total_after_restart(group) == 5
 
 
 main(globals())

@@ -24,6 +24,7 @@ from ._save import Save
 from ._streams import Reader
 from ._testing import TestNode
 from ._types import Command, Machine, Member, NoResult, NotDone, Position, Status, Unknown
+from ._watchdog import Watchdog
 
 STATE, TWIN = 1, 2  # the values of the C callbacks' state pointer
 REASONS = {
@@ -139,6 +140,7 @@ class Handle:
         self._cause: BaseException | None = None
         self._saving: Save | None = None
         self._saving_at = 0
+        self._watchdog = Watchdog()
         self._command: Any = None
         self._waiting: dict[int, tuple[Callable[[Outcome], object], int]] = {}
         self._keys = itertools.count(1)
@@ -404,7 +406,7 @@ class Handle:
         # A fork freezes the memory, but not the disk.
         if self._on_disk:
             lib.raftko_set_flags(self._pointer, c_uint64(self._flags | native.SAVE_PAUSES))
-        return self._saving.in_child(self._on_disk)
+        return self._saving.in_child(self._on_disk, self._watchdog)
 
     def _load(self, state: int, stream: int) -> None:
         self._position_taken = False
@@ -435,10 +437,10 @@ class Handle:
         if self._saving and self._saving.exception:
             raise self._saving.exception
         text = os.fsdecode(message)
-        # The library would name snapshot_dir, but another disk may be the full one.
-        if self._saving and self._saving.shortage and text.startswith("cannot write a snapshot"):
-            text = f"save() lacks space: {self._saving.shortage}; retrying"
-            self._saving.shortage = ""
+        # The library would name snapshot_dir, but the cause lies elsewhere.
+        if self._saving and self._saving.problem and text.startswith("cannot write a snapshot"):
+            text = f"{self._saving.problem}; retrying"
+            self._saving.problem = ""
         log.warning("%s", text)
 
     def _answer(self, key: int, pointer: Any) -> None:

@@ -22,6 +22,7 @@ from ._checks import require_finished, require_no_writer
 from ._native import SAVE_LATER, libc
 from ._streams import ChildWriter, Writer
 from ._types import Machine
+from ._watchdog import Watchdog
 
 HOLD = 0.25  # seconds that a twin test waits for a command to apply during a save
 
@@ -80,14 +81,14 @@ def _lacks_space(error: BaseException) -> bool:
 
 
 class Save:
-    """One snapshot.  The library retries an error of the stream, and a lack of space, which
-    shortage then describes.  Any other exception is fatal.
+    """One snapshot.  The library retries an error of the stream, and any failure that the
+    attribute problem describes.  Any other exception is fatal.
 
     After SAVE_LATER, a thread calls saved(errno), and may have set exception before."""
 
     def __init__(self, machine: Machine, stream: int, saved: Callable[[int], object]) -> None:
         self.exception: BaseException | None = None
-        self.shortage = ""
+        self.problem = ""
         self._machine, self._stream, self._saved = machine, stream, saved
         self._raw = Writer(stream)
         self._function: Callable[[], object] | None = None
@@ -105,7 +106,7 @@ class Save:
         self._attempt(self._begin)
         return self._start(later) if self._function else -self._finish()
 
-    def in_child(self, paused: bool) -> int:
+    def in_child(self, paused: bool, watchdog: Watchdog) -> int:
         # The exit status is lost if the program ignores SIGCHLD, or reaps all its children.
         verdict = mmap.mmap(-1, mmap.PAGESIZE)
         try:
@@ -114,7 +115,7 @@ class Save:
             return -(error.errno or errno.EAGAIN)
         if not self._child:
             self._run_child(verdict, paused)
-        return self._start(lambda: self._reap(verdict))
+        return self._start(lambda: self._reap(verdict, watchdog))
 
     def release(self) -> None:
         self._released.set()
@@ -133,7 +134,7 @@ class Save:
             step()
         except BaseException as error:
             if isinstance(error, Exception) and not self._raw.error and _lacks_space(error):
-                self._raw.error, self.shortage = errno.ENOSPC, f"{error!a}"
+                self._raw.error, self.problem = errno.ENOSPC, f"save() lacks space: {error!a}"
             if not (isinstance(error, Exception) and self._raw.error):
                 # The traceback keeps the buffer alive for longer than the descriptor is valid.
                 self._raw.close()
@@ -190,7 +191,7 @@ class Save:
             _disarm_descriptors(libc.fileno(self._stream), paused)
             self._raw = ChildWriter(self._stream)
             self._attempt(self._begin)
-            text = f"{self._finish()} {self.shortage}"
+            text = f"{self._finish()} {self.problem}"
         except Exception as error:
             text = f"save() raised {error!a} in its child"
             traceback.print_exc()
@@ -199,12 +200,11 @@ class Save:
                 verdict.write(text.encode()[:len(verdict)])
             os._exit(0)
 
-    def _reap(self, verdict: mmap.mmap) -> int:
-        with contextlib.suppress(ChildProcessError):
-            os.waitpid(self._child, 0)
+    def _reap(self, verdict: mmap.mmap, watchdog: Watchdog) -> int:
+        killed = watchdog.wait(self._child)
         self._child = 0
-        text = verdict.read().rstrip(b"\0").decode() or str(errno.EINTR)
+        text = verdict.read().rstrip(b"\0").decode() or f"{errno.EINTR} {killed}"
         if not text[0].isdigit():
             raise RuntimeError(text)
-        error, _, self.shortage = text.partition(" ")
+        error, _, self.problem = text.partition(" ")
         return int(error)
