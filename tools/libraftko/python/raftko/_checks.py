@@ -47,7 +47,7 @@ def require_finished(result: object, origin: str) -> None:
 
 def require_no_writer(out: object) -> None:
     """For an empty stream, which save() may have handed to a task or thread without waiting."""
-    code = types.CellType, types.CoroutineType, types.BuiltinMethodType, tuple  # of arguments
+    code = types.CellType, types.CoroutineType, tuple  # of arguments
     gc.collect()
     if any(isinstance(holder, code) for holder in gc.get_referrers(out)):
         raise TypeError(f"save() must finish its work, but left its stream to other code; {ADVICE}")

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, Union
 from . import _native as native
 from ._checks import check_machine, has_commit, require_finished
 from ._fork import watch_forks
+from ._late import Experience
 from ._native import lib, libc
 from ._reservation import reservations
 from ._save import Save
@@ -140,7 +141,7 @@ class Handle:
         self._cause: BaseException | None = None
         self._saving: Save | None = None
         self._saving_at = 0
-        self._watchdog = Watchdog()
+        self._watchdog, self._experience = Watchdog(), Experience()
         self._command: Any = None
         self._waiting: dict[int, tuple[Callable[[Outcome], object], int]] = {}
         self._keys = itertools.count(1)
@@ -400,9 +401,10 @@ class Handle:
             self._call_commit(state, self._position())
         self._saving_at = self._position().applied
         self._saving = Save(self._states[state], stream,
-                            lambda error: lib.raftko_saved(self._pointer, -error))
+                            lambda error: lib.raftko_saved(self._pointer, -error),
+                            self._experience, has_twin=TWIN in self._states)
         if not self._save_in_child:
-            return self._saving.in_process(hold=TWIN in self._states)
+            return self._saving.in_process()
         # A fork freezes the memory, but not the disk.
         if self._on_disk:
             lib.raftko_set_flags(self._pointer, c_uint64(self._flags | native.SAVE_PAUSES))

@@ -6,19 +6,17 @@ from __future__ import annotations
 import contextlib
 import errno
 import fcntl
-import gc
-import io
 import mmap
 import os
 import signal
 import stat
-import sys
 import threading
 import traceback
 from collections.abc import Callable
 from typing import NoReturn
 
-from ._checks import require_finished, require_no_writer
+from ._checks import require_finished
+from ._late import UNFINISHED, Experience, Output
 from ._native import SAVE_LATER, libc
 from ._streams import ChildWriter, Writer
 from ._types import Machine
@@ -53,26 +51,6 @@ def _disarm_descriptors(keep: int, readable: bool) -> None:
             os.close(substitute)
 
 
-def _close_wrappers(stream: object, inner: frozenset[int] = frozenset()) -> set[int]:
-    """Closes the open streams that write to this one, such as a TextIOWrapper, outermost first.
-
-    inner has the ids of the streams that this one writes to.  Returns those that own it in turn:
-    a GzipFile has such a buffer, and must close it itself."""
-    holders = gc.get_referrers(stream)
-    # A class that is written in Python may refer to the stream through its __dict__.
-    if attributes := [holder for holder in holders if isinstance(holder, dict)]:
-        holders += gc.get_referrers(*attributes)
-    inner |= {id(stream)}
-    owners = set(map(id, holders)) & inner
-    for holder in holders:
-        if isinstance(holder, io.IOBase) and id(holder) not in inner and not holder.closed:
-            if found := _close_wrappers(holder, inner):
-                owners |= found
-            else:
-                holder.close()
-    return owners - {id(stream)}
-
-
 def _lacks_space(error: BaseException) -> bool:
     """Databases have exceptions of their own, so the text counts as well.  SQLite's is the last."""
     texts = os.strerror(errno.ENOSPC), os.strerror(errno.EDQUOT), "database or disk is full"
@@ -86,7 +64,9 @@ class Save:
 
     After SAVE_LATER, a thread calls saved(errno), and may have set exception before."""
 
-    def __init__(self, machine: Machine, stream: int, saved: Callable[[int], object]) -> None:
+    def __init__(self, machine: Machine, stream: int, saved: Callable[[int], object],
+                 experience: Experience, has_twin: bool) -> None:
+        self._experience, self._has_twin = experience, has_twin
         self.exception: BaseException | None = None
         self.problem = ""
         self._machine, self._stream, self._saved = machine, stream, saved
@@ -97,14 +77,17 @@ class Save:
         self._thread: threading.Thread | None = None
         self._child = 0
 
-    def in_process(self, hold: bool) -> int:
-        """With hold, the function that save() returns waits for release(), but only briefly."""
+    def in_process(self) -> int:
+        """With a twin, the function that save() returns waits for release(), but only briefly."""
         def later() -> int:
-            self._released.wait(HOLD * hold)
+            self._released.wait(HOLD * self._has_twin)
             return self._finish()
 
         self._attempt(self._begin)
-        return self._start(later) if self._function else -self._finish()
+        if self._function:
+            return self._start(later)
+        self._write()
+        return self._start(self._outcome) if self._output.needs_watch else -self._outcome()
 
     def in_child(self, paused: bool, watchdog: Watchdog) -> int:
         # The exit status is lost if the program ignores SIGCHLD, or reaps all its children.
@@ -141,8 +124,9 @@ class Save:
                 raise
 
     def _begin(self) -> None:
-        self._out = io.BufferedWriter(self._raw)
-        result = self._machine.save(self._out)
+        self._output = Output(self._raw, self._machine, self._experience,
+                              in_child=isinstance(self._raw, ChildWriter))
+        result = self._machine.save(self._output.stream)
         if callable(result):
             self._function, self._had_function = result, True
         else:
@@ -154,19 +138,27 @@ class Save:
         if function:
             require_finished(function(), "the function from save()")
 
-    def _close(self) -> None:
-        # Searching the heap is slow, and needless unless the state machine still has the stream.
-        if sys.getrefcount(self._out) > 2 and not self._out.closed:
-            _close_wrappers(self._out)
-            if not (self._out.closed or self._had_function or self._out.seek(0, os.SEEK_END)):
-                require_no_writer(self._out)
-        self._out.close()
+    def _write(self) -> None:
+        self._attempt(self._call_function)
+        self._attempt(lambda: self._output.finish(self._had_function))
+
+    def _outcome(self) -> int:
+        try:
+            if self._raw.error:
+                self._raw.close()
+            # A twin test cannot retry, so a wrong guess must not count there.
+            elif self._output.needs_watch and not self._output.watch(not self._has_twin):
+                if self._has_twin:
+                    raise TypeError(UNFINISHED)
+                self.problem = UNFINISHED
+                return errno.EINPROGRESS
+            return self._raw.error
+        finally:
+            self._output.release()
 
     def _finish(self) -> int:
-        self._attempt(self._call_function)
-        self._attempt(self._close)
-        self._raw.close()
-        return self._raw.error
+        self._write()
+        return self._outcome()
 
     def _start(self, work: Callable[[], int]) -> int:
         def main() -> None:

@@ -1,14 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0 OR MIT
 """The streams of save() and load().  Offset 0 is the start of the state, after the header."""
 
+from __future__ import annotations
+
 import ctypes
 import errno
 import io
+import logging
 import os
-from typing import Any
+from collections.abc import Callable
+from typing import Any, NoReturn
 
 from ._fork import watch_forks
 from ._native import libc
+
+RIGHT_WAY = "to write in the background, save() must return a plain function that does all the work"
+TOO_LATE = f"a write came after the end of save(), so that snapshot is incomplete: {RIGHT_WAY}"
 
 
 class Stream(io.RawIOBase):
@@ -54,10 +61,24 @@ class Writer(Stream):
     """Remembers the first error, because save() may catch it."""
 
     error = 0
+    has_written = used_late = False
 
     def __init__(self, stream: int) -> None:
+        self._on_late: Callable[[], None] | None = None
         super().__init__(stream)
         watch_forks(self)
+
+    def seal(self, on_late: Callable[[], None]) -> None:
+        """The save has ended.  Unlike close(), this lets a late write be noticed."""
+        self._on_late = on_late
+
+    def refuse(self, *_: object) -> NoReturn:
+        if not self.used_late:
+            self.used_late = True
+            logging.getLogger("raftko").error(TOO_LATE)
+        if self._on_late:
+            self._on_late()
+        raise ValueError(TOO_LATE)
 
     def _forked(self) -> None:
         """The child's copies of the buffers must not reach the parent's snapshot."""
@@ -66,6 +87,8 @@ class Writer(Stream):
     def _descriptor(self) -> int:
         if self.error:
             raise OSError(self.error, os.strerror(self.error))
+        if self._on_late:
+            self.refuse()
         return self._fd
 
     def _move(self, offset: int, whence: int) -> int:
@@ -75,8 +98,9 @@ class Writer(Stream):
         return True
 
     def write(self, data: Any) -> int:
+        descriptor, self.has_written = self._descriptor(), True
         try:
-            return os.write(self._descriptor(), data)
+            return os.write(descriptor, data)
         except BaseException as error:
             # Also for KeyboardInterrupt, which the finalizer of a buffer would swallow.
             self.error = getattr(error, "errno", None) or errno.EIO
@@ -91,5 +115,5 @@ class Writer(Stream):
 class ChildWriter(Writer):
     def fileno(self) -> int:
         # Code that writes to the descriptor, as numpy does, takes tell() for the file's offset.
-        self._start = 0
+        self._start, self.has_written = 0, True
         return self._fd

@@ -1,0 +1,190 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0
+"""late_test.py - saves that leave their stream to a thread or task, and saves that only keep it."""
+
+import asyncio
+import codecs
+import contextlib
+import csv
+import gzip
+import io
+import multiprocessing.pool
+import pickle
+import queue
+import threading
+import time
+import types
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import raftko
+from harness import begin_snapshot, blocking, main, raises, total_with, warnings
+from total import Total
+
+short_grace = mock.patch("raftko._late.GRACE", 0.01)
+
+
+def with_header(rest):
+    def save(self, out):
+        out.write(b"0")
+        rest(self, out)
+    return total_with(save=save)
+
+
+def is_discarded(node, seen):
+    node.propose(b"5")
+    begin_snapshot(node)
+    assert node.run(30, until=lambda: "discarded" in str(seen) or node.status().snapshot)
+    return not node.status().snapshot and all("return a plain function" in text for text in seen)
+
+
+def total_after_snapshots(machine, **options):
+    with blocking(group := raftko.TestGroup(1), 1, machine, **options) as node:
+        for command in b"2", b"3":
+            node.propose(command)
+            node.snapshot(timeout=10)
+    with blocking(group, 1) as node:
+        return int(node.propose(b"0"))
+
+
+def test_a_stream_that_a_thread_has_is_discarded():
+    def write(out):
+        go.wait()
+        with contextlib.suppress(ValueError):
+            out.write(b"5")
+
+    def taken_from_a_list(_, out):
+        threading.Thread(target=lambda box: write(box.pop()), args=[[out]]).start()
+        time.sleep(0.05)
+
+    slips = (lambda _, out: pool.submit(write, out),
+             lambda _, out: pool.submit(write, out=out),
+             lambda _, out: pool.submit(lambda: write(out)),
+             lambda _, out: pool.submit(out.writelines, [b"5"]),
+             lambda _, out: pool.submit(csv.writer(io.TextIOWrapper(out)).writerow, [5]),
+             lambda _, out: pool.submit(write, gzip.GzipFile(fileobj=out, mode="w")),
+             lambda _, out: threading.Thread(target=write, args=[out]).start(),
+             taken_from_a_list)
+    for n, slip in enumerate(slips):
+        with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
+            stack.callback((go := threading.Event()).set)
+            pool.submit(go.wait)
+            with blocking(raftko.TestGroup(1), 1, with_header(slip)) as node:
+                assert is_discarded(node, seen), n
+                go.set()
+                pool.shutdown()
+                assert node.run(30, until=lambda: "incomplete" in str(seen)), n
+
+
+def test_the_function_and_the_child_of_a_save_are_checked_too():
+    def slip(_, out):
+        out.write(b"0")
+        pool.submit(lambda: go.wait() and out.closed)
+
+    for options in ({"machine": total_with(save=lambda *args: lambda: slip(*args))},
+                    {"machine": total_with(save=slip), "save_in_child": True}):
+        with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
+            stack.callback((go := threading.Event()).set)
+            pool.submit(go.wait)
+            with blocking(raftko.TestGroup(1), 1, **options) as node:
+                assert is_discarded(node, seen), options
+
+
+async def test_a_stream_that_a_task_has_is_discarded_and_the_save_retried():
+    async def write(out):
+        await asyncio.sleep(600)
+
+    def rest(self, out):
+        return Total.save(self, out) if tasks else tasks.append(asyncio.create_task(write(out)))
+
+    group, tasks = raftko.TestGroup(1), []
+    with warnings() as seen:
+        async with raftko.Node(with_header(rest), "total", group.node(1)) as node:
+            await node.propose(b"5")
+            await node.snapshot()
+    with blocking(group, 1) as node:
+        assert node.propose(b"0") == b"5\n" and len(seen) == 1 and "discarded" in seen[0]
+
+
+def test_a_late_write_through_the_state_machine_discards_the_snapshot_or_fails_the_twin():
+    def write(self):
+        while "write" not in vars(self.out):
+            time.sleep(0.01)
+        with contextlib.suppress(ValueError):
+            self.out.write(b"5")
+
+    def slip(self, out):
+        self.out = out
+        threading.Thread(target=write, args=[self]).start()
+
+    with warnings() as seen, blocking(raftko.TestGroup(1), 1, with_header(slip)) as node:
+        assert is_discarded(node, seen)
+    with warnings(), raises(OSError, "return a plain function"):
+        with raftko.BlockingNode(with_header(slip), "total", twin=Total()) as node:
+            for _ in range(5):
+                node.propose(b"1")
+
+
+def keep_csv(self, out):
+    self.writer = csv.writer(io.TextIOWrapper(out))
+    self.writer.writerow([self.total])
+
+
+@short_grace
+def test_a_write_after_the_snapshot_is_an_error():
+    with blocking(raftko.TestGroup(1), 1, machine := with_header(keep_csv)) as node:
+        node.propose(b"5")
+        node.snapshot()
+        with unittest.TestCase().assertLogs("raftko", "ERROR"), raises(ValueError, "incomplete"):
+            machine.writer.writerow([6])
+
+
+@short_grace
+def test_a_save_that_keeps_a_writer_takes_snapshots():
+    def keep(make):
+        def rest(self, out):
+            self.kept = make(out)
+            Total.save(self, out)
+        return rest
+
+    makers = (csv.writer, pickle.Pickler, codecs.getwriter("ascii"), [].append,
+              lambda out: lambda: out, lambda out: types.SimpleNamespace(files=(out,)))
+    for n, rest in enumerate([keep_csv, *map(keep, makers)]):
+        for options in {}, {"threaded": True}, {"save_in_child": True}:
+            with warnings() as seen:
+                assert total_after_snapshots(with_header(rest), **options) == 5
+            assert not seen, (n, options, seen)
+
+
+@short_grace
+def test_a_save_that_awaits_a_pool_takes_snapshots():
+    with ThreadPoolExecutor() as pool, multiprocessing.pool.ThreadPool(2) as other:
+        for rest in (lambda *args: pool.submit(Total.save, *args).result(),
+                     lambda *args: pool.submit(keep_csv, *args).result(),
+                     lambda *args: other.apply(Total.save, args)):
+            assert total_after_snapshots(with_header(rest)) == 5
+
+
+@short_grace
+def test_an_idle_worker_with_its_last_job_costs_one_retry():
+    def work():
+        while job := jobs.get():
+            Total.save(*job)
+            jobs.task_done()
+
+    def rest(*job):
+        jobs.put(job)
+        jobs.join()
+
+    jobs = queue.Queue()
+    threading.Thread(target=work, daemon=True).start()
+    with warnings() as seen:
+        assert total_after_snapshots(with_header(rest)) == 5
+        with raftko.BlockingNode(with_header(rest), "total", twin=Total()) as node:
+            assert [int(node.propose(b"1")) for _ in range(9)][-1] == 9
+    jobs.put(None)
+    assert len(seen) == 1, seen
+
+
+main(globals())

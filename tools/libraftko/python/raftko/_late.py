@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-2.0 OR MIT
+"""Deciding whether a save() is complete, although the program still has its stream.
+
+The program may merely keep a csv.writer, or a thread may still be writing.  The stream is sealed,
+so a late write is a fact.  But that write can come after the log is compacted, so a snapshot is
+also discarded on the guess of _holders.py."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import gc
+import io
+import sys
+import threading
+import time
+import weakref
+
+from ._checks import require_no_writer
+from ._holders import finish_wrappers, is_handed_over
+from ._streams import RIGHT_WAY, Writer
+
+POLL = 0.01
+SETTLE = 0.05  # seconds for an awaited pool to drop its arguments
+GRACE = 0.5  # seconds that a kept stream is watched for a late write
+THREAD_GRACE = 4  # the same while a thread runs that began during the save
+UNFINISHED = f"a thread or task may still be writing the snapshot, so it is discarded: {RIGHT_WAY}"
+
+
+class Experience:
+    """The conduct of a node's earlier saves, which corrects the guess."""
+
+    def __init__(self) -> None:
+        self.watched = False  # a kept stream stayed unused during its grace
+        self.wrote_late = False
+        self.only_keeps = False  # the guess was wrong, as for an idle worker with its last job
+        self.suspects: list[tuple[weakref.ref[io.BufferedWriter], Writer]] = []
+
+    def note_late_write(self) -> None:
+        self.watched, self.wrote_late, self.only_keeps = False, True, False
+
+    def drop_released(self) -> bool:
+        """Has the program released a discarded stream without using it again?"""
+        if not self.suspects:
+            return False
+        gc.collect()
+        unused = any(not out() and not raw.used_late for out, raw in self.suspects)
+        self.suspects = [(out, raw) for out, raw in self.suspects if out()]
+        return unused
+
+
+class Output:
+    """The stream of one save.  Create it directly before calling save()."""
+
+    def __init__(self, raw: Writer, machine: object, experience: Experience, in_child: bool):
+        self._raw, self._machine, self._experience = raw, machine, experience
+        self._in_child = in_child
+        self._streams = [io.BufferedWriter(raw)]
+        self._threads = set(threading.enumerate())
+        self._has_tasks = not in_child and bool(asyncio._get_running_loop())
+        self._suspect = self._has_wrapper = self._closed_wrapper = False
+        self.needs_watch = False
+        experience.drop_released()
+
+    @property
+    def stream(self) -> io.BufferedWriter:
+        return self._streams[0]
+
+    def finish(self, had_function: bool) -> None:
+        """Writes the buffers, and refuses all later writes."""
+        # Searching the heap is slow, and needless unless the program still has the stream.
+        if not self._is_kept() or self.stream.closed:
+            self.stream.close()
+            self._seal()
+            return
+        past = self._experience
+        concurrent = self._has_tasks or threading.active_count() > 1
+        self._suspect = past.wrote_late or self._guess()
+        finish_wrappers(self.stream, self._finish_wrapper)
+        is_empty = False
+        with self._tolerating_a_writer():
+            if not self.stream.closed:
+                self.stream.flush()
+                is_empty = not self._raw.has_written
+        self._seal()
+        if is_empty and not (had_function or self._has_wrapper or past.wrote_late):
+            if self._suspect or not concurrent:
+                require_no_writer(self.stream)
+        # A holder that swaps an unused stream for that of the next save is no writer.
+        past.only_keeps |= past.drop_released()
+        self.needs_watch = (self._suspect or self._raw.used_late or
+                            concurrent and (not past.watched or self._has_thread()))
+
+    def watch(self, guess_counts: bool) -> bool:
+        """Waits for a late write.  Returns True if the snapshot is complete."""
+        past, began = self._experience, time.monotonic()
+        if self._suspect and guess_counts and not past.only_keeps:
+            time.sleep(SETTLE)
+            # A write to a closed wrapper may fail without a trace, so silence proves nothing.
+            if self._closed_wrapper:
+                return False
+            if self._is_kept() and (past.wrote_late or self._guess()):
+                past.suspects.append((weakref.ref(self.stream), self._raw))
+                return False
+        while self._is_kept() and not self._was_used() and not self._raw.error:
+            if time.monotonic() - began > (THREAD_GRACE if self._has_thread() else GRACE):
+                break
+            time.sleep(POLL)
+        past.watched = not self._was_used()
+        return past.watched
+
+    def release(self) -> None:
+        self._streams.clear()
+
+    def _is_kept(self) -> bool:
+        return sys.getrefcount(self._streams[0]) > 2
+
+    def _guess(self) -> bool:
+        return is_handed_over(self._streams, self._machine, self._in_child)
+
+    def _has_thread(self) -> bool:
+        """A new thread may reach the stream through the state machine."""
+        return any(not thread.name.startswith(("raftko", "ThreadPoolExecutor"))
+                   for thread in set(threading.enumerate()) - self._threads)
+
+    def _tolerating_a_writer(self) -> contextlib.suppress:
+        """Another thread may close a stream at any moment."""
+        return contextlib.suppress(ValueError) if self._suspect else contextlib.suppress()
+
+    def _finish_wrapper(self, wrapper: io.IOBase) -> None:
+        self._has_wrapper = True
+        with self._tolerating_a_writer():
+            if type(wrapper) is io.TextIOWrapper:
+                # This flushes.  It stays open, so that the late row of a csv.writer is noticed.
+                wrapper.reconfigure(write_through=True)
+            else:
+                self._closed_wrapper = True
+                wrapper.close()
+                self._divert(wrapper)
+
+    def _divert(self, stream: io.IOBase) -> None:
+        """A buffer would delay a late write, and a closed stream would hide it."""
+        for method in "write", "writelines":
+            with contextlib.suppress(AttributeError):
+                setattr(stream, method, self._raw.refuse)
+
+    def _seal(self) -> None:
+        self._raw.seal(self._experience.note_late_write)
+        self._divert(self.stream)
+        self._was_used()
+
+    def _was_used(self) -> bool:
+        # This also waits for a write in progress, which still has the descriptor.
+        with contextlib.suppress(ValueError, OSError):
+            self.stream.flush()
+        return self._raw.used_late
