@@ -58,6 +58,10 @@ def test_a_stream_that_a_thread_has_is_discarded():
         threading.Thread(target=lambda box: write(box.pop()), args=[[out]]).start()
         time.sleep(0.05)
 
+    def closed_too_early(_, out):
+        with io.TextIOWrapper(out) as text:
+            pool.submit(write, text)
+
     slips = (lambda _, out: pool.submit(write, out),
              lambda _, out: pool.submit(write, out=out),
              lambda _, out: pool.submit(lambda: write(out)),
@@ -65,7 +69,7 @@ def test_a_stream_that_a_thread_has_is_discarded():
              lambda _, out: pool.submit(csv.writer(io.TextIOWrapper(out)).writerow, [5]),
              lambda _, out: pool.submit(write, gzip.GzipFile(fileobj=out, mode="w")),
              lambda _, out: threading.Thread(target=write, args=[out]).start(),
-             taken_from_a_list)
+             taken_from_a_list, closed_too_early)
     for n, slip in enumerate(slips):
         with ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as stack, warnings() as seen:
             stack.callback((go := threading.Event()).set)
@@ -185,6 +189,24 @@ def test_an_idle_worker_with_its_last_job_costs_one_retry():
             assert [int(node.propose(b"1")) for _ in range(9)][-1] == 9
     jobs.put(None)
     assert len(seen) == 1, seen
+
+
+@short_grace
+def test_a_compressor_in_a_shared_object_costs_one_retry():
+    def save(self, out):
+        self.app.text = io.TextIOWrapper(gzip.GzipFile(fileobj=out, mode="w"))
+        self.app.text.write("5")
+
+    def load(self, source):
+        self.total = int(gzip.decompress(source.read()))
+
+    group, app = raftko.TestGroup(1), types.SimpleNamespace()
+    machine = total_with(save=save, app=app)
+    with warnings() as seen, blocking(group, 1, machine, threaded=True) as node:
+        node.propose(b"5")
+        node.snapshot(timeout=10)
+    with blocking(group, 1, total_with(load=load)) as node:
+        assert node.propose(b"0") == b"5\n" and len(seen) == 1, seen
 
 
 main(globals())

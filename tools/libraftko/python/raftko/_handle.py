@@ -306,9 +306,10 @@ class Handle:
             raise NotDone(-error, self._why())
         if TWIN in self._states and self._saving and self._position().applied > self._saving_at:
             self._saving.release()
+        if error and self._saving and self._saving.exception:
+            self._stop(self._saving.exception)
         if error and not self._failure:
             self._failure = OSError(-error, self._why())
-            self._failure.__cause__ = self._saving.exception if self._saving else None
 
     def _announce_failure(self) -> None:
         """For a loop in the background, where the program may not be waiting for the failure."""

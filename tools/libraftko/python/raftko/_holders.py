@@ -11,7 +11,6 @@ import queue
 import sys
 import threading
 import types
-from collections.abc import Callable
 from typing import Any
 
 DEPTH, WIDTH = 7, 32  # each level of the search scans the whole heap
@@ -20,9 +19,9 @@ CALL_PARTS = (tuple, types.CellType, types.FunctionType, types.MethodType, types
               types.BuiltinMethodType, functools.partial, io.IOBase)
 
 
-def finish_wrappers(stream: object, finish: Callable[[io.IOBase], None],
-                    inner: frozenset[int] = frozenset()) -> set[int]:
-    """Finishes the open streams that write to this one, such as a TextIOWrapper, outermost first.
+def find_wrappers(stream: object, wrappers: list[io.IOBase],
+                  inner: frozenset[int] = frozenset()) -> set[int]:
+    """Appends the streams that write to this one, such as a TextIOWrapper, outermost first.
 
     inner has the ids of the streams that this one writes to.  Returns those that own it in turn:
     a GzipFile has such a buffer, and must close it itself."""
@@ -33,11 +32,11 @@ def finish_wrappers(stream: object, finish: Callable[[io.IOBase], None],
     inner |= {id(stream)}
     owners = set(map(id, holders)) & inner
     for holder in holders:
-        if isinstance(holder, io.IOBase) and id(holder) not in inner and not holder.closed:
-            if found := finish_wrappers(holder, finish, inner):
+        if isinstance(holder, io.IOBase) and id(holder) not in inner:
+            if found := find_wrappers(holder, wrappers, inner):
                 owners |= found
             else:
-                finish(holder)
+                wrappers.append(holder)
     return owners - {id(stream)}
 
 

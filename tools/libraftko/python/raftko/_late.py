@@ -17,7 +17,7 @@ import time
 import weakref
 
 from ._checks import require_no_writer
-from ._holders import finish_wrappers, is_handed_over
+from ._holders import find_wrappers, is_handed_over
 from ._streams import RIGHT_WAY, Writer
 
 POLL = 0.01
@@ -41,9 +41,8 @@ class Experience:
 
     def drop_released(self) -> bool:
         """Has the program released a discarded stream without using it again?"""
-        if not self.suspects:
-            return False
-        gc.collect()
+        if self.suspects:
+            gc.collect()
         unused = any(not out() and not raw.used_late for out, raw in self.suspects)
         self.suspects = [(out, raw) for out, raw in self.suspects if out()]
         return unused
@@ -52,13 +51,15 @@ class Experience:
 class Output:
     """The stream of one save.  Create it directly before calling save()."""
 
-    def __init__(self, raw: Writer, machine: object, experience: Experience, in_child: bool):
+    def __init__(self, raw: Writer, machine: object, experience: Experience, in_child: bool,
+                 can_retry: bool) -> None:
         self._raw, self._machine, self._experience = raw, machine, experience
-        self._in_child = in_child
+        self._in_child, self._can_retry = in_child, can_retry
         self._streams = [io.BufferedWriter(raw)]
         self._threads = set(threading.enumerate())
         self._has_tasks = not in_child and bool(asyncio._get_running_loop())
-        self._suspect = self._has_wrapper = self._closed_wrapper = False
+        self._wrappers: list[weakref.ref[io.IOBase]] = []
+        self._suspect = self._distrusted = self._lacks_trailer = False
         self.needs_watch = False
         experience.drop_released()
 
@@ -69,37 +70,39 @@ class Output:
     def finish(self, had_function: bool) -> None:
         """Writes the buffers, and refuses all later writes."""
         # Searching the heap is slow, and needless unless the program still has the stream.
-        if not self._is_kept() or self.stream.closed:
+        if not self._is_kept():
             self.stream.close()
             self._seal()
             return
         past = self._experience
         concurrent = self._has_tasks or threading.active_count() > 1
         self._suspect = past.wrote_late or self._guess()
-        finish_wrappers(self.stream, self._finish_wrapper)
+        # The list keeps the collector from closing a wrapper in a cycle before it is flushed.
+        wrappers: list[io.IOBase] = []
+        find_wrappers(self.stream, wrappers)
+        # A holder that swaps an unused stream for that of the next save is no writer.
+        past.only_keeps |= past.drop_released()
+        self._distrusted = self._suspect and self._can_retry and not past.only_keeps
+        for wrapper in wrappers:
+            self._finish_wrapper(wrapper)
         is_empty = False
         with self._tolerating_a_writer():
             if not self.stream.closed:
                 self.stream.flush()
                 is_empty = not self._raw.has_written
         self._seal()
-        if is_empty and not (had_function or self._has_wrapper or past.wrote_late):
+        if is_empty and not (had_function or self._wrappers or past.wrote_late):
             if self._suspect or not concurrent:
                 require_no_writer(self.stream)
-        # A holder that swaps an unused stream for that of the next save is no writer.
-        past.only_keeps |= past.drop_released()
         self.needs_watch = (self._suspect or self._raw.used_late or
                             concurrent and (not past.watched or self._has_thread()))
 
-    def watch(self, guess_counts: bool) -> bool:
+    def watch(self) -> bool:
         """Waits for a late write.  Returns True if the snapshot is complete."""
         past, began = self._experience, time.monotonic()
-        if self._suspect and guess_counts and not past.only_keeps:
+        if self._distrusted:
             time.sleep(SETTLE)
-            # A write to a closed wrapper may fail without a trace, so silence proves nothing.
-            if self._closed_wrapper:
-                return False
-            if self._is_kept() and (past.wrote_late or self._guess()):
+            if self._lacks_trailer or self._is_kept() and (past.wrote_late or self._guess()):
                 past.suspects.append((weakref.ref(self.stream), self._raw))
                 return False
         while self._is_kept() and not self._was_used() and not self._raw.error:
@@ -113,7 +116,7 @@ class Output:
         self._streams.clear()
 
     def _is_kept(self) -> bool:
-        return sys.getrefcount(self._streams[0]) > 2
+        return sys.getrefcount(self._streams[0]) > 2 or any(ref() for ref in self._wrappers)
 
     def _guess(self) -> bool:
         return is_handed_over(self._streams, self._machine, self._in_child)
@@ -128,15 +131,23 @@ class Output:
         return contextlib.suppress(ValueError) if self._suspect else contextlib.suppress()
 
     def _finish_wrapper(self, wrapper: io.IOBase) -> None:
-        self._has_wrapper = True
+        self._wrappers.append(weakref.ref(wrapper))
         with self._tolerating_a_writer():
-            if type(wrapper) is io.TextIOWrapper:
+            if wrapper.closed:
+                pass
+            elif type(wrapper) is io.TextIOWrapper:
                 # This flushes.  It stays open, so that the late row of a csv.writer is noticed.
                 wrapper.reconfigure(write_through=True)
+                return
+            elif self._distrusted:
+                # Closing it now would hide late writes, and closing it later would look like one.
+                self._lacks_trailer = True
+                wrapper.flush()
+                for method in "flush", "close":
+                    setattr(wrapper, method, lambda *_: None)
             else:
-                self._closed_wrapper = True
                 wrapper.close()
-                self._divert(wrapper)
+        self._divert(wrapper)
 
     def _divert(self, stream: io.IOBase) -> None:
         """A buffer would delay a late write, and a closed stream would hide it."""

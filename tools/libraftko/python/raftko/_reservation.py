@@ -62,7 +62,8 @@ class Reservations:
 
     def _release(self, byte: int, holder: Holder | None) -> None:
         with self._mutex, contextlib.suppress(OSError):
-            if self._holder(byte) is holder and self._holders.pop(byte, None):
+            if self._holder(byte) is holder and byte in self._holders:
+                del self._holders[byte]
                 self._fcntl(fcntl.F_SETLK, fcntl.F_UNLCK, byte)
 
     def _lock(self, byte: int) -> bool:

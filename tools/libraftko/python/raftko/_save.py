@@ -125,7 +125,7 @@ class Save:
 
     def _begin(self) -> None:
         self._output = Output(self._raw, self._machine, self._experience,
-                              in_child=isinstance(self._raw, ChildWriter))
+                              isinstance(self._raw, ChildWriter), can_retry=not self._has_twin)
         result = self._machine.save(self._output.stream)
         if callable(result):
             self._function, self._had_function = result, True
@@ -146,8 +146,7 @@ class Save:
         try:
             if self._raw.error:
                 self._raw.close()
-            # A twin test cannot retry, so a wrong guess must not count there.
-            elif self._output.needs_watch and not self._output.watch(not self._has_twin):
+            elif self._output.needs_watch and not self._output.watch():
                 if self._has_twin:
                     raise TypeError(UNFINISHED)
                 self.problem = UNFINISHED
