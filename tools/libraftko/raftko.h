@@ -47,7 +47,9 @@ struct raftko_position;
  * @session: the id of its session, or 0
  * @number: of the command in @session
  *
- * A restore or a recovery keeps all fields.
+ * A restore or a recovery keeps all fields, with one exception: @session and @number become 0 if
+ * the backup is from 0.2 or older, or if only retries had kept the session among the 1024 most
+ * recently used ones.  "raftctl restore" then warns.
  */
 struct raftko_command {
 	const char *data;

@@ -43,8 +43,11 @@ static int read_backup(struct restore_source *source, void *restore)
 	progress_start("reading the backup", PROGRESS_BYTES);
 	err = backup_read_body(&b->reader);
 	if (!err && backup_sessions_lost(&b->sessions))
-		ctl_warn("warning: %s lacks the sessions of some commands (at most %ju), as backups of older versions do: a state machine gets session and number 0 for them",
-			 source->name, (uintmax_t)backup_sessions_lost(&b->sessions));
+		ctl_warn("warning: %s lacks the sessions of some commands (at most %ju), %s: a state machine gets session and number 0 for them",
+			 source->name, (uintmax_t)backup_sessions_lost(&b->sessions),
+			 b->reader.info.flags & BACKUP_SESSIONS ?
+			 "because only retries kept them open, and a backup has no retries" :
+			 "as backups of older versions do");
 	return err;
 }
 

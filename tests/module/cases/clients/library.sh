@@ -194,3 +194,27 @@ t_library_restore() {
 	on_machine 3 "raftctl join g 10.77.0.2 --token-file $TMP/token && $replay"
 }
 t "library: after a restore and a recovery, apply sees each command as it did at first" t_library_restore
+
+t_library_restore_retried() {
+	use_python_package
+	on_machine 1 "raftctl create g --address 10.77.0.1 --log-size 32M"
+	script 1 <<-'END'
+		with raftko.BlockingNode() as client:
+		    def send(session, number): client.propose(b"1", session=session, number=number, result=False)
+		    worker = client.session()
+		    for _ in range(2):
+		        send(worker, 1)
+		        for _ in range(520): send(client.session(), 1)
+		    send(worker, 2)
+	END
+	on_machine 1 "raftctl backup g $TMP/backup && raftctl down g"
+	on_machine 2 "raftctl restore g $TMP/backup --address 10.77.0.2" 2>"$TMP/err"
+	grep '(at most 1), because only retries kept' "$TMP/err" || fail "the warning: $(<"$TMP/err")"
+	script 2 <<-'END'
+		machine, numbers = Total(), []
+		machine.apply = lambda _: numbers.append(node.command().number)
+		with raftko.BlockingNode(machine, "total") as node: node.barrier()
+		assert numbers == [1] * 1041 + [0], numbers
+	END
+}
+t "library: a restore says why it strips a session that only a retry kept open" t_library_restore_retried
