@@ -209,4 +209,20 @@ def test_a_compressor_in_a_shared_object_costs_one_retry():
         assert node.propose(b"0") == b"5\n" and len(seen) == 1, seen
 
 
+@short_grace
+@mock.patch("raftko._late.WRONG_GUESSES", 1)
+def test_an_awaited_thread_that_lingers_takes_snapshots():
+    def work(machine, out, written):
+        Total.save(machine, out)
+        written.set()
+        time.sleep(0.2)
+
+    def rest(*job):
+        threading.Thread(target=work, args=(*job, written := threading.Event())).start()
+        written.wait()
+
+    with warnings():
+        assert total_after_snapshots(with_header(rest)) == 5
+
+
 main(globals())

@@ -24,6 +24,7 @@ POLL = 0.01
 SETTLE = 0.05  # seconds for an awaited pool to drop its arguments
 GRACE = 0.5  # seconds that a kept stream is watched for a late write
 THREAD_GRACE = 4  # the same while a thread runs that began during the save
+WRONG_GUESSES = 3
 UNFINISHED = f"a thread or task may still be writing the snapshot, so it is discarded: {RIGHT_WAY}"
 
 
@@ -33,19 +34,30 @@ class Experience:
     def __init__(self) -> None:
         self.watched = False  # a kept stream stayed unused during its grace
         self.wrote_late = False
-        self.only_keeps = False  # the guess was wrong, as for an idle worker with its last job
-        self.suspects: list[tuple[weakref.ref[io.BufferedWriter], Writer]] = []
+        self.suspects: list[tuple[weakref.ref[io.BufferedWriter], Writer, bool]] = []
+        self._wrong_guesses = 0
+
+    @property
+    def only_keeps(self) -> bool:
+        """The threads that hold a stream do not write, like an idle worker with its last job."""
+        return self._wrong_guesses >= WRONG_GUESSES
 
     def note_late_write(self) -> None:
-        self.watched, self.wrote_late, self.only_keeps = False, True, False
+        self.watched, self.wrote_late, self._wrong_guesses = False, True, 0
 
-    def drop_released(self) -> bool:
-        """Has the program released a discarded stream without using it again?"""
+    def review(self, after_save: bool) -> None:
+        """Counts the discarded streams that the program has released without using them again.
+
+        A holder that swaps its stream for that of the next save is no writer.  Any other holder may
+        have failed, and a write to a closed stream can fail without a trace."""
         if self.suspects:
             gc.collect()
-        unused = any(not out() and not raw.used_late for out, raw in self.suspects)
-        self.suspects = [(out, raw) for out, raw in self.suspects if out()]
-        return unused
+        suspects, self.suspects = self.suspects, []
+        for stream, raw, was_open in suspects:
+            if stream():
+                self.suspects.append((stream, raw, was_open))
+            elif not raw.used_late:
+                self._wrong_guesses += WRONG_GUESSES if after_save else was_open
 
 
 class Output:
@@ -61,7 +73,7 @@ class Output:
         self._wrappers: list[weakref.ref[io.IOBase]] = []
         self._suspect = self._distrusted = self._lacks_trailer = False
         self.needs_watch = False
-        experience.drop_released()
+        experience.review(after_save=False)
 
     @property
     def stream(self) -> io.BufferedWriter:
@@ -80,8 +92,7 @@ class Output:
         # The list keeps the collector from closing a wrapper in a cycle before it is flushed.
         wrappers: list[io.IOBase] = []
         find_wrappers(self.stream, wrappers)
-        # A holder that swaps an unused stream for that of the next save is no writer.
-        past.only_keeps |= past.drop_released()
+        past.review(after_save=True)
         self._distrusted = self._suspect and self._can_retry and not past.only_keeps
         for wrapper in wrappers:
             self._finish_wrapper(wrapper)
@@ -103,7 +114,7 @@ class Output:
         if self._distrusted:
             time.sleep(SETTLE)
             if self._lacks_trailer or self._is_kept() and (past.wrote_late or self._guess()):
-                past.suspects.append((weakref.ref(self.stream), self._raw))
+                past.suspects.append((weakref.ref(self.stream), self._raw, not self.stream.closed))
                 return False
         while self._is_kept() and not self._was_used() and not self._raw.error:
             if time.monotonic() - began > (THREAD_GRACE if self._has_thread() else GRACE):
