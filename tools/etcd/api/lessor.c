@@ -61,7 +61,7 @@ static void renewed(struct call *c, const struct outcome *o)
 void serve_keepalive(struct call *c)
 {
 	c->done = renewed;
-	call_renew(c);
+	renewals_add(c);
 }
 
 /*

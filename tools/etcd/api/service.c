@@ -65,6 +65,7 @@ void api_turn(void)
 	bump_turn();
 	queries_turn();
 	watches_turn();
+	renewals_turn();
 	calls_propose();
 }
 

@@ -128,6 +128,7 @@ struct event_source {
 
 void event_watch(struct event_source *source, unsigned int events);
 void event_close(struct event_source *source);
+int64_t exact_ms(void);
 int events_dispatch(int timeout_ms);
 
 /* helper.c */

@@ -37,15 +37,22 @@ void event_close(struct event_source *source)
 	source->fd = -1;
 }
 
+/* Unlike now_ms, this includes the time that the current turn has taken. */
+int64_t exact_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC_RAW, &t);
+	return t.tv_sec * 1000ll + t.tv_nsec / 1000000;
+}
+
 /* Waits for events, updates now_ms, and calls the handlers.  Returns the number of events. */
 int events_dispatch(int timeout_ms)
 {
 	struct epoll_event events[EVENTS_MAX];
 	int i, n = epoll_wait(epoll_fd, events, EVENTS_MAX, timeout_ms);
-	struct timespec t;
 
-	clock_gettime(CLOCK_MONOTONIC_RAW, &t);
-	now_ms = t.tv_sec * 1000ll + t.tv_nsec / 1000000;
+	now_ms = exact_ms();
 	for (i = 0; i < n; i++) {
 		struct event_source *source = events[i].data.ptr;
 

@@ -15,8 +15,6 @@
 
 #include "replica.h"
 
-#define EXPIRE_MS	100
-#define RENEW_MAX	2000		/* leases in a command, which fits the smallest log */
 #define PART_BYTES	(128 << 10)
 /* etcd's limit on a request, and room for the other fields of a command. */
 #define COMMAND_MAX	(LIMIT_REQUEST + 32)
@@ -26,10 +24,7 @@ static CALL_LIST(ready);		/* to be proposed */
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
 static CALL_LIST(sent);			/* the library ends them */
 static CALL_LIST(sweeping);		/* wait for store_sweep() */
-static CALL_LIST(renewing);		/* keep-alives for the next renewal command */
-static CALL_LIST(renewed);		/* keep-alives in the renewal command in flight */
 
-static struct call *renewal;		/* in flight, or NULL */
 static struct call *bump;		/* in flight, or NULL */
 static bool has_work;			/* the next turn must not wait */
 static int64_t ahead = INT64_MIN;	/* the store's clock minus this node's */
@@ -105,13 +100,6 @@ void call_free(struct call *c)
 void call_write(struct call *c)
 {
 	call_move(c, &ready);
-	has_work = true;
-}
-
-/* Renews the lease of @c->request, together with those of others. */
-void call_renew(struct call *c)
-{
-	call_move(c, &renewing);
 	has_work = true;
 }
 
@@ -234,7 +222,7 @@ void calls_begin(void)
 	ahead += STORE_LATE + 1;
 }
 
-/* A new leader can take the writes that wait. */
+/* Asks for another turn at once, because waiting calls may be able to continue. */
 void calls_wake(void)
 {
 	has_work = true;
@@ -296,34 +284,6 @@ void call_read(struct call *c)
 
 /* --- Each turn ------------------------------------------------------------ */
 
-static void renewal_done(struct call *c, const struct outcome *o)
-{
-	const struct outcome lost = { .failure = &no_leader };
-
-	(void)c;
-	renewal = NULL;
-	calls_end(&renewed, o->failure ? &lost : o);
-	has_work = true;
-}
-
-/* One renewal command is in flight at a time.  Keep-alives that arrive meanwhile share the next. */
-static void renewal_start(void)
-{
-	struct call *c;
-
-	if (renewal || TAILQ_EMPTY(&renewing))
-		return;
-	renewal = call_new(renewal_done);
-	while ((c = TAILQ_FIRST(&renewing)) && renewal->command.renew.n < RENEW_MAX) {
-		struct lease_request *r = arena_get(&renewal->memory, sizeof(*r));
-
-		r->id = ((struct lease_request *)c->request)->id;
-		list_add(&renewal->command.renew, &renewal->memory, r);
-		call_move(c, &renewed);
-	}
-	call_write(renewal);
-}
-
 static void entry_propose(struct call *c, const struct buffer *entry)
 {
 	const struct raftko_request request = { sizeof(request), write_done, c, time_left(c) };
@@ -368,9 +328,15 @@ static void call_propose(struct call *c)
 {
 	static struct buffer b;
 
+	c->proposed_at = now_ms;
 	c->command.term = etcd.store.term;
 	c->command.time = ahead + now_ms;
 	c->command.idle = c->command.time - etcd.store.clock;
+	/* A renewal overwrites nothing, so it need not be void because this node's store lags. */
+	if (c->command.renew.n) {
+		c->command.term = MAX(etcd.store.term, etcd.log.term);
+		c->command.idle = 0;
+	}
 	c->command.bumps = format_needs_bump();
 	c->command.restored = c->command.bumps ? format_restore_date() : 0;
 	if (c->command.grant || c->command.renew.n)
@@ -421,7 +387,8 @@ void bump_turn(void)
 	}
 }
 
-static void calls_expire(struct call_list *list, const struct failure *failure)
+/* Fails the calls of @list whose deadline has passed. */
+void calls_expire(struct call_list *list, const struct failure *failure)
 {
 	CALL_LIST(expired);
 	const struct outcome o = { .failure = failure };
@@ -450,8 +417,6 @@ void calls_turn(void)
 			call_move(TAILQ_FIRST(&upgrading), &ready);
 		calls_expire(&held, &timed_out);
 		calls_expire(&ready, &timed_out);
-		calls_expire(&renewing, &no_leader);
-		calls_expire(&renewed, &no_leader);
 	}
 	store_sweep(&etcd.store, COST_PER_TURN);
 	if (!TAILQ_EMPTY(&sweeping) && store_is_swept(&etcd.store))
@@ -460,7 +425,6 @@ void calls_turn(void)
 
 void calls_propose(void)
 {
-	renewal_start();
 	calls_learn_clock();
 	while (etcd.log.leader && !TAILQ_EMPTY(&ready))
 		call_propose(TAILQ_FIRST(&ready));

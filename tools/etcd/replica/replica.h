@@ -6,6 +6,7 @@
  *   serving.c  whether this node can serve
  *   query.c    scheduling of reads
  *   commits.c  whether the group commits
+ *   renewals.c keep-alives, which share commands
  *   calls.c    requests that wait for the log
  *   format.c   the format that all daemons can read
  *   module.c   the module's calls that libraftko does not offer
@@ -22,6 +23,7 @@
 
 #define COST_PER_TURN	20000		/* keys that reads and watches may visit in a turn */
 #define COST_TRIVIAL	100		/* so little work never waits for the next turn */
+#define EXPIRE_MS	100		/* between checks of the calls' deadlines */
 
 /* A message of @type, unless @failure is set.  @bytes estimates its size if it may be large. */
 struct response {
@@ -54,6 +56,8 @@ struct query {
  * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
+ * @proposed_at: when its command was last proposed.  No node has applied the command earlier
+ * @renewal: of a keep-alive: the call whose command renews the lease
  */
 struct call {
 	TAILQ_ENTRY(call) next;
@@ -70,7 +74,8 @@ struct call {
 	struct arena memory;
 	void *request;
 	struct command command;
-	int64_t until;
+	int64_t until, proposed_at;
+	const struct call *renewal;
 };
 
 TAILQ_HEAD(call_list, call);
@@ -132,7 +137,6 @@ struct call *call_new(void (*done)(struct call *c, const struct outcome *o));
 void call_attach(struct call *c, struct stream *s, size_t size);
 void call_write(struct call *c);
 void call_read(struct call *c);
-void call_renew(struct call *c);
 bool revision_is_behind(void);
 bool call_is_barred(const struct call *c);
 void call_dispatch(struct call *c);
@@ -145,6 +149,7 @@ void call_refuse(struct call *c, const struct failure *f);
 void call_leave(struct call *c);
 void call_free(struct call *c);
 void calls_end(struct call_list *list, const struct outcome *o);
+void calls_expire(struct call_list *list, const struct failure *failure);
 void calls_wake(void);
 void calls_learn_clock(void);
 void calls_begin(void);
@@ -152,6 +157,10 @@ void calls_turn(void);
 void bump_turn(void);
 void calls_propose(void);
 bool calls_are_runnable(void);
+
+/* renewals.c */
+void renewals_add(struct call *c);
+void renewals_turn(void);
 
 /* commits.c */
 extern const struct failure commits_stalled;
