@@ -8,17 +8,29 @@
 
 #define EXPIRE_MAX	100		/* leases per command, to be fair to other writes */
 #define STEP_MAX	500		/* ms that the lease clock advances in a turn */
+#define GRACE_MS	1000		/* that a lease outlasts its TTL */
 #define STAGGER_MS	500
 #define SILENCE_MIN	1000		/* ms without a commit before a probe */
 #define TTL_MIN		2
 
 static bool expiry_in_flight;
 
-static void granted(struct call *c, const struct outcome *o)
+/*
+ * Answers a grant or a renewal.  Other nodes may have counted down since the proposal, so the
+ * answer lacks the whole seconds since then, and GRACE_MS covers the fraction.  A TTL of 0 means
+ * that the lease is gone, so the call fails if no second remains.
+ */
+static void lease_confirm(struct call *c, const struct outcome *o)
 {
-	struct lease_answer a = { .id = c->command.grant->id, .ttl = c->command.grant->ttl };
+	struct lease_answer a = { .id = ((struct lease_request *)c->request)->id };
+	const struct lease *l = lease_find(&etcd.store, a.id);
+	const struct failure *f = o->failure;
 
-	call_respond(c, (struct response){ &lease_answer_message, &a, o->failure });
+	if (l && !f) {
+		a.ttl = l->ttl - (exact_ms() - c->proposed_at) / 1000;
+		f = a.ttl > 0 ? NULL : &timed_out;
+	}
+	call_respond(c, (struct response){ &lease_answer_message, &a, f });
 }
 
 /* The proposer chooses the id and rounds the TTL, because apply must be deterministic. */
@@ -30,7 +42,7 @@ void serve_grant(struct call *c)
 	r->ttl = MAX(r->ttl, least);
 	r->id = r->id ?: random_id();
 	c->command.grant = r;
-	c->done = granted;
+	c->done = lease_confirm;
 	if (r->ttl > LIMIT_TTL)
 		call_refuse(c, &ttl_too_large);
 	else
@@ -49,23 +61,14 @@ static struct lease *requested_lease(const struct call *c)
 	return lease_find(&etcd.store, ((struct lease_request *)c->request)->id);
 }
 
-static void renewed(struct call *c, const struct outcome *o)
-{
-	struct lease_answer a = { .id = ((struct lease_request *)c->request)->id };
-	const struct lease *l = requested_lease(c);
-
-	a.ttl = l ? l->ttl : 0;
-	call_respond(c, (struct response){ &lease_answer_message, &a, o->failure });
-}
-
 void serve_keepalive(struct call *c)
 {
-	c->done = renewed;
+	c->done = lease_confirm;
 	renewals_add(c);
 }
 
 /*
- * After a restart, a pause or a partition, this node's deadline may be later than the leader's.
+ * After a restart, a pause, a partition or lag, this node's deadline may be after the leader's.
  * Only then is the date of the renewal used, which relies on synchronized clocks.
  */
 static int64_t seconds_left(const struct lease *l)
@@ -186,7 +189,7 @@ static void expiry_done(struct call *c, const struct outcome *o)
 void leases_expire(void)
 {
 	/* The clock's first step after a renewal may include time that passed before it. */
-	int64_t now = etcd.committed_at - STEP_MAX - expiry_delay();
+	int64_t now = etcd.committed_at - STEP_MAX - GRACE_MS - expiry_delay();
 	int64_t silence = etcd.store.now - etcd.committed_at;
 	const struct lease *l = tree_first(&etcd.store.deadlines);
 	struct call *c;

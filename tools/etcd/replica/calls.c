@@ -15,6 +15,7 @@
 
 #include "replica.h"
 
+#define LAG_MS		500		/* a slower barrier shows that entries arrive late */
 #define PART_BYTES	(128 << 10)
 /* etcd's limit on a request, and room for the other fields of a command. */
 #define COMMAND_MAX	(LIMIT_REQUEST + 32)
@@ -262,6 +263,8 @@ static void read_done(void *call, const struct raftko_reply *reply)
 	bool failed = reply->outcome != RAFTKO_DONE;
 	struct call *c = call;
 
+	if (now_ms - c->proposed_at >= LAG_MS)
+		leases_doubt();
 	c->in_flight = 0;
 	etcd.count.reads_failed += failed;
 	call_end(c, &(struct outcome){ .failure = failed ? &timed_out : NULL });
@@ -279,6 +282,7 @@ void call_read(struct call *c)
 
 	call_move(c, &sent);
 	c->in_flight = 1;
+	c->proposed_at = now_ms;
 	replica_check(raftko_barrier(etcd.replica, &request));
 }
 

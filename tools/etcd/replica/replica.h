@@ -56,7 +56,7 @@ struct query {
  * @unsupported: if set, the command needs FORMAT_LIBRARY, and fails with this error otherwise
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
- * @proposed_at: when its command was last proposed.  No node has applied the command earlier
+ * @proposed_at: when its command or barrier last went to the library
  * @renewal: of a keep-alive: the call whose command renews the lease
  */
 struct call {
