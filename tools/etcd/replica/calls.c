@@ -22,6 +22,7 @@
 
 static CALL_LIST(held);			/* not served until the revision is bumped */
 static CALL_LIST(ready);		/* to be proposed */
+static CALL_LIST(bulk);			/* writes of keys, which also wait for the window */
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
 static CALL_LIST(sent);			/* the library ends them */
 static CALL_LIST(sweeping);		/* wait for store_sweep() */
@@ -100,7 +101,7 @@ void call_free(struct call *c)
 /* Proposes @c->command. */
 void call_write(struct call *c)
 {
-	call_move(c, &ready);
+	call_move(c, c->command.op ? &bulk : &ready);
 	has_work = true;
 }
 
@@ -248,6 +249,9 @@ static void write_done(void *call, const struct raftko_reply *reply)
 		c->error = c->error ?: reply->error;
 	if (c->in_flight)
 		return;
+	if (!c->error)
+		window_release(c->window_end);
+	has_work |= !TAILQ_EMPTY(&bulk);
 	if (c->error)
 		call_fail(c, c->error == -EMSGSIZE ? &too_large : &timed_out);
 	else if (!etcd.outcome.is_void)
@@ -293,6 +297,7 @@ static void entry_propose(struct call *c, const struct buffer *entry)
 	const struct raftko_request request = { sizeof(request), write_done, c, time_left(c) };
 
 	c->error = raftko_propose(etcd.replica, entry->data, entry->end, &request);
+	c->window_end = window_take(c->error ? 0 : entry->end);
 	c->in_flight += !c->error;
 	etcd.count.proposals_pending += !c->error;
 }
@@ -403,7 +408,7 @@ void calls_expire(struct call_list *list, const struct failure *failure)
 		next = TAILQ_NEXT(c, next);
 		if (c->until > now_ms)
 			continue;
-		etcd.count.proposals_failed += list == &ready;
+		etcd.count.proposals_failed += list == &ready || list == &bulk;
 		call_move(c, &expired);
 	}
 	calls_end(&expired, &o);
@@ -418,9 +423,10 @@ void calls_turn(void)
 	if (now_ms - checked >= EXPIRE_MS) {
 		checked = now_ms;
 		while (!TAILQ_EMPTY(&upgrading))
-			call_move(TAILQ_FIRST(&upgrading), &ready);
+			call_write(TAILQ_FIRST(&upgrading));
 		calls_expire(&held, &timed_out);
 		calls_expire(&ready, &timed_out);
+		calls_expire(&bulk, &timed_out);
 	}
 	store_sweep(&etcd.store, COST_PER_TURN);
 	if (!TAILQ_EMPTY(&sweeping) && store_is_swept(&etcd.store))
@@ -430,8 +436,15 @@ void calls_turn(void)
 void calls_propose(void)
 {
 	calls_learn_clock();
-	while (etcd.log.leader && !TAILQ_EMPTY(&ready))
+	if (!etcd.log.leader)
+		return;
+	while (!TAILQ_EMPTY(&ready))
 		call_propose(TAILQ_FIRST(&ready));
+	while (!TAILQ_EMPTY(&bulk) && window_is_open())
+		call_propose(TAILQ_FIRST(&bulk));
+	/* Timed-out writes fill the window.  An empty command shows when they are gone. */
+	if (!TAILQ_EMPTY(&bulk) && !etcd.count.proposals_pending)
+		call_propose(call_new(NULL));
 }
 
 bool calls_are_runnable(void)

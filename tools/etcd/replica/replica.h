@@ -8,6 +8,7 @@
  *   commits.c  whether the group commits
  *   renewals.c keep-alives, which share commands
  *   calls.c    requests that wait for the log
+ *   window.c   the limit on bytes in flight
  *   format.c   the format that all daemons can read
  *   module.c   the module's calls that libraftko does not offer
  *   state.c    the daemon's shared state
@@ -57,6 +58,7 @@ struct query {
  * @request: the client's message, decoded into @memory
  * @until: its deadline, by now_ms
  * @proposed_at: when its command or barrier last went to the library
+ * @window_end: of its last proposal; see window_take()
  * @renewal: of a keep-alive: the call whose command renews the lease
  */
 struct call {
@@ -75,6 +77,7 @@ struct call {
 	void *request;
 	struct command command;
 	int64_t until, proposed_at;
+	uint64_t window_end;
 	const struct call *renewal;
 };
 
@@ -157,6 +160,11 @@ void calls_turn(void);
 void bump_turn(void);
 void calls_propose(void);
 bool calls_are_runnable(void);
+
+/* window.c */
+uint64_t window_take(size_t bytes);
+void window_release(uint64_t end);
+bool window_is_open(void);
 
 /* renewals.c */
 void renewals_add(struct call *c);
