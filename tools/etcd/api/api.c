@@ -7,6 +7,7 @@
 #include "api.h"
 
 #define SMALL_WRITE	4096		/* bytes that may still fit into a nearly full log */
+#define RETRY_MS	1000
 
 static void answer(struct call *c, const struct message *m, void *message)
 {
@@ -193,6 +194,19 @@ const struct failure *api_dismiss(const struct stream *s)
 	return s->ops && s->ops->resumes_elsewhere ? serving_refusal(NEED_READS) : NULL;
 }
 
+static void watch_refuse(struct call *c, const struct outcome *o)
+{
+	(void)o;
+	stream_end(c->stream, &commits_stalled);
+}
+
+/* While reads work, Patroni repeats a refused watch without a pause, and logs each failure. */
+static void watch_refuse_slowly(struct call *c)
+{
+	c->done = watch_refuse;
+	call_delay(c, RETRY_MS);
+}
+
 /* Serves one request message. */
 void api_serve(struct stream *s, struct bytes data)
 {
@@ -213,6 +227,8 @@ void api_serve(struct stream *s, struct bytes data)
 	f = refusal(s, is_large ? NEED_EVENTS : s->route->need);
 	if (error)
 		call_refuse(c, &(struct failure){ error, s->by == &by_grpc ? 13 : 3 });
+	else if (f == &commits_stalled && s->by == &by_http && s->route->serve == serve_watch)
+		watch_refuse_slowly(c);
 	else if (f)
 		call_refuse(c, f);
 	else if (s->route->serve == serve_health || serving_refusal(NEED_STORE))

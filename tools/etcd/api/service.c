@@ -39,6 +39,12 @@ static bool monitoring_serve(struct stream *s, struct bytes path, struct bytes q
 	return true;
 }
 
+/* A call without error codes has a copy of the failure. */
+static bool failure_is_stuck(const struct failure *f)
+{
+	return f->text == cannot_apply.text;
+}
+
 void api_init(void)
 {
 	etcd.before_compaction = watches_flush;
@@ -48,6 +54,7 @@ void api_init(void)
 		.check_token = password_check,
 		.admit = api_admit,
 		.dismiss = api_dismiss,
+		.is_stuck = failure_is_stuck,
 		.serve = api_serve,
 		.serve_page = monitoring_serve,
 		.fill_header = header_fill,

@@ -172,13 +172,22 @@ static void http_send(struct stream *s, const struct message *m, const void *fro
 	stream_backlog_add(s, 0);
 }
 
+/* Patroni tries another node only if it gets no response.  On HTTP/2, other calls would suffer. */
+static bool should_hang_up(const struct stream *s, const struct failure *f)
+{
+	return service.is_stuck(f) && s->client->by->is_serial && s->route->need >= NEED_READS;
+}
+
 static void http_end(struct stream *s, const struct failure *f)
 {
 	struct buffer b = {};
 
 	service.ended(s, f ? f->code : 0);
 	if (f && !s->begun) {
-		respond_error(s, status_of(f->code), f->text, f->code);
+		if (should_hang_up(s, f))
+			s->client->closing = true;
+		else
+			respond_error(s, status_of(f->code), f->text, f->code);
 		return;
 	}
 	if (!s->route->has_many)

@@ -69,6 +69,7 @@ struct route {
  * @check_token: returns NULL if the token grants access, or the error for the client
  * @admit: returns why a new stream that needs a leader is refused, or NULL
  * @dismiss: returns why an open stream should continue on another node, or NULL
+ * @is_stuck: whether an error means that this node is stuck, and others may serve
  * @serve: serves one request message
  * @serve_page: responds to an HTTP request outside the API.  Returns false for an unknown path
  * @fill_header: completes the header of a response
@@ -83,6 +84,7 @@ struct service {
 	const struct failure *(*check_token)(struct bytes token);
 	const struct failure *(*admit)(const struct stream *s);
 	const struct failure *(*dismiss)(const struct stream *s);
+	bool (*is_stuck)(const struct failure *f);
 	void (*serve)(struct stream *s, struct bytes data);
 	bool (*serve_page)(struct stream *s, struct bytes path, struct bytes query);
 	void (*fill_header)(struct arena *a, struct header **h);

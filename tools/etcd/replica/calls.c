@@ -25,6 +25,7 @@ static CALL_LIST(ready);		/* to be proposed */
 static CALL_LIST(bulk);			/* writes of keys, which also wait for the window */
 static CALL_LIST(upgrading);		/* wait for a change of format to complete */
 static CALL_LIST(sent);			/* the library ends them */
+static CALL_LIST(delayed);		/* wait for their deadline */
 static CALL_LIST(sweeping);		/* wait for store_sweep() */
 
 static struct call *bump;		/* in flight, or NULL */
@@ -109,6 +110,13 @@ void call_write(struct call *c)
 void call_after_sweep(struct call *c)
 {
 	call_move(c, &sweeping);
+}
+
+/* Ends @c after @ms. */
+void call_delay(struct call *c, int64_t ms)
+{
+	c->until = now_ms + ms;
+	call_move(c, &delayed);
 }
 
 /* The stream of @c is closed.  A command in flight may still be applied, but is not retried. */
@@ -396,7 +404,7 @@ void bump_turn(void)
 	}
 }
 
-/* Fails the calls of @list whose deadline has passed. */
+/* Ends the calls of @list whose deadline has passed. */
 void calls_expire(struct call_list *list, const struct failure *failure)
 {
 	CALL_LIST(expired);
@@ -424,6 +432,7 @@ void calls_turn(void)
 		checked = now_ms;
 		while (!TAILQ_EMPTY(&upgrading))
 			call_write(TAILQ_FIRST(&upgrading));
+		calls_expire(&delayed, NULL);
 		calls_expire(&held, &timed_out);
 		calls_expire(&ready, &timed_out);
 		calls_expire(&bulk, &timed_out);

@@ -144,6 +144,7 @@ bool revision_is_behind(void);
 bool call_is_barred(const struct call *c);
 void call_dispatch(struct call *c);
 void call_after_sweep(struct call *c);
+void call_delay(struct call *c, int64_t ms);
 void call_move(struct call *c, struct call_list *to);
 void call_end(struct call *c, const struct outcome *o);
 void call_respond(struct call *c, struct response r);
