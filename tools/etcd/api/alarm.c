@@ -11,6 +11,10 @@ static const struct failure needs_format = {
 	"raising an alarm needs format 2: upgrade raft-etcd on all members", 9
 };
 
+static const struct failure needs_daemons = {
+	"changing an alarm needs raft-etcd on all members: start it on the new member", 9
+};
+
 static const struct failure too_many_alarms = { "too many alarms: disarm some", 8 };
 
 bool store_is_full(void)
@@ -51,19 +55,20 @@ static void alarm_done(struct call *c, const struct outcome *o)
 		list_add(&a.alarms, &c->memory, request);
 	else if (request->action == ALARM_ACTIVATE && c->command.alarm)
 		f = f ?: &too_many_alarms;
-	else if (f == &needs_format)
-		f = NULL;	/* the first format has no alarm to disarm */
+	else if (f == c->unsupported && !store_has_alarm(&etcd.store, request->type))
+		f = NULL;	/* there is no alarm to disarm */
 	call_respond(c, (struct response){ &alarm_answer_message, &a, f });
 }
 
 void serve_alarm(struct call *c)
 {
+	bool has_alarms = store_format(&etcd.store) >= FORMAT_LIBRARY;
 	struct alarm *r = c->request;
 
 	c->done = alarm_done;
 	if (r->action != ALARM_GET && (r->type == ALARM_NOSPACE || r->type == ALARM_CORRUPT)) {
 		c->command.alarm = r;
-		c->unsupported = &needs_format;
+		c->unsupported = has_alarms ? &needs_daemons : &needs_format;
 		call_write(c);
 	} else if (etcd.log.leader) {
 		/* As in etcd, the list takes a commit, which "etcdctl endpoint health" checks. */

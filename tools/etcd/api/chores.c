@@ -21,7 +21,8 @@
 
 struct settings settings = { .retention_ms = 600000, .progress_ms = 600000 };
 
-static struct call *compaction, *introduction, *reformat, *jump;	/* in flight, or NULL */
+/* In flight, or NULL. */
+static struct call *compaction, *introduction, *retirement, *reformat, *jump;
 static int64_t next_round;
 
 static void chore_done(struct call *c, const struct outcome *o)
@@ -30,6 +31,8 @@ static void chore_done(struct call *c, const struct outcome *o)
 		compaction = NULL;
 	if (c == introduction)
 		introduction = NULL;
+	if (c == retirement)
+		retirement = NULL;
 	if (c == reformat)
 		reformat = NULL;
 	if (c == jump)
@@ -125,6 +128,21 @@ void chores_introduce(void)
 	introduction = call_new(chore_done);
 	introduction->command.member = &etcd.self;
 	call_write(introduction);
+}
+
+static void descriptions_retire(void)
+{
+	struct arena memory = {};
+	struct member *m = retirement ? NULL : format_retire_description(&memory);
+
+	if (!m)
+		return;
+	retirement = call_new(chore_done);
+	/* The id may have been reused before it could be proposed again. */
+	retirement->wanted = false;
+	retirement->memory = memory;
+	retirement->command.member = m;
+	call_write(retirement);
 }
 
 static void format_change(void)
@@ -229,6 +247,7 @@ void chores_turn(void)
 	leases_expire();
 	auto_compact();
 	advance_clock();
+	descriptions_retire();
 	format_change();
 	reach_lowest_revision();
 	chores_introduce();

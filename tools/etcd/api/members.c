@@ -145,7 +145,7 @@ void serve_members(struct call *c)
 
 	replica_refresh_members();
 	for (const struct raftko_member *p = etcd.members; p < etcd.members + etcd.n_members; p++) {
-		const struct member *known = member_find(&etcd.store, p->id);
+		const struct member *known = format_description(p->id);
 		const char *home = host_split(a, p->address, &port);
 		struct member *m = arena_get(a, sizeof(*m));
 
@@ -158,7 +158,7 @@ void serve_members(struct call *c)
 			known = &etcd.self;
 			own_home = home;
 		}
-		if (!known)
+		if (!known || p->flags & RAFTKO_WITNESS)
 			continue;
 		m->name = known->name;
 		for (size_t i = 0; i < known->client_urls.n; i++)

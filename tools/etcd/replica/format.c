@@ -4,7 +4,8 @@
  *
  * 1. Each daemon announces the highest format that it may use.
  * 2. A command sets the store's format to the lowest one among the members, so that all replicas
- *    switch at the same index.  A member without an announcement counts as FORMAT_FIRST.
+ *    switch at the same index.  A daemon without an announcement counts as FORMAT_FIRST.  A member
+ *    that has had no daemon yet prevents a raise, but lowers nothing.
  * 3. Each daemon takes a snapshot in the new format, and announces that.
  * 4. Only then do commands use the new format.  A daemon of FORMAT_FIRST would silently skip them,
  *    but now it meets a snapshot first, on whichever node it starts, and refuses that.
@@ -21,6 +22,7 @@
 
 #define ANNOUNCEMENT	"format=%" PRIu64 ",snapshot=%" PRIu64 ",history=%" PRIu64
 #define TEXT_MAX	96
+#define PAST_HISTORY	1		/* is no group's history */
 
 /**
  * struct announcement - what a daemon says about formats
@@ -58,8 +60,54 @@ static uint64_t current_history(void)
 }
 
 /*
+ * The description of member @id, or NULL if it has had no daemon.  A restored group reuses ids, so
+ * a description from another history is that of another machine.
+ */
+const struct member *format_description(uint64_t id)
+{
+	uint64_t theirs = announcement_of(id).history, ours = current_history();
+
+	return theirs && ours && theirs != ours ? NULL : member_find(&etcd.store, id);
+}
+
+static bool is_member(uint64_t id)
+{
+	for (int i = 0; i < etcd.n_members; i++)
+		if (etcd.members[i].id == id)
+			return true;
+	return false;
+}
+
+/*
+ * The oldest daemons and modules name no history.  After a restore, their descriptions must get one
+ * before their ids are reused.  Returns the next replacement to propose, or NULL.
+ */
+struct member *format_retire_description(struct arena *memory)
+{
+	const struct list *all = &etcd.store.members;
+
+	for (size_t i = 0; current_history() & RAFT_HISTORY_RESTORED && i < all->n; i++) {
+		const struct member *old = all->at[i];
+		struct announcement a = announcement_of(old->id);
+		struct bytes *url;
+		struct member *m;
+
+		if (a.history || is_member(old->id))
+			continue;
+		a.history = PAST_HISTORY;
+		url = arena_get(memory, sizeof(*url));
+		*url = bytes_of(arena_print(memory, ANNOUNCEMENT, a.format, a.snapshot, a.history));
+		m = arena_get(memory, sizeof(*m));
+		*m = (struct member){ .id = old->id, .memory = old->memory };
+		list_add(&m->peer_urls, memory, url);
+		return m;
+	}
+	return NULL;
+}
+
+/*
  * Whether the old group's daemons all knew @format.  The store's format alone does not tell,
- * because it drops to FORMAT_FIRST while a member is added.
+ * because older daemons lower it while a member is added.
  */
 static bool all_knew(uint64_t format)
 {
@@ -188,16 +236,20 @@ void format_announce(void)
 uint64_t format_negotiate(void)
 {
 	const struct raftko_member *members = etcd.members;
+	bool was_upgraded = format_is_upgraded();
 	uint64_t lowest = UINT64_MAX;
 
 	stored_everywhere = etcd.store.format_index;
 	for (int i = 0; i < etcd.n_members; i++) {
 		struct announcement a = announcement_of(members[i].id);
+		bool is_new = !format_description(members[i].id);
 
 		if (members[i].flags & RAFTKO_WITNESS)
 			continue;
-		lowest = MIN(lowest, a.format);
-		if (a.snapshot != etcd.store.format_index)
+		/* Older daemons lower the format for a new member, and would undo each raise. */
+		lowest = MIN(lowest, is_new ? MAX(a.format, store_format(&etcd.store)) : a.format);
+		/* A member that joins after step 4 begins with a snapshot in the new format. */
+		if (a.snapshot != etcd.store.format_index && !(is_new && was_upgraded))
 			stored_everywhere = 0;
 	}
 	format_follow();

@@ -126,6 +126,32 @@ const struct raftko_machine replica_machine = {
 	.flags = RAFTKO_LOAD_RAW | RAFTKO_SAVE_RAW,
 };
 
+/* Each daemon holds the whole store, so the smallest --memory of the current members counts. */
+static void quota_update(void)
+{
+	etcd.quota = etcd.self.memory;
+	etcd.smallest_member = etcd.self.id;
+	for (int i = 0; i < etcd.n_members; i++) {
+		const struct member *m = format_description(etcd.members[i].id);
+
+		if (!m || m->id == etcd.self.id || etcd.members[i].flags & RAFTKO_WITNESS)
+			continue;
+		if (m->memory < etcd.quota ||
+		    (m->memory == etcd.quota && m->id < etcd.smallest_member)) {
+			etcd.quota = m->memory;
+			etcd.smallest_member = m->id;
+		}
+	}
+}
+
+void replica_refresh_members(void)
+{
+	int n = raftko_members(etcd.replica, etcd.members, RAFTKO_MEMBERS_MAX);
+
+	etcd.n_members = replica_check(n);
+	quota_update();
+}
+
 bool replica_is_saving(void)
 {
 	return saver;

@@ -193,16 +193,18 @@ void queries_turn(void);
 /* state.c */
 int replica_check(int result);
 void replica_refresh_status(void);
-void replica_refresh_members(void);
 void leases_doubt(void);
 
 /* replica.c */
 extern const struct raftko_machine replica_machine;
+void replica_refresh_members(void);
 bool replica_is_saving(void);
 uint64_t replica_saved_bytes(void);
 void replica_turn(void);
 
 /* format.c */
+const struct member *format_description(uint64_t id);
+struct member *format_retire_description(struct arena *memory);
 bool format_needs_bump(void);
 uint64_t format_restore_date(void);
 int64_t format_restore_revision(void);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * state.c - the daemon's shared state, and its copy of the group's status and members.
+ * state.c - the daemon's shared state, and its copy of the group's status.
  */
 #include <err.h>
 
@@ -20,32 +20,6 @@ void replica_refresh_status(void)
 {
 	etcd.log.size = sizeof(etcd.log);
 	replica_check(raftko_status(etcd.replica, &etcd.log));
-}
-
-/* Each daemon holds the whole store, so the smallest --memory of the current members counts. */
-static void quota_update(void)
-{
-	etcd.quota = etcd.self.memory;
-	etcd.smallest_member = etcd.self.id;
-	for (int i = 0; i < etcd.n_members; i++) {
-		const struct member *m = member_find(&etcd.store, etcd.members[i].id);
-
-		if (!m || m->id == etcd.self.id || etcd.members[i].flags & RAFTKO_WITNESS)
-			continue;
-		if (m->memory < etcd.quota ||
-		    (m->memory == etcd.quota && m->id < etcd.smallest_member)) {
-			etcd.quota = m->memory;
-			etcd.smallest_member = m->id;
-		}
-	}
-}
-
-void replica_refresh_members(void)
-{
-	int n = raftko_members(etcd.replica, etcd.members, RAFTKO_MEMBERS_MAX);
-
-	etcd.n_members = replica_check(n);
-	quota_update();
 }
 
 /* The deadlines of all renewals that this node has received so far may be too late. */
