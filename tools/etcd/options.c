@@ -298,6 +298,14 @@ static void listeners_apply(void)
 		errx(2, "--cert-file has no effect: no URL of --listen begins with https://");
 }
 
+static bool is_repeated(const struct list *urls, size_t at)
+{
+	for (size_t i = 0; i < at; i++)
+		if (!strcmp(urls->at[i], urls->at[at]))
+			return true;
+	return false;
+}
+
 static void advertise(const struct list *urls)
 {
 	size_t i;
@@ -309,7 +317,8 @@ static void advertise(const struct list *urls)
 		if (!strstr(url->data, "://"))
 			errx(2, "--advertise %s: a URL is expected, as http://192.0.2.1:2379",
 			     url->data);
-		list_add(&etcd.self.client_urls, &memory, url);
+		if (!is_repeated(urls, i))
+			list_add(&etcd.self.client_urls, &memory, url);
 	}
 	net_options.advertised = etcd.self.client_urls;
 }

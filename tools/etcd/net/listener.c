@@ -240,6 +240,40 @@ void listeners_resume(void)
 		event_watch(&l->socket, EPOLLIN);
 }
 
+static bool is_loopback(const struct listener *l)
+{
+	const struct sockaddr_in6 *v6 = (const void *)l->address->ai_addr;
+	const struct sockaddr_in *v4 = (const void *)l->address->ai_addr;
+
+	if (l->address->ai_family == AF_INET)
+		return ntohl(v4->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+	if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr))
+		return v6->sin6_addr.s6_addr[12] == IN_LOOPBACKNET;
+	return IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
+}
+
+/* A slip in the options can drop the password, and clients that send one would not notice. */
+static void protection_log(const struct listener *l)
+{
+	bool password = !l->metrics_only && service.check_token((struct bytes){});
+	bool certificate = l->tls && net_options.tls_files[TLS_CA];
+	char name[PEER_NAME_MAX];
+
+	address_format(l->address->ai_addr, l->address->ai_addrlen, name);
+	if (certificate)
+		warnx("%s requires a client certificate%s", name,
+		      password ? " and a password" : "");
+	else if (password)
+		warnx("%s requires a password%s", name, l->tls ? "" : ", sent in plaintext");
+	else if (l->metrics_only)
+		warnx("%s is open, but has only metrics and health checks", name);
+	else if (is_loopback(l))
+		warnx("%s is open to all users of this machine", name);
+	else
+		warnx("warning: %s is open to the network: anyone can read and write all keys; %s",
+		      name, "use --password-file, or https with --trusted-ca-file");
+}
+
 void listeners_start(void)
 {
 	char name[PEER_NAME_MAX];
@@ -255,6 +289,8 @@ void listeners_start(void)
 		if (net_options.tls_files[TLS_CA] && !l->tls && !l->metrics_only)
 			warnx("warning: clients of %s need no certificate", l->url);
 	}
+	for (l = listeners; l < listeners_end; l++)
+		protection_log(l);
 	listeners_resume();
 }
 
