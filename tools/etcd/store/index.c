@@ -74,6 +74,7 @@ static const struct key *summarize(struct node *n)
 	k->live = left->live + is_live + right->live;
 	k->changed = is_live ? k->newest->kv.create_revision : k->newest->kv.mod_revision;
 	k->changed = MAX(k->changed, MAX(left->changed, right->changed));
+	k->written = MAX(k->newest->kv.mod_revision, MAX(left->written, right->written));
 	k->oldest = older_key(older_key(left->oldest, is_live ? k : NULL), right->oldest);
 	n->is_stale = false;
 	return k;
@@ -162,4 +163,39 @@ struct version *keys_oldest(struct store *s, struct bytes key, struct bytes end)
 
 	keys_walk(s, &w);
 	return oldest ? oldest->newest : NULL;
+}
+
+static bool versions_visit(const struct key_walk *w, const struct key *k)
+{
+	struct version *v = k ? k->newest : NULL;
+
+	for (; v && v->kv.mod_revision >= w->revision; v = v->older)
+		if (!w->visit(w->context, v))
+			return false;
+	return true;
+}
+
+static bool versions_descend(const struct key_walk *w, struct node *n)
+{
+	const struct key *k = (struct key *)n;
+
+	if (!n)
+		return true;
+	if (!range_contains(w->key, w->end, k->name))
+		return versions_descend(w, n->child[key_is_less(k, &w->key) ? RIGHT : LEFT]);
+	if (summarize(n)->written < w->revision)
+		return true;
+	return versions_visit(w, k) && versions_descend(w, n->child[LEFT]) &&
+	       versions_descend(w, n->child[RIGHT]);
+}
+
+/*
+ * Visits the versions and tombstones of a range from @w->revision on, in no particular order.
+ * Returns false if the visitor stopped it.
+ */
+bool versions_walk(const struct store *s, const struct key_walk *w)
+{
+	if (!w->end.len)
+		return versions_visit(w, key_find(s, w->key));
+	return versions_descend(w, s->keys.root);
 }

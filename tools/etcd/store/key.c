@@ -25,6 +25,7 @@ static void history_add(struct store *s, struct version *v)
 		if (!s->history)
 			err(1, "a history of %zu versions", s->room);
 	}
+	v->serial = s->last > s->first ? s->history[s->last - 1]->serial + 1 : 0;
 	s->history[s->last++] = v;
 }
 
@@ -42,6 +43,12 @@ size_t history_from(const struct store *s, int64_t revision)
 			high = middle;
 	}
 	return low;
+}
+
+/* Where @v is in the history.  It must not be older than the compacted revision. */
+size_t history_position(const struct store *s, const struct version *v)
+{
+	return s->last - 1 - (uint32_t)(s->history[s->last - 1]->serial - v->serial);
 }
 
 /* The share of the quota that a key takes if @kv is its only version. */
@@ -71,8 +78,7 @@ void key_write(struct store *s, struct key *k, const struct key_value *kv, bool 
 	struct version *v = memory_need(sizeof(*v) + kv->value.len);
 	bool was_live = k->newest && !k->newest->deleted;
 
-	if (deleted || !was_live)
-		tree_invalidate(k);
+	tree_invalidate(k);
 	s->count.keys += !deleted - was_live;
 	lease_attach(k, kv->lease ? lease_find(s, kv->lease) : NULL);
 	v->kv = *kv;
@@ -184,6 +190,7 @@ void history_drop_shadowed(struct store *s)
 	for (size_t i = s->first; i < s->last; i++) {
 		struct version *v = s->history[i];
 
+		v->serial = kept;
 		if (v->newer && v->newer->kv.mod_revision == v->kv.mod_revision)
 			version_free(s, v);
 		else

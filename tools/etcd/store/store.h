@@ -45,11 +45,16 @@ LIST_HEAD(lease_keys, key);
 TAILQ_HEAD(lease_list, lease);
 TAILQ_HEAD(partial_list, partial);
 
-/* The result of one write to a key.  A delete leaves a tombstone. */
+/**
+ * struct version - the result of one write to a key
+ * @serial: one more than that of its predecessor in the history; it may wrap
+ * @deleted: it is a tombstone
+ */
 struct version {
 	struct key_value kv;
 	struct key *key;
 	struct version *older, *newer;
+	uint32_t serial;
 	bool deleted;
 	char value[];
 };
@@ -58,11 +63,12 @@ struct version {
  * struct key - a key with at least one version; it is live unless the newest is a tombstone
  * @live: live keys in its subtree
  * @changed: last revision that created or deleted a key in its subtree
+ * @written: last revision that wrote a key in its subtree
  * @oldest: the live key in its subtree that was created first, or NULL
  */
 struct key {
 	struct node node;
-	int64_t live, changed;
+	int64_t live, changed, written;
 	struct key *oldest;
 
 	LIST_ENTRY(key) of_lease;
@@ -245,6 +251,7 @@ struct version *version_at(const struct key *k, int64_t revision);
 bool keys_walk(struct store *s, const struct key_walk *w);
 int64_t keys_count(struct store *s, struct bytes key, struct bytes end, int64_t revision);
 struct version *keys_oldest(struct store *s, struct bytes key, struct bytes end);
+bool versions_walk(const struct store *s, const struct key_walk *w);
 
 /* range.c */
 const struct failure *range_check(const struct store *s, const struct range *r);
@@ -258,6 +265,7 @@ void key_write(struct store *s, struct key *k, const struct key_value *kv, bool 
 void key_delete(struct store *s, struct key *k);
 void keys_free(struct store *s);
 size_t history_from(const struct store *s, int64_t revision);
+size_t history_position(const struct store *s, const struct version *v);
 void history_drop_shadowed(struct store *s);
 const struct failure *store_compact(struct store *s, int64_t revision);
 bool store_is_swept(const struct store *s);

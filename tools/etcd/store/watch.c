@@ -5,12 +5,32 @@
  * A watch has no queue.  It is a position in the history, which advances when its client has room.
  * So a slow client costs no memory, and is canceled if a compaction removes an event that it has
  * not received.  A revision's events share one response, unless the client accepts fragments.
+ *
+ * Where the history is mostly about other keys, the key index finds the events.  Otherwise,
+ * resuming many watches would cost the number of watches times the number of changes.
  */
+#include <stdlib.h>
+
 #include "store.h"
 
 /* Of a response, unless a single revision has more. */
 #define EVENTS_MAX	1000
 #define BYTES_MAX	1048576
+
+#define MISSES_MAX	16		/* other versions in a row, before the index is used */
+
+/**
+ * struct shortcut - the remaining versions of a watch's range, for one response
+ * @versions: in the order of the history, if @is_complete
+ * @limit: of their number.  With more, the history is scanned
+ * @next: the first of @versions that may be ahead of the cursor
+ */
+struct shortcut {
+	struct arena *memory;
+	struct list versions;
+	size_t limit, next;
+	bool is_tried, is_complete;
+};
 
 /* @w points to the key and the range end of @c. */
 void watch_init(struct watch *w, const struct store *s, const struct watch_create *c)
@@ -87,6 +107,47 @@ static size_t event_add(struct watch_answer *answer, const struct store *s, cons
 	return v->kv.key.len + v->kv.value.len + (previous ? previous->kv.value.len : 0);
 }
 
+static bool shortcut_add(void *shortcut, struct version *v)
+{
+	struct shortcut *cut = shortcut;
+
+	list_add(&cut->versions, cut->memory, v);
+	return cut->versions.n <= cut->limit;
+}
+
+static int serial_compare(const void *a, const void *b)
+{
+	const struct version *x = *(void *const *)a, *y = *(void *const *)b;
+
+	return (int32_t)(x->serial - y->serial);
+}
+
+static void shortcut_find(struct shortcut *cut, const struct store *s, const struct watch *w)
+{
+	const struct key_walk walk = {
+		w->key, w->range_end, w->revision, .visit = shortcut_add, .context = cut
+	};
+
+	cut->is_tried = true;
+	cut->is_complete = versions_walk(s, &walk);
+	if (cut->is_complete && cut->versions.n)
+		qsort(cut->versions.at, cut->versions.n, sizeof(void *), serial_compare);
+}
+
+/* The next position in the history after @i that may have an event. */
+static size_t shortcut_next(struct shortcut *cut, const struct store *s, size_t i)
+{
+	if (!cut->is_complete)
+		return i + 1;
+	while (cut->next < cut->versions.n) {
+		size_t position = history_position(s, cut->versions.at[cut->next++]);
+
+		if (position > i)
+			return position;
+	}
+	return s->last;
+}
+
 /*
  * Returns the next response of @w, or NULL if it found no event.  The watch ends with a response
  * that is a cancellation.  Subtracts its work from @budget, and stops early when that is used up.
@@ -95,22 +156,25 @@ struct watch_answer *watch_next(const struct store *s, struct watch *w, struct a
 				int64_t *budget)
 {
 	struct watch_answer *answer = arena_get(a, sizeof(*answer));
-	size_t i, bytes = 0;
+	struct shortcut cut = { a, .limit = *budget > 0 ? *budget : 0 };
+	size_t i, start = history_from(s, w->revision), bytes = 0, misses = 0;
 
 	if (w->backlog && w->revision < s->compacted) {
 		answer->canceled = true;
 		answer->compact_revision = s->compacted;
 		return answer;
 	}
-	for (i = history_from(s, w->revision) + w->passed; w->backlog && i < s->last; i++) {
+	for (i = start + w->passed; w->backlog && i < s->last; i = shortcut_next(&cut, s, i)) {
 		struct version *v = s->history[i];
 		bool is_full = answer->events.n >= EVENTS_MAX || bytes >= BYTES_MAX;
+		bool is_next_revision = v->kv.mod_revision > w->revision;
 
-		if (v->kv.mod_revision > w->revision) {
+		if (is_next_revision) {
 			w->revision = v->kv.mod_revision;
-			w->passed = 0;
+			start = cut.is_complete ? history_from(s, w->revision) : i;
 		}
-		if ((is_full || *budget <= 0) && (!w->passed || !answer->events.n))
+		w->passed = i - start;
+		if ((is_full || *budget <= 0) && (is_next_revision || !answer->events.n))
 			break;
 		if (passes_filter(w, v) && range_contains(w->key, w->range_end, v->kv.key)) {
 			answer->fragment = is_full && w->fragment;
@@ -118,6 +182,9 @@ struct watch_answer *watch_next(const struct store *s, struct watch *w, struct a
 				break;
 			bytes += event_add(answer, s, w, v, a);
 			w->backlog -= w->backlog < BACKLOG_UNKNOWN;
+			misses = 0;
+		} else if (++misses == MISSES_MAX && !cut.is_tried) {
+			shortcut_find(&cut, s, w);
 		}
 		w->passed++;
 		--*budget;
@@ -125,7 +192,7 @@ struct watch_answer *watch_next(const struct store *s, struct watch *w, struct a
 	if (i >= s->last)
 		w->backlog = 0;
 	w->is_split = answer->fragment;
-	*budget -= bytes / BYTES_PER_COST;
+	*budget -= cut.versions.n + bytes / BYTES_PER_COST;
 	answer->header = arena_get(a, sizeof(*answer->header));
 	answer->header->revision = w->backlog ? w->revision - !answer->fragment : s->revision;
 	return answer->events.n ? answer : NULL;
