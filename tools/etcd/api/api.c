@@ -100,8 +100,8 @@ static const struct route routes[] = {
 	{ "kv/lease/revoke", "", &lease_request_message, serve_revoke, NEED_WRITES },
 	{ "kv/lease/timetolive", "", &lease_request_message, serve_time_to_live, NEED_READS },
 	{ "kv/lease/leases", "", &nothing_message, serve_leases, NEED_READS },
-	{ "cluster/member/list", CLUSTER "MemberList", &nothing_message, serve_members, NEED_STORE,
-	  .is_open = true },
+	{ "cluster/member/list", CLUSTER "MemberList", &member_request_message, serve_members,
+	  NEED_STORE, .is_open = true },
 	{ "maintenance/status", MAINTENANCE "Status", &nothing_message, serve_status, NEED_NOTHING,
 	  .is_open = true },
 	{ "maintenance/hash", MAINTENANCE "Hash", &nothing_message, serve_hash, NEED_READS },
@@ -128,6 +128,8 @@ static const struct route routes[] = {
 	{ "", IMPORT_METHOD, &import_message, serve_import, NEED_READS },
 	{ "", "/grpc.health.v1.Health/Check", &nothing_message, serve_health, NEED_NOTHING,
 	  .is_open = true },
+	{ "", "/grpc.health.v1.Health/Watch", &nothing_message, serve_health, NEED_NOTHING,
+	  .has_many = true, .is_open = true },
 };
 
 /* Unsupported parts of etcd's API, with the alternative. */

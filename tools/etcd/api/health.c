@@ -6,6 +6,8 @@
  */
 #include "api.h"
 
+#define RECHECK_MS	500		/* at least; each stream has a turn once a second */
+
 enum { SERVING = 1, NOT_SERVING };	/* of grpc.health.v1 */
 enum check { CHECK_CORRUPTION, CHECK_SERIALIZABLE, CHECK_LINEARIZABLE, CHECKS };
 
@@ -42,9 +44,48 @@ static void service_checked(struct call *c, const struct outcome *o)
 	call_respond(c, (struct response){ &health_answer_message, &answer });
 }
 
+/* The state of a Health.Watch stream.  @sent is the last response. */
+struct health_watch {
+	struct health_answer sent;
+	int64_t next_check;
+};
+
+static void health_watch_checked(struct call *c, const struct outcome *o)
+{
+	int64_t status = o->failure ? NOT_SERVING : SERVING;
+	struct health_watch *w = c->stream->state;
+
+	w->next_check = now_ms + RECHECK_MS;
+	if (status == w->sent.status)
+		return;
+	w->sent.status = status;
+	call_respond(c, (struct response){ &health_answer_message, &w->sent });
+}
+
+static bool health_watch_turn(struct stream *s)
+{
+	const struct health_watch *w = s->state;
+
+	if (!s->ended && LIST_EMPTY(&s->calls) && now_ms >= w->next_check) {
+		struct call *c = call_new(health_watch_checked);
+
+		call_attach(c, s, 0);
+		health_check(c);
+	}
+	return true;
+}
+
 void serve_health(struct call *c)
 {
+	static const struct stream_ops ops = { health_watch_turn };
+	struct stream *s = c->stream;
+
 	c->done = service_checked;
+	if (s->route->has_many) {
+		s->ops = &ops;
+		s->state = s->state ?: arena_get(&s->memory, sizeof(struct health_watch));
+		c->done = health_watch_checked;
+	}
 	health_check(c);
 }
 

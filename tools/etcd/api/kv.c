@@ -103,6 +103,28 @@ void api_write(struct call *c)
 		call_write(c);
 }
 
+static bool branch_is_serializable(const struct list *branch)
+{
+	for (size_t i = 0; i < branch->n; i++) {
+		const struct op *op = branch->at[i];
+
+		if (!op->range || !op->range->serializable)
+			return false;
+	}
+	return true;
+}
+
+/* A transaction that only compares has not asked for a stale result. */
+static bool is_serializable(const struct op *op)
+{
+	const struct txn *t = op->txn;
+
+	if (!t)
+		return op->range && op->range->serializable;
+	return (t->success.n || t->failure.n) && branch_is_serializable(&t->success) &&
+	       branch_is_serializable(&t->failure);
+}
+
 static void serve_op(struct call *c, struct op op)
 {
 	const struct failure *f;
@@ -120,7 +142,7 @@ static void serve_op(struct call *c, struct op op)
 	if (f)
 		call_refuse(c, f);
 	else
-		query_begin(c, &read_query, op.range && op.range->serializable);
+		query_begin(c, &read_query, is_serializable(&op));
 }
 
 /* "etcdctl endpoint health" reads this key, and before version 3.5 checks nothing else. */

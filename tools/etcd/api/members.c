@@ -134,7 +134,7 @@ static bool may_mislead(const struct url *u, const struct list *urls, const char
 	return port_is_shared(u, urls);
 }
 
-void serve_members(struct call *c)
+static void members_respond(struct call *c, const struct outcome *o)
 {
 	struct header none = { .revision = NO_REVISION };
 	struct member_answer answer = { .header = &none };
@@ -172,6 +172,17 @@ void serve_members(struct call *c)
 		if (!may_mislead(u, &urls, client, own_home))
 			list_add(&u->member->client_urls, a, &u->text);
 	}
-	stream_answer(c->stream, a, &member_answer_message, &answer);
-	call_free(c);
+	call_respond(c, (struct response){ &member_answer_message, &answer, o->failure });
+}
+
+/* A stuck node passes no barrier, but its clients need the list to find another node. */
+void serve_members(struct call *c)
+{
+	const struct member_request *r = c->request;
+
+	c->done = members_respond;
+	if (r->linearizable && !serving_refusal(NEED_READS))
+		call_read(c);
+	else
+		call_end(c, &(struct outcome){});
 }

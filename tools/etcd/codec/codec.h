@@ -259,6 +259,10 @@ struct leader_answer {
 	struct key_value *kv;
 };
 
+struct member_request {
+	bool linearizable;
+};
+
 struct health_answer {
 	int64_t status;				/* 1: serves */
 };
@@ -363,7 +367,7 @@ extern const struct message header_message, key_value_message, range_message,
 	campaign_answer_message, proclaim_message, resign_message, leader_answer_message,
 	health_answer_message, nothing_message, lease_end_message, command_message, saved_message,
 	alarm_message, alarm_answer_message, token_answer_message, import_message,
-	import_answer_message;
+	import_answer_message, member_request_message;
 
 /* A struct buffer with a message that is already encoded.  Writing it empties the buffer. */
 extern const struct message encoded_message;

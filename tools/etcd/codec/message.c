@@ -397,6 +397,12 @@ FIELDS(leader_answer) = {
 
 TABLE(leader_answer, leader_answer);
 
+FIELDS(member_request) = {
+	{ FIELD(member_request, 1, BOOL, linearizable) },
+};
+
+TABLE(member_request, member_request);
+
 /* Of gRPC's health checking service. */
 FIELDS(health_answer) = {
 	{ FIELD(health_answer, 1, INT, status) },

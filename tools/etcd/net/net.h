@@ -97,7 +97,7 @@ struct service {
 /**
  * struct stream_ops - the work of a stream that outlasts its requests
  * @turn: optional; continues a woken stream.  Returns whether more responses can come
- * @release: is called before the stream is freed
+ * @release: optional; is called before the stream is freed
  * @resumes_elsewhere: the client can continue on another node, so a shutdown does not wait
  */
 struct stream_ops {

@@ -30,7 +30,7 @@ void http_head_free(struct http_head *h)
 
 void stream_free(struct stream *s)
 {
-	if (s->ops)
+	if (s->ops && s->ops->release)
 		s->ops->release(s);
 	while (!LIST_EMPTY(&s->calls))
 		service.leave(LIST_FIRST(&s->calls));
