@@ -614,6 +614,38 @@ pair() {
 	both_agree
 }
 
+t_etcd_join() {
+	local round=0 changes
+	pair released
+	installed 3 today
+	with_token 3 10.77.0.1
+	sleep 3
+	changes=$(grep -c 'stores format' "$TMP/daemon.1") || :
+	sleep 10
+	is "$(grep -c 'stores format' "$TMP/daemon.1")" "$changes" "changes of the format"
+	daemon_up 3
+	writes 3 2
+	same_stores
+}
+t "raft-etcd: the format settles after a join beside a released daemon" t_etcd_join 3
+
+t_etcd_old_names() {
+	local round=0 i
+	pair released
+	ctl 1 backup g "$TMP/backup"
+	for i in 1 2; do daemon_down $i; ctl $i down g --no-transfer; empty_folders $i; done
+	ctl 1 restore g "$TMP/backup" >/dev/null
+	ctl 1 token g >"$TMP/token"
+	daemon_up 1
+	sleep 2
+	rejoin today
+	sleep 2
+	is "$(requests 1 cluster/member/list '{}' | grep -oP '"(ID|name)":"\K\w+' | xargs)" "1 n1 2" "the members"
+	! grep 'stores format 1' "$TMP/daemon.1" || fail "the old machine has lowered the format"
+	both_agree
+}
+t "raft-etcd: a restored group forgets the machine of a released daemon" t_etcd_old_names 2
+
 t_etcd_old_jump() {
 	local round=0 before
 	pair released
