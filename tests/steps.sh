@@ -145,6 +145,7 @@ etcd_nodes() {
 	suite tests/etcd/size.sh 2000
 	suite tests/etcd/machines.sh nodes_import
 	suite tests/etcd/machines.sh kubernetes
+	suite tests/etcd/patroni.sh stuck
 	! has_headers llhttp newest || tap_include llhttp tests/etcd/llhttp.sh
 }
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# patroni.sh solo|um|stock - PostgreSQL under Debian's Patroni, which uses raft-etcd: patroni.py
+# patroni.sh solo|um|stock|stuck - PostgreSQL under Debian's Patroni, which uses raft-etcd: patroni.py
 # tells what happens. With solo raft-etcd has its log in memory; else there are three nodes of the
-# module in a machine with that kernel. TAP on stdout.
+# module in a machine with that kernel. stuck runs patroni_stuck.py on simulated time. TAP on stdout.
 #
 # The packages are only unpacked, for they would start servers on this machine.
 # machine: um -m 2048 -t 3000
@@ -29,37 +29,41 @@ fetch() {
 	lab_unlock
 }
 
-# run ARGS: patroni.py with a copy of the packages, for the cache may be root's alone.
+# run SCRIPT ARGS: with a copy of the packages, for the cache may be root's alone.
 run() {
 	copy=$(mktemp -d)
 	trap 'rm -rf "$copy"' EXIT
 	cp -r "$packages/usr" "$copy"
 	chmod 755 "$copy"
-	"${IN[@]}" /usr/bin/python3 -B "$top/tests/etcd/patroni.py" "$copy" "$@"
+	"${IN[@]}" /usr/bin/python3 -B "$top/tests/etcd/$1.py" "$copy" "${@:2}"
 }
 
-# In the guest: three nodes and their group, and a fourth one that looks on.
+# guest SCRIPT LOG_SIZE: three nodes and their group, and a fourth one that looks on.
 guest() {
+	local i
 	. tools/lab/guest.sh
 	raft_load
 	lab_net_up 4
-	raft_conf demo 3 -s 16M
+	for i in 1 2 3; do mount -t tmpfs -o X-mount.mkdir tmpfs /lab/disk$i; done
+	RAFT_LOG=/lab/disk%n/log raft_conf demo 3 -s "$2"
 	raft_up demo 1 2 3
 	raft_wait_leader demo 1 2 3 >/dev/null
 	IN=(nsenter --net=/run/netns/n4)
-	run "$RAFT_TOOLS/raft-etcd" nodes
+	run "$1" "$RAFT_TOOLS/raft-etcd" nodes
 }
 
 case ${1:-} in
-guest) packages=$PACKAGES guest && exit ;;
-solo | um | stock) ;;
-*) die "solo, um or stock?" ;;
+guest) packages=$PACKAGES guest "${@:2}"; exit ;;
+solo | um | stock | stuck) ;;
+*) die "solo, um, stock or stuck?" ;;
 esac
 cd "$top"
 [ -e "$packages/usr/bin/patroni" ] || fetch
 if [ "$1" = solo ]; then
 	make -s build/raft-etcd-solo
-	run build/raft-etcd-solo
-	exit
+	run patroni build/raft-etcd-solo
+elif [ "$1" = stuck ]; then
+	tools/lab/boot.sh um-sim -t 300 -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni_stuck 1M
+else
+	tools/lab/boot.sh "$1" -e "PACKAGES=$packages" tests/etcd/patroni.sh guest patroni 16M
 fi
-tools/lab/boot.sh "$1" -e "PACKAGES=$packages" tests/etcd/patroni.sh guest

@@ -7,12 +7,12 @@
 # shellcheck source=tests/module/etcd.sh
 . "$TOP/tests/module/etcd.sh"
 
-# on_own_disks LOG_SIZE: three nodes and daemons, each with the file system /mnt/tI for all its files.
+# on_own_disks LOG_SIZE [OPTION...]: three nodes and daemons, each with all its files in /mnt/tI.
 on_own_disks() {
 	local i
 	for i in 1 2 3; do mount -t tmpfs -o size=24M,X-mount.mkdir tmpfs /mnt/t$i; done
 	RAFT_LOG=/mnt/t%n/log cluster g 3 -s "$1"
-	for i in 1 2 3; do TMPDIR=/mnt/t$i daemon $i; done
+	for i in 1 2 3; do TMPDIR=/mnt/t$i daemon $i "${@:2}"; done
 	for i in 1 2 3; do daemon_says $i 'stores format 3'; done
 	follower=$((leader % 3 + 1))
 }
@@ -29,6 +29,36 @@ t_etcd_full_leader() {
 	grep 'code":14' "$TMP/watch" || fail "the full node keeps its watch: $(cat "$TMP/said$leader")"
 }
 t "raft-etcd: a leader with a full disk hands over, and lets its clients go" t_etcd_full_leader
+
+t_etcd_clients_leave() {
+	local path words status all
+	on_own_disks 1M --listen 0.0.0.0:2379
+	call "$leader" lease/grant '{"ID":7,"TTL":600}' -f
+	fill_disk $follower
+	puts "$leader" 50
+	daemon_says $follower 'ending all watches'
+	sleep 2
+	for path in kv/range kv/txn lease/keepalive lock/lock watch; do
+		status=0
+		call $follower $path '{}' || status=$?
+		is $status 52 "curl's status for $path, which must get no response"
+	done
+	page $follower health | grep 'cannot apply'
+	page $follower metrics | grep -x 'etcd_server_has_leader 0'
+	call $follower maintenance/status '{}' -f
+	call $follower cluster/member/list '{"linearizable":true}' -f
+	# The distant node connects later, so etcdctl begins with the stuck one.
+	modprobe sch_netem 2>/dev/null || :
+	tc -n "n$follower" qdisc add dev eth0 root netem delay 5ms
+	all=127.0.0.1:2379,10.77.0.$leader:2379
+	for words in 'put a b' 'get a' 'lease keep-alive --once 7' 'lock name true'; do
+		# shellcheck disable=SC2086
+		etcdctl_on $follower --endpoints "$all" $words || fail "etcdctl $words stays on the stuck node"
+	done
+	# A connection that is still closing would keep its namespace alive.
+	sleep 1
+}
+t "raft-etcd: a stuck node hangs up on JSON calls, and etcdctl leaves it" t_etcd_clients_leave
 
 # watches_on I: a plain watch, and one that requires a leader.
 watches_on() {
@@ -90,6 +120,8 @@ t_etcd_serving() {
 	sleep 10
 	only "a full log" read stale-read
 	is "$(try put puts $follower 1 -m 0.5)" "" "a put with a full log"
+	is "$(try watch call $follower 'watch?[1-2]' '{}' --fail-early -m 0.5)" watch:waits "a watch that is repeated at once"
+	call $follower watch '{}' | grep 'not being committed'
 	rm /mnt/t?/filler
 	serves_again "a full log"
 	leader=$(raft_wait_leader g 1 2 3)
@@ -124,6 +156,7 @@ t_etcd_serving() {
 	daemon_says $follower 'refusing requests'
 	watches_on $follower
 	only "catching up"
+	is "$(call $follower kv/put '{"key":"key1"}' -o /dev/null -w '%{http_code}')" 503 "a put during startup"
 	mend $follower
 	serves_again "catching up"
 
