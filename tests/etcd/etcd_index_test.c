@@ -53,7 +53,7 @@ static void watch_start(struct test_watch *w)
 
 static void watch_read(struct test_watch *w)
 {
-	int64_t budget = 1 + random() % 50;
+	int64_t budget = 1 + random() % (random() % 2 ? 50 : 500);
 	struct watch_answer *a = watch_next(&s, &w->cursor, &memory, &budget);
 
 	for (size_t i = 0; a && i < a->events.n; i++, events++)
@@ -127,6 +127,31 @@ static void read_randomly(void)
 	check_pages(r, &expected);
 }
 
+/* The work of resuming a watch on each of @n prefixes, which have had 20 changes each. */
+static int64_t resume_cost(int n)
+{
+	int64_t start = s.revision + 1, cost = 0;
+
+	for (int i = 0; i < 20 * n; i++) {
+		struct put put = { bytes_of(arena_print(&memory, "p%d/%d", i % n, i % 3)) };
+
+		op_run(&s, &(struct op){ .put = &put }, &memory, &(struct op_answer){});
+	}
+	for (int i = 0; i < n; i++) {
+		const struct watch_create create = {
+			bytes_of(arena_print(&memory, "p%d/", i)),
+			bytes_of(arena_print(&memory, "p%d0", i)), .start_revision = start
+		};
+		int64_t budget = INT32_MAX;
+		struct watch w;
+
+		watch_init(&w, &s, &create);
+		wrong_events += watch_next(&s, &w, &memory, &budget)->events.n != 20;
+		cost += INT32_MAX - budget;
+	}
+	return cost;
+}
+
 int main(void)
 {
 	unsigned int while_sweeping = 0;
@@ -156,6 +181,7 @@ int main(void)
 	ok(!wrong_counts, "ranges are counted correctly at any revision");
 	ok(!wrong_pages && while_sweeping, "pages are complete, also during a compaction");
 	ok(!wrong_oldest, "the oldest key of a range is found");
+	ok(resume_cost(500) < 12 * resume_cost(50), "resuming watches takes linear work");
 	ok(!wrong_events && events > STEPS, "each watch gets its events once, in order");
 	store_free(&s);
 	ok(!s.used, "all memory is accounted for");

@@ -5,6 +5,7 @@ partitions and restarts.  TAP on stdout."""
 
 import http.client
 import json
+import select
 import sys
 import time
 
@@ -12,6 +13,8 @@ from client import b64, delete, get, put
 from group import Group
 from grpc_client import GrpcClient
 from harness import eventually, finish, ok
+
+SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"
 
 
 def revision(response):
@@ -195,6 +198,27 @@ def large_reads(g):
     client.close()
 
 
+def no_quorum(g):
+    client = GrpcClient(*g[2].address)
+    health = client.channel.unary_stream("/grpc.health.v1.Health/Watch")(b"", timeout=120)
+    assert eventually(lambda: next(health) == SERVING)
+    g.command("cut 2")
+    stale = get("a", serializable=True)
+    waiting = [begin(g[2], "cluster/member/list", linearizable=True),
+               begin(g[2], "kv/txn", success=[stale], failure=[get("a")]),
+               begin(g[2], "kv/txn", compare=[{"key": b64("a")}])]
+    ok(g[2].request("/v3/kv/txn", {"success": [stale]})[0] == 200 and
+       g[2].request("/v3/cluster/member/list")[0] == 200,
+       "a transaction of serializable reads and a plain member list need no quorum")
+    ok(not select.select([connection.sock for connection in waiting], [], [], 0)[0],
+       "other transactions and a linearizable member list wait for one")
+    ok(next(health) == NOT_SERVING, "Health.Watch reports the partition")
+    g.command("heal 2")
+    ok(next(health) == SERVING and all(c.getresponse().status == 200 for c in waiting),
+       "all of them notice its end")
+    client.close()
+
+
 def alarms(g):
     alarm = {"memberID": "2", "alarm": "CORRUPT"}
     g[1].call("maintenance/alarm", action="ACTIVATE", **alarm)
@@ -275,8 +299,8 @@ with Group(sys.argv[1], 3) as group:
     ok(int(group[1].call("maintenance/status")["dbSize"]) > 0,
        "the size of an empty store is not 0")
     assert group.stores_format(3)
-    for case in (locks, watches, fragments, progress, time_to_live, large_reads, alarms, restore,
-                 retention, quota):
+    for case in (locks, watches, fragments, progress, time_to_live, large_reads, no_quorum, alarms,
+                 restore, retention, quota):
         if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
             case(group)
 finish()
