@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-"""raft-etcd with a writer, a lease, and a watcher on each node."""
+"""raft-etcd with a writer, a lease, lock holders, and a watcher on each node."""
 import base64
 import contextlib
 import copy
@@ -52,6 +52,25 @@ def call(m, path, **fields):
     head, _, body = reply.decode().partition("\r\n\r\n")
     m.script.note(body[:200] or "no answer")
     return json.loads(body) if " 200 " in head else None
+
+
+def confirmed_end(response):
+    """Return until when a client trusts the grant or renewal that it has just got, or 0."""
+    ttl = response and response.get("result", response).get("TTL")
+    return time.monotonic() + int(ttl) if ttl else 0
+
+
+def try_lock(m, key, lease=0):
+    response = call(m, "v3/kv/txn", compare=[{"key": key, "target": "CREATE"}],
+                    success=[{"request_put": {"key": key, "lease": lease}}])
+    return response and response.get("succeeded")
+
+
+def log_ballast(d, m, count):
+    """Log transactions of 90 KB that change no key."""
+    d.script.run("""printf '{"failure":[{"request_put":{"key":"AA==","value":"%0120000d"}}]}' 0 """
+                 "| cat >ballast")
+    m.run(f"curl -sf --fail-early -d @ballast '127.0.0.1:2379/v3/kv/txn?[1-{count}]'", quiet=True)
 
 
 class Watcher:
@@ -199,16 +218,16 @@ class Etcd(Workload):
                 (homeless.pop() if homeless else self.watchers[-1]).resume(m)
 
     def renew(self, m):
-        began = time.monotonic()
         if not self.lease:
             granted = call(m, "v3/lease/grant", TTL=TTL)
+            self.lease_end = confirmed_end(granted)
             if granted and self.write(m, f"lease{granted['ID']}", lease=granted["ID"]):
-                self.lease, self.renewed = granted["ID"], began
+                self.lease = granted["ID"]
         elif response := call(m, "v3/lease/keepalive", ID=self.lease):
             if "TTL" not in response["result"]:
-                require(time.monotonic() >= self.renewed + TTL, 1, "a lease has expired early")
+                require(time.monotonic() >= self.lease_end, 1, "a lease has expired early")
                 self.lease = None
-            self.renewed = began
+            self.lease_end = confirmed_end(response)
 
     def check(self):
         d = self.d
@@ -243,15 +262,12 @@ def etcd_kill(d):
 
 @step(weight=4, workload="etcd")
 def etcd_fill_log(d):
-    """A node's disk is full while more is logged than fits.  The transactions change no key."""
+    """A node's disk is full while more is logged than fits."""
     skip_unless(d.is_calm())
     m, full = d.pick(d.servers()), d.pick(d.servers())
     full.set_full(True)
     d.workload.supervise()
-    d.script.run("""printf '{"failure":[{"request_put":{"key":"AA==","value":"%0120000d"}}]}' 0 """
-                 "| cat >ballast")
-    count = max(x.value("log_size") for x in d.running()) // 70000
-    m.run(f"curl -sf --fail-early -d @ballast '127.0.0.1:2379/v3/kv/txn?[1-{count}]'", quiet=True)
+    log_ballast(d, m, max(x.value("log_size") for x in d.running()) // 70000)
     d.disturb()
     for x in d.servers():
         if d.write(x) and d.verify(x):
@@ -259,3 +275,37 @@ def etcd_fill_log(d):
     full.set_full(False)
     require(d.until(lambda: d.is_calm() and call(full, "health"), LETTING_GO), 6,
             f"{full} does not serve again")
+
+
+def hold_lock(d, m, rival, before_renewal=lambda: None):
+    """A client of m renews its lock, and trusts the TTL.  A rival tries just before its end."""
+    d.workload.supervise()
+    key, lease = b64(f"lock{d.unique()}"), call(m, "v3/lease/grant", TTL=d.pick((3, 5, 10)))
+    end = confirmed_end(lease)
+    skip_unless(lease and try_lock(m, key, lease["ID"]))
+    before_renewal()
+    end = max(end, confirmed_end(call(m, "v3/lease/keepalive", ID=lease["ID"])))
+    d.script.sleep(max(round(end - time.monotonic() - 0.1, 2), 0))
+    require(not try_lock(rival, key) or time.monotonic() >= end, 4,
+            f"a client of {rival} has got a lock within the TTL that {m} has confirmed")
+
+
+@step(weight=3, workload="etcd")
+def etcd_lock(d):
+    hold_lock(d, d.pick(d.servers()), d.pick(d.servers()))
+
+
+@step(weight=8, workload="etcd")
+def etcd_slow_follower(d):
+    """A lock holder's node falls up to six seconds behind, on a narrow link."""
+    def fall_behind():
+        rate = d.pick((120, 200, 400, 800))
+        d.script.run(f"tc -n labbr qdisc add dev v{m.number} root netem rate {rate}kbit")
+        log_ballast(d, leader, 1)
+
+    leader = d.leader()
+    skip_unless(leader in d.servers())
+    m = d.pick(x for x in d.servers() if x is not leader)
+    hold_lock(d, m, leader, fall_behind)
+    d.script.run(f"tc -n labbr qdisc del dev v{m.number} root")
+    d.disturb()

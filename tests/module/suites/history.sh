@@ -448,6 +448,10 @@ daemon_killed_off() { :; }
 daemon_stopped_on() { signal_daemon STOP "$1"; }
 daemon_stopped_off() { signal_daemon CONT "$1"; }
 
+# Its proposals reach the leader at once, and come back late.
+lag_on() { nsenter --net=/run/netns/labbr tc qdisc replace dev "v$1" root netem delay 2s; nap 1500; }
+lag_off() { deaf_off "$1"; }
+
 # etcd_clients_start [serializable]: with a daemon at each node.
 etcd_clients_start() {
 	local i me=$BASHPID
@@ -462,18 +466,26 @@ etcd_clients_start() {
 }
 
 t_etcd_history() {
+	local holders
 	LOG_SIZE=2M
-	kinds_are "$ALL daemon_killed daemon_killed daemon_stopped daemon_stopped"
+	kinds_are "$ALL lag lag lag daemon_killed daemon_killed daemon_stopped daemon_stopped"
 	start 4 1
 	etcd_clients_start
+	/usr/bin/python3 -B "$TOP/tests/etcd/holders.py" "$n" "$SEED" "$TMP/leases" 2>"$TMP/holders" &
+	holders=$!
+	# shellcheck disable=SC2064
+	trap "kill -KILL $CLIENTS $holders 2>/dev/null || :" EXIT
 	storm kill -0 "$CLIENTS"
+	kill $holders
+	wait $holders || fail "the holders of leases: $(cat "$TMP/holders")"
 	for i in $nodes_all; do more_ops 1 "$i" '[0-9]+ [0-9]/write'; done
 	clients_end
 	worked
 	echo "$steps troubles, $(raft_get g 1 applied) entries, the last snapshot at $(raft_get g 1 snapshot)" >"$TMP/told"
+	cat "$TMP/leases" >>"$TMP/told"
 	judge 0 100
 }
-long "raft-etcd: 4 nodes in trouble, linearizable, and all watches hear the same" t_etcd_history 4
+long "raft-etcd: 4 nodes in trouble, linearizable, leases last, and all watches hear the same" t_etcd_history 4
 tell
 
 t_etcd_serializable() {
