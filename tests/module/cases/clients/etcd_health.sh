@@ -149,17 +149,42 @@ t_etcd_nearly_full() {
 }
 t "raft-etcd: so does a log with room for small commands only" t_etcd_nearly_full
 
-t_etcd_patroni_recipe() {
-	local options
-	options=$(grep -A1 'add a private address' "$TOP/Documentation/use/etcd.rst" | xargs | cut -d'`' -f3)
-	cluster demo 1 -s 1M
+# recipe PAGE REGEX: these options of the manual, with the lab's addresses and files.
+recipe() { grep -ozP -- "(?s)$2" "$TOP/Documentation/use/$1.rst" | tr '\0\\\n' ' ' | sed "s|192.0.2|10.77.0|g; s|/etc/raft|$TMP|g"; }
+# protects OPTIONS MESSAGE...
+protects() {
+	local message
+	[ ! -e "$TMP/pid1" ] || kill_daemon 1
+	: >"$TMP/said1"
 	# shellcheck disable=SC2086
-	ns 1 "$RAFT_TOOLS/raft-etcd" ${options//192.0.2./10.77.0.} &
-	until_true page 1 health -f || fail "nothing listens on localhost"
-	is "$(ns 2 curl -s http://10.77.0.1:2379/v3/cluster/member/list -d '{}' | grep -oP '"clientURLs":\K[^]]*]')" \
-		'["http://10.77.0.1:2379"]' "the address that Patroni learns"
+	daemon 1 $1
+	for message in "${@:2}"; do daemon_says 1 "$message"; done
+	[[ $* == *warning* ]] || ! grep warning "$TMP/said1" || fail "a needless warning"
 }
-t "raft-etcd: the manual's options for Patroni keep localhost open" t_etcd_patroni_recipe 2
+
+t_etcd_recipes() {
+	local patroni password tls kubernetes
+	patroni=$(recipe etcd 'add a private address:\s+``\K[^`]+')
+	kubernetes=$(recipe etcd '--auto-compaction-retention [^`]+')
+	password=$(recipe etcd-operate '--password-file [^`]+')
+	tls=$(recipe etcd-operate '--listen https.*?\n\n')
+	(umask 077; echo root:0123456789abcdef >"$TMP/demo.password")
+	openssl req -x509 -newkey ed25519 -noenc -subj /CN=test -addext subjectAltName=IP:10.77.0.1 \
+		-keyout "$TMP/server.key" -out "$TMP/server.crt"
+	cp "$TMP/server.crt" "$TMP/ca.crt"
+	cluster demo 1 -s 1M
+	protects "" '127.0.0.1:2379 is open to all users of this machine'
+	protects "--listen 0.0.0.0:2379" 'warning: 0.0.0.0:2379 is open to the network'
+	protects "${tls%--client-cert-auth*}" 'warning: 10.77.0.1:2379 is open to the network'
+	protects "$patroni" 'warning: 10.77.0.1:2379 is open to the network' '127.0.0.1:2379 is open to all users'
+	protects "$patroni $password" '10.77.0.1:2379 requires a password, sent in plaintext'
+	is "$(urls 1)" "http://10.77.0.1:2379 http://127.0.0.1:2379" "the addresses that Patroni learns"
+	protects "$tls $password $patroni $kubernetes" '2381 is open, but has only metrics' \
+		{10.77.0.1,127.0.0.1}':2379 requires a client certificate and a password'
+	ns 1 curl -sS --cacert "$TMP/ca.crt" --cert "$TMP/server.crt" --key "$TMP/server.key" -d '{}' \
+		https://10.77.0.1:2379/v3/cluster/member/list | grep -F '["https://10.77.0.1:2379","https://127.0.0.1:2379"]'
+}
+t "raft-etcd: the manual's options combine, and the daemon logs each address's protection" t_etcd_recipes 1
 
 import_from_2() { ns 1 "$RAFT_TOOLS/raft-etcd" import --endpoints 10.77.0.2:2379 127.0.0.1:2379; }
 
