@@ -117,7 +117,7 @@ static int64_t due(void)
 	uint64_t now = raft_clock_ns(), next = UINT64_MAX;
 	unsigned int i;
 
-	if (!args.rate)
+	if (!args.rate && !args.pause_ns)
 		return -1;
 	for (i = 0; i < args.threads; i++) {
 		if (!clients[i].due_ns)

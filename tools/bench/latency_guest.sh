@@ -58,6 +58,7 @@ cluster_up() {
 	local i settings=(Keys=/run/key) KO_LOG=$KO_LOG preload=''
 	case $1 in
 	disk-catch-up) KO_LOG=160M settings+=(Memory=2M) ;;
+	restart) KO_LOG=256M ;;
 	zeroed) preload=$RAFT_TOOLS/bench-zeroed.so ;;
 	esac
 	disks 0 0 0
@@ -135,6 +136,13 @@ catch_up() {
 		"\"mean_ns\":$((ended - began))000,\"elapsed_ns\":$((ended - began))000}"
 }
 
+restart() {
+	local began
+	ctl $follower down g && echo 3 >/proc/sys/vm/drop_caches || return
+	began=${EPOCHREALTIME/./}
+	raft_up g $follower && echo "{\"done\":1,\"failed\":0,\"unknown\":0,\"mean_ns\":$((${EPOCHREALTIME/./} - began))000}"
+}
+
 udp_round_trip() {
 	in_background $follower "$RAFT_TOOLS/raft-bench" udp-server "10.77.0.$follower:9000"
 	nap 0.1
@@ -161,6 +169,7 @@ run_load() {
 	slow-disks) on "$leader" propose -t 1000 -r 8000 --random --warm-up 500 -n 3000 ;;
 	catch-up) catch_up 6144 at_random "$leader" propose -n 1000 ;;
 	disk-catch-up) compact && catch_up 24576 : ;;
+	restart) restart ;;
 	pausing) on "$leader" propose -t 32 --pause 1ms --warm-up 256 -n $samples "${@:2}" ;;
 	zeroed) writers 32 "${@:2}" ;;
 	bulk-*) on "$leader" propose -t 16 -s "${1#*-}" --warm-up 128 -n 320 "${@:2}" ;;
@@ -190,7 +199,7 @@ measure() {
 machine_up || die "cannot set up the machine"
 for load in "${@:3}"; do
 	# These depend on the contents of the log, or on the history of the congestion window.
-	[[ -z $leader || $load != @(large|snapshots|slow-disks|*catch-up|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
+	[[ -z $leader || $load != @(large|snapshots|slow-disks|*catch-up|restart|zeroed|bulk-*|sick-*|loss-*) ]] || cluster_down
 	[ -n "$leader" ] || cluster_up "$load" || die "cannot start $system"
 	follower=$((leader % 3 + 1))
 	measure "$load"

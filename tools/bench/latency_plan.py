@@ -83,6 +83,7 @@ LOADS = {
     "slow-disks": only_on("cloud", "8,000 puts/s on 10 ms disks", 20, ("api", "etcd")),
     "catch-up": only_on("wan", "catch-up of 25 MB after a partition", 1100, ("ko",)),
     "disk-catch-up": only_on("cloud", "catch-up of 100 MB from disk", 85, ("ko",), "mb_per_s"),
+    "restart": only_on("cloud", "restart with an empty log of 256 MiB", None, ("ko",)),
     "zeroed": only_on("cloud", "32 writers on zeroed files", None, ("ko", "libraft")),
     "bulk-32K": only_on("cloud", "16 writers of 32 KiB", 150, ("ko", "libraft"), "mb_per_s"),
     "bulk-64K": only_on("cloud", "16 writers of 64 KiB", 250, ("ko", "libraft"), "mb_per_s"),

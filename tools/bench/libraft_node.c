@@ -132,7 +132,7 @@ static void load_end(struct load *load)
 
 	bench_pace_end(&load->pace, &load->result);
 	bench_report(&load->args, &load->result);
-	if (load->args.rate) {
+	if (load->args.rate || load->args.pause_ns) {
 		load->active = load->args.threads;
 		for (i = 0; i < load->args.threads; i++)
 			uv_close((uv_handle_t *)&load->clients[i].poll,
@@ -277,7 +277,7 @@ static int client_init(struct client *c, struct load *load)
 	c->apply.data = c;
 	c->barrier.data = c;
 	c->poll.data = c;
-	if (!load->args.rate)
+	if (!load->args.rate && !load->args.pause_ns)
 		return 0;
 	c->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 	if (c->timer < 0 || uv_poll_init(&load->node->loop, &c->poll, c->timer))
