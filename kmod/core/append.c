@@ -26,9 +26,7 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e)
 	/* No-ops use reserved disk space, so that a leader with a full log can start its term. */
 	r->disk.was_full = e->type != RAFT_ENTRY_NOOP && bytes > r->step.log_room;
 	if (r->disk.was_full) {
-		if (!(r->up->flags & RAFT_UP_FULL) || e->len < r->up->full_len)
-			r->up->full_len = e->len;
-		r->up->flags |= RAFT_UP_FULL;
+		raft_space_lacks(r, e->len, 0);
 		return false;
 	}
 	if (r->log.last >= RAFT_MAX_INDEX || !raft_log_append(&r->log, e))

@@ -144,8 +144,8 @@ bool raft_data_loss_accept(struct raft *r, const struct raft_msg *m)
 
 /*
  * Peer @p has told this leader that it may have lost its log. Append the no-op that will readmit
- * the peer, once for each of its incarnations, leaving space for the next leader's no-op. If @again
- * is set, restart replication from index 1; the caller does so once per heartbeat.
+ * the peer, once for each of its incarnations. If @again is set, restart replication from index 1;
+ * the caller does so once per heartbeat.
  */
 void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 {
@@ -154,8 +154,7 @@ void raft_data_loss_reported(struct raft *r, struct raft_peer *p, bool again)
 	p->loss.reported = true;
 	/* The peer has lost the record of its vote lease along with its log. */
 	p->heartbeat.lease_until = 0;
-	if (!p->loss.noop_index && r->step.log_room >= 2 * raft_append_cost(r, 0) &&
-	    raft_append_local(r, &noop))
+	if (!p->loss.noop_index && raft_append_local(r, &noop))
 		p->loss.noop_index = r->log.last;
 	if (again)
 		raft_progress_probe(r, p, 1);

@@ -218,8 +218,10 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 	struct raft_msg out = raft_reply(r, m, RAFT_MSG_HEARTBEAT_RESP);
 	struct raft_peer *p = raft_peer_find(r, m->from);
 
-	if (fresh)
+	if (fresh) {
 		raft_fitness_note_heartbeat(r, m);
+		r->space.quorum_full = m->fitness_map & RAFT_MAP_QUORUM_FULL;
+	}
 	if (fresh && m->fitness_map & RAFT_MAP_HELD)
 		raft_admin_request_prolong(r);
 	if (p && fresh)
@@ -253,6 +255,7 @@ void raft_handle_heartbeat(struct raft *r, const struct raft_msg *m, bool fresh)
 		out.fitness = raft_fitness_own(r);
 	out.round = m->round;
 	out.priority = r->cfg.priority;
+	raft_space_fill_reply(r, &out);
 	if (fresh && r->cfg.check_quorum)
 		out.vote_lease_ns = r->cfg.election_timeout;
 	if (!raft_heartbeat_skip_reply(r, m, &out, fresh))

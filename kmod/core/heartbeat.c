@@ -135,6 +135,7 @@ void raft_heartbeat_broadcast(struct raft *r)
 	struct raft_msg m = {
 		.type = RAFT_MSG_HEARTBEAT,
 		.term = r->term,
+		.fitness_map = raft_space_heartbeat_bits(r),
 		.timeout_ns = r->cfg.election_timeout,
 	};
 	bool due = r->now >= r->lead.heartbeat_deadline;

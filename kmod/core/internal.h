@@ -155,6 +155,12 @@ struct raft_fitness_state {
 	u64 unreadable_until;	/* After a failed read of the log, unfit until this time. */
 };
 
+/* Log space: space.c. This node's RAFT_SPACE_* flags are in raft.self. */
+struct raft_space_state {
+	bool quorum_full;	/* The latest leader found no quorum with room for commands. */
+	u8 stuck_checks;	/* Leader: consecutive checks that found RAFT_SPACE_STUCK. */
+};
+
 /* Persistence (thesis 3.8). Writes go to the write-ahead log (WAL) in numbered batches. */
 struct raft_disk_progress {
 	u64 submitted_seq;	/* The last batch submitted to the WAL. */
@@ -249,6 +255,7 @@ struct raft_step_state {
 	u64 heard_until;	/* All input that arrived before this time has been handled. */
 	u64 log_room;		/* Free bytes in the WAL, after this step's appends. */
 	u32 log_block;		/* See struct raft_event. */
+	u32 log_reserve;	/* See struct raft_event. */
 	u64 wake_at;		/* Earliest deadline for pacing or retransmission. */
 	u64 truncate_from;	/* First index that this step truncated, or 0. */
 	u64 append_first;	/* First index that this step appended, or 0. */
@@ -288,6 +295,7 @@ struct raft {
 	struct raft_follower_state follower;
 	struct raft_leader_state lead;
 	struct raft_fitness_state fitness;
+	struct raft_space_state space;
 	struct raft_disk_progress disk;
 	struct raft_outbox outbox;
 
@@ -337,6 +345,16 @@ bool raft_append_local(struct raft *r, const struct raft_entry *e);
 void raft_commit_to(struct raft *r, u64 commit);
 u8 raft_bare_up_to(const struct raft *r, u64 index);
 bool raft_leader_confirmed(const struct raft *r);
+
+/* space.c */
+void raft_space_lacks(struct raft *r, u32 len, u32 reserve);
+bool raft_space_accepts(const struct raft *r, const struct raft_entry *e);
+bool raft_space_admits(struct raft *r, const struct raft_entry *e);
+u64 raft_space_heartbeat_bits(const struct raft *r);
+void raft_space_fill_reply(const struct raft *r, struct raft_msg *m);
+void raft_space_note_reply(struct raft *r, struct raft_peer *p, const struct raft_msg *m);
+void raft_space_check(struct raft *r);
+bool raft_space_prefers(const struct raft *r, const struct raft_peer *p);
 
 /* outbox.c */
 void raft_outbox_send(struct raft *r, const struct raft_msg *m);

@@ -36,6 +36,7 @@ void raft_become_leader(struct raft *r)
 	raft_set_leader(r, r->cfg.id);
 	r->lead.lease_off = false;
 	r->fitness.offer_due = true;
+	r->space.stuck_checks = 0;
 	raft_data_loss_ruled_out(r);
 	r->lead.durable_before = 0;
 	r->lead.durable_sample = 0;
@@ -69,7 +70,7 @@ void raft_become_leader(struct raft *r)
  *
  * Once per election timeout, the leader steps down if its disk has stalled, if a majority has not
  * replied (thesis 6.2, pitfalls 34, 35), or if it cannot commit (commit_stall.c). At the same time
- * it checks whether to offer leadership to a voter that is fitter or has a higher priority.
+ * it checks whether to offer leadership to a voter that would be a better leader.
  */
 void raft_leader_tick(struct raft *r)
 {
@@ -88,6 +89,7 @@ void raft_leader_tick(struct raft *r)
 			return;
 		}
 		raft_live_quorum_sample(r);
+		raft_space_check(r);
 		raft_for_each_peer(r, p)
 			p->active = false;
 		r->lead.quorum_deadline = r->now + r->cfg.election_timeout;
@@ -504,6 +506,7 @@ void raft_handle_heartbeat_resp(struct raft *r, struct raft_peer *p,
 	if (fresh) {
 		raft_snapshot_note_wants(p, m);
 		raft_fitness_note_reply(r, p, m);
+		raft_space_note_reply(r, p, m);
 		raft_live_quorum_note_reply(p, m);
 		raft_heartbeat_answered(r, p, m->round);
 		raft_flow_heartbeat_answered(r, p, m->round);

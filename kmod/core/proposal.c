@@ -94,7 +94,7 @@ static int proposal_refusal(const struct raft *r, const struct raft_entry *e)
 	if (!e->client != !e->client_serial ||
 	    (e->client && e->type == RAFT_ENTRY_OPEN))
 		return -EINVAL;
-	if (raft_append_cost(r, e->len) > r->step.log_room)
+	if (!raft_space_accepts(r, e))
 		return -ENOSPC;
 	if (r->proposals.count == RAFT_MAX_PENDING)
 		return -EAGAIN;
@@ -167,7 +167,7 @@ static bool leader_append(struct raft *r, struct raft_peer *origin,
 	if (!raft_dedup_is_next(origin->appended.incarnation, origin->appended.serial, in))
 		return false;
 	e.term = r->term;
-	if (!raft_append_local(r, &e))
+	if (!raft_space_admits(r, in) || !raft_append_local(r, &e))
 		return false;
 	r->lead.uncommitted_bytes += e.len;
 	origin->appended.uncommitted_bytes += e.len;

@@ -39,6 +39,7 @@
  *   commit_stall.c                      a leader that cannot commit steps down
  *   heartbeat.c                         separate heartbeats, with optional replies
  *   fitness.c                           leadership goes to nodes whose programs work
+ *   space.c                             a full log refuses only commands
  *   reorder.c                           buffering of out-of-order entries
  *   flow.c                              congestion control and retransmission timers
  *   proposal.c, forward.c, dedup.c      exactly-once forwarding of proposals
@@ -240,7 +241,15 @@ struct raft_event {
 	 */
 	u64 unread_since;
 	u32 log_block;		/* The WAL's block size, which is a power of two, or 0. */
+	u32 log_reserve;	/* Bytes of @log_room that commands must leave free. */
+	u8 space;		/* RAFT_SPACE_*, judged by written bytes. */
 };
+
+/* Return the bytes of @log_reserve that a command, or the record of a @service, must leave free. */
+static inline u32 raft_space_reserve(u32 log_reserve, bool service)
+{
+	return service ? log_reserve / 4 : log_reserve;
+}
 
 #define RAFT_UP_PERSIST		0x01	/* .persist */
 #define RAFT_UP_APPLIED		0x02	/* .applied_first, .applied_last */
@@ -403,6 +412,7 @@ struct raft_update {
 	} fetch;
 	u64 incarnation;	/* RAFT_UP_INCARNATION: replaces raft_config.incarnation. */
 	u32 full_len;		/* RAFT_UP_FULL: size of the smallest command that did not fit. */
+	u32 full_reserve;	/* RAFT_UP_FULL: bytes that this command had to leave free. */
 	/* With -EHOSTDOWN: bit i is set if member i of raft_membership() is known to be silent. */
 	u32 change_silent;
 	u64 deadline;		/* When to deliver the next RAFT_EV_TICK; U64_MAX for never. */
@@ -463,6 +473,7 @@ int raft_snapshot_check(const u8 *meta, u64 len, const struct raft_snapshot *s);
 u32 raft_image_length(const u8 *buf);
 void raft_image_mark_dropped(u8 *buf);
 bool raft_image_dropped(const u8 *buf);
+bool raft_entry_is_service(const struct raft_entry *e);
 size_t raft_replay_size(void);
 int raft_replay_begin(struct raft_image *img, const struct raft_config *cfg,
 		      const struct raft_snapshot *s, const u8 *meta, u64 len);

@@ -121,7 +121,8 @@ static void status_peer(const struct raft *r, const struct raft_peer *p,
 	out->inflight = p->inflight.count;
 	out->active = raft_peer_heard(r, p) && !p->loss.reported && !a;
 	out->lost = p->loss.reported;
-	out->full = p->probe.no_room == RAFT_NO_ROOM;
+	out->full = p->probe.no_room == RAFT_NO_ROOM ||
+		    (r->space.quorum_full && p->space & ~r->self->space & RAFT_SPACE_FULL);
 	out->stalled = r->role == RAFT_LEADER && raft_live_quorum_is_stalled(p);
 	out->last_heard = p->last_heard;
 	out->priority = p->priority;
@@ -150,6 +151,7 @@ static void status_membership(const struct raft *r, struct raft_status *st)
 	st->bare = r->first_bare;
 	st->config_index = r->members.conf.index;
 	st->joint = raft_is_joint(&r->members.conf);
+	st->quorum_full = r->space.quorum_full;
 	st->given_up = r->members.given_up.subject;
 	st->given_up_why = r->members.given_up.result;
 	st->given_up_index = r->members.given_up.index;

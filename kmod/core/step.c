@@ -557,6 +557,8 @@ static void begin_step(struct raft *r, const struct raft_event *ev,
 	r->random ^= ev->random;
 	r->step.log_room = ev->log_room;
 	r->step.log_block = ev->log_block;
+	r->step.log_reserve = ev->log_reserve;
+	r->self->space = ev->space;
 	r->step.wake_at = U64_MAX;
 	r->step.truncate_from = 0;
 	r->step.append_first = 0;

@@ -9,8 +9,8 @@
  * election the followers vote despite the promises on which the lease rests (vote_lease.c).
  *
  * A leader also offers leadership on its own initiative, if a voter has a higher rank or if the
- * leader cannot read data that a member needs. The fitness (fitness.c) decides first, and then
- * the priority.
+ * leader cannot read data that a member needs. The fitness (fitness.c) decides first, then the
+ * room in the log (space.c), and then the priority.
  *
  * A program on the leader may hold transfers, to finish some work under the lease. TIMEOUT_NOW and
  * the transfer's timeout then wait for the program.
@@ -56,14 +56,18 @@ static u64 rank_of(u8 fitness, u32 priority)
 
 static bool outranks_leader(const struct raft *r, const struct raft_peer *p)
 {
+	if (raft_space_prefers(r, p))
+		return raft_rank(p->fitness) >= raft_rank(raft_fitness_own(r));
 	return rank_of(p->fitness, p->priority) > rank_of(raft_fitness_own(r), r->cfg.priority);
 }
 
-/* Prefer the higher rank, then the longer log. */
+/* Prefer the higher rank, then a log that is not full, then the longer log. */
 static bool is_better(const struct raft_peer *p, const struct raft_peer *than)
 {
 	u64 rank = rank_of(p->fitness, p->priority), other = rank_of(than->fitness, than->priority);
 
+	if (rank == other && (p->space ^ than->space) & RAFT_SPACE_FULL)
+		return than->space & RAFT_SPACE_FULL;
 	return rank != other ? rank > other : p->match > than->match;
 }
 

@@ -162,9 +162,20 @@ enum raft_fitness {
 #define RAFT_FITNESS_HOLD	0x8
 /* In raft_msg.fitness_map: a transfer is waiting for such a program. */
 #define RAFT_MAP_HELD		0x2000000000000ULL
+/* In raft_msg.fitness_map: the leader or every quorum has a full log, see core/space.c. */
+#define RAFT_MAP_QUORUM_FULL	0x4000000000000ULL
 /* Two 16-bit fields of raft_msg.fitness, in which net/paths.c reports missing paths. */
 #define RAFT_PATHS_MISSING_SHIFT	16	/* bit i: nothing arrives from member i */
 #define RAFT_PATHS_CONFIG_SHIFT		32	/* low bits of the configuration's index */
+
+/* The space in a node's log, see core/space.c. */
+#define RAFT_SPACE_AMPLE	0x1	/* many commands fit; excludes the other flags */
+#define RAFT_SPACE_FULL		0x2	/* only the reserve is left */
+#define RAFT_SPACE_SHORT	0x4	/* a command was refused, and little room is left */
+#define RAFT_SPACE_STUCK	0x8	/* commands are refused, and no snapshot is under way */
+/* The flags that raft_msg.fitness carries, and their position. */
+#define RAFT_SPACE_REPORTED	(RAFT_SPACE_AMPLE | RAFT_SPACE_FULL)
+#define RAFT_SPACE_SHIFT	8
 
 static inline u8 raft_unfit(u32 rank)
 {

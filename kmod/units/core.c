@@ -46,6 +46,7 @@
 #include "core/snapshot_lost.c"
 #include "core/snapshot_send.c"
 #include "core/snapshot_take.c"
+#include "core/space.c"
 #include "core/status.c"
 #include "core/step.c"
 #include "core/terms.c"

@@ -169,6 +169,7 @@ static void members(struct fuzz *f)
 		sim_node(s, i)->member = i <= voters + learners;
 		sim_node(s, i)->learner = i > voters;
 		sim_node(s, i)->disk.room = room;
+		sim_node(s, i)->disk.reserve = f->full ? (u32)(room / 16) : 0;
 	}
 	if (voters > 1 && fuzz_percent(f, 40))
 		for (i = (u32)fuzz_between(f, 1, voters / 2); i--;)

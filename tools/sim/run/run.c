@@ -502,6 +502,7 @@ static bool do_disk(struct run *r)
 		break;
 	case SCN_DISK_ROOM:
 		n->disk.room = d->value * raft_entry_disk_bytes(1);
+		n->disk.reserve = (u32)d->size * raft_entry_disk_bytes(1);
 		break;
 	case SCN_DISK_CORRUPT:
 		if (d->damage == SCN_DAMAGE_STATE) {

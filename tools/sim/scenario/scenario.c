@@ -339,7 +339,9 @@ static bool dir_disk(struct parse *p, struct scn_dir *d)
 		return parse_time(p, &d->time);
 	} else if (!strcmp(word, "room")) {
 		d->disk = SCN_DISK_ROOM;
-		return parse_number(p, "a number of entries", &d->value);
+		return parse_number(p, "a number of entries", &d->value) &&
+		       (!parse_is(p, "reserve") ||
+			parse_number(p, "a number of entries", &d->size));
 	} else if (!strcmp(word, "corrupt")) {
 		d->disk = SCN_DISK_CORRUPT;
 		d->damage = SCN_DAMAGE_STATE;

@@ -89,7 +89,7 @@ enum scn_disk {
 	SCN_DISK_ERROR,
 	SCN_DISK_FULL,
 	SCN_DISK_CORRUPT,
-	SCN_DISK_ROOM,		/* value: small entries that the log can have */
+	SCN_DISK_ROOM,		/* value: small entries that the log can have; size: its reserve */
 };
 
 /* What is corrupt. */

@@ -141,6 +141,7 @@ struct sim_disk {
 	struct sim_msg *reading;	/* entries that the core wants back */
 	u64 read_token;			/* names that read */
 	u64 room;			/* bytes for entries, U64_MAX: plenty */
+	u32 reserve;			/* of those, bytes that commands leave free */
 	/* Faults. */
 	u64 extra_delay;		/* of each write */
 	u64 stall_until;		/* 0 if not */

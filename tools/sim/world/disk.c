@@ -62,6 +62,16 @@ u64 sim_disk_room(const struct sim_node *n)
 	return used < n->disk.room ? n->disk.room - used : 0;
 }
 
+/* Return the RAFT_SPACE_* of a log with this @room.  A log without a reserve reports nothing. */
+u8 sim_disk_space(const struct sim_node *n, u64 room)
+{
+	if (!n->disk.reserve)
+		return 0;
+	if (room < n->disk.reserve + raft_entry_disk_bytes(1))
+		return RAFT_SPACE_FULL | RAFT_SPACE_SHORT | RAFT_SPACE_STUCK;
+	return room - n->disk.reserve >= n->disk.room / 8 ? RAFT_SPACE_AMPLE : 0;
+}
+
 static void queue(struct sim *s, struct sim_node *n, struct sim_write *w)
 {
 	*n->disk.tail = w;

@@ -246,6 +246,8 @@ void sim_event(struct sim *s, struct sim_node *n, struct raft_event *ev)
 		ev->now = ev->boot_now - n->asleep;
 		ev->random = sim_random(s);
 		ev->log_room = sim_disk_room(n);
+		ev->log_reserve = n->disk.reserve;
+		ev->space = sim_disk_space(n, ev->log_room);
 		give_memory(n);
 		raft_step(n->r, ev, &s->up);
 		s->count->events++;

@@ -151,6 +151,7 @@ void sim_disk_preset(struct sim *s, struct sim_node *n,
 		     const struct scn_terms *terms);
 void sim_disk_add(struct sim_node *n, const struct raft_entry *e);
 void sim_disk_wipe(struct sim *s, struct sim_node *n);
+u8 sim_disk_space(const struct sim_node *n, u64 room);
 u64 sim_disk_room(const struct sim_node *n);
 
 /* snapshot.c */
