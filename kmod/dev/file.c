@@ -171,13 +171,23 @@ bool raft_file_is_machine(struct file *file)
 	return READ_ONCE(rf->machine);
 }
 
+/* Has the file declared itself a state machine, or shown a sign of one? */
+bool raft_file_acts_as_machine(struct file *file)
+{
+	struct raft_file *rf = file->private_data;
+
+	return READ_ONCE(rf->machine) || atomic_read(&rf->signs);
+}
+
 /* An attached file behaves like a state machine.  @sign is one of RAFT_SIGN_*. */
 void raft_file_note_sign(struct file *file, u32 sign)
 {
 	struct raft_file *rf = file->private_data;
 
+	if (!(atomic_read(&rf->signs) & sign))
+		atomic_or(sign, &rf->signs);
 	if (!READ_ONCE(rf->group->machine.known) && !may_be_machine(file))
-		raft_state_machine_infer(rf->group, atomic_fetch_or(sign, &rf->signs) | sign);
+		raft_state_machine_infer(rf->group, atomic_read(&rf->signs));
 }
 
 /**

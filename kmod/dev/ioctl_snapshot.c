@@ -31,6 +31,12 @@ static bool erases_state(struct file *file, const struct raft_group *g, const st
 	       !raft_file_is_machine(file);
 }
 
+/* Such a snapshot drops commands like retention, so it must not replace another node's state. */
+static bool is_stateless(struct file *file, const struct file *from)
+{
+	return !i_size_read(raft_file_host(from)) && !raft_file_acts_as_machine(file);
+}
+
 /**
  * raft_ioctl_snapshot() - RAFT_IOC_SNAPSHOT
  * @file: an open /dev/raft
@@ -74,7 +80,7 @@ long raft_ioctl_snapshot(struct file *file, void __user *arg)
 	if (!err && erases_state(file, g, from))
 		err = -ENOTEMPTY;
 	if (!err)
-		err = raft_snapshot_take(g, from, ioc.index,
+		err = raft_snapshot_take(g, from, is_stateless(file, from), ioc.index,
 					 ioc.flags & RAFT_SNAPSHOT_NO_COMPACT ?
 					 U64_MAX : ioc.keep, &ioc.bytes);
 	fput(from);

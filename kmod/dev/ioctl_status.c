@@ -54,7 +54,7 @@ static void raft_status_numbers(struct raft_ioc_status *s, struct raft_group *g,
 	s->failed = st->failed;
 	s->error = abs(st->error);
 	s->log_size = wal.size;
-	s->log_room = wal.room;
+	s->log_room = wal.command_room;
 	s->events = pub->events;
 	s->timer_late_max_ns = pub->timer_late_max;
 	s->timers_late = pub->timers_late;
@@ -359,6 +359,8 @@ long raft_ioctl_status(struct file *file, void __user *arg)
 	raft_status_members(&s, &pub->st);
 	if (pub->full)
 		s.state |= RAFT_STATUS_FULL;
+	if (pub->st.quorum_full)
+		s.state |= RAFT_STATUS_QUORUM_FULL;
 	if (READ_ONCE(g->rejoined))
 		s.state |= RAFT_STATUS_REJOINED;
 	raft_status_snapshot(&s, g);

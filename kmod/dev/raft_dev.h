@@ -43,6 +43,7 @@ struct raft_group *raft_file_group(struct file *file);
 void raft_file_show_sessions(struct file *file);
 int raft_file_flush(struct file *file, fl_owner_t files);
 int raft_file_declare_machine(struct file *file);
+bool raft_file_acts_as_machine(struct file *file);
 bool raft_file_is_machine(struct file *file);
 void raft_file_note_sign(struct file *file, u32 sign);
 void raft_file_note_boot(struct file *file, u64 boot);

@@ -218,7 +218,7 @@ RAFT_ATTR(node_id, "%u", g->params.ioc.node_id);
 RAFT_ATTR(group_id, "0x%016llx", g->params.ioc.group_id);
 RAFT_ATTR(incarnation, "%llu", READ_ONCE(g->incarnation));
 RAFT_ATTR(log_size, "%llu", raft_sysfs_wal(g).size);
-RAFT_ATTR(log_room, "%llu", raft_sysfs_wal(g).room);
+RAFT_ATTR(log_room, "%llu", raft_sysfs_wal(g).command_room);
 RAFT_ATTR(disk_last_ns, "%llu", raft_sysfs_wal(g).last_ns);
 RAFT_ATTR(disk_max_ns, "%llu", raft_sysfs_wal(g).max_ns);
 RAFT_ATTR(disk_busy_ns, "%llu", raft_sysfs_wal(g).busy_ns);

@@ -457,6 +457,12 @@ static inline u32 raft_disk_record_bytes(u32 len)
 				       RAFT_DISK_ALIGN);
 }
 
+/* Bytes that commands leave free in a log of @size bytes: a sixteenth, up to 1,000 large blocks. */
+static inline u32 raft_disk_reserve(u64 size)
+{
+	return (u32)min_t(u64, size / 16 / RAFT_DISK_BLOCK_MAX, 1000) * RAFT_DISK_BLOCK_MAX;
+}
+
 /* Byte position of the slot for a hard state of generation @generation. */
 static inline u64 raft_disk_state_pos(u64 generation)
 {

@@ -24,7 +24,7 @@
  * @retain_bytes: the sender's setting
  * @members: the current configuration, see raft_membership_encode()
  * @source: the address that the query came from; absent before interface version 7
- * @log_used: bytes of the sender's entries, at most its snapshot_at threshold; absent up to 0.2
+ * @log_used: bytes of the sender's entries; absent up to 0.2, at most snapshot_at in 0.3
  * @name: the sender's name for the group, padded with NULs; absent up to 0.3
  *
  * A receiver ignores further bytes, so later versions can add fields.

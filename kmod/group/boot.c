@@ -365,6 +365,7 @@ int raft_boot(struct raft_group_priv *p, const struct raft_group_params *files)
 	}
 	raft_wal_stat(g->wal, &stat);
 	p->requests.log_size = stat.size;
+	p->log_reserve = raft_disk_reserve(stat.size);
 	g->machine.known = boot.stateful;
 	g->override_file.log_id = boot.log_id;
 	g->incarnation = boot.incarnation;

@@ -5,7 +5,6 @@
  * Runs in the owner thread.  The log's own thread may make room at any time between the calls.
  */
 #include <linux/limits.h>
-#include <linux/math64.h>
 
 #include "full.h"
 
@@ -17,8 +16,6 @@
 void raft_full_refused(struct raft_full *f, u64 room)
 {
 	f->last = U64_MAX;
-	if (f->refused)
-		return;
 	f->refused = true;
 	f->room = room;
 }
@@ -27,16 +24,15 @@ void raft_full_refused(struct raft_full *f, u64 room)
  * raft_full_turned() - has a full log got room, or the other way round?
  * @f: the state; @f->told is then what it is from now on
  * @room: bytes that there are
- * @size: of the whole log
  * @last: its last index
  *
  * Return: true if so: the operator is to know.
  */
-bool raft_full_turned(struct raft_full *f, u64 room, u64 size, u64 last)
+bool raft_full_turned(struct raft_full *f, u64 room, u64 last)
 {
 	bool told = f->told;
 
-	f->refused = f->refused && room <= f->room + div_u64(size, 20);
+	f->refused = f->refused && room <= f->room;
 	if (f->last == U64_MAX)
 		f->last = last;
 	f->told = f->refused && (last == f->last || room < RAFT_FULL_LOW);

@@ -33,6 +33,7 @@
 #include "publish.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
+#include "space.h"
 #include "trace.h"
 #include "update.h"
 
@@ -116,7 +117,8 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	/* Without memory to hand entries to the log there is no room for any. */
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
 	ev->log_block = raft_wal_block(p->g->wal);
-	p->step_room = ev->log_room;
+	ev->log_reserve = p->log_reserve;
+	ev->space = p->space;
 	raft_step(p->core, ev, up);
 	raft_fault_check_core(p, ev);
 	if (!memory) {
@@ -209,8 +211,13 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 {
 	struct raft_update *up = owner_step(p, ev);
 
-	if (up->refused == -ENOSPC)
-		up->refused = raft_update_full(p, ev->propose.entries[up->accepted].len);
+	if (up->refused == -ENOSPC) {
+		const struct raft_entry *e = &ev->propose.entries[up->accepted];
+		u32 reserve = raft_space_reserve(p->log_reserve, raft_entry_is_service(e));
+
+		up->refused = raft_space_refusal(p, e->len, reserve);
+		up->flags |= RAFT_UP_FULL;
+	}
 	return up;
 }
 

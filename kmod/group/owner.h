@@ -53,7 +53,8 @@
  * @changed: role, term, leader or members changed since the last publication
  * @attached: the owner serves this group
  * @room_told: @requests.room when waiters were last woken for it
- * @step_room: bytes that the log had for the last step
+ * @log_reserve: raft_disk_reserve() of the log
+ * @space: RAFT_SPACE_* as of the last publication
  * @full: is the log full?
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
@@ -92,7 +93,8 @@ struct raft_group_priv {
 	bool changed;
 	bool attached;
 	u64 room_told;
-	u64 step_room;
+	u32 log_reserve;
+	u8 space;
 	struct raft_full full;
 	u64 flows_at;
 	u64 seeded_at;

@@ -221,7 +221,7 @@ int raft_group_ended(const struct raft_group *g);
 
 /* snapshot_take.c */
 int raft_snapshot_compact(struct raft_group *g, u64 to);
-int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
+int raft_snapshot_take(struct raft_group *g, struct file *from, bool stateless, u64 index,
 		       u64 keep, u64 *bytes);
 
 /**
@@ -237,7 +237,6 @@ static inline u64 raft_group_applied(const struct raft_group *g)
 	return smp_load_acquire(&g->applied);
 }
 
-u64 raft_group_wal_before(struct raft_group *g, u64 bytes);
 /**
  * raft_group_memory - memory that entries take
  * @st: status of the core

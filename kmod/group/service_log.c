@@ -6,26 +6,8 @@
  * snapshots.  The kernel compacts this log, because a voter need not run any program.  A single
  * command of another kind prevents that.  tools/raftctl/lead/log.c defines the commands.
  */
-#include <linux/string.h>
-
 #include "owner.h"
 #include "snapshot.h"
-
-#define SERVICE_COMMAND_MAX	160
-
-static bool command_starts(const struct raft_entry *e, const char *prefix)
-{
-	const struct raft_payload *payload = e->payload;
-
-	return e->len > strlen(prefix) && !memcmp(payload->data, prefix, strlen(prefix));
-}
-
-static bool is_service_command(const struct raft_entry *e)
-{
-	return e->payload && e->len <= SERVICE_COMMAND_MAX &&
-	       (command_starts(e, "lead here node=") || command_starts(e, "lead claim node=") ||
-		command_starts(e, "lead release line="));
-}
 
 /* In the owner thread: a snapshot is wanted.  Returns true if the worker should read the log. */
 bool raft_service_log_request(struct raft_group_priv *p)
@@ -56,7 +38,7 @@ int raft_service_log_scan(struct raft_group *g, u64 last)
 		if (err)
 			break;
 		found |= e.type == RAFT_ENTRY_COMMAND;
-		if (e.type == RAFT_ENTRY_COMMAND && !is_service_command(&e)) {
+		if (e.type == RAFT_ENTRY_COMMAND && !raft_entry_is_service(&e)) {
 			WRITE_ONCE(g->priv->policy.service.foreign, index);
 			err = -ENOTEMPTY;
 		}

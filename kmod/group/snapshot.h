@@ -2,6 +2,7 @@
 /*
  * snapshot.h - snapshots, as far as the owner thread handles them.
  *
+ * retention.c        where to cut a log that has a retention limit
  * snapshot_events.c  between the core and the files (snapshot/)
  * snapshot_pin.c     postpones compaction while a follower is catching up
  * snapshot_policy.c  asks the state machine for a snapshot, or takes one without it
@@ -36,8 +37,10 @@ struct raft_service_log {
  * struct raft_snapshot_policy - the snapshots that the kernel takes by itself
  * @work: takes one
  * @at: not before this, jiffies; READ_ONCE()
- * @full: first index of the log when it had no room, else 0; the owner sets it, @work takes it
- * @failed: @work has failed, and waits until @at
+ * @need: the room that a waiting entry needs, or 0; the owner's
+ * @cut: retention is to drop the entries up to this index; the owner sets it, READ_ONCE()
+ * @forced: @cut is for lack of room; likewise
+ * @failed: @work has failed, and waits for its next try
  * @pin: the data that is kept for followers; the owner sets it, READ_ONCE()
  * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
  * @service: see service_log.c
@@ -45,12 +48,22 @@ struct raft_service_log {
 struct raft_snapshot_policy {
 	struct delayed_work work;
 	u64 at;
-	u64 full;
+	u64 need;
+	u64 cut;
+	bool forced;
 	bool failed;
 	struct raft_pin pin;
 	u64 cut_due;
 	struct raft_service_log service;
 };
+
+/* retention.c */
+bool raft_retention_is_due(const struct raft_group_priv *p, const struct raft_wal_stat *wal);
+bool raft_retention_is_crowded(const struct raft_group_priv *p, const struct raft_wal_stat *wal);
+u64 raft_retention_headroom(const struct raft_wal_stat *wal);
+u64 raft_retention_limit_cut(const struct raft_group_priv *p, const struct raft_wal_stat *wal);
+u64 raft_retention_space_cut(const struct raft_group_priv *p, const struct raft_wal_stat *wal,
+			     u64 need);
 
 /* service_log.c */
 bool raft_service_log_request(struct raft_group_priv *p);
@@ -64,7 +77,7 @@ bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev);
 void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev);
 
 /* snapshot_pin.c */
-bool raft_snapshot_can_wait(const struct raft_wal_stat *wal);
+bool raft_snapshot_can_wait(const struct raft_wal_stat *wal, bool retention);
 bool raft_snapshot_pin_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
 bool raft_snapshot_previous_pinned(const struct raft_group *g);
 int raft_snapshot_compact_unpinned(struct raft_group *g, u64 to);
@@ -78,7 +91,8 @@ int raft_snapshot_recheck(struct raft_group *g);
 void raft_snapshot_policy_init(struct raft_snapshot_policy *policy);
 bool raft_snapshot_policy_cuts(const struct raft_group_priv *p);
 void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);
-bool raft_snapshot_makes_room(struct raft_group_priv *p);
+bool raft_snapshot_policy_can_cut(const struct raft_group_priv *p);
+bool raft_snapshot_makes_room(struct raft_group_priv *p, u64 need);
 void raft_snapshot_policy_retry(struct raft_group_priv *p);
 bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy);
 void raft_snapshot_policy_stop(struct raft_snapshot_policy *policy);

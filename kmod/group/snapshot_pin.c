@@ -7,6 +7,7 @@
  */
 #include <linux/sizes.h>
 
+#include "lib/settings.h"
 #include "owner.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
@@ -16,9 +17,11 @@
 #define SIZE_MARGIN	SZ_8M	/* covers MIN_RESERVE, and the log's own reserve */
 
 /* Has the log enough room to postpone a snapshot or a compaction? Any context. */
-bool raft_snapshot_can_wait(const struct raft_wal_stat *wal)
+bool raft_snapshot_can_wait(const struct raft_wal_stat *wal, bool retention)
 {
-	return wal->room >= max_t(u64, wal->size / 4, MIN_RESERVE);
+	/* A state machine needs time for its snapshot. Retention only must not refuse a command. */
+	return wal->room >= MIN_RESERVE &&
+	       wal->command_room >= (retention ? raft_retention_headroom(wal) : wal->size / 4);
 }
 
 /* Return the index of a postponed compaction that may now happen, or 0. Any context. */
@@ -39,7 +42,7 @@ bool raft_snapshot_pin_pass(struct raft_group_priv *p, const struct raft_wal_sta
 	struct raft_pin pin = { };
 
 	if (st->role == RAFT_LEADER && st->snapshot && !st->wants && st->asked <= st->snapshot &&
-	    raft_snapshot_can_wait(wal))
+	    raft_snapshot_can_wait(wal, raft_settings_retain(&p->g->settings)))
 		pin = raft_snapshot_pin(p->core);
 	WRITE_ONCE(p->policy.pin.index, pin.index);
 	WRITE_ONCE(p->policy.pin.previous, pin.previous);

@@ -10,11 +10,9 @@
  *   - the log of a new member is full, and that member can take no snapshot yet
  *
  * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
- * either.  There the kernel takes the snapshot itself, bare or with an empty state.
+ * either.  There the kernel takes the snapshot itself, bare or with an empty state (retention.c).
  * state_machine.c keeps these settings off where a state machine depends on the log.
  * The log of "raftctl lead" needs no such setting: see service_log.c.
- *
- * And the operator is told, once, of a log that is full.
  *
  * Context: the owner thread, unless said otherwise.
  */
@@ -25,32 +23,17 @@
 #include "owner.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
+#include "space.h"
 #include "wal/raft_wal.h"
 
-#define RETRY	(10 * HZ)	/* after a snapshot that failed */
+#define RETRY		(10 * HZ)	/* after a snapshot that failed */
+#define BUSY_RETRY	(HZ / 50)	/* after the snapshot files were in use */
 
-#define SLACK	(256 * 1024)	/* bytes, about those between two marks of the log */
-
-/* Percent of the log in use. */
-static u64 log_percent(const struct raft_wal_stat *st)
-{
-	if (st->size < 100)
-		return 0;
-	return 100 - min_t(u64, 100,
-			   div64_u64(st->room, div64_u64(st->size, 100)));
-}
-
-/*
- * Is the log so full that "snapshot_at" asks for a snapshot?  With retention that drops commands,
- * so only their own bytes count, and not the MiB that the end of the ring may waste.
- */
+/* Is the log so full that "snapshot_at" asks for a snapshot? */
 static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_stat *wal)
 {
-	if (now->snapshot_at >= 100)
-		return false;
-	if (raft_settings_retain(now))
-		return wal->used >= div_u64(wal->size, 100) * now->snapshot_at;
-	return log_percent(wal) >= now->snapshot_at;
+	return now->snapshot_at < 100 &&
+	       wal->room < div_u64(wal->size, 100) * (101 - now->snapshot_at);
 }
 
 /* Would a new snapshot have enough that the last one has not? */
@@ -99,59 +82,42 @@ static u64 least_cut(const struct raft_group *g, u64 snapshot)
 	return READ_ONCE(g->floor) == 1 ? snapshot : 0;
 }
 
-/*
- * Cut when there are twice as many entries as are to stay.  Each cut costs some writes that
- * those of the log wait for, so it must not come with each entry.
- */
-static bool too_many(const struct raft_status *st, u64 retain)
+/* A cut makes room if applied entries are left, and the last cut has reached the disk. */
+static bool cut_helps(const struct raft_status *st, const struct raft_wal_stat *wal)
 {
-	u64 held = st->applied + 1 - st->first;
-
-	return retain && held > retain && held - retain > retain + 64;
+	return st->first <= st->applied && wal->base + 1 >= st->first;
 }
 
-/* Twice as many bytes would need much room, so a quarter more is enough. */
-static bool too_much(const struct raft_wal_stat *st, u64 retain)
+/* Tell the worker where retention cuts the log.  Returns true if it has work. */
+static bool plan_retention(struct raft_group_priv *p, const struct raft_wal_stat *wal, bool wanted,
+			   bool pinned)
 {
-	return retain && st->size > retain &&
-	       st->size - st->room > retain + retain / 4 + 2 * SLACK;
+	bool forced = (p->policy.need || raft_retention_is_crowded(p, wal)) &&
+		      cut_helps(&p->st, wal);
+	u64 cut = 0;
+
+	if (forced)
+		cut = raft_retention_space_cut(p, wal, p->policy.need);
+	else if (wanted || (!pinned && raft_retention_is_due(p, wal)))
+		cut = raft_retention_limit_cut(p, wal);
+	if (cut < p->st.first || (!forced && cut < least_cut(p->g, p->st.snapshot)))
+		cut = 0;
+	WRITE_ONCE(p->policy.forced, forced);
+	WRITE_ONCE(p->policy.cut, cut);
+	return wanted || cut;
 }
 
-/* Has the log grown enough beyond what is to stay? */
-static bool is_cut_due(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
+/* Does a log without retention need a snapshot for its space? */
+static bool needs_space(const struct raft_group_priv *p, const struct raft_wal_stat *wal,
+			bool pinned)
 {
 	const struct raft_ioc_start *now = &p->g->settings;
-	u64 least = least_cut(p->g, p->st.snapshot);
 
-	if (too_many(&p->st, now->retain_entries) && p->st.applied - now->retain_entries >= least)
+	if (!pinned && is_filled(now, wal) && is_worth(&p->st))
 		return true;
-	return too_much(wal, now->retain_bytes) &&
-	       (!least || raft_wal_before(p->g->wal, now->retain_bytes) >= least);
-}
-
-/*
- * No-ops are never refused, so elections alone can fill a log.  A cut helps if applied entries
- * are left, and the last cut has reached the disk.
- */
-static bool is_out_of_room(const struct raft_status *st, const struct raft_wal_stat *wal)
-{
-	return !wal->room && st->first <= st->applied && wal->base + 1 >= st->first;
-}
-
-static void tell_full(struct raft_group_priv *p, const struct raft_wal_stat *st)
-{
-	const char *name = p->g->params.ioc.name;
-
-	if (!raft_full_turned(&p->full, raft_wal_room(p->g->wal), st->size, p->st.last))
-		return;
-	if (p->full.told)
-		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
-					"%s: the log of node %u is full: proposals are refused until the state machine takes a snapshot\n",
-					name, p->g->params.ioc.node_id);
-	else
-		raft_printk_ratelimited(&p->printk, LOGLEVEL_INFO,
-					"%s: the log of node %u has room again\n", name,
-					p->g->params.ioc.node_id);
+	/* A large command finds no room long before the log is full, and the log grows no more. */
+	return now->snapshot_at < 100 && p->full.refused &&
+	       would_make_room(p->g->snapshots, &p->st, p->full.applied);
 }
 
 /**
@@ -177,34 +143,29 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_
 	const struct raft_ioc_start *now = &p->g->settings;
 	struct raft_snapshots *s = p->g->snapshots;
 	const struct raft_status *st = &p->st;
-	bool wanted = false, here = false, pinned;
+	bool wanted, here = false, pinned, retains;
 
 	if (st->failed)
 		return;
-	tell_full(p, wal);
+	raft_space_pass(p, wal);
 	if (!s)
 		return;
 	raft_state_machine_pass(p);
 	pinned = raft_snapshot_pin_pass(p, wal);
-	if (!pinned && is_filled(now, wal))
-		wanted = is_worth(st);
-	/* A large command finds no room long before the log is full, and the log grows no more. */
-	if (now->snapshot_at < 100 && p->full.refused && would_make_room(s, st, p->full.applied)) {
-		wanted = true;
-		/* The kernel could not cut at the time of the refusal.  It does so now, once. */
-		if (raft_snapshot_makes_room(p))
-			p->full.applied = 0;
-	}
+	retains = raft_settings_retain(now) && !counts_as_witness(st);
+	wanted = !retains && needs_space(p, wal, pinned);
 	if (READ_ONCE(s->damaged) || st->asked > st->snapshot)
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;
-	if (is_out_of_room(st, wal))
-		raft_snapshot_makes_room(p);
-	if (counts_as_witness(st))
-		here = wanted || READ_ONCE(p->policy.full);
-	else if (raft_settings_retain(now))
-		here = wanted || READ_ONCE(p->policy.full) || (!pinned && is_cut_due(p, wal));
+	/* The entry fits now, or the end of the log has moved so that no cut would help. */
+	if (p->policy.need &&
+	    (p->policy.need <= wal->room || p->policy.need > raft_wal_room_if_cut(p->g->wal)))
+		p->policy.need = 0;
+	if (retains)
+		here = plan_retention(p, wal, wanted, pinned);
+	else if (counts_as_witness(st))
+		here = wanted || (p->policy.need && cut_helps(st, wal));
 	else if (wanted)
 		here = raft_service_log_request(p);
 	if (here && time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at)))
@@ -216,39 +177,26 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_
 	p->changed = true;
 }
 
+/* As raft_snapshot_policy_cuts(), but false if it cannot now, or has failed a moment ago. */
+bool raft_snapshot_policy_can_cut(const struct raft_group_priv *p)
+{
+	return p->g->snapshots && !is_lost(&p->st) && raft_snapshot_policy_cuts(p) &&
+	       time_after_eq64(get_jiffies_64(), READ_ONCE(p->policy.at));
+}
+
 /**
  * raft_snapshot_makes_room() - the log is full: does the kernel cut it by itself?
  * @p: the group; a publication must follow
+ * @need: the bytes of raft_wal_stat.room that an entry needs
  *
- * If so it happens soon, whatever the settings say of a log that is not full.
- *
- * Return: false also if the last try failed a moment ago.
+ * Return: true if it happens soon, whatever the settings say of a log that is not full.
  */
-bool raft_snapshot_makes_room(struct raft_group_priv *p)
+bool raft_snapshot_makes_room(struct raft_group_priv *p, u64 need)
 {
-	if (!p->g->snapshots || is_lost(&p->st) || !raft_snapshot_policy_cuts(p) ||
-	    time_before64(get_jiffies_64(), READ_ONCE(p->policy.at)))
+	if (!raft_snapshot_policy_can_cut(p))
 		return false;
-	WRITE_ONCE(p->policy.full, p->st.first);
+	p->policy.need = max(p->policy.need, need);
 	return true;
-}
-
-/* How many entries up to @index stay.  Half of them go if the log is @full. */
-static u64 keep_of(struct raft_group *g, u64 index, bool full)
-{
-	struct raft_ioc_start now;
-	u64 keep = U64_MAX, before;
-
-	raft_group_settings(g, &now);
-	if (now.retain_entries)
-		keep = now.retain_entries;
-	if (now.retain_bytes) {
-		before = raft_group_wal_before(g, now.retain_bytes);
-		keep = min(keep, index - min(index, before));
-	}
-	if (full)
-		keep = min(keep, (index + 1 - READ_ONCE(g->pub.st.first)) / 2);
-	return keep;
 }
 
 /* A snapshot that replaces a damaged or an old one must reach at least to this index. */
@@ -267,7 +215,7 @@ static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
 
 	if (!full && stay < least_cut(g, snapshot))
 		stay = 0;
-	return raft_snapshot_take(g, NULL, index, index - stay, &bytes);
+	return raft_snapshot_take(g, NULL, false, index, index - stay, &bytes);
 }
 
 /*
@@ -278,10 +226,9 @@ static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
  * An earlier index may be out of reach: its image follows from a snapshot that is damaged, or
  * the members at that index are not known.  Then take all that is applied.
  */
-static int take_empty(struct raft_group *g, u64 applied, bool full)
+static int take_empty(struct raft_group *g, u64 cut, bool full)
 {
-	u64 keep = keep_of(g, applied, full);
-	u64 stay = applied - min(applied, keep);
+	u64 applied = raft_group_applied(g), stay = min(cut, applied);
 	u64 index = min(applied, max(stay, useful_from(g)));
 	int err;
 
@@ -301,7 +248,7 @@ static int cut_service_log(struct raft_group *g, struct raft_service_log *log)
 	int ret = raft_service_log_scan(g, applied);
 
 	if (ret > 0)
-		ret = take_empty(g, applied, true);
+		ret = take_empty(g, (READ_ONCE(g->pub.st.first) + applied) / 2, true);
 	if (!ret || ret == -EEXIST)
 		WRITE_ONCE(log->done, applied);
 	WRITE_ONCE(log->requested, false);
@@ -315,8 +262,7 @@ static void policy_work(struct work_struct *work)
 							   work.work);
 	struct raft_group *g = container_of(policy, struct raft_group_priv, policy)->g;
 	struct raft_ioc_start now;
-	struct raft_wal_stat wal;
-	u64 bytes, full;
+	u64 bytes;
 	int err = 0;
 
 	/* The owner decides anew.  It may be at rest, and would not look by itself. */
@@ -330,25 +276,23 @@ static void policy_work(struct work_struct *work)
 	}
 	if (raft_snapshot_compact_postponed(g))
 		return;
-	full = xchg(&policy->full, 0);
 	raft_group_settings(g, &now);
-	raft_group_wal_stat(g, &wal);
 	if (counts_as_witness(&g->pub.st))
-		err = raft_snapshot_take(g, NULL, 0, 0, &bytes);
+		err = raft_snapshot_take(g, NULL, false, 0, 0, &bytes);
 	else if (raft_settings_retain(&now))
-		/* A cut since then has made the room: another would leave only a quarter. */
-		err = take_empty(g, raft_group_applied(g),
-				 full >= READ_ONCE(g->pub.st.first) || is_filled(&now, &wal));
+		err = take_empty(g, READ_ONCE(policy->cut), READ_ONCE(policy->forced));
 	else if (READ_ONCE(policy->service.requested))
 		err = cut_service_log(g, &policy->service);
 	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
 		return;
-	WRITE_ONCE(policy->at, get_jiffies_64() + RETRY);
-	if (full)
-		WRITE_ONCE(policy->full, full);
 	policy->failed = true;
+	if (err == -EBUSY) {
+		mod_delayed_work(g->snapshots->wq, &policy->work, BUSY_RETRY);
+		return;
+	}
+	WRITE_ONCE(policy->at, get_jiffies_64() + RETRY);
 	mod_delayed_work(g->snapshots->wq, &policy->work, RETRY);
 	pr_warn_ratelimited("%s: node %u: no snapshot could be taken (error %d)%s: trying again in 10 seconds\n",
 			    g->params.ioc.name, g->params.ioc.node_id, err,

@@ -36,6 +36,7 @@
  * @image_crc: raft_snapshot_crc() of the image
  * @crc: of all bytes so far
  * @synced: bytes that are durable
+ * @stateless: see raft_snapshot_take()
  * @bare: the snapshot of a witness: the image is all of it
  */
 struct taking {
@@ -48,6 +49,7 @@ struct taking {
 	u32 image_crc;
 	u32 crc;
 	u64 synced;
+	bool stateless;
 	bool bare;
 };
 
@@ -166,7 +168,7 @@ static int take_image(struct taking *t)
 	t->of.index = req->snapshot.index;
 	t->of.term = req->snapshot.term;
 	t->image = req->meta_len;
-	if (is_retention(t))
+	if (is_retention(t) || t->stateless)
 		raft_image_mark_dropped(req->meta);
 	t->image_crc = raft_snapshot_crc(0, req->meta, req->meta_len);
 	raft_snapshots_progress(t->s, &t->of, 0, true);
@@ -264,7 +266,7 @@ static bool may_wait(const struct taking *t)
 	struct raft_wal_stat wal;
 
 	raft_group_wal_stat(t->g, &wal);
-	return !READ_ONCE(t->s->damaged) && raft_snapshot_can_wait(&wal);
+	return !READ_ONCE(t->s->damaged) && raft_snapshot_can_wait(&wal, is_retention(t));
 }
 
 /* Choose the slot; -EBUSY: a process or a follower is still reading it. */
@@ -361,6 +363,7 @@ static void note_cut(struct raft_group *g, u64 index)
  * @g: the group
  * @from: the bytes of the state machine, from the start of the file to its end; NULL:
  *	none
+ * @stateless: @from is empty, and no state machine has said that its state is
  * @index: last index in the snapshot; 0: that of a witness, of all that is applied
  * @keep: entries up to @index that stay in the log; U64_MAX: all
  * @bytes: set: how many came from @from
@@ -370,13 +373,14 @@ static void note_cut(struct raft_group *g, u64 index)
  * Return: 0; -EEXIST: there is one that reaches as far, and the log was cut; see
  *	RAFT_IOC_SNAPSHOT in uapi/linux/raft.h.
  */
-int raft_snapshot_take(struct raft_group *g, struct file *from, u64 index,
+int raft_snapshot_take(struct raft_group *g, struct file *from, bool stateless, u64 index,
 		       u64 keep, u64 *bytes)
 {
 	struct taking t = {
 		.g = g,
 		.s = g->snapshots,
 		.from = from,
+		.stateless = stateless,
 		.of = { .index = index },
 		.bare = !index,
 	};

@@ -13,6 +13,7 @@
 #include "publish.h"
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
+#include "space.h"
 #include "trace.h"
 #include "update.h"
 
@@ -89,43 +90,6 @@ static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 			raft_net_lost(&p->link, RAFT_DROP_NOMEM, 1);
 }
 
-/* Would the kernel drop all entries for this command, and still have no room for it? */
-static bool cuts_in_vain(struct raft_group_priv *p, u32 len)
-{
-	if (!raft_snapshot_policy_cuts(p) ||
-	    raft_wal_cost(p->g->wal, len) <= raft_wal_room_if_cut(p->g->wal))
-		return false;
-	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
-				"%s: a command of %u bytes is too large for the log of node %u: enlarge it with raftctl resize\n",
-				name_of(p), len, id_of(p));
-	return true;
-}
-
-/**
- * raft_update_full - an entry found no room in the log
- * @p: the group
- * @len: bytes of its command
- *
- * It need not be a proposal of this node: a node that only follows fills up, too.
- *
- * Return: -EAGAIN if the entry may fit once the queued entries are written, or if the kernel cuts
- * the log by itself, soon; -EFBIG if such a cut would not help; else -ENOSPC.
- */
-int raft_update_full(struct raft_group_priv *p, u32 len)
-{
-	if (raft_wal_cost(p->g->wal, len) + RAFT_FULL_LOW <= raft_wal_room_if_idle(p->g->wal))
-		return -EAGAIN;
-	if (cuts_in_vain(p, len))
-		return -EFBIG;
-	p->dirty = true;
-	if (raft_snapshot_makes_room(p))
-		return -EAGAIN;
-	p->full.applied = p->st.applied;
-	/* Less than the step had, if it appended others; never what has become free since. */
-	raft_full_refused(&p->full, min(p->step_room, raft_wal_room(p->g->wal)));
-	return -ENOSPC;
-}
-
 /* Another node may lead as soon as this has left, however late the owner is from then on. */
 static bool hands_over(const struct raft_update *up)
 {
@@ -188,7 +152,7 @@ void raft_update_execute(struct raft_group_priv *p, const struct raft_update *up
 	if (up->flags & RAFT_UP_FETCH)
 		raft_fetch_update(p, up);
 	if (up->flags & RAFT_UP_FULL)
-		raft_update_full(p, up->full_len);
+		raft_space_refusal(p, up->full_len, up->full_reserve);
 	if (up->flags & RAFT_UP_STATE)
 		p->changed = true;
 	if (up->flags)

@@ -11,6 +11,5 @@ struct raft_group_priv;
 struct raft_update;
 
 void raft_update_execute(struct raft_group_priv *p, const struct raft_update *up);
-int raft_update_full(struct raft_group_priv *p, u32 len);
 
 #endif /* _RAFT_GROUP_UPDATE_H */

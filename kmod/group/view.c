@@ -159,25 +159,6 @@ void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st)
 	spin_unlock(&g->pub_lock);
 }
 
-/**
- * raft_group_wal_before - raft_wal_before() of a group that may have stopped
- * @g: the group
- * @bytes: that are to stay in the log
- *
- * Context: any but interrupts.
- * Return: an index, 0: nothing is so far back.
- */
-u64 raft_group_wal_before(struct raft_group *g, u64 bytes)
-{
-	u64 index = 0;
-
-	spin_lock(&g->pub_lock);
-	if (g->wal)
-		index = raft_wal_before(g->wal, bytes);
-	spin_unlock(&g->pub_lock);
-	return index;
-}
-
 /* Return this node's current address. */
 struct raft_ioc_member raft_group_listen(struct raft_group *g)
 {

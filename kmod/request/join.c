@@ -142,7 +142,6 @@ static int check_open(struct raft_requests *rq)
 /* The answer is only 104 bytes longer than the query, so it is useless for amplification. */
 static noinline_for_stack void answer_query(struct raft_requests *rq, struct raft_joiner *joiner)
 {
-	u64 threshold = div_u64(rq->log_size, 100) * rq->settings->snapshot_at;
 	struct raft_join_info info = {
 		.leader = cpu_to_le32(rq->link->st->leader),
 		.highest_id = cpu_to_le32(raft_highest_id(rq->core)),
@@ -151,7 +150,7 @@ static noinline_for_stack void answer_query(struct raft_requests *rq, struct raf
 		.log_size = cpu_to_le64(rq->log_size),
 		.retain_entries = cpu_to_le64(rq->settings->retain_entries),
 		.retain_bytes = cpu_to_le64(rq->settings->retain_bytes),
-		.log_used = cpu_to_le64(min(rq->log_used, threshold)),
+		.log_used = cpu_to_le64(rq->log_used),
 	};
 	struct raft_ioc_member source = raft_address_from_sockaddr(&joiner->from);
 	int err = check_open(rq);

@@ -33,6 +33,7 @@
  * @flags: RAFT_PROPOSE_*
  * @ticket: the file's ticket, for RAFT_PROPOSE_NONBLOCK.  May be freed once @w is withdrawn
  * @had_turn: @ticket was granted
+ * @lacked_space: the log had no room for the commands that were not accepted
  * @n: number of @commands
  * @taken: the core accepted the first @taken commands
  * @decided: the first @decided commands are decided
@@ -50,6 +51,7 @@ struct raft_proposal {
 	u32 flags;
 	struct raft_ticket *ticket;
 	bool had_turn;
+	bool lacked_space;
 	u32 n;
 	u32 taken;
 	u32 decided;
@@ -391,6 +393,8 @@ void raft_propose_taken(struct raft_requests *rq, const struct raft_update *up)
 				list_splice_init(&rq->asked, &rq->proposals);
 			break;
 		}
+		if (n < pr->n)
+			pr->lacked_space = up->flags & RAFT_UP_FULL;
 		proposal_taken(rq, pr, n, serial, refused);
 		serial += n;
 	}
@@ -574,7 +578,7 @@ static int post_proposal(struct raft_requests *rq, struct raft_proposal *pr, lon
 
 /*
  * Propose the commands from @first on, and add the accepted ones to @first.  Returns -EAGAIN if the
- * others can be proposed again.
+ * others can be proposed again, and -ERESTART if even a non-blocking caller should do so.
  */
 static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 			u32 *first, long *left)
@@ -600,8 +604,13 @@ static int propose_once(struct raft_requests *rq, struct raft_proposing *in,
 	if (taken && !*first)
 		in->boot = pr->boot;
 	*first += taken;
-	if (!err && *first < in->n)
+	if (!err && *first < in->n) {
 		err = c[n - 1].error;
+		/* The accepted commands are written now, which shows whether the others fit. */
+		if (err == -EAGAIN && taken && pr->lacked_space &&
+		    !(in->flags & RAFT_PROPOSE_NOWAIT))
+			err = -ERESTART;
+	}
 	/* The command is committed, so a missing result is no error. */
 	if (in->flags & RAFT_PROPOSE_RESULT && !c->error) {
 		/* A slow state machine must not keep others from proposing. */
@@ -685,7 +694,8 @@ int raft_propose_wait(struct raft_requests *rq, struct raft_proposing *in)
 	in->boot = 0;
 	do
 		err = propose_once(rq, in, &first, &in->left);
-	while (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK) && in->left);
+	while ((err == -ERESTART || (err == -EAGAIN && !(in->flags & RAFT_PROPOSE_NONBLOCK))) &&
+	       in->left);
 	for (i = 0; i < in->n; i++)
 		if (in->commands[i].error)
 			return in->commands[i].error;

@@ -13,16 +13,16 @@ static void raft_full_test_turns(struct kunit *test)
 {
 	struct raft_full f = { };
 
-	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, SIZE, 5));
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, 5));
 	raft_full_refused(&f, 100);
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, SIZE, 5));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 	KUNIT_EXPECT_TRUE(test, f.told);
-	/* A larger entry is refused, too; and a little more room is none. */
-	raft_full_refused(&f, 150);
-	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 150, SIZE, 5));
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 151, SIZE, 5));
+	/* The log has grown, and refuses again.  Any freed space ends that. */
+	raft_full_refused(&f, 50);
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 50, 5));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 51, 5));
 	KUNIT_EXPECT_FALSE(test, f.told);
-	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, SIZE, 5));
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, 0, 5));
 }
 
 /* A snapshot makes room between the refusal and the look: then there is none to wait for. */
@@ -31,10 +31,10 @@ static void raft_full_test_room_before_look(struct kunit *test)
 	struct raft_full f = { };
 
 	raft_full_refused(&f, 100);
-	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, SIZE, SIZE, 5));
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, SIZE, 5));
 	KUNIT_EXPECT_FALSE(test, f.told);
 	raft_full_refused(&f, 100);
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, SIZE, 5));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 100, 5));
 }
 
 /* A large entry was refused, but smaller ones are taken. */
@@ -43,12 +43,12 @@ static void raft_full_test_takes_others(struct kunit *test)
 	struct raft_full f = { };
 
 	raft_full_refused(&f, 2 * RAFT_FULL_LOW);
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 2 * RAFT_FULL_LOW, SIZE, 5));
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, RAFT_FULL_LOW, SIZE, 6));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, 2 * RAFT_FULL_LOW, 5));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, RAFT_FULL_LOW, 6));
 	KUNIT_EXPECT_TRUE(test, f.refused && !f.told);
 	raft_full_refused(&f, RAFT_FULL_LOW);
-	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, RAFT_FULL_LOW, SIZE, 6));
-	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, RAFT_FULL_LOW - 1, SIZE, 7));
+	KUNIT_EXPECT_TRUE(test, raft_full_turned(&f, RAFT_FULL_LOW, 6));
+	KUNIT_EXPECT_FALSE(test, raft_full_turned(&f, RAFT_FULL_LOW - 1, 7));
 	KUNIT_EXPECT_TRUE(test, f.told);
 }
 

@@ -137,7 +137,7 @@ static bool is_dropped(const struct raft_disk_point *mark, const struct raft_dis
 }
 
 /**
- * raft_wal_marks_trim() - forget marks outside the log
+ * raft_wal_marks_trim() - forget marks and gaps outside the log
  * @wal: log
  *
  * Readers walk from the durable base, so they need its marks until the next base is written.
@@ -155,6 +155,7 @@ void raft_wal_marks_trim(struct raft_wal *wal)
 		m->first = m->first + 1 < m->size ? m->first + 1 : 0;
 		m->n--;
 	}
+	raft_wal_gaps_trim(&wal->gaps, wal->durable.base.index, wal->tail.index);
 	spin_unlock(&wal->lock);
 }
 
@@ -213,6 +214,7 @@ u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch)
 /**
  * raft_wal_before() - the last entry that may be dropped if so many bytes are to stay
  * @wal: log
+ * @last: entries after this index do not count
  * @bytes: of the file, that are to stay after it
  *
  * Looks at the marks only, not at the disk, so somewhat more than @bytes may stay.
@@ -220,15 +222,16 @@ u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch)
  * Context: Any.
  * Return: the index of a durable entry; 0: nothing is so far back.
  */
-u64 raft_wal_before(struct raft_wal *wal, u64 bytes)
+u64 raft_wal_before(struct raft_wal *wal, u64 last, u64 bytes)
 {
 	struct raft_wal_marks *m = &wal->marks;
 	u64 index = 0;
-	u32 i;
+	u32 i, n;
 
 	spin_lock(&wal->lock);
-	for (i = m->n; i-- > 0 && !index;)
-		if (apart(m, mark_at(m, i), mark_at(m, m->n - 1)) >= bytes)
+	n = marks_up_to(m, last, U64_MAX);
+	for (i = n; i-- > 0 && !index;)
+		if (apart(m, mark_at(m, i), mark_at(m, n - 1)) >= bytes)
 			index = mark_at(m, i)->index;
 	spin_unlock(&wal->lock);
 	return index;

@@ -7,6 +7,7 @@
  * writer.c   gathers a write set and writes it
  * buffer.c   memory for writing and reading
  * index.c    where records end
+ * gaps.c     which entries are no commands
  * reader.c   reads entries back
  * backend.c  direct I/O, or page cache and fsync
  * fault.c    faults for tests (RAFT_FAULTS)
@@ -185,6 +186,26 @@ struct raft_wal_marks {
 	u64 ring;
 };
 
+/* Consecutive entries that are no commands. */
+struct raft_wal_gap {
+	u64 after;	/* the index before the first */
+	u64 last;
+};
+
+/**
+ * struct raft_wal_gaps - all entries that are no commands
+ * @at: the gaps, oldest first
+ * @size: length of @at
+ * @n: how many
+ * @entries: in all gaps
+ */
+struct raft_wal_gaps {
+	struct raft_wal_gap *at;
+	u32 size;
+	u32 n;
+	u64 entries;
+};
+
 /**
  * struct raft_wal_walk - on the way from record to record
  * @scan: where it is
@@ -231,7 +252,6 @@ struct raft_wal_reader {
  * @queue: see there
  * @pending: bytes that queued entries may take on the disk; owner adds, worker
  *	subtracts with release after it wrote @free, raft_wal_room() acquires
- * @counted: [worker writes] so many items have left @pending
  * @free: [worker writes] bytes of records that there is room for behind @tail
  * @free_if_cut: as @free, if all entries were dropped
  * @used: [worker writes] bytes from the base to @tail
@@ -239,7 +259,7 @@ struct raft_wal_reader {
  *	none among so many items ever submitted; 0: it does not wait
  * @error: 0 or what ended the log; set once by cmpxchg()
  *
- * @lock: protects @durable, @base_index, @base_term and @marks
+ * @lock: protects @durable, @base_index, @base_term, @marks and @gaps
  * @durable: hard state of which base, epoch and durable are what is on the disk
  * @base_index: newest base that was submitted
  * @base_term: its term
@@ -261,6 +281,7 @@ struct raft_wal_reader {
  * @tail: [worker] where the last record gathered ends
  * @overruled: [worker] the entries that come next extend another entry than the base
  * @marks: see there
+ * @gaps: see there
  * @walk: [worker] looks for places when @area is empty
  * @small: [worker] RAFT_WAL_SMALL bytes
  * @large: [worker] RAFT_WAL_BUF bytes, or NULL
@@ -295,7 +316,6 @@ struct raft_wal {
 
 	struct raft_wal_queue queue;
 	atomic64_t pending;
-	u64 counted;
 	u64 free;
 	u64 free_if_cut;
 	u64 used;
@@ -307,6 +327,7 @@ struct raft_wal {
 	u64 base_index;
 	u64 base_term;
 	struct raft_wal_marks marks;
+	struct raft_wal_gaps gaps;
 	wait_queue_head_t idle;
 	atomic_t readers;
 	struct kthread_worker *worker;
@@ -378,6 +399,11 @@ void raft_wal_shrink(struct raft_wal *wal);
 /* claim.c */
 void raft_claims_exit(void);
 
+/* gaps.c */
+int raft_wal_gaps_init(struct raft_wal_gaps *g);
+void raft_wal_gaps_add(struct raft_wal *wal, u64 index);
+void raft_wal_gaps_trim(struct raft_wal_gaps *g, u64 base, u64 last);
+
 /* index.c */
 int raft_wal_marks_init(struct raft_wal_marks *m, u64 size);
 void raft_wal_marks_free(struct raft_wal_marks *m);
@@ -404,6 +430,7 @@ int raft_wal_queue_init(struct raft_wal *wal);
 void raft_wal_queue_destroy(struct raft_wal *wal);
 struct raft_wal_item *raft_wal_queue_peek(struct raft_wal_queue *q);
 u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it);
+u64 raft_wal_room_written(const struct raft_wal *wal);
 void raft_wal_kick(struct raft_wal *wal);
 bool raft_wal_is_idle(const struct raft_wal *wal);
 

@@ -202,6 +202,8 @@ static int scan_entry(void *ctx, const struct raft_disk_record *rec,
 	raft_wal_mark_epoch(r->wal, &r->last, rec->epoch);
 	r->last = raft_disk_point(rec);
 	raft_wal_mark(r->wal, &r->last);
+	if (rec->type != RAFT_ENTRY_COMMAND)
+		raft_wal_gaps_add(r->wal, rec->index);
 	return 0;
 }
 
@@ -382,7 +384,8 @@ static int buffers_init(struct raft_wal *wal)
 				 GFP_KERNEL_ACCOUNT);
 	if (err)
 		return err;
-	err = raft_wal_marks_init(&wal->marks, i_size_read(wal->host));
+	err = raft_wal_marks_init(&wal->marks, i_size_read(wal->host)) ?:
+	      raft_wal_gaps_init(&wal->gaps);
 	if (err)
 		return err;
 	wal->page = alloc_page(GFP_KERNEL | __GFP_ZERO);
@@ -403,6 +406,7 @@ void raft_wal_free(struct raft_wal *wal)
 {
 	raft_wal_queue_destroy(wal);
 	raft_wal_marks_free(&wal->marks);
+	kvfree(wal->gaps.at);
 	if (wal->page)
 		__free_page(wal->page);
 	raft_wal_shrink(wal);
@@ -553,9 +557,11 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	st->size = wal->super.data_end;
 	spin_lock(&wal->lock);
 	st->base = wal->durable.base.index;
+	st->others = wal->gaps.entries;
 	spin_unlock(&wal->lock);
 	/* After the base, so the room has all that was freed up to there. */
-	st->room = raft_wal_room(wal);
+	st->room = raft_wal_room_written(wal);
+	st->command_room = st->room - min_t(u64, st->room, raft_disk_reserve(st->size));
 	st->used = READ_ONCE(wal->used);
 	st->full = READ_ONCE(wal->blocked);
 	st->writes = READ_ONCE(wal->writes);

@@ -397,14 +397,10 @@ u64 raft_wal_room(const struct raft_wal *wal)
 	return room_in(wal, READ_ONCE(wal->free), used);
 }
 
-/* The most room that is left once the queue is written: an entry may save almost a block. */
-u64 raft_wal_room_if_idle(const struct raft_wal *wal)
+/* The same if nothing were queued. */
+u64 raft_wal_room_written(const struct raft_wal *wal)
 {
-	/* Pairs with the release in raft_wal_gather(), so that @pending has no other items. */
-	u64 items = READ_ONCE(wal->queue.submitted) - smp_load_acquire(&wal->counted);
-	u64 used = atomic64_read_acquire(&wal->pending);
-
-	return room_in(wal, READ_ONCE(wal->free), used - min(used, items * wal->super.block));
+	return room_in(wal, READ_ONCE(wal->free), 0);
 }
 
 /* The same if all entries were dropped. */

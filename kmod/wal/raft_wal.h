@@ -85,9 +85,11 @@ struct raft_wal_boot {
 /**
  * struct raft_wal_stat - counters, racy reads are fine
  * @size: bytes of the log
- * @room: bytes that are free, not counting a reserve for no-ops
+ * @room: bytes that the written entries leave free, not counting a reserve for no-ops
+ * @command_room: the same, not counting raft_disk_reserve() either
  * @used: bytes that the written entries take.  The rest may be more than @room, which assumes the
  *	largest gap at the end of the ring
+ * @others: written entries that are no commands
  * @base: the log on the disk begins after this index
  * @full: an entry waits for room, and so do all later ones
  * @writes: writes done
@@ -100,7 +102,9 @@ struct raft_wal_boot {
 struct raft_wal_stat {
 	u64 size;
 	u64 room;
+	u64 command_room;
 	u64 used;
+	u64 others;
 	u64 base;
 	bool full;
 	u64 writes;
@@ -137,12 +141,12 @@ int raft_wal_reserve_init(struct raft_wal_reserve *spare);
 void raft_wal_reserve_free(struct raft_wal_reserve *spare);
 void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with);
 u64 raft_wal_room(const struct raft_wal *wal);
-u64 raft_wal_room_if_idle(const struct raft_wal *wal);
 u64 raft_wal_room_if_cut(const struct raft_wal *wal);
 u64 raft_wal_cost(const struct raft_wal *wal, u32 len);
 u32 raft_wal_block(const struct raft_wal *wal);
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st);
-u64 raft_wal_before(struct raft_wal *wal, u64 bytes);
+u64 raft_wal_before(struct raft_wal *wal, u64 last, u64 bytes);
+u64 raft_wal_before_commands(struct raft_wal *wal, u64 index, u64 commands);
 void raft_wal_set_stateful(struct raft_wal *wal, bool stateful);
 void raft_wal_hint_commit(struct raft_wal *wal, u64 commit);
 void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs);

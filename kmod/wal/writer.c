@@ -172,6 +172,8 @@ static int wset_append(struct raft_wal *wal, const struct raft_wal_item *it)
 	ws->fill += raft_disk_record_bytes(it->e.len);
 	raft_wal_mark_epoch(wal, &wal->tail, rec.epoch);
 	wal->tail = raft_disk_point(&rec);
+	if (rec.type != RAFT_ENTRY_COMMAND)
+		raft_wal_gaps_add(wal, rec.index);
 	wset_note(wal, it);
 	return 0;
 }
@@ -350,8 +352,6 @@ bool raft_wal_gather(struct raft_wal *wal)
 	raft_wal_count_room(wal);
 	/* Release: whoever sees it sees the room that was taken. */
 	atomic64_sub_return_release(taken, &wal->pending);
-	/* Pairs with the acquire in raft_wal_room_if_idle(). */
-	smp_store_release(&wal->counted, wal->queue.taken);
 	/* A batch that changed nothing is reported, too, and in order. */
 	if (ws->seq && !ws->fill)
 		ws->state = true;

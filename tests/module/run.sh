@@ -3,7 +3,7 @@
 # run.sh [FUNC...] - runs in the guest: the tests of cases/*/*.sh, all in one boot, or the
 # named functions.
 # TAP on stdout; host.sh on the host starts it and says where things are.
-# machine: um -e MEMORY_SECONDS -e WINDOW_N -e STRESS_SEED -e STRESS_SECONDS
+# machine: um -e MEMORY_SECONDS -e WINDOW_N -e STRESS_SEED -e STRESS_SECONDS -e RETENTION_SEEDS
 set -u
 TMP=/run/t LOG=/run/t.log
 RAFT_DIR=/lab/raft

@@ -78,7 +78,8 @@
  *
  * No call waits for a state machine's snapshot, so ENOSPC is normal under load: retry until
  * your own deadline.  If ENOSPC persists while the log is empty (@first is above @last in
- * the status), the command never fits.
+ * the status), the command never fits.  With RAFT_FEATURE_LOG_RESERVE, commands and new sessions
+ * leave a sixteenth of the log free, at most 4000 KiB, so that all other calls still work.
  *
  * MEMBERS, TRANSFER and JOIN classify errors in @outcome.  Initialize it to 0, because EBADF,
  * E2BIG, EFAULT and EPERM leave it unchanged.  With RAFT_OUTCOME_NONE or RAFT_OUTCOME_UNKNOWN, the
@@ -275,8 +276,8 @@ struct raft_ioc_member {
  * @snapshot_at: log usage in percent at which POLLPRI and a uevent request a snapshot, as they also
  *	do when a command does not fit.  100: never; 0 for the default of 50
  * @reserved2: 0
- * @retain_entries: applied entries to keep in a group without a state machine; 0 keeps all.  The
- *	kernel compacts above twice this number plus 64, or at @snapshot_at.  The first compaction
+ * @retain_entries: applied commands to keep in a group without a state machine; 0 keeps all.  The
+ *	kernel compacts above twice this number plus 64, or for lack of room.  The first compaction
  *	waits until it can reach an existing snapshot
  * @retain_bytes: bytes of log to keep, accurate to 128 KiB or 1/4096 of the log.  The kernel
  *	compacts above 1.25 times this size plus 512 KiB.  The smaller retention limit wins
@@ -367,7 +368,8 @@ struct raft_ioc_key {
  * state machine, also over restarts (RAFT_SNAPSHOT_STATE_MACHINE): RAFT_IOC_SET refuses these two
  * settings, RAFT_IOC_START ignores them, and the node refuses a snapshot that they produced on
  * the leader.  An empty RAFT_IOC_SNAPSHOT makes it forget.  While this file is open, other files
- * cannot take an empty snapshot.
+ * cannot take an empty snapshot.  A node that remembers a state machine refuses a leader's empty
+ * snapshot, unless a state machine took it.
  *
  * Without the flag, a node infers a state machine from a snapshot with content, from
  * RAFT_IOC_APPLIED, or from a poll for POLLPRI on a writable file.  While one of the two settings
@@ -1159,8 +1161,9 @@ struct raft_ioc_peer {
 #define RAFT_STATUS_UNPROVEN	0x8	/* new log, not yet admitted by a leader */
 /* Unproven in a group that is not new.  If the log has entries, term and vote were unreadable. */
 #define RAFT_STATUS_LOST	0x10
-#define RAFT_STATUS_FULL	0x20	/* the log is full and needs a snapshot */
+#define RAFT_STATUS_FULL	0x20	/* the log is full and refuses commands */
 #define RAFT_STATUS_REJOINED	0x40	/* started as a new group of one, but was readmitted */
+#define RAFT_STATUS_QUORUM_FULL	0x80	/* the leader or every quorum has a full log */
 
 /**
  * struct raft_ioc_status - RAFT_IOC_STATUS: the state of the attached group
@@ -1184,7 +1187,7 @@ struct raft_ioc_peer {
  * @error: errno of RAFT_FAILED_DISK, positive
  * @start_flags: current RAFT_START_* flags
  * @log_size: size of the log in bytes
- * @log_room: free bytes in the log
+ * @log_room: free bytes in the log; with RAFT_FEATURE_LOG_RESERVE, only those that commands may use
  * @events: counter of role, term, leader, membership and failure changes
  * @election_timeout_ms: current setting
  * @heartbeat_ms: current setting

@@ -31,6 +31,7 @@ static int step(int fd, const char *name)
 	__u64 index = lseek(fd, 0, SEEK_END) - 1;
 	struct raft_ioc_name attach = { sizeof(attach), RAFT_ATTACH_STATE_MACHINE, "" };
 	struct raft_ioc_applied applied = { .size = sizeof(applied), .index = index };
+	struct raft_ioc_snapshot_open current = { .size = sizeof(current) };
 	struct raft_ioc_snapshot empty = { .size = sizeof(empty), .index = index };
 
 	if (!strcmp(name, "read-only"))
@@ -43,6 +44,8 @@ static int step(int fd, const char *name)
 		return select_readable(fd);
 	if (!strcmp(name, "applied"))
 		return ioctl(fd, RAFT_IOC_APPLIED, &applied);
+	if (!strcmp(name, "open"))
+		return ioctl(fd, RAFT_IOC_SNAPSHOT_OPEN, &current) ?: fputs("ready\n", stderr);
 	if (!strcmp(name, "stay"))
 		return pause();
 	if (!strcmp(name, "empty")) {

@@ -664,7 +664,7 @@ t_snap_retain_bytes() {
 	many 700
 }
 many() { yes "$(cat "$TMP/x")" | head -n "$1" | propose g 1 -q; }
-log_used() { echo $(($(raft_get g 1 log_size) - $(raft_get g 1 log_room))); }
+log_used() { echo $(($(raft_get g 1 log_size) * 15 / 16 - $(raft_get g 1 log_room))); }
 cut_to() { [ "$(log_used)" -lt "$1" ]; }
 t "without a state machine the log is cut by bytes, and never full" t_snap_retain_bytes
 
@@ -772,7 +772,7 @@ t_snap_retain_elections() {
 	done
 	at_least "$leader" first 2 || fail "the log is not cut"
 	lines b 10 | propose g "$leader" -q
-	! at_least "$leader" first $(($(raft_get g "$leader" last) * 3 / 5)) || fail "more than half is cut"
+	! at_least "$leader" first $(($(raft_get g "$leader" last) / 4)) || fail "more than a quarter is cut"
 }
 t "without a state machine a log is cut that elections have filled" t_snap_retain_elections 2
 
@@ -824,7 +824,8 @@ t_snap_retain_forwarded() {
 t "a log that others fill is cut, too" t_snap_retain_forwarded
 
 # Nothing reaches the disk for a while, so nothing can be cut. Who must not wait is told to try
-# again, and all others wait; where a state machine has to bring a snapshot all are told so.
+# again, and all others wait; where a state machine has to bring a snapshot all are told so,
+# once the entries are written.
 t_snap_retain_waits() {
 	local fault pid
 	raft_conf g 1 -s 2M RetainEntries=100000 SnapshotAt=50 ProposeTimeout=600s
@@ -840,12 +841,15 @@ t_snap_retain_waits() {
 	echo disk-ok >"$fault"
 	wait $pid || fail "a proposal was refused: $(cat "$TMP/err")"
 	if klog_has "log of node 1 is full"; then fail "the kernel log says that it is full"; fi
-	ctl 1 set -g g RetainEntries=0
+	ctl 1 set -g g RetainEntries=0 ElectionTimeout=60s
+	snap 1 --empty >/dev/null
 	echo "stall 600000000000" >"$fault"
 	yes "$(cat "$TMP/x")" | head -n 120 | propose g 1 -q -J 48 2>"$TMP/err" &
 	pid=$!
-	until_true says_full || fail "it is never full: $(cat "$TMP/err")"
+	sleep 3
+	! says_full || fail "queued bytes have refused a command"
 	echo disk-ok >"$fault"
+	until_true says_full || fail "it is never full: $(cat "$TMP/err")"
 	if wait $pid; then fail "it was full, and all was taken"; fi
 }
 # One that has room waits for its commit, and is ended.

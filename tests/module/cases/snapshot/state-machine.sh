@@ -129,6 +129,16 @@ t_machine_empty_state() {
 }
 t "... but accepts a state that is really empty" t_machine_empty_state
 
+t_machine_empty_by_hand() {
+	one_behind
+	overfill "$leader"
+	snap "$leader" --empty
+	raft_up g $behind
+	status_says $behind 'REFUSED  the leader'
+	is "$(raft_get g $behind snapshot)" 0 "the snapshot"
+}
+t "... unless no state machine has taken that snapshot" t_machine_empty_by_hand
+
 t_machine_received() {
 	one_node
 	echo state | snap 1 --file - --index "$(ctl 1 propose -g g a)"

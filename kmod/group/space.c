@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * space.c - decides what a lack of log space means: wait, cut the log, or refuse.
+ *
+ * The core charges each queued entry whole blocks, because an entry that does not fit would block
+ * the log's writer.  That may make a command wait.  Only written bytes refuse it, or cut the log.
+ *
+ * Context: the owner thread.
+ */
+#include <linux/jiffies.h>
+
+#include "owner.h"
+#include "snapshot.h"
+#include "snapshot/raft_snapshot.h"
+#include "space.h"
+#include "wal/raft_wal.h"
+
+/* The kernel cannot see a state machine prepare its snapshot, so it allows this long. */
+#define SAVE_TIME	(30 * HZ)
+
+/* Would the kernel drop all entries for this command, and still have no room for it? */
+static bool cuts_in_vain(struct raft_group_priv *p, u32 len, u64 need)
+{
+	if (!raft_snapshot_policy_cuts(p) || need <= raft_wal_room_if_cut(p->g->wal))
+		return false;
+	raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+				"%s: a command of %u bytes is too large for the log of node %u: enlarge it with raftctl resize\n",
+				name_of(p), len, id_of(p));
+	return true;
+}
+
+static int cut_or_refuse(struct raft_group_priv *p, const struct raft_wal_stat *wal, u64 need)
+{
+	if (raft_snapshot_makes_room(p, need))
+		return -EAGAIN;
+	p->full.applied = p->st.applied;
+	raft_full_refused(&p->full, wal->command_room);
+	return -ENOSPC;
+}
+
+/**
+ * raft_space_refusal - an entry found no room in the log
+ * @p: the group
+ * @len: bytes of its command
+ * @reserve: bytes that it must leave free
+ *
+ * It need not be a proposal of this node: a node that only follows fills up, too.
+ *
+ * Return: -EAGAIN if the entry may fit once the queued entries are written, or if the kernel cuts
+ * the log by itself, soon; -EFBIG if such a cut would not help; else -ENOSPC.
+ */
+int raft_space_refusal(struct raft_group_priv *p, u32 len, u32 reserve)
+{
+	u64 need = raft_wal_cost(p->g->wal, len) + reserve;
+	struct raft_wal_stat wal;
+
+	raft_wal_stat(p->g->wal, &wal);
+	if (need <= wal.room)
+		return -EAGAIN;
+	if (cuts_in_vain(p, len, need))
+		return -EFBIG;
+	p->dirty = true;
+	return cut_or_refuse(p, &wal, need);
+}
+
+static void tell_full(struct raft_group_priv *p)
+{
+	if (p->full.told)
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_WARNING,
+					"%s: the log of node %u is full: proposals are refused until %s\n",
+					name_of(p), id_of(p), READ_ONCE(p->g->machine.known) ?
+					"the state machine takes a snapshot" :
+					"it has room: see raftctl status");
+	else
+		raft_printk_ratelimited(&p->printk, LOGLEVEL_INFO,
+					"%s: the log of node %u has room again\n",
+					name_of(p), id_of(p));
+}
+
+static bool snapshot_is_under_way(const struct raft_group_priv *p)
+{
+	struct raft_snapshots *s = p->g->snapshots;
+
+	if (!s || raft_snapshots_no_space(s))
+		return false;
+	return READ_ONCE(s->taking) || (s->wanted && READ_ONCE(p->g->machine.files) &&
+					time_before64(get_jiffies_64(), p->full.since + SAVE_TIME));
+}
+
+static u8 space_flags(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
+{
+	if (wal->command_room >= min_t(u64, wal->size / 8, 2 * RAFT_COMMAND_MAX))
+		return RAFT_SPACE_AMPLE;
+	if (!p->full.refused)
+		return raft_snapshot_policy_can_cut(p) ? RAFT_SPACE_AMPLE : 0;
+	return RAFT_SPACE_SHORT | (wal->command_room ? 0 : RAFT_SPACE_FULL) |
+	       (p->full.told && !snapshot_is_under_way(p) ? RAFT_SPACE_STUCK : 0);
+}
+
+/* Before a publication, find out whether the log is full, for the operator and for the core. */
+void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
+{
+	/* A log also fills without a refusal: on a follower, or by elections. */
+	if (!wal->command_room && !wal->error)
+		cut_or_refuse(p, wal, p->log_reserve + 1);
+	if (p->full.refused && raft_full_turned(&p->full, wal->command_room, p->st.last)) {
+		p->full.since = get_jiffies_64();
+		tell_full(p);
+	}
+	p->space = space_flags(p, wal);
+	/* The kernel could not cut at the time of the refusal, but perhaps it can now. */
+	if (p->space & RAFT_SPACE_SHORT)
+		raft_snapshot_makes_room(p, p->log_reserve + p->full.room + 1);
+}

@@ -1,0 +1,139 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck disable=SC2154 # $leader is set by cluster
+# retention.sh - retention keeps what fits.
+# machine: um
+
+# shellcheck source=tests/module/space.sh
+. "$TOP/tests/module/space.sh"
+# shellcheck source=tests/module/machines.sh
+. "$TOP/tests/module/machines.sh"
+
+kept() { sleep 1; raft_log g "$1" | wc -l; }
+# put I COUNT BYTES [OPTION...]
+put() { propose g "$1" -q "${@:4}" < <(commands_of "$3" | head -n "$2"); }
+
+t_retention_set() {
+	local n
+	cluster g 1 -s 4M
+	put 1 800 3000 --batch 32
+	is "$(ctl 1 set g RetainEntries=900 2>&1)" "" "the output for a limit that fits"
+	refused 0 'the log, not the retention limit, decides' ctl 1 set g RetainEntries=2000
+	is "$(kept 1)" 800 "the commands"
+	for n in {1..8}; do
+		put 1 200 3000 --batch 32
+		[ "$(kept 1)" -ge 950 ] || fail "only $(kept 1) commands are kept in round $n"
+	done
+	status_says 1 'NOTE +the log, not the retention limit, decides'
+}
+t "a limit beyond the log keeps three quarters of it, and set and status say so" t_retention_set 1
+
+t_retention_restored() {
+	local limit
+	create --log-size 4M
+	put 1 600 500 --batch 32
+	ctl 1 propose --session "$(ctl 1 session g)" --serial 1 last
+	ctl 1 backup g "$TMP/backup"
+	on 2 restore g "$TMP/backup"
+	for limit in 601 100; do
+		ctl 2 set g RetainEntries=$limit
+		is "$(kept 2)" $limit "the commands"
+	done
+}
+t "the entries that a restore appends cost no command" t_retention_restored 2
+
+t_retention_slow_write() {
+	local fault
+	sectors 4096
+	cluster g 3 -s 4M RetainBytes=1M
+	fault=$(hooks "$leader")
+	put "$leader" 500 10 --batch 64
+	echo "stall 400000000" >"$fault"
+	put "$leader" 2000 10 --batch 64
+	is "$(kept "$leader")" 2500 "the commands"
+}
+t "a slow write during a burst drops nothing" t_retention_slow_write
+
+# A reader of the old snapshot, like a follower that receives it, makes the next snapshot wait.
+t_retention_busy() {
+	cluster g 1 -s 4M RetainEntries=10
+	put 1 100 10
+	until_true at_least 1 snapshot 1 || fail "no snapshot"
+	start_ready 1 "$RAFT_TOOLS/module-machine" open stay
+	put 1 3000 3000 --batch 8
+	! klog_has 'no snapshot could be taken|is full' || fail "the kernel log reports a failure"
+}
+t "a snapshot file that is in use does not stop the writes" t_retention_busy 1
+
+t_retention_slow_follower() {
+	local n
+	cluster g 3 -s 16M RetainBytes=2M
+	ip netns exec labbr tc qdisc add dev v$((leader % 3 + 1)) root netem rate 2mbit
+	for n in {1..80}; do
+		put "$leader" 20 30000
+		sleep 0.1
+	done
+	! klog_has 'no snapshot could be taken|is full' || fail "the kernel log reports a failure"
+}
+t "a follower that catches up does not stop the writes" t_retention_slow_follower
+
+pick() { shift $((RANDOM % $#)); picked=$1; }
+
+# keeps_newest I COUNT: the log of node I has so many of the commands in $TMP/acked, or all of them.
+keeps_newest() {
+	local oldest
+	oldest=$(tail -n "$2" "$TMP/acked" | sed -n 1p)
+	# After a restart, only the commands after the snapshot can be read.
+	! at_least "$1" first $((oldest + 1)) && ! at_least "$1" snapshot "$oldest" ||
+		fail "node $1 has dropped command $oldest: $(ctl "$1" status g)"
+}
+
+# One random run writes twice the log. No command may be refused, and after each burst, every node
+# must have the newest commands that fit into the limit and into three quarters of the log.
+# Logs under 16 MiB promise half.
+retention_run() {
+	local block=$1 picked mib size cost percent limit count round i lagging
+	pick 1 2 4 8 16 16 64; mib=$picked
+	pick 30 100 1000 4000; size=$(((mib << 20) / (picked + RANDOM % picked)))
+	size=$((size < LARGE ? size : LARGE))
+	cost=$(((size + 128 + block - 1) / block * block))
+	pick 10 40 70 75 75 90 300; percent=$picked
+	pick RetainBytes=$(((mib << 20) * percent / 100)) RetainEntries=$(((mib << 20) * percent / 100 / cost)); limit=$picked
+	count=$((mib < 16 ? 50 : 75))
+	count=$(((mib << 20) * (percent < count ? percent : count) / 100 / cost))
+	echo "seed $seed: ${mib}M, blocks of $block, commands of $size, $limit" | tee -a "$TMP/remarks"
+	cluster g 3 -s "${mib}M" "$limit" ProposeTimeout=60s
+	: >"$TMP/acked"
+	printf "%0${size}d\n" 0 >"$TMP/command"
+	for round in {1..12}; do
+		leader=$(raft_wait_leader g 1 2 3) lagging=$((leader % 3 + 1))
+		pick 1 2 3
+		case $((RANDOM % 5)) in
+		0 | 1) i=$(hooks "$picked"); echo "stall 400000000" >"$i" ;;
+		2) pull $lagging ;;
+		3) raft_down g "$picked"; raft_up g "$picked" ;;
+		esac
+		pick "$leader" $((lagging % 3 + 1)); i=$picked
+		pick 1 8 64
+		awk -v n=$(((mib << 20) / 6 / cost)) '{ while (n--) print }' "$TMP/command" |
+			propose g "$i" --batch "$picked" >>"$TMP/acked" || fail "a refusal in round $round"
+		mend $lagging
+		raft_level g 1 2 3
+		for i in 1 2 3; do keeps_newest $i $count; done
+	done
+	raft_down g 1 2 3
+	rm "$RAFT_DIR"/g.*
+}
+
+retention_runs() {
+	local seed
+	sectors "$1"
+	for seed in ${RETENTION_SEEDS:-1 2 3}; do
+		RANDOM=$((seed * 7919 + $1))
+		retention_run "$1"
+	done
+}
+t_retention_random_512() { retention_runs 512; }
+t "random limits, sizes, slow writes and lagging followers: what fits is kept" t_retention_random_512
+t_retention_random_4096() { retention_runs 4096; }
+t "... also with blocks of 4096 bytes" t_retention_random_4096

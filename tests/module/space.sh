@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0
+# space.sh - filling the logs of the group g, and using their reserve. Source it.
+
+# sectors BYTES: the logs in $RAFT_DIR get blocks of this size.
+sectors() {
+	local disk
+	truncate -s 400M "$TMP/sectors.$1"
+	disk=$(losetup --find --show --sector-size "$1" "$TMP/sectors.$1")
+	mkfs.ext4 -q -b 4096 -O ^has_journal "$disk"
+	RAFT_DIR=/mnt/t$1
+	mkdir -p "$RAFT_DIR"
+	mount "$disk" "$RAFT_DIR"
+}
+
+commands_of() { yes "$(printf "%0$1d" 0)"; }
+
+# fill_up I: node I proposes until not even a small command fits.
+fill_up() {
+	local size
+	for size in 60000 10; do refused 1 'log is full' propose g "$1" -q < <(commands_of $size); done
+}
+
+# rotate N I...: N changes of $leader, among these nodes.
+rotate() {
+	local n nodes=("${@:2}") next=0
+	for ((n = 1; n <= $1; n++)); do
+		while [ "${nodes[next]}" = "$leader" ]; do next=$(((next + 1) % ${#nodes[@]})); done
+		until_true ctl "$leader" transfer -g g "${nodes[next]}" >/dev/null || fail "change $n of the leader fails"
+		leader=${nodes[next]}
+	done
+}
+
+# new_disk I: node I loses its log, and is readmitted.
+new_disk() {
+	raft_down g "$1"
+	rm "$RAFT_DIR/g.$1".*
+	raft_up g "$1"
+	raft_level g 1 2 3
+}
