@@ -22,3 +22,6 @@ s/refused 1 'run raftctl backup first' //
 
 # join NAME joined a group of another name. An alias needs a file.
 s,^\tjoin_as typo --learner,sed -E "/^(Node|Listen|#)/d; s/g.key/typo.key/" $TMP/node1/etc/g.conf >$TMP/typo.conf; join_as $TMP/typo.conf --learner,
+
+# Retention kept only half of a log, so join asked for more than it needs now.
+/^t_guard_join_size\(\)/,/^}/{s/at least 3M/at least 2M/; s/"-size 2M"/"-size 1M"/; s|s/\^Node|s/^LogSize.*/LogSize = 1M/; &|}

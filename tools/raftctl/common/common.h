@@ -228,6 +228,7 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 void ctl_health_now(const struct ctl_snapshot *snap, unsigned int i, struct ctl_health *h);
 void ctl_why(const char *group);
 void ctl_causes_print(FILE *out, const struct ctl_snapshot *snap);
+const char *ctl_quorum_full_note(const struct ctl_snapshot *snap);
 const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_ioc_peer *p);
 
 /*
@@ -283,5 +284,9 @@ unsigned int raft_keyring_parse(struct raft_keyring *ring, const char *file,
 				const char *text, size_t len, FILE *err);
 int raft_keyring_load(struct raft_keyring *ring, const char *file, FILE *err);
 void raft_keyring_wipe(struct raft_keyring *ring);
+
+/* retention.c */
+#define CTL_LOG_OVERHEAD	(80u << 10)	/* a log's headers, and its room for no-ops */
+const char *ctl_retention_note(const struct ctl_snapshot *snap);
 
 #endif /* _RAFTCTL_COMMON_H */

@@ -121,8 +121,25 @@ const char *ctl_full_remedy(const struct ctl_snapshot *snap, const struct raft_i
 	/* Without a file that has the state, raftctl snapshot can only erase it. */
 	if (snap->st.snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE)
 		return "start its state machine for a snapshot, or use raftctl resize";
-	return p ? "raftctl snapshot there makes room, as does raftctl resize" :
-		   "raftctl snapshot makes room, as does raftctl resize";
+	if (snap->st.retain_entries || snap->st.retain_bytes)
+		return p ? "raftctl resize there makes room" : "raftctl resize makes room";
+	return p ? "raftctl resize there makes room, or RetainEntries if no node has a state machine" :
+		   "raftctl resize makes room, or RetainEntries if no node has a state machine";
+}
+
+/* Return a sentence if too many other logs are full, or NULL.  A leader names them instead. */
+const char *ctl_quorum_full_note(const struct ctl_snapshot *snap)
+{
+	if (!(snap->st.state & RAFT_STATUS_QUORUM_FULL) || snap->st.state & RAFT_STATUS_FULL ||
+	    snap->st.role == RAFT_ROLE_LEADER)
+		return NULL;
+	return "commands wait, because the leader's log or too many others are full: see raftctl status on each node";
+}
+
+/* A node that has used up even its reserve cannot store a vote, and falls silent. */
+static bool logs_are_full(const struct ctl_snapshot *snap)
+{
+	return snap->st.state & (RAFT_STATUS_FULL | RAFT_STATUS_QUORUM_FULL);
 }
 
 static void disk_full(struct ctl_health *h)
@@ -132,11 +149,12 @@ static void disk_full(struct ctl_health *h)
 		"its last snapshot failed with no space left on device: free space there");
 }
 
-static void stalled(struct ctl_health *h)
+static void stalled(const struct ctl_snapshot *snap, struct ctl_health *h)
 {
 	h->is_cause = true;
-	trouble(h, "LAGS",
-		"it replies, but stores nothing, so it is no part of a quorum: check its disk, and that large packets reach it");
+	trouble(h, "LAGS", "it replies, but stores nothing, so it is no part of a quorum: %s",
+		logs_are_full(snap) ? "its log may be full, see raftctl status there" :
+				      "check its disk, and that large packets reach it");
 }
 
 /* Halfway through a key rotation, a member may reject this node's key, but not vice versa. */
@@ -256,6 +274,8 @@ static const char *silence_guess(const struct ctl_snapshot *snap)
 {
 	const struct raft_ioc_peer *p;
 
+	if (logs_are_full(snap))
+		return "it is down or unreachable, or its log is full: see raftctl status there";
 	if (snap->st.role == RAFT_ROLE_LEADER)
 		return "it is down or unreachable, or its disk hangs; try raftctl top there";
 	for (p = snap->peers; p < snap->peers + snap->st.n_peers; p++) {
@@ -350,7 +370,7 @@ void ctl_health(const struct ctl_watch *w, unsigned int i, struct ctl_health *h)
 			"to catch up, it needs LogSize = %lluM on the leader: raftctl resize",
 			(ull)p->log_size_needed >> 20);
 	else if (p->flags & RAFT_PEER_STALLED)
-		stalled(h);
+		stalled(&w->snap, h);
 	else if (p->flags & RAFT_PEER_SNAPSHOT)
 		trouble(h, "LAGS", "it is far behind, and is receiving a snapshot");
 	else if (i < w->n_marks)
@@ -410,6 +430,8 @@ void ctl_why(const char *group)
 		if (snap.peers[i].flags & RAFT_PEER_FULL)
 			ctl_warn("%s: the log of node %u is full: %s", st->name, snap.peers[i].id,
 				 ctl_full_remedy(&snap, &snap.peers[i]));
+	if (ctl_quorum_full_note(&snap))
+		ctl_warn("%s: %s", st->name, ctl_quorum_full_note(&snap));
 	if (!st->leader && ctl_quorum(&snap, text, sizeof(text)))
 		ctl_warn("%s: no leader is known: %s", st->name, text);
 	else if (st->leader && st->leader != st->node_id)

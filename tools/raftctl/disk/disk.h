@@ -156,6 +156,8 @@ struct leader_log {
 
 /* Parse the value of --log-size.  Returns an exit code. */
 int log_size_parse(const char *text, uint64_t *bytes);
+/* The size of a log that holds @entries with @bytes of commands, and takes further commands. */
+u64 log_size_to_fit(u64 entries, u64 bytes);
 bool log_retains(const struct raft_ioc_start *settings);
 /* The smallest log that holds these entries, and keeps them under the retention of @settings. */
 u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings);

@@ -19,7 +19,7 @@ struct pass {
 /* A copy that is no smaller than the log makes the node drop nothing that it would have kept. */
 static void size_choose(struct log_copy *c, u64 bytes)
 {
-	u64 to_fit = log_writer_size(0, bytes);
+	u64 to_fit = log_size_to_fit(0, bytes);
 	u64 to_keep = min_t(u64, log_size_needed(0, bytes, c->settings), c->scan.super.data_end);
 
 	/* The kernel ignores retention if a state machine has used the log. */

@@ -2,16 +2,16 @@
 /*
  * log_size.c - how large a new log must be.
  *
- * Above SnapshotAt, a node with a retention limit drops half of its entries, whatever the limit.
- * So each command that fills a new log with existing entries checks the size here.
+ * A node with a retention limit keeps only a part of its log, whatever the limit.  So each command
+ * that fills a new log with existing entries checks the size here.
  */
 #include "disk.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-/* The headers and the reserve for no-ops, which the kernel counts as used. */
-#define OVERHEAD_BYTES	(80u << 10)
+/* log_writer_size() has this much to spare for the reserve. */
+#define SPARE_BYTES	(128u << 10)
 
 int log_size_parse(const char *text, uint64_t *bytes)
 {
@@ -29,21 +29,47 @@ bool log_retains(const struct raft_ioc_start *settings)
 	return settings->retain_entries || settings->retain_bytes;
 }
 
-static u32 snapshot_percent(const struct raft_ioc_start *settings)
+/* Without a loaded module, assume an older one, which keeps less. */
+static bool module_has_reserve(void)
+{
+	int fd = raft_ioc_open(O_RDONLY);
+	u64 features;
+
+	if (fd < 0)
+		return false;
+	features = raft_ioc_feature_bits(fd);
+	close(fd);
+	return features & RAFT_FEATURE_LOG_RESERVE;
+}
+
+/* The part of a log that retention keeps.  An older module drops half of it above SnapshotAt. */
+static u32 kept_percent(const struct raft_ioc_start *settings)
 {
 	struct raft_conf conf = { .settings = *settings };
 
 	raft_conf_defaults(&conf);
-	return conf.settings.snapshot_at;
+	return max_t(u32, conf.settings.snapshot_at, module_has_reserve() ? 75 : 0);
+}
+
+u64 log_size_to_fit(u64 entries, u64 bytes)
+{
+	u64 size = log_writer_size(entries, bytes), reserve = raft_disk_reserve(size + size / 15);
+
+	if (reserve <= SPARE_BYTES || !module_has_reserve())
+		return size;
+	return log_writer_size(entries, bytes + reserve - SPARE_BYTES);
 }
 
 u64 log_size_needed(u64 entries, u64 bytes, const struct raft_ioc_start *settings)
 {
-	u32 percent = snapshot_percent(settings);
+	u64 to_fit = log_size_to_fit(entries, bytes);
+	u32 percent;
 
 	if (!log_retains(settings))
-		return log_writer_size(entries, bytes);
-	return log_writer_size(entries * 100 / percent, (bytes + OVERHEAD_BYTES) * 100 / percent);
+		return to_fit;
+	percent = kept_percent(settings);
+	return max(to_fit, log_writer_size(entries * 100 / percent,
+					   (bytes + CTL_LOG_OVERHEAD) * 100 / percent));
 }
 
 static bool is_lower(u64 limit, u64 other)
@@ -66,7 +92,7 @@ u64 log_size_to_join(const struct leader_log *leader, const struct raft_ioc_star
 		return 0;
 	needed = log_size_needed(0, leader->used, settings);
 	/* The estimate has a margin, which a log as large as the leader's does not need. */
-	if (leader->used <= leader->size / 100 * snapshot_percent(settings))
+	if (module_has_reserve() || leader->used <= leader->size / 100 * kept_percent(settings))
 		return min(needed, leader->size);
 	return needed;
 }

@@ -89,6 +89,14 @@ int ctl_conf_known(int fd, const struct raft_conf *conf)
 	return settings_known(conf, features);
 }
 
+static void retention_tell(int fd, const char *group)
+{
+	struct ctl_snapshot snap;
+
+	if (!ctl_snapshot(fd, group, &snap) && ctl_retention_note(&snap))
+		ctl_warn("%s: warning: %s", snap.st.name, ctl_retention_note(&snap));
+}
+
 /* @ring counts with RAFT_SET_KEYS only. */
 static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 			uint32_t mask, const struct raft_keyring *ring)
@@ -112,6 +120,8 @@ static int settings_set(int fd, const char *group, const struct raft_conf *conf,
 	if (ret)
 		return ctl_fail(RAFT_OP_SET, ret, group, NULL);
 	ctl_changed();
+	if (mask & (RAFT_SET_RETAIN_ENTRIES | RAFT_SET_RETAIN_BYTES))
+		retention_tell(fd, group);
 	return CTL_OK;
 }
 

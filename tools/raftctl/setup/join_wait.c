@@ -139,6 +139,8 @@ static void failure_explain(int fd, const struct join *j)
 	else if (st.state & RAFT_STATUS_FULL)
 		ctl_warn("%s: this node's log is full: it should be as large as the leader's",
 			 name);
+	else if (st.state & RAFT_STATUS_QUORUM_FULL)
+		ctl_warn("%s: the members' logs are full: see raftctl status there", name);
 	else if (st.last || st.coming)
 		ctl_warn("%s: the leader reached this node, but the transfer was too slow or stopped: check the disk, the link and its MTU",
 			 name);

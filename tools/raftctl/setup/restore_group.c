@@ -43,7 +43,7 @@ u64 restore_size_needed(const struct restore_source *source)
 			       &source->settings);
 }
 
-/* Retention would count the entries that close the sessions, and drop the commands instead. */
+/* An older member would retain the entries that close the sessions, and drop the commands. */
 void restore_sessions_choose(struct restore_source *source)
 {
 	if (!source->info.sessions || !(log_retains(&source->settings) || source->drops_commands))

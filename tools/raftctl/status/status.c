@@ -117,16 +117,22 @@ static void room_print(FILE *out, const struct ctl_snapshot *snap)
 		fprintf(out, "  FULL     the log of node %u, this one: %s\n",
 			st->node_id, ctl_full_remedy(snap, NULL));
 	if (st->state & RAFT_STATUS_FULL && needs_retention(snap))
-		fputs("           the service cannot move: " LEAD_RETENTION_ADVICE "\n", out);
+		fprintf(out, "           the service cannot move%s: " LEAD_RETENTION_ADVICE "\n",
+			snap->features & RAFT_FEATURE_LOG_RESERVE ?
+			" once the log's reserve is used up" : "");
 	for (i = 0; i < st->n_peers; i++)
 		if (snap->peers[i].flags & RAFT_PEER_FULL)
 			fprintf(out, "  FULL     the log of node %u: %s\n",
 				snap->peers[i].id, ctl_full_remedy(snap, &snap->peers[i]));
+	if (ctl_quorum_full_note(snap))
+		fprintf(out, "  FULL     %s\n", ctl_quorum_full_note(snap));
+	if (ctl_retention_note(snap))
+		fprintf(out, "  NOTE     %s\n", ctl_retention_note(snap));
 	if (st->state & RAFT_STATUS_MEMBER && !(st->state & RAFT_STATUS_FULL) &&
 	    !st->snapshot && !st->coming && !st->retain_entries && !st->retain_bytes &&
 	    !(st->snapshot_flags & RAFT_SNAPSHOT_STATE_MACHINE) &&
 	    !(st->member_flags & RAFT_MEMBER_WITNESS) && !is_service_log(snap))
-		fputs("  NOTE     the log will be full one day: snapshot it or set RetainEntries\n"
+		fputs("  NOTE     the log will be full one day: raftctl resize, or set RetainEntries\n"
 		      "           (RetainEntries only if no node runs a state machine)\n", out);
 }
 

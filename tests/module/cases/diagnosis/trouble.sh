@@ -58,7 +58,7 @@ t_full_followers() {
 	yes "$(cat "$TMP/x")" | head -n 60 | propose g 1 -q -J 8 &
 	pid=$!
 	status_says 1 'FULL     the log of node [23]: '
-	for i in 2 3; do status_says 1 "FULL     the log of node $i: raftctl snapshot there"; done
+	for i in 2 3; do status_says 1 "FULL     the log of node $i: raftctl resize there"; done
 	refused 3 'the log of node [23] is full' ctl 1 propose -g g --timeout 500ms late
 	for i in 2 3; do
 		is "$(raft_get g $i full)" yes "node $i is full, by its own word"

@@ -98,19 +98,18 @@ t_guard_join_size() {
 	local small
 	small=$(device small 1M)
 	create --log-size 2M --force
-	ctl 1 set g RetainEntries=1000 SnapshotAt=90
+	ctl 1 set g RetainEntries=1000
 	seq -f %03000g 400 | propose g 1 -q --batch 50
-	all_refuse 2 1 'at least 3M, or the node would drop retained' \
-		"join g 10.77.0.1 --token-file $TMP/token --log"{"-size 2M"," $small"}
+	all_refuse 2 1 'at least 2M, or the node would drop retained' \
+		"join g 10.77.0.1 --token-file $TMP/token --log"{"-size 1M"," $small"}
 	is_blank "$small" 1
 	# A hand-written file, and one that an earlier join has left.
-	sed -e 's/^Node.*/Node = 2/; s/0\.1:/0.2:/; $a RetainEntries = 1000' "$TMP/node1/etc/g.conf" >"$TMP/node2/etc/g.conf"
+	sed -e 's/^Node.*/Node = 2/; s/0\.1:/0.2:/; s/^LogSize.*/LogSize = 1M/; $a RetainEntries = 1000' "$TMP/node1/etc/g.conf" >"$TMP/node2/etc/g.conf"
 	cp -p "$TMP"/node{1/etc/g.key,2/etc}
-	all_refuse 2 1 'at least 3M' "join g 10.77.0.1"
+	all_refuse 2 1 'at least 2M' "join g 10.77.0.1"
 	sed -i '/^#/d' "$TMP/node2/etc/g.conf"
-	all_refuse 2 1 'at least 3M' "join g 10.77.0.1"
+	all_refuse 2 1 'at least 2M' "join g 10.77.0.1"
 	wipe 2
-	# The new node has the default SnapshotAt, so it needs a larger log than the leader.
 	joins 2
 	joins 3 --witness --log-size 1M
 	sleep 3

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * retention.c - does the retention limit fit into the log?
+ */
+#include "common.h"
+
+#include <stdio.h>
+
+#include "format/disk.h"
+
+#define SAMPLE_ENTRIES	100
+
+/* The average size of the entries on disk, or the least size if the log does not show it. */
+static uint64_t entry_bytes(const struct raft_ioc_status *st)
+{
+	uint64_t unused = st->log_room + raft_disk_reserve(st->log_size) + CTL_LOG_OVERHEAD;
+	uint64_t used = st->log_size - min_t(uint64_t, st->log_size, unused);
+	uint64_t held = st->last + 1 - st->first;
+
+	/* Once a log has been cut, the unusable end of its ring looks used, too. */
+	if (held && (st->first == 1 ? held >= SAMPLE_ENTRIES || used > st->log_size / 2 :
+		     held < st->retain_entries && used > st->log_size / 8 * 5))
+		return used / held ?: 1;
+	return raft_disk_record_bytes(1);
+}
+
+/* Return a sentence if the size of the log decides how much is retained, or else NULL. */
+const char *ctl_retention_note(const struct ctl_snapshot *snap)
+{
+	const struct raft_ioc_status *st = &snap->st;
+	uint64_t kept = st->log_size / 4 * 3;
+	static char text[200];
+	char size[32];
+
+	if (!(snap->features & RAFT_FEATURE_LOG_RESERVE) ||
+	    st->member_flags & RAFT_MEMBER_WITNESS || (!st->retain_entries && !st->retain_bytes))
+		return NULL;
+	if ((st->retain_bytes && st->retain_bytes <= kept) ||
+	    (st->retain_entries && st->retain_entries <= kept / entry_bytes(st)))
+		return NULL;
+	raft_size_format(kept, size, sizeof(size));
+	snprintf(text, sizeof(text),
+		 "the log, not the retention limit, decides: it keeps about %s, less than %s asks for; raftctl resize enlarges it",
+		 size, st->retain_bytes ? "RetainBytes" : "RetainEntries");
+	return text;
+}
