@@ -14,7 +14,8 @@
 #define OUTAGE_MAX	15	/* seconds: enough to try every node */
 #define SETTLED		200	/* seconds */
 #define DAY		(24 * 3600)
-#define START_BYTES	20480
+#define START_BYTES	24576
+#define RESERVE		(3000 << 10)	/* the keepers' share in a default log */
 
 /* The faults of a node.  With a program, CHECK means that it fails soon after its start. */
 enum { LINK = 1, CHECK = 2, HOOK = 4, ABSENT = 8 };
@@ -552,6 +553,59 @@ static void test_scarce_log(void)
 	ok(longest_outage(SETTLED, LINK) <= OUTAGE_MAX, "the first failover is never delayed");
 }
 
+/* The holder has @fault for 10 s, and then @rest seconds pass.  Did the service move? */
+static bool flap(unsigned int fault, unsigned int rest)
+{
+	struct keeper *k = w.leader;
+	bool moved;
+
+	k->faults = fault;
+	world_tick();
+	longest_outage(10, 0);
+	moved = w.leader != k;
+	k->faults = 0;
+	longest_outage(rest, 0);
+	return moved;
+}
+
+static bool reserve_lasts_a_week(bool has_command, unsigned int rest)
+{
+	world_new(has_command, -1);
+	w.log_room = RESERVE;
+	while (w.now < 7 * DAY)
+		flap(has_command ? CHECK : LINK, rest);
+	printf("# a fault every %u s: %llu starts, %llu bytes left\n", rest,
+	       (unsigned long long)w.claim, (unsigned long long)w.log_room);
+	return w.log_room > START_BYTES;
+}
+
+static void test_reserve(void)
+{
+	bool prompt = true;
+	int i;
+
+	world_new(false, 0);
+	w.log_room = RESERVE;
+	for (i = 0; i < 30; i++)
+		prompt &= flap(LINK, 20);
+	ok(prompt, "30 failovers use the reserve without delay");
+	ok(reserve_lasts_a_week(true, 600) && reserve_lasts_a_week(false, 3600) &&
+	   reserve_lasts_a_week(false, 120), "a week of flapping does not spend the reserve");
+	longest_outage(3600, 0);
+	ok(flap(LINK, 3600) && flap(LINK, 0), "after that, occasional failovers are not delayed");
+
+	world_new(true, 0);
+	w.log_room = RESERVE;
+	set_all_faults(CHECK);
+	longest_outage(7 * DAY, 0);
+	ok(w.log_room > START_BYTES, "a week of failed starts does not spend it either");
+	set_all_faults(0);
+	while (holder_state() != LEAD_HOLDER_RUNNING)
+		world_tick();
+	longest_outage(300, 0);
+	ok(flap(LINK, 0), "the standbys are ready 5 minutes after the service is back");
+}
+
 int main(void)
 {
 	test_combinations();
@@ -560,6 +614,7 @@ int main(void)
 	test_broken_favorite();
 	test_shared_outage();
 	test_scarce_log();
+	test_reserve();
 	world_free();
 	return tap_done();
 }

@@ -54,8 +54,8 @@ static struct lead_facts facts_of(const struct lead *l)
 		.failing = serves && is_failing(l),
 		.starting = serves && !l->record.report.up,
 		.obstructed = l->obstacle,
-		.log_full = st->state & RAFT_STATUS_FULL,
-		.log_room = lead_log_room(l),
+		.log_full = lead_room_is_spent(l),
+		.log_room = lead_room(l),
 		.holder = leads || serves ? LEAD_HOLDER_NONE : lead_log_holder(l),
 		.claim = serves ? l->record.token : l->log.claim,
 		.given_up = l->log.given_up,
@@ -168,10 +168,12 @@ static void set_rank(struct lead *l, enum lead_rank rank, const char *why)
 /* Evaluate and report this node's fitness. */
 void lead_fit_update(struct lead *l)
 {
-	struct lead_facts f = facts_of(l);
 	struct lead_standing standing;
 	char why[LEAD_TEXT_MAX];
+	struct lead_facts f;
 
+	lead_room_observe(l);
+	f = facts_of(l);
 	lead_history_observe(&l->history, &f);
 	standing = lead_rank(&l->history, &f);
 	describe(l, &f, standing.cause, why);

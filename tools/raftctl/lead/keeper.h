@@ -80,6 +80,8 @@ struct lead_hooks {
 	uint64_t retry_at;
 };
 
+#define LEAD_PART_COMMAND	0x1
+
 /**
  * struct lead_traits - the settings that should be equal on all nodes, see traits.c
  * @addresses: a hash of the addresses, without their interfaces
@@ -152,6 +154,7 @@ struct lead_probe {
  * @restart_ms: as in struct lead_history; older keepers lack it
  * @traits: of the last keeper; likewise
  * @report: valid if its claim is @token
+ * @had_room_at: the last index at which the log was seen to have room for commands
  */
 struct lead_record {
 	uint64_t starts;
@@ -162,6 +165,7 @@ struct lead_record {
 	uint64_t restart_ms;
 	struct lead_traits traits;
 	struct lead_report report;
+	uint64_t had_room_at;
 };
 
 /**
@@ -183,7 +187,8 @@ struct lead_record {
  * @saw_work: that keeper has seen the service work
  * @traits: of that keeper
  * @report: of the last claim, even if that claim has been compacted
- * @foreign: the log has other commands than the keepers'
+ * @foreign: index of the last command that is no keeper's line, 0 if there is none
+ * @refused: this keeper's last line did not fit
  */
 struct lead_log {
 	int fd;
@@ -203,7 +208,8 @@ struct lead_log {
 	bool saw_work;
 	struct lead_traits traits;
 	struct lead_report report;
-	bool foreign;
+	uint64_t foreign;
+	bool refused;
 };
 
 /**
@@ -488,6 +494,12 @@ int lead_announce(const struct lead_address *a);
 int lead_fence_open(struct lead *l);
 int lead_fence_arm(struct lead *l, uint64_t token);
 
+/* room.c */
+void lead_room_observe(struct lead *l);
+uint64_t lead_room(const struct lead *l);
+bool lead_room_is_spent(const struct lead *l);
+bool lead_room_may_be_spent(const struct lead *l);
+
 /* log.c */
 int lead_log_open(struct lead *l, const char *group);
 int lead_log_read(struct lead *l);
@@ -501,7 +513,6 @@ bool lead_log_term_compacted(const struct lead *l);
 bool lead_log_leader_attended(const struct lead *l);
 enum lead_holder lead_log_holder(const struct lead *l);
 const struct lead_report *lead_log_current(const struct lead *l);
-uint64_t lead_log_room(const struct lead *l);
 uint32_t lead_log_wait(const struct lead *l);
 
 #endif /* _RAFTCTL_KEEPER_H */

@@ -13,8 +13,8 @@ uint32_t lead_line_timeout_ms(const struct lead_node *node)
 	return 2 * node->snap.st.election_timeout_ms + 1000;
 }
 
-/* Returns the line's index, or 0 unless it was committed in @term.  A @term of 0 allows any. */
-uint64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...)
+/* Returns the line's index, a negative errno, or 0 if its term is not @term.  0 allows any term. */
+int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...)
 {
 	struct raft_ioc_propose result;
 	char text[LEAD_LINE_MAX + 1];
@@ -28,7 +28,7 @@ uint64_t lead_line_propose(const struct lead_node *node, uint64_t term, const ch
 	if (ret) {
 		if (ret != -EINTR)
 			lead_explain(RAFT_OP_PROPOSE, ret);
-		return 0;
+		return ret;
 	}
 	return term && result.term != term ? 0 : result.index;
 }

@@ -99,7 +99,7 @@ static bool record_take(const struct raft_record *r, const void *data, void *arg
 		return true;
 	}
 	if (r->len > LEAD_LINE_MAX || r->len < 5 || memcmp(data, "lead ", 5)) {
-		log->foreign = true;
+		log->foreign = r->index;
 		return true;
 	}
 	memcpy(text, data, r->len);
@@ -192,12 +192,14 @@ static void extend_report(const struct lead *l)
 	lead_fit_report(l, lead_line_timeout_ms(&l->node));
 }
 
-/* A line that is to be released one day. */
-static uint64_t line_note(struct lead *l, uint64_t index)
+/* Take the @result of proposing a line that is to be released one day.  Returns its index, or 0. */
+static uint64_t line_note(struct lead *l, int64_t result)
 {
-	if (index)
-		l->node.right->line = index;
-	return index;
+	l->log.refused = result == -ENOSPC;
+	if (result <= 0)
+		return 0;
+	l->node.right->line = result;
+	return result;
 }
 
 /* The words that describe this keeper.  The longest claim still fits into LEAD_LINE_MAX. */
@@ -223,7 +225,7 @@ static const char *own_words(const struct lead *l, const char *more)
 uint64_t lead_log_here(struct lead *l)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
-	uint64_t index;
+	int64_t index;
 
 	extend_report(l);
 	index = lead_line_propose(&l->node, st->term, "lead here node=%u term=%llu%s", st->node_id,
@@ -261,7 +263,7 @@ uint64_t lead_log_claim(struct lead *l, bool up)
 {
 	const struct raft_ioc_status *st = &l->node.snap.st;
 	char more[32] = "";
-	uint64_t index;
+	int64_t index;
 
 	if (!l->command && l->features & RAFT_FEATURE_GATE)
 		snprintf(more, sizeof(more), " gate=%u", gate_wait(l));
@@ -374,14 +376,6 @@ enum lead_holder lead_log_holder(const struct lead *l)
 	if (leader->flags & RAFT_PEER_UNFIT)
 		return LEAD_HOLDER_UNFIT;
 	return report->up ? LEAD_HOLDER_RUNNING : LEAD_HOLDER_STARTING;
-}
-
-/* The free bytes of a log that is due for compaction, else UINT64_MAX. */
-uint64_t lead_log_room(const struct lead *l)
-{
-	const struct raft_ioc_status *st = &l->node.snap.st;
-
-	return st->snapshot_flags & RAFT_SNAPSHOT_WANTED ? st->log_room : UINT64_MAX;
 }
 
 /**

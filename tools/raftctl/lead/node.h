@@ -202,7 +202,7 @@ void lead_end(struct lead_node *node);
 /* line.c */
 uint32_t lead_line_timeout_ms(const struct lead_node *node);
 __attribute__((format(printf, 3, 4)))
-uint64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...);
+int64_t lead_line_propose(const struct lead_node *node, uint64_t term, const char *fmt, ...);
 void lead_line_release(const struct lead_node *node, uint64_t line);
 void lead_release(const struct lead_node *node);
 

@@ -22,6 +22,7 @@
 #define FIRST_RESTART_MS	1000
 #define LONGEST_RESTART_MS	30000
 #define WORKED_MS		10000	/* a service that has run for so long has worked */
+#define SETTLED_MS		240000
 #define YIELD_MS		10000	/* for a standby that has waited longer to take its turn */
 #define FIRST_UNPROVEN_MS	240000
 #define UNPROVEN_GROWTH		4
@@ -29,6 +30,7 @@
 #define WEEK_MS			(7 * DAY_MS)
 #define LOG_BYTES_PER_START	32768	/* with the elections around it, in blocks of 4 KiB */
 #define SCARCE_STARTS		16
+#define LAST_STARTS		8
 
 static bool within(const struct lead_facts *f, uint64_t since, uint64_t ms)
 {
@@ -46,10 +48,12 @@ uint64_t lead_scarce_delay_ms(uint64_t log_room)
 	return starts < SCARCE_STARTS ? 1000ULL << (SCARCE_STARTS - starts) : 0;
 }
 
-/* The first fault is not delayed, however full the log is. */
+/* However full the log is, the first fault is not delayed, nor one after a long enough run. */
 static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_facts *f)
 {
-	return h->failed_at > h->scarce_since ? lead_scarce_delay_ms(f->log_room) : 0;
+	uint64_t ms = lead_scarce_delay_ms(f->log_room);
+
+	return h->failed_at > h->scarce_since && h->run_ms < ms ? ms : 0;
 }
 
 /* Restarts slow down until the room that is left would last for a week. */
@@ -57,6 +61,16 @@ static uint64_t longest_restart_ms(const struct lead_facts *f)
 {
 	return MAX(WEEK_MS * f->n_nodes / (f->log_room / LOG_BYTES_PER_START + 1),
 		   LONGEST_RESTART_MS);
+}
+
+/* All nodes restart by turns, so a doubling wait would not spare the last starts for long. */
+static uint64_t shortest_restart_ms(const struct lead_history *h, const struct lead_facts *f)
+{
+	uint64_t ms = repeat_delay_ms(h, f);
+
+	if (ms && f->log_room < LAST_STARTS * LOG_BYTES_PER_START)
+		return longest_restart_ms(f);
+	return MAX(ms, FIRST_RESTART_MS);
 }
 
 /* The earliest time of the next start on this node. */
@@ -215,6 +229,9 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 		h->tried = false;
 	if (h->no_link && !f->no_link)
 		h->restart_ms = 0;
+	/* Lack of room may have stretched this wait to hours, but the outage is over. */
+	if (!within(f, h->running_since, SETTLED_MS) && !repeat_delay_ms(h, f))
+		h->restart_ms = MIN(h->restart_ms, LONGEST_RESTART_MS);
 	h->no_link = f->no_link;
 	h->sick = f->sick;
 }
@@ -238,7 +255,7 @@ void lead_history_stopped(struct lead_history *h, const struct lead_facts *f,
 			  enum lead_ending ending)
 {
 	uint64_t over = MAX(h->failed_at + h->pause_ms * RAFT_NS_PER_MS, lead_restart_at(h, f));
-	uint64_t least_ms = MAX(repeat_delay_ms(h, f), FIRST_RESTART_MS);
+	uint64_t least_ms = shortest_restart_ms(h, f);
 	bool interrupted = h->interrupted_ms > 2 * h->run_ms;
 
 	h->tried = ending == LEAD_FAILED;

@@ -77,7 +77,7 @@ enum lead_ending {
  * @starting: the service on this node waits for --post-up or for its first check
  * @obstructed: the keeper cannot claim the service
  * @log_full: the log has no room for a claim
- * @log_room: the free bytes of a log that is due for compaction, else UINT64_MAX
+ * @log_room: as lead_room()
  * @holder: the state of the service if another node leads
  * @claim: the last known claim of any node
  * @given_up: the service of @claim was stopped while its node still led

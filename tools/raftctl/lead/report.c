@@ -61,7 +61,7 @@ static void report_send(struct lead *l)
 		return;
 	if (lead_log_report(l, report)) {
 		/* A conflict that comes and goes must not fill the log. */
-		pause_ms = lead_scarce_delay_ms(lead_log_room(l));
+		pause_ms = lead_scarce_delay_ms(lead_room(l));
 		l->reported = *report;
 	}
 	l->report_at = lead_clock() + pause_ms * RAFT_NS_PER_MS;

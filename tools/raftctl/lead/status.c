@@ -62,6 +62,27 @@ static bool holds_claim(const struct lead *l, const struct raft_ioc_peer *leader
 	       !(leader->flags & RAFT_PEER_UNFIT);
 }
 
+static bool lacks_room(const struct lead *l, const struct raft_ioc_peer *leader)
+{
+	if (!(l->node.snap.st.state & RAFT_STATUS_FULL) || holds_claim(l, leader))
+		return false;
+	return lead_room_may_be_spent(l) ||
+	       (leader->flags & RAFT_PEER_UNFIT && !lead_log_current(l));
+}
+
+/* Returns why this follower may have missed the report of a stop, or NULL. */
+static const char *doubt_report(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	if (st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS)
+		return "this node's disk hangs: ask the leader";
+	/* Only a program can take for ever to stop. */
+	if (lead_room_may_be_spent(l) && l->log.traits.parts & LEAD_PART_COMMAND)
+		return "the log is too full for reports: ask the leader";
+	return NULL;
+}
+
 static struct verdict judge_service(struct lead *l)
 {
 	static const struct verdict by_holder[] = {
@@ -84,7 +105,7 @@ static struct verdict judge_service(struct lead *l)
 		return (struct verdict) { "unknown", "this node hears no leader" };
 	if (leads && !lead_has_lease(&l->node.snap))
 		return (struct verdict) { "unknown", "this node leads, but has no lease" };
-	if (st->state & RAFT_STATUS_FULL && !holds_claim(l, leader))
+	if (lacks_room(l, leader))
 		return (struct verdict) { "nowhere", "the log is full: " LEAD_RETENTION_ADVICE };
 	if (lead_log_term_compacted(l))
 		return (struct verdict) { "unknown", "the log was compacted: ask the leader" };
@@ -95,8 +116,8 @@ static struct verdict judge_service(struct lead *l)
 			"stopping",
 			"the service is stopping: if that lasts, see raftctl lead's journal on the leader"
 		};
-	if (!leads && st->disk_busy_ns > st->election_timeout_ms * RAFT_NS_PER_MS)
-		return (struct verdict) { "unknown", "this node's disk hangs: ask the leader" };
+	if (!leads && doubt_report(l))
+		return (struct verdict) { "unknown", doubt_report(l) };
 	return by_holder[lead_log_holder(l)];
 }
 

@@ -22,6 +22,17 @@ static bool leader_has_keeper(const struct lead *l)
 	return lead_log_leader_attended(l);
 }
 
+/* Any new leader would spend more of a full log, which may just have refused the leader's line. */
+static bool may_ask_for_lead(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	const struct raft_ioc_peer *leader = ctl_peer(&l->node.snap, st->leader);
+
+	if (l->obstacle || lead_room_is_spent(l) || leader_has_keeper(l))
+		return false;
+	return !(st->state & RAFT_STATUS_FULL && leader && leader->flags & RAFT_PEER_UNFIT);
+}
+
 /*
  * Older modules move the leadership only to a fit node, or not at all.  So a follower
  * asks a leader that has no keeper to hand over.  A leader that has no lease, as after a failed
@@ -35,7 +46,7 @@ static void request_transfer(struct lead *l, struct lead_turn *t)
 	struct raft_ioc_transfer result;
 	uint64_t now = raft_clock_ns();
 
-	if (!st->leader || (!leads && (leader_has_keeper(l) || l->obstacle))) {
+	if (!st->leader || (!leads && !may_ask_for_lead(l))) {
 		t->idle_since = 0;
 		t->patience_ms = 0;
 		return;

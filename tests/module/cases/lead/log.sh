@@ -73,6 +73,64 @@ t_lead_flaps() {
 }
 t "flapping links do not fill a log that has another program's command" t_lead_flaps 4
 
+# full_log SIZE: three nodes keep an address, and another program has filled their log.
+full_log() {
+	local i size
+	rm -rf /run/raft
+	client_net_up
+	cluster g 3 -s "$1"
+	for i in 1 2 3; do hold $i; done
+	sleep 6
+	reports 1 running
+	leader=$(holder)
+	for size in 60000 1; do
+		while seq -f "%-${size}g" 1200 | propose g "$leader" -q 2>/dev/null; do :; done
+	done
+	shows "$leader" full yes
+}
+
+t_lead_reserve() {
+	local i old
+	full_log 16M
+	for i in {1..6}; do
+		old=$(holder)
+		client_link "$old" down
+		sleep 1
+		client_link "$old" up
+		no_address "$old" && state_is "$old" running || fail "failover $i waits: $(tail -n 4 "$TMP"/keeper.*)"
+	done
+	for i in {1..40}; do
+		old=$(raft_wait_leader g 1 2 3)
+		client_link "$old" down
+		sleep 0.7
+		client_link "$old" up
+		sleep 0.3
+	done
+	any_keeper_says 'nearly full'
+	sleep 20
+	old=$(holder)
+	client_link "$old" down
+	sleep 1
+	no_address "$old" && state_is "$old" running || fail "a failover after a rest waits: $(tail -n 4 "$TMP"/keeper.*)"
+}
+t "on a full log, occasional failovers are prompt, and flapping spares the reserve" t_lead_reserve 4
+
+t_lead_reserve_spent() {
+	local i term
+	full_log 1M
+	while echo 'lead release line=1' | propose g "$leader" -q 2>/dev/null; do :; done
+	ctl "$leader" transfer g
+	sleep 5
+	term=$(raft_get g 1 term)
+	sleep 30
+	is "$(raft_get g 1 term)" "$term" "the term while no keeper can claim"
+	! grep 'asks for the lead' "$TMP"/keeper.* || fail "a keeper asks for a useless election"
+	for i in 1 2 3; do refused 1 'the log is full.*RetainEntries' ctl $i lead g --status; done
+	for i in 1 2 3; do ctl $i set g RetainEntries=5; done
+	reports "$(raft_wait_leader g 1 2 3)" running
+}
+t "keepers hold no elections once the reserve is spent, and their advice helps" t_lead_reserve_spent 4
+
 t_lead_retention() {
 	local first standby
 	rm -rf /run/raft

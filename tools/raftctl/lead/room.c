@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * room.c - how much room the log has left for the keepers' lines.
+ *
+ * With RAFT_FEATURE_LOG_RESERVE, the lines may use three quarters of the reserve of a full log.
+ * The status does not say how much of the reserve is left, so count a whole block for each entry
+ * since the log last had room.  That estimate only slows moves down.  Only ENOSPC prevents a start.
+ */
+#include "keeper.h"
+
+#include "offline.h"
+
+static bool has_reserve(const struct lead *l)
+{
+	return l->features & RAFT_FEATURE_LOG_RESERVE;
+}
+
+static uint64_t reserve_left(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+	uint64_t share = has_reserve(l) ? raft_disk_reserve(st->log_size) / 4 * 3 : 0;
+	uint64_t filled_at = max(l->log.foreign, l->record.had_room_at), used = 0;
+
+	if (!st->log_room && st->last > filled_at)
+		used = (st->last - filled_at) * RAFT_DISK_BLOCK_MAX;
+	return share > used ? share - used : 0;
+}
+
+/* Note the state of the log after a lead_look(). */
+void lead_room_observe(struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	if (st->log_room)
+		l->record.had_room_at = st->last;
+	if (!(st->state & RAFT_STATUS_FULL))
+		l->log.refused = false;
+}
+
+/* The free bytes of a log that is full or due for compaction, else UINT64_MAX. */
+uint64_t lead_room(const struct lead *l)
+{
+	const struct raft_ioc_status *st = &l->node.snap.st;
+
+	if (!(st->snapshot_flags & RAFT_SNAPSHOT_WANTED) && !(st->state & RAFT_STATUS_FULL))
+		return UINT64_MAX;
+	return st->log_room + reserve_left(l);
+}
+
+/* Does the log refuse this keeper's lines? */
+bool lead_room_is_spent(const struct lead *l)
+{
+	return l->node.snap.st.state & RAFT_STATUS_FULL && (!has_reserve(l) || l->log.refused);
+}
+
+/* May the log have refused a line of the leader's keeper? */
+bool lead_room_may_be_spent(const struct lead *l)
+{
+	return l->node.snap.st.state & RAFT_STATUS_FULL && reserve_left(l) <= RAFT_DISK_BLOCK_MAX;
+}
