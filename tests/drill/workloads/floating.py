@@ -227,12 +227,14 @@ class Floating(Log):
             require(token in dict(noted("ready")), 4, "--status succeeds before --post-up has")
         return not result.status
 
-    def status_is_true(self):
-        """Does the client get an answer if any node says "running"?  A sick server gives none."""
+    def answers(self):
+        """Does the client get an answer?  A sick server's answer does not count."""
         holder = self.holder()
-        if holder and holder not in self.sick and (not self.has_program or program_answers()):
-            return True
-        return not any(map(self.is_running, self.d.servers()))
+        return holder and holder not in self.sick and (not self.has_program or program_answers())
+
+    def status_is_true(self):
+        # The service may start between the client's request and the status.
+        return self.answers() or not any(map(self.is_running, self.d.servers())) or self.answers()
 
     def patience(self):
         return FAILOVER + RETRIES * (self.has_program or self.hook != "works")
