@@ -149,7 +149,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The service of {{ $labels.group }} is down, unhealthy or still starting: see raftctl lead --status"
+          summary: "The service of {{ $labels.group }} is down, unhealthy, starting or stopping: see raftctl lead --status"
       - alert: RaftServiceFlapping
         expr: >-
           sum without (instance, node) (
