@@ -365,7 +365,7 @@ static void test_another_try(void)
 	k = all_tried(false);
 	k->faults = 0;
 	longest_outage(300 - SETTLED, 0);
-	ok(w.leader == k, "so does an address within 5 minutes, although its hook has never worked");
+	ok(w.leader == k, "so does an address within 5 minutes, although its hook never worked");
 	all_tried(false);
 	longest_outage(3600, 0);
 	ok(w.moves <= 8, "a hook that fails everywhere moves an address a few times in an hour");
@@ -571,7 +571,8 @@ static bool flap(unsigned int fault, unsigned int rest)
 static bool reserve_lasts_a_week(bool has_command, unsigned int rest)
 {
 	world_new(has_command, -1);
-	w.log_room = RESERVE;
+	/* Nothing slows down before the last quarter. */
+	w.log_room = RESERVE / 4;
 	while (w.now < 7 * DAY)
 		flap(has_command ? CHECK : LINK, rest);
 	printf("# a fault every %u s: %llu starts, %llu bytes left\n", rest,

@@ -48,12 +48,13 @@ uint64_t lead_scarce_delay_ms(uint64_t log_room)
 	return starts < SCARCE_STARTS ? 1000ULL << (SCARCE_STARTS - starts) : 0;
 }
 
-/* However full the log is, the first fault is not delayed, nor one after a long enough run. */
+/* However full the log is, the first faults are not delayed, nor one after a long enough run. */
 static uint64_t repeat_delay_ms(const struct lead_history *h, const struct lead_facts *f)
 {
 	uint64_t ms = lead_scarce_delay_ms(f->log_room);
+	bool repeated = h->failed_at > h->scarce_since || h->scarce_starts > f->n_nodes;
 
-	return h->failed_at > h->scarce_since && h->run_ms < ms ? ms : 0;
+	return repeated && h->run_ms < ms ? ms : 0;
 }
 
 /* Restarts slow down until the room that is left would last for a week. */
@@ -187,6 +188,7 @@ static void observe_run(struct lead_history *h, const struct lead_facts *f)
 		h->running_since = f->now;
 		h->run_ms = 0;
 		h->starts_elsewhere += elsewhere;
+		h->scarce_starts++;
 	}
 	if (is_running(f))
 		h->run_ms = (f->now - h->running_since) / RAFT_NS_PER_MS;
@@ -223,8 +225,10 @@ void lead_history_observe(struct lead_history *h, const struct lead_facts *f)
 		h->idle_since = f->now;
 	if (f->holder != LEAD_HOLDER_UNFIT)
 		h->unfit_since = f->now;
-	if (!lead_scarce_delay_ms(f->log_room))
+	if (!lead_scarce_delay_ms(f->log_room)) {
 		h->scarce_since = f->now;
+		h->scarce_starts = 0;
+	}
 	if (deserves_another_try(h, f))
 		h->tried = false;
 	if (h->no_link && !f->no_link)

@@ -127,6 +127,7 @@ struct lead_facts {
  * @idle_since: since when no other node has been starting or running it
  * @unfit_since: since when the service has been on another node that is unfit
  * @scarce_since: since when the log has been nearly full
+ * @scarce_starts: the starts on all nodes since then
  */
 struct lead_history {
 	uint64_t failed_at;
@@ -149,6 +150,7 @@ struct lead_history {
 	uint64_t idle_since;
 	uint64_t unfit_since;
 	uint64_t scarce_since;
+	uint32_t scarce_starts;
 };
 
 struct lead_standing lead_rank(const struct lead_history *h, const struct lead_facts *f);

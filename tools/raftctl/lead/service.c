@@ -186,7 +186,8 @@ static int await_kill(struct lead *l)
 		return 0;
 	ms = lead_kill_step(&l->node, &l->run.since);
 	if (!l->run.since)
-		lead_state(l, "the service does not end: if its disk hangs, repair that or reset this machine");
+		lead_state(l,
+			   "the service does not end: if its disk hangs, repair that or reset this machine");
 	lead_process_reap(l);
 	l->check.group = 0;
 	return ms;
