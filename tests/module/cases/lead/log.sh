@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/module/holders.sh
 . "$TOP/tests/module/holders.sh"
+# shellcheck source=tests/module/space.sh
+. "$TOP/tests/module/space.sh"
 
 failing_service() {
 	rm -rf /run/raft
@@ -75,7 +77,7 @@ t "flapping links do not fill a log that has another program's command" t_lead_f
 
 # full_log SIZE: three nodes keep an address, and another program has filled their log.
 full_log() {
-	local i size
+	local i
 	rm -rf /run/raft
 	client_net_up
 	cluster g 3 -s "$1"
@@ -83,9 +85,7 @@ full_log() {
 	sleep 6
 	reports 1 running
 	leader=$(holder)
-	for size in 60000 1; do
-		while seq -f "%-${size}g" 1200 | propose g "$leader" -q 2>/dev/null; do :; done
-	done
+	fill_up "$leader"
 	shows "$leader" full yes
 }
 
