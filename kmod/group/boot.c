@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * boot.c - from a log on disk to a core that can be stepped.
+ * boot.c - recovers the log on disk and builds the group's core from it.
  *
- * The log is read twice.  Recovery finds its end and makes the new incarnation durable.  The
- * second time its entries go into a new core, which needs the incarnation from the start.
- * Entries that exceed the group's memory are evicted on the way.
+ * The log is read twice.  The first pass, recovery, finds the end of the log and makes the new
+ * incarnation durable.  The second pass loads the entries into a new core, which cannot be created
+ * without the incarnation.  Entries beyond the group's memory limit are evicted while loading.
  *
- * Context: the process that starts the group, before the owner thread knows the group.
+ * Context: the process that starts the group, before the group is attached to its owner thread.
  */
 #include <linux/fs.h>
 #include <linux/ktime.h>
@@ -27,10 +27,10 @@
 #include "snapshot/raft_snapshot.h"
 #include "net/raft_net.h"
 
-#define BOOT_READ	1000000	/* entries in one read, at most */
-#define BOOT_EVICT	64	/* entries between two checks of the memory */
+#define BOOT_READ	1000000	/* maximum entries per read */
+#define BOOT_EVICT	64	/* entries between checks of the memory limit */
 
-/* The log reports from a worker or an interrupt: leave a note and wake the owner. */
+/* WAL completion callback: queue a report for the owner thread.  Must not sleep. */
 static void boot_done(void *ctx, u64 seq, u64 index, u64 term, int error)
 {
 	struct raft_group_priv *p = ctx;
@@ -62,7 +62,7 @@ static void boot_config(struct raft_group_priv *p, struct raft_config *cfg,
 	cfg->incarnation = p->g->incarnation;
 	raft_settings_members(cfg, &p->g->params);
 	raft_settings_core(cfg, ioc);
-	/* A node with a log made just now has never promised anything. */
+	/* A node with a new log has no vote lease from an earlier run to honor. */
 	if (!fresh && !(ioc->flags & RAFT_START_FRESH))
 		cfg->withhold = raft_clock_ns();
 	cfg->unproven = !(ioc->flags & RAFT_START_LOST_NOTHING);
@@ -79,7 +79,7 @@ static void boot_refill(struct work_struct *work)
 	struct raft_group_priv *p = container_of(work, struct raft_group_priv,
 						 refill);
 
-	/* Only this work fills the spares, and it never runs twice at once. */
+	/* Only this work item refills the spares, and it never runs concurrently with itself. */
 	if (!READ_ONCE(p->spare))
 		xchg(&p->spare, kzalloc(raft_extent_size(), GFP_NOIO));
 	if (!READ_ONCE(p->spare_config))
@@ -103,10 +103,9 @@ static int boot_give_extents(struct raft_group_priv *p)
 }
 
 /*
- * The table has room for as many extents as a file of this size can ever fill.  Otherwise the
- * log would refuse entries although the disk has room.  The entries of a witness are the
- * shortest, without commands.  The limit of kvcalloc() is no limit here: that many extents
- * would fill 4 TiB of memory.
+ * Size the extent table for the most entries that the log file can hold, so that the core never
+ * refuses entries while the disk has room.  The worst case is a witness, whose entries have no
+ * commands.  The cap for kvcalloc() is harmless: that many extents would fill 4 TiB of memory.
  */
 static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 {
@@ -120,8 +119,9 @@ static int boot_table(struct raft_group_priv *p, struct file *log, u32 *size)
 }
 
 /*
- * The log that is loaded.  @may: entries up to here are committed and may be evicted.
- * @replay: finds the copies among the entries up to the snapshot, or is NULL.
+ * State for loading the log into the core.
+ * @may: entries up to this index are committed and may be evicted
+ * @replay: detects duplicates among the entries that the snapshot covers, or NULL
  */
 struct boot_load {
 	struct raft_group_priv *p;
@@ -131,8 +131,10 @@ struct boot_load {
 };
 
 /*
- * Readers begin after the snapshot, for the disk does not say which older entries were copies.
- * But retained commands are in no snapshot.  If the log was never cut, a replay finds the copies.
+ * Choose the first readable index.  Readers normally start after the snapshot, because the disk
+ * does not record which earlier entries were duplicates.  With retention, however, the snapshot is
+ * empty and readers need those entries.  If the log was never compacted, a replay from the first
+ * entry finds the duplicates.
  */
 static int boot_floor(struct boot_load *l, const struct raft_config *cfg)
 {
@@ -147,7 +149,7 @@ static int boot_floor(struct boot_load *l, const struct raft_config *cfg)
 	return l->replay ? raft_replay_begin(l->replay, cfg, &none, NULL, 0) : -ENOMEM;
 }
 
-/* Entries that may not leave stay, even above the group's memory. */
+/* Entries that cannot be evicted stay in memory, even above the group's limit. */
 static int boot_evict(const struct boot_load *l)
 {
 	int err = raft_evict_loaded(l->p, &l->boot->hs, l->may);
@@ -177,9 +179,9 @@ static int boot_entry(void *ctx, u64 index, const struct raft_entry *found,
 }
 
 /*
- * Recovery has read the log once and found the hard state.  So it is known here which entries
- * are committed and may be evicted.  Recovery lowers a commit index that cannot be trusted:
- * format/disk_boot.c.
+ * Load the entries into the core.  The hard state found by recovery shows which entries are
+ * committed and may be evicted.  Recovery has already lowered the commit index if it could not be
+ * trusted (format/disk_boot.c).
  */
 static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 		     const struct raft_wal_boot *boot)
@@ -193,7 +195,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 		return -ENOMEM;
 	raft_status(p->core, &p->st);
 	l.may = max(boot->hs.commit, p->st.snapshot);
-	/* The core waits for a snapshot and applies nothing, so nothing may leave. */
+	/* A core that is waiting for a snapshot applies no entries, so none may be evicted. */
 	if (p->st.wants)
 		l.may = 0;
 	n = boot_floor(&l, cfg);
@@ -212,7 +214,7 @@ static int boot_load(struct raft_group_priv *p, const struct raft_config *cfg,
 	return n < 0 ? n : boot_evict(&l);
 }
 
-/* Entries that the log has dropped must be in the snapshot, or come from a leader. */
+/* A compacted log needs snapshot files, to load a snapshot from or to receive the leader's. */
 static int boot_base(struct raft_group_priv *p, const struct raft_wal_boot *boot)
 {
 	if (!boot->base)
@@ -225,7 +227,7 @@ static int boot_base(struct raft_group_priv *p, const struct raft_wal_boot *boot
 	return -ENODATA;
 }
 
-/* Names the ids and roles of the initial members, in any order; 0 if there are none. */
+/* Return an order-independent checksum of the initial members' ids and roles; 0 if none. */
 static u32 initial_sum(const struct raft_group_params *params)
 {
 	u32 i, sum = 0;
@@ -240,9 +242,10 @@ static u32 initial_sum(const struct raft_group_params *params)
 }
 
 /*
- * Until the first change or snapshot only the caller says who the members are.  With others than
- * before, this node could find a majority of its own and make a second history.  So the core is
- * never given those, for the first change may still be overruled.
+ * Until the first membership change or snapshot, only the start parameters define the members.  If
+ * they differ from those of the first start, this node could form a separate majority and fork the
+ * history, so refuse to start.  Even when the log has a membership change, the core is not given
+ * the differing list, because that change may still be truncated.
  */
 static int boot_initial(struct raft_group_priv *p, const struct raft_wal_boot *boot)
 {
@@ -253,10 +256,10 @@ static int boot_initial(struct raft_group_priv *p, const struct raft_wal_boot *b
 	return -EXDEV;
 }
 
-/* The members are those of the last configuration in the log. */
+/* Set up the peers from the last configuration in the log. */
 static void boot_members(struct raft_group_priv *p)
 {
-	/* sysfs and its first uevent need them before the owner knows the group. */
+	/* sysfs and the first uevent need the members before the group is attached. */
 	p->g->pub.st = p->st;
 	p->g->pub.conf = *raft_membership(p->core);
 	raft_net_peer_configure(&p->link.peers, &p->g->pub.conf);
@@ -298,7 +301,7 @@ static int boot_core(struct raft_group_priv *p, struct file *log,
 	err = boot_initial(p, boot);
 	if (err)
 		return err;
-	/* The core has dropped a log that does not match the snapshot. */
+	/* The core may have discarded a log that did not match the snapshot. */
 	p->g->floor = max(p->g->floor, p->st.first);
 	p->g->window = p->st.window;
 	boot_members(p);
@@ -328,7 +331,7 @@ static int boot_snapshots(struct raft_group_priv *p,
 }
 
 /**
- * raft_boot - recover a log and make the core of a group
+ * raft_boot - recover the log and create the core of a group
  * @p: the group, with its endpoint and queues.  On error call raft_boot_free()
  * @files: the parameters that the group was started with; only their files are used
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * boot.h - from a log on disk to a core that can be stepped.
+ * boot.h - recovers the log on disk and builds the group's core from it.
  */
 #ifndef _RAFT_GROUP_BOOT_H
 #define _RAFT_GROUP_BOOT_H

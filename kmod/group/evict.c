@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * evict.c - entries leave the memory of a group when there are too many.
+ * evict.c - evicts entries from memory when a group exceeds its memory limit.
  *
- * Owns the choice: the oldest leave when all take more than the setting "memory".  Only
- * applied and durable entries may leave.  They stay in the log on disk, where fetch.c reads
- * them for the core, and lookup.c for processes.
+ * When the entries exceed the "memory" setting, the oldest are evicted, provided that they are
+ * applied and durable.  They stay in the log on disk, where fetch.c reads them for the core, and
+ * lookup.c for processes.
  *
- * Processes read entries in memory under RCU, so an entry leaves in two steps.  First
- * @g->window is raised, and no new reader looks at the entries before it.  A grace period
- * later they are freed.  The owner does not wait for that: it asks in its next pass.
+ * Processes read in-memory entries under RCU, so eviction takes two steps.  First @g->window is
+ * raised, which hides the earlier entries from new readers.  After a grace period, the entries are
+ * freed.  The owner thread does not block for the grace period, but polls it in later passes.
  *
- * Runs in the owner thread, and before there is one at a boot.
+ * Context: the owner thread, or the process that starts the group.
  */
 #include <linux/minmax.h>
 #include <linux/rcupdate.h>
@@ -19,40 +19,29 @@
 #include "evict.h"
 #include "owner.h"
 
-#define STEP		16384	/* entries that leave in one pass, at most */
-#define FORGET		4096	/* words of copies forgotten in one pass */
+#define STEP		16384	/* maximum entries evicted per pass */
+#define FORGET		4096	/* maximum bitmap words erased per pass */
 
-/**
- * raft_evict_init - nothing has left
- * @v: filled in
- *
- * Context: any.
- */
 void raft_evict_init(struct raft_evict *v)
 {
 	memset(v, 0, sizeof(*v));
 	xa_init(&v->copies);
 }
 
-/**
- * raft_evict_free - give memory back
- * @v: nobody looks at it any more
- *
- * Context: any but interrupts.
- */
+/* Free the bitmap of duplicates, which must have no readers left.  Not for interrupt context. */
 void raft_evict_free(struct raft_evict *v)
 {
 	xa_destroy(&v->copies);
 }
 
 /**
- * raft_evict_note_copy - remember that an entry was dropped as a copy
- * @v: what has left
- * @index: of the entry
- * @gfp: how to allocate
+ * raft_evict_note_copy - record that an entry was dropped as a duplicate
+ * @v: the eviction state
+ * @index: index of the entry
+ * @gfp: allocation flags
  *
  * Context: one caller at a time; may sleep if @gfp allows it.
- * Return: false without memory.
+ * Return: false if out of memory.
  */
 bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp)
 {
@@ -66,17 +55,10 @@ bool raft_evict_note_copy(struct raft_evict *v, u64 index, gfp_t gfp)
 	return !xa_is_err(xa_store(&v->copies, key, xa_mk_value(bits), gfp));
 }
 
-/**
- * raft_evict_is_copy - was an entry that left dropped as a copy?
- * @v: what has left
- * @index: of the entry
- *
- * Context: any.
- * Return: true if so.
- */
+/* Was the evicted entry at @index dropped as a duplicate?  Any context. */
 bool raft_evict_is_copy(const struct raft_evict *v, u64 index)
 {
-	/* xa_load() takes what it does not change without const. */
+	/* xa_load() does not modify the array, but its parameter is not const. */
 	void *bits = xa_load((struct xarray *)&v->copies,
 			     index / RAFT_COPIES_BITS);
 
@@ -84,12 +66,13 @@ bool raft_evict_is_copy(const struct raft_evict *v, u64 index)
 }
 
 /**
- * raft_evict_forget - forget copies that were compacted away
- * @v: what has left
- * @first: first index of the log; @v->first is set to that, or to less if there
- *	is more to do than is good for one call
+ * raft_evict_forget - erase compacted entries from the bitmap of duplicates
+ * @v: the eviction state
+ * @first: first index of the log
  *
- * Context: as raft_evict_note_copy(); nobody asks for what is below @first.
+ * The work per call is bounded, so @v->first may need several calls to reach @first.
+ *
+ * Context: one caller at a time.  No reader may still need an index below @first.
  */
 void raft_evict_forget(struct raft_evict *v, u64 first)
 {
@@ -98,7 +81,7 @@ void raft_evict_forget(struct raft_evict *v, u64 first)
 
 	if (v->first >= first)
 		return;
-	/* The word of @first itself stays. */
+	/* Keep the bitmap word that contains @first. */
 	xa_for_each_start(&v->copies, key, bits, v->first / RAFT_COPIES_BITS) {
 		if (key >= end)
 			break;
@@ -112,10 +95,10 @@ void raft_evict_forget(struct raft_evict *v, u64 first)
 }
 
 /**
- * raft_evict_extents - give memory back that no entry needs any more
- * @p: the group; nobody looks at what was in it
+ * raft_evict_extents - free the extents that no longer hold entries
+ * @p: the group; no reader may still use the entries that the extents held
  *
- * Context: the owner thread, or before it knows @p.
+ * Context: the owner thread, or the process that starts the group.
  */
 void raft_evict_extents(struct raft_group_priv *p)
 {
@@ -125,7 +108,7 @@ void raft_evict_extents(struct raft_group_priv *p)
 		kfree(extent);
 }
 
-/* The core takes a bounded step in each call. */
+/* Evict the entries up to @to.  The core evicts only a bounded number per call. */
 static int evict_leave(struct raft_group_priv *p, u64 to)
 {
 	int err;
@@ -138,8 +121,8 @@ static int evict_leave(struct raft_group_priv *p, u64 to)
 }
 
 /*
- * The oldest entries leave until the others fit, none after @may.  Returns the last one that
- * leaves.  Copies among them are noted.
+ * Select the oldest entries for eviction, up to index @may, until the rest fit the memory limit.
+ * Record the duplicates among them.  Returns the last index to evict.
  */
 static u64 evict_choose(struct raft_group_priv *p, u64 may, gfp_t gfp)
 {
@@ -150,7 +133,7 @@ static u64 evict_choose(struct raft_group_priv *p, u64 may, gfp_t gfp)
 
 	if (used <= limit)
 		return to;
-	/* Some more, so that it need not be done for each entry. */
+	/* Go an eighth below the limit, so that not every new entry causes an eviction. */
 	limit -= limit / 8;
 	may = min(may, to + STEP);
 	while (used > limit && to < may) {
@@ -170,14 +153,17 @@ static void evict_begin(struct raft_group_priv *p)
 	struct raft_evict *v = &p->evict;
 	u64 to;
 
-	/* Nothing leaves while the same log has too many terms. */
+	/* If the log had too many terms for eviction, retry only after a compaction. */
 	if (v->full_at && v->full_at == p->st.first)
 		return;
 	v->full_at = 0;
 	to = evict_choose(p, may, GFP_NOWAIT | __GFP_NOWARN);
 	if (to < p->st.window)
 		return;
-	/* Pairs with smp_load_acquire() in lookup.c: first the copies.  It never falls. */
+	/*
+	 * Publish the duplicates before the window, which never moves back.  Pairs with
+	 * smp_load_acquire() in lookup.c.
+	 */
 	smp_store_release(&p->g->window, max(p->g->window, to + 1));
 	v->to = to;
 	v->grace = start_poll_synchronize_rcu();
@@ -194,14 +180,14 @@ static void evict_end(struct raft_group_priv *p)
 					p->g->params.ioc.name, p->g->params.ioc.node_id);
 	}
 	v->to = 0;
-	/* The status says what is in memory now. */
+	/* Refresh the memory usage in the status. */
 	raft_status(p->core, &p->st);
 	p->dirty = true;
 }
 
 /**
- * raft_evict_pass - let entries leave the memory if there are too many
- * @p: the group; @p->st is its status, published
+ * raft_evict_pass - evict entries if the group exceeds its memory limit
+ * @p: the group, with its published status in @p->st
  *
  * Context: the owner thread.
  */
@@ -209,7 +195,7 @@ void raft_evict_pass(struct raft_group_priv *p)
 {
 	struct raft_evict *v = &p->evict;
 
-	/* The log on disk is gone with a group that stops. */
+	/* A stopping or failed group cannot rely on reading entries back from disk. */
 	if (!p->attached || p->st.failed)
 		return;
 	raft_evict_forget(v, p->st.first);
@@ -221,14 +207,14 @@ void raft_evict_pass(struct raft_group_priv *p)
 }
 
 /**
- * raft_evict_loaded - the same while a log is loaded
- * @p: the group, whose core is being made; nobody else knows it
- * @hs: what the disk says, as for raft_log_pass()
- * @may: known to be committed up to there
+ * raft_evict_loaded - evict entries while the log is being loaded
+ * @p: the group, not yet visible to other threads
+ * @hs: the recovered hard state, for raft_log_pass()
+ * @may: last index known to be committed
  *
  * Context: a process, may sleep.
- * Return: 0; -EINVAL: the log is not that of the snapshot; -ENOSPC as
- *	raft_evict(): what could not leave is in memory.
+ * Return: 0; -ENOMEM; -EINVAL if the log does not match the snapshot; -ENOSPC from raft_evict().
+ *	Entries that could not be evicted stay in memory.
  */
 int raft_evict_loaded(struct raft_group_priv *p,
 		      const struct raft_hard_state *hs, u64 may)
@@ -241,7 +227,7 @@ int raft_evict_loaded(struct raft_group_priv *p,
 	may = min(may, p->st.last);
 	if (raft_group_memory(&p->st) <= p->g->settings.memory || may < window)
 		return 0;
-	/* Their flags first: which are copies is known then. */
+	/* Have the core flag the duplicates first, so that evict_choose() can record them. */
 	err = raft_log_pass(p->core, hs, min(may, window - 1 + STEP));
 	if (err)
 		return err;

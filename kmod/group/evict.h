@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * evict.h - entries that leave the memory of a group.
+ * evict.h - evicts entries from memory when a group exceeds its memory limit.
  */
 #ifndef _RAFT_GROUP_EVICT_H
 #define _RAFT_GROUP_EVICT_H
@@ -13,16 +13,16 @@ struct raft_group_priv;
 struct raft_hard_state;
 
 /**
- * struct raft_evict - entries that were evicted, and those that are about to be
- * @to: entries up to this one are being evicted, and no thread looks them up any more; 0: none are
- * @grace: with @to: after this grace period no thread uses them
- * @full_at: the log has too many terms on disk to evict more, until its first index changes from
- *	this one.  0: no such limit
- * @first: first index that @copies may know of
- * @copies: which evicted entries were dropped as copies, which the disk does not tell.  Key:
- *	index / RAFT_COPIES_BITS, value: a bit for each.  Read under RCU
+ * struct raft_evict - the eviction state of a group
+ * @to: last index of the eviction in progress, or 0.  New readers no longer see these entries
+ * @grace: cookie of the RCU grace period after which the entries up to @to can be freed
+ * @full_at: the log's first index when eviction failed because of too many terms, or 0.  Eviction
+ *	pauses until the first index changes
+ * @first: first index that @copies still covers
+ * @copies: bitmap of the evicted entries that were duplicates, which the disk does not record
  *
- * Only the owner thread uses it, except @copies.
+ * @copies is keyed by index / RAFT_COPIES_BITS, and is read under RCU.
+ * The other members are private to the owner thread.
  */
 struct raft_evict {
 	u64 to;
@@ -32,7 +32,7 @@ struct raft_evict {
 	struct xarray copies;
 };
 
-#define RAFT_COPIES_BITS	16	/* fits a value of an xarray */
+#define RAFT_COPIES_BITS	16	/* bits per word; must fit an xarray value */
 
 void raft_evict_init(struct raft_evict *v);
 void raft_evict_free(struct raft_evict *v);

@@ -2,10 +2,10 @@
 /*
  * fetch.c - evicted entries, read from disk for the core.
  *
- * A leader's core asks for entries that a lagging member needs (RAFT_UP_FETCH), one range at a
- * time.  A worker reads them, so the owner thread never waits for the disk.  If they cannot be
- * read, the core gets none, and asks again after a heartbeat.  Each group has its own workqueue:
- * the groups of a disk that hangs would take all workers of a shared one.
+ * A leader's core requests the entries that a lagging member needs (RAFT_UP_FETCH), one range at a
+ * time.  A worker reads them, so the owner thread never waits for the disk.  If the read fails, the
+ * core gets an empty result and asks again after a heartbeat.  Each group has its own workqueue,
+ * because groups on a hung disk would tie up all workers of a shared workqueue.
  *
  * Context: the owner thread, unless said otherwise.
  */
@@ -20,7 +20,7 @@
 
 #define READER_IDLE	(10 * HZ)
 
-/* Add one entry to the answer.  Returns 1 if it is full. */
+/* Add one entry to the result.  Returns 1 if the entry would exceed the byte limit. */
 static int fetch_entry(void *ctx, u64 index, const struct raft_entry *e,
 		       const u8 *data)
 {
@@ -44,7 +44,7 @@ static void free_reader(struct raft_fetch *f, u32 stream)
 	f->readers[stream] = NULL;
 }
 
-/* A reader takes a megabyte, so those of peers that have stopped fetching are freed. */
+/* Return the peer's reader.  Each reader takes a megabyte, so free the idle readers. */
 static struct raft_wal_reader *get_reader(struct raft_fetch *f)
 {
 	u32 i;
@@ -67,7 +67,7 @@ static int fetch_read(struct raft_fetch *f, struct raft_wal *wal)
 				     GFP_KERNEL);
 	if (!f->entries || !rd)
 		return -ENOMEM;
-	/* The limit of the reader counts whole records, @bytes counts commands. */
+	/* raft_wal_read() limits the size of whole records, but @bytes counts only commands. */
 	return raft_wal_read(wal, rd, f->first, f->n,
 			     raft_entry_disk_bytes(f->bytes) +
 			     f->n * raft_entry_disk_bytes(0), fetch_entry, f);
@@ -86,7 +86,7 @@ static void fetch_work(struct work_struct *work)
 		err = fetch_read(f, wal);
 		raft_wal_release(wal);
 	}
-	/* With -ENODATA the entries were compacted in the meantime, which is no error. */
+	/* -ENODATA is not an error: the entries were compacted in the meantime. */
 	if (!f->got && err < 0 && err != -ENODATA && err != -ECANCELED)
 		pr_warn_ratelimited("%s: node %u: entry %llu cannot be read for a member that lacks it (error %d): trying again\n",
 				    g->params.ioc.name, g->params.ioc.node_id, f->first, err);
@@ -95,7 +95,7 @@ static void fetch_work(struct work_struct *work)
 	raft_wakeup_signal(&g->priv->wakeup);
 }
 
-/* Any thread; sleeps.  Returns 0 or -ENOMEM, and raft_fetch_stop() follows both. */
+/* Returns 0 or -ENOMEM.  Call raft_fetch_stop() in either case.  Any thread; may sleep. */
 int raft_fetch_init(struct raft_fetch *f, struct raft_group *g)
 {
 	f->g = g;
@@ -110,7 +110,7 @@ static void put_entries(struct raft_fetch *f)
 		raft_payload_put(f->entries[--f->got].payload);
 }
 
-/* After the owner has given up the group.  Sleeps until the disk has answered. */
+/* Free the fetch state of a detached group.  Waits for a read in progress. */
 void raft_fetch_stop(struct raft_fetch *f)
 {
 	u32 i;
@@ -126,7 +126,7 @@ void raft_fetch_stop(struct raft_fetch *f)
 	f->entries = NULL;
 }
 
-/* Note the request in @up, which has RAFT_UP_FETCH. */
+/* Record the core's RAFT_UP_FETCH request for raft_fetch_start(). */
 void raft_fetch_update(struct raft_group_priv *p, const struct raft_update *up)
 {
 	struct raft_fetch *f = &p->fetch;
@@ -139,7 +139,7 @@ void raft_fetch_update(struct raft_group_priv *p, const struct raft_update *up)
 	f->wanted = true;
 }
 
-/* Make an event of the entries that were read.  Returns false if there are none. */
+/* If a fetch has completed, fill in @ev with its entries and return true. */
 bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev)
 {
 	struct raft_fetch *f = &p->fetch;
@@ -155,13 +155,13 @@ bool raft_fetch_next(struct raft_group_priv *p, struct raft_event *ev)
 	return true;
 }
 
-/* After the step for raft_fetch_next(): the core has its own references. */
+/* Release the fetched entries after the step, in which the core took its own references. */
 void raft_fetch_stepped(struct raft_group_priv *p)
 {
 	put_entries(&p->fetch);
 }
 
-/* At the end of a pass, when the core no longer needs the last answer. */
+/* Start a requested fetch.  Called at the end of a pass, when the last result is unused. */
 void raft_fetch_start(struct raft_group_priv *p)
 {
 	struct raft_fetch *f = &p->fetch;

@@ -15,25 +15,25 @@ struct raft_update;
 struct raft_wal_reader;
 
 /**
- * struct raft_fetch - one request of the core, and its answer
+ * struct raft_fetch - a fetch request from the core, and its result
  * @g: the group
- * @wanted: [owner] the core has asked, and @work is not queued yet
- * @done: the answer is complete; @work stores it with release, the owner acquires it
+ * @wanted: [owner] a request is pending, and @work is not queued yet
+ * @done: the result is complete; @work stores it with release, the owner loads it with acquire
  * @id: number of the request
  * @first: index of the first entry
  * @n: number of entries wanted
- * @bytes: bytes of commands wanted, at most
+ * @bytes: limit on the total size of the commands
  * @stream: position of the peer in @readers
  * @got: number of @entries, each with a reference to its payload
- * @got_bytes: bytes of their commands
+ * @got_bytes: total size of the commands in @entries
  * @readers: [work] one for each lagging peer, so that each keeps its read-ahead
  * @used_at: [work] when each reader was last used, in jiffies
  * @wq: runs @work
  * @work: reads the entries
- * @entries: the answer
+ * @entries: the entries that were read
  *
- * The owner has @id to @got_bytes and @entries until it queues @work, and again after @done.
- * In between they belong to @work.
+ * From the queueing of @work until @done is set, @entries and the members from @id to @got_bytes
+ * belong to @work.  At all other times they belong to the owner thread.
  */
 struct raft_fetch {
 	struct raft_group *g;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lifecycle.c - the life of one group, from its memory to its last reference.
+ * lifecycle.c - creates, starts, stops and frees a group.
  *
- * Owns how the parts of a group begin and end: its thread and sockets, the log, the
- * snapshots, the core.  Whoever starts a group calls, in this order: raft_group_new(),
- * _open(), _attach(), _detach(), _leave(), _close(), _put().  All of them may sleep.
+ * Sets up and tears down the parts of a group: its thread and sockets, log, snapshots and core.
+ * The order of calls is raft_group_new(), _open(), _attach(), _detach(), _leave(), _close(),
+ * _put().  All of them may sleep.
  *
  * Never touches the core of a group that is attached to its owner.
  */
@@ -38,10 +38,10 @@ static void group_release(struct kref *ref)
 }
 
 /**
- * raft_group_put - give a reference back
+ * raft_group_put - drop a reference to a group
  * @g: the group, or NULL
  *
- * The last reference frees the log in memory.
+ * Dropping the last reference frees the group and its in-memory log.
  */
 void raft_group_put(struct raft_group *g)
 {
@@ -49,7 +49,7 @@ void raft_group_put(struct raft_group *g)
 		kref_put(&g->ref, group_release);
 }
 
-/* What the network is to know of a group. */
+/* Set up the network layer's view of the group. */
 static void fill_link(struct raft_group_priv *p)
 {
 	struct raft_group *g = p->g;
@@ -67,7 +67,7 @@ static void fill_link(struct raft_group_priv *p)
 	link->refill = &p->refill;
 }
 
-/* What requests are to know of it. */
+/* Set up the request layer's view of the group. */
 static void fill_requests(struct raft_group_priv *p)
 {
 	struct raft_requests *rq = &p->requests;
@@ -84,11 +84,11 @@ static void fill_requests(struct raft_group_priv *p)
 }
 
 /**
- * raft_group_new - make a group that has nothing yet
+ * raft_group_new - allocate and initialize a group
  * @net: its network namespace
- * @params: checked, defaults filled in; the group takes the keys
+ * @params: validated parameters with defaults filled in; the group takes ownership of the keys
  *
- * Return: the group, for raft_group_put(); NULL without memory.
+ * Return: the group, to be released with raft_group_put(), or NULL if out of memory.
  */
 struct raft_group *raft_group_new(struct net *net,
 				  struct raft_group_params *params)
@@ -141,7 +141,7 @@ static void group_put_owner(struct raft_group_priv *p)
 	mutex_unlock(&p->owners->lock);
 }
 
-/* The thread of the port, with the sockets that this node and the given members need. */
+/* Get the port's owner thread, with sockets for this node's and the members' address families. */
 static int group_get_owner(struct raft_group *g, struct raft_owners *owners)
 {
 	const struct raft_group_params *params = &g->params;
@@ -168,7 +168,7 @@ static int group_get_owner(struct raft_group *g, struct raft_owners *owners)
 	return err;
 }
 
-/* While one of the keys is none, the others protect nothing. */
+/* Log a notice if unauthenticated datagrams are accepted, which makes any other key useless. */
 static void tell_keys(struct raft_group *g)
 {
 	struct raft_keys_view *view = &g->pub.keys;
@@ -186,12 +186,12 @@ static void tell_keys(struct raft_group *g)
 
 /**
  * raft_group_open - recover a group from its files
- * @g: the group, new
- * @owners: the threads of its namespace, one of which will serve it
- * @files: what it was made with, for the files
+ * @g: a group from raft_group_new()
+ * @owners: the owner threads of its namespace
+ * @files: the start parameters; only their files are used
  *
- * Return: 0; -EADDRINUSE the port is taken by others; -EAFNOSUPPORT; -ENOMEM; and what
- *	raft_boot() says.
+ * Return: 0; -EADDRINUSE if another socket has the port; -EAFNOSUPPORT; -ENOMEM; or an error from
+ *	raft_boot().
  */
 int raft_group_open(struct raft_group *g, struct raft_owners *owners,
 		    const struct raft_group_params *files)
@@ -206,15 +206,15 @@ int raft_group_open(struct raft_group *g, struct raft_owners *owners,
 		tell_keys(g);
 		return 0;
 	}
-	/* The files first: the log and the snapshots may be about to wake the thread. */
+	/* Close the files first: the log and the snapshots may be about to wake the thread. */
 	raft_group_close(g);
 	raft_group_leave(g);
 	return err;
 }
 
 /**
- * raft_group_attach - have the owner serve a group
- * @g: the group, open; whoever is told of its changes has set up @g->notify
+ * raft_group_attach - hand a group over to its owner thread
+ * @g: an open group, with @g->notify initialized
  */
 void raft_group_attach(struct raft_group *g)
 {
@@ -224,7 +224,7 @@ void raft_group_attach(struct raft_group *g)
 }
 
 /**
- * raft_group_detach - nobody asks a group for anything new, and its core is not stepped
+ * raft_group_detach - stop accepting requests and stop stepping the core
  * @g: the group; may have been detached before
  */
 void raft_group_detach(struct raft_group *g)
@@ -238,10 +238,10 @@ void raft_group_detach(struct raft_group *g)
 }
 
 /**
- * raft_group_leave - leave the thread, and with the last group its sockets
+ * raft_group_leave - release the owner thread; the last group also closes its sockets
  * @g: the group, detached or never attached
  *
- * Nothing of the namespace is used after this.
+ * The group no longer uses its network namespace after this call.
  */
 void raft_group_leave(struct raft_group *g)
 {
@@ -254,11 +254,11 @@ void raft_group_leave(struct raft_group *g)
 }
 
 /**
- * raft_group_take_wal - take the log away from a group
+ * raft_group_take_wal - transfer ownership of the group's log to the caller
  * @g: the group, detached from its owner, or not attached yet
  *
  * Context: any but interrupts.
- * Return: the log, which the caller closes; NULL if there is none any more.
+ * Return: the log, which the caller must close, or NULL if the group has none.
  */
 struct raft_wal *raft_group_take_wal(struct raft_group *g)
 {
@@ -266,7 +266,7 @@ struct raft_wal *raft_group_take_wal(struct raft_group *g)
 
 	spin_lock(&g->pub_lock);
 	wal = g->wal;
-	/* Open files may ask for the counters for as long as they like. */
+	/* Save the counters, which open files can still query after the log is closed. */
 	if (wal)
 		raft_wal_stat(wal, &g->priv->wal_last);
 	g->wal = NULL;
@@ -274,13 +274,13 @@ struct raft_wal *raft_group_take_wal(struct raft_group *g)
 	return wal;
 }
 
-/* Everything that could still ask for the log has been told to go. */
+/* Close the log.  All of its users have already been asked to stop. */
 static void group_close_log(struct raft_group *g)
 {
 	struct raft_group_priv *p = g->priv;
 	struct raft_wal *wal = raft_group_take_wal(g);
 	struct raft_hard_state hs = {};
-	/* Before its first step the core may know of a cut that the log has not heard of. */
+	/* Before its first step, the core may have dropped entries that are still in the WAL. */
 	bool stepped = g->pub.events;
 
 	if (!wal)
@@ -298,7 +298,7 @@ static void group_close_log(struct raft_group *g)
  * raft_group_close - close the snapshots, then the log
  * @g: the group, detached or never attached
  *
- * Takes as long as the disks do.
+ * Waits for the disks, without a timeout.
  */
 void raft_group_close(struct raft_group *g)
 {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * lookup.c - applied entries for processes, from the memory or the disk.
+ * lookup.c - reads applied entries for processes, from memory or from disk.
  *
- * Owns the way to an entry that may have left the memory at any time.  What has
- * left is committed and does not change; it is read in the caller's process, some
- * entries at a time, into memory that the caller's cgroup pays for.  Who reads is
- * overtaken by compaction as in memory: @g->floor says so, and is looked at last.
+ * An entry may be evicted at any time.  Evicted entries are committed and never change.  They are
+ * read in batches, in the caller's context, into memory charged to the caller's cgroup.  Compaction
+ * can overtake a reader, so @g->floor is checked again after the read.
  */
 #include <linux/minmax.h>
 #include <linux/rcupdate.h>
@@ -17,15 +16,15 @@
 #include "lib/payload.h"
 #include "wal/raft_wal.h"
 
-#define LOOKUP_ENTRIES	64		/* read at once, at most */
-#define BYTES		(64 * 1024)	/* ... unless one is larger */
+#define LOOKUP_ENTRIES	64		/* maximum entries per read */
+#define BYTES		(64 * 1024)	/* maximum bytes per read, unless one entry is larger */
 
 /**
- * struct raft_lookup - entries that were read, in order
- * @rd: reads them
- * @first: index of the first one
- * @n: how many
- * @e: they; hold references on their payloads
+ * struct raft_lookup - a cache of consecutive entries read from disk
+ * @rd: the WAL reader
+ * @first: index of the first cached entry
+ * @n: number of cached entries
+ * @e: the entries, each holding a reference to its payload
  */
 struct raft_lookup {
 	struct raft_wal_reader *rd;
@@ -53,12 +52,7 @@ static void lookup_drop(struct raft_lookup *l)
 		raft_payload_put(l->e[--l->n].payload);
 }
 
-/**
- * raft_lookup_free - give memory back
- * @l: what raft_lookup() made, or NULL
- *
- * Context: process.
- */
+/* Free a cache that raft_lookup() allocated.  @l may be NULL.  Process context. */
 void raft_lookup_free(struct raft_lookup *l)
 {
 	if (!l)
@@ -80,7 +74,7 @@ static int lookup_take(void *ctx, u64 index, const struct raft_entry *e,
 	return 0;
 }
 
-/* Those from @index on that are before @window. */
+/* Refill the cache with entries that start at @index and lie below @window. */
 static int lookup_fill(struct raft_group *g, struct raft_lookup *l, u64 index,
 		       u64 window)
 {
@@ -99,11 +93,11 @@ static int lookup_fill(struct raft_group *g, struct raft_lookup *l, u64 index,
 		return 0;
 	if (err == -ENODATA)
 		return -ENOENT;
-	/* What left was durable: there must be something. */
+	/* Evicted entries were durable, so an empty read is an error. */
 	return err == -ENOMEM ? err : -EIO;
 }
 
-/* Of those that left: were they copies?  -ENOENT: compaction has overtaken us. */
+/* Flag an evicted entry as applied or as a duplicate.  Returns -ENOENT if it was compacted. */
 static int lookup_flags(struct raft_group *g, u64 index, struct raft_entry *e)
 {
 	bool copy;
@@ -111,7 +105,7 @@ static int lookup_flags(struct raft_group *g, u64 index, struct raft_entry *e)
 
 	rcu_read_lock();
 	copy = raft_evict_is_copy(&g->priv->evict, index);
-	/* What is forgotten is below the floor since a grace period. */
+	/* A duplicate's bit is erased only a grace period after the floor has passed it. */
 	err = index < READ_ONCE(g->floor) ? -ENOENT : 0;
 	rcu_read_unlock();
 	e->flags = copy ? RAFT_ENTRY_DROPPED : RAFT_ENTRY_APPLIED;
@@ -124,13 +118,13 @@ static bool lookup_has(const struct raft_lookup *l, u64 index)
 }
 
 /**
- * raft_lookup_is_cached - can raft_lookup() return an entry without the disk?
+ * raft_lookup_is_cached - check whether raft_lookup() can return an entry without I/O
  * @g: the group
- * @l: the entries that the caller has read, or NULL
- * @index: of the entry, applied
+ * @l: the caller's cache, or NULL
+ * @index: index of an applied entry
  *
- * Context: one caller at a time with @l.
- * Return: true if so, in this moment.
+ * Context: the caller serializes access to @l.
+ * Return: true if the entry is in memory, although it may be evicted right afterwards.
  */
 bool raft_lookup_is_cached(const struct raft_group *g, const struct raft_lookup *l, u64 index)
 {
@@ -138,13 +132,13 @@ bool raft_lookup_is_cached(const struct raft_group *g, const struct raft_lookup 
 }
 
 /**
- * raft_lookup - read an entry that is applied
+ * raft_lookup - read an applied entry from memory or from disk
  * @g: the group
- * @lp: where the caller keeps what was read, NULL at first; raft_lookup_free()
- * @index: its index
- * @e: a copy; its payload is a reference that the caller puts
+ * @lp: the caller's cache, initially NULL; free it with raft_lookup_free()
+ * @index: index of the entry
+ * @e: receives the entry, with a payload reference that the caller must put
  *
- * Context: process, may sleep for the disk; one caller at a time with @lp.
+ * Context: process; may sleep for I/O.  The caller serializes access to @lp.
  * Return: 0; -ENOENT if @index is not applied or not in the log any more;
  *	-ECANCELED if it is on disk only and the group has stopped; -EIO if it
  *	cannot be read; -ENOMEM.
@@ -159,7 +153,7 @@ int raft_lookup(struct raft_group *g, struct raft_lookup **lp, u64 index,
 	err = raft_group_entry(g, index, e);
 	if (err != -ENODATA)
 		return err;
-	/* Pairs with smp_store_release() in evict.c: the copies are known. */
+	/* Pairs with smp_store_release() in evict.c, to see the duplicates below the window. */
 	window = smp_load_acquire(&g->window);
 	if (!*lp)
 		*lp = lookup_new();

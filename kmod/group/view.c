@@ -14,57 +14,58 @@
 #include "wal/raft_wal.h"
 
 /**
- * raft_group_ended - does a group still serve?
+ * raft_group_ended - check whether a group has stopped or failed
  * @g: the group
  *
- * Without a lock: all of @g->watchers are woken after a change.
+ * Needs no lock, because all of @g->watchers are woken after a change.
  *
  * Context: any.
  * Return: 0, -ECANCELED if it was stopped, -EIO if it failed.
  */
 int raft_group_ended(const struct raft_group *g)
 {
-	/* The caller then sees all that is applied: pairs with raft_owner_detach(). */
+	/* Pairs with raft_owner_detach(), so that the caller sees all applied entries. */
 	if (smp_load_acquire(&g->stopping))
 		return -ECANCELED;
-	/* Likewise: pairs with smp_wmb() in raft_publish_now(). */
+	/* Pairs with smp_wmb() in raft_publish_now(), also to see all applied entries. */
 	if (smp_load_acquire(&g->pub.st.failed))
 		return -EIO;
 	return 0;
 }
 
 /*
- * Return the applied entry at @index, or NULL if it has left the memory.  The entry and its payload
- * are valid until rcu_read_unlock().
+ * Return the applied entry at @index, or NULL if it was evicted or compacted.  The entry and its
+ * payload are valid until rcu_read_unlock().
  */
 const struct raft_entry *raft_group_entry_rcu(struct raft_group *g, u64 index)
 {
-	/* Pair with raft_snapshots_floor(), evict.c: nothing goes before we leave. */
+	/*
+	 * raft_snapshots_floor() and evict.c raise these a grace period before entries are freed.
+	 */
 	if (index < READ_ONCE(g->floor) || index < READ_ONCE(g->window))
 		return NULL;
 	return raft_entry_at(g->priv->core, index);
 }
 
 /**
- * raft_group_entry - read an entry that is applied
+ * raft_group_entry - read an applied entry from memory
  * @g: the group
- * @index: its index
- * @e: a copy; its payload is a reference that the caller puts
+ * @index: index of the entry
+ * @e: receives the entry, with a payload reference that the caller must put
  *
- * Applied entries never change.  They go by compaction, when a snapshot replaces
- * them, and when they are too many: first @g->floor or @g->window is raised, then
- * after a grace period the memory is given back.  So no lock is needed.
+ * No lock is needed, because applied entries never change.  Compaction, snapshot installation and
+ * eviction first raise @g->floor or @g->window, and free the entries after an RCU grace period.
  *
  * Context: any; the caller holds a reference on @g.
- * Return: 0, -ENOENT if @index is not applied or not in the log, -ENODATA if it is
- *	on disk only: raft_lookup().
+ * Return: 0; -ENOENT if @index is not applied or not in the log; -ENODATA if the entry was evicted,
+ *	in which case raft_lookup() can read it.
  */
 int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 {
 	const struct raft_entry *found;
 	int err = -ENOENT;
 
-	/* raft_group_applied() pairs with publish.c. */
+	/* The acquire in raft_group_applied() pairs with the release in publish.c. */
 	if (!index || index > raft_group_applied(g))
 		return -ENOENT;
 	rcu_read_lock();
@@ -81,11 +82,11 @@ int raft_group_entry(struct raft_group *g, u64 index, struct raft_entry *e)
 }
 
 /**
- * raft_group_can_propose - would a proposal be taken now?
+ * raft_group_can_propose - check whether a proposal would be accepted now
  * @g: the group
  * @ticket: as for raft_ticket_poll()
  *
- * Return: true if so, as far as one can tell without asking.
+ * Return: true if it would.  This is only a hint, because the owner is not consulted.
  */
 bool raft_group_can_propose(const struct raft_group *g, struct raft_ticket *ticket)
 {
@@ -95,9 +96,9 @@ bool raft_group_can_propose(const struct raft_group *g, struct raft_ticket *tick
 }
 
 /**
- * raft_group_published - copy what the owner published last
+ * raft_group_published - copy the last published state
  * @g: the group
- * @pub: filled in
+ * @pub: receives the state
  *
  * Context: any but interrupts.
  */
@@ -111,7 +112,7 @@ void raft_group_published(struct raft_group *g, struct raft_published *pub)
 /**
  * raft_group_settings - copy the settings in force
  * @g: the group
- * @now: filled in: as RAFT_IOC_START would have them; no default is left 0
+ * @now: receives the settings in the format of RAFT_IOC_START, with all defaults filled in
  *
  * Context: any but interrupts.
  */
@@ -124,11 +125,11 @@ void raft_group_settings(struct raft_group *g, struct raft_ioc_start *now)
 }
 
 /**
- * raft_group_hold_wal - have the log stay open for a read
+ * raft_group_hold_wal - keep the log open for a read
  * @g: the group
  *
  * Context: any but interrupts.
- * Return: the log, for raft_wal_release(); NULL if the group has stopped.
+ * Return: the log, to be released with raft_wal_release(), or NULL if the group has stopped.
  */
 struct raft_wal *raft_group_hold_wal(struct raft_group *g)
 {
@@ -143,9 +144,9 @@ struct raft_wal *raft_group_hold_wal(struct raft_group *g)
 }
 
 /**
- * raft_group_wal_stat - counters of the log, also of a group that has stopped
+ * raft_group_wal_stat - get the log's counters, even after the group has stopped
  * @g: the group
- * @st: filled in
+ * @st: receives the counters
  *
  * Context: any but interrupts.
  */
