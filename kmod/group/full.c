@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * full.c - is the log full?  See full.h.
+ * full.c - tracks whether the log is full.  See full.h.
  *
- * Runs in the owner thread.  The log's own thread may make room at any time between the calls.
+ * Runs in the owner thread.  The WAL's thread may free space at any time between calls.
  */
 #include <linux/limits.h>
 
 #include "full.h"
 
-/**
- * raft_full_refused() - an entry found no room
- * @f: the state
- * @room: bytes that there were when it was refused
- */
+/* Record that an entry was refused while the log had @room bytes free. */
 void raft_full_refused(struct raft_full *f, u64 room)
 {
 	f->last = U64_MAX;
@@ -21,12 +17,12 @@ void raft_full_refused(struct raft_full *f, u64 room)
 }
 
 /**
- * raft_full_turned() - has a full log got room, or the other way round?
- * @f: the state; @f->told is then what it is from now on
- * @room: bytes that there are
- * @last: its last index
+ * raft_full_turned() - reevaluate whether the log is full
+ * @f: the state; @f->told receives the result
+ * @room: free bytes in the log
+ * @last: last index of the log
  *
- * Return: true if so: the operator is to know.
+ * Return: true if @f->told has changed, which the caller should log.
  */
 bool raft_full_turned(struct raft_full *f, u64 room, u64 last)
 {

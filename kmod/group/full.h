@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * full.h - is the log full?
+ * full.h - tracks whether the log is full.
  *
- * A log is full for one command and not for another.  It needs a snapshot from the first refusal
- * on, until space is freed.  It is called full during that time, unless it has taken entries since
- * the last refusal, and has room for many more.  Room means written bytes, without the reserve.
+ * A log may refuse a large command and still accept small ones.  It needs a snapshot from the first
+ * refusal until space is freed.  During that time it is reported as full, unless it has accepted
+ * entries since the last refusal and has room for many more.  Room is the space that the written
+ * entries leave free, excluding the reserve.
  */
 #ifndef _RAFT_GROUP_FULL_H
 #define _RAFT_GROUP_FULL_H
@@ -15,13 +16,13 @@
 #define RAFT_FULL_LOW	(64 * 1024)
 
 /**
- * struct raft_full - whether the log is full; all zeros: it is not
+ * struct raft_full - tracks whether the log is full; all zero at first
  * @refused: a command was refused, and no space has been freed since
- * @told: the log was called full when it was looked at last
- * @room: bytes that the last refused command could have had
- * @last: the last index at the first look after the last refusal; U64_MAX until then
+ * @told: the last check reported the log as full
+ * @room: free bytes at the last refusal
+ * @last: the log's last index at the first check after a refusal; U64_MAX until that check
  * @applied: the applied index at the last refusal
- * @since: when @told was set, jiffies
+ * @since: when @told last changed, in jiffies
  */
 struct raft_full {
 	bool refused;

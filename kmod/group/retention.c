@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * retention.c - chooses where to cut a log that has "retain_entries" or "retain_bytes".
+ * retention.c - chooses how far to compact a log that has "retain_entries" or "retain_bytes".
  *
- * The limit decides as long as it fits into three quarters of the log.  Otherwise a crowded log is
- * cut to three quarters.  Only a small log can still lack room for a command then, and drops more.
- * All sizes are written bytes, and only commands count towards a limit.
+ * The configured limit applies as long as it fits into three quarters of the log.  Otherwise a
+ * nearly full ("crowded") log is compacted to three quarters of its size.  A small log may then
+ * still lack room for a command, and is compacted further.  All sizes are bytes written to disk,
+ * and only commands count towards a limit.
  *
  * Context: the owner thread.
  */
@@ -15,9 +16,9 @@
 #include "snapshot.h"
 #include "wal/raft_wal.h"
 
-#define SLACK	(256 * 1024)	/* bytes, about those between two marks of the log */
+#define SLACK	(256 * 1024)	/* roughly the bytes between two marks (wal/index.c) */
 
-/* Later entries may yet be replaced, or the log has not counted them. */
+/* Return the last applied, durable index.  Later entries may be truncated or not yet counted. */
 static u64 last_settled(const struct raft_status *st)
 {
 	return min(st->applied, st->durable);
@@ -29,8 +30,8 @@ static u64 other_bytes(const struct raft_wal_stat *wal)
 }
 
 /*
- * Cut when there are twice as many commands as are to stay.  Each cut costs some writes that
- * those of the log wait for, so it must not come with each command.
+ * Compact only when the log holds twice the commands to be retained.  A compaction needs writes
+ * that delay the log's own, so it must not happen for every command.
  */
 static bool too_many(const struct raft_status *st, const struct raft_wal_stat *wal, u64 retain)
 {
@@ -39,21 +40,21 @@ static bool too_many(const struct raft_status *st, const struct raft_wal_stat *w
 	return retain && held > retain && held - retain > retain + 64;
 }
 
-/* Twice as many bytes would need much room, so a quarter more is enough. */
+/* Compact at a quarter above the byte limit.  Waiting for twice the limit would waste space. */
 static bool too_much(const struct raft_wal_stat *wal, u64 retain)
 {
 	return retain && wal->size > retain &&
 	       wal->used > retain + retain / 4 + 2 * SLACK + other_bytes(wal);
 }
 
-/* Has the log grown enough beyond its limit? */
+/* Does the log exceed its retention limit by enough to be compacted? */
 bool raft_retention_is_due(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
 	return too_many(&p->st, wal, p->g->settings.retain_entries) ||
 	       too_much(wal, p->g->settings.retain_bytes);
 }
 
-/* Return the last index that the limit lets go. */
+/* Return the last index that the retention limit allows to be dropped. */
 u64 raft_retention_limit_cut(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
 	const struct raft_ioc_start *now = &p->g->settings;
@@ -66,7 +67,7 @@ u64 raft_retention_limit_cut(const struct raft_group_priv *p, const struct raft_
 	return max(by_count, by_size);
 }
 
-/* Is room so short that the log must be cut, and would that free enough to be worth it? */
+/* Is the log so full that it must be compacted, and would that free enough space? */
 bool raft_retention_is_crowded(const struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
 	return wal->used > wal->size / 16 * 13 &&
@@ -85,12 +86,12 @@ u64 raft_retention_space_cut(const struct raft_group_priv *p, const struct raft_
 			     u64 need)
 {
 	const struct raft_status *st = &p->st;
-	/* Three quarters, and some more for the unused end of the ring. */
+	/* Keep three quarters, plus a margin for the unused end of the ring. */
 	u64 cut = raft_wal_before(p->g->wal, last_settled(st), wal->size / 64 * 49);
 
 	cut = max(cut, raft_retention_limit_cut(p, wal));
 	if (cut >= st->first || !need)
 		return cut;
-	/* The marks are too coarse for a small log.  The policy repeats this step as needed. */
+	/* The WAL's marks are too coarse for a small log.  Drop a sixteenth at a time instead. */
 	return st->first + (st->applied - st->first) / 16;
 }

@@ -4,12 +4,14 @@
  *
  * Each start of a service writes to the log, and such a group has no state machine to take
  * snapshots.  The kernel compacts this log, because a voter need not run any program.  A single
- * command of another kind prevents that.  tools/raftctl/lead/log.c defines the commands.
+ * command of another kind disables this compaction. tools/raftctl/lead/log.c defines the commands.
  */
 #include "owner.h"
 #include "snapshot.h"
 
-/* In the owner thread: a snapshot is wanted.  Returns true if the worker should read the log. */
+/*
+ * Called by the owner when a snapshot is needed.  Returns true if the worker should scan the log.
+ */
 bool raft_service_log_request(struct raft_group_priv *p)
 {
 	struct raft_service_log *log = &p->policy.service;
@@ -22,8 +24,8 @@ bool raft_service_log_request(struct raft_group_priv *p)
 }
 
 /*
- * In a worker: returns 1 if the log has commands up to index @last, and all are a service's.
- * Otherwise returns 0, or -ENOMEM.
+ * Scan the log up to index @last, in a worker.  Returns 1 if it has commands and all of them come
+ * from "raftctl lead".  Otherwise returns 0, or -ENOMEM.
  */
 int raft_service_log_scan(struct raft_group *g, u64 last)
 {

@@ -2,11 +2,11 @@
 /*
  * snapshot.h - snapshots, as far as the owner thread handles them.
  *
- * retention.c        where to cut a log that has a retention limit
- * snapshot_events.c  between the core and the files (snapshot/)
+ * retention.c        how far to compact a log that has a retention limit
+ * snapshot_events.c  connects the core to the snapshot files (snapshot/)
  * snapshot_pin.c     postpones compaction while a follower is catching up
  * snapshot_policy.c  asks the state machine for a snapshot, or takes one without it
- * snapshot_replay.c  the image of an index that has left the memory
+ * snapshot_replay.c  builds the image for an index that has been evicted
  * snapshot_take.c    takes a snapshot: raft_snapshot_take() in raft_group.h
  */
 #ifndef _RAFT_GROUP_SNAPSHOT_H
@@ -22,10 +22,10 @@ struct raft_group_priv;
 struct raft_wal_stat;
 
 /**
- * struct raft_service_log - the compaction of a service's log; all with READ_ONCE()
- * @requested: the owner thread wants the worker to look at the log
- * @done: the applied index at the last look that did not fail
- * @foreign: index of a command that is not a service's, or 0
+ * struct raft_service_log - compaction state of a service's log; read with READ_ONCE()
+ * @requested: the owner thread has asked the worker to scan the log
+ * @done: the applied index at the last successful scan
+ * @foreign: index of a command that does not come from "raftctl lead", or 0
  */
 struct raft_service_log {
 	bool requested;
@@ -35,12 +35,12 @@ struct raft_service_log {
 
 /**
  * struct raft_snapshot_policy - the snapshots that the kernel takes by itself
- * @work: takes one
- * @at: not before this, jiffies; READ_ONCE()
- * @need: the room that a waiting entry needs, or 0; the owner's
- * @cut: retention is to drop the entries up to this index; the owner sets it, READ_ONCE()
- * @forced: @cut is for lack of room; likewise
- * @failed: @work has failed, and waits for its next try
+ * @work: takes a snapshot and compacts the log
+ * @at: earliest time of the next attempt, in jiffies; READ_ONCE()
+ * @need: [owner] bytes of room that a waiting entry needs, or 0
+ * @cut: last index that retention should drop; the owner sets it, READ_ONCE()
+ * @forced: @cut was chosen because the log lacks room; the owner sets it, READ_ONCE()
+ * @failed: @work has failed, and is waiting to retry
  * @pin: the data that is kept for followers; the owner sets it, READ_ONCE()
  * @cut_due: index of a compaction that @pin has postponed, or 0; READ_ONCE()
  * @service: see service_log.c
@@ -87,7 +87,7 @@ u64 raft_snapshot_log_needed(struct raft_group_priv *p, u64 shortfall);
 /* snapshot_take.c: a process or a worker */
 int raft_snapshot_recheck(struct raft_group *g);
 
-/* snapshot_policy.c: the owner thread, but for the first and the last */
+/* snapshot_policy.c: the owner thread, except for _init() and _stop() */
 void raft_snapshot_policy_init(struct raft_snapshot_policy *policy);
 bool raft_snapshot_policy_cuts(const struct raft_group_priv *p);
 void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal);

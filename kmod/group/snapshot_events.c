@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_events.c - between the core and the files of snapshots.
+ * snapshot_events.c - connects the core to the snapshot files.
  *
- * Hands to the worker (snapshot/queue.c) what an update of the core asks for, and has events
- * for the core of the worker's news.
+ * Passes the core's snapshot requests to the worker (snapshot/queue.c), and turns the worker's
+ * results into events for the core.
  *
  * Context: the owner thread.  Nothing here waits.
  */
@@ -15,7 +15,7 @@
 #include "snapshot.h"
 #include "snapshot/raft_snapshot.h"
 
-/* The snapshot of the leader replaces all that was applied here. */
+/* The leader's snapshot has replaced this node's applied state. */
 static void take_replaced(struct raft_group_priv *p, const struct raft_update *up)
 {
 	raft_printk(&p->printk, LOGLEVEL_INFO,
@@ -27,7 +27,7 @@ static void take_replaced(struct raft_group_priv *p, const struct raft_update *u
 }
 
 /**
- * raft_snapshot_update() - do what an update asks for
+ * raft_snapshot_update() - execute the snapshot actions of an update
  * @p: the group
  * @up: the update, with RAFT_UP_SNAPSHOT, RAFT_UP_CHUNK or RAFT_UP_INSTALL
  */
@@ -49,8 +49,8 @@ void raft_snapshot_update(struct raft_group_priv *p,
  * raft_snapshot_send_chunk() - send a chunk that the worker has read
  * @p: the group
  *
- * One chunk in a pass: messages that come, and deadlines, must not wait for more than its
- * datagrams (pitfall 52).
+ * Only one chunk is sent per pass, to bound the delay for incoming messages and deadlines (pitfall
+ * 52).
  */
 void raft_snapshot_send_chunk(struct raft_group_priv *p)
 {
@@ -66,13 +66,7 @@ void raft_snapshot_send_chunk(struct raft_group_priv *p)
 		raft_wakeup_resched(&p->wakeup);
 }
 
-/**
- * raft_snapshot_next() - the next event that the worker has for the core
- * @p: the group
- * @ev: filled in
- *
- * Return: false if there is none.
- */
+/* If the snapshot worker has a result for the core, fill in @ev and return true. */
 bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev)
 {
 	struct raft_snapshot_done done;
@@ -97,11 +91,7 @@ bool raft_snapshot_next(struct raft_group_priv *p, struct raft_event *ev)
 	return true;
 }
 
-/**
- * raft_snapshot_stepped() - the core was stepped with an event of raft_snapshot_next()
- * @p: the group
- * @ev: the event
- */
+/* Clean up after the core has processed an event from raft_snapshot_next(). */
 void raft_snapshot_stepped(struct raft_group_priv *p, const struct raft_event *ev)
 {
 	if (ev->type != RAFT_EV_INSTALLED)

@@ -16,10 +16,10 @@
 #define MIN_RESERVE	(2 * RAFT_COMMAND_MAX)
 #define SIZE_MARGIN	SZ_8M	/* covers MIN_RESERVE, and the log's own reserve */
 
-/* Has the log enough room to postpone a snapshot or a compaction? Any context. */
+/* Does the log have enough room to postpone a snapshot or a compaction? Any context. */
 bool raft_snapshot_can_wait(const struct raft_wal_stat *wal, bool retention)
 {
-	/* A state machine needs time for its snapshot. Retention only must not refuse a command. */
+	/* A state machine needs time, and so more room, to save. Retention needs only headroom. */
 	return wal->room >= MIN_RESERVE &&
 	       wal->command_room >= (retention ? raft_retention_headroom(wal) : wal->size / 4);
 }
@@ -66,7 +66,7 @@ int raft_snapshot_compact_unpinned(struct raft_group *g, u64 to)
 	if (!pinned || to <= pinned)
 		return raft_snapshot_compact(g, to);
 	WRITE_ONCE(policy->cut_due, to);
-	/* A log's first compaction must not stop short: see least_cut() in snapshot_policy.c. */
+	/* The first compaction must reach the snapshot: see least_cut() in snapshot_policy.c. */
 	return READ_ONCE(g->floor) == 1 ? 0 : raft_snapshot_compact(g, pinned);
 }
 

@@ -4,15 +4,15 @@
  *
  * The state machine is asked for a snapshot when
  *
- *   - a part of the log is in use: the setting "snapshot_at"
+ *   - the log's usage reaches the percentage in "snapshot_at"
  *   - an entry finds no room before that, unless "snapshot_at" is 100
  *   - the last snapshot is damaged, here or at a member that needs it
  *   - the log of a new member is full, and that member can take no snapshot yet
  *
- * A witness has no state machine.  With "retain_entries" or "retain_bytes" none is asked,
- * either.  There the kernel takes the snapshot itself, bare or with an empty state (retention.c).
- * state_machine.c keeps these settings off where a state machine depends on the log.
- * The log of "raftctl lead" needs no such setting: see service_log.c.
+ * A witness has no state machine, and with "retain_entries" or "retain_bytes" the state machine is
+ * not asked.  In these cases the kernel takes the snapshot itself, bare or with an empty state
+ * (retention.c). state_machine.c disables retention if a state machine depends on the log.  The log
+ * of "raftctl lead" needs no such setting: see service_log.c.
  *
  * Context: the owner thread, unless said otherwise.
  */
@@ -26,8 +26,8 @@
 #include "space.h"
 #include "wal/raft_wal.h"
 
-#define RETRY		(10 * HZ)	/* after a snapshot that failed */
-#define BUSY_RETRY	(HZ / 50)	/* after the snapshot files were in use */
+#define RETRY		(10 * HZ)	/* delay after a failed snapshot */
+#define BUSY_RETRY	(HZ / 50)	/* delay if the snapshot files were busy */
 
 /* Is the log so full that "snapshot_at" asks for a snapshot? */
 static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_stat *wal)
@@ -36,15 +36,16 @@ static bool is_filled(const struct raft_ioc_start *now, const struct raft_wal_st
 	       wal->room < div_u64(wal->size, 100) * (101 - now->snapshot_at);
 }
 
-/* Would a new snapshot have enough that the last one has not? */
+/* Would a new snapshot advance by more than a quarter of the log's applied entries? */
 static bool is_worth(const struct raft_status *st)
 {
 	return st->applied - st->snapshot > (st->applied - st->first) / 4;
 }
 
 /*
- * An entry was refused when @applied was applied.  One call of the state machine may make room for
- * it.  That is so even if the snapshot is there: a crash came before the cut, or a leader sent it.
+ * An entry was refused while the applied index was @applied.  Could asking the state machine for a
+ * snapshot free space?  It can even if that snapshot exists, because the log is still uncompacted
+ * if the node crashed first or received the snapshot from a leader.
  */
 static bool would_make_room(const struct raft_snapshots *s, const struct raft_status *st,
 			    u64 applied)
@@ -54,15 +55,16 @@ static bool would_make_room(const struct raft_snapshots *s, const struct raft_st
 	return st->first <= applied && READ_ONCE(s->cut_at) != applied;
 }
 
-/* Its own snapshot is lost: another node has to send one before this node can take any. */
+/* Has this node lost its snapshot?  It must then receive one before it can take its own. */
 static bool is_lost(const struct raft_status *st)
 {
 	return st->wants > st->snapshot;
 }
 
 /*
- * A node that lacks commands will be a witness, also before it is told so.  One that has not come
- * to its reach yet may see the role of an earlier node with its id.
+ * A node that has applied entries without their commands counts as a witness, even before its
+ * configuration says so.  While a node is refilling lost entries (@st->reach), its role is ignored,
+ * because the role may belong to an earlier node with the same id.
  */
 static bool counts_as_witness(const struct raft_status *st)
 {
@@ -74,21 +76,22 @@ static bool counts_as_witness(const struct raft_status *st)
 }
 
 /*
- * After a restart, readers get entries before a snapshot only from a log that was never cut
- * (boot.c).  So the first cut must reach to @snapshot.  Returns the lowest index to cut at.
+ * Return the lowest index that a compaction must reach.  After a restart, entries before the
+ * snapshot are readable only if the log was never compacted (boot.c).  The first compaction must
+ * therefore reach @snapshot.
  */
 static u64 least_cut(const struct raft_group *g, u64 snapshot)
 {
 	return READ_ONCE(g->floor) == 1 ? snapshot : 0;
 }
 
-/* A cut makes room if applied entries are left, and the last cut has reached the disk. */
+/* Compaction frees space if applied entries remain and the previous compaction is durable. */
 static bool cut_helps(const struct raft_status *st, const struct raft_wal_stat *wal)
 {
 	return st->first <= st->applied && wal->base + 1 >= st->first;
 }
 
-/* Tell the worker where retention cuts the log.  Returns true if it has work. */
+/* Choose how far retention compacts the log.  Returns true if the worker should run. */
 static bool plan_retention(struct raft_group_priv *p, const struct raft_wal_stat *wal, bool wanted,
 			   bool pinned)
 {
@@ -107,7 +110,7 @@ static bool plan_retention(struct raft_group_priv *p, const struct raft_wal_stat
 	return wanted || cut;
 }
 
-/* Does a log without retention need a snapshot for its space? */
+/* Does a log without retention need a snapshot to free space? */
 static bool needs_space(const struct raft_group_priv *p, const struct raft_wal_stat *wal,
 			bool pinned)
 {
@@ -115,28 +118,23 @@ static bool needs_space(const struct raft_group_priv *p, const struct raft_wal_s
 
 	if (!pinned && is_filled(now, wal) && is_worth(&p->st))
 		return true;
-	/* A large command finds no room long before the log is full, and the log grows no more. */
+	/* A large command can be refused below "snapshot_at", which the log then never reaches. */
 	return now->snapshot_at < 100 && p->full.refused &&
 	       would_make_room(p->g->snapshots, &p->st, p->full.applied);
 }
 
-/**
- * raft_snapshot_policy_cuts() - does the kernel cut this log, and no state machine?
- * @p: the group
- *
- * Return: true at a witness, and where commands are retained.
- */
+/* Does the kernel compact this log without a state machine, for a witness or for retention? */
 bool raft_snapshot_policy_cuts(const struct raft_group_priv *p)
 {
 	return counts_as_witness(&p->st) || raft_settings_retain(&p->g->settings);
 }
 
 /**
- * raft_snapshot_policy_pass() - is it time for a snapshot?
+ * raft_snapshot_policy_pass() - request or schedule a snapshot if one is due
  * @p: the group; @p->st is its status
  * @wal: the state of its log
  *
- * Call it before the publication, which tells what is wanted.
+ * Call this before publishing, because the publication announces the request to user space.
  */
 void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
@@ -158,7 +156,7 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_
 		wanted = st->applied > st->snapshot;
 	if (is_lost(st))
 		return;
-	/* The entry fits now, or the end of the log has moved so that no cut would help. */
+	/* Stop making room if the waiting entry fits now, or if no compaction can make it fit. */
 	if (p->policy.need &&
 	    (p->policy.need <= wal->room || p->policy.need > raft_wal_room_if_cut(p->g->wal)))
 		p->policy.need = 0;
@@ -177,7 +175,7 @@ void raft_snapshot_policy_pass(struct raft_group_priv *p, const struct raft_wal_
 	p->changed = true;
 }
 
-/* As raft_snapshot_policy_cuts(), but false if it cannot now, or has failed a moment ago. */
+/* Like raft_snapshot_policy_cuts(), but false while compaction is impossible or backing off. */
 bool raft_snapshot_policy_can_cut(const struct raft_group_priv *p)
 {
 	return p->g->snapshots && !is_lost(&p->st) && raft_snapshot_policy_cuts(p) &&
@@ -185,11 +183,11 @@ bool raft_snapshot_policy_can_cut(const struct raft_group_priv *p)
 }
 
 /**
- * raft_snapshot_makes_room() - the log is full: does the kernel cut it by itself?
+ * raft_snapshot_makes_room() - ask the kernel to compact a full log
  * @p: the group; a publication must follow
  * @need: the bytes of raft_wal_stat.room that an entry needs
  *
- * Return: true if it happens soon, whatever the settings say of a log that is not full.
+ * Return: true if the kernel will compact the log soon, regardless of the usual thresholds.
  */
 bool raft_snapshot_makes_room(struct raft_group_priv *p, u64 need)
 {
@@ -199,7 +197,7 @@ bool raft_snapshot_makes_room(struct raft_group_priv *p, u64 need)
 	return true;
 }
 
-/* A snapshot that replaces a damaged or an old one must reach at least to this index. */
+/* Return the lowest index for a snapshot that is to replace a damaged or outdated snapshot. */
 static u64 useful_from(struct raft_group *g)
 {
 	u64 last = READ_ONCE(g->pub.st.snapshot);
@@ -208,7 +206,10 @@ static u64 useful_from(struct raft_group *g)
 		   READ_ONCE(g->snapshots->damaged) ? last + 1 : 0);
 }
 
-/* Take a snapshot of @index, and cut at @stay.  A @full log cannot wait for a later cut. */
+/*
+ * Take a snapshot at @index and compact up to @stay.  Unless the log is @full, skip a compaction
+ * that would fall short of least_cut().
+ */
 static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
 {
 	u64 snapshot = max(index, READ_ONCE(g->pub.st.snapshot)), bytes;
@@ -219,12 +220,12 @@ static int take_at(struct raft_group *g, u64 index, u64 stay, bool full)
 }
 
 /*
- * Take a snapshot that ends where the entries that stay begin.  After a restart only entries
- * after the snapshot can be read, for it is not known which earlier ones were copies.  So a
- * snapshot of all that is applied would hide the entries that stay.
+ * Take an empty snapshot that ends just before the retained entries.  After a restart, only entries
+ * after the snapshot are readable, because the duplicates among earlier entries are unknown.  A
+ * snapshot at the applied index would therefore hide the retained entries.
  *
- * An earlier index may be out of reach: its image follows from a snapshot that is damaged, or
- * the members at that index are not known.  Then take all that is applied.
+ * Fall back to the applied index if the earlier image cannot be built, because the previous
+ * snapshot is damaged or the membership at that index is unknown.
  */
 static int take_empty(struct raft_group *g, u64 cut, bool full)
 {
@@ -241,7 +242,7 @@ static int take_empty(struct raft_group *g, u64 cut, bool full)
 	return err;
 }
 
-/* Drop the older half of a service's log.  The last claim is in the newer half. */
+/* Drop the older half of a service's log.  The latest claim record is in the newer half. */
 static int cut_service_log(struct raft_group *g, struct raft_service_log *log)
 {
 	u64 applied = raft_group_applied(g);
@@ -265,9 +266,11 @@ static void policy_work(struct work_struct *work)
 	u64 bytes;
 	int err = 0;
 
-	/* The owner decides anew.  It may be at rest, and would not look by itself. */
+	/* After a failure, wake the owner, which may be idle, to decide whether to retry. */
 	if (policy->failed) {
-		/* The install that ended the pause may still hold fill, and refuse the next try. */
+		/*
+		 * Wait for a snapshot installation to release the mutex, or the retry would fail.
+		 */
 		mutex_lock(&g->snapshots->fill);
 		mutex_unlock(&g->snapshots->fill);
 		policy->failed = false;
@@ -283,7 +286,7 @@ static void policy_work(struct work_struct *work)
 		err = take_empty(g, READ_ONCE(policy->cut), READ_ONCE(policy->forced));
 	else if (READ_ONCE(policy->service.requested))
 		err = cut_service_log(g, &policy->service);
-	/* -EEXIST with a damaged snapshot is a failure: there is none of use. */
+	/* -EEXIST counts as success, unless the existing snapshot is damaged. */
 	if (!err || err == -ECANCELED ||
 	    (err == -EEXIST && !READ_ONCE(g->snapshots->damaged)))
 		return;
@@ -299,23 +302,15 @@ static void policy_work(struct work_struct *work)
 			    err == -ENOSPC ? ", no space left on device" : "");
 }
 
-/**
- * raft_snapshot_policy_init() - nothing is taken yet
- * @policy: zeroed
- *
- * Context: any.
- */
+/* Initialize a zeroed @policy.  Any context. */
 void raft_snapshot_policy_init(struct raft_snapshot_policy *policy)
 {
 	INIT_DELAYED_WORK(&policy->work, policy_work);
 }
 
-/**
- * raft_snapshot_policy_retry() - a snapshot of the leader is installed: end the pause after a
- *	failure
- * @p: the group
- *
- * A new node can cut its log only now, and the leader may give up on it before the pause is over.
+/*
+ * End the retry delay, because a snapshot from the leader has been installed.  A new node cannot
+ * compact its log before that, and the leader might give up on the node during the delay.
  */
 void raft_snapshot_policy_retry(struct raft_group_priv *p)
 {
@@ -325,23 +320,13 @@ void raft_snapshot_policy_retry(struct raft_group_priv *p)
 	mod_delayed_work(p->g->snapshots->wq, &p->policy.work, 0);
 }
 
-/**
- * raft_snapshot_policy_is_busy() - is a snapshot being taken?
- * @policy: the policy
- *
- * Return: true if so: the worker waits for the owner thread.
- */
+/* Is the worker running?  If so, it may be waiting for the owner thread. */
 bool raft_snapshot_policy_is_busy(struct raft_snapshot_policy *policy)
 {
 	return work_busy(&policy->work.work) & WORK_BUSY_RUNNING;
 }
 
-/**
- * raft_snapshot_policy_stop() - take no snapshot any more
- * @policy: of a group that its owner does not know any more
- *
- * Context: may sleep as long as a write does.
- */
+/* Cancel the snapshot work of a detached group.  Waits for a write in progress. */
 void raft_snapshot_policy_stop(struct raft_snapshot_policy *policy)
 {
 	cancel_delayed_work_sync(&policy->work);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * snapshot_replay.c - the image of a snapshot whose entries have left the memory.
+ * snapshot_replay.c - builds the snapshot image for an index that has been evicted.
  *
- * The core cannot go back to such an index: raft_snapshot_encode() says -ESTALE.  So the
- * image is made from the current snapshot and the entries after it, read from the disk.  That
- * takes time, but little memory, and the time of the caller alone.
+ * The core cannot build such an image: raft_snapshot_encode() returns -ESTALE.  Instead, the
+ * entries after the current snapshot are read from disk and replayed on top of its image.  This is
+ * slow, but needs little memory and delays only the caller.
  *
- * Context: the thread that takes the snapshot; it sleeps as long as the disk likes.
+ * Context: the thread that takes the snapshot; may block on the disk indefinitely.
  */
 #include <linux/delay.h>
 #include <linux/mm.h>
@@ -20,14 +20,14 @@
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
-#define ENTRIES		4096	/* read in one call at most; the log may be closed after it */
+#define ENTRIES		4096	/* maximum per read; the log can be closed between reads */
 
 static int replay_entry(void *ctx, u64 index, const struct raft_entry *found,
 			const u8 *data)
 {
 	struct raft_entry e = *found;
 
-	/* Of a command the image has only its origin and serial, not its bytes. */
+	/* The image needs only a command's origin and serial, not its payload. */
 	if (e.type == RAFT_ENTRY_CONFIG &&
 	    raft_payload_load(&e, data, GFP_KERNEL_ACCOUNT))
 		return -ENOMEM;
@@ -36,7 +36,7 @@ static int replay_entry(void *ctx, u64 index, const struct raft_entry *found,
 	return 0;
 }
 
-/* Entries from @next to @last. */
+/* Replay the entries from @next to @last into @img. */
 static int replay_log(struct raft_group *g, struct raft_wal_reader *rd,
 		      struct raft_image *img, u64 next, u64 last)
 {
@@ -91,18 +91,17 @@ static int replay_begin(struct raft_group *g, struct raft_image *img, u8 *meta,
 }
 
 /**
- * raft_snapshot_replay() - make the image of an index
- * @g: the group; the caller holds fill
- * @index: above that of the current snapshot, applied
- * @meta: RAFT_SNAPSHOT_META bytes, filled
- * @len: set: bytes of the image
- * @term: set: of @index
+ * raft_snapshot_replay() - build the snapshot image for an index
+ * @g: the group; the caller holds @g->snapshots->fill
+ * @index: an applied index after the current snapshot
+ * @meta: buffer of RAFT_SNAPSHOT_META bytes that receives the image
+ * @len: receives the length of the image
+ * @term: receives the term of the entry at @index
  *
  * A killed process returns early.
  *
- * Return: 0; -ENODATA: no configuration is known there, or the log does not go
- *	back to the snapshot; -EINTR; -ECANCELED: the group stops; -ENOMEM; errors
- *	of the disk.
+ * Return: 0; -ENODATA if the configuration at @index is unknown, or the log does not reach back to
+ *	the snapshot; -EINTR; -ECANCELED if the group is stopping; -ENOMEM; or an I/O error.
  */
 int raft_snapshot_replay(struct raft_group *g, u64 index, u8 *meta, u32 *len,
 			 u64 *term)

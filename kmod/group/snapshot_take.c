@@ -2,10 +2,9 @@
 /*
  * snapshot_take.c - takes a snapshot at this node, and compacts the log.
  *
- * Owns the way of a snapshot from a file of the state machine to the slot that is not
- * current.  The caller does the work: it copies in bounded chunks, syncs, and makes the
- * snapshot current.  The owner thread makes the image at the start and is told at the
- * end.  It must never wait for a disk, so nothing here runs in it.
+ * The calling thread copies the state machine's file into the inactive slot in bounded chunks,
+ * syncs it, and makes the snapshot current.  The owner thread must never wait for a disk, so it
+ * only builds the image at the start and is notified at the end.
  *
  * Context: the process that asked (dev/ioctl_snapshot.c), or a worker
  * (snapshot_policy.c).  Everything may sleep.
@@ -28,16 +27,16 @@
 /**
  * struct taking - a snapshot that is being taken
  * @g: the group
- * @s: its snapshots; the caller holds fill
- * @slot: where it goes
- * @from: file with the bytes of the state machine, NULL: there are none
- * @of: what is known of the snapshot so far
- * @image: bytes of its image
+ * @s: the group's snapshots; the caller holds @s->fill
+ * @slot: the slot being written
+ * @from: file with the state machine's data, or NULL
+ * @of: the snapshot's description, filled in as the work proceeds
+ * @image: length of the image
  * @image_crc: raft_snapshot_crc() of the image
- * @crc: of all bytes so far
+ * @crc: checksum of all bytes written so far
  * @synced: bytes that are durable
  * @stateless: see raft_snapshot_take()
- * @bare: the snapshot of a witness: the image is all of it
+ * @bare: this is a witness's snapshot, which consists only of the image
  */
 struct taking {
 	struct raft_group *g;
@@ -53,13 +52,13 @@ struct taking {
 	bool bare;
 };
 
-/* Does the snapshot drop commands without a state that has them? */
+/* Is this an empty snapshot, taken by the kernel only to drop commands? */
 static bool is_retention(const struct taking *t)
 {
 	return !t->from && !t->bare;
 }
 
-/* The inbox of the owner may be full for a moment. */
+/* Submit @req and wait for its result.  Retry while the owner's inbox is full. */
 static int submit_request(struct raft_group *g, struct raft_admin *req)
 {
 	u32 outcome;
@@ -72,8 +71,8 @@ static int submit_request(struct raft_group *g, struct raft_admin *req)
 }
 
 /*
- * A snapshot is current already, and -ENOMEM would deny that.  So wait until there is
- * memory.
+ * Ask the owner to compact up to @index.  Wait for memory if necessary: the snapshot is already
+ * current, and -ENOMEM would suggest that it had failed.
  */
 static int request_compact(struct raft_group *g, u64 index)
 {
@@ -92,7 +91,7 @@ static int request_compact(struct raft_group *g, u64 index)
 	return err;
 }
 
-/* Append the next bytes. */
+/* Append @len bytes to the snapshot. */
 static int take_bytes(struct taking *t, const void *buf, size_t len)
 {
 	int err;
@@ -105,7 +104,7 @@ static int take_bytes(struct taking *t, const void *buf, size_t len)
 	t->crc = raft_snapshot_crc(t->crc, buf, len);
 	t->of.total += len;
 	raft_snapshots_progress(t->s, &t->of, t->of.total, true);
-	/* One sync at the end would make the log on the same disk wait. */
+	/* Sync periodically.  One large sync at the end would stall a log on the same disk. */
 	if (t->of.total - t->synced < RAFT_SNAPSHOT_SYNC)
 		return 0;
 	err = raft_slot_file_sync(t->slot, t->of.total);
@@ -114,8 +113,8 @@ static int take_bytes(struct taking *t, const void *buf, size_t len)
 }
 
 /*
- * Ask the core for the image of @index; put the request in *@reqp afterwards.  With @replay
- * the image is made here, and the core only checks it.
+ * Ask the core for the image at @index.  On success, *@reqp holds the image and the caller must put
+ * it.  With @replay, the image is built here and the core only checks it.
  */
 static int encode_once(struct raft_group *g, u64 index, bool replay,
 		       struct raft_admin **reqp)
@@ -140,7 +139,7 @@ static int encode_once(struct raft_group *g, u64 index, bool replay,
 	return err;
 }
 
-/* The core goes through a part of its log each time, and says -EAGAIN until it is there. */
+/* The core scans part of its log per request, and returns -EAGAIN until it reaches @index. */
 static int encode_image(struct raft_group *g, u64 index, struct raft_admin **reqp)
 {
 	int err;
@@ -154,8 +153,8 @@ static int encode_image(struct raft_group *g, u64 index, struct raft_admin **req
 }
 
 /*
- * The slot is touched only after the core has agreed.  Else a refused call would destroy
- * what a leader has sent so far.
+ * Write the image to the slot, but only after the core has accepted the request.  Otherwise a
+ * refused call would destroy a snapshot partly received from the leader.
  */
 static int take_image(struct taking *t)
 {
@@ -182,8 +181,8 @@ static int take_image(struct taking *t)
 }
 
 /*
- * The caller's file may take as long as it likes, and a stop of the group waits for fill.
- * So fill is released here; "taking" keeps the slot for this process.
+ * Reading the caller's file may block indefinitely, and stopping the group needs the fill mutex, so
+ * drop the mutex during the read.  @t->s->taking keeps the slot reserved.
  */
 static ssize_t read_from(struct taking *t, void *buf, loff_t *pos)
 {
@@ -219,8 +218,8 @@ static int take_file(struct taking *t)
 }
 
 /*
- * The core must learn of each snapshot that is current on the disk.  So the request is made first:
- * a process that is killed for lack of memory could not make it afterwards.
+ * The core must learn of every snapshot that becomes current on disk.  So allocate the request
+ * first: an OOM-killed process could not allocate it after the switch.
  */
 static int make_current(struct taking *t)
 {
@@ -233,7 +232,7 @@ static int make_current(struct taking *t)
 	err = raft_snapshots_switch(t->s, t->slot, &t->of, t->image);
 	if (!err) {
 		t->s->taken++;
-		/* Only a killed process does not wait for the core, which is told all the same. */
+		/* A killed process stops waiting, but the request still reaches the core. */
 		err = submit_request(t->g, req);
 	}
 	raft_waiter_put(&req->w);
@@ -257,9 +256,8 @@ static int take_all(struct taking *t)
 }
 
 /*
- * A process that has the old snapshot open may read on while the log has room.  But a full log
- * takes no commands, and a damaged snapshot cannot be read anyway.  Then do not wait for the
- * process.
+ * May the new snapshot wait for a process that is reading the old snapshot?  Not if the log is
+ * nearly full and would soon refuse commands, nor if the current snapshot is damaged.
  */
 static bool may_wait(const struct taking *t)
 {
@@ -269,7 +267,7 @@ static bool may_wait(const struct taking *t)
 	return !READ_ONCE(t->s->damaged) && raft_snapshot_can_wait(&wal, is_retention(t));
 }
 
-/* Choose the slot; -EBUSY: a process or a follower is still reading it. */
+/* Choose the slot.  Returns -EBUSY if a process or a follower is still reading it. */
 static int claim_slot(struct taking *t)
 {
 	struct raft_snapshots *s = t->s;
@@ -307,7 +305,7 @@ static int take_locked(struct taking *t)
 	trace_take(t, RAFT_SNAP_TAKEN, err);
 	if (!t->s->taking)
 		return err;
-	/* A failed copy gives its room on the disk back; the current snapshot is untouched. */
+	/* Free the disk space of a failed snapshot.  The current snapshot is untouched. */
 	if (err && t->slot->file && t->slot->head.state == RAFT_SLOT_EMPTY &&
 	    !raft_snapshot_crash(t->s, 0))
 		raft_slot_file_cut(t->slot, 0);
@@ -316,14 +314,14 @@ static int take_locked(struct taking *t)
 }
 
 /**
- * raft_snapshot_compact - drop entries that a snapshot has
+ * raft_snapshot_compact - drop entries that the current snapshot covers
  * @g: the group
- * @to: last index to drop; entries that are gone already do not count
+ * @to: last index to drop; it may have been dropped already
  *
- * The owner thread drops them in steps, for it has other groups to serve.
+ * The owner thread drops the entries in batches, because it has other groups to serve.
  *
- * Return: 0; -EINVAL: the snapshot does not reach so far, or is damaged; -EINTR;
- *	-ECANCELED, -EIO: the group stopped, or failed.
+ * Return: 0; -EINVAL if the snapshot does not reach @to or is damaged; -EINTR; -ECANCELED if the
+ *	group has stopped; -EIO if it has failed.
  */
 int raft_snapshot_compact(struct raft_group *g, u64 to)
 {
@@ -344,13 +342,16 @@ int raft_snapshot_compact(struct raft_group *g, u64 to)
 	return err;
 }
 
-/* Have the owner look again whether a snapshot is wanted, by an admin request that cuts nothing. */
+/* Make the owner reevaluate the snapshot policy, by sending it an empty compaction request. */
 int raft_snapshot_recheck(struct raft_group *g)
 {
 	return request_compact(g, 0);
 }
 
-/* The log is as short as the caller wants it.  So it is not asked again, even if that is full. */
+/*
+ * The caller has compacted as far as it wants to.  Do not ask it for a snapshot at @index again,
+ * even if the log is still full.
+ */
 static void note_cut(struct raft_group *g, u64 index)
 {
 	WRITE_ONCE(g->snapshots->cut_at, index);
@@ -359,19 +360,18 @@ static void note_cut(struct raft_group *g, u64 index)
 }
 
 /**
- * raft_snapshot_take - take a snapshot and cut the log
+ * raft_snapshot_take - take a snapshot and compact the log
  * @g: the group
- * @from: the bytes of the state machine, from the start of the file to its end; NULL:
- *	none
- * @stateless: @from is empty, and no state machine has said that its state is
- * @index: last index in the snapshot; 0: that of a witness, of all that is applied
- * @keep: entries up to @index that stay in the log; U64_MAX: all
- * @bytes: set: how many came from @from
+ * @from: file whose entire content is the state machine's data, or NULL
+ * @stateless: @from is empty, and the caller is not a state machine
+ * @index: last index in the snapshot, or 0 for a witness's snapshot at the applied index
+ * @keep: number of entries up to @index to keep in the log; U64_MAX keeps all
+ * @bytes: receives the number of bytes read from @from
  *
  * A killed process returns early.
  *
- * Return: 0; -EEXIST: there is one that reaches as far, and the log was cut; see
- *	RAFT_IOC_SNAPSHOT in uapi/linux/raft.h.
+ * Return: 0; -EEXIST if a snapshot already covers @index, in which case the log is still compacted;
+ *	or another error of RAFT_IOC_SNAPSHOT in uapi/linux/raft.h.
  */
 int raft_snapshot_take(struct raft_group *g, struct file *from, bool stateless, u64 index,
 		       u64 keep, u64 *bytes)
@@ -401,8 +401,8 @@ int raft_snapshot_take(struct raft_group *g, struct file *from, bool stateless, 
 	if (!err && raft_snapshot_crash(t.s, 5))
 		return -EIO;
 	/*
-	 * With -EEXIST the log may be uncut, after a crash or on request.  Cut it here: once
-	 * it is full, no other snapshot can follow.
+	 * Compact even after -EEXIST.  A crash or an earlier caller may have left the log
+	 * uncompacted, and a full log cannot advance to a newer snapshot.
 	 */
 	if (keep < t.of.index)
 		cut = raft_snapshot_compact_unpinned(g, t.of.index - keep);

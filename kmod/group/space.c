@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * space.c - decides what a lack of log space means: wait, cut the log, or refuse.
+ * space.c - handles a lack of log space by waiting, compacting the log, or refusing the entry.
  *
- * The core charges each queued entry whole blocks, because an entry that does not fit would block
- * the log's writer.  That may make a command wait.  Only written bytes refuse it, or cut the log.
+ * The core rounds each queued entry up to whole blocks, because an entry that does not fit would
+ * block the log's writer.  This estimate can only delay a command.  Refusal and compaction depend
+ * on the bytes actually written.
  *
  * Context: the owner thread.
  */
@@ -15,7 +16,7 @@
 #include "space.h"
 #include "wal/raft_wal.h"
 
-/* The kernel cannot see a state machine prepare its snapshot, so it allows this long. */
+/* Time allowed for a state machine to prepare its snapshot, which the kernel cannot observe. */
 #define SAVE_TIME	(30 * HZ)
 
 /* Would the kernel drop all entries for this command, and still have no room for it? */
@@ -39,15 +40,15 @@ static int cut_or_refuse(struct raft_group_priv *p, const struct raft_wal_stat *
 }
 
 /**
- * raft_space_refusal - an entry found no room in the log
+ * raft_space_refusal - decide how to handle an entry that did not fit into the log
  * @p: the group
- * @len: bytes of its command
- * @reserve: bytes that it must leave free
+ * @len: length of the entry's command
+ * @reserve: bytes that the entry must leave free
  *
- * It need not be a proposal of this node: a node that only follows fills up, too.
+ * The entry may be a local proposal or, on a follower, come from the leader.
  *
- * Return: -EAGAIN if the entry may fit once the queued entries are written, or if the kernel cuts
- * the log by itself, soon; -EFBIG if such a cut would not help; else -ENOSPC.
+ * Return: -EAGAIN if the entry may fit once the queued entries are written, or if the kernel will
+ *	compact the log soon; -EFBIG if that compaction would not help; otherwise -ENOSPC.
  */
 int raft_space_refusal(struct raft_group_priv *p, u32 len, u32 reserve)
 {
@@ -100,7 +101,7 @@ static u8 space_flags(const struct raft_group_priv *p, const struct raft_wal_sta
 /* Before a publication, find out whether the log is full, for the operator and for the core. */
 void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
-	/* A log also fills without a refusal: on a follower, or by elections. */
+	/* A log can also fill up without a refusal: on a follower, or with leaders' no-ops. */
 	if (!wal->command_room && !wal->error)
 		cut_or_refuse(p, wal, p->log_reserve + 1);
 	if (p->full.refused && raft_full_turned(&p->full, wal->command_room, p->st.last)) {
@@ -108,7 +109,7 @@ void raft_space_pass(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 		tell_full(p);
 	}
 	p->space = space_flags(p, wal);
-	/* The kernel could not cut at the time of the refusal, but perhaps it can now. */
+	/* The kernel could not compact at the time of the refusal, but perhaps it can now. */
 	if (p->space & RAFT_SPACE_SHORT)
 		raft_snapshot_makes_room(p, p->log_reserve + p->full.room + 1);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * space.h - a lack of log space, in the owner thread.
+ * space.h - handles a lack of log space, in the owner thread.
  */
 #ifndef _RAFT_GROUP_SPACE_H
 #define _RAFT_GROUP_SPACE_H

@@ -5,9 +5,9 @@
  * With retain_entries or retain_bytes, the kernel compacts the log behind an empty snapshot.  A
  * state machine would lose its state at its next start.  So the two exclude each other.
  *
- * A node knows of a state machine once a program has declared itself or behaved like one, or a
- * snapshot has content.  The hard state records this, because the node starts before the program.
- * Only an empty snapshot from user space ends it.
+ * A node assumes a state machine once a program has declared itself as one or behaved like one, or
+ * a snapshot has content.  The hard state records this in a flag, because the node starts before
+ * the program.  Only an empty snapshot from user space clears the flag.
  *
  * Context: any process, unless said otherwise.  Nothing here sleeps.
  */
@@ -26,7 +26,7 @@ static void set_known(struct raft_group *g, bool known)
 }
 
 /*
- * A file declares itself a state machine.  *@attached is the file's flag, so that it counts once.
+ * Register an open file as a state machine.  The file's flag *@attached prevents double counting.
  * Returns -ENOTEMPTY if retention is on.
  */
 int raft_state_machine_attach(struct raft_group *g, bool *attached)
@@ -55,8 +55,8 @@ void raft_state_machine_detach(struct raft_group *g)
 }
 
 /*
- * One file has shown @signs.  A program without state may show either sign, and its log would fill
- * up without retention.  So only both together override retention that is already on.
+ * Infer a state machine from the RAFT_SIGN_* bits of one open file.  A stateless program may show
+ * either sign, and its log would fill up without retention.  So if retention is on, require both.
  */
 void raft_state_machine_infer(struct raft_group *g, u32 signs)
 {
@@ -75,7 +75,7 @@ void raft_state_machine_forget(struct raft_group *g)
 	spin_unlock(&g->pub_lock);
 }
 
-/* Turn retention off if there is a state machine.  The owner thread calls this before it cuts. */
+/* Turn retention off if there is a state machine.  The owner calls this before compacting. */
 void raft_state_machine_pass(struct raft_group_priv *p)
 {
 	struct raft_group *g = p->g;
