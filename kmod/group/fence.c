@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fence.c - restarts the machine if a leader-only service outlives the lead.
+ * fence.c - restarts the machine if a leader-only service outlives the node's leadership.
  *
- * A process arms the fence before it starts the service, and disarms it when the service is gone.
- * Meanwhile each publication moves the end of its right along with the lease.  A timer in hard
- * interrupt context looks at that end.  So the fence needs no thread, no memory and no disk.
+ * A process arms the fence before it starts the service, and disarms it once the service has
+ * stopped.  In between, each publication extends the service's right to run to the end of the
+ * lease.  A timer checks for expiry in hard interrupt context, so the fence needs no thread, no
+ * memory and no disk.
  *
  * An armed fence keeps its group from stopping, and the group pins the module.
  */
@@ -15,7 +16,7 @@
 #include "lib/clock.h"
 #include "raft_group.h"
 
-/* Less than any time to stop, so the timer need not be told when the right ends early. */
+/* Polling interval.  It is below any stop_ns, so an earlier expiry need not rearm the timer. */
 #define LOOK_NS		(250 * NSEC_PER_MSEC)
 
 /* Is this node the only voter of @c? */
@@ -68,7 +69,7 @@ static enum hrtimer_restart fence_look(struct hrtimer *timer)
 	return HRTIMER_RESTART;
 }
 
-/* A machine that sleeps loses the lead, and would be fenced when it wakes up. */
+/* A suspended machine loses its leadership, and would be fenced on resume. */
 static int refuse_sleep(struct notifier_block *nb, unsigned long action, void *unused)
 {
 	struct raft_group *g = container_of(nb, struct raft_group, fence.sleep);
@@ -80,7 +81,7 @@ static int refuse_sleep(struct notifier_block *nb, unsigned long action, void *u
 	return notifier_from_errno(-EBUSY);
 }
 
-/* For a new group, zeroed. */
+/* Initialize the fence of a new, zeroed group. */
 void raft_fence_init(struct raft_group *g)
 {
 	struct raft_fence *f = &g->fence;
@@ -91,7 +92,7 @@ void raft_fence_init(struct raft_group *g)
 	f->sleep.notifier_call = refuse_sleep;
 }
 
-/* After each change of @g->pub, under its lock. */
+/* Update the fence from the lease.  Called after each change of @g->pub, under pub_lock. */
 void raft_fence_follow(struct raft_group *g)
 {
 	struct raft_fence *f = &g->fence;
@@ -107,7 +108,7 @@ void raft_fence_follow(struct raft_group *g)
 	raw_spin_unlock_irqrestore(&f->lock, flags);
 }
 
-/* Under pub_lock, so that no publication is missed between the check and the token. */
+/* Needs pub_lock, so that no publication falls between checking the lease and arming. */
 static int take_right(struct raft_group *g, const struct raft_ioc_fence *ioc)
 {
 	struct raft_fence *f = &g->fence;
@@ -127,12 +128,15 @@ static int take_right(struct raft_group *g, const struct raft_ioc_fence *ioc)
 }
 
 /**
- * raft_fence_arm - restart the machine unless the fence is disarmed soon after the lead is lost
- * @g: a group of the first network namespace, which never ends
- * @ioc: term, token and times, checked
+ * raft_fence_arm - arm the fence for a service that is about to start
+ * @g: a group in the initial network namespace, which is never destroyed
+ * @ioc: the validated term, token and timeouts
+ *
+ * The machine restarts unless the fence is disarmed soon after the node loses its leadership.
  *
  * Context: may sleep.
- * Return: 0; -EBUSY: it is armed; -ESTALE: this node has no lease in that term; -ECANCELED.
+ * Return: 0; -EBUSY if already armed; -ESTALE if this node has no lease in that term; -ECANCELED if
+ *	the group is stopping.
  */
 int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
 {
@@ -140,7 +144,7 @@ int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
 	unsigned int sleep;
 	int err;
 
-	/* A suspend that has begun is past the notifiers, so wait until it is over. */
+	/* A suspend in progress may already have called the notifiers, so wait for it to end. */
 	sleep = lock_system_sleep();
 	mutex_lock(&f->mutex);
 	spin_lock(&g->pub_lock);
@@ -156,9 +160,9 @@ int raft_fence_arm(struct raft_group *g, const struct raft_ioc_fence *ioc)
 }
 
 /**
- * raft_fence_disarm - the service is gone
+ * raft_fence_disarm - disarm the fence after the service has stopped
  * @g: the group
- * @token: a fence with another token stays armed; 0 for any
+ * @token: the token that the fence must have been armed with, or 0 to match any
  *
  * Context: may sleep.
  */
@@ -177,13 +181,7 @@ void raft_fence_disarm(struct raft_group *g, u64 token)
 	mutex_unlock(&f->mutex);
 }
 
-/**
- * raft_fence_token - is the fence armed?
- * @g: the group
- *
- * Context: any but interrupts.
- * Return: the token that it was armed with, or 0.
- */
+/* Return the token of the armed fence, or 0 if it is disarmed.  Not for interrupt context. */
 u64 raft_fence_token(struct raft_group *g)
 {
 	u64 token;
@@ -195,11 +193,11 @@ u64 raft_fence_token(struct raft_group *g)
 }
 
 /**
- * raft_fence_close - the group is to stop: refuse to arm its fence from now on
+ * raft_fence_close - prevent further arming, because the group is about to stop
  * @g: the group
  *
  * Context: may sleep.
- * Return: 0; -EBUSY: the fence is armed, and the group must go on.
+ * Return: 0, or -EBUSY if the fence is armed and the group must keep running.
  */
 int raft_fence_close(struct raft_group *g)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * fence.h - restarts the machine if a leader-only service outlives the lead.
+ * fence.h - restarts the machine if a leader-only service outlives the node's leadership.
  */
 #ifndef _RAFT_GROUP_FENCE_H
 #define _RAFT_GROUP_FENCE_H
@@ -17,21 +17,21 @@ struct raft_ioc_fence;
 
 /**
  * struct raft_fence - the fence of a group
- * @mutex: one process at a time arms, disarms or closes it; taken before pub_lock
- * @closed: [mutex] the group stops, so the fence cannot be armed any more
- * @token: [mutex and pub_lock] of the caller that armed it, 0 if it is not armed
+ * @mutex: serializes arming, disarming and closing; taken before pub_lock
+ * @closed: [mutex] the group is stopping, so the fence can no longer be armed
+ * @token: [mutex and pub_lock] identifies the caller that armed the fence; 0 if disarmed
  * @term: the service may run while this node leads in this term
- * @lease_ns: the right ends at most so long after the lease was given up
- * @stop_ns: the service has so long to stop after that
- * @lock: protects @until; a leaf, taken in hard interrupts
- * @until: the end of the right, by raft_clock_ns(); U64_MAX if no other node can be elected
- * @timer: looks at @until
- * @sleep: refuses suspend and hibernation
+ * @lease_ns: maximum time that the service may keep running after the lease is given up
+ * @stop_ns: time after @until within which the service must stop
+ * @lock: protects @until; a leaf lock, taken in hard interrupts
+ * @until: raft_clock_ns() at which the service's right to run ends; U64_MAX for the only voter
+ * @timer: checks periodically whether the service is overdue
+ * @sleep: notifier that vetoes suspend and hibernation
  *
  * @term, @lease_ns and @stop_ns are constant while the fence is armed.
  */
 struct raft_fence {
-	struct mutex mutex;	/* see above */
+	struct mutex mutex;	/* serializes arming, disarming and closing */
 	bool closed;
 	u64 token;
 	u64 term;

@@ -22,7 +22,7 @@
 /* Serializes the installation and removal of all gates. Taken before the RTNL and pub_lock. */
 static DEFINE_MUTEX(gate_mutex);
 
-/* No code runs when a lease expires, so a lapse is counted at the next look at the gate. */
+/* No code runs when a lease expires, so a lapse is counted at the gate's next update. */
 static void count_lapse(struct raft_group *g, u64 now)
 {
 	struct raft_gate *gate = g->gate;
@@ -166,7 +166,7 @@ void raft_gate_stop(struct raft_group *g)
 	mutex_unlock(&gate_mutex);
 }
 
-/* If the file @holder has installed the gate, delete the addresses and remove it. May sleep. */
+/* If @holder installed the gate, delete the addresses and remove the gate. May sleep. */
 void raft_gate_release(struct raft_group *g, const void *holder)
 {
 	struct raft_gate *gate;

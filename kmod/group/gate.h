@@ -34,7 +34,7 @@ struct raft_gate_address {
 
 /**
  * struct raft_gate - the gate of a group
- * @open_until: [pub_lock; packets read it without] packets pass before this raft_clock_ns()
+ * @open_until: [pub_lock; the filter reads it locklessly] raft_clock_ns() when the gate closes
  * @leased: [pub_lock] the last publication had a lease in @term
  * @lapsed: [pub_lock] the lease has expired, and this lapse has been counted
  * @dropped: packets that this gate has dropped
@@ -61,7 +61,7 @@ struct raft_gate {
 /**
  * struct raft_gate_stats - counters over all gates that a group has had; protected by pub_lock
  * @lapses: how often a gate has closed because the lease expired
- * @dropped: packets that were dropped by gates that are removed
+ * @dropped: packets dropped by gates that have since been removed
  */
 struct raft_gate_stats {
 	u64 lapses;

@@ -46,7 +46,7 @@ static int request_deletion(struct socket *sock, const struct raft_ioc_address *
 		struct nlmsghdr head;
 		int error;
 	} ack;
-	/* Without a destination, netlink would check the rights of the socket's missing file. */
+	/* Without a destination, netlink checks the socket's file, which a kernel socket lacks. */
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
 	struct msghdr out = { .msg_name = &kernel, .msg_namelen = sizeof(kernel) }, in = {};
 	struct kvec vec = { &request, request.head.nlmsg_len };

@@ -96,7 +96,7 @@ static unsigned int filter_packet(void *filter, struct sk_buff *skb,
 	if (!local_address(skb, state->hook == NF_NETDEV_EGRESS, &key))
 		return NF_ACCEPT;
 	gate = find_gate(filter, &key, skb->dev->ifindex);
-	/* A group must not depend on an address that moves, not even if the node has no other. */
+	/* Never send Raft's own traffic from a floating address, even as a last resort. */
 	if (gate && state->hook == NF_NETDEV_EGRESS && raft_net_is_sender(skb))
 		return NF_DROP;
 	if (!gate || raft_clock_ns() < READ_ONCE(gate->open_until))
@@ -192,7 +192,7 @@ static struct gate_filter *new_filter(struct net *net)
 	return filter;
 }
 
-/* Start filtering for @gate. Returns 0, -ENOMEM, or -EADDRINUSE if another gate has an address. */
+/* Start filtering for @gate. Returns 0, -ENOMEM, or -EADDRINUSE if an address is already gated. */
 int raft_gate_filter_add(struct raft_gate *gate)
 {
 	struct gate_filter *filter = find_filter(gate->net) ?: new_filter(gate->net);

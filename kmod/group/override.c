@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * override.c - the leader logs the new addresses that net/override.c has verified.
+ * override.c - the leader appends new addresses to the log once net/override.c has verified them.
  *
  * Context: the owner thread.
  */
@@ -22,8 +22,8 @@ static bool is_verified(const struct raft_group_priv *p, const struct raft_overr
 }
 
 /*
- * Return true if the core is to be stepped with @ev, which logs one address.  Called after
- * each round of probes.  If the core refuses the change, the next round tries again.
+ * If a verified address is pending, fill in @ev with its membership change and return true.  Called
+ * after each round of probes.  If the core refuses the change, the next round retries.
  */
 bool raft_override_next(struct raft_group_priv *p, struct raft_event *ev)
 {

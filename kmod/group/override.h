@@ -21,7 +21,7 @@ struct raft_ioc_override;
 struct raft_override_file {
 	struct mutex mutex;		/* Protects @file and its content. */
 	struct file *file;		/* NULL before the first RAFT_IOC_OVERRIDE. */
-	struct raft_claim claims[2];	/* Of @file, and of a file that is about to replace it. */
+	struct raft_claim claims[2];	/* Claims on @file and on its replacement. */
 	u64 log_id;			/* The log that the overrides belong to. */
 	struct work_struct save;	/* Writes the published overrides to @file. */
 };

@@ -119,7 +119,7 @@ static int override_merge(struct raft_group *g, struct raft_published *pub,
 	return 0;
 }
 
-/* An empty file may be a snapshot file, or another group's override file. */
+/* Claim @file: even if empty, it may be in use for snapshots or another group's overrides. */
 static int overrides_claim(struct raft_override_file *f, struct file *file)
 {
 	if (f->file && raft_file_host(f->file) == raft_file_host(file))
@@ -176,7 +176,7 @@ static int overrides_install(struct raft_group *g, struct file *file, struct ove
 	return raft_admin_wait(g->requests, req, 0, &outcome);
 }
 
-/* Add the checked members of @ioc to the overrides: first in @file, then in the running node. */
+/* Add the validated addresses in @ioc to the overrides: first in @file, then in the node. */
 int raft_override_file_update(struct raft_group *g, struct file *file,
 			      const struct raft_ioc_override *ioc)
 {
@@ -199,7 +199,7 @@ int raft_override_file_update(struct raft_group *g, struct file *file,
 	return err;
 }
 
-/* The group has ended, so it takes no other file after this. */
+/* Release the file.  The group has stopped, so no new file can be installed afterwards. */
 void raft_override_file_close(struct raft_group *g)
 {
 	struct raft_override_file *f = &g->override_file;
