@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * alarm.c - tells the operator of conflicts between nodes, and of waits that have no other sign.
+ * alarm.c - logs conflicts between nodes, and delays that the operator could not otherwise see.
  *
  * Context: the owner thread.
  */

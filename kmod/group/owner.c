@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * owner.c - the thread that owns the cores: receive, step, carry out.
+ * owner.c - the owner thread, which feeds events to the cores and executes their updates.
  *
- * The only caller of raft_step().  Each source, be it the network, a disk or a caller, gives its
- * next event.  The owner steps the core with it and carries the update out (update.c).  So no
- * source calls another one.
+ * This is the only caller of raft_step().  The owner asks each event source (network, disks,
+ * callers) for its next event, steps the core, and executes the resulting update (update.c).  Event
+ * sources therefore never call each other.
  *
- * Late is not dead: a thread that ran late must not take its own delay for a dead leader.  So it
- * acts on a deadline only after everything that has come was handled: see owner_pass().
+ * A thread that was scheduled late must not mistake its own delay for a dead leader.  It therefore
+ * acts on a deadline only after handling the messages that have arrived: see owner_pass().
  *
  * A pass does bounded work, whatever programs do.  Each loop either works on a bounded list that
  * was taken once, or has a budget and leaves the rest to the next pass.
  *
- * Never here: waiting for a disk, memory that has to be reclaimed, a mutex,
- * uevents, printk().
+ * The thread must never wait for a disk, memory reclaim or a mutex, send uevents, or call printk().
  */
 #include <linux/delay.h>
 #include <linux/err.h>
@@ -37,25 +36,26 @@
 #include "trace.h"
 #include "update.h"
 
-#define RX_BUDGET	64	/* datagrams of a socket in one pass */
+#define RX_BUDGET	64	/* datagrams per socket and pass */
 /*
- * A flood must not postpone deadlines for ever.  After so many bytes of a socket that is never
- * empty, everything that was queued when the deadline passed has been handled: no more fit into
- * its buffer.  Not packets: one may hold many datagrams.
+ * A flood must not postpone deadlines forever.  After reading a whole receive buffer's worth from a
+ * socket, the owner has handled every message that was queued when the deadline passed.  The limit
+ * is in bytes because one packet may hold many datagrams.
  */
 #define RX_BYTES	RAFT_RCVBUF
 /*
- * A rest after that, in us: a flood from outside must not take a processor away
- * from all that is not real-time.  Below any heartbeat.
+ * Pause after RX_BYTES of a flood, in microseconds, so that this real-time thread does not starve
+ * normal tasks.  It is shorter than any heartbeat interval.
  */
 #define RX_REST		500
-#define TICK_BUDGET	16	/* RAFT_UP_AGAIN in one pass */
-#define SNAPSHOT_BUDGET	4	/* each reader of a damaged snapshot reports it again */
+#define TICK_BUDGET	16	/* steps for RAFT_UP_AGAIN per pass */
+#define SNAPSHOT_BUDGET	4	/* events per pass; readers can report damage endlessly */
 #define REPORT_BUDGET	(2 * RAFT_REPORTS_MAX)
 
 /*
- * Memory for entries that the next step may append.  If there is none, the core
- * refuses what has no room, and a worker that may wait fetches some.
+ * Give the core memory for the entries that the next step may append.  If allocation fails, use the
+ * spare extent and have a worker replace it.  Without a spare, the core refuses the entries that do
+ * not fit.
  */
 static void give_extents(struct raft_group_priv *p)
 {
@@ -75,7 +75,7 @@ static void give_extents(struct raft_group_priv *p)
 		kfree(raft_extent_reclaim(p->core));
 }
 
-/* The same for the next configuration: without, a change is refused. */
+/* Give the core memory for the next configuration, or else it refuses membership changes. */
 static void give_config(struct raft_group_priv *p)
 {
 	struct raft_payload *payload;
@@ -103,7 +103,10 @@ static u64 entropy(struct raft_group_priv *p)
 	return get_random_u64();
 }
 
-/* Times, randomness and room are filled in here; the update stays until the next step. */
+/*
+ * Add the time, entropy and log room to @ev, step the core, and execute the update.  The returned
+ * update is valid until the next step.
+ */
 static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_event *ev)
 {
 	struct raft_update *up = &p->owner->up;
@@ -114,7 +117,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	ev->now = ktime_get_ns();
 	ev->boot_now = raft_clock_ns();
 	ev->random = entropy(p);
-	/* Without memory to hand entries to the log there is no room for any. */
+	/* If the WAL has no memory to queue entries, report no room, so that none are appended. */
 	ev->log_room = memory ? raft_wal_room(p->g->wal) : 0;
 	ev->log_block = raft_wal_block(p->g->wal);
 	ev->log_reserve = p->log_reserve;
@@ -128,7 +131,7 @@ static struct raft_update *owner_step(struct raft_group_priv *p, struct raft_eve
 	}
 	raft_update_execute(p, up);
 	raft_fault_late_applied(p->owner, up);
-	/* The log begins later than before: it needs less memory. */
+	/* Free the extents of the entries that were just compacted. */
 	if (ev->type == RAFT_EV_COMPACT || ev->type == RAFT_EV_INSTALLED)
 		raft_evict_extents(p);
 	return up;
@@ -142,7 +145,7 @@ static void step_tick(struct raft_group_priv *p, u64 unread_since)
 }
 
 /**
- * raft_owner_elect - have the election deadline fire now
+ * raft_owner_elect - start an election immediately
  * @p: the group
  *
  * For fault hooks.
@@ -159,7 +162,7 @@ int raft_owner_elect(struct raft_group_priv *p)
 	return 0;
 }
 
-/* Nodes that do not know each other yet speak past the core. */
+/* Handle a message.  Join messages involve a non-member, so they go to request/join.c. */
 static void step_message(struct raft_owner *o, const struct raft_net_in *in)
 {
 	struct raft_group_priv *p = container_of(in->link, struct raft_group_priv,
@@ -175,7 +178,7 @@ static void step_message(struct raft_owner *o, const struct raft_net_in *in)
 		raft_join_taken(&p->requests, owner_step(p, &ev));
 }
 
-/* The write-ahead log: what is durable. */
+/* Pass the WAL's completion reports to the core. */
 static void step_reports(struct raft_group_priv *p)
 {
 	struct raft_report report;
@@ -199,13 +202,13 @@ static void step_reports(struct raft_group_priv *p)
 		owner_step(p, &ev);
 		if (published && report.index)
 			raft_publish_acked(p);
-		/* The log may be shorter from now on. */
+		/* The write may have completed a compaction, and so freed space. */
 		if (p->requests.full)
 			raft_propose_room(&p->requests);
 	}
 }
 
-/* A log that the kernel cuts by itself has room again soon: that is worth waiting for. */
+/* Step the core with proposals.  If the log is full, space.c decides whether they wait or fail. */
 static const struct raft_update *step_proposals(struct raft_group_priv *p,
 						struct raft_event *ev)
 {
@@ -221,7 +224,7 @@ static const struct raft_update *step_proposals(struct raft_group_priv *p,
 	return up;
 }
 
-/* Processes: read barriers, proposals, admin requests. */
+/* Handle requests from processes: read barriers, proposals and admin requests. */
 static void step_requests(struct raft_group_priv *p)
 {
 	struct raft_requests *rq = &p->requests;
@@ -240,7 +243,7 @@ static void step_requests(struct raft_group_priv *p)
 	rq->tick = false;
 }
 
-/* A snapshot has been stored, has become current, or was found damaged. */
+/* Notify the core of snapshots that were stored, installed or found damaged. */
 static void step_snapshots(struct raft_group_priv *p)
 {
 	int budget = SNAPSHOT_BUDGET;
@@ -255,7 +258,7 @@ static void step_snapshots(struct raft_group_priv *p)
 	raft_wakeup_resched(&p->wakeup);
 }
 
-/* What was left for a group. */
+/* Handle the events that disks, workers and callers have queued for a group. */
 static void step_group(struct raft_group_priv *p)
 {
 	struct raft_event ev;
@@ -300,12 +303,12 @@ static void step_deadline(struct raft_group_priv *p)
 	}
 	while (p->again && budget--)
 		step_tick(p, p->owner->began);
-	/* A time-out within this pass waits for the next one, and the timer fires only once. */
+	/* A deadline that expired during this pass needs another pass: the timer fires once. */
 	if (p->again || (p->owner->began < p->deadline && p->deadline <= now))
 		raft_wakeup_resched(&p->wakeup);
 }
 
-/* Once a pass, however many steps a group had. */
+/* Do the work that is needed once per pass, however many steps the group had. */
 static void finish_group(struct raft_group_priv *p)
 {
 	u64 due = min3(p->link.notify_due, p->link.long_due, p->g->fit.expires ?: U64_MAX);
@@ -326,8 +329,8 @@ static void finish_group(struct raft_group_priv *p)
 }
 
 /*
- * What this pass looks at, with what the last one did not finish.  The bit of a group
- * is taken before its queues are looked at, and after that of its bucket.
+ * Build the list of groups that this pass serves.  To miss no wakeup, clear the bucket's bit first,
+ * then the group's bit, and only then read the group's queues.
  */
 static void take_ready(struct raft_owner *o)
 {
@@ -348,7 +351,7 @@ static void take_ready(struct raft_owner *o)
 	*tail = NULL;
 }
 
-/* Calls @fn for those that this pass looks at. */
+/* Call @fn for each group that this pass serves. */
 static void each_ready(struct raft_owner *o,
 		       void (*fn)(struct raft_group_priv *p))
 {
@@ -369,7 +372,7 @@ static void postpone_group(struct raft_group_priv *p)
 	p->postponed = true;
 }
 
-/* Groups of earlier passes, whose deadlines have waited for the messages. */
+/* Add the groups whose deadlines were postponed because messages were waiting. */
 static void take_postponed(struct raft_owner *o)
 {
 	struct raft_group_priv *p;
@@ -389,7 +392,7 @@ static void take_postponed(struct raft_owner *o)
 	}
 }
 
-/* Returns whether deadlines count now: all that came before them was handled. */
+/* Returns true if deadlines may be handled now, because no earlier message is still queued. */
 static bool receive_messages(struct raft_owner *o, struct raft_net_in *in)
 {
 	while (raft_net_receive(o->ep, in))
@@ -400,30 +403,30 @@ static bool receive_messages(struct raft_owner *o, struct raft_net_in *in)
 	return !in->more || o->taken >= RX_BYTES;
 }
 
-/* What a phase has to say to other nodes leaves at its end, in few packets. */
+/* Run one pass.  Outgoing messages are flushed after each phase, so that they share packets. */
 static void owner_pass(struct raft_owner *o)
 {
 	struct raft_net_in in = { .budget = RX_BUDGET };
 	bool deadlines;
 
-	/* Functions that others want to have called here: attach, detach, faults. */
+	/* Run the functions queued by raft_thread_call(): attach, detach and fault hooks. */
 	raft_thread_answer(&o->thread);
 	raft_net_flush(o->ep);
 	if (raft_fault_paused(o))
 		return;
 
-	/* Messages, a budget at a time. */
+	/* Receive messages, up to the budget. */
 	o->began = ktime_get_ns();
 	deadlines = receive_messages(o, &in);
 	raft_net_flush(o->ep);
 	raft_fault_late(o);
 
-	/* What disks, workers and callers left for the groups that they marked. */
+	/* Handle the events that disks, workers and callers have queued. */
 	take_ready(o);
 	each_ready(o, step_group);
 	raft_net_flush(o->ep);
 
-	/* Deadlines, unless messages wait that came before them. */
+	/* Handle deadlines, unless earlier messages are still queued. */
 	if (deadlines) {
 		take_postponed(o);
 		each_ready(o, step_deadline);
@@ -433,7 +436,7 @@ static void owner_pass(struct raft_owner *o)
 	/* Publish changes, answer callers, arm the timers. */
 	each_ready(o, finish_group);
 
-	/* The passes in between skip these groups, or many groups would cost their square. */
+	/* Set postponed groups aside.  Revisiting them in every pass would take quadratic time. */
 	each_ready(o, deadlines ? forget_group : postpone_group);
 	if (!deadlines)
 		bitmap_or(o->postponed, o->postponed, o->links.now, RAFT_THREAD_BUCKETS);
@@ -445,7 +448,7 @@ static void owner_pass(struct raft_owner *o)
 		usleep_range_state(RX_REST, 2 * RX_REST, TASK_IDLE);
 }
 
-/* A worker that takes a snapshot waits for us, and is frozen only when it is done. */
+/* Is a snapshot worker running?  It needs the owner thread, and cannot freeze until it is done. */
 static bool is_awaited(const struct raft_owner *o)
 {
 	struct raft_group_priv *p;
@@ -474,15 +477,15 @@ static void resume_group(struct raft_group_priv *p)
 }
 
 /*
- * A machine that hibernates goes on from an image of its memory, and runs on while
- * that is written.  What we said meanwhile we would not know: we would vote twice in a
- * term.  So we say nothing, nor do the workers write anything.
+ * A hibernating machine keeps running while its memory image is written, and later resumes from
+ * that image.  The node would forget any message sent in between, and could vote twice in a term.
+ * So the owner thread freezes, as do the workers that write to disk.
  */
 static void owner_freeze(const struct raft_owner *o)
 {
 	if (!freezing(current) || is_awaited(o))
 		return;
-	/* Before the sleep: after it, a process may run earlier than this thread. */
+	/* End the leases before freezing: on resume, a process may run before this thread. */
 	each_group(o, raft_publish_end_lease);
 	try_to_freeze();
 	each_group(o, resume_group);
@@ -508,7 +511,7 @@ static void owner_free(struct raft_owner *o)
 {
 	struct raft_extent *extent;
 
-	/* Nothing wakes the thread when it is gone, and it has no socket less before. */
+	/* Stop wakeups before the thread exits, but keep the sockets until it has exited. */
 	if (o->ep)
 		raft_endpoint_quiet(o->ep);
 	if (o->thread.task)
@@ -554,15 +557,15 @@ static struct raft_owner *owner_new(struct net *net, u16 port)
 }
 
 /**
- * raft_owner_get - find or make the owner of a port
+ * raft_owner_get - find or create the owner of a port, and take a reference
  * @net: network namespace
- * @owners: those of the namespace
+ * @owners: the namespace's list of owners
  * @port: UDP port in host byte order
- * @families: bit n: a socket of enum raft_family n is needed
+ * @families: bit mask of the address families (enum raft_family) that need a socket
  *
  * Context: may sleep; the caller holds the lock of @owners.
- * Return: the owner, to be given back with raft_owner_put(); -ENOMEM; what
- *	raft_endpoint_open() says.
+ * Return: the owner, to be released with raft_owner_put(), or an ERR_PTR() with -ENOMEM or an error
+ *	from raft_endpoint_open().
  */
 struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
 				  u16 port, u32 families)
@@ -578,7 +581,7 @@ struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
 		return o;
 	err = raft_endpoint_open(o->ep, families);
 	if (err) {
-		/* A socket that groups here do not need may stay. */
+		/* An existing owner keeps any socket that was just opened, which is harmless. */
 		if (!found)
 			owner_free(o);
 		return ERR_PTR(err);
@@ -590,11 +593,10 @@ struct raft_owner *raft_owner_get(struct net *net, struct list_head *owners,
 }
 
 /**
- * raft_owner_put - give an owner back
- * @o: the owner; the last group stops its thread and closes its sockets
+ * raft_owner_put - drop a reference to an owner
+ * @o: the owner; dropping the last reference stops its thread and closes its sockets
  *
- * Context: may sleep; the caller holds the lock of the list it is in, and no group of it is
- * attached any more.
+ * Context: may sleep.  The caller holds raft_owners.lock, and its group is not attached.
  */
 void raft_owner_put(struct raft_owner *o)
 {
@@ -605,8 +607,8 @@ void raft_owner_put(struct raft_owner *o)
 }
 
 /**
- * raft_owner_attach - begin to serve a group
- * @priv: struct raft_group_priv, complete
+ * raft_owner_attach - start serving a group
+ * @priv: a fully initialized struct raft_group_priv
  *
  * Context: the owner thread, by raft_thread_call().
  * Return: 0.
@@ -622,19 +624,19 @@ int raft_owner_attach(void *priv)
 	p->dirty = true;
 	raft_wakeup_resched(&p->wakeup);
 	p->changed = true;
-	/* The first deadline. */
+	/* Get the first deadline from the core. */
 	step_tick(p, 0);
-	/* Who started the group may ask for its status at once. */
+	/* The process that started the group may query its status immediately. */
 	raft_publish_now(p);
 	return 0;
 }
 
 /**
- * raft_owner_detach - serve a group no more
+ * raft_owner_detach - stop serving a group
  * @priv: struct raft_group_priv; its inbox is closed
  *
- * Callers that wait learn that their outcome is unknown.  The timer may fire once more, because the
- * caller of this function stops it.
+ * Waiting requests complete with an unknown outcome.  The timer may fire once more, because it is
+ * stopped only later, by raft_group_leave().
  *
  * Context: the owner thread, by raft_thread_call().
  * Return: 0.
@@ -647,14 +649,14 @@ int raft_owner_detach(void *priv)
 	p->attached = false;
 	raft_link_detach(&p->link);
 	raft_publish_now(p);
-	/* Readers get all entries before they hear of the end: pairs with raft_group_ended(). */
+	/* A reader that sees the flag also sees all entries.  Pairs with raft_group_ended(). */
 	smp_store_release(&p->g->stopping, true);
 	raft_requests_end(&p->requests);
 	raft_publish_wake(p, RAFT_TOPIC_END);
-	/* Open files may keep the group for long, but not its keys. */
+	/* Free the keys now, because open files may keep the group allocated for a long time. */
 	raft_link_rekey(&p->link, &keys);
 	raft_keys_free(keys);
-	/* What it has in use is freed by whoever lets go of the group last. */
+	/* Leave the owner's pools.  Memory still in use is freed with the group. */
 	raft_extent_share(p->core, NULL);
 	if (p->g->wal)
 		raft_wal_share(p->g->wal, NULL);

@@ -2,11 +2,11 @@
 /*
  * owner.h - the thread that owns the cores of an endpoint's groups.
  *
- * One real-time kthread for each endpoint (net/raft_net.h).  It alone calls raft_step(), so
- * the core needs no lock.  It never waits for a disk or for memory.  What others
- * want of it they post (request/raft_request.h) or have it call (raft_thread_call()).
+ * Each endpoint (net/raft_net.h) has one real-time kthread.  Only this thread calls raft_step(), so
+ * the core needs no lock.  It never waits for a disk or for memory.  Other threads post requests to
+ * it (request/raft_request.h), or have it run a function (raft_thread_call()).
  *
- * How it is woken, and learns which groups have something to do: lib/thread.h.
+ * lib/thread.h describes how the thread is woken and finds the groups that have work.
  */
 #ifndef _RAFT_GROUP_OWNER_H
 #define _RAFT_GROUP_OWNER_H
@@ -31,48 +31,47 @@
 #include "snapshot.h"
 #include "timer.h"
 
-#define RAFT_OWNER_EXTENTS	64	/* more that are not in use are given back */
+#define RAFT_OWNER_EXTENTS	64	/* maximum unused extents kept in the pool */
 
 /**
  * struct raft_group_priv - the owner's side of a group
  * @g: the group
- * @core: the protocol; only the owner steps it
- * @table: memory of @core for its extents of log
- * @owners: where @owner is counted
- * @owner: its thread, referenced until the group is stopped
- * @wakeup: how the owner is woken for it
- * @link: its side of the network; @link.now: this pass of the owner looks at the group
+ * @core: the protocol state; only the owner steps it
+ * @table: the core's table of log extents
+ * @owners: the list that contains @owner
+ * @owner: the owner thread, referenced until the group is stopped
+ * @wakeup: wakes the owner for this group
+ * @link: the group's network state; @link.now is set if the current pass serves the group
  * @next_ready: see raft_owner.ready; valid only within a pass
- * @requests: what it is asked for, and who waits
- * @reports: what the write-ahead log said
- * @timer: the deadline of @core
- * @deadline: what @core asked for last, absolute ns
+ * @requests: queued requests and their waiters
+ * @reports: completion reports from the WAL
+ * @timer: wakes the owner at the next deadline
+ * @deadline: when @core needs its next tick, in ktime ns
  * @again: @core asked for a step at once
- * @postponed: a pass has looked at it, but not at its deadlines
- * @dirty: something is to be published
+ * @postponed: a pass has served the group, but postponed its deadlines
+ * @dirty: the state has changed since the last publication
  * @changed: role, term, leader or members changed since the last publication
  * @attached: the owner serves this group
- * @room_told: @requests.room when waiters were last woken for it
+ * @room_told: value of @requests.room when the watchers were last woken
  * @log_reserve: raft_disk_reserve() of the log
  * @space: RAFT_SPACE_* as of the last publication
- * @full: is the log full?
+ * @full: tracks whether the log is full
  * @flows_at: jiffies when the statistics of the transfers were last published
  * @seeded_at: jiffies when @core last got random bits
- * @slow_told_at: ktime ns when the operator was last told of a slow disk, 0: never
- * @lapses_told: the lapses of the gate that the operator has been told of
+ * @slow_told_at: ktime ns of the last warning about a slow disk, or 0
+ * @lapses_told: number of gate lapses already logged or suppressed
  * @lapse_quiet_until: ktime ns before which no further lapse is logged
- * @spare: an extent of log for times without memory, or NULL; xchg() only
- * @spare_config: the same for a configuration: RAFT_CONFIG_BYTES
- * @refill: gets new spares, for @link, too
+ * @spare: an extent for when allocation fails, or NULL; changed only by xchg()
+ * @spare_config: like @spare, but a payload of RAFT_CONFIG_BYTES for a configuration
+ * @refill: replenishes @spare, @spare_config and the spares of @link
  * @policy: snapshots that the kernel takes by itself
- * @evict: what left the memory
- * @fetch: what the core wants to have back
+ * @evict: the eviction state
+ * @fetch: reads evicted entries back for @core
  * @wal_last: counters of the log when it was closed; [g->pub_lock]
- * @st: what the core said of itself when it was published last
- * @printk: what the operator is to know
+ * @st: the most recently read status of @core
+ * @printk: deferred messages for the kernel log
  *
- * Constant after creation or the owner thread's alone, but for what is said
- * otherwise.
+ * Unless noted otherwise, members are constant after creation or private to the owner thread.
  */
 struct raft_group_priv {
 	struct raft_group *g;
@@ -113,25 +112,25 @@ struct raft_group_priv {
 };
 
 /**
- * struct raft_owner - the thread of an endpoint and what only it touches
+ * struct raft_owner - the owner thread of an endpoint, and its private state
  * @node: [raft_owners.lock] in the list of its namespace
- * @refs: [raft_owners.lock] groups that use it
- * @port: of the endpoint, in host byte order
- * @thread: how it is woken
+ * @refs: [raft_owners.lock] number of groups that use this owner
+ * @port: the endpoint's UDP port, in host byte order
+ * @thread: the task and its wakeup state
  * @ep: the endpoint
- * @links: the groups that it serves, and those that this pass looks at
- * @ready: the groups that this pass looks at, linked by their @next_ready
+ * @links: hash table of the attached groups
+ * @ready: the groups that the current pass serves, linked by their @next_ready
  * @postponed: buckets of @links with a group that is postponed
- * @extents: memory that no core has in use
- * @reserve: the same for what is handed to logs
- * @taken: bytes of a socket's buffer since they were last found empty, of that with most
- * @late_ms: fault hook: this pass stands still for so long
- * @late_applied_ms: the same after the next step that applies something
+ * @extents: pool of unused extents, shared by the cores
+ * @reserve: pool of unused queue pages, shared by the WALs
+ * @taken: bytes read from the busiest socket since deadlines were last handled
+ * @late_ms: fault hook: time to sleep after reading the sockets
+ * @late_applied_ms: fault hook: time to sleep after the next step that applies entries
  * @began: ktime ns before this pass read the sockets
- * @up: what the last step asked for
+ * @up: the update returned by the last step
  * @msg: the message that is being handled
- * @change: an address that is being logged
- * @entries: proposals that are being handed over
+ * @change: buffer for the membership change of an address override
+ * @entries: buffer for a batch of proposals
  */
 struct raft_owner {
 	struct list_head node;
@@ -164,7 +163,7 @@ static inline u32 id_of(const struct raft_group_priv *p)
 	return p->g->params.ioc.node_id;
 }
 
-/* For long work in a caller's context: 0, or the reason to give it up. */
+/* Return an errno if a long operation in process context should be aborted, or else 0. */
 static inline int must_stop(const struct raft_group *g)
 {
 	if (READ_ONCE(g->stopping))

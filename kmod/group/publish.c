@@ -2,9 +2,9 @@
 /*
  * publish.c - publishes the state of a group to other threads, and wakes readers and callers.
  *
- * Owns the order of a publication.  First come the entries, then the state, then the number of the
- * event.  Then waiting threads are woken.  Changes are also traced here, and told to the operator.
- * Other threads read the state by view.c.
+ * A publication makes the entries visible first, then the state, then the event counter.  Waiting
+ * threads are woken last.  Changes are also traced and written to the kernel log here.  Other
+ * threads read the state through view.c.
  *
  * Context: the owner thread.  It never waits here, and never steps the core.
  */
@@ -45,7 +45,7 @@ static void fill_flow(struct raft_group_priv *p, struct raft_published *pub, u32
 					pub->peer_log_needed[i] >> 20);
 }
 
-/* The core never hears of a copy that net/clone.c ignores. */
+/* Raise the alarm for a cloned peer.  The core cannot: net/clone.c drops the clone's messages. */
 static void raise_duplicate(struct raft_status *st, struct raft_peer_status *peer)
 {
 	peer->alarm = peer->alarm ?: RAFT_ALARM_DUPLICATE;
@@ -53,7 +53,7 @@ static void raise_duplicate(struct raft_status *st, struct raft_peer_status *pee
 		st->alarm = (struct raft_alarm) { .kind = RAFT_ALARM_DUPLICATE, .node = peer->id };
 }
 
-/* The peers of the status, with what only we know about them. */
+/* Publish the per-peer data that the core's status lacks. */
 static void fill_peers(struct raft_group_priv *p, struct raft_published *pub)
 {
 	struct raft_net_peer *peer;
@@ -89,7 +89,7 @@ static bool gets_snapshot(const struct raft_status *st, u32 id)
 	return false;
 }
 
-/* Which nodes begin to get the snapshot, and which need it no more. */
+/* Trace the start and the end of snapshot transfers to peers. */
 static void trace_sends(const struct raft_group_priv *p,
 			const struct raft_status *old)
 {
@@ -125,8 +125,8 @@ static void trace_changes(const struct raft_group_priv *p,
 }
 
 /*
- * A leader tells one that lost its log from one that has none yet only if it is the first
- * leader of the group, and never stored anything there.
+ * Is peer @id certainly new, rather than a node that lost its log?  Only the group's first leader
+ * can know that, and only if the peer has never acknowledged an entry.
  */
 static bool is_first_log(const struct raft_group_priv *p,
 			 const struct raft_peer_status *old, u32 id)
@@ -152,7 +152,7 @@ static void tell_leader(struct raft_group_priv *p, const struct raft_status *old
 					name_of(p), id_of(p), st->leader, st->term);
 }
 
-/* A log that may be lost is what an operator should hear of. */
+/* Log possible data loss on this node or a peer, and this node's recovery from it. */
 static void tell_lost(struct raft_group_priv *p,
 		      const struct raft_status *old)
 {
@@ -192,8 +192,8 @@ static void tell_lost(struct raft_group_priv *p,
 }
 
 /*
- * A disk that takes a quarter of an election timeout for a write is near to where a
- * leader steps down.  One that does not answer at all is told of while it is silent.
+ * Warn if a write takes a quarter of an election timeout, because a leader with a disk not much
+ * slower would step down.  A write in progress counts too, so that a hung disk is reported.
  */
 static void tell_disk(struct raft_group_priv *p, const struct raft_wal_stat *wal)
 {
@@ -214,8 +214,8 @@ static void tell_disk(struct raft_group_priv *p, const struct raft_wal_stat *wal
 }
 
 /*
- * A member without room takes no entries, and once a majority has none nothing is
- * committed.  Of the own log raft_snapshot_policy_pass() tells.
+ * Warn about peers whose logs have filled up.  They accept no entries, and commits stop once a
+ * majority is full. space.c warns about this node's own log.
  */
 static void tell_peers_full(struct raft_group_priv *p,
 			    const struct raft_status *old)
@@ -262,7 +262,7 @@ static void tell_lapse(struct raft_group_priv *p)
 		    p->g->settings.election_timeout_ms);
 }
 
-/* A stopped group hears of no leader, and its node is none. */
+/* A stopped node is not the leader, and knows of no leader. */
 static void end_leadership(struct raft_status *st)
 {
 	if (st->role == RAFT_LEADER)
@@ -271,7 +271,7 @@ static void end_leadership(struct raft_status *st)
 	st->lease_until = 0;
 }
 
-/* Most of a status is room for peers that the group does not have. */
+/* Copy only the peer slots in use.  Unused slots make up most of a status. */
 static void copy_status(struct raft_status *to, const struct raft_status *from)
 {
 	u32 n = from->n_peers;
@@ -282,7 +282,10 @@ static void copy_status(struct raft_status *to, const struct raft_status *from)
 	memcpy(to, from, offsetof(struct raft_status, peers) + n * sizeof(to->peers[0]));
 }
 
-/* Nothing before the first publication, so that what a boot has found is told, too. */
+/*
+ * Return the last published status.  It is empty at first, so that conditions found at startup are
+ * logged as changes.
+ */
 static const struct raft_status *last_published(const struct raft_group *g)
 {
 	static const struct raft_status nothing;
@@ -291,7 +294,7 @@ static const struct raft_status *last_published(const struct raft_group *g)
 }
 
 /**
- * raft_publish_now - publish what the core says now
+ * raft_publish_now - publish the core's current state
  * @p: the group
  *
  * Context: the owner thread.
@@ -307,7 +310,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	tell_lost(p, last_published(g));
 	raft_alarm_tell(p, last_published(g));
 	tell_peers_full(p, last_published(g));
-	/* The log is gone with a group that stops. */
+	/* A stopping group may no longer have its WAL. */
 	if (p->attached && g->wal) {
 		struct raft_wal_stat wal;
 
@@ -321,7 +324,7 @@ void raft_publish_now(struct raft_group_priv *p)
 	spin_lock(&g->pub_lock);
 	/* Pairs with smp_load_acquire() in raft_group_entry(). */
 	smp_store_release(&g->applied, p->st.applied);
-	/* Entries come before the state: pairs with wait_vain() and raft_group_ended(). */
+	/* Publish entries before the state.  Pairs with wait_vain() and raft_group_ended(). */
 	smp_wmb();
 	copy_status(&g->pub.st, &p->st);
 	if (!p->attached)
@@ -346,8 +349,8 @@ void raft_publish_now(struct raft_group_priv *p)
 	raft_gate_follow(g);
 	if (p->changed) {
 		/*
-		 * The number changes under the lock, together with the state.  Otherwise a caller
-		 * could copy the new number with the old state, and then wait for the next change.
+		 * Increment the counter under the same lock as the state.  Otherwise a caller could
+		 * see the new counter with the old state, and miss the change.
 		 */
 		WRITE_ONCE(g->pub.events, g->pub.events + 1);
 	}
@@ -362,8 +365,8 @@ void raft_publish_now(struct raft_group_priv *p)
 }
 
 /*
- * The only event since the last publication is a completed write of entries.  If a follower has
- * merely acknowledged them, three numbers have changed, and the pass needs no full publication.
+ * Fast path for when the only event since the last publication is a completed write of entries.  If
+ * a follower has merely acknowledged them, update three fields and skip the full publication.
  */
 void raft_publish_acked(struct raft_group_priv *p)
 {
@@ -381,7 +384,7 @@ void raft_publish_acked(struct raft_group_priv *p)
 }
 
 /**
- * raft_publish_end_lease - publish that the lease is given up, before the pass ends
+ * raft_publish_end_lease - publish the end of the lease without waiting for the end of the pass
  * @p: the group
  *
  * Context: the owner thread.
@@ -401,7 +404,7 @@ void raft_publish_end_lease(struct raft_group_priv *p)
  * raft_publish_end_alone - publish at once when a group of one gains a second voter
  * @p: the group, with a new configuration
  *
- * The only voter leads without a lease.  That right must end before others can elect a leader.
+ * A sole voter leads without a lease.  This must end before other nodes can elect a leader.
  *
  * Context: the owner thread.
  */
@@ -429,7 +432,7 @@ void raft_publish_wake(struct raft_group_priv *p, enum raft_topic counter)
 }
 
 /**
- * raft_publish_pass - once a pass, however many steps it had
+ * raft_publish_pass - publish the changes of a pass, and wake the waiters
  * @p: the group
  *
  * Waiters are answered after the publication, so that they can read what they wrote.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * publish.h - publishes the state of a group to other threads, which read it by view.c.
+ * publish.h - publishes the state of a group to other threads, which read it through view.c.
  */
 #ifndef _RAFT_GROUP_PUBLISH_H
 #define _RAFT_GROUP_PUBLISH_H

@@ -13,7 +13,7 @@
  *   group->override_file.mutex   the file with the address overrides (override.h)
  *   group->fence.mutex           arming and disarming (fence.h)
  *   gate_mutex, then the RTNL    installing and removing gates (gate.c)
- *   group->pub_lock (spinlock)   what is published, the pointer to the log
+ *   group->pub_lock (spinlock)   the published state, the pointer to the log
  *   requests->results.lock (spinlock) results of commands
  *   sk->sk_callback_lock         socket callbacks of an endpoint
  * No lock is held while raft_step() runs or anything is sent.
@@ -47,26 +47,26 @@ struct raft_lookup;
 struct raft_snapshots;
 
 /**
- * struct raft_published - what others may know without asking the owner
+ * struct raft_published - the state that other threads can read without involving the owner
  * @st: status of the core
  * @conf: the configuration in force
  * @overrides: new addresses that are not in @conf yet
  * @peer_heard: ktime ns of the last message from st.peers[i], 0 if never
- * @peer_incarnation: boot of st.peers[i], 0 if not known
- * @peer_foreign: group that st.peers[i] speaks of instead of this one, 0 if none
+ * @peer_incarnation: incarnation of st.peers[i], 0 if unknown
+ * @peer_foreign: the mismatched group id that st.peers[i] sends, 0 if none
  * @peer_diagnosis: why st.peers[i] cannot take part
  * @paths: which followers reach each other
- * @peer_flow: the transfers to each of them
- * @peer_log_needed: the LogSize that a snapshot transfer to each of them needs, or 0
- * @peer_key: id of the key that st.peers[i] spoke with last, 0 if none
+ * @peer_flow: statistics of the transfers to st.peers[i]
+ * @peer_log_needed: the LogSize that a snapshot transfer to st.peers[i] needs, or 0
+ * @peer_key: id of the key that st.peers[i] last used, 0 if none
  * @peer_cipher: RAFT_CIPHER_* for st.peers[i]
- * @keys: those of the group
- * @stray: a group that sends to this port without running on it
- * @full: its log is full, and a snapshot has to make room
- * @applied_serial: raft_applied_serial(): for RAFT_WAIT_SERIAL
- * @timer_late_max: ns
+ * @keys: the ids of the group's keys
+ * @stray: an unknown group whose datagrams arrive at this port
+ * @full: this node's log is full, and needs a snapshot to free space
+ * @applied_serial: the result of raft_applied_serial(), for RAFT_WAIT_SERIAL
+ * @timer_late_max: longest delay in handling a deadline, in ns
  * @timers_late: deadlines that were handled too late
- * @msgs_in: messages taken
+ * @msgs_in: messages accepted
  * @msgs_out: messages sent
  * @msgs_bad: datagrams refused
  * @send_errors: messages that the network layer refused
@@ -104,15 +104,15 @@ struct raft_group_priv;		/* lifecycle.c, owner.c: the owner's side */
 
 /**
  * struct raft_owners - the threads that own the groups of a network namespace
- * @lock: protects @list, and how many groups use each
+ * @lock: protects @list and the owners' reference counts
  * @list: struct raft_owner.node
  */
 struct raft_owners {
-	struct mutex lock;	/* see above */
+	struct mutex lock;	/* protects @list and raft_owner.refs */
 	struct list_head list;
 };
 
-/* Only a running group can be found. */
+/* Lookups find a group only while it is running. */
 enum raft_group_state {
 	RAFT_GROUP_STARTING,
 	RAFT_GROUP_RUNNING,
@@ -123,39 +123,38 @@ enum raft_group_state {
  * struct raft_group - a group at this node
  * @ref: references: the namespace's list, open files, sysfs
  * @node: [raft_netns.lock] in the list of its namespace
- * @state: [raft_netns.lock] who may find it
- * @end: of dev/netns.c: closes the files after the end of the namespace
- * @net: namespace; not referenced: its exit stops the group
- * @params: constant after creation (without files and keys)
- * @settings: [pub_lock; owner.c writes] @params.ioc with what RAFT_IOC_SET
- *	changed since: the settings in force
- * @listen: [pub_lock; owner.c writes] this node's address, which RAFT_IOC_OVERRIDE may change
+ * @state: [raft_netns.lock] starting, running or stopping
+ * @end: work item of dev/netns.c that closes the files after the namespace has exited
+ * @net: the network namespace; no reference is held, because its exit stops the group
+ * @params: the start parameters, without files and keys; constant after creation
+ * @settings: [pub_lock; the owner writes] the current settings: @params.ioc as modified by
+ *	RAFT_IOC_SET
+ * @listen: [pub_lock; the owner writes] this node's address, which RAFT_IOC_OVERRIDE may change
  * @rejoined: see RAFT_STATUS_REJOINED; READ_ONCE()
- * @incarnation: of this boot, or a later one as which it goes on; [owner.c writes] read
- *	with READ_ONCE() elsewhere
+ * @incarnation: this node's incarnation.  The owner may raise it, so other threads use READ_ONCE()
  * @applied: last applied index, read with smp_load_acquire(): every entry up to
  *	it is immutable and may be read with raft_group_entry()
  * @stopping: set after the last publication; waiters leave with -ECANCELED
  * @watchers: readers, pollers and other waiters; woken after each publication that concerns them
- * @pub_lock: protects @pub, @settings and, against its removal, @wal
- * @pub: [pub_lock] what is published; publish.c writes
- * @fence: follows @pub; has locks of its own
+ * @pub_lock: protects @pub, @settings and the @wal pointer
+ * @pub: [pub_lock] the published state, written by publish.c
+ * @fence: tracks the lease in @pub; has its own locks
  * @machine: [pub_lock] whether a state machine depends on the log
- * @gate: [pub_lock and the mutex of gate.c] follows @pub; NULL if there is none
+ * @gate: [pub_lock and gate_mutex] tracks the lease in @pub; NULL if no gate is installed
  * @gate_stats: [pub_lock] lapses and dropped packets
  * @fit: the fitness reports of open files
- * @override_file: follows @pub; has a lock of its own
- * @notify: queued after each change of @pub.events; whoever is to hear of it sets it up
+ * @override_file: stores @pub.overrides; has its own lock
+ * @notify: queued after each change of @pub.events; initialized by the group's creator
  * @sysfs: private to dev/sysfs.c
  * @debugfs: private to dev/debugfs.c
- * @floor: first index that may be read; [snapshots.lock: raft_snapshots_floor()
- *	raises it] read with READ_ONCE() under RCU
- * @window: first index that may be looked up in memory: those before it are about
- *	to leave, or have; [owner writes, with release] read under RCU
- * @snapshots: NULL without files for them; has locks of its own
+ * @floor: first readable index.  Raised by raft_snapshots_floor() under snapshots.lock, and read
+ *	with READ_ONCE() under RCU
+ * @window: first index that may be looked up in memory; earlier entries are evicted or about to be.
+ *	The owner stores it with release; read under RCU
+ * @snapshots: the snapshot files, or NULL if the group has none; has its own locks
  * @wal: [pub_lock; owner.c while attached] the write-ahead log, NULL once stopped
- * @requests: where the group is asked for something
- * @priv: the owner's side
+ * @requests: the queues for requests to the owner
+ * @priv: the owner thread's private state
  */
 struct raft_group {
 	struct kref ref;
@@ -191,13 +190,8 @@ struct raft_group {
 };
 
 /*
- * What the user interface relies on (kernel-doc in lifecycle.c, view.c):
- * raft_group_entry(): *@e is a copy, its payload a reference that the caller
- *	puts; -ENOENT if the index is not applied or no longer there, -ENODATA if it
- *	is on the disk only: raft_lookup() has that, too.
- * raft_payload_alloc(): NULL if out of memory.
- * pub.events, pub.st.failed and pub.st.leader are also read without @pub_lock,
- *	racily, by @watchers: publish first, then wake.
+ * Watchers also read pub.events, pub.st.failed and pub.st.leader without @pub_lock, so these fields
+ * must be published before the watchers are woken.
  */
 
 /* lifecycle.c: may sleep, and are called in this order */
@@ -225,24 +219,24 @@ int raft_snapshot_take(struct raft_group *g, struct file *from, bool stateless, 
 		       u64 keep, u64 *bytes);
 
 /**
- * raft_group_applied - how far the log may be read
+ * raft_group_applied - return the last applied index
  * @g: the group
  *
  * Context: any.
- * Return: the last applied index; raft_group_entry() has all up to it.
+ * Return: the index up to which raft_group_entry() may read.
  */
 static inline u64 raft_group_applied(const struct raft_group *g)
 {
-	/* Pairs with smp_store_release() in publish.c: first the entries. */
+	/* Pairs with smp_store_release() in publish.c, so that the entries are visible. */
 	return smp_load_acquire(&g->applied);
 }
 
 /**
- * raft_group_memory - memory that entries take
+ * raft_group_memory - compute the memory used by a group's entries
  * @st: status of the core
  *
  * Context: any.
- * Return: bytes, by the measure of the setting "memory".
+ * Return: the bytes that count against the "memory" setting.
  */
 static inline u64 raft_group_memory(const struct raft_status *st)
 {
@@ -254,7 +248,7 @@ struct raft_wal *raft_group_hold_wal(struct raft_group *g);
 void raft_group_wal_stat(struct raft_group *g, struct raft_wal_stat *st);
 struct raft_wal *raft_group_take_wal(struct raft_group *g);
 
-/* lookup.c: applied entries for processes, from the memory or the disk */
+/* lookup.c: reads applied entries for processes, from memory or from disk */
 int raft_lookup(struct raft_group *g, struct raft_lookup **lp, u64 index,
 		struct raft_entry *e);
 bool raft_lookup_is_cached(const struct raft_group *g, const struct raft_lookup *l, u64 index);

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * reports.c - what the write-ahead log says to the owner thread.
+ * reports.c - passes completion reports from the write-ahead log to the owner thread.
  *
- * A report comes from a worker or an interrupt that must not fail and has no memory to spare.  So
- * there is a small ring, in which a report replaces an older one when it is full.  Wakes nobody.
+ * Queueing a report must work in any context, without failing or allocating memory.  Reports
+ * therefore go into a small ring.  When the ring is full, a new report replaces an older report
+ * that it supersedes.  The caller is responsible for waking the owner.
  */
 #include "reports.h"
 
-/**
- * raft_reports_init - make a ring of reports ready
- * @r: the ring
- *
- * Context: any.
- */
 void raft_reports_init(struct raft_reports *r)
 {
 	spin_lock_init(&r->lock);
@@ -21,17 +16,17 @@ void raft_reports_init(struct raft_reports *r)
 	r->quiet_seq = 0;
 }
 
-/* The newest report but @ago. */
+/* Return the report @ago positions before the newest. */
 static struct raft_report *report_at(struct raft_reports *r, u32 ago)
 {
 	return &r->ring[(r->head - 1 - ago) % RAFT_REPORTS_MAX];
 }
 
 /*
- * The ring is full.  Reports are cumulative, so the newest stands for the one
- * before it, unless only that one has an entry: the two stay apart.  An entry with
- * the number of a later batch would count as durable even if that batch had cut it
- * from the log.  An error is the last word.
+ * Add @report to a full ring.  Reports are cumulative, so it can overwrite the newest report.  If
+ * only the overwritten report names an entry, move that report back a slot.  The two must not be
+ * merged: with a later batch's number, the entry would count as durable even if that batch had
+ * truncated it.  An error report is never overwritten.
  */
 static void report_replace(struct raft_reports *r, const struct raft_report *report)
 {
@@ -45,12 +40,12 @@ static void report_replace(struct raft_reports *r, const struct raft_report *rep
 }
 
 /**
- * raft_reports_put - leave a report for the owner
+ * raft_reports_put - queue a report for the owner
  * @r: the ring
- * @report: copied
+ * @report: the report, which is copied
  *
- * Context: any; disables interrupts for a moment.  Never fails: when the ring
- * is full, @report takes the place of an older one that it stands for.
+ * Context: any; briefly disables interrupts.  Never fails: if the ring is full, @report replaces a
+ * report that it supersedes.
  * Return: true if the caller must wake the owner.
  */
 bool raft_reports_put(struct raft_reports *r, const struct raft_report *report)
@@ -69,8 +64,8 @@ bool raft_reports_put(struct raft_reports *r, const struct raft_report *report)
 }
 
 /*
- * The owner wants no wakeup for successful batches up to @seq.  Returns true if it must take a
- * report before it sleeps, because that report may have arrived under a higher limit.
+ * Suppress wakeups for successful batches up to @seq.  Returns true if the owner must check the
+ * ring before it sleeps, because the previous, higher limit may have suppressed a wakeup.
  */
 bool raft_reports_quiet(struct raft_reports *r, u64 seq)
 {
@@ -89,10 +84,10 @@ bool raft_reports_quiet(struct raft_reports *r, u64 seq)
 /**
  * raft_reports_take - take the oldest report
  * @r: the ring
- * @report: filled in
+ * @report: receives the report
  *
  * Context: any; disables interrupts for a moment.
- * Return: false if there is none.
+ * Return: false if the ring is empty.
  */
 bool raft_reports_take(struct raft_reports *r, struct raft_report *report)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * reports.h - what the write-ahead log says to the owner thread.
+ * reports.h - passes completion reports from the write-ahead log to the owner thread.
  */
 #ifndef _RAFT_GROUP_REPORTS_H
 #define _RAFT_GROUP_REPORTS_H
@@ -8,14 +8,14 @@
 #include <linux/spinlock.h>
 #include <linux/types.h>
 
-#define RAFT_REPORTS_MAX	32	/* reports that wait, a power of two */
+#define RAFT_REPORTS_MAX	32	/* size of the ring, a power of two */
 
 /**
- * struct raft_report - what the write-ahead log said
+ * struct raft_report - a completion report from the write-ahead log
  * @seq: batches up to this one are durable
- * @index: last entry in them, 0 if none
- * @term: of that entry
- * @error: 0, or negative: the log failed
+ * @index: index of the last entry in those batches, 0 if none
+ * @term: term of the entry at @index
+ * @error: 0, or a negative errno if the log has failed
  */
 struct raft_report {
 	u64 seq;
@@ -27,8 +27,8 @@ struct raft_report {
 /**
  * struct raft_reports - reports for one group
  * @lock: protects the rest; taken in interrupts
- * @head: [lock] reports ever put
- * @tail: [lock] reports ever taken
+ * @head: [lock] free-running count of reports added
+ * @tail: [lock] free-running count of reports removed
  * @quiet_seq: [lock] reports up to this batch need no wakeup; only the owner writes it
  * @ring: [lock] the reports from @tail to @head
  */

@@ -2,9 +2,9 @@
 /*
  * timer.c - the deadline of a group: an hrtimer that wakes the owner thread.
  *
- * Each heartbeat moves a follower's deadline, and to set an hrtimer each time is expensive.
- * So the hrtimer is set again only for an earlier deadline.  If it fires too early, it
- * continues to the deadline by itself and wakes nobody.
+ * Each heartbeat moves a follower's deadline, and reprogramming an hrtimer every time is expensive.
+ * So the hrtimer is reprogrammed only for an earlier deadline.  If it fires too early, it rearms
+ * itself for the current deadline without waking the owner.
  *
  * The callback runs in hard interrupt context, so that a busy softirq does not delay it.  It
  * takes no lock but the timer's own, sends nothing and allocates nothing (pitfall 55).
@@ -16,7 +16,7 @@
 #include "lib/thread.h"
 #include "timer.h"
 
-/* Before the deadline the hrtimer continues to it, unless the owner has just set it. */
+/* If the deadline is still ahead, move the expiry there, unless the owner has just rearmed. */
 static bool fired_early(struct raft_timer *t, u64 now)
 {
 	if (now >= t->deadline)
@@ -58,7 +58,7 @@ void raft_timer_init(struct raft_timer *t, struct raft_wakeup *wakeup)
 		      HRTIMER_MODE_ABS_HARD);
 }
 
-/* In the owner thread.  @deadline is ns on CLOCK_MONOTONIC, U64_MAX for never. */
+/* Set the deadline, in CLOCK_MONOTONIC ns or U64_MAX for never.  Owner thread only. */
 void raft_timer_arm(struct raft_timer *t, u64 deadline)
 {
 	unsigned long flags;
@@ -77,8 +77,8 @@ void raft_timer_arm(struct raft_timer *t, u64 deadline)
 }
 
 /*
- * The owner thread has served the group.  It measures the delay itself, because the callback is on
- * time even when the thread is starved.  Returns whether a deadline had expired.
+ * Record how late the owner thread has served the group.  The callback cannot measure this, because
+ * it runs on time even when the thread is starved.  Returns true if a deadline had expired.
  */
 bool raft_timer_handled(struct raft_timer *t, u32 election_timeout_ms)
 {

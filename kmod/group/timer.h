@@ -16,7 +16,7 @@ struct raft_wakeup;
 
 /**
  * struct raft_timer - the deadline of a group
- * @wakeup: the group
+ * @wakeup: wakes the owner thread for the group
  * @hrtimer: on CLOCK_MONOTONIC, never set later than @deadline
  * @lock: protects @deadline and the time that @hrtimer is set to
  * @deadline: [lock] absolute ns, U64_MAX for never; only the owner writes it

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * update.c - carries out the update of a core's step: messages, writes, answers.
+ * update.c - executes the update that a step returns: sends messages, writes, answers callers.
  *
- * All of it runs in the owner thread, right after the step.  Never steps the core, and never
- * waits: what takes time is handed to the log, to the network or to a worker.
+ * This code runs in the owner thread, right after the step.  It never steps the core and never
+ * blocks: slow work is handed to the log, the network or a worker.
  */
 #include <linux/ktime.h>
 
@@ -56,7 +56,7 @@ static void take_config(struct raft_group_priv *p)
 	raft_link_configure(&p->link, raft_contacts(p->core));
 	raft_publish_end_alone(p);
 	p->changed = true;
-	/* Who was no member may propose now. */
+	/* This node may have just become a member, which allows it to propose. */
 	raft_propose_room(&p->requests);
 }
 
@@ -67,11 +67,11 @@ static void take_incarnation(struct raft_group_priv *p,
 		    "%s: node %u: the other nodes ignore this boot, so it goes on as boot %llu\n",
 		    name_of(p), id_of(p), up->incarnation);
 	p->link.incarnation = up->incarnation;
-	/* Pairs with READ_ONCE() where it is shown. */
+	/* Pairs with READ_ONCE() in the threads that report the incarnation. */
 	WRITE_ONCE(p->g->incarnation, up->incarnation);
-	/* The boot, then the numbers of its proposals: pairs with wait_vain(). */
+	/* Publish the incarnation before its proposal serials.  Pairs with wait_vain(). */
 	smp_wmb();
-	/* Before one of them is told its number: those of the last boot were higher. */
+	/* Serials restart, so reset the applied serial before any caller gets a new serial. */
 	spin_lock(&p->g->pub_lock);
 	WRITE_ONCE(p->g->pub.applied_serial, 0);
 	spin_unlock(&p->g->pub_lock);
@@ -79,7 +79,7 @@ static void take_incarnation(struct raft_group_priv *p,
 	raft_propose_forgotten(&p->requests);
 }
 
-/* Chunks of a snapshot: a worker reads their bytes, then they are sent. */
+/* Pass snapshot chunks to a worker, which reads their data before they are sent. */
 static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 {
 	u32 i;
@@ -90,7 +90,7 @@ static void post_chunks(struct raft_group_priv *p, const struct raft_update *up)
 			raft_net_lost(&p->link, RAFT_DROP_NOMEM, 1);
 }
 
-/* Another node may lead as soon as this has left, however late the owner is from then on. */
+/* Can a message in @up let another node lead at once, even if the owner stalls after sending? */
 static bool hands_over(const struct raft_update *up)
 {
 	const struct raft_msg *m;
@@ -102,7 +102,7 @@ static bool hands_over(const struct raft_update *up)
 	return false;
 }
 
-/* What goes to disks, to other nodes and to workers. */
+/* Dispatch the update's messages, log writes and snapshot work. */
 static void send_out(struct raft_group_priv *p, const struct raft_update *up)
 {
 	if (hands_over(up))
@@ -118,7 +118,7 @@ static void send_out(struct raft_group_priv *p, const struct raft_update *up)
 		raft_snapshot_update(p, up);
 }
 
-/* What callers wait for. */
+/* Resolve the proposals, read barriers and admin requests that the step has decided. */
 static void answer_callers(struct raft_group_priv *p, const struct raft_update *up)
 {
 	struct raft_requests *rq = &p->requests;
@@ -133,11 +133,11 @@ static void answer_callers(struct raft_group_priv *p, const struct raft_update *
 }
 
 /**
- * raft_update_execute - carry out what a step asks for
+ * raft_update_execute - execute the update that a step has returned
  * @p: the group
  * @up: the update
  *
- * In the order that core/raft_core.h gives.
+ * The actions run in the order that core/raft_core.h requires.
  */
 void raft_update_execute(struct raft_group_priv *p, const struct raft_update *up)
 {
