@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * backend.c - backends of the write-ahead log: direct I/O, and page cache and fsync.
+ * backend.c - the I/O backends of the write-ahead log: direct, and buffered with fsync.
  *
- * Owns the talk with the file system.  Must never be called by the owner
- * thread: all of it waits for the disk.
+ * The backends wait for the disk, so the owner thread must never call them.
  *
- * direct: IOCB_DSYNC makes the data and the metadata needed to find it durable
- * before the completion, with a cache flush or FUA as the device wants.
- * buffered: where a file has no direct I/O (tmpfs on 6.1), its device cannot write
- * blocks as small as those of the log, or there is none: file systems of other
- * machines ignore IOCB_DSYNC (9p, CIFS, FUSE), but heed an fsync.
+ * The direct backend uses IOCB_DSYNC, which makes the data and the metadata needed to find it
+ * durable before completion, by a cache flush or FUA.
+ *
+ * The buffered backend is used if the file has no direct I/O (tmpfs on 6.1), if the device's blocks
+ * are larger than the log's, or if there is no block device.  Remote file systems (9p, CIFS, FUSE)
+ * ignore IOCB_DSYNC, but honor fsync.
  *
  * Memory is passed as bvec: 6.1 cannot do direct I/O from a kvec.
  */
@@ -24,17 +24,17 @@
 
 #include "internal.h"
 
-#define NOMEM_TRIES	500	/* of a write or read for which there is no memory */
+#define NOMEM_TRIES	500	/* attempts at a read or write that fails with -ENOMEM */
 #define NOMEM_DELAY_MS	20
-#define SETTLE_TRIES	50	/* to drop pages that are in use */
+#define SETTLE_TRIES	50	/* attempts to invalidate busy pages */
 #define SETTLE_DELAY_MS	20
 
 /**
- * raft_file_host() - the inode that has the pages of a file
- * @file: any
+ * raft_file_host() - find the inode that owns a file's page cache
+ * @file: any open file
  *
- * A block device has one, whatever its nodes; a file of overlayfs has that of the file
- * system below.
+ * All device nodes of a block device share this inode.  For overlayfs, it is the inode in the
+ * underlying file system.
  *
  * Context: Any.
  * Return: the inode.
@@ -47,7 +47,7 @@ struct inode *raft_file_host(const struct file *file)
 }
 
 /**
- * raft_file_synced() - did a sync that has just succeeded reach the disk?
+ * raft_file_synced() - check that a successful sync really reached the disk
  * @file: regular file or block device
  *
  * An emergency remount (SysRq-u) leaves open files writable.  ext4 then overwrites them, but
@@ -64,7 +64,7 @@ int raft_file_synced(const struct file *file)
 }
 
 /**
- * raft_file_device() - where the bytes of a file are in the end
+ * raft_file_device() - find the block device that stores a file
  * @file: regular file or block device
  *
  * Context: Any.
@@ -79,14 +79,13 @@ struct block_device *raft_file_device(const struct file *file)
 
 /**
  * raft_file_settle() - make the page cache of a file agree with the disk
- * @file: of a log, or of a slot of snapshots, before it is read
+ * @file: a log or snapshot file that is about to be read
  *
- * A crash of the group (not of the machine) may leave dirty pages.  They become durable first, and
- * then all pages are dropped.  Otherwise a page whose writeback failed would be read as if it were
- * on the disk.
+ * A crash of the group (not of the machine) may leave dirty pages.  Sync them, and then invalidate
+ * all pages.  Otherwise a page whose writeback failed would be read as if it were on the disk.
  *
  * Context: Process context; sleeps for the disk.
- * Return: 0; -EBUSY another process uses pages; or an error of the file system.
+ * Return: 0; -EBUSY if another process is using the pages; or a file system error.
  */
 int raft_file_settle(struct file *file)
 {
@@ -94,7 +93,7 @@ int raft_file_settle(struct file *file)
 	int err = vfs_fsync(file, 0);
 	int tries = 0;
 
-	/* In memory there is nothing else (tmpfs). */
+	/* On tmpfs, the page cache is the only copy of the data. */
 	if (err || !mapping_can_writeback(pages))
 		return err;
 	do
@@ -105,8 +104,8 @@ int raft_file_settle(struct file *file)
 }
 
 /*
- * The file system had no memory: it has promised nothing, and a write or a read is tried
- * again, for ten seconds.  A sync is not, in any case.
+ * Decide whether to retry a read or write, and sleep first if so. -ENOMEM is retried for ten
+ * seconds, which is safe because the file system has promised nothing.  A sync is never retried.
  */
 bool raft_wal_again(ssize_t ret, int *tries)
 {
@@ -117,8 +116,8 @@ bool raft_wal_again(ssize_t ret, int *tries)
 }
 
 /*
- * Waits for the disk: the caller is a real-time thread of ours.  The completion of an
- * asynchronous write would come by a worker of the file system, which is none.
+ * Write synchronously, because the caller is a real-time thread.  An asynchronous write would
+ * complete in a file system worker, which has only normal priority.
  */
 static int direct_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 			u32 len)
@@ -147,8 +146,8 @@ static int direct_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 }
 
 /*
- * Through the page cache, also for files opened with O_DIRECT: recovery reads
- * so, after the cache was dropped and before the first write.
+ * Read through the page cache, even if the file was opened with O_DIRECT.  Recovery does this after
+ * invalidating the cache and before the first write.
  */
 static int file_read(struct raft_wal *wal, u64 pos, void *buf, u32 len)
 {
@@ -171,7 +170,7 @@ static int file_read(struct raft_wal *wal, u64 pos, void *buf, u32 len)
 	return 0;
 }
 
-/* Reads the disk, around the page cache. */
+/* Read from the disk, bypassing the page cache. */
 static int direct_fetch(struct raft_wal *wal, u64 pos, struct raft_wal_area *to,
 			u32 at, u32 len)
 {
@@ -199,8 +198,8 @@ static int buffered_fetch(struct raft_wal *wal, u64 pos,
 }
 
 /*
- * Synchronous, and durable only by the fsync that follows.  It promises less: if another process
- * has the file open, that one may get an error of the writeback instead of us.
+ * Write to the page cache, then fsync.  This is a weaker guarantee than direct I/O: another process
+ * that has the file open may consume a writeback error before this thread sees it.
  */
 static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 			  u32 len)
@@ -219,8 +218,8 @@ static int buffered_write(struct raft_wal *wal, u64 pos, struct bio_vec *bvec,
 	iocb.ki_flags |= IOCB_WRITE;
 	file_start_write(file);
 	/*
-	 * If memory runs out for a later page, the earlier ones are written already.  An error
-	 * after bytes were taken is that of a sync, on a file system that syncs each write.
+	 * Continue after a short write, which happens if memory runs out midway.  Never retry an
+	 * error that consumed bytes: it is a failed sync, on a file system that syncs each write.
 	 */
 	do {
 		left = iov_iter_count(&iter);

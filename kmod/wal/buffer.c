@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * buffer.c - memory that a log is written from and read to.
+ * buffer.c - the I/O buffers ("areas") of a log.
  *
- * Owns the areas.  A log has a small one of its own.  It borrows a large one for a record or
- * a write set that does not fit there, for a walk through records, and for recovery.  It gives
- * the large one back when it has been quiet.  Large areas are allocated as they are wanted.
- * Without memory logs wait for those that the module keeps (mempool), so no write fails.
+ * Each log has its own small area.  It borrows a large area for a record or write set that does not
+ * fit, for walking records, and for recovery, and returns it when idle.  Large areas are allocated
+ * on demand from a mempool, so a lack of memory delays a write but never fails it.
  */
 #include <linux/mempool.h>
 #include <linux/mm.h>
@@ -14,15 +13,15 @@
 
 #include "internal.h"
 
-#define AREAS_KEPT	2	/* one, and one if a disk hangs */
+#define AREAS_KEPT	2	/* the second is for when a hung disk holds the first */
 
 static mempool_t *areas;
 
 /**
- * raft_wal_area_init() - get memory that can be read to and written from
- * @a: area, zeroed; raft_wal_area_free() cleans up also after an error
- * @bytes: at least so many; it has whole pages
- * @gfp: how to allocate
+ * raft_wal_area_init() - allocate an I/O buffer
+ * @a: a zeroed area; call raft_wal_area_free() even after an error
+ * @bytes: minimum size, rounded up to whole pages
+ * @gfp: allocation flags
  *
  * Context: May sleep.
  * Return: 0, or -ENOMEM.
@@ -32,7 +31,7 @@ int raft_wal_area_init(struct raft_wal_area *a, u32 bytes, gfp_t gfp)
 	unsigned int n = DIV_ROUND_UP(bytes, PAGE_SIZE);
 	unsigned int i;
 
-	/* Mempools add that flag. Linux 7.3 warns about it here. */
+	/* Mempools add __GFP_NOMEMALLOC, about which __vmalloc() warns in Linux 7.3. */
 	a->buf = __vmalloc(n * PAGE_SIZE, gfp & ~__GFP_NOMEMALLOC);
 	a->bvec = kcalloc(n, sizeof(*a->bvec), gfp);
 	if (!a->buf || !a->bvec)
@@ -45,12 +44,7 @@ int raft_wal_area_init(struct raft_wal_area *a, u32 bytes, gfp_t gfp)
 	return 0;
 }
 
-/**
- * raft_wal_area_free() - give memory back
- * @a: area
- *
- * Context: Process context.
- */
+/* Free the buffer of @a, but not @a itself.  Process context. */
 void raft_wal_area_free(struct raft_wal_area *a)
 {
 	kfree(a->bvec);
@@ -77,10 +71,11 @@ static void *large_alloc(gfp_t gfp, void *unused)
 }
 
 /**
- * raft_wal_enlarge() - have a large area
- * @wal: log of which the caller is the worker, with nothing in the buffer
+ * raft_wal_enlarge() - switch to a large area
+ * @wal: the log, whose current area must be empty
  *
- * Context: Worker or opener; waits for memory, but not for what other logs may write.
+ * Context: The worker, or the process that opens the log.  Waits for memory, but starts no I/O to
+ * reclaim it.
  */
 void raft_wal_enlarge(struct raft_wal *wal)
 {
@@ -90,10 +85,10 @@ void raft_wal_enlarge(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_shrink() - be content with the small area
- * @wal: log of which the caller is the worker, with nothing in the buffer
+ * raft_wal_shrink() - switch to the small area, and release the large area
+ * @wal: the log, whose current area must be empty
  *
- * Context: Process context.
+ * Context: The worker, or a process while the log has no worker.
  */
 void raft_wal_shrink(struct raft_wal *wal)
 {
@@ -104,23 +99,14 @@ void raft_wal_shrink(struct raft_wal *wal)
 	wal->large = NULL;
 }
 
-/**
- * raft_wal_areas_init() - get the areas that are kept
- *
- * Context: Process context.
- * Return: 0, or -ENOMEM.
- */
+/* Create the pool of large areas.  Returns 0 or -ENOMEM.  Process context. */
 int raft_wal_areas_init(void)
 {
 	areas = mempool_create(AREAS_KEPT, large_alloc, large_free, NULL);
 	return areas ? 0 : -ENOMEM;
 }
 
-/**
- * raft_wal_areas_exit() - free them
- *
- * Context: Process context; all logs are closed.
- */
+/* Destroy the pool of large areas, after all logs are closed.  Process context. */
 void raft_wal_areas_exit(void)
 {
 	mempool_destroy(areas);

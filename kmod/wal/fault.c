@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * fault.c - what tests break in a write-ahead log (RAFT_FAULTS only).
+ * fault.c - fault injection for the write-ahead log (RAFT_FAULTS only).
  *
- * Owns the words of the scenario language about disks and crashes.  Must never
- * be part of a normal build.
+ * Implements the scenario language's disk faults and crashes.  This file must never be part of a
+ * normal build.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -37,7 +37,7 @@ static int fault_found(void *ctx, u64 index, const struct raft_entry *e,
 	return 0;
 }
 
-/* Flips the last byte of record @index, or of its header without a command. */
+/* Flips the last byte of the command in record @index, or of the header if it has no command. */
 static int fault_corrupt(struct raft_wal *wal, u64 index)
 {
 	struct raft_wal_reader *rd = raft_wal_reader_new();
@@ -69,19 +69,22 @@ static int fault_forget(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_fault() - break or mend a log
+ * raft_wal_fault() - inject a fault, or clear all faults
  * @wal: log
- * @what: "stall": from now on nothing completes for @arg ns, 0: until "ok";
- *	"error", "full": the next write fails; "sync": it arrives, and its flush
- *	fails; "unread": nothing can be read back; "corrupt": decay of the record
- *	with index @arg, 0: of the hard state, until the next one is written;
- *	"nosync": direct writes are not made durable; "unordered": records do not
- *	wait for the truncation before them; "ok": no more of it
- * @arg: see @what
+ * @what: name of the fault
+ * @arg: argument for "stall" and "corrupt"
+ *
+ * "stall"          no write completes for @arg ns, or until "ok" if @arg is 0
+ * "error", "full"  the next write fails
+ * "sync"           the next write reaches the disk, but its flush fails
+ * "unread"         reading entries back fails
+ * "corrupt"        damage the record at index @arg, or the current hard state if @arg is 0
+ * "nosync"         direct writes are not made durable
+ * "unordered"      records are written before the truncation that precedes them
+ * "ok"             clear all faults
  *
  * Context: Process context; "corrupt" waits for the disk.
- * Return: 0, or -EINVAL (unknown word), -ENOENT (no such record), -ENOMEM, or
- * an I/O error.
+ * Return: 0, -EINVAL (unknown fault), -ENOENT (no such record), -ENOMEM, or an I/O error.
  */
 int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg)
 {
@@ -124,7 +127,7 @@ int raft_wal_fault(struct raft_wal *wal, const char *what, u64 arg)
 	return 0;
 }
 
-/* What would have been written next, without the second half of its last write. */
+/* Simulate a torn write: write the next write set, but only half of its last write. */
 static void write_half(struct raft_wal *wal)
 {
 	struct raft_wal_write_set *ws = &wal->wset;
@@ -151,8 +154,8 @@ static void write_half(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_crash() - end a log as a crash of the machine would
- * @wal: log to which nothing will be submitted any more; freed
+ * raft_wal_crash() - close a log as if the machine had crashed
+ * @wal: the log, which must get no more batches and is freed
  * @torn: write the first half of the next write
  *
  * The write in flight completes.  Later ones are lost, and nothing is reported.
@@ -161,7 +164,7 @@ static void write_half(struct raft_wal *wal)
  */
 void raft_wal_crash(struct raft_wal *wal, bool torn)
 {
-	/* The worker gathers no more, and completes the write that it has begun. */
+	/* The worker completes its current write, but starts no new write set. */
 	WRITE_ONCE(wal->crashed, true);
 	kthread_cancel_delayed_work_sync(&wal->work);
 	kthread_cancel_delayed_work_sync(&wal->note);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * queue.qp - batches from the owner to the worker, and reports back.
+ * queue.c - passes batches from the owner to the worker, and reports their completion.
  *
- * Owns the queue and the room that is promised.  Batches that arrive while a write set is
- * written wait here, and make the next write set (writer.qp): that is the group commit.  The
- * owner must never wait for the disk here.
+ * This file also accounts for the disk space that queued entries will need.  Batches that arrive
+ * during a write wait in the queue and form the next write set (writer.c), which provides group
+ * commit.  The owner must never wait for the disk here.
  */
 #include <linux/bitops.h>
 #include <linux/slab.h>
@@ -15,12 +15,12 @@
 /* --- reports ------------------------------------------------------------ */
 
 /**
- * raft_wal_report() - tell the owner what became of its batches
+ * raft_wal_report() - report completed batches or a failure to the owner
  * @wal: log
  * @seq: batches up to this one are durable
- * @index: last entry in them, 0 if they had none
- * @term: its term
- * @error: 0; or negative: the log failed, and this is the last report
+ * @index: index of the last entry in those batches, 0 if none
+ * @term: term of the entry at @index
+ * @error: 0, or a negative errno if the log has failed and this is the last report
  *
  * Context: Any.
  */
@@ -33,9 +33,9 @@ void raft_wal_report(struct raft_wal *wal, u64 seq, u64 index, u64 term,
 }
 
 /**
- * raft_wal_fail() - end the log: nothing that follows is written or reported
+ * raft_wal_fail() - mark the log as failed, so that no later batch is written or reported
  * @wal: log
- * @err: why; only the first one counts
+ * @err: a negative errno; only the first failure is recorded
  *
  * Context: Any.
  */
@@ -57,7 +57,7 @@ static void qpage_keep(struct raft_wal_reserve *r, struct raft_wal_qpage *qp)
 	r->n++;
 }
 
-/* There is one. */
+/* Take a page from @r, which must not be empty. */
 static struct raft_wal_qpage *qpage_take(struct raft_wal_reserve *r)
 {
 	struct raft_wal_qpage *qp;
@@ -84,9 +84,9 @@ static void queue_harvest(struct raft_wal_queue *q)
 }
 
 /*
- * Owner: get memory for @items more items.  Returns false if there is none.  The queue pages that
- * the worker has returned are enough, unless the disk is very slow.  The core's own log limits how
- * many there can be.  Never waits.
+ * Reserve memory for @items more items, in the owner thread and without blocking.  Returns false if
+ * out of memory.  The pages that the worker returns suffice unless the disk is very slow.  The size
+ * of the core's log bounds the number of pages.
  */
 static bool queue_reserve(struct raft_wal_queue *q, u64 items)
 {
@@ -102,7 +102,7 @@ static bool queue_reserve(struct raft_wal_queue *q, u64 items)
 	return true;
 }
 
-/* Owner: an empty queue page, reserved before. */
+/* Take an empty page that queue_reserve() has set aside.  Owner thread only. */
 static struct raft_wal_qpage *qpage_get(struct raft_wal_queue *q)
 {
 	struct raft_wal_qpage *qp = qpage_take(q->spare);
@@ -111,7 +111,7 @@ static struct raft_wal_qpage *qpage_get(struct raft_wal_queue *q)
 	return qp;
 }
 
-/* Owner: a new item, not yet seen by the worker; there is memory for it. */
+/* Append an item, not yet visible to the worker.  The owner must have reserved its memory. */
 static inline struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
 					      enum raft_wal_kind kind, u64 index)
 {
@@ -132,7 +132,7 @@ static inline struct raft_wal_item *queue_add(struct raft_wal_queue *q, u64 seq,
 }
 
 /**
- * raft_wal_queue_peek() - the oldest item
+ * raft_wal_queue_peek() - return the oldest item without removing it
  * @q: queue
  *
  * Context: Worker.
@@ -160,12 +160,12 @@ u64 raft_wal_cost(const struct raft_wal *wal, u32 len)
 }
 
 /**
- * raft_wal_queue_pop() - done with the oldest item
+ * raft_wal_queue_pop() - remove the oldest item
  * @wal: log
- * @it: from raft_wal_queue_peek()
+ * @it: the item that raft_wal_queue_peek() returned
  *
  * Context: Worker.
- * Return: the bytes that the item still counts for in @wal->pending.
+ * Return: the bytes that the caller must subtract from @wal->pending.
  */
 u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
 {
@@ -187,7 +187,7 @@ u64 raft_wal_queue_pop(struct raft_wal *wal, struct raft_wal_item *it)
  * @wal: zeroed log
  *
  * Context: May sleep.
- * Return: 0, or -ENOMEM; raft_wal_queue_destroy() cleans up after both.
+ * Return: 0, or -ENOMEM.  Call raft_wal_queue_destroy() in either case.
  */
 int raft_wal_queue_init(struct raft_wal *wal)
 {
@@ -204,11 +204,11 @@ int raft_wal_queue_init(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_reserve_init() - get memory for a thread that hands batches to logs
- * @spare: zeroed
+ * raft_wal_reserve_init() - allocate an owner thread's pool of queue pages
+ * @spare: a zeroed pool
  *
  * Context: May sleep.
- * Return: 0, or -ENOMEM; raft_wal_reserve_free() cleans up after both.
+ * Return: 0, or -ENOMEM.  Call raft_wal_reserve_free() in either case.
  */
 int raft_wal_reserve_init(struct raft_wal_reserve *spare)
 {
@@ -224,8 +224,8 @@ int raft_wal_reserve_init(struct raft_wal_reserve *spare)
 }
 
 /**
- * raft_wal_reserve_free() - free what is there
- * @spare: no log uses it any more
+ * raft_wal_reserve_free() - free the queue pages in a pool
+ * @spare: a pool that no log uses any more
  *
  * Context: May sleep.
  */
@@ -236,11 +236,11 @@ void raft_wal_reserve_free(struct raft_wal_reserve *spare)
 }
 
 /**
- * raft_wal_share() - use the memory that the owner has for all its logs
+ * raft_wal_share() - select the pool from which a log takes its queue pages
  * @wal: log
- * @with: the memory; NULL: only the log's own
+ * @with: the owner's shared pool, or NULL for the log's private pool
  *
- * Context: Owner thread; with @with before its first batch.
+ * Context: Owner thread.  A shared pool must be set before the first batch.
  */
 void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with)
 {
@@ -248,7 +248,7 @@ void raft_wal_share(struct raft_wal *wal, struct raft_wal_reserve *with)
 }
 
 /**
- * raft_wal_queue_destroy() - drop what is queued and free its memory
+ * raft_wal_queue_destroy() - discard the queued items and free the queue's memory
  * @wal: log whose worker is stopped
  *
  * Context: May sleep; nobody else uses the queue.
@@ -273,23 +273,18 @@ void raft_wal_queue_destroy(struct raft_wal *wal)
 	}
 }
 
-/**
- * raft_wal_kick() - have the worker look for work
- * @wal: log
- *
- * Context: Any.
- */
+/* Wake the log's worker.  Any context. */
 void raft_wal_kick(struct raft_wal *wal)
 {
 	kthread_queue_delayed_work(wal->worker, &wal->work, 0);
 }
 
 /**
- * raft_wal_prepare() - get memory for all that the next step may submit
+ * raft_wal_prepare() - reserve queue memory for the largest batch that a step can submit
  * @wal: log
  *
  * Context: Owner thread; does not wait.
- * Return: false if there is too little: the step must not append entries.
+ * Return: false if out of memory, in which case the step must not append entries.
  */
 bool raft_wal_prepare(struct raft_wal *wal)
 {
@@ -305,7 +300,7 @@ static u64 batch_items(const struct raft_persist *batch)
 	return n;
 }
 
-/* The worker may need the base before the items that wait in front of it. */
+/* Queue a new base.  Also store it in @wal, so that a worker out of space can apply it early. */
 static struct raft_wal_item *base_add(struct raft_wal *wal,
 				      const struct raft_persist *batch)
 {
@@ -323,12 +318,11 @@ static struct raft_wal_item *base_add(struct raft_wal *wal,
 /**
  * raft_wal_submit() - hand a batch to the log
  * @wal: log
- * @core: owner of the entries
- * @batch: what to write; @batch->seq is one more than that of the last batch
+ * @core: the core that holds the batch's entries
+ * @batch: the batch; its sequence number must be one more than the previous batch's
  *
- * The outcome is reported by ops->done().  After an error was reported, batches
- * are dropped without another report.  If there is no memory for the batch even
- * though raft_wal_prepare() kept some, that is such an error.
+ * ops->done() reports the outcome.  After an error has been reported, batches are dropped silently.
+ * If memory runs out despite raft_wal_prepare(), the log fails with -ENOMEM.
  *
  * Context: Owner thread, before its next raft_step().  Waits for nothing.
  */
@@ -382,28 +376,31 @@ static u64 room_in(const struct raft_wal *wal, u64 free, u64 used)
 }
 
 /**
- * raft_wal_room() - how much may be appended
+ * raft_wal_room() - return the space available for new entries
  * @wal: log
  *
  * Context: Any.
- * Return: bytes by the measure of raft_wal_cost(), not counting what was submitted nor a reserve
- * for the no-ops of new leaders; 0 if it failed.
+ * Return: free bytes, as raft_wal_cost() counts them, less the queued entries and a reserve for the
+ *	no-ops of new leaders; 0 if the log has failed.
  */
 u64 raft_wal_room(const struct raft_wal *wal)
 {
-	/* In this order, or an entry that moves is counted in neither: raft_wal_gather(). */
+	/*
+	 * Read @pending before @free, or an entry being gathered could be missing from both.  Pairs
+	 * with the release in raft_wal_gather().
+	 */
 	u64 used = atomic64_read_acquire(&wal->pending);
 
 	return room_in(wal, READ_ONCE(wal->free), used);
 }
 
-/* The same if nothing were queued. */
+/* Like raft_wal_room(), but ignoring the queued entries. */
 u64 raft_wal_room_written(const struct raft_wal *wal)
 {
 	return room_in(wal, READ_ONCE(wal->free), 0);
 }
 
-/* The same if all entries were dropped. */
+/* Return the room that the log would have if all entries were compacted. */
 u64 raft_wal_room_if_cut(const struct raft_wal *wal)
 {
 	return room_in(wal, READ_ONCE(wal->free_if_cut), 0);
@@ -415,11 +412,11 @@ u32 raft_wal_block(const struct raft_wal *wal)
 }
 
 /**
- * raft_wal_is_idle() - is the queue empty, but for items that wait for room?
+ * raft_wal_is_idle() - check whether the queue is empty or blocked by a full log
  * @wal: log
  *
- * Context: Any; true stays true only if nothing is submitted.
- * Return: true if so.  The worker may still write the last write set.
+ * Context: Any.  A true result holds only until the next submission.
+ * Return: true if so.  The worker may still be writing the last write set.
  */
 bool raft_wal_is_idle(const struct raft_wal *wal)
 {

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * writer.c - makes a write set of what is queued, writes it, and reports it.
+ * writer.c - gathers queued items into a write set, writes it, and reports completion.
  *
- * Owns the write set that is written, the order of writes, and the space of the ring that may be
- * written over.  Must never write to space that the hard state on the disk needs.  Must never
- * report a batch before it and all earlier ones are durable.
+ * The writer must never overwrite space that the hard state on disk still refers to.  It must never
+ * report a batch until that batch and all earlier batches are durable.
  *
- * A write set is at most one hard state and one buffer of records.  The hard state is durable
- * before the records are written, for two reasons.  It may call old records stale, and the
- * new records have the same indexes.  And space before a new base is free only when the base
- * is durable: records are placed by the base of the last durable hard state, @durable.
+ * A write set is at most one hard state and one buffer of records.  The hard state is made durable
+ * first, for two reasons.  It may mark old records as stale, whose indexes the new records reuse.
+ * And the space before a new base is free only once that base is durable, so records are placed
+ * according to the base in @durable.
  *
- * When the ring is full the oldest item waits, and all items after it, until a base frees
- * space.  A base that waits among them is put first.  Entries that wait may then extend
- * another entry than the base: they were overruled, and are not written.
+ * When the ring is full, the queue blocks until a new base frees space.  A base that is queued
+ * behind blocked entries is applied early.  Blocked entries that conflict with this base are
+ * "overruled", and are not written.
  *
- * A hard state notes up to where records were durable.  Without the note recovery would take
- * damage there for a write that a crash tore.  If nothing else needs a hard state, one is
- * written for the note alone, a second after records became durable.
+ * Each hard state records the durable index.  Without it, recovery would mistake damage to durable
+ * records for a torn write.  If no hard state is needed for another reason, an extra one (a "note")
+ * is written a second after records become durable.
  *
- * Context: the worker, unless said otherwise; it sleeps as long as the disk likes.
+ * Context: the worker, unless noted otherwise.  May block on the disk indefinitely.
  */
 #include <linux/err.h>
 #include <linux/ktime.h>
@@ -32,7 +31,7 @@
 #include "internal.h"
 
 /**
- * raft_wal_count_room() - there is more or less room now
+ * raft_wal_count_room() - recompute the used and the free space
  * @wal: log
  *
  * Context: the worker, or the process that opens the log.
@@ -55,7 +54,7 @@ static void wset_durable(struct raft_wal *wal, bool records)
 		wal->state.durable_crc = wal->tail.crc;
 		raft_wal_mark(wal, &wal->tail);
 	}
-	/* The last records may commit just after a note, which then needs a successor. */
+	/* Schedule another hard state, also if only the commit index may still advance. */
 	if ((records || wal->large || wal->state.commit < wal->state.durable) &&
 	    !READ_ONCE(wal->closing))
 		kthread_queue_delayed_work(wal->worker, &wal->note,
@@ -68,7 +67,7 @@ static void wset_durable(struct raft_wal *wal, bool records)
 	spin_unlock(&wal->lock);
 }
 
-/* --- what is queued becomes a write set ---------------------------------- */
+/* --- gathering a write set ---------------------------------------------- */
 
 /* Have the next hard state say that records from @index on are stale. */
 static void wset_stale(struct raft_wal *wal, u64 index)
@@ -89,7 +88,7 @@ static int wset_truncate(struct raft_wal *wal, u64 index)
 
 	if (!index)
 		return -EINVAL;
-	/* A snapshot may have gone past it, see wset_base(). */
+	/* The base may already have moved past @index: see wset_base(). */
 	index = max(index, wal->state.base.index + 1);
 	if (index > wal->tail.index)
 		return 0;
@@ -99,7 +98,7 @@ static int wset_truncate(struct raft_wal *wal, u64 index)
 	return err;
 }
 
-/* The log begins again, after an entry that it does not have. */
+/* Restart the log, empty, after a base entry that it does not contain. */
 static void wset_reset(struct raft_wal *wal, u64 index, u64 term)
 {
 	struct raft_disk_point *tail = &wal->tail;
@@ -114,7 +113,7 @@ static void wset_reset(struct raft_wal *wal, u64 index, u64 term)
 	wset_stale(wal, index + 1);
 }
 
-/* Drop up to @index, or everything if the log lacks that entry, or has another term there. */
+/* Compact up to @index.  Drop all entries if the log has no entry with @index and @term. */
 static int wset_base(struct raft_wal *wal, u64 index, u64 term)
 {
 	struct raft_disk_point at;
@@ -179,8 +178,8 @@ static int wset_append(struct raft_wal *wal, const struct raft_wal_item *it)
 }
 
 /*
- * 0; -EAGAIN: the entry waits for the next write set; -ENOSPC: it waits for a base; any other
- * error ends the log.
+ * Add an entry to the write set.  Returns 0, -EAGAIN if the entry must wait for the next write set,
+ * or -ENOSPC if it must wait for a compaction.  Any other error fails the log.
  */
 static int wset_entry(struct raft_wal *wal, const struct raft_wal_item *it)
 {
@@ -188,14 +187,14 @@ static int wset_entry(struct raft_wal *wal, const struct raft_wal_item *it)
 	const struct raft_disk_point *base = &wal->durable.base;
 	struct raft_wal_write_set *ws = &wal->wset;
 
-	/* A snapshot took the entry in while it waited for room. */
+	/* The entry was compacted while it was waiting for room. */
 	if (it->index <= wal->state.base.index) {
 		if (it->index == wal->state.base.index)
 			wal->overruled = it->e.term != wal->state.base.term;
 		wset_note(wal, it);
 		return 0;
 	}
-	/* A truncation follows.  The entry is not noted, for it never was durable. */
+	/* Skip an entry that conflicts with the base.  It must not be reported as durable. */
 	if (wal->overruled)
 		return 0;
 	if (it->index != wal->tail.index + 1 || it->e.len > RAFT_MAX_COMMAND)
@@ -216,7 +215,10 @@ static int wset_entry(struct raft_wal *wal, const struct raft_wal_item *it)
 	return wset_append(wal, it);
 }
 
-/* A base in its turn: entries after it extend it, also if wset_unblock() put it first. */
+/*
+ * Handle a base in queue order.  Entries queued after it are valid again, even if wset_unblock()
+ * has already applied this base.
+ */
 static int wset_base_item(struct raft_wal *wal, const struct raft_wal_item *it)
 {
 	int err = wset_base(wal, it->index, it->term);
@@ -226,7 +228,7 @@ static int wset_base_item(struct raft_wal *wal, const struct raft_wal_item *it)
 	return err;
 }
 
-/* Returns as wset_entry(). */
+/* Add an item to the write set.  Returns the same codes as wset_entry(). */
 static int wset_take(struct raft_wal *wal, const struct raft_wal_item *it)
 {
 	struct raft_wal_write_set *ws = &wal->wset;
@@ -255,10 +257,10 @@ static int wset_take(struct raft_wal *wal, const struct raft_wal_item *it)
 	return -EINVAL;
 }
 
-/* The ring is full: look for a base among the items that wait. */
+/* The ring is full.  Free space by applying the newest queued base ahead of its turn. */
 static int wset_unblock(struct raft_wal *wal)
 {
-	/* Read this before the base: one that is submitted later wakes the worker again. */
+	/* Read the count before the base.  A base submitted later wakes the worker again. */
 	u64 seen = smp_load_acquire(&wal->queue.submitted);
 	u64 index, term;
 	int err;
@@ -277,15 +279,15 @@ static int wset_unblock(struct raft_wal *wal)
 }
 
 /*
- * Have the next note say that the durable records up to @commit are committed.  After a power
- * failure, the node can then tell if a leader contradicts them.  Any thread may call this.
+ * Have the next periodic hard state record @commit as the commit index.  After a power failure, the
+ * node can then detect a leader that contradicts committed entries.  Any thread may call this.
  */
 void raft_wal_hint_commit(struct raft_wal *wal, u64 commit)
 {
 	WRITE_ONCE(wal->commit_hint, commit);
 }
 
-/* Were records durable or committed for a while, and no hard state says so? */
+/* Is it time to write a hard state only to record a newer durable or commit index? */
 static bool is_note_due(struct raft_wal *wal)
 {
 	if (!xchg(&wal->note_due, false) || READ_ONCE(wal->closing))
@@ -313,7 +315,7 @@ void raft_wal_set_stateful(struct raft_wal *wal, bool stateful)
 }
 
 /**
- * raft_wal_gather() - make a write set of the queued items
+ * raft_wal_gather() - build a write set from the queued items
  * @wal: log
  *
  * Return: false if there is nothing to write.
@@ -350,7 +352,7 @@ bool raft_wal_gather(struct raft_wal *wal)
 		taken += raft_wal_queue_pop(wal, it);
 	}
 	raft_wal_count_room(wal);
-	/* Release: whoever sees it sees the room that was taken. */
+	/* Publish @free before lowering @pending.  Pairs with the acquire in raft_wal_room(). */
 	atomic64_sub_return_release(taken, &wal->pending);
 	/* A batch that changed nothing is reported, too, and in order. */
 	if (ws->seq && !ws->fill)
@@ -444,7 +446,9 @@ static void wal_work(struct kthread_work *work)
 
 	if (!raft_wal_fault_halted(wal) && raft_wal_gather(wal)) {
 		write_out(wal);
-		/* Items are left that did not fit.  A later submit kicks the worker itself. */
+		/*
+		 * Run again for items that did not fit.  Later submissions wake the worker anyway.
+		 */
 		if (READ_ONCE(wal->queue.taken) != READ_ONCE(wal->queue.submitted))
 			raft_wal_kick(wal);
 	}
@@ -462,7 +466,7 @@ static void wal_note(struct kthread_work *work)
 }
 
 /**
- * raft_wal_work_init() - make the worker
+ * raft_wal_work_init() - start the log's worker thread
  * @wal: log
  *
  * Context: May sleep.
@@ -474,7 +478,7 @@ int raft_wal_work_init(struct raft_wal *wal)
 
 	kthread_init_delayed_work(&wal->work, wal_work);
 	kthread_init_delayed_work(&wal->note, wal_note);
-	/* Freezable: the image of a machine that hibernates must have all writes. */
+	/* Freezable, so that no write happens after a hibernation image has been taken. */
 	worker = kthread_run_worker(KTW_FREEZABLE, "raft_wal/%llx/%u",
 				    wal->super.group_id, wal->super.node_id);
 	if (IS_ERR(worker))
