@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * claim.c - the files that groups write to: no file has two writers.
+ * claim.c - ensures that no file has two writers in this module.
  *
- * Owns one list for logs and snapshot files.  An empty file could pass for either, so its content
- * does not protect it.
+ * Logs and snapshot files share one list of claims.  Checking the content would not be enough,
+ * because an empty file could pass for either kind.
  *
  * Context: process, may sleep.
  */
@@ -13,13 +13,13 @@
 
 #include "internal.h"
 
-static DEFINE_MUTEX(claims_lock);	/* protects claims and its links */
+static DEFINE_MUTEX(claims_lock);	/* protects the list of claims */
 static LIST_HEAD(claims);
 
 /**
  * raft_claim_take() - become the only writer of a file in this module
- * @claim: zeroed
- * @file: the caller keeps a reference until raft_claim_drop()
+ * @claim: a zeroed claim
+ * @file: the file, to which the caller keeps a reference until raft_claim_drop()
  *
  * Return: 0; -EBUSY: the file is a log or a snapshot file already, a swap file, or immutable.
  */
@@ -43,10 +43,7 @@ int raft_claim_take(struct raft_claim *claim, const struct file *file)
 	return err;
 }
 
-/**
- * raft_claim_drop() - let others have a file again
- * @claim: taken or not; its holder writes no more
- */
+/* Release @claim, if it was taken.  The holder must have stopped writing to the file. */
 void raft_claim_drop(struct raft_claim *claim)
 {
 	if (!claim->host)
@@ -57,7 +54,7 @@ void raft_claim_drop(struct raft_claim *claim)
 	claim->host = NULL;
 }
 
-/* The module is unloaded, so each file must have been given back. */
+/* At module unload, every claim must have been released. */
 void raft_claims_exit(void)
 {
 	WARN_ON_ONCE(!list_empty(&claims));

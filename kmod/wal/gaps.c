@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gaps.c - the entries of the log that are no commands.
+ * gaps.c - tracks the log entries that are not commands.
  *
- * Retention counts commands, and must not read the whole log for that.  A gap is a run of no-ops,
+ * Retention must count commands without reading the whole log.  A gap is a run of no-ops,
  * configurations and session openings.  Most logs have few gaps.  If the table cannot grow, the
- * last gap takes in some commands, so retention keeps more.
+ * last gap is extended over some commands, which only makes retention keep more.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -39,7 +39,7 @@ int raft_wal_gaps_init(struct raft_wal_gaps *g)
 	return g->at ? 0 : -ENOMEM;
 }
 
-/* The last entry, @index, is no command.  The worker or recovery calls this, and it may sleep. */
+/* Record that the newest entry, @index, is not a command.  Worker or recovery; may sleep. */
 void raft_wal_gaps_add(struct raft_wal *wal, u64 index)
 {
 	struct raft_wal_gaps *g = &wal->gaps;
@@ -78,13 +78,13 @@ void raft_wal_gaps_trim(struct raft_wal_gaps *g, u64 base, u64 last)
 }
 
 /**
- * raft_wal_before_commands() - the last entry that may be dropped if so many commands are to stay
+ * raft_wal_before_commands() - find the last entry to drop in order to keep @commands commands
  * @wal: log
  * @index: a durable entry; later commands do not count
- * @commands: how many are to stay
+ * @commands: number of commands to keep
  *
  * Context: Any.
- * Return: an index, which is not after the base if the log has too few commands.
+ * Return: the entry's index, which is at or below the base if the log has too few commands.
  */
 u64 raft_wal_before_commands(struct raft_wal *wal, u64 index, u64 commands)
 {

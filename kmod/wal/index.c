@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * index.c - where records end: marks, and the walk from one to a record.
+ * index.c - a sparse index for finding records in the log file.
  *
- * Owns the marks: places of the log that are kept in memory, at least @every bytes apart.  So
- * the size of the file limits their number.  The end of any other record is found on the
- * disk, by a walk from the last mark before it.  Only durable records have marks.
+ * A mark holds the position at which a durable record ends.  Marks are kept in memory, at least
+ * @every bytes apart, so the file size bounds their number.  Any other record is found by walking
+ * the records on disk, starting at the preceding mark.
  *
- * There is also a mark wherever a later epoch begins, and it has that epoch.  Records that were
- * overruled may still lie there, whole and chained.  A walk from an earlier place would take
- * them if it cannot read their successors.  So no walk passes such a mark.
+ * The start of each new epoch also gets a mark, which carries that epoch.  Truncated records may
+ * still lie there, intact and correctly chained.  A walk from an earlier position would accept them
+ * if their replacements were unreadable, so no walk crosses such a mark.
  */
 #include <linux/math64.h>
 #include <linux/mm.h>
@@ -16,18 +16,18 @@
 
 #include "internal.h"
 
-#define MARKS_MAX	4096			/* places */
-#define MARK_BYTES	(128 * 1024)		/* between two, at least */
+#define MARKS_MAX	4096			/* per log, excluding epoch marks */
+#define MARK_BYTES	(128 * 1024)		/* minimum distance between marks */
 
 /* --- marks -------------------------------------------------------------- */
 
 /**
- * raft_wal_marks_init() - get memory for the marks of a log
+ * raft_wal_marks_init() - allocate the marks of a log
  * @m: marks, zeroed
- * @size: bytes of the file
+ * @size: size of the log file in bytes
  *
  * Context: May sleep.
- * Return: 0, or -ENOMEM; raft_wal_marks_free() cleans up after both.
+ * Return: 0, or -ENOMEM.  Call raft_wal_marks_free() in either case.
  */
 int raft_wal_marks_init(struct raft_wal_marks *m, u64 size)
 {
@@ -38,12 +38,7 @@ int raft_wal_marks_init(struct raft_wal_marks *m, u64 size)
 	return m->at ? 0 : -ENOMEM;
 }
 
-/**
- * raft_wal_marks_free() - give memory back
- * @m: marks
- *
- * Context: Process context.
- */
+/* Context: Process context. */
 void raft_wal_marks_free(struct raft_wal_marks *m)
 {
 	kvfree(m->at);
@@ -56,7 +51,7 @@ static struct raft_disk_point *mark_at(struct raft_wal_marks *m, u32 i)
 	return &m->at[i < m->size ? i : i - m->size];
 }
 
-/* Bytes of the log from one place to a later one. */
+/* Return the distance in bytes from @a to the later position @b. */
 static u64 apart(const struct raft_wal_marks *m, const struct raft_disk_point *a,
 		 const struct raft_disk_point *b)
 {
@@ -81,7 +76,7 @@ static void marks_grow(struct raft_wal *wal)
 	kvfree(old);
 }
 
-/* It replaces the last one if that is at the same record. */
+/* Append a mark, or replace the last mark if it has the same index. */
 static void mark_add(struct raft_wal *wal, const struct raft_disk_point *at)
 {
 	struct raft_wal_marks *m = &wal->marks;
@@ -96,9 +91,9 @@ static void mark_add(struct raft_wal *wal, const struct raft_disk_point *at)
 }
 
 /**
- * raft_wal_mark() - remember where a record ends, unless a mark is near
+ * raft_wal_mark() - add a mark, unless the previous mark is too close
  * @wal: log
- * @at: where; the record is durable and the last one
+ * @at: end of the last record, which must be durable
  *
  * Context: Worker, or recovery.
  */
@@ -111,10 +106,10 @@ void raft_wal_mark(struct raft_wal *wal, const struct raft_disk_point *at)
 }
 
 /**
- * raft_wal_mark_epoch() - remember where a later epoch begins, if one does
+ * raft_wal_mark_epoch() - add a mark if the next record starts a new epoch
  * @wal: log
  * @before: where the last record ends
- * @epoch: of the next record
+ * @epoch: epoch of the next record
  *
  * Context: Worker, or recovery.  May sleep.
  */
@@ -129,7 +124,7 @@ void raft_wal_mark_epoch(struct raft_wal *wal, const struct raft_disk_point *bef
 	mark_add(wal, &at);
 }
 
-/* A mark at the base says more than the base if a later epoch begins there. */
+/* Does @base make @mark obsolete?  A mark at the base is still needed if it starts a new epoch. */
 static bool is_dropped(const struct raft_disk_point *mark, const struct raft_disk_point *base)
 {
 	return mark->index < base->index ||
@@ -140,7 +135,7 @@ static bool is_dropped(const struct raft_disk_point *mark, const struct raft_dis
  * raft_wal_marks_trim() - forget marks and gaps outside the log
  * @wal: log
  *
- * Readers walk from the durable base, so they need its marks until the next base is written.
+ * Readers start from the durable base, so marks are kept until a later base is durable.
  *
  * Context: Worker, which has moved the tail or written a base.
  */
@@ -159,7 +154,7 @@ void raft_wal_marks_trim(struct raft_wal *wal)
 	spin_unlock(&wal->lock);
 }
 
-/* How many marks are neither after @index nor of a later epoch?  Both only grow along the log. */
+/* Count the marks that exceed neither @index nor @epoch.  The marks are sorted by both. */
 static u32 marks_up_to(struct raft_wal_marks *m, u64 index, u64 epoch)
 {
 	u32 low = 0, high = m->n, mid;
@@ -175,13 +170,13 @@ static u32 marks_up_to(struct raft_wal_marks *m, u64 index, u64 epoch)
 }
 
 /**
- * raft_wal_mark_before() - the last place that is known before a record's end
+ * raft_wal_mark_before() - find the starting position for a walk to a record's end
  * @wal: log, whose lock is held
  * @base: where the log begins
- * @index: of the record, not below that of @base
+ * @index: index of the record, at least @base->index
  *
  * Context: Any, under wal->lock.
- * Return: the place.
+ * Return: the last mark at or before @index, or @base if there is none.
  */
 struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 					    const struct raft_disk_point *base,
@@ -196,9 +191,9 @@ struct raft_disk_point raft_wal_mark_before(struct raft_wal *wal,
 }
 
 /**
- * raft_wal_epoch_end() - how far may a walk go?
+ * raft_wal_epoch_end() - find the last index that a walk may read
  * @wal: log, whose lock is held
- * @epoch: of the place where the walk begins
+ * @epoch: epoch at the start of the walk
  *
  * Context: Any, under wal->lock.
  * Return: the index after which a later epoch begins; U64_MAX if none does.
@@ -212,15 +207,15 @@ u64 raft_wal_epoch_end(struct raft_wal *wal, u64 epoch)
 }
 
 /**
- * raft_wal_before() - the last entry that may be dropped if so many bytes are to stay
+ * raft_wal_before() - find the last entry to drop in order to keep @bytes of the log
  * @wal: log
  * @last: entries after this index do not count
- * @bytes: of the file, that are to stay after it
+ * @bytes: bytes of the log file to keep
  *
- * Looks at the marks only, not at the disk, so somewhat more than @bytes may stay.
+ * This uses only the marks and does no I/O, so it may keep somewhat more than @bytes.
  *
  * Context: Any.
- * Return: the index of a durable entry; 0: nothing is so far back.
+ * Return: the index of a durable entry, or 0 if the log is too short.
  */
 u64 raft_wal_before(struct raft_wal *wal, u64 last, u64 bytes)
 {
@@ -251,10 +246,10 @@ static int walk_read(void *ctx, u64 pos, void *buf, u32 len)
 }
 
 /**
- * raft_wal_walk_init() - prepare to go from record to record
+ * raft_wal_walk_init() - prepare a walk through the records on disk
  * @w: walk
  * @wal: log
- * @area: of at least RAFT_DISK_BUF bytes
+ * @area: read buffer of at least RAFT_DISK_BUF bytes
  *
  * Context: Any.
  */
@@ -271,7 +266,7 @@ void raft_wal_walk_init(struct raft_wal_walk *w, struct raft_wal *wal,
 
 /**
  * raft_wal_walk_to() - walk forward to the end of a record
- * @w: a walk set up by raft_disk_walk(); w->scan.tail is that end afterwards
+ * @w: a walk set up by raft_disk_walk(); w->scan.tail receives the record's end
  * @index: index of the record
  *
  * Context: May sleep for the disk.
@@ -292,10 +287,10 @@ int raft_wal_walk_to(struct raft_wal_walk *w, u64 index)
 }
 
 /**
- * raft_wal_seek() - where does a record end?
+ * raft_wal_seek() - find the position at which a record ends
  * @wal: log
- * @index: of a durable record, or of the base
- * @at: out: the place
+ * @index: index of a durable record, or of the base
+ * @at: receives the position
  *
  * Context: Worker, while nothing is in flight and the buffer is empty.
  * Return: 0, -EILSEQ, or an I/O error.

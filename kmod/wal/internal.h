@@ -2,20 +2,20 @@
 /*
  * internal.h - shared by the files of the write-ahead log, and by no other folder.
  *
- * open.c     its life: identity, format, recovery, close
- * queue.c    batches from the owner, and the room for them
+ * open.c     opens, formats, recovers and closes a log
+ * queue.c    queues the owner's batches, and accounts for their space
  * writer.c   gathers a write set and writes it
  * buffer.c   memory for writing and reading
- * index.c    where records end
- * gaps.c     which entries are no commands
+ * index.c    finds records in the file
+ * gaps.c     tracks the entries that are not commands
  * reader.c   reads entries back
  * backend.c  direct I/O, or page cache and fsync
  * fault.c    faults for tests (RAFT_FAULTS)
  *
  * Three parties touch a log:
  *   owner     the group's thread: raft_wal_submit(), raft_wal_room()
- *   worker    the log's own thread: gathers, encodes, writes.  Sleeps as long as the disk likes
- *   readers   see the durable part of the log under the lock, and the disk
+ *   worker    the log's own thread: gathers, encodes, writes; may block on the disk
+ *   readers   look up the durable range under the lock, then read it from disk
  */
 #ifndef _RAFT_WAL_INTERNAL_H
 #define _RAFT_WAL_INTERNAL_H
@@ -33,12 +33,12 @@
 #include "format/disk.h"
 #include "raft_wal.h"
 
-#define RAFT_WAL_BUF		RAFT_DISK_BUF	/* bytes in one write, at most */
-#define RAFT_WAL_SMALL		(16 * 1024)	/* bytes in one of a log that rests */
+#define RAFT_WAL_BUF		RAFT_DISK_BUF	/* maximum bytes per write */
+#define RAFT_WAL_SMALL		(16 * 1024)	/* buffer size of an idle log */
 #define RAFT_WAL_RESERVE	(64 * 1024)	/* bytes kept for no-ops */
 /*
- * Items that one step of the core may make: all own proposals, a message and a
- * no-op; a hard state, a truncation and a base.
+ * The most items that one step of the core can queue: all local proposals, the entries of one
+ * message, a no-op, a hard state, a truncation and a base.
  */
 #define RAFT_WAL_STEP_ITEMS	(RAFT_MAX_PENDING + RAFT_MAX_BATCH + 4)
 
@@ -46,9 +46,9 @@ static_assert(RAFT_DISK_RECORD_MAX + RAFT_DISK_ALIGN <= RAFT_WAL_BUF);
 
 /**
  * struct raft_wal_area - memory for direct I/O
- * @buf: as the CPU sees it
- * @bvec: its pages
- * @size: bytes
+ * @buf: virtual address of the buffer
+ * @bvec: pages of the buffer
+ * @size: size in bytes
  */
 struct raft_wal_area {
 	u8 *buf;
@@ -57,14 +57,15 @@ struct raft_wal_area {
 };
 
 /**
- * struct raft_wal_backend - a way to make bytes durable
- * @name: for the log
- * @write: writes @len bytes of @bvec at @pos; 0 once they are durable, or an errno;
- *	worker or opener, sleeps
- * @read: reads @len bytes at @pos through the page cache, for recovery: before
- *	the first write; 0 or an errno; may sleep
- * @fetch: reads @len bytes at @pos to byte @at of an area, all of whole blocks of
- *	4096, as they are on the disk now; 0 or an errno; may sleep
+ * struct raft_wal_backend - I/O operations on the log file
+ * @name: name of the backend
+ * @write: writes @len bytes of @bvec at @pos and makes them durable; called by the worker, or while
+ *	opening or closing the log
+ * @read: reads @len bytes at @pos through the page cache; for recovery, before the first write
+ * @fetch: reads the current @len bytes at @pos into an area at offset @at; all three values are
+ *	multiples of 4096
+ *
+ * All operations may sleep, and return 0 or a negative errno.
  */
 struct raft_wal_backend {
 	const char *name;
@@ -89,12 +90,12 @@ enum raft_wal_kind {
 /**
  * struct raft_wal_item - a piece of a batch that waits to be written
  * @seq: number of the batch
- * @index: of the entry, or the first one to drop, or the last one
+ * @index: index of the entry, first index to truncate, or new base, depending on @kind
  * @kind: enum raft_wal_kind
- * @last: the batch ends here
- * @e: RAFT_WAL_ENTRY; holds a reference on its payload
- * @hs: RAFT_WAL_STATE
- * @term: RAFT_WAL_BASE: of @index
+ * @last: this is the last item of its batch
+ * @e: the entry, for RAFT_WAL_ENTRY; holds a reference to its payload
+ * @hs: the hard state, for RAFT_WAL_STATE
+ * @term: term of the entry at @index, for RAFT_WAL_BASE
  */
 struct raft_wal_item {
 	u64 seq;
@@ -111,7 +112,7 @@ struct raft_wal_item {
 #define RAFT_WAL_QPAGE_ITEMS \
 	((4096 - 2 * sizeof(void *)) / sizeof(struct raft_wal_item))
 
-/* Queue pages for one step, and the rest of the one that is being filled. */
+/* Queue pages that one step can need, plus one for a partly filled page. */
 #define RAFT_WAL_QPAGES \
 	(DIV_ROUND_UP(RAFT_WAL_STEP_ITEMS, RAFT_WAL_QPAGE_ITEMS) + 1)
 
@@ -122,18 +123,18 @@ struct raft_wal_qpage {
 };
 
 /**
- * struct raft_wal_queue - items from the owner to the worker, without a lock
+ * struct raft_wal_queue - lockless queue of items from the owner to the worker
  * @tail: [owner] queue page that is being filled
- * @tail_n: [owner] items in it
- * @filled: [owner] items ever put in
- * @spare: [owner] queue pages to use: @own, or those of all logs of the owner
- * @own: see there
- * @submitted: published value of @filled: smp_store_release() by the owner in
- *	raft_wal_submit(), pairs with smp_load_acquire() in queue_peek()
+ * @tail_n: [owner] number of items in @tail
+ * @filled: [owner] total number of items added
+ * @spare: [owner] pool of free queue pages: @own, or the pool shared by the owner's logs
+ * @own: this log's private pool
+ * @submitted: published value of @filled; smp_store_release() in raft_wal_submit() pairs with
+ *	smp_load_acquire() in raft_wal_queue_peek()
  * @head: [worker] queue page that is being emptied
- * @head_n: [worker] items taken from it
- * @taken: [worker] items ever taken out
- * @empties: queue pages on their way back, worker to owner
+ * @head_n: [worker] number of items removed from @head
+ * @taken: [worker] total number of items removed
+ * @empties: used queue pages that the worker returns to the owner
  */
 struct raft_wal_queue {
 	struct raft_wal_qpage *tail;
@@ -149,14 +150,14 @@ struct raft_wal_queue {
 };
 
 /**
- * struct raft_wal_write_set - what goes to the disk in one turn (group commit)
+ * struct raft_wal_write_set - the hard state and records that are written together (group commit)
  * @at: where the records begin
  * @fill: bytes of records in the buffer, 0 if none
  * @state: the hard state is to be written
  * @first: index of the first record
  * @seq: last batch that ends in this write set, 0 if none does
  * @index: last entry of the batches that end here, 0 if they have none
- * @term: its term
+ * @term: term of the entry at @index
  */
 struct raft_wal_write_set {
 	struct raft_disk_point at;
@@ -169,13 +170,13 @@ struct raft_wal_write_set {
 };
 
 /**
- * struct raft_wal_marks - where some records end, in the order of the log
- * @at: ring of places
- * @size: length of @at
- * @first: the oldest one
- * @n: how many
- * @every: bytes between two, at least, unless an epoch begins at the second
- * @ring: bytes of the file, more than a lap of the log
+ * struct raft_wal_marks - the end positions of selected records, in log order
+ * @at: ring buffer of marks
+ * @size: capacity of @at
+ * @first: slot of the oldest mark
+ * @n: number of marks
+ * @every: minimum bytes between marks, except before a mark that starts an epoch
+ * @ring: size of the file, used as an upper bound on the length of a lap
  */
 struct raft_wal_marks {
 	struct raft_disk_point *at;
@@ -186,18 +187,18 @@ struct raft_wal_marks {
 	u64 ring;
 };
 
-/* Consecutive entries that are no commands. */
+/* A run of consecutive entries that are not commands. */
 struct raft_wal_gap {
-	u64 after;	/* the index before the first */
+	u64 after;	/* index of the entry before the gap */
 	u64 last;
 };
 
 /**
- * struct raft_wal_gaps - all entries that are no commands
+ * struct raft_wal_gaps - all entries that are not commands
  * @at: the gaps, oldest first
- * @size: length of @at
- * @n: how many
- * @entries: in all gaps
+ * @size: capacity of @at
+ * @n: number of gaps
+ * @entries: total number of entries in the gaps
  */
 struct raft_wal_gaps {
 	struct raft_wal_gap *at;
@@ -207,10 +208,10 @@ struct raft_wal_gaps {
 };
 
 /**
- * struct raft_wal_walk - on the way from record to record
- * @scan: where it is
+ * struct raft_wal_walk - an iterator over the records on disk
+ * @scan: current position and scan state
  * @wal: log
- * @area: has scan.buf
+ * @area: the area that contains @scan.buf
  */
 struct raft_wal_walk {
 	struct raft_disk_scan scan;
@@ -219,13 +220,13 @@ struct raft_wal_walk {
 };
 
 /**
- * struct raft_wal_reader - reads a log from time to time, one call at a time
- * @walk: on the way
- * @area: RAFT_DISK_BUF bytes
- * @at: where it was last, of the log @log_id
- * @epoch: of the log then; a truncation, which may have dropped @at, raises it
+ * struct raft_wal_reader - state kept between calls of raft_wal_read(); one call at a time
+ * @walk: the record iterator
+ * @area: read buffer of RAFT_DISK_BUF bytes
+ * @at: position at which the last call stopped
+ * @epoch: the log's epoch in the last call; a truncation raises it, which invalidates @at
  * @end: last index that this call may read
- * @log_id: 0: nowhere yet
+ * @log_id: id of the log that @at refers to, or 0 if @at is not valid
  * @resumed: this call uses bytes that an earlier call has read ahead
  */
 struct raft_wal_reader {
@@ -240,69 +241,69 @@ struct raft_wal_reader {
 
 /**
  * struct raft_wal - a write-ahead log
- * @name: of the group, for messages
- * @file: referenced
+ * @name: the group's name, for messages
+ * @file: the log file, with a reference held
  * @host: inode that owns the pages
  * @claim: keeps other writers away from @host
- * @backend: how it is written; constant after open
- * @ops: owner's functions
- * @ctx: their first argument
- * @super: constant after open
+ * @backend: the I/O operations; constant after open
+ * @ops: the owner's callbacks
+ * @ctx: first argument of the callbacks
+ * @super: the superblock; constant after open
  *
- * @queue: see there
- * @pending: bytes that queued entries may take on the disk; owner adds, worker
- *	subtracts with release after it wrote @free, raft_wal_room() acquires
- * @free: [worker writes] bytes of records that there is room for behind @tail
- * @free_if_cut: as @free, if all entries were dropped
+ * @queue: items waiting for the worker
+ * @pending: upper bound on the disk space for the queued entries.  The owner adds to it.  The
+ *	worker subtracts with release after updating @free, and raft_wal_room() reads with acquire
+ * @free: [worker writes] bytes available for records after @tail
+ * @free_if_cut: the value that @free would have if all entries were compacted
  * @used: [worker writes] bytes from the base to @tail
- * @blocked: [worker writes] the oldest item waits until the base moves, and there is
- *	none among so many items ever submitted; 0: it does not wait
- * @error: 0 or what ended the log; set once by cmpxchg()
+ * @blocked: [worker writes] value of @queue.submitted when the worker found the ring full and no
+ *	new base queued; 0 if the worker is not blocked
+ * @error: 0, or the errno with which the log failed; set once by cmpxchg()
  *
  * @lock: protects @durable, @base_index, @base_term, @marks and @gaps
- * @durable: hard state of which base, epoch and durable are what is on the disk
+ * @durable: copy of @state whose base, epoch and durable index match the disk
  * @base_index: newest base that was submitted
- * @base_term: its term
+ * @base_term: term of the entry at @base_index
  * @idle: woken by the worker when it finds nothing to do, and by the last reader
- * @readers: raft_wal_hold() less raft_wal_release()
+ * @readers: number of raft_wal_hold() calls not yet released
  * @worker: the log's own thread, so that a hung disk blocks nobody else
- * @work: the worker
- * @note: tells it that records are durable for a while
- * @flags: of the next hard state; READ_ONCE()
+ * @work: gathers and writes one write set
+ * @note: delayed work that has the durable and commit indexes saved in a hard state
+ * @flags: flags for the next hard state; READ_ONCE()
  * @commit_hint: see raft_wal_hint_commit(); READ_ONCE()
- * @note_due: by @note, until the worker has seen it
- * @closing: nothing is noted any more but by raft_wal_close()
+ * @note_due: set by @note, cleared by the worker
+ * @closing: disables @note, because raft_wal_close() writes the final hard state
  *
  * @state: [worker] hard state as last written or about to be
- * @noted: [worker] durable of the last hard state that was written
- * @wset: [worker] what is written now
- * @open_index: [worker] last entry gathered of a batch that has not ended, or 0
- * @open_term: [worker] its term
+ * @noted: [worker] durable index in the last hard state that was written
+ * @wset: [worker] the current write set
+ * @open_index: [worker] last entry of a partly gathered batch, or 0
+ * @open_term: [worker] term of the entry at @open_index
  * @tail: [worker] where the last record gathered ends
- * @overruled: [worker] the entries that come next extend another entry than the base
- * @marks: see there
- * @gaps: see there
- * @walk: [worker] looks for places when @area is empty
- * @small: [worker] RAFT_WAL_SMALL bytes
- * @large: [worker] RAFT_WAL_BUF bytes, or NULL
- * @area: [worker] where records are gathered: one of the two
- * @crowded: [worker] the last write set would have been larger with more memory
- * @page: [worker] a hard-state slot
- * @page_bvec: @page
+ * @overruled: [worker] the next queued entries conflict with the base, and are skipped
+ * @marks: sparse index of record positions (index.c)
+ * @gaps: the entries that are not commands (gaps.c)
+ * @walk: [worker] iterator for raft_wal_seek(); borrows @area while that is empty
+ * @small: [worker] the log's own buffer of RAFT_WAL_SMALL bytes
+ * @large: [worker] a borrowed buffer of RAFT_WAL_BUF bytes, or NULL
+ * @area: [worker] the buffer in which records are gathered: @small or @large
+ * @crowded: [worker] a write set was limited by the size of @area
+ * @page: [worker] buffer for writing a hard-state slot
+ * @page_bvec: bio_vec for @page
  *
- * @writes: statistics
- * @bytes: statistics
+ * @writes: number of writes
+ * @bytes: total bytes written
  * @began: ktime ns when the write under way began, 0 if there is none
- * @last_ns: how long the last one took
- * @max_ns: the slowest one
+ * @last_ns: duration of the last write
+ * @max_ns: duration of the slowest write
  *
- * @stall_until: faults: ktime ns, U64_MAX until told otherwise
- * @fault_error: faults: of the next write, 0 for none
- * @fault_sync: faults: what is written arrives, and its flush fails
- * @unread: faults: nothing can be read back
- * @crashed: faults: nothing is gathered or reported any more
- * @nosync: faults: what was written is called durable, and is not
- * @unordered: faults: records do not wait for the truncation before them
+ * @stall_until: fault: writes stall until this ktime ns; U64_MAX for indefinitely
+ * @fault_error: fault: errno for the next write, or 0
+ * @fault_sync: fault: writes reach the disk, but their flush fails
+ * @unread: fault: reading entries back fails
+ * @crashed: fault: no more writes are started or reported
+ * @nosync: fault: writes are reported as durable without a flush
+ * @unordered: fault: records are written before the truncation that precedes them
  */
 struct raft_wal {
 	const char *name;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * open.c - the life of a write-ahead log: identity, format, recovery, close.
+ * open.c - opens, formats, recovers and closes a write-ahead log.
  *
- * Owns the file from raft_wal_open() to raft_wal_close().  Must never open a path, or format
- * anything that is not zero.
+ * The log owns its file from raft_wal_open() to raft_wal_close().  This code must never open a path
+ * itself, or format a file that is not blank.
  */
 #include <linux/blkdev.h>
 #include <linux/delay.h>
@@ -20,20 +20,19 @@
 
 #include "internal.h"
 
-#define UNREAD_MS	10000	/* until a block that cannot be read is lost */
+#define UNREAD_MS	10000	/* retry time before an unreadable block counts as lost */
 #define UNREAD_DELAY_MS	1000
 
 /* --- the file ----------------------------------------------------------- */
 
 /**
- * raft_wal_unfit() - why can an open file not hold a log?
- * @file: what log_fd names
+ * raft_wal_unfit() - check whether an open file can hold a log
+ * @file: the file passed as log_fd
  *
- * The permission to read and write was checked when the file was opened; the mode that
- * this left is checked here.
+ * Permissions were checked when the file was opened, so checking its open mode is sufficient.
  *
  * Context: Any.
- * Return: NULL: it can; or the reason, in words.
+ * Return: NULL if the file is suitable, or else a message with the reason.
  */
 const char *raft_wal_unfit(const struct file *file)
 {
@@ -43,7 +42,7 @@ const char *raft_wal_unfit(const struct file *file)
 		return "log_fd: neither a regular file nor a block device";
 	if (!(file->f_mode & FMODE_READ) || !(file->f_mode & FMODE_WRITE))
 		return "log_fd: not opened for reading and writing";
-	/* Positions would be ignored. */
+	/* With O_APPEND, writes would ignore their offsets. */
 	if (file->f_flags & O_APPEND)
 		return "log_fd: opened with O_APPEND";
 	if (!(file->f_mode & FMODE_CAN_WRITE) || !file->f_op->write_iter ||
@@ -55,8 +54,8 @@ const char *raft_wal_unfit(const struct file *file)
 }
 
 /*
- * Bytes that the device may tear or rewrite as a whole: its physical block.  Drives that
- * emulate blocks of 512 bytes have larger ones, and a write there endangers its neighbours.
+ * Return the physical block size, the unit that the device may tear or rewrite.  On a drive that
+ * emulates 512-byte sectors, writing one sector endangers the others in its physical block.
  */
 static u32 file_block(struct file *file)
 {
@@ -68,8 +67,8 @@ static u32 file_block(struct file *file)
 }
 
 /*
- * Direct I/O if the file can do it, and the device can write blocks as small as those of the
- * log.  Without a device it is not known whether direct I/O is durable.
+ * Choose direct I/O if the file supports it and the device can write blocks as small as the log's.
+ * Without a block device, direct I/O is not known to be durable.
  */
 static const struct raft_wal_backend *file_backend(struct file *file, u32 block)
 {
@@ -98,9 +97,8 @@ static int write_state_now(struct raft_wal *wal)
 }
 
 /*
- * Nothing has been promised yet, so this is the one place where a refusal of
- * direct I/O (alignment, a stacked file system) may be answered by the other
- * backend.
+ * Write the first hard state, and fall back to buffered I/O if direct I/O is refused (alignment, a
+ * stacked file system).  A fallback is safe only here, before any write has been acknowledged.
  */
 static int write_state_now_first(struct raft_wal *wal)
 {
@@ -115,8 +113,8 @@ static int write_state_now_first(struct raft_wal *wal)
 }
 
 /*
- * The hard state first, the superblock last: if the machine dies in between, the
- * file is still blank to the next try (no_super() in format/disk.c).
+ * Write the hard state first and the superblock last.  After a crash in between, the next attempt
+ * still treats the file as blank (no_super() in format/disk_recover.c).
  */
 static int format(struct raft_wal *wal, const struct raft_wal_params *params)
 {
@@ -133,7 +131,7 @@ static int format(struct raft_wal *wal, const struct raft_wal_params *params)
 	} while (!sb->log_id);
 	wal->backend = file_backend(wal->file, sb->block);
 
-	/* A hole would be an -ENOSPC at the worst of times. */
+	/* Preallocate the file, so that no later write hits a hole and fails with -ENOSPC. */
 	if (S_ISREG(file_inode(wal->file)->i_mode)) {
 		err = vfs_fallocate(wal->file, FALLOC_FL_KEEP_SIZE, 0, size);
 		if (err && err != -EOPNOTSUPP)
@@ -154,11 +152,11 @@ static int format(struct raft_wal *wal, const struct raft_wal_params *params)
 /* --- recovery ----------------------------------------------------------- */
 
 /**
- * struct recovery - a look at all of a log
- * @scan: see there
+ * struct recovery - state of the recovery scan over a whole log
+ * @scan: the state of raft_disk_recover()
  * @wal: log
- * @unread: where the first block is that could not be read, U64_MAX: all could
- * @last: where the last record ends that was found
+ * @unread: offset of the first unreadable block, or U64_MAX if there is none
+ * @last: end of the last record found
  */
 struct recovery {
 	struct raft_disk_scan scan;
@@ -168,8 +166,8 @@ struct recovery {
 };
 
 /*
- * Ask the device itself for a block, into the log's buffer at @at.  The page cache has one error
- * for all, and gives it for all blocks of a large page.
+ * Read a block directly from the device into the log's buffer at offset @at.  The page cache would
+ * report every error as -EIO, and fail all blocks of a large folio together.
  */
 static int ask_device(struct raft_wal *wal, u64 pos, u32 at)
 {
@@ -186,7 +184,7 @@ static int scan_read(void *ctx, u64 pos, void *buf, u32 len)
 	if (err == -EIO && len == RAFT_DISK_BLOCK_MAX &&
 	    !ask_device(r->wal, pos, (u8 *)buf - r->wal->area->buf))
 		return 0;
-	/* A longer read is repeated block by block. */
+	/* Record only single blocks: the scan retries a longer read block by block. */
 	if (err == -EIO && len <= RAFT_DISK_BLOCK_MAX && r->unread == U64_MAX)
 		r->unread = pos;
 	return err;
@@ -229,9 +227,9 @@ static int judge_unread(struct recovery *r)
 }
 
 /*
- * A block that a boot calls lost is lost for good.  But a path that fails over, or a disk that
- * was switched on a moment ago, gives the same error as a bad block.  So scan again until all
- * blocks can be read, or the same one could not for a while.
+ * Once recovery declares a block lost, it is lost for good.  But a path failover, or a disk that is
+ * still starting, gives the same error as a bad block.  So rescan until all blocks are readable, or
+ * the same block has failed for UNREAD_MS.
  */
 static int scan_log(struct recovery *r)
 {
@@ -343,7 +341,7 @@ static int recover(struct raft_wal *wal, const struct raft_wal_params *params,
 	if (!wal->tail.index || !wal->state.initial)
 		wal->state.initial = params->initial;
 	err = write_state_now_first(wal);
-	/* A slot that was lost may be lost again.  The next boot would then get this number. */
+	/* Write both slots.  If a bad slot failed again, this incarnation could be reused. */
 	if (!err && s->mends) {
 		wal->state.generation++;
 		err = write_state_now(wal);
@@ -374,7 +372,7 @@ free:
 	return err;
 }
 
-/* --- life --------------------------------------------------------------- */
+/* --- open and close ----------------------------------------------------- */
 
 static int buffers_init(struct raft_wal *wal)
 {
@@ -397,8 +395,8 @@ static int buffers_init(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_free() - give everything back
- * @wal: log without a worker, perhaps half made
+ * raft_wal_free() - free a log and release its file
+ * @wal: a log without a worker, possibly only partly initialized
  *
  * Context: Process context.
  */
@@ -438,24 +436,23 @@ static struct raft_wal *wal_alloc(struct file *file,
 }
 
 /**
- * raft_wal_open() - take a file as a log: recover it or format it
- * @walp: out: the log
+ * raft_wal_open() - open a log by recovering or formatting its file
+ * @walp: receives the log
  * @file: open for reading and writing; the log takes its own reference
- * @params: whose log it must be
- * @ops: owner's functions; not called before the first raft_wal_submit()
- * @ctx: their first argument
- * @boot: out: what was found
+ * @params: the identity that the log must have
+ * @ops: the owner's callbacks; not called before the first raft_wal_submit()
+ * @ctx: first argument of the callbacks
+ * @boot: receives the result of recovery
  *
- * Reads the whole file once; what is in it is then there for raft_wal_read().  On
- * success the new incarnation is durable.
+ * Scans the whole file once.  On success, the new incarnation is durable and raft_wal_read() can
+ * read the entries.
  *
  * Context: Process context; sleeps for the disk.
- * Return: 0, or -EINVAL (not a file or block device open for reading and
- * writing, O_APPEND, or shorter than RAFT_LOG_MIN), -EBUSY (a log or swap file
- * in use, or its pages are), -EMEDIUMTYPE (not a log, and not to be formatted), -EPROTO (another
- * version), -ESTALE (of another group or node), -EILSEQ (damaged so that nothing
- * can be made of it, see format/disk_boot.c), -ENOSPC
- * (no room to preallocate), -ENOMEM, or an I/O error.
+ * Return: 0; -EINVAL if raft_wal_unfit() rejects the file; -EBUSY if it is in use as a log or swap
+ *	file, or its pages are busy; -EMEDIUMTYPE if it is not a log and may not be formatted;
+ *	-EPROTO for an unsupported version; -ESTALE if it belongs to another group or node; -EILSEQ
+ *	if it is damaged beyond repair (format/disk_boot.c); -ENOSPC if preallocation fails;
+ *	-ENOMEM; or an I/O error.
  */
 int raft_wal_open(struct raft_wal **walp, struct file *file,
 		  const struct raft_wal_params *params,
@@ -500,11 +497,11 @@ free:
 }
 
 /**
- * raft_wal_close() - finish what is in flight and give the file back
+ * raft_wal_close() - complete the pending writes and release the file
  * @wal: log to which nothing will be submitted any more
- * @hs: last hard state, of which only the commit index may be news; or NULL
+ * @hs: the final hard state, of which only the commit index is used; or NULL
  *
- * Writes a last hard state that notes the log as complete, unless it failed.
+ * Unless the log has failed, a final hard state marks it as cleanly closed.
  * ops->done() may still be called during the call, never after it.
  *
  * Context: Process context; waits for the disk, however long it takes.
@@ -518,16 +515,16 @@ void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
 	WRITE_ONCE(wal->closing, true);
 	raft_wal_kick(wal);
 	wait_event(wal->idle, raft_wal_is_idle(wal));
-	/* The worker may still write the last group. */
+	/* The worker may still be writing the last write set. */
 	kthread_cancel_delayed_work_sync(&wal->work);
 	kthread_cancel_delayed_work_sync(&wal->note);
 	kthread_destroy_worker(wal->worker);
 	wal->file->f_mode &= ~FMODE_NOCMTIME;
 	if (!wal->error) {
 		/*
-		 * Without @hs the start failed, and knows less than the disk.  Entries that wait
-		 * for room may overrule an entry on the disk.  Then its index is committed, but
-		 * not this entry.
+		 * Keep the stored commit index if the start failed (no @hs), or if items are still
+		 * waiting for room.  Those items may replace an entry on disk, which the new commit
+		 * index would wrongly mark as committed.
 		 */
 		if (hs && wal->queue.taken == wal->queue.submitted)
 			wal->state.commit = max(wal->state.commit, hs->commit);
@@ -543,13 +540,7 @@ void raft_wal_close(struct raft_wal *wal, const struct raft_hard_state *hs)
 	raft_wal_free(wal);
 }
 
-/**
- * raft_wal_stat() - counters
- * @wal: log
- * @st: out
- *
- * Context: Any.
- */
+/* Fill in @st with the log's space usage and counters.  Any context. */
 void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 {
 	u64 began = READ_ONCE(wal->began);
@@ -559,7 +550,7 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	st->base = wal->durable.base.index;
 	st->others = wal->gaps.entries;
 	spin_unlock(&wal->lock);
-	/* After the base, so the room has all that was freed up to there. */
+	/* Read the room after the base, so that it includes all space freed by that base. */
 	st->room = raft_wal_room_written(wal);
 	st->command_room = st->room - min_t(u64, st->room, raft_disk_reserve(st->size));
 	st->used = READ_ONCE(wal->used);
@@ -572,26 +563,17 @@ void raft_wal_stat(struct raft_wal *wal, struct raft_wal_stat *st)
 	st->error = READ_ONCE(wal->error);
 }
 
-/**
- * raft_wal_init() - at module load
- *
- * Context: Process context.
- * Return: 0, or -ENOMEM.
- */
+/* Called at module load.  Returns 0 or -ENOMEM. */
 int raft_wal_init(void)
 {
 	return raft_wal_areas_init();
 }
 
-/**
- * raft_wal_exit() - at module unload, after the last log was closed
- *
- * Context: Process context.
- */
+/* Called at module unload, after the last log was closed. */
 void raft_wal_exit(void)
 {
 	raft_claims_exit();
 	raft_wal_areas_exit();
-	/* What closed logs put from a kernel thread: umount may come next. */
+	/* Complete the fput() calls deferred by kernel threads, because umount may come next. */
 	flush_delayed_fput();
 }

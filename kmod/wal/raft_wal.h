@@ -2,9 +2,9 @@
 /*
  * raft_wal.h - the write-ahead log of a group: makes batches of the core durable.
  *
- * Owns the file and everything on it.  A thread of its own writes.  Batches become durable, and
- * are reported, in the order of their sequence numbers.  An error is reported once and ends the
- * log.  Nothing is ever retried, because an fsync that failed once may lie the next time.
+ * Each log owns its file and has its own writer thread.  Batches become durable, and are reported,
+ * in the order of their sequence numbers.  An error is reported once and fails the log for good.  A
+ * failed sync is never retried, because the retry could falsely report success.
  *
  * The creator or the owner thread calls open, close and submit.  These may sleep, but submit must
  * not wait for the disk.  done() comes from the log's thread or within submit, and must not sleep.
@@ -17,7 +17,7 @@
 
 #include "core/raft_core.h"
 
-/* Longest time until a hard state notes durable records as durable. */
+/* Maximum delay before the hard state records a new durable index. */
 #define RAFT_WAL_NOTE_MS	1000
 
 struct block_device;
@@ -37,14 +37,13 @@ struct raft_wal_ops {
 
 /**
  * struct raft_wal_params - identity that the file must have
- * @name: of the group, for messages; stays until the log is closed
+ * @name: the group's name, for messages; must stay valid until the log is closed
  * @group_id: identity of the group
  * @node_id: this node
  * @create: format the file if its superblock and hard state are all zero
- * @wall_clock: ns since 1970; the new incarnation is the larger of it and the
- *	last one plus one
- * @initial: names the members before entry 1, 0: none are given.  A log with entries keeps
- *	those that it has
+ * @wall_clock: ns since 1970; the new incarnation is max(@wall_clock, last incarnation + 1)
+ * @initial: checksum of the initial members, or 0 if none are given.  A log with entries keeps its
+ *	stored checksum
  */
 struct raft_wal_params {
 	const char *name;
@@ -58,13 +57,12 @@ struct raft_wal_params {
 /**
  * struct raft_wal_boot - the result of recovery
  * @hs: hard state
- * @incarnation: of this boot, already durable
- * @log_id: names the log, another one after each format
- * @base: the log begins after this index, and a snapshot has the entries up to it.  0: none is
- *	missing
- * @base_term: its term
- * @last_index: last entry that is there, @base if none
- * @initial: names the members that its entries began with, 0: unknown
+ * @incarnation: the new incarnation, already durable
+ * @log_id: random id that the log got when it was formatted
+ * @base: index of the last compacted entry, or 0 if the log was never compacted
+ * @base_term: term of the entry at @base
+ * @last_index: index of the last entry, or @base if the log is empty
+ * @initial: checksum of the log's initial members, or 0 if unknown
  * @torn: a torn tail was dropped
  * @fresh: the log was formatted just now
  * @stateful: see raft_wal_set_stateful()
@@ -84,20 +82,20 @@ struct raft_wal_boot {
 
 /**
  * struct raft_wal_stat - counters, racy reads are fine
- * @size: bytes of the log
+ * @size: size of the log in bytes
  * @room: bytes that the written entries leave free, not counting a reserve for no-ops
- * @command_room: the same, not counting raft_disk_reserve() either
- * @used: bytes that the written entries take.  The rest may be more than @room, which assumes the
- *	largest gap at the end of the ring
- * @others: written entries that are no commands
+ * @command_room: @room less raft_disk_reserve()
+ * @used: bytes that the written entries take.  @size - @used may exceed @room, which allows for the
+ *	worst-case waste at the end of the ring
+ * @others: number of written entries that are not commands
  * @base: the log on the disk begins after this index
- * @full: an entry waits for room, and so do all later ones
- * @writes: writes done
- * @bytes: bytes in them
- * @last_ns: how long the last one took until it was durable
- * @max_ns: the slowest one
- * @busy_ns: how long the one under way has taken so far, 0 if there is none
- * @error: 0 or the errno that ended the log, negative
+ * @full: the queue is blocked by an entry that is waiting for room
+ * @writes: number of writes
+ * @bytes: total bytes written
+ * @last_ns: time that the last write took to become durable
+ * @max_ns: duration of the slowest write
+ * @busy_ns: age of the write in progress, or 0 if there is none
+ * @error: 0, or the negative errno with which the log failed
  */
 struct raft_wal_stat {
 	u64 size;
@@ -116,8 +114,8 @@ struct raft_wal_stat {
 };
 
 /**
- * struct raft_wal_reserve - memory for batches of one thread, for all its logs
- * @first: queue pages of a queue
+ * struct raft_wal_reserve - a pool of free queue pages, shared by the logs of one owner thread
+ * @first: head of the list of pages
  * @n: number of queue pages
  */
 struct raft_wal_reserve {
@@ -125,7 +123,7 @@ struct raft_wal_reserve {
 	u32 n;
 };
 
-/* What raft_wal_read() found at @index; not 0 ends it. */
+/* Called by raft_wal_read() for each entry.  A nonzero return value stops the read. */
 typedef int (*raft_wal_read_fn)(void *ctx, u64 index,
 				const struct raft_entry *e, const u8 *data);
 
@@ -165,7 +163,7 @@ int raft_file_settle(struct file *file);
 
 /**
  * struct raft_claim - a file that a group writes to
- * @host: raft_file_host() of it, NULL while the claim is not taken
+ * @host: the file's raft_file_host(), or NULL while the claim is not taken
  * @node: [claims_lock] in the list of all claims
  */
 struct raft_claim {

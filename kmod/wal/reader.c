@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * reader.c - entries that are durable, read back from the disk.
+ * reader.c - reads durable entries back from the disk.
  *
- * Owns the memory of a reader, and where the reader was last.  The worker cuts, truncates and
- * writes over records while they are read here.  So each record must pass the checks of
- * recovery.  One that fails them is damage only if the log has not moved meanwhile.
+ * A reader has its own buffer and remembers its position.  The worker may compact, truncate and
+ * overwrite records during a read, so each record must pass the same checks as in recovery.  A
+ * failed check means damage only if the log was not compacted or truncated in the meantime.
  *
- * Context: a process or a worker; sleeps as long as the disk likes.  Never the owner thread.
+ * Context: a process or a worker, never the owner thread.  May block on the disk indefinitely.
  */
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
@@ -14,7 +14,7 @@
 #include "internal.h"
 
 /**
- * raft_wal_reader_new() - get the memory that a reader needs
+ * raft_wal_reader_new() - allocate a reader and its buffer
  *
  * Context: May sleep.
  * Return: a reader, to be freed with raft_wal_reader_free(), or NULL.
@@ -31,12 +31,7 @@ struct raft_wal_reader *raft_wal_reader_new(void)
 	return rd;
 }
 
-/**
- * raft_wal_reader_free() - give the memory back
- * @rd: reader, or NULL
- *
- * Context: Process context.
- */
+/* Free a reader.  @rd may be NULL.  Process context. */
 void raft_wal_reader_free(struct raft_wal_reader *rd)
 {
 	if (!rd)
@@ -47,7 +42,7 @@ void raft_wal_reader_free(struct raft_wal_reader *rd)
 
 /**
  * raft_wal_hold() - keep a log open for a call of raft_wal_read()
- * @wal: log that is not being closed; the caller's lock says so
+ * @wal: the log; the caller's locking must ensure that it is not being closed
  *
  * Context: Any.
  */
@@ -58,13 +53,13 @@ void raft_wal_hold(struct raft_wal *wal)
 
 /**
  * raft_wal_release() - undo raft_wal_hold()
- * @wal: log; may be gone afterwards
+ * @wal: the log, which may be freed as soon as this returns
  *
  * Context: Any.
  */
 void raft_wal_release(struct raft_wal *wal)
 {
-	/* Under the lock, or the log might be freed between the two. */
+	/* The lock keeps the log from being freed between the decrement and the wakeup. */
 	spin_lock(&wal->lock);
 	if (atomic_dec_and_test(&wal->readers))
 		wake_up(&wal->idle);
@@ -72,20 +67,20 @@ void raft_wal_release(struct raft_wal *wal)
 }
 
 /**
- * raft_wal_wait_readers() - wait until nobody reads
- * @wal: log that nobody can raft_wal_hold() any more
+ * raft_wal_wait_readers() - wait until all readers have released the log
+ * @wal: the log, on which no new raft_wal_hold() may be possible
  *
  * Context: Process context; waits for the disk.
  */
 void raft_wal_wait_readers(struct raft_wal *wal)
 {
 	wait_event(wal->idle, !atomic_read(&wal->readers));
-	/* The last one may still be about to unlock. */
+	/* Wait for the last reader to drop the lock in raft_wal_release(). */
 	spin_lock(&wal->lock);
 	spin_unlock(&wal->lock);
 }
 
-/* Get the hard state, and a place before the end of record @index.  Returns how far to go. */
+/* Get the hard state and the last mark up to @index.  Returns the last index that may be read. */
 static u64 reader_look(struct raft_wal *wal, struct raft_disk_state *st,
 		       u64 index, struct raft_disk_point *from)
 {
@@ -99,7 +94,7 @@ static u64 reader_look(struct raft_wal *wal, struct raft_disk_state *st,
 	return end;
 }
 
-/* Were records dropped since @st was read? */
+/* Was the log compacted or truncated since @st was read? */
 static bool has_moved(struct raft_wal *wal, const struct raft_disk_state *st)
 {
 	bool moved;
@@ -139,7 +134,7 @@ static void reader_begin(struct raft_wal_reader *rd, struct raft_wal *wal,
 	rd->end = min(rd->end, s->state.durable);
 }
 
-/* The reader goes to the end of record @index; -EAGAIN: the log has moved. */
+/* Seek to the end of record @index.  Returns -EAGAIN after a racing compaction or truncation. */
 static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 		       struct raft_disk_state *st, u64 index)
 {
@@ -155,7 +150,7 @@ static int reader_seek(struct raft_wal_reader *rd, struct raft_wal *wal,
 	near = rd->log_id == wal->super.log_id &&
 	       rd->epoch == st->epoch &&
 	       rd->at.index <= index && rd->at.index >= from.index;
-	/* The last call ended at a mark, but in another record: see reader_next(). */
+	/* If the last call ended at a mark, the checksums must agree: see reader_next(). */
 	if (near && rd->at.index == from.index) {
 		if (rd->at.crc != from.crc)
 			return reader_astray(rd);
@@ -178,8 +173,8 @@ static int reader_give(const struct raft_disk_record *rec, const u8 *data,
 }
 
 /*
- * The next record.  A block that recovery could not read may be readable now.  Then a walk finds
- * other records than those that the log goes on from, and the last one tells.
+ * Read the next record.  A block that was unreadable during recovery may be readable now, and lead
+ * the walk to stale records.  The checksum of the last durable record exposes this.
  */
 static int reader_next(struct raft_disk_scan *s, struct raft_disk_record *rec, const u8 **data)
 {
@@ -191,7 +186,10 @@ static int reader_next(struct raft_disk_scan *s, struct raft_disk_record *rec, c
 	return -ENOENT;
 }
 
-/* Returns as raft_wal_read(); -EAGAIN: nothing was read, and the log has moved. */
+/*
+ * Returns the same as raft_wal_read(), or -EAGAIN if a compaction or truncation interfered before
+ * the first entry was read.
+ */
 static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 		       struct raft_disk_state *st, u32 n, u32 max_bytes,
 		       raft_wal_read_fn fn, void *ctx)
@@ -224,23 +222,22 @@ static int reader_read(struct raft_wal_reader *rd, struct raft_wal *wal,
 
 /**
  * raft_wal_read() - read durable entries back from the disk
- * @wal: log, held: raft_wal_hold()
+ * @wal: the log, held with raft_wal_hold()
  * @rd: reader; one call at a time
  * @first: index of the first entry
- * @n: number of entries, at most; a call may end earlier
- * @max_bytes: their bytes, at most, as raft_entry_disk_bytes() counts them.  One entry is always
- *	read, however large
- * @fn: called for each entry in index order, until it does not return 0.  The entry has no payload:
- *	the command is @data, valid during the call
- * @ctx: its first argument
+ * @n: maximum number of entries; fewer may be read
+ * @max_bytes: limit on the total raft_entry_disk_bytes(); the first entry may exceed it
+ * @fn: called for each entry in index order, until it returns nonzero.  The entry has no payload:
+ *	the command is in @data, which is valid only during the callback
+ * @ctx: first argument of @fn
  *
- * Each entry was at its index when the call began.  If the log is truncated meanwhile, the entry
- * may be stale, and its term tells.  Reading in order finds the next entry at once.  Otherwise up
- * to a 4096th of the file is read first.
+ * Each entry was in the log when the call began.  A concurrent truncation can make it stale, which
+ * the caller can detect by its term.  Sequential reads need no seek.  Any other read first scans up
+ * to 1/4096 of the file.
  *
  * Context: May sleep for the disk; not the owner thread.
- * Return: the number of entries given to @fn, 0 if @first is not durable yet; -ENODATA: the log
- * begins after @first; -EILSEQ: it is damaged there; an I/O error; or a negative value of @fn.
+ * Return: the number of entries passed to @fn; 0 if @first is not durable yet; -ENODATA if @first
+ *	was compacted; -EILSEQ if the log is damaged; an I/O error; or a nonzero result of @fn.
  */
 int raft_wal_read(struct raft_wal *wal, struct raft_wal_reader *rd, u64 first,
 		  u32 n, u32 max_bytes, raft_wal_read_fn fn, void *ctx)
