@@ -393,7 +393,7 @@ struct raft_net_in {
 	u32 budget;
 	struct raft_link *link;
 	const struct raft_msg *msg;
-	const struct raft_change *change;
+	struct raft_change *change;
 	const struct sockaddr_storage *from;
 	int from_len;
 	bool more;

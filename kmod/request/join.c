@@ -200,6 +200,16 @@ static bool is_awaited_at(struct raft_requests *rq, const u8 *addr)
 }
 
 /*
+ * The initial configuration is in no log, so a reinstalled member cannot learn it by catching up.
+ * Only the leader knows for certain that no later configuration exists.
+ */
+static bool should_log_members(struct raft_requests *rq)
+{
+	return !raft_membership(rq->core)->index && rq->link->st->role == RAFT_LEADER &&
+	       !rq->joiner.id && !raft_admin_is_pending(rq, RAFT_ADMIN_CHANGE);
+}
+
+/*
  * Returns 1 if a membership change should start, 0 if the change is in progress or unnecessary, or
  * a negative errno.
  *
@@ -228,7 +238,7 @@ static int consider_joiner(struct raft_requests *rq, const struct raft_change *c
 		rq->joiner = *joiner;
 	if (m)
 		return memcmp(m->addr, c->item[0].m.addr, RAFT_ADDR_BYTES) ?
-		       -EEXIST : 0;
+		       -EEXIST : should_log_members(rq);
 	if (rq->settings->flags & RAFT_START_NO_JOIN)
 		return -EACCES;
 	if (raft_address_decode(&where, c->item[0].m.addr))
@@ -266,7 +276,7 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		.from = *in->from,
 		.from_len = in->from_len,
 	};
-	const struct raft_change_item *item = &in->change->item[0];
+	struct raft_change_item *item = &in->change->item[0];
 	int result = -EAGAIN;
 
 	if (m->index == RAFT_JOIN_QUERY) {
@@ -291,6 +301,9 @@ bool raft_join_asked(struct raft_requests *rq, const struct raft_net_in *in,
 		raft_printk_ratelimited(rq->link->printk, LOGLEVEL_INFO,
 					"%s: node %u at %pISpc asks to be let in\n",
 					rq->link->name, joiner.id, &joiner.from);
+	/* Setting a member's address to the same value logs the configuration as it is. */
+	if (item->op != RAFT_OP_REMOVE && raft_member_of(raft_membership(rq->core), joiner.id))
+		item->op = RAFT_OP_ADDRESS;
 	rq->joiner = joiner;
 	*ev = (struct raft_event) { .type = RAFT_EV_CHANGE, .change = in->change };
 	return true;

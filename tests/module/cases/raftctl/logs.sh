@@ -137,3 +137,17 @@ t_log_failed_join() {
 	boot 3
 }
 t "a failed join without the data disk does not outdate the real log" t_log_failed_join
+
+t_log_initial_member() {
+	local i
+	RAFT_LOG=/var/lib/raft/g.log raft_conf g 3 -s 1M
+	for i in 1 2 3; do on_machine $i "cp $RAFT_DIR/g.conf /etc/raft; exec raftctl up g"; done
+	ctl 1 propose kept
+	on 1 token g >"$TMP/token"
+	wipe 3
+	raft_wait_leader g 1 2
+	joins 3
+	members_are 3 "1 voter 2 voter 3 voter"
+	has_log 3 kept
+}
+t "a reinstalled machine rejoins a group whose members are only in [Peer] lists" t_log_initial_member
