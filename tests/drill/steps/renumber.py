@@ -4,6 +4,7 @@ import re
 
 from plugin import INTERRUPTIONS, repair, require, skip_unless, step
 from setups import DEVICE, endpoint
+from steps.events import drop_peers
 
 SLIPS = INTERRUPTIONS + ("SIGKILL", "wrong address", "neighbouring id", "step left out")
 UNUSED = 222        # a host
@@ -14,6 +15,12 @@ def line_for(addresses):
 
 
 def renumber_on(d, m, addresses):
+    # renumber refuses a list in which a former member has one of the new addresses.
+    if ({x for node, x in m.peers().items() if node not in addresses} &
+            set(map(endpoint, addresses.values()))):
+        text = d.command(m, line_for(addresses), stops=True).text
+        if re.search("expected Node = |replace the list by Node", text):
+            drop_peers(d, m)
     # If several machines have moved, a leader may last only as long as its neighbour cache.
     d.command(m, line_for(addresses), lambda: m.runs() and m.own_endpoint() == endpoint(m.address),
               must=True, stops=len(addresses) > 1)
