@@ -50,8 +50,7 @@ static const char *start_text(int error)
 	case -EIO:
 		return "the log cannot be read or written; see dmesg";
 	case -EMEDIUMTYPE:
-		return "not a raft log or snapshot, and not empty; check the path, and only if "
-		       "you no longer need its data, move it away, or zero it";
+		return "not a raft log or snapshot, and not empty; zero it only if it is junk";
 	case -ENOSPC:
 	case -EFBIG:
 		return "the log is too small, at least 1 MiB is needed";
