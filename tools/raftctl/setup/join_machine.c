@@ -252,7 +252,13 @@ static int node_join(struct join *j, struct join_node *n)
 		start_undo(j, n);
 	if (!code && !plan->managed && j->args.up.named && !j->args.node)
 		ctl_unit_adopt(n->conf.name);
-	return plan->managed || code ? join_node_report(j, n, code) : CTL_OK;
+	if (code || !plan->managed)
+		return code ? join_node_report(j, n, code) : CTL_OK;
+	/* The node may learn of its removal only by catching up. */
+	code = join_node_report(j, n, CTL_OK);
+	if (code == CTL_FAILED)
+		start_undo(j, n);
+	return code;
 }
 
 int join_machine(struct join *j)
