@@ -2,17 +2,17 @@
 /*
  * file.c - an open /dev/raft: its group and its cursor.
  *
- * Owns struct raft_file.  Any process may enter, many at once on one file, and may sleep.
- * Never touches a core: it reads applied entries, which never change.
+ * This code runs in process context and may sleep.  Several threads may use one file concurrently.
+ * Readers never access the core: they read only applied entries, which are immutable.
  *
- * A file finds groups in the network namespace in which it was opened, wherever it is
- * passed to.  It does not keep that namespace alive, or a file that is open elsewhere
- * would keep a deleted one running for ever.  It holds the memory of the namespace only,
- * and each look-up first asks whether the namespace lives.  The group itself is
- * referenced, so that its end can be reported, and what is left can be read.
+ * A file looks up groups in the network namespace in which it was opened, even after it is passed
+ * to another namespace.  The file holds only a passive reference to the namespace, because a full
+ * reference would keep a deleted namespace running.  Each lookup therefore first checks that the
+ * namespace is alive.  The file does hold a reference to its group, so that it can report that the
+ * group has stopped, and can still read the remaining entries.
  *
- * A file attaches once, for good.  poll() and epoll watch the group as
- * long as the file is open, so the group must not change under them.
+ * A file attaches to a group once and permanently, because poll() and epoll watch that group for as
+ * long as the file is open.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -34,32 +34,32 @@
 #include "raft_dev.h"
 #include "snapshot/raft_snapshot.h"
 
-/* Small records reach user space in runs, because each copy has a high fixed cost. */
+/* Small records are copied to user space in batches (runs), as each copy has a high fixed cost. */
 #define RUN_BYTES	SZ_4K
 #define RUN_COMMAND_MAX	512
-#define RUN_RECORDS_MIN	8	/* Fewer do not pay for the buffer. */
+#define RUN_RECORDS_MIN	8	/* Fewer records are not worth allocating the buffer. */
 
 /**
  * struct raft_file - an open /dev/raft
- * @lock: held while records are copied or read from the disk, never while waiting for
- *	new ones.  That may take long, so only read() and lseek() wait for it, killably
- * @net: constant: namespace of the opener; memory only, it may be dead
- * @group: set once, by cmpxchg(): attached to, referenced; NULL until the first use
- * @boot: without a lock: the boot of the node that gave this file its last serial, 0: none
- * @cursor: [lock] next index to read; poll() and fdinfo look at it without
- * @until: [lock] at -EAGAIN: index that must be applied before there is more
- * @jump: [lock] if entries at @cursor are gone, go on with the snapshot; else say
- *	first that they were overtaken
- * @lookup: [lock] entries that were read from the disk, NULL if it has caught up
- * @watcher: for all pollers of the file
+ * @lock: held while records are copied or read from disk, but not while waiting for new records.
+ *	It can be held for a long time, so readers wait for it killably, and poll() never waits
+ * @net: the opener's network namespace; constant.  A passive reference, so it may be dead
+ * @group: the attached group, with a reference.  NULL until first use, then set once by cmpxchg()
+ * @boot: the node's incarnation when it last assigned a serial to this file, or 0; lockless
+ * @cursor: [lock] next index to read; poll() and fdinfo read it without the lock
+ * @until: [lock] after -EAGAIN, the index that must be applied before reading can continue
+ * @jump: [lock] if the entry at @cursor was compacted, skip to the snapshot.  If this flag is
+ *	clear, first report the gap with -EPIPE
+ * @lookup: [lock] cache of entries read from disk; NULL once the reader has caught up
+ * @watcher: wakes all pollers of the file
  * @fit: the last RAFT_IOC_FIT on this file
- * @ticket: its place in the queue for room, for calls that must not block
+ * @ticket: the file's place in the queue for room, used by non-blocking proposals
  * @prefetch: fills @lookup for a reader that must not sleep
  * @memcg: the opener's cgroup, which is charged for the buffers of @prefetch
- * @prefetch_error: [lock] of @prefetch, for the next such read
- * @sessions: without a lock: attached with RAFT_ATTACH_SESSIONS
+ * @prefetch_error: [lock] error from @prefetch, reported by the next read that must not sleep
+ * @sessions: the file was attached with RAFT_ATTACH_SESSIONS; lockless
  * @machine: [group->pub_lock] attached with RAFT_ATTACH_STATE_MACHINE
- * @signs: the RAFT_SIGN_* that this file has shown
+ * @signs: RAFT_SIGN_* bits: ways in which the file's user has behaved like a state machine
  */
 struct raft_file {
 	struct mutex lock; /* see above */
@@ -81,7 +81,7 @@ struct raft_file {
 	atomic_t signs;
 };
 
-/* The group @name of the namespace that @rf was opened in, referenced, or NULL. */
+/* Look up group @name in the namespace where @rf was opened.  Returns a reference, or NULL. */
 static struct raft_group *file_find(struct raft_file *rf, const char *name)
 {
 	struct raft_group *g;
@@ -94,7 +94,7 @@ static struct raft_group *file_find(struct raft_file *rf, const char *name)
 	return g;
 }
 
-/* Takes the reference on @g.  Returns the group that @rf is attached to afterwards. */
+/* Attach @rf to @g unless already attached.  Consumes the reference to @g.  Returns @rf's group. */
 static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g)
 {
 	struct raft_group *old = cmpxchg(&rf->group, NULL, g);
@@ -106,9 +106,8 @@ static struct raft_group *file_set(struct raft_file *rf, struct raft_group *g)
 }
 
 /**
- * raft_file_group() - the group an open file speaks to
- * @file: an open /dev/raft; attached to the only group of its namespace if it is not
- *	attached yet
+ * raft_file_group() - get the group that an open file is attached to
+ * @file: an open /dev/raft.  An unattached file is first attached to its namespace's only group
  *
  * Return: the group, valid as long as @file is open; or ERR_PTR(-ENODEV).
  */
@@ -126,10 +125,10 @@ struct raft_group *raft_file_group(struct file *file)
 /**
  * raft_file_attach() - attach an open file to a group
  * @file: an open /dev/raft
- * @name: of a group, or "": the only one
+ * @name: name of the group, or "" for the only group in the namespace
  *
- * Return: 0, also if it is attached to this group already; -ENODEV: no such
- * group, or more than one and no name; -EBUSY: attached to another group.
+ * Return: 0, even if @file is already attached to this group; -ENODEV if there is no such group, or
+ *	if @name is empty and there are several; -EBUSY if @file is attached to another group.
  */
 int raft_file_attach(struct file *file, const char *name)
 {
@@ -171,7 +170,7 @@ bool raft_file_is_machine(struct file *file)
 	return READ_ONCE(rf->machine);
 }
 
-/* Has the file declared itself a state machine, or shown a sign of one? */
+/* Has the file's user declared itself a state machine, or behaved like one? */
 bool raft_file_acts_as_machine(struct file *file)
 {
 	struct raft_file *rf = file->private_data;
@@ -179,7 +178,7 @@ bool raft_file_acts_as_machine(struct file *file)
 	return READ_ONCE(rf->machine) || atomic_read(&rf->signs);
 }
 
-/* An attached file behaves like a state machine.  @sign is one of RAFT_SIGN_*. */
+/* Record @sign, a RAFT_SIGN_*: the user of this attached file behaves like a state machine. */
 void raft_file_note_sign(struct file *file, u32 sign)
 {
 	struct raft_file *rf = file->private_data;
@@ -191,24 +190,24 @@ void raft_file_note_sign(struct file *file, u32 sign)
 }
 
 /**
- * raft_file_note_boot() - remember which boot numbered the last proposal of a file
+ * raft_file_note_boot() - record the incarnation that assigned the file's latest serial
  * @file: an open /dev/raft that is attached
- * @boot: the boot, 0 if no proposal got a serial
+ * @boot: the node's incarnation, or 0 if no proposal was accepted
  */
 void raft_file_note_boot(struct file *file, u64 boot)
 {
 	struct raft_file *rf = file->private_data;
 
-	/* Threads may share the file, so its cache line is written only for a change. */
+	/* Threads may share the file, so avoid dirtying its cache line needlessly. */
 	if (boot > READ_ONCE(rf->boot))
 		WRITE_ONCE(rf->boot, boot);
 }
 
 /**
- * raft_file_boot() - the boot whose serials the user of a file means
+ * raft_file_boot() - get the incarnation to which a file's serials belong
  * @file: an open /dev/raft that is attached
  *
- * Return: the boot that gave the file its last serial; without one, the present boot.
+ * Return: the incarnation that assigned the file's latest serial, or else the current incarnation.
  */
 u64 raft_file_boot(struct file *file)
 {
@@ -243,12 +242,12 @@ struct raft_proposing raft_file_proposing(struct file *file, struct raft_command
 }
 
 /**
- * raft_file_entry() - an applied entry, likely one that was read just now
+ * raft_file_entry() - look up an applied entry, using the file's cache of recently read entries
  * @file: an open /dev/raft that is attached
- * @index: of the entry
- * @e: a copy; its payload is a reference that the caller puts
+ * @index: log index of the entry
+ * @e: receives a copy of the entry.  The caller must put its payload
  *
- * Return: see raft_lookup(); -EINTR: killed while others read.
+ * Return: as for raft_lookup(), or -EINTR if killed while waiting for another reader.
  */
 int raft_file_entry(struct file *file, u64 index, struct raft_entry *e)
 {
@@ -262,18 +261,18 @@ int raft_file_entry(struct file *file, u64 index, struct raft_entry *e)
 	return err;
 }
 
-/* The snapshot that has the entries at the cursor. */
+/* The entry at the cursor was compacted.  Fill in @e and @index for the snapshot that covers it. */
 static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
 {
 	struct raft_snapshot of;
 
 	lockdep_assert_held(&rf->lock);
 
-	/* It was current before the entries went. */
+	/* A snapshot always becomes current before its entries are compacted. */
 	if (WARN_ON_ONCE(!raft_snapshots_current(rf->group->snapshots, &of) ||
 			 of.index < rf->cursor))
 		return -EIO;
-	/* One that came from a leader is about to be taken over. */
+	/* A snapshot received from the leader may not be installed yet. */
 	rf->until = of.index;
 	if (of.index > raft_group_applied(rf->group))
 		return -EINPROGRESS;
@@ -290,12 +289,12 @@ static int file_jump(struct raft_file *rf, struct raft_entry *e, u64 *index)
 }
 
 /*
- * Moves the cursor to the next command, over no-ops and dropped duplicates, and lends its
- * entry with a reference on the payload.  *@index is that of the record.  An entry of type
- * RAFT_ENTRY_CHUNK stands for all entries that only a snapshot has.
+ * Advance the cursor to the next command, skipping no-ops and dropped duplicates.  Copy its entry
+ * to @e, with a payload reference that the caller must put, and its index to *@index.  An entry of
+ * type RAFT_ENTRY_CHUNK represents a snapshot that has replaced compacted entries.
  *
- * -EAGAIN: the end of what is applied.  -EPIPE: compaction overtook the cursor.
- * -EINPROGRESS: the next entries are gone, and their snapshot is not published yet.
+ * -EAGAIN: no more applied entries.  -EPIPE: compaction overtook the cursor.
+ * -EINPROGRESS: the next entries are compacted, and their snapshot is not published yet.
  * -EOPNOTSUPP: a witness has no commands.  -EBUSY: with @nowait, the entry is only on the disk.
  * Other errors: see raft_lookup().
  */
@@ -313,7 +312,7 @@ static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u6
 		if (nowait && !raft_lookup_is_cached(g, rf->lookup, rf->cursor))
 			return -EBUSY;
 		err = raft_lookup(g, &rf->lookup, rf->cursor, e);
-		if (err == -ENOENT)	/* gone in this moment */
+		if (err == -ENOENT)	/* compacted since the check above */
 			return file_jump(rf, e, index);
 		if (err)
 			return err;
@@ -331,7 +330,7 @@ static int file_next(struct raft_file *rf, bool nowait, struct raft_entry *e, u6
 		WRITE_ONCE(rf->cursor, rf->cursor + 1);
 		cond_resched();
 	}
-	/* What comes after this is in memory. */
+	/* The reader has caught up.  New entries will be in memory, so free the disk cache. */
 	raft_lookup_free(rf->lookup);
 	rf->lookup = NULL;
 	rf->until = rf->cursor;
@@ -396,7 +395,7 @@ static int copy_record(u64 index, const struct raft_entry *e, bool sessions, str
 	return 0;
 }
 
-/* Fill @run with the small commands from *@index on that are in memory.  Returns the bytes. */
+/* Fill @run with records of small in-memory commands from *@index on.  Returns the length used. */
 static size_t run_fill(struct raft_file *rf, u64 *index, void *run, size_t room)
 {
 	u64 applied = raft_group_applied(rf->group);
@@ -447,8 +446,8 @@ static void copy_run(struct raft_file *rf, void **run, struct iov_iter *to)
 }
 
 /*
- * As many whole records as fit.  The cursor passes a record only when all of it
- * was copied, so an error in the middle repeats that one.
+ * Copy as many whole records as fit.  The cursor moves past a record only when all of it was
+ * copied, so the next read repeats a partly copied record.
  */
 static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowait)
 {
@@ -477,21 +476,22 @@ static ssize_t read_records(struct raft_file *rf, struct iov_iter *to, bool nowa
 		cond_resched();
 	}
 	kfree(run);
-	/* Told once, as /dev/kmsg does: the next read is of the snapshot. */
+	/* Report the gap once, as /dev/kmsg does.  The next read returns the snapshot record. */
 	if (!done && err == -EPIPE)
 		rf->jump = true;
 	return done ?: err;
 }
 
 /**
- * raft_file_read() - copy records out, from the cursor on
+ * raft_file_read() - copy records to user space, starting at the cursor
  * @file: an open /dev/raft that is attached
- * @to: where to
+ * @to: destination buffer
  * @nowait: return -EAGAIN instead of waiting for the disk or for another reader; a wake-up follows
- * @until: set: at -EAGAIN and -EINPROGRESS there is more once this index is applied
+ * @until: on -EAGAIN or -EINPROGRESS, receives the index that must be applied before a retry
  *
- * Return: bytes; -EAGAIN: there is none yet; -EINPROGRESS: the next one is a snapshot that is about
- * to be published; -EINTR: killed; else see read() in uapi/linux/raft.h.
+ * Return: the number of bytes copied; -EAGAIN if no record is available yet; -EINPROGRESS if the
+ *	next record is a snapshot that is about to be published; -EINTR if killed.  For other errors
+ *	see read() in uapi/linux/raft.h.
  */
 ssize_t raft_file_read(struct file *file, struct iov_iter *to, bool nowait, u64 *until)
 {
@@ -516,12 +516,12 @@ prefetch:
 }
 
 /**
- * raft_file_has_record() - would raft_file_read() have something to say?
+ * raft_file_has_record() - check whether raft_file_read() has a record or an error to return
  * @file: an open /dev/raft that is attached
  *
- * Never waits for the disk, nor for a reader that does.
+ * Never waits for the disk or for another reader.
  *
- * Return: true if so, or if only the disk could tell.
+ * Return: true if the file is readable, or if finding out would require waiting.
  */
 bool raft_file_has_record(struct file *file)
 {
@@ -570,7 +570,10 @@ static void file_move_cursor(struct raft_file *rf, u64 to)
 
 	WRITE_ONCE(rf->cursor, to);
 	rf->jump = true;
-	/* Pollers must poll again for the new index.  After a keyed wakeup, io_uring would not. */
+	/*
+	 * Make pollers poll again for the new index.  The wakeup has no key, because io_uring does
+	 * not poll again after a keyed wakeup.
+	 */
 	if (moves && beyond_end) {
 		raft_unwatch(&rf->group->watchers, &rf->watcher, RAFT_TOPIC_APPLIED);
 		wake_up_all(&rf->watcher.wait);
@@ -580,9 +583,9 @@ static void file_move_cursor(struct raft_file *rf, u64 to)
 /**
  * raft_file_seek() - move the cursor
  * @file: an open /dev/raft that is attached
- * @to: an index; 0: stay
+ * @to: the new log index, or 0 to leave the cursor unchanged
  *
- * Return: the cursor; -EINTR: killed while others read.
+ * Return: the cursor, or -EINTR if killed while waiting for another reader.
  */
 loff_t raft_file_seek(struct file *file, u64 to)
 {
@@ -598,11 +601,7 @@ loff_t raft_file_seek(struct file *file, u64 to)
 	return ret;
 }
 
-/**
- * raft_file_show() - the lines of /proc/PID/fdinfo
- * @m: where to
- * @file: an open /dev/raft
- */
+/* Print the file's group and cursor in /proc/PID/fdinfo. */
 void raft_file_show(struct seq_file *m, struct file *file)
 {
 	const struct raft_file *rf = file->private_data;
@@ -613,13 +612,7 @@ void raft_file_show(struct seq_file *m, struct file *file)
 			   g->params.ioc.name, READ_ONCE(rf->cursor));
 }
 
-/**
- * raft_file_open() - open() of /dev/raft
- * @inode: the device
- * @file: attached to nothing yet
- *
- * Return: 0, -ENOMEM.
- */
+/* Handle open() of /dev/raft.  The new file is not attached to a group yet. */
 int raft_file_open(struct inode *inode, struct file *file)
 {
 	struct raft_file *rf;
@@ -642,8 +635,9 @@ int raft_file_open(struct inode *inode, struct file *file)
 }
 
 /*
- * Each close().  Writes in flight would keep the file of a dead process open until their timeout.
- * A live process may close its descriptor and still expect the completions.
+ * Called on every close().  Cancel the writes of an exiting process, which would otherwise keep the
+ * file open until they time out.  A live process may close its descriptor and still expect the
+ * completions.
  */
 int raft_file_flush(struct file *file, fl_owner_t files)
 {
@@ -655,13 +649,7 @@ int raft_file_flush(struct file *file, fl_owner_t files)
 	return 0;
 }
 
-/**
- * raft_file_release() - the last close() of an open /dev/raft
- * @inode: the device
- * @file: nobody uses it any more
- *
- * Return: 0.
- */
+/* Handle the last close() of an open /dev/raft. */
 int raft_file_release(struct inode *inode, struct file *file)
 {
 	struct raft_file *rf = file->private_data;

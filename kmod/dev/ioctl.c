@@ -2,9 +2,9 @@
 /*
  * ioctl.c - the ioctls of /dev/raft.
  *
- * Owns the table of commands, and those that are too short for a file of their own.  Any process
- * may enter, many at once on one file, and may sleep.  Changes no group itself: it checks, and
- * then calls group/raft_group.h.
+ * This file has the dispatcher, and the handlers that are too short for a file of their own.  They
+ * run in process context and may sleep.  Several threads may use one file concurrently.  Handlers
+ * only validate arguments, and change a group through the functions in group/raft_group.h.
  *
  * START and STOP act on the network namespace of the caller.  All others act on the group that the
  * open file is attached to.  The permissions of /dev/raft were checked when it was opened.
@@ -21,11 +21,11 @@
 #include "lib/settings.h"
 #include "raft_dev.h"
 
-/* Structures of version 1: a smaller size was never valid. */
+/* Minimum valid sizes: the sizes in API version 1. */
 #define RAFT_FEATURES_V1	offsetofend(struct raft_ioc_features, nodes_max)
 #define RAFT_NAME_V1		offsetofend(struct raft_ioc_name, name)
 #define RAFT_WAIT_V1		offsetofend(struct raft_ioc_wait, events)
-/* Of version 2, which brought it. */
+/* Minimum valid size of a structure introduced in API version 2. */
 #define RAFT_READ_V2		offsetofend(struct raft_ioc_read, index)
 
 #define RAFT_WAIT_FOR_EVER	U32_MAX
@@ -114,7 +114,7 @@ static int wait_check(const struct raft_ioc_wait *w)
 	}
 }
 
-/* Without a lock: the publisher writes, then wakes, and each waiter looks again. */
+/* Is the condition of @w met?  Lockless: waiters are woken after each update, and check again. */
 static bool wait_true(const struct raft_group *g, const struct raft_ioc_wait *w)
 {
 	switch (w->what) {
@@ -130,18 +130,18 @@ static bool wait_true(const struct raft_group *g, const struct raft_ioc_wait *w)
 }
 
 /*
- * A node that goes on as a later boot than @boot numbers its proposals from 1 again.  So the
- * outcome of the proposal that the caller waits for will never be known.
+ * Is @w waiting for a serial of @boot, an incarnation that has ended?  A new incarnation numbers
+ * its proposals from 1 again, so the outcome of the old proposal will never be known.
  */
 static bool wait_vain(const struct raft_group *g, const struct raft_ioc_wait *w,
 		      u64 boot)
 {
-	/* The number that was applied, then the boot: pairs with take_incarnation(). */
+	/* Read applied_serial before incarnation.  Pairs with smp_wmb() in take_incarnation(). */
 	smp_rmb();
 	return w->what == RAFT_WAIT_SERIAL && READ_ONCE(g->incarnation) != boot;
 }
 
-/* The sleep is freezable, because a suspend is no signal. */
+/* The sleep is freezable, so that a system suspend does not interrupt it like a signal. */
 static long wait_sleep(struct raft_group *g, const struct raft_ioc_wait *w, u64 boot, long left)
 {
 	enum raft_topic topic = RAFT_TOPIC_EVENT;
@@ -162,7 +162,7 @@ static long wait_sleep(struct raft_group *g, const struct raft_ioc_wait *w, u64 
 	return left;
 }
 
-/* What to say when the time was not enough. */
+/* Return the errno for a wait that timed out. */
 static int wait_late(const struct raft_ioc_wait *w)
 {
 	if (w->what == RAFT_WAIT_LEADER && !w->timeout_ms)
@@ -171,9 +171,9 @@ static int wait_late(const struct raft_ioc_wait *w)
 }
 
 /*
- * In a stopped or failed group what is true stays true: a proposal that was applied was
- * applied.  Only what is not true reports the end of the group.  But such a node hears of
- * no leader any more.
+ * A condition that is met counts as success even if the group has stopped or failed: an applied
+ * proposal stays applied.  RAFT_WAIT_LEADER is the exception, because such a node no longer tracks
+ * the leader.
  */
 static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w, u64 boot)
 {
@@ -185,7 +185,7 @@ static int wait_for(struct raft_group *g, const struct raft_ioc_wait *w, u64 boo
 
 	if (left)
 		left = wait_sleep(g, w, boot, left);
-	/* Restarted with the whole time-out it might never end. */
+	/* A restarted call would begin with the full timeout again, and might never time out. */
 	if (left == -ERESTARTSYS && !for_ever)
 		return -EINTR;
 	if (left < 0)
@@ -218,7 +218,7 @@ static long raft_ioctl_wait(struct file *file, void __user *arg)
 	err = wait_for(g, &w, raft_file_boot(file));
 	if (err == -ERESTARTSYS)
 		return err;
-	/* The caller gets the present state, of one publication, also after an error. */
+	/* Return a consistent view of the current state, even after an error. */
 	spin_lock(&g->pub_lock);
 	w.events = g->pub.events;
 	w.leader = g->pub.st.leader;
@@ -246,13 +246,13 @@ static long raft_ioctl_read(struct file *file, void __user *arg)
 }
 
 /**
- * raft_ioctl() - an ioctl on /dev/raft
+ * raft_ioctl() - dispatch an ioctl on /dev/raft
  * @file: an open /dev/raft
- * @cmd: RAFT_IOC_*; only type and number count, direction and size do not
+ * @cmd: RAFT_IOC_*; the direction and size bits are ignored
  * @arg: user pointer to the structure of @cmd
  *
  * Context: process, may sleep; interruptible where it waits.
- * Return: 0; -ENOTTY: no such command; else see uapi/linux/raft.h.
+ * Return: 0, -ENOTTY for an unknown command, or an error documented in uapi/linux/raft.h.
  */
 long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 {

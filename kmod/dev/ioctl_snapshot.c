@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_snapshot.c - RAFT_IOC_SNAPSHOT: a process hands in the state of its state machine.
+ * ioctl_snapshot.c - RAFT_IOC_SNAPSHOT: a process submits a snapshot of its state machine.
  *
  * Checks the arguments and the file.  group/snapshot_take.c does the work.
  *
- * Context: any process, many at once on one file; everything may sleep.
+ * Context: process, may sleep.  Several threads may use one file concurrently.
  */
 #include <linux/err.h>
 #include <linux/file.h>
@@ -14,36 +14,39 @@
 #include "group/raft_group.h"
 #include "raft_dev.h"
 
-/* Size in version 3, which brought this call: a smaller one was never valid. */
+/* Minimum valid size: the size in API version 3, which introduced this ioctl. */
 #define RAFT_SNAPSHOT_V3	offsetofend(struct raft_ioc_snapshot, bytes)
 
-/* A pipe or a socket ends when its writer says so: its end is no sign of a complete state. */
+/* Accept only regular files: EOF on a pipe or socket does not prove that the state is complete. */
 static bool readable(const struct file *file)
 {
 	return S_ISREG(file_inode(file)->i_mode) && file->f_mode & FMODE_READ &&
 	       file->f_op->read_iter && !file->f_op->read;
 }
 
-/* While a state machine runs, only the state machine can know that its state is empty. */
+/* While a state machine is attached, no other program may submit an empty snapshot. */
 static bool erases_state(struct file *file, const struct raft_group *g, const struct file *from)
 {
 	return !i_size_read(raft_file_host(from)) && READ_ONCE(g->machine.files) &&
 	       !raft_file_is_machine(file);
 }
 
-/* Such a snapshot drops commands like retention, so it must not replace another node's state. */
+/*
+ * Is this an empty snapshot from a program that is not a state machine?  Like retention, it only
+ * discards commands, so it must not replace another node's state.
+ */
 static bool is_stateless(struct file *file, const struct file *from)
 {
 	return !i_size_read(raft_file_host(from)) && !raft_file_acts_as_machine(file);
 }
 
 /**
- * raft_ioctl_snapshot() - RAFT_IOC_SNAPSHOT
+ * raft_ioctl_snapshot() - handle RAFT_IOC_SNAPSHOT
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_snapshot
  *
- * Context: process, may sleep as long as copying takes; killable.
- * Return: 0; see uapi/linux/raft.h.
+ * Context: process.  Sleeps killably while the snapshot is copied.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_snapshot(struct file *file, void __user *arg)
 {
@@ -75,7 +78,7 @@ long raft_ioctl_snapshot(struct file *file, void __user *arg)
 		return -EINVAL;
 	}
 	ioc.bytes = 0;
-	/* Test the address first: -EFAULT would deny a snapshot that is current. */
+	/* Test @arg for writing now.  A later -EFAULT would imply that no snapshot was taken. */
 	err = raft_args_out(arg, &ioc, sizeof(ioc));
 	if (!err && erases_state(file, g, from))
 		err = -ENOTEMPTY;

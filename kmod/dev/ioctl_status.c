@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * ioctl_status.c - RAFT_IOC_STATUS: what is published, in the words of the UAPI.
+ * ioctl_status.c - RAFT_IOC_STATUS: convert a group's published state to the UAPI structures.
  *
- * Asks the owner nothing and changes nothing.  Any process may enter, also for a
- * group that has stopped.
+ * The ioctl changes nothing and never queries the owner thread, so it also works on a stopped
+ * group.  Runs in process context.
  */
 #include <linux/err.h>
 #include <linux/fs.h>
@@ -22,7 +22,7 @@
 #include "snapshot/raft_snapshot.h"
 #include "wal/raft_wal.h"
 
-/* Structures of version 1: a smaller size was never valid. */
+/* Minimum valid sizes: the sizes in API version 1. */
 #define RAFT_STATUS_V1		offsetofend(struct raft_ioc_status, peers)
 #define RAFT_PEER_V1		offsetofend(struct raft_ioc_peer, incarnation)
 
@@ -229,7 +229,7 @@ static void raft_status_progress(struct raft_ioc_peer *peer,
 	}
 }
 
-/* One member: where it is from the configuration, the rest from the core. */
+/* Describe member @m.  Its address comes from the configuration, and its state from the core. */
 static void raft_status_peer(struct raft_ioc_peer *peer,
 			     const struct raft_group *g,
 			     const struct raft_published *pub,
@@ -238,7 +238,7 @@ static void raft_status_peer(struct raft_ioc_peer *peer,
 	const struct raft_override *o = raft_override_find(&pub->overrides, m->id);
 	struct raft_ioc_member where = { .id = m->id };
 
-	/* All zero if nobody can be reached there. */
+	/* An unusable address decodes as all zeros. */
 	raft_address_decode(&where, m->addr);
 	memset(peer, 0, sizeof(*peer));
 	peer->id = m->id;
@@ -292,14 +292,14 @@ static noinline_for_stack int raft_status_peers(struct raft_ioc_status *s, struc
 		}
 		if (copy_to_user(u64_to_user_ptr(to), &peer, len))
 			return -EFAULT;
-		/* What this kernel does not know is zero. */
+		/* Zero any newer fields that this module does not know. */
 		if (clear_user(u64_to_user_ptr(to + len), s->peer_size - len))
 			return -EFAULT;
 	}
 	return 0;
 }
 
-/* All but what the caller says is ours to fill: nothing of a call before may stay. */
+/* Clear all but the input fields, so that no output of an earlier call remains. */
 static void raft_status_clear(struct raft_ioc_status *s)
 {
 	*s = (struct raft_ioc_status) {
@@ -324,12 +324,12 @@ static int raft_status_check(const struct raft_ioc_status *s)
 }
 
 /**
- * raft_ioctl_status() - RAFT_IOC_STATUS
+ * raft_ioctl_status() - handle RAFT_IOC_STATUS
  * @file: an open /dev/raft
  * @arg: user pointer to a struct raft_ioc_status
  *
  * Context: process, may sleep.
- * Return: 0; see uapi/linux/raft.h.
+ * Return: 0, or a negative errno as documented in uapi/linux/raft.h.
  */
 long raft_ioctl_status(struct file *file, void __user *arg)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * raft_dev.h - what user space meets: /dev/raft, its ioctls, sysfs, debugfs.
+ * raft_dev.h - the user-space interfaces: /dev/raft, its ioctls, sysfs and debugfs.
  *
- * For the files of dev/ and for main.c, which starts and ends them.
+ * Used within dev/, and by main.c to register and unregister these interfaces.
  */
 #ifndef _RAFT_DEV_H
 #define _RAFT_DEV_H
@@ -59,11 +59,11 @@ loff_t raft_file_seek(struct file *file, u64 to);
 void raft_file_show(struct seq_file *m, struct file *file);
 
 /**
- * struct raft_outcome - an ioctl that tells what became of it
- * @arg: the caller's structure
- * @ioc: ours
- * @size: bytes of @ioc
- * @outcome: in @ioc: RAFT_OUTCOME_*; from there to the end all fields are answers
+ * struct raft_outcome - the arguments of an ioctl that reports a RAFT_OUTCOME_* value
+ * @arg: the structure in user space
+ * @ioc: the kernel's copy of the structure
+ * @size: size of @ioc
+ * @outcome: points to the outcome field in @ioc.  That field and all later fields are outputs
  */
 struct raft_outcome {
 	void __user *arg;
@@ -72,7 +72,7 @@ struct raft_outcome {
 	u32 *outcome;
 };
 
-/* args.c: arguments of ioctls, and who may */
+/* args.c: ioctl arguments and permission checks */
 int raft_args_in(void *dst, size_t size, size_t min, void __user *arg);
 int raft_args_out(void __user *arg, const void *src, size_t size);
 void raft_args_tell(void __user *arg, const void *src, size_t size);
@@ -86,7 +86,7 @@ bool raft_may_start(const struct net *net);
 int raft_may_admin(const struct file *file);
 int raft_may_apply(const struct raft_group *g);
 
-/* ioctl.c, and ioctl_*.c with one or some each */
+/* ioctl.c and ioctl_*.c: the dispatcher and the handlers */
 long raft_ioctl(struct file *file, unsigned int cmd, unsigned long arg);
 long raft_ioctl_start(void __user *arg);
 long raft_ioctl_status(struct file *file, void __user *arg);
@@ -109,9 +109,9 @@ long raft_ioctl_snapshot_open(struct file *file, void __user *arg);
 
 /**
  * struct raft_sysfs_peers - /sys/class/raft/<group>/peers/
- * @group: the group, referenced by who has this
- * @dir: the directory, NULL if it could not be made
- * @peer: those in it, in no order, NULL for a free place
+ * @group: the group; the enclosing struct raft_sysfs holds the reference
+ * @dir: the directory, or NULL if it could not be created
+ * @peer: the members' subdirectories, unordered; unused slots are NULL
  */
 struct raft_sysfs_peers {
 	struct raft_group *group;
@@ -149,7 +149,7 @@ static inline void raft_fault_debugfs_add(struct raft_group *g, struct dentry *d
 }
 #endif
 
-/* main.c's */
+/* Called by main.c at module load and unload. */
 int raft_netns_init(void);
 void raft_netns_exit(void);
 int raft_chardev_init(void);

@@ -2,17 +2,18 @@
 /*
  * sysfs.c - /sys/class/raft/<group>/, and the uevents of a group.
  *
- * Owns the class "raft", and for each group a device without a number.  sysfs_peer.c has
- * peers/.  Documentation/ABI/testing/sysfs-class-raft describes the files: one value each,
- * and words that never change.  A group and its uevents are seen in its own network
- * namespace only, as in /sys/class/net.
+ * This file registers the class "raft", and one device without a dev_t for each group.
+ * sysfs_peer.c implements peers/.  Documentation/ABI/testing/sysfs-class-raft describes the
+ * attributes: each has one value, and their keywords are stable.  As in /sys/class/net, a group and
+ * its uevents are visible only in the group's network namespace.
  *
- * Processes and workers enter, never the owner thread: sysfs allocates, takes mutexes and
- * wakes user space.  Shows what is published, and asks the owner nothing.
+ * The code runs in processes and workers.  It must not run in the owner thread, because sysfs
+ * allocates memory, takes mutexes and wakes user space.  Attributes show the group's published
+ * state, and never query the owner thread.
  *
- * role, term, leader, commit, applied, failed and config_index can be polled
- * (POLLPRI).  commit and applied wake at most ten times a second, for they may
- * move ten thousand times.
+ * role, term, leader, commit, applied, failed and config_index can be polled (POLLPRI).  commit and
+ * applied wake pollers at most ten times a second, because they can change ten thousand times a
+ * second.
  */
 #include <linux/atomic.h>
 #include <linux/device.h>
@@ -39,18 +40,18 @@
 #define RAFT_NOTIFY_PERIOD	(HZ / 10)
 
 /**
- * struct raft_sysfs - what sysfs keeps for a group
- * @dev: /sys/class/raft/<name>; may outlive the group in the hands of others
- * @net: namespace, compared only, never looked into
- * @group: referenced while @dev is in sysfs
- * @peers: [creation, then the work of the group] peers/
- * @commit_work: tells about @commit and @applied
- * @watcher: of the applied index
- * @wake: in the wait queue of @watcher; queues @commit_work
- * @told: [work of the group] what role, term, leader, failed were last told
- * @told_conf: [likewise] and the members
- * @told_wanted: that a snapshot is wanted
- * @told_commit: [commit_work] and commit
+ * struct raft_sysfs - the sysfs state of a group
+ * @dev: /sys/class/raft/<name>; other references may keep it alive longer than the group
+ * @net: the network namespace; only used as a sysfs tag, never dereferenced
+ * @group: the group; a reference is held while @dev is in sysfs
+ * @peers: the peers/ directory; after creation, only sysfs_notify_work() updates it
+ * @commit_work: notifies pollers of the attributes "commit" and "applied"
+ * @watcher: watches the group's applied index
+ * @wake: entry in the wait queue of @watcher; queues @commit_work
+ * @told: [notify work] role, leader, failure and term at the last notification
+ * @told_conf: [notify work] the configuration at the last notification
+ * @told_wanted: [notify work] whether a snapshot was wanted at the last notification
+ * @told_commit: [commit_work] the applied index at the last notification
  */
 struct raft_sysfs {
 	struct device dev;
@@ -71,25 +72,17 @@ struct raft_sysfs {
 	u64 told_commit;
 };
 
-/* Objects whose release function, in this module, has not run yet. */
+/* Number of live kobjects whose release function is in this module. */
 static atomic_t raft_sysfs_live = ATOMIC_INIT(0);
 static struct workqueue_struct *raft_sysfs_wq;
 
-/**
- * raft_sysfs_born() - an object is made whose release function is ours
- *
- * Context: any.
- */
+/* Count a new kobject whose release function is in this module.  Any context. */
 void raft_sysfs_born(void)
 {
 	atomic_inc(&raft_sysfs_live);
 }
 
-/**
- * raft_sysfs_gone() - its release function has run
- *
- * Context: any.
- */
+/* Undo raft_sysfs_born(), from the kobject's release function.  Any context. */
 void raft_sysfs_gone(void)
 {
 	if (atomic_dec_and_test(&raft_sysfs_live))
@@ -102,11 +95,11 @@ static struct raft_sysfs *raft_to_sysfs(const struct device *dev)
 }
 
 /**
- * raft_sysfs_published() - a copy of what is published, too large for a stack
+ * raft_sysfs_published() - allocate a copy of the published state, which is too big for the stack
  * @g: the group
  *
  * Context: process, may sleep.
- * Return: the copy, for kfree(); NULL without memory.
+ * Return: the copy, which the caller must kfree(), or NULL if out of memory.
  */
 struct raft_published *raft_sysfs_published(struct raft_group *g)
 {
@@ -118,10 +111,10 @@ struct raft_published *raft_sysfs_published(struct raft_group *g)
 }
 
 /**
- * raft_sysfs_key() - the id of a key
- * @buf: of a file
- * @at: where in it
- * @id: the id, 0: none
+ * raft_sysfs_key() - print a key id
+ * @buf: the sysfs output buffer
+ * @at: offset in @buf
+ * @id: the key id; 0 is printed as "none"
  *
  * Context: any.
  * Return: bytes written.
@@ -131,7 +124,7 @@ int raft_sysfs_key(char *buf, int at, u32 id)
 	return id ? sysfs_emit_at(buf, at, "%08x", id) : sysfs_emit_at(buf, at, "none");
 }
 
-/* A file that shows @expr of the group @g and what it published, @pub. */
+/* Define an attribute that shows @_expr, which may use the group g and its published state pub. */
 #define RAFT_ATTR_PUB(_name, _fmt, _expr)				\
 static ssize_t _name##_show(struct device *dev,				\
 			    struct device_attribute *attr, char *buf)	\
@@ -148,7 +141,7 @@ static ssize_t _name##_show(struct device *dev,				\
 }									\
 static DEVICE_ATTR_RO(_name)
 
-/* A file that shows @expr of the group @g. */
+/* Define an attribute that shows @_expr, which may use the group g. */
 #define RAFT_ATTR(_name, _fmt, _expr)					\
 static ssize_t _name##_show(struct device *dev,				\
 			    struct device_attribute *attr, char *buf)	\
@@ -167,7 +160,7 @@ static struct raft_wal_stat raft_sysfs_wal(struct raft_group *g)
 	return st;
 }
 
-/* All zero if there is none. */
+/* Describe the current snapshot.  All fields are zero if there is no snapshot. */
 static struct raft_snapshot raft_sysfs_snapshot(struct raft_group *g)
 {
 	struct raft_snapshot of = {};
@@ -255,7 +248,7 @@ static ssize_t keys_show(struct device *dev, struct device_attribute *attr, char
 }
 static DEVICE_ATTR_RO(keys);
 
-/* A file for each setting that lib/settings_table.h wants shown. */
+/* Define an attribute for each setting that lib/settings_table.h marks as SHOWN. */
 #define RAFT_SETTING_HIDDEN(_field)
 #define RAFT_SETTING_SHOWN(_field)	\
 	(&((struct device_attribute)__ATTR(_field, 0444, setting_show, NULL)).attr),
@@ -325,7 +318,7 @@ static raft_namespace_tag raft_class_namespace(raft_namespace_device dev)
 	return raft_net_to_tag(raft_to_sysfs(dev)->net);
 }
 
-/* What a uevent says, and the file "uevent" too. */
+/* Add the group's variables to a uevent.  The sysfs file "uevent" shows them too. */
 static int raft_class_uevent(raft_uevent_device dev,
 			     struct kobj_uevent_env *env)
 {
@@ -359,7 +352,7 @@ static struct class raft_class = {
 	.namespace = raft_class_namespace,
 };
 
-/* Wake processes that poll commit or applied, after the period is over. */
+/* Wake the pollers of "commit" and "applied".  Runs RAFT_NOTIFY_PERIOD after a change. */
 static void raft_sysfs_commit_work(struct work_struct *work)
 {
 	struct raft_sysfs *s = container_of(to_delayed_work(work),
@@ -375,8 +368,8 @@ static void raft_sysfs_commit_work(struct work_struct *work)
 }
 
 /*
- * The group wakes its waiters: did the applied index move?  Does nothing if the
- * work is queued already, so at most ten times a second.  Any context.
+ * Wait queue callback: queue commit_work if the applied index has changed.  Pending work is not
+ * queued again, which limits notifications to ten a second.  Any context.
  */
 static int raft_sysfs_wake(wait_queue_entry_t *wait, unsigned int mode,
 			   int flags, void *key)
@@ -417,7 +410,7 @@ static bool raft_sysfs_tell_config(struct raft_sysfs *s,
 {
 	const struct raft_membership *told = &s->told_conf;
 
-	/* The index alone may be that of an entry that was replaced. */
+	/* Compare the members too: after a truncation, another entry may have the same index. */
 	if (told->index == pub->conf.index && told->n == pub->conf.n &&
 	    !memcmp(told->m, pub->conf.m, told->n * sizeof(told->m[0])))
 		return false;
@@ -427,7 +420,7 @@ static bool raft_sysfs_tell_config(struct raft_sysfs *s,
 	return true;
 }
 
-/* Each time that it becomes true. */
+/* Wake the pollers of "snapshot_wanted" on a change.  Returns true if it changed from 0 to 1. */
 static bool raft_sysfs_tell_wanted(struct raft_sysfs *s)
 {
 	bool was = s->told_wanted;
@@ -448,10 +441,9 @@ static void raft_sysfs_event(struct raft_sysfs *s, char *what)
 }
 
 /*
- * The group has published one or several changes.  This compares the state with the last one that
- * it told.  It wakes processes that poll a file that changed, and makes and removes directories of
- * members.  It sends a uevent for the state, one for the members, and one if the state machine is
- * asked for a snapshot.
+ * Compare the group's published state with the state at the last notification.  Wake the pollers of
+ * changed attributes, and add or remove member directories.  Send separate uevents for a new
+ * configuration, a new state, and a request to the state machine for a snapshot.
  */
 static void sysfs_notify_work(struct work_struct *work)
 {
@@ -475,12 +467,12 @@ static void sysfs_notify_work(struct work_struct *work)
 
 /**
  * raft_sysfs_add() - show a group in sysfs
- * @g: the group; what it publishes is valid, and the owner does not run yet
+ * @g: the group.  Its published state must be valid, and the owner thread must not serve it yet
  *
  * Sends the uevent "add".
  *
  * Context: process, may sleep; not the owner thread.
- * Return: 0; -ENOMEM; -EEXIST: there is such a directory.
+ * Return: 0, -ENOMEM, or -EEXIST if the directory already exists.
  */
 int raft_sysfs_add(struct raft_group *g)
 {
@@ -492,12 +484,12 @@ int raft_sysfs_add(struct raft_group *g)
 		return -ENOMEM;
 	s->group = g;
 	s->net = g->net;
-	s->told.failed = U32_MAX;	/* so that the first notice tells all */
+	s->told.failed = U32_MAX;	/* forces an initial state uevent */
 	s->told_conf = g->pub.conf;
 	INIT_DELAYED_WORK(&s->commit_work, raft_sysfs_commit_work);
 	raft_sysfs_born();
 	device_initialize(&s->dev);
-	device_set_pm_not_required(&s->dev);	/* no power/ */
+	device_set_pm_not_required(&s->dev);	/* omit the power/ directory */
 	s->dev.class = &raft_class;
 	err = dev_set_name(&s->dev, "%s", g->params.ioc.name);
 	if (!err)
@@ -519,12 +511,12 @@ int raft_sysfs_add(struct raft_group *g)
 
 /**
  * raft_sysfs_del() - take a group out of sysfs
- * @g: the group, which publishes nothing any more
+ * @g: the group, which must have stopped publishing its state
  *
- * Sends the uevent "remove".  Waits for those who read a file.
+ * Sends the uevent "remove".  Waits for attribute reads in progress.
  *
- * Context: process, may sleep; not the owner thread, nor under a lock that
- * publishing takes.
+ * Context: process, may sleep.  Must not be called by the owner thread, or with a lock held that is
+ *	needed to publish the group's state.
  */
 void raft_sysfs_del(struct raft_group *g)
 {
@@ -540,10 +532,10 @@ void raft_sysfs_del(struct raft_group *g)
 }
 
 /**
- * raft_sysfs_init() - make the class
+ * raft_sysfs_init() - register the device class "raft"
  *
  * Context: module init.
- * Return: 0, -ENOMEM, or what class_register() says.
+ * Return: 0, -ENOMEM, or an error from class_register().
  */
 int raft_sysfs_init(void)
 {
@@ -561,8 +553,8 @@ int raft_sysfs_init(void)
 /**
  * raft_sysfs_exit() - remove the class
  *
- * All groups are out of sysfs.  Waits for the last reference on a device or a
- * peer: their release functions are in this module.
+ * All groups must have been removed from sysfs.  Waits until all devices and peer kobjects are
+ * released, because their release functions are in this module.
  *
  * Context: module exit, may sleep.
  */
