@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
-"""holders.py NODES SEED FILE - holders of leases, beside the clients of history.py.
+"""holders.py NODES SEED FILE - runs history.py, and holders of leases beside its clients.
 
 Until SIGTERM, they get and renew leases at their own node, and see at another node whether each
-lease lasts as long as they were told.  Exits with 1 if one does not.  FILE gets a summary."""
+lease lasts as long as they were told.  Exits with 1 if one does not.  Prints a summary."""
 
 import contextlib
 import random
@@ -10,9 +10,9 @@ import signal
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from history import FILE, LOST, NODES, SEED, client_at, ending
+import history
+from history import LOST, NODES, SEED, client_at, ending, listen
 
 HOLDERS = 4     # at each node
 TTL = 3
@@ -53,14 +53,24 @@ def work(node, number):
             hold(node, dice)
 
 
+def keep_listening(node, heard):
+    """A node that is starting or stuck ends a watch with an error in place of a result."""
+    while True:
+        try:
+            listen(node, heard)
+        except KeyError as missing:
+            assert missing.args == ("result",)
+            time.sleep(0.2)
+
+
+history.listen = keep_listening
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 with ThreadPoolExecutor(len(NODES) * HOLDERS) as pool:
     workers = [pool.submit(work, node, number) for node in NODES for number in range(HOLDERS)]
-    signal.sigwait([signal.SIGTERM])
-    ending.set()
+    history.main()
     for worker in workers:
         worker.result()
-Path(FILE).write_text(f"{len(kept)} leases lasted as confirmed, "
-                      f"{sum(ttl < TTL for ttl in kept)} of them with a shortened TTL\n")
+print(f"{len(kept)} leases lasted as confirmed, "
+      f"{sum(ttl < TTL for ttl in kept)} of them with a shortened TTL")
 if broken or not kept:
     sys.exit("\n".join(broken) or "no lease was checked")

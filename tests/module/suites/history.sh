@@ -457,7 +457,8 @@ etcd_clients_start() {
 	local i me=$BASHPID
 	for i in $nodes_all; do daemon_stays "$i" "$me" & done
 	HISTORY=$LAB_OUT/etcd-$count.history
-	/usr/bin/python3 -B "$TOP/tests/etcd/history.py" "$n" "$SEED" "$HISTORY" "$@" 2>"$TMP/clients" &
+	/usr/bin/python3 -B "$TOP/tests/etcd/${ETCD_CLIENTS:-history}.py" "$n" "$SEED" "$HISTORY" "$@" \
+		>"$TMP/leases" 2>"$TMP/clients" &
 	CLIENTS=$!
 	# After a failure they would write into the group of the next test.
 	trap 'kill -KILL "$CLIENTS" 2>/dev/null || :' EXIT
@@ -466,18 +467,11 @@ etcd_clients_start() {
 }
 
 t_etcd_history() {
-	local holders
 	LOG_SIZE=2M
 	kinds_are "$ALL lag lag lag daemon_killed daemon_killed daemon_stopped daemon_stopped"
 	start 4 1
-	etcd_clients_start
-	/usr/bin/python3 -B "$TOP/tests/etcd/holders.py" "$n" "$SEED" "$TMP/leases" 2>"$TMP/holders" &
-	holders=$!
-	# shellcheck disable=SC2064
-	trap "kill -KILL $CLIENTS $holders 2>/dev/null || :" EXIT
+	ETCD_CLIENTS=holders etcd_clients_start
 	storm kill -0 "$CLIENTS"
-	kill $holders
-	wait $holders || fail "the holders of leases: $(cat "$TMP/holders")"
 	for i in $nodes_all; do more_ops 1 "$i" '[0-9]+ [0-9]/write'; done
 	clients_end
 	worked
