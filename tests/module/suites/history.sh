@@ -457,6 +457,7 @@ etcd_clients_start() {
 	local i me=$BASHPID
 	for i in $nodes_all; do daemon_stays "$i" "$me" & done
 	HISTORY=$LAB_OUT/etcd-$count.history
+	rm -f "$HISTORY"
 	/usr/bin/python3 -B "$TOP/tests/etcd/${ETCD_CLIENTS:-history}.py" "$n" "$SEED" "$HISTORY" "$@" \
 		>"$TMP/leases" 2>"$TMP/clients" &
 	CLIENTS=$!
